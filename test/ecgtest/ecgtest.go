@@ -14,22 +14,33 @@ import (
 const Env = "STATNET_DATA"
 
 // Dir returns the directory with the ECG records: mitdb, mitdb130, cinc2014 and
-// hrv_reference.json. Without data a test is skipped, in CI it fails.
+// hrv_reference.json.
 func Dir(t testing.TB) string {
+	t.Helper()
+	return filepath.Dir(filepath.Dir(File(t, "ecg", "mitdb", "100.hea")))
+}
+
+// File returns a file of the shared data. Without it a test is skipped, in CI it fails.
+func File(t testing.TB, name ...string) string {
 	t.Helper()
 	dir := os.Getenv(Env)
 	if dir == "" {
 		dir = filepath.Join(moduleRoot(t), "..", "shared", "data")
 	}
-	dir = filepath.Join(dir, "ecg")
-	if _, err := os.Stat(filepath.Join(dir, "mitdb", "100.hea")); err == nil {
-		return dir
+	path := filepath.Join(dir, filepath.Join(name...))
+	if _, err := os.Stat(path); err != nil {
+		without(t, err.Error())
 	}
+	return path
+}
+
+func without(t testing.TB, what string) {
+	t.Helper()
+	end := t.Skipf
 	if os.Getenv("CI") == "true" {
-		t.Fatalf("no ECG records in %s: set %s", dir, Env)
+		end = t.Fatalf
 	}
-	t.Skipf("no ECG records in %s: set %s to the shared data", dir, Env)
-	return ""
+	end("%s: set %s to the shared data", what, Env)
 }
 
 // Monitors lists the records of disturbed monitors, by path without extension.
@@ -40,10 +51,8 @@ func Monitors(t testing.TB) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(files) == 0 && os.Getenv("CI") == "true" {
-		t.Fatalf("no records in %s", dir)
-	} else if len(files) == 0 {
-		t.Skipf("no records in %s", dir)
+	if len(files) == 0 {
+		without(t, "no records in "+dir)
 	}
 	for i := range files {
 		files[i] = strings.TrimSuffix(files[i], ".hea")

@@ -1,6 +1,7 @@
 package fsmtest
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -53,12 +54,7 @@ func (l *Ledger) PolicyOf(body record.PolicyBody, by ...string) *record.Policy {
 
 func (l *Ledger) approvers(t record.Type, kind uint8) []string {
 	keys, _ := l.State.Approvers(t, kind)
-	var out []string
-	for path := range keys {
-		out = append(out, path)
-	}
-	slices.Sort(out)
-	return out
+	return slices.Sorted(maps.Keys(keys))
 }
 
 // VerifierList is the list of verifiers in force, for a ROSTER of kind 0.

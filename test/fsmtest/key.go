@@ -1,8 +1,11 @@
 package fsmtest
 
 import (
+	"context"
 	"testing"
 
+	"statnet/chain/fsm"
+	"statnet/chain/keys"
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/he"
@@ -20,6 +23,17 @@ type Key struct {
 	Witnesses []*he.KeyWitness
 
 	members []he.Member
+	he      *he.Context
+}
+
+// NewHE is the encryption that clusters use.
+func NewHE(t testing.TB) *he.Context {
+	t.Helper()
+	hctx, err := he.New(he.Std4096())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return hctx
 }
 
 // NewKey makes one for the servers of a cluster.
@@ -31,7 +45,7 @@ func NewKey(t testing.TB, hctx *he.Context, cluster *config.Cluster, generation 
 			t.Fatal(err)
 		}
 	}
-	k := &Key{}
+	k := &Key{he: hctx}
 	for i, s := range cluster.Servers {
 		nonce := [32]byte{byte(i)}
 		k.members = append(k.members, he.Member{ID: s.ID, Key: s.RecordKey, Commit: hctx.NonceCommit(generation, i+1, nonce), Nonce: nonce})
@@ -62,6 +76,40 @@ func NewKey(t testing.TB, hctx *he.Context, cluster *config.Cluster, generation 
 	return k
 }
 
+// Encrypted is a ciphertext of some coefficients under a key.
+func Encrypted(t testing.TB, hctx *he.Context, key *he.PublicKey, row ...uint16) *he.Ciphertext {
+	t.Helper()
+	enc, err := hctx.NewEncryptor(key, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer enc.Close()
+	ct, secret, err := enc.Encrypt(row)
+	if err != nil {
+		t.Fatal(err)
+	}
+	secret.Destroy()
+	return ct
+}
+
+// Share is what a server, from 1, makes of the newest TALLY of q, whose list is taken and adds
+// cts. prover is nil for a share without proof.
+func (k *Key) Share(t testing.TB, server int, q *fsm.Query, to *he.QuerierPublicKey, prover he.ShareProver, cts ...[]byte) *he.Share {
+	t.Helper()
+	opener, err := k.he.NewOpener(k.Keys[server-1], Admit{}, &he.MemoryLog{}, prover)
+	if err != nil {
+		t.Fatal(err)
+	}
+	share, err := opener.Share(context.Background(), keys.OpeningOf(q), to, func() (next []byte, err error) {
+		next, cts = cts[0], cts[1:]
+		return next, nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return share
+}
+
 // Reveal posts the records of a key generation up to the sub-keys; name says which digest and
 // proof the record of each has.
 func (l *Ledger) Reveal(k *Key, name func(*he.PublicSubKey, *record.KeyGen)) {
@@ -79,7 +127,7 @@ func (l *Ledger) Reveal(k *Key, name func(*he.PublicSubKey, *record.KeyGen)) {
 			if round == record.RoundKey {
 				name(sub, r)
 			}
-			l.Must(l.State.SetMembers(r.Set)[0], r)
+			l.Must(l.members(r.Set)[0], r)
 		}
 	}
 }
@@ -92,7 +140,7 @@ func (l *Ledger) Confirm() {
 	}
 	k, _ := l.State.LatestKey()
 	for _, set := range l.State.SubKeySets() {
-		for _, m := range l.State.SetMembers(set) {
+		for _, m := range l.members(set) {
 			l.Must(m, &record.KeyGen{Epoch: k.Generation, Round: record.RoundConfirm, Set: set, Digest: k.Keys[set].Digest})
 		}
 	}

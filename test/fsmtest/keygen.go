@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 
 	"statnet/chain/record"
+	"statnet/crypto/he"
 )
 
 // Signed is a record and who signs it.
@@ -18,15 +19,37 @@ func (l *Ledger) Keygen() uint64 {
 	l.T.Helper()
 	generation, _ := l.State.NextKeyGeneration()
 	for round := uint8(record.RoundCommit); round <= record.RoundConfirm; round++ {
-		for _, r := range l.KeygenRound(generation, round) {
-			l.Must(r.Path, r.Record)
-		}
+		l.MustAll(l.KeygenRound(generation, round))
 		if round == record.RoundKey && l.State.Proofs() {
 			l.JudgeKeys(record.CodeValid)
 		}
 	}
 	l.Cut(20)
 	return generation
+}
+
+// MustAll posts records that have to be accepted.
+func (l *Ledger) MustAll(all []Signed) {
+	l.T.Helper()
+	for _, r := range all {
+		l.Must(r.Path, r.Record)
+	}
+}
+
+// KeygenUntil posts the rounds of a key generation before one.
+func (l *Ledger) KeygenUntil(generation uint64, until uint8) {
+	l.T.Helper()
+	for round := uint8(record.RoundCommit); round < until; round++ {
+		l.MustAll(l.KeygenRound(generation, round))
+	}
+}
+
+// members lists the servers of a sub-key set; the first is its dealer.
+func (l *Ledger) members(set uint16) (paths []string) {
+	for _, i := range he.Set(set).Members() {
+		paths = append(paths, l.Servers[i-1])
+	}
+	return paths
 }
 
 // KeygenRound lists the records of one round.
@@ -43,7 +66,7 @@ func (l *Ledger) KeygenRound(generation uint64, round uint8) []Signed {
 		return out
 	}
 	for _, set := range l.State.SubKeySets() {
-		members := l.State.SetMembers(set)
+		members := l.members(set)
 		if round != record.RoundConfirm {
 			members = members[:1]
 		}

@@ -44,11 +44,42 @@ type Ledger struct {
 // New is a ledger with GENESIS and its first CUT.
 func New(t testing.TB, o Options) *Ledger {
 	t.Helper()
+	return begin(t, ClusterOf(t, o), cmp.Or(uint64(o.Rules), fsm.Version))
+}
+
+// Keyed is New with a collective key that nobody has.
+func Keyed(t testing.TB, o Options) *Ledger {
+	t.Helper()
+	l := New(t, o)
+	l.Keygen()
+	return l
+}
+
+// ClusterOf is ClusterYAML, read.
+func ClusterOf(t testing.TB, o Options) *config.Cluster {
+	t.Helper()
 	cluster, err := config.ParseCluster("cluster.yaml", ClusterYAML(o))
 	if err != nil {
 		t.Fatalf("test cluster: %v", err)
 	}
-	return begin(t, cluster, cmp.Or(uint64(o.Rules), fsm.Version))
+	return cluster
+}
+
+// LeafAt is a leaf by its index, for who asks for a function.
+func (l *Ledger) LeafAt(i uint64) ([]byte, error) { return l.Leaves[i], nil }
+
+// Restored is a copy of the state, made of its bytes.
+func (l *Ledger) Restored() *fsm.State {
+	l.T.Helper()
+	snap, err := l.State.Snapshot()
+	if err != nil {
+		l.T.Fatal(err)
+	}
+	s, err := fsm.Restore(l.Cluster, snap, l.LeafAt)
+	if err != nil {
+		l.T.Fatal(err)
+	}
+	return s
 }
 
 // NewCluster is New for a cluster whose keys are those of Signer.
@@ -82,7 +113,7 @@ func Continue(t testing.TB, cluster *config.Cluster, leaves [][]byte) *Ledger {
 	}
 	l.NowMS = uint64(l.State.LedgerTime())
 	if l.State.Proofs() {
-		all, err := samples.Logged(t.Context(), cluster, func(i uint64) ([]byte, error) { return leaves[i], nil })
+		all, err := samples.Logged(t.Context(), cluster, l.LeafAt)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -120,7 +151,7 @@ func (l *Ledger) restored() {
 		if i == middle {
 			snap, err := folded.Snapshot()
 			if err == nil {
-				restored, err = fsm.Restore(l.Cluster, snap, func(i uint64) ([]byte, error) { return l.Leaves[i], nil })
+				restored, err = fsm.Restore(l.Cluster, snap, l.LeafAt)
 			}
 			if err != nil {
 				l.T.Errorf("restore the state of %d leaves: %v", i, err)
@@ -191,13 +222,19 @@ func (l *Ledger) CutRecord() *record.Cut {
 	l.T.Helper()
 	c := &record.Cut{Previous: l.State.LastCut()}
 	for _, v := range l.State.Verifiers()[:l.State.Cluster().Q()] {
-		claim, err := record.SignClaim(l.State.Origin(), Signer(v), c.Previous, l.NowMS)
-		if err != nil {
-			l.T.Fatal(err)
-		}
-		c.Claims = append(c.Claims, claim)
+		c.Claims = append(c.Claims, l.Claim(v, l.NowMS))
 	}
 	return c
+}
+
+// Claim is what a node says the time is, for the next CUT.
+func (l *Ledger) Claim(path string, ms uint64) record.Claim {
+	l.T.Helper()
+	claim, err := record.SignClaim(l.State.Origin(), Signer(path), l.State.LastCut(), ms)
+	if err != nil {
+		l.T.Fatal(err)
+	}
+	return claim
 }
 
 // Cut turns the clock by ms milliseconds and posts a CUT.
@@ -211,22 +248,29 @@ func (l *Ledger) Cut(ms uint64) uint64 {
 // verifiers, or the first q.
 func (l *Ledger) Note(size uint64, by ...string) []byte {
 	l.T.Helper()
+	cp := l.CheckpointAt(size)
+	var lines []note.Line
+	for _, v := range l.quorum(by) {
+		lines = append(lines, Cosign(v, cp, l.NowMS/1000))
+	}
+	return note.Format(cp, lines)
+}
+
+// CheckpointAt is that of the first size leaves.
+func (l *Ledger) CheckpointAt(size uint64) note.Checkpoint {
+	l.T.Helper()
 	root, err := merkle.Root(size, &l.Tree)
 	if err != nil {
 		l.T.Fatal(err)
 	}
-	if by == nil {
-		by = l.Verifiers[:l.Cluster.Q()]
-	}
-	cp := note.Checkpoint{Origin: l.State.Origin(), Size: size, Root: root}
-	var lines []note.Line
-	for _, v := range by {
-		_, id, _ := record.SplitPath(v)
-		k := CosignKey(v)
-		c := note.NewCosigner(cp.Origin, id, k.Public().(ed25519.PublicKey))
-		lines = append(lines, note.Cosign(c, k, cp, l.NowMS/1000))
-	}
-	return note.Format(cp, lines)
+	return note.Checkpoint{Origin: l.State.Origin(), Size: size, Root: root}
+}
+
+// Cosign is a verifier's line under any checkpoint, at a time in Unix seconds.
+func Cosign(verifier string, cp note.Checkpoint, at uint64) note.Line {
+	_, id, _ := record.SplitPath(verifier)
+	k := CosignKey(verifier)
+	return note.Cosign(note.NewCosigner(cp.Origin, id, k.Public().(ed25519.PublicKey)), k, cp, at)
 }
 
 // Digest is a made-up digest that differs with every part.
@@ -251,6 +295,19 @@ func (l *Ledger) QueryRecord() *record.Query {
 		Batch: l.State.LastBatch(), Tally: l.State.LastTally(),
 	}
 	binary.BigEndian.PutUint64(q.Nonce[:], l.nonce)
+	return q
+}
+
+// ByName makes a question one about these patients, in place of a cohort.
+func (l *Ledger) ByName(q *record.Query, patients ...string) *record.Query {
+	q.Cohort, q.Pseudonyms = "", l.pseudonyms(patients)
+	q.CohortHash = record.CohortDigest(q.Pseudonyms)
+	return q
+}
+
+// Asking makes a question one for another statistic of RR; cells are those of a profile.
+func Asking(q *record.Query, s stat.Statistic, cells uint32) *record.Query {
+	q.Statistic, q.Params = string(s), stat.Question{Statistic: s, Signal: stat.RR, Cells: cells}.Params()
 	return q
 }
 

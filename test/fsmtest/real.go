@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 
 	"statnet/chain/fsm"
-	"statnet/chain/keys"
 	"statnet/chain/record"
 	"statnet/crypto/he"
 )
@@ -22,10 +21,7 @@ type Real struct {
 // NewReal makes the next collective key.
 func NewReal(l *Ledger) *Real {
 	l.T.Helper()
-	hctx, err := he.New(he.Std4096())
-	if err != nil {
-		l.T.Fatal(err)
-	}
+	hctx := NewHE(l.T)
 	generation, _ := l.State.NextKeyGeneration()
 	r := &Real{Ledger: l, Key: NewKey(l.T, hctx, l.Cluster, generation), HE: hctx, Blobs: map[record.Hash][]byte{}}
 	l.Reveal(r.Key, func(sub *he.PublicSubKey, rec *record.KeyGen) {
@@ -34,14 +30,6 @@ func NewReal(l *Ledger) *Real {
 	})
 	l.Confirm()
 	return r
-}
-
-func must[T any](l *Ledger, v T, err error) T {
-	l.T.Helper()
-	if err != nil {
-		l.T.Fatal(err)
-	}
-	return v
 }
 
 // Put keeps a blob.
@@ -64,11 +52,10 @@ func (r *Real) proof(parts ...any) (digest record.Hash, size uint64) {
 // that a receipt needs. values are what a gateway encrypts; nil: it is silent.
 func (r *Real) Play(id record.Hash, to *he.QuerierPublicKey, values func(gateway string) []uint16) (size uint64) {
 	r.T.Helper()
-	enc, err := r.HE.NewEncryptor(r.Key.Public, 0)
-	must(r.Ledger, enc, err)
-	defer enc.Close()
 	sum, err := r.HE.NewSum(r.Key.Public.Generation(), fsm.K)
-	must(r.Ledger, sum, err)
+	if err != nil {
+		r.T.Fatal(err)
+	}
 	answers := map[string]*record.Answer{}
 	var cts [][]byte
 	for _, g := range r.Query(id).Asked {
@@ -76,10 +63,10 @@ func (r *Real) Play(id record.Hash, to *he.QuerierPublicKey, values func(gateway
 		if v == nil {
 			continue
 		}
-		ct, secret, err := enc.Encrypt(v)
-		must(r.Ledger, ct, err)
-		secret.Destroy()
-		must(r.Ledger, sum, sum.Add(ct))
+		ct := Encrypted(r.T, r.HE, r.Key.Public, v...)
+		if err := sum.Add(ct); err != nil {
+			r.T.Fatal(err)
+		}
 		cts = append(cts, ct.Bytes())
 		a := r.AnswerRecord(id, g)
 		a.Parts[0].Ciphertext = r.Put(ct.Bytes())
@@ -90,25 +77,14 @@ func (r *Real) Play(id record.Hash, to *he.QuerierPublicKey, values func(gateway
 	c0, c1 := sum.Hashes()
 	list := r.Tally(id, answers, c0, c1)
 	r.Put(list)
-	q := r.Query(id)
-	must(r.Ledger, q, q.Take(list))
+	q := r.Taken(id, list)
 	var shares []record.EndShare
 	for i := range r.Cluster.Opening.Threshold {
-		share := record.EndShare{Server: byte(i + 1), Share: r.Put(r.share(q, i, to, cts))}
+		share := record.EndShare{Server: byte(i + 1), Share: r.Put(r.Key.Share(r.T, i+1, q, to, nil, cts...).Data)}
 		share.Proof, _ = r.proof("share", i)
 		shares = append(shares, share)
 	}
 	return r.End(id, shares...)
-}
-
-func (r *Real) share(q *fsm.Query, server int, to *he.QuerierPublicKey, cts [][]byte) []byte {
-	opener, err := r.HE.NewOpener(r.Key.Keys[server], Admit{}, &he.MemoryLog{}, nil)
-	must(r.Ledger, opener, err)
-	share, err := opener.Share(context.Background(), keys.OpeningOf(q), to, func() (next []byte, err error) {
-		next, cts = cts[0], cts[1:]
-		return next, nil
-	})
-	return must(r.Ledger, share, err).Data
 }
 
 // Admit lets an Opener open anything: gates are the servers' business.
@@ -120,9 +96,8 @@ func (Admit) Admit(context.Context, he.Opening, he.Digest) error { return nil }
 // Tally has a quorum accept answers and their sum, and returns their list.
 func (l *Ledger) Tally(id record.Hash, answers map[string]*record.Answer, c0, c1 record.Hash) []byte {
 	l.T.Helper()
-	q, list := l.Query(id), l.RepliesOf(id, answers)
-	must(l, q, q.Take(list))
-	b := l.tallyBody(q, list)
+	list := l.RepliesOf(id, answers)
+	b := l.tallyBody(l.Taken(id, list), list)
 	b.C0, b.C1 = c0, c1
 	l.Must(l.Verifiers[0], l.TallyOf(b))
 	l.Cut(20)

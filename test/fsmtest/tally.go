@@ -42,14 +42,21 @@ func (l *Ledger) RepliesOf(id record.Hash, answers map[string]*record.Answer) []
 	return list
 }
 
-// Settle has honest verifiers decide about a list: it posts a TALLY, or the END that says
-// why there is none.
-func (l *Ledger) Settle(id record.Hash, list []byte) {
+// Taken is a question that has taken a list of answers.
+func (l *Ledger) Taken(id record.Hash, list []byte) *fsm.Query {
 	l.T.Helper()
 	q := l.Query(id)
 	if err := q.Take(list); err != nil {
 		l.T.Fatal(err)
 	}
+	return q
+}
+
+// Settle has honest verifiers decide about a list: it posts a TALLY, or the END that says
+// why there is none.
+func (l *Ledger) Settle(id record.Hash, list []byte) {
+	l.T.Helper()
+	q := l.Taken(id, list)
 	b := record.EndBody{QueryID: id, List: sha256.Sum256(list)}
 	if b.Outcome = q.OutcomeNow(); !b.Outcome.Opened() || q.Course() {
 		l.Must(l.Verifiers[0], l.EndOf(b))

@@ -1,7 +1,6 @@
 package fsmtest_test
 
 import (
-	"context"
 	"crypto/sha256"
 	"errors"
 	"log/slog"
@@ -12,6 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 	"statnet/wire"
 )
 
@@ -26,10 +26,8 @@ func TestARealReaderFollows(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	done := make(chan error, 1)
-	go func() { done <- f.Run(ctx) }()
-	defer func() { cancel(); <-done }()
+	defer testkit.Run(t, f.Run)()
+	ctx := testkit.Within(t, testkit.Patience)
 
 	query := l.Seal("querier/dr-a", l.QueryRecord())
 	e, err := record.Decode(query)

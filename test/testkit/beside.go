@@ -3,7 +3,6 @@ package testkit
 import (
 	"context"
 	"log/slog"
-	"net"
 	"strings"
 	"sync"
 	"testing"
@@ -12,6 +11,14 @@ import (
 
 // Patience ends a test that waits in vain. Nobody waits as long for what works, on any machine.
 const Patience = 3 * time.Minute
+
+// Within is a context that ends after d, or with the test. Where that end is only there for a test
+// that waits in vain, d is Patience.
+func Within(t testing.TB, d time.Duration) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), d)
+	t.Cleanup(cancel)
+	return ctx
+}
 
 // Eventually asks until cond holds, for what happens in real time and tells nobody. A question
 // that costs more is asked less often.
@@ -47,17 +54,6 @@ func Run(t testing.TB, run func(context.Context) error) (stop func()) {
 	})
 	t.Cleanup(stop)
 	return stop
-}
-
-// Listen takes a port of this machine until the test ends, or somebody closes it.
-func Listen(t testing.TB) net.Listener {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = l.Close() })
-	return l
 }
 
 // Log is text that a test reads while others write it. The zero value is empty.

@@ -31,6 +31,22 @@ func Write[T ~string | ~[]byte](t testing.TB, path string, data T) string {
 	return path
 }
 
+// Edit changes a file.
+func Edit(t testing.TB, path string, change func([]byte) []byte) {
+	t.Helper()
+	Write(t, path, change(Read(t, path)))
+}
+
+// Copy copies a folder into a new one of the test.
+func Copy(t testing.TB, from string) string {
+	t.Helper()
+	to := filepath.Join(t.TempDir(), filepath.Base(from))
+	if err := os.CopyFS(to, os.DirFS(from)); err != nil {
+		t.Fatal(err)
+	}
+	return to
+}
+
 // Golden compares got with a file, which go test -update writes.
 func Golden[T ~string | ~[]byte](t testing.TB, path string, got T) {
 	t.Helper()

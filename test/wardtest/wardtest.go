@@ -26,6 +26,19 @@ func Write(t testing.TB, spec provision.Spec) *provision.Written {
 	return w
 }
 
+// Addresses are ports of the test for nodes that listen by themselves.
+func Addresses(t testing.TB, servers, verifiers int) *provision.Addresses {
+	t.Helper()
+	a := &provision.Addresses{}
+	for range servers {
+		a.Servers = append(a.Servers, testkit.Address(t))
+	}
+	for range verifiers {
+		a.Verifiers, a.Raft = append(a.Verifiers, testkit.Address(t)), append(a.Raft, testkit.Address(t))
+	}
+	return a
+}
+
 // Ward is a cluster of one server and one verifier whose ports belong to the test. Nobody
 // answers there until the test serves them.
 type Ward struct {

@@ -1,0 +1,26 @@
+package fsmtest
+
+import (
+	"os"
+	"testing"
+
+	"statnet/crypto/zk"
+)
+
+// InsecureKeys names complete test keys of the proofs, in $STATNET_ZK_CACHE. Without that the
+// test is skipped, except in CI.
+func InsecureKeys(t testing.TB) (dir string, manifest [32]byte) {
+	t.Helper()
+	dir = os.Getenv("STATNET_ZK_CACHE")
+	if dir == "" {
+		if os.Getenv("CI") == "true" {
+			t.Fatal("STATNET_ZK_CACHE is not set")
+		}
+		t.Skip("STATNET_ZK_CACHE is not set: no keys for proofs")
+	}
+	manifest, err := zk.Insecure(dir, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir, manifest
+}

@@ -1,0 +1,57 @@
+package testkit
+
+import (
+	"context"
+	"net"
+	"sync"
+	"testing"
+)
+
+// Listen takes a port of this machine until the test ends. It stays the test's when the listener is
+// closed: connections are refused, and a node may listen there again, in any process, but the kernel
+// gives it to no other listener and to no outgoing connection. Test ledgers share one GENESIS and have
+// no TLS: if another cluster got the port of a stopped node, its old peers would vote and write there.
+func Listen(t testing.TB) net.Listener {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = l.Close() })
+
+	// An open connection holds the port. Its accepted end is closed first, so that TIME_WAIT holds
+	// it further, while earlier cleanups stop those who still dial it.
+	dialed, err := new(net.Dialer).DialContext(context.Background(), "tcp", l.Addr().String()) // t.Context ends before cleanups
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = dialed.Close() })
+	accepted, err := l.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = accepted.Close() })
+	return l
+}
+
+// Address is a port as of Listen, for a node that listens by itself.
+func Address(t testing.TB) string {
+	t.Helper()
+	l := Listen(t)
+	if err := l.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return l.Addr().String()
+}
+
+// Accept gives every connection of l to a call of handle, and closes it after that. The end of the
+// test closes l and waits for the calls.
+func Accept(t testing.TB, l net.Listener, handle func(net.Conn)) {
+	var work sync.WaitGroup
+	t.Cleanup(func() { _ = l.Close(); work.Wait() })
+	work.Go(func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			work.Go(func() { handle(conn); _ = conn.Close() })
+		}
+	})
+}
