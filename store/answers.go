@@ -31,33 +31,29 @@ var ErrNoAnswer = errors.New("no answer is stored for this question")
 // ErrBudget, storing nothing, if one patient's budget of the day does not
 // suffice.
 func (s *Store) SaveAnswer(id [32]byte, a Answer) error {
-	body, err := encodeAnswer(a)
+	body, err := encodeAnswer(a, questionOpen)
 	if err != nil {
 		return fmt.Errorf("save answer %x: %w", id[:4], err)
 	}
 	err = s.write(need{forAnswers, int64(len(body))}, func(tx *bolt.Tx) error {
-		rows := tx.Bucket(bucketAnswers)
-		if old := rows.Get(id[:]); old != nil {
-			stored, err := s.open(bucketAnswers, id[:], old)
-			if err != nil {
-				return err
-			}
-			if !bytes.Equal(stored, body) {
-				return ErrConflict
-			}
-			return nil
+		rows := s.table(tx, kindAnswers)
+		switch stored, err := rows.get(id[:]); {
+		case err != nil || bytes.Equal(stored, body):
+			return err
+		case stored != nil:
+			return ErrConflict
 		}
 		for _, sp := range a.Spent {
 			if err := s.spend(tx, sp); err != nil {
 				return err
 			}
 		}
-		return rows.Put(id[:], addChecksum(bucketAnswers, "", id[:], body))
+		return rows.put(id[:], body)
 	})
 	return wrap(err, "save answer %x", id[:4])
 }
 
-func encodeAnswer(a Answer) ([]byte, error) {
+func encodeAnswer(a Answer, question byte) ([]byte, error) {
 	if len(a.Parts) > maxAnswerParts || len(a.Leaf) > maxLeaf {
 		return nil, fmt.Errorf("%d parts, record of %d bytes: %w", len(a.Parts), len(a.Leaf), ErrBatch)
 	}
@@ -73,7 +69,7 @@ func encodeAnswer(a Answer) ([]byte, error) {
 			return nil, fmt.Errorf("budget of a patient id of %d bytes on day %d: %w", len(sp.Patient), sp.Day, ErrBatch)
 		}
 	}
-	body := bytes.NewBuffer([]byte{questionOpen})
+	body := bytes.NewBuffer([]byte{question})
 	body.Grow(size + len(a.Leaf) + answerRest) // ciphertexts are copied once
 	err := cbor.MarshalToBuffer(a, body)
 	return body.Bytes(), err
@@ -101,52 +97,45 @@ func budgetKey(patient string, day int64) []byte {
 }
 
 func (s *Store) spent(tx *bolt.Tx, patient string, day int64) (uint64, error) {
-	key := budgetKey(patient, day)
-	row := tx.Bucket(bucketBudget).Get(key)
-	if row == nil {
-		return 0, nil
-	}
-	body, err := s.open(bucketBudget, key, row)
-	if err != nil {
+	body, err := s.table(tx, kindBudget).get(budgetKey(patient, day))
+	if body == nil {
 		return 0, err
-	}
-	if len(body) != 8 {
-		return 0, fmt.Errorf("read store %s: budget row has %d bytes: %w", s.path, len(body), ErrDamaged)
 	}
 	return binary.BigEndian.Uint64(body), nil
 }
 
 func (s *Store) setSpent(tx *bolt.Tx, patient string, day int64, v uint64) error {
-	key := budgetKey(patient, day)
-	return tx.Bucket(bucketBudget).Put(key, addChecksum(bucketBudget, "", key, binary.BigEndian.AppendUint64(nil, v)))
+	return s.table(tx, kindBudget).put(budgetKey(patient, day), binary.BigEndian.AppendUint64(nil, v))
 }
 
 // Answer returns the stored answer to the question; ok is false if there is
 // none. A retry sends it unchanged.
 func (s *Store) Answer(id [32]byte) (a Answer, ok bool, err error) {
 	err = s.view(func(tx *bolt.Tx) error {
-		var body []byte
-		if a, body, err = s.readAnswer(tx, id); err != nil {
-			return err
-		}
-		ok = body != nil
-		return nil
+		a, _, ok, err = s.answer(tx, id[:])
+		return err
 	})
 	return a, ok, wrap(err, "read answer %x", id[:4])
 }
 
-func (s *Store) readAnswer(tx *bolt.Tx, id [32]byte) (a Answer, body []byte, err error) {
-	row := tx.Bucket(bucketAnswers).Get(id[:])
-	if row == nil {
-		return Answer{}, nil, nil
-	}
-	if body, err = s.open(bucketAnswers, id[:], row); err != nil {
-		return Answer{}, nil, err
+// answer reads an answer, and what has become of its question.
+func (s *Store) answer(tx *bolt.Tx, id []byte) (a Answer, question byte, ok bool, err error) {
+	body, err := s.table(tx, kindAnswers).get(id)
+	if body == nil {
+		return a, 0, false, err
 	}
 	if err := cbor.Unmarshal(body[1:], &a); err != nil {
-		return Answer{}, nil, fmt.Errorf("decode: %w: %w", ErrDamaged, err)
+		return Answer{}, 0, false, fmt.Errorf("decode: %w: %w", ErrDamaged, err)
 	}
-	return a, body, nil
+	return a, body[0], true, nil
+}
+
+func (s *Store) putAnswer(tx *bolt.Tx, id []byte, a Answer, question byte) error {
+	body, err := encodeAnswer(a, question)
+	if err != nil {
+		return err
+	}
+	return s.table(tx, kindAnswers).put(id, body)
 }
 
 // The first byte of an answer's row says what has become of its question.
@@ -160,12 +149,11 @@ const (
 // been called.
 func (s *Store) OpenQuestions() (ids [][32]byte, err error) {
 	err = s.view(func(tx *bolt.Tx) error {
-		return tx.Bucket(bucketAnswers).ForEach(func(id, row []byte) error {
-			body, err := s.open(bucketAnswers, id, row)
-			if err == nil && body[0] == questionOpen {
+		return s.table(tx, kindAnswers).each(nil, nil, func(id, body []byte) error {
+			if body[0] == questionOpen {
 				ids = append(ids, [32]byte(id))
 			}
-			return err
+			return nil
 		})
 	})
 	return ids, wrap(err, "list answers")
@@ -178,26 +166,17 @@ func (s *Store) OpenQuestions() (ids [][32]byte, err error) {
 // time. Only the first call for a question has an effect.
 func (s *Store) CloseQuestion(id [32]byte, opened bool) error {
 	err := s.update(func(tx *bolt.Tx) error {
-		a, body, err := s.readAnswer(tx, id)
-		switch {
-		case err != nil:
-			return err
-		case body == nil:
-			return ErrNoAnswer
-		case body[0] != questionOpen:
-			return nil
-		}
+		a, question, ok, err := s.answer(tx, id[:])
 		a.Parts = nil
-		kept, err := encodeAnswer(a)
-		if err != nil {
+		switch {
+		case err != nil || question != questionOpen:
 			return err
+		case !ok:
+			return ErrNoAnswer
+		case opened:
+			return s.putAnswer(tx, id[:], a, closedOpened)
 		}
-		kept[0] = closedOpened
-		if !opened {
-			kept[0] = closedUnopened
-			err = s.refund(tx, a.Spent)
-		}
-		return errors.Join(err, tx.Bucket(bucketAnswers).Put(id[:], addChecksum(bucketAnswers, "", id[:], kept)))
+		return errors.Join(s.refund(tx, a.Spent), s.putAnswer(tx, id[:], a, closedUnopened))
 	})
 	return wrap(err, "close question %x", id[:4])
 }

@@ -3,7 +3,6 @@ package store_test
 import (
 	"bytes"
 	"errors"
-	"path/filepath"
 	"reflect"
 	"testing"
 
@@ -20,7 +19,7 @@ func sampleAnswer() store.Answer {
 	}
 }
 
-func spent(t *testing.T, s *store.Store, patient string) uint64 {
+func spent(t *testing.T, s *file, patient string) uint64 {
 	t.Helper()
 	n, err := s.Spent(patient, day)
 	if err != nil {
@@ -30,8 +29,7 @@ func spent(t *testing.T, s *store.Store, patient string) uint64 {
 }
 
 func TestAnswersAreStoredOnce(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "beats.db")
-	s := openAt(t, path)
+	s := open(t)
 	id, want := [32]byte{0xaa}, sampleAnswer()
 	if _, ok, err := s.Answer(id); ok || err != nil {
 		t.Errorf("answer before it is saved = %v, %v, want none", ok, err)
@@ -46,10 +44,7 @@ func TestAnswersAreStoredOnce(t *testing.T) {
 	if err := s.SaveAnswer(id, other); !errors.Is(err, store.ErrConflict) {
 		t.Errorf("another answer to the same question: %v, want ErrConflict", err)
 	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	s = openAt(t, path)
+	s.restart(t)
 	got, ok, err := s.Answer(id)
 	if err != nil || !ok || !reflect.DeepEqual(got, want) {
 		t.Errorf("stored answer differs (ok %v, %v)", ok, err)

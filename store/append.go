@@ -101,7 +101,7 @@ func (d PatientBatch) validate() error {
 }
 
 func (p patient) append(d PatientBatch, rep *Report) error {
-	closed, err := p.getNumber(keyClosed)
+	closed, err := p.number(kindClosed)
 	if err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func (p patient) append(d PatientBatch, rep *Report) error {
 		return err
 	}
 	if d.State != nil {
-		if err := p.set(keyState, slices.Clone(d.State)); err != nil {
+		if err := p.setValue(kindState, slices.Clone(d.State)); err != nil {
 			return err
 		}
 	}
@@ -130,16 +130,16 @@ func (p patient) append(d PatientBatch, rep *Report) error {
 }
 
 func (p patient) appendBeats(beats []ecg.Beat, closed int64, rep *Report) error {
-	rows := p.b.Bucket(kindBeats)
+	rows := p.table(kindBeats)
 	for _, b := range beats {
 		key := timeKey(b.At)
 		switch {
-		case rows.Get(key) != nil: // first, so that a repeated batch is not late
+		case rows.has(key): // first, so that a repeated batch is not late
 			rep.Duplicate++
 		case b.At/epochUs < closed:
 			rep.Late++
 		default:
-			if err := p.put(kindBeats, key, encodeBeat(b)); err != nil {
+			if err := rows.put(key, encodeBeat(b)); err != nil {
 				return err
 			}
 			rep.Stored++
@@ -149,14 +149,12 @@ func (p patient) appendBeats(beats []ecg.Beat, closed int64, rep *Report) error 
 }
 
 func (p patient) appendGaps(gaps []Gap) error {
-	rows := p.b.Bucket(kindGaps)
+	rows := p.table(kindGaps)
 	for _, g := range gaps {
-		key := append(timeKey(g.From), timeKey(g.To)...)
-		if rows.Get(key) != nil {
-			continue
-		}
-		if err := p.put(kindGaps, key, []byte(g.Cause)); err != nil {
-			return err
+		if key := append(timeKey(g.From), timeKey(g.To)...); !rows.has(key) {
+			if err := rows.put(key, []byte(g.Cause)); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -184,7 +182,7 @@ func (p patient) observe(seg Segment) error {
 		if before != nil && before.To == part.From {
 			part.From = before.From
 		}
-		if err := p.put(kindSegments, timeKey(part.From), timeKey(part.To)); err != nil {
+		if err := p.table(kindSegments).put(timeKey(part.From), timeKey(part.To)); err != nil {
 			return err
 		}
 	}
@@ -194,21 +192,16 @@ func (p patient) observe(seg Segment) error {
 // around returns the last segment that begins at or before at, and the first
 // that begins after it.
 func (p patient) around(at int64) (before, next *Segment, err error) {
-	rows := p.b.Bucket(kindSegments)
-	if next, err = p.segment(rows.Cursor().Seek(timeKey(at + 1))); err != nil {
+	if next, err = segment(p.table(kindSegments).first(at + 1)); err != nil {
 		return nil, nil, err
 	}
-	before, err = p.segment(last(rows, at+1))
+	before, err = segment(p.table(kindSegments).last(at + 1))
 	return before, next, err
 }
 
-// segment reads a row of the segments bucket; nil for no row.
-func (p patient) segment(key, row []byte) (*Segment, error) {
-	if key == nil {
-		return nil, nil
-	}
-	body, err := p.sized(kindSegments, key, row, 8)
-	if err != nil {
+// segment decodes what was read of the segments; nil for no row.
+func segment(key, body []byte, err error) (*Segment, error) {
+	if body == nil {
 		return nil, err
 	}
 	return &Segment{keyTime(key), keyTime(body)}, nil

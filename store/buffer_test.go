@@ -1,7 +1,6 @@
 package store_test
 
 import (
-	"context"
 	"errors"
 	"slices"
 	"sync"
@@ -11,6 +10,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/store"
+	"statnet/test/testkit"
 )
 
 // card records what is flushed, and fails when told to.
@@ -44,9 +44,7 @@ func TestOneFlushAMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &card{}
 		b := store.NewBuffer(d, time.Minute)
-		ctx, cancel := context.WithCancel(t.Context())
-		done := make(chan error, 1)
-		go func() { done <- b.Run(ctx) }()
+		stop := testkit.Go(t, b.Run)
 		for i := range int64(120) { // one beat a second for two minutes, half a second off the flush
 			time.Sleep(500 * time.Millisecond) // fake clock
 			if err := b.Add(beatAt(start + i*second)); err != nil {
@@ -69,8 +67,7 @@ func TestOneFlushAMinute(t *testing.T) {
 		if err := b.Add(beatAt(start + 200*second)); err != nil {
 			t.Fatal(err)
 		}
-		cancel()
-		if err := <-done; err != nil {
+		if err := stop(); err != nil {
 			t.Errorf("Run after cancelling = %v, want nil", err)
 		}
 		if got := d.flushes(); got != 3 {
@@ -133,7 +130,7 @@ func TestFullBufferFlushesFirst(t *testing.T) {
 
 func TestBufferIntoAStore(t *testing.T) {
 	s := open(t)
-	b := store.NewBuffer(s, time.Minute)
+	b := store.NewBuffer(s.Store, time.Minute)
 	var wg sync.WaitGroup
 	for g := range int64(4) {
 		wg.Go(func() {

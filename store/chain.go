@@ -161,7 +161,7 @@ func (p patient) run(k int64, after Chain) (*epochRun, error) {
 func (s *Store) NextEpoch(id string, from int64) (k int64, ok bool, err error) {
 	err = s.of(id, func(p patient) error {
 		k = max(from, 0)
-		c := p.b.Bucket(kindSums).Cursor()
+		c := p.table(kindSums).b.Cursor()
 		for key, _ := c.Seek(timeKey(k)); key != nil && !ok; key, _ = c.Next() {
 			if k = keyTime(key); p.worn(k) {
 				ok = true
@@ -202,11 +202,11 @@ func (s *Store) Epoch(id string, k int64, after Chain) (e Epoch, ok bool, err er
 }
 
 func (p patient) epoch(k int64, after Chain) (Epoch, bool, error) {
-	row := p.b.Bucket(kindSums).Get(timeKey(k))
-	if row == nil {
-		return Epoch{}, false, nil
+	body, err := p.table(kindSums).get(timeKey(k))
+	if body == nil {
+		return Epoch{}, false, err
 	}
-	end, err := p.sumsRow(timeKey(k), row)
+	end, err := p.sums(timeKey(k), body)
 	if err != nil {
 		return Epoch{}, false, err
 	}

@@ -3,7 +3,6 @@ package store_test
 import (
 	"errors"
 	"math/rand/v2"
-	"path/filepath"
 	"slices"
 	"testing"
 
@@ -16,7 +15,7 @@ import (
 
 // walk reads every epoch of the patient as a prover does, each behind the one
 // before.
-func walk(t *testing.T, s *store.Store) (out []store.Epoch) {
+func walk(t *testing.T, s *file) (out []store.Epoch) {
 	t.Helper()
 	var after store.Chain
 	for k := int64(0); ; k++ {
@@ -211,17 +210,14 @@ func TestLateSegmentsAreNotObserved(t *testing.T) {
 // TestBeatsAndSumsMustAgree: rows that were exchanged behind the store's back
 // are damage, not another answer.
 func TestBeatsAndSumsMustAgree(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "beats.db")
-	s := openAt(t, path)
+	s := open(t)
 	add(t, s, store.PatientBatch{Beats: train(start+second, 800, 800)})
 	closeTo(t, s, epoch0+1)
-	s.Close()
-	edit(t, path, func(tx *bolt.Tx) error {
-		b := tx.Bucket([]byte("patients")).Bucket([]byte(patient)).Bucket([]byte("beats"))
+	s.restart(t, func(tx *bolt.Tx) error {
+		b := bucketOf(tx, patient).Bucket([]byte("beats"))
 		k, _ := b.Cursor().Last()
 		return b.Delete(slices.Clone(k))
 	})
-	s = openAt(t, path)
 	if _, _, err := s.Epoch(patient, epoch0, store.Chain{}); !errors.Is(err, store.ErrDamaged) {
 		t.Errorf("Epoch = %v, want ErrDamaged", err)
 	}

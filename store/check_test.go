@@ -3,12 +3,11 @@ package store
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	bolt "go.etcd.io/bbolt"
 )
 
-// Check reads every page and every row, and reports all damage that it finds.
+// Check reads every page and every row, and reports the first damage of each kind.
 func (s *Store) Check() error {
 	return s.view(func(tx *bolt.Tx) error {
 		var errs []error
@@ -18,28 +17,21 @@ func (s *Store) Check() error {
 		if errs != nil {
 			return errors.Join(errs...) // the rows of broken pages are not worth reading
 		}
-		rows := func(b *bolt.Bucket, open func(key, row []byte) ([]byte, error)) {
-			_ = b.ForEach(func(key, row []byte) error {
-				_, err := open(key, row)
-				errs = append(errs, err)
-				return nil
-			})
+		rows := func(t table) {
+			errs = append(errs, t.each(nil, nil, func(_, _ []byte) error { return nil }))
 		}
 		_ = tx.Bucket(bucketPatients).ForEachBucket(func(id []byte) error {
 			p := s.patient(tx, string(id))
-			for _, kind := range slices.Concat(rowKinds, [][]byte{kindHours, kindRhythm, kindNotes, kindStrips}) {
-				if b := p.b.Bucket(kind); b != nil {
-					rows(b, func(key, row []byte) ([]byte, error) { return p.open(kind, key, row) })
-				}
+			for _, k := range append([]kind{kindHours, kindRhythm, kindNotes, kindStrips}, enrolled...) {
+				rows(p.table(k))
 			}
-			for _, key := range [][]byte{keyState, keyClosed} {
-				_, err := p.get(key)
-				errs = append(errs, err)
-			}
+			_, state := p.value(kindState)
+			_, closed := p.value(kindClosed)
+			errs = append(errs, state, closed)
 			return nil
 		})
-		for _, kind := range [][]byte{bucketAnswers, bucketBudget, bucketSamples} {
-			rows(tx.Bucket(kind), func(key, row []byte) ([]byte, error) { return s.open(kind, key, row) })
+		for _, k := range []kind{kindAnswers, kindBudget, kindSamples} {
+			rows(s.table(tx, k))
 		}
 		return errors.Join(errs...)
 	})

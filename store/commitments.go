@@ -1,7 +1,6 @@
 package store
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/fxamacker/cbor/v2"
@@ -58,9 +57,9 @@ func (s *Store) newest(id string, k int64, wanted func(Sample) bool) (c Commitme
 		if p.b == nil {
 			return nil // of whom nothing has come yet
 		}
-		rows := p.b.Bucket(kindCommits)
-		for key, row := last(rows, k); key != nil; key, row = last(rows, c.Epoch) {
-			if c, err = p.readCommitment(key, row); err != nil {
+		for ; ; k = c.Epoch {
+			found := false
+			if c, found, err = p.decodeCommitment(p.table(kindCommits).last(k)); !found {
 				return err
 			}
 			sm, named, err := s.sample(tx, c.Epoch)
@@ -72,7 +71,6 @@ func (s *Store) newest(id string, k int64, wanted func(Sample) bool) (c Commitme
 				return nil
 			}
 		}
-		return nil
 	})
 	if !ok {
 		c = Commitment{}
@@ -81,33 +79,19 @@ func (s *Store) newest(id string, k int64, wanted func(Sample) bool) (c Commitme
 }
 
 func (p patient) commitment(k int64) (Commitment, bool, error) {
-	key := timeKey(k)
-	row := p.b.Bucket(kindCommits).Get(key)
-	if row == nil {
-		return Commitment{}, false, nil
-	}
-	c, err := p.readCommitment(key, row)
-	return c, err == nil, err
+	body, err := p.table(kindCommits).get(timeKey(k))
+	return p.decodeCommitment(timeKey(k), body, err)
 }
 
-func (p patient) readCommitment(key, row []byte) (Commitment, error) {
-	body, err := p.open(kindCommits, key, row)
-	if err != nil {
-		return Commitment{}, err
+// decodeCommitment decodes what was read of the commitments; ok is false for no row.
+func (p patient) decodeCommitment(key, body []byte, unread error) (c Commitment, ok bool, err error) {
+	if body == nil {
+		return c, false, unread
 	}
-	var c Commitment
 	if err := cbor.Unmarshal(body, &c); err != nil || c.Epoch != keyTime(key) {
-		return Commitment{}, p.damaged(kindCommits, key, "")
+		return Commitment{}, false, p.table(kindCommits).damaged(key, "")
 	}
-	return c, nil
-}
-
-func (p patient) putCommitment(c Commitment) error {
-	body, err := cbor.Marshal(c)
-	if err != nil {
-		return fmt.Errorf("encode commitment: %w", err)
-	}
-	return p.put(kindCommits, timeKey(c.Epoch), body)
+	return c, true, nil
 }
 
 // DropCommitments deletes the patient's commitments through epoch k: the chain on the ledger
@@ -118,7 +102,7 @@ func (s *Store) DropCommitments(id string, through int64) error {
 		if err != nil {
 			return err
 		}
-		return deleteWhile(p.b.Bucket(kindCommits), nil, below(timeKey(through+1)))
+		return p.table(kindCommits).delete(nil, timeKey(through+1))
 	})
 	return wrap(err, "drop commitments through epoch %d", through)
 }
@@ -127,15 +111,12 @@ func (s *Store) DropCommitments(id string, through int64) error {
 // false if there is none.
 func (s *Store) FirstCommitment(id string) (epoch int64, ok bool, err error) {
 	err = s.of(id, func(p patient) error {
-		c := p.b.Bucket(kindCommits).Cursor()
-		for key, row := c.First(); key != nil && !ok; key, row = c.Next() {
-			com, err := p.readCommitment(key, row)
-			if err != nil {
+		for k := int64(0); ; k = epoch + 1 {
+			c, found, err := p.decodeCommitment(p.table(kindCommits).first(k))
+			if epoch, ok = c.Epoch, found; !c.Dead {
 				return err
 			}
-			epoch, ok = com.Epoch, !com.Dead
 		}
-		return nil
 	})
 	return epoch, ok, err
 }

@@ -92,9 +92,7 @@ func TestKilledWhileFlushing(t *testing.T) {
 			t.Errorf("round %d: state = %q, %v, want %d", round, state, err, beats)
 		}
 		checkSums(t, s)
-		if err := s.Close(); err != nil {
-			t.Fatal(err)
-		}
+		s.edit(t)
 	}
 }
 
@@ -133,7 +131,7 @@ func runAndKill(t *testing.T, env, path string, pause time.Duration) (acknowledg
 	return acknowledged
 }
 
-func checkSums(t *testing.T, s *store.Store) {
+func checkSums(t *testing.T, s *file) {
 	t.Helper()
 	closed, err := s.ClosedThrough(patient)
 	if err != nil {

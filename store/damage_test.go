@@ -21,51 +21,27 @@ import (
 	"statnet/test/testkit"
 )
 
-// edit changes a closed store with bbolt itself, as an attacker would.
-func edit(t *testing.T, path string, f func(*bolt.Tx) error) {
-	t.Helper()
-	db, err := bolt.Open(path, 0o600, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer db.Close()
-	if err := db.Update(f); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // oneOfEachRow makes a store with a row of each kind.
-func oneOfEachRow(t *testing.T, path string) {
+func oneOfEachRow(t *testing.T) *file {
 	t.Helper()
-	s := openAt(t, path)
+	s := open(t)
 	add(t, s, store.PatientBatch{Beats: train(start+second, 800, 800), Segments: []store.Segment{{start, start + 5*second}}, State: []byte("x"),
 		Traces: []strip.Trace{{Epoch: epoch0, Strip: []byte("packed")}}})
-	closeTo(t, s, epoch0+2)
-	if err := s.CloseEpochs("p-0002", epoch0+2); err != nil {
+	if err := errors.Join(s.CloseEpochs(patient, epoch0+2), s.CloseEpochs(other, epoch0+2), s.SaveAnswer([32]byte{1}, smallAnswer),
+		s.Commit(epoch0, map[string]store.Commitment{patient: commitment(epoch0, 0)}), s.Check()); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.SaveAnswer([32]byte{1}, store.Answer{Leaf: []byte("leaf"), Spent: []store.Spending{{Patient: patient, Units: 1}}}); err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Commit(epoch0, map[string]store.Commitment{patient: commitment(epoch0, 0)}); err != nil {
-		t.Fatal(err)
-	}
-	if err := errors.Join(s.Check(), s.Close()); err != nil {
-		t.Fatal(err)
-	}
+	return s
 }
 
 // TestTheOthersGoOn: what came of a patient whose rows are damaged is left out, and the rest of
 // the batch stored. Her SAMPLEs are accepted and given up like those of others.
 func TestTheOthersGoOn(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "beats.db")
-	oneOfEachRow(t, path)
-	edit(t, path, func(tx *bolt.Tx) error {
-		p := tx.Bucket([]byte("patients")).Bucket([]byte(patient))
+	s := oneOfEachRow(t)
+	s.restart(t, func(tx *bolt.Tx) error {
+		p := bucketOf(tx, patient)
 		return errors.Join(p.Put([]byte("closed"), []byte("x")), rowsOf(tx, "commits", func(b *bolt.Bucket, _ string, key, _ []byte) error { return b.Put(key, []byte("none")) }))
 	})
-	s := openAt(t, path)
-	defer s.Close()
 	beat := store.PatientBatch{Beats: []ecg.Beat{{At: start + 9*epochUs, RR: 800}}}
 	got, err := s.Append(store.Batch{patient: beat, "p-0002": beat})
 	if want := (store.Report{Stored: 1, Unreadable: []string{patient}}); err != nil || !reflect.DeepEqual(got, want) {
@@ -99,8 +75,7 @@ func saysNoHeartbeat(t *testing.T, path string, err error) {
 
 // TestErrorsNameNoPatient: of whom nothing is known, and of what is not stored.
 func TestErrorsNameNoPatient(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "beats.db")
-	s := openAt(t, path)
+	s := open(t)
 	_, _, epoch := s.NextEpoch(patient, 0)
 	_, window := s.Window(patient, epoch0, epoch0+1)
 	_, segment := s.Append(store.Batch{patient: {Segments: []store.Segment{{start + 812_345, start}}}})
@@ -110,22 +85,17 @@ func TestErrorsNameNoPatient(t *testing.T) {
 			t.Error("no error")
 			continue
 		}
-		saysNoHeartbeat(t, path, err)
+		saysNoHeartbeat(t, s.path, err)
 	}
 }
 
 // TestDamagedFiles: files cut short or overwritten are refused, never a crash.
 func TestDamagedFiles(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "beats.db")
-	s := openAt(t, path)
+	s := open(t)
 	add(t, s, store.PatientBatch{Beats: train(start+second, slices.Repeat([]int32{800}, 5000)...)})
 	closeTo(t, s, epoch0+20)
 	s.Close()
-	whole, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	page := os.Getpagesize()
+	whole, page := testkit.Read(t, s.path), os.Getpagesize()
 	for name, damaged := range map[string][]byte{
 		"cut to one page":   whole[:page],
 		"cut to four pages": whole[:4*page],
@@ -134,9 +104,7 @@ func TestDamagedFiles(t *testing.T) {
 		"data zero":         append(slices.Clone(whole[:2*page]), make([]byte, len(whole)-2*page)...),
 		"data noise":        append(slices.Clone(whole[:2*page]), slices.Repeat([]byte{0xa5}, len(whole)-2*page)...),
 	} {
-		bad := filepath.Join(t.TempDir(), "beats.db")
-		testkit.Write(t, bad, damaged)
-		s, err := store.Open(bad, store.Options{})
+		s, err := store.Open(testkit.Write(t, filepath.Join(t.TempDir(), "gateway.db"), damaged), store.Options{})
 		if err == nil {
 			err = s.Check()
 			s.Close()
@@ -150,22 +118,20 @@ func TestDamagedFiles(t *testing.T) {
 // TestPowerCutWhileWriting: a transaction whose last page was cut short is undone, as
 // nobody heard that it was kept. The store opens with what was there before.
 func TestPowerCutWhileWriting(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "beats.db")
-	s := openAt(t, path)
+	s := open(t)
 	for i := range int64(2) {
 		add(t, s, store.PatientBatch{Beats: train(start+second+i*100*second, 800, 800, 800)})
 	}
 	s.Close()
-	b := testkit.Read(t, path)
+	b := testkit.Read(t, s.path)
 	const txid = 16 + 48 // of a meta page
 	newest := 0
 	if page := os.Getpagesize(); binary.NativeEndian.Uint64(b[page+txid:]) > binary.NativeEndian.Uint64(b[txid:]) {
 		newest = page
 	}
 	clear(b[newest : newest+512])
-	testkit.Write(t, path, b)
-	s = openAt(t, path)
-	defer s.Close()
+	testkit.Write(t, s.path, b)
+	s = openAt(t, s.path)
 	if err := s.Check(); err != nil {
 		t.Error(err)
 	}
@@ -177,13 +143,11 @@ func TestPowerCutWhileWriting(t *testing.T) {
 // TestDamagedStores: files that bbolt can read, but that are no whole store.
 func TestDamagedStores(t *testing.T) {
 	for _, name := range []string{"budget", "patients"} {
-		path := filepath.Join(t.TempDir(), "beats.db")
-		s := openAt(t, path)
+		s := open(t)
 		add(t, s, store.PatientBatch{Beats: train(start+second, 800, 700)})
 		closeTo(t, s, epoch0+1)
-		s.Close()
-		edit(t, path, func(tx *bolt.Tx) error { return tx.DeleteBucket([]byte(name)) })
-		if s, err := store.Open(path, store.Options{}); !errors.Is(err, store.ErrDamaged) {
+		s.edit(t, func(tx *bolt.Tx) error { return tx.DeleteBucket([]byte(name)) })
+		if s, err := store.Open(s.path, store.Options{}); !errors.Is(err, store.ErrDamaged) {
 			t.Errorf("without bucket %s: Open = %v, %v, want ErrDamaged", name, s, err)
 		}
 	}

@@ -24,8 +24,6 @@ func (s sums) minus(before sums) (stat.Totals, error) {
 	return t, wrap(err, "%w", ErrDamaged)
 }
 
-const sumsSize = 8*(11+stat.NumBins) + 8 + 4
-
 // CloseEpochs closes every epoch of the patient below upTo: it computes their
 // prefix sums from the stored rows, and beats of those epochs that come later
 // are refused. Closing again, or less, changes nothing. The patient is enrolled
@@ -45,11 +43,11 @@ func (s *Store) CloseEpochs(id string, upTo int64) error {
 }
 
 func (p patient) closeEpochs(upTo int64) error {
-	closed, err := p.getNumber(keyClosed)
+	closed, err := p.number(kindClosed)
 	if err != nil || upTo <= closed {
 		return err
 	}
-	state, err := p.sumsRow(p.b.Bucket(kindSums).Cursor().Last())
+	state, err := p.sumsBefore(maxEpoch)
 	if err != nil {
 		return err
 	}
@@ -67,12 +65,12 @@ func (p patient) closeEpochs(upTo int64) error {
 			return err
 		}
 		if state != before {
-			if err := errors.Join(p.put(kindSums, timeKey(k), state.encode()), p.putRhythm(k, &state.totals), p.closeNotes(k, pauses)); err != nil {
+			if err := errors.Join(p.putSums(k, state), p.closeNotes(k, pauses)); err != nil {
 				return err
 			}
 		}
 	}
-	return p.set(keyClosed, timeKey(upTo))
+	return p.setValue(kindClosed, timeKey(upTo))
 }
 
 // nextWithData returns the first epoch from k on with a beat or an observed
@@ -84,7 +82,7 @@ func (p patient) nextWithData(k int64) (int64, error) {
 			found = e
 		}
 	}
-	if key, _ := p.b.Bucket(kindBeats).Cursor().Seek(timeKey(k * epochUs)); key != nil {
+	if key, _, _ := p.table(kindBeats).first(k * epochUs); key != nil {
 		take(keyTime(key))
 	}
 	before, next, err := p.around(k * epochUs)
@@ -149,37 +147,43 @@ func ceilSeconds(us int64) int64 {
 	return (us + second - 1) / second
 }
 
-// counters are those of a row, in its order.
-func counters(t *stat.Totals) []*uint64 {
-	out := []*uint64{&t.N, &t.S1, &t.S2, &t.M, &t.D2, &t.NN50, &t.NIRR, &t.H1, &t.H2, &t.OBS, &t.REJ}
+// counters are those of a row of sums and of one of the rhythm, in their order.
+func counters(t *stat.Totals) (sums, rhythm []*uint64) {
+	sums = []*uint64{&t.N, &t.S1, &t.S2, &t.M, &t.D2, &t.NN50, &t.NIRR, &t.H1, &t.H2, &t.OBS, &t.REJ}
 	for k := range t.Bins {
-		out = append(out, &t.Bins[k])
+		sums = append(sums, &t.Bins[k])
 	}
-	return out
+	return sums, []*uint64{&t.Analysable, &t.Irregular, &t.Pauses}
 }
 
-// encode lays out a row without its checksum.
-func (s *sums) encode() []byte {
-	row := make([]byte, 0, sumsSize+crcSize)
-	for _, v := range counters(&s.totals) {
+func encodeCounters(counters []*uint64) (row []byte) {
+	for _, v := range counters {
 		row = binary.BigEndian.AppendUint64(row, *v)
 	}
-	row = binary.BigEndian.AppendUint64(row, uint64(s.chain.At))
-	return binary.BigEndian.AppendUint32(row, uint32(s.chain.RR))
+	return row
 }
 
-// sumsRow reads a row of the sums bucket; the zero state for no row.
-func (p patient) sumsRow(key, row []byte) (s sums, err error) {
-	if key == nil {
-		return s, nil
+func decodeCounters(counters []*uint64, row []byte) (rest []byte) {
+	for _, v := range counters {
+		*v, row = binary.BigEndian.Uint64(row), row[8:]
 	}
-	b, err := p.sized(kindSums, key, row, sumsSize)
-	if err != nil {
-		return s, err
+	return row
+}
+
+// putSums writes the prefix sum at the end of epoch k.
+func (p patient) putSums(k int64, s sums) error {
+	own, rhythm := counters(&s.totals)
+	row := binary.BigEndian.AppendUint32(append(encodeCounters(own), timeKey(s.chain.At)...), uint32(s.chain.RR))
+	return errors.Join(p.table(kindSums).put(timeKey(k), row), p.table(kindRhythm).put(timeKey(k), encodeCounters(rhythm)))
+}
+
+// sums decodes a row of sums, and completes it by the rhythm that was counted through its epoch.
+func (p patient) sums(key, body []byte) (s sums, err error) {
+	own, rhythm := counters(&s.totals)
+	end := decodeCounters(own, body)
+	s.chain = Chain{At: keyTime(end), RR: int32(binary.BigEndian.Uint32(end[8:]))}
+	if _, body, err = p.table(kindRhythm).last(keyTime(key) + 1); body != nil {
+		decodeCounters(rhythm, body)
 	}
-	for _, v := range counters(&s.totals) {
-		*v, b = binary.BigEndian.Uint64(b), b[8:]
-	}
-	s.chain = Chain{At: keyTime(b[:8]), RR: int32(binary.BigEndian.Uint32(b[8:]))}
-	return s, p.addRhythm(keyTime(key), &s.totals)
+	return s, err
 }

@@ -12,14 +12,14 @@ import (
 // order: five minutes, or an hour of which Tidy has left only the end.
 func (s *Store) EachSum(id string, f func(from, to int64, added stat.Totals) error) error {
 	return s.of(id, func(p patient) error {
-		thinned, err := p.getNumber(keyThinned)
+		thinned, err := p.number(kindThinned)
 		if err != nil {
 			return err
 		}
 		var before sums
 		next := int64(0)
-		return p.each(kindSums, func(key, row []byte) error {
-			now, err := p.sumsRow(key, row)
+		return p.table(kindSums).each(nil, nil, func(key, body []byte) error {
+			now, err := p.sums(key, body)
 			if err != nil {
 				return err
 			}
@@ -41,7 +41,7 @@ func (s *Store) EachSum(id string, f func(from, to int64, added stat.Totals) err
 // EachNote calls f for the notes of every epoch that has some.
 func (s *Store) EachNote(id string, f func(k int64, n strip.Notes) error) error {
 	return s.of(id, func(p patient) error {
-		return p.each(kindNotes, func(key, _ []byte) error {
+		return p.table(kindNotes).each(nil, nil, func(key, _ []byte) error {
 			o, err := p.notes(keyTime(key))
 			if err != nil {
 				return err
@@ -54,14 +54,11 @@ func (s *Store) EachNote(id string, f func(k int64, n strip.Notes) error) error 
 // EachStrip calls f for every stretch of ECG that is kept.
 func (s *Store) EachStrip(id string, f func(strip.Strip) error) error {
 	return s.of(id, func(p patient) error {
-		return p.each(kindStrips, func(key, row []byte) error {
-			packed, err := p.open(kindStrips, key, row)
-			if err != nil {
-				return err
-			}
+		rows := p.table(kindStrips)
+		return rows.each(nil, nil, func(key, packed []byte) error {
 			ecg, err := strip.Decode(packed)
 			if err != nil {
-				return p.damaged(kindStrips, key, "")
+				return rows.damaged(key, "")
 			}
 			return f(ecg)
 		})
@@ -71,22 +68,10 @@ func (s *Store) EachStrip(id string, f func(strip.Strip) error) error {
 // Gaps lists when the patient's signal was missing, as far as beats are kept.
 func (s *Store) Gaps(id string) (out []Gap, err error) {
 	err = s.of(id, func(p patient) error {
-		return p.each(kindGaps, func(key, row []byte) error {
-			cause, err := p.open(kindGaps, key, row)
-			if err == nil {
-				out = append(out, Gap{keyTime(key[:8]), keyTime(key[8:]), string(cause)})
-			}
-			return err
+		return p.table(kindGaps).each(nil, nil, func(key, cause []byte) error {
+			out = append(out, Gap{keyTime(key[:8]), keyTime(key[8:]), string(cause)})
+			return nil
 		})
 	})
 	return out, err
-}
-
-// each calls f for the rows of a kind, which earlier builds may not have made.
-func (p patient) each(kind []byte, f func(key, row []byte) error) error {
-	rows := p.b.Bucket(kind)
-	if rows == nil {
-		return nil
-	}
-	return rows.ForEach(f)
 }

@@ -1,9 +1,7 @@
 package store
 
 import (
-	"bytes"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -18,33 +16,28 @@ import (
 // made-up heart before the real one. Answers and budgets stay. Epochs that were
 // committed stay closed: a gateway commits once to each.
 func (s *Store) Forget(id string) error {
-	if err := s.update(func(tx *bolt.Tx) error { return s.forget(tx, id) }); err != nil {
-		return fmt.Errorf("forget a patient's recordings: %w", err)
-	}
-	return nil
+	return wrap(s.update(func(tx *bolt.Tx) error { return s.forget(tx, id) }), "forget a patient's recordings")
 }
 
 func (s *Store) forget(tx *bolt.Tx, id string) error {
-	p, err := s.known(tx, id)
-	if errors.Is(err, ErrPatient) {
+	p := s.patient(tx, id)
+	if p.b == nil {
 		return nil
 	}
-	if err != nil {
-		return err
-	}
 	closed := int64(0)
-	if rows := p.b.Bucket(kindCommits); rows != nil { // damaged rows can be forgotten, too
-		if key, _ := rows.Cursor().Last(); key != nil {
+	if rows := p.table(kindCommits); rows.b != nil { // damaged rows can be forgotten, too
+		if key, _, _ := rows.last(maxEpoch); key != nil {
 			closed = keyTime(key) + 1
 		}
 	}
 	if err := tx.Bucket(bucketPatients).DeleteBucket([]byte(id)); err != nil {
 		return err
 	}
-	if p, err = s.enrol(tx, id); err != nil || closed == 0 {
+	p, err := s.enrol(tx, id)
+	if err != nil || closed == 0 {
 		return err
 	}
-	return p.set(keyClosed, timeKey(closed))
+	return p.setValue(kindClosed, timeKey(closed))
 }
 
 // Erase is Forget for a patient who has left, without trace in the file: what answers cost her
@@ -62,30 +55,23 @@ func (s *Store) Erase(id string) error {
 }
 
 func (s *Store) forgetSpending(tx *bolt.Tx, id string) error {
-	budget, days := tx.Bucket(bucketBudget), append([]byte(id), 0)
-	ofDays := func(key, _ []byte) (bool, error) { return bytes.HasPrefix(key, days), nil }
-	if err := errors.Join(budget.Delete(budgetKey(id, 0)), deleteWhile(budget, days, ofDays)); err != nil {
+	// Her keys are her id, and her id with 0 and a day.
+	if err := s.table(tx, kindBudget).delete([]byte(id), append([]byte(id), 1)); err != nil {
 		return err
 	}
-	answers, changed := tx.Bucket(bucketAnswers), map[[32]byte][]byte{}
-	if err := answers.ForEach(func(query, _ []byte) error {
-		a, body, err := s.readAnswer(tx, [32]byte(query))
-		hers := func(sp Spending) bool { return sp.Patient == id }
-		if err != nil || !slices.ContainsFunc(a.Spent, hers) {
-			return err
-		}
-		a.Spent = slices.DeleteFunc(a.Spent, hers)
-		kept, err := encodeAnswer(a)
-		if err == nil {
-			kept[0] = body[0]
-			changed[[32]byte(query)] = kept
-		}
-		return err
-	}); err != nil {
+	var all [][]byte // a cursor does not survive changes
+	err := s.table(tx, kindAnswers).each(nil, nil, func(query, _ []byte) error { all = append(all, slices.Clone(query)); return nil })
+	if err != nil {
 		return err
 	}
-	for query, body := range changed {
-		if err := answers.Put(query[:], addChecksum(bucketAnswers, "", query[:], body)); err != nil {
+	hers := func(sp Spending) bool { return sp.Patient == id }
+	for _, query := range all {
+		a, question, _, err := s.answer(tx, query)
+		if err == nil && slices.ContainsFunc(a.Spent, hers) {
+			a.Spent = slices.DeleteFunc(a.Spent, hers)
+			err = s.putAnswer(tx, query, a, question)
+		}
+		if err != nil {
 			return err
 		}
 	}

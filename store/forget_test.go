@@ -11,12 +11,13 @@ import (
 	"statnet/ecg"
 	"statnet/stat"
 	"statnet/store"
+	"statnet/test/testkit"
 )
 
 // TestForget: nothing recorded of the patient is left, the other one keeps everything,
 // and what was committed is not recorded a second time.
 func TestForget(t *testing.T) {
-	s := committed(t, filepath.Join(t.TempDir(), "gateway.db"))
+	s := twoPatients(t)
 	if err := errors.Join(s.CloseEpochs(patient, epoch0+1), s.CloseEpochs(other, epoch0+1)); err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +53,7 @@ func TestForget(t *testing.T) {
 
 // TestDropCommitments: those through an epoch.
 func TestDropCommitments(t *testing.T) {
-	s := committed(t, filepath.Join(t.TempDir(), "gateway.db"))
+	s := twoPatients(t)
 	commit(t, s, 5, 6, 8)
 	if err := s.DropCommitments(patient, 6); err != nil {
 		t.Fatal(err)
@@ -73,8 +74,7 @@ func TestDropCommitments(t *testing.T) {
 // TestErase: no byte of the patient's heartbeats, sums or openings is left in the file, and the
 // other's chain goes on.
 func TestErase(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "gateway.db")
-	s := openAt(t, path)
+	s := open(t)
 	secret := bytes.Repeat([]byte("her opening "), 8)
 	var beats []ecg.Beat
 	for i := range int64(2000) { // more than one transaction writes over
@@ -100,9 +100,8 @@ func TestErase(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	data, err := os.ReadFile(path)
-	if err != nil || bytes.Contains(data, secret) || bytes.Contains(data, binary.BigEndian.AppendUint32(nil, 813)) {
-		t.Errorf("something of the patient is left in %d bytes, %v", len(data), err)
+	if data := testkit.Read(t, s.path); bytes.Contains(data, secret) || bytes.Contains(data, binary.BigEndian.AppendUint32(nil, 813)) {
+		t.Errorf("something of the patient is left in %d bytes", len(data))
 	}
 	if a, ok, err := s.Answer(query); !ok || err != nil || len(a.Spent) != 1 || a.Spent[0].Patient != other || string(a.Leaf) != "sealed ANSWER" || spent(t, s, patient) != 0 || spent(t, s, other) != 1 {
 		t.Errorf("answer = %+v, %t, %v; want what it cost the other patient", a.Spent, ok, err)
@@ -113,10 +112,10 @@ func TestErase(t *testing.T) {
 	if err := s.Commit(epoch0+1, map[string]store.Commitment{other: commitment(epoch0+1, newestOf(t, s, other, epoch0+1))}); err != nil {
 		t.Errorf("the other patient's next commitment: %v", err)
 	}
-	if err := errors.Join(s.Close(), openAt(t, path).Check()); err != nil {
+	if err := errors.Join(s.Close(), openAt(t, s.path).Check()); err != nil {
 		t.Error(err)
 	}
-	if files, err := os.ReadDir(filepath.Dir(path)); len(files) != 1 || err != nil {
+	if files, err := os.ReadDir(filepath.Dir(s.path)); len(files) != 1 || err != nil {
 		t.Errorf("files %v, %v", files, err)
 	}
 }

@@ -2,9 +2,8 @@ package store
 
 import (
 	"encoding/binary"
+	"hash/crc32"
 	"slices"
-
-	bolt "go.etcd.io/bbolt"
 
 	"statnet/ecg"
 )
@@ -16,75 +15,53 @@ const hourUs = 3600 * second
 
 // eachBeat calls f for the beats in [from, to), Unix microseconds, in order.
 func (p patient) eachBeat(from, to int64, f func(ecg.Beat) error) error {
-	if err := p.eachPackedBeat(from, to, f); err != nil {
-		return err
-	}
-	c := p.b.Bucket(kindBeats).Cursor()
-	for key, row := c.Seek(timeKey(from)); key != nil && keyTime(key) < to; key, row = c.Next() {
-		b, err := p.beat(key, row)
-		if err != nil {
-			return err
-		}
-		if err := f(b); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// eachPackedBeat is eachBeat of the packed hours.
-func (p patient) eachPackedBeat(from, to int64, f func(ecg.Beat) error) error {
-	hours := p.b.Bucket(kindHours)
-	if hours == nil {
-		return nil
-	}
-	c := hours.Cursor()
-	for key, row := c.Seek(timeKey(from / hourUs * hourUs)); key != nil && keyTime(key) < to; key, row = c.Next() {
-		beats, err := p.hour(key, row)
-		if err != nil {
-			return err
-		}
-		for _, b := range slices.DeleteFunc(beats, func(b ecg.Beat) bool { return b.At < from || b.At >= to }) {
-			if err := f(b); err != nil {
-				return err
+	err := p.table(kindHours).each(timeKey(from/hourUs*hourUs), timeKey(to), func(key, body []byte) error {
+		beats, err := p.hour(key, body)
+		for _, b := range beats {
+			if err == nil && from <= b.At && b.At < to {
+				err = f(b)
 			}
 		}
+		return err
+	})
+	if err != nil {
+		return err
 	}
-	return nil
+	return p.table(kindBeats).each(timeKey(from), timeKey(to), func(key, body []byte) error { return f(decodeBeat(key, body)) })
 }
 
-// lastBeat is the newest beat before a time; ok is false if there is none.
+// lastBeat is the newest beat before a time; ok is false if there is none. A damaged one has its time.
 func (p patient) lastBeat(before int64) (b ecg.Beat, ok bool, err error) {
-	if key, row := last(p.b.Bucket(kindBeats), before); key != nil {
-		b, err = p.beat(key, row)
-		b.At = keyTime(key) // also of a damaged one
-		return b, err == nil, err
+	if key, body, err := p.table(kindBeats).last(before); err != nil {
+		return ecg.Beat{At: keyTime(key)}, false, err
+	} else if key != nil {
+		return decodeBeat(key, body), true, nil
 	}
-	hours := p.b.Bucket(kindHours)
-	if hours == nil {
-		return b, false, nil
-	}
-	for key, row := last(hours, before); key != nil; key, row = last(hours, keyTime(key)) {
-		beats, err := p.hour(key, row)
+	for hour := before; ; {
+		key, body, err := p.table(kindHours).last(hour)
+		if body == nil {
+			return b, false, err
+		}
+		beats, err := p.hour(key, body)
 		if err != nil {
 			return b, false, err
 		}
-		for i := len(beats) - 1; i >= 0; i-- {
-			if beats[i].At < before {
-				return beats[i], true, nil
+		for _, b := range slices.Backward(beats) {
+			if b.At < before {
+				return b, true, nil
 			}
 		}
+		hour = keyTime(key)
 	}
-	return b, false, nil
 }
 
-// last is the newest row before a time, nil for none.
-func last(rows *bolt.Bucket, before int64) (key, row []byte) {
-	c := rows.Cursor()
-	if key, _ := c.Seek(timeKey(before)); key == nil {
-		return c.Last()
-	}
-	return c.Prev()
+func encodeBeat(b ecg.Beat) []byte {
+	row := binary.BigEndian.AppendUint32(make([]byte, 0, kindBeats.size+crc32.Size), uint32(b.RR))
+	return binary.BigEndian.AppendUint16(row, uint16(b.Flags))
+}
+
+func decodeBeat(key, body []byte) ecg.Beat {
+	return ecg.Beat{At: keyTime(key), RR: int32(binary.BigEndian.Uint32(body)), Flags: ecg.Flags(binary.BigEndian.Uint16(body[4:]))}
 }
 
 // packHour writes the time of the first beat, and of each one what changes:
@@ -110,15 +87,11 @@ func packHour(beats []ecg.Beat) []byte {
 	return out
 }
 
-// hour reads a row of the hours bucket.
-func (p patient) hour(key, row []byte) ([]ecg.Beat, error) {
-	body, err := p.open(kindHours, key, row)
-	if err != nil {
-		return nil, err
-	}
+// hour decodes a row of the hours bucket.
+func (p patient) hour(key, body []byte) ([]ecg.Beat, error) {
 	beats, ok := unpackHour(body)
 	if !ok {
-		return nil, p.damaged(kindHours, key, " cannot be unpacked")
+		return nil, p.table(kindHours).damaged(key, " cannot be unpacked")
 	}
 	return beats, nil
 }

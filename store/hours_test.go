@@ -42,7 +42,7 @@ func history(from int64, n int) []ecg.Beat {
 	return out
 }
 
-func tidy(t testing.TB, s *store.Store, now time.Time, keep time.Duration) (steps int) {
+func tidy(t testing.TB, s *file, now time.Time, keep time.Duration) (steps int) {
 	t.Helper()
 	for more := true; more; steps++ {
 		var err error
@@ -53,7 +53,7 @@ func tidy(t testing.TB, s *store.Store, now time.Time, keep time.Duration) (step
 	return steps
 }
 
-func stored(t testing.TB, s *store.Store, from, to int64) (beats []ecg.Beat) {
+func stored(t testing.TB, s *file, from, to int64) (beats []ecg.Beat) {
 	t.Helper()
 	if err := s.Beats(patient, from, to, func(b ecg.Beat) error { beats = append(beats, b); return nil }); err != nil {
 		t.Fatal(err)
@@ -150,18 +150,15 @@ func tidyAll(path string) error {
 
 // TestKilledWhilePacking at random moments: no beat is lost or doubled.
 func TestKilledWhilePacking(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "beats.db")
-	s := openAt(t, path)
+	s := open(t)
 	r := rand.New(rand.NewPCG(9, 9))
 	beats, end := days(16, r)
 	add(t, s, store.PatientBatch{Beats: beats, Until: end.UnixMicro()})
 	closeTo(t, s, end.UnixMicro()/epochUs)
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
+	s.edit(t)
 	for round := range 4 {
-		runAndKill(t, tidyEnv, path, time.Duration(r.IntN(20_000))*time.Microsecond)
-		s := openAt(t, path)
+		runAndKill(t, tidyEnv, s.path, time.Duration(r.IntN(20_000))*time.Microsecond)
+		s := openAt(t, s.path)
 		if got := stored(t, s, 0, 1<<62); !slices.Equal(got, beats) {
 			t.Fatalf("round %d: %d beats, want %d", round, len(got), len(beats))
 		}
@@ -175,15 +172,15 @@ func TestKilledWhilePacking(t *testing.T) {
 // goes on when beats were forgotten.
 func TestFullStore(t *testing.T) {
 	const most = 24 << 20
-	file := filepath.Join(t.TempDir(), "full.db")
-	s, err := store.Open(file, store.Options{MaxSize: most})
+	full := filepath.Join(t.TempDir(), "full.db")
+	s, err := store.Open(full, store.Options{MaxSize: most})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = s.Close() }()
 	small := func(after string) {
 		t.Helper()
-		if info, err := os.Stat(file); err != nil || info.Size() > most {
+		if info, err := os.Stat(full); err != nil || info.Size() > most {
 			t.Fatalf("after %s the file has %d bytes, %v; want %d at most", after, info.Size(), err, most)
 		}
 	}
@@ -206,10 +203,10 @@ func TestFullStore(t *testing.T) {
 		t.Fatalf("%v after %d answers, want some, and a full store", err, answers)
 	}
 	for i, limit := range []int64{most / 2, most} { // the first is less than what is in use
-		if err := errors.Join(s.Close(), os.Truncate(file, most+1<<20)); err != nil { // as released builds let it grow
+		if err := errors.Join(s.Close(), os.Truncate(full, most+1<<20)); err != nil { // as released builds let it grow
 			t.Fatal(err)
 		}
-		if s, err = store.Open(file, store.Options{MaxSize: limit}); err != nil {
+		if s, err = store.Open(full, store.Options{MaxSize: limit}); err != nil {
 			t.Fatal(err)
 		}
 		small("opening")
@@ -217,7 +214,7 @@ func TestFullStore(t *testing.T) {
 			t.Errorf("what makes room is refused: %v", err)
 		}
 	}
-	tidy(t, s, time.UnixMicro(end).Add(20*oneDay), 8*oneDay)
+	tidy(t, &file{Store: s}, time.UnixMicro(end).Add(20*oneDay), 8*oneDay)
 	if _, err := s.Append(store.Batch{patient: {Beats: history(end, 1000)}}); err != nil {
 		t.Errorf("after old beats were forgotten: %v", err)
 	}

@@ -1,15 +1,11 @@
 package store
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
-	"hash/crc32"
-	"slices"
 
 	bolt "go.etcd.io/bbolt"
 
-	"statnet/ecg"
 	"statnet/stat"
 )
 
@@ -30,90 +26,62 @@ import (
 //	samples   epoch (8)     → CBOR: status, patients, leaf, index
 //	answers   query id (32) → open or closed (1) CBOR
 //	budget    patient 0 day (4) → units (8); without 0 and day: before days were counted
+//
+// Rhythm, notes and strips have buckets of their own: builds that know none go on with the same
+// file. What they closed cannot be analysed, and has no notes.
 var (
+	kindBeats    = kind{name: []byte("beats"), size: 6, place: ofTime}
+	kindHours    = kind{name: []byte("hours"), later: true, place: ofTime}
+	kindSegments = kind{name: []byte("segments"), size: 8, place: ofTime}
+	kindGaps     = kind{name: []byte("gaps"), place: ofTime}
+	kindSums     = kind{name: []byte("sums"), size: 8*(11+stat.NumBins) + 8 + 4, place: ofEpoch}
+	kindRhythm   = kind{name: []byte("rhythm"), size: 3 * 8, later: true, place: ofEpoch}
+	kindCommits  = kind{name: []byte("commits"), place: ofEpoch}
+	kindNotes    = kind{name: []byte("notes"), later: true, place: ofEpoch}
+	kindStrips   = kind{name: []byte("strips"), later: true, place: ofEpoch}
+
+	kindState   = kind{name: []byte("state")}
+	kindClosed  = kind{name: []byte("closed"), size: 8}
+	kindThinned = kind{name: []byte("thinned"), size: 8} // the epoch below which rows are thinned out
+
+	kindSamples = kind{name: []byte("samples"), place: ofEpoch}
+	kindAnswers = kind{name: []byte("answers"), place: func(id []byte) string { return fmt.Sprintf(" %x", id[:4]) }}
+	kindBudget  = kind{name: []byte("budget"), size: 8}
+
 	bucketMeta     = []byte("meta")
 	bucketPatients = []byte("patients")
-	bucketAnswers  = []byte("answers")
-	bucketBudget   = []byte("budget")
-	bucketSamples  = []byte("samples")
-	topBuckets     = [][]byte{bucketMeta, bucketPatients, bucketAnswers, bucketBudget, bucketSamples}
-
-	kindBeats    = []byte("beats")
-	kindHours    = []byte("hours")
-	kindSegments = []byte("segments")
-	kindGaps     = []byte("gaps")
-	kindSums     = []byte("sums")
-	kindRhythm   = []byte("rhythm")
-	kindCommits  = []byte("commits")
-	kindNotes    = []byte("notes")
-	kindStrips   = []byte("strips")
-	rowKinds     = [][]byte{kindBeats, kindSegments, kindGaps, kindSums, kindCommits}
-	epochKinds   = [][]byte{kindSums, kindRhythm, kindCommits, kindNotes, kindStrips, bucketSamples}
+	topBuckets     = [][]byte{bucketMeta, bucketPatients, kindAnswers.name, kindBudget.name, kindSamples.name}
+	enrolled       = []kind{kindBeats, kindSegments, kindGaps, kindSums, kindCommits} // every patient has these
 
 	keyFormat  = []byte("format")
 	keyCluster = []byte("cluster")
-	keyState   = []byte("state")
-	keyClosed  = []byte("closed")
 )
+
+// kind is a kind of rows.
+type kind struct {
+	name  []byte // of their bucket, or of a patient's single value
+	size  int    // of each without its checksum; 0: any
+	later bool   // earlier builds made no such bucket
+
+	// place names a row in an error. Errors end up in logs, so never by a patient or by the
+	// time of a heartbeat.
+	place func(key []byte) string
+}
+
+func ofEpoch(key []byte) string { return fmt.Sprintf(" of epoch %d", keyTime(key)) }
+func ofTime(key []byte) string  { return fmt.Sprintf(" of epoch %d", keyTime(key)/epochUs) }
 
 const (
-	second   = int64(1_000_000)
-	epochUs  = stat.EpochSeconds * second
-	maxEpoch = 1 << 24 // exclusive, year 2129: the ledger's bound
-	maxAt    = maxEpoch * epochUs
-	crcSize  = 4
+	second       = int64(1_000_000)
+	epochUs      = stat.EpochSeconds * second
+	maxEpoch     = 1 << 24 // exclusive, year 2129: the ledger's bound
+	maxAt        = maxEpoch * epochUs
+	maxPatientID = 64
 )
 
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
-// checksum binds a row's bytes to its place: a row copied to another patient,
-// bucket or time is as damaged as one with a flipped bit.
-func checksum(kind []byte, patient string, key, body []byte) uint32 {
-	c := crc32.Update(0, castagnoli, kind)
-	c = crc32.Update(c, castagnoli, []byte{0, byte(len(patient))})
-	c = crc32.Update(c, castagnoli, []byte(patient))
-	c = crc32.Update(c, castagnoli, key)
-	return crc32.Update(c, castagnoli, body)
-}
-
-// addChecksum appends the checksum.
-func addChecksum(kind []byte, patient string, key, body []byte) []byte {
-	return binary.BigEndian.AppendUint32(body, checksum(kind, patient, key, body))
-}
-
-// stripChecksum checks and removes the checksum.
-func stripChecksum(kind []byte, patient string, key, row []byte) ([]byte, bool) {
-	n := len(row) - crcSize
-	if n < 0 || binary.BigEndian.Uint32(row[n:]) != checksum(kind, patient, key, row[:n]) {
-		return nil, false
-	}
-	return row[:n], true
-}
-
-// damaged reports a row that cannot be used. Errors end up in logs, so it names
-// the row by its kind and its epoch or answer, never by a patient or by its key:
-// that is the time of a heartbeat.
-func (s *Store) damaged(kind, key []byte, problem string) error {
-	place := ""
-	switch {
-	case len(key) < 8 || bytes.Equal(kind, bucketBudget): // its key begins with a patient
-	case bytes.Equal(kind, bucketAnswers):
-		place = fmt.Sprintf(" %x", key[:4])
-	case slices.ContainsFunc(epochKinds, func(k []byte) bool { return bytes.Equal(k, kind) }):
-		place = fmt.Sprintf(" of epoch %d", keyTime(key))
-	default:
-		place = fmt.Sprintf(" of epoch %d", keyTime(key)/epochUs)
-	}
-	return fmt.Errorf("read store %s: %s row%s%s: %w", s.path, kind, place, problem, ErrDamaged)
-}
-
-// open checks a row of a bucket that belongs to no patient.
-func (s *Store) open(kind, key, row []byte) ([]byte, error) {
-	body, ok := stripChecksum(kind, "", key, row)
-	if !ok {
-		return nil, s.damaged(kind, key, "")
-	}
-	return body, nil
+// table is the rows of a kind that belong to no patient.
+func (s *Store) table(tx *bolt.Tx, k kind) table {
+	return table{kind: k, path: s.path, b: tx.Bucket(k.name)}
 }
 
 // patient is one patient's bucket in a transaction; b is nil if there is none.
@@ -123,12 +91,12 @@ type patient struct {
 	b  *bolt.Bucket
 }
 
-func (p patient) damaged(kind, key []byte, problem string) error {
-	return &Unreadable{p.id, p.s.damaged(kind, key, problem)}
-}
-
 func (s *Store) patient(tx *bolt.Tx, id string) patient {
 	return patient{s, id, tx.Bucket(bucketPatients).Bucket([]byte(id))}
+}
+
+func (p patient) table(k kind) table {
+	return table{kind: k, path: p.s.path, patient: p.id, in: p.b, b: p.b.Bucket(k.name)}
 }
 
 // known returns the patient's bucket or ErrPatient.
@@ -151,113 +119,36 @@ func (s *Store) of(id string, f func(patient) error) error {
 	})
 }
 
-const maxPatientID = 64
-
 // enrol returns the patient's bucket, creating it.
-func (s *Store) enrol(tx *bolt.Tx, id string) (patient, error) {
+func (s *Store) enrol(tx *bolt.Tx, id string) (p patient, err error) {
 	if id == "" || len(id) > maxPatientID {
-		return patient{}, fmt.Errorf("patient id of %d bytes, must be 1..%d: %w", len(id), maxPatientID, ErrBatch)
+		return p, fmt.Errorf("patient id of %d bytes, must be 1..%d: %w", len(id), maxPatientID, ErrBatch)
 	}
-	p := s.patient(tx, id)
-	if p.b != nil {
+	if p = s.patient(tx, id); p.b != nil {
 		return p, nil
 	}
-	b, err := tx.Bucket(bucketPatients).CreateBucket([]byte(id))
-	if err != nil {
-		return p, fmt.Errorf("enrol patient: %w", err)
-	}
-	p.b = b
-	for _, kind := range rowKinds {
-		if _, err := b.CreateBucket(kind); err != nil {
-			return p, fmt.Errorf("enrol patient: %w", err)
+	p.b, err = tx.Bucket(bucketPatients).CreateBucket([]byte(id))
+	for _, k := range enrolled {
+		if err == nil {
+			_, err = p.b.CreateBucket(k.name)
 		}
 	}
-	return p, nil
+	return p, wrap(err, "enrol patient")
 }
 
-// open checks a row and returns its bytes, which are valid in the transaction.
-func (p patient) open(kind, key, row []byte) ([]byte, error) {
-	body, ok := stripChecksum(kind, p.id, key, row)
-	if !ok {
-		return nil, p.damaged(kind, key, "")
-	}
-	return body, nil
+// value reads one of the patient's single values, nil if it was never set. It has no key: its
+// name is its place.
+func (p patient) value(k kind) ([]byte, error) { return p.table(k).open(nil, p.b.Get(k.name)) }
+
+func (p patient) setValue(k kind, body []byte) error {
+	return wrap(p.b.Put(k.name, binary.BigEndian.AppendUint32(body, p.table(k).checksum(nil, body))), "write %s", k.name)
 }
 
-// sized is open for rows of a fixed size.
-func (p patient) sized(kind, key, row []byte, size int) ([]byte, error) {
-	body, err := p.open(kind, key, row)
-	if err == nil && len(body) != size {
-		err = p.damaged(kind, key, fmt.Sprintf(" has %d bytes", len(body)))
-	}
-	return body, err
-}
-
-// row reads a row, nil if there is none. Earlier builds made no bucket of some kinds.
-func (p patient) row(kind, key []byte) ([]byte, error) {
-	rows := p.b.Bucket(kind)
-	if rows == nil {
-		return nil, nil
-	}
-	row := rows.Get(key)
-	if row == nil {
-		return nil, nil
-	}
-	return p.open(kind, key, row)
-}
-
-// put writes a row. Rows arrive in time order, so pages are filled to 90 % instead of bbolt's 50.
-func (p patient) put(kind, key, body []byte) error {
-	rows, err := p.b.CreateBucketIfNotExists(kind)
-	if err == nil {
-		rows.FillPercent = 0.9
-		err = rows.Put(key, addChecksum(kind, p.id, key, body))
-	}
-	return wrap(err, "write %s row", kind)
-}
-
-// get reads one of the patient's own values, nil if it was never set.
-func (p patient) get(key []byte) ([]byte, error) {
-	row := p.b.Get(key)
-	if row == nil {
-		return nil, nil
-	}
-	return p.open(key, nil, row)
-}
-
-// set writes one of the patient's own values. Its name is its place.
-func (p patient) set(key, body []byte) error {
-	return wrap(p.b.Put(key, addChecksum(key, p.id, nil, body)), "write %s", key)
-}
-
-// getNumber reads one of the patient's counters, 0 if it was never set.
-func (p patient) getNumber(key []byte) (int64, error) {
-	row := p.b.Get(key)
-	if row == nil {
-		return 0, nil
-	}
-	body, err := p.sized(key, nil, row, 8)
-	if err != nil {
+// number is the value that is an epoch, 0 if it was never set.
+func (p patient) number(k kind) (int64, error) {
+	body, err := p.value(k)
+	if body == nil {
 		return 0, err
 	}
 	return keyTime(body), nil
-}
-
-func timeKey(us int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(us)) }
-
-func keyTime(key []byte) int64 { return int64(binary.BigEndian.Uint64(key)) }
-
-func encodeBeat(b ecg.Beat) []byte {
-	row := make([]byte, 0, 6+crcSize)
-	row = binary.BigEndian.AppendUint32(row, uint32(b.RR))
-	return binary.BigEndian.AppendUint16(row, uint16(b.Flags))
-}
-
-// beat reads a row of the beats bucket.
-func (p patient) beat(key, row []byte) (ecg.Beat, error) {
-	body, err := p.sized(kindBeats, key, row, 6)
-	if err != nil {
-		return ecg.Beat{}, err
-	}
-	return ecg.Beat{At: keyTime(key), RR: int32(binary.BigEndian.Uint32(body)), Flags: ecg.Flags(binary.BigEndian.Uint16(body[4:]))}, nil
 }

@@ -8,9 +8,6 @@ import (
 	"statnet/ecg/strip"
 )
 
-// Notes and strips of ECG have buckets of their own, as the rhythm has: builds that know none go on
-// with the same file. What they closed has no notes.
-
 // Notes returns what the commitment of epoch k must be made with, so that it fixes the notes, too.
 // ok is false if there are none: the epoch is open, an earlier build closed it, or it is too long ago.
 func (s *Store) Notes(id string, k int64) (o strip.Opening, ok bool, err error) {
@@ -24,7 +21,7 @@ func (s *Store) Notes(id string, k int64) (o strip.Opening, ok bool, err error) 
 // Strip returns the packed ECG of epoch k, as the notes name it by its digest; nil if none is kept.
 func (s *Store) Strip(id string, k int64) (packed []byte, err error) {
 	err = s.of(id, func(p patient) error {
-		row, err := p.row(kindStrips, timeKey(k))
+		row, err := p.table(kindStrips).get(timeKey(k))
 		packed = bytes.Clone(row)
 		return err
 	})
@@ -32,13 +29,13 @@ func (s *Store) Strip(id string, k int64) (packed []byte, err error) {
 }
 
 func (p patient) notes(k int64) (strip.Opening, error) {
-	row, err := p.row(kindNotes, timeKey(k))
+	row, err := p.table(kindNotes).get(timeKey(k))
 	if err != nil || row == nil {
 		return strip.Opening{}, err
 	}
 	o, err := strip.DecodeOpening(row)
 	if err != nil {
-		return o, p.damaged(kindNotes, timeKey(k), "")
+		return o, p.table(kindNotes).damaged(timeKey(k), "")
 	}
 	return o, nil
 }
@@ -49,13 +46,13 @@ func (p patient) appendTraces(traces []strip.Trace, closed int64) error {
 		if t.Epoch < closed {
 			continue // its notes are final
 		}
-		if err := p.put(kindNotes, timeKey(t.Epoch), strip.Opening{Notes: t.Notes}.Encode()); err != nil {
+		if err := p.table(kindNotes).put(timeKey(t.Epoch), strip.Opening{Notes: t.Notes}.Encode()); err != nil {
 			return err
 		}
 		if t.Strip == nil {
 			continue
 		}
-		if err := p.put(kindStrips, timeKey(t.Epoch), slices.Clone(t.Strip)); err != nil {
+		if err := p.table(kindStrips).put(timeKey(t.Epoch), slices.Clone(t.Strip)); err != nil {
 			return err
 		}
 	}
@@ -79,5 +76,5 @@ func (p patient) closeNotes(k int64, pauses []strip.Pause) error {
 	if _, err := rand.Read(o.R[:]); err != nil {
 		return err
 	}
-	return p.put(kindNotes, timeKey(k), o.Encode())
+	return p.table(kindNotes).put(timeKey(k), o.Encode())
 }

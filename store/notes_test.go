@@ -3,7 +3,6 @@ package store_test
 import (
 	"crypto/sha256"
 	"errors"
-	"path/filepath"
 	"reflect"
 	"testing"
 	"time"
@@ -25,7 +24,7 @@ func paused(k int64) store.PatientBatch {
 	}
 }
 
-func notes(t testing.TB, s *store.Store, k int64) (strip.Opening, bool) {
+func notes(t testing.TB, s *file, k int64) (strip.Opening, bool) {
 	t.Helper()
 	o, ok, err := s.Notes(patient, k)
 	if err != nil {
@@ -37,8 +36,7 @@ func notes(t testing.TB, s *store.Store, k int64) (strip.Opening, bool) {
 // TestNotes have the pauses that the sums count, whatever a source says, and are there once the
 // epoch is closed. Then they are final, after a restart, too.
 func TestNotes(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "gateway.db")
-	s := openAt(t, path)
+	s := open(t)
 	add(t, s, paused(epoch0))
 	if _, ok := notes(t, s, epoch0); ok {
 		t.Error("an open epoch has notes")
@@ -52,10 +50,7 @@ func TestNotes(t *testing.T) {
 	late := paused(epoch0)
 	late.Traces[0].Strip = []byte("another")
 	add(t, s, late)
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	s = openAt(t, path)
+	s.restart(t)
 	if again, _ := notes(t, s, epoch0); !reflect.DeepEqual(again, first) {
 		t.Errorf("after a restart: %+v, want %+v", again, first)
 	}
@@ -82,18 +77,13 @@ func TestNotes(t *testing.T) {
 
 // TestNotesOfAnEarlierBuild: what it closed has none, and it leaves a file that goes on.
 func TestNotesOfAnEarlierBuild(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "gateway.db")
-	s := openAt(t, path)
+	s := open(t)
 	add(t, s, paused(epoch0))
 	closeTo(t, s, epoch0+1)
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	edit(t, path, func(tx *bolt.Tx) error {
-		p := tx.Bucket([]byte("patients")).Bucket([]byte(patient))
+	s.restart(t, func(tx *bolt.Tx) error {
+		p := bucketOf(tx, patient)
 		return errors.Join(p.DeleteBucket([]byte("notes")), p.DeleteBucket([]byte("strips")))
 	})
-	s = openAt(t, path)
 	if _, ok := notes(t, s, epoch0); ok {
 		t.Error("an epoch of an earlier build has notes")
 	}

@@ -27,7 +27,7 @@ func (p patient) window(from, to int64) (stat.Totals, error) {
 	if from < 0 || from >= to || to > maxEpoch {
 		return stat.Totals{}, fmt.Errorf("epochs must satisfy 0 <= from < to <= %d", maxEpoch)
 	}
-	closed, err := p.getNumber(keyClosed)
+	closed, err := p.number(kindClosed)
 	if err != nil {
 		return stat.Totals{}, err
 	}
@@ -48,14 +48,18 @@ func (p patient) window(from, to int64) (stat.Totals, error) {
 // sumsBefore returns the prefix sum at the start of epoch k. Rows are written
 // only when they change, so it is the latest row below k.
 func (p patient) sumsBefore(k int64) (sums, error) {
-	return p.sumsRow(last(p.b.Bucket(kindSums), k))
+	key, body, err := p.table(kindSums).last(k)
+	if key == nil || err != nil {
+		return sums{}, err
+	}
+	return p.sums(key, body)
 }
 
 // ClosedThrough returns the patient's first epoch that is not closed: all below
 // it are. It is 0 if none is.
 func (s *Store) ClosedThrough(id string) (k int64, err error) {
 	err = s.of(id, func(p patient) error {
-		k, err = p.getNumber(keyClosed)
+		k, err = p.number(kindClosed)
 		return err
 	})
 	return k, err
@@ -84,7 +88,7 @@ func (s *Store) LastBeat(id string) (b ecg.Beat, ok bool, err error) {
 // Beats calls f for each beat in [from, to), Unix microseconds, in order, and
 // stops at its first error. f must not write to the store.
 func (s *Store) Beats(id string, from, to int64, f func(ecg.Beat) error) error {
-	return s.of(id, func(p patient) error { return p.eachBeat(max(from, 0), to, f) })
+	return s.of(id, func(p patient) error { return p.eachBeat(max(from, 0), max(to, 0), f) })
 }
 
 // State returns the source state committed with the patient's latest batch that
@@ -95,7 +99,7 @@ func (s *Store) State(id string) (state []byte, err error) {
 		if p.b == nil {
 			return nil
 		}
-		b, err := p.get(keyState)
+		b, err := p.value(kindState)
 		state = slices.Clone(b)
 		return err
 	})

@@ -1,7 +1,6 @@
 package store_test
 
 import (
-	"path/filepath"
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
@@ -12,7 +11,7 @@ import (
 
 // rhythmAt fills an epoch with intervals that alternate: regular within 6 % of each
 // other, irregular above.
-func rhythmAt(t *testing.T, s *store.Store, k int64, a, b int32) {
+func rhythmAt(t *testing.T, s *file, k int64, a, b int32) {
 	t.Helper()
 	at, from := k*epochUs, k*epochUs
 	var beats []ecg.Beat
@@ -30,8 +29,7 @@ func rhythmAt(t *testing.T, s *store.Store, k int64, a, b int32) {
 // TestRhythmBesideThePrefixSums: epochs that an older build closed cannot be analysed,
 // and nothing else is lost.
 func TestRhythmBesideThePrefixSums(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "gateway.db")
-	s := openAt(t, path)
+	s := open(t)
 	const k = 5984434
 	rhythmAt(t, s, k, 800, 810)
 	rhythmAt(t, s, k+1, 700, 900)
@@ -40,26 +38,7 @@ func TestRhythmBesideThePrefixSums(t *testing.T) {
 		t.Fatalf("%d epochs analysable, %d irregular; want 2 and 1", w.Analysable, w.Irregular)
 	}
 	before := window(t, s, k, k+2)
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	db, err := bolt.Open(path, 0o600, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	err = db.Update(func(tx *bolt.Tx) error { // the file as an older build writes it
-		return tx.Bucket([]byte("patients")).ForEachBucket(func(id []byte) error {
-			return tx.Bucket([]byte("patients")).Bucket(id).DeleteBucket([]byte("rhythm"))
-		})
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := db.Close(); err != nil {
-		t.Fatal(err)
-	}
-	s = openAt(t, path)
-	defer s.Close()
+	s.restart(t, func(tx *bolt.Tx) error { return bucketOf(tx, patient).DeleteBucket([]byte("rhythm")) }) // as an older build writes it
 	rhythmAt(t, s, k+2, 700, 900)
 	closeTo(t, s, k+3)
 	if w := window(t, s, k, k+3); w.Analysable != 1 || w.Irregular != 1 || w.N <= before.N {

@@ -81,7 +81,7 @@ var smallAnswer = store.Answer{Leaf: []byte("leaf"), Spent: []store.Spending{{Pa
 func rowsOf(tx *bolt.Tx, kind string, f func(b *bolt.Bucket, id string, key, place []byte) error) error {
 	b, id := tx.Bucket([]byte(kind)), ""
 	if b == nil {
-		b, id = tx.Bucket([]byte("patients")).Bucket([]byte(patient)), patient
+		b, id = bucketOf(tx, patient), patient
 		if rows := b.Bucket([]byte(kind)); rows != nil {
 			b = rows
 		} else {
@@ -100,43 +100,32 @@ func rowsOf(tx *bolt.Tx, kind string, f func(b *bolt.Bucket, id string, key, pla
 	return nil
 }
 
-func copyFile(t *testing.T, from, to string) {
-	t.Helper()
-	testkit.Write(t, to, testkit.Read(t, from))
+// withChecksum is a row as the store writes it: its checksum covers kind, patient and key, in this form.
+func withChecksum(kind, id string, key, body []byte) []byte {
+	sum := crc32.Checksum(slices.Concat([]byte(kind), []byte{0, byte(len(id))}, []byte(id), key, body), crc32.MakeTable(crc32.Castagnoli))
+	return binary.BigEndian.AppendUint32(slices.Clone(body), sum)
 }
 
 // TestDamageReachesEveryUse: whoever needs a row hears that it is damaged, and nobody
 // else does. Rows are flipped, or of a wrong length under a right checksum.
 func TestDamageReachesEveryUse(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "beats.db")
-	oneOfEachRow(t, path)
-	s := openAt(t, path)
-	add(t, s, store.PatientBatch{Beats: []ecg.Beat{{At: start + 200*second, RR: 800}}, Gaps: []store.Gap{{From: start + 10*second, To: start + 20*second, Cause: "radio"}}})
+	whole := oneOfEachRow(t)
+	add(t, whole, store.PatientBatch{Beats: []ecg.Beat{{At: start + 200*second, RR: 800}}, Gaps: []store.Gap{{From: start + 10*second, To: start + 20*second, Cause: "radio"}}})
 	// SAMPLEs that are sealed, sealed, proven and proven.
-	err := s.SealSample(epoch0, []byte("record"))
-	for k := epoch0 + 1; k <= epoch0+3; k++ {
-		err = errors.Join(err, s.Commit(k, map[string]store.Commitment{patient: commitment(k, k-1)}))
-	}
-	if err := errors.Join(err, s.SealSample(epoch0+1, []byte("record")), s.Close()); err != nil {
-		t.Fatal(err)
-	}
+	commit(t, whole, epoch0+1, epoch0+2, epoch0+3)
+	send(t, whole, epoch0, epoch0+1)
 	kinds := []string{"", "closed", "sums", "rhythm", "notes", "strips", "gaps", "beats", "segments", "state", "commits", "samples", "answers", "budget"}
 	for _, kind := range kinds {
 		for how, damage := range map[string]func(kind, id string, place, row []byte) []byte{
 			"flipped": func(_, _ string, _, row []byte) []byte { row[len(row)-1] ^= 1; return row },
-			"short": func(kind, id string, place, _ []byte) []byte {
-				body := []byte{0}
-				sum := crc32.Checksum(slices.Concat([]byte(kind), []byte{0, byte(len(id))}, []byte(id), place, body), crc32.MakeTable(crc32.Castagnoli))
-				return binary.BigEndian.AppendUint32(body, sum)
-			},
+			"short":   func(kind, id string, place, _ []byte) []byte { return withChecksum(kind, id, place, []byte{0}) },
 		} {
 			if how == "short" && slices.Contains([]string{"", "state", "strips", "gaps", "answers"}, kind) {
 				continue // their bytes may be any number
 			}
-			bad := filepath.Join(t.TempDir(), "beats.db")
-			copyFile(t, path, bad)
+			s := openAt(t, testkit.Write(t, filepath.Join(t.TempDir(), "gateway.db"), testkit.Read(t, whole.path)))
 			if kind != "" {
-				edit(t, bad, func(tx *bolt.Tx) error {
+				s.restart(t, func(tx *bolt.Tx) error {
 					return rowsOf(tx, kind, func(b *bolt.Bucket, id string, key, place []byte) error {
 						row := b.Get(key)
 						if row == nil {
@@ -146,22 +135,18 @@ func TestDamageReachesEveryUse(t *testing.T) {
 					})
 				})
 			}
-			s := openAt(t, bad)
 			if err := s.Check(); how == "flipped" && (errors.Is(err, store.ErrDamaged) != (kind != "") || err != nil && !strings.Contains(err.Error(), kind+" row")) {
 				t.Errorf("Check with rows of %q: %v", kind, err)
 			}
 			for _, use := range uses {
-				err := use.do(s)
+				err := use.do(s.Store)
 				want := kind != "" && slices.Contains(strings.Fields(use.reads), kind)
 				if errors.Is(err, store.ErrDamaged) != want || kind == "" && err != nil {
 					t.Errorf("%s with %s rows of %q: %v, want it to notice: %v", use.name, how, kind, err, want)
 				}
 				if err != nil {
-					saysNoHeartbeat(t, bad, err)
+					saysNoHeartbeat(t, s.path, err)
 				}
-			}
-			if err := s.Close(); err != nil {
-				t.Fatal(err)
 			}
 		}
 	}
@@ -169,14 +154,10 @@ func TestDamageReachesEveryUse(t *testing.T) {
 
 // TestClosedStore: nothing that was not read or written passes for done.
 func TestClosedStore(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "beats.db")
-	oneOfEachRow(t, path)
-	s := openAt(t, path)
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
+	s := oneOfEachRow(t)
+	s.edit(t)
 	for _, use := range uses {
-		if use.do(s) == nil {
+		if use.do(s.Store) == nil {
 			t.Errorf("%s of a closed store: no error", use.name)
 		}
 	}
@@ -193,17 +174,13 @@ func TestClosedStore(t *testing.T) {
 // TestChecksumOfARow: it covers the row's kind, patient and key, in this form, or
 // existing stores could not be read.
 func TestChecksumOfARow(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "beats.db")
-	s := openAt(t, path)
+	s := open(t)
 	add(t, s, store.PatientBatch{Beats: train(start+second, 800)})
-	s.Close()
-	edit(t, path, func(tx *bolt.Tx) error {
+	s.edit(t, func(tx *bolt.Tx) error {
 		return rowsOf(tx, "beats", func(b *bolt.Bucket, id string, key, _ []byte) error {
 			row := b.Get(key)
-			n := len(row) - 4
-			covered := "beats\x00\x06" + id + string(key) + string(row[:n])
-			if want := crc32.Checksum([]byte(covered), crc32.MakeTable(crc32.Castagnoli)); binary.BigEndian.Uint32(row[n:]) != want {
-				t.Errorf("row %x: checksum %x, want %x", key, row[n:], want)
+			if want := withChecksum("beats", id, key, row[:len(row)-4]); !slices.Equal(row, want) {
+				t.Errorf("row %x is %x, want %x", key, row, want)
 			}
 			return nil
 		})

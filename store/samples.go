@@ -62,7 +62,7 @@ func (s *Store) Commit(k int64, made map[string]Commitment) error {
 		}
 	}
 	err := s.write(need{forAnswers, 0}, func(tx *bolt.Tx) error {
-		if later, _ := tx.Bucket(bucketSamples).Cursor().Seek(timeKey(k)); later != nil || len(made) == 0 {
+		if later, _, _ := s.table(tx, kindSamples).first(k); later != nil || len(made) == 0 {
 			return ErrSample
 		}
 		for id, c := range made {
@@ -70,11 +70,11 @@ func (s *Store) Commit(k int64, made map[string]Commitment) error {
 			if err != nil {
 				return err
 			}
-			if err := p.putCommitment(c); err != nil {
+			if err := p.table(kindCommits).putCBOR(k, c); err != nil {
 				return err
 			}
 		}
-		return s.putSample(tx, k, Sample{Patients: slices.Sorted(maps.Keys(made))})
+		return s.table(tx, kindSamples).putCBOR(k, Sample{Patients: slices.Sorted(maps.Keys(made))})
 	})
 	return wrap(err, "commit to epoch %d", k)
 }
@@ -94,7 +94,7 @@ func (s *Store) SealSample(k int64, leaf []byte) error {
 			return fmt.Errorf("it is %v: %w", sm.Status, ErrSample)
 		}
 		sm.Status, sm.Leaf = SampleSealed, leaf
-		return s.putSample(tx, k, sm)
+		return s.table(tx, kindSamples).putCBOR(k, sm)
 	})
 	return wrap(err, "seal SAMPLE of epoch %d", k)
 }
@@ -113,7 +113,7 @@ func (s *Store) AcceptSample(k int64, batch uint64) error {
 			return nil
 		}
 		sm.Status, sm.Index = SampleAccepted, batch
-		return errors.Join(s.dropProofs(tx, k, sm.Patients), s.putSample(tx, k, sm))
+		return errors.Join(s.dropProofs(tx, k, sm.Patients), s.table(tx, kindSamples).putCBOR(k, sm))
 	})
 	return wrap(err, "accept SAMPLE of epoch %d", k)
 }
@@ -132,7 +132,7 @@ func (s *Store) dropProofs(tx *bolt.Tx, k int64, patients []string) error {
 			continue
 		}
 		c.Proof = nil
-		if err := p.putCommitment(c); err != nil {
+		if err := p.table(kindCommits).putCBOR(k, c); err != nil {
 			return err
 		}
 	}
@@ -148,24 +148,12 @@ func (s *Store) CutSamples(k int64) error {
 		if sm, ok, err := s.sample(tx, k); err != nil || !ok || sm.Status.Final() {
 			return err
 		}
-		cut := map[int64]Sample{} // a cursor does not survive changes
-		c := tx.Bucket(bucketSamples).Cursor()
-		for key, row := c.Seek(timeKey(k)); key != nil; key, row = c.Next() {
-			sm, err := s.readSample(key, row)
-			if err != nil {
-				return err
-			}
+		return s.eachSample(tx, k, func(e int64, sm Sample) (bool, error) {
 			if sm.Status == SampleAccepted {
-				break
+				return false, nil
 			}
-			cut[keyTime(key)] = sm
-		}
-		for e, sm := range cut {
-			if err := s.cutSample(tx, e, sm); err != nil {
-				return err
-			}
-		}
-		return nil
+			return true, s.cutSample(tx, e, sm)
+		})
 	})
 	return wrap(err, "give SAMPLEs from epoch %d on up", k)
 }
@@ -174,19 +162,19 @@ func (s *Store) CutSamples(k int64) error {
 func (s *Store) cutSample(tx *bolt.Tx, k int64, sm Sample) error {
 	for _, id := range sm.Patients {
 		if p := s.patient(tx, id); p.b != nil { // else she was erased
-			if err := p.b.Bucket(kindCommits).Delete(timeKey(k)); err != nil {
+			if err := p.table(kindCommits).b.Delete(timeKey(k)); err != nil {
 				return err
 			}
 		}
 	}
 	switch {
 	case sm.Status == SampleProven:
-		return tx.Bucket(bucketSamples).Delete(timeKey(k))
+		return s.table(tx, kindSamples).b.Delete(timeKey(k))
 	case sm.Status.Final():
 		return nil
 	}
 	sm.Status = SampleRejected
-	return s.putSample(tx, k, sm)
+	return s.table(tx, kindSamples).putCBOR(k, sm)
 }
 
 // Sample returns the SAMPLE of epoch k; ok is false if there is none.
@@ -202,24 +190,14 @@ func (s *Store) Sample(k int64) (sm Sample, ok bool, err error) {
 // first error. f must not write to the store.
 func (s *Store) Samples(from int64, f func(k int64, sm Sample) error) error {
 	return s.view(func(tx *bolt.Tx) error {
-		c := tx.Bucket(bucketSamples).Cursor()
-		for key, row := c.Seek(timeKey(max(from, 0))); key != nil; key, row = c.Next() {
-			sm, err := s.readSample(key, row)
-			if err != nil {
-				return err
-			}
-			if err := f(keyTime(key), sm); err != nil {
-				return err
-			}
-		}
-		return nil
+		return s.eachSample(tx, max(from, 0), func(k int64, sm Sample) (bool, error) { return true, f(k, sm) })
 	})
 }
 
 // LastSample returns the epoch of the newest SAMPLE, whatever its status; 0 if there is none.
 func (s *Store) LastSample() (k int64, err error) {
 	err = s.view(func(tx *bolt.Tx) error {
-		if key, _ := tx.Bucket(bucketSamples).Cursor().Last(); key != nil {
+		if key, _, _ := s.table(tx, kindSamples).last(maxEpoch); key != nil {
 			k = keyTime(key)
 		}
 		return nil
@@ -228,30 +206,33 @@ func (s *Store) LastSample() (k int64, err error) {
 }
 
 func (s *Store) sample(tx *bolt.Tx, k int64) (Sample, bool, error) {
-	row := tx.Bucket(bucketSamples).Get(timeKey(k))
-	if row == nil {
-		return Sample{}, false, nil
-	}
-	sm, err := s.readSample(timeKey(k), row)
-	return sm, err == nil, err
+	rows := s.table(tx, kindSamples)
+	body, err := rows.get(timeKey(k))
+	return decodeSample(rows, timeKey(k), body, err)
 }
 
-func (s *Store) readSample(key, row []byte) (Sample, error) {
-	body, err := s.open(bucketSamples, key, row)
-	if err != nil {
-		return Sample{}, err
+// decodeSample decodes what was read of the SAMPLEs; ok is false for no row.
+func decodeSample(rows table, key, body []byte, unread error) (sm Sample, ok bool, err error) {
+	if body == nil {
+		return sm, false, unread
 	}
-	var sm Sample
 	if err := cbor.Unmarshal(body, &sm); err != nil || len(key) != 8 || sm.Status > SampleRefused {
-		return Sample{}, s.damaged(bucketSamples, key, "")
+		return Sample{}, false, rows.damaged(key, "")
 	}
-	return sm, nil
+	return sm, true, nil
 }
 
-func (s *Store) putSample(tx *bolt.Tx, k int64, sm Sample) error {
-	body, err := cbor.Marshal(sm)
-	if err != nil {
-		return fmt.Errorf("encode SAMPLE: %w", err)
+// eachSample calls f for every SAMPLE from epoch k on, as long as it wants more. f may write.
+func (s *Store) eachSample(tx *bolt.Tx, k int64, f func(k int64, sm Sample) (more bool, err error)) error {
+	for rows := s.table(tx, kindSamples); ; k++ {
+		key, body, err := rows.first(k)
+		sm, more, err := decodeSample(rows, key, body, err)
+		if more {
+			k = keyTime(key)
+			more, err = f(k, sm)
+		}
+		if err != nil || !more {
+			return err
+		}
 	}
-	return tx.Bucket(bucketSamples).Put(timeKey(k), addChecksum(bucketSamples, "", timeKey(k), body))
 }

@@ -4,9 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"hash/crc32"
-	"path/filepath"
-	"slices"
 	"testing"
 
 	"github.com/fxamacker/cbor/v2"
@@ -15,14 +12,12 @@ import (
 	"statnet/store"
 )
 
-// committed is a store whose two patients have beats in some epochs.
-func committed(t *testing.T, path string) *store.Store {
+// twoPatients is a store in which both have beats.
+func twoPatients(t *testing.T) *file {
 	t.Helper()
-	s := openAt(t, path)
-	for _, id := range []string{patient, other} {
-		if _, err := s.Append(store.Batch{id: {Beats: train(start, 800, 800)}}); err != nil {
-			t.Fatal(err)
-		}
+	s := open(t)
+	if _, err := s.Append(store.Batch{patient: {Beats: train(start, 800, 800)}, other: {Beats: train(start, 800, 800)}}); err != nil {
+		t.Fatal(err)
 	}
 	return s
 }
@@ -34,7 +29,7 @@ func commitment(k, previous int64) store.Commitment {
 }
 
 // commit commits to epochs for both patients, each behind the one before.
-func commit(t *testing.T, s *store.Store, epochs ...int64) {
+func commit(t *testing.T, s *file, epochs ...int64) {
 	t.Helper()
 	for _, k := range epochs {
 		made := map[string]store.Commitment{}
@@ -47,16 +42,18 @@ func commit(t *testing.T, s *store.Store, epochs ...int64) {
 	}
 }
 
-// send signs a SAMPLE.
-func send(t *testing.T, s *store.Store, k int64) {
+// send signs SAMPLEs.
+func send(t *testing.T, s *file, epochs ...int64) {
 	t.Helper()
-	if err := s.SealSample(k, []byte{byte(k), 3}); err != nil {
-		t.Fatal(err)
+	for _, k := range epochs {
+		if err := s.SealSample(k, []byte{byte(k), 3}); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 
 // statusOf is how far the SAMPLE of an epoch has come, "none" without one.
-func statusOf(t *testing.T, s *store.Store, k int64) string {
+func statusOf(t *testing.T, s *file, k int64) string {
 	t.Helper()
 	sm, ok, err := s.Sample(k)
 	if err != nil {
@@ -68,7 +65,7 @@ func statusOf(t *testing.T, s *store.Store, k int64) string {
 	return sm.Status.String()
 }
 
-func newestOf(t *testing.T, s *store.Store, id string, k int64) int64 {
+func newestOf(t *testing.T, s *file, id string, k int64) int64 {
 	t.Helper()
 	c, _, err := s.Newest(id, k)
 	if err != nil {
@@ -80,8 +77,7 @@ func newestOf(t *testing.T, s *store.Store, id string, k int64) int64 {
 // TestAnEpochIsCommittedOnce: a second commitment would open the same sums in two ways, and a
 // second record would be evidence.
 func TestAnEpochIsCommittedOnce(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "beats.db")
-	s := committed(t, path)
+	s := twoPatients(t)
 	commit(t, s, 5)
 	again := func(k int64) error { return s.Commit(k, map[string]store.Commitment{patient: commitment(k, 0)}) }
 	if err := again(5); !errors.Is(err, store.ErrSample) {
@@ -94,8 +90,7 @@ func TestAnEpochIsCommittedOnce(t *testing.T) {
 	if err := s.SealSample(5, []byte("another record")); !errors.Is(err, store.ErrSample) {
 		t.Errorf("seal again = %v, want ErrSample", err)
 	}
-	s.Close()
-	s = openAt(t, path) // as after a power cut
+	s.restart(t) // as after a power cut
 	c, ok, err := s.Commitment(patient, 5)
 	if err != nil || !ok || !bytes.Equal(c.Proof, []byte{5, 2}) {
 		t.Errorf("after reopening: %+v, %t, %v, want the proof", c, ok, err)
@@ -125,11 +120,9 @@ func TestAnEpochIsCommittedOnce(t *testing.T) {
 
 // TestARefusedSampleTakesWhatIsBehindIt: the chain goes on from the last accepted commitment.
 func TestARefusedSampleTakesWhatIsBehindIt(t *testing.T) {
-	s := committed(t, filepath.Join(t.TempDir(), "beats.db"))
+	s := twoPatients(t)
 	commit(t, s, 5, 6, 7, 8, 9)
-	for _, k := range []int64{5, 6, 7} {
-		send(t, s, k)
-	}
+	send(t, s, 5, 6, 7)
 	if err := errors.Join(s.AcceptSample(5, 105), s.CutSamples(6), s.CutSamples(6)); err != nil {
 		t.Fatal(err)
 	}
@@ -158,24 +151,19 @@ func TestARefusedSampleTakesWhatIsBehindIt(t *testing.T) {
 // TestSamplesOfEarlierBuilds: those could leave a SAMPLE undecided before an accepted one, a dead
 // commitment in either, and a commitment without a SAMPLE.
 func TestSamplesOfEarlierBuilds(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "beats.db")
-	s := committed(t, path)
+	s := twoPatients(t)
 	commit(t, s, 5, 6, 7, 8)
-	for _, k := range []int64{5, 6, 7} {
-		send(t, s, k)
-	}
-	if err := errors.Join(s.AcceptSample(5, 105), s.AcceptSample(7, 107), s.Close()); err != nil {
+	send(t, s, 5, 6, 7)
+	if err := errors.Join(s.AcceptSample(5, 105), s.AcceptSample(7, 107)); err != nil {
 		t.Fatal(err)
 	}
-	edit(t, path, func(tx *bolt.Tx) error {
+	s.restart(t, func(tx *bolt.Tx) error {
 		dead, key := commitment(7, 6), binary.BigEndian.AppendUint64(nil, 7)
 		dead.Dead = true
 		body, err := cbor.Marshal(dead)
-		sum := crc32.Checksum(slices.Concat([]byte("commits\x00\x06"+other), key, body), crc32.MakeTable(crc32.Castagnoli))
 		return errors.Join(err, tx.Bucket([]byte("samples")).Delete(binary.BigEndian.AppendUint64(nil, 8)),
-			tx.Bucket([]byte("patients")).Bucket([]byte(other)).Bucket([]byte("commits")).Put(key, binary.BigEndian.AppendUint32(body, sum)))
+			bucketOf(tx, other).Bucket([]byte("commits")).Put(key, withChecksum("commits", other, key, body)))
 	})
-	s = openAt(t, path)
 	if got := newestOf(t, s, patient, 9); got != 7 {
 		t.Errorf("head = %d, want 7: 8 has no SAMPLE", got)
 	}
@@ -190,7 +178,7 @@ func TestSamplesOfEarlierBuilds(t *testing.T) {
 
 // TestAllPatientsOrNone: an epoch is one transaction.
 func TestAllPatientsOrNone(t *testing.T) {
-	s := committed(t, filepath.Join(t.TempDir(), "beats.db"))
+	s := twoPatients(t)
 	if err := s.Commit(5, map[string]store.Commitment{patient: commitment(5, 0), "p-9999": commitment(5, 0)}); !errors.Is(err, store.ErrPatient) {
 		t.Errorf("a stranger among the patients = %v, want %v", err, store.ErrPatient)
 	}
@@ -200,7 +188,7 @@ func TestAllPatientsOrNone(t *testing.T) {
 }
 
 func TestSamplesRefuse(t *testing.T) {
-	s := committed(t, filepath.Join(t.TempDir(), "beats.db"))
+	s := twoPatients(t)
 	commit(t, s, 5)
 	one := func(k int64, id string, c store.Commitment) error {
 		return s.Commit(k, map[string]store.Commitment{id: c})

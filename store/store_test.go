@@ -27,22 +27,56 @@ const (
 	patient = "p-0001"
 )
 
-func open(t testing.TB) *store.Store {
-	t.Helper()
-	return openAt(t, filepath.Join(t.TempDir(), "beats.db"))
+// file is a store that a test can close, change and open again.
+type file struct {
+	*store.Store
+	path string
 }
 
-func openAt(t testing.TB, path string) *store.Store {
+func open(t testing.TB) *file {
+	t.Helper()
+	return openAt(t, filepath.Join(t.TempDir(), "gateway.db"))
+}
+
+func openAt(t testing.TB, path string) *file {
 	t.Helper()
 	s, err := store.Open(path, store.Options{Cluster: "ward.example/00"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.Close() })
-	return s
+	return &file{s, path}
 }
 
-func add(t testing.TB, s *store.Store, d store.PatientBatch) store.Report {
+// edit closes the store and changes it with bbolt itself, as an attacker would.
+func (s *file) edit(t testing.TB, changes ...func(*bolt.Tx) error) {
+	t.Helper()
+	closed := s.Close()
+	db, err := bolt.Open(s.path, 0o600, nil)
+	if err != nil {
+		t.Fatal(closed, err)
+	}
+	for _, f := range changes {
+		err = errors.Join(err, db.Update(f))
+	}
+	if err := errors.Join(closed, err, db.Close()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// restart is edit, and the store opened again.
+func (s *file) restart(t testing.TB, changes ...func(*bolt.Tx) error) {
+	t.Helper()
+	s.edit(t, changes...)
+	s.Store = openAt(t, s.path).Store
+}
+
+// bucketOf is a patient's.
+func bucketOf(tx *bolt.Tx, id string) *bolt.Bucket {
+	return tx.Bucket([]byte("patients")).Bucket([]byte(id))
+}
+
+func add(t testing.TB, s *file, d store.PatientBatch) store.Report {
 	t.Helper()
 	rep, err := s.Append(store.Batch{patient: d})
 	if err != nil {
@@ -51,14 +85,14 @@ func add(t testing.TB, s *store.Store, d store.PatientBatch) store.Report {
 	return rep
 }
 
-func closeTo(t testing.TB, s *store.Store, upTo int64) {
+func closeTo(t testing.TB, s *file, upTo int64) {
 	t.Helper()
 	if err := s.CloseEpochs(patient, upTo); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func window(t testing.TB, s *store.Store, from, to int64) stat.Totals {
+func window(t testing.TB, s *file, from, to int64) stat.Totals {
 	t.Helper()
 	w, err := s.Window(patient, from, to)
 	if err != nil {
@@ -357,18 +391,14 @@ func TestAppendRefuses(t *testing.T) {
 }
 
 func TestStateIsCommittedWithItsBeats(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "beats.db")
-	s := openAt(t, path)
+	s := open(t)
 	add(t, s, store.PatientBatch{Beats: train(start, 800), State: []byte("detector 1")})
 	add(t, s, store.PatientBatch{Beats: train(start+10*second, 800)}) // nil keeps it
 	bad := store.PatientBatch{Beats: []ecg.Beat{{At: start + 20*second}, {At: -1}}, State: []byte("detector 2")}
 	if _, err := s.Append(store.Batch{patient: bad}); err == nil {
 		t.Fatal("a bad batch was stored")
 	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	s = openAt(t, path)
+	s.restart(t)
 	if got, err := s.State(patient); err != nil || string(got) != "detector 1" {
 		t.Errorf("state = %q, %v, want that of the last stored batch", got, err)
 	}
@@ -382,27 +412,23 @@ func TestStateIsCommittedWithItsBeats(t *testing.T) {
 }
 
 func TestOpenExplainsItself(t *testing.T) {
-	dir := t.TempDir()
-	path := filepath.Join(dir, "beats.db")
-	s := openAt(t, path)
+	s := open(t)
 	opt := store.Options{Cluster: "ward.example/00"}
-	if _, err := store.Open(path, opt); !errors.Is(err, disk.ErrLocked) || !strings.Contains(err.Error(), path) {
+	if _, err := store.Open(s.path, opt); !errors.Is(err, disk.ErrLocked) || !strings.Contains(err.Error(), s.path) {
 		t.Errorf("Open of a store that is open = %v, want ErrLocked with its path", err)
 	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
+	s.edit(t)
+	if info, err := os.Stat(s.path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("mode of a new store = %v, %v, want 0600", info.Mode(), err)
 	}
 	opt.Cluster = "other.example/00"
-	if _, err := store.Open(path, opt); !errors.Is(err, store.ErrCluster) {
+	if _, err := store.Open(s.path, opt); !errors.Is(err, store.ErrCluster) {
 		t.Errorf("Open of another cluster's store = %v, want ErrCluster", err)
 	}
-	edit(t, path, func(tx *bolt.Tx) error {
+	s.edit(t, func(tx *bolt.Tx) error {
 		return tx.Bucket([]byte("meta")).Put([]byte("format"), binary.BigEndian.AppendUint32(nil, 3))
 	})
-	if _, err := store.Open(path, store.Options{}); !errors.Is(err, store.ErrFormat) {
+	if _, err := store.Open(s.path, store.Options{}); !errors.Is(err, store.ErrFormat) {
 		t.Errorf("Open of a later format = %v, want ErrFormat", err)
 	}
 }

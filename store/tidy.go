@@ -1,8 +1,6 @@
 package store
 
 import (
-	"bytes"
-	"fmt"
 	"slices"
 	"time"
 
@@ -64,24 +62,20 @@ func (p patient) tidy(now time.Time, keep Keep) (more bool, err error) {
 	if more, err = p.packBeats(now.Add(-packAfter).UnixMicro(), drop.UnixMicro()); err != nil {
 		return false, err
 	}
-	epochEnd := func(key, _ []byte) (int64, error) { return (keyTime(key) + 1) * epochUs, nil }
+	epochEnd := func(key []byte) (int64, error) { return (keyTime(key) + 1) * epochUs, nil }
 	for _, old := range []struct {
-		kind   []byte
+		kind   kind
 		before time.Time
-		end    func(key, row []byte) (int64, error)
+		end    func(key []byte) (int64, error)
 	}{
-		{kindHours, drop, func(key, _ []byte) (int64, error) { return keyTime(key) + hourUs, nil }},
+		{kindHours, drop, func(key []byte) (int64, error) { return keyTime(key) + hourUs, nil }},
 		{kindSegments, drop, p.segmentEnd},
-		{kindGaps, drop, func(key, _ []byte) (int64, error) { return keyTime(key[8:]), nil }},
+		{kindGaps, drop, func(key []byte) (int64, error) { return keyTime(key[8:]), nil }},
 		{kindNotes, now.Add(-fineFor), epochEnd},
 		{kindStrips, strips, epochEnd},
 	} {
-		rows := p.b.Bucket(old.kind)
-		if rows == nil {
-			continue
-		}
-		if err := deleteWhile(rows, nil, func(key, row []byte) (bool, error) {
-			end, err := old.end(key, row)
+		if err := p.table(old.kind).deleteWhile(nil, func(key []byte) (bool, error) {
+			end, err := old.end(key)
 			return end <= old.before.UnixMicro(), err
 		}); err != nil {
 			return false, err
@@ -93,44 +87,21 @@ func (p patient) tidy(now time.Time, keep Keep) (more bool, err error) {
 	return more, err
 }
 
-func (p patient) segmentEnd(key, row []byte) (int64, error) {
-	seg, err := p.segment(key, row)
+func (p patient) segmentEnd(key []byte) (int64, error) {
+	end, err := p.table(kindSegments).get(key)
 	if err != nil {
 		return 0, err
 	}
-	return seg.To, nil
-}
-
-// deleteWhile deletes the rows from a key on, as long as gone says so.
-func deleteWhile(rows *bolt.Bucket, from []byte, gone func(key, row []byte) (bool, error)) error {
-	c := rows.Cursor()
-	for key, row := c.Seek(from); key != nil; key, row = c.Seek(key) {
-		if yes, err := gone(key, row); err != nil || !yes {
-			return err
-		}
-		if err := c.Delete(); err != nil {
-			return fmt.Errorf("delete rows: %w", err)
-		}
-	}
-	return nil
-}
-
-// below is for deleteWhile: the rows below a key.
-func below(end []byte) func(key, row []byte) (bool, error) {
-	return func(key, _ []byte) (bool, error) { return bytes.Compare(key, end) < 0, nil }
+	return keyTime(end), nil
 }
 
 // packBeats takes the rows of the oldest day away: those before drop for good, those before pack
 // into rows of hours.
 func (p patient) packBeats(pack, drop int64) (more bool, err error) {
-	rows := p.b.Bucket(kindBeats)
-	closed, err := p.getNumber(keyClosed)
-	if err != nil {
+	closed, err := p.number(kindClosed)
+	first, _, _ := p.table(kindBeats).first(0)
+	if err != nil || first == nil {
 		return false, err
-	}
-	first, _ := rows.Cursor().First()
-	if first == nil {
-		return false, nil
 	}
 	hour := keyTime(first) / hourUs * hourUs
 	end := min(hour+24*hourUs, pack/hourUs*hourUs, closed*epochUs/hourUs*hourUs)
@@ -140,65 +111,49 @@ func (p patient) packBeats(pack, drop int64) (more bool, err error) {
 			return false, err
 		}
 		if len(beats) > 0 && hour+hourUs > drop {
-			if err := p.put(kindHours, timeKey(hour), packHour(beats)); err != nil {
+			if err := p.table(kindHours).put(timeKey(hour), packHour(beats)); err != nil {
 				return false, err
 			}
 		}
 	}
-	return more, deleteWhile(rows, nil, below(timeKey(end)))
+	return more, p.table(kindBeats).delete(nil, timeKey(end))
 }
-
-var keyThinned = []byte("thinned") // epoch below which a patient's rows are thinned out
 
 // thin keeps, of a day, the newest sums and commitment of each hour, and the very first ones.
 func (p patient) thin(before int64) (more bool, err error) {
-	done, err := p.getNumber(keyThinned)
+	done, err := p.number(kindThinned)
 	if err != nil || done >= before {
 		return false, err
 	}
 	if done == 0 {
-		first, _ := p.b.Bucket(kindSums).Cursor().First()
+		first, _, _ := p.table(kindSums).first(0)
 		if first == nil {
 			return false, nil
 		}
 		done = keyTime(first) / hourEpochs * hourEpochs
 	}
 	end := min(done+24*hourEpochs, before)
-	for _, kind := range [][]byte{kindSums, kindRhythm, kindCommits} {
-		rows := p.b.Bucket(kind)
-		if rows == nil {
-			continue
-		}
-		first, _ := rows.Cursor().First()
+	for _, rows := range []table{p.table(kindSums), p.table(kindRhythm), p.table(kindCommits)} {
+		first, _, _ := rows.first(0)
 		for hour := done; first != nil && hour < end; hour += hourEpochs {
-			newest, _ := last(rows, hour+hourEpochs)
-			if err := deleteWhile(rows, timeKey(max(hour, keyTime(first)+1)), below(newest)); err != nil {
+			newest, _, _ := rows.last(hour + hourEpochs)
+			if err := rows.delete(timeKey(max(hour, keyTime(first)+1)), newest); err != nil {
 				return false, err
 			}
 		}
 	}
-	return end < before, p.set(keyThinned, timeKey(end))
+	return end < before, p.setValue(kindThinned, timeKey(end))
 }
 
 // thinSamples deletes the SAMPLEs of old epochs of which no commitment is left.
 func (s *Store) thinSamples(tx *bolt.Tx, before int64) error {
-	c := tx.Bucket(bucketSamples).Cursor()
-	for key, row := c.First(); key != nil && keyTime(key) < before; {
-		sm, err := s.readSample(key, row)
-		if err != nil {
-			return err
-		}
-		if slices.ContainsFunc(sm.Patients, func(id string) bool {
+	return s.eachSample(tx, 0, func(k int64, sm Sample) (more bool, err error) {
+		if k < before && !slices.ContainsFunc(sm.Patients, func(id string) bool {
 			p := s.patient(tx, id)
-			return p.b != nil && p.b.Bucket(kindCommits).Get(key) != nil
+			return p.b != nil && p.table(kindCommits).has(timeKey(k))
 		}) {
-			key, row = c.Next()
-			continue
+			err = s.table(tx, kindSamples).b.Delete(timeKey(k))
 		}
-		if err := c.Delete(); err != nil {
-			return err
-		}
-		key, row = c.Seek(key)
-	}
-	return nil
+		return k < before, err
+	})
 }
