@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -42,7 +43,7 @@ func answerService(h AnswerHandler) *grpc.ServiceDesc {
 		if err != nil {
 			return err
 		}
-		if err := firstError(exactly("query id", r.GetQueryId(), queryIDSize), checkIDs(r.GetIds())); err != nil {
+		if err := cmp.Or(exactly("query id", r.GetQueryId(), queryIDSize), checkIDs(r.GetIds())); err != nil {
 			return err
 		}
 		return h.GetHanded(s.Context(), r.GetQueryId(), r.GetIds(), func(item Item) error { return sendItem(s.Send, item) })
@@ -75,8 +76,8 @@ func checkHanded(ids []byte) error {
 }
 
 func checkIDs(ids [][]byte) error {
-	if len(ids) > MaxFetch {
-		return NewError(CodeTooLarge, "%d ids, at most %d", len(ids), MaxFetch)
+	if err := counted("ids", len(ids), MaxFetch); err != nil {
+		return err
 	}
 	for _, id := range ids {
 		if err := exactly("id", id, digestSize); err != nil {
@@ -104,7 +105,7 @@ func readItem(first *pb.ItemPart, next func() (*pb.ItemPart, error)) (item Item,
 	if len(first.GetBlob()) > 0 {
 		return item, NewError(CodeMalformed, "blob before a leaf")
 	}
-	if err := firstError(between("leaf", first.GetLeaf(), MaxLeaf), checkCount(first.GetBlobs())); err != nil {
+	if err := cmp.Or(between("leaf", first.GetLeaf(), MaxLeaf), counted("blobs", first.GetBlobs(), maxItemBlobs)); err != nil {
 		return item, err
 	}
 	item.Leaf = first.GetLeaf()
@@ -135,13 +136,6 @@ func readItemBlob(next func() (*pb.ItemPart, error)) ([]byte, error) {
 		}
 	}
 	return slices.Concat(parts...), nil
-}
-
-func checkCount(blobs uint32) error {
-	if blobs > maxItemBlobs {
-		return NewError(CodeTooLarge, "%d blobs, at most %d", blobs, maxItemBlobs)
-	}
-	return nil
 }
 
 // HandIn gives the verifier an item, which has it on disk then. Handing in the same again
@@ -198,7 +192,7 @@ func receiveItems(next func() (*pb.ItemPart, error), ids [][]byte, got func(Item
 			return err
 		}
 		item, err := readItem(first, next)
-		if ours := (*Error)(nil); errors.As(err, &ours) || errors.Is(err, io.EOF) {
+		if Code(err) != "" || errors.Is(err, io.EOF) {
 			return badAnswer(err)
 		}
 		if err != nil {

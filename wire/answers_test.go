@@ -6,12 +6,10 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"reflect"
 	"slices"
 	"testing"
-	"time"
 
 	"google.golang.org/grpc"
 
@@ -43,11 +41,9 @@ func (n *fakeNode) GetHanded(_ context.Context, _ []byte, ids [][]byte, send fun
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, item := range n.items {
-		for _, id := range ids {
-			if bytes.Equal(id, idOf(item)) {
-				if err := send(item); err != nil {
-					return err
-				}
+		if slices.ContainsFunc(ids, func(id []byte) bool { return bytes.Equal(id, idOf(item)) }) {
+			if err := send(item); err != nil {
+				return err
 			}
 		}
 	}
@@ -70,7 +66,7 @@ func itemOf(leaf string, sizes ...int) Item {
 
 // TestItems: what is handed in comes out again, to whoever asks for it by id.
 func TestItems(t *testing.T) {
-	v := startServer(t, "verifier/v1", &fakeNode{}, nil, everyone)
+	v := startServer(t, "verifier/v1", &fakeNode{})
 	gateway, server := dialAs(t, "gateway/gw-1", v).Verifier("v1"), dialAs(t, "server/s1", v).Verifier("v1")
 	ctx, query := t.Context(), make([]byte, 32)
 	if ids, err := server.Handed(ctx, query); err != nil || len(ids) != 0 {
@@ -98,39 +94,19 @@ func TestItems(t *testing.T) {
 	if err := server.GetHanded(ctx, query, ids, func(Item) error { return enough }); err != enough {
 		t.Errorf("GetHanded = %v, want the receiver's %v", err, enough)
 	}
-	_, err = server.Handed(ctx, unknown)
-	wantCode(t, "Handed of an unknown question", err, CodeNotFound)
+	wantCode(t, "Handed of an unknown question", errorOf(server.Handed(ctx, unknown)), CodeNotFound)
 	wantCode(t, "Handed of a short id", errorOf(server.Handed(ctx, query[1:])), CodeMalformed)
 	wantCode(t, "GetHanded of a short id", server.GetHanded(ctx, query, [][]byte{query[1:]}, take), CodeMalformed)
 	wantCode(t, "GetHanded of too many", server.GetHanded(ctx, query, make([][]byte, MaxFetch+1), take), CodeTooLarge)
 }
 
-func errorOf(_ [][]byte, err error) error { return err }
-
 // TestHandedIsBounded: one answer lists no more than MaxHanded.
 func TestHandedIsBounded(t *testing.T) {
 	node := &fakeNode{items: make([]Item, MaxHanded+1)}
-	ids, err := dialAs(t, "server/s1", startServer(t, "verifier/v1", node, nil, everyone)).Verifier("v1").Handed(t.Context(), make([]byte, 32))
+	ids, err := verifierOf(t, node, "server/s1").Handed(t.Context(), make([]byte, 32))
 	if err != nil || len(ids) != MaxHanded {
 		t.Errorf("Handed = %d ids, %v, want %d", len(ids), err, MaxHanded)
 	}
-}
-
-// rawHandIn sends messages that HandIn would not, and returns the verifier's word.
-func rawHandIn(conn *grpc.ClientConn, messages ...*pb.ItemPart) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-	defer cancel()
-	stream, err := answerHandIn.open(ctx, conn)
-	if err != nil {
-		return fromStatus("hand in", err)
-	}
-	for _, m := range messages {
-		if stream.Send(m) != nil {
-			break
-		}
-	}
-	_, err = stream.CloseAndRecv()
-	return fromStatus("hand in", err)
 }
 
 // hostileItems are what a peer may send in place of an item, in either direction, and the
@@ -160,50 +136,36 @@ var hostileItems = []struct {
 
 func TestHostileHandIn(t *testing.T) {
 	node := &fakeNode{}
-	v := startServer(t, "verifier/v1", node, nil, everyone)
+	v := startServer(t, "verifier/v1", node)
 	conn := connTo(t, dialAs(t, "gateway/gw-1", v), v.path)
 	for _, tt := range hostileItems {
 		t.Run(tt.name, func(t *testing.T) {
-			node.mu.Lock()
-			node.items = nil
-			node.mu.Unlock()
-			wantCode(t, "hand in", rawHandIn(conn, tt.send...), tt.want)
-			node.mu.Lock()
-			defer node.mu.Unlock()
-			if got := len(node.items) == 1; got != (tt.want == "") {
+			before := len(node.called())
+			wantCode(t, "hand in", sendRaw(t, conn, answerHandIn, tt.send...), tt.want)
+			if got := len(node.called()) == before+1; got != (tt.want == "") {
 				t.Errorf("item taken = %v, want %v", got, tt.want == "")
 			}
 		})
 	}
-	wantCode(t, "nothing at all", rawHandIn(conn), CodeMalformed)
+	wantCode(t, "nothing at all", sendRaw(t, conn, answerHandIn), CodeMalformed)
 }
 
 // TestTransfersAreBounded: a peer may move maxTransfers items at once, whatever others do.
 func TestTransfersAreBounded(t *testing.T) {
-	v := startServer(t, "verifier/v1", &fakeNode{}, nil, everyone)
+	v := startServer(t, "verifier/v1", &fakeNode{})
 	conn := connTo(t, dialAs(t, "gateway/gw-1", v), v.path)
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	for range maxTransfers {
-		stream, err := answerHandIn.open(ctx, conn)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := stream.Send(&pb.ItemPart{Leaf: []byte("slow"), Blobs: 1}); err != nil && err != io.EOF {
-			t.Fatal(err)
-		}
-	}
+	end := holdOpen(t, conn, answerHandIn, maxTransfers, &pb.ItemPart{Leaf: []byte("slow"), Blobs: 1})
 	testkit.Eventually(t, "all transfers begin", func() bool {
 		v.moving.mu.Lock()
 		defer v.moving.mu.Unlock()
 		return slices.Equal(slices.Collect(maps.Values(v.moving.active)), []int{maxTransfers})
 	})
-	wantCode(t, "one more transfer", rawHandIn(conn, &pb.ItemPart{Leaf: []byte("x")}), CodeRate)
+	wantCode(t, "one more transfer", sendRaw(t, conn, answerHandIn, &pb.ItemPart{Leaf: []byte("x")}), CodeRate)
 	if err := dialAs(t, "gateway/gw-2", v).Verifier("v1").HandIn(t.Context(), itemOf("leaf", 5)); err != nil {
 		t.Errorf("item of another gateway meanwhile: %v, want none", err)
 	}
-	cancel()
-	testkit.Eventually(t, "the first gateway's transfers end", func() bool { return rawHandIn(conn, &pb.ItemPart{Leaf: []byte("x")}) == nil })
+	end()
+	testkit.Eventually(t, "the first gateway's transfers end", func() bool { return sendRaw(t, conn, answerHandIn, &pb.ItemPart{Leaf: []byte("x")}) == nil })
 }
 
 func TestHostileGetHanded(t *testing.T) {

@@ -2,6 +2,7 @@ package wire
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -133,7 +134,7 @@ func (c *VerifierClient) GetBlob(ctx context.Context, digest []byte, max int64) 
 // put sends a blob to one of the methods that take some.
 func (n node) put(ctx context.Context, m stream[pb.PutRequest, pb.Empty], digest, data []byte) error {
 	return n.call(ctx, m.method, func(ctx context.Context, conn *grpc.ClientConn) error {
-		if err := firstError(exactly("digest", digest, digestSize), between("blob", data, MaxBlob), checkDigest(digest, data)); err != nil {
+		if err := cmp.Or(exactly("digest", digest, digestSize), between("blob", data, MaxBlob), checkDigest(digest, data)); err != nil {
 			return err
 		}
 		s, err := m.open(ctx, conn)
@@ -188,5 +189,5 @@ func receiveBlob(stream grpc.ServerStreamingClient[pb.GetResponse], digest []byt
 	if lost != nil {
 		return nil, lost
 	}
-	return data, badAnswer(firstError(err, checkDigest(digest, data)))
+	return data, badAnswer(cmp.Or(err, checkDigest(digest, data)))
 }

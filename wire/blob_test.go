@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"io"
 	"runtime"
 	"testing"
-	"time"
 
 	"google.golang.org/grpc"
 
@@ -25,8 +23,7 @@ func blobOf(n int) (digest, data []byte) {
 }
 
 func TestBlobRoundTrip(t *testing.T) {
-	v := startServer(t, "verifier/v1", &fakeNode{}, nil, everyone)
-	c := dialAs(t, "gateway/gw-1", v).Verifier("v1")
+	c := verifierOf(t, &fakeNode{}, "gateway/gw-1")
 	ctx := context.Background()
 	for _, size := range []int{1, ChunkSize - 1, ChunkSize, ChunkSize + 1, 3*ChunkSize + 17, 1 << 20} {
 		digest, data := blobOf(size)
@@ -51,26 +48,9 @@ func TestBlobRoundTrip(t *testing.T) {
 	wantCode(t, "GetBlob of an unknown digest", err, CodeNotFound)
 }
 
-// rawPut sends messages that PutBlob would not, and returns the server's word.
-func rawPut(conn *grpc.ClientConn, messages ...*pb.PutRequest) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-	defer cancel()
-	stream, err := blobPut.open(ctx, conn)
-	if err != nil {
-		return fromStatus("put", err)
-	}
-	for _, m := range messages {
-		if stream.Send(m) != nil {
-			break
-		}
-	}
-	_, err = stream.CloseAndRecv()
-	return fromStatus("put", err)
-}
-
 func TestHostilePut(t *testing.T) {
 	node := &fakeNode{}
-	v := startServer(t, "verifier/v1", node, nil, everyone)
+	v := startServer(t, "verifier/v1", node)
 	conn := connTo(t, dialAs(t, "gateway/gw-1", v), v.path)
 	digest, data := blobOf(1000)
 	put := func(total uint64, data []byte) *pb.PutRequest {
@@ -98,13 +78,9 @@ func TestHostilePut(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			node.mu.Lock()
-			node.blobs = nil
-			node.mu.Unlock()
-			wantCode(t, "put", rawPut(conn, tt.send...), tt.want)
-			node.mu.Lock()
-			defer node.mu.Unlock()
-			if got := len(node.blobs) == 1; got != (tt.want == "") {
+			before := len(node.called())
+			wantCode(t, "put", sendRaw(t, conn, blobPut, tt.send...), tt.want)
+			if got := len(node.called()) == before+1; got != (tt.want == "") {
 				t.Errorf("blob stored = %v, want %v", got, tt.want == "")
 			}
 		})
@@ -114,24 +90,14 @@ func TestHostilePut(t *testing.T) {
 // A peer that announces 4 GiB, or 1 MiB many times without sending them, costs
 // no memory: all that was ever allocated is counted, freed or not.
 func TestAnnouncingCostsNoMemory(t *testing.T) {
-	v := startServer(t, "verifier/v1", &fakeNode{}, nil, everyone)
+	v := startServer(t, "verifier/v1", &fakeNode{})
 	conn := connTo(t, dialAs(t, "gateway/gw-1", v), v.path)
 	digest, _ := blobOf(1)
 	before := allocated()
 	for range 100 {
-		wantCode(t, "put of 4 GiB", rawPut(conn, &pb.PutRequest{Digest: digest, Total: 4 << 30, Data: []byte{1}}), CodeTooLarge)
+		wantCode(t, "put of 4 GiB", sendRaw(t, conn, blobPut, &pb.PutRequest{Digest: digest, Total: 4 << 30, Data: []byte{1}}), CodeTooLarge)
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	for range 100 {
-		stream, err := blobPut.open(ctx, conn)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := stream.Send(&pb.PutRequest{Digest: digest, Total: 1 << 20, Data: []byte{1}}); err != nil && err != io.EOF {
-			t.Fatal(err)
-		}
-	}
+	defer holdOpen(t, conn, blobPut, 100, &pb.PutRequest{Digest: digest, Total: 1 << 20, Data: []byte{1}})()
 	if grown := allocated() - before; grown > 16<<20 {
 		t.Errorf("%d bytes were allocated, want less than 16 MiB", grown)
 	}

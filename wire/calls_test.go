@@ -56,7 +56,7 @@ func fullName(method string) string {
 // carries the messages that it says.
 func TestMethodsAreThoseOfTheProto(t *testing.T) {
 	served := map[string]grpc.MethodInfo{}
-	for service, info := range newTestServer(t, "server/s1", &fakeNode{}, nil, everyone).grpc.GetServiceInfo() {
+	for service, info := range newTestServer(t, "server/s1", &fakeNode{}).grpc.GetServiceInfo() {
 		for _, m := range info.Methods {
 			served["/"+service+"/"+m.Name] = m
 		}
@@ -95,7 +95,7 @@ func TestMethodsAreThoseOfTheProto(t *testing.T) {
 
 // Every method, every role: refused or not, over real connections.
 func TestMethodByRole(t *testing.T) {
-	s := startServer(t, "server/s1", &fakeNode{}, nil, everyone)
+	s := startServer(t, "server/s1", &fakeNode{})
 	for letter, path := range rolePaths {
 		conn := connTo(t, dialAs(t, path, s), s.path)
 		for method, who := range methodTable {
@@ -137,7 +137,7 @@ func TestUnlistedMethodIsRefused(t *testing.T) {
 
 // TestOlderBuildsHearWhatIsGone: methods that no node of this build calls.
 func TestOlderBuildsHearWhatIsGone(t *testing.T) {
-	s := startServer(t, "server/s1", &fakeNode{}, nil, everyone)
+	s := startServer(t, "server/s1", &fakeNode{})
 	conn := connTo(t, dialAs(t, "server/s2", s), s.path)
 	err := conn.Invoke(t.Context(), "/statnet.v1.ServerService/Distribute", &pb.Empty{}, &pb.Empty{})
 	if err == nil || !strings.Contains(err.Error(), "unknown method Distribute") {
@@ -152,8 +152,8 @@ func TestOlderBuildsHearWhatIsGone(t *testing.T) {
 
 func TestCallsReachTheHandler(t *testing.T) {
 	node := &fakeNode{entries: [][]byte{[]byte("a"), []byte("b"), []byte("c")}}
-	v := startServer(t, "verifier/v1", node, nil, everyone)
-	s := startServer(t, "server/s1", node, nil, everyone)
+	v := startServer(t, "verifier/v1", node)
+	s := startServer(t, "server/s1", node)
 	ctx := context.Background()
 	byVerifier, c := dialAs(t, "verifier/v2", v).Verifier("v1"), dialAs(t, "querier/dr-a", v).Verifier("v1")
 
@@ -202,37 +202,32 @@ func TestCallsReachTheHandler(t *testing.T) {
 }
 
 func TestRequestLimits(t *testing.T) {
-	node := &fakeNode{}
-	v := startServer(t, "verifier/v1", node, nil, everyone)
+	v := startServer(t, "verifier/v1", &fakeNode{})
 	ctx := context.Background()
 	b := func(n int) []byte { return make([]byte, n) }
-	q, s, p := dialAs(t, "querier/dr-a", v), dialAs(t, "server/s2", v), dialAs(t, "verifier/v2", v)
-	// The test server serves every service under one name.
-	onServer := func(d *Dialer) *ServerClient { return &ServerClient{d.node("verifier/v1")} }
-	tests := []struct {
+	q, p := dialAs(t, "querier/dr-a", v).Verifier("v1"), dialAs(t, "verifier/v2", v).Verifier("v1")
+	s := &ServerClient{dialAs(t, "server/s2", v).node(v.path)} // the test server serves every service under one name
+	for _, tt := range []struct {
 		name string
-		call func() error
+		err  error
 		want string
 	}{
-		{"an empty leaf", func() error { _, err := q.Verifier("v1").Submit(ctx, nil); return err }, CodeMalformed},
-		{"the longest leaf", func() error { _, err := q.Verifier("v1").Submit(ctx, b(MaxLeaf)); return err }, ""},
-		{"a leaf one byte longer", func() error { _, err := q.Verifier("v1").Submit(ctx, b(MaxLeaf+1)); return err }, CodeTooLarge},
-		{"a message above gRPC's limit", func() error { _, err := q.Verifier("v1").Submit(ctx, b(MaxMessage+1)); return err }, CodeTooLarge},
-		{"a consistency backwards", func() error { _, err := q.Verifier("v1").Consistency(ctx, 6, 5); return err }, CodeMalformed},
-		{"a size beyond int64", func() error { _, err := q.Verifier("v1").Consistency(ctx, 6, 1<<63); return err }, CodeMalformed},
-		{"a root beyond int64", func() error { _, err := p.Verifier("v1").Root(ctx, 1<<63); return err }, CodeMalformed},
-		{"a short digest", func() error { _, err := q.Verifier("v1").GetBlob(ctx, b(31), 1); return err }, CodeMalformed},
-		{"a body too long", func() error { _, err := p.Verifier("v1").Approve(ctx, 15, b(MaxLeaf+1)); return err }, CodeTooLarge},
-		{"no seed", func() error { return onServer(s).Deal(ctx, 1, 1, nil) }, CodeMalformed},
-		{"a seed too long", func() error { return onServer(s).Deal(ctx, 1, 1, b(MaxSeed+1)) }, CodeTooLarge},
+		{"an empty leaf", errorOf(q.Submit(ctx, nil)), CodeMalformed},
+		{"the longest leaf", errorOf(q.Submit(ctx, b(MaxLeaf))), ""},
+		{"a leaf one byte longer", errorOf(q.Submit(ctx, b(MaxLeaf+1))), CodeTooLarge},
+		{"a message above gRPC's limit", errorOf(q.Submit(ctx, b(MaxMessage+1))), CodeTooLarge},
+		{"a consistency backwards", errorOf(q.Consistency(ctx, 6, 5)), CodeMalformed},
+		{"a size beyond int64", errorOf(q.Consistency(ctx, 6, 1<<63)), CodeMalformed},
+		{"a root beyond int64", errorOf(p.Root(ctx, 1<<63)), CodeMalformed},
+		{"a short digest", errorOf(q.GetBlob(ctx, b(31), 1)), CodeMalformed},
+		{"a body too long", errorOf(p.Approve(ctx, 15, b(MaxLeaf+1))), CodeTooLarge},
+		{"a record type beyond 16 bits", errorOf(peerApproveBatch.ask(ctx, p.node, &pb.ApproveBatchRequest{Type: 1 << 16, Body: b(1)})), CodeMalformed},
+		{"no seed", s.Deal(ctx, 1, 1, nil), CodeMalformed},
+		{"a seed too long", s.Deal(ctx, 1, 1, b(MaxSeed+1)), CodeTooLarge},
+		{"a set beyond 16 bits", errorOf(serverDeal.ask(ctx, s.node, &pb.DealRequest{Set: 1 << 16, Seed: b(1)})), CodeMalformed},
+	} {
+		wantCode(t, tt.name, tt.err, tt.want)
 	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) { wantCode(t, "call", tt.call(), tt.want) })
-	}
-	_, err := serverDeal.ask(ctx, s.node("verifier/v1"), &pb.DealRequest{Set: 1 << 16, Seed: b(1)})
-	wantCode(t, "a set beyond 16 bits", err, CodeMalformed)
-	_, err = peerApproveBatch.ask(ctx, p.node("verifier/v1"), &pb.ApproveBatchRequest{Type: 1 << 16, Body: b(1)})
-	wantCode(t, "a record type beyond 16 bits", err, CodeMalformed)
 }
 
 // TestEveryMethodBoundsItsBytes, and refuses to have none.
@@ -262,16 +257,12 @@ func TestErrorsKeepTheirCode(t *testing.T) {
 	var answer error
 	node := &fakeNode{submit: func(context.Context, []byte) (uint64, error) { return 9, answer }}
 	named := WithErrors(func(err error) *Error {
-		if errors.Is(err, context.DeadlineExceeded) {
-			return nil
-		}
 		if strings.Contains(err.Error(), "rule P6") {
 			return NewError(CodePolicy, "%v", err)
 		}
 		return nil
 	})
-	v := startServer(t, "verifier/v1", node, nil, everyone, named)
-	c := dialAs(t, "querier/dr-a", v).Verifier("v1")
+	c := verifierOf(t, node, "querier/dr-a", named)
 	tests := []struct {
 		name string
 		err  error
@@ -308,8 +299,7 @@ func TestPanicOfAHandlerIsContained(t *testing.T) {
 		submit: func(_ context.Context, leaf []byte) (uint64, error) { return uint64(leaf[len(leaf)]), nil },
 		wait:   func(context.Context, uint64) (uint64, error) { panic(errPlain) },
 	}
-	v := startServer(t, "verifier/v1", node, nil, everyone)
-	c := dialAs(t, "querier/dr-a", v).Verifier("v1")
+	c := verifierOf(t, node, "querier/dr-a")
 	_, err := c.Submit(context.Background(), []byte("leaf"))
 	wantCode(t, "Submit into a panic", err, CodeInternal)
 	err = c.Feed(context.Background(), 1, nil)
@@ -330,10 +320,10 @@ func TestRetries(t *testing.T) {
 	}
 	node := &fakeNode{
 		submit: func(context.Context, []byte) (uint64, error) { return 5, busy() },
-		deal:   func(context.Context, uint64, uint16, []byte) error { return busy() },
+		deal:   busy,
 	}
-	v := startServer(t, "verifier/v1", node, nil, everyone)
-	s := startServer(t, "server/s1", node, nil, everyone)
+	v := startServer(t, "verifier/v1", node)
+	s := startServer(t, "server/s1", node)
 	d := dialAs(t, "server/s2", v, s)
 	index, err := d.Verifier("v1").Submit(context.Background(), []byte("leaf"))
 	if err != nil || index != 5 || calls.Load() != 3 {
@@ -355,12 +345,13 @@ func TestRetries(t *testing.T) {
 
 func TestCallsEndWithoutAServer(t *testing.T) {
 	t.Parallel()
-	lis := testkit.Listen(t)
-	gone := &testServer{path: "verifier/v1", address: lis.Addr().String()}
-	lis.Close()
+	gone := &testServer{path: "verifier/v1", address: testkit.Address(t)}
 	d := dialAs(t, "querier/dr-a", gone)
 	_, err := d.Verifier("v1").Submit(context.Background(), []byte("leaf"))
 	wantCode(t, "Submit to nobody", err, CodeUnavailable)
+	if text := err.Error(); !strings.Contains(text, "dial tcp "+gone.address) || strings.Contains(text, "rpc error") || strings.Contains(text, "transport:") {
+		t.Errorf("Submit to nobody = %v, want its address and no layers", err)
+	}
 	_, err = d.Verifier("v9").Submit(context.Background(), []byte("leaf"))
 	wantCode(t, "Submit to a verifier not in the file", err, CodeNotFound)
 	ctx, cancel := context.WithCancel(context.Background())
@@ -377,10 +368,9 @@ func TestCallsEndWithoutAServer(t *testing.T) {
 func TestCallsHaveADeadline(t *testing.T) {
 	t.Parallel()
 	node := &fakeNode{submit: func(ctx context.Context, _ []byte) (uint64, error) { <-ctx.Done(); return 0, ctx.Err() }}
-	v := startServer(t, "verifier/v1", node, nil, everyone)
-	d := NewDialer(DialerConfig{Credentials: credentialsOf(t, "querier/dr-a"), Addresses: map[string]string{v.path: v.address}, patience: 0.1})
-	defer d.Close()
-	_, err := d.Verifier("v1").Submit(context.Background(), []byte("leaf"))
+	c := verifierOf(t, node, "querier/dr-a")
+	c.d.cfg.patience = 0.1
+	_, err := c.Submit(context.Background(), []byte("leaf"))
 	wantCode(t, "Submit to a verifier that does not answer", err, CodeDeadline)
 	if !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("error %v, want %v", err, context.DeadlineExceeded)
@@ -390,8 +380,7 @@ func TestCallsHaveADeadline(t *testing.T) {
 // A node that is removed loses its next call, on the connection it has.
 func TestRemovedNodeIsRefusedAtOnce(t *testing.T) {
 	var removed atomic.Bool
-	v := startServer(t, "verifier/v1", &fakeNode{}, nil, func(path string) bool { return path != "querier/dr-a" || !removed.Load() })
-	c := dialAs(t, "querier/dr-a", v).Verifier("v1")
+	c := verifierOf(t, &fakeNode{known: func(string) bool { return !removed.Load() }}, "querier/dr-a")
 	_, err := c.Checkpoint(context.Background())
 	wantCode(t, "call before", err, "")
 	removed.Store(true)
@@ -429,7 +418,7 @@ func TestPeerTextCannotForgeALine(t *testing.T) {
 // TestFeedThatStandsStill: news that cover no more than the ones before are refused.
 func TestFeedThatStandsStill(t *testing.T) {
 	node := &fakeNode{wait: func(context.Context, uint64) (uint64, error) { return 3, nil }}
-	c := dialAs(t, "querier/dr-a", startServer(t, "verifier/v1", node, nil, everyone)).Verifier("v1")
+	c := verifierOf(t, node, "querier/dr-a")
 	heard := 0
 	err := c.Feed(t.Context(), 2, func(uint64, []byte) error { heard++; return nil })
 	wantCode(t, "Feed", err, CodeBadAnswer)

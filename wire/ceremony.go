@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"context"
 
 	"google.golang.org/grpc"
@@ -51,11 +52,11 @@ func ceremonyService(h CeremonyHandler) *grpc.ServiceDesc {
 }
 
 func checkFiles(list []*pb.CeremonyFile) error {
-	if len(list) > maxCeremonyFiles {
-		return NewError(CodeTooLarge, "%d files, at most %d", len(list), maxCeremonyFiles)
+	if err := counted("files", len(list), maxCeremonyFiles); err != nil {
+		return err
 	}
 	for _, f := range list {
-		if err := firstError(exactly("digest", f.GetDigest(), digestSize), between("name", []byte(f.GetName()), maxText)); err != nil {
+		if err := cmp.Or(exactly("digest", f.GetDigest(), digestSize), between("name", []byte(f.GetName()), maxText)); err != nil {
 			return err
 		}
 	}

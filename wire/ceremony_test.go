@@ -29,7 +29,7 @@ func (n *fakeNode) Approve(_ context.Context, body []byte, _ []CeremonyFile) (Tu
 // TestCeremony: an operator carries files to a node, and what it made back.
 func TestCeremony(t *testing.T) {
 	node := &fakeNode{}
-	s := startServer(t, "server/s1", node, nil, everyone)
+	s := startServer(t, "server/s1", node)
 	c := dialAs(t, "operator/op-1", s).Ceremony("server/s1")
 	data := bytes.Repeat([]byte("points "), ChunkSize/3)
 	digest := sha256.Sum256(data)
@@ -54,9 +54,9 @@ func TestCeremony(t *testing.T) {
 		t.Errorf("approve: %+v, %v", turn, err)
 	}
 	for name, err := range map[string]error{
-		"no transcript": second(c.Turn(t.Context(), nil, nil)),
-		"a long name":   second(c.Turn(t.Context(), []byte("x"), []CeremonyFile{{strings.Repeat("x", maxText+1), digest}})),
-		"many files":    second(c.Approve(t.Context(), []byte("x"), make([]CeremonyFile, maxCeremonyFiles+1))),
+		"no transcript": errorOf(c.Turn(t.Context(), nil, nil)),
+		"a long name":   errorOf(c.Turn(t.Context(), []byte("x"), []CeremonyFile{{strings.Repeat("x", maxText+1), digest}})),
+		"many files":    errorOf(c.Approve(t.Context(), []byte("x"), make([]CeremonyFile, maxCeremonyFiles+1))),
 	} {
 		if code := Code(err); code != CodeMalformed && code != CodeTooLarge {
 			t.Errorf("%s: %v, want it refused", name, err)
@@ -66,5 +66,3 @@ func TestCeremony(t *testing.T) {
 		t.Errorf("a querier conducts: %v", err)
 	}
 }
-
-func second(_ Turn, err error) error { return err }

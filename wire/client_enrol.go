@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"net"
@@ -94,7 +95,7 @@ func Enrol(ctx context.Context, t *pki.Token, request, recordKey []byte, join *J
 		return Enrolled{}, fromStatus(op, err)
 	}
 	e := Enrolled{Certificate: r.GetCertificate(), Cluster: r.GetCluster(), Genesis: r.GetGenesis(), RenewAddress: r.GetRenewAddress(), Seal: r.GetSeal()}
-	if err := badAnswer(firstError(between("certificate chain", e.Certificate, MaxChain), between("cluster.yaml", e.Cluster, MaxCluster),
+	if err := badAnswer(cmp.Or(between("certificate chain", e.Certificate, MaxChain), between("cluster.yaml", e.Cluster, MaxCluster),
 		between("genesis record", e.Genesis, MaxLeaf), atMost("address", []byte(e.RenewAddress), maxText))); err != nil {
 		return Enrolled{}, fromStatus(op, err)
 	}

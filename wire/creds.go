@@ -39,8 +39,7 @@ func (c loggedCredentials) ClientHandshake(ctx context.Context, authority string
 // levelOf: that a verifier of this cluster answers in another's place is what everybody meets
 // who starts from cluster.yaml after a replacement.
 func levelOf(err error) slog.Level {
-	var refused *pki.RefusedError
-	if errors.As(err, &refused) && errors.Is(err, pki.ErrOther) {
+	if refused, ok := errors.AsType[*pki.RefusedError](err); ok && errors.Is(err, pki.ErrOther) {
 		if id, err := pki.ParseURI(refused.Peer); err == nil && id.Role == pki.RoleVerifier {
 			return slog.LevelDebug
 		}

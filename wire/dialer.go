@@ -36,7 +36,6 @@ type DialerConfig struct {
 
 	patience float64 // multiplies the limits of calls, for tests; 0 is 1
 	ping     pings
-	dial     func(ctx context.Context, address string) (net.Conn, error) // nil: TCP
 }
 
 // Dialer holds one connection per node, opened when it is first used and
@@ -53,13 +52,9 @@ type Dialer struct {
 // NewDialer connects to nothing yet.
 func NewDialer(cfg DialerConfig) *Dialer {
 	cfg.patience = cmp.Or(cfg.patience, 1)
-	if cfg.Log == nil {
-		cfg.Log = slog.New(slog.DiscardHandler)
-	}
-	addresses := maps.Clone(cfg.Addresses)
-	if addresses == nil {
-		addresses = map[string]string{}
-	}
+	cfg.Log = cmp.Or(cfg.Log, discard)
+	addresses := map[string]string{}
+	maps.Copy(addresses, cfg.Addresses)
 	return &Dialer{cfg: cfg, conns: map[string]*grpc.ClientConn{}, addresses: addresses}
 }
 
@@ -116,7 +111,7 @@ func (d *Dialer) conn(path string) (*grpc.ClientConn, error) {
 	if !ok {
 		return nil, NewError(CodeNotFound, "no address of %s in the roster", path)
 	}
-	conn, err := newClientConn(d.cfg, path, address)
+	conn, err := newClientConn(d.cfg, path, address, dialTCP)
 	if err != nil {
 		return nil, err
 	}
@@ -129,16 +124,13 @@ func dialTCP(ctx context.Context, address string) (net.Conn, error) {
 }
 
 // newClientConn makes a lazy connection to the node at path.
-func newClientConn(cfg DialerConfig, path, address string) (*grpc.ClientConn, error) {
+func newClientConn(cfg DialerConfig, path, address string, dial func(context.Context, string) (net.Conn, error)) (*grpc.ClientConn, error) {
 	want, err := pki.ParsePath(cfg.Credentials.Identity.Cluster, path)
 	if err != nil {
 		return nil, NewError(CodeNotFound, "%v", err)
 	}
 	creds := credentials.NewTLS(pki.ClientConfig(cfg.Credentials, pki.ProtocolGRPC, want))
-	dial, ping := cfg.dial, cfg.ping.orUsual()
-	if dial == nil {
-		dial = dialTCP
-	}
+	ping := cfg.ping.orUsual()
 	// passthrough: the dialler resolves names, and no DNS record can hand us a
 	// service configuration.
 	conn, err := grpc.NewClient("passthrough:///"+address,

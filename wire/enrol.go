@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"time"
@@ -62,26 +63,16 @@ type EnrolHandler interface {
 	Enrol(ctx context.Context, n Newcomer) (Enrolled, error)
 }
 
-// RenewHandler signs a new certificate for the peer (see PeerFrom) and for
-// nobody else.
-type RenewHandler interface {
+// IssuerHandler is what an issuer does for nodes, and for operators.
+type IssuerHandler interface {
+	// Renew signs a new certificate for the peer (see PeerFrom) and for nobody else.
 	Renew(ctx context.Context, request []byte) (chain []byte, err error)
-}
-
-// InviteHandler is what an issuer does for operators.
-type InviteHandler interface {
 	// Invite makes a token for a node, as ParseToken of pki reads it.
 	Invite(ctx context.Context, j JoinRequest, life time.Duration) (token string, err error)
 	// Waiting lists the nodes that have enrolled and are not let in yet.
 	Waiting(ctx context.Context) ([]JoinRequest, error)
 	// Sign keeps the peer's own signature for the others who must sign.
 	Sign(ctx context.Context, node string, a Approval) error
-}
-
-// IssuerHandler does both.
-type IssuerHandler interface {
-	RenewHandler
-	InviteHandler
 }
 
 func issuerService(h IssuerHandler) *grpc.ServiceDesc {
@@ -135,7 +126,7 @@ func NewEnrolServer(creds pki.Credentials, root []byte, log *slog.Logger, h Enro
 }
 
 func checkNewcomer(r *pb.EnrolRequest) error {
-	return firstError(
+	return cmp.Or(
 		exactly("token", []byte(r.GetToken()), tokenIDSize), between("certificate request", r.GetRequest(), MaxRequest),
 		exactly("record key", r.GetRecordKey(), recordKeySize), exactly("proof", r.GetProof(), macSize),
 		atMost("request to join", r.GetJoin(), maxEnrolMessage), atMost("proof", r.GetJoinProof(), macSize),

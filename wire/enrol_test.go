@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/pem"
 	"errors"
+	"log/slog"
 	"strings"
 	"sync"
 	"testing"
@@ -43,26 +44,22 @@ func (f *fakeIssuer) Enrol(_ context.Context, n Newcomer) (Enrolled, error) {
 	return e, nil
 }
 
-func rootDigest() [32]byte {
-	block, _ := pem.Decode(testCA().RootPEM())
-	return sha256.Sum256(block.Bytes)
-}
-
-func startIssuer(t *testing.T, f *fakeIssuer) (address string) {
+func startIssuer(t *testing.T, log *slog.Logger) *fakeIssuer {
 	t.Helper()
-	s, err := NewEnrolServer(credentialsOf(t, "operator/op-1"), testCA().RootPEM(), nil, f)
+	lis := testkit.Listen(t)
+	f := &fakeIssuer{token: tokenAt(t, lis.Addr().String())}
+	s, err := NewEnrolServer(credentialsOf(t, "operator/op-1"), testCA().RootPEM(), log, f)
 	if err != nil {
 		t.Fatal(err)
 	}
-	lis := testkit.Listen(t)
-	testkit.Run(t, func(ctx context.Context) error { return s.Serve(ctx, lis) })
-	f.token = tokenAt(t, lis.Addr().String())
-	return lis.Addr().String()
+	serve(t, "operator/op-1", s, lis)
+	return f
 }
 
 func tokenAt(t *testing.T, address string) *pki.Token {
 	t.Helper()
-	tok, err := pki.NewToken(pki.Identity{Cluster: testCluster, Role: "gateway", ID: "gw-9"}, address, rootDigest(), time.Now().Add(time.Hour))
+	root, _ := pem.Decode(testCA().RootPEM())
+	tok, err := pki.NewToken(pki.Identity{Cluster: testCluster, Role: "gateway", ID: "gw-9"}, address, sha256.Sum256(root.Bytes), time.Now().Add(time.Hour))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,8 +69,7 @@ func tokenAt(t *testing.T, address string) *pki.Token {
 var someKey = bytes.Repeat([]byte{7}, recordKeySize)
 
 func TestEnrol(t *testing.T) {
-	f := &fakeIssuer{}
-	address := startIssuer(t, f)
+	f := startIssuer(t, nil)
 	e, err := Enrol(t.Context(), f.token, []byte("request"), someKey, nil, time.Now)
 	if err != nil {
 		t.Fatal(err)
@@ -82,19 +78,16 @@ func TestEnrol(t *testing.T) {
 		t.Errorf("Enrol = %+v", e)
 	}
 	// Another secret: it reaches the issuer, and gets nothing.
-	_, err = Enrol(t.Context(), tokenAt(t, address), []byte("request"), someKey, nil, time.Now)
+	_, err = Enrol(t.Context(), tokenAt(t, f.token.Issuer), []byte("request"), someKey, nil, time.Now)
 	wantCode(t, "a token that the issuer does not know", err, CodeNotAllowed)
 }
 
 // Before anything is sent, the root is compared.
 func TestNewcomerSendsNothingToAnotherRoot(t *testing.T) {
-	f := &fakeIssuer{}
-	address := startIssuer(t, f)
-	wrong, err := pki.NewToken(f.token.Identity, address, [32]byte{1}, time.Now().Add(time.Hour))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, err = Enrol(t.Context(), wrong, []byte("request"), someKey, nil, time.Now)
+	f := startIssuer(t, nil)
+	wrong := *f.token
+	wrong.Root = [32]byte{1}
+	_, err := Enrol(t.Context(), &wrong, []byte("request"), someKey, nil, time.Now)
 	if err == nil || !strings.Contains(err.Error(), "did not show the root") {
 		t.Errorf("Enrol with another root: %v", err)
 	}
@@ -111,8 +104,8 @@ func TestChangedAnswersAreRefused(t *testing.T) {
 		"no certificate": func(e *Enrolled) { e.Certificate = nil }, "a long chain": func(e *Enrolled) { e.Certificate = make([]byte, MaxChain+1) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := &fakeIssuer{answer: change}
-			startIssuer(t, f)
+			f := startIssuer(t, nil)
+			f.answer = change
 			_, err := Enrol(t.Context(), f.token, []byte("request"), someKey, nil, time.Now)
 			wantCode(t, "Enrol", err, CodeBadAnswer)
 		})
@@ -121,8 +114,7 @@ func TestChangedAnswersAreRefused(t *testing.T) {
 
 // A man in the middle cannot use a proof on his own connection.
 func TestProofIsWorthNothingOnAnotherConnection(t *testing.T) {
-	f := &fakeIssuer{}
-	startIssuer(t, f)
+	f := startIssuer(t, nil)
 	if _, err := Enrol(t.Context(), f.token, []byte("request"), someKey, nil, time.Now); err != nil {
 		t.Fatal(err)
 	}
@@ -134,9 +126,9 @@ func TestProofIsWorthNothingOnAnotherConnection(t *testing.T) {
 	}
 }
 
-func rawConn(t *testing.T, address string, tok *pki.Token) *grpc.ClientConn {
+func rawConn(t *testing.T, tok *pki.Token) *grpc.ClientConn {
 	t.Helper()
-	conn, err := grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(credentials.NewTLS(pki.EnrolClientConfig(tok, time.Now))))
+	conn, err := grpc.NewClient("passthrough:///"+tok.Issuer, grpc.WithTransportCredentials(credentials.NewTLS(pki.EnrolClientConfig(tok, time.Now))))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,12 +138,11 @@ func rawConn(t *testing.T, address string, tok *pki.Token) *grpc.ClientConn {
 
 func rawEnrol(t *testing.T, tok *pki.Token, r *pb.EnrolRequest) error {
 	t.Helper()
-	return fromStatus("enrol", rawConn(t, tok.Issuer, tok).Invoke(t.Context(), enrolEnrol.name, r, &pb.EnrolResponse{}))
+	return fromStatus("enrol", rawConn(t, tok).Invoke(t.Context(), enrolEnrol.name, r, &pb.EnrolResponse{}))
 }
 
 func TestEnrolLimits(t *testing.T) {
-	f := &fakeIssuer{}
-	startIssuer(t, f)
+	f := startIssuer(t, nil)
 	good := func(change func(*pb.EnrolRequest)) *pb.EnrolRequest {
 		r := &pb.EnrolRequest{Token: f.token.Lookup(), Request: []byte("r"), RecordKey: someKey, Proof: make([]byte, macSize)}
 		change(r)
@@ -178,9 +169,8 @@ func TestEnrolLimits(t *testing.T) {
 
 // Whoever has no certificate gets one method, whoever has one gets it nowhere else.
 func TestListenerForNewcomersServesNothingElse(t *testing.T) {
-	f := &fakeIssuer{}
-	address := startIssuer(t, f)
-	conn := rawConn(t, address, f.token)
+	f := startIssuer(t, nil)
+	conn := rawConn(t, f.token)
 	for method := range methodTable {
 		if method == "EnrolService/Enrol" {
 			continue
@@ -196,13 +186,10 @@ func TestListenerForNewcomersServesNothingElse(t *testing.T) {
 }
 
 func TestEnrolEndsWithoutAnIssuer(t *testing.T) {
-	lis := testkit.Listen(t)
-	lis.Close()
-	_, err := Enrol(t.Context(), tokenAt(t, lis.Addr().String()), []byte("request"), someKey, nil, time.Now)
+	_, err := Enrol(t.Context(), tokenAt(t, testkit.Address(t)), []byte("request"), someKey, nil, time.Now)
 	wantCode(t, "no listener", err, CodeUnavailable)
 	// One that takes the connection and says nothing.
 	silent := testkit.Listen(t)
-	defer silent.Close()
 	ctx, cancel := context.WithCancel(t.Context())
 	time.AfterFunc(50*time.Millisecond, cancel)
 	if _, err = Enrol(ctx, tokenAt(t, silent.Addr().String()), []byte("request"), someKey, nil, time.Now); err == nil || !errors.Is(ctx.Err(), context.Canceled) {
@@ -212,7 +199,7 @@ func TestEnrolEndsWithoutAnIssuer(t *testing.T) {
 
 func TestRenewReachesTheHandler(t *testing.T) {
 	node := &fakeNode{}
-	op := startServer(t, "operator/op-1", node, nil, everyone)
+	op := startServer(t, "operator/op-1", node)
 	d := dialAs(t, "gateway/gw-1", op)
 	chain, err := d.Issuer("op-1").Renew(t.Context(), []byte("r"))
 	if err != nil || string(chain) != "chain of r" || node.called()[0] != "renew by gateway/gw-1" {
@@ -226,7 +213,7 @@ func TestRenewReachesTheHandler(t *testing.T) {
 
 // TestOperatorsInvite: what they say of a node arrives whole, and the list comes back.
 func TestOperatorsInvite(t *testing.T) {
-	op := startServer(t, "operator/op-1", &fakeNode{}, nil, everyone)
+	op := startServer(t, "operator/op-1", &fakeNode{})
 	issuer := dialAs(t, "operator/op-2", op).Issuer("op-1")
 	token, err := issuer.Invite(t.Context(), JoinRequest{Node: "gateway/gw-9"}, time.Hour)
 	if err != nil || token != "token for gateway/gw-9 for 1h0m0s" {
@@ -248,8 +235,7 @@ func TestOperatorsInvite(t *testing.T) {
 
 // TestWhatANodeSaysOfItselfIsProved: by the token, on this connection, like its key.
 func TestWhatANodeSaysOfItselfIsProved(t *testing.T) {
-	f := &fakeIssuer{}
-	startIssuer(t, f)
+	f := startIssuer(t, nil)
 	asks := JoinRequest{Node: "verifier/v9", Address: "v9.example:7100"}
 	if _, err := Enrol(t.Context(), f.token, []byte("request"), someKey, &asks, time.Now); err != nil {
 		t.Fatal(err)

@@ -67,8 +67,7 @@ func (e *Error) Is(target error) bool {
 
 // Code returns the code of an error from this package, "" of any other.
 func Code(err error) string {
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Code
 	}
 	return ""
@@ -79,8 +78,8 @@ const refusedCertificate = "the node refused this node's certificate"
 // Refused reports whether the peer is there and lets this node in no more: its roster does not
 // list it.
 func Refused(err error) bool {
-	var e *Error
-	return errors.As(err, &e) && (e.Code == CodeUnknownSigner || strings.HasSuffix(e.Text, refusedCertificate))
+	e, ok := errors.AsType[*Error](err)
+	return ok && (e.Code == CodeUnknownSigner || strings.HasSuffix(e.Text, refusedCertificate))
 }
 
 // GRPCStatus is how an Error leaves a handler: the code is in a detail. Of its own codes gRPC
@@ -103,8 +102,7 @@ func fromStatus(op string, err error) error {
 	if err == nil {
 		return nil
 	}
-	var e *Error
-	if errors.As(err, &e) { // already ours: found before anything was sent
+	if e, ok := errors.AsType[*Error](err); ok { // already ours: found before anything was sent
 		return &Error{Code: e.Code, Text: e.Text, Op: op}
 	}
 	st := status.Convert(contextStatus(err))
@@ -182,10 +180,7 @@ func contextStatus(err error) error {
 
 // cleanText bounds a peer's text and strips what could forge a log line.
 func cleanText(s string) string {
-	if len(s) > maxText {
-		s = s[:maxText]
-	}
-	s = strings.ToValidUTF8(s, "?")
+	s = strings.ToValidUTF8(s[:min(len(s), maxText)], "?")
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f || r == utf8.RuneError {
 			return '?'

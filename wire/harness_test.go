@@ -1,7 +1,6 @@
 package wire
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -9,7 +8,9 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -20,6 +21,7 @@ import (
 
 	"statnet/crypto/pki"
 	"statnet/test/testkit"
+	"statnet/wire/pb"
 )
 
 func TestMain(m *testing.M) {
@@ -66,9 +68,7 @@ func credentialsBy(t testing.TB, ca *pki.CA, path string) pki.Credentials {
 		t.Fatal(err)
 	}
 	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(testCA().RootPEM()) {
-		t.Fatal("no root")
-	}
+	roots.AppendCertsFromPEM(testCA().RootPEM())
 	return pki.Credentials{
 		Identity: id, Roots: roots,
 		Certificate: tls.Certificate{Certificate: certs, PrivateKey: key, Leaf: leaf},
@@ -82,7 +82,9 @@ type fakeNode struct {
 	submit  func(ctx context.Context, leaf []byte) (uint64, error)
 	entries [][]byte
 	wait    func(ctx context.Context, size uint64) (uint64, error)
-	deal    func(ctx context.Context, epoch uint64, set uint16, seed []byte) error
+	deal    func() error
+	hub     HubConfig
+	known   func(path string) bool // nil: everyone
 
 	mu    sync.Mutex
 	blobs map[string][]byte // by digest; guarded by mu
@@ -99,7 +101,7 @@ func (n *fakeNode) note(ctx context.Context, what string) {
 func (n *fakeNode) called() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return append([]string(nil), n.calls...)
+	return slices.Clone(n.calls)
 }
 
 func (n *fakeNode) Submit(ctx context.Context, leaf []byte) (uint64, error) {
@@ -109,10 +111,8 @@ func (n *fakeNode) Submit(ctx context.Context, leaf []byte) (uint64, error) {
 	}
 	return uint64(len(leaf)), nil
 }
-func (n *fakeNode) Checkpoint(context.Context) ([]byte, error) { return []byte("note"), nil }
-func (n *fakeNode) Ticket(_ context.Context, id []byte) ([]byte, error) {
-	return append([]byte("ticket of "), id...), nil
-}
+func (n *fakeNode) Checkpoint(context.Context) ([]byte, error)     { return []byte("note"), nil }
+func (n *fakeNode) Ticket(context.Context, []byte) ([]byte, error) { return nil, nil }
 func (n *fakeNode) Entries(from uint64, max int) ([][]byte, error) {
 	if from > uint64(len(n.entries)) {
 		return nil, NewError(CodeNotFound, "log ends at %d", len(n.entries))
@@ -151,13 +151,8 @@ func (n *fakeNode) Lead(ctx context.Context, leaf []byte) (uint64, error) {
 	n.note(ctx, "forward")
 	return uint64(len(leaf)), nil
 }
-func (n *fakeNode) AcceptNote(ctx context.Context, note []byte) error {
-	n.note(ctx, "note "+string(note))
-	return nil
-}
-func (n *fakeNode) Root(size uint64) ([]byte, error) {
-	return bytes.Repeat([]byte{byte(size)}, 32), nil
-}
+func (n *fakeNode) AcceptNote(context.Context, []byte) error { return nil }
+func (n *fakeNode) Root(uint64) ([]byte, error)              { return make([]byte, 32), nil }
 
 func (n *fakeNode) Plan(_ context.Context, query []byte) ([]byte, error) { return query, nil }
 
@@ -174,13 +169,11 @@ func (n peerNode) Approve(ctx context.Context, t uint16, body []byte) ([]byte, e
 	return append([]byte("approval of "), body...), nil
 }
 
-func (n *fakeNode) Claim(_ context.Context, cut uint64) ([]byte, error) {
-	return []byte{byte(cut)}, nil
-}
-func (n *fakeNode) Deal(ctx context.Context, epoch uint64, set uint16, seed []byte) error {
+func (n *fakeNode) Claim(context.Context, uint64) ([]byte, error) { return nil, nil }
+func (n *fakeNode) Deal(ctx context.Context, _ uint64, _ uint16, _ []byte) error {
 	n.note(ctx, "deal")
 	if n.deal != nil {
-		return n.deal(ctx, epoch, set, seed)
+		return n.deal()
 	}
 	return nil
 }
@@ -190,18 +183,13 @@ func (n *fakeNode) Renew(ctx context.Context, request []byte) ([]byte, error) {
 	return append([]byte("chain of "), request...), nil
 }
 
-func (n *fakeNode) Invite(ctx context.Context, j JoinRequest, life time.Duration) (string, error) {
-	n.note(ctx, "invite")
+func (n *fakeNode) Invite(_ context.Context, j JoinRequest, life time.Duration) (string, error) {
 	return "token for " + j.Node + " for " + life.String(), nil
 }
 
-func (n *fakeNode) Sign(ctx context.Context, node string, a Approval) error {
-	n.note(ctx, "sign "+node)
-	return nil
-}
+func (n *fakeNode) Sign(context.Context, string, Approval) error { return nil }
 
-func (n *fakeNode) Waiting(ctx context.Context) ([]JoinRequest, error) {
-	n.note(ctx, "waiting")
+func (n *fakeNode) Waiting(context.Context) ([]JoinRequest, error) {
 	return []JoinRequest{{Node: "gateway/gw-9", RecordKey: someKey, Patients: []string{"p-1"}}}, nil
 }
 
@@ -212,16 +200,15 @@ type testServer struct {
 	stop          func() // cancels Serve and waits for it
 }
 
-// startServer serves every service of node, and hub if it is not nil, as path.
-func startServer(t testing.TB, path string, node *fakeNode, hub *LinkHub, known func(string) bool, opts ...ServerOption) *testServer {
+// startServer serves every service of node as path.
+func startServer(t testing.TB, path string, node *fakeNode, opts ...ServerOption) *testServer {
 	t.Helper()
-	s := newTestServer(t, path, node, hub, known, opts...)
-	return serve(t, path, s, testkit.Listen(t))
+	return serve(t, path, newTestServer(t, path, node, opts...), testkit.Listen(t))
 }
 
-func newTestServer(t testing.TB, path string, node *fakeNode, hub *LinkHub, known func(string) bool, opts ...ServerOption) *Server {
+func newTestServer(t testing.TB, path string, node *fakeNode, opts ...ServerOption) *Server {
 	t.Helper()
-	s := NewServer(credentialsOf(t, path), nil, known, opts...)
+	s := NewServer(credentialsOf(t, path), nil, func(peer string) bool { return node.known == nil || node.known(peer) }, opts...)
 	s.RegisterLedger(node)
 	s.RegisterBlobs(node, 1<<20)
 	s.RegisterCeremony(node)
@@ -232,10 +219,7 @@ func newTestServer(t testing.TB, path string, node *fakeNode, hub *LinkHub, know
 	s.RegisterStatus(func(context.Context) (NodeStatus, error) {
 		return NodeStatus{Path: path, Health: "ok\x1b[2J", LedgerSize: 7, Attached: []string{"gw-1"}, Detail: map[string]string{"k": "v"}}, nil
 	})
-	if hub == nil {
-		hub = NewLinkHub(HubConfig{})
-	}
-	s.RegisterLink(hub)
+	s.RegisterLink(NewLinkHub(node.hub))
 	return s
 }
 
@@ -260,6 +244,12 @@ func dialAs(t testing.TB, path string, servers ...*testServer) *Dialer {
 		}
 	})
 	return d
+}
+
+// verifierOf serves node as a verifier, and returns it as the node at path reaches it.
+func verifierOf(t testing.TB, node *fakeNode, path string, opts ...ServerOption) *VerifierClient {
+	t.Helper()
+	return dialAs(t, path, startServer(t, "verifier/v1", node, opts...)).Verifier("v1")
 }
 
 // connTo is the raw connection beneath a client, for messages it would not send.
@@ -305,6 +295,44 @@ func (h *hole) Close() error {
 	return h.Conn.Close()
 }
 
+// errorOf is the error of a call whose answer does not matter.
+func errorOf[T any](_ T, err error) error { return err }
+
+// sendRaw sends messages that a client would not, and returns the server's word.
+func sendRaw[M any](t *testing.T, conn *grpc.ClientConn, method stream[M, pb.Empty], messages ...*M) error {
+	s, err := method.open(t.Context(), conn)
+	if err == nil {
+		_ = sendAll(s.Send, messages) // CloseAndRecv has the server's reason
+		_, err = s.CloseAndRecv()
+	}
+	return fromStatus(method.tried, err)
+}
+
+// holdOpen begins n calls with one message each, and sends no more until they are ended.
+func holdOpen[M any](t *testing.T, conn *grpc.ClientConn, method stream[M, pb.Empty], n int, first *M) (end func()) {
+	t.Helper()
+	ctx, end := context.WithCancel(t.Context())
+	for range n {
+		s, err := method.open(ctx, conn)
+		if err == nil {
+			err = s.Send(first)
+		}
+		if err != nil && !errors.Is(err, io.EOF) {
+			t.Fatal(err)
+		}
+	}
+	return end
+}
+
+// waitsForEver is a node's wait that tells when it has begun.
+func waitsForEver(begun chan<- struct{}) func(context.Context, uint64) (uint64, error) {
+	return func(ctx context.Context, _ uint64) (uint64, error) {
+		begun <- struct{}{}
+		<-ctx.Done()
+		return 0, ctx.Err()
+	}
+}
+
 func wantCode(t testing.TB, what string, err error, want string) {
 	t.Helper()
 	if got := Code(err); got != want || (err == nil) != (want == "") {
@@ -313,15 +341,3 @@ func wantCode(t testing.TB, what string, err error, want string) {
 }
 
 var errPlain = errors.New("row 7 of patient p-0001 is 812 ms")
-
-// relisten takes an address that a stopped server has just freed.
-func relisten(t testing.TB, address string) net.Listener {
-	t.Helper()
-	var lis net.Listener
-	testkit.Eventually(t, "the address is free", func() bool {
-		var err error
-		lis, err = net.Listen("tcp", address)
-		return err == nil
-	})
-	return lis
-}

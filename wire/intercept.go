@@ -99,8 +99,7 @@ func peerIdentity(ctx context.Context) (pki.Identity, error) {
 func (s *Server) outcome(ctx context.Context, method string, panicked any, err error) error {
 	log := s.log.With("peer", PeerFrom(ctx).Path(), "method", method)
 	if panicked != nil {
-		logPanic(log, panicked)
-		return NewError(CodeInternal, "internal error, see the log of this node")
+		return contain(log, panicked)
 	}
 	if err == nil {
 		return nil
@@ -108,16 +107,13 @@ func (s *Server) outcome(ctx context.Context, method string, panicked any, err e
 	if s.base.Err() != nil && errors.Is(err, context.Canceled) {
 		return NewError(CodeUnavailable, "node is stopping")
 	}
-	var e *Error
-	if errors.As(err, &e) {
+	e, _ := errors.AsType[*Error](err)
+	if e == nil && s.errors != nil {
+		e = s.errors(err)
+	}
+	if e != nil {
 		log.Debug("call refused", "err", e)
 		return e
-	}
-	if s.errors != nil {
-		if e := s.errors(err); e != nil {
-			log.Debug("call refused", "err", e)
-			return e
-		}
 	}
 	err = contextStatus(err)
 	if _, ok := status.FromError(err); ok { // gRPC's own, e.g. a message too long
@@ -127,15 +123,19 @@ func (s *Server) outcome(ctx context.Context, method string, panicked any, err e
 		return NewError(CodeMalformed, "stream ended too early")
 	}
 	log.Error("call failed", "err", err)
-	return NewError(CodeInternal, "internal error, see the log of this node")
+	return errInternal
 }
 
-// logPanic logs where, not what: the value may hold what a peer sent. The text
-// of a runtime error holds indexes and types only.
-func logPanic(log *slog.Logger, panicked any) {
+// errInternal is all that a caller learns of an error that has no code.
+var errInternal = NewError(CodeInternal, "internal error, see the log of this node")
+
+// contain turns a panic into an error. It logs where, not what: the value may hold what a peer
+// sent. The text of a runtime error holds indexes and types only.
+func contain(log *slog.Logger, panicked any) error {
 	what := fmt.Sprintf("%T", panicked)
 	if re, ok := panicked.(runtime.Error); ok {
 		what = re.Error()
 	}
 	log.Error("handler panicked", "panic", what, "stack", string(debug.Stack()))
+	return errInternal
 }

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 
@@ -73,11 +74,11 @@ func ParseJoin(data []byte) (j JoinRequest, err error) {
 			return j, exactly(f.what, f.key, f.size)
 		}
 	}
-	if len(j.Approvals) > maxSigners {
-		return j, NewError(CodeTooLarge, "%d approvals, at most %d", len(j.Approvals), maxSigners)
+	if err := counted("approvals", len(j.Approvals), maxSigners); err != nil {
+		return j, err
 	}
 	for _, a := range j.Approvals {
-		if err := firstError(exactly("key id", a.Kid, 8), exactly("signature", a.Sig, 64), atMost("path", []byte(a.Path), maxText)); err != nil {
+		if err := cmp.Or(exactly("key id", a.Kid, 8), exactly("signature", a.Sig, 64), atMost("path", []byte(a.Path), maxText)); err != nil {
 			return j, err
 		}
 	}

@@ -29,6 +29,14 @@ func atMost(what string, b []byte, max int) error {
 	return nil
 }
 
+// counted refuses more than max of something, of which what is the plural.
+func counted[N int | uint32](what string, n, max N) error {
+	if n > max {
+		return NewError(CodeTooLarge, "%d %s, at most %d", n, what, max)
+	}
+	return nil
+}
+
 // listAtMost refuses more than count objects, or one longer than max.
 func listAtMost(what string, list [][]byte, count, max int) error {
 	if len(list) > count {
@@ -69,16 +77,6 @@ func badAnswer(err error) error {
 	return NewError(CodeBadAnswer, "%v", err)
 }
 
-// firstError returns the first error of a list, so that a request's checks read as one.
-func firstError(errs ...error) error {
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // entriesOf is how many leaves one answer may hold to who asks for max; 0 asks for the most.
 func entriesOf(max int) int {
 	if max < 1 || max > MaxEntries {
@@ -90,9 +88,7 @@ func entriesOf(max int) int {
 // trimEntries cuts a list of leaves to what one answer may hold; the caller
 // asks again from where it ends. One leaf always passes.
 func trimEntries(leaves [][]byte, max int) [][]byte {
-	if len(leaves) > max {
-		leaves = leaves[:max]
-	}
+	leaves = leaves[:min(len(leaves), max)]
 	total := 0
 	for i, leaf := range leaves {
 		if total += len(leaf); total > MaxEntryBytes && i > 0 {

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"cmp"
 	"encoding/json"
 	"math"
 	"slices"
@@ -84,7 +85,7 @@ var (
 	peerGetRoot         = call[uint64, []byte]{admit("PeerService/GetRoot", verifiers, "get root of", callLimit, again), checkSize, sized("root", digestSize)}
 	peerApproveBatch    = call[*pb.ApproveBatchRequest, []byte]{admit("PeerService/ApproveBatch", verifiers, "ask for approval of", blobLimit, once),
 		func(r *pb.ApproveBatchRequest) error {
-			return firstError(between("body", r.GetBody(), MaxLeaf), checkUint16("record type", r.GetType()))
+			return cmp.Or(between("body", r.GetBody(), MaxLeaf), checkUint16("record type", r.GetType()))
 		}, upTo("approval", MaxClaim)}
 )
 
@@ -93,7 +94,7 @@ var (
 	linkAttach = stream[pb.AttachRequest, pb.AttachResponse]{admit("GatewayLinkService/Attach", gateways, "attach to", 0, once), both}
 	serverDeal = call[*pb.DealRequest, none]{admit("ServerService/Deal", servers, "deal to", callLimit, once), // a second one is a fault at the receiver
 		func(r *pb.DealRequest) error {
-			return firstError(checkUint16("sub-key set", r.GetSet()), between("seed", r.GetSeed(), MaxSeed))
+			return cmp.Or(checkUint16("sub-key set", r.GetSet()), between("seed", r.GetSeed(), MaxSeed))
 		}, nil}
 	queryRun         = call[none, none]{admit("QueryService/Run", queriers, "run query at", callLimit, once), nil, nil}
 	statusGetPatches = call[[]byte, *pb.GetPatchesResponse]{admit("StatusService/GetPatches", []string{pki.RoleQuerier, pki.RoleOperator}, "get patches of", callLimit, again), upTo("gateway", maxText), nil}
@@ -108,17 +109,17 @@ var (
 	ceremonyGet  = stream[pb.Bytes, pb.GetResponse]{admit("CeremonyService/Get", operators, "get file from", blobLimit, once), down}
 	ceremonyTurn = call[*pb.TurnRequest, *pb.TurnResponse]{admit("CeremonyService/Turn", operators, "ask for the turn of", callLimit, once),
 		func(r *pb.TurnRequest) error {
-			return firstError(checkFiles(r.GetFiles()), between("transcript", r.GetTranscript(), maxTranscript))
+			return cmp.Or(checkFiles(r.GetFiles()), between("transcript", r.GetTranscript(), maxTranscript))
 		},
 		func(r *pb.TurnResponse) error {
-			return firstError(listAtMost("digest", r.GetMissing(), maxCeremonyFiles, digestSize), atMost("transcript", r.GetTranscript(), maxTranscript), atMost("manifest", r.GetManifest(), digestSize))
+			return cmp.Or(listAtMost("digest", r.GetMissing(), maxCeremonyFiles, digestSize), atMost("transcript", r.GetTranscript(), maxTranscript), atMost("manifest", r.GetManifest(), digestSize))
 		}}
 	ceremonyApprove = call[*pb.ApproveRequest, *pb.ApproveResponse]{admit("CeremonyService/Approve", operators, "ask for the approval of", blobLimit, once),
 		func(r *pb.ApproveRequest) error {
-			return firstError(checkFiles(r.GetFiles()), between("body", r.GetBody(), MaxLeaf))
+			return cmp.Or(checkFiles(r.GetFiles()), between("body", r.GetBody(), MaxLeaf))
 		},
 		func(r *pb.ApproveResponse) error {
-			return firstError(listAtMost("digest", r.GetMissing(), maxCeremonyFiles, digestSize), atMost("approval", r.GetApproval(), MaxLeaf))
+			return cmp.Or(listAtMost("digest", r.GetMissing(), maxCeremonyFiles, digestSize), atMost("approval", r.GetApproval(), MaxLeaf))
 		}}
 
 	// A node renews its own certificate and no other's. Enrol has a listener of

@@ -42,8 +42,12 @@ func (l *Link) TellPatches(sealed map[string][]byte) error {
 // tell sends how patches are, unless there is nothing or the server would not take it:
 // builds before it end the stream then.
 func (s *session) tell(m *pb.Patches) {
-	if m != nil && s.patches {
-		_ = s.send(&pb.AttachRequest{Message: &pb.AttachRequest_Patches{Patches: m}}) // or with the next stream
+	if m == nil || !s.patches {
+		return
+	}
+	select {
+	case s.out <- &pb.AttachRequest{Message: &pb.AttachRequest_Patches{Patches: m}}:
+	case <-s.done: // with the next stream, then
 	}
 }
 

@@ -13,8 +13,7 @@ import (
 // TestPatchesReachTheirReaders: the newest of each gateway, to whom it is sealed for,
 // also after the gateway has left.
 func TestPatchesReachTheirReaders(t *testing.T) {
-	hub := (&linkLog{}).hub()
-	s := startServer(t, "server/s1", &fakeNode{}, hub, everyone)
+	s := startServer(t, "server/s1", &fakeNode{})
 	gw1, gw2 := startLink(t, "gw-1", s.address), startLink(t, "gw-2", s.address)
 	gw1.attached(t)
 	large := bytes.Repeat([]byte{7}, maxPatches)
@@ -52,12 +51,11 @@ func TestPatchesReachTheirReaders(t *testing.T) {
 
 // TestPatchesInPages: an answer stays below the limit of a message.
 func TestPatchesInPages(t *testing.T) {
-	hub := (&linkLog{}).hub()
-	s := startServer(t, "server/s1", &fakeNode{}, hub, everyone)
+	s := startServer(t, "server/s1", &fakeNode{})
 	const gateways = 12 // 6 MiB
 	for i := range gateways {
 		m := &pb.Patches{Sealed: []*pb.SealedPatches{{Reader: "operator/op-1", Data: make([]byte, maxPatches)}}}
-		if err := hub.keepPatches(fmt.Sprintf("gw-%02d", i), m); err != nil {
+		if err := s.hub.keepPatches(fmt.Sprintf("gw-%02d", i), m); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -20,10 +20,11 @@ func on(machine string) func(*LinkConfig) {
 // and the first machine goes on. Only when that has been away for a while may
 // another take its place.
 func TestSecondMachineIsTurnedAway(t *testing.T) {
-	hub := (&linkLog{}).hub()
+	s := newTestServer(t, "server/s1", &fakeNode{})
+	hub := s.hub
 	hub.takeover = time.Hour
-	s := startServer(t, "server/s1", &fakeNode{}, hub, everyone)
-	first := startLink(t, "gw-1", s.address, on("pi"), func(c *LinkConfig) { c.Synthetic = 3 })
+	address := serve(t, "server/s1", s, testkit.Listen(t)).address
+	first := startLink(t, "gw-1", address, on("pi"), func(c *LinkConfig) { c.Synthetic = 3 })
 	first.attached(t)
 	if g, ok := hub.Gateway("gw-1"); !ok || g.Synthetic != 3 || g.Rules != 1 {
 		t.Errorf("gw-1 says %+v, %v; want 3 synthetic patients and the oldest rules", g, ok)
@@ -31,13 +32,12 @@ func TestSecondMachineIsTurnedAway(t *testing.T) {
 	if got := hub.Rival("gw-1"); got != "" {
 		t.Errorf("rival %q before there is one", got)
 	}
-	second := startLink(t, "gw-1", s.address, on("copy"))
+	second := startLink(t, "gw-1", address, on("copy"))
 	testkit.Eventually(t, "the second is turned away", func() bool { return hub.Rival("gw-1") != "" })
 	if !first.Attached() || second.Attached() {
 		t.Errorf("attached: first %v, second %v; want the first", first.Attached(), second.Attached())
 	}
-	moment, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
-	defer cancel()
+	moment := testkit.Within(t, 20*time.Millisecond)
 	if err := second.Claim(moment); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("the second may sign: %v", err)
 	}
@@ -51,7 +51,7 @@ func TestSecondMachineIsTurnedAway(t *testing.T) {
 	if Code(err) != CodeInUse || !strings.Contains(err.Error(), "held its stream until") {
 		t.Errorf("within the wait: %v, want %s", err, CodeInUse)
 	}
-	again := startLink(t, "gw-1", s.address, on("pi"))
+	again := startLink(t, "gw-1", address, on("pi"))
 	again.attached(t) // the same machine need not wait
 	again.stop()
 	testkit.Eventually(t, "it is gone, too", func() bool { return len(hub.Attached()) == 0 })

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
-	"log/slog"
 	"net"
 
 	"statnet/crypto/pki"
@@ -21,15 +20,13 @@ import (
 // may speak for any, which the ledger's signatures make harmless.
 func ListenRaft(lis net.Listener, creds pki.Credentials, known func(path string) bool) net.Listener {
 	open := &connections{}
-	ctx, stop := context.WithCancel(context.Background())
-	go open.sweep(ctx, known, slog.New(slog.DiscardHandler)) // ends when the listener is closed
 	config := pki.ServerConfig(creds, pki.ProtocolRaft, []string{pki.RoleVerifier}, known)
-	return raftListener{tls.NewListener(open.listener(lis), open.secure(config)), stop}
+	return raftListener{tls.NewListener(open.listener(lis), open.secure(config)), open.watch(known, discard)}
 }
 
 type raftListener struct {
 	net.Listener
-	stop context.CancelFunc
+	stop func()
 }
 
 // Close implements net.Listener.

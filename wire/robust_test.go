@@ -3,6 +3,7 @@ package wire
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -12,6 +13,10 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	healthpb "google.golang.org/grpc/health/grpc_health_v1"
+	"google.golang.org/grpc/status"
+
 	"statnet/crypto/pki"
 	"statnet/test/testkit"
 )
@@ -19,9 +24,7 @@ import (
 // goodCall asks as an honest peer, who must not wait until silent ones are cut off.
 func goodCall(t *testing.T, d *Dialer, path string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), handshakeLimit*4/5)
-	defer cancel()
-	if _, err := (&ServerClient{d.node(path)}).Status(ctx); err != nil {
+	if _, err := (&ServerClient{d.node(path)}).Status(testkit.Within(t, handshakeLimit*4/5)); err != nil {
 		t.Errorf("honest peer: %v, want an answer", err)
 	}
 }
@@ -29,7 +32,7 @@ func goodCall(t *testing.T, d *Dialer, path string) {
 // 1,000 connections that say nothing: little memory, and others are served.
 func TestSilentConnections(t *testing.T) {
 	const count = 1000
-	s := startServer(t, "server/s1", &fakeNode{}, nil, everyone)
+	s := startServer(t, "server/s1", &fakeNode{})
 	before := memory()
 	conns := make([]net.Conn, 0, count)
 	for range count {
@@ -61,11 +64,10 @@ func memory() int64 {
 func TestBlackHole(t *testing.T) {
 	t.Parallel()
 	short := pings{Time: time.Second, Timeout: 500 * time.Millisecond}
-	hub := (&linkLog{}).hub()
-	s := startServer(t, "server/s1", &fakeNode{}, hub, everyone, func(s *Server) { s.ping = short })
+	s := startServer(t, "server/s1", &fakeNode{}, func(s *Server) { s.ping = short })
 	var swallowed atomic.Bool
-	g := startLink(t, "gw-1", s.address, func(c *LinkConfig) {
-		c.ping, c.MinBackoff, c.MaxBackoff = short, time.Hour, time.Hour
+	g := startLink(t, "gw-1", s.address, staysAway, func(c *LinkConfig) {
+		c.ping = short
 		c.Dial = func(ctx context.Context, address string) (net.Conn, error) {
 			conn, err := dialTCP(ctx, address)
 			return &hole{Conn: conn, on: &swallowed, over: make(chan struct{})}, err
@@ -74,7 +76,7 @@ func TestBlackHole(t *testing.T) {
 	g.attached(t)
 	swallowed.Store(true)
 	begin := time.Now()
-	testkit.Eventually(t, "the server notices", func() bool { return len(hub.Attached()) == 0 })
+	testkit.Eventually(t, "the server notices", func() bool { return len(s.hub.Attached()) == 0 })
 	if testing.Short() {
 		return
 	}
@@ -91,20 +93,12 @@ func TestDefaultKeepalive(t *testing.T) {
 // A server with 50 gateways that hold streams, one of them in an upload, and a
 // verifier that watches, stops at once.
 func TestStopWithFiftyGateways(t *testing.T) {
-	log := &linkLog{}
-	hub := log.hub()
 	watching := make(chan struct{})
-	node := &fakeNode{wait: func(ctx context.Context, _ uint64) (uint64, error) {
-		close(watching)
-		<-ctx.Done()
-		return 0, ctx.Err()
-	}}
-	s := startServer(t, "server/s1", node, hub, everyone)
-	slow := func(c *LinkConfig) { c.MinBackoff = time.Hour; c.MaxBackoff = time.Hour }
+	s := startServer(t, "server/s1", &fakeNode{wait: waitsForEver(watching)})
 	for i := range 50 {
-		startLink(t, fmt.Sprintf("gw-%d", i), s.address, slow)
+		startLink(t, fmt.Sprintf("gw-%d", i), s.address, staysAway)
 	}
-	testkit.Eventually(t, "all gateways attach", func() bool { return len(hub.Attached()) == 50 })
+	testkit.Eventually(t, "all gateways attach", func() bool { return len(s.hub.Attached()) == 50 })
 	watched := make(chan error, 1)
 	client := &VerifierClient{dialAs(t, "server/s2", s).node(s.path)}
 	go func() { watched <- client.Feed(context.Background(), 1, nil) }()
@@ -115,7 +109,7 @@ func TestStopWithFiftyGateways(t *testing.T) {
 	if took := time.Since(begin); took >= graceLimit {
 		t.Errorf("stop took %v: calls were cut, want them ended", took)
 	}
-	if n := len(hub.Attached()); n != 0 {
+	if n := len(s.hub.Attached()); n != 0 {
 		t.Errorf("%d gateways are attached after the stop", n)
 	}
 	wantCode(t, "Watch over the stop", next(t, "the watch", watched), CodeUnavailable)
@@ -132,7 +126,7 @@ func TestStopCutsWhatDoesNotEnd(t *testing.T) {
 		return 0, nil
 	}}
 	grace := func(s *Server) { s.grace = 200 * time.Millisecond }
-	s := startServer(t, "verifier/v1", node, nil, everyone, grace)
+	s := startServer(t, "verifier/v1", node, grace)
 	d := dialAs(t, "querier/dr-a", s)
 	result := make(chan error, 1)
 	go func() { _, err := d.Verifier("v1").Submit(context.Background(), []byte("leaf")); result <- err }()
@@ -147,23 +141,7 @@ func TestStopCutsWhatDoesNotEnd(t *testing.T) {
 }
 
 func TestRaftPort(t *testing.T) {
-	known := func(path string) bool { return path != "verifier/v3" }
-	lis := ListenRaft(testkit.Listen(t), credentialsOf(t, "verifier/v1"), known)
-	defer lis.Close()
-	address := lis.Addr().String()
-	var served sync.WaitGroup
-	served.Go(func() {
-		for {
-			conn, err := lis.Accept()
-			if err != nil {
-				return
-			}
-			served.Go(func() {
-				defer conn.Close()
-				_, _ = io.Copy(conn, conn) // ends with the handshake's error or the peer
-			})
-		}
-	})
+	address := raftEcho(t, func(path string) bool { return path != "verifier/v3" }).address
 	echo := func(conn net.Conn, err error) error {
 		if err != nil {
 			return err
@@ -197,10 +175,77 @@ func TestRaftPort(t *testing.T) {
 			t.Errorf("who speaks %s may connect to the raft port", protocol)
 		}
 	}
-	lis.Close()
-	served.Wait()
 }
 
 func idsOf(ids map[string]string) func(string) (string, bool) {
 	return func(address string) (string, bool) { id, ok := ids[address]; return id, ok }
+}
+
+// TestNoLayersOfGRPCReachAReader: a message says which address or certificate,
+// not which library.
+func TestNoLayersOfGRPCReachAReader(t *testing.T) {
+	for _, tt := range []struct {
+		name string
+		err  error
+		want string
+	}{
+		{"refused after retries", status.Error(codes.Unavailable, `max retries exhausted: failed after 4 attempts: rpc error: code = Unavailable desc = connection error: desc = "transport: Error while dialing: dial tcp 127.0.0.1:1: connect: connection refused"`),
+			"ask n: unavailable: dial tcp 127.0.0.1:1: connect: connection refused"},
+		{"quoted twice", status.Error(codes.Unavailable, `a: rpc error: code = Unavailable desc = "b: desc = \"transport: Error while dialing: c\""`),
+			"ask n: unavailable: c"},
+		{"handshake", status.Error(codes.Unavailable, `connection error: desc = "transport: authentication handshake failed: x509: certificate has expired"`),
+			"ask n: unavailable: TLS handshake: x509: certificate has expired"},
+		{"deadline", context.DeadlineExceeded, "ask n: deadline: no answer in time"},
+		{"a peer's own words stay", NewError(CodePolicy, "the rule says: desc = 7").GRPCStatus().Err(), "ask n: policy: the rule says: desc = 7"},
+	} {
+		if got := fromStatus("ask n", tt.err).Error(); got != tt.want {
+			t.Errorf("%s: %q, want %q", tt.name, got, tt.want)
+		}
+	}
+}
+
+// TestHealthFollowsTheNodesOwnStatus: what a supervisor sees is what status
+// says, at once and while it watches.
+func TestHealthFollowsTheNodesOwnStatus(t *testing.T) {
+	t.Parallel()
+	var health atomic.Value
+	health.Store("ok")
+	var broken atomic.Bool
+	s := NewServer(credentialsOf(t, "verifier/v1"), nil, everyone)
+	s.RegisterStatus(func(context.Context) (NodeStatus, error) {
+		if broken.Load() {
+			return NodeStatus{}, errors.New("no status")
+		}
+		return NodeStatus{Path: "verifier/v1", Health: health.Load().(string)}, nil
+	})
+	running := serve(t, "verifier/v1", s, testkit.Listen(t))
+	client := healthpb.NewHealthClient(connTo(t, dialAs(t, "operator/op-1", running), running.path))
+	check := func(want healthpb.HealthCheckResponse_ServingStatus) {
+		t.Helper()
+		got, err := client.Check(t.Context(), &healthpb.HealthCheckRequest{Service: "anything"})
+		if err != nil || got.Status != want {
+			t.Errorf("Check = %v, %v, want %v", got.GetStatus(), err, want)
+		}
+	}
+	watch, err := client.Watch(t.Context(), &healthpb.HealthCheckRequest{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	next := func(want healthpb.HealthCheckResponse_ServingStatus) {
+		t.Helper()
+		got, err := watch.Recv()
+		if err != nil || got.Status != want {
+			t.Errorf("Watch = %v, %v, want %v", got.GetStatus(), err, want)
+		}
+	}
+	check(healthpb.HealthCheckResponse_SERVING)
+	next(healthpb.HealthCheckResponse_SERVING)
+	health.Store("diverged: raft.db contradicts the ledger")
+	check(healthpb.HealthCheckResponse_NOT_SERVING)
+	next(healthpb.HealthCheckResponse_NOT_SERVING)
+	health.Store("ok")
+	broken.Store(true)
+	check(healthpb.HealthCheckResponse_NOT_SERVING)
+	broken.Store(false)
+	next(healthpb.HealthCheckResponse_SERVING)
 }

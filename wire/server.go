@@ -76,13 +76,10 @@ func NewServer(creds pki.Credentials, log *slog.Logger, known func(path string) 
 
 // begin makes what every listener has.
 func (s *Server) begin(log *slog.Logger, config *tls.Config, opts ...grpc.ServerOption) {
-	if log == nil {
-		log = slog.New(slog.DiscardHandler)
-	}
-	s.log, s.grace = log, cmp.Or(s.grace, graceLimit)
+	s.log, s.grace = cmp.Or(log, discard), cmp.Or(s.grace, graceLimit)
 	s.base, s.stop = context.WithCancel(context.Background())
 	s.grpc = grpc.NewServer(append(opts,
-		grpc.Creds(loggedCredentials{credentials.NewTLS(config), log}),
+		grpc.Creds(loggedCredentials{credentials.NewTLS(config), s.log}),
 		grpc.UnaryInterceptor(s.unary),
 		grpc.StreamInterceptor(s.stream),
 		grpc.MaxHeaderListSize(maxHeaders),
@@ -142,7 +139,7 @@ func (s *Server) Serve(ctx context.Context, lis net.Listener) error {
 		lis = netutil.LimitListener(lis, s.maxConns)
 	}
 	go func() { served <- s.grpc.Serve(s.conns.listener(lis)) }()
-	go s.conns.sweep(s.base, s.isKnown, s.log) // ends with base, which shutdown ends
+	defer s.conns.watch(s.isKnown, s.log)()
 	select {
 	case err := <-served:
 		s.shutdown()
@@ -185,12 +182,10 @@ const cutLimit = time.Second
 
 // within reports whether done was closed before limit passed.
 func within(done <-chan struct{}, limit time.Duration) bool {
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
 	select {
 	case <-done:
 		return true
-	case <-timer.C:
+	case <-time.After(limit):
 		return false
 	}
 }

@@ -108,7 +108,15 @@ func (k *keptConn) linger() {
 	_, _ = io.Copy(io.Discard, half)
 }
 
-// sweep cuts the connections of nodes that have left the roster, until ctx ends.
+// watch cuts the connections of nodes that have left the roster. Once stop has returned, known
+// is asked no more.
+func (c *connections) watch(known func(path string) bool, log *slog.Logger) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var work sync.WaitGroup
+	work.Go(func() { c.sweep(ctx, known, log) })
+	return func() { cancel(); work.Wait() }
+}
+
 func (c *connections) sweep(ctx context.Context, known func(path string) bool, log *slog.Logger) {
 	tick := time.NewTicker(sweepEvery)
 	defer tick.Stop()

@@ -2,17 +2,17 @@ package wire
 
 import (
 	"bufio"
-	"context"
+	"bytes"
 	"crypto/tls"
 	"io"
 	"log/slog"
 	"net"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"golang.org/x/net/http2"
+	"google.golang.org/grpc/credentials"
 
 	"statnet/crypto/pki"
 	"statnet/test/testkit"
@@ -27,43 +27,24 @@ func (l lines) Write(p []byte) (int, error) { l <- string(p); return len(p), nil
 // listeners are the three that a node may open, each with why it refused whom.
 func listeners(t *testing.T, known func(string) bool) map[string]listener {
 	t.Helper()
-	grpcLog, issuerLog, raftLog := make(lines, 100), make(lines, 100), make(lines, 100)
+	grpcLog, issuerLog := make(lines, 100), make(lines, 100)
 	s := NewServer(credentialsOf(t, "verifier/v1"), slog.New(slog.NewTextHandler(grpcLog, nil)), known)
-	node := serve(t, "verifier/v1", s, testkit.Listen(t))
-
-	issuer, err := NewEnrolServer(credentialsOf(t, "operator/op-1"), testCA().RootPEM(), slog.New(slog.NewTextHandler(issuerLog, nil)), &fakeIssuer{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	newcomers := testkit.Listen(t)
-	raft := ListenRaft(testkit.Listen(t), credentialsOf(t, "verifier/v1"), known)
-	ctx, cancel := context.WithCancel(context.Background())
-	var work sync.WaitGroup
-	t.Cleanup(func() { cancel(); _ = raft.Close(); work.Wait() })
-	work.Go(func() {
-		if err := issuer.Serve(ctx, newcomers); err != nil {
-			t.Errorf("Serve = %v, want nil", err)
-		}
-	})
-	work.Go(func() {
-		for {
-			conn, err := raft.Accept()
-			if err != nil {
-				return
-			}
-			work.Go(func() {
-				defer conn.Close()
-				if _, err := io.CopyN(conn, conn, 1); err != nil {
-					raftLog <- err.Error()
-				}
-			})
-		}
-	})
 	return map[string]listener{
-		"gRPC":   {node.address, pki.ProtocolGRPC, grpcLog},
-		"raft":   {raft.Addr().String(), pki.ProtocolRaft, raftLog},
-		"issuer": {newcomers.Addr().String(), pki.ProtocolGRPC, issuerLog},
+		"gRPC":   {serve(t, "verifier/v1", s, testkit.Listen(t)).address, pki.ProtocolGRPC, grpcLog},
+		"raft":   raftEcho(t, known),
+		"issuer": {startIssuer(t, slog.New(slog.NewTextHandler(issuerLog, nil))).token.Issuer, pki.ProtocolGRPC, issuerLog},
 	}
+}
+
+// raftEcho is the raft port of verifier/v1, which gives each peer its first byte back.
+func raftEcho(t *testing.T, known func(string) bool) listener {
+	log, raft := make(lines, 100), ListenRaft(testkit.Listen(t), credentialsOf(t, "verifier/v1"), known)
+	testkit.Accept(t, raft, func(conn net.Conn) {
+		if _, err := io.CopyN(conn, conn, 1); err != nil {
+			log <- err.Error()
+		}
+	})
+	return listener{raft.Addr().String(), pki.ProtocolRaft, log}
 }
 
 type listener struct {
@@ -128,13 +109,8 @@ func TestTLSOnEveryListener(t *testing.T) {
 				t.Errorf("%s, %s: let in", where, tt.name)
 				continue
 			}
-			select {
-			case reason := <-l.log:
-				if !strings.Contains(reason, tt.want) {
-					t.Errorf("%s, %s: refused by %q, want %q", where, tt.name, reason, tt.want)
-				}
-			case <-time.After(20 * time.Second):
-				t.Errorf("%s, %s: refused without a reason in the log", where, tt.name)
+			if reason := next(t, "a reason in the log of "+where, l.log); !strings.Contains(reason, tt.want) {
+				t.Errorf("%s, %s: refused by %q, want %q", where, tt.name, reason, tt.want)
 			}
 		}
 	}
@@ -178,3 +154,43 @@ type peeked struct {
 }
 
 func (p *peeked) Read(b []byte) (int, error) { return p.r.Read(b) }
+
+// TestASuccessorIsNoWarning: every command first dials the verifiers of cluster.yaml, also
+// one whose place another has taken. It is refused like anybody else.
+func TestASuccessorIsNoWarning(t *testing.T) {
+	me := credentialsOf(t, "querier/dr-a")
+	for there, warned := range map[string]bool{"verifier/v2": false, "server/s1": true} {
+		want, err := pki.ParsePath(me.Identity.Cluster, "verifier/v1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		conn, err := net.Dial("tcp", startServer(t, there, &fakeNode{}).address)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var log bytes.Buffer
+		c := loggedCredentials{credentials.NewTLS(pki.ClientConfig(me, pki.ProtocolGRPC, want)), slog.New(slog.NewTextHandler(&log, nil))}
+		if _, _, err := c.ClientHandshake(t.Context(), "v1", conn); err == nil || strings.Contains(log.String(), "WARN") != warned {
+			t.Errorf("%s answers: %v, logged %q; want it refused, with a warning: %t", there, err, &log, warned)
+		}
+	}
+}
+
+// TestClosedConnectionsAreForgotten, or a listener would keep every one it ever had.
+func TestClosedConnectionsAreForgotten(t *testing.T) {
+	c := &connections{}
+	here, there := net.Pipe()
+	defer there.Close()
+	conn := &keptConn{Conn: here, owner: c}
+	c.keep(conn, "gateway/gw-1")
+	if len(c.open) != 1 {
+		t.Fatalf("%d connections are known, want 1", len(c.open))
+	}
+	if err := conn.Close(); err != nil || len(c.open) != 0 {
+		t.Errorf("%d connections are known after Close, %v; want none", len(c.open), err)
+	}
+	c.keep(conn, "gateway/gw-1") // a handshake that ends late
+	if len(c.open) != 0 {
+		t.Error("a closed connection is known again")
+	}
+}
