@@ -26,22 +26,21 @@ func (c *Cluster) WithMembers(added []Member, removed []string) (*Cluster, error
 		if _, ok := out.RecordKey(path); !ok {
 			return nil, fmt.Errorf("%s is not in the roster", path)
 		}
-		e, err := out.entry(path)
+		_, gone, err := out.entry(path)
 		if err != nil {
 			return nil, err
 		}
-		*e.removed = true
+		*gone = true
 	}
 	for _, m := range added {
 		if _, ok := out.RecordKey(m.Path()); ok {
 			return nil, fmt.Errorf("%s is in the roster already", m.Path())
 		}
-		out.enrol(m)
-		e, err := out.entry(m.Path())
+		key, gone, err := out.entry(m.Path())
 		if err != nil {
 			return nil, err
 		}
-		*e.removed, *e.key = false, slices.Clone(m.RecordKey)
+		*gone, *key = false, slices.Clone(m.RecordKey)
 	}
 	return out.checked()
 }
@@ -83,45 +82,27 @@ func (c *Cluster) copy() *Cluster {
 	return &out
 }
 
-type entry struct {
-	key     *Hex
-	removed *bool
-}
-
-// entry finds what a ROSTER of kind 1 may change.
-func (c *Cluster) entry(path string) (entry, error) {
-	role, id, _ := strings.Cut(path, "/")
-	switch role {
+// entry finds what a ROSTER of kind 1 may change. A node that has never been in the roster
+// gets an entry.
+func (c *Cluster) entry(path string) (key *Hex, removed *bool, err error) {
+	switch role, id, _ := strings.Cut(path, "/"); role {
 	case RoleGateway:
-		if g, ok := c.Gateway(id); ok {
-			return entry{&g.RecordKey, &g.Removed}, nil
-		}
+		g := findOrAdd(&c.Gateways, c.Gateway, id, Gateway{ID: id, Server: c.Servers[0].ID})
+		return &g.RecordKey, &g.Removed, nil
 	case RoleQuerier:
-		if q, ok := c.Querier(id); ok {
-			return entry{&q.RecordKey, &q.Removed}, nil
-		}
+		q := findOrAdd(&c.Queriers, c.Querier, id, Querier{ID: id})
+		return &q.RecordKey, &q.Removed, nil
 	case RoleOperator:
-		if o, ok := c.Operator(id); ok {
-			return entry{&o.RecordKey, &o.Removed}, nil
-		}
+		o := findOrAdd(&c.Operators, c.Operator, id, Operator{ID: id})
+		return &o.RecordKey, &o.Removed, nil
 	}
-	return entry{}, fmt.Errorf("%s: only gateways, queriers and operators come and go one by one", path)
+	return nil, nil, fmt.Errorf("%s: only gateways, queriers and operators come and go one by one", path)
 }
 
-// enrol appends an entry for a node that has never been in the roster.
-func (c *Cluster) enrol(m Member) {
-	switch {
-	case m.Role == RoleGateway:
-		if _, ok := c.Gateway(m.ID); !ok {
-			c.Gateways = append(c.Gateways, Gateway{ID: m.ID, Server: c.Servers[0].ID})
-		}
-	case m.Role == RoleQuerier:
-		if _, ok := c.Querier(m.ID); !ok {
-			c.Queriers = append(c.Queriers, Querier{ID: m.ID})
-		}
-	case m.Role == RoleOperator:
-		if _, ok := c.Operator(m.ID); !ok {
-			c.Operators = append(c.Operators, Operator{ID: m.ID})
-		}
+func findOrAdd[T any](list *[]T, find func(id string) (*T, bool), id string, fresh T) *T {
+	if found, ok := find(id); ok {
+		return found
 	}
+	*list = append(*list, fresh)
+	return &(*list)[len(*list)-1]
 }

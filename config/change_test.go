@@ -135,3 +135,18 @@ policy:
 		t.Errorf("document of %d bytes: %v, want a problem", len(long)+1, err)
 	}
 }
+
+// What a running process takes over, and what it does not.
+func TestDiff(t *testing.T) {
+	got := Diff(gateway(t, "metrics: 127.0.0.1:7300\nflush_interval: 1m\nproofs: {manifest: a/manifest.json}\n"), gateway(t, "log: {level: debug}\nflush_interval: 2m\nrenew: {issuer: op-1, address: ca:1}\n"))
+	want := []Change{
+		{"log.level", "info", "debug", true}, {"renew.issuer", "", "op-1", true}, {"renew.address", "", "ca:1", true},
+		{"flush_interval", "1m", "2m", false}, {"metrics", "127.0.0.1:7300", "", true}, {"proofs.manifest", "a/manifest.json", "", false},
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("Diff = %+v, want %+v", got, want)
+	}
+	if same := Diff(gateway(t, ""), gateway(t, "log: {level: info}\n")); len(same) != 0 {
+		t.Errorf("Diff of equal files = %+v", same)
+	}
+}

@@ -54,6 +54,13 @@ func addressError(address string, listener bool) error {
 	return nil
 }
 
+// checkRange holds a number, or a duration, to least and most, which are both allowed.
+func checkRange[N int | Duration](ps *Problems, key, example string, v, least, most N) {
+	if v < least || v > most {
+		ps.add(key, example, "%v is not between %v and %v", v, least, most)
+	}
+}
+
 func checkBytes32(ps *Problems, key string, h Hex) { checkLength(ps, key, h, 32) }
 
 func checkLength(ps *Problems, key string, h Hex, want int) {

@@ -1,9 +1,11 @@
 package config
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"os"
+	"reflect"
 )
 
 // ParamsID is the identifier of the one parameter set of the encryption,
@@ -158,30 +160,17 @@ func ParseCluster(file string, data []byte) (*Cluster, error) {
 }
 
 func parseCluster(file string, data []byte) (*Cluster, *document, error) {
-	c := new(Cluster)
-	doc, problems := decode(file, data, c)
-	if doc == nil {
-		return nil, nil, problems
+	c, doc, err := load(file, data, (*Cluster).problems)
+	if err == nil {
+		c.Raw, c.Digest = data, sha256.Sum256(data)
 	}
-	*c = c.WithDefaults()
-	if err := doc.with(problems, c.problems()); err != nil {
-		return nil, nil, err
-	}
-	c.Raw, c.Digest = data, sha256.Sum256(data)
-	return c, doc, nil
+	return c, doc, err
 }
 
 // WithDefaults returns a copy in which absent keys have their defaults.
 func (c Cluster) WithDefaults() Cluster {
-	if c.Opening.Threshold == 0 {
-		c.Opening.Threshold = DefaultThreshold(len(c.Servers))
-	}
-	if c.Approvals.Operators == 0 {
-		c.Approvals.Operators = 1
-	}
-	if c.Approvals.Officers == 0 {
-		c.Approvals.Officers = 1
-	}
+	c.Opening.Threshold = cmp.Or(c.Opening.Threshold, DefaultThreshold(len(c.Servers)))
+	fillDefaults(reflect.ValueOf(&c.Approvals).Elem())
 	c.Policy = rulesWithDefaults(c.Policy)
 	return c
 }

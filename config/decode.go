@@ -19,26 +19,31 @@ import (
 // the parser recurses, and a stack overflow cannot be recovered from.
 const maxNesting = 32
 
-// DecodeStrict decodes one YAML document into the struct that into points to.
-// Refused, all at once, as Problems: unknown key, wrong type, duplicate key,
-// missing required key, anchors, aliases, tags, a second document. A key is
-// known if a struct tag names it; see the package comment.
-//
-// It does not fill defaults and does not check values against each other.
-func DecodeStrict(file string, data []byte, into any) error {
-	_, problems := decode(file, data, into)
-	return problems.err()
+// load decodes a file, fills in its defaults and reports all that is wrong, as Problems.
+func load[T interface{ WithDefaults() T }](file string, data []byte, check func(*T) Problems) (*T, *document, error) {
+	var v T
+	doc, problems := decode(file, data, &v)
+	if doc == nil {
+		return nil, nil, problems
+	}
+	v = v.WithDefaults()
+	if err := doc.with(problems, check(&v)); err != nil {
+		return nil, nil, err
+	}
+	return &v, doc, nil
 }
 
-// decode returns a nil document if the bytes are not even YAML.
+// decode decodes one YAML document into the struct that into points to.
+// Refused, all at once: unknown key, wrong type, duplicate key, missing required
+// key, anchors, aliases, tags, a second document. A key is known if a struct tag
+// names it; see the package comment. The document is nil if the bytes are not even YAML.
+//
+// It does not fill defaults and does not check values against each other.
 func decode(file string, data []byte, into any) (*document, Problems) {
-	doc := newDocument(file, data)
-	body, problem := parse(data)
-	if problem != nil {
-		return nil, Problems{doc.point(*problem, place{problem.Line, problem.Col})}
+	d, body := newDecoder(file, data)
+	if body == nil {
+		return nil, d.problems
 	}
-	d := &decoder{doc: doc}
-	doc.at[""] = place{1, 1}
 	v := reflect.ValueOf(into).Elem()
 	if mapping, ok := d.mapping(body); ok {
 		d.structure(mapping, placeOf(tokenOf(body)), v, "")
@@ -46,7 +51,7 @@ func decode(file string, data []byte, into any) (*document, Problems) {
 		d.fail("", placeOf(tokenOf(body)), "version: 1", "%s", mismatch(body, "a mapping of keys"))
 	}
 	d.problems.sort()
-	return doc, d.problems
+	return d.doc, d.problems
 }
 
 // parse turns bytes into a syntax tree. A panic of the library is turned into a
@@ -133,8 +138,7 @@ func checkNesting(tokens token.Tokens) *Problem {
 }
 
 func syntaxProblem(err error) *Problem {
-	var syntax yaml.Error
-	if errors.As(err, &syntax) {
+	if syntax, ok := errors.AsType[yaml.Error](err); ok {
 		at := placeOf(syntax.GetToken())
 		return &Problem{Line: at.line, Col: at.col, Message: "not YAML: " + syntax.GetMessage()}
 	}
@@ -145,6 +149,16 @@ func syntaxProblem(err error) *Problem {
 type decoder struct {
 	doc      *document
 	problems Problems
+}
+
+// newDecoder parses a file. The tree is nil if it is not YAML: the decoder has why.
+func newDecoder(file string, data []byte) (*decoder, ast.Node) {
+	d := &decoder{doc: newDocument(file, data)}
+	body, problem := parse(data)
+	if problem != nil {
+		d.problems = Problems{d.doc.point(*problem, place{problem.Line, problem.Col})}
+	}
+	return d, body
 }
 
 func (d *decoder) fail(key string, at place, example, format string, args ...any) {
@@ -175,7 +189,8 @@ func (d *decoder) structure(entries []*ast.MappingValueNode, at place, v reflect
 			d.fail(join(path, name), keyAt, "", "duplicate key; line %d has it already", earlier.line)
 			continue
 		case i < 0:
-			d.fail(join(path, name), keyAt, suggestion(fields, name), "unknown key%s", didYouMean(fields, name))
+			hint, example := didYouMean(fields, name)
+			d.fail(join(path, name), keyAt, example, "unknown key; %s", hint)
 			continue
 		}
 		first[name] = keyAt
@@ -199,12 +214,12 @@ func (d *decoder) value(n ast.Node, keyAt place, v reflect.Value, path string, f
 	}
 	d.doc.at[path] = at
 	switch {
-	case v.Kind() == reflect.Struct && !textual(v.Type()):
+	case isMapping(v):
 		if entries, ok := d.mapping(n); ok {
 			d.structure(entries, at, v, path)
 			return
 		}
-	case v.Kind() == reflect.Slice && !textual(v.Type()):
+	case isList(v):
 		if seq, ok := n.(*ast.SequenceNode); ok {
 			d.list(seq, at, v, path, f)
 			return

@@ -8,20 +8,17 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// DecodeList is DecodeStrict for a document that is a list, into the slice of
-// structs that into points to. check, if not nil, is called once the slice is
-// filled and reports what is wrong with the values, by key: "[2].frame.len".
+// DecodeList decodes a document that is a list, as strictly as our own files, into
+// the slice of structs that into points to. check, if not nil, is called once the
+// slice is filled and reports what is wrong with the values, by key: "[2].frame.len".
 // Its reports are joined with those of the decoder and point at their lines.
 //
 // A field with the tag quoted:"true" takes only text in quotes.
 func DecodeList(file string, data []byte, into any, check func(report func(key, message, example string))) error {
-	doc := newDocument(file, data)
-	body, problem := parse(data)
-	if problem != nil {
-		return Problems{doc.point(*problem, place{problem.Line, problem.Col})}
+	d, body := newDecoder(file, data)
+	if body == nil {
+		return d.problems
 	}
-	d := &decoder{doc: doc}
-	doc.at[""] = place{1, 1}
 	v := reflect.ValueOf(into).Elem()
 	seq, ok := body.(*ast.SequenceNode)
 	if !ok {
@@ -37,7 +34,7 @@ func DecodeList(file string, data []byte, into any, check func(report func(key, 
 	if check != nil {
 		check(func(key, message, example string) { values.add(key, example, "%s", message) })
 	}
-	return doc.with(d.problems, values)
+	return d.doc.with(d.problems, values)
 }
 
 // inQuotes reports whether a scalar was written in quotes.

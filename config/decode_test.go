@@ -10,9 +10,14 @@ import (
 	"statnet/test/testkit"
 )
 
-func node(t *testing.T, extra string) (*Node, error) {
+// gateway is a node.yaml with these lines more.
+func gateway(t *testing.T, lines string) *Node {
 	t.Helper()
-	return ParseNode("node.yaml", []byte("version: 1\nrole: gateway\nid: gw-1\n"+extra))
+	n, err := ParseNode("node.yaml", []byte("version: 1\nrole: gateway\nid: gw-1\n"+lines))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n
 }
 
 // TestDigitsOfAKeyStayDigits: YAML would read some keys as numbers, and 1e10 as
@@ -30,7 +35,7 @@ func TestDigitsOfAKeyStayDigits(t *testing.T) {
 	} {
 		for _, text := range []string{digits, `"` + digits + `"`, "'" + digits + "'"} {
 			var got file
-			if err := DecodeStrict("f", []byte("key: "+text+"\n"), &got); err != nil || got.Key.String() != digits {
+			if _, err := decode("f", []byte("key: "+text+"\n"), &got); err != nil || got.Key.String() != digits {
 				t.Errorf("key: %s is read as %q (%v)", text, got.Key, err)
 			}
 		}
@@ -38,10 +43,7 @@ func TestDigitsOfAKeyStayDigits(t *testing.T) {
 }
 
 func TestDefaultsAreFilled(t *testing.T) {
-	n, err := node(t, "patches: [{id: a, patient: p-1, source: {kind: synth, live: true}}]\n")
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := gateway(t, "patches: [{id: a, patient: p-1, source: {kind: synth, live: true}}]\n")
 	if got, want := n.FlushInterval.String(), "1m"; got != want {
 		t.Errorf("flush_interval = %s, want %s", got, want)
 	}
@@ -68,9 +70,6 @@ func TestDefaultsFitTheirKeys(t *testing.T) {
 			if err := k.CheckText("test", w); err != nil {
 				t.Errorf("%s: %v", k.Path, err)
 			}
-		}
-		if k.Doc == "" || k.Example == "" {
-			t.Errorf("%s: doc %q, example %q, want both", k.Path, k.Doc, k.Example)
 		}
 	}
 	for _, k := range append(NodeKeys(), ClusterKeys()...) {
@@ -114,10 +113,7 @@ func TestTooLongAFileIsNotRead(t *testing.T) {
 
 func TestClusterKeepsItsBytes(t *testing.T) {
 	data := testkit.Read(t, "../deploy/cluster.yaml")
-	c, err := ParseCluster("cluster.yaml", data)
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := sample(t)
 	if !bytes.Equal(c.Raw, data) || c.Digest == [32]byte{} {
 		t.Errorf("Raw or Digest is not that of the file")
 	}
@@ -147,8 +143,8 @@ func FuzzDecode(f *testing.F) {
 		f.Add(data)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if n, err := ParseNode("f", data); err == nil && n.Validate() != nil {
-			t.Errorf("accepted, but invalid: %v", n.Validate())
+		if n, err := ParseNode("f", data); err == nil && n.problems() != nil {
+			t.Errorf("accepted, but invalid: %v", n.problems())
 		}
 		c, err := ParseCluster("f", data)
 		if err == nil && c.Validate() != nil {

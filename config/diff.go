@@ -1,6 +1,9 @@
 package config
 
-import "slices"
+import (
+	"maps"
+	"slices"
+)
 
 // Change is one key that two versions of a NODE.yaml have different values of.
 type Change struct {
@@ -28,15 +31,8 @@ func Diff(was, is *Node) []Change {
 			out = append(out, Change{v.Key, old, v.Text, live[v.Key]})
 		}
 	}
-	var gone []Change
-	for key, old := range before {
-		gone = append(gone, Change{key, old, "", live[key]})
+	for _, key := range slices.Sorted(maps.Keys(before)) { // gone
+		out = append(out, Change{key, before[key], "", live[key]})
 	}
-	slices.SortFunc(gone, func(a, b Change) int {
-		if a.Key < b.Key {
-			return -1
-		}
-		return 1
-	})
-	return append(out, gone...)
+	return out
 }

@@ -17,6 +17,8 @@ import (
 // It satisfies pflag.Value, so that flags and files share one parser.
 type Duration time.Duration
 
+const day = Duration(24 * time.Hour)
+
 // longUnits are the units that the standard library does not know, in hours.
 var longUnits = map[string]time.Duration{"d": 24, "w": 7 * 24}
 
@@ -93,15 +95,13 @@ func (d Duration) Std() time.Duration { return time.Duration(d) }
 
 // String writes the shortest form that ParseDuration reads back: 1m, 36h, 7d.
 func (d Duration) String() string {
-	const day = 24 * time.Hour
-	v := time.Duration(d)
 	switch {
-	case v != 0 && v%(7*day) == 0:
-		return fmt.Sprintf("%dw", v/(7*day))
-	case v != 0 && v%day == 0:
-		return fmt.Sprintf("%dd", v/day)
+	case d != 0 && d%(7*day) == 0:
+		return fmt.Sprintf("%dw", d/(7*day))
+	case d != 0 && d%day == 0:
+		return fmt.Sprintf("%dd", d/day)
 	}
-	s := v.String()
+	s := d.Std().String()
 	if strings.HasSuffix(s, "m0s") {
 		s = strings.TrimSuffix(s, "0s")
 	}

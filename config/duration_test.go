@@ -1,6 +1,7 @@
 package config
 
 import (
+	"math"
 	"testing"
 	"time"
 )
@@ -45,8 +46,8 @@ func TestDurationIsShort(t *testing.T) {
 		{0, "0s"}, {time.Minute, "1m"}, {time.Hour, "1h"}, {36 * time.Hour, "36h"}, {24 * time.Hour, "1d"},
 		{14 * 24 * time.Hour, "2w"}, {90 * time.Second, "1m30s"}, {time.Hour + time.Second, "1h0m1s"}, {-time.Minute, "-1m"},
 	} {
-		if got := Duration(tt.in).String(); got != tt.want {
-			t.Errorf("Duration(%v).String() = %q, want %q", tt.in, got, tt.want)
+		if got, err := Duration(tt.in).MarshalText(); err != nil || string(got) != tt.want {
+			t.Errorf("text of Duration(%v) = %q, %v, want %q", tt.in, got, err, tt.want)
 		}
 	}
 }
@@ -66,4 +67,40 @@ func FuzzDuration(f *testing.F) {
 			t.Errorf("%q is read as %d, written as %q, read as %d (%v)", s, d, d.String(), back, err)
 		}
 	})
+}
+
+func TestHexHasOneSpelling(t *testing.T) {
+	for _, tt := range []struct {
+		text string
+		ok   bool
+	}{{"", true}, {"00ff", true}, {"0a", true}, {"0A", false}, {"0", false}, {"0x00", false}, {"zz", false}, {"0 0", false}} {
+		var h Hex
+		err := h.UnmarshalText([]byte(tt.text))
+		if (err == nil) != tt.ok || (tt.ok && h.String() != tt.text) {
+			t.Errorf("Hex %q = %s, %v, want ok = %t", tt.text, h, err, tt.ok)
+		}
+	}
+}
+
+func TestSizes(t *testing.T) {
+	for _, tt := range []struct {
+		text string
+		want int64
+		bad  bool
+	}{
+		{"1KiB", 1024, false}, {"16GiB", 16 << 30, false}, {"8388607TiB", 8388607 << 40, false}, {"0MiB", 0, false},
+		{"8388608TiB", 0, true}, {"16", 0, true}, {"16GB", 0, true}, {"1.5GiB", 0, true}, {"-1GiB", 0, true}, {"016GiB", 0, true},
+		{"16 GiB", 0, true}, {"GiB", 0, true}, {"", 0, true}, {"99999999999999999999KiB", 0, true},
+	} {
+		got, err := ParseSize(tt.text)
+		if (err != nil) != tt.bad || got.Bytes() != tt.want {
+			t.Errorf("ParseSize(%q) = %d, %v, want %d, error %t", tt.text, got, err, tt.want, tt.bad)
+		}
+		if again, err := ParseSize(got.String()); err != nil || again != got {
+			t.Errorf("%q is written as %q, which reads %d, %v", tt.text, got, again, err)
+		}
+	}
+	if got := Size(math.MaxInt64 &^ 1023).String(); got != "9007199254740991KiB" {
+		t.Errorf("String = %s", got)
+	}
 }

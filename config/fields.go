@@ -60,18 +60,17 @@ func textual(t reflect.Type) bool {
 	return reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]())
 }
 
+func isMapping(v reflect.Value) bool { return v.Kind() == reflect.Struct && !textual(v.Type()) }
+func isList(v reflect.Value) bool    { return v.Kind() == reflect.Slice && !textual(v.Type()) }
+
 // fillDefaults sets every zero field that has a default, in nested structs too
 // but not in lists.
-func fillDefaults(into any) {
-	fillDefaultsOf(reflect.ValueOf(into).Elem())
-}
-
-func fillDefaultsOf(v reflect.Value) {
+func fillDefaults(v reflect.Value) {
 	for _, f := range fieldsOf(v.Type()) {
 		fv := v.Field(f.index)
 		switch {
-		case fv.Kind() == reflect.Struct && !textual(fv.Type()):
-			fillDefaultsOf(fv)
+		case isMapping(fv):
+			fillDefaults(fv)
 		case f.def != "" && fv.IsZero():
 			if err := setText(fv, f.def); err != nil {
 				panic(fmt.Sprintf("default of %s: %v", f.key, err)) // our own tag; a test visits them all
@@ -90,9 +89,9 @@ func checkTags(v reflect.Value, path string, ps *Problems) {
 		case f.required && empty:
 			ps.add(key, f.sample(), emptyText)
 		case absent(f, fv): // its required keys are required only once it is there
-		case fv.Kind() == reflect.Struct && !textual(fv.Type()):
+		case isMapping(fv):
 			checkTags(fv, key, ps)
-		case fv.Kind() == reflect.Slice && !textual(fv.Type()):
+		case isList(fv):
 			checkElements(fv, key, f, ps)
 		case !empty:
 			checkEnum(fv, key, f, ps)
@@ -104,7 +103,7 @@ const emptyText = "required, but empty"
 
 // absent reports an optional mapping that sets nothing.
 func absent(f field, v reflect.Value) bool {
-	return !f.required && v.Kind() == reflect.Struct && !textual(v.Type()) && v.IsZero()
+	return !f.required && isMapping(v) && v.IsZero()
 }
 
 func checkElements(list reflect.Value, key string, f field, ps *Problems) {

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"encoding"
 	"fmt"
 	"reflect"
 	"time"
@@ -15,36 +14,29 @@ type Value struct {
 
 // Values lists every value of the node, in the order of the documentation, for
 // `config show`. No secret is among them: secrets are files.
-func (n *Node) Values() []Value {
-	var out []Value
-	flatten(reflect.ValueOf(*n), "", false, &out)
-	return out
-}
+func (n *Node) Values() []Value { return flatten(nil, reflect.ValueOf(*n), "", false) }
 
 // Values lists every value of the cluster file.
-func (c *Cluster) Values() []Value {
-	var out []Value
-	flatten(reflect.ValueOf(*c), "", false, &out)
-	return out
-}
+func (c *Cluster) Values() []Value { return flatten(nil, reflect.ValueOf(*c), "", false) }
 
-// flatten leaves out zero values unless the key is required: faulty: 0 says
-// something, an absent list does not.
-func flatten(v reflect.Value, path string, required bool, out *[]Value) {
+// flatten appends to out. It leaves out zero values unless the key is required:
+// faulty: 0 says something, an absent list does not.
+func flatten(out []Value, v reflect.Value, path string, required bool) []Value {
 	switch {
-	case v.Kind() == reflect.Struct && !textual(v.Type()):
+	case isMapping(v):
 		for _, f := range fieldsOf(v.Type()) {
 			if fv := v.Field(f.index); !absent(f, fv) {
-				flatten(fv, join(path, f.key), f.required, out)
+				out = flatten(out, fv, join(path, f.key), f.required)
 			}
 		}
-	case v.Kind() == reflect.Slice && !textual(v.Type()):
+	case isList(v):
 		for i := range v.Len() {
-			flatten(v.Index(i), fmt.Sprintf("%s[%d]", path, i), true, out)
+			out = flatten(out, v.Index(i), fmt.Sprintf("%s[%d]", path, i), true)
 		}
 	case required || !v.IsZero():
-		*out = append(*out, Value{path, textOf(v)})
+		out = append(out, Value{path, textOf(v)})
 	}
+	return out
 }
 
 // textOf is the inverse of setText.
@@ -52,10 +44,5 @@ func textOf(v reflect.Value) string {
 	if at, ok := v.Interface().(time.Time); ok {
 		return at.Format(time.RFC3339Nano)
 	}
-	if m, ok := v.Interface().(encoding.TextMarshaler); ok {
-		if text, err := m.MarshalText(); err == nil {
-			return string(text)
-		}
-	}
-	return fmt.Sprint(v.Interface())
+	return fmt.Sprint(v.Interface()) // the String of Duration, Size and Hex is their text
 }

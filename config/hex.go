@@ -24,12 +24,9 @@ func (h *Hex) UnmarshalText(text []byte) error {
 			return fmt.Errorf("character %d is %q, not one of 0-9a-f", i+1, c)
 		}
 	}
-	if len(text)%2 != 0 {
+	out, err := hex.DecodeString(string(text))
+	if err != nil { // the digits are right
 		return errors.New("odd number of hexadecimal digits")
-	}
-	out := make([]byte, len(text)/2)
-	if _, err := hex.Decode(out, text); err != nil {
-		return fmt.Errorf("read hexadecimal digits: %w", err)
 	}
 	*h = out
 	return nil

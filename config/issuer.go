@@ -1,8 +1,8 @@
 package config
 
 import (
+	"cmp"
 	"net"
-	"time"
 )
 
 // Issuer is the online issuer that an operator's machine runs: it lets
@@ -41,9 +41,7 @@ func (n *Node) checkIssuer(ps *Problems) {
 		ps.addCross("issuer", "", "only an operator issues certificates; role is %s", n.Role)
 	}
 	i := n.Issuer
-	if i.Validity != 0 && (i.Validity < Duration(24*time.Hour) || i.Validity > Duration(3650*24*time.Hour)) {
-		ps.add("issuer.validity", "validity: 365d", "%s is not between 1d and 3650d", i.Validity)
-	}
+	checkRange(ps, "issuer.validity", "validity: 365d", cmp.Or(i.Validity, day), day, 3650*day) // 0 is the default
 	checkAddress(ps, "issuer.listen", i.Listen, "listen: 0.0.0.0:7301", true)
 	checkAddress(ps, "issuer.enrol_listen", i.EnrolListen, "enrol_listen: 0.0.0.0:7302", true)
 	if i.Listen == i.EnrolListen && i.Listen != "" {
@@ -59,12 +57,5 @@ func (n *Node) checkIssuer(ps *Problems) {
 
 // Reachable are the addresses under which others find the issuer.
 func (i Issuer) Reachable() (renew, enrol string) {
-	renew, enrol = i.Address, i.EnrolAddress
-	if renew == "" {
-		renew = i.Listen
-	}
-	if enrol == "" {
-		enrol = i.EnrolListen
-	}
-	return renew, enrol
+	return cmp.Or(i.Address, i.Listen), cmp.Or(i.EnrolAddress, i.EnrolListen)
 }

@@ -108,7 +108,7 @@ func keyFileProblem(path string) string {
 		// shows up as the group's bits; the directory itself is closed.
 		forbidden = 0o007
 	}
-	if mode := info.Mode().Perm(); mode&forbidden != 0 && runtime.GOOS != "windows" { // whose files have no such mode
+	if mode := info.Mode().Perm(); mode&forbidden != 0 {
 		return fmt.Sprintf("%s: mode %04o lets others than its owner in; run: chmod 0600 %s", path, mode, path)
 	}
 	return ""

@@ -97,10 +97,7 @@ func TestPathsAreRelativeToTheFile(t *testing.T) {
 }
 
 func TestNodeMustBeInTheCluster(t *testing.T) {
-	c, err := ReadCluster("../deploy/cluster.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := sample(t)
 	for _, tt := range []struct {
 		name string
 		node Node
@@ -112,13 +109,8 @@ func TestNodeMustBeInTheCluster(t *testing.T) {
 		{"patient of another gateway", Node{Role: RoleGateway, ID: "gw-1", Patches: []Patch{{Patient: "p-0007"}}}, "patches[0].patient"},
 	} {
 		err := tt.node.CheckMember(c)
-		if got := ""; err != nil {
-			got = err.Error()
-			if tt.want == "" || !strings.Contains(got, tt.want) {
-				t.Errorf("%s: %q, want %q", tt.name, got, tt.want)
-			}
-		} else if tt.want != "" {
-			t.Errorf("%s: accepted, want %q", tt.name, tt.want)
+		if (err != nil) != (tt.want != "") || err != nil && !strings.Contains(err.Error(), tt.want) {
+			t.Errorf("%s: %v, want %q", tt.name, err, tt.want)
 		}
 	}
 }
@@ -126,10 +118,7 @@ func TestNodeMustBeInTheCluster(t *testing.T) {
 // TestNodeAndClusterAgreeAboutProofs: who makes or judges proofs has their keys,
 // and whoever has keys is in a cluster with proofs.
 func TestNodeAndClusterAgreeAboutProofs(t *testing.T) {
-	with, err := ReadCluster("../deploy/cluster.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	with := sample(t)
 	without := *with
 	without.Proofs = Proofs{}
 	for _, tt := range []struct {

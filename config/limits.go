@@ -1,6 +1,6 @@
 package config
 
-import "time"
+import "cmp"
 
 // Limits protect a verifier from a full disk and from a node that floods it.
 type Limits struct {
@@ -14,8 +14,8 @@ const (
 	minQuota = Size(1 << 30)
 	minFree  = Size(64 << 20)
 	// minKeep: a SAMPLE record may come 7 days after the proofs that it names.
-	minKeep = Duration(8 * 24 * time.Hour)
-	maxKeep = Duration(3650 * 24 * time.Hour)
+	minKeep = 8 * day
+	maxKeep = 3650 * day
 )
 
 // checkVerifier holds the keys of a verifier's store to what it can work with.
@@ -34,9 +34,7 @@ func (n *Node) checkVerifier(ps *Problems) {
 	if n.BlobQuota != 0 && n.BlobQuota < minQuota {
 		ps.add("blob_quota", "blob_quota: 16GiB", "%s is less than %s", n.BlobQuota, minQuota)
 	}
-	if n.KeepBlobs != 0 && (n.KeepBlobs < minKeep || n.KeepBlobs > maxKeep) {
-		ps.add("keep_blobs", "keep_blobs: 90d", "%s is not between 8d and 3650d", n.KeepBlobs)
-	}
+	checkRange(ps, "keep_blobs", "keep_blobs: 90d", cmp.Or(n.KeepBlobs, minKeep), minKeep, maxKeep)
 	n.Limits.check(ps)
 }
 
@@ -53,10 +51,6 @@ func (l Limits) check(ps *Problems) {
 	if l.BlobFree != 0 && l.RecordFree > l.BlobFree {
 		ps.add("limits.record_free", "record_free: 1GiB", "%s is more than blob_free (%s): records would be refused before blobs", l.RecordFree, l.BlobFree)
 	}
-	if l.RecordRate < 0 || l.RecordRate > 10_000 {
-		ps.add("limits.record_rate", "record_rate: 20", "%d is not between 1 and 10000", l.RecordRate)
-	}
-	if l.RecordBurst < 0 || l.RecordBurst > 100_000 {
-		ps.add("limits.record_burst", "record_burst: 100", "%d is not between 1 and 100000", l.RecordBurst)
-	}
+	checkRange(ps, "limits.record_rate", "record_rate: 20", cmp.Or(l.RecordRate, 1), 1, 10_000) // 0 is the default
+	checkRange(ps, "limits.record_burst", "record_burst: 100", cmp.Or(l.RecordBurst, 1), 1, 100_000)
 }

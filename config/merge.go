@@ -1,6 +1,9 @@
 package config
 
-import "reflect"
+import (
+	"maps"
+	"reflect"
+)
 
 // NodeFile is a NODE.yaml that has been decoded but not yet merged with flags
 // and environment. Its problems wait for Finish, so that they are reported
@@ -36,9 +39,7 @@ func (c *NodeCodec) Decode(data []byte, into map[string]any) error {
 		return f.problems
 	}
 	c.File = f
-	for key, value := range f.values(reflect.ValueOf(f.node), "") {
-		into[key] = value
-	}
+	maps.Copy(into, f.values(reflect.ValueOf(f.node), ""))
 	return nil
 }
 
@@ -52,9 +53,9 @@ func (f *NodeFile) values(v reflect.Value, path string) map[string]any {
 			continue
 		}
 		switch {
-		case fv.Kind() == reflect.Struct && !textual(fv.Type()):
+		case isMapping(fv):
 			out[fd.key] = f.values(fv, key)
-		case fv.Kind() == reflect.Slice && !textual(fv.Type()):
+		case isList(fv):
 			out[fd.key] = fv.Interface()
 		case !f.problems.touches(key):
 			out[fd.key] = textOf(fv)
@@ -93,8 +94,7 @@ func (f *NodeFile) Finish(merged Node, elsewhere func(key string) string) (*Node
 	}
 	err := f.doc.with(f.problems, inFile)
 	if len(outside) > 0 {
-		all, _ := err.(Problems)
-		return nil, append(outside, all...)
+		return nil, append(outside, AsProblems(err)...)
 	}
 	if err != nil {
 		return nil, err

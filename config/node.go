@@ -1,8 +1,10 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"time"
 )
@@ -130,22 +132,16 @@ func ReadNode(path string) (*Node, error) {
 // ParseNode decodes and validates bytes; file is used in messages only. Paths
 // stay relative, and no file is touched.
 func ParseNode(file string, data []byte) (*Node, error) {
-	n := new(Node)
-	doc, problems := decode(file, Text(data), n)
-	if doc == nil {
-		return nil, problems
+	n, _, err := load(file, Text(data), (*Node).problems)
+	if err == nil {
+		n.File = file
 	}
-	*n = n.WithDefaults()
-	if err := doc.with(problems, n.problems()); err != nil {
-		return nil, err
-	}
-	n.File = file
-	return n, nil
+	return n, err
 }
 
 // WithDefaults returns a copy in which absent keys have their defaults.
 func (n Node) WithDefaults() Node {
-	fillDefaults(&n)
+	fillDefaults(reflect.ValueOf(&n).Elem())
 	if n.Role == RoleVerifier && n.Keys.CosignKeyFile == "" {
 		n.Keys.CosignKeyFile = "cosign.key"
 	}
@@ -160,23 +156,9 @@ func (n Node) WithDefaults() Node {
 func withSources(patches []Patch) []Patch {
 	patches = slices.Clone(patches)
 	for i := range patches {
-		patches[i].Source = patches[i].Source.withDefaults()
+		if s := &patches[i].Source; s.Kind == SourceSynth {
+			s.RateHz, s.Rhythm = cmp.Or(s.RateHz, 250), cmp.Or(s.Rhythm, "sinus")
+		}
 	}
 	return patches
 }
-
-func (s Source) withDefaults() Source {
-	if s.Kind == SourceSynth {
-		if s.RateHz == 0 {
-			s.RateHz = 250
-		}
-		if s.Rhythm == "" {
-			s.Rhythm = "sinus"
-		}
-	}
-	return s
-}
-
-// Validate reports every problem of the values as Problems, nil if there is
-// none. Positions are absent: only the decoder knows the file.
-func (n *Node) Validate() error { return n.problems().err() }

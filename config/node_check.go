@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// problems is Validate without the error interface.
+// problems are those of the values. Positions are absent: only the decoder knows the file.
 func (n *Node) problems() Problems {
 	var ps Problems
 	checkTags(reflect.ValueOf(*n), "", &ps)
@@ -20,15 +20,9 @@ func (n *Node) problems() Problems {
 	n.checkRadio(&ps)
 	n.checkVerifier(&ps)
 	n.checkIssuer(&ps)
-	if n.FlushInterval < Duration(time.Second) || n.FlushInterval > Duration(5*time.Minute) {
-		ps.add("flush_interval", "flush_interval: 1m", "%s is not between 1s and 5m", n.FlushInterval)
-	}
-	if d := n.KeepBeats.Std(); d < 8*24*time.Hour || d > 3650*24*time.Hour {
-		ps.add("keep_beats", "keep_beats: 30d", "%s is not between 8d and 3650d", n.KeepBeats)
-	}
-	if d := n.KeepStrips.Std(); d < 24*time.Hour || d > 90*24*time.Hour {
-		ps.add("keep_strips", "keep_strips: 14d", "%s is not between 1d and 90d", n.KeepStrips)
-	}
+	checkRange(&ps, "flush_interval", "flush_interval: 1m", n.FlushInterval, Duration(time.Second), Duration(5*time.Minute))
+	checkRange(&ps, "keep_beats", "keep_beats: 30d", n.KeepBeats, 8*day, 3650*day)
+	checkRange(&ps, "keep_strips", "keep_strips: 14d", n.KeepStrips, day, 90*day)
 	if n.Role != RoleVerifier && len(n.Keys.NextCosignKeyFiles) > 0 {
 		ps.add("keys.next_cosign_key_files", "", "only a verifier signs checkpoints, not a %s", n.Role)
 	}
@@ -117,21 +111,15 @@ func (s Source) check(ps *Problems, at string) {
 		if s.Start.IsZero() {
 			ps.addCross(at+".start", "start: 2026-11-20T00:00:00Z", "required for kind wfdb")
 		}
-		if s.Signal < 0 || s.Signal > 63 {
-			ps.add(at+".signal", "signal: 0", "%d is not between 0 and 63", s.Signal)
-		}
+		checkRange(ps, at+".signal", "signal: 0", s.Signal, 0, 63)
 	case SourceRR:
 		s.checkFile(ps, at, "file: beats.csv")
 	}
 }
 
 func (s Source) checkSynth(ps *Problems, at string) {
-	if s.RateHz < 100 || s.RateHz > 1000 {
-		ps.add(at+".rate_hz", "rate_hz: 250", "%d is not between 100 and 1000", s.RateHz)
-	}
-	if s.History < 0 || s.History > Duration(366*24*time.Hour) {
-		ps.add(at+".history", "history: 1h", "%s is not between 0s and 366d", s.History)
-	}
+	checkRange(ps, at+".rate_hz", "rate_hz: 250", s.RateHz, 100, 1000)
+	checkRange(ps, at+".history", "history: 1h", s.History, 0, 366*day)
 	if s.History == 0 && !s.Live {
 		ps.addCross(at, "source: {kind: synth, history: 1h, live: true}", "sends nothing: neither history nor live is set")
 	}
@@ -148,11 +136,10 @@ func (s Source) checkFile(ps *Problems, at, example string) {
 // its own patients. For a node that joined later, c is the cluster in force, as
 // the ledger has it, and not cluster.yaml.
 func (n *Node) CheckMember(c *Cluster) error {
-	var ps Problems
 	if _, ok := c.RecordKey(n.Path()); !ok {
-		ps = append(ps, Problem{File: n.File, Key: "id", Message: fmt.Sprintf("cluster %s has no %s %q", c.Name, n.Role, n.ID)})
-		return ps.err()
+		return Problems{{File: n.File, Key: "id", Message: fmt.Sprintf("cluster %s has no %s %q", c.Name, n.Role, n.ID)}}
 	}
+	var ps Problems
 	if g, ok := c.Gateway(n.ID); ok && n.Role == RoleGateway {
 		for i, p := range n.Patches {
 			if !slices.Contains(g.Patients, p.Patient) {

@@ -44,17 +44,13 @@ func scalarText(n ast.Node, v reflect.Value) (string, bool) {
 	}
 	switch n := n.(type) {
 	case *ast.IntegerNode:
-		return n.Token.Value, textual(v.Type()) || isInt(v.Kind())
+		return n.Token.Value, textual(v.Type()) || v.CanInt() || v.CanUint()
 	case *ast.FloatNode:
 		return n.Token.Value, textual(v.Type())
 	case *ast.BoolNode:
 		return fmt.Sprint(n.Value), v.Kind() == reflect.Bool
 	}
 	return "", false
-}
-
-func isInt(k reflect.Kind) bool {
-	return k == reflect.Int || k == reflect.Int64 || k == reflect.Uint64
 }
 
 // mismatch says what a node is and what should stand there instead.
@@ -91,24 +87,14 @@ func indexOf(fields []field, key string) int {
 	return slices.IndexFunc(fields, func(f field) bool { return f.key == key })
 }
 
-func keysOf(fields []field) []string {
-	keys := make([]string, len(fields))
-	for i, f := range fields {
-		keys[i] = f.key
+// didYouMean helps with a key that is none of fields.
+func didYouMean(fields []field, key string) (hint, example string) {
+	var keys []string
+	for _, f := range fields {
+		keys = append(keys, f.key)
 	}
-	return keys
-}
-
-func didYouMean(fields []field, key string) string {
-	if near := nearest(strings.ToLower(key), keysOf(fields)); near != "" {
-		return fmt.Sprintf("; did you mean %s?", near)
+	if near := nearest(strings.ToLower(key), keys); near != "" {
+		return "did you mean " + near + "?", fields[indexOf(fields, near)].sample()
 	}
-	return "; known here: " + strings.Join(keysOf(fields), ", ")
-}
-
-func suggestion(fields []field, key string) string {
-	if near := nearest(strings.ToLower(key), keysOf(fields)); near != "" {
-		return fields[indexOf(fields, near)].sample()
-	}
-	return ""
+	return "known here: " + strings.Join(keys, ", "), ""
 }

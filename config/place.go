@@ -20,7 +20,7 @@ type place struct{ line, col int }
 
 func newDocument(file string, data []byte) *document {
 	text := strings.ReplaceAll(string(data), "\r\n", "\n")
-	return &document{file: file, lines: strings.Split(text, "\n"), at: map[string]place{}}
+	return &document{file: file, lines: strings.Split(text, "\n"), at: map[string]place{"": {1, 1}}}
 }
 
 func placeOf(t *token.Token) place {

@@ -32,8 +32,8 @@ func ParseDocument(file string, data []byte) (*Document, error) {
 		return nil, Problems{{File: file, Message: fmt.Sprintf("the document has %d bytes, more than %d", len(data), MaxPolicyBytes)}}
 	}
 	d := new(Document)
-	if err := DecodeStrict(file, data, d); err != nil {
-		return nil, err
+	if _, problems := decode(file, data, d); len(problems) > 0 {
+		return nil, problems
 	}
 	d.Policy = rulesWithDefaults(d.Policy)
 	return d, nil

@@ -139,7 +139,6 @@ func (ps Problems) sort() {
 
 // AsProblems lists the Problems in err, nil if it holds none.
 func AsProblems(err error) Problems {
-	var ps Problems
-	errors.As(err, &ps)
+	ps, _ := errors.AsType[Problems](err)
 	return ps
 }

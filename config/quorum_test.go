@@ -1,6 +1,8 @@
 package config
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"math"
 	"strings"
 	"testing"
@@ -91,6 +93,24 @@ func TestSubKeys(t *testing.T) {
 	for _, tt := range []struct{ n, want int }{{1, 1}, {2, 2}, {3, 2}, {4, 3}, {5, 3}, {6, 6}, {7, 7}, {16, 16}} {
 		if got := DefaultThreshold(tt.n); got != tt.want {
 			t.Errorf("DefaultThreshold(%d) = %d, want %d", tt.n, got, tt.want)
+		}
+	}
+}
+
+// TestMembersAreBounded: a record of the ledger lists them all.
+func TestMembersAreBounded(t *testing.T) {
+	c := sample(t)
+	for _, tt := range []struct {
+		members int
+		refused bool
+	}{{MaxMembers, false}, {MaxMembers + 1, true}} {
+		for i := len(c.Members()); i < tt.members; i++ {
+			key := sha256.Sum256(fmt.Append(nil, i))
+			c.Queriers = append(c.Queriers, Querier{ID: fmt.Sprintf("dr-%d", i), RecordKey: key[:]})
+		}
+		err := c.Validate()
+		if refused := err != nil && strings.Contains(err.Error(), "more than 4096"); refused != tt.refused || err != nil && !refused {
+			t.Errorf("%d members: %v, want that they are refused: %t", tt.members, err, tt.refused)
 		}
 	}
 }

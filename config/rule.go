@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 	"time"
@@ -29,27 +30,17 @@ const (
 	DefaultBudget        = 1000
 )
 
-// withDefaults fills in what a rule leaves out.
-func (r Rule) withDefaults() Rule {
-	if r.Grain == 0 {
-		r.Grain = DefaultGrain
-		if r.Purpose == "research" {
-			r.Grain = DefaultResearchGrain
-		}
-	}
-	if r.MaxRepeats == 0 {
-		r.MaxRepeats = DefaultMaxRepeats
-	}
-	if r.Budget == 0 {
-		r.Budget = DefaultBudget
-	}
-	return r
-}
-
+// rulesWithDefaults returns a copy in which what a rule leaves out is filled in.
 func rulesWithDefaults(in []Rule) []Rule {
 	out := make([]Rule, 0, len(in))
 	for _, r := range in {
-		out = append(out, r.withDefaults())
+		if r.Purpose == "research" {
+			r.Grain = cmp.Or(r.Grain, DefaultResearchGrain)
+		}
+		r.Grain = cmp.Or(r.Grain, DefaultGrain)
+		r.MaxRepeats = cmp.Or(r.MaxRepeats, DefaultMaxRepeats)
+		r.Budget = cmp.Or(r.Budget, DefaultBudget)
+		out = append(out, r)
 	}
 	return out
 }
@@ -96,15 +87,11 @@ func (r Rule) checkLimits(ps *Problems, at string) {
 	case r.Purpose == "research" && r.Grain < DefaultResearchGrain:
 		ps.add(at+".grain", "grain: 1h", "%s is less than 1h, the least for research", r.Grain)
 	}
-	if r.MaxRepeats < 1 || r.MaxRepeats > maxCount {
-		ps.add(at+".max_repeats", "max_repeats: 32", "%d is not between 1 and %d", r.MaxRepeats, maxCount)
-	}
-	if r.Budget < 1 || r.Budget > maxCount {
-		ps.add(at+".budget", "budget: 1000", "%d is not between 1 and %d", r.Budget, maxCount)
-	}
+	checkRange(ps, at+".max_repeats", "max_repeats: 32", r.MaxRepeats, 1, maxCount)
+	checkRange(ps, at+".budget", "budget: 1000", r.Budget, 1, maxCount)
 }
 
 const (
-	maxGrain = Duration(7 * 24 * time.Hour)
+	maxGrain = 7 * day
 	maxCount = 1_000_000
 )

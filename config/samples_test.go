@@ -13,10 +13,7 @@ import (
 // TestSamplesAreValid: what we ship for copying works, names its schema, and
 // every node in it is in the cluster.
 func TestSamplesAreValid(t *testing.T) {
-	cluster, err := ReadCluster("../deploy/cluster.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	cluster := sample(t)
 	files, _ := filepath.Glob("../deploy/*.yaml")
 	roles := map[string]bool{}
 	for _, file := range files {

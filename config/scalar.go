@@ -23,10 +23,8 @@ func setText(v reflect.Value, text string) error {
 		v.SetString(text)
 	case reflect.Bool:
 		return setBool(v, text)
-	case reflect.Int, reflect.Int64:
+	case reflect.Int, reflect.Int64, reflect.Uint64:
 		return setInt(v, text)
-	case reflect.Uint64:
-		return setUint(v, text)
 	default:
 		return fmt.Errorf("%s cannot be written as one word", v.Type())
 	}
@@ -58,23 +56,19 @@ func setInt(v reflect.Value, text string) error {
 	if !decimal.MatchString(text) {
 		return fmt.Errorf("%q is not a whole number in decimal digits", text)
 	}
+	if v.CanUint() {
+		n, err := strconv.ParseUint(text, 10, v.Type().Bits())
+		if err != nil {
+			return fmt.Errorf("%s is not between 0 and 2^%d", text, v.Type().Bits())
+		}
+		v.SetUint(n)
+		return nil
+	}
 	n, err := strconv.ParseInt(text, 10, v.Type().Bits())
 	if err != nil {
 		return fmt.Errorf("%s does not fit %d bits", text, v.Type().Bits())
 	}
 	v.SetInt(n)
-	return nil
-}
-
-func setUint(v reflect.Value, text string) error {
-	if !decimal.MatchString(text) {
-		return fmt.Errorf("%q is not a whole number in decimal digits", text)
-	}
-	n, err := strconv.ParseUint(text, 10, v.Type().Bits())
-	if err != nil {
-		return fmt.Errorf("%s is not between 0 and 2^%d", text, v.Type().Bits())
-	}
-	v.SetUint(n)
 	return nil
 }
 

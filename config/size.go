@@ -27,18 +27,12 @@ func ParseSize(s string) (Size, error) {
 		return 0, fmt.Errorf("%q is not a size (units: KiB MiB GiB TiB)", s)
 	}
 	n, err := strconv.ParseInt(m[1], 10, 64)
-	if err != nil {
-		return 0, fmt.Errorf("%s is too large", s)
-	}
 	for _, u := range sizeUnits {
-		if u.name == m[2] {
-			if n > math.MaxInt64/u.bytes {
-				return 0, fmt.Errorf("%s is too large", s)
-			}
+		if u.name == m[2] && err == nil && n <= math.MaxInt64/u.bytes {
 			return Size(n * u.bytes), nil
 		}
 	}
-	return 0, fmt.Errorf("%q is not a size", s)
+	return 0, fmt.Errorf("%s is too large", s)
 }
 
 // Bytes is the size as a plain number.

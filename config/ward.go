@@ -85,16 +85,8 @@ func ReadWard(path string) (*Ward, error) {
 // ParseWard decodes ward.yaml strictly, and checks it as the cluster.yaml that would come
 // of it. Errors are Problems, all at once.
 func ParseWard(file string, data []byte) (*Ward, error) {
-	w := new(Ward)
-	doc, problems := decode(file, Text(data), w)
-	if doc == nil {
-		return nil, problems
-	}
-	*w = w.WithDefaults()
-	if err := doc.with(problems, w.problems()); err != nil {
-		return nil, err
-	}
-	return w, nil
+	w, _, err := load(file, Text(data), (*Ward).problems)
+	return w, err
 }
 
 // WithDefaults returns a copy in which absent keys have their defaults.
@@ -102,15 +94,9 @@ func (w Ward) WithDefaults() Ward {
 	if w.Ledger == (Ledger{}) {
 		w.Ledger = DefaultQuorum(min(max(len(w.Verifiers), 1), MaxVerifiers))
 	}
-	at := func(host string, port int) string {
-		if host == "" {
-			return ""
-		}
-		return net.JoinHostPort(host, strconv.Itoa(port))
-	}
 	orHost := func(address *string, host string, port int) {
-		if *address == "" {
-			*address = at(host, port)
+		if *address == "" && host != "" {
+			*address = net.JoinHostPort(host, strconv.Itoa(port))
 		}
 	}
 	w.Verifiers, w.Servers = append([]WardVerifier(nil), w.Verifiers...), append([]WardServer(nil), w.Servers...)
