@@ -1,7 +1,6 @@
 package clock
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"log/slog"
@@ -106,14 +105,11 @@ func TestNeverBeforeTheLastGoodTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, c := newLedger(t), at(dir, time.Second)
 		c.Follow(l)
-		ctx, cancel := context.WithCancel(t.Context())
-		done := make(chan error, 1)
-		go func() { done <- c.Run(ctx, slog.New(slog.DiscardHandler)) }()
+		stop := testkit.Go(t, func(ctx context.Context) error { return c.Run(ctx, slog.New(slog.DiscardHandler)) })
 		synctest.Wait()
 		l.cut(time.Minute)
 		synctest.Wait()
-		cancel()
-		if err := <-done; err != context.Canceled {
+		if err := stop(); err != context.Canceled {
 			t.Errorf("Run = %v", err)
 		}
 
@@ -206,10 +202,8 @@ func TestAWrongClockIsSaid(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			l, c := newLedger(t), at("", age+tt.off)
 			c.Follow(l)
-			var text bytes.Buffer // read after Run has ended
-			ctx, cancel := context.WithCancel(t.Context())
-			done := make(chan error, 1)
-			go func() { done <- c.Run(ctx, slog.New(slog.NewTextHandler(&text, nil))) }()
+			var text testkit.Log
+			testkit.Go(t, func(ctx context.Context) error { return c.Run(ctx, text.Logger()) })
 			for range 24 { // the past, all at once
 				synctest.Wait()
 				l.cut(age / 24)
@@ -220,11 +214,19 @@ func TestAWrongClockIsSaid(t *testing.T) {
 				l.cut(5 * time.Minute)
 			}
 			synctest.Wait()
-			cancel()
-			<-done
-			if n := strings.Count(text.String(), "timedatectl"); n != tt.warns {
+			if n := text.Count("timedatectl"); n != tt.warns {
 				t.Errorf("%v off: %d warnings, want %d\n%s", tt.off, n, tt.warns, &text)
 			}
 		})
 	}
+}
+
+func TestSleep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx := testkit.Within(t, 90*time.Second)
+		start := time.Now()
+		if first, second := Sleep(ctx, time.Minute), Sleep(ctx, time.Minute); !first || second || time.Since(start) != 90*time.Second {
+			t.Errorf("two minutes of 90 s: %t, %t after %v; want the first, and the second cut short", first, second, time.Since(start))
+		}
+	})
 }
