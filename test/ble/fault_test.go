@@ -96,7 +96,7 @@ func TestFaults(t *testing.T) {
 			if got := d.children - 1; got != c.restarts {
 				t.Errorf("restarts = %d, want %d\n%s", got, c.restarts, d.stderr)
 			}
-			if !strings.Contains(string(d.stderr), c.panics) {
+			if !strings.Contains(d.stderr.String(), c.panics) {
 				t.Errorf("the library did not panic in %s:\n%s", c.panics, d.stderr)
 			}
 			for i := range d.radio.Patches {

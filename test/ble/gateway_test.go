@@ -2,6 +2,7 @@ package ble
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -18,6 +19,8 @@ import (
 	"statnet/lab/radio"
 	"statnet/lab/radio/patch"
 	"statnet/store"
+	"statnet/test/testkit"
+	"statnet/test/wardtest"
 )
 
 // collected is what a gateway has on its disk about one patient.
@@ -90,28 +93,16 @@ func (g *gateway) stop(t *testing.T) {
 func collect(t *testing.T, cfg radio.Config, d time.Duration) *gateway {
 	t.Helper()
 	g := startGateway(t, newRadio(t, cfg))
-	g.before = awaitStreams(g.radio, 20*time.Second)
-	ctx, cancel := context.WithTimeout(t.Context(), d)
-	defer cancel()
+	// On a busy machine the library may miss a connection that is faster than itself; the child
+	// then ends and the next one connects.
+	silent := func(p *patch.Patch) bool { return p.Counts().Sent == 0 }
+	until(t.Context(), 20*time.Second, func() bool { return !slices.ContainsFunc(g.radio.Patches, silent) })
+	g.before = g.radio.Air.Counts().Sessions
+	ctx := testkit.Within(t, d)
 	g.radio.Play(ctx)
 	<-ctx.Done()
 	g.stop(t)
 	return g
-}
-
-// awaitStreams waits until every patch has sent something, and returns how many
-// children that took. On a busy machine the library may miss a connection that
-// is faster than itself; the child then ends and the next one connects.
-func awaitStreams(radio *radio.Radio, most time.Duration) (children int) {
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	streams := func(p *patch.Patch) bool { return p.Counts().Sent > 0 }
-	for start := time.Now(); time.Since(start) < most; <-tick.C {
-		if !slices.ContainsFunc(radio.Patches, func(p *patch.Patch) bool { return !streams(p) }) {
-			break
-		}
-	}
-	return radio.Air.Counts().Sessions
 }
 
 // provisioned is a cluster whose gateway has the radio's patches.
@@ -126,20 +117,12 @@ func provisioned(t *testing.T, radio *radio.Radio) *provision.Written {
 		patches = append(patches, config.Patch{ID: fmt.Sprintf("patch-%d", i+1), Patient: fmt.Sprintf("p-%04d", i+1),
 			Address: p.Address().String(), AddressType: kind, Profile: string(p.Kind())})
 	}
-	addresses, err := fleet.FreeAddresses(1, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	w, err := provision.Write(filepath.Join(t.TempDir(), "cluster"), provision.Spec{
-		Gateways: 1, Servers: 1, Verifiers: 1, Patients: len(patches), Addresses: addresses, FlushInterval: config.Duration(time.Second),
+	return wardtest.Write(t, provision.Spec{
+		Gateways: 1, Servers: 1, Verifiers: 1, Patients: len(patches), Addresses: wardtest.Addresses(t, 1, 1), FlushInterval: config.Duration(time.Second),
 		Adjust: func(_ *config.Cluster, nodes map[string]*config.Node) {
 			nodes["gateway/gw-1"].DataDir, nodes["gateway/gw-1"].Patches = "data", patches
 		},
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return w
 }
 
 // read takes everything from the store of a gateway that has ended.
@@ -154,20 +137,13 @@ func (g *gateway) read(t *testing.T) {
 	for i := range g.radio.Patches {
 		id := fmt.Sprintf("p-%04d", i+1)
 		var c collected
-		if err := st.Beats(id, 0, 1<<62, func(b ecg.Beat) error { c.beats = append(c.beats, b); return nil }); err != nil {
+		err := errors.Join(st.Beats(id, 0, 1<<62, func(b ecg.Beat) error { c.beats = append(c.beats, b); return nil }), st.CloseEpochs(id, last))
+		sums, unsummed := st.Window(id, first, last)
+		gaps, unlisted := st.Gaps(id)
+		if err := errors.Join(err, unsummed, unlisted); err != nil {
 			t.Fatal(err)
 		}
-		if err := st.CloseEpochs(id, last); err != nil {
-			t.Fatal(err)
-		}
-		sums, err := st.Window(id, first, last)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if c.gaps, err = st.Gaps(id); err != nil {
-			t.Fatal(err)
-		}
-		c.observed = sums.OBS
+		c.observed, c.gaps = sums.OBS, gaps
 		g.patients = append(g.patients, c)
 	}
 }
@@ -246,10 +222,8 @@ func TestDoctorSaysWhyAPatchCannotBeUsed(t *testing.T) {
 			short(t, radio.NoCharacteristic)
 			t.Parallel()
 			g := startGateway(t, newRadio(t, radio.Config{Fault: fault}))
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			defer cancel()
-			played := make(chan struct{})
-			go func() { defer close(played); g.radio.Play(ctx) }()
+			ctx := testkit.Within(t, time.Minute)
+			stop := testkit.Run(t, func(ctx context.Context) error { g.radio.Play(ctx); return nil })
 			var out []byte
 			for tick := time.NewTicker(time.Second); ctx.Err() == nil; <-tick.C {
 				// Its exit code says that something is wrong: the machine has no adapter.
@@ -261,8 +235,7 @@ func TestDoctorSaysWhyAPatchCannotBeUsed(t *testing.T) {
 			if ctx.Err() != nil {
 				t.Errorf("doctor never said %q of one patch and that the others are connected:\n%s", cause, out)
 			}
-			cancel()
-			<-played
+			stop()
 			g.stop(t)
 		})
 	}

@@ -13,10 +13,13 @@ import (
 	"time"
 
 	"statnet/ecg/ble"
+	"statnet/internal/clock"
 	"statnet/lab/radio"
 	"statnet/lab/radio/patch"
 	"statnet/lab/radio/shim"
+	"statnet/roles/gateway/intake/bluetooth"
 	"statnet/test/program"
+	"statnet/test/testkit"
 )
 
 // binary is the program under test.
@@ -66,7 +69,7 @@ type driver struct {
 	events   []event
 	children int
 	missed   time.Duration // until when children were discounted
-	stderr   []byte
+	stderr   *testkit.Log
 	cpu      time.Duration // of ended children
 }
 
@@ -95,9 +98,8 @@ func drive(t testing.TB, cfg radio.Config, d time.Duration) *driver {
 
 func driveRadio(t testing.TB, radio *radio.Radio, d time.Duration, edit func(*ble.Order)) *driver {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), d)
-	defer cancel()
-	dr := newDriver(radio, edit)
+	ctx := testkit.Within(t, d)
+	dr := newDriver(t, radio, edit)
 	dr.run(t, ctx)
 	return dr
 }
@@ -105,21 +107,24 @@ func driveRadio(t testing.TB, radio *radio.Radio, d time.Duration, edit func(*bl
 // patience ends a test that waits in vain. Nobody waits as long for what works.
 const patience = 2 * time.Minute
 
+// until polls for what happens in other processes, and reports whether it did in time.
+func until(ctx context.Context, most time.Duration, is func() bool) bool {
+	for start := time.Now(); !is(); {
+		if time.Since(start) > most || !clock.Sleep(ctx, 20*time.Millisecond) {
+			return false
+		}
+	}
+	return true
+}
+
 // driveUntil lets children run until enough has happened, however long this
 // machine takes for it.
 func driveUntil(t testing.TB, cfg radio.Config, edit func(*ble.Order), enough func(*driver) bool) *driver {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	dr := newDriver(newRadio(t, cfg), edit)
-	go func() {
-		tick := time.NewTicker(20 * time.Millisecond)
-		defer tick.Stop()
-		for ctx.Err() == nil && !enough(dr) {
-			<-tick.C
-		}
-		cancel()
-	}()
+	dr := newDriver(t, newRadio(t, cfg), edit)
+	go func() { defer cancel(); until(ctx, patience, func() bool { return enough(dr) }) }()
 	dr.run(t, ctx)
 	if !enough(dr) {
 		t.Errorf("not within %v; events %s", patience, dr.story())
@@ -127,8 +132,8 @@ func driveUntil(t testing.TB, cfg radio.Config, edit func(*ble.Order), enough fu
 	return dr
 }
 
-func newDriver(radio *radio.Radio, edit func(*ble.Order)) *driver {
-	d := &driver{radio: radio, order: orderFor(radio), start: time.Now(), values: map[uint16][]value{}}
+func newDriver(t testing.TB, radio *radio.Radio, edit func(*ble.Order)) *driver {
+	d := &driver{radio: radio, order: orderFor(t, radio), stderr: new(testkit.Log), start: time.Now(), values: map[uint16][]value{}}
 	if edit != nil {
 		edit(&d.order)
 	}
@@ -144,10 +149,7 @@ func (d *driver) run(t testing.TB, ctx context.Context) {
 		if err := d.child(ctx); err != nil {
 			t.Fatalf("child %d: %v\n%s", d.children, err, d.stderr)
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(200 * time.Millisecond): // what the gateway waits before a restart
-		}
+		clock.Sleep(ctx, 200*time.Millisecond) // what the gateway waits before a restart
 	}
 	<-played
 }
@@ -163,7 +165,7 @@ func (d *driver) child(ctx context.Context) error {
 	cmd := exec.Command(binary, "radio")
 	cmd.Env = []string{"LOGXI=*=OFF", "GOTRACEBACK=single"}
 	cmd.ExtraFiles = []*os.File{w}
-	cmd.Stderr = (*errText)(d)
+	cmd.Stderr = d.stderr
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		return err
@@ -250,71 +252,30 @@ func (d *driver) keep(f ble.Frame) {
 	}
 }
 
-// errText is the end of the children's standard error.
-type errText driver
-
-func (e *errText) Write(b []byte) (int, error) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.stderr = append(e.stderr, b...)
-	if n := len(e.stderr); n > 64<<10 {
-		e.stderr = e.stderr[n-64<<10:]
-	}
-	return len(b), nil
-}
-
 // calm is a rate in Hz for tests of what happens, not of how fast: with a frame
 // every 320 ms the library's 16 places hold 5 s.
 const calm = 50
 
-// orderFor is what a gateway with the built-in profiles would order.
-func orderFor(r *radio.Radio) ble.Order {
+// orderFor is what a gateway with the built-in profiles orders, but for other rates of statnet's patch.
+func orderFor(t testing.TB, r *radio.Radio) ble.Order {
+	t.Helper()
+	profiles, err := bluetooth.Profiles(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
 	o := ble.Order{Version: ble.Version, Mode: ble.ModeStream}
 	for i, p := range r.Patches {
-		a := p.Address()
-		op := ble.OrderPatch{Index: uint16(i), Address: ble.Address(a.Bytes), Random: a.Random, MTU: 23, StallMS: 2000, FramesPerMin: 938}
-		control := func(u string) { c := mustUUID(u); op.Control = &c }
-		data := func(u string, s ble.Stream) { op.Subscriptions = []ble.Subscription{{Char: mustUUID(u), Stream: s}} }
-		switch p.Kind() {
-		case patch.Statnet:
-			data("5ba10003-7c11-4cb1-9c2e-2a2ec9a30000", ble.StreamECG)
-			control("5ba10002-7c11-4cb1-9c2e-2a2ec9a30000")
-			op.MTU, op.Reply, op.Start, op.Stop = 41, "none", []ble.Write{{Value: ble.Bytes{1}}}, []ble.Write{{Value: ble.Bytes{0}}}
-			switch r.Config.RateHz {
-			case 500:
-				op.FramesPerMin, op.StallMS = 1875, 960
-			case calm:
-				op.FramesPerMin, op.StallMS = 188, 10_000
-			}
-		case patch.PolarPMD:
-			data("fb005c82-02e7-f387-1cad-8acd2d8df0c8", ble.StreamECG)
-			control("fb005c81-02e7-f387-1cad-8acd2d8df0c8")
-			op.MTU, op.Reply, op.FramesPerMin = 232, "indicate", 107
-			op.Start = []ble.Write{{Value: ble.Bytes{2, 0, 0, 1, 0x82, 0, 1, 1, 0x0e, 0}, Expect: ble.Bytes{0xf0, 2, 0, 0}}}
-			op.Stop = []ble.Write{{Value: ble.Bytes{3, 0}, Expect: ble.Bytes{0xf0, 3, 0, 0}}}
-		case patch.HeartRate:
-			data("2a37", ble.StreamHeartRate)
-			op.FramesPerMin, op.StallMS = 60, 5000
-		case patch.HealthyPi:
-			data("1424", ble.StreamECG)
-			op.FramesPerMin = 833
-		}
-		for u, s := range map[string]ble.Stream{"2a37": ble.StreamHeartRate, "2a19": ble.StreamBattery} {
-			if mustUUID(u) != op.Subscriptions[0].Char {
-				op.Subscriptions = append(op.Subscriptions, ble.Subscription{Char: mustUUID(u), Stream: s, Optional: true})
-			}
+		profile, _ := bluetooth.Find(profiles, string(p.Kind()))
+		op := profile.Order(uint16(i), ble.Address(p.Address().Bytes), p.Address().Random)
+		switch own := p.Kind() == patch.Statnet; {
+		case own && r.Config.RateHz == 500:
+			op.FramesPerMin, op.StallMS = 1875, 960
+		case own && r.Config.RateHz == calm:
+			op.FramesPerMin, op.StallMS = 188, 10_000
 		}
 		o.Patches = append(o.Patches, op)
 	}
 	return o
-}
-
-func mustUUID(s string) ble.UUID {
-	u, err := ble.ParseUUID(s)
-	if err != nil {
-		panic(err)
-	}
-	return u
 }
 
 // loss is what is missing between the first and the last frame of a patch.

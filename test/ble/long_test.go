@@ -95,10 +95,10 @@ func TestScan(t *testing.T) {
 func (d *driver) found() map[ble.Address]bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	want := mustUUID("5ba10001-7c11-4cb1-9c2e-2a2ec9a30000")
+	const want = "5ba10001-7c11-4cb1-9c2e-2a2ec9a30000"
 	found := map[ble.Address]bool{}
 	for _, e := range d.events {
-		if e.Kind == ble.KindSeen && e.Text == "statnet patch" && len(e.Services) == 1 && e.Services[0] == want && e.RSSI == -60 {
+		if e.Kind == ble.KindSeen && e.Text == "statnet patch" && len(e.Services) == 1 && e.Services[0].String() == want && e.RSSI == -60 {
 			found[e.Address] = e.Random
 		}
 	}

@@ -35,15 +35,9 @@ func (g *gateway) connections() (n int64) {
 // take counts in a full run only: the others share the machine.
 func (g *gateway) await(t *testing.T, what string, most time.Duration, is func() bool) time.Duration {
 	t.Helper()
-	most = length(most, patience)
 	start := time.Now()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for !is() {
-		if time.Since(start) > most {
-			t.Fatalf("not within %v: %s", most, what)
-		}
-		<-tick.C
+	if most = length(most, patience); !until(t.Context(), most, is) {
+		t.Fatalf("not within %v: %s", most, what)
 	}
 	return time.Since(start)
 }

@@ -4,6 +4,7 @@ package browser
 
 import (
 	"math"
+	"net"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -29,15 +30,7 @@ const namesCSV = "\xef\xbb\xbfname;patient;born;place;known\r\n" +
 func silent(t *testing.T) string {
 	t.Helper()
 	lis := testkit.Listen(t)
-	go func() {
-		for {
-			c, err := lis.Accept()
-			if err != nil {
-				return
-			}
-			_ = c.Close()
-		}
-	}()
+	testkit.Accept(t, lis, func(net.Conn) {})
 	return lis.Addr().String()
 }
 

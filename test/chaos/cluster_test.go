@@ -5,24 +5,22 @@ package chaos
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	"statnet/chain"
-	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/config"
 	"statnet/lab/fleet"
 	"statnet/test/fsmtest"
 	"statnet/test/testkit"
@@ -50,9 +48,6 @@ var three = fsmtest.Options{Verifiers: 3, Quorum: 3, Gateways: 1200, Patients: 1
 
 const auditDays = 8
 
-// patience ends a test that waits in vain. Nobody waits as long for what works.
-const patience = 3 * time.Minute
-
 // cluster is a ledger of child processes.
 type cluster struct {
 	t       testing.TB
@@ -60,7 +55,8 @@ type cluster struct {
 	sockets string
 	specs   map[string]*spec
 	ids     []string
-	origin  string
+	keys    *fsmtest.Ledger     // of the same GENESIS: it seals for everybody
+	acked   map[uint64][]byte   // by leaf index, what put has sent
 	wrap    map[string][]string // by id: a command that runs the node's, as strace does
 
 	apart uintptr // namespaces of its own that each node gets
@@ -79,25 +75,16 @@ func newCluster(t testing.TB, o fsmtest.Options) *cluster {
 // newClusterIn keeps data directories below dir, which may be on a small disk.
 func newClusterIn(t testing.TB, o fsmtest.Options, dir string) *cluster {
 	t.Helper()
-	text := fsmtest.ClusterYAML(o)
-	parsed, err := config.ParseCluster("cluster.yaml", text)
-	if err != nil {
-		t.Fatal(err)
-	}
-	genesis, err := record.Seal("", fsmtest.Signer("operator/op-1"), fsm.Genesis(parsed, fsmtest.StartMS))
-	if err != nil {
-		t.Fatal(err)
-	}
+	text, keys := fsmtest.ClusterYAML(o), fsmtest.New(t, o)
 	c := &cluster{t: t, dir: dir, sockets: socketDir(t), specs: map[string]*spec{}, wrap: map[string][]string{},
-		origin: record.Origin(parsed.Name, genesis), cmds: map[string]*exec.Cmd{}, to: map[string]*remote{}}
+		keys: keys, acked: map[uint64][]byte{}, cmds: map[string]*exec.Cmd{}, to: map[string]*remote{}}
 	c.fleet = &fleet.Fleet{Binary: os.Args[0], LogDir: c.sockets, Launch: c.launch}
-	host := fsmtest.Loopback()
 	dial, apis := map[string]string{}, map[string]string{}
-	for _, v := range parsed.Verifiers {
+	for _, v := range keys.Cluster.Verifiers {
 		c.ids = append(c.ids, v.ID)
-		s := &spec{ID: v.ID, Dir: filepath.Join(dir, v.ID), Cluster: text, Genesis: genesis, StartedMS: time.Now().UnixMilli(),
-			Heartbeat: 500 * time.Millisecond, Raft: freePort(t, host), API: freePort(t, host),
-			Socket: filepath.Join(c.sockets, v.ID), Dial: map[string]string{}, Peers: map[string]string{}}
+		s := &spec{ID: v.ID, Dir: filepath.Join(dir, v.ID), Cluster: text, Genesis: keys.Leaves[0], StartedMS: time.Now().UnixMilli(),
+			Heartbeat: 500 * time.Millisecond, Raft: testkit.Address(t), API: testkit.Address(t),
+			Socket: filepath.Join(c.sockets, v.ID)}
 		c.specs[v.ID], dial[v.Raft], apis[v.ID] = s, s.Raft, s.API
 		c.to[v.ID] = &remote{network: "unix", addr: s.Socket}
 		if err := chain.WriteInstance(s.Dir, [16]byte(v.Instance)); err != nil {
@@ -105,28 +92,11 @@ func newClusterIn(t testing.TB, o fsmtest.Options, dir string) *cluster {
 		}
 	}
 	for _, s := range c.specs {
-		for addr, real := range dial {
-			s.Dial[addr] = real
-		}
-		for id, real := range apis {
-			if id != s.ID {
-				s.Peers[id] = real
-			}
-		}
+		s.Dial, s.Peers = maps.Clone(dial), maps.Clone(apis)
+		delete(s.Peers, s.ID)
 	}
 	t.Cleanup(c.stopAll)
 	return c
-}
-
-// freePort is a TCP address that nobody uses now.
-func freePort(t testing.TB, host string) string {
-	t.Helper()
-	l, err := net.Listen("tcp", host+":0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 // start runs nodes, all of them if none is named, and waits until they answer.
@@ -145,13 +115,19 @@ func (c *cluster) start(ids ...string) {
 
 func (c *cluster) ready(id string) {
 	c.t.Helper()
-	c.eventually("answer of "+id, func() bool {
-		if c.ended(id) {
-			c.t.Fatalf("%s ended:\n%s", id, c.log(id))
-		}
+	if !c.answers(id) {
+		c.t.Fatalf("%s ended:\n%s", id, c.log(id))
+	}
+}
+
+// answers waits until a node that was spawned does, or has ended.
+func (c *cluster) answers(id string) bool {
+	c.t.Helper()
+	c.eventually("answer or end of "+id, func() bool {
 		_, err := c.status(id)
-		return err == nil
+		return err == nil || c.ended(id)
 	})
+	return !c.ended(id)
 }
 
 // spawn starts a node's process: this binary again.
@@ -248,34 +224,48 @@ func (c *cluster) log(id string) string {
 	return string(data[max(0, len(data)-6000):])
 }
 
+// ask makes one call of a node.
+func (c *cluster) ask(id, method string, q Request, wait time.Duration) (Reply, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), wait)
+	defer cancel()
+	return c.to[id].call(ctx, method, q)
+}
+
 // status asks a node, for at most two seconds.
 func (c *cluster) status(id string) (Reply, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-	defer cancel()
-	return c.to[id].call(ctx, "Status", Request{})
+	return c.ask(id, "Status", Request{}, 2*time.Second)
 }
 
 // submit offers a leaf to one node once.
 func (c *cluster) submit(id string, leaf []byte, wait time.Duration) (uint64, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), wait+200*time.Millisecond)
-	defer cancel()
-	call, stop := context.WithTimeout(ctx, wait)
-	defer stop()
-	r, err := c.to[id].call(call, "Submit", Request{Leaf: leaf})
+	r, err := c.ask(id, "Submit", Request{Leaf: leaf}, wait)
 	return r.Index, err
+}
+
+// blob has a node put or get one.
+func (c *cluster) blob(id, method string, data []byte) error {
+	digest := sha256.Sum256(data)
+	_, err := c.ask(id, method, Request{Leaf: append(digest[:], data...)}, 10*time.Second)
+	return err
+}
+
+// put is must of a leaf that check shall look for.
+func (c *cluster) put(leaf []byte, ids ...string) {
+	c.t.Helper()
+	c.acked[c.must(leaf, ids...)] = leaf
 }
 
 // must offers a leaf to the given nodes in turn until one acknowledges it.
 func (c *cluster) must(leaf []byte, ids ...string) uint64 {
 	c.t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(testkit.Patience)
 	for i := 0; ; i++ {
 		index, err := c.submit(ids[i%len(ids)], leaf, 2*time.Second)
 		if err == nil {
 			return index
 		}
 		if time.Now().After(deadline) {
-			c.t.Fatalf("no acknowledgement within %v: %v", patience, err)
+			c.t.Fatalf("no acknowledgement within %v: %v", testkit.Patience, err)
 		}
 	}
 }
@@ -293,28 +283,26 @@ func (c *cluster) running() (ids []string) {
 }
 
 // leader waits for a running node that leads.
-func (c *cluster) leader() (leader string) {
+func (c *cluster) leader() string {
+	c.t.Helper()
+	return c.leaderAmong(c.running())
+}
+
+func (c *cluster) leaderAmong(ids []string) (leader string) {
 	c.t.Helper()
 	c.eventually("leader", func() bool {
-		for _, id := range c.running() {
-			if r, err := c.status(id); err == nil && r.Status.Raft == "Leader" {
-				leader = id
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(ids, func(id string) bool {
+			r, err := c.status(id)
+			leader = id
+			return err == nil && r.Status.Raft == "Leader"
+		})
 	})
 	return leader
 }
 
 // others are all nodes but one.
-func (c *cluster) others(but string) (ids []string) {
-	for _, id := range c.ids {
-		if id != but {
-			ids = append(ids, id)
-		}
-	}
-	return ids
+func (c *cluster) others(but string) []string {
+	return slices.DeleteFunc(slices.Clone(c.ids), func(id string) bool { return id == but })
 }
 
 // agree waits until all running nodes have the same size, root and state, and
@@ -346,9 +334,7 @@ func (c *cluster) leaves(id string) [][]byte {
 	c.t.Helper()
 	var all [][]byte
 	for {
-		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-		r, err := c.to[id].call(ctx, "Entries", Request{From: uint64(len(all)), Max: 1000})
-		cancel()
+		r, err := c.ask(id, "Entries", Request{From: uint64(len(all)), Max: 1000}, 10*time.Second)
 		if err != nil {
 			c.t.Fatalf("leaves of %s: %v", id, err)
 		}
@@ -401,24 +387,11 @@ func (c *cluster) audit(i int, fill ...byte) []byte {
 	}
 	a := &record.Audit{Day: fsmtest.StartMS/86_400_000 - uint64(i%auditDays)}
 	copy(a.Digest[:], fill)
-	leaf, err := record.Seal(c.origin, fsmtest.Signer(fmt.Sprintf("gateway/gw-%d", i/auditDays+1)), a)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	return leaf
+	return c.keys.Seal(fmt.Sprintf("gateway/gw-%d", i/auditDays+1), a)
 }
 
 // eventually polls: what these tests wait for happens in other processes.
 func (c *cluster) eventually(what string, cond func() bool) {
 	c.t.Helper()
 	testkit.Eventually(c.t, what, cond)
-}
-
-// sizeOf is the second line of a checkpoint.
-func sizeOf(note []byte) string {
-	lines := strings.SplitN(string(note), "\n", 3)
-	if len(lines) < 3 {
-		return "?"
-	}
-	return lines[1]
 }

@@ -4,8 +4,6 @@ package chaos
 
 import (
 	"bytes"
-	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"os"
@@ -15,7 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
+
+	"statnet/test/testkit"
 )
 
 // needStrace skips where system calls cannot be watched.
@@ -50,7 +49,9 @@ func TestNothingLeavesBeforeItIsOnDisk(t *testing.T) {
 	for i := range 20 {
 		c.must(c.audit(i), leader)
 		if i%10 == 0 {
-			c.putBlob(leader, fmt.Appendf(nil, "blob %d", i))
+			if err := c.blob(leader, "PutBlob", fmt.Appendf(nil, "blob %d", i)); err != nil {
+				t.Fatal(err)
+			}
 		}
 	}
 	r, _ := c.agree()
@@ -61,11 +62,7 @@ func TestNothingLeavesBeforeItIsOnDisk(t *testing.T) {
 	total := map[string]int{}
 	for _, id := range c.ids {
 		c.killTraced(id)
-		calls, err := readTrace(trace(id))
-		if err != nil {
-			t.Fatal(err)
-		}
-		faults, seen := judge(calls)
+		faults, seen := judge(readTrace(testkit.Read(t, trace(id))))
 		for _, f := range faults {
 			t.Errorf("%s: %s", id, f)
 		}
@@ -99,16 +96,6 @@ func (c *cluster) killTraced(id string) {
 	c.gone(id)
 }
 
-func (c *cluster) putBlob(id string, data []byte) {
-	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
-	digest := sha256.Sum256(data)
-	if _, err := c.to[id].call(ctx, "PutBlob", Request{Leaf: append(digest[:], data...)}); err != nil {
-		c.t.Fatal(err)
-	}
-}
-
 // sysCall is one finished call: lines of a trace, in the order in which calls
 // began and ended.
 type sysCall struct {
@@ -124,11 +111,7 @@ var (
 	fdPath    = regexp.MustCompile(`^\d+<([^>]*)>`)
 )
 
-func readTrace(path string) ([]*sysCall, error) {
-	data, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
+func readTrace(data []byte) []*sysCall {
 	var calls []*sysCall
 	open := map[string]*sysCall{} // by thread
 	for i, line := range strings.Split(string(bytes.TrimSpace(data)), "\n") {
@@ -153,7 +136,7 @@ func readTrace(path string) ([]*sysCall, error) {
 		}
 		calls = append(calls, c)
 	}
-	return calls, nil
+	return calls
 }
 
 func (c *sysCall) base() string { return filepath.Base(c.file) }

@@ -4,8 +4,6 @@ package chaos
 
 import (
 	"bytes"
-	"context"
-	"crypto/sha256"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -81,19 +79,16 @@ func hurt(t *testing.T, x injection) string {
 	c.wrap["v1"] = []string{"strace", "-f", "-qq", "-E", "GOMAXPROCS=1", "-o", trace, "-e", "trace=" + x.calls,
 		"-e", fmt.Sprintf("inject=%s:error=%s:when=%d", x.calls, x.errno, x.k)}
 	c.spawn("v1")
-	acked, pending, blobs := map[uint64][]byte{}, []byte(nil), [][]byte(nil)
-	c.eventually("answer or end", func() bool {
-		_, err := c.status("v1")
-		return err == nil || c.ended("v1")
-	})
+	pending, blobs := []byte(nil), [][]byte(nil)
+	c.answers("v1")
 	for i := 0; i < 40+4*x.k && !c.ended("v1") && !injected(trace); i++ {
 		pending = c.audit(i)
 		if index, err := c.submit("v1", pending, 3*time.Second); err == nil {
-			acked[index], pending = pending, nil
+			c.acked[index], pending = pending, nil
 		} else {
 			break
 		}
-		if b := fmt.Appendf(nil, "blob %d", i); c.blob("PutBlob", b) == nil {
+		if b := fmt.Appendf(nil, "blob %d", i); c.blob("v1", "PutBlob", b) == nil {
 			blobs = append(blobs, b)
 		}
 	}
@@ -105,11 +100,7 @@ func hurt(t *testing.T, x injection) string {
 	}
 	delete(c.wrap, "v1")
 	c.spawn("v1")
-	c.eventually("answer or end", func() bool {
-		_, err := c.status("v1")
-		return err == nil || c.ended("v1")
-	})
-	if c.ended("v1") {
+	if !c.answers("v1") {
 		if log := c.log("v1"); !strings.Contains(log, c.specs["v1"].Dir) {
 			t.Errorf("%v: the verifier refuses to start and names no file:\n%s", x, log)
 		}
@@ -119,11 +110,11 @@ func hurt(t *testing.T, x injection) string {
 		return "refused"
 	}
 	if pending != nil {
-		acked[c.must(pending, "v1")] = pending
+		c.put(pending, "v1")
 	}
-	c.check(acked)
+	c.check(c.acked)
 	for _, b := range blobs {
-		if err := c.blob("GetBlob", b); err != nil {
+		if err := c.blob("v1", "GetBlob", b); err != nil {
 			t.Errorf("%v: acknowledged blob: %v", x, err)
 		}
 	}
@@ -131,14 +122,6 @@ func hurt(t *testing.T, x injection) string {
 		return "not reached"
 	}
 	return "consistent"
-}
-
-func (c *cluster) blob(method string, data []byte) error {
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-	defer cancel()
-	digest := sha256.Sum256(data)
-	_, err := c.to["v1"].call(ctx, method, Request{Leaf: append(digest[:], data...)})
-	return err
 }
 
 // injected reports whether a trace shows an injected error.

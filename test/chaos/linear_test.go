@@ -97,7 +97,7 @@ func (c *cluster) outcome(leaf []byte, node int) got {
 		if r, ok := fsm.AsRefusal(err); ok && r.Code == fsm.Conflict {
 			return got{kind: "conflict"}
 		}
-		pause(5 * time.Millisecond)
+		time.Sleep(5 * time.Millisecond)
 	}
 }
 

@@ -69,16 +69,18 @@ func runNode(file string) error {
 	if err := s.joinNetwork(ctx); err != nil {
 		return err
 	}
-	n, err := s.open()
-	if err != nil {
-		return err
+	var m marks
+	if s.Marks != "" {
+		if m.file, err = os.OpenFile(s.Marks, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600); err != nil {
+			return err
+		}
 	}
-	marks, err := openMarks(s.Marks)
+	n, err := s.open(m)
 	if err != nil {
 		return err
 	}
 	srv := rpc.NewServer()
-	if err := srv.Register(&API{n, marks}); err != nil {
+	if err := srv.Register(&API{n, m}); err != nil {
 		return err
 	}
 	eg, ctx := errgroup.WithContext(ctx)
@@ -94,15 +96,8 @@ func (s spec) joinNetwork(ctx context.Context) error {
 	if s.Link == "" {
 		return nil
 	}
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		if _, err := net.InterfaceByName(s.Link); err == nil {
-			break
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+	for _, err := net.InterfaceByName(s.Link); err != nil; _, err = net.InterfaceByName(s.Link) {
+		if time.Sleep(5 * time.Millisecond); ctx.Err() != nil {
 			return ctx.Err()
 		}
 	}
@@ -115,7 +110,7 @@ func (s spec) joinNetwork(ctx context.Context) error {
 }
 
 // open is what roles/verifier does, with test keys and without TLS.
-func (s spec) open() (*chain.Node, error) {
+func (s spec) open(m marks) (*chain.Node, error) {
 	cluster, err := config.ParseCluster("cluster.yaml", s.Cluster)
 	if err != nil {
 		return nil, err
@@ -124,7 +119,7 @@ func (s spec) open() (*chain.Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &peers{to: map[string]*remote{}, marks: s.Marks}
+	p := &peers{to: map[string]*remote{}, marks: m}
 	for id, addr := range s.Peers {
 		p.to[id] = &remote{network: "tcp", addr: addr}
 	}

@@ -30,7 +30,9 @@ func newWired(t *testing.T) wired {
 	if out, err := exec.Command("ip", "link", "add", "br0", "type", "bridge").CombinedOutput(); err != nil {
 		t.Skipf("this kernel makes no bridge: %v: %s", err, out)
 	}
-	w := wired{newCluster(t, three)}
+	w := wired{&cluster{t: t}}
+	w.ip("link", "set", "lo", "up") // a new cluster takes ports there
+	w.cluster = newCluster(t, three)
 	w.ip("link", "set", "br0", "up")
 	w.apart = syscall.CLONE_NEWNET
 	raft, apis := map[string]string{}, map[string]string{}
@@ -104,14 +106,9 @@ func TestPartition(t *testing.T) {
 		rounds = 12
 	}
 	w := newWired(t)
-	acked := map[uint64][]byte{}
 	sent := 0
 	next := func() []byte { sent++; return w.audit(sent - 1) }
-	put := func(ids ...string) {
-		leaf := next()
-		acked[w.must(leaf, ids...)] = leaf
-	}
-	put(w.ids...)
+	w.put(next(), w.ids...)
 	w.agree()
 	var longest time.Duration
 	elections := 0
@@ -142,8 +139,8 @@ func TestPartition(t *testing.T) {
 		if index, err := w.submit(lost, refused, time.Second); err == nil {
 			t.Errorf("round %d: %s is cut off and acknowledged leaf %d", round, lost, index)
 		}
-		put(w.others(lost)...)
-		before, err := w.status(w.majority(lost))
+		w.put(next(), w.others(lost)...)
+		before, err := w.status(w.leaderAmong(w.others(lost)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -156,26 +153,11 @@ func TestPartition(t *testing.T) {
 		if nightly && took > 5*time.Second { // the short form runs beside other tests
 			t.Errorf("round %d: equal roots %v after healing, want < 5 s", round, took)
 		}
-		acked[w.must(refused, w.ids...)] = refused
+		w.put(refused, w.ids...)
 		if after, _ = w.agree(); after.Status.Term != before.Status.Term {
 			elections++ // a busy machine's: the returning node's term is not above the others'
 		}
 	}
-	w.check(acked)
+	w.check(w.acked)
 	t.Logf("%d partitions: all agree at most %v after healing; no term rose in isolation, %d elections after healing", rounds, longest, elections)
-}
-
-// majority waits for the leader among the nodes that are not lost.
-func (w wired) majority(lost string) (leader string) {
-	w.t.Helper()
-	w.eventually("leader of the majority", func() bool {
-		for _, id := range w.others(lost) {
-			if r, err := w.status(id); err == nil && r.Status.Raft == "Leader" {
-				leader = id
-				return true
-			}
-		}
-		return false
-	})
-	return leader
 }

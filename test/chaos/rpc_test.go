@@ -16,6 +16,7 @@ import (
 	"statnet/chain"
 	"statnet/chain/blob"
 	"statnet/chain/fsm"
+	"statnet/chain/note"
 	"statnet/chain/record"
 )
 
@@ -43,8 +44,8 @@ type Reply struct {
 
 // API is a node's for its peers and for the test.
 type API struct {
-	node  *chain.Node
-	marks *os.File
+	node *chain.Node
+	marks
 }
 
 // Call answers any request. The error of a method is in the reply: an RPC error would lose its
@@ -116,18 +117,13 @@ func held() (map[string]int, error) {
 	return map[string]int{"heap": int(m.HeapAlloc), "descriptors": len(fds), "goroutines": runtime.NumGoroutine()}, err
 }
 
-// openMarks opens the file whose writes show, in a trace of system calls, when
-// something leaves the node.
-func openMarks(path string) (*os.File, error) {
-	if path == "" {
-		return nil, nil
-	}
-	return os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-}
+// marks is the file whose writes show, in a trace of system calls, when something leaves the
+// node; nil for none.
+type marks struct{ file *os.File }
 
-func (a *API) mark(what, key string) {
-	if a.marks != nil {
-		fmt.Fprintln(a.marks, what, key)
+func (m marks) mark(what string, key any) {
+	if m.file != nil {
+		fmt.Fprintln(m.file, what, key)
 	}
 }
 
@@ -219,10 +215,8 @@ func (r *remote) drop(c *rpc.Client) {
 type peers struct {
 	chain.Peers // nothing else is asked
 
-	to    map[string]*remote
-	marks string
-	once  sync.Once
-	file  *os.File
+	to map[string]*remote
+	marks
 }
 
 func (p *peers) call(ctx context.Context, id, method string, q Request) (Reply, error) {
@@ -238,12 +232,11 @@ func (p *peers) Forward(ctx context.Context, id string, leaf []byte) (uint64, er
 }
 
 // PushNote implements chain.Peers.
-func (p *peers) PushNote(ctx context.Context, id string, note []byte) error {
-	if p.marks != "" {
-		p.once.Do(func() { p.file, _ = openMarks(p.marks) })
-		(&API{marks: p.file}).mark("note", sizeOf(note))
+func (p *peers) PushNote(ctx context.Context, id string, data []byte) error {
+	if cp, err := note.Unsigned(data); err == nil {
+		p.mark("note", cp.Size)
 	}
-	_, err := p.call(ctx, id, "PushNote", Request{Leaf: note})
+	_, err := p.call(ctx, id, "PushNote", Request{Leaf: data})
 	return err
 }
 

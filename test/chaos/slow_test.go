@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"statnet/test/testkit"
 )
 
 // link is one node's line, which all its raft connections share. A rate of 0 is
@@ -38,7 +40,7 @@ func (l *link) pass(n int) {
 	l.free = l.free.Add(time.Duration(float64(n) / l.rate * float64(time.Second)))
 	until := l.free
 	l.mu.Unlock()
-	pause(time.Until(until))
+	time.Sleep(time.Until(until))
 }
 
 // proxied puts a proxy before every raft connection; it returns each node's line.
@@ -61,11 +63,7 @@ func (c *cluster) proxied() map[string]*link {
 // proxy listens and passes everything to addr, over both ends' lines.
 func (c *cluster) proxy(addr string, lines ...*link) string {
 	c.t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	c.t.Cleanup(func() { _ = l.Close() })
+	l := testkit.Listen(c.t)
 	go func() {
 		for {
 			in, err := l.Accept()

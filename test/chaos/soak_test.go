@@ -3,7 +3,6 @@
 package chaos
 
 import (
-	"context"
 	"testing"
 	"time"
 )
@@ -32,7 +31,7 @@ func TestSoak(t *testing.T) {
 			if sent%10 == 0 { // links come and go
 				c.to[c.ids[sent/10%3]].hangUp()
 			}
-			pause(pace)
+			time.Sleep(pace)
 		}
 	}
 	measure := func() map[string]map[string]int {
@@ -60,9 +59,7 @@ func TestSoak(t *testing.T) {
 // held asks a node what it holds after a collection.
 func (c *cluster) held(id string) map[string]int {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
-	r, err := c.to[id].call(ctx, "Held", Request{})
+	r, err := c.ask(id, "Held", Request{}, 10*time.Second)
 	if err != nil {
 		c.t.Fatalf("what %s holds: %v", id, err)
 	}
@@ -72,11 +69,9 @@ func (c *cluster) held(id string) map[string]int {
 // read fetches leaves and a proof as a reader does.
 func (c *cluster) read(id string, from uint64) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
-	defer cancel()
-	r, err := c.to[id].call(ctx, "Entries", Request{From: from, Max: 100})
+	r, err := c.ask(id, "Entries", Request{From: from, Max: 100}, 10*time.Second)
 	if err == nil && len(r.List) > 1 {
-		_, err = c.to[id].call(ctx, "Consistency", Request{From: from + 1, To: from + uint64(len(r.List))})
+		_, err = c.ask(id, "Consistency", Request{From: from + 1, To: from + uint64(len(r.List))}, 10*time.Second)
 	}
 	if err != nil {
 		c.t.Errorf("read at %s: %v", id, err)

@@ -3,8 +3,9 @@
 package chaos
 
 import (
-	"context"
+	"slices"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -64,14 +65,8 @@ func (w *writers) one(k int, leaf []byte) {
 			w.c.t.Errorf("a record is refused: %v", err) // for good: no other node takes it
 			return
 		}
-		pause(5 * time.Millisecond) // the node may be dead: do not spin
+		time.Sleep(5 * time.Millisecond) // the node may be dead: do not spin
 	}
-}
-
-func pause(d time.Duration) {
-	ctx, cancel := context.WithTimeout(context.Background(), d)
-	defer cancel()
-	<-ctx.Done()
 }
 
 func (w *writers) count() int {
@@ -125,4 +120,45 @@ func TestStorm(t *testing.T) {
 	c.check(acked)
 	r, _ := c.agree()
 	t.Logf("%d rounds: %d records acknowledged, %d leaves, 0 lost or moved", rounds, len(acked), r.Status.Size)
+}
+
+// TestFailover takes the leader away, by SIGKILL and by SIGSTOP, and times
+// the next acknowledgement at another node.
+func TestFailover(t *testing.T) {
+	parallel(t)
+	n := 2
+	if nightly {
+		n = 20
+	}
+	for _, tt := range []struct {
+		name  string
+		away  syscall.Signal
+		again func(c *cluster, id string)
+	}{
+		{"killed", syscall.SIGKILL, func(c *cluster, id string) { c.gone(id); c.start(id) }},
+		{"stopped", syscall.SIGSTOP, func(c *cluster, id string) { c.signal(id, syscall.SIGCONT) }},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			c := newCluster(t, three)
+			c.start()
+			c.put(c.audit(0), c.ids...)
+			var took []time.Duration
+			for range n {
+				leader := c.leader()
+				start := time.Now()
+				c.signal(leader, tt.away)
+				c.put(c.audit(len(c.acked)), c.others(leader)...)
+				took = append(took, time.Since(start))
+				tt.again(c, leader)
+				c.agree()
+			}
+			c.check(c.acked)
+			slices.Sort(took)
+			median, longest := took[len(took)/2], took[len(took)-1]
+			t.Logf("%d leaders %s, heartbeat 500 ms: next acknowledgement median %v, max %v", n, tt.name, median, longest)
+			if nightly && (median > 1500*time.Millisecond || longest > 5*time.Second) { // the short form runs beside other tests
+				t.Errorf("median = %v, longest = %v, want < 1.5 s and < 5 s", median, longest)
+			}
+		})
+	}
 }

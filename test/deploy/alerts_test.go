@@ -1,11 +1,12 @@
 package deploy
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"statnet/test/testkit"
 
 	"github.com/goccy/go-yaml"
 )
@@ -13,10 +14,8 @@ import (
 // TestAlertsWatchFiguresThatExist: the rules that we ship parse, say what to do,
 // and name only figures that some node shows.
 func TestAlertsWatchFiguresThatExist(t *testing.T) {
-	data, err := os.ReadFile("deploy/alerts.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	t.Chdir(root)
+	data := testkit.Read(t, "deploy/alerts.yaml")
 	var file struct {
 		Groups []struct {
 			Name  string
@@ -71,10 +70,7 @@ func figures(t *testing.T) map[string]bool {
 	}
 	shown := map[string]bool{}
 	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
+		text := testkit.Read(t, file)
 		if strings.HasSuffix(file, "_test.go") {
 			continue
 		}

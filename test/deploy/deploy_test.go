@@ -2,6 +2,7 @@
 package deploy
 
 import (
+	"bytes"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,14 +14,12 @@ import (
 
 	"statnet/commands"
 	"statnet/config"
+	"statnet/test/testkit"
 )
 
-func TestMain(m *testing.M) {
-	if err := os.Chdir("../.."); err != nil { // the module
-		panic(err)
-	}
-	os.Exit(m.Run())
-}
+// root is the module's. Each test goes there by itself: go test's cache does not see where
+// TestMain goes, and would not notice a changed file.
+const root = "../.."
 
 // common is the drop-in that every statnet service has beside its own file.
 const common = "deploy/systemd/statnet-.service.d/common.conf"
@@ -37,12 +36,7 @@ func units(t *testing.T) map[string]map[string][]string {
 	for _, file := range files {
 		out[file] = map[string][]string{}
 		for _, part := range []string{file, common} {
-			text, err := os.Open(part)
-			if err != nil {
-				t.Fatal(err)
-			}
-			options, err := unit.DeserializeOptions(text)
-			_ = text.Close()
+			options, err := unit.DeserializeOptions(bytes.NewReader(testkit.Read(t, part)))
 			if err != nil {
 				t.Fatalf("%s: %v", part, err)
 			}
@@ -57,6 +51,7 @@ func units(t *testing.T) map[string]map[string][]string {
 // TestUnitsRunACommand: what a unit starts is a command that exists, with flags
 // that it has, as a user without a home.
 func TestUnitsRunACommand(t *testing.T) {
+	t.Chdir(root)
 	roles := []string{}
 	for file, o := range units(t) {
 		start := o["ExecStart"]
@@ -91,6 +86,7 @@ func TestUnitsRunACommand(t *testing.T) {
 // child needs once, the socket it opens, no rival, and the kernel's word on the
 // clock.
 func TestGatewayUnitAllowsTheRadio(t *testing.T) {
+	t.Chdir(root)
 	o := units(t)["deploy/systemd/statnet-gateway.service"]
 	for name, want := range map[string][]string{
 		"AmbientCapabilities":   {"CAP_NET_ADMIN", "CAP_NET_RAW"},
@@ -116,10 +112,7 @@ func TestGatewayUnitAllowsTheRadio(t *testing.T) {
 	if want := "\nConditionPathExists=!/run/" + strings.Join(o["RuntimeDirectory"], "") + "\n"; err != nil || !strings.Contains(string(rival), want) || o["Conflicts"] != nil {
 		t.Errorf("Conflicts=%v; bluetooth.service has %s, %v, want%s", o["Conflicts"], rival, err, want)
 	}
-	text, err := os.ReadFile("deploy/gateway.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := testkit.Read(t, "deploy/gateway.yaml")
 	n, err := config.ParseNode("gateway.yaml", text)
 	if err != nil {
 		t.Fatal(err)
@@ -131,6 +124,7 @@ func TestGatewayUnitAllowsTheRadio(t *testing.T) {
 
 // TestSystemdTakesTheUnits asks systemd itself, where there is one.
 func TestSystemdTakesTheUnits(t *testing.T) {
+	t.Chdir(root)
 	analyze, err := exec.LookPath("systemd-analyze")
 	if err != nil {
 		t.Skip("no systemd-analyze here")
@@ -139,20 +133,12 @@ func TestSystemdTakesTheUnits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dropIn, err := os.ReadFile(common)
-	if err != nil {
-		t.Fatal(err)
-	}
+	dropIn := testkit.Read(t, common)
 	for file := range units(t) {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
+		text := testkit.Read(t, file)
 		copied := filepath.Join(t.TempDir(), filepath.Base(file))
 		whole := strings.ReplaceAll(string(text), "=statnet ", "="+self+" ") + "\n" + string(dropIn)
-		if err := os.WriteFile(copied, []byte(whole), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testkit.Write(t, copied, []byte(whole))
 		if out, err := exec.Command(analyze, "verify", "--man=no", copied).CombinedOutput(); err != nil || len(out) > 0 {
 			t.Errorf("systemd-analyze verify %s: %v\n%s", file, err, out)
 		}

@@ -5,7 +5,6 @@ package e2e
 import (
 	"bufio"
 	"bytes"
-	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -25,9 +24,8 @@ func TestAnswersOutliveTheNetwork(t *testing.T) {
 	files := t.TempDir()
 	file := func(name string) string { return filepath.Join(files, name) }
 
-	out, errs, code := c.query("--stat", "mean", "--window", "10m", "--reverify", "--with-blobs", "--receipt", file("receipt.tar"))
-	if code != 0 || !strings.Contains(out, `"reverified": true`) {
-		t.Fatalf("query --reverify = %d\n%s%s", code, out, errs)
+	if a := c.query(t, 0, "", "--stat", "mean", "--window", "10m", "--reverify", "--with-blobs", "--receipt", file("receipt.tar")); !a.Verification.Reverified {
+		t.Fatal("query --reverify does not say that it did")
 	}
 	t.Run("export", func(t *testing.T) { export(t, c, file) })
 	t.Run("the doctor leaves", func(t *testing.T) { doctorLeaves(t, c) })
@@ -38,25 +36,16 @@ func TestAnswersOutliveTheNetwork(t *testing.T) {
 // export writes the ledger with everything that verifiers keep, and the proof of
 // its first record, which is on every node as genesis.cbor.
 func export(t *testing.T, c *cluster, file func(string) string) {
-	out, errs, code := run(t, "ledger", "export", file("ledger"), "--with-blobs", "--config", c.file("op-1"), "--output", "json")
-	var wrote struct {
-		Blobs int `json:"blobs"`
+	out, _ := succeeds(t, "ledger", "export", file("ledger"), "--with-blobs", "--config", c.file("op-1"), "--output", "json")
+	if wrote := decode[struct{ Blobs int }](t, out); wrote.Blobs < 5 {
+		t.Errorf("%d blobs, want two ciphertexts, their sum and two shares at least", wrote.Blobs)
 	}
-	const least = 5 // two ciphertexts, their sum, two shares
-	if err := json.Unmarshal([]byte(out), &wrote); code != 0 || err != nil || wrote.Blobs < least {
-		t.Errorf("export --with-blobs = %d, %v, %d blobs; want %d or more\n%s%s", code, err, wrote.Blobs, least, out, errs)
+	succeeds(t, "ledger", "export", file("genesis"), "--tlog-proof", "0", "--config", c.file("op-1"))
+	if proof := testkit.Read(t, file("genesis")); !bytes.HasPrefix(proof, []byte("c2sp.org/tlog-proof@v1\nindex 0\n")) {
+		t.Errorf("proof = %.60q", proof)
 	}
-	if out, errs, code := run(t, "ledger", "export", file("genesis"), "--tlog-proof", "0", "--config", c.file("op-1")); code != 0 {
-		t.Fatalf("export --tlog-proof = %d\n%s%s", code, out, errs)
-	}
-	proof, err := os.ReadFile(file("genesis"))
-	if err != nil || !bytes.HasPrefix(proof, []byte("c2sp.org/tlog-proof@v1\nindex 0\n")) {
-		t.Errorf("proof = %.60q, %v", proof, err)
-	}
-	record, err := os.ReadFile(file("genesis.record"))
-	genesis, err2 := os.ReadFile(filepath.Join(c.dir, "op-1", "genesis.cbor"))
-	if err != nil || err2 != nil || !bytes.Equal(record, genesis) {
-		t.Errorf("record 0 has %d bytes, genesis.cbor %d: %v, %v", len(record), len(genesis), err, err2)
+	if !bytes.Equal(testkit.Read(t, file("genesis.record")), testkit.Read(t, c.dir, "op-1", "genesis.cbor")) {
+		t.Error("record 0 is not genesis.cbor")
 	}
 }
 
@@ -94,14 +83,8 @@ func doctorLeaves(t *testing.T, c *cluster) {
 	if got := list(); strings.Count(got, "not read") != 1 {
 		t.Errorf("list of questions after Ctrl-C:\n%s", got)
 	}
-	args := append(strings.Fields(next), "--config", c.file("dr-a"), "--output", "json")
-	out, errs, code := run(t, args...)
-	if code != 3 || !strings.Contains(errs, "gw-2: no_answer") {
-		t.Fatalf("%s = %d, want 3 naming gw-2\n%s", next, code, errs)
-	}
-	if a := parse(t, out); a.Providers.Included != 1 || a.sum(t, "patients") != 4 {
-		t.Errorf("included, patients = %d, %d, want 1, 4", a.Providers.Included, a.sum(t, "patients"))
-	}
+	out, _ := ends(t, 3, "gw-2: no_answer", append(strings.Fields(next), "--config", c.file("dr-a"), "--output", "json")...)
+	parse(t, out).of(t, 1, 4)
 	if got := list(); strings.Contains(got, "not read") {
 		t.Errorf("list of questions when all are read:\n%s", got)
 	}

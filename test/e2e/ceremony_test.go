@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"statnet/test/program"
+	"statnet/test/testkit"
 )
 
 // TestProofsStart: a cluster that runs without proofs gets some. From then on nothing is answered
@@ -22,9 +23,7 @@ func TestProofsStart(t *testing.T) {
 	if keys == "" {
 		keys = filepath.Join(t.TempDir(), "keys")
 	}
-	if out, errs, code := run(t, "ceremony", "insecure", keys); code != 0 {
-		t.Fatalf("insecure = %d\n%s%s", code, out, errs)
-	}
+	succeeds(t, "ceremony", "insecure", keys)
 	c := deploy(t, "--gateways", "1", "--servers", "2", "--verifiers", "1", "--patients", "3")
 	nodes := []string{"v1", "s1", "s2", "gw-1"}
 	for _, n := range append(nodes, "dr-a") {
@@ -32,15 +31,12 @@ func TestProofsStart(t *testing.T) {
 	}
 	c.start(nodes...)
 	c.asked(t, "checked", "--window", "1h")
-	out, errs, code := run(t, "ceremony", "run", keys, "--since", "30m", "--config", c.file("op-1"))
-	if code != 0 || !strings.Contains(out, "OK: answers about what is recorded from") {
-		t.Fatalf("ceremony run = %d\n%s%s", code, out, errs)
+	if out, _ := succeeds(t, "ceremony", "run", keys, "--since", "30m", "--config", c.file("op-1")); !strings.Contains(out, "OK: answers about what is recorded from") {
+		t.Fatalf("ceremony run printed %s", out)
 	}
 	c.committed(t, 4)
 	c.asked(t, "verified", "--window", "15m", "--reverify")
-	if _, errs, code := c.query("--stat", "mean", "--window", "2h"); code != 6 || !strings.Contains(errs, "heartbeats are proven from") {
-		t.Errorf("a question about earlier times = %d\n%s", code, errs)
-	}
+	c.query(t, 6, "heartbeats are proven from", "--stat", "mean", "--window", "2h")
 	if out, _, _ := run(t, "status", "--config", c.file("dr-a")); !strings.Contains(out, "INSECURE TEST KEYS") {
 		t.Errorf("status does not say that the keys are test keys\n%s", out)
 	}
@@ -52,26 +48,14 @@ func TestProofsStart(t *testing.T) {
 // accept has a node take test keys.
 func accept(t *testing.T, file string) {
 	t.Helper()
-	f, err := os.OpenFile(file, os.O_APPEND|os.O_WRONLY, 0)
-	if err == nil {
-		_, err = f.WriteString("proofs: {insecure: true}\n")
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := f.Close(); err != nil {
-		t.Fatal(err)
-	}
+	testkit.Write(t, file, append(testkit.Read(t, file), "proofs: {insecure: true}\n"...))
 }
 
 // asked asks a question that everybody answers, and wants to hear this of proofs.
 func (c *cluster) asked(t *testing.T, status string, args ...string) {
 	t.Helper()
-	out, errs, code := c.query(append([]string{"--stat", "mean", "--timeout", "1m"}, args...)...) // proofs take seconds
-	if code != 0 {
-		t.Fatalf("query %v = %d\n%s", args, code, errs)
-	}
-	if a := parse(t, out); a.Verification.Status != status {
+	a := c.query(t, 0, "", append([]string{"--stat", "mean", "--timeout", "1m"}, args...)...) // proofs take seconds
+	if a.Verification.Status != status {
 		t.Errorf("query %v: the answer is %s, want %s", args, a.Verification.Status, status)
 	}
 }

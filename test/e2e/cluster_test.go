@@ -23,31 +23,18 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 	}
 
 	receipt := filepath.Join(t.TempDir(), "receipt.tar")
-	out, errs, code := c.query(append(ask, "--receipt", receipt)...)
-	if code != 0 {
-		t.Fatalf("query of a whole cluster = %d\n%s", code, errs)
-	}
-	all := parse(t, out)
-	if all.Providers.Included != 3 || all.sum(t, "patients") != 9 {
-		t.Errorf("included, patients = %d, %d, want 3, 9", all.Providers.Included, all.sum(t, "patients"))
-	}
+	c.query(t, 0, "", append(ask, "--receipt", receipt)...).of(t, 3, 9)
 	checkReceipt(t, c, receipt)
 
 	t.Run("one patient", func(t *testing.T) {
-		out, errs, code := c.query("--stat", "mean", "--patient", "p-0001", "--window", "1h")
-		if code != 0 {
-			t.Fatalf("query = %d\n%s", code, errs)
-		}
-		if a := parse(t, out); a.Providers.Asked != 1 || a.sum(t, "patients") != 1 {
-			t.Errorf("asked, patients = %d, %d, want 1, 1", a.Providers.Asked, a.sum(t, "patients"))
+		a := c.query(t, 0, "", "--stat", "mean", "--patient", "p-0001", "--window", "1h")
+		if a.of(t, 1, 1); a.Providers.Asked != 1 {
+			t.Errorf("%d gateways were asked, want 1", a.Providers.Asked)
 		}
 	})
 	t.Run("a querier without the right computes nothing", func(t *testing.T) {
 		before := logged(t, c, "step=Q4", "gw-1", "gw-2", "gw-3")
-		_, errs, code := c.query("--stat", "mean", "--window", "1h", "--purpose", "research")
-		if code != 6 || !strings.Contains(errs, "refused by policy") {
-			t.Errorf("query = %d, want 6\n%s", code, errs)
-		}
+		c.query(t, 6, "refused by policy", "--stat", "mean", "--window", "1h", "--purpose", "research")
 		if after := logged(t, c, "step=Q4", "gw-1", "gw-2", "gw-3"); after != before {
 			t.Errorf("gateways logged %d lines of Q4 for a refused question", after-before)
 		}
@@ -55,71 +42,27 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 	t.Run("a gateway is killed", func(t *testing.T) {
 		c.kill("gw-3")
 		defer c.start("gw-3")
-		out, errs, code := c.query(ask...)
-		if code != 3 || !strings.Contains(errs, "gw-3: no_answer") {
-			t.Fatalf("query = %d, want 3 naming gw-3\n%s", code, errs)
-		}
-		a := parse(t, out)
-		if a.Providers.Included != 2 || a.sum(t, "patients") != 6 {
-			t.Errorf("included, patients = %d, %d, want 2, 6", a.Providers.Included, a.sum(t, "patients"))
-		}
+		c.query(t, 3, "gw-3: no_answer", ask...).of(t, 2, 6)
 	})
-	for _, tt := range []struct {
-		node     string
-		code     int
-		patients int64
-		says     string
-	}{
-		{"v4", 0, 9, ""},
-		{"s3", 3, 6, "gw-3: no_answer"}, // whose home it is
-		{"gw-2", 3, 6, "gw-2: no_answer"},
-	} {
-		t.Run(tt.node+" hangs", func(t *testing.T) {
-			c.frozen(tt.node, func() {
-				out, errs, code := c.query(ask...)
-				if code != tt.code || !strings.Contains(errs, tt.says) {
-					t.Fatalf("query = %d, want %d and %q\n%s", code, tt.code, tt.says, errs)
-				}
-				if a := parse(t, out); a.sum(t, "patients") != tt.patients {
-					t.Errorf("patients = %d, want %d", a.sum(t, "patients"), tt.patients)
-				}
-			})
-		})
-	}
-	t.Run("a verifier is killed", func(t *testing.T) {
+	t.Run("a node hangs", func(t *testing.T) {
+		c.frozen("v4", func() { c.query(t, 0, "", ask...).of(t, 3, 9) })
+		c.frozen("s3", func() { c.query(t, 3, "gw-3: no_answer", ask...).of(t, 2, 6) }) // whose home it is
+		c.frozen("gw-2", func() { c.query(t, 3, "gw-2: no_answer", ask...).of(t, 2, 6) })
+	})
+	t.Run("one verifier of four is killed, then a second", func(t *testing.T) {
 		c.kill("v1")
-		if _, errs, code := c.query(ask...); code != 0 {
-			t.Errorf("query = %d, want 0: three of four verifiers are a quorum\n%s", code, errs)
-		}
-	})
-	t.Run("a second verifier is killed", func(t *testing.T) {
+		c.query(t, 0, "", ask...)
 		c.kill("v2")
-		out, errs, code := c.query(ask...)
-		if code != 7 || out != "" || !strings.Contains(errs, "2 of 4 verifiers reachable, 3 must sign") {
-			t.Errorf("query = %d, want 7 and nothing printed\n%s%s", code, out, errs)
-		}
+		c.query(t, 7, "2 of 4 verifiers reachable, 3 must sign", ask...)
 		c.start("v1", "v2")
 	})
-	t.Run("a server is killed", func(t *testing.T) {
+	t.Run("one server of three is killed, then a second", func(t *testing.T) {
 		c.kill("s1") // the one that coordinates, and gw-1's home
-		out, errs, code := c.query(ask...)
-		if code != 3 || !strings.Contains(errs, "gw-1: no_answer") {
-			t.Fatalf("query = %d, want 3 without gw-1\n%s", code, errs)
-		}
-		if a := parse(t, out); a.sum(t, "patients") != 6 {
-			t.Errorf("patients = %d, want 6", a.sum(t, "patients"))
-		}
-	})
-	t.Run("a second server is killed", func(t *testing.T) {
+		c.query(t, 3, "gw-1: no_answer", ask...).of(t, 2, 6)
 		c.kill("s2")
-		out, errs, code := c.query(ask...)
-		if code != 7 || out != "" || !strings.Contains(errs, "1 of 3 servers reachable, 2 must open") {
-			t.Errorf("query = %d, want 7 and nothing printed\n%s%s", code, out, errs)
-		}
+		c.query(t, 7, "1 of 3 servers reachable, 2 must open", ask...)
 		c.start("s1", "s2")
-		if _, errs, code := c.query(ask...); code != 0 {
-			t.Errorf("query after everybody is back = %d, want 0\n%s", code, errs)
-		}
+		c.query(t, 0, "", ask...)
 	})
 	t.Run("patches", func(t *testing.T) {
 		for _, reader := range []string{"op-1", "dr-a"} { // the policy of init names all patients to dr-a
@@ -173,4 +116,44 @@ func logged(t *testing.T, c *cluster, text string, nodes ...string) int {
 		n += strings.Count(string(data), text)
 	}
 	return n
+}
+
+// TestRepair damages a stopped verifier's files as an operator meets it: the
+// start names the repair, the repair mends the ledger, and it refuses what only
+// this verifier knew.
+func TestRepair(t *testing.T) {
+	t.Parallel()
+	c := deploy(t, "--gateways", "1", "--servers", "3", "--verifiers", "4", "--patients", "3")
+	c.start("v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1")
+	ask := []string{"--stat", "mean", "--window", "1h", "--min-cohort", "0"}
+	c.query(t, 0, "", ask...)
+	ends(t, 2, "it is running", "verifier", "repair", "--config", c.file("v4"))
+	c.kill("v4")
+	data := filepath.Join(c.dir, "v4", "data")
+	spoil := func(file string) (restore func()) {
+		path := filepath.Join(data, file)
+		whole := testkit.Read(t, path)
+		testkit.Write(t, path, whole[:len(whole)/3])
+		return func() { testkit.Write(t, path, whole) }
+	}
+	spoil("ledger.db")
+	if _, errs, code := run(t, "verifier", "--config", c.file("v4")); code != 1 || !strings.Contains(errs, "ledger.db") || !strings.Contains(errs, "next:  statnet verifier repair --config") {
+		t.Errorf("start with a damaged ledger = %d, want 1 and the repair\n%s", code, errs)
+	}
+	out, errs, code := run(t, "verifier", "repair", "--config", c.file("v4"))
+	if code != 0 || !strings.Contains(out, "built anew") {
+		t.Fatalf("repair = %d\n%s%s", code, out, errs)
+	}
+	c.start("v4")
+	c.kill("v1") // v4 must sign now: three of four are needed
+	c.query(t, 0, "", ask...)
+	c.kill("v4")
+	for _, file := range []string{"raft.db", "signer.journal"} {
+		restore := spoil(file)
+		_, errs, code := run(t, "verifier", "repair", "--config", c.file("v4"))
+		if lines := strings.Split(strings.TrimSpace(errs), "\n"); code != 1 || len(lines) < 3 || !strings.Contains(errs, "cannot be repaired") || !strings.Contains(errs, file) {
+			t.Errorf("repair of %s = %d, want 1 and three lines\n%s", file, code, errs)
+		}
+		restore()
+	}
 }

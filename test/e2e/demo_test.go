@@ -3,9 +3,7 @@
 package e2e
 
 import (
-	"bufio"
 	"encoding/csv"
-	"encoding/json"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -16,6 +14,7 @@ import (
 	"testing"
 
 	"statnet/test/ecgtest"
+	"statnet/test/testkit"
 )
 
 // totals are the sums of some beats, computed here a second time, from the text
@@ -43,10 +42,7 @@ func (s *totals) accept(rr int64) {
 // detected adds the beats of one record.
 func (s *totals) detected(t *testing.T, record string) {
 	t.Helper()
-	out, errs, code := run(t, "ecg", "detect", record, "--output", "csv")
-	if code != 0 {
-		t.Fatalf("ecg detect %s = %d\n%s", record, code, errs)
-	}
+	out, _ := succeeds(t, "ecg", "detect", record, "--output", "csv")
 	rows, err := csv.NewReader(strings.NewReader(out)).ReadAll()
 	if err != nil {
 		t.Fatal(err)
@@ -89,10 +85,7 @@ func TestDemoOfRealRecordsIsExact(t *testing.T) {
 		want.detected(t, r)
 		args = append(args, "--record", r)
 	}
-	out, errs, code := run(t, args...)
-	if code != 0 {
-		t.Fatalf("demo = %d\n%s", code, errs)
-	}
+	out, errs := succeeds(t, args...)
 	a := parse(t, out)
 	for name, sum := range map[string]int64{"count": want.n, "sum": want.s1, "sum_squares": want.s2, "pairs": want.m,
 		"sum_squared_differences": want.d2, "nn50": want.nn50, "rejected_beats": want.rejected} {
@@ -100,10 +93,7 @@ func TestDemoOfRealRecordsIsExact(t *testing.T) {
 			t.Errorf("sums.%s = %d, want %d", name, got, sum)
 		}
 	}
-	var values map[string]struct{ Value float64 }
-	if err := json.Unmarshal(a.Value, &values); err != nil {
-		t.Fatal(err)
-	}
+	values := decode[map[string]struct{ Value float64 }](t, string(a.Value))
 	mean := float64(want.s1) / float64(want.n)
 	observed := float64(a.sum(t, "observed_seconds"))
 	for name, value := range map[string]float64{
@@ -126,16 +116,12 @@ func TestDemoOfRealRecordsIsExact(t *testing.T) {
 	}
 }
 
+const listHead = "time_ms,rr_ms\n"
+
 // rrList writes n intervals that the 20 % rule accepts, and returns their sums.
 func rrList(t *testing.T, file string, n int, seed uint64, rr func(*rand.Rand) int64) totals {
 	t.Helper()
-	f, err := os.Create(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	w := bufio.NewWriter(f)
-	fmt.Fprintln(w, "time_ms,rr_ms")
+	list := []byte(listHead)
 	var s totals
 	random := rand.New(rand.NewPCG(seed, 1))
 	at := int64(0)
@@ -143,11 +129,9 @@ func rrList(t *testing.T, file string, n int, seed uint64, rr func(*rand.Rand) i
 		x := rr(random)
 		at += x
 		s.accept(x)
-		fmt.Fprintf(w, "%d,%d\n", at, x)
+		list = fmt.Appendf(list, "%d,%d\n", at, x)
 	}
-	if err := w.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	testkit.Write(t, file, list)
 	return s
 }
 
@@ -163,10 +147,7 @@ func TestDemoOf302400RowsAGatewayIsExact(t *testing.T) {
 		want.n, want.s1, want.s2 = want.n+s.n, want.s1+s.s1, want.s2+s.s2
 		args = append(args, "--rr", file)
 	}
-	out, errs, code := run(t, args...)
-	if code != 0 {
-		t.Fatalf("demo = %d\n%s", code, errs)
-	}
+	out, _ := succeeds(t, args...)
 	a := parse(t, out)
 	for name, sum := range map[string]int64{"count": want.n, "sum": want.s1, "sum_squares": want.s2, "rejected_beats": 0} {
 		if got := a.sum(t, name); got != sum {

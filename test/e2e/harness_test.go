@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"net"
@@ -20,6 +19,7 @@ import (
 
 	"statnet/lab/fleet"
 	"statnet/test/program"
+	"statnet/test/testkit"
 )
 
 // binary is the program under test.
@@ -43,6 +43,31 @@ func runAs(t testing.TB, binary string, args ...string) (stdout, stderr string, 
 	return stdout, stderr, code
 }
 
+// ends is run of what must end with an exit code, and say something on standard error.
+func ends(t testing.TB, want int, says string, args ...string) (stdout, stderr string) {
+	t.Helper()
+	stdout, stderr, code := run(t, args...)
+	if code != want || !strings.Contains(stderr, says) {
+		t.Fatalf("statnet %s = %d, want %d and %q\n%s%s", strings.Join(args, " "), code, want, says, stdout, stderr)
+	}
+	return stdout, stderr
+}
+
+// succeeds is run of what must end with exit code 0.
+func succeeds(t testing.TB, args ...string) (stdout, stderr string) {
+	t.Helper()
+	return ends(t, 0, "", args...)
+}
+
+// decode reads what a command printed as JSON.
+func decode[T any](t testing.TB, text string) (value T) {
+	t.Helper()
+	if err := json.Unmarshal([]byte(text), &value); err != nil {
+		t.Fatalf("output is not JSON: %v\n%s", err, text)
+	}
+	return value
+}
+
 // answer is the part of a query's JSON that these tests look at.
 type answer struct {
 	Schema string          `json:"schema"`
@@ -57,15 +82,15 @@ type answer struct {
 		Asked, Included int
 		Excluded        []struct{ ID, Reason string }
 	} `json:"providers"`
-	Verification struct{ Status, Proofs, Keys string } `json:"verification"`
+	Verification struct {
+		Status, Proofs, Keys string
+		Reverified           bool
+	} `json:"verification"`
 }
 
 func parse(t *testing.T, stdout string) answer {
 	t.Helper()
-	var a answer
-	if err := json.Unmarshal([]byte(stdout), &a); err != nil {
-		t.Fatalf("output is not JSON: %v\n%s", err, stdout)
-	}
+	a := decode[answer](t, stdout)
 	mode := a.Verification.Proofs + " " + a.Verification.Status
 	if a.Schema != "statnet.query.v1" || mode != "none checked" && mode != "full verified" {
 		t.Errorf("schema, proofs, status = %q, %q, %q", a.Schema, a.Verification.Proofs, a.Verification.Status)
@@ -80,6 +105,14 @@ func (a answer) sum(t *testing.T, name string) int64 {
 		t.Fatalf("sums have no %q: %v", name, a.Sums)
 	}
 	return int64(v)
+}
+
+// of wants an answer to be of so many gateways and patients.
+func (a answer) of(t *testing.T, gateways int, patients int64) {
+	t.Helper()
+	if a.Providers.Included != gateways || a.sum(t, "patients") != patients {
+		t.Errorf("included, patients = %d, %d, want %d, %d", a.Providers.Included, a.sum(t, "patients"), gateways, patients)
+	}
 }
 
 // cluster is a deployed cluster, one process per node.
@@ -146,8 +179,7 @@ func (c *cluster) log(node string) string  { return filepath.Join(c.dir, node+".
 // start runs nodes and waits until each says that it is ready.
 func (c *cluster) start(nodes ...string) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Minute)
-	defer cancel()
+	ctx := testkit.Within(c.t, testkit.Patience)
 	var all errgroup.Group
 	for _, n := range nodes {
 		all.Go(func() error { return c.fleet.Start(ctx, n, role(n), "--config", c.file(n), "--log-level", "debug") })
@@ -199,8 +231,15 @@ func (c *cluster) stop() {
 	}
 }
 
-// query asks as the default doctor.
-func (c *cluster) query(args ...string) (stdout, stderr string, code int) {
-	c.t.Helper()
-	return run(c.t, append([]string{"query", "--config", c.file("dr-a"), "--output", "json", "--timeout", "20s"}, args...)...)
+// query asks as the default doctor, and ends as said. The answer is the zero one with codes that show none.
+func (c *cluster) query(t *testing.T, want int, says string, args ...string) (a answer) {
+	t.Helper()
+	out, _ := ends(t, want, says, append([]string{"query", "--config", c.file("dr-a"), "--output", "json", "--timeout", "20s"}, args...)...)
+	if want == 0 || want == 3 {
+		return parse(t, out)
+	}
+	if out != "" {
+		t.Errorf("with exit code %d it printed %s", want, out)
+	}
+	return a
 }

@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"bufio"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -15,6 +14,7 @@ import (
 	"statnet/stat"
 	"statnet/store"
 	"statnet/test/ecgtest"
+	"statnet/test/testkit"
 )
 
 // opened is what these tests read of an answer.
@@ -100,14 +100,8 @@ func TestRhythmOfRecordings(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			ward := filepath.Join(t.TempDir(), "ward")
-			out, errs, code := run(t, "demo", "--keep", ward, "--rr", filepath.Join(dir, name+".csv"), "--patient", "p-0001", "--stat", string(statistic), "--output", "json", proofs)
-			if code != 0 {
-				t.Fatalf("demo = %d\n%s", code, errs)
-			}
-			var a opened
-			if err := json.Unmarshal([]byte(out), &a); err != nil {
-				t.Fatal(err)
-			}
+			out, _ := succeeds(t, "demo", "--keep", ward, "--rr", filepath.Join(dir, name+".csv"), "--patient", "p-0001", "--stat", string(statistic), "--output", "json", proofs)
+			a := decode[opened](t, out)
 			q := stat.Question{Statistic: statistic, Signal: stat.RR, Rhythm: statistic == stat.Profile}
 			var got strings.Builder
 			if err := json.NewEncoder(&got).Encode(a.Value); err != nil {
@@ -128,45 +122,24 @@ func TestAnHourOfOnePatientStaysClosed(t *testing.T) {
 	end := time.Now().Add(-5 * time.Minute)
 	closed := end.Truncate(time.Hour).Add(-3 * time.Hour) // the hour that begins then
 	for i := range 3 {
-		file := filepath.Join(t.TempDir(), fmt.Sprintf("heart-%d.csv", i))
-		f, err := os.Create(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		w := bufio.NewWriter(f)
-		fmt.Fprintln(w, "time_ms,rr_ms")
+		list := []byte(listHead)
 		for at := int64(0); at < (5 * time.Hour).Milliseconds(); {
 			rr := int64(800 + 10*i + int(at/1000)%7)
 			at += rr
 			if when := end.Add(time.Duration(at)*time.Millisecond - 5*time.Hour); i > 0 && when.After(closed.Add(-20*time.Minute)) && when.Before(closed.Add(80*time.Minute)) {
 				continue
 			}
-			fmt.Fprintf(w, "%d,%d\n", at, rr)
+			list = fmt.Appendf(list, "%d,%d\n", at, rr)
 		}
-		if err := w.Flush(); err != nil {
-			t.Fatal(err)
-		}
-		if err := f.Close(); err != nil {
-			t.Fatal(err)
-		}
-		args = append(args, "--rr", file)
+		args = append(args, "--rr", testkit.Write(t, filepath.Join(t.TempDir(), fmt.Sprintf("heart-%d.csv", i)), list))
 	}
-	out, errs, code := run(t, args...)
-	if code != 0 {
-		t.Fatalf("demo = %d\n%s", code, errs)
-	}
-	var a opened
-	if err := json.Unmarshal([]byte(out), &a); err != nil {
-		t.Fatal(err)
-	}
-	var cells []struct {
+	out, _ := succeeds(t, args...)
+	a := decode[opened](t, out)
+	type cell struct {
 		From  int64
 		Beats *uint64
 	}
-	if err := json.Unmarshal(a.Value, &cells); err != nil {
-		t.Fatal(err)
-	}
-	for _, c := range cells {
+	for _, c := range decode[[]cell](t, string(a.Value)) {
 		if (c.Beats == nil) != (c.From == closed.Unix()) {
 			t.Errorf("hour from %s: opened %t; only that from %s must stay closed", time.Unix(c.From, 0), c.Beats != nil, closed)
 		}

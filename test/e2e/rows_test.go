@@ -3,8 +3,8 @@
 package e2e
 
 import (
-	"bufio"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -98,15 +98,10 @@ func prepare(b *testing.B, dir string, more ...string) prepared {
 	p := prepared{dir: filepath.Join(dir, "cluster")}
 	record := filepath.Join(dir, "prepared.json")
 	if text, err := os.ReadFile(record); err == nil {
-		if err := json.Unmarshal(text, &p); err != nil {
-			b.Fatal(err)
-		}
-		return p
+		kept := decode[prepared](b, string(text))
+		return prepared{p.dir, kept.First, kept.Took}
 	}
-	if err := os.RemoveAll(dir); err != nil {
-		b.Fatal(err)
-	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := errors.Join(os.RemoveAll(dir), os.MkdirAll(dir, 0o700)); err != nil {
 		b.Fatal(err)
 	}
 	begun := time.Now()
@@ -115,9 +110,7 @@ func prepare(b *testing.B, dir string, more ...string) prepared {
 		b.Fatalf("demo = %d\n%s", code, errs)
 	}
 	p.Took = time.Since(begun)
-	if err := json.Unmarshal([]byte(out), &p.First); err != nil {
-		b.Fatal(err)
-	}
+	p.First = decode[timed](b, out)
 	text, err := json.Marshal(p)
 	if err != nil {
 		b.Fatal(err)
@@ -129,48 +122,30 @@ func prepare(b *testing.B, dir string, more ...string) prepared {
 // lists writes nine lists of intervals and returns the demo's flags for them.
 func lists(b *testing.B, dir string) (flags []string) {
 	for p := range patients {
-		file := filepath.Join(dir, fmt.Sprintf("patient-%d.csv", p+1))
-		if err := writeList(file, p); err != nil {
-			b.Fatal(err)
-		}
-		flags = append(flags, "--rr", file)
+		flags = append(flags, "--rr", testkit.Write(b, filepath.Join(dir, fmt.Sprintf("patient-%d.csv", p+1)), listOf(p)))
 	}
 	return flags
 }
 
-// writeList writes the intervals of one heart, as fast as a commitment can take
+// listOf is the intervals of one heart, as fast as a commitment can take
 // them: 252 beats a minute.
-func writeList(file string, patient int) error {
-	f, err := os.Create(file)
-	if err != nil {
-		return err
-	}
-	w := bufio.NewWriter(f)
-	fmt.Fprintln(w, "time_ms,rr_ms")
+func listOf(patient int) []byte {
+	list := []byte(listHead)
 	at := 0
 	for i := range rowsPerPatient {
 		rr := shortestRR + (7*i+i*i/11+3*patient)%5
 		at += rr
-		fmt.Fprintf(w, "%d,%d\n", at, rr)
+		list = fmt.Appendf(list, "%d,%d\n", at, rr)
 	}
-	if err := w.Flush(); err != nil {
-		_ = f.Close()
-		return err
-	}
-	return f.Close()
+	return list
 }
 
 // ask asks about the window of the demo's question.
-func (p prepared) ask(b *testing.B) (a timed) {
+func (p prepared) ask(b *testing.B) timed {
 	b.Helper()
-	out, errs, code := run(b, "query", "--config", filepath.Join(p.dir, "dr-a", "node.yaml"), "--stat", "variance", "--output", "json",
+	out, _ := succeeds(b, "query", "--config", filepath.Join(p.dir, "dr-a", "node.yaml"), "--stat", "variance", "--output", "json",
 		"--from", p.First.Window.From.Format(time.RFC3339), "--to", p.First.Window.To.Format(time.RFC3339))
-	if code != 0 {
-		b.Fatalf("query = %d\n%s", code, errs)
-	}
-	if err := json.Unmarshal([]byte(out), &a); err != nil {
-		b.Fatal(err)
-	}
+	a := decode[timed](b, out)
 	if a.Verification.Status != "verified" || a.Verification.Proofs != "full" || a.Beats != p.First.Beats {
 		b.Fatalf("answer = %+v, want %d beats, verified", a, p.First.Beats)
 	}

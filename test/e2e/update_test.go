@@ -97,12 +97,8 @@ func rhythm(t *testing.T, c *cluster) {
 		t.Errorf("burden with the first release's keys = %d\n%s", code, errs)
 	}
 	keys := filepath.Join(t.TempDir(), "keys")
-	if _, errs, code := run(t, "ceremony", "insecure", keys); code != 0 {
-		t.Fatalf("insecure = %d\n%s", code, errs)
-	}
-	if _, errs, code := run(t, "ceremony", "run", keys, "--config", c.file("op-1")); code != 0 {
-		t.Fatalf("ceremony run = %d\n%s", code, errs)
-	}
+	succeeds(t, "ceremony", "insecure", keys)
+	succeeds(t, "ceremony", "run", keys, "--config", c.file("op-1"))
 	for deadline := time.Now().Add(15 * time.Minute); ; time.Sleep(10 * time.Second) {
 		out, errs, code := burden()
 		var a struct {
@@ -157,12 +153,7 @@ func update(t *testing.T, old string, c *cluster, timeout string, nodes ...strin
 	if code != 0 {
 		t.Fatalf("query of the older build = %d\n%s", code, errs)
 	}
-	var first struct {
-		Window struct{ From, To time.Time }
-	}
-	if err := json.Unmarshal([]byte(out), &first); err != nil {
-		t.Fatal(err)
-	}
+	first := decode[timed](t, out)
 	before := c.leaves("v1")
 	u.yesterday = []string{"--output", "json", "--timeout", timeout, "--stat", "variance",
 		"--from", first.Window.From.Format(time.RFC3339), "--to", first.Window.To.Format(time.RFC3339)}
@@ -187,7 +178,8 @@ func update(t *testing.T, old string, c *cluster, timeout string, nodes ...strin
 	u.olderBuilds()
 	c.replace(binary, nodes...)
 	u.asked.again(t)
-	t.Logf("no question was answered for %v at most", u.asked.stop().Round(time.Second))
+	u.asked.stop()
+	t.Logf("no question was answered for %v at most", u.asked.pause.Round(time.Second))
 }
 
 // verifier updates one. Until three have this build, what they wait for is said, heartbeats are

@@ -4,6 +4,8 @@ package e2e
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -12,11 +14,12 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"statnet/config"
+	"statnet/internal/clock"
 	"statnet/internal/node"
 	"statnet/test/program"
 	"statnet/test/testkit"
@@ -28,9 +31,8 @@ const patient = 5 * time.Minute
 // says repeats a command until its output has a text.
 func (c *cluster) says(text, command string, args ...string) {
 	c.t.Helper()
-	args = append([]string{command, "--config", c.file("dr-a")}, args...)
 	for deadline := time.Now().Add(patient); ; time.Sleep(time.Second) {
-		out, errs, code := run(c.t, args...)
+		out, errs, code := run(c.t, append([]string{command, "--config", c.file("dr-a")}, args...)...)
 		if strings.Contains(out+errs, text) {
 			return
 		}
@@ -44,9 +46,7 @@ func (c *cluster) says(text, command string, args ...string) {
 func (c *cluster) watchGateways(gateways []string) {
 	c.t.Helper()
 	for _, gw := range gateways {
-		l := testkit.Listen(c.t)
-		address := l.Addr().String()
-		l.Close()
+		address := testkit.Address(c.t)
 		data := testkit.Read(c.t, c.file(gw))
 		data = regexp.MustCompile(`(?m)^(flush_interval|metrics):.*\n`).ReplaceAll(data, nil)
 		data = append(data, "\nflush_interval: 1s\nmetrics: "+address+"\n"...)
@@ -68,17 +68,12 @@ func (c *cluster) record(gateways ...string) {
 			text, _ := io.ReadAll(resp.Body)
 			return string(regexp.MustCompile(`beats_stored_total(\{.*\})? \d+`).Find(text))
 		}
-		was := stored()
-		for deadline := time.Now().Add(patient); ; time.Sleep(200 * time.Millisecond) {
-			if now := stored(); now != was && was != "" && now != "" {
-				break
-			} else if was == "" {
-				was = now
-			}
-			if time.Now().After(deadline) {
-				c.t.Fatalf("%s records nothing: %s", gw, was)
-			}
-		}
+		was := ""
+		testkit.Eventually(c.t, "new heartbeats of "+gw, func() bool {
+			now := stored()
+			was = cmp.Or(was, now)
+			return now != "" && now != was
+		})
 	}
 }
 
@@ -133,69 +128,38 @@ func (c *cluster) sameLedger(before [][]byte, verifiers []string) {
 
 // asking is somebody who always asks the same.
 type asking struct {
-	mu     sync.Mutex
-	last   time.Time     // when an answer came
-	count  int           // of answers
-	pause  time.Duration // the longest without one
-	done   chan struct{}
-	leaves func()
+	answers atomic.Int64
+	pause   time.Duration // the longest without one; to be read after stop
+	stop    func()
 }
 
 // askAlways asks until stop; every answer must have these sums.
 func (c *cluster) askAlways(want string, args ...string) *asking {
-	a := &asking{last: time.Now(), done: make(chan struct{})}
+	a := &asking{}
 	args = append([]string{"query", "--config", c.file("dr-a"), "--data-dir", filepath.Join(c.t.TempDir(), "asking")}, args...)
-	stop := make(chan struct{})
-	a.leaves = sync.OnceFunc(func() { close(stop); <-a.done })
-	c.t.Cleanup(a.leaves)
-	go func() {
-		defer close(a.done)
-		for {
-			out, _, code := program.Run(patient, binary, args...)
-			var got answer
-			if code == 0 {
+	a.stop = testkit.Run(c.t, func(ctx context.Context) error {
+		for last := time.Now(); clock.Sleep(ctx, 500*time.Millisecond); {
+			if out, _, code := program.Run(patient, binary, args...); code == 0 {
+				var got answer
 				if err := json.Unmarshal([]byte(out), &got); err != nil || fmt.Sprint(got.Sums) != want {
 					c.t.Errorf("sums = %v, %v; want %s", got.Sums, err, want)
 				}
-				a.answered()
-			}
-			select {
-			case <-stop:
-				return
-			case <-time.After(500 * time.Millisecond):
+				a.pause, last = max(a.pause, time.Since(last)), time.Now()
+				a.answers.Add(1)
 			}
 		}
-	}()
+		return nil
+	})
 	return a
-}
-
-func (a *asking) answered() {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.count++
-	a.pause = max(a.pause, time.Since(a.last))
-	a.last = time.Now()
-}
-
-func (a *asking) answers() int {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.count
 }
 
 // again waits for an answer to a question that was asked from now on.
 func (a *asking) again(t testing.TB) {
 	t.Helper()
-	was := a.answers()
-	for deadline := time.Now().Add(patient); a.answers() < was+2; time.Sleep(200 * time.Millisecond) {
+	was := a.answers.Load()
+	for deadline := time.Now().Add(patient); a.answers.Load() < was+2; time.Sleep(200 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("no question is answered; %d were", was)
 		}
 	}
-}
-
-// stop ends it; nothing was answered for so long.
-func (a *asking) stop() time.Duration {
-	a.leaves()
-	return a.pause
 }

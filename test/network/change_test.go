@@ -3,7 +3,6 @@ package network
 import (
 	"bytes"
 	"context"
-	"crypto/ed25519"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -64,12 +63,9 @@ func fiveMinutes(n *Net, from int) querier.Ask {
 	return ask
 }
 
-func answeredOf(t *testing.T, n *Net, ask querier.Ask, gateways int) *querier.Answer {
+func answeredOf(t *testing.T, n *Net, q querier.Ask, gateways int) *querier.Answer {
 	t.Helper()
-	a, err := n.Ask(t.Context(), ask)
-	if err != nil {
-		t.Fatalf("ask: %v", err)
-	}
+	a := ask(t, n, q)
 	if got := len(a.Query.AcceptedGateways()); got != gateways {
 		t.Fatalf("%d gateways answered, want %d", got, gateways)
 	}
@@ -79,30 +75,22 @@ func answeredOf(t *testing.T, n *Net, ask querier.Ask, gateways int) *querier.An
 // TestChangesOfALivingCluster removes a stolen gateway, replaces the policy and
 // a verifier's cosigning key, with questions before and after each.
 func TestChangesOfALivingCluster(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts ten nodes: make networks")
-	}
-	t.Parallel()
-	n := Start(t, Options{Patients: 9})
-	dir := t.TempDir()
-	file := func(name string) string { return filepath.Join(dir, name) }
-	config := func(id string) string { return filepath.Join(n.Dir(id), provision.NodeFile) }
-	op := []string{"--config", config("op-1")}
-	with := func(args ...string) []string { return append(args, op...) }
+	n := long(t, Options{Patients: 9})
+	with := func(args ...string) []string { return n.On("op-1", args...) }
 	answeredOf(t, n, fiveMinutes(n, 0), 3)
 
 	t.Run("stolen gateway", func(t *testing.T) {
 		fails(t, cli.Usage, "--out", with("roster", "propose", "--remove", "gateway/gw-1")...)
-		fails(t, cli.Refused, "not in the roster", with("roster", "propose", "--remove", "gateway/gw-9", "--out", file("x.json"))...)
-		fails(t, cli.Refused, "only gateways, queriers and operators", with("roster", "propose", "--remove", "server/s1", "--out", file("x.json"))...)
-		must(t, with("roster", "propose", "--remove", "gateway/gw-1", "--reason", "stolen", "--out", file("gw.json"))...)
-		fails(t, cli.Usage, "never written over", with("roster", "propose", "--remove", "gateway/gw-1", "--out", file("gw.json"))...)
-		fails(t, cli.Usage, "gateway/gw-1 leaves", with("roster", "approve", file("gw.json"))...) // shown, not signed
-		fails(t, cli.NotAuthorised, "may not sign", "roster", "approve", file("gw.json"), "--yes", "--config", config("v1"))
-		tampered(t, file("gw.json"), file("other.json"))
-		fails(t, cli.Refused, "not in the roster", with("roster", "approve", file("other.json"), "--yes")...)
+		fails(t, cli.Refused, "not in the roster", with("roster", "propose", "--remove", "gateway/gw-9", "--out", n.File("x.json"))...)
+		fails(t, cli.Refused, "only gateways, queriers and operators", with("roster", "propose", "--remove", "server/s1", "--out", n.File("x.json"))...)
+		must(t, with("roster", "propose", "--remove", "gateway/gw-1", "--reason", "stolen", "--out", n.File("gw.json"))...)
+		fails(t, cli.Usage, "never written over", with("roster", "propose", "--remove", "gateway/gw-1", "--out", n.File("gw.json"))...)
+		fails(t, cli.Usage, "gateway/gw-1 leaves", with("roster", "approve", n.File("gw.json"))...) // shown, not signed
+		fails(t, cli.NotAuthorised, "may not sign", "roster", "approve", n.File("gw.json"), "--yes", "--config", n.Config("v1"))
+		tampered(t, n.File("gw.json"), n.File("other.json"))
+		fails(t, cli.Refused, "not in the roster", with("roster", "approve", n.File("other.json"), "--yes")...)
 
-		out := must(t, with("roster", "approve", file("gw.json"), "--yes")...)
+		out := must(t, with("roster", "approve", n.File("gw.json"), "--yes")...)
 		record := time.Now()
 		if !strings.Contains(out, "on the ledger") {
 			t.Errorf("approve printed %s", out)
@@ -110,7 +98,7 @@ func TestChangesOfALivingCluster(t *testing.T) {
 		testkit.Eventually(t, "its stream is cut", func() bool { return strings.Contains(n.Logs("s1"), "not in the roster any more") })
 		t.Logf("cut %v after the record", time.Since(record).Round(time.Millisecond))
 		testkit.Eventually(t, "its certificate is refused", func() bool { return strings.Contains(n.Logs("s1"), `id not in the roster`) })
-		fails(t, cli.Refused, "something else was changed", with("roster", "approve", file("gw.json"), "--yes")...)
+		fails(t, cli.Refused, "something else was changed", with("roster", "approve", n.File("gw.json"), "--yes")...)
 		answeredOf(t, n, fiveMinutes(n, 1), 2)
 	})
 
@@ -122,9 +110,7 @@ func TestChangesOfALivingCluster(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-			_, err = gw.Verifiers.Submit(ctx, leaf)
-			cancel()
+			_, err = gw.Verifiers.Submit(testkit.Within(t, 10*time.Second), leaf)
 			if (err == nil) != (i == 0) {
 				t.Fatalf("submit %d: %v", i, err)
 			}
@@ -138,24 +124,24 @@ func TestChangesOfALivingCluster(t *testing.T) {
 		if out := must(t, with("ledger", "evidence", files[0])...); !strings.Contains(out, "gateway/gw-2 made two records where it may make one") {
 			t.Errorf("ledger evidence printed %s", out)
 		}
-		fails(t, cli.Refused, "is leaf", "ledger", "evidence", files[0], "--submit", "--config", config("v2"))
+		fails(t, cli.Refused, "is leaf", "ledger", "evidence", files[0], "--submit", "--config", n.Config("v2"))
 		edit(t, files[0], `"accused": "gateway/gw-2"`, `"accused": "gateway/gw-3"`)
 		fails(t, cli.Usage, "its payload says otherwise", with("ledger", "evidence", files[0])...)
 		answeredOf(t, n, fiveMinutes(n, 2), 1)
 		// A ROSTER that names it lets it in again, with a new key only.
-		must(t, with("roster", "propose", "--remove", "gateway/gw-2", "--out", file("gw2.json"))...)
-		must(t, with("roster", "approve", file("gw2.json"), "--yes")...)
+		must(t, with("roster", "propose", "--remove", "gateway/gw-2", "--out", n.File("gw2.json"))...)
+		must(t, with("roster", "approve", n.File("gw2.json"), "--yes")...)
 	})
 
 	t.Run("policy", func(t *testing.T) {
 		document := "version: 1\ncohorts:\n  - {id: all, patients: [p-0004, p-0005, p-0006, p-0007, p-0008, p-0009]}\npolicy:\n" +
 			"  - {querier: dr-a, statistics: [mean], signals: [rr], cohorts: [all], min_cohort: 4, purpose: clinical}\n"
-		testkit.Write(t, file("policy.yaml"), document)
-		must(t, with("policy", "propose", "--document", file("policy.yaml"), "--out", file("policy.json"))...)
+		testkit.Write(t, n.File("policy.yaml"), document)
+		must(t, with("policy", "propose", "--document", n.File("policy.yaml"), "--out", n.File("policy.json"))...)
 		key := filepath.Join(filepath.Dir(n.Dir("op-1")), provision.OfficerKey)
-		approve := with("policy", "approve", file("policy.json"), "--key", key, "--officer", "dpo-1")
+		approve := with("policy", "approve", n.File("policy.json"), "--key", key, "--officer", "dpo-1")
 		fails(t, cli.Usage, "cohort all: 6 patients", approve...)
-		fails(t, cli.NotAuthorised, "may not sign", with("policy", "approve", file("policy.json"), "--key", key, "--officer", "dpo-2", "--yes")...)
+		fails(t, cli.NotAuthorised, "may not sign", with("policy", "approve", n.File("policy.json"), "--key", key, "--officer", "dpo-2", "--yes")...)
 		must(t, append(approve, "--yes")...)
 		testkit.Eventually(t, "the policy counts", func() bool { // once the doctor's copy has the policy: one gateway of three patients is left
 			_, err := n.Ask(t.Context(), fiveMinutes(n, 2))
@@ -164,22 +150,12 @@ func TestChangesOfALivingCluster(t *testing.T) {
 	})
 
 	t.Run("cosigning key", func(t *testing.T) {
-		next, err := pki.GenerateKey("verifier/v1")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := next.WriteFile(filepath.Join(n.Dir("v1"), "cosign-2.key")); err != nil {
-			t.Fatal(err)
-		}
-		edit(t, config("v1"), "  cosign_key_file: cosign.key", "  cosign_key_file: cosign.key\n  next_cosign_key_files: [cosign-2.key]")
-		n.Kill("v1")
-		n.Restart(t.Context(), "v1")
-		public := hex.EncodeToString(ed25519.PublicKey(next.Public()))
-		must(t, with("roster", "propose", "--cosign-key", "v1="+public, "--force", "--out", file("v1.json"))...)
+		public := nextCosignKey(t, n, "v1")
+		must(t, with("roster", "propose", "--cosign-key", "v1="+public, "--force", "--out", n.File("v1.json"))...)
 		for _, v := range []string{"v1", "v2"} {
-			must(t, "roster", "approve", file("v1.json"), "--yes", "--config", config(v))
+			must(t, "roster", "approve", n.File("v1.json"), "--yes", "--config", n.Config(v))
 		}
-		if out := must(t, "roster", "approve", file("v1.json"), "--yes", "--config", config("v3")); !strings.Contains(out, "on the ledger") {
+		if out := must(t, "roster", "approve", n.File("v1.json"), "--yes", "--config", n.Config("v3")); !strings.Contains(out, "on the ledger") {
 			t.Errorf("third of three approvals printed %s", out)
 		}
 		testkit.Eventually(t, "the new key is in the roster", func() bool {
@@ -192,9 +168,24 @@ func TestChangesOfALivingCluster(t *testing.T) {
 		if !strings.Contains(out, "OK") {
 			t.Errorf("ledger verify printed %s", out)
 		}
-		n.Restart(t.Context(), "v2")
+		n.Run("v2")
 		must(t, with("ledger", "log")...)
 	})
+}
+
+// nextCosignKey has a verifier hold another cosigning key ready, and returns its public half.
+func nextCosignKey(t *testing.T, n *Net, id string) string {
+	t.Helper()
+	next, err := pki.GenerateKey("verifier/" + id)
+	if err == nil {
+		err = next.WriteFile(filepath.Join(n.Dir(id), "cosign-2.key"))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	edit(t, n.Config(id), "  cosign_key_file: cosign.key", "  cosign_key_file: cosign.key\n  next_cosign_key_files: [cosign-2.key]")
+	n.Restart(nil, id)
+	return hex.EncodeToString(next.Public())
 }
 
 // tampered writes a copy of a proposal whose body names another gateway; what it

@@ -5,7 +5,6 @@ package network
 import (
 	"context"
 	"maps"
-	"strings"
 	"testing"
 	"time"
 
@@ -57,7 +56,7 @@ var malformed = encrypts(func(honest gateway.Cipher, values []uint16) (*gateway.
 func TestCheatingGatewaysAreNamedAndExcluded(t *testing.T) {
 	t.Parallel()
 	n := Start(t, Options{Gateways: 6, Patients: 12, Timeout: 20 * time.Second, Absent: []string{"gw-6"},
-		Gateway: map[string]func(*gateway.Gateway){"gw-3": malformed, "gw-4": double.ReplaysAnswer, "gw-5": double.OtherPatient}})
+		Doubles: map[string]any{"gw-3": malformed, "gw-4": double.ReplaysAnswer, "gw-5": double.OtherPatient}})
 	for _, tt := range []struct {
 		statistic stat.Statistic
 		excluded  map[string]string
@@ -75,11 +74,8 @@ func TestCheatingGatewaysAreNamedAndExcluded(t *testing.T) {
 			t.Errorf("%s: partial = %v, excluded %v, want it partial, without %v", tt.statistic, a.Partial(), out, tt.excluded)
 		}
 	}
-	for gw, said := range map[string]string{"gw-4": "which counts for the earlier question", "gw-5": "not asked for or is not its own"} {
-		if !strings.Contains(n.Logs(gw), said) {
-			t.Errorf("%s did not try, or hear, %q:\n%s", gw, said, n.Logs(gw))
-		}
-	}
+	heard(t, n, "gw-4", "which counts for the earlier question")
+	heard(t, n, "gw-5", "not asked for or is not its own")
 }
 
 // TestImpossibleCountsAreNotShown: without proofs a gateway can lie about its
@@ -95,10 +91,10 @@ func TestImpossibleCountsAreNotShown(t *testing.T) {
 		"more patients than it named": {1, "patients"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			again(t, n, "gw-2", encrypts(func(honest gateway.Cipher, values []uint16) (*gateway.Provable, error) {
+			n.Restart(encrypts(func(honest gateway.Cipher, values []uint16) (*gateway.Provable, error) {
 				values[tt.coefficient] += 9
 				return honest.EncryptProvable(values)
-			}))
+			}), "gw-2")
 			a, err := n.Ask(t.Context(), n.Question(stat.Mean, stat.RR))
 			code(t, a, err, cli.VerificationFailed, "VERIFICATION FAILED", tt.word)
 		})

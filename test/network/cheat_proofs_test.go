@@ -3,6 +3,7 @@
 package network
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,26 +12,20 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/crypto/zk"
+	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/provision"
 	"statnet/lab/cheat/double"
-	"statnet/roles/gateway"
 	"statnet/stat"
+	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 )
 
 // testKeys are the proofs' keys in $STATNET_ZK_CACHE: making them takes more
 // than a minute.
 func testKeys(t *testing.T) provision.Proofs {
 	t.Helper()
-	dir := os.Getenv("STATNET_ZK_CACHE")
-	if dir == "" {
-		t.Skip("set STATNET_ZK_CACHE to a folder with keys of proofs")
-	}
-	m, err := zk.Insecure(dir, func(zk.Circuit, int, int) {})
-	if err != nil {
-		t.Fatal(err)
-	}
+	dir, m := fsmtest.InsecureKeys(t)
 	return provision.Proofs{Manifest: m, File: filepath.Join(dir, "manifest.json"), Insecure: true}
 }
 
@@ -41,11 +36,10 @@ func testKeys(t *testing.T) provision.Proofs {
 func TestLiesWithValidProofsAreCaught(t *testing.T) {
 	n := Start(t, Options{
 		Gateways: 7, Patients: 14, Timeout: 3 * time.Minute, Proofs: testKeys(t),
-		Gateway: map[string]func(*gateway.Gateway){
+		Doubles: map[string]any{
 			"gw-3": double.FalseValue, "gw-4": double.OtherHistory, "gw-5": double.LongNoise,
-			"gw-6": double.OtherPatient, "gw-7": double.ReplaysAnswer,
+			"gw-6": double.OtherPatient, "gw-7": double.ReplaysAnswer, "v2": double.ApprovesAll(),
 		},
-		Verifier: map[string]double.Verifier{"v2": double.ApprovesAll()},
 	})
 	lying := []string{"gw-3", "gw-4", "gw-5", "gw-6"}
 	for i, tt := range []struct {
@@ -82,11 +76,7 @@ func TestLiesWithValidProofsAreCaught(t *testing.T) {
 		"gw-6": {"not asked for or is not its own", "for the first against its own commitments, which the answer names\" hears=done", "opens other commitments"},
 		"gw-7": {"which counts for the earlier question\" hears=done", "plus an encryption of zero"},
 	} {
-		for _, w := range words {
-			if !strings.Contains(n.Logs(gw), w) {
-				t.Errorf("%s did not try, or hear, %q", gw, w)
-			}
-		}
+		heard(t, n, gw, words...)
 	}
 }
 
@@ -97,8 +87,7 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 	liar := double.ApprovesAll
 	n := Start(t, Options{
 		Gateways: 2, Patients: 5, Timeout: 90 * time.Second, Proofs: testKeys(t), // gw-1 alone has enough
-		Gateway:  map[string]func(*gateway.Gateway){"gw-2": double.LongNoise},
-		Verifier: map[string]double.Verifier{"v1": liar(), "v2": liar(), "v3": liar(), "v4": liar()},
+		Doubles: map[string]any{"gw-2": double.LongNoise, "v1": liar(), "v2": liar(), "v3": liar(), "v4": liar()},
 	})
 	t.Parallel() // the past is proven: what follows mostly waits
 	a, err := n.Ask(t.Context(), n.Question(stat.Mean, stat.RR))
@@ -114,5 +103,42 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 	}
 	if refused < 2 {
 		t.Errorf("%d servers were to open the sum and refused, want 2 or more", refused)
+	}
+}
+
+// TestAProvenAnswerWithAGap: only one patient of each gateway has heartbeats in the last five
+// minutes. A doctor who may name nobody asks up to then, and then about these, too: they are left
+// out, the rest is proven, and the receipt says the same for ever.
+func TestAProvenAnswerWithAGap(t *testing.T) {
+	n := Start(t, Options{Gateways: 2, Patients: 6, Early: []string{"p-0001", "p-0002", "p-0004", "p-0005"}, Timeout: 2 * time.Minute, Proofs: testKeys(t),
+		Policy: func(c *config.Cluster) []config.Rule {
+			rules := provision.DefaultPolicy(c)
+			rules[0].Patients = nil
+			return rules
+		}})
+	first := n.Question(stat.Mean, stat.RR)
+	first.To = first.To.Add(-epochSeconds * time.Second)
+	a := ask(t, n, first)
+	check(t, n, a, "gw-1", "gw-2")
+	if len(a.Query.Record.Without) != 0 {
+		t.Errorf("the first answer leaves out %v", a.Query.Record.Without)
+	}
+
+	then := n.Question(stat.Variance, stat.RR)
+	then.WithBlobs = true
+	a = ask(t, n, then)
+	check(t, n, a, "gw-1", "gw-2")
+	gaps := a.Query.Record.Without
+	late := record.Span{From: uint64(first.To.Unix()), To: uint64(then.To.Unix())}
+	if len(gaps) != 2 || gaps[0].Span() != late || gaps[1].Span() != late || a.Result.Patients.Count != 6 || !a.Proven {
+		t.Errorf("left out: %v, of %d patients, proven %t; want the last five minutes of two of six", gaps, a.Result.Patients.Count, a.Proven)
+	}
+
+	whole, bare := testkit.Write(t, n.File("whole.tar"), a.Receipt), n.File("bare.tar")
+	must(t, n.On("dr-a", "report", fmt.Sprintf("%x", a.Query.ID), "--receipt", bare)...)
+	for _, args := range [][]string{{whole, "--reverify", "--keys", os.Getenv("STATNET_ZK_CACHE")}, {whole}, {bare}} {
+		if out := must(t, append(n.On("dr-a", "ledger", "verify"), args...)...); !strings.HasSuffix(out, "OK\n") {
+			t.Errorf("ledger verify %v:\n%s", args[1:], out)
+		}
 	}
 }

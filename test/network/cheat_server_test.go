@@ -9,20 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/lab/cheat/double"
 	"statnet/roles/server"
 	"statnet/stat"
 	"statnet/wire"
 )
-
-// again stops a node and starts it with another double.
-func again[D any](t *testing.T, n *Net, id string, cheat D) {
-	t.Helper()
-	n.Kill(id)
-	Replace(n, id, cheat)
-	n.Restart(t.Context(), id)
-}
 
 // silent is how a server that makes its shares keeps them.
 type silent struct{ server.Verifiers }
@@ -41,7 +34,7 @@ func TestCheatingServersOpenNothing(t *testing.T) {
 	for _, cheat := range []string{"drop", "double", "alter"} {
 		t.Run(cheat, func(t *testing.T) {
 			n := Start(t, Options{Gateways: 2, Patients: 4, Timeout: time.Minute,
-				Server: map[string]func(*server.Server){"s1": double.Server(cheat), "s3": double.KeepsAway}})
+				Doubles: map[string]any{"s1": double.Server(cheat), "s3": double.KeepsAway}})
 			a, err := n.Ask(t.Context(), n.Question(stat.Variance, stat.RR))
 			code(t, a, err, cli.VerificationFailed, "VERIFICATION FAILED")
 		})
@@ -53,7 +46,7 @@ func TestCheatingServersOpenNothing(t *testing.T) {
 func TestRogueKeyIsComplainedAbout(t *testing.T) {
 	t.Parallel()
 	n := Start(t, Options{Gateways: 1, Patients: 3,
-		Server: map[string]func(*server.Server){"s1": double.RogueKey}})
+		Doubles: map[string]any{"s1": double.RogueKey}})
 	a := ask(t, n, n.Question(stat.Variance, stat.RR))
 	check(t, n, a, "gw-1")
 	if a.Query.KeyGeneration != 2 {
@@ -61,5 +54,31 @@ func TestRogueKeyIsComplainedAbout(t *testing.T) {
 	}
 	if !strings.Contains(n.Logs("s1"), "CONFIRM of its own rogue sub-key") || !strings.Contains(n.Logs("s2")+n.Logs("s3"), "complaint about a sub-key") {
 		t.Error("s1 did not try, or nobody complained")
+	}
+}
+
+// TestOneBadVerifierDecidesNothing: v2 does what it likes, and so does gw-3,
+// whose ciphertext is malformed. The answer is that of gw-1 and gw-2. More lies, and
+// one by one: the committee of roles/verifier.
+func TestOneBadVerifierDecidesNothing(t *testing.T) {
+	t.Parallel()
+	n := Start(t, Options{Doubles: map[string]any{"gw-3": malformed}})
+	for _, tt := range []struct {
+		name string
+		do   func()
+	}{
+		{"finds everything valid", func() { n.Restart(double.ApprovesAll(), "v2") }},
+		{"finds everything invalid", func() { n.Restart(double.RejectsAll(), "v2") }},
+		{"is killed", func() { n.Kill("v2") }},
+		{"is back, while another one is gone", func() { n.Restart(nil, "v2"); n.Kill("v3") }},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			tt.do()
+			a := ask(t, n, n.ByName(stat.Variance, stat.RR))
+			check(t, n, a, "gw-1", "gw-2")
+			if e := a.Query.Excluded(); len(e) != 1 || e[0].Path != "gateway/gw-3" || e[0].Code != record.CodeMalformed {
+				t.Errorf("excluded = %v, want gw-3 as malformed", e)
+			}
+		})
 	}
 }

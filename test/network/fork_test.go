@@ -1,17 +1,18 @@
 package network
 
 import (
-	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"statnet/internal/cli"
-	"statnet/internal/provision"
+	"statnet/internal/node"
+	"statnet/lab/cheat/double"
 	"statnet/stat"
+	"statnet/test/testkit"
 )
 
 // TestForkedLedger: all verifiers forget what they signed and begin another
@@ -23,13 +24,10 @@ func TestForkedLedger(t *testing.T) {
 		t.Skip("starts nine nodes; chain.TestTwoForksToTwoReaders is the short form")
 	}
 	n := Start(t, Options{Gateways: 1, Patients: 3})
-	config := func(id string) string { return filepath.Join(n.Dir(id), provision.NodeFile) }
 	answered(t, n, 1)
-	for _, id := range []string{"gw-1", "s1", "s2", "s3", "v1", "v2", "v3", "v4"} {
-		n.Kill(id)
-	}
-	var wg sync.WaitGroup
-	for _, id := range []string{"v1", "v2", "v3", "v4", "s1", "s2", "s3"} { // the servers know no better
+	forget := []string{"v1", "v2", "v3", "v4", "s1", "s2", "s3"} // the servers know no better
+	n.Kill(append(forget, "gw-1")...)
+	for _, id := range forget {
 		data := filepath.Join(n.Dir(id), "data")
 		files, err := os.ReadDir(data)
 		if err != nil {
@@ -43,12 +41,9 @@ func TestForkedLedger(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		wg.Go(func() { n.Restart(t.Context(), id) })
 	}
-	wg.Wait()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	a, err := n.Ask(ctx, n.Question(stat.Mean, stat.RR))
+	n.Run(forget...)
+	a, err := n.Ask(testkit.Within(t, testkit.Patience), n.Question(stat.Mean, stat.RR))
 	if a != nil || cli.CodeOf(err) != cli.VerificationFailed || !strings.Contains(err.Error(), "two ledgers") {
 		t.Fatalf("ask = %v, %v (exit %d), want no answer, two ledgers, exit 5", a != nil, err, cli.CodeOf(err))
 	}
@@ -57,10 +52,32 @@ func TestForkedLedger(t *testing.T) {
 		t.Fatalf("%d files name a verifier, %v, want 2 at least", len(files), err)
 	}
 	for _, file := range files {
-		if out := must(t, "ledger", "evidence", file, "--config", config("op-1")); !strings.Contains(out, "OK") || !strings.Contains(out, "verifier/v") {
+		if out := must(t, "ledger", "evidence", file, "--config", n.Config("op-1")); !strings.Contains(out, "OK") || !strings.Contains(out, "verifier/v") {
 			t.Errorf("ledger evidence printed %s", out)
 		}
 	}
 	edit(t, files[0], `"accused": "verifier/v`, `"accused": "verifier/w`)
-	fails(t, cli.Usage, "its payload says otherwise", "ledger", "evidence", files[0], "--config", config("op-1"))
+	fails(t, cli.Usage, "its payload says otherwise", "ledger", "evidence", files[0], "--config", n.Config("op-1"))
+}
+
+// TestEarlyOpeningAndSecondLedger: s1 makes a share of one answer past its own
+// gate, v1 signs a second ledger, both during the same question. Nobody takes the
+// share, everybody else has evidence against v1, and the answer is right.
+func TestEarlyOpeningAndSecondLedger(t *testing.T) {
+	t.Parallel()
+	opened := make(chan *node.Node, 1)
+	n := Start(t, Options{Gateways: 2, Patients: 4, Timeout: 2 * time.Minute,
+		Doubles: map[string]any{"s1": double.OpensEarly, "v1": double.Forks(func() *node.Node { return <-opened })}})
+	opened <- n.Opened("v1")
+	a := ask(t, n, n.Question(stat.Mean, stat.RR))
+	check(t, n, a, "gw-1", "gw-2")
+	if len(a.Query.Tallies) != 1 || a.Query.Newest().Gateways != 2 {
+		t.Errorf("%d sums, the last of %d gateways; want 1 of 2", len(a.Query.Tallies), a.Query.Newest().Gateways)
+	}
+	heard(t, n, "s1", `alone, before the TALLY" hears=done`, `to hand that share in" hears="`)
+	const evidence = `msg="a node contradicts itself" accused=verifier/v1`
+	ask(t, n, n.Question(stat.Variance, stat.RR)) // by then they have compared
+	if i := slices.IndexFunc([]string{"v2", "v3", "v4"}, func(v string) bool { return !strings.Contains(n.Logs(v), evidence) }); i >= 0 {
+		t.Errorf("v%d has no evidence against v1", i+2)
+	}
 }

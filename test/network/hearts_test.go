@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"strings"
+	"testing"
 	"time"
 
 	"statnet/chain/record"
@@ -28,8 +29,8 @@ type heart struct {
 // newHeart makes up intervals that differ from patient to patient: a slow swing,
 // differences on both sides of 50 ms, and now and then an early beat, which the
 // 20 % rule rejects.
-func newHeart(patient int, from time.Time, length time.Duration) (heart, error) {
-	var h heart
+func newHeart(t testing.TB, patient int, from time.Time, length time.Duration) (h heart) {
+	t.Helper()
 	var b strings.Builder
 	b.WriteString("time_ms,rr_ms\n")
 	at, end := from.UnixMilli(), from.Add(length).UnixMilli()
@@ -49,13 +50,13 @@ func newHeart(patient int, from time.Time, length time.Duration) (heart, error) 
 	}
 	h.list = []byte(b.String())
 	list, err := table.Read(bytes.NewReader(h.list), table.Options{})
-	if err != nil {
-		return h, err
+	if err == nil {
+		err = list.Beats(0, func(beat ecg.Beat) error { h.beats = append(h.beats, beat); return nil })
 	}
-	return h, list.Beats(0, func(beat ecg.Beat) error {
-		h.beats = append(h.beats, beat)
-		return nil
-	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
 }
 
 // totals adds the epochs [from, to), whose rhythm is judged one by one.

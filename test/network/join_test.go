@@ -2,14 +2,12 @@ package network
 
 import (
 	"context"
-	"encoding/hex"
 	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/provision"
 	"statnet/stat"
@@ -33,19 +31,12 @@ func runs(t *testing.T, id string, started <-chan error) {
 // a node that lost its data is replaced, then exchanges v3's cosigning key. A
 // question is answered at every stage, also when it needs the new one's vote.
 func TestAVerifierIsReplaced(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts eleven nodes: make networks")
-	}
-	t.Parallel()
-	n := Start(t, Options{Patients: 9})
-	dir := t.TempDir()
-	file := func(name string) string { return filepath.Join(dir, name) }
-	at := func(id string) []string { return []string{"--config", filepath.Join(n.Dir(id), provision.NodeFile)} }
+	n := long(t, Options{Patients: 9})
 	change := func(name string, by []string, args ...string) {
 		t.Helper()
-		must(t, append(append([]string{"roster", "propose", "--force", "--out", file(name)}, args...), at("op-1")...)...)
+		must(t, append(n.On("op-1", "roster", "propose", "--force", "--out", n.File(name)), args...)...)
 		for i, v := range by {
-			out := must(t, append([]string{"roster", "approve", file(name), "--yes"}, at(v)...)...)
+			out := must(t, n.On(v, "roster", "approve", n.File(name), "--yes")...)
 			if last := i == len(by)-1; last != strings.Contains(out, "on the ledger") {
 				t.Fatalf("approval %d of %d printed %s", i+1, len(by), out)
 			}
@@ -58,11 +49,11 @@ func TestAVerifierIsReplaced(t *testing.T) {
 	defer cancel()
 	started := n.Launch(ctx, "v5")
 	testkit.Eventually(t, "v5 waits", func() bool { return strings.Contains(n.Logs("v5"), "not enrolled yet, waiting") })
-	fails(t, cli.Refused, "2q > n+f", append([]string{"roster", "propose", "--add-verifier", v5.Proposal(), "--out", file("few.json")}, at("op-1")...)...)
+	fails(t, cli.Refused, "2q > n+f", n.On("op-1", "roster", "propose", "--add-verifier", v5.Proposal(), "--out", n.File("few.json"))...)
 	change("add.json", []string{"v1", "v2", "v3"}, "--add-verifier", v5.Proposal(), "--quorum", "4")
 	answered(t, n, 3) // four old ones are enough for a quorum of four
 	runs(t, "v5", started)
-	if out := must(t, append([]string{"ledger", "verify"}, at("op-1")...)...); !strings.Contains(out, "at least 4 of 5 verifiers") {
+	if out := must(t, n.On("op-1", "ledger", "verify")...); !strings.Contains(out, "at least 4 of 5 verifiers") {
 		t.Errorf("ledger verify printed %s", out)
 	}
 
@@ -73,26 +64,15 @@ func TestAVerifierIsReplaced(t *testing.T) {
 
 	// A process that knows cluster.yaml only finds its way; one that was away, too;
 	// the new verifier starts again from its own ledger.
-	n.Kill("gw-1")
-	n.Kill("v5")
-	n.Restart(t.Context(), "gw-1")
-	n.Restart(t.Context(), "v5")
-	if out := must(t, append([]string{"ledger", "verify"}, at("op-1")...)...); !strings.Contains(out, "OK") {
+	n.Kill("gw-1", "v5")
+	n.Run("gw-1")
+	n.Run("v5")
+	if out := must(t, n.On("op-1", "ledger", "verify")...); !strings.Contains(out, "OK") {
 		t.Errorf("ledger verify printed %s", out)
 	}
 	answered(t, n, 3)
 
-	next, err := pki.GenerateKey("verifier/v3")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := next.WriteFile(filepath.Join(n.Dir("v3"), "cosign-2.key")); err != nil {
-		t.Fatal(err)
-	}
-	edit(t, at("v3")[1], "  cosign_key_file: cosign.key", "  cosign_key_file: cosign.key\n  next_cosign_key_files: [cosign-2.key]")
-	n.Kill("v3")
-	n.Restart(t.Context(), "v3")
-	change("key.json", []string{"v2", "v4", "v5"}, "--cosign-key", "v3="+hex.EncodeToString(next.Public()))
+	change("key.json", []string{"v2", "v4", "v5"}, "--cosign-key", "v3="+nextCosignKey(t, n, "v3"))
 	answered(t, n, 3)
 	n.Kill("v2")
 	answered(t, n, 3) // v3 counts by its new key
@@ -101,21 +81,13 @@ func TestAVerifierIsReplaced(t *testing.T) {
 // TestAGatewayJoins lets a gateway in by a ROSTER and gives it a patient by a
 // POLICY; who is asked about her afterwards gets her heartbeats, too.
 func TestAGatewayJoins(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts ten nodes: make networks")
-	}
-	t.Parallel()
-	n := Start(t, Options{Patients: 6, Queriers: []string{"dr-a", "dr-b"}})
-	dir := t.TempDir()
-	file := func(name string) string { return filepath.Join(dir, name) }
-	with := func(args ...string) []string {
-		return append(args, "--config", filepath.Join(n.Dir("op-1"), provision.NodeFile))
-	}
+	n := long(t, Options{Patients: 6, Queriers: []string{"dr-a", "dr-b"}})
+	with := func(args ...string) []string { return n.On("op-1", args...) }
 	gw := n.AddGateway("gw-9", "p-0010")
 	started := n.Launch(t.Context(), "gw-9")
-	fails(t, cli.NotAuthorised, "not enrolled: gateway/gw-9", "status", "--config", filepath.Join(n.Dir("gw-9"), provision.NodeFile))
-	must(t, with("roster", "propose", "--add", gw.Proposal(), "--out", file("gw.json"))...)
-	must(t, with("roster", "approve", file("gw.json"), "--yes")...)
+	fails(t, cli.NotAuthorised, "not enrolled: gateway/gw-9", "status", "--config", n.Config("gw-9"))
+	must(t, with("roster", "propose", "--add", gw.Proposal(), "--out", n.File("gw.json"))...)
+	must(t, with("roster", "approve", n.File("gw.json"), "--yes")...)
 	testkit.Eventually(t, "gw-9 says what it lacks", func() bool { return strings.Contains(n.Logs("gw-9"), "patches[0].patient") }) // no POLICY gives it one
 	select {
 	case err := <-started:
@@ -129,21 +101,15 @@ func TestAGatewayJoins(t *testing.T) {
 	}
 	document := fmt.Sprintf("version: 1\ngateways:\n  - {id: gw-9, server: s2, patients: [p-0010]}\ncohorts:\n  - {id: larger, patients: [%s]}\npolicy:\n"+ // in one that was there she would be new
 		"  - {querier: dr-b, statistics: [mean], signals: [rr], cohorts: [larger], min_cohort: 3, purpose: clinical}\n", all)
-	testkit.Write(t, file("policy.yaml"), document)
+	testkit.Write(t, n.File("policy.yaml"), document)
 	key := filepath.Join(filepath.Dir(n.Dir("op-1")), provision.OfficerKey)
-	must(t, with("policy", "propose", "--document", file("policy.yaml"), "--out", file("policy.json"))...)
-	must(t, with("policy", "approve", file("policy.json"), "--key", key, "--officer", "dpo-1", "--yes")...)
+	must(t, with("policy", "propose", "--document", n.File("policy.yaml"), "--out", n.File("policy.json"))...)
+	must(t, with("policy", "approve", n.File("policy.json"), "--key", key, "--officer", "dpo-1", "--yes")...)
 	runs(t, "gw-9", started)
 
 	a, err := n.AskAs(t.Context(), "dr-b", n.Question(stat.Mean, stat.RR))
 	if err != nil {
 		t.Fatal(err)
 	}
-	want, err := stat.ComputeCohort(a.Ask.Question, n.Sums(a, "gw-1", "gw-2", "gw-3", "gw-9"), a.Query.Minimum)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := fmt.Sprintf("%+v", a.Result); got != fmt.Sprintf("%+v", want) || len(a.Query.AcceptedGateways()) != 4 {
-		t.Errorf("answer %s of %v, want %+v of four gateways", got, a.Query.AcceptedGateways(), want)
-	}
+	check(t, n, a, "gw-1", "gw-2", "gw-3", "gw-9")
 }

@@ -16,10 +16,7 @@ import (
 // TestTheSearchFindsALeak: every kind of slip of the pen, as slog would print
 // it, is found; a log that says only what it may is clean.
 func TestTheSearchFindsALeak(t *testing.T) {
-	h, err := newHeart(1, time.Unix(1_795_000_200, 0), 10*time.Minute)
-	if err != nil {
-		t.Fatal(err)
-	}
+	h := newHeart(t, 1, time.Unix(1_795_000_200, 0), 10*time.Minute)
 	key := []byte("0123456789abcdefghijklmnopqrstuv")
 	s := secrets{rows: map[[3]string]bool{}, numbers: map[string]string{"41230987": "a sum"}, texts: map[string]string{}}
 	s.addHeart(h)
@@ -68,22 +65,10 @@ func (l *listener) Errorf(format string, args ...any) {
 	l.heard = append(l.heard, fmt.Sprintf(format, args...))
 }
 
-// asleep is a network whose files are written and whose nodes never start.
-func asleep(t *testing.T) (*Net, *listener) {
-	t.Helper()
-	l := &listener{TB: t}
-	n := &Net{t: l, opt: Options{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 2}, dir: t.TempDir(), hearts: map[string]heart{},
-		joined: map[string][]string{}, members: map[string]*member{}, To: time.Unix(1_795_000_200, 0).UTC()}
-	n.From = n.To.Add(-history)
-	if err := n.provision(); err != nil {
-		t.Fatal(err)
-	}
-	return n, l
-}
-
 // TestLogsAreSearched for secrets of every node, whoever wrote them.
 func TestLogsAreSearched(t *testing.T) {
-	n, l := asleep(t)
+	l := &listener{TB: t}
+	n := write(l, Options{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 2}, time.Unix(1_795_000_200, 0).UTC()) // no node starts
 	n.searchLogs()
 	if len(l.heard) > 0 {
 		t.Errorf("quiet logs: %q", l.heard)

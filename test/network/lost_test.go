@@ -34,7 +34,7 @@ func TestNodesLostOnTheWay(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			if tt.cheat != nil {
-				again(t, n, tt.lost[0], tt.cheat)
+				n.Restart(tt.cheat, tt.lost[0])
 			}
 			reached, killed := make(chan struct{}), make(chan struct{})
 			go func() {
@@ -44,9 +44,7 @@ func TestNodesLostOnTheWay(t *testing.T) {
 				case <-t.Context().Done():
 					return
 				}
-				for _, id := range tt.lost {
-					n.Kill(id)
-				}
+				n.Kill(tt.lost...)
 			}()
 			q := n.ByName(stat.Variance, stat.RR)
 			handedIn := func() int { return strings.Count(n.Logs("gw-1"), "answer handed in") }
@@ -70,10 +68,7 @@ func TestNodesLostOnTheWay(t *testing.T) {
 				t.Fatalf("ask: %v", err)
 			}
 			check(t, n, a, everybody...)
-			for _, id := range tt.lost {
-				n.Reform(id)
-			}
-			restartAll(t, n, tt.lost)
+			n.Restart(nil, tt.lost...)
 		})
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/lab/cheat/double"
-	"statnet/roles/server"
 	"statnet/roles/verifier"
 	"statnet/stat"
 	"statnet/wire"
@@ -70,50 +69,35 @@ func TestEveryStepWithoutSomebody(t *testing.T) {
 
 func withoutSomebody(t *testing.T, first, end int) {
 	n := Start(t, Options{Timeout: 20 * time.Second})
-	everyone := map[string][]string{"verifiers": {"v1", "v2", "v3", "v4"}, "servers": {"s1", "s2", "s3"}, "gateways": {"gw-1", "gw-2", "gw-3"}}
-	kill := func(ids ...string) func() {
-		return func() {
-			for _, id := range ids {
-				n.Kill(id)
-			}
-		}
-	}
-	servers := func(d func(*server.Server), ids ...string) func() {
-		return func() {
-			for _, id := range ids {
-				again(t, n, id, d)
-			}
-		}
-	}
-	verifiers := func(d double.Verifier, ids ...string) func() {
-		return func() {
-			for _, id := range ids {
-				again(t, n, id, d)
-			}
-		}
-	}
+	verifiers, servers := []string{"v1", "v2", "v3", "v4"}, []string{"s1", "s2", "s3"}
 	keepsEnd := double.Verifier{Opened: func(v *verifier.Verifier) { v.Ledger = neverEnds{v.Ledger} }}
 	ask(t, n, n.ByName(stat.Mean, stat.RR)) // the doctor knows the ledger
 	for _, tt := range []struct {
-		name  string
-		nodes []string // that are replaced, and honest again afterwards
-		do    func()
-		want  cli.Code
-		words []string // of the error
+		name   string
+		nodes  []string // that are away, and honest again afterwards
+		double any      // in their place; nil: they are killed
+		want   cli.Code
+		words  []string // of the error
 	}{
-		{"Q1 one verifier killed", []string{"v1"}, kill("v1"), cli.OK, nil},
-		{"Q1 all verifiers killed", everyone["verifiers"], kill(everyone["verifiers"]...), cli.Unavailable, []string{"0 of 4 verifiers reachable"}},
-		{"Q2 two verifiers killed", []string{"v2", "v3"}, kill("v2", "v3"), cli.Unavailable, []string{"2 of 4 verifiers reachable, 3 must sign"}},
-		{"Q3 all servers killed", everyone["servers"], kill(everyone["servers"]...), cli.Unavailable, []string{"0 of 3 servers reachable, 2 must open"}},
-		{"Q3 coordinator killed", []string{"s1"}, kill("s1"), cli.Partial, nil},
-		{"Q4 one gateway killed", []string{"gw-1"}, kill("gw-1"), cli.Partial, nil},
-		{"Q4 all gateways killed", everyone["gateways"], kill(everyone["gateways"]...), cli.Unavailable, []string{"no gateway answered", "gw-1"}},
-		{"Q6 two verifiers approve no sum", []string{"v2", "v3"}, verifiers(saysNothing(), "v2", "v3"), cli.Unavailable, []string{"the query was not closed within"}},
-		{"Q7 two servers send no share", []string{"s2", "s3"}, servers(keepsShares, "s2", "s3"), cli.Unavailable, []string{"stopped during opening"}},
-		{"Q8 no verifier ends the question", everyone["verifiers"], verifiers(keepsEnd, everyone["verifiers"]...), cli.Unavailable, []string{"the query was not closed within"}},
+		{"Q1 one verifier killed", []string{"v1"}, nil, cli.OK, nil},
+		{"Q1 all verifiers killed", verifiers, nil, cli.Unavailable, []string{"0 of 4 verifiers reachable"}},
+		{"Q2 two verifiers killed", []string{"v2", "v3"}, nil, cli.Unavailable, []string{"2 of 4 verifiers reachable, 3 must sign"}},
+		{"Q3 all servers killed", servers, nil, cli.Unavailable, []string{"0 of 3 servers reachable, 2 must open"}},
+		{"Q3 coordinator killed", []string{"s1"}, nil, cli.Partial, nil},
+		{"Q4 one gateway killed", []string{"gw-1"}, nil, cli.Partial, nil},
+		{"Q4 all gateways killed", everybody, nil, cli.Unavailable, []string{"no gateway answered", "gw-1"}},
+		{"Q6 two verifiers approve no sum", []string{"v2", "v3"}, saysNothing(), cli.Unavailable, []string{"the query was not closed within"}},
+		{"Q7 two servers send no share", []string{"s2", "s3"}, keepsShares, cli.Unavailable, []string{"stopped during opening"}},
+		{"Q8 no verifier ends the question", verifiers, keepsEnd, cli.Unavailable, []string{"the query was not closed within"}},
 	}[first:end] {
 		t.Run(tt.name, func(t *testing.T) {
-			tt.do()
+			if tt.double == nil {
+				n.Kill(tt.nodes...)
+			} else {
+				for _, id := range tt.nodes { // one by one: the ledger goes on meanwhile
+					n.Restart(tt.double, id)
+				}
+			}
 			a, err := n.Ask(t.Context(), n.ByName(stat.Mean, stat.RR))
 			got := cli.CodeOf(err)
 			if err == nil && a.Partial() {
@@ -125,27 +109,8 @@ func withoutSomebody(t *testing.T, first, end int) {
 			case a == nil:
 				code(t, a, err, tt.want, tt.words...)
 			}
-			for _, id := range tt.nodes {
-				n.Kill(id)
-				n.Reform(id)
-			}
-			restartAll(t, n, tt.nodes)
+			n.Restart(nil, tt.nodes...)
 		})
 	}
 	ask(t, n, n.ByName(stat.Mean, stat.RR))
-}
-
-// restartAll starts nodes side by side: verifiers are ready only together.
-func restartAll(t *testing.T, n *Net, ids []string) {
-	t.Helper()
-	done := make(chan struct{})
-	for _, id := range ids {
-		go func() {
-			defer func() { done <- struct{}{} }()
-			n.Restart(t.Context(), id)
-		}()
-	}
-	for range ids {
-		<-done
-	}
 }

@@ -5,14 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
-	"slices"
 	"sync"
 	"time"
 
 	"statnet/config"
 	"statnet/internal/node"
 	"statnet/internal/provision"
+	"statnet/lab/cheat/double"
 	"statnet/roles/gateway"
 	"statnet/roles/server"
 	"statnet/roles/verifier"
@@ -22,7 +21,8 @@ import (
 // member is one node of the network, running or not.
 type member struct {
 	provision.Node
-	log *testkit.Log
+	log    *testkit.Log
+	double any // of its next life; see Options
 
 	mu      sync.Mutex
 	running *running // nil if it does not run; guarded by mu
@@ -36,16 +36,6 @@ type running struct {
 	node   *node.Node
 }
 
-// process is what every role gives: it runs, and releases its files.
-type process struct {
-	run    func(context.Context) error
-	closed []func() error // last first
-}
-
-func (m *member) absent(opt Options) bool {
-	return m.Role == config.RoleQuerier || m.Role == config.RoleOperator || slices.Contains(opt.Absent, m.ID)
-}
-
 // open reads a node's files as its command does.
 func (n *Net) open(ctx context.Context, m *member, patience time.Duration) (*node.Node, error) {
 	cfg, err := config.ReadNode(m.File)
@@ -56,11 +46,7 @@ func (n *Net) open(ctx context.Context, m *member, patience time.Duration) (*nod
 	if err != nil {
 		return nil, err
 	}
-	genesis, err := os.ReadFile(cfg.Genesis)
-	if err != nil {
-		return nil, err
-	}
-	return node.OpenEnrolled(ctx, cfg, cluster, genesis, m.log.Logger(), patience)
+	return node.OpenEnrolled(ctx, cfg, cluster, n.written.Genesis, m.log.Logger(), patience)
 }
 
 // start opens and runs a node and returns when it is ready.
@@ -70,12 +56,6 @@ func (n *Net) start(ctx context.Context, m *member) error {
 		return fmt.Errorf("open %s: %w", m.Path(), err)
 	}
 	ready := make(chan struct{})
-	var once sync.Once
-	p, err := n.build(m, opened, func() { once.Do(func() { close(ready) }) })
-	if err != nil {
-		return errors.Join(fmt.Errorf("open %s: %w", m.Path(), err), opened.Close())
-	}
-	p.closed = append([]func() error{opened.Close}, p.closed...)
 	life, cancel := context.WithCancel(context.Background())
 	r := &running{cancel: cancel, done: make(chan struct{}), node: opened}
 	m.mu.Lock()
@@ -83,10 +63,7 @@ func (n *Net) start(ctx context.Context, m *member) error {
 	m.mu.Unlock()
 	go func() {
 		defer close(r.done)
-		r.err = p.run(life)
-		for i := len(p.closed) - 1; i >= 0; i-- {
-			r.err = errors.Join(r.err, p.closed[i]())
-		}
+		r.err = errors.Join(m.run(life, opened, sync.OnceFunc(func() { close(ready) })), opened.Close())
 	}()
 	select {
 	case <-ready:
@@ -112,60 +89,55 @@ func (m *member) stop() error {
 	return r.err
 }
 
-// build makes the role of a node and lets its double in.
-func (n *Net) build(m *member, opened *node.Node, ready func()) (process, error) {
-	switch m.Role {
-	case config.RoleVerifier:
-		api, err := net.Listen("tcp", opened.Config.Listen)
-		if err != nil {
-			return process{}, err
-		}
-		raft, err := net.Listen("tcp", opened.Config.RaftListen)
-		if err != nil {
-			return process{}, errors.Join(err, api.Close())
-		}
-		cheat := n.opt.Verifier[m.ID]
-		v, err := verifier.Open(opened, api, raft, cheat.Options...)
-		if err != nil {
-			return process{}, err
-		}
-		v.Ready = ready
-		if cheat.Opened != nil {
-			cheat.Opened(v)
-		}
-		return process{run: v.Run}, nil
-	case config.RoleServer:
-		return n.buildServer(m, opened, ready)
-	case config.RoleGateway:
+// run opens the role of a node, lets its double in, and runs it. A double of another role panics.
+func (m *member) run(ctx context.Context, opened *node.Node, ready func()) error {
+	if m.Role == config.RoleGateway {
 		g, err := gateway.Open(opened)
 		if err != nil {
-			return process{}, err
+			return err
 		}
-		g.Ready = ready
-		if cheat := n.opt.Gateway[m.ID]; cheat != nil {
-			cheat(g)
+		if g.Ready = ready; m.double != nil {
+			m.double.(func(*gateway.Gateway))(g)
 		}
-		return process{run: g.Run, closed: []func() error{g.Close}}, nil
+		return errors.Join(g.Run(ctx), g.Close())
 	}
-	return process{}, fmt.Errorf("%s does not run", m.Path())
-}
-
-func (n *Net) buildServer(m *member, opened *node.Node, ready func()) (process, error) {
 	api, err := net.Listen("tcp", opened.Config.Listen)
 	if err != nil {
-		return process{}, err
+		return err
 	}
+	defer api.Close()
+	if m.Role == config.RoleServer {
+		return m.runServer(ctx, opened, api, ready)
+	}
+	raft, err := net.Listen("tcp", opened.Config.RaftListen)
+	if err != nil {
+		return err
+	}
+	var cheat double.Verifier
+	if m.double != nil {
+		cheat = m.double.(double.Verifier)
+	}
+	v, err := verifier.Open(opened, api, raft, cheat.Options...)
+	if err != nil {
+		return err
+	}
+	if v.Ready = ready; cheat.Opened != nil {
+		cheat.Opened(v)
+	}
+	return v.Run(ctx)
+}
+
+func (m *member) runServer(ctx context.Context, opened *node.Node, api net.Listener, ready func()) error {
 	vault, err := server.OpenVault(opened.Config.DataDir)
 	if err != nil {
-		return process{}, errors.Join(err, api.Close())
+		return err
 	}
 	s, err := server.Open(opened, vault, api)
 	if err != nil {
-		return process{}, errors.Join(err, vault.Close())
+		return errors.Join(err, vault.Close())
 	}
-	s.Ready = ready
-	if cheat := n.opt.Server[m.ID]; cheat != nil {
-		cheat(s)
+	if s.Ready = ready; m.double != nil {
+		m.double.(func(*server.Server))(s)
 	}
-	return process{run: s.Run, closed: []func() error{vault.Close, s.Close}}, nil
+	return errors.Join(s.Run(ctx), s.Close(), vault.Close())
 }

@@ -3,9 +3,8 @@ package network
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"os"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,18 +12,16 @@ import (
 	"testing"
 	"time"
 
+	"go.uber.org/goleak"
 	"golang.org/x/sync/errgroup"
 
 	"statnet/config"
 	"statnet/internal/node"
 	"statnet/internal/provision"
-	"statnet/lab/cheat/double"
-	"statnet/lab/fleet"
-	"statnet/roles/gateway"
 	"statnet/roles/querier"
-	"statnet/roles/server"
 	"statnet/stat"
 	"statnet/test/testkit"
+	"statnet/test/wardtest"
 )
 
 // Options describe a network. The zero value of each field is useful.
@@ -44,10 +41,9 @@ type Options struct {
 	// without.
 	Proofs provision.Proofs
 
-	// The doubles, by node id, are applied between Open and Run.
-	Gateway  map[string]func(*gateway.Gateway)
-	Server   map[string]func(*server.Server)
-	Verifier map[string]double.Verifier
+	// Doubles are by node id: a func(*gateway.Gateway), a func(*server.Server) or a double.Verifier,
+	// applied between Open and Run.
+	Doubles map[string]any
 	// Absent nodes are in the roster and never start.
 	Absent []string
 	// Early patients take their patches off five minutes before the others.
@@ -88,24 +84,15 @@ func Start(t testing.TB, opt Options) *Net {
 	opt.Patients = cmp.Or(opt.Patients, 2*opt.Gateways)
 	opt.Timeout = cmp.Or(opt.Timeout, 30*time.Second)
 	// The newest epochs are left out: a question may not ask about them yet.
-	end := time.Now().Add(-2 * epochSeconds * time.Second).Truncate(epochSeconds * time.Second).UTC()
-	n := &Net{t: t, opt: opt, dir: t.TempDir(), hearts: map[string]heart{}, joined: map[string][]string{}, members: map[string]*member{},
-		From: end.Add(-history + epochSeconds*time.Second), To: end}
+	n := write(t, opt, time.Now().Add(-2*epochSeconds*time.Second).Truncate(epochSeconds*time.Second).UTC())
 	t.Cleanup(n.end)
-	if err := n.provision(); err != nil {
-		t.Fatalf("network: %v", err)
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), n.startTimeout())
-	defer cancel()
-	var eg errgroup.Group
-	for _, m := range n.members {
-		if !m.absent(opt) {
-			eg.Go(func() error { return n.start(ctx, m) })
+	var present []string
+	for id, m := range n.members {
+		if m.Role != config.RoleQuerier && m.Role != config.RoleOperator && !slices.Contains(opt.Absent, id) {
+			present = append(present, id)
 		}
 	}
-	if err := eg.Wait(); err != nil {
-		t.Fatalf("network: %v", err)
-	}
+	n.Run(present...)
 	return n
 }
 
@@ -117,46 +104,43 @@ func (n *Net) startTimeout() time.Duration {
 	return startTimeout + time.Duration(n.opt.Patients)*(history/(epochSeconds*time.Second))*proofTime
 }
 
-// provision writes the files of all nodes.
-func (n *Net) provision() error {
-	a, err := fleet.FreeAddresses(n.opt.Servers, n.opt.Verifiers)
-	if err != nil {
-		return err
-	}
-	var failed error
-	w, err := provision.Write(filepath.Join(n.dir, "cluster"), provision.Spec{
-		Gateways: n.opt.Gateways, Servers: n.opt.Servers, Verifiers: n.opt.Verifiers, Patients: n.opt.Patients,
-		Addresses: a, Queriers: n.opt.Queriers, Policy: n.opt.Policy, LogLevel: "debug", Proofs: n.opt.Proofs,
+// write makes the files of all nodes, with heartbeats until end.
+func write(t testing.TB, opt Options, end time.Time) *Net {
+	t.Helper()
+	n := &Net{t: t, opt: opt, dir: t.TempDir(), hearts: map[string]heart{}, joined: map[string][]string{}, members: map[string]*member{},
+		From: end.Add(-history + epochSeconds*time.Second), To: end}
+	n.written = wardtest.Write(t, provision.Spec{
+		Gateways: opt.Gateways, Servers: opt.Servers, Verifiers: opt.Verifiers, Patients: opt.Patients,
+		Addresses: wardtest.Addresses(t, opt.Servers, opt.Verifiers), Queriers: opt.Queriers, Policy: opt.Policy, LogLevel: "debug", Proofs: opt.Proofs,
 		Sources: func(_ int, patient string) []config.Source {
-			file, err := n.heart(patient)
-			failed = errors.Join(failed, err)
-			return []config.Source{{Kind: config.SourceRR, File: file}}
+			return []config.Source{{Kind: config.SourceRR, File: n.heart(patient)}}
 		},
 	})
-	if err := errors.Join(err, failed); err != nil {
-		return err
+	n.Cluster = n.written.Cluster
+	for _, node := range n.written.Nodes {
+		n.members[node.ID] = &member{Node: node, log: &testkit.Log{}, double: opt.Doubles[node.ID]}
 	}
-	n.written, n.Cluster = w, w.Cluster
-	for _, node := range w.Nodes {
-		n.members[node.ID] = &member{Node: node, log: &testkit.Log{}}
-	}
-	return nil
+	return n
 }
 
 // heart writes a patient's list and returns its file.
-func (n *Net) heart(patient string) (string, error) {
+func (n *Net) heart(patient string) string {
 	worn := history
 	if slices.Contains(n.opt.Early, patient) {
 		worn -= epochSeconds * time.Second
 	}
-	h, err := newHeart(len(n.hearts)+1, n.To.Add(-history), worn)
-	if err != nil {
-		return "", err
-	}
-	n.hearts[patient] = h
-	file := filepath.Join(n.dir, fmt.Sprintf("list-%d.csv", len(n.hearts)))
-	return file, os.WriteFile(file, h.list, 0o600)
+	n.hearts[patient] = newHeart(n.t, len(n.hearts)+1, n.To.Add(-history), worn)
+	return testkit.Write(n.t, n.File(fmt.Sprintf("list-%d.csv", len(n.hearts))), n.hearts[patient].list)
 }
+
+// File is the path of a file of the test.
+func (n *Net) File(name string) string { return filepath.Join(n.dir, name) }
+
+// Config is a node's node.yaml.
+func (n *Net) Config(id string) string { return n.member(id).File }
+
+// On makes arguments those of a command that is typed on a node.
+func (n *Net) On(id string, args ...string) []string { return append(args, "--config", n.Config(id)) }
 
 // Question is a question about everybody over the whole window.
 func (n *Net) Question(s stat.Statistic, signal stat.Signal) querier.Ask {
@@ -207,55 +191,44 @@ func (n *Net) As(ctx context.Context, id string, do func(*querier.Querier) (*que
 	return do(q)
 }
 
-// Kill stops a node and waits until it has gone. Its address refuses
-// connections until Restart.
-func (n *Net) Kill(id string) {
+// Kill stops nodes and waits until they have gone. Their addresses refuse connections until Run.
+func (n *Net) Kill(ids ...string) {
 	n.t.Helper()
-	if err := n.member(id).stop(); err != nil {
-		n.t.Errorf("stop %s: %v", id, err)
+	var wg sync.WaitGroup
+	for _, id := range ids {
+		m := n.member(id)
+		wg.Go(func() {
+			if err := m.stop(); err != nil {
+				n.t.Errorf("%s ended with: %v", m.Path(), err)
+			}
+		})
 	}
+	wg.Wait()
 }
 
-// Restart starts a killed node from its files and returns when it is ready.
-// Its double, if any, is that of the options.
-func (n *Net) Restart(ctx context.Context, id string) {
+// Run starts nodes from their files, side by side, as verifiers are ready only together. It
+// returns when all are.
+func (n *Net) Run(ids ...string) {
 	n.t.Helper()
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
-	defer cancel()
-	if err := n.start(ctx, n.member(id)); err != nil {
-		n.t.Fatalf("restart: %v", err)
+	ctx := testkit.Within(n.t, n.startTimeout())
+	var eg errgroup.Group
+	for _, id := range ids {
+		m := n.member(id)
+		eg.Go(func() error { return n.start(ctx, m) })
+	}
+	if err := eg.Wait(); err != nil {
+		n.t.Fatalf("network: %v", err)
 	}
 }
 
-// Replace gives a node another double for its next life, by Restart.
-func Replace[D any](n *Net, id string, cheat D) {
-	switch d := any(cheat).(type) {
-	case func(*gateway.Gateway):
-		n.opt.Gateway = with(n.opt.Gateway, id, d)
-	case func(*server.Server):
-		n.opt.Server = with(n.opt.Server, id, d)
-	case double.Verifier:
-		n.opt.Verifier = with(n.opt.Verifier, id, d)
-	default:
-		n.t.Fatalf("%T is not a double", cheat)
+// Restart starts nodes again, killed or not, with a double as in Options; nil: they are honest.
+func (n *Net) Restart(double any, ids ...string) {
+	n.t.Helper()
+	n.Kill(ids...)
+	for _, id := range ids {
+		n.member(id).double = double
 	}
-}
-
-func with[D any](m map[string]D, id string, d D) map[string]D {
-	out := map[string]D{id: d}
-	for k, v := range m {
-		if k != id {
-			out[k] = v
-		}
-	}
-	return out
-}
-
-// Reform lets a node be honest when it is started again.
-func (n *Net) Reform(id string) {
-	delete(n.opt.Gateway, id)
-	delete(n.opt.Server, id)
-	delete(n.opt.Verifier, id)
+	n.Run(ids...)
 }
 
 // Logs is everything that a node has said so far, at debug level.
@@ -286,18 +259,8 @@ func (n *Net) member(id string) *member {
 
 // end stops everything, then reads every log for what must not be there.
 func (n *Net) end() {
-	var wg sync.WaitGroup
-	for _, m := range n.members {
-		wg.Go(func() {
-			if err := m.stop(); err != nil {
-				n.t.Errorf("%s ended with: %v", m.Path(), err)
-			}
-		})
-	}
-	wg.Wait()
-	if n.written != nil {
-		n.searchLogs()
-	}
+	n.Kill(slices.Collect(maps.Keys(n.members))...)
+	n.searchLogs()
 	if n.t.Failed() {
 		for id, m := range n.members {
 			n.t.Logf("last words of %s:\n%s", id, lastLines(m.log.String(), 25))
@@ -309,3 +272,6 @@ func lastLines(s string, count int) string {
 	lines := strings.Split(strings.TrimRight(s, "\n"), "\n")
 	return strings.Join(lines[max(0, len(lines)-count):], "\n")
 }
+
+// TestMain fails when a network left a goroutine behind.
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

@@ -11,7 +11,6 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/provision"
-	"statnet/lab/fleet"
 	"statnet/test/testkit"
 )
 
@@ -41,11 +40,7 @@ func (n *Net) AddGateway(id string, patients ...string) Newcomer {
 	n.t.Helper()
 	var patches strings.Builder
 	for i, p := range patients {
-		file, err := n.heart(p)
-		if err != nil {
-			n.t.Fatal(err)
-		}
-		fmt.Fprintf(&patches, "  - {id: patch-%d, patient: %s, source: {kind: rr, file: %q}}\n", i+1, p, file)
+		fmt.Fprintf(&patches, "  - {id: patch-%d, patient: %s, source: {kind: rr, file: %q}}\n", i+1, p, n.heart(p))
 	}
 	n.joined[id] = patients
 	c, file := n.add(id, config.RoleGateway)
@@ -56,11 +51,7 @@ func (n *Net) AddGateway(id string, patients ...string) Newcomer {
 // AddVerifier makes the files of another verifier, as AddGateway does.
 func (n *Net) AddVerifier(id string) Newcomer {
 	n.t.Helper()
-	a, err := fleet.FreeAddresses(0, 1)
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	c, _ := n.add(id, config.RoleVerifier, a.Verifiers[0], a.Raft[0])
+	c, _ := n.add(id, config.RoleVerifier, testkit.Address(n.t), testkit.Address(n.t))
 	return c
 }
 

@@ -15,11 +15,7 @@ import (
 // questions are asked: none is dropped, and nodes that connect later, because
 // they were restarted, are shown the new ones.
 func TestRenewalDropsNoQuestion(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts nine nodes: make networks")
-	}
-	t.Parallel()
-	n := Start(t, Options{Gateways: 1, Patients: 3})
+	n := long(t, Options{Gateways: 1, Patients: 3})
 	ids := []string{"v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1"}
 	dir := filepath.Join(filepath.Dir(n.Dir("gw-1")), "ca")
 	rounds := 0
@@ -65,10 +61,8 @@ func TestRenewalDropsNoQuestion(t *testing.T) {
 		t.Errorf("%d rounds of renewal during 2 questions, want more", rounds)
 	}
 	// All connections of a server are new ones now.
-	ctx := t.Context()
-	n.Kill("s2")
-	n.Restart(ctx, "s2")
-	if a, err := n.Ask(ctx, n.Question(stat.Mean, stat.RR)); err != nil || len(a.Query.AcceptedGateways()) == 0 {
+	n.Restart(nil, "s2")
+	if a, err := n.Ask(t.Context(), n.Question(stat.Mean, stat.RR)); err != nil || len(a.Query.AcceptedGateways()) == 0 {
 		t.Errorf("after a restart: %v", err)
 	}
 }

@@ -70,6 +70,26 @@ func code(t *testing.T, a *querier.Answer, err error, want cli.Code, words ...st
 	}
 }
 
+// heard wants a double to have tried something, and to have been told so, by its log.
+func heard(t *testing.T, n *Net, id string, words ...string) {
+	t.Helper()
+	for _, w := range words {
+		if !strings.Contains(n.Logs(id), w) {
+			t.Errorf("%s did not try, or hear, %q", id, w)
+		}
+	}
+}
+
+// long is Start, beside other tests, for one that a short run leaves out.
+func long(t *testing.T, opt Options) *Net {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("starts nine nodes or more: make networks")
+	}
+	t.Parallel()
+	return Start(t, opt)
+}
+
 var everybody = []string{"gw-1", "gw-2", "gw-3"}
 
 // TestHonestNetworkAnswers is the only network of a short run, which asks it one
@@ -142,11 +162,7 @@ func onePatient(t *testing.T, n *Net) {
 }
 
 func TestQuestionsBeyondThePolicyComputeNothing(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts ten nodes: make networks")
-	}
-	t.Parallel()
-	n := Start(t, Options{Queriers: []string{"dr-a", "dr-x"}, Policy: func(c *config.Cluster) []config.Rule {
+	n := long(t, Options{Queriers: []string{"dr-a", "dr-x"}, Policy: func(c *config.Cluster) []config.Rule {
 		return []config.Rule{{Querier: "dr-a", Statistics: []string{"mean"}, Signals: []string{"rr"},
 			Cohorts: []string{c.Cohorts[0].ID}, MinCohort: 3, Purpose: "clinical"}}
 	}})

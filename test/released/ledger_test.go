@@ -166,8 +166,7 @@ func verifierConfig(t *testing.T, dir string) chain.Config {
 	must(t, err)
 	cosign, err := pki.LoadKey(filepath.Join(data, "cosign.key"))
 	must(t, err)
-	listener, err := net.Listen("tcp", "127.0.0.1:0") // raft does not run
-	must(t, err)
+	listener := testkit.Listen(t) // raft does not run
 	return chain.Config{Dir: filepath.Join(data, "data"), ID: "v1", Genesis: testkit.Read(t, dir, "genesis.cbor"), Cluster: cluster,
 		RecordKey: key, CosignKey: cosign.(ed25519.PrivateKey), Listener: listener, Now: time.Now, Log: slog.New(slog.DiscardHandler),
 		Dial:  func(context.Context, string) (net.Conn, error) { return nil, errors.ErrUnsupported },

@@ -49,7 +49,7 @@ for node in verifier/v1 server/s1 gateway/gw-1 issuer/op-1; do
 	"$linux" "${node%/*}" --config "ward/${node#*/}/node.yaml" 2> "${node#*/}.log" &
 done
 
-step "Windows"
+step "wine, not Windows itself: with a random source of ours, and files deleted as on older Windows"
 export WINEPREFIX=$base/wine WINEDEBUG=-all WINEDLLOVERRIDES='mscoree,mshtml,winemenubuilder.exe=' # no Mono, no Gecko, no menus
 export LC_ALL=C.UTF-8 TMPDIR=$base
 unset DISPLAY WAYLAND_DISPLAY
