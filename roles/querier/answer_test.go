@@ -77,12 +77,9 @@ func TestAnswer(t *testing.T) {
 			if err != nil || len(receipt.Blobs) != tt.blobs {
 				t.Errorf("%d blobs in the receipt, want %d (%v)", len(receipt.Blobs), tt.blobs, err)
 			}
-			kept, err := q.Kept() // whoever had left reads the same with statnet report
-			if err != nil {
-				t.Fatal(err)
-			}
+			kept := theQuestion(t, q) // whoever had left reads the same with statnet report
 			q.Ledger = w.follower(t)
-			if later, err := q.Fetch(t.Context(), kept[0], tt.again); err != nil || !reflect.DeepEqual(later.Result, a.Result) {
+			if later, err := q.Fetch(t.Context(), kept, tt.again); err != nil || !reflect.DeepEqual(later.Result, a.Result) {
 				t.Errorf("read again: %+v, %v", later, err)
 			}
 		})

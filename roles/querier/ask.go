@@ -9,7 +9,9 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/internal/clock"
 	"statnet/internal/node"
+	"statnet/internal/quorum"
 	"statnet/stat"
 )
 
@@ -34,30 +36,27 @@ type registered struct {
 func (q *Querier) register(ctx context.Context, ask Ask) (*registered, error) {
 	r, err := q.submit(ctx, ask)
 	for again := range planAgain {
-		refusal, ok := node.Refusal(err)
+		refusal, ok := quorum.Refusal(err)
 		if !ok || refusal.Code != fsm.Stale && refusal.Code != fsm.WrongPhase {
 			break
 		}
 		q.Log.Debug("question was stale, planning again", "step", "Q1", "reason", refusal.Text)
-		select {
-		case <-time.After(time.Duration(again) * 200 * time.Millisecond):
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, time.Duration(again)*200*time.Millisecond) {
 			return nil, ctx.Err()
 		}
 		r, err = q.submit(ctx, ask)
 	}
-	if refusal, ok := node.Refusal(err); ok {
+	if refusal, ok := quorum.Refusal(err); ok {
 		return nil, q.refused("register the question", refusal)
 	}
 	if err != nil {
 		return nil, err
 	}
-	log := q.Log.With("query", short(r.id), "step", "Q1")
 	if err := q.cosigned(ctx, r); err != nil {
 		return nil, err
 	}
 	q.report(Progress{Stage: Registered, QueryID: r.id})
-	log.Debug("question registered")
+	q.Log.Debug("question registered", "query", short(r.id), "step", "Q1")
 	return r, nil
 }
 
@@ -99,7 +98,7 @@ func (q *Querier) submit(ctx context.Context, ask Ask) (*registered, error) {
 		return nil, q.unreachable(context.WithoutCancel(ctx), "register the question", err)
 	}
 	_, err = q.Verifiers.Submit(ctx, leaf)
-	if _, refusal := node.Refusal(err); err != nil && !refusal {
+	if _, refusal := quorum.Refusal(err); err != nil && !refusal {
 		return nil, q.unreachable(context.WithoutCancel(ctx), "register the question", err)
 	}
 	return r, err
@@ -114,7 +113,7 @@ func (q *Querier) coordinator(ctx context.Context, s stat.Statistic) (string, er
 		need, task = 1, "must pass the question on"
 	}
 	errs := node.Answering(ctx, len(q.Cluster.Servers), need, func(ctx context.Context, i int) error {
-		return q.Servers.Up(ctx, q.Cluster.Servers[i].ID)
+		return q.ServerUp(ctx, q.Cluster.Servers[i].ID)
 	})
 	var up, down []string
 	for i, s := range q.Cluster.Servers {
@@ -134,11 +133,7 @@ func (q *Querier) coordinator(ctx context.Context, s stat.Statistic) (string, er
 
 // cosigned waits until the question is below a co-signed checkpoint.
 func (q *Querier) cosigned(ctx context.Context, r *registered) error {
-	wait, cancel := context.WithTimeout(ctx, registerTimeout)
-	defer cancel()
-	err := q.Ledger.Until(wait, func(s *fsm.State) bool {
-		return s.Look(r.id) != nil
-	})
+	err := q.until(ctx, registerTimeout, func(s *fsm.State) bool { return s.Look(r.id) != nil })
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
@@ -149,10 +144,8 @@ func (q *Querier) cosigned(ctx context.Context, r *registered) error {
 // watch follows the query until it is closed, at most for limit, and tells of its
 // progress.
 func (q *Querier) watch(ctx context.Context, r *registered, limit time.Duration) error {
-	wait, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
 	var last Progress
-	err := q.Ledger.Until(wait, func(s *fsm.State) bool {
+	err := q.until(ctx, limit, func(s *fsm.State) bool {
 		query := s.Look(r.id)
 		if query == nil {
 			return false

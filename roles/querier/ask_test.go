@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"log/slog"
@@ -11,14 +12,17 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/provision"
 	"statnet/stat"
+	"statnet/test/fsmtest"
+	"statnet/test/wardtest"
+	"statnet/wire"
 )
 
 // comes is what each server does when it is asked whether it is there: it
 // answers after a while, or refuses the connection.
 type comes map[string]time.Duration
 
-func (c comes) Run(context.Context, string, []byte, []byte) error { return nil }
 func (c comes) Up(ctx context.Context, id string) error {
 	after, ok := c[id]
 	if !ok {
@@ -49,7 +53,7 @@ func TestCoordinatorHasTimeToAnswer(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				q := &Querier{Cluster: cluster, Servers: tt.servers, Log: slog.New(slog.DiscardHandler)}
+				q := &Querier{Cluster: cluster, ServerUp: tt.servers.Up, Log: slog.New(slog.DiscardHandler)}
 				got, err := q.coordinator(t.Context(), stat.Mean)
 				if err != nil {
 					got = err.Error()
@@ -59,5 +63,53 @@ func TestCoordinatorHasTimeToAnswer(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// TestProgressLine: nobody hears how many have answered before all are added up, and what
+// follows begins on a line of its own.
+func TestProgressLine(t *testing.T) {
+	l := fsmtest.New(t, fsmtest.Options{})
+	l.Keygen()
+	var b bytes.Buffer
+	show, end := progressLine(&b)
+	line := func(want string) {
+		t.Helper()
+		if got := b.String()[strings.LastIndex(b.String(), "\033[K")+3:]; got != want {
+			t.Errorf("the line is %q, want %q", got, want)
+		}
+	}
+	show(Progress{Stage: Registered})
+	id := l.Ask(l.QueryRecord())
+	show(progressOf(l.Query(id)))
+	line("registered → asked 3")
+	l.Must(l.Verifiers[0], l.TallyRecord(id, l.Gateways[:2]...))
+	show(progressOf(l.Query(id)))
+	line("registered → added up 2/3 → opening")
+	l.Finish(id)
+	show(progressOf(l.Query(id)))
+	line("registered → added up 2/3 → opening → co-signed\n")
+	end() // there is no line to leave any more
+	b.Reset()
+	show(Progress{Stage: Registered})
+	end()
+	if got, want := b.String(), "\r\033[Kregistered\n"; got != want {
+		t.Errorf("interrupted = %q, want %q", got, want)
+	}
+}
+
+// TestServersAreReached: over the network, and one that is down is an error.
+func TestServersAreReached(t *testing.T) {
+	w := wardtest.Small(t, provision.Spec{})
+	s1, asker := wardtest.Open(t, w.Written, "s1"), New(wardtest.Open(t, w.Written, "dr-a"), nil)
+	api := wire.NewServer(s1.Credentials, s1.Log, s1.Known)
+	api.RegisterStatus(func(context.Context) (wire.NodeStatus, error) { return wire.NodeStatus{Path: "server/s1"}, nil })
+	stop := wardtest.Serve(t, api, w.Server)
+	if err := asker.ServerUp(t.Context(), "s1"); err != nil {
+		t.Error(err)
+	}
+	stop()
+	if asker.ServerUp(t.Context(), "s1") == nil {
+		t.Error("a server that has stopped is up")
 	}
 }

@@ -23,24 +23,22 @@ import (
 	"statnet/test/wardtest"
 )
 
-// typed runs a command as it is typed, with the flags that all commands have.
-func typed(t *testing.T, cmd *cobra.Command, args ...string) (stdout string, err error) {
+// asJSON runs a command that succeeds, and reads what it prints for programs.
+func asJSON[T any](t *testing.T, cmd *cobra.Command, args ...string) (value T) {
 	t.Helper()
-	stdout, _, err = wardtest.Type(t.Context(), cmd, args...)
-	return stdout, err
+	out, _, err := wardtest.Type(t.Context(), cmd, append(args, "--output", "json")...)
+	if err := errors.Join(err, json.Unmarshal([]byte(out), &value)); err != nil {
+		t.Fatalf("%v: %v", args, err)
+	}
+	return value
 }
 
 // TestCommandsWithoutANetwork: what a plan or a list needs is on this machine.
 func TestCommandsWithoutANetwork(t *testing.T) {
 	w := wardtest.Write(t, provision.Spec{Gateways: 2, Patients: 5, Servers: 1, Verifiers: 1})
 	file := filepath.Join(w.Dir, "dr-a", "node.yaml")
-	plan := func(args ...string) (p Plan) {
-		t.Helper()
-		out, err := typed(t, Command(), append([]string{"--config", file, "--output", "json", "--dry-run", "--from", "2026-11-20T00:30:00Z", "--to", "2026-11-20T03:00:00Z"}, args...)...)
-		if err := errors.Join(err, json.Unmarshal([]byte(out), &p)); err != nil {
-			t.Fatalf("%v: %v", args, err)
-		}
-		return p
+	plan := func(args ...string) Plan {
+		return asJSON[Plan](t, Command(), append(args, "--config", file, "--dry-run", "--from", "2026-11-20T00:30:00Z", "--to", "2026-11-20T03:00:00Z")...)
 	}
 	p := plan("--stat", "variance")
 	if p.Questions != 1 || p.Patients != 5 || p.MinCohort != 3 || p.Cohort != provision.CohortAll || p.Purpose != "clinical" || p.Policy != "allowed" ||
@@ -53,18 +51,11 @@ func TestCommandsWithoutANetwork(t *testing.T) {
 	if p := plan("--stat", "mean", "--patient", "p-0004"); p.Patients != 1 || p.Cohort != "" || !slices.Equal(p.Gateways, []string{"gw-2"}) {
 		t.Errorf("plan of one patient = %+v", p)
 	}
-	if _, err := typed(t, Command(), "--config", filepath.Join(w.Dir, "s1", "node.yaml"), "--stat", "mean", "--window", "1h"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "role is server, must be querier") {
+	if _, _, err := wardtest.Type(t.Context(), Command(), "--config", filepath.Join(w.Dir, "s1", "node.yaml"), "--stat", "mean", "--window", "1h"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "role is server, must be querier") {
 		t.Errorf("a server asks: %v", err)
 	}
 
-	list := func() (asked []Asked) {
-		t.Helper()
-		out, err := typed(t, ReportCommand(), "--config", file, "--output", "json")
-		if err := errors.Join(err, json.Unmarshal([]byte(out), &asked)); err != nil {
-			t.Fatal(err)
-		}
-		return asked
-	}
+	list := func() []Asked { return asJSON[[]Asked](t, ReportCommand(), "--config", file) }
 	if asked := list(); asked == nil || len(asked) != 0 { // [], not null
 		t.Errorf("questions before the first one: %v", asked)
 	}
@@ -81,7 +72,7 @@ func TestCommandsWithoutANetwork(t *testing.T) {
 	if asked[0].State != "not read" { // the ledger may still get it
 		t.Errorf("state of a question that was asked now = %q", asked[0].State)
 	}
-	if table, err := typed(t, ReportCommand(), "--config", file); err != nil || !strings.Contains(table, hexOf(fresh)[:16]) || strings.Contains(table, hexOf(fresh)[:17]) {
+	if table, _, err := wardtest.Type(t.Context(), ReportCommand(), "--config", file); err != nil || !strings.Contains(table, hexOf(fresh)[:16]) || strings.Contains(table, hexOf(fresh)[:17]) {
 		t.Errorf("table = %s, %v", table, err)
 	}
 }
@@ -98,11 +89,7 @@ func TestListNamesWhom(t *testing.T) {
 // TestAnswerIsDelivered: an answer has cost budget, so it is printed whatever
 // becomes of its files; and where no answer is, nothing is printed or left.
 func TestAnswerIsDelivered(t *testing.T) {
-	complete := func(a *Answer) {
-		query := *a.Query
-		query.Outcome = record.OutcomeComplete
-		a.Query = &query
-	}
+	complete := func(a *Answer) { a.Query.Outcome = record.OutcomeComplete }
 	none := errors.New("no answer")
 	for _, tt := range []struct {
 		name     string
@@ -126,13 +113,8 @@ func TestAnswerIsDelivered(t *testing.T) {
 		{"no folder for the copy", delivery{copy: "absent/copy.json"}, nil, cli.Unexpected, "write a copy of the answer", "", true, nil, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			q, a := answered(t)
+			q, a := answeredTo(t, stat.Question{Statistic: stat.Mean, Signal: stat.RR})
 			q.Dir = "data"
-			question := stat.Question{Statistic: stat.Mean, Signal: stat.RR}
-			var err error
-			if a.Result, err = stat.ComputeCohort(question, sums(t, question), 3); err != nil {
-				t.Fatal(err)
-			}
 			a.Receipt = []byte("archive")
 			dir := t.TempDir()
 			for _, path := range []*string{&tt.d.receipt, &tt.d.copy} {
@@ -147,7 +129,7 @@ func TestAnswerIsDelivered(t *testing.T) {
 			cmd.SetContext(t.Context())
 			asked := false
 			setup := &nodeconfig.Setup{Node: &config.Node{File: "dr-a/node.yaml"}, Globals: cli.Globals{Output: cli.JSON}}
-			err = tt.d.deliver(cmd, q, setup, func(context.Context) (*Answer, error) {
+			err := tt.d.deliver(cmd, q, setup, func(context.Context) (*Answer, error) {
 				asked = true
 				q.report(Progress{Stage: Registered}) // shown on a terminal only
 				if tt.change != nil {

@@ -11,26 +11,15 @@ import (
 	"statnet/stat"
 )
 
-// patientColumns are what a terminal shows of each patient of a course.
-var patientColumns = []struct {
-	head string
-	cell func(c stat.PatientCourse, f CourseFinding, clock string) string
-}{
-	{"finding", func(_ stat.PatientCourse, f CourseFinding, _ string) string {
-		switch {
-		case f.Look:
-			return "look"
-		case f.Unjudged:
-			return "unclear"
-		}
-		return "none"
-	}},
-	{"/min", func(c stat.PatientCourse, _ CourseFinding, _ string) string { return rateText(c.HeartRate) }},
-	{"slowest", func(c stat.PatientCourse, _ CourseFinding, clock string) string { return extremeText(c.Slowest, clock) }},
-	{"fastest", func(c stat.PatientCourse, _ CourseFinding, clock string) string { return extremeText(c.Fastest, clock) }},
-	{"episodes", func(c stat.PatientCourse, _ CourseFinding, _ string) string { return strconv.Itoa(len(c.Episodes)) }},
-	{"pauses", func(_ stat.PatientCourse, f CourseFinding, _ string) string { return strconv.FormatUint(f.Pauses, 10) }},
-	{"recorded", func(c stat.PatientCourse, _ CourseFinding, _ string) string { return recordedText(c) }},
+// verdict is a finding in one word.
+func (f CourseFinding) verdict() string {
+	switch {
+	case f.Look:
+		return "look"
+	case f.Unjudged:
+		return "unclear"
+	}
+	return "none"
 }
 
 func recordedText(c stat.PatientCourse) string {
@@ -53,28 +42,24 @@ func extremeText(x *stat.Extreme, clock string) string {
 // patientTable has a line for each patient of a course, those of whom nothing is known at the end;
 // nil for other answers.
 func patientTable(o Output) [][]string {
-	all, window := coursesOf(o.Result), o.Window.To.Sub(o.Window.From)
+	all, window := coursesOf(o.Result), o.Window.length()
 	if all == nil {
 		return nil
 	}
-	head, clock := []string{"patient"}, "15:04"
+	clock := "15:04"
 	if window > 24*time.Hour { // a line has 80 columns
 		clock = "Mon"
 	}
-	for _, column := range patientColumns {
-		head = append(head, column.head)
-	}
-	out, missing := [][]string{head}, [][]string(nil)
+	out := [][]string{{"patient", "finding", "/min", "slowest", "fastest", "episodes", "pauses", "recorded"}}
+	var missing [][]string
 	for _, c := range all {
 		if absentee(c) {
 			missing = append(missing, []string{c.Patient, "nothing known, " + whyMissing(c)})
 			continue
 		}
-		row, f := []string{c.Patient}, FindingOf(c, window)
-		for _, column := range patientColumns {
-			row = append(row, column.cell(c, f, clock))
-		}
-		out = append(out, row)
+		f := FindingOf(c, window)
+		out = append(out, []string{c.Patient, f.verdict(), rateText(c.HeartRate), extremeText(c.Slowest, clock), extremeText(c.Fastest, clock),
+			strconv.Itoa(len(c.Episodes)), strconv.FormatUint(f.Pauses, 10), recordedText(c)})
 	}
 	return append(out, missing...)
 }
@@ -101,7 +86,7 @@ func courseLines(all []stat.PatientCourse) cli.Rows {
 
 // describeCourse adds to a page what it says of patients: a line of each, or figures of one.
 func describeCourse(r *page.Report, o Output) {
-	all, window := coursesOf(o.Result), o.Window.To.Sub(o.Window.From)
+	all, window := coursesOf(o.Result), o.Window.length()
 	if len(all) == 1 {
 		r.Figures, r.Table = courseFigures(all[0], window, share(o.Coverage)), page.Table{}
 	}

@@ -1,7 +1,6 @@
 package querier
 
 import (
-	"bytes"
 	"math"
 	"strings"
 	"testing"
@@ -42,29 +41,22 @@ func TestACourseHasItsNumbers(t *testing.T) {
 	q, a := fourPatients(t)
 	o := q.output(a)
 	o.Providers.Synthetic = 1
-	for name, format := range map[string]cli.Format{"course.txt": cli.Table, "course.csv": cli.CSV} {
-		var out bytes.Buffer
-		if err := cli.Print(&out, format, o, rows(o, format)); err != nil {
-			t.Fatal(err)
-		}
-		golden(t, name, out.Bytes())
-	}
-	text, err := q.document("x.json", "", o, a)
-	if err != nil || keep(t, "ward", text) != nil {
-		t.Fatal(err)
-	}
+	golden(t, "course.txt", printedAs(t, cli.Table, o))
+	golden(t, "course.csv", printedAs(t, cli.CSV, o))
+	text := document(t, q, "x.json", "", o, a)
+	keep(t, "ward", text)
 	for _, want := range []string{`"period": 300000`, `"data": "E 75 `, `"code": "unknown"`, `22 pauses`} {
-		if !strings.Contains(string(text), want) {
+		if !strings.Contains(text, want) {
 			t.Errorf("no %s in %s", want, text)
 		}
 	}
-	if n := strings.Count(string(text), `"resourceType": "Observation"`); n != 4 {
+	if n := strings.Count(text, `"resourceType": "Observation"`); n != 4 {
 		t.Errorf("%d observations, want one a patient", n)
 	}
-	page, err := q.document("x.html", "", o, a)
+	page := document(t, q, "x.html", "", o, a)
 	for _, want := range []string{"Look at the ECG of p-0002.", "22 pauses over 3 s, irregular rhythm", "nothing known, gw-3: no answer"} {
-		if err != nil || !strings.Contains(string(page), want) {
-			t.Errorf("no %q in the page, %v", want, err)
+		if !strings.Contains(page, want) {
+			t.Errorf("no %q in the page", want)
 		}
 	}
 }
@@ -82,9 +74,10 @@ func TestOnePatientHasHerHours(t *testing.T) {
 	if len(hours) != 2 || !hours[0].Known || hours[0].From.Unix() != a.Window.From || hours[1].to.Unix() != a.Window.To || hours[0].Irregular+hours[1].Irregular != 3 || math.Round(hours[0].Mean) != 100 {
 		t.Errorf("hours %+v", hours)
 	}
-	text, err := q.document("x.json", "12345", o, a)
-	if err != nil || !strings.Contains(string(text), "12345") || keep(t, "patient", text) != nil {
-		t.Errorf("%s, %v", text, err)
+	text := document(t, q, "x.json", "12345", o, a)
+	keep(t, "patient", text)
+	if !strings.Contains(text, "12345") {
+		t.Errorf("no subject in %s", text)
 	}
 	if p := q.page(o, a); len(p.Figures) != 6 || p.Profile == nil || len(p.Table.Rows) != 0 {
 		t.Errorf("page of one patient: %+v", p.Figures)

@@ -172,15 +172,12 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 		if err != nil || !reflect.DeepEqual(report.Courses, all) {
 			t.Errorf("the receipt shows %+v, %v", report, err)
 		}
-		kept, err := q.Kept()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if shown, err := q.Shown(kept[0]); err != nil || !reflect.DeepEqual(shown.Courses, all) {
+		kept := theQuestion(t, q)
+		if shown, err := q.Shown(kept); err != nil || !reflect.DeepEqual(shown.Courses, all) {
 			t.Errorf("kept for later: %+v, %v", shown.Courses, err)
 		}
 		q.Ledger = m.follower(t)
-		if later, err := q.Fetch(t.Context(), kept[0], Ask{}); err != nil || !reflect.DeepEqual(later.Result, a.Result) {
+		if later, err := q.Fetch(t.Context(), kept, Ask{}); err != nil || !reflect.DeepEqual(later.Result, a.Result) {
 			t.Errorf("read again: %+v, %v", later, err)
 		}
 	}

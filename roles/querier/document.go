@@ -53,7 +53,7 @@ func sheet(o Output, a *Answer) ([]byte, error) {
 		return written(append([][]string{lines.Head}, lines.Cells...))
 	}
 	rows := [][]string{{"name", "value", "unit", "remark"},
-		{"question", titleOf(a.Ask, a.Query.Record.Cohort, o.Window.To.Sub(o.Window.From))},
+		{"question", titleOf(a.Ask, a.Query.Record.Cohort, o.Window.length())},
 		{"from", o.Window.From.Local().Format("2006-01-02 15:04 MST")}, {"to", o.Window.To.Local().Format("2006-01-02 15:04 MST")}}
 	for _, f := range fieldsOf(o) {
 		remark := strings.TrimSpace(f.bound + " " + f.remark())

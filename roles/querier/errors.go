@@ -13,6 +13,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/internal/node"
+	"statnet/internal/quorum"
 )
 
 // refused turns a refusal by the ledger's rules into exit code 4 or 6.
@@ -33,7 +34,7 @@ func (q *Querier) refused(what string, err error) error {
 
 // refusalOf is a refusal with its rule, which one that came over the wire has in its text.
 func refusalOf(err error) (*fsm.Refusal, bool) {
-	r, ok := node.Refusal(err)
+	r, ok := quorum.Refusal(err)
 	if ok && r.Code == fsm.PolicyRule && r.Rule == "" {
 		if rule, text, found := strings.Cut(reason(r), ": "); found {
 			return &fsm.Refusal{Code: r.Code, Rule: rule, Text: text}, true
@@ -158,7 +159,7 @@ func (q *Querier) notOpened(ctx context.Context, query *fsm.Query) error {
 	if replies == nil && query.Outcome != record.OutcomeNoAnswers {
 		excluded = nil // nobody could say who answered
 	}
-	switch o := query.Outcome; o {
+	switch query.Outcome {
 	case record.OutcomeCohortTooSmall:
 		next = "ask about more patients"
 		cause = fmt.Sprintf("only %d patients accepted, policy requires %d; nothing was opened", query.Participants(), query.Minimum)
@@ -166,15 +167,13 @@ func (q *Querier) notOpened(ctx context.Context, query *fsm.Query) error {
 			next = "ask again in some minutes, if gateways have only started; or ask about more patients"
 		}
 	case record.OutcomeTooClose:
-		var earlier *fsm.Query
-		q.Ledger.View(func(s *fsm.State) { earlier, _ = s.Query(query.Near) })
 		cause, next = "beside what was told before, the answer would give a few patients away; nothing was opened", "ask about another time"
-		if earlier != nil {
-			return &tooNear{query.ID, q.tooClose(ctx, query, earlier)}
+		if earlier := q.query(query.Near); earlier != nil {
+			return &askAgain{after: query.ID, error: q.tooClose(ctx, query, earlier)}
 		}
 	case record.OutcomeCellTooSmall:
-		return &fewInCells{tooFewIn(query), &cli.Error{Code: codeOf(query.Outcome), What: fmt.Sprintf("query %s: %s", short(query.ID), query.Outcome),
-			Cause: "hours of the profile are about too few patients; nothing was opened", Next: "the same question again: it leaves them out", Err: &Plain{Text: ended(query), error: errNotOpened}}}
+		cause, next = "hours of the profile are about too few patients; nothing was opened", "the same question again: it leaves them out"
+		excluded = nil // they are not the cause
 	case record.OutcomeNoVerdicts:
 		cause = fmt.Sprintf("fewer than %d of %d verifiers gave a verdict", q.Cluster.Q(), q.Cluster.N())
 	case record.OutcomeNoAnswers:
@@ -191,14 +190,17 @@ func (q *Querier) notOpened(ctx context.Context, query *fsm.Query) error {
 		cause, next = "the verifiers changed while it was open; nothing was opened", "ask again"
 		excluded = nil // nobody is to blame
 	default:
-		cause = o.String()
+		cause = query.Outcome.String()
 	}
 	for _, e := range excluded {
 		cause += fmt.Sprintf("; %s: %s", trimRole(e.Path), e.Code)
 	}
 	err = &cli.Error{Code: codeOf(query.Outcome), What: fmt.Sprintf("query %s: %s", short(query.ID), query.Outcome), Cause: cause, Next: next, Err: &Plain{Text: ended(query), error: beneath}}
-	if query.Outcome == record.OutcomeTooClose {
-		return &tooNear{query.ID, err}
+	switch query.Outcome {
+	case record.OutcomeTooClose:
+		return &askAgain{after: query.ID, error: err}
+	case record.OutcomeCellTooSmall:
+		return &askAgain{closed: tooFewIn(query), error: err}
 	}
 	return err
 }
@@ -224,13 +226,14 @@ func askedBefore(query *fsm.Query) error {
 		Cause: fmt.Sprintf("it ended as %s; nothing was opened", query.Outcome), Next: "ask again", Err: &Plain{Text: "This was " + before, error: errNotOpened}}
 }
 
-// fewInCells is the error of a profile with cells that are about too few patients.
-type fewInCells struct {
-	cells uint32
+// askAgain is the error of a question that may come again with less in it.
+type askAgain struct {
+	after  record.Hash // its answer would have given somebody away, as some gateways were silent: without these
+	closed uint32      // cells of a profile are about too few patients, as only their gateways knew: without those
 	error
 }
 
-func (f *fewInCells) Unwrap() error { return f.error }
+func (a *askAgain) Unwrap() error { return a.error }
 
 func hadNoData(e record.Excluded) bool {
 	return e.Code == record.ExcludedDeclined+record.Code(record.DeclinedNoData)

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"os"
-	"path/filepath"
 	"time"
 
 	"statnet/chain/bundle"
@@ -37,16 +36,15 @@ func (q *Querier) old(rec *record.Query) bool { return q.Now().Sub(askedAt(rec))
 
 // notFetched says how to try again, or what is left when it is too late for that.
 func (q *Querier) notFetched(what string, query *fsm.Query, err error) error {
-	if !q.old(query.Record) {
-		return unavailable(what, err, reportCommand(query.ID))
+	next := reportCommand(query.ID)
+	if q.old(query.Record) {
+		err = fmt.Errorf("%w; verifiers delete this after 90 days, or as their keep_blobs says, and the question is of %s",
+			err, askedAt(query.Record).Format(time.DateOnly))
+		if _, missing := os.Stat(q.ReceiptOf(query.ID)); missing == nil {
+			next = "the answer as it was read then: tar -xOf " + q.ReceiptOf(query.ID) + " result.json"
+		}
 	}
-	err = fmt.Errorf("%w; verifiers delete this after 90 days, or as their keep_blobs says, and the question is of %s",
-		err, askedAt(query.Record).Format(time.DateOnly))
-	receipt := filepath.Join(q.dir(query.ID), receiptName)
-	if _, missing := os.Stat(receipt); missing == nil {
-		return unavailable(what, err, "the answer as it was read then: tar -xOf "+receipt+" result.json")
-	}
-	return unavailable(what, err, reportCommand(query.ID))
+	return unavailable(what, err, next)
 }
 
 // The ledger names a list of who answered a question and who did not, by its digest, and

@@ -1,10 +1,7 @@
 package querier
 
 import (
-	"context"
 	"errors"
-	"log/slog"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,23 +9,10 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/test/testkit"
 )
 
-// holds is a set of verifiers that gives blobs from its n-th call on.
-type holds struct {
-	Verifiers // nothing else is asked
-	from      int
-	calls     int
-}
-
 var errBusy = errors.New("no verifier has it")
-
-func (h *holds) GetBlob(context.Context, []byte, int64) ([]byte, error) {
-	if h.calls++; h.calls < h.from {
-		return nil, errBusy
-	}
-	return []byte("share"), nil
-}
 
 // TestPaidAnswerIsFetchedAgain: one failure does not lose an answer; after a
 // minute its asker is told how to get it later.
@@ -49,7 +33,15 @@ func TestPaidAnswerIsFetchedAgain(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				q := &Querier{Dir: t.TempDir(), Verifiers: &holds{from: tt.from}, Now: time.Now, Log: slog.New(slog.DiscardHandler)}
+				w, q := newWard(t)
+				calls := 0
+				q.Now, w.Blobs[record.Hash{}] = time.Now, []byte("share")
+				w.Say = func(string) error {
+					if calls++; calls < tt.from {
+						return errBusy
+					}
+					return nil
+				}
 				query := &fsm.Query{ID: record.Hash{7}, Record: &record.Query{NotAfter: uint64(time.Now().Add(maxAhead - tt.old).UnixMilli())}}
 				if tt.read {
 					if err := q.keep(query.ID, receiptName, nil); err != nil {
@@ -61,15 +53,10 @@ func TestPaidAnswerIsFetchedAgain(t *testing.T) {
 				if took := time.Since(began); took < tt.took[0] || took > tt.took[1] {
 					t.Errorf("took %v, want %v", took, tt.took)
 				}
-				if err == nil {
-					if tt.want != "" || string(data) != "share" {
-						t.Errorf("fetched %q, want %q", data, tt.want)
-					}
-					return
-				}
-				var said strings.Builder
-				if got := cli.Report(&said, q.notFetched("fetch", query, err)); got != cli.Unavailable || tt.want == "" || !strings.Contains(said.String(), tt.want) {
-					t.Errorf("exit code %d, said %q; want 7 and %q", got, said.String(), tt.want)
+				if tt.want != "" && err != nil {
+					explained(t, q.notFetched("fetch", query, err), cli.Unavailable, tt.want)
+				} else if tt.want != "" || err != nil || string(data) != "share" {
+					t.Errorf("fetched %q, %v, want the share", data, err)
 				}
 			})
 		})
@@ -79,8 +66,7 @@ func TestPaidAnswerIsFetchedAgain(t *testing.T) {
 // TestFetchEndsWithItsContext: Ctrl-C does not wait for the next try.
 func TestFetchEndsWithItsContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-		defer cancel()
+		ctx := testkit.Within(t, 10*time.Second)
 		began := time.Now()
 		_, err := retry(ctx, time.Minute, func() (int, error) { return 0, errBusy })
 		if took := time.Since(began); !errors.Is(err, errBusy) || took != 10*time.Second {

@@ -2,6 +2,7 @@ package querier
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
@@ -156,7 +157,7 @@ func (q *Querier) fhir(o Output, a *Answer, called string) ([]byte, error) {
 	b := bundler{id: id, fhirBundle: fhirBundle{Type: "Bundle", Kind: "collection", Timestamp: time.Now().UTC().Truncate(time.Second)}}
 	report := resource{
 		Type: "DiagnosticReport", Identifier: []identifier{{"urn:statnet:query", o.QueryID}}, Status: "final",
-		Code: concept{Text: titleOf(a.Ask, a.Query.Record.Cohort, o.Window.To.Sub(o.Window.From))}, Effective: period{o.Window.From, o.Window.To},
+		Code: concept{Text: titleOf(a.Ask, a.Query.Record.Cohort, o.Window.length())}, Effective: period{o.Window.From, o.Window.To},
 		Issued: b.Timestamp, Conclusion: notADiagnosis,
 	}
 	if f := o.Finding; f != nil {
@@ -251,10 +252,7 @@ func (q *Querier) subject(a *Answer, o Output, called string) resource {
 	if len(a.Ask.Patients) == 1 {
 		return q.patient(a.Ask.Patients[0], called)
 	}
-	name := a.Query.Record.Cohort
-	if name == "" {
-		name = strings.Join(a.Ask.Patients, " ")
-	}
+	name := cmp.Or(a.Query.Record.Cohort, strings.Join(a.Ask.Patients, " "))
 	return resource{Type: "Group", Identifier: []identifier{{"urn:statnet:" + q.Cluster.Name + ":cohort", name}}, Kind: "person", Actual: true, Name: name, Quantity: o.Patients.Count}
 }
 

@@ -143,7 +143,7 @@ type lister struct {
 
 func (l *lister) add(label string, q stat.Quantity) {
 	f := field{label: label, name: l.nameOf(label), exact: q.Value, code: q.Unit}
-	part := recorded(l.Output) < l.Window.To.Sub(l.Window.From)
+	part := recorded(l.Output) < l.Window.length()
 	if dependsOnLength[label] || part && label != "analysable_seconds" && label != "rejected_share" {
 		f.over = l.over
 	}

@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"statnet/internal/chart"
 	"statnet/internal/page"
@@ -50,7 +51,7 @@ type rhythm struct {
 }
 
 func rhythmOf(o Output) rhythm {
-	r := rhythm{patients: o.Patients.Count, rejected: rejectedShare(o), recorded: recorded(o), window: o.Window.To.Sub(o.Window.From)}
+	r := rhythm{patients: o.Patients.Count, rejected: rejectedShare(o), recorded: recorded(o), window: o.Window.length()}
 	for _, f := range fieldsOf(o) {
 		x, _ := f.exact.Float()
 		switch {
@@ -86,7 +87,7 @@ func (r rhythm) finding() *page.Finding {
 		is   bool
 		text string
 	}{
-		{r.pauses > 0, fmt.Sprintf("%d %s over 3 s", r.pauses, plural(int(r.pauses), "pause"))},
+		{r.pauses > 0, Count(int(r.pauses), "pause") + " over 3 s"},
 		{r.rate > 0 && r.rate < slowBelow, fmt.Sprintf("slow heart rate, %.0f a minute", r.rate)},
 		{r.rate > fastAbove, fmt.Sprintf("fast heart rate, %.0f a minute", r.rate)},
 		{r.slow >= paceWorthSaying && r.rate >= slowBelow || r.fast >= paceWorthSaying && r.rate <= fastAbove, r.pace()},
@@ -199,10 +200,16 @@ func sentences(parts ...string) string {
 	var out []string
 	for _, p := range parts {
 		if p != "" {
-			out = append(out, strings.ToUpper(p[:1])+strings.TrimSuffix(p[1:], ".")+".")
+			out = append(out, Capital(strings.TrimSuffix(p, ".")+"."))
 		}
 	}
 	return strings.Join(out, " ")
+}
+
+// Capital begins a text with a capital letter. It may be a peer's: empty, or not ASCII.
+func Capital(text string) string {
+	_, n := utf8.DecodeRuneInString(text)
+	return strings.ToUpper(text[:n]) + text[n:]
 }
 
 // rejectedShare is the part of the beats that are in no interval; 0 if it is hidden.
@@ -213,7 +220,7 @@ func rejectedShare(o Output) float64 {
 
 // recorded is how long each patient was, on average; the whole window if it is hidden.
 func recorded(o Output) time.Duration {
-	window := o.Window.To.Sub(o.Window.From)
+	window := o.Window.length()
 	if o.Coverage.ObservedSeconds.Hidden() || o.Patients.Hidden() {
 		return window
 	}

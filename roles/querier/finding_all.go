@@ -51,7 +51,7 @@ func findingOfAll(all []stat.PatientCourse, window time.Duration) *page.Finding 
 // seen says in short what to look at.
 func (f CourseFinding) seen() (out []string) {
 	if f.Pauses > 0 {
-		out = append(out, fmt.Sprintf("%d %s over 3 s", f.Pauses, plural(int(f.Pauses), "pause")))
+		out = append(out, Count(int(f.Pauses), "pause")+" over 3 s")
 	}
 	for _, s := range []struct {
 		is   bool

@@ -86,13 +86,13 @@ func (q *Querier) load(id record.Hash) (Kept, error) {
 	if k.Record, ok = e.Payload.(*record.Query); !ok || e.QueryID() != id {
 		return k, fmt.Errorf("read the question %s: it is another record", path)
 	}
-	k.From, k.To = time.Unix(int64(k.Record.From), 0).UTC(), time.Unix(int64(k.Record.To), 0).UTC()
+	k.From, k.To = second(k.Record.From), second(k.Record.To)
 	var typed askedFor
 	text, err := os.ReadFile(filepath.Join(q.dir(id), askedName))
 	if err == nil && json.Unmarshal(text, &typed) == nil { // older questions have none
 		k.From, k.To, k.Patients, k.others, k.covered = typed.From, typed.To, typed.Patients, typed.Others, typed.covered
 	}
-	_, err = os.Stat(filepath.Join(q.dir(id), receiptName))
+	_, err = os.Stat(q.ReceiptOf(id))
 	k.Read = err == nil
 	_, err = os.Stat(filepath.Join(q.dir(id), weeklyName))
 	k.Weekly = err == nil
@@ -100,15 +100,15 @@ func (q *Querier) load(id record.Hash) (Kept, error) {
 }
 
 // ids lists the questions that have a directory, by id.
-func (q *Querier) ids() ([]string, error) {
+func (q *Querier) ids() ([]record.Hash, error) {
 	entries, err := os.ReadDir(filepath.Join(q.Dir, "queries"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("list the questions asked from here: %w", err)
 	}
-	var out []string
+	var out []record.Hash
 	for _, e := range entries {
-		if _, err := parseID(e.Name()); err == nil {
-			out = append(out, e.Name())
+		if id, err := parseID(e.Name()); err == nil {
+			out = append(out, id)
 		}
 	}
 	return out, nil
@@ -131,14 +131,13 @@ func (q *Querier) Kept() ([]Kept, error) {
 		return nil, err
 	}
 	var out []Kept
-	for _, name := range ids {
-		id, _ := parseID(name)
+	for _, id := range ids {
 		k, err := q.load(id)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // the process ended before it asked anybody
 		}
 		if err != nil {
-			q.Log.Warn("a question cannot be read", "query", name[:16], "err", err)
+			q.Log.Warn("a question cannot be read", "query", short(id), "err", err)
 			continue
 		}
 		out = append(out, k)
@@ -157,23 +156,16 @@ func (q *Querier) Find(prefix string) (Kept, error) {
 	if len(ids) == 0 {
 		return Kept{}, cli.Usagef("statnet query --help", "ID %s: no question was asked from %s, e.g. statnet query --stat mean --window 24h", prefix, q.Dir)
 	}
-	var found []string
-	for _, id := range ids {
-		if strings.HasPrefix(id, strings.ToLower(prefix)) {
-			found = append(found, id)
-		}
-	}
+	found := slices.DeleteFunc(slices.Clone(ids), func(id record.Hash) bool {
+		return !strings.HasPrefix(hex.EncodeToString(id[:]), strings.ToLower(prefix))
+	})
 	switch {
 	case prefix == "" || len(found) == 0:
-		return Kept{}, cli.Usagef(next, "ID %s: no question asked from here begins so, e.g. %s", prefix, ids[0][:16])
+		return Kept{}, cli.Usagef(next, "ID %s: no question asked from here begins so, e.g. %s", prefix, short(ids[0]))
 	case len(found) > 1:
-		return Kept{}, cli.Usagef(next, "ID %s: %d questions begin so, give more digits, e.g. %s", prefix, len(found), found[0][:16])
+		return Kept{}, cli.Usagef(next, "ID %s: %d questions begin so, give more digits, e.g. %s", prefix, len(found), short(found[0]))
 	}
-	id, err := parseID(found[0])
-	if err != nil {
-		return Kept{}, err
-	}
-	return q.load(id)
+	return q.load(found[0])
 }
 
 // dir is where one query's files are kept, mode 0700: its key reads its answer.

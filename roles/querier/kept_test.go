@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -12,6 +13,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/test/fsmtest"
 	"statnet/test/testkit"
 )
 
@@ -37,19 +39,12 @@ func TestKeep(t *testing.T) {
 	}
 }
 
-// signs is a signer whose signatures nobody checks here.
-type signs struct{}
-
-func (signs) Path() string                { return "querier/dr-a" }
-func (signs) Sign([]byte) ([]byte, error) { return make([]byte, 64), nil }
-func (signs) KeyID() (id [8]byte)         { return id }
-
 // keepOne keeps a question that was asked at a time.
 func keepOne(t *testing.T, q *Querier, asked time.Time) record.Hash {
 	t.Helper()
 	rec := &record.Query{Statistic: "mean", Params: []byte("v1 rr"), From: 300, To: 900, Cohort: "all", MinCohort: 1,
 		Purpose: "clinical", NotAfter: uint64(asked.Add(maxAhead).UnixMilli()), TimeoutMS: 60_000, Coordinator: "server/s1"}
-	leaf, err := record.Seal("ward/00", signs{}, rec)
+	leaf, err := record.Seal("ward/00", fsmtest.Signer("querier/dr-a"), rec)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,6 +100,16 @@ func TestFind(t *testing.T) {
 	}
 }
 
+// theQuestion is the one that was asked.
+func theQuestion(t *testing.T, q *Querier) Kept {
+	t.Helper()
+	kept, err := q.Kept()
+	if err != nil || len(kept) != 1 {
+		t.Fatalf("%d questions kept, %v; want one", len(kept), err)
+	}
+	return kept[0]
+}
+
 func hexOf(id record.Hash) string { return fmt.Sprintf("%x", id) }
 
 // TestKeptFilesAreChecked: a directory without a question was left before anybody
@@ -117,23 +122,16 @@ func TestKeptFilesAreChecked(t *testing.T) {
 	}
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
 	id := keepOne(t, q, now)
-	if err := os.Remove(filepath.Join(q.dir(id), askedName)); err != nil {
-		t.Fatal(err)
-	}
-	if err := q.keep(id, receiptName, nil); err != nil {
-		t.Fatal(err)
-	}
-	if err := q.keep(record.Hash{1}, keyName, nil); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Mkdir(filepath.Join(q.Dir, "queries", "0123"), 0o700); err != nil { // no id
+	if err := errors.Join(
+		os.Remove(filepath.Join(q.dir(id), askedName)),
+		q.keep(id, receiptName, nil),
+		q.keep(record.Hash{1}, keyName, nil),
+		q.keep(record.Hash{2}, questionName, testkit.Read(t, q.dir(id), questionName)),
+		os.Mkdir(filepath.Join(q.Dir, "queries", "0123"), 0o700), // no id
+	); err != nil {
 		t.Fatal(err)
 	}
 	testkit.Write(t, filepath.Join(q.Dir, "queries", "notes"), "")
-	leaf := testkit.Read(t, q.dir(id), questionName)
-	if err := q.keep(record.Hash{2}, questionName, leaf); err != nil {
-		t.Fatal(err)
-	}
 	if _, err := q.load(record.Hash{2}); err == nil || !strings.Contains(err.Error(), "it is another record") {
 		t.Errorf("another question's record = %v", err)
 	}
@@ -155,6 +153,36 @@ func TestNothingIsAskedThatCannotBeKept(t *testing.T) {
 		}
 		if _, err := q.Kept(); err == nil {
 			t.Error("a directory that cannot be read is listed")
+		}
+	})
+}
+
+// TestShown: what became of a question is kept with that question, also if the next one is
+// refused before it has an id.
+func TestShown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, q := newWard(t)
+		w.onAsked = tooFew(w)
+		if _, err := q.Answer(t.Context(), lastHour(q)); cli.CodeOf(err) != cli.Refused {
+			t.Fatal(err)
+		}
+		q.Ledger = w.follower(t)
+		crowd := lastHour(q)
+		crowd.MinCohort = 1000
+		if _, err := q.Answer(t.Context(), crowd); cli.CodeOf(err) != cli.Refused {
+			t.Fatal(err)
+		}
+		kept := theQuestion(t, q)
+		s, err := q.Shown(kept)
+		if err != nil || s.Page != nil || s.Why == nil || s.Why.What != "Too few patients are in the answer: 2, and it needs 3" {
+			t.Errorf("shown %+v, %v", s, err)
+		}
+		if got, want := s.To.Sub(s.From), crowd.To.Sub(crowd.From); got != want {
+			t.Errorf("about %v, want %v", got, want)
+		}
+		again, err := kept.Again(s.To.Sub(s.From), q.Now())
+		if err != nil || again.To.Sub(again.From) != crowd.To.Sub(crowd.From) || again.Question != crowd.Question {
+			t.Errorf("asked again as %+v, %v", again, err)
 		}
 	})
 }

@@ -46,7 +46,7 @@ func (q *Querier) instead(earlier *fsm.Query, away []string, e *cli.Error) error
 		ways = ", ask from " + onDay(second(earlier.Record.To)) + " on, or again when " + strings.Join(away, " and ") + " can answer"
 	}
 	plain := e.Cause[:strings.LastIndex(e.Cause, ";")]
-	e.Code, e.Next, e.Err = cli.Refused, typed+ways, &Plain{Text: strings.ToUpper(plain[:1]) + plain[1:], Next: clicked + ways, error: e.Err}
+	e.Code, e.Next, e.Err = cli.Refused, typed+ways, &Plain{Text: Capital(plain), Next: clicked + ways, error: e.Err}
 	return e
 }
 

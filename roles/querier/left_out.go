@@ -50,7 +50,7 @@ func (q *Querier) leftOut(rec *record.Query, a covered, proven bool) *LeftOut {
 	}
 	var earlier *fsm.Query
 	if id, err := parseID(a.Near); err == nil {
-		q.Ledger.View(func(s *fsm.State) { earlier, _ = s.Query(id) })
+		earlier = q.query(id)
 	}
 	who := map[record.Pseudonym]bool{}
 	hull := record.Span{From: rec.To, To: rec.From}
@@ -64,7 +64,7 @@ func (q *Querier) leftOut(rec *record.Query, a covered, proven bool) *LeftOut {
 	}
 	what := "hours that would be about a few patients" // of a profile
 	if len(who) > 0 {
-		what = fmt.Sprintf("%d %s", len(who), plural(len(who), "patient"))
+		what = Count(len(who), "patient")
 	}
 	if !hull.Empty() && hull != rec.Window() {
 		what += ", " + span(second(hull.From), second(hull.To))
@@ -114,8 +114,7 @@ func onDay(t time.Time) string { return t.Local().Format("Mon 2 Jan, 15:04") }
 // notAsked are the gateways of which the question leaves out everybody: those that were silent when
 // it came before, and those without whom an earlier answer was.
 func (q *Querier) notAsked(query *fsm.Query) (out []Excluded) {
-	var first *fsm.Query
-	q.Ledger.View(func(s *fsm.State) { first, _ = s.Query(query.Record.After) })
+	first := q.query(query.Record.After)
 	for _, path := range query.LeftOut() {
 		reason := "left_out"
 		if first != nil && slices.Contains(first.Asked, path) {
@@ -136,9 +135,7 @@ func (q *Querier) near(ctx context.Context, refusal string) (earlier *fsm.Query)
 	if !named {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, nearTimeout)
-	defer cancel()
-	err := q.Ledger.Until(ctx, func(s *fsm.State) bool {
+	err := q.until(ctx, nearTimeout, func(s *fsm.State) bool {
 		for _, told := range s.Told(0) {
 			if short(told.ID) == id {
 				earlier, _ = s.Query(told.ID)

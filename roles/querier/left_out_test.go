@@ -1,7 +1,6 @@
 package querier
 
 import (
-	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -11,16 +10,14 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/test/fsmtest"
 )
 
 // answeredBefore has an earlier answer of dr-a's on the ledger, about the hour up to 11:10.
 func answeredBefore(t *testing.T) (*ward, *Querier, record.Hash) {
 	t.Helper()
 	w, q := newWard(t)
-	first := w.l.Ask(w.l.QueryRecord())
-	list := w.l.Tally(first, honest(w.l, first, w.l.Gateways...), record.Hash{1}, record.Hash{2})
-	w.Blobs[sha256.Sum256(list)] = list
-	w.l.End(first)
+	first := w.complete()
 	w.l.Cut(2 * 3600_000)
 	w.followed(t, q)
 	return w, q, first
@@ -54,7 +51,7 @@ func TestWhatIsLeftOut(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			reader := *q
 			if tt.by != "" {
-				reader.Signer = signerAs{q.Signer, tt.by}
+				reader.Signer = fsmtest.Signer(tt.by)
 			}
 			rec.Without = tt.without
 			l := reader.leftOut(&rec, tt.covered, tt.proven)
@@ -73,14 +70,6 @@ func TestWhatIsLeftOut(t *testing.T) {
 		})
 	}
 }
-
-// signerAs has another path.
-type signerAs struct {
-	record.Signer
-	path string
-}
-
-func (s signerAs) Path() string { return s.path }
 
 // TestPreview: before anybody is asked a doctor reads what would be missing, and a refusal says
 // what she can do instead. Nothing is registered.
@@ -123,4 +112,7 @@ func TestTooFewOthers(t *testing.T) {
 	err := q.notPlanned(t.Context(), w.l.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Text: "refused by policy P3: all but 2 of these patients may be asked about by name: ask about those"})
 	explained(t, err, cli.Refused, "cause: P3: all but 2 of these")
 	onPage(t, err, "All but 2 of these patients may be asked about by name: ask about those")
+	err = q.notPlanned(t.Context(), w.l.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Text: "refused by policy P3: "})
+	explained(t, err, cli.Refused, "cause: P3") // by a verifier that gives no reason
+	onPage(t, q.notPlanned(t.Context(), w.l.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P3", Text: "über"}), "Über")
 }

@@ -69,23 +69,20 @@ func TestLeftQuestionIsFetched(t *testing.T) {
 		ctx, leave := context.WithCancel(t.Context())
 		w.onAsked = func(record.Hash) { leave() }
 		_, err := q.Answer(ctx, lastHour(q))
-		kept, list := q.Kept()
-		if list != nil || len(kept) != 1 {
-			t.Fatalf("kept %d questions, %v", len(kept), list)
-		}
-		id := hexOf(kept[0].ID)[:16]
+		kept := theQuestion(t, q)
+		id := hexOf(kept.ID)[:16]
 		explained(t, err, cli.Interrupted, "query "+id+" runs on", "next:  statnet report "+id+"\n")
-		if state := q.State(kept[0]); state != "not read" {
+		if state := q.State(kept); state != "not read" {
 			t.Errorf("state = %q, want not read", state)
 		}
-		tooFew(w)(kept[0].ID)
+		tooFew(w)(kept.ID)
 		q.Ledger = w.follower(t)
-		a, err := q.Fetch(t.Context(), kept[0], Ask{})
+		a, err := q.Fetch(t.Context(), kept, Ask{})
 		explained(t, err, cli.Refused, "only 2 patients accepted, policy requires 3")
 		if a != nil || len(w.taken) != 1 {
 			t.Errorf("answer %v, %d questions, want one question", a, len(w.taken))
 		}
-		if state, want := q.State(kept[0]), "no answer: "+record.OutcomeCohortTooSmall.String(); state != want {
+		if state, want := q.State(kept), "no answer: "+record.OutcomeCohortTooSmall.String(); state != want {
 			t.Errorf("state = %q, want %q", state, want)
 		}
 	})

@@ -30,13 +30,7 @@ func TestUnfinishedGateways(t *testing.T) {
 		l.SampleBy([]string{"gateway/gw-1"}, first+k)
 		l.Cut(152_000)
 	}
-	for _, leaf := range l.Leaves {
-		if e, err := record.Decode(leaf); err != nil {
-			t.Fatal(err)
-		} else if b, ok := e.Payload.(*record.Batch); ok {
-			w.Blobs[b.Body.List] = l.Index.List(b.Body.List)
-		}
-	}
+	w.holdBatches()
 	w.followed(t, q)
 	day := Window{To: int64(l.LastEpoch()) * record.WindowGrain}
 	day.From = day.To - 86400
@@ -73,12 +67,7 @@ func TestAnHourYetToCome(t *testing.T) {
 		rec.From = rec.To - 600
 		id := l.Ask(rec)
 		w.settle(id, declined(record.DeclinedNoData, l.Gateways...)(l, id))
-		for _, leaf := range l.Leaves {
-			if e, err := record.Decode(leaf); err == nil && e.Type == record.TypeBatch {
-				list := e.Payload.(*record.Batch).Body.List
-				w.Blobs[list] = l.Index.List(list)
-			}
-		}
+		w.holdBatches()
 		w.followed(t, q)
 		err := q.notOpened(t.Context(), l.Query(id))
 		if errors.Is(err, errNoData) != empty || !errors.Is(err, errNotOpened) || strings.Contains(fmt.Sprint(err), "catching up") == empty {

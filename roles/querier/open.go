@@ -45,9 +45,7 @@ func (a *Answer) Partial() bool {
 // shares, and decrypts; it is query step Q8. No number exists before every
 // check has passed.
 func (q *Querier) open(ctx context.Context, r *registered, clock *stopwatch) (*Answer, error) {
-	var closed *fsm.Query
-	q.Ledger.View(func(s *fsm.State) { closed, _ = s.Query(r.id) })
-	if closed != nil && !closed.Outcome.Opened() {
+	if closed := q.query(r.id); closed != nil && !closed.Outcome.Opened() {
 		return nil, q.notOpened(ctx, closed)
 	}
 	receipt, err := q.receipt(ctx, r.id)

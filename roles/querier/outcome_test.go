@@ -145,10 +145,7 @@ func TestListThatIsGone(t *testing.T) {
 // questions' lists say who has to come back.
 func TestTooCloseToAnEarlierQuestion(t *testing.T) {
 	w, q := newWard(t)
-	first := w.l.Ask(w.l.QueryRecord())
-	list := w.l.Tally(first, honest(w.l, first, w.l.Gateways...), record.Hash{1}, record.Hash{2})
-	w.Blobs[sha256.Sum256(list)] = list
-	w.l.End(first)
+	first := w.complete()
 	w.onAsked = func(id record.Hash) {
 		w.Change(func(l *fsmtest.Ledger) {
 			w.ends(id, record.OutcomeTooClose, first, l.RepliesOf(id, honest(l, id, "gateway/gw-1", "gateway/gw-3")))

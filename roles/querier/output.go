@@ -48,6 +48,8 @@ type OutputWindow struct {
 	} `json:"requested"`
 }
 
+func (w OutputWindow) length() time.Duration { return w.To.Sub(w.From) }
+
 // Providers says whose sums are in the answer.
 type Providers struct {
 	Asked    int        `json:"asked"` // gateways that hold patients of the cohort

@@ -21,7 +21,7 @@ import (
 )
 
 // golden compares with testdata/name.
-func golden(t *testing.T, name string, got []byte) {
+func golden[T string | []byte](t *testing.T, name string, got T) {
 	t.Helper()
 	testkit.Golden(t, filepath.Join("testdata", name), got)
 }
@@ -55,6 +55,38 @@ func answered(t *testing.T) (*Querier, *Answer) {
 		Timing: map[string]time.Duration{"register": 12 * time.Millisecond, "total": 1234 * time.Millisecond},
 	}
 	return q, a
+}
+
+// answeredTo is answered with the numbers of a question.
+func answeredTo(t *testing.T, question stat.Question) (*Querier, *Answer) {
+	t.Helper()
+	q, a := answered(t)
+	var err error
+	if a.Result, err = stat.ComputeCohort(question, sums(t, question), 3); err != nil {
+		t.Fatal(err)
+	}
+	a.Ask.Question = question
+	return q, a
+}
+
+// printedAs is an answer as the command prints it.
+func printedAs(t *testing.T, format cli.Format, o Output) string {
+	t.Helper()
+	var out strings.Builder
+	if err := cli.Print(&out, format, o, rows(o, format)); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}
+
+// document is an answer as --report writes it into a file, with --subject.
+func document(t *testing.T, q *Querier, file, subject string, o Output, a *Answer) string {
+	t.Helper()
+	data, err := q.document(file, subject, o, a)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
 }
 
 // sums are those of two gateways with two patients each, an hour at about 800 ms,
@@ -104,11 +136,7 @@ func TestOutput(t *testing.T) {
 		{Statistic: stat.Series, Signal: stat.RR},
 	} {
 		t.Run(string(question.Statistic), func(t *testing.T) {
-			q, a := answered(t)
-			var err error
-			if a.Result, err = stat.ComputeCohort(question, sums(t, question), 3); err != nil {
-				t.Fatal(err)
-			}
+			q, a := answeredTo(t, question)
 			if question.Statistic == stat.Series {
 				hours, err := stat.Hours(a.Window.From, a.Window.To)
 				if err != nil {
@@ -124,11 +152,7 @@ func TestOutput(t *testing.T) {
 				t.Fatal(err)
 			}
 			golden(t, string(question.Statistic)+".json", data)
-			var table bytes.Buffer
-			if err := cli.Print(&table, cli.Table, o, rows(o, cli.Table)); err != nil {
-				t.Fatal(err)
-			}
-			golden(t, string(question.Statistic)+".txt", table.Bytes())
+			golden(t, string(question.Statistic)+".txt", printedAs(t, cli.Table, o))
 			claims(t, data)
 		})
 	}
@@ -179,17 +203,14 @@ func TestProofsAreNamed(t *testing.T) {
 			t.Errorf("%s: %+v", tt.name, v)
 		}
 		o.Verification.Warnings = []string{"gw-1 left out"}
-		var table bytes.Buffer
-		if err := cli.Print(&table, cli.CSV, o, rows(o, cli.CSV)); err != nil {
-			t.Fatal(err)
-		}
+		table := printedAs(t, cli.CSV, o)
 		for _, text := range []string{tt.says, "none was left out", "warning,gw-1 left out\n"} {
-			if !strings.Contains(strings.ReplaceAll(table.String(), `"`, ""), text) {
-				t.Errorf("%s: %s\nwant %q in it", tt.name, &table, text)
+			if !strings.Contains(strings.ReplaceAll(table, `"`, ""), text) {
+				t.Errorf("%s: %s\nwant %q in it", tt.name, table, text)
 			}
 		}
-		if strings.Contains(table.String(), tt.saysNot) {
-			t.Errorf("%s: %s\nwant no %q in it", tt.name, &table, tt.saysNot)
+		if strings.Contains(table, tt.saysNot) {
+			t.Errorf("%s: %s\nwant no %q in it", tt.name, table, tt.saysNot)
 		}
 	}
 }

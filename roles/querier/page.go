@@ -28,10 +28,7 @@ func titleOf(ask Ask, cohort string, window time.Duration) string {
 	return title + ", " + length(window)
 }
 
-func length(window time.Duration) string {
-	n, unit := whole(window)
-	return fmt.Sprintf("%d %s", n, plural(n, unit))
-}
+func length(window time.Duration) string { return Count(whole(window)) }
 
 // whole is a length in hours, or in minutes where hours would be off by much.
 func whole(window time.Duration) (n int, unit string) {
@@ -46,6 +43,9 @@ func ShortLength(window time.Duration) string {
 	n, unit := whole(window)
 	return fmt.Sprintf("%d %s", n, map[string]string{"minute": "min", "hour": "h"}[unit])
 }
+
+// Count is a number of things: "1 pause", "2 pauses".
+func Count(n int, thing string) string { return fmt.Sprintf("%d %s", n, plural(n, thing)) }
 
 func plural(n int, word string) string {
 	if n == 1 {
@@ -76,7 +76,7 @@ func span(from, to time.Time) string {
 func (q *Querier) page(o Output, a *Answer) page.Report {
 	fields := fieldsOf(o)
 	r := page.Report{
-		Title: titleOf(a.Ask, a.Query.Record.Cohort, o.Window.To.Sub(o.Window.From)), Whom: whom(a.Ask, o, len(a.Query.Patients)),
+		Title: titleOf(a.Ask, a.Query.Record.Cohort, o.Window.length()), Whom: whom(a.Ask, o, len(a.Query.Patients)),
 		When: span(o.Window.From, o.Window.To), Badge: badge(o), Finding: (*page.Finding)(o.Finding), Warnings: missingFrom(o),
 		Profile: profileOf(hoursOf(o)), Table: tableOf(o, fields), Charts: chartsOf(o),
 		Origin: q.origin(o, a), Foot: "statnet, " + time.Now().Format("2 Jan 2006"),
@@ -143,20 +143,9 @@ var first = []string{"irregular_burden", "heart_rate", "pauses_over_3s", "sdnn",
 func figures(o Output, fields []field, p *page.Profile) (out []page.Figure) {
 	for _, label := range first {
 		for _, f := range fields {
-			text, unit := f.text()
-			if f.label != label || f.hour != nil || text == absent || len(out) == 5 {
-				continue
+			if figure := f.figure(); f.label == label && f.hour == nil && figure.Value != absent && len(out) < 5 {
+				out = append(out, figure)
 			}
-			figure := page.Figure{Name: f.name, Value: text, Unit: unit, Note: f.note}
-			if f.over != "" {
-				figure.Unit += ", " + f.over
-			}
-			if label == "irregular_burden" {
-				figure.Unit = "% of time"
-			}
-			x, _ := f.exact.Float()
-			figure.Look = x > 0 && (label == "irregular_burden" || label == "pauses_over_3s")
-			out = append(out, figure)
 		}
 	}
 	if p != nil {
@@ -173,8 +162,21 @@ func figures(o Output, fields []field, p *page.Profile) (out []page.Figure) {
 	return out
 }
 
+func (f field) figure() page.Figure {
+	out := page.Figure{Name: f.name, Note: f.note}
+	out.Value, out.Unit = f.text()
+	if f.label == "irregular_burden" {
+		out.Unit = "% of time"
+	} else if f.over != "" {
+		out.Unit += ", " + f.over
+	}
+	x, _ := f.exact.Float()
+	out.Look = x > 0 && (f.label == "irregular_burden" || f.label == "pauses_over_3s")
+	return out
+}
+
 func tableOf(o Output, fields []field) page.Table {
-	window, over := o.Window.To.Sub(o.Window.From), recorded(o)
+	window, over := o.Window.length(), recorded(o)
 	t := page.Table{Head: []string{patients(o.Patients), length(over)}}
 	if over < window {
 		t.Head[1] += " recorded"
@@ -219,7 +221,7 @@ func chartsOf(o Output) (out []template.HTML) {
 	var bins []chart.Bin
 	for _, s := range o.Sums {
 		for k, c := range s.Bins {
-			bins = append(bins, chart.Bin{From: float64(stat.BinEdge(k)), To: float64(stat.BinEdge(k + 1)), Count: float64(c.Count), Few: c.Below > 0})
+			bins = append(bins, chart.Bin{From: float64(stat.BinEdge(k)), To: float64(stat.BinEdge(k + 1)), Count: float64(c.Count)})
 		}
 	}
 	if bins != nil {
@@ -245,7 +247,7 @@ func (q *Querier) origin(o Output, a *Answer) []page.Line {
 	purpose := map[string]string{"clinical": "for treatment", "research": "for research"}[a.Query.Record.Purpose]
 	lines := []page.Line{{Name: "Asked", Text: fmt.Sprintf("by %s, %s", q.ID, purpose)}}
 	for _, l := range proofLines(o) {
-		lines = append(lines, page.Line{Name: strings.ToUpper(l[0][:1]) + l[0][1:], Text: l[1]})
+		lines = append(lines, page.Line{Name: Capital(l[0]), Text: l[1]})
 	}
 	lines = append(lines, page.Line{Name: "Question", Text: o.QueryID, Code: true})
 	if o.Verification.Receipt != "" {

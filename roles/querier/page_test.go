@@ -14,22 +14,10 @@ import (
 
 	"statnet/internal/cli"
 	"statnet/stat"
+	"statnet/test/testkit"
 )
 
 func init() { time.Local = time.UTC } // what people read is in their own time
-
-// summarised is an answer with every number.
-func summarised(t *testing.T, s stat.Statistic) (*Querier, *Answer) {
-	t.Helper()
-	q, a := answered(t)
-	question := stat.Question{Statistic: s, Signal: stat.RR}
-	var err error
-	if a.Result, err = stat.ComputeCohort(question, sums(t, question), 3); err != nil {
-		t.Fatal(err)
-	}
-	a.Ask.Question = question
-	return q, a
-}
 
 // TestPage: what a specialist reads, from nowhere else, and small enough to be mailed.
 func TestPage(t *testing.T) {
@@ -37,7 +25,7 @@ func TestPage(t *testing.T) {
 		stat.Summary:    {"Heart rhythm of ward-a, 1 hour", "4 of 6 patients", "2 of 3 gateways answered", "Gateway gw-3 is missing", "SDNN", "RR intervals", "within patients"},
 		stat.Arrhythmia: {"No slow, fast or irregular rhythm was found in 1 h.", "not a medical device"},
 	} {
-		q, a := summarised(t, statistic)
+		q, a := answeredTo(t, stat.Question{Statistic: statistic, Signal: stat.RR})
 		data, err := q.document("x.html", "", q.output(a), a)
 		if err != nil || len(data) > 300_000 {
 			t.Fatalf("%s: %d bytes, %v", statistic, len(data), err)
@@ -56,27 +44,19 @@ func TestPage(t *testing.T) {
 // TestNamesStayText in every kind of document.
 func TestNamesStayText(t *testing.T) {
 	for _, name := range []string{`<script>alert(1)</script>`, `"><img src=x onerror=y>`, `=1+1`, "@SUM(1)", "Müller & Söhne"} {
-		q, a := summarised(t, stat.Summary)
+		q, a := answeredTo(t, stat.Question{Statistic: stat.Summary, Signal: stat.RR})
 		a.Query.Record.Cohort = name
 		a.Ask.Patients = nil
-		for _, file := range documents {
-			data, err := q.document("x"+file, "", q.output(a), a)
-			if err != nil {
-				t.Fatal(err)
-			}
-			switch file {
-			case ".html":
-				if bytes.Contains(data, []byte("<script")) || bytes.Contains(data, []byte("<img")) {
-					t.Errorf("%s is markup in the page", name)
-				}
-			case ".json":
-				var b struct {
-					Entry []struct{ Resource struct{ Name string } }
-				}
-				if err := json.Unmarshal(data, &b); err != nil || b.Entry[0].Resource.Name != name {
-					t.Errorf("%s is %q in the bundle, %v", name, b.Entry[0].Resource.Name, err)
-				}
-			}
+		o := q.output(a)
+		if page := document(t, q, "x.html", "", o, a); strings.Contains(page, "<script") || strings.Contains(page, "<img") {
+			t.Errorf("%s is markup in the page", name)
+		}
+		document(t, q, "x.csv", "", o, a)
+		var b struct {
+			Entry []struct{ Resource struct{ Name string } }
+		}
+		if err := json.Unmarshal([]byte(document(t, q, "x.json", "", o, a)), &b); err != nil || b.Entry[0].Resource.Name != name {
+			t.Errorf("%s is %q in the bundle, %v", name, b.Entry[0].Resource.Name, err)
 		}
 	}
 	for cell, want := range map[string]string{"=1+1": "'=1+1", "@SUM(1)": "'@SUM(1)", "-0.5": "-0.5", "+x": "'+x", "": "", "a=b": "a=b"} {
@@ -88,7 +68,7 @@ func TestNamesStayText(t *testing.T) {
 
 // TestRefusedPage: after a failed check no digit can be taken for a result.
 func TestRefusedPage(t *testing.T) {
-	q, a := summarised(t, stat.Mean)
+	q, a := answeredTo(t, stat.Question{Statistic: stat.Mean, Signal: stat.RR})
 	cause := &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: share of server/s2 rejected (leaf 41236)", Cause: "proof does not verify", Next: "statnet status"}
 	data := string(q.failure("x.html", a.Ask, cause))
 	if !strings.Contains(data, "No result: a check failed") || !strings.Contains(data, "leaf 41236") {
@@ -112,13 +92,8 @@ func TestRefusedPage(t *testing.T) {
 
 // TestBundle has every number exactly, under one subject.
 func TestBundle(t *testing.T) {
-	q, a := summarised(t, stat.Summary)
+	q, a := answeredTo(t, stat.Question{Statistic: stat.Summary, Signal: stat.RR})
 	a.Ask.Patients = []string{"p-0001"}
-	o := q.output(a)
-	data, err := q.document("x.json", "", o, a)
-	if err != nil {
-		t.Fatal(err)
-	}
 	var b struct {
 		Entry []struct {
 			FullURL  string
@@ -131,7 +106,7 @@ func TestBundle(t *testing.T) {
 			}
 		}
 	}
-	if err := json.Unmarshal(data, &b); err != nil {
+	if err := json.Unmarshal([]byte(document(t, q, "x.json", "", q.output(a), a)), &b); err != nil {
 		t.Fatal(err)
 	}
 	urls := map[string]bool{}
@@ -186,33 +161,22 @@ func TestEveryStatisticHasItsNumbers(t *testing.T) {
 	}
 	for question, want := range questions {
 		t.Run(string(question.Statistic)+" of "+string(question.Signal), func(t *testing.T) {
-			q, a := answered(t)
-			var err error
-			if a.Result, err = stat.ComputeCohort(question, sums(t, question), 3); err != nil {
-				t.Fatal(err)
-			}
+			q, a := answeredTo(t, question)
 			at := time.Date(2026, 11, 18, 10, 0, 0, 0, time.UTC).Unix()
 			if err := a.Result.Date(at, at+3600, []uint64{4}, 3); err != nil {
 				t.Fatal(err)
 			}
 			o := q.output(a)
-			var lines bytes.Buffer
-			if err := cli.Print(&lines, cli.CSV, o, rows(o, cli.CSV)); err != nil {
-				t.Fatal(err)
-			}
-			sheet, err1 := q.document("x.csv", "", o, a)
-			bundle, err2 := q.document("x.json", "", o, a)
+			lines, sheet, bundle := printedAs(t, cli.CSV, o), document(t, q, "x.csv", "", o, a), document(t, q, "x.json", "", o, a)
+			keep(t, "ward", bundle)
 			a.Ask.Patients, o.Providers.Synthetic = []string{"p-0001"}, 1
-			single, err3 := q.document("x.json", "12345", o, a)
-			if err := errors.Join(err1, err2, err3, keep(t, "ward", bundle), keep(t, "patient", single)); err != nil {
-				t.Fatal(err)
-			}
-			for i, got := range []string{string(sheet), string(bundle), lines.String()} {
+			keep(t, "patient", document(t, q, "x.json", "12345", o, a))
+			for i, got := range []string{sheet, bundle, lines} {
 				if !strings.Contains(got, want[i]) {
 					t.Errorf("no %q in %s", want[i], got)
 				}
 			}
-			if empty := regexp.MustCompile(`"\w+": (\[\]|\{\}|""|null)`).FindString(string(bundle)); empty != "" {
+			if empty := regexp.MustCompile(`"\w+": (\[\]|\{\}|""|null)`).FindString(bundle); empty != "" {
 				t.Errorf("the bundle has %s", empty)
 			}
 		})
@@ -220,22 +184,15 @@ func TestEveryStatisticHasItsNumbers(t *testing.T) {
 }
 
 // keep writes a bundle to $BUNDLES, if that is set, for test/fhir.
-func keep(t *testing.T, name string, bundle []byte) error {
-	dir := os.Getenv("BUNDLES")
-	if dir == "" {
-		return nil
+func keep(t *testing.T, name, bundle string) {
+	if dir := os.Getenv("BUNDLES"); dir != "" {
+		testkit.Write(t, filepath.Join(dir, filepath.Base(t.Name())+" "+name+".json"), bundle)
 	}
-	return os.WriteFile(filepath.Join(dir, filepath.Base(t.Name())+" "+name+".json"), bundle, 0o600)
 }
 
 // TestHoursSayWhatTheyLeaveOut: cells of a profile know accepted beats only.
 func TestHoursSayWhatTheyLeaveOut(t *testing.T) {
-	q, a := answered(t)
-	question := stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: 1}
-	var err error
-	if a.Result, err = stat.ComputeCohort(question, sums(t, question), 3); err != nil {
-		t.Fatal(err)
-	}
+	q, a := answeredTo(t, stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: 1})
 	for rejected, want := range map[uint64]bool{48: false, 17600: true} {
 		a.Result.RejectedBeats.Count = rejected
 		last := lines(q.output(a))
@@ -247,7 +204,7 @@ func TestHoursSayWhatTheyLeaveOut(t *testing.T) {
 
 // TestSubject: the record files an answer under what it calls the patient.
 func TestSubject(t *testing.T) {
-	q, a := summarised(t, stat.Mean)
+	q, a := answeredTo(t, stat.Question{Statistic: stat.Mean, Signal: stat.RR})
 	if _, err := q.document("x.json", "12345", q.output(a), a); err == nil {
 		t.Error("a cohort is somebody's patient")
 	}

@@ -14,7 +14,6 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/crypto/he"
 	"statnet/internal/cli"
 	"statnet/stat"
 )
@@ -42,7 +41,7 @@ type Ask struct {
 	WithBlobs bool // keep what that needs in the receipt
 
 	closed uint32      // cells of a profile that were about too few patients
-	after  record.Hash // the question that this one repeats, see tooNear
+	after  record.Hash // the question that this one repeats, see askAgain
 	others []string    // patients whom she may name in another course only, see named
 }
 
@@ -150,23 +149,21 @@ func (q *Querier) draft(ask Ask, coordinator string) (*planned, error) {
 	if ask.Question, err = q.complete(rec, ask.Question, ask.closed); err != nil {
 		return nil, err
 	}
-	var allowed fsm.Plan
-	q.Ledger.View(func(s *fsm.State) { allowed, err = s.Allowed(q.Signer.Path(), rec) })
+	allowed, err := q.allows(rec)
 	if err != nil {
 		return nil, q.refused("plan the question", err)
 	}
 	return &planned{record: rec, ask: ask, window: window, plan: allowed}, nil
 }
 
-// dryPlan is a draft and the size of a ciphertext.
-func (q *Querier) dryPlan(ask Ask) (*planned, int, error) {
-	size, err := q.HE.Size(he.KindCiphertext, 0)
-	if err != nil {
-		return nil, 0, err
-	}
-	p, err := q.draft(ask, record.RoleServer+"/"+q.Cluster.Servers[0].ID)
-	return p, size, err
+// allows is what the policy in force says to a question.
+func (q *Querier) allows(rec *record.Query) (plan fsm.Plan, err error) {
+	q.Ledger.View(func(s *fsm.State) { plan, err = s.Allowed(q.Signer.Path(), rec) })
+	return plan, err
 }
+
+// anyServer stands for the coordinator in a draft that is not sent.
+func (q *Querier) anyServer() string { return record.RoleServer + "/" + q.Cluster.Servers[0].ID }
 
 // about fills in whom the question is about, and the purpose. Where the asker does
 // not say, the rule that allows the question does.
@@ -222,7 +219,11 @@ func (q *Querier) aboutCohort(rec *record.Query) error {
 		return cli.Usagef(q.allowed(), "--cohort: required, as the policy gives %s none for this question", q.ID)
 	}
 	if _, ok := q.Cluster.Cohort(rec.Cohort); !ok {
-		return wrong("%s: not in cluster.yaml, which has: %s", Part{"cohort", rec.Cohort}, strings.Join(cohortNames(q.Cluster), " "))
+		var all []string
+		for _, c := range q.Cluster.Cohorts {
+			all = append(all, c.ID)
+		}
+		return wrong("%s: not in cluster.yaml, which has: %s", Part{"cohort", rec.Cohort}, strings.Join(all, " "))
 	}
 	return nil
 }
@@ -278,12 +279,4 @@ func (q *Querier) enough(rec *record.Query, ask Ask) error {
 	}
 	return &cli.Error{Code: cli.Refused, What: fmt.Sprintf("--min-cohort %d: %s %d, e.g. --min-cohort %d", ask.MinCohort, whom, n, n),
 		Cause: "an answer from so few patients is what --min-cohort refuses; nothing was asked", Next: "ask about a larger cohort, or a smaller --min-cohort"}
-}
-
-func cohortNames(c *config.Cluster) []string {
-	var out []string
-	for _, h := range c.Cohorts {
-		out = append(out, h.ID)
-	}
-	return out
 }

@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -132,12 +133,7 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			ask := tt.ask
-			if ask.Question.Statistic == "" {
-				ask.Question.Statistic = stat.Mean
-			}
-			if ask.Question.Signal == "" {
-				ask.Question.Signal = stat.RR
-			}
+			ask.Question.Statistic, ask.Question.Signal = cmp.Or(ask.Question.Statistic, stat.Mean), cmp.Or(ask.Question.Signal, stat.RR)
 			if ask.From.IsZero() {
 				ask.From = time.Unix(at(-120), 0)
 			}

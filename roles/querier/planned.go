@@ -2,9 +2,7 @@ package querier
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"strings"
 
 	"statnet/chain/disclosure"
 	"statnet/chain/fsm"
@@ -48,13 +46,11 @@ func (q *Querier) notPlanned(ctx context.Context, rec *record.Query, err error) 
 		return q.refused(what, err)
 	}
 	if earlier := q.near(ctx, r.Text); earlier != nil {
-		var first *fsm.Query
-		q.Ledger.View(func(s *fsm.State) { first, _ = s.Query(rec.After) })
-		return q.mostTold(ctx, what, earlier, first)
+		return q.mostTold(ctx, what, earlier, q.query(rec.After))
 	}
 	if r.Rule == "P3" { // it says why too few patients are left, in plain words
 		return &cli.Error{Code: cli.Refused, What: what + ": refused by policy", Cause: reason(r), Next: q.allowed(),
-			Err: &Plain{Text: strings.ToUpper(r.Text[:1]) + r.Text[1:], error: err}}
+			Err: &Plain{Text: Capital(r.Text), error: err}}
 	}
 	return q.refused(what, err)
 }
@@ -75,7 +71,7 @@ func (q *Querier) Preview(ctx context.Context, ask Ask) (*LeftOut, error) {
 		q.Log.Debug("the ledger is not here yet", "err", err)
 		return nil, nil
 	}
-	p, err := q.draft(ask, record.RoleServer+"/"+q.Cluster.Servers[0].ID)
+	p, err := q.draft(ask, q.anyServer())
 	if err == nil {
 		err = q.leaveOut(ctx, p)
 	}
@@ -90,22 +86,4 @@ func (q *Querier) Preview(ctx context.Context, ask Ask) (*LeftOut, error) {
 		_ = q.Ledger.Until(ctx, func(s *fsm.State) bool { return s.Look(id) != nil }) // else the reason is told without it
 	}
 	return q.leftOut(p.record, p.covered, proven), nil
-}
-
-// tooNear is the error of a question whose answer would have given somebody away beside earlier
-// ones, as some gateways were silent. It may come again without these.
-type tooNear struct {
-	question record.Hash
-	error
-}
-
-func (t *tooNear) Unwrap() error { return t.error }
-
-// after is the question that an error says to repeat; the zero hash for none.
-func after(err error) record.Hash {
-	var t *tooNear
-	if errors.As(err, &t) {
-		return t.question
-	}
-	return record.Hash{}
 }

@@ -1,14 +1,16 @@
 package querier
 
 import (
+	"cmp"
 	"fmt"
 	"io"
-	"sort"
+	"slices"
 	"strings"
 	"time"
 
 	"statnet/chain/course"
 	"statnet/chain/record"
+	"statnet/crypto/he"
 	"statnet/internal/cli"
 	"statnet/stat"
 )
@@ -20,53 +22,47 @@ func rows(o Output, format cli.Format) cli.Rows {
 		return courseLines(all)
 	}
 	r := cli.Rows{Head: []string{"what", "value"}}
-	add := func(name, value string) { r.Add(name, value) }
-	add("question", fmt.Sprintf("%s of %s", o.Statistic, o.Signal))
+	r.Add("question", fmt.Sprintf("%s of %s", o.Statistic, o.Signal))
 	if f := o.Finding; f != nil {
-		add("finding", f.Title+" "+f.Text)
+		r.Add("finding", f.Title+" "+f.Text)
 	}
 	if format == cli.Table {
-		add("window", span(o.Window.From, o.Window.To))
-		r.Cells = append(r.Cells, patientTable(o)...)
-		for _, line := range lines(o) {
-			add(line[0], line[1])
-		}
+		r.Add("window", span(o.Window.From, o.Window.To))
+		r.Cells = slices.Concat(r.Cells, patientTable(o), lines(o))
 	} else {
-		exact(o, add)
+		exact(o, &r)
 	}
-	add("beats", o.Beats.String())
-	add("patients", o.Patients.String())
+	r.Add("beats", o.Beats.String())
+	r.Add("patients", o.Patients.String())
 	if format != cli.Table {
-		add("observed", fmt.Sprintf("%s of %d s", o.Coverage.ObservedSeconds, o.Coverage.ExpectedSeconds))
+		r.Add("observed", fmt.Sprintf("%s of %d s", o.Coverage.ObservedSeconds, o.Coverage.ExpectedSeconds))
 	}
-	add("rejected beats", o.Coverage.RejectedBeats.String())
-	add("providers", fmt.Sprintf("%d of %d", o.Providers.Included, o.Providers.Asked))
+	r.Add("rejected beats", o.Coverage.RejectedBeats.String())
+	r.Add("providers", fmt.Sprintf("%d of %d", o.Providers.Included, o.Providers.Asked))
 	for _, e := range o.Providers.Excluded {
-		add("  excluded", e.ID+": "+e.Reason)
+		r.Add("  excluded", e.ID+": "+e.Reason)
 	}
 	if n := o.Providers.Synthetic; n > 0 {
-		add("SYNTHETIC", fmt.Sprintf("%d of the patients have a made-up heart", n))
+		r.Add("SYNTHETIC", fmt.Sprintf("%d of the patients have a made-up heart", n))
 	}
 	if l := o.LeftOut; l != nil {
-		add("left out", l.Title()+" "+l.Text)
+		r.Add("left out", l.Title()+" "+l.Text)
 		if l.Open() != "" {
-			add("that answer", "statnet report "+l.Nearest[:16])
+			r.Add("that answer", "statnet report "+l.Nearest[:16])
 		}
 	}
 	for _, n := range o.Notes {
-		add("note", n)
+		r.Add("note", n)
 	}
 	v := o.Verification
-	add(v.Status, fmt.Sprintf("%d %s, %d of %d verifiers must agree (%s), ledger of %d records",
+	r.Add(v.Status, fmt.Sprintf("%d %s, %d of %d verifiers must agree (%s), ledger of %d records",
 		v.Answers, plural(v.Answers, "answer"), v.Quorum, v.Verifiers, v.FaultModel, v.Checkpoint.Size))
-	for _, line := range proofLines(o) {
-		add(line[0], line[1])
-	}
+	r.Cells = append(r.Cells, proofLines(o)...)
 	for _, w := range o.Verification.Warnings {
-		add("warning", w)
+		r.Add("warning", w)
 	}
-	add("query", o.QueryID)
-	add("time", fmt.Sprintf("%d ms", o.Timing["total"]))
+	r.Add("query", o.QueryID)
+	r.Add("time", fmt.Sprintf("%d ms", o.Timing["total"]))
 	if format == cli.Table {
 		r.Cells = wrapped(r.Cells)
 	}
@@ -74,8 +70,8 @@ func rows(o Output, format cli.Format) cli.Rows {
 }
 
 // exact lists the numbers of an answer with every digit that is known, by their labels.
-func exact(o Output, add func(name, value string)) {
-	add("window", o.Window.From.Format(time.RFC3339)+" to "+o.Window.To.Format(time.RFC3339))
+func exact(o Output, r *cli.Rows) {
+	r.Add("window", o.Window.From.Format(time.RFC3339)+" to "+o.Window.To.Format(time.RFC3339))
 	for _, f := range fieldsOf(o) {
 		name := f.label
 		if f.bin || f.hour != nil {
@@ -85,39 +81,39 @@ func exact(o Output, add func(name, value string)) {
 		if f.few > 0 {
 			value, _ = f.text()
 		}
-		add(name, strings.TrimSpace(f.bound+" "+value))
+		r.Add(name, strings.TrimSpace(f.bound+" "+value))
 	}
 	if m, ok := o.Value.Object.(stat.Members); ok {
 		for _, f := range m.Flags {
-			add(f.Rule, flagText(f))
+			r.Add(f.Rule, flagText(f))
 		}
 	}
 	if b := o.Resolved; b != nil {
-		add("read from", fmt.Sprintf("bin %s to %s %s of the histogram, %s wide", text(b.From), text(b.To), b.Unit, text(b.Width)))
+		r.Add("read from", fmt.Sprintf("bin %s to %s %s of the histogram, %s wide", text(b.From), text(b.To), b.Unit, text(b.Width)))
 	}
 }
 
 // proofLines says what proofs the answer rests on, and what they do not show.
-func proofLines(o Output) [][2]string {
+func proofLines(o Output) [][]string {
 	v := o.Verification
 	switch {
 	case v.Proofs == "none" && o.Statistic == stat.Course:
-		return [][2]string{{"not checked", "proofs: none. A gateway could lie about its own values, and nobody would see it"}}
+		return [][]string{{"not checked", "proofs: none. A gateway could lie about its own values, and nobody would see it"}}
 	case v.Proofs == "none":
-		return [][2]string{{"not checked", "proofs: none. A gateway could lie about its own values, a server could shift what it opens, and nobody would see it"}}
+		return [][]string{{"not checked", "proofs: none. A gateway could lie about its own values, a server could shift what it opens, and nobody would see it"}}
 	}
 	by := "by the verifiers"
 	if v.Reverified {
 		by = "by the verifiers and here"
 	}
-	out := [][2]string{{"proofs", "full: every epoch, answer, sub-key and share, checked " + by}}
+	out := [][]string{{"proofs", "full: every epoch, answer, sub-key and share, checked " + by}}
 	if o.Statistic == stat.Course {
 		out[0][1] = "full: every epoch, checked by the verifiers; all five minutes were compared with them here"
 	}
 	if v.Keys != "" {
-		out = append(out, [2]string{"PROOFS", v.Keys + ": whoever made them can forge every proof"})
+		out = append(out, []string{"PROOFS", v.Keys + ": whoever made them can forge every proof"})
 	}
-	return append(out, [2]string{"not proven", "that the beats come from a heart, and that none was left out"})
+	return append(out, []string{"not proven", "that the beats come from a heart, and that none was left out"})
 }
 
 func flagText(f stat.Flag) string {
@@ -173,13 +169,17 @@ type PartyLearns struct {
 
 // dryRun plans by the own copy of the roster and policy, without asking anyone.
 func dryRun(w io.Writer, q *Querier, ask Ask, format cli.Format) error {
-	p, size, err := q.dryPlan(ask)
+	size, err := q.HE.Size(he.KindCiphertext, 0)
+	if err != nil {
+		return err
+	}
+	p, err := q.draft(ask, q.anyServer())
 	if err != nil {
 		return err
 	}
 	out := Plan{
 		Schema: "statnet.plan.v1", Statistic: string(ask.Question.Statistic), Signal: string(ask.Question.Signal),
-		From: time.Unix(int64(p.record.From), 0).UTC(), To: time.Unix(int64(p.record.To), 0).UTC(), Questions: 1,
+		From: second(p.record.From), To: second(p.record.To), Questions: 1,
 		Policy: "allowed", Purpose: p.record.Purpose, Cohort: p.record.Cohort,
 		Patients: len(p.plan.Patients), MinCohort: p.plan.Minimum, Ciphertext: size,
 		Learns: []PartyLearns{
@@ -205,7 +205,7 @@ func dryRun(w io.Writer, q *Querier, ask Ask, format cli.Format) error {
 	for _, path := range p.plan.Asked {
 		out.Gateways = append(out.Gateways, trimRole(path))
 	}
-	sort.Strings(out.Gateways)
+	slices.Sort(out.Gateways)
 	return cli.Print(w, format, out, planRows(out))
 }
 
@@ -221,16 +221,12 @@ func (out *Plan) ofCourse(p *planned) {
 }
 
 func planRows(p Plan) cli.Rows {
-	whom := p.Cohort
-	if whom == "" {
-		whom = "named patients"
-	}
 	r := cli.Rows{Head: []string{"what", "value"}}
 	r.Add("question", p.Statistic+" of "+p.Signal)
 	r.Add("window", p.From.Format(time.RFC3339)+" to "+p.To.Format(time.RFC3339))
 	r.Add("questions", p.Questions)
 	r.Add("policy", fmt.Sprintf("%s, %s", p.Policy, p.Purpose))
-	r.Add("patients", fmt.Sprintf("%s, %d, at least %d must take part", whom, p.Patients, p.MinCohort))
+	r.Add("patients", fmt.Sprintf("%s, %d, at least %d must take part", cmp.Or(p.Cohort, "named patients"), p.Patients, p.MinCohort))
 	if len(p.Named) > 0 {
 		r.Add("about", strings.Join(p.Named, " "))
 	}

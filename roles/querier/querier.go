@@ -26,12 +26,6 @@ import (
 	"statnet/wire"
 )
 
-// Servers reaches the servers by id.
-type Servers interface {
-	// Up reports whether server id answers at all.
-	Up(ctx context.Context, id string) error
-}
-
 // Verifiers are all verifiers as one.
 type Verifiers interface {
 	Submit(ctx context.Context, leaf []byte) (uint64, error)
@@ -63,7 +57,7 @@ type Querier struct {
 	Signer    record.Signer
 	Ledger    *chain.Follower
 	Verifiers Verifiers
-	Servers   Servers
+	ServerUp  func(ctx context.Context, id string) error // whether a server answers at all
 	HE        *he.Context
 	Proofs    func(ctx context.Context, manifest record.Hash) (ProofKeys, error)
 	Now       func() time.Time
@@ -89,19 +83,12 @@ func Open(n *node.Node) (*Querier, error) {
 func New(n *node.Node, ledger *chain.Follower) *Querier {
 	q := &Querier{
 		ID: n.Config.ID, Dir: n.Config.DataDir, Cluster: n.Cluster, Origin: n.Origin, Policy: n.Policy,
-		Signer: n.Key, Ledger: ledger, Verifiers: n.Verifiers, Servers: servers{n}, HE: n.HE,
+		Signer: n.Key, Ledger: ledger, Verifiers: n.Verifiers, HE: n.HE,
 		Now: time.Now, Log: n.Log,
 	}
 	q.Proofs = func(ctx context.Context, manifest record.Hash) (ProofKeys, error) { return n.Proofs.Get(ctx, manifest) }
+	q.ServerUp = func(ctx context.Context, id string) error { _, err := n.Server(id).Status(ctx); return err }
 	return q
-}
-
-type servers struct{ n *node.Node }
-
-// Up implements Servers.
-func (s servers) Up(ctx context.Context, id string) error {
-	_, err := s.n.Server(id).Status(ctx)
-	return err
 }
 
 // contactTimeout is how long the ledger may take to show itself.
@@ -166,11 +153,22 @@ func (q *Querier) answer(ctx context.Context, ask Ask) (*Answer, error) {
 	return q.one(ctx, ask)
 }
 
+// until waits for the own copy of the ledger, at most for limit.
+func (q *Querier) until(ctx context.Context, limit time.Duration, holds func(*fsm.State) bool) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return q.Ledger.Until(ctx, holds)
+}
+
+// query is a question as the own copy of the ledger has it now; nil if it has none.
+func (q *Querier) query(id record.Hash) (query *fsm.Query) {
+	q.Ledger.View(func(s *fsm.State) { query, _ = s.Query(id) })
+	return query
+}
+
 // contact waits until the co-signed ledger is here, has a key and at least these rules.
 func (q *Querier) contact(ctx context.Context, rules uint64) error {
-	wait, cancel := context.WithTimeout(ctx, contactTimeout)
-	defer cancel()
-	err := q.Ledger.Until(wait, func(s *fsm.State) bool {
+	err := q.until(ctx, contactTimeout, func(s *fsm.State) bool {
 		_, ok := s.CurrentKey()
 		return ok && s.Rules() >= rules
 	})
@@ -180,20 +178,19 @@ func (q *Querier) contact(ctx context.Context, rules uint64) error {
 	return q.unreachable(ctx, "register", err)
 }
 
-// one asks one question about one window. A profile comes again without the cells that
-// turn out to be about too few patients: only their gateways know that before.
+// one asks one question about one window, and again if that can help.
 func (q *Querier) one(ctx context.Context, ask Ask) (*Answer, error) {
 	for {
 		a, err := q.once(ctx, ask)
-		if again := after(err); again != (record.Hash{}) && ask.after == (record.Hash{}) {
-			ask.after = again
-			continue
-		}
-		var few *fewInCells
-		if !errors.As(err, &few) || ask.closed|few.cells == ask.closed {
+		again, ok := errors.AsType[*askAgain](err)
+		switch {
+		case ok && again.after != (record.Hash{}) && ask.after == (record.Hash{}):
+			ask.after = again.after
+		case ok && again.closed&^ask.closed != 0:
+			ask.closed |= again.closed
+		default:
 			return a, err
 		}
-		ask.closed |= few.cells
 	}
 }
 

@@ -35,22 +35,21 @@ func tooFew(w *ward) func(record.Hash) {
 func TestQuestionIsAskedOnce(t *testing.T) {
 	stale := &fsm.Refusal{Code: fsm.Stale, Text: "a new key"}
 	for _, tt := range []struct {
-		name     string
-		change   func(*ward, *Ask)
-		first    string // server that answers
-		code     cli.Code
-		words    string // of the error
-		notAsked bool
+		name   string
+		change func(*ward, *Ask)
+		first  string // server that answers; none: nothing is asked
+		code   cli.Code
+		words  string // of the error
 	}{
-		{"the first server coordinates", func(*ward, *Ask) {}, "s1", cli.Refused, "only 2 patients accepted, policy requires 3", false},
-		{"the next one, if it is down", func(w *ward, _ *Ask) { w.down = []string{"s1"} }, "s2", cli.Refused, "only 2 patients accepted", false},
-		{"a stale plan is made once more", func(w *ward, _ *Ask) { w.refuse = []error{stale} }, "s1", cli.Refused, "only 2 patients accepted", false},
-		{"but not for ever", func(w *ward, _ *Ask) { w.refuse = slices.Repeat([]error{stale}, 1+planAgain) }, "", cli.Unavailable, "refused by the ledger", true},
-		{"unknown to the ledger", func(w *ward, _ *Ask) { w.refuse = []error{&fsm.Refusal{Code: fsm.UnknownSigner}} }, "", cli.NotAuthorised, "not authorised", true},
-		{"verifiers are silent", func(w *ward, _ *Ask) { w.refuse = []error{errors.New("deadline")} }, "", cli.Unavailable, "4 of 4 verifiers reachable", true},
-		{"too few servers", func(w *ward, _ *Ask) { w.down = []string{"s1", "s3"} }, "", cli.Unavailable, "1 of 3 servers reachable, 2 must open", true},
-		{"not allowed", func(_ *ward, a *Ask) { a.Question.Statistic = stat.RMSSD }, "", cli.Refused, "statnet query --stat mean --signal rr --window 24h --purpose clinical --cohort ward-a", true},
-		{"more patients than there are", func(_ *ward, a *Ask) { a.MinCohort = 7 }, "", cli.Refused, "--min-cohort 7: cohort ward-a has 6", true},
+		{"the first server coordinates", func(*ward, *Ask) {}, "s1", cli.Refused, "only 2 patients accepted, policy requires 3"},
+		{"the next one, if it is down", func(w *ward, _ *Ask) { w.down = []string{"s1"} }, "s2", cli.Refused, "only 2 patients accepted"},
+		{"a stale plan is made once more", func(w *ward, _ *Ask) { w.refuse = []error{stale} }, "s1", cli.Refused, "only 2 patients accepted"},
+		{"but not for ever", func(w *ward, _ *Ask) { w.refuse = slices.Repeat([]error{stale}, 1+planAgain) }, "", cli.Unavailable, "refused by the ledger"},
+		{"unknown to the ledger", func(w *ward, _ *Ask) { w.refuse = []error{&fsm.Refusal{Code: fsm.UnknownSigner}} }, "", cli.NotAuthorised, "not authorised"},
+		{"verifiers are silent", func(w *ward, _ *Ask) { w.refuse = []error{errors.New("deadline")} }, "", cli.Unavailable, "4 of 4 verifiers reachable"},
+		{"too few servers", func(w *ward, _ *Ask) { w.down = []string{"s1", "s3"} }, "", cli.Unavailable, "1 of 3 servers reachable, 2 must open"},
+		{"not allowed", func(_ *ward, a *Ask) { a.Question.Statistic = stat.RMSSD }, "", cli.Refused, "statnet query --stat mean --signal rr --window 24h --purpose clinical --cohort ward-a"},
+		{"more patients than there are", func(_ *ward, a *Ask) { a.MinCohort = 7 }, "", cli.Refused, "--min-cohort 7: cohort ward-a has 6"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -63,7 +62,7 @@ func TestQuestionIsAskedOnce(t *testing.T) {
 				if code := cli.Report(&said, err); a != nil || code != tt.code || !strings.Contains(said.String(), tt.words) {
 					t.Errorf("exit code %d, want %d; said %q, want %q in it", code, tt.code, said.String(), tt.words)
 				}
-				if tt.notAsked {
+				if tt.first == "" {
 					if len(w.taken) != 0 {
 						t.Errorf("%d questions on the ledger, want none", len(w.taken))
 					}
@@ -111,27 +110,21 @@ func TestQuestionIsKeptBeforeItIsSent(t *testing.T) {
 	})
 }
 
-// TestLedgerWithoutAKey: the asker learns that nobody can answer yet.
-func TestLedgerWithoutAKey(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w, q := wardOf(t, fsmtest.New(t, fsmtest.Options{}))
-		a, err := q.Answer(t.Context(), lastHour(q))
-		if a != nil || cli.CodeOf(err) != cli.Unavailable || !strings.Contains(err.Error(), "the collective key is being made") || len(w.taken) != 0 {
-			t.Errorf("answer %v, error %v, want exit code 7", a, err)
-		}
-	})
-}
-
-// TestNothingIsAskedUnderOlderRules: nobody would answer.
-func TestNothingIsAskedUnderOlderRules(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		l := fsmtest.New(t, fsmtest.Options{Rules: fsm.TallyRules - 1})
-		l.Keygen()
-		w, q := wardOf(t, l)
-		_, err := q.Answer(t.Context(), lastHour(q))
-		explained(t, err, cli.Unavailable, "cause: the network is being updated: the verifiers run an older build", "next:  statnet status")
-		if len(w.taken) != 0 {
-			t.Errorf("%d questions on the ledger, want none", len(w.taken))
-		}
-	})
+// TestNobodyCanAnswerYet: the asker learns why, and nothing is asked.
+func TestNobodyCanAnswerYet(t *testing.T) {
+	older := fsmtest.New(t, fsmtest.Options{Rules: fsm.TallyRules - 1})
+	older.Keygen()
+	for why, l := range map[string]*fsmtest.Ledger{
+		"the collective key is being made":                                      fsmtest.New(t, fsmtest.Options{}),
+		"cause: the network is being updated: the verifiers run an older build": older,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w, q := wardOf(t, l)
+			a, err := q.Answer(t.Context(), lastHour(q))
+			explained(t, err, cli.Unavailable, why, "next:  statnet status")
+			if a != nil || len(w.taken) != 0 {
+				t.Errorf("answer %v, %d questions on the ledger, want none", a, len(w.taken))
+			}
+		})
+	}
 }

@@ -28,21 +28,21 @@ func (q *Querier) Fetch(ctx context.Context, k Kept, again Ask) (*Answer, error)
 }
 
 // ask is the question as it was asked; it holds no more of it than was kept.
-func (k Kept) ask(question stat.Question) Ask {
+func (k Kept) ask() (Ask, error) {
+	question, err := stat.ParseQuestion(k.Record.Statistic, k.Record.Params)
 	return Ask{Question: question, From: k.From, To: k.To, Cohort: k.Record.Cohort, Patients: k.Patients, Purpose: k.Record.Purpose,
-		MinCohort: k.Record.MinCohort, Timeout: time.Duration(k.Record.TimeoutMS) * time.Millisecond, others: k.others}
+		MinCohort: k.Record.MinCohort, Timeout: time.Duration(k.Record.TimeoutMS) * time.Millisecond, others: k.others}, err
 }
 
 // Again is the same question about a window of that length that ends now.
 func (k Kept) Again(length time.Duration, now time.Time) (Ask, error) {
-	question, err := stat.ParseQuestion(k.Record.Statistic, k.Record.Params)
+	ask, err := k.ask()
 	if err != nil {
 		return Ask{}, err
 	}
 	if len(k.Record.Pseudonyms) > len(k.Patients) {
 		return Ask{}, fmt.Errorf("query %s was asked with an older build, which did not keep whom it was about", short(k.ID))
 	}
-	ask := k.ask(question)
 	ask.From, ask.To = upToNow(length, now)
 	return ask, nil
 }
@@ -102,10 +102,8 @@ func never(s *fsm.State, k Kept) bool { return s.LedgerTime() >= int64(k.Record.
 // onLedger waits until the own copy of the ledger has the question, or has passed
 // the time at which it could still come.
 func (q *Querier) onLedger(ctx context.Context, k Kept) (*fsm.Query, error) {
-	wait, cancel := context.WithTimeout(ctx, catchUp)
-	defer cancel()
 	var query *fsm.Query
-	err := q.Ledger.Until(wait, func(s *fsm.State) bool {
+	err := q.until(ctx, catchUp, func(s *fsm.State) bool {
 		query, _ = s.Query(k.ID)
 		return query != nil || never(s, k)
 	})
@@ -140,11 +138,10 @@ func (q *Querier) restore(k Kept, generation uint64, again Ask) (*registered, er
 		key.destroy()
 		return nil, fmt.Errorf("%s is damaged: it is not the key that the question names", path)
 	}
-	question, err := stat.ParseQuestion(k.Record.Statistic, k.Record.Params)
+	ask, err := k.ask()
 	if err != nil {
 		return nil, err
 	}
-	ask := k.ask(question)
 	ask.Reverify, ask.WithBlobs = again.Reverify, again.WithBlobs
 	p := &planned{record: k.Record, ask: ask, key: key, window: Window{int64(k.Record.From), int64(k.Record.To)}, covered: k.covered}
 	return &registered{planned: p, id: k.ID}, nil

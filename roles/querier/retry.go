@@ -3,6 +3,8 @@ package querier
 import (
 	"context"
 	"time"
+
+	"statnet/internal/clock"
 )
 
 // Pauses between two tries of the same.
@@ -20,9 +22,7 @@ func retry[T any](ctx context.Context, limit time.Duration, f func() (T, error))
 		if err == nil || time.Since(began)+pause > limit {
 			return v, err
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, pause) {
 			return v, err
 		}
 	}

@@ -27,11 +27,6 @@ func wholeHours(w Window) (Window, error) {
 // complete adds to a question what can be asked besides: the rhythm, where ledger and
 // policy allow it, and the cells of a profile that are about enough patients.
 func (q *Querier) complete(rec *record.Query, question stat.Question, closed uint32) (stat.Question, error) {
-	may := func(question stat.Question) (plan fsm.Plan, err error) {
-		rec.Params = question.Params()
-		q.Ledger.View(func(s *fsm.State) { plan, err = s.Allowed(q.Signer.Path(), rec) })
-		return plan, err
-	}
 	question.Rhythm = false // of an earlier question that comes again
 	if question.Statistic == stat.Profile {
 		cells, err := stat.Cells(int64(rec.From), int64(rec.To))
@@ -48,9 +43,9 @@ func (q *Querier) complete(rec *record.Query, question stat.Question, closed uin
 	}
 	with := question
 	if with.Rhythm = true; with.Validate() == nil {
-		if _, err := may(with); err == nil {
-			question = with
-		}
+		rec.Params = with.Params()
+		_, refused := q.allows(rec)
+		question.Rhythm = refused == nil
 	}
 	rec.Params = question.Params()
 	return question, nil

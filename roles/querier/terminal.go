@@ -2,6 +2,7 @@ package querier
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -10,35 +11,31 @@ import (
 
 // lines are the numbers of an answer for a terminal of 80 columns, in the order and
 // rounding of the page.
-func lines(o Output) (out [][2]string) {
-	add := func(name string, f field) {
+func lines(o Output) (out [][]string) {
+	fields := fieldsOf(o)
+	for _, f := range fields {
 		text, unit := f.text()
-		text = strings.TrimSpace(text + " " + unit)
+		if f.bin || f.hour != nil || text == absent && o.Value.Object != nil { // drawn below; hidden
+			continue
+		}
+		name, text := f.name, strings.TrimSpace(text+" "+unit)
+		if f.of != "" {
+			name = "  " + name
+		}
 		if f.over != "" {
 			text += " in " + f.over
 		}
 		if f.note != "" {
 			text += ", " + f.note
 		}
-		out = append(out, [2]string{name, text})
+		out = append(out, []string{name, text})
 	}
-	fields := fieldsOf(o)
-	for _, f := range fields {
-		text, _ := f.text()
-		switch {
-		case f.bin || f.hour != nil || text == absent && o.Value.Object != nil: // drawn below; hidden
-		case f.of != "":
-			add("  "+f.name, f)
-		default:
-			add(f.name, f)
-		}
-	}
-	out = append(append(out, bars(fields)...), clock(o)...)
+	out = slices.Concat(out, bars(fields), hourRows(o))
 	if left := withoutBeats(o); left != "" && o.Statistic == stat.Profile { // whose cells know accepted beats only
-		out = append(out, [2]string{"  each hour", left})
+		out = append(out, []string{"  each hour", left})
 	}
 	if s := share(o.Coverage); s != "" {
-		out = append(out, [2]string{"recorded", s + " % of time"})
+		out = append(out, []string{"recorded", s + " % of time"})
 	}
 	return out
 }
@@ -47,7 +44,7 @@ func lines(o Output) (out [][2]string) {
 const barWidth = 36
 
 // bars draws a histogram; empty bins at both ends are left out.
-func bars(fields []field) (out [][2]string) {
+func bars(fields []field) (out [][]string) {
 	most := 1.0
 	empty := 0 // bins at the end
 	for _, f := range fields {
@@ -64,18 +61,18 @@ func bars(fields []field) (out [][2]string) {
 			empty = 0
 		}
 		text, _ := f.text()
-		out = append(out, [2]string{f.name, strings.TrimSpace(strings.Repeat("█", int(barWidth*x/most)) + " " + text)})
+		out = append(out, []string{f.name, strings.TrimSpace(strings.Repeat("█", int(barWidth*x/most)) + " " + text)})
 	}
 	return out[:len(out)-empty]
 }
 
-// clock draws the heart rate of each hour on the scale of the page's chart: one column
+// hourRows draws the heart rate of each hour on the scale of the page's chart: one column
 // for 2.5 beats a minute from 40 on.
-func clock(o Output) (out [][2]string) {
+func hourRows(o Output) (out [][]string) {
 	for _, h := range hoursOf(o) {
 		name := h.From.Format("Mon 15:04")
 		if !h.Known {
-			out = append(out, [2]string{name, h.why()})
+			out = append(out, []string{name, h.why()})
 			continue
 		}
 		at := min(max(int((h.Mean-40)/2.5), 0), barWidth)
@@ -83,7 +80,7 @@ func clock(o Output) (out [][2]string) {
 		if h.Irregular > 0 {
 			line += fmt.Sprintf(" irregular %d/%d", h.Irregular, h.Analysable)
 		}
-		out = append(out, [2]string{name, line})
+		out = append(out, []string{name, line})
 	}
 	return out
 }

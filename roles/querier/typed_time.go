@@ -140,18 +140,7 @@ func dateTyped(words []string, today time.Time) (time.Time, error) {
 	}
 	said := map[string]int{}
 	for _, word := range words {
-		kind, value := "", 0
-		if m := numbered.FindStringSubmatch(word); m != nil {
-			kind = "day"
-			value, _ = strconv.Atoi(m[1])
-		} else if value = index(weekdays, word); value >= 0 {
-			kind = "weekday"
-		} else if value = index(monthNames, strings.TrimSuffix(word, ".")) + 1; value > 0 {
-			kind = "month"
-		} else if len(word) == 4 && strings.Trim(word, "0123456789") == "" {
-			kind = "year"
-			value, _ = strconv.Atoi(word)
-		}
+		kind, value := partOfDate(word)
 		if _, twice := said[kind]; twice || kind == "" {
 			return today, noTime
 		}
@@ -176,6 +165,24 @@ func dateTyped(words []string, today time.Time) (time.Time, error) {
 		return d, nil
 	}
 	return today, unclearf("is no day of the calendar, e.g. 1 %s", month)
+}
+
+// partOfDate reads a word as a day, weekday, month or year; kind is empty for any other.
+func partOfDate(word string) (kind string, value int) {
+	if m := numbered.FindStringSubmatch(word); m != nil {
+		value, _ = strconv.Atoi(m[1])
+		return "day", value
+	}
+	if i := index(weekdays, word); i >= 0 {
+		return "weekday", i
+	}
+	if i := index(monthNames, strings.TrimSuffix(word, ".")); i >= 0 {
+		return "month", i + 1
+	}
+	if year, err := strconv.ParseUint(word, 10, 16); err == nil && len(word) == 4 {
+		return "year", int(year)
+	}
+	return "", 0
 }
 
 // numbersTyped are the words of a date of numbers. With points the day comes first; with strokes

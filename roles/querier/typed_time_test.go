@@ -166,6 +166,7 @@ func FuzzTimes(f *testing.F) {
 	f.Add("0 months", "", "", int64(1_793_000_000))
 	f.Add("", "1h", "2h", int64(1_793_000_000))
 	f.Add("last 2 months", "29 February", "1d12h", int64(1_793_000_000))
+	f.Add("%!", "1h", "", int64(1_793_000_000)) // typed, not left by a wrong format
 	zone := in(f, "Europe/Berlin")
 	f.Fuzz(func(t *testing.T, window, start, end string, at int64) {
 		now := time.Unix(at%(1<<33), 0).In(zone)
@@ -174,8 +175,25 @@ func FuzzTimes(f *testing.F) {
 			t.Errorf("--window %q --from %q --to %q at %v: %v to %v", window, start, end, now, from, to)
 		}
 		var page *Plain
-		if err != nil && (!errors.As(err, &page) || strings.Contains(page.Text, "%!")) {
+		if err != nil && (!errors.As(err, &page) || strings.Contains(page.Text, "%!") && !strings.Contains(window+start+end, "%!")) {
 			t.Errorf("--window %q --from %q --to %q: %v", window, start, end, err)
 		}
 	})
+}
+
+func TestTyped(t *testing.T) {
+	for text, want := range map[string]string{"SDNN": "stddev", " Var ": "variance", "Mean": "mean", "RMSSD": "rmssd", "entropy": "entropy"} {
+		if got := statisticTyped(text); got != want {
+			t.Errorf("statistic %q = %q, want %q", text, got, want)
+		}
+	}
+	for text, want := range map[string]time.Duration{
+		"24 h": 24 * time.Hour, "3 days": 72 * time.Hour, "72h": 72 * time.Hour, "1 Day 12 Hours": 36 * time.Hour, "90 min": 90 * time.Minute,
+		"30 m": 30 * time.Minute, "2W": 14 * 24 * time.Hour, "1d12h": 36 * time.Hour, "30m": 30 * time.Minute, "3M": 0, "30": 0, "h": 0, "": 0,
+	} {
+		got, err := durationTyped(text)
+		if got.Std() != want || (err == nil) != (want > 0) {
+			t.Errorf("duration %q = %v, %v, want %v", text, got, err, want)
+		}
+	}
 }

@@ -12,7 +12,6 @@ import (
 	"statnet/chain"
 	"statnet/chain/disclosure"
 	"statnet/chain/fsm"
-	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/test/fsmtest"
@@ -51,12 +50,8 @@ func wardOf(t *testing.T, l *fsmtest.Ledger) (*ward, *Querier) {
 		t.Fatal(err)
 	}
 	f := w.follower(t)
-	policy, err := note.ParsePolicy(f.Policy(1).Text())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return w, &Querier{ID: "dr-a", Dir: t.TempDir(), Cluster: w.l.Cluster, Origin: w.l.State.Origin(), Policy: policy,
-		Signer: fsmtest.Signer("querier/dr-a"), Ledger: f, Verifiers: w, Servers: wardServers{w}, HE: hctx, Now: w.now, Log: slog.New(slog.DiscardHandler)}
+	return w, &Querier{ID: "dr-a", Dir: t.TempDir(), Cluster: w.l.Cluster, Origin: w.l.State.Origin(), Policy: f.Policy(1),
+		Signer: fsmtest.Signer("querier/dr-a"), Ledger: f, Verifiers: w, ServerUp: w.up, HE: hctx, Now: w.now, Log: slog.New(slog.DiscardHandler)}
 }
 
 // follower is the copy of the ledger that one process has.
@@ -84,6 +79,25 @@ func (w *ward) settle(id record.Hash, list []byte) {
 	w.Blobs[sha256.Sum256(list)] = list
 	w.l.Settle(id, list)
 	w.l.Cut(20)
+}
+
+// complete has a question about the hour up to 11:10 that all gateways have answered.
+func (w *ward) complete() record.Hash {
+	id := w.l.Ask(w.l.QueryRecord())
+	list := w.l.Tally(id, honest(w.l, id, w.l.Gateways...), record.Hash{1}, record.Hash{2})
+	w.Blobs[sha256.Sum256(list)] = list
+	w.l.End(id)
+	return id
+}
+
+// holdBatches has verifiers keep the lists that BATCHes name.
+func (w *ward) holdBatches() {
+	for _, leaf := range w.l.Leaves {
+		if e, err := record.Decode(leaf); err == nil && e.Type == record.TypeBatch {
+			list := e.Payload.(*record.Batch).Body.List
+			w.Blobs[list] = w.l.Index.List(list)
+		}
+	}
 }
 
 // followed lets a querier's copy of the ledger read all that there is.
@@ -164,11 +178,8 @@ func (w *ward) Checkpoints(ctx context.Context) [][]byte {
 	return w.Verifiers.Checkpoints(ctx)
 }
 
-// wardServers are the servers of a ward.
-type wardServers struct{ *ward }
-
-func (s wardServers) Up(_ context.Context, id string) error {
-	if slices.Contains(s.down, id) {
+func (w *ward) up(_ context.Context, id string) error {
+	if slices.Contains(w.down, id) {
 		return errors.New("connection refused")
 	}
 	return nil
