@@ -34,17 +34,15 @@ func TestAllAgree(t *testing.T) {
 	for round := range rounds {
 		x.batch(20 + rng.IntN(40))
 		id := h.ids[rng.IntN(len(h.ids))]
-		last, err := h.node(id).store.LastIndex()
-		if err := errors.Join(err, h.stop(id)); err != nil {
-			t.Fatal(err)
-		}
+		last := h.lastIndex(id)
+		h.stop(id)
 		if round%2 == 0 {
 			x.batch(30 + rng.IntN(40))
 			h.compacted(last + 5)
 		}
 		h.start(id)
 		size := h.node(h.leader()).Status().Size
-		h.eventually("leaves at "+id, func() bool { return h.node(id).Status().Size >= size })
+		h.all("leaves at "+id, func(n *Node) bool { return n.Size() >= size }, id)
 		if now := h.restoredTo(id); now != seen[id] {
 			seen[id] = now
 			restored++
@@ -80,18 +78,10 @@ type mixed struct {
 // batch sends n records at once, through all running nodes.
 func (x *mixed) batch(n int) {
 	x.h.t.Helper()
-	var leaves [][]byte
-	for range n {
-		leaves = append(leaves, x.leaf())
-	}
-	var ids []string
-	for _, id := range x.h.ids {
-		if x.h.node(id) != nil {
-			ids = append(ids, id)
-		}
-	}
+	ids := x.h.running()
 	var wg sync.WaitGroup
-	for i, leaf := range leaves {
+	for i := range n {
+		leaf := x.leaf()
 		wg.Go(func() { x.send(ids[i%len(ids)], leaf) })
 	}
 	wg.Wait()
@@ -116,14 +106,10 @@ func (x *mixed) leaf() []byte {
 	case 3:
 		path, p = "server/s1", &record.KeyGen{Epoch: 1, Round: record.RoundKey, Set: 1}
 	}
-	leaf, err := record.Seal(record.Origin(x.h.cluster.Name, x.h.genesis), fsmtest.Signer(path), p)
-	if err != nil {
-		x.h.t.Fatal(err)
+	leaf := x.h.keys.Seal(path, p)
+	if !slices.ContainsFunc(x.sent, func(old []byte) bool { return string(old) == string(leaf) }) {
+		x.sent = append(x.sent, leaf)
 	}
-	if slices.ContainsFunc(x.sent, func(old []byte) bool { return string(old) == string(leaf) }) {
-		return leaf
-	}
-	x.sent = append(x.sent, leaf)
 	return leaf
 }
 
@@ -180,12 +166,8 @@ func (h *harness) sameFold() {
 	s := fsm.New(h.cluster)
 	for i := range first.size {
 		leaf, err := n.Leaf(i)
-		if err != nil {
-			h.t.Fatal(err)
-		}
-		cmd, err := record.Command(leaf)
 		if err == nil {
-			_, err = s.Step(i, cmd)
+			_, err = s.Step(i, command(h.t, leaf).Data)
 		}
 		if err != nil {
 			h.t.Fatalf("fold leaf %d: %v", i, err)

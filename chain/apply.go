@@ -40,15 +40,15 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 	var stop error // for good: ErrDiverged; until an update: fsm.ErrNewer
 	done := 0
 	err := n.ledger.db.Update(func(tx *bolt.Tx) error {
-		var err error
-		if done, err, stop = n.applyAll(tx, logs, out); err != nil {
-			return err
+		done, stop = n.applyAll(tx, logs, out)
+		if stop != nil && !errors.Is(stop, ErrDiverged) && !errors.Is(stop, fsm.ErrNewer) {
+			return stop
 		}
 		return errors.Join(put(tx, bucketState, "signed", be64(n.lastSigned())), n.ledger.putHead(tx))
 	})
 	if err != nil {
 		// State in memory is ahead of the disk: nothing may follow it.
-		n.halt(fmt.Errorf("write %s: %w", n.ledger.path, err))
+		n.haltLocked(fmt.Errorf("write %s: %w", n.ledger.path, err))
 		return n.refuseAll(out, 0)
 	}
 	if errors.Is(stop, ErrDiverged) {
@@ -57,7 +57,7 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 		}
 	}
 	if stop != nil {
-		n.halt(stop)
+		n.haltLocked(stop)
 	}
 	if done > 0 {
 		n.handed = logs[done-1].Index
@@ -67,9 +67,9 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 	return n.refuseAll(out, done)
 }
 
-// applyAll applies logs until one of them contradicts what this node knows, or needs
-// rules that it does not know. It returns how many it did.
-func (n *Node) applyAll(tx *bolt.Tx, logs []*raft.Log, out []any) (done int, err, stop error) {
+// applyAll applies logs until one of them contradicts what this node knows, needs
+// rules that it does not know, or cannot be written. It returns how many it did.
+func (n *Node) applyAll(tx *bolt.Tx, logs []*raft.Log, out []any) (done int, err error) {
 	for i, l := range logs {
 		var a applied
 		switch l.Type {
@@ -77,27 +77,26 @@ func (n *Node) applyAll(tx *bolt.Tx, logs []*raft.Log, out []any) (done int, err
 			c := raft.DecodeConfiguration(l.Data)
 			// One that is replayed was held against the lists of its own time.
 			if l.Index > n.ledger.applied && !n.sameVoters(c) {
-				return i, nil, fmt.Errorf("%w: raft entry %d changes the voters without a ROSTER", ErrDiverged, l.Index)
+				return i, fmt.Errorf("%w: raft entry %d changes the voters without a ROSTER", ErrDiverged, l.Index)
 			}
 			n.voting = configured{l.Index, c.Servers}
 		case raft.LogCommand:
-			a, stop, err = n.applyOne(tx, l)
-			if err != nil || stop != nil {
-				return i, err, stop
+			if a, err = n.applyOne(tx, l); err != nil {
+				return i, err
 			}
 		}
 		out[i] = a
 	}
-	return len(logs), nil, nil
+	return len(logs), nil
 }
 
-func (n *Node) applyOne(tx *bolt.Tx, l *raft.Log) (a applied, stop, err error) {
+func (n *Node) applyOne(tx *bolt.Tx, l *raft.Log) (a applied, err error) {
 	if l.Index <= n.ledger.applied { // raft brings it again after a start or a restore
-		return applied{err: ErrUnavailable}, nil, nil
+		return applied{err: ErrUnavailable}, nil
 	}
 	res, err := n.ledger.add(tx, l.Data)
 	if errors.Is(err, fsm.ErrNewer) {
-		return a, err, nil // raft has the entry, and brings it again after the update
+		return a, err // raft has the entry, and brings it again after the update
 	}
 	n.ledger.applied = l.Index
 	if r, refused := fsm.AsRefusal(err); refused {
@@ -106,15 +105,15 @@ func (n *Node) applyOne(tx *bolt.Tx, l *raft.Log) (a applied, stop, err error) {
 				n.suspect(suspicion{leaf: bytes.Clone(l.Data[32:]), old: old})
 			}
 		}
-		return applied{err: err}, nil, nil
+		return applied{err: err}, nil
 	}
 	if err != nil {
-		return a, nil, err
+		return a, err
 	}
 	if !res.Duplicate {
 		n.observe(res)
 	}
-	return applied{index: res.Index}, nil, nil
+	return applied{index: res.Index}, nil
 }
 
 // observe remembers what the cut and sign loops need to know of a new leaf.
@@ -137,16 +136,20 @@ func (n *Node) refuseAll(out []any, done int) []any {
 	return out
 }
 
-// halt stops the node for good: no vote, no signature, no acknowledgement.
-// Caller holds mu. The first reason stays.
+// halt stops the node for good: no vote, no signature, no acknowledgement. The first
+// reason stays.
 func (n *Node) halt(err error) {
-	if n.halted != nil {
-		return
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.haltLocked(err)
+}
+
+func (n *Node) haltLocked(err error) {
+	if n.halted == nil {
+		n.halted = err
+		n.log.Error("ledger stopped", "err", err)
+		n.changed.broadcast()
 	}
-	n.halted = err
-	n.log.Error("ledger stopped", "err", err)
-	close(n.stop)
-	n.changed.broadcast()
 }
 
 // Apply implements raft.FSM; raft prefers ApplyBatch.

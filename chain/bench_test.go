@@ -31,26 +31,22 @@ func BenchmarkFailover(b *testing.B) {
 }
 
 func benchFailover(b *testing.B, heartbeat time.Duration) {
-	h := newHarness(b, fsmtest.Options{Verifiers: 3, Quorum: 3}, looseState)
-	h.edit = func(c *Config) { c.Heartbeat = heartbeat }
-	h.start()
+	h := started(b, fsmtest.Options{Verifiers: 3, Quorum: 3}, func(c *Config) { c.Heartbeat = heartbeat })
 	day := uint64(1)
-	h.submit(h.leader(), h.audit("gateway/gw-1", day))
+	h.write(h.leader(), day)
 	var took []time.Duration
 	for range max(b.N, 5) {
 		old := h.leader()
-		next := h.ids[(slices.Index(h.ids, old)+1)%len(h.ids)]
+		next := h.after(old)
 		day++
 		leaf := h.audit("gateway/gw-1", day)
 		start := time.Now()
 		h.node(old).stopRaft(false) // as a killed process would: no word to anyone
 		h.submit(next, leaf)
 		took = append(took, time.Since(start))
-		if err := h.stop(old); err != nil {
-			b.Fatal(err)
-		}
+		h.stop(old)
 		h.start(old)
-		h.checkAcked(nil)
+		h.checkAcked()
 	}
 	slices.Sort(took)
 	b.ReportMetric(took[len(took)/2].Seconds(), "median-s")
@@ -59,10 +55,9 @@ func benchFailover(b *testing.B, heartbeat time.Duration) {
 }
 
 func benchSubmit(b *testing.B, clients int) {
-	h := newHarness(b, stormCluster, looseState)
-	h.start()
+	h := started(b, stormCluster, nil)
 	leader := h.node(h.leader())
-	h.submit(h.leader(), h.audit("gateway/gw-1", 1<<40))
+	h.write(h.leader(), 1<<40)
 	leaves := make([][]byte, b.N)
 	for i := range leaves {
 		leaves[i] = h.filled("gateway/gw-1", uint64(i))
@@ -95,10 +90,5 @@ func benchSubmit(b *testing.B, clients int) {
 // filled is an ANSWER-sized record, about 1 KB, that looseState takes.
 func (h *harness) filled(path string, day uint64) []byte {
 	h.t.Helper()
-	p := &record.Evidence{Kind: 1, Accused: path, First: fmt.Appendf(nil, "%d", day), Second: make([]byte, 850)}
-	leaf, err := record.Seal(record.Origin(h.cluster.Name, h.genesis), fsmtest.Signer(path), p)
-	if err != nil {
-		h.t.Fatal(err)
-	}
-	return leaf
+	return h.keys.Seal(path, &record.Evidence{Kind: 1, Accused: path, First: fmt.Appendf(nil, "%d", day), Second: make([]byte, 850)})
 }

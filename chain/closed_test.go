@@ -4,13 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"statnet/chain/blob"
 	"statnet/chain/note"
-	"statnet/chain/raftstore"
-	"statnet/chain/record"
-	"statnet/test/fsmtest"
 )
 
 // TestLedgerFileGone: whoever needs ledger.db and cannot read or write it hears so, and
@@ -19,30 +14,16 @@ func TestLedgerFileGone(t *testing.T) {
 	t.Parallel()
 	l, id := asking(t, 1)
 	n := still(t, l)
-	n.cfg.RecordKey, n.cfg.Peers = fsmtest.Signer("verifier/v1"), told{claim: func(string) ([]byte, error) { return nil, errDown }}
 	size, query := l.State.Size(), l.Query(id)
-	s, err := n.policyAt(0).Verify(l.Note(size))
-	if err != nil {
-		t.Fatal(err)
-	}
-	older, err := n.policyAt(0).Verify(l.Note(size - 1))
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := n.verified(t, l.Note(size))
+	older := n.verified(t, l.Note(size-1))
 	n.newest = s
-	ticket, err := ticketOf(t, l, query.Leaf, size).Marshal()
-	if err != nil {
-		t.Fatal(err)
-	}
+	ticket := marshalled(t, ticketOf(t, l, query.Leaf, size))
 	f := &Follower{cfg: FollowerConfig{Cluster: l.Cluster}, log: n.log, replica: replica{origin: n.origin, genesis: n.genesis, ledger: n.ledger, newest: s}}
-	root, err := n.ledger.root(size)
-	if err != nil {
-		t.Fatal(err)
-	}
+	root := rootAt(t, n.ledger, size)
 	if err := n.ledger.db.Close(); err != nil {
 		t.Fatal(err)
 	}
-	second := func(_ any, err error) error { return err }
 	for _, tt := range []struct {
 		name string
 		err  error
@@ -79,13 +60,9 @@ func TestLedgerFileGone(t *testing.T) {
 		t.Errorf("diverged, and could not write it down: %v, halted %v", err, n.halted)
 	}
 
-	n.halted, n.stop = nil, make(chan struct{})
-	cmd, err := record.Command(l.Seal("gateway/gw-2", l.AnswerRecord(id, "gateway/gw-2")))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if a := (*machine)(n).Apply(&raft.Log{Index: 1, Data: cmd}).(applied); a.err == nil || n.halted == nil {
-		t.Errorf("a command that could not be written: %v, halted %v; want the node stopped", a.err, n.halted)
+	n.halted = nil
+	if err := n.applyNext(command(t, l.Seal("gateway/gw-2", l.AnswerRecord(id, "gateway/gw-2")))); err == nil || n.halted == nil {
+		t.Errorf("a command that could not be written: %v, halted %v; want the node stopped", err, n.halted)
 	}
 	if now, err := n.ledger.root(size); err == nil && now == root {
 		t.Error("the file is not gone")
@@ -96,14 +73,7 @@ func TestLedgerFileGone(t *testing.T) {
 func TestRaftFileGone(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)
-	n := still(t, l)
-	var err error
-	if n.store, err = raftstore.Open(n.file("raft.db")); err != nil {
-		t.Fatal(err)
-	}
-	if err := n.openSnapshots(); err != nil {
-		t.Fatal(err)
-	}
+	n := stillWithFiles(t, l)
 	if got := n.term(); got != 0 {
 		t.Errorf("term %d at the first start, want 0", got)
 	}

@@ -7,8 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	bolt "go.etcd.io/bbolt"
-
 	"statnet/chain/merkle"
 	"statnet/chain/note"
 	"statnet/chain/signer"
@@ -39,9 +37,7 @@ func (n *Node) signLoop(ctx context.Context) error {
 		if err := n.compareLate(); err != nil {
 			return err
 		}
-		select {
-		case <-next:
-		case <-ctx.Done():
+		if !wait(ctx, next, nil) {
 			return nil
 		}
 	}
@@ -188,8 +184,7 @@ func (n *Node) adopt(s note.Signed) error {
 		}
 		return nil
 	}
-	err := n.ledger.db.Update(func(tx *bolt.Tx) error { return put(tx, bucketNote, "newest", s.Note) })
-	if err != nil {
+	if err := n.ledger.write(bucketNote, "newest", s.Note); err != nil {
 		return fmt.Errorf("write %s: %w", n.ledger.path, err)
 	}
 	n.newest = s

@@ -7,9 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/hashicorp/raft"
-	bolt "go.etcd.io/bbolt"
-
 	"statnet/chain/record"
 )
 
@@ -86,35 +83,24 @@ func (n *Node) cutLoop(ctx context.Context) error {
 	for {
 		next := n.changed.next()
 		now, view := n.cfg.Now().UnixMilli(), n.cutView()
-		wait := time.Duration(clock.due(view, now)-now) * time.Millisecond
-		if wait <= 0 {
-			clock.triedAt, wait = now, cutRetry*time.Millisecond
-			if n.leads() {
+		pause := time.Duration(clock.due(view, now)-now) * time.Millisecond
+		if pause <= 0 {
+			clock.triedAt, pause = now, cutRetry*time.Millisecond
+			if n.leading() != nil {
 				if err := n.postCut(ctx, view.last, clocksWait); err != nil {
 					n.log.Debug("post CUT", "err", err)
 				}
 			}
 		}
-		timer := time.NewTimer(wait)
-		select {
-		case <-timer.C:
-		case <-next:
-		case <-ctx.Done():
-			timer.Stop()
+		if !wait(ctx, next, time.After(pause)) {
 			return nil
 		}
-		timer.Stop()
 	}
 }
 
-func (n *Node) leads() bool {
-	r := n.running()
-	return r != nil && r.State() == raft.Leader
-}
-
-// postCut collects q clock readings within wait and submits the CUT after leaf
+// postCut collects q clock readings within limit and submits the CUT after leaf
 // previous with them. It does nothing if that CUT has been posted meanwhile.
-func (n *Node) postCut(ctx context.Context, previous uint64, wait time.Duration) error {
+func (n *Node) postCut(ctx context.Context, previous uint64, limit time.Duration) error {
 	n.cutMu.Lock() // two at once would seal two records under one idem key
 	defer n.cutMu.Unlock()
 	if ctx.Err() != nil || n.cutView().last != previous {
@@ -122,7 +108,7 @@ func (n *Node) postCut(ctx context.Context, previous uint64, wait time.Duration)
 	}
 	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()
-	leaf, err := n.sealedCut(ctx, previous, wait)
+	leaf, err := n.sealedCut(ctx, previous, limit)
 	if err != nil {
 		return err
 	}
@@ -133,7 +119,7 @@ func (n *Node) postCut(ctx context.Context, previous uint64, wait time.Duration)
 // sealedCut returns this node's one CUT after previous. It is stored before it
 // is sent: a second one with other claims would be two statements under one idem
 // key, which is evidence against this node.
-func (n *Node) sealedCut(ctx context.Context, previous uint64, wait time.Duration) ([]byte, error) {
+func (n *Node) sealedCut(ctx context.Context, previous uint64, limit time.Duration) ([]byte, error) {
 	for _, key := range []string{"cut", droppedCut(previous)} {
 		old, err := n.ledger.read(bucketState, key)
 		if err != nil {
@@ -143,7 +129,7 @@ func (n *Node) sealedCut(ctx context.Context, previous uint64, wait time.Duratio
 			return old, nil
 		}
 	}
-	claims, err := n.claims(ctx, previous, wait)
+	claims, err := n.claims(ctx, previous, limit)
 	if err != nil {
 		return nil, err
 	}
@@ -151,8 +137,7 @@ func (n *Node) sealedCut(ctx context.Context, previous uint64, wait time.Duratio
 	if err != nil {
 		return nil, fmt.Errorf("seal CUT: %w", err)
 	}
-	err = n.ledger.db.Update(func(tx *bolt.Tx) error { return put(tx, bucketState, "cut", leaf) })
-	return leaf, err
+	return leaf, n.ledger.write(bucketState, "cut", leaf)
 }
 
 // cutOf is the CUT in a leaf that this verifier has signed, or nil.
@@ -166,12 +151,10 @@ func cutOf(leaf []byte, by string) *record.Cut {
 }
 
 // claims collects the first q valid clock readings, sorted by path.
-func (n *Node) claims(ctx context.Context, previous uint64, wait time.Duration) ([]record.Claim, error) {
-	ctx, cancel := context.WithTimeout(ctx, wait)
+func (n *Node) claims(ctx context.Context, previous uint64, limit time.Duration) ([]record.Claim, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	n.mu.RLock()
 	list := n.inForce()
-	n.mu.RUnlock()
 	var got []record.Claim
 	err := ask(ctx, list.Verifiers, int(list.Q), func(ctx context.Context, id string) ([]byte, error) {
 		if id == n.cfg.ID {

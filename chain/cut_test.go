@@ -42,12 +42,10 @@ func TestCutClock(t *testing.T) {
 // it: a second one, with other claims, would be evidence against it.
 func TestClaim(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t, fsmtest.Options{}, looseState)
-	h.start()
+	h := started(t, fsmtest.Options{}, nil)
 	h.cosigned(2)
 	n := h.node("v1")
-	var last uint64
-	n.View(func(s *fsm.State) { last = s.LastCut() })
+	last := n.cutView().last
 	data, err := n.Claim(context.Background(), last)
 	if err != nil {
 		t.Fatal(err)
@@ -63,7 +61,7 @@ func TestClaim(t *testing.T) {
 	if again, err := n.sealedCut(t.Context(), last, clocksWait); err != nil || string(again) != string(first) {
 		t.Errorf("second CUT after leaf %d differs from the first (%v)", last, err)
 	}
-	h.submit("v1", h.audit("gateway/gw-1", 1)) // brings another CUT within a second
+	h.write("v1", 1) // brings another CUT within a second
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	if err := n.Until(ctx, func(s *fsm.State) bool { return s.LastCut() > last }); err != nil {
@@ -97,18 +95,15 @@ func (s slowClocks) ClaimTime(ctx context.Context, id string, previous uint64) (
 // TestSlowClocks: ledger time goes on, though late, where every verifier is slow.
 func TestSlowClocks(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t, fsmtest.Options{}, looseState)
-	h.edit = func(c *Config) { c.Peers = slowClocks{c.Peers, refreshWait + 100*time.Millisecond} }
-	h.start()
+	h := started(t, fsmtest.Options{}, func(c *Config) { c.Peers = slowClocks{c.Peers, refreshWait + 100*time.Millisecond} })
 	h.cosigned(2)
 }
 
 // TestOneCutForAll: records that wait for fresh ledger time wait for one CUT.
 func TestOneCutForAll(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t, fsmtest.Options{}, looseState)
-	h.start()
-	index := h.submit("v2", h.audit("gateway/gw-1", 1))
+	h := started(t, fsmtest.Options{}, nil)
+	index := h.write("v2", 1)
 	h.cosigned(index + 1)
 	leader := h.node(h.leader())
 	before := len(leavesOf(t, leader))
@@ -121,10 +116,7 @@ func TestOneCutForAll(t *testing.T) {
 		for i := range uint64(20) {
 			q := *l.QueryRecord()
 			q.Nonce[0] = byte(i)
-			leaf, err := record.Seal(leader.origin, fsmtest.Signer("querier/dr-a"), &q)
-			if err != nil {
-				t.Fatal(err)
-			}
+			leaf := l.Seal("querier/dr-a", &q)
 			records.Go(func() {
 				if _, err := leader.Submit(t.Context(), leaf); err == nil {
 					t.Error("a QUERY without a key was accepted: this test would count it")
@@ -174,24 +166,21 @@ func TestWrongClocks(t *testing.T) {
 	t.Parallel()
 	const year = 365 * 24 * time.Hour
 	var off atomic.Int64 // of v1, nanoseconds
-	h := newHarness(t, fsmtest.Options{}, looseState)
-	h.edit = func(c *Config) {
+	h := started(t, fsmtest.Options{}, func(c *Config) {
 		if c.ID == "v1" {
 			now := c.Now
 			c.Now = func() time.Time { return now().Add(time.Duration(off.Load())) }
 		}
-	}
-	h.start()
+	})
 	day, last := uint64(0), int64(0)
 	for _, wrong := range []time.Duration{time.Hour, -time.Hour, year, -year, 0} {
 		off.Store(int64(wrong))
 		before := h.now()
 		day++
-		index := h.submit("v2", h.audit("gateway/gw-1", day))
+		index := h.write("v2", day)
 		h.cosigned(index + 1) // there is a CUT behind it, with clocks read after before
 		for _, id := range h.ids {
-			var at int64
-			h.node(id).View(func(s *fsm.State) { at = int64(s.LedgerTime()) })
+			at := h.node(id).LedgerTime()
 			if ledger := time.UnixMilli(at); ledger.Before(before.Add(-2*time.Second)) || ledger.After(h.now().Add(time.Millisecond)) {
 				t.Errorf("clock of v1 off by %v: ledger time at %s is %v, honest clocks were between %v and %v", wrong, id, ledger, before, h.now())
 			}

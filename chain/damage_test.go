@@ -9,8 +9,8 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"statnet/internal/disk"
 	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 )
 
 var alone played
@@ -21,9 +21,7 @@ func used(t *testing.T) *harness {
 	t.Helper()
 	return alone.harness(t, single, func(h *harness) {
 		h.start()
-		for day := range uint64(12) {
-			h.submit("v1", h.audit("gateway/gw-1", day))
-		}
+		h.writeDays("v1", 0, 12)
 		h.cosigned(h.node("v1").Status().Size)
 	})
 }
@@ -31,24 +29,12 @@ func used(t *testing.T) *harness {
 // openIn opens a node over a directory; on success it closes it again.
 func (h *harness) openIn(id, dir string) (Status, error) {
 	h.t.Helper()
-	cfg := h.config(id)
-	defer cfg.Listener.Close()
-	cfg.Dir = dir
-	n, err := open(cfg, h.state)
+	n, err := h.tryOpen(id, func(c *Config) { c.Dir = dir })
 	if err != nil {
 		return Status{}, err
 	}
 	s := n.Status()
 	return s, n.Close()
-}
-
-func copyDir(t testing.TB, from string) string {
-	t.Helper()
-	to := filepath.Join(t.TempDir(), "copy")
-	if err := os.CopyFS(to, os.DirFS(from)); err != nil {
-		t.Fatal(err)
-	}
-	return to
 }
 
 // TestEditedLedger changes ledger.db through bbolt itself, past every page
@@ -96,17 +82,10 @@ func TestEditedLedger(t *testing.T) {
 		}},
 	}
 	for _, tt := range tests {
-		dir := copyDir(t, h.path("v1"))
+		dir := testkit.Copy(t, h.path("v1"))
 		path := filepath.Join(dir, "ledger.db")
-		db, err := disk.OpenBolt(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := errors.Join(db.Update(tt.edit), db.Close()); err != nil {
-			t.Fatal(err)
-		}
-		var damage *disk.DamageError
-		if _, err := h.openIn("v1", dir); !errors.As(err, &damage) || damage.File != path {
+		editFile(t, path, tt.edit)
+		if _, err := h.openIn("v1", dir); damaged(err) != path {
 			t.Errorf("%s: %v, want a damage error of %s", tt.name, err, path)
 		}
 	}
@@ -119,13 +98,13 @@ func TestInstance(t *testing.T) {
 	if err := os.RemoveAll(h.path("v1")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := h.open("v1"); !errors.Is(err, ErrInstance) {
+	if _, err := h.tryOpen("v1"); !errors.Is(err, ErrInstance) {
 		t.Errorf("wiped directory: %v, want ErrInstance", err)
 	}
 	if err := WriteInstance(h.path("v1"), [16]byte{9}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := h.open("v1"); !errors.Is(err, ErrInstance) {
+	if _, err := h.tryOpen("v1"); !errors.Is(err, ErrInstance) {
 		t.Errorf("another instance: %v, want ErrInstance", err)
 	}
 	if err := WriteInstance(h.path("v2"), [16]byte{2}); err == nil {
@@ -136,7 +115,7 @@ func TestInstance(t *testing.T) {
 func TestWrongIdentity(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, fsmtest.Options{}, looseState)
-	other := newHarness(t, fsmtest.Options{Gateways: 2}, looseState)
+	other := fsmtest.New(t, fsmtest.Options{Gateways: 2})
 	tests := []struct {
 		name string
 		edit func(*Config)
@@ -145,8 +124,8 @@ func TestWrongIdentity(t *testing.T) {
 		{"another's record key", func(c *Config) { c.RecordKey = fsmtest.Signer("verifier/v2") }},
 		{"key under another path", func(c *Config) { c.RecordKey = fsmtest.Signer("server/s1") }},
 		{"another's cosign key", func(c *Config) { c.CosignKey = fsmtest.CosignKey("verifier/v2") }},
-		{"another cluster.yaml", func(c *Config) { c.Cluster = other.cluster }},
-		{"another GENESIS", func(c *Config) { c.Genesis = other.genesis }},
+		{"another cluster.yaml", func(c *Config) { c.Cluster = other.Cluster }},
+		{"another GENESIS", func(c *Config) { c.Genesis = other.Leaves[0] }},
 		{"GENESIS of nobody", func(c *Config) { c.Genesis = h.audit("gateway/gw-1", 1) }},
 		{"forged GENESIS", func(c *Config) {
 			c.Genesis = bytes.Clone(c.Genesis)
@@ -155,14 +134,10 @@ func TestWrongIdentity(t *testing.T) {
 		{"no peers", func(c *Config) { c.Peers = nil }},
 	}
 	for _, tt := range tests {
-		cfg := h.config("v1")
-		tt.edit(&cfg)
-		n, err := open(cfg, h.state)
-		if err == nil {
+		if n, err := h.tryOpen("v1", tt.edit); err == nil {
 			t.Errorf("%s: opened", tt.name)
 			_ = n.Close()
 		}
-		_ = cfg.Listener.Close()
 		if err := os.RemoveAll(h.path("v1")); err != nil {
 			t.Fatal(err)
 		}

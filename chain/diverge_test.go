@@ -16,6 +16,7 @@ import (
 	"statnet/chain/raftstore"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 )
 
 // TestShortRaftLog: a log that lost entries which were applied is noticed before raft starts
@@ -23,7 +24,7 @@ import (
 func TestShortRaftLog(t *testing.T) {
 	t.Parallel()
 	h := used(t)
-	dir := copyDir(t, h.path("v1"))
+	dir := testkit.Copy(t, h.path("v1"))
 	s, err := raftstore.Open(filepath.Join(dir, "raft.db"))
 	if err != nil {
 		t.Fatal(err)
@@ -44,12 +45,7 @@ func TestShortRaftLog(t *testing.T) {
 func reopened(t *testing.T) (*harness, *Node) {
 	t.Helper()
 	h := used(t)
-	n, err := h.open("v1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = n.Close() })
-	return h, n
+	return h, h.open("v1")
 }
 
 // TestAppliedOnce: an entry that raft brings again changes nothing, and is no answer to who
@@ -58,13 +54,12 @@ func TestAppliedOnce(t *testing.T) {
 	t.Parallel()
 	h, n := reopened(t)
 	m := (*machine)(n)
-	l := h.command(h.audit("gateway/gw-2", 1))
-	l.Index = n.ledger.applied + 1
-	if a := m.Apply(l).(applied); a.err != nil {
-		t.Fatal(a.err)
+	l := command(t, h.audit("gateway/gw-2", 1))
+	if err := n.applyNext(l); err != nil {
+		t.Fatal(err)
 	}
 	before := n.Status()
-	other := h.command(h.audit("gateway/gw-2", 2))
+	other := command(t, h.audit("gateway/gw-2", 2))
 	other.Index = l.Index
 	for _, again := range []*raft.Log{l, other} {
 		if a := m.Apply(again).(applied); !errors.Is(a.err, ErrUnavailable) || n.Status() != before {
@@ -79,14 +74,11 @@ func TestHaltedNodeDoesNotSign(t *testing.T) {
 	h, n := reopened(t)
 	for day, halted := range []bool{false, true} {
 		before := n.Status()
-		a := (*machine)(n).Apply(&raft.Log{Index: n.ledger.applied + 1, Data: h.command(h.audit("gateway/gw-2", uint64(day))).Data}).(applied)
-		if a.err != nil {
-			t.Fatal(a.err)
+		if err := n.applyNext(command(t, h.audit("gateway/gw-2", uint64(day)))); err != nil {
+			t.Fatal(err)
 		}
 		if halted {
-			n.mu.Lock()
 			n.halt(errDown)
-			n.mu.Unlock()
 		}
 		if err := n.sign(signJob{size: before.Size + 1, root: n.Status().Root}); err != nil {
 			t.Error(err)
@@ -104,10 +96,8 @@ func TestShortCommand(t *testing.T) {
 	_, n := reopened(t)
 	size := n.Status().Size
 	for _, length := range []int{0, 4, 31, 32, 33} {
-		l := &raft.Log{Index: n.ledger.applied + 1, Data: make([]byte, length)}
-		a := (*machine)(n).Apply(l).(applied)
-		if r, ok := fsm.AsRefusal(a.err); !ok || r.Code != fsm.Malformed {
-			t.Errorf("a command of %d bytes: %v, want malformed", length, a.err)
+		if err := n.applyNext(&raft.Log{Data: make([]byte, length)}); refusal(err) != fsm.Malformed {
+			t.Errorf("a command of %d bytes: %v, want malformed", length, err)
 		}
 	}
 	if s := n.Status(); s.Size != size || s.Halted != "" {
@@ -138,21 +128,11 @@ func TestVotersChange(t *testing.T) {
 // other leaves: it stops, keeps the evidence, and stays stopped.
 func TestContradictingQuorum(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t, fsmtest.Options{}, looseState)
-	h.start()
+	h := started(t, fsmtest.Options{}, nil)
 	h.cosigned(2)
 	n := h.node("v4")
 	forged := func(size uint64, ids ...string) []byte {
-		cp := note.Checkpoint{Origin: n.origin, Size: size, Root: sha256.Sum256([]byte("other"))}
-		var lines []note.Line
-		for _, c := range n.policyAt(0).Cosigners {
-			for _, id := range ids {
-				if c.ID == id {
-					lines = append(lines, note.Cosign(c, fsmtest.CosignKey("verifier/"+id), cp, 1795000000))
-				}
-			}
-		}
-		return note.Format(cp, lines)
+		return noteBy(n.origin, size, sha256.Sum256([]byte("other")), ids...).Note
 	}
 	ctx := context.Background()
 	if err := n.AcceptNote(ctx, forged(2, "v1", "v2")); err == nil || n.Status().Diverged != "" {
@@ -170,9 +150,7 @@ func TestContradictingQuorum(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for day := range uint64(5) {
-		h.submit("v1", h.audit("gateway/gw-1", day))
-	}
+	h.writeDays("v1", 0, 5)
 	h.eventually("divergence", func() bool { return n.Status().Diverged != "" })
 	if files, err := os.ReadDir(n.file("evidence")); err != nil || len(files) != 2 {
 		t.Errorf("%d evidence files, %v, want one a root", len(files), err)
@@ -187,28 +165,23 @@ func TestContradictingQuorum(t *testing.T) {
 		t.Errorf("a diverged node serves reads: %v", err)
 	}
 	signed := n.Status().Signed
-	if err := h.stop("v4"); err != nil {
-		t.Errorf("stop of a diverged node: %v", err)
-	}
+	h.stop("v4")
 	h.start("v4")
-	h.submit("v1", h.audit("gateway/gw-1", 99)) // three of four go on
-	h.cosigned2([]string{"v1", "v2", "v3"})
+	h.cosigned(h.write("v1", 99)+1, "v1", "v2", "v3") // three of four go on
 	if s := h.node("v4").Status(); s.Diverged == "" || s.Raft != "Shutdown" || s.Signed > signed {
 		t.Errorf("after a restart: %+v, want diverged, out of raft and not signing", s)
 	}
 }
 
-// cosigned2 waits until the given nodes have cosigned all they have.
-func (h *harness) cosigned2(ids []string) {
-	h.t.Helper()
-	h.eventually("checkpoint of the others", func() bool {
-		for _, id := range ids {
-			if s := h.node(id).Status(); s.Cosigned < s.Size {
-				return false
-			}
-		}
-		return true
-	})
+// newSnapshot begins one that ends with raft's entry index of a term.
+func (n *Node) newSnapshot(t *testing.T, index, term uint64, voters raft.Configuration) raft.SnapshotSink {
+	t.Helper()
+	_, trans := raft.NewInmemTransport("")
+	sink, err := n.snapshots.Create(1, index, term, voters, 1, trans)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return sink
 }
 
 // sendManifest writes a snapshot as raft does with one that a leader sent.
@@ -232,7 +205,6 @@ func TestRefusedSnapshots(t *testing.T) {
 		t.Fatal(err)
 	}
 	good := snap.(manifest)
-	_, trans := raft.NewInmemTransport("")
 	tests := []struct {
 		name string
 		edit func(*manifest)
@@ -247,18 +219,12 @@ func TestRefusedSnapshots(t *testing.T) {
 	for _, tt := range tests {
 		m := good
 		tt.edit(&m)
-		sink, err := n.snapshots.Create(1, good.Applied+5, 2, n.voters(), 1, trans)
-		if err != nil {
-			t.Fatal(err)
-		}
+		sink := n.newSnapshot(t, good.Applied+5, 2, n.voters())
 		if err := sendManifest(m, sink); (err == nil) != tt.ok {
 			t.Errorf("%s: %v, want accepted %v", tt.name, err, tt.ok)
 		}
 	}
-	sink, err := n.snapshots.Create(1, good.Applied+5, 2, n.voters(), 1, trans)
-	if err != nil {
-		t.Fatal(err)
-	}
+	sink := n.newSnapshot(t, good.Applied+5, 2, n.voters())
 	if _, err := sink.Write(make([]byte, maxManifest+1)); err == nil {
 		t.Error("a snapshot over the limit was written")
 	}
@@ -267,17 +233,11 @@ func TestRefusedSnapshots(t *testing.T) {
 	}
 	c := n.voters()
 	c.Servers = append(c.Servers, raft.Server{ID: "mallory", Address: "127.0.0.1:1"})
-	sink, err = n.snapshots.Create(1, good.Applied, 2, c, 1, trans)
-	if err != nil {
-		t.Fatal(err)
-	}
+	sink = n.newSnapshot(t, good.Applied, 2, c)
 	if err := sendManifest(good, sink); err == nil {
 		t.Error("a snapshot that changes the voters was accepted")
 	}
-	old, err := n.snapshots.Create(1, good.Applied-1, 2, n.voters(), 1, trans)
-	if err != nil {
-		t.Fatal(err)
-	}
+	old := n.newSnapshot(t, good.Applied-1, 2, n.voters())
 	back := good
 	back.Applied, back.Size, back.Root = 0, 0, merkle.Empty()
 	if err := sendManifest(back, old); err == nil {
@@ -288,10 +248,7 @@ func TestRefusedSnapshots(t *testing.T) {
 		index uint64
 		want  error
 	}{{good.Applied + 6, nil}, {good.Applied, errOlder}} {
-		own, err := n.snapshots.Create(1, tt.index, 2, n.voters(), 1, trans)
-		if err != nil {
-			t.Fatal(err)
-		}
+		own := n.newSnapshot(t, tt.index, 2, n.voters())
 		if err := good.Persist(own); !errors.Is(err, tt.want) {
 			t.Errorf("own snapshot at entry %d, applied %d, newest snapshot at %d: %v, want %v", tt.index, good.Applied+7, good.Applied+5, err, tt.want)
 		}

@@ -59,9 +59,7 @@ func (n *Node) NextEvidence(ctx context.Context) ([]*record.Evidence, error) {
 		case halted != nil:
 			return nil, halted
 		}
-		select {
-		case <-next:
-		case <-ctx.Done():
+		if !wait(ctx, next, nil) {
 			return nil, ctx.Err()
 		}
 	}
@@ -74,11 +72,11 @@ func (n *Node) evidenceOf(s suspicion, newest note.Signed) (es []*record.Evidenc
 		if err != nil {
 			return nil, true
 		}
-		e, err := TwoRecords(old, s.leaf)
+		e, err := record.Decode(old)
 		if err != nil {
 			return nil, true
 		}
-		return []*record.Evidence{e}, true
+		return []*record.Evidence{twoOf(record.EvidenceTwoRecords, e.Signer, old, s.leaf)}, true
 	}
 	if newest.Size < s.note.Size {
 		return nil, false
@@ -90,29 +88,13 @@ func (n *Node) evidenceOf(s suspicion, newest note.Signed) (es []*record.Evidenc
 	return es, len(es) > 0
 }
 
-func twoRoots(accused string, a, b []byte) *record.Evidence {
-	e := &record.Evidence{Kind: record.EvidenceTwoRoots, Accused: accused}
-	e.First, e.Second = ascending(a, b)
-	return e
-}
-
-func ascending(a, b []byte) (first, second []byte) {
+// twoOf is the evidence that somebody has signed two statements where one is allowed. It checks
+// no signature: State.CheckEvidence does.
+func twoOf(kind uint8, accused string, a, b []byte) *record.Evidence {
 	if bytes.Compare(a, b) > 0 {
-		return b, a
+		a, b = b, a
 	}
-	return a, b
-}
-
-// TwoRecords is the evidence that one signer made two leaves under one idem
-// key. It checks no signature: State.CheckEvidence does.
-func TwoRecords(a, b []byte) (*record.Evidence, error) {
-	e, err := record.Decode(a)
-	if err != nil {
-		return nil, err
-	}
-	out := &record.Evidence{Kind: record.EvidenceTwoRecords, Accused: e.Signer}
-	out.First, out.Second = ascending(a, b)
-	return out, nil
+	return &record.Evidence{Kind: kind, Accused: accused, First: a, Second: b}
 }
 
 // forkOf shows that second, of at most l's size, contradicts newest, which is l's.
@@ -135,11 +117,7 @@ func forkProof(l *ledger, from, to uint64) (*record.ForkProof, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &record.ForkProof{Root: root}
-	for _, h := range proof {
-		p.Proof = append(p.Proof, h)
-	}
-	return p, nil
+	return &record.ForkProof{Root: root, Proof: recordHashes(proof)}, nil
 }
 
 // Evidence lists what a fork shows about single verifiers: those whose key
@@ -157,7 +135,7 @@ func (e *ForkError) Evidence(p note.Policy) []*record.Evidence {
 			if l.Key() != other.Key() {
 				continue
 			}
-			found := twoRoots("verifier/"+b.Signers[i], a.Note, b.Note)
+			found := twoOf(record.EvidenceTwoRoots, "verifier/"+b.Signers[i], a.Note, b.Note)
 			if a.Size != b.Size {
 				extra, err := record.EncodeStrict(*e.proof)
 				if err != nil {

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"statnet/chain/note"
+	"statnet/chain/merkle"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
 	"statnet/test/testkit"
@@ -29,8 +29,7 @@ func TestTwoNotesOfOneKey(t *testing.T) {
 		if late {
 			size++
 		}
-		forged := lineOf(n, "v2", size, 7)
-		if err := n.AcceptNote(t.Context(), note.Format(forged.cp, []note.Line{forged.line})); (err == nil) != late {
+		if err := n.AcceptNote(t.Context(), noteBy(n.origin, size, merkle.Hash{7}, "v2").Note); (err == nil) != late {
 			t.Errorf("a line under another tree of %d leaves: %v", size, err)
 		}
 		l.Cut(20)
@@ -43,10 +42,7 @@ func TestTwoNotesOfOneKey(t *testing.T) {
 		if es, err := n.NextEvidence(over); !errors.Is(err, context.Canceled) {
 			t.Errorf("evidence before v2 has signed the ledger's own: %v, %v", es, err)
 		}
-		var err error
-		if n.newest, err = n.policyAt(0).Verify(l.Note(l.State.Size())); err != nil {
-			t.Fatal(err)
-		}
+		n.newest = n.verified(t, l.Note(l.State.Size()))
 		es, err := n.NextEvidence(t.Context())
 		if err != nil || len(es) != 1 || es[0].Accused != "verifier/v2" || es[0].Kind > record.EvidenceInconsistent || l.State.CheckEvidence(es[0]) != nil {
 			t.Errorf("evidence %v, %v, want one piece against verifier/v2 that holds", es, err)
@@ -60,8 +56,7 @@ func TestEvidenceOf(t *testing.T) {
 	l, _ := asking(t, 1)
 	n := still(t, l)
 	size := l.State.Size()
-	forged := lineOf(n, "v2", size-1, 7)
-	s := suspicion{note: note.Signed{Checkpoint: forged.cp, Note: note.Format(forged.cp, []note.Line{forged.line}), Lines: []note.Line{forged.line}}}
+	s := suspicion{note: noteBy(n.origin, size-1, merkle.Hash{7}, "v2")}
 	for _, tt := range []struct {
 		name   string
 		newest []byte
@@ -72,11 +67,7 @@ func TestEvidenceOf(t *testing.T) {
 		{"a smaller one", l.Note(size - 2), 0},
 		{"without v2", l.Note(size, "verifier/v1", "verifier/v3", "verifier/v4"), 0},
 	} {
-		newest, err := n.policyAt(0).Verify(tt.newest)
-		if err != nil {
-			t.Fatal(err)
-		}
-		es, done := n.evidenceOf(s, newest)
+		es, done := n.evidenceOf(s, n.verified(t, tt.newest))
 		if done != (tt.kind != 0) || len(es) > 1 || done != (len(es) == 1) {
 			t.Errorf("%s: %d pieces of evidence, done %t", tt.name, len(es), done)
 			continue
@@ -93,16 +84,12 @@ func evidenceFile(t testing.TB) (*fsmtest.Ledger, *record.Evidence, []byte) {
 	l, id := asking(t, 1)
 	a, b := l.AnswerRecord(id, "gateway/gw-1"), l.AnswerRecord(id, "gateway/gw-1")
 	b.LogRows++
-	e, err := TwoRecords(l.Seal("gateway/gw-1", a), l.Seal("gateway/gw-1", b))
-	if err != nil {
-		t.Fatal(err)
-	}
+	e := twoOf(record.EvidenceTwoRecords, "gateway/gw-1", l.Seal("gateway/gw-1", a), l.Seal("gateway/gw-1", b))
 	path, err := WriteEvidence(t.TempDir(), l.State.Origin(), e)
 	if err != nil {
 		t.Fatal(err)
 	}
-	data := testkit.Read(t, path)
-	return l, e, data
+	return l, e, testkit.Read(t, path)
 }
 
 // FuzzEvidence: a file from anybody never breaks a reader, and what it accepts
@@ -113,9 +100,7 @@ func FuzzEvidence(f *testing.F) {
 	f.Add([]byte("{}"))
 	dir := f.TempDir()
 	f.Fuzz(func(t *testing.T, data []byte) {
-		path := filepath.Join(dir, "file.json")
-		testkit.Write(t, path, data)
-		read, file, err := ReadEvidence(path)
+		read, file, err := ReadEvidence(testkit.Write(t, filepath.Join(dir, "file.json"), data))
 		if err != nil {
 			return
 		}
@@ -171,11 +156,7 @@ func TestEvidenceOfAFork(t *testing.T) {
 	size := a.State.Size()
 	a.Cut(20)
 	long := a.State.Size()
-	f := newTestFollower(t, a, "", newScript(a))
-	defer f.Close()
-	if err := follow(t, f, long); err != nil {
-		t.Fatal(err)
-	}
+	f := copied(t, a)
 	b.Cut(20)
 	for _, tt := range []struct {
 		name string
@@ -187,12 +168,8 @@ func TestEvidenceOfAFork(t *testing.T) {
 		{"a smaller one", b.Note(size), "2 verifier/v1, 2 verifier/v2, 2 verifier/v3, "},
 		{"the same ledger", a.Note(long), ""},
 	} {
-		s, err := f.Policy(long).Verify(tt.note)
-		if err != nil {
-			t.Fatal(err)
-		}
 		var got string
-		for _, e := range forkOf(f.ledger, f.checkpoint(), s).Evidence(f.Policy(long)) {
+		for _, e := range forkOf(f.ledger, f.checkpoint(), f.verified(t, tt.note)).Evidence(f.Policy(long)) {
 			got += fmt.Sprintf("%d %s, ", e.Kind, e.Accused)
 			if err := a.State.CheckEvidence(e); err != nil {
 				t.Errorf("%s: the evidence against %s does not hold: %v", tt.name, e.Accused, err)
@@ -228,8 +205,7 @@ func TestReadEvidenceRefuses(t *testing.T) {
 		{"payload that is no hexadecimal", strings.Replace(good, `"payload": "a`, `"payload": "x`, 1)},
 		{"too long", good + strings.Repeat(" ", maxEvidenceDoc)},
 	} {
-		file := filepath.Join(t.TempDir(), "e.json")
-		testkit.Write(t, file, tt.text)
+		file := testkit.Write(t, filepath.Join(t.TempDir(), "e.json"), tt.text)
 		if tt.text == good {
 			t.Fatalf("%s: nothing was changed", tt.name)
 		}

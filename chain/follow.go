@@ -27,6 +27,12 @@ type fatalError struct{ error }
 // Unwrap gives the reason.
 func (e fatalError) Unwrap() error { return e.error }
 
+// source is a Source with its number, for the log and for counting those that show another ledger.
+type source struct {
+	Source
+	number int
+}
+
 // Run follows the ledger until ctx is cancelled and returns nil. It watches all
 // sources at once and takes leaves from whichever has news, so that one silent or
 // lying verifier delays nobody. Errors: ErrFork, ErrRules, or a file that cannot
@@ -36,8 +42,8 @@ func (f *Follower) Run(ctx context.Context) error {
 		return errors.New("follow ledger: no verifier to follow")
 	}
 	eg, work := errgroup.WithContext(ctx)
-	for i := range f.cfg.Sources {
-		eg.Go(func() error { return f.watch(work, i) })
+	for i, s := range f.cfg.Sources {
+		eg.Go(func() error { return f.watch(work, source{s, i}) })
 	}
 	if f.cfg.Later != nil {
 		eg.Go(func() error { return f.watchLater(work, eg) })
@@ -60,26 +66,20 @@ func (f *Follower) watchLater(ctx context.Context, eg *errgroup.Group) error {
 	for _, v := range f.cfg.Cluster.Verifiers {
 		known[v.ID] = v.Address
 	}
-	for size := uint64(0); ; {
-		f.mu.RLock()
-		list := f.newestList()
-		f.mu.RUnlock()
-		for _, v := range list.Verifiers {
+	for size, number := uint64(0), len(f.cfg.Sources); ; {
+		for _, v := range f.newestList().Verifiers {
 			address, watched := known[v.ID]
 			if address == v.Address {
 				continue
 			}
 			known[v.ID] = v.Address
-			src := f.cfg.Later(v)
+			src := source{f.cfg.Later(v), number}
 			if watched {
 				continue // one source a verifier: two would count as two in disconnected
 			}
-			f.mu.Lock()
-			i := len(f.sources)
-			f.sources = append(f.sources, src)
-			f.mu.Unlock()
-			f.log.Info("a verifier of a ROSTER is followed", "verifier", v.ID, "address", v.Address, "source", i)
-			eg.Go(func() error { return f.watch(ctx, i) })
+			number++
+			f.log.Info("a verifier of a ROSTER is followed", "verifier", v.ID, "address", v.Address, "source", src.number)
+			eg.Go(func() error { return f.watch(ctx, src) })
 		}
 		if err := f.await(ctx, func() bool { return f.ledger.tree.Size() > size }); err != nil {
 			return nil // Run returns the reason
@@ -88,18 +88,12 @@ func (f *Follower) watchLater(ctx context.Context, eg *errgroup.Group) error {
 	}
 }
 
-func (f *Follower) source(i int) Source {
-	f.mu.RLock()
-	defer f.mu.RUnlock()
-	return f.sources[i]
-}
-
 // watch follows one source. Its errors are logged; only fatal ones end it.
-func (f *Follower) watch(ctx context.Context, i int) error {
+func (f *Follower) watch(ctx context.Context, src source) error {
 	pause := sourcePause
 	for ctx.Err() == nil {
 		before := f.checkpoint().Size
-		err := f.feed(ctx, i, before)
+		err := f.feed(ctx, src, before)
 		if fatal := (fatalError{}); errors.As(err, &fatal) {
 			return fatal.error
 		}
@@ -108,23 +102,18 @@ func (f *Follower) watch(ctx context.Context, i int) error {
 			continue
 		}
 		if err != nil && ctx.Err() == nil {
-			f.log.Debug("follow verifier", "source", i, "err", err)
+			f.log.Debug("follow verifier", "source", src.number, "err", err)
 		}
-		timer := time.NewTimer(pause)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
-		}
+		wait(ctx, nil, time.After(pause))
 		pause = min(2*pause, maxSourcePause)
 	}
 	return nil
 }
 
-// feed takes what source i announces, until it ends. Whatever that is, its note decides.
-func (f *Follower) feed(ctx context.Context, i int, size uint64) error {
-	return f.source(i).Feed(ctx, size, func(size uint64, note []byte) error {
-		if err := f.catchUp(ctx, i, note); err != nil {
+// feed takes what a source announces, until it ends. Whatever that is, its note decides.
+func (f *Follower) feed(ctx context.Context, src source, size uint64) error {
+	return src.Feed(ctx, size, func(size uint64, note []byte) error {
+		if err := f.catchUp(ctx, src, note); err != nil {
 			return err
 		}
 		if f.Size() < size { // watch pauses before it asks again
@@ -134,22 +123,22 @@ func (f *Follower) feed(ctx context.Context, i int, size uint64) error {
 	})
 }
 
-// catchUp reads source i until this copy has what a note covers: data, or the newest one of a
+// catchUp reads a source until this copy has what a note covers: data, or the newest one of a
 // verifier that is too old to send it.
-func (f *Follower) catchUp(ctx context.Context, i int, data []byte) (err error) {
+func (f *Follower) catchUp(ctx context.Context, src source, data []byte) (err error) {
 	if len(data) == 0 {
 		call, cancel := context.WithTimeout(ctx, peerCall)
 		defer cancel()
-		if data, err = f.source(i).Checkpoint(call); err != nil {
+		if data, err = src.Checkpoint(call); err != nil {
 			return fmt.Errorf("get checkpoint: %w", err)
 		}
 	}
 	var ahead note.Signed // by a later list of verifiers
 	for {
-		more, err := f.chunk(ctx, i, data, ahead)
+		more, err := f.chunk(ctx, src, data, ahead)
 		if errors.Is(err, note.ErrQuorum) && ahead.Size == 0 {
 			more = true
-			ahead, err = f.bridge(ctx, f.source(i), data)
+			ahead, err = f.bridge(ctx, src, data)
 		}
 		if err != nil || !more {
 			return err
@@ -157,9 +146,9 @@ func (f *Follower) catchUp(ctx context.Context, i int, data []byte) (err error) 
 	}
 }
 
-// chunk takes at most one call's worth of leaves from source i under its note. Only one source
+// chunk takes at most one call's worth of leaves from a source under its note. Only one source
 // at a time does, and briefly, so a slow one does not keep the others out.
-func (f *Follower) chunk(ctx context.Context, i int, data []byte, ahead note.Signed) (more bool, err error) {
+func (f *Follower) chunk(ctx context.Context, src source, data []byte, ahead note.Signed) (more bool, err error) {
 	select {
 	case f.slot <- struct{}{}:
 		defer func() { <-f.slot }()
@@ -184,9 +173,9 @@ func (f *Follower) chunk(ctx context.Context, i int, data []byte, ahead note.Sig
 	if s.Size <= tree.Size() {
 		return false, f.compare(s, tree.Size())
 	}
-	leaves, err := next(ctx, f.source(i), tree, s.Checkpoint)
+	leaves, err := next(ctx, src, tree, s.Checkpoint)
 	if err != nil {
-		return false, f.disconnected(ctx, i, s, err)
+		return false, f.disconnected(ctx, src, s, err)
 	}
 	if err := f.accept(leaves, s); err != nil {
 		return false, fatalError{err}
@@ -208,25 +197,26 @@ func (f *Follower) compare(s note.Signed, size uint64) error {
 	return nil
 }
 
-// disconnected decides what it means that source i showed a q-cosigned note and
+// disconnected decides what it means that a source showed a q-cosigned note and
 // leaves that do not lead to it. If the note does extend this copy, the leaves
 // were wrong. If f+1 sources cannot even show that, one of them is honest, and
 // there are two ledgers.
-func (f *Follower) disconnected(ctx context.Context, i int, s note.Signed, cause error) error {
+func (f *Follower) disconnected(ctx context.Context, src source, s note.Signed, cause error) error {
 	if !errors.Is(cause, merkle.ErrProof) {
 		return cause
 	}
-	f.log.Warn("a verifier's leaves do not lead to its checkpoint", "source", i, "size", s.Size)
+	f.log.Warn("a verifier's leaves do not lead to its checkpoint", "source", src.number, "size", s.Size)
 	f.mu.RLock()
 	size, root := f.ledger.tree.Size(), f.ledger.tree.Root()
 	f.mu.RUnlock()
-	if err := leads(ctx, f.source(i), size, root, s.Checkpoint); !errors.Is(err, merkle.ErrProof) {
+	if err := leads(ctx, src, size, root, s.Checkpoint); !errors.Is(err, merkle.ErrProof) {
 		return cause
 	}
+	faulty := f.newestList().F
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.unproven[i] = s.Note
-	if uint64(len(f.unproven)) > f.newestList().F {
+	f.unproven[src.number] = s.Note
+	if uint64(len(f.unproven)) > faulty {
 		return fatalError{&ForkError{First: f.newest.Note, Second: s.Note}}
 	}
 	return cause

@@ -1,12 +1,11 @@
 package chain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
-	"sync"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -46,12 +45,8 @@ type Follower struct {
 	cfg FollowerConfig
 	log *slog.Logger
 
-	slot   chan struct{}
-	closed sync.Once
-
-	// Guarded by mu.
-	sources  []Source       // cfg.Sources and what Later gave; only grows
-	unproven map[int][]byte // by source: a q-cosigned note that it could not connect to this copy
+	slot     chan struct{}  // held by the one source that extends the copy
+	unproven map[int][]byte // by source: a q-cosigned note that it could not connect to this copy; guarded by mu
 }
 
 // NewFollower opens the file, checks it and folds what it holds. A file that
@@ -59,10 +54,7 @@ type Follower struct {
 func NewFollower(cfg FollowerConfig) (*Follower, error) { return newFollower(cfg, realState) }
 
 func newFollower(cfg FollowerConfig, fresh newState) (*Follower, error) {
-	f := &Follower{cfg: cfg, log: cfg.Log, sources: slices.Clone(cfg.Sources), slot: make(chan struct{}, 1), unproven: map[int][]byte{}}
-	if f.log == nil {
-		f.log = slog.Default()
-	}
+	f := &Follower{cfg: cfg, log: cmp.Or(cfg.Log, slog.Default()), slot: make(chan struct{}, 1), unproven: map[int][]byte{}}
 	g, origin, err := genesisOf(cfg.Genesis)
 	if err != nil {
 		return nil, fmt.Errorf("open ledger copy: %w", err)
@@ -108,22 +100,8 @@ func (f *Follower) forked(err error) error {
 
 // Close releases the file, after Run has returned or without it.
 func (f *Follower) Close() error {
-	var err error
-	f.closed.Do(func() {
-		f.stop(ErrStopped)
-		err = f.ledger.close()
-	})
-	return err
-}
-
-// stop makes waiters return err. The first reason stays.
-func (f *Follower) stop(err error) {
-	f.mu.Lock()
-	if f.halted == nil {
-		f.halted = err
-	}
-	f.mu.Unlock()
-	f.changed.broadcast()
+	f.stop(ErrStopped)
+	return f.ledger.close()
 }
 
 // accept stores leaves that are under a checkpoint, and the note if they reach its size, in one
@@ -134,15 +112,10 @@ func (f *Follower) accept(leaves [][]byte, s note.Signed) error {
 	var newer error
 	covered := false // s is of these leaves
 	err := f.ledger.db.Update(func(tx *bolt.Tx) error {
-		for _, leaf := range leaves {
-			err := f.ledger.take(tx, leaf)
-			if errors.Is(err, fsm.ErrNewer) {
-				newer = err
-				break
-			}
-			if err != nil {
-				return err
-			}
+		if err := f.ledger.take(tx, leaves...); errors.Is(err, fsm.ErrNewer) {
+			newer = err
+		} else if err != nil {
+			return err
 		}
 		if covered = f.ledger.tree.Size() == s.Size && f.policyAt(s.Size).Complete(s) == nil; covered {
 			if err := put(tx, bucketNote, "newest", s.Note); err != nil {
@@ -174,14 +147,7 @@ func (f *Follower) Proof(index, size uint64) ([]record.Hash, error) {
 		return nil, fmt.Errorf("ledger copy of %d leaves, %d wanted: %w", own, size, ErrNotFound)
 	}
 	hs, err := merkle.ProveInclusion(index, size, f.ledger)
-	if err != nil {
-		return nil, err
-	}
-	out := make([]record.Hash, len(hs))
-	for i := range hs {
-		out[i] = hs[i]
-	}
-	return out, nil
+	return recordHashes(hs), err
 }
 
 // CheckNote compares the last checkpoint that another node has seen with this copy.

@@ -2,6 +2,7 @@ package chain
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -17,6 +18,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/disk"
 	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 )
 
 // script is a source that shows a test ledger as it was when the script was made, honestly or not.
@@ -51,31 +53,44 @@ func (s *boasts) Feed(ctx context.Context, size uint64, got func(size uint64, no
 	return nil
 }
 
-// asking is a test ledger with a key and one open question. Ledgers of other
-// nonces fork from it there.
-func asking(t testing.TB, nonce byte) (*fsmtest.Ledger, record.Hash) {
-	l := fsmtest.New(t, fsmtest.Options{})
-	l.Keygen()
-	q := l.QueryRecord()
-	q.Nonce[15] = nonce
-	return l, l.Ask(q)
-}
-
+// newTestFollower opens a copy until the test ends, or somebody closes it.
 func newTestFollower(t testing.TB, l *fsmtest.Ledger, file string, sources ...Source) *Follower {
 	t.Helper()
-	return openWith(t, l, file, func(*FollowerConfig) {}, sources...)
+	return openWith(t, l, FollowerConfig{File: file}, sources...)
 }
 
-// openWith opens a copy with more of its configuration.
-func openWith(t testing.TB, l *fsmtest.Ledger, file string, more func(*FollowerConfig), sources ...Source) *Follower {
+// openWith is the same with more of its configuration.
+func openWith(t testing.TB, l *fsmtest.Ledger, cfg FollowerConfig, sources ...Source) *Follower {
 	t.Helper()
-	cfg := FollowerConfig{Genesis: l.Leaves[0], Cluster: l.Cluster, Sources: sources, File: file, Log: slog.New(slog.DiscardHandler)}
-	more(&cfg)
+	cfg.Genesis, cfg.Cluster, cfg.Sources, cfg.Log = l.Leaves[0], l.Cluster, sources, cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
 	f, err := NewFollower(cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(func() { _ = f.Close() })
 	return f
+}
+
+// copied is a reader's copy of a test ledger.
+func copied(t testing.TB, l *fsmtest.Ledger) *Follower {
+	t.Helper()
+	f := newTestFollower(t, l, "", newScript(l))
+	if err := follow(t, f, l.State.Size()); err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
+
+// copiedFile is the file of a reader that has followed a test ledger up to size, and ended.
+func copiedFile(t testing.TB, l *fsmtest.Ledger, size uint64) string {
+	t.Helper()
+	file, src := filepath.Join(t.TempDir(), "ledger.db"), newScript(l)
+	src.Size = size
+	f := newTestFollower(t, l, file, src)
+	if err := errors.Join(follow(t, f, size), f.Close()); err != nil {
+		t.Fatal(err)
+	}
+	return file
 }
 
 // follow runs f until its checkpoint covers size leaves.
@@ -86,16 +101,10 @@ func follow(t testing.TB, f *Follower, size uint64) error {
 
 func followFor(t testing.TB, f *Follower, size uint64, limit time.Duration) error {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
-	defer cancel()
-	done := make(chan error, 1)
-	go func() { done <- f.Run(ctx) }()
+	ctx := testkit.Within(t, limit)
+	stop := testkit.Go(t, f.Run)
 	err := f.await(ctx, func() bool { return f.newest.Size >= size })
-	cancel()
-	if run := <-done; run != nil {
-		return run
-	}
-	return err
+	return cmp.Or(stop(), err)
 }
 
 func TestFollow(t *testing.T) {
@@ -135,7 +144,6 @@ func TestFollow(t *testing.T) {
 		return leaves
 	}
 	f = newTestFollower(t, l, file, src)
-	defer f.Close()
 	if f.Size() != size {
 		t.Errorf("after reopening: %d leaves, want %d", f.Size(), size)
 	}
@@ -190,15 +198,9 @@ func TestBadSources(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			file := filepath.Join(t.TempDir(), "ledger.db")
-			first, bad := newScript(l), newScript(l)
-			first.Size = seen
-			f := newTestFollower(t, l, file, first)
-			if err := errors.Join(follow(t, f, seen), f.Close()); err != nil {
-				t.Fatal(err)
-			}
+			file, bad := copiedFile(t, l, seen), newScript(l)
 			tt.cheat(bad)
-			f = newTestFollower(t, l, file, &always{bad})
+			f := newTestFollower(t, l, file, &always{bad})
 			if err := followFor(t, f, size, 200*time.Millisecond); !errors.Is(err, context.DeadlineExceeded) || f.checkpoint().Size != seen || f.Size() != seen {
 				t.Errorf("alone: %v, copy has %d leaves, want the %d that were seen", err, f.Size(), seen)
 			}
@@ -206,7 +208,6 @@ func TestBadSources(t *testing.T) {
 				t.Fatal(err)
 			}
 			f = newTestFollower(t, l, file, &always{bad}, newScript(l))
-			defer f.Close()
 			if err := follow(t, f, size); err != nil {
 				t.Error(err)
 			}
@@ -222,17 +223,9 @@ func TestBadSources(t *testing.T) {
 // TestFork shows a copy a second ledger, cosigned by the same quorum: longer,
 // equal and shorter than what the copy has seen.
 func TestFork(t *testing.T) {
-	a, idA := asking(t, 1)
-	b, idB := asking(t, 2)
-	if a.State.Size() != b.State.Size() {
-		t.Fatal("test ledgers differ in size")
-	}
-	a.Settle(idA, a.Replies(idA))
-	b.Settle(idB, b.Replies(idB))
-	equal := a.State.Size()
-	a.Cut(20)
-	b.Cut(20)
+	a, b := tallied(t, 1), tallied(t, 2)
 	long := a.State.Size()
+	equal := long - 1
 	tests := []struct {
 		name     string
 		own, see uint64
@@ -243,19 +236,10 @@ func TestFork(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			file := filepath.Join(t.TempDir(), "ledger.db")
-			src := newScript(a)
-			src.Size = tt.own
-			f := newTestFollower(t, a, file, src)
-			if err := errors.Join(follow(t, f, tt.own), f.Close()); err != nil {
-				t.Fatal(err)
-			}
 			one, two := newScript(b), newScript(b)
 			one.Size, two.Size = tt.see, tt.see
-			eager := func(s *script) Source { return &always{s} }
 			var kept error
-			f = openWith(t, a, file, func(cfg *FollowerConfig) { cfg.Forked = func(err error) { kept = err } }, eager(one), eager(two))
-			defer f.Close()
+			f := openWith(t, a, FollowerConfig{File: copiedFile(t, a, tt.own), Forked: func(err error) { kept = err }}, &always{one}, &always{two})
 			err := follow(t, f, long+1)
 			var fork *ForkError
 			if !errors.As(err, &fork) || !errors.Is(err, ErrFork) {
@@ -295,26 +279,20 @@ func TestRules(t *testing.T) {
 	} {
 		l, id := asking(t, 1)
 		l.Settle(id, l.Replies(id))
-		bad := leaf(l, id)
-		l.Leaves = append(l.Leaves, bad)
-		l.Tree.Append(merkle.LeafHash(bad))
+		smuggle(l, leaf(l, id))
 		src := newScript(l)
 		src.Size = uint64(len(l.Leaves))
 		f := newTestFollower(t, l, "", src)
 		if err := follow(t, f, src.Size); !errors.Is(err, ErrRules) {
 			t.Errorf("follow %s: %v, want ErrRules", name, err)
 		}
-		f.Close()
 	}
 }
 
 func TestFollowerFiles(t *testing.T) {
 	l, _ := asking(t, 1)
-	file := filepath.Join(t.TempDir(), "ledger.db")
-	f := newTestFollower(t, l, file, newScript(l))
-	if err := follow(t, f, l.State.Size()); err != nil {
-		t.Fatal(err)
-	}
+	file := copiedFile(t, l, l.State.Size())
+	f := newTestFollower(t, l, file)
 	_, err := NewFollower(FollowerConfig{Genesis: l.Leaves[0], Cluster: l.Cluster, File: file})
 	if !errors.Is(err, disk.ErrLocked) {
 		t.Errorf("second process: %v, want ErrLocked", err)
@@ -336,7 +314,6 @@ func TestFollowerFiles(t *testing.T) {
 func TestReadsOfACopy(t *testing.T) {
 	l, _ := asking(t, 1)
 	f := newTestFollower(t, l, "", newScript(l))
-	defer f.Close()
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := f.UntilSigned(over, 1); !errors.Is(err, context.Canceled) {
@@ -369,17 +346,11 @@ func TestReadsOfACopy(t *testing.T) {
 			t.Errorf("proof of leaf %d among %d: %v, want %v", tt.index, tt.size, err, tt.want)
 		}
 	}
-	alone := newTestFollower(t, l, "")
-	defer alone.Close()
-	if err := alone.Run(t.Context()); err == nil {
+	if err := newTestFollower(t, l, "").Run(t.Context()); err == nil {
 		t.Error("a copy without sources runs for ever")
 	}
 	for name, ticket := range map[string]Ticket{"no note": {}, "a stranger's note": ticketOf(t, fsmtest.New(t, fsmtest.Options{Gateways: 2}), 0, 2)} {
-		data, err := ticket.Marshal()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, _, err := f.CheckTicket(t.Context(), data, time.UnixMilli(int64(l.NowMS))); !errors.Is(err, ErrTicket) {
+		if _, _, err := f.CheckTicket(t.Context(), marshalled(t, ticket), time.UnixMilli(int64(l.NowMS))); !errors.Is(err, ErrTicket) {
 			t.Errorf("ticket with %s: %v, want ErrTicket", name, err)
 		}
 	}
@@ -391,28 +362,9 @@ func TestStoredNote(t *testing.T) {
 	l, _ := asking(t, 1)
 	other, _ := asking(t, 2)
 	size := l.State.Size()
-	file := filepath.Join(t.TempDir(), "ledger.db")
+	file := copiedFile(t, l, size)
+	editFile(t, file, func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketNote)).Delete([]byte("newest")) })
 	f := newTestFollower(t, l, file, newScript(l))
-	if err := errors.Join(follow(t, f, size), f.Close()); err != nil {
-		t.Fatal(err)
-	}
-	store := func(note []byte) {
-		db, err := disk.OpenBolt(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		err = db.Update(func(tx *bolt.Tx) error {
-			if note == nil {
-				return tx.Bucket([]byte(bucketNote)).Delete([]byte("newest"))
-			}
-			return put(tx, bucketNote, "newest", note)
-		})
-		if err := errors.Join(err, db.Close()); err != nil {
-			t.Fatal(err)
-		}
-	}
-	store(nil)
-	f = newTestFollower(t, l, file, newScript(l))
 	if f.Size() != size || f.Checkpoint() != nil {
 		t.Fatalf("%d leaves, note %q; want %d and none", f.Size(), f.Checkpoint(), size)
 	}
@@ -420,47 +372,11 @@ func TestStoredNote(t *testing.T) {
 		t.Errorf("take the note up: %v", err)
 	}
 	for name, note := range map[string][]byte{"another ledger's": other.Note(size), "of two verifiers": l.Note(size, l.Verifiers[:2]...), "cut short": l.Note(size)[:10]} {
-		store(note)
-		var damage *disk.DamageError
-		if _, err := NewFollower(FollowerConfig{Genesis: l.Leaves[0], Cluster: l.Cluster, File: file}); !errors.As(err, &damage) {
+		editFile(t, file, func(tx *bolt.Tx) error { return put(tx, bucketNote, "newest", note) })
+		if _, err := NewFollower(FollowerConfig{Genesis: l.Leaves[0], Cluster: l.Cluster, File: file}); damaged(err) == "" {
 			t.Errorf("a note %s: %v, want damage", name, err)
 		}
 	}
-}
-
-// nodeSource serves a node as wire's client would.
-type nodeSource struct {
-	h  *harness
-	id string
-}
-
-// Entries implements Source.
-func (s nodeSource) Entries(_ context.Context, from uint64, max int) ([][]byte, error) {
-	return s.h.node(s.id).Entries(from, max)
-}
-
-// Checkpoint implements Source.
-func (s nodeSource) Checkpoint(context.Context) ([]byte, error) {
-	return s.h.node(s.id).Checkpoint(), nil
-}
-
-// Feed implements Source. It is an older verifier's, which shows no notes.
-func (s nodeSource) Feed(ctx context.Context, size uint64, got func(size uint64, note []byte) error) error {
-	for {
-		now, err := s.h.node(s.id).Wait(ctx, size)
-		if err == nil {
-			err = got(now, nil)
-		}
-		if err != nil {
-			return err
-		}
-		size = now
-	}
-}
-
-// Consistency implements Source.
-func (s nodeSource) Consistency(_ context.Context, from, to uint64) ([][]byte, error) {
-	return s.h.node(s.id).Consistency(from, to)
 }
 
 // TestFollowerAndABoaster: news that show less than they announce end the stream, so that a
@@ -469,7 +385,7 @@ func TestFollowerAndABoaster(t *testing.T) {
 	l, _ := asking(t, 1)
 	src := &boasts{script: newScript(l)}
 	f := newTestFollower(t, l, "", src)
-	if err := f.feed(t.Context(), 0, 0); !errors.Is(err, errFewer) || src.heard != 0 {
+	if err := f.feed(t.Context(), source{Source: src}, 0); !errors.Is(err, errFewer) || src.heard != 0 {
 		t.Errorf("%d such news were taken, then %v; want %v at the first", src.heard, err, errFewer)
 	}
 	if f.Size() != l.State.Size() {

@@ -1,16 +1,18 @@
 package chain
 
 import (
-	"cmp"
+	"bytes"
 	"context"
 	"crypto/ed25519"
 	"errors"
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -31,12 +33,13 @@ import (
 type harness struct {
 	t       testing.TB
 	dir     string
+	keys    *fsmtest.Ledger // of the same GENESIS: it seals and approves for everybody
 	cluster *config.Cluster
 	genesis []byte
 	state   newState
 	log     *slog.Logger
 	ids     []string
-	host    string // where its nodes listen
+	acked   map[uint64]uint64 // leaf by day, of what write has sent
 
 	mu    sync.Mutex
 	addrs map[string]string // raft address of GENESIS -> where it listens now
@@ -69,27 +72,26 @@ func newHarness(t testing.TB, o fsmtest.Options, state newState) *harness {
 	return h
 }
 
+// started is a cluster that runs, with the loose state and what edit makes of each Config.
+func started(t testing.TB, o fsmtest.Options, edit func(*Config)) *harness {
+	t.Helper()
+	h := newHarness(t, o, looseState)
+	h.edit = edit
+	h.start()
+	return h
+}
+
 // newHarnessIn uses directories that may have been used before.
 func newHarnessIn(t testing.TB, dir string, o fsmtest.Options, state newState) *harness {
 	t.Helper()
-	cluster, err := config.ParseCluster("cluster.yaml", fsmtest.ClusterYAML(o))
-	if err != nil {
-		t.Fatal(err)
-	}
-	g := fsm.Genesis(cluster, fsmtest.StartMS)
-	g.FSM = cmp.Or(uint64(o.Rules), fsm.Version)
-	genesis, err := record.Seal("", fsmtest.Signer("operator/op-1"), g)
-	if err != nil {
-		t.Fatal(err)
-	}
-	start := time.Now()
-	h := &harness{t: t, dir: dir, cluster: cluster, genesis: genesis, state: state,
-		log: slog.New(slog.DiscardHandler), host: fsmtest.Loopback(), addrs: map[string]string{}, older: map[string]bool{}, nodes: map[string]*member{}}
+	l, start := fsmtest.New(t, o), time.Now()
+	h := &harness{t: t, dir: dir, keys: l, cluster: l.Cluster, genesis: l.Leaves[0], state: state, log: slog.New(slog.DiscardHandler),
+		acked: map[uint64]uint64{}, addrs: map[string]string{}, older: map[string]bool{}, nodes: map[string]*member{}, lies: map[string]liar{}}
 	h.now = func() time.Time { return time.UnixMilli(fsmtest.StartMS + h.ahead.Load()).Add(time.Since(start)) }
 	if os.Getenv("STATNET_TEST_LOG") != "" {
 		h.log = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	}
-	for _, v := range cluster.Verifiers {
+	for _, v := range h.cluster.Verifiers {
 		h.ids = append(h.ids, v.ID)
 	}
 	t.Cleanup(h.stopAll)
@@ -100,6 +102,7 @@ func newHarnessIn(t testing.TB, dir string, o fsmtest.Options, state newState) *
 type played struct {
 	once  sync.Once
 	files fstest.MapFS
+	acked map[uint64]uint64
 }
 
 // harness is such a cluster before its next start, an hour later.
@@ -109,7 +112,7 @@ func (p *played) harness(t *testing.T, o fsmtest.Options, work func(*harness)) *
 		h := newHarness(t, o, looseState)
 		work(h)
 		h.stopAll()
-		p.files = fstest.MapFS{}
+		p.files, p.acked = fstest.MapFS{}, h.acked
 		err := fs.WalkDir(os.DirFS(h.dir), ".", func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() {
 				return err
@@ -128,6 +131,7 @@ func (p *played) harness(t *testing.T, o fsmtest.Options, work func(*harness)) *
 	}
 	h := newHarnessIn(t, dir, o, looseState)
 	h.ahead.Store(3600_000)
+	h.acked = maps.Clone(p.acked)
 	return h
 }
 
@@ -144,10 +148,7 @@ func (h *harness) mark(id string) {
 
 func (h *harness) config(id string) Config {
 	h.t.Helper()
-	l, err := net.Listen("tcp", h.host+":0")
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	l := testkit.Listen(h.t)
 	var c Config
 	dial := func(ctx context.Context, addr string) (net.Conn, error) { return h.dial(ctx, addr, c.tuning.older) }
 	c = Config{
@@ -185,15 +186,39 @@ func (h *harness) dial(ctx context.Context, addr string, older bool) (net.Conn, 
 	return new(net.Dialer).DialContext(ctx, "tcp", real)
 }
 
-// open opens a node without running it.
-func (h *harness) open(id string) (*Node, error) {
+// tryOpen opens a node without running it.
+func (h *harness) tryOpen(id string, edits ...func(*Config)) (*Node, error) {
 	h.t.Helper()
 	cfg := h.config(id)
+	for _, edit := range edits {
+		edit(&cfg)
+	}
 	n, err := open(cfg, h.state)
 	if err != nil {
 		_ = cfg.Listener.Close()
 	}
 	return n, err
+}
+
+// open is tryOpen of a node that must open. It is closed when the test ends, if not before.
+func (h *harness) open(id string) *Node {
+	h.t.Helper()
+	n, err := h.tryOpen(id)
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	h.t.Cleanup(func() { _ = n.Close() })
+	return n
+}
+
+// with opens a node for f alone.
+func (h *harness) with(id string, f func(*Node)) {
+	h.t.Helper()
+	n := h.open(id)
+	f(n)
+	if err := n.Close(); err != nil {
+		h.t.Fatal(err)
+	}
 }
 
 // start opens and runs nodes, all of them if none is named.
@@ -203,7 +228,7 @@ func (h *harness) start(ids ...string) {
 		ids = h.ids
 	}
 	for _, id := range ids {
-		n, err := h.open(id)
+		n, err := h.tryOpen(id)
 		if err != nil {
 			h.t.Fatal(err)
 		}
@@ -219,7 +244,7 @@ func (h *harness) start(ids ...string) {
 					m.err = nil
 					return
 				}
-				if n, m.err = h.open(id); m.err != nil {
+				if n, m.err = h.tryOpen(id); m.err != nil {
 					return
 				}
 				h.mu.Lock()
@@ -230,8 +255,8 @@ func (h *harness) start(ids ...string) {
 	}
 }
 
-// stop ends a node and returns what Run did.
-func (h *harness) stop(id string) error {
+// end ends a node and returns what Run did.
+func (h *harness) end(id string) error {
 	h.t.Helper()
 	h.mu.Lock()
 	m := h.nodes[id]
@@ -245,13 +270,17 @@ func (h *harness) stop(id string) error {
 	return m.err
 }
 
-func (h *harness) stopAll() {
-	for _, id := range h.ids {
-		if err := h.stop(id); err != nil {
+// stop ends nodes that must end well.
+func (h *harness) stop(ids ...string) {
+	h.t.Helper()
+	for _, id := range ids {
+		if err := h.end(id); err != nil {
 			h.t.Errorf("stop %s: %v", id, err)
 		}
 	}
 }
+
+func (h *harness) stopAll() { h.stop(h.ids...) }
 
 func (h *harness) node(id string) *Node {
 	h.mu.Lock()
@@ -262,21 +291,25 @@ func (h *harness) node(id string) *Node {
 	return nil
 }
 
+// running lists the nodes that run.
+func (h *harness) running() []string {
+	return slices.DeleteFunc(slices.Clone(h.ids), func(id string) bool { return h.node(id) == nil })
+}
+
 // leader waits for a node that leads and has applied what came before.
-func (h *harness) leader() string {
+func (h *harness) leader() (leader string) {
 	h.t.Helper()
-	var leader string
 	h.eventually("a leader", func() bool {
-		for _, id := range h.ids {
-			if n := h.node(id); n != nil && n.Status().Raft == "Leader" {
-				leader = id
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(h.running(), func(id string) bool {
+			leader = id
+			return h.node(id).Status().Raft == "Leader"
+		})
 	})
 	return leader
 }
+
+// after is the next verifier, in a circle.
+func (h *harness) after(id string) string { return h.ids[(slices.Index(h.ids, id)+1)%len(h.ids)] }
 
 // eventually polls a condition; tests of raft have no clock of their own.
 func (h *harness) eventually(what string, cond func() bool) {
@@ -284,115 +317,112 @@ func (h *harness) eventually(what string, cond func() bool) {
 	testkit.Eventually(h.t, what, cond)
 }
 
+// all waits until cond holds of these nodes, or of all that run if none is named.
+func (h *harness) all(what string, cond func(*Node) bool, ids ...string) {
+	h.t.Helper()
+	if ids == nil {
+		ids = h.running()
+	}
+	h.eventually(what, func() bool { return !slices.ContainsFunc(ids, func(id string) bool { return !cond(h.node(id)) }) })
+}
+
 // audit seals a cheap record; the loose state accepts one a day of each signer.
 func (h *harness) audit(path string, day uint64, fill ...byte) []byte {
 	h.t.Helper()
 	a := &record.Audit{Day: day}
 	copy(a.Digest[:], fill)
-	leaf, err := record.Seal(record.Origin(h.cluster.Name, h.genesis), fsmtest.Signer(path), a)
-	if err != nil {
-		h.t.Fatal(err)
+	return h.keys.Seal(path, a)
+}
+
+// roster is a ROSTER that the first verifiers have approved, sealed by anybody.
+func (h *harness) roster(by string, body record.RosterBody, approvals int) []byte {
+	h.t.Helper()
+	return h.keys.Seal(by, &record.Roster{Body: body, Approvals: h.keys.Approve(record.TypeRoster, body, h.keys.Verifiers[:approvals]...)})
+}
+
+// write submits gw-1's record of a day, and remembers its leaf for checkAcked.
+func (h *harness) write(id string, day uint64) uint64 {
+	h.t.Helper()
+	h.acked[day] = h.submit(id, h.audit("gateway/gw-1", day))
+	return h.acked[day]
+}
+
+// writeDays is write of the days before to; it returns the last leaf.
+func (h *harness) writeDays(id string, from, to uint64) (last uint64) {
+	h.t.Helper()
+	for day := from; day < to; day++ {
+		last = h.write(id, day)
 	}
-	return leaf
+	return last
 }
 
 // submit sends a leaf until it is acknowledged.
 func (h *harness) submit(id string, leaf []byte) uint64 {
 	h.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	index, err := h.node(id).Submit(ctx, leaf)
+	index, err := h.node(id).Submit(testkit.Within(h.t, testkit.Patience), leaf)
 	if err != nil {
 		h.t.Fatalf("submit at %s: %v", id, err)
 	}
 	return index
 }
 
-// cosigned waits until every running node has a q-cosigned checkpoint over size.
-func (h *harness) cosigned(size uint64) {
+// cosigned waits until these nodes, or all that run, have a q-cosigned checkpoint over size.
+func (h *harness) cosigned(size uint64, ids ...string) {
 	h.t.Helper()
-	h.eventually(fmt.Sprintf("checkpoint over %d leaves", size), func() bool {
-		for _, id := range h.ids {
-			if n := h.node(id); n != nil && n.Status().Cosigned < size {
-				return false
+	h.all(fmt.Sprintf("checkpoint over %d leaves", size), func(n *Node) bool { return n.Status().Cosigned >= size }, ids...)
+}
+
+// checkAcked waits until these nodes, or all that run, agree and hold every acknowledged
+// leaf where it was.
+func (h *harness) checkAcked(ids ...string) {
+	h.t.Helper()
+	if ids == nil {
+		ids = h.running()
+	}
+	for day, index := range h.acked {
+		want := h.audit("gateway/gw-1", day)
+		h.all("all leaves", func(n *Node) bool { return n.Size() > index }, ids...)
+		for _, id := range ids {
+			if leaf, err := h.node(id).Leaf(index); err != nil || !bytes.Equal(leaf, want) {
+				h.t.Errorf("%s: leaf %d is not what was acknowledged: %v", id, index, err)
 			}
 		}
-		return true
-	})
+	}
+	h.all("equal roots", func(n *Node) bool { return n.Status().Root == h.node(ids[0]).Status().Root }, ids...)
 }
 
-// peers calls other nodes directly.
-type peers struct {
-	h    *harness
-	from string // who asks
+// reader is a copy that follows some of the nodes.
+func (h *harness) reader(file string, build newState, ids ...string) *Follower {
+	h.t.Helper()
+	cfg := FollowerConfig{Genesis: h.genesis, Cluster: h.cluster, File: file, Log: h.log}
+	for _, id := range ids {
+		cfg.Sources = append(cfg.Sources, nodeSource{h, id})
+	}
+	f, err := newFollower(cfg, build)
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	h.t.Cleanup(func() { _ = f.Close() })
+	return f
 }
 
-var errDown = errors.New("peer is down")
-
-// Forward implements Peers.
-func (p peers) Forward(ctx context.Context, id string, leaf []byte) (uint64, error) {
-	if n := p.h.node(id); n != nil {
-		return n.Lead(ctx, leaf)
+// lastIndex is where a node's raft log ends.
+func (h *harness) lastIndex(id string) uint64 {
+	h.t.Helper()
+	index, err := h.node(id).store.LastIndex()
+	if err != nil {
+		h.t.Fatal(err)
 	}
-	return 0, errDown
+	return index
 }
 
-// PushNote implements Peers.
-func (p peers) PushNote(ctx context.Context, id string, note []byte) error {
-	if n := p.h.node(id); n != nil {
-		return n.AcceptNote(ctx, note)
+// entry is one of a node's raft log.
+func (h *harness) entry(id string, index uint64) (l raft.Log) {
+	h.t.Helper()
+	if err := h.node(id).store.GetLog(index, &l); err != nil {
+		h.t.Fatal(err)
 	}
-	return errDown
-}
-
-// ClaimTime implements Peers.
-func (p peers) ClaimTime(ctx context.Context, id string, previous uint64) ([]byte, error) {
-	if n := p.h.node(id); n != nil {
-		return n.Claim(ctx, previous)
-	}
-	return nil, errDown
-}
-
-// liar is what a dishonest verifier tells those who restore.
-type liar struct {
-	hides   func(asker string) bool // it shows no leaves to these
-	approve func(body []byte, honest func() ([]byte, error)) ([]byte, error)
-	leaves  func(from uint64, good [][]byte) [][]byte
-	root    func(good []byte) []byte
-}
-
-// FetchLeaves implements Peers.
-func (p peers) FetchLeaves(_ context.Context, id string, from uint64, max int) ([][]byte, error) {
-	n := p.h.node(id)
-	if hides := p.h.lies[id].hides; n == nil || hides != nil && hides(p.from) {
-		return nil, errDown
-	}
-	leaves, err := n.Entries(from, max)
-	if lie := p.h.lies[id].leaves; lie != nil && err == nil {
-		leaves = lie(from, leaves)
-	}
-	return leaves, err
-}
-
-// Root implements Peers.
-func (p peers) Root(_ context.Context, id string, size uint64) ([]byte, error) {
-	n := p.h.node(id)
-	if n == nil {
-		return nil, errDown
-	}
-	root, err := n.Root(size)
-	if lie := p.h.lies[id].root; lie != nil && err == nil {
-		root = lie(root)
-	}
-	return root, err
-}
-
-// Consistency implements Peers.
-func (p peers) Consistency(_ context.Context, id string, from, to uint64) ([][]byte, error) {
-	if n := p.h.node(id); n != nil {
-		return n.Consistency(from, to)
-	}
-	return nil, errDown
+	return l
 }
 
 // voters are those of GENESIS.

@@ -2,10 +2,8 @@ package chain
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"os"
-	"slices"
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
@@ -15,37 +13,6 @@ import (
 	"statnet/internal/disk"
 	"statnet/test/fsmtest"
 )
-
-// served are peers that serve a test ledger, three leaves at a time, but for those that lie.
-type served struct {
-	told
-	l    *fsmtest.Ledger
-	lies map[string]liar
-}
-
-// FetchLeaves implements Peers.
-func (p served) FetchLeaves(_ context.Context, id string, from uint64, max int) ([][]byte, error) {
-	good := slices.Clone(p.l.Leaves[from:min(len(p.l.Leaves), int(from)+min(max, 3))])
-	if lie := p.lies[id].leaves; lie != nil {
-		return lie(from, good), nil
-	}
-	return good, nil
-}
-
-// Root implements Peers.
-func (p served) Root(_ context.Context, id string, size uint64) ([]byte, error) {
-	root, err := merkle.Root(size, &p.l.Tree)
-	if lie := p.lies[id].root; lie != nil {
-		return lie(root[:]), nil
-	}
-	return root[:], err
-}
-
-// Consistency implements Peers.
-func (p served) Consistency(_ context.Context, _ string, from, to uint64) ([][]byte, error) {
-	proof, err := merkle.ProveConsistency(from, to, &p.l.Tree)
-	return bytesOf(proof), err
-}
 
 // lacking is a node with the present leaves of l, whose peers have more, and the snapshot of these.
 func lacking(t *testing.T, l *fsmtest.Ledger, id record.Hash) (*Node, manifest) {
@@ -57,6 +24,20 @@ func lacking(t *testing.T, l *fsmtest.Ledger, id record.Hash) (*Node, manifest) 
 	n.cfg.Peers = served{l: l}
 	size := l.State.Size()
 	return n, manifest{Applied: 50, Size: size, Root: l.Tree.Root(), Note: l.Note(size)}
+}
+
+// copiedLeaves is a file of leaves from an index on, as copyTo leaves it.
+func copiedLeaves(t *testing.T, path string, from uint64, leaves [][]byte) *bolt.DB {
+	t.Helper()
+	db, err := disk.OpenBolt(path, bucketLeaf)
+	if err == nil {
+		t.Cleanup(func() { _ = db.Close() })
+		err = keepLeaves(db, from, leaves...)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return db
 }
 
 // unchanged reports whether the node of lacking still has what it had.
@@ -86,9 +67,7 @@ func TestRestored(t *testing.T) {
 		{name: "leaves of another ledger are here", left: func([][]byte) [][]byte { return other.Leaves[len(other.Leaves)-3:] }, want: errOtherLedger},
 		{name: "no quorum has signed it", edit: func(_ *Node, _ *fsmtest.Ledger, _ record.Hash, m *manifest) { m.Note = nil }},
 		{name: "a leaf that the rules refuse", edit: func(_ *Node, l *fsmtest.Ledger, id record.Hash, m *manifest) {
-			leaf := l.Seal("verifier/v1", &record.Close{QueryID: id, Participants: 99})
-			l.Leaves = append(l.Leaves, leaf)
-			l.Tree.Append(merkle.LeafHash(leaf))
+			smuggle(l, l.Seal("verifier/v1", &record.Close{QueryID: id, Participants: 99}))
 			m.Size++
 			m.Root, m.Note = l.Tree.Root(), l.Note(m.Size)
 		}, want: ErrDiverged, halt: true},
@@ -98,13 +77,7 @@ func TestRestored(t *testing.T) {
 		before := l.State.Size()
 		n, m := lacking(t, l, id)
 		if tt.left != nil {
-			db, err := disk.OpenBolt(n.file(restoreFile), bucketLeaf)
-			if err == nil {
-				err = db.Update(func(tx *bolt.Tx) error { return keepLeaves(tx, before, tt.left(l.Leaves[before:])) })
-			}
-			if err := errors.Join(err, db.Close()); err != nil {
-				t.Fatal(err)
-			}
+			_ = copiedLeaves(t, n.file(restoreFile), before, tt.left(l.Leaves[before:])).Close()
 		}
 		if tt.edit != nil {
 			tt.edit(n, l, id, &m)
@@ -138,12 +111,12 @@ func TestRestored(t *testing.T) {
 }
 
 var liars = map[string]liar{
-	"another leaf": {leaves: func(_ uint64, good [][]byte) [][]byte {
+	"another leaf": {leaves: func(good [][]byte) [][]byte {
 		good[0] = append(bytes.Clone(good[0]), 1)
 		return good
 	}},
-	"too many leaves": {leaves: func(_ uint64, good [][]byte) [][]byte { return append(good, good...) }},
-	"no leaves":       {leaves: func(uint64, [][]byte) [][]byte { return nil }},
+	"too many leaves": {leaves: func(good [][]byte) [][]byte { return append(good, good...) }},
+	"no leaves":       {leaves: func([][]byte) [][]byte { return nil }},
 	"another root":    {root: func([]byte) []byte { return make([]byte, 32) }},
 	"half a root":     {root: func(b []byte) []byte { return b[:16] }},
 }
@@ -222,13 +195,7 @@ func TestRestoreTo(t *testing.T) {
 	n := still(t, l)
 	n.ledger.applied = 10
 	size := n.ledger.tree.Size()
-	root := func(size uint64) merkle.Hash {
-		r, err := n.ledger.root(size)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return r
-	}
+	root := func(size uint64) merkle.Hash { return rootAt(t, n.ledger, size) }
 	for _, tt := range []struct {
 		name          string
 		applied, size uint64

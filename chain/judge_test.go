@@ -2,7 +2,6 @@ package chain
 
 import (
 	"bytes"
-	"context"
 	"crypto/ed25519"
 	"errors"
 	"os"
@@ -11,47 +10,13 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
-	bolt "go.etcd.io/bbolt"
 
 	"statnet/chain/merkle"
 	"statnet/chain/note"
-	"statnet/chain/raftstore"
-	"statnet/chain/record"
 	"statnet/chain/signer"
-	"statnet/internal/disk"
 	"statnet/test/fsmtest"
 	"statnet/test/testkit"
 )
-
-// shows are peers of which each shows its own checkpoint and root.
-type shows struct {
-	told
-	notes map[string][]byte // by id; errDown for the others
-	roots map[string][]byte
-	asked func(size uint64)
-}
-
-// Checkpoint implements Peers.
-func (p shows) Checkpoint(_ context.Context, id string) ([]byte, error) {
-	if n, ok := p.notes[id]; ok {
-		return n, nil
-	}
-	return nil, errDown
-}
-
-// Blob implements Peers.
-func (shows) Blob(context.Context, string, []byte, int64) ([]byte, error) { return nil, errDown }
-
-// Root implements Peers.
-func (p shows) Root(_ context.Context, id string, size uint64) ([]byte, error) {
-	if p.asked != nil {
-		p.asked(size)
-	}
-	if r, ok := p.roots[id]; ok {
-		return r, nil
-	}
-	return nil, errDown
-}
 
 // TestNotesForARepair: of the peers' checkpoints those count that cover what this node
 // signed, and none may show a signature that its journal has forgotten.
@@ -76,7 +41,7 @@ func TestNotesForARepair(t *testing.T) {
 		{"nobody there", 0, nil, nil, ErrNoPeer},
 		{"a signature that was forgotten", size - 1, map[string][]byte{"v2": l.Note(size, own...)}, nil, ErrIrreparable},
 	} {
-		n.cfg.Peers = shows{notes: tt.notes}
+		n.cfg.Peers = told{says: tt.notes}
 		r := &repairer{n: n, last: signer.Entry{Size: tt.last},
 			id: signer.Identity{Origin: n.origin, Cosigner: note.NewCosigner(n.origin, "v1", key)}}
 		got, err := r.notes(t.Context())
@@ -99,13 +64,7 @@ func TestRepairAgrees(t *testing.T) {
 	l, _ := asking(t, 1)
 	n := still(t, l)
 	size := l.State.Size()
-	root := func(size uint64) merkle.Hash {
-		r, err := n.ledger.root(size)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return r
-	}
+	root := func(size uint64) merkle.Hash { return rootAt(t, n.ledger, size) }
 	other := merkle.Hash{1}
 	for _, tt := range []struct {
 		name string
@@ -136,18 +95,11 @@ func TestBuild(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)
 	size := l.State.Size()
-	root, err := merkle.Root(size, &l.Tree)
-	if err != nil {
-		t.Fatal(err)
-	}
+	root := l.Tree.Root()
 	sealed := l.Seal("verifier/v1", l.CutRecord()) // it made no leaf yet
 	entries := []*raft.Log{{Index: 1, Type: raft.LogNoop}}
 	for i, leaf := range append(slices.Clone(l.Leaves[1:]), sealed) {
-		cmd, err := record.Command(leaf)
-		if err != nil {
-			t.Fatal(err)
-		}
-		entries = append(entries, &raft.Log{Index: uint64(i) + 2, Type: raft.LogCommand, Data: cmd})
+		entries = append(entries, &raft.Log{Index: uint64(i) + 2, Type: raft.LogCommand, Data: command(t, leaf).Data})
 	}
 	for _, tt := range []struct {
 		name   string
@@ -157,39 +109,12 @@ func TestBuild(t *testing.T) {
 		{"whole", size, nil},
 		{"more was signed", size + 1, ErrIrreparable},
 	} {
-		n := still(t, l)
-		store, err := raftstore.Open(n.file("raft.db"))
-		if err != nil {
+		n := stillWithFiles(t, l)
+		if err := n.store.StoreLogs(entries); err != nil {
 			t.Fatal(err)
 		}
-		defer store.Close()
-		db, err := disk.OpenBolt(n.file("repair.db"), bucketLeaf)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer db.Close()
-		err = errors.Join(store.StoreLogs(entries), db.Update(func(tx *bolt.Tx) error {
-			b := tx.Bucket([]byte(bucketLeaf))
-			var errs []error
-			for i, leaf := range l.Leaves {
-				errs = append(errs, b.Put(be64(uint64(i)), leaf))
-			}
-			return errors.Join(errs...)
-		}))
-		if err != nil {
-			t.Fatal(err)
-		}
-		n.store = store
-		n.cfg.RecordKey = fsmtest.Signer("verifier/v1")
-		path := n.file("ledger.db")
-		open := func() *ledger {
-			out, err := openLedger(path, disk.OpenBolt, l.Leaves[0], l.Cluster, realState)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return out
-		}
-		n.ledger = open()
+		db := copiedLeaves(t, n.file("repair.db"), 0, l.Leaves)
+		n.ledger = ledgerAt(t, n.file("ledger.db"), l)
 		r := &repairer{n: n, done: &Repaired{}, last: signer.Entry{Size: tt.signed, Root: root}}
 		s := note.Signed{Checkpoint: note.Checkpoint{Size: size, Root: root}, Note: l.Note(size)}
 		if err := errors.Join(r.build(db, manifest{}, s), n.ledger.close()); !errors.Is(err, tt.want) || (err == nil) != (tt.want == nil) {
@@ -198,8 +123,7 @@ func TestBuild(t *testing.T) {
 		if tt.want != nil {
 			continue
 		}
-		got := open()
-		defer got.db.Close()
+		got := ledgerAt(t, n.file("ledger.db"), l)
 		if got.tree.Size() != size || r.done.Leaves != size || got.applied != size {
 			t.Errorf("%d leaves, %d reported, entry %d applied; want %d of each", got.tree.Size(), r.done.Leaves, got.applied, size)
 		}
@@ -252,7 +176,7 @@ func TestAgreed(t *testing.T) {
 		{"two say otherwise", map[string][]byte{"v2": yes, "v3": no, "v4": no}, false, true},
 	} {
 		n := still(t, fsmtest.New(t, fsmtest.Options{}))
-		n.cfg.Peers = shows{roots: tt.roots}
+		n.cfg.Peers = told{says: tt.roots}
 		if err := n.agreed(t.Context(), manifest{Size: 9, Root: merkle.Hash(yes)}); (err == nil) != tt.ok {
 			t.Errorf("%s: %v, want it taken: %v", tt.name, err, tt.ok)
 		}
@@ -271,12 +195,9 @@ func TestCaughtUp(t *testing.T) {
 			l.Cut(20)
 		}
 		n := still(t, l)
-		root, err := n.ledger.root(want)
-		if err != nil {
-			t.Fatal(err)
-		}
+		root := rootAt(t, n.ledger, want)
 		asked := uint64(0)
-		n.cfg.Peers = shows{roots: map[string][]byte{"v2": root[:], "v3": make([]byte, 32)}, asked: func(size uint64) { asked = size }}
+		n.cfg.Peers = told{says: map[string][]byte{"v2": root[:], "v3": make([]byte, 32)}, asked: &asked}
 		for id, ok := range map[string]bool{"v2": true, "v3": false, "v4": false} {
 			if got := n.caughtUp(t.Context(), id); got != ok || asked != want {
 				t.Errorf("of %d leaves, %s has %d: %v, want %d: %v", l.State.Size(), id, asked, got, want, ok)

@@ -2,9 +2,7 @@ package chain
 
 import (
 	"bytes"
-	"crypto/ed25519"
 	"errors"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -14,38 +12,26 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 )
 
 // forkedBy is a verifier's signature under two roots of one size.
 func forkedBy(l *fsmtest.Ledger, id string) *record.Evidence {
-	key := fsmtest.CosignKey("verifier/" + id)
-	c := note.NewCosigner(l.State.Origin(), id, key.Public().(ed25519.PublicKey))
-	sign := func(root byte) []byte {
-		cp := note.Checkpoint{Origin: l.State.Origin(), Size: 5, Root: [32]byte{root}}
-		return note.Format(cp, []note.Line{note.Cosign(c, key, cp, 1795000000)})
-	}
-	return twoRoots("verifier/"+id, sign(1), sign(2))
+	sign := func(root byte) []byte { return noteBy(l.State.Origin(), 5, merkle.Hash{root}, id).Note }
+	return twoOf(record.EvidenceTwoRoots, "verifier/"+id, sign(1), sign(2))
 }
 
 // TestShownEvidence: a reader who has a file about v1 needs q others, for what it
 // reads from then on; its copy from before stays good.
 func TestShownEvidence(t *testing.T) {
 	l, id := asking(t, 1)
-	file := filepath.Join(t.TempDir(), "ledger.db")
-	src := newScript(l)
 	before := l.State.Size()
-	f := openWith(t, l, file, func(*FollowerConfig) {}, src)
-	if err := errors.Join(follow(t, f, before), f.Close()); err != nil {
-		t.Fatal(err)
-	}
+	file := copiedFile(t, l, before)
 	l.Settle(id, l.Replies(id))
-	src.grow()
-	shown := func(cfg *FollowerConfig) {
-		other := forkedBy(l, "v2")
-		other.Second = bytes.Replace(other.Second, []byte("ward"), []byte("warm"), 1) // shows nothing
-		cfg.Evidence = []*record.Evidence{forkedBy(l, "v1"), other}
-	}
-	f = openWith(t, l, file, shown, src)
+	src, other := newScript(l), forkedBy(l, "v2")
+	other.Second = bytes.Replace(other.Second, []byte("ward"), []byte("warm"), 1) // shows nothing
+	shown := FollowerConfig{File: file, Evidence: []*record.Evidence{forkedBy(l, "v1"), other}}
+	f := openWith(t, l, shown, src)
 	if f.checkpoint().Size != before {
 		t.Errorf("the copy of before ends at %d, want %d", f.checkpoint().Size, before)
 	}
@@ -56,9 +42,7 @@ func TestShownEvidence(t *testing.T) {
 		t.Fatal(err)
 	}
 	src.Note = func([]byte) []byte { return l.Note(src.Size, "verifier/v2", "verifier/v3", "verifier/v4") }
-	f = openWith(t, l, file, shown, src)
-	defer f.Close()
-	if err := follow(t, f, l.State.Size()); err != nil {
+	if err := follow(t, openWith(t, l, shown, src), l.State.Size()); err != nil {
 		t.Errorf("follow the others: %v", err)
 	}
 }
@@ -69,12 +53,9 @@ func TestShownEvidence(t *testing.T) {
 func TestLaterVerifiers(t *testing.T) {
 	l, _ := asking(t, 1)
 	v5 := newcomer(5)
-	faulty, quorum := uint64(1), uint64(4)
 	five := append(slices.Clone(l.VerifierList()), v5)
 	five[1].Address = "127.0.0.1:7902"
-	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterVerifiers, Verifiers: five, F: &faulty, Q: &quorum, Force: true}))
-	l.Cut(1000)
-	from := l.State.Rosters()[1].From
+	from := changeVerifiers(l, 4, five)
 	l.Cut(2000)
 
 	sign := func(s *script, by ...string) { s.Note = func([]byte) []byte { return l.Note(s.Size, by...) } }
@@ -83,18 +64,16 @@ func TestLaterVerifiers(t *testing.T) {
 	sign(old, "verifier/v1", "verifier/v2", "verifier/v3", "verifier/v4")
 	sign(later, "verifier/v2", "verifier/v3", "verifier/v4", "verifier/v5")
 	var asked []record.GenesisVerifier
-	f := openWith(t, l, "", func(cfg *FollowerConfig) {
-		cfg.Later = func(v record.GenesisVerifier) Source { asked = append(asked, v); return later }
-	}, old)
-	defer f.Close()
+	var log testkit.Log
+	f := openWith(t, l, FollowerConfig{Log: log.Logger(), Later: func(v record.GenesisVerifier) Source { asked = append(asked, v); return later }}, old)
 	if err := follow(t, f, l.State.Size()); err != nil {
 		t.Fatalf("follow v5: %v", err)
 	}
 	if len(asked) != 2 || asked[0].Address != five[1].Address || asked[1].Address != v5.Address {
 		t.Errorf("asked for %+v, want v2 and v5 once each", asked)
 	}
-	if len(f.sources) != 2 {
-		t.Errorf("%d sources, want cluster.yaml's and v5", len(f.sources))
+	if log.Count("a verifier of a ROSTER is followed") != 1 || log.Count("verifier=v5 address="+v5.Address+" source=1") != 1 {
+		t.Errorf("want v5 as the one source beside cluster.yaml's:\n%s", &log)
 	}
 }
 
@@ -103,15 +82,11 @@ func TestLaterVerifiers(t *testing.T) {
 func TestReaderFarBehind(t *testing.T) {
 	l, _ := asking(t, 1)
 	old := l.VerifierList()
-	list := []record.GenesisVerifier{old[0], old[3], newcomer(5), newcomer(6)}
-	faulty, quorum := uint64(1), uint64(3)
-	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterVerifiers, Verifiers: list, F: &faulty, Q: &quorum, Force: true}))
-	l.Cut(1000)
+	changeVerifiers(l, 3, []record.GenesisVerifier{old[0], old[3], newcomer(5), newcomer(6)})
 	l.Cut(2000)
 	src := newScript(l)
 	src.Note = func([]byte) []byte { return l.Note(src.Size, "verifier/v4", "verifier/v5", "verifier/v6") }
-	f := openWith(t, l, "", func(*FollowerConfig) {}, src)
-	defer f.Close()
+	f := newTestFollower(t, l, "", src)
 	size := l.State.Size()
 	for _, tt := range []struct {
 		name    string
@@ -130,13 +105,10 @@ func TestReaderFarBehind(t *testing.T) {
 	} {
 		bad := newScript(l)
 		bad.Size, bad.Note, bad.Leaves = tt.size, tt.note, tt.entries
-		f := openWith(t, l, "", func(*FollowerConfig) {}, bad)
+		f := newTestFollower(t, l, "", bad)
 		data, _ := bad.Checkpoint(t.Context())
 		if _, err := f.bridge(t.Context(), bad, data); err == nil || tt.want != nil && !errors.Is(err, tt.want) {
 			t.Errorf("%s: %v, want an error (%v)", tt.name, err, tt.want)
-		}
-		if err := f.Close(); err != nil {
-			t.Fatal(err)
 		}
 	}
 	if err := follow(t, f, size); err != nil {

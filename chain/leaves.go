@@ -84,29 +84,23 @@ func leads(ctx context.Context, src shower, size uint64, root merkle.Hash, cp no
 
 // foldTo folds the first size leaves of ledger.db into a state of their own.
 func (n *Node) foldTo(size uint64) (*ledger, error) {
-	for _, kept := range []bool{true, false} {
-		l := newLedger(n.ledger.db, n.ledger.path, n.cfg.Cluster, n.fresh)
-		if kept {
-			l.restore(n.cfg.Cluster)
-		}
-		if l.tree.Size() > size {
-			continue
-		}
-		for l.tree.Size() < size {
-			leaves, err := n.ledger.entries(l.tree.Size(), int(min(size-l.tree.Size(), maxEntries)))
-			if err == nil && len(leaves) == 0 {
-				err = fmt.Errorf("fold %d leaves of %d: %w", size, l.tree.Size(), errOtherLedger)
-			}
-			for i := 0; err == nil && i < len(leaves); i++ {
-				err = l.take(nil, leaves[i])
-			}
-			if err != nil {
-				return nil, err
-			}
-		}
-		return l, nil
+	l := newLedger(n.ledger.db, n.ledger.path, n.cfg.Cluster, n.fresh)
+	if l.restore(n.cfg.Cluster); l.tree.Size() > size { // the kept state is of more leaves
+		l = newLedger(n.ledger.db, n.ledger.path, n.cfg.Cluster, n.fresh)
 	}
-	return nil, fmt.Errorf("fold %d leaves", size)
+	for l.tree.Size() < size {
+		leaves, err := n.ledger.entries(l.tree.Size(), int(min(size-l.tree.Size(), maxEntries)))
+		if err != nil {
+			return nil, err
+		}
+		if len(leaves) == 0 {
+			return nil, fmt.Errorf("fold %d leaves of %d: %w", size, l.tree.Size(), errOtherLedger)
+		}
+		if err := l.take(nil, leaves...); err != nil {
+			return nil, err
+		}
+	}
+	return l, nil
 }
 
 // copyTo brings leaves here that lead from the first own ones to a checkpoint: into a file, be64
@@ -164,17 +158,17 @@ func (n *Node) foldLeft(db *bolt.DB, own, size uint64) (l *ledger, err error) {
 
 // fetch puts into db and folds what l lacks. Nobody is asked if that is nothing.
 func (n *Node) fetch(ctx context.Context, db *bolt.DB, l *ledger, to note.Checkpoint) error {
-	err := n.each(ctx, func(ctx context.Context, src peer) error {
+	err := inTurn(ctx, n.others(), func(v record.GenesisVerifier) error {
 		for l.tree.Size() < to.Size {
-			leaves, err := next(ctx, src, l.tree, to)
+			leaves, err := next(ctx, peer{n, v.ID}, l.tree, to)
 			if err == nil {
-				err = db.Update(func(tx *bolt.Tx) error { return keepLeaves(tx, l.tree.Size(), leaves) })
+				err = keepLeaves(db, l.tree.Size(), leaves...)
 			}
-			for i := 0; err == nil && i < len(leaves); i++ {
-				err = l.take(nil, leaves[i])
+			if err == nil {
+				err = l.take(nil, leaves...)
 			}
 			if err != nil {
-				return fmt.Errorf("%s: %w", src.id, err)
+				return fmt.Errorf("%s: %w", v.ID, err)
 			}
 		}
 		return nil
@@ -185,15 +179,15 @@ func (n *Node) fetch(ctx context.Context, db *bolt.DB, l *ledger, to note.Checkp
 	return err
 }
 
-func keepLeaves(tx *bolt.Tx, from uint64, leaves [][]byte) error {
-	b := tx.Bucket([]byte(bucketLeaf))
-	b.FillPercent = 0.95 // keys only grow
-	for i, leaf := range leaves {
-		if err := b.Put(be64(from+uint64(i)), leaf); err != nil {
-			return err
+func keepLeaves(db *bolt.DB, from uint64, leaves ...[]byte) error {
+	return db.Update(func(tx *bolt.Tx) (err error) {
+		b := tx.Bucket([]byte(bucketLeaf))
+		b.FillPercent = 0.95 // keys only grow
+		for i := 0; err == nil && i < len(leaves); i++ {
+			err = b.Put(be64(from+uint64(i)), leaves[i])
 		}
-	}
-	return nil
+		return err
+	})
 }
 
 // putLeaves stores leaves of such a db as the next ones of tree, up to size.

@@ -197,23 +197,24 @@ func (l *ledger) add(tx *bolt.Tx, cmd []byte) (fsm.Result, error) {
 	return res, putLeaf(tx, &l.tree, cmd)
 }
 
-// take adds a leaf of another's ledger. One that the rules refuse, or that is here already, is
-// ErrRules.
-func (l *ledger) take(tx *bolt.Tx, leaf []byte) error {
-	index := l.tree.Size()
-	cmd, err := record.Command(leaf)
-	if err != nil {
-		return fmt.Errorf("leaf %d: %w: %w", index, ErrRules, err)
-	}
-	res, err := l.add(tx, cmd)
-	if _, refused := fsm.AsRefusal(err); refused {
-		return fmt.Errorf("leaf %d: %w: %w", index, ErrRules, err)
-	}
-	if err == nil && res.Duplicate {
-		return fmt.Errorf("leaf %d: %w: it is leaf %d again", index, ErrRules, res.Index)
-	}
-	if err != nil {
-		return fmt.Errorf("leaf %d: %w", index, err)
+// take adds leaves of another's ledger, up to the first error. One that the rules refuse, or that
+// is here already, is ErrRules.
+func (l *ledger) take(tx *bolt.Tx, leaves ...[]byte) error {
+	for _, leaf := range leaves {
+		index := l.tree.Size()
+		cmd, err := record.Command(leaf)
+		if err != nil {
+			return fmt.Errorf("leaf %d: %w: %w", index, ErrRules, err)
+		}
+		res, err := l.add(tx, cmd)
+		switch _, refused := fsm.AsRefusal(err); {
+		case refused:
+			return fmt.Errorf("leaf %d: %w: %w", index, ErrRules, err)
+		case err != nil:
+			return fmt.Errorf("leaf %d: %w", index, err)
+		case res.Duplicate:
+			return fmt.Errorf("leaf %d: %w: it is leaf %d again", index, ErrRules, res.Index)
+		}
 	}
 	return nil
 }

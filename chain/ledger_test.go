@@ -16,32 +16,11 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// folded is a ledger file with the leaves of a test ledger, as a follower keeps it.
-func folded(t *testing.T, l *fsmtest.Ledger) *ledger {
-	t.Helper()
-	out, err := openLedger("", disk.OpenBolt, l.Leaves[0], l.Cluster, realState)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = out.close() })
-	err = out.db.Update(func(tx *bolt.Tx) error {
-		for _, leaf := range l.Leaves[1:] {
-			if err := out.take(tx, leaf); err != nil {
-				return err
-			}
-		}
-		return out.putHead(tx)
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return out
-}
-
 // TestEntriesOfOneCall: an answer has at most 1,000 leaves and 1 MiB, but always one
 // leaf, or a reader would ask for it for ever.
 func TestEntriesOfOneCall(t *testing.T) {
 	t.Parallel()
+	src := fsmtest.New(t, fsmtest.Options{})
 	for _, tt := range []struct {
 		name      string
 		size, max int // of each leaf, of the call
@@ -54,17 +33,12 @@ func TestEntriesOfOneCall(t *testing.T) {
 		{"a byte more than 1 MiB", maxEntryBytes/4 + 1, 1000, 3},
 		{"one that is longer", maxEntryBytes + 1, 1000, 1},
 	} {
-		path := t.TempDir() + "/ledger.db"
-		db, err := openLedgerFile(path, disk.OpenBolt)
-		if err != nil {
-			t.Fatal(err)
-		}
-		l := &ledger{path: path, db: db}
+		l := ledgerAt(t, "", src)
 		stored := 5
 		if tt.size == 1 {
 			stored = maxEntries + 3
 		}
-		err = db.Update(func(tx *bolt.Tx) error {
+		err := l.db.Update(func(tx *bolt.Tx) error {
 			leaf := bytes.Repeat([]byte("x"), tt.size)
 			h := merkle.LeafHash(leaf)
 			var errs []error
@@ -82,9 +56,6 @@ func TestEntriesOfOneCall(t *testing.T) {
 		if got, err := l.entries(uint64(stored)-1, 1000); err != nil || len(got) != 1 {
 			t.Errorf("%s: from the last leaf on there are %d, %v; want 1", tt.name, len(got), err)
 		}
-		if err := db.Close(); err != nil {
-			t.Fatal(err)
-		}
 	}
 }
 
@@ -100,11 +71,7 @@ func TestReadLedger(t *testing.T) {
 	if _, err := l.ReadHashes([]int64{1 << 40}); !errors.Is(err, merkle.ErrRange) {
 		t.Errorf("a hash that is not there: %v, want ErrRange", err)
 	}
-	query := src.Leaves[src.Query(id).Leaf]
-	cmd, err := record.Command(query)
-	if err != nil {
-		t.Fatal(err)
-	}
+	cmd := command(t, src.Leaves[src.Query(id).Leaf]).Data
 	if index, ok := l.find(cmd); !ok || index != src.Query(id).Leaf {
 		t.Errorf("a record that is in: %d, %v; want leaf %d", index, ok, src.Query(id).Leaf)
 	}
@@ -114,17 +81,16 @@ func TestReadLedger(t *testing.T) {
 	if _, ok := l.find(make([]byte, 40)); ok {
 		t.Error("an unknown key was found")
 	}
-	err = l.db.Update(func(tx *bolt.Tx) error {
+	err := l.db.Update(func(tx *bolt.Tx) error {
 		return errors.Join(tx.Bucket([]byte(bucketLeaf)).Put(be64(2), []byte("other")), tx.Bucket([]byte(bucketNote)).Put([]byte("newest"), []byte("ab")))
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	damage := (*disk.DamageError)(nil)
-	if _, err := l.leaf(2); !errors.As(err, &damage) {
+	if _, err := l.leaf(2); damaged(err) == "" {
 		t.Errorf("an altered leaf: %v, want damage", err)
 	}
-	if _, err := l.read(bucketNote, "newest"); !errors.As(err, &damage) {
+	if _, err := l.read(bucketNote, "newest"); damaged(err) == "" {
 		t.Errorf("a value too short for its checksum: %v, want damage", err)
 	}
 	if v, err := l.read(bucketNote, "none"); v != nil || err != nil {
@@ -138,11 +104,7 @@ func TestLedgerOfAnother(t *testing.T) {
 	t.Parallel()
 	one, other := fsmtest.New(t, fsmtest.Options{}), fsmtest.New(t, fsmtest.Options{Gateways: 2})
 	path := t.TempDir() + "/ledger.db"
-	l, err := openLedger(path, disk.OpenBolt, one.Leaves[0], one.Cluster, realState)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := l.db.Close(); err != nil {
+	if err := ledgerAt(t, path, one).close(); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := openLedger(path, disk.OpenBolt, other.Leaves[0], one.Cluster, realState); err == nil || !strings.Contains(err.Error(), "another ledger") {
@@ -167,10 +129,7 @@ func TestPrivateLedgerOnWindows(t *testing.T) {
 	}
 	defer func() { removeTemp = os.RemoveAll }()
 	src := fsmtest.New(t, fsmtest.Options{})
-	l, err := openLedger("", disk.OpenBolt, src.Leaves[0], src.Cluster, realState)
-	if err != nil {
-		t.Fatal(err)
-	}
+	l = ledgerAt(t, "", src)
 	if leaf, err := l.leaf(0); err != nil || !bytes.Equal(leaf, src.Leaves[0]) {
 		t.Errorf("its first leaf: %x, %v", leaf, err)
 	}
@@ -224,26 +183,20 @@ func TestKeptState(t *testing.T) {
 	t.Parallel()
 	src, _ := asking(t, 3)
 	path := filepath.Join(t.TempDir(), "ledger.db")
-	open := func() (*ledger, error) { return openLedger(path, disk.OpenBolt, src.Leaves[0], src.Cluster, realState) }
-	l, err := open()
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := ledgerAt(t, path, src)
 	for i, leaf := range src.Leaves[1:] {
 		if i == len(src.Leaves)/2 {
 			l.keepAt = 0
 		}
-		if err := l.db.Update(func(tx *bolt.Tx) error { return errors.Join(l.take(tx, leaf), l.putHead(tx)) }); err != nil {
+		extend(t, l, leaf)
+	}
+	reopen := func(l *ledger) *ledger {
+		if err := l.close(); err != nil {
 			t.Fatal(err)
 		}
+		return ledgerAt(t, path, src)
 	}
-	if err := l.db.Close(); err != nil {
-		t.Fatal(err)
-	}
-	again, err := open()
-	if err != nil {
-		t.Fatal(err)
-	}
+	again := reopen(l)
 	if again.keepAt <= keepEvery {
 		t.Error("the kept state was not used")
 	}
@@ -251,23 +204,17 @@ func TestKeptState(t *testing.T) {
 		t.Error("another ledger after a start from the kept state")
 	}
 	// An old leaf that was changed on the disk is found when it is read.
-	err = again.db.Update(func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketLeaf)).Put(be64(9), []byte("x")) })
-	if err = errors.Join(err, again.db.Close()); err != nil {
+	if err := again.db.Update(func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketLeaf)).Put(be64(9), []byte("x")) }); err != nil {
 		t.Fatal(err)
 	}
-	if again, err = open(); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := again.leaf(9); !errors.As(err, new(*disk.DamageError)) {
+	again = reopen(again)
+	if _, err := again.leaf(9); damaged(err) == "" {
 		t.Errorf("a changed leaf: %v, want damage", err)
 	}
-	if err := again.db.Close(); err != nil {
+	if err := errors.Join(again.close(), os.Remove(again.stateFile())); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Remove(again.stateFile()); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := open(); !errors.As(err, new(*disk.DamageError)) {
+	if _, err := openLedger(path, disk.OpenBolt, src.Leaves[0], src.Cluster, realState); damaged(err) == "" {
 		t.Errorf("folded from the first leaf on: %v, want damage", err)
 	}
 }

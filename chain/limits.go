@@ -7,8 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"statnet/chain/blob"
 	"statnet/internal/disk"
 )
@@ -68,8 +66,8 @@ const yieldPause = 30 * time.Second
 // its caller, who tries again.
 func (n *Node) roomForRecord() error {
 	err := n.roomFor("record", n.cfg.Limits.RecordFree)
-	r := n.running()
-	if !errors.Is(err, ErrDiskLow) || r == nil || r.State() != raft.Leader {
+	r := n.leading()
+	if err == nil || r == nil {
 		return err
 	}
 	now := n.cfg.Now()

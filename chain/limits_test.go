@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 )
 
 var single = fsmtest.Options{Verifiers: 1, Faulty: 0, Quorum: 1, CrashOnly: true}
@@ -22,15 +22,8 @@ func TestDiskLow(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, single, looseState)
 	free := int64(10_000)
-	h.edit = func(c *Config) {
-		c.Limits.BlobFree, c.Limits.RecordFree = 2000, 1000
-		c.Limits.Free = func() (int64, error) { return free, nil }
-	}
-	n, err := h.open("v1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close()
+	h.edit = func(c *Config) { c.Limits.BlobFree, c.Limits.RecordFree = 2000, 1000 }
+	n := h.open("v1")
 	data := []byte("ciphertext")
 	tests := []struct {
 		free         int64
@@ -42,8 +35,7 @@ func TestDiskLow(t *testing.T) {
 		{999, ErrDiskLow, ErrDiskLow},
 		{0, ErrDiskLow, ErrDiskLow},
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Nanosecond)
-	defer cancel()
+	ctx := testkit.Within(t, time.Nanosecond)
 	n.cfg.Limits.Free = func() (int64, error) { return free, errDown }
 	if err := n.PutBlob(sha256.Sum256(data), data); !errors.Is(err, ErrDiskLow) || !errors.Is(err, errDown) {
 		t.Errorf("PutBlob where nobody knows what is free: %v, want ErrDiskLow and why", err)
@@ -71,21 +63,19 @@ func TestDiskLow(t *testing.T) {
 // everybody's records. It hands leadership on, once, and others serve.
 func TestLeaderWithoutRoom(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t, stormCluster, looseState)
 	var full sync.Map // id -> true
-	h.edit = func(c *Config) {
+	h := started(t, stormCluster, func(c *Config) {
 		c.Limits.Free = func() (int64, error) {
 			if _, ok := full.Load(c.ID); ok {
 				return 0, nil
 			}
 			return 1 << 40, nil
 		}
-	}
-	h.start()
+	})
 	old := h.leader()
-	h.submit(old, h.audit("gateway/gw-1", 1))
+	h.write(old, 1)
 	full.Store(old, true)
-	next := h.ids[(slices.Index(h.ids, old)+1)%len(h.ids)]
+	next := h.after(old)
 	h.eventually("somebody with room leads", func() bool { // a transfer may fail
 		_, err := h.node(next).Submit(t.Context(), h.audit("gateway/gw-1", 2))
 		return err == nil
@@ -96,8 +86,7 @@ func TestLeaderWithoutRoom(t *testing.T) {
 	for _, id := range h.ids {
 		full.Store(id, true)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
+	ctx := testkit.Within(t, testkit.Patience)
 	for day := range uint64(50) {
 		for _, id := range h.ids {
 			if _, err := h.node(id).Submit(ctx, h.audit("gateway/gw-1", 10+day)); !errors.Is(err, ErrDiskLow) {
@@ -161,12 +150,7 @@ func TestRateOfASigner(t *testing.T) {
 	}
 	h.start()
 	leader := h.leader()
-	var other string
-	for _, id := range h.ids {
-		if id != leader {
-			other = id
-		}
-	}
+	other := h.after(leader)
 	forged := h.audit("gateway/gw-1", 1)
 	forged[len(forged)-1] ^= 1
 	for range 20 {
@@ -174,8 +158,7 @@ func TestRateOfASigner(t *testing.T) {
 	}
 	now := h.now()
 	stands.Store(&now)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
+	ctx := testkit.Within(t, testkit.Patience)
 	var refused atomic.Int64
 	var flood sync.WaitGroup
 	for day := range uint64(50) { // more than the shares at all four, should the leader change

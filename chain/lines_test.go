@@ -2,15 +2,12 @@ package chain
 
 import (
 	"bytes"
-	"crypto/ed25519"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/merkle"
@@ -18,25 +15,10 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// still is v1 with the leaves of a test ledger, and without raft, signer and peers.
-func still(t *testing.T, l *fsmtest.Ledger) *Node {
-	t.Helper()
-	g, origin, err := genesisOf(l.Leaves[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	now := func() time.Time { return time.UnixMilli(int64(l.NowMS)) }
-	return &Node{cfg: Config{ID: "v1", Dir: t.TempDir(), Cluster: l.Cluster, Now: now, KeepBlobs: DefaultRetention}, fresh: realState, log: slog.New(slog.DiscardHandler),
-		replica: replica{origin: origin, genesis: fsm.FirstRoster(g), ledger: folded(t, l)},
-		lines:   map[string][]held{}, outdated: map[string]bool{}, stop: make(chan struct{})}
-}
-
 // lineOf is a verifier's line under any checkpoint.
 func lineOf(n *Node, id string, size uint64, root byte) held {
-	cp := note.Checkpoint{Origin: n.origin, Size: size, Root: merkle.Hash{root}}
-	key := fsmtest.CosignKey("verifier/" + id)
-	c := note.NewCosigner(n.origin, id, key.Public().(ed25519.PublicKey))
-	return held{cp: cp, line: note.Cosign(c, key, cp, 1795000000)}
+	s := noteBy(n.origin, size, merkle.Hash{root}, id)
+	return held{cp: s.Checkpoint, line: s.Lines[0]}
 }
 
 // TestHold: of each verifier the lines of its six largest checkpoints are kept, so
@@ -154,20 +136,11 @@ func TestAdopt(t *testing.T) {
 		{"a smaller one", size - 2, l.Verifiers, 4, size - 1, size - 1, 3, false},
 		{"a larger one", size, l.Verifiers[:3], 3, size, size, 3, true},
 	} {
-		s, err := n.policyAt(0).Verify(l.Note(tt.size, tt.by...))
-		if err != nil {
-			t.Fatal(err)
-		}
 		next := n.changed.next()
-		if err := n.adopt(s); err != nil {
+		if err := n.adopt(n.verified(t, l.Note(tt.size, tt.by...))); err != nil {
 			t.Fatal(err)
 		}
-		woken := false
-		select {
-		case <-next:
-			woken = true
-		default:
-		}
+		woken := n.changed.next() != next
 		data, err := n.ledger.read(bucketNote, "newest")
 		if err != nil {
 			t.Fatal(err)
@@ -218,8 +191,7 @@ func TestKeepEvidence(t *testing.T) {
 	t.Parallel()
 	n := still(t, fsmtest.New(t, fsmtest.Options{}))
 	for i := range byte(70) {
-		h := lineOf(n, "v2", 2, i+1)
-		n.keepEvidence(note.Signed{Checkpoint: h.cp, Note: note.Format(h.cp, []note.Line{h.line})}, merkle.Hash{0xff})
+		n.keepEvidence(noteBy(n.origin, 2, merkle.Hash{i + 1}, "v2"), merkle.Hash{0xff})
 	}
 	files, err := filepath.Glob(n.file("evidence/note-2-*.txt"))
 	if err != nil || len(files) != maxEvidence {

@@ -5,15 +5,12 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"log/slog"
 	"math"
 	"net"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/raft"
 
-	"statnet/chain/fsm"
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
@@ -30,18 +27,7 @@ type intruder struct {
 
 func newIntruder(h *harness, as string) *intruder {
 	h.t.Helper()
-	l, err := net.Listen("tcp", h.host+":0")
-	if err != nil {
-		h.t.Fatal(err)
-	}
-	log := slog.New(slog.DiscardHandler)
-	layer := newStream(l, func(ctx context.Context, addr string) (net.Conn, error) { return h.dial(ctx, addr, false) })
-	tr := raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{Stream: layer, MaxPool: 1, Timeout: 5 * time.Second, Logger: raftLogger(log, h.now)})
-	h.t.Cleanup(func() {
-		tr.CloseStreams()
-		_ = tr.Close()
-		layer.closeAll()
-	})
+	_, tr := transportOn(h.t, testkit.Listen(h.t), func(ctx context.Context, addr string) (net.Conn, error) { return h.dial(ctx, addr, false) })
 	return &intruder{tr, h, as}
 }
 
@@ -70,59 +56,50 @@ func (i *intruder) append(victim string, term, prev, prevTerm, commit uint64, en
 	return err == nil && resp.Success
 }
 
-func (h *harness) command(leaf []byte) *raft.Log {
-	h.t.Helper()
-	cmd, err := record.Command(leaf)
-	if err != nil {
-		h.t.Fatal(err)
-	}
-	return &raft.Log{Type: raft.LogCommand, Data: cmd}
+// install sends a snapshot of raft's entry index, as the leader of term.
+func (i *intruder) install(term, index uint64, data []byte) bool {
+	var resp raft.InstallSnapshotResponse
+	voters := raft.EncodeConfiguration(i.h.node(victim).voters())
+	err := i.InstallSnapshot(victim, i.address(victim), &raft.InstallSnapshotRequest{RPCHeader: i.header(), SnapshotVersion: 1, Term: term,
+		LastLogIndex: index, LastLogTerm: term, Configuration: voters, ConfigurationIndex: 1, Size: int64(len(data))}, &resp, bytes.NewReader(data))
+	return err == nil && resp.Success
 }
 
-// signedBy reads every checkpoint that a node's journal says it signed.
-func (h *harness) signedBy(id string) (out []note.Checkpoint) {
+// signedItsOwn holds a node's journal against its ledger: sizes grow, and the roots are its own.
+func (h *harness) signedItsOwn(n *Node) {
 	h.t.Helper()
-	data := testkit.Read(h.t, h.path(id)+"/signer.journal")
 	const header, entry = 100, 116
-	for b := data[header:]; len(b) >= entry; b = b[entry:] {
-		out = append(out, note.Checkpoint{Size: binary.BigEndian.Uint64(b[4:]), Root: [32]byte(b[12:44])})
+	var last uint64
+	for b := testkit.Read(h.t, n.journal("signer.journal"))[header:]; len(b) >= entry; b = b[entry:] {
+		size := binary.BigEndian.Uint64(b[4:])
+		if size <= last {
+			h.t.Errorf("%s signed size %d after size %d", n.cfg.ID, size, last)
+		}
+		last = size
+		if root, err := n.Root(size); err != nil || !bytes.Equal(root, b[12:44]) {
+			h.t.Errorf("%s signed another root of %d leaves than its ledger has (%v)", n.cfg.ID, size, err)
+		}
 	}
-	return out
 }
 
-// noDoubleSign holds whatever was done to the nodes: no key signed two roots of
-// one size or went back, every running node's signatures are of its own ledger,
+// noDoubleSign holds whatever was done to the nodes, which all run: no key signed two roots of
+// one size or went back, every node's signatures are of its own ledger,
 // and no checkpoint that a node shows contradicts another's.
 func (h *harness) noDoubleSign() {
 	h.t.Helper()
 	heads := map[uint64]note.Signed{}
 	for _, id := range h.ids {
-		var last uint64
-		for _, cp := range h.signedBy(id) {
-			if cp.Size <= last {
-				h.t.Errorf("%s signed size %d after size %d", id, cp.Size, last)
-			}
-			last = cp.Size
-			if n := h.node(id); n != nil {
-				if root, err := n.Root(cp.Size); err != nil || !bytes.Equal(root, cp.Root[:]) {
-					h.t.Errorf("%s signed another root of %d leaves than its ledger has (%v)", id, cp.Size, err)
-				}
-			}
-		}
 		n := h.node(id)
-		if n == nil || n.Checkpoint() == nil {
+		if h.signedItsOwn(n); n.Checkpoint() == nil {
 			continue
 		}
-		s, err := n.policyAt(0).Verify(n.Checkpoint())
-		if err != nil {
-			h.t.Errorf("checkpoint of %s: %v", id, err)
-		}
+		s := n.verified(h.t, n.Checkpoint())
 		if other, ok := heads[s.Size]; ok && other.Root != s.Root {
 			h.t.Errorf("two accepted checkpoints of %d leaves", s.Size)
 		}
 		heads[s.Size] = s
 		for _, peer := range h.ids { // whoever is that long has the same tree
-			if m := h.node(peer); m != nil && m.Status().Size >= s.Size && m.Status().Diverged == "" && peer != victim {
+			if m := h.node(peer); m.Size() >= s.Size && m.Status().Diverged == "" && peer != victim {
 				if root, err := m.Root(s.Size); err != nil || !bytes.Equal(root, s.Root[:]) {
 					h.t.Errorf("%s: the checkpoint of %s (%d leaves) is not of its tree (%v)", peer, id, s.Size, err)
 				}
@@ -133,20 +110,14 @@ func (h *harness) noDoubleSign() {
 
 const victim = "v4"
 
-// attacked is a cluster with some leaves, the intruder that is v1 to it, and
-// what the victim has.
-func attacked(t *testing.T, edit func(*Config)) (h *harness, in *intruder, acked map[uint64]uint64) {
+// attacked is a cluster with some leaves, and the intruder that is v1 to it.
+func attacked(t *testing.T, edit func(*Config)) (*harness, *intruder) {
 	t.Helper()
-	h = newHarness(t, fsmtest.Options{}, looseState)
-	h.edit = edit
-	h.start()
-	acked = map[uint64]uint64{}
-	for day := range uint64(8) {
-		acked[day] = h.submit("v2", h.audit("gateway/gw-1", day))
-	}
-	h.checkAcked(acked)
-	h.cosigned(acked[7])
-	return h, newIntruder(h, "v1"), acked
+	h := started(t, fsmtest.Options{}, edit)
+	last := h.writeDays("v2", 0, 8)
+	h.checkAcked()
+	h.cosigned(last)
+	return h, newIntruder(h, "v1")
 }
 
 // leavesOf is everything a node has.
@@ -179,8 +150,8 @@ func begins(t *testing.T, n *Node, was [][]byte) {
 // goes on.
 func TestIntruder(t *testing.T) {
 	t.Parallel()
-	h, in, acked := attacked(t, nil)
-	forged := func(n byte) *raft.Log { return h.command(h.audit("gateway/gw-2", 500, n)) }
+	h, in := attacked(t, nil)
+	forged := func(n byte) *raft.Log { return command(t, h.audit("gateway/gw-2", 500, n)) }
 	leader := func() *intruder { return &intruder{in.NetworkTransport, h, h.leader()} }
 	vote := func(in *intruder, term uint64) bool {
 		var resp raft.RequestVoteResponse
@@ -193,23 +164,15 @@ func TestIntruder(t *testing.T) {
 		do   func(n *Node, last, term uint64)
 	}{
 		{"rewrite from entry 4 with a higher term", func(n *Node, last, term uint64) {
-			var l raft.Log
-			if err := n.store.GetLog(3, &l); err != nil {
-				t.Fatal(err)
-			}
-			if in.append(victim, term+10, 3, l.Term, last, forged(1), forged(2), forged(3)) {
+			if in.append(victim, term+10, 3, h.entry(victim, 3).Term, last, forged(1), forged(2), forged(3)) {
 				t.Error("the victim says Success")
 			}
 			if now, err := n.store.LastIndex(); err != nil || now < last {
 				t.Errorf("raft's log ends at %d, was %d", now, last)
 			}
 		}},
-		{"the same in the leader's name", func(n *Node, last, term uint64) {
-			var l raft.Log
-			if err := n.store.GetLog(3, &l); err != nil {
-				t.Fatal(err)
-			}
-			if leader().append(victim, term+10, 3, l.Term, last, forged(4)) {
+		{"the same in the leader's name", func(_ *Node, last, term uint64) {
+			if leader().append(victim, term+10, 3, h.entry(victim, 3).Term, last, forged(4)) {
 				t.Error("the victim says Success")
 			}
 		}},
@@ -255,31 +218,19 @@ func TestIntruder(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			var resp raft.InstallSnapshotResponse
-			err = in.InstallSnapshot(victim, in.address(victim), &raft.InstallSnapshotRequest{RPCHeader: in.header(), SnapshotVersion: 1, Term: term + 10,
-				LastLogIndex: last + 50, LastLogTerm: term + 10, Configuration: raft.EncodeConfiguration(n.voters()), ConfigurationIndex: 1, Size: int64(len(data))},
-				&resp, bytes.NewReader(data))
-			if err == nil && resp.Success {
+			if in.install(term+10, last+50, data) {
 				t.Error("the victim says Success")
 			}
 		}},
-		{"a snapshot of junk", func(n *Node, last, term uint64) {
-			var resp raft.InstallSnapshotResponse
-			err := in.InstallSnapshot(victim, in.address(victim), &raft.InstallSnapshotRequest{RPCHeader: in.header(), SnapshotVersion: 1, Term: term + 10,
-				LastLogIndex: last + 50, LastLogTerm: term + 10, Configuration: raft.EncodeConfiguration(n.voters()), ConfigurationIndex: 1, Size: 4},
-				&resp, bytes.NewReader([]byte("junk")))
-			if err == nil && resp.Success {
+		{"a snapshot of junk", func(_ *Node, last, term uint64) {
+			if in.install(term+10, last+50, []byte("junk")) {
 				t.Error("the victim says Success")
 			}
 		}},
 	} {
 		n := h.node(victim)
 		was, signed := leavesOf(t, n), n.Status().Signed
-		last, err := n.store.LastIndex()
-		if err != nil {
-			t.Fatal(err)
-		}
-		tt.do(n, last, n.running().CurrentTerm())
+		tt.do(n, h.lastIndex(victim), n.running().CurrentTerm())
 		begins(t, n, was)
 		if s := n.Status(); s.Diverged != "" || s.Halted != "" || s.Signed < signed {
 			t.Errorf("%s: status %+v; an intruder must not stop a node", tt.name, s)
@@ -287,15 +238,14 @@ func TestIntruder(t *testing.T) {
 		if t.Failed() {
 			t.Fatalf("after: %s", tt.name)
 		}
-		day := uint64(100 + i)
-		acked[day] = h.submit(h.leader(), h.audit("gateway/gw-1", day))
-		h.checkAcked(acked)
+		h.write(h.leader(), uint64(100+i))
+		h.checkAcked()
 		h.noDoubleSign()
 		if t.Failed() {
 			t.Fatalf("after: %s", tt.name)
 		}
 	}
-	h.cosigned(acked[100])
+	h.cosigned(h.acked[100])
 }
 
 // TestFalseCommit: an intruder lets one follower apply a record that is in
@@ -307,53 +257,18 @@ func TestIntruder(t *testing.T) {
 // it would be elected, and the records would simply be everybody's.
 func TestFalseCommit(t *testing.T) {
 	t.Parallel()
-	h, in, acked := attacked(t, func(c *Config) {
+	h, in := attacked(t, func(c *Config) {
 		if c.ID == victim {
 			c.Dial = func(context.Context, string) (net.Conn, error) { return nil, errDown }
 		}
 	})
 	n := h.node(victim)
-	var cut record.Cut
-	n.View(func(s *fsm.State) { cut.Previous = s.LastCut() })
-	for _, id := range []string{"v1", "v2", "v3"} {
-		data, err := h.node(id).Claim(t.Context(), cut.Previous)
-		if err != nil {
-			t.Fatal(err)
-		}
-		c, err := record.ParseClaim(data)
-		if err != nil {
-			t.Fatal(err)
-		}
-		cut.Claims = append(cut.Claims, c)
-	}
-	sealed, err := record.Seal(n.origin, fsmtest.Signer("verifier/v1"), &cut)
-	if err != nil {
-		t.Fatal(err)
-	}
-	size := n.Status().Size
-	last, err := n.store.LastIndex()
-	if err != nil {
-		t.Fatal(err)
-	}
-	var l raft.Log
-	if err := n.store.GetLog(last, &l); err != nil {
-		t.Fatal(err)
-	}
-	if !in.append(victim, n.running().CurrentTerm()+10, last, l.Term, last+2, h.command(h.audit("gateway/gw-2", 500, 9)), h.command(sealed)) {
+	sealed, size, last := h.nextCut("v1", n), n.Size(), h.lastIndex(victim)
+	if !in.append(victim, n.running().CurrentTerm()+10, last, h.entry(victim, last).Term, last+2, command(t, h.audit("gateway/gw-2", 500, 9)), command(t, sealed)) {
 		t.Fatal("the follower did not take the entries: this test would show nothing")
 	}
 	h.eventually("a signature of the follower over its own ledger", func() bool { return n.Status().Signed == size+2 })
-	for day := uint64(100); day < 110; day++ {
-		acked[day] = h.submit(h.leader(), h.audit("gateway/gw-1", day))
-	}
-	h.eventually("a checkpoint of the other three", func() bool {
-		for _, id := range []string{"v1", "v2", "v3"} {
-			if h.node(id).Status().Cosigned <= acked[109] {
-				return false
-			}
-		}
-		return true
-	})
+	h.cosigned(h.writeDays("v2", 100, 110)+1, "v1", "v2", "v3")
 	h.noDoubleSign()
 	if s := n.Status(); s.Cosigned > size {
 		t.Errorf("the follower shows a co-signed checkpoint of %d leaves over its own ledger", s.Cosigned)
@@ -361,7 +276,7 @@ func TestFalseCommit(t *testing.T) {
 	// Shown the others' checkpoint of a size that it has, it stops for good.
 	honest := h.node("v2")
 	for size := size + 1; n.Status().Diverged == "" && size <= n.Status().Size; size++ {
-		_ = n.AcceptNote(t.Context(), h.quorumNote(honest, size))
+		_ = n.AcceptNote(t.Context(), noteBy(n.origin, size, rootAt(t, honest.ledger, size), "v1", "v2", "v3").Note)
 	}
 	if n.Status().Diverged == "" {
 		t.Error("the follower does not see that a quorum signed other leaves")
@@ -369,20 +284,18 @@ func TestFalseCommit(t *testing.T) {
 	h.noDoubleSign()
 }
 
-// quorumNote is what three honest verifiers would sign at a size. Tests only:
-// real ones sign at CUTs.
-func (h *harness) quorumNote(n *Node, size uint64) []byte {
+// nextCut is the CUT that a verifier would post behind n's leaves, with the clocks of the first three.
+func (h *harness) nextCut(id string, n *Node) []byte {
 	h.t.Helper()
-	root, err := n.Root(size)
-	if err != nil {
-		h.t.Fatal(err)
+	c := &record.Cut{Previous: n.cutView().last}
+	for _, v := range h.keys.Verifiers[:3] {
+		claim, err := record.SignClaim(n.origin, fsmtest.Signer(v), c.Previous, uint64(h.now().UnixMilli()))
+		if err != nil {
+			h.t.Fatal(err)
+		}
+		c.Claims = append(c.Claims, claim)
 	}
-	cp := note.Checkpoint{Origin: n.origin, Size: size, Root: [32]byte(root)}
-	var lines []note.Line
-	for _, c := range n.policyAt(0).Cosigners[:3] {
-		lines = append(lines, note.Cosign(c, fsmtest.CosignKey("verifier/"+c.ID), cp, 1795000000))
-	}
-	return note.Format(cp, lines)
+	return h.keys.Seal("verifier/"+id, c)
 }
 
 // TestTwoForksToTwoReaders: more than f verifiers lie and show each of two
@@ -391,22 +304,12 @@ func (h *harness) quorumNote(n *Node, size uint64) []byte {
 // evidence that the rules themselves accept.
 func TestTwoForksToTwoReaders(t *testing.T) {
 	t.Parallel()
-	a, idA := asking(t, 1)
-	b, idB := asking(t, 2)
-	a.Settle(idA, a.Replies(idA))
-	b.Settle(idB, b.Replies(idB))
-	a.Cut(20)
-	b.Cut(20)
+	a, b := tallied(t, 1), tallied(t, 2)
 	size := a.State.Size()
-	if b.State.Size() != size {
-		t.Fatal("test ledgers differ in size")
-	}
 	shown := b.Note(size, "verifier/v2", "verifier/v3", "verifier/v4")
 	toA, toB := newScript(a), newScript(b)
 	toB.Note = func([]byte) []byte { return shown }
 	readerA, readerB := newTestFollower(t, a, "", toA), newTestFollower(t, b, "", toB)
-	defer readerA.Close()
-	defer readerB.Close()
 	if err := errors.Join(follow(t, readerA, size), follow(t, readerB, size)); err != nil {
 		t.Fatalf("each reader alone: %v", err)
 	}

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"slices"
 
-	bolt "go.etcd.io/bbolt"
-
 	"statnet/chain/merkle"
 	"statnet/internal/disk"
 )
@@ -69,23 +67,17 @@ func restoredTo(index uint64) []byte { return append(be64(0), be64(index)...) }
 // builds ledger.db anew must find it.
 const divergedFile = "diverged.txt"
 
-func (n *Node) writeDiverged(reason error) error {
-	return disk.WriteFile(n.file(divergedFile), []byte(reason.Error()+"\n"))
-}
-
 // diverge stops the node for good, on disk too.
 func (n *Node) diverge(reason error) error {
 	err := n.mark(reason)
-	n.mu.Lock()
-	defer n.mu.Unlock()
 	n.halt(reason)
 	return err
 }
 
 // mark writes a reason down for which nobody votes or signs from this directory.
 func (n *Node) mark(reason error) error {
-	err := n.ledger.db.Update(func(tx *bolt.Tx) error { return put(tx, bucketState, "diverged", []byte(reason.Error())) })
-	return errors.Join(err, n.writeDiverged(reason))
+	err := n.ledger.write(bucketState, "diverged", []byte(reason.Error()))
+	return errors.Join(err, disk.WriteFile(n.file(divergedFile), []byte(reason.Error()+"\n")))
 }
 
 // signedRoot is the root at a size that a journal has signed. A ledger without it has lost leaves.

@@ -5,21 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	bolt "go.etcd.io/bbolt"
-
 	"statnet/chain/merkle"
-	"statnet/chain/raftstore"
-	"statnet/chain/record"
-	"statnet/internal/disk"
 )
-
-// remember writes one of ledger.db's values.
-func (n *Node) remember(t *testing.T, bucket, key string, value []byte) {
-	t.Helper()
-	if err := n.ledger.db.Update(func(tx *bolt.Tx) error { return put(tx, bucket, key, value) }); err != nil {
-		t.Fatal(err)
-	}
-}
 
 // TestWhatANodeRemembers: a start compares the ledger's file with what a quorum signed,
 // and with what this node has.
@@ -28,7 +15,7 @@ func TestWhatANodeRemembers(t *testing.T) {
 	l, _ := asking(t, 1)
 	other, _ := asking(t, 2)
 	size := l.State.Size()
-	damage := func(err error) bool { d := (*disk.DamageError)(nil); return errors.As(err, &d) }
+	damage := func(err error) bool { return damaged(err) != "" }
 	diverged := func(err error) bool { return errors.Is(err, ErrDiverged) }
 	good := func(err error) bool { return err == nil }
 	for _, tt := range []struct {
@@ -46,32 +33,19 @@ func TestWhatANodeRemembers(t *testing.T) {
 		{"nothing signed", bucketState, "signed", be64(0), (*Node).checkJournal, good},
 		{"more signed than the journal says", bucketState, "signed", be64(1), (*Node).checkJournal, damage},
 	} {
-		n := still(t, l)
-		var err error
-		if n.store, err = raftstore.Open(n.file("raft.db")); err != nil {
+		n := stillWithFiles(t, l)
+		if err := n.ledger.write(tt.bucket, tt.key, tt.value); err != nil {
 			t.Fatal(err)
 		}
-		defer n.store.Close()
-		if err := n.openSnapshots(); err != nil {
-			t.Fatal(err)
-		}
-		n.remember(t, tt.bucket, tt.key, tt.value)
 		if err := tt.check(n); !tt.want(err) {
 			t.Errorf("%s: %v", tt.name, err)
 		}
 	}
 	n := still(t, l)
-	s, err := n.policyAt(0).Verify(l.Note(size, l.Verifiers[1:]...))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if n.newest = s; n.checkJournal() != nil {
+	if n.newest = n.verified(t, l.Note(size, l.Verifiers[1:]...)); n.checkJournal() != nil {
 		t.Error("a note without this node's line needs no journal")
 	}
-	if s, err = n.policyAt(0).Verify(l.Note(size)); err != nil {
-		t.Fatal(err)
-	}
-	if n.newest = s; !damage(n.checkJournal()) {
+	if n.newest = n.verified(t, l.Note(size)); !damage(n.checkJournal()) {
 		t.Error("a note has this node's line, and its journal is empty: no damage")
 	}
 }
@@ -82,10 +56,7 @@ func TestAskToSign(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)
 	list := l.VerifierList()
-	list = append(list[1:], list[0]) // the same ones
-	faulty, quorum := uint64(1), uint64(3)
-	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterVerifiers, Verifiers: list, F: &faulty, Q: &quorum, Force: true}))
-	from := l.Cut(1000) + 1
+	from := changeVerifiers(l, 3, append(list[1:], list[0])) // the same ones
 	last := l.Cut(1000) + 1
 	n := still(t, l)
 	for _, tt := range []struct {

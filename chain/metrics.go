@@ -1,6 +1,7 @@
 package chain
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -35,6 +36,7 @@ func (n *Node) Metrics() Metrics {
 		}
 	}
 	m.Restoring = n.copying.Load()
+	list := n.inForce()
 	n.mu.RLock()
 	defer n.mu.RUnlock()
 	m.Conflicts = n.watch.conflicts
@@ -45,12 +47,8 @@ func (n *Node) Metrics() Metrics {
 		return m
 	}
 	m.CosignedAge = n.cfg.Now().Sub(time.Unix(int64(n.newest.MedianTime()), 0))
-	signed := map[string]bool{}
-	for _, id := range n.newest.Signers {
-		signed[id] = true
-	}
-	for _, v := range n.inForce().Verifiers {
-		if !signed[v.ID] {
+	for _, v := range list.Verifiers {
+		if !slices.Contains(n.newest.Signers, v.ID) {
 			m.Missing = append(m.Missing, v.ID)
 		}
 	}

@@ -21,7 +21,7 @@ func TestMetrics(t *testing.T) {
 	h := newHarness(t, fsmtest.Options{}, looseState)
 	h.edit = func(c *Config) { c.Limits.Free = func() (int64, error) { return 1 << 40, nil } }
 	h.start("v1", "v2", "v3")
-	h.submit("v1", h.audit("gateway/gw-1", 1))
+	h.write("v1", 1)
 	h.cosigned(h.node("v1").Status().Size)
 	h.eventually("three clocks", func() bool { return len(h.node("v1").Metrics().Clocks) == 3 })
 	m := h.node("v1").Metrics()
@@ -36,15 +36,8 @@ func TestMetrics(t *testing.T) {
 			t.Errorf("clock of %s is off by %s", id, d)
 		}
 	}
-	if n, err := h.open("v4"); err != nil {
-		t.Error(err)
-	} else {
-		if m := n.Metrics(); m.CosignedAge != -1 || m.Voters != 0 {
-			t.Errorf("before the first checkpoint: %+v", m)
-		}
-		if err := n.Close(); err != nil {
-			t.Error(err)
-		}
+	if m := h.open("v4").Metrics(); m.CosignedAge != -1 || m.Voters != 0 {
+		t.Errorf("before the first checkpoint: %+v", m)
 	}
 }
 

@@ -37,14 +37,12 @@ type Node struct {
 	copying   atomic.Bool   // leaves are on their way, for Metrics
 	rates     rates
 
-	stop   chan struct{} // closed by halt
 	closed sync.Once
 
 	cutMu sync.Mutex // held by the one attempt to post a CUT
 
-	raftMu        sync.RWMutex
-	raft          *raft.Raft // nil unless running
-	stopTransport func()
+	raft          atomic.Pointer[raft.Raft] // nil unless running
+	stopTransport func()                    // set before raft is
 
 	// Guarded by mu.
 	watch    watched // for Metrics
@@ -82,23 +80,16 @@ func (n *Node) Run(ctx context.Context) error {
 		eg.Go(func() error { return loop(work) })
 	}
 	eg.Go(func() error {
-		select {
-		case <-work.Done():
-			return nil
-		case <-n.stop:
-			return n.haltedErr()
-		}
+		_ = n.await(work, func() bool { return false }) // until a loop ends or the node halts
+		return n.haltedErr()
 	})
 	err := eg.Wait()
 	n.stopRaft(err == nil || errors.Is(err, ErrBegins))
-	if err == nil || ctx.Err() != nil && !isHalt(err) {
+	if err == nil || ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		return nil
 	}
 	return n.serveReads(ctx, err)
 }
-
-// isHalt tells a real stop from a loop that saw its context cancelled.
-func isHalt(err error) bool { return !errors.Is(err, context.Canceled) }
 
 // serveReads keeps a diverged node's files open for readers; what it holds is
 // evidence. Other reasons end Run.
@@ -111,21 +102,25 @@ func (n *Node) serveReads(ctx context.Context, err error) error {
 }
 
 // Close releases the files. Run does it; it is for a node that never ran.
-func (n *Node) Close() error {
-	var err error
+func (n *Node) Close() (err error) {
 	n.closed.Do(func() {
-		n.mu.Lock()
-		if n.halted == nil {
-			n.halted = ErrStopped
-			close(n.stop)
-		}
-		n.mu.Unlock()
-		n.changed.broadcast()
-		for _, s := range n.signers {
-			err = errors.Join(err, s.Close())
-		}
-		err = errors.Join(err, n.store.Close(), n.ledger.close(), n.cfg.Listener.Close())
+		n.stop(ErrStopped)
+		err = errors.Join(n.closeFiles(), n.cfg.Listener.Close())
 	})
+	return err
+}
+
+// closeFiles closes those that are open.
+func (n *Node) closeFiles() (err error) {
+	for _, s := range n.signers {
+		err = errors.Join(err, s.Close())
+	}
+	if n.store != nil {
+		err = errors.Join(err, n.store.Close())
+	}
+	if n.ledger != nil {
+		err = errors.Join(err, n.ledger.close())
+	}
 	return err
 }
 

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/raft"
 	"go.uber.org/goleak"
@@ -18,6 +17,7 @@ import (
 	"statnet/chain/merkle"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 )
 
 func TestMain(m *testing.M) {
@@ -38,12 +38,7 @@ func TestCluster(t *testing.T) {
 	h := newHarness(t, fsmtest.Options{}, realState)
 	h.start()
 	leader := h.leader()
-	var follower string
-	for _, id := range h.ids {
-		if id != leader {
-			follower = id
-		}
-	}
+	follower := h.after(leader)
 	if n := h.node(leader); n.waits || exists(n.file(anewDir)) {
 		t.Errorf("a cluster that begins with rules 5 waits: %t, or keeps a second raft log", n.waits)
 	}
@@ -60,16 +55,11 @@ func TestCluster(t *testing.T) {
 		bad := bytes.Clone(q.leaf)
 		bad[len(bad)-1] ^= 1
 		before := h.node(leader).running().LastIndex()
-		_, err := h.node(follower).Submit(context.Background(), bad)
-		if r, ok := fsm.AsRefusal(err); !ok || r.Code != fsm.BadSignature {
+		if _, err := h.node(follower).Submit(context.Background(), bad); refusal(err) != fsm.BadSignature {
 			t.Errorf("submit of a forged leaf at a follower: %v, want bad_signature", err)
 		}
-		stranger, err := record.Seal(h.node(leader).origin, fsmtest.Signer("gateway/gw-99"), &record.Audit{Day: 1})
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, err = h.node(leader).Submit(context.Background(), stranger)
-		if r, ok := fsm.AsRefusal(err); !ok || r.Code != fsm.UnknownSigner {
+		stranger := h.keys.Seal("gateway/gw-99", &record.Audit{Day: 1})
+		if _, err := h.node(leader).Submit(context.Background(), stranger); refusal(err) != fsm.UnknownSigner {
 			t.Errorf("submit by a stranger: %v, want unknown_signer", err)
 		}
 		for i := before + 1; i <= h.node(leader).running().LastIndex(); i++ {
@@ -78,18 +68,13 @@ func TestCluster(t *testing.T) {
 				t.Error("a leaf that nobody enrolled signed is in raft's log")
 			}
 		}
-		_, err = h.node(leader).Submit(context.Background(), make([]byte, record.MaxLeaf+1))
-		if r, ok := fsm.AsRefusal(err); !ok || r.Code != fsm.TooLarge {
+		if _, err := h.node(leader).Submit(context.Background(), make([]byte, record.MaxLeaf+1)); refusal(err) != fsm.TooLarge {
 			t.Errorf("submit of a long leaf: %v, want too_large", err)
 		}
 	})
 	t.Run("every ticket verifies", func(t *testing.T) {
 		h.cosigned(q.index + 1)
-		f, err := NewFollower(FollowerConfig{Genesis: h.genesis, Cluster: h.cluster, Sources: []Source{nodeSource{h, "v2"}}, Log: h.log})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer f.Close()
+		f := h.reader("", realState, "v2")
 		if err := follow(t, f, q.index+1); err != nil {
 			t.Fatal(err)
 		}
@@ -114,30 +99,29 @@ func TestCluster(t *testing.T) {
 }
 
 type asked struct {
-	id    record.Hash
-	leaf  []byte
-	index uint64
+	id     record.Hash
+	record record.Query
+	leaf   []byte
+	index  uint64
+}
+
+// keygen submits a key generation at id, and returns a test ledger with the same key.
+func (h *harness) keygen(id string) *fsmtest.Ledger {
+	h.t.Helper()
+	l := fsmtest.NewCluster(h.t, h.cluster)
+	for round := uint8(record.RoundCommit); round <= record.RoundConfirm; round++ {
+		for _, r := range l.KeygenRound(1, round) {
+			h.submit(id, h.keys.Seal(r.Path, r.Record))
+		}
+	}
+	l.Keygen()
+	return l
 }
 
 // keygenAndAsk generates a key and registers a question, all submitted at id.
 func (h *harness) keygenAndAsk(id string) asked {
 	h.t.Helper()
-	l := fsmtest.NewCluster(h.t, h.cluster)
-	origin := record.Origin(h.cluster.Name, h.genesis)
-	seal := func(path string, p record.Payload) []byte {
-		leaf, err := record.Seal(origin, fsmtest.Signer(path), p)
-		if err != nil {
-			h.t.Fatal(err)
-		}
-		return leaf
-	}
-	for round := uint8(record.RoundCommit); round <= record.RoundConfirm; round++ {
-		for _, r := range l.KeygenRound(1, round) {
-			h.submit(id, seal(r.Path, r.Record))
-		}
-	}
-	l.Keygen()
-	q := l.QueryRecord()
+	q := h.keygen(id).QueryRecord()
 	err := h.node(id).Until(context.Background(), func(s *fsm.State) bool {
 		key, ok := s.CurrentKey()
 		if ok {
@@ -148,13 +132,19 @@ func (h *harness) keygenAndAsk(id string) asked {
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	leaf := seal("querier/dr-a", q)
-	index := h.submit(id, leaf)
+	return h.ask(id, *q)
+}
+
+// ask registers q with the next nonce.
+func (h *harness) ask(id string, q record.Query) asked {
+	h.t.Helper()
+	q.Nonce[0]++
+	leaf := h.keys.Seal("querier/dr-a", &q)
 	e, err := record.Decode(leaf)
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	return asked{id: e.QueryID(), leaf: leaf, index: index}
+	return asked{id: e.QueryID(), record: q, leaf: leaf, index: h.submit(id, leaf)}
 }
 
 // oneIdemKey: the same bytes are the same leaf everywhere, other bytes are refused and every
@@ -168,31 +158,21 @@ func (h *harness) oneIdemKey(t *testing.T) {
 			t.Errorf("the same bytes at %s: leaf %d, want %d", id, got, index)
 		}
 	}
-	_, err := h.node("v2").Submit(t.Context(), second)
-	if r, ok := fsm.AsRefusal(err); !ok || r.Code != fsm.Conflict {
+	if _, err := h.node("v2").Submit(t.Context(), second); refusal(err) != fsm.Conflict {
 		t.Errorf("other bytes: %v, want conflict", err)
 	}
-	judge := fsm.New(h.cluster)
-	cmd, err := record.Command(h.genesis)
-	if err == nil {
-		_, err = judge.Step(0, cmd)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	judge := fsmtest.NewCluster(t, h.cluster).State
 	for _, id := range h.ids { // each saw it in raft's log
-		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-		es, err := h.node(id).NextEvidence(ctx)
-		cancel()
+		es, err := h.node(id).NextEvidence(testkit.Within(t, testkit.Patience))
 		if err != nil || len(es) != 1 || es[0].Accused != "gateway/gw-1" || judge.CheckEvidence(es[0]) != nil {
 			t.Errorf("evidence at %s: %v, %v, want one piece against gateway/gw-1 that holds", id, es, err)
 		}
 	}
 	// Another signer has another key, whatever it writes beside its leaf.
 	other := h.audit("gateway/gw-2", day, 3)
-	key := record.Hash(h.command(first).Data[:32])
+	key := record.Hash(command(t, first).Data[:32])
 	forged := slices.Concat(key[:], other)
-	if res, err := judge.Step(1, forged); err == nil {
+	if res, err := judge.Step(judge.Size(), forged); err == nil {
 		t.Errorf("a leaf of gw-2 under the key of gw-1: %+v, want a refusal", res)
 	}
 	if got := h.submit("v3", other); got == index {
@@ -200,8 +180,7 @@ func (h *harness) oneIdemKey(t *testing.T) {
 	}
 	forgedLeaf := bytes.Clone(second)
 	forgedLeaf[len(forgedLeaf)-1] ^= 1
-	_, err = h.node("v4").Submit(t.Context(), forgedLeaf)
-	if r, ok := fsm.AsRefusal(err); !ok || r.Code != fsm.BadSignature {
+	if _, err := h.node("v4").Submit(t.Context(), forgedLeaf); refusal(err) != fsm.BadSignature {
 		t.Errorf("other bytes that the signer never signed: %v, want bad_signature, not conflict", err)
 	}
 	if es := h.node("v4").suspects; len(es) != 0 {
@@ -212,17 +191,7 @@ func (h *harness) oneIdemKey(t *testing.T) {
 // askAfterIdleness wants a CUT before a question to a ledger that has slept.
 func (h *harness) askAfterIdleness(t *testing.T, first asked) {
 	h.ahead.Store(100_000) // less than the idle interval
-	e, err := record.Decode(first.leaf)
-	if err != nil {
-		t.Fatal(err)
-	}
-	q := *e.Payload.(*record.Query)
-	q.Nonce[0] ^= 1
-	leaf, err := record.Seal(h.node("v1").origin, fsmtest.Signer("querier/dr-a"), &q)
-	if err != nil {
-		t.Fatal(err)
-	}
-	index := h.submit("v2", leaf)
+	index := h.ask("v2", first.record).index
 	before, err := h.node(h.leader()).Leaf(index - 1)
 	if err != nil {
 		t.Fatal(err)
@@ -235,14 +204,8 @@ func (h *harness) askAfterIdleness(t *testing.T, first asked) {
 func (h *harness) checkProofs(t *testing.T, id string) {
 	t.Helper()
 	n := h.node(id)
-	s, err := n.policyAt(0).Verify(n.Checkpoint())
-	if err != nil {
-		t.Fatal(err)
-	}
-	leaves, err := n.Entries(0, 1000)
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := n.verified(t, n.Checkpoint())
+	leaves := leavesOf(t, n)
 	var tree merkle.Frontier
 	for i := range s.Size {
 		tree.Append(merkle.LeafHash(leaves[i]))
@@ -260,55 +223,13 @@ func (h *harness) checkProofs(t *testing.T, id string) {
 	}
 }
 
-// checkAcked waits until all running nodes agree and hold every acknowledged
-// leaf where it was.
-func (h *harness) checkAcked(acked map[uint64]uint64) {
-	h.t.Helper()
-	var last uint64
-	for _, index := range acked {
-		last = max(last, index)
-	}
-	for _, id := range h.ids {
-		n := h.node(id)
-		if n == nil {
-			continue
-		}
-		h.eventually("all leaves at "+id, func() bool { return n.Status().Size > last })
-		for day, index := range acked {
-			leaf, err := n.Leaf(index)
-			if err != nil || !bytes.Equal(leaf, h.audit("gateway/gw-1", day)) {
-				h.t.Errorf("%s: leaf %d is not what was acknowledged: %v", id, index, err)
-			}
-		}
-	}
-	h.eventually("equal roots", func() bool {
-		var roots []Status
-		for _, id := range h.ids {
-			if n := h.node(id); n != nil {
-				roots = append(roots, n.Status())
-			}
-		}
-		for _, s := range roots {
-			if s.Size != roots[0].Size || s.Root != roots[0].Root {
-				return false
-			}
-		}
-		return true
-	})
-}
-
 // TestTwoOfFourAreNotEnough checks the quorum from the outside: half of the
 // verifiers acknowledge nothing, and say that the outcome is unknown.
 func TestTwoOfFourAreNotEnough(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t, fsmtest.Options{}, looseState)
-	h.start()
-	h.submit("v1", h.audit("gateway/gw-1", 1))
-	for _, id := range []string{"v3", "v4"} {
-		if err := h.stop(id); err != nil {
-			t.Fatal(err)
-		}
-	}
+	h := started(t, fsmtest.Options{}, nil)
+	h.write("v1", 1)
+	h.stop("v3", "v4")
 	leaf := h.audit("gateway/gw-1", 2)
 	if _, err := h.node("v1").Submit(context.Background(), leaf); !errors.Is(err, ErrUnavailable) {
 		t.Errorf("submit with two of four: %v, want ErrUnavailable", err)

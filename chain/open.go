@@ -25,14 +25,18 @@ const defaultMaxBlobs = 16 << 30 // bytes
 // a directory that GENESIS does not name (ErrInstance), and damage by the name of
 // the file (*disk.DamageError). A directory that contradicts itself opens as
 // diverged: it serves reads, and Run neither votes nor signs.
-func Open(cfg Config) (*Node, error) { return open(cfg, realState) }
+func Open(cfg Config) (*Node, error) {
+	if cfg.Listener == nil || cfg.Dial == nil {
+		return nil, errIncomplete
+	}
+	return open(cfg, realState)
+}
+
+var errIncomplete = errors.New("open verifier: Cluster, Listener, Dial, Peers and Now are required")
 
 func open(cfg Config, fresh newState) (*Node, error) {
-	n := &Node{cfg: cfg, log: cfg.Log, fresh: fresh, stop: make(chan struct{}), wanted: make(chan manifest), lines: map[string][]held{}, outdated: map[string]bool{}}
-	if n.log == nil {
-		n.log = slog.Default()
-	}
-	n.log = n.log.With("verifier", cfg.ID)
+	n := &Node{cfg: cfg, fresh: fresh, wanted: make(chan manifest), lines: map[string][]held{}, outdated: map[string]bool{}}
+	n.log = cmp.Or(cfg.Log, slog.Default()).With("verifier", cfg.ID)
 	n.cfg.Heartbeat = cmp.Or(n.cfg.Heartbeat, defaultHeartbeat)
 	n.cfg.MaxBlobs = cmp.Or(n.cfg.MaxBlobs, defaultMaxBlobs)
 	n.cfg.KeepBlobs = cmp.Or(n.cfg.KeepBlobs, DefaultRetention)
@@ -42,15 +46,7 @@ func open(cfg Config, fresh newState) (*Node, error) {
 		return nil, err
 	}
 	if err := n.openFiles(self); err != nil {
-		for _, s := range n.signers {
-			err = errors.Join(err, s.Close())
-		}
-		if n.ledger != nil {
-			err = errors.Join(err, n.ledger.close())
-		}
-		if n.store != nil {
-			err = errors.Join(err, n.store.Close())
-		}
+		err = errors.Join(err, n.closeFiles())
 		if damage := (*disk.DamageError)(nil); errors.As(err, &damage) {
 			return nil, fmt.Errorf("open verifier %s: %w; run statnet verifier repair", cfg.ID, err)
 		}
@@ -77,8 +73,8 @@ func (n *Node) readGenesis() (self record.GenesisVerifier, err error) {
 		}
 	}
 	switch {
-	case n.cfg.Cluster == nil || n.cfg.Listener == nil || n.cfg.Dial == nil || n.cfg.Peers == nil || n.cfg.Now == nil:
-		return self, errors.New("open verifier: Cluster, Listener, Dial, Peers and Now are required")
+	case n.cfg.Cluster == nil || n.cfg.Peers == nil || n.cfg.Now == nil:
+		return self, errIncomplete
 	case g.Cluster != n.cfg.Cluster.Digest:
 		return self, fmt.Errorf("open verifier %s: GENESIS names cluster.yaml %x, this one is %x", n.cfg.ID, g.Cluster[:8], n.cfg.Cluster.Digest[:8])
 	case self.ID != n.cfg.ID:

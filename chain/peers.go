@@ -7,8 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/chain/merkle"
 	"statnet/chain/record"
+	"statnet/internal/fanout"
 )
 
 // peerCall bounds a question for which a peer may have much to do.
@@ -30,11 +32,11 @@ func (p peer) Consistency(ctx context.Context, from, to uint64) ([][]byte, error
 	return p.n.cfg.Peers.Consistency(ctx, p.id, from, to)
 }
 
-// each asks the other verifiers in turn until one's answers suffice.
-func (n *Node) each(ctx context.Context, from func(context.Context, peer) error) error {
+// inTurn tries one after the other until one suffices, or nothing can any more.
+func inTurn[T any](ctx context.Context, all []T, try func(T) error) error {
 	var errs []error
-	for _, v := range n.others() {
-		err := from(ctx, peer{n, v.ID})
+	for _, one := range all {
+		err := try(one)
 		if err == nil || errors.Is(err, ErrDiverged) || ctx.Err() != nil {
 			return err
 		}
@@ -56,46 +58,28 @@ func (n *Node) rootOf(ctx context.Context, id string, size uint64) (root merkle.
 }
 
 // others are the other verifiers, roster order.
-func (n *Node) others() []record.GenesisVerifier {
-	n.mu.RLock()
-	defer n.mu.RUnlock()
-	return slices.DeleteFunc(slices.Clone(n.newestList().Verifiers), func(v record.GenesisVerifier) bool { return v.ID == n.cfg.ID })
+func (n *Node) others() []record.GenesisVerifier { return n.othersOf(n.newestList()) }
+
+func (n *Node) othersOf(list fsm.Roster) []record.GenesisVerifier {
+	return slices.DeleteFunc(slices.Clone(list.Verifiers), func(v record.GenesisVerifier) bool { return v.ID == n.cfg.ID })
 }
 
 // ask has verifiers answer at once, until take has accepted enough of the answers. The error says
 // why there were too few.
 func ask(ctx context.Context, who []record.GenesisVerifier, enough int, call func(ctx context.Context, id string) ([]byte, error), take func(record.GenesisVerifier, []byte) error) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	type answer struct {
-		by   record.GenesisVerifier
-		data []byte
-		err  error
-	}
-	answers := make(chan answer, len(who))
-	for _, v := range who {
-		go func() { // ends with ctx, which this function cancels
-			data, err := call(ctx, v.ID)
-			answers <- answer{v, data, err}
-		}()
-	}
-	var errs []error
-	for range who {
-		if enough <= 0 {
-			return nil
-		}
-		a := <-answers
-		if a.err == nil {
-			a.err = take(a.by, a.data)
-		}
-		if a.err == nil {
-			enough--
-		} else {
-			errs = append(errs, fmt.Errorf("%s: %w", a.by.ID, a.err))
-		}
-	}
 	if enough <= 0 {
 		return nil
+	}
+	var errs []error
+	for r := range fanout.Ask(ctx, len(who), func(ctx context.Context, i int) ([]byte, error) { return call(ctx, who[i].ID) }) {
+		if r.Err == nil {
+			r.Err = take(who[r.From], r.Value)
+		}
+		if r.Err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", who[r.From].ID, r.Err))
+		} else if enough--; enough == 0 {
+			return nil
+		}
 	}
 	return errors.Join(append(errs, fmt.Errorf("%d answers of %d are missing", enough, len(who)))...)
 }

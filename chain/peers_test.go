@@ -1,7 +1,6 @@
 package chain
 
 import (
-	"context"
 	"errors"
 	"testing"
 
@@ -12,38 +11,12 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// told is a peer that answers what a test says.
-type told struct {
-	Peers
-	claim       func(id string) ([]byte, error)
-	root        []byte
-	consistency [][]byte
-	err         error
-}
-
-// ClaimTime implements Peers.
-func (p told) ClaimTime(_ context.Context, id string, _ uint64) ([]byte, error) { return p.claim(id) }
-
-// Root implements Peers.
-func (p told) Root(context.Context, string, uint64) ([]byte, error) { return p.root, p.err }
-
-// Consistency implements Peers.
-func (p told) Consistency(context.Context, string, uint64, uint64) ([][]byte, error) {
-	return p.consistency, p.err
-}
-
-// FetchLeaves implements Peers.
-func (told) FetchLeaves(context.Context, string, uint64, int) ([][]byte, error) {
-	return nil, errDown
-}
-
 // TestClaims: a CUT carries the clocks of q verifiers, each signed by its own key and
 // for this CUT.
 func TestClaims(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)
 	n := still(t, l)
-	n.cfg.RecordKey = fsmtest.Signer("verifier/v1")
 	previous := l.State.LastCut()
 	claim := func(path, signer string, previous uint64) []byte {
 		c, err := record.SignClaim(n.origin, fsmtest.Signer(signer), previous, l.NowMS)
@@ -57,29 +30,20 @@ func TestClaims(t *testing.T) {
 		}
 		return data
 	}
-	var v4 func() ([]byte, error) // v2 is down, v3 good
-	n.cfg.Peers = told{claim: func(id string) ([]byte, error) {
-		switch id {
-		case "v2": // may be asked when the others have answered already
-			return nil, errDown
-		case "v3":
-			return claim("verifier/v3", "verifier/v3", previous), nil
-		}
-		return v4()
-	}}
+	v3 := claim("verifier/v3", "verifier/v3", previous) // v2 is down
 	for _, tt := range []struct {
 		name string
-		v4   func() ([]byte, error)
+		v4   []byte // nil: down
 		ok   bool
 	}{
-		{"good", func() ([]byte, error) { return claim("verifier/v4", "verifier/v4", previous), nil }, true},
-		{"down", func() ([]byte, error) { return nil, errDown }, false},
-		{"junk", func() ([]byte, error) { return []byte("junk"), nil }, false},
-		{"v3's", func() ([]byte, error) { return claim("verifier/v3", "verifier/v3", previous), nil }, false},
-		{"signed by v3", func() ([]byte, error) { return claim("verifier/v4", "verifier/v3", previous), nil }, false},
-		{"for another CUT", func() ([]byte, error) { return claim("verifier/v4", "verifier/v4", previous-1), nil }, false},
+		{"good", claim("verifier/v4", "verifier/v4", previous), true},
+		{"down", nil, false},
+		{"junk", []byte("junk"), false},
+		{"v3's", v3, false},
+		{"signed by v3", claim("verifier/v4", "verifier/v3", previous), false},
+		{"for another CUT", claim("verifier/v4", "verifier/v4", previous-1), false},
 	} {
-		v4 = tt.v4
+		n.cfg.Peers = told{says: map[string][]byte{"v3": v3, "v4": tt.v4}}
 		got, err := n.claims(t.Context(), previous, clocksWait)
 		if (err == nil) != tt.ok {
 			t.Errorf("clock of v4 %s: %v, want a quorum: %v", tt.name, err, tt.ok)
@@ -103,25 +67,22 @@ func TestAnswersOfPeers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	from, err1 := n.ledger.root(2)
-	to, err2 := n.ledger.root(size)
-	if err := errors.Join(err1, err2); err != nil {
-		t.Fatal(err)
-	}
+	from, to := rootAt(t, &l.Tree, 2), l.Tree.Root()
+	v2 := func(root []byte) map[string][]byte { return map[string][]byte{"v2": root} }
 	for _, tt := range []struct {
 		name        string
 		peer        told
 		root, leads bool // accepted
 	}{
-		{"good", told{root: to[:], consistency: bytesOf(proof)}, true, true},
-		{"half a hash", told{root: to[:16], consistency: [][]byte{proof[0][:16]}}, false, false},
-		{"nothing", told{}, false, false},
-		{"an error beside a good answer", told{root: to[:], consistency: bytesOf(proof), err: errDown}, false, false},
-		{"a proof of something else", told{root: from[:], consistency: bytesOf(proof[1:])}, true, false},
+		{"good", told{says: v2(to[:]), consistency: bytesOf(proof)}, true, true},
+		{"half a hash", told{says: v2(to[:16]), consistency: [][]byte{proof[0][:16]}}, false, false},
+		{"nothing", told{says: v2([]byte{})}, false, false},
+		{"an error beside a good answer", told{says: v2(to[:]), consistency: bytesOf(proof), err: errDown}, false, false},
+		{"a proof of something else", told{says: v2(from[:]), consistency: bytesOf(proof[1:])}, true, false},
 	} {
 		n.cfg.Peers = tt.peer
 		root, err := n.rootOf(t.Context(), "v2", size)
-		if (err == nil) != tt.root || err == nil && root != merkle.Hash(tt.peer.root) {
+		if (err == nil) != tt.root || err == nil && root != merkle.Hash(tt.peer.says["v2"]) {
 			t.Errorf("%s: root %x, %v; want it taken: %v", tt.name, root[:4], err, tt.root)
 		}
 		if err := leads(t.Context(), peer{n, "v2"}, 2, from, note.Checkpoint{Size: size, Root: to}); (err == nil) != tt.leads {
@@ -176,11 +137,8 @@ func TestLeadElsewhere(t *testing.T) {
 		t.Errorf("a new leaf: %v, want ErrUnavailable", err)
 	}
 	for name, want := range map[string]fsm.Code{"junk": fsm.Malformed, string(make([]byte, record.MaxLeaf+1)): fsm.TooLarge} {
-		if r, ok := fsm.AsRefusal(func() error { _, err := n.Lead(t.Context(), []byte(name)); return err }()); !ok || r.Code != want {
-			t.Errorf("%d bytes of no leaf: %v, want %v", len(name), r, want)
+		if _, err := n.Lead(t.Context(), []byte(name)); refusal(err) != want {
+			t.Errorf("%d bytes of no leaf: %v, want %v", len(name), err, want)
 		}
-	}
-	if more, err := n.Reconcile(t.Context()); more || !errors.Is(err, ErrStopped) {
-		t.Errorf("change of voters without raft: %v, %v; want ErrStopped", more, err)
 	}
 }

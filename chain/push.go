@@ -17,21 +17,16 @@ const (
 // pushAll keeps a pushLoop for every other verifier of any list.
 func (n *Node) pushAll(ctx context.Context) error {
 	eg, ctx := errgroup.WithContext(ctx)
-	started := map[string]bool{n.cfg.ID: true}
+	started := map[string]bool{}
 	for {
 		next := n.changed.next()
-		n.mu.RLock()
-		list := n.newestList()
-		n.mu.RUnlock()
-		for _, v := range list.Verifiers {
+		for _, v := range n.others() {
 			if !started[v.ID] {
 				started[v.ID] = true
 				eg.Go(func() error { return n.pushLoop(ctx, v.ID) })
 			}
 		}
-		select {
-		case <-next:
-		case <-ctx.Done():
+		if !wait(ctx, next, nil) {
 			return eg.Wait()
 		}
 	}

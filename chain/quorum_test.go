@@ -42,19 +42,20 @@ func orchard() [2]*fsmtest.Tree {
 // journals, except that the first f sign everything, and a schedule of requests
 // by an adversary that decides everything else.
 type election struct {
-	n, f, q int
-	trees   [2]*fsmtest.Tree
-	policy  note.Policy
-	keys    []ed25519.PrivateKey
-	honest  []*signer.Signer // nil for a bad one
-	dir     string
-	lines   map[note.Checkpoint][]note.Line
+	t      testing.TB
+	f      int
+	trees  [2]*fsmtest.Tree
+	policy note.Policy
+	keys   []ed25519.PrivateKey
+	honest []*signer.Signer // nil for a bad one
+	dir    string
+	lines  map[note.Checkpoint][]note.Line
 }
 
 const testOrigin = "ward.example/000102030405060708090a0b0c0d0e0f"
 
-func newElection(dir string, n, f, q int) (*election, error) {
-	e := &election{n: n, f: f, q: q, trees: orchard(), dir: dir, policy: note.Policy{Origin: testOrigin, Quorum: q},
+func newElection(t testing.TB, dir string, n, f, q int) *election {
+	e := &election{t: t, f: f, trees: orchard(), dir: dir, policy: note.Policy{Origin: testOrigin, Quorum: q},
 		lines: map[note.Checkpoint][]note.Line{}, honest: make([]*signer.Signer, n)}
 	for i := range n {
 		id := fmt.Sprintf("v%d", i+1)
@@ -64,14 +65,11 @@ func newElection(dir string, n, f, q int) (*election, error) {
 		if i < f {
 			continue
 		}
-		if err := signer.Create(e.journal(i), e.identity(i)); err != nil {
-			return nil, err
-		}
-		if err := e.restart(i, 0); err != nil {
-			return nil, err
+		if err := errors.Join(signer.Create(e.journal(i), e.identity(i)), e.restart(i, 0)); err != nil {
+			t.Fatal(err)
 		}
 	}
-	return e, nil
+	return e
 }
 
 func (e *election) journal(i int) string {
@@ -104,40 +102,31 @@ func (e *election) restart(i, branch int) error {
 
 // ask wants an honest verifier's line for a size of a branch, with a consistency
 // proof from what it signed last, as far as that branch can prove it.
-func (e *election) ask(i, branch int, size uint64) error {
+func (e *election) ask(i, branch int, size uint64) {
 	if e.honest[i] == nil {
-		return nil
+		return
 	}
-	cp, err := e.checkpoint(branch, size)
-	if err != nil {
-		return err
-	}
+	cp := note.Checkpoint{Origin: testOrigin, Size: size, Root: rootAt(e.t, e.trees[branch], size)}
 	var proof []merkle.Hash
 	if last := e.honest[i].Last(); last.Size > 0 && last.Size < size {
+		var err error
 		if proof, err = merkle.ProveConsistency(last.Size, size, e.trees[branch]); err != nil {
-			return err
+			e.t.Fatal(err)
 		}
 	}
 	line, err := e.honest[i].Sign(cp, proof, 1)
 	if errors.Is(err, signer.ErrRefused) || errors.Is(err, signer.ErrBroken) {
-		return nil
+		return
 	}
 	if err != nil {
-		return err
+		e.t.Fatal(err)
 	}
 	if e.lines[cp] == nil {
-		e.lines[cp] = []note.Line{}
 		for bad := range e.f {
 			e.lines[cp] = append(e.lines[cp], note.Cosign(e.policy.Cosigners[bad], e.keys[bad], cp, 1))
 		}
 	}
 	e.lines[cp] = append(e.lines[cp], line)
-	return nil
-}
-
-func (e *election) checkpoint(branch int, size uint64) (note.Checkpoint, error) {
-	root, err := merkle.Root(size, e.trees[branch])
-	return note.Checkpoint{Origin: testOrigin, Size: size, Root: root}, err
 }
 
 // forked reports whether some reader would accept two checkpoints that no one
@@ -182,22 +171,17 @@ func schedule(n, f int) *rapid.Generator[[]event] {
 	}), 8, 40)
 }
 
-func play(dir string, n, f, q int, events []event) (forked bool, err error) {
-	e, err := newElection(dir, n, f, q)
-	if err != nil {
-		return false, err
-	}
+func play(t testing.TB, dir string, n, f, q int, events []event) (forked bool) {
+	e := newElection(t, dir, n, f, q)
 	defer e.close()
 	for _, ev := range events {
 		if ev.Restart {
 			_ = e.restart(ev.Verifier, ev.Branch) // refused: the old one stays closed
-			continue
-		}
-		if err := e.ask(ev.Verifier, ev.Branch, ev.Size); err != nil {
-			return false, err
+		} else {
+			e.ask(ev.Verifier, ev.Branch, ev.Size)
 		}
 	}
-	return e.forked(), nil
+	return e.forked()
 }
 
 // quorums lists every n, f, q up to n = 7 that the configuration allows or, as
@@ -235,11 +219,7 @@ func TestNoTwoAcceptedHeads(t *testing.T) {
 			r.Fatal(err)
 		}
 		defer os.RemoveAll(dir)
-		forked, err := play(dir, nfq[0], nfq[1], nfq[2], events)
-		if err != nil {
-			r.Fatal(err)
-		}
-		if forked {
+		if play(t, dir, nfq[0], nfq[1], nfq[2], events) {
 			r.Fatalf("n=%d f=%d q=%d: two accepted heads", nfq[0], nfq[1], nfq[2])
 		}
 	})
@@ -255,8 +235,8 @@ func TestForbiddenQuorumsFork(t *testing.T) {
 		for i := range n { // half of the honest ones see each branch
 			events = append(events, event{Verifier: i, Branch: i % 2, Size: orchardSize})
 		}
-		if forked, err := play(t.TempDir(), n, f, q, events); err != nil || !forked {
-			t.Errorf("n=%d f=%d q=%d is forbidden, but the worst schedule makes no fork (%v)", n, f, q, err)
+		if !play(t, t.TempDir(), n, f, q, events) {
+			t.Errorf("n=%d f=%d q=%d is forbidden, but the worst schedule makes no fork", n, f, q)
 		}
 	}
 }

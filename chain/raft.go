@@ -66,42 +66,33 @@ func (n *Node) raftConfig() *raft.Config {
 	return c
 }
 
-// startRaft joins the cluster. The caller closes what it returns with stopRaft.
+// startRaft joins the cluster. The caller ends that with stopRaft.
 func (n *Node) startRaft() error {
 	layer := newStream(n.cfg.Listener, n.cfg.Dial)
 	trans := newTerms(newTransport(layer, n.log, n.cfg.Now), n.address(), n.term, n.log)
-	stop := func() {
+	n.stopTransport = func() {
 		trans.CloseStreams()
 		_ = trans.Close()
 		layer.closeAll()
 	}
-	n.store.OnWriteError(func(err error) {
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		n.halt(err)
-	})
-	conf := n.raftConfig()
-	cached, err := raft.NewLogCache(maxAppendEntries, logs{n.store, &n.snapshots.newest})
-	if err != nil {
-		stop()
-		return fmt.Errorf("start raft: %w", err)
-	}
+	n.store.OnWriteError(n.halt)
 	if err := n.bootstrap(); err != nil {
-		stop()
+		n.stopTransport()
 		return fmt.Errorf("bootstrap raft: %w", err)
 	}
-	var r *raft.Raft
-	err = withoutPanic(func() (err error) {
-		r, err = raft.NewRaft(conf, (*machine)(n), cached, n.store, n.snapshots, snapshotSender{trans, n})
+	err := withoutPanic(func() error {
+		cached, err := raft.NewLogCache(maxAppendEntries, logs{n.store, &n.snapshots.newest})
+		if err != nil {
+			return err
+		}
+		r, err := raft.NewRaft(n.raftConfig(), (*machine)(n), cached, n.store, n.snapshots, snapshotSender{trans, n})
+		n.raft.Store(r)
 		return err
 	})
 	if err != nil {
-		stop()
+		n.stopTransport()
 		return fmt.Errorf("start raft: %w", err)
 	}
-	n.raftMu.Lock()
-	n.raft, n.stopTransport = r, stop
-	n.raftMu.Unlock()
 	return nil
 }
 
@@ -134,10 +125,7 @@ func (n *Node) term() uint64 {
 	if r := n.running(); r != nil {
 		return r.CurrentTerm()
 	}
-	t, err := n.store.GetUint64([]byte("CurrentTerm"))
-	if err != nil {
-		return 0 // the first start
-	}
+	t, _ := n.store.GetUint64([]byte("CurrentTerm")) // 0 at the first start
 	return t
 }
 
@@ -146,18 +134,17 @@ func (n *Node) term() uint64 {
 // take a node for an old one that has a term and no entry, as after a start that was cut short.
 //
 // The entry's term is the number of lists so far: of two verifiers of a log that begins with
-// rules 5, the one that missed a change takes the entry of the other.
+// rules 5, the one that missed a change takes the entry of the other. Nothing changes the
+// ledger before raft runs.
 func (n *Node) bootstrap() error {
 	last, err1 := n.store.LastIndex()
 	snaps, err2 := n.snapshots.List()
-	n.mu.RLock()
-	list, lists := n.inForce(), n.lists()
-	n.mu.RUnlock()
+	list := n.inForce()
 	votes := slices.ContainsFunc(list.Verifiers, func(v record.GenesisVerifier) bool { return v.ID == n.cfg.ID })
 	if err := errors.Join(err1, err2); err != nil || last > 0 || len(snaps) > 0 || !votes || !n.waits && n.ledger.applied > 0 {
 		return err
 	}
-	term := uint64(1 + slices.IndexFunc(lists, func(r fsm.Roster) bool { return r.From == list.From }))
+	term := uint64(1 + slices.IndexFunc(n.lists(), func(r fsm.Roster) bool { return r.From == list.From }))
 	if n.term() > term {
 		return nil
 	}
@@ -179,10 +166,7 @@ func withoutPanic(f func() error) (err error) {
 // stopRaft hands leadership on, if there is anyone to take it, and waits until
 // raft's goroutines are gone.
 func (n *Node) stopRaft(handOver bool) {
-	n.raftMu.Lock()
-	r := n.raft
-	n.raft = nil
-	n.raftMu.Unlock()
+	r := n.raft.Swap(nil)
 	if r == nil {
 		return
 	}
@@ -199,8 +183,12 @@ func (n *Node) stopRaft(handOver bool) {
 }
 
 // running is raft, nil before Run and after it.
-func (n *Node) running() *raft.Raft {
-	n.raftMu.RLock()
-	defer n.raftMu.RUnlock()
-	return n.raft
+func (n *Node) running() *raft.Raft { return n.raft.Load() }
+
+// leading is raft while this node leads, else nil.
+func (n *Node) leading() *raft.Raft {
+	if r := n.running(); r != nil && r.State() == raft.Leader {
+		return r
+	}
+	return nil
 }

@@ -40,11 +40,7 @@ func (s *raftSink) Accept(_ string, level hclog.Level, msg string, args ...any) 
 		// Warn even for raft's Error: to raft a peer that is down is one.
 		l = slog.LevelWarn
 	}
-	ctx := context.Background()
-	if !s.log.Enabled(ctx, l) {
-		return
-	}
-	s.log.Log(ctx, l, "raft: "+msg, slogArgs(args)...)
+	s.log.Log(context.Background(), l, "raft: "+msg, slogArgs(args)...)
 }
 
 // slogArgs gives raft's errors the key "err", as everywhere else, and a lone last

@@ -30,9 +30,7 @@ func (n *Node) Consistency(from, to uint64) ([][]byte, error) {
 }
 
 func (n *Node) reaches(size uint64) error {
-	n.mu.RLock()
-	defer n.mu.RUnlock()
-	if own := n.ledger.tree.Size(); size > own {
+	if own := n.Size(); size > own {
 		return fmt.Errorf("ledger of %d leaves, %d wanted: %w", own, size, ErrNotFound)
 	}
 	return nil
@@ -60,6 +58,15 @@ func (n *Node) Ticket(queryID record.Hash) ([]byte, error) {
 		return nil, fmt.Errorf("ticket of query %x: %w", queryID[:8], err)
 	}
 	return Ticket{Leaf: leaf, Index: q.Leaf, Proof: proof, Note: newest.Note}.Marshal()
+}
+
+// recordHashes is a proof as records have it.
+func recordHashes(hs []merkle.Hash) []record.Hash {
+	out := make([]record.Hash, len(hs))
+	for i := range hs {
+		out[i] = hs[i]
+	}
+	return out
 }
 
 func bytesOf(hs []merkle.Hash) [][]byte {

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"net"
 	"os"
 	"slices"
 
@@ -54,9 +53,7 @@ func repair(ctx context.Context, cfg Config, fresh newState) (done Repaired, err
 			err = fmt.Errorf("repair verifier %s: %w", cfg.ID, err)
 		}
 	}()
-	cfg.Listener = noListener{}
-	cfg.Dial = func(context.Context, string) (net.Conn, error) { return nil, errors.New("repairing") }
-	r := &repairer{done: &done, n: &Node{cfg: cfg, log: cmp.Or(cfg.Log, slog.Default()), fresh: fresh, stop: make(chan struct{})}}
+	r := &repairer{done: &done, n: &Node{cfg: cfg, log: cmp.Or(cfg.Log, slog.Default()), fresh: fresh}}
 	if err := r.judge(); err != nil {
 		return done, err
 	}
@@ -79,7 +76,7 @@ func repair(ctx context.Context, cfg Config, fresh newState) (done Repaired, err
 	if err = n.haltedErr(); err == nil {
 		err = r.blobs(ctx, n)
 	}
-	return done, errors.Join(err, n.Close())
+	return done, errors.Join(err, n.closeFiles())
 }
 
 type repairer struct {
@@ -144,18 +141,6 @@ func (r *repairer) readBeginning() error {
 	return nil
 }
 
-// noListener stands for the raft port of a node that only repairs.
-type noListener struct{}
-
-// Accept implements net.Listener.
-func (noListener) Accept() (net.Conn, error) { return nil, net.ErrClosed }
-
-// Close implements net.Listener.
-func (noListener) Close() error { return nil }
-
-// Addr implements net.Listener.
-func (noListener) Addr() net.Addr { return &net.TCPAddr{} }
-
 // blobs computes every blob's digest again, and fetches what the ledger names
 // and retention keeps.
 func (r *repairer) blobs(ctx context.Context, n *Node) error {
@@ -177,10 +162,7 @@ func (r *repairer) blobs(ctx context.Context, n *Node) error {
 		return err
 	}
 	for d := range wanted {
-		if _, ok := n.blobs.Has(d); ok {
-			continue
-		}
-		if r.fetchBlob(ctx, n, d) {
+		if _, here := n.blobs.Has(d); !here && n.fetchBlob(ctx, d) {
 			r.done.Fetched++
 			delete(damaged, d)
 		}
@@ -192,7 +174,7 @@ func (r *repairer) blobs(ctx context.Context, n *Node) error {
 	return ctx.Err()
 }
 
-func (r *repairer) fetchBlob(ctx context.Context, n *Node, d blob.Digest) bool {
+func (n *Node) fetchBlob(ctx context.Context, d blob.Digest) bool {
 	for _, v := range n.others() {
 		call, cancel := context.WithTimeout(ctx, peerCall)
 		data, err := n.cfg.Peers.Blob(call, v.ID, d[:], blob.MaxBlob)

@@ -53,19 +53,21 @@ func (r *repairer) replay(tx *bolt.Tx, leaves *bolt.Bucket) error {
 		return err
 	}
 	for i := l.applied + 1; i <= last; i++ {
-		e, ok, err := r.entry(i)
-		if err != nil || !ok {
+		var e raft.Log
+		if err := r.n.store.GetLog(i, &e); errors.Is(err, raft.ErrLogNotFound) {
+			break
+		} else if err != nil {
 			return err
 		}
-		if e == nil {
+		if e.Type != raft.LogCommand || len(e.Data) < 32 {
 			continue
 		}
-		if cutOf(e[32:], r.n.cfg.RecordKey.Path()) != nil { // a second one after the same leaf would be evidence
-			if err := put(tx, bucketState, "cut", e[32:]); err != nil {
+		if cutOf(e.Data[32:], r.n.cfg.RecordKey.Path()) != nil { // a second one after the same leaf would be evidence
+			if err := put(tx, bucketState, "cut", e.Data[32:]); err != nil {
 				return err
 			}
 		}
-		if want := leaves.Get(be64(l.tree.Size())); want == nil || !bytes.Equal(e[32:], want) {
+		if want := leaves.Get(be64(l.tree.Size())); want == nil || !bytes.Equal(e.Data[32:], want) {
 			continue
 		}
 		if err := putLeaves(tx, &l.tree, leaves, l.tree.Size()+1); err != nil {
@@ -74,20 +76,6 @@ func (r *repairer) replay(tx *bolt.Tx, leaves *bolt.Bucket) error {
 		l.applied = i
 	}
 	return nil
-}
-
-// entry reads a raft entry; data is nil for one that is no command. ok is false
-// where the log has none.
-func (r *repairer) entry(index uint64) (data []byte, ok bool, err error) {
-	var l raft.Log
-	err = r.n.store.GetLog(index, &l)
-	if errors.Is(err, raft.ErrLogNotFound) {
-		return nil, false, nil
-	}
-	if err != nil || l.Type != raft.LogCommand || len(l.Data) < 32 {
-		return nil, err == nil, err
-	}
-	return l.Data, true, nil
 }
 
 // agrees compares the new ledger with the journal, the snapshot and the note.

@@ -38,15 +38,7 @@ func (r *repairer) rebuild(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	var errs []error
-	for _, s := range candidates {
-		err := r.rebuildTo(ctx, base, s)
-		if err == nil || errors.Is(err, ErrDiverged) || ctx.Err() != nil {
-			return err
-		}
-		errs = append(errs, err)
-	}
-	return errors.Join(errs...)
+	return inTurn(ctx, candidates, func(s note.Signed) error { return r.rebuildTo(ctx, base, s) })
 }
 
 // rebuildTo builds the ledger up to what a peer says is co-signed.

@@ -11,27 +11,9 @@ import (
 	"testing"
 
 	"statnet/chain/blob"
-	"statnet/chain/record"
-	"statnet/internal/disk"
 	"statnet/test/fsmtest"
 	"statnet/test/testkit"
 )
-
-// Checkpoint implements Peers.
-func (p peers) Checkpoint(_ context.Context, id string) ([]byte, error) {
-	if n := p.h.node(id); n != nil {
-		return n.Checkpoint(), nil
-	}
-	return nil, errDown
-}
-
-// Blob implements Peers.
-func (p peers) Blob(_ context.Context, id string, digest []byte, limit int64) ([]byte, error) {
-	if n := p.h.node(id); n != nil {
-		return n.Blobs().Get(blob.Digest(digest), limit)
-	}
-	return nil, errDown
-}
 
 // repairIn repairs v4 over a directory.
 func (h *harness) repairIn(dir string) (Repaired, error) {
@@ -48,26 +30,12 @@ func (h *harness) repairIn(dir string) (Repaired, error) {
 // have the blob that a KEYGEN record names.
 func worked(t *testing.T, edit func(*Config)) (h *harness, digest blob.Digest) {
 	t.Helper()
-	h = newHarness(t, fsmtest.Options{}, looseState)
-	h.edit = edit
-	h.start()
-	l := fsmtest.NewCluster(t, h.cluster)
-	origin := record.Origin(h.cluster.Name, h.genesis)
-	for round := uint8(record.RoundCommit); round <= record.RoundConfirm; round++ {
-		for _, r := range l.KeygenRound(1, round) {
-			leaf, err := record.Seal(origin, fsmtest.Signer(r.Path), r.Record)
-			if err != nil {
-				t.Fatal(err)
-			}
-			h.submit("v1", leaf)
-		}
-	}
+	h = started(t, fsmtest.Options{}, edit)
+	l := h.keygen("v1")
 	key := []any{"key", 1, l.State.SubKeySets()[0]}
 	data, digest := fmt.Append(nil, key...), fsmtest.Digest(key...)
-	for day := range uint64(10) {
-		h.submit("v1", h.audit("gateway/gw-1", day))
-	}
-	h.checkAcked(nil)
+	h.writeDays("v1", 0, 10)
+	h.checkAcked()
 	h.cosigned(h.node("v1").Status().Size)
 	for _, id := range h.ids {
 		if err := h.node(id).Blobs().Put(digest, data); err != nil {
@@ -75,9 +43,7 @@ func worked(t *testing.T, edit func(*Config)) (h *harness, digest blob.Digest) {
 		}
 	}
 	h.eventually("signature of v4", func() bool { return h.node("v4").Status().Signed > 10 })
-	if err := h.stop("v4"); err != nil {
-		t.Fatal(err)
-	}
+	h.stop("v4")
 	return h, digest
 }
 
@@ -118,13 +84,13 @@ func TestCorruption(t *testing.T) {
 		t.Run(setup.name, func(t *testing.T) {
 			t.Parallel()
 			h, digest := worked(t, setup.edit)
-			want, err := h.openIn("v4", copyDir(t, h.path("v4")))
+			want, err := h.openIn("v4", testkit.Copy(t, h.path("v4")))
 			if err != nil {
 				t.Fatal(err)
 			}
 			files := []string{"ledger.db"}
 			if setup.edit == nil {
-				files = append(files, "raft.db", "signer.journal", filepath.Join("blobs", digestPath(digest)))
+				files = append(files, "raft.db", "signer.journal", fmt.Sprintf("blobs/%x/%x", digest[:1], digest[1:]))
 				h.repairRefuses()
 			}
 			for _, file := range files {
@@ -137,49 +103,32 @@ func TestCorruption(t *testing.T) {
 	}
 }
 
-func digestPath(d blob.Digest) string {
-	const digits = "0123456789abcdef"
-	var b []byte
-	for _, x := range d {
-		b = append(b, digits[x>>4], digits[x&15])
-	}
-	return string(b[:2]) + "/" + string(b[2:])
-}
-
 // harmAndRepair harms one file of a copy of v4 and repairs it.
 func (h *harness) harmAndRepair(file, name string, harm func([]byte) []byte, want Status) {
 	t := h.t
 	t.Helper()
-	dir := copyDir(t, h.path("v4"))
+	dir := testkit.Copy(t, h.path("v4"))
 	path := filepath.Join(dir, file)
-	data, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	whole := bytes.Clone(data)
-	if harm == nil {
-		err = os.Remove(path)
-	} else {
-		err = os.WriteFile(path, harm(data), 0o600)
-	}
-	if err != nil {
+	whole := testkit.Read(t, path)
+	if harm != nil {
+		testkit.Write(t, path, harm(bytes.Clone(whole)))
+	} else if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
 	_, opened := h.openIn("v4", dir)
 	done, repaired := h.repairIn(dir)
 	got, after := h.openIn("v4", dir)
-	var damage *disk.DamageError
 	switch file {
 	case "raft.db", "signer.journal":
 		torn := opened == nil && repaired == nil // a torn tail of the journal, or a free page
-		if !torn && (!errors.As(opened, &damage) || damage.File != path || !errors.Is(repaired, ErrIrreparable)) {
+		if !torn && (damaged(opened) != path || !errors.Is(repaired, ErrIrreparable)) {
 			t.Errorf("%s, %s: open %v, repair %v; want damage and ErrIrreparable", file, name, opened, repaired)
 		}
 		if torn && got != want && got.Diverged == "" {
 			t.Errorf("%s, %s: opened as %+v, want %+v", file, name, got, want)
 		}
 	case "ledger.db":
-		if opened != nil && (!errors.As(opened, &damage) || damage.File != path) {
+		if opened != nil && damaged(opened) != path {
 			t.Errorf("%s, %s: open %v, want damage of %s", file, name, opened, path)
 		}
 		if repaired != nil || after != nil {
@@ -215,14 +164,12 @@ func (h *harness) repairedGoesOn() {
 	for day := range uint64(2) {
 		h.start("v4")
 		index := h.submit("v1", h.audit("gateway/gw-2", day))
-		h.checkAcked(nil)
+		h.checkAcked()
 		h.eventually("signature of v4", func() bool { return h.node("v4").Status().Signed > index })
 		if d := h.node("v4").Status().Diverged; d != "" {
 			t.Fatalf("diverged: %s", d)
 		}
-		if err := h.stop("v4"); err != nil {
-			t.Fatal(err)
-		}
+		h.stop("v4")
 	}
 }
 
@@ -238,18 +185,15 @@ func (h *harness) repairRefuses() {
 		{"a node that diverged", divergedFile, "x", ErrDiverged},
 		{"nobody there", "", "", ErrNoPeer},
 	} {
-		dir := copyDir(t, h.path("v4"))
-		err := os.WriteFile(filepath.Join(dir, "ledger.db"), []byte("junk"), 0o600)
+		dir := testkit.Copy(t, h.path("v4"))
+		testkit.Write(t, filepath.Join(dir, "ledger.db"), "junk")
 		edit := h.edit
 		if tt.file != "" {
-			err = errors.Join(err, os.WriteFile(filepath.Join(dir, tt.file), []byte(tt.text), 0o600))
+			testkit.Write(t, filepath.Join(dir, tt.file), tt.text)
 		} else {
-			h.edit = func(c *Config) { c.Peers = shows{} }
+			h.edit = func(c *Config) { c.Peers = told{} }
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, err = h.repairIn(dir)
+		_, err := h.repairIn(dir)
 		h.edit = edit
 		if !errors.Is(err, tt.want) {
 			t.Errorf("%s: %v, want %v", tt.name, err, tt.want)

@@ -1,11 +1,13 @@
 package chain
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/note"
@@ -59,12 +61,18 @@ func (r *replica) await(ctx context.Context, cond func() bool) error {
 			}
 			return halted
 		}
-		select {
-		case <-next:
-		case <-ctx.Done():
+		if !wait(ctx, next, nil) {
 			return ctx.Err()
 		}
 	}
+}
+
+// stop makes those who wait return err. The first reason stays.
+func (r *replica) stop(err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.halted = cmp.Or(r.halted, err)
+	r.changed.broadcast()
 }
 
 // Checkpoint is the newest q-cosigned note, nil before the first.
@@ -97,14 +105,18 @@ func (r *replica) lists() []fsm.Roster {
 	return r.genesis
 }
 
-// newestList is the last list of verifiers, in force or not yet. Caller holds mu.
+// newestList is the last list of verifiers, in force or not yet.
 func (r *replica) newestList() fsm.Roster {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
 	lists := r.lists()
 	return lists[len(lists)-1]
 }
 
-// inForce is the list of verifiers that counts for the next leaf. Caller holds mu or is alone.
+// inForce is the list of verifiers that counts for the next leaf.
 func (r *replica) inForce() (list fsm.Roster) {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
 	for i, l := range r.lists() {
 		if i == 0 || l.From <= r.ledger.tree.Size() {
 			list = l
@@ -156,6 +168,17 @@ func (r *replica) loadNote() error {
 	}
 	r.newest = s
 	return nil
+}
+
+// wait returns with a change or a timer, either of which may be nil; false if ctx ends before.
+func wait(ctx context.Context, change <-chan struct{}, timer <-chan time.Time) bool {
+	select {
+	case <-change:
+	case <-timer:
+	case <-ctx.Done():
+		return false
+	}
+	return true
 }
 
 // signal wakes any number of waiters. The zero value is ready.

@@ -103,9 +103,7 @@ func (n *Node) catchUp(ctx context.Context, m manifest) error {
 		err = fmt.Errorf("%w: the others' ledger: %w", ErrDiverged, err)
 	}
 	if errors.Is(err, ErrDiverged) || errors.Is(err, fsm.ErrNewer) {
-		n.mu.Lock()
 		n.halt(err)
-		n.mu.Unlock()
 	}
 	if err != nil {
 		return err
@@ -129,10 +127,7 @@ func (n *Node) counted(data []byte) (note.Signed, error) {
 // agreed asks all peers at once for the root of the manifest's size: f+1 must report the
 // manifest's, so that one of them is honest.
 func (n *Node) agreed(ctx context.Context, m manifest) error {
-	n.mu.RLock()
-	need := int(n.newestList().F) + 1
-	n.mu.RUnlock()
-	no := 0
+	need, no := int(n.newestList().F)+1, 0
 	var another merkle.Hash
 	err := ask(ctx, n.others(), need, func(ctx context.Context, id string) ([]byte, error) {
 		root, err := n.rootOf(ctx, id, m.Size)
@@ -201,7 +196,7 @@ func (n *Node) install(db *bolt.DB, folded *ledger, own uint64, m manifest) erro
 		})
 	})
 	if err != nil {
-		n.halt(fmt.Errorf("restore %s: %w", l.path, err))
+		n.haltLocked(fmt.Errorf("restore %s: %w", l.path, err))
 		return n.halted
 	}
 	l.state, l.rules, l.keepAt, l.tree, l.applied = folded.state, folded.rules, folded.keepAt, tree, m.Applied

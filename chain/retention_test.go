@@ -22,12 +22,8 @@ func TestOldBlobsGo(t *testing.T) {
 	const day = 24 * 3600_000
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
 	l.Keygen()
-	n := still(t, l)
+	n := stillWithFiles(t, l)
 	n.cfg.Limits.Free = func() (int64, error) { return 1 << 40, nil }
-	var err error
-	if n.blobs, err = blob.Open(n.file("blobs"), 1<<20); err != nil {
-		t.Fatal(err)
-	}
 	put := func(parts ...any) blob.Digest { // made-up digests are of their parts
 		d := fsmtest.Digest(parts...)
 		if err := n.PutBlob(d, fmt.Append(nil, parts...)); err != nil {
@@ -121,11 +117,7 @@ func TestBlobsOf(t *testing.T) {
 // TestLostBlobs: a repair names the damaged blobs that nobody has any more.
 func TestLostBlobs(t *testing.T) {
 	t.Parallel()
-	n := still(t, fsmtest.New(t, fsmtest.Options{}))
-	var err error
-	if n.blobs, err = blob.Open(n.file("blobs"), 100); err != nil {
-		t.Fatal(err)
-	}
+	n := stillWithFiles(t, fsmtest.New(t, fsmtest.Options{}))
 	for _, text := range []string{"whole", "broken"} {
 		if err := n.blobs.Put(sha256.Sum256([]byte(text)), []byte(text)); err != nil {
 			t.Fatal(err)
@@ -133,7 +125,6 @@ func TestLostBlobs(t *testing.T) {
 	}
 	lost := fmt.Sprintf("%x", sha256.Sum256([]byte("broken")))
 	testkit.Write(t, filepath.Join(n.file("blobs"), lost[:2], lost[2:]), "other!")
-	n.cfg.Peers = shows{}
 	r := &repairer{done: new(Repaired)}
 	if err := r.blobs(t.Context(), n); err != nil {
 		t.Fatal(err)

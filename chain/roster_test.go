@@ -13,7 +13,6 @@ import (
 	"statnet/chain/merkle"
 	"statnet/chain/note"
 	"statnet/chain/signer"
-	"statnet/internal/disk"
 	"statnet/test/fsmtest"
 )
 
@@ -59,11 +58,7 @@ func TestKeyHandover(t *testing.T) {
 	} {
 		n.newest.Size, n.toSign = tt.cosigned, nil
 		clear(n.lines)
-		root, err := n.ledger.root(tt.size)
-		if err != nil {
-			t.Fatal(err)
-		}
-		job := signJob{tt.size, root}
+		job := signJob{tt.size, rootAt(t, n.ledger, tt.size)}
 		if err := n.sign(job); err != nil {
 			t.Fatal(err)
 		}
@@ -96,16 +91,11 @@ func TestLaterKeys(t *testing.T) {
 	h := newHarness(t, single, looseState)
 	h.edit = func(c *Config) { c.MoreCosignKeys = []ed25519.PrivateKey{fsmtest.CosignKey("verifier/v1 second")} }
 	for range 2 {
-		n, err := h.open("v1")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if len(n.signers) != 2 {
-			t.Errorf("%d keys, want 2", len(n.signers))
-		}
-		if err := n.Close(); err != nil {
-			t.Fatal(err)
-		}
+		h.with("v1", func(n *Node) {
+			if len(n.signers) != 2 {
+				t.Errorf("%d keys, want 2", len(n.signers))
+			}
+		})
 	}
 	files, err := filepath.Glob(h.path("v1") + "/signer-*.journal")
 	if err != nil || len(files) != 1 {
@@ -114,8 +104,7 @@ func TestLaterKeys(t *testing.T) {
 	if err := os.Remove(files[0]); err != nil {
 		t.Fatal(err)
 	}
-	var damage *disk.DamageError
-	if _, err := h.open("v1"); !errors.As(err, &damage) || damage.File != files[0] {
+	if _, err := h.tryOpen("v1"); damaged(err) != files[0] {
 		t.Errorf("without its journal: %v, want damage of %s", err, files[0])
 	}
 }

@@ -6,8 +6,6 @@ import (
 	"os"
 	"path/filepath"
 
-	bolt "go.etcd.io/bbolt"
-
 	"statnet/chain/fsm"
 	"statnet/chain/merkle"
 	"statnet/chain/raftstore"
@@ -116,7 +114,7 @@ func (n *Node) moveLedger() error {
 	if err != nil {
 		return err
 	}
-	err = l.db.Update(func(tx *bolt.Tx) error { return put(tx, bucketState, "diverged", []byte(errApproved.Error())) })
+	err = l.write(bucketState, "diverged", []byte(errApproved.Error()))
 	if err = errors.Join(err, l.close()); err == nil {
 		err = os.Rename(path, old)
 	}
@@ -138,7 +136,7 @@ func (n *Node) once(name, path string, make func(path string) error) error {
 			return err
 		}
 	}
-	if err := n.ledger.db.Update(func(tx *bolt.Tx) error { return put(tx, bucketState, name, []byte{1}) }); err != nil {
+	if err := n.ledger.write(bucketState, name, []byte{1}); err != nil {
 		return fmt.Errorf("write %s: %w", n.ledger.path, err)
 	}
 	return nil

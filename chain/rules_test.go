@@ -36,21 +36,17 @@ func TestBuildTooOld(t *testing.T) {
 	h.state = olderBuild
 	h.start("v4")
 	h.state = looseState
-	acked := map[uint64]uint64{}
-	for day := range uint64(5) {
-		acked[day] = h.submit("v1", h.audit("gateway/gw-1", day))
-	}
-	h.checkAcked(acked)
-	switched := h.submit("v1", h.audit("gateway/gw-1", 10))
-	acked[10] = switched
-	acked[12] = h.submit("v2", h.audit("gateway/gw-1", 12))
+	h.writeDays("v1", 0, 5)
+	h.checkAcked()
+	switched := h.write("v1", 10)
+	h.write("v2", 12)
 	old := h.node("v4")
 	h.eventually("v4 stops", func() bool { return old.Status().Halted != "" })
 	if s := old.Status(); s.Size != switched || s.Diverged != "" || !strings.Contains(s.Halted, fsm.ErrNewer.Error()) {
 		t.Errorf("v4 has %d leaves, stopped %q, diverged %q; want %d, and that it is too old", s.Size, s.Halted, s.Diverged, switched)
 	}
 	for range 2 { // a restart helps only with another build
-		if err := h.stop("v4"); !errors.Is(err, fsm.ErrNewer) {
+		if err := h.end("v4"); !errors.Is(err, fsm.ErrNewer) {
 			t.Errorf("v4 ended with %v, want ErrNewer", err)
 		}
 		h.state = olderBuild
@@ -58,20 +54,16 @@ func TestBuildTooOld(t *testing.T) {
 		again := h.node("v4")
 		h.eventually("v4 stops again", func() bool { return again.Status().Halted != "" })
 	}
-	_ = h.stop("v4")
+	_ = h.end("v4")
 
 	file := filepath.Join(t.TempDir(), "ledger.db")
-	h.cosigned(acked[12] + 1)
-	cfg := FollowerConfig{Genesis: h.genesis, Cluster: h.cluster, Sources: []Source{nodeSource{h, "v1"}}, File: file, Log: h.log}
+	h.cosigned(h.acked[12] + 1)
 	for _, reader := range []struct {
 		build newState
 		want  error
 	}{{olderBuild, fsm.ErrNewer}, {olderBuild, fsm.ErrNewer}, {looseState, nil}} {
-		f, err := newFollower(cfg, reader.build)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := follow(t, f, acked[12]+1); !errors.Is(err, reader.want) || (f.Size() == switched) != (reader.want != nil) {
+		f := h.reader(file, reader.build, "v1")
+		if err := follow(t, f, h.acked[12]+1); !errors.Is(err, reader.want) || (f.Size() == switched) != (reader.want != nil) {
 			t.Errorf("a reader has %d leaves, %v; want %v, and %d if it is too old", f.Size(), err, reader.want, switched)
 		}
 		if err := f.Close(); err != nil {
@@ -81,7 +73,7 @@ func TestBuildTooOld(t *testing.T) {
 
 	h.state = looseState
 	h.start("v4")
-	acked[11] = h.submit("v4", h.audit("gateway/gw-1", 11))
-	h.checkAcked(acked)
+	h.write("v4", 11)
+	h.checkAcked()
 	h.noDoubleSign()
 }

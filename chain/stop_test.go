@@ -18,39 +18,31 @@ import (
 // wait, and takes nothing more.
 func TestStopByItself(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t, single, looseState)
-	h.start()
-	h.submit("v1", h.audit("gateway/gw-1", 1))
+	h := started(t, single, nil)
+	h.write("v1", 1)
 	n := h.node("v1")
 	h.mu.Lock()
 	m := h.nodes["v1"]
 	h.mu.Unlock()
-	for _, reason := range []error{errDown, errFetching} { // the first one stays
-		n.mu.Lock()
-		n.halt(reason)
-		n.mu.Unlock()
-	}
+	n.halt(errDown)
+	n.halt(errFetching) // the first one stays
 	<-m.done
-	if err := h.stop("v1"); !errors.Is(err, errDown) {
+	if err := h.end("v1"); !errors.Is(err, errDown) {
 		t.Errorf("Run = %v, want the reason", err)
 	}
 	if s := n.Status(); s.Halted != errDown.Error() || s.Diverged != "" || s.Raft != "Shutdown" {
 		t.Errorf("status %+v, want halted and not diverged", s)
 	}
-	if _, err := n.Wait(t.Context(), 1000); !errors.Is(err, errDown) {
-		t.Errorf("wait for a checkpoint: %v, want the reason", err)
-	}
-	if _, err := n.NextEvidence(t.Context()); !errors.Is(err, errDown) {
-		t.Errorf("wait for evidence: %v, want the reason", err)
-	}
-	if _, err := n.Claim(t.Context(), 1); !errors.Is(err, errDown) {
-		t.Errorf("claim time: %v, want the reason", err)
-	}
-	if _, err := (*machine)(n).Snapshot(); !errors.Is(err, errDown) {
-		t.Errorf("snapshot: %v, want the reason", err)
-	}
-	if a := (*machine)(n).Apply(&raft.Log{Index: 1000}).(applied); !errors.Is(a.err, errDown) {
-		t.Errorf("apply: %v, want the reason", a.err)
+	for what, err := range map[string]error{
+		"wait for a checkpoint": second(n.Wait(t.Context(), 1000)),
+		"wait for evidence":     second(n.NextEvidence(t.Context())),
+		"claim time":            second(n.Claim(t.Context(), 1)),
+		"snapshot":              second((*machine)(n).Snapshot()),
+		"apply":                 n.applyNext(&raft.Log{}),
+	} {
+		if !errors.Is(err, errDown) {
+			t.Errorf("%s: %v, want the reason", what, err)
+		}
 	}
 }
 
@@ -120,6 +112,13 @@ func TestDefaults(t *testing.T) {
 	h := newHarness(t, fsmtest.Options{}, realState)
 	cfg := h.config("v1")
 	cfg.Heartbeat, cfg.Log, cfg.Limits, cfg.MaxBlobs = 0, nil, Limits{}, 0
+	for _, incomplete := range []func(*Config){func(c *Config) { c.Listener = nil }, func(c *Config) { c.Dial = nil }} {
+		c := cfg
+		incomplete(&c)
+		if _, err := Open(c); !errors.Is(err, errIncomplete) {
+			t.Errorf("without an end of raft's connections: %v, want %v", err, errIncomplete)
+		}
+	}
 	n, err := Open(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -137,46 +136,25 @@ func TestDefaults(t *testing.T) {
 func TestBootstrapCutShort(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, single, looseState)
-	n, err := h.open("v1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := n.Close(); err != nil {
-		t.Fatal(err)
-	}
-	s, err := raftstore.Open(n.file("raft.db"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := s.SetUint64([]byte("CurrentTerm"), 1); err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
+	h.with("v1", func(n *Node) {
+		if err := n.store.SetUint64([]byte("CurrentTerm"), 1); err != nil {
+			t.Fatal(err)
+		}
+	})
 	h.start()
-	h.submit("v1", h.audit("gateway/gw-1", 1))
+	h.write("v1", 1)
 }
 
 // TestBootstrapWithoutSnapshots: where the snapshots cannot be listed, nobody knows
 // whether the log is new, and none is begun.
 func TestBootstrapWithoutSnapshots(t *testing.T) {
 	t.Parallel()
-	n := still(t, fsmtest.New(t, fsmtest.Options{}))
-	store, err := raftstore.Open(n.file("raft.db"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer store.Close()
-	n.store = store
-	if err := n.openSnapshots(); err != nil {
-		t.Fatal(err)
-	}
+	n := stillWithFiles(t, fsmtest.New(t, fsmtest.Options{}))
 	if err := os.RemoveAll(n.file("snapshots")); err != nil {
 		t.Fatal(err)
 	}
-	err = n.bootstrap()
-	if last, lastErr := store.LastIndex(); err == nil || last != 0 || lastErr != nil {
+	err := n.bootstrap()
+	if last, lastErr := n.store.LastIndex(); err == nil || last != 0 || lastErr != nil {
 		t.Errorf("%v, last entry %d (%v); want an error and no entry", err, last, lastErr)
 	}
 }

@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"sync"
 	"testing"
-	"time"
 
 	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 )
 
 // TestStorm kills a process of three verifiers with SIGKILL while four writers
@@ -22,15 +22,14 @@ func TestStorm(t *testing.T) {
 	const rounds = 3
 	h := newHarness(t, stormCluster, looseState)
 	h.edit = eager
-	acked := map[uint64]uint64{}
 	for round := range rounds {
-		h.storm(uint64(round), 30+17*round, acked)
+		h.storm(uint64(round), 30+17*round)
 	}
 	h.start()
-	h.submit("v1", h.audit("gateway/gw-1", 99_000_000))
-	h.checkAcked(acked)
-	if len(acked) < 30*rounds {
-		t.Errorf("only %d acknowledgements in %d rounds", len(acked), rounds)
+	h.write("v1", 99_000_000)
+	h.checkAcked()
+	if len(h.acked) <= 30*rounds {
+		t.Errorf("only %d acknowledgements in %d rounds", len(h.acked)-1, rounds)
 	}
 }
 
@@ -38,10 +37,9 @@ var stormCluster = fsmtest.Options{Verifiers: 3, Quorum: 3}
 
 // storm runs a child over h's directories until it has acknowledged n records,
 // then kills it.
-func (h *harness) storm(round uint64, n int, acked map[uint64]uint64) {
+func (h *harness) storm(round uint64, n int) {
 	h.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
-	defer cancel()
+	ctx := testkit.Within(h.t, testkit.Patience)
 	child := exec.CommandContext(ctx, os.Args[0], "-test.run=^TestStormChild$")
 	child.Env = append(os.Environ(), "STATNET_STORM_DIR="+h.dir, "STATNET_STORM_ROUND="+strconv.FormatUint(round, 10))
 	child.Stderr = os.Stderr
@@ -56,7 +54,7 @@ func (h *harness) storm(round uint64, n int, acked map[uint64]uint64) {
 	for got := 0; got < n && lines.Scan(); {
 		var day, index uint64
 		if _, err := fmt.Sscanf(lines.Text(), "ack %d %d", &day, &index); err == nil {
-			acked[day] = index
+			h.acked[day] = index
 			got++
 		}
 	}

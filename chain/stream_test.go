@@ -1,22 +1,23 @@
 package chain
 
 import (
-	"context"
 	"errors"
 	"io"
 	"net"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"statnet/test/testkit"
 )
 
 // pipes is a listener whose connections are made by hand.
 type pipes struct {
 	conns  chan net.Conn
 	closed chan struct{}
+	once   sync.Once
 }
-
-func newPipes() *pipes { return &pipes{conns: make(chan net.Conn), closed: make(chan struct{})} }
 
 // Accept implements net.Listener.
 func (p *pipes) Accept() (net.Conn, error) {
@@ -29,30 +30,23 @@ func (p *pipes) Accept() (net.Conn, error) {
 }
 
 // Close implements net.Listener.
-func (p *pipes) Close() error { close(p.closed); return nil }
+func (p *pipes) Close() error { p.once.Do(func() { close(p.closed) }); return nil }
 
 // Addr implements net.Listener.
 func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
-func noDial(context.Context, string) (net.Conn, error) { return nil, errors.New("no dial") }
-
-// readBy is a stream over l whose connections are read as raft does it, each in its own
-// goroutine.
-func readBy(l net.Listener) (s *stream, stop func()) {
-	s = newStream(l, noDial)
-	go func() {
-		for {
-			c, err := s.Accept()
-			if err != nil {
-				return
-			}
-			go func() {
-				_, _ = io.Copy(io.Discard, c)
-				_ = c.Close()
-			}()
-		}
-	}()
-	return s, func() {
+// reading is a stream whose connections are read as raft does it, each in its own
+// goroutine. connect makes one, and returns its far end.
+func reading(t *testing.T) (s *stream, connect func() net.Conn, stop func()) {
+	l := &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
+	s = newStream(l, nil)
+	connect = func() net.Conn {
+		near, far := net.Pipe()
+		l.conns <- near
+		return far
+	}
+	testkit.Accept(t, s, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
+	return s, connect, func() {
 		_ = s.Close()
 		s.closeAll()
 	}
@@ -62,12 +56,8 @@ func readBy(l net.Listener) (s *stream, stop func()) {
 // after 5 s.
 func TestSilentPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newPipes()
-		_, stop := readBy(l)
-		silent, far := net.Pipe()
-		good, other := net.Pipe()
-		l.conns <- silent
-		l.conns <- good
+		_, connect, stop := reading(t)
+		far, other := connect(), connect()
 		if _, err := other.Write([]byte{1}); err != nil {
 			t.Errorf("beside a silent peer: %v", err)
 		}
@@ -88,11 +78,8 @@ func TestSilentPeer(t *testing.T) {
 // TestIdle: half a frame holds nothing for ever, and a talking peer stays.
 func TestIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newPipes()
-		_, stop := readBy(l)
-		near, far := net.Pipe()
-		l.conns <- near
-		start := time.Now()
+		_, connect, stop := reading(t)
+		far, start := connect(), time.Now()
 		for range 3 {
 			if _, err := far.Write([]byte{1}); err != nil {
 				t.Errorf("write after %s: %v", time.Since(start), err)
@@ -113,15 +100,12 @@ func TestIdle(t *testing.T) {
 // has spoken.
 func TestTooManySilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newPipes()
-		s, stop := readBy(l)
+		s, connect, stop := reading(t)
 		var far []net.Conn
 		for i := range maxSilent + 2 {
-			a, b := net.Pipe()
-			l.conns <- a
-			far = append(far, b)
+			far = append(far, connect())
 			if i == 0 {
-				_, _ = b.Write([]byte{1})
+				_, _ = far[0].Write([]byte{1})
 				synctest.Wait()
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -41,20 +42,11 @@ func (n *Node) Submit(ctx context.Context, leaf []byte) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	pause := retryPause
-	for {
+	for pause := retryPause; ; pause = min(2*pause, maxRetryPause) {
 		index, err := n.attempt(ctx, cmd, leaf)
-		if !errors.Is(err, ErrUnavailable) {
+		if !errors.Is(err, ErrUnavailable) || !wait(ctx, nil, time.After(pause)) {
 			return index, err
 		}
-		timer := time.NewTimer(pause)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
-			return 0, err
-		}
-		pause = min(2*pause, maxRetryPause)
 	}
 }
 
@@ -90,22 +82,17 @@ func (n *Node) attempt(ctx context.Context, cmd, leaf []byte) (uint64, error) {
 // forward hands a leaf to the leader and waits only while raft names that leader: one
 // that was stopped or cut off would hold the call until its deadline.
 func (n *Node) forward(ctx context.Context, r *raft.Raft, leader raft.ServerID, leaf []byte) (uint64, error) {
+	var watch sync.WaitGroup
+	defer watch.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go func() { // ends with this call
-		tick := time.NewTicker(retryPause)
-		defer tick.Stop()
-		for {
-			select {
-			case <-tick.C:
-				if _, now := r.LeaderWithID(); now != leader {
-					cancel()
-				}
-			case <-ctx.Done():
-				return
+	watch.Go(func() {
+		for wait(ctx, nil, time.After(retryPause)) {
+			if _, now := r.LeaderWithID(); now != leader {
+				cancel()
 			}
 		}
-	}()
+	})
 	return n.cfg.Peers.Forward(ctx, string(leader), leaf)
 }
 
@@ -119,8 +106,8 @@ func (n *Node) Lead(ctx context.Context, leaf []byte) (uint64, error) {
 	if index, ok := n.ledger.find(cmd); ok {
 		return index, nil
 	}
-	r := n.running()
-	if r == nil || n.waits || r.State() != raft.Leader {
+	r := n.leading()
+	if r == nil || n.waits {
 		return 0, fmt.Errorf("%w: not the leader", ErrUnavailable)
 	}
 	return n.apply(ctx, r, cmd, leaf)

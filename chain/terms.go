@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"slices"
 	"sync"
 	"syscall"
 
@@ -33,6 +34,7 @@ type terms struct {
 	done    chan struct{}
 	stop    sync.Once
 	work    sync.WaitGroup
+	beating sync.RWMutex // read-held while raft handles a heartbeat
 }
 
 func newTerms(t *raft.NetworkTransport, self raft.ServerAddress, current func() uint64, log *slog.Logger) *terms {
@@ -111,11 +113,18 @@ func (s *terms) LocalAddr() raft.ServerAddress { return s.self }
 // Consumer implements raft.Transport.
 func (s *terms) Consumer() <-chan raft.RPC { return s.calls }
 
-// SetHeartbeatHandler implements raft.Transport: heartbeats pass by Consumer.
+// SetHeartbeatHandler implements raft.Transport: heartbeats pass by Consumer. They are handled
+// on their connection's goroutine, and may write a term. Raft does not wait for them; Close does.
 func (s *terms) SetHeartbeatHandler(handle func(raft.RPC)) {
 	s.NetworkTransport.SetHeartbeatHandler(func(rpc raft.RPC) {
-		if !s.refused(rpc) {
-			handle(rpc)
+		s.beating.RLock()
+		defer s.beating.RUnlock()
+		select {
+		case <-s.done:
+		default:
+			if !s.refused(rpc) {
+				handle(rpc)
+			}
 		}
 	})
 }
@@ -135,12 +144,8 @@ func overPool(call func() error) error {
 }
 
 func wasClosed(err error) bool {
-	for _, gone := range []error{io.EOF, io.ErrUnexpectedEOF, net.ErrClosed, syscall.ECONNRESET, syscall.EPIPE} {
-		if errors.Is(err, gone) {
-			return true
-		}
-	}
-	return false
+	gone := []error{io.EOF, io.ErrUnexpectedEOF, net.ErrClosed, syscall.ECONNRESET, syscall.EPIPE}
+	return slices.ContainsFunc(gone, func(gone error) bool { return errors.Is(err, gone) })
 }
 
 // RequestVote implements raft.Transport.
@@ -163,7 +168,9 @@ func (s *terms) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args
 
 // Close implements raft.WithClose.
 func (s *terms) Close() error {
+	s.beating.Lock()
 	s.stop.Do(func() { close(s.done) })
+	s.beating.Unlock()
 	err := s.NetworkTransport.Close()
 	s.work.Wait()
 	return err

@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"maps"
 	"math"
 	"net"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -18,22 +16,47 @@ import (
 	"statnet/test/testkit"
 )
 
+// transportOn is raft's transport over a listener, until the test ends.
+func transportOn(t testing.TB, l net.Listener, dial func(context.Context, string) (net.Conn, error)) (*stream, *raft.NetworkTransport) {
+	layer := newStream(l, dial)
+	tr := newTransport(layer, slog.New(slog.DiscardHandler), time.Now)
+	t.Cleanup(func() { tr.CloseStreams(); _ = tr.Close(); layer.closeAll() })
+	return layer, tr
+}
+
+// inTerm is the transport of a verifier that stays in one term.
+func inTerm(t *testing.T, term uint64) *terms {
+	_, inner := transportOn(t, testkit.Listen(t), dialTCP)
+	s := newTerms(inner, "host-v1", func() uint64 { return term }, slog.New(slog.DiscardHandler))
+	t.Cleanup(func() { _ = s.Close() })
+	return s
+}
+
+// askVote asks for a vote or a pre-vote in the own term.
+func (s *terms) askVote(target raft.ServerAddress, pre bool) error {
+	if pre {
+		return s.RequestPreVote("v2", target, &raft.RequestPreVoteRequest{Term: s.current()}, new(raft.RequestPreVoteResponse))
+	}
+	return s.RequestVote("v2", target, &raft.RequestVoteRequest{Term: s.current()}, new(raft.RequestVoteResponse))
+}
+
+// answerVotes answers requests of either kind with a term.
+func answerVotes(term uint64, rpcs ...raft.RPC) {
+	for _, rpc := range rpcs {
+		if _, pre := rpc.Command.(*raft.RequestPreVoteRequest); pre {
+			rpc.Respond(&raft.RequestPreVoteResponse{Term: term}, nil)
+		} else {
+			rpc.Respond(&raft.RequestVoteResponse{Term: term}, nil)
+		}
+	}
+}
+
 // TestAbsurdAnswers: raft takes a term over from the answer to a vote, too.
 func TestAbsurdAnswers(t *testing.T) {
 	t.Parallel()
-	transport := func() (*raft.NetworkTransport, raft.ServerAddress) {
-		l := testkit.Listen(t)
-		log := slog.New(slog.DiscardHandler)
-		layer := newStream(l, dialTCP)
-		tr := newTransport(layer, log, time.Now)
-		t.Cleanup(func() { tr.CloseStreams(); _ = tr.Close(); layer.closeAll() })
-		return tr, raft.ServerAddress(l.Addr().String())
-	}
 	const own = 7
-	inner, _ := transport()
-	guarded := newTerms(inner, "host-v1", func() uint64 { return own }, slog.New(slog.DiscardHandler))
-	t.Cleanup(func() { _ = guarded.Close() })
-	liar, address := transport()
+	_, liar := transportOn(t, testkit.Listen(t), dialTCP)
+	guarded, address := inTerm(t, own), liar.LocalAddr()
 	if _, err := guarded.AppendEntriesPipeline("v2", address); !errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
 		t.Errorf("pipeline = %v, want none: raft's stops for good when a follower refuses", err)
 	}
@@ -41,27 +64,12 @@ func TestAbsurdAnswers(t *testing.T) {
 		term uint64
 		want error
 	}{{own + 1, nil}, {own + maxTermStep, nil}, {own + maxTermStep + 1, errAbsurdTerm}, {math.MaxUint64, errAbsurdTerm}, {0, nil}} {
-		answered := make(chan struct{})
-		go func() {
-			defer close(answered)
-			for range 2 {
-				rpc := <-liar.Consumer()
-				if _, pre := rpc.Command.(*raft.RequestPreVoteRequest); pre {
-					rpc.Respond(&raft.RequestPreVoteResponse{Term: tt.term}, nil)
-				} else {
-					rpc.Respond(&raft.RequestVoteResponse{Term: tt.term}, nil)
-				}
+		for _, pre := range []bool{false, true} {
+			go func() { answerVotes(tt.term, <-liar.Consumer()) }()
+			if err := guarded.askVote(address, pre); !errors.Is(err, tt.want) {
+				t.Errorf("vote answered with term %d, pre-vote %t: %v, want %v", tt.term, pre, err, tt.want)
 			}
-		}()
-		var vote raft.RequestVoteResponse
-		if err := guarded.RequestVote("v2", address, &raft.RequestVoteRequest{Term: own}, &vote); !errors.Is(err, tt.want) {
-			t.Errorf("vote answered with term %d: %v, want %v", tt.term, err, tt.want)
 		}
-		var pre raft.RequestPreVoteResponse
-		if err := guarded.RequestPreVote("v2", address, &raft.RequestPreVoteRequest{Term: own}, &pre); !errors.Is(err, tt.want) {
-			t.Errorf("pre-vote answered with term %d: %v, want %v", tt.term, err, tt.want)
-		}
-		<-answered
 	}
 }
 
@@ -69,33 +77,9 @@ func TestAbsurdAnswers(t *testing.T) {
 // 30 s, raft keeps them. A vote must not be lost with one.
 func TestVotesOverClosedConnections(t *testing.T) {
 	t.Parallel()
-	log := slog.New(slog.DiscardHandler)
-	listen := func() (*stream, *raft.NetworkTransport) {
-		l := testkit.Listen(t)
-		layer := newStream(l, dialTCP)
-		return layer, newTransport(layer, log, time.Now)
-	}
-	own, inner := listen()
-	asking := newTerms(inner, "host-v1", func() uint64 { return 7 }, log)
-	t.Cleanup(func() { asking.CloseStreams(); _ = asking.Close(); own.closeAll() })
-	layer, voter := listen()
-	t.Cleanup(func() { voter.CloseStreams(); _ = voter.Close(); layer.closeAll() })
-	answer := func(rpcs ...raft.RPC) {
-		for _, rpc := range rpcs {
-			if _, pre := rpc.Command.(*raft.RequestPreVoteRequest); pre {
-				rpc.Respond(&raft.RequestPreVoteResponse{Term: 7, Granted: true}, nil)
-			} else {
-				rpc.Respond(&raft.RequestVoteResponse{Term: 7, Granted: true}, nil)
-			}
-		}
-	}
-	vote := func(pre bool) error {
-		target := voter.LocalAddr()
-		if pre {
-			return asking.RequestPreVote("v2", target, &raft.RequestPreVoteRequest{Term: 7}, new(raft.RequestPreVoteResponse))
-		}
-		return asking.RequestVote("v2", target, &raft.RequestVoteRequest{Term: 7}, new(raft.RequestVoteResponse))
-	}
+	asking := inTerm(t, 7)
+	layer, voter := transportOn(t, testkit.Listen(t), dialTCP)
+	vote := func(pre bool) error { return asking.askVote(voter.LocalAddr(), pre) }
 	for _, pre := range []bool{true, false} {
 		var calls errgroup.Group
 		for range raftPool { // at once, so that each needs its own connection
@@ -105,27 +89,49 @@ func TestVotesOverClosedConnections(t *testing.T) {
 		for range raftPool {
 			waiting = append(waiting, <-voter.Consumer())
 		}
-		answer(waiting...)
+		answerVotes(7, waiting...)
 		if err := calls.Wait(); err != nil {
 			t.Fatal(err)
 		}
-		layer.mu.Lock()
-		idle := slices.Collect(maps.Keys(layer.conns))
-		layer.mu.Unlock()
-		for _, c := range idle {
-			_ = c.Close()
-		}
+		layer.closeAll()
 		answered := make(chan error, 1)
 		go func() { answered <- vote(pre) }()
 		select {
 		case rpc := <-voter.Consumer():
-			answer(rpc)
+			answerVotes(7, rpc)
 			if err := <-answered; err != nil {
 				t.Errorf("pre-vote %v over a new connection: %v", pre, err)
 			}
 		case err := <-answered:
-			t.Fatalf("pre-vote %v behind %d closed connections: %v", pre, len(idle), err)
+			t.Fatalf("pre-vote %v behind closed connections: %v", pre, err)
 		}
+	}
+}
+
+// TestHeartbeatAtTheEnd: a heartbeat may bring a term, and raft panics where it cannot store one. So
+// the transport, behind which the files are closed, does not end while one is handled.
+func TestHeartbeatAtTheEnd(t *testing.T) {
+	t.Parallel()
+	s := inTerm(t, 7)
+	_, leader := transportOn(t, testkit.Listen(t), dialTCP)
+	begun, closed, early := make(chan struct{}), make(chan struct{}), make(chan bool, 1)
+	s.SetHeartbeatHandler(func(raft.RPC) {
+		close(begun)
+		select {
+		case <-closed:
+			early <- true
+		case <-time.After(200 * time.Millisecond):
+			early <- false
+		}
+	})
+	beat := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ID: []byte("v2"), Addr: []byte("host-v2")}, Term: 8}
+	go func() {
+		_ = leader.AppendEntries("v1", s.NetworkTransport.LocalAddr(), beat, new(raft.AppendEntriesResponse))
+	}()
+	<-begun
+	_ = s.Close()
+	if close(closed); <-early {
+		t.Error("the transport has ended while raft handles a heartbeat")
 	}
 }
 
@@ -139,17 +145,13 @@ func (everywhere) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv6unspecified,
 // by which raft tells candidates apart. Two votes in one term are two leaders.
 func TestOneVoteATerm(t *testing.T) {
 	t.Parallel()
-	h, in, _ := attacked(t, func(c *Config) { c.Listener = everywhere{c.Listener} })
+	h, in := attacked(t, func(c *Config) { c.Listener = everywhere{c.Listener} })
 	for _, id := range h.ids {
 		if r := h.node(id).running().String(); !strings.Contains(r, string(in.address(id))) {
 			t.Errorf("%s is %s to its raft, want the roster's address %s", id, r, in.address(id))
 		}
 	}
-	for _, id := range []string{"v1", "v2", "v3"} { // alone, v4 begins no term
-		if err := h.stop(id); err != nil {
-			t.Fatal(err)
-		}
-	}
+	h.stop("v1", "v2", "v3") // alone, v4 begins no term
 	term := h.node(victim).running().CurrentTerm() + 5
 	for _, c := range []struct {
 		id      string

@@ -13,6 +13,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 )
 
 // ticketOf builds a ticket over the first size leaves of a test ledger.
@@ -25,14 +26,14 @@ func ticketOf(t testing.TB, l *fsmtest.Ledger, index, size uint64, by ...string)
 	return Ticket{Leaf: l.Leaves[index], Index: index, Proof: p, Note: l.Note(size, by...)}
 }
 
-// copied is a reader's copy of a test ledger.
-func copied(t testing.TB, l *fsmtest.Ledger) *Follower {
-	f := newTestFollower(t, l, "", newScript(l))
-	t.Cleanup(func() { _ = f.Close() })
-	if err := follow(t, f, l.State.Size()); err != nil {
+// marshalled is a ticket as it travels.
+func marshalled(t testing.TB, ticket Ticket) []byte {
+	t.Helper()
+	data, err := ticket.Marshal()
+	if err != nil {
 		t.Fatal(err)
 	}
-	return f
+	return data
 }
 
 func TestCheckTicket(t *testing.T) {
@@ -75,16 +76,12 @@ func TestCheckTicket(t *testing.T) {
 		{"clock 10 minutes ahead", good, now.Add(MaxClockSkew + time.Second), false},
 	}
 	for _, tt := range tests {
-		data, err := tt.ticket.Marshal()
-		if err != nil {
-			t.Fatal(err)
-		}
 		if q, _, err := f.openTicket(tt.ticket, tt.now); (err == nil) != tt.ok || tt.ok && q.Cohort != "ward-a" {
 			t.Errorf("%s: %v, want it good: %t", tt.name, err, tt.ok)
 		}
 		// A question that the copy holds needs no other proof.
 		held := tt.ticket.Index == leaf && bytes.Equal(tt.ticket.Leaf, good.Leaf) && tt.now.Equal(now)
-		q, index, err := f.CheckTicket(t.Context(), data, tt.now)
+		q, index, err := f.CheckTicket(t.Context(), marshalled(t, tt.ticket), tt.now)
 		if (tt.ok || held) && (err != nil || index != leaf || q.Cohort != "ward-a") {
 			t.Errorf("%s: %v", tt.name, err)
 		}
@@ -169,18 +166,12 @@ func TestFollowerTicket(t *testing.T) {
 	src := newScript(a)
 	src.Size = size - 2
 	f := newTestFollower(t, a, filepath.Join(t.TempDir(), "ledger.db"), src)
-	defer f.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	done := make(chan error, 1)
-	go func() { done <- f.Run(ctx) }()
+	ctx := testkit.Within(t, testkit.Patience)
+	testkit.Run(t, f.Run)
 	if err := f.await(ctx, func() bool { return f.newest.Size == size-2 }); err != nil {
 		t.Fatal(err)
 	}
-	good, err := ticketOf(t, a, a.Query(id).Leaf, size).Marshal()
-	if err != nil {
-		t.Fatal(err)
-	}
+	good := marshalled(t, ticketOf(t, a, a.Query(id).Leaf, size))
 	short, stop := context.WithTimeout(ctx, 50*time.Millisecond)
 	if _, _, err := f.CheckTicket(short, good, now); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("ticket ahead of the copy: %v, want to wait for it", err)
@@ -190,23 +181,15 @@ func TestFollowerTicket(t *testing.T) {
 	if _, index, err := f.CheckTicket(ctx, good, now); err != nil || index != a.Query(id).Leaf {
 		t.Errorf("ticket: leaf %d, %v", index, err)
 	}
-	forked, err := ticketOf(t, b, b.Query(idB).Leaf, size).Marshal()
-	if err != nil {
-		t.Fatal(err)
-	}
+	forked := marshalled(t, ticketOf(t, b, b.Query(idB).Leaf, size))
 	if _, _, err := f.CheckTicket(ctx, forked, now); !errors.Is(err, ErrFork) || !errors.Is(err, ErrTicket) {
 		t.Errorf("ticket of another ledger: %v, want ErrFork", err)
 	}
-	cancel()
-	<-done
 }
 
 func FuzzTicket(f *testing.F) {
 	l, id := asking(f, 1)
-	good, err := ticketOf(f, l, l.Query(id).Leaf, l.State.Size()).Marshal()
-	if err != nil {
-		f.Fatal(err)
-	}
+	good := marshalled(f, ticketOf(f, l, l.Query(id).Leaf, l.State.Size()))
 	f.Add(good)
 	query := l.Leaves[l.Query(id).Leaf]
 	now, reader := time.UnixMilli(int64(l.NowMS)), copied(f, l)
@@ -224,19 +207,8 @@ func FuzzTicket(f *testing.F) {
 }
 
 func TestCheckNote(t *testing.T) {
-	a, idA := asking(t, 1)
-	b, idB := asking(t, 2)
-	a.Settle(idA, a.Replies(idA))
-	b.Settle(idB, b.Replies(idB))
-	a.Cut(20)
-	b.Cut(20)
-	size := a.State.Size()
-	src := newScript(a)
-	f := newTestFollower(t, a, filepath.Join(t.TempDir(), "ledger.db"), src)
-	defer f.Close()
-	if err := follow(t, f, size); err != nil {
-		t.Fatal(err)
-	}
+	a, b := tallied(t, 1), tallied(t, 2)
+	size, f := a.State.Size(), copied(t, a)
 	own, other := a.Note(size), b.Note(size)
 	b.Cut(30)
 	for _, tt := range []struct {

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	bolt "go.etcd.io/bbolt"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -44,8 +43,8 @@ type update struct {
 	own     uint64     // how many leaves it shares with ledger.db, at least; likewise
 
 	mu      sync.Mutex
-	offers  []offer           // in raft's order
-	unaware map[string]string // verifiers that do not wait, and why: see know
+	offers  []offer             // in raft's order
+	unaware map[string][]string // verifiers that do not wait, by the reason: see know
 }
 
 // offer is a ledger that may be the one to go on from.
@@ -124,10 +123,7 @@ func (n *Node) takeLoop(ctx context.Context) error {
 			n.log.Debug("rules 5 do not begin here yet", "err", err)
 			retry = time.After(takeAgain)
 		}
-		select {
-		case <-next:
-		case <-retry:
-		case <-ctx.Done():
+		if !wait(ctx, next, retry) {
 			return nil
 		}
 	}
@@ -169,10 +165,8 @@ func (n *Node) takeOver(l *ledger, o offer) error {
 		err = n.store.Set(keyBeginning, data)
 	}
 	if err != nil {
-		n.mu.Lock()
-		defer n.mu.Unlock()
 		n.halt(fmt.Errorf("begin rules %d: %w", fsm.TallyRules, err))
-		return n.halted
+		return n.haltedErr()
 	}
 	return ErrBegins
 }
@@ -206,6 +200,5 @@ func (n *Node) keepLast(o offer) error {
 	if err != nil {
 		return err
 	}
-	err = db.Update(func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketLeaf)).Put(be64(o.m.Size), o.cmd[32:]) })
-	return errors.Join(err, db.Close())
+	return errors.Join(keepLeaves(db, o.m.Size, o.cmd[32:]), db.Close())
 }

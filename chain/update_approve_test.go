@@ -42,7 +42,7 @@ func TestUpdateAmongLiars(t *testing.T) {
 			t.Parallel()
 			u := newUpdating(t)
 			alone := u.audit("gateway/gw-2", 1)
-			size := u.alone("v4", func(*Node) []byte { return alone }, func(n *Node) []byte { return u.cutBy("v4", n, uint64(u.now().UnixMilli())) })
+			size := u.alone("v4", func(*Node) []byte { return alone }, u.cutBy("v4"))
 			u.lies["v4"] = tt.liar
 			if tt.kept == "yes" {
 				u.install("v2", "v3", "v4")
@@ -93,23 +93,10 @@ func TestBadApproval(t *testing.T) {
 func TestNobodyApproves(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)
-	u.knows.Store("v1", true)
-	n, err := u.open("v1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close()
-	root := func(size uint64) []byte {
-		r, err := n.ledger.root(size)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return r[:]
-	}
-	good := newRules()
-	good.Seq, good.Size, good.Root = 1, n.signed(), root(n.signed())
+	n := u.openNew("v1")
+	good, first := proposal(t, n), rootAt(t, n.ledger, 2) // the first CUT
 	for name, edit := range map[string]func(*record.RosterBody){
-		"less than it has signed": func(b *record.RosterBody) { b.Size, b.Root = 2, root(2) }, // the first CUT
+		"less than it has signed": func(b *record.RosterBody) { b.Size, b.Root = 2, first[:] },
 		"another root":            func(b *record.RosterBody) { b.Root = make([]byte, 32) },
 		"a short root":            func(b *record.RosterBody) { b.Root = b.Root[:5] },
 		"another number":          func(b *record.RosterBody) { b.Seq = 2 },
@@ -138,20 +125,9 @@ func TestChangeOfVerifiersWaits(t *testing.T) {
 	later := uint64(10_000)
 	leaf := u.submit("v1", u.replace("v4", newcomer(5), 1, func(b *record.RosterBody) { b.Effective = &later }))
 	u.eventually("signature of v1", func() bool { return u.node("v1").Status().Signed > leaf })
-	if err := u.stop("v1"); err != nil {
-		t.Fatal(err)
-	}
-	u.knows.Store("v1", true)
-	n, err := u.open("v1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close()
-	var b record.RosterBody
-	body, err := n.signedLast()
-	if err = cmp.Or(err, record.DecodeStrict(body, &b)); err != nil {
-		t.Fatal(err)
-	}
+	u.stop("v1")
+	n := u.openNew("v1")
+	b := proposal(t, n)
 	b.Seq = 2
 	if _, err := n.approve(t.Context(), b); err == nil || !strings.Contains(err.Error(), "is not in force yet") || exists(n.file(divergedFile)) {
 		t.Errorf("approve while other verifiers are about to take over: %v", err)
@@ -165,35 +141,19 @@ func TestChangeOfVerifiersWaits(t *testing.T) {
 func TestFirstValidEntryCounts(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)
-	u.knows.Store("v1", true)
-	n, err := u.open("v1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close()
+	n := u.openNew("v1")
 	n.voting = configured{1, n.voters().Servers}
 	entry := func(approvals int, edit func(*record.RosterBody), sealed func([]byte)) *raft.Log {
-		root, err := n.ledger.root(n.signed())
-		b := newRules()
-		b.Seq, b.Size, b.Root = 1, n.signed(), root[:]
+		b := proposal(t, n)
 		edit(&b)
-		r := &record.Roster{Body: b}
-		for _, id := range u.ids[:approvals] {
-			a, approveErr := record.Approve(n.origin, fsmtest.Signer("verifier/"+id), record.TypeRoster, b)
-			err = cmp.Or(err, approveErr)
-			r.Approvals = append(r.Approvals, a)
-		}
-		leaf, sealErr := record.Seal(n.origin, fsmtest.Signer("verifier/v2"), r)
-		if err := cmp.Or(err, sealErr); err != nil {
-			t.Fatal(err)
-		}
+		leaf := u.roster("verifier/v2", b, approvals)
 		sealed(leaf)
-		return u.command(leaf)
+		return command(t, leaf)
 	}
 	as, whole := func(*record.RosterBody) {}, func([]byte) {}
 	logs := []*raft.Log{
 		{Type: raft.LogCommand, Data: []byte("junk")},
-		u.command(u.audit("gateway/gw-1", 70)),
+		command(t, u.audit("gateway/gw-1", 70)),
 		entry(2, as, whole),
 		entry(2, func(b *record.RosterBody) { b.Size, b.Root = 1000, make([]byte, 32) }, whole),
 		entry(3, func(b *record.RosterBody) { b.Seq = 7 }, whole),
@@ -221,11 +181,8 @@ func TestTooFewToBegin(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, fsmtest.Options{Verifiers: 5, Quorum: 4, Rules: fsm.BatchRules}, looseState)
 	h.start("v1", "v2", "v3")
-	var leader string
 	h.eventually("a leader", func() bool {
-		i := slices.IndexFunc(h.ids[:3], func(id string) bool { return h.node(id).leads() })
-		leader = h.ids[max(i, 0)]
-		return i >= 0
+		return slices.ContainsFunc(h.running(), func(id string) bool { return h.node(id).leading() != nil })
 	})
 	for _, id := range []string{"v1", "v2", "v3"} {
 		n := h.node(id)
@@ -236,7 +193,7 @@ func TestTooFewToBegin(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := n.Approve(t.Context(), "v4", body); err == nil || !strings.Contains(err.Error(), "v4 does not lead") {
-			t.Errorf("%s approves for v4, while %s leads: %v", id, leader, err)
+			t.Errorf("%s approves for v4, while another leads: %v", id, err)
 		}
 		if s := n.Status(); s.Raft != "Waiting" || s.Leader != "" {
 			t.Errorf("%s says that %q leads, and of itself %s", id, s.Leader, s.Raft)
@@ -246,8 +203,6 @@ func TestTooFewToBegin(t *testing.T) {
 		}
 	}
 	h.start("v5")
-	h.eventually("rules 5", func() bool {
-		return !slices.ContainsFunc([]string{"v1", "v2", "v3", "v5"}, func(id string) bool { return h.node(id).waits })
-	})
-	h.cosigned(h.submit("v1", h.audit("gateway/gw-1", 1)) + 1)
+	h.waitNoMore("v1", "v2", "v3", "v5")
+	h.cosigned(h.write("v1", 1) + 1)
 }

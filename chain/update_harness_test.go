@@ -3,10 +3,7 @@ package chain
 import (
 	"bytes"
 	"cmp"
-	"context"
-	"encoding/binary"
 	"fmt"
-	"slices"
 	"sync"
 	"testing"
 
@@ -16,28 +13,13 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
-	"statnet/test/testkit"
 )
 
-// Approve implements Peers.
-func (p peers) Approve(ctx context.Context, id string, _ uint16, body []byte) ([]byte, error) {
-	n := p.h.node(id)
-	if n == nil {
-		return nil, errDown
-	}
-	honest := func() ([]byte, error) { return n.Approve(ctx, p.from, body) }
-	if lie := p.h.lies[id].approve; lie != nil {
-		return lie(body, honest)
-	}
-	return honest()
-}
-
-// updating is a cluster of which some verifiers know rules 5.
+// updating is a cluster of which some verifiers know rules 5. What write sends must stay.
 type updating struct {
 	*harness
-	knows  sync.Map          // by id: whether it runs the new build
-	acked  map[uint64]uint64 // what must stay
-	signed []note.Signed     // co-signed before the update, largest last
+	knows  sync.Map      // by id: whether it runs the new build
+	signed []note.Signed // co-signed before the update, largest last
 }
 
 var (
@@ -50,37 +32,38 @@ func playOlder(c *Config) { c.tuning.older = true }
 // newUpdating is a cluster of older builds that has worked, before its first start with the new one.
 func newUpdating(t *testing.T) *updating {
 	t.Helper()
-	u := &updating{acked: map[uint64]uint64{}, harness: older.harness(t, beforeRules5, func(h *harness) {
+	u := &updating{harness: older.harness(t, beforeRules5, func(h *harness) {
 		h.edit = playOlder
 		h.start()
-		last := uint64(0)
-		for day := range uint64(6) {
-			last = h.submit("v1", h.audit("gateway/gw-1", day))
-		}
-		h.cosigned(last + 1)
+		h.cosigned(h.writeDays("v1", 0, 6) + 1)
 	})}
-	u.lies = map[string]liar{}
 	u.edit = func(c *Config) { c.tuning.older = !u.hasNew(c.ID) }
-	n, err := u.open("v1")
-	if err != nil {
+	u.with("v1", func(n *Node) { u.signed = append(u.signed, n.newest) })
+	return u
+}
+
+// openNew opens a verifier with the new build.
+func (u *updating) openNew(id string) *Node {
+	u.t.Helper()
+	u.knows.Store(id, true)
+	return u.open(id)
+}
+
+// proposal is how rules 5 would begin, as the first ROSTER, with all that n has signed.
+func proposal(t *testing.T, n *Node) (b record.RosterBody) {
+	t.Helper()
+	body, err := n.signedLast()
+	if err = cmp.Or(err, record.DecodeStrict(body, &b)); err != nil {
 		t.Fatal(err)
 	}
-	u.signed = append(u.signed, n.newest)
-	for i := range n.newest.Size {
-		leaf, err := n.Leaf(i)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for day := range uint64(6) {
-			if bytes.Equal(leaf, u.audit("gateway/gw-1", day)) {
-				u.acked[day] = i
-			}
-		}
-	}
-	if err := n.Close(); err != nil || len(u.acked) != 6 {
-		t.Fatalf("%d records are co-signed, %v; want 6", len(u.acked), err)
-	}
-	return u
+	b.Seq = 1
+	return b
+}
+
+// waitNoMore returns when these verifiers have rules 5.
+func (h *harness) waitNoMore(ids ...string) {
+	h.t.Helper()
+	h.all(fmt.Sprintf("rules 5 at %v", ids), func(n *Node) bool { return !n.waits }, ids...)
 }
 
 func (u *updating) hasNew(id string) bool {
@@ -92,9 +75,7 @@ func (u *updating) hasNew(id string) bool {
 func (u *updating) install(ids ...string) {
 	u.t.Helper()
 	for _, id := range ids {
-		if err := u.stop(id); err != nil {
-			u.t.Fatal(err)
-		}
+		u.stop(id)
 		u.knows.Store(id, true)
 		u.start(id)
 	}
@@ -103,24 +84,10 @@ func (u *updating) install(ids ...string) {
 // begun waits until verifiers have rules 5, writes, and checks everything that must hold.
 func (u *updating) begun(ids ...string) {
 	u.t.Helper()
-	u.eventually(fmt.Sprintf("rules 5 at %v", ids), func() bool {
-		return !slices.ContainsFunc(ids, func(id string) bool {
-			n := u.node(id)
-			return n == nil || n.waits
-		})
-	})
-	day := uint64(100 + len(u.acked))
-	u.acked[day] = u.submit(ids[0], u.audit("gateway/gw-1", day))
-	u.eventually("checkpoint of rules 5", func() bool {
-		return !slices.ContainsFunc(ids, func(id string) bool {
-			s := u.node(id).Status()
-			return min(s.Cosigned, s.Signed) <= u.acked[day]
-		})
-	})
-	all := u.ids
-	u.ids = ids // an older build that still runs knows nothing of it
-	u.checkAcked(u.acked)
-	u.ids = all
+	u.waitNoMore(ids...)
+	index := u.write(ids[0], uint64(100+len(u.acked)))
+	u.all("checkpoint of rules 5", func(n *Node) bool { return min(n.Status().Cosigned, n.Status().Signed) > index }, ids...)
+	u.checkAcked(ids...) // an older build that still runs knows nothing of it
 	for _, id := range ids {
 		n := u.node(id)
 		for _, s := range u.signed {
@@ -132,39 +99,20 @@ func (u *updating) begun(ids ...string) {
 		if err != nil || s.Origin != n.origin+"/5" || n.Status().Diverged != "" {
 			u.t.Errorf("%s shows %q, %v, diverged %q; want a note of %s/5", id, n.Checkpoint(), err, n.Status().Diverged, n.origin)
 		}
-		u.journalGrows(id)
+		u.signedItsOwn(n) // since rules 5
 	}
 }
 
-// journalGrows: since rules 5 nobody has signed two histories.
-func (u *updating) journalGrows(id string) {
-	u.t.Helper()
-	data := testkit.Read(u.t, u.node(id).journal("signer.journal"))
-	const header, entry = 100, 116
-	for b := data[header:]; len(b) >= entry; b = b[entry:] {
-		size := binary.BigEndian.Uint64(b[4:])
-		if root, err := u.node(id).Root(size); err != nil || !bytes.Equal(root, b[12:44]) {
-			u.t.Errorf("%s signed another root of %d leaves, %v", id, size, err)
+// cutBy is an entry for alone: the CUT that a verifier would post behind the leaves of the first
+// who takes it, and the same one for the others.
+func (u *updating) cutBy(id string) func(*Node) []byte {
+	var cut []byte
+	return func(n *Node) []byte {
+		if cut == nil {
+			cut = u.nextCut(id, n)
 		}
+		return cut
 	}
-}
-
-// cutBy is the CUT that a verifier would post next, with clock readings of the first three.
-func (u *updating) cutBy(id string, n *Node, ms uint64) []byte {
-	u.t.Helper()
-	c := &record.Cut{Previous: n.ledger.state.LastCut()}
-	for _, v := range u.ids[:3] {
-		claim, err := record.SignClaim(n.origin, fsmtest.Signer("verifier/"+v), c.Previous, ms)
-		if err != nil {
-			u.t.Fatal(err)
-		}
-		c.Claims = append(c.Claims, claim)
-	}
-	leaf, err := record.Seal(n.origin, fsmtest.Signer("verifier/"+id), c)
-	if err != nil {
-		u.t.Fatal(err)
-	}
-	return leaf
 }
 
 // alone has a stopped verifier of the older build take more entries of its raft log, and sign
@@ -179,14 +127,11 @@ func (u *updating) takes(id string, signs bool, entries ...func(*Node) []byte) u
 	u.t.Helper()
 	knows := u.hasNew(id)
 	u.knows.Store(id, false)
-	n, err := u.open(id)
+	n := u.open(id)
 	u.knows.Store(id, knows)
-	if err != nil {
-		u.t.Fatal(err)
-	}
 	last, err := n.store.LastIndex()
 	for i, make := range entries {
-		l := u.command(make(n))
+		l := command(u.t, make(n))
 		l.Index, l.Term = last+1+uint64(i), n.term()
 		err = cmp.Or(err, n.store.StoreLog(l))
 		(*machine)(n).ApplyBatch([]*raft.Log{l})

@@ -8,17 +8,12 @@ import (
 	"statnet/test/testkit"
 )
 
-// ahead has v2, v3 and v4 take and sign what v1 has not heard of.
+// leaveBehind has v2, v3 and v4 take and sign what v1 has not heard of.
 func (u *updating) leaveBehind() {
 	u.t.Helper()
-	var cut []byte
+	cut := u.cutBy("v2")
 	for _, id := range u.ids[1:] {
-		u.alone(id, func(*Node) []byte { return u.audit("gateway/gw-2", 1) }, func(n *Node) []byte {
-			if cut == nil {
-				cut = u.cutBy("v2", n, uint64(u.now().UnixMilli()))
-			}
-			return cut
-		})
+		u.alone(id, func(*Node) []byte { return u.audit("gateway/gw-2", 1) }, cut)
 	}
 }
 
@@ -36,9 +31,7 @@ func TestLateVerifier(t *testing.T) {
 	u.edit = func(c *Config) { edit(c); eager(c) }
 	u.install("v2", "v3", "v4")
 	u.begun("v2", "v3", "v4")
-	for day := range uint64(15) {
-		u.acked[200+day] = u.submit("v2", u.audit("gateway/gw-1", 200+day))
-	}
+	u.writeDays("v2", 200, 215)
 	u.compacted(2)
 	u.install("v1")
 	u.begun(u.ids...)
@@ -49,8 +42,15 @@ func (u *updating) join(old string, seq uint64) {
 	u.t.Helper()
 	u.knows.Store("v5", u.hasNew("v1"))
 	u.harness.join(old, newcomer(5), seq)
-	if err := u.stop(old); err != nil {
-		u.t.Fatal(err)
+	u.stop(old)
+}
+
+// putBack stops a node, and gives it the files of a copy.
+func (h *harness) putBack(id, dir string) {
+	h.t.Helper()
+	h.stop(id)
+	if err := errors.Join(os.RemoveAll(h.path(id)), os.CopyFS(h.path(id), os.DirFS(dir))); err != nil {
+		h.t.Fatal(err)
 	}
 }
 
@@ -58,15 +58,10 @@ func (u *updating) join(old string, seq uint64) {
 func TestReplacedBefore(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)
-	before := copyDir(t, u.path("v1"))
+	before := testkit.Copy(t, u.path("v1"))
 	u.start()
 	u.join("v4", 1)
-	if err := u.stop("v1"); err != nil {
-		t.Fatal(err)
-	}
-	if err := errors.Join(os.RemoveAll(u.path("v1")), os.CopyFS(u.path("v1"), os.DirFS(before))); err != nil {
-		t.Fatal(err)
-	}
+	u.putBack("v1", before)
 	u.install("v2", "v3", "v5", "v1")
 	u.begun("v1", "v2", "v3", "v5")
 }

@@ -25,36 +25,27 @@ func (n *Node) signed() uint64 { return max(n.lastSigned(), n.certain()) }
 // leadingTo calls f with the ledger that m describes, folded, if it holds the first own leaves
 // of this one; f must not keep it. Its rules are checked like those of any: a leaf that no
 // quorum has signed may be one liar's. The leaves that ledger.db lacks are on disk then.
-func (n *Node) leadingTo(ctx context.Context, m manifest, own uint64, f func(*ledger) error) error {
+func (n *Node) leadingTo(ctx context.Context, m manifest, own uint64, f func(*ledger) error) (err error) {
 	n.update.folding.Lock()
 	defer n.update.folding.Unlock()
-	l, err := n.folded(ctx, m, own)
-	if err != nil {
-		return err
-	}
-	return f(l)
-}
-
-func (n *Node) folded(ctx context.Context, m manifest, own uint64) (*ledger, error) {
 	if l := n.update.next; l != nil && l.tree.Size() == m.Size && l.tree.Root() == m.Root && n.update.own >= own {
-		return l, nil
-	}
-	if m.Size < own {
-		return nil, fmt.Errorf("%d leaves, %d must be among them", m.Size, own)
+		return f(l)
 	}
 	var l *ledger
-	var err error
-	if n.lacks(m) {
+	switch {
+	case m.Size < own:
+		err = fmt.Errorf("%d leaves, %d must be among them", m.Size, own)
+	case n.lacks(m):
 		l, err = n.complete(ctx, own, m)
-	} else {
+	default:
 		own = m.Size
 		l, err = n.foldTo(own)
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 	n.update.next, n.update.own = l, own
-	return l, nil
+	return f(l)
 }
 
 // lacks reports whether m has leaves that ledger.db has not.

@@ -3,7 +3,6 @@ package chain
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -26,21 +25,16 @@ const (
 // knowLoop finds out which verifiers know rules 5: those that speak the raft of this one.
 func (n *Node) knowLoop(ctx context.Context) error {
 	for {
-		n.mu.RLock()
-		list := n.inForce()
-		n.mu.RUnlock()
-		unaware := map[string]string{}
-		for _, v := range list.Verifiers {
+		unaware := map[string][]string{}
+		for _, v := range n.inForce().Verifiers {
 			if why := n.know(ctx, v); why != "" {
-				unaware[v.ID] = why
+				unaware[why] = append(unaware[why], v.ID)
 			}
 		}
 		n.update.mu.Lock()
 		n.update.unaware = unaware
 		n.update.mu.Unlock()
-		select {
-		case <-time.After(knowEvery):
-		case <-ctx.Done():
+		if !wait(ctx, nil, time.After(knowEvery)) {
 			return nil
 		}
 	}
@@ -64,9 +58,7 @@ func (n *Node) know(ctx context.Context, v record.GenesisVerifier) (why string) 
 
 // progress says, for status pages, what a verifier waits for.
 func (n *Node) progress() string {
-	n.mu.RLock()
 	list, newest := n.inForce(), n.newestList()
-	n.mu.RUnlock()
 	if newest.From == fsm.Pending {
 		return fmt.Sprintf("rules %d begin when the verifiers of leaf %d have taken over: until then start the older build", fsm.TallyRules, newest.Leaf)
 	}
@@ -100,11 +92,5 @@ func (n *Node) updating() string {
 func (n *Node) unaware(why string) string {
 	n.update.mu.Lock()
 	defer n.update.mu.Unlock()
-	var ids []string
-	for _, id := range slices.Sorted(maps.Keys(n.update.unaware)) {
-		if n.update.unaware[id] == why {
-			ids = append(ids, id)
-		}
-	}
-	return strings.Join(ids, ", ")
+	return strings.Join(slices.Sorted(slices.Values(n.update.unaware[why])), ", ")
 }

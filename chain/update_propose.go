@@ -93,34 +93,26 @@ func (n *Node) approve(ctx context.Context, b record.RosterBody) (a record.Appro
 // proposeLoop has rules 5 begin while this node leads. If it cannot, another one may: the one
 // that has the leaves, for example.
 func (n *Node) proposeLoop(ctx context.Context) error {
-	tick := time.NewTicker(takeAgain)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return nil
-		}
-		r := n.running()
-		if r == nil || r.State() != raft.Leader {
+	for tick := time.Tick(takeAgain); wait(ctx, nil, tick); {
+		r := n.leading()
+		if r == nil {
 			continue
 		}
-		err := n.propose(ctx)
+		err := n.propose(ctx, r)
 		if err != nil {
 			n.log.Debug("propose how rules 5 begin", "err", err)
 		}
 		if err == nil || errors.Is(err, errFew) {
 			continue
 		}
-		select {
-		case <-time.After(n.cfg.Heartbeat): // nobody may be able to for a while
-		case <-ctx.Done():
-			return nil
+		if !wait(ctx, nil, time.After(n.cfg.Heartbeat)) { // nobody may be able to for a while
+			break
 		}
 		if err := r.LeadershipTransfer().Error(); err != nil {
 			n.log.Debug("hand leadership on", "err", err)
 		}
 	}
+	return nil
 }
 
 // errFew reports that fewer than a quorum know rules 5.
@@ -130,7 +122,7 @@ var keyProposed = []byte("proposed")
 
 // propose puts one ROSTER into raft's log. It is stored before it is sent, and sent again: two
 // under one number would be evidence against this verifier.
-func (n *Node) propose(ctx context.Context) error {
+func (n *Node) propose(ctx context.Context, r *raft.Raft) error {
 	n.update.mu.Lock()
 	decided := len(n.update.offers) > 0
 	n.update.mu.Unlock()
@@ -150,10 +142,7 @@ func (n *Node) propose(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r := n.running(); r != nil {
-		return r.Apply(cmd, enqueueTimeout).Error()
-	}
-	return nil
+	return r.Apply(cmd, enqueueTimeout).Error()
 }
 
 // agreement asks each verifier once what it has signed last, and then who approves of these
@@ -163,9 +152,7 @@ func (n *Node) agreement(ctx context.Context) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	n.mu.RLock()
 	list := n.inForce()
-	n.mu.RUnlock()
 	var bodies []record.RosterBody
 	err = ask(ctx, list.Verifiers, len(list.Verifiers), n.approvalOf(body), func(_ record.GenesisVerifier, data []byte) error {
 		var b record.RosterBody
@@ -215,8 +202,7 @@ func (n *Node) agreementOn(ctx context.Context, size uint64, root []byte) ([]byt
 		return nil, err
 	}
 	r := &record.Roster{Body: b, Approvals: []record.Approval{own}}
-	others := slices.DeleteFunc(slices.Clone(list.Verifiers), func(v record.GenesisVerifier) bool { return v.ID == n.cfg.ID })
-	err = ask(ctx, others, int(list.Q)-1, n.approvalOf(body), func(v record.GenesisVerifier, data []byte) error {
+	err = ask(ctx, n.othersOf(list), int(list.Q)-1, n.approvalOf(body), func(v record.GenesisVerifier, data []byte) error {
 		var a record.Approval
 		err := record.DecodeStrict(data, &a)
 		if err == nil && a.Path != record.RoleVerifier+"/"+v.ID {

@@ -1,19 +1,14 @@
 package chain
 
 import (
-	"cmp"
 	"errors"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
-
-	bolt "go.etcd.io/bbolt"
 
 	"statnet/chain/fsm"
 	"statnet/chain/note"
 	"statnet/chain/record"
-	"statnet/test/fsmtest"
 )
 
 // TestReadersGoOver: a reader that knows rules 5 follows from older checkpoints to theirs, also
@@ -24,17 +19,7 @@ func TestReadersGoOver(t *testing.T) {
 	u.start()
 	old := u.node("v1").Status().Cosigned
 	file := filepath.Join(t.TempDir(), "ledger.db")
-	reader := func(file string) *Follower {
-		cfg := FollowerConfig{Genesis: u.genesis, Cluster: u.cluster, File: file, Log: u.log}
-		for _, id := range []string{"v4", "v1", "v2"} {
-			cfg.Sources = append(cfg.Sources, nodeSource{u.harness, id})
-		}
-		f, err := newFollower(cfg, looseState)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return f
-	}
+	reader := func(file string) *Follower { return u.reader(file, looseState, "v4", "v1", "v2") }
 	before := reader(file)
 	if err := errors.Join(follow(t, before, old), before.Close()); err != nil {
 		t.Fatal(err)
@@ -58,7 +43,6 @@ func TestReadersGoOver(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-
 }
 
 // TestQuestionDuringUpdate: with the real rules, a question that was open ends, another one is
@@ -73,66 +57,42 @@ func TestQuestionDuringUpdate(t *testing.T) {
 	h.cosigned(q.index + 1)
 	h.edit = nil
 	for _, id := range h.ids {
-		if err := h.stop(id); err != nil {
-			t.Fatal(err)
-		}
-		n, err := h.open(id)
-		if err != nil {
-			t.Fatal(err)
-		}
-		size := n.ledger.tree.Size()
-		n.ledger.keepAt = 0
-		err = n.ledger.db.Update(func(tx *bolt.Tx) error { return n.ledger.keep(tx) })
-		for _, at := range []uint64{size, q.index} {
-			l, foldErr := n.foldTo(at)
-			if err = cmp.Or(err, foldErr); err != nil {
-				t.Fatal(err)
+		h.stop(id)
+		h.with(id, func(n *Node) {
+			size := n.ledger.tree.Size()
+			n.ledger.keepAt = 0
+			extend(t, n.ledger) // keeps the state
+			for _, at := range []uint64{size, q.index} {
+				l, err := n.foldTo(at)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if l.tree.Root() != rootAt(t, n.ledger, at) || (l.keepAt > keepEvery) != (at == size) {
+					t.Errorf("folded %d of %d leaves to another root, or the kept state was used: %t", at, size, l.keepAt > keepEvery)
+				}
 			}
-			if root, err := n.ledger.root(at); err != nil || l.tree.Root() != root || (l.keepAt > keepEvery) != (at == size) {
-				t.Errorf("folded %d of %d leaves to another root, or the kept state was used: %t, %v", at, size, l.keepAt > keepEvery, err)
-			}
-		}
-		if err := n.Close(); err != nil {
-			t.Fatal(err)
-		}
+		})
 	}
 	h.start()
-	h.eventually("rules 5", func() bool { return !slices.ContainsFunc(h.ids, func(id string) bool { return h.node(id).waits }) })
+	h.waitNoMore(h.ids...)
 	if index := h.submit("v2", q.leaf); index != q.index {
 		t.Errorf("the question of before is leaf %d, want %d", index, q.index)
 	}
-	e, err := record.Decode(q.leaf)
-	if err != nil {
-		t.Fatal(err)
-	}
-	again := *e.Payload.(*record.Query)
-	again.Nonce[0] ^= 1
-	leaf, err := record.Seal(h.node("v1").origin, fsmtest.Signer("querier/dr-a"), &again)
-	if err != nil {
-		t.Fatal(err)
-	}
-	index := h.submit("v3", leaf)
+	again := h.ask("v3", q.record)
+	index := again.index
 	h.cosigned(index + 1)
-	e, err = record.Decode(leaf)
-	if err != nil {
-		t.Fatal(err)
-	}
 	h.node("v1").View(func(s *fsm.State) {
 		old, _ := s.Query(q.id)
-		new, _ := s.Query(e.QueryID())
+		new, _ := s.Query(again.id)
 		if old.Phase != fsm.Closed || old.Outcome != record.OutcomeRosterChanged || new.Phase != fsm.Open {
 			t.Errorf("the question of before is %s, %s; the next is %s", old.Phase, old.Outcome, new.Phase)
 		}
 	})
-	ticket, err := h.node("v1").Ticket(e.QueryID())
+	ticket, err := h.node("v1").Ticket(again.id)
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, err := NewFollower(FollowerConfig{Genesis: h.genesis, Cluster: h.cluster, Log: h.log, Sources: []Source{nodeSource{h, "v2"}}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
+	f := h.reader("", realState, "v2")
 	if err := follow(t, f, index+1); err != nil {
 		t.Fatal(err)
 	}

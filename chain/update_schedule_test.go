@@ -1,6 +1,7 @@
 package chain
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -8,8 +9,6 @@ import (
 	"strconv"
 	"testing"
 	"time"
-
-	"statnet/chain/note"
 )
 
 // TestUpdateSchedules stops verifiers and starts them again, with either build, in any order,
@@ -18,12 +17,9 @@ import (
 // sets the number of schedules, default 2.
 func TestUpdateSchedules(t *testing.T) {
 	t.Parallel()
-	schedules := 2
-	if s := os.Getenv("STATNET_UPDATE_SCHEDULES"); s != "" {
-		var err error
-		if schedules, err = strconv.Atoi(s); err != nil {
-			t.Fatal(err)
-		}
+	schedules, err := strconv.Atoi(cmp.Or(os.Getenv("STATNET_UPDATE_SCHEDULES"), "2"))
+	if err != nil {
+		t.Fatal(err)
 	}
 	for seed := range uint64(schedules) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -32,9 +28,7 @@ func TestUpdateSchedules(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 5))
 			for move := range 6 + r.IntN(12) {
 				id := u.ids[r.IntN(4)]
-				if err := u.stop(id); err != nil {
-					t.Fatal(err)
-				}
+				u.stop(id)
 				if r.IntN(5) > 0 {
 					u.knows.Store(id, r.IntN(3) > 0)
 					u.start(id)
@@ -45,9 +39,7 @@ func TestUpdateSchedules(t *testing.T) {
 			for _, i := range stay[:3] {
 				u.install(u.ids[i])
 			}
-			if err := u.stop(u.ids[stay[3]]); err != nil {
-				t.Fatal(err)
-			}
+			u.stop(u.ids[stay[3]])
 			u.begun(u.ids[stay[0]], u.ids[stay[1]], u.ids[stay[2]])
 			u.install(u.ids[stay[3]])
 			u.begun(u.ids...)
@@ -67,16 +59,9 @@ func (u *updating) try(day uint64) {
 			}
 		}
 	}
-	for _, id := range u.ids {
-		n := u.node(id)
-		if n == nil {
-			continue
-		}
-		n.mu.RLock()
-		newest := n.newest
-		n.mu.RUnlock()
-		if newest.Size > u.signed[len(u.signed)-1].Size {
-			u.signed = append(u.signed, note.Signed{Checkpoint: newest.Checkpoint})
+	for _, id := range u.running() {
+		if newest := u.node(id).checkpoint(); newest.Size > u.signed[len(u.signed)-1].Size {
+			u.signed = append(u.signed, newest)
 		}
 	}
 }

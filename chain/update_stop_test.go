@@ -5,15 +5,12 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync/atomic"
 	"testing"
 
-	bolt "go.etcd.io/bbolt"
-
 	"statnet/chain/record"
 	"statnet/chain/signer"
-	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 )
 
 // TestStoppedBetweenWrites: v1 has everything in raft's log, and is stopped after each write
@@ -34,14 +31,10 @@ func TestStoppedBetweenWrites(t *testing.T) {
 		return len(n.update.offers) > 0
 	})
 	offer := u.node("v1").update.offers[0]
-	if err := u.stop("v1"); err != nil {
-		t.Fatal(err)
-	}
+	u.stop("v1")
 	shown.Store(true)
-	u.eventually("rules 5 at the others", func() bool { // until then they may be between two starts
-		return !slices.ContainsFunc(u.ids[1:], func(id string) bool { n := u.node(id); return n == nil || n.waits })
-	})
-	dir := copyDir(t, u.path("v1"))
+	u.waitNoMore(u.ids[1:]...) // until then they may be between two starts
+	dir := testkit.Copy(t, u.path("v1"))
 
 	var n *Node
 	var b beginning
@@ -54,9 +47,7 @@ func TestStoppedBetweenWrites(t *testing.T) {
 	}{
 		{"leaves", fold},
 		{"leaves and ROSTER", func() error { return n.keepLast(offer) }},
-		{"half of the mark", func() error {
-			return n.ledger.db.Update(func(tx *bolt.Tx) error { return put(tx, bucketState, "diverged", []byte(errApproved.Error())) })
-		}},
+		{"half of the mark", func() error { return n.ledger.write(bucketState, "diverged", []byte(errApproved.Error())) }},
 		{"mark", func() error { return n.mark(errApproved) }},
 		{"beginning", func() error {
 			if err := n.take(t.Context(), offer); !errors.Is(err, ErrBegins) {
@@ -75,13 +66,9 @@ func TestStoppedBetweenWrites(t *testing.T) {
 		}},
 	}
 	for last := range writes {
-		if err := cmp.Or(u.stop("v1"), os.RemoveAll(u.path("v1")), os.CopyFS(u.path("v1"), os.DirFS(dir))); err != nil {
-			t.Fatal(err)
-		}
+		u.putBack("v1", dir)
+		n = u.open("v1")
 		var err error
-		if n, err = u.open("v1"); err != nil {
-			t.Fatal(err)
-		}
 		for _, w := range writes[:last+1] {
 			err = cmp.Or(err, w.do())
 		}
@@ -105,26 +92,13 @@ func TestStoppedWhileApproving(t *testing.T) {
 	for _, id := range u.ids {
 		u.knows.Store(id, true)
 	}
-	n, err := u.open("v1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	root, err := n.ledger.root(n.signed())
-	b := newRules()
-	b.Seq, b.Size, b.Root = 1, n.signed(), root[:]
-	r := &record.Roster{Body: b}
-	for _, id := range u.ids[:3] {
-		a, err := record.Approve(n.origin, fsmtest.Signer("verifier/"+id), record.TypeRoster, b)
-		if err != nil {
+	u.with("v1", func(n *Node) {
+		b := proposal(t, n)
+		_, err := n.approve(t.Context(), b)
+		if err := errors.Join(err, n.store.Set(keyProposed, u.roster("verifier/v1", b, 3))); err != nil {
 			t.Fatal(err)
 		}
-		r.Approvals = append(r.Approvals, a)
-	}
-	leaf, err2 := record.Seal(n.origin, n.cfg.RecordKey, r)
-	_, err3 := n.approve(t.Context(), b)
-	if err := errors.Join(err, err2, err3, n.store.Set(keyProposed, leaf), n.Close()); err != nil {
-		t.Fatal(err)
-	}
+	})
 	u.leaveBehind()
 	u.start("v2", "v3", "v4")
 	u.begun("v2", "v3", "v4")
@@ -137,42 +111,18 @@ func TestStoppedWhileApproving(t *testing.T) {
 func TestApproverKeepsTheLeaves(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)
-	var cuts [2][]byte
-	for _, id := range u.ids {
-		for i := range cuts {
-			if id == "v1" && i == 1 {
-				break
-			}
-			u.alone(id, func(n *Node) []byte {
-				if cuts[i] == nil {
-					cuts[i] = u.cutBy("v1", n, uint64(u.now().UnixMilli())+uint64(i))
-				}
-				return cuts[i]
-			})
-		}
-		u.knows.Store(id, true)
+	first, second := u.cutBy("v1"), u.cutBy("v1")
+	u.alone("v1", first)
+	for _, id := range u.ids[1:] {
+		u.alone(id, first)
+		u.alone(id, second)
 	}
-	n, err := u.open("v2")
-	if err != nil {
-		t.Fatal(err)
-	}
-	body, err := n.signedLast()
-	if err != nil {
-		t.Fatal(err)
-	}
-	var b record.RosterBody
-	if err := record.DecodeStrict(body, &b); err != nil {
-		t.Fatal(err)
-	}
-	b.Seq = 1
+	n := u.openNew("v2")
+	b := proposal(t, n)
 	u.mu.Lock()
 	u.nodes["v2"] = &member{Node: n}
 	u.mu.Unlock()
-	v1, err := u.open("v1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer v1.Close()
+	v1 := u.openNew("v1")
 	if v1.certain() >= v1.signed() || v1.signed() >= b.Size {
 		t.Fatalf("%d leaves are co-signed, v1 has signed %d, v2 %d; want more each time", v1.certain(), v1.signed(), b.Size)
 	}
@@ -182,23 +132,8 @@ func TestApproverKeepsTheLeaves(t *testing.T) {
 	u.mu.Lock()
 	delete(u.nodes, "v2")
 	u.mu.Unlock()
-	if err := n.Close(); err != nil {
-		t.Fatal(err)
-	}
-	r := &record.Roster{Body: b}
-	for _, id := range u.ids[:3] {
-		a, err := record.Approve(n.origin, fsmtest.Signer("verifier/"+id), record.TypeRoster, b)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r.Approvals = append(r.Approvals, a)
-	}
-	leaf, err := record.Seal(n.origin, fsmtest.Signer("verifier/v2"), r)
-	if err != nil {
-		t.Fatal(err)
-	}
 	v1.update.next = nil // as after a restart
-	o := offer{manifest{Applied: 2, Size: b.Size, Root: record.Hash(b.Root)}, u.command(leaf).Data}
+	o := offer{manifest{Applied: 2, Size: b.Size, Root: record.Hash(b.Root)}, command(t, u.roster("verifier/v2", b, 3)).Data}
 	if err := v1.take(t.Context(), o); !errors.Is(err, ErrBegins) {
 		t.Errorf("v1 alone: %v, want that it begins", err)
 	}
@@ -213,7 +148,7 @@ func TestRepairUpdated(t *testing.T) {
 	u.begun("v1", "v2", "v3")
 	u.knows.Store("v4", true)
 	for _, ledger := range []string{"ledger.db", filepath.Join(anewDir, "ledger.db")} {
-		if err := errors.Join(u.stop("v4"), os.Truncate(filepath.Join(u.path("v4"), ledger), 5000)); err != nil {
+		if err := errors.Join(u.end("v4"), os.Truncate(filepath.Join(u.path("v4"), ledger), 5000)); err != nil {
 			t.Fatal(err)
 		}
 		if done, err := u.repairIn(u.path("v4")); err != nil || done.Leaves == 0 {
@@ -222,9 +157,7 @@ func TestRepairUpdated(t *testing.T) {
 		u.start("v4")
 		u.begun(u.ids...)
 	}
-	if err := u.stop("v4"); err != nil {
-		t.Fatal(err)
-	}
+	u.stop("v4")
 	if err := os.Truncate(filepath.Join(u.path("v4"), anewDir, "signer.journal"), 100); err != nil {
 		t.Fatal(err)
 	}

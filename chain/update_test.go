@@ -28,11 +28,8 @@ func TestUpdate(t *testing.T) {
 			u := newUpdating(t)
 			u.start()
 			u.install(order[0])
-			index := u.submit(order[2], u.audit("gateway/gw-1", 50))
-			for _, id := range order[1:] {
-				u.eventually("co-signed by the older builds", func() bool { return u.node(id).Status().Cosigned > index })
-			}
-			u.acked[50] = index
+			index := u.write(order[2], 50)
+			u.cosigned(index+1, order[1:]...) // by the older builds
 			new := u.node(order[0])
 			if _, err := new.Claim(t.Context(), new.ledger.state.LastCut()); err == nil {
 				t.Error("a verifier that waits reads its clock to others")
@@ -60,9 +57,7 @@ func TestUpdate(t *testing.T) {
 func (u *updating) oldBuildAgain() {
 	u.t.Helper()
 	for range 2 {
-		if err := u.stop("v4"); err != nil {
-			u.t.Fatal(err)
-		}
+		u.stop("v4")
 		u.knows.Store("v4", false)
 		u.start("v4")
 		n := u.node("v4")
@@ -103,16 +98,11 @@ func TestOneSignedMore(t *testing.T) {
 		t.Run(fmt.Sprintf("v1 is there: %t", there), func(t *testing.T) {
 			t.Parallel()
 			u := newUpdating(t)
-			var cut []byte
-			take := func(n *Node) []byte {
-				if cut == nil {
-					cut = u.cutBy("v1", n, uint64(u.now().UnixMilli()))
-				}
-				return cut
-			}
+			take := u.cutBy("v1")
 			size := u.alone("v1", take)
 			u.takes("v2", false, take)
 			u.takes("v3", false, take)
+			cut := take(nil)
 			if there {
 				u.install("v1", "v2", "v3")
 				u.begun("v1", "v2", "v3")

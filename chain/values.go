@@ -40,12 +40,11 @@ func (l *ledger) read(bucket, key string) (v []byte, err error) {
 	return v, err
 }
 
+// write is put in a transaction of its own.
+func (l *ledger) write(bucket, key string, value []byte) error {
+	return l.db.Update(func(tx *bolt.Tx) error { return put(tx, bucket, key, value) })
+}
+
 func be64(x uint64) []byte { return binary.BigEndian.AppendUint64(nil, x) }
 
-func join(hs []merkle.Hash) []byte {
-	b := make([]byte, 0, len(hs)*merkle.HashSize)
-	for i := range hs {
-		b = append(b, hs[i][:]...)
-	}
-	return b
-}
+func join(hs []merkle.Hash) []byte { return bytes.Join(bytesOf(hs), nil) }

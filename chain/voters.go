@@ -44,42 +44,35 @@ func serversOf(list []record.GenesisVerifier) []raft.Server {
 // each other. lists is not empty.
 func mayVote(lists []fsm.Roster, c raft.Configuration) bool {
 	recent := lists[max(0, len(lists)-3):]
-	if len(recent) == 1 {
-		return between(recent[0], recent[0], c)
-	}
-	for i := 1; i < len(recent); i++ {
-		if between(recent[i-1], recent[i], c) {
+	for i := range recent {
+		if between(recent[max(0, i-1)], recent[i], c) {
 			return true
 		}
 	}
 	return false
 }
 
-// between holds if every server is in one of the lists, with its address, and
+// between holds if every server is there once and in one of the lists, with its address, and
 // everybody who is in both has a vote.
 func between(old, new fsm.Roster, c raft.Configuration) bool {
 	a, b := serversOf(old.Verifiers), serversOf(new.Verifiers)
-	for _, s := range c.Servers {
+	for i, s := range c.Servers {
 		s.Suffrage = raft.Voter // a new one waits without a vote
-		if !slices.Contains(a, s) && !slices.Contains(b, s) {
+		if !slices.Contains(a, s) && !slices.Contains(b, s) || indexOf(c.Servers, s.ID) != i {
 			return false
 		}
 	}
 	for _, s := range a {
-		stays := slices.ContainsFunc(b, func(o raft.Server) bool { return o.ID == s.ID })
-		votes := slices.ContainsFunc(c.Servers, func(o raft.Server) bool { return o.ID == s.ID && o.Suffrage == raft.Voter })
-		if stays && !votes {
+		if i := indexOf(c.Servers, s.ID); indexOf(b, s.ID) >= 0 && (i < 0 || c.Servers[i].Suffrage != raft.Voter) {
 			return false
 		}
-	}
-	ids := map[raft.ServerID]bool{}
-	for _, s := range c.Servers {
-		if ids[s.ID] {
-			return false
-		}
-		ids[s.ID] = true
 	}
 	return true
+}
+
+// indexOf is -1 for a server that is not among them.
+func indexOf(servers []raft.Server, id raft.ServerID) int {
+	return slices.IndexFunc(servers, func(s raft.Server) bool { return s.ID == id })
 }
 
 // sameVoters is mayVote by the own ledger. Caller holds mu.
@@ -90,8 +83,8 @@ func (n *Node) votersLoop(ctx context.Context) error {
 	for {
 		next := n.changed.next()
 		retry := (<-chan time.Time)(nil)
-		if n.leads() {
-			more, err := n.Reconcile(ctx)
+		if r := n.leading(); r != nil {
+			more, err := n.reconcile(ctx, r)
 			if err != nil {
 				n.log.Debug("change voters", "err", err)
 			}
@@ -99,23 +92,15 @@ func (n *Node) votersLoop(ctx context.Context) error {
 				retry, next = time.After(votersTry), nil
 			}
 		}
-		select {
-		case <-next:
-		case <-retry:
-		case <-ctx.Done():
+		if !wait(ctx, next, retry) {
 			return nil
 		}
 	}
 }
 
-// Reconcile takes the next step from raft's configuration to the newest list of
-// verifiers, if this node leads and one is due; more says that steps are left.
-// Run does it by itself.
-func (n *Node) Reconcile(ctx context.Context) (more bool, err error) {
-	r := n.running()
-	if r == nil {
-		return false, fmt.Errorf("change voters: %w", ErrStopped)
-	}
+// reconcile takes the leader's next step from raft's configuration to the newest list of
+// verifiers, if one is due; more says that steps are left.
+func (n *Node) reconcile(ctx context.Context, r *raft.Raft) (more bool, err error) {
 	n.mu.RLock()
 	lists := n.lists()
 	cosigned, voting := n.newest.Size, n.voting
@@ -126,7 +111,7 @@ func (n *Node) Reconcile(ctx context.Context) (more bool, err error) {
 		return true, nil // raft has just started
 	}
 	for _, want := range serversOf(last.Verifiers) {
-		i := slices.IndexFunc(now, func(s raft.Server) bool { return s.ID == want.ID })
+		i := indexOf(now, want.ID)
 		// Raft takes an address once. Who leaves and had this one is gone: another answers there.
 		was := slices.IndexFunc(now, func(s raft.Server) bool { return s.ID != want.ID && s.Address == want.Address })
 		switch {
@@ -166,9 +151,7 @@ func (n *Node) logStep(what string, id raft.ServerID, f raft.IndexFuture) error 
 // caughtUp asks a node for its root of nearly all leaves: the vote of one without the
 // leaves would only make the quorum harder to reach.
 func (n *Node) caughtUp(ctx context.Context, id string) bool {
-	n.mu.RLock()
-	size := n.ledger.tree.Size()
-	n.mu.RUnlock()
+	size := n.Size()
 	size = max(1, size-min(size, votersBehind))
 	own, err := n.ledger.root(size)
 	if err != nil {

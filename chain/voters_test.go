@@ -99,33 +99,22 @@ func (h *harness) join(old string, by record.GenesisVerifier, seq uint64) (index
 // It catches up by a snapshot, signs, and the old one is out.
 func TestNewVerifier(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t, fsmtest.Options{}, looseState)
-	h.edit = eager
-	h.start()
-	acked := map[uint64]uint64{}
-	for day := range uint64(15) {
-		acked[day] = h.submit("v1", h.audit("gateway/gw-1", day))
-	}
-	h.checkAcked(acked)
+	h := started(t, fsmtest.Options{}, eager)
+	h.writeDays("v1", 0, 15)
+	h.checkAcked()
 	index := h.join("v4", newcomer(5), 1)
-	for _, id := range []string{"v4", "v1"} { // v5's vote and signature are needed now
-		if err := h.stop(id); err != nil {
-			t.Fatal(err)
-		}
-	}
-	acked[100] = h.submit("v5", h.audit("gateway/gw-1", 100))
-	h.checkAcked(acked)
+	h.stop("v4", "v1") // v5's vote and signature are needed now
+	h.write("v5", 100)
+	h.checkAcked()
 	h.eventually("a checkpoint with v5's signature", func() bool {
-		return h.node("v5").Status().Cosigned > max(index, acked[100]) && h.node("v5").Status().Signed > acked[100]
+		return h.node("v5").Status().Cosigned > max(index, h.acked[100]) && h.node("v5").Status().Signed > h.acked[100]
 	})
 	for range 2 { // and a restart replays the configurations of all times
-		if err := h.stop("v5"); err != nil {
-			t.Fatal(err)
-		}
+		h.stop("v5")
 		h.start("v5")
 	}
-	acked[101] = h.submit("v2", h.audit("gateway/gw-1", 101))
-	h.checkAcked(acked)
+	h.write("v2", 101)
+	h.checkAcked()
 	if d := h.node("v5").Status().Diverged; d != "" {
 		t.Errorf("v5 diverged: %s", d)
 	}
@@ -141,10 +130,8 @@ func TestNewVerifierAtAnAddressThatWasAnothers(t *testing.T) {
 	fresh := newcomer(5)
 	fresh.Address, fresh.Raft = gone.Address, gone.Raft
 	h.start()
-	h.submit("v1", h.audit("gateway/gw-1", 1))
-	if err := h.stop("v4"); err != nil {
-		t.Fatal(err)
-	}
+	h.write("v1", 1)
+	h.stop("v4")
 	h.join("v4", fresh, 1)
 }
 
@@ -154,12 +141,9 @@ func TestNewVerifierAtAnAddressThatWasAnothers(t *testing.T) {
 func (h *harness) staleStep() {
 	h.t.Helper()
 	known := map[uint64]bool{}
-	for _, id := range h.ids {
-		if n := h.node(id); n != nil {
-			n.mu.RLock()
-			known[n.voting.at] = true
-			n.mu.RUnlock()
-		}
+	for _, id := range h.running() {
+		n := h.node(id)
+		n.View(func(*fsm.State) { known[n.voting.at] = true })
 	}
 	if len(known) != 1 || known[0] || known[1] {
 		h.t.Errorf("configurations of raft entries %v, want one that changed the first", known)
@@ -179,31 +163,11 @@ func hasServer(c raft.Configuration, id raft.ServerID, s raft.ServerSuffrage) bo
 // replace is ROSTER seq, approved by all, that puts one verifier in another's place.
 func (h *harness) replace(id string, by record.GenesisVerifier, seq uint64, edits ...func(*record.RosterBody)) []byte {
 	h.t.Helper()
-	origin := record.Origin(h.cluster.Name, h.genesis)
-	body := record.RosterBody{Seq: seq, Kind: record.RosterVerifiers, Reason: "hardware"}
-	n := h.node("v1")
-	f, q := n.genesis[0].F, n.genesis[0].Q
-	body.F, body.Q = &f, &q
+	first := h.keys.State.Rosters()[0]
+	body := record.RosterBody{Seq: seq, Kind: record.RosterVerifiers, Reason: "hardware", F: &first.F, Q: &first.Q, Verifiers: slices.Clone(first.Verifiers)}
+	body.Verifiers[slices.Index(h.ids, id)] = by
 	for _, edit := range edits {
 		edit(&body)
 	}
-	for _, v := range n.genesis[0].Verifiers {
-		if v.ID == id {
-			v = by
-		}
-		body.Verifiers = append(body.Verifiers, v)
-	}
-	r := &record.Roster{Body: body}
-	for _, v := range n.genesis[0].Verifiers {
-		a, err := record.Approve(origin, fsmtest.Signer("verifier/"+v.ID), record.TypeRoster, body)
-		if err != nil {
-			h.t.Fatal(err)
-		}
-		r.Approvals = append(r.Approvals, a)
-	}
-	leaf, err := record.Seal(origin, fsmtest.Signer("operator/op-1"), r)
-	if err != nil {
-		h.t.Fatal(err)
-	}
-	return leaf
+	return h.roster("operator/op-1", body, len(first.Verifiers))
 }

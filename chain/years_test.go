@@ -10,8 +10,6 @@ import (
 	"testing"
 	"time"
 
-	bolt "go.etcd.io/bbolt"
-
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
@@ -44,15 +42,17 @@ func BenchmarkYears(b *testing.B) {
 		l.State.Keep(everyEpoch{})
 		l.Keygen()
 		path := filepath.Join(b.TempDir(), "ledger.db")
-		led, err := openLedger(path, disk.OpenBolt, l.Leaves[0], l.Cluster, realState)
+		genesis := l.Leaves[0]
+		led, err := openLedger(path, disk.OpenBolt, genesis, l.Cluster, realState)
 		if err != nil {
 			b.Fatal(err)
 		}
+		l.Leaves = l.Leaves[1:]
 		// Each record is judged once, by the ledger that makes it.
 		led.state, led.rules = l.State, func(_ *fsm.State, index uint64, cmd []byte) (fsm.Result, error) {
 			return fsm.Result{Index: index, Leaf: cmd[32:]}, nil
 		}
-		for day := range days {
+		for range days {
 			for epoch := range 288 {
 				l.Cut(300_000)
 				body := record.BatchBody{Previous: l.State.LastBatch(), List: sha256.Sum256([]byte{byte(epoch)}), Count: uint64(gateways)}
@@ -66,27 +66,14 @@ func BenchmarkYears(b *testing.B) {
 					l.Keygen()
 				}
 			}
-			leaves := l.Leaves
-			if day == 0 {
-				leaves = leaves[1:] // openLedger has GENESIS
-			}
-			if err := led.db.Update(func(tx *bolt.Tx) error {
-				for _, leaf := range leaves {
-					if err := led.take(tx, leaf); err != nil {
-						return err
-					}
-				}
-				return led.putHead(tx)
-			}); err != nil {
-				b.Fatal(err)
-			}
+			extend(b, led, l.Leaves...)
 			l.Leaves = l.Leaves[:0]
 		}
 		info, err := os.Stat(path)
 		if err = errors.Join(err, led.db.Close()); err != nil {
 			b.Fatal(err)
 		}
-		records, cluster, genesis := l.State.Size(), l.Cluster, readFirst(b, path)
+		records, cluster := l.State.Size(), l.Cluster
 		snap, err := l.State.Snapshot()
 		if err != nil {
 			b.Fatal(err)
@@ -121,39 +108,13 @@ func firstCopy(b *testing.B, from *ledger, cluster *config.Cluster, genesis []by
 	defer led.db.Close()
 	led.state.Vouched("gateway/gw-1")
 	for led.tree.Size() < from.tree.Size() {
-		err := led.db.Update(func(tx *bolt.Tx) error {
-			for range min(maxEntries, from.tree.Size()-led.tree.Size()) {
-				leaf, err := from.leaf(led.tree.Size())
-				if err == nil {
-					err = led.take(tx, leaf)
-				}
-				if err != nil {
-					return err
-				}
-			}
-			return led.putHead(tx)
-		})
+		leaves, err := from.entries(led.tree.Size(), maxEntries)
 		if err != nil {
 			b.Fatal(err)
 		}
+		extend(b, led, leaves...)
 	}
 	return time.Since(start)
-}
-
-func readFirst(b *testing.B, path string) (leaf []byte) {
-	b.Helper()
-	db, err := bolt.Open(path, 0o600, &bolt.Options{ReadOnly: true})
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer db.Close()
-	if err := db.View(func(tx *bolt.Tx) error {
-		leaf = append(leaf, tx.Bucket([]byte(bucketLeaf)).Get(be64(0))...)
-		return nil
-	}); err != nil {
-		b.Fatal(err)
-	}
-	return leaf
 }
 
 func heap() int64 {

@@ -129,9 +129,6 @@ func TestDamageOfAnyByte(t *testing.T) {
 	add(t, s, q, items[1])
 	path := filepath.Join(dir, hex.EncodeToString(q[:]))
 	data := testkit.Read(t, path)
-	write := func(data []byte) {
-		testkit.Write(t, path, data)
-	}
 	id := items[1].ID()
 	for at := first; at < int64(len(data)); at++ {
 		flipped := bytes.Clone(data)
@@ -139,12 +136,12 @@ func TestDamageOfAnyByte(t *testing.T) {
 		zeros := append(bytes.Clone(data[:at]), make([]byte, int64(len(data))-at+9)...)
 		for _, bad := range [][]byte{flipped, data[:at], zeros} {
 			for _, running := range []bool{true, false} { // false: it happened while the verifier was off
-				write(data)
+				testkit.Write(t, path, data)
 				s := open(t, dir, nil)
 				if running {
 					holds(t, s, q, items[:2]...)
 				}
-				write(bad)
+				testkit.Write(t, path, bad)
 				if got, err := s.Get(q, id); err == nil && !reflect.DeepEqual(got, items[1]) || err != nil && !errors.Is(err, answers.ErrNotFound) {
 					t.Fatalf("damage at byte %d: %q, %v", at, got.Leaf, err)
 				}

@@ -27,6 +27,22 @@ func open(t *testing.T, dir string, quota int64) *blob.Store {
 	return s
 }
 
+func offer(s *blob.Store, text string) error { return s.Put(sha256.Sum256([]byte(text)), []byte(text)) }
+
+// put stores a blob that must be taken.
+func put(t *testing.T, s *blob.Store, text string) blob.Digest {
+	t.Helper()
+	if err := offer(s, text); err != nil {
+		t.Fatal(err)
+	}
+	return sha256.Sum256([]byte(text))
+}
+
+// file is where a blob is kept under dir.
+func file(dir string, d blob.Digest) string {
+	return filepath.Join(dir, fmt.Sprintf("%x/%x", d[:1], d[1:]))
+}
+
 // name is how errors name a blob: by the first eight bytes of its digest.
 func name(d blob.Digest) string { return fmt.Sprintf("get blob %x", d[:8]) }
 
@@ -42,9 +58,7 @@ func TestPutGet(t *testing.T) {
 		t.Errorf("other bytes: %v, want ErrDigest", err)
 	}
 	for range 2 {
-		if err := s.Put(d, data); err != nil {
-			t.Fatal(err)
-		}
+		put(t, s, string(data))
 	}
 	if got := s.Used(); got != int64(len(data)) {
 		t.Errorf("used = %d, want %d: the second copy is free", got, len(data))
@@ -79,20 +93,17 @@ func TestPutGet(t *testing.T) {
 
 func TestQuota(t *testing.T) {
 	s := open(t, t.TempDir(), 10)
-	put := func(text string) error { return s.Put(sha256.Sum256([]byte(text)), []byte(text)) }
-	if err := put("123456"); err != nil {
-		t.Fatal(err)
-	}
-	if err := put("12345"); !errors.Is(err, blob.ErrFull) {
+	put(t, s, "123456")
+	if err := offer(s, "12345"); !errors.Is(err, blob.ErrFull) {
 		t.Errorf("one over the quota: %v, want ErrFull", err)
 	}
-	if err := put("1234"); err != nil {
+	if err := offer(s, "1234"); err != nil {
 		t.Errorf("exactly the quota: %v", err)
 	}
 	if err := s.Delete(sha256.Sum256([]byte("1234"))); err != nil || s.Used() != 6 {
 		t.Errorf("%v, %d bytes used after one of two was deleted; want 6", err, s.Used())
 	}
-	if err := put("1234"); err != nil {
+	if err := offer(s, "1234"); err != nil {
 		t.Errorf("in the place of a deleted one: %v", err)
 	}
 }
@@ -107,11 +118,8 @@ func TestMaxBlob(t *testing.T) {
 	if err := s.Put([32]byte{}, make([]byte, blob.MaxBlob)); !errors.Is(err, blob.ErrDigest) {
 		t.Errorf("put the most there may be: %v, want its digest to be looked at", err)
 	}
-	d := sha256.Sum256([]byte("x"))
-	if err := s.Put(d, []byte("x")); err != nil {
-		t.Fatal(err)
-	}
-	path := only(t, dir)
+	d := put(t, s, "x")
+	path := file(dir, d)
 	if err := os.Truncate(path, blob.MaxBlob+1); err != nil {
 		t.Fatal(err)
 	}
@@ -139,9 +147,7 @@ func TestAnyDigest(t *testing.T) {
 			continue
 		}
 		delete(todo, d[0])
-		if err := s.Put(d, text); err != nil {
-			t.Fatal(err)
-		}
+		put(t, s, string(text))
 		for _, folder := range []string{dir, filepath.Join(dir, fmt.Sprintf("%x", d[:1]))} {
 			if info, err := os.Stat(folder); err != nil || info.Mode().Perm() != 0o700 {
 				t.Errorf("%s: %v, %v; want mode 0700", folder, info, err)
@@ -169,10 +175,8 @@ func TestDamage(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		s := open(t, dir, 10000)
-		if err := s.Put(d, data); err != nil {
-			t.Fatal(err)
-		}
-		path := only(t, dir)
+		put(t, s, string(data))
+		path := file(dir, d)
 		testkit.Write(t, path, harm(bytes.Clone(data)))
 		got, err := s.Get(d, 10000)
 		if !errors.Is(err, blob.ErrDamaged) || got != nil || !strings.Contains(err.Error(), path+": ") || strings.Contains(err.Error(), "%!") {
@@ -187,36 +191,16 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// only is the one file under dir.
-func only(t *testing.T, dir string) (path string) {
-	t.Helper()
-	err := filepath.WalkDir(dir, func(p string, e fs.DirEntry, err error) error {
-		if err == nil && !e.IsDir() {
-			path = p
-		}
-		return err
-	})
-	if err != nil || path == "" {
-		t.Fatalf("no file under %s: %v", dir, err)
-	}
-	return path
-}
-
 // TestEach: every blob is listed, and nothing else that lies in the directory.
 func TestEach(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir, 100)
 	want := map[blob.Digest]bool{}
 	for _, text := range []string{"one", "two", "damaged"} {
-		d := sha256.Sum256([]byte(text))
-		if err := s.Put(d, []byte(text)); err != nil {
-			t.Fatal(err)
-		}
-		want[d] = true
+		want[put(t, s, text)] = true
 	}
 	damaged := sha256.Sum256([]byte("damaged"))
-	name := fmt.Sprintf("%x", damaged)
-	testkit.Write(t, filepath.Join(dir, name[:2], name[2:]), "other")
+	testkit.Write(t, file(dir, damaged), "other")
 	if _, err := s.Get(damaged, 100); !errors.Is(err, blob.ErrDamaged) {
 		t.Fatal(err) // it has put the file aside
 	}
@@ -238,9 +222,7 @@ func TestEach(t *testing.T) {
 	if err != nil || seen != 1 {
 		t.Errorf("all deleted at the first of two: %d seen, %v", seen, err)
 	}
-	if err := s.Put(damaged, []byte("damaged")); err != nil {
-		t.Fatal(err)
-	}
+	put(t, s, "damaged")
 	stop := errors.New("stop")
 	if err := s.Each(func(blob.Digest) error { return stop }); !errors.Is(err, stop) {
 		t.Errorf("%v, want the error of the function", err)
@@ -252,13 +234,11 @@ func TestFailedWrite(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir, 100)
 	d := sha256.Sum256([]byte("blob"))
-	if err := os.WriteFile(filepath.Join(dir, fmt.Sprintf("%x", d[:1])), nil, 0o600); err != nil { // where a folder belongs
-		t.Fatal(err)
-	}
+	folder := testkit.Write(t, filepath.Dir(file(dir, d)), "") // where a folder belongs
 	if err := s.Put(d, []byte("blob")); err == nil || s.Used() != 0 {
 		t.Errorf("%v, %d bytes used; want an error and none", err, s.Used())
 	}
-	if s, err := blob.Open(filepath.Join(dir, fmt.Sprintf("%x", d[:1])), 100); err == nil || s != nil {
+	if s, err := blob.Open(folder, 100); err == nil || s != nil {
 		t.Errorf("a file was opened as a directory: %v", err)
 	}
 	if err := os.RemoveAll(dir); err != nil {
@@ -274,11 +254,8 @@ func TestFailedWrite(t *testing.T) {
 func TestInTheWay(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir, 100)
-	d := sha256.Sum256([]byte("blob"))
-	if err := s.Put(d, []byte("blob")); err != nil {
-		t.Fatal(err)
-	}
-	path := only(t, dir)
+	d := put(t, s, "blob")
+	path := file(dir, d)
 	if err := errors.Join(os.WriteFile(path, []byte("glob"), 0o600), os.MkdirAll(path+".damaged/x", 0o700)); err != nil {
 		t.Fatal(err)
 	}
@@ -318,10 +295,7 @@ func TestLink(t *testing.T) {
 	if err := errors.Join(os.Mkdir(filepath.Join(dir, "disk"), 0o700), os.Symlink("disk", link)); err != nil {
 		t.Fatal(err)
 	}
-	d := sha256.Sum256([]byte("blob"))
-	if err := open(t, link, 100).Put(d, []byte("blob")); err != nil {
-		t.Fatal(err)
-	}
+	put(t, open(t, link, 100), "blob")
 	s, seen := open(t, link, 100), 0
 	if err := s.Each(func(blob.Digest) error { seen++; return nil }); err != nil || seen != 1 || s.Used() != 4 {
 		t.Errorf("%d blobs, %d bytes used, %v; want 1, 4", seen, s.Used(), err)
@@ -351,15 +325,14 @@ func TestQuotaCountsWhatIsStoredElsewhere(t *testing.T) {
 	s := open(t, t.TempDir(), 10)
 	other := int64(0)
 	s.CountIn(func() int64 { return other })
-	put := func(text string) error { return s.Put(sha256.Sum256([]byte(text)), []byte(text)) }
-	if err := errors.Join(put("1234"), s.Room(6)); err != nil {
+	if err := errors.Join(offer(s, "1234"), s.Room(6)); err != nil {
 		t.Errorf("exactly the quota: %v", err)
 	}
 	if err := s.Room(7); !errors.Is(err, blob.ErrFull) {
 		t.Errorf("one over the quota: %v, want ErrFull", err)
 	}
 	other = 6
-	if err := put("5"); !errors.Is(err, blob.ErrFull) {
+	if err := offer(s, "5"); !errors.Is(err, blob.ErrFull) {
 		t.Errorf("a blob beside what is stored elsewhere: %v, want ErrFull", err)
 	}
 }

@@ -2,7 +2,6 @@ package bundle
 
 import (
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"slices"
 
@@ -33,16 +32,9 @@ func (c *checker) takeReplies() error {
 	if err := q.Take(list.Data); err != nil {
 		return &Failure{Check: "list of answers", Item: item, Err: err}
 	}
-	replies, err := record.DecodeReplies(list.Data)
-	if err != nil {
-		return &Failure{Check: "list of answers", Item: item, Err: err} // cannot be: it was taken
-	}
 	c.report.always = []Blob{list}
-	for _, r := range replies {
-		if r.Code == record.CodeValid {
-			id := sha256.Sum256(r.Answers[0])
-			c.report.HandedIn = append(c.report.HandedIn, id[:])
-		}
+	for _, path := range q.AcceptedGateways() {
+		c.report.HandedIn = append(c.report.HandedIn, q.Answers[path].ID[:])
 	}
 	return nil
 }

@@ -17,6 +17,7 @@
 package bundle
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -53,6 +54,17 @@ type Record struct {
 type Blob struct {
 	Digest record.Hash // SHA-256 of Data
 	Data   []byte
+}
+
+func byDigest(a, b Blob) int { return bytes.Compare(a.Digest[:], b.Digest[:]) }
+
+// blobs are the receipt's by their digests.
+func (r *Receipt) blobs() map[record.Hash][]byte {
+	all := map[record.Hash][]byte{}
+	for _, b := range r.Blobs {
+		all[b.Digest] = b.Data
+	}
+	return all
 }
 
 // Failure is a check that did not pass. The caller shows it as "VERIFICATION
@@ -106,19 +118,12 @@ type Report struct {
 	origin  string
 }
 
-// Leaves lists the leaf indexes that a receipt of q needs, ascending: GENESIS,
+// leaves lists the leaf indexes that a receipt of q needs, in no order: GENESIS,
 // ROSTERs and POLICY, the key generation it names, the query's records, and the CUTs
 // that moved it. What was committed to is not among them: see DESIGN.md of chain/fsm
 // for what a reader knows without it.
-func Leaves(q *fsm.Query, key *fsm.Key) []uint64 {
-	var all []uint64
-	all = append(all, 0)
-	all = append(all, key.Leaves...)
-	all = append(all, q.Leaves...)
-	all = append(all, q.Cuts...)
-	all = append(all, q.Basis...)
-	all = append(all, q.Policies...)
-	return sortedUnique(all)
+func leaves(q *fsm.Query, key *fsm.Key) []uint64 {
+	return slices.Concat([]uint64{0}, key.Leaves, q.Leaves, q.Cuts, q.Basis, q.Policies)
 }
 
 // lists follows the ledger's lists of verifiers through a receipt's records:
@@ -173,7 +178,7 @@ func Collect(q *fsm.Query, key *fsm.Key, replies, cluster, signedNote []byte, po
 	if replies != nil {
 		r.Blobs = []Blob{{Digest: sha256.Sum256(replies), Data: replies}}
 	}
-	all := Leaves(q, key)
+	all := leaves(q, key)
 	for _, i := range q.Leaves {
 		l, err := leaf(i)
 		if err != nil {
@@ -187,7 +192,8 @@ func Collect(q *fsm.Query, key *fsm.Key, replies, cluster, signedNote []byte, po
 			all = append(all, i)
 		}
 	}
-	for _, i := range sortedUnique(all) {
+	slices.Sort(all)
+	for _, i := range slices.Compact(all) {
 		l, err := leaf(i)
 		if err != nil {
 			return nil, fmt.Errorf("collect leaf %d: %w", i, err)
@@ -204,9 +210,4 @@ func Collect(q *fsm.Query, key *fsm.Key, replies, cluster, signedNote []byte, po
 	}
 	r.Note = signed.Note
 	return r, nil
-}
-
-func sortedUnique(in []uint64) []uint64 {
-	slices.Sort(in)
-	return slices.Compact(in)
 }

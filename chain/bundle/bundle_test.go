@@ -2,7 +2,6 @@ package bundle_test
 
 import (
 	"bytes"
-	"crypto/ed25519"
 	"fmt"
 	"os"
 	"slices"
@@ -29,8 +28,7 @@ type fixture struct {
 
 func newFixture(t testing.TB) *fixture {
 	t.Helper()
-	l := fsmtest.New(t, fsmtest.Options{})
-	l.Keygen()
+	l := fsmtest.Keyed(t, fsmtest.Options{})
 	before := func() *record.Query { // another window: two answers over one must not differ by so few patients
 		r := l.QueryRecord()
 		r.From, r.To = r.From-3600, r.To-3600
@@ -39,43 +37,60 @@ func newFixture(t testing.TB) *fixture {
 	l.Run(before())
 	l.Ask(before())
 	l.Cut(1000)
-	f := &fixture{Ledger: l, id: l.Ask(l.QueryRecord())}
-	answers := f.honest(f.Gateways[:2]...)
-	answers["gateway/gw-3"] = &record.Answer{QueryID: f.id, Outcome: record.DeclinedNoData, HomeServer: "server/s3"}
-	f.list = f.Tally(f.id, answers, fsmtest.Digest("c0"), fsmtest.Digest("c1"))
-	f.size = f.End(f.id)
-	f.policy = f.ownPolicy()
-	f.receipt = f.collect(t)
+	id := l.Ask(l.QueryRecord())
+	answers := honest(l, id)
+	answers["gateway/gw-3"] = &record.Answer{QueryID: id, Outcome: record.DeclinedNoData, HomeServer: "server/s3"}
+	return opened(l, id, answers)
+}
+
+// opened takes a question from its answers to its receipt.
+func opened(l *fsmtest.Ledger, id record.Hash, answers map[string]*record.Answer) *fixture {
+	l.T.Helper()
+	list := l.Tally(id, answers, fsmtest.Digest("c0"), fsmtest.Digest("c1"))
+	return ended(l, id, list, l.End(id))
+}
+
+// ended has the receipt of a question with this list of answers, under the checkpoint of size leaves.
+func ended(l *fsmtest.Ledger, id record.Hash, list []byte, size uint64) *fixture {
+	l.T.Helper()
+	genesis := must(record.Decode(l.Leaves[0]))(l.T).Payload.(*record.Genesis)
+	f := &fixture{Ledger: l, id: id, list: list, size: size, policy: bundle.PolicyOf(l.State.Origin(), genesis)}
+	var err error
+	if f.receipt, err = f.collect(f.Note(size), f.LeafAt, f.prove); err != nil {
+		l.T.Fatal(err)
+	}
+	f.receipt.Result = []byte("{\"value\":812.5}\n")
+	sign(l.T, f.receipt, f.policy)
 	return f
 }
 
-func (f *fixture) honest(gateways ...string) map[string]*record.Answer {
+func honest(l *fsmtest.Ledger, id record.Hash) map[string]*record.Answer {
 	answers := map[string]*record.Answer{}
-	for _, g := range gateways {
-		answers[g] = f.AnswerRecord(f.id, g)
+	for _, g := range l.Query(id).Asked {
+		answers[g] = l.AnswerRecord(id, g)
 	}
 	return answers
 }
 
-// ownPolicy is that of the ledger's GENESIS.
-func (f *fixture) ownPolicy() note.Policy {
-	g := must(record.Decode(f.Leaves[0]))(f.T)
-	return bundle.PolicyOf(f.State.Origin(), g.Payload.(*record.Genesis))
-}
-
-func (f *fixture) collect(t testing.TB) *bundle.Receipt {
-	t.Helper()
+func (f *fixture) collect(n []byte, leaf func(uint64) ([]byte, error), prove func(index, size uint64) ([]record.Hash, error), basis ...uint64) (*bundle.Receipt, error) {
 	q := f.Query(f.id)
 	key, _ := f.State.Key(q.KeyGeneration)
-	r, err := bundle.Collect(q, key, f.list, f.Cluster.Raw, f.Note(f.size), f.policy,
-		func(i uint64) ([]byte, error) { return f.Leaves[i], nil },
-		f.prove)
+	return bundle.Collect(q, key, f.list, f.Cluster.Raw, n, f.policy, leaf, prove, basis...)
+}
+
+// verify reads a receipt as an archive.
+func (f *fixture) verify(r *bundle.Receipt) (*bundle.Report, error) {
+	return bundle.Verify(bytes.NewReader(archive(f.T, r)), f.policy)
+}
+
+// report is what the fixture's receipt says, which must pass.
+func (f *fixture) report() *bundle.Report {
+	f.T.Helper()
+	rep, err := f.verify(f.receipt)
 	if err != nil {
-		t.Fatal(err)
+		f.T.Fatal(err)
 	}
-	r.Result = []byte("{\"value\":812.5}\n")
-	f.sign(t, r)
-	return r
+	return rep
 }
 
 func (f *fixture) prove(i, size uint64) ([]record.Hash, error) {
@@ -85,11 +100,6 @@ func (f *fixture) prove(i, size uint64) ([]record.Hash, error) {
 		out[j] = h
 	}
 	return out, err
-}
-
-func (f *fixture) sign(t testing.TB, r *bundle.Receipt) {
-	t.Helper()
-	sign(t, r, f.policy)
 }
 
 func sign(t testing.TB, r *bundle.Receipt, policy note.Policy) {
@@ -110,10 +120,7 @@ func archive(t testing.TB, r *bundle.Receipt) []byte {
 
 func TestVerify(t *testing.T) {
 	f := newFixture(t)
-	rep, err := bundle.Verify(bytes.NewReader(archive(t, f.receipt)), f.policy)
-	if err != nil {
-		t.Fatal(err)
-	}
+	rep := f.report()
 	t.Log("\n" + strings.Join(rep.Lines, "\n") + "\nNOT CHECKED: " + strings.Join(rep.NotChecked, "\nNOT CHECKED: "))
 	q := rep.Query
 	if got := fmt.Sprint(q.AcceptedGateways(), q.Excluded(), q.Participants(), q.Outcome); got != "[gateway/gw-1 gateway/gw-2] [{{} gateway/gw-3 declined_no_data}] 4 partial" {
@@ -169,7 +176,7 @@ func TestEveryRecordCounts(t *testing.T) {
 		for i := range n {
 			r := *f.receipt
 			r.Records = do(slices.Clone(r.Records), i, (i+1)%n)
-			f.sign(t, &r)
+			sign(t, &r, f.policy)
 			if _, err := says(t, &r, f.policy); checkOf(err) == "" {
 				t.Errorf("record %d, leaf %d, %s and signed again: %v, want a named failure", i, f.receipt.Records[i].Index, edit, err)
 			}
@@ -208,14 +215,8 @@ func everyRecordCounts(t *testing.T, good *bundle.Receipt, policy note.Policy, s
 // TestRefusals are those that no single change of a field brings: see mutation_test.go.
 func TestRefusals(t *testing.T) {
 	f := newFixture(t)
-	foreign := newFixture(t)
 	other := fsmtest.New(t, fsmtest.Options{Gateways: 2})
-	foreignQuery := func() uint64 {
-		for _, q := range f.State.OpenQueries() {
-			return q.Leaf
-		}
-		return 0
-	}()
+	foreignQuery := f.State.OpenQueries()[0].Leaf
 	for _, tt := range []struct {
 		name, check string
 		edit        func(*bundle.Receipt)
@@ -227,13 +228,7 @@ func TestRefusals(t *testing.T) {
 			r.Note = append(f.Note(f.size), "— someone AAAAAAAA\n"...)
 		}},
 		{"a stranger's line", "checkpoint", func(r *bundle.Receipt) {
-			k := fsmtest.CosignKey("verifier/v9")
-			c := note.NewCosigner(f.policy.Origin, "v9", k.Public().(ed25519.PublicKey))
-			cp, err := note.ParseCheckpoint(bytes.SplitAfter(r.Note, []byte("\n\n"))[0][:bytes.Index(r.Note, []byte("\n\n"))+1])
-			if err != nil {
-				f.T.Fatal(err)
-			}
-			r.Note = append(f.Note(f.size), note.Cosign(c, k, cp, 1).String()...)
+			r.Note = append(f.Note(f.size), fsmtest.Cosign("verifier/v9", f.CheckpointAt(f.size), 1).String()...)
 		}},
 		{"older checkpoint", "inclusion", func(r *bundle.Receipt) { r.Note = f.Note(f.size - 3) }},
 		{"cluster.yaml that is none", "cluster.yaml", func(r *bundle.Receipt) { r.Cluster = []byte("x") }},
@@ -248,13 +243,13 @@ func TestRefusals(t *testing.T) {
 			r := *f.receipt
 			r.Records = slices.Clone(r.Records)
 			tt.edit(&r)
-			_, err := bundle.Verify(bytes.NewReader(archive(t, &r)), f.policy)
+			_, err := f.verify(&r)
 			if checkOf(err) != tt.check {
 				t.Errorf("got %v, want a failure of %q", err, tt.check)
 			}
 		})
 	}
-	p := foreign.policy
+	p := f.policy
 	p.Origin = strings.Replace(p.Origin, "/", "x/", 1)
 	if _, err := bundle.Check(f.receipt, p); checkOf(err) != "policy" {
 		t.Errorf("another ledger's policy: %v, want a policy failure", err)
@@ -274,16 +269,12 @@ func TestPolicyIsTheLedgersOwn(t *testing.T) {
 	}
 
 	other := note.Policy{Origin: "ward.example/" + strings.Repeat("0", 32), Quorum: 3}
-	root, err := merkle.Root(f.size, &f.Tree)
-	if err != nil {
-		t.Fatal(err)
-	}
-	cp := note.Checkpoint{Origin: other.Origin, Size: f.size, Root: root}
+	cp := f.CheckpointAt(f.size)
+	cp.Origin = other.Origin
 	var lines []note.Line
 	for _, c := range f.policy.Cosigners {
-		oc := note.NewCosigner(other.Origin, c.ID, c.Key)
-		other.Cosigners = append(other.Cosigners, oc)
-		lines = append(lines, note.Cosign(oc, fsmtest.CosignKey("verifier/"+c.ID), cp, 1))
+		other.Cosigners = append(other.Cosigners, note.NewCosigner(other.Origin, c.ID, c.Key))
+		lines = append(lines, fsmtest.Cosign("verifier/"+c.ID, cp, 1))
 	}
 	r.Policy, r.Note = other.Text(), note.Format(cp, lines)
 	if _, err := bundle.Check(&r, other); checkOf(err) != "GENESIS" {
@@ -308,17 +299,15 @@ func (f *fixture) insert(t *testing.T, r *bundle.Receipt, index uint64) {
 // A query that was closed without opening anything has no receipt.
 func TestNothingOpened(t *testing.T) {
 	for _, o := range []record.Outcome{record.OutcomeNoAnswers, record.OutcomeShareMissing} {
-		l := fsmtest.New(t, fsmtest.Options{})
-		l.Keygen()
-		f := &fixture{Ledger: l, id: l.Ask(l.QueryRecord())}
-		end := record.EndBody{QueryID: f.id, Outcome: o}
+		l := fsmtest.Keyed(t, fsmtest.Options{})
+		id := l.Ask(l.QueryRecord())
+		end, list := record.EndBody{QueryID: id, Outcome: o}, []byte(nil)
 		if o == record.OutcomeShareMissing {
-			f.list = f.Tally(f.id, f.honest(f.Gateways...), fsmtest.Digest("c0"), fsmtest.Digest("c1"))
-			end.Tally = f.Query(f.id).Newest().Leaf
+			list = l.Tally(id, honest(l, id), fsmtest.Digest("c0"), fsmtest.Digest("c1"))
+			end.Tally = l.Query(id).Newest().Leaf
 		}
-		f.size = f.EndAs(end)
-		f.policy = f.ownPolicy()
-		_, err := bundle.Check(f.collect(t), f.policy)
+		f := ended(l, id, list, l.EndAs(end))
+		_, err := bundle.Check(f.receipt, f.policy)
 		if checkOf(err) != "END" || !strings.Contains(err.Error(), o.String()) {
 			t.Errorf("%v, want a failure of END that says %s", err, o)
 		}

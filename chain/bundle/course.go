@@ -1,7 +1,6 @@
 package bundle
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
@@ -42,7 +41,7 @@ func (r *Receipt) AddCourse(report *Report, key *course.Key, sealed map[record.H
 			}
 		}
 	}
-	slices.SortFunc(report.always, func(a, b Blob) int { return bytes.Compare(a.Digest[:], b.Digest[:]) })
+	slices.SortFunc(report.always, byDigest)
 	r.Trim(report)
 	report.NotChecked = slices.DeleteFunc(report.NotChecked, func(s string) bool { return s == keyMissing })
 	c := &checker{receipt: r, cluster: report.cluster, state: report.state, report: *report}
@@ -54,11 +53,9 @@ func (r *Receipt) AddCourse(report *Report, key *course.Key, sealed map[record.H
 // openCourses opens every patient's states, if the receipt has the key, and compares them with the
 // commitments that verifiers had accepted.
 func (c *checker) openCourses() error {
-	q := c.report.Query
-	blobs := map[record.Hash][]byte{}
+	q, blobs := c.report.Query, c.receipt.blobs()
 	var key *course.Key
 	for _, b := range c.receipt.Blobs {
-		blobs[b.Digest] = b.Data
 		if k, err := course.ParseKey(b.Data); err == nil && sha256.Sum256(k.Public()) == q.Record.QuerierKey {
 			key = k
 		}

@@ -1,7 +1,6 @@
 package bundle_test
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"slices"
 	"strings"
@@ -21,34 +20,29 @@ const gateway1 = "gateway/gw-1"
 // courseOf is the receipt of a course of one patient, whose gateway has sealed one epoch.
 func courseOf(t *testing.T, sums stat.Totals) (*fixture, *course.Key, map[record.Hash][]byte) {
 	t.Helper()
-	l := fsmtest.New(t, fsmtest.Options{Statistics: "course"})
-	l.Keygen()
+	l := fsmtest.Keyed(t, fsmtest.Options{Statistics: "course"})
 	key, err := course.NewKey()
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := l.QueryRecord()
-	r.Statistic, r.Params = string(stat.Course), stat.Question{Statistic: stat.Course, Signal: stat.RR}.Params()
-	r.Cohort, r.MinCohort, r.Pseudonyms = "", 1, []record.Pseudonym{record.PseudonymOf(l.Cluster.Name, "p-0001")}
-	r.CohortHash, r.QuerierKey = record.CohortDigest(r.Pseudonyms), sha256.Sum256(key.Public())
-	f := &fixture{Ledger: l, id: l.Ask(r)}
+	r := l.ByName(fsmtest.Asking(l.QueryRecord(), stat.Course, 0), "p-0001")
+	r.QuerierKey = sha256.Sum256(key.Public())
+	id := l.Ask(r)
 	notes := strip.Opening{R: [16]byte{1}, Notes: strip.Notes{Pauses: []strip.Pause{{End: 60_000, Ms: 4_000}}}}
 	one := course.Course{Points: []course.Point{{}, {State: course.StateOf(uint32(r.From/record.WindowGrain), sums), Notes: notes}}}
 	plain, err := one.Encode(int((r.To-r.From)/record.WindowGrain), false)
 	if err != nil {
 		t.Fatal(err)
 	}
-	sealed, err := course.Seal(key.Public(), plain, course.Of{Query: f.id, Gateway: gateway1, Patient: r.Pseudonyms[0]})
+	sealed, err := course.Seal(key.Public(), plain, course.Of{Query: id, Gateway: gateway1, Patient: r.Pseudonyms[0]})
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := l.AnswerRecord(f.id, gateway1)
+	a := l.AnswerRecord(id, gateway1)
 	a.Parts[0].Ciphertext = sha256.Sum256(sealed)
-	f.list = l.RepliesOf(f.id, map[string]*record.Answer{gateway1: a})
-	l.Settle(f.id, f.list)
-	f.size, f.policy = l.Cut(20)+1, f.ownPolicy()
-	f.receipt = f.collect(t)
-	return f, key, map[record.Hash][]byte{a.Parts[0].Ciphertext: sealed}
+	list := l.RepliesOf(id, map[string]*record.Answer{gateway1: a})
+	l.Settle(id, list)
+	return ended(l, id, list, l.Cut(20)+1), key, map[record.Hash][]byte{a.Parts[0].Ciphertext: sealed}
 }
 
 // TestAReceiptOpensACourse: whoever reads it sees what the querier saw.
@@ -64,11 +58,8 @@ func TestAReceiptOpensACourse(t *testing.T) {
 	if err := f.receipt.AddCourse(report, key, sealed); err != nil {
 		t.Fatal(err)
 	}
-	f.sign(t, f.receipt)
-	again, err := bundle.Verify(bytes.NewReader(archive(t, f.receipt)), f.policy)
-	if err != nil {
-		t.Fatal(err)
-	}
+	sign(t, f.receipt, f.policy)
+	again := f.report()
 	if said := again.NotChecked[len(again.NotChecked)-1]; said != "result.json: its numbers are the word of querier/dr-a" {
 		t.Errorf("of a course, which has no sum, it says: %s", said)
 	}

@@ -124,9 +124,7 @@ func refusedForgeries(t *testing.T, base *fixture, all []forgery) {
 				}
 				r.Records[i].Leaf, r.Records[i].Proof = f.Leaves[r.Records[i].Index], p
 			}
-			if err := r.Sign(f.policy.Origin, fsmtest.Signer("querier/dr-a")); err != nil {
-				t.Fatal(err)
-			}
+			sign(t, r, f.policy)
 			refusedReceipt(t, &f, tt.name, r, []string{tt.want})
 		})
 	}

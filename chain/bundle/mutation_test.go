@@ -66,7 +66,7 @@ func full(t testing.TB) *fixture {
 	f := newFixture(t)
 	blob := []byte("a ciphertext")
 	f.receipt.Blobs = oneMore(f.receipt.Blobs, blob)
-	f.sign(t, f.receipt)
+	sign(t, f.receipt, f.policy)
 	return f
 }
 
@@ -274,7 +274,7 @@ func TestMutationsOfTheReceipt(t *testing.T) {
 
 func refusedReceipt(t *testing.T, f *fixture, name string, r *bundle.Receipt, want []string) {
 	t.Helper()
-	_, err := bundle.Verify(bytes.NewReader(archive(t, r)), f.policy)
+	_, err := f.verify(r)
 	if checkOf(err) == "" {
 		t.Errorf("%s: %v, want a named failure", name, err)
 		return

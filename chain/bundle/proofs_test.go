@@ -28,19 +28,15 @@ func newReal(t testing.TB, proofs bool) *provenFixture {
 	t.Helper()
 	l := fsmtest.New(t, fsmtest.Options{Proofs: proofs})
 	world := fsmtest.NewReal(l)
-	f := &provenFixture{fixture: &fixture{Ledger: l}, he: world.HE, blobs: world.Blobs}
 	if proofs {
-		f.Sample(f.LastEpoch()-13, f.LastEpoch())
+		l.Sample(l.LastEpoch()-13, l.LastEpoch())
 	}
-	key := must(f.he.NewQuerierKey(1))(t)
-	ask := f.QueryRecord()
+	key := must(world.HE.NewQuerierKey(1))(t)
+	ask := l.QueryRecord()
 	ask.QuerierKey = world.Put(key.Public().Blob())
-	f.id = f.Ask(ask)
-	f.size = world.Play(f.id, key.Public(), func(g string) []uint16 { return []uint16{uint16(g[len(g)-1])} })
-	f.list = world.Blobs[f.Query(f.id).Newest().List]
-	f.policy = f.ownPolicy()
-	f.receipt = f.collect(t)
-	return f
+	id := l.Ask(ask)
+	size := world.Play(id, key.Public(), func(g string) []uint16 { return []uint16{uint16(g[len(g)-1])} })
+	return &provenFixture{ended(l, id, world.Blobs[l.Query(id).List()], size), world.HE, world.Blobs}
 }
 
 func must[T any](v T, err error) func(t testing.TB) T {
@@ -111,7 +107,7 @@ func TestReverify(t *testing.T) {
 	if err := f.receipt.AddBlobs(rep, func(d record.Hash) ([]byte, error) { return f.blobs[d], nil }); err != nil {
 		t.Fatal(err)
 	}
-	f.sign(t, f.receipt)
+	sign(t, f.receipt, f.policy)
 	good := archive(t, f.receipt)
 	keys := &checkerDouble{manifest: [32]byte(f.Cluster.Proofs.Manifest)}
 
@@ -142,7 +138,7 @@ func TestReverify(t *testing.T) {
 
 func (f *provenFixture) reverifyRefusals(t *testing.T, good *bundle.Receipt, keys *checkerDouble) {
 	rep := must(bundle.Check(good, f.policy))(t)
-	q, shares := rep.Query, rep.Query.Ending.Shares
+	q, k, shares := rep.Query, rep.Key, rep.Query.Ending.Shares
 	one := q.Answers["gateway/gw-1"].Record.Parts[0]
 	for _, tt := range []struct {
 		name, check string
@@ -153,10 +149,7 @@ func (f *provenFixture) reverifyRefusals(t *testing.T, good *bundle.Receipt, key
 		{"another proof", "sum", func(m map[record.Hash][]byte) { m[one.Proof] = make([]byte, record.ProofSize) }, keys},
 		{"a missing ciphertext", "blobs", func(m map[record.Hash][]byte) { delete(m, one.Ciphertext) }, keys},
 		{"a missing proof", "blobs", func(m map[record.Hash][]byte) { delete(m, one.Proof) }, keys},
-		{"a missing proof of a sub-key", "blobs", func(m map[record.Hash][]byte) {
-			k, _ := f.State.Key(1)
-			delete(m, k.KeyProofs[3].Proof)
-		}, keys},
+		{"a missing proof of a sub-key", "blobs", func(m map[record.Hash][]byte) { delete(m, k.KeyProofs[3].Proof) }, keys},
 		{"a missing querier key", "blobs", func(m map[record.Hash][]byte) { delete(m, q.Record.QuerierKey) }, keys},
 		{"another ciphertext", "sum", func(m map[record.Hash][]byte) {
 			m[one.Ciphertext] = m[q.Answers["gateway/gw-2"].Record.Parts[0].Ciphertext]
@@ -167,14 +160,8 @@ func (f *provenFixture) reverifyRefusals(t *testing.T, good *bundle.Receipt, key
 		{"no keys", "proofs", func(map[record.Hash][]byte) {}, nil},
 		{"other keys", "proofs", func(map[record.Hash][]byte) {}, &checkerDouble{}},
 		{"a checker that fails", "proofs", func(map[record.Hash][]byte) {}, &checkerDouble{manifest: keys.manifest, err: io.ErrUnexpectedEOF}},
-		{"a missing sub-key", "blobs", func(m map[record.Hash][]byte) {
-			k, _ := f.State.Key(1)
-			delete(m, k.Keys[3].Digest)
-		}, keys},
-		{"another sub-key", "KEYGEN", func(m map[record.Hash][]byte) {
-			k, _ := f.State.Key(1)
-			m[k.Keys[3].Digest] = m[k.Keys[5].Digest]
-		}, keys},
+		{"a missing sub-key", "blobs", func(m map[record.Hash][]byte) { delete(m, k.Keys[3].Digest) }, keys},
+		{"another sub-key", "KEYGEN", func(m map[record.Hash][]byte) { m[k.Keys[3].Digest] = m[k.Keys[5].Digest] }, keys},
 		{"a querier key that is none", "QUERY", func(m map[record.Hash][]byte) { m[q.Record.QuerierKey] = []byte("key") }, keys},
 		{"a ciphertext that is none", "sum", func(m map[record.Hash][]byte) { m[one.Ciphertext] = m[one.Ciphertext][1:] }, keys},
 		{"a missing share", "blobs", func(m map[record.Hash][]byte) { delete(m, shares[1].Share) }, keys},
@@ -218,8 +205,8 @@ func TestReceiptWithKeyProofs(t *testing.T) {
 		r := *f.receipt
 		r.Records = slices.Clone(r.Records)
 		f.insert(t, &r, leaf)
-		f.sign(t, &r)
-		if _, err := bundle.Verify(bytes.NewReader(archive(t, &r)), f.policy); checkOf(err) != "record" {
+		sign(t, &r, f.policy)
+		if _, err := f.verify(&r); checkOf(err) != "record" {
 			t.Errorf("with the BATCH of leaf %d: %v, want a failure of a record", leaf, err)
 		}
 	}
@@ -227,4 +214,27 @@ func TestReceiptWithKeyProofs(t *testing.T) {
 		t.Errorf("%d BATCHes, want 3", len(batches))
 	}
 	everyRecordCounts(t, f.receipt, f.policy, onlyCuts)
+}
+
+// TestReceiptsWhenProofsStart: a receipt says whether its answer has proofs, however
+// the cluster began, and holds the record that started them.
+func TestReceiptsWhenProofsStart(t *testing.T) {
+	l := fsmtest.Keyed(t, fsmtest.Options{})
+	check := func(want string) {
+		t.Helper()
+		id := l.Ask(l.QueryRecord())
+		rep := opened(l, id, honest(l, id)).report()
+		if got := strings.Join(rep.NotChecked, "\n"); !strings.Contains(got, want) {
+			t.Errorf("not checked: %s\nwant %q", got, want)
+		}
+	}
+	check("this cluster has none")
+	from := l.NowMS/1000/record.WindowGrain*record.WindowGrain + record.WindowGrain
+	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterProofs, Manifest: bytes.Repeat([]byte{1}, 32), From: from}))
+	l.KeepCommitments(nil)
+	l.Cut(2 * 3600_000)
+	l.Sample(l.LastEpoch()-12, l.LastEpoch()-1)
+	check("this answer has none")
+	l.Keygen()
+	check("none was checked here")
 }

@@ -94,7 +94,7 @@ func (c *checker) checkComplete() error {
 	if q.Phase != fsm.Closed {
 		return fail("END", fmt.Sprintf("QUERY (leaf %d)", q.Leaf), "missing: the query is in %s", q.Phase)
 	}
-	want := append(Leaves(q, c.report.Key), c.state.Basis()...)
+	want := append(leaves(q, c.report.Key), c.state.Basis()...)
 	for i, r := range c.receipt.Records {
 		if !slices.Contains(want, r.Index) && !c.spare(c.records[i].Type) {
 			return fail("record", itemName(r.Index, c.records[i]), "does not belong to the query")

@@ -1,7 +1,6 @@
 package bundle_test
 
 import (
-	"crypto/ed25519"
 	"errors"
 	"fmt"
 	"io"
@@ -10,7 +9,6 @@ import (
 	"testing"
 
 	"statnet/chain/bundle"
-	"statnet/chain/merkle"
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
@@ -48,11 +46,7 @@ func TestReportLines(t *testing.T) {
 // Cosigners whose clocks are more than ten minutes apart are worth a warning.
 func TestClocksApart(t *testing.T) {
 	f := newFixture(t)
-	root, err := merkle.Root(f.size, &f.Tree)
-	if err != nil {
-		t.Fatal(err)
-	}
-	cp := note.Checkpoint{Origin: f.policy.Origin, Size: f.size, Root: root}
+	cp := f.CheckpointAt(f.size)
 	for _, tt := range []struct {
 		times [3]uint64
 		want  string
@@ -63,9 +57,7 @@ func TestClocksApart(t *testing.T) {
 	} {
 		var lines []note.Line
 		for i, at := range tt.times {
-			key := fsmtest.CosignKey(f.Verifiers[i])
-			c := note.NewCosigner(cp.Origin, fmt.Sprintf("v%d", i+1), key.Public().(ed25519.PublicKey))
-			lines = append(lines, note.Cosign(c, key, cp, at))
+			lines = append(lines, fsmtest.Cosign(f.Verifiers[i], cp, at))
 		}
 		f.receipt.Note = note.Format(cp, lines)
 		rep, err := bundle.Check(f.receipt, f.policy)
@@ -83,8 +75,7 @@ func TestClocksApart(t *testing.T) {
 func TestCollect(t *testing.T) {
 	f := newFixture(t)
 	q := f.Query(f.id)
-	key, _ := f.State.Key(q.KeyGeneration)
-	leaf := func(i uint64) ([]byte, error) { return f.Leaves[i], nil }
+	leaf := f.LeafAt
 	noLeaf := func(i uint64) ([]byte, error) {
 		if i == q.Leaf {
 			return nil, io.ErrUnexpectedEOF
@@ -97,29 +88,26 @@ func TestCollect(t *testing.T) {
 		}
 		return f.prove(i, size)
 	}
-	collect := func(n []byte, leaf func(uint64) ([]byte, error), prove func(index, size uint64) ([]record.Hash, error), basis ...uint64) (*bundle.Receipt, error) {
-		return bundle.Collect(q, key, f.list, f.Cluster.Raw, n, f.policy, leaf, prove, basis...)
-	}
 	good := f.Note(f.size)
-	if _, err := collect(good, noLeaf, f.prove); !errors.Is(err, io.ErrUnexpectedEOF) {
+	if _, err := f.collect(good, noLeaf, f.prove); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("a leaf is missing: %v, want the reason", err)
 	}
-	if _, err := collect(good, leaf, noProof); !errors.Is(err, io.ErrUnexpectedEOF) {
+	if _, err := f.collect(good, leaf, noProof); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("a proof is missing: %v, want the reason", err)
 	}
 	for name, n := range map[string][]byte{"no note": nil, "two signatures": f.Note(f.size, "verifier/v1", "verifier/v2")} {
-		if _, err := collect(n, leaf, f.prove); checkOf(err) != "checkpoint" {
+		if _, err := f.collect(n, leaf, f.prove); checkOf(err) != "checkpoint" {
 			t.Errorf("%s: %v, want a checkpoint failure", name, err)
 		}
 	}
-	r, err := collect(good, leaf, f.prove, f.size-1, f.size)
+	r, err := f.collect(good, leaf, f.prove, f.size-1, f.size)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got := r.Records[len(r.Records)-1].Index; got != f.size-1 || len(r.Records) != len(f.receipt.Records)+1 {
 		t.Errorf("%d records up to leaf %d, want one more than %d, up to %d", len(r.Records), got, len(f.receipt.Records), f.size-1)
 	}
-	r, err = collect(f.Note(f.size, f.Verifiers...), leaf, f.prove)
+	r, err = f.collect(f.Note(f.size, f.Verifiers...), leaf, f.prove)
 	if err != nil {
 		t.Fatal(err)
 	}

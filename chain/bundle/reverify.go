@@ -86,7 +86,7 @@ func (r *Receipt) AddBlobs(report *Report, fetch func(digest record.Hash) ([]byt
 		}
 		r.Blobs = append(r.Blobs, Blob{Digest: d, Data: data})
 	}
-	slices.SortFunc(r.Blobs, func(a, b Blob) int { return bytes.Compare(a.Digest[:], b.Digest[:]) })
+	slices.SortFunc(r.Blobs, byDigest)
 	return nil
 }
 
@@ -98,10 +98,7 @@ func (r *Receipt) AddBlobs(report *Report, fetch func(digest record.Hash) ([]byt
 // It does not check what the answers open: each commitment rests on the one before,
 // back to enrolment, and a receipt does not hold that history.
 func (r *Receipt) Reverify(report *Report, hctx *he.Context, keys Keys) error {
-	v := &reverifier{Report: report, he: hctx, blobs: map[record.Hash][]byte{}, checkers: map[record.Hash]Checker{}, items: map[record.Hash][]named{}}
-	for _, b := range r.Blobs {
-		v.blobs[b.Digest] = b.Data
-	}
+	v := &reverifier{Report: report, he: hctx, blobs: r.blobs(), checkers: map[record.Hash]Checker{}, items: map[record.Hash][]named{}}
 	for _, manifest := range []record.Hash{report.Key.Proofs, report.Query.Proofs} {
 		if manifest == (record.Hash{}) || v.checkers[manifest] != nil {
 			continue

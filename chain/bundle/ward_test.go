@@ -1,12 +1,10 @@
 package bundle_test
 
 import (
-	"bytes"
 	"fmt"
 	"strings"
 	"testing"
 
-	"statnet/chain/bundle"
 	"statnet/chain/record"
 	"statnet/crypto/pki"
 	"statnet/test/fsmtest"
@@ -14,8 +12,7 @@ import (
 
 // TestReceiptOfAWardThatChanged: it holds the earlier POLICYs that say who lay there in the window.
 func TestReceiptOfAWardThatChanged(t *testing.T) {
-	l := fsmtest.New(t, fsmtest.Options{})
-	l.Keygen()
+	l := fsmtest.Keyed(t, fsmtest.Options{})
 	for _, ward := range []string{"p-0001, p-0002, p-0003, p-0004", "p-0002, p-0003, p-0004, p-0005", "p-0003, p-0004, p-0005, p-0006"} {
 		l.Must("operator/op-1", l.Policy(fmt.Sprintf("version: 1\ncohorts: [{id: ward-a, patients: [%s]}]\npolicy: [{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical}]\n", ward)))
 		l.Cut(1800_000)
@@ -23,14 +20,9 @@ func TestReceiptOfAWardThatChanged(t *testing.T) {
 	r := l.QueryRecord()
 	r.PolicyLeaf = l.State.Policy().Leaf
 	r.Without = []record.Gap{{Patient: record.PseudonymOf(l.Cluster.Name, "p-0002"), From: r.From, To: r.From + 600}}
-	f := &fixture{Ledger: l, id: l.Ask(r)}
-	f.list = f.Tally(f.id, f.honest(f.Query(f.id).Asked...), fsmtest.Digest("c0"), fsmtest.Digest("c1"))
-	f.size, f.policy = f.End(f.id), f.ownPolicy()
-	f.receipt = f.collect(t)
-	rep, err := bundle.Verify(bytes.NewReader(archive(t, f.receipt)), f.policy)
-	if err != nil {
-		t.Fatal(err)
-	}
+	id := l.Ask(r)
+	f := opened(l, id, honest(l, id))
+	rep := f.report()
 	if q := rep.Query; q.Participants() != 5 || len(q.Policies) != 1 || len(q.Record.Spans(r.Without[0].Patient)) != 1 {
 		t.Errorf("%d participants by %d earlier policies, want 5 by 1", q.Participants(), len(q.Policies))
 	}
@@ -41,8 +33,7 @@ func TestReceiptOfAWardThatChanged(t *testing.T) {
 // GENESIS says of her.
 func TestReceiptOfADoctorWhoCameLater(t *testing.T) {
 	for _, path := range []string{"querier/dr-c", "querier/dr-a"} { // a newcomer, and one with a new key
-		l := fsmtest.New(t, fsmtest.Options{})
-		l.Keygen()
+		l := fsmtest.Keyed(t, fsmtest.Options{})
 		key, err := pki.GenerateKey(path)
 		if err != nil {
 			t.Fatal(err)
@@ -56,18 +47,17 @@ func TestReceiptOfADoctorWhoCameLater(t *testing.T) {
 			"policy: [{querier: "+strings.TrimPrefix(path, "querier/")+", statistics: [mean], signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical}]\n"))
 		q := l.QueryRecord()
 		q.PolicyLeaf = l.State.Policy().Leaf
-		f := &fixture{Ledger: l, id: must(l.Apply(must(record.Seal(l.State.Origin(), key, q))(t)))(t).Query}
+		id := must(l.Apply(must(record.Seal(l.State.Origin(), key, q))(t)))(t).Query
 		l.Cut(20)
-		f.list = f.Tally(f.id, f.honest(f.Query(f.id).Asked...), fsmtest.Digest("c0"), fsmtest.Digest("c1"))
-		f.size, f.policy = f.End(f.id), f.ownPolicy()
-		r := f.collect(t) // signed with the key that GENESIS has for dr-a
-		if _, err := bundle.Verify(bytes.NewReader(archive(t, r)), f.policy); checkOf(err) != "signature" {
+		f := opened(l, id, honest(l, id))
+		r := f.receipt // signed with the key that GENESIS has for dr-a
+		if _, err := f.verify(r); checkOf(err) != "signature" {
 			t.Errorf("%s, signed with a key of GENESIS: %v, want it refused", path, err)
 		}
 		if err := r.Sign(f.policy.Origin, key); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := bundle.Verify(bytes.NewReader(archive(t, r)), f.policy); err != nil {
+		if _, err := f.verify(r); err != nil {
 			t.Errorf("%s, signed with her key: %v", path, err)
 		}
 	}

@@ -15,13 +15,9 @@ import (
 // members lists what the archive holds, without the signature.
 func (r *Receipt) members() []member {
 	ms := []member{{memberVersion, []byte(version)}, {memberCluster, r.Cluster}, {memberPolicy, r.Policy}, {memberNote, r.Note}}
-	var seq []byte
-	for _, rec := range r.Records {
-		b, err := record.EncodeStrict(rec)
-		if err != nil {
-			panic("bundle: encode: " + err.Error()) // integers and bytes always can be
-		}
-		seq = append(seq, b...)
+	seq, err := record.EncodeSequence(r.Records)
+	if err != nil {
+		panic("bundle: encode: " + err.Error()) // integers and bytes always can be
 	}
 	ms = append(ms, member{memberRecords, seq}, member{memberResult, r.Result})
 	for _, b := range r.Blobs {

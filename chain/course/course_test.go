@@ -56,6 +56,16 @@ func day(t *testing.T, epochs int, ill bool, seed uint64) course.Course {
 	return c
 }
 
+// encoded is a course as a gateway writes it.
+func encoded(t *testing.T, c course.Course, epochs int, ecg bool) []byte {
+	t.Helper()
+	plain, err := c.Encode(epochs, ecg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return plain
+}
+
 func TestACourseOpensToOneKey(t *testing.T) {
 	key, err := course.NewKey()
 	if err != nil {
@@ -68,10 +78,7 @@ func TestACourseOpensToOneKey(t *testing.T) {
 		if ill {
 			want.Strips = [][]byte{bytes.Repeat([]byte{7}, 2000), {1}}
 		}
-		plain, err := want.Encode(288, true)
-		if err != nil {
-			t.Fatal(err)
-		}
+		plain := encoded(t, want, 288, true)
 		sealed, err := course.Seal(key.Public(), plain, of)
 		if err != nil {
 			t.Fatal(err)
@@ -129,10 +136,7 @@ func TestAChainFixesEveryState(t *testing.T) {
 	}
 	// The notes are not part of a state, but of what it takes from them when it is read.
 	honest.Points[3].Notes.Notes.Pauses[0].Ms++
-	plain, err := honest.Encode(12, false)
-	if err != nil {
-		t.Fatal(err)
-	}
+	plain := encoded(t, honest, 12, false)
 	if got, err := course.Decode(plain); err != nil || got.Chain().Digest() == want {
 		t.Errorf("a longer pause: not seen, %v", err)
 	}
@@ -185,10 +189,7 @@ func TestTheECGOfThePausesComesFirst(t *testing.T) {
 
 // TestDecodeIsTheInverse: Decode takes nothing that Encode would write otherwise.
 func TestDecodeIsTheInverse(t *testing.T) {
-	whole, err := day(t, 4, true, 2).Encode(4, false)
-	if err != nil {
-		t.Fatal(err)
-	}
+	whole := encoded(t, day(t, 4, true, 2), 4, false)
 	rapid.Check(t, func(t *rapid.T) {
 		b := slices.Clone(whole)
 		at := rapid.IntRange(0, len(b)-1).Draw(t, "at")

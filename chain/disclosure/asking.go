@@ -86,8 +86,7 @@ func (a *asking) others(q *record.Query) int {
 func (a *asking) open(h *History, want Sum) Sum {
 	to := h.Audiences(a.by, a.readers)
 	if a.proven {
-		get, _ := Plan(want, a.recorded, to)
-		return get
+		return Plan(want, a.recorded, to)
 	}
 	var best Sum
 	for _, q := range a.state.Told(0) {
@@ -95,7 +94,7 @@ func (a *asking) open(h *History, want Sum) Sum {
 			if q.Tallies[0].Leaf >= a.leaf || !sum.inside(want) || sum.Epochs(a.recorded) < best.Epochs(a.recorded) {
 				continue
 			}
-			if same, _ := Plan(sum, a.recorded, to); Same(a.recorded, same, sum) {
+			if Same(a.recorded, Plan(sum, a.recorded, to), sum) {
 				best = sum
 			}
 		}
@@ -103,7 +102,7 @@ func (a *asking) open(h *History, want Sum) Sum {
 	for i := range to {
 		to[i].Once = true
 	}
-	if get, _ := Plan(want, a.recorded, to); get.Epochs(a.recorded) > best.Epochs(a.recorded) {
+	if get := Plan(want, a.recorded, to); get.Epochs(a.recorded) > best.Epochs(a.recorded) {
 		return get
 	}
 	return best

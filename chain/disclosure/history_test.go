@@ -40,11 +40,11 @@ func TestReaders(t *testing.T) {
 		for _, want := range curious(r, w, epochs, 20, k) {
 			by := readers[r.IntN(3)].Name
 			to := h.Audiences(by, readers)
-			s, ok := Plan(want, w, to)
+			s, ok := mostOf(want, w, to)
 			if !ok {
 				continue
 			}
-			if again, ok := Plan(s, w, to); !ok || !Same(w, again, s) {
+			if again, ok := mostOf(s, w, to); !ok || !Same(w, again, s) {
 				t.Fatalf("world %d: a plan fails its own check", seed)
 			}
 			h.Tell(by, s, MayShow(s, to))
@@ -74,6 +74,20 @@ func TestReaders(t *testing.T) {
 	}
 }
 
+// TestSquaresAreRemembered: beside those of all, the squares of all but one are hers, whoever asks.
+func TestSquaresAreRemembered(t *testing.T) {
+	for _, shown := range []bool{true, false} {
+		w := always(8, 288)
+		h, readers := NewHistory(w), []Reader{w.reader("dr-a", 0, 0), w.reader("dr-b", 0, 0)}
+		h.Tell("dr-a", w.sum(Span{0, 288}, w.all()...), shown)
+		for _, r := range readers {
+			if got := MayShow(w.sum(Span{0, 288}, w.all()[1:]...), h.Audiences(r.Name, readers)); got == shown {
+				t.Errorf("squares of all shown: %t; those of all but one to %s: %t", shown, r.Name, got)
+			}
+		}
+	}
+}
+
 // TestExposed: whom a new right to name others gives away in what was told before.
 func TestExposed(t *testing.T) {
 	for named, alone := range [][]int{nil, nil, nil, {3, 4}, {4}, nil} {
@@ -99,7 +113,7 @@ func TestNobodyChooses(t *testing.T) {
 		readers := []Reader{w.reader("dr-a", 0, 0), w.reader("dr-b", 0, 0)}
 		day := Span{0, 288}
 		everybody := w.sum(day, all...)
-		got, ok := Plan(everybody, w, h.Audiences("dr-a", readers))
+		got, ok := mostOf(everybody, w, h.Audiences("dr-a", readers))
 		if !ok || !Same(w, got, everybody) {
 			t.Errorf("ward of %d: %d patients of all", n, len(got))
 		}
@@ -109,7 +123,7 @@ func TestNobodyChooses(t *testing.T) {
 			}
 		}
 		h.Tell("dr-a", got, true)
-		if again, ok := Plan(everybody, w, h.Audiences("dr-b", readers)); !ok || len(again) != n {
+		if again, ok := mostOf(everybody, w, h.Audiences("dr-b", readers)); !ok || len(again) != n {
 			t.Errorf("ward of %d: the other doctor is told of %d", n, len(again))
 		}
 	}

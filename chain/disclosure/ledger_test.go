@@ -23,8 +23,7 @@ type cluster struct {
 
 func newCluster(t testing.TB, o fsmtest.Options) *cluster {
 	t.Helper()
-	l := fsmtest.New(t, o)
-	l.Keygen()
+	l := fsmtest.Keyed(t, o)
 	c := &cluster{l, NewPlanner(l.Index)}
 	c.policy(o.Gateways*o.Patients, "")
 	return c
@@ -100,9 +99,7 @@ func (c *cluster) once(by string, want *record.Query, silent []record.Pseudonym,
 		c.T.Errorf("another verifier plans question %x otherwise", q.ID[:4])
 	}
 	list := c.Replies(q.ID, gateways...)
-	if err := q.Take(list); err != nil {
-		c.T.Fatal(err)
-	}
+	q = c.Taken(q.ID, list)
 	end := record.EndBody{QueryID: q.ID, Outcome: q.OutcomeNow(), List: sha256.Sum256(list)}
 	if end.Outcome.Opened() {
 		near, ok := c.planner.Stands(c.State, q)

@@ -1,6 +1,8 @@
 package disclosure
 
 import (
+	"slices"
+
 	"statnet/chain/record"
 )
 
@@ -19,20 +21,18 @@ type Audience struct {
 }
 
 // Plan is what may be opened of a sum: as much as leaves groups that are enough for each
-// audience. It is false if that is less than half. It depends on nothing but its arguments, so
-// every verifier finds the same, and nobody chooses whom to leave out.
-func Plan(want Sum, r Recorded, to []Audience) (get Sum, ok bool) {
-	get = want
-	all := want.Epochs(r)
-	for left := all; ; {
+// audience. It depends on nothing but its arguments, so every verifier finds the same, and nobody
+// chooses whom to leave out.
+func Plan(want Sum, r Recorded, to []Audience) Sum {
+	for before := want.Epochs(r); ; {
 		for _, a := range to {
-			get = a.trim(get)
+			want = a.trim(want)
 		}
-		n := get.Epochs(r)
-		if n == left || n == 0 {
-			return get, n > 0 && 2*n >= all
+		n := want.Epochs(r)
+		if n == before || n == 0 {
+			return want
 		}
-		left = n
+		before = n
 	}
 }
 
@@ -93,39 +93,23 @@ func (a Audience) unknown(group uint64) map[record.Pseudonym]int {
 // what is left are both enough; nil is the whole group. held: some sum has it already.
 func leaveOut(time, left map[record.Pseudonym]int, held bool, k int) map[record.Pseudonym]bool {
 	out := map[record.Pseudonym]bool{}
-	leave := func(p record.Pseudonym) {
-		left[p] += time[p]
-		delete(time, p)
-		out[p] = true
-	}
-	order := patients(time) // the same in every group, so that few patients have gaps
+	taken := patients(time) // in the same order in every group, so that few patients have gaps
 	for {
+		var p record.Pseudonym
 		switch {
-		case few(time, k) && len(time) < k:
-			for p := range time {
-				leave(p)
-			}
-		case few(time, k): // one has so much that the others hide her badly
-			longest := order[0]
-			for _, p := range order {
-				if time[p] > time[longest] {
-					longest = p
-				}
-			}
-			leave(longest)
+		case few(time, k): // she whom the others hide worst
+			p = slices.MaxFunc(taken, func(a, b record.Pseudonym) int { return time[a] - time[b] })
 		case held && few(left, k): // company for those who are left
-			if len(time) == 0 {
+			if len(taken) == 0 {
 				return nil
 			}
-			for _, p := range order {
-				if time[p] > 0 {
-					leave(p)
-					break
-				}
-			}
+			p = taken[0]
 		default:
 			return out
 		}
+		out[p], left[p] = true, left[p]+time[p]
+		delete(time, p)
+		taken = slices.DeleteFunc(taken, func(x record.Pseudonym) bool { return x == p })
 	}
 }
 

@@ -22,12 +22,12 @@ func TestNobodyIsGivenAway(t *testing.T) {
 		wanted := curious(r, w, epochs, 20, k)
 		var got, squares []Sum
 		for i, want := range wanted {
-			s, ok := Plan(want, w, []Audience{her})
+			s, ok := mostOf(want, w, []Audience{her})
 			if !ok {
 				continue
 			}
 			for _, a := range []Audience{her, some} {
-				if again, ok := Plan(s, w, []Audience{a}); !ok || !Same(w, again, s) {
+				if again, ok := mostOf(s, w, []Audience{a}); !ok || !Same(w, again, s) {
 					t.Fatalf("world %d, question %d: a plan fails its own check", seed, i)
 				}
 			}
@@ -91,7 +91,7 @@ func TestKnownCases(t *testing.T) {
 		var got []Sum
 		for _, x := range append(slices.Clone(tt.first), tt.then) {
 			want := w.sum(x, w.all()...)
-			s, ok := Plan(want, w, []Audience{her})
+			s, ok := mostOf(want, w, []Audience{her})
 			lacks := want.Epochs(w) - s.Epochs(w)
 			if !ok || x == tt.then && lacks != tt.lacks || x != tt.then && lacks != 0 {
 				t.Errorf("%s: epochs %d to %d: %t, lacks %d epochs, want %d", tt.name, x.From, x.To, ok, lacks, tt.lacks)

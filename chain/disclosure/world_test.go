@@ -109,6 +109,12 @@ func curious(r *rand.Rand, w *world, epochs, questions, k int) (out []Sum) {
 
 func nobody(record.Pseudonym) uint64 { return 0 }
 
+// mostOf is Plan, and whether it leaves at least half: less is refused.
+func mostOf(want Sum, w *world, to []Audience) (Sum, bool) {
+	get := Plan(want, w, to)
+	return get, get.Epochs(w) > 0 && 2*get.Epochs(w) >= want.Epochs(w)
+}
+
 // listener is an audience that has heard nothing yet.
 func (w *world) listener(k int, knows func(record.Pseudonym) uint64) Audience {
 	return Audience{Heard: NewGroups(w), Seen: NewSquares(w), K: k, Knows: knows}

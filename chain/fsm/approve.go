@@ -12,11 +12,7 @@ import (
 // them newer rules (kind 2), all servers and verifiers the keys of the proofs (kind 3),
 // operators members (kind 1), officers a POLICY, a quorum of verifiers a BATCH, TALLY or END.
 func (s *State) Approvers(t record.Type, kind uint8) (keys map[string][32]byte, need int) {
-	return s.rules.approvers(t, kind)
-}
-
-func (r *rules) approvers(t record.Type, kind uint8) (keys map[string][32]byte, need int) {
-	keys = map[string][32]byte{}
+	r, keys := s.rules, map[string][32]byte{}
 	switch {
 	case t == record.TypePolicy:
 		for _, o := range r.cluster.Officers {
@@ -64,8 +60,16 @@ func CheckApprovals(origin string, t record.Type, body any, approvals []record.A
 	return len(approvals), nil
 }
 
+// approved wants the approvals that a record needs. Those of a record that only verifiers sign
+// are believed as its signature is: see Vouched.
 func (s *State) approved(t record.Type, kind uint8, body any, approvals []record.Approval) error {
-	keys, need := s.rules.approvers(t, kind)
+	if s.vouched && signedBy(t, record.RoleVerifier) {
+		return nil
+	}
+	keys, need := s.Approvers(t, kind)
+	if b, ok := body.(record.RosterBody); ok && b.Size != 0 {
+		need = s.rules.q // who does not know rules 5 follows later
+	}
 	if len(keys) == 0 {
 		return refuse(WrongRole, "%s: nobody may approve it: cluster.yaml names no officers", t)
 	}

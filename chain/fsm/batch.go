@@ -48,7 +48,7 @@ func (s *State) batch(index uint64, b *record.Batch) (apply, error) {
 	switch {
 	case !s.Proofs():
 		return nil, refuse(Unsupported, "BATCH: this cluster has no proofs")
-	case b.Body.Previous != last && (!s.replay || b.Body.Previous < last || b.Body.Previous >= index):
+	case !s.follows(b.Body.Previous, last, index):
 		return nil, refuse(Stale, "BATCH follows leaf %d, the last one is leaf %d", b.Body.Previous, last)
 	}
 	for _, j := range b.Body.Keys {
@@ -56,10 +56,8 @@ func (s *State) batch(index uint64, b *record.Batch) (apply, error) {
 			return nil, refuse(Stale, "BATCH: leaf %d is no key share that waits for it", j.Leaf)
 		}
 	}
-	if !s.vouched {
-		if err := s.approved(record.TypeBatch, 0, b.Body, b.Approvals); err != nil {
-			return nil, err
-		}
+	if err := s.approved(record.TypeBatch, 0, b.Body, b.Approvals); err != nil {
+		return nil, err
 	}
 	return func() bool {
 		s.d.LastBatch = index
@@ -120,9 +118,9 @@ func (s *State) CheckAnswer(q *Query, gateway string, a *record.Answer) error {
 	if !q.Proven() || a.Declined() {
 		return nil
 	}
-	err := checkOpened(s.beside, gateway, q, a)
+	err := s.checkOpened(gateway, q, a)
 	if err == nil && q.Course() {
-		err = checkChains(s.beside, gateway, q, a)
+		err = s.checkChains(gateway, q, a)
 	}
 	if err != nil {
 		return err
@@ -155,26 +153,23 @@ func (s *State) Missing(q *Query, gateway string, in []record.Pseudonym) (omitte
 	return omitted, anew
 }
 
-// inNewest is Newest of the part of the chain that is the newest one below leaf.
-func inNewest(c Commitments, p record.Pseudonym, epoch, leaf uint64) Link {
-	if c == nil {
-		return Link{}
-	}
-	l := c.Newest(p, epoch, leaf)
-	if l.First != c.Newest(p, maxEpochNumber, leaf).First {
+// inNewest is Accepted of the part of the chain that is the newest one below leaf.
+func (s *State) inNewest(p record.Pseudonym, epoch, leaf uint64) Link {
+	l := s.Accepted(p, epoch, leaf)
+	if l.First != s.Accepted(p, maxEpochNumber, leaf).First {
 		return Link{}
 	}
 	return l
 }
 
-func boundIn(c Commitments, w record.Span, leaf uint64, p record.Pseudonym) Bound {
-	return Bound{Patient: p, Span: w, Start: inNewest(c, p, w.From/record.WindowGrain, leaf), End: inNewest(c, p, w.To/record.WindowGrain, leaf)}
+func (s *State) boundIn(w record.Span, leaf uint64, p record.Pseudonym) Bound {
+	return Bound{Patient: p, Span: w, Start: s.inNewest(p, w.From/record.WindowGrain, leaf), End: s.inNewest(p, w.To/record.WindowGrain, leaf)}
 }
 
 // dataWithin keeps the patients of whom something in the window was committed to below
 // leaf.
-func dataWithin(c Commitments, w record.Span, leaf uint64, patients []record.Pseudonym) []record.Pseudonym {
+func (s *State) dataWithin(w record.Span, leaf uint64, patients []record.Pseudonym) []record.Pseudonym {
 	return slices.DeleteFunc(slices.Clone(patients), func(p record.Pseudonym) bool {
-		return c.Newest(p, w.From/record.WindowGrain, leaf).Epoch == c.Newest(p, w.To/record.WindowGrain, leaf).Epoch
+		return s.Accepted(p, w.From/record.WindowGrain, leaf).Epoch == s.Accepted(p, w.To/record.WindowGrain, leaf).Epoch
 	})
 }

@@ -12,8 +12,7 @@ import (
 // BenchmarkStep folds whole queries; one operation is one record, most of it
 // the check of its signature.
 func BenchmarkStep(b *testing.B) {
-	l := fsmtest.New(b, fsmtest.Options{})
-	l.Keygen()
+	l := fsmtest.Keyed(b, fsmtest.Options{})
 	for range 20 {
 		l.Run(l.QueryRecord())
 	}
@@ -38,8 +37,7 @@ func BenchmarkStep(b *testing.B) {
 func BenchmarkPlanFor(b *testing.B) {
 	for _, gateways := range []int{10, 1000} {
 		b.Run(fmt.Sprint(gateways), func(b *testing.B) {
-			l := fsmtest.New(b, fsmtest.Options{Gateways: gateways})
-			l.Keygen()
+			l := fsmtest.Keyed(b, fsmtest.Options{Gateways: gateways})
 			q := l.Query(l.Ask(l.QueryRecord()))
 			for b.Loop() {
 				if _, err := q.PlanFor(l.Cluster); err != nil {

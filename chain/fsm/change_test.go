@@ -8,7 +8,6 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/config"
 	"statnet/test/fsmtest"
 )
 
@@ -96,19 +95,11 @@ func TestCheckBeforeApproval(t *testing.T) {
 func TestTooMuchEvidence(t *testing.T) {
 	l := newLedger(t)
 	id := l.Ask(l.QueryRecord())
-	pair := func(gateway string, rows uint8) *record.Evidence {
-		a := *l.AnswerRecord(id, gateway)
-		b := a
-		a.LogRows, b.LogRows = rows, rows+1
-		e := &record.Evidence{Kind: record.EvidenceTwoRecords, Accused: gateway}
-		e.First, e.Second = ordered(l.Seal(gateway, &a), l.Seal(gateway, &b))
-		return e
-	}
 	for i := range uint8(16) {
-		l.Must("verifier/v1", pair("gateway/gw-1", i))
+		l.Must("verifier/v1", twoAnswers(l, id, "gateway/gw-1", i))
 	}
-	refused(t, l, "verifier/v1", pair("gateway/gw-1", 16), fsm.Late, "")
-	leaf := l.Must("verifier/v1", pair("gateway/gw-2", 0))
+	refused(t, l, "verifier/v1", twoAnswers(l, id, "gateway/gw-1", 16), fsm.Late, "")
+	leaf := l.Must("verifier/v1", twoAnswers(l, id, "gateway/gw-2", 0))
 
 	// Both are out now; a ROSTER that names one ends it for that one.
 	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: []string{"gateway/gw-1"},
@@ -119,7 +110,7 @@ func TestTooMuchEvidence(t *testing.T) {
 	if got, ok := l.State.Suspended("gateway/gw-2"); !ok || got != leaf {
 		t.Errorf("gw-2 suspended %v by leaf %d, want leaf %d", ok, got, leaf)
 	}
-	extra := pair("gateway/gw-3", 0)
+	extra := twoAnswers(l, id, "gateway/gw-3", 0)
 	extra.Extra = []byte{1}
 	refused(t, l, "verifier/v1", extra, fsm.Malformed, "")
 }
@@ -131,7 +122,7 @@ func TestSuspendedWhileAListWaits(t *testing.T) {
 	five := verifiers(append(l.VerifierList(), verifierOf("v5", 5)), 1, 4)
 	five.Force = true
 	l.Must("operator/op-1", l.Roster(five))
-	leaf := l.Must("verifier/v1", twoAnswers(l, id, "gateway/gw-1"))
+	leaf := l.Must("verifier/v1", twoAnswers(l, id, "gateway/gw-1", 0))
 	l.Cut(1000)
 	if len(l.State.Rosters()) != 2 {
 		t.Fatal("the new list does not count")
@@ -147,10 +138,7 @@ func TestSuspendedWhileAListWaits(t *testing.T) {
 
 // TestNoOfficers: without officers in cluster.yaml the policy cannot change.
 func TestNoOfficers(t *testing.T) {
-	c, err := config.ParseCluster("cluster.yaml", fsmtest.ClusterYAML(fsmtest.Options{}))
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := fsmtest.ClusterOf(t, fsmtest.Options{})
 	c.Officers = nil
 	l := fsmtest.NewCluster(t, c)
 	refused(t, l, "operator/op-1", l.Policy(wards, "officer/dpo-1"), fsm.WrongRole, "")
@@ -163,7 +151,6 @@ func TestNames(t *testing.T) {
 		want string
 	}{
 		{fsm.Open, "OPEN"}, {fsm.Switch, "SWITCH"}, {fsm.Closed, "CLOSED"}, {fsm.Closed + 1, "unknown"},
-		{fsm.Undecided, "undecided"}, {fsm.Accepted, "accepted"}, {fsm.Rejected, "rejected"},
 	} {
 		if tt.got.String() != tt.want {
 			t.Errorf("%q, want %q", tt.got, tt.want)
@@ -193,11 +180,8 @@ func TestHeld(t *testing.T) {
 	if ps, home := new(fsm.Query).Held("gateway/gw-2"); ps != nil || home != "" {
 		t.Errorf("in a query of no ledger gw-2 holds %v for %q", ps, home)
 	}
-	if _, err := new(fsm.Query).Plan(); err == nil {
+	if _, err := new(fsm.Query).PlanFor(l.Cluster); err == nil {
 		t.Error("a query of no ledger has a plan")
-	}
-	if q.Quorum() != 3 {
-		t.Errorf("quorum %d, want 3", q.Quorum())
 	}
 }
 

@@ -43,13 +43,9 @@ func (s *State) fineThen(q *record.Query) error {
 // Links are the commitments that a course opens of a patient: the newest one before the window,
 // the zero Link if there is none, and all in it, ascending. Of a chain that began again only the
 // newest part counts.
-func (s *State) Links(q *Query, patient record.Pseudonym) []Link {
-	return linksOf(s.beside, q, patient)
-}
-
-func linksOf(c Commitments, q *Query, patient record.Pseudonym) (out []Link) {
-	b := boundIn(c, q.Record.Window(), q.Leaf, patient)
-	for l := b.End; l.Epoch > b.Start.Epoch && l.First == b.End.First; l = c.Newest(patient, l.Epoch, q.Leaf) {
+func (s *State) Links(q *Query, patient record.Pseudonym) (out []Link) {
+	b := s.boundIn(q.Record.Window(), q.Leaf, patient)
+	for l := b.End; l.Epoch > b.Start.Epoch && l.First == b.End.First; l = s.Accepted(patient, l.Epoch, q.Leaf) {
 		out = append(out, l)
 	}
 	out = append(out, b.Start)
@@ -68,9 +64,9 @@ func ChainOf(links []Link) (c record.Chain) {
 }
 
 // checkChains holds the parts of a course to what was accepted.
-func checkChains(c Commitments, signer string, q *Query, a *record.Answer) error {
+func (s *State) checkChains(signer string, q *Query, a *record.Answer) error {
 	for i, p := range a.Parts {
-		if chain := ChainOf(linksOf(c, q, p.Patients[0])); p.Proof != chain.Digest() || p.ProofSize != uint64(len(chain)) {
+		if chain := ChainOf(s.Links(q, p.Patients[0])); p.Proof != chain.Digest() || p.ProofSize != uint64(len(chain)) {
 			return refuse(Malformed, "ANSWER by %s: part %d opens other states than those of its time that were accepted", signer, i)
 		}
 	}

@@ -15,8 +15,7 @@ import (
 func morning(t *testing.T, o fsmtest.Options) *fsmtest.Ledger {
 	t.Helper()
 	o.Statistics = "mean, course"
-	l := fsmtest.New(t, o)
-	l.Keygen()
+	l := fsmtest.Keyed(t, o)
 	if o.Proofs {
 		last := l.LastEpoch()
 		l.Sample(last-20, last-5, last-2)
@@ -26,12 +25,7 @@ func morning(t *testing.T, o fsmtest.Options) *fsmtest.Ledger {
 }
 
 func course(l *fsmtest.Ledger) *record.Query {
-	r := l.QueryRecord()
-	r.From = r.To - 3600
-	r.Statistic, r.Params = string(stat.Course), stat.Question{Statistic: stat.Course, Signal: stat.RR}.Params()
-	r.Cohort, r.Pseudonyms, r.MinCohort = "", []record.Pseudonym{record.PseudonymOf(l.Cluster.Name, "p-0001")}, 1
-	r.CohortHash = record.CohortDigest(r.Pseudonyms)
-	return r
+	return l.ByName(fsmtest.Asking(l.QueryRecord(), stat.Course, 0), "p-0001")
 }
 
 // TestACourseNeedsNoOpening: two records, and it counts as known from the first one on.
@@ -45,10 +39,7 @@ func TestACourseNeedsNoOpening(t *testing.T) {
 		list := l.Replies(id)
 		refused(t, l, "verifier/v1", l.TallyOf(record.TallyBody{QueryID: id, Attempt: record.AttemptTotal, Patients: []byte{1}, Gateways: 1, Servers: []byte{1, 2}}), fsm.WrongPhase, "")
 		l.Settle(id, list)
-		q := l.Query(id)
-		if err := q.Take(list); err != nil {
-			t.Fatal(err)
-		}
+		q := l.Taken(id, list)
 		if q.Phase != fsm.Closed || q.Outcome != record.OutcomeComplete || len(q.AcceptedGateways()) != 1 || q.Participants() != 1 || reserved(l) != 0 {
 			t.Errorf("proofs %t: %s, %s, gateways %v, %d openings", proofs, q.Phase, q.Outcome, q.AcceptedGateways(), reserved(l))
 		}
@@ -105,12 +96,9 @@ func TestWhoMayHearACourse(t *testing.T) {
 			r.Cohort, r.Pseudonyms = "ward-a", nil
 			r.CohortHash = record.CohortDigest(l.Cohort("ward-a"))
 		}, "P2"},
-		"another's patient": {func(r *record.Query) {
-			r.Pseudonyms = l.Own(gw2)[:1]
-			r.CohortHash = record.CohortDigest(r.Pseudonyms)
-		}, "P2"},
-		"8 days":       {func(r *record.Query) { r.From = r.To - 8*86400 }, "P0"},
-		"100 days ago": {func(r *record.Query) { r.To -= 100 * 86400; r.From = r.To - 3600 }, "P4"},
+		"another's patient": {func(r *record.Query) { l.ByName(r, "p-0003") }, "P2"},
+		"8 days":            {func(r *record.Query) { r.From = r.To - 8*86400 }, "P0"},
+		"100 days ago":      {func(r *record.Query) { r.To -= 100 * 86400; r.From = r.To - 3600 }, "P4"},
 	} {
 		r := course(l)
 		tt.change(r)

@@ -2,7 +2,6 @@ package fsm_test
 
 import (
 	"bytes"
-	"crypto/ed25519"
 	"slices"
 	"testing"
 
@@ -15,10 +14,12 @@ import (
 
 // noteOf is a checkpoint signed by one verifier.
 func noteOf(l *fsmtest.Ledger, by string, size uint64, root [32]byte) []byte {
-	key := fsmtest.CosignKey("verifier/" + by)
-	c := note.NewCosigner(l.State.Origin(), by, key.Public().(ed25519.PublicKey))
-	cp := note.Checkpoint{Origin: l.State.Origin(), Size: size, Root: root}
-	return note.Format(cp, []note.Line{note.Cosign(c, key, cp, 1795000000)})
+	return noteUnder(l.State.Origin(), by, size, root)
+}
+
+func noteUnder(origin, by string, size uint64, root [32]byte) []byte {
+	cp := note.Checkpoint{Origin: origin, Size: size, Root: root}
+	return note.Format(cp, []note.Line{fsmtest.Cosign("verifier/"+by, cp, 1795000000)})
 }
 
 func ordered(a, b []byte) ([]byte, []byte) {
@@ -36,13 +37,15 @@ func fork(t *testing.T, l *fsmtest.Ledger, by string, size, larger uint64) *reco
 	for i := range larger {
 		other.Append(merkle.LeafHash([]byte{byte(i)}))
 	}
-	honest, err := merkle.Root(size, &l.Tree)
-	if err != nil {
-		t.Fatal(err)
-	}
-	smaller, _ := merkle.Root(size, &other)
-	larged, _ := merkle.Root(larger, &other)
-	hashes, err := merkle.ProveConsistency(size, larger, &other)
+	return inconsistent(t, l, &other, by, size, larger)
+}
+
+// inconsistent says that a verifier has signed size leaves of l, and more of a tree that begins otherwise.
+func inconsistent(t *testing.T, l *fsmtest.Ledger, other *fsmtest.Tree, by string, size, larger uint64) *record.Evidence {
+	t.Helper()
+	smaller, _ := merkle.Root(size, other)
+	larged, _ := merkle.Root(larger, other)
+	hashes, err := merkle.ProveConsistency(size, larger, other)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,13 +58,14 @@ func fork(t *testing.T, l *fsmtest.Ledger, by string, size, larger uint64) *reco
 		t.Fatal(err)
 	}
 	return &record.Evidence{Kind: record.EvidenceInconsistent, Accused: "verifier/" + by,
-		First: noteOf(l, by, size, honest), Second: noteOf(l, by, larger, larged), Extra: extra}
+		First: noteOf(l, by, size, l.CheckpointAt(size).Root), Second: noteOf(l, by, larger, larged), Extra: extra}
 }
 
-func twoAnswers(l *fsmtest.Ledger, id record.Hash, gateway string) *record.Evidence {
+// twoAnswers is evidence against a gateway, another piece for each number of rows.
+func twoAnswers(l *fsmtest.Ledger, id record.Hash, gateway string, rows uint8) *record.Evidence {
 	a := l.AnswerRecord(id, gateway)
 	b := *a
-	b.LogRows++
+	a.LogRows, b.LogRows = rows, rows+1
 	e := &record.Evidence{Kind: record.EvidenceTwoRecords, Accused: gateway}
 	e.First, e.Second = ordered(l.Seal(gateway, a), l.Seal(gateway, &b))
 	return e
@@ -73,7 +77,7 @@ func TestEvidence(t *testing.T) {
 	one, two := ordered(noteOf(l, "v1", 5, [32]byte{1}), noteOf(l, "v1", 5, [32]byte{2}))
 	roots := &record.Evidence{Kind: record.EvidenceTwoRoots, Accused: "verifier/v1", First: one, Second: two}
 	forked := fork(t, l, "v2", 4, 9)
-	twice := twoAnswers(l, id, "gateway/gw-1")
+	twice := twoAnswers(l, id, "gateway/gw-1", 0)
 	vote := l.Seal("server/s1", &record.Audit{Day: 1})
 	sum := &record.Evidence{Kind: record.EvidenceSum, Accused: "server/s1", First: vote, Second: []byte("c0 is 00ff")}
 
@@ -99,17 +103,7 @@ func TestEvidence(t *testing.T) {
 		{"a wrong proof", edit(forked, func(e *record.Evidence) {
 			e.Extra = append(slices.Clone(e.Extra[:len(e.Extra)-1]), e.Extra[len(e.Extra)-1]^1)
 		})},
-		{"an extension, not a fork", func() *record.Evidence {
-			honest, _ := merkle.Root(l.State.Size(), &l.Tree)
-			small, _ := merkle.Root(4, &l.Tree)
-			hs, _ := merkle.ProveConsistency(4, l.State.Size(), &l.Tree)
-			p := record.ForkProof{Root: small}
-			for _, h := range hs {
-				p.Proof = append(p.Proof, h)
-			}
-			extra, _ := record.EncodeStrict(p)
-			return &record.Evidence{Kind: 2, Accused: "verifier/v2", First: noteOf(l, "v2", 4, small), Second: noteOf(l, "v2", l.State.Size(), honest), Extra: extra}
-		}()},
+		{"an extension, not a fork", inconsistent(t, l, &l.Tree, "v2", 4, l.State.Size())},
 		{"records of two gateways", edit(twice, func(e *record.Evidence) {
 			e.First, e.Second = ordered(e.First, l.Seal("gateway/gw-2", l.AnswerRecord(id, "gateway/gw-2")))
 		})},

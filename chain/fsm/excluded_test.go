@@ -31,14 +31,14 @@ func TestAForkedKeyDoesNotCount(t *testing.T) {
 			data, _ := record.Decode(l.Leaves[leaf])
 			size := leaf + 1
 			verify := func(lists []fsm.Roster, size uint64, by ...string) error {
-				_, err := fsm.PolicyAt(l.State.Origin(), lists, size).Verify(l.Note(size, paths(by)...))
+				_, err := fsm.PolicyAt(l.State.Origin(), lists, size).Verify(l.Note(size, by...))
 				return err
 			}
 			for _, lists := range [][]fsm.Roster{l.State.Rosters(), fsm.NextRosters(l.State.Origin(), before, leaf, l.Leaves[leaf])} {
-				if err := verify(lists, size-1, "v1", "v2", "v3"); err != nil {
+				if err := verify(lists, size-1, l.Verifiers[:3]...); err != nil {
 					t.Errorf("note that does not cover the evidence: %v", err)
 				}
-				err := verify(lists, size, "v1", "v2", "v3")
+				err := verify(lists, size, l.Verifiers[:3]...)
 				if !errors.Is(err, note.ErrQuorum) || !strings.Contains(err.Error(), "v1 signed two ledgers") {
 					t.Errorf("note with the forked key's line: %v, want %v", err, note.ErrQuorum)
 				}
@@ -46,7 +46,7 @@ func TestAForkedKeyDoesNotCount(t *testing.T) {
 					t.Errorf("said that nothing can be co-signed any more: %v, want %v: %v", stuck, !tt.left, err)
 				}
 				if tt.left {
-					if err := verify(lists, size, "v2", "v3", "v4"); err != nil {
+					if err := verify(lists, size, l.Verifiers[1:]...); err != nil {
 						t.Errorf("note of the others: %v", err)
 					}
 				}
@@ -85,11 +85,4 @@ func TestEvidenceThatBarsNobody(t *testing.T) {
 	if len(lists[0].Excluded) != 1 {
 		t.Errorf("evidence excludes %v, want one key", lists[0].Excluded)
 	}
-}
-
-func paths(ids []string) (out []string) {
-	for _, id := range ids {
-		out = append(out, "verifier/"+id)
-	}
-	return out
 }

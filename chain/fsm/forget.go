@@ -31,15 +31,6 @@ func (s *State) forget(cut uint64) {
 			delete(s.d.Queries, id)
 		}
 	}
-	for querier, all := range s.asked {
-		kept := all[:0:0]
-		for _, q := range all {
-			if s.d.Queries[q.ID] != nil {
-				kept = append(kept, q)
-			}
-		}
-		s.asked[querier] = kept
-	}
 }
 
 // Of hours more than 90 days ago gateways keep sums and commitments by the hour only.

@@ -13,8 +13,7 @@ const oneDay = 86_400_000
 // TestForgottenIsRefused: whatever the ledger has forgotten is refused when it comes again.
 func TestForgottenIsRefused(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
-		l := fsmtest.New(t, fsmtest.Options{Proofs: proofs, Gateways: 4})
-		l.Keygen()
+		l := fsmtest.Keyed(t, fsmtest.Options{Proofs: proofs, Gateways: 4})
 		for range 3 {
 			l.Cut(300_000)
 			if proofs {
@@ -24,7 +23,7 @@ func TestForgottenIsRefused(t *testing.T) {
 			l.Run(l.QueryRecord())
 		}
 		l.Finish(l.Ask(l.QueryRecord())) // nobody answers
-		l.Must("verifier/v1", twoAnswers(l, l.Ask(l.QueryRecord()), gw1))
+		l.Must("verifier/v1", twoAnswers(l, l.Ask(l.QueryRecord()), gw1, 0))
 		l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: []string{"querier/dr-b"}}))
 		l.Must("verifier/v1", &record.Audit{Day: l.NowMS / oneDay, Digest: fsmtest.Digest("audit")})
 		l.Must("operator/op-1", l.Policy("version: 1\ncohorts:\n  - {id: ward-a, patients: [p-0001, p-0002, p-0003]}\npolicy:\n  - {querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical}\n"))
@@ -50,7 +49,9 @@ func TestOldQuestionsStillCount(t *testing.T) {
 		l := ledgerOf(t, fsmtest.Options{Proofs: proofs})
 		leaf := l.Must("operator/op-1", l.Policy(`version: 1
 cohorts: [{id: ward-a, patients: [p-0001, p-0002, p-0003, p-0004, p-0005, p-0006]}]
-policy: [{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical, max_repeats: 2}]
+policy:
+  - {querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical, max_repeats: 2}
+  - {querier: dr-b, statistics: [mean], signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical, max_repeats: 2}
 `))
 		asked := l.QueryRecord()
 		asked.PolicyLeaf = leaf
@@ -79,5 +80,6 @@ policy: [{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], m
 		refused(t, l, "querier/dr-a", odd, fsm.PolicyRule, "P4")
 		l.Run(again())
 		refused(t, l, "querier/dr-a", again(), fsm.PolicyRule, "P6")
+		l.Must("querier/dr-b", again()) // each has her own count
 	}
 }

@@ -115,11 +115,10 @@ type State struct {
 	open   map[record.Hash]*Query // those of d.Queries that are not Closed
 
 	// What rules is made of, and what waits for its CUT; see roster.go.
-	base        *config.Cluster     // cluster.yaml and every ROSTER in force
-	doc         *config.Document    // of the newest POLICY, nil for cluster.yaml's own
-	waitingBase *config.Cluster     // a list of verifiers that is not in force yet, or nil
-	waiting     *rules              // beside waitingBase
-	asked       map[string][]*Query // every query by querier, for P6
+	base        *config.Cluster  // cluster.yaml and every ROSTER in force
+	doc         *config.Document // of the newest POLICY, nil for cluster.yaml's own
+	waitingBase *config.Cluster  // a list of verifiers that is not in force yet, or nil
+	waiting     *rules           // beside waitingBase
 
 	beside  Commitments // see Keep
 	vouched bool        // see Vouched
@@ -131,7 +130,7 @@ type State struct {
 func New(cluster *config.Cluster) *State {
 	r := newRules(cluster, nil)
 	r.own = r
-	return &State{rules: r, base: cluster, d: newData(), open: map[record.Hash]*Query{}, asked: map[string][]*Query{}}
+	return &State{rules: r, base: cluster, d: newData(), open: map[record.Hash]*Query{}}
 }
 
 // NewReplay is New for an excerpt of a ledger, as a receipt holds it: leaves
@@ -152,13 +151,16 @@ func (s *State) Vouched(reader string) { s.vouched, s.reader = true, reader }
 
 // believes reports whether a record's signature need not be checked.
 func (s *State) believes(e record.Envelope) bool {
-	switch role := signerRole[e.Type]; role {
-	case record.RoleVerifier:
-		return s.vouched
-	case record.RoleGateway:
+	if signedBy(e.Type, record.RoleGateway) {
 		return s.reader != "" && s.reader != e.Signer
 	}
-	return false
+	return s.vouched && signedBy(e.Type, record.RoleVerifier)
+}
+
+// follows reports whether a record of leaf index names the last one of its kind. A replay may lack
+// some behind the last that it has.
+func (s *State) follows(named, last, index uint64) bool {
+	return named == last || s.replay && last < named && named < index
 }
 
 // Step applies the command that would become leaf index. It depends on the
@@ -210,32 +212,29 @@ func decodeRefusal(err error) error {
 	return refuse(Malformed, "%v", err)
 }
 
-// signerRole is who may sign a kind of record, beyond its own fields.
-var signerRole = map[record.Type]string{
-	record.TypeGenesis:   record.RoleOperator,
-	record.TypeQuery:     record.RoleQuerier,
-	record.TypeAnswer:    record.RoleGateway,
-	record.TypeVerdict:   record.RoleVerifier,
-	record.TypeAggregate: record.RoleServer,
-	record.TypeKeySwitch: record.RoleServer,
-	record.TypeResult:    record.RoleServer,
-	record.TypeClose:     record.RoleVerifier,
-	record.TypeCut:       record.RoleVerifier,
-	record.TypeKeyGen:    record.RoleServer,
-	record.TypeSample:    record.RoleGateway,
-	record.TypePolicy:    record.RoleOperator, // its approvals are the officers'
-	record.TypeEvidence:  record.RoleVerifier,
-	record.TypeBatch:     record.RoleVerifier,
-	record.TypeTally:     record.RoleVerifier,
-	record.TypeEnd:       record.RoleVerifier,
+// signers lists who may sign a kind of record, beyond its own fields.
+func signers(t record.Type) []string {
+	switch t {
+	case record.TypeGenesis, record.TypePolicy: // the approvals of a POLICY are the officers'
+		return []string{record.RoleOperator}
+	case record.TypeQuery:
+		return []string{record.RoleQuerier}
+	case record.TypeAnswer, record.TypeSample:
+		return []string{record.RoleGateway}
+	case record.TypeKeyGen, record.TypeAggregate, record.TypeKeySwitch, record.TypeResult:
+		return []string{record.RoleServer}
+	case record.TypeCut, record.TypeEvidence, record.TypeBatch, record.TypeTally, record.TypeEnd, record.TypeVerdict, record.TypeClose:
+		return []string{record.RoleVerifier}
+	case record.TypeRoster: // it counts by its approvals
+		return []string{record.RoleOperator, record.RoleVerifier}
+	case record.TypeAudit: // it states something about its signer only
+		return []string{record.RoleGateway, record.RoleServer, record.RoleVerifier, record.RoleQuerier, record.RoleOperator}
+	}
+	return nil
 }
 
-// anyRole lists kinds that several roles may sign: a ROSTER counts by its approvals,
-// an AUDIT states something about its signer only.
-var anyRole = map[record.Type][]string{
-	record.TypeRoster: {record.RoleOperator, record.RoleVerifier},
-	record.TypeAudit:  {record.RoleGateway, record.RoleServer, record.RoleVerifier, record.RoleQuerier, record.RoleOperator},
-}
+// signedBy reports whether one role alone signs a kind of record.
+func signedBy(t record.Type, role string) bool { return slices.Equal(signers(t), []string{role}) }
 
 // authentic checks signer, key, signature and role.
 func (s *State) authentic(e record.Envelope) error {
@@ -248,10 +247,7 @@ func (s *State) authentic(e record.Envelope) error {
 			return refuse(BadSignature, "%v", err)
 		}
 	}
-	want := anyRole[e.Type]
-	if role, ok := signerRole[e.Type]; ok {
-		want = []string{role}
-	}
+	want := signers(e.Type)
 	if role, _, err := record.SplitPath(e.Signer); err != nil || !slices.Contains(want, role) {
 		return refuse(WrongRole, "%s by %s: only a %s signs it", e.Type, e.Signer, strings.Join(want, " or "))
 	}

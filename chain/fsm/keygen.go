@@ -109,9 +109,6 @@ func (s *State) NextKeyGeneration() (uint64, bool) {
 // is server i in roster order), in lexicographic order.
 func (s *State) SubKeySets() []uint16 { return slices.Clone(s.rules.sets) }
 
-// SetMembers lists the servers of a set, ascending; the first is its dealer.
-func (s *State) SetMembers(set uint16) []string { return s.rules.members(set) }
-
 // Verifiers lists verifier paths in roster order.
 func (s *State) Verifiers() []string { return slices.Clone(s.rules.verifiers) }
 
@@ -217,7 +214,13 @@ func (s *State) memberStep(index uint64, signer string, k *Key, p *record.KeyGen
 	if p.Digest != k.Keys[p.Set].Digest {
 		return nil, refuse(Malformed, "KEYGEN by %s: confirms another key than leaf %d", signer, k.Keys[p.Set].Leaf)
 	}
-	return func() { s.confirm(index, signer, k, p.Set) }, nil
+	return func() {
+		if k.Confirms[p.Set] == nil {
+			k.Confirms[p.Set] = map[string]uint64{}
+		}
+		k.Confirms[p.Set][signer] = index
+		s.activate(index, k)
+	}, nil
 }
 
 // roundOpen refuses a record while one of the round before is missing.
@@ -244,15 +247,6 @@ func (s *State) dealerOnly(signer string, p *record.KeyGen) error {
 		return refuse(WrongRole, "KEYGEN by %s: the dealer of set %#x is %s", signer, p.Set, dealer)
 	}
 	return nil
-}
-
-// confirm counts a CONFIRM, after which the key may be active.
-func (s *State) confirm(index uint64, signer string, k *Key, set uint16) {
-	if k.Confirms[set] == nil {
-		k.Confirms[set] = map[string]uint64{}
-	}
-	k.Confirms[set][signer] = index
-	s.activate(index, k)
 }
 
 // nonceCommitment is H("statnet/v1/crs-commit"; params id, key generation, i, r_i).

@@ -11,33 +11,20 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// rounds posts whole rounds up to and without the given one.
-func rounds(l *fsmtest.Ledger, epoch uint64, until uint8) {
-	for r := uint8(record.RoundCommit); r < until; r++ {
-		for _, s := range l.KeygenRound(epoch, r) {
-			l.Must(s.Path, s.Record)
-		}
-	}
-}
-
 // No round opens before all of the one before is in: who reveals last could
 // choose its part.
 func TestKeygenRoundsInOrder(t *testing.T) {
 	for round := uint8(record.RoundNonce); round <= record.RoundConfirm; round++ {
 		l := fsmtest.New(t, fsmtest.Options{})
-		rounds(l, 1, round-1)
+		l.KeygenUntil(1, round-1)
 		before := l.KeygenRound(1, round-1)
-		for _, s := range before[:len(before)-1] {
-			l.Must(s.Path, s.Record)
-		}
+		l.MustAll(before[:len(before)-1])
 		s := l.KeygenRound(1, round)[0]
 		refused(t, l, s.Path, s.Record, fsm.WrongPhase, "")
 		if round == record.RoundConfirm {
 			continue
 		}
-		last := before[len(before)-1]
-		l.Must(last.Path, last.Record)
-		l.Must(s.Path, s.Record)
+		l.MustAll(append(before[len(before)-1:], s))
 	}
 }
 
@@ -48,28 +35,21 @@ func TestKeygenRefusals(t *testing.T) {
 	}
 	refused(t, l, "server/s1", &record.KeyGen{Epoch: 2, Round: 1}, fsm.Stale, "")
 	refused(t, l, "server/s1", kg(2, 0, record.Hash{}), fsm.WrongPhase, "")
-	rounds(l, 1, 2)
+	l.KeygenUntil(1, 2)
 	refused(t, l, "server/s1", &record.KeyGen{Epoch: 2, Round: 1}, fsm.WrongPhase, "")
 	refused(t, l, "server/s1", kg(2, 0, fsmtest.Digest("another nonce")), fsm.Malformed, "")
 	refused(t, l, "server/s2", kg(2, 0, fsmtest.Digest("nonce", uint64(1), "server/s1")), fsm.Malformed, "") // copied
-	for _, s := range l.KeygenRound(1, 2) {
-		l.Must(s.Path, s.Record)
-	}
+	l.MustAll(l.KeygenRound(1, 2))
 	refused(t, l, "server/s1", kg(3, 7, record.Hash{}), fsm.Malformed, "")  // all three share no sub-key
 	refused(t, l, "server/s2", kg(3, 3, record.Hash{1}), fsm.WrongRole, "") // s1 deals for {1,2}
 	refused(t, l, "server/s1", kg(6, 3, record.Hash{}), fsm.WrongPhase, "") // nothing to complain about yet
-	rounds2 := l.KeygenRound(1, 3)
-	for _, s := range rounds2 {
-		l.Must(s.Path, s.Record)
-	}
+	l.MustAll(l.KeygenRound(1, 3))
 	l.Must("server/s1", kg(4, 3, fsmtest.Digest("key", uint64(1), uint16(3))))
 	refused(t, l, "server/s1", kg(4, 5, fsmtest.Digest("key", uint64(1), uint16(3))), fsm.Malformed, "") // the same key twice
 	withProof := kg(4, 5, record.Hash{1})
 	withProof.ProofSize = 1
 	refused(t, l, "server/s1", withProof, fsm.Unsupported, "")
-	for _, s := range l.KeygenRound(1, 4)[1:] {
-		l.Must(s.Path, s.Record)
-	}
+	l.MustAll(l.KeygenRound(1, 4)[1:])
 	refused(t, l, "server/s3", kg(5, 3, fsmtest.Digest("key", uint64(1), uint16(3))), fsm.WrongRole, "")
 	refused(t, l, "server/s2", kg(5, 3, fsmtest.Digest("another key")), fsm.Malformed, "")
 	if _, ok := l.State.CurrentKey(); ok {
@@ -79,7 +59,7 @@ func TestKeygenRefusals(t *testing.T) {
 
 func TestKeyIsActiveAfterAllConfirms(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
-	rounds(l, 1, 5)
+	l.KeygenUntil(1, 5)
 	all := l.KeygenRound(1, 5)
 	var last uint64
 	for _, s := range all {
@@ -99,7 +79,7 @@ func TestKeyIsActiveAfterAllConfirms(t *testing.T) {
 
 func TestComplaintAborts(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
-	rounds(l, 1, 4)
+	l.KeygenUntil(1, 4)
 	refused(t, l, "server/s3", &record.KeyGen{Epoch: 1, Round: 6, Set: 3}, fsm.WrongRole, "")
 	l.Must("server/s2", &record.KeyGen{Epoch: 1, Round: 6, Set: 3})
 	k, _ := l.State.LatestKey()
@@ -116,7 +96,7 @@ func TestComplaintAborts(t *testing.T) {
 // An unfinished epoch gives way only after its time.
 func TestKeygenTimeout(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
-	rounds(l, 1, 3)
+	l.KeygenUntil(1, 3)
 	l.Cut(fsm.KeygenTimeoutMS - 1)
 	refused(t, l, "server/s2", &record.KeyGen{Epoch: 2, Round: 1}, fsm.WrongPhase, "")
 	l.Cut(1)

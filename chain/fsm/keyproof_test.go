@@ -16,7 +16,7 @@ import (
 func keyShares(t *testing.T) (l *fsmtest.Ledger, leaves []uint64) {
 	t.Helper()
 	l = fsmtest.New(t, fsmtest.Options{Proofs: true})
-	rounds(l, 1, record.RoundConfirm)
+	l.KeygenUntil(1, record.RoundConfirm)
 	return l, pending(l)
 }
 
@@ -38,18 +38,12 @@ func judge(l *fsmtest.Ledger, code record.Code, leaves ...uint64) *record.Batch 
 	return l.BatchRecord(b)
 }
 
-func confirm(l *fsmtest.Ledger) {
-	for _, r := range l.KeygenRound(1, record.RoundConfirm) {
-		l.Must(r.Path, r.Record)
-	}
-}
-
 // TestKeyNeedsProofs: a key is active once every share is confirmed and its proof accepted,
 // whatever comes last. A rejected share ends the key generation.
 func TestKeyNeedsProofs(t *testing.T) {
 	t.Run("no proof", func(t *testing.T) {
 		l := fsmtest.New(t, fsmtest.Options{Proofs: true})
-		rounds(l, 1, record.RoundKey)
+		l.KeygenUntil(1, record.RoundKey)
 		r := l.KeygenRound(1, record.RoundKey)[0]
 		k := *r.Record.(*record.KeyGen)
 		k.Proof, k.ProofSize = record.Hash{}, 0
@@ -60,7 +54,7 @@ func TestKeyNeedsProofs(t *testing.T) {
 	t.Run("a BATCH comes last", func(t *testing.T) {
 		l, leaves := keyShares(t)
 		l.Must("verifier/v1", judge(l, record.CodeValid, leaves[0], leaves[2]))
-		confirm(l)
+		l.MustAll(l.KeygenRound(1, record.RoundConfirm))
 		if _, ok := l.State.CurrentKey(); ok || !slices.Equal(pending(l), leaves[1:2]) {
 			t.Fatalf("active: %t, leaves %v wait; want leaf %d to wait", ok, pending(l), leaves[1])
 		}
@@ -75,7 +69,7 @@ func TestKeyNeedsProofs(t *testing.T) {
 		if _, ok := l.State.CurrentKey(); ok {
 			t.Fatal("key is active without CONFIRMs")
 		}
-		confirm(l)
+		l.MustAll(l.KeygenRound(1, record.RoundConfirm))
 		if k, ok := l.State.CurrentKey(); !ok || k.ActiveLeaf != l.State.Size()-1 {
 			t.Errorf("key = %+v, want active at the last CONFIRM", k)
 		}
@@ -109,9 +103,9 @@ func TestJudgedKeyRefusals(t *testing.T) {
 	stale("one that waits, and one that does not", leaves[0], leaves[2]+1)
 	l.Must("verifier/v1", judge(l, record.CodeValid, leaves[0]))
 	stale("accepted before", leaves[0], leaves[1])
-	l.Must(l.State.SetMembers(3)[1], &record.KeyGen{Epoch: 1, Round: record.RoundComplaint, Set: 3})
+	l.Must("server/s2", &record.KeyGen{Epoch: 1, Round: record.RoundComplaint, Set: 3})
 	stale("of a key that a server complained about", leaves[1])
-	rounds(l, 2, record.RoundConfirm)
+	l.KeygenUntil(2, record.RoundConfirm)
 	stale("of the key generation before", leaves[1])
 	l.Must("verifier/v1", judge(l, record.CodeValid, pending(l)...))
 }
@@ -123,7 +117,7 @@ func TestReplayOfAKey(t *testing.T) {
 	l.Accept(gw1, l.SampleRecord(gw1, l.LastEpoch())) // the BATCH before, which no receipt has
 	l.Must("verifier/v1", judge(l, record.CodeValid, leaves[0]))
 	l.Must("verifier/v1", judge(l, record.CodeValid, leaves[1:]...))
-	confirm(l)
+	l.MustAll(l.KeygenRound(1, record.RoundConfirm))
 	key, _ := l.State.CurrentKey()
 	for missing := range len(key.Leaves) + 1 { // the last time none is
 		s := fsm.NewReplay(l.Cluster)

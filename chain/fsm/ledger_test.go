@@ -23,17 +23,14 @@ func newLedger(t testing.TB) *fsmtest.Ledger {
 // withProofs is a ledger with proofs and a key, and without any SAMPLE.
 func withProofs(t testing.TB) *fsmtest.Ledger {
 	t.Helper()
-	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
-	l.Keygen()
-	return l
+	return fsmtest.Keyed(t, fsmtest.Options{Proofs: true})
 }
 
 // ledgerOf is a ledger with a key and, with proofs, an accepted SAMPLE of every gateway before
 // and inside the hour that QueryRecord asks about.
 func ledgerOf(t testing.TB, o fsmtest.Options) *fsmtest.Ledger {
 	t.Helper()
-	l := fsmtest.New(t, o)
-	l.Keygen()
+	l := fsmtest.Keyed(t, o)
 	if o.Proofs {
 		last := l.LastEpoch()
 		l.Sample(last-12, last-6, last)

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"statnet/chain/record"
@@ -48,13 +49,8 @@ func (r *rules) orphans(patients []record.Pseudonym) []record.Pseudonym {
 }
 
 // without lists the members of a that are not in b; both are sorted.
-func without(a, b []record.Pseudonym) (out []record.Pseudonym) {
-	for _, p := range a {
-		if !contains(b, p) {
-			out = append(out, p)
-		}
-	}
-	return out
+func without(a, b []record.Pseudonym) []record.Pseudonym {
+	return slices.DeleteFunc(slices.Clone(a), func(p record.Pseudonym) bool { return contains(b, p) })
 }
 
 // nobodyHolds refuses a question that no gateway could answer.

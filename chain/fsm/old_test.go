@@ -72,8 +72,7 @@ func TestOlderLedgers(t *testing.T) {
 // TestOlderQuestionsWereAllowed by the rules of then: today's keep what is older than 90 days by the
 // hour, which rules 1 to 3 did not.
 func TestOlderQuestionsWereAllowed(t *testing.T) {
-	l := fsmtest.New(t, fsmtest.Options{Rules: 3})
-	l.Keygen()
+	l := fsmtest.Keyed(t, fsmtest.Options{Rules: 3})
 	r := l.QueryRecord()
 	r.To = (r.To-100*oneDay/1000)/3600*3600 + 300
 	r.From = r.To - 3600
@@ -87,18 +86,9 @@ func TestOlderQuestionsWereAllowed(t *testing.T) {
 // an older ledger.
 func TestOlderVotesOnAKeyShare(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Rules: 3, Proofs: true})
-	for round := uint8(record.RoundCommit); round <= record.RoundConfirm; round++ {
-		for _, r := range l.KeygenRound(1, round) {
-			l.Must(r.Path, r.Record)
-		}
-	}
-	var leaves []uint64
-	_, shares := l.State.PendingKeys()
-	for _, p := range shares {
-		leaves = append(leaves, p.Leaf)
-	}
+	l.KeygenUntil(1, record.RoundConfirm+1)
 	var valid []record.VerdictRun
-	for _, r := range record.Runs(leaves) {
+	for _, r := range record.Runs(pending(l)) {
 		valid = append(valid, record.VerdictRun{First: r.First, Count: r.Count, Code: record.CodeValid})
 	}
 	for i, by := range []string{"verifier/v1", "verifier/v1", "verifier/v1", "verifier/v2", "verifier/v4"} {

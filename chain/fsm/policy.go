@@ -93,15 +93,6 @@ func (s *State) Allowed(querier string, q *record.Query) (Plan, error) {
 	return plan, s.checkRepeats(querier, q, plan)
 }
 
-// Plan decides a registered query once more, by the rules at QUERY's leaf:
-// gateways and servers act on their own copy's word.
-func (q *Query) Plan() (Plan, error) {
-	if q.rules == nil {
-		return Plan{}, refuse(Stale, "query is of no ledger")
-	}
-	return q.rules.decide(q.Querier, q.Record, q.Patients)
-}
-
 // PlanFor decides a registered query once more, as a server or gateway does before
 // it acts: by the rules at QUERY's leaf and, as long as no POLICY record has
 // replaced its policy, by the node's own cluster.yaml, so that no quorum of
@@ -111,7 +102,10 @@ func (q *Query) Plan() (Plan, error) {
 // Patients, gateways and PartSize are the ledger's: proofs and other nodes rest on
 // them, and an answer cut in another way would be refused.
 func (q *Query) PlanFor(own *config.Cluster) (Plan, error) {
-	plan, err := q.Plan()
+	if q.rules == nil {
+		return Plan{}, refuse(Stale, "query is of no ledger")
+	}
+	plan, err := q.rules.decide(q.Querier, q.Record, q.Patients)
 	if err != nil || q.Record.PolicyLeaf != 0 {
 		return plan, err
 	}
@@ -140,16 +134,14 @@ func (q *Query) Held(gateway string) (patients []record.Pseudonym, home string) 
 	return slices.Clone(q.rules.patients[gateway]), q.rules.homeServer[gateway]
 }
 
-// Quorum is the number of verifiers that must approve what is opened.
-func (q *Query) Quorum() int { return q.rules.q }
-
 // checkRepeats is P6: not the same question again and again. One that ended without an opening
 // revealed nothing and does not count.
 func (s *State) checkRepeats(querier string, q *record.Query, plan Plan) error {
 	repeats := 0
-	for _, old := range s.asked[querier] {
+	for _, old := range s.d.Queries {
 		r := old.Record
-		if (old.Phase != Closed || old.Spent()) && r.CohortHash == q.CohortHash && r.From == q.From && r.To == q.To && r.Statistic == q.Statistic {
+		same := old.Querier == querier && r.CohortHash == q.CohortHash && r.Window() == q.Window() && r.Statistic == q.Statistic
+		if same && (old.Phase != Closed || old.Spent()) {
 			repeats++
 		}
 	}

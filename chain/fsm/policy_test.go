@@ -25,6 +25,16 @@ policy:
   - {querier: dr-a, statistics: [mean, variance], signals: [rr], cohorts: [ward-a, ward-b, all], min_cohort: 3, purpose: clinical, grain: 15m, max_repeats: 2, budget: 7}
 `
 
+// underWards is a question about ward-a under the newest POLICY, from and to so many seconds before the
+// last full quarter of an hour.
+func underWards(l *fsmtest.Ledger, from, to uint64) *record.Query {
+	q := l.QueryRecord()
+	now := q.To / 900 * 900
+	q.PolicyLeaf, q.From, q.To = l.State.Policy().Leaf, now-from, now-to
+	q.CohortHash = record.CohortDigest(l.State.PatientsOf(q))
+	return q
+}
+
 func TestPolicyRefusals(t *testing.T) {
 	l := newLedger(t)
 	now := uint64(l.State.LedgerTime() / 1000)
@@ -71,25 +81,19 @@ func TestPolicyReplaces(t *testing.T) {
 		t.Errorf("Policy = %+v, want leaf %d", got, leaf)
 	}
 	refused(t, l, "querier/dr-a", l.QueryRecord(), fsm.Stale, "") // names leaf 0
-	if plan, err := l.Query(before).Plan(); err != nil || len(plan.Patients) != 6 {
+	if plan, err := l.Query(before).PlanFor(l.Cluster); err != nil || len(plan.Patients) != 6 {
 		t.Errorf("Plan of the running query = %d patients, %v; want 6", len(plan.Patients), err)
 	}
 
 	l.Cut(2 * 3600_000)
-	q := l.QueryRecord()
-	q.PolicyLeaf = leaf
-	q.To = q.To / 900 * 900
-	q.From = q.To - 3600
-	got := l.Query(l.Ask(q))
-	if plan, err := got.Plan(); err != nil || len(got.Patients) != 3 || plan.Budget != 7 || len(got.Basis) != 1 || got.Basis[0] != leaf {
+	got := l.Query(l.Ask(underWards(l, 3600, 0)))
+	if plan, err := got.PlanFor(l.Cluster); err != nil || len(got.Patients) != 3 || plan.Budget != 7 || len(got.Basis) != 1 || got.Basis[0] != leaf {
 		t.Errorf("query has %d patients, basis %v, budget %d, %v; want 3, [%d], 7", len(got.Patients), got.Basis, plan.Budget, err, leaf)
 	}
 	to := uint64(l.State.LedgerTime()/1000) + 1
-	end := l.Must("operator/op-1", l.PolicyOf(record.PolicyBody{Seq: 2, Document: []byte(wards), From: to - 1, To: to}))
+	l.Must("operator/op-1", l.PolicyOf(record.PolicyBody{Seq: 2, Document: []byte(wards), From: to - 1, To: to}))
 	l.Cut(1000)
-	q = l.QueryRecord()
-	q.PolicyLeaf, q.CohortHash = end, cohort("p-0001", "p-0002", "p-0003")
-	refused(t, l, "querier/dr-a", q, fsm.PolicyRule, "P1")
+	refused(t, l, "querier/dr-a", underWards(l, 3600, 0), fsm.PolicyRule, "P1")
 }
 
 // TestWardAsItWas: a question about a ward is about who lay there at the time, also if a policy has
@@ -153,42 +157,26 @@ func TestWardAsItWas(t *testing.T) {
 // TestHistoryRules: grain and repetition, each on both sides of its edge.
 func TestHistoryRules(t *testing.T) {
 	l := newLedger(t)
-	leaf := l.Must("operator/op-1", l.Policy(wards))
+	l.Must("operator/op-1", l.Policy(wards))
 	l.Cut(2 * 3600_000)
-	base := l.QueryRecord().To / 900 * 900
-	ask := func(from, to uint64) *record.Query {
-		q := l.QueryRecord()
-		q.PolicyLeaf, q.CohortHash = leaf, cohort("p-0001", "p-0002", "p-0003")
-		q.From, q.To = from, to
-		return q
-	}
-	refused(t, l, "querier/dr-a", ask(base-900, base-300), fsm.PolicyRule, "P4")
-	refused(t, l, "querier/dr-a", ask(base-1200, base), fsm.PolicyRule, "P4")
-	l.Run(ask(base-1800, base-900))
-	l.Run(ask(base-900, base))
-	l.Run(ask(base-1800, base-900))
-	refused(t, l, "querier/dr-a", ask(base-1800, base-900), fsm.PolicyRule, "P6")
-	other := ask(base-1800, base-900)
-	other.Statistic, other.Params = variance.params()
-	l.Run(other)
+	refused(t, l, "querier/dr-a", underWards(l, 900, 300), fsm.PolicyRule, "P4")
+	refused(t, l, "querier/dr-a", underWards(l, 1200, 0), fsm.PolicyRule, "P4")
+	l.Run(underWards(l, 1800, 900))
+	l.Run(underWards(l, 900, 0))
+	l.Run(underWards(l, 1800, 900))
+	refused(t, l, "querier/dr-a", underWards(l, 1800, 900), fsm.PolicyRule, "P6")
+	l.Run(fsmtest.Asking(underWards(l, 1800, 900), stat.Variance, 0))
 }
 
 // TestNothingOpenedDoesNotCount: a question that ended without an opening told
 // its asker nothing.
 func TestNothingOpenedDoesNotCount(t *testing.T) {
 	l := newLedger(t)
-	leaf := l.Must("operator/op-1", l.Policy(strings.Replace(wards, "max_repeats: 2", "max_repeats: 1", 1)))
-	ask := func() *record.Query {
-		q := l.QueryRecord()
-		q.PolicyLeaf = leaf
-		q.To = fsmtest.StartMS / 1000 / 900 * 900
-		q.From = q.To - 900
-		return q
-	}
-	id := l.Ask(ask())
-	refused(t, l, "querier/dr-a", ask(), fsm.PolicyRule, "P6") // it may yet be opened
+	l.Must("operator/op-1", l.Policy(strings.Replace(wards, "max_repeats: 2", "max_repeats: 1", 1)))
+	id := l.Ask(underWards(l, 900, 0))
+	refused(t, l, "querier/dr-a", underWards(l, 900, 0), fsm.PolicyRule, "P6") // it may yet be opened
 	l.Finish(id)
-	l.Ask(ask())
+	l.Ask(underWards(l, 900, 0))
 }
 
 // TestPlanFor: of a node's own cluster.yaml and the ledger's the stricter limit
@@ -196,14 +184,11 @@ func TestNothingOpenedDoesNotCount(t *testing.T) {
 func TestPlanFor(t *testing.T) {
 	l := newLedger(t)
 	q := l.Query(l.Ask(l.QueryRecord()))
-	ledger, err := q.Plan()
+	ledger, err := q.PlanFor(l.Cluster)
 	if err != nil || ledger.Minimum != 3 || ledger.Budget != config.DefaultBudget || ledger.MaxRepeats != 300 {
 		t.Fatalf("Plan = %+v, %v; want that of fsmtest's cluster.yaml", ledger, err)
 	}
-	proofs, err := config.ParseCluster("cluster.yaml", fsmtest.ClusterYAML(fsmtest.Options{Proofs: true}))
-	if err != nil {
-		t.Fatal(err)
-	}
+	proofs := fsmtest.ClusterOf(t, fsmtest.Options{Proofs: true})
 	for _, tt := range []struct {
 		name string
 		own  func(c *config.Cluster)
@@ -237,14 +222,10 @@ func TestPlanFor(t *testing.T) {
 			}
 		})
 	}
-	leaf := l.Must("operator/op-1", l.Policy(wards)) // replaces the policy of every cluster.yaml
-	rec := l.QueryRecord()
-	rec.PolicyLeaf, rec.CohortHash = leaf, cohort("p-0001", "p-0002", "p-0003")
-	rec.To = rec.To / 900 * 900
-	rec.From = rec.To - 3600
+	l.Must("operator/op-1", l.Policy(wards)) // replaces the policy of every cluster.yaml
 	own := *l.Cluster
 	own.Policy = nil
-	if got, err := l.Query(l.Ask(rec)).PlanFor(&own); err != nil || got.Budget != 7 {
+	if got, err := l.Query(l.Ask(underWards(l, 3600, 0))).PlanFor(&own); err != nil || got.Budget != 7 {
 		t.Errorf("under a POLICY: budget %d, %v; want 7 of the POLICY", got.Budget, err)
 	}
 }
@@ -252,8 +233,7 @@ func TestPlanFor(t *testing.T) {
 // TestResearch: never about fewer than ten patients, nor about cohorts that differ in
 // fewer, whatever the rule says.
 func TestResearch(t *testing.T) {
-	l := fsmtest.New(t, fsmtest.Options{Patients: 4})
-	l.Keygen()
+	l := fsmtest.Keyed(t, fsmtest.Options{Patients: 4})
 	q := l.QueryRecord()
 	q.Purpose = "research"
 	c := *l.Cluster
@@ -263,17 +243,3 @@ func TestResearch(t *testing.T) {
 		t.Errorf("plan = %+v, %v; want 10 patients at least", p, err)
 	}
 }
-
-func cohort(patients ...string) record.Hash {
-	var ps []record.Pseudonym
-	for _, p := range patients {
-		ps = append(ps, record.PseudonymOf("ward.example", p))
-	}
-	return record.CohortDigest(record.SortPseudonyms(ps))
-}
-
-type question struct{ stat.Question }
-
-var variance = question{stat.Question{Statistic: stat.Variance, Signal: stat.RR}}
-
-func (q question) params() (string, []byte) { return string(q.Statistic), q.Params() }

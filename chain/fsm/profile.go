@@ -115,7 +115,7 @@ func (s *State) CellPatients(q *Query) []uint64 {
 	}
 	cells, _ := q.cells()
 	for i, w := range cells {
-		out[i] = uint64(len(dataWithin(s.beside, spanOf(w), q.Leaf, q.acceptedPatients())))
+		out[i] = uint64(len(s.dataWithin(spanOf(w), q.Leaf, q.acceptedPatients())))
 	}
 	return out
 }

@@ -7,7 +7,6 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/config"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 )
@@ -18,8 +17,7 @@ const everyStatistic = "mean, arrhythmia, series"
 func night(t *testing.T, o fsmtest.Options) *fsmtest.Ledger {
 	t.Helper()
 	o.Statistics = everyStatistic
-	l := fsmtest.New(t, o)
-	l.Keygen()
+	l := fsmtest.Keyed(t, o)
 	if !o.Proofs {
 		return l
 	}
@@ -35,8 +33,7 @@ func night(t *testing.T, o fsmtest.Options) *fsmtest.Ledger {
 func profile(l *fsmtest.Ledger, cells uint32) *record.Query {
 	r := l.QueryRecord()
 	r.From = r.To - 3*3600
-	r.Statistic, r.Params = string(stat.Profile), stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: cells}.Params()
-	return r
+	return fsmtest.Asking(r, stat.Profile, cells)
 }
 
 // answered has everybody answer, and verifiers decide.
@@ -68,10 +65,8 @@ func TestACellOfTooFewPatientsIsNeverOpened(t *testing.T) {
 	if first.Outcome != record.OutcomeCellTooSmall {
 		t.Fatalf("%s, outcome %s; want it to end as %s", first.Phase, first.Outcome, record.OutcomeCellTooSmall)
 	}
-	if err := first.Take(l.RepliesOf(first.ID, counted(l, first.ID, counts))); err != nil { // the ledger has its digest
-		t.Fatal(err)
-	}
-	if n := first.CellPatients(); !slices.Equal(n, []uint64{6, 1, 6}) {
+	list := l.RepliesOf(first.ID, counted(l, first.ID, counts)) // the ledger has its digest
+	if n := l.Taken(first.ID, list).CellPatients(); !slices.Equal(n, []uint64{6, 1, 6}) {
 		t.Errorf("patients of the cells %v", n)
 	}
 	if second := answered(l, profile(l, 0b101), counts); second.Phase != fsm.Switch {
@@ -102,17 +97,13 @@ func TestWhatAProfileMayOpen(t *testing.T) {
 		_, err := l.State.Allowed("querier/dr-a", q)
 		return err
 	}
-	one := []record.Pseudonym{record.PseudonymOf(l.Cluster.Name, "p-0001")}
-	named := func(q *record.Query) {
-		q.Cohort, q.Pseudonyms, q.CohortHash = "", one, record.CohortDigest(one)
-	}
 	for _, tt := range []struct {
 		name   string
 		change func(q *record.Query, question *stat.Question)
 		want   string
 	}{
 		{"all cells", func(*record.Query, *stat.Question) {}, ""},
-		{"irregular time of one named patient", func(q *record.Query, question *stat.Question) { named(q); question.Rhythm = true }, ""},
+		{"irregular time of one named patient", func(q *record.Query, question *stat.Question) { l.ByName(q, "p-0001"); question.Rhythm = true }, ""},
 		{"irregular time of a cohort", func(_ *record.Query, question *stat.Question) { question.Rhythm = true }, "one named patient"},
 		{"a cell behind the end", func(_ *record.Query, question *stat.Question) { question.Cells = 0b1000 }, "behind the end"},
 		{"four days", func(q *record.Query, _ *stat.Question) { q.From = q.To - 96*3600 }, "at most 72"},
@@ -130,17 +121,12 @@ func TestWhatAProfileMayOpen(t *testing.T) {
 
 // TestRhythmWaitsForItsKeys: those of the first release cannot show it.
 func TestRhythmWaitsForItsKeys(t *testing.T) {
-	cluster, err := config.ParseCluster("cluster.yaml", fsmtest.ClusterYAML(fsmtest.Options{Proofs: true, Statistics: everyStatistic}))
-	if err != nil {
-		t.Fatal(err)
-	}
+	cluster := fsmtest.ClusterOf(t, fsmtest.Options{Proofs: true, Statistics: everyStatistic})
 	cluster.Proofs.System = record.ProofGroth16
 	l := fsmtest.NewCluster(t, cluster)
 	l.Keygen()
 	burden := func() error {
-		q := l.QueryRecord()
-		q.Statistic, q.Params = string(stat.Burden), stat.Question{Statistic: stat.Burden, Signal: stat.RR}.Params()
-		_, err := l.State.Allowed("querier/dr-a", q)
+		_, err := l.State.Allowed("querier/dr-a", fsmtest.Asking(l.QueryRecord(), stat.Burden, 0))
 		return err
 	}
 	if err := burden(); code(err) != fsm.Unsupported || !strings.Contains(err.Error(), "ceremony run") {

@@ -124,9 +124,9 @@ func (q *Query) checkProofSystem(signer string, a *record.Answer) error {
 	return nil
 }
 
-func checkOpened(c Commitments, signer string, q *Query, a *record.Answer) error {
+func (s *State) checkOpened(signer string, q *Query, a *record.Answer) error {
 	patients := a.AllPatients()
-	if !slices.Equal(a.Opened, Opened(placesOf(c, q, slices.Compact(slices.Clone(patients))))) {
+	if !slices.Equal(a.Opened, Opened(s.Places(q, slices.Compact(slices.Clone(patients))))) {
 		return refuse(Malformed, "ANSWER by %s: opens other commitments than the newest ones of the time that the question takes of its patients, or there are none", signer)
 	}
 	return nil
@@ -146,14 +146,10 @@ type Bound struct {
 // before its span and before its end that were accepted below QUERY's leaf: these stand once
 // QUERY is logged, so gateway, verifiers and readers take the same ones whenever they look. Of a
 // chain that began again only the newest part counts.
-func (s *State) Places(q *Query, patients []record.Pseudonym) []Bound {
-	return placesOf(s.beside, q, patients)
-}
-
-func placesOf(c Commitments, q *Query, patients []record.Pseudonym) (out []Bound) {
+func (s *State) Places(q *Query, patients []record.Pseudonym) (out []Bound) {
 	for _, p := range patients {
 		for _, span := range q.Record.Spans(p) {
-			if b := boundIn(c, span, q.Leaf, p); b.Start.Epoch != b.End.Epoch {
+			if b := s.boundIn(span, q.Leaf, p); b.Start.Epoch != b.End.Epoch {
 				out = append(out, b)
 			}
 		}
@@ -167,20 +163,16 @@ func (s *State) CellsOf(q *Query, place Bound) (out []Bound) {
 	cells, _ := q.cells()
 	for _, w := range cells {
 		in := func(at int64) uint64 { return min(max(uint64(at), place.Span.From), place.Span.To) }
-		out = append(out, boundIn(s.beside, record.Span{From: in(w.From), To: in(w.To)}, q.Leaf, place.Patient))
+		out = append(out, s.boundIn(record.Span{From: in(w.From), To: in(w.To)}, q.Leaf, place.Patient))
 	}
 	return out
-}
-
-func (b Bound) opened() record.Opened {
-	return record.Opened{Start: b.Start.Commitment, End: b.End.Commitment}
 }
 
 // Opened is key 11 of an ANSWER with these bounds, and what its proofs show.
 func Opened(bounds []Bound) []record.Opened {
 	out := make([]record.Opened, len(bounds))
 	for i, b := range bounds {
-		out[i] = b.opened()
+		out[i] = record.Opened{Start: b.Start.Commitment, End: b.End.Commitment}
 	}
 	return out
 }

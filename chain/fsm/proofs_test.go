@@ -6,7 +6,6 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/config"
 	"statnet/stat"
 	"statnet/test/fsmtest"
 )
@@ -35,22 +34,11 @@ func TestAnswerProofRefusals(t *testing.T) {
 
 // The circuits' own bounds of a window, from both sides.
 func TestProofWindow(t *testing.T) {
-	l := withProofs(t)
-	ask := func(epochs uint64, statistic string) (fsm.Plan, error) {
-		q := l.QueryRecord()
-		q.From = q.To - epochs*300
-		if statistic == "median" {
-			q.Statistic, q.Params = statistic, stat.Question{Statistic: stat.Median, Signal: stat.RR}.Params()
-		}
-		c := *l.Cluster
-		c.Policy = []config.Rule{c.Policy[0]}
-		c.Policy[0].Statistics = []string{"mean", "median"}
-		return fsm.Allowed(&c, "querier/dr-a", q)
-	}
+	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true, Statistics: "mean, median"})
 	for _, tt := range []struct {
 		name      string
 		epochs    uint64
-		statistic string
+		statistic stat.Statistic
 		part      int // 0: refused
 	}{
 		{"the longest window", 1 << 17, "mean", 16},
@@ -59,7 +47,9 @@ func TestProofWindow(t *testing.T) {
 		{"an epoch more, 15 patients", 1_677_721/16 + 1, "median", 15},
 		{"the longest histogram", 1 << 17, "median", 12},
 	} {
-		plan, err := ask(tt.epochs, tt.statistic)
+		q := fsmtest.Asking(l.QueryRecord(), tt.statistic, 0)
+		q.From = q.To - tt.epochs*300
+		plan, err := fsm.Allowed(l.Cluster, "querier/dr-a", q)
 		switch r, _ := fsm.AsRefusal(err); {
 		case tt.part == 0 && (r == nil || r.Rule != "P0"):
 			t.Errorf("%s: %v, want refused by P0", tt.name, err)

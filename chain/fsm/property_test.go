@@ -85,16 +85,9 @@ func TestAnyHistory(t *testing.T) {
 	reached := map[string]int{}
 	begin := withProofs(t)
 	id := begin.Ask(begin.QueryRecord())
-	state, err := begin.State.Snapshot()
-	if err != nil {
-		t.Fatal(err)
-	}
 	rapid.Check(t, func(r *rapid.T) {
 		l := *begin
-		l.Leaves = slices.Clone(begin.Leaves)
-		if l.State, err = fsm.Restore(l.Cluster, state, func(i uint64) ([]byte, error) { return l.Leaves[i], nil }); err != nil {
-			r.Fatal(err)
-		}
+		l.Leaves, l.State = slices.Clone(begin.Leaves), begin.Restored()
 		if rapid.Bool().Draw(r, "summed") {
 			l.Must("verifier/v1", l.TallyRecord(id))
 		}

@@ -42,23 +42,13 @@ const (
 	Rejected
 )
 
-// String implements fmt.Stringer.
-func (d Decision) String() string {
-	switch d {
-	case Accepted:
-		return "accepted"
-	case Rejected:
-		return "rejected"
-	}
-	return "undecided"
-}
-
 // Answer is a gateway's reply and what became of it.
 type Answer struct {
 	Decision Decision
 	Reason   record.Code    // if Rejected
 	Record   *record.Answer // shared, do not change
 	Leaf     uint64         // of an older question
+	ID       record.Hash    `cbor:"-"` // SHA-256 of the signed record, under which verifiers give it out; not of an older question
 }
 
 // Query is everything the ledger says about one question.

@@ -125,14 +125,10 @@ func TestVouched(t *testing.T) {
 		}
 		leaf := l.Seal(tt.signer, p)
 		leaf[len(leaf)-1] ^= 1
-		cmd, err := record.Command(leaf)
-		if err != nil {
-			t.Fatal(err)
-		}
 		if tt.vouched {
 			l.State.Vouched(tt.reader)
 		}
-		if _, err := l.State.Step(l.State.Size(), cmd); (err == nil) != tt.want || err != nil && code(err) != fsm.BadSignature {
+		if err := step(l.State, l.State.Size(), leaf); (err == nil) != tt.want || err != nil && code(err) != fsm.BadSignature {
 			t.Errorf("read by %q, vouched %t: forged record of %s: %v, want it accepted: %t", tt.reader, tt.vouched, tt.signer, err, tt.want)
 		}
 	}
@@ -164,24 +160,17 @@ func TestIdempotence(t *testing.T) {
 
 func TestQueryRefusals(t *testing.T) {
 	l := newLedger(t)
-	params := func(s stat.Statistic, sig stat.Signal) []byte {
-		return stat.Question{Statistic: s, Signal: sig}.Params()
-	}
-	named := func(q *record.Query, id string) {
-		q.Cohort, q.Pseudonyms = "", []record.Pseudonym{record.PseudonymOf("ward.example", id)}
-		q.CohortHash = record.CohortDigest(q.Pseudonyms)
-	}
 	for _, tt := range []struct {
 		name string
 		code fsm.Code
 		rule string
 		edit func(*record.Query)
 	}{
-		{"statistic that is not listed", fsm.PolicyRule, "P1", func(q *record.Query) { q.Statistic, q.Params = "median", params(stat.Median, stat.RR) }},
-		{"signal that is not listed", fsm.PolicyRule, "P1", func(q *record.Query) { q.Params = params(stat.Mean, stat.HR) }},
+		{"statistic that is not listed", fsm.PolicyRule, "P1", func(q *record.Query) { fsmtest.Asking(q, stat.Median, 0) }},
+		{"signal that is not listed", fsm.PolicyRule, "P1", func(q *record.Query) { q.Params = stat.Question{Statistic: stat.Mean, Signal: stat.HR}.Params() }},
 		{"cohort that is not listed", fsm.PolicyRule, "P1", func(q *record.Query) { q.Cohort = "ward-b" }},
 		{"another purpose", fsm.PolicyRule, "P1", func(q *record.Query) { q.Purpose = "research" }},
-		{"named patient of another doctor", fsm.PolicyRule, "P2", func(q *record.Query) { named(q, "p-0002") }},
+		{"named patient of another doctor", fsm.PolicyRule, "P2", func(q *record.Query) { l.ByName(q, "p-0002") }},
 		{"more patients demanded than there are", fsm.PolicyRule, "P3", func(q *record.Query) { q.MinCohort = 7 }},
 		{"cohort below the policy's minimum", fsm.PolicyRule, "P3", func(q *record.Query) {
 			q.Cohort, q.CohortHash = "room-1", record.CohortDigest(l.Cohort("room-1"))
@@ -209,12 +198,12 @@ func TestQueryRefusals(t *testing.T) {
 		})
 	}
 	refused(t, l, "querier/dr-b", l.QueryRecord(), fsm.PolicyRule, "P1")
+	refused(t, fsmtest.New(t, fsmtest.Options{}), "querier/dr-a", l.QueryRecord(), fsm.Stale, "") // it has no key
 
 	edge := l.QueryRecord()
 	edge.NotAfter = l.NowMS + record.MaxAheadMS
 	l.Ask(edge)
-	own := l.QueryRecord()
-	named(own, "p-0001")
+	own := l.ByName(l.QueryRecord(), "p-0001")
 	if q := l.Query(l.Ask(own)); q.Minimum != 1 || !slices.Equal(q.Asked, []string{"gateway/gw-1"}) {
 		t.Errorf("named patient: minimum %d, asked %v; want 1, gateway/gw-1", q.Minimum, q.Asked)
 	}
@@ -232,22 +221,11 @@ func TestCohortWithoutGateway(t *testing.T) {
 
 // An answer has room for 50 ciphertexts; a longer list could never be posted.
 func TestTooManyParts(t *testing.T) {
-	l := fsmtest.New(t, fsmtest.Options{Gateways: 1, Patients: 110})
-	l.Keygen()
-	q := l.QueryRecord()
-	q.Statistic, q.Params = "variance", stat.Question{Statistic: stat.Variance, Signal: stat.RR}.Params()
+	l := fsmtest.Keyed(t, fsmtest.Options{Gateways: 1, Patients: 110})
+	q := fsmtest.Asking(l.QueryRecord(), stat.Variance, 0)
 	q.From = q.To - stat.MaxEpochs*record.WindowGrain // two patients a ciphertext fit
-	r, ok := fsm.AsRefusal(second(fsm.Allowed(l.Cluster, "querier/dr-a", q)))
-	if !ok || r.Rule != "P0" || !strings.Contains(r.Text, "55 ciphertexts") {
+	_, err := fsm.Allowed(l.Cluster, "querier/dr-a", q)
+	if r, ok := fsm.AsRefusal(err); !ok || r.Rule != "P0" || !strings.Contains(r.Text, "55 ciphertexts") {
 		t.Errorf("110 patients over 455 days: %v, want 55 ciphertexts refused", r)
 	}
-}
-
-func second(_ fsm.Plan, err error) error { return err }
-
-func TestQueryWithoutKey(t *testing.T) {
-	l := newLedger(t)
-	q := l.QueryRecord()
-	fresh := fsmtest.New(t, fsmtest.Options{})
-	refused(t, fresh, "querier/dr-a", q, fsm.Stale, "")
 }

@@ -30,7 +30,6 @@ func (s *State) register(index uint64, e record.Envelope, p *record.Query) (appl
 		}
 		s.d.Queries[q.ID] = q
 		s.open[q.ID] = q
-		s.asked[e.Signer] = append(s.asked[e.Signer], q)
 		return true
 	}, nil
 }

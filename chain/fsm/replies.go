@@ -73,7 +73,7 @@ func (q *Query) takeReply(r record.Reply) (last *Answer, err error) {
 		case r.Code == record.CodeValid && a.Declined(), r.Code > record.ExcludedDeclined && r.Code != record.ExcludedDeclined+record.Code(a.Outcome):
 			return nil, refuse(Malformed, "list: %s is %s, its ANSWER says otherwise", gateway, r.Code)
 		}
-		last = &Answer{Decision: Rejected, Reason: r.Code, Record: a}
+		last = &Answer{Decision: Rejected, Reason: r.Code, Record: a, ID: sha256.Sum256(leaf)}
 		if r.Code == record.CodeValid {
 			if err := q.checkForm(gateway, a); err != nil {
 				return nil, err

@@ -14,15 +14,7 @@ func TestReadAnswer(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		l := ledgerOf(t, fsmtest.Options{Proofs: proofs})
 		earlier := l.Ask(l.QueryRecord())
-		r := l.QueryRecord() // not about gw-3
-		r.Cohort, r.Pseudonyms = "", l.Own(gw1)[:1]
-		for _, p := range l.Own(gw1) {
-			if p == record.PseudonymOf(l.Cluster.Name, "p-0001") {
-				r.Pseudonyms = []record.Pseudonym{p}
-			}
-		}
-		r.CohortHash = record.CohortDigest(r.Pseudonyms)
-		named := l.Ask(r)
+		named := l.Ask(l.ByName(l.QueryRecord(), "p-0001")) // not about gw-3
 		id := l.Ask(l.QueryRecord())
 		for _, tt := range []struct {
 			name string

@@ -3,7 +3,9 @@ package fsm
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"statnet/chain/record"
 	"statnet/config"
@@ -19,11 +21,7 @@ func (s *State) roster(index uint64, r *record.Roster) (apply, error) {
 	case s.waiting != nil:
 		return nil, refuse(WrongPhase, "ROSTER: the one of leaf %d is not in force yet", s.newest().Leaf)
 	}
-	approved := s.approved
-	if b.Size != 0 {
-		approved = s.approvedByQuorum
-	}
-	if err := approved(record.TypeRoster, b.Kind, *b, r.Approvals); err != nil {
+	if err := s.approved(record.TypeRoster, b.Kind, *b, r.Approvals); err != nil {
 		return nil, err
 	}
 	return s.change(index, b)
@@ -147,14 +145,10 @@ func (s *State) rosterMembers(index uint64, b *record.RosterBody) (apply, error)
 
 // liftedBy is who is still suspended after a ROSTER: naming a gateway ends it.
 func (s *State) liftedBy(b *record.RosterBody) map[string]uint64 {
-	out := map[string]uint64{}
-	for path, leaf := range s.d.Suspended {
-		named := slices.Contains(b.Removed, path) ||
-			slices.ContainsFunc(b.Added, func(m record.Member) bool { return m.Path == path })
-		if !named {
-			out[path] = leaf
-		}
-	}
+	out := maps.Clone(s.d.Suspended)
+	maps.DeleteFunc(out, func(path string, _ uint64) bool {
+		return slices.Contains(b.Removed, path) || slices.ContainsFunc(b.Added, func(m record.Member) bool { return m.Path == path })
+	})
 	return out
 }
 
@@ -291,15 +285,12 @@ func (s *State) install(base *config.Cluster, r *rules) {
 
 // oneLine gives the problems of a changed cluster as one line of a refusal.
 func oneLine(err error) error {
-	var out string
+	var each []string
 	for _, p := range config.AsProblems(err) {
-		if out != "" {
-			out += "; "
-		}
-		out += fmt.Sprintf("%s: %s", p.Key, p.Message)
+		each = append(each, fmt.Sprintf("%s: %s", p.Key, p.Message))
 	}
-	if out == "" {
+	if each == nil {
 		return err
 	}
-	return fmt.Errorf("%.400s", out)
+	return fmt.Errorf("%.400s", strings.Join(each, "; "))
 }

@@ -203,16 +203,13 @@ func TestNotAsked(t *testing.T) {
 		}
 	}
 	first := l.Ask(l.QueryRecord())
-	l.Must("verifier/v1", twoAnswers(l, first, gw1))
+	l.Must("verifier/v1", twoAnswers(l, first, gw1, 0))
 	check("gw-1 is suspended", l.Ask(l.QueryRecord()), l.Gateways[1:], suspended)
 	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: []string{"gateway/gw-3"}}))
 	check("gw-3 is removed", l.Ask(l.QueryRecord()), l.Gateways[1:2], suspended, removed)
 	check("a question from before", first, l.Gateways)
 
-	one := l.QueryRecord() // dr-a may ask about p-0001 by name
-	one.Cohort, one.Pseudonyms = "", []record.Pseudonym{record.PseudonymOf("ward.example", "p-0001")}
-	one.CohortHash = record.CohortDigest(one.Pseudonyms)
-	_, err := l.Post("querier/dr-a", one)
+	_, err := l.Post("querier/dr-a", l.ByName(l.QueryRecord(), "p-0001"))
 	if err == nil || !strings.Contains(err.Error(), "gateway/gw-1 is suspended") {
 		t.Errorf("a patient of gw-1: %v, want to hear why nobody answers", err)
 	}

@@ -41,16 +41,6 @@ func (s *State) checkRules5(index uint64, b *record.RosterBody) error {
 	return nil
 }
 
-// approvedByQuorum is approved by a quorum: who does not know the rules follows later.
-func (s *State) approvedByQuorum(t record.Type, kind uint8, body any, approvals []record.Approval) error {
-	keys, _ := s.rules.approvers(t, kind)
-	n, err := CheckApprovals(s.d.Origin, t, body, approvals, keys)
-	if err == nil && n < s.rules.q {
-		err = refuse(WrongRole, "%s: %d approvals, %d are needed", t, n, s.rules.q)
-	}
-	return err
-}
-
 // beginRules5 has checkpoints from here on name the rules, and ends open questions.
 func (s *State) beginRules5(index uint64, b *record.RosterBody) {
 	s.d.Rosters = append(s.d.Rosters, rosterOfRules5(*s.newest(), index, b))

@@ -1,13 +1,11 @@
 package fsm_test
 
 import (
-	"crypto/ed25519"
 	"errors"
 	"slices"
 	"testing"
 
 	"statnet/chain/fsm"
-	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
 )
@@ -55,11 +53,7 @@ func TestRulesToCome(t *testing.T) {
 	}
 	g := fsm.Genesis(l.Cluster, fsmtest.StartMS)
 	g.FSM = fsm.Version + 1
-	cmd, err := record.Command(l.Seal("operator/op-1", g))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := fsm.New(l.Cluster).Step(0, cmd); err == nil {
+	if step(fsm.New(l.Cluster), 0, l.Seal("operator/op-1", g)) == nil {
 		t.Error("a ledger that begins with them was opened")
 	}
 }
@@ -114,11 +108,7 @@ func TestRules5Begin(t *testing.T) {
 	refused(t, l, "verifier/v1", l.Roster(fifth(l.State.Size())), fsm.Stale, "")
 
 	// Two roots of one size under one origin are evidence, under two they are not.
-	signed := func(origin string, root byte) []byte {
-		k := fsmtest.CosignKey("verifier/v1")
-		cp := note.Checkpoint{Origin: origin, Size: leaf, Root: [32]byte{root}}
-		return note.Format(cp, []note.Line{note.Cosign(note.NewCosigner(origin, "v1", k.Public().(ed25519.PublicKey)), k, cp, 1795000000)})
-	}
+	signed := func(origin string, root byte) []byte { return noteUnder(origin, "v1", leaf, [32]byte{root}) }
 	for _, tt := range []struct {
 		first, second string
 		want          bool

@@ -46,7 +46,7 @@ func (s *State) genesis(index uint64, e record.Envelope, g *record.Genesis) (app
 // cut advances ledger time: max(previous, the (f+1)-th smallest claim). With at
 // most f false claims that is never beyond every honest clock.
 func (s *State) cut(index uint64, c *record.Cut) (apply, error) {
-	if c.Previous != s.d.LastCut && (!s.replay || c.Previous < s.d.LastCut || c.Previous >= index) {
+	if !s.follows(c.Previous, s.d.LastCut, index) {
 		return nil, refuse(Stale, "CUT follows leaf %d, the last one is leaf %d", c.Previous, s.d.LastCut)
 	}
 	if len(c.Claims) < s.rules.q {

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/fxamacker/cbor/v2"
 
@@ -56,12 +55,11 @@ func Restore(cluster *config.Cluster, snap []byte, leaf func(index uint64) ([]by
 		return nil, err
 	}
 	s = &State{d: in.Data, rules: s.rules, base: s.base, doc: s.doc, waitingBase: s.waitingBase, waiting: s.waiting,
-		open: map[record.Hash]*Query{}, asked: map[string][]*Query{}}
+		open: map[record.Hash]*Query{}}
 	for _, q := range s.d.Queries {
 		if q.Phase != Closed {
 			s.open[q.ID] = q
 		}
-		s.asked[q.Querier] = append(s.asked[q.Querier], q)
 		if len(q.Tallies) > 0 {
 			q.in, _ = record.Choose(q.Patients, q.Tallies[0].Patients)
 		}
@@ -70,9 +68,6 @@ func Restore(cluster *config.Cluster, snap []byte, leaf func(index uint64) ([]by
 			return nil, err
 		}
 		q.rules = old.rules
-	}
-	for _, all := range s.asked {
-		slices.SortFunc(all, func(a, b *Query) int { return int(a.Leaf) - int(b.Leaf) })
 	}
 	return s, nil
 }

@@ -48,7 +48,6 @@ func TestRestoredAnywhere(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		l, ids := stations(t, proofs)
 		l.Ask(l.QueryRecord())
-		leaf := func(i uint64) ([]byte, error) { return l.Leaves[i], nil }
 		folded := fsm.New(l.Cluster)
 		for at := range l.Leaves {
 			fold(t, folded, l.Leaves[at])
@@ -56,7 +55,7 @@ func TestRestoredAnywhere(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			s, err := fsm.Restore(l.Cluster, snap, leaf)
+			s, err := fsm.Restore(l.Cluster, snap, l.LeafAt)
 			if err != nil || s.Digest() != folded.Digest() {
 				t.Fatalf("restored at leaf %d: %v, or another state", at, err)
 			}
@@ -81,7 +80,7 @@ func TestRestoredAnywhere(t *testing.T) {
 			}
 		}
 		for _, bad := range [][]byte{nil, {0x82, 0x00, 0xa0}, []byte("state")} {
-			if _, err := fsm.Restore(l.Cluster, bad, leaf); err == nil {
+			if _, err := fsm.Restore(l.Cluster, bad, l.LeafAt); err == nil {
 				t.Errorf("%x is restored", bad)
 			}
 		}

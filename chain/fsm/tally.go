@@ -65,10 +65,8 @@ func (s *State) tally(index uint64, q *Query, t *record.Tally) (apply, error) {
 	if err := check(index, q, b); err != nil {
 		return nil, err
 	}
-	if !s.vouched {
-		if err := s.approved(record.TypeTally, 0, t.Body, t.Approvals); err != nil {
-			return nil, err
-		}
+	if err := s.approved(record.TypeTally, 0, t.Body, t.Approvals); err != nil {
+		return nil, err
 	}
 	return func() bool {
 		if b.Attempt == record.AttemptReissue {
@@ -89,7 +87,7 @@ func (s *State) firstTally(index uint64, q *Query, b *record.TallyBody) error {
 	switch {
 	case len(q.Tallies) > 0:
 		return refuse(Late, "TALLY: that of leaf %d is there", q.Tallies[0].Leaf)
-	case b.Newest != last && (!s.replay || b.Newest < last || b.Newest >= index):
+	case !s.follows(b.Newest, last, index):
 		return refuse(Stale, "TALLY follows leaf %d, the last one is leaf %d", b.Newest, last)
 	}
 	return nil
@@ -100,15 +98,15 @@ func (s *State) secondTally(_ uint64, q *Query, b *record.TallyBody) error {
 	if len(q.Tallies) != 1 {
 		return refuse(WrongPhase, "TALLY 2 after %d others", len(q.Tallies))
 	}
-	first, again := *q.Tallies[0].TallyBody, *b
+	first := *q.Tallies[0].TallyBody
 	if bytes.Equal(first.Servers, b.Servers) {
 		return refuse(Malformed, "TALLY 2: the same servers again")
 	}
 	if s.d.Keygens[q.KeyGeneration].Reserved >= MaxOpenings {
 		return policy("P8", "key generation %d has no openings left of %d", q.KeyGeneration, MaxOpenings)
 	}
-	first.Servers, first.Attempt = again.Servers, again.Attempt
-	if !sameRecord(&record.Tally{Body: first}, &record.Tally{Body: again}) {
+	first.Servers, first.Attempt = b.Servers, b.Attempt
+	if !first.Same(*b) {
 		return refuse(Malformed, "TALLY 2: not the sum of leaf %d", q.Tallies[0].Leaf)
 	}
 	return nil
@@ -119,10 +117,8 @@ func (s *State) end(index uint64, q *Query, e *record.End) (apply, error) {
 	if err := s.checkEnd(q, &e.Body); err != nil {
 		return nil, err
 	}
-	if !s.vouched {
-		if err := s.approved(record.TypeEnd, 0, e.Body, e.Approvals); err != nil {
-			return nil, err
-		}
+	if err := s.approved(record.TypeEnd, 0, e.Body, e.Approvals); err != nil {
+		return nil, err
 	}
 	return func() bool {
 		q.Leaves = append(q.Leaves, index)
@@ -214,11 +210,4 @@ func (q *Query) LeftOut() (paths []string) {
 		}
 	}
 	return paths
-}
-
-// sameRecord compares the one encoding of both.
-func sameRecord(a, b record.Payload) bool {
-	x, errX := record.Encode(a)
-	y, errY := record.Encode(b)
-	return errX == nil && errY == nil && slices.Equal(x, y)
 }

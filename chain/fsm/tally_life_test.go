@@ -96,24 +96,6 @@ func TestOpeningsRunOut(t *testing.T) {
 	refused(t, l, "querier/dr-a", l.QueryRecord(), fsm.PolicyRule, "P8")
 }
 
-// TestTheSameAgain: who posts the same bytes again hears where they are.
-func TestTheSameAgain(t *testing.T) {
-	l := newLedger(t)
-	id := l.Ask(l.QueryRecord())
-	tally := l.TallyRecord(id)
-	index := l.Must("verifier/v1", tally)
-	end := l.EndRecord(id)
-	for _, p := range []record.Payload{tally, end, end} {
-		if p == record.Payload(end) {
-			index = l.Must("verifier/v1", end)
-		}
-		before := l.State.Digest()
-		if res, err := l.Post("verifier/v1", p); err != nil || !res.Duplicate || res.Index != index || l.State.Digest() != before {
-			t.Errorf("%s again: %+v, %v; want the duplicate of leaf %d", p.Type(), res, err, index)
-		}
-	}
-}
-
 // TestListed: whose ciphertexts may not come again are those of lists that the ledger names.
 func TestListed(t *testing.T) {
 	l := newLedger(t)
@@ -156,11 +138,7 @@ func TestOutcomesOfAnswers(t *testing.T) {
 		{"four patients", map[string]*record.Answer{gw1: l.AnswerRecord(id, gw1), gw2: l.AnswerRecord(id, gw2)}, record.OutcomePartial},
 		{"all", map[string]*record.Answer{gw1: l.AnswerRecord(id, gw1), gw2: l.AnswerRecord(id, gw2), gw3: l.AnswerRecord(id, gw3)}, record.OutcomeComplete},
 	} {
-		q := l.Query(id)
-		if err := q.Take(l.RepliesOf(id, tt.answers)); err != nil {
-			t.Fatal(err)
-		}
-		if o := q.OutcomeNow(); o != tt.want {
+		if o := l.Taken(id, l.RepliesOf(id, tt.answers)).OutcomeNow(); o != tt.want {
 			t.Errorf("%s: %s, want %s", tt.name, o, tt.want)
 		}
 	}

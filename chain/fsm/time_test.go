@@ -1,7 +1,6 @@
 package fsm_test
 
 import (
-	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -26,12 +25,7 @@ func TestCutRefusals(t *testing.T) {
 	refused(t, l, "verifier/v1", replayed, fsm.BadSignature, "")
 
 	foreign := l.CutRecord()
-	claim, err := record.SignClaim(l.State.Origin(), fsmtest.Signer("server/s1"), foreign.Previous, l.NowMS)
-	if err != nil {
-		t.Fatal(err)
-	}
-	foreign.Claims[0] = claim
-	slices.SortFunc(foreign.Claims, func(a, b record.Claim) int { return map[bool]int{true: -1, false: 1}[a.Path < b.Path] })
+	foreign.Claims[0] = l.Claim("server/s1", l.NowMS)
 	refused(t, l, "verifier/v1", foreign, fsm.UnknownSigner, "")
 }
 
@@ -53,11 +47,7 @@ func TestLedgerTime(t *testing.T) {
 		c := &record.Cut{Previous: l.State.LastCut()}
 		base := uint64(fsmtest.StartMS + 10_000)
 		for i, ms := range tt.claims {
-			claim, err := record.SignClaim(l.State.Origin(), fsmtest.Signer(l.Verifiers[i]), c.Previous, base+ms)
-			if err != nil {
-				t.Fatal(err)
-			}
-			c.Claims = append(c.Claims, claim)
+			c.Claims = append(c.Claims, l.Claim(l.Verifiers[i], base+ms))
 		}
 		l.Must("verifier/v3", c)
 		if got := uint64(l.State.LedgerTime()) - base; got != tt.want {
@@ -94,11 +84,7 @@ func TestLedgerTimeIsHonest(t *testing.T) {
 				} else {
 					low, high = min(low, at), max(high, at)
 				}
-				claim, err := record.SignClaim(l.State.Origin(), fsmtest.Signer(v), c.Previous, at)
-				if err != nil {
-					r.Fatal(err)
-				}
-				c.Claims = append(c.Claims, claim)
+				c.Claims = append(c.Claims, l.Claim(v, at))
 			}
 			if _, err := l.Post(l.Verifiers[0], c); err != nil {
 				r.Fatal(err)

@@ -61,8 +61,7 @@ func TestGatewaysOfNobody(t *testing.T) {
 // TestTwoPlaces: with a gap in the middle a patient's heartbeats before and behind it are proven
 // apart.
 func TestTwoPlaces(t *testing.T) {
-	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
-	l.Keygen()
+	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true})
 	last := l.LastEpoch()
 	l.Sample(last-12, last-10, last-6, last)
 	l.Cut(1000)

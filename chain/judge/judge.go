@@ -29,6 +29,16 @@ type Answer struct {
 	Ciphertexts []*he.Ciphertext // beside the parts, once Check has found nothing wrong
 }
 
+// Encoded picks the ciphertexts out of the blobs of an answer to q: with proofs one follows each.
+func Encoded(q *fsm.Query, blobs [][]byte) (ciphertexts [][]byte) {
+	for i, data := range blobs {
+		if i%2 == 0 || !q.Proven() {
+			ciphertexts = append(ciphertexts, data)
+		}
+	}
+	return ciphertexts
+}
+
 // Fault is what is wrong with an answer.
 type Fault struct {
 	Code record.Code // CodeMalformed or CodeInvalid

@@ -7,47 +7,35 @@ import (
 	"errors"
 	"testing"
 
+	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/judge"
 	"statnet/chain/keys"
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
+	"statnet/stat"
 	"statnet/test/fsmtest"
 )
 
 // asking is a ledger with an open question, and a judge of the answers to it.
 func asking(t *testing.T, proofs bool) (*fsmtest.Ledger, *judge.Judge) {
 	t.Helper()
-	l := fsmtest.New(t, fsmtest.Options{Proofs: proofs})
-	l.Keygen()
+	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: proofs})
 	if proofs {
 		l.Sample(l.LastEpoch()-1, l.LastEpoch())
 		l.Cut(1000)
 	}
-	c, err := he.New(he.Std4096())
-	if err != nil {
-		t.Fatal(err)
-	}
 	q := l.Query(l.Ask(l.QueryRecord()))
-	return l, &judge.Judge{Origin: l.State.Origin(), Query: q, HE: c, Key: keys.AnswerKey{ID: [32]byte{9}}}
+	return l, &judge.Judge{Origin: l.State.Origin(), Query: q, HE: fsmtest.NewHE(t), Key: keys.AnswerKey{ID: [32]byte{9}}}
 }
 
 // ciphertexts are n of a key generation, whose key nobody needs.
 func ciphertexts(t *testing.T, c *he.Context, generation uint64, n int) (all [][]byte) {
 	t.Helper()
-	enc, err := c.NewEncryptor(fsmtest.NewKey(t, c, fsmtest.New(t, fsmtest.Options{}).Cluster, generation).Public, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer enc.Close()
+	key := fsmtest.NewKey(t, c, fsmtest.ClusterOf(t, fsmtest.Options{}), generation).Public
 	for range n {
-		ct, secret, err := enc.Encrypt([]uint16{1})
-		if err != nil {
-			t.Fatal(err)
-		}
-		secret.Destroy()
-		all = append(all, ct.Bytes())
+		all = append(all, fsmtest.Encrypted(t, c, key, 1).Bytes())
 	}
 	return all
 }
@@ -75,7 +63,7 @@ func answered(l *fsmtest.Ledger, q *fsm.Query, gateway string, blobs ...[]byte) 
 }
 
 // expect checks one answer's fault, 0 for none, and that it has ciphertexts without one only.
-func expect(t *testing.T, name string, a *judge.Answer, got *judge.Fault, want record.Code) {
+func expect(t *testing.T, q *fsm.Query, name string, a *judge.Answer, got *judge.Fault, want record.Code) {
 	t.Helper()
 	if (got == nil) != (want == 0) || got != nil && (got.Code != want || got.Error() == "") {
 		t.Errorf("%s: %v, want code %d", name, got, want)
@@ -88,7 +76,7 @@ func expect(t *testing.T, name string, a *judge.Answer, got *judge.Fault, want r
 		t.Errorf("%s: %d ciphertexts, want %d", name, len(a.Ciphertexts), parts)
 	}
 	for i, ct := range a.Ciphertexts {
-		if ct.Digest() != a.Record.Parts[i].Ciphertext {
+		if all := judge.Encoded(q, a.Blobs); ct.Digest() != a.Record.Parts[i].Ciphertext || len(all) != parts || !bytes.Equal(all[i], ct.Bytes()) {
 			t.Errorf("%s: ciphertext %d is another part's", name, i)
 		}
 	}
@@ -135,7 +123,29 @@ func TestCiphertexts(t *testing.T) {
 			t.Fatalf("%d faults, %v; want one place for each of %d answers", len(faults), err, len(all))
 		}
 		for i, tt := range tests {
-			expect(t, tt.name, tt.a, faults[i], tt.want)
+			expect(t, j.Query, tt.name, tt.a, faults[i], tt.want)
+		}
+	}
+}
+
+// TestCourses: what is sealed, and the commitments beside it, are those that the gateway has signed.
+func TestCourses(t *testing.T) {
+	l, j := asking(t, true)
+	fsmtest.Asking(j.Query.Record, stat.Course, 0)
+	sealed, commitments := make([]byte, course.SealedSize(j.Query.Record)), []byte("commitments")
+	for name, tt := range map[string]struct {
+		signed, came [][]byte
+		right        bool
+	}{
+		"right":             {[][]byte{sealed, commitments}, [][]byte{sealed, commitments}, true},
+		"a byte less":       {[][]byte{sealed[1:], commitments}, [][]byte{sealed[1:], commitments}, false},
+		"a byte changed":    {[][]byte{sealed, commitments}, [][]byte{append([]byte{1}, sealed[1:]...), commitments}, false},
+		"other commitments": {[][]byte{sealed, commitments}, [][]byte{sealed, []byte("others")}, false},
+	} {
+		a := answered(l, j.Query, "gateway/gw-1", tt.signed...)
+		a.Blobs = tt.came
+		if faults, err := j.Check(t.Context(), []*judge.Answer{a}); err != nil || (faults[0] == nil) != tt.right {
+			t.Errorf("%s: %v, %v", name, faults, err)
 		}
 	}
 }
@@ -203,11 +213,11 @@ func TestProofs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		expect(t, tt.name+": another proof", swapped, faults[0], record.CodeMalformed)
-		expect(t, tt.name+": two parts", two, faults[1], tt.two)
-		expect(t, tt.name+": commitments of one of two", few, faults[2], record.CodeMalformed)
-		expect(t, tt.name+": one part", fine, faults[3], tt.fine)
-		expect(t, tt.name+": no proof", unproven, faults[4], record.CodeMalformed)
+		expect(t, j.Query, tt.name+": another proof", swapped, faults[0], record.CodeMalformed)
+		expect(t, j.Query, tt.name+": two parts", two, faults[1], tt.two)
+		expect(t, j.Query, tt.name+": commitments of one of two", few, faults[2], record.CodeMalformed)
+		expect(t, j.Query, tt.name+": one part", fine, faults[3], tt.fine)
+		expect(t, j.Query, tt.name+": no proof", unproven, faults[4], record.CodeMalformed)
 	}
 	broken = errors.New("no keys")
 	if faults, err := j.Check(t.Context(), all); !errors.Is(err, broken) || faults != nil {

@@ -91,16 +91,12 @@ func TestKeyOfTheLedger(t *testing.T) {
 }
 
 func TestOpeningOf(t *testing.T) {
-	l := fsmtest.New(t, fsmtest.Options{})
-	l.Keygen()
+	l := fsmtest.Keyed(t, fsmtest.Options{})
 	ask := l.QueryRecord()
 	id := l.Ask(ask)
 	list := l.Replies(id)
 	l.Settle(id, list)
-	q := l.Query(id)
-	if err := q.Take(list); err != nil {
-		t.Fatal(err)
-	}
+	q := l.Taken(id, list)
 	want := he.Opening{Generation: 1, Query: id, Attempt: he.FirstAttempt, K: 256, C0: fsmtest.Digest("c0", id), C1: fsmtest.Digest("c1", id),
 		QuerierKey: ask.QuerierKey, Active: []int{1, 2}}
 	for _, g := range []string{"gateway/gw-1", "gateway/gw-2", "gateway/gw-3"} {
@@ -133,13 +129,7 @@ func TestStatements(t *testing.T) {
 	w.Cut(1000)
 	ask := w.QueryRecord()
 	id := w.Ask(ask)
-	enc := must(w.HE.NewEncryptor(w.Key.Public, 0))(t)
-	defer enc.Close()
-	ct, secret, err := enc.Encrypt([]uint16{1})
-	if err != nil {
-		t.Fatal(err)
-	}
-	secret.Destroy()
+	ct := fsmtest.Encrypted(t, w.HE, w.Key.Public, 1)
 	c0, c1 := ct.Residues()
 	key, bounds := must(keys.PrepareKey(w.Key.Public))(t), w.State.Places(w.Query(id), own)
 	first := uint64(stat.Question{Statistic: stat.Mean, Signal: stat.RR}.Selection())
@@ -162,7 +152,7 @@ func TestStatements(t *testing.T) {
 
 // TestStatementsOfServers: each polynomial of a server's part stands in its own place.
 func TestStatementsOfServers(t *testing.T) {
-	c := must(he.New(he.Std4096()))(t)
+	c := fsmtest.NewHE(t)
 	members := []he.Member{{ID: "s1"}, {ID: "s2"}}
 	for i := range members {
 		members[i].Commit = c.NonceCommit(7, i+1, members[i].Nonce)

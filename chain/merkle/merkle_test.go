@@ -37,8 +37,6 @@ func TestKnownRoot(t *testing.T) {
 	}
 }
 
-// A test with the domain separation removed has been seen to pass elsewhere;
-// this one compares with the RFC's own bytes.
 // TestAt: a frontier out of stored hashes is the one that grew.
 func TestAt(t *testing.T) {
 	all := tree(130)
@@ -60,6 +58,8 @@ func TestAt(t *testing.T) {
 	}
 }
 
+// A test with the domain separation removed has been seen to pass elsewhere;
+// this one compares with the RFC's own bytes.
 func TestDomainSeparation(t *testing.T) {
 	if got, want := merkle.LeafHash([]byte("x")), sha256.Sum256([]byte("\x00x")); got != want {
 		t.Errorf("leaf hash = %x, want %x", got, want)
@@ -82,20 +82,11 @@ func TestDomainSeparation(t *testing.T) {
 // TestAgainstOther compares every proof of small trees with
 // transparency-dev/merkle.
 func TestAgainstOther(t *testing.T) {
-	const small = 65
-	m := tree(small)
-	hashes := make([][]byte, 0, small)
-	for i := range small {
-		h := merkle.LeafHash(fmt.Appendf(nil, "leaf-%d", i))
-		hashes = append(hashes, h[:])
+	var sizes []uint64
+	for size := range uint64(65) {
+		sizes = append(sizes, size+1)
 	}
-	for size := uint64(1); size <= small; size++ {
-		root := otherRoot(t, hashes[:size])
-		if got, err := merkle.Root(size, m); err != nil || string(got[:]) != string(root) {
-			t.Fatalf("root of %d = %x, %v, want %x", size, got, err, root)
-		}
-		checkProofs(t, m, hashes, size, root)
-	}
+	againstOther(t, sizes)
 }
 
 // TestLargeAgainstOther does the same with trees of up to 100,000 leaves, around
@@ -106,14 +97,20 @@ func TestLargeAgainstOther(t *testing.T) {
 		t.Skip("100,000 leaves")
 	}
 	const large = 100_000
-	m := tree(large)
 	sizes := []uint64{77_777, large - 1, large}
 	for n := uint64(1); n < large; n *= 2 {
 		sizes = append(sizes, max(1, n-1), n, n+1)
 	}
-	roots := map[uint64][]byte{}
+	againstOther(t, sizes)
+}
+
+// againstOther compares the roots of trees of these sizes, and the proofs between any two of them.
+func againstOther(t *testing.T, sizes []uint64) {
+	t.Helper()
+	largest := slices.Max(sizes)
+	m, roots := tree(int(largest)), map[uint64][]byte{}
 	r := (&compact.RangeFactory{Hash: rfc6962.DefaultHasher.HashChildren}).NewEmptyRange(0)
-	for size := uint64(1); size <= large; size++ {
+	for size := uint64(1); size <= largest; size++ {
 		h := merkle.LeafHash(fmt.Appendf(nil, "leaf-%d", size-1))
 		if err := r.Append(h[:], nil); err != nil {
 			t.Fatal(err)
@@ -134,14 +131,6 @@ func TestLargeAgainstOther(t *testing.T) {
 				checkConsistency(t, m, from, size, old, root)
 			}
 		}
-	}
-}
-
-func checkProofs(t *testing.T, m *fsmtest.Tree, hashes [][]byte, size uint64, root []byte) {
-	t.Helper()
-	for i := range size {
-		checkInclusion(t, m, i, size, root)
-		checkConsistency(t, m, i+1, size, otherRoot(t, hashes[:i+1]), root)
 	}
 }
 
@@ -173,21 +162,6 @@ func checkConsistency(t *testing.T, m *fsmtest.Tree, from, size uint64, old, roo
 	if err := merkle.VerifyConsistency(from, size, [32]byte(old), [32]byte(root), p); err != nil {
 		t.Fatal(err)
 	}
-}
-
-func otherRoot(t *testing.T, hashes [][]byte) []byte {
-	t.Helper()
-	r := (&compact.RangeFactory{Hash: rfc6962.DefaultHasher.HashChildren}).NewEmptyRange(0)
-	for _, h := range hashes {
-		if err := r.Append(h, nil); err != nil {
-			t.Fatal(err)
-		}
-	}
-	root, err := r.GetRootHash(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return root
 }
 
 func byteSlices(p []merkle.Hash) [][]byte {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/ed25519"
 	"crypto/sha256"
+	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -19,13 +20,8 @@ import (
 
 const origin = "ward.example/000102030405060708090a0b0c0d0e0f"
 
-func key(name string) ed25519.PrivateKey {
-	seed := sha256.Sum256([]byte("statnet test key " + name))
-	return ed25519.NewKeyFromSeed(seed[:])
-}
-
 func cosigner(id string) (note.Cosigner, ed25519.PrivateKey) {
-	k := key("verifier/" + id + " cosign")
+	k := fsmtest.CosignKey("verifier/" + id)
 	return note.NewCosigner(origin, id, k.Public().(ed25519.PublicKey)), k
 }
 
@@ -135,7 +131,7 @@ func TestQuorum(t *testing.T) {
 // needs a quorum of both. v2 has a new key in the new list, and may sign with both.
 func TestHandover(t *testing.T) {
 	cp := checkpoint()
-	renewed := key("v2's second key")
+	renewed := fsmtest.CosignKey("v2's second key")
 	v2 := note.NewCosigner(origin, "v2", renewed.Public().(ed25519.PublicKey))
 	old, p := policy(2, "v1", "v2", "v3"), policy(2, "v3", "v4")
 	p.Cosigners = append([]note.Cosigner{v2}, p.Cosigners...)
@@ -270,7 +266,7 @@ func TestUnsigned(t *testing.T) {
 			t.Errorf("lines of %s count: %v, want %v", id, !want, want)
 		}
 	}
-	if c, _ := cosigner("v1"); p.Counts(note.Cosigner{Name: c.Name, Key: key("another").Public().(ed25519.PublicKey)}) {
+	if c, _ := cosigner("v1"); p.Counts(note.Cosigner{Name: c.Name, Key: fsmtest.CosignKey("another").Public().(ed25519.PublicKey)}) {
 		t.Error("lines of another key of v1 count")
 	}
 }
@@ -331,11 +327,7 @@ type oracle struct{ c note.Cosigner }
 func (o oracle) Name() string    { return o.c.Name }
 func (o oracle) KeyHash() uint32 { return o.c.KeyID() }
 func (o oracle) Verify(msg, sig []byte) bool {
-	var unix uint64
-	for _, b := range sig[:8] {
-		unix = unix<<8 | uint64(b)
-	}
-	return ed25519.Verify(o.c.Key, note.Message(msg, unix), sig[8:])
+	return ed25519.Verify(o.c.Key, note.Message(msg, binary.BigEndian.Uint64(sig)), sig[8:])
 }
 
 func TestAgainstSumdb(t *testing.T) {

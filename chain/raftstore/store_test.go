@@ -19,13 +19,17 @@ import (
 	"statnet/internal/disk"
 )
 
-func open(t *testing.T) *Store {
+// open is a new store with these entries.
+func open(t *testing.T, logs ...*raft.Log) *Store {
 	t.Helper()
 	s, err := Open(filepath.Join(t.TempDir(), "raft.db"))
+	if err == nil {
+		t.Cleanup(func() { _ = s.Close() })
+		err = s.StoreLogs(logs)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = s.Close() })
 	return s
 }
 
@@ -113,16 +117,12 @@ func TestStableStore(t *testing.T) {
 // TestAppliedCannotBeReplaced is the measured attack: a leader with a higher
 // term makes an honest follower delete what it has applied.
 func TestAppliedCannotBeReplaced(t *testing.T) {
-	s := open(t)
-	if err := s.StoreLogs(entries(1, 51)); err != nil {
-		t.Fatal(err)
-	}
+	s := open(t, entries(1, 51)...)
 	s.Applied(47)
-	if err := s.DeleteRange(4, 51); !errors.Is(err, ErrRewrite) {
-		t.Errorf("delete 4 to 51, 47 applied: %v, want ErrRewrite", err)
-	}
-	if err := s.DeleteRange(47, 51); !errors.Is(err, ErrRewrite) {
-		t.Errorf("delete 47 to 51, 47 applied: %v, want ErrRewrite", err)
+	for _, from := range []uint64{4, 47} {
+		if err := s.DeleteRange(from, 51); !errors.Is(err, ErrRewrite) {
+			t.Errorf("delete %d to 51, 47 applied: %v, want ErrRewrite", from, err)
+		}
 	}
 	if err := s.StoreLogs(entries(47, 47)); !errors.Is(err, ErrRewrite) {
 		t.Errorf("store 47 again: %v, want ErrRewrite", err)
@@ -182,16 +182,12 @@ func TestAppliedGrows(t *testing.T) {
 
 // TestLargestEntry: an entry of 1 MiB is stored and found again at the next start.
 func TestLargestEntry(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "raft.db")
-	s, err := Open(path)
+	s := open(t, &raft.Log{Index: 1, Data: make([]byte, MaxEntry-3), Extensions: []byte("ext")})
+	err := s.Close()
+	if err == nil {
+		s, err = Open(s.path)
+	}
 	if err != nil {
-		t.Fatal(err)
-	}
-	want := raft.Log{Index: 1, Data: make([]byte, MaxEntry-3), Extensions: []byte("ext")}
-	if err := errors.Join(s.StoreLog(&want), s.Close()); err != nil {
-		t.Fatal(err)
-	}
-	if s, err = Open(path); err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
@@ -263,18 +259,13 @@ func TestDamageIsNamed(t *testing.T) {
 		}},
 	}
 	for _, tt := range tests {
-		path := filepath.Join(t.TempDir(), "raft.db")
-		s, err := Open(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		err = errors.Join(s.StoreLogs(entries(1, 5)), s.SetUint64([]byte("LastVoteTerm"), 4), s.db.Update(tt.edit), s.Close())
-		if err != nil {
+		s := open(t, entries(1, 5)...)
+		if err := errors.Join(s.SetUint64([]byte("LastVoteTerm"), 4), s.db.Update(tt.edit), s.Close()); err != nil {
 			t.Fatal(err)
 		}
 		var damage *disk.DamageError
-		if _, err := Open(path); !errors.As(err, &damage) || damage.File != path {
-			t.Errorf("%s: %v, want a damage error of %s", tt.name, err, path)
+		if _, err := Open(s.path); !errors.As(err, &damage) || damage.File != s.path {
+			t.Errorf("%s: %v, want a damage error of %s", tt.name, err, s.path)
 		}
 	}
 }

@@ -1,10 +1,6 @@
 package record
 
-import (
-	"bytes"
-	"fmt"
-	"strings"
-)
+import "fmt"
 
 // Batch accepts the SAMPLEs of many gateways at once: verifiers judge them before, and no
 // other record does. Since rules 4.
@@ -72,27 +68,17 @@ func (b *Batch) check() error {
 }
 
 func (r Refused) before(o Refused) bool {
-	if c := strings.Compare(r.Gateway, o.Gateway); c != 0 {
-		return c < 0
-	}
-	return r.Epoch < o.Epoch
+	return r.Gateway < o.Gateway || r.Gateway == o.Gateway && r.Epoch < o.Epoch
 }
 
 // EncodeList gives the bytes whose digest is key 2 of a BATCH: signed SAMPLEs in the order
 // in which they were accepted.
 func EncodeList(leaves [][]byte) ([]byte, error) {
-	var b bytes.Buffer
-	for _, leaf := range leaves {
-		enc, err := encode(leaf)
-		if err != nil {
-			return nil, err
-		}
-		b.Write(enc)
+	data, err := EncodeSequence(leaves)
+	if len(data) > MaxList {
+		return nil, fmt.Errorf("%w: list of %d bytes, limit %d", ErrTooLarge, len(data), MaxList)
 	}
-	if b.Len() > MaxList {
-		return nil, fmt.Errorf("%w: list of %d bytes, limit %d", ErrTooLarge, b.Len(), MaxList)
-	}
-	return b.Bytes(), nil
+	return data, err
 }
 
 // DecodeList is the inverse of EncodeList. The leaves are not decoded.

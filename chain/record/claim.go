@@ -42,7 +42,7 @@ func (c Claim) Verify(origin string, previousCut uint64, pub ed25519.PublicKey) 
 }
 
 // Marshal gives the bytes in which a claim travels between verifiers.
-func (c Claim) Marshal() ([]byte, error) { return encode(c) }
+func (c Claim) Marshal() ([]byte, error) { return EncodeStrict(c) }
 
 // ParseClaim is the inverse of Marshal; the signature is not checked.
 func ParseClaim(data []byte) (Claim, error) {
@@ -75,7 +75,7 @@ func approvalBytes(origin string, t Type, body []byte) []byte {
 
 // Approve signs the body (a RosterBody or PolicyBody) of a record of kind t.
 func Approve(origin string, s Signer, t Type, body any) (Approval, error) {
-	enc, err := encode(body)
+	enc, err := EncodeStrict(body)
 	if err != nil {
 		return Approval{}, err
 	}
@@ -89,7 +89,7 @@ func Approve(origin string, s Signer, t Type, body any) (Approval, error) {
 // Verify checks an approval. It does not check who may approve, nor how many
 // must.
 func (a Approval) Verify(origin string, t Type, body any, pub ed25519.PublicKey) error {
-	enc, err := encode(body)
+	enc, err := EncodeStrict(body)
 	if err != nil {
 		return err
 	}

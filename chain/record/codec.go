@@ -2,7 +2,6 @@ package record
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 
@@ -40,10 +39,8 @@ func must[T any](f func() (T, error)) T {
 	return m
 }
 
-func hashOf(b []byte) Hash { return sha256.Sum256(b) }
-
-// encode is for values of this package's types only, which always encode.
-func encode(v any) ([]byte, error) {
+// EncodeStrict writes what DecodeStrict accepts.
+func EncodeStrict(v any) ([]byte, error) {
 	b, err := encMode.Marshal(v)
 	if err != nil {
 		return nil, fmt.Errorf("encode %T: %w", v, err)
@@ -76,15 +73,24 @@ func decodeStrict(data []byte, v any) error {
 	return nil
 }
 
-// EncodeStrict writes what DecodeStrict accepts.
-func EncodeStrict(v any) ([]byte, error) { return encode(v) }
-
 // trimValue keeps a library's message short: it may quote the input.
 func trimValue(err error) error {
 	if s := err.Error(); len(s) > 200 {
 		return errors.New(s[:200])
 	}
 	return err
+}
+
+// EncodeSequence writes items one after the other, each in its one encoding.
+func EncodeSequence[T any](items []T) (data []byte, err error) {
+	for _, item := range items {
+		enc, err := EncodeStrict(item)
+		if err != nil {
+			return nil, err
+		}
+		data = append(data, enc...)
+	}
+	return data, nil
 }
 
 // DecodeSequence reads items that stand one after the other, each in its one encoding, and
@@ -96,7 +102,7 @@ func DecodeSequence[T any](data []byte, take func(item T) error) error {
 		if err != nil {
 			return malformed("item %d: %v", i, trimValue(err))
 		}
-		if enc, err := encode(item); err != nil || !bytes.Equal(enc, data[:len(data)-len(rest)]) {
+		if enc, err := EncodeStrict(item); err != nil || !bytes.Equal(enc, data[:len(data)-len(rest)]) {
 			return malformed("item %d is not the deterministic encoding", i)
 		}
 		if err := take(item); err != nil {
@@ -121,7 +127,7 @@ func Encode(p Payload) ([]byte, error) {
 	if err := p.check(); err != nil {
 		return nil, err
 	}
-	return encode(p)
+	return EncodeStrict(p)
 }
 
 // DecodePayload is the inverse of Encode.

@@ -57,7 +57,7 @@ func Seal(origin string, s Signer, p Payload) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("seal %s: %w", p.Type(), err)
 	}
-	leaf, err := encode(leafArray{Version: 1, Type: p.Type(), Payload: payload, Signer: s.Path(),
+	leaf, err := EncodeStrict(leafArray{Version: 1, Type: p.Type(), Payload: payload, Signer: s.Path(),
 		Kid: s.KeyID(), Sig: sig})
 	if err != nil {
 		return nil, fmt.Errorf("seal %s: %w", p.Type(), err)

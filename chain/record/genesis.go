@@ -1,7 +1,5 @@
 package record
 
-import "crypto/ed25519"
-
 // FaultMode is how much the verifier quorum promises.
 type FaultMode uint8
 
@@ -50,9 +48,6 @@ type Member struct {
 	Key  [32]byte // Ed25519 public key
 }
 
-// PublicKey is Key in the type that crypto/ed25519 takes.
-func (m Member) PublicKey() ed25519.PublicKey { return m.Key[:] }
-
 // KeySet is "K of these keys".
 type KeySet struct {
 	_    struct{} `cbor:",toarray"`
@@ -96,12 +91,17 @@ func (g *Genesis) check() error {
 	case g.UnixMS > 1<<53:
 		return malformed("GENESIS: time %d", g.UnixMS)
 	}
-	for _, m := range g.Members {
+	return checkPaths(g.Members, g.Verifiers)
+}
+
+// checkPaths wants node paths of those whom a GENESIS or ROSTER brings in.
+func checkPaths(members []Member, verifiers []GenesisVerifier) error {
+	for _, m := range members {
 		if _, _, err := SplitPath(m.Path); err != nil {
 			return err
 		}
 	}
-	for _, v := range g.Verifiers {
+	for _, v := range verifiers {
 		if _, _, err := SplitPath(RoleVerifier + "/" + v.ID); err != nil {
 			return err
 		}
@@ -175,11 +175,6 @@ func (r *Roster) check() error {
 	case r.Body.Effective != nil && *r.Body.Effective > 1<<62:
 		return malformed("ROSTER: effective size %d", *r.Body.Effective)
 	}
-	for _, m := range r.Body.Added {
-		if _, _, err := SplitPath(m.Path); err != nil {
-			return err
-		}
-	}
 	for _, m := range r.Body.Moved {
 		if _, _, err := SplitPath(m.Path); err != nil {
 			return err
@@ -188,12 +183,7 @@ func (r *Roster) check() error {
 			return malformed("ROSTER: address of %d bytes, limit %d", len(m.Address), maxAddress)
 		}
 	}
-	for _, v := range r.Body.Verifiers {
-		if _, _, err := SplitPath(RoleVerifier + "/" + v.ID); err != nil {
-			return err
-		}
-	}
-	return nil
+	return checkPaths(r.Body.Added, r.Body.Verifiers)
 }
 
 // maxAddress bounds host:port, bytes: a name in DNS has at most 253.

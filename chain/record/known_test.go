@@ -38,6 +38,16 @@ func open(origin string, leaf []byte, pub ed25519.PublicKey) (Envelope, error) {
 	return e, err
 }
 
+// sealed is the leaf of a payload.
+func sealed(t testing.TB, s Signer, p Payload) []byte {
+	t.Helper()
+	leaf, err := Seal(testOrigin, s, p)
+	if err != nil {
+		t.Fatalf("%s: %v", p.Type(), err)
+	}
+	return leaf
+}
+
 func knownVerdict() *Verdict {
 	v := &Verdict{Phase: PhaseAnswers, Version: "zk/1", Items: []VerdictRun{
 		{First: 17, Count: 3, Code: CodeValid}, {First: 20, Count: 1, Code: CodeInvalid}}}
@@ -48,19 +58,12 @@ func knownVerdict() *Verdict {
 // The record format's published known answers.
 func TestKnownAnswers(t *testing.T) {
 	s := testSigner("verifier/v1")
-	payload, err := Encode(knownVerdict())
-	if err != nil {
-		t.Fatal(err)
-	}
-	leaf, err := Seal(testOrigin, s, knownVerdict())
-	if err != nil {
-		t.Fatal(err)
-	}
+	leaf := sealed(t, s, knownVerdict())
 	e, err := open(testOrigin, leaf, s.Public())
 	if err != nil {
 		t.Fatal(err)
 	}
-	kid, lh, idem := s.KeyID(), LeafHash(leaf), e.IdemKey()
+	payload, kid, lh, idem := e.PayloadBytes, s.KeyID(), LeafHash(leaf), e.IdemKey()
 	claim, err := SignClaim(testOrigin, s, 41, 1795000000000)
 	if err != nil {
 		t.Fatal(err)
@@ -91,10 +94,7 @@ func TestIdemKeys(t *testing.T) {
 	seqs := []uint64{0, 1, 1, 0, 0, 1, 1, 1, 0, 0, 0, 4, 7, 1<<32 | 4<<16 | 3, 20775, 0, 0, 0} // beside samples
 	payloads := append(samples(), &Verdict{Phase: PhaseSetup, Batch: 5, Version: "zk/1", Items: []VerdictRun{{First: 1, Count: 1, Code: CodeValid}}})
 	for i, p := range payloads {
-		leaf, err := Seal(testOrigin, testSigner("verifier/v1"), p)
-		if err != nil {
-			t.Fatal(err)
-		}
+		leaf := sealed(t, testSigner("verifier/v1"), p)
 		e, err := Decode(leaf)
 		if err != nil {
 			t.Fatal(err)

@@ -21,6 +21,19 @@ func edited[P Payload](edit func(P)) Payload {
 	panic("no sample of this kind")
 }
 
+// judged wants a payload encoded and decoded, or called malformed on both ways.
+func judged(t *testing.T, name string, p Payload, good bool) {
+	t.Helper()
+	_, encoding := Encode(p)
+	raw, _ := EncodeStrict(p)
+	_, decoding := DecodePayload(p.Type(), raw)
+	for way, err := range map[string]error{"encode": encoding, "decode": decoding} {
+		if (err == nil) != good || err != nil && !errors.Is(err, ErrMalformed) {
+			t.Errorf("%s: %s: %v, want it good: %t", name, way, err, good)
+		}
+	}
+}
+
 // TestAtTheLimits: what is exactly as large, as long or as far away as it may be.
 // TestPayloadRefusals and the test below are about one more.
 func TestAtTheLimits(t *testing.T) {
@@ -85,13 +98,7 @@ func TestAtTheLimits(t *testing.T) {
 		})},
 		{"synthetic patients", edited(func(a *Answer) { a.Synthetic, a.Anew = 2, a.Parts[0].Patients })},
 	} {
-		raw, err := Encode(tt.p)
-		if err == nil {
-			_, err = DecodePayload(tt.p.Type(), raw)
-		}
-		if err != nil {
-			t.Errorf("%s: %v", tt.name, err)
-		}
+		judged(t, tt.name, tt.p, true)
 	}
 }
 
@@ -145,9 +152,7 @@ func TestMoreRefusals(t *testing.T) {
 		{"who is not in the answer began anew", edited(func(a *Answer) { a.Anew = []Pseudonym{{9}} })},
 		{"who has no commitment begins anew", edited(func(s *Sample) { s.Anew = []Pseudonym{{9}} })},
 	} {
-		if _, err := Encode(tt.p); !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: %v, want ErrMalformed", tt.name, err)
-		}
+		judged(t, tt.name, tt.p, false)
 	}
 }
 
@@ -157,13 +162,10 @@ func TestLargestLeaf(t *testing.T) {
 	evidence := func(size int) *Evidence {
 		return &Evidence{Kind: EvidenceTwoRecords, Accused: "gateway/gw-1", First: make([]byte, size), Second: []byte{1}}
 	}
-	leaf, err := Seal(testOrigin, s, evidence(60_000))
-	if err != nil {
-		t.Fatal(err)
-	}
+	leaf := sealed(t, s, evidence(60_000))
 	room := MaxLeaf - len(leaf) + 60_000
-	if leaf, err = Seal(testOrigin, s, evidence(room)); err != nil || len(leaf) != MaxLeaf {
-		t.Fatalf("leaf of %d bytes, %v; want %d", len(leaf), err, MaxLeaf)
+	if leaf = sealed(t, s, evidence(room)); len(leaf) != MaxLeaf {
+		t.Fatalf("leaf of %d bytes, want %d", len(leaf), MaxLeaf)
 	}
 	if _, err := Seal(testOrigin, s, evidence(room+1)); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("a byte more: %v, want ErrTooLarge", err)
@@ -259,7 +261,7 @@ func TestWhatCodesMean(t *testing.T) {
 		}
 	}
 	s := Summary{Query: 3, Outcome: OutcomePartial}
-	raw, err := encode(s)
+	raw, err := EncodeStrict(s)
 	if err != nil || s.Digest() != sha256.Sum256(raw) {
 		t.Errorf("the digest of a summary is not that of its encoding: %v", err)
 	}

@@ -1,5 +1,7 @@
 package record
 
+import "crypto/sha256"
+
 // Attempts of an AGGREGATE.
 const (
 	AttemptPartial = 0 // a server's own gateways only
@@ -187,9 +189,9 @@ type RejectedLeaf struct {
 
 // Digest is CLOSE key 3.
 func (s Summary) Digest() Hash {
-	b, err := encode(s)
+	b, err := EncodeStrict(s)
 	if err != nil {
 		panic(err) // numbers alone: they always encode
 	}
-	return hashOf(b)
+	return sha256.Sum256(b)
 }

@@ -1,7 +1,7 @@
 package record
 
 import (
-	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"slices"
 )
@@ -22,7 +22,7 @@ func PseudonymOf(cluster, id string) Pseudonym {
 
 // SortPseudonyms sorts in place and removes doubles: the order on the ledger.
 func SortPseudonyms(ps []Pseudonym) []Pseudonym {
-	slices.SortFunc(ps, func(a, b Pseudonym) int { return bytes.Compare(a[:], b[:]) })
+	slices.SortFunc(ps, comparePseudonyms)
 	return slices.Compact(ps)
 }
 
@@ -102,19 +102,20 @@ func (q *Query) check() error {
 	case !ascending(q.Pseudonyms):
 		return malformed("QUERY: pseudonyms not ascending")
 	}
-	if err := q.checkWithout(); err != nil {
-		return err
-	}
-	role, _, err := SplitPath(q.Coordinator)
+	return cmp.Or(q.checkWithout(), checkServer("QUERY: coordinator", q.Coordinator))
+}
+
+func checkServer(what, path string) error {
+	role, _, err := SplitPath(path)
 	if err == nil && role != RoleServer {
-		return malformed("QUERY: coordinator %q is not a server", q.Coordinator)
+		return malformed("%s %q is not a server", what, path)
 	}
 	return err
 }
 
 func ascending(ps []Pseudonym) bool {
 	for i := 1; i < len(ps); i++ {
-		if bytes.Compare(ps[i-1][:], ps[i][:]) >= 0 {
+		if comparePseudonyms(ps[i-1], ps[i]) >= 0 {
 			return false
 		}
 	}
@@ -233,6 +234,11 @@ func (a *Answer) check() error {
 	case a.LogRows > 63:
 		return malformed("ANSWER: row bucket %d", a.LogRows)
 	}
+	return cmp.Or(a.checkParts(), checkRuns("ANSWER: samples", a.Samples), checkServer("ANSWER: home server", a.HomeServer))
+}
+
+// checkParts wants each ciphertext and each patient once.
+func (a *Answer) checkParts() error {
 	seen, last := map[Pseudonym]bool{}, Pseudonym{}
 	digests := map[Hash]bool{}
 	for i, p := range a.Parts {
@@ -253,12 +259,5 @@ func (a *Answer) check() error {
 	if !ascending(a.Anew) || slices.ContainsFunc(a.Anew, func(p Pseudonym) bool { return !seen[p] }) {
 		return malformed("ANSWER: patients that began anew are not ascending, or not in it")
 	}
-	if err := checkRuns("ANSWER: samples", a.Samples); err != nil {
-		return err
-	}
-	role, _, err := SplitPath(a.HomeServer)
-	if err == nil && role != RoleServer {
-		return malformed("ANSWER: home server %q is not a server", a.HomeServer)
-	}
-	return err
+	return nil
 }

@@ -41,20 +41,16 @@ func (r *Reply) check(before []Reply) error {
 // EncodeReplies gives the bytes whose digest TALLY and END name: one line for every asked
 // gateway, ascending.
 func EncodeReplies(all []Reply) ([]byte, error) {
-	var b bytes.Buffer
 	for i := range all {
 		if err := all[i].check(all[:i]); err != nil {
 			return nil, err
 		}
-		enc, err := encode(all[i])
-		if err != nil {
-			return nil, err
-		}
-		if b.Write(enc); b.Len() > MaxReplies {
-			return nil, fmt.Errorf("%w: list of more than %d bytes", ErrTooLarge, MaxReplies)
-		}
 	}
-	return b.Bytes(), nil
+	data, err := EncodeSequence(all)
+	if len(data) > MaxReplies {
+		return nil, fmt.Errorf("%w: list of more than %d bytes", ErrTooLarge, MaxReplies)
+	}
+	return data, err
 }
 
 // DecodeReplies is the inverse of EncodeReplies. The records in it are not decoded.

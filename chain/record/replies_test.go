@@ -18,14 +18,11 @@ func someReplies() []Reply {
 }
 
 // lines are encoded as they are, whatever EncodeReplies says.
-func lines(t *testing.T, all ...Reply) (data []byte) {
+func lines(t *testing.T, all ...Reply) []byte {
 	t.Helper()
-	for _, r := range all {
-		enc, err := encode(r)
-		if err != nil {
-			t.Fatal(err)
-		}
-		data = append(data, enc...)
+	data, err := EncodeSequence(all)
+	if err != nil {
+		t.Fatal(err)
 	}
 	return data
 }

@@ -2,6 +2,7 @@ package record
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/binary"
 	"slices"
 )
@@ -128,6 +129,6 @@ func (k *KeyGen) check() error {
 }
 
 func firstUint64(payload []byte) uint64 {
-	h := hashOf(payload)
+	h := sha256.Sum256(payload)
 	return binary.BigEndian.Uint64(h[:8])
 }

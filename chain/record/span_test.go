@@ -2,7 +2,6 @@ package record
 
 import (
 	"encoding/hex"
-	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -48,9 +47,7 @@ func TestWithoutHasOneEncoding(t *testing.T) {
 		{"begins off the grain", []Gap{gap(1, 3601, 3900)}, false},
 		{"ends off the grain", []Gap{gap(1, 3600, 3901)}, false},
 	} {
-		if _, err := Encode(dayQuery(tt.gaps...)); tt.good != (err == nil) || err != nil && !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: %v", tt.name, err)
-		}
+		judged(t, tt.name, dayQuery(tt.gaps...), tt.good)
 	}
 }
 

@@ -41,12 +41,7 @@ func samples() []Payload {
 func TestEveryKindRoundTrips(t *testing.T) {
 	s := testSigner("server/s1")
 	for i, p := range samples() {
-		leaf, err := Seal(testOrigin, s, p)
-		if err != nil {
-			t.Errorf("%s: %v", p.Type(), err)
-			continue
-		}
-		e, err := open(testOrigin, leaf, s.Public())
+		e, err := open(testOrigin, sealed(t, s, p), s.Public())
 		if err != nil {
 			t.Errorf("%s: %v", p.Type(), err)
 			continue
@@ -179,31 +174,29 @@ func (shortSigner) Sign([]byte) ([]byte, error) { return make([]byte, 63), nil }
 
 func TestLeafRefusals(t *testing.T) {
 	s := testSigner("verifier/v1")
-	leaf, err := Seal(testOrigin, s, knownVerdict())
-	if err != nil {
-		t.Fatal(err)
-	}
+	leaf := sealed(t, s, knownVerdict())
 	for _, tt := range []struct {
 		name string
-		edit func(leafArray) leafArray
+		edit func(*leafArray)
 		want error
 	}{
-		{"version 2", func(a leafArray) leafArray { a.Version = 2; return a }, ErrMalformed},
-		{"unknown type", func(a leafArray) leafArray { a.Type = 99; return a }, ErrMalformed},
-		{"another type", func(a leafArray) leafArray { a.Type = TypeClose; return a }, ErrMalformed},
-		{"signer without role", func(a leafArray) leafArray { a.Signer = "v1"; return a }, ErrMalformed},
-		{"signer of unknown role", func(a leafArray) leafArray { a.Signer = "doctor/v1"; return a }, ErrMalformed},
-		{"signer in capitals", func(a leafArray) leafArray { a.Signer = "verifier/V1"; return a }, ErrMalformed},
-		{"another signer", func(a leafArray) leafArray { a.Signer = "verifier/v2"; return a }, ErrBadSignature},
-		{"another key id", func(a leafArray) leafArray { a.Kid[0] ^= 1; return a }, ErrBadSignature},
-		{"another signature", func(a leafArray) leafArray { a.Sig[63] ^= 1; return a }, ErrBadSignature},
-		{"another payload", func(a leafArray) leafArray { a.Payload[40] ^= 0; a.Payload[len(a.Payload)-1] ^= 1; return a }, ErrBadSignature},
+		{"version 2", func(a *leafArray) { a.Version = 2 }, ErrMalformed},
+		{"unknown type", func(a *leafArray) { a.Type = 99 }, ErrMalformed},
+		{"another type", func(a *leafArray) { a.Type = TypeClose }, ErrMalformed},
+		{"signer without role", func(a *leafArray) { a.Signer = "v1" }, ErrMalformed},
+		{"signer of unknown role", func(a *leafArray) { a.Signer = "doctor/v1" }, ErrMalformed},
+		{"signer in capitals", func(a *leafArray) { a.Signer = "verifier/V1" }, ErrMalformed},
+		{"another signer", func(a *leafArray) { a.Signer = "verifier/v2" }, ErrBadSignature},
+		{"another key id", func(a *leafArray) { a.Kid[0] ^= 1 }, ErrBadSignature},
+		{"another signature", func(a *leafArray) { a.Sig[63] ^= 1 }, ErrBadSignature},
+		{"another payload", func(a *leafArray) { a.Payload[len(a.Payload)-1] ^= 1 }, ErrBadSignature},
 	} {
 		var a leafArray
 		if err := decodeStrict(leaf, &a); err != nil {
 			t.Fatal(err)
 		}
-		raw, err := encode(tt.edit(a))
+		tt.edit(&a)
+		raw, err := EncodeStrict(a)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -255,16 +248,6 @@ func TestSignaturesAreSeparated(t *testing.T) {
 
 func TestPayloadRefusals(t *testing.T) {
 	id := Hash{1}
-	query := func(edit func(*Query)) *Query {
-		q := samples()[TypeQuery].(*Query)
-		edit(q)
-		return q
-	}
-	answer := func(edit func(*Answer)) *Answer {
-		a := samples()[TypeAnswer].(*Answer)
-		edit(a)
-		return a
-	}
 	verdict := func(items ...VerdictRun) *Verdict {
 		return &Verdict{QueryID: id, Phase: 1, Items: items}
 	}
@@ -272,40 +255,40 @@ func TestPayloadRefusals(t *testing.T) {
 		name string
 		p    Payload
 	}{
-		{"window off the grain", query(func(q *Query) { q.From = 301 })},
-		{"empty window", query(func(q *Query) { q.From = q.To })},
-		{"window that ends in the year 36000", query(func(q *Query) { q.To = 1<<41 - 1<<41%300 })},
-		{"cohort and pseudonyms", query(func(q *Query) { q.Pseudonyms = []Pseudonym{{1}} })},
-		{"neither cohort nor pseudonyms", query(func(q *Query) { q.Cohort = "" })},
-		{"pseudonyms not sorted", query(func(q *Query) { q.Cohort, q.Pseudonyms = "", []Pseudonym{{2}, {1}} })},
-		{"pseudonym twice", query(func(q *Query) { q.Cohort, q.Pseudonyms = "", []Pseudonym{{2}, {2}} })},
-		{"timeout of 9.999 s", query(func(q *Query) { q.TimeoutMS = MinTimeoutMS - 1 })},
-		{"timeout over a day", query(func(q *Query) { q.TimeoutMS = MaxTimeoutMS + 1 })},
-		{"parameters of 1025 bytes", query(func(q *Query) { q.Params = make([]byte, MaxParams+1) })},
-		{"gateway as coordinator", query(func(q *Query) { q.Coordinator = "gateway/s1" })},
-		{"not_after that overflows", query(func(q *Query) { q.NotAfter = 1 << 60 })},
-		{"no statistic", query(func(q *Query) { q.Statistic = "" })},
-		{"statistic of 65 bytes", query(func(q *Query) { q.Statistic = strings.Repeat("x", 65) })},
-		{"cohort of 64 bytes", query(func(q *Query) { q.Cohort = strings.Repeat("x", 64) })},
-		{"row bucket 64", answer(func(a *Answer) { a.LogRows = 64 })},
-		{"sample runs that touch", answer(func(a *Answer) { a.Samples = []Run{{First: 1, Count: 1}, {First: 2, Count: 1}} })},
-		{"sample run of none", answer(func(a *Answer) { a.Samples = []Run{{First: 1}} })},
-		{"gateway as home server", answer(func(a *Answer) { a.HomeServer = "gateway/gw-1" })},
+		{"window off the grain", edited(func(q *Query) { q.From = 301 })},
+		{"empty window", edited(func(q *Query) { q.From = q.To })},
+		{"window that ends in the year 36000", edited(func(q *Query) { q.To = 1<<41 - 1<<41%300 })},
+		{"cohort and pseudonyms", edited(func(q *Query) { q.Pseudonyms = []Pseudonym{{1}} })},
+		{"neither cohort nor pseudonyms", edited(func(q *Query) { q.Cohort = "" })},
+		{"pseudonyms not sorted", edited(func(q *Query) { q.Cohort, q.Pseudonyms = "", []Pseudonym{{2}, {1}} })},
+		{"pseudonym twice", edited(func(q *Query) { q.Cohort, q.Pseudonyms = "", []Pseudonym{{2}, {2}} })},
+		{"timeout of 9.999 s", edited(func(q *Query) { q.TimeoutMS = MinTimeoutMS - 1 })},
+		{"timeout over a day", edited(func(q *Query) { q.TimeoutMS = MaxTimeoutMS + 1 })},
+		{"parameters of 1025 bytes", edited(func(q *Query) { q.Params = make([]byte, MaxParams+1) })},
+		{"gateway as coordinator", edited(func(q *Query) { q.Coordinator = "gateway/s1" })},
+		{"not_after that overflows", edited(func(q *Query) { q.NotAfter = 1 << 60 })},
+		{"no statistic", edited(func(q *Query) { q.Statistic = "" })},
+		{"statistic of 65 bytes", edited(func(q *Query) { q.Statistic = strings.Repeat("x", 65) })},
+		{"cohort of 64 bytes", edited(func(q *Query) { q.Cohort = strings.Repeat("x", 64) })},
+		{"row bucket 64", edited(func(a *Answer) { a.LogRows = 64 })},
+		{"sample runs that touch", edited(func(a *Answer) { a.Samples = []Run{{First: 1, Count: 1}, {First: 2, Count: 1}} })},
+		{"sample run of none", edited(func(a *Answer) { a.Samples = []Run{{First: 1}} })},
+		{"gateway as home server", edited(func(a *Answer) { a.HomeServer = "gateway/gw-1" })},
 		{"batch in phase 2", &Verdict{QueryID: id, Phase: 2, Batch: 1, Items: []VerdictRun{{First: 1, Count: 1, Code: 1}}}},
 		{"verdict on 4,097 leaves", verdict(VerdictRun{First: 1, Count: 4096, Code: 1}, VerdictRun{First: 5000, Count: 1, Code: 1})},
-		{"answer without parts", answer(func(a *Answer) { a.Parts = nil })},
-		{"51 parts", answer(func(a *Answer) { a.Parts = make([]Part, 51) })},
-		{"part without patients", answer(func(a *Answer) { a.Parts[0].Patients = nil })},
-		{"patients not sorted", answer(func(a *Answer) { a.Parts[0].Patients = []Pseudonym{{2}, {1}} })},
-		{"patient in two parts", answer(func(a *Answer) {
+		{"answer without parts", edited(func(a *Answer) { a.Parts = nil })},
+		{"51 parts", edited(func(a *Answer) { a.Parts = make([]Part, 51) })},
+		{"part without patients", edited(func(a *Answer) { a.Parts[0].Patients = nil })},
+		{"patients not sorted", edited(func(a *Answer) { a.Parts[0].Patients = []Pseudonym{{2}, {1}} })},
+		{"patient in two parts", edited(func(a *Answer) {
 			a.Parts = append(a.Parts, Part{Ciphertext: Hash{3}, Patients: a.Parts[0].Patients})
 		})},
-		{"ciphertext in two parts", answer(func(a *Answer) {
+		{"ciphertext in two parts", edited(func(a *Answer) {
 			a.Parts = append(a.Parts, Part{Ciphertext: a.Parts[0].Ciphertext, Patients: []Pseudonym{{9}}})
 		})},
-		{"declined with parts", answer(func(a *Answer) { a.Outcome = DeclinedBudget })},
+		{"declined with parts", edited(func(a *Answer) { a.Outcome = DeclinedBudget })},
 		{"outcome 6", &Answer{QueryID: id, Outcome: 6, HomeServer: "server/s1"}},
-		{"no proof system", answer(func(a *Answer) { a.ProofSystem = "" })},
+		{"no proof system", edited(func(a *Answer) { a.ProofSystem = "" })},
 		{"verdict without items", verdict()},
 		{"run of none", verdict(VerdictRun{First: 1, Count: 0, Code: 1})},
 		{"run over the limit", verdict(VerdictRun{First: 1, Count: 4097, Code: 1})},
@@ -340,41 +323,13 @@ func TestPayloadRefusals(t *testing.T) {
 		{"key without a set", &KeyGen{Epoch: 1, Round: 4}},
 		{"proof of a nonce", &KeyGen{Epoch: 1, Round: 2, ProofSize: 4}},
 		{"genesis of no verifiers", &Genesis{Name: "x"}},
-		{"genesis in the far future", func() *Genesis {
-			g := samples()[TypeGenesis].(*Genesis)
-			g.UnixMS = 1 << 60
-			return g
-		}()},
-		{"genesis with a quorum over n", func() *Genesis {
-			g := samples()[TypeGenesis].(*Genesis)
-			g.Q = 2
-			return g
-		}()},
-		{"genesis of mode 3", func() *Genesis {
-			g := samples()[TypeGenesis].(*Genesis)
-			g.Mode = 3
-			return g
-		}()},
-		{"genesis without name", func() *Genesis {
-			g := samples()[TypeGenesis].(*Genesis)
-			g.Name = ""
-			return g
-		}()},
-		{"genesis of two verifiers that lists one", func() *Genesis {
-			g := samples()[TypeGenesis].(*Genesis)
-			g.N = 2
-			return g
-		}()},
-		{"genesis with a member of no role", func() *Genesis {
-			g := samples()[TypeGenesis].(*Genesis)
-			g.Members[0].Path = "s1"
-			return g
-		}()},
-		{"genesis with a verifier of no id", func() *Genesis {
-			g := samples()[TypeGenesis].(*Genesis)
-			g.Verifiers[0].ID = "V 1"
-			return g
-		}()},
+		{"genesis in the far future", edited(func(g *Genesis) { g.UnixMS = 1 << 60 })},
+		{"genesis with a quorum over n", edited(func(g *Genesis) { g.Q = 2 })},
+		{"genesis of mode 3", edited(func(g *Genesis) { g.Mode = 3 })},
+		{"genesis without name", edited(func(g *Genesis) { g.Name = "" })},
+		{"genesis of two verifiers that lists one", edited(func(g *Genesis) { g.N = 2 })},
+		{"genesis with a member of no role", edited(func(g *Genesis) { g.Members[0].Path = "s1" })},
+		{"genesis with a verifier of no id", edited(func(g *Genesis) { g.Verifiers[0].ID = "V 1" })},
 		{"roster of kind 2", &Roster{Body: RosterBody{Kind: 2}}},
 		{"evidence against nobody", &Evidence{Kind: 1}},
 		{"sum of no answers", &Aggregate{QueryID: id, Attempt: 1, Active: []byte{1}, K: 256}},
@@ -385,14 +340,7 @@ func TestPayloadRefusals(t *testing.T) {
 		{"201 sorted samples", sorted201()},
 		{"evidence of kind 6", &Evidence{Kind: 6, Accused: "verifier/v1"}},
 	} {
-		if _, err := Encode(tt.p); !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: encode: %v, want ErrMalformed", tt.name, err)
-		}
-		if raw, err := encode(tt.p); err == nil {
-			if _, err := DecodePayload(tt.p.Type(), raw); !errors.Is(err, ErrMalformed) {
-				t.Errorf("%s: decode: %v, want ErrMalformed", tt.name, err)
-			}
-		}
+		judged(t, tt.name, tt.p, false)
 	}
 }
 
@@ -455,11 +403,7 @@ func TestRuns(t *testing.T) {
 func FuzzDecode(f *testing.F) {
 	s := testSigner("server/s1")
 	for _, p := range samples() {
-		leaf, err := Seal(testOrigin, s, p)
-		if err != nil {
-			f.Fatal(err)
-		}
-		f.Add(leaf)
+		f.Add(sealed(f, s, p))
 	}
 	f.Fuzz(func(t *testing.T, leaf []byte) {
 		e, err := Decode(leaf)
@@ -470,7 +414,7 @@ func FuzzDecode(f *testing.F) {
 		if err != nil || !bytes.Equal(payload, e.PayloadBytes) {
 			t.Fatalf("accepted payload re-encodes differently: %v", err)
 		}
-		again, err := encode(leafArray{Version: 1, Type: e.Type, Payload: payload, Signer: e.Signer, Kid: e.Kid, Sig: e.Sig})
+		again, err := EncodeStrict(leafArray{Version: 1, Type: e.Type, Payload: payload, Signer: e.Signer, Kid: e.Kid, Sig: e.Sig})
 		if err != nil || !bytes.Equal(again, leaf) {
 			t.Fatalf("accepted leaf re-encodes differently: %v", err)
 		}

@@ -48,6 +48,13 @@ func (t *Tally) check() error {
 	return checkServers("TALLY", b.Servers)
 }
 
+// Same reports whether two bodies have the same encoding.
+func (b TallyBody) Same(o TallyBody) bool {
+	x, errX := EncodeStrict(b)
+	y, errY := EncodeStrict(o)
+	return errX == nil && errY == nil && bytes.Equal(x, y)
+}
+
 // checkServers wants at least one server, each once, in order.
 func checkServers(what string, servers []byte) error {
 	if len(servers) == 0 {

@@ -3,7 +3,6 @@ package record
 import (
 	"bytes"
 	"encoding/hex"
-	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -40,6 +39,9 @@ func TestKnownAnswersOfThreeRecords(t *testing.T) {
 		if got, err := Encode(tt.p); err != nil || hex.EncodeToString(got) != tt.want {
 			t.Errorf("%s: %x, %v\nwant %s", tt.p.Type(), got, err, tt.want)
 		}
+	}
+	if other := samples()[TypeTally].(*Tally).Body; !tally.Same(tally) || tally.Same(other) {
+		t.Error("a TALLY is not the same as itself, or as another one")
 	}
 	lines := []Reply{
 		{Gateway: "gateway/a", Code: CodeValid, Answers: [][]byte{{1, 2}}},
@@ -96,16 +98,7 @@ func TestTallyAndEndRefusals(t *testing.T) {
 		{"commitments of three", edited(func(a *Answer) { a.Opened = make([]Opened, 3) }), false},
 		{"declined with commitments", &Answer{QueryID: id, Outcome: DeclinedBudget, HomeServer: "server/s1", Opened: make([]Opened, 1)}, false},
 	} {
-		raw, err := Encode(tt.p)
-		if (err == nil) != tt.good || err != nil && !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: encode: %v, want it good: %t", tt.name, err, tt.good)
-		}
-		if !tt.good {
-			raw, _ = encode(tt.p)
-		}
-		if _, err := DecodePayload(tt.p.Type(), raw); (err == nil) != tt.good || err != nil && !errors.Is(err, ErrMalformed) {
-			t.Errorf("%s: decode: %v, want it good: %t", tt.name, err, tt.good)
-		}
+		judged(t, tt.name, tt.p, tt.good)
 	}
 }
 

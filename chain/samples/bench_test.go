@@ -3,12 +3,10 @@ package samples_test
 import (
 	"crypto/sha256"
 	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"statnet/chain/record"
-	"statnet/chain/samples"
 	"statnet/test/fsmtest"
 )
 
@@ -16,28 +14,13 @@ import (
 // an epoch. The first of its days is a sixth as long.
 func BenchmarkDay(b *testing.B) {
 	l := fsmtest.New(b, fsmtest.Options{Proofs: true, Gateways: 300, Patients: 3})
-	path := filepath.Join(b.TempDir(), "commitments.db")
-	x, err := samples.Open(path)
-	if err == nil {
-		err = x.Begin(nil)
-	}
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer x.Close()
+	x, path := begun(b, nil)
 	own := map[string][]record.Pseudonym{}
 	for _, g := range l.Gateways {
 		own[g] = l.Own(g)
 	}
 	epoch, leaf, took := l.LastEpoch(), uint64(0), time.Duration(0)
 	const epochs = 288 / 6
-	size := func() int64 {
-		info, err := os.Stat(path)
-		if err != nil {
-			b.Fatal(err)
-		}
-		return info.Size()
-	}
 	for b.Loop() {
 		for range epochs {
 			epoch++
@@ -50,18 +33,18 @@ func BenchmarkDay(b *testing.B) {
 				}
 				leaves = append(leaves, l.Seal(g, s))
 			}
-			list, err := record.EncodeList(leaves)
-			if err != nil {
-				b.Fatal(err)
-			}
-			start := time.Now()
+			list, start := listOf(b, leaves...), time.Now()
 			if err := x.Add(leaf+2, leaf, list); err != nil {
 				b.Fatal(err)
 			}
 			took, leaf = took+time.Since(start), leaf+2
 		}
 	}
+	info, err := os.Stat(path)
+	if err != nil {
+		b.Fatal(err)
+	}
 	n := float64(b.N * epochs)
-	b.ReportMetric(float64(size())/n*288/1e6, "MB/day")
+	b.ReportMetric(float64(info.Size())/n*288/1e6, "MB/day")
 	b.ReportMetric(took.Seconds()*1000/n, "ms/BATCH")
 }

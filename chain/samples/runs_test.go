@@ -3,7 +3,6 @@ package samples_test
 import (
 	"errors"
 	"math/rand/v2"
-	"path/filepath"
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
@@ -18,18 +17,11 @@ import (
 func TestEpochsAreCounted(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
 	r := rand.New(rand.NewPCG(1, 2))
-	path := filepath.Join(t.TempDir(), "commitments.db")
-	x, err := samples.Open(path)
-	if err == nil {
-		err = x.Begin(nil)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	x, path := begun(t, nil)
 	own := l.Own(gw1)
 	recorded := map[record.Pseudonym][]uint64{} // epochs
 	at := map[uint64]uint64{}                   // BATCH by epoch
-	begun := uint64(0)                          // of the first patient, in the last third
+	anew := uint64(0)                           // of the first patient, in the last third
 	const first, last = 1000, 1120
 	previous := uint64(0)
 	for epoch := uint64(first); epoch < last; epoch++ {
@@ -37,18 +29,14 @@ func TestEpochsAreCounted(t *testing.T) {
 		if s.Patients = s.Patients[r.IntN(3)/2:]; r.IntN(4) == 0 {
 			continue
 		}
-		if begun == 0 && epoch > first+80 && s.Patients[0].Patient == own[0] {
-			s.Anew, begun = own[:1], epoch
+		if anew == 0 && epoch > first+80 && s.Patients[0].Patient == own[0] {
+			s.Anew, anew = own[:1], epoch
 		}
 		for _, c := range s.Patients {
 			recorded[c.Patient] = append(recorded[c.Patient], epoch)
 		}
-		list, err := record.EncodeList([][]byte{l.Seal(gw1, s)})
-		if err == nil {
-			at[epoch] = epoch * 10
-			err = x.Add(at[epoch], previous, list)
-		}
-		if err != nil {
+		at[epoch] = epoch * 10
+		if err := x.Add(at[epoch], previous, listOf(t, l.Seal(gw1, s))); err != nil {
 			t.Fatal(err)
 		}
 		previous = at[epoch]
@@ -84,7 +72,7 @@ func TestEpochsAreCounted(t *testing.T) {
 		wantFrom       uint64
 		wantTo         uint64
 	}{
-		{"all of it", first, last, last * 10, begun, newest(last*10) + 1},
+		{"all of it", first, last, last * 10, anew, newest(last*10) + 1},
 		{"as of the fortieth epoch", first, last, (first + 40) * 10, recorded[own[0]][0], newest((first+40)*10) + 1},
 		{"before anything", first, last, first * 10, recorded[own[0]][0], 1},
 	} {
@@ -99,13 +87,10 @@ func TestEpochsAreCounted(t *testing.T) {
 	if err == nil {
 		err = errors.Join(db.Update(func(tx *bolt.Tx) error { return tx.DeleteBucket([]byte("run")) }), db.Close())
 	}
-	if err == nil {
-		x, err = samples.Open(path)
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer x.Close()
+	x = open(t, path)
 	check("of an older build", last)
 	if err := x.Back((first + 50) * 10); err != nil {
 		t.Fatal(err)

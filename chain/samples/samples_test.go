@@ -1,15 +1,22 @@
 package samples_test
 
 import (
+	"bytes"
+	"compress/gzip"
 	"crypto/sha256"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/chain/samples"
+	"statnet/config"
 	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 )
 
 const gw1 = "gateway/gw-1"
@@ -27,44 +34,63 @@ func before(l *fsmtest.Ledger, epochs ...uint64) (out []samples.Commitment) {
 	return out
 }
 
-// TestIndex: what was accepted is found by patient and epoch, as of any leaf, across a
-// restart and across the moment at which rules 4 began.
-func TestIndex(t *testing.T) {
-	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
-	last := l.LastEpoch()
-	own, old := l.Own(gw1), before(l, last-9, last-6)
-	path := filepath.Join(t.TempDir(), "commitments.db")
+// open is the index in a file, until the test ends or somebody closes it.
+func open(t testing.TB, path string) *samples.Index {
+	t.Helper()
 	x, err := samples.Open(path)
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(func() { _ = x.Close() })
+	return x
+}
+
+// begun is a new index that has taken older commitments over, and its file.
+func begun(t testing.TB, old []samples.Commitment) (*samples.Index, string) {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "commitments.db")
+	x := open(t, path)
 	if _, ok := x.At(); ok {
 		t.Error("a new file has begun")
 	}
 	if err := x.Begin(old); err != nil {
 		t.Fatal(err)
 	}
-	list := func(epoch uint64, anew ...record.Pseudonym) []byte {
-		t.Helper()
-		s := l.SampleOf(gw1, epoch, own...)
-		s.Previous, s.Anew = epoch-1, anew
-		b, err := record.EncodeList([][]byte{l.Seal(gw1, s)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return b
+	return x, path
+}
+
+// listOf is the list of a BATCH of these signed SAMPLEs.
+func listOf(t testing.TB, leaves ...[]byte) []byte {
+	t.Helper()
+	list, err := record.EncodeList(leaves)
+	if err != nil {
+		t.Fatal(err)
 	}
-	first, second := list(last-3), list(last-1, own[0])
+	return list
+}
+
+// epochOf is the list of gw-1's SAMPLE alone, which follows that of the epoch before.
+func epochOf(l *fsmtest.Ledger, epoch uint64, anew ...record.Pseudonym) []byte {
+	s := l.SampleRecord(gw1, epoch)
+	s.Previous, s.Anew = epoch-1, anew
+	return listOf(l.T, l.Seal(gw1, s))
+}
+
+// TestIndex: what was accepted is found by patient and epoch, as of any leaf, across a
+// restart and across the moment at which rules 4 began.
+func TestIndex(t *testing.T) {
+	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
+	last := l.LastEpoch()
+	own, old := l.Own(gw1), before(l, last-9, last-6)
+	x, path := begun(t, old)
+	first, second := epochOf(l, last-3), epochOf(l, last-1, own[0])
 	if err := x.Add(1000, 7, first); !errors.Is(err, samples.ErrOrder) {
 		t.Errorf("a BATCH behind a missing one: %v, want ErrOrder", err)
 	}
 	if err := errors.Join(x.Add(1000, 0, first), x.Add(1010, 1000, second), x.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if x, err = samples.Open(path); err != nil {
-		t.Fatal(err)
-	}
-	defer x.Close()
+	x = open(t, path)
 	if at, ok := x.At(); at != 1010 || !ok {
 		t.Errorf("at leaf %d, %t; want 1010", at, ok)
 	}
@@ -95,5 +121,69 @@ func TestIndex(t *testing.T) {
 	}
 	if d := sha256.Sum256(second); string(x.List(d)) != string(second) {
 		t.Error("the list is not here")
+	}
+}
+
+// TestBack: BATCHes that the ledger has lost are forgotten as if they had never been, and can
+// come again at another leaf. What SAMPLEs in the ledger had committed to stays.
+func TestBack(t *testing.T) {
+	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
+	last := l.LastEpoch()
+	own := l.Own(gw1)
+	x, _ := begun(t, before(l, last-9))
+	lists := [][]byte{epochOf(l, last-3), epochOf(l, last-2), epochOf(l, last-1)}
+	if err := errors.Join(x.Add(1000, 0, lists[0]), x.Add(1010, 1000, lists[1]), x.Add(1020, 1010, lists[2])); err != nil {
+		t.Fatal(err)
+	}
+	for _, tt := range []struct{ to, at, newest uint64 }{{1020, 1020, last - 1}, {1005, 1000, last - 3}, {0, 0, last - 9}} {
+		if err := x.Back(tt.to); err != nil {
+			t.Fatal(err)
+		}
+		at, ok := x.At()
+		got := x.Newest(own[0], last, 2000)
+		if _, _, accepted := x.Accepted(gw1, last-1); !ok || at != tt.at || got.Epoch != tt.newest || x.Last(gw1) != tt.newest || accepted != (tt.newest == last-1) {
+			t.Errorf("back to leaf %d: at %d, epoch -%d; want %d, -%d", tt.to, at, last-got.Epoch, tt.at, last-tt.newest)
+		}
+		if d := sha256.Sum256(lists[2]); (x.List(d) != nil) != (tt.newest == last-1) {
+			t.Errorf("back to leaf %d: the last list is here: %t", tt.to, x.List(d) != nil)
+		}
+	}
+	if err := errors.Join(x.Add(1001, 0, lists[0]), x.Add(1002, 1001, lists[1])); err != nil || x.Last(gw1) != last-2 {
+		t.Errorf("BATCHes come again: %v, the newest is of epoch -%d", err, last-x.Last(gw1))
+	}
+}
+
+// TestLogged: ledgers of older rules give the commitments that the builds of their time found
+// in them. Verifiers disagree there about SAMPLEs that rest on each other, patients begin anew
+// and move, and the quorum grows.
+func TestLogged(t *testing.T) {
+	for _, file := range []string{"testdata/rules1.json.gz", "testdata/rules3.json.gz"} {
+		var old struct {
+			Cluster     string   // cluster.yaml
+			Leaves      [][]byte // some are behind the ROSTER that ended these rules
+			Commitments []string // sorted
+		}
+		z, err := gzip.NewReader(bytes.NewReader(testkit.Read(t, file)))
+		if err == nil {
+			err = json.NewDecoder(z).Decode(&old)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		c, err := config.ParseCluster("cluster.yaml", []byte(old.Cluster))
+		if err != nil {
+			t.Fatal(err)
+		}
+		all, err := samples.Logged(t.Context(), c, func(i uint64) ([]byte, error) { return old.Leaves[i], nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, c := range all {
+			got = append(got, fmt.Sprintf("%x epoch %d leaf %d decided %d first %d by %s: %x", c.Patient, c.Epoch, c.Leaf, c.Decided, c.First, c.By, c.Commitment))
+		}
+		if slices.Sort(got); !slices.Equal(got, old.Commitments) {
+			t.Errorf("%s: %d commitments\n%q, want\n%q", file, len(got), got, old.Commitments)
+		}
 	}
 }

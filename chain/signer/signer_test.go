@@ -3,7 +3,6 @@ package signer
 import (
 	"bytes"
 	"crypto/ed25519"
-	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -22,13 +21,8 @@ import (
 
 const origin = "ward.example/000102030405060708090a0b0c0d0e0f"
 
-func testKey(name string) ed25519.PrivateKey {
-	seed := sha256.Sum256([]byte("statnet test key " + name))
-	return ed25519.NewKeyFromSeed(seed[:])
-}
-
 func identity() (Identity, ed25519.PrivateKey) {
-	k := testKey("verifier/v1 cosign")
+	k := fsmtest.CosignKey("verifier/v1")
 	return Identity{Origin: origin, Cosigner: note.NewCosigner(origin, "v1", k.Public().(ed25519.PublicKey)),
 		Instance: [16]byte(bytes.Repeat([]byte{0xbb}, 16))}, k
 }
@@ -71,15 +65,52 @@ func open(t *testing.T, path string, m *fsmtest.Tree) *Signer {
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(func() { _ = s.Close() })
 	return s
 }
 
-func TestKnownJournal(t *testing.T) {
-	path, m := create(t), tree(7, "leaf-")
-	s := open(t, path, m)
-	if _, err := s.Sign(checkpoint(m, 7), nil, 1795000000); err != nil {
+// signed is a new signer that has signed the first leaves of a tree, the first size at 1795000000
+// and each further one a second later, and its journal.
+func signed(t *testing.T, m *fsmtest.Tree, sizes ...uint64) (s *Signer, path string) {
+	t.Helper()
+	path = create(t)
+	s = open(t, path, m)
+	for i, size := range sizes {
+		var p []merkle.Hash
+		if i > 0 {
+			p = proof(t, m, sizes[i-1], size)
+		}
+		if _, err := s.Sign(checkpoint(m, size), p, 1795000000+uint64(i)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return s, path
+}
+
+func proof(t *testing.T, m *fsmtest.Tree, from, to uint64) []merkle.Hash {
+	t.Helper()
+	p, err := merkle.ProveConsistency(from, to, m)
+	if err != nil {
 		t.Fatal(err)
 	}
+	return p
+}
+
+// openBytes opens a journal with this content beside a ledger of 20 leaves.
+func openBytes(t *testing.T, path string, data []byte) (*Signer, error) {
+	t.Helper()
+	id, k := identity()
+	return Open(testkit.Write(t, path, data), id, k, roots(tree(20, "leaf-")))
+}
+
+// damaged reports whether err says that this file is.
+func damaged(err error, path string) bool {
+	d, ok := errors.AsType[*disk.DamageError](err)
+	return ok && d.File == path
+}
+
+func TestKnownJournal(t *testing.T) {
+	s, path := signed(t, tree(7, "leaf-"), 7)
 	data, err := os.ReadFile(path)
 	if err != nil || len(data) != headerSize+entrySize {
 		t.Fatalf("journal has %d bytes, %v, want 216", len(data), err)
@@ -102,13 +133,6 @@ func TestRules(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	proof := func(m *fsmtest.Tree, from, to uint64) []merkle.Hash {
-		p, err := merkle.ProveConsistency(from, to, m)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return p
-	}
 	foreign := checkpoint(m, 8)
 	foreign.Origin = "ward.example/ffff"
 	refused := []struct {
@@ -120,9 +144,9 @@ func TestRules(t *testing.T) {
 		{"size zero", note.Checkpoint{Origin: origin, Root: merkle.Empty()}, nil},
 		{"same size, other root", checkpoint(fork, 7), nil},
 		{"larger, without a proof", checkpoint(m, 9), nil},
-		{"larger, of a fork with the fork's proof", checkpoint(fork, 9), proof(fork, 7, 9)},
-		{"larger, proof of another size", checkpoint(m, 9), proof(m, 7, 10)},
-		{"another ledger", foreign, proof(m, 7, 8)},
+		{"larger, of a fork with the fork's proof", checkpoint(fork, 9), proof(t, fork, 7, 9)},
+		{"larger, proof of another size", checkpoint(m, 9), proof(t, m, 7, 10)},
+		{"another ledger", foreign, proof(t, m, 7, 8)},
 	}
 	for _, tt := range refused {
 		if _, err := s.Sign(tt.cp, tt.proof, 1795000001); !errors.Is(err, ErrRefused) {
@@ -133,14 +157,13 @@ func TestRules(t *testing.T) {
 	if err != nil || again != first {
 		t.Errorf("resend = %v, %v, want the stored line with its old time", again, err)
 	}
-	if _, err := s.Sign(checkpoint(m, 9), proof(m, 7, 9), 1795000002); err != nil {
+	if _, err := s.Sign(checkpoint(m, 9), proof(t, m, 7, 9), 1795000002); err != nil {
 		t.Errorf("extension: %v", err)
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 	s = open(t, path, m)
-	defer s.Close()
 	if _, err := s.Sign(checkpoint(m, 8), nil, 1795000003); !errors.Is(err, ErrRefused) {
 		t.Errorf("smaller size after a restart: %v, want ErrRefused", err)
 	}
@@ -152,34 +175,14 @@ func TestRules(t *testing.T) {
 // journal is a journal of two entries, sizes 7 and 9.
 func journal(t *testing.T) []byte {
 	t.Helper()
-	path, m := create(t), tree(20, "leaf-")
-	s := open(t, path, m)
-	p, err := merkle.ProveConsistency(7, 9, m)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, err1 := s.Sign(checkpoint(m, 7), nil, 1795000000)
-	_, err2 := s.Sign(checkpoint(m, 9), p, 1795000001)
-	data, err3 := os.ReadFile(path)
-	if err := errors.Join(err1, err2, err3, s.Close()); err != nil {
-		t.Fatal(err)
-	}
-	return data
+	_, path := signed(t, tree(20, "leaf-"), 7, 9)
+	return testkit.Read(t, path)
 }
 
 // TestLastDoesNotWait: the ledger asks for the last signature under its own lock,
 // which must not wait for this journal's fsync.
 func TestLastDoesNotWait(t *testing.T) {
-	m := tree(5, "leaf ")
-	id, key := identity()
-	s, err := Open(create(t), id, key, roots(m))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer s.Close()
-	if _, err := s.Sign(checkpoint(m, 3), nil, 1795000000); err != nil {
-		t.Fatal(err)
-	}
+	s, _ := signed(t, tree(5, "leaf-"), 3)
 	s.mu.Lock() // as Sign does while it writes
 	defer s.mu.Unlock()
 	last := make(chan Entry, 1)
@@ -202,12 +205,10 @@ func TestTornTail(t *testing.T) {
 			continue // zeros would complete what is there
 		}
 		for _, zeros := range []int{0, 7, 300} {
-			testkit.Write(t, path, append(bytes.Clone(data[:n]), make([]byte, zeros)...))
 			torn := (n - headerSize) % entrySize
-			id, k := identity()
-			s, err := Open(path, id, k, roots(tree(20, "leaf-")))
+			s, err := openBytes(t, path, append(bytes.Clone(data[:n]), make([]byte, zeros)...))
 			if torn != 0 && zeros == 300 { // half an entry, then zeros: not a torn write
-				if damage := (*disk.DamageError)(nil); !errors.As(err, &damage) {
+				if !damaged(err, path) {
 					t.Errorf("%d bytes and zeros: %v, want damage", n, err)
 				}
 				continue
@@ -235,26 +236,22 @@ func TestTornTail(t *testing.T) {
 func TestEveryByte(t *testing.T) {
 	data := journal(t)
 	path := filepath.Join(t.TempDir(), "signer.journal")
-	id, k := identity()
 	for i := range data {
 		bad := bytes.Clone(data)
 		bad[i] ^= 0x40
-		testkit.Write(t, path, bad)
-		var damage *disk.DamageError
-		if _, err := Open(path, id, k, roots(tree(20, "leaf-"))); !errors.As(err, &damage) || damage.File != path {
+		if _, err := openBytes(t, path, bad); !damaged(err, path) {
 			t.Fatalf("byte %d: %v, want a damage error of %s", i, err, path)
 		}
 	}
 }
 
 func TestForeignJournal(t *testing.T) {
-	data, m := journal(t), tree(20, "leaf-")
-	path := filepath.Join(t.TempDir(), "signer.journal")
-	testkit.Write(t, path, data)
+	m := tree(20, "leaf-")
+	_, path := signed(t, m, 7, 9)
 	id, k := identity()
 	other := id
 	other.Instance[0] ^= 1
-	otherKey := testKey("verifier/v2 cosign")
+	otherKey := fsmtest.CosignKey("verifier/v2")
 	foreign := id
 	foreign.Cosigner = note.NewCosigner(origin, "v2", otherKey.Public().(ed25519.PublicKey))
 	renamed := id
@@ -282,33 +279,23 @@ func TestForeignJournal(t *testing.T) {
 	}
 }
 
-// TestForgedEntry: whoever can write the file can make a checksum, but not a
-// signature.
+// TestForgedEntry: whoever can write the file can make a checksum, but not a signature; and a
+// journal in which a size comes again, or a smaller one, was put together by somebody.
 func TestForgedEntry(t *testing.T) {
 	id, k := identity()
 	m := tree(20, "leaf-")
-	e := Entry{Size: 12, Root: checkpoint(m, 12).Root, Time: 1795000002}
 	path := filepath.Join(t.TempDir(), "signer.journal")
-	testkit.Write(t, path, append(journal(t), e.marshal()...))
-	var damage *disk.DamageError
-	if _, err := Open(path, id, k, roots(m)); !errors.As(err, &damage) {
-		t.Errorf("entry nobody signed: %v, want a damage error", err)
-	}
-}
-
-// TestSizesGrow: a journal in which a size comes again, or a smaller one, was put
-// together by somebody.
-func TestSizesGrow(t *testing.T) {
-	id, k := identity()
-	m := tree(20, "leaf-")
-	path := filepath.Join(t.TempDir(), "signer.journal")
-	for _, size := range []uint64{8, 9} {
-		l := note.Cosign(id.Cosigner, k, checkpoint(m, size), 1795000002)
-		e := Entry{Size: size, Root: checkpoint(m, size).Root, Time: 1795000002, Sig: l.Sig}
-		testkit.Write(t, path, append(journal(t), e.marshal()...))
-		var damage *disk.DamageError
-		if _, err := Open(path, id, k, roots(m)); !errors.As(err, &damage) {
-			t.Errorf("size %d after 9: %v, want a damage error", size, err)
+	for _, tt := range []struct {
+		name   string
+		size   uint64 // behind 9
+		signed bool
+	}{{"an entry that nobody signed", 12, false}, {"a smaller size", 8, true}, {"a size again", 9, true}} {
+		e := Entry{Size: tt.size, Root: checkpoint(m, tt.size).Root, Time: 1795000002}
+		if tt.signed {
+			e.Sig = note.Cosign(id.Cosigner, k, checkpoint(m, tt.size), e.Time).Sig
+		}
+		if _, err := openBytes(t, path, append(journal(t), e.marshal()...)); !damaged(err, path) {
+			t.Errorf("%s: %v, want a damage error", tt.name, err)
 		}
 	}
 }
@@ -316,15 +303,12 @@ func TestSizesGrow(t *testing.T) {
 // TestRead gives the last entry without a ledger beside the journal.
 func TestRead(t *testing.T) {
 	id, _ := identity()
-	path := filepath.Join(t.TempDir(), "signer.journal")
-	data := journal(t)
-	testkit.Write(t, path, data)
+	_, path := signed(t, tree(20, "leaf-"), 7, 9)
 	if e, err := Read(path, id); err != nil || e.Size != 9 || e.Time != 1795000001 {
 		t.Errorf("last entry %+v, %v; want size 9 at 1795000001", e, err)
 	}
-	testkit.Write(t, path, data[:headerSize-1])
-	var damage *disk.DamageError
-	if _, err := Read(path, id); !errors.As(err, &damage) {
+	testkit.Write(t, path, header(id)[:headerSize-1])
+	if _, err := Read(path, id); !damaged(err, path) {
 		t.Errorf("half a header: %v, want a damage error", err)
 	}
 }
@@ -364,10 +348,7 @@ func TestTailThatStays(t *testing.T) {
 // TestClosed: a closed signer gives no line, not even one that it has signed.
 func TestClosed(t *testing.T) {
 	m := tree(7, "leaf-")
-	s := open(t, create(t), m)
-	if _, err := s.Sign(checkpoint(m, 7), nil, 1); err != nil {
-		t.Fatal(err)
-	}
+	s, _ := signed(t, m, 7)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

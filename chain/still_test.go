@@ -1,0 +1,184 @@
+package chain
+
+import (
+	"crypto/ed25519"
+	"errors"
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+	bolt "go.etcd.io/bbolt"
+
+	"statnet/chain/blob"
+	"statnet/chain/fsm"
+	"statnet/chain/merkle"
+	"statnet/chain/note"
+	"statnet/chain/raftstore"
+	"statnet/chain/record"
+	"statnet/internal/disk"
+	"statnet/test/fsmtest"
+)
+
+// asking is a test ledger with a key and one open question. Ledgers of other
+// nonces fork from it there.
+func asking(t testing.TB, nonce byte) (*fsmtest.Ledger, record.Hash) {
+	l := fsmtest.New(t, fsmtest.Options{})
+	l.Keygen()
+	q := l.QueryRecord()
+	q.Nonce[15] = nonce
+	return l, l.Ask(q)
+}
+
+// tallied is asking, then the TALLY and its CUT. All of them are of one size.
+func tallied(t testing.TB, nonce byte) *fsmtest.Ledger {
+	l, id := asking(t, nonce)
+	l.Settle(id, l.Replies(id))
+	l.Cut(20)
+	return l
+}
+
+// changeVerifiers posts the ROSTER of another list, of which one may be faulty, and the CUT with
+// which it takes over. It returns the size of that checkpoint.
+func changeVerifiers(l *fsmtest.Ledger, quorum uint64, list []record.GenesisVerifier) (from uint64) {
+	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterVerifiers, Verifiers: list, F: new(uint64(1)), Q: &quorum, Force: true}))
+	return l.Cut(1000) + 1
+}
+
+// smuggle puts a leaf into a test ledger past its rules.
+func smuggle(l *fsmtest.Ledger, leaf []byte) {
+	l.Leaves = append(l.Leaves, leaf)
+	l.Tree.Append(merkle.LeafHash(leaf))
+}
+
+// ledgerAt opens a ledger file of l's GENESIS until the test ends; "" is a private one.
+func ledgerAt(t testing.TB, path string, l *fsmtest.Ledger) *ledger {
+	t.Helper()
+	out, err := openLedger(path, disk.OpenBolt, l.Leaves[0], l.Cluster, realState)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = out.close() })
+	return out
+}
+
+// extend stores leaves in one transaction, as a follower does.
+func extend(t testing.TB, l *ledger, leaves ...[]byte) {
+	t.Helper()
+	if err := l.db.Update(func(tx *bolt.Tx) error { return errors.Join(l.take(tx, leaves...), l.putHead(tx)) }); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// folded is a ledger file with the leaves of a test ledger.
+func folded(t *testing.T, l *fsmtest.Ledger) *ledger {
+	t.Helper()
+	out := ledgerAt(t, "", l)
+	extend(t, out, l.Leaves[1:]...)
+	return out
+}
+
+// editFile changes a bbolt file that nobody has open.
+func editFile(t *testing.T, path string, edit func(*bolt.Tx) error) {
+	t.Helper()
+	db, err := disk.OpenBolt(path)
+	if err == nil {
+		err = errors.Join(db.Update(edit), db.Close())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// damaged is the file that err says is damaged, "" for any other error.
+func damaged(err error) string {
+	if d, ok := errors.AsType[*disk.DamageError](err); ok {
+		return d.File
+	}
+	return ""
+}
+
+// still is v1 with the leaves of a test ledger, without raft and signer. Its peers are down.
+func still(t *testing.T, l *fsmtest.Ledger) *Node {
+	t.Helper()
+	g, origin, err := genesisOf(l.Leaves[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	now := func() time.Time { return time.UnixMilli(int64(l.NowMS)) }
+	cfg := Config{ID: "v1", Dir: t.TempDir(), Cluster: l.Cluster, RecordKey: fsmtest.Signer("verifier/v1"), Peers: told{}, Now: now, KeepBlobs: DefaultRetention}
+	return &Node{cfg: cfg, fresh: realState, log: slog.New(slog.DiscardHandler), lines: map[string][]held{}, outdated: map[string]bool{},
+		replica: replica{origin: origin, genesis: fsm.FirstRoster(g), ledger: folded(t, l)}}
+}
+
+// stillWithFiles is still with raft's log, snapshots and blobs, all empty.
+func stillWithFiles(t *testing.T, l *fsmtest.Ledger) *Node {
+	t.Helper()
+	n := still(t, l)
+	t.Cleanup(func() { _ = n.closeFiles() })
+	var storeErr, blobsErr error
+	n.store, storeErr = raftstore.Open(n.file("raft.db"))
+	n.blobs, blobsErr = blob.Open(n.file("blobs"), 1<<20)
+	if err := errors.Join(storeErr, blobsErr, n.openSnapshots()); err != nil {
+		t.Fatal(err)
+	}
+	return n
+}
+
+// rootAt is the root of a tree's first leaves.
+func rootAt(t testing.TB, tree merkle.Reader, size uint64) merkle.Hash {
+	t.Helper()
+	root, err := merkle.Root(size, tree)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return root
+}
+
+// verified is a note that a quorum of GENESIS's verifiers has signed.
+func (r *replica) verified(t testing.TB, data []byte) note.Signed {
+	t.Helper()
+	s, err := r.Policy(0).Verify(data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// noteBy is the lines of some verifiers under any checkpoint.
+func noteBy(origin string, size uint64, root merkle.Hash, ids ...string) note.Signed {
+	s := note.Signed{Checkpoint: note.Checkpoint{Origin: origin, Size: size, Root: root}, Signers: ids}
+	for _, id := range ids {
+		key := fsmtest.CosignKey("verifier/" + id)
+		s.Lines = append(s.Lines, note.Cosign(note.NewCosigner(origin, id, key.Public().(ed25519.PublicKey)), key, s.Checkpoint, 1795000000))
+	}
+	s.Note = note.Format(s.Checkpoint, s.Lines)
+	return s
+}
+
+// command is a leaf as an entry of raft's log.
+func command(t testing.TB, leaf []byte) *raft.Log {
+	t.Helper()
+	cmd, err := record.Command(leaf)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &raft.Log{Type: raft.LogCommand, Data: cmd}
+}
+
+// applyNext has the state machine take an entry as raft's next one.
+func (n *Node) applyNext(l *raft.Log) error {
+	l.Index = n.ledger.applied + 1
+	return (*machine)(n).Apply(l).(applied).err
+}
+
+// refusal is the code with which the rules refused, "" if err is something else.
+func refusal(err error) fsm.Code {
+	if r, ok := fsm.AsRefusal(err); ok {
+		return r.Code
+	}
+	return ""
+}
+
+// second is the error of a call, for tables of calls.
+func second(_ any, err error) error { return err }
