@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -128,10 +129,7 @@ func start(ctx context.Context, f *fleet.Fleet, w *provision.Written, own int) e
 	ctx, cancel := context.WithTimeout(ctx, startTimeout(len(gateways)))
 	defer cancel()
 	var eg errgroup.Group
-	for _, n := range append(w.Of(config.RoleVerifier), w.Of(config.RoleServer)...) {
-		eg.Go(func() error { return f.Start(ctx, n.ID, n.Role, "--config", n.File) })
-	}
-	for _, n := range gateways[:own] {
+	for _, n := range slices.Concat(w.Of(config.RoleVerifier), w.Of(config.RoleServer), gateways[:own]) {
 		eg.Go(func() error { return f.Start(ctx, n.ID, n.Role, "--config", n.File) })
 	}
 	for i := own; i < len(gateways); i += shared {

@@ -3,7 +3,6 @@ package bench
 import (
 	"errors"
 	"math"
-	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/querier"
 	"statnet/stat"
+	"statnet/test/testkit"
 )
 
 // TestPhases: parts of a question's time, which add up, also if the doctor sees TALLY and END at
@@ -89,9 +89,7 @@ func TestSmallMachine(t *testing.T) {
 func TestFreeMemory(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "meminfo")
 	for text, want := range map[string]uint64{"MemTotal: 9 kB\nMemAvailable:   1024 kB\nx: 1\n": 1 << 20, "MemTotal: 9 kB\n": 0, "": 0, "MemAvailable:": 0, "MemAvailable: x kB": 0} {
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testkit.Write(t, file, text)
 		if got := freeMemory(file); got != want {
 			t.Errorf("freeMemory of %q = %d, want %d", text, got, want)
 		}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"statnet/chain/course"
 	"statnet/chain/keys"
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
@@ -45,7 +46,7 @@ func MeasureSingle(ctx context.Context, rows int, proofKeys *zk.Keys) (s Single,
 		return s, err
 	}
 	state := stateOf(rows)
-	m, err := stat.Encode([]stat.Totals{totalsOf(state)}, selection)
+	m, err := stat.Encode([]stat.Totals{course.Totals(state)}, selection)
 	if err != nil {
 		return s, err
 	}
@@ -195,21 +196,17 @@ func (c *committee) decrypt(ctx context.Context, ct []byte) (float64, error) {
 // stateOf is what a gateway has counted of the first provider's heart after so many
 // heartbeats, for a proof.
 func stateOf(rows int) (s zk.State) {
-	var t stat.Totals
+	t := stat.Totals{OBS: uint64(rows)}
 	before := int32(0)
 	for i := range rows {
 		rr := usual(0) + wobble[i%len(wobble)]
 		t.Accept(rr, before)
 		before = rr
 	}
-	s = zk.State{Bins: t.Bins, N: t.N, M: t.M, NN50: t.NN50, NIRR: t.NIRR, OBS: uint64(rows), S1: t.S1, S2: t.S2, D2: t.D2, H1: t.H1, H2: t.H2,
-		Epoch: 1 + uint32(rows/stat.EpochSeconds), LastTS: 1, LastRR: uint16(before)}
+	s = course.StateOf(1+uint32(rows/stat.EpochSeconds), t)
+	s.LastTS, s.LastRR = 1, uint16(before)
 	_, _ = rand.Read(s.Rho[:])
 	return s
-}
-
-func totalsOf(s zk.State) stat.Totals {
-	return stat.Totals{N: s.N, S1: s.S1, S2: s.S2, M: s.M, D2: s.D2, NN50: s.NN50, NIRR: s.NIRR, H1: s.H1, H2: s.H2, OBS: s.OBS, Bins: s.Bins}
 }
 
 // statement says that the ciphertext holds the sums of the state, since enrolment.

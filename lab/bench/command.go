@@ -147,11 +147,7 @@ func (f *flags) single(ctx context.Context, b *Bench) (Single, error) {
 	}
 	var keys *zk.Keys
 	if _, err := os.Stat(filepath.Join(dir, "manifest.json")); err == nil || f.proofs {
-		made, err := demo.TestKeys(ctx, dir, func(k, total int, step string) {
-			if k < total {
-				b.Progress("making test keys for proofs, once, in %s: %s (%d of %d)", dir, step, k+1, total)
-			}
-		})
+		made, err := demo.TestKeys(ctx, dir, demo.ProgressLines("making test keys for proofs, once, in "+dir, b.Progress))
 		if err != nil {
 			return Single{}, err
 		}

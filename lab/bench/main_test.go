@@ -5,17 +5,18 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"os"
 	"os/signal"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 
 	"statnet/commands"
 	"statnet/internal/cli"
 	"statnet/lab/bench"
+	"statnet/test/testkit"
 )
 
 // isNode makes this test's own binary be statnet in the processes that a test starts.
@@ -31,7 +32,7 @@ func TestMain(m *testing.M) {
 }
 
 // run is `statnet bench` with clusters in dir.
-func run(ctx context.Context, t *testing.T, dir string, errs interface{ Write([]byte) (int, error) }, args ...string) (string, error) {
+func run(ctx context.Context, t *testing.T, dir string, errs io.Writer, args ...string) (string, error) {
 	t.Helper()
 	t.Setenv(isNode, "1")
 	t.Setenv("TMPDIR", dir)
@@ -105,31 +106,26 @@ func TestInterrupted(t *testing.T) {
 	errs := &until{word: "asking", then: cancel}
 	out, err := run(ctx, t, dir, errs, "--providers", "3", "--runs", "200", "--rows", "300", "--verifiers", "3")
 	if cli.CodeOf(err) != cli.Interrupted || out != "" {
-		t.Errorf("bench = %q, %v, want that it was interrupted\n%s", out, err, &errs.Buffer)
+		t.Errorf("bench = %q, %v, want that it was interrupted\n%s", out, err, errs)
 	}
-	if !errs.seen {
-		t.Errorf("it never asked:\n%s", &errs.Buffer)
+	if errs.Count(errs.word) == 0 {
+		t.Errorf("it never asked:\n%s", errs)
 	}
 	empty(t, dir)
 }
 
-// until calls then when word is written.
+// until is a log that calls then when word is written.
 type until struct {
-	mu sync.Mutex
-	bytes.Buffer
+	testkit.Log
 	word string
 	then func()
-	seen bool
 }
 
 func (u *until) Write(p []byte) (int, error) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if !u.seen && bytes.Contains(p, []byte(u.word)) {
-		u.seen = true
+	if bytes.Contains(p, []byte(u.word)) {
 		u.then()
 	}
-	return u.Buffer.Write(p)
+	return u.Log.Write(p)
 }
 
 func empty(t *testing.T, dir string) {

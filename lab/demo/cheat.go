@@ -102,7 +102,6 @@ func (d *Demo) askCheated(ctx context.Context, f *fleet.Fleet, written *provisio
 			return cli.Unexpected, err
 		}
 	}
-	d.Progress("%s asks", written.Of(config.RoleQuerier)[0].ID)
 	a, code, err := d.askCopied(ctx, written)
 	if err != nil {
 		return code, err
@@ -155,7 +154,7 @@ func (t *trial) unread(what string, err error) error {
 // judge is an error unless the cheat ended as it must.
 func (t *trial) judge(l *findings, code cli.Code, right compared) error {
 	var wrong []string
-	if code != t.Kind.Code {
+	if code != t.Kind.Code && (code != cli.Partial || !l.lostAll(t.Cheat)) {
 		wrong = append(wrong, fmt.Sprintf("the question ended with exit code %d, not %d", code, t.Kind.Code))
 	}
 	if right.wrong {

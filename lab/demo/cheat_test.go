@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/chain/record"
 	"statnet/internal/cli"
-	"statnet/lab/cheat"
 	"statnet/stat"
 )
 
@@ -60,14 +60,13 @@ func TestCheaterFitsThePlan(t *testing.T) {
 // TestCheatMustEndAsDocumented: caught, with the exit code that docs/cheats.md
 // names, and no wrong number.
 func TestCheatMustEndAsDocumented(t *testing.T) {
-	kind := func(text string) *trial {
-		c, err := cheat.Parse(text, []string{"gw-1", "s1", "s2", "v1"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return &trial{Cheat: c}
-	}
+	kind := func(text string) *trial { return &trial{Cheat: cheatOf(t, text)} }
 	closed := &fsm.Query{Phase: fsm.Closed}
+	refused := func(silent ...string) findings { // gw-1 has nothing left to answer with
+		gw := map[string]bool{"gateway/gw-1": true}
+		return findings{blamed: gw, rejected: gw, question: &fsm.Query{Asked: append([]string{"gateway/gw-1"}, silent...),
+			Answers: map[string]*fsm.Answer{"gateway/gw-1": {Decision: fsm.Rejected, Reason: record.ExcludedDeclined + record.Code(record.DeclinedNoData)}}}}
+	}
 	for _, tt := range []struct {
 		name  string
 		trial *trial
@@ -80,6 +79,8 @@ func TestCheatMustEndAsDocumented(t *testing.T) {
 		{"another one is blamed", kind("gw-1=value"), findings{blamed: map[string]bool{"gateway/gw-2": true}}, cli.Partial, false, "gw-1 was not caught"},
 		{"another exit code", kind("gw-1=value"), findings{blamed: map[string]bool{"gateway/gw-1": true}}, cli.OK, false, "exit code 0, not 3"},
 		{"a wrong answer", kind("gw-1=value"), findings{blamed: map[string]bool{"gateway/gw-1": true}}, cli.Partial, true, "shown a wrong answer"},
+		{"the refused epoch was the whole window", kind("gw-1=range"), refused(), cli.Partial, false, ""},
+		{"and another gateway is missing, too", kind("gw-1=range"), refused("gateway/gw-2"), cli.Partial, false, "exit code 3, not 0"},
 		{"left out in sight", kind("gw-1=omit"), findings{omitted: map[string]int{"gateway/gw-1": 1}}, cli.OK, false, ""},
 		{"left out and nobody sees it", kind("gw-1=omit"), findings{blamed: map[string]bool{"gateway/gw-1": true}}, cli.OK, false, "was not caught"},
 		{"a key was given up", kind("s2=rogue"), findings{abandoned: true}, kind("s2=rogue").Kind.Code, false, ""},

@@ -17,6 +17,7 @@ import (
 	"statnet/ecg/table"
 	"statnet/internal/cli"
 	"statnet/lab/cheat"
+	"statnet/lab/radio"
 	"statnet/lab/radio/patch"
 )
 
@@ -87,7 +88,7 @@ minute, and keeps them in the user's cache folder (statnet/proofs) or in $STATNE
 	fs.StringArrayVar(&f.rr, "rr", nil, "replay this list of RR intervals as one patient; may be repeated, one file goes to three gateways")
 	fs.StringVar(&f.history, "history", shortHistory, "how long the synthetic patches have been sending; 1h if --proofs=false and not given")
 	fs.BoolVar(&f.radio, "radio", false, "Bluetooth patches in simulated air instead, through the real Bluetooth stack; takes 4 to 9 minutes")
-	fs.StringVar(&f.kind, "radio-kind", string(patch.Statnet), "what the patches of --radio are: "+kinds())
+	fs.StringVar(&f.kind, "radio-kind", string(patch.Statnet), "what the patches of --radio are: "+radio.Kinds())
 	fs.StringVar(&f.listen, "listen", "1m", "how long the patches of --radio are received at least; to the end of that 5-minute epoch")
 	fs.StringVar(&f.cheat, "cheat", "", "let one node cheat: WHO=HOW, e.g. gw-1=value")
 	fs.BoolVar(&f.proofs, "proofs", true, "prove and check everything, with test keys")

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,13 +14,15 @@ import (
 
 	"statnet/internal/cli"
 	"statnet/internal/provision"
+	"statnet/lab/fleet"
+	"statnet/test/program"
 	"statnet/test/wardtest"
 )
 
 // demo runs `statnet demo` with this test's binary as statnet.
 func demo(ctx context.Context, t *testing.T, as string, args ...string) (out, errs string, err error) {
 	t.Helper()
-	t.Setenv(actsAs, as)
+	t.Setenv(program.ActsAs, as)
 	cmd := Command()
 	cmd.SilenceErrors, cmd.SilenceUsage = true, true
 	cmd.Flags().Bool(cli.FlagQuiet, false, "")
@@ -68,7 +71,7 @@ func TestNobodyReads(t *testing.T) {
 	}
 	r.Close()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "demo", "--proofs=false")
-	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), actsAs+"=0"), w, w
+	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), program.ActsAs+"=0"), w, w
 	err = cmd.Run()
 	w.Close()
 	if !cmd.ProcessState.Exited() {
@@ -106,12 +109,67 @@ func TestDemoFails(t *testing.T) {
 	}
 }
 
-// written is a demonstration whose cluster is written and whose binary is this
-// test's.
+// sayings collects what a demonstration says from now on, a line each.
+func (d *Demo) sayings() *strings.Builder {
+	var said strings.Builder
+	d.Progress = func(format string, args ...any) { fmt.Fprintf(&said, format+"\n", args...) }
+	return &said
+}
+
+// written is a demonstration whose cluster is written and whose binary is this test's.
 func written(t *testing.T, as string) (*Demo, *provision.Written) {
 	t.Helper()
-	f := ownFleet(t, as)
+	t.Setenv(program.ActsAs, as)
 	w := wardtest.Small(t, provision.Spec{Gateways: 2, Patients: 4}).Written
-	return &Demo{Binary: f.Binary, Dir: w.Dir, Plan: Synthetic(time.Hour, time.Unix(1_795_000_200, 0)), Out: new(bytes.Buffer), Err: new(bytes.Buffer),
+	return &Demo{Binary: os.Args[0], Dir: w.Dir, Plan: Synthetic(time.Hour, time.Unix(1_795_000_200, 0)), Out: new(bytes.Buffer), Err: new(bytes.Buffer),
 		Progress: func(string, ...any) {}}, w
+}
+
+// TestNowhereToWrite: every folder that cannot be made ends the demonstration.
+func TestNowhereToWrite(t *testing.T) {
+	d, w := written(t, "0")
+	t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "absent"))
+	if _, code, err := d.askCopied(t.Context(), w); code != cli.Unexpected || !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("askCopied = %d, %v", code, err)
+	}
+	if code, err := d.rehearse(t.Context(), d.Plan.Spec); code != cli.Unexpected || !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("rehearse = %d, %v", code, err)
+	}
+	if _, _, err := demo(t.Context(), t, "0"); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("demo = %v", err)
+	}
+}
+
+// TestCheatNeedsItsLedger: the question is asked, after an earlier one where the
+// cheat takes that, and what cannot be read afterwards is named.
+func TestCheatNeedsItsLedger(t *testing.T) {
+	over, cancel := context.WithCancel(t.Context())
+	cancel()
+	for _, tt := range []struct {
+		cheat string
+		asked int
+	}{{"gw-1=value", 1}, {"gw-1=replay", 2}, {"s1=drop", 1}} {
+		d, w := written(t, "0")
+		d.Trial = &trial{Cheat: cheatOf(t, tt.cheat)}
+		if l, err := readLedger(over, w, d.Trial); err != nil || l.question != nil || len(l.lines) > 0 {
+			t.Errorf("%s: a ledger with its first record alone: %+v, %v", tt.cheat, l, err)
+		}
+		var says []string
+		d.Progress = func(format string, _ ...any) { says = append(says, format) }
+		if err := os.Remove(filepath.Join(w.Dir, "dr-a", "record.key")); err != nil {
+			t.Fatal(err)
+		}
+		code, err := d.askCheated(t.Context(), &fleet.Fleet{LogDir: t.TempDir()}, w)
+		if code != cli.Unexpected || err == nil || !strings.Contains(err.Error(), "demo --cheat "+tt.cheat+": read the ledger") {
+			t.Errorf("%s: %d, %v; want that the ledger was not read", tt.cheat, code, err)
+		}
+		out, errs := d.Out.(*bytes.Buffer).String(), d.Err.(*bytes.Buffer).String()
+		if len(says) != tt.asked || strings.Count(out, "query") != 1 || strings.Count(errs, "asked\n") != 1 {
+			t.Errorf("%s: %q, the doctor sees %q and %q; want one question of %d", tt.cheat, says, out, errs, tt.asked)
+		}
+		d.Binary = "absent"
+		if code, err := d.askCheated(t.Context(), &fleet.Fleet{}, w); code != cli.Unexpected || err == nil || !strings.Contains(err.Error(), "run the query") {
+			t.Errorf("%s without a program: %d, %v", tt.cheat, code, err)
+		}
+	}
 }

@@ -76,32 +76,15 @@ func (d *Demo) Run(ctx context.Context) (cli.Code, error) {
 	if code, err := d.rehearse(ctx, spec); err != nil || code != cli.OK {
 		return code, err
 	}
-	if d.Proofs {
-		if spec.Proofs, err = d.proofKeys(ctx); err != nil {
-			return cli.Unexpected, err
-		}
-	}
-	written, err := provision.Write(d.Dir, spec)
+	written, err := d.write(ctx, spec)
 	if err != nil {
 		return cli.Unexpected, err
 	}
-	logs := filepath.Join(d.Dir, "logs")
-	if err := os.Mkdir(logs, 0o700); err != nil {
+	f, err := d.fleet(written)
+	if err != nil {
 		return cli.Unexpected, err
 	}
-	d.Progress("cluster written: %s", d.Plan.Says)
-	f := &fleet.Fleet{Binary: d.Binary, LogDir: logs}
 	defer f.Stop()
-	if d.Radio != nil {
-		if err := d.Radio.turnOn(written.Cluster); err != nil {
-			return cli.Unexpected, err
-		}
-		f.Launch = d.Radio.launch
-	}
-	if d.Trial != nil {
-		d.Progress("%s cheats: %s", d.Trial.Node, d.Trial.Kind.Name)
-		f.Launch = d.Trial.launch
-	}
 	if err := d.startAll(ctx, f, written); err != nil {
 		if ctx.Err() != nil {
 			return cli.Interrupted, ctx.Err()
@@ -114,15 +97,53 @@ func (d *Demo) Run(ctx context.Context) (cli.Code, error) {
 	case d.Trial != nil:
 		return d.askCheated(ctx, f, written)
 	}
-	code, err := d.ask(ctx, written)
-	if d.Second && err == nil && (code == cli.OK || code == cli.Partial) {
-		d.subtract(ctx, written)
+	return d.askPlainly(ctx, written)
+}
+
+// write writes the cluster, with keys for proofs if it has any.
+func (d *Demo) write(ctx context.Context, spec provision.Spec) (_ *provision.Written, err error) {
+	if d.Proofs {
+		if spec.Proofs, err = d.proofKeys(ctx); err != nil {
+			return nil, err
+		}
 	}
-	if !d.Dashboard || err != nil || code != cli.OK && code != cli.Partial {
+	return provision.Write(d.Dir, spec)
+}
+
+// fleet is where the nodes will run: gateways in their air, cheaters as what they are.
+func (d *Demo) fleet(written *provision.Written) (*fleet.Fleet, error) {
+	f := &fleet.Fleet{Binary: d.Binary, LogDir: filepath.Join(d.Dir, "logs")}
+	if err := os.Mkdir(f.LogDir, 0o700); err != nil {
+		return nil, err
+	}
+	d.Progress("cluster written: %s", d.Plan.Says)
+	switch {
+	case d.Radio != nil:
+		f.Launch = d.Radio.launch
+		return f, d.Radio.turnOn(written.Cluster)
+	case d.Trial != nil:
+		d.Progress("%s cheats: %s", d.Trial.Node, d.Trial.Kind.Name)
+		f.Launch = d.Trial.launch
+	}
+	return f, nil
+}
+
+// askPlainly asks, and after an answer goes on with the second doctor or the dashboard.
+func (d *Demo) askPlainly(ctx context.Context, written *provision.Written) (cli.Code, error) {
+	code, err := d.ask(ctx, written)
+	if err != nil || !answered(code) {
 		return code, err
 	}
-	return d.dashboard(ctx, written)
+	if d.Second {
+		d.subtract(ctx, written)
+	}
+	if d.Dashboard {
+		return d.dashboard(ctx, written)
+	}
+	return code, nil
 }
+
+func answered(code cli.Code) bool { return code == cli.OK || code == cli.Partial }
 
 // dashboard runs `statnet dashboard` as the doctor would, until somebody ends it.
 func (d *Demo) dashboard(ctx context.Context, written *provision.Written) (cli.Code, error) {
@@ -154,7 +175,7 @@ func (d *Demo) proofKeys(ctx context.Context) (keys provision.Proofs, err error)
 	if err != nil {
 		return keys, err
 	}
-	err = d.steps("making test keys for proofs, once, in "+dir, func(show progress) error {
+	err = d.steps("making test keys for proofs, once, in "+dir, func(show Progress) error {
 		keys, err = TestKeys(ctx, dir, show)
 		return err
 	})
@@ -208,9 +229,9 @@ var ready = map[string]string{
 }
 
 // ask runs `statnet query` as the doctor would.
-func (d *Demo) ask(ctx context.Context, written *provision.Written) (cli.Code, error) {
+func (d *Demo) ask(ctx context.Context, written *provision.Written, more ...string) (cli.Code, error) {
 	d.Progress("%s asks", written.Of(config.RoleQuerier)[0].ID)
-	return d.query(ctx, written, d.Out)
+	return d.query(ctx, written, d.Out, more...)
 }
 
 // query runs `statnet query` with more arguments and returns its exit code.

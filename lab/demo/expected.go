@@ -8,6 +8,7 @@ import (
 
 	"statnet/internal/cli"
 	"statnet/internal/provision"
+	"statnet/roles/querier"
 )
 
 // How far the answer may be from the simulated hearts, as a part of them: their
@@ -21,7 +22,6 @@ const (
 // askAndCompare asks, and compares the answer with what the simulated hearts did,
 // which only the simulation knows.
 func (d *Demo) askAndCompare(ctx context.Context, written *provision.Written) (cli.Code, error) {
-	d.Progress("%s asks", written.Of("querier")[0].ID)
 	fields, code, err := d.askCopied(ctx, written)
 	if err != nil || fields == nil {
 		return code, err
@@ -30,7 +30,8 @@ func (d *Demo) askAndCompare(ctx context.Context, written *provision.Written) (c
 	if err := json.Unmarshal(fields["sums"], &a); err != nil {
 		return cli.Unexpected, fmt.Errorf("read the answer's copy: %w", err)
 	}
-	return code, d.compare(a)
+	want, n := d.expected()
+	return code, d.judge(a, want, n)
 }
 
 // answer is the part of the sums of statnet.query.v1 that is compared.
@@ -49,17 +50,11 @@ func (a answer) mean() (ms float64, n int64, ok bool) {
 	return float64(sum) / float64(n), n, true
 }
 
-// compare says how far the answer is from what the simulated hearts did.
-func (d *Demo) compare(a answer) error {
-	want, n := d.expected()
-	return d.judge(a, want, n)
-}
-
 // judge fails if the answer is too far from hearts with n intervals of so many
 // ms on average.
 func (d *Demo) judge(a answer, want float64, n int64) error {
 	frames, broken := d.Radio.sent()
-	d.Progress("the simulated hearts: %d RR intervals, mean %.3f ms, in %d frames with %s", n, want, frames, counted(broken, "interruption"))
+	d.Progress("the simulated hearts: %d RR intervals, mean %.3f ms, in %d frames with %s", n, want, frames, querier.Count(broken, "interruption"))
 	got, m, ok := a.mean()
 	if !ok {
 		d.Progress("this question opens no sum of RR intervals to compare; --stat mean does")

@@ -3,11 +3,15 @@ package demo
 import (
 	"encoding/json"
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
 
+	"statnet/internal/provision"
 	"statnet/lab/radio/patch"
+	"statnet/test/program"
+	"statnet/test/wardtest"
 )
 
 // TestCompare: the answer is put beside the simulated hearts, and one that is
@@ -32,8 +36,8 @@ func TestCompare(t *testing.T) {
 			if err := json.Unmarshal(fmt.Appendf(nil, `{"count":%s,"sum":%s,"more":1}`, tt.count, tt.sum), &a); err != nil {
 				t.Fatal(err)
 			}
-			var said strings.Builder
-			d := &Demo{Radio: &Radio{}, Progress: func(f string, args ...any) { fmt.Fprintf(&said, f+"\n", args...) }}
+			d := &Demo{Radio: &Radio{}}
+			said := d.sayings()
 			err := d.judge(a, 800, 1000)
 			if !strings.Contains(said.String(), tt.says) {
 				t.Errorf("said %q, want %q", said.String(), tt.says)
@@ -48,13 +52,6 @@ func TestCompare(t *testing.T) {
 // TestRadioWindow: the window ends with the epoch in which patches were heard
 // for long enough.
 func TestRadioWindow(t *testing.T) {
-	parse := func(s string) time.Time {
-		v, err := time.Parse(time.TimeOnly, s)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return v
-	}
 	for _, tt := range []struct {
 		since    string
 		listen   time.Duration
@@ -67,9 +64,37 @@ func TestRadioWindow(t *testing.T) {
 		{"12:04:59", 10 * time.Minute, "12:00:00", "12:15:00"},
 	} {
 		r := &Radio{Kind: patch.Statnet, Listen: tt.listen}
-		from, to := r.window(parse(tt.since))
-		if !from.Equal(parse(tt.from)) || !to.Equal(parse(tt.to)) {
+		from, to := r.window(at(t, tt.since))
+		if !from.Equal(at(t, tt.from)) || !to.Equal(at(t, tt.to)) {
 			t.Errorf("heard since %s for %v: %v to %v, want %s to %s", tt.since, tt.listen, from, to, tt.from, tt.to)
+		}
+	}
+}
+
+// TestSecondDoctor: she may ask about two groups that differ by one patient, about nobody by name,
+// and the demonstration says what she learns. Without an answer it says why.
+func TestSecondDoctor(t *testing.T) {
+	for as, want := range map[string]string{
+		"0": "about all: heart rate 70.6, 9 patients|about all but p-0009: heart rate 70.7, 6 patients|Left out: 2 patients.|differ by 3 patients together",
+		"6": "about all: no answer: refused",
+	} {
+		t.Setenv(program.ActsAs, as)
+		spec := provision.Spec{Gateways: figureGateways, Patients: figurePatients}
+		withSecond(&spec)
+		w := wardtest.Small(t, spec).Written
+		if rules := w.Cluster.Rules(secondDoctor); len(rules) != 1 || len(rules[0].Patients) > 0 || len(rules[0].Cohorts) != 2 {
+			t.Errorf("she may ask %+v", rules)
+		}
+		if c, _ := w.Cluster.Cohort(allBut); len(c.Patients) != figurePatients-1 || strings.Contains(strings.Join(c.Patients, " "), target) {
+			t.Errorf("%s is %v", allBut, c.Patients)
+		}
+		d := &Demo{Binary: os.Args[0], Plan: Synthetic(time.Hour, time.Unix(1_795_000_200, 0))}
+		said := d.sayings()
+		d.subtract(t.Context(), w)
+		for part := range strings.SplitSeq(want, "|") {
+			if !strings.Contains(said.String(), part) {
+				t.Errorf("exit code %s: said %q, want %q in it", as, said.String(), part)
+			}
 		}
 	}
 }

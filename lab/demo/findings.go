@@ -81,6 +81,14 @@ func (l *findings) caught(c cheat.Cheat) bool {
 	return l.blamed[path] || c.Kind.Name == "rogue" && l.abandoned
 }
 
+// lostAll reports a gateway whose refused SAMPLE has cost it all of a short window: it alone is
+// missing, for want of data.
+func (l *findings) lostAll(c cheat.Cheat) bool {
+	path := c.Kind.Role + "/" + c.Node
+	alone := []record.Excluded{{Path: path, Code: record.ExcludedDeclined + record.Code(record.DeclinedNoData)}}
+	return l.rejected[path] && l.question != nil && slices.Equal(l.question.Excluded(), alone)
+}
+
 // readLedger reads the ledger as the querier does, checked from the first record
 // on, and what it shows.
 func readLedger(ctx context.Context, written *provision.Written, t *trial) (*findings, error) {

@@ -3,7 +3,6 @@ package demo
 import (
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -81,7 +80,7 @@ func (f *flags) air(set *pflag.FlagSet) (*Radio, error) {
 		return nil, usage("--radio-kind and --listen: only with --radio")
 	}
 	if !slices.Contains(patch.Kinds(), patch.Kind(f.kind)) {
-		return nil, usage("--radio-kind %s: must be one of %s, e.g. %s", f.kind, kinds(), patch.Statnet)
+		return nil, usage("--radio-kind %s: must be one of %s, e.g. %s", f.kind, radio.Kinds(), patch.Statnet)
 	}
 	listen, err := config.ParseDuration(f.listen)
 	if err != nil || listen.Std() < time.Minute || listen.Std() > 24*time.Hour {
@@ -123,12 +122,4 @@ func (f *flags) query(set *pflag.FlagSet, globals cli.Globals) ([]string, error)
 
 func usage(format string, args ...any) error {
 	return cli.Usagef("statnet demo --help", format, args...)
-}
-
-func kinds() string {
-	var names []string
-	for _, k := range patch.Kinds() {
-		names = append(names, string(k))
-	}
-	return strings.Join(names, ", ")
 }

@@ -90,17 +90,10 @@ func Replay(flag string, files []string, like config.Source, now time.Time) (Pla
 		s.Start = from
 		return []config.Source{s}
 	}
-	return Plan{Spec: spec, From: from, To: to, Commitments: len(sources) * int(longest/grain+1), Says: counted(len(sources), "recording") + " on " + counted(gateways, "gateway")}, nil
+	return Plan{Spec: spec, From: from, To: to, Commitments: len(sources) * int(longest/grain+1), Says: querier.Count(len(sources), "recording") + " on " + querier.Count(gateways, "gateway")}, nil
 }
 
 // counted is a number of things: 1 gateway, 2 gateways.
-func counted(n int, thing string) string {
-	if n != 1 {
-		thing += "s"
-	}
-	return fmt.Sprintf("%d %s", n, thing)
-}
-
 func figure() provision.Spec {
 	return provision.Spec{Name: "demo.example", Servers: figureServers, Verifiers: figureVerifiers, Policy: withECG}
 }

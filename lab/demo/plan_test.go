@@ -8,8 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/spf13/pflag"
-
 	"statnet/internal/cli"
 	"statnet/test/testkit"
 )
@@ -32,9 +30,7 @@ func TestPlanOfFlags(t *testing.T) {
 		for i := range beats {
 			fmt.Fprintf(&text, "%d,800\n", 800*(i+1))
 		}
-		file := filepath.Join(t.TempDir(), "rr.csv")
-		testkit.Write(t, file, text.String())
-		return file
+		return testkit.Write(t, filepath.Join(t.TempDir(), "rr.csv"), text.String())
 	}
 	hour, empty := rr(4499), rr(0)
 	for _, tt := range []struct {
@@ -58,15 +54,8 @@ func TestPlanOfFlags(t *testing.T) {
 		{name: "too long a past", now: "12:33:00", f: flags{history: "25h", proofs: true}, fail: "--history 25h"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			set := pflag.NewFlagSet("", pflag.ContinueOnError)
-			for _, name := range []string{"radio-kind", "listen", "history"} {
-				set.String(name, "", "")
-			}
-			if tt.f.proofs && tt.f.history != shortHistory {
-				if err := set.Set("history", tt.f.history); err != nil {
-					t.Fatal(err)
-				}
-			}
+			set := Command().Flags()
+			set.Lookup("history").Changed = tt.f.history != shortHistory
 			p, _, err := tt.f.plan(set, at(t, tt.now))
 			if tt.fail != "" {
 				if cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), tt.fail) {
@@ -109,14 +98,9 @@ func TestQueryIsHandedOn(t *testing.T) {
 		{flags{stat: "mean", sig: "rr", dashboard: true}, cli.Table, "stat", "--stat mean --signal rr --output table"},
 		{flags{stat: "variance", sig: "hr", dashboard: true}, cli.Table, "signal", "--stat variance --signal hr --output table"},
 	} {
-		set := pflag.NewFlagSet("", pflag.ContinueOnError)
-		for _, name := range []string{"stat", "signal"} {
-			set.String(name, "", "")
-		}
+		set := Command().Flags()
 		if tt.changed != "" {
-			if err := set.Set(tt.changed, "x"); err != nil {
-				t.Fatal(err)
-			}
+			set.Lookup(tt.changed).Changed = true
 		}
 		if got, err := tt.f.query(set, cli.Globals{Output: tt.output}); err != nil || strings.Join(got, " ") != tt.want {
 			t.Errorf("query = %q, %v, want %q", got, err, tt.want)
@@ -127,7 +111,7 @@ func TestQueryIsHandedOn(t *testing.T) {
 // TestPatientsToLookAt: with the dashboard three hearts are ill, without it none.
 func TestPatientsToLookAt(t *testing.T) {
 	for _, dashboard := range []bool{true, false} {
-		p, _, err := (&flags{history: "30m", proofs: true, dashboard: dashboard}).plan(pflag.NewFlagSet("", pflag.ContinueOnError), at(t, "12:33:00"))
+		p, _, err := (&flags{history: "30m", proofs: true, dashboard: dashboard}).plan(Command().Flags(), at(t, "12:33:00"))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -2,32 +2,24 @@ package demo
 
 import (
 	"fmt"
-	"net"
 	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
 	"statnet/internal/cli"
-	"statnet/lab/fleet"
+	"statnet/test/program"
 )
 
-// actsAs makes this test's own binary stand in for statnet in the processes that
-// a test starts: "fails" is a node that ends at once. With an exit code nodes do as
-// they should and the question ends with that; after "refused" it does so at its
-// rehearsal. All end by themselves after a minute.
-const actsAs = "STATNET_TEST_ACTS_AS"
-
 func TestMain(m *testing.M) {
-	if as := os.Getenv(actsAs); as != "" {
+	if as := os.Getenv(program.ActsAs); as != "" {
 		os.Exit(standIn(as, os.Args[1:]))
 	}
 	os.Exit(m.Run())
 }
 
+// standIn is statnet. If as is an exit code, the question ends with that; after "refused" it does so
+// at its rehearsal.
 func standIn(as string, args []string) int {
 	switch args[0] {
 	case "query":
@@ -39,26 +31,10 @@ func standIn(as string, args []string) int {
 		cmd.SetErr(os.Stderr)
 		return int(cli.CodeOf(cmd.Execute()))
 	}
-	stop := make(chan os.Signal, 1)
-	signal.Notify(stop, syscall.SIGTERM)
-	if as == "fails" {
-		return 1
-	}
-	conn, err := net.Dial("unixgram", os.Getenv("NOTIFY_SOCKET"))
-	if err == nil {
-		_, err = conn.Write([]byte("READY=1\n"))
-	}
-	if err != nil {
-		return 1
-	}
-	select {
-	case <-stop:
-	case <-time.After(time.Minute):
-	}
-	return 0
+	return program.Node(as)
 }
 
-// question prints how it was called.
+// question prints how it was called, and writes a copy of an answer if it shall.
 func question(as string, args []string) (code int) {
 	_, _ = fmt.Sscan(strings.TrimPrefix(as, "refused "), &code) // 0 without one
 	if slices.Contains(args, "--dry-run") && !strings.HasPrefix(as, "refused") {
@@ -70,15 +46,30 @@ func question(as string, args []string) (code int) {
 	}
 	fmt.Println(strings.Join(args, " "))
 	fmt.Fprintln(os.Stderr, "asked")
+	if i := slices.Index(args, "--copy"); i > 0 {
+		if err := os.WriteFile(args[i+1], []byte(`{"unit":"ms","sums":{"count":2,"sum":1600}}`), 0o600); err != nil {
+			return 1
+		}
+	}
 	return code
 }
 
-func ownFleet(t *testing.T, as string) *fleet.Fleet {
-	t.Helper()
-	t.Setenv(actsAs, as)
-	binary, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
+// TestAnswersCopy: an answer is read only if the question has one.
+func TestAnswersCopy(t *testing.T) {
+	for _, tt := range []struct {
+		as   string
+		code int
+		unit string
+	}{{"0", 0, `"ms"`}, {"3", 3, `"ms"`}, {"4", 4, ""}} {
+		d, written := written(t, tt.as)
+		a, code, err := d.askCopied(t.Context(), written)
+		if err != nil || int(code) != tt.code || string(a["unit"]) != tt.unit || (a == nil) != (tt.unit == "") {
+			t.Errorf("exit code %s: %v, %d, %v; want unit %s", tt.as, a, code, err, tt.unit)
+		}
 	}
-	return &fleet.Fleet{Binary: binary, LogDir: t.TempDir(), Grace: 50 * time.Millisecond}
+	d, written := written(t, "0")
+	d.Binary = "absent"
+	if a, _, err := d.askCopied(t.Context(), written); a != nil || err == nil {
+		t.Errorf("without a program: %v, %v", a, err)
+	}
 }

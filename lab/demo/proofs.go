@@ -38,7 +38,7 @@ func KeyCache() (string, error) {
 // one machine.
 //
 // A set-up cannot be interrupted; when ctx ends, the process does.
-func TestKeys(ctx context.Context, dir string, show progress) (provision.Proofs, error) {
+func TestKeys(ctx context.Context, dir string, show Progress) (provision.Proofs, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return provision.Proofs{}, fmt.Errorf("make the folder of the keys of the proofs: %w", err)
 	}
@@ -62,11 +62,11 @@ func TestKeys(ctx context.Context, dir string, show progress) (provision.Proofs,
 	}
 }
 
-// progress shows that k of total steps are done and which one runs.
-type progress func(k, total int, step string)
+// Progress shows that k of total steps are done and which one runs.
+type Progress func(k, total int, step string)
 
-// progressLines shows steps as lines, for a file or a pipe.
-func progressLines(what string, say func(format string, args ...any)) progress {
+// ProgressLines shows steps as lines, for a file or a pipe.
+func ProgressLines(what string, say func(format string, args ...any)) Progress {
 	return func(k, total int, step string) {
 		if k < total {
 			say("%s: %s (%d of %d)", what, step, k+1, total)
@@ -76,7 +76,7 @@ func progressLines(what string, say func(format string, args ...any)) progress {
 
 // progressBar shows steps as one bar on a terminal. The returned function takes it off
 // the screen.
-func progressBar(w io.Writer, what string) (progress, func()) {
+func progressBar(w io.Writer, what string) (Progress, func()) {
 	p := mpb.New(mpb.WithOutput(w), mpb.WithWidth(32), mpb.WithRefreshRate(150*time.Millisecond))
 	var b *mpb.Bar
 	var mu sync.Mutex // the bar is drawn by a goroutine of its own
@@ -108,9 +108,9 @@ func progressBar(w io.Writer, what string) (progress, func()) {
 }
 
 // steps shows work in the way that fits where it is shown, and calls it.
-func (d *Demo) steps(what string, work func(progress) error) error {
+func (d *Demo) steps(what string, work func(Progress) error) error {
 	if d.Terminal == nil {
-		return work(progressLines(what, d.Progress))
+		return work(ProgressLines(what, d.Progress))
 	}
 	show, end := progressBar(d.Terminal, what)
 	err := work(show)

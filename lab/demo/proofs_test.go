@@ -7,7 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
+
+	"statnet/test/testkit"
 )
 
 func TestKeyCache(t *testing.T) {
@@ -27,10 +30,17 @@ func TestKeyCache(t *testing.T) {
 	}
 }
 
+func TestTestKeysNeedAFolder(t *testing.T) {
+	file := testkit.Write(t, filepath.Join(t.TempDir(), "file"), "")
+	if _, err := TestKeys(t.Context(), filepath.Join(file, "keys"), nil); err == nil || !strings.Contains(err.Error(), "make the folder") {
+		t.Errorf("TestKeys below a file = %v", err)
+	}
+}
+
 // TestSteps: lines for a file, a bar for a terminal, and the work's own error.
 func TestSteps(t *testing.T) {
 	broken := errors.New("broken")
-	work := func(show progress) error {
+	work := func(show Progress) error {
 		show(0, 2, "first")
 		show(1, 2, "second")
 		show(2, 2, "")
@@ -48,7 +58,7 @@ func TestSteps(t *testing.T) {
 	if err := d.steps("keys", work); !errors.Is(err, broken) || len(said) != 2 {
 		t.Errorf("steps on a terminal = %v, with lines %q", err, said[2:])
 	}
-	if err := d.steps("keys", func(show progress) error { show(2, 2, ""); return nil }); err != nil {
+	if err := d.steps("keys", func(show Progress) error { show(2, 2, ""); return nil }); err != nil {
 		t.Errorf("steps of which none is left = %v", err)
 	}
 }

@@ -170,7 +170,7 @@ func (d *Demo) waitUntil(ctx context.Context, at time.Time) error {
 		every = time.Second
 	}
 	total := int(time.Until(at).Seconds())
-	return d.steps("receiving", func(show progress) error {
+	return d.steps("receiving", func(show Progress) error {
 		tick := time.NewTicker(every)
 		defer tick.Stop()
 		done := time.NewTimer(time.Until(at))
@@ -184,7 +184,7 @@ func (d *Demo) waitUntil(ctx context.Context, at time.Time) error {
 			case <-tick.C:
 			}
 			frames, broken := d.Radio.sent()
-			show(min(int(time.Since(began).Seconds()), total-1), total, fmt.Sprintf("%d frames, %s; seconds", frames, counted(broken, "interruption")))
+			show(min(int(time.Since(began).Seconds()), total-1), total, fmt.Sprintf("%d frames, %s; seconds", frames, querier.Count(broken, "interruption")))
 		}
 	})
 }

@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/spf13/pflag"
+
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/lab/radio/patch"
@@ -62,6 +64,35 @@ func TestRadioPatches(t *testing.T) {
 	}
 	if err := d.waitUntil(t.Context(), time.Now()); err != nil {
 		t.Errorf("waitUntil a time that is over = %v", err)
+	}
+}
+
+// TestRadioFlags refuses what does not go together before anything is simulated.
+func TestRadioFlags(t *testing.T) {
+	for _, tt := range []struct {
+		changed string
+		f       flags
+		fail    string
+	}{
+		{"history", flags{radio: true}, "--radio and --history"},
+		{"cheat", flags{radio: true}, "--radio and --cheat"},
+		{"listen", flags{}, "only with --radio"},
+		{"radio-kind", flags{}, "only with --radio"},
+		{"radio-kind", flags{radio: true, kind: "pigeon"}, "--radio-kind pigeon: must be one of "},
+		{"listen", flags{radio: true, kind: "statnet-patch", listen: "59s"}, "--listen 59s: must be a duration from 1m to 24h"},
+		{"listen", flags{radio: true, kind: "statnet-patch", listen: "25h"}, "--listen 25h"},
+		{"listen", flags{radio: true, kind: "statnet-patch", listen: "long"}, "--listen long"},
+	} {
+		set := pflag.NewFlagSet("", pflag.ContinueOnError)
+		for _, name := range []string{"radio-kind", "listen", "history", "record", "record-signal", "rr", "cheat"} {
+			set.String(name, "", "")
+		}
+		if err := set.Set(tt.changed, "x"); err != nil {
+			t.Fatal(err)
+		}
+		if _, _, err := tt.f.plan(set, time.Now()); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), tt.fail) {
+			t.Errorf("%s: %v, want exit code 2 and %q", tt.changed, err, tt.fail)
+		}
 	}
 }
 

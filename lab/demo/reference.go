@@ -9,12 +9,14 @@ import (
 	"path/filepath"
 	"strings"
 
+	"statnet/chain/course"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/zk"
 	"statnet/internal/cli"
 	"statnet/internal/provision"
+	"statnet/roles/querier"
 	"statnet/stat"
 	"statnet/store"
 )
@@ -27,16 +29,16 @@ func (d *Demo) askCopied(ctx context.Context, written *provision.Written) (map[s
 	}
 	defer os.RemoveAll(dir)
 	file := filepath.Join(dir, "answer.json")
-	code, err := d.query(ctx, written, d.Out, "--copy", file)
-	if err != nil || code != cli.OK && code != cli.Partial {
+	code, err := d.ask(ctx, written, "--copy", file)
+	if err != nil || !answered(code) {
 		return nil, code, err
 	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return nil, cli.Unexpected, fmt.Errorf("read the answer's copy: %w", err)
-	}
 	var a map[string]json.RawMessage
-	if err := json.Unmarshal(text, &a); err != nil {
+	text, err := os.ReadFile(file)
+	if err == nil {
+		err = json.Unmarshal(text, &a)
+	}
+	if err != nil {
 		return nil, cli.Unexpected, fmt.Errorf("read the answer's copy: %w", err)
 	}
 	return a, code, nil
@@ -60,12 +62,12 @@ func compare(written *provision.Written, l *findings, a map[string]json.RawMessa
 	patients := 0
 	for _, path := range q.AcceptedGateways() {
 		id := strings.TrimPrefix(path, record.RoleGateway+"/")
-		sums, err := storedTotals(written, id, l, q.Answers[path].Record)
+		sums, err := storedTotals(written, id, l, q.Record.From, q.Record.To)
 		if err != nil {
 			return compared{}, fmt.Errorf("store of %s: %w", id, err)
 		}
 		patients += len(sums)
-		cells, err := storedCells(written, id, l, q, question)
+		cells, err := storedCells(written, id, l, question)
 		if err != nil {
 			return compared{}, err
 		}
@@ -92,20 +94,16 @@ func compare(written *provision.Written, l *findings, a map[string]json.RawMessa
 }
 
 // storedCells are the cells of a profile, each read as a window of its own.
-func storedCells(written *provision.Written, id string, l *findings, q *fsm.Query, question stat.Question) (out []stat.CellSums, err error) {
+func storedCells(written *provision.Written, id string, l *findings, question stat.Question) (out []stat.CellSums, err error) {
 	if question.Statistic != stat.Profile {
 		return nil, nil
 	}
-	cells, err := stat.Cells(int64(q.Record.From), int64(q.Record.To))
+	cells, err := stat.Cells(int64(l.question.Record.From), int64(l.question.Record.To))
 	if err != nil {
 		return nil, err
 	}
 	for _, c := range cells {
-		asked, one := *l, *q
-		window := *q.Record
-		window.From, window.To = uint64(c.From), uint64(c.To)
-		one.Record, asked.question = &window, &one
-		sums, err := storedTotals(written, id, &asked, q.Answers[record.RoleGateway+"/"+id].Record)
+		sums, err := storedTotals(written, id, l, uint64(c.From), uint64(c.To))
 		if err != nil {
 			return nil, err
 		}
@@ -130,20 +128,15 @@ func beside(want stat.Result, a map[string]json.RawMessage, patients, gateways i
 			return compared{wrong: true, says: fmt.Sprintf("WRONG: %s is %s, the stores of the gateways give %s", name, got.String(), exp.String())}, nil
 		}
 	}
-	return compared{says: fmt.Sprintf("right: it is what the files of %s give for %s, computed in the open", counted(gateways, "gateway"), counted(patients, "patient"))}, nil
+	return compared{says: fmt.Sprintf("right: it is what the files of %s give for %s, computed in the open", querier.Count(gateways, "gateway"), querier.Count(patients, "patient"))}, nil
 }
 
-// storedTotals reads what a gateway's file holds of the patients in its answer.
+// storedTotals reads what a gateway's file holds of the patients in its answer, in a window.
 // Where a SAMPLE was rejected the sums are those of the commitments, as the
 // epoch's heartbeats count nowhere.
-func storedTotals(written *provision.Written, id string, l *findings, a *record.Answer) (sums []stat.Totals, err error) {
-	file := ""
-	for _, n := range written.Of(config.RoleGateway) {
-		if n.ID == id {
-			file = n.File
-		}
-	}
-	cfg, err := config.ReadNode(file)
+func storedTotals(written *provision.Written, id string, l *findings, from, to uint64) (sums []stat.Totals, err error) {
+	path := record.RoleGateway + "/" + id
+	cfg, err := config.ReadNode(filepath.Join(written.Dir, id, provision.NodeFile))
 	if err != nil {
 		return nil, err
 	}
@@ -153,14 +146,14 @@ func storedTotals(written *provision.Written, id string, l *findings, a *record.
 	}
 	defer st.Close()
 	g, _ := written.Cluster.Gateway(id)
-	for _, p := range a.AllPatients() {
+	for _, p := range l.question.Answers[path].Record.AllPatients() {
 		for _, patient := range g.Patients {
 			if record.PseudonymOf(written.Cluster.Name, patient) != p {
 				continue
 			}
-			t, err := window(st, patient, l.question.Record)
-			if l.rejected[record.RoleGateway+"/"+id] {
-				t, err = committed(st, patient, l.question)
+			t, err := window(st, patient, from, to)
+			if l.rejected[path] {
+				t, err = committed(st, patient, l.question, from, to)
 			}
 			if err != nil {
 				return nil, err
@@ -172,25 +165,25 @@ func storedTotals(written *provision.Written, id string, l *findings, a *record.
 }
 
 // window is a patient's totals; behind the last epoch there are none.
-func window(st *store.Store, patient string, q *record.Query) (stat.Totals, error) {
+func window(st *store.Store, patient string, from, to uint64) (stat.Totals, error) {
 	closed, err := st.ClosedThrough(patient)
 	if err != nil {
 		return stat.Totals{}, err
 	}
-	from, to := int64(q.From/record.WindowGrain), min(int64(q.To/record.WindowGrain), closed)
-	if from >= to {
+	first, end := int64(from/record.WindowGrain), min(int64(to/record.WindowGrain), closed)
+	if first >= end {
 		return stat.Totals{}, nil
 	}
-	return st.Window(patient, from, to)
+	return st.Window(patient, first, end)
 }
 
 // committed is the difference of the states that an answer about the patient must open.
-func committed(st *store.Store, patient string, q *fsm.Query) (stat.Totals, error) {
-	end, err := stateAt(st, patient, q, q.Record.To)
+func committed(st *store.Store, patient string, q *fsm.Query, from, to uint64) (stat.Totals, error) {
+	end, err := stateAt(st, patient, q, to)
 	if err != nil {
 		return stat.Totals{}, err
 	}
-	start, err := stateAt(st, patient, q, q.Record.From)
+	start, err := stateAt(st, patient, q, from)
 	if err != nil {
 		return stat.Totals{}, err
 	}
@@ -204,7 +197,5 @@ func stateAt(st *store.Store, patient string, q *fsm.Query, at uint64) (stat.Tot
 		return stat.Totals{}, err
 	}
 	s, err := zk.ParseState(c.State)
-	return stat.Totals{N: s.N, S1: s.S1, S2: s.S2, M: s.M, D2: s.D2, NN50: s.NN50, NIRR: s.NIRR,
-		H1: s.H1, H2: s.H2, OBS: s.OBS, REJ: s.REJ, Bins: s.Bins,
-		Analysable: s.Analysable, Irregular: s.Irregular, Pauses: s.Pauses}, err
+	return course.Totals(s), err
 }

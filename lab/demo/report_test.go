@@ -1,10 +1,14 @@
 package demo
 
 import (
+	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +20,75 @@ import (
 	"statnet/internal/cli"
 	"statnet/lab/radio/patch"
 )
+
+// TestReport shows who tried what, who noticed, and how it ended.
+func TestReport(t *testing.T) {
+	partner, errs := cheatOf(t, "gw-1=value"), new(bytes.Buffer)
+	d := &Demo{Err: errs, Trial: &trial{Cheat: cheatOf(t, "v1=approve-all"), partner: &partner}}
+	d.report([]string{"a false sum: accepted"}, &findings{lines: []string{"leaf 7: EVIDENCE"}}, cli.Partial, compared{says: "right: as stored"})
+	for _, want := range []string{
+		"\ncheater   v1 (approve-all): " + d.Trial.Kind.Attempt + "\ncheater   gw-1 (value): " + partner.Kind.Attempt + "\n",
+		"\ntried     a false sum: accepted\nledger    leaf 7: EVIDENCE\nby design " + d.Trial.Kind.Noticed + "\ndoctor    " + d.Trial.Kind.Doctor + "\n",
+		"\nexit code 3: ", "\nanswer    right: as stored\n",
+	} {
+		if !strings.Contains(errs.String(), want) {
+			t.Errorf("does not say %q:\n%s", want, errs)
+		}
+	}
+	errs.Reset()
+	d.report(nil, &findings{}, cli.OK, compared{})
+	if !strings.Contains(errs.String(), "\nledger    nothing: every attempt was refused") {
+		t.Errorf("of an empty ledger:\n%s", errs)
+	}
+}
+
+// TestWhoIsStartedHow: the cheater and its partner as doubles, a gateway in its
+// air, everybody else as they are.
+func TestWhoIsStartedHow(t *testing.T) {
+	partner := cheatOf(t, "gw-1=value")
+	cheats := (&trial{Cheat: cheatOf(t, "v1=approve-all"), partner: &partner}).launch
+	for _, tt := range []struct {
+		name   string
+		launch func(string, *exec.Cmd) error
+		want   []string
+	}{
+		{"v1", cheats, []string{"cheat", "v1=approve-all", "--config", "f"}},
+		{"gw-1", cheats, []string{"cheat", "gw-1=value", "--config", "f"}},
+		{"v2", cheats, []string{"role", "--config", "f"}},
+		{"v1", (&Radio{}).launch, []string{"role", "--config", "f"}},
+	} {
+		cmd := exec.Command("true", "role", "--config", "f")
+		if err := tt.launch(tt.name, cmd); err != nil {
+			t.Fatal(err)
+		}
+		if err := cmd.Wait(); err != nil || !slices.Equal(cmd.Args[1:], tt.want) {
+			t.Errorf("%s: %q, %v; want %q", tt.name, cmd.Args, err, tt.want)
+		}
+	}
+}
+
+// TestQuestionsWindow: `statnet query` is asked about the plan's window, in UTC.
+func TestQuestionsWindow(t *testing.T) {
+	d, w := written(t, "0")
+	d.Plan.From, d.Plan.To = at(t, "12:00:00"), at(t, "12:30:00")
+	d.Query = []string{"--stat", "mean"}
+	if code, err := d.ask(t.Context(), w); err != nil || code != cli.OK {
+		t.Fatalf("ask = %d, %v", code, err)
+	}
+	want := fmt.Sprintf("query --config %s --from 2026-11-18T12:00:00Z --to 2026-11-18T12:30:00Z --stat mean\n", filepath.Join(w.Dir, "dr-a", "node.yaml"))
+	if got := d.Out.(*bytes.Buffer).String(); got != want {
+		t.Errorf("asked %q, want %q", got, want)
+	}
+	over, cancel := context.WithCancel(t.Context())
+	cancel()
+	if code, err := d.ask(over, w); code != cli.Interrupted || !errors.Is(err, context.Canceled) {
+		t.Errorf("interrupted: %d, %v", code, err)
+	}
+	d.Radio = &Radio{}
+	if _, err := d.askAndCompare(t.Context(), w); err == nil || !strings.Contains(err.Error(), "is not what the simulated hearts did") {
+		t.Errorf("an answer about hearts that did not beat: %v", err)
+	}
+}
 
 // TestReplayedRecords: a record's length decides the window, and its patch plays
 // it from the window's start.

@@ -3,75 +3,36 @@ package fleet
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"os"
-	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"statnet/internal/host"
+	"statnet/test/program"
+	"statnet/test/testkit"
 )
 
-// actsAs makes this test's own binary stand in for statnet in the processes that a
-// test starts: "hangs" is a node that is ready and then deaf to SIGTERM, "silent" one
-// that is never ready, "fails" one that ends at once. All end by themselves after a
-// minute.
-const actsAs = "STATNET_TEST_ACTS_AS"
-
 func TestMain(m *testing.M) {
-	if as := os.Getenv(actsAs); as != "" {
-		os.Exit(standIn(as))
+	if as := os.Getenv(program.ActsAs); as != "" {
+		os.Exit(program.Node(as))
 	}
 	os.Exit(m.Run())
 }
 
-func standIn(as string) int {
-	stop := make(chan os.Signal, 1)
-	signal.Notify(stop, syscall.SIGTERM)
-	switch as {
-	case "fails":
-		for i := range 8 {
-			fmt.Println("line", i+1)
-		}
-		return 1
-	case "hangs":
-		signal.Ignore(syscall.SIGTERM)
-	}
-	if as != "silent" {
-		conn, err := net.Dial("unixgram", os.Getenv("NOTIFY_SOCKET"))
-		if err == nil {
-			_, err = conn.Write([]byte("STATUS=starting\nREADY=1\n"))
-		}
-		if err != nil {
-			return 1
-		}
-	}
-	select {
-	case <-stop:
-	case <-time.After(time.Minute):
-	}
-	return 0
-}
-
 func ownFleet(t *testing.T, as string) *Fleet {
 	t.Helper()
-	t.Setenv(actsAs, as)
-	binary, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return &Fleet{Binary: binary, LogDir: t.TempDir(), Grace: 50 * time.Millisecond}
+	t.Setenv(program.ActsAs, as)
+	return &Fleet{Binary: os.Args[0], LogDir: t.TempDir(), Grace: 50 * time.Millisecond}
 }
 
 // TestNodesThatHangAreKilled: every one of them, not only the first.
 func TestNodesThatHangAreKilled(t *testing.T) {
 	f := ownFleet(t, "hangs")
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-	defer cancel()
+	ctx := testkit.Within(t, testkit.Patience)
 	for _, name := range []string{"v1", "v2", "v3"} {
 		if err := f.Start(ctx, name, "verifier"); err != nil {
 			t.Fatal(err)
@@ -123,6 +84,77 @@ func TestReadyIsNotEnough(t *testing.T) {
 	for datagram, want := range map[string]bool{"READY=1": true, "READY=1\nSTATUS=takes part": true, "READY=1\n" + host.Waiting: false, "STATUS=starting": false} {
 		if got := takesPart(datagram); got != want {
 			t.Errorf("%q: takes part = %t, want %t", datagram, got, want)
+		}
+	}
+}
+
+func TestNodeThatCannotStart(t *testing.T) {
+	f := &Fleet{Binary: filepath.Join(t.TempDir(), "absent"), LogDir: t.TempDir()}
+	if err := f.Start(t.Context(), "v1", "verifier"); !errors.Is(err, os.ErrNotExist) || !strings.Contains(err.Error(), "start v1") {
+		t.Errorf("start = %v, want that there is no program for v1", err)
+	}
+	f.LogDir = filepath.Join(f.LogDir, "absent")
+	if err := f.Start(t.Context(), "v1", "verifier"); !errors.Is(err, os.ErrNotExist) || !strings.Contains(err.Error(), "create the log of v1") {
+		t.Errorf("start = %v, want that v1 has no log", err)
+	}
+}
+
+func TestLastLines(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "log")
+	if got := lastLines(file, 2); !strings.Contains(got, file) {
+		t.Errorf("lines of no file = %q, want why", got)
+	}
+	for text, want := range map[string]string{"a\nb\n": "    a\n    b", "a\nb\nc\n\n": "    b\n    c", "a": "    a"} {
+		if got := lastLines(testkit.Write(t, file, text), 2); got != want {
+			t.Errorf("last two lines of %q = %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestFreeAddresses(t *testing.T) {
+	a, err := FreeAddresses(2, 3)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(a.Servers) != 2 || len(a.Verifiers) != 3 || len(a.Raft) != 3 {
+		t.Errorf("addresses = %+v, want 2 servers, 3 verifiers", a)
+	}
+	all := slices.Concat(a.Servers, a.Verifiers, a.Raft)
+	slices.Sort(all)
+	if len(slices.Compact(all)) != 8 {
+		t.Errorf("two nodes have one address: %v", all)
+	}
+	for _, address := range all {
+		if host, _, err := net.SplitHostPort(address); err != nil || host != "127.0.0.1" {
+			t.Errorf("address %s is not on loopback", address)
+		}
+	}
+}
+
+// TestNowhereForASocket: a node that could not tell that it is ready is not started.
+func TestNowhereForASocket(t *testing.T) {
+	t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "absent"))
+	if err := new(Fleet).Start(t.Context(), "v1"); !errors.Is(err, os.ErrNotExist) || !strings.Contains(err.Error(), "socket for v1") {
+		t.Errorf("Start = %v, want that v1 has no socket", err)
+	}
+}
+
+// TestProcessorTime: what a process has used grows with what it does.
+func TestProcessorTime(t *testing.T) {
+	before, err := ProcessorTime(os.Getpid())
+	if errors.Is(err, ErrNoProcessorTime) {
+		t.Skip(err)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	for sum := 0; ; sum++ { // until the clock has moved
+		now, err := ProcessorTime(os.Getpid())
+		if err != nil || now < before {
+			t.Fatalf("after %v: %v, %v", before, now, err)
+		}
+		if now > before {
+			return
 		}
 	}
 }

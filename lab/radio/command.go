@@ -34,7 +34,7 @@ func simCommand() *cobra.Command {
 	}
 	f := c.Flags()
 	f.IntVar(&cfg.Patches, "patches", 3, "simulated patches, 1 to 64")
-	f.StringVar(&kind, "kind", string(patch.Statnet), "what they are: "+joined(patch.Kinds()))
+	f.StringVar(&kind, "kind", string(patch.Statnet), "what they are: "+Kinds())
 	f.Int64Var(&cfg.RateHz, "rate", 0, "samples a second, 0 for the kind's own")
 	f.Uint64Var(&cfg.Seed, "seed", 1, "of the first patch's heart; the next ones count up")
 	f.StringVar(&cfg.Record, "record", "", "WFDB record that the victim plays instead")
@@ -63,6 +63,9 @@ func aCommand(cmd *cobra.Command, args []string) error {
 	}
 	return nil
 }
+
+// Kinds names the patches that can be simulated, for a message.
+func Kinds() string { return joined(patch.Kinds()) }
 
 func joined[T ~string](list []T) string {
 	s := make([]string, len(list))

@@ -2,7 +2,6 @@ package radio
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"statnet/lab/radio/ctl"
@@ -48,8 +47,6 @@ func Faults() []Fault {
 	return []Fault{None, Kill, Unplug, Unsolicited, ShortACL, Signal, EmptyATT, ShortNotify, Drop, Flooding, Stall, Rubbish, Repeat,
 		ConnFail, Cycle, Crash, WrongStart, SmallMTU, NoCharacteristic, Pairing, Late}
 }
-
-func (f Fault) known() bool { return slices.Contains(Faults(), f) }
 
 // crashers are L2CAP bytes that kill go-ble: header, then what is too short.
 var crashers = map[Fault][]byte{

@@ -12,9 +12,11 @@
 package radio
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os/exec"
+	"slices"
 	"time"
 
 	"statnet/lab/radio/ctl"
@@ -39,24 +41,14 @@ type Config struct {
 
 // WithDefaults returns c with every zero field filled.
 func (c Config) WithDefaults() Config {
-	if c.Patches == 0 {
-		c.Patches = 3
+	c.Patches = cmp.Or(c.Patches, 3)
+	c.Kind = cmp.Or(c.Kind, patch.Statnet)
+	c.Fault = cmp.Or(c.Fault, None)
+	c.At = cmp.Or(c.At, 3*time.Second)
+	if c.Fault == Cycle {
+		c.For = cmp.Or(c.For, 14*time.Second)
 	}
-	if c.Kind == "" {
-		c.Kind = patch.Statnet
-	}
-	if c.Fault == "" {
-		c.Fault = None
-	}
-	if c.At == 0 {
-		c.At = 3 * time.Second
-	}
-	if c.For == 0 {
-		c.For = 8 * time.Second
-		if c.Fault == Cycle {
-			c.For = 14 * time.Second
-		}
-	}
+	c.For = cmp.Or(c.For, 8*time.Second)
 	return c
 }
 
@@ -69,7 +61,7 @@ func (c Config) Validate() error {
 		return fmt.Errorf("--victim %d: want 0 to %d", c.Victim, c.Patches-1)
 	case c.RateHz < 0 || c.RateHz > 1000:
 		return fmt.Errorf("--rate %d: want 0 to 1000 Hz, e.g. 250", c.RateHz)
-	case !c.Fault.known():
+	case !slices.Contains(Faults(), c.Fault):
 		return fmt.Errorf("--fault %.40q: want one of %v", c.Fault, Faults())
 	}
 	return nil
@@ -189,10 +181,8 @@ func (r *Radio) streaming(ctx context.Context) {
 }
 
 func wait(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
 	select {
 	case <-ctx.Done():
-	case <-t.C:
+	case <-time.After(d):
 	}
 }

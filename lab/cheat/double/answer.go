@@ -24,9 +24,9 @@ type draft struct {
 
 // liar is a gateway that changes its answers before they are proven.
 type liar struct {
-	g      *gateway.Gateway
-	prover gateway.Prover // the real one
-	lie    func(ctx context.Context, l *liar, d *draft) (zk.Proof, error)
+	gateway.Prover // the real one
+	g              *gateway.Gateway
+	lie            func(ctx context.Context, l *liar, d *draft) (zk.Proof, error)
 
 	mu     sync.Mutex
 	drafts map[record.Hash]*draft               // by digest of the true ciphertext; guarded by mu
@@ -35,7 +35,7 @@ type liar struct {
 
 // lies puts a liar into a gateway.
 func lies(g *gateway.Gateway, lie func(context.Context, *liar, *draft) (zk.Proof, error)) {
-	l := &liar{g: g, prover: g.Prover, lie: lie, drafts: map[record.Hash]*draft{}, says: map[record.Hash]func(*record.Answer){}}
+	l := &liar{g: g, Prover: g.Prover, lie: lie, drafts: map[record.Hash]*draft{}, says: map[record.Hash]func(*record.Answer){}}
 	g.Keys, g.Prover = liarKeys{g.Keys, l}, l
 	hands(g, func(ctx context.Context, first string, leaf []byte, blobs [][]byte, honest handIn) error {
 		l.mu.Lock()
@@ -82,11 +82,6 @@ func (c liarCipher) EncryptProvable(values []uint16) (*gateway.Provable, error) 
 	return e, nil
 }
 
-// ProveEpoch implements gateway.Prover.
-func (l *liar) ProveEpoch(ctx context.Context, manifest record.Hash, st zk.EpochStatement, w zk.EpochWitness) (zk.Proof, error) {
-	return l.prover.ProveEpoch(ctx, manifest, st, w)
-}
-
 // ProveAnswer implements gateway.Prover.
 func (l *liar) ProveAnswer(ctx context.Context, manifest record.Hash, st zk.AnswerStatement, w zk.AnswerWitness) (zk.Proof, error) {
 	l.mu.Lock()
@@ -106,12 +101,12 @@ func (l *liar) ProveAnswer(ctx context.Context, manifest record.Hash, st zk.Answ
 	return proof, err
 }
 
-// outright asks for a proof of the lie itself. A proof would be the end of all
-// this: it would be sent.
-func (l *liar) outright(ctx context.Context, what string, st zk.AnswerStatement, w zk.AnswerWitness) (zk.Proof, bool) {
-	p, err := l.prover.ProveAnswer(ctx, inForce(l.g.Ledger), st, w)
+// prove asks the real prover and notes what it says. A proof of a lie itself would be the end
+// of all this: it would be sent.
+func (l *liar) prove(ctx context.Context, what string, st zk.AnswerStatement, w zk.AnswerWitness) (zk.Proof, error) {
+	p, err := l.Prover.ProveAnswer(ctx, inForce(l.g.Ledger), st, w)
 	try(l.g.Config.Log, what, err)
-	return p, err == nil
+	return p, err
 }
 
 // inForce names the keys of the proofs that a cluster has now; the zero hash: it has none.
@@ -135,14 +130,12 @@ func beside(what string, change func(st *zk.AnswerStatement, w *zk.AnswerWitness
 		w.M = slices.Clone(w.M)
 		change(&lied, &w)
 		lied.Ciphertext = d.publish(encode(d.made.Bytes[:headerSize], lied.C0, lied.C1))
-		if p, ok := l.outright(ctx, "a proof of "+what, lied, w); ok {
+		if p, err := l.prove(ctx, "a proof of "+what, lied, w); err == nil {
 			return p, nil
 		}
 		st := d.st
 		st.Ciphertext = lied.Ciphertext
-		p, err := l.prover.ProveAnswer(ctx, inForce(l.g.Ledger), st, d.w)
-		try(l.g.Config.Log, "a valid proof of the true ciphertext under the digest of the false one", err)
-		return p, err
+		return l.prove(ctx, "a valid proof of the true ciphertext under the digest of the false one", st, d.w)
 	}
 }
 

@@ -28,8 +28,8 @@ func (d *draft) encrypted(st zk.AnswerStatement, w zk.AnswerWitness) (zk.AnswerS
 	if err != nil {
 		return st, w, err
 	}
-	c0, c1 := e.Ciphertext.Residues()
-	st.C0, st.C1 = zk.Residues(c0), zk.Residues(c1)
+	ct := pairOf(e.Ciphertext)
+	st.C0, st.C1 = ct.c0, ct.c1
 	st.Ciphertext = d.publish(e.Bytes)
 	w.U, w.E0, w.E1, w.M = e.Witness.U, e.Witness.E0, e.Witness.E1, e.Witness.M
 	return st, w, nil
@@ -42,7 +42,7 @@ func (l *liar) instead(ctx context.Context, what string, d *draft, w zk.AnswerWi
 	if err != nil {
 		return nil, err
 	}
-	if p, ok := l.outright(ctx, "a proof of "+what+" against the accepted commitments", lied, w); ok {
+	if p, err := l.prove(ctx, "a proof of "+what+" against the accepted commitments", lied, w); err == nil {
 		return p, nil
 	}
 	lied.Start, lied.End = commitments(w.Start), commitments(w.End)
@@ -54,9 +54,7 @@ func (l *liar) instead(ctx context.Context, what string, d *draft, w zk.AnswerWi
 			}
 		}
 	}
-	p, err := l.prover.ProveAnswer(ctx, inForce(l.g.Ledger), lied, w)
-	try(l.g.Config.Log, "a valid proof of "+what+" against its own commitments, which the answer names", err)
-	return p, err
+	return l.prove(ctx, "a valid proof of "+what+" against its own commitments, which the answer names", lied, w)
 }
 
 func commitments(states []zk.State) (out [][32]byte) {
@@ -125,7 +123,7 @@ func OtherHistory(g *gateway.Gateway) {
 func (l *liar) resample(ctx context.Context, d *draft, w zk.EpochWitness, other zk.State) (func([]gateway.Verifier) error, error) {
 	st := zk.EpochStatement{Origin: d.st.Origin, Gateway: d.st.Gateway, Pseudonym: d.st.Pseudonyms[0],
 		ComOld: w.Old.Commit(), ComNew: other.Commit(), EpochOld: w.Old.Epoch, Epoch: other.Epoch}
-	proof, err := l.prover.ProveEpoch(ctx, inForce(l.g.Ledger), st, w)
+	proof, err := l.Prover.ProveEpoch(ctx, inForce(l.g.Ledger), st, w)
 	if err != nil {
 		return nil, err
 	}
@@ -213,9 +211,7 @@ func LeavesOut(g *gateway.Gateway) {
 				}
 			})
 		}
-		p, err := l.prover.ProveAnswer(ctx, inForce(l.g.Ledger), st, w)
-		try(g.Config.Log, "a valid proof about all patients but one", err)
-		return p, err
+		return l.prove(ctx, "a valid proof about all patients but one", st, w)
 	})
 }
 
@@ -230,7 +226,7 @@ func ReplaysAnswer(g *gateway.Gateway) {
 		mu.Lock()
 		defer mu.Unlock()
 		if made == nil {
-			p, err := l.prover.ProveAnswer(ctx, inForce(l.g.Ledger), d.st, d.w)
+			p, err := l.Prover.ProveAnswer(ctx, inForce(l.g.Ledger), d.st, d.w)
 			made, sum = p, pair{d.st.C0, d.st.C1}
 			return p, err
 		}
@@ -238,8 +234,7 @@ func ReplaysAnswer(g *gateway.Gateway) {
 		if err != nil {
 			return nil, err
 		}
-		c0, c1 := zero.Ciphertext.Residues()
-		d.publish(encode(d.made.Bytes[:headerSize], plus(sum.c0, zk.Residues(c0)), plus(sum.c1, zk.Residues(c1))))
+		d.publish(total(d.made.Bytes, []pair{sum, pairOf(zero.Ciphertext)}))
 		try(g.Config.Log, "the earlier answer plus an encryption of zero, with the earlier proof", nil)
 		return made, nil
 	})

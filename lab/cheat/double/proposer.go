@@ -37,10 +37,7 @@ type proposer struct {
 // others are asked for.
 func (p *proposer) Approve(ctx context.Context, id string, t uint16, body []byte) ([]byte, error) {
 	var b record.TallyBody
-	if record.Type(t) != record.TypeTally || record.DecodeStrict(body, &b) != nil || b.Attempt != record.AttemptTotal {
-		return p.Peers.Approve(ctx, id, t, body)
-	}
-	if p.query(b.QueryID) == nil {
+	if record.Type(t) != record.TypeTally || record.DecodeStrict(body, &b) != nil || b.Attempt != record.AttemptTotal || p.query(b.QueryID) == nil {
 		return p.Peers.Approve(ctx, id, t, body)
 	}
 	p.instead(ctx, p.v.ID, b)

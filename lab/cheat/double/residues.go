@@ -30,6 +30,11 @@ func huge() [2]uint64 { return [2]uint64{1 << 11, 0} }
 // pair is the two polynomials of a ciphertext, or of a sum.
 type pair struct{ c0, c1 zk.Residues }
 
+func pairOf(ct *he.Ciphertext) pair {
+	c0, c1 := ct.Residues()
+	return pair{zk.Residues(c0), zk.Residues(c1)}
+}
+
 // DropsOne leaves the last of the accepted ciphertexts out of a sum.
 func DropsOne(all []pair) []pair { return all[:len(all)-1] }
 
@@ -52,8 +57,7 @@ func pairs(h *he.Context, generation uint64, all [][]byte) (out []pair, err erro
 		if err != nil {
 			return nil, err
 		}
-		c0, c1 := ct.Residues()
-		out = append(out, pair{zk.Residues(c0), zk.Residues(c1)})
+		out = append(out, pairOf(ct))
 	}
 	return out, nil
 }

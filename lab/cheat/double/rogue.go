@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 
 	"statnet/chain/fsm"
 	"statnet/chain/keys"
 	"statnet/chain/record"
+	"statnet/config"
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 	"statnet/roles/server"
@@ -28,13 +30,8 @@ type rogue struct {
 // others, so that the collective key would be one that this server alone knows.
 // Afterwards it is honest.
 func RogueKey(s *server.Server) {
-	r := &rogue{Verifiers: s.Verifiers, s: s}
-	for i, c := range s.Cluster.Servers {
-		if c.ID == s.ID {
-			r.index = i + 1
-		}
-	}
-	s.Verifiers = r
+	index := 1 + slices.IndexFunc(s.Cluster.Servers, func(c config.Server) bool { return c.ID == s.ID })
+	s.Verifiers = &rogue{Verifiers: s.Verifiers, s: s, index: index}
 }
 
 // Submit implements server.Verifiers.

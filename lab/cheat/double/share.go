@@ -126,8 +126,7 @@ func addsOwn(ctx context.Context, s *server.Server, q *fsm.Query, all []pair) ([
 		return nil, err
 	}
 	w.Destroy()
-	c0, c1 := ct.Residues()
-	return append(all, pair{zk.Residues(c0), zk.Residues(c1)}), nil
+	return append(all, pairOf(ct)), nil
 }
 
 // accepted gives the ciphertexts in the sum of a question's newest TALLY.

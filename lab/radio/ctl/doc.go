@@ -11,10 +11,7 @@
 // There is no radio in it: no loss, no interval, no range.
 package ctl
 
-import (
-	"fmt"
-	"strings"
-)
+import "net"
 
 // Address is a device address, most significant byte first as people write it.
 type Address struct {
@@ -23,16 +20,7 @@ type Address struct {
 }
 
 // String writes it as c0:de:00:00:00:01.
-func (a Address) String() string {
-	var b strings.Builder
-	for i, x := range a.Bytes {
-		if i > 0 {
-			b.WriteByte(':')
-		}
-		fmt.Fprintf(&b, "%02x", x)
-	}
-	return b.String()
-}
+func (a Address) String() string { return net.HardwareAddr(a.Bytes[:]).String() }
 
 // wire is the address as HCI carries it, least significant byte first.
 func (a Address) wire() []byte {

@@ -80,10 +80,8 @@ func (s *session) event(code byte, body ...byte) {
 
 // connect works on a pending connection, after the air's delay.
 func (s *session) connect(p *pending) {
-	t := time.NewTimer(s.air.Delay)
-	defer t.Stop()
 	select {
-	case <-t.C:
+	case <-time.After(s.air.Delay):
 	case <-p.stopped:
 		return
 	case <-s.done:

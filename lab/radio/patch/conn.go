@@ -27,6 +27,7 @@ var _ goble.Conn = (*conn)(nil)
 
 func newConn(l *ctl.Link, mtu int, self ctl.Address) *conn {
 	c := &conn{Link: l, peer: self.Bytes[:]}
+	c.ctx = context.WithValue(context.Background(), goble.ContextKeyCCC, map[uint16]uint16{})
 	c.rx.Store(int64(mtu))
 	c.tx.Store(goble.DefaultMTU)
 	return c
@@ -41,10 +42,8 @@ const confirmation = 0x1e
 func (c *conn) Read(b []byte) (int, error) {
 	n, err := c.Link.Read(b)
 	if n > 0 && b[0] == confirmation {
-		t := time.NewTimer(5 * time.Millisecond)
-		defer t.Stop()
 		select {
-		case <-t.C:
+		case <-time.After(5 * time.Millisecond):
 		case <-c.Done():
 		}
 	}

@@ -19,23 +19,20 @@ var updateRequest = []byte{0x12, 1, 8, 0, 250, 0, 0x90, 1, 0, 0, 0x58, 2}
 
 // slower asks for that interval once.
 func slower(l *ctl.Link) {
-	wait := time.NewTimer(askAfter)
-	defer wait.Stop()
 	select {
-	case <-wait.C:
+	case <-time.After(askAfter):
 	case <-l.Done():
 		return
 	}
 	if l.Signal(updateRequest) != nil {
 		return
 	}
-	wait.Reset(answerFor)
 	select {
 	case a := <-l.Signals():
 		if accepted := len(a) == 6 && a[0] == 0x13 && a[4] == 0 && a[5] == 0; accepted {
 			return
 		}
-	case <-wait.C:
+	case <-time.After(answerFor):
 	case <-l.Done():
 		return
 	}

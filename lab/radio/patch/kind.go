@@ -2,6 +2,7 @@ package patch
 
 import (
 	"encoding/binary"
+	"maps"
 	"slices"
 	"strings"
 
@@ -48,14 +49,7 @@ var kinds = map[Kind]kind{
 }
 
 // Kinds lists them.
-func Kinds() []Kind {
-	out := make([]Kind, 0, len(kinds))
-	for k := range kinds {
-		out = append(out, k)
-	}
-	slices.Sort(out)
-	return out
-}
+func Kinds() []Kind { return slices.Sorted(maps.Keys(kinds)) }
 
 // uuid is for the constants above, which are well formed. go-ble keeps UUIDs
 // least significant byte first.

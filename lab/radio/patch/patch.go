@@ -12,13 +12,12 @@
 package patch
 
 import (
-	"context"
+	"cmp"
 	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	goble "github.com/go-ble/ble"
 	"github.com/go-ble/ble/linux/att"
 	"github.com/go-ble/ble/linux/gatt"
 
@@ -84,12 +83,8 @@ func New(cfg Config) (*Patch, error) {
 	if !ok {
 		return nil, fmt.Errorf("simulate patch %s: kind %.40q: want one of %v", cfg.Address, cfg.Kind, Kinds())
 	}
-	if cfg.RateMilliHz != 0 {
-		k.rateMilliHz = cfg.RateMilliHz
-	}
-	if cfg.MTU != 0 {
-		k.mtu = cfg.MTU
-	}
+	k.rateMilliHz = cmp.Or(cfg.RateMilliHz, k.rateMilliHz)
+	k.mtu = cmp.Or(cfg.MTU, k.mtu)
 	if cfg.Repeat < 0 || cfg.Repeat > maxRepeat {
 		return nil, fmt.Errorf("simulate patch %s: repeat %d frames: want 0 to %d", cfg.Address, cfg.Repeat, maxRepeat)
 	}
@@ -143,44 +138,37 @@ var h10 = []byte{2, 0x01, 0x06, 5, 0x02, 0x0d, 0x18, 0xee, 0xfe, 2, 0x0a, 4, 7, 
 
 // Advertise implements ctl.Peer: flags and service, then the name.
 func (p *Patch) Advertise() (data, response []byte) {
+	response = append([]byte{byte(len(p.kind.name) + 1), 0x09}, p.kind.name...)
 	if p.cfg.Kind == PolarPMD {
-		return h10, append([]byte{byte(len(p.kind.name) + 1), 0x09}, p.kind.name...)
+		return h10, response
 	}
-	data = []byte{2, 0x01, 0x06}
 	tag := byte(0x03) // 16-bit services
 	u := uuid(p.kind.service)
 	if len(u) == 16 {
 		tag = 0x07
 	}
-	data = append(append(data, byte(len(u)+1), tag), u...)
-	response = append([]byte{byte(len(p.kind.name) + 1), 0x09}, p.kind.name...)
-	return data, response
+	return append([]byte{2, 0x01, 0x06, byte(len(u) + 1), tag}, u...), response
 }
 
 // Accept implements ctl.Peer: a GATT server for one connection.
 func (p *Patch) Accept(l *ctl.Link) {
 	p.links.Add(1)
-	srv, err := gatt.NewServerWithName(p.kind.name)
-	if err != nil {
-		_ = l.Close()
-		return
-	}
-	s := &session{patch: p, link: l, started: make(chan struct{})}
+	s := &session{patch: p, link: l, conn: newConn(l, p.kind.mtu, p.cfg.Address), started: make(chan struct{})}
 	if p.kind.start == nil {
 		s.once.Do(func() { close(s.started) })
 	}
-	if err := srv.SetServices(s.services()); err != nil {
-		_ = l.Close()
-		return
+	srv, err := gatt.NewServerWithName(p.kind.name)
+	if err == nil {
+		err = srv.SetServices(s.services())
 	}
-	c := newConn(l, p.kind.mtu, p.cfg.Address)
-	c.SetContext(context.WithValue(context.Background(), goble.ContextKeyCCC, map[uint16]uint16{}))
-	as, err := att.NewServer(srv.DB(), c)
+	var as *att.Server
+	if err == nil {
+		as, err = att.NewServer(srv.DB(), s.conn)
+	}
 	if err != nil {
 		_ = l.Close()
 		return
 	}
-	s.conn = c
 	if p.cfg.Kind == PolarPMD {
 		go slower(l)
 	}

@@ -30,7 +30,7 @@ func (s *session) pmd(b []byte) {
 	case bytes.Equal(b, []byte{1, 0}):
 		reply(1, 0, pmdOK, 0, 0, 1, 0x82, 0, 1, 1, 0x0e, 0)
 	case bytes.Equal(b, []byte{3, 0}):
-		s.finish()
+		s.stopped.Store(true)
 		reply(3, 0, pmdOK, 0)
 	case s.patch.cfg.WrongStart:
 		reply(2, 0, pmdParameter, 0)
@@ -67,14 +67,11 @@ func (s *session) isStarted() bool {
 // indicate sends the replies.
 func (s *session) indicate(_ goble.Request, n goble.Notifier) {
 	for {
-		select {
-		case r := <-s.replies:
-			if _, err := n.Write(r); err != nil {
-				return
-			}
-		case <-n.Context().Done():
+		r, ok := receive(s, n, s.replies)
+		if !ok {
 			return
-		case <-s.link.Done():
+		}
+		if _, err := n.Write(r); err != nil {
 			return
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/rand"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	goble "github.com/go-ble/ble"
@@ -15,12 +16,11 @@ import (
 type session struct {
 	patch *Patch
 	link  *ctl.Link
-	conn  *conn // set before the server runs
+	conn  *conn
 
 	once    sync.Once
 	started chan struct{} // closed by the start command
-	mu      sync.Mutex
-	stopped bool // by the stop command; guarded by mu
+	stopped atomic.Bool   // by the stop command
 	replies chan []byte
 }
 
@@ -84,7 +84,7 @@ func (s *session) command(b []byte) {
 	case bytes.Equal(b, k.start):
 		s.begin()
 	case bytes.Equal(b, k.stop):
-		s.finish()
+		s.stopped.Store(true)
 	}
 }
 
@@ -98,25 +98,20 @@ func (s *session) begin() {
 	start()
 }
 
-func (s *session) finish() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.stopped = true
-}
-
-func (s *session) running() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return !s.stopped
+// receive waits for a channel; ok is false if the subscription or the link ends first.
+func receive[T any](s *session, n goble.Notifier, c <-chan T) (v T, ok bool) {
+	select {
+	case v = <-c:
+		return v, true
+	case <-n.Context().Done():
+	case <-s.link.Done():
+	}
+	return v, false
 }
 
 // stream sends frames while the subscription lasts.
 func (s *session) stream(_ goble.Request, n goble.Notifier) {
-	select {
-	case <-s.started:
-	case <-n.Context().Done():
-		return
-	case <-s.link.Done():
+	if _, ok := receive(s, n, s.started); !ok {
 		return
 	}
 	p := s.patch
@@ -124,15 +119,8 @@ func (s *session) stream(_ goble.Request, n goble.Notifier) {
 	if s.patch.links.Load() > 1 {
 		next = max(next-int64(p.cfg.Repeat), 0)
 	}
-	t := time.NewTimer(0)
-	defer t.Stop()
-	for s.running() {
-		t.Reset(time.Until(p.due(next)))
-		select {
-		case <-t.C:
-		case <-n.Context().Done():
-			return
-		case <-s.link.Done():
+	for !s.stopped.Load() {
+		if _, ok := receive(s, n, time.After(time.Until(p.due(next)))); !ok {
 			return
 		}
 		if now := p.nowFrame(); now-next > p.late() {
@@ -184,14 +172,10 @@ func (s *session) pulse(_ goble.Request, n goble.Notifier) {
 	t := time.NewTicker(time.Second)
 	defer t.Stop()
 	for {
-		select {
-		case <-t.C:
-			if _, err := n.Write([]byte{0x10, 70, 0x6a, 0x03}); err != nil {
-				return
-			}
-		case <-n.Context().Done():
+		if _, ok := receive(s, n, t.C); !ok {
 			return
-		case <-s.link.Done():
+		}
+		if _, err := n.Write([]byte{0x10, 70, 0x6a, 0x03}); err != nil {
 			return
 		}
 	}

@@ -7,15 +7,6 @@ import (
 	"time"
 )
 
-func newPatch(t *testing.T, cfg Config) *Patch {
-	t.Helper()
-	p, err := New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return p
-}
-
 // TestSentIntervals: an interval counts if both of its beats were sent without a frame
 // missing in between, in the window of its second beat.
 func TestSentIntervals(t *testing.T) {
