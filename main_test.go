@@ -78,19 +78,23 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 // TestEveryCommandExplainsItself: a line in the list, and errors instead of
 // exits.
 func TestEveryCommandExplainsItself(t *testing.T) {
-	var visit func(*cobra.Command)
-	visit = func(c *cobra.Command) {
+	for _, c := range under(commands.Root()) {
 		if c.Short == "" {
 			t.Errorf("%s: no short description", c.CommandPath())
 		}
 		if c.Run != nil {
 			t.Errorf("%s: has Run, wants RunE: only main exits", c.CommandPath())
 		}
-		for _, sub := range c.Commands() {
-			visit(sub)
-		}
 	}
-	visit(commands.Root())
+}
+
+// under lists a command and all below it.
+func under(c *cobra.Command) []*cobra.Command {
+	all := []*cobra.Command{c}
+	for _, sub := range c.Commands() {
+		all = append(all, under(sub)...)
+	}
+	return all
 }
 
 // TestExitCodesAreTheSameEverywhere: the constants, the help and the manual.
@@ -154,9 +158,7 @@ func TestReleasedInterfaceStays(t *testing.T) {
 	released := testkit.Read(t, "testdata/released-commands.txt")
 	today := offered(t, commands.Root())
 	if path := os.Getenv("WRITE_INTERFACE"); path != "" { // for the next release
-		if err := os.WriteFile(path, []byte(strings.Join(today, "\n")+"\n"), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		testkit.Write(t, path, []byte(strings.Join(today, "\n")+"\n"))
 	}
 	// A question without proofs is not answered any more once there are some, so that
 	// yesterday is proven, too, unless somebody says otherwise.
@@ -182,8 +184,7 @@ func offered(t *testing.T, root *cobra.Command) []string {
 }
 
 func commandLines(root *cobra.Command) (out []string) {
-	var visit func(*cobra.Command)
-	visit = func(c *cobra.Command) {
+	for _, c := range under(root) {
 		out = append(out, c.CommandPath())
 		for n := range 4 {
 			if c.Runnable() && (c.Args == nil || c.Args(c, slices.Repeat([]string{"x"}, n)) == nil) {
@@ -199,11 +200,7 @@ func commandLines(root *cobra.Command) (out []string) {
 				out = append(out, fmt.Sprintf("%s -%s is --%s", c.CommandPath(), f.Shorthand, f.Name))
 			}
 		})
-		for _, sub := range c.Commands() {
-			visit(sub)
-		}
 	}
-	visit(root)
 	return out
 }
 

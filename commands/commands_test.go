@@ -67,8 +67,7 @@ func TestHelp(t *testing.T) {
 
 // TestErrorsOfACommandStay: only what comes before it begins is the user's.
 func TestErrorsOfACommandStay(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "file")
-	testkit.Write(t, file, "")
+	file := testkit.Write(t, filepath.Join(t.TempDir(), "file"), "")
 	if _, err := run(t, "ecg", "synth", "--seconds", "1", "--out", filepath.Join(file, "x")); cli.CodeOf(err) != cli.Unexpected {
 		t.Errorf("a folder that cannot be made: %v, want exit code 1", err)
 	}

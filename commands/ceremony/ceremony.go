@@ -13,23 +13,23 @@ import (
 	"statnet/internal/cli"
 )
 
-// testKeys reports whether keys are test keys. They lie in dir itself; those of
-// a ceremony in its folder keys.
-func testKeys(keys *string, dir string) (bool, error) {
-	text, err := os.ReadFile(filepath.Join(*keys, "manifest.json"))
+// keysIn finds the finished keys of dir, and reports whether they are test keys. These lie in dir
+// itself; those of a ceremony in its folder keys.
+func keysIn(dir string) (keys string, test bool, err error) {
+	keys = filepath.Join(dir, ceremony.KeysDir)
+	text, err := os.ReadFile(filepath.Join(keys, "manifest.json"))
 	if errors.Is(err, os.ErrNotExist) {
-		if text, err = os.ReadFile(filepath.Join(dir, "manifest.json")); err == nil {
-			*keys = dir
-		}
+		keys = dir
+		text, err = os.ReadFile(filepath.Join(keys, "manifest.json"))
 	}
 	if err != nil {
-		return false, cli.Usagef("statnet ceremony --help", "%s: holds no finished keys: %v; e.g. a directory after statnet ceremony seal", dir, err)
+		return keys, false, cli.Usagef("statnet ceremony --help", "%s: holds no finished keys: %v; e.g. a directory after statnet ceremony seal", dir, err)
 	}
-	loaded, err := zk.Load(*keys, sha256.Sum256(text), zk.Options{})
+	loaded, err := zk.Load(keys, sha256.Sum256(text), zk.Options{})
 	if err != nil {
-		return false, cli.Usagef("statnet ceremony verify "+dir, "%s: %v", *keys, err)
+		return keys, false, cli.Usagef("statnet ceremony verify "+dir, "%s: %v", keys, err)
 	}
-	return loaded.Insecure(), nil
+	return keys, loaded.Insecure(), nil
 }
 
 // roundText says what was done in a round.

@@ -14,6 +14,7 @@ import (
 	"statnet/internal/contributor"
 	"statnet/internal/node"
 	"statnet/internal/provision"
+	"statnet/test/fsmtest"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
@@ -26,8 +27,7 @@ func run(t *testing.T, args ...string) (stdout, stderr string, err error) {
 
 func write(t *testing.T, servers int) *provision.Written {
 	t.Helper()
-	w := wardtest.Write(t, provision.Spec{Gateways: 1, Servers: servers, Verifiers: 1, Patients: 1})
-	return w
+	return wardtest.Write(t, provision.Spec{Gateways: 1, Servers: servers, Verifiers: 1, Patients: 1})
 }
 
 // TestFirstRound: turns are taken in the order of the roster, and every command
@@ -82,10 +82,7 @@ func TestFirstRound(t *testing.T) {
 
 // TestInstallTestKeys: they are installed as such, and only before the first start.
 func TestInstallTestKeys(t *testing.T) {
-	keys := os.Getenv("STATNET_ZK_CACHE")
-	if _, err := os.Stat(filepath.Join(keys, "manifest.json")); keys == "" || err != nil {
-		t.Skip("set STATNET_ZK_CACHE to a folder with keys of proofs")
-	}
+	keys, _ := fsmtest.InsecureKeys(t)
 	w := write(t, 1)
 	out, _, err := run(t, "insecure", keys) // keeps what is there
 	manifest, warning, _ := strings.Cut(out, "\n")
@@ -131,8 +128,7 @@ func TestExplain(t *testing.T) {
 	if _, _, err := run(t, "seal", filepath.Join(dir, "manifest.json")); err == nil {
 		t.Error("a file is sealed like a folder")
 	}
-	keys := filepath.Join(dir, "keys")
-	if _, err := testKeys(&keys, dir); cli.CodeOf(err) != cli.Usage || keys != dir {
+	if keys, _, err := keysIn(dir); cli.CodeOf(err) != cli.Usage || keys != dir {
 		t.Errorf("a manifest without keys: %v in %s, want exit code 2", err, keys)
 	}
 }

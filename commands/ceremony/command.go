@@ -197,8 +197,7 @@ ceremony run starts keys there. Run statnet ceremony verify first. Test keys
 		Example: "  statnet ceremony install keys ward",
 		Args:    cli.Exactly[*cobra.Command](2, "DIR and CLUSTER", "statnet ceremony install keys ward"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			keys := filepath.Join(args[0], ceremony.KeysDir)
-			test, err := testKeys(&keys, args[0])
+			keys, test, err := keysIn(args[0])
 			if err != nil {
 				return err
 			}

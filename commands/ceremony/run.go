@@ -22,6 +22,7 @@ import (
 	"statnet/crypto/zk"
 	"statnet/crypto/zk/ceremony"
 	"statnet/internal/cli"
+	"statnet/internal/clock"
 	"statnet/internal/contributor"
 	"statnet/internal/node"
 	"statnet/wire"
@@ -204,10 +205,8 @@ func (c *conductor) patiently(ctx context.Context, path string, call func(*wire.
 				c.say(fmt.Sprintf("%s: waiting: %v", path, err))
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, pause) {
 			return ctx.Err()
-		case <-time.After(pause):
 		}
 	}
 }

@@ -23,6 +23,7 @@ type entry struct {
 	Length               time.Duration
 	Shown                *querier.Shown // nil: nobody has looked yet
 	Change               string         // since the window before, of the same question
+	moved                bool           // up or down, since then
 	key                  string         // of the same question, whenever it was asked
 }
 
@@ -120,7 +121,7 @@ func (d *desk) entries() ([]entry, error) {
 func whomOf(cohort string, patients []string) string {
 	switch {
 	case len(patients) > 3:
-		return count(len(patients), "patient")
+		return querier.Count(len(patients), "patient")
 	case len(patients) > 0:
 		return strings.Join(patients, ", ")
 	case cohort == "":

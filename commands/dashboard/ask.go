@@ -44,8 +44,7 @@ var known = []choice{
 
 func formOf(c *config.Cluster, id string) form {
 	var f form
-	var statistics []string
-	var purposes []string
+	var statistics, purposes []string
 	for _, r := range c.Rules(id) {
 		for _, cohort := range r.Cohorts {
 			if h, ok := c.Cohort(cohort); ok && !has(f.Cohorts, "cohort "+cohort) {
@@ -65,9 +64,8 @@ func formOf(c *config.Cluster, id string) form {
 	slices.SortFunc(f.Patients, func(a, b choice) int { return inOrder(a.Title, b.Title) })
 	f.What = whatOf(statistics)
 	f.Purpose = map[string]string{"clinical": "For treatment", "research": "For research"}[cmp.Or(append(purposes, "")...)]
-	f.Times = []choice{{Value: "24h", Title: "Last 24 hours"}, {Value: "72h", Title: "Last 3 days"}, {Value: "168h", Title: "Last 7 days"}}
-	for i := range f.Times {
-		f.Times[i].Says = "over the l" + f.Times[i].Title[1:]
+	for _, t := range [][2]string{{"24h", "24 hours"}, {"72h", "3 days"}, {"168h", "7 days"}} {
+		f.Times = append(f.Times, choice{Value: t[0], Title: "Last " + t[1], Says: "over the last " + t[1]})
 	}
 	return f
 }
@@ -107,7 +105,7 @@ func nameOf(cohort string) string {
 	if cohort == "all" {
 		return "All patients"
 	}
-	return strings.ToUpper(cohort[:1]) + cohort[1:]
+	return querier.Capital(cohort)
 }
 
 // whatOf are the statistics that may be asked for, of intervals.
@@ -151,12 +149,9 @@ func (f *form) mark(chosen url.Values) {
 // spell is the style that shows the words of what is chosen: it works without a script.
 func (f *form) spell() string {
 	var rules []string
-	for _, list := range [][]choice{f.Cohorts, f.Patients, f.Times, f.What} {
-		for _, c := range list {
-			rules = append(rules, fmt.Sprintf("form:has(#%s:checked) .%s", c.ID, c.ID))
-		}
+	for _, c := range slices.Concat(f.Cohorts, f.Patients, f.Times, f.What, []choice{{ID: "other"}}) {
+		rules = append(rules, fmt.Sprintf("form:has(#%s:checked) .%s", c.ID, c.ID))
 	}
-	rules = append(rules, "form:has(#other:checked) .other")
 	return strings.Join(rules, ",") + "{display:inline}@supports not selector(:has(*)){.say{display:none}}"
 }
 

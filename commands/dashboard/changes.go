@@ -19,7 +19,7 @@ func compared(entries []entry) []entry {
 	ordered := byWindow(entries)
 	for i, e := range ordered {
 		if before := slices.IndexFunc(ordered[i+1:], func(o *entry) bool { return o.key == e.key }); before >= 0 {
-			e.Change = change(*ordered[i+1+before], *e)
+			e.Change, e.moved = change(*ordered[i+1+before], *e)
 		}
 	}
 	return entries
@@ -52,15 +52,16 @@ func (e entry) figure() (f page.Figure, x float64, ok bool) {
 }
 
 // change says how the first number of after moved, and how much time both windows have in common.
-// Answers from different numbers of patients are about different hearts.
-func change(before, after entry) (text string) {
+// Answers from different numbers of patients are about different hearts. moved is false if the
+// number is the same, or cannot be compared.
+func change(before, after entry) (text string, moved bool) {
 	is, y, ok := after.figure()
 	was, x, both := before.figure()
 	switch {
 	case !ok || !both || is.Name != was.Name:
-		return ""
+		return "", false
 	case before.Shown.Page.Whom != after.Shown.Page.Whom:
-		return "other patients: not comparable"
+		return "other patients: not comparable", false
 	case x == y:
 		text = "as before"
 	case y > x:
@@ -74,7 +75,7 @@ func change(before, after entry) (text string) {
 	case shared >= record.WindowGrain*time.Second:
 		text += "; " + querier.ShortLength(shared) + " in common"
 	}
-	return text
+	return text, x != y
 }
 
 // news is a question whose latest window has another answer than the one before.
@@ -94,7 +95,7 @@ func newsOf(entries []entry) (out []news) {
 			continue
 		}
 		seen[e.key] = true
-		if !strings.HasPrefix(e.Change, "up") && !strings.HasPrefix(e.Change, "down") {
+		if !e.moved {
 			continue
 		}
 		var values []float64
@@ -106,13 +107,17 @@ func newsOf(entries []entry) (out []news) {
 		out = append(out, news{Title: e.Whom + ": " + strings.ToLower(f.Name[:1]) + f.Name[1:] + ", " + e.Window(), Value: f.Value, Unit: f.Unit, Text: strings.TrimSuffix(e.Change+"; "+f.Note, "; "), Look: e.Look(),
 			Trend: chart.Trend(values[max(0, len(values)-12):])})
 	}
-	slices.SortStableFunc(out, func(a, b news) int { return cmp.Compare(rank(a.Look), rank(b.Look)) })
+	slices.SortStableFunc(out, func(a, b news) int { return trueFirst(a.Look, b.Look) })
 	return out[:min(3, len(out))]
 }
 
-func rank(look bool) int {
-	if look {
+// trueFirst compares as cmp.Compare does.
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
 		return 0
+	case a:
+		return -1
 	}
 	return 1
 }

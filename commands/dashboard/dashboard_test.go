@@ -21,12 +21,13 @@ import (
 	"statnet/roles/gateway"
 	"statnet/roles/querier"
 	"statnet/stat"
+	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
 
 // pagesOf serves the pages of one member of a new cluster; nobody else runs. The last result
 // is the addresses that were told.
-func pagesOf(t *testing.T, id string) (*server, *httptest.Server, chan string) {
+func pagesOf(t *testing.T, id string) (*server, chan string) {
 	t.Helper()
 	w := wardtest.Write(t, provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 3,
 		Addresses: &provision.Addresses{Verifiers: []string{"127.0.0.1:1"}, Servers: []string{"127.0.0.1:2"}, Raft: []string{"127.0.0.1:3"}}})
@@ -38,12 +39,22 @@ func pagesOf(t *testing.T, id string) (*server, *httptest.Server, chan string) {
 	srv := httptest.NewServer(s.handler())
 	s.host = srv.Listener.Addr().String()
 	t.Cleanup(func() { srv.Close(); _ = s.desk.ledger.Close() })
-	return s, srv, told
+	return s, told
+}
+
+// entered is pagesOf with a browser that was let in.
+func entered(t *testing.T, id string) (*server, *browser) {
+	t.Helper()
+	s, _ := pagesOf(t, id)
+	b := &browser{T: t, site: "http://" + s.host}
+	b.get(strings.TrimPrefix(s.entrance(), b.site))
+	return s, b
 }
 
 // browser keeps cookies, as browsers do, and follows no redirection.
 type browser struct {
 	*testing.T
+	site    string
 	cookies []*http.Cookie
 }
 
@@ -68,60 +79,78 @@ func (b *browser) send(r *http.Request) (code int, body string) {
 	return answer.StatusCode, string(text)
 }
 
-func (b *browser) get(address string) (int, string) {
+func (b *browser) request(method, path string, form url.Values) *http.Request {
 	b.Helper()
-	r, err := http.NewRequestWithContext(b.Context(), http.MethodGet, address, nil)
+	r, err := http.NewRequestWithContext(b.Context(), method, b.site+path, strings.NewReader(form.Encode()))
 	if err != nil {
 		b.Fatal(err)
 	}
-	return b.send(r)
+	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	return r
+}
+
+func (b *browser) get(path string) (int, string) {
+	b.Helper()
+	return b.send(b.request(http.MethodGet, path, nil))
+}
+
+// post sends a form as the pages do.
+func (b *browser) post(path string, form url.Values) (int, string) {
+	b.Helper()
+	return b.send(b.request(http.MethodPost, path, form))
+}
+
+// page is what is shown at a path.
+func (b *browser) page(path string) string {
+	b.Helper()
+	_, text := b.get(path)
+	return text
 }
 
 // TestOneBrowser: the address lets one browser in, once, and nobody without it.
 func TestOneBrowser(t *testing.T) {
-	s, srv, told := pagesOf(t, "dr-a")
-	first, second := &browser{T: t}, &browser{T: t}
-	entrance := s.entrance()
-	if code, _ := second.get(srv.URL + "/enter/" + strings.Repeat("A", 26)); code != http.StatusForbidden {
+	s, told := pagesOf(t, "dr-a")
+	site := "http://" + s.host
+	first, second := &browser{T: t, site: site}, &browser{T: t, site: site}
+	entrance := strings.TrimPrefix(s.entrance(), site)
+	if code, _ := second.get("/enter/" + strings.Repeat("A", 26)); code != http.StatusForbidden {
 		t.Errorf("a guessed address: %d", code)
 	}
 	if code, _ := first.get(entrance); code != http.StatusSeeOther {
 		t.Fatalf("the address: %d", code)
 	}
-	if code, text := first.get(srv.URL + "/ask"); code != http.StatusOK || !strings.Contains(text, "What do you want to know?") {
+	if code, text := first.get("/ask"); code != http.StatusOK || !strings.Contains(text, "What do you want to know?") {
 		t.Errorf("the first browser sees %d %s", code, text)
 	}
-	for _, address := range []string{entrance, srv.URL, srv.URL + "/answers", srv.URL + "/ward", srv.URL + "/progress"} {
+	for _, address := range []string{entrance, "/", "/answers", "/ward", "/progress"} {
 		if code, text := second.get(address); code != http.StatusForbidden || strings.Contains(text, "p-0001") {
 			t.Errorf("another browser at %s: %d %s", address, code, text)
 		}
 	}
 	// The first one was closed, and forgot its cookie. The address that lets her in again is
 	// told where the program runs, once, and on no page.
-	if <-told != entrance || len(told) != 1 {
+	if <-told != site+entrance || len(told) != 1 {
 		t.Fatalf("%d more addresses were told, want one", len(told))
 	}
-	again := <-told
+	again := strings.TrimPrefix(<-told, site)
 	_, token, _ := strings.Cut(again, "/enter/")
-	if code, text := second.get(srv.URL); code != http.StatusForbidden || strings.Contains(text, token) || len(told) != 0 {
+	if code, text := second.get("/"); code != http.StatusForbidden || strings.Contains(text, token) || len(told) != 0 {
 		t.Errorf("a stranger reads %d %s, and %d more addresses were told", code, text, len(told))
 	}
 	if code, _ := second.get(again); code != http.StatusSeeOther {
 		t.Errorf("the second address: %d", code)
 	}
-	if code, _ := second.get(srv.URL + "/answers"); code != http.StatusOK {
+	if code, _ := second.get("/answers"); code != http.StatusOK {
 		t.Errorf("with the second address: %d", code)
 	}
-	if code, _ := first.get(srv.URL + "/answers"); code != http.StatusForbidden {
+	if code, _ := first.get("/answers"); code != http.StatusForbidden {
 		t.Errorf("the browser before: %d, want one at a time", code)
 	}
 }
 
 // TestOtherPages: what another page in the same browser sends changes nothing.
 func TestOtherPages(t *testing.T) {
-	s, srv, _ := pagesOf(t, "dr-a")
-	b := &browser{T: t}
-	b.get(s.entrance())
+	s, b := entered(t, "dr-a")
 	form := url.Values{"whom": {"cohort all"}, "window": {"24h"}, "what": {"mean"}}
 	for _, tt := range []struct {
 		name   string
@@ -136,11 +165,7 @@ func TestOtherPages(t *testing.T) {
 			r.Body, r.ContentLength = io.NopCloser(strings.NewReader("whom="+strings.Repeat("x", maxForm))), -1
 		}, http.StatusBadRequest},
 	} {
-		r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, srv.URL+"/ask", strings.NewReader(form.Encode()))
-		if err != nil {
-			t.Fatal(err)
-		}
-		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+		r := b.request(http.MethodPost, "/ask", form)
 		tt.change(r)
 		if code, text := b.send(r); code != tt.want {
 			t.Errorf("%s: %d %s, want %d", tt.name, code, text, tt.want)
@@ -153,13 +178,11 @@ func TestOtherPages(t *testing.T) {
 
 // TestOperator sees the ward and can ask nothing.
 func TestOperator(t *testing.T) {
-	s, srv, _ := pagesOf(t, "op-1")
-	b := &browser{T: t}
-	b.get(s.entrance())
-	if code, text := b.get(srv.URL + "/ward"); code != http.StatusOK || !strings.Contains(text, "Gateway gw-1") || strings.Contains(text, `href="/answers"`) {
+	_, b := entered(t, "op-1")
+	if code, text := b.get("/ward"); code != http.StatusOK || !strings.Contains(text, "Gateway gw-1") || strings.Contains(text, `href="/answers"`) {
 		t.Errorf("the ward: %d %s", code, text)
 	}
-	if code, _ := b.get(srv.URL + "/answers"); code != http.StatusNotFound {
+	if code, _ := b.get("/answers"); code != http.StatusNotFound {
 		t.Errorf("an operator's answers: %d", code)
 	}
 }
@@ -218,9 +241,7 @@ func TestForm(t *testing.T) {
 // TestProposal: a doctor reads what would be missing before anybody is asked, and her yes asks the
 // same question.
 func TestProposal(t *testing.T) {
-	s, srv, _ := pagesOf(t, "dr-a")
-	b := &browser{T: t}
-	b.get(s.entrance())
+	s, b := entered(t, "dr-a")
 	typed := url.Values{"whom": {"cohort all"}, "window": {"other"}, "from": {`"><b>`}, "what": {"mean"}, "sure": {"yes"}}
 	w := httptest.NewRecorder()
 	s.askPage(w, typed, nil, &proposal{&querier.LeftOut{Percent: 66, Text: "Left out: 2 patients."}, "/ask", typed, "1f3a"})
@@ -231,12 +252,7 @@ func TestProposal(t *testing.T) {
 		}
 	}
 	typed.Set("window", "24h")
-	r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, srv.URL+"/ask", strings.NewReader(typed.Encode()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	if code, text := b.send(r); code != http.StatusSeeOther || len(s.desk.now()) != 1 {
+	if code, text := b.post("/ask", typed); code != http.StatusSeeOther || len(s.desk.now()) != 1 {
 		t.Errorf("her yes: %d %s", code, text)
 	}
 }
@@ -289,21 +305,19 @@ func TestNoCommandLine(t *testing.T) {
 
 // TestTitles: a tab says what it shows, and how old it is.
 func TestTitles(t *testing.T) {
-	s, srv, _ := pagesOf(t, "dr-a")
-	b := &browser{T: t}
-	b.get(s.entrance())
+	s, b := entered(t, "dr-a")
 	for address, want := range map[string]string{
 		"/ask": "Ask", "/answers": "Answers", "/ward": "(3) Ward", "/nowhere": "There is no such page",
 	} {
-		if _, text := b.get(srv.URL + address); !strings.Contains(text, "<title>"+want+" · statnet</title>") || !strings.Contains(text, "dr-a · as of ") {
+		if text := b.page(address); !strings.Contains(text, "<title>"+want+" · statnet</title>") || !strings.Contains(text, "dr-a · as of ") {
 			t.Errorf("%s has not the title %q, or no age:\n%s", address, want, text)
 		}
 	}
-	if _, text := b.get(srv.URL + "/ward"); !strings.Contains(text, `<noscript><meta http-equiv="refresh" content="30"></noscript>`) || !strings.Contains(text, `data-renew="/ward" data-every="30"`) {
+	if text := b.page("/ward"); !strings.Contains(text, `<noscript><meta http-equiv="refresh" content="30"></noscript>`) || !strings.Contains(text, `data-renew="/ward" data-every="30"`) {
 		t.Errorf("the ward does not renew itself:\n%s", text)
 	}
 	s.desk.ask(&task{Title: "Rhythm of p-1"})
-	if _, text := b.get(srv.URL + "/progress"); !strings.Contains(text, "<title>Waiting for the one before: Rhythm of p-1 · statnet</title>") || !strings.Contains(text, `data-every="1"`) {
+	if text := b.page("/progress"); !strings.Contains(text, "<title>Waiting for the one before: Rhythm of p-1 · statnet</title>") || !strings.Contains(text, `data-every="1"`) {
 		t.Errorf("while a question waits:\n%s", text)
 	}
 }
@@ -324,31 +338,34 @@ func TestChange(t *testing.T) {
 		{"9 of 9 patients", "6 of 9 patients", "73", "76", "other patients: not comparable"},
 		{"p", "p", "–", "76", ""},
 	} {
-		if got := change(at(day.AddDate(0, 0, -1), "", tt.whomThen, tt.then, false), at(day, "", tt.whomNow, tt.now, false)); got != tt.want {
-			t.Errorf("%+v: %q", tt, got)
+		got, moved := change(at(day.AddDate(0, 0, -1), "", tt.whomThen, tt.then, false), at(day, "", tt.whomNow, tt.now, false))
+		if got != tt.want || moved != strings.Contains(tt.want, " from ") {
+			t.Errorf("%+v: %q, moved %t", tt, got, moved)
 		}
 	}
 	for apart, want := range map[time.Duration]string{0: "up from 73 /min; the same hours", 30 * time.Minute: "up from 73 /min; 90 min in common", 118 * time.Minute: "up from 73 /min", 2 * time.Hour: "up from 73 /min"} {
-		if got := change(at(day, "", "p", "73", false), at(day.Add(apart), "", "p", "76", false)); got != want {
+		if got, _ := change(at(day, "", "p", "73", false), at(day.Add(apart), "", "p", "76", false)); got != want {
 			t.Errorf("%v later: %q, want %q", apart, got, want)
 		}
 	}
 	other := at(day.AddDate(0, 0, -1), "", "p", "95.8", false)
 	other.Shown.Page.Figures[0].Name = "Irregular rhythm"
-	if got := change(other, at(day, "", "p", "76", false)); got != "" {
+	if got, _ := change(other, at(day, "", "p", "76", false)); got != "" {
 		t.Errorf("an answer without that figure: %q", got)
 	}
 	other.Shown.Page.Figures = append(other.Shown.Page.Figures, page.Figure{Name: "Mean heart rate", Value: "73", Unit: "/min"})
-	if got := change(other, at(day, "", "p", "76", false)); got != "" {
+	if got, _ := change(other, at(day, "", "p", "76", false)); got != "" {
 		t.Errorf("a figure that stood second: %q", got)
 	}
 	newer, older := at(day, "k", "p", "76", false), at(day.AddDate(0, 0, -1), "k", "p", "73", false)
 	unjudged := at(day, "k", "p", "40", false)
 	unjudged.Shown.Page.Finding = &page.Finding{Unjudged: true}
-	if first, then := change(unjudged, newer), change(older, unjudged); first != "" || then != "" {
+	first, _ := change(unjudged, newer)
+	if then, _ := change(older, unjudged); first != "" || then != "" {
 		t.Errorf("an answer that could not be judged: %q, %q", first, then)
 	}
-	newer.Change, newer.Shown.Page.Figures[0].Note = change(older, newer), "without 26 % of the beats"
+	newer.Change, newer.moved = change(older, newer)
+	newer.Shown.Page.Figures[0].Note = "without 26 % of the beats"
 	if n := newsOf([]entry{unjudged, newer, older}); len(n) != 0 {
 		t.Errorf("the latest answer could not be judged, and the one before is news: %+v", n)
 	}
@@ -446,13 +463,11 @@ func TestTasks(t *testing.T) {
 
 // TestListedAnswers are read once; one whose check failed may still get better.
 func TestListedAnswers(t *testing.T) {
-	s, _, _ := pagesOf(t, "dr-a")
+	s, _ := pagesOf(t, "dr-a")
 	k := querier.Kept{ID: record.Hash{1}}
 	file := filepath.Join(filepath.Dir(s.desk.querier.ReceiptOf(k.ID)), "answer.json")
-	write := func(text string) {
-		if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte(text), 0o600)); err != nil {
-			t.Fatal(err)
-		}
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		t.Fatal(err)
 	}
 	if s.desk.shown(k) != nil {
 		t.Error("an answer that nobody has read")
@@ -462,7 +477,7 @@ func TestListedAnswers(t *testing.T) {
 		{`{"page":{"Badge":{"Icon":"ok"},"Whom":"9 patients"}}`, "9 patients"},
 		{`{"page":{"Badge":{"Icon":"ok"},"Whom":"read again"}}`, "9 patients"},
 	} {
-		write(tt.text)
+		testkit.Write(t, file, tt.text)
 		if got := s.desk.shown(k); got == nil || got.Page.Whom != tt.want {
 			t.Errorf("after %s: %+v", tt.text, got)
 		}

@@ -68,7 +68,7 @@ func (d day) in(group int) (n int) {
 
 // Heading says what there is to do.
 func (d day) Heading() string {
-	look, dark, all := d.in(lookFirst), d.in(unjudged), count(len(d.Patients), "patient")
+	look, dark, all := d.in(lookFirst), d.in(unjudged), querier.Count(len(d.Patients), "patient")
 	switch {
 	case look > 0:
 		return fmt.Sprintf("%d of %s to look at", look, all)
@@ -78,16 +78,15 @@ func (d day) Heading() string {
 	return "Nothing new in " + all
 }
 
-// named lists the patients whose course a doctor may ask for in one question, and reports whether
-// there are any. A question must fit one rule of the policy: of several, that which names most.
-func named(c *config.Cluster, id string) (patients []string, may bool) {
+// named lists the patients whose course a doctor may ask for in one question. A question must
+// fit one rule of the policy: of several, that which names most.
+func named(c *config.Cluster, id string) (patients []string) {
 	for _, r := range c.Rules(id) {
 		if len(r.Patients) > len(patients) && slices.Contains(r.Signals, string(stat.RR)) && fsm.Covers(r, stat.Question{Statistic: stat.Course, Signal: stat.RR}) {
 			patients = r.Patients
 		}
 	}
-	patients = slices.SortedFunc(slices.Values(patients), inOrder)
-	return slices.Compact(patients), len(patients) > 0
+	return slices.Compact(slices.SortedFunc(slices.Values(patients), inOrder))
 }
 
 // newestDay is the last answer about as many of the patients as any.
@@ -140,7 +139,7 @@ func summaryOf(s querier.Shown) *page.Report {
 			look++
 		}
 	}
-	r := page.Report{Whom: count(len(s.Courses), "patient"), Figures: []page.Figure{{Name: "Patients with a finding", Value: fmt.Sprint(look), Unit: fmt.Sprintf("of %d", len(s.Courses))}}}
+	r := page.Report{Whom: querier.Count(len(s.Courses), "patient"), Figures: []page.Figure{{Name: "Patients with a finding", Value: fmt.Sprint(look), Unit: fmt.Sprintf("of %d", len(s.Courses))}}}
 	if s.Page != nil {
 		r.Badge = s.Page.Badge
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -57,7 +58,7 @@ type desk struct {
 	ledger   *chain.Follower
 	querier  *querier.Querier // nil for an operator
 	queue    chan *task
-	readings *readings
+	readings readings
 
 	mu      sync.Mutex
 	tasks   []*task                        // newest first; guarded by mu
@@ -72,7 +73,8 @@ func openDesk(n *node.Node) (*desk, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &desk{node: n, ledger: ledger, queue: make(chan *task, 32), seen: map[record.Hash]*querier.Shown{}, readings: readingsIn(n.Config.DataDir)}
+	d := &desk{node: n, ledger: ledger, queue: make(chan *task, 32), seen: map[record.Hash]*querier.Shown{}}
+	d.readings.path = filepath.Join(n.Config.DataDir, "queries", "read.json")
 	if n.Config.Role == config.RoleQuerier {
 		d.querier = querier.New(n, ledger)
 		d.querier.Followed = true
@@ -111,13 +113,18 @@ func (d *desk) roster() (cluster *config.Cluster, patches status.Sources) {
 	return cluster, patches
 }
 
+// named are the patients whose day the doctor may ask about in one question.
+func (d *desk) named() []string {
+	cluster, _ := d.roster()
+	return named(cluster, d.querier.ID)
+}
+
 // aboutPatients reports whether there is a page about a doctor's own patients.
 func (d *desk) aboutPatients() bool {
 	if d.querier == nil {
 		return false
 	}
-	cluster, _ := d.roster()
-	_, may := named(cluster, d.querier.ID)
+	may := len(d.named()) > 0
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return may || d.courses

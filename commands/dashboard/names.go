@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -56,37 +57,18 @@ func parseNames(r io.Reader) (names, error) {
 	if err != nil {
 		return nil, err
 	}
-	rows := csv.NewReader(strings.NewReader(text))
-	rows.Comma, rows.FieldsPerRecord = separatorOf(text), -1
-	var columns []string
+	rows, unread := cellsOf(text)
+	titles := slices.IndexFunc(rows, func(row []string) bool { return column(row, "patient") >= 0 })
+	if titles < 0 {
+		return nil, cmp.Or(unread, errors.New("it has no column patient; the first line is patient,name,born,place,known"))
+	}
 	out, twice := names{}, []string{}
-	for {
-		cells, err := rows.Read()
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		var wrong *csv.ParseError
-		if errors.As(err, &wrong) { // its text would have no name in it, but says less
-			return out, fmt.Errorf("line %d has a quotation mark that does not enclose a whole cell; what follows is not read", wrong.StartLine)
-		}
-		if err != nil {
-			return out, err
-		}
-		for i := range cells {
-			cells[i] = strings.Join(strings.Fields(cells[i]), " ")
-		}
-		if columns == nil {
-			if slices.ContainsFunc(cells, func(c string) bool { return strings.EqualFold(c, "patient") }) {
-				columns = cells
+	for _, row := range rows[titles+1:] {
+		cell := func(title string) string {
+			if i := column(rows[titles], title); i >= 0 && i < len(row) {
+				return row[i]
 			}
-			continue
-		}
-		cell := func(name string) string {
-			i := slices.IndexFunc(columns, func(c string) bool { return strings.EqualFold(c, name) })
-			if i < 0 || i >= len(cells) {
-				return ""
-			}
-			return cells[i]
+			return ""
 		}
 		patient := strings.ToLower(cell("patient"))
 		p := person{Name: cell("name"), Born: cell("born"), Place: cell("place"), Known: cell("known")}
@@ -97,13 +79,34 @@ func parseNames(r io.Reader) (names, error) {
 			out[patient] = p
 		}
 	}
-	switch {
-	case columns == nil:
-		return nil, errors.New("it has no column patient; the first line is patient,name,born,place,known")
-	case len(twice) > 0:
+	if unread == nil && len(twice) > 0 {
 		return out, fmt.Errorf("%s stands in two lines that differ, and is shown without a name", strings.Join(slices.Compact(twice), ", "))
 	}
-	return out, nil
+	return out, unread
+}
+
+// column finds a title; -1 if it is not there.
+func column(titles []string, title string) int {
+	return slices.IndexFunc(titles, func(t string) bool { return strings.EqualFold(t, title) })
+}
+
+// cellsOf splits a table, as far as it can be read. Blanks in a cell become one.
+func cellsOf(text string) (rows [][]string, err error) {
+	r := csv.NewReader(strings.NewReader(text))
+	r.Comma, r.FieldsPerRecord = separatorOf(text), -1
+	for {
+		row, err := r.Read()
+		if wrong, ok := errors.AsType[*csv.ParseError](err); ok { // its text would have no name in it, but says less
+			return rows, fmt.Errorf("line %d has a quotation mark that does not enclose a whole cell; what follows is not read", wrong.StartLine)
+		}
+		if err != nil { // a text has no other than its end
+			return rows, nil
+		}
+		for i := range row {
+			row[i] = strings.Join(strings.Fields(row[i]), " ")
+		}
+		rows = append(rows, row)
+	}
 }
 
 // plainText is a file in UTF-8, UTF-16 or Windows-1252, with the line ends of any system.

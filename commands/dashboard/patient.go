@@ -27,10 +27,8 @@ type patientPage struct {
 
 // onePatient finds the patient of a request, in the answer that its address names or in the newest.
 func (s *server) onePatient(w http.ResponseWriter, r *http.Request) (d day, i int, ok bool) {
-	cluster, _ := s.desk.roster()
-	patients, _ := named(cluster, s.desk.querier.ID)
 	entries, err := s.desk.entries()
-	e, found := newestDay(entries, patients)
+	e, found := newestDay(entries, s.desk.named())
 	of := r.FormValue("of")
 	if j := slices.IndexFunc(entries, func(e entry) bool { return e.ID == of && e.isCourse() && e.Readable() }); of != "" {
 		if found = j >= 0; found {
@@ -94,7 +92,7 @@ func (s *server) read(w http.ResponseWriter, r *http.Request) {
 
 // course is what charts need of a patient.
 func (p patient) course() chart.Course {
-	c := chart.Course{From: p.from, To: p.to, Known: p.irregular(), Pauses: drawn(p.Pauses)}
+	c := chart.Course{From: p.from, To: p.to, Pauses: drawn(p.Pauses)}
 	noted := map[int64]int{} // pauses, by the five minutes in which they ended
 	for _, q := range p.Pauses {
 		noted[q.From.Add(time.Duration(q.Ms)*time.Millisecond).Unix()/stat.EpochSeconds]++
@@ -106,10 +104,7 @@ func (p patient) course() chart.Course {
 		}
 		c.Five = append(c.Five, drawn)
 	}
-	for _, f := range p.Found {
-		known := f.Kind == irregular && !f.New
-		c.Known = c.Known || known
-	}
+	c.Known = p.irregular() || slices.ContainsFunc(p.Found, func(f found) bool { return f.Kind == irregular && !f.New })
 	if p.Finding.Irregular { // else the rule takes it for chance
 		for _, e := range p.Episodes {
 			c.Irregular = append(c.Irregular, chart.Span{From: e.From.Local(), To: e.To.Local()})

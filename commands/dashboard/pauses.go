@@ -7,6 +7,7 @@ import (
 
 	"statnet/internal/chart"
 	"statnet/internal/page"
+	"statnet/roles/querier"
 	"statnet/stat"
 )
 
@@ -18,13 +19,7 @@ func seconds(p stat.Pause) string { return fmt.Sprintf("%.1f", float64(p.Ms)/100
 
 // byLength puts the longest pause first, and after all others those that may be none.
 func byLength(a, b stat.Pause) int {
-	if a.Disturbed != b.Disturbed {
-		if a.Disturbed {
-			return 1
-		}
-		return -1
-	}
-	return cmp.Or(cmp.Compare(b.Ms, a.Ms), a.From.Compare(b.From))
+	return cmp.Or(trueFirst(!a.Disturbed, !b.Disturbed), cmp.Compare(b.Ms, a.Ms), a.From.Compare(b.From))
 }
 
 // longest is the pause to look at; nil if the time of none is known.
@@ -50,7 +45,7 @@ func (p patient) unclear() (n uint64) {
 func (p patient) headOfPauses(f found) string {
 	switch l := p.longest(); {
 	case l == nil:
-		return count(int(f.Pauses), "pause") + " over 3 s"
+		return querier.Count(int(f.Pauses), "pause") + " over 3 s"
 	case f.Unclear:
 		return "Unclear pause of " + seconds(*l) + " s"
 	default:

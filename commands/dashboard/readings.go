@@ -54,10 +54,6 @@ type readings struct {
 	mu   sync.Mutex
 }
 
-func readingsIn(dir string) *readings {
-	return &readings{path: filepath.Join(dir, "queries", "read.json")}
-}
-
 // all reads the file; none is no error.
 func (r *readings) all() (out []reading, err error) {
 	data, err := os.ReadFile(r.path)

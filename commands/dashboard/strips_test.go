@@ -18,8 +18,8 @@ import (
 	"statnet/test/ecgtest"
 )
 
-// recorded is a part of a shared record, in seconds since its begin.
-func recorded(t *testing.T, name string, from, to float64) stat.ECG {
+// recorded is a shared record's strips of 30 s, by their begin in seconds.
+func recorded(t *testing.T, name string) func(from float64) stat.ECG {
 	t.Helper()
 	rec, err := wfdb.Open(filepath.Join(ecgtest.Dir(t), "mitdb", name))
 	if err != nil {
@@ -29,11 +29,13 @@ func recorded(t *testing.T, name string, from, to float64) stat.ECG {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := stat.ECG{From: time.Unix(1_800_000_000, 0).Add(time.Duration(from * 1e9)), RateHz: float64(rec.Rate(0)) / 1000}
-	for _, c := range counts[int(from*e.RateHz):int(to*e.RateHz)] {
-		e.Microvolts = append(e.Microvolts, int32(1000*float64(c-rec.Signals[0].Baseline)/rec.Signals[0].Gain))
+	return func(from float64) stat.ECG {
+		e := stat.ECG{From: time.Unix(1_800_000_000, 0).Add(time.Duration(from * 1e9)), RateHz: float64(rec.Rate(0)) / 1000}
+		for _, c := range counts[int(from*e.RateHz):int((from+30)*e.RateHz)] {
+			e.Microvolts = append(e.Microvolts, int32(1000*float64(c-rec.Signals[0].Baseline)/rec.Signals[0].Gain))
+		}
+		return e
 	}
-	return e
 }
 
 // TestHeartbeatsOnAStrip are where a cardiologist's labels have them, in records of many rhythms,
@@ -45,9 +47,10 @@ func TestHeartbeatsOnAStrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		strip := recorded(t, name)
 		for from := 60.0; from < 1700; from += 300 {
 			strips++
-			beats := beatsOf(recorded(t, name, from, from+30), nil)
+			beats := beatsOf(strip(from), nil)
 			if beats == nil {
 				continue
 			}
@@ -98,7 +101,7 @@ func TestUnsureHeartbeats(t *testing.T) {
 
 // TestUnclearPauses rank behind all findings, and their reason is said.
 func TestUnclearPauses(t *testing.T) {
-	s, srv, _ := pagesOf(t, "dr-a")
+	s, b := entered(t, "dr-a")
 	keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
 		all := courses.Ward(to)
 		for i := range all[1].Pauses {
@@ -111,16 +114,14 @@ func TestUnclearPauses(t *testing.T) {
 		all[4].FiveMinutes[100].Pauses, all[4].Pauses = 1, []stat.Pause{{From: all[4].FiveMinutes[100].From, Ms: 3100, NoECG: true}}
 		return all
 	})
-	b := &browser{T: t}
-	b.get(s.entrance())
-	_, text := b.get(srv.URL + "/")
+	text := b.page("/")
 	compare(t, listed(text)[:5], "p-0005: Pause of 3.1 s", "p-0001: .*", "p-0003: .*", "p-0004: .*", "p-0002: Unclear pause of 7.2 s")
 	for _, want := range []string{"without ECG", "an electrode may have moved. So it does in 29 more"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("today does not say %q", want)
 		}
 	}
-	if _, text := b.get(srv.URL + "/patients/p-0002"); !strings.Contains(text, "Unclear pause") || !strings.Contains(text, "30 unclear") {
+	if text := b.page("/patients/p-0002"); !strings.Contains(text, "Unclear pause") || !strings.Contains(text, "30 unclear") {
 		t.Errorf("her page:\n%s", text)
 	}
 }
@@ -164,7 +165,7 @@ func TestOneStripOneEvent(t *testing.T) {
 
 // TestWhyNoECG: who has no right hears whom to ask; who has one, that the patch sends none.
 func TestWhyNoECG(t *testing.T) {
-	s, srv, _ := pagesOf(t, "dr-a")
+	s, b := entered(t, "dr-a")
 	keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
 		all := courses.Ward(to)
 		for i := range all {
@@ -172,10 +173,8 @@ func TestWhyNoECG(t *testing.T) {
 		}
 		return all
 	})
-	b := &browser{T: t}
-	b.get(s.entrance())
 	why := func() string {
-		_, text := b.get(srv.URL + "/patients/p-0002")
+		text := b.page("/patients/p-0002")
 		m := regexp.MustCompile(`<p class="small soft none">(.*?)</p>`).FindStringSubmatch(text)
 		if m == nil {
 			t.Fatalf("no reason on\n%s", text)

@@ -52,14 +52,13 @@ func (s *server) first(w http.ResponseWriter, r *http.Request) {
 
 // todayPage is about the newest answer; false if there is none and she may not ask for one.
 func (s *server) todayPage() (p todayPage, ok bool) {
-	cluster, _ := s.desk.roster()
-	patients, may := named(cluster, s.desk.querier.ID)
+	patients := s.desk.named()
 	entries, err := s.desk.entries()
 	if err != nil {
 		s.log.Warn("earlier questions not read", "err", err)
 	}
 	newest, asked := newestDay(entries, patients)
-	if !may && !asked {
+	if len(patients) == 0 && !asked {
 		return p, false
 	}
 	if asked {
@@ -135,13 +134,13 @@ const dayTimeout = 20 * time.Second
 // askDay asks for the last 24 hours of all patients whom the policy names to her.
 func (s *server) askDay(w http.ResponseWriter, r *http.Request) {
 	cluster, _ := s.desk.roster()
-	patients, _ := named(cluster, s.desk.querier.ID)
+	patients := named(cluster, s.desk.querier.ID)
 	question, err := querier.Form{Statistic: string(stat.Mean), Signal: string(stat.RR), Window: "24h"}.Ask(time.Now().Truncate(time.Second))
 	if err != nil {
 		s.askPage(w, nil, whyOf(err), nil)
 		return
 	}
 	question.Question, question.Patients, question.Timeout = stat.Question{Statistic: stat.Course, Signal: stat.RR, ECG: mayECG(cluster, s.desk.querier.ID, patients)}, patients, dayTimeout
-	s.send(w, r, &task{Title: "the last 24 hours of " + count(len(patients), "patient"), Statistic: stat.Course,
+	s.send(w, r, &task{Title: "the last 24 hours of " + querier.Count(len(patients), "patient"), Statistic: stat.Course,
 		get: func(ctx context.Context) (*querier.Answer, error) { return s.desk.querier.Answer(ctx, question) }})
 }

@@ -19,13 +19,11 @@ import (
 )
 
 // morning serves the pages of a doctor who has asked about ten patients.
-func morning(t *testing.T) (s *server, b *browser, address string) {
+func morning(t *testing.T) (*server, *browser) {
 	t.Helper()
-	s, srv, _ := pagesOf(t, "dr-a")
+	s, b := entered(t, "dr-a")
 	keepDay(t, s, time.Now(), courses.Ward)
-	b = &browser{T: t}
-	b.get(s.entrance())
-	return s, b, srv.URL
+	return s, b
 }
 
 // keepDay keeps an answer about the 24 hours before a time, and returns its id.
@@ -37,17 +35,6 @@ func keepDay(t *testing.T, s *server, to time.Time, ward func(time.Time) []stat.
 		t.Fatal(err)
 	}
 	return id
-}
-
-// post sends a form as the pages do.
-func (b *browser) post(address string, form url.Values) (int, string) {
-	b.Helper()
-	r, err := http.NewRequestWithContext(b.Context(), http.MethodPost, address, strings.NewReader(form.Encode()))
-	if err != nil {
-		b.Fatal(err)
-	}
-	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	return b.send(r)
 }
 
 var heads = regexp.MustCompile(`(?s)<article class="who"><div class="name"><a href="/patients/([^"?]*).*?<div class="found"><b>(.*?)</b>`)
@@ -71,8 +58,8 @@ func compare(t *testing.T, got []string, want ...string) {
 
 // TestToday puts first who has most to look at, and moves down what was read, also tomorrow.
 func TestToday(t *testing.T) {
-	s, b, address := morning(t)
-	_, text := b.get(address + "/")
+	s, b := morning(t)
+	text := b.page("/")
 	compare(t, listed(text), "p-0002: Pause of 5.9 s", "p-0001: Irregular 4 h 10 min", "p-0003: Irregular 30 min", "p-0004: Irregular 24 h",
 		"p-0006: Nothing recorded since .*", "p-0010: Gateway gw-3 did not answer",
 		"p-0005: Nothing found", "p-0007: Nothing found", "p-0008: Nothing found", "p-0009: Nothing found")
@@ -81,7 +68,7 @@ func TestToday(t *testing.T) {
 	}
 	read := func(patient, finding, verdict string) {
 		t.Helper()
-		if code, text := b.post(address+"/patients/"+patient+"/read", url.Values{"finding": {finding}, "verdict": {verdict}}); code != http.StatusSeeOther {
+		if code, text := b.post("/patients/"+patient+"/read", url.Values{"finding": {finding}, "verdict": {verdict}}); code != http.StatusSeeOther {
 			t.Fatalf("%s of %s is %s: %d %s", finding, patient, verdict, code, text)
 		}
 	}
@@ -90,27 +77,23 @@ func TestToday(t *testing.T) {
 	read("p-0001", "irregular", "confirmed")
 	read("p-0001", "fast", "not so")
 	read("p-0003", "irregular", "not so")
-	_, text = b.get(address + "/")
-	compare(t, listed(text)[:4], "p-0004: .*", "p-0006: .*", "p-0010: .*", "p-000[12]: .*")
+	compare(t, listed(b.page("/"))[:4], "p-0004: .*", "p-0006: .*", "p-0010: .*", "p-000[12]: .*")
 	read("p-0003", "irregular", "") // taken back
-	_, text = b.get(address + "/")
-	compare(t, listed(text)[:2], "p-0003: Irregular 30 min", "p-0004: .*")
+	compare(t, listed(b.page("/"))[:2], "p-0003: Irregular 30 min", "p-0004: .*")
 
 	// An hour later nothing is new; a day later new pauses and a fast heart are, a confirmed rhythm is not.
 	read("p-0003", "irregular", "not so")
 	keepDay(t, s, time.Now().Add(time.Hour), func(to time.Time) []stat.PatientCourse { return courses.Ward(to.Add(-time.Hour)) })
-	_, text = b.get(address + "/")
-	compare(t, listed(text)[:2], "p-0004: .*", "p-0006: .*")
+	compare(t, listed(b.page("/"))[:2], "p-0004: .*", "p-0006: .*")
 	keepDay(t, s, time.Now().Add(24*time.Hour), courses.Ward)
-	_, text = b.get(address + "/")
-	compare(t, listed(text)[:5], "p-0002: Pause of 5.9 s", "p-0003: Irregular 30 min", "p-0004: .*", "p-0001: Fast, up to 146 /min", "p-0006: .*")
+	compare(t, listed(b.page("/"))[:5], "p-0002: Pause of 5.9 s", "p-0003: Irregular 30 min", "p-0004: .*", "p-0001: Fast, up to 146 /min", "p-0006: .*")
 }
 
 // TestWrongReadings change nothing, and a damaged file is not written over.
 func TestWrongReadings(t *testing.T) {
-	s, b, address := morning(t)
+	s, b := morning(t)
 	for path, want := range map[string]int{"p-0002": http.StatusUnprocessableEntity, "p-0099": http.StatusNotFound, "p-0010": http.StatusUnprocessableEntity, "..%2fx": http.StatusNotFound} {
-		if code, _ := b.post(address+"/patients/"+path+"/read", url.Values{"finding": {"pauses"}, "verdict": {"<b>"}}); code != want {
+		if code, _ := b.post("/patients/"+path+"/read", url.Values{"finding": {"pauses"}, "verdict": {"<b>"}}); code != want {
 			t.Errorf("a reading of %s: %d, want %d", path, code, want)
 		}
 	}
@@ -118,34 +101,34 @@ func TestWrongReadings(t *testing.T) {
 		t.Errorf("kept %v, %v", all, err)
 	}
 	testkit.Write(t, s.desk.readings.path, "{")
-	if code, _ := b.post(address+"/patients/p-0002/read", url.Values{"finding": {"pauses"}, "verdict": {"confirmed"}}); code != http.StatusInternalServerError {
+	if code, _ := b.post("/patients/p-0002/read", url.Values{"finding": {"pauses"}, "verdict": {"confirmed"}}); code != http.StatusInternalServerError {
 		t.Errorf("with a damaged file: %d", code)
 	}
 	if data, _ := os.ReadFile(s.desk.readings.path); string(data) != "{" {
 		t.Errorf("the damaged file is now %s", data)
 	}
-	if _, text := b.get(address + "/"); !strings.Contains(text, "What you have read before is not known") {
+	if text := b.page("/"); !strings.Contains(text, "What you have read before is not known") {
 		t.Errorf("today does not say so:\n%s", text)
 	}
 }
 
 // TestNamesStay: pages have names, as text; nothing else has.
 func TestNamesStay(t *testing.T) {
-	s, b, address := morning(t)
+	s, b := morning(t)
 	const name = `Hübner <script>alert("x")</script>`
 	table := "patient;name;place;known\np-0002;\"" + strings.ReplaceAll(name, `"`, `""`) + "\";bed 12;\np-0004;Steiner;;AF\n"
 	testkit.Write(t, filepath.Join(s.desk.querier.Dir, namesFile), table)
-	_, text := b.get(address + "/")
+	text := b.page("/")
 	compare(t, listed(text)[:3], "p-0002: .*", "p-0001: .*", "p-0003: .*") // p-0004 is known
 	if !strings.Contains(text, "Hübner &lt;script&gt;") || !strings.Contains(text, "bed 12") || strings.Contains(text, "<script>alert") {
 		t.Errorf("today:\n%s", text)
 	}
-	_, text = b.get(address + "/patients/p-0002")
+	text = b.page("/patients/p-0002")
 	if !strings.Contains(text, "<h1>Hübner &lt;script&gt;") || !strings.Contains(text, "<title>p-0002 · statnet</title>") {
 		t.Errorf("her page:\n%s", text)
 	}
-	b.post(address+"/patients/p-0002/read", url.Values{"finding": {"pauses"}, "verdict": {"confirmed"}})
-	b.post(address+"/today", nil)
+	b.post("/patients/p-0002/read", url.Values{"finding": {"pauses"}, "verdict": {"confirmed"}})
+	b.post("/today", nil)
 	err := filepath.WalkDir(filepath.Dir(filepath.Dir(s.desk.querier.Dir)), func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || d.Name() == namesFile {
 			return err
@@ -163,31 +146,29 @@ func TestNamesStay(t *testing.T) {
 
 // TestAskDay asks about all whom the policy lets her name, and that page is then the first one.
 func TestAskDay(t *testing.T) {
-	s, srv, _ := pagesOf(t, "dr-a")
-	b := &browser{T: t}
-	b.get(s.entrance())
+	s, b := entered(t, "dr-a")
 	policy := s.desk.node.Cluster.Policy
 	policy[0].Statistics = slices.DeleteFunc(policy[0].Statistics, func(s string) bool { return s == string(stat.Course) })
-	if _, text := b.get(srv.URL + "/"); !strings.Contains(text, "What do you want to know?") || strings.Contains(text, ">Today</a>") || !strings.Contains(text, `value="patient p-0001"`) {
+	if text := b.page("/"); !strings.Contains(text, "What do you want to know?") || strings.Contains(text, ">Today</a>") || !strings.Contains(text, `value="patient p-0001"`) {
 		t.Errorf("without that right:\n%s", text)
 	}
 	policy[0].Statistics = append(policy[0].Statistics, string(stat.Course))
-	if _, text := b.get(srv.URL + "/"); !strings.Contains(text, "<h1>Your 3 patients</h1>") || !strings.Contains(text, `>Today</a>`) {
+	if text := b.page("/"); !strings.Contains(text, "<h1>Your 3 patients</h1>") || !strings.Contains(text, `>Today</a>`) {
 		t.Errorf("before the first question:\n%s", text)
 	}
-	if _, text := b.get(srv.URL + "/ask"); strings.Contains(text, `value="patient p-`) || !strings.Contains(text, `value="cohort all"`) {
+	if text := b.page("/ask"); strings.Contains(text, `value="patient p-`) || !strings.Contains(text, `value="cohort all"`) {
 		t.Errorf("the form still offers single patients:\n%s", text)
 	}
-	if _, text := b.get(srv.URL + "/ask?whom=patient+p-0002"); !strings.Contains(text, `value="patient p-0002" checked`) || strings.Contains(text, `value="patient p-0001"`) {
+	if text := b.page("/ask?whom=patient+p-0002"); !strings.Contains(text, `value="patient p-0002" checked`) || strings.Contains(text, `value="patient p-0001"`) {
 		t.Errorf("asked from the page of a patient:\n%s", text)
 	}
-	if code, _ := b.post(srv.URL+"/today", nil); code != http.StatusSeeOther {
+	if code, _ := b.post("/today", nil); code != http.StatusSeeOther {
 		t.Fatalf("asking: %d", code)
 	}
 	if tasks := s.desk.now(); len(tasks) != 1 || tasks[0].Title != "the last 24 hours of 3 patients" || tasks[0].Statistic != stat.Course || len(tasks[0].Steps()) != 4 {
 		t.Errorf("asked %+v", tasks)
 	}
-	if _, text := b.get(srv.URL + "/"); !strings.Contains(text, "Waiting for the one before: the last 24 hours") || !strings.Contains(text, `data-renew="/" data-every="1"`) {
+	if text := b.page("/"); !strings.Contains(text, "Waiting for the one before: the last 24 hours") || !strings.Contains(text, `data-renew="/" data-every="1"`) {
 		t.Errorf("while it runs:\n%s", text)
 	}
 }
@@ -195,26 +176,26 @@ func TestAskDay(t *testing.T) {
 // TestOtherDays: an earlier answer opens from the list, with its patients; one question about a
 // single patient does not push the ward off the first page.
 func TestOtherDays(t *testing.T) {
-	s, b, address := morning(t)
+	s, b := morning(t)
 	old := keepDay(t, s, time.Now().Add(-30*time.Hour), courses.Ward)
 	keepDay(t, s, time.Now().Add(time.Hour), func(to time.Time) []stat.PatientCourse { return courses.Ward(to)[4:5] })
 	s.desk.node.Cluster.Policy[0].Statistics = append(s.desk.node.Cluster.Policy[0].Statistics, string(stat.Course))
-	if _, text := b.get(address + "/"); len(listed(text)) != 10 {
+	if text := b.page("/"); len(listed(text)) != 10 {
 		t.Errorf("the first page has %q", listed(text))
 	}
-	if _, text := b.get(address + "/answers"); !strings.Contains(text, "Patients with a finding 4 of 10") {
+	if text := b.page("/answers"); !strings.Contains(text, "Patients with a finding 4 of 10") {
 		t.Errorf("the list says\n%s", text)
 	}
-	_, text := b.get(address + "/answers/" + old)
+	text := b.page("/answers/" + old)
 	if !strings.Contains(text, `href="/patients/p-0002?of=`+old+`"`) || !strings.Contains(text, "30 hours old: ask again") {
 		t.Errorf("an earlier answer:\n%s", text)
 	}
-	_, text = b.get(address + "/patients/p-0002?of=" + old)
+	text = b.page("/patients/p-0002?of=" + old)
 	if !strings.Contains(text, `action="/patients/p-0002/read?of=`+old+`"`) || !strings.Contains(text, `href="/answers/`+old+`">All patients`) {
 		t.Errorf("a patient of it:\n%s", text)
 	}
 	for _, path := range []string{"/patients/p-0099", "/patients/p-0002?of=12"} {
-		if code, _ := b.get(address + path); code != http.StatusNotFound {
+		if code, _ := b.get(path); code != http.StatusNotFound {
 			t.Errorf("%s: %d", path, code)
 		}
 	}
@@ -240,8 +221,8 @@ func TestNamed(t *testing.T) {
 	c := &config.Cluster{Policy: []config.Rule{rule("dr-a", "mean", "rr", "p-1", "p-2", "p-3", "p-4"), rule("dr-a", "course", "rr", "p-5"),
 		rule("dr-a", "course", "rr", "p-10", "p-9", "p-9"), rule("dr-b", "course", "hr", "p-1"), rule("dr-c", "course", "rr")}}
 	for who, want := range map[string]string{"dr-a": "p-9 p-10", "dr-b": "", "dr-c": "", "dr-d": ""} {
-		if got, may := named(c, who); strings.Join(got, " ") != want || may != (want != "") {
-			t.Errorf("%s may ask about %q, %t; want %q", who, got, may, want)
+		if got := named(c, who); strings.Join(got, " ") != want {
+			t.Errorf("%s may ask about %q; want %q", who, got, want)
 		}
 	}
 	if got := strings.Join(c.Policy[2].Patients, " "); got != "p-10 p-9 p-9" {

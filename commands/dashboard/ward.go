@@ -11,6 +11,7 @@ import (
 	"statnet/commands/status"
 	"statnet/config"
 	"statnet/roles/gateway"
+	"statnet/roles/querier"
 )
 
 // need is something that somebody should do.
@@ -63,7 +64,7 @@ func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage 
 			if n.Health == "ok" {
 				well[n.Role]++
 			} else {
-				p.Needs = append(p.Needs, need{capital(n.Role) + " " + id + ": " + n.Health + ".", "Questions are answered while enough others are well. Tell whoever runs that machine."})
+				p.Needs = append(p.Needs, need{querier.Capital(n.Role) + " " + id + ": " + n.Health + ".", "Questions are answered while enough others are well. Tell whoever runs that machine."})
 			}
 			continue
 		}
@@ -124,5 +125,3 @@ func patchOf(x status.Patch, now time.Time) (v patchView, needs []need) {
 	}
 	return v, needs
 }
-
-func capital(word string) string { return strings.ToUpper(word[:1]) + word[1:] }

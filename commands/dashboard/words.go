@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"statnet/roles/querier"
 	"statnet/stat"
 )
 
@@ -20,14 +21,12 @@ func (p patient) Head() string {
 	case p.Finding.Doubt != "" && silent:
 		return "Nothing recorded since " + p.clock(last)
 	case p.Finding.Doubt != "":
-		return sentence(p.Finding.Doubt)
+		return querier.Capital(p.Finding.Doubt)
 	case len(p.Found) > 0:
 		return p.headOf(p.Found[0])
 	}
 	return "Nothing found"
 }
-
-func sentence(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
 
 func (p patient) headOf(f found) string {
 	switch f.Kind {
@@ -39,13 +38,6 @@ func (p patient) headOf(f found) string {
 		return fmt.Sprintf("Fast, up to %.0f /min", p.rateOf(p.Fastest))
 	}
 	return fmt.Sprintf("Slow, down to %.0f /min", p.rateOf(p.Slowest))
-}
-
-func count(n int, what string) string {
-	if n != 1 {
-		what += "s"
-	}
-	return fmt.Sprintf("%d %s", n, what)
 }
 
 // rateOf an extreme; that of the whole window if no five minutes were recorded well enough.
@@ -66,17 +58,17 @@ func (p patient) Text() string {
 	for i, f := range p.Found {
 		switch {
 		case first != nil && f.Kind == first.Kind:
-			out = append(out, sentence(p.where(f)))
+			out = append(out, querier.Capital(p.where(f)))
 		case first == nil && i == 0 && p.group() == nothingNew: // it is the head
-			out = append(out, sentence(f.known(p.person)))
+			out = append(out, querier.Capital(f.known(p.person)))
 		case f.New:
 			out = append(out, p.headOf(f))
 		default:
 			out = append(out, p.headOf(f)+": "+f.known(p.person))
 		}
 	}
-	if doubt := p.Finding.Doubt; doubt != "" && p.Head() != sentence(doubt) {
-		out = append(out, sentence(doubt))
+	if doubt := p.Finding.Doubt; doubt != "" && p.Head() != querier.Capital(doubt) {
+		out = append(out, querier.Capital(doubt))
 	}
 	if p.Finding.Doubt != "" && len(p.Found) == 0 {
 		out = append(out, "Nothing was found in that time")

@@ -48,10 +48,7 @@ func (d *Doctor) profiles() Line {
 		return Line{Fail, "profiles", oneLine(err), "correct the file; statnet patch list"}
 	}
 	for _, p := range d.Node.Patches {
-		if !p.Radio() {
-			continue
-		}
-		if _, ok := bluetooth.Find(all, p.Profile); !ok {
+		if _, ok := bluetooth.Find(all, p.Profile); p.Radio() && !ok {
 			return Line{Fail, "profiles", fmt.Sprintf("patch %s: profile %q is unknown", p.ID, p.Profile), "statnet patch list names the profiles"}
 		}
 	}
@@ -80,8 +77,7 @@ func (d *Doctor) adapter() Line {
 		return Line{Fail, "adapter", "none", "plug one in; on a Raspberry Pi see that dtoverlay=disable-bt is not set"}
 	case want == "":
 		return Line{OK, "adapter", "found " + strings.Join(all, ", "), ""}
-	}
-	if slices.Contains(all, want) {
+	case slices.Contains(all, want):
 		return Line{OK, "adapter", want, ""}
 	}
 	return Line{Fail, "adapter", fmt.Sprintf("no %s; found %s", want, strings.Join(all, ", ")), "radio.adapter: " + all[0]}
@@ -94,24 +90,23 @@ func (d *Doctor) rfkill() Line {
 			continue
 		}
 		base := d.root + "/sys/class/bluetooth/" + name + "/rfkill*/"
-		if blocked(base + "hard") {
+		if reads(base+"hard", "1") {
 			return Line{Fail, "rfkill", name + " is switched off by hardware", "use the switch or key of the machine"}
 		}
-		if blocked(base + "soft") {
+		if reads(base+"soft", "1") {
 			return Line{Fail, "rfkill", name + " is switched off", "rfkill unblock bluetooth"}
 		}
 	}
 	return Line{OK, "rfkill", "no adapter is switched off", ""}
 }
 
-func blocked(pattern string) bool {
+// reads reports whether one of the kernel's files that a pattern names has this text.
+func reads(pattern, text string) bool {
 	files, _ := filepath.Glob(pattern)
-	for _, f := range files {
-		if b, err := os.ReadFile(f); err == nil && strings.TrimSpace(string(b)) == "1" {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(files, func(f string) bool {
+		b, err := os.ReadFile(f)
+		return err == nil && strings.TrimSpace(string(b)) == text
+	})
 }
 
 func (d *Doctor) capabilities() Line {
@@ -124,11 +119,8 @@ func (d *Doctor) capabilities() Line {
 
 // bluetoothd looks for the daemon that claims adapters for itself.
 func (d *Doctor) bluetoothd() Line {
-	names, _ := filepath.Glob(d.root + "/proc/[0-9]*/comm")
-	for _, f := range names {
-		if b, err := os.ReadFile(f); err == nil && strings.TrimSpace(string(b)) == "bluetoothd" {
-			return Line{Fail, "bluetoothd", "runs and holds the adapter", "systemctl disable --now bluetooth"}
-		}
+	if reads(d.root+"/proc/[0-9]*/comm", "bluetoothd") {
+		return Line{Fail, "bluetoothd", "runs and holds the adapter", "systemctl disable --now bluetooth"}
 	}
 	return Line{OK, "bluetoothd", "does not run", ""}
 }

@@ -12,6 +12,7 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"statnet/config"
@@ -42,9 +43,8 @@ type Doctor struct {
 	Node    *config.Node
 	Cluster *config.Cluster
 
-	system   bool // node.yaml is that of the machine's service
-	joined   bool // cluster.yaml does not list the node
-	listener func(ctx context.Context, address string) (path string, err error)
+	system bool // node.yaml is that of the machine's service
+	joined bool // cluster.yaml does not list the node
 
 	root   string // where /proc and /sys are; "" outside tests
 	now    func() time.Time
@@ -55,7 +55,7 @@ type Doctor struct {
 
 // New is a Doctor that asks this machine.
 func New(node *config.Node, cluster *config.Cluster) *Doctor {
-	return &Doctor{Node: node, Cluster: cluster, system: service(node.File), listener: whoListens, now: time.Now, dial: dialTCP, synced: host.ClockSynchronised, free: host.DiskFree}
+	return &Doctor{Node: node, Cluster: cluster, system: service(node.File), now: time.Now, dial: dialTCP, synced: host.ClockSynchronised, free: host.DiskFree}
 }
 
 // Examine runs every check and returns the lines in a fixed order.
@@ -91,12 +91,7 @@ func rows(lines []Line) cli.Rows {
 
 // verdict is the error of a run with a FAIL, nil without.
 func verdict(lines []Line) error {
-	var bad []Line
-	for _, l := range lines {
-		if l.Level == Fail {
-			bad = append(bad, l)
-		}
-	}
+	bad := slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { return l.Level != Fail })
 	if len(bad) == 0 {
 		return nil
 	}

@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"bytes"
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
@@ -11,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"net"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -27,6 +25,8 @@ import (
 	"statnet/internal/host"
 	"statnet/internal/provision"
 	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/test/testkit"
+	"statnet/test/wardtest"
 )
 
 // machine writes files below a root of its own.
@@ -35,18 +35,12 @@ func machine(t *testing.T, files ...string) string {
 	root := t.TempDir()
 	for _, f := range files {
 		name, text, _ := strings.Cut(f, "=")
-		path := filepath.Join(root, name)
-		if strings.HasSuffix(name, "/") {
-			if err := os.MkdirAll(path, 0o700); err != nil {
-				t.Fatal(err)
-			}
-			continue
-		}
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		folder, file := filepath.Split(name)
+		if err := os.MkdirAll(filepath.Join(root, folder), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
+		if file != "" {
+			testkit.Write(t, filepath.Join(root, name), text)
 		}
 	}
 	return root
@@ -209,15 +203,6 @@ func TestClockAndDisk(t *testing.T) {
 // TestCommand runs beside a gateway whose server and verifier listen: only its
 // certificate can be wrong.
 func TestCommand(t *testing.T) {
-	var addresses []string
-	for range 3 {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = l.Close() })
-		addresses = append(addresses, l.Addr().String())
-	}
 	for _, tt := range []struct {
 		name  string
 		since time.Duration // of its certificate, which lives for an hour
@@ -228,34 +213,17 @@ func TestCommand(t *testing.T) {
 		{"ended", 2 * time.Hour, cli.Unavailable, "certificate: ended at "},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w, err := provision.Write(filepath.Join(t.TempDir(), "ward"), provision.Spec{
-				Gateways: 1, Servers: 1, Verifiers: 1, Patients: 1, Now: time.Now().Add(-tt.since), Validity: time.Hour,
-				Addresses: &provision.Addresses{Servers: addresses[:1], Verifiers: addresses[1:2], Raft: addresses[2:]},
-			})
-			if err != nil {
-				t.Fatal(err)
-			}
-			cmd := Command()
-			cmd.Flags().String(cli.FlagConfig, "", "")
-			cmd.Flags().String(cli.FlagOutput, "", "")
-			cmd.SetArgs([]string{"--config", filepath.Join(w.Dir, "gw-1", "node.yaml"), "--output", "json"})
-			cmd.SilenceErrors, cmd.SilenceUsage = true, true
-			var out bytes.Buffer
-			cmd.SetOut(&out)
-			err = cmd.ExecuteContext(t.Context())
+			w := wardtest.Small(t, provision.Spec{Now: time.Now().Add(-tt.since), Validity: time.Hour})
+			out, _, err := wardtest.Type(t.Context(), Command(), "--config", wardtest.File(w.Written, "gw-1"), "--output", "json")
 			var e *cli.Error
 			if cli.CodeOf(err) != tt.code || errors.As(err, &e) && !strings.HasPrefix(e.Cause, tt.cause) {
 				t.Errorf("doctor = %v, want exit code %d with %q", err, tt.code, tt.cause)
 			}
 			var lines []Line
-			if err := json.Unmarshal(out.Bytes(), &lines); err != nil {
-				t.Fatalf("%v in %s", err, out.Bytes())
+			if err := json.Unmarshal([]byte(out), &lines); err != nil {
+				t.Fatalf("%v in %s", err, out)
 			}
-			var checks []string
-			for _, l := range lines {
-				checks = append(checks, l.Check)
-			}
-			if got, want := strings.Join(checks, ", "), "configuration, key files, files, certificate, clock, disk, home server, verifiers"; got != want {
+			if got, want := checks(lines), "configuration, key files, files, certificate, clock, disk, home server, verifiers"; got != want {
 				t.Errorf("checks = %s, want %s", got, want)
 			}
 			if len(lines) > 7 && (lines[6].Level != OK || lines[7].Level != OK) {
@@ -265,12 +233,17 @@ func TestCommand(t *testing.T) {
 	}
 }
 
+// checks names those that were made.
+func checks(lines []Line) string {
+	var names []string
+	for _, l := range lines {
+		names = append(names, l.Check)
+	}
+	return strings.Join(names, ", ")
+}
+
 func TestCommandRefusesAnAbsentFile(t *testing.T) {
-	cmd := Command()
-	cmd.Flags().String(cli.FlagConfig, filepath.Join(t.TempDir(), "node.yaml"), "")
-	cmd.SetArgs(nil)
-	cmd.SilenceErrors, cmd.SilenceUsage = true, true
-	if err := cmd.ExecuteContext(t.Context()); cli.CodeOf(err) != cli.Usage {
+	if _, _, err := wardtest.Type(t.Context(), Command(), "--config", filepath.Join(t.TempDir(), "node.yaml")); cli.CodeOf(err) != cli.Usage {
 		t.Errorf("doctor = %v, want exit code 2", err)
 	}
 }
@@ -331,10 +304,7 @@ func TestVerdict(t *testing.T) {
 
 func TestCertificate(t *testing.T) {
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	file := filepath.Join(t.TempDir(), "node.pem")
-	if err := os.WriteFile(file, certificate(t, start, start.AddDate(0, 0, 30)), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := testkit.Write(t, filepath.Join(t.TempDir(), "node.pem"), certificate(t, start, start.AddDate(0, 0, 30)))
 	const day = 24 * time.Hour
 	end, second := 30*day, time.Second
 	for after, want := range map[time.Duration]Level{-second: Fail, 0: OK, end - 14*day: OK, end - 14*day + second: Warn, end - second: Warn, end: Fail} {
@@ -404,9 +374,7 @@ func TestPatchesOfARunningGateway(t *testing.T) {
 	if got := d.patches(); len(got) != 1 || got[0].Level != Warn || !strings.Contains(got[0].Found, "2026-12-01T11:59:00Z") {
 		t.Errorf("an old report: %+v, want one warning", got)
 	}
-	if err := os.WriteFile(filepath.Join(d.Node.DataDir, "radio.json"), []byte("{"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testkit.Write(t, filepath.Join(d.Node.DataDir, "radio.json"), "{")
 	if got := d.patches(); len(got) != 1 || got[0].Level != Warn || !strings.Contains(got[0].Found, "read radio report") {
 		t.Errorf("a damaged report: %+v, want one warning", got)
 	}
@@ -418,12 +386,8 @@ func TestRadioIsExamined(t *testing.T) {
 	d.root = machine(t, "sys/class/bluetooth/hci0/")
 	without := len(d.Examine(t.Context()))
 	d.Node.Patches = []config.Patch{{ID: "a", Address: "c0:00:00:00:00:01", Profile: "polar-pmd"}, {ID: "b"}}
-	var checks []string
 	lines := d.Examine(t.Context())[without:]
-	for _, l := range lines {
-		checks = append(checks, l.Check)
-	}
-	if got, want := strings.Join(checks, " "), "profiles adapter rfkill capabilities bluetoothd"; got != want {
+	if got, want := checks(lines), "profiles, adapter, rfkill, capabilities, bluetoothd"; got != want {
 		t.Errorf("further checks = %s, want %s", got, want)
 	}
 	if !strings.Contains(lines[0].Found, "those of 1 patches") {

@@ -9,7 +9,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"sort"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -162,7 +162,7 @@ func (d *Doctor) group(ctx context.Context, what string, addresses map[string]st
 		})
 	}
 	wg.Wait()
-	sort.Strings(silent)
+	slices.Sort(silent)
 	found := fmt.Sprintf("%d of %d can be reached", len(addresses)-len(silent), len(addresses))
 	if len(silent) == 0 {
 		return Line{OK, what, found, ""}

@@ -18,7 +18,7 @@ func (d *Doctor) ports(ctx context.Context) (lines []Line) {
 		}
 		address := here(at.address)
 		_, port, _ := net.SplitHostPort(address)
-		switch who, err := d.listener(ctx, address); {
+		switch who, err := whoListens(ctx, address); {
 		case err != nil:
 			lines = append(lines, Line{Warn, at.key, "nobody listens at " + address + ": " + reason(err), fmt.Sprintf("start the %s: sudo systemctl start statnet-%s", n.Role, n.Role)})
 		case who != n.Path():

@@ -1,8 +1,6 @@
 package doctor
 
 import (
-	"context"
-	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
@@ -10,61 +8,30 @@ import (
 	"testing"
 
 	"statnet/config"
-	"statnet/internal/node"
 	"statnet/internal/provision"
+	"statnet/test/testkit"
+	"statnet/test/wardtest"
 	"statnet/wire"
 )
 
 // TestPorts: this node, another one, another program and nobody at a verifier's address.
 func TestPorts(t *testing.T) {
-	var ls [3]net.Listener
-	for i := range ls {
-		var err error
-		if ls[i], err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
-			t.Fatal(err)
-		}
-		defer ls[i].Close()
-	}
-	at := func(i int) string { return ls[i].Addr().String() }
-	w, err := provision.Write(filepath.Join(t.TempDir(), "ward"), provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 1,
-		Addresses: &provision.Addresses{Servers: []string{at(1)}, Verifiers: []string{at(0)}, Raft: []string{at(2)}}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	cfg, err := config.ReadNode(filepath.Join(w.Dir, "v1", "node.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	n, err := node.Open(cfg, w.Cluster, w.Genesis, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close()
-	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan error, 1)
-	go func() { ended <- wire.NewServer(n.Credentials, n.Log, n.Known).Serve(ctx, ls[0]) }()
-	defer func() { cancel(); <-ended }()
-	go func() { // another program
-		for {
-			c, err := ls[1].Accept()
-			if err != nil {
-				return
-			}
-			_, _ = c.Write([]byte("220 hello\r\n"))
-			_ = c.Close()
-		}
-	}()
-	_ = ls[2].Close()
+	w := wardtest.Small(t, provision.Spec{})
+	n := wardtest.Open(t, w.Written, "v1")
+	wardtest.Serve(t, wire.NewServer(n.Credentials, n.Log, n.Known), w.API)
+	testkit.Accept(t, w.Server, func(c net.Conn) { _, _ = c.Write([]byte("220 hello\r\n")) }) // another program
+	_ = w.Raft.Close()
+	own := w.API.Addr().String()
 	for _, tt := range []struct {
 		role, id, listen string
 		want             Level
 		found, next      string
 	}{
-		{"verifier", "v1", at(0), OK, "this node listens", ""},
-		{"verifier", "v2", at(0), Fail, "verifier/v1 listens", "ss -ltnp"},
-		{"server", "s1", at(1), Fail, "another program listens", "ss -ltnp"},
-		{"verifier", "v1", at(2), Warn, "nobody listens", "sudo systemctl start statnet-verifier"},
-		{"verifier", "v1", strings.Replace(at(0), "127.0.0.1", "0.0.0.0", 1), OK, "this node listens", ""},
+		{"verifier", "v1", own, OK, "this node listens", ""},
+		{"verifier", "v2", own, Fail, "verifier/v1 listens", "ss -ltnp"},
+		{"server", "s1", w.Server.Addr().String(), Fail, "another program listens", "ss -ltnp"},
+		{"verifier", "v1", w.Raft.Addr().String(), Warn, "nobody listens", "sudo systemctl start statnet-verifier"},
+		{"verifier", "v1", strings.Replace(own, "127.0.0.1", "0.0.0.0", 1), OK, "this node listens", ""},
 	} {
 		got := New(&config.Node{Role: tt.role, ID: tt.id, Listen: tt.listen}, w.Cluster).ports(t.Context())
 		if len(got) != 1 || got[0].Level != tt.want || !strings.HasPrefix(got[0].Found, tt.found) || !strings.Contains(got[0].Next, tt.next) {
@@ -95,14 +62,8 @@ func TestFilesThatCannotBeRead(t *testing.T) {
 
 // TestANewcomerNeedsNoCopyOfTheProofKeys, which it fetches; a node of cluster.yaml does not start without.
 func TestANewcomerNeedsNoCopyOfTheProofKeys(t *testing.T) {
-	w, err := provision.Write(filepath.Join(t.TempDir(), "ward"), provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
-	n, err := config.ReadNode(filepath.Join(w.Dir, "dr-a", "node.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	w := wardtest.Small(t, provision.Spec{})
+	n := wardtest.Open(t, w.Written, "dr-a").Config
 	n.Proofs.Manifest = filepath.Join(n.Dir, "proofs", "manifest.json")
 	for id, want := range map[string]Level{"dr-a": Fail, "dr-b": OK} {
 		n.ID = id

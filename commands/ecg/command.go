@@ -14,8 +14,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"statnet/ecg/score"
 	"statnet/ecg/table"
 	"statnet/internal/cli"
+	"statnet/stat"
 )
 
 // Command returns the `ecg` command.
@@ -80,8 +82,8 @@ func scoreCommand() *cobra.Command {
 	}
 	f := c.Flags()
 	f.StringVar(&o.records, "records", "", "comma-separated names (default: every .atr file)")
-	f.Float64Var(&o.windowMS, "window-ms", 150, "matching window, ms")
-	f.Float64Var(&o.learnS, "learn-s", 300, "learning period that view ec57 does not score, s")
+	f.Float64Var(&o.WindowMS, "window-ms", score.Default().WindowMS, "matching window, ms")
+	f.Float64Var(&o.LearnS, "learn-s", score.Default().LearnS, "learning period that view ec57 does not score, s")
 	f.BoolVar(&o.full, "full", false, "per-record table over the whole record")
 	f.StringVar(&o.json, "json", "", "write all figures to this file")
 	f.StringVar(&o.csv, "csv", "", "write both views of every record to this file")
@@ -114,7 +116,7 @@ func hrvCommand() *cobra.Command {
 	f.StringVar(&o.beats, "beats", "", "nn (labelled normal), all, or clean (default: nn with --from atr, else clean)")
 	f.StringVar(&o.limits, "limits", "none", "keep intervals within LOW-HIGH ms, or none")
 	f.IntVar(&o.signal, "signal", 0, "signal of the record; 0 is the first that is an ECG")
-	f.Int32Var(&o.screen.PauseMS, "pause-ms", 3000, "a longer interval is a pause")
+	f.Int32Var(&o.pauseMS, "pause-ms", stat.MinPause, "a longer interval is a pause")
 	o.source.flags(c)
 	tuningFlag(c, &o.tuning)
 	f.StringVar(&o.plot, "plot", "", "draw tachogram and Poincare plot into this SVG file")

@@ -2,10 +2,12 @@ package ecg
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"statnet/ecg"
 	"statnet/ecg/wfdb"
@@ -25,9 +27,6 @@ type detectOptions struct {
 
 var detectFormats = []string{"csv", "json", "yaml", "table", "rr", "atr"}
 
-// extension of a file in --out-dir, by format; "" is the list of samples.
-var extension = map[string]string{"": ".txt", "csv": ".csv", "json": ".json", "yaml": ".yaml", "table": ".table", "rr": ".rr", "atr": ".atr"}
-
 // detectAll runs `ecg detect`. Records are handled one after the other; the
 // first error ends the run.
 func detectAll(w io.Writer, records []string, o detectOptions) error {
@@ -38,29 +37,18 @@ func detectAll(w io.Writer, records []string, o detectOptions) error {
 	if err != nil {
 		return err
 	}
+	if l := o.lines(w); l != nil && o.outDir == "" && o.plot == "" { // one record
+		if _, err := o.detectIn(records[0], tuning, l.put); err != nil {
+			return err
+		}
+		return l.end()
+	}
 	var all []*detection
 	for _, path := range records {
-		r, err := o.open(path)
+		d, err := o.detectIn(path, tuning, nil)
 		if err != nil {
 			return err
 		}
-		o.tell(path, r)
-		if r.ECG == nil {
-			return &cli.Error{Code: cli.Usage, What: path + " holds heartbeats and no ECG to find them in", Cause: "it was taken for " + r.Says, Next: "statnet ecg hrv " + path}
-		}
-		if l := o.lines(w); l != nil && o.outDir == "" && o.plot == "" { // one record
-			d, err := detect(r, tuning, l.put)
-			if err != nil {
-				return err
-			}
-			o.warn(path, d)
-			return l.end()
-		}
-		d, err := detect(r, tuning, nil)
-		if err != nil {
-			return err
-		}
-		o.warn(path, d)
 		if o.plot != "" {
 			if err := plotDetection(o.plot, d); err != nil {
 				return err
@@ -76,6 +64,19 @@ func detectAll(w io.Writer, records []string, o detectOptions) error {
 		return nil
 	}
 	return o.print(w, all)
+}
+
+// detectIn is detect for the ECG in a file.
+func (o *detectOptions) detectIn(path string, t ecg.Tuning, put func(found) error) (*detection, error) {
+	r, err := o.open(path)
+	if err != nil {
+		return nil, err
+	}
+	if r.ECG == nil {
+		o.tell(path, r)
+		return nil, &cli.Error{Code: cli.Usage, What: path + " holds heartbeats and no ECG to find them in", Cause: "it was taken for " + r.Says, Next: "statnet ecg hrv " + path}
+	}
+	return o.detect(path, r, t, put)
 }
 
 func (o *detectOptions) check(records int) error {
@@ -94,9 +95,7 @@ func (o *detectOptions) check(records int) error {
 	if o.output == "" && !o.samples {
 		o.output = "csv"
 	}
-	if o.samples {
-		o.output = ""
-	} else if _, ok := extension[o.output]; !ok {
+	if !o.samples && !slices.Contains(detectFormats, o.output) {
 		return cli.Usagef(help, "--output %s: must be one of %v, e.g. csv", o.output, detectFormats)
 	}
 	if records > 1 && o.outDir == "" && o.output != "json" && o.output != "yaml" && o.output != "table" {
@@ -114,7 +113,7 @@ func (o *detectOptions) store(d *detection) error {
 	if err := o.print(&buf, []*detection{d}); err != nil {
 		return err
 	}
-	path := filepath.Join(o.outDir, d.record.Name+extension[o.output])
+	path := filepath.Join(o.outDir, d.record.Name+"."+cmp.Or(o.output, "txt"))
 	if err := os.WriteFile(path, buf.Bytes(), 0o644); err != nil {
 		return fmt.Errorf("write result %s: %w", path, err)
 	}
@@ -175,8 +174,7 @@ func detectionValue(all []*detection) []recordValue {
 		for _, f := range d.beats {
 			b := beatValue{Sample: float64(f.place()) / 1024, TimeUs: f.At, Flags: f.Flags.String()}
 			if f.Flags&ecg.First == 0 {
-				rr := f.RR
-				b.RR = &rr
+				b.RR = &f.RR
 			}
 			v.Beats = append(v.Beats, b)
 		}

@@ -2,12 +2,15 @@ package ecg
 
 import (
 	"bytes"
+	"context"
 	"encoding/csv"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -19,19 +22,13 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/ecgtest"
+	"statnet/test/testkit"
+	"statnet/test/wardtest"
 )
 
 // execute runs `ecg ARGS` and returns standard output and standard error.
 func execute(args ...string) (string, string, error) {
-	c := Command()
-	var out, notes bytes.Buffer
-	c.SetOut(&out)
-	c.SetErr(&notes)
-	c.SilenceErrors, c.SilenceUsage = true, true
-	c.PersistentFlags().String(cli.FlagOutput, "", "")
-	c.SetArgs(args)
-	err := c.Execute()
-	return out.String(), notes.String(), err
+	return wardtest.Type(context.Background(), Command(), args...)
 }
 
 // run returns what `ecg ARGS` prints.
@@ -43,11 +40,7 @@ func run(args ...string) (string, error) {
 // written is a new file with a text.
 func written(t *testing.T, name, text string) string {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), name)
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
+	return testkit.Write(t, filepath.Join(t.TempDir(), name), text)
 }
 
 func mustRun(t *testing.T, args ...string) string {
@@ -136,11 +129,7 @@ func TestDetectFormats(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, a := range ann {
-		near := false
-		for _, b := range truth {
-			near = near || a.Sample-b.Sample <= 2 && b.Sample-a.Sample <= 2
-		}
-		if !near {
+		if !slices.ContainsFunc(truth, func(b wfdb.Annotation) bool { return a.Sample-b.Sample <= 2 && b.Sample-a.Sample <= 2 }) {
 			t.Errorf("beat at %d is not in the truth", a.Sample)
 		}
 	}
@@ -173,10 +162,7 @@ func TestDetectThenScore(t *testing.T) {
 	jsonFile := filepath.Join(det, "out.json")
 	mustRun(t, "score", ref, det, "--allow-missing", "--json", jsonFile)
 	var report score.Report
-	b, err := os.ReadFile(jsonFile)
-	if err == nil {
-		err = json.Unmarshal(b, &report)
-	}
+	err = json.Unmarshal(testkit.Read(t, jsonFile), &report)
 	if err != nil || len(report.Records) != 2 || report.Gross["full"].TP == 0 {
 		t.Errorf("JSON report = %+v, %v", report, err)
 	}
@@ -187,31 +173,18 @@ type reference map[string]json.Number
 
 func TestHRVEqualsReference(t *testing.T) {
 	dir := ecgtest.Dir(t)
-	raw, err := os.ReadFile(filepath.Join(dir, "hrv_reference.json"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var all map[string]json.RawMessage
-	if err := json.Unmarshal(raw, &all); err != nil {
+	var rows map[string]map[string]json.RawMessage
+	if err := json.Unmarshal(testkit.Read(t, dir, "hrv_reference.json"), &rows); err != nil {
 		t.Fatal(err)
 	}
 	for _, name := range ecgtest.Names {
-		var want map[string]json.RawMessage
-		if err := json.Unmarshal(all[name], &want); err != nil {
+		var nn, all reference
+		if err := errors.Join(json.Unmarshal(rows[name]["nn"], &nn), json.Unmarshal(rows[name]["all"], &all)); err != nil {
 			t.Fatal(err)
 		}
-		for _, beats := range []string{"nn", "all"} {
-			var ref reference
-			if err := json.Unmarshal(want[beats], &ref); err != nil {
-				t.Fatal(err)
-			}
-			got := hrvOf(t, filepath.Join(dir, "mitdb", name), "--from", "atr", "--beats", beats)
-			var all reference
-			if err := json.Unmarshal(want["all"], &all); err != nil {
-				t.Fatal(err)
-			}
-			ref["mean_hr_bpm"] = all["mean_hr_bpm"] // whatever else is of a selection
-			compare(t, name+" "+beats, ref, got)
+		nn["mean_hr_bpm"] = all["mean_hr_bpm"] // whatever else is of a selection
+		for beats, want := range map[string]reference{"nn": nn, "all": all} {
+			compare(t, name+" "+beats, want, hrvOf(t, filepath.Join(dir, "mitdb", name), "--from", "atr", "--beats", beats))
 		}
 	}
 }
@@ -336,6 +309,15 @@ func TestPausesNeedAGoodSignal(t *testing.T) {
 	}
 }
 
+func TestWhatIsAPauseMayBeSaid(t *testing.T) {
+	list := written(t, "rr.txt", strings.Repeat("800\n820\n790\n", 9)+"1001\n3001\n")
+	for ms, want := range map[string]uint64{"0": 1, "1000": 2, "60000": 0} {
+		if got := hrvOf(t, list, "--pause-ms", ms).Screening.Pauses; got != want {
+			t.Errorf("--pause-ms %s: %d pauses, want %d", ms, got, want)
+		}
+	}
+}
+
 func TestAFlatRecordHasNoHeartRate(t *testing.T) {
 	path := written(t, "flat.csv", strings.Repeat("0\n", 2500))
 	got := hrvOf(t, path, "--rate", "250")
@@ -396,7 +378,8 @@ func TestUsageErrorsNameFlagValueAndExample(t *testing.T) {
 		{[]string{"hrv", base, "--limits", "3000-200"}, "--limits 3000-200: must be LOW-HIGH"},
 		{[]string{"hrv", base, "--from", "x"}, "--from x: must be atr or detect"},
 		{[]string{"hrv", base, "--beats", "nn"}, "--beats nn: needs beat labels"},
-		{[]string{"hrv", base, "--pause-ms", "1"}, "pause_ms: 1 is outside"},
+		{[]string{"hrv", base, "--pause-ms", "999"}, "screening limits: pause_ms: 999 is outside [1000, 60000], e.g. 3000"},
+		{[]string{"hrv", base, "--pause-ms", "60001"}, "pause_ms: 60001 is outside"},
 		{[]string{"synth"}, "--out: required"},
 		{[]string{"synth", "--out", base, "--rate", "50"}, "--rate 50: must be 100 to 1000"},
 		{[]string{"synth", "--out", base, "--rhythm", "waltz"}, "--rhythm waltz: must be one of"},

@@ -64,7 +64,7 @@ type figures struct {
 	beats     string // which are chosen: nn, all, clean
 	low, high int32  // and of which length, ms
 	pauseMS   int32
-	counter   *screen.Counter
+	counter   screen.Counter
 	plot      bool // keep the intervals
 
 	chain

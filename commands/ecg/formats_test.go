@@ -15,16 +15,23 @@ import (
 	"statnet/ecg/screen"
 	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
+	"statnet/test/testkit"
 )
+
+func recordOf(t *testing.T, h wfdb.Header, counts []int32) *wfdb.Record {
+	t.Helper()
+	r, err := wfdb.NewRecord(h, [][]int32{counts})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
 
 // fiveBeats are two segments of a record at 250 Hz. The first beat was fitted to
 // before the record's start.
 func fiveBeats(t *testing.T) *detection {
 	t.Helper()
-	r, err := wfdb.NewRecord(wfdb.OneSignal("x", 250_000, 1000, "ECG"), [][]int32{make([]int32, 2000)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := recordOf(t, wfdb.OneSignal("x", 250_000, 1000, "ECG"), make([]int32, 2000))
 	beat := func(us int64, rr int32, f ecg.Flags, offset int64) found {
 		return found{Beat: ecg.Beat{At: us, RR: rr, Flags: f}, offset: offset, at: offset / 1024}
 	}
@@ -189,11 +196,7 @@ func TestStripShowsMillivolts(t *testing.T) {
 		counts[100] = wfdb.Missing
 		h := wfdb.OneSignal("x", 250_000, gain, "ECG")
 		h.Signals[0].Units = unit
-		r, err := wfdb.NewRecord(h, [][]int32{counts})
-		if err != nil {
-			t.Fatal(err)
-		}
-		p, err := stripPlot(&detection{record: r})
+		p, err := stripPlot(&detection{record: recordOf(t, h, counts)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -210,9 +213,7 @@ func TestFilesThatCannotBeUsed(t *testing.T) {
 	base, file, samples := filepath.Join(dir, "s"), filepath.Join(dir, "file"), filepath.Join(dir, "x.csv")
 	mustRun(t, "synth", "--out", base, "--seconds", "1")
 	for name, text := range map[string]string{file: "", samples: "1\nx\n", filepath.Join(dir, "lone.hea"): "lone 1 250 1\nlone.dat 16 200 16 0\n"} {
-		if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testkit.Write(t, name, text)
 	}
 	under, taken := filepath.Join(file, "x"), filepath.Join(dir, "taken")
 	if err := os.MkdirAll(filepath.Join(taken, "s.txt"), 0o700); err != nil {

@@ -1,6 +1,7 @@
 package ecg
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"math"
@@ -14,6 +15,7 @@ import (
 	"statnet/ecg/screen"
 	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
+	"statnet/stat"
 )
 
 // hrvOptions are the flags of `ecg hrv`.
@@ -25,9 +27,9 @@ type hrvOptions struct {
 	limits    string // "200-3000", "none"
 	tuning    string
 	source
-	output cli.Format
-	screen screen.Limits
-	plot   string
+	output  cli.Format
+	pauseMS int32 // a longer interval is a pause; 0 means the usual one
+	plot    string
 }
 
 // hrvResult is what `ecg hrv` prints.
@@ -80,12 +82,12 @@ func hrv(w io.Writer, path string, o hrvOptions) error {
 
 // figures returns those of no beats yet.
 func (o *hrvOptions) figures() (f *figures, err error) {
-	f = &figures{beats: o.beats, pauseMS: o.screen.WithDefaults().PauseMS, plot: o.plot != ""}
+	f = &figures{beats: o.beats, pauseMS: cmp.Or(o.pauseMS, stat.MinPause), plot: o.plot != ""}
 	if f.low, f.high, err = parseLimits(o.limits); err != nil {
 		return nil, err
 	}
-	if f.counter, err = screen.NewCounter(o.screen); err != nil {
-		return nil, cli.Usagef("statnet ecg hrv --help", "%s", err)
+	if f.pauseMS < 1000 || f.pauseMS > 60_000 {
+		return nil, cli.Usagef("statnet ecg hrv --help", "screening limits: pause_ms: %d is outside [1000, 60000], e.g. %d", f.pauseMS, stat.MinPause)
 	}
 	return f, nil
 }
@@ -117,20 +119,14 @@ func (o *hrvOptions) read(path string, f *figures) (name string, err error) {
 		return "", err
 	}
 	if r.ECG != nil {
-		o.tell(path, r)
-		d, err := detect(r, tuning, f.put)
-		if err == nil {
-			o.warn(path, d)
-		}
+		_, err := o.detect(path, r, tuning, f.put)
 		return r.Name, err
 	}
 	if err := r.Beats(0, func(b ecg.Beat) error { return f.put(found{Beat: b}) }); err != nil {
 		return "", badInput(err, "correct the line, or take it out")
 	}
 	o.tell(path, r) // now its rows are counted
-	if doubt := f.misfit(); doubt != "" {
-		fmt.Fprintf(o.notes, "warning: %s: %s\n", path, doubt)
-	}
+	o.warn(path, f.misfit())
 	o.from = "list"
 	return r.Name, nil
 }

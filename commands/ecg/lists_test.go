@@ -1,17 +1,22 @@
 package ecg
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
+	"statnet/ecg"
+	"statnet/ecg/file"
 	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
+	"statnet/test/testkit"
 )
 
 // TestListOfIntervals: its figures, what it was taken for, and no word of it in errors.
@@ -81,9 +86,8 @@ func TestLabels(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var got hrvResult
-	if err := json.Unmarshal([]byte(mustRun(t, "hrv", base, "--from", "atr", "--annotator", "qrs", "--output", "json")), &got); err != nil || got.Sums.N != 2 || got.Sums.S1 != 1650 {
-		t.Errorf("labels of r.qrs: %+v, %v, want intervals of 800 and 850 ms", got.Sums, err)
+	if got := hrvOf(t, base, "--from", "atr", "--annotator", "qrs").Sums; got.N != 2 || got.S1 != 1650 {
+		t.Errorf("labels of r.qrs: %+v, want intervals of 800 and 850 ms", got)
 	}
 	if _, err := run("hrv", base, "--from", "atr"); err == nil || !strings.Contains(err.Error(), "r.atr labels no heartbeats") || !strings.Contains(err.Error(), "heartbeats are in qrs") {
 		t.Errorf("labels of r.atr: %v", err)
@@ -102,9 +106,7 @@ func TestSignalForcesTheChoice(t *testing.T) {
 		{"200/mV 16 0 0 0 0 V5", "--signal 1", "signal 1 (II)"},
 	} {
 		header := written(t, "x.hea", "x 2 250 2\nx.dat 16 "+tt.first+"\nx.dat 16 200/mV 16 0 0 0 0 II\n")
-		if err := os.WriteFile(filepath.Join(filepath.Dir(header), "x.dat"), make([]byte, 8), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testkit.Write(t, filepath.Join(filepath.Dir(header), "x.dat"), make([]byte, 8))
 		if _, notes, err := execute(append([]string{"hrv", header}, strings.Fields(tt.flags)...)...); err != nil || !strings.Contains(notes, tt.want) {
 			t.Errorf("%s with %q: %v, standard error = %q, want %q", tt.first, tt.flags, err, notes, tt.want)
 		}
@@ -147,6 +149,39 @@ func TestDoubtIsSaid(t *testing.T) {
 	} {
 		if _, notes, err := execute(append([]string{"hrv", written(t, "x.txt", tt.text)}, tt.flags...)...); err != nil || !strings.Contains(notes, tt.want) {
 			t.Errorf("%s: %v, standard error = %q, want %q", name, err, notes, tt.want)
+		}
+	}
+}
+
+func TestEveryBeatHasItsMark(t *testing.T) {
+	for _, tt := range []struct {
+		flags ecg.Flags
+		want  string
+	}{
+		{0, "accepted"}, {ecg.SearchBack, "accepted"}, {ecg.Jump, "rejected: counts in no query"},
+		{ecg.First, "first of a segment: no interval"}, {ecg.First | ecg.Quality, "first of a segment: no interval"},
+	} {
+		if got := marks[markOf(tt.flags)]; got != tt.want {
+			t.Errorf("mark of flags %v = %q, want %q", tt.flags, got, tt.want)
+		}
+	}
+}
+
+// What has no beats, no intervals or no samples is drawn all the same.
+func TestPlotsOfNearlyNothing(t *testing.T) {
+	hole := slices.Repeat([]int32{wfdb.Missing}, 2000)
+	for name, counts := range map[string][]int32{"nothing": {}, "one sample": {7}, "a flat line": make([]int32, 2000), "only missing samples": hole} {
+		rec := recordOf(t, wfdb.OneSignal("x", 250_000, 800, "ECG"), counts)
+		d, err := detect(&file.Recording{ECG: rec}, ecg.DefaultTuning(), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		path := filepath.Join(t.TempDir(), "x.svg")
+		if err := plotDetection(path, d); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+		if b, err := os.ReadFile(path); err != nil || !bytes.Contains(b, []byte("</svg>")) || bytes.Contains(b, []byte("NaN")) {
+			t.Errorf("%s: plot has %d bytes, %v; want a whole one without NaN", name, len(b), err)
 		}
 	}
 }

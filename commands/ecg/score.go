@@ -14,9 +14,8 @@ import (
 
 // scoreOptions are the flags of `ecg score`, those of the reference script.
 type scoreOptions struct {
-	records      string // comma separated, "" for all
-	windowMS     float64
-	learnS       float64
+	records string // comma separated, "" for all
+	score.Options
 	full, quiet  bool
 	json, csv    string // files
 	allowMissing bool
@@ -26,17 +25,17 @@ type scoreOptions struct {
 // allowed.
 func scoreDir(w, warn io.Writer, refDir, detDir string, o scoreOptions) error {
 	help := "statnet ecg score --help"
-	if !(o.windowMS > 0 && o.windowMS <= 1000) {
-		return cli.Usagef(help, "--window-ms %g: must be above 0 and up to 1000, e.g. 150", o.windowMS)
+	if !(o.WindowMS > 0 && o.WindowMS <= 1000) {
+		return cli.Usagef(help, "--window-ms %g: must be above 0 and up to 1000, e.g. 150", o.WindowMS)
 	}
-	if !(o.learnS >= 0 && o.learnS <= 1e6) {
-		return cli.Usagef(help, "--learn-s %g: must not be negative, e.g. 300", o.learnS)
+	if !(o.LearnS >= 0 && o.LearnS <= 1e6) {
+		return cli.Usagef(help, "--learn-s %g: must not be negative, e.g. 300", o.LearnS)
 	}
 	var names []string
 	if o.records != "" {
 		names = strings.Split(o.records, ",")
 	}
-	recs, missing, err := score.Dir(refDir, detDir, names, score.Options{WindowMS: o.windowMS, LearnS: o.learnS})
+	recs, missing, err := score.Dir(refDir, detDir, names, o.Options)
 	if err != nil {
 		return badInput(err, help)
 	}
@@ -51,7 +50,7 @@ func scoreDir(w, warn io.Writer, refDir, detDir string, o scoreOptions) error {
 	if o.full {
 		view = "full"
 	}
-	fmt.Fprintf(w, "# %s vs %s  window %g ms  per-record view: %s\n", detDir, refDir, o.windowMS, view)
+	fmt.Fprintf(w, "# %s vs %s  window %g ms  per-record view: %s\n", detDir, refDir, o.WindowMS, view)
 	if err := score.WriteTable(w, recs, o.full, o.quiet); err != nil {
 		return fmt.Errorf("write table: %w", err)
 	}

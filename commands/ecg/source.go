@@ -157,14 +157,22 @@ func (d *detection) doubt() string {
 	return ""
 }
 
-// warn says on standard error what is doubtful.
-func (o source) warn(path string, d *detection) {
-	doubts := d.record.Doubts()
-	if doubt := d.doubt(); doubt != "" {
-		doubts = append(doubts, doubt)
+// detect says on standard error what an ECG was taken for, runs the detector, and says what is doubtful.
+func (o source) detect(path string, r *file.Recording, t ecg.Tuning, put func(found) error) (*detection, error) {
+	o.tell(path, r)
+	d, err := detect(r, t, put)
+	if err == nil {
+		o.warn(path, append(d.record.Doubts(), d.doubt())...)
 	}
+	return d, err
+}
+
+// warn prints doubts; "" is none.
+func (o source) warn(path string, doubts ...string) {
 	for _, doubt := range doubts {
-		fmt.Fprintf(o.notes, "warning: %s: %s\n", path, doubt)
+		if doubt != "" {
+			fmt.Fprintf(o.notes, "warning: %s: %s\n", path, doubt)
+		}
 	}
 }
 

@@ -66,8 +66,8 @@ issued here.`,
 			if err := n.Maintain(i.metrics); err != nil {
 				return n.Explain(err)
 			}
-			i.Ready = func() { _, _ = daemon.SdNotify(false, daemon.SdNotifyReady) }
-			n.Log.Info("issuer runs", "id", c.ID, "listen", c.Issuer.Listen, "enrol_listen", c.Issuer.EnrolListen, "roles", strings.Join(i.Handler.Roles(), ","))
+			n.Log.Info("issuer runs", "id", c.ID, "listen", c.Issuer.Listen, "enrol_listen", c.Issuer.EnrolListen, "roles", strings.Join(i.roles(), ","))
+			_, _ = daemon.SdNotify(false, daemon.SdNotifyReady) // who dials now waits at a listener
 			return i.Run(cmd.Context())
 		},
 	}

@@ -1,14 +1,13 @@
 package issuer
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
-	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,34 +19,29 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/node"
 	"statnet/internal/provision"
+	"statnet/test/testkit"
+	"statnet/test/wardtest"
 	"statnet/wire"
 )
 
 // statnet runs a command line with something on standard input.
-func statnet(ctx context.Context, in string, args ...string) (stdout, stderr string, err error) {
-	root := &cobra.Command{Use: "statnet", SilenceErrors: true, SilenceUsage: true}
-	root.PersistentFlags().String(cli.FlagConfig, "", "")
-	root.PersistentFlags().String(cli.FlagOutput, "", "")
-	root.AddCommand(Commands()...)
-	root.SetArgs(args)
-	root.SetIn(strings.NewReader(in))
-	var out, said bytes.Buffer
-	root.SetOut(&out)
-	root.SetErr(&said)
-	err = root.ExecuteContext(ctx)
-	return out.String(), said.String(), err
+func statnet(t *testing.T, in string, args ...string) (stdout, stderr string, err error) {
+	all := Commands()
+	cmd := all[slices.IndexFunc(all, func(c *cobra.Command) bool { return c.Name() == args[0] })]
+	cmd.SetIn(strings.NewReader(in))
+	return wardtest.Type(t.Context(), cmd, args[1:]...)
 }
 
 // TestTokenToNode: what `token create` prints is all that `enroll` needs.
 func TestTokenToNode(t *testing.T) {
 	o := startOffice(t)
-	operator := []string{"--config", o.Of(config.RoleOperator)[0].File}
-	token, said, err := statnet(t.Context(), "", append(operator, "token", "create", "--id", "gw-9")...)
+	operator := wardtest.File(o.Written, "op-1")
+	token, said, err := statnet(t, "", "token", "create", "--id", "gw-9", "--config", operator)
 	if err != nil || strings.Count(token, "\n") != 1 || !strings.HasPrefix(said, "gateway/gw-9 may use it once, until ") {
 		t.Fatalf("token create = %q, %q, %v", token, said, err)
 	}
 	dir := filepath.Join(t.TempDir(), "gw-9")
-	out, _, err := statnet(t.Context(), token, "enroll", "-", "--dir", dir)
+	out, _, err := statnet(t, token, "enroll", "-", "--dir", dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +52,7 @@ func TestTokenToNode(t *testing.T) {
 	}
 
 	// Again, for a node that is listed, from another machine's point of view.
-	out, _, err = statnet(t.Context(), "", append(operator, "token", "create", "--id", "gw-1", "--output", "json")...)
+	out, _, err = statnet(t, "", "token", "create", "--id", "gw-1", "--output", "json", "--config", operator)
 	var got struct{ Schema, Token, Node, Issuer string }
 	if err := errors.Join(err, json.Unmarshal([]byte(out), &got)); err != nil {
 		t.Fatal(err)
@@ -66,10 +60,10 @@ func TestTokenToNode(t *testing.T) {
 	if got.Schema != "statnet.token.v1" || got.Node != "gateway/gw-1" || got.Issuer != o.node.Config.Issuer.EnrolListen {
 		t.Errorf("token = %+v", got)
 	}
-	if _, _, err := statnet(t.Context(), "", "enroll", got.Token, "--again"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "--config: required with --again") {
+	if _, _, err := statnet(t, "", "enroll", got.Token, "--again"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "--config: required with --again") {
 		t.Errorf("--again without --config: %v", err)
 	}
-	out, _, err = statnet(t.Context(), "", "enroll", got.Token, "--again", "--config", o.Of(config.RoleGateway)[0].File)
+	out, _, err = statnet(t, "", "enroll", got.Token, "--again", "--config", o.Of(config.RoleGateway)[0].File)
 	if err != nil || !strings.Contains(out, "gateway/gw-1") || strings.Contains(out, "roster propose") {
 		t.Errorf("enroll --again = %s, %v", out, err)
 	}
@@ -103,7 +97,7 @@ func TestTokensThatAreNotMade(t *testing.T) {
 			}
 			continue
 		}
-		if codeOf(err) != cli.Usage || !strings.Contains(err.Error(), tt.want) {
+		if cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s/%s for %v: %v, want exit code 2 with %q", tt.role, tt.id, tt.life, err, tt.want)
 		}
 	}
@@ -112,11 +106,7 @@ func TestTokensThatAreNotMade(t *testing.T) {
 // TestEnrollChecksItsFlags before it asks anybody.
 func TestEnrollChecksItsFlags(t *testing.T) {
 	token := func(role, id string) string {
-		tok, err := pki.NewToken(pki.Identity{Cluster: "ward.example", Role: role, ID: id}, nobody(t).Servers[0], [32]byte{}, time.Now().Add(time.Hour))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return tok.Text()
+		return unknown(t, pki.Identity{Cluster: "ward.example", Role: role, ID: id}, "127.0.0.1:1", [32]byte{}).Text()
 	}
 	secret := token("gateway", "gw-9")
 	for _, tt := range []struct {
@@ -131,8 +121,8 @@ func TestEnrollChecksItsFlags(t *testing.T) {
 		{[]string{secret, "--again", "--config", "absent.yaml"}, "absent.yaml"},
 		{[]string{secret, "--output", "xml"}, "--output xml"},
 	} {
-		_, _, err := statnet(t.Context(), "", append([]string{"enroll"}, tt.args...)...)
-		if codeOf(err) != cli.Usage || !strings.Contains(err.Error(), tt.want) {
+		_, _, err := statnet(t, "", append([]string{"enroll"}, tt.args...)...)
+		if cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("enroll %v: %v, want exit code 2 with %q", tt.args[1:], err, tt.want)
 		}
 		if strings.Contains(err.Error(), secret[:len(secret)-1]) {
@@ -143,7 +133,7 @@ func TestEnrollChecksItsFlags(t *testing.T) {
 
 // TestIssuerCommandNeedsAnIssuer in node.yaml, and its ports.
 func TestIssuerCommandNeedsAnIssuer(t *testing.T) {
-	taken := nobody(t)
+	taken := testkit.Listen(t).Addr().String()
 	for _, tt := range []struct {
 		command string
 		issuer  bool
@@ -151,20 +141,14 @@ func TestIssuerCommandNeedsAnIssuer(t *testing.T) {
 	}{
 		{"issuer", false, "issuer: missing"},
 		{"token create --id gw-9", false, "issuer: missing"},
-		{"issuer", true, "issuer.listen: listen tcp " + taken.Servers[0]},
+		{"issuer", true, "issuer.listen: listen tcp " + taken},
 	} {
-		w, err := provision.Write(filepath.Join(t.TempDir(), "ward"), provision.Spec{
-			Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1, Issuer: tt.issuer, Addresses: taken,
-			Adjust: func(_ *config.Cluster, all map[string]*config.Node) {
-				if tt.issuer {
-					all["operator/op-1"].Issuer.Listen = taken.Servers[0]
-				}
-			},
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, _, err := statnet(t.Context(), "", append(strings.Fields(tt.command), "--config", w.Of(config.RoleOperator)[0].File)...); err == nil || !strings.Contains(err.Error(), tt.want) {
+		w := wardtest.Small(t, provision.Spec{Issuer: tt.issuer, Adjust: func(_ *config.Cluster, all map[string]*config.Node) {
+			if tt.issuer {
+				all["operator/op-1"].Issuer.Listen = taken
+			}
+		}})
+		if _, _, err := statnet(t, "", append(strings.Fields(tt.command), "--config", w.Of(config.RoleOperator)[0].File)...); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s with an issuer %t: %v, want %q", tt.command, tt.issuer, err, tt.want)
 		}
 	}
@@ -173,12 +157,12 @@ func TestIssuerCommandNeedsAnIssuer(t *testing.T) {
 // TestFiguresOfTheIssuer: monitoring learns when a role's key ends.
 func TestFiguresOfTheIssuer(t *testing.T) {
 	o := startOffice(t)
-	s, err := o.issuer.status(t.Context())
+	s, err := o.status(t.Context())
 	if err != nil || s.Path != "operator/op-1" || s.Health != "ok" || s.LedgerSize != 1 || s.Detail["issuer"] != "signs for gateway, server, verifier, querier, operator" {
 		t.Errorf("status = %+v, %v", s, err)
 	}
 	got := map[string]float64{}
-	for _, m := range o.issuer.metrics() {
+	for _, m := range o.metrics() {
 		got[m.Name+" "+m.Of] = m.Value
 	}
 	if ends := time.Unix(int64(got["issuer_expires_seconds gateway"]), 0); len(got) != 6 || got["ledger_size "] != 1 || !ends.After(time.Now()) {
@@ -189,10 +173,10 @@ func TestFiguresOfTheIssuer(t *testing.T) {
 // TestFailedStartClosesItsListeners: their ports are free for the next try.
 func TestFailedStartClosesItsListeners(t *testing.T) {
 	o := startOffice(t)
-	n := openNode(t, o.Of(config.RoleOperator)[0].File, o.node.Log)
+	n := wardtest.Open(t, o.Written, "op-1")
 	fails := func(want string) {
 		t.Helper()
-		nodes, public := listen(t), listen(t)
+		nodes, public := testkit.Listen(t), testkit.Listen(t)
 		if _, err := OpenIssuer(n, nodes, public); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("OpenIssuer = %v, want %q", err, want)
 		}
@@ -214,13 +198,9 @@ func TestFailedStartClosesItsListeners(t *testing.T) {
 
 // TestCloseReleasesTheLedger: the issuer can be started again at once.
 func TestCloseReleasesTheLedger(t *testing.T) {
-	w, err := provision.Write(filepath.Join(t.TempDir(), "ward"), provision.Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1, Issuer: true, Addresses: nobody(t)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	n := openNode(t, w.Of(config.RoleOperator)[0].File, slog.New(slog.DiscardHandler))
+	n := wardtest.Open(t, wardtest.Small(t, provision.Spec{Issuer: true}).Written, "op-1")
 	for range 2 {
-		nodes, public := listen(t), listen(t)
+		nodes, public := testkit.Listen(t), testkit.Listen(t)
 		i, err := OpenIssuer(n, nodes, public)
 		if err := errors.Join(err, nodes.Close(), public.Close()); err != nil {
 			t.Fatal(err)
@@ -234,36 +214,33 @@ func TestCloseReleasesTheLedger(t *testing.T) {
 // TestAgainNeedsTheKeysOfTheNode and spends no token without them.
 func TestAgainNeedsTheKeysOfTheNode(t *testing.T) {
 	o := startOffice(t)
-	tok := o.token(t, pki.RoleGateway, "gw-1")
+	tok := o.token(t, "gateway/gw-1")
 	for _, name := range []string{"node.key", "record.key"} {
-		cfg, err := config.ReadNode(o.Of(config.RoleGateway)[0].File)
-		if err != nil {
-			t.Fatal(err)
-		}
+		cfg := o.gateway(t)
 		absent := filepath.Join(t.TempDir(), name)
 		if name == "node.key" {
 			cfg.Keys.TLSKeyFile = absent
 		} else {
 			cfg.Keys.RecordKeyFile = absent
 		}
-		if _, err := Again(t.Context(), tok, cfg); !errors.Is(err, os.ErrNotExist) || codeOf(err) == cli.VerificationFailed { // nobody was asked
+		if _, err := Again(t.Context(), tok, cfg); !errors.Is(err, os.ErrNotExist) || cli.CodeOf(err) == cli.VerificationFailed { // nobody was asked
 			t.Errorf("without %s: %v, want %v", name, err, os.ErrNotExist)
 		}
 	}
-	if _, err := o.handler.Tokens.open(tok.Lookup()); err != nil {
+	if _, err := tokensOf(o.node).open(tok.Lookup()); err != nil {
 		t.Errorf("the token is spent: %v", err)
 	}
 }
 
 // liar changes what the issuer answers, and seals it: it has the token, too.
 type liar struct {
-	*Handler
+	*Issuer
 	token  *pki.Token
 	change func(*wire.Enrolled)
 }
 
 func (l *liar) Enrol(ctx context.Context, n wire.Newcomer) (wire.Enrolled, error) {
-	e, err := l.Handler.Enrol(ctx, n)
+	e, err := l.Issuer.Enrol(ctx, n)
 	l.change(&e)
 	e.Seal = l.token.Seal(n.Exporter, e.Parts()...)
 	return e, err
@@ -272,29 +249,18 @@ func (l *liar) Enrol(ctx context.Context, n wire.Newcomer) (wire.Enrolled, error
 // TestAnswersThatDoNotFit: the new node keeps nothing of them.
 func TestAnswersThatDoNotFit(t *testing.T) {
 	o := startOffice(t)
-	root, err := os.ReadFile(o.node.Config.Keys.Root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	l := &liar{Handler: o.handler}
+	root := testkit.Read(t, o.node.Config.Keys.Root)
+	l := &liar{Issuer: o.Issuer}
 	server, err := wire.NewEnrolServer(o.node.Credentials, root, o.node.Log, l)
 	if err != nil {
 		t.Fatal(err)
 	}
-	lis := listen(t)
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() { ended <- server.Serve(ctx, lis) }()
-	defer func() {
-		cancel()
-		if err := <-ended; err != nil {
-			t.Error(err)
-		}
-	}()
+	lis := testkit.Listen(t)
+	wardtest.Serve(t, server, lis)
 	o.node.Config.Issuer.EnrolListen = lis.Addr().String()
 	other := func(e *wire.Enrolled) { // a certificate for another name
 		key, _ := pki.NewTLSKey()
-		e.Certificate, _ = o.handler.issuers[pki.RoleGateway].Issue(pki.Identity{Cluster: o.Cluster.Name, Role: pki.RoleGateway, ID: "gw-8"}, key.Public(), time.Now())
+		e.Certificate, _ = o.issuers[pki.RoleGateway].Issue(pki.Identity{Cluster: o.Cluster.Name, Role: pki.RoleGateway, ID: "gw-8"}, key.Public(), time.Now())
 	}
 	for name, change := range map[string]func(*wire.Enrolled){
 		"another's certificate":  other,
@@ -302,21 +268,14 @@ func TestAnswersThatDoNotFit(t *testing.T) {
 		"a cluster.yaml of junk": func(e *wire.Enrolled) { e.Cluster = []byte("x") },
 		"another ledger":         func(e *wire.Enrolled) { e.Genesis = []byte("x") },
 	} {
-		l.token, l.change = o.token(t, pki.RoleGateway, "gw-9"), change
-		dir := filepath.Join(t.TempDir(), "gw-9")
-		if _, err := Enroll(t.Context(), Request{Token: l.token, Dir: dir}); codeOf(err) != cli.VerificationFailed {
+		l.token, l.change = o.token(t, "gateway/gw-9"), change
+		if _, err := enrol(t, Request{Token: l.token}); cli.CodeOf(err) != cli.VerificationFailed {
 			t.Errorf("%s: %v, want exit code 5", name, err)
 		}
-		if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
-			t.Errorf("%s: %s is left: %v", name, dir, err)
-		}
 	}
-	cfg, err := config.ReadNode(o.Of(config.RoleGateway)[0].File)
-	if err != nil {
-		t.Fatal(err)
-	}
-	l.token, l.change = o.token(t, pki.RoleGateway, "gw-1"), other
-	if _, err := Again(t.Context(), l.token, cfg); codeOf(err) != cli.VerificationFailed {
+	cfg := o.gateway(t)
+	l.token, l.change = o.token(t, "gateway/gw-1"), other
+	if _, err := Again(t.Context(), l.token, cfg); cli.CodeOf(err) != cli.VerificationFailed {
 		t.Errorf("another's certificate for a node that was away: %v, want exit code 5", err)
 	}
 	if _, err := os.Stat(filepath.Join(cfg.DataDir, node.RenewedFile)); !errors.Is(err, os.ErrNotExist) {
@@ -327,17 +286,15 @@ func TestAnswersThatDoNotFit(t *testing.T) {
 // TestDirectoryOfANewNode must be new: keys are never written over.
 func TestDirectoryOfANewNode(t *testing.T) {
 	o := startOffice(t)
-	tok, dir := o.token(t, pki.RoleGateway, "gw-9"), t.TempDir()
+	tok, dir := o.token(t, "gateway/gw-9"), t.TempDir()
 	file := filepath.Join(dir, "file")
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testkit.Write(t, file, "")
 	for _, tt := range []struct{ dir, want string }{{dir, "the directory is not empty"}, {filepath.Join(file, "x"), "write " + file}} {
 		if _, err := Enroll(t.Context(), Request{Token: tok, Dir: tt.dir}); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("--dir %s: %v, want %q", tt.dir, err, tt.want)
 		}
 	}
-	if _, err := o.handler.Tokens.open(tok.Lookup()); err != nil {
+	if _, err := tokensOf(o.node).open(tok.Lookup()); err != nil {
 		t.Errorf("the token is spent: %v", err)
 	}
 }
@@ -345,8 +302,8 @@ func TestDirectoryOfANewNode(t *testing.T) {
 // TestATokenThatCannotBeSpent lets nobody in.
 func TestATokenThatCannotBeSpent(t *testing.T) {
 	o := startOffice(t)
-	tok := o.token(t, pki.RoleGateway, "gw-9")
-	if err := os.MkdirAll(filepath.Join(string(o.handler.Tokens), tok.Lookup()+usedSuffix), 0o700); err != nil { // in its way
+	tok := o.token(t, "gateway/gw-9")
+	if err := os.MkdirAll(filepath.Join(string(tokensOf(o.node)), tok.Lookup()+usedSuffix), 0o700); err != nil { // in its way
 		t.Fatal(err)
 	}
 	if err := o.ask(tok, nil); wire.Code(err) != wire.CodeNotAllowed {
@@ -356,19 +313,10 @@ func TestATokenThatCannotBeSpent(t *testing.T) {
 
 func TestOpenTokensAreBounded(t *testing.T) {
 	dir, now := t.TempDir(), time.Now()
-	id := pki.Identity{Cluster: "ward.example", Role: pki.RoleGateway, ID: "gw-9"}
-	made := func() *pki.Token {
-		tok, err := pki.NewToken(id, "a:1", [32]byte{}, now.Add(time.Hour))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return tok
-	}
+	made := func() *pki.Token { return unknown(t, gw9, "127.0.0.1:1", [32]byte{}) }
 	for range maxTokens - 1 {
 		tok := made()
-		if err := os.WriteFile(filepath.Join(dir, tok.Lookup()), []byte(tok.Text()), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testkit.Write(t, filepath.Join(dir, tok.Lookup()), tok.Text())
 	}
 	if err := Tokens(dir).add(made(), now); err != nil {
 		t.Errorf("the last token: %v", err)

@@ -4,13 +4,11 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"io"
-	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -21,6 +19,8 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/node"
 	"statnet/internal/provision"
+	"statnet/test/testkit"
+	"statnet/test/wardtest"
 	"statnet/wire"
 )
 
@@ -29,133 +29,88 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // office is a cluster with an issuer that runs, and nobody else.
 type office struct {
 	*provision.Written
-	node    *node.Node
-	issuer  *Issuer
-	handler *Handler
-	log     *lines
-
-	mu     sync.Mutex
-	offset time.Duration // of the issuer's clock; guarded by mu
-}
-
-// lines is a log that a test reads.
-type lines struct {
-	mu   sync.Mutex
-	text bytes.Buffer // guarded by mu
-}
-
-func (l *lines) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.Write(p)
-}
-
-func (l *lines) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.text.String()
-}
-
-func listen(t *testing.T) net.Listener {
-	t.Helper()
-	lis, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return lis
-}
-
-func openNode(t *testing.T, file string, log *slog.Logger) *node.Node {
-	t.Helper()
-	cfg, err := config.ReadNode(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	cluster, err := config.ReadCluster(cfg.Cluster)
-	if err != nil {
-		t.Fatal(err)
-	}
-	genesis, err := os.ReadFile(cfg.Genesis)
-	if err != nil {
-		t.Fatal(err)
-	}
-	n, err := node.Open(cfg, cluster, genesis, log)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = n.Close() })
-	return n
-}
-
-// nobody has the addresses of a server and a verifier that say nothing.
-func nobody(t *testing.T) *provision.Addresses {
-	t.Helper()
-	var at []string
-	for range 3 {
-		lis := listen(t)
-		t.Cleanup(func() { _ = lis.Close() })
-		at = append(at, lis.Addr().String())
-	}
-	return &provision.Addresses{Servers: at[:1], Verifiers: at[1:2], Raft: at[2:]}
+	*Issuer
+	log   testkit.Log
+	ahead atomic.Int64 // of the issuer's clock, ns
 }
 
 func startOffice(t *testing.T) *office {
 	t.Helper()
-	nodes, public := listen(t), listen(t)
-	w, err := provision.Write(filepath.Join(t.TempDir(), "ward"), provision.Spec{
-		Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1, Issuer: true, Addresses: nobody(t),
-		Adjust: func(_ *config.Cluster, all map[string]*config.Node) {
-			for _, n := range all {
-				n.Renew.Address = nodes.Addr().String()
-			}
-			all["operator/op-1"].Issuer.Listen = nodes.Addr().String()
-			all["operator/op-1"].Issuer.EnrolListen = public.Addr().String()
-		},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	o := &office{Written: w, log: &lines{}}
-	log := slog.New(slog.NewTextHandler(o.log, nil))
-	o.node = openNode(t, w.Of(config.RoleOperator)[0].File, log)
-	i, err := OpenIssuer(o.node, nodes, public)
-	if err != nil {
-		t.Fatal(err)
-	}
-	o.issuer, o.handler = i, i.Handler
-	i.Handler.Now = func() time.Time {
-		o.mu.Lock()
-		defer o.mu.Unlock()
-		return time.Now().Add(o.offset)
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- i.Run(ctx) }()
-	t.Cleanup(func() {
-		cancel()
-		if err := <-done; err != nil {
-			t.Errorf("Run = %v, want nil", err)
+	nodes, public := testkit.Listen(t), testkit.Listen(t)
+	o := &office{Written: wardtest.Small(t, provision.Spec{Issuer: true, Adjust: func(_ *config.Cluster, all map[string]*config.Node) {
+		for _, n := range all {
+			n.Renew.Address = nodes.Addr().String()
 		}
-		_ = i.Close()
-	})
+		all["operator/op-1"].Issuer.Listen = nodes.Addr().String()
+		all["operator/op-1"].Issuer.EnrolListen = public.Addr().String()
+	}}).Written}
+	var err error
+	if o.Issuer, err = OpenIssuer(wardtest.OpenWith(t, o.Written, "op-1", o.log.Logger()), nodes, public); err != nil {
+		t.Fatal(err)
+	}
+	o.now = func() time.Time { return time.Now().Add(time.Duration(o.ahead.Load())) }
+	t.Cleanup(func() { _ = o.Close() })
+	testkit.Run(t, o.Run)
 	return o
 }
 
-func (o *office) token(t *testing.T, role, id string) *pki.Token {
+// token is one that the issuer has made for a node, "gateway/gw-9".
+func (o *office) token(t *testing.T, path string) *pki.Token {
 	t.Helper()
-	tok, err := newToken(o.node, wire.JoinRequest{Node: role + "/" + id}, time.Hour)
+	return o.invite(t, wire.JoinRequest{Node: path})
+}
+
+func (o *office) invite(t *testing.T, j wire.JoinRequest) *pki.Token {
+	t.Helper()
+	tok, err := newToken(o.node, j, time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return tok
 }
 
-func codeOf(err error) cli.Code { return cli.CodeOf(err) }
+// gateway is the node.yaml of gw-1.
+func (o *office) gateway(t *testing.T) *config.Node {
+	t.Helper()
+	return wardtest.Open(t, o.Written, "gw-1").Config
+}
+
+var gw9 = pki.Identity{Cluster: provision.DefaultName, Role: pki.RoleGateway, ID: "gw-9"}
+
+// unknown is a token of an hour that no issuer has heard of.
+func unknown(t *testing.T, id pki.Identity, address string, root [32]byte) *pki.Token {
+	t.Helper()
+	tok, err := pki.NewToken(id, address, root, time.Now().Add(time.Hour))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return tok
+}
+
+// keep has a folder keep a token.
+func keep(t *testing.T, in Tokens, tok *pki.Token) *pki.Token {
+	t.Helper()
+	if err := in.add(tok, time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	return tok
+}
+
+// enrol makes a new node in a folder of its own. Of one that fails nothing may be left.
+func enrol(t *testing.T, r Request) (*Outcome, error) {
+	t.Helper()
+	r.Dir = filepath.Join(t.TempDir(), "new")
+	out, err := Enroll(t.Context(), r)
+	if _, left := os.Stat(r.Dir); err != nil && !errors.Is(left, os.ErrNotExist) {
+		t.Errorf("a node that fails with %q leaves %s: %v", err, r.Dir, left)
+	}
+	return out, err
+}
 
 func TestEnroll(t *testing.T) {
 	o := startOffice(t)
-	tok, dir := o.token(t, pki.RoleGateway, "gw-9"), filepath.Join(t.TempDir(), "gw-9")
-	out, err := Enroll(t.Context(), Request{Token: tok, Dir: dir})
+	tok := o.token(t, "gateway/gw-9")
+	out, err := enrol(t, Request{Token: tok})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,7 +127,7 @@ func TestEnroll(t *testing.T) {
 	if cfg.Renew != (config.Renew{Issuer: "op-1", Address: o.node.Config.Issuer.Listen}) {
 		t.Errorf("renew = %+v", cfg.Renew)
 	}
-	if info, err := os.Stat(dir); err != nil || info.Mode().Perm() != 0o700 {
+	if info, err := os.Stat(out.Dir); err != nil || info.Mode().Perm() != 0o700 {
 		t.Errorf("directory: %v, %v, want mode 0700", info.Mode(), err)
 	}
 	// It has a certificate, and is nobody yet: the roster does not name it.
@@ -193,23 +148,18 @@ func TestEnroll(t *testing.T) {
 		t.Errorf("the issuer's log has the token, or lacks the record key:\n%s", s)
 	}
 	// The second use, and what is left of it.
-	again := filepath.Join(t.TempDir(), "again")
-	_, err = Enroll(t.Context(), Request{Token: tok, Dir: again})
-	if codeOf(err) != cli.NotAuthorised {
+	if _, err := enrol(t, Request{Token: tok}); cli.CodeOf(err) != cli.NotAuthorised {
 		t.Errorf("second use of a token: %v, want exit %d", err, cli.NotAuthorised)
 	}
-	if _, err := os.Stat(again); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("a refused node leaves %s: %v", again, err)
-	}
 	if !strings.Contains(o.log.String(), "used already") {
-		t.Errorf("the log does not say why:\n%s", o.log)
+		t.Errorf("the log does not say why:\n%s", &o.log)
 	}
 }
 
 // The other roles that may join.
 func TestEnrollVerifierAndQuerier(t *testing.T) {
 	o := startOffice(t)
-	out, err := Enroll(t.Context(), Request{Token: o.token(t, pki.RoleVerifier, "v9"), Dir: filepath.Join(t.TempDir(), "v9"), Listen: "127.0.0.1:7109", RaftListen: "127.0.0.1:7209"})
+	out, err := enrol(t, Request{Token: o.token(t, "verifier/v9"), Listen: "127.0.0.1:7109", RaftListen: "127.0.0.1:7209"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -221,7 +171,7 @@ func TestEnrollVerifierAndQuerier(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	if _, err := Enroll(t.Context(), Request{Token: o.token(t, pki.RoleQuerier, "dr-b"), Dir: filepath.Join(t.TempDir(), "dr-b")}); err != nil {
+	if _, err := enrol(t, Request{Token: o.token(t, "querier/dr-b")}); err != nil {
 		t.Error(err)
 	}
 }
@@ -229,57 +179,41 @@ func TestEnrollVerifierAndQuerier(t *testing.T) {
 // What a new node may have in hand that is not a good token.
 func TestTokensThatOpenNothing(t *testing.T) {
 	o := startOffice(t)
-	id := pki.Identity{Cluster: o.Cluster.Name, Role: pki.RoleGateway, ID: "gw-9"}
 	root, err := o.node.Credentials.RootDigest()
 	if err != nil {
 		t.Fatal(err)
 	}
 	address := o.node.Config.Issuer.EnrolListen
-	fresh := func(id pki.Identity, root [32]byte, address string, life time.Duration, known bool) *pki.Token {
-		tok, err := pki.NewToken(id, address, root, time.Now().Add(life))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if known {
-			if err := o.handler.Tokens.add(tok, time.Now()); err != nil {
-				t.Fatal(err)
-			}
-		}
-		return tok
+	known := func(id pki.Identity, address string, root [32]byte) *pki.Token {
+		return keep(t, tokensOf(o.node), unknown(t, id, address, root))
 	}
-	other := id
+	expired := unknown(t, gw9, address, root)
+	expired.Expires = expired.Expires.Add(-time.Hour - time.Second)
+	other := gw9
 	other.Cluster = "other.example"
-	closed := listen(t)
-	closed.Close()
 	for _, tt := range []struct {
 		name  string
 		token *pki.Token
 		want  cli.Code
 		says  string
 	}{
-		{"of another issuer", fresh(id, root, address, time.Hour, false), cli.NotAuthorised, "not one that this issuer takes"},
-		{"expired", fresh(id, root, address, -time.Second, true), cli.NotAuthorised, "not one that this issuer takes"},
-		{"under another root", fresh(id, [32]byte{1}, address, time.Hour, true), cli.VerificationFailed, "did not show the root"},
-		{"of another cluster", fresh(other, root, address, time.Hour, true), cli.VerificationFailed, "of another cluster"},
-		{"with a dead address", fresh(id, root, closed.Addr().String(), time.Hour, true), cli.Unavailable, "refused"},
-		{"with the address for nodes", fresh(id, root, o.node.Config.Issuer.Listen, time.Hour, true), cli.VerificationFailed, "did not show the root"},
+		{"of another issuer", unknown(t, gw9, address, root), cli.NotAuthorised, "not one that this issuer takes"},
+		{"expired", keep(t, tokensOf(o.node), expired), cli.NotAuthorised, "not one that this issuer takes"},
+		{"under another root", known(gw9, address, [32]byte{1}), cli.VerificationFailed, "did not show the root"},
+		{"of another cluster", known(other, address, root), cli.VerificationFailed, "of another cluster"},
+		{"with a dead address", known(gw9, testkit.Address(t), root), cli.Unavailable, "refused"},
+		{"with the address for nodes", known(gw9, o.node.Config.Issuer.Listen, root), cli.VerificationFailed, "did not show the root"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			dir := filepath.Join(t.TempDir(), "x")
-			_, err := Enroll(t.Context(), Request{Token: tt.token, Dir: dir})
+			_, err := enrol(t, Request{Token: tt.token})
 			var e *cli.Error
-			if codeOf(err) != tt.want || !errors.As(err, &e) || !strings.Contains(e.What+e.Cause, tt.says) {
-				t.Errorf("exit %d, %v, want %d and %q", codeOf(err), err, tt.want, tt.says)
-			}
-			if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
-				t.Errorf("%s is left: %v", dir, err)
+			if cli.CodeOf(err) != tt.want || !errors.As(err, &e) || !strings.Contains(e.What+e.Cause, tt.says) {
+				t.Errorf("exit %d, %v, want %d and %q", cli.CodeOf(err), err, tt.want, tt.says)
 			}
 		})
 	}
-	o.mu.Lock()
-	o.offset = 2 * time.Hour
-	o.mu.Unlock()
-	if _, err := Enroll(t.Context(), Request{Token: fresh(id, root, address, time.Hour, true), Dir: filepath.Join(t.TempDir(), "x")}); codeOf(err) != cli.NotAuthorised {
+	o.ahead.Store(int64(2 * time.Hour))
+	if _, err := enrol(t, Request{Token: known(gw9, address, root)}); cli.CodeOf(err) != cli.NotAuthorised {
 		t.Errorf("a token whose time is over by the issuer's clock: %v", err)
 	}
 }
@@ -299,13 +233,13 @@ func (o *office) ask(tok *pki.Token, change func(*wire.Newcomer)) error {
 	if change != nil {
 		change(&n)
 	}
-	_, err = o.handler.Enrol(context.Background(), n)
+	_, err = o.Enrol(context.Background(), n)
 	return err
 }
 
 func TestHandlerRefuses(t *testing.T) {
 	o := startOffice(t)
-	tok, other := o.token(t, pki.RoleGateway, "gw-9"), o.token(t, pki.RoleGateway, "gw-8")
+	tok, other := o.token(t, "gateway/gw-9"), o.token(t, "gateway/gw-8")
 	sign := func(n *wire.Newcomer, id pki.Identity) {
 		key, _ := pki.NewTLSKey()
 		n.Request, _ = pki.Request(id, key)
@@ -346,14 +280,8 @@ func TestHandlerRefuses(t *testing.T) {
 	if err := os.Remove(filepath.Join(o.node.Config.Issuer.Dir, "querier.key")); err != nil {
 		t.Fatal(err)
 	}
-	tq, err := pki.NewToken(pki.Identity{Cluster: o.Cluster.Name, Role: pki.RoleQuerier, ID: "dr-b"}, "a:1", [32]byte{}, time.Now().Add(time.Hour))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := o.handler.Tokens.add(tq, time.Now()); err != nil {
-		t.Fatal(err)
-	}
-	if err := o.handler.Load(o.node.Config.Issuer.Dir, 0, o.node.Credentials); err != nil {
+	tq := keep(t, tokensOf(o.node), unknown(t, pki.Identity{Cluster: o.Cluster.Name, Role: pki.RoleQuerier, ID: "dr-b"}, "127.0.0.1:1", [32]byte{}))
+	if err := o.load(); err != nil {
 		t.Fatal(err)
 	}
 	if err := o.ask(tq, nil); err == nil || !strings.Contains(err.Error(), "signs for gateway, server, verifier, operator, not for a querier") {
@@ -364,7 +292,7 @@ func TestHandlerRefuses(t *testing.T) {
 // Of many at once, one is let in.
 func TestTokenIsSpentOnce(t *testing.T) {
 	o := startOffice(t)
-	tok := o.token(t, pki.RoleGateway, "gw-9")
+	tok := o.token(t, "gateway/gw-9")
 	var wg sync.WaitGroup
 	results := make(chan error, 16)
 	for range cap(results) {
@@ -385,18 +313,7 @@ func TestTokenIsSpentOnce(t *testing.T) {
 func TestTokensAreForgotten(t *testing.T) {
 	dir, now := filepath.Join(t.TempDir(), "tokens"), time.Now()
 	tokens := Tokens(dir)
-	id := pki.Identity{Cluster: "ward.example", Role: pki.RoleGateway, ID: "gw-9"}
-	make := func() *pki.Token {
-		tok, err := pki.NewToken(id, "a:1", [32]byte{}, now.Add(time.Hour))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := tokens.add(tok, now); err != nil {
-			t.Fatal(err)
-		}
-		return tok
-	}
-	used, open := make(), make()
+	used, open := keep(t, tokens, unknown(t, gw9, "127.0.0.1:1", [32]byte{})), keep(t, tokens, unknown(t, gw9, "127.0.0.1:1", [32]byte{}))
 	if err := tokens.spend(used.Lookup()); err != nil {
 		t.Fatal(err)
 	}
@@ -421,7 +338,7 @@ func TestTokensAreForgotten(t *testing.T) {
 // Renewal over the real listeners, by a node that runs, and what it may not do.
 func TestRenew(t *testing.T) {
 	o := startOffice(t)
-	gw := openNode(t, o.Of(config.RoleGateway)[0].File, slog.New(slog.NewTextHandler(io.Discard, nil)))
+	gw := wardtest.Open(t, o.Written, "gw-1")
 	gw.Dialer.SetAddress("operator/op-1", gw.Config.Renew.Address)
 	renew := func(id pki.Identity) ([]byte, error) {
 		request, err := pki.Request(id, gw.Credentials.Key())
@@ -444,9 +361,7 @@ func TestRenew(t *testing.T) {
 			t.Errorf("gateway/gw-1 renews %s: %v, want %s", id, err, wire.CodeMalformed)
 		}
 	}
-	o.mu.Lock()
-	o.offset = 100 * 365 * 24 * time.Hour
-	o.mu.Unlock()
+	o.ahead.Store(int64(100 * 365 * 24 * time.Hour))
 	if _, err := renew(gw.Credentials.Identity); wire.Code(err) != wire.CodeInternal {
 		t.Errorf("renewed by an issuer that has ended: %v, want %s", err, wire.CodeInternal)
 	}
@@ -455,15 +370,9 @@ func TestRenew(t *testing.T) {
 // A node that was away for too long, its certificate ended.
 func TestEnrollAgain(t *testing.T) {
 	o := startOffice(t)
-	cfg, err := config.ReadNode(o.Of(config.RoleGateway)[0].File)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, err := os.ReadFile(cfg.Keys.Certificate)
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, err := Again(t.Context(), o.token(t, pki.RoleGateway, "gw-1"), cfg)
+	cfg := o.gateway(t)
+	before := testkit.Read(t, cfg.Keys.Certificate)
+	out, err := Again(t.Context(), o.token(t, "gateway/gw-1"), cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -474,7 +383,7 @@ func TestEnrollAgain(t *testing.T) {
 	if _, err := pki.LoadCredentials(filepath.Join(cfg.DataDir, node.RenewedFile), cfg.Keys.TLSKeyFile, cfg.Keys.Root); err != nil {
 		t.Error(err)
 	}
-	if _, err := Again(t.Context(), o.token(t, pki.RoleGateway, "gw-9"), cfg); codeOf(err) != cli.Usage {
+	if _, err := Again(t.Context(), o.token(t, "gateway/gw-9"), cfg); cli.CodeOf(err) != cli.Usage {
 		t.Errorf("a token of another node: %v", err)
 	}
 }

@@ -2,7 +2,6 @@ package issuer
 
 import (
 	"cmp"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -77,10 +76,10 @@ func newToken(n *node.Node, j wire.JoinRequest, life time.Duration) (*pki.Token,
 	if err != nil {
 		return nil, err
 	}
-	if err := Requests(filepath.Join(n.Config.DataDir, waitingDir)).put(j); err != nil {
+	if err := requestsOf(n).put(j); err != nil {
 		return nil, err
 	}
-	return t, Tokens(filepath.Join(n.Config.DataDir, tokensDir)).add(t, now)
+	return t, tokensOf(n).add(t, now)
 }
 
 // takeOver completes a request with what the node that it replaces has, and refuses patients

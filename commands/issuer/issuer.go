@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -14,23 +13,22 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/fsm"
+	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/metrics"
 	"statnet/internal/node"
 	"statnet/wire"
 )
 
-const (
-	tokensDir  = "tokens"           // in data_dir
-	waitingDir = "requests"         // in data_dir
-	ledgerFile = "issuer-ledger.db" // in data_dir: other commands of the operator use ledger.db
-)
+// ledgerFile is in data_dir: other commands of the operator use ledger.db.
+const ledgerFile = "issuer-ledger.db"
 
-// Issuer is a running issuer: a Handler with its two listeners.
+// Issuer answers nodes that join and nodes that renew, at two listeners. It is safe for
+// concurrent use.
 type Issuer struct {
-	Node    *node.Node
-	Handler *Handler
-	Ready   func() // called once, when it listens; may be nil
+	node    *node.Node
+	now     func() time.Time
+	issuers map[string]*pki.Issuer // by role
 
 	ledger *chain.Follower
 	nodes  *wire.Server // mutual TLS: Renew
@@ -41,38 +39,30 @@ type Issuer struct {
 // OpenIssuer opens the issuer of an operator's node. It takes both listeners
 // over. Close releases the files.
 func OpenIssuer(n *node.Node, nodes, public net.Listener) (*Issuer, error) {
-	i, err := openIssuer(n)
-	if err != nil {
+	i := &Issuer{node: n, now: n.Credentials.Clock, lis: [2]net.Listener{nodes, public}}
+	if err := i.open(); err != nil {
 		return nil, errors.Join(err, nodes.Close(), public.Close())
 	}
-	i.lis = [2]net.Listener{nodes, public}
 	return i, nil
 }
 
-func openIssuer(n *node.Node) (*Issuer, error) {
+func (i *Issuer) open() error {
+	n := i.node
 	root, err := os.ReadFile(n.Config.Keys.Root)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	renew, _ := n.Config.Issuer.Reachable()
-	h := &Handler{
-		Cluster: n.Cluster.Raw, Genesis: n.Genesis, RenewAddress: renew, Name: n.Cluster.Name,
-		Tokens: Tokens(filepath.Join(n.Config.DataDir, tokensDir)), Requests: Requests(filepath.Join(n.Config.DataDir, waitingDir)),
-		TestKeys: n.Config.Proofs.Insecure, Now: n.Credentials.Clock, Log: n.Log,
+	if err := i.load(); err != nil {
+		return err
 	}
-	if err := h.Load(n.Config.Issuer.Dir, n.Config.Issuer.Validity.Std(), n.Credentials); err != nil {
-		return nil, err
-	}
-	i := &Issuer{Node: n, Handler: h, nodes: wire.NewServer(n.Credentials, n.Log, n.Known)}
-	if i.public, err = wire.NewEnrolServer(n.Credentials, root, n.Log, h); err != nil {
-		return nil, err
-	}
-	if i.ledger, err = n.FollowerIn(ledgerFile); err != nil {
-		return nil, err
-	}
+	i.nodes = wire.NewServer(n.Credentials, n.Log, n.Known)
 	i.nodes.RegisterIssuer(i)
 	i.nodes.RegisterStatus(i.status)
-	return i, nil
+	if i.public, err = wire.NewEnrolServer(n.Credentials, root, n.Log, i); err != nil {
+		return err
+	}
+	i.ledger, err = n.FollowerIn(ledgerFile)
+	return err
 }
 
 // Run serves until ctx is cancelled. It follows the ledger, so that a removed
@@ -82,11 +72,8 @@ func (i *Issuer) Run(ctx context.Context) error {
 	eg.Go(func() error { return i.ledger.Run(ctx) })
 	eg.Go(func() error { return i.nodes.Serve(ctx, i.lis[0]) })
 	eg.Go(func() error { return i.public.Serve(ctx, i.lis[1]) })
-	if i.Ready != nil {
-		i.Ready()
-	}
 	if err := eg.Wait(); err != nil && !errors.Is(err, context.Canceled) {
-		return fmt.Errorf("issuer of %s: %w", i.Node.Config.Path(), err)
+		return fmt.Errorf("issuer of %s: %w", i.node.Config.Path(), err)
 	}
 	return nil
 }
@@ -94,15 +81,10 @@ func (i *Issuer) Run(ctx context.Context) error {
 // Close releases the copy of the ledger; after Run has returned.
 func (i *Issuer) Close() error { return i.ledger.Close() }
 
-// Renew implements wire.RenewHandler.
-func (i *Issuer) Renew(ctx context.Context, request []byte) ([]byte, error) {
-	return i.Handler.Renew(ctx, request)
-}
-
-// Invite implements wire.InviteHandler: an operator's command gets its token where it will be
+// Invite implements wire.IssuerHandler: an operator's command gets its token where it will be
 // spent, whatever machine, folder or user it runs from.
 func (i *Issuer) Invite(ctx context.Context, j wire.JoinRequest, life time.Duration) (string, error) {
-	t, err := newToken(i.Node, j, life)
+	t, err := newToken(i.node, j, life)
 	var wrong *cli.Error
 	if errors.As(err, &wrong) {
 		return "", wire.NewError(wire.CodeMalformed, "%s", wrong.What)
@@ -110,19 +92,19 @@ func (i *Issuer) Invite(ctx context.Context, j wire.JoinRequest, life time.Durat
 	if err != nil {
 		return "", err
 	}
-	i.Node.Log.Info("token made", "node", j.Node, "by", wire.PeerFrom(ctx).Path(), "until", t.Expires.Format(time.RFC3339))
+	i.node.Log.Info("token made", "node", j.Node, "by", wire.PeerFrom(ctx).Path(), "until", t.Expires.Format(time.RFC3339))
 	return t.Text(), nil
 }
 
-// Waiting implements wire.InviteHandler.
+// Waiting implements wire.IssuerHandler.
 func (i *Issuer) Waiting(context.Context) (list []wire.JoinRequest, err error) {
-	i.ledger.View(func(s *fsm.State) { list, err = i.Handler.Requests.waiting(s) })
+	i.ledger.View(func(s *fsm.State) { list, err = requestsOf(i.node).waiting(s) })
 	return list, err
 }
 
-// Sign implements wire.InviteHandler.
+// Sign implements wire.IssuerHandler.
 func (i *Issuer) Sign(_ context.Context, node string, a wire.Approval) error {
-	return i.Handler.Requests.sign(node, a)
+	return requestsOf(i.node).sign(node, a)
 }
 
 func (i *Issuer) size() (size uint64) {
@@ -131,18 +113,18 @@ func (i *Issuer) size() (size uint64) {
 }
 
 func (i *Issuer) status(context.Context) (wire.NodeStatus, error) {
-	c := i.Node.Config
+	c := i.node.Config
 	return wire.NodeStatus{
 		Path: c.Path(), Role: c.Role, Version: cli.Version(), Health: "ok", LedgerSize: i.size(),
-		Detail: map[string]string{"issuer": "signs for " + strings.Join(i.Handler.Roles(), ", ")},
+		Detail: map[string]string{"issuer": "signs for " + strings.Join(i.roles(), ", ")},
 	}, nil
 }
 
 func (i *Issuer) metrics() []metrics.Sample {
 	out := []metrics.Sample{{Name: "ledger_size", Help: "records of the ledger that this node has checked", Value: float64(i.size())}}
-	for _, role := range i.Handler.Roles() {
+	for _, role := range i.roles() {
 		out = append(out, metrics.Sample{Name: "issuer_expires_seconds", Help: "when the issuer of the role ends, Unix time", Label: "role", Of: role,
-			Value: float64(i.Handler.issuers[role].Expires().Unix())})
+			Value: float64(i.issuers[role].Expires().Unix())})
 	}
 	return out
 }

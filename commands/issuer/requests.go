@@ -13,6 +13,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/disk"
+	"statnet/internal/node"
 	"statnet/wire"
 )
 
@@ -20,6 +21,8 @@ import (
 //
 //	token create ─▶ who it will be, its patients ─▶ enroll ─▶ with its keys ─▶ roster approve ─▶ removed
 type Requests string
+
+func requestsOf(n *node.Node) Requests { return Requests(filepath.Join(n.Config.DataDir, "requests")) }
 
 func (r Requests) file(node string) string {
 	return filepath.Join(string(r), strings.ReplaceAll(node, "/", "-")+".json")
@@ -102,16 +105,16 @@ func letIn(s *fsm.State, j wire.JoinRequest) bool {
 // request is what the operators are asked for: what they said themselves when they made the
 // token, and what the node has proved to say. Nil if it cannot be filed here: a verifier of an
 // older build says too little.
-func (h *Handler) request(t *pki.Token, n wire.Newcomer) (*wire.JoinRequest, error) {
+func (i *Issuer) request(t *pki.Token, n wire.Newcomer) (*wire.JoinRequest, error) {
 	says, ok, err := n.JoinAsked(t)
 	if err != nil || !mayJoin(t.Identity.Role) || !ok && t.Identity.Role == pki.RoleVerifier {
 		return nil, err
 	}
-	j, err := h.Requests.of(t.Identity.Path())
+	j, err := requestsOf(i.node).of(t.Identity.Path())
 	if err != nil {
 		return nil, err
 	}
-	j.RecordKey, j.TestKeys, j.Approvals = n.RecordKey, h.TestKeys, nil
+	j.RecordKey, j.TestKeys, j.Approvals = n.RecordKey, i.node.Config.Proofs.Insecure, nil
 	if t.Identity.Role != pki.RoleVerifier {
 		return &j, nil
 	}

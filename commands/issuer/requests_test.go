@@ -1,16 +1,17 @@
 package issuer
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"statnet/config"
-	"statnet/crypto/pki"
 	"statnet/internal/cli"
+	"statnet/internal/host"
+	"statnet/test/testkit"
 	"statnet/wire"
 )
 
@@ -29,10 +30,7 @@ func (o *office) waits(t *testing.T) []wire.JoinRequest {
 // does; and the node that uses it asks there to be let in, with its patients.
 func TestATokenReachesTheIssuer(t *testing.T) {
 	o := startOffice(t)
-	elsewhere := filepath.Join(t.TempDir(), "op-1")
-	if err := os.CopyFS(elsewhere, os.DirFS(filepath.Join(o.Dir, "op-1"))); err != nil {
-		t.Fatal(err)
-	}
+	elsewhere := testkit.Copy(t, filepath.Join(o.Dir, "op-1"))
 	if err := os.RemoveAll(filepath.Join(elsewhere, "data")); err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +39,7 @@ func TestATokenReachesTheIssuer(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	token, said, err := statnet(t.Context(), "", "token", "create", "--id", "gw-9", "--patients", "p-0012,p-0011", "--config", filepath.Join(elsewhere, "node.yaml"))
+	token, said, err := statnet(t, "", "token", "create", "--id", "gw-9", "--patients", "p-0012,p-0011", "--config", filepath.Join(elsewhere, "node.yaml"))
 	if err != nil || strings.Contains(said, "no issuer answers") {
 		t.Fatalf("token create: %v, said %q", err, said)
 	}
@@ -49,7 +47,7 @@ func TestATokenReachesTheIssuer(t *testing.T) {
 		t.Errorf("before anybody has enrolled %+v waits", got)
 	}
 	dir := filepath.Join(t.TempDir(), "gw-9")
-	out, _, err := statnet(t.Context(), token, "enroll", "-", "--dir", dir)
+	out, _, err := statnet(t, token, "enroll", "-", "--dir", dir)
 	if want := "\n  sudo statnet roster approve gw-9 --yes --officer-key ward/officers/dpo-1.key\n"; err != nil || !strings.Contains(out, want) {
 		t.Errorf("enroll = %s, %v, want %q", out, err, want)
 	}
@@ -81,16 +79,8 @@ func TestATokenReachesTheIssuer(t *testing.T) {
 // TestAVerifierTakesAnothersPlace: its address comes with the token.
 func TestAVerifierTakesAnothersPlace(t *testing.T) {
 	o := startOffice(t)
-	enrol := func(j wire.JoinRequest, r Request) (*Outcome, error) {
-		tok, err := newToken(o.node, j, time.Hour)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r.Token, r.Dir = tok, filepath.Join(t.TempDir(), "v")
-		return Enroll(t.Context(), r)
-	}
 	v1 := o.Cluster.Verifiers[0]
-	out, err := enrol(wire.JoinRequest{Node: "verifier/v5", Replaces: "v1"}, Request{})
+	out, err := enrol(t, Request{Token: o.invite(t, wire.JoinRequest{Node: "verifier/v5", Replaces: "v1"})})
 	if err != nil || out.Approve != "sudo statnet roster approve v5 --yes" {
 		t.Fatalf("%+v, %v", out, err)
 	}
@@ -106,14 +96,11 @@ func TestAVerifierTakesAnothersPlace(t *testing.T) {
 		t.Errorf("%+v waits", w)
 	}
 	// Nobody knows where the others reach it: the token is still good.
-	tok, err := newToken(o.node, wire.JoinRequest{Node: "verifier/v6"}, time.Hour)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := Enroll(t.Context(), Request{Token: tok, Dir: filepath.Join(t.TempDir(), "v6")}); codeOf(err) != cli.NotAuthorised || !strings.Contains(err.Error(), "--listen HOST:7100") {
+	tok := o.token(t, "verifier/v6")
+	if _, err := enrol(t, Request{Token: tok}); cli.CodeOf(err) != cli.NotAuthorised || !strings.Contains(err.Error(), "--listen HOST:7100") {
 		t.Errorf("without an address: %v", err)
 	}
-	if _, err := Enroll(t.Context(), Request{Token: tok, Dir: filepath.Join(t.TempDir(), "v6"), Listen: "v6.home.lan:7100", RaftListen: "v6.home.lan:7200"}); err != nil {
+	if _, err := enrol(t, Request{Token: tok, Listen: "127.0.0.1:7100", RaftListen: "127.0.0.1:7200"}); err != nil {
 		t.Errorf("with one: %v", err)
 	}
 }
@@ -134,7 +121,7 @@ func TestInvitationsThatAreRefused(t *testing.T) {
 		"--role verifier --id v5 --replaces v9": "--replaces v9: must be another verifier",
 		"--role server --id s9":                 "takes no further servers",
 	} {
-		if _, _, err := statnet(t.Context(), "", append(slices.Clone(operator), strings.Fields(args)...)...); codeOf(err) != cli.Usage || !strings.Contains(err.Error(), want) {
+		if _, _, err := statnet(t, "", append(slices.Clone(operator), strings.Fields(args)...)...); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", args, err, want)
 		}
 	}
@@ -146,18 +133,16 @@ func TestAgainKeepsTheOwner(t *testing.T) {
 		t.Skip("only root can give files away")
 	}
 	o := startOffice(t)
-	cfg, err := config.ReadNode(o.Of(config.RoleGateway)[0].File)
-	if err != nil {
+	cfg := o.gateway(t)
+	if err := errors.Join(os.MkdirAll(cfg.DataDir, 0o700), os.Chown(cfg.DataDir, 4711, 4711)); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
+	if _, err := Again(t.Context(), o.token(t, "gateway/gw-1"), cfg); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Chown(cfg.DataDir, 4711, 4711); err != nil {
-		t.Fatal(err)
+	folder, errFolder := os.Stat(cfg.DataDir)
+	made, errMade := os.Stat(filepath.Join(cfg.DataDir, "node.pem"))
+	if err := errors.Join(errFolder, errMade); err != nil || host.Owner(made) != host.Owner(folder) {
+		t.Errorf("the certificate does not belong to the owner of data_dir: %v", err)
 	}
-	if _, err := Again(t.Context(), o.token(t, pki.RoleGateway, "gw-1"), cfg); err != nil {
-		t.Fatal(err)
-	}
-	wantOwner(t, filepath.Join(cfg.DataDir, "node.pem"), 4711)
 }

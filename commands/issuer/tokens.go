@@ -12,6 +12,7 @@ import (
 
 	"statnet/crypto/pki"
 	"statnet/internal/disk"
+	"statnet/internal/node"
 )
 
 // Tokens is the folder of the tokens that were given out and not used yet: one
@@ -20,6 +21,8 @@ import (
 //
 //	<32 hex digits>        not used     <32 hex digits>.used     used, kept a day for the operator
 type Tokens string
+
+func tokensOf(n *node.Node) Tokens { return Tokens(filepath.Join(n.Config.DataDir, "tokens")) }
 
 const (
 	usedSuffix = ".used"

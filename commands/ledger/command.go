@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/internal/node"
 	"statnet/internal/nodeconfig"
@@ -67,29 +68,26 @@ whether the patient is in an answer.`,
 			if count < 1 {
 				return cli.Usagef("statnet ledger log --help", "--count %d: must be at least 1, e.g. 1000", count)
 			}
+			about := cmd.Flags().Changed("patient")
+			if about && !cmd.Flags().Changed("count") {
+				count = math.MaxInt
+			}
 			return with(cmd, func(setup *nodeconfig.Setup, l *Ledger) error {
 				if err := l.isThere("--from", from); err != nil {
 					return err
 				}
-				if cmd.Flags().Changed("patient") {
-					if !cmd.Flags().Changed("count") {
-						count = math.MaxInt
-					}
+				if about {
 					asked, err := l.about(patient, from, count)
 					if err != nil {
 						return err
 					}
 					return cli.Print(cmd.OutOrStdout(), setup.Globals.Output, asked, questionRows(asked))
 				}
-				lines, err := l.lines(from, count, all)
+				lines, err := pick(l, from, count, func(x Line, _ record.Envelope) (Line, bool) { return x, all || x.Type != "CUT" })
 				if err != nil {
 					return err
 				}
-				rows := cli.Rows{Head: []string{"index", "type", "signer", "query", "what"}}
-				for _, x := range lines {
-					rows.Add(x.Index, x.Type, x.Signer, x.Query, x.Summary)
-				}
-				return cli.Print(cmd.OutOrStdout(), setup.Globals.Output, lines, rows)
+				return cli.Print(cmd.OutOrStdout(), setup.Globals.Output, lines, lineRows(lines))
 			})
 		},
 	}
@@ -101,23 +99,12 @@ whether the patient is in an answer.`,
 	return cmd
 }
 
-// lines lists at most count records, those of the clock if cuts is set.
-func (l *Ledger) lines(from uint64, count int, cuts bool) ([]Line, error) {
-	lines := []Line{}
-	for i := from; i < l.Signed.Size && len(lines) < count; i++ {
-		leaf, err := l.Leaf(i)
-		if err != nil {
-			return nil, err
-		}
-		x, _, err := line(i, leaf)
-		if err != nil {
-			return nil, err
-		}
-		if cuts || x.Type != "CUT" {
-			lines = append(lines, x)
-		}
+func lineRows(lines []Line) cli.Rows {
+	rows := cli.Rows{Head: []string{"index", "type", "signer", "query", "what"}}
+	for _, x := range lines {
+		rows.Add(x.Index, x.Type, x.Signer, x.Query, x.Summary)
 	}
-	return lines, nil
+	return rows
 }
 
 func showCommand() *cobra.Command {

@@ -14,6 +14,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/node"
 	"statnet/internal/nodeconfig"
+	"statnet/internal/quorum"
 )
 
 // says is what each kind of evidence shows.
@@ -112,7 +113,7 @@ func fileEvidence(ctx context.Context, n *node.Node, e *record.Evidence, out *Pr
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	index, err := n.Verifiers.Submit(ctx, leaf)
-	if r, ok := node.Refusal(err); ok {
+	if r, ok := quorum.Refusal(err); ok {
 		return &cli.Error{Code: cli.Refused, What: "the ledger refuses this evidence", Cause: r.Text, Err: err, Next: "statnet ledger log"}
 	}
 	if err != nil {

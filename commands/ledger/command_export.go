@@ -96,8 +96,7 @@ func exportProof(path string, l *Ledger, index uint64) error {
 	if err != nil {
 		return err
 	}
-	p := note.Proof{Index: index, Signed: l.Signed, Policy: l.Policy(l.Signed.Size)}
-	p.Hashes = append(p.Hashes, hashes...)
+	p := note.Proof{Index: index, Signed: l.Signed, Policy: l.Policy(l.Signed.Size), Hashes: hashes}
 	proof, policy, err := p.Marshal()
 	if err != nil {
 		return err

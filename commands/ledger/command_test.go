@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/ed25519"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -51,19 +50,15 @@ func TestLog(t *testing.T) {
 		{"--from 4", nil, "--from 4: the ledger has 4 records, e.g. 3"},
 		{"--count 0", nil, "--count 0: must be at least 1"},
 	} {
-		out, err := run(t, w, append([]string{"log", "--output", "json"}, strings.Fields(tt.args)...)...)
+		args := strings.Fields("log " + tt.args)
 		if tt.refused != "" {
-			if cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), tt.refused) {
+			if _, err := run(t, w, args...); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), tt.refused) {
 				t.Errorf("log %s: %v, want %q", tt.args, err, tt.refused)
 			}
 			continue
 		}
-		var lines []Line
-		if err := errors.Join(err, json.Unmarshal([]byte(out), &lines)); err != nil {
-			t.Fatalf("log %s: %v", tt.args, err)
-		}
 		got := []uint64{}
-		for _, l := range lines {
+		for _, l := range printed[[]Line](t, w, args...) {
 			got = append(got, l.Index)
 		}
 		if !slices.Equal(got, tt.indices) {
@@ -74,11 +69,7 @@ func TestLog(t *testing.T) {
 
 func TestShow(t *testing.T) {
 	v, w := ward(t, fourRecords)
-	out, err := run(t, w, "show", "3", "--output", "json")
-	var got Shown
-	if err := errors.Join(err, json.Unmarshal([]byte(out), &got)); err != nil {
-		t.Fatal(err)
-	}
+	got := printed[Shown](t, w, "show", "3")
 	if got.Index != 3 || got.Type != "CUT" || got.Leaf != hex.EncodeToString(v.l.Leaves[3]) {
 		t.Errorf("show 3 = %+v, want the last CUT", got)
 	}
@@ -99,11 +90,7 @@ func TestCheckpoint(t *testing.T) {
 	if out, err := run(t, w, "checkpoint"); err != nil || out != text {
 		t.Errorf("checkpoint = %q, %v, want %q", out, err, text)
 	}
-	out, err := run(t, w, "checkpoint", "--output", "json")
-	var got Signed
-	if err := errors.Join(err, json.Unmarshal([]byte(out), &got)); err != nil {
-		t.Fatal(err)
-	}
+	got := printed[Signed](t, w, "checkpoint")
 	root := v.l.Tree.Root()
 	want := Signed{"statnet.checkpoint.v1", v.l.State.Origin(), 4, hex.EncodeToString(root[:]), []string{"v1"}, text}
 	if fmt.Sprint(got) != fmt.Sprint(want) {
@@ -189,11 +176,7 @@ func TestProofOfOneRecord(t *testing.T) {
 	if out, err := run(t, w, "export", file, "--tlog-proof", "3"); err != nil || out != "" {
 		t.Fatalf("export = %q, %v", out, err)
 	}
-	read := func(name string) []byte {
-		data := testkit.Read(t, name)
-		return data
-	}
-	head, checkpoint, _ := strings.Cut(string(read(file)), "\n\n")
+	head, checkpoint, _ := strings.Cut(string(testkit.Read(t, file)), "\n\n")
 	lines := strings.Split(head, "\n")
 	var hashes []merkle.Hash
 	for _, l := range lines[2:] {
@@ -203,7 +186,7 @@ func TestProofOfOneRecord(t *testing.T) {
 		}
 		hashes = append(hashes, h)
 	}
-	text, vkey, _ := strings.Cut(string(read(file+".policy")), "log ")
+	text, vkey, _ := strings.Cut(string(testkit.Read(t, file+".policy")), "log ")
 	log, err := sumdb.NewVerifier(strings.TrimSpace(vkey))
 	if err != nil {
 		t.Fatal(err)
@@ -220,7 +203,7 @@ func TestProofOfOneRecord(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	leaf := read(file + ".record")
+	leaf := testkit.Read(t, file+".record")
 	if err := merkle.VerifyInclusion(3, signed.Size, signed.Root, merkle.LeafHash(leaf), hashes); err != nil || lines[1] != "index 3" || !bytes.Equal(leaf, v.l.Leaves[3]) {
 		t.Errorf("proof of record %s: %v, want one of record 3", lines[1], err)
 	}
@@ -283,11 +266,7 @@ func TestVerifyFile(t *testing.T) {
 	at := func(name string) string { return filepath.Join(dir, name) }
 	policy, receipt := at("record-3.proof.policy"), at("receipt.tar")
 	nowhere := &provision.Written{Dir: t.TempDir()}
-	out, err := run(t, nowhere, "verify", receipt, "--policy", policy, "--output", "json")
-	var got Checked
-	if err := errors.Join(err, json.Unmarshal([]byte(out), &got)); err != nil {
-		t.Fatal(err)
-	}
+	got := printed[Checked](t, nowhere, "verify", receipt, "--policy", policy)
 	if !got.OK || got.Schema != "statnet.verify.v1" || len(got.Lines) == 0 || strings.HasPrefix(got.Lines[0], "ok") {
 		t.Errorf("verify = %+v", got)
 	}
@@ -315,31 +294,38 @@ func TestVerifyFile(t *testing.T) {
 	}
 }
 
+// twoRoots is evidence against v1, whose checkpoint of 4 records stands beside another one.
+func twoRoots(origin, otherBy string) *record.Evidence {
+	notes := [][]byte{signedBy("verifier/v1", origin, 4, [32]byte{1}), signedBy(otherBy, origin, 4, [32]byte{2})}
+	slices.SortFunc(notes, bytes.Compare)
+	return &record.Evidence{Kind: record.EvidenceTwoRoots, Accused: "verifier/v1", First: notes[0], Second: notes[1]}
+}
+
+// evidenceFile writes evidence about a ledger.
+func evidenceFile(t *testing.T, origin string, e *record.Evidence) string {
+	t.Helper()
+	path, err := chain.WriteEvidence(t.TempDir(), origin, e)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
 func TestEvidence(t *testing.T) {
 	v, w := ward(t, fourRecords)
 	origin := v.l.State.Origin()
-	file := func(origin string, first, second []byte) string {
-		if bytes.Compare(first, second) > 0 {
-			first, second = second, first
-		}
-		path, err := chain.WriteEvidence(t.TempDir(), origin, &record.Evidence{Kind: record.EvidenceTwoRoots, Accused: "verifier/v1", First: first, Second: second})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return path
-	}
-	one, two := signedBy("verifier/v1", origin, 4, [32]byte{1}), signedBy("verifier/v1", origin, 4, [32]byte{2})
+	e := twoRoots(origin, "verifier/v1")
 	for _, tt := range []struct {
 		name string
 		args []string
 		code cli.Code
 		want string // in the output, or the error
 	}{
-		{"with the keys of the beginning", []string{file(origin, one, two)}, cli.OK, "NOT CHECKED: keys of later roster changes: see --live\nOK\nverifier/v1 signed two ledgers of one size\n"},
-		{"with the ledger", []string{file(origin, one, two), "--live"}, cli.OK, "\nOK\nverifier/v1 signed"},
-		{"signed by somebody else", []string{file(origin, one, signedBy("verifier/v2", origin, 4, [32]byte{2}))}, cli.VerificationFailed, "against verifier/v1"},
-		{"of another ledger", []string{file("other", one, two)}, cli.Usage, "is about ledger"},
-		{"filed by a querier", []string{file(origin, one, two), "--submit"}, cli.Usage, "only a verifier files evidence"},
+		{"with the keys of the beginning", []string{evidenceFile(t, origin, e)}, cli.OK, "NOT CHECKED: keys of later roster changes: see --live\nOK\nverifier/v1 signed two ledgers of one size\n"},
+		{"with the ledger", []string{evidenceFile(t, origin, e), "--live"}, cli.OK, "\nOK\nverifier/v1 signed"},
+		{"signed by somebody else", []string{evidenceFile(t, origin, twoRoots(origin, "verifier/v2"))}, cli.VerificationFailed, "against verifier/v1"},
+		{"of another ledger", []string{evidenceFile(t, "other", e)}, cli.Usage, "is about ledger"},
+		{"filed by a querier", []string{evidenceFile(t, origin, e), "--submit"}, cli.Usage, "only a verifier files evidence"},
 		{"not evidence", []string{filepath.Join(w.Dir, "cluster.yaml")}, cli.Usage, "is no evidence file"},
 	} {
 		out, err := run(t, w, append([]string{"evidence"}, tt.args...)...)
@@ -356,12 +342,7 @@ func TestEvidence(t *testing.T) {
 // not answer.
 func TestFileEvidence(t *testing.T) {
 	v, w := ward(t, nil)
-	n, origin := wardtest.Open(t, w, "reader"), v.l.State.Origin()
-	first, second := signedBy("verifier/v1", origin, 4, [32]byte{1}), signedBy("verifier/v1", origin, 4, [32]byte{2})
-	if bytes.Compare(first, second) > 0 {
-		first, second = second, first
-	}
-	e := &record.Evidence{Kind: record.EvidenceTwoRoots, Accused: "verifier/v1", First: first, Second: second}
+	n, e := wardtest.Open(t, w, "reader"), twoRoots(v.l.State.Origin(), "verifier/v1")
 	if err := fileEvidence(t.Context(), n, e, new(Proven)); cli.CodeOf(err) != cli.Refused {
 		t.Errorf("filed by a querier: %v, want exit code 6", err)
 	}
@@ -413,10 +394,7 @@ func TestAnInterruptionIsNoFault(t *testing.T) {
 
 func TestCommandsNeedANode(t *testing.T) {
 	nowhere := &provision.Written{Dir: t.TempDir()}
-	evidence, err := chain.WriteEvidence(t.TempDir(), "x", &record.Evidence{Kind: record.EvidenceTwoRoots, Accused: "verifier/v1", First: []byte{1}, Second: []byte{2}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	evidence := evidenceFile(t, "x", twoRoots("x", "verifier/v1"))
 	for _, args := range []string{"log", "show 0", "checkpoint", "verify", "export x", "evidence " + evidence} {
 		if out, err := run(t, nowhere, strings.Fields(args)...); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "node.yaml") || out != "" {
 			t.Errorf("%s: %q, %v, want exit code 2", args, out, err)

@@ -28,21 +28,17 @@ checkpoints of all verifiers.`,
 			if again && (len(args) == 0 || isExport(args[0])) || keys != "" && !again {
 				return cli.Usagef("statnet ledger verify --help", "--reverify, --keys: only together, for a FILE that statnet query --receipt FILE --with-blobs wrote")
 			}
+			var c Checked
+			var err error
 			if len(args) == 0 {
-				return verifyLive(cmd)
+				err = with(cmd, func(_ *nodeconfig.Setup, l *Ledger) error { c, err = l.verify(); return err })
+			} else {
+				c, err = checkFile(cmd, args[0], policyFile, again, keys)
 			}
-			policy, err := pinned(cmd, policyFile)
 			if err != nil {
 				return err
 			}
-			if isExport(args[0]) {
-				c, err := checkExport(args[0], policy)
-				if err != nil {
-					return err
-				}
-				return printChecked(cmd, c)
-			}
-			return verifyReceipt(cmd, args[0], policy, again, keys)
+			return printChecked(cmd, c)
 		},
 	}
 	cmd.Flags().StringVar(&policyFile, "policy", "", "file that says whose signatures count (C2SP tlog-policy)")
@@ -51,26 +47,33 @@ checkpoints of all verifiers.`,
 	return cmd
 }
 
-// verifyReceipt checks the receipt in a file; again: its ciphertexts and proofs, too.
-func verifyReceipt(cmd *cobra.Command, file string, policy note.Policy, again bool, keysDir string) error {
+// checkFile checks an export or a receipt; again: its ciphertexts and proofs, too.
+func checkFile(cmd *cobra.Command, file, policyFile string, again bool, keysDir string) (c Checked, err error) {
+	policy, err := pinned(cmd, policyFile)
+	if err != nil {
+		return c, err
+	}
+	if isExport(file) {
+		return checkExport(file, policy)
+	}
 	data, err := readReceipt(file)
 	if err != nil {
-		return err
+		return c, err
 	}
 	report, err := verifyFile(data, policy)
 	if err != nil {
-		return err
+		return c, err
 	}
 	if again {
 		keys, err := keysOf(cmd, keysDir)
 		if err != nil {
-			return err
+			return c, err
 		}
 		if err := reverify(data, report, keys); err != nil {
-			return err
+			return c, err
 		}
 	}
-	return printChecked(cmd, Checked{Lines: report.Lines, Warnings: report.Warnings, NotChecked: report.NotChecked})
+	return Checked{Lines: report.Lines, Warnings: report.Warnings, NotChecked: report.NotChecked}, nil
 }
 
 // keysOf returns the keys of proofs in a folder, or those that the node of --config has
@@ -139,15 +142,4 @@ func printChecked(cmd *cobra.Command, c Checked) error {
 	}
 	_, err = io.WriteString(cmd.OutOrStdout(), text+"OK\n")
 	return err
-}
-
-// verifyLive checks the ledger as the verifiers show it now.
-func verifyLive(cmd *cobra.Command) error {
-	return with(cmd, func(_ *nodeconfig.Setup, l *Ledger) error {
-		out, err := l.verify()
-		if err == nil {
-			err = printChecked(cmd, out)
-		}
-		return err
-	})
 }

@@ -3,7 +3,6 @@ package ledger
 import (
 	"archive/tar"
 	"bytes"
-	"crypto/ed25519"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -13,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"statnet/chain/fsm"
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
@@ -32,16 +32,8 @@ func exported(t testing.TB, blobs ...string) ([]byte, note.Policy) {
 		l.Ask(q)
 	}
 	l.Run(l.QueryRecord())
-	origin := l.State.Origin()
-	p := note.Policy{Origin: origin, Quorum: 3}
-	cp := note.Checkpoint{Origin: origin, Size: uint64(len(l.Leaves)), Root: l.Tree.Root()}
-	byKey := []note.Line{}
-	for _, v := range l.Cluster.Verifiers {
-		c := note.NewCosigner(origin, v.ID, ed25519.PublicKey(v.CosignKey))
-		p.Cosigners = append(p.Cosigners, c)
-		byKey = append(byKey, note.Cosign(c, fsmtest.CosignKey("verifier/"+v.ID), cp, 1795000000))
-	}
-	signed, err := p.Verify(note.Format(cp, byKey))
+	p, size := fsm.PolicyAt(l.State.Origin(), l.State.Rosters(), 0), l.State.Size()
+	signed, err := p.Verify(l.Note(size, l.Verifiers...))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +46,7 @@ func exported(t testing.TB, blobs ...string) ([]byte, note.Policy) {
 			}
 			return nil, errors.New("gone")
 		}})
-	if err != nil || out.Size != cp.Size || out.Missing == 0 || out.Blobs != len(blobs) {
+	if err != nil || out.Size != size || out.Missing == 0 || out.Blobs != len(blobs) {
 		t.Fatalf("writeExport = %+v, %v", out, err)
 	}
 	return b.Bytes(), p
@@ -181,19 +173,17 @@ func TestExportMutations(t *testing.T) {
 				check(name, build(longer))
 			}
 		}
-		without := append(append([]member(nil), ms[:i]...), ms[i+1:]...)
-		check("without "+ms[i].name, build(without))
-		twice := append(append([]member(nil), ms[:i+1]...), ms[i:]...)
-		check("twice "+ms[i].name, build(twice))
+		check("without "+ms[i].name, build(slices.Concat(ms[:i], ms[i+1:])))
+		check("twice "+ms[i].name, build(slices.Concat(ms[:i+1], ms[i:])))
 		if i > 0 {
-			swapped := append([]member(nil), ms...)
+			swapped := slices.Clone(ms)
 			swapped[i-1], swapped[i] = swapped[i], swapped[i-1]
 			check("swapped "+ms[i].name, build(swapped))
 		}
 	}
 	stranger := []byte("nobody names me")
 	d := sha256.Sum256(stranger)
-	check("a blob that no record names", build(append(append([]member(nil), ms...), member{exportBlobs + hex.EncodeToString(d[:]), stranger})))
+	check("a blob that no record names", build(append(slices.Clone(ms), member{exportBlobs + hex.EncodeToString(d[:]), stranger})))
 }
 
 // FuzzExport: a backup is read ten years later, from wherever it lay.

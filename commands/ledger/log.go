@@ -19,17 +19,36 @@ type Line struct {
 	Summary string `json:"summary,omitempty"`
 }
 
-// line describes a leaf for people, and returns its payload.
-func line(index uint64, leaf []byte) (Line, record.Payload, error) {
+// line describes a leaf for people, and returns what it holds.
+func line(index uint64, leaf []byte) (Line, record.Envelope, error) {
 	e, err := record.Decode(leaf)
 	if err != nil {
-		return Line{}, nil, fmt.Errorf("leaf %d: %w", index, err)
+		return Line{}, e, fmt.Errorf("leaf %d: %w", index, err)
 	}
 	l := Line{Index: index, Type: e.Type.String(), Signer: e.Signer, Summary: summary(e.Payload)}
 	if id := e.QueryID(); id != (record.Hash{}) {
 		l.Query = hex.EncodeToString(id[:8])
 	}
-	return l, e.Payload, nil
+	return l, e, nil
+}
+
+// pick lists what choose makes of the records from one on, at most count.
+func pick[T any](l *Ledger, from uint64, count int, choose func(Line, record.Envelope) (T, bool)) ([]T, error) {
+	out := []T{}
+	for i := from; i < l.Signed.Size && len(out) < count; i++ {
+		leaf, err := l.Leaf(i)
+		if err != nil {
+			return nil, err
+		}
+		x, e, err := line(i, leaf)
+		if err != nil {
+			return nil, err
+		}
+		if chosen, ok := choose(x, e); ok {
+			out = append(out, chosen)
+		}
+	}
+	return out, nil
 }
 
 func summary(p record.Payload) string {

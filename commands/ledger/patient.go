@@ -24,37 +24,20 @@ func (l *Ledger) about(id string, from uint64, count int) ([]Question, error) {
 	if !known {
 		return nil, cli.Usagef("statnet policy show lists the patients", "--patient %s: no policy of this cluster has ever named this patient", id)
 	}
-	out := []Question{}
-	for i := from; i < l.Signed.Size && len(out) < count; i++ {
-		leaf, err := l.Leaf(i)
-		if err != nil {
-			return nil, err
+	return pick(l, from, count, func(x Line, e record.Envelope) (q Question, is bool) {
+		if asked, ok := e.Payload.(*record.Query); ok {
+			l.View(func(s *fsm.State) { q, is = question(s, e.QueryID(), asked, patient) })
 		}
-		line, payload, err := line(i, leaf)
-		if err != nil {
-			return nil, err
-		}
-		if asked, ok := payload.(*record.Query); ok {
-			l.View(func(s *fsm.State) {
-				if q, is := question(s, leaf, asked, patient); is {
-					q.Line = line
-					out = append(out, q)
-				}
-			})
-		}
-	}
-	return out, nil
+		q.Line = x
+		return q, is
+	})
 }
 
 // question describes a question; is is false if it was not about the patient. The state forgets
 // those that nobody got an answer to, after 90 days.
-func question(s *fsm.State, leaf []byte, asked *record.Query, patient record.Pseudonym) (out Question, is bool) {
+func question(s *fsm.State, id record.Hash, asked *record.Query, patient record.Pseudonym) (out Question, is bool) {
 	out = Question{Cohort: asked.Cohort, Asked: time.UnixMilli(int64(asked.NotAfter) - record.MaxAheadMS/2).UTC()}
-	e, err := record.Decode(leaf)
-	if err != nil {
-		return out, false // line has decoded it
-	}
-	q, patients := s.Look(e.QueryID()), []record.Pseudonym(nil)
+	q, patients := s.Look(id), []record.Pseudonym(nil)
 	if q == nil {
 		out.Within, patients = "no answer", s.PatientsOf(asked)
 	} else {

@@ -1,8 +1,6 @@
 package ledger
 
 import (
-	"encoding/json"
-	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -57,13 +55,8 @@ func TestWhoHasAskedAboutAPatient(t *testing.T) {
 		{"p-0001 --from 13", gone[2:]},
 		{"p-0003", []string{gone[0], gone[1], "2027-02-19 11:10 by cohort ward-a yes", gone[3]}},
 	} {
-		out, err := run(t, w, append([]string{"log", "--output", "json", "--patient"}, strings.Fields(tt.args)...)...)
-		var all []Question
-		if err := errors.Join(err, json.Unmarshal([]byte(out), &all)); err != nil {
-			t.Fatalf("%s: %v", tt.args, err)
-		}
 		var got []string
-		for _, q := range all {
+		for _, q := range printed[[]Question](t, w, strings.Fields("log --patient "+tt.args)...) {
 			about := "name"
 			if q.Cohort != "" {
 				about = "cohort " + q.Cohort

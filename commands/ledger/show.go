@@ -18,11 +18,11 @@ type Shown struct {
 }
 
 func show(index uint64, leaf []byte) (Shown, error) {
-	l, p, err := line(index, leaf)
+	l, e, err := line(index, leaf)
 	if err != nil {
 		return Shown{}, err
 	}
-	payload, err := json.Marshal(readable(p))
+	payload, err := json.Marshal(readable(reflect.ValueOf(e.Payload)))
 	if err != nil {
 		return Shown{}, fmt.Errorf("leaf %d: %w", index, err)
 	}
@@ -32,20 +32,18 @@ func show(index uint64, leaf []byte) (Shown, error) {
 
 // readable turns a payload into maps and lists whose byte strings are
 // hexadecimal, for JSON.
-func readable(p record.Payload) any { return plain(reflect.ValueOf(p)) }
-
-func plain(v reflect.Value) any {
+func readable(v reflect.Value) any {
 	switch v.Kind() {
 	case reflect.Pointer, reflect.Interface:
 		if v.IsNil() {
 			return nil
 		}
-		return plain(v.Elem())
+		return readable(v.Elem())
 	case reflect.Struct:
 		out := map[string]any{}
 		for i := range v.NumField() {
 			if f := v.Type().Field(i); f.IsExported() {
-				out[f.Name] = plain(v.Field(i))
+				out[f.Name] = readable(v.Field(i))
 			}
 		}
 		return out
@@ -57,7 +55,7 @@ func plain(v reflect.Value) any {
 		}
 		list := make([]any, v.Len())
 		for i := range list {
-			list[i] = plain(v.Index(i))
+			list[i] = readable(v.Index(i))
 		}
 		return list
 	}

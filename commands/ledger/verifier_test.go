@@ -3,9 +3,10 @@ package ledger
 import (
 	"context"
 	"crypto/ed25519"
+	"encoding/json"
+	"errors"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 
@@ -84,8 +85,17 @@ func (v *verifier) shows(note []byte) { v.Note = func([]byte) []byte { return no
 // run is `statnet ledger ARGS` with a querier's node.yaml.
 func run(t *testing.T, w *provision.Written, args ...string) (string, error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
+	ctx := testkit.Within(t, testkit.Patience)
 	out, _, err := wardtest.Type(ctx, Command(), append([]string{"--config", wardtest.File(w, "reader")}, args...)...)
 	return out, err
+}
+
+// printed is what a command that succeeds prints with --output json.
+func printed[T any](t *testing.T, w *provision.Written, args ...string) (value T) {
+	t.Helper()
+	out, err := run(t, w, append(args, "--output", "json")...)
+	if err := errors.Join(err, json.Unmarshal([]byte(out), &value)); err != nil {
+		t.Fatalf("%v: %v", args, err)
+	}
+	return value
 }

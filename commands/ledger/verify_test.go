@@ -47,15 +47,11 @@ func TestWhatIsNotAReceiptIsRefused(t *testing.T) {
 // ciphertexts. Whatever was changed, no result is said to be right.
 func TestReceiptOfTheFirstRelease(t *testing.T) {
 	dir := released.Unpack(t, "../../testdata/released-cluster.tar.gz")
-	read := func(name string) []byte {
-		data := testkit.Read(t, dir, name)
-		return data
-	}
-	policy, err := note.ParsePolicy(read("record-3.proof.policy"))
+	policy, err := note.ParsePolicy(testkit.Read(t, dir, "record-3.proof.policy"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	data := read("receipt.tar")
+	data := testkit.Read(t, dir, "receipt.tar")
 	report, err := verifyFile(data, policy)
 	if err != nil {
 		t.Fatal(err)
@@ -79,7 +75,7 @@ func TestReceiptOfTheFirstRelease(t *testing.T) {
 		}
 		if err := receipt.AddBlobs(report, func(d record.Hash) ([]byte, error) {
 			name := hex.EncodeToString(d[:])
-			return read(filepath.Join("v1/data/blobs", name[:2], name[2:])), nil
+			return testkit.Read(t, dir, "v1/data/blobs", name[:2], name[2:]), nil
 		}); err != nil {
 			t.Fatal(err)
 		}

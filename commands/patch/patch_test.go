@@ -1,7 +1,6 @@
 package patch
 
 import (
-	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -20,6 +19,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/roles/gateway/intake/bluetooth"
 	"statnet/test/testkit"
+	"statnet/test/wardtest"
 )
 
 // played is a radio that sends what a test wrote, then waits.
@@ -50,6 +50,19 @@ func profiles(t *testing.T) []ble.Profile {
 		t.Fatal(err)
 	}
 	return all
+}
+
+// try is the trial of a patch that sends these frames, by a clock that is not waited for.
+func try(t *testing.T, profile string, frames ...ble.Frame) (got Trial) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		p, _ := bluetooth.Find(profiles(t), profile)
+		var err error
+		if got, err = Try(t.Context(), played{frames: frames}, 10*time.Second, p, ble.Address{0xc0}, io.Discard); err != nil {
+			t.Fatal(err)
+		}
+	})
+	return got
 }
 
 func seen(last byte, random bool, rssi int8, name string, services ...ble.UUID) ble.Frame {
@@ -134,25 +147,20 @@ func TestTry(t *testing.T) {
 		{"in its charger", []ble.Frame{{Kind: ble.KindDown, Cause: ble.CauseStart}}, false, "start refused", "charger"},
 		{"short MTU", []ble.Frame{{Kind: ble.KindDown, Cause: ble.CauseMTU}}, false, "MTU too small", "lower mtu"},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				p, _ := bluetooth.Find(profiles(t), "heart-rate-service")
-				got, err := Try(t.Context(), played{frames: tt.frames}, 10*time.Second, p, ble.Address{0xc0}, io.Discard)
-				if err != nil || got.OK() != tt.ok {
-					t.Errorf("Try = %+v, %v, want ok %t", got, err, tt.ok)
-				}
-				text := ""
-				for _, c := range got.rows(10 * time.Second).Cells {
-					text += strings.Join(c, " ") + "\n"
-				}
-				if !strings.Contains(text, tt.found) {
-					t.Errorf("table lacks %q:\n%s", tt.found, text)
-				}
-				if _, next := got.remedy(); !tt.ok && !strings.Contains(next, tt.next) {
-					t.Errorf("next = %q, want %q", next, tt.next)
-				}
-			})
-		})
+		got := try(t, "heart-rate-service", tt.frames...)
+		if got.OK() != tt.ok {
+			t.Errorf("%s: Try = %+v, want ok %t", tt.name, got, tt.ok)
+		}
+		text := ""
+		for _, c := range got.rows(10 * time.Second).Cells {
+			text += strings.Join(c, " ") + "\n"
+		}
+		if !strings.Contains(text, tt.found) {
+			t.Errorf("%s: table lacks %q:\n%s", tt.name, tt.found, text)
+		}
+		if _, next := got.remedy(); !tt.ok && !strings.Contains(next, tt.next) {
+			t.Errorf("%s: next = %q, want %q", tt.name, next, tt.next)
+		}
 	}
 }
 
@@ -172,77 +180,67 @@ func TestEndOfTheRadioIsExplained(t *testing.T) {
 // TestTrySamples: beats are found in the samples of an H10, none is lost between
 // frames, and no interval reaches over an interruption.
 func TestTrySamples(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const rate, perFrame = 130, 73
-		g, err := synth.New(synth.Config{RateMilliHz: rate * 1000, Rhythm: synth.Sinus, Seed: 1})
-		if err != nil {
-			t.Fatal(err)
+	const rate, perFrame = 130, 73
+	g, err := synth.New(synth.Config{RateMilliHz: rate * 1000, Rhythm: synth.Sinus, Seed: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	up := ble.Frame{Kind: ble.KindUp, MTU: 232, Battery: ble.BatteryUnknown, Text: "Polar/H10/5"}
+	frames := []ble.Frame{up}
+	device, host := uint64(1e18), time.Unix(1_795_000_000, 0).UnixNano() // of the last sample
+	const length = perFrame * 1_000_000_000 / rate                       // of a frame, ns
+	const count = 2 * 60 * rate / perFrame                               // two minutes, and ten between them
+	for i := range count {
+		value := make([]byte, 10, 10+3*perFrame)
+		device, host = device+length, host+length
+		binary.LittleEndian.PutUint64(value[1:], device)
+		for range perFrame {
+			v := g.Next()
+			value = append(value, byte(v), byte(v>>8), byte(v>>16))
 		}
-		up := ble.Frame{Kind: ble.KindUp, MTU: 232, Battery: ble.BatteryUnknown, Text: "Polar/H10/5"}
-		frames := []ble.Frame{up}
-		device, host := uint64(1e18), time.Unix(1_795_000_000, 0).UnixNano() // of the last sample
-		const length = perFrame * 1_000_000_000 / rate                       // of a frame, ns
-		const count = 2 * 60 * rate / perFrame                               // two minutes, and ten between them
-		for i := range count {
-			value := make([]byte, 10, 10+3*perFrame)
-			device, host = device+length, host+length
-			binary.LittleEndian.PutUint64(value[1:], device)
-			for range perFrame {
-				v := g.Next()
-				value = append(value, byte(v), byte(v>>8), byte(v>>16))
-			}
-			frames = append(frames, ble.Frame{Kind: ble.KindData, Stream: ble.StreamECG, Value: value, At: ble.Stamp{Boot: uint64(host), Unix: host}})
-			if i == count/2 {
-				frames = append(frames, ble.Frame{Kind: ble.KindDown, Cause: ble.CauseDisconnected, Text: "out of range"}, up)
-				device, host = device+600e9, host+600e9
-			}
+		frames = append(frames, ble.Frame{Kind: ble.KindData, Stream: ble.StreamECG, Value: value, At: ble.Stamp{Boot: uint64(host), Unix: host}})
+		if i == count/2 {
+			frames = append(frames, ble.Frame{Kind: ble.KindDown, Cause: ble.CauseDisconnected, Text: "out of range"}, up)
+			device, host = device+600e9, host+600e9
 		}
-		frames = append(frames,
-			ble.Frame{Kind: ble.KindData, Stream: ble.StreamECG, Value: []byte{0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0}}, // another kind of frame
-			ble.Frame{Kind: ble.KindData, Stream: ble.StreamBattery, Value: []byte{55}})
-		truth := g.Truth(nil)
-		mean := 60e9 * float64(len(truth)-1) / float64(truth[len(truth)-1].AtNs-truth[0].AtNs)
-		p, _ := bluetooth.Find(profiles(t), "polar-pmd")
-		got, err := Try(t.Context(), played{frames: frames}, 10*time.Second, p, ble.Address{0xc0}, io.Discard)
-		if err != nil || !got.OK() {
-			t.Fatalf("Try = %+v, %v", got, err)
-		}
-		if got.Frames != count || got.Lost != 0 || got.Skipped != 1 || got.Battery != 55 || math.Abs(got.RateHz-rate) > 0.01 || len(got.Causes) != 1 {
-			t.Errorf("Try = %+v, want %d frames at %d Hz, one of another kind, a battery at 55 %% and one interruption", got, count, rate)
-		}
-		if lost := len(truth) - got.Beats; lost < 0 || lost > 2 || math.Abs(got.HeartRate-mean) > 1 {
-			t.Errorf("%d beats, %.1f a minute; the heart had %d, %.1f", got.Beats, got.HeartRate, len(truth), mean)
-		}
-	})
+	}
+	frames = append(frames,
+		ble.Frame{Kind: ble.KindData, Stream: ble.StreamECG, Value: []byte{0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0}}, // another kind of frame
+		ble.Frame{Kind: ble.KindData, Stream: ble.StreamBattery, Value: []byte{55}})
+	truth := g.Truth(nil)
+	mean := 60e9 * float64(len(truth)-1) / float64(truth[len(truth)-1].AtNs-truth[0].AtNs)
+	got := try(t, "polar-pmd", frames...)
+	if !got.OK() {
+		t.Fatalf("Try = %+v", got)
+	}
+	if got.Frames != count || got.Lost != 0 || got.Skipped != 1 || got.Battery != 55 || math.Abs(got.RateHz-rate) > 0.01 || len(got.Causes) != 1 {
+		t.Errorf("Try = %+v, want %d frames at %d Hz, one of another kind, a battery at 55 %% and one interruption", got, count, rate)
+	}
+	if lost := len(truth) - got.Beats; lost < 0 || lost > 2 || math.Abs(got.HeartRate-mean) > 1 {
+		t.Errorf("%d beats, %.1f a minute; the heart had %d, %.1f", got.Beats, got.HeartRate, len(truth), mean)
+	}
 }
 
 // TestOneFrameHasARate: that of the profile, until the device's clock says more.
 func TestOneFrameHasARate(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p, _ := bluetooth.Find(profiles(t), "polar-pmd")
-		frame := ble.Frame{Kind: ble.KindData, Stream: ble.StreamECG, Value: make([]byte, 10+3*73), At: ble.Stamp{Boot: 1e9, Unix: 1_795_000_000e9}}
-		got, err := Try(t.Context(), played{frames: []ble.Frame{{Kind: ble.KindUp}, frame}}, 10*time.Second, p, ble.Address{0xc0}, io.Discard)
-		if err != nil || got.Frames != 1 || math.Abs(got.RateHz-130) > 0.01 {
-			t.Errorf("Try = %+v, %v, want one frame at 130 Hz", got, err)
-		}
-	})
+	frame := ble.Frame{Kind: ble.KindData, Stream: ble.StreamECG, Value: make([]byte, 10+3*73), At: ble.Stamp{Boot: 1e9, Unix: 1_795_000_000e9}}
+	if got := try(t, "polar-pmd", ble.Frame{Kind: ble.KindUp}, frame); got.Frames != 1 || math.Abs(got.RateHz-130) > 0.01 {
+		t.Errorf("Try = %+v, want one frame at 130 Hz", got)
+	}
 }
 
 func TestRadioThatSendsRubbish(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		p, _ := bluetooth.Find(profiles(t), "polar-pmd")
-		got, err := Try(t.Context(), played{frames: []ble.Frame{
-			{Kind: ble.KindUp, MTU: 232, Battery: 80},
-			{Kind: ble.KindData, Stream: ble.StreamECG, Value: make([]byte, 12)},             // not whole samples
-			{Kind: ble.KindData, Stream: ble.StreamHeartRate, Value: []byte{0x10, 60, 0, 4}}, // not what the profile reads
-			{Kind: ble.KindData, Stream: ble.StreamBattery, Value: []byte{}},                 // no level
-			{Kind: ble.KindDown, Cause: ble.CauseStop},                                       // our own doing
-			{Kind: ble.KindDown, Cause: ble.CauseDisconnected, Text: "out\x1bof range"},      // a device chooses this text
-		}}, 10*time.Second, p, ble.Address{0xc0}, io.Discard)
-		if err != nil || got.OK() || got.Bad != 1 || got.Frames != 0 || got.Beats != 0 || got.Battery != 80 || len(got.Causes) != 1 || strings.Contains(got.Causes[0], "\x1b") {
-			t.Errorf("Try = %+v, %v, want one frame unreadable and one cause", got, err)
-		}
-	})
+	got := try(t, "polar-pmd", []ble.Frame{
+		{Kind: ble.KindUp, MTU: 232, Battery: 80},
+		{Kind: ble.KindData, Stream: ble.StreamECG, Value: make([]byte, 12)},             // not whole samples
+		{Kind: ble.KindData, Stream: ble.StreamHeartRate, Value: []byte{0x10, 60, 0, 4}}, // not what the profile reads
+		{Kind: ble.KindData, Stream: ble.StreamBattery, Value: []byte{}},                 // no level
+		{Kind: ble.KindDown, Cause: ble.CauseStop},                                       // our own doing
+		{Kind: ble.KindDown, Cause: ble.CauseDisconnected, Text: "out\x1bof range"},      // a device chooses this text
+	}...)
+	if got.OK() || got.Bad != 1 || got.Frames != 0 || got.Beats != 0 || got.Battery != 80 || len(got.Causes) != 1 || strings.Contains(got.Causes[0], "\x1b") {
+		t.Errorf("Try = %+v, want one frame unreadable and one cause", got)
+	}
 }
 
 // flags are those of `patch test`, with a node.yaml.
@@ -260,7 +258,6 @@ func flags(t *testing.T, args ...string) *pflag.FlagSet {
 func nodeYAML(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	file := filepath.Join(dir, "node.yaml")
 	for _, key := range []string{"node.key", "record.key"} {
 		testkit.Write(t, filepath.Join(dir, key), "")
 	}
@@ -272,8 +269,7 @@ patches:
   - {id: patch-1, patient: p-0001, address: "c0:11:22:33:44:55", address_type: random, profile: polar-pmd}
   - {id: patch-2, patient: p-0002, source: {kind: synth, live: true}}
 `
-	testkit.Write(t, file, text)
-	return file
+	return testkit.Write(t, filepath.Join(dir, "node.yaml"), text)
 }
 
 func TestSettings(t *testing.T) {
@@ -356,14 +352,9 @@ func TestChosen(t *testing.T) {
 
 // TestList marks what was checked with bytes of a device, and whose profile it is.
 func TestList(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "own.yaml")
-	testkit.Write(t, file, "- {id: own-strap, kind: heart-rate, match: {name_prefix: Own}, data: {char: \"2a37\"}}\n")
-	cmd := listCommand()
-	cmd.Flags().String(cli.FlagOutput, "csv", "")
-	cmd.SetArgs([]string{"--profiles", file})
-	var out bytes.Buffer
-	cmd.SetOut(&out)
-	if err := cmd.ExecuteContext(t.Context()); err != nil {
+	file := testkit.Write(t, filepath.Join(t.TempDir(), "own.yaml"), "- {id: own-strap, kind: heart-rate, match: {name_prefix: Own}, data: {char: \"2a37\"}}\n")
+	out, _, err := wardtest.Type(t.Context(), Command(), "list", "--profiles", file, "--output", "csv")
+	if err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
@@ -372,8 +363,8 @@ func TestList(t *testing.T) {
 		"\nmovesense-gsp,samples,200,34800002-7185-4d5d-b431-630e7050e8f0,built-in,no: published layout\n",
 		"\nown-strap,heart-rate,-,2a37,file,-\n",
 	} {
-		if !strings.Contains(out.String(), want) {
-			t.Errorf("list lacks %q:\n%s", want, out.String())
+		if !strings.Contains(out, want) {
+			t.Errorf("list lacks %q:\n%s", want, out)
 		}
 	}
 }
@@ -419,13 +410,9 @@ func TestCommands(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var order *ble.Order
 				cmd := command(func(o ble.Order) Runner { order = &o; return tt.radio })
-				cmd.PersistentFlags().String(cli.FlagOutput, "csv", "")
-				cmd.SilenceErrors, cmd.SilenceUsage = true, true
-				cmd.SetArgs(tt.args)
-				var out bytes.Buffer
-				cmd.SetOut(&out)
-				if err := cmd.ExecuteContext(t.Context()); cli.CodeOf(err) != tt.code || !strings.Contains(out.String(), tt.out) || tt.out == "" && out.Len() > 0 {
-					t.Errorf("%q, %v, want exit code %d with %q", &out, err, tt.code, tt.out)
+				out, _, err := wardtest.Type(t.Context(), cmd, append([]string{"--output", "csv"}, tt.args...)...)
+				if cli.CodeOf(err) != tt.code || !strings.Contains(out, tt.out) || tt.out == "" && out != "" {
+					t.Errorf("%q, %v, want exit code %d with %q", out, err, tt.code, tt.out)
 				}
 				if (order == nil) != (tt.order == nil) || order != nil && (order.Mode != tt.order.Mode || order.Adapter != tt.order.Adapter || order.Version != ble.Version || (len(order.Patches) == 1) != (order.Mode == ble.ModeStream)) {
 					t.Errorf("order = %+v, want %+v", order, tt.order)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -28,30 +29,26 @@ type Device struct {
 	Services []string `json:"services,omitempty"`
 	Profiles []string `json:"profiles,omitempty"` // that recognise it
 	Note     string   `json:"note,omitempty"`
+
+	services map[ble.UUID]bool // of all its advertisements
 }
 
-// listen collects the frames of a run until the timer ends it; take may set it anew.
+// listen collects the frames of a run until a timer ends it after so long; take may set it anew.
 // An end that the radio chose is its error.
-func listen(ctx context.Context, r Runner, end *time.Timer, take func(ble.Frame)) error {
+func listen(ctx context.Context, r Runner, length time.Duration, take func(f ble.Frame, end *time.Timer)) error {
 	running, stop := context.WithCancel(ctx)
 	defer stop()
+	end := time.AfterFunc(length, stop)
+	defer end.Stop()
 	frames, done := make(chan ble.Frame, bluetooth.Queue), make(chan error, 1)
 	go func() {
 		done <- r.Run(running, frames)
 		close(frames)
 	}()
-	hello, open := false, true
-	for open {
-		var f ble.Frame
-		select {
-		case <-end.C:
-			stop()
-		case f, open = <-frames:
-			if open {
-				hello = hello || f.Kind == ble.KindHello
-				take(f)
-			}
-		}
+	hello := false
+	for f := range frames {
+		hello = hello || f.Kind == ble.KindHello
+		take(f, end)
 	}
 	err := <-done
 	switch {
@@ -69,10 +66,7 @@ func listen(ctx context.Context, r Runner, end *time.Timer, take func(ble.Frame)
 // and the strongest first.
 func Scan(ctx context.Context, r Runner, length time.Duration, profiles []ble.Profile) ([]Device, error) {
 	seen := map[ble.Address]*Device{}
-	services := map[ble.Address]map[ble.UUID]bool{}
-	end := time.NewTimer(length)
-	defer end.Stop()
-	err := listen(ctx, r, end, func(f ble.Frame) {
+	err := listen(ctx, r, length, func(f ble.Frame, _ *time.Timer) {
 		if f.Kind != ble.KindSeen {
 			return
 		}
@@ -81,28 +75,21 @@ func Scan(ctx context.Context, r Runner, length time.Duration, profiles []ble.Pr
 			if len(seen) >= maxDevices {
 				return
 			}
-			d = &Device{Address: f.Address.String(), Type: "public", RSSI: int(f.RSSI)}
-			seen[f.Address], services[f.Address] = d, map[ble.UUID]bool{}
-			if f.Random {
-				d.Type = "random"
-				if f.Address.CheckRandom() != nil {
-					d.Note = "address changes every few minutes: cannot be used"
-				}
-			}
+			d = newDevice(f)
+			seen[f.Address] = d
 		}
 		d.RSSI = max(d.RSSI, int(f.RSSI))
 		if f.Text != "" {
 			d.Name = printable(f.Text) // advertisement and scan response come apart
 		}
 		for _, u := range f.Services {
-			services[f.Address][u] = true
+			d.services[u] = true
 		}
 	})
 	var out []Device
-	for address, d := range seen {
-		var all []ble.UUID
-		for u := range services[address] {
-			all = append(all, u)
+	for _, d := range seen {
+		all := slices.Collect(maps.Keys(d.services))
+		for _, u := range all {
 			d.Services = append(d.Services, u.String())
 		}
 		slices.Sort(d.Services)
@@ -115,15 +102,22 @@ func Scan(ctx context.Context, r Runner, length time.Duration, profiles []ble.Pr
 	return out, err
 }
 
+// newDevice is one as its first advertisement shows it.
+func newDevice(f ble.Frame) *Device {
+	d := &Device{Address: f.Address.String(), Type: "public", RSSI: int(f.RSSI), services: map[ble.UUID]bool{}}
+	if f.Random {
+		d.Type = "random"
+		if f.Address.CheckRandom() != nil {
+			d.Note = "address changes every few minutes: cannot be used"
+		}
+	}
+	return d
+}
+
 // recognising names the profiles of a device, the one to take first: an ECG before
 // its heart rate, a profile for this name before one for many devices.
 func recognising(profiles []ble.Profile, name string, services []ble.UUID) (ids []string) {
-	var fit []ble.Profile
-	for _, p := range profiles {
-		if p.Recognises(name, services) {
-			fit = append(fit, p)
-		}
-	}
+	fit := slices.DeleteFunc(slices.Clone(profiles), func(p ble.Profile) bool { return !p.Recognises(name, services) })
 	slices.SortStableFunc(fit, func(a, b ble.Profile) int {
 		return cmp.Or(-cmp.Compare(a.Kind, b.Kind), // samples, heart-rate
 			cmp.Compare(len(b.Match.NamePrefix), len(a.Match.NamePrefix)), cmp.Compare(len(b.Match.Services), len(a.Match.Services)))
@@ -150,14 +144,7 @@ func printable(s string) string {
 func scanRows(devices []Device) cli.Rows {
 	rows := cli.Rows{Head: []string{"ADDRESS", "TYPE", "RSSI", "NAME", "PROFILE"}}
 	for _, d := range devices {
-		profile := strings.Join(d.Profiles, " or ")
-		if profile == "" {
-			profile = "-"
-		}
-		if d.Note != "" {
-			profile = d.Note
-		}
-		rows.Add(d.Address, d.Type, d.RSSI, d.Name, profile)
+		rows.Add(d.Address, d.Type, d.RSSI, d.Name, cmp.Or(d.Note, strings.Join(d.Profiles, " or "), "-"))
 	}
 	for _, d := range devices {
 		if len(d.Profiles) > 0 && d.Note == "" {

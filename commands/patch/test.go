@@ -62,10 +62,8 @@ func Try(ctx context.Context, r Runner, length time.Duration, p ble.Profile, a b
 		}
 		t.line = ble.NewTimeline(&t.p, ble.Resume{}, ble.Out{Samples: t.samples, End: t.end, Gap: func(int64, int64, string) { t.Gaps++ }})
 	}
-	end := time.NewTimer(length)
-	defer end.Stop()
 	waiting := false // for the first data of a patch that is connected
-	err := listen(ctx, r, end, func(f ble.Frame) {
+	err := listen(ctx, r, length, func(f ble.Frame, end *time.Timer) {
 		t.take(f)
 		switch {
 		case f.Kind == ble.KindUp && !waiting && t.received() == 0:

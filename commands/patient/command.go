@@ -6,6 +6,7 @@
 package patient
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -55,10 +56,7 @@ opens. Times are UTC. The gateway's service must be stopped meanwhile.`,
 			if err := known(st, args[0]); err != nil {
 				return err
 			}
-			if dir == "" {
-				dir = args[0]
-			}
-			files, err := export(cmd.Context(), st, args[0], dir)
+			files, err := export(cmd.Context(), st, args[0], cmp.Or(dir, args[0]))
 			if err != nil {
 				return err
 			}

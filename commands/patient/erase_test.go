@@ -36,32 +36,24 @@ func TestErase(t *testing.T) {
 	w := running(t)
 	recorded(t, w, "p-0001", "p-0002", "p-0009") // the last one has left
 	for _, tt := range []struct {
-		name, patient string
-		code          cli.Code
-		want          string
-		before        func() *store.Store // held meanwhile
+		name, args string
+		code       cli.Code
+		want       string
 	}{
-		{"whose patch is configured", "p-0002", cli.Refused, "the patient's patch is still configured", nil},
-		{"whom the policy lists", "p-0001", cli.Refused, "the policy still has the patient", nil},
-		{"whom nobody knows", "p-0007", cli.Usage, "only of p-0001, p-0002, p-0009", nil},
-		{"while the gateway runs", "p-0009", cli.Usage, "the gateway runs", func() *store.Store { return opened(t, w) }},
-		{"without --yes", "p-0009", cli.Usage, "nothing is deleted yet", nil},
+		{"whose patch is configured", "p-0002 --yes", cli.Refused, "the patient's patch is still configured"},
+		{"whom the policy lists", "p-0001 --yes", cli.Refused, "the policy still has the patient"},
+		{"whom nobody knows", "p-0007 --yes", cli.Usage, "only of p-0001, p-0002, p-0009"},
+		{"without --yes", "p-0009", cli.Usage, "nothing is deleted yet"},
 	} {
-		args := []string{"erase", tt.patient, "--yes"}
-		if tt.name == "without --yes" {
-			args = args[:2]
-		}
-		var held *store.Store
-		if tt.before != nil {
-			held = tt.before()
-		}
-		if out, err := run(t, w, args...); cli.CodeOf(err) != tt.code || !strings.Contains(err.Error(), tt.want) || out != "" {
+		if out, err := run(t, w, strings.Fields("erase "+tt.args)...); cli.CodeOf(err) != tt.code || !strings.Contains(err.Error(), tt.want) || out != "" {
 			t.Errorf("%s: %q, %v, want exit code %d with %q", tt.name, out, err, tt.code, tt.want)
 		}
-		if held != nil {
-			_ = held.Close()
-		}
 	}
+	held := opened(t, w)
+	if out, err := run(t, w, "erase", "p-0009", "--yes"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "the gateway runs") || out != "" {
+		t.Errorf("while the gateway runs: %q, %v, want exit code 2", out, err)
+	}
+	_ = held.Close()
 	if _, err := run(t, w, "export", "p-0009"); err != nil {
 		t.Fatalf("what was refused is deleted: %v", err)
 	}

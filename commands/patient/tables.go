@@ -1,7 +1,6 @@
 package patient
 
 import (
-	"bufio"
 	"context"
 	"encoding/csv"
 	"errors"
@@ -21,7 +20,6 @@ type tables struct {
 
 	name string // of the open one
 	file *os.File
-	buf  *bufio.Writer
 	csv  *csv.Writer
 }
 
@@ -52,9 +50,8 @@ func (t *tables) begin(name string, head []string) error {
 	if err != nil {
 		return err
 	}
-	t.name, t.file, t.buf = name, file, bufio.NewWriter(file)
-	t.csv = csv.NewWriter(t.buf)
-	_, err = t.buf.WriteString(utf8Mark)
+	t.name, t.file, t.csv = name, file, csv.NewWriter(file)
+	_, err = file.WriteString(utf8Mark)
 	return errors.Join(err, t.csv.Write(head))
 }
 
@@ -63,7 +60,7 @@ func (t *tables) close() error {
 		return nil
 	}
 	t.csv.Flush()
-	err := errors.Join(t.csv.Error(), t.buf.Flush(), t.file.Close())
+	err := errors.Join(t.csv.Error(), t.file.Close())
 	t.file, t.name = nil, ""
 	return err
 }

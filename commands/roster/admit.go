@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -52,20 +50,24 @@ func isFile(arg string) bool {
 type admission struct {
 	*ledger
 	wire.JoinRequest
-	yes     bool
-	show    io.Writer
+	consent
 	officer string // file of an officer's key; "" for none
 	// leave has the issuer keep a signature for the others who must sign.
 	leave func(ctx context.Context, node string, a wire.Approval) error
 }
 
-// admitting finds the request of a node.
-func admitting(n *node.Node, list []wire.JoinRequest, name string) (*admission, error) {
+// admit lets the node of this name in.
+func admit(ctx context.Context, n *node.Node, name string, by consent, officer string) (*Outcome, error) {
+	list, err := waiting(ctx, n)
+	if err != nil {
+		return nil, err
+	}
 	i := slices.IndexFunc(list, func(j wire.JoinRequest) bool { return j.Node == name || strings.HasSuffix(j.Node, "/"+name) })
 	if i < 0 {
 		return nil, cli.Usagef("statnet roster show", "%s: is no file, and no node of that name waits to be let in", name)
 	}
-	return &admission{ledger: ledgerOf(n), JoinRequest: list[i], leave: n.Dialer.Issuer(n.Config.Renew.Issuer).Sign}, nil
+	a := &admission{ledgerOf(n), list[i], by, officer, n.Dialer.Issuer(n.Config.Renew.Issuer).Sign}
+	return a.run(ctx)
 }
 
 // run proposes what the node asks for, as propose would, signs it and, once enough have signed,
@@ -86,7 +88,7 @@ func (a *admission) run(ctx context.Context) (out *Outcome, err error) {
 		}
 	}
 	if key, ok := now.RecordKey(a.Node); !ok || !slices.Equal(key, a.RecordKey) {
-		if out, err = a.change(ctx, joins(a.JoinRequest), a.key, a.Approvals); err != nil || out.Leaf == nil {
+		if out, err = a.join(ctx); err != nil || out.Leaf == nil {
 			return out, err
 		}
 	}
@@ -101,22 +103,24 @@ func (a *admission) run(ctx context.Context) (out *Outcome, err error) {
 	return out, nil
 }
 
-// change is propose and approve with a file that nobody needs to hand on: the issuer keeps the
-// signatures until there are enough.
-func (a *admission) change(ctx context.Context, make func(*fsm.State) (body, error), signer record.Signer, signed []Approval) (*Outcome, error) {
-	dir, err := os.MkdirTemp("", "statnet-approve-*")
-	if err != nil {
+// join is propose and approve without a file: the issuer keeps the signatures until there are
+// enough.
+func (a *admission) join(ctx context.Context) (*Outcome, error) {
+	var b body
+	var list []record.Approval
+	if err := a.view(ctx, func(s *fsm.State) (err error) {
+		if b, err = acceptable(s, joins(a.JoinRequest)); err == nil {
+			list, err = a.countersigned(s, b)
+		}
+		return err
+	}); err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(dir)
-	file := filepath.Join(dir, "proposal.json")
-	if _, err := propose(ctx, a.ledger, file, make); err != nil {
-		return nil, err
-	}
-	if err := a.view(ctx, func(s *fsm.State) error { return countersigned(s, a.origin, file, signed) }); err != nil {
-		return nil, err
-	}
-	out, err := approve(ctx, a.ledger, file, signer, a.yes, a.show)
+	var own Approval
+	out, err := a.approve(ctx, a.ledger, b, list, "", func(signed []Approval) error {
+		own = signed[slices.IndexFunc(signed, func(x Approval) bool { return x.Path == a.signer.Path() })]
+		return nil
+	})
 	if other := (*cli.Error)(nil); errors.As(err, &other) && other.Code == cli.NotAuthorised { // there is no file to hand on
 		role, _, _ := strings.Cut(a.Node, "/")
 		other.Next = "the same command " + node.WhereLetIn(role)
@@ -124,37 +128,19 @@ func (a *admission) change(ctx context.Context, make func(*fsm.State) (body, err
 	if err != nil || out.Leaf != nil {
 		return out, err
 	}
-	p, err := readProposal(file)
-	if err != nil {
-		return nil, err
-	}
-	out.File = ""
-	i := slices.IndexFunc(p.Approvals, func(b Approval) bool { return b.Path == signer.Path() })
-	return out, a.leave(ctx, a.Node, p.Approvals[i])
+	return out, a.leave(ctx, a.Node, own)
 }
 
-// countersigned adds those signatures to a proposal that are under it: after another change of
-// the roster it is another one, and all sign again.
-func countersigned(s *fsm.State, origin, file string, signed []Approval) error {
-	p, err := readProposal(file)
-	if err != nil {
-		return err
-	}
-	b, err := p.open()
-	if err != nil {
-		return err
-	}
+// countersigned are those of the request's signatures that are under a body: after another change
+// of the roster it is another one, and all sign again.
+func (a *admission) countersigned(s *fsm.State, b body) ([]record.Approval, error) {
 	keys, _ := b.approvers(s)
-	p.Approvals = signed
-	list, err := p.approvals()
-	if err != nil {
-		return err
-	}
-	p.setApprovals(slices.DeleteFunc(list, func(x record.Approval) bool {
-		_, err := fsm.CheckApprovals(origin, b.recordType(), b.value(), []record.Approval{x}, keys)
+	list, err := decodeApprovals(a.Approvals)
+	slices.SortFunc(list, byPath)
+	return slices.DeleteFunc(list, func(x record.Approval) bool {
+		_, err := fsm.CheckApprovals(a.origin, b.recordType(), b.value(), []record.Approval{x}, keys)
 		return err != nil
-	}))
-	return p.write(file)
+	}), err
 }
 
 // place gives a gateway that is in the roster its patients. What one officer here cannot decide
@@ -172,7 +158,7 @@ func (a *admission) place(ctx context.Context, officer *pki.RecordKey) (*Outcome
 	if err != nil || officer == nil {
 		return out, err
 	}
-	out, err = approve(ctx, a.ledger, file, officer, a.yes, a.show)
+	out, err = approve(ctx, a.ledger, file, consent{officer, a.yes, a.show})
 	if !a.yes || err == nil && out.Leaf != nil {
 		err = errors.Join(err, os.Remove(file))
 	}

@@ -6,6 +6,8 @@ import (
 	"crypto/ed25519"
 	"crypto/sha256"
 	"errors"
+	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,6 +18,7 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 	"statnet/wire"
 )
 
@@ -33,7 +36,7 @@ func letIn(t *testing.T, l *fsmtest.Ledger, signer string, j *wire.JoinRequest, 
 	t.Helper()
 	t.Chdir(t.TempDir())
 	var shown bytes.Buffer
-	a := &admission{ledger: ledgerIn(l, signer), JoinRequest: *j, yes: yes, officer: officer, show: &shown,
+	a := &admission{ledger: ledgerIn(l, signer), JoinRequest: *j, consent: consent{fsmtest.Signer(signer), yes, &shown}, officer: officer,
 		leave: func(_ context.Context, node string, s Approval) error {
 			j.Approvals = append(j.Approvals, s)
 			return nil
@@ -68,7 +71,7 @@ func TestOneApprovalLetsAGatewayIn(t *testing.T) {
 		t.Fatalf("without --yes: %v", err)
 	}
 	out, _, err := letIn(t, l, "operator/op-1", j, true, officer)
-	if err != nil || out.Leaf == nil || out.PolicyLeaf == nil || out.PolicyFile != "" {
+	if err != nil || out.Leaf == nil || out.PolicyLeaf == nil || out.File != "" || out.PolicyFile != "" {
 		t.Fatalf("%+v, %v", out, err)
 	}
 	c := l.State.Cluster()
@@ -94,7 +97,7 @@ func TestPatientsWaitForTheirOfficer(t *testing.T) {
 	if err != nil || !l.State.Known("gateway/gw-9") || out.PolicyLeaf != nil || out.PolicyFile != "gw-9-patients.json" {
 		t.Fatalf("%+v, %v", out, err)
 	}
-	if _, err := approve(t.Context(), ledgerIn(l, "operator/op-1"), "gw-9-patients.json", fsmtest.Signer("officer/dpo-1"), true, os.Stderr); err != nil {
+	if _, err := approve(t.Context(), ledgerIn(l, "operator/op-1"), "gw-9-patients.json", consent{fsmtest.Signer("officer/dpo-1"), true, io.Discard}); err != nil {
 		t.Fatal(err)
 	}
 	if g, _ := l.State.Cluster().Gateway("gw-9"); !slices.Equal(g.Patients, j.Patients) {
@@ -156,15 +159,49 @@ func TestVerifiersSignOneRequest(t *testing.T) {
 // TestAFileOrANode: what `approve` is given.
 func TestAFileOrANode(t *testing.T) {
 	t.Chdir(t.TempDir())
-	if err := os.WriteFile("gw-8", nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testkit.Write(t, "gw-8", "")
 	if err := os.Mkdir("gw-9", 0o700); err != nil {
 		t.Fatal(err)
 	}
 	for arg, want := range map[string]bool{"gw-8": true, "gw-9": false, "gw-7": false, "gateway/gw-7": false, "change.json": true, "/tmp/x.json": true} {
 		if got := isFile(arg); got != want {
 			t.Errorf("%s is a file: %t, want %t", arg, got, want)
+		}
+	}
+}
+
+// TestWhomARightGivesAway: officers read it before they sign. dr-a has heard the mean of ward-a, six
+// patients, of whom she may name p-0001.
+func TestWhomARightGivesAway(t *testing.T) {
+	l := fsmtest.New(t, fsmtest.Options{})
+	l.Keygen()
+	propose := func(querier string, patients ...string) []string {
+		document := fmt.Sprintf(`version: 1
+cohorts:
+  - {id: ward-a, patients: [p-0001, p-0002, p-0003, p-0004, p-0005, p-0006]}
+policy:
+  - {querier: %s, statistics: [mean], signals: [rr], cohorts: [ward-a], patients: [%s], min_cohort: 3, purpose: clinical}
+`, querier, strings.Join(patients, ", "))
+		b := made(t, l, PolicyChange{Document: []byte(document)}.body)
+		return slices.DeleteFunc(b.changes(l.State), func(line string) bool { return !strings.HasPrefix(line, "!") })
+	}
+	four := []string{"p-0001", "p-0002", "p-0003", "p-0004"}
+	if got := propose("dr-a", four...); len(got) > 0 {
+		t.Errorf("before anything was asked: %q", got)
+	}
+	l.Run(l.QueryRecord())
+	for _, tt := range []struct {
+		querier  string
+		patients []string
+		want     string
+	}{
+		{"dr-a", four[:1], ""}, // as now
+		{"dr-a", four[:3], ""}, // three others hide each other
+		{"dr-a", four, "! GIVES AWAY p-0005 p-0006: dr-a may name p-0002 p-0003 p-0004 from now on, and can subtract them from answers about the group that were given before"},
+		{"dr-b", four, ""}, // has asked nothing, and hears nothing from others
+	} {
+		if got := strings.Join(propose(tt.querier, tt.patients...), "\n"); got != tt.want {
+			t.Errorf("%s may name %v: %q, want %q", tt.querier, tt.patients, got, tt.want)
 		}
 	}
 }

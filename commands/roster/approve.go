@@ -1,6 +1,7 @@
 package roster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -12,7 +13,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
-	"statnet/internal/node"
+	"statnet/internal/quorum"
 )
 
 // submitTimeout bounds the wait for the ledger to take the record.
@@ -35,6 +36,10 @@ type Outcome struct {
 	PolicyLeaf *uint64  `json:"policy_leaf,omitempty"`
 	PolicyFile string   `json:"policy_file,omitempty"`
 	then       *Outcome // the same for people
+}
+
+func (b body) outcome(file string) *Outcome {
+	return &Outcome{Schema: "statnet.change.v1", File: file, Kind: b.kind(), Seq: b.seq(), Approvals: []string{}}
 }
 
 func (o Outcome) rows() cli.Rows {
@@ -74,9 +79,8 @@ func refusedBy(err error) error {
 		Next: "statnet roster show"}
 }
 
-// approve shows what a proposal would change, adds a signature if the signer
-// has said yes, and submits the record once enough have signed.
-func approve(ctx context.Context, l *ledger, file string, signer record.Signer, yes bool, show io.Writer) (*Outcome, error) {
+// approve signs the proposal in a file, which keeps the signatures.
+func approve(ctx context.Context, l *ledger, file string, by consent) (*Outcome, error) {
 	p, err := readProposal(file)
 	if err != nil {
 		return nil, cli.Usagef("statnet roster propose --help", "%v", err)
@@ -85,28 +89,40 @@ func approve(ctx context.Context, l *ledger, file string, signer record.Signer, 
 		return nil, cli.Usagef("use the --config of the cluster that it is for", "%s is for ledger %.120q, this one is %q", file, p.Origin, l.origin)
 	}
 	b, err := p.open()
-	if err != nil {
+	list, unsigned := decodeApprovals(p.Approvals)
+	if err = cmp.Or(err, unsigned); err != nil {
 		return nil, cli.Usagef("propose it anew", "%s: %v", file, err)
 	}
-	list, err := p.approvals()
-	if err != nil {
-		return nil, cli.Usagef("propose it anew", "%s: %v", file, err)
-	}
-	out := &Outcome{Schema: "statnet.change.v1", File: file, Kind: b.kind(), Seq: b.seq(), Approvals: []string{}}
+	return by.approve(ctx, l, b, list, file, func(signed []Approval) error {
+		p.Approvals = signed
+		return p.write(file)
+	})
+}
+
+// consent is who is to sign, and whether the signer has said yes or is only shown the change.
+type consent struct {
+	signer record.Signer
+	yes    bool
+	show   io.Writer
+}
+
+// approve shows what a body would change, adds a signature to its list if the signer has said
+// yes, hands the list to keep, and submits the record once enough have signed.
+func (by consent) approve(ctx context.Context, l *ledger, b body, list []record.Approval, file string, keep func([]Approval) error) (*Outcome, error) {
+	out := b.outcome(file)
 	if b.kind() == Rules {
 		out.Changes = b.changes(nil)
 		return out, nil
 	}
-	err = l.read(ctx, func(c copied) (err error) {
-		c.View(func(s *fsm.State) { list, err = sign(s, l.origin, b, list, signer, out) })
+	return out, l.read(ctx, func(c copied) (err error) {
+		c.View(func(s *fsm.State) { list, err = sign(s, l.origin, b, list, by.signer, out) })
 		if err != nil {
 			return err
 		}
-		if !yes {
-			return unread(out, signer, show)
+		if !by.yes {
+			return by.unread(out)
 		}
-		p.setApprovals(list)
-		if err := p.write(file); err != nil || len(list) < out.Needed {
+		if err := keep(encodeApprovals(list)); err != nil || len(list) < out.Needed {
 			return err
 		}
 		if err := submit(ctx, l, b, list, out); err != nil {
@@ -115,20 +131,16 @@ func approve(ctx context.Context, l *ledger, file string, signer record.Signer, 
 		out.waits = !counts(ctx, c, *out.Leaf)
 		return nil
 	})
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
 }
 
 // unread shows the change to a signer who has not said yes.
-func unread(out *Outcome, signer record.Signer, show io.Writer) error {
+func (by consent) unread(out *Outcome) error {
 	for _, c := range out.Changes {
-		fmt.Fprintln(show, c)
+		fmt.Fprintln(by.show, c)
 	}
 	return &cli.Error{Code: cli.Usage, What: fmt.Sprintf("not signed yet: %s %d", out.Kind, out.Seq),
 		Cause: "a signature says that its signer has read the change, which stands above",
-		Next:  fmt.Sprintf("the same command with --yes, if %s wants that", signer.Path())}
+		Next:  fmt.Sprintf("the same command with --yes, if %s wants that", by.signer.Path())}
 }
 
 // counts waits until the change of a leaf is in force: a list of verifiers waits
@@ -139,8 +151,7 @@ func counts(ctx context.Context, c copied, leaf uint64) bool {
 	defer cancel()
 	var later bool
 	err := c.Until(ctx, func(s *fsm.State) bool {
-		lists := s.Rosters()
-		newest := lists[len(lists)-1]
+		newest := newestList(s)
 		later = newest.Leaf == leaf && newest.From == fsm.Pending
 		return s.Size() > leaf && (!later || newest.Effective > s.Size()+1)
 	})
@@ -168,8 +179,8 @@ func sign(s *fsm.State, origin string, b body, list []record.Approval, signer re
 		}
 		list = append(list, a)
 	}
-	slices.SortFunc(list, func(a, b record.Approval) int { return strings.Compare(a.Path, b.Path) })
-	out.Changes, out.Needed, out.Approvals = b.changes(s), need, []string{}
+	slices.SortFunc(list, byPath)
+	out.Changes, out.Needed = b.changes(s), need
 	for _, a := range list {
 		out.Approvals = append(out.Approvals, a.Path)
 	}
@@ -184,7 +195,7 @@ func submit(ctx context.Context, l *ledger, b body, list []record.Approval, out 
 	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()
 	index, err := l.submit(ctx, leaf)
-	if r, ok := node.Refusal(err); ok {
+	if r, ok := quorum.Refusal(err); ok {
 		code := cli.Refused
 		if r.Code == fsm.WrongRole || r.Code == fsm.UnknownSigner {
 			code = cli.NotAuthorised
@@ -199,6 +210,6 @@ func submit(ctx context.Context, l *ledger, b body, list []record.Approval, out 
 	return nil
 }
 
-func names(keys map[string][32]byte) []string {
-	return slices.Sorted(maps.Keys(keys))
-}
+func byPath(a, b record.Approval) int { return strings.Compare(a.Path, b.Path) }
+
+func names(keys map[string][32]byte) []string { return slices.Sorted(maps.Keys(keys)) }

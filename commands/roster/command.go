@@ -36,14 +36,7 @@ func with(cmd *cobra.Command, use func(*node.Node) (result, error), roles ...str
 
 func rosterCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "roster", Short: "Show and change who takes part"}
-	cmd.AddCommand(rosterShow(), rosterPropose(), approveCommand("Sign a change of the roster; the last signature submits it",
-		`Shows what the proposal in FILE would change on the ledger as it is now and, with --yes, signs it in the name of the
-node of --config: an operator for gateways, queriers and operators, a verifier for the list of verifiers.
-When enough have signed, the change is submitted; new verifiers are in force when the command ends, unless --effective
-wanted them later.
-
-FILE can be the name of a node that has enrolled, as roster show lists it: then its request is proposed, signed and
-submitted at once. --officer-key also signs where its patients are.`))
+	cmd.AddCommand(rosterShow(), rosterPropose(), rosterApprove())
 	return cmd
 }
 
@@ -130,27 +123,26 @@ Newer rules of the ledger need no proposal: ` + rulesBegin + `.`,
 	return cmd
 }
 
-func approveCommand(short, long string) *cobra.Command {
+func rosterApprove() *cobra.Command {
 	var yes bool
 	var officerKey string
 	cmd := &cobra.Command{
-		Use: "approve FILE", Short: short, Long: long, Args: cobra.ExactArgs(1),
+		Use: "approve FILE", Short: "Sign a change of the roster; the last signature submits it", Args: cobra.ExactArgs(1),
+		Long: `Shows what the proposal in FILE would change on the ledger as it is now and, with --yes, signs it in the name of the
+node of --config: an operator for gateways, queriers and operators, a verifier for the list of verifiers.
+When enough have signed, the change is submitted; new verifiers are in force when the command ends, unless --effective
+wanted them later.
+
+FILE can be the name of a node that has enrolled, as roster show lists it: then its request is proposed, signed and
+submitted at once. --officer-key also signs where its patients are.`,
 		Example: "  statnet roster approve change.json --yes\n  sudo statnet roster approve gw-4 --yes --officer-key ward/officers/dpo-1.key",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return with(cmd, func(n *node.Node) (result, error) {
+				by := consent{n.Key, yes, cmd.ErrOrStderr()}
 				if isFile(args[0]) {
-					return approve(cmd.Context(), ledgerOf(n), args[0], n.Key, yes, cmd.ErrOrStderr())
+					return approve(cmd.Context(), ledgerOf(n), args[0], by)
 				}
-				list, err := waiting(cmd.Context(), n)
-				if err != nil {
-					return nil, err
-				}
-				a, err := admitting(n, list, args[0])
-				if err != nil {
-					return nil, err
-				}
-				a.yes, a.officer, a.show = yes, officerKey, cmd.ErrOrStderr()
-				return a.run(cmd.Context())
+				return admit(cmd.Context(), n, args[0], by, officerKey)
 			}, config.RoleOperator, config.RoleVerifier)
 		},
 	}
@@ -231,7 +223,7 @@ enough officers have signed.`,
 				return cli.Usagef(cmd.CommandPath()+" --help", "--key %s: %v", key, err)
 			}
 			return with(cmd, func(n *node.Node) (result, error) {
-				return approve(cmd.Context(), ledgerOf(n), args[0], signer, yes, cmd.ErrOrStderr())
+				return approve(cmd.Context(), ledgerOf(n), args[0], consent{signer, yes, cmd.ErrOrStderr()})
 			}, config.RoleOperator)
 		},
 	}

@@ -27,13 +27,13 @@ func (b body) changes(s *fsm.State) []string {
 func memberChanges(s *fsm.State, b *record.RosterBody) []string {
 	var out []string
 	for _, path := range b.Removed {
-		again := slices.ContainsFunc(b.Added, func(m record.Member) bool { return m.Path == path })
-		if again {
+		if slices.ContainsFunc(b.Added, func(m record.Member) bool { return m.Path == path }) {
 			continue
 		}
 		line := "- " + path + " leaves: its connections close, its records are refused"
-		if n := len(patientsOf(s.Cluster(), path)); n > 0 {
-			line += fmt.Sprintf("; nobody answers for its %d patients", n)
+		role, id, _ := strings.Cut(path, "/")
+		if g, ok := s.Cluster().Gateway(id); ok && role == config.RoleGateway && len(g.Patients) > 0 {
+			line += fmt.Sprintf("; nobody answers for its %d patients", len(g.Patients))
 		}
 		out = append(out, line)
 	}
@@ -53,14 +53,6 @@ func memberChanges(s *fsm.State, b *record.RosterBody) []string {
 	return withReason(out, b.Reason)
 }
 
-func patientsOf(c *config.Cluster, path string) []string {
-	_, id, _ := strings.Cut(path, "/")
-	if g, ok := c.Gateway(id); ok && strings.HasPrefix(path, config.RoleGateway+"/") {
-		return g.Patients
-	}
-	return nil
-}
-
 func withReason(out []string, reason string) []string {
 	if reason != "" {
 		out = append(out, fmt.Sprintf("reason: %q", reason))
@@ -70,8 +62,7 @@ func withReason(out []string, reason string) []string {
 
 func verifierChanges(s *fsm.State, b *record.RosterBody) []string {
 	var out []string
-	rosters := s.Rosters()
-	old := rosters[len(rosters)-1]
+	old := newestList(s)
 	for _, v := range old.Verifiers {
 		if indexOf(b.Verifiers, v.ID) < 0 {
 			out = append(out, "- verifier/"+v.ID+" leaves, for good: an id never returns")

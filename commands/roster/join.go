@@ -38,8 +38,7 @@ func joinsVerifiers(s *fsm.State, j wire.JoinRequest, id, reason string) (body, 
 	if j.Replaces != "" {
 		c.Remove = []string{j.Replaces}
 	} else {
-		lists := s.Rosters()
-		d := config.DefaultQuorum(len(lists[len(lists)-1].Verifiers) + 1)
+		d := config.DefaultQuorum(len(newestList(s).Verifiers) + 1)
 		c.F, c.Q = d.Faulty, d.Quorum
 	}
 	return c.body(s)

@@ -37,3 +37,9 @@ func (l *ledger) view(ctx context.Context, look func(*fsm.State) error) error {
 		return err
 	})
 }
+
+// newestList is the last list of verifiers on the ledger, in force or not.
+func newestList(s *fsm.State) fsm.Roster {
+	lists := s.Rosters()
+	return lists[len(lists)-1]
+}

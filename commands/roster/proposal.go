@@ -14,8 +14,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
-	"strings"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -94,14 +92,13 @@ func (b body) recordType() record.Type {
 }
 
 func (b body) approvers(s *fsm.State) (keys map[string][32]byte, need int) {
-	if b.kind() == Rules {
+	switch b.kind() {
+	case Rules:
 		return nil, 0
+	case Policy:
+		return s.Approvers(record.TypePolicy, 0)
 	}
-	var kind uint8
-	if b.roster != nil {
-		kind = b.roster.Kind
-	}
-	return s.Approvers(b.recordType(), kind)
+	return s.Approvers(record.TypeRoster, b.roster.Kind)
 }
 
 // check is what the ledger would say to the body now.
@@ -162,10 +159,10 @@ func (p *Proposal) open() (b body, err error) {
 	return b, nil
 }
 
-// approvals decodes the signatures; they are not checked.
-func (p *Proposal) approvals() ([]record.Approval, error) {
+// decodeApprovals does not check them.
+func decodeApprovals(list []Approval) ([]record.Approval, error) {
 	out := []record.Approval{}
-	for _, a := range p.Approvals {
+	for _, a := range list {
 		if len(a.Kid) != 8 || len(a.Sig) != 64 {
 			return nil, fmt.Errorf("approval of %.80q is no signature", a.Path)
 		}
@@ -174,12 +171,12 @@ func (p *Proposal) approvals() ([]record.Approval, error) {
 	return out, nil
 }
 
-func (p *Proposal) setApprovals(list []record.Approval) {
-	slices.SortFunc(list, func(a, b record.Approval) int { return strings.Compare(a.Path, b.Path) })
-	p.Approvals = []Approval{}
+func encodeApprovals(list []record.Approval) []Approval {
+	out := []Approval{}
 	for _, a := range list {
-		p.Approvals = append(p.Approvals, Approval{Path: a.Path, Kid: a.Kid[:], Sig: a.Sig[:]})
+		out = append(out, Approval{Path: a.Path, Kid: a.Kid[:], Sig: a.Sig[:]})
 	}
+	return out
 }
 
 func readProposal(path string) (*Proposal, error) {

@@ -22,16 +22,14 @@ func propose(ctx context.Context, l *ledger, file string, make func(*fsm.State) 
 		return nil, cli.Usagef("choose another name", "--out %s: the file exists, and a proposal is never written over another", file)
 	}
 	var p *Proposal
-	out := &Outcome{Schema: "statnet.change.v1", File: file, Approvals: []string{}}
+	var out *Outcome
 	err := l.view(ctx, func(s *fsm.State) error {
-		b, err := make(s)
+		b, err := acceptable(s, make)
 		if err != nil {
-			return cli.Usagef("statnet roster show", "%v", err)
+			return err
 		}
-		if err := b.check(s); err != nil {
-			return refusedBy(err)
-		}
-		out.Kind, out.Seq, out.Changes = b.kind(), b.seq(), b.changes(s)
+		out = b.outcome(file)
+		out.Changes = b.changes(s)
 		_, out.Needed = b.approvers(s)
 		p, err = newProposal(l.origin, b, out.Changes)
 		return err
@@ -40,6 +38,18 @@ func propose(ctx context.Context, l *ledger, file string, make func(*fsm.State) 
 		return nil, err
 	}
 	return out, p.write(file)
+}
+
+// acceptable makes a change, and refuses one that the ledger would.
+func acceptable(s *fsm.State, make func(*fsm.State) (body, error)) (body, error) {
+	b, err := make(s)
+	if err != nil {
+		return b, cli.Usagef("statnet roster show", "%v", err)
+	}
+	if err := b.check(s); err != nil {
+		return b, refusedBy(err)
+	}
+	return b, nil
 }
 
 // MemberChange is what `roster propose --add --remove` asks for.
@@ -102,8 +112,7 @@ func (c VerifierChange) any() bool {
 }
 
 func (c VerifierChange) body(s *fsm.State) (body, error) {
-	rosters := s.Rosters()
-	now := rosters[len(rosters)-1]
+	now := newestList(s)
 	list := slices.Clone(now.Verifiers)
 	for _, id := range c.Remove {
 		i := indexOf(list, id)
@@ -156,25 +165,18 @@ func indexOf(list []record.GenesisVerifier, id string) int {
 const verifierExample = "id=v5,address=v5.example.org:7100,raft=v5.example.org:7200,record_key=<64 hex>,cosign_key=<64 hex>,instance=<32 hex>"
 
 func parseVerifier(text string) (v record.GenesisVerifier, err error) {
+	texts := map[string]*string{"id": &v.ID, "address": &v.Address, "raft": &v.Raft}
+	keys := map[string][]byte{"record_key": v.RecordKey[:], "cosign_key": v.CosignKey[:], "instance": v.Instance[:]}
 	seen := map[string]bool{}
 	for field := range strings.SplitSeq(text, ",") {
-		key, value, _ := strings.Cut(field, "=")
-		seen[key] = true
-		switch key {
-		case "id":
-			v.ID = value
-		case "address":
-			v.Address = value
-		case "raft":
-			v.Raft = value
-		case "record_key":
-			err = hexInto(v.RecordKey[:], value)
-		case "cosign_key":
-			err = hexInto(v.CosignKey[:], value)
-		case "instance":
-			err = hexInto(v.Instance[:], value)
+		name, value, _ := strings.Cut(field, "=")
+		switch seen[name] = true; {
+		case texts[name] != nil:
+			*texts[name] = value
+		case keys[name] != nil:
+			err = hexInto(keys[name], value)
 		default:
-			err = fmt.Errorf("unknown %q", key)
+			err = fmt.Errorf("unknown %q", name)
 		}
 		if err != nil {
 			return v, fmt.Errorf("--add-verifier %s: %w, e.g. %s", text, err, verifierExample)

@@ -3,7 +3,6 @@ package roster
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -46,6 +45,25 @@ func verifiers(change func(*VerifierChange)) func(*fsm.State) (body, error) {
 	return c.body
 }
 
+// made is a change that the ledger would take.
+func made(t *testing.T, l *fsmtest.Ledger, make func(*fsm.State) (body, error)) body {
+	t.Helper()
+	b, err := acceptable(l.State, make)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
+}
+
+func leaves(path string) func(*fsm.State) (body, error) {
+	return MemberChange{Remove: []string{path}}.body
+}
+
+// agrees is `roster approve FILE --yes` on a node.
+func agrees(t *testing.T, l *ledger, file string) (*Outcome, error) {
+	return approve(t.Context(), l, file, consent{l.key, true, io.Discard})
+}
+
 // TestChangesAreDescribed: who signs reads what the ledger would become, and the
 // ledger takes what enough have signed.
 func TestChangesAreDescribed(t *testing.T) {
@@ -80,18 +98,11 @@ func TestChangesAreDescribed(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			l := fsmtest.New(t, fsmtest.Options{})
-			b, err := tt.make(l.State)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := b.check(l.State); err != nil {
-				t.Fatal(err)
-			}
+			b := made(t, l, tt.make)
 			if got := b.changes(l.State); !slices.Equal(got, tt.want) {
 				t.Errorf("changes =\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(tt.want, "\n"))
 			}
-			list := handAround(t, l, b)
-			l.Must("operator/op-1", b.payload(list))
+			handAround(t, l, b)
 			if err := b.check(l.State); err == nil || !strings.Contains(err.Error(), "propose it anew") {
 				t.Errorf("the same change again: %v", err)
 			}
@@ -102,26 +113,16 @@ func TestChangesAreDescribed(t *testing.T) {
 // TestAServerMoves: its address is that of the record from the next leaf on.
 func TestAServerMoves(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
-	b, err := MemberChange{Move: []string{"server/s2=new.example:7000"}}.body(l.State)
-	if err == nil {
-		err = b.check(l.State)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	b := made(t, l, MemberChange{Move: []string{"server/s2=new.example:7000"}}.body)
 	if got := b.changes(l.State); !slices.Equal(got, []string{"~ server/s2: address 127.0.0.1:7002 becomes new.example:7000"}) {
 		t.Errorf("changes = %q", got)
 	}
-	l.Must("operator/op-1", b.payload(handAround(t, l, b)))
+	handAround(t, l, b)
 	if s, _ := l.State.Cluster().Server("s2"); s.Address != "new.example:7000" {
 		t.Errorf("s2 is at %s", s.Address)
 	}
 	for _, wrong := range []string{"server/s9=x.example:1", "gateway/gw-1=x.example:1", "server/s1=0.0.0.0:1", "server/s1=new.example:7000"} {
-		b, err := MemberChange{Move: []string{wrong}}.body(l.State)
-		if err == nil {
-			err = b.check(l.State)
-		}
-		if err == nil {
+		if _, err := acceptable(l.State, MemberChange{Move: []string{wrong}}.body); err == nil {
 			t.Errorf("--move %s is accepted", wrong)
 		}
 	}
@@ -145,55 +146,28 @@ func TestPolicyWithoutAnEnd(t *testing.T) {
 }
 
 // handAround lets enough people sign a proposal, each from the file that the one
-// before has left.
-func handAround(t *testing.T, l *fsmtest.Ledger, b body) []record.Approval {
+// before has left. The last one submits it.
+func handAround(t *testing.T, l *fsmtest.Ledger, b body) {
 	t.Helper()
-	origin, file := l.State.Origin(), filepath.Join(t.TempDir(), "change.json")
-	p, err := newProposal(origin, b, nil)
-	if err != nil {
+	op, file := ledgerIn(l, "operator/op-1"), filepath.Join(t.TempDir(), "change.json")
+	if _, err := propose(t.Context(), op, file, func(*fsm.State) (body, error) { return b, nil }); err != nil {
 		t.Fatal(err)
 	}
 	keys, need := b.approvers(l.State)
-	var list []record.Approval
-	for i, path := range names(keys)[:need] {
-		if err := p.write(file); err != nil {
-			t.Fatal(err)
+	signers := names(keys)[:need]
+	for i, path := range slices.Insert(signers, 0, signers[0]) { // who signs twice counts once
+		out, err := approve(t.Context(), op, file, consent{fsmtest.Signer(path), true, io.Discard})
+		if err != nil || len(out.Approvals) != max(i, 1) || out.Needed != need || (out.Leaf != nil) != (i == need) {
+			t.Fatalf("%s signs: %+v, %v; want %d of %d signatures", path, out, err, max(i, 1), need)
 		}
-		if p, err = readProposal(file); err != nil {
-			t.Fatal(err)
-		}
-		again, err := p.open()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if list, err = p.approvals(); err != nil {
-			t.Fatal(err)
-		}
-		for range 2 { // who signs twice counts once
-			var out Outcome
-			if list, err = sign(l.State, origin, again, list, fsmtest.Signer(path), &out); err != nil {
-				t.Fatal(err)
-			}
-			if len(out.Approvals) != i+1 || out.Needed != need {
-				t.Errorf("%d of %d have signed, want %d of %d", len(out.Approvals), out.Needed, i+1, need)
-			}
-		}
-		p.setApprovals(list)
 	}
-	return list
 }
 
 // TestWhoMayNotSign: another role, another key, and a file with a false signature.
 func TestWhoMayNotSign(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
-	b, err := MemberChange{Remove: []string{"gateway/gw-1"}}.body(l.State)
-	if err != nil {
-		t.Fatal(err)
-	}
-	other, err := MemberChange{Remove: []string{"gateway/gw-2"}}.body(l.State)
-	if err != nil {
-		t.Fatal(err)
-	}
+	b := made(t, l, leaves("gateway/gw-1"))
+	other := made(t, l, leaves("gateway/gw-2"))
 	stolen := l.Approve(record.TypeRoster, other.value(), "operator/op-2")
 	for _, tt := range []struct {
 		name   string
@@ -248,10 +222,7 @@ func TestWrongFlagsAreNamed(t *testing.T) {
 // TestProposalMustSayWhatItIs: what people read in the file is what is signed.
 func TestProposalMustSayWhatItIs(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
-	b, err := MemberChange{Remove: []string{"gateway/gw-1"}}.body(l.State)
-	if err != nil {
-		t.Fatal(err)
-	}
+	b := made(t, l, leaves("gateway/gw-1"))
 	signs := func(b record.RosterBody) func(*Proposal) {
 		enc, err := record.EncodeStrict(b)
 		if err != nil {
@@ -270,26 +241,17 @@ func TestProposalMustSayWhatItIs(t *testing.T) {
 			p.Approvals = []Approval{{Path: "operator/op-1", Kid: config.Hex{0}, Sig: config.Hex{0}}}
 		},
 	} {
-		p, err := newProposal("ward", b, nil)
+		p, err := newProposal(l.State.Origin(), b, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		change(p)
-		data, err := json.Marshal(p)
-		if err != nil {
-			t.Fatal(err)
-		}
 		file := filepath.Join(t.TempDir(), "change.json")
-		if err := os.WriteFile(file, data, 0o600); err != nil {
+		if err := p.write(file); err != nil {
 			t.Fatal(err)
 		}
-		if p, err = readProposal(file); err == nil {
-			if _, err = p.open(); err == nil {
-				_, err = p.approvals()
-			}
-		}
-		if err == nil {
-			t.Errorf("%s: accepted", name)
+		if _, err := agrees(t, ledgerIn(l, "operator/op-1"), file); cli.CodeOf(err) != cli.Usage {
+			t.Errorf("%s: %v, want exit code 2", name, err)
 		}
 	}
 }
@@ -297,11 +259,8 @@ func TestProposalMustSayWhatItIs(t *testing.T) {
 // TestRosterShowsWhoTakesPart by the ledger, not by cluster.yaml.
 func TestRosterShowsWhoTakesPart(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
-	b, err := MemberChange{Remove: []string{"gateway/gw-1"}, Add: []string{"querier/dr-c=" + keyOf("querier/dr-c")}}.body(l.State)
-	if err != nil {
-		t.Fatal(err)
-	}
-	l.Must("operator/op-1", b.payload(handAround(t, l, b)))
+	b := made(t, l, MemberChange{Remove: []string{"gateway/gw-1"}, Add: []string{"querier/dr-c=" + keyOf("querier/dr-c")}}.body)
+	handAround(t, l, b)
 	r := rosterOf(l.State)
 	var paths []string
 	for _, m := range r.Members {
@@ -359,8 +318,7 @@ func TestApproveWaitsForTheChange(t *testing.T) {
 		})
 		out, err := propose(t.Context(), ledgerIn(l, "operator/op-1"), file, change)
 		for i := 1; err == nil && out.Leaf == nil && i <= 4; i++ {
-			v := ledgerIn(l, fmt.Sprintf("verifier/v%d", i))
-			out, err = approve(t.Context(), v, file, v.key, true, io.Discard)
+			out, err = agrees(t, ledgerIn(l, fmt.Sprintf("verifier/v%d", i)), file)
 		}
 		if err != nil || out.Leaf == nil {
 			t.Fatalf("approve = %+v, %v", out, err)
@@ -380,7 +338,6 @@ func TestProposeAndApprove(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{}) // 2 operators must sign
 	file := filepath.Join(t.TempDir(), "change.json")
 	one, two := ledgerIn(l, "operator/op-1"), ledgerIn(l, "operator/op-2")
-	leaves := func(path string) func(*fsm.State) (body, error) { return MemberChange{Remove: []string{path}}.body }
 	out, err := propose(t.Context(), one, file, leaves("gateway/gw-1"))
 	if err != nil || out.Kind != Members || out.Seq != 1 || out.Needed != 2 || len(out.Approvals) != 0 || len(out.Changes) != 1 {
 		t.Fatalf("propose = %+v, %v", out, err)
@@ -405,11 +362,11 @@ func TestProposeAndApprove(t *testing.T) {
 
 	var shown bytes.Buffer
 	before, _ := os.ReadFile(file)
-	_, err = approve(t.Context(), one, file, one.key, false, &shown)
+	_, err = approve(t.Context(), one, file, consent{one.key, false, &shown})
 	if after, _ := os.ReadFile(file); cli.CodeOf(err) != cli.Usage || !strings.HasPrefix(shown.String(), "- gateway/gw-1 leaves") || !bytes.Equal(before, after) {
 		t.Errorf("approve without --yes: %v, shows %q", err, &shown)
 	}
-	if out, err = approve(t.Context(), one, file, one.key, true, io.Discard); err != nil || len(out.Approvals) != 1 || out.Leaf != nil {
+	if out, err = agrees(t, one, file); err != nil || len(out.Approvals) != 1 || out.Leaf != nil {
 		t.Fatalf("the first signature: %+v, %v", out, err)
 	}
 	if r := out.rows(); r.Cells[2][1] != "1 of 2: [operator/op-1]" || !strings.Contains(r.Notes[1], "hand "+file) {
@@ -418,17 +375,17 @@ func TestProposeAndApprove(t *testing.T) {
 
 	// What is signed is not lost when the ledger cannot be reached.
 	two.submit = func(context.Context, []byte) (uint64, error) { return 0, errors.New("no quorum") }
-	if _, err := approve(t.Context(), two, file, two.key, true, io.Discard); cli.CodeOf(err) != cli.Unavailable {
+	if _, err := agrees(t, two, file); cli.CodeOf(err) != cli.Unavailable {
 		t.Errorf("without a ledger: %v, want exit code 7", err)
 	}
 	for code, want := range map[fsm.Code]cli.Code{fsm.WrongRole: cli.NotAuthorised, fsm.UnknownSigner: cli.NotAuthorised, fsm.PolicyRule: cli.Refused} {
 		two.submit = func(context.Context, []byte) (uint64, error) { return 0, &fsm.Refusal{Code: code} }
-		if _, err := approve(t.Context(), two, file, two.key, true, io.Discard); cli.CodeOf(err) != want {
+		if _, err := agrees(t, two, file); cli.CodeOf(err) != want {
 			t.Errorf("refused with %s: %v, want exit code %d", code, err, want)
 		}
 	}
 	two = ledgerIn(l, "operator/op-2")
-	if out, err = approve(t.Context(), two, file, two.key, true, io.Discard); err != nil || out.Leaf == nil || *out.Leaf != l.State.Size()-1 {
+	if out, err = agrees(t, two, file); err != nil || out.Leaf == nil || *out.Leaf != l.State.Size()-1 {
 		t.Fatalf("the last signature: %+v, %v", out, err)
 	}
 	if r := out.rows(); !slices.Contains(r.Notes, "the change is on the ledger") {
@@ -447,7 +404,7 @@ func TestProposeAndApprove(t *testing.T) {
 		"a file that is not there":   {file + "2", two.origin, cli.Usage},
 	} {
 		two.origin = tt.origin
-		if _, err := approve(t.Context(), two, tt.file, two.key, true, io.Discard); cli.CodeOf(err) != tt.code {
+		if _, err := agrees(t, two, tt.file); cli.CodeOf(err) != tt.code {
 			t.Errorf("approve %s: %v, want exit code %d", name, err, tt.code)
 		}
 		two.origin = l.State.Origin()
@@ -465,7 +422,7 @@ func TestNewerRulesNeedNoSignature(t *testing.T) {
 			t.Fatal(err)
 		}
 		v1 := ledgerIn(l, "verifier/v1")
-		approved, err := approve(t.Context(), v1, file, v1.key, true, io.Discard)
+		approved, err := agrees(t, v1, file)
 		if err != nil || l.State.Size() != size {
 			t.Fatalf("with rules %d: %v, %d new records", now, err, l.State.Size()-size)
 		}
@@ -484,19 +441,13 @@ func TestNewerRulesNeedNoSignature(t *testing.T) {
 func TestThePolicyInForceCanBeProposed(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	for range 2 { // that of cluster.yaml, then that of a record
-		b, err := PolicyChange{Document: policyText(l.State)}.body(l.State)
-		if err == nil {
-			err = b.check(l.State)
-		}
-		if err != nil {
-			t.Fatalf("%v in\n%s", err, policyText(l.State))
-		}
+		b := made(t, l, PolicyChange{Document: policyText(l.State)}.body)
 		for _, line := range b.changes(l.State) {
 			if line[0] == '+' || line[0] == '-' {
 				t.Errorf("proposing what is in force changes %q", line)
 			}
 		}
-		l.Must("operator/op-1", b.payload(handAround(t, l, b)))
+		handAround(t, l, b)
 	}
 	if text := string(policyText(l.State)); !strings.Contains(text, "# The policy of ward.example: the POLICY of leaf ") {
 		t.Errorf("the policy does not say where it stands:\n%s", text)

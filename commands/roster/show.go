@@ -66,8 +66,7 @@ func rosterOf(s *fsm.State) Roster {
 			out.Suspended = append(out.Suspended, fmt.Sprintf("%s (leaf %d)", m.Path(), leaf))
 		}
 	}
-	rosters := s.Rosters()
-	newest := rosters[len(rosters)-1]
+	newest := newestList(s)
 	if newest.From == fsm.Pending {
 		out.VerifiersFrom = newest.Effective
 	}

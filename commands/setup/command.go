@@ -11,5 +11,5 @@ import (
 
 // Commands lists every command of this package.
 func Commands() []*cobra.Command {
-	return []*cobra.Command{Init(), Install(), Backup(), Restore(), Config(), Version(), ExitCodes()}
+	return []*cobra.Command{initCommand(), installCommand(), backupCommand(), restoreCommand(), configCommand(), versionCommand(), exitCodes()}
 }

@@ -16,8 +16,8 @@ import (
 	"statnet/internal/nodeconfig"
 )
 
-// Backup writes what a node cannot do without: identity and configuration.
-func Backup() *cobra.Command {
+// backupCommand writes what a node cannot do without: identity and configuration.
+func backupCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "backup FILE", Short: "Write a node's identity and configuration into an encrypted file",
 		Long: `Writes the folder of a node into one encrypted file, for the day on which its disk is lost: keys, certificate, node.yaml, cluster.yaml.
@@ -53,8 +53,8 @@ Once after the set-up is enough, and again after a change of node.yaml.`,
 	}
 }
 
-// Restore puts a backup in its place on a new disk.
-func Restore() *cobra.Command {
+// restoreCommand puts a backup in its place on a new disk.
+func restoreCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "restore FILE", Short: "Put a node from its backup in its place on this machine",
 		Long: `Reads what backup wrote and puts the node where install would put it. The passphrase is read from standard input.

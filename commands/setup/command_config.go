@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -17,9 +18,9 @@ import (
 	"statnet/roles/gateway/intake"
 )
 
-// Config groups the commands about configuration files. Its help documents
+// configCommand groups the commands about configuration files. Its help documents
 // every key, so `statnet help config` is the reference.
-func Config() *cobra.Command {
+func configCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "config", Short: "Check and explain configuration files", Long: keysText()}
 	cmd.AddCommand(validate(), show(), schema())
 	return cmd
@@ -175,7 +176,7 @@ func show() *cobra.Command {
 			}
 			values, err := values(cmd, path)
 			if err != nil {
-				return err
+				return nodeconfig.Explain("read "+path, path, err)
 			}
 			warnEnvironment(cmd)
 			return printValues(cmd, globals, path, values, origin)
@@ -194,24 +195,16 @@ func values(cmd *cobra.Command, path string) ([]nodeconfig.Origin, error) {
 	if err == nil {
 		_, out, err = nodeconfig.Merge(path, cmd.Flags())
 	}
-	if err != nil {
-		return nil, nodeconfig.Explain("read "+path, path, err)
-	}
-	return out, nil
+	return out, err
 }
 
-func clusterValues(path string) ([]nodeconfig.Origin, error) {
+func clusterValues(path string) (out []nodeconfig.Origin, err error) {
 	c, where, err := config.LocateCluster(path)
 	if err != nil {
-		return nil, nodeconfig.Explain("read "+path, path, err)
+		return nil, err
 	}
-	var out []nodeconfig.Origin
 	for _, v := range c.Values() {
-		from := where(v.Key)
-		if from == "" {
-			from = "default"
-		}
-		out = append(out, nodeconfig.Origin{Key: v.Key, Text: v.Text, From: from})
+		out = append(out, nodeconfig.Origin{Key: v.Key, Text: v.Text, From: cmp.Or(where(v.Key), "default")})
 	}
 	return out, nil
 }
@@ -221,13 +214,11 @@ func printValues(cmd *cobra.Command, globals cli.Globals, path string, values []
 	if origin {
 		rows.Head = append(rows.Head, "origin")
 	}
-	for i := range values {
+	for i, v := range values {
+		rows.Cells = append(rows.Cells, []string{v.Key, v.Text, v.From}[:len(rows.Head)])
 		if !origin {
 			values[i].From = ""
-			rows.Add(values[i].Key, values[i].Text)
-			continue
 		}
-		rows.Add(values[i].Key, values[i].Text, values[i].From)
 	}
 	out := struct {
 		Schema string              `json:"schema"`

@@ -10,9 +10,9 @@ import (
 	"statnet/internal/cli"
 )
 
-// ExitCodes is the help topic `statnet help exit-codes`. A command without Run
+// exitCodes is the help topic `statnet help exit-codes`. A command without Run
 // is what cobra calls an additional help topic.
-func ExitCodes() *cobra.Command {
+func exitCodes() *cobra.Command {
 	var b strings.Builder
 	b.WriteString("The exit code says how a command ended. A number never changes its meaning.\nThe answer to a question is printed only with 0 and 3.\n\n")
 	for _, c := range cli.Codes {

@@ -17,8 +17,8 @@ import (
 	"statnet/internal/provision"
 )
 
-// Init writes a deployable cluster into a directory.
-func Init() *cobra.Command {
+// initCommand writes a deployable cluster into a directory.
+func initCommand() *cobra.Command {
 	spec := provision.Spec{}
 	history := config.Duration(time.Hour)
 	var after, file string

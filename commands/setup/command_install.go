@@ -10,8 +10,8 @@ import (
 	"statnet/internal/nodeconfig"
 )
 
-// Install puts a node's folder where its service and its user's commands look for it.
-func Install() *cobra.Command {
+// installCommand puts a node's folder where its service and its user's commands look for it.
+func installCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "install FOLDER", Short: "Put a node's folder in its place on this machine",
 		Long: `Copies a node's folder, as init or enroll wrote it, to where it is found from everywhere: as root to ` + nodeconfig.SystemDir + `, with

@@ -15,9 +15,9 @@ import (
 	"statnet/internal/nodeconfig"
 )
 
-// Version prints what this binary is and, with --config, which proof keys the
+// versionCommand prints what this binary is and, with --config, which proof keys the
 // node was given: whoever made test keys can forge every proof, so that is said.
-func Version() *cobra.Command {
+func versionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Print version, platform, parameter set and proof system; with --config, a node's proof keys",

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -8,20 +9,20 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/nodeconfig"
-	"statnet/internal/provision"
 )
 
 // TestInstall: the node in its place is whole, its secret keys stay secret, a verifier
 // keeps its instance, and no node is put over another or beside itself.
 func TestInstall(t *testing.T) {
-	w := write(t, provision.Spec{})
-	to := target{dir: filepath.Join(t.TempDir(), "etc", "statnet"), data: filepath.Join(t.TempDir(), "lib", "statnet")}
+	ward := write(t)
+	to := newDisk(t)
 	cmd := &cobra.Command{}
-	n, err := install(cmd.Flags(), filepath.Join(w.Dir, "v1"), to)
+	n, err := install(cmd.Flags(), filepath.Join(ward, "v1"), to)
 	if err != nil || n.Path() != "verifier/v1" {
 		t.Fatal(n, err)
 	}
@@ -38,13 +39,13 @@ func TestInstall(t *testing.T) {
 		t.Errorf("validate: %s, %v", out, err)
 	}
 	// Where it came from nothing starts, while it is in its place.
-	from := filepath.Join(w.Dir, "v1", "node.yaml")
-	for _, tt := range []struct{ file, says string }{{from, "is in " + to.dir}, {filepath.Join(to.dir, "node.yaml"), ""}, {filepath.Join(w.Dir, "gw-1", "node.yaml"), ""}} {
+	from := filepath.Join(ward, "v1", "node.yaml")
+	for _, tt := range []struct{ file, says string }{{from, "is in " + to.dir}, {filepath.Join(to.dir, "node.yaml"), ""}, {filepath.Join(ward, "gw-1", "node.yaml"), ""}} {
 		if _, err := nodeconfig.LoadFile(tt.file, cmd.Flags(), config.RoleVerifier, config.RoleGateway); cli.CodeOf(err) != cli.Usage && tt.says != "" || err != nil && (tt.says == "" || !strings.Contains(err.Error(), tt.says)) {
 			t.Errorf("start with %s: %v, want %q", tt.file, err, tt.says)
 		}
 	}
-	if _, err := install(cmd.Flags(), filepath.Join(w.Dir, "v1"), target{dir: to.dir + "-2", data: to.data + "-2"}); cli.CodeOf(err) != cli.Usage {
+	if _, err := install(cmd.Flags(), filepath.Join(ward, "v1"), target{dir: to.dir + "-2", data: to.data + "-2"}); cli.CodeOf(err) != cli.Usage {
 		t.Errorf("a second verifier with the same keys: %v", err)
 	}
 	if entries, err := os.ReadDir(to.data); err != nil || len(entries) == 0 {
@@ -53,21 +54,50 @@ func TestInstall(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(to.dir, "data")); err == nil {
 		t.Error("data are in two places")
 	}
-	if _, err := install(cmd.Flags(), filepath.Join(w.Dir, "dr-a"), to); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "verifier/v1 is installed there already") {
+	if _, err := install(cmd.Flags(), filepath.Join(ward, "dr-a"), to); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "verifier/v1 is installed there already") {
 		t.Errorf("a second node: %v", err)
 	}
-	db := filepath.Join(w.Dir, "gw-1", "data", "gateway.db")
-	if err := os.MkdirAll(filepath.Dir(db), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(db, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	hasRun(t, filepath.Join(ward, "gw-1"), "gateway.db", "")
 	to.dir += "-2"
-	if _, err := install(cmd.Flags(), filepath.Join(write(t, provision.Spec{}).Dir, "v1"), to); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "has the data of another verifier") {
+	if _, err := install(cmd.Flags(), filepath.Join(write(t), "v1"), to); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "has the data of another verifier") {
 		t.Errorf("a verifier into what another has left: %v", err)
 	}
-	if _, err := install(cmd.Flags(), filepath.Join(w.Dir, "gw-1"), to); err == nil || !strings.Contains(err.Error(), "must not exist twice") {
+	if _, err := install(cmd.Flags(), filepath.Join(ward, "gw-1"), to); err == nil || !strings.Contains(err.Error(), "must not exist twice") {
 		t.Errorf("a gateway that has run: %v", err)
+	}
+}
+
+// TestSettle: the node that has enrolled is in one place only, and its service is started. One
+// that does not start can be started by hand.
+func TestSettle(t *testing.T) {
+	ward := write(t)
+	for id, want := range map[string]struct{ service, note string }{
+		"gw-1": {"statnet-gateway", "statnet-gateway runs, "}, "v1": {"statnet-verifier", "sudo systemctl enable --now statnet-verifier"}, "dr-a": {"", ""},
+	} {
+		folder, started := filepath.Join(ward, id), ""
+		to := newDisk(t)
+		dir, note, err := settle(&pflag.FlagSet{}, folder, to, func(service string) error {
+			started = service
+			if id == "v1" {
+				return errors.New("no systemd")
+			}
+			return nil
+		})
+		if err != nil || dir != to.dir || started != want.service || !strings.Contains(note, want.note) {
+			t.Errorf("%s: in %s, started %q, %q, %v", id, dir, started, note, err)
+		}
+		if _, err := os.Stat(folder); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("%s is in two places: %v", id, err)
+		}
+		if _, err := os.Stat(filepath.Join(dir, "node.yaml")); err != nil {
+			t.Error(err)
+		}
+	}
+	folder := filepath.Join(ward, "s1") // nothing is lost with a place that is taken
+	if dir, _, err := settle(&pflag.FlagSet{}, folder, target{dir: filepath.Join(ward, "op-1")}, nil); err == nil || dir != folder || !strings.Contains(err.Error(), "is in "+folder) {
+		t.Errorf("%s, %v", dir, err)
+	}
+	if _, err := os.Stat(filepath.Join(folder, "node.yaml")); err != nil {
+		t.Error(err)
 	}
 }

@@ -1,45 +1,53 @@
 package setup
 
 import (
-	"bytes"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
 
+	"statnet/chain/record"
 	"statnet/config"
+	"statnet/crypto/he"
+	"statnet/crypto/zk"
 	"statnet/internal/cli"
 	"statnet/internal/provision"
+	"statnet/stat"
+	"statnet/test/testkit"
+	"statnet/test/wardtest"
 )
 
 // run is `statnet ARGS`.
 func run(t *testing.T, args ...string) (stdout, stderr string, err error) {
-	t.Helper()
-	root := &cobra.Command{Use: "statnet", SilenceErrors: true, SilenceUsage: true}
-	for _, name := range []string{cli.FlagConfig, cli.FlagOutput, cli.FlagLogLevel} {
-		root.PersistentFlags().String(name, "", "")
-	}
-	root.AddCommand(Commands()...)
-	root.SetArgs(args)
-	var out, warn bytes.Buffer
-	root.SetOut(&out)
-	root.SetErr(&warn)
-	err = root.ExecuteContext(t.Context())
-	return out.String(), warn.String(), err
+	all := Commands()
+	cmd := all[slices.IndexFunc(all, func(c *cobra.Command) bool { return c.Name() == args[0] })]
+	return wardtest.Type(t.Context(), cmd, args[1:]...)
 }
 
-func write(t *testing.T, spec provision.Spec) *provision.Written {
+// write writes a cluster, and returns its folder.
+func write(t *testing.T) string {
 	t.Helper()
-	spec.Gateways, spec.Servers, spec.Verifiers, spec.Patients = 1, 1, 1, 1
-	w, err := provision.Write(filepath.Join(t.TempDir(), "ward"), spec)
-	if err != nil {
+	return wardtest.Write(t, provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 1}).Dir
+}
+
+// newDisk has nothing installed.
+func newDisk(t *testing.T) target {
+	return target{dir: filepath.Join(t.TempDir(), "etc", "statnet"), data: filepath.Join(t.TempDir(), "lib", "statnet")}
+}
+
+// hasRun leaves a file in the data of a node's folder, and returns it.
+func hasRun(t *testing.T, folder, name, text string) string {
+	t.Helper()
+	if err := os.MkdirAll(filepath.Join(folder, "data"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	return w
+	return testkit.Write(t, filepath.Join(folder, "data", name), text)
 }
 
 // refused wants exit code 2 and a text in the error.
@@ -121,17 +129,6 @@ func TestInitSaysWhatRenewsCertificates(t *testing.T) {
 	}
 }
 
-func copyFile(t *testing.T, from, to string) {
-	t.Helper()
-	data, err := os.ReadFile(from)
-	if err == nil {
-		err = os.WriteFile(to, data, 0o600)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // TestKindOfAFile: by keys that only one kind has, at the beginning of a line.
 func TestKindOfAFile(t *testing.T) {
 	for text, want := range map[string]string{
@@ -142,10 +139,7 @@ func TestKindOfAFile(t *testing.T) {
 			t.Errorf("kind of %q = %s, want %s", text, got, want)
 		}
 	}
-	file := filepath.Join(t.TempDir(), "x.yaml")
-	if err := os.WriteFile(file, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	file := testkit.Write(t, filepath.Join(t.TempDir(), "x.yaml"), "")
 	for size, good := range map[int64]bool{config.MaxClusterBytes: true, config.MaxClusterBytes + 1: false} {
 		if err := os.Truncate(file, size); err != nil {
 			t.Fatal(err)
@@ -191,10 +185,10 @@ func TestInitOfAWard(t *testing.T) {
 
 // TestVersionOfAWrongNode: whose keys cannot be read is a wrong use.
 func TestVersionOfAWrongNode(t *testing.T) {
-	w := write(t, provision.Spec{})
+	ward := write(t)
 	refused(t, "absent.yaml", "version", "--config", "absent.yaml")
-	copyFile(t, filepath.Join(w.Dir, "gw-1", "node.key"), filepath.Join(w.Dir, "dr-a", "node.key"))
-	refused(t, "read the keys of querier/dr-a", "version", "--config", filepath.Join(w.Dir, "dr-a", "node.yaml"))
+	testkit.Write(t, filepath.Join(ward, "dr-a", "node.key"), testkit.Read(t, ward, "gw-1", "node.key"))
+	refused(t, "read the keys of querier/dr-a", "version", "--config", filepath.Join(ward, "dr-a", "node.yaml"))
 }
 
 func TestKeysAreExplained(t *testing.T) {
@@ -205,5 +199,53 @@ func TestKeysAreExplained(t *testing.T) {
 	})
 	if want := "  log.level  (text, info|warn, SIGHUP, default info)\n      What is logged.\n  id  (text, required)\n      Its name.\n"; b.String() != want {
 		t.Errorf("keys = %q, want %q", b.String(), want)
+	}
+}
+
+// config imports nothing of ours, so it repeats a few constants. Here they are
+// held to their owners.
+
+func TestParamsIDIsTheEncryptions(t *testing.T) {
+	ctx, err := he.New(he.Std4096())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if id := ctx.ID(); hex.EncodeToString(id[:]) != config.ParamsID {
+		t.Errorf("config.ParamsID = %s, crypto/he has %x", config.ParamsID, id)
+	}
+}
+
+func TestStatisticsAreThoseOfStat(t *testing.T) {
+	var want []string
+	for _, s := range stat.Statistics() {
+		want = append(want, string(s))
+	}
+	got := config.Statistics()
+	slices.Sort(got)
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
+		t.Errorf("config names %v, stat computes %v", got, want)
+	}
+}
+
+func TestModesAreThoseOfTheLedger(t *testing.T) {
+	for _, tt := range []struct {
+		config config.Mode
+		ledger record.FaultMode
+	}{
+		{config.ModeByzantine, record.ModeByzantine}, {config.ModeNotLive, record.ModeNotLive}, {config.ModeCrashOnly, record.ModeCrashOnly},
+	} {
+		if int(tt.config) != int(tt.ledger) {
+			t.Errorf("mode %s is %d in config and %d on the ledger", tt.config.Describe(1), tt.config, tt.ledger)
+		}
+	}
+	if config.MaxPatientsOfGateway != record.MaxSamples {
+		t.Errorf("a gateway may have %d patients, a SAMPLE %d", config.MaxPatientsOfGateway, record.MaxSamples)
+	}
+}
+
+func TestVersionNamesTheLedgersProofSystem(t *testing.T) {
+	if zk.System != record.ProofRhythm {
+		t.Errorf("version says proofs %q, the ledger %q", zk.System, record.ProofRhythm)
 	}
 }

@@ -1,24 +1,24 @@
 package status
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
-	"log/slog"
+	"fmt"
 	"net"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
-	"github.com/spf13/cobra"
 	"go.uber.org/goleak"
 
+	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node"
 	"statnet/internal/provision"
+	"statnet/roles/gateway"
+	"statnet/test/wardtest"
 	"statnet/wire"
 )
 
@@ -37,16 +37,16 @@ func TestCommand(t *testing.T) {
 		{"a gateway away", nil, cli.Unavailable, "gateway/gw-1 not attached to s1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w, listeners := cluster(t)
-			serve(t, w, "v1", listeners[0], wire.NodeStatus{Health: "ok", LedgerSize: 7, RaftState: "leader"})
-			serve(t, w, "s1", listeners[1], wire.NodeStatus{Health: "ok", Attached: tt.attached})
-			out, err := run(t, "--config", filepath.Join(w.Dir, "op-1", "node.yaml"), "--output", "json")
+			w := wardtest.Small(t, provision.Spec{})
+			serve(t, w, "v1", w.API, wire.NodeStatus{Health: "ok", LedgerSize: 7, RaftState: "leader"}, true)
+			serve(t, w, "s1", w.Server, wire.NodeStatus{Health: "ok", Attached: tt.attached}, true)
+			out, err := run(t, w.Written, "op-1", "--output", "json")
 			var e *cli.Error
 			if cli.CodeOf(err) != tt.code || errors.As(err, &e) && (e.Cause != tt.cause || !strings.Contains(e.Next, "gw-1/node.yaml")) {
 				t.Errorf("error = %v, want exit code %d with %q", err, tt.code, tt.cause)
 			}
 			var got Cluster
-			if err := json.Unmarshal(out, &got); err != nil {
+			if err := json.Unmarshal([]byte(out), &got); err != nil {
 				t.Fatalf("%v in %s", err, out)
 			}
 			if len(got.Nodes) != 3 || got.Nodes[0].LedgerSize != 7 || got.Nodes[0].Raft != "leader" || got.Nodes[1].Path != "server/s1" || got.Keys != "" {
@@ -58,104 +58,41 @@ func TestCommand(t *testing.T) {
 
 // TestRemovedNode hears what has happened to it, not that the others are down.
 func TestRemovedNode(t *testing.T) {
-	w, listeners := cluster(t)
-	serveTo(t, w, "v1", listeners[0], wire.NodeStatus{Health: "ok"}, func(string) bool { return false })
-	out, err := run(t, "--config", filepath.Join(w.Dir, "op-1", "node.yaml"))
+	w := wardtest.Small(t, provision.Spec{})
+	serve(t, w, "v1", w.API, wire.NodeStatus{Health: "ok"}, false)
+	out, err := run(t, w.Written, "op-1")
 	if cli.CodeOf(err) != cli.NotAuthorised || !strings.Contains(err.Error(), "your access was removed") || len(out) > 0 {
 		t.Errorf("status = %q, %v; want exit code 4", out, err)
 	}
 }
 
 func TestCommandRefusesAnAbsentFile(t *testing.T) {
-	if out, err := run(t, "--config", filepath.Join(t.TempDir(), "node.yaml")); cli.CodeOf(err) != cli.Usage || len(out) > 0 {
+	if out, err := run(t, &provision.Written{Dir: t.TempDir()}, "op-1"); cli.CodeOf(err) != cli.Usage || len(out) > 0 {
 		t.Errorf("status = %q, %v, want exit code 2", out, err)
 	}
 }
 
-func run(t *testing.T, args ...string) ([]byte, error) {
-	t.Helper()
-	root := &cobra.Command{Use: "statnet", SilenceErrors: true, SilenceUsage: true}
-	root.PersistentFlags().String(cli.FlagConfig, "", "")
-	root.PersistentFlags().String(cli.FlagOutput, "", "")
-	root.AddCommand(Command())
-	root.SetArgs(append([]string{"status"}, args...))
-	var out bytes.Buffer
-	root.SetOut(&out)
-	err := root.ExecuteContext(t.Context())
-	return out.Bytes(), err
+// run is `statnet status ARGS` on a node of a cluster.
+func run(t *testing.T, w *provision.Written, id string, args ...string) (string, error) {
+	out, _, err := wardtest.Type(t.Context(), Command(), append(args, "--config", wardtest.File(w, id))...)
+	return out, err
 }
 
-// cluster writes a cluster of one verifier, one server and one gateway, and
-// listens for the first two. Its other addresses are listened at by nobody else.
-func cluster(t *testing.T) (*provision.Written, []net.Listener) {
+// serve has a node say s of itself until the test ends; unless it knows who asks, it turns them away.
+func serve(t *testing.T, w wardtest.Ward, id string, l net.Listener, s wire.NodeStatus, knows bool) {
 	t.Helper()
-	var listeners []net.Listener
-	var addresses []string
-	for range 3 {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = l.Close() })
-		listeners, addresses = append(listeners, l), append(addresses, l.Addr().String())
-	}
-	w, err := provision.Write(filepath.Join(t.TempDir(), "ward"), provision.Spec{
-		Gateways: 1, Servers: 1, Verifiers: 1, Patients: 1,
-		Addresses: &provision.Addresses{Verifiers: addresses[:1], Servers: addresses[1:2], Raft: addresses[2:]},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return w, listeners
-}
-
-// serve has a node say s of itself until the test ends.
-func serve(t *testing.T, w *provision.Written, id string, l net.Listener, s wire.NodeStatus) {
-	t.Helper()
-	serveTo(t, w, id, l, s, nil)
-}
-
-// serveTo is serve with another roster than that of cluster.yaml.
-func serveTo(t *testing.T, w *provision.Written, id string, l net.Listener, s wire.NodeStatus, known func(string) bool) {
-	t.Helper()
-	cfg, err := config.ReadNode(filepath.Join(w.Dir, id, "node.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	n, err := node.Open(cfg, w.Cluster, w.Genesis, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if known == nil {
-		known = n.Known
-	}
-	server := wire.NewServer(n.Credentials, n.Log, known)
-	s.Path, s.Role = cfg.Path(), cfg.Role
+	n := wardtest.Open(t, w.Written, id)
+	server := wire.NewServer(n.Credentials, n.Log, func(path string) bool { return knows && n.Known(path) })
+	s.Path, s.Role = n.Config.Path(), n.Config.Role
 	server.RegisterStatus(func(context.Context) (wire.NodeStatus, error) { return s, nil })
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() { ended <- server.Serve(ctx, l) }()
-	t.Cleanup(func() {
-		cancel()
-		if err := errors.Join(<-ended, n.Close()); err != nil {
-			t.Error(err)
-		}
-	})
+	wardtest.Serve(t, server, l)
 }
 
 // TestInForce: the members are those that a verifier names, and those of cluster.yaml
 // while nobody answers.
 func TestInForce(t *testing.T) {
-	w, listeners := cluster(t)
-	cfg, err := config.ReadNode(filepath.Join(w.Dir, "op-1", "node.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	n, err := node.Open(cfg, w.Cluster, w.Genesis, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close()
+	w := wardtest.Small(t, provision.Spec{})
+	n := wardtest.Open(t, w.Written, "op-1")
 	gateways := func(c *config.Cluster) (ids []string) {
 		for _, g := range c.Gateways {
 			ids = append(ids, g.ID+" at "+g.Server)
@@ -167,8 +104,8 @@ func TestInForce(t *testing.T) {
 	if c := InForce(alone, n.Dialer, w.Cluster); !slices.Equal(gateways(c), []string{"gw-1 at s1"}) || len(c.Verifiers) != 1 || c.Q() != w.Cluster.Q() {
 		t.Errorf("without an answer: %v, %d verifiers", gateways(c), len(c.Verifiers))
 	}
-	serve(t, w, "v1", listeners[0], wire.NodeStatus{Health: "ok", LedgerSize: 7, Detail: map[string]string{
-		wire.MemberPrefix + "verifier/v1": listeners[0].Addr().String(), wire.MemberPrefix + "server/s2": "127.0.0.1:9", wire.MemberPrefix + "gateway/gw-4": "s2"}})
+	serve(t, w, "v1", w.API, wire.NodeStatus{Health: "ok", LedgerSize: 7, Detail: map[string]string{
+		wire.MemberPrefix + "verifier/v1": w.API.Addr().String(), wire.MemberPrefix + "server/s2": "127.0.0.1:9", wire.MemberPrefix + "gateway/gw-4": "s2"}}, true)
 	c := InForce(t.Context(), n.Dialer, w.Cluster)
 	if !slices.Equal(gateways(c), []string{"gw-4 at s2"}) || len(c.Verifiers) != 1 || len(c.Servers) != 1 || c.Servers[0].Address != "127.0.0.1:9" {
 		t.Errorf("by the ledger: %v, servers %v", gateways(c), c.Servers)
@@ -177,23 +114,61 @@ func TestInForce(t *testing.T) {
 
 // TestAMovedServerIsAskedWhereItIs, also about its gateways' patches.
 func TestAMovedServerIsAskedWhereItIs(t *testing.T) {
-	w, listeners := cluster(t)
-	_ = listeners[1].Close() // its address in cluster.yaml
-	serve(t, w, "s1", listeners[2], wire.NodeStatus{Health: "ok"})
-	serve(t, w, "v1", listeners[0], wire.NodeStatus{Health: "ok", LedgerSize: 7, Detail: map[string]string{
-		wire.MemberPrefix + "verifier/v1": listeners[0].Addr().String(), wire.MemberPrefix + "server/s1": listeners[2].Addr().String()}})
-	cfg, err := config.ReadNode(filepath.Join(w.Dir, "op-1", "node.yaml"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	n, err := node.Open(cfg, w.Cluster, w.Genesis, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer n.Close()
+	w := wardtest.Small(t, provision.Spec{})
+	_ = w.Server.Close() // its address in cluster.yaml
+	serve(t, w, "s1", w.Raft, wire.NodeStatus{Health: "ok"}, true)
+	serve(t, w, "v1", w.API, wire.NodeStatus{Health: "ok", LedgerSize: 7, Detail: map[string]string{
+		wire.MemberPrefix + "verifier/v1": w.API.Addr().String(), wire.MemberPrefix + "server/s1": w.Raft.Addr().String()}}, true)
+	n := wardtest.Open(t, w.Written, "op-1")
 	c := Of(t.Context(), n)
 	c.lost(t.Context(), n)
 	if _, err := n.Dialer.Server("s1").Status(t.Context()); err != nil || !c.Healthy() {
 		t.Errorf("s1 is dialled where it was: %v; %+v", err, c.Nodes)
+	}
+}
+
+// TestPatchesTable: what is silent says so, and a gateway that is silent itself does not
+// pass for a patch that is well.
+func TestPatchesTable(t *testing.T) {
+	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
+	battery := 7
+	p := &Patches{Away: []string{"s2"}}
+	state := func(patient, state string, last time.Time) gateway.PatchState {
+		return gateway.PatchState{Patient: patient, Patch: "patch-1", State: state, LastBeat: last}
+	}
+	worn := state("p-1", "connected", now.Add(-time.Minute))
+	worn.Battery = &battery
+	p.add(&gateway.PatchReport{Gateway: "gw-1", At: now.Add(-time.Hour), Patches: []gateway.PatchState{state("p-1", "old", now)}})
+	p.add(&gateway.PatchReport{Gateway: "gw-1", At: now, Patches: []gateway.PatchState{worn, state("p-2", "down: out of range", now.Add(-3*time.Hour)), {Patient: "p-3", State: "no patch"}}})
+	p.add(&gateway.PatchReport{Gateway: "gw-1", At: now.Add(-time.Minute), Patches: []gateway.PatchState{state("p-1", "late", now)}})
+	p.add(&gateway.PatchReport{Gateway: "gw-2", At: now.Add(-72 * time.Hour), Patches: []gateway.PatchState{state("p-4", "connected", now.Add(-72*time.Hour))}})
+	p.add(&gateway.PatchReport{Gateway: "gw-5", At: now, Patches: []gateway.PatchState{state("p-7", "running", now)}})
+	p.forget(map[string]bool{"gw-1": false, "gw-5": true})
+	rows := p.rows(now)
+	var lines []string
+	for _, c := range rows.Cells {
+		lines = append(lines, strings.Join(c, " | "))
+	}
+	want := []string{
+		"p-1 | patch-1 | gw-1 | connected | 7 % | 2026-12-22T11:59:00Z",
+		"p-2 | patch-1 | gw-1 | down: out of range | - | 2026-12-22T09:00:00Z, silent for 3 h",
+		"p-3 | - | gw-1 | no patch | - | never",
+		"p-4 | patch-1 | gw-2 | unknown: nothing heard of gw-2 for 3 days | - | 2026-12-19T12:00:00Z, silent for 3 days",
+		"p-7 | patch-1 | gw-5 | unknown: gw-5 does not run, or does not reach its server | - | 2026-12-22T12:00:00Z",
+	}
+	if got := strings.Join(lines, "\n"); got != strings.Join(want, "\n") {
+		t.Errorf("table\n%s\nwant\n%s", got, strings.Join(want, "\n"))
+	}
+	if len(rows.Notes) != 1 || !strings.Contains(rows.Notes[0], "s2 does not answer") {
+		t.Errorf("notes %q", rows.Notes)
+	}
+	p.add(&gateway.PatchReport{Gateway: "gw-3", At: now, Patches: []gateway.PatchState{state("p-5", gateway.LeftOut+"store is damaged", now), state("p-6", "failed: no such file", now)}})
+	lost := strings.Join(p.lost("ward.example"), "\n")
+	if her := fmt.Sprintf("gw-3: patient %x: in no answer: store is damaged\n", record.PseudonymOf("ward.example", "p-5")); !strings.HasPrefix(lost, her) ||
+		strings.Count(lost, "\n") != 1 || strings.Contains(lost, "p-6") {
+		t.Errorf("lost are %q", lost)
+	}
+	if notes := (&Patches{}).rows(now).Notes; len(notes) != 1 || !strings.Contains(notes[0], "a rule of the policy names") {
+		t.Errorf("notes without a patch %q", notes)
 	}
 }

@@ -29,7 +29,13 @@ var aboutOthers = []string{wire.MemberPrefix, wire.SuspendedPrefix, wire.RivalPr
 // take moves what a node says about others out of its detail. Of what a gateway has committed to
 // the latest word counts: a verifier may be behind, and this is for operators, who have `statnet
 // ledger verify` for certainty. How gateways catch up says the verifier that has read most.
-func (s *sightings) take(a answer) {
+func (s *sightings) take(m config.Member, a answer) {
+	if a.err != nil {
+		s.away[m.ID] = m.Role == config.RoleServer
+	}
+	for _, gw := range a.Attached {
+		s.attached[gw] = m.ID
+	}
 	newest := a.err == nil && a.Role == config.RoleVerifier && a.LedgerSize >= s.read
 	if newest {
 		s.read = a.LedgerSize

@@ -2,6 +2,7 @@ package status
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -59,20 +60,10 @@ func InForce(ctx context.Context, d *wire.Dialer, c *config.Cluster) *config.Clu
 }
 
 // inOrder lists the keys of a map: those of order first, the others sorted.
-func inOrder(all map[string]string, order []string) (out []string) {
-	rest := []string{}
-	for key := range all {
-		if !slices.Contains(order, key) {
-			rest = append(rest, key)
-		}
-	}
-	slices.Sort(rest)
-	for _, key := range order {
-		if _, ok := all[key]; ok {
-			out = append(out, key)
-		}
-	}
-	return append(out, rest...)
+func inOrder(all map[string]string, order []string) []string {
+	known := slices.DeleteFunc(slices.Clone(order), func(key string) bool { _, ok := all[key]; return !ok })
+	rest := slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(key string) bool { return slices.Contains(order, key) })
+	return append(known, rest...)
 }
 
 // said is what a node says under keys with a prefix, by the rest of the key.

@@ -11,7 +11,6 @@ import (
 	"net/netip"
 	"path/filepath"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 	"sync"
@@ -135,29 +134,10 @@ func summary(c *config.Cluster, answers map[string]answer) *Cluster {
 	}
 	seen := sightings{attached: map[string]string{}, away: map[string]bool{}, about: map[string]string{}}
 	for _, m := range now.Members() {
-		if !listens(m) {
-			continue
+		if listens(m) {
+			seen.take(m, answers[m.Path()])
+			out.add(m, answers[m.Path()])
 		}
-		a := answers[m.Path()]
-		n := Node{Path: m.Path(), Role: m.Role, Health: a.Health, Version: a.Version, LedgerSize: a.LedgerSize, Raft: a.RaftState, Detail: a.Detail}
-		if a.err != nil {
-			n = Node{Path: m.Path(), Role: m.Role, Health: unreachable}
-			if m.Role == config.RoleVerifier && wire.Refused(a.err) {
-				out.refused++
-			}
-			seen.away[m.ID] = m.Role == config.RoleServer
-		}
-		for _, gw := range a.Attached {
-			seen.attached[gw] = m.ID
-		}
-		seen.take(a)
-		if manifest, err := hex.DecodeString(n.Detail[wire.ProofKeys]); err == nil && len(manifest) == len(out.manifest) {
-			out.Proofs, out.manifest = "full", record.Hash(manifest)
-		}
-		if a.err == nil {
-			n.Rules = out.takeRules(n.Detail)
-		}
-		out.Nodes = append(out.Nodes, n)
 	}
 	for _, g := range now.Gateways {
 		if !g.Removed {
@@ -174,6 +154,22 @@ func summary(c *config.Cluster, answers map[string]answer) *Cluster {
 		}
 	}
 	return out
+}
+
+// add gives a verifier or server its line, and takes what it says of the whole cluster.
+func (c *Cluster) add(m config.Member, a answer) {
+	if a.err != nil {
+		if m.Role == config.RoleVerifier && wire.Refused(a.err) {
+			c.refused++
+		}
+		c.Nodes = append(c.Nodes, Node{Path: m.Path(), Role: m.Role, Health: unreachable})
+		return
+	}
+	if manifest, err := hex.DecodeString(a.Detail[wire.ProofKeys]); err == nil && len(manifest) == len(c.manifest) {
+		c.Proofs, c.manifest = "full", record.Hash(manifest)
+	}
+	c.Nodes = append(c.Nodes, Node{Path: m.Path(), Role: m.Role, Health: a.Health, Version: a.Version, LedgerSize: a.LedgerSize, Raft: a.RaftState,
+		Rules: c.takeRules(a.Detail), Detail: a.Detail})
 }
 
 // takeRules moves what a node says about rules of the ledger out of its detail, and
@@ -278,7 +274,7 @@ func rows(c *Cluster) cli.Rows {
 		if n.Committed != "" {
 			detail = append(detail, "committed="+n.Committed)
 		}
-		sort.Strings(detail)
+		slices.Sort(detail)
 		health := n.Health
 		if n.CatchingUp != nil && health == "ok" {
 			health = n.CatchingUp.String()

@@ -52,7 +52,7 @@ func TestCommittedIsTheNewestWord(t *testing.T) {
 		{"committed gw-1": "2026-11-22T10:05:00Z", "committed gw-2": "never", "leader": "v1"},
 		{"committed gw-1": "2026-11-22T10:00:00Z"},
 	} {
-		got.take(answer{NodeStatus: wire.NodeStatus{Detail: detail}})
+		got.take(config.Member{}, answer{NodeStatus: wire.NodeStatus{Detail: detail}})
 		if len(detail) > 1 {
 			t.Errorf("detail keeps %v", detail)
 		}
@@ -102,14 +102,16 @@ func TestSummary(t *testing.T) {
 	}
 }
 
+// says is the answer of a verifier that is well and has read so many records.
+func says(size uint64, detail map[string]string) answer {
+	return answer{NodeStatus: wire.NodeStatus{Role: "verifier", Health: "ok", LedgerSize: size, Detail: detail}}
+}
+
 // TestGatewaysThatCatchUp: the verifier that has read most says so. Their health is as ever
 // for programs, and what people read says more.
 func TestGatewaysThatCatchUp(t *testing.T) {
 	c := &config.Cluster{Gateways: []config.Gateway{{ID: "gw-1", Server: "s1"}, {ID: "gw-2", Server: "s1"}, {ID: "gw-3", Server: "s1"}}}
 	c.Verifiers, c.Servers = []config.Verifier{{ID: "v1"}, {ID: "v2"}}, []config.Server{{ID: "s1"}}
-	says := func(size uint64, pace map[string]string) answer {
-		return answer{NodeStatus: wire.NodeStatus{Role: "verifier", Health: "ok", LedgerSize: size, Detail: pace}}
-	}
 	got := summary(c, map[string]answer{
 		"verifier/v1": says(9, map[string]string{"catching_up gw-1": `{"behind_seconds":28800,"left_seconds":27600}`, "catching_up gw-2": `{"behind_seconds":28800}`}),
 		"verifier/v2": says(8, map[string]string{"catching_up gw-3": `{"behind_seconds":28800}`}),
@@ -132,9 +134,6 @@ func TestMembersInForce(t *testing.T) {
 		Verifiers: []config.Verifier{{ID: "v1", Address: "127.0.0.1:7101"}, {ID: "v2", Address: "127.0.0.1:7102"}},
 		Servers:   []config.Server{{ID: "s1", Address: "127.0.0.1:7000"}},
 		Gateways:  []config.Gateway{{ID: "gw-1", Server: "s1"}, {ID: "gw-2", Server: "s1"}, {ID: "gw-3", Server: "s1"}},
-	}
-	says := func(size uint64, detail map[string]string) answer {
-		return answer{NodeStatus: wire.NodeStatus{Role: "verifier", Health: "ok", LedgerSize: size, Detail: detail}}
 	}
 	answers := map[string]answer{
 		"verifier/v1": says(9, map[string]string{
