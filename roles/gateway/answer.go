@@ -11,6 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/crypto/he"
+	"statnet/internal/clock"
 	"statnet/internal/node"
 	"statnet/roles/gateway/intake"
 	"statnet/store"
@@ -107,12 +108,7 @@ const (
 // still lives.
 func pause(ctx context.Context, d *time.Duration) bool {
 	*d = min(max(2**d, firstPause), maxPause)
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(*d):
-		return true
-	}
+	return clock.Sleep(ctx, *d)
 }
 
 // save stores an answer, or a refusal if it would exceed a patient's budget.

@@ -3,6 +3,8 @@ package gateway
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -87,18 +89,14 @@ type brokenSigner struct{ record.Signer }
 func (brokenSigner) Sign([]byte) ([]byte, error) { return nil, errBroken }
 
 func TestNotAskedSaysNothing(t *testing.T) {
-	for name, opt := range map[string]option{
-		"of another gateway's patient": func(_ *world, cfg *Config, q *record.Query) {
-			cfg.ID = "gw-2"
-			q.Cohort, q.MinCohort = "", 1
-			q.Pseudonyms = []record.Pseudonym{record.PseudonymOf(cfg.Cluster.Name, "p-0001")}
-			q.CohortHash = record.CohortDigest(q.Pseudonyms)
-		},
-	} {
-		w := newWorld(t, opt)
-		if err := w.answer(t.Context(), w.task()); !errors.Is(err, errNotAsked) || w.given() != nil {
-			t.Errorf("%s: answer = %v, %+v, want %v", name, err, w.given(), errNotAsked)
-		}
+	w := newWorld(t, func(_ *world, cfg *Config, q *record.Query) { // about another gateway's patient
+		cfg.ID = "gw-2"
+		q.Cohort, q.MinCohort = "", 1
+		q.Pseudonyms = []record.Pseudonym{record.PseudonymOf(cfg.Cluster.Name, "p-0001")}
+		q.CohortHash = record.CohortDigest(q.Pseudonyms)
+	})
+	if err := w.answer(t.Context(), w.task()); !errors.Is(err, errNotAsked) || w.given() != nil {
+		t.Errorf("answer = %v, %+v, want %v", err, w.given(), errNotAsked)
 	}
 }
 
@@ -234,6 +232,7 @@ func TestOnlyHeartbeatsMakeAParticipant(t *testing.T) {
 		"nothing but observed seconds":          {stat.Totals{OBS: 3600}, false},
 		"rejected beats only":                   {stat.Totals{OBS: 3600, REJ: 900}, false},
 		"a heart that beats every four seconds": {stat.Totals{OBS: 3600, REJ: 900, Pauses: 900}, true},
+		"one pause":                             {stat.Totals{OBS: 3600, Pauses: 1}, true},
 	} {
 		if hasBeats(tt.sums) != tt.want {
 			t.Errorf("%s: takes part is %t", name, !tt.want)
@@ -248,5 +247,46 @@ func TestOnlyHeartbeatsMakeAParticipant(t *testing.T) {
 	}
 	if a, _, err := w.Store.Answer(w.id); err != nil || len(a.Spent) != 1 {
 		t.Errorf("%d patients' budgets are charged (%v), want 1", len(a.Spent), err)
+	}
+}
+
+// TestOwnPatients are those of cluster.yaml and those that a POLICY has given to the
+// gateway; a newcomer has the latter alone.
+func TestOwnPatients(t *testing.T) {
+	c := newWorld(t).ledger.l.Cluster
+	live := *c
+	live.Gateways = append(slices.Clone(c.Gateways), config.Gateway{ID: "gw-9", Server: "s1", Patients: []string{"p-0005"}})
+	live.Gateways[0].Patients = []string{"p-0002", "p-0003"}
+	for id, want := range map[string][]string{"gw-1": {"p-0001", "p-0002", "p-0003"}, "gw-9": {"p-0005"}} {
+		own := ownPatients(Config{ID: id, Cluster: c, Live: func() *config.Cluster { return &live }})
+		if got := slices.Sorted(maps.Values(own)); !slices.Equal(got, want) {
+			t.Errorf("%s has %v, want %v", id, got, want)
+		}
+		if got := own[record.PseudonymOf(c.Name, want[0])]; got != want[0] {
+			t.Errorf("the pseudonym of %s is %q's", want[0], got)
+		}
+	}
+}
+
+// TestPatchesTrustTheLedger about the machine's clock, while the link is up.
+func TestPatchesTrustTheLedger(t *testing.T) {
+	for _, tt := range []struct {
+		name   string
+		behind time.Duration
+		down   bool
+		want   bool
+	}{
+		{"right", 0, false, true},
+		{"right, but the ledger may be old", 0, true, false},
+		{"behind the ledger", time.Hour, false, false},
+	} {
+		w := newWorld(t)
+		machine := time.UnixMilli(w.ledger.LedgerTime()).Add(-tt.behind)
+		w.Config.Clock.Machine = func() time.Time { return machine }
+		w.link.down.Store(tt.down)
+		clock := patchClock{w.Gateway}
+		if got := clock.Trusted(); got != tt.want || !clock.Now().Equal(machine) {
+			t.Errorf("%s: trusted %t at %v, want %t at %v", tt.name, got, clock.Now(), tt.want, machine)
+		}
 	}
 }

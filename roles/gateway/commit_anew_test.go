@@ -26,7 +26,7 @@ func TestANewDisk(t *testing.T) {
 		w.fill(t, firstEpoch-1, 4, "p-0001", "p-0002") // imported again, with an epoch that the old disk lacked
 		defer w.live(t)()
 		pass(time.Minute)
-		if n := len(w.samples(t)); n != 3 || !strings.Contains(w.logs.String(), "gateway.db is new") {
+		if n := len(w.samples()); n != 3 || !strings.Contains(w.logs.String(), "gateway.db is new") {
 			t.Errorf("%d SAMPLEs, want the 3 of the lost disk, and a line in the log", n)
 		}
 		k := int64(firstEpoch + 3)
@@ -34,16 +34,14 @@ func TestANewDisk(t *testing.T) {
 		pass(6 * time.Minute)
 		w.vote(t, record.CodeValid)
 		synctest.Wait()
-		all := w.samples(t)
+		all := w.samples()
 		if last := all[len(all)-1]; len(all) != 4 || last.Epoch != uint64(k) || last.Previous != firstEpoch+2 || len(last.Anew) != 2 {
 			t.Fatalf("%d SAMPLEs, the last one of epoch %d behind %d with %d patients anew; want a fourth behind 2 with both", len(all), last.Epoch-firstEpoch, last.Previous-firstEpoch, len(last.Anew))
 		}
-		if got := w.status(t, k); got != "accepted" {
-			t.Errorf("its SAMPLE is %s, want accepted", got)
-		}
+		w.expectStatus(t, k, "accepted")
 		w.beatIn(t, k+1, "p-0001")
 		pass(6 * time.Minute)
-		if all := w.samples(t); len(all) != 5 || len(all[4].Anew) != 0 {
+		if all := w.samples(); len(all) != 5 || len(all[4].Anew) != 0 {
 			t.Errorf("%d SAMPLEs, want a fifth that goes on", len(all))
 		}
 	})
@@ -52,16 +50,16 @@ func TestANewDisk(t *testing.T) {
 // TestAnOldCopyIsRefused: what it would sign may contradict what it has forgotten.
 func TestAnOldCopyIsRefused(t *testing.T) {
 	w := newCommitWorld(t)
-	st := w.open(t)
+	w.open(t)
 	c := w.committer
 	if err := c.proveEpoch(t.Context(), firstEpoch, c.patients); err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(c.refresh(t.Context(), anyAge), st.Close()); err != nil {
+	if err := c.refresh(t.Context(), anyAge); err != nil {
 		t.Errorf("a store that is ahead of the ledger: %v", err)
 	}
 	w.foreign(c.patients[0], firstEpoch+1)
-	defer w.open(t).Close()
+	w.open(t)
 	if err := w.committer.refresh(t.Context(), anyAge); !errors.Is(err, errOldStore) {
 		t.Errorf("refresh = %v, want %v", err, errOldStore)
 	}
@@ -72,19 +70,17 @@ func TestAnOldCopyIsRefused(t *testing.T) {
 func TestAnotherCopyWasHere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newCommitWorld(t)
-		defer w.open(t).Close()
+		w.open(t)
 		c := w.committer
-		w.commit(t)
-		w.vote(t, record.CodeValid)
+		w.accept(t, 1)
 		k := w.prove(t)
 		w.foreign(c.patients[0], uint64(k))
 		time.Sleep(placeHolds)
 		if done, err := c.post(t.Context(), w.row(t, k)); err != nil || done {
 			t.Fatal(done, err)
 		}
-		if n := len(w.samples(t)); n != 1 || w.status(t, k) != "proven" {
-			t.Errorf("%d SAMPLEs, that of the second epoch is %s; want one, and the second not signed", n, w.status(t, k))
-		}
+		w.expectSamples(t, 1, "of this machine")
+		w.expectStatus(t, k, "proven") // and not signed
 		if err := c.refresh(t.Context(), anyAge); !errors.Is(err, errOldStore) {
 			t.Errorf("refresh = %v, want %v", err, errOldStore)
 		}
@@ -106,7 +102,7 @@ func TestAPatientFromAnotherGateway(t *testing.T) {
 		synctest.Wait()
 		her := record.PseudonymOf(l.Cluster.Name, "p-0003")
 		var epochs []uint64
-		for _, s := range w.samples(t) {
+		for _, s := range w.samples() {
 			if slices.ContainsFunc(s.Patients, func(c record.Commitment) bool { return c.Patient == her }) {
 				epochs = append(epochs, s.Epoch-firstEpoch)
 			}

@@ -27,16 +27,12 @@ func (w *world) rhoOf(t *testing.T, k int64) [20]byte {
 // it runs again, and its notes are what the commitment fixes.
 func TestKilledBeforeTheCommitment(t *testing.T) {
 	w := newCommitWorld(t)
-	st := w.open(t)
+	w.open(t)
 	var first [][32]byte
 	w.rec.onEpoch = func(s zk.EpochStatement) error { first = append(first, s.ComNew); return errDown }
 	w.prove(t)
-	if err := st.Close(); err != nil {
-		t.Fatal(err)
-	}
-	st = w.open(t)
-	defer st.Close()
-	if _, ok, err := st.Commitment("p-0001", firstEpoch); ok || err != nil {
+	w.open(t)
+	if _, ok, err := w.Store.Commitment("p-0001", firstEpoch); ok || err != nil {
 		t.Fatalf("committed already: %t, %v", ok, err)
 	}
 	w.rec.onEpoch = func(s zk.EpochStatement) error {
@@ -49,7 +45,7 @@ func TestKilledBeforeTheCommitment(t *testing.T) {
 	if k := w.prove(t); k != firstEpoch {
 		t.Fatalf("epoch %d, want the first", k-firstEpoch)
 	}
-	notes, ok, err := st.Notes("p-0001", firstEpoch)
+	notes, ok, err := w.Store.Notes("p-0001", firstEpoch)
 	if rho := w.rhoOf(t, firstEpoch); err != nil || !ok || rho != notes.Rho() {
 		t.Errorf("the notes give %x, the commitment has %x (%t, %v)", notes.Rho(), rho, ok, err)
 	}
@@ -66,17 +62,14 @@ func TestEpochsWithoutNotes(t *testing.T) {
 	} {
 		w := newCommitWorld(t)
 		change(w)
-		st := w.open(t)
+		w.open(t)
 		w.prove(t)
 		w.prove(t)
 		if a, b := w.rhoOf(t, firstEpoch), w.rhoOf(t, firstEpoch+1); a == b || a == [20]byte{} {
 			t.Errorf("%s: two epochs are hidden by %x and %x", name, a, b)
 		}
-		if _, ok, err := st.Notes("p-0001", firstEpoch); ok || err != nil && !store.IsUnreadable(err) {
+		if _, ok, err := w.Store.Notes("p-0001", firstEpoch); ok || err != nil && !store.IsUnreadable(err) {
 			t.Errorf("%s: notes are there, %v", name, err)
-		}
-		if err := st.Close(); err != nil {
-			t.Fatal(err)
 		}
 	}
 }

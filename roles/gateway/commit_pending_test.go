@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"errors"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -20,7 +19,7 @@ func TestQuestionsWhileCatchingUp(t *testing.T) {
 		w := newCommitWorld(t)
 		w.path = filepath.Join(t.TempDir(), "longer.db")
 		w.fill(t, firstEpoch-questions, questions, "p-0001", "p-0002")
-		atRest(t, w)
+		w.atRest(t)
 		for i := range questions {
 			k := w.commit(t)
 			w.vote(t, record.CodeValid)
@@ -39,11 +38,8 @@ func TestQuestionsWhileCatchingUp(t *testing.T) {
 // TestVerifiersThatAreBehind: a quorum has signed the BATCH, and two of them still look for
 // its list. One more has not read so far, and knows of no BATCH.
 func TestVerifiersThatAreBehind(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newCommitWorld(t)
-		atRest(t, w)
-		w.commit(t)
-		w.vote(t, record.CodeValid)
+	resting(t, func(t *testing.T, w *world) {
+		w.accept(t, 1)
 		behind := &fsm.Refusal{Code: fsm.WrongPhase, Text: "this verifier is behind"}
 		for i, err := range []error{behind, behind, nil} {
 			var asked atomic.Bool
@@ -54,71 +50,51 @@ func TestVerifiersThatAreBehind(t *testing.T) {
 				return 0, err
 			}
 		}
-		w.ask(firstEpoch)
-		if a, wrong := w.judged(t); wrong != nil || a.Patients() != 2 {
-			t.Errorf("an answer of %d patients, judged %v", a.Patients(), wrong)
-		}
+		w.expectAnswer(t, 2, 0, 0)
 	})
 }
 
 // TestASampleAcceptedUnheard: verifiers passed it on to each other, and its gateway, which
 // was restarted, has not even heard that one of them has it.
 func TestASampleAcceptedUnheard(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newCommitWorld(t)
-		atRest(t, w)
-		w.commit(t)
-		w.vote(t, record.CodeValid)
+	resting(t, func(t *testing.T, w *world) {
+		w.accept(t, 1)
 		k := w.prove(t)
 		leaf, err := w.committer.seal(t.Context(), w.row(t, k))
 		if err == nil {
 			_, err = w.verifiers[0].Submit(t.Context(), leaf)
 		}
-		if err := errors.Join(err, w.Store.Close()); err != nil {
+		if err != nil {
 			t.Fatal(err)
 		}
-		atRest(t, w)
+		w.atRest(t)
 		w.vote(t, record.CodeValid)
-		w.ask(firstEpoch)
-		if a, wrong := w.judged(t); wrong != nil || a.Patients() != 2 {
-			t.Errorf("an answer of %d patients, judged %v", a.Patients(), wrong)
-		}
+		w.expectAnswer(t, 2, 0, 0)
 	})
 }
 
 // TestALostDiskAndASilentPatch: what is committed of her cannot be opened, and nothing has
 // come since. The answer about the other patient says that she is missing.
 func TestALostDiskAndASilentPatch(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newCommitWorld(t)
-		atRest(t, w)
-		w.commit(t)
-		w.vote(t, record.CodeValid)
+	resting(t, func(t *testing.T, w *world) {
+		w.accept(t, 1)
 		w.path = filepath.Join(t.TempDir(), "new.db")
-		atRest(t, w)
+		w.atRest(t)
 		if err := w.committer.refresh(t.Context(), anyAge); err != nil {
 			t.Fatal(err)
 		}
 		w.beatIn(t, firstEpoch+4, "p-0001")
-		w.commit(t)
-		w.vote(t, record.CodeValid)
-		w.ask(firstEpoch)
-		if a, wrong := w.judged(t); wrong != nil || a.Patients() != 1 || a.Omitted != 1 || len(a.Anew) != 1 {
-			t.Errorf("an answer of %d patients without %d, %d anew, judged %v; want 1 each", a.Patients(), a.Omitted, len(a.Anew), wrong)
-		}
+		w.accept(t, 1)
+		w.expectAnswer(t, 1, 1, 1)
 	})
 }
 
 // TestAPatientWhoWasElsewhere: a POLICY gave her to another gateway and another one back.
 // What this one had committed before is not her newest part, and in no answer.
 func TestAPatientWhoWasElsewhere(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newCommitWorld(t)
+	resting(t, func(t *testing.T, w *world) {
 		l := w.ledger.l
-		w.roster = w.inForce
-		atRest(t, w)
-		w.commit(t)
-		w.vote(t, record.CodeValid)
+		w.accept(t, 1)
 		her, all := record.PseudonymOf(l.Cluster.Name, "p-0002"), strings.Join(l.Cluster.Cohorts[0].Patients, ", ")
 		w.ledger.change(func() {
 			l.Must("operator/op-1", l.Policy(policyOf("p-0001", "p-0002, p-0003, p-0004", all)))
@@ -127,9 +103,30 @@ func TestAPatientWhoWasElsewhere(t *testing.T) {
 			l.Accept("gateway/gw-2", s)
 			l.Must("operator/op-1", l.Policy(policyOf("p-0001, p-0002", "p-0003, p-0004", all)))
 		})
-		w.ask(firstEpoch)
-		if a, wrong := w.judged(t); wrong != nil || a.Patients() != 1 || a.Omitted != 0 {
-			t.Errorf("an answer of %d patients without %d, judged %v; want one, without saying that she is left out", a.Patients(), a.Omitted, wrong)
+		w.expectAnswer(t, 1, 0, 0) // without saying that she is left out
+	})
+}
+
+// TestOthersGoOnWhenAPatientIsErased: the other one's chain is continued, and answers reach back
+// to before.
+func TestOthersGoOnWhenAPatientIsErased(t *testing.T) {
+	resting(t, func(t *testing.T, w *world) {
+		l := w.ledger.l
+		w.accept(t, 2)
+		if err := w.committer.takeIn(t.Context()); err != nil {
+			t.Fatal(err)
 		}
+		rest := strings.ReplaceAll(strings.Join(l.Cluster.Cohorts[0].Patients, ", "), "p-0002, ", "")
+		w.ledger.change(func() { l.Must("operator/op-1", l.Policy(policyOf("p-0001", "p-0003, p-0004", rest))) })
+		if err := w.Store.Erase("p-0002"); err != nil {
+			t.Fatal(err)
+		}
+		w.atRest(t)
+		k := w.commit(t)
+		w.vote(t, record.CodeValid)
+		if c, ok, err := w.Store.Commitment("p-0001", k); !ok || err != nil || c.Previous != k-1 {
+			t.Errorf("commitment of epoch %d follows epoch %d, %t, %v; want the one before the other patient was erased", k, c.Previous, ok, err)
+		}
+		w.expectAnswer(t, 1, 0, 0) // the one who is left, from the beginning
 	})
 }

@@ -3,7 +3,6 @@ package gateway
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -28,7 +27,7 @@ func (w *world) at(k int64, after time.Duration) {
 // not closed.
 func TestWhenTheNextEpochIsLookedAt(t *testing.T) {
 	w := newCommitWorld(t) // closed through firstEpoch+3
-	defer w.open(t).Close()
+	w.open(t)
 	const closed, open = firstEpoch + 2, firstEpoch + 3
 	for _, tt := range []struct {
 		name  string
@@ -74,10 +73,10 @@ func TestHeartbeatsBehindTheirSample(t *testing.T) {
 		}
 		w.cutAt(endOf(next))
 		pass(6 * time.Minute)
-		if got := w.samples(t); len(got) != 4 || got[3].Epoch != uint64(next) || len(got[3].Patients) != 1 || got[3].Patients[0].Patient != record.PseudonymOf(l.Cluster.Name, "p-0002") {
+		if got := w.samples(); len(got) != 4 || got[3].Epoch != uint64(next) || len(got[3].Patients) != 1 || got[3].Patients[0].Patient != record.PseudonymOf(l.Cluster.Name, "p-0002") {
 			t.Errorf("SAMPLEs = %d, last %+v, want a fourth of p-0002", len(got), got[len(got)-1])
 		}
-		if n := strings.Count(w.logs.String(), "heartbeats came after their epoch's SAMPLE"); n != 2 {
+		if n := w.logs.Count("heartbeats came after their epoch's SAMPLE"); n != 2 {
 			t.Errorf("said %d times that heartbeats came late, want once for each of two epochs", n)
 		}
 	})
@@ -90,7 +89,7 @@ func TestTheAgeOfAnEpoch(t *testing.T) {
 		want  int // proofs
 	}{{sampleAge, 2}, {sampleAge + time.Second, 0}} {
 		w := newCommitWorld(t)
-		st := w.open(t)
+		w.open(t)
 		w.at(firstEpoch, tt.after)
 		if err := w.committer.proveEpoch(t.Context(), firstEpoch, w.committer.patients); err != nil {
 			t.Error(err)
@@ -98,7 +97,6 @@ func TestTheAgeOfAnEpoch(t *testing.T) {
 		if got := w.rec.proven(); got != tt.want || w.logs.Count(fmt.Sprintf("from_epoch=%d to_epoch=%d", firstEpoch, firstEpoch+2)) != 2-tt.want {
 			t.Errorf("%v after its end: %d proofs, want %d\n%s", tt.after, got, tt.want, w.logs)
 		}
-		st.Close()
 	}
 }
 
@@ -115,16 +113,12 @@ func TestAPatientWhoseProofFails(t *testing.T) {
 		}
 		defer w.live(t)()
 		synctest.Wait()
-		got := w.samples(t)
-		if len(got) != 3 {
-			t.Fatalf("SAMPLEs = %d, want 3", len(got))
-		}
-		for i, s := range got {
+		for i, s := range w.expectSamples(t, 3, "of the past") {
 			if len(s.Patients) != 1 || s.Patients[0].Patient == bad {
 				t.Errorf("SAMPLE %d is about %d patients, want p-0002 alone", i, len(s.Patients))
 			}
 		}
-		if n := strings.Count(w.logs.String(), "epoch not committed"); n != 3 {
+		if n := w.logs.Count("epoch not committed"); n != 3 {
 			t.Errorf("said %d times, want once an epoch", n)
 		}
 	})
@@ -141,7 +135,7 @@ func TestNoProofLeavesForASampleThatIsTakenBack(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newCommitWorld(t)
-			defer w.open(t).Close()
+			w.open(t)
 			k := w.prove(t)
 			change(w)
 			if _, err := w.committer.seal(t.Context(), w.row(t, k)); !errors.Is(err, errMoved) {
@@ -159,15 +153,13 @@ func TestNoProofLeavesForASampleThatIsTakenBack(t *testing.T) {
 // store is not taken for "nothing to do".
 func TestTheCommitterEndsWithItsStore(t *testing.T) {
 	w := newCommitWorld(t)
-	st := w.open(t)
+	w.open(t)
 	c := w.committer
 	if err := c.proveEpoch(t.Context(), firstEpoch, c.patients); err != nil {
 		t.Fatal(err)
 	}
 	first := w.row(t, firstEpoch)
-	if err := st.Close(); err != nil {
-		t.Fatal(err)
-	}
+	w.shut(t)
 	m, ctx := c.patients[0], t.Context()
 	for name, do := range map[string]func() error{
 		"start":                   func() error { return c.run(ctx) },

@@ -52,12 +52,12 @@ func TestProofsStartLater(t *testing.T) {
 		pass(6 * time.Minute)
 		w.vote(t, record.CodeValid)
 		synctest.Wait()
-		all := w.samples(t)
+		all := w.samples()
 		if len(all) != 1 || all[0].Epoch != uint64(k) || len(all[0].Patients) != 2 || len(all[0].Anew) != 0 {
 			t.Fatalf("%d SAMPLEs, want one, of the first epoch with proofs and both patients", len(all))
 		}
-		if got := w.status(t, k); got != "accepted" || tries != 2 || strings.Count(w.logs.String(), "no keys for proofs yet") != 1 {
-			t.Errorf("its SAMPLE is %s after %d tries to get the keys", got, tries)
+		if w.expectStatus(t, k, "accepted"); tries != 2 || w.logs.Count("no keys for proofs yet") != 1 {
+			t.Errorf("%d tries to get the keys, want 2, and the first in the log", tries)
 		}
 	})
 }
@@ -78,12 +78,12 @@ func TestStartWhileVerifiersAreUpdated(t *testing.T) {
 		}
 		defer w.live(t)()
 		pass(time.Hour)
-		if len(w.samples(t)) != 0 {
+		if len(w.samples()) != 0 {
 			t.Error("it has signed before it knew what it has committed to")
 		}
 		back.Store(true)
 		pass(6 * time.Minute)
-		if len(w.samples(t)) == 0 {
+		if len(w.samples()) == 0 {
 			t.Errorf("it does not commit\n%s", w.logs.String())
 		}
 	})
@@ -117,7 +117,7 @@ func TestBothPatientsOfAnEpochAreCommitted(t *testing.T) {
 		late.armed.Store(true)
 		w.beatIn(t, k, "p-0001")
 		pass(6 * time.Minute)
-		for _, s := range w.samples(t) {
+		for _, s := range w.samples() {
 			if s.Epoch == uint64(k) && len(s.Patients) == 2 {
 				return
 			}
@@ -140,7 +140,7 @@ func TestHeartbeatsWaitForAnUpdate(t *testing.T) {
 			t.Errorf("answer = %v, want %q", err, chain.Updating)
 		}
 		pass(time.Hour)
-		if n := len(w.samples(t)); n+w.rec.proven()+len(w.sent()) != 0 || !w.isReady() {
+		if n := len(w.samples()); n+w.rec.proven()+len(w.sent()) != 0 || !w.isReady() {
 			t.Errorf("%d SAMPLEs, %d proofs, %d blobs sent, ready %t; want none, and it ready", n, w.rec.proven(), len(w.sent()), w.isReady())
 		}
 		w.ledger.change(func() {
@@ -150,8 +150,7 @@ func TestHeartbeatsWaitForAnUpdate(t *testing.T) {
 		pass(time.Minute)
 		w.vote(t, record.CodeValid)
 		pass(time.Minute)
-		if got := w.status(t, firstEpoch+3); got != "accepted" || len(w.samples(t)) != 4 {
-			t.Errorf("%d SAMPLEs, the last is %s; want four that are accepted\n%s", len(w.samples(t)), got, w.logs)
-		}
+		w.expectSamples(t, 4, "with rules 5")
+		w.expectStatus(t, firstEpoch+3, "accepted")
 	})
 }

@@ -22,7 +22,7 @@ func TestCommitsThePast(t *testing.T) {
 		w := newCommitWorld(t)
 		defer w.live(t)()
 		synctest.Wait()
-		got := w.samples(t)
+		got := w.samples()
 		if len(got) != 3 || w.rec.proven() != 6 {
 			t.Fatalf("SAMPLEs %d, proofs %d, want 3 and 6", len(got), w.rec.proven())
 		}
@@ -44,8 +44,8 @@ func TestCommitsThePast(t *testing.T) {
 		}
 		w.vote(t, record.CodeValid)
 		pass(time.Second)
-		if got := w.status(t, firstEpoch+2); got != "accepted" || !w.isReady() {
-			t.Errorf("last SAMPLE is %s, ready %t, want accepted and ready", got, w.isReady())
+		if w.expectStatus(t, firstEpoch+2, "accepted"); !w.isReady() {
+			t.Error("not ready after the verdicts")
 		}
 		for _, m := range w.committer.patients {
 			head, ok, err := w.Store.Newest(m.id, firstEpoch+3)
@@ -77,16 +77,12 @@ func TestAMovedPatientIsLeftOut(t *testing.T) {
 		w.tweak = func(g *Gateway) { g.Config.Live = func() *config.Cluster { return &live } }
 		defer w.live(t)()
 		synctest.Wait()
-		got := w.samples(t)
-		if len(got) != 3 {
-			t.Fatalf("SAMPLEs = %d, want 3", len(got))
-		}
-		for i, s := range got {
+		for i, s := range w.expectSamples(t, 3, "of the past") {
 			if len(s.Patients) != 1 || s.Patients[0].Patient != record.PseudonymOf(live.Name, "p-0001") {
 				t.Errorf("SAMPLE %d is about %d patients, want p-0001 alone", i, len(s.Patients))
 			}
 		}
-		if n := strings.Count(w.logs.String(), "a POLICY has changed"); n != 1 {
+		if n := w.logs.Count("a POLICY has changed"); n != 1 {
 			t.Errorf("said %d times, want once", n)
 		}
 	})
@@ -113,12 +109,10 @@ func TestTheNextEpochIsCommittedWhenItIsOver(t *testing.T) {
 		pass(due - time.Second)
 		w.cutAt(endOf(at).Add(-time.Millisecond))
 		pass(90 * time.Second)
-		if n := len(w.samples(t)); n != 3 {
-			t.Fatalf("SAMPLEs = %d before the ledger's clock has passed the epoch's end, want 3", n)
-		}
+		w.expectSamples(t, 3, "before the ledger's clock has passed the epoch's end")
 		w.cutAt(endOf(at))
 		pass(postTime)
-		got := w.samples(t)
+		got := w.samples()
 		if len(got) != 4 || got[3].Epoch != uint64(at) || len(got[3].Patients) != 1 {
 			t.Fatalf("SAMPLEs = %d, last %+v, want a fourth of the one patient with beats", len(got), got[len(got)-1])
 		}
@@ -133,15 +127,15 @@ func TestARestartProvesNothingTwice(t *testing.T) {
 		w.take(func([]byte) (uint64, error) { return 0, errDown })
 		stop := w.live(t)
 		pass(2 * postTime)
-		if got := w.status(t, firstEpoch); got != "sealed" || w.rec.proven() != 6 {
-			t.Fatalf("first SAMPLE is %s, %d proofs, want sealed and 6", got, w.rec.proven())
+		if w.expectStatus(t, firstEpoch, "sealed"); w.rec.proven() != 6 {
+			t.Fatalf("%d proofs, want 6", w.rec.proven())
 		}
 		sm, _, _ := w.Store.Sample(firstEpoch)
 		stop()
 		w.take(w.ledger.apply)
 		defer w.live(t)()
 		synctest.Wait()
-		if n := len(w.samples(t)); n != 3 || w.rec.proven() != 6 {
+		if n := len(w.samples()); n != 3 || w.rec.proven() != 6 {
 			t.Errorf("after the restart: %d SAMPLEs, %d proofs, want 3 and still 6", n, w.rec.proven())
 		}
 		for _, leaf := range w.submitted() {
@@ -190,11 +184,7 @@ func TestRejectedAndRefused(t *testing.T) {
 				pass(time.Minute)
 				w.vote(t, tt.code)
 				pass(time.Minute)
-				for i, want := range tt.want {
-					if got := w.status(t, firstEpoch+int64(i)); got != want {
-						t.Errorf("SAMPLE %d is %s, want %s", i, got, want)
-					}
-				}
+				w.expectStatus(t, firstEpoch, tt.want...)
 				if !strings.Contains(w.logs.String(), tt.log) {
 					t.Errorf("the log does not say %q", tt.log)
 				}
@@ -204,8 +194,8 @@ func TestRejectedAndRefused(t *testing.T) {
 				pass(6 * time.Minute)
 				w.vote(t, record.CodeValid)
 				pass(time.Minute)
-				if got := w.status(t, k); got != "accepted" || !w.isReady() {
-					t.Errorf("the next SAMPLE is %s, ready %t, want accepted", got, w.isReady())
+				if w.expectStatus(t, k, "accepted"); !w.isReady() {
+					t.Error("not ready after the verdicts")
 				}
 			})
 		})
@@ -221,11 +211,9 @@ func TestASilentPatchDoesNotStopTheOthers(t *testing.T) {
 		w.tweak = func(g *Gateway) { g.withRunning("p-0002") }
 		defer w.live(t)()
 		pass(8 * time.Minute)
-		if n := len(w.samples(t)); n != 2 {
-			t.Fatalf("SAMPLEs = %d while a patch may still deliver, want 2", n)
-		}
+		w.expectSamples(t, 2, "while a patch may still deliver")
 		pass(3 * time.Minute)
-		if s := w.samples(t); len(s) != 3 || len(s[2].Patients) != 1 {
+		if s := w.samples(); len(s) != 3 || len(s[2].Patients) != 1 {
 			t.Errorf("SAMPLEs = %d, want a third one of the other patient", len(s))
 		}
 		if closed, err := w.Store.ClosedThrough("p-0002"); err != nil || closed != firstEpoch+3 {

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/crypto/zk"
 )
@@ -23,14 +24,10 @@ func TestCatchingUpWaitsForVerdicts(t *testing.T) {
 		})
 		defer w.live(t)()
 		pass(time.Minute)
-		if n := len(w.samples(t)); n != mostWaiting {
-			t.Fatalf("SAMPLEs = %d while none is judged, want %d", n, mostWaiting)
-		}
+		w.expectSamples(t, mostWaiting, "while none is judged")
 		w.vote(t, record.CodeValid)
 		pass(time.Minute)
-		if n := len(w.samples(t)); n != mostWaiting+more {
-			t.Errorf("SAMPLEs = %d after the verdicts, want %d", n, mostWaiting+more)
-		}
+		w.expectSamples(t, mostWaiting+more, "after the verdicts")
 	})
 }
 
@@ -67,9 +64,7 @@ func TestASampleIsTakenBackWhileItsProofsTravel(t *testing.T) {
 				}
 				defer w.live(t)() // reports Run's error
 				pass(time.Second)
-				if n := len(w.samples(t)); n != 1 {
-					t.Fatalf("SAMPLEs = %d while proofs travel, want 1", n)
-				}
+				w.expectSamples(t, 1, "while proofs travel")
 				slow.Store(true)
 				w.vote(t, record.CodeInvalid)
 				pass(time.Second)
@@ -77,12 +72,8 @@ func TestASampleIsTakenBackWhileItsProofsTravel(t *testing.T) {
 				pass(10 * time.Minute)
 				w.vote(t, record.CodeValid)
 				pass(time.Minute)
-				for i, want := range []string{"rejected", "accepted", "accepted"} {
-					if got := w.status(t, firstEpoch+int64(i)); got != want {
-						t.Errorf("SAMPLE %d is %s, want %s", i, got, want)
-					}
-				}
-				for _, s := range w.samples(t)[1:] {
+				w.expectStatus(t, firstEpoch, "rejected", "accepted", "accepted")
+				for _, s := range w.samples()[1:] {
 					for i, m := range w.committer.patients { // sorted, as the record is
 						if c, ok, err := w.Store.Commitment(m.id, int64(s.Epoch)); err != nil || !ok || !bytes.Equal(c.Value, s.Patients[i].Commitment) {
 							t.Errorf("SAMPLE of epoch +%d names another commitment than the store (%t, %v)", s.Epoch-firstEpoch, ok, err)
@@ -91,5 +82,64 @@ func TestASampleIsTakenBackWhileItsProofsTravel(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// TestProofsAreSentAgain: verifiers have them in memory, and all were restarted.
+func TestProofsAreSentAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newCommitWorld(t)
+		defer w.live(t)()
+		pass(5 * time.Second)
+		proofs := func() (n int) {
+			for _, v := range w.verifiers {
+				v.View(func(*fsm.State) { n += len(v.Blobs) })
+			}
+			return n
+		}
+		if proofs() == 0 {
+			t.Fatal("no proof was sent")
+		}
+		for _, v := range w.verifiers {
+			v.View(func(*fsm.State) { clear(v.Blobs) })
+		}
+		w.ledger.change(func() { w.ledger.waiting = nil })
+		pass(reoffer / 2)
+		if n := proofs(); n != 0 {
+			t.Errorf("%d proofs were sent twice, although a BATCH may come any moment", n)
+		}
+		pass(2 * reoffer)
+		if n, want := proofs(), 3*2*w.ledger.l.Cluster.Ledger.Quorum; n != want || len(w.ledger.waiting) != 3 {
+			t.Errorf("the verifiers have %d proofs of %d SAMPLEs, want those of three with two patients on a quorum: %d", n, len(w.ledger.waiting), want)
+		}
+		w.vote(t, record.CodeValid)
+		pass(20 * time.Second)
+		w.expectStatus(t, firstEpoch, "accepted")
+	})
+}
+
+// TestEpochsBeforeOneInProgress: the third epoch is about to be proven when the two
+// before it are taken back. They come first, or nobody would look at them again.
+func TestEpochsBeforeOneInProgress(t *testing.T) {
+	w := newCommitWorld(t)
+	w.open(t)
+	c := w.committer
+	for _, k := range []int64{firstEpoch, firstEpoch + 1} {
+		if err := c.proveEpoch(t.Context(), k, c.patients); err != nil {
+			t.Fatal(err)
+		}
+	}
+	third, whose, err := c.next()
+	if err != nil || third != firstEpoch+2 {
+		t.Fatalf("next is epoch %d, %v; want the third", third-firstEpoch, err)
+	}
+	if err := c.cut(firstEpoch); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.proveEpoch(t.Context(), third, whose); err != nil {
+		t.Fatal(err)
+	}
+	if k, ids, err := c.next(); err != nil || k != firstEpoch || len(ids) != 2 {
+		t.Errorf("next is epoch %d of %d patients, %v; want the first, of both", k-firstEpoch, len(ids), err)
 	}
 }

@@ -143,22 +143,9 @@ func (w *world) committed(_ context.Context, patients [][]byte) (last uint64, ne
 }
 
 // samples are this gateway's SAMPLEs that verifiers have taken.
-func (w *world) samples(*testing.T) (shown []*record.Sample) {
+func (w *world) samples() (shown []*record.Sample) {
 	w.ledger.View(func(*fsm.State) { shown = slices.Clone(w.ledger.shown) })
 	return shown
-}
-
-// status is how far the SAMPLE of an epoch has come, "none" without one.
-func (w *world) status(t *testing.T, k int64) string {
-	t.Helper()
-	sm, ok, err := w.Store.Sample(k)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !ok {
-		return "none"
-	}
-	return sm.Status.String()
 }
 
 // beatIn stores a heartbeat of an epoch for each patient and closes it. The ledger's time is that
@@ -183,13 +170,22 @@ func (w *world) cutAt(now time.Time) {
 	})
 }
 
-// atRest is a gateway of which only those parts move that a test calls: nobody looks for
-// BATCHes meanwhile. Encryption is real.
-func atRest(t *testing.T, w *world) {
+// atRest starts the gateway, or starts it again, so that only those parts move that a test calls:
+// nobody looks for BATCHes meanwhile. Encryption is real.
+func (w *world) atRest(t *testing.T) {
 	t.Helper()
-	st := w.open(t)
-	t.Cleanup(func() { _ = st.Close() })
+	w.open(t)
 	w.Keys = realKey{t}
+}
+
+// resting runs a test of a gateway at rest, by the bubble's clock.
+func resting(t *testing.T, test func(t *testing.T, w *world)) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newCommitWorld(t)
+		w.roster = w.inForce
+		w.atRest(t)
+		test(t, w)
+	})
 }
 
 // realKey encrypts under a real key, the same in all tests, whatever the test ledger's made-up one is.
@@ -285,6 +281,36 @@ func (w *world) judged(t *testing.T) (a *record.Answer, wrong error) {
 		s.Keep(ownCommitments{w.Gateway})
 	})
 	return a, wrong
+}
+
+// expectAnswer asks about everything, and wants an answer that verifiers take, of so many
+// patients, without so many, and with so many who began anew.
+func (w *world) expectAnswer(t *testing.T, patients, omitted, anew int) {
+	t.Helper()
+	w.ask(firstEpoch)
+	if a, wrong := w.judged(t); wrong != nil || a.Patients() != patients || a.Omitted != uint64(omitted) || len(a.Anew) != anew {
+		t.Errorf("an answer of %d patients without %d, %d anew, judged %v; want %d, %d and %d", a.Patients(), a.Omitted, len(a.Anew), wrong, patients, omitted, anew)
+	}
+}
+
+// expectStatus wants the SAMPLEs of the epochs from one on to have come so far; "none": there is none.
+func (w *world) expectStatus(t *testing.T, from int64, want ...string) {
+	t.Helper()
+	for i, want := range want {
+		sm, ok, err := w.Store.Sample(from + int64(i))
+		if err != nil || ok != (want != "none") || ok && sm.Status.String() != want {
+			t.Errorf("SAMPLE of epoch +%d is %s (%t, %v), want %s", from+int64(i)-firstEpoch, sm.Status, ok, err, want)
+		}
+	}
+}
+
+// expectSamples are those that verifiers have taken, which must be n.
+func (w *world) expectSamples(t *testing.T, n int, when string) (shown []*record.Sample) {
+	t.Helper()
+	if shown = w.samples(); len(shown) != n {
+		t.Fatalf("%d SAMPLEs %s, want %d\n%s", len(shown), when, n, w.logs)
+	}
+	return shown
 }
 
 // foreign has a SAMPLE of this gateway accepted that its store does not know.

@@ -126,15 +126,13 @@ type Gateway struct {
 	tasks     chan Task
 	collector collector
 	committer *committer
-	writes    quorum.Client  // SAMPLEs and their proofs, to the verifiers
-	origin    string         // of the ledger
-	home      string         // "server/s1"
-	closers   []func() error // of what Open opened, last first
+	writes    quorum.Client // SAMPLEs and their proofs, to the verifiers
+	origin    string        // of the ledger
+	home      string        // "server/s1"
+	close     func() error  // releases what Open opened
 
+	busy     sync.Map // of ids: questions being answered
 	answered sync.Map // of ids: questions that the ledger has not closed yet
-
-	mu   sync.Mutex
-	busy map[[32]byte]bool // questions being answered; guarded by mu
 }
 
 // roster is the verifiers in force.
@@ -152,7 +150,7 @@ func New(cfg Config, parts Parts) (*Gateway, error) {
 	}
 	g := &Gateway{
 		Config: cfg, Parts: parts, path: record.RoleGateway + "/" + cfg.ID, own: ownPatients(cfg), home: record.RoleServer + "/" + own.Server,
-		tasks: make(chan Task, maxQueue), origin: record.Origin(cfg.Cluster.Name, cfg.Genesis), busy: map[[32]byte]bool{},
+		tasks: make(chan Task, maxQueue), origin: record.Origin(cfg.Cluster.Name, cfg.Genesis),
 	}
 	parts.Ledger.View(func(s *fsm.State) {
 		s.Vouched(g.path)

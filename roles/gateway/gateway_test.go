@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	berrors "go.etcd.io/bbolt/errors"
 
@@ -15,7 +17,13 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/ecg"
+	"statnet/internal/disk"
+	"statnet/internal/node"
+	"statnet/internal/provision"
+	"statnet/roles/gateway/intake"
 	"statnet/store"
+	"statnet/test/testkit"
+	"statnet/test/wardtest"
 )
 
 // lastBeat waits in the buffer when a gateway is stopped.
@@ -24,6 +32,19 @@ func lastBeat(t *testing.T, w *world) {
 	at := int64(firstEpoch+5) * microsPerEpoch
 	if err := w.Buffer.Add(store.Batch{patient: {Beats: []ecg.Beat{{At: at, RR: 800}}}}); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// stopsCleanly: a gateway that runs stores its last heartbeat on the way out.
+func stopsCleanly(t *testing.T, w *world, stop func() error) {
+	t.Helper()
+	synctest.Wait()
+	lastBeat(t, w)
+	if err := stop(); err != nil {
+		t.Errorf("Run after cancel = %v, want nil", err)
+	}
+	if b, _, err := w.Store.LastBeat(patient); err != nil || b.At != (firstEpoch+5)*microsPerEpoch {
+		t.Errorf("the last heartbeat was not stored on the way out: %v", err)
 	}
 }
 
@@ -49,13 +70,7 @@ func TestRunAnswersAndStopsCleanly(t *testing.T) {
 		if w.logs.Count("p-0001") > 0 {
 			t.Error("the log names a patient")
 		}
-		lastBeat(t, w)
-		if err := stop(); err != nil {
-			t.Errorf("Run after cancel = %v, want nil", err)
-		}
-		if b, _, err := w.Store.LastBeat(patient); err != nil || b.At != (firstEpoch+5)*microsPerEpoch {
-			t.Errorf("the last heartbeat was not stored on the way out: %v", err)
-		}
+		stopsCleanly(t, w, stop)
 	})
 }
 
@@ -88,15 +103,7 @@ func TestTooOldForTheLedger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.Ledger = tooOld{w.Ledger}
-		stop := w.run(t)
-		synctest.Wait()
-		lastBeat(t, w)
-		if err := stop(); err != nil {
-			t.Errorf("Run = %v, want nil", err)
-		}
-		if b, _, err := w.Store.LastBeat(patient); err != nil || b.At != (firstEpoch+5)*microsPerEpoch {
-			t.Errorf("the last heartbeat was not stored on the way out: %v", err)
-		}
+		stopsCleanly(t, w, w.run(t))
 	})
 }
 
@@ -143,4 +150,80 @@ func withPatients(c *config.Cluster, n int) *config.Cluster {
 		out.Gateways[0].Patients = append(out.Gateways[0].Patients, fmt.Sprintf("q-%04d", i))
 	}
 	return &out
+}
+
+// TestReadyWhenTheLinkIsUp, once; from then on the log has a line every five minutes.
+func TestReadyWhenTheLinkIsUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.collector = fakeCollector{collector: w.collector, states: map[string]intake.State{"p-0001": intake.Ended, "p-0002": intake.Failed}}
+		w.link.down.Store(true)
+		ready := 0
+		w.Ready = func() { ready++ }
+		stop := testkit.Go(t, w.reportStatus)
+		pass(time.Hour)
+		if ready != 0 || strings.Contains(w.logs.String(), "msg=ready") {
+			t.Error("ready without a link")
+		}
+		w.link.down.Store(false)
+		pass(maxPause)
+		if ready != 1 || !strings.Contains(w.logs.String(), "msg=ready") {
+			t.Errorf("said %d times that it is ready, want once", ready)
+		}
+		for want := range 3 {
+			if got := w.logs.Count("running=0 ended=1 failed=1"); got != want {
+				t.Errorf("%d lines about its health after %d times five minutes", got, want)
+			}
+			pass(5 * time.Minute)
+		}
+		if err := stop(); !errors.Is(err, context.Canceled) || ready != 1 {
+			t.Errorf("ended with %v, ready %d times", err, ready)
+		}
+	})
+}
+
+// openNode opens the first gateway of a cluster that is only files.
+func openNode(t *testing.T, log *slog.Logger) *node.Node {
+	t.Helper()
+	return wardtest.OpenWith(t, wardtest.Write(t, provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 1, BasePort: 1}), "gw-1", log)
+}
+
+// TestOpen: a gateway holds its files until it is closed, and one that cannot be
+// opened holds none.
+func TestOpen(t *testing.T) {
+	logs := &testkit.Log{}
+	n := openNode(t, logs.Logger())
+	g, err := Open(n)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if g.Link.Attached() || len(g.roster().Verifiers) != 1 || g.is(commits) || g.home != "server/s1" {
+		t.Errorf("link %t, %d verifiers, home %s; want no connection, 1, s1", g.Link.Attached(), len(g.roster().Verifiers), g.home)
+	}
+	if _, err := Open(n); !errors.Is(err, disk.ErrLocked) {
+		t.Errorf("a second one: %v, want %v", err, disk.ErrLocked)
+	}
+	if err := g.Close(); err != nil {
+		t.Fatal(err)
+	}
+	patches := n.Config.Patches
+	n.Config.Patches = []config.Patch{{ID: "a", Patient: "p-9999", Source: config.Source{Kind: config.SourceSynth, RateHz: 250, Live: true}}}
+	for range 2 { // the first one's files are free again
+		if _, err := Open(n); err == nil || !strings.Contains(err.Error(), "patch a: source: its patient is not listed") {
+			t.Errorf("with a stranger's patch: %v", err)
+		}
+	}
+	n.Config.Patches = patches
+	id := n.Config.ID
+	n.Config.ID = "gw-9"
+	if _, err := Open(n); err == nil || !strings.Contains(err.Error(), "gw-9 is not in the roster") {
+		t.Errorf("a gateway that nobody knows: %v", err)
+	}
+	n.Config.ID = id
+	if g, err = Open(n); err != nil {
+		t.Fatalf("after all that: %v", err)
+	}
+	if err := g.Close(); err != nil {
+		t.Error(err)
+	}
 }

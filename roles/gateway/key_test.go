@@ -6,7 +6,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -42,38 +41,23 @@ func (w *keyWorld) keygen() *fsm.Key {
 	return k
 }
 
-func (w *keyWorld) keys(t testing.TB) Keys {
+// encrypt makes a ciphertext under k, which must pass for one of that generation and no other.
+func (w *keyWorld) encrypt(t *testing.T, ring Keys, k *fsm.Key) (Cipher, []byte) {
 	t.Helper()
-	k := NewKeys(w.he, w.l.Cluster, w.node.Fetch)
-	t.Cleanup(k.Close)
-	return k
-}
-
-func TestKeysEncryptUnderTheLedgersKey(t *testing.T) {
-	w := newKeyWorld(t)
-	k := w.keygen()
-	c, err := w.keys(t).Cipher(t.Context(), k)
-	if err != nil {
-		t.Fatalf("Cipher: %v", err)
-	}
-	m := make([]uint16, 256)
-	a, err := c.EncryptProvable(m)
+	c, err := ring.Cipher(t.Context(), k)
 	if err != nil {
 		t.Fatal(err)
 	}
-	b, err := c.EncryptProvable(m)
+	e, err := c.EncryptProvable(make([]uint16, 256))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if bytes.Equal(a.Bytes, b.Bytes) {
-		t.Error("two encryptions have the same bytes")
+	for _, generation := range []uint64{k.Generation, k.Generation + 1} {
+		if _, err := w.he.ParseCiphertext(generation, e.Bytes); (err == nil) != (generation == k.Generation) {
+			t.Errorf("a ciphertext of generation %d, read as one of %d: %v", k.Generation, generation, err)
+		}
 	}
-	if _, err := w.he.ParseCiphertext(k.Generation, a.Bytes); err != nil {
-		t.Errorf("ParseCiphertext: %v", err)
-	}
-	if _, err := w.he.ParseCiphertext(k.Generation+1, a.Bytes); err == nil {
-		t.Error("a ciphertext passes for another key generation")
-	}
+	return c, e.Bytes
 }
 
 // TestNobodyWaitsForAKeyBeyondHisTime: while one key is being built from blobs
@@ -87,20 +71,14 @@ func TestNobodyWaitsForAKeyBeyondHisTime(t *testing.T) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	})
-	building, stop := context.WithCancel(t.Context())
-	ended := make(chan error)
-	go func() {
-		_, err := ring.Cipher(building, k)
-		ended <- err
-	}()
+	stop := testkit.Go(t, func(ctx context.Context) error { _, err := ring.Cipher(ctx, k); return err })
 	<-asked
 	late, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := ring.Cipher(late, k); !errors.Is(err, context.Canceled) {
 		t.Errorf("Cipher beside one that is being built = %v, want %v", err, context.Canceled)
 	}
-	stop()
-	if err := <-ended; !errors.Is(err, context.Canceled) {
+	if err := stop(); !errors.Is(err, context.Canceled) {
 		t.Errorf("Cipher without blobs = %v, want %v", err, context.Canceled)
 	}
 	ring.Close()
@@ -111,28 +89,14 @@ func TestNobodyWaitsForAKeyBeyondHisTime(t *testing.T) {
 func TestNewEpochRetiresThePool(t *testing.T) {
 	w := newKeyWorld(t)
 	first, second := w.keygen(), w.keygen()
-	ring := w.keys(t)
-	old, err := ring.Cipher(t.Context(), first)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := ring.Cipher(t.Context(), second); err != nil {
-		t.Fatal(err)
-	}
+	ring := NewKeys(w.he, w.l.Cluster, w.node.Fetch)
+	defer ring.Close()
+	old, _ := w.encrypt(t, ring, first)
+	w.encrypt(t, ring, second)
 	if _, err := old.EncryptProvable(make([]uint16, 256)); !errors.Is(err, he.ErrClosed) {
 		t.Errorf("Encrypt with a retired pool = %v, want %v", err, he.ErrClosed)
 	}
-	again, err := ring.Cipher(t.Context(), first)
-	if err != nil {
-		t.Fatal(err)
-	}
-	b, err := again.EncryptProvable(make([]uint16, 256))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := w.he.ParseCiphertext(first.Generation, b.Bytes); err != nil {
-		t.Errorf("old epoch: %v", err)
-	}
+	w.encrypt(t, ring, first)
 }
 
 // TestAKeyIsBuiltOnce: questions share the pool until it is closed.
@@ -144,12 +108,9 @@ func TestAKeyIsBuiltOnce(t *testing.T) {
 		fetched++
 		return w.node.Fetch(ctx, digest, max)
 	})
-	var c Cipher
-	for range 2 {
-		var err error
-		if c, err = ring.Cipher(t.Context(), k); err != nil {
-			t.Fatal(err)
-		}
+	c, one := w.encrypt(t, ring, k)
+	if _, another := w.encrypt(t, ring, k); bytes.Equal(one, another) {
+		t.Error("two encryptions have the same bytes")
 	}
 	if n := len(w.node.Blobs); fetched != n {
 		t.Errorf("%d parts fetched, want the %d of one key", fetched, n)
@@ -180,7 +141,7 @@ func TestKeysArePreparedAhead(t *testing.T) {
 		}
 		w.ledger.change(func() { w.ledger.l.Keygen() })
 		synctest.Wait()
-		if len(tries) != 4 || strings.Count(w.logs.String(), "collective key ready") != 2 || strings.Count(w.logs.String(), "collective key not ready") != 2 {
+		if len(tries) != 4 || w.logs.Count("collective key ready") != 2 || w.logs.Count("collective key not ready") != 2 {
 			t.Errorf("%d tries after the second key, log %s", len(tries), w.logs)
 		}
 		if err := stop(); !errors.Is(err, context.Canceled) || !w.keys.closed {

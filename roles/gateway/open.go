@@ -24,22 +24,20 @@ const StoreFile = "gateway.db"
 // Open makes the gateway of an opened node: its store, its copy of the ledger,
 // its link. It connects to nothing before Run. Close releases the files.
 func Open(n *node.Node) (g *Gateway, err error) {
-	var closers []func() error
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, closeAll(closers))
-		}
-	}()
 	st, err := store.Open(filepath.Join(n.Config.DataDir, StoreFile), store.Options{Cluster: n.Origin})
 	if err != nil {
 		return nil, err
 	}
-	closers = append(closers, st.Close)
 	follower, err := n.Follower()
 	if err != nil {
-		return nil, fmt.Errorf("open ledger copy: %w", err)
+		return nil, errors.Join(fmt.Errorf("open ledger copy: %w", err), st.Close())
 	}
-	closers = append(closers, follower.Close)
+	release := func() error { return errors.Join(follower.Close(), st.Close()) }
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, release())
+		}
+	}()
 	link, err := dialLink(n, follower.Checkpoint, func(t Task) { g.Take(t) })
 	if err != nil {
 		return nil, err
@@ -73,20 +71,12 @@ func Open(n *node.Node) (g *Gateway, err error) {
 	if err != nil {
 		return nil, err
 	}
-	g.closers = closers
+	g.close = release
 	return g, nil
 }
 
 // Close releases what Open opened; after Run has returned.
-func (g *Gateway) Close() error { return closeAll(g.closers) }
-
-func closeAll(closers []func() error) error {
-	var errs []error
-	for i := len(closers) - 1; i >= 0; i-- {
-		errs = append(errs, closers[i]())
-	}
-	return errors.Join(errs...)
-}
+func (g *Gateway) Close() error { return g.close() }
 
 // synthetic counts the patches that play a made-up heart.
 func synthetic(patches []config.Patch) (n uint32) {

@@ -11,7 +11,6 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/roles/gateway/intake"
-	"statnet/test/fsmtest"
 )
 
 // TestPatchesForTheirReaders: an operator hears of every patient, a doctor of those
@@ -50,30 +49,25 @@ func TestPatchesForTheirReaders(t *testing.T) {
 	if _, err := OpenPatches(sealed["operator/op-1"], doctor, w.origin, "gw-1", from); err == nil {
 		t.Error("the doctor reads the operator's report")
 	}
-	for name, read := range map[string]func() error{
-		"another ledger": func() error { _, err := OpenPatches(sealed["querier/dr-a"], doctor, "other", "gw-1", from); return err },
-		"another gateway": func() error {
-			_, err := OpenPatches(sealed["querier/dr-a"], doctor, w.origin, "gw-2", from)
-			return err
-		},
-		"another key": func() error {
-			_, err := OpenPatches(sealed["querier/dr-a"], doctor, w.origin, "gw-1", [32]byte{1})
-			return err
-		},
-		"no signature": func() error {
-			short, err := pki.Seal(doctor.Public(), []byte("{}"))
-			if err != nil {
-				t.Fatal(err)
-			}
-			_, err = OpenPatches(short, doctor, w.origin, "gw-1", from)
-			return err
-		},
+	short, err := pki.Seal(doctor.Public(), []byte("{}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, tt := range map[string]struct {
+		sealed          []byte
+		origin, gateway string
+		from            [32]byte
+	}{
+		"another ledger":  {sealed["querier/dr-a"], "other", "gw-1", from},
+		"another gateway": {sealed["querier/dr-a"], w.origin, "gw-2", from},
+		"another key":     {sealed["querier/dr-a"], w.origin, "gw-1", [32]byte{1}},
+		"no signature":    {short, w.origin, "gw-1", from},
 	} {
-		if err := read(); !errors.Is(err, ErrPatchReport) {
+		if _, err := OpenPatches(tt.sealed, doctor, tt.origin, tt.gateway, tt.from); !errors.Is(err, ErrPatchReport) {
 			t.Errorf("%s: %v, want %v", name, err, ErrPatchReport)
 		}
 	}
-	if signed, err := fsmtest.Signer("gateway/gw-1").Sign([]byte("x")); err != nil || bytes.Contains(sealed["operator/op-1"], signed) {
+	if bytes.Contains(sealed["operator/op-1"], []byte("p-0001")) {
 		t.Error("not sealed")
 	}
 }

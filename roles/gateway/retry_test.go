@@ -123,7 +123,6 @@ func TestAStoreThatLostItsAnswer(t *testing.T) {
 		{"too few verifiers can say", nil, errDown, errDown},
 		{"a verifier lies", [][]byte{forged, l.Seal("gateway/gw-2", l.AnswerRecord(w.id, "gateway/gw-2"))}, nil, nil},
 	} {
-		w.Store.Close()
 		w.path = filepath.Join(t.TempDir(), "new.db")
 		w.fill(t, firstEpoch, 3, patient)
 		w.open(t)
@@ -145,5 +144,4 @@ func TestAStoreThatLostItsAnswer(t *testing.T) {
 			t.Errorf("%s: %d answers handed in after %d encryptions, want %d", tt.name, got, w.keys.count()-made, want)
 		}
 	}
-	w.Store.Close()
 }

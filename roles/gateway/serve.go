@@ -59,10 +59,10 @@ func (g *Gateway) Take(t Task) {
 
 // handle answers one task and reports how it went; it cannot fail the gateway.
 func (g *Gateway) handle(ctx context.Context, t Task) {
-	if !g.begin(t.QueryID) {
-		return // the same question is being answered already
+	if _, busy := g.busy.LoadOrStore(t.QueryID, nil); busy {
+		return
 	}
-	defer g.end(t.QueryID)
+	defer g.busy.Delete(t.QueryID)
 	log := g.step(t.QueryID)
 	start := time.Now()
 	if err := g.answer(ctx, t); err != nil {
@@ -75,22 +75,6 @@ func (g *Gateway) handle(ctx context.Context, t Task) {
 	log.Info("done", "ms", time.Since(start).Milliseconds())
 }
 
-func (g *Gateway) begin(id [32]byte) bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.busy[id] {
-		return false
-	}
-	g.busy[id] = true
-	return true
-}
-
-func (g *Gateway) end(id [32]byte) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	delete(g.busy, id)
-}
-
 // step is the log of one question's answer.
 func (g *Gateway) step(id [32]byte) *slog.Logger {
 	return g.Config.Log.With("query", fmt.Sprintf("%x", id[:8]), "step", "Q4")
@@ -99,9 +83,6 @@ func (g *Gateway) step(id [32]byte) *slog.Logger {
 // ticketTimeout is how long the ticket of a task may occupy this gateway, whatever
 // its server says.
 func (g *Gateway) ticketTimeout(t Task) time.Duration {
-	if t.Deadline.IsZero() {
-		return defaultTimeout
-	}
 	return min(max(t.Deadline.Sub(g.Config.Clock.Now()), defaultTimeout), maxTimeout)
 }
 

@@ -3,13 +3,13 @@ package gateway
 import (
 	"context"
 	"errors"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"statnet/chain/record"
+	"statnet/test/testkit"
 )
 
 // slowTickets is a ledger that checks no ticket before it is let go, and takes none.
@@ -37,9 +37,7 @@ func TestABusyGateway(t *testing.T) {
 			w := newWorld(t)
 			tickets := slowTickets{w.ledger, &atomic.Int32{}, make(chan struct{})}
 			w.Ledger = tickets
-			ctx, cancel := context.WithCancel(t.Context())
-			done := make(chan error, 1)
-			go func() { done <- w.serve(ctx) }()
+			stop := testkit.Go(t, w.serve)
 			for i := range 8 + 32 + 3 {
 				w.link.tasks <- Task{QueryID: [32]byte{byte(i)}}
 				synctest.Wait()
@@ -47,7 +45,7 @@ func TestABusyGateway(t *testing.T) {
 			if n := tickets.asked.Load(); n != 8 {
 				t.Errorf("%d questions at once, want 8", n)
 			}
-			if n := strings.Count(w.logs.String(), "question dropped"); n != 3 {
+			if n := w.logs.Count("question dropped"); n != 3 {
 				t.Errorf("%d questions dropped, want 3", n)
 			}
 			failed := 0
@@ -56,15 +54,14 @@ func TestABusyGateway(t *testing.T) {
 				synctest.Wait()
 				failed = 8 + 32
 			}
-			cancel()
-			if err := <-done; !errors.Is(err, context.Canceled) {
+			if err := stop(); !errors.Is(err, context.Canceled) {
 				t.Errorf("serve = %v, want %v", err, context.Canceled)
 			}
 			if n := w.logs.Count("not answered"); n != failed {
 				t.Errorf("stopped %t: %d questions not answered, want %d", stopped, n, failed)
 			}
-			if len(w.busy) != 0 {
-				t.Errorf("%d questions are still being answered", len(w.busy))
+			for id := range w.busy.Range {
+				t.Errorf("question %x is still being answered", id)
 			}
 		})
 	}

@@ -11,6 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/crypto/zk"
+	"statnet/internal/clock"
 	"statnet/roles/gateway/intake"
 	"statnet/stat"
 	"statnet/store"
@@ -211,10 +212,8 @@ func (g *Gateway) awaitClosed(ctx context.Context, p *plan) error {
 		if err != nil || len(open) == 0 {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, wait) {
 			return decline(record.DeclinedNoData, "the window of %d patients is not closed yet", len(open))
-		case <-time.After(wait):
 		}
 		if err := g.collector.Flush(); err != nil {
 			return err

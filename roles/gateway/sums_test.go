@@ -25,7 +25,7 @@ func eachWay(t *testing.T, patients int, test func(t *testing.T, w *world)) {
 		synctest.Test(t, func(t *testing.T) {
 			l := provenLedger(t, patients)
 			w := newCommitWorldOf(t, l, l.Cluster.Gateways[0].Patients)
-			atRest(t, w)
+			w.atRest(t)
 			w.accept(t, 3)
 			test(t, w)
 		})
@@ -168,9 +168,7 @@ func TestManyPatientsTakeSeveralParts(t *testing.T) {
 // TestOnlyAcceptedSamplesCount: what verifiers have not accepted before the
 // question is in no answer.
 func TestOnlyAcceptedSamplesCount(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newCommitWorld(t)
-		atRest(t, w)
+	resting(t, func(t *testing.T, w *world) {
 		w.commit(t)
 		w.ask(firstEpoch)
 		w.vote(t, record.CodeValid) // after the question
@@ -183,9 +181,7 @@ func TestOnlyAcceptedSamplesCount(t *testing.T) {
 // TestWhatCannotBeProvenIsNotSeen: a ciphertext without a proof is destroyed and
 // another one made, a few times. Nothing of it stays in memory.
 func TestWhatCannotBeProvenIsNotSeen(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newCommitWorld(t)
-		atRest(t, w)
+	resting(t, func(t *testing.T, w *world) {
 		w.accept(t, 1)
 		for _, tt := range []struct {
 			name    string
@@ -242,9 +238,7 @@ func TestWindow(t *testing.T) {
 			t.Errorf("%s: %+v, %v, want %+v", tt.name, got, err, tt.want)
 		}
 	}
-	if err := w.Store.Close(); err != nil {
-		t.Fatal(err)
-	}
+	w.shut(t)
 	p, err := w.plan(w.ledger.l.Query(w.id))
 	if err != nil {
 		t.Fatal(err)

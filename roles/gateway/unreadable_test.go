@@ -6,16 +6,16 @@ import (
 	"errors"
 	"strings"
 	"testing"
-	"testing/synctest"
 
 	bolt "go.etcd.io/bbolt"
 
 	"statnet/chain/record"
 )
 
-// edit changes a patient's rows in a store that is closed.
+// edit changes a patient's rows while the gateway is off.
 func (w *world) edit(t *testing.T, patient string, f func(*bolt.Bucket) error) {
 	t.Helper()
+	w.shut(t)
 	db, err := bolt.Open(w.path, 0o600, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -51,20 +51,14 @@ func (w *world) damage(t *testing.T, patient string, kinds ...string) {
 func TestAPatientWhoCannotBeRead(t *testing.T) {
 	for _, kinds := range []string{"commits", "sums closed", "state closed segments sums commits beats"} {
 		t.Run(kinds, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				w := newCommitWorld(t)
-				atRest(t, w)
-				w.commit(t)
-				w.vote(t, record.CodeValid)
+			resting(t, func(t *testing.T, w *world) {
+				w.accept(t, 1)
 				if err := w.committer.takeIn(t.Context()); err != nil {
 					t.Fatal(err)
 				}
 				w.commit(t)
-				if err := w.Store.Close(); err != nil {
-					t.Fatal(err)
-				}
 				w.damage(t, "p-0002", strings.Fields(kinds)...)
-				atRest(t, w)
+				w.atRest(t)
 				w.vote(t, record.CodeValid)
 				k := w.commit(t)
 				w.vote(t, record.CodeValid)

@@ -69,7 +69,6 @@ func newWorldOf(t testing.TB, size fsmtest.Options, opts ...option) *world {
 	}
 	w.id = l.Ask(q)
 	w.build(t, cfg, w.openStore(t))
-	t.Cleanup(func() { w.Store.Close() })
 	return w
 }
 
@@ -106,7 +105,7 @@ func worldOf(t testing.TB, l *fsmtest.Ledger) *world {
 	return w
 }
 
-// fill stores beats of some epochs and closes them.
+// fill stores beats of some epochs and closes them, while the gateway is off.
 func (w *world) fill(t testing.TB, from, count int64, patients ...string) {
 	t.Helper()
 	batch, at, end := store.Batch{}, from*microsPerEpoch+1000, (from+count)*microsPerEpoch
@@ -119,25 +118,31 @@ func (w *world) fill(t testing.TB, from, count int64, patients ...string) {
 		}
 		batch[p] = b
 	}
-	w.store(t, batch)
-}
-
-// store puts a batch into the store of a gateway that is not open.
-func (w *world) store(t testing.TB, b store.Batch) {
-	t.Helper()
 	st := w.openStore(t)
-	_, err := st.Append(b)
+	_, err := st.Append(batch)
 	if err := errors.Join(err, st.Close()); err != nil {
 		t.Fatal(err)
 	}
 }
 
+// shut closes the gateway's store, if it has one.
+func (w *world) shut(t testing.TB) {
+	t.Helper()
+	if w.Gateway != nil {
+		if err := w.Store.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func (w *world) openStore(t testing.TB) *store.Store {
 	t.Helper()
+	w.shut(t)
 	st, err := store.Open(w.path, store.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(func() { st.Close() })
 	return st
 }
 
@@ -179,24 +184,22 @@ func (w *world) build(t testing.TB, cfg Config, st *store.Store) {
 	w.Gateway, w.link.take = g, g.Take
 }
 
-// open makes the gateway over its store. It does not run.
-func (w *world) open(t *testing.T) *store.Store {
+// open makes the gateway over its store, in place of the one before. It does not run.
+func (w *world) open(t *testing.T) {
 	t.Helper()
 	w.build(t, w.config(), w.openStore(t))
-	return w.Store
 }
 
 // live is one life of the gateway: it runs until the returned function is called.
 func (w *world) live(t *testing.T) (stop func()) {
 	t.Helper()
-	st := w.open(t)
-	if w.tweak != nil {
+	if w.open(t); w.tweak != nil {
 		w.tweak(w.Gateway)
 	}
 	end := w.run(t)
 	return func() {
 		t.Helper()
-		if err := errors.Join(end(), st.Close()); err != nil {
+		if err := end(); err != nil {
 			t.Error(err)
 		}
 	}

@@ -36,7 +36,7 @@ func TestVerifiersHearWhatAServerCanOpen(t *testing.T) {
 				w := newWorld(t, fsmtest.Options{})
 				v := w.shelf
 				w.Verifiers = hangs{v}
-				w.realKey(t, v)
+				w.realKey(t)
 				_ = w.keygen(t.Context()) // one turn, in which it finds its part of the key
 				w.Cluster = stricter(w.Cluster, tt.least)
 				id, _ := asked(t, w)

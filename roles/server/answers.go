@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"sync"
 
 	"statnet/chain/fsm"
 	"statnet/chain/judge"
@@ -24,29 +25,22 @@ const (
 // query step Q7. It gives none before its whole batch was found valid, and nothing after one
 // that is not: whoever has got all of them has a sum of valid answers, whatever verifiers
 // approved. A single wrong one in an opened sum can cost the collective key.
-func (s *Server) checked(ctx context.Context, q *fsm.Query, list []byte) (next func() ([]byte, error), err error) {
-	all, err := record.DecodeReplies(list)
-	if err != nil {
-		return nil, err
-	}
-	var batches [][]listed
+func (s *Server) checked(ctx context.Context, q *fsm.Query) (next func() ([]byte, error), stop func()) {
+	var batches [][]*judge.Answer
 	n := together // ciphertexts of the last batch
-	for _, r := range all {
-		if r.Code != record.CodeValid {
-			continue
-		}
-		a := &judge.Answer{Gateway: r.Gateway, Record: q.Answers[r.Gateway].Record}
+	for _, gateway := range q.AcceptedGateways() {
+		a := &judge.Answer{Gateway: gateway, Record: q.Answers[gateway].Record}
 		if n += len(a.Record.Parts); n > together {
 			batches, n = append(batches, nil), len(a.Record.Parts)
 		}
 		last := len(batches) - 1
-		batches[last] = append(batches[last], listed{sha256.Sum256(r.Answers[0]), a})
+		batches[last] = append(batches[last], a)
 	}
 	s.mu.Lock()
 	key := s.answerKeys[q.KeyGeneration]
 	s.mu.Unlock()
 	j := &judge.Judge{Origin: s.Origin, Query: q, HE: s.HE, Key: key, Verify: s.Checker.VerifyBatch}
-	batch := ahead(ctx, batchesAhead, batches, func(ctx context.Context, some []listed) ([][]byte, error) { return s.check(ctx, j, some) })
+	batch, stop := ahead(ctx, batchesAhead, batches, func(ctx context.Context, some []*judge.Answer) ([][]byte, error) { return s.check(ctx, j, some) })
 	var ready [][]byte
 	return func() ([]byte, error) {
 		if len(ready) == 0 {
@@ -59,21 +53,15 @@ func (s *Server) checked(ctx context.Context, q *fsm.Query, list []byte) (next f
 		data := ready[0]
 		ready = ready[1:]
 		return data, nil
-	}, nil
-}
-
-// listed is an answer of a list and its id, the SHA-256 of the signed record.
-type listed struct {
-	id record.Hash
-	*judge.Answer
+	}, stop
 }
 
 // check fetches some answers and returns their ciphertexts in order, if nothing is wrong with
 // any.
-func (s *Server) check(ctx context.Context, j *judge.Judge, some []listed) (ciphertexts [][]byte, err error) {
+func (s *Server) check(ctx context.Context, j *judge.Judge, some []*judge.Answer) (ciphertexts [][]byte, err error) {
 	var ids [][]byte
-	for _, l := range some {
-		ids = append(ids, l.id[:])
+	for _, a := range some {
+		ids = append(ids, j.Query.Answers[a.Gateway].ID[:])
 	}
 	blobs := map[record.Hash][][]byte{}
 	err = s.Verifiers.Answers(ctx, j.Query.ID[:], ids, func(item wire.Item) error {
@@ -83,31 +71,28 @@ func (s *Server) check(ctx context.Context, j *judge.Judge, some []listed) (ciph
 	if err != nil {
 		return nil, fmt.Errorf("fetch %d answers: %w", len(some), err)
 	}
-	var answers []*judge.Answer
-	for _, l := range some {
-		l.Blobs = blobs[l.id]
-		answers = append(answers, l.Answer)
+	for i, a := range some {
+		a.Blobs = blobs[record.Hash(ids[i])]
 	}
-	faults, err := j.Check(ctx, answers)
+	faults, err := j.Check(ctx, some)
 	if err != nil {
 		return nil, err
 	}
-	for i, a := range answers {
+	for i, a := range some {
 		if faults[i] != nil {
 			return nil, fmt.Errorf("answer of %s, which the verifiers accepted: %w", a.Gateway, faults[i])
 		}
-		each := len(a.Blobs) / len(a.Record.Parts) // a proof may follow each ciphertext
-		for n := range a.Record.Parts {
-			ciphertexts = append(ciphertexts, a.Blobs[each*n])
-		}
+		ciphertexts = append(ciphertexts, judge.Encoded(j.Query, a.Blobs)...)
 	}
 	return ciphertexts, nil
 }
 
 // ahead gives what get returns for each of all, in their order, one at each call; at most n
-// are on their way. The caller calls no more often than there are, and cancels ctx when it
-// wants no more.
-func ahead[K, V any](ctx context.Context, n int, all []K, get func(context.Context, K) (V, error)) (next func() (V, error)) {
+// are on their way. The caller calls next no more often than there are, and then stop, which
+// cancels those on their way and waits for them.
+func ahead[K, V any](ctx context.Context, n int, all []K, get func(context.Context, K) (V, error)) (next func() (V, error), stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var calls sync.WaitGroup
 	type result struct {
 		value V
 		err   error
@@ -116,14 +101,14 @@ func ahead[K, V any](ctx context.Context, n int, all []K, get func(context.Conte
 	return func() (V, error) {
 		for len(all) > 0 && len(coming) < n {
 			of, c := all[0], make(chan result, 1) // the reader may be gone
-			go func() {
+			calls.Go(func() {
 				value, err := get(ctx, of)
 				c <- result{value, err}
-			}()
+			})
 			all, coming = all[1:], append(coming, c)
 		}
 		r := <-coming[0]
 		coming = coming[1:]
 		return r.value, r.err
-	}
+	}, func() { cancel(); calls.Wait() }
 }

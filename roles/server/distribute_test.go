@@ -7,11 +7,12 @@ import (
 	"testing"
 
 	"statnet/chain/record"
+	"statnet/crypto/he"
 	"statnet/test/fsmtest"
 )
 
 // asked registers a question, whose asker leaves her key with the verifiers.
-func asked(t *testing.T, w *world) (id record.Hash, key []byte) {
+func asked(t testing.TB, w *world) (id record.Hash, asker *he.QuerierKey) {
 	t.Helper()
 	current, _ := w.ledger.State.CurrentKey()
 	asker, err := w.HE.NewQuerierKey(current.Generation)
@@ -21,7 +22,7 @@ func asked(t *testing.T, w *world) (id record.Hash, key []byte) {
 	rec := w.ledger.QueryRecord()
 	rec.QuerierKey = asker.Public().Digest()
 	w.shelf.Blobs[rec.QuerierKey] = asker.Public().Blob()
-	return w.ledger.Ask(rec), asker.Public().Bytes()
+	return w.ledger.Ask(rec), asker
 }
 
 // TestAServerFindsQuestions on the ledger, in whatever phase it comes up, and ticket and key with
@@ -51,7 +52,7 @@ func TestAServerFindsQuestions(t *testing.T) {
 					t.Errorf("learn = %v", err)
 				}
 			}
-			if got, err := w.Vault.QuerierKey(id); bytes.Equal(got, key) == tt.other {
+			if got, err := w.Vault.QuerierKey(id); bytes.Equal(got, key.Public().Bytes()) == tt.other {
 				t.Errorf("has the querier's key: %v, %v; want %v", got != nil, err, !tt.other)
 			}
 			if tt.other == (len(w.able) == 1) {
@@ -70,9 +71,7 @@ func TestAServerFindsQuestions(t *testing.T) {
 
 // TestABrokenStreamKeepsNoOtherGatewayWaiting: s1 has two gateways.
 func TestABrokenStreamKeepsNoOtherGatewayWaiting(t *testing.T) {
-	l := fsmtest.New(t, fsmtest.Options{Gateways: 4, Servers: 2})
-	l.Keygen()
-	w := worldOf(t, l, "s1")
+	w := worldOf(t, fsmtest.Keyed(t, fsmtest.Options{Gateways: 4, Servers: 2}), "s1")
 	id, _ := asked(t, w)
 	w.broken = "gw-1"
 	if err := w.learn(t.Context(), w.ledger.Query(id), w.Log); err != nil || !slices.Equal(w.sent, []string{"gw-3"}) {

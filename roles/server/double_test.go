@@ -11,7 +11,6 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/note"
 	"statnet/chain/record"
-	"statnet/crypto/he"
 	"statnet/test/fsmtest"
 	"statnet/wire"
 )
@@ -32,26 +31,15 @@ type world struct {
 // newWorld is s2 with a collective key that nobody has.
 func newWorld(t *testing.T, o fsmtest.Options) *world {
 	t.Helper()
-	l := fsmtest.New(t, o)
-	l.Keygen()
-	return worldOf(t, l, "s2")
+	return worldOf(t, fsmtest.Keyed(t, o), "s2")
 }
 
 func worldOf(t *testing.T, l *fsmtest.Ledger, id string) *world {
 	t.Helper()
-	hctx, err := he.New(he.Std4096())
-	if err != nil {
-		t.Fatal(err)
-	}
-	vault, err := OpenVault(t.TempDir() + "/data")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = vault.Close() })
 	w := &world{ledger: l, shelf: idle(l)}
 	w.Server = &Server{
 		ID: id, Dir: t.TempDir(), Cluster: l.Cluster, Origin: l.State.Origin(), Signer: fsmtest.Signer("server/" + id),
-		Ledger: w, Links: w, Verifiers: w.shelf, Vault: vault, HE: hctx, Checker: binds{}, Log: slog.New(slog.DiscardHandler),
+		Ledger: w, Links: w, Verifiers: w.shelf, Vault: newVault(t, t.TempDir()+"/data"), HE: fsmtest.NewHE(t), Checker: binds{}, Log: slog.New(slog.DiscardHandler),
 		Now: func() time.Time { return time.UnixMilli(int64(w.ledger.NowMS)) },
 	}
 	if err := w.init(); err != nil {
@@ -60,14 +48,22 @@ func worldOf(t *testing.T, l *fsmtest.Ledger, id string) *world {
 	return w
 }
 
+// newVault is open until the test ends, or closes it.
+func newVault(t *testing.T, dir string) *Vault {
+	t.Helper()
+	v, err := OpenVault(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = v.Close() })
+	return v
+}
+
 // Run implements Ledger. It hides Server.Run, which these tests do not call.
 func (w *world) Run(ctx context.Context) error { <-ctx.Done(); return nil }
 
 // View implements Ledger.
 func (w *world) View(f func(*fsm.State)) { f(w.ledger.State) }
-
-// LedgerTime implements clock.Ledger.
-func (w *world) LedgerTime() int64 { return w.ledger.State.LedgerTime() }
 
 // Until implements Ledger; what does not hold now never will.
 func (w *world) Until(_ context.Context, cond func(*fsm.State) bool) error {

@@ -23,6 +23,16 @@ func stricter(c *config.Cluster, least int) *config.Cluster {
 	return &own
 }
 
+// tallied is a question whose TALLY accepts the answers of some gateways, or of all, and its
+// opening. The server has read their list.
+func (w *world) tallied(gateways ...string) (record.Hash, he.Opening) {
+	id := w.ledger.Ask(w.ledger.QueryRecord())
+	w.ledger.Must("verifier/v1", w.ledger.TallyRecord(id, gateways...))
+	q := w.ledger.Taken(id, w.ledger.Replies(id, gateways...))
+	w.answers[id] = q.Answers
+	return id, keys.OpeningOf(q)
+}
+
 // TestGateRefuses takes away one condition at a time, of the ledger and of this server's own
 // cluster.yaml.
 func TestGateRefuses(t *testing.T) {
@@ -30,7 +40,7 @@ func TestGateRefuses(t *testing.T) {
 		return func(q *fsm.Query) {
 			rec, body := *q.Record, *q.Newest().TallyBody
 			rec.From = rec.To - 3*3600
-			rec.Statistic, rec.Params = string(stat.Profile), stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: open}.Params()
+			fsmtest.Asking(&rec, stat.Profile, open)
 			body.Cells = patients
 			q.Record, q.Tallies = &rec, []*fsm.Tally{{Leaf: q.Newest().Leaf, TallyBody: &body}}
 		}
@@ -56,19 +66,13 @@ func TestGateRefuses(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := newWorld(t, fsmtest.Options{Statistics: "mean, series"})
-			id := w.ledger.Ask(w.ledger.QueryRecord())
-			tally := w.ledger.TallyRecord(id)
-			w.ledger.Must("verifier/v1", tally)
+			id, opening := w.tallied()
+			w.Cluster = stricter(w.Cluster, tt.least)
 			q := w.ledger.Query(id)
-			if err := q.Take(w.ledger.Replies(id)); err != nil {
-				t.Fatal(err)
-			}
-			octx := w.HE.OpeningContext(keys.OpeningOf(q))
-			w.answers[id], w.Cluster = q.Answers, stricter(w.Cluster, tt.least)
-			if q = w.ledger.Query(id); tt.change != nil {
+			if tt.change != nil {
 				tt.change(q)
 			}
-			err := gate{w.Server}.judge(q, octx)
+			err := gate{w.Server}.judge(q, w.HE.OpeningContext(opening))
 			if got := err != nil; got != (tt.want != "") || got && !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("gate = %v, want %q", err, tt.want)
 			}
@@ -80,15 +84,9 @@ func TestGateRefuses(t *testing.T) {
 func TestGateCountsWhoAnswered(t *testing.T) {
 	for least, want := range map[int]string{4: "<nil>", 5: "4 patients accepted, own policy requires 5"} {
 		w := newWorld(t, fsmtest.Options{})
-		id := w.ledger.Ask(w.ledger.QueryRecord())
-		two := w.ledger.Query(id).Asked[:2]
-		w.ledger.Must("verifier/v1", w.ledger.TallyRecord(id, two...))
-		q := w.ledger.Query(id)
-		if err := q.Take(w.ledger.Replies(id, two...)); err != nil {
-			t.Fatal(err)
-		}
-		w.answers[id], w.Cluster = q.Answers, stricter(w.Cluster, least)
-		if got := fmt.Sprint(gate{w.Server}.judge(q, w.HE.OpeningContext(keys.OpeningOf(q)))); got != want {
+		_, opening := w.tallied("gateway/gw-1", "gateway/gw-2")
+		w.Cluster = stricter(w.Cluster, least)
+		if got := fmt.Sprint(gate{w.Server}.Admit(t.Context(), opening, w.HE.OpeningContext(opening))); got != want {
 			t.Errorf("gate with a minimum of %d = %s, want %s", least, got, want)
 		}
 	}
@@ -97,14 +95,7 @@ func TestGateCountsWhoAnswered(t *testing.T) {
 // TestGateAdmitsTheOpeningOfTheLedger and no other, down to who opens.
 func TestGateAdmitsTheOpeningOfTheLedger(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{})
-	id := w.ledger.Ask(w.ledger.QueryRecord())
-	w.ledger.Must("verifier/v1", w.ledger.TallyRecord(id))
-	q := w.ledger.Query(id)
-	if err := q.Take(w.ledger.Replies(id)); err != nil {
-		t.Fatal(err)
-	}
-	w.answers[id] = q.Answers
-	right := keys.OpeningOf(q)
+	_, right := w.tallied()
 	others, question := right, right
 	others.Active, question.Query = []int{1, 3}, record.Hash{1}
 	for _, tt := range []struct {

@@ -12,8 +12,8 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
-	"statnet/internal/node"
 	"statnet/internal/queries"
+	"statnet/internal/quorum"
 )
 
 // spareOpenings is how many openings of a key generation are left when the next one
@@ -126,9 +126,7 @@ func (g *generator) step(ctx context.Context, k *fsm.Key) error {
 // commitNonce is round 1. The nonce is stored before anyone hears of it.
 func (g *generator) commitNonce(ctx context.Context, generation uint64) error {
 	var fresh [32]byte
-	if _, err := rand.Read(fresh[:]); err != nil {
-		return err
-	}
+	_, _ = rand.Read(fresh[:]) // never fails
 	nonce, err := g.s.Vault.keep(bucketNonce, generationKey(generation), fresh[:])
 	if err != nil {
 		return err
@@ -152,23 +150,16 @@ func (g *generator) revealNonce(ctx context.Context, generation uint64) error {
 // contribution returns this dealer's sub-key of a set: the stored one, or a
 // fresh one that is stored first.
 func (g *generator) contribution(crs he.CRS, set he.Set) (*he.Contribution, error) {
-	stored, err := g.s.Vault.get(bucketDealer, setKey(crs.Generation, set))
-	if err != nil {
-		return nil, err
-	}
-	if stored == nil {
+	stored, err := g.s.Vault.once(bucketDealer, setKey(crs.Generation, set), func() ([]byte, error) {
 		fresh, err := g.s.HE.Contribute(crs, set)
 		if err != nil {
 			return nil, err
 		}
 		defer fresh.Destroy()
-		export, err := fresh.Export()
-		if err != nil {
-			return nil, err
-		}
-		if stored, err = g.s.Vault.keep(bucketDealer, setKey(crs.Generation, set), export); err != nil {
-			return nil, err
-		}
+		return fresh.Export()
+	})
+	if err != nil {
+		return nil, err
 	}
 	return g.s.HE.RestoreContribution(crs, stored)
 }
@@ -215,25 +206,29 @@ func (g *generator) revealKey(ctx context.Context, k *fsm.Key, crs he.CRS, set h
 // proveKey returns the proof that a sub-key is short: the stored one, or a
 // fresh one that is stored first, so that the record can be sent again.
 func (g *generator) proveKey(ctx context.Context, manifest record.Hash, crs he.CRS, set he.Set, c *he.Contribution) ([]byte, error) {
-	stored, err := g.s.Vault.get(bucketProof, setKey(crs.Generation, set))
-	if err != nil || stored != nil {
-		return stored, err
-	}
-	w := c.Witness()
-	proof, err := g.s.Prover.ProveKeyShare(ctx, manifest, keys.SubKeyStatement(g.s.HE, g.s.Origin, crs, c.Reveal()), zk.KeyShareWitness{S: w.S, E: w.E})
-	if err != nil {
-		return nil, fmt.Errorf("prove sub-key of set %v: %w", set, err)
-	}
-	return g.s.Vault.keep(bucketProof, setKey(crs.Generation, set), proof)
+	return g.s.Vault.once(bucketProof, setKey(crs.Generation, set), func() ([]byte, error) {
+		w := c.Witness()
+		proof, err := g.s.Prover.ProveKeyShare(ctx, manifest, keys.SubKeyStatement(g.s.HE, g.s.Origin, crs, c.Reveal()), zk.KeyShareWitness{S: w.S, E: w.E})
+		if err != nil {
+			return nil, fmt.Errorf("prove sub-key of set %v: %w", set, err)
+		}
+		return proof, nil
+	})
 }
 
 // post submits one step. That the ledger has it already, or has moved on, is
 // seen at the next look; it is no failure.
 func (g *generator) post(ctx context.Context, p *record.KeyGen) error {
 	g.s.Log.Info("key generation", "generation", p.Epoch, "round", p.Round, "set", he.Set(p.Set).String())
-	err := g.s.submit(ctx, p)
-	if r, ok := node.Refusal(err); ok && slices.Contains([]fsm.Code{fsm.Late, fsm.WrongPhase, fsm.Stale}, r.Code) {
+	leaf, err := record.Seal(g.s.Origin, g.s.Signer, p)
+	if err != nil {
+		return fmt.Errorf("seal %s: %w", p.Type(), err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
+	defer cancel()
+	_, err = g.s.Verifiers.Submit(ctx, leaf)
+	if r, ok := quorum.Refusal(err); err == nil || ok && slices.Contains([]fsm.Code{fsm.Late, fsm.WrongPhase, fsm.Stale}, r.Code) {
 		return nil
 	}
-	return err
+	return fmt.Errorf("submit %s: %w", p.Type(), err)
 }

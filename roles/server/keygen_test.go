@@ -19,11 +19,11 @@ import (
 )
 
 // realKey runs a key generation with real sub-keys and leaves this server its
-// seeds, and v the public parts.
-func (w *world) realKey(t *testing.T, v *fsmtest.Verifiers) uint64 {
+// seeds, and the verifiers the public parts.
+func (w *world) realKey(t *testing.T) uint64 {
 	t.Helper()
 	r := fsmtest.NewReal(w.ledger)
-	maps.Copy(v.Blobs, r.Blobs)
+	maps.Copy(w.shelf.Blobs, r.Blobs)
 	generation := r.Key.Public.Generation()
 	for i, sub := range r.Key.Subs {
 		seed, err := r.HE.ExportSeed(r.Key.Seeds[i])
@@ -41,55 +41,41 @@ func (w *world) realKey(t *testing.T, v *fsmtest.Verifiers) uint64 {
 // open under every key in use, whatever became of the newest one, and takes its
 // step in making that.
 func TestRestartDuringAKeyRotation(t *testing.T) {
-	begin := func(w *world, _ *fsmtest.Verifiers) {
-		r := w.ledger.KeygenRound(3, record.RoundCommit)[0]
-		w.ledger.Must(r.Path, r.Record)
-	}
-	empty := func(w *world) {
-		var err error
-		if w.Vault, err = OpenVault(t.TempDir() + "/new"); err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { _ = w.Vault.Close() })
-	}
+	begin := func(w *world) { w.ledger.MustAll(w.ledger.KeygenRound(3, record.RoundCommit)[:1]) }
+	empty := func(w *world) { w.Vault = newVault(t, t.TempDir()+"/new") }
 	for _, tt := range []struct {
 		name   string
-		rotate func(w *world, v *fsmtest.Verifiers)
+		rotate func(w *world)
 		lost   bool // this server has no part of the key in use
 		steps  bool // it has one to take towards the next
 	}{
 		{"the next key has just begun", begin, false, true},
-		{"the next key has just begun, the vault is new", func(w *world, v *fsmtest.Verifiers) {
-			begin(w, v)
+		{"the next key has just begun, the vault is new", func(w *world) {
+			begin(w)
 			empty(w)
 		}, true, true},
-		{"the vault is new", func(w *world, _ *fsmtest.Verifiers) { empty(w) }, true, true},
-		{"the vault is an old copy", func(w *world, _ *fsmtest.Verifiers) { w.ledger.Run(w.ledger.QueryRecord()) }, true, true},
-		{"the vault and the copy of the ledger are old", func(w *world, _ *fsmtest.Verifiers) {
+		{"the vault is new", empty, true, true},
+		{"the vault is an old copy", func(w *world) { w.ledger.Run(w.ledger.QueryRecord()) }, true, true},
+		{"the vault and the copy of the ledger are old", func(w *world) {
 			w.CatchUp = func(context.Context) error { w.ledger.Run(w.ledger.QueryRecord()); return nil }
 		}, true, true},
-		{"the key has no proofs, the cluster has some now", func(w *world, _ *fsmtest.Verifiers) {
+		{"the key has no proofs, the cluster has some now", func(w *world) {
 			w.ledger.Must("operator/op-1", w.ledger.Roster(record.RosterBody{Kind: record.RosterProofs, Manifest: bytes.Repeat([]byte{1}, 32)}))
 		}, false, true},
-		{"the key is in use", func(w *world, _ *fsmtest.Verifiers) {}, false, false},
-		{"the next key was given up", func(w *world, _ *fsmtest.Verifiers) {
-			for round := uint8(record.RoundCommit); round <= record.RoundKeyCommit; round++ {
-				for _, r := range w.ledger.KeygenRound(3, round) {
-					w.ledger.Must(r.Path, r.Record)
-				}
-			}
+		{"the key is in use", func(w *world) {}, false, false},
+		{"the next key was given up", func(w *world) {
+			w.ledger.KeygenUntil(3, record.RoundKey)
 			w.ledger.Must("server/s3", &record.KeyGen{Epoch: 3, Round: record.RoundComplaint, Set: 0b110, Digest: record.Hash{1}})
 		}, false, true},
-		{"the next key is active, a question has the old one", func(w *world, v *fsmtest.Verifiers) {
+		{"the next key is active, a question has the old one", func(w *world) {
 			w.ledger.Ask(w.ledger.QueryRecord())
-			w.realKey(t, v)
+			w.realKey(t)
 		}, false, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := newWorld(t, fsmtest.Options{})
-			v := w.shelf
-			old := w.realKey(t, v)
-			tt.rotate(w, v)
+			old := w.realKey(t)
+			tt.rotate(w)
 			current, _ := w.ledger.State.CurrentKey()
 			var log bytes.Buffer
 			w.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
@@ -103,8 +89,8 @@ func TestRestartDuringAKeyRotation(t *testing.T) {
 					t.Errorf("can open under key generation %d: %v", generation, has)
 				}
 			}
-			if took := len(v.Submitted) > 0; took != tt.steps {
-				t.Errorf("steps of the key generation taken: %d", len(v.Submitted))
+			if took := len(w.shelf.Submitted) > 0; took != tt.steps {
+				t.Errorf("steps of the key generation taken: %d", len(w.shelf.Submitted))
 			}
 		})
 	}
@@ -116,7 +102,7 @@ func TestNothingIsPostedWithoutTheVault(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{})
 	v, prover := w.shelf, &proves{}
 	w.Prover = prover
-	k, _ := w.ledger.State.Key(w.realKey(t, v))
+	k, _ := w.ledger.State.Key(w.realKey(t))
 	crs, err := keys.CRS(w.HE, w.Cluster, k)
 	if err != nil {
 		t.Fatal(err)

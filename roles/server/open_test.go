@@ -36,7 +36,7 @@ func TestStatus(t *testing.T) {
 				w.ledger.Keygen()
 			}
 			if tt.made > 1 {
-				w.realKey(t, w.shelf)
+				w.realKey(t)
 				_ = w.keygen(t.Context())
 				if err := w.Vault.Store(he.ShareRecord{Generation: 2, Share: []byte{1}}); err != nil {
 					t.Fatal(err)
@@ -76,9 +76,7 @@ func TestStatus(t *testing.T) {
 // TestMetricsOfAQuietGateway: its stream is down, as another machine wants to be it, and a
 // question is open.
 func TestMetricsOfAQuietGateway(t *testing.T) {
-	l := fsmtest.New(t, fsmtest.Options{Gateways: 4, Servers: 2})
-	l.Keygen()
-	w := worldOf(t, l, "s2") // has gw-2 and gw-4, of which gw-4 is not attached
+	w := newWorld(t, fsmtest.Options{Gateways: 4, Servers: 2}) // has gw-2 and gw-4, of which gw-4 is not attached
 	asked(t, w)
 	for _, s := range w.metrics() {
 		up := s.Name == "link_up"
@@ -92,18 +90,10 @@ func TestMetricsOfAQuietGateway(t *testing.T) {
 // its reason, and who deals a seed is who the certificate says.
 func TestOpenedServerAnswers(t *testing.T) {
 	lis := testkit.Listen(t)
-	w, err := provision.Write(filepath.Join(t.TempDir(), "ward"), provision.Spec{Gateways: 1, Patients: 1, Servers: 2, Verifiers: 1, // none but s1 runs
+	w := wardtest.Write(t, provision.Spec{Gateways: 1, Patients: 1, Servers: 2, Verifiers: 1, // none but s1 runs
 		Addresses: &provision.Addresses{Servers: []string{lis.Addr().String(), "127.0.0.1:1"}, Verifiers: []string{"127.0.0.1:2"}, Raft: []string{"127.0.0.1:3"}}})
-	if err != nil {
-		t.Fatal(err)
-	}
 	n := wardtest.Open(t, w, "s1")
-	vault, err := OpenVault(n.Config.DataDir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer vault.Close()
-	s, err := Open(n, vault, lis)
+	s, err := Open(n, newVault(t, n.Config.DataDir), lis)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,11 +130,5 @@ func TestCommandNeedsItsAddress(t *testing.T) {
 			t.Errorf("%s: %v, want exit code 2 and %q", tt.id, err, tt.want)
 		}
 	}
-	vault, err := OpenVault(filepath.Join(w.Dir, "s1", "data"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := vault.Close(); err != nil {
-		t.Error(err)
-	}
+	newVault(t, filepath.Join(w.Dir, "s1", "data"))
 }

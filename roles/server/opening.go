@@ -101,12 +101,8 @@ func (s *Server) open(ctx context.Context, q *fsm.Query, log *slog.Logger) (*wir
 	s.mu.Lock()
 	s.answers[q.ID] = q.Answers // for the gate
 	s.mu.Unlock()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	next, err := s.checked(ctx, q, list)
-	if err != nil {
-		return nil, err
-	}
+	next, stop := s.checked(ctx, q)
+	defer stop()
 	share, err := opener.Share(ctx, keys.OpeningOf(q), to, next)
 	if err != nil {
 		return nil, fmt.Errorf("make share: %w", err)

@@ -86,11 +86,7 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 		r := newRoom(t, fsmtest.Options{Proofs: proofs})
 		old := r.ask(t)
 		old.tally(t, nil, 1, 2)
-		for _, o := range old.parts() {
-			if err := old.step(t, o); err != nil {
-				t.Fatal(err)
-			}
-		}
+		old.steps(t, old.parts()...)
 		for _, tt := range lies {
 			if tt.proofs && !proofs {
 				continue
@@ -104,15 +100,9 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 				if tt.answer != nil {
 					tt.answer(q, q.answers[1], old.answers[1])
 				}
-				var body record.TallyBody
-				q.tally(t, func(b *record.TallyBody) {
-					if tt.tally != nil {
-						tt.tally(q, b)
-					}
-					body = *b
-				}, 1, 2)
+				q.tally(t, tt.tally, 1, 2)
 				if tt.after != nil {
-					tt.after(q, &body)
+					tt.after(q, q.ledger.Query(q.id).Newest().TallyBody)
 				}
 				q.refused(t, tt.want)
 			})

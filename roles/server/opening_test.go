@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -21,17 +22,11 @@ func TestServersOpenWhatATallyAccepts(t *testing.T) {
 			n := together + 3 // gateways, more than are checked together
 			q := newRoom(t, fsmtest.Options{Proofs: proofs, Gateways: n, Patients: 1}).ask(t)
 			all := q.parts()
-			for _, o := range all {
-				if err := q.step(t, o); err != nil || len(q.Handed) > 0 {
-					t.Fatalf("before the TALLY: %v, %d shares", err, len(q.Handed))
-				}
+			if q.steps(t, all...); len(q.Handed) > 0 {
+				t.Fatalf("%d shares before the TALLY", len(q.Handed))
 			}
 			q.tally(t, nil, 2, 3)
-			for _, o := range all {
-				if err := q.step(t, o); err != nil {
-					t.Fatal(err)
-				}
-			}
+			q.steps(t, all...)
 			if got := q.open(t); !slices.Equal(got[:3], []uint32{uint32(n), uint32(n * (n - 1) / 2), 0}) {
 				t.Errorf("opened %v, want %d answers", got[:3], n)
 			}
@@ -100,18 +95,40 @@ func TestAnotherTallyHasOthersOpen(t *testing.T) {
 	q := newRoom(t, fsmtest.Options{}).ask(t)
 	q.tally(t, nil, 1, 2)
 	all := q.parts()
-	if err := q.step(t, all[0]); err != nil {
-		t.Fatal(err)
-	}
+	q.steps(t, all[0])
 	b := *q.ledger.Query(q.id).Newest().TallyBody
 	b.Attempt, b.Servers = record.AttemptReissue, []byte{1, 3}
 	q.accept(t, b)
-	for _, o := range all {
-		if err := q.step(t, o); err != nil {
-			t.Fatal(err)
-		}
-	}
+	q.steps(t, all...)
 	if got := q.open(t); len(q.Handed) != 3 || got[0] != 3 {
 		t.Errorf("opened %d of %d shares, want 3 of 3", got[0], len(q.Handed))
 	}
+}
+
+// TestBatchesComeInOrder while the next are on their way, over a long line. The last is missing.
+func TestBatchesComeInOrder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const n = 10
+		var all []int
+		for i := range n {
+			all = append(all, i)
+		}
+		next, stop := ahead(t.Context(), batchesAhead, all, func(_ context.Context, i int) (int, error) {
+			time.Sleep(150 * time.Millisecond) // fake clock
+			if i == n-1 {
+				return 0, errors.New("not here")
+			}
+			return i, nil
+		})
+		defer stop()
+		start := time.Now()
+		for i := range n {
+			if got, err := next(); i < n-1 && (got != i || err != nil) || i == n-1 && err == nil {
+				t.Errorf("batch %d = %d, %v", i, got, err)
+			}
+		}
+		if took := time.Since(start); took != n/batchesAhead*150*time.Millisecond {
+			t.Errorf("took %v, as if fewer than %d were on their way", took, batchesAhead)
+		}
+	})
 }

@@ -41,7 +41,6 @@ func answerProof(id record.Hash, gateway string, key, ciphertext [32]byte) zk.Pr
 type room struct {
 	*ward
 	key *he.PublicKey
-	enc *he.Encryptor
 }
 
 func newRoom(t *testing.T, o fsmtest.Options) *room {
@@ -65,10 +64,6 @@ func newRoom(t *testing.T, o fsmtest.Options) *room {
 	if r.key, err = keys.Public(t.Context(), s.HE, s.Cluster, k, s.fetch); err != nil {
 		t.Fatal(err)
 	}
-	if r.enc, err = s.HE.NewEncryptor(r.key, 0); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(r.enc.Close)
 	return r
 }
 
@@ -88,22 +83,6 @@ type answer struct {
 	blobs   [][]byte // nil: it is silent
 }
 
-// encrypt puts a ciphertext of row in the place of the answer's, with its proof.
-func (q *question) encrypt(t testing.TB, a *answer, row []uint16) {
-	t.Helper()
-	ct, witness, err := q.enc.Encrypt(row)
-	if err != nil {
-		t.Fatal(err)
-	}
-	witness.Destroy()
-	digest := he.DigestOf(ct.Bytes())
-	a.blobs = [][]byte{ct.Bytes()}
-	if q.ledger.Query(q.id).Proven() {
-		a.blobs = append(a.blobs, answerProof(q.id, a.gateway, q.key.ID(), digest))
-	}
-	a.name()
-}
-
 // name has the record name the blobs.
 func (a *answer) name() {
 	part := &a.record.Parts[0]
@@ -116,14 +95,8 @@ func (a *answer) name() {
 // ask registers a question, which all servers hear of, and has gateway i answer 1, i.
 func (r *room) ask(t testing.TB) *question {
 	t.Helper()
-	asker, err := r.servers[0].HE.NewQuerierKey(r.key.Generation())
-	if err != nil {
-		t.Fatal(err)
-	}
-	rec := r.ledger.QueryRecord()
-	rec.QuerierKey = asker.Public().Digest()
-	r.Blobs[rec.QuerierKey] = asker.Public().Blob()
-	q := &question{room: r, id: r.ledger.Ask(rec), asker: asker}
+	q := &question{room: r}
+	q.id, q.asker = asked(t, r.servers[0])
 	for _, s := range r.servers {
 		if err := s.learn(t.Context(), r.ledger.Query(q.id), s.Log); err != nil {
 			t.Fatal(err)
@@ -131,7 +104,11 @@ func (r *room) ask(t testing.TB) *question {
 	}
 	for i, gateway := range r.ledger.Query(q.id).Asked {
 		a := &answer{gateway: gateway, record: r.ledger.AnswerRecord(q.id, gateway)}
-		q.encrypt(t, a, []uint16{1, uint16(i)})
+		ct := fsmtest.Encrypted(t, r.servers[0].HE, r.key, 1, uint16(i))
+		if a.blobs = [][]byte{ct.Bytes()}; r.ledger.State.Proofs() {
+			a.blobs = append(a.blobs, answerProof(q.id, gateway, r.key.ID(), ct.Digest()))
+		}
+		a.name()
 		q.answers = append(q.answers, a)
 	}
 	return q
@@ -139,42 +116,34 @@ func (r *room) ask(t testing.TB) *question {
 
 // tally has verifiers keep the answers and accept their sum, to be opened by servers; change
 // may have them lie.
-func (q *question) tally(t *testing.T, change func(*record.TallyBody), servers ...byte) {
+func (q *question) tally(t *testing.T, change func(*question, *record.TallyBody), servers ...byte) {
 	t.Helper()
 	hctx := q.servers[0].HE
 	sum, err := hctx.NewSum(q.key.Generation(), fsm.K)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var all []record.Reply
+	given := map[string]*record.Answer{}
 	for _, a := range q.answers {
 		if a.blobs == nil {
-			all = append(all, record.Reply{Gateway: a.gateway, Code: record.ExcludedMissing})
 			continue
 		}
+		given[a.gateway] = a.record
 		leaf := q.ledger.Seal(a.gateway, a.record)
 		q.Items[sha256.Sum256(leaf)] = wire.Item{Leaf: leaf, Blobs: a.blobs}
-		all = append(all, record.Reply{Gateway: a.gateway, Code: record.CodeValid, Answers: [][]byte{leaf}})
 		if ct, err := hctx.ParseCiphertext(q.key.Generation(), a.blobs[0]); err == nil {
 			if err := sum.Add(ct); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	list, err := record.EncodeReplies(all)
-	if err != nil {
-		t.Fatal(err)
-	}
-	state, digest := q.ledger.Query(q.id), sha256.Sum256(list)
-	if err := state.Take(list); err != nil {
-		t.Fatal(err)
-	}
-	b := state.TallyBody(digest)
+	list := q.ledger.RepliesOf(q.id, given)
+	b := q.ledger.Taken(q.id, list).TallyBody(sha256.Sum256(list))
 	b.C0, b.C1 = sum.Hashes()
 	b.Newest, b.Servers = q.ledger.State.LastTally(), servers
-	q.Blobs[b.C0], q.Blobs[digest] = sum.C0(), list
+	q.Blobs[b.C0], q.Blobs[b.List] = sum.C0(), list
 	if change != nil {
-		change(&b)
+		change(q, &b)
 	}
 	q.accept(t, b)
 }
@@ -189,10 +158,7 @@ func (q *question) accept(t *testing.T, b record.TallyBody) {
 // open is what the querier reads out of the shares of the newest TALLY that were handed in.
 func (q *question) open(t *testing.T) []uint32 {
 	t.Helper()
-	state := q.ledger.Query(q.id)
-	if err := state.Take(q.Blobs[state.Newest().List]); err != nil {
-		t.Fatal(err)
-	}
+	state := q.ledger.Taken(q.id, q.Blobs[q.ledger.Query(q.id).List()])
 	opening, shares := keys.OpeningOf(state), []he.Share(nil)
 	for _, item := range q.Handed {
 		e, err := record.Decode(item.Leaf)
@@ -228,4 +194,14 @@ func (q *question) parts() (all []*opening) {
 func (q *question) step(t *testing.T, o *opening) error {
 	t.Helper()
 	return o.Step(t.Context(), q.ledger.Query(q.id), o.s.Log)
+}
+
+// steps is step for servers that must not fail.
+func (q *question) steps(t *testing.T, all ...*opening) {
+	t.Helper()
+	for _, o := range all {
+		if err := q.step(t, o); err != nil {
+			t.Fatal(err)
+		}
+	}
 }

@@ -85,10 +85,10 @@ func TestCloseReleasesEverything(t *testing.T) {
 	q := newRoom(t, fsmtest.Options{}).ask(t)
 	q.tally(t, nil, 1, 2)
 	s, o := q.servers[0], q.parts()[0]
-	first, closed := errors.New("ledger"), false
-	s.closers = []func() error{func() error { return first }, func() error { closed = true; return nil }}
-	if err := s.Close(); !errors.Is(err, first) || !closed {
-		t.Errorf("Close = %v, the second is closed: %t", err, closed)
+	failed := errors.New("ledger")
+	s.release = func() error { return failed }
+	if err := s.Close(); !errors.Is(err, failed) {
+		t.Errorf("Close = %v, want %v", err, failed)
 	}
 	if err := q.step(t, o); err == nil || len(q.Handed) > 0 {
 		t.Errorf("a server that is closed makes a share: %v", err)

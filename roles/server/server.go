@@ -114,9 +114,9 @@ type Server struct {
 
 	index   int // 1..n in roster order
 	ready   sync.Once
-	forked  chan error     // a gateway has seen another ledger; Run ends
-	closers []func() error // of what Open opened
-	able    chan struct{}  // capacity 1: there may be one question more that this server can open
+	forked  chan error    // a gateway has seen another ledger; Run ends
+	release func() error  // what Open opened
+	able    chan struct{} // capacity 1: there may be one question more that this server can open
 
 	mu         sync.Mutex
 	openers    map[uint64]*he.Opener                  // by key generation; guarded by mu
@@ -174,11 +174,7 @@ func (s *Server) Close() error {
 	for _, o := range s.openers {
 		o.Close()
 	}
-	var errs []error
-	for _, c := range s.closers {
-		errs = append(errs, c())
-	}
-	return errors.Join(errs...)
+	return s.release()
 }
 
 // path is this server's node path.
@@ -186,18 +182,3 @@ func (s *Server) path() string { return record.RoleServer + "/" + s.ID }
 
 // submitTimeout bounds one attempt to add a record to the ledger.
 const submitTimeout = 5 * time.Second
-
-// submit seals a record and adds it to the ledger. The error may be a refusal: the
-// ledger has moved on without this record.
-func (s *Server) submit(ctx context.Context, p record.Payload) error {
-	leaf, err := record.Seal(s.Origin, s.Signer, p)
-	if err != nil {
-		return fmt.Errorf("seal %s: %w", p.Type(), err)
-	}
-	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
-	defer cancel()
-	if _, err := s.Verifiers.Submit(ctx, leaf); err != nil {
-		return fmt.Errorf("submit %s: %w", p.Type(), err)
-	}
-	return nil
-}

@@ -107,6 +107,18 @@ func (v *Vault) keep(bucket string, key, value []byte) (kept []byte, err error) 
 	return kept, nil
 }
 
+// once returns what is kept under a key; if there is nothing, what fresh makes is kept first.
+func (v *Vault) once(bucket string, key []byte, fresh func() ([]byte, error)) ([]byte, error) {
+	value, err := v.get(bucket, key)
+	if err != nil || value != nil {
+		return value, err
+	}
+	if value, err = fresh(); err != nil {
+		return nil, err
+	}
+	return v.keep(bucket, key, value)
+}
+
 // PutQuerierKey keeps the public key of a query's asker.
 func (v *Vault) PutQuerierKey(id record.Hash, key []byte) error {
 	_, err := v.keep(bucketQuerier, id[:], key)

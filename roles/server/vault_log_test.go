@@ -36,23 +36,16 @@ func TestVaultIsAShareLog(t *testing.T) {
 		{again, false, map[he.Digest]he.ShareRecord{a: again, b: again}, map[uint64]int{5: 2, 6: 0}, []he.ShareRecord{first, again}},
 		{other, false, map[he.Digest]he.ShareRecord{a: again, c: other}, map[uint64]int{5: 2, 6: 1}, []he.ShareRecord{first, again, other}},
 	} {
-		for _, use := range []func(v *Vault){
-			func(v *Vault) {
-				if err := v.Store(s.store); (err != nil) != s.refused {
-					t.Errorf("step %d: Store = %v, want an error: %v", i, err, s.refused)
-				}
-			},
-			func(v *Vault) { checkLog(t, v, s.last, s.count, s.kept) },
-		} {
-			v, err := OpenVault(dir)
-			if err != nil {
-				t.Fatal(err)
-			}
-			use(v)
-			if err := v.Close(); err != nil {
-				t.Fatal(err)
-			}
+		v := newVault(t, dir)
+		if err := v.Store(s.store); (err != nil) != s.refused {
+			t.Errorf("step %d: Store = %v, want an error: %v", i, err, s.refused)
 		}
+		if err := v.Close(); err != nil {
+			t.Fatal(err)
+		}
+		v = newVault(t, dir)
+		checkLog(t, v, s.last, s.count, s.kept)
+		_ = v.Close() // for the next step
 	}
 }
 

@@ -28,14 +28,11 @@ func TestVaultRefusesWhatOthersCanRead(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "data")
-			v, err := OpenVault(dir)
-			if err != nil {
-				t.Fatal(err)
-			}
+			v := newVault(t, dir)
 			if err := errors.Join(v.Close(), os.Chmod(filepath.Join(dir, "server.db"), tt.file), os.Chmod(dir, tt.dir)); err != nil {
 				t.Fatal(err)
 			}
-			v, err = OpenVault(dir)
+			v, err := OpenVault(dir)
 			if err == nil {
 				defer v.Close()
 			}
@@ -49,11 +46,7 @@ func TestVaultRefusesWhatOthersCanRead(t *testing.T) {
 // TestVaultKeepsTheFirst: a secret that was committed to, and the key of a
 // question, are never replaced.
 func TestVaultKeepsTheFirst(t *testing.T) {
-	v, err := OpenVault(filepath.Join(t.TempDir(), "data"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer v.Close()
+	v := newVault(t, filepath.Join(t.TempDir(), "data"))
 	for _, value := range []string{"first", "second"} {
 		if kept, err := v.keep(bucketNonce, generationKey(1), []byte(value)); err != nil || string(kept) != "first" {
 			t.Errorf("keep %s = %q, %v, want first", value, kept, err)
@@ -74,11 +67,7 @@ func TestVaultKeepsTheFirst(t *testing.T) {
 // TestVaultCountsNoFurtherThanItsLimit: a damaged or huge count never reads as
 // openings that are left.
 func TestVaultCountsNoFurtherThanItsLimit(t *testing.T) {
-	v, err := OpenVault(filepath.Join(t.TempDir(), "data"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer v.Close()
+	v := newVault(t, filepath.Join(t.TempDir(), "data"))
 	put := func(generation uint64, value []byte) {
 		err := v.db.Update(func(tx *bolt.Tx) error { return tx.Bucket([]byte(bucketCount)).Put(generationKey(generation), value) })
 		if err != nil {
@@ -98,11 +87,7 @@ func TestVaultCountsNoFurtherThanItsLimit(t *testing.T) {
 // TestADamagedVaultIsSaid, and no directory is one that cannot be made.
 func TestADamagedVaultIsSaid(t *testing.T) {
 	dir := t.TempDir()
-	v, err := OpenVault(filepath.Join(dir, "data"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer v.Close()
+	v := newVault(t, filepath.Join(dir, "data"))
 	if _, found, err := v.Last(he.Digest{1}); found || err != nil {
 		t.Errorf("a ciphertext that was never opened: %t, %v", found, err)
 	}

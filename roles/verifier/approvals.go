@@ -10,6 +10,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/internal/fanout"
 	"statnet/wire"
 )
 
@@ -38,30 +39,24 @@ func (v *Verifier) approvals(ctx context.Context, t record.Type, body any, limit
 	v.Ledger.View(func(s *fsm.State) { keys, quorum = s.Approvers(t, 0) })
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	type answered struct {
-		record.Approval
-		err error
-	}
 	others := v.others()
-	answers := make(chan answered, len(others))
-	for _, id := range others {
-		go func() { // ends with ctx
-			a, err := v.approvalOf(ctx, id, t, enc)
-			if err == nil { // a signature that is wrong would cost the whole record
-				_, err = fsm.CheckApprovals(v.Origin, t, body, []record.Approval{a}, keys)
-			}
-			answers <- answered{a, err}
-		}()
-	}
 	all, errs := []record.Approval{own}, []error{}
-	for range others {
+	if len(all) == quorum {
+		return all, nil
+	}
+	for r := range fanout.Ask(ctx, len(others), func(ctx context.Context, i int) (record.Approval, error) {
+		return v.approvalOf(ctx, others[i], t, enc)
+	}) {
+		if r.Err == nil { // a signature that is wrong would cost the whole record
+			_, r.Err = fsm.CheckApprovals(v.Origin, t, body, []record.Approval{r.Value}, keys)
+		}
+		if r.Err != nil {
+			errs = append(errs, r.Err)
+		} else {
+			all = append(all, r.Value)
+		}
 		if len(all) == quorum || len(others)+1-len(errs) < quorum {
 			break
-		}
-		if a := <-answers; a.err != nil {
-			errs = append(errs, a.err)
-		} else {
-			all = append(all, a.Approval)
 		}
 	}
 	if len(all) < quorum {

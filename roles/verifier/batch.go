@@ -9,7 +9,6 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/config"
 	"statnet/wire"
 )
 
@@ -66,8 +65,8 @@ func (v *Verifier) due(l list) bool {
 				all = all && max(l.newest[path], v.Index.Last(path)) >= newest
 			}
 		}
-		place := slices.IndexFunc(s.Cluster().Verifiers, func(o config.Verifier) bool { return o.ID == v.ID })
-		turn = (place + len(s.Cluster().Verifiers) - int(s.LastBatch()%uint64(len(s.Cluster().Verifiers)))) % len(s.Cluster().Verifiers)
+		place, n := slices.Index(s.Verifiers(), record.RoleVerifier+"/"+v.ID), len(s.Verifiers())
+		turn = (place + n - int(s.LastBatch()%uint64(n))) % n
 	})
 	waited := now.Sub(l.since)
 	if len(l.keys) > 0 {

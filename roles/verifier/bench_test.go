@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"statnet/chain"
 	"statnet/chain/answers"
 	"statnet/chain/blob"
 	"statnet/chain/fsm"
@@ -70,37 +69,14 @@ type bench struct {
 	*Verifier
 	*checkerDouble
 
-	l     *fsmtest.Ledger
-	blobs *blob.Store
-	clock time.Time
-	peer  colleague
+	l      *fsmtest.Ledger
+	blobs  *blob.Store
+	ledger *memory
+	clock  time.Time
+	peer   colleague
 
 	key   *fsmtest.Key
 	asker *he.QuerierKey
-}
-
-// memory is a test ledger as Ledger.
-type memory struct {
-	Ledger
-	l      *fsmtest.Ledger
-	blobs  *blob.Store
-	says   chain.Status
-	before func() error // it takes a record; nil: nothing
-}
-
-func (m memory) View(f func(*fsm.State))                  { f(m.l.State) }
-func (m memory) Blobs() *blob.Store                       { return m.blobs }
-func (m memory) PutBlob(d blob.Digest, data []byte) error { return m.blobs.Put(d, data) }
-func (m memory) Leaf(i uint64) ([]byte, error)            { return m.l.Leaves[i], nil }
-func (m memory) Status() chain.Status                     { return m.says }
-func (m memory) Submit(_ context.Context, leaf []byte) (uint64, error) {
-	if m.before != nil {
-		if err := m.before(); err != nil {
-			return 0, err
-		}
-	}
-	res, err := m.l.Apply(leaf)
-	return res.Index, err
 }
 
 // newBench has three gateways and proofs.
@@ -123,11 +99,11 @@ func newBenchOn(t testing.TB, l *fsmtest.Ledger) *bench {
 	if index == nil {
 		index = noIndex(t)
 	}
+	b.ledger = &memory{Live: l.Live(), blobs: b.blobs, now: func() time.Time { return b.clock }, write: func() error { return nil }}
 	b.Verifier = &Verifier{ID: "v1", Cluster: l.Cluster, Origin: l.State.Origin(), Signer: fsmtest.Signer("verifier/v1"),
-		Ledger: memory{l: l, blobs: b.blobs}, Peers: b.peer, HE: must(he.New(he.Std4096()))(t), Proofs: b.checkerDouble, Index: index, Answers: handed,
-		Now: func() time.Time { return b.clock }, Log: slog.New(slog.DiscardHandler)}
+		Ledger: b.ledger, Peers: b.peer, HE: fsmtest.NewHE(t), Proofs: b.checkerDouble, Index: index, Answers: handed,
+		Now: b.ledger.now, Dir: dir, Log: slog.New(slog.DiscardHandler)}
 	b.init()
-	b.others = func() []string { return []string{"v2"} }
 	return b
 }
 
@@ -139,7 +115,7 @@ func noIndex(t testing.TB) *samples.Index {
 	return index
 }
 
-// colleague is verifier v2.
+// colleague is each of the other verifiers.
 type colleague struct {
 	Peers
 	has map[record.Hash][]byte // what it gives, whatever it is
@@ -183,23 +159,15 @@ func (b *bench) put(t testing.TB, data []byte) record.Hash {
 }
 
 // ciphertext encrypts one coefficient.
-func (b *bench) ciphertext(t testing.TB, m ...uint16) []byte {
-	t.Helper()
-	e := must(b.HE.NewEncryptor(b.key.Public, 0))(t)
-	defer e.Close()
-	ct, w, err := e.Encrypt(m)
-	if err != nil {
-		t.Fatal(err)
-	}
-	w.Destroy()
-	return ct.Bytes()
+func (b *bench) ciphertext(t testing.TB, m uint16) []byte {
+	return fsmtest.Encrypted(t, b.HE, b.key.Public, m).Bytes()
 }
 
-func (b *bench) add(t testing.TB, cts ...[]byte) (c0, c1 record.Hash) {
+func (b *bench) add(t testing.TB, items ...answers.Item) (c0, c1 record.Hash) {
 	t.Helper()
 	sum := must(b.HE.NewSum(1, fsm.K))(t)
-	for _, data := range cts {
-		if err := sum.Add(must(b.HE.ParseCiphertext(1, data))(t)); err != nil {
+	for _, item := range items {
+		if err := sum.Add(must(b.HE.ParseCiphertext(1, item.Blobs[0]))(t)); err != nil {
 			t.Fatal(err)
 		}
 	}

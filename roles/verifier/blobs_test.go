@@ -39,11 +39,7 @@ func TestEpochProofs(t *testing.T) {
 	if len(l.leaves) != 1 {
 		t.Fatalf("%d SAMPLEs are judged valid, want the one", len(l.leaves))
 	}
-	list, err := record.EncodeList(l.leaves)
-	if err != nil {
-		t.Fatal(err)
-	}
-	leaf := b.l.Must("verifier/v2", b.l.BatchRecord(record.BatchBody{List: sha256.Sum256(list), Count: 1}))
+	leaf, list := b.accept(t, l)
 	if err := b.Index.Add(leaf, 0, list); err != nil {
 		t.Fatal(err)
 	}

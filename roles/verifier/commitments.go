@@ -10,6 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/chain/samples"
+	"statnet/internal/clock"
 	"statnet/wire"
 )
 
@@ -40,10 +41,8 @@ func (v *Verifier) keepCommitments(ctx context.Context) error {
 			return ctx.Err()
 		}
 		v.Log.Warn("commitments of a BATCH are missing, will try again", "err", err)
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, indexRetry) {
 			return ctx.Err()
-		case <-time.After(indexRetry):
 		}
 	}
 }

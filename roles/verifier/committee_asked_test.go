@@ -6,45 +6,15 @@ import (
 	"errors"
 	"slices"
 	"sync"
-	"testing"
 	"time"
 
 	"statnet/chain/answers"
 	"statnet/chain/fsm"
-	"statnet/chain/keys"
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 )
-
-// asked is everybody else in front of a committee: who asks, answers and opens.
-type asked struct {
-	*bench  // its keys, also without proofs
-	c       *committee
-	open    sync.WaitGroup                       // servers at work
-	deliver func(server int, share answers.Item) // in place of handing it in to all; nil: that
-
-	mu   sync.Mutex
-	sent map[record.Hash][]byte // ciphertexts by digest
-
-	earlier []byte // see ended
-}
-
-func newAsked(c *committee, o fsmtest.Options) *asked {
-	a := &asked{bench: newBenchOf(c.t, o), c: c, sent: map[record.Hash][]byte{}}
-	if o.Proofs {
-		a.keygen(c.t, nil)
-		a.l.Confirm()
-		a.l.Sample(a.l.LastEpoch()-13, a.l.LastEpoch())
-		a.l.Cut(1000)
-	} else {
-		a.key = fsmtest.NewKey(c.t, a.HE, a.Cluster, 1)
-		a.l.Keygen()
-	}
-	a.asker = must(a.HE.NewQuerierKey(1))(c.t)
-	a.put(c.t, a.asker.Public().Blob())
-	return a
-}
 
 // ask registers a question; edit may change it.
 func (c *committee) ask(edit func(*record.Query)) (id record.Hash) {
@@ -93,9 +63,7 @@ func (c *committee) unproven(id record.Hash, gateway string) answers.Item {
 // answerWith signs an answer with this ciphertext; edit may change it before.
 func (c *committee) answerWith(id record.Hash, gateway string, ct []byte, edit func(*record.Answer)) (item answers.Item) {
 	c.t.Helper()
-	c.mu.Lock()
-	c.sent[he.DigestOf(ct)] = ct
-	c.mu.Unlock()
+	c.sent.Store(he.DigestOf(ct), ct)
 	c.live.Change(func(l *fsmtest.Ledger) {
 		a := l.AnswerRecord(id, gateway)
 		a.Parts[0].Ciphertext = he.DigestOf(ct)
@@ -135,8 +103,16 @@ func (c *committee) hand(item answers.Item, to ...int) []error {
 	return said
 }
 
-// give is hand when nobody may refuse.
-func (c *committee) give(item answers.Item, to ...int) {
+// give hands items to all, and nobody may refuse.
+func (c *committee) give(items ...answers.Item) {
+	c.t.Helper()
+	for _, item := range items {
+		c.giveTo(item)
+	}
+}
+
+// giveTo is hand when nobody may refuse.
+func (c *committee) giveTo(item answers.Item, to ...int) {
 	c.t.Helper()
 	if err := errors.Join(c.hand(item, to...)...); err != nil {
 		c.t.Errorf("hand in: %v", err)
@@ -175,21 +151,15 @@ func (c *committee) serve(id record.Hash, servers ...int) {
 func (c *committee) share(id record.Hash, server int) answers.Item {
 	q := c.taken(id)
 	var cts [][]byte
-	c.mu.Lock()
 	for _, d := range q.AcceptedCiphertexts() {
-		cts = append(cts, c.sent[d])
+		ct, _ := c.sent.Load(d)
+		cts = append(cts, ct.([]byte))
 	}
-	c.mu.Unlock()
 	var prover he.ShareProver
 	if q.Proven() {
 		prover = c
 	}
-	opener := must(c.HE.NewOpener(c.key.Keys[server-1], fsmtest.Admit{}, &he.MemoryLog{}, prover))(c.t)
-	s := must(opener.Share(context.Background(), keys.OpeningOf(q), c.asker.Public(), func() ([]byte, error) {
-		next := cts[0]
-		cts = cts[1:]
-		return next, nil
-	}))(c.t)
+	s := c.key.Share(c.t, server, q, c.asker.Public(), prover, cts...)
 	return c.shareOf(q, server, s.Data, s.Proof)
 }
 
@@ -233,12 +203,7 @@ func (c *committee) query(id record.Hash) (q *fsm.Query) {
 // taken is a question with the answers of the list that its TALLY or END names.
 func (c *committee) taken(id record.Hash) *fsm.Query {
 	q := c.query(id)
-	digest := record.Hash{}
-	if q.Newest() != nil {
-		digest = q.Newest().List
-	} else if q.Ending != nil {
-		digest = q.Ending.List
-	}
+	digest := q.List()
 	for _, m := range c.members {
 		if v := m.on.Load(); v != nil {
 			if list, err := v.Ledger.Blobs().Get(digest, record.MaxReplies); err == nil {
@@ -253,30 +218,44 @@ func (c *committee) taken(id record.Hash) *fsm.Query {
 	return nil
 }
 
-// until waits for a phase of a question, and returns after how long it came.
-func (c *committee) until(id record.Hash, phase fsm.Phase) (q *fsm.Query, took time.Duration) {
+// delay is after how many whole milliseconds something must come.
+type delay struct{ least, most time.Duration }
+
+func within(d time.Duration) delay { return delay{0, d} }
+
+var atOnce, anyTime = within(0), within(10 * time.Minute)
+
+// until waits for a phase of a question.
+func (c *committee) until(id record.Hash, d delay, phase fsm.Phase) *fsm.Query {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), 10*time.Minute)
-	defer cancel()
+	ctx := testkit.Within(c.t, anyTime.most)
 	began := time.Now()
-	if err := c.live.Until(ctx, func(s *fsm.State) bool { return s.Look(id).Phase >= phase }); err != nil {
-		c.t.Fatalf("question is in %s after %v, want %s", c.query(id).Phase, time.Since(began), phase)
+	err := c.live.Until(ctx, func(s *fsm.State) bool { return s.Look(id).Phase >= phase })
+	if took := time.Since(began).Truncate(time.Millisecond); err != nil || took < d.least || took > d.most {
+		c.t.Fatalf("question is in %s after %v, want %s after %v to %v", c.query(id).Phase, took, phase, d.least, d.most)
 	}
-	return c.query(id), time.Since(began)
+	return c.query(id)
 }
 
-// sums checks that a question was answered with these ciphertexts.
-func (c *committee) sums(t testing.TB, id record.Hash, cts ...answers.Item) {
-	t.Helper()
-	var all [][]byte
-	for _, item := range cts {
-		all = append(all, item.Blobs[0])
+// ends waits for the end of a question.
+func (c *committee) ends(id record.Hash, d delay, want record.Outcome) *fsm.Query {
+	c.t.Helper()
+	q := c.until(id, d, fsm.Closed)
+	if q.Outcome != want {
+		c.t.Fatalf("outcome %s, want %s", q.Outcome, want)
 	}
-	q := c.query(id)
+	return q
+}
+
+// adds waits for the TALLY of a question, which must have the sum of these answers.
+func (c *committee) adds(id record.Hash, d delay, items ...answers.Item) *fsm.Query {
+	c.t.Helper()
+	q := c.until(id, d, fsm.Switch)
 	if q.Newest() == nil {
-		t.Fatalf("no TALLY, outcome %s", q.Outcome)
+		c.t.Fatalf("no TALLY, outcome %s", q.Outcome)
 	}
-	if c0, c1 := c.add(t, all...); c0 != q.Newest().C0 || c1 != q.Newest().C1 {
-		t.Errorf("the TALLY has another sum than that of these %d answers", len(all))
+	if c0, c1 := c.add(c.t, items...); c0 != q.Newest().C0 || c1 != q.Newest().C1 {
+		c.t.Errorf("the TALLY has another sum than that of these %d answers", len(items))
 	}
+	return q
 }

@@ -3,7 +3,6 @@ package verifier
 import (
 	"crypto/sha256"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"statnet/chain/answers"
@@ -50,22 +49,15 @@ func TestCommitteeAnswersACourse(t *testing.T) {
 		"the last epoch left out": {true, lie, record.OutcomeNoAnswers},
 		"a length that says much": {false, func(i *answers.Item, _ *record.Answer) { i.Blobs[0] = i.Blobs[0][1:] }, record.OutcomeNoAnswers},
 	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				c := newCommittee(t, fsmtest.Options{Proofs: tt.proofs, Statistics: "course"})
-				id := c.ask(func(q *record.Query) {
-					q.Statistic, q.Params = string(stat.Course), stat.Question{Statistic: stat.Course, Signal: stat.RR}.Params()
-					q.Cohort, q.MinCohort, q.Pseudonyms = "", 1, []record.Pseudonym{record.PseudonymOf("ward.example", "p-0001")}
-					q.CohortHash = record.CohortDigest(q.Pseudonyms)
-				})
-				if said := c.hand(c.course(id, c.query(id).Asked[0], tt.edit)); (said[0] == nil) != (tt.edit == nil) {
-					t.Errorf("verifiers say %v", said)
-				}
-				q, took := c.until(id, fsm.Closed)
-				if q.Outcome != tt.want && !(tt.edit != nil && !q.Outcome.Opened()) || len(q.Tallies) != 0 || took > 5*time.Second {
-					t.Errorf("outcome %s after %v and %d TALLYs, want %s soon", q.Outcome, took, len(q.Tallies), tt.want)
-				}
-			})
+		runCommittee(t, name, fsmtest.Options{Proofs: tt.proofs, Statistics: "course"}, func(t *testing.T, c *committee) {
+			id := c.ask(func(q *record.Query) { c.l.ByName(fsmtest.Asking(q, stat.Course, 0), "p-0001") })
+			if said := c.hand(c.course(id, c.query(id).Asked[0], tt.edit)); (said[0] == nil) != (tt.edit == nil) {
+				t.Errorf("verifiers say %v", said)
+			}
+			q := c.until(id, within(5*time.Second), fsm.Closed)
+			if q.Outcome != tt.want && !(tt.edit != nil && !q.Outcome.Opened()) || len(q.Tallies) != 0 {
+				t.Errorf("outcome %s after %d TALLYs, want %s", q.Outcome, len(q.Tallies), tt.want)
+			}
 		})
 	}
 }

@@ -3,7 +3,6 @@ package verifier
 import (
 	"crypto/sha256"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"statnet/chain/fsm"
@@ -14,20 +13,13 @@ import (
 // TestCommitteeApprovesNoFalseEnd: no verifier that lies can end a question before it is over,
 // nor with another outcome.
 func TestCommitteeApprovesNoFalseEnd(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommittee(t, fsmtest.Options{})
+	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		take := c.hold()
 		id, sent := c.answered(nil)
 		c.serve(id, 2, 3)
-		liar := c.turn(id, 0)
-		liar.mute.Store(true)
-		for _, item := range sent {
-			c.give(item)
-		}
-		list, _, err := liar.box(id).list()
-		if err != nil || liar.on.Load().Ledger.PutBlob(sha256.Sum256(list), list) != nil {
-			t.Fatal("no list: ", err)
-		}
+		liar := c.muted(id, 0)
+		c.give(sent...)
+		list := c.shown(liar, liar.lines(id))
 		for _, b := range []record.EndBody{
 			{Outcome: record.OutcomeNoVerdicts},
 			{Outcome: record.OutcomeNoAnswers, List: sha256.Sum256(list)},
@@ -38,7 +30,7 @@ func TestCommitteeApprovesNoFalseEnd(t *testing.T) {
 			b.QueryID = id
 			c.refuse(liar, record.TypeEnd, b)
 		}
-		q, _ := c.until(id, fsm.Switch)
+		q := c.until(id, anyTime, fsm.Switch)
 		again := *q.Newest().TallyBody
 		again.Attempt, again.Servers = record.AttemptReissue, []byte{1, 3}
 		c.refuse(liar, record.TypeTally, again) // servers have time left
@@ -58,9 +50,7 @@ func TestCommitteeApprovesNoFalseEnd(t *testing.T) {
 			c.refuse(liar, record.TypeEnd, b)
 		}
 		time.Sleep(9 * time.Second)
-		for _, m := range c.members { // they would reopen, too
-			m.mute.Store(true)
-		}
+		c.mute(true) // they would reopen, too
 		time.Sleep(2 * time.Second)
 		again.Servers = []byte{1, 2}
 		if must(record.Decode(shares[0].Leaf))(t).Signer == q.Servers[1] {
@@ -72,30 +62,49 @@ func TestCommitteeApprovesNoFalseEnd(t *testing.T) {
 
 // TestCommitteeOpensNothingTooClose: the ledger's rules leave that to verifiers.
 func TestCommitteeOpensNothingTooClose(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommittee(t, fsmtest.Options{})
-		c.ended(t)
+	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+		c.ended()
 		id, sent := c.answered(nil)
-		liar := c.turn(id, 0)
-		liar.mute.Store(true)
+		liar := c.muted(id, 0)
 		sent[2] = c.declined(id, gw3, record.DeclinedNoData)
-		for _, item := range sent {
-			c.give(item)
-		}
-		list, lines, err := liar.box(id).list()
-		if err != nil {
-			t.Fatal(err)
-		}
-		x := must(liar.box(id).conclude(t.Context(), list, lines))(t)
-		if err := liar.on.Load().Ledger.PutBlob(x.body.List, x.list); err != nil {
-			t.Fatal(err)
-		}
+		c.give(sent...)
+		lines := liar.lines(id)
+		x := must(liar.box(id).conclude(t.Context(), c.shown(liar, lines), lines))(t)
 		x.body.Servers = []byte{2, 3}
 		c.refuse(liar, record.TypeTally, x.body)
 		x.body.C0, x.body.C1 = x.sum.Hashes()
 		c.refuse(liar, record.TypeTally, x.body)
-		if q, _ := c.until(id, fsm.Closed); q.Outcome != record.OutcomeTooClose {
-			t.Errorf("outcome %s, want it too close", q.Outcome)
+		c.ends(id, anyTime, record.OutcomeTooClose)
+	})
+}
+
+// TestCommitteeAnswers: with everybody honest a question is answered as soon as all gateways
+// have.
+func TestCommitteeAnswers(t *testing.T) {
+	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+		id, sent := c.answered(nil)
+		c.serve(id, 1, 2, 3)
+		time.Sleep(2 * time.Second)
+		c.give(sent...)
+		c.adds(id, atOnce, sent...)
+		c.ends(id, within(2*time.Second), record.OutcomeComplete) // as soon as servers have the TALLY
+	})
+}
+
+// TestCommitteeWithTwoQuestionsAtOnce: each TALLY names the newest one before it.
+func TestCommitteeWithTwoQuestionsAtOnce(t *testing.T) {
+	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+		var ids []record.Hash
+		for i := range 5 {
+			id, sent := c.answered(func(q *record.Query) { q.From, q.To = q.From-uint64(i)*3600, q.To-uint64(i)*3600 })
+			ids = append(ids, id)
+			for _, item := range sent {
+				c.open.Go(func() { c.insist(item) })
+			}
+			c.serve(id, 1, 2, 3)
+		}
+		for _, id := range ids {
+			c.ends(id, within(10*time.Second), record.OutcomeComplete)
 		}
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"statnet/chain/answers"
@@ -20,6 +19,20 @@ func (c *committee) turn(id record.Hash, place int) *member {
 	return c.members[slices.IndexFunc(c.members, func(m *member) bool { return "verifier/"+m.id == path })]
 }
 
+// muted is turn, and that member proposes nothing by itself.
+func (c *committee) muted(id record.Hash, place int) *member {
+	m := c.turn(id, place)
+	m.mute.Store(true)
+	return m
+}
+
+// mute has nobody propose anything, or everybody again.
+func (c *committee) mute(all bool) {
+	for _, m := range c.members {
+		m.mute.Store(all)
+	}
+}
+
 // box is a member's inbox of a question.
 func (m *member) box(id record.Hash) *inbox {
 	_, box, err := m.on.Load().openQuestion(id)
@@ -27,6 +40,15 @@ func (m *member) box(id record.Hash) *inbox {
 		m.c.t.Fatal(err)
 	}
 	return box
+}
+
+// lines is what a member's list would say of the gateways.
+func (m *member) lines(id record.Hash) []record.Reply {
+	_, lines, err := m.box(id).list()
+	if err != nil {
+		m.c.t.Fatal(err)
+	}
+	return lines
 }
 
 // answered asks and has every gateway answer all verifiers that can be reached.
@@ -44,31 +66,22 @@ func (c *committee) answered(edit func(*record.Query)) (id record.Hash, sent []a
 func TestCommitteeWithASilentVerifier(t *testing.T) {
 	for place := range 4 {
 		for _, hangs := range []bool{false, true} {
-			t.Run(fmt.Sprintf("place %d, hangs %t", place, hangs), func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) {
-					c := newCommittee(t, fsmtest.Options{})
-					id, sent := c.answered(nil)
-					silent := c.turn(id, place)
-					if silent.hangs.Store(hangs); !hangs {
-						silent.halt()
-					}
-					c.serve(id, 1, 2, 3)
-					for _, item := range sent {
-						for i, err := range c.hand(item) {
-							if err != nil && c.members[i] != silent {
-								t.Errorf("hand in to %s: %v", c.members[i].id, err)
-							}
+			runCommittee(t, fmt.Sprintf("place %d, hangs %t", place, hangs), fsmtest.Options{}, func(t *testing.T, c *committee) {
+				id, sent := c.answered(nil)
+				silent := c.turn(id, place)
+				if silent.hangs.Store(hangs); !hangs {
+					silent.halt()
+				}
+				c.serve(id, 1, 2, 3)
+				for _, item := range sent {
+					for i, err := range c.hand(item) {
+						if err != nil && c.members[i] != silent {
+							t.Errorf("hand in to %s: %v", c.members[i].id, err)
 						}
 					}
-					_, took := c.until(id, fsm.Switch)
-					if c.sums(t, id, sent...); took > 3*time.Second {
-						t.Errorf("TALLY after %v, want it after 2 s at most", took)
-					}
-					q, took := c.until(id, fsm.Closed)
-					if q.Outcome != record.OutcomeComplete || took > 5*time.Second {
-						t.Errorf("outcome %s after %v more, want complete soon", q.Outcome, took)
-					}
-				})
+				}
+				c.adds(id, within(3*time.Second), sent...)
+				c.ends(id, within(5*time.Second), record.OutcomeComplete)
 			})
 		}
 	}
@@ -76,9 +89,8 @@ func TestCommitteeWithASilentVerifier(t *testing.T) {
 
 // TestCommitteeWithOneThatApprovesEverything: an invalid answer stays out all the same.
 func TestCommitteeWithOneThatApprovesEverything(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommittee(t, fsmtest.Options{})
-		id := c.ask(nil)
+	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+		id, sent := c.answered(nil)
 		liar := c.turn(id, 2)
 		liar.approves(func(ctx context.Context, by string, k record.Type, body []byte) ([]byte, error) {
 			v := liar.on.Load()
@@ -87,19 +99,9 @@ func TestCommitteeWithOneThatApprovesEverything(t *testing.T) {
 			}
 			return approved(ctx, v, by, k, body, func(context.Context, string, *record.EndBody) error { return nil })
 		})
-		var sent []answers.Item
-		for i, g := range c.query(id).Asked {
-			item := c.answer(id, g, uint16(i+1))
-			if i == 0 {
-				item = c.malformed(id, g)
-				c.hand(item)
-				continue
-			}
-			c.give(item)
-			sent = append(sent, item)
-		}
-		c.until(id, fsm.Switch)
-		c.sums(t, id, sent...)
+		c.hand(c.malformed(id, gw1))
+		c.give(sent[1:]...)
+		c.adds(id, anyTime, sent[1:]...)
 	})
 }
 
@@ -107,44 +109,38 @@ func TestCommitteeWithOneThatApprovesEverything(t *testing.T) {
 // evidence against it.
 func TestCommitteeWithOneThatObjectsToEverything(t *testing.T) {
 	for place := range 4 {
-		t.Run(fmt.Sprint("place ", place), func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				c := newCommittee(t, fsmtest.Options{})
-				id, sent := c.answered(nil)
-				liar := c.turn(id, place)
-				liar.mute.Store(true)
-				liar.approves(func(context.Context, string, record.Type, []byte) ([]byte, error) {
-					return nil, fmt.Errorf("no")
-				})
-				for i, item := range sent {
-					c.give(item)
-					if err := liar.box(id).object(c.query(id).Asked[i], item.ID(), record.CodeInvalid); err != nil {
-						t.Fatal(err)
-					}
-				}
-				c.until(id, fsm.Switch)
-				c.sums(t, id, sent...)
-				time.Sleep(5 * time.Second)
-				c.serve(id, 1, 2, 3)
-				if q, _ := c.until(id, fsm.Closed); q.Outcome != record.OutcomeComplete {
-					t.Errorf("outcome %s, want complete", q.Outcome)
-				}
-				if got := c.accused(); !slices.Equal(got, []string{"verifier/" + liar.id}) {
-					t.Errorf("accused are %v, want %s alone", got, liar.id)
-				}
+		runCommittee(t, fmt.Sprint("place ", place), fsmtest.Options{}, func(t *testing.T, c *committee) {
+			id, sent := c.answered(nil)
+			liar := c.muted(id, place)
+			liar.approves(func(context.Context, string, record.Type, []byte) ([]byte, error) {
+				return nil, fmt.Errorf("no")
 			})
+			for i, item := range sent {
+				c.give(item)
+				if err := liar.box(id).object(c.query(id).Asked[i], item.ID(), record.CodeInvalid); err != nil {
+					t.Fatal(err)
+				}
+			}
+			c.adds(id, anyTime, sent...)
+			time.Sleep(5 * time.Second)
+			c.serve(id, 1, 2, 3)
+			c.ends(id, anyTime, record.OutcomeComplete)
+			c.accuses("verifier/" + liar.id)
 		})
 	}
 }
 
-// accused lists those against whom there is EVIDENCE, each once.
-func (c *committee) accused() (who []string) {
+// accuses wants EVIDENCE against these alone, after a while.
+func (c *committee) accuses(want ...string) {
+	c.t.Helper()
 	time.Sleep(time.Minute)
+	var who []string
 	c.live.View(func(s *fsm.State) {
 		for _, e := range s.EvidenceLog() {
 			who = append(who, e.Accused)
 		}
 	})
-	slices.Sort(who)
-	return slices.Compact(who)
+	if slices.Sort(who); !slices.Equal(slices.Compact(who), want) {
+		c.t.Errorf("accused are %v, want %v", who, want)
+	}
 }

@@ -41,78 +41,74 @@ func (l *life) write() error {
 	return errKilled
 }
 
-// shared is the ledger as one member has it.
-type shared struct {
+// memory is a test ledger as one verifier has it.
+type memory struct {
 	*fsmtest.Live
-	c     *committee
 	blobs *blob.Store
-	life  *life
+	says  chain.Status
+	now   func() time.Time
+	write func() error              // is called before and after it takes a record or a blob
 	old   atomic.Pointer[fsm.State] // nil: it is not behind
 }
 
 // fall has it stay behind until catchUp.
-func (s *shared) fall() {
-	s.Change(func(l *fsmtest.Ledger) {
-		snap := must(l.State.Snapshot())(s.c.t)
-		s.old.Store(must(fsm.Restore(l.Cluster, snap, func(i uint64) ([]byte, error) { return l.Leaves[i], nil }))(s.c.t))
-	})
-}
+func (s *memory) fall() { s.Change(func(l *fsmtest.Ledger) { s.old.Store(l.Restored()) }) }
 
-func (s *shared) catchUp() { s.Change(func(*fsmtest.Ledger) { s.old.Store(nil) }) }
+func (s *memory) catchUp() { s.Change(func(*fsmtest.Ledger) { s.old.Store(nil) }) }
 
 // View implements Ledger.
-func (s *shared) View(f func(*fsm.State)) {
+func (s *memory) View(f func(*fsm.State)) {
 	s.Live.View(func(now *fsm.State) { f(cmp.Or(s.old.Load(), now)) })
 }
 
 // Until implements Ledger.
-func (s *shared) Until(ctx context.Context, cond func(*fsm.State) bool) error {
+func (s *memory) Until(ctx context.Context, cond func(*fsm.State) bool) error {
 	return s.Live.Until(ctx, func(now *fsm.State) bool { return cond(cmp.Or(s.old.Load(), now)) })
 }
 
-func (s *shared) Run(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
-func (s *shared) Blobs() *blob.Store            { return s.blobs }
-func (s *shared) Metrics() (m chain.Metrics)    { return m }
-func (s *shared) Status() chain.Status          { return chain.Status{Leader: "v1"} }
+func (s *memory) Run(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
+func (s *memory) Blobs() *blob.Store            { return s.blobs }
+func (s *memory) Metrics() (m chain.Metrics)    { return m }
+func (s *memory) Status() chain.Status          { return s.says }
 
 // PutBlob implements Ledger.
-func (s *shared) PutBlob(d [32]byte, b []byte) error {
-	if err := s.life.write(); err != nil {
+func (s *memory) PutBlob(d [32]byte, b []byte) error {
+	if err := s.write(); err != nil {
 		return err
 	}
-	return errors.Join(s.blobs.Put(d, b), s.life.write())
+	return errors.Join(s.blobs.Put(d, b), s.write())
 }
 
 // Submit implements Ledger. As in a real one a CUT follows.
-func (s *shared) Submit(_ context.Context, leaf []byte) (index uint64, err error) {
-	if err := s.life.write(); err != nil {
+func (s *memory) Submit(_ context.Context, leaf []byte) (index uint64, err error) {
+	if err := s.write(); err != nil {
 		return 0, err
 	}
 	s.Change(func(l *fsmtest.Ledger) {
 		var res fsm.Result
 		res, err = l.Apply(leaf)
 		if index = res.Index; err == nil && res.WantsCut {
-			l.NowMS = uint64(s.c.now().UnixMilli())
+			l.NowMS = uint64(s.now().UnixMilli())
 			l.Cut(0)
 		}
 	})
-	return index, errors.Join(err, s.life.write())
+	return index, errors.Join(err, s.write())
 }
 
 // Leaf implements Ledger.
-func (s *shared) Leaf(index uint64) (leaf []byte, err error) {
+func (s *memory) Leaf(index uint64) (leaf []byte, err error) {
 	s.Change(func(l *fsmtest.Ledger) { leaf = l.Leaves[index] })
 	return leaf, nil
 }
 
 // Wait implements Ledger: everything is co-signed.
-func (s *shared) Wait(ctx context.Context, size uint64) (now uint64, err error) {
+func (s *memory) Wait(ctx context.Context, size uint64) (now uint64, err error) {
 	err = s.Until(ctx, func(st *fsm.State) bool { now = st.Size(); return now > size })
 	return now, err
 }
 
 // NextEvidence implements Ledger.
-func (s *shared) NextEvidence(ctx context.Context) ([]*record.Evidence, error) {
+func (s *memory) NextEvidence(ctx context.Context) ([]*record.Evidence, error) {
 	<-ctx.Done()
 	return nil, ctx.Err()
 }

@@ -1,9 +1,7 @@
 package verifier
 
 import (
-	"context"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"statnet/chain/blob"
@@ -11,6 +9,7 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 )
 
 // upload gives all blobs of the bench to a quorum.
@@ -33,43 +32,39 @@ func TestCommitteeJudgesAKey(t *testing.T) {
 		{"a wrong share", true, false, 3 * time.Second},
 		{"a silent verifier", false, true, 2*keysTurn + 3*time.Second},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				c := newCommittee(t, fsmtest.Options{Proofs: true})
-				if tt.silent {
-					c.members[3].halt()
+		runCommittee(t, tt.name, fsmtest.Options{Proofs: true}, func(t *testing.T, c *committee) {
+			if tt.silent {
+				c.members[3].halt()
+			}
+			c.live.Change(func(l *fsmtest.Ledger) {
+				c.keygen(t, func(set he.Set, key, proof []byte) ([]byte, []byte) {
+					if tt.bad && set.Dealer() == 2 {
+						proof[0] = 'x'
+					}
+					return key, proof
+				})
+			})
+			c.upload()
+			began, accepted := time.Now(), 0
+			ctx := testkit.Within(t, time.Minute)
+			err := c.live.Until(ctx, func(s *fsm.State) bool {
+				_, waiting := s.PendingKeys()
+				return len(waiting) == 0
+			})
+			c.live.View(func(s *fsm.State) {
+				k, _ := s.Key(2)
+				for _, p := range k.KeyProofs {
+					if p.Decision == fsm.Accepted {
+						accepted++
+					}
 				}
-				c.live.Change(func(l *fsmtest.Ledger) {
-					c.keygen(t, func(set he.Set, key, proof []byte) ([]byte, []byte) {
-						if tt.bad && set.Dealer() == 2 {
-							proof[0] = 'x'
-						}
-						return key, proof
-					})
-				})
-				c.upload()
-				began, accepted := time.Now(), 0
-				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-				defer cancel()
-				err := c.live.Until(ctx, func(s *fsm.State) bool {
-					_, waiting := s.PendingKeys()
-					return len(waiting) == 0
-				})
-				c.live.View(func(s *fsm.State) {
-					k, _ := s.Key(2)
-					for _, p := range k.KeyProofs {
-						if p.Decision == fsm.Accepted {
-							accepted++
-						}
-					}
-					if tt.bad != (k.Status == fsm.KeyAborted) || !tt.bad && accepted != len(k.Keys) {
-						t.Errorf("%d of %d shares are accepted, status %d, %s", accepted, len(k.Keys), k.Status, k.Reason)
-					}
-				})
-				if took := time.Since(began); err != nil || took > tt.within {
-					t.Errorf("judged after %v, %v; want it within %v", took, err, tt.within)
+				if tt.bad != (k.Status == fsm.KeyAborted) || !tt.bad && accepted != len(k.Keys) {
+					t.Errorf("%d of %d shares are accepted, status %d, %s", accepted, len(k.Keys), k.Status, k.Reason)
 				}
 			})
+			if took := time.Since(began); err != nil || took > tt.within {
+				t.Errorf("judged after %v, %v; want it within %v", took, err, tt.within)
+			}
 		})
 	}
 }
@@ -77,8 +72,7 @@ func TestCommitteeJudgesAKey(t *testing.T) {
 // TestCommitteeRefusesASample with an invalid proof, also if no other gateway has sent one.
 func TestCommitteeRefusesASample(t *testing.T) {
 	for _, others := range []int{0, 2} {
-		synctest.Test(t, func(t *testing.T) {
-			c := newCommittee(t, fsmtest.Options{Proofs: true})
+		inCommittee(t, fsmtest.Options{Proofs: true}, func(t *testing.T, c *committee) {
 			time.Sleep(2 * record.WindowGrain * time.Second)
 			var leaves [][]byte
 			var epoch uint64
@@ -96,8 +90,7 @@ func TestCommitteeRefusesASample(t *testing.T) {
 					}
 				}
 			}
-			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
-			defer cancel()
+			ctx := testkit.Within(t, 5*time.Minute)
 			if err := c.live.Until(ctx, func(s *fsm.State) bool { _, refused := s.RefusedSample(gw1, epoch); return refused }); err != nil {
 				t.Errorf("with %d others: gw-1's SAMPLE is not refused: %v", others, err)
 			}

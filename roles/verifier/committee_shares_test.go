@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"statnet/chain/answers"
@@ -21,12 +20,8 @@ func (c *committee) tallied(servers ...int) (id record.Hash, q *fsm.Query) {
 	id, sent := c.answered(nil)
 	c.serve(id, servers...)
 	time.Sleep(time.Second)
-	for _, item := range sent {
-		c.give(item)
-	}
-	q, _ = c.until(id, fsm.Switch)
-	c.sums(c.t, id, sent...)
-	return id, q
+	c.give(sent...)
+	return id, c.adds(id, anyTime, sent...)
 }
 
 // TestCommitteeReplacesASilentServer: after a tenth of the question's time others open, and who
@@ -34,26 +29,23 @@ func (c *committee) tallied(servers ...int) (id record.Hash, q *fsm.Query) {
 func TestCommitteeReplacesASilentServer(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		for silent := 1; silent <= 3; silent++ {
-			t.Run(fmt.Sprintf("server %d, proofs %t", silent, proofs), func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) {
-					c := newCommittee(t, fsmtest.Options{Proofs: proofs})
-					c.deliver = func(server int, share answers.Item) {
-						if server != silent {
-							c.hand(share) // the question may be over
-						}
+			runCommittee(t, fmt.Sprintf("server %d, proofs %t", silent, proofs), fsmtest.Options{Proofs: proofs}, func(t *testing.T, c *committee) {
+				c.deliver = func(server int, share answers.Item) {
+					if server != silent {
+						c.hand(share) // the question may be over
 					}
-					id, first := c.tallied(1, 2, 3)
-					if got := first.Newest().Servers; !slices.Equal(got, []byte{2, 3}) {
-						t.Errorf("servers %v open, want 2 and 3: 1 coordinates", got)
-					}
-					q, took := c.until(id, fsm.Closed)
-					if q.Outcome != record.OutcomeComplete || len(q.Tallies) != 1+min(silent-1, 1) {
-						t.Errorf("outcome %s with %d TALLYs", q.Outcome, len(q.Tallies))
-					}
-					if silent > 1 && (slices.Contains(q.Newest().Servers, byte(silent)) || took < 12*time.Second || took > 16*time.Second) {
-						t.Errorf("servers %v have opened after %v, want it without %d after 12 s", q.Newest().Servers, took, silent)
-					}
-				})
+				}
+				id, first := c.tallied(1, 2, 3)
+				if got := first.Newest().Servers; !slices.Equal(got, []byte{2, 3}) {
+					t.Errorf("servers %v open, want 2 and 3: 1 coordinates", got)
+				}
+				when := anyTime
+				if silent > 1 {
+					when = delay{12 * time.Second, 16 * time.Second}
+				}
+				if q := c.ends(id, when, record.OutcomeComplete); len(q.Tallies) != min(silent, 2) || slices.Contains(q.Newest().Servers, byte(silent)) {
+					t.Errorf("servers %v have opened after %d TALLYs, want it without %d", q.Newest().Servers, len(q.Tallies), silent)
+				}
 			})
 		}
 	}
@@ -61,8 +53,7 @@ func TestCommitteeReplacesASilentServer(t *testing.T) {
 
 // TestCommitteeWaitsForASlowServer if no other one can open.
 func TestCommitteeWaitsForASlowServer(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommittee(t, fsmtest.Options{})
+	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		c.deliver = func(server int, share answers.Item) {
 			c.open.Go(func() { // meanwhile it says that it can open
 				if server == 3 {
@@ -72,8 +63,8 @@ func TestCommitteeWaitsForASlowServer(t *testing.T) {
 			})
 		}
 		id, _ := c.tallied(2, 3)
-		if q, took := c.until(id, fsm.Closed); q.Outcome != record.OutcomeComplete || len(q.Tallies) != 1 {
-			t.Errorf("outcome %s with %d TALLYs after %v, want complete with 1", q.Outcome, len(q.Tallies), took)
+		if q := c.ends(id, anyTime, record.OutcomeComplete); len(q.Tallies) != 1 {
+			t.Errorf("%d TALLYs, want 1", len(q.Tallies))
 		}
 	})
 }
@@ -90,32 +81,26 @@ func TestCommitteeWithAWrongShare(t *testing.T) {
 		{"is no share, and one verifier has it", false, []int{1}, func(data, _ []byte) { copy(data[len(data)/2:], bytes.Repeat([]byte{0xff}, 16)) }},
 		{"proof does not verify", true, nil, func(_, proof []byte) { proof[0] = 'x' }},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				c := newCommittee(t, fsmtest.Options{Proofs: tt.proofs})
-				c.deliver = func(server int, share answers.Item) {
-					if server != 2 {
-						c.hand(share) // the question may be over
-						return
-					}
-					blobs := append(share.Blobs, nil)
-					tt.change(blobs[0], blobs[1])
-					id := must(record.Decode(share.Leaf))(t).QueryID()
-					for _, err := range c.hand(c.shareOf(c.query(id), server, blobs[0], blobs[1]), tt.to...) {
-						if err == nil {
-							t.Error("a wrong share is taken")
-						}
+		runCommittee(t, tt.name, fsmtest.Options{Proofs: tt.proofs}, func(t *testing.T, c *committee) {
+			c.deliver = func(server int, share answers.Item) {
+				if server != 2 {
+					c.hand(share) // the question may be over
+					return
+				}
+				blobs := append(share.Blobs, nil)
+				tt.change(blobs[0], blobs[1])
+				id := must(record.Decode(share.Leaf))(t).QueryID()
+				for _, err := range c.hand(c.shareOf(c.query(id), server, blobs[0], blobs[1]), tt.to...) {
+					if err == nil {
+						t.Error("a wrong share is taken")
 					}
 				}
-				id, _ := c.tallied(1, 2, 3)
-				q, took := c.until(id, fsm.Closed)
-				if q.Outcome != record.OutcomeShareInvalid || took > 5*time.Second {
-					t.Fatalf("outcome %s after %v, want share_invalid soon", q.Outcome, took)
-				}
-				if wrong := q.Ending.Shares; len(wrong) != 1 || wrong[0].Server != 2 {
-					t.Errorf("END names %v, want the share of server 2", wrong)
-				}
-			})
+			}
+			id, _ := c.tallied(1, 2, 3)
+			q := c.ends(id, within(5*time.Second), record.OutcomeShareInvalid)
+			if wrong := q.Ending.Shares; len(wrong) != 1 || wrong[0].Server != 2 {
+				t.Errorf("END names %v, want the share of server 2", wrong)
+			}
 		})
 	}
 }
@@ -123,20 +108,14 @@ func TestCommitteeWithAWrongShare(t *testing.T) {
 // TestCommitteeWithoutShares: the question ends at 95 % of its time. The answer counts as
 // known all the same, as servers may have given shares to the querier.
 func TestCommitteeWithoutShares(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommittee(t, fsmtest.Options{})
+	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		c.deliver = func(int, answers.Item) {}
 		id, _ := c.tallied(1, 2, 3)
-		q, took := c.until(id, fsm.Closed)
-		if q.Outcome != record.OutcomeShareMissing || took < 112*time.Second || took > 115*time.Second {
-			t.Errorf("outcome %s after %v, want share_missing at 95 %% of 2 minutes", q.Outcome, took)
-		}
+		c.ends(id, delay{112 * time.Second, 115 * time.Second}, record.OutcomeShareMissing)
 		second, sent := c.answered(nil)
-		c.give(sent[0])
-		c.give(sent[1])
-		c.give(c.declined(second, gw3, record.DeclinedNoData))
-		if q, _ := c.until(second, fsm.Closed); q.Outcome != record.OutcomeTooClose || q.Near != id {
-			t.Errorf("the same question without two patients: outcome %s, want it too close", q.Outcome)
+		c.give(sent[0], sent[1], c.declined(second, gw3, record.DeclinedNoData))
+		if q := c.ends(second, anyTime, record.OutcomeTooClose); q.Near != id {
+			t.Errorf("the same question without two patients is near %x, want the first", q.Near[:4])
 		}
 	})
 }
@@ -144,31 +123,27 @@ func TestCommitteeWithoutShares(t *testing.T) {
 // TestCommitteeWithALedgerThatIsBehind: a share is taken once the TALLY is there, and the server
 // told to come again if that takes long.
 func TestCommitteeWithALedgerThatIsBehind(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommittee(t, fsmtest.Options{})
+	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		id, sent := c.answered(nil)
 		last := c.turn(id, 3)
-		ledger := last.on.Load().Ledger.(*shared)
+		ledger := last.on.Load().Ledger.(*memory)
 		ledger.fall()
-		for _, item := range sent {
-			c.give(item)
-		}
-		c.until(id, fsm.Switch)
+		c.give(sent...)
+		c.until(id, anyTime, fsm.Switch)
 		share := c.share(id, int(c.query(id).Newest().Servers[0]))
 		at := slices.Index(c.members, last)
 		if r, ok := fsm.AsRefusal(errors.Join(c.hand(share, at)...)); !ok || r.Code != fsm.WrongPhase {
 			t.Errorf("a share of an unknown TALLY: %v, want %s", r, fsm.WrongPhase)
 		}
 		time.AfterFunc(time.Second, ledger.catchUp)
-		c.give(share, at)
+		c.giveTo(share, at)
 	})
 }
 
 // TestCommitteeTakesOnlyWhatServersHaveSigned for the newest TALLY, and blames none for what
 // others bring in its name.
 func TestCommitteeTakesOnlyWhatServersHaveSigned(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommittee(t, fsmtest.Options{})
+	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		take := c.hold()
 		id, q := c.tallied(1, 2, 3)
 		time.Sleep(2 * time.Second)
@@ -202,8 +177,6 @@ func TestCommitteeTakesOnlyWhatServersHaveSigned(t *testing.T) {
 		for _, share := range shares {
 			c.insist(share)
 		}
-		if q, _ := c.until(id, fsm.Closed); q.Outcome != record.OutcomeComplete {
-			t.Errorf("outcome %s, want complete", q.Outcome)
-		}
+		c.ends(id, anyTime, record.OutcomeComplete)
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"statnet/chain/answers"
@@ -35,30 +34,23 @@ func TestCommitteeAfterAStop(t *testing.T) {
 	for place := range 2 {
 		for at := int64(1); ; at++ {
 			killed := true
-			t.Run(fmt.Sprintf("place %d, write %d", place, at), func(t *testing.T) {
-				synctest.Test(t, func(t *testing.T) {
-					c := newCommittee(t, fsmtest.Options{MinCohort: 1})
-					id, sent := c.answered(nil)
-					sent[2] = c.malformed(id, gw3)
-					c.turn(id, 3).halt()
-					m := c.turn(id, place)
-					m.writes.Store(at)
-					c.deliver = func(_ int, share answers.Item) { c.insist(share) }
-					c.serve(id, 1, 2, 3)
-					for _, item := range sent {
-						c.open.Go(func() { c.insist(item) })
-					}
-					q, took := c.until(id, fsm.Closed)
-					if c.sums(t, id, sent[:2]...); q.Outcome != record.OutcomePartial || took > 10*time.Second {
-						t.Errorf("outcome %s after %v, want partial in 10 s", q.Outcome, took)
-					}
-					c.open.Wait()
-					if got := c.accused(); len(got) > 0 {
-						t.Errorf("accused are %v", got)
-					}
-					c.noTwoWords(id)
-					killed = m.kills.Load() > 0
-				})
+			runCommittee(t, fmt.Sprintf("place %d, write %d", place, at), fsmtest.Options{MinCohort: 1}, func(t *testing.T, c *committee) {
+				id, sent := c.answered(nil)
+				sent[2] = c.malformed(id, gw3)
+				c.turn(id, 3).halt()
+				m := c.turn(id, place)
+				m.writes.Store(at)
+				c.deliver = func(_ int, share answers.Item) { c.insist(share) }
+				c.serve(id, 1, 2, 3)
+				for _, item := range sent {
+					c.open.Go(func() { c.insist(item) })
+				}
+				c.ends(id, within(10*time.Second), record.OutcomePartial)
+				c.adds(id, anyTime, sent[:2]...)
+				c.open.Wait()
+				c.accuses()
+				c.noTwoWords(id)
+				killed = m.kills.Load() > 0
 			})
 			if !killed || t.Failed() {
 				break
@@ -70,15 +62,10 @@ func TestCommitteeAfterAStop(t *testing.T) {
 // TestCommitteeAfterAPowerCut: what gateways and servers have handed in is enough, nobody has to
 // come again.
 func TestCommitteeAfterAPowerCut(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommittee(t, fsmtest.Options{})
+	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		cut := func(give ...answers.Item) {
-			for _, m := range c.members {
-				m.mute.Store(true)
-			}
-			for _, item := range give {
-				c.give(item)
-			}
+			c.mute(true)
+			c.give(give...)
 			for _, m := range c.members {
 				m.halt()
 			}
@@ -89,32 +76,24 @@ func TestCommitteeAfterAPowerCut(t *testing.T) {
 		}
 		id, sent := c.answered(nil)
 		cut(sent...)
-		q, took := c.until(id, fsm.Switch)
-		if c.sums(t, id, sent...); took > 3*time.Second {
-			t.Errorf("TALLY %v after the start, want it in 3 s", took)
-		}
+		q := c.adds(id, within(3*time.Second), sent...)
 		var shares []answers.Item
 		for _, server := range q.Newest().Servers {
 			shares = append(shares, c.share(id, int(server)))
 		}
 		cut(shares...)
-		if q, took := c.until(id, fsm.Closed); q.Outcome != record.OutcomeComplete || took > 3*time.Second {
-			t.Errorf("outcome %s %v after the start, want complete in 3 s", q.Outcome, took)
-		}
+		c.ends(id, within(3*time.Second), record.OutcomeComplete)
 	})
 }
 
 // TestCommitteeObjectsOnce: who has objected because it could not check an answer signs nothing
 // else about it when it finds out more.
 func TestCommitteeObjectsOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		c := newCommittee(t, fsmtest.Options{Proofs: true})
+	inCommittee(t, fsmtest.Options{Proofs: true}, func(t *testing.T, c *committee) {
 		id := c.ask(nil)
 		bad, m := c.unproven(id, gw3), c.members[0]
 		c.behind.Store(m.id)
-		for _, m := range c.members {
-			m.mute.Store(true)
-		}
+		c.mute(true)
 		c.live.Change(func(l *fsmtest.Ledger) { l.Sample(l.LastEpoch() + 1) })
 		time.Sleep(85 * time.Second)
 		if _, refused := fsm.AsRefusal(m.box(id).receive(t.Context(), bad)); refused {

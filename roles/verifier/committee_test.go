@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"statnet/chain"
@@ -23,12 +24,17 @@ import (
 // committee is all verifiers of a cluster in one process and one bubble of testing/synctest, on
 // one ledger, each with files of its own. Ciphertexts and shares are real.
 type committee struct {
-	*asked
+	*bench // its keys, also without proofs
+
 	t       *testing.T
 	live    *fsmtest.Live
 	now     func() time.Time
 	members []*member
 	behind  atomic.Value // ids of those who get no list of commitments, a string
+
+	open    sync.WaitGroup                       // servers at work
+	deliver func(server int, share answers.Item) // in place of handing it in to all; nil: that
+	sent    sync.Map                             // ciphertexts by digest
 }
 
 // member is a verifier of the committee, which can be stopped and started again.
@@ -59,13 +65,33 @@ type approver = func(ctx context.Context, by string, t record.Type, body []byte)
 
 func (m *member) approves(how approver) { m.double.Store(&how) }
 
-// newCommittee has all verifiers running.
+// inCommittee runs a test with a committee of its own.
+func inCommittee(t *testing.T, o fsmtest.Options, test func(*testing.T, *committee)) {
+	synctest.Test(t, func(t *testing.T) { test(t, newCommittee(t, o)) })
+}
+
+// runCommittee is inCommittee for a row of a table.
+func runCommittee(t *testing.T, name string, o fsmtest.Options, test func(*testing.T, *committee)) {
+	t.Run(name, func(t *testing.T) { inCommittee(t, o, test) })
+}
+
+// newCommittee has a key, somebody who asks, and all verifiers running.
 func newCommittee(t *testing.T, o fsmtest.Options) *committee {
 	t.Helper()
-	c := &committee{t: t}
-	c.asked = newAsked(c, o)
+	c := &committee{t: t, bench: newBenchOf(t, o)}
 	l := c.l
-	c.live = l.Live()
+	if o.Proofs {
+		c.keygen(t, nil)
+		l.Confirm()
+		l.Sample(l.LastEpoch()-13, l.LastEpoch())
+		l.Cut(1000)
+	} else {
+		c.key = fsmtest.NewKey(t, c.HE, c.Cluster, 1)
+		l.Keygen()
+	}
+	c.asker = must(c.HE.NewQuerierKey(1))(t)
+	c.put(t, c.asker.Public().Blob())
+	c.live = c.ledger.Live
 	base, began := l.NowMS, time.Now()
 	c.now = func() time.Time { return time.UnixMilli(int64(base)).Add(time.Since(began)) }
 	for _, path := range l.Verifiers {
@@ -103,7 +129,7 @@ func (m *member) start() {
 		return blobs.Put(d, must(m.c.blobs.Get(d, blob.MaxBlob))(t))
 	}))(t)
 	v := &Verifier{ID: m.id, Cluster: m.c.Cluster, Origin: m.c.Origin, Signer: fsmtest.Signer("verifier/" + m.id),
-		Ledger: &shared{Live: m.c.live, c: m.c, blobs: blobs, life: life}, Peers: link{m.c, m.id}, Serve: m.serve, HE: m.c.HE, Index: must(samples.Open(filepath.Join(m.dir, "commitments.db")))(t), Proofs: m.c.checkerDouble, Answers: store, KeepAnswers: chain.DefaultRetention, Now: m.c.now,
+		Ledger: &memory{Live: m.c.live, blobs: blobs, now: m.c.now, write: life.write}, Peers: link{m.c, m}, Serve: m.serve, HE: m.c.HE, Index: must(samples.Open(filepath.Join(m.dir, "commitments.db")))(t), Proofs: m.c.checkerDouble, Answers: store, KeepAnswers: chain.DefaultRetention, Now: m.c.now, Dir: m.dir,
 		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})).With("v", m.id)}
 	ctx, cancel := context.WithCancel(context.Background())
 	m.stop, m.done, m.next, m.serves = cancel, make(chan error, 1), v, make(chan bool)
@@ -148,7 +174,7 @@ func (m *member) answers(v *Verifier) bool {
 // link is how a member reaches the others.
 type link struct {
 	c    *committee
-	from string
+	from *member
 }
 
 func (l link) to(ctx context.Context, id string) (*Verifier, *member, error) {
@@ -173,7 +199,7 @@ func (l link) Blob(ctx context.Context, id string, digest []byte, _ int64) ([]by
 		return nil, err
 	}
 	if l.c.l.Index != nil { // it has the lists of BATCHes that no member has proposed, too
-		if list := l.c.l.Index.List(record.Hash(digest)); list != nil && l.c.lacks(l.from) {
+		if list := l.c.l.Index.List(record.Hash(digest)); list != nil && l.c.lacks(l.from.id) {
 			return nil, blob.ErrNotFound
 		} else if list != nil {
 			return list, nil
@@ -184,24 +210,23 @@ func (l link) Blob(ctx context.Context, id string, digest []byte, _ int64) ([]by
 
 // Approve implements Peers.
 func (l link) Approve(ctx context.Context, id string, t uint16, body []byte) ([]byte, error) {
+	time.Sleep(time.Microsecond) // what a test hands in to all reaches all, before a quorum calls it late
 	v, m, err := l.to(ctx, id)
 	if err != nil {
 		return nil, err
 	}
-	for _, m := range l.c.members {
-		if m.id == l.from && m.mute.Load() {
-			return nil, errors.New("does not ask")
-		}
+	if l.from.mute.Load() {
+		return nil, errors.New("does not ask")
 	}
 	if double := m.double.Load(); double != nil {
-		return (*double)(ctx, l.from, record.Type(t), body)
+		return (*double)(ctx, l.from.id, record.Type(t), body)
 	}
 	if !m.answers(v) {
 		return nil, errors.New("connection refused")
 	}
 	defer m.calls.Done()
-	signed, err := v.approve(ctx, l.from, record.Type(t), body)
-	return signed, errors.Join(err, v.Ledger.(*shared).life.write())
+	signed, err := v.approve(ctx, l.from.id, record.Type(t), body)
+	return signed, errors.Join(err, v.Ledger.(*memory).write())
 }
 
 // Handed implements Peers.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"statnet/chain/fsm"
+	"statnet/chain/judge"
 	"statnet/chain/record"
 	"statnet/crypto/he"
 )
@@ -146,12 +147,8 @@ func (b *inbox) add(sum *he.Sum, id record.Hash) error {
 	if err != nil {
 		return err
 	}
-	each := 1
-	if b.q.Proven() {
-		each = 2 // behind each ciphertext is its proof
-	}
-	for i := 0; i < len(item.Blobs); i += each {
-		if err := sum.AddEncoded(item.Blobs[i]); err != nil {
+	for _, data := range judge.Encoded(b.q, item.Blobs) {
+		if err := sum.AddEncoded(data); err != nil {
 			return err
 		}
 	}

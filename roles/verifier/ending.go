@@ -129,10 +129,9 @@ func (b *inbox) approveReissue(q *fsm.Query, t *record.TallyBody) error {
 // approveEnd holds another verifier's end of a question to what is known here; nil if it may
 // be signed.
 func (v *Verifier) approveEnd(ctx context.Context, by string, b *record.EndBody) error {
-	v.await(ctx, b.QueryID, func(_ *fsm.State, q *fsm.Query) bool {
+	q, box, err := v.await(ctx, b.QueryID, func(_ *fsm.State, q *fsm.Query) bool {
 		return b.Tally == 0 || q.Newest() != nil && q.Newest().Leaf >= b.Tally
 	})
-	q, box, err := v.openQuestion(b.QueryID)
 	if err != nil {
 		return err
 	}

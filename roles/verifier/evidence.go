@@ -10,6 +10,7 @@ import (
 	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/internal/clock"
 )
 
 // accuseStagger is the head start that each verifier gives the one before it in
@@ -62,18 +63,13 @@ func (v *Verifier) fileAll(ctx context.Context) error {
 // another verifier was faster.
 func (v *Verifier) file(ctx context.Context, e *record.Evidence) {
 	log := v.Log.With("accused", e.Accused, "kind", e.Kind)
-	path := ""
-	if v.Dir != "" {
-		var err error
-		if path, err = chain.WriteEvidence(filepath.Join(v.Dir, "evidence"), v.Origin, e); err != nil {
-			log.Error("evidence not kept", "err", err)
-		}
+	path, err := chain.WriteEvidence(filepath.Join(v.Dir, "evidence"), v.Origin, e)
+	if err != nil {
+		log.Error("evidence not kept", "err", err)
 	}
 	log.Error("a node contradicts itself", "file", path)
 	place := slices.Index(v.roster(), v.ID)
-	select {
-	case <-time.After(time.Duration(max(place, 0)) * accuseStagger):
-	case <-ctx.Done():
+	if !clock.Sleep(ctx, time.Duration(max(place, 0))*accuseStagger) {
 		return
 	}
 	if err := v.submit(ctx, e); err != nil {

@@ -1,7 +1,6 @@
 package verifier
 
 import (
-	"context"
 	"errors"
 	"testing"
 	"testing/synctest"
@@ -10,6 +9,7 @@ import (
 	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/test/testkit"
 )
 
 // TestEvidenceIsFiledInTurn: each verifier gives those before it in the roster time,
@@ -35,15 +35,12 @@ func TestEvidenceIsFiledInTurn(t *testing.T) {
 				<-b.found
 			}
 			at := make(chan time.Time, 1)
-			b.Verifier.Ledger = memory{l: b.l, before: func() error { at <- time.Now(); return nil }}
-			ctx, stop := context.WithCancel(t.Context())
-			done, start := make(chan error, 1), time.Now()
-			go func() { done <- b.fileAll(ctx) }()
+			b.ledger.write = func() error { at <- time.Now(); return nil }
+			start, stop := time.Now(), testkit.Go(t, b.fileAll)
 			if took := (<-at).Sub(start); took != tt.took {
 				t.Errorf("%s files evidence after %v, want %v", tt.id, took, tt.took)
 			}
-			stop()
-			if err := <-done; err != nil || len(b.l.State.EvidenceLog()) != 1 {
+			if err := stop(); err != nil || len(b.l.State.EvidenceLog()) != 1 {
 				t.Errorf("%d pieces of evidence on the ledger, %v, want one", len(b.l.State.EvidenceLog()), err)
 			}
 		})
@@ -64,7 +61,7 @@ func TestARecordThatCameTooLateIsNoFailure(t *testing.T) {
 		{&fsm.Refusal{Code: fsm.Conflict}, true},
 		{chain.ErrUnavailable, true},
 	} {
-		b.Verifier.Ledger = memory{l: b.l, before: func() error { return tt.said }}
+		b.ledger.write = func() error { return tt.said }
 		if err := b.submit(t.Context(), rec); (err != nil) != tt.fails || tt.fails && !errors.Is(err, tt.said) {
 			t.Errorf("the ledger says %v: %v", tt.said, err)
 		}

@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/node"
 	"statnet/internal/proofkeys"
+	"statnet/internal/quorum"
 	"statnet/wire"
 )
 
@@ -105,7 +106,7 @@ var (
 // Forward implements chain.Peers.
 func (p peers) Forward(ctx context.Context, id string, leaf []byte) (uint64, error) {
 	index, err := p.n.Verifier(id).Forward(ctx, leaf)
-	if r, ok := node.Refusal(err); ok {
+	if r, ok := quorum.Refusal(err); ok {
 		return 0, r
 	}
 	switch wire.Code(err) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"statnet/chain/answers"
-	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/wire"
 )
@@ -60,8 +59,7 @@ func signerOf(leaf []byte) string {
 
 // answersOf lists the answers of a gateway to an open question.
 func (v *Verifier) answersOf(ctx context.Context, question record.Hash, gateway string) (ids [][]byte, err error) {
-	v.await(ctx, question, func(*fsm.State, *fsm.Query) bool { return true })
-	_, box, err := v.openQuestion(question)
+	_, box, err := v.await(ctx, question, nil)
 	if err != nil {
 		return nil, err
 	}

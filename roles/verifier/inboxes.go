@@ -9,6 +9,7 @@ import (
 	"statnet/chain/answers"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/internal/clock"
 )
 
 // inbox returns that of an open question; after a restart with what was handed in before.
@@ -40,7 +41,7 @@ func (b *inbox) restore() error {
 	if err != nil {
 		return err
 	}
-	leaves, invalid := map[record.Hash][]byte{}, map[record.Hash]record.Code{}
+	var own []objection
 	for _, id := range ids {
 		item, err := b.v.Answers.Get(b.q.ID, id)
 		if errors.Is(err, answers.ErrNotFound) {
@@ -49,45 +50,45 @@ func (b *inbox) restore() error {
 		if err != nil {
 			return err
 		}
-		leaves[id] = item.Leaf
-		if o, err := b.readObjection(item.Leaf); err == nil {
-			if b.oppose(o.id, o.by, item.Leaf); o.by == b.v.Signer.Path() && o.code.Rejects() {
-				invalid[o.id] = o.code
-			}
+		if o, err := b.readObjection(item.Leaf); err != nil {
+			b.recall(id, item.Leaf)
+		} else if b.oppose(o.id, o.by, item.Leaf); o.by == b.v.Signer.Path() {
+			own = append(own, o)
 		}
 	}
-	for _, id := range ids {
-		gateway, a, err := b.q.ReadAnswer(leaves[id])
-		if err != nil {
-			if e, err := record.Decode(leaves[id]); err == nil && e.Type == record.TypeKeySwitch {
-				b.unread = append(b.unread, id)
-			}
-			continue
-		}
-		r := &reply{id: id, leaf: leaves[id], record: a, code: record.CodeValid, early: true}
-		if c, bad := invalid[id]; bad {
-			r.code, r.text = c, c.String()
-		}
-		b.last = b.v.Now()
-		if len(b.replies[gateway]) < maxSigned { // more may have come at once
-			b.replies[gateway] = append(b.replies[gateway], r)
+	for _, o := range own {
+		if r := b.find(o.gateway, o.id); r != nil && o.code.Rejects() {
+			r.code, r.text = o.code, o.code.String()
 		}
 	}
 	return nil
 }
 
+// recall takes note of a stored answer, or of a share that must be judged again.
+func (b *inbox) recall(id record.Hash, leaf []byte) {
+	if e, err := record.Decode(leaf); err == nil && e.Type == record.TypeKeySwitch {
+		b.unread = append(b.unread, id)
+	}
+	gateway, a, err := b.q.ReadAnswer(leaf)
+	if err == nil && len(b.replies[gateway]) < maxSigned { // more may have come at once
+		b.replies[gateway] = append(b.replies[gateway], &reply{id: id, leaf: leaf, record: a, code: record.CodeValid, early: true})
+		b.last = b.v.Now()
+	}
+}
+
 // handInWait is how long a call may wait for this verifier's ledger.
 const handInWait = 3 * time.Second
 
-// await waits a little until this verifier's ledger says something of a question, whose time
-// has begun. Its caller looks whether it does.
-func (v *Verifier) await(ctx context.Context, id record.Hash, cond func(*fsm.State, *fsm.Query) bool) {
+// await is openQuestion after a little wait for this verifier's ledger to say something of a question,
+// whose time has begun; nil: nothing more. Its caller looks whether it does.
+func (v *Verifier) await(ctx context.Context, id record.Hash, cond func(*fsm.State, *fsm.Query) bool) (*fsm.Query, *inbox, error) {
 	ctx, cancel := context.WithTimeout(ctx, handInWait)
 	defer cancel()
 	_ = v.Ledger.Until(ctx, func(s *fsm.State) bool {
 		q := s.Look(id)
-		return q != nil && (q.Phase == fsm.Closed || q.Started && cond(s, q))
+		return q != nil && (q.Phase == fsm.Closed || q.Started && (cond == nil || cond(s, q)))
 	})
+	return v.openQuestion(id)
 }
 
 // openQuestion finds an open question and its inbox.
@@ -117,8 +118,7 @@ func (v *Verifier) handIn(ctx context.Context, peer string, item answers.Item) e
 	if e.Signer != peer {
 		return refusal(fsm.WrongRole, fmt.Sprintf("%s by %s, handed in by %s", e.Type, e.Signer, peer))
 	}
-	v.await(ctx, e.QueryID(), func(*fsm.State, *fsm.Query) bool { return true })
-	q, box, err := v.openQuestion(e.QueryID())
+	q, box, err := v.await(ctx, e.QueryID(), nil)
 	stored := v.Answers.Has(e.QueryID(), item.ID())
 	if r, ok := fsm.AsRefusal(err); ok && r.Code == fsm.Late && stored {
 		return nil
@@ -148,10 +148,8 @@ const sweepEvery = time.Hour
 // sweepAnswers deletes what was handed in for questions that are long closed.
 func (v *Verifier) sweepAnswers(ctx context.Context) error {
 	for {
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, sweepEvery) {
 			return ctx.Err()
-		case <-time.After(sweepEvery):
 		}
 		if err := v.sweep(); err != nil {
 			v.Log.Warn("delete old answers", "err", err)

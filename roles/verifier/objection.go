@@ -110,17 +110,14 @@ func (b *inbox) objections(id record.Hash) (out [][]byte) {
 	return out
 }
 
-// enough is how many verifiers must object before a valid answer may be missing: one of
+// excused reports whether a list shows enough objections for a valid answer to be missing: one of
 // them is honest, and so many can keep a list with the answer from a quorum.
-func enough(n, f, q int) int { return max(f, n-q) + 1 }
-
-// excused reports whether a list shows enough objections to an answer.
 func (b *inbox) excused(id record.Hash, shown [][]byte) bool {
 	if len(shown) == 0 {
 		return false
 	}
 	need := 0
-	b.v.Ledger.View(func(s *fsm.State) { need = enough(s.Cluster().N(), s.Cluster().F(), s.Cluster().Q()) })
+	b.v.Ledger.View(func(s *fsm.State) { need = max(s.Cluster().F(), s.Cluster().N()-s.Cluster().Q()) + 1 })
 	by := map[string]bool{}
 	for _, leaf := range shown {
 		if o, err := b.readObjection(leaf); err == nil && o.id == id {

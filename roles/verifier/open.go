@@ -19,7 +19,6 @@ import (
 	"statnet/chain/samples"
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/internal/cli"
 	"statnet/internal/contributor"
 	"statnet/internal/disk"
 	"statnet/internal/node"
@@ -98,11 +97,7 @@ func open(n *node.Node, api, raft net.Listener, o options) (*Verifier, error) {
 	s.RegisterPeer(o.peers(own))
 	s.RegisterAnswers(own)
 	s.RegisterBlobs(own, blob.MaxBlob)
-	s.RegisterStatus(func(ctx context.Context) (wire.NodeStatus, error) {
-		st, err := v.status(ctx)
-		st.Version = cli.Version()
-		return st, err
-	})
+	s.RegisterStatus(v.status)
 	c := contributor.Of(n, ledger.View)
 	s.RegisterCeremony(c)
 	v.Serve = func(ctx context.Context) error { return c.Serve(ctx, s, api) }

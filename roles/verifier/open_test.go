@@ -25,12 +25,6 @@ import (
 	"statnet/wire"
 )
 
-// alone writes a cluster whose only verifier listens on api and raft.
-func alone(t *testing.T) (w *provision.Written, api, raft net.Listener) {
-	s := wardtest.Small(t, provision.Spec{})
-	return s.Written, s.API, s.Raft
-}
-
 // served is a running verifier and how others reach it.
 type served struct {
 	*Verifier
@@ -42,19 +36,19 @@ type served struct {
 // TestAVerifierServesItsLedger to other roles and to other verifiers, each method
 // over the network.
 func TestAVerifierServesItsLedger(t *testing.T) {
-	w, api, raft := alone(t)
-	n := wardtest.Open(t, w, "v1")
+	w := wardtest.Small(t, provision.Spec{})
+	n := wardtest.Open(t, w.Written, "v1")
 	n.Config.BlobQuota = 1000
-	v, err := Open(n, api, raft, WithHeartbeat(50*time.Millisecond))
+	v, err := Open(n, w.API, w.Raft, WithHeartbeat(50*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}
 	stop := wardtest.Start(t, v.Run, &v.Ready)
-	s := served{v, n, wardtest.Open(t, w, "gw-1").Dialer.Verifier("v1"), peers{n}}
+	s := served{v, n, wardtest.Open(t, w.Written, "gw-1").Dialer.Verifier("v1"), peers{n}}
 	s.reads(t, w.Genesis)
 	data := []byte("ciphertext")
 	s.keeps(t, data)
-	index := s.convicts(t, wardtest.Open(t, w, "s1").Key)
+	index := s.convicts(t, wardtest.Open(t, w.Written, "s1").Key)
 	s.shows(t, index, len(data))
 	stop()
 	if whole, err := repair(t.Context(), n); err != nil || whole.Ledger != "" || whole.Checked != 1 || whole.Fetched != 0 {
@@ -134,7 +128,7 @@ func (s served) convicts(t *testing.T, server *pki.RecordKey) uint64 {
 		t.Errorf("%d records are co-signed, want the one of leaf %d among them", size, index)
 	}
 	_, err := s.p.Forward(ctx, "v1", commit(2))
-	if r, ok := fsm.AsRefusal(err); !ok || r.Code != fsm.Conflict {
+	if codeOf(err) != fsm.Conflict {
 		t.Errorf("another commitment = %v, want the refusal %s", err, fsm.Conflict)
 	}
 	var found []fsm.Evidence
@@ -183,13 +177,13 @@ func TestOpenNeedsTheListedKey(t *testing.T) {
 		{"the next one is absent", func(k *config.Keys) { k.NextCosignKeyFiles = []string{"absent"} }, "absent"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			w, api, raft := alone(t)
-			n := wardtest.Open(t, w, "v1")
+			w := wardtest.Small(t, provision.Spec{})
+			n := wardtest.Open(t, w.Written, "v1")
 			tt.change(&n.Config.Keys)
-			if _, err := Open(n, api, raft); err == nil || !strings.Contains(err.Error(), tt.want) {
+			if _, err := Open(n, w.API, w.Raft); err == nil || !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("Open = %v, want %q", err, tt.want)
 			}
-			for _, l := range []net.Listener{api, raft} {
+			for _, l := range []net.Listener{w.API, w.Raft} {
 				if err := l.Close(); !errors.Is(err, net.ErrClosed) {
 					t.Errorf("the listener was left open: %v", err)
 				}
@@ -200,25 +194,25 @@ func TestOpenNeedsTheListedKey(t *testing.T) {
 
 // TestCommandNeedsItsAddresses: whichever is in use, the other one is free again.
 func TestCommandNeedsItsAddresses(t *testing.T) {
-	w, api, raft := alone(t)
+	w := wardtest.Small(t, provision.Spec{})
 	start := func(args ...string) error {
-		_, _, err := wardtest.Type(t.Context(), Command(), append(args, "--config", wardtest.File(w, "v1"))...)
+		_, _, err := wardtest.Type(t.Context(), Command(), append(args, "--config", wardtest.File(w.Written, "v1"))...)
 		return err
 	}
-	if err := start(); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "its address is in use") || !strings.Contains(err.Error(), api.Addr().String()) {
+	if err := start(); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "its address is in use") || !strings.Contains(err.Error(), w.API.Addr().String()) {
 		t.Errorf("with the API's port in use: %v", err)
 	}
-	if err := api.Close(); err != nil {
+	if err := w.API.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if err := start(); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "raft_listen: ") {
 		t.Errorf("with raft's port in use: %v", err)
 	}
-	again, err := net.Listen("tcp", api.Addr().String())
+	again, err := net.Listen("tcp", w.API.Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(again.Close(), raft.Close()); err != nil {
+	if err := errors.Join(again.Close(), w.Raft.Close()); err != nil {
 		t.Error(err)
 	}
 	if err := start("repair"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "no verifier has run there") {

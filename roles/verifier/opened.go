@@ -64,8 +64,7 @@ func (b *inbox) readAgain(ctx context.Context) {
 // takeShare judges a server's share of the newest TALLY, and keeps what the querier will ask
 // for.
 func (b *inbox) takeShare(ctx context.Context, e record.Envelope, ks *record.KeySwitch, item answers.Item) error {
-	b.v.await(ctx, b.q.ID, func(_ *fsm.State, q *fsm.Query) bool { return q.Newest() != nil && q.Newest().Leaf >= ks.Aggregate })
-	q, _, err := b.v.openQuestion(b.q.ID)
+	q, _, err := b.v.await(ctx, b.q.ID, func(_ *fsm.State, q *fsm.Query) bool { return q.Newest() != nil && q.Newest().Leaf >= ks.Aggregate })
 	if err != nil {
 		return err
 	}

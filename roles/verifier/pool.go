@@ -60,10 +60,6 @@ func (e *entry) String() string {
 	return fmt.Sprintf("SAMPLE of %s, epoch %d", e.sample.Gateway, e.sample.Epoch)
 }
 
-func newPool(index *samples.Index) *pool {
-	return &pool{index: index, by: map[string][]*entry{}}
-}
-
 func refusal(c fsm.Code, text string) error { return &fsm.Refusal{Code: c, Text: text} }
 
 // offer takes a signed SAMPLE, and returns the leaf that accepted it once there is one.

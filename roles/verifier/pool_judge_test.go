@@ -1,6 +1,7 @@
 package verifier
 
 import (
+	"bytes"
 	"testing"
 	"time"
 
@@ -24,14 +25,14 @@ func (b *bench) show(t testing.TB, gateway string, s *record.Sample) *entry {
 	return own[len(own)-1]
 }
 
-// sample shows a SAMPLE of gw-1 whose proofs are stored as made by edit.
-func (b *bench) sample(t testing.TB, epoch uint64, edit func(i int, proof []byte) []byte) *entry {
+// sample shows a SAMPLE of gw-1 whose proofs are stored, the last one as made by edit.
+func (b *bench) sample(t testing.TB, epoch uint64, edit func(proof []byte) []byte) *entry {
 	t.Helper()
 	s := b.l.SampleRecord(gw1, epoch)
 	for i := range s.Patients {
 		proof := b.proof(record.EpochProofSize, byte(i), byte(epoch))
-		if edit != nil {
-			proof = edit(i, proof)
+		if edit != nil && i == len(s.Patients)-1 {
+			proof = edit(proof)
 		}
 		if s.Patients[i].Proof = (record.Hash{1}); proof != nil {
 			s.Patients[i].Proof = b.put(t, proof)
@@ -52,23 +53,13 @@ func (b *bench) round(t testing.TB) {
 func TestSamplesAreJudged(t *testing.T) {
 	for _, tt := range []struct {
 		name string
-		edit func(i int, proof []byte) []byte
+		edit func(proof []byte) []byte
 		want record.Code
 	}{
 		{"valid", nil, record.CodeValid},
-		{"an invalid proof", func(i int, p []byte) []byte {
-			if i == 1 {
-				p[0] = 'x'
-			}
-			return p
-		}, record.CodeInvalid},
-		{"a proof of another size", func(i int, p []byte) []byte { return p[:len(p)-i] }, record.CodeMalformed},
-		{"a proof that nobody has", func(i int, p []byte) []byte {
-			if i == 1 {
-				return nil
-			}
-			return p
-		}, 0},
+		{"an invalid proof", func(p []byte) []byte { p[0] = 'x'; return p }, record.CodeInvalid},
+		{"a proof of another size", func(p []byte) []byte { return p[:len(p)-1] }, record.CodeMalformed},
+		{"a proof that nobody has", func([]byte) []byte { return nil }, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			b := newBench(t)
@@ -123,9 +114,7 @@ func TestKeySharesAreJudged(t *testing.T) {
 		{"a key of another size", func(key, proof []byte) ([]byte, []byte) { return key[1:], proof }, record.CodeMalformed},
 		{"a key that does not open its commitment", func(key, proof []byte) ([]byte, []byte) { key[len(key)-9] ^= 1; return key, proof }, record.CodeInvalid},
 		{"a key that is none", func(key, proof []byte) ([]byte, []byte) {
-			for i := range key[len(key)/2:] {
-				key[len(key)/2+i] = 0xff
-			}
+			copy(key[len(key)/2:], bytes.Repeat([]byte{0xff}, len(key)))
 			return key, proof
 		}, record.CodeInvalid},
 	} {
@@ -228,7 +217,7 @@ func TestMissingProofsTakeTurns(t *testing.T) {
 		b.show(t, gw2, b.l.SampleRecord(gw2, e))
 	}
 	var late []byte
-	x := b.sample(t, last, func(_ int, p []byte) []byte { late = p; return p })
+	x := b.sample(t, last, func(p []byte) []byte { late = p; return p })
 	if err := b.blobs.Delete(he.DigestOf(late)); err != nil {
 		t.Fatal(err)
 	}

@@ -35,6 +35,23 @@ func (b *bench) signed(t *testing.T, gateway string, epoch, previous uint64, bad
 	return b.l.Seal(gateway, s)
 }
 
+// batchList is the list that a BATCH of these SAMPLEs names.
+func batchList(t *testing.T, leaves ...[]byte) []byte {
+	t.Helper()
+	list, err := record.EncodeList(leaves)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return list
+}
+
+// accept has a quorum accept what v1 has judged. It returns the leaf and the list, which v1 has not
+// read yet.
+func (b *bench) accept(t *testing.T, l list) (leaf uint64, data []byte) {
+	data = batchList(t, l.leaves...)
+	return b.l.Must("verifier/v2", b.l.BatchRecord(record.BatchBody{List: sha256.Sum256(data), Count: uint64(len(l.leaves)), Refused: l.refused})), data
+}
+
 func codeOf(err error) fsm.Code {
 	if r, ok := fsm.AsRefusal(err); ok {
 		return r.Code
@@ -86,11 +103,7 @@ func TestPool(t *testing.T) {
 	if !b.due(l) && !b.due(list{newest: l.newest, since: b.clock.Add(-time.Minute)}) {
 		t.Error("all gateways are in, and nothing is due")
 	}
-	list, err := record.EncodeList(l.leaves)
-	if err != nil {
-		t.Fatal(err)
-	}
-	leaf := b.l.Must("verifier/v2", b.l.BatchRecord(record.BatchBody{List: sha256.Sum256(list), Count: 2, Refused: l.refused}))
+	leaf, list := b.accept(t, l)
 	if _, err := b.offer(a1); codeOf(err) != fsm.WrongPhase {
 		t.Errorf("while the list is missing: %v, want %s", err, fsm.WrongPhase)
 	}
@@ -144,11 +157,7 @@ func TestWhatRestsOnARefusedSample(t *testing.T) {
 func TestApproval(t *testing.T) {
 	b := batchBench(t)
 	last := b.l.LastEpoch()
-	good := b.signed(t, gw1, last, 0, false)
-	list, err := record.EncodeList([][]byte{good})
-	if err != nil {
-		t.Fatal(err)
-	}
+	list := batchList(t, b.signed(t, gw1, last, 0, false))
 	body := record.BatchBody{List: sha256.Sum256(list), Count: 1}
 	approve := func(body record.BatchBody, list []byte) error {
 		t.Helper()

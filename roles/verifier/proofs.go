@@ -54,10 +54,6 @@ type material struct {
 	answer keys.AnswerKey
 }
 
-func newProver(c Checker) *prover {
-	return &prover{checker: c, slots: cores, waiting: map[record.Hash][]*check{}, generations: map[uint64]*material{}}
-}
-
 // verify returns the indices of the proofs that do not show their statements under the keys of
 // a manifest, ascending. The error means that some were not checked: nothing may be concluded
 // about any.
@@ -128,29 +124,22 @@ func (v *Verifier) material(ctx context.Context, generation uint64) (*material, 
 	if m != nil {
 		return m, nil
 	}
-	m, err := v.fetchMaterial(ctx, generation)
-	if err != nil {
-		return nil, err
-	}
-	v.prover.mu.Lock()
-	defer v.prover.mu.Unlock()
-	v.prover.generations[generation] = m
-	return m, nil
-}
-
-func (v *Verifier) fetchMaterial(ctx context.Context, generation uint64) (*material, error) {
 	var k *fsm.Key
 	v.Ledger.View(func(s *fsm.State) { k, _ = s.Key(generation) })
 	if k == nil {
 		return nil, fmt.Errorf("key generation %d is not in the ledger", generation)
 	}
-	m, err := keys.Read(ctx, v.HE, v.Cluster, k, v.blob)
+	made, err := keys.Read(ctx, v.HE, v.Cluster, k, v.blob)
 	if err != nil {
 		return nil, err
 	}
-	answer, err := keys.PrepareKey(m.Key)
+	answer, err := keys.PrepareKey(made.Key)
 	if err != nil {
 		return nil, err
 	}
-	return &material{m, answer}, nil
+	m = &material{made, answer}
+	v.prover.mu.Lock()
+	defer v.prover.mu.Unlock()
+	v.prover.generations[generation] = m
+	return m, nil
 }

@@ -8,7 +8,6 @@ package verifier
 import (
 	"context"
 	"crypto/rand"
-	"os"
 	"slices"
 	"testing"
 
@@ -30,17 +29,7 @@ func realKeys(t testing.TB, prove ...zk.Circuit) *zk.Keys {
 	if testing.Short() {
 		t.Skip("real proofs: make budgets")
 	}
-	dir := os.Getenv("STATNET_ZK_CACHE")
-	if dir == "" {
-		if os.Getenv("CI") == "true" {
-			t.Fatal("STATNET_ZK_CACHE is not set")
-		}
-		t.Skip("STATNET_ZK_CACHE is not set: no keys to make real proofs with")
-	}
-	manifest, err := zk.Insecure(dir, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	dir, manifest := fsmtest.InsecureKeys(t)
 	k, err := zk.Load(dir, manifest, zk.Options{Prove: prove})
 	if err != nil {
 		t.Fatal(err)
@@ -152,7 +141,7 @@ func (r real) VerifyBatch(_ context.Context, _ record.Hash, items []zk.Item) ([]
 func newRealBench(t testing.TB, o fsmtest.Options, prove ...zk.Circuit) *realBench {
 	k := realKeys(t, prove...)
 	b := &realBench{bench: newBenchOf(t, o), t: t, zk: k, states: map[record.Pseudonym][]zk.State{}}
-	b.prover = newProver(real{k})
+	b.prover.checker = real{k}
 	return b
 }
 
@@ -199,8 +188,7 @@ func (b *realBench) answersJudged(q *fsm.Query, item answers.Item) {
 	record1, record2 := *q.Record, *q.Record
 	record1.From -= 3600
 	earlier.Record = &record1
-	record2.Statistic, record2.Params = "variance", stat.Question{Statistic: stat.Variance, Signal: stat.RR}.Params()
-	variance.Record = &record2
+	variance.Record = fsmtest.Asking(&record2, stat.Variance, 0)
 	ct := b.ciphertext(b.t, 3)
 	swapped, fewer := *a, *a
 	swapped.Parts, fewer.Parts = slices.Clone(a.Parts), slices.Clone(a.Parts)
@@ -241,15 +229,10 @@ func (b *realBench) sharesJudged(box *inbox, answer answers.Item) {
 	}
 	c.body.Servers = []byte{1, 2}
 	b.l.Must("verifier/v1", b.l.TallyOf(c.body))
-	q := b.l.Query(box.q.ID)
-	if err := q.Take(list); err != nil {
-		t.Fatal(err)
-	}
+	q := b.l.Taken(box.q.ID, list)
 	var shares []*he.Share
-	for _, key := range b.key.Keys[:2] {
-		opener := must(b.HE.NewOpener(key, fsmtest.Admit{}, &he.MemoryLog{}, b))(t)
-		next := func() ([]byte, error) { return answer.Blobs[0], nil }
-		shares = append(shares, must(opener.Share(t.Context(), keys.OpeningOf(q), b.asker.Public(), next))(t))
+	for server := 1; server <= 2; server++ {
+		shares = append(shares, b.key.Share(t, server, q, b.asker.Public(), b, answer.Blobs[0]))
 	}
 	for _, tt := range []struct {
 		name        string

@@ -14,6 +14,7 @@ import (
 	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/config"
+	"statnet/internal/cli"
 	"statnet/internal/metrics"
 	"statnet/wire"
 )
@@ -51,7 +52,7 @@ func (v *Verifier) status(context.Context) (wire.NodeStatus, error) {
 	})
 	v.catchingUp(detail)
 	return wire.NodeStatus{
-		Path: v.Signer.Path(), Role: record.RoleVerifier, Health: health,
+		Path: v.Signer.Path(), Role: record.RoleVerifier, Version: cli.Version(), Health: health,
 		LedgerSize: st.Size, Root: st.Root[:], RaftState: st.Raft, Detail: detail,
 	}, nil
 }

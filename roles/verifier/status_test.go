@@ -8,6 +8,7 @@ import (
 	"statnet/chain"
 	"statnet/chain/record"
 	"statnet/chain/samples"
+	"statnet/config"
 	"statnet/wire"
 )
 
@@ -30,7 +31,7 @@ func TestStatus(t *testing.T) {
 		{chain.Status{Diverged: "leaf 3"}, "diverged: leaf 3"},
 		{chain.Status{Leader: "v2", Full: "disk nearly full"}, "disk nearly full"},
 	} {
-		b.Verifier.Ledger = memory{l: b.l, blobs: b.blobs, says: tt.status}
+		b.ledger.says = tt.status
 		st, err := b.status(t.Context())
 		if err != nil || st.Health != tt.health || st.Path != "verifier/v1" || st.LedgerSize != tt.status.Size || st.RaftState != tt.status.Raft {
 			t.Errorf("status = %+v, %v, want %q", st, err, tt.health)
@@ -57,7 +58,6 @@ func TestStatusSaysWhoCatchesUp(t *testing.T) {
 		b.l.Cut(60_000)
 	}
 	b.clock = time.UnixMilli(int64(b.l.NowMS))
-	b.Verifier.Ledger = memory{l: b.l, blobs: b.blobs}
 	st, err := b.status(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -68,5 +68,31 @@ func TestStatusSaysWhoCatchesUp(t *testing.T) {
 	}
 	if line, ok := st.Detail["catching_up gw-2"]; ok {
 		t.Errorf("of gw-2 it says %s", line)
+	}
+}
+
+func TestLimitsOfTheConfiguration(t *testing.T) {
+	n, err := config.ParseNode("node.yaml", []byte(`version: 1
+role: verifier
+id: v1
+listen: 127.0.0.1:7101
+raft_listen: 127.0.0.1:7201
+blob_quota: 2GiB
+keep_blobs: 30d
+limits: {blob_free: 3GiB, record_free: 512MiB, record_rate: 7, record_burst: 9}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := limits(n.Limits)
+	if got.BlobFree != 3<<30 || got.RecordFree != 512<<20 || got.Rate != 7 || got.Burst != 9 || got.Free != nil {
+		t.Errorf("limits = %+v", got)
+	}
+	if got := keepAnswers(n); got != 720*time.Hour {
+		t.Errorf("what is handed in is kept for %s, want 720h", got)
+	}
+	zero := limits(config.Limits{})
+	if zero.BlobFree != 0 || zero.RecordFree != 0 || zero.Rate != 0 || zero.Burst != 0 {
+		t.Errorf("limits of nothing = %+v, want the ledger's defaults (0)", zero)
 	}
 }

@@ -1,12 +1,12 @@
 package verifier
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"statnet/chain/fsm"
@@ -97,15 +97,17 @@ func (p *tallier) Step(ctx context.Context, q *fsm.Query, log *slog.Logger) erro
 
 // grown is queries.Grown, which ends also when there is news.
 func (v *Verifier) grown(ctx context.Context, size uint64, idle time.Duration, news <-chan struct{}) error {
+	var watch sync.WaitGroup
+	defer watch.Wait() // or it might take news that are meant for the next call
 	wait, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go func() { // ends with this call
+	watch.Go(func() {
 		select {
 		case <-news:
 			cancel()
 		case <-wait.Done():
 		}
-	}()
+	})
 	err := queries.Grown(wait, v.Ledger, size, idle)
 	if ctx.Err() == nil && errors.Is(err, context.Canceled) {
 		return nil
@@ -205,8 +207,7 @@ func (p *tallier) post(ctx context.Context, q *fsm.Query, b *record.EndBody) err
 // approveTally holds another verifier's sum to what was handed in here; nil if it may be
 // signed.
 func (v *Verifier) approveTally(ctx context.Context, by string, b *record.TallyBody) error {
-	v.await(ctx, b.QueryID, func(s *fsm.State, _ *fsm.Query) bool { return s.LastTally() >= b.Newest })
-	q, box, err := v.openQuestion(b.QueryID)
+	q, box, err := v.await(ctx, b.QueryID, func(s *fsm.State, _ *fsm.Query) bool { return s.LastTally() >= b.Newest })
 	if err != nil {
 		return err
 	}
@@ -221,9 +222,7 @@ func (v *Verifier) approveTally(ctx context.Context, by string, b *record.TallyB
 		return err
 	}
 	c.body.Servers = b.Servers
-	own, errOwn := record.EncodeStrict(c.body)
-	theirs, err := record.EncodeStrict(*b)
-	if !c.why.Opened() || errOwn != nil || err != nil || !bytes.Equal(own, theirs) {
+	if !c.why.Opened() || !c.body.Same(*b) {
 		return wire.NewError(wire.CodePhase, "the answers give another sum here, or may not be opened: %s", c.why)
 	}
 	return v.keepConclusion(c)

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"statnet/chain"
 	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/config"
@@ -28,22 +27,15 @@ func TestIndexAheadOfTheLedger(t *testing.T) {
 			t.Fatal(err)
 		}
 		last := b.l.LastEpoch()
-		list := func(epoch, previous uint64) []byte {
-			out, err := record.EncodeList([][]byte{b.signed(t, gw1, epoch, previous, false)})
-			if err != nil {
-				t.Fatal(err)
-			}
-			return out
-		}
 		err, leaf := x.Begin(nil), uint64(0)
 		if kept {
 			leaf = b.l.Accept(gw1, b.l.SampleRecord(gw1, last-1))
-			err = errors.Join(err, x.Add(leaf, 0, list(last-1, 0)))
+			err = errors.Join(err, x.Add(leaf, 0, batchList(t, b.signed(t, gw1, last-1, 0, false))))
 		}
-		if err = errors.Join(err, x.Add(leaf+1000, leaf, list(last, last-1)), x.Close()); err != nil {
+		if err = errors.Join(err, x.Add(leaf+1000, leaf, batchList(t, b.signed(t, gw1, last, last-1, false))), x.Close()); err != nil {
 			t.Fatal(err)
 		}
-		if x, err = openIndex(file, memory{l: b.l}, slog.New(slog.DiscardHandler)); err != nil {
+		if x, err = openIndex(file, b.ledger, slog.New(slog.DiscardHandler)); err != nil {
 			t.Fatal(err)
 		}
 		want := uint64(0)
@@ -85,8 +77,7 @@ func TestCommitmentsOfOlderRules(t *testing.T) {
 // TestWaitingVerifierSignsNothing while others have an older ledger go on.
 func TestWaitingVerifierSignsNothing(t *testing.T) {
 	b := batchBench(t)
-	b.Waits = true
-	b.Verifier.Ledger = memory{l: b.l, blobs: b.blobs, says: chain.Status{Updating: "v3 runs an older build"}}
+	b.Waits, b.ledger.says.Updating = true, "v3 runs an older build"
 	for _, kind := range []record.Type{record.TypeBatch, record.TypeTally, record.TypeEnd} {
 		if _, err := b.approve(t.Context(), "v2", kind, nil); wire.Code(err) != wire.CodeUnavailable {
 			t.Errorf("%s: %v, want %s", kind, err, wire.CodeUnavailable)

@@ -86,10 +86,9 @@ type Verifier struct {
 	Now   func() time.Time // never before the ledger's
 	Log   *slog.Logger
 	Ready func() // called once, when a quorum has co-signed; may be nil
-	Dir   string // data directory, for evidence files; "" keeps none
+	Dir   string // data directory, for evidence files
 
 	found  chan *record.Evidence // to be filed; at most maxFound
-	others func() []string       // the other verifiers in force, roster order
 	prover *prover
 
 	listed listed
@@ -105,11 +104,8 @@ type Verifier struct {
 // init derives what Run needs from the exported fields.
 func (v *Verifier) init() {
 	v.found = make(chan *record.Evidence, maxFound)
-	v.others = func() []string {
-		return slices.DeleteFunc(v.roster(), func(id string) bool { return id == v.ID })
-	}
-	v.prover = newProver(v.Proofs)
-	v.pool = newPool(v.Index)
+	v.prover = &prover{checker: v.Proofs, slots: cores, waiting: map[record.Hash][]*check{}, generations: map[uint64]*material{}}
+	v.pool = &pool{index: v.Index, by: map[string][]*entry{}}
 	v.planner = disclosure.NewPlanner(v.Index)
 	v.inboxes = map[record.Hash]*inbox{}
 }
@@ -122,6 +118,11 @@ func (v *Verifier) roster() (ids []string) {
 		}
 	})
 	return ids
+}
+
+// others is roster without this one.
+func (v *Verifier) others() []string {
+	return slices.DeleteFunc(v.roster(), func(id string) bool { return id == v.ID })
 }
 
 // Run keeps the ledger, serves the API and judges queries until ctx is

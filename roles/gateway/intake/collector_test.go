@@ -8,6 +8,7 @@ import (
 
 	"statnet/config"
 	"statnet/ecg"
+	"statnet/ecg/ble"
 	"statnet/store"
 )
 
@@ -54,5 +55,37 @@ func TestShutdownStoresTheLastHeartbeats(t *testing.T) {
 		if err := c.Run(ctx); !errors.Is(err, tt.want) || len(mem.beats[patient]) != tt.stored {
 			t.Errorf("the last flush returns %v: Run = %v, %d heartbeats stored, want %v and %d", tt.flush, err, len(mem.beats[patient]), tt.want, tt.stored)
 		}
+	}
+}
+
+// TestStatusOfAPatch that lost three stretches of time, one of them with its link.
+func TestStatusOfAPatch(t *testing.T) {
+	c, _ := collectorOf(t, newMemory(), statnetPatches(2)...)
+	var sent []ble.Frame
+	for i, f := range newHeart(t).until(625) {
+		switch {
+		case i == 0:
+			sent = append(sent, ble.Frame{Kind: ble.KindUp, At: f.At, Battery: 90}, f)
+		case i == 200, i > 300 && i < 320: // lost
+		case i == 320:
+			sent = append(sent, ble.Frame{Kind: ble.KindDown, At: f.At, Cause: ble.CauseDisconnected}, ble.Frame{Kind: ble.KindUp, At: f.At, Battery: 80}, f)
+		case i == 400:
+			f.Value = f.Value[:5] // cannot be read, and is lost
+			sent = append(sent, f)
+		default:
+			sent = append(sent, f)
+		}
+	}
+	flushed(t, c.hub.patches[0], sent)
+	s := c.Status()
+	if *s.Radio != (RadioStatus{State: "starting"}) {
+		t.Errorf("radio = %+v", *s.Radio)
+	}
+	got := *s.Patches[0].Link
+	if !got.Up || got.Links != 2 || got.Counts.Frames != 604 || got.Counts.Lost != 21 || got.Unreadable != 1 || got.Gaps != 3 || got.Battery != 80 || got.Excluded {
+		t.Errorf("patch a: %+v", got)
+	}
+	if got := *s.Patches[1].Link; got != (LinkStatus{Battery: -1, Cause: "not connected yet"}) {
+		t.Errorf("patch b: %+v", got)
 	}
 }

@@ -2,6 +2,7 @@ package intake
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -39,10 +40,7 @@ func TestWhatCannotBeCollected(t *testing.T) {
 			other := config.Patch{ID: "b", Patient: tt.patch.Patient, Source: config.Source{Kind: "synth", RateHz: 250, Live: true}}
 			for _, patches := range [][]config.Patch{{tt.patch}, {tt.patch, other}} {
 				c, err := New(Config{Patches: patches, Clock: testClock{}, Log: slog.New(slog.DiscardHandler)})
-				text := ""
-				if err != nil {
-					text = err.Error()
-				}
+				text := fmt.Sprint(err)
 				var bad *SourceError
 				if want := tt.want != "" || len(patches) > 1; (c == nil) != want || errors.As(err, &bad) != want || !strings.Contains(text, tt.want) {
 					t.Errorf("New = %v, want %q", err, tt.want)

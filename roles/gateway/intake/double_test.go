@@ -24,7 +24,7 @@ func pass(d time.Duration) {
 // the method of that name.
 type memory struct {
 	mu      sync.Mutex
-	calls   []string // names of methods, in order; guarded by mu, as are all fields
+	calls   map[string]int // by method; guarded by mu, as are all fields
 	pending []store.Batch
 	beats   map[string][]ecg.Beat
 	gaps    map[string][]store.Gap
@@ -36,25 +36,20 @@ type memory struct {
 }
 
 func newMemory() *memory {
-	return &memory{beats: map[string][]ecg.Beat{}, gaps: map[string][]store.Gap{}, segs: map[string][]store.Segment{},
+	return &memory{calls: map[string]int{}, beats: map[string][]ecg.Beat{}, gaps: map[string][]store.Gap{}, segs: map[string][]store.Segment{},
 		state: map[string][]byte{}, closed: map[string]int64{}, fail: map[string]error{}}
 }
 
 func (m *memory) call(name string) (unlock func(), err error) {
 	m.mu.Lock()
-	m.calls = append(m.calls, name)
+	m.calls[name]++
 	return m.mu.Unlock, m.fail[name]
 }
 
-func (m *memory) count(name string) (n int) {
+func (m *memory) count(name string) int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, c := range m.calls {
-		if c == name {
-			n++
-		}
-	}
-	return n
+	return m.calls[name]
 }
 
 func (m *memory) Add(b store.Batch) error {

@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -10,21 +11,20 @@ import (
 
 	"statnet/config"
 	"statnet/ecg"
-	"statnet/ecg/ble"
 	"statnet/store"
+	"statnet/test/testkit"
 )
 
-// script is a source that delivers given batches.
+// script is a source that delivers given batches and ends.
 type script []store.PatientBatch
 
-func (s script) Run(ctx context.Context, _ []byte, put func(store.PatientBatch) error) error {
+func (s script) Run(_ context.Context, _ []byte, put func(store.PatientBatch) error) error {
 	for _, b := range s {
 		if err := put(b); err != nil {
 			return err
 		}
 	}
-	<-ctx.Done()
-	return ctx.Err()
+	return nil
 }
 
 func TestImpossibleTimesFailThePatchOnly(t *testing.T) {
@@ -33,17 +33,24 @@ func TestImpossibleTimesFailThePatchOnly(t *testing.T) {
 		{Beats: []ecg.Beat{{At: 1}, {At: endOfTime}}},
 		{Until: endOfTime},
 	} {
-		synctest.Test(t, func(t *testing.T) {
-			mem := newMemory()
-			c, _ := collectorOf(t, mem)
-			if err := c.runPatch(t.Context(), patch{config.Patch{ID: "a", Patient: patient}, script{b}}); err != nil {
-				t.Errorf("runPatch = %v, want nil: the other patches go on", err)
-			}
-			if c.State(patient) != Failed || mem.count("Add") != 0 {
-				t.Errorf("patch is %v, %d batches stored, want failed and 0", c.State(patient), mem.count("Add"))
-			}
-		})
+		mem := newMemory()
+		c, _ := collectorOf(t, mem)
+		if err := c.runPatch(t.Context(), patch{config.Patch{ID: "a", Patient: patient}, script{b}}); err != nil {
+			t.Errorf("runPatch = %v, want nil: the other patches go on", err)
+		}
+		if c.State(patient) != Failed || mem.count("Add") != 0 {
+			t.Errorf("patch is %v, %d batches stored, want failed and 0", c.State(patient), mem.count("Add"))
+		}
 	}
+}
+
+// live is a script whose source then goes on without a batch.
+type live struct{ script }
+
+func (l live) Run(ctx context.Context, state []byte, put func(store.PatientBatch) error) error {
+	err := l.script.Run(ctx, state, put)
+	<-ctx.Done()
+	return cmp.Or(err, ctx.Err())
 }
 
 // TestAClockThatWasAhead: a machine starts in the wrong year, and its clock is set
@@ -61,19 +68,16 @@ func TestAClockThatWasAhead(t *testing.T) {
 		c, _ := collectorOf(t, mem)
 		c.cfg.Clock = testClock{now: clock}
 		c.behind[patient], c.caughtUp = true, make(chan struct{})
-		ctx, cancel := context.WithCancel(t.Context())
-		done := make(chan error, 1)
-		go func() {
-			done <- c.runPatch(ctx, patch{config.Patch{ID: "a", Patient: patient}, script{{Until: right.UnixMicro()}}})
-		}()
+		stop := testkit.Go(t, func(ctx context.Context) error {
+			return c.runPatch(ctx, patch{config.Patch{ID: "a", Patient: patient}, live{script{{Until: right.UnixMicro()}}}})
+		})
 		synctest.Wait()
 		select {
 		case <-c.caughtUp:
 		default:
 			t.Error("the past is not complete, although the patch has delivered up to now")
 		}
-		cancel()
-		if err := <-done; !errors.Is(err, context.Canceled) {
+		if err := stop(); !errors.Is(err, context.Canceled) {
 			t.Errorf("runPatch = %v", err)
 		}
 	})
@@ -84,14 +88,11 @@ func TestAClockThatWasAhead(t *testing.T) {
 // and once it can be resumed it is.
 func TestAFailedPatchDoesNotStopTheOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		patches := []config.Patch{radioPatch("a", "c0:00:00:00:00:01", "statnet-patch"), radioPatch("b", "c0:00:00:00:00:02", "statnet-patch")}
 		mem := newMemory()
 		mem.state["p-a"] = []byte(`{"kind":"ble","written":"by a later version"}`)
-		c, logs := collectorOf(t, mem, patches...)
-		c.hub.start = func(o ble.Order) radio { return &scripted{order: o, run: playHearts(t)} }
-		ctx, cancel := context.WithCancel(t.Context())
-		done := make(chan error, 1)
-		go func() { done <- c.Run(ctx) }()
+		c, logs := collectorOf(t, mem, statnetPatches(2)...)
+		c.hub.start = playing(playHearts(t))
+		stop := testkit.Go(t, c.Run)
 
 		beats := func(patient string, after time.Duration) int {
 			pass(after)
@@ -128,8 +129,7 @@ func TestAFailedPatchDoesNotStopTheOthers(t *testing.T) {
 		if got := c.Status().Patches[0].Summary(); strings.Contains(got, "failed") {
 			t.Errorf("status of the patch that runs again = %s", got)
 		}
-		cancel()
-		if err := <-done; !errors.Is(err, context.Canceled) {
+		if err := stop(); !errors.Is(err, context.Canceled) {
 			t.Errorf("Run = %v", err)
 		}
 	})

@@ -11,6 +11,7 @@ import (
 
 	"statnet/ecg/ble"
 	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/test/testkit"
 )
 
 // scripted is a radio whose runs a test writes.
@@ -25,6 +26,11 @@ func (s *scripted) Run(ctx context.Context, out chan<- ble.Frame) error {
 }
 
 func (s *scripted) Drop(patch uint16) { s.drops = append(s.drops, patch) }
+
+// playing starts radios that do so in each run.
+func playing(run func(context.Context, ble.Order, chan<- ble.Frame) error) func(ble.Order) radio {
+	return func(o ble.Order) radio { return &scripted{order: o, run: run} }
+}
 
 // playHearts is a radio on which every patch sends a heart in real time, and a
 // battery level with each frame: together more in a minute than an inbox holds.
@@ -78,34 +84,25 @@ func drain(ctx context.Context, h *hub) {
 func TestOneBadPatchIsLeftOut(t *testing.T) {
 	for bad := range 3 {
 		synctest.Test(t, func(t *testing.T) {
-			h := hubOf(t, radioPatch("a", "c0:00:00:00:00:01", "statnet-patch"), radioPatch("b", "c0:00:00:00:00:02", "statnet-patch"),
-				radioPatch("c", "c0:00:00:00:00:03", "statnet-patch"))
+			h := hubOf(t, statnetPatches(3)...)
 			var lastRun time.Time
 			var served []int
-			h.start = func(o ble.Order) radio {
-				return &scripted{order: o, run: func(ctx context.Context, o ble.Order, out chan<- ble.Frame) error {
-					lastRun, served = time.Now(), nil
-					for _, p := range o.Patches {
-						served = append(served, int(p.Index))
+			h.start = playing(func(ctx context.Context, o ble.Order, _ chan<- ble.Frame) error {
+				lastRun, served = time.Now(), nil
+				var crash <-chan time.Time
+				for _, p := range o.Patches {
+					if served = append(served, int(p.Index)); int(p.Index) == bad {
+						crash = time.After(time.Duration(p.DelayMS)*time.Millisecond + time.Second)
 					}
-					for _, p := range o.Patches {
-						if int(p.Index) == bad {
-							select {
-							case <-time.After(time.Duration(p.DelayMS)*time.Millisecond + time.Second):
-								return &bluetooth.EndError{State: "exit status 2"}
-							case <-ctx.Done():
-								return nil
-							}
-						}
-					}
-					<-ctx.Done()
+				}
+				select {
+				case <-crash:
+					return &bluetooth.EndError{State: "exit status 2"}
+				case <-ctx.Done():
 					return nil
-				}}
-			}
-			ctx, cancel := context.WithCancel(t.Context())
-			done := make(chan struct{})
-			go func() { h.run(ctx); close(done) }()
-			drain(ctx, h)
+				}
+			})
+			testkit.Go(t, func(ctx context.Context) error { drain(ctx, h); h.run(ctx); return nil })
 			began := time.Now()
 			pass(5 * time.Minute)
 			if got := lastRun.Sub(began); got > 90*time.Second {
@@ -117,8 +114,6 @@ func TestOneBadPatchIsLeftOut(t *testing.T) {
 			if got := h.patches[bad].link(); !got.Excluded || !strings.Contains(got.summary(), "left out") {
 				t.Errorf("status of the bad patch = %+v", got)
 			}
-			cancel()
-			<-done
 		})
 	}
 }
@@ -129,14 +124,11 @@ func TestRadioRestartsEverLater(t *testing.T) {
 		h := hubOf(t, radioPatch("a", "c0:00:00:00:00:01", "polar-pmd"))
 		var waits []time.Duration
 		last := time.Now()
-		h.start = func(o ble.Order) radio {
-			return &scripted{order: o, run: func(context.Context, ble.Order, chan<- ble.Frame) error {
-				waits, last = append(waits, time.Since(last)), time.Now()
-				return &bluetooth.EndError{Cause: ble.CauseNotOpenable, Text: "no such adapter"}
-			}}
-		}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
+		h.start = playing(func(context.Context, ble.Order, chan<- ble.Frame) error {
+			waits, last = append(waits, time.Since(last)), time.Now()
+			return &bluetooth.EndError{Cause: ble.CauseNotOpenable, Text: "no such adapter"}
+		})
+		ctx := testkit.Within(t, time.Minute)
 		drain(ctx, h)
 		h.run(ctx)
 		want := []time.Duration{0, 200, 400, 800, 1600, 3200, 6400, 10_000, 10_000, 10_000, 10_000}
@@ -162,7 +154,7 @@ func TestHowAChildEnded(t *testing.T) {
 		{&bluetooth.EndError{State: "exit status 2", Tail: "panic: index out of range"}, "adapter gone: ", 1},
 		{&bluetooth.EndError{Cause: ble.CauseNotOpenable, Text: "busy"}, "adapter cannot be opened: ", 0},
 	} {
-		c, logs := collectorOf(t, newMemory(), radioPatch("a", "c0:00:00:00:00:01", "statnet-patch"))
+		c, logs := collectorOf(t, newMemory(), statnetPatches(1)...)
 		c.hub.childEnded(tt.end)
 		if got := c.hub.patches[0].link(); !strings.HasPrefix(got.Cause, tt.cause) {
 			t.Errorf("%v: cause %q, want %q", tt.end, got.Cause, tt.cause)
@@ -177,7 +169,7 @@ func TestHowAChildEnded(t *testing.T) {
 // once, as after a first failure.
 func TestALongRunWithDataIsForgiven(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := hubOf(t, radioPatch("a", "c0:00:00:00:00:01", "statnet-patch"))
+		h := hubOf(t, statnetPatches(1)...)
 		type run struct {
 			lasts time.Duration
 			kind  ble.FrameKind
@@ -217,7 +209,7 @@ func TestALongRunWithDataIsForgiven(t *testing.T) {
 
 // TestEveryPatchLeftOut: no child is started, and the status says why.
 func TestEveryPatchLeftOut(t *testing.T) {
-	h := hubOf(t, radioPatch("a", "c0:00:00:00:00:01", "statnet-patch"))
+	h := hubOf(t, statnetPatches(1)...)
 	h.start = func(ble.Order) radio { t.Error("a child without patches"); return nil }
 	q := newQuarantine(1)
 	q.excluded[0] = time.Unix(100, 0)
@@ -231,26 +223,18 @@ func TestEveryPatchLeftOut(t *testing.T) {
 // that has stopped not at all.
 func TestAPatchThatIsBehind(t *testing.T) {
 	for _, tt := range []struct {
-		name string
-		set  func(*radioSource)
-		took time.Duration
-	}{
-		{"reads", func(*radioSource) {}, 0},
-		{"is behind", func(s *radioSource) {
-			for range cap(s.inbox) {
-				s.inbox <- ble.Frame{}
-			}
-		}, time.Second},
-		{"has stopped", func(s *radioSource) {
-			for range cap(s.inbox) {
-				s.inbox <- ble.Frame{}
-			}
-			s.closeInbox()
-		}, 0},
-	} {
+		name          string
+		full, stopped bool // its inbox
+		took          time.Duration
+	}{{"reads", false, false, 0}, {"is behind", true, false, time.Second}, {"has stopped", true, true, 0}} {
 		synctest.Test(t, func(t *testing.T) {
 			s := radioOf(t, "statnet-patch")
-			tt.set(s)
+			for tt.full && len(s.inbox) < cap(s.inbox) {
+				s.inbox <- ble.Frame{}
+			}
+			if tt.stopped {
+				s.closeInbox()
+			}
 			start := time.Now()
 			s.interrupt(ble.CauseAdapterGone, "unplugged")
 			if took := time.Since(start); took != tt.took {
@@ -259,8 +243,7 @@ func TestAPatchThatIsBehind(t *testing.T) {
 			if got := s.link(); got.Up || got.Cause != "adapter gone: unplugged" {
 				t.Errorf("status = %+v", got)
 			}
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			defer cancel()
+			ctx := testkit.Within(t, time.Minute)
 			s.deliver(ctx, ble.Frame{}) // ends with ctx, if with nothing else
 		})
 	}

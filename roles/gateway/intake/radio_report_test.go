@@ -8,9 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"statnet/config"
 	"statnet/ecg/ble"
 	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/test/testkit"
 )
 
 // TestWhatDoctorIsTold: causes that only a person can remove stay until the
@@ -18,30 +18,25 @@ import (
 // no report.
 func TestWhatDoctorIsTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		patches := []config.Patch{radioPatch("a", "c0:00:00:00:00:01", "statnet-patch"), radioPatch("b", "c0:00:00:00:00:02", "statnet-patch")}
-		c, _ := collectorOf(t, newMemory(), patches...)
+		c, _ := collectorOf(t, newMemory(), statnetPatches(2)...)
 		dir := t.TempDir()
 		c.hub.reporter.dir = dir
-		ctx, cancel := context.WithCancel(t.Context())
-		done := make(chan error, 1)
 		said := make(chan ble.Frame)
-		c.hub.start = func(ble.Order) radio {
-			return &scripted{run: func(ctx context.Context, _ ble.Order, out chan<- ble.Frame) error {
-				tick := time.NewTicker(time.Second)
-				defer tick.Stop()
-				for {
-					select {
-					case <-ctx.Done():
-						return nil
-					case f := <-said:
-						out <- f
-					case <-tick.C:
-						out <- ble.Frame{Kind: ble.KindHeartbeat}
-					}
+		c.hub.start = playing(func(ctx context.Context, _ ble.Order, out chan<- ble.Frame) error {
+			tick := time.NewTicker(time.Second)
+			defer tick.Stop()
+			for {
+				select {
+				case <-ctx.Done():
+					return nil
+				case f := <-said:
+					out <- f
+				case <-tick.C:
+					out <- ble.Frame{Kind: ble.KindHeartbeat}
 				}
-			}}
-		}
-		go func() { done <- c.Run(ctx) }()
+			}
+		})
+		stop := testkit.Go(t, c.Run)
 
 		up := ble.Frame{Kind: ble.KindUp, Battery: 90}
 		down := func(c ble.Cause) ble.Frame { return ble.Frame{Kind: ble.KindDown, Cause: c, Text: "said so"} }
@@ -68,8 +63,7 @@ func TestWhatDoctorIsTold(t *testing.T) {
 				t.Errorf("the other patch: %+v", r.Patches[1])
 			}
 		}
-		cancel()
-		if err := <-done; !errors.Is(err, context.Canceled) {
+		if err := stop(); !errors.Is(err, context.Canceled) {
 			t.Errorf("Run = %v", err)
 		}
 		if _, ok, err := bluetooth.ReadReport(dir); ok || err != nil {
@@ -82,7 +76,7 @@ func TestWhatDoctorIsTold(t *testing.T) {
 // that takes none is logged once.
 func TestReportsAreWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, logs := collectorOf(t, newMemory(), radioPatch("a", "c0:00:00:00:00:01", "statnet-patch"))
+		c, logs := collectorOf(t, newMemory(), statnetPatches(1)...)
 		h, dir := c.hub, t.TempDir()
 		h.reporter.dir = dir
 		h.report()

@@ -3,7 +3,9 @@ package intake
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,6 +21,14 @@ var radioStart = time.Date(2026, 11, 20, 0, 0, 0, 0, time.UTC)
 
 func radioPatch(id, address, profile string) config.Patch {
 	return config.Patch{ID: id, Patient: "p-" + id, Address: address, AddressType: "random", Profile: profile}
+}
+
+// statnetPatches are so many, called a, b and so on.
+func statnetPatches(n int) (patches []config.Patch) {
+	for i := range n {
+		patches = append(patches, radioPatch(string(rune('a'+i)), fmt.Sprintf("c0:00:00:00:00:%02x", i+1), "statnet-patch"))
+	}
+	return patches
 }
 
 // hubOf is the hub of some patches, by the real clock.
@@ -64,8 +74,16 @@ func (h *heart) next() ble.Frame {
 	return ble.Frame{Kind: ble.KindData, At: ble.Stamp{Boot: uint64(time.Hour + at), Unix: radioStart.Add(at).UnixNano()}, Value: b}
 }
 
-// listen feeds frames to a fresh reception and returns all it found.
-func listen(t *testing.T, s *radioSource, state sourceState, frames []ble.Frame) (store.PatientBatch, *reception) {
+// until are its next frames, up to the n-th.
+func (h *heart) until(n int) (frames []ble.Frame) {
+	for h.n < n {
+		frames = append(frames, h.next())
+	}
+	return frames
+}
+
+// receive feeds frames to a fresh reception.
+func receive(t *testing.T, s *radioSource, state sourceState, frames ...ble.Frame) *reception {
 	t.Helper()
 	r, err := s.newReception(state)
 	if err != nil {
@@ -76,8 +94,33 @@ func listen(t *testing.T, s *radioSource, state sourceState, frames []ble.Frame)
 			t.Fatal(err)
 		}
 	}
+	return r
+}
+
+// listen is receive until the link ends, with the batch of all that was found.
+func listen(t *testing.T, s *radioSource, state sourceState, frames []ble.Frame) (store.PatientBatch, *reception) {
+	t.Helper()
+	r := receive(t, s, state, frames...)
 	r.line.Break("end of test")
 	return r.pending.take(0, nil, false), r
+}
+
+// flushed is listen with the flush that brings the patch's status up to date.
+func flushed(t *testing.T, s *radioSource, frames []ble.Frame) (got store.PatientBatch) {
+	t.Helper()
+	r := receive(t, s, sourceState{}, frames...)
+	r.line.Break("end of test")
+	if err := r.flush(func(b store.PatientBatch) error { got = b; return nil }); err != nil {
+		t.Fatal(err)
+	}
+	return got
+}
+
+// dropsOf gives a patch a radio, and counts how often that is asked to drop its link.
+func dropsOf(s *radioSource) func() int {
+	src := &scripted{}
+	s.hub.running.Store(new(radio(src)))
+	return func() int { return len(src.drops) }
 }
 
 func secondsOf(b store.PatientBatch) (observed, gaps float64) {
@@ -100,23 +143,16 @@ func TestRadioPatchGivesTheSameHeart(t *testing.T) {
 		t.Fatal(err)
 	}
 	sink := ecg.Sink{Beat: func(_ ecg.Peak, b ecg.Beat) error { want = append(want, b.RR); return nil }}
-	for h := newHeart(t); h.n < frames; {
-		for range 16 {
-			if err := line.Put(h.gen.Next(), sink); err != nil {
-				t.Fatal(err)
-			}
+	h := newHeart(t)
+	for range 16 * frames {
+		if err := line.Put(h.gen.Next(), sink); err != nil {
+			t.Fatal(err)
 		}
-		h.n++
 	}
 	if err := line.End(sink); err != nil {
 		t.Fatal(err)
 	}
-	var sent []ble.Frame
-	for h := newHeart(t); h.n < frames; {
-		sent = append(sent, h.next())
-	}
-	s := radioOf(t, "statnet-patch")
-	got, r := listen(t, s, sourceState{}, sent)
+	got, r := listen(t, radioOf(t, "statnet-patch"), sourceState{}, newHeart(t).until(frames))
 	var rr []int32
 	for _, b := range got.Beats {
 		rr = append(rr, b.RR)
@@ -180,9 +216,8 @@ func TestLossIsAGapRecord(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			var sent []ble.Frame
-			for h := newHeart(t); h.n < 625; {
-				i := h.n
-				sent = append(sent, tt.edit(i, h.next())...)
+			for i, f := range newHeart(t).until(625) {
+				sent = append(sent, tt.edit(i, f)...)
 			}
 			got, _ := listen(t, radioOf(t, "statnet-patch"), sourceState{}, sent)
 			observed, gaps := secondsOf(got)
@@ -205,25 +240,13 @@ func TestLossIsAGapRecord(t *testing.T) {
 // takes none of the frames again, and its gap begins where the state ended.
 func TestRestartOfARadioPatchRepeatsNothing(t *testing.T) {
 	s := radioOf(t, "statnet-patch")
-	h := newHeart(t)
-	var sent []ble.Frame
-	for h.n < 300 {
-		sent = append(sent, h.next())
-	}
-	first, r := listen(t, s, sourceState{}, sent)
+	sent := newHeart(t).until(630)
+	first, r := listen(t, s, sourceState{}, sent[:300])
 	state, err := readState(sourceRadio, sourceState{Kind: sourceRadio, Radio: &radioState{Device: s.device(), Line: r.line.State()}}.bytes())
 	if err != nil {
 		t.Fatal(err)
 	}
-	var again []ble.Frame
-	again = append(again, sent[290:]...)
-	for h.n < 330 { // lost while the process was away
-		h.next()
-	}
-	for h.n < 630 {
-		again = append(again, h.next())
-	}
-	second, r2 := listen(t, s, state, again)
+	second, r2 := listen(t, s, state, slices.Concat(sent[290:300], sent[330:])) // 30 are lost while the process is away
 	if len(second.Gaps) != 1 || second.Gaps[0].Cause != ble.GapRestart {
 		t.Fatalf("gaps = %v, want one for the restart", second.Gaps)
 	}
@@ -244,25 +267,11 @@ func TestRestartOfARadioPatchRepeatsNothing(t *testing.T) {
 func TestALeadThatIsOff(t *testing.T) {
 	const on, off = 157, 313 // frames: 10.048 s with a signal, 9.984 s without, and so on
 	for name, frames := range map[string]int{"on again": 470, "off to the end": off} {
-		s := radioOf(t, "statnet-patch")
-		r, err := s.newReception(sourceState{})
-		if err != nil {
-			t.Fatal(err)
+		s, sent := radioOf(t, "statnet-patch"), newHeart(t).until(frames)
+		for _, f := range sent[on:off] {
+			clear(f.Value[6:])
 		}
-		for h := newHeart(t); h.n < frames; {
-			f := h.next()
-			if h.n > on && h.n <= off {
-				clear(f.Value[6:])
-			}
-			if err := r.handle(f); err != nil {
-				t.Fatal(err)
-			}
-		}
-		r.line.Break("end of test")
-		var got store.PatientBatch
-		if err := r.flush(func(b store.PatientBatch) error { got = b; return nil }); err != nil {
-			t.Fatal(err)
-		}
+		got := flushed(t, s, sent)
 		observed, gaps := secondsOf(got)
 		if gaps < 8.9 || gaps > 11.1 || len(got.Gaps) == 0 || got.Gaps[0].Cause != "no signal" {
 			t.Errorf("%s: gaps %v of %.3f s, want the 10 s without a signal", name, got.Gaps, gaps)
@@ -292,25 +301,16 @@ func TestOtherNotifications(t *testing.T) {
 		{"polar-pmd", ble.Frame{Value: []byte{101}, Stream: ble.StreamBattery}, LinkStatus{Battery: -1}},
 		{"heart-rate-service", ble.Frame{Value: []byte{0}, Stream: ble.StreamHeartRate}, LinkStatus{Battery: -1, Unreadable: 25}},
 	} {
-		s, src := radioOf(t, tt.profile), &scripted{}
-		var running radio = src
-		s.hub.running.Store(&running)
-		r, err := s.newReception(sourceState{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		s := radioOf(t, tt.profile)
+		drops := dropsOf(s)
 		tt.frame.Kind = ble.KindData
-		for range 25 {
-			if err := r.handle(tt.frame); err != nil {
-				t.Fatal(err)
-			}
-		}
+		receive(t, s, sourceState{}, slices.Repeat([]ble.Frame{tt.frame}, 25)...)
 		got := s.link()
 		if got.Battery != tt.want.Battery || got.Unreadable != tt.want.Unreadable {
 			t.Errorf("%s, %v % x: status %+v, want %+v", tt.profile, tt.frame.Stream, tt.frame.Value, got, tt.want)
 		}
-		if drops := len(src.drops); (drops == 1) != (tt.want.Unreadable > 0) {
-			t.Errorf("%s, %v % x: dropped %d times", tt.profile, tt.frame.Stream, tt.frame.Value, drops)
+		if (drops() == 1) != (tt.want.Unreadable > 0) {
+			t.Errorf("%s, %v % x: dropped %d times", tt.profile, tt.frame.Stream, tt.frame.Value, drops())
 		}
 	}
 }
@@ -322,10 +322,7 @@ func TestAnotherDeviceOfThePatient(t *testing.T) {
 		s := radioOf(t, profile)
 		line := ble.Resume{Set: true, Dev: 5e9, Seq: 7, Shift: radioStart.UnixNano(), End: radioStart.UnixMicro()}
 		for device, want := range map[string]bool{s.device(): true, "c0:00:00:00:00:02 " + profile: false} {
-			r, err := s.newReception(sourceState{Until: 3, Radio: &radioState{Device: device, Line: line}})
-			if err != nil {
-				t.Fatal(err)
-			}
+			r := receive(t, s, sourceState{Until: 3, Radio: &radioState{Device: device, Line: line}})
 			if got := r.line.State(); got.Dev != 0 != want || got.End != line.End || r.lastBeat != line.End || r.watermark != 3 {
 				t.Errorf("%s, state of %s: goes on from %+v, last beat %d, watermark %d", profile, device, got, r.lastBeat, r.watermark)
 			}
@@ -365,17 +362,12 @@ func TestHeartRatePatch(t *testing.T) {
 // TestUnreadableFramesDropTheLink: twenty in a row, once.
 func TestUnreadableFramesDropTheLink(t *testing.T) {
 	s := radioOf(t, "statnet-patch")
-	var src radio = &scripted{}
-	s.hub.running.Store(&src)
-	r, err := s.newReception(sourceState{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	drops, r := dropsOf(s), receive(t, s, sourceState{})
 	send := func(n int, value []byte) int {
 		for range n {
 			_ = r.handle(ble.Frame{Kind: ble.KindData, Value: value})
 		}
-		return len(src.(*scripted).drops)
+		return drops()
 	}
 	good := newHeart(t).next().Value
 	if n := send(19, []byte{1}); n != 0 {
@@ -397,11 +389,7 @@ func TestUnreadableFramesDropTheLink(t *testing.T) {
 func TestNothingIsStoredBeforeTheClockIsTrusted(t *testing.T) {
 	s := radioOf(t, "statnet-patch")
 	s.clock = testClock{unknown: true}
-	var sent []ble.Frame
-	for h := newHeart(t); h.n < 600; {
-		sent = append(sent, h.next())
-	}
-	got, r := listen(t, s, sourceState{}, sent)
+	got, r := listen(t, s, sourceState{}, newHeart(t).until(600))
 	if len(got.Beats) != 0 || len(got.Segments) != 0 || r.until() != 0 {
 		t.Errorf("%d beats, %d segments, watermark %d with a clock that is not set", len(got.Beats), len(got.Segments), r.until())
 	}
@@ -410,17 +398,14 @@ func TestNothingIsStoredBeforeTheClockIsTrusted(t *testing.T) {
 // TestABrokenReceptionStoresNothing: beats that the cleaner refused must not be
 // missing from a batch that says that its time is complete.
 func TestABrokenReceptionStoresNothing(t *testing.T) {
-	r, err := radioOf(t, "statnet-patch").newReception(sourceState{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := receive(t, radioOf(t, "statnet-patch"), sourceState{})
 	if r.beat(ecg.Peak{}, 5e9, 5e6); r.broken != nil {
 		t.Fatal(r.broken)
 	}
 	if r.beat(ecg.Peak{}, 4e9, 6e6); r.broken == nil || !strings.Contains(r.broken.Error(), "beat of patch a") {
 		t.Fatalf("a beat before the last one: %v", r.broken)
 	}
-	err = r.flush(func(store.PatientBatch) error { t.Error("a batch was put"); return nil })
+	err := r.flush(func(store.PatientBatch) error { t.Error("a batch was put"); return nil })
 	if !errors.Is(err, r.broken) {
 		t.Errorf("flush = %v, want %v", err, r.broken)
 	}
@@ -434,13 +419,7 @@ func TestWatermark(t *testing.T) {
 	for profile, frame := range map[string]ble.Frame{"statnet-patch": newHeart(t).next(), "heart-rate-service": pulse} {
 		s := radioOf(t, profile)
 		s.clock = testClock{now: func() time.Time { return now }}
-		r, err := s.newReception(sourceState{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := r.handle(frame); err != nil {
-			t.Fatal(err)
-		}
+		r := receive(t, s, sourceState{}, frame)
 		if got := time.UnixMicro(r.until()); got.After(radioStart) {
 			t.Errorf("%s: watermark %v while the patch sends, want one before its frames of %v", profile, got, radioStart)
 		}

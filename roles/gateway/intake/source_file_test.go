@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -126,28 +125,17 @@ func TestRecordGivesTheDetectorsBeats(t *testing.T) {
 
 // TestImportIsRecognised: by its content and place, not by its name.
 func TestImportIsRecognised(t *testing.T) {
-	file := rrFile(t, 100)
-	run := func(src config.Source, state []byte) (batches int, last []byte) {
-		err := (replay(src)).Run(t.Context(), state, func(b store.PatientBatch) error {
-			batches, last = batches+1, b.State
-			return nil
-		})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return batches, last
-	}
-	_, state := run(rrSourceOf(file), nil)
-	if n, _ := run(rrSourceOf(file), state); n != 0 {
-		t.Errorf("the same list again: %d batches, want 0", n)
-	}
-	later := rrSourceOf(file)
+	list := rrSourceOf(rrFile(t, 100))
+	later := list
 	later.Start = later.Start.Add(time.Hour)
-	if n, _ := run(later, state); n != 1 {
-		t.Errorf("the same list at another time: %d batches, want 1", n)
-	}
-	if n, _ := run(rrSourceOf(rrFile(t, 101)), state); n != 1 {
-		t.Errorf("another list: %d batches, want 1", n)
+	state := batchesOf(t, replay(list), nil)[0].State
+	for name, tt := range map[string]struct {
+		src     config.Source
+		batches int
+	}{"the same list again": {list, 0}, "the same list at another time": {later, 1}, "another list": {rrSourceOf(rrFile(t, 101)), 1}} {
+		if n := len(batchesOf(t, replay(tt.src), state)); n != tt.batches {
+			t.Errorf("%s: %d batches, want %d", name, n, tt.batches)
+		}
 	}
 }
 
@@ -159,19 +147,12 @@ func TestDigestOfARecord(t *testing.T) {
 	for i := range 2500 {
 		data = binary.LittleEndian.AppendUint16(data, uint16(i%200*3-100))
 	}
-	if err := errors.Join(os.WriteFile(filepath.Join(dir, "r.dat"), data, 0o600),
-		os.WriteFile(filepath.Join(dir, "r.hea"), []byte("r 1 250 2500\nr.dat 16 200(3)/mV 12 0 -100\n"), 0o600)); err != nil {
-		t.Fatal(err)
-	}
+	testkit.Write(t, filepath.Join(dir, "r.dat"), data)
+	testkit.Write(t, filepath.Join(dir, "r.hea"), "r 1 250 2500\nr.dat 16 200(3)/mV 12 0 -100\n")
 	src := config.Source{Kind: config.SourceWFDB, File: filepath.Join(dir, "r"), Start: time.Date(2026, 11, 20, 0, 0, 0, 0, time.UTC)}
-	err := replay(src).Run(t.Context(), nil, func(b store.PatientBatch) error {
-		if want := `{"kind":"wfdb","digest":"a0a65145eb6ce094854e73628488a66d119a1a5014713424e628d8ae678f4074","done":true,"until":1795132810000000}`; string(b.State) != want {
-			t.Errorf("state = %s\nwant    %s", b.State, want)
-		}
-		return nil
-	})
-	if err != nil {
-		t.Error(err)
+	const want = `{"kind":"wfdb","digest":"a0a65145eb6ce094854e73628488a66d119a1a5014713424e628d8ae678f4074","done":true,"until":1795132810000000}`
+	if got := batchesOf(t, replay(src), nil)[0].State; string(got) != want {
+		t.Errorf("state = %s\nwant    %s", got, want)
 	}
 }
 
@@ -186,15 +167,22 @@ func rrFile(t testing.TB, n int) string {
 		at += rr
 		fmt.Fprintf(&b, "%d,%d\n", at, rr)
 	}
-	file := filepath.Join(t.TempDir(), "beats.csv")
-	testkit.Write(t, file, b.String())
-	return file
+	return testkit.Write(t, filepath.Join(t.TempDir(), "beats.csv"), b.String())
 }
 
 func abs(x int) int { return max(x, -x) }
 
 func replay(src config.Source) *fileSource {
 	return &fileSource{src, slog.New(slog.DiscardHandler)}
+}
+
+// batchesOf are those that a source delivers until it ends, from a state on.
+func batchesOf(t *testing.T, src source, state []byte) (all []store.PatientBatch) {
+	t.Helper()
+	if err := src.Run(t.Context(), state, func(b store.PatientBatch) error { all = append(all, b); return nil }); err != nil {
+		t.Fatal(err)
+	}
+	return all
 }
 
 func rrSourceOf(file string) config.Source {
@@ -274,8 +262,7 @@ func TestCutOffImportGoesOn(t *testing.T) {
 // is a heartbeat and errors are logged.
 func TestBadListFailsThePatchOnly(t *testing.T) {
 	for _, line := range []string{"1300,-987", "98765,812,7", "98765,a987", "0,98765"} {
-		file := filepath.Join(t.TempDir(), "beats.csv")
-		testkit.Write(t, file, "time_ms,rr_ms\n500,800\n"+line+"\n1300,800\n2100,800\n2900,800\n")
+		file := testkit.Write(t, filepath.Join(t.TempDir(), "beats.csv"), "time_ms,rr_ms\n500,800\n"+line+"\n1300,800\n2100,800\n2900,800\n")
 		src := rrSourceOf(file)
 		c := collect(t, openStore(t), src)
 		if got := c.State(patient); got != Failed {
@@ -308,18 +295,14 @@ func TestDoubtfulListIsRead(t *testing.T) {
 			at += rr
 			text.WriteString(line(at, rr) + "\n")
 		}
-		path := filepath.Join(t.TempDir(), "beats.csv")
-		testkit.Write(t, path, text.String())
+		path := testkit.Write(t, filepath.Join(t.TempDir(), "beats.csv"), text.String())
 		var got [2][]ecg.Beat
 		src := rrSourceOf(path)
 		for i := range got {
 			log.Reset()
-			err := (&fileSource{src, slog.New(slog.NewTextHandler(&log, nil))}).Run(t.Context(), nil, func(b store.PatientBatch) error {
-				got[i] = append(got[i], b.Beats...)
-				return nil
-			})
-			if err != nil || len(got[i]) < 60 || strings.Contains(log.String(), "write unit: ms") != (i == 0) {
-				t.Errorf("%s with unit %q: %d beats, %v, log %s", name, src.Unit, len(got[i]), err, &log)
+			got[i] = batchesOf(t, &fileSource{src, slog.New(slog.NewTextHandler(&log, nil))}, nil)[0].Beats
+			if len(got[i]) < 60 || strings.Contains(log.String(), "write unit: ms") != (i == 0) {
+				t.Errorf("%s with unit %q: %d beats, log %s", name, src.Unit, len(got[i]), &log)
 			}
 			src.Unit = "ms"
 		}
@@ -332,21 +315,16 @@ func TestDoubtfulListIsRead(t *testing.T) {
 // TestRateOfAnEarlierBuild: a text that was stored at another sampling rate is not stored
 // again beside it.
 func TestRateOfAnEarlierBuild(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "ecg.csv")
-	testkit.Write(t, path, "uV\n"+strings.Repeat("-10\n1000\n-5\n", 1234))
-	state := func(rate int, before []byte) (out []byte) {
-		src := config.Source{Kind: config.SourceWFDB, File: path, Start: listStart, RateHz: rate}
-		if err := replay(src).Run(t.Context(), before, func(b store.PatientBatch) error { out = b.State; return nil }); err != nil {
-			t.Fatal(err)
-		}
-		return out
+	path := testkit.Write(t, filepath.Join(t.TempDir(), "ecg.csv"), "uV\n"+strings.Repeat("-10\n1000\n-5\n", 1234))
+	at := func(rate int) source {
+		return replay(config.Source{Kind: config.SourceWFDB, File: path, Start: listStart, RateHz: rate})
 	}
-	before := state(502, nil)
-	if after := state(512, before); after != nil {
-		t.Errorf("read again: %s after %s", after, before)
+	before := batchesOf(t, at(502), nil)[0].State
+	if again := batchesOf(t, at(512), before); again != nil {
+		t.Errorf("read again: %s after %s", again[0].State, before)
 	}
 	testkit.Write(t, path, "uV\n"+strings.Repeat("-10\n1000\n-6\n", 1234))
-	if state(512, before) == nil {
+	if batchesOf(t, at(512), before) == nil {
 		t.Error("another signal is taken for the one before")
 	}
 }

@@ -11,10 +11,19 @@ import (
 
 	"statnet/config"
 	"statnet/ecg"
+	"statnet/test/testkit"
 )
 
 // synthOf is a source of the clock.
 func synthOf(src config.Source) *synthSource { return &synthSource{src, testClock{}} }
+
+// playLive lets a source play into mem for so long, from the state that it has left there.
+func playLive(t *testing.T, src *synthSource, mem *memory, d time.Duration) {
+	t.Helper()
+	if err := src.Run(testkit.Within(t, d), mem.state[patient], mem.put(patient)); !errors.Is(err, context.DeadlineExceeded) {
+		t.Fatalf("Run = %v", err)
+	}
+}
 
 func TestSynthHistoryIsWholeEpochs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -45,9 +54,7 @@ func TestLivePatchClosesEpochsBehindIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := newMemory()
 		src := synthOf(config.Source{RateHz: 250, Live: true})
-		ctx, cancel := context.WithCancel(t.Context())
-		done := make(chan error, 1)
-		go func() { done <- src.Run(ctx, nil, mem.put(patient)) }()
+		stop := testkit.Go(t, func(ctx context.Context) error { return src.Run(ctx, nil, mem.put(patient)) })
 		start := time.Now()
 		end := start.Truncate(5 * time.Minute).Add(5 * time.Minute) // of the first epoch
 		pass(end.Sub(start) + 10*time.Second)
@@ -58,8 +65,7 @@ func TestLivePatchClosesEpochsBehindIt(t *testing.T) {
 		if got := mem.closedThrough(patient); got != end.Unix()/300 {
 			t.Errorf("closed through %d, want %d, 20 s after its end", got, end.Unix()/300)
 		}
-		cancel()
-		if err := <-done; !errors.Is(err, context.Canceled) {
+		if err := stop(); !errors.Is(err, context.Canceled) {
 			t.Errorf("Run = %v, want cancelled", err)
 		}
 	})
@@ -70,18 +76,11 @@ func TestLivePatchClosesEpochsBehindIt(t *testing.T) {
 func TestRestartRepeatsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := newMemory()
-		run := func(d time.Duration) {
-			src := synthOf(config.Source{RateHz: 250, Live: true, History: config.Duration(5 * time.Minute)})
-			ctx, cancel := context.WithTimeout(t.Context(), d)
-			defer cancel()
-			if err := src.Run(ctx, mem.state[patient], mem.put(patient)); !errors.Is(err, context.DeadlineExceeded) {
-				t.Fatalf("Run = %v", err)
-			}
-		}
-		run(90 * time.Second)
+		src := synthOf(config.Source{RateHz: 250, Live: true, History: config.Duration(5 * time.Minute)})
+		playLive(t, src, mem, 90*time.Second)
 		first := len(mem.beats[patient])
 		time.Sleep(25 * time.Hour)
-		run(90 * time.Second)
+		playLive(t, src, mem, 90*time.Second)
 		beats := mem.beats[patient]
 		if len(beats) < first+60 {
 			t.Fatalf("beats = %d, then %d", first, len(beats))
@@ -111,11 +110,7 @@ func TestRestartCatchesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := newMemory()
 		mem.state[patient] = fmt.Appendf(nil, `{"kind":"synth","until":%d,"run":1,"live":true,"resume":{"start":1,"line":"AA=="}}`, time.Now().Add(-time.Hour).UnixMicro())
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		if err := synthOf(config.Source{RateHz: 100, Live: true}).Run(ctx, mem.state[patient], mem.put(patient)); !errors.Is(err, context.DeadlineExceeded) {
-			t.Fatalf("Run = %v", err)
-		}
+		playLive(t, synthOf(config.Source{RateHz: 100, Live: true}), mem, time.Minute)
 		if n := len(mem.beats[patient]); n < 3600*9/10 || len(mem.gaps[patient]) != 0 {
 			t.Errorf("%d beats and gaps %v after an hour off, want more", n, mem.gaps[patient])
 		}
@@ -129,16 +124,13 @@ func TestClockJumpIsAGap(t *testing.T) {
 		var jumped atomic.Int64
 		src := synthOf(config.Source{RateHz: 250, Live: true})
 		src.clock = testClock{now: func() time.Time { return time.Now().Add(time.Duration(jumped.Load())) }}
-		ctx, cancel := context.WithCancel(t.Context())
-		done := make(chan error, 1)
-		go func() { done <- src.Run(ctx, nil, mem.put(patient)) }()
+		stop := testkit.Go(t, func(ctx context.Context) error { return src.Run(ctx, nil, mem.put(patient)) })
 		time.Sleep(30*time.Second + time.Millisecond)
 		jumped.Store(int64(time.Hour))
 		time.Sleep(30 * time.Second)
 		jumped.Store(-int64(time.Hour)) // and back: nothing until the clock has caught up
 		time.Sleep(30 * time.Second)
-		cancel()
-		<-done
+		stop()
 		gaps := mem.gaps[patient]
 		if len(gaps) != 1 || gaps[0].Cause != "clock" || gaps[0].To-gaps[0].From < 3500*microsPerSecond {
 			t.Errorf("gaps = %+v, want one of an hour", gaps)

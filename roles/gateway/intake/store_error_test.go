@@ -15,18 +15,6 @@ import (
 	"statnet/test/testkit"
 )
 
-// finite is a source that delivers given batches and ends.
-type finite []store.PatientBatch
-
-func (f finite) Run(_ context.Context, _ []byte, put func(store.PatientBatch) error) error {
-	for _, b := range f {
-		if err := put(b); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // TestAStoreThatFailsEndsTheCollector, and not the patch: its heartbeats are not at
 // fault.
 func TestAStoreThatFailsEndsTheCollector(t *testing.T) {
@@ -36,7 +24,7 @@ func TestAStoreThatFailsEndsTheCollector(t *testing.T) {
 		mem.fail[call] = full
 		c, _ := collectorOf(t, mem)
 		c.state[patient] = Running
-		err := c.runPatch(t.Context(), patch{config.Patch{ID: "a", Patient: patient}, finite{{Beats: []ecg.Beat{{At: 5, RR: 800}}}}})
+		err := c.runPatch(t.Context(), patch{config.Patch{ID: "a", Patient: patient}, script{{Beats: []ecg.Beat{{At: 5, RR: 800}}}}})
 		want := Running
 		if call == "" {
 			want = Ended

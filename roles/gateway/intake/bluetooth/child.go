@@ -3,6 +3,7 @@
 package bluetooth
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -133,21 +134,17 @@ func (c *Child) start() (p *process, err error) {
 			_ = f.Close()
 		}
 		if err != nil {
+			c.setStdin(nil)
 			p.close()
 			err = fmt.Errorf("start radio child: %w", err)
 		}
 	}()
 	order, stdin, err := os.Pipe()
 	if err != nil {
-		return nil, err
+		return p, err
 	}
 	childEnds = append(childEnds, order)
 	c.setStdin(stdin)
-	defer func() {
-		if err != nil {
-			c.setStdin(nil)
-		}
-	}()
 	var frames *os.File
 	if p.frames, frames, err = os.Pipe(); err != nil {
 		return p, err
@@ -170,14 +167,11 @@ func (c *Child) start() (p *process, err error) {
 }
 
 func (c *Child) command(stdin, frames, stderr *os.File) *exec.Cmd {
-	path, args := c.Path, c.Args
-	if path == "" {
-		path = "/proc/self/exe"
-	}
+	args := c.Args
 	if args == nil {
 		args = []string{"radio"}
 	}
-	cmd := exec.Command(path, args...)
+	cmd := exec.Command(cmp.Or(c.Path, "/proc/self/exe"), args...)
 	cmd.Stdin, cmd.Stderr, cmd.ExtraFiles = stdin, stderr, []*os.File{frames}
 	cmd.Env = []string{"LOGXI=*=OFF", "GOTRACEBACK=single"}
 	// No Pdeathsig: it is bound to the thread that starts the child. The end of
@@ -244,25 +238,24 @@ type queue struct {
 
 func (q *queue) push(f ble.Frame) {
 	if !ofPatch(f.Kind) {
-		select {
-		case q.out <- f:
-		default: // a heartbeat more or less
-		}
+		q.fits(f) // a heartbeat more or less
 		return
 	}
-	if n := q.lost[f.Patch]; n > 0 {
-		select {
-		case q.out <- ble.Frame{Kind: ble.KindOverflow, Patch: f.Patch, At: f.At, Lost: n}:
-			delete(q.lost, f.Patch)
-		default:
-			q.lost[f.Patch]++
-			return
-		}
+	if n := q.lost[f.Patch]; n > 0 && q.fits(ble.Frame{Kind: ble.KindOverflow, Patch: f.Patch, At: f.At, Lost: n}) {
+		delete(q.lost, f.Patch)
 	}
+	if q.lost[f.Patch] > 0 || !q.fits(f) {
+		q.lost[f.Patch]++
+	}
+}
+
+// fits queues a frame if there is room.
+func (q *queue) fits(f ble.Frame) bool {
 	select {
 	case q.out <- f:
+		return true
 	default:
-		q.lost[f.Patch]++
+		return false
 	}
 }
 
@@ -292,9 +285,6 @@ func (p *process) wait() error {
 }
 
 func (p *process) close() {
-	for _, f := range []*os.File{p.frames, p.stderr} {
-		if f != nil {
-			_ = f.Close()
-		}
-	}
+	_ = p.frames.Close() // nil if the start failed before it
+	_ = p.stderr.Close()
 }

@@ -73,16 +73,6 @@ func child(what string) int {
 	case "garbage":
 		_, _ = out.WriteString("panic: this is no frame")
 		hang()
-	case "stranger":
-		data.Patch = 7
-		send(data)
-		hang()
-	case "scanning":
-		send(ble.Frame{Kind: ble.KindSeen, Address: address})
-		hang()
-	case "twice":
-		send(hello)
-		hang()
 	case "many":
 		for range 100 {
 			send(data)
@@ -92,15 +82,14 @@ func child(what string) int {
 	return 0
 }
 
-func run(t *testing.T, ctx context.Context, what string, queue int) ([]ble.Frame, error) {
-	t.Helper()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &Child{Order: order(), Path: self, Args: []string{"child", what}}
+// childThat is this test's binary, playing a child.
+func childThat(does string) *Child {
+	return &Child{Order: order(), Path: os.Args[0], Args: []string{"child", does}}
+}
+
+func run(t *testing.T, what string, queue int) ([]ble.Frame, error) {
 	out := make(chan ble.Frame, queue)
-	err = c.Run(ctx, out)
+	err := childThat(what).Run(t.Context(), out)
 	close(out)
 	var all []ble.Frame
 	for f := range out {
@@ -127,14 +116,11 @@ func TestHowAChildEnds(t *testing.T) {
 		{"panic", 0, nil, "exit status 2"},
 		{"exit", ble.CauseAdapterGone, nil, "adapter gone: unplugged"},
 		{"garbage", 0, ble.ErrFrame, "killed"},
-		{"stranger", 0, ble.ErrFrame, "killed"},
-		{"scanning", 0, ble.ErrFrame, "killed"},
-		{"twice", 0, ble.ErrFrame, "killed"},
 		{"hang", 0, ErrSilent, "no frame for 3 s"},
 	} {
 		t.Run(tt.what, func(t *testing.T) {
 			t.Parallel()
-			_, err := run(t, t.Context(), tt.what, 10)
+			_, err := run(t, tt.what, 10)
 			var end *EndError
 			if !errors.As(err, &end) || end.Cause != tt.cause || !errors.Is(err, tt.err) && tt.err != nil || !strings.Contains(err.Error(), tt.text) {
 				t.Fatalf("Run = %v, want cause %v, %v, %q", err, tt.cause, tt.err, tt.text)
@@ -151,12 +137,8 @@ func TestHowAChildEnds(t *testing.T) {
 
 // TestCancelledChildLeaves: the end of its standard input is its order to go.
 func TestCancelledChildLeaves(t *testing.T) {
-	ctx, cancel := context.WithCancel(t.Context())
 	out := make(chan ble.Frame, 10)
-	self, _ := os.Executable()
-	c := &Child{Order: order(), Path: self, Args: []string{"child", "stream"}}
-	done := make(chan error, 1)
-	go func() { done <- c.Run(ctx, out) }()
+	stop := testkit.Go(t, func(ctx context.Context) error { return childThat("stream").Run(ctx, out) })
 	if f := <-out; f.Kind != ble.KindHello {
 		t.Errorf("first frame is %v", f.Kind)
 	}
@@ -164,28 +146,20 @@ func TestCancelledChildLeaves(t *testing.T) {
 		t.Errorf("second frame is %v", f.Kind)
 	}
 	began := time.Now()
-	cancel()
-	if err := <-done; err != nil || time.Since(began) >= stopTimeout {
+	if err := stop(); err != nil || time.Since(began) >= stopTimeout {
 		t.Errorf("Run = %v after %v, want nil before it is killed", err, time.Since(began))
 	}
 }
 
 func TestDropReachesTheChild(t *testing.T) {
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	out := make(chan ble.Frame, 10)
-	self, _ := os.Executable()
-	c := &Child{Order: order(), Path: self, Args: []string{"child", "drop"}}
+	c, out := childThat("drop"), make(chan ble.Frame, 10)
 	c.Drop(0) // nobody there: nothing happens
-	done := make(chan error, 1)
-	go func() { done <- c.Run(ctx, out) }()
+	testkit.Go(t, func(ctx context.Context) error { return c.Run(ctx, out) })
 	<-out
 	c.Drop(0)
 	if f := <-out; f.Kind != ble.KindDown || f.Patch != 0 {
 		t.Errorf("frame = %+v, want the link down", f)
 	}
-	cancel()
-	<-done
 }
 
 // TestFullQueueIsAnOverflow: what does not fit is counted, by patch.
@@ -214,7 +188,7 @@ func TestFullQueueIsAnOverflow(t *testing.T) {
 
 // TestAChildNeverWaits for the reader of its frames.
 func TestAChildNeverWaits(t *testing.T) {
-	frames, err := run(t, t.Context(), "many", 3)
+	frames, err := run(t, "many", 3)
 	var end *EndError
 	if len(frames) != 3 || !errors.As(err, &end) || end.Cause != ble.CauseWedged {
 		t.Errorf("%d frames, %v, want 3 and the child's own end", len(frames), err)
@@ -225,6 +199,21 @@ func TestMissingProgramIsNamed(t *testing.T) {
 	c := &Child{Order: order(), Path: "/no/such/program"}
 	if err := c.Run(t.Context(), make(chan ble.Frame, 1)); err == nil || !strings.Contains(err.Error(), "start radio child") {
 		t.Errorf("Run = %v", err)
+	}
+}
+
+// TestNoDescriptorIsLeft: a gateway that cannot make a pipe says so, and lives.
+func TestNoDescriptorIsLeft(t *testing.T) {
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+		t.Fatal(err)
+	}
+	defer syscall.Setrlimit(syscall.RLIMIT_NOFILE, &limit)
+	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{Max: limit.Max}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := run(t, "stream", 1); !errors.Is(err, syscall.EMFILE) {
+		t.Errorf("Run = %v, want %v", err, syscall.EMFILE)
 	}
 }
 
@@ -244,11 +233,7 @@ func TestExplain(t *testing.T) {
 }
 
 func TestProfilesOfFiles(t *testing.T) {
-	file := t.TempDir() + "/p.yaml"
-	write := func(s string) {
-		testkit.Write(t, file, s)
-	}
-	write(`- {id: mine, kind: heart-rate, data: {char: "2a37"}}` + "\n")
+	file := testkit.Write(t, t.TempDir()+"/p.yaml", `- {id: mine, kind: heart-rate, data: {char: "2a37"}}`+"\n")
 	all, err := Profiles([]string{file})
 	if p, ok := Find(all, "mine"); err != nil || !ok || p.RRPerS != 1024 || len(all) != 8 {
 		t.Errorf("%d profiles, %+v, %v", len(all), p, err)
@@ -259,7 +244,7 @@ func TestProfilesOfFiles(t *testing.T) {
 		`{id: x}`:                          "p.yaml:1:1: is a mapping, not a list",
 		strings.Repeat("#", maxProfiles+1): "has more than",
 	} {
-		write(text)
+		testkit.Write(t, file, text)
 		if _, err := Profiles([]string{file}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.60s: error = %v, want %q", text, err, want)
 		}

@@ -2,6 +2,7 @@ package bluetooth
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"statnet/ecg/ble"
@@ -17,12 +18,7 @@ func Explain(err error) (cause, next string) {
 	}
 	text := strings.ToLower(end.Text)
 	has := func(words ...string) bool {
-		for _, w := range words {
-			if strings.Contains(text, w) {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(text, w) })
 	}
 	switch {
 	case end.Cause == ble.CauseConfiguration:

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"statnet/config"
@@ -59,7 +60,7 @@ func parseProfiles(file string, data []byte, known []ble.Profile) ([]ble.Profile
 			for _, f := range all[i].Faults() {
 				report(fmt.Sprintf("[%d].%s", i, f.Key), f.Message, f.Example)
 			}
-			if _, taken := Find(append(known[:len(known):len(known)], all[:i]...), all[i].ID); taken {
+			if _, taken := Find(slices.Concat(known, all[:i]), all[i].ID); taken {
 				report(fmt.Sprintf("[%d].id", i), fmt.Sprintf("profile %q is already defined", all[i].ID), "")
 			}
 		}

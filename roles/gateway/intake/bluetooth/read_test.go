@@ -148,11 +148,8 @@ func TestTheChildIsThisProgram(t *testing.T) {
 
 // TestABadOrderIsNotSent, and the child that waits for it is ended.
 func TestABadOrderIsNotSent(t *testing.T) {
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &Child{Order: ble.Order{Version: ble.Version + 1}, Path: self, Args: []string{"child", "stream"}}
+	c := childThat("stream")
+	c.Order = ble.Order{Version: ble.Version + 1}
 	if err := c.Run(t.Context(), make(chan ble.Frame, 1)); !errors.Is(err, ble.ErrOrder) || c.stdin != nil {
 		t.Errorf("Run = %v, want %v; pipe open: %t", err, ble.ErrOrder, c.stdin != nil)
 	}
@@ -242,11 +239,7 @@ func TestExplainOtherEnds(t *testing.T) {
 // are taken for the next.
 func TestSeveralFilesOfProfiles(t *testing.T) {
 	dir := t.TempDir()
-	file := func(name, text string) string {
-		path := filepath.Join(dir, name)
-		testkit.Write(t, path, text)
-		return path
-	}
+	file := func(name, text string) string { return testkit.Write(t, filepath.Join(dir, name), text) }
 	const mine, yours = `- {id: mine, kind: heart-rate, data: {char: "2a37"}}` + "\n", `- {id: yours, kind: heart-rate, data: {char: "2a37"}}` + "\n"
 	builtin, err := Profiles(nil)
 	if err != nil {
