@@ -26,8 +26,8 @@ const (
 )
 
 // twice draws a chart for both kinds of screen. draw returns the height.
-func twice(label string, wide, narrow float64, draw func(*canvas) float64) template.HTML {
-	return sized(label, draw, &canvas{w: wide, class: "wide"}, &canvas{w: narrow, class: "narrow", narrow: true})
+func twice(label string, wide float64, draw func(*canvas) float64) template.HTML {
+	return sized(label, draw, &canvas{w: wide, class: "wide"}, &canvas{w: Narrow, class: "narrow", narrow: true})
 }
 
 // sized draws a chart on each canvas. One without a label says nothing that is not said elsewhere.

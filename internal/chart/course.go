@@ -58,7 +58,7 @@ const (
 
 // Row draws a course as a line of a list. With marks, numbers are written in it.
 func (c Course) Row(height float64, marks bool) template.HTML {
-	return twice(c.Label, rowWidth, Narrow, func(v *canvas) float64 {
+	return twice(c.Label, rowWidth, func(v *canvas) float64 {
 		a := area{canvas: v, Course: c, bottom: height, room: 3}
 		a.ground()
 		a.line()
@@ -72,7 +72,7 @@ func (c Course) Row(height float64, marks bool) template.HTML {
 
 // RowAxis is the clock over a list of rows.
 func (c Course) RowAxis() template.HTML {
-	return twice("", rowWidth, Narrow, func(v *canvas) float64 {
+	return twice("", rowWidth, func(v *canvas) float64 {
 		area{canvas: v, Course: c}.clock(12)
 		return 16
 	})
@@ -101,7 +101,7 @@ func (c Course) Day(marks []Mark) template.HTML {
 // Part draws a short window around a mark with each five minutes as a step, and over it how long
 // pauses were.
 func (c Course) Part(m Mark) template.HTML {
-	return twice(c.Label, partWidth, Narrow, func(v *canvas) float64 {
+	return twice(c.Label, partWidth, func(v *canvas) float64 {
 		a := area{canvas: v, Course: c, left: 30, right: 4, top: 22, steps: true}
 		a.top += a.lengths(m)
 		a.bottom = a.top + 82

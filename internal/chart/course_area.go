@@ -27,7 +27,7 @@ func (a area) within(t time.Time) bool { return !t.Before(a.From) && t.Before(a.
 
 // cut is where a time is drawn, as far as it is shown; to is not behind from if it is not.
 func (a area) cut(s Span) (from, to float64) {
-	return a.x(latest(s.From, a.From)), a.x(earliest(s.To, a.To))
+	return max(a.x(s.From), a.x(a.From)), min(a.x(s.To), a.x(a.To))
 }
 
 // span fills a time.
@@ -36,20 +36,6 @@ func (a area) span(s Span, y, height float64, class string) {
 		width := max(to-from, 2)
 		a.rect(min(from, a.w-a.right-width), y, width, height, class)
 	}
-}
-
-func latest(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
-}
-
-func earliest(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return a
-	}
-	return b
 }
 
 // ground is what lies behind the line: night, irregular rhythm, what was not recorded.
@@ -87,13 +73,15 @@ func (a area) nights() (out []Span) {
 	}
 }
 
+// recorded are the five minutes within the area that have a heart rate.
+func (a area) recorded() []FiveMinutes {
+	return slices.DeleteFunc(slices.Clone(a.Five), func(f FiveMinutes) bool { return f.Rate == 0 || !a.within(f.From) })
+}
+
 // gaps are the times without a heart rate.
 func (a area) gaps() (out []Span) {
 	at := a.From
-	for _, f := range a.Five {
-		if f.Rate == 0 || !a.within(f.From) {
-			continue
-		}
+	for _, f := range a.recorded() {
 		if f.From.After(at) {
 			out = append(out, Span{at, f.From})
 		}
@@ -118,10 +106,7 @@ func (a area) line() {
 		run = nil
 	}
 	end := a.From
-	for _, f := range a.Five {
-		if f.Rate == 0 || !a.within(f.From) {
-			continue
-		}
+	for _, f := range a.recorded() {
 		if !f.From.Equal(end) {
 			flush()
 		}
@@ -137,7 +122,7 @@ func (a area) line() {
 
 // extremes writes the lowest and the highest rate beside the line.
 func (a area) extremes() {
-	known := slices.DeleteFunc(slices.Clone(a.Five), func(f FiveMinutes) bool { return f.Rate == 0 || !a.within(f.From) })
+	known := a.recorded()
 	if len(known) < 2 {
 		return
 	}

@@ -12,7 +12,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// shapes lists the elements of a drawing, with the class or the text that tells them apart.
+// shapes lists the elements of a drawing, which must be whole XML, with the class or the text that
+// tells them apart.
 func shapes(t interface{ Fatalf(string, ...any) }, drawing string) (out []string) {
 	d := xml.NewDecoder(strings.NewReader("<p>" + drawing + "</p>"))
 	for {

@@ -46,15 +46,47 @@ func TestCurvesSheet(t *testing.T) {
 	svg := CurvesSheet([]string{"a < b"}, Curves{Plot{X: x, Y: y}, []Curve{
 		{Name: "<total>", Points: []Point{{1, 1}, {10, 10}, {100, 100}}}, {Name: "others", Points: []Point{{10, 20}}, Quoted: true}}},
 		Curves{Plot: Plot{Title: "nothing"}, Curves: []Curve{{Name: "a", Points: []Point{{1, 1}}}}})
-	elements, line := drawn(t, svg) // the last one is the curve, after its key
+	shapes(t, svg)
+	line := svg[strings.LastIndex(svg, "points="):] // the curve, after its key
 	var p [3]Point
-	if _, err := fmt.Sscanf(line, "%f,%f %f,%f %f,%f", &p[0].X, &p[0].Y, &p[1].X, &p[1].Y, &p[2].X, &p[2].Y); err != nil {
+	if _, err := fmt.Sscanf(line, `points="%f,%f %f,%f %f,%f"`, &p[0].X, &p[0].Y, &p[1].X, &p[1].Y, &p[2].X, &p[2].Y); err != nil {
 		t.Fatalf("line %q: %v", line, err)
 	}
 	if a, b := p[1].X-p[0].X, p[2].X-p[1].X; math.Abs(a-b) > 0.2 || a <= 0 {
 		t.Errorf("from 1 to 10 are %g, from 10 to 100 %g, want the same", a, b)
 	}
-	if elements["polyline"] != 2 || elements["total"] != 0 || strings.Contains(svg, "NaN") || strings.Contains(svg, "Inf") {
-		t.Errorf("elements %v in %s", elements, svg)
+	if strings.Count(svg, "<polyline") != 2 || strings.Contains(svg, "<total") || strings.Contains(svg, "NaN") || strings.Contains(svg, "Inf") {
+		t.Errorf("drawn is %s", svg)
+	}
+}
+
+func TestTicksAreRoundAndFew(t *testing.T) {
+	for _, tt := range []struct {
+		low, high   float64
+		first, last string
+		n           int
+	}{
+		{0, 10, "0", "10", 11}, {-0.61, 0.96, "-0.6", "0.8", 8}, {520, 1130, "600", "1100", 6},
+		{0, 30.1, "0", "30", 7}, {0, 1440, "0", "1400", 8}, {0.0012, 0.0019, "0.0012", "0.0019", 8},
+	} {
+		got := ticks(Range{Low: tt.low, High: tt.high})
+		if len(got) != tt.n || got[0].label != tt.first || got[len(got)-1].label != tt.last {
+			t.Errorf("ticks from %g to %g: %d, %v, want %d from %s to %s", tt.low, tt.high, len(got), got, tt.n, tt.first, tt.last)
+		}
+	}
+	for _, bad := range []Range{{Low: 1, High: 1}, {Low: 2, High: 1}, {Low: math.NaN(), High: 1}, {Low: math.Inf(1), High: math.Inf(-1)}, {High: math.Inf(1)}} {
+		if got := ticks(bad); got != nil {
+			t.Errorf("ticks of %v = %v, want none", bad, got)
+		}
+	}
+}
+
+// TestSheet is whole XML, whatever a record is called, and draws every point.
+func TestSheet(t *testing.T) {
+	p := Plot{Title: `<script>alert("1")</script> & Ä`, X: Range{High: 10}, Y: Range{Low: -1, High: 1}, Lines: [][]Point{{{0, 0}, {10, 1}}}, Marks: [3][]Point{{{1, 0}, {2, 0}}, nil, {{3, 0}}}, Equal: true}
+	svg := Sheet([3]string{"one", "two", "three"}, Plot{Title: "empty"}, p)
+	shapes(t, svg)
+	if strings.Contains(svg, "<script") || strings.Count(svg, "<polyline") != 1 || strings.Count(svg, "h0") != 3 || strings.Contains(svg, "NaN") {
+		t.Errorf("drawn is %s", svg)
 	}
 }

@@ -46,7 +46,7 @@ func Profile(hours []Hour) template.HTML {
 	if known > 0 {
 		label = fmt.Sprintf("Heart rate by hour, %d of %d hours known, on average %.0f beats a minute. The table below has every hour.", known, len(hours), sum/float64(known))
 	}
-	return twice(label, Wide, Narrow, func(c *canvas) float64 {
+	return twice(label, Wide, func(c *canvas) float64 {
 		p := &profile{canvas: c, hours: hours, top: 24, height: 120}
 		legend := "hourly mean"
 		if n := Length(hours); n > 1 {

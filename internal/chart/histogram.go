@@ -8,11 +8,10 @@ import (
 	"strings"
 )
 
-// Bin is a part of a histogram of RR intervals. Few: its count is hidden.
+// Bin is a part of a histogram of RR intervals.
 type Bin struct {
 	From, To float64 // ms
 	Count    float64
-	Few      bool
 }
 
 // Range of the intervals that a histogram shows, ms: 200 to 43 beats a minute.
@@ -28,7 +27,7 @@ func Histogram(bins []Bin, median float64) template.HTML {
 	if median > 0 {
 		label += fmt.Sprintf(", median %.0f ms", median)
 	}
-	return twice(label, 240, Narrow, func(c *canvas) float64 {
+	return twice(label, 240, func(c *canvas) float64 {
 		const left, right, top, height = 2, 4, 18, 120
 		at := func(ms float64) float64 {
 			return left + (c.w-left-right)*(min(max(ms, shortest), longest)-shortest)/(longest-shortest)
@@ -83,7 +82,7 @@ func Grouped(x float64, places int) string {
 func Parts(within float64) template.HTML {
 	inside := math.Round(100 * within)
 	label := fmt.Sprintf("%.0f %% of the RR variance is within patients, %.0f %% between them", inside, 100-inside)
-	return twice(label, 240, Narrow, func(c *canvas) float64 {
+	return twice(label, 240, func(c *canvas) float64 {
 		at := (c.w - 2) * within
 		c.text(0, 12, start, "b", "Where the variance comes from")
 		c.rect(0, 19, at, 12, "heart")

@@ -97,23 +97,15 @@ func Usagef(next, format string, args ...any) *Error {
 // CodeOf returns the exit code of an error: that of the Error inside it, 130
 // for a cancelled context, 1 for anything else, 0 for nil.
 func CodeOf(err error) Code {
-	var e *Error
-	switch {
-	case err == nil:
+	if err == nil {
 		return OK
-	case errors.As(err, &e):
-		return e.Code
-	case errors.Is(err, context.Canceled):
-		return Interrupted
-	default:
-		return Unexpected
 	}
+	return explain(err).Code
 }
 
 // explain turns any error into the three lines.
 func explain(err error) *Error {
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e
 	}
 	if errors.Is(err, context.Canceled) {

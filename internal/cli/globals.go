@@ -6,6 +6,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+
+	"golang.org/x/term"
 )
 
 // Globals are the flags that every command has.
@@ -75,7 +77,7 @@ func ParseFormat(s string) (Format, error) {
 // IsTerminal reports whether w is a terminal that a person looks at.
 func IsTerminal(w io.Writer) bool {
 	f, ok := w.(*os.File)
-	return ok && isTerminal(f)
+	return ok && term.IsTerminal(int(f.Fd())) // descriptors are small on every system that we build for
 }
 
 // Colour reports whether w should be coloured: a terminal, and neither NO_COLOR

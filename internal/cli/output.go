@@ -53,7 +53,7 @@ func render(w *bytes.Buffer, f Format, value any, rows Rows, colour bool) error 
 	case YAML:
 		return encodeYAML(w, value)
 	case CSV:
-		return encodeCSV(w, rows)
+		return csv.NewWriter(w).WriteAll(rows.all())
 	default:
 		w.WriteString(renderTable(rows, colour))
 		return nil
@@ -82,25 +82,19 @@ func encodeYAML(w io.Writer, value any) error {
 	return err
 }
 
-func encodeCSV(w io.Writer, rows Rows) error {
-	out := csv.NewWriter(w)
-	if len(rows.Head) > 0 {
-		if err := out.Write(rows.Head); err != nil {
-			return err
-		}
+// all is the head, if there is one, and the cells.
+func (r *Rows) all() [][]string {
+	if len(r.Head) == 0 {
+		return r.Cells
 	}
-	return out.WriteAll(rows.Cells)
+	return append([][]string{r.Head}, r.Cells...)
 }
 
 // renderTable aligns the columns and draws a line under their heads.
 func renderTable(rows Rows, colour bool) string {
-	all := rows.Cells
-	if len(rows.Head) > 0 {
-		all = append([][]string{rows.Head}, all...)
-	}
 	var aligned, out strings.Builder
 	columns := tabwriter.NewWriter(&aligned, 0, 0, 2, ' ', 0)
-	for _, cells := range all {
+	for _, cells := range rows.all() {
 		fmt.Fprintln(columns, strings.Join(cells, "\t"))
 	}
 	_ = columns.Flush() // a strings.Builder takes everything

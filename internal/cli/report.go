@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -27,17 +28,9 @@ func Report(w io.Writer, err error) Code {
 	if cause == "" && e.Err != nil {
 		cause = e.Err.Error()
 	}
-	for _, line := range []struct{ label, text, otherwise string }{
-		{"error: ", e.What, e.Code.String()},
-		{"cause: ", cause, e.Code.String()},
-		{"next:  ", e.Next, "statnet help exit-codes"},
-	} {
-		text := line.text
-		if text == "" {
-			text = line.otherwise
-		}
-		fmt.Fprintln(w, line.label+oneLine(text))
-	}
+	fmt.Fprintln(w, "error:", oneLine(cmp.Or(e.What, e.Code.String())))
+	fmt.Fprintln(w, "cause:", oneLine(cmp.Or(cause, e.Code.String())))
+	fmt.Fprintln(w, "next: ", oneLine(cmp.Or(e.Next, "statnet help exit-codes")))
 	return e.Code
 }
 

@@ -134,6 +134,8 @@ func (c *Contributor) work(ctx context.Context) {
 	}
 }
 
+var errBusy = wire.NewError(wire.CodeRate, "still at work on what was asked for before")
+
 // begun returns how far the newest request is, if it is this one. One that has failed is
 // tried again when it is asked for again.
 func (c *Contributor) begun(id [32]byte) (t wire.Turn, ok bool, err error) {
@@ -154,7 +156,7 @@ func (c *Contributor) begun(id [32]byte) (t wire.Turn, ok bool, err error) {
 		return j.turn, true, refusal(j.err)
 	default:
 		if j.id != id {
-			err = wire.NewError(wire.CodeRate, "still at work on what was asked for before")
+			err = errBusy
 		}
 		return t, true, err
 	}
@@ -166,7 +168,7 @@ func (c *Contributor) start(id [32]byte, do func(context.Context) (wire.Turn, er
 	select {
 	case c.jobs <- j:
 	default: // two operators at once
-		return wire.Turn{}, wire.NewError(wire.CodeRate, "still at work on what was asked for before")
+		return wire.Turn{}, errBusy
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -197,7 +199,7 @@ func (c *Contributor) Turn(_ context.Context, transcript []byte, files []wire.Ce
 		return wire.Turn{}, wire.NewError(wire.CodeStale, "it is the turn of %s", by.Path)
 	}
 	id := sha256.Sum256(transcript)
-	if turn, ok, err := c.begun(id); ok || err != nil {
+	if turn, ok, err := c.begun(id); ok {
 		return turn, err
 	}
 	if manifest := c.computed(id); manifest != nil {
@@ -291,30 +293,19 @@ func (c *Contributor) replay(ctx context.Context, transcript [32]byte) (wire.Tur
 // node has computed them itself. Test keys come with the request, for nodes that accept
 // those.
 func (c *Contributor) Approve(_ context.Context, body []byte, files []wire.CeremonyFile) (wire.Turn, error) {
-	var b record.RosterBody
-	err := record.DecodeStrict(body, &b)
-	if err == nil && (b.Kind != record.RosterProofs || len(b.Manifest) != len(record.Hash{})) {
-		err = errors.New("this is no record that starts keys of proofs")
-	}
-	if err == nil {
-		c.View(func(s *fsm.State) { err = s.CheckRoster(&b) })
-	}
-	if d := time.Unix(int64(b.From), 0).Sub(c.Now()); err == nil && d.Abs() > maxFrom {
-		err = fmt.Errorf("proofs would begin at %s", time.Unix(int64(b.From), 0).UTC().Format(time.RFC3339))
-	}
+	b, err := c.startsKeys(body)
 	if err != nil {
 		return wire.Turn{}, refusal(err)
 	}
 	id := sha256.Sum256(body)
-	if turn, ok, err := c.begun(id); ok || err != nil {
+	if turn, ok, err := c.begun(id); ok {
 		return turn, err
 	}
-	manifest := record.Hash(b.Manifest)
-	folder := c.Keys.Folder(manifest)
+	folder := c.Keys.Folder(record.Hash(b.Manifest))
 	_, err = os.Stat(filepath.Join(folder, replayed))
 	own := err == nil
 	if !own && !c.Insecure {
-		return wire.Turn{}, wire.NewError(wire.CodeStale, "this node has not computed keys %x itself, and accepts no test keys (proofs: {insecure: true})", manifest[:8])
+		return wire.Turn{}, wire.NewError(wire.CodeStale, "this node has not computed keys %x itself, and accepts no test keys (proofs: {insecure: true})", b.Manifest[:8])
 	}
 	if !own {
 		missing, err := c.take(folder, files, func(name string) bool { return filepath.Base(name) == name && name[0] != '.' })
@@ -323,23 +314,43 @@ func (c *Contributor) Approve(_ context.Context, body []byte, files []wire.Cerem
 		}
 	}
 	return c.start(id, func(ctx context.Context) (wire.Turn, error) {
-		k, err := c.Keys.Get(ctx, manifest)
-		if err == nil && !own && !k.Insecure() {
-			err = errors.New("these are no test keys, and this node has not computed them")
-		}
-		if system := cmp.Or(b.System, record.ProofGroth16); err == nil && k.System() != system {
-			err = fmt.Errorf("these are keys of %s, and the record says %s", k.System(), system)
-		}
-		if err != nil {
-			return wire.Turn{}, err
-		}
-		a, err := record.Approve(c.Origin, c.Signer, record.TypeRoster, b)
-		if err != nil {
-			return wire.Turn{}, err
-		}
-		signed, err := record.EncodeStrict(a)
-		return wire.Turn{Approval: signed}, err
+		approval, err := c.sign(ctx, b, own)
+		return wire.Turn{Approval: approval}, err
 	})
+}
+
+// startsKeys reads a record that starts keys of proofs about now, and that the ledger would take.
+func (c *Contributor) startsKeys(body []byte) (b record.RosterBody, err error) {
+	if err := record.DecodeStrict(body, &b); err != nil {
+		return b, err
+	}
+	if b.Kind != record.RosterProofs || len(b.Manifest) != len(record.Hash{}) {
+		return b, errors.New("this is no record that starts keys of proofs")
+	}
+	c.View(func(s *fsm.State) { err = s.CheckRoster(&b) })
+	if from := time.Unix(int64(b.From), 0); err == nil && from.Sub(c.Now()).Abs() > maxFrom {
+		err = fmt.Errorf("proofs would begin at %s", from.UTC().Format(time.RFC3339))
+	}
+	return b, err
+}
+
+// sign approves a record whose keys are what it says. own: this node has computed them.
+func (c *Contributor) sign(ctx context.Context, b record.RosterBody, own bool) ([]byte, error) {
+	k, err := c.Keys.Get(ctx, record.Hash(b.Manifest))
+	if err != nil {
+		return nil, err
+	}
+	if !own && !k.Insecure() {
+		return nil, errors.New("these are no test keys, and this node has not computed them")
+	}
+	if system := cmp.Or(b.System, record.ProofGroth16); k.System() != system {
+		return nil, fmt.Errorf("these are keys of %s, and the record says %s", k.System(), system)
+	}
+	a, err := record.Approve(c.Origin, c.Signer, record.TypeRoster, b)
+	if err != nil {
+		return nil, err
+	}
+	return record.EncodeStrict(a)
 }
 
 // Contributors are all servers, then all verifiers, in roster order.
@@ -365,5 +376,3 @@ func SameRoster(h ceremony.Head, c *config.Cluster) error {
 	}
 	return nil
 }
-
-var _ wire.CeremonyHandler = (*Contributor)(nil)

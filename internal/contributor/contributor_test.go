@@ -1,6 +1,7 @@
 package contributor
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -54,10 +55,7 @@ func newFixture(t *testing.T, insecure bool) *fixture {
 			return os.WriteFile(filepath.Join(dir, "transcript.json"), []byte("with a turn"), 0o600)
 		},
 	})
-	ctx, cancel := context.WithCancel(t.Context())
-	done := make(chan struct{})
-	go func() { f.work(ctx); close(done) }()
-	t.Cleanup(func() { cancel(); <-done })
+	testkit.Run(t, func(ctx context.Context) error { f.work(ctx); return nil })
 	return f
 }
 
@@ -206,42 +204,50 @@ func TestWhatIsNotApproved(t *testing.T) {
 	}
 }
 
-// TestTestKeysAreApproved where they are accepted. They come with the request.
-func TestTestKeysAreApproved(t *testing.T) {
-	cache := os.Getenv("STATNET_ZK_CACHE")
-	if cache == "" {
-		t.Skip("STATNET_ZK_CACHE is not set: no keys for proofs")
-	}
-	manifest, err := zk.Insecure(cache, nil)
+// bring gives the node a manifest and its keys, all of which it must miss before.
+func (f *fixture) bring(t *testing.T, keys string, manifest []byte) (files []wire.CeremonyFile) {
+	t.Helper()
+	named, err := zk.Files(manifest, zk.Circuits())
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := testkit.Read(t, cache, "manifest.json")
-	named, err := zk.Files(text, zk.Circuits())
-	if err != nil {
-		t.Fatal(err)
-	}
-	var files []wire.CeremonyFile
-	for _, n := range append(named, zk.ManifestFile(manifest)) {
+	digest := sha256.Sum256(manifest)
+	for _, n := range append(named, zk.ManifestFile(digest)) {
 		files = append(files, wire.CeremonyFile{Name: n.Name, Digest: n.SHA256})
 	}
-	f := newFixture(t, true)
-	body := f.asks(t, manifest, nil)
-	ask := func() (wire.Turn, error) { return f.Approve(t.Context(), body, files) }
-	turn, err := f.until(ask)
-	if err != nil || len(turn.Missing) != len(files) {
+	if turn, err := f.Approve(t.Context(), f.asks(t, digest, nil), files); err != nil || len(turn.Missing) != len(files) {
 		t.Fatalf("nothing has come: %d files missing, %v; want all %d", len(turn.Missing), err, len(files))
 	}
-	for _, file := range files {
-		data, err := os.ReadFile(filepath.Join(cache, file.Name))
-		if err == nil {
-			err = f.PutBlob(t.Context(), file.Digest[:], data)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+	err = f.PutBlob(t.Context(), digest[:], manifest)
+	for _, n := range named {
+		err = errors.Join(err, f.PutBlob(t.Context(), n.SHA256[:], testkit.Read(t, keys, n.Name)))
 	}
-	if turn, err = f.until(ask); err != nil {
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+// TestOthersKeysAreNotApproved: a node that accepts test keys does not vouch for keys that call
+// themselves those of a ceremony.
+func TestOthersKeysAreNotApproved(t *testing.T) {
+	cache, _ := fsmtest.InsecureKeys(t)
+	text := bytes.Replace(testkit.Read(t, cache, "manifest.json"), []byte(`"insecure-setup"`), []byte(`"ceremony"`), 1)
+	f := newFixture(t, true)
+	body, files := f.asks(t, sha256.Sum256(text), nil), f.bring(t, cache, text)
+	if turn, err := f.until(func() (wire.Turn, error) { return f.Approve(t.Context(), body, files) }); err == nil || !strings.Contains(err.Error(), "has not computed them") {
+		t.Errorf("an approval of %d bytes, %v; want a refusal", len(turn.Approval), err)
+	}
+}
+
+// TestTestKeysAreApproved where they are accepted. They come with the request.
+func TestTestKeysAreApproved(t *testing.T) {
+	cache, manifest := fsmtest.InsecureKeys(t)
+	text := testkit.Read(t, cache, "manifest.json")
+	f := newFixture(t, true)
+	body, files := f.asks(t, manifest, nil), f.bring(t, cache, text)
+	turn, err := f.until(func() (wire.Turn, error) { return f.Approve(t.Context(), body, files) })
+	if err != nil {
 		t.Fatal(err)
 	}
 	var a record.Approval

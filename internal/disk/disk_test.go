@@ -14,6 +14,22 @@ import (
 	"statnet/test/testkit"
 )
 
+// fresh opens a new database in a folder of the test.
+func fresh(t testing.TB) (db *bolt.DB, path string) {
+	t.Helper()
+	path = filepath.Join(t.TempDir(), "x.db")
+	db, err := OpenBolt(path, "b")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return db, path
+}
+
+func damaged(err error) bool {
+	_, ok := errors.AsType[*DamageError](err)
+	return ok
+}
+
 // build is a database with branch pages, overflow pages, deletions and a small
 // inline bucket.
 func build(t testing.TB, path string) {
@@ -102,8 +118,7 @@ func TestDamagedFiles(t *testing.T) {
 		path := filepath.Join(dir, "bad.db")
 		testkit.Write(t, path, bad)
 		got, err := content(path)
-		var damage *DamageError
-		if err != nil && !errors.As(err, &damage) {
+		if err != nil && !damaged(err) {
 			t.Errorf("%s: %v, want a damage error", name, err)
 		}
 		if err == nil && bytes.Count([]byte(got), []byte("\n")) != bytes.Count([]byte(want), []byte("\n")) {
@@ -139,8 +154,7 @@ func TestDamagedFiles(t *testing.T) {
 			bad[at] ^= 4
 			path := filepath.Join(dir, "bad.db")
 			testkit.Write(t, path, bad)
-			var damage *DamageError
-			if _, err := OpenBolt(path); !errors.As(err, &damage) {
+			if _, err := OpenBolt(path); !damaged(err) {
 				t.Errorf("meta byte %d: %v, want a damage error", at, err)
 			}
 		}
@@ -174,8 +188,7 @@ func TestLastWriteCutShort(t *testing.T) {
 			cut := bytes.Clone(whole)
 			clear(cut[tt.at : tt.at+512])
 			testkit.Write(t, path, cut)
-			var damage *DamageError
-			if _, err := OpenBolt(path); !errors.As(err, &damage) {
+			if _, err := OpenBolt(path); !damaged(err) {
 				t.Errorf("pages of %d, meta at %d: %v, want a damage error where nothing may be undone", size, tt.at, err)
 			}
 			db, err := OpenAfterCut(path)
@@ -215,30 +228,16 @@ func TestLostFreePages(t *testing.T) {
 	for range 2 { // the second one reuses the pages the first one freed
 		err = errors.Join(err, db.Update(func(tx *bolt.Tx) error { return tx.Bucket([]byte("small")).Put([]byte("k"), []byte("w")) }))
 	}
-	data, rerr := os.ReadFile(path)
-	if err := errors.Join(err, db.Close(), rerr); err != nil {
+	if err := errors.Join(err, db.Close()); err != nil {
 		t.Fatal(err)
 	}
-	page := os.Getpagesize()
+	data, page := testkit.Read(t, path), os.Getpagesize()
 	used := int(native.Uint64(data[pageHeader+40:])) // high water mark, in pages
 	for n := used - 1; n > used-10; n-- {
 		testkit.Write(t, path, data[:n*page])
-		var damage *DamageError
-		if _, err := OpenBolt(path); !errors.As(err, &damage) {
+		if _, err := OpenBolt(path); !damaged(err) {
 			t.Errorf("cut to %d of %d pages: %v, want a damage error", n, used, err)
 		}
-	}
-}
-
-func TestLocked(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "x.db")
-	db, err := OpenBolt(path, "a")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer db.Close()
-	if _, err := OpenBolt(path, "a"); !errors.Is(err, ErrLocked) {
-		t.Errorf("second opening: %v, want ErrLocked", err)
 	}
 }
 
@@ -265,9 +264,8 @@ func TestWriteFile(t *testing.T) {
 }
 
 func TestGuard(t *testing.T) {
-	var damage *DamageError
 	err := Guard("x.db", func() error { panic("page 7: bad") })
-	if !errors.As(err, &damage) || err.Error() != "ledger damaged: x.db: page 7: bad" {
+	if !damaged(err) || err.Error() != "ledger damaged: x.db: page 7: bad" {
 		t.Errorf("panic = %v", err)
 	}
 }
@@ -275,13 +273,12 @@ func TestGuard(t *testing.T) {
 // TestAFileInUseIsNotReadAsDamaged: a writer's pages on their way would look
 // like damage, and a frightened operator would throw a good file away.
 func TestAFileInUseIsNotReadAsDamaged(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "x.db")
-	db, err := OpenBolt(path, "b")
-	if err != nil {
-		t.Fatal(err)
-	}
+	db, path := fresh(t)
 	if err := CheckBolt(path, 0); !errors.Is(err, ErrLocked) {
 		t.Errorf("CheckBolt of a file in use = %v, want %v", err, ErrLocked)
+	}
+	if _, err := OpenBolt(path, "b"); !errors.Is(err, ErrLocked) {
+		t.Errorf("second opening = %v, want %v", err, ErrLocked)
 	}
 	if err := db.Close(); err != nil {
 		t.Fatal(err)

@@ -121,8 +121,7 @@ func TestPages(t *testing.T) {
 		file := bytes.Join(append([][]byte{make([]byte, 2*testPage)}, tt.pages...), nil)
 		w := &walker{path: "x.db", file: bytes.NewReader(file), size: testPage, pages: uint64(len(file) / testPage), seen: map[uint64]bool{}}
 		err := w.tree(2, nil, nil, 0)
-		var damage *DamageError
-		if tt.good && err != nil || !tt.good && !errors.As(err, &damage) {
+		if tt.good && err != nil || !tt.good && !damaged(err) {
 			t.Errorf("%s: %v, want it good: %t", tt.name, err, tt.good)
 		}
 	}
@@ -131,12 +130,8 @@ func TestPages(t *testing.T) {
 // TestNestedBuckets of bbolt's own making, as deep as they are followed.
 func TestNestedBuckets(t *testing.T) {
 	for depth, good := range map[int]bool{maxDepth: true, maxDepth + 1: false} {
-		path := filepath.Join(t.TempDir(), "x.db")
-		db, err := OpenBolt(path, "b")
-		if err != nil {
-			t.Fatal(err)
-		}
-		err = db.Update(func(tx *bolt.Tx) (err error) {
+		db, path := fresh(t)
+		err := db.Update(func(tx *bolt.Tx) (err error) {
 			b := tx.Bucket([]byte("b"))
 			for range depth - 1 {
 				if b, err = b.CreateBucket([]byte("b")); err != nil {

@@ -3,7 +3,10 @@ package node
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
+
+	"statnet/internal/fanout"
 )
 
 // A node that refuses the connection says so at once, so waiting costs nothing
@@ -22,30 +25,17 @@ var errSilent = errors.New("no answer in time")
 func Answering(ctx context.Context, n, enough int, ask func(ctx context.Context, i int) error) []error {
 	ctx, cancel := context.WithTimeout(ctx, answerWithin)
 	defer cancel()
-	type reply struct {
-		node int
-		err  error
-	}
-	replies := make(chan reply, n) // room for all: whoever is late ends, too
-	errs := make([]error, n)
-	for i := range n {
-		errs[i] = errSilent
-		go func() { replies <- reply{i, ask(ctx, i)} }()
-	}
-	enoughSoon := time.NewTimer(enoughAfter)
-	defer enoughSoon.Stop()
-	there, late := 0, false
-	for answered := 0; answered < n && !(late && there >= enough); {
-		select {
-		case r := <-replies:
-			answered++
-			if errs[r.node] = r.err; r.err == nil {
-				there++
-			}
-		case <-enoughSoon.C:
-			late = true
-		case <-ctx.Done():
-			return errs
+	errs := slices.Repeat([]error{errSilent}, n)
+	late := time.Now().Add(enoughAfter)
+	for r := range fanout.Ask(ctx, n, func(ctx context.Context, i int) (any, error) { return nil, ask(ctx, i) }) {
+		if ctx.Err() != nil {
+			break
+		}
+		if errs[r.From] = r.Err; r.Err != nil {
+			continue
+		}
+		if enough--; enough == 0 {
+			defer time.AfterFunc(time.Until(late), cancel).Stop()
 		}
 	}
 	return errs

@@ -12,6 +12,8 @@ import (
 
 	"statnet/chain/answers"
 	"statnet/chain/record"
+	"statnet/internal/clock"
+	"statnet/internal/fanout"
 	"statnet/wire"
 )
 
@@ -25,32 +27,23 @@ const (
 // honest who took it is among them. It tries until ctx ends.
 func (v *Verifiers) Signed(ctx context.Context, queryID []byte) (leaves [][]byte, err error) {
 	clients, _, quorum := v.current()
-	ctx, enough := context.WithCancel(ctx)
-	defer enough()
-	said := make(chan [][]byte, len(clients))
-	for _, c := range clients {
-		go func() { // ends with ctx
-			for ctx.Err() == nil {
-				if own, err := signedAt(ctx, c, queryID); err == nil {
-					said <- own
-					return
-				}
-				select {
-				case <-ctx.Done():
-				case <-time.After(signedRetry):
-				}
+	missing := quorum
+	for r := range fanout.Ask(ctx, len(clients), func(ctx context.Context, i int) ([][]byte, error) {
+		for {
+			if own, err := signedAt(ctx, clients[i], queryID); err == nil || !clock.Sleep(ctx, signedRetry) {
+				return own, err
 			}
-		}()
-	}
-	for missing := quorum; missing > 0; missing-- {
-		select {
-		case own := <-said:
-			leaves = append(leaves, own...)
-		case <-ctx.Done():
-			return nil, fmt.Errorf("%d of %d verifiers have not said: %w", missing, quorum, context.Cause(ctx))
+		}
+	}) {
+		if r.Err != nil { // only when ctx has ended
+			break
+		}
+		leaves = append(leaves, r.Value...)
+		if missing--; missing == 0 {
+			return leaves, nil
 		}
 	}
-	return leaves, nil
+	return nil, fmt.Errorf("%d of %d verifiers have not said: %w", missing, quorum, context.Cause(ctx))
 }
 
 // signedRetry is the pause before a verifier is asked again that was away, or behind.
@@ -127,21 +120,16 @@ func (f *fetch) from(ctx context.Context, v *Verifiers, ids [][]byte) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	order := v.fromLast()
-	_, from, errs := firstOf(ctx, len(order), func(ctx context.Context, i int) ([]byte, error) {
-		err := order[i].GetHanded(ctx, f.queryID, f.rest(ids), f.take)
+	_, err := v.first(ctx, func(ctx context.Context, c *wire.VerifierClient) ([]byte, error) {
+		err := c.GetHanded(ctx, f.queryID, f.rest(ids), f.take)
 		if n := len(f.rest(ids)); n == 0 {
 			return nil, nil
 		} else if err == nil {
-			err = fmt.Errorf("%s lacks %d of %d", order[i].Path(), n, len(ids))
+			err = fmt.Errorf("%s lacks %d of %d", c.Path(), n, len(ids))
 		}
 		return nil, err
 	})
-	if errs != nil {
-		return oneLine(errs)
-	}
-	v.gaveLast(order[from])
-	return nil
+	return err
 }
 
 // rest are those of ids that are still lacking.

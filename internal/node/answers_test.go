@@ -24,20 +24,17 @@ func (s *says) HandIn(_ context.Context, item wire.Item) error {
 	return s.put
 }
 
-func (s *says) Handed(context.Context, []byte) (ids [][]byte, err error) {
+func (s *says) Handed(context.Context, []byte) ([][]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.listed++
-	for _, item := range s.items {
-		ids = append(ids, idOf(item))
-	}
-	return ids, nil
+	return idsOf(s.items), nil
 }
 
 func (s *says) GetHanded(_ context.Context, _ []byte, ids [][]byte, send func(wire.Item) error) error {
-	for _, item := range s.items {
-		if slices.ContainsFunc(ids, func(id []byte) bool { return bytes.Equal(id, idOf(item)) }) {
-			if err := send(item); err != nil {
+	for i, own := range idsOf(s.items) {
+		if slices.ContainsFunc(ids, func(id []byte) bool { return bytes.Equal(id, own) }) {
+			if err := send(s.items[i]); err != nil {
 				return err
 			}
 		}
@@ -45,9 +42,12 @@ func (s *says) GetHanded(_ context.Context, _ []byte, ids [][]byte, send func(wi
 	return nil
 }
 
-func idOf(item wire.Item) []byte {
-	id := sha256.Sum256(item.Leaf)
-	return id[:]
+func idsOf(items []wire.Item) (ids [][]byte) {
+	for _, item := range items {
+		id := sha256.Sum256(item.Leaf)
+		ids = append(ids, id[:])
+	}
+	return ids
 }
 
 // itemsOf are n signed records of each kind with their blobs.
@@ -79,10 +79,6 @@ func itemsOf(t *testing.T, n int) (out []wire.Item) {
 func TestAnswers(t *testing.T) {
 	t.Parallel()
 	all := itemsOf(t, 20)
-	var ids [][]byte
-	for _, item := range all {
-		ids = append(ids, idOf(item))
-	}
 	altered := slices.Clone(all)
 	for i, item := range all {
 		if len(item.Blobs) > 0 {
@@ -111,9 +107,9 @@ func TestAnswers(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			v := fourAs(t, "s1", tt.doubles...)
+			v := four(t, "s1", tt.doubles...)
 			got := map[string]int{} // the race detector sees two calls at once
-			err := v.Answers(t.Context(), make([]byte, 32), ids, func(item wire.Item) error {
+			err := v.Answers(t.Context(), make([]byte, 32), idsOf(all), func(item wire.Item) error {
 				got[string(item.Leaf)+string(bytes.Join(item.Blobs, nil))]++
 				return nil
 			})
@@ -137,13 +133,9 @@ func TestAnswers(t *testing.T) {
 func TestAnswersEndWithTheirReceiver(t *testing.T) {
 	t.Parallel()
 	all := itemsOf(t, 20)
-	var ids [][]byte
-	for _, item := range all {
-		ids = append(ids, idOf(item))
-	}
-	v := fourAs(t, "s1", &says{items: all}, &says{items: all}, &says{items: all}, &says{items: all})
+	v := four(t, "s1", &says{items: all}, &says{items: all}, &says{items: all}, &says{items: all})
 	enough, n := errors.New("enough"), 0
-	if err := v.Answers(t.Context(), make([]byte, 32), ids, func(wire.Item) error { n++; return enough }); err != enough || n != 1 {
+	if err := v.Answers(t.Context(), make([]byte, 32), idsOf(all), func(wire.Item) error { n++; return enough }); err != enough || n != 1 {
 		t.Errorf("Answers = %v after %d items, want %v after one", err, n, enough)
 	}
 }
@@ -152,7 +144,7 @@ func TestAnswersEndWithTheirReceiver(t *testing.T) {
 func TestAnnounce(t *testing.T) {
 	t.Parallel()
 	doubles := []*says{{}, nil, {}, {}}
-	fourAs(t, "s1", doubles...).Announce(t.Context(), make([]byte, 32))
+	four(t, "s1", doubles...).Announce(t.Context(), make([]byte, 32))
 	for _, i := range []int{0, 2, 3} {
 		d := doubles[i]
 		d.mu.Lock()
@@ -185,7 +177,7 @@ func TestSigned(t *testing.T) {
 				ctx, stop = context.WithTimeout(ctx, time.Second)
 				defer stop()
 			}
-			leaves, err := fourAs(t, "gw-1", tt.doubles...).Signed(ctx, make([]byte, 32))
+			leaves, err := four(t, "gw-1", tt.doubles...).Signed(ctx, make([]byte, 32))
 			if (err != nil) != tt.unknown || len(leaves) > 0 != tt.found {
 				t.Errorf("%d answers, %v; want some: %t, an error: %t", len(leaves), err, tt.found, tt.unknown)
 			}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"statnet/wire"
@@ -33,7 +34,7 @@ func (v *Verifiers) first(ctx context.Context, ask func(context.Context, *wire.V
 	if errs != nil {
 		return nil, oneLine(errs)
 	}
-	v.gaveLast(order[from])
+	v.gave.Store(new(order[from].Path()))
 	return data, nil
 }
 
@@ -47,15 +48,12 @@ func (v *Verifiers) fromLast() []*wire.VerifierClient {
 	return order
 }
 
-func (v *Verifiers) gaveLast(c *wire.VerifierClient) {
-	path := c.Path()
-	v.gave.Store(&path)
-}
-
 // firstOf asks 0 to n-1, the next one as soon as one fails or tryNext has
 // passed, and returns what the first gives that succeeds. Those that still work
-// then are cancelled. If nobody gives anything, errs says why.
+// then are cancelled and waited for. If nobody gives anything, errs says why.
 func firstOf(ctx context.Context, n int, ask func(ctx context.Context, i int) ([]byte, error)) (data []byte, from int, errs []error) {
+	var calls sync.WaitGroup
+	defer calls.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	type answer struct {
@@ -73,10 +71,10 @@ func firstOf(ctx context.Context, n int, ask func(ctx context.Context, i int) ([
 		case <-next.C:
 			if asked < n {
 				i := asked
-				go func() {
+				calls.Go(func() {
 					data, err := ask(ctx, i)
 					answers <- answer{i, data, err}
-				}()
+				})
 				asked++
 				next.Reset(tryNext)
 			}

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"statnet/test/testkit"
 )
 
 // TestFirstOf: what one of four does decides neither whether there is an answer
@@ -36,8 +38,7 @@ func TestFirstOf(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-				defer cancel()
+				ctx := testkit.Within(t, time.Minute)
 				var working atomic.Int32
 				start := time.Now()
 				data, from, errs := firstOf(ctx, len(tt.four), func(ctx context.Context, i int) ([]byte, error) {
@@ -75,5 +76,23 @@ func TestFirstOf(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// TestHonest: f verifiers may claim any size.
+func TestHonest(t *testing.T) {
+	for _, tt := range []struct {
+		sizes []uint64
+		f     int
+		want  uint64
+	}{
+		{[]uint64{10, 12, 1 << 60, 11}, 1, 12},
+		{[]uint64{1 << 60, 0, 0, 0}, 1, 0},
+		{[]uint64{10, 12, 11}, 0, 12},
+		{[]uint64{5}, 3, 5},
+	} {
+		if got := Honest(tt.sizes, tt.f); got != tt.want {
+			t.Errorf("of %v, %d of them faulty: %d, want %d", tt.sizes, tt.f, got, tt.want)
+		}
 	}
 }

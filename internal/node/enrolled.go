@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -73,10 +74,7 @@ func OpenEnrolled(ctx context.Context, cfg *config.Node, cluster *config.Cluster
 		return nil, err // the collective key is the servers' of cluster.yaml
 	}
 	if missing == nil || missing.Has != nil {
-		limit = min(limit, listedWait)
-		if limit == 0 {
-			limit = listedWait
-		}
+		limit = min(cmp.Or(limit, listedWait), listedWait)
 	}
 	if err := n.join(ctx, limit); err != nil {
 		return nil, errors.Join(err, n.Close())
@@ -115,10 +113,7 @@ func (n *Node) await(ctx context.Context, f *chain.Follower, limit time.Duration
 		look, cancel := context.WithTimeout(ctx, wait)
 		err := f.Until(look, func(s *fsm.State) bool { return n.missing(s) == nil })
 		cancel()
-		if err == nil || ctx.Err() != nil {
-			return err
-		}
-		if !errors.Is(err, context.DeadlineExceeded) {
+		if ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
 			return err
 		}
 		var why error

@@ -4,16 +4,22 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"log/slog"
+	"fmt"
+	"net"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"statnet/chain"
+	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
+	"statnet/internal/disk"
 	"statnet/internal/node"
 	"statnet/internal/provision"
+	"statnet/test/testkit"
 )
 
 // TestAnUnlistedNode: with a key that cluster.yaml does not have, Open refuses,
@@ -21,7 +27,7 @@ import (
 // server is refused at once: the collective key is the servers' of cluster.yaml.
 func TestAnUnlistedNode(t *testing.T) {
 	t.Parallel()
-	w := write(t, provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 1, BasePort: 1})
+	w := write(t, provision.Spec{BasePort: 1})
 	for _, tt := range []struct {
 		id       string
 		patience time.Duration
@@ -42,26 +48,63 @@ func TestAnUnlistedNode(t *testing.T) {
 				t.Fatal(err)
 			}
 			var missing *node.NotListedError
-			if _, err := node.Open(f.Node, f.Cluster, f.Genesis, slog.New(slog.DiscardHandler)); !errors.As(err, &missing) || !bytes.Equal(missing.Key, other.Public()) {
+			if _, err := f.Open(t, nil); !errors.As(err, &missing) || !bytes.Equal(missing.Key, other.Public()) {
 				t.Errorf("Open = %v, want a NotListedError with the key", err)
 			}
-			_, err = node.OpenEnrolled(t.Context(), f.Node, f.Cluster, f.Genesis, slog.New(slog.DiscardHandler), tt.patience)
+			_, err = f.Enrolled(t.Context(), tt.patience)
 			var e *cli.Error
-			text := ""
-			if err != nil {
-				text = err.Error()
-			}
 			if errors.As(err, &e) && !strings.Contains(e.Next, "roster approve op-1 ") {
 				t.Errorf("next = %q, want the operator's command", e.Next)
 			}
-			if cli.CodeOf(err) != tt.code || !strings.Contains(text, tt.says) {
+			if cli.CodeOf(err) != tt.code || !strings.Contains(fmt.Sprint(err), tt.says) {
 				t.Errorf("OpenEnrolled = %v (exit %d), want exit %d and %q", err, cli.CodeOf(err), tt.code, tt.says)
 			}
 			ctx, cancel := context.WithCancel(t.Context())
 			cancel()
-			if _, err := node.OpenEnrolled(ctx, f.Node, f.Cluster, f.Genesis, slog.New(slog.DiscardHandler), 0); err == nil {
+			if _, err := f.Enrolled(ctx, 0); err == nil {
 				t.Error("a stopped process runs")
 			}
 		})
+	}
+}
+
+// TestExplainSaysWhatToDo: what an administrator can mend has an exit code of
+// its own and a next step; what she cannot passes unchanged.
+func TestExplainSaysWhatToDo(t *testing.T) {
+	lis := testkit.Listen(t)
+	_, taken := net.Listen("tcp", lis.Addr().String())
+	for _, tt := range []struct {
+		name, role string
+		err        error
+		code       cli.Code
+		next       string
+	}{
+		{"port in use", "server", fmt.Errorf("listen: %w", taken), cli.Usage, "change listen in"},
+		{"data directory in use", "server", fmt.Errorf("open vault: %w", disk.ErrLocked), cli.Usage, "end the other statnet process"},
+		{"another command of the same doctor", "querier", fmt.Errorf("open: %w", disk.ErrLocked), cli.Unavailable, "when the other one has ended"},
+		{"data directory not writable", "gateway", fmt.Errorf("open: %w", os.ErrPermission), cli.Usage, "ls -ld data"},
+		{"wiped verifier", "verifier", fmt.Errorf("open: %w", chain.ErrInstance), cli.Usage, "under a new id"},
+		{"damaged copy of a reader", "querier", disk.Damaged("data/ledger.db", "page 0"), cli.Unexpected, "rm data/ledger.db"},
+		{"damaged file of a verifier", "verifier", disk.Damaged("data/ledger.db", "page 0"), cli.Unexpected, "statnet verifier repair"},
+		{"damaged file that is no copy", "server", disk.Damaged("data/server.db", "page 0"), cli.Unexpected, "restore data"},
+		{"explained already", "server", &cli.Error{Code: cli.Unavailable, Next: "wait"}, cli.Unavailable, "wait"},
+		{"anything else", "server", errors.New("x"), cli.Unexpected, ""},
+	} {
+		n := &node.Node{Config: &config.Node{Role: tt.role, ID: "a", DataDir: "data", File: "node.yaml"}}
+		err := n.Explain(tt.err)
+		var e *cli.Error
+		next := ""
+		if errors.As(err, &e) {
+			next = e.Next
+		}
+		if cli.CodeOf(err) != tt.code || !strings.Contains(next, tt.next) || (tt.next == "" && next != "") {
+			t.Errorf("%s: exit %d, next %q, want %d, %q", tt.name, cli.CodeOf(err), next, tt.code, tt.next)
+		}
+		if !errors.Is(err, tt.err) && e != tt.err {
+			t.Errorf("%s: the cause is lost", tt.name)
+		}
+	}
+	if err := (&node.Node{Config: &config.Node{}}).Explain(nil); err != nil {
+		t.Errorf("Explain(nil) = %v", err)
 	}
 }

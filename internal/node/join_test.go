@@ -4,12 +4,13 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"statnet/test/testkit"
 
 	"statnet/chain"
 	"statnet/chain/fsm"
@@ -89,10 +90,7 @@ func newcomer(t *testing.T, w *provision.Written, id string) (f files, key *pki.
 	if err != nil {
 		t.Fatal(err)
 	}
-	ca, err := pki.LoadCA(w.Cluster.Name, filepath.Join(w.Dir, "ca", "root.pem"), filepath.Join(w.Dir, "ca", "root.key"), time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	ca := node.Authority(t, w, time.Now())
 	tls, err := pki.LoadKey(keys.TLSKeyFile)
 	if err != nil {
 		t.Fatal(err)
@@ -117,10 +115,7 @@ func TestANewcomerJoins(t *testing.T) {
 	t.Parallel()
 	w, stop := running(t)
 	f, key := newcomer(t, w, "gw-9")
-	enrolled := func(limit time.Duration) (*node.Node, error) {
-		return node.OpenEnrolled(t.Context(), f.Node, f.Cluster, f.Genesis, slog.New(slog.DiscardHandler), limit)
-	}
-	if _, err := enrolled(time.Nanosecond); cli.CodeOf(err) != cli.NotAuthorised || !strings.Contains(err.Error(), "no ROSTER names gateway/gw-9") {
+	if _, err := f.Enrolled(t.Context(), time.Nanosecond); cli.CodeOf(err) != cli.NotAuthorised || !strings.Contains(err.Error(), "no ROSTER names gateway/gw-9") {
 		t.Errorf("before the ROSTER: %v, want exit code 4", err)
 	}
 
@@ -137,7 +132,7 @@ func TestANewcomerJoins(t *testing.T) {
 	if _, err := op.Verifiers.Submit(t.Context(), leaf); err != nil {
 		t.Fatal(err)
 	}
-	n, err := enrolled(0)
+	n, err := f.Enrolled(t.Context(), 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,18 +143,15 @@ func TestANewcomerJoins(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(t.Context())
-	followed := make(chan error, 1)
-	go func() { followed <- ledger.Run(ctx) }()
-	if err := ledger.Until(ctx, func(s *fsm.State) bool { return s.Known("gateway/gw-9") }); err != nil {
+	unfollow := testkit.Go(t, ledger.Run)
+	if err := ledger.Until(t.Context(), func(s *fsm.State) bool { return s.Known("gateway/gw-9") }); err != nil {
 		t.Fatal(err)
 	}
-	cancel()
-	if err := errors.Join(<-followed, ledger.Close(), n.Close()); err != nil {
+	if err := errors.Join(unfollow(), ledger.Close(), n.Close()); err != nil {
 		t.Fatal(err)
 	}
 	stop()
-	again, err := enrolled(time.Nanosecond)
+	again, err := f.Enrolled(t.Context(), time.Nanosecond)
 	if err != nil {
 		t.Fatalf("with its own copy of the ledger: %v", err)
 	}

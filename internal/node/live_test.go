@@ -48,13 +48,22 @@ func on(t *testing.T, l *fsmtest.Ledger, role, id string) *Node {
 	return n
 }
 
+// fifth is a verifier that the ledger has not begun with.
+func fifth() record.GenesisVerifier {
+	return record.GenesisVerifier{ID: "v5", Address: "127.0.0.1:7105", Raft: "127.0.0.1:7205", Instance: [16]byte{5},
+		RecordKey: [32]byte(fsmtest.Signer("verifier/v5").Public()), CosignKey: [32]byte(fsmtest.CosignKey("verifier/v5").Public().(ed25519.PublicKey))}
+}
+
+// relist posts another list of verifiers, of which one may lie and q must sign.
+func relist(l *fsmtest.Ledger, list []record.GenesisVerifier, q uint64) {
+	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterVerifiers, Verifiers: list, F: new(uint64(1)), Q: &q}))
+}
+
 // TestTheRosterInForceCounts: who may connect and which verifiers there are comes
 // from the ledger, as soon as there is one.
 func TestTheRosterInForceCounts(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	n := on(t, l, "server", "s1")
-	fifth := record.GenesisVerifier{ID: "v5", Address: "127.0.0.1:7105", Raft: "127.0.0.1:7205", Instance: [16]byte{5},
-		RecordKey: [32]byte(fsmtest.Signer("verifier/v5").Public()), CosignKey: [32]byte(fsmtest.CosignKey("verifier/v5").Public().(ed25519.PublicKey))}
 	check := func(when string, known map[string]bool, raft string, verifiers int) {
 		t.Helper()
 		for path, want := range known {
@@ -79,10 +88,9 @@ func TestTheRosterInForceCounts(t *testing.T) {
 	live := l.Live()
 	n.Follow(followed{live, l})
 	check("at the beginning", map[string]bool{"gateway/gw-1": true, "gateway/gw-9": false, "verifier/v5": false}, "", 4)
-	f, q := uint64(1), uint64(4)
 	live.Change(func(l *fsmtest.Ledger) {
 		l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Added: []record.Member{fsmtest.Member("gateway/gw-9")}, Removed: []string{"gateway/gw-1"}}))
-		l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterVerifiers, Verifiers: append(l.VerifierList(), fifth), F: &f, Q: &q}))
+		relist(l, append(l.VerifierList(), fifth()), 4)
 	})
 	// The list with v5 waits for its first checkpoint: raft needs v5 already.
 	check("after two changes", map[string]bool{"gateway/gw-1": false, "gateway/gw-9": true, "verifier/v5": true}, "v5", 4)
@@ -112,10 +120,9 @@ func TestWhatIsMissing(t *testing.T) {
 		t.Errorf("%v names a patient", err)
 	}
 	says(verifier, "no ROSTER names verifier/v5")
-	f, q := uint64(1), uint64(4)
-	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterVerifiers, F: &f, Q: &q, Verifiers: append(l.VerifierList(), record.GenesisVerifier{
-		ID: "v5", Address: "127.0.0.1:7105", Raft: "127.0.0.1:7205", Instance: [16]byte{5}, RecordKey: [32]byte(verifier.Key.Public()),
-		CosignKey: [32]byte(fsmtest.CosignKey("verifier/v5").Public().(ed25519.PublicKey))})}))
+	v5 := fifth()
+	v5.RecordKey = [32]byte(verifier.Key.Public())
+	relist(l, append(l.VerifierList(), v5), 4)
 	says(verifier, "") // its list waits for a checkpoint that it has to sign
 }
 
@@ -210,12 +217,10 @@ func TestAReplacedVerifierIsNotDialled(t *testing.T) {
 			}
 		}
 	}
-	list, f, q := l.VerifierList(), uint64(1), uint64(3)
-	list[1].ID, list[1].Instance = "v5", [16]byte{5}
-	list[1].RecordKey, list[1].CosignKey = [32]byte(fsmtest.Signer("verifier/v5").Public()), [32]byte(fsmtest.CosignKey("verifier/v5").Public().(ed25519.PublicKey))
-	live.Change(func(l *fsmtest.Ledger) {
-		l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterVerifiers, Verifiers: list, F: &f, Q: &q}))
-	})
+	list, v5 := l.VerifierList(), fifth()
+	v5.Address, v5.Raft = list[1].Address, list[1].Raft
+	list[1] = v5
+	live.Change(func(l *fsmtest.Ledger) { relist(l, list, 3) })
 	check("while the list waits", map[string]bool{"v1": false, "v2": false, "v5": false})
 	live.Change(func(l *fsmtest.Ledger) { l.Cut(1) })
 	check("in force", map[string]bool{"v1": false, "v2": true, "v5": false})

@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,7 +24,6 @@ import (
 	"statnet/internal/clock"
 	"statnet/internal/metrics"
 	"statnet/internal/provision"
-	"statnet/lab/fleet"
 	"statnet/test/testkit"
 )
 
@@ -34,9 +34,25 @@ type Given struct {
 	Genesis []byte
 }
 
-// WriteWard writes a cluster.
+// Open opens it until the test ends. log may be nil.
+func (g Given) Open(t *testing.T, log *testkit.Log) (*Node, error) {
+	n, err := Open(g.Node, g.Cluster, g.Genesis, cmp.Or(log, new(testkit.Log)).Logger())
+	if err == nil {
+		t.Cleanup(func() { _ = n.Close() })
+	}
+	return n, err
+}
+
+// Enrolled is OpenEnrolled of it, without a log.
+func (g Given) Enrolled(ctx context.Context, limit time.Duration) (*Node, error) {
+	return OpenEnrolled(ctx, g.Node, g.Cluster, g.Genesis, slog.New(slog.DiscardHandler), limit)
+}
+
+// WriteWard writes a cluster; unless spec says more, of one node of each kind.
 func WriteWard(t *testing.T, spec provision.Spec) *provision.Written {
 	t.Helper()
+	spec.Gateways = max(spec.Gateways, 1)
+	spec.Patients, spec.Servers, spec.Verifiers = spec.Gateways, 1, max(spec.Verifiers, 1)
 	w, err := provision.Write(filepath.Join(t.TempDir(), "ward"), spec)
 	if err != nil {
 		t.Fatal(err)
@@ -68,24 +84,14 @@ func flags(file string) *pflag.FlagSet {
 	return f
 }
 
-// authority is that of a written cluster, as of a moment.
-func authority(t *testing.T, w *provision.Written, at time.Time) *pki.CA {
+// Authority is that of a written cluster, as of a moment.
+func Authority(t *testing.T, w *provision.Written, at time.Time) *pki.CA {
 	t.Helper()
 	ca, err := pki.LoadCA(w.Cluster.Name, filepath.Join(w.Dir, "ca", "root.pem"), filepath.Join(w.Dir, "ca", "root.key"), at)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return ca
-}
-
-// freeAddress is one that no outgoing connection takes before the node listens there.
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	a, err := fleet.FreeAddresses(1, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return a.Servers[0]
 }
 
 func figuresAt(address string) (string, error) {
@@ -100,19 +106,12 @@ func figuresAt(address string) (string, error) {
 
 // A running node, its files changed under it, and the signal.
 func TestReload(t *testing.T) {
-	w := WriteWard(t, provision.Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1})
+	w := WriteWard(t, provision.Spec{})
 	dir := filepath.Join(w.Dir, "gw-1")
 	file := filepath.Join(dir, "node.yaml")
 	original := testkit.Read(t, file)
-	put := func(name string, data []byte) {
-		if err := os.WriteFile(filepath.Join(dir, name), data, 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	first, second := freeAddress(t), freeAddress(t)
-	for second == first { // the kernel gives a port again that was closed
-		second = freeAddress(t)
-	}
+	put := func(name string, data []byte) { testkit.Write(t, filepath.Join(dir, name), data) }
+	first, second := testkit.Address(t), testkit.Address(t)
 	put("node.yaml", append(bytes.Clone(original), "metrics: "+first+"\n"...))
 	n, setup, err := FromFlags(t.Context(), flags(file), config.RoleGateway)
 	if err != nil {
@@ -170,7 +169,7 @@ func TestReload(t *testing.T) {
 	}
 
 	// A good file: log level, metrics and certificate at once, the rest later.
-	fresh, err := authority(t, w, time.Now().Add(time.Minute)).Issue(n.Credentials.Identity, n.Credentials.Key().Public(), 400*24*time.Hour)
+	fresh, err := Authority(t, w, time.Now().Add(time.Minute)).Issue(n.Credentials.Identity, n.Credentials.Key().Public(), 400*24*time.Hour)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -208,14 +207,13 @@ func TestReload(t *testing.T) {
 
 // Renewal, step by step, with an issuer that is away first.
 func TestRenewal(t *testing.T) {
-	w := WriteWard(t, provision.Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1, Issuer: true})
+	w := WriteWard(t, provision.Spec{Issuer: true})
 	f := ReadWard(t, w, "gw-1")
 	log := &testkit.Log{}
-	n, err := Open(f.Node, f.Cluster, f.Genesis, slog.New(slog.NewTextHandler(log, nil)))
+	n, err := f.Open(t, log)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer n.Close()
 	r := n.newRenewal()
 	asked := 0
 	var answer func(request []byte) ([]byte, error)
@@ -244,7 +242,7 @@ func TestRenewal(t *testing.T) {
 		t.Errorf("the log says:\n%s", log)
 	}
 	before := n.Credentials.Expires()
-	ca := authority(t, w, time.Now().Add(time.Minute))
+	ca := Authority(t, w, time.Now().Add(time.Minute))
 	answer = func(request []byte) ([]byte, error) {
 		pub, err := pki.CheckRequest(request, n.Credentials.Identity)
 		if err != nil {
@@ -274,11 +272,10 @@ func TestRenewal(t *testing.T) {
 		t.Errorf("renewed: wait %v, ends %v, before %v", got, n.Credentials.Expires(), before)
 	}
 	// The next start uses it; the file of the deployer is as it was.
-	again, err := Open(f.Node, f.Cluster, f.Genesis, slog.New(slog.DiscardHandler))
+	again, err := f.Open(t, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer again.Close()
 	if !again.Credentials.Expires().Equal(n.Credentials.Expires()) {
 		t.Errorf("after a restart it ends %v, want %v", again.Credentials.Expires(), n.Credentials.Expires())
 	}
@@ -293,9 +290,9 @@ func TestRenewal(t *testing.T) {
 // A node whose machine woke up in 1970 says what is wrong; with a last good
 // time it starts.
 func TestStartInThePast(t *testing.T) {
-	w := WriteWard(t, provision.Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1, Now: time.Now().Add(48 * time.Hour)})
+	w := WriteWard(t, provision.Spec{Now: time.Now().Add(48 * time.Hour)})
 	f := ReadWard(t, w, "gw-1")
-	if _, err := Open(f.Node, f.Cluster, f.Genesis, slog.New(slog.DiscardHandler)); !errors.Is(err, pki.ErrNotYetValid) || !strings.Contains(err.Error(), "timedatectl") {
+	if _, err := f.Open(t, nil); !errors.Is(err, pki.ErrNotYetValid) || !strings.Contains(err.Error(), "timedatectl") {
 		t.Errorf("two days before its certificate: %v", err)
 	}
 	if err := os.MkdirAll(f.Node.DataDir, 0o700); err != nil {
@@ -303,16 +300,14 @@ func TestStartInThePast(t *testing.T) {
 	}
 	good := fmt.Appendf(nil, "%d\n", time.Now().Add(49*time.Hour).UnixMilli())
 	testkit.Write(t, filepath.Join(f.Node.DataDir, clock.File), good)
-	n, err := Open(f.Node, f.Cluster, f.Genesis, slog.New(slog.DiscardHandler))
-	if err != nil {
-		t.Fatal(err)
+	if _, err := f.Open(t, nil); err != nil {
+		t.Error(err)
 	}
-	_ = n.Close()
 }
 
 // TestStart opens what --config names, for the role of the command.
 func TestStart(t *testing.T) {
-	w := WriteWard(t, provision.Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1})
+	w := WriteWard(t, provision.Spec{})
 	file := filepath.Join(w.Dir, "v1", "node.yaml")
 	n, setup, err := Start(t.Context(), flags(file), config.RoleVerifier)
 	if err != nil {

@@ -284,6 +284,3 @@ func WireError(err error) *wire.Error {
 	}
 	return nil
 }
-
-// Refusal finds in err what the ledger's rules said; see quorum.Refusal.
-func Refusal(err error) (*fsm.Refusal, bool) { return quorum.Refusal(err) }

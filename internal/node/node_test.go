@@ -4,14 +4,16 @@ import (
 	"bytes"
 	"errors"
 	"flag"
-	"log/slog"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"statnet/config"
 	"statnet/internal/node"
 	"statnet/internal/provision"
+	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
 
@@ -29,7 +31,7 @@ var write, read, open = node.WriteWard, node.ReadWard, wardtest.Open
 // same thing of another node, or of another cluster of the same name.
 func TestOpenRefusesWhatDoesNotBelongTogether(t *testing.T) {
 	t.Parallel()
-	few := provision.Spec{Gateways: 2, Patients: 2, Servers: 1, Verifiers: 1}
+	few := provision.Spec{Gateways: 2}
 	w, twin := write(t, few), write(t, few)
 	for _, tt := range []struct {
 		name   string
@@ -67,10 +69,7 @@ func TestOpenRefusesWhatDoesNotBelongTogether(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			f := read(t, w, "gw-1")
 			tt.change(&f)
-			n, err := node.Open(f.Node, f.Cluster, f.Genesis, slog.New(slog.DiscardHandler))
-			if err == nil {
-				defer n.Close()
-			}
+			_, err := f.Open(t, nil)
 			if got := err != nil; got != (tt.want != "") || got && !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("Open = %v, want %q", err, tt.want)
 			}
@@ -85,7 +84,7 @@ func TestOpenRefusesWhatDoesNotBelongTogether(t *testing.T) {
 // it. Listed says whether cluster.yaml does.
 func TestCheckIsForWhoeverJoinsLater(t *testing.T) {
 	t.Parallel()
-	w := write(t, provision.Spec{Gateways: 2, Patients: 2, Servers: 1, Verifiers: 1})
+	w := write(t, provision.Spec{Gateways: 2})
 	f := read(t, w, "gw-1")
 	n, err := node.Check(f.Node, f.Cluster, f.Genesis)
 	if err != nil {
@@ -111,5 +110,43 @@ func TestCheckIsForWhoeverJoinsLater(t *testing.T) {
 	}
 	if got, want := (&node.NotListedError{Path: "gateway/gw-9"}).Error(), "cluster.yaml does not list gateway/gw-9"; got != want {
 		t.Errorf("no key: %q, want %q", got, want)
+	}
+}
+
+// A node starts only with the keys that cluster.yaml pins, and with test keys
+// only if it was told so; then every log says it.
+func TestOpenProofs(t *testing.T) {
+	t.Parallel()
+	dir, manifest := fsmtest.InsecureKeys(t)
+	file := filepath.Join(dir, "manifest.json")
+	other := manifest
+	other[0] ^= 1
+	for _, tt := range []struct {
+		name   string
+		proofs provision.Proofs
+		change func(f *files)
+		want   string // part of the error, "" for none
+	}{
+		{"test keys, accepted", provision.Proofs{Manifest: manifest, File: file, Insecure: true}, nil, ""},
+		{"test keys, not accepted", provision.Proofs{Manifest: manifest, File: file}, nil, "insecure: true"},
+		{"other keys than cluster.yaml's", provision.Proofs{Manifest: other, File: file, Insecure: true}, nil, "proofs.manifest"},
+		{"no such file", provision.Proofs{Manifest: manifest, File: filepath.Join(t.TempDir(), "manifest.json"), Insecure: true}, nil, "manifest.json"},
+		{"no keys", provision.Proofs{Manifest: manifest, File: file, Insecure: true}, func(f *files) { f.Node.Proofs.Manifest = "" }, "required for role verifier"},
+		{"keys in a cluster without proofs", provision.Proofs{}, func(f *files) { f.Node.Proofs.Manifest = file }, "has no proofs"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			f := read(t, write(t, provision.Spec{Proofs: tt.proofs}), "v1")
+			if tt.change != nil {
+				tt.change(&f)
+			}
+			var log testkit.Log
+			n, err := f.Open(t, &log)
+			if got := err != nil; got != (tt.want != "") || got && !strings.Contains(err.Error(), tt.want) {
+				t.Fatalf("Open = %v, want %q", err, tt.want)
+			}
+			if err == nil && (n.ZK == nil || !strings.Contains(log.String(), node.InsecureProofs)) {
+				t.Errorf("keys %v, log %q; want keys and %q", n.ZK, log.String(), node.InsecureProofs)
+			}
+		})
 	}
 }

@@ -3,14 +3,14 @@
 package node_test
 
 import (
-	"bytes"
 	"errors"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
+
+	"statnet/test/testkit"
 
 	"statnet/internal/node"
 	"statnet/internal/provision"
@@ -21,12 +21,11 @@ func TestACommandWithSudoKeepsTheOwner(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can give files away")
 	}
-	w := write(t, provision.Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1})
-	f := read(t, w, "v1")
+	f := read(t, write(t, provision.Spec{}), "v1")
 	if err := os.Chown(f.Node.DataDir, 4711, 4711); err != nil {
 		t.Fatal(err)
 	}
-	n, err := node.Open(f.Node, f.Cluster, f.Genesis, slog.New(slog.DiscardHandler))
+	n, err := f.Open(t, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,18 +44,15 @@ func TestACommandWithSudoKeepsTheOwner(t *testing.T) {
 
 // TestACertificateThatCannotBeReadIsReported, and the one before is used.
 func TestACertificateThatCannotBeReadIsReported(t *testing.T) {
-	w := write(t, provision.Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1})
-	f := read(t, w, "gw-1")
+	f := read(t, write(t, provision.Spec{}), "gw-1")
 	file := filepath.Join(f.Node.DataDir, node.RenewedFile)
 	if err := errors.Join(os.MkdirAll(f.Node.DataDir, 0o700), os.WriteFile(file, []byte("torn"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	var said bytes.Buffer
-	n, err := node.Open(f.Node, f.Cluster, f.Genesis, slog.New(slog.NewTextHandler(&said, nil)))
-	if err != nil {
+	var said testkit.Log
+	if _, err := f.Open(t, &said); err != nil {
 		t.Fatal(err)
 	}
-	defer n.Close()
 	if !strings.Contains(said.String(), "the renewed certificate cannot be read") || !strings.Contains(said.String(), file) {
 		t.Errorf("the log has %q", said.String())
 	}

@@ -12,6 +12,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/note"
 	"statnet/internal/cli"
+	"statnet/internal/clock"
 )
 
 // Limits of reading a ledger for a command.
@@ -103,10 +104,8 @@ func (n *Node) MustCatchUp(ctx context.Context, f *chain.Follower) error {
 			return nil
 		}
 		n.Log.Debug("ledger not caught up yet", "err", err)
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, retryPause) {
 			return ctx.Err()
-		case <-time.After(retryPause):
 		}
 	}
 }

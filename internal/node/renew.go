@@ -10,6 +10,7 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
+	"statnet/internal/clock"
 	"statnet/internal/disk"
 )
 
@@ -50,10 +51,8 @@ func (n *Node) newRenewal() *renewal {
 func (r *renewal) run(ctx context.Context) {
 	for {
 		wait := r.step(ctx, r.creds.Clock())
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, wait) {
 			return
-		case <-time.After(wait):
 		}
 	}
 }

@@ -82,11 +82,11 @@ func (v *Verifiers) Plan(ctx context.Context, query []byte) ([]byte, error) {
 // Reachable counts the verifiers that answer at all, and lists what is wrong with those
 // that are not well: "v3: disk nearly full".
 func (v *Verifiers) Reachable(ctx context.Context) (up int, ailing []string) {
-	clients, _, _ := v.current()
-	health := make([]atomic.Value, len(clients)) // whoever is late may still write
+	clients := v.Clients()
+	health := make([]string, len(clients))
 	for i, err := range Answering(ctx, len(clients), len(clients), func(ctx context.Context, i int) error {
 		s, err := clients[i].Status(ctx)
-		health[i].Store(s.Health)
+		health[i] = s.Health
 		return err
 	}) {
 		if wire.Refused(err) {
@@ -96,7 +96,7 @@ func (v *Verifiers) Reachable(ctx context.Context) (up int, ailing []string) {
 			continue
 		}
 		up++
-		if h := health[i].Load(); h != "ok" {
+		if h := health[i]; h != "ok" {
 			ailing = append(ailing, fmt.Sprintf("%s: %s", strings.TrimPrefix(clients[i].Path(), config.RoleVerifier+"/"), h))
 		}
 	}

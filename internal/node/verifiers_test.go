@@ -8,10 +8,13 @@ import (
 	"net"
 	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/internal/node"
 	"statnet/internal/provision"
+	"statnet/internal/quorum"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 	"statnet/wire"
@@ -57,14 +60,8 @@ func (s *says) count() int {
 }
 
 // four serves one double for each of four verifiers (f = 1, q = 3) and returns
-// them as a gateway sees them. A nil double does not answer at all.
-func four(t *testing.T, doubles ...*says) *node.Verifiers {
-	t.Helper()
-	return fourAs(t, "gw-1", doubles...)
-}
-
-// fourAs returns them as another node sees them.
-func fourAs(t *testing.T, id string, doubles ...*says) *node.Verifiers {
+// them as a node sees them. A nil double does not answer at all.
+func four(t *testing.T, id string, doubles ...*says) *node.Verifiers {
 	t.Helper()
 	a := &provision.Addresses{Servers: []string{"127.0.0.1:1"},
 		Raft: []string{"127.0.0.1:4", "127.0.0.1:5", "127.0.0.1:6", "127.0.0.1:7"}}
@@ -73,7 +70,7 @@ func fourAs(t *testing.T, id string, doubles ...*says) *node.Verifiers {
 		l := testkit.Listen(t)
 		listeners, a.Verifiers = append(listeners, l), append(a.Verifiers, l.Addr().String())
 	}
-	w := write(t, provision.Spec{Gateways: 1, Patients: 1, Servers: 1, Addresses: a})
+	w := write(t, provision.Spec{Verifiers: 4, Addresses: a})
 	for i, d := range doubles {
 		if d == nil {
 			_ = listeners[i].Close()
@@ -112,13 +109,13 @@ func TestWritesOverTheNetwork(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			v := four(t, tt.doubles...)
+			v := four(t, "gw-1", tt.doubles...)
 			index, err := v.Submit(t.Context(), []byte("leaf"))
-			if r, refused := node.Refusal(err); refused && r.Code != fsm.PolicyRule || err != nil && !refused || err == nil && index != 7 {
+			if r, refused := quorum.Refusal(err); refused && r.Code != fsm.PolicyRule || err != nil && !refused || err == nil && index != 7 {
 				t.Errorf("Submit = %d, %v", index, err)
 			}
 			for name, err := range map[string]error{"PutBlob": v.PutBlob(t.Context(), digest[:], data), "HandIn": v.HandIn(t.Context(), "verifier/v4", item)} {
-				if r, refused := node.Refusal(err); refused != tt.refused || (err != nil) != tt.refused || refused && r.Code != fsm.Conflict {
+				if r, refused := quorum.Refusal(err); refused != tt.refused || (err != nil) != tt.refused || refused && r.Code != fsm.Conflict {
 					t.Errorf("%s = %v, want it refused: %t", name, err, tt.refused)
 				}
 			}
@@ -139,11 +136,11 @@ func TestGetBlobGoesOnToTheNext(t *testing.T) {
 	data := []byte("share")
 	digest := sha256.Sum256(data)
 	lie := []byte("shame")
-	got, err := four(t, &says{blob: lie}, &says{}, &says{blob: lie}, &says{blob: data}).GetBlob(t.Context(), digest[:], 100)
+	got, err := four(t, "gw-1", &says{blob: lie}, &says{}, &says{blob: lie}, &says{blob: data}).GetBlob(t.Context(), digest[:], 100)
 	if err != nil || string(got) != "share" {
 		t.Errorf("GetBlob = %q, %v, want the bytes of v4", got, err)
 	}
-	if _, err := four(t, &says{blob: lie}, &says{}, &says{blob: lie}, &says{}).GetBlob(t.Context(), digest[:], 100); !errors.Is(err, node.ErrNoBlob) {
+	if _, err := four(t, "gw-1", &says{blob: lie}, &says{}, &says{blob: lie}, &says{}).GetBlob(t.Context(), digest[:], 100); !errors.Is(err, node.ErrNoBlob) {
 		t.Errorf("GetBlob with other bytes only = %v, want %v", err, node.ErrNoBlob)
 	}
 }
@@ -151,7 +148,7 @@ func TestGetBlobGoesOnToTheNext(t *testing.T) {
 // TestATicketOfAnyVerifier is enough: its receiver checks it.
 func TestATicketOfAnyVerifier(t *testing.T) {
 	t.Parallel()
-	v := four(t, &says{}, nil, &says{ticket: "of v3"}, &says{})
+	v := four(t, "gw-1", &says{}, nil, &says{ticket: "of v3"}, &says{})
 	if got, err := v.Ticket(t.Context(), make([]byte, 32)); err != nil || string(got) != "of v3" {
 		t.Errorf("ticket = %q, %v, want that of v3", got, err)
 	}
@@ -168,7 +165,7 @@ func TestTheNextBlobIsAskedOfWhoGaveTheLast(t *testing.T) {
 			t.Parallel()
 			doubles := []*says{{blob: data}, {blob: data}, {blob: data}, {blob: data}}
 			doubles[without].blob = nil
-			v := four(t, doubles...)
+			v := four(t, "gw-1", doubles...)
 			for range 10 {
 				if got, err := v.GetBlob(t.Context(), digest[:], 100); err != nil || string(got) != "ciphertext" {
 					t.Fatalf("GetBlob = %q, %v", got, err)
@@ -196,13 +193,60 @@ func TestRefusalsKeepTheirCode(t *testing.T) {
 			t.Errorf("%s does not cross the wire", c)
 			continue
 		}
-		if r, ok := node.Refusal(over); !ok || r.Code != c {
+		if r, ok := quorum.Refusal(over); !ok || r.Code != c {
 			t.Errorf("%s arrives as %v", c, r)
 		}
 	}
 	for _, err := range []error{nil, errors.New("disk"), wire.NewError(wire.CodeUnavailable, "down")} {
-		if r, ok := node.Refusal(err); ok {
+		if r, ok := quorum.Refusal(err); ok {
 			t.Errorf("%v is taken for the refusal %v", err, r)
 		}
+	}
+}
+
+// TestAnswering: two nodes are enough. The wait is for those that may still
+// come, and costs nothing where all have answered.
+func TestAnswering(t *testing.T) {
+	const never = time.Hour
+	refused := errors.New("connection refused")
+	type says struct {
+		after time.Duration
+		err   error
+	}
+	for _, tt := range []struct {
+		name  string
+		nodes []says
+		there int
+		took  time.Duration
+	}{
+		{"all there", []says{{after: 10 * time.Millisecond}, {after: 20 * time.Millisecond}, {after: 30 * time.Millisecond}}, 3, 30 * time.Millisecond},
+		{"all refuse", []says{{0, refused}, {0, refused}, {0, refused}}, 0, 0},
+		{"one refuses, two are slow", []says{{0, refused}, {after: 1300 * time.Millisecond}, {after: 4900 * time.Millisecond}}, 2, 4900 * time.Millisecond},
+		{"one is silent, two are there", []says{{after: 0}, {after: never}, {after: 900 * time.Millisecond}}, 2, time.Second},
+		{"the second comes late", []says{{after: 0}, {after: never}, {after: 3 * time.Second}}, 2, 3 * time.Second},
+		{"two are silent", []says{{after: 0}, {after: never}, {after: never}}, 1, 5 * time.Second},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				began := time.Now()
+				errs := node.Answering(t.Context(), len(tt.nodes), 2, func(ctx context.Context, i int) error {
+					select {
+					case <-time.After(tt.nodes[i].after):
+						return tt.nodes[i].err
+					case <-ctx.Done():
+						return ctx.Err()
+					}
+				})
+				there := 0
+				for _, err := range errs {
+					if err == nil {
+						there++
+					}
+				}
+				if took := time.Since(began); there != tt.there || took != tt.took {
+					t.Errorf("%d there after %v, want %d after %v", there, took, tt.there, tt.took)
+				}
+			})
+		})
 	}
 }

@@ -40,38 +40,33 @@ func TestLoadReadsAllThatANodeNeeds(t *testing.T) {
 
 func TestLoadExplainsWhatIsWrong(t *testing.T) {
 	t.Setenv("STATNET_CONFIG", "")
+	own := []string{"--config", "node.yaml"}
 	for _, tt := range []struct {
 		name  string
-		spoil func(t *testing.T, dir string)
-		args  func(dir string) []string
+		spoil func() error // in the gateway's folder
+		args  []string
 		want  string
 	}{
-		{"no file", nil, func(dir string) []string { return []string{"--config", dir + "/absent.yaml"} }, "no such file"},
-		{"no config at all", nil, func(string) []string { return nil }, "--config: required"},
-		{"another role", nil, func(dir string) []string { return []string{"--config", dir + "/../s1/node.yaml"} }, "role is server, must be gateway"},
-		{"key that others can read", func(t *testing.T, dir string) { chmod(t, dir+"/record.key", 0o640) }, nil, "chmod 0600"},
-		{"no cluster file", func(t *testing.T, dir string) { remove(t, dir+"/cluster.yaml") }, nil, "cluster.yaml: no such file"},
-		{"no genesis", func(t *testing.T, dir string) { remove(t, dir+"/genesis.cbor") }, nil, "genesis.cbor: no such file"},
-		{"endless genesis", func(t *testing.T, dir string) {
-			testkit.Write(t, dir+"/genesis.cbor", make([]byte, maxGenesis+1))
-		}, nil, "more than 65536"},
-		{"a directory", nil, func(dir string) []string { return []string{"--config", dir} }, "is a directory, must be a file"},
-		{"endless node.yaml", func(t *testing.T, dir string) {
-			testkit.Write(t, dir+"/node.yaml", make([]byte, config.MaxClusterBytes+1))
-		}, nil, "bytes, more than "},
-		{"proofs that the cluster has not", func(t *testing.T, dir string) { add(t, dir+"/node.yaml", "proofs: {manifest: proofs/manifest.json}\n") }, nil, "has no proofs"},
-		{"unknown output", nil, func(dir string) []string { return []string{"--config", dir + "/node.yaml", "--output", "xml"} }, "--output xml"},
+		{"no file", nil, []string{"--config", "absent.yaml"}, "no such file"},
+		{"no config at all", func() error { return os.Remove("node.yaml") }, nil, "--config: required"},
+		{"another role", nil, []string{"--config", "../s1/node.yaml"}, "role is server, must be gateway"},
+		{"key that others can read", func() error { return os.Chmod("record.key", 0o640) }, own, "chmod 0600"},
+		{"no cluster file", func() error { return os.Remove("cluster.yaml") }, own, "cluster.yaml: no such file"},
+		{"no genesis", func() error { return os.Remove("genesis.cbor") }, own, "genesis.cbor: no such file"},
+		{"endless genesis", func() error { return os.Truncate("genesis.cbor", maxGenesis+1) }, own, "more than 65536"},
+		{"a directory", nil, []string{"--config", "."}, "is a directory, must be a file"},
+		{"endless node.yaml", func() error { return os.Truncate("node.yaml", config.MaxClusterBytes+1) }, own, "bytes, more than "},
+		{"proofs that the cluster has not", func() error { add(t, "node.yaml", "proofs: {manifest: proofs/manifest.json}\n"); return nil }, own, "has no proofs"},
+		{"unknown output", nil, append(own, "--output", "xml"), "--output xml"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			dir := filepath.Join(ward(t).Dir, "gw-1")
-			args := []string{"--config", dir + "/node.yaml"}
-			if tt.args != nil {
-				args = tt.args(dir)
-			}
+			t.Chdir(filepath.Join(ward(t).Dir, "gw-1"))
 			if tt.spoil != nil {
-				tt.spoil(t, dir)
+				if err := tt.spoil(); err != nil {
+					t.Fatal(err)
+				}
 			}
-			_, err := Load(flags(t, args...), config.RoleGateway)
+			_, err := Load(flags(t, tt.args...), config.RoleGateway)
 			var e *cli.Error
 			if !errors.As(err, &e) || e.Code != cli.Usage {
 				t.Fatalf("error = %v, want one with exit code 2", err)
@@ -83,20 +78,6 @@ func TestLoadExplainsWhatIsWrong(t *testing.T) {
 				t.Error("no next command")
 			}
 		})
-	}
-}
-
-func chmod(t *testing.T, file string, mode os.FileMode) {
-	t.Helper()
-	if err := os.Chmod(file, mode); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func remove(t *testing.T, file string) {
-	t.Helper()
-	if err := os.Remove(file); err != nil {
-		t.Fatal(err)
 	}
 }
 

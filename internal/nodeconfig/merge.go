@@ -2,7 +2,7 @@ package nodeconfig
 
 import (
 	"bytes"
-	"errors"
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -66,9 +66,7 @@ func Merge(path string, flags *pflag.FlagSet) (*config.Node, []Origin, error) {
 	}
 	node, err := file.Finish(merged, func(key string) string { return from[key].From })
 	if err != nil || len(problems) > 0 {
-		var more config.Problems
-		errors.As(err, &more)
-		return nil, nil, append(problems, more...)
+		return nil, nil, append(problems, config.AsProblems(err)...)
 	}
 	return node, origins(node, file, from), nil
 }
@@ -90,8 +88,7 @@ func overrides(flags *pflag.FlagSet) (map[string]Origin, config.Problems) {
 	from := map[string]Origin{}
 	var problems config.Problems
 	try := func(k config.Key, place, text string) {
-		var ps config.Problems
-		if errors.As(k.CheckText(place, text), &ps) {
+		if ps := config.AsProblems(k.CheckText(place, text)); ps != nil {
 			problems = append(problems, ps...)
 			return
 		}
@@ -135,8 +132,7 @@ func merge(path string, data []byte, from map[string]Origin) (config.Node, *conf
 	}
 	var node config.Node
 	if err := v.ReadConfig(bytes.NewReader(data)); err != nil {
-		var problems config.Problems
-		if errors.As(err, &problems) {
+		if problems := config.AsProblems(err); problems != nil {
 			return node, nil, problems
 		}
 		return node, nil, fmt.Errorf("merge %s: %w", path, err)
@@ -162,14 +158,7 @@ func (r registry) Decoder(string) (viper.Decoder, error) { return r.codec, nil }
 func origins(n *config.Node, file *config.NodeFile, from map[string]Origin) []Origin {
 	var out []Origin
 	for _, value := range n.Values() {
-		o := Origin{Key: value.Key, Text: value.Text, From: from[value.Key].From}
-		if o.From == "" {
-			o.From = file.Where(value.Key)
-		}
-		if o.From == "" {
-			o.From = "default"
-		}
-		out = append(out, o)
+		out = append(out, Origin{value.Key, value.Text, cmp.Or(from[value.Key].From, file.Where(value.Key), "default")})
 	}
 	return out
 }

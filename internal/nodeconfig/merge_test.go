@@ -1,7 +1,6 @@
 package nodeconfig
 
 import (
-	"errors"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -33,6 +32,16 @@ func flags(t *testing.T, args ...string) *pflag.FlagSet {
 		t.Fatal(err)
 	}
 	return f
+}
+
+// merged is a node.yaml with these lines more, under the environment.
+func merged(t *testing.T, lines string) *config.Node {
+	t.Helper()
+	n, _, err := Merge(write(t, plain+lines), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n
 }
 
 func origin(origins []Origin, key string) string {
@@ -91,8 +100,7 @@ func TestTrapsOfViper(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("Merge = %v, want %q", err, tt.want)
 			}
-			var problems config.Problems
-			if !errors.As(err, &problems) || problems[0].Line == 0 {
+			if problems := config.AsProblems(err); problems == nil || problems[0].Line == 0 {
 				t.Errorf("error has no line: %v", err)
 			}
 		})
@@ -100,20 +108,14 @@ func TestTrapsOfViper(t *testing.T) {
 }
 
 func TestSevenDaysAreNotZero(t *testing.T) {
-	n, _, err := Merge(write(t, plain+"patches: [{id: a, patient: p-1, source: {kind: synth, history: 7d}}]\n"), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := merged(t, "patches: [{id: a, patient: p-1, source: {kind: synth, history: 7d}}]\n")
 	if got, want := n.Patches[0].Source.History.Std(), 7*24*time.Hour; got != want {
 		t.Errorf("history = %v, want %v", got, want)
 	}
 }
 
 func TestValuesKeepTheirCase(t *testing.T) {
-	n, _, err := Merge(write(t, plain+"data_dir: /Var/Lib\npatches: [{id: a, patient: p-1, source: {kind: rr, file: Beats.CSV, start: 2026-11-20T00:00:00Z}}]\n"), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := merged(t, "data_dir: /Var/Lib\npatches: [{id: a, patient: p-1, source: {kind: rr, file: Beats.CSV, start: 2026-11-20T00:00:00Z}}]\n")
 	if n.DataDir != "/Var/Lib" || n.Patches[0].Source.File != "Beats.CSV" {
 		t.Errorf("values = %q, %q, want their case kept", n.DataDir, n.Patches[0].Source.File)
 	}
@@ -126,10 +128,7 @@ func TestEnvironmentAloneIsSeen(t *testing.T) {
 	t.Setenv("STATNET_FLUSH_INTERVAL", "30s")
 	t.Setenv("STATNET_KEYS_RECORD_KEY_FILE", "/run/Record.key")
 	t.Setenv("STATNET_LOG", "hides log.level under AutomaticEnv")
-	n, _, err := Merge(write(t, plain+"log: {level: debug}\n"), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := merged(t, "log: {level: debug}\n")
 	if got := n.FlushInterval.String() + " " + n.Keys.RecordKeyFile + " " + n.Log.Level; got != "30s /run/Record.key debug" {
 		t.Errorf("merged = %q, want 30s /run/Record.key debug", got)
 	}

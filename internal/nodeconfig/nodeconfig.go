@@ -24,6 +24,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -98,11 +99,8 @@ func UserDir() (string, error) {
 // findFile applies the default of --config: $STATNET_CONFIG, else the first node.yaml
 // of this folder, the user's place and the system's.
 func findFile(flag string) (string, error) {
-	if flag != "" {
-		return flag, nil
-	}
-	if env := os.Getenv("STATNET_CONFIG"); env != "" {
-		return env, nil
+	if named := cmp.Or(flag, os.Getenv("STATNET_CONFIG")); named != "" {
+		return named, nil
 	}
 	places := []string{"node.yaml"}
 	if dir, err := UserDir(); err == nil {
@@ -122,12 +120,7 @@ func findFile(flag string) (string, error) {
 }
 
 func checkRole(path string, node *config.Node, roles []string) error {
-	for _, r := range roles {
-		if node.Role == r {
-			return nil
-		}
-	}
-	if len(roles) == 0 {
+	if len(roles) == 0 || slices.Contains(roles, node.Role) {
 		return nil
 	}
 	return cli.Usagef("statnet config show "+path+" --origin",
@@ -176,13 +169,11 @@ func (s *Setup) Log() *slog.Logger {
 // Explain turns an error about a configuration file into the three lines of a
 // command, exit code 2.
 func Explain(what, path string, err error) error {
-	var known *cli.Error
-	if errors.As(err, &known) {
+	if _, known := errors.AsType[*cli.Error](err); known {
 		return err
 	}
 	next := "statnet config validate " + path
-	var problems config.Problems
-	if errors.As(err, &problems) {
+	if problems := config.AsProblems(err); problems != nil {
 		count := "1 problem"
 		if len(problems) != 1 {
 			count = fmt.Sprintf("%d problems", len(problems))
@@ -193,7 +184,7 @@ func Explain(what, path string, err error) error {
 		}
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return &cli.Error{Code: cli.Usage, Err: err, What: what, Cause: err.Error(), Next: "ls " + filepath.Dir(path)}
+		next = "ls " + filepath.Dir(path)
 	}
 	return &cli.Error{Code: cli.Usage, Err: err, What: what, Cause: err.Error(), Next: next}
 }

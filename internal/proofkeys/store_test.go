@@ -4,9 +4,10 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"testing"
+
+	"statnet/test/fsmtest"
 
 	"statnet/chain/record"
 	"statnet/crypto/zk"
@@ -16,14 +17,7 @@ import (
 // TestKeysAreFetched: once, by digest, and again if one was damaged; test keys are
 // refused unless they are accepted.
 func TestKeysAreFetched(t *testing.T) {
-	cache := os.Getenv("STATNET_ZK_CACHE")
-	if cache == "" {
-		t.Skip("STATNET_ZK_CACHE is not set: no keys for proofs")
-	}
-	manifest, err := zk.Insecure(cache, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	cache, manifest := fsmtest.InsecureKeys(t)
 	own, err := zk.Load(cache, manifest, zk.Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -51,20 +51,21 @@ func LastCheckpoint(nodeFile string) (*record.Predecessor, error) {
 }
 
 // readGenesis reads the first record of the cluster in dir.
-func readGenesis(dir string) (g *record.Genesis, leaf []byte, err error) {
+func readGenesis(dir string) (*record.Genesis, error) {
 	file := filepath.Join(dir, GenesisFile)
-	if leaf, err = os.ReadFile(file); err != nil {
-		return nil, nil, err
+	leaf, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
 	}
 	e, err := record.Decode(leaf)
 	if err != nil {
-		return nil, nil, fmt.Errorf("read %s: %w", file, err)
+		return nil, fmt.Errorf("read %s: %w", file, err)
 	}
 	g, ok := e.Payload.(*record.Genesis)
 	if !ok {
-		return nil, nil, fmt.Errorf("read %s: it is a %s, want GENESIS", file, e.Type)
+		return nil, fmt.Errorf("read %s: it is a %s, want GENESIS", file, e.Type)
 	}
-	return g, leaf, nil
+	return g, nil
 }
 
 // sealGenesis signs the first record of a cluster.

@@ -13,10 +13,8 @@ import (
 	"time"
 
 	"statnet/chain"
-	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/crypto/pki"
 	"statnet/internal/disk"
 	"statnet/test/testkit"
 )
@@ -24,18 +22,17 @@ import (
 // TestLedgerAfterAnother: a ledger without a quorum ends, and the next one names
 // its last checkpoint in its first record.
 func TestLedgerAfterAnother(t *testing.T) {
-	old := mustWrite(t, Spec{Verifiers: 1, Gateways: 1, Patients: 1, Servers: 1})
+	old := mustWrite(t, small)
 	v1 := old.Of(config.RoleVerifier)[0]
 	if _, err := LastCheckpoint(v1.File); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("checkpoint of a ledger that never began: %v, want none", err)
 	}
 	// A copy that holds nothing yet.
-	genesis := testkit.Read(t, old.Dir, GenesisFile)
 	op := old.Of(config.RoleOperator)[0]
 	if err := os.Mkdir(filepath.Join(op.Dir, "data"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	f, err := chain.NewFollower(chain.FollowerConfig{Genesis: genesis, Cluster: old.Cluster, File: filepath.Join(op.Dir, "data", "ledger.db"), Log: slog.New(slog.DiscardHandler)})
+	f, err := chain.NewFollower(chain.FollowerConfig{Genesis: old.Genesis, Cluster: old.Cluster, File: filepath.Join(op.Dir, "data", "ledger.db"), Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,78 +67,51 @@ func TestLedgerAfterAnother(t *testing.T) {
 // that it names p.
 func names(t *testing.T, dir string, cluster *config.Cluster, p *record.Predecessor) {
 	t.Helper()
-	got, genesis, err := readGenesis(dir)
+	got, err := readGenesis(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got.Previous == nil || got.Previous.Origin != p.Origin || string(got.Previous.Note) != string(p.Note) {
 		t.Errorf("the first record names %+v, want %+v", got.Previous, p)
 	}
-	cmd, err := record.Command(genesis)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := fsm.New(cluster).Step(0, cmd); err != nil {
-		t.Errorf("the ledger refuses its first record: %v", err)
-	}
+	wantFirst(t, cluster, dir)
 }
 
 // runVerifier runs a cluster's only verifier until it has signed a checkpoint,
 // and returns that. While it runs nobody else reads its ledger.
 func runVerifier(t *testing.T, w *Written, v Node) (last []byte) {
 	t.Helper()
-	n, err := config.ReadNode(v.File)
-	if err != nil {
-		t.Fatal(err)
-	}
-	key, err := pki.LoadRecordKey(n.Keys.RecordKeyFile, v.Path())
-	if err != nil {
-		t.Fatal(err)
-	}
-	cosign, err := pki.LoadRecordKey(n.Keys.CosignKeyFile, v.Path())
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := nodeIn(t, v.Dir)
+	key := keyIn(t, n.Keys.RecordKeyFile, v.Path())
+	cosign := keyIn(t, n.Keys.CosignKeyFile, v.Path())
 	lis := testkit.Listen(t)
 	node, err := chain.Open(chain.Config{Dir: n.DataDir, ID: v.ID, Genesis: w.Genesis, Cluster: w.Cluster, RecordKey: key, CosignKey: cosign.PrivateKey(),
 		Peers: struct{ chain.Peers }{}, Listener: lis, Dial: func(context.Context, string) (net.Conn, error) { return nil, errors.New("nobody else") }, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	done := make(chan error, 1)
-	go func() { done <- node.Run(ctx) }()
+	ctx := testkit.Within(t, testkit.Patience)
+	defer testkit.Run(t, node.Run)()
 	if _, err := node.Wait(ctx, 0); err != nil {
 		t.Error(err)
 	}
 	if _, err := LastCheckpoint(v.File); !errors.Is(err, disk.ErrLocked) {
 		t.Errorf("checkpoint of a node that runs: %v, want ErrLocked", err)
 	}
-	last = node.Checkpoint()
-	cancel()
-	if err := <-done; err != nil {
-		t.Fatal(err)
-	}
-	return last
+	return node.Checkpoint()
 }
 
 // TestOnlyAGenesisIsOne: the first record is read before it is signed anew.
 func TestOnlyAGenesisIsOne(t *testing.T) {
-	w := mustWrite(t, Spec{Verifiers: 1, Gateways: 1, Patients: 1, Servers: 1})
-	key, err := pki.LoadRecordKey(filepath.Join(w.Dir, "s1", "record.key"), "server/s1")
-	if err != nil {
-		t.Fatal(err)
-	}
+	w := mustWrite(t, small)
+	key := keyIn(t, filepath.Join(w.Dir, "s1", "record.key"), "server/s1")
 	other, err := record.Seal(record.Origin(w.Cluster.Name, w.Genesis), key, &record.KeyGen{Epoch: 1, Round: record.RoundCommit, Digest: record.Hash{1}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, leaf := range map[string][]byte{"want GENESIS": other, "read " + filepath.Join(w.Dir, GenesisFile): {1, 2, 3}} {
-		if err := os.WriteFile(filepath.Join(w.Dir, GenesisFile), leaf, 0o644); err != nil {
-			t.Fatal(err)
-		}
-		if _, _, err := readGenesis(w.Dir); err == nil || !strings.Contains(err.Error(), name) {
+		testkit.Write(t, filepath.Join(w.Dir, GenesisFile), leaf)
+		if _, err := readGenesis(w.Dir); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("readGenesis = %v, want %q", err, name)
 		}
 	}

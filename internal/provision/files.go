@@ -1,6 +1,7 @@
 package provision
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -53,7 +54,7 @@ func (w *Written) writeShared(k *keys, clusterText, wardText []byte) error {
 // writeNode completes one node's directory, which has its keys.
 func (w *Written) writeNode(spec Spec, k *keys, m config.Member, n *config.Node, clusterText []byte) error {
 	dir := filepath.Join(w.Dir, m.ID)
-	certificate, err := k.ca.Issue(pki.Identity{Cluster: spec.Name, Role: m.Role, ID: m.ID}, k.nodes[m.Path()].tls.Public(), spec.life(m.Role))
+	certificate, err := k.ca.Issue(pki.Identity{Cluster: spec.Name, Role: m.Role, ID: m.ID}, k.nodes[m.Path()].tls.Public(), cmp.Or(spec.Validity, pki.Validity(m.Role)))
 	if err != nil {
 		return fmt.Errorf("issue certificate: %w", err)
 	}

@@ -60,7 +60,7 @@ func InstallProofs(dir, keysDir string, insecure bool) (manifest [32]byte, err e
 	if err != nil {
 		return manifest, err
 	}
-	was, _, err := readGenesis(dir)
+	was, err := readGenesis(dir)
 	if err != nil {
 		return manifest, err
 	}

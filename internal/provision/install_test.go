@@ -9,8 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"statnet/chain/fsm"
-	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/zk"
 	"statnet/test/testkit"
@@ -31,14 +29,10 @@ var fakeManifest = func() string {
 func fakeKeys(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, manifestFile), []byte(fakeManifest), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	testkit.Write(t, filepath.Join(dir, manifestFile), fakeManifest)
 	for _, c := range zk.Circuits() {
 		for _, name := range []string{string(c) + ".pk", string(c) + ".vk"} {
-			if err := os.WriteFile(filepath.Join(dir, name), []byte(name), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			testkit.Write(t, filepath.Join(dir, name), name)
 		}
 	}
 	return dir
@@ -55,14 +49,7 @@ func TestInstallProofs(t *testing.T) {
 		t.Fatalf("cluster.yaml: proofs %v, %v", cluster.Proofs, err)
 	}
 	for _, n := range w.Nodes {
-		genesis := testkit.Read(t, n.Dir, GenesisFile)
-		command, err := record.Command(genesis)
-		if err == nil {
-			_, err = fsm.New(cluster).Step(0, command)
-		}
-		if err != nil {
-			t.Errorf("%s: the first record does not fit cluster.yaml: %v", n.Path(), err)
-		}
+		wantFirst(t, cluster, n.Dir)
 		node, err := config.ReadNode(n.File)
 		if err != nil || filepath.Base(node.Proofs.Manifest) != manifestFile || node.Proofs.Insecure {
 			t.Errorf("%s: proofs %+v, %v", n.Path(), node.Proofs, err)

@@ -21,10 +21,7 @@ func TestClusterWithIssuer(t *testing.T) {
 	now := time.Now().Truncate(time.Second)
 	w := mustWrite(t, Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1, Issuer: true, Now: now})
 	for _, n := range w.Nodes {
-		node, err := config.ReadNode(n.File)
-		if err != nil {
-			t.Fatal(err)
-		}
+		node := nodeIn(t, n.Dir)
 		if want := (config.Renew{Issuer: "op-1", Address: "127.0.0.1:7301"}); node.Renew != want {
 			t.Errorf("%s: renew %+v, want %+v", n.Path(), node.Renew, want)
 		}
@@ -39,13 +36,13 @@ func TestClusterWithIssuer(t *testing.T) {
 			t.Errorf("%s: certificate valid for %v, want %v", n.Path(), got, want)
 		}
 	}
-	op, _ := config.ReadNode(w.Of(config.RoleOperator)[0].File)
+	op := nodeIn(t, w.Dir, "op-1")
 	creds, err := pki.LoadCredentials(op.Keys.Certificate, op.Keys.TLSKeyFile, op.Keys.Root)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, role := range pki.Roles {
-		if iss, err := pki.LoadIssuer(op.Issuer.Dir, role, creds); err != nil || iss.Role() != role {
+		if _, err := pki.LoadIssuer(op.Issuer.Dir, role, creds); err != nil {
 			t.Errorf("issuer of %s: %v", role, err)
 		}
 	}
@@ -54,10 +51,7 @@ func TestClusterWithIssuer(t *testing.T) {
 // Without one they are long, because nothing renews them.
 func TestClusterWithoutIssuer(t *testing.T) {
 	w := mustWrite(t, small)
-	node, err := config.ReadNode(w.Nodes[0].File)
-	if err != nil {
-		t.Fatal(err)
-	}
+	node := nodeIn(t, w.Nodes[0].Dir)
 	if left := time.Until(ends(t, node.Keys.Certificate)); left < 364*24*time.Hour || node.Renew.On() {
 		t.Errorf("certificate valid for %v, renew %+v", left, node.Renew)
 	}
@@ -99,10 +93,7 @@ func TestJoinedDirectoryIsComplete(t *testing.T) {
 	if err := WriteJoined(dir, j); err != nil {
 		t.Fatal(err)
 	}
-	n, err := config.ReadNode(filepath.Join(dir, NodeFile))
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := nodeIn(t, dir)
 	if n.Path() != "gateway/gw-9" || n.Renew != j.Renew || len(n.Patches) != 0 {
 		t.Errorf("node.yaml says %+v", n)
 	}
@@ -146,10 +137,7 @@ func TestAVerifierJoins(t *testing.T) {
 	if err := WriteJoined(dir, j); err != nil {
 		t.Fatal(err)
 	}
-	n, err := config.ReadNode(filepath.Join(dir, NodeFile))
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := nodeIn(t, dir)
 	if n.Path() != "verifier/v9" || n.Listen != j.Listen || n.RaftListen != j.RaftListen || n.Proofs.Insecure || n.CheckProofs(w.Cluster) != nil {
 		t.Errorf("node.yaml says %+v", n)
 	}

@@ -14,7 +14,6 @@ type keys struct {
 	ca       *pki.CA
 	nodes    map[string]*NewKeys       // by path; written already
 	officers map[string]*pki.RecordKey // by id
-	first    string                    // path of the operator who signs the first record
 }
 
 // newKeys makes them, and in dir a directory for each node.
@@ -23,7 +22,7 @@ func newKeys(dir string, s Spec) (*keys, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make certificate authority: %w", err)
 	}
-	k := &keys{ca: ca, nodes: map[string]*NewKeys{}, officers: map[string]*pki.RecordKey{}, first: config.RoleOperator + "/" + s.Ward.Operators[0].ID}
+	k := &keys{ca: ca, nodes: map[string]*NewKeys{}, officers: map[string]*pki.RecordKey{}}
 	for _, m := range s.Ward.Cluster(func(string, string) config.Hex { return nil }).Members() {
 		if k.nodes[m.Path()], err = KeysOf(filepath.Join(dir, m.ID), pki.Identity{Cluster: s.Name, Role: m.Role, ID: m.ID}); err != nil {
 			return nil, fmt.Errorf("make keys of %s: %w", m.Path(), err)
@@ -36,9 +35,6 @@ func newKeys(dir string, s Spec) (*keys, error) {
 	}
 	return k, nil
 }
-
-// operator signs the first record.
-func (k *keys) operator() *pki.RecordKey { return k.nodes[k.first].Record }
 
 // public gives cluster.yaml its keys: see config.Ward.Cluster.
 func (k *keys) public(path, kind string) config.Hex {

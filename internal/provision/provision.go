@@ -153,7 +153,8 @@ func write(dir string, spec Spec) (*Written, error) {
 	if err != nil {
 		return nil, err
 	}
-	genesis, err := sealGenesis(cluster, keys.operator(), spec.Now, spec.After)
+	operator := keys.nodes[config.RoleOperator+"/"+spec.Ward.Operators[0].ID]
+	genesis, err := sealGenesis(cluster, operator.Record, spec.Now, spec.After)
 	if err != nil {
 		return nil, err
 	}

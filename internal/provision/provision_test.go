@@ -32,6 +32,38 @@ func mustWrite(t *testing.T, spec Spec) *Written {
 	return w
 }
 
+// nodeIn reads the node.yaml of a folder.
+func nodeIn(t *testing.T, dir ...string) *config.Node {
+	t.Helper()
+	n, err := config.ReadNode(filepath.Join(append(dir, NodeFile)...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return n
+}
+
+// keyIn reads a record key, or a cosigning one.
+func keyIn(t *testing.T, file, path string) *pki.RecordKey {
+	t.Helper()
+	key, err := pki.LoadRecordKey(file, path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return key
+}
+
+// wantFirst requires that a ledger of the cluster accepts its first record.
+func wantFirst(t *testing.T, cluster *config.Cluster, dir string) {
+	t.Helper()
+	command, err := record.Command(testkit.Read(t, dir, GenesisFile))
+	if err == nil {
+		_, err = fsm.New(cluster).Step(0, command)
+	}
+	if err != nil {
+		t.Errorf("%s: the ledger refuses its first record: %v", dir, err)
+	}
+}
+
 // TestEveryNodeCanStart: each directory alone has what its node reads.
 func TestEveryNodeCanStart(t *testing.T) {
 	w := mustWrite(t, Spec{})
@@ -39,11 +71,7 @@ func TestEveryNodeCanStart(t *testing.T) {
 		t.Fatalf("%d nodes, want %d", got, want)
 	}
 	for _, n := range w.Nodes {
-		node, err := config.ReadNode(n.File)
-		if err != nil {
-			t.Errorf("%s: %v", n.Path(), err)
-			continue
-		}
+		node := nodeIn(t, n.Dir)
 		if node.Path() != n.Path() {
 			t.Errorf("%s holds %s", n.File, node.Path())
 		}
@@ -75,11 +103,7 @@ func checkCredentials(t *testing.T, n Node, node *config.Node, cluster *config.C
 	if err := creds.CheckRoots([]string{cluster.Roots[0].String()}); err != nil {
 		t.Errorf("%s: %v", n.Path(), err)
 	}
-	key, err := pki.LoadRecordKey(node.Keys.RecordKeyFile, n.Path())
-	if err != nil {
-		t.Errorf("%s: %v", n.Path(), err)
-		return
-	}
+	key := keyIn(t, node.Keys.RecordKeyFile, n.Path())
 	if public, _ := cluster.RecordKey(n.Path()); key.PublicHex() != public.String() {
 		t.Errorf("%s: record key is not that of cluster.yaml", n.Path())
 	}
@@ -87,9 +111,8 @@ func checkCredentials(t *testing.T, n Node, node *config.Node, cluster *config.C
 		return
 	}
 	v, _ := cluster.Verifier(n.ID)
-	cosign, err := pki.LoadRecordKey(node.Keys.CosignKeyFile, n.Path())
-	if err != nil || cosign.PublicHex() != v.CosignKey.String() {
-		t.Errorf("%s: cosigning key is not that of cluster.yaml (%v)", n.Path(), err)
+	if keyIn(t, node.Keys.CosignKeyFile, n.Path()).PublicHex() != v.CosignKey.String() {
+		t.Errorf("%s: cosigning key is not that of cluster.yaml", n.Path())
 	}
 	if id, err := os.ReadFile(filepath.Join(node.DataDir, "instance-id")); err != nil || string(id) != v.Instance.String()+"\n" {
 		t.Errorf("%s: instance-id = %q (%v), want %s", n.Path(), id, err, v.Instance)
@@ -112,9 +135,7 @@ func TestGenesisIsAcceptedByTheLedger(t *testing.T) {
 	if g.Cluster != w.Cluster.Digest || g.UnixMS != uint64(now.UnixMilli()) || g.Mode != record.ModeByzantine || e.Signer != "operator/op-1" {
 		t.Errorf("genesis = mode %d, %d ms, by %s", g.Mode, g.UnixMS, e.Signer)
 	}
-	if _, err := fsm.New(w.Cluster).Step(0, e.Command()); err != nil {
-		t.Errorf("the state machine refuses leaf 0: %v", err)
-	}
+	wantFirst(t, w.Cluster, w.Dir)
 }
 
 // TestSecretsAreClosed: no key can be read by others, and the root's key is in
@@ -227,19 +248,15 @@ func TestSpecIsFollowed(t *testing.T) {
 	if rules := w.Cluster.Rules("dr-b"); rules != nil {
 		t.Errorf("the second querier may ask %+v, want nothing", rules)
 	}
-	n, err := config.ReadNode(w.Of(config.RoleGateway)[0].File)
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := nodeIn(t, w.Dir, "gw-1")
 	if len(n.Patches) != 6 || n.Patches[2].Patient != "123" || n.Patches[0].Source.File != "/data/a b, c: #1" || !n.Patches[0].Source.Start.Equal(start) {
 		t.Errorf("patches = %+v", n.Patches)
 	}
 	if n.Log.Level != "debug" || n.FlushInterval.String() != "1s" {
 		t.Errorf("log %s, flush %s, want debug, 1s", n.Log.Level, n.FlushInterval)
 	}
-	v, err := config.ReadNode(w.Of(config.RoleVerifier)[1].File)
-	if err != nil || v.Listen != "127.0.0.1:4012" || v.RaftListen != "127.0.0.1:4022" {
-		t.Errorf("v2 listens on %s and %s (%v)", v.Listen, v.RaftListen, err)
+	if v := nodeIn(t, w.Dir, "v2"); v.Listen != "127.0.0.1:4012" || v.RaftListen != "127.0.0.1:4022" {
+		t.Errorf("v2 listens on %s and %s", v.Listen, v.RaftListen)
 	}
 }
 
@@ -254,12 +271,11 @@ func TestAdjustHasTheLastWord(t *testing.T) {
 	if len(w.Cluster.Policy) != 0 {
 		t.Errorf("policy = %+v, want none", w.Cluster.Policy)
 	}
-	n, err := config.ReadNode(w.Of(config.RoleServer)[0].File)
-	if err != nil || n.Listen != "0.0.0.0:9000" {
-		t.Errorf("s1 listens on %s (%v)", n.Listen, err)
+	if n := nodeIn(t, w.Dir, "s1"); n.Listen != "0.0.0.0:9000" {
+		t.Errorf("s1 listens on %s", n.Listen)
 	}
-	if n, err = config.ReadNode(w.Of(config.RoleGateway)[0].File); err != nil || !slices.Equal(n.Patches, []config.Patch{patch}) {
-		t.Errorf("patches = %+v (%v), want %+v", n.Patches, err, patch)
+	if n := nodeIn(t, w.Dir, "gw-1"); !slices.Equal(n.Patches, []config.Patch{patch}) {
+		t.Errorf("patches = %+v, want %+v", n.Patches, patch)
 	}
 }
 
@@ -271,10 +287,7 @@ func TestProofs(t *testing.T) {
 		t.Errorf("proofs.manifest = %s", got)
 	}
 	for _, n := range w.Nodes {
-		node, err := config.ReadNode(n.File)
-		if err != nil {
-			t.Fatal(err)
-		}
+		node := nodeIn(t, n.Dir)
 		want := config.NodeProofs{Manifest: "/keys/manifest.json", Insecure: true}
 		if n.Role == config.RoleOperator {
 			want = config.NodeProofs{}

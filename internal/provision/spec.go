@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/crypto/pki"
 )
 
 // Defaults of a Spec.
@@ -74,9 +73,7 @@ func (s Spec) withDefaults() Spec {
 		s.Name = s.Ward.Name
 	}
 	s.LogLevel = cmp.Or(s.LogLevel, "info")
-	if s.FlushInterval == 0 {
-		s.FlushInterval = config.Duration(time.Minute)
-	}
+	s.FlushInterval = cmp.Or(s.FlushInterval, config.Duration(time.Minute))
 	if s.Validity == 0 && !s.Issuer { // long enough for an issuer that runs now and then
 		s.Validity = 365 * 24 * time.Hour
 	}
@@ -102,14 +99,6 @@ func deal(gateways, patients int) [][]string {
 		}
 	}
 	return out
-}
-
-// life is how long the certificate of a role is valid.
-func (s Spec) life(role string) time.Duration {
-	if s.Validity != 0 {
-		return s.Validity
-	}
-	return pki.Validity(role)
 }
 
 // at is the address of a port, counted from the base.

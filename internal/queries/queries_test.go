@@ -1,7 +1,6 @@
 package queries
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +14,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
+	"statnet/test/testkit"
 )
 
 // worker counts its calls.
@@ -65,18 +65,15 @@ func (t *team) of(id record.Hash) (done []worker, begun int) {
 }
 
 // follow runs Follow until the test has ended, and returns the ledger.
-func follow(t *testing.T, o fsmtest.Options) (*fsmtest.Live, *team, *bytes.Buffer) {
+func follow(t *testing.T, o fsmtest.Options) (*fsmtest.Live, *team, *testkit.Log) {
 	t.Helper()
 	l := fsmtest.New(t, o)
 	l.Keygen()
-	live, log := l.Live(), &bytes.Buffer{} // read when all goroutines wait
+	live, log := l.Live(), new(testkit.Log)
 	all := &team{workers: map[record.Hash][]*worker{}}
-	done := make(chan error, 1)
-	ctx, cancel := context.WithCancel(t.Context())
-	go func() { done <- Follow(ctx, live, slog.New(slog.NewTextHandler(log, nil)), all.begin) }()
+	stop := testkit.Go(t, func(ctx context.Context) error { return Follow(ctx, live, log.Logger(), all.begin) })
 	t.Cleanup(func() {
-		cancel()
-		if err := <-done; !errors.Is(err, context.Canceled) {
+		if err := stop(); !errors.Is(err, context.Canceled) {
 			t.Errorf("Follow = %v", err)
 		}
 	})
@@ -113,7 +110,7 @@ func TestAQuestionIsAccompanied(t *testing.T) {
 		if w, _ = all.of(id); w[0].steps != 5 || w[0].ended != 1 || w[0].last != fsm.Closed || len(w) != 1 {
 			t.Errorf("after the end: %d steps, ended %d times in %s, %d workers; want 5, 1, CLOSED, 1", w[0].steps, w[0].ended, w[0].last, len(w))
 		}
-		if log.Len() > 0 {
+		if log.String() != "" {
 			t.Errorf("said, while nothing failed:\n%s", log)
 		}
 	})
@@ -131,7 +128,7 @@ func TestAFailedStepIsTriedAgain(t *testing.T) {
 		if w, _ := all.of(id); w[0].steps != 3 {
 			t.Errorf("%d tries in 2.5 s, want 3", w[0].steps)
 		}
-		if n := strings.Count(log.String(), `msg="query step failed, retrying"`); n != 3 || !strings.Contains(log.String(), fmt.Sprintf(" query=%x phase=OPEN ", id[:8])) {
+		if n := log.Count(`msg="query step failed, retrying"`); n != 3 || !strings.Contains(log.String(), fmt.Sprintf(" query=%x phase=OPEN ", id[:8])) {
 			t.Errorf("said %d times, want 3:\n%s", n, log)
 		}
 	})
@@ -202,8 +199,7 @@ func TestGrown(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				l := fsmtest.New(t, fsmtest.Options{})
 				size, live := l.State.Size(), l.Live()
-				ctx, cancel := context.WithTimeout(t.Context(), tt.ctx)
-				defer cancel()
+				ctx := testkit.Within(t, tt.ctx)
 				if tt.grows > 0 {
 					time.AfterFunc(tt.grows, func() { live.Change(func(l *fsmtest.Ledger) { l.Cut(1) }) })
 				}

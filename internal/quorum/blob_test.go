@@ -1,13 +1,13 @@
 package quorum
 
 import (
-	"context"
 	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/test/testkit"
 	"statnet/wire"
 )
 
@@ -34,9 +34,7 @@ func TestHandIn(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c, w, order := four(tt.do...)
-				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-				defer cancel()
-				err := c.HandIn(ctx, "", wire.Item{Leaf: leafBytes})
+				err := c.HandIn(testkit.Within(t, time.Minute), "", wire.Item{Leaf: leafBytes})
 				var code fsm.Code
 				if r, ok := Refusal(err); ok {
 					code = r.Code

@@ -3,6 +3,9 @@ package quorum
 import (
 	"context"
 	"fmt"
+
+	"statnet/internal/clock"
+	"statnet/internal/fanout"
 )
 
 // Offer shows a record to all verifiers, which decide about it together: a SAMPLE.
@@ -14,27 +17,17 @@ func (c *Client) Offer(ctx context.Context, leaf []byte) (index uint64, taken bo
 	roster := c.Roster()
 	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()
-	type answer struct {
-		index uint64
-		err   error
-	}
-	answers := make(chan answer, len(roster.Verifiers))
-	for _, v := range roster.Verifiers {
-		go func() { // ends with ctx
-			index, err := v.Submit(ctx, leaf)
-			answers <- answer{index, err}
-		}()
-	}
 	accepted, refused := map[uint64]int{}, 0
-	for range roster.Verifiers {
-		a := <-answers
-		if a.err == nil {
-			if accepted[a.index]++; a.index != 0 && accepted[a.index] > roster.Faulty {
-				return a.index, true, nil
+	for a := range fanout.Ask(ctx, len(roster.Verifiers), func(ctx context.Context, i int) (uint64, error) {
+		return roster.Verifiers[i].Submit(ctx, leaf)
+	}) {
+		if index := a.Value; a.Err == nil {
+			if accepted[index]++; index != 0 && accepted[index] > roster.Faulty {
+				return index, true, nil
 			}
 			continue
 		}
-		if r, ok := final(a.err); ok {
+		if r, ok := final(a.Err); ok {
 			if refused++; refused > roster.Faulty {
 				return 0, false, fmt.Errorf("refused by %d verifiers: %w", refused, r)
 			}
@@ -50,7 +43,7 @@ func (c *Client) OfferUntil(ctx context.Context, leaf []byte) (index uint64, err
 		if err != nil || taken {
 			return index, err
 		}
-		if !wait(ctx, pause) {
+		if !clock.Sleep(ctx, pause) {
 			return 0, context.Cause(ctx)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"statnet/internal/clock"
 	"statnet/wire"
 )
 
@@ -81,7 +82,7 @@ func From[V any](self string, all []V) []V {
 // ask gives a verifier limit for one call, after its pause, and makes the next
 // pause longer.
 func (c *Client) ask(ctx context.Context, v *candidate, limit time.Duration, call func(context.Context) error) error {
-	if !wait(ctx, v.pause) {
+	if !clock.Sleep(ctx, v.pause) {
 		return context.Cause(ctx)
 	}
 	v.pause = min(max(2*v.pause, firstPause), longestPause)
@@ -100,17 +101,4 @@ func (c *Client) ask(ctx context.Context, v *candidate, limit time.Duration, cal
 		c.late[v.place] = time.Now()
 	}
 	return err
-}
-
-// wait lets d pass, unless ctx ends before: false.
-func wait(ctx context.Context, d time.Duration) bool {
-	if d == 0 {
-		return ctx.Err() == nil
-	}
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/test/testkit"
 	"statnet/wire"
 )
 
@@ -134,9 +135,7 @@ func TestSubmit(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c, w, _ := four(tt.do...)
-				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-				defer cancel()
-				leaf, err := c.Submit(ctx, leafBytes)
+				leaf, err := c.Submit(testkit.Within(t, time.Minute), leafBytes)
 				got := accepted
 				if refusal, ok := Refusal(err); ok && refusal.Code == fsm.Late {
 					got = refused
@@ -178,9 +177,7 @@ func TestPutBlob(t *testing.T) {
 				for _, want := range []time.Duration{tt.first, tt.again} {
 					start := time.Now()
 					w.stored = 0
-					ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-					err := c.PutBlob(ctx, make([]byte, 32), []byte("ciphertext"))
-					cancel()
+					err := c.PutBlob(testkit.Within(t, time.Minute), make([]byte, 32), []byte("ciphertext"))
 					if took := time.Since(start); took != want || w.stored != tt.stored || (err == nil) != (tt.stored == 3) {
 						t.Errorf("PutBlob = %v after %v, on %d verifiers; want %d after %v", err, took, w.stored, tt.stored, want)
 					}
@@ -226,5 +223,37 @@ func TestEachNodeBeginsWithAnotherVerifier(t *testing.T) {
 	}
 	if len(first) < 3 {
 		t.Errorf("six gateways begin with %d verifiers", len(first))
+	}
+}
+
+// TestOffer: what four verifiers say of a record about which they decide together.
+func TestOffer(t *testing.T) {
+	for _, tt := range []struct {
+		name  string
+		do    []error
+		index uint64
+		taken bool
+		err   bool
+		took  time.Duration
+	}{
+		{"all have accepted it", []error{nil, nil, nil, nil}, 7, true, false, 0},
+		{"one is down", []error{nil, errDown, nil, nil}, 7, true, false, 0},
+		{"one hangs", []error{errHangs, nil, nil, nil}, 7, true, false, 0},
+		{"one refuses", []error{late, nil, nil, nil}, 7, true, false, 0},
+		{"two refuse", []error{late, late, nil, errDown}, 0, false, true, 0},
+		{"one lies about the leaf", []error{errLies, errDown, errDown, errDown}, 0, false, false, 0},
+		{"one has accepted it, the others are behind", []error{nil, errWaits, errWaits, notYet}, 0, false, false, 0},
+		{"one has accepted it, as it says", []error{nil, errWaits, errWaits, errWaits}, 0, true, false, 0},
+		{"two are down, two do not know it yet", []error{errDown, errDown, notYet, notYet}, 0, false, false, 0},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c, w, _ := four(tt.do...)
+				index, taken, err := c.Offer(t.Context(), leafBytes)
+				if took := time.Since(w.start); index != tt.index || taken != tt.taken || (err != nil) != tt.err || took != tt.took {
+					t.Errorf("Offer = %d, %t, %v after %v; want %d, %t, an error: %t, after %v", index, taken, err, took, tt.index, tt.taken, tt.err, tt.took)
+				}
+			})
+		})
 	}
 }
