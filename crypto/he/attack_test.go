@@ -37,10 +37,7 @@ func TestRogueKeyAttack(t *testing.T) {
 		t.Fatal(err)
 	}
 	net.pk = pk
-	ct, err := c.ParseCiphertext(1, net.encrypt(t, 1234, 99))
-	if err != nil {
-		t.Fatal(err)
-	}
+	ct := net.ciphertext(t, 1234, 99)
 	if got := c.decode(c.phase(ct.c0, ct.c1, own), 2); !slices.Equal(got, []uint32{1234, 99}) {
 		t.Errorf("the attack does not work any more: decrypts to %v", got)
 	}
@@ -56,18 +53,14 @@ func TestRogueKeyAttack(t *testing.T) {
 func TestLargeErrorAttack(t *testing.T) {
 	c := std(t)
 	net := newNetwork(t, c, 1, 3, 2)
-	honest, bad := net.encrypt(t, 10, 20), net.encrypt(t, 1, 2)
-	ct, err := c.ParseCiphertext(1, bad)
-	if err != nil {
-		t.Fatal(err)
-	}
+	honest, ct := net.encrypt(t, 10, 20), net.ciphertext(t, 1, 2)
 	v := c.value(ct.c1, 0)
-	c.setValue(ct.c1, 0, v.Add(v, new(big.Int).Lsh(bigInt(1), 75)))
+	c.setValue(ct.c1, 0, v.Add(v, new(big.Int).Lsh(big.NewInt(1), 75)))
 	q := net.ask(t, "q", 4096, []int{1, 3}, honest, ct.Bytes())
 
 	refuse := gateFunc(func(Opening, Digest) error { return errNo })
 	log := new(MemoryLog)
-	if _, err := newOpener(t, net.keys[0], refuse, log).Share(t.Context(), q.o, q.public(t), fetch(q.cts)); !errors.Is(err, ErrGate) {
+	if _, err := q.share(t, newOpener(t, net.keys[0], refuse, log)); !errors.Is(err, ErrGate) {
 		t.Errorf("uncertified ciphertext: error %v, want %v", err, ErrGate)
 	}
 	if n, _ := log.Openings(1); n != 0 {
@@ -81,7 +74,7 @@ func TestLargeErrorAttack(t *testing.T) {
 	c.f.r.InvMForm(lib(secret), lib(secret))
 	c.f.invNTT(secret)
 	found := 0
-	half := new(big.Int).Lsh(bigInt(1), 74)
+	half := new(big.Int).Lsh(big.NewInt(1), 74)
 	for i, e := range noise {
 		guess := new(big.Int).Add(e, half)
 		guess.Rsh(guess, 75) // floor: round to nearest
@@ -123,20 +116,12 @@ func TestAveragingAttack(t *testing.T) {
 	c := tiny(t, 64)
 	net := newNetwork(t, c, 1, 3, 2)
 	q := net.ask(t, "q", 64, []int{1, 2}, net.encrypt(t, 7))
-	ct, err := c.ParseCiphertext(1, q.cts[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	sum, _ := c.NewSum(1, 64)
-	if err := sum.Add(ct); err != nil {
-		t.Fatal(err)
-	}
 	const times = 400
 	one, mean := 0.0, make([]float64, 64)
 	for range times {
 		var shares []Share
 		for _, j := range q.o.Active {
-			b, err := net.keys[j-1].makeShare(q.o, sum, q.public(t), nil)
+			b, err := net.keys[j-1].makeShare(q.o, q.sum, q.public(t), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -154,11 +139,7 @@ func TestAveragingAttack(t *testing.T) {
 	p := newOpener(t, net.keys[0], admitAll, new(MemoryLog))
 	digests := map[Digest]bool{}
 	for range times {
-		s, err := p.Share(t.Context(), q.o, q.public(t), fetch(q.cts))
-		if err != nil {
-			t.Fatal(err)
-		}
-		digests[s.Digest] = true
+		digests[q.opened(t, p).Digest] = true
 	}
 	if len(digests) != 1 {
 		t.Errorf("%d different shares for one opening, want 1", len(digests))
@@ -321,16 +302,16 @@ func shamirGuesses(t *testing.T, c *Context, p, d int64) (shamir, ours int) {
 	if err := c.smudge(katReader("shamir"), esm, 4096); err != nil {
 		t.Fatal(err)
 	}
-	residue := func(v *big.Int) int64 { return new(big.Int).Mod(v, bigInt(d)).Int64() }
-	inv := new(big.Int).ModInverse(bigInt(d), c.bigQ())
-	factor := new(big.Int).Mul(bigInt(p), inv) // p/d modulo Q
+	residue := func(v *big.Int) int64 { return new(big.Int).Mod(v, big.NewInt(d)).Int64() }
+	inv := new(big.Int).ModInverse(big.NewInt(d), c.bigQ())
+	factor := new(big.Int).Mul(big.NewInt(p), inv) // p/d modulo Q
 	out := c.newPoly()
 	for i, x := range noise {
 		e := c.signed(esm, i)
 		guess := func(share *big.Int) int64 { // d·share mod Q, centred, then times p^-1 mod d
-			c.setValue(out, i, share.Mul(share, bigInt(d)))
+			c.setValue(out, i, share.Mul(share, big.NewInt(d)))
 			v := c.signed(out, i)
-			return residue(v.Mul(v, new(big.Int).ModInverse(bigInt(p), bigInt(d))))
+			return residue(v.Mul(v, new(big.Int).ModInverse(big.NewInt(p), big.NewInt(d))))
 		}
 		share := new(big.Int).Mul(factor, x)
 		if guess(share.Add(share, e)) == residue(x) {
@@ -351,11 +332,8 @@ func shamirGuesses(t *testing.T, c *Context, p, d int64) (shamir, ours int) {
 func TestCorruptServerOutsideTheActiveSet(t *testing.T) {
 	c := std(t)
 	net := newNetwork(t, c, 1, 3, 2)
-	q := net.ask(t, "q", 4096, []int{1, 2}, net.encrypt(t, 1))
-	ct, err := c.ParseCiphertext(1, q.cts[0])
-	if err != nil {
-		t.Fatal(err)
-	}
+	ct := net.ciphertext(t, 1)
+	q := net.ask(t, "q", 4096, []int{1, 2}, ct.Bytes())
 	share := q.shares(t)[0]
 	h0, h1 := c.newPoly(), c.newPoly()
 	if err := c.parseShare(1, 4096, share.Data, h0, h1); err != nil {
@@ -372,10 +350,10 @@ func TestCorruptServerOutsideTheActiveSet(t *testing.T) {
 		found := 0
 		for i := range hidden {
 			diff := new(big.Int).Sub(seen[i], hidden[i])
-			if diff.CmpAbs(new(big.Int).Lsh(bigInt(1), 73)) > 0 {
+			if diff.CmpAbs(new(big.Int).Lsh(big.NewInt(1), 73)) > 0 {
 				t.Fatalf("coefficient %d: the attacker's view is not noise plus smudging", i)
 			}
-			if new(big.Int).Mod(diff, bigInt(d)).Sign() == 0 {
+			if new(big.Int).Mod(diff, big.NewInt(d)).Sign() == 0 {
 				found++
 			}
 		}

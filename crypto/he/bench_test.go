@@ -21,18 +21,12 @@ func benchMessage() []uint16 {
 }
 
 func benchEncrypt(b *testing.B, serialize bool) {
-	c, net := benchNetwork(b)
-	e, err := c.NewEncryptor(net.pk, 0)
-	if err != nil {
-		b.Fatal(err)
-	}
+	_, net := benchNetwork(b)
+	e := encryptor(b, net.pk, 0)
 	m := benchMessage()
 	size := 0
 	for b.Loop() {
-		ct, _, err := e.Encrypt(m)
-		if err != nil {
-			b.Fatal(err)
-		}
+		ct, _ := encrypted(b, e, m...)
 		if serialize {
 			size = len(ct.Bytes()) - headerSize
 		}
@@ -55,10 +49,7 @@ func benchOnline(b *testing.B, serialize bool) {
 	m := benchMessage()
 	for b.Loop() {
 		e.pool <- z // the same again: nothing of it is published here
-		ct, _, err := e.Encrypt(m)
-		if err != nil {
-			b.Fatal(err)
-		}
+		ct, _ := encrypted(b, e, m...)
 		if serialize {
 			ct.Bytes()
 		}
@@ -69,15 +60,9 @@ func BenchmarkEncryptOnline256(b *testing.B)           { benchOnline(b, false) }
 func BenchmarkEncryptOnline256Serialized(b *testing.B) { benchOnline(b, true) }
 
 func BenchmarkAdd(b *testing.B) {
-	c, net := benchNetwork(b)
-	ct, err := c.ParseCiphertext(1, net.encrypt(b, benchMessage()...))
-	if err != nil {
-		b.Fatal(err)
-	}
-	sum, err := c.NewSum(1, 256)
-	if err != nil {
-		b.Fatal(err)
-	}
+	_, net := benchNetwork(b)
+	ct := net.ciphertext(b, benchMessage()...)
+	sum := net.sum(b, 256)
 	for b.Loop() {
 		sum.n = 0
 		if err := sum.Add(ct); err != nil {
@@ -97,22 +82,11 @@ func BenchmarkParseCiphertext(b *testing.B) {
 }
 
 func BenchmarkMakeShare(b *testing.B) {
-	c, net := benchNetwork(b)
+	_, net := benchNetwork(b)
 	q := net.ask(b, "q", 256, []int{1, 2}, net.encrypt(b, benchMessage()...))
-	ct, err := c.ParseCiphertext(1, q.cts[0])
-	if err != nil {
-		b.Fatal(err)
-	}
-	sum, err := c.NewSum(1, 256)
-	if err != nil {
-		b.Fatal(err)
-	}
-	if err := sum.Add(ct); err != nil {
-		b.Fatal(err)
-	}
 	to := q.public(b)
 	for b.Loop() {
-		if _, err := net.keys[0].makeShare(q.o, sum, to, nil); err != nil {
+		if _, err := net.keys[0].makeShare(q.o, q.sum, to, nil); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
+	"slices"
 	"testing"
 )
 
@@ -46,18 +47,9 @@ func TestLargestSum(t *testing.T) {
 	}
 	c := tiny(t, 64)
 	net := newNetwork(t, c, 1, 3, 2)
-	m := make([]uint16, 64)
-	for i := range m {
-		m[i] = 4095
-	}
-	ct, err := c.ParseCiphertext(1, net.encrypt(t, m...))
-	if err != nil {
-		t.Fatal(err)
-	}
-	sum, err := c.NewSum(1, 64)
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := slices.Repeat([]uint16{4095}, 64)
+	ct := net.ciphertext(t, m...)
+	sum := net.sum(t, 64)
 	for range MaxSummands {
 		if err := sum.Add(ct); err != nil {
 			t.Fatal(err)
@@ -84,9 +76,9 @@ func TestWorstNoiseStillDecodes(t *testing.T) {
 	worst := func(n int64) int64 { return MaxSummands*(2*4096*n*21+21) + n*(2*4096*21+21) + 2801971 }
 	for _, sign := range []int64{1, -1} {
 		for i, m := range []int64{0, 1, 4095, 268365825} {
-			v := bigInt(sign * worst(16))
-			v.Add(v, new(big.Int).Lsh(bigInt(sign*16), 72)) // 16 servers smudge to the limit
-			v.Add(v, new(big.Int).Mul(bigInt(m), d))
+			v := big.NewInt(sign * worst(16))
+			v.Add(v, new(big.Int).Lsh(big.NewInt(sign*16), 72)) // 16 servers smudge to the limit
+			v.Add(v, new(big.Int).Mul(big.NewInt(m), d))
 			c.setValue(x, i, v)
 			if got := c.decodeOne(x[0][i], x[1][i]); int64(got) != m {
 				t.Errorf("m = %d with worst noise decodes to %d", m, got)
@@ -97,10 +89,7 @@ func TestWorstNoiseStillDecodes(t *testing.T) {
 
 func TestEncryptRefuses(t *testing.T) {
 	net := newNetwork(t, tiny(t, 16), 1, 1, 1)
-	e, err := net.c.NewEncryptor(net.pk, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	e := encryptor(t, net.pk, 0)
 	for _, tt := range []struct {
 		name string
 		m    []uint16
@@ -126,28 +115,18 @@ func TestEncryptRefuses(t *testing.T) {
 func TestSumRefuses(t *testing.T) {
 	c := tiny(t, 16)
 	one, two := newNetwork(t, c, 1, 1, 1), newNetwork(t, c, 2, 1, 1)
-	sum, err := c.NewSum(1, 16)
-	if err != nil {
-		t.Fatal(err)
-	}
+	sum := one.sum(t, 16)
 	for _, k := range []int{-1, 0, 17} {
 		if _, err := c.NewSum(1, k); !errors.Is(err, ErrCount) {
 			t.Errorf("NewSum with K = %d: error %v, want %v", k, err, ErrCount)
 		}
 	}
-	ct, err := c.ParseCiphertext(2, two.encrypt(t, 1))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := sum.Add(ct); !errors.Is(err, ErrGeneration) {
+	if err := sum.Add(two.ciphertext(t, 1)); !errors.Is(err, ErrGeneration) {
 		t.Errorf("ciphertext of another generation: error %v, want %v", err, ErrGeneration)
 	}
 	full := *sum
 	full.n = MaxSummands
-	ct, err = c.ParseCiphertext(1, one.encrypt(t, 1))
-	if err != nil {
-		t.Fatal(err)
-	}
+	ct := one.ciphertext(t, 1)
 	if err := full.Add(ct); !errors.Is(err, ErrTooMany) {
 		t.Errorf("65,536th summand: error %v, want %v", err, ErrTooMany)
 	}
@@ -156,11 +135,7 @@ func TestSumRefuses(t *testing.T) {
 		t.Errorf("65,535th summand: %v", err)
 	}
 	other := newNetwork(t, tiny(t, 32), 1, 1, 1)
-	ct, err = other.c.ParseCiphertext(1, other.encrypt(t, 1))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := sum.Add(ct); !errors.Is(err, ErrParams) {
+	if err := sum.Add(other.ciphertext(t, 1)); !errors.Is(err, ErrParams) {
 		t.Errorf("ciphertext of other parameters: error %v, want %v", err, ErrParams)
 	}
 }

@@ -3,9 +3,11 @@ package he
 import (
 	"bytes"
 	"crypto/sha3"
+	"encoding/binary"
 	"io"
 	"math/big"
 	"math/rand/v2"
+	"slices"
 	"testing"
 )
 
@@ -147,10 +149,8 @@ func TestSmudgeEqualsBigInteger(t *testing.T) {
 	mask := new(big.Int).Sub(new(big.Int).Lsh(big.NewInt(1), 73), big.NewInt(1))
 	bound := new(big.Int).Lsh(big.NewInt(1), 72)
 	for i := range 4096 {
-		b := make([]byte, 16)
-		for j := range b {
-			b[j] = buf[16*i+15-j]
-		}
+		b := buf[16*i : 16*i+16]
+		slices.Reverse(b)
 		want := new(big.Int).SetBytes(b)
 		want.And(want, mask).Sub(want, bound)
 		if got := c.signed(p, i); got.Cmp(want) != 0 {
@@ -196,9 +196,7 @@ func TestCodecEqualsBigInteger(t *testing.T) {
 				v.Lsh(v, wordBits).Or(v, new(big.Int).SetUint64(p[l][i]))
 			}
 			want := v.FillBytes(make([]byte, limbSize(k)))
-			for i, j := 0, len(want)-1; i < j; i, j = i+1, j-1 {
-				want[i], want[j] = want[j], want[i]
-			}
+			slices.Reverse(want)
 			if got := appendLimb(nil, p[l][:k]); !bytes.Equal(got, want) {
 				t.Errorf("k = %d, limb %d: packed bytes differ", k, l)
 			}
@@ -211,18 +209,14 @@ func TestUniformDropsValuesNotBelowThePrime(t *testing.T) {
 	words := []uint64{q, q - 1, 1<<53 - 1, 1 << 53, ^uint64(0), 5}
 	var b []byte
 	for _, w := range words {
-		for i := range 8 {
-			b = append(b, byte(w>>(8*i)))
-		}
+		b = binary.LittleEndian.AppendUint64(b, w)
 	}
 	got := make([]uint64, 3)
 	if err := uniform(io.MultiReader(bytes.NewReader(b), sha3.NewSHAKE128()), got, q); err != nil {
 		t.Fatal(err)
 	}
-	for i, want := range []uint64{q - 1, 0, 5} {
-		if got[i] != want {
-			t.Errorf("value %d = %d, want %d", i, got[i], want)
-		}
+	if want := []uint64{q - 1, 0, 5}; !slices.Equal(got, want) {
+		t.Errorf("values = %d, want %d", got, want)
 	}
 }
 
@@ -233,10 +227,8 @@ func TestTernaryOfEveryByte(t *testing.T) {
 	if err := ternary(bytes.NewReader(b), got); err != nil {
 		t.Fatal(err)
 	}
-	for i, want := range []int8{0, 1, -1, 0, 1, -1} {
-		if got[i] != want {
-			t.Errorf("value %d = %d, want %d", i, got[i], want)
-		}
+	if want := []int8{0, 1, -1, 0, 1, -1}; !slices.Equal(got, want) {
+		t.Errorf("values = %d, want %d", got, want)
 	}
 }
 

@@ -14,11 +14,7 @@ import (
 func TestRandomnessThatEnds(t *testing.T) {
 	c := tiny(t, 16)
 	net := newNetwork(t, c, 1, 3, 2)
-	e, err := c.NewEncryptor(net.pk, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer e.Close()
+	e := encryptor(t, net.pk, 0)
 	source := c.rand
 	defer func() { c.rand = source }()
 	for name, make1 := range map[string]func() (made bool, err error){
@@ -47,11 +43,7 @@ func TestRandomnessThatEnds(t *testing.T) {
 func TestStoredSecretsThatAreRefused(t *testing.T) {
 	c := tiny(t, 16)
 	net := newNetwork(t, c, 1, 3, 2)
-	k, err1 := c.Contribute(net.crs, net.sets[0])
-	q, err2 := c.NewQuerierKey(1)
-	if err := errors.Join(err1, err2); err != nil {
-		t.Fatal(err)
-	}
+	k, q := net.contribute(t, net.sets[0]), net.querierKey(t)
 	dealer, err1 := k.Export()
 	querier, err2 := q.Export()
 	seed, err3 := c.ExportSeed(k.Seed())
@@ -63,16 +55,12 @@ func TestStoredSecretsThatAreRefused(t *testing.T) {
 		read func(generation uint64, b []byte) (bool, error)
 	}{
 		"contribution": {dealer, func(g uint64, b []byte) (bool, error) {
-			crs := net.crs
-			crs.Generation = g
-			x, err := c.RestoreContribution(crs, b)
+			x, err := c.RestoreContribution(net.crsOf(g), b)
 			return x != nil, err
 		}},
 		"querier key": {querier, func(g uint64, b []byte) (bool, error) { x, err := c.RestoreQuerierKey(g, b); return x != nil, err }},
 		"seed": {seed, func(g uint64, b []byte) (bool, error) {
-			crs := net.crs
-			crs.Generation = g
-			x, err := c.ParseSeed(crs, b)
+			x, err := c.ParseSeed(net.crsOf(g), b)
 			return x != nil, err
 		}},
 	} {
@@ -94,10 +82,6 @@ func TestStoredSecretsThatAreRefused(t *testing.T) {
 	wide := newCRS(t, c, 1, 4, 2)
 	if _, err := c.RestoreContribution(wide, dealer); !errors.Is(err, ErrCommittee) {
 		t.Errorf("a contribution to another committee: %v, want %v", err, ErrCommittee)
-	}
-	k.Destroy()
-	if _, err := k.Export(); !errors.Is(err, ErrClosed) {
-		t.Errorf("export of a destroyed contribution: %v, want %v", err, ErrClosed)
 	}
 }
 

@@ -80,5 +80,3 @@ func tiny(t testing.TB, n int) *Context {
 	}
 	return c
 }
-
-func bigInt(v int64) *big.Int { return big.NewInt(v) }

@@ -3,6 +3,7 @@ package he
 import (
 	"crypto/sha256"
 	"crypto/sha3"
+	"encoding/binary"
 	"encoding/hex"
 	"fmt"
 	"io"
@@ -106,7 +107,7 @@ func TestKnownAnswerDecode(t *testing.T) {
 	wantString(t, "first values", fmt.Sprint(m[:4]), "[150998626 65962128 156467787 177237491]")
 	var b []byte
 	for _, v := range m {
-		b = append(b, byte(v), byte(v>>8), byte(v>>16), byte(v>>24))
+		b = binary.LittleEndian.AppendUint32(b, v)
 	}
 	wantString(t, "all values", short16(b), "98e554b83f8e1d239ae72a64bc4a6d68")
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"math/big"
 	"slices"
 	"testing"
 )
@@ -193,7 +194,7 @@ func TestWrongSeedIsAComplaint(t *testing.T) {
 	if _, err := c.NewServerKey(3, next.crs, good, next.reveals); !errors.Is(err, ErrGeneration) {
 		t.Errorf("seeds of the generation before: error %v, want %v", err, ErrGeneration)
 	}
-	if _, err := c.NewServerKey(3, CRS{Generation: 9, Committee: net.crs.Committee, Value: net.crs.Value}, good, net.reveals); !errors.Is(err, ErrGeneration) {
+	if _, err := c.NewServerKey(3, net.crsOf(9), good, net.reveals); !errors.Is(err, ErrGeneration) {
 		t.Errorf("another generation: error %v, want %v", err, ErrGeneration)
 	}
 }
@@ -283,7 +284,7 @@ func TestSharePublic(t *testing.T) {
 			}
 			e := c.phase(&poly{r.Q0, r.Q1}, c.commonPoly(net.crs.Value), sigma)
 			for i := range c.params.N {
-				if v := c.signed(e, i); v.CmpAbs(bigInt(4*cbdBits)) > 0 {
+				if v := c.signed(e, i); v.CmpAbs(big.NewInt(4*cbdBits)) > 0 {
 					t.Fatalf("active %v, server %d: error %v, want at most 84", active, j, v)
 				}
 			}

@@ -27,10 +27,7 @@ func newNetwork(t testing.TB, c *Context, generation uint64, n, th int) *network
 	net := &network{c: c, crs: newCRS(t, c, generation, n, th), seeds: map[Set][]byte{}}
 	net.sets = net.crs.Committee.Sets()
 	for _, s := range net.sets {
-		k, err := c.Contribute(net.crs, s)
-		if err != nil {
-			t.Fatal(err)
-		}
+		k := net.contribute(t, s)
 		net.commits = append(net.commits, k.Commit())
 		r, err := c.ParseContribution(net.crs, s, k.Reveal().Bytes())
 		if err != nil {
@@ -52,6 +49,15 @@ func newNetwork(t testing.TB, c *Context, generation uint64, n, th int) *network
 	return net
 }
 
+func (n *network) contribute(t testing.TB, s Set) *Contribution {
+	t.Helper()
+	k, err := n.c.Contribute(n.crs, s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return k
+}
+
 func newCRS(t testing.TB, c *Context, generation uint64, n, th int) CRS {
 	t.Helper()
 	var members []Member
@@ -66,6 +72,13 @@ func newCRS(t testing.TB, c *Context, generation uint64, n, th int) CRS {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return crs
+}
+
+// crsOf is the network's common random string, said to be of another generation.
+func (n *network) crsOf(generation uint64) CRS {
+	crs := n.crs
+	crs.Generation = generation
 	return crs
 }
 
@@ -105,18 +118,64 @@ func (n *network) secret(t testing.TB) *poly {
 	return sum
 }
 
-func (n *network) encrypt(t testing.TB, m ...uint16) []byte {
+// encryptor is closed when the test ends.
+func encryptor(t testing.TB, pk *PublicKey, pool int) *Encryptor {
 	t.Helper()
-	e, err := n.c.NewEncryptor(n.pk, 0)
+	e, err := pk.ctx.NewEncryptor(pk, pool)
 	if err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(e.Close)
+	return e
+}
+
+func encrypted(t testing.TB, e *Encryptor, m ...uint16) (*Ciphertext, *Witness) {
+	t.Helper()
 	ct, w, err := e.Encrypt(m)
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.Destroy()
+	return ct, w
+}
+
+func (n *network) encrypt(t testing.TB, m ...uint16) []byte {
+	t.Helper()
+	ct, _ := encrypted(t, encryptor(t, n.pk, 0), m...)
 	return ct.Bytes()
+}
+
+// ciphertext returns an encryption of m as a server gets it.
+func (n *network) ciphertext(t testing.TB, m ...uint16) *Ciphertext {
+	t.Helper()
+	ct, err := n.c.ParseCiphertext(n.crs.Generation, n.encrypt(t, m...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return ct
+}
+
+// sum adds ciphertexts, of which k values are to be opened.
+func (n *network) sum(t testing.TB, k int, cts ...[]byte) *Sum {
+	t.Helper()
+	sum, err := n.c.NewSum(n.crs.Generation, k)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, b := range cts {
+		if err := sum.AddEncoded(b); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return sum
+}
+
+func (n *network) querierKey(t testing.TB) *QuerierKey {
+	t.Helper()
+	k, err := n.c.NewQuerierKey(n.crs.Generation)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return k
 }
 
 // query is one question with everything that the ledger would fix about it.
@@ -124,20 +183,17 @@ type query struct {
 	net    *network
 	key    *QuerierKey
 	cts    [][]byte
+	sum    *Sum
 	o      Opening
 	prefix []byte
 }
 
 func (n *network) ask(t testing.TB, id string, k int, active []int, cts ...[]byte) *query {
 	t.Helper()
-	qk, err := n.c.NewQuerierKey(n.crs.Generation)
-	if err != nil {
-		t.Fatal(err)
-	}
-	q := &query{net: n, key: qk}
+	q := &query{net: n, key: n.querierKey(t)}
 	q.o = Opening{
 		Generation: n.crs.Generation, Query: sha256.Sum256([]byte(id)), Attempt: FirstAttempt,
-		K: k, QuerierKey: qk.Public().Digest(), Active: active,
+		K: k, QuerierKey: q.key.Public().Digest(), Active: active,
 	}
 	q.list(t, cts...)
 	return q
@@ -146,24 +202,12 @@ func (n *network) ask(t testing.TB, id string, k int, active []int, cts ...[]byt
 // list sets the accepted ciphertexts and their sum.
 func (q *query) list(t testing.TB, cts ...[]byte) {
 	t.Helper()
-	c := q.net.c
-	sum, err := c.NewSum(q.o.Generation, q.o.K)
-	if err != nil {
-		t.Fatal(err)
-	}
-	q.cts, q.o.Ciphertexts = cts, nil
+	q.cts, q.sum, q.o.Ciphertexts = cts, q.net.sum(t, q.o.K, cts...), nil
 	for _, b := range cts {
-		ct, err := c.ParseCiphertext(q.o.Generation, b)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := sum.Add(ct); err != nil {
-			t.Fatal(err)
-		}
 		q.o.Ciphertexts = append(q.o.Ciphertexts, DigestOf(b))
 	}
-	q.o.C0, q.o.C1 = sum.Hashes()
-	q.prefix = sum.C0()
+	q.o.C0, q.o.C1 = q.sum.Hashes()
+	q.prefix = q.sum.C0()
 }
 
 // public returns the querier's public key as a server gets it.
@@ -206,16 +250,28 @@ func newOpener(t testing.TB, key *ServerKey, gate Gate, log ShareLog) *Opener {
 	return p
 }
 
+// share asks an opener whose server has fetched every ciphertext.
+func (q *query) share(t testing.TB, p *Opener) (*Share, error) {
+	t.Helper()
+	return p.Share(t.Context(), q.o, q.public(t), fetch(q.cts))
+}
+
+// opened returns the share of an opener that must give one.
+func (q *query) opened(t testing.TB, p *Opener) *Share {
+	t.Helper()
+	s, err := q.share(t, p)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
 // shares asks every active server, each with a fresh log.
 func (q *query) shares(t testing.TB) []Share {
 	t.Helper()
 	var out []Share
 	for _, j := range q.o.Active {
-		p := newOpener(t, q.net.keys[j-1], admitAll, new(MemoryLog))
-		s, err := p.Share(t.Context(), q.o, q.public(t), fetch(q.cts))
-		if err != nil {
-			t.Fatal(err)
-		}
+		s := q.opened(t, newOpener(t, q.net.keys[j-1], admitAll, new(MemoryLog)))
 		if err := q.net.c.CheckShare(q.o.Generation, q.o.K, s.Data); err != nil {
 			t.Fatal(err)
 		}

@@ -29,15 +29,10 @@ func newGatedServer(t *testing.T) *gatedServer {
 	return g
 }
 
-func (g *gatedServer) share(t *testing.T, q *query) (*Share, error) {
-	t.Helper()
-	return g.opener.Share(t.Context(), q.o, q.public(t), fetch(q.cts))
-}
-
 func (g *gatedServer) wantRefused(t *testing.T, q *query, want error) {
 	t.Helper()
 	before, _ := g.log.Openings(1)
-	s, err := g.share(t, q)
+	s, err := q.share(t, g.opener)
 	if !errors.Is(err, want) || s != nil {
 		t.Errorf("Share = %v, %v, want %v", s, err, want)
 	}
@@ -79,7 +74,7 @@ func TestGateRefusal(t *testing.T) {
 	g.wantRefused(t, q, ErrGate)
 	g.wantRefused(t, q, errNo)
 	g.refuse = nil
-	if _, err := g.share(t, q); err != nil {
+	if _, err := q.share(t, g.opener); err != nil {
 		t.Errorf("admitted afterwards: %v", err)
 	}
 }
@@ -146,7 +141,7 @@ func TestOpeningIsChecked(t *testing.T) {
 			tt.change(q)
 			if tt.want != nil {
 				g.wantRefused(t, q, tt.want)
-			} else if s, err := g.share(t, q); err == nil {
+			} else if s, err := q.share(t, g.opener); err == nil {
 				t.Errorf("Share = %v, want an error", s)
 			}
 		})
@@ -173,12 +168,10 @@ func flip(b []byte, i int) []byte {
 func TestCiphertextIsOpenedOnce(t *testing.T) {
 	g := newGatedServer(t)
 	a, b, c := g.net.encrypt(t, 1), g.net.encrypt(t, 2), g.net.encrypt(t, 3)
-	if _, err := g.share(t, g.net.ask(t, "first", 4, []int{1, 2}, a, b)); err != nil {
-		t.Fatal(err)
-	}
+	g.net.ask(t, "first", 4, []int{1, 2}, a, b).opened(t, g.opener)
 	g.wantRefused(t, g.net.ask(t, "second", 4, []int{1, 2}, a), ErrOpened)
 	g.wantRefused(t, g.net.ask(t, "second", 4, []int{1, 2}, c, b), ErrOpened)
-	if _, err := g.share(t, g.net.ask(t, "second", 4, []int{1, 2}, c)); err != nil {
+	if _, err := g.net.ask(t, "second", 4, []int{1, 2}, c).share(t, g.opener); err != nil {
 		t.Errorf("a fresh ciphertext: %v", err)
 	}
 }
@@ -186,9 +179,7 @@ func TestCiphertextIsOpenedOnce(t *testing.T) {
 func TestReissue(t *testing.T) {
 	g := newGatedServer(t)
 	q := g.net.ask(t, "q", 4, []int{1, 2}, g.net.encrypt(t, 5))
-	if _, err := g.share(t, q); err != nil {
-		t.Fatal(err)
-	}
+	q.opened(t, g.opener)
 	again := *q
 	again.o.Attempt = LastAttempt
 	g.wantRefused(t, &again, ErrOpened) // the same active set
@@ -203,17 +194,11 @@ func TestReissue(t *testing.T) {
 	g.wantRefused(t, &changed, ErrOpened) // another K
 
 	again.o.Active = []int{1, 3}
-	s1, err := g.share(t, &again)
-	if err != nil {
-		t.Fatalf("re-issue: %v", err)
-	}
+	s1 := again.opened(t, g.opener)
 	if n, _ := g.log.Openings(1); n != 2 {
 		t.Errorf("openings after a re-issue = %d, want 2", n)
 	}
-	s3, err := newOpener(t, g.net.keys[2], admitAll, new(MemoryLog)).Share(t.Context(), again.o, q.public(t), fetch(q.cts))
-	if err != nil {
-		t.Fatal(err)
-	}
+	s3 := again.opened(t, newOpener(t, g.net.keys[2], admitAll, new(MemoryLog)))
 	again.wantOpen(t, []Share{*s3, *s1}, 5)
 
 	back := *q
@@ -226,10 +211,7 @@ func TestReissue(t *testing.T) {
 func TestShareIsStoredAndResent(t *testing.T) {
 	g := newGatedServer(t)
 	q := g.net.ask(t, "q", 4, []int{1, 2}, g.net.encrypt(t, 1))
-	first, err := g.share(t, q)
-	if err != nil {
-		t.Fatal(err)
-	}
+	first := q.opened(t, g.opener)
 	g.refuse = errNo
 	for range 1000 {
 		s, err := g.opener.Share(t.Context(), q.o, q.public(t), fetch(nil))
@@ -246,7 +228,7 @@ func TestShareIsStoredAndResent(t *testing.T) {
 	// A new process with the same log sends the same bytes, even after the
 	// generation's key was destroyed.
 	g.net.keys[0].Destroy()
-	s, err := newOpener(t, g.net.keys[0], g.opener.gate, g.log).Share(t.Context(), q.o, q.public(t), fetch(q.cts))
+	s, err := q.share(t, newOpener(t, g.net.keys[0], g.opener.gate, g.log))
 	if err != nil || !bytes.Equal(s.Data, first.Data) {
 		t.Errorf("after a restart: error %v, same bytes = %v", err, s != nil && bytes.Equal(s.Data, first.Data))
 	}
@@ -256,7 +238,7 @@ func TestOpeningsAreCounted(t *testing.T) {
 	g := newGatedServer(t)
 	for i := range MaxOpenings {
 		q := g.net.ask(t, string(rune('a'+i)), 1, []int{1, 2}, g.net.encrypt(t, 1))
-		if _, err := g.share(t, q); err != nil {
+		if _, err := q.share(t, g.opener); err != nil {
 			t.Fatalf("opening %d: %v", i+1, err)
 		}
 	}
@@ -309,7 +291,7 @@ func TestNoShareWithoutTheLog(t *testing.T) {
 	q := net.ask(t, "q", 4, []int{1, 2}, net.encrypt(t, 1))
 	for _, method := range []string{"Share", "Last", "Openings", "Store"} {
 		p := newOpener(t, net.keys[0], admitAll, &brokenLog{fail: method})
-		if s, err := p.Share(t.Context(), q.o, q.public(t), fetch(q.cts)); !errors.Is(err, errDisk) || s != nil {
+		if s, err := q.share(t, p); !errors.Is(err, errDisk) || s != nil {
 			t.Errorf("log without %s: Share = %v, %v, want %v", method, s, err, errDisk)
 		}
 	}
@@ -328,9 +310,7 @@ func TestGateJudgesACopy(t *testing.T) {
 		q.o.Ciphertexts[0], o.Ciphertexts[1] = Digest{}, Digest{}
 		return nil
 	}), new(MemoryLog))
-	if _, err := p.Share(t.Context(), q.o, q.public(t), fetch(q.cts)); err != nil {
-		t.Fatal(err)
-	}
+	q.opened(t, p)
 	if !slices.Equal(seen, want) {
 		t.Error("the gate saw another list")
 	}

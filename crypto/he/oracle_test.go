@@ -51,15 +51,8 @@ func TestLibraryDecryptsOurCiphertext(t *testing.T) {
 	c, params := std(t), bfvParams(t)
 	s, pk := katKey(t, c)
 	sk, _ := bfvKeys(c, s, pk)
-	e, err := c.NewEncryptor(pk, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
 	m, want := randomMessage(rand.New(rand.NewPCG(1, 1)), 4096)
-	ct, _, err := e.Encrypt(m)
-	if err != nil {
-		t.Fatal(err)
-	}
+	ct, _ := encrypted(t, encryptor(t, pk, 0), m...)
 	theirs := bfv.NewCiphertext(params, 1)
 	theirs.Value[0].Coeffs, theirs.Value[1].Coeffs = ct.c0[:], ct.c1[:]
 	pt := bfv.NewPlaintext(params)

@@ -23,23 +23,14 @@ func parsers(t testing.TB, c *Context, k int) []parser {
 	net := newNetwork(t, c, 1, 3, 2)
 	q := net.ask(t, "q", k, []int{1, 2}, net.encrypt(t, 1, 2, 3))
 	share := q.shares(t)[0]
-	crs := func(generation uint64) CRS {
-		x := net.crs
-		x.Generation = generation
-		return x
-	}
-	dealer, err := c.Contribute(net.crs, net.sets[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	dealerFile, _ := dealer.Export()
+	dealerFile, _ := net.contribute(t, net.sets[0]).Export()
 	querierFile, _ := q.key.Export()
 	return []parser{
 		{"contribution", net.reveals[0].Bytes(), []int{n}, func(e uint64, b []byte) ([]byte, error) {
-			return encoded(c.ParseContribution(crs(e), net.sets[0], b))
+			return encoded(c.ParseContribution(net.crsOf(e), net.sets[0], b))
 		}},
 		{"seed", net.seeds[net.sets[0]], nil, func(e uint64, b []byte) ([]byte, error) {
-			s, err := c.ParseSeed(crs(e), b)
+			s, err := c.ParseSeed(net.crsOf(e), b)
 			if err != nil {
 				return nil, err
 			}
@@ -62,7 +53,7 @@ func parsers(t testing.TB, c *Context, k int) []parser {
 			return encoded(c.ParseQuerierKey(e, b))
 		}},
 		{"dealer file", dealerFile, nil, func(e uint64, b []byte) ([]byte, error) {
-			return exported(c.RestoreContribution(crs(e), b))
+			return exported(c.RestoreContribution(net.crsOf(e), b))
 		}},
 		{"querier file", querierFile, nil, func(e uint64, b []byte) ([]byte, error) {
 			return exported(c.RestoreQuerierKey(e, b))

@@ -3,6 +3,7 @@ package he
 import (
 	"bytes"
 	"errors"
+	"io"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -14,19 +15,13 @@ func TestPoolEntryIsUsedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		net := newNetwork(t, tiny(t, 16), 1, 1, 1)
 		for _, size := range []int{0, 1, 4} {
-			e, err := net.c.NewEncryptor(net.pk, size)
-			if err != nil {
-				t.Fatal(err)
-			}
+			e := encryptor(t, net.pk, size)
 			seen := map[string]bool{}
 			for i := range 50 {
 				if i%2 == 0 {
 					synctest.Wait() // the pool is full: the next comes from it
 				}
-				ct, w, err := e.Encrypt([]uint16{1})
-				if err != nil {
-					t.Fatal(err)
-				}
+				ct, w := encrypted(t, e, 1)
 				c1 := string(appendPoly(nil, ct.c1, 16))
 				if seen[c1] {
 					t.Fatalf("pool of %d: an encryption of zero was used twice", size)
@@ -52,18 +47,13 @@ func TestPoolIsFilledAndCleared(t *testing.T) {
 		net := newNetwork(t, c, 1, 1, 1)
 		count := &countingReader{r: katReader("pool")}
 		c.rand = count
-		e, err := c.NewEncryptor(net.pk, DefaultPool)
-		if err != nil {
-			t.Fatal(err)
-		}
+		e := encryptor(t, net.pk, DefaultPool)
 		const one = ternaryChunk + 2*6*16
 		synctest.Wait()
 		if got := count.load(); got != DefaultPool*one {
 			t.Errorf("full pool drew %d bytes, want %d for %d entries", got, DefaultPool*one, DefaultPool)
 		}
-		if _, _, err := e.Encrypt([]uint16{1}); err != nil {
-			t.Fatal(err)
-		}
+		encrypted(t, e, 1)
 		synctest.Wait()
 		if got := count.load(); got != (DefaultPool+1)*one {
 			t.Errorf("after one was taken: %d bytes, want %d", got, (DefaultPool+1)*one)
@@ -85,7 +75,7 @@ func TestPoolIsFilledAndCleared(t *testing.T) {
 
 type countingReader struct {
 	mu sync.Mutex
-	r  interface{ Read([]byte) (int, error) }
+	r  io.Reader
 	n  int
 }
 
@@ -108,15 +98,11 @@ func TestRefillEndsWithoutRandomness(t *testing.T) {
 		c := tiny(t, 16)
 		net := newNetwork(t, c, 1, 1, 1)
 		c.rand = bytes.NewReader(nil)
-		e, err := c.NewEncryptor(net.pk, 2)
-		if err != nil {
-			t.Fatal(err)
-		}
+		e := encryptor(t, net.pk, 2)
 		synctest.Wait()
 		if _, _, err := e.Encrypt([]uint16{1}); err == nil {
 			t.Error("Encrypt without randomness succeeded")
 		}
-		e.Close()
 	})
 }
 
@@ -125,10 +111,7 @@ func TestRefillEndsWithoutRandomness(t *testing.T) {
 func TestConcurrentUse(t *testing.T) {
 	c := tiny(t, 64)
 	net := newNetwork(t, c, 1, 3, 2)
-	e, err := c.NewEncryptor(net.pk, DefaultPool)
-	if err != nil {
-		t.Fatal(err)
-	}
+	e := encryptor(t, net.pk, DefaultPool)
 	s := net.secret(t)
 	var wg sync.WaitGroup
 	for g := range 8 {
@@ -157,10 +140,7 @@ func TestConcurrentUse(t *testing.T) {
 		})
 	}
 	// Closing while others encrypt gives ErrClosed or a ciphertext, no crash.
-	closing, err := c.NewEncryptor(net.pk, 2)
-	if err != nil {
-		t.Fatal(err)
-	}
+	closing := encryptor(t, net.pk, 2)
 	for range 4 {
 		wg.Go(func() {
 			for {
@@ -175,5 +155,30 @@ func TestConcurrentUse(t *testing.T) {
 	}
 	wg.Go(closing.Close)
 	wg.Wait()
-	e.Close()
+}
+
+// TestAddEncoded gives the sum of ParseCiphertext and Add, whatever was refused in between.
+func TestAddEncoded(t *testing.T) {
+	c := tiny(t, 16)
+	one, two := newNetwork(t, c, 1, 1, 1), newNetwork(t, c, 2, 1, 1)
+	got, _ := c.NewSum(1, 16)
+	want, _ := c.NewSum(1, 16)
+	for range 3 {
+		good := one.encrypt(t, 1)
+		large := bytes.Clone(one.encrypt(t, 1)) // read up to its last residues
+		copy(large[len(large)-14:], bytes.Repeat([]byte{0xff}, 14))
+		for refused, why := range map[string]error{string(large): ErrEncoding, string(two.encrypt(t, 1)): ErrGeneration} {
+			if err := got.AddEncoded([]byte(refused)); !errors.Is(err, why) {
+				t.Errorf("AddEncoded = %v, want %v", err, why)
+			}
+		}
+		ct, err := c.ParseCiphertext(1, good)
+		if err := errors.Join(err, want.Add(ct), got.AddEncoded(good)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	g0, g1 := got.Hashes()
+	if w0, w1 := want.Hashes(); g0 != w0 || g1 != w1 || got.Count() != 3 {
+		t.Errorf("got %x %x of %d, want %x %x of 3", g0[:4], g1[:4], got.Count(), w0[:4], w1[:4])
+	}
 }

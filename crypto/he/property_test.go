@@ -48,25 +48,12 @@ func TestSplittingChangesNoSum(t *testing.T) {
 func TestSumHashesIgnoreOrder(t *testing.T) {
 	c := tiny(t, 16)
 	net := newNetwork(t, c, 1, 3, 2)
-	var cts []*Ciphertext
+	var cts [][]byte
 	for i := range 5 {
-		ct, err := c.ParseCiphertext(1, net.encrypt(t, uint16(i)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		cts = append(cts, ct)
+		cts = append(cts, net.encrypt(t, uint16(i)))
 	}
-	digest := func(cts []*Ciphertext) Digest {
-		s, err := c.NewSum(1, 4)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, ct := range cts {
-			if err := s.Add(ct); err != nil {
-				t.Fatal(err)
-			}
-		}
-		c0, c1 := s.Hashes()
+	digest := func(cts [][]byte) Digest {
+		c0, c1 := net.sum(t, 4, cts...).Hashes()
 		return hashFields("", c0[:], c1[:])
 	}
 	want := digest(cts)

@@ -2,11 +2,13 @@ package he
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/gob"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -16,22 +18,9 @@ func secrets(t *testing.T) map[string]any {
 	t.Helper()
 	c := tiny(t, 16)
 	net := newNetwork(t, c, 1, 3, 2)
-	k, err := c.Contribute(net.crs, net.sets[0])
-	if err != nil {
-		t.Fatal(err)
-	}
-	q, err := c.NewQuerierKey(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	e, err := c.NewEncryptor(net.pk, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, w, err := e.Encrypt([]uint16{1234})
-	if err != nil {
-		t.Fatal(err)
-	}
+	k := net.contribute(t, net.sets[0])
+	q := net.querierKey(t)
+	_, w := encrypted(t, encryptor(t, net.pk, 0), 1234)
 	m, err := c.drawMask(4)
 	if err != nil {
 		t.Fatal(err)
@@ -108,10 +97,7 @@ func TestSecretsDoNotMarshal(t *testing.T) {
 func TestDestroyClears(t *testing.T) {
 	c := tiny(t, 16)
 	net := newNetwork(t, c, 1, 3, 2)
-	k, err := c.Contribute(net.crs, net.sets[0])
-	if err != nil {
-		t.Fatal(err)
-	}
+	k := net.contribute(t, net.sets[0])
 	w, seed := k.Witness(), k.Seed().value
 	k.Destroy()
 	k.Destroy()
@@ -128,10 +114,7 @@ func TestDestroyClears(t *testing.T) {
 		t.Errorf("CheckSeed after Destroy: error %v, want %v", err, ErrClosed)
 	}
 
-	q, err := c.NewQuerierKey(1)
-	if err != nil {
-		t.Fatal(err)
-	}
+	q := net.querierKey(t)
 	s, secret := q.s, q.secret
 	q.Destroy()
 	q.Destroy()
@@ -149,14 +132,7 @@ func TestDestroyClears(t *testing.T) {
 		t.Error("ServerKey.Destroy leaves sub-keys")
 	}
 
-	e, err := c.NewEncryptor(net.pk, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ct, ew, err := e.Encrypt([]uint16{7})
-	if err != nil {
-		t.Fatal(err)
-	}
+	ct, ew := encrypted(t, encryptor(t, net.pk, 0), 7)
 	ew.Destroy()
 	ct.Destroy()
 	if !zero8(ew.U) || !zero8(ew.E0) || !zero8(ew.E1) || ew.M[0] != 0 || !ct.c0.equal(c.newPoly()) || !ct.c1.equal(c.newPoly()) {
@@ -164,11 +140,37 @@ func TestDestroyClears(t *testing.T) {
 	}
 }
 
-func zero8(v []int8) bool {
-	for _, x := range v {
-		if x != 0 {
-			return false
+func zero8(v []int8) bool { return slices.Equal(v, make([]int8, len(v))) }
+
+// A querier's key is found in a content-addressed store under the digest that
+// the signed question names.
+func TestQuerierBlob(t *testing.T) {
+	c := std(t)
+	k, err := c.NewQuerierKey(3)
+	if err != nil {
+		t.Fatal(err)
+	}
+	pub := k.Public()
+	blob := pub.Blob()
+	if got := sha256.Sum256(blob); got != pub.Digest() {
+		t.Errorf("SHA-256 of the blob is %x, the digest %x", got[:8], pub.Digest())
+	}
+	got, err := c.ParseQuerierBlob(3, blob)
+	if err != nil || !bytes.Equal(got.Bytes(), pub.Bytes()) {
+		t.Errorf("ParseQuerierBlob = %v, want the key back", err)
+	}
+	for name, at := range map[string]int{"length of the label": 0, "label": 3, "length of a field": 24, "parameter set": 30, "length of the polynomial": 98} {
+		bad := bytes.Clone(blob)
+		bad[at] ^= 1
+		if _, err := c.ParseQuerierBlob(3, bad); err == nil {
+			t.Errorf("another %s was accepted", name)
 		}
 	}
-	return true
+	high := bytes.Clone(blob)
+	copy(high[len(high)-16:], bytes.Repeat([]byte{0xff}, 16))
+	for name, bad := range map[string][]byte{"short": blob[1:], "long": append(bytes.Clone(blob), 0), "none": nil, "residue above its prime": high} {
+		if _, err := c.ParseQuerierBlob(3, bad); err == nil {
+			t.Errorf("%s blob was accepted", name)
+		}
+	}
 }

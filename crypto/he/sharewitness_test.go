@@ -36,7 +36,7 @@ func (p *checkingProver) ProveShare(_ context.Context, s ShareStatement, w *Shar
 				continue
 			}
 			for j := range n {
-				v := new(big.Int).Mul(bigInt(int64(x)), value(r, j))
+				v := new(big.Int).Mul(big.NewInt(int64(x)), value(r, j))
 				if k := i + j; k < n {
 					out[k].Add(out[k], v)
 				} else {
@@ -58,12 +58,12 @@ func (p *checkingProver) ProveShare(_ context.Context, s ShareStatement, w *Shar
 	as, av := mul(w.Sigma, s.A), mul(w.V, s.AQ)
 	cs, bv := mul(w.Sigma, s.C1), mul(w.V, s.BQ)
 	for i := range n {
-		short("B", i, new(big.Int).Add(value(s.B, i), as[i]), bigInt(84))
-		short("h1", i, new(big.Int).Sub(value(s.H1, i), av[i]), bigInt(21))
+		short("B", i, new(big.Int).Add(value(s.B, i), as[i]), big.NewInt(84))
+		short("h1", i, new(big.Int).Sub(value(s.H1, i), av[i]), big.NewInt(21))
 	}
 	for i := range s.H0.Q0 {
 		e0 := new(big.Int).Sub(value(s.H0, i), cs[i])
-		short("h0", i, e0.Sub(e0, bv[i]), new(big.Int).Lsh(bigInt(1), smudgeBits))
+		short("h0", i, e0.Sub(e0, bv[i]), new(big.Int).Lsh(big.NewInt(1), smudgeBits))
 	}
 	return []byte("proof"), p.err
 }
@@ -85,43 +85,24 @@ func TestShareWitnessFitsItsStatement(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			s, err := opener.Share(t.Context(), q.o, q.public(t), fetch(q.cts))
+			s, err := q.share(t, opener)
 			if err != nil || string(s.Proof) != "proof" || p.n != 1 {
 				t.Fatalf("Share = %v, %v after %d proofs", s, err, p.n)
 			}
-			sum, err := c.NewSum(1, q.o.K)
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, b := range q.cts {
-				ct, err := c.ParseCiphertext(1, b)
-				if err != nil {
-					t.Fatal(err)
-				}
-				if err := sum.Add(ct); err != nil {
-					t.Fatal(err)
-				}
-			}
-			st, err := c.ShareStatement(net.crs, q.o, j, net.reveals, sum, q.public(t), s.Data)
+			st, err := c.ShareStatement(net.crs, q.o, j, net.reveals, q.sum, q.public(t), s.Data)
 			if err != nil || !reflect.DeepEqual(st, p.last) {
 				t.Errorf("%d of %d, server %d: a verifier's statement differs (%v)", tc.th, tc.n, j, err)
 			}
-			for _, v := range [][]int8{p.seen.Sigma, p.seen.V} {
-				for _, x := range v {
-					if x != 0 {
-						t.Fatal("the witness outlived its proof")
-					}
-				}
+			if !zero8(p.seen.Sigma) || !zero8(p.seen.V) {
+				t.Fatal("the witness outlived its proof")
 			}
-			again, err := opener.Share(t.Context(), q.o, q.public(t), nil2)
+			again, err := opener.Share(t.Context(), q.o, q.public(t), fetch(nil))
 			if err != nil || p.n != 1 || string(again.Proof) != "proof" {
 				t.Errorf("second call: %v after %d proofs, want the stored share", err, p.n)
 			}
 		}
 	}
 }
-
-func nil2() ([]byte, error) { return nil, errors.New("a stored share needs no ciphertext") }
 
 // TestNoShareWithoutItsProof: a prover's failure leaves nothing stored.
 func TestNoShareWithoutItsProof(t *testing.T) {
@@ -133,7 +114,7 @@ func TestNoShareWithoutItsProof(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s, err := opener.Share(t.Context(), q.o, q.public(t), fetch(q.cts)); !errors.Is(err, broken) || s != nil {
+	if s, err := q.share(t, opener); !errors.Is(err, broken) || s != nil {
 		t.Errorf("Share = %v, %v, want %v", s, err, broken)
 	}
 	if n, _ := log.Openings(1); n != 0 {
@@ -147,46 +128,14 @@ func TestShareStatementRefusals(t *testing.T) {
 	c := tiny(t, 16)
 	net := newNetwork(t, c, 1, 3, 2)
 	q, other := net.ask(t, "q", 4, []int{1, 2}, net.encrypt(t, 1)), net.ask(t, "r", 4, []int{1, 2}, net.encrypt(t, 1))
-	s, err := newOpener(t, net.keys[0], admitAll, new(MemoryLog)).Share(t.Context(), q.o, q.public(t), fetch(q.cts))
-	if err != nil {
-		t.Fatal(err)
-	}
-	sumOf := func(cts [][]byte) *Sum {
-		sum, err := c.NewSum(1, 4)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, b := range cts {
-			ct, err := c.ParseCiphertext(1, b)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := sum.Add(ct); err != nil {
-				t.Fatal(err)
-			}
-		}
-		return sum
-	}
-	good := sumOf(q.cts)
-	for name, call := range map[string]func() error{
-		"other sum": func() error {
-			_, err := c.ShareStatement(net.crs, q.o, 1, net.reveals, sumOf(other.cts), q.public(t), s.Data)
-			return err
-		},
-		"other querier": func() error {
-			_, err := c.ShareStatement(net.crs, q.o, 1, net.reveals, good, other.public(t), s.Data)
-			return err
-		},
-		"short share": func() error {
-			_, err := c.ShareStatement(net.crs, q.o, 1, net.reveals, good, q.public(t), s.Data[:len(s.Data)-1])
-			return err
-		},
-		"sub-keys missing": func() error {
-			_, err := c.ShareStatement(net.crs, q.o, 1, net.reveals[1:], good, q.public(t), s.Data)
-			return err
-		},
+	s := q.shares(t)[0]
+	for name, err := range map[string]error{
+		"other sum":        second(c.ShareStatement(net.crs, q.o, 1, net.reveals, other.sum, q.public(t), s.Data)),
+		"other querier":    second(c.ShareStatement(net.crs, q.o, 1, net.reveals, q.sum, other.public(t), s.Data)),
+		"short share":      second(c.ShareStatement(net.crs, q.o, 1, net.reveals, q.sum, q.public(t), s.Data[:len(s.Data)-1])),
+		"sub-keys missing": second(c.ShareStatement(net.crs, q.o, 1, net.reveals[1:], q.sum, q.public(t), s.Data)),
 	} {
-		if err := call(); err == nil {
+		if err == nil {
 			t.Errorf("%s: no error", name)
 		}
 	}

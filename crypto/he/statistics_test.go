@@ -1,7 +1,8 @@
 package he
 
 import (
-	"io"
+	"bytes"
+	"encoding/binary"
 	"math"
 	"math/big"
 	"testing"
@@ -40,30 +41,10 @@ func TestCentredBinomialDistribution(t *testing.T) {
 	}
 	// The bound is reached exactly: all bits on one side set.
 	for b, want := range map[uint64]int8{1<<21 - 1: 21, (1<<21 - 1) << 21: -21, 1<<42 - 1: 0, 0: 0, 63 << 42: 0} {
-		if err := centred(newBytes(b), v[:1]); err != nil || v[0] != want {
+		if err := centred(bytes.NewReader(binary.LittleEndian.AppendUint64(nil, b)[:6]), v[:1]); err != nil || v[0] != want {
 			t.Errorf("centred of bits %x = %d, want %d", b, v[0], want)
 		}
 	}
-}
-
-// newBytes is a reader of the 6 low bytes of v.
-func newBytes(v uint64) io.Reader {
-	b := make(byteReader, 6)
-	for i := range b {
-		b[i] = byte(v >> (8 * i))
-	}
-	return &b
-}
-
-type byteReader []byte
-
-func (b *byteReader) Read(p []byte) (int, error) {
-	n := copy(p, *b)
-	*b = (*b)[n:]
-	if n == 0 {
-		return 0, io.EOF
-	}
-	return n, nil
 }
 
 func TestTernaryDistribution(t *testing.T) {
@@ -87,7 +68,7 @@ func TestTernaryDistribution(t *testing.T) {
 func TestSmudgeDistribution(t *testing.T) {
 	c := std(t)
 	p := c.newPoly()
-	bound := new(big.Int).Lsh(bigInt(1), smudgeBits)
+	bound := new(big.Int).Lsh(big.NewInt(1), smudgeBits)
 	var sum, squares float64
 	var nibbles [16]float64
 	const rounds = 16
@@ -105,7 +86,7 @@ func TestSmudgeDistribution(t *testing.T) {
 			f = math.Ldexp(f, -smudgeBits)
 			sum += f
 			squares += f * f
-			nibbles[new(big.Int).And(v, bigInt(15)).Int64()]++
+			nibbles[new(big.Int).And(v, big.NewInt(15)).Int64()]++
 		}
 	}
 	const n = rounds * 4096
@@ -134,10 +115,7 @@ func TestFreshNoise(t *testing.T) {
 		s := net.secret(t)
 		squares, n := 0.0, 0
 		for range 8 {
-			ct, err := c.ParseCiphertext(1, net.encrypt(t, 1))
-			if err != nil {
-				t.Fatal(err)
-			}
+			ct := net.ciphertext(t, 1)
 			for _, e := range c.noise(c.phase(ct.c0, ct.c1, s), []uint16{1}) {
 				f, _ := new(big.Float).SetInt(e).Float64()
 				squares += f * f

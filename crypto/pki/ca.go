@@ -9,7 +9,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math/big"
-	"net/url"
 	"sync"
 	"time"
 )
@@ -143,7 +142,7 @@ func (ca *CA) issuer(role string) (*issuer, error) {
 func leafTemplate(id Identity, now time.Time, validity time.Duration) *x509.Certificate {
 	return &x509.Certificate{
 		Subject:               pkix.Name{CommonName: id.Path()}, // for people; nothing reads it
-		URIs:                  []*url.URL{{Scheme: "spiffe", Host: id.Cluster, Path: "/" + id.Path()}},
+		URIs:                  id.uris(),
 		NotBefore:             now.Add(-clockSlack),
 		NotAfter:              now.Add(validity),
 		KeyUsage:              x509.KeyUsageDigitalSignature,

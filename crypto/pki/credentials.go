@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"time"
 )
 
@@ -25,7 +26,7 @@ type Credentials struct {
 	Now func() time.Time
 
 	rootDigests []string
-	live        *holder // nil: Certificate for ever
+	live        *atomic.Pointer[tls.Certificate] // in force, shared by every copy; nil: Certificate for ever
 }
 
 // LoadCredentials reads a node's certificate chain, its key and the root, and
@@ -55,10 +56,7 @@ func LoadCredentialsAt(certFile, keyFile, rootFile string, now func() time.Time)
 	if !sameKey(chain[0].PublicKey, key.Public()) {
 		return Credentials{}, fmt.Errorf("load credentials: key %s does not belong to certificate %s", keyFile, certFile)
 	}
-	c := Credentials{Certificate: tls.Certificate{PrivateKey: key, Leaf: chain[0]}, Roots: x509.NewCertPool(), Now: now}
-	for _, cert := range chain {
-		c.Certificate.Certificate = append(c.Certificate.Certificate, cert.Raw)
-	}
+	c := Credentials{Certificate: certificateOf(chain, key), Roots: x509.NewCertPool(), Now: now}
 	for _, root := range roots {
 		c.Roots.AddCert(root)
 		c.rootDigests = append(c.rootDigests, digest(root))
@@ -66,7 +64,7 @@ func LoadCredentialsAt(certFile, keyFile, rootFile string, now func() time.Time)
 	if c.Identity, err = c.verifyChain(chain, "", x509.ExtKeyUsageAny); err != nil {
 		return Credentials{}, fmt.Errorf("load credentials: certificate %s: %w", certFile, err)
 	}
-	return c.Reloadable(), nil
+	return c.reloadable(), nil
 }
 
 // Key is the node's TLS key.
@@ -96,9 +94,7 @@ func (c Credentials) RootDigest() (sum [32]byte, err error) {
 }
 
 // Clock is the time by which validity is checked.
-func (c Credentials) Clock() time.Time { return c.now() }
-
-func (c Credentials) now() time.Time {
+func (c Credentials) Clock() time.Time {
 	if c.Now == nil {
 		return time.Now()
 	}

@@ -2,6 +2,7 @@ package pki
 
 import (
 	"bytes"
+	"crypto"
 	"crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
@@ -14,14 +15,8 @@ import (
 var op1 = Identity{cluster, RoleOperator, "op-1"}
 
 func TestRequests(t *testing.T) {
-	key, err := NewTLSKey()
-	if err != nil {
-		t.Fatal(err)
-	}
-	der, err := Request(gw1, key)
-	if err != nil {
-		t.Fatal(err)
-	}
+	key := tlsKey(t)
+	der := requestOf(t, gw1, key)
 	if pub, err := CheckRequest(der, gw1); err != nil || !sameKey(pub, key.Public()) {
 		t.Fatalf("CheckRequest = %v, %v", pub, err)
 	}
@@ -33,20 +28,19 @@ func TestRequests(t *testing.T) {
 		return b
 	}
 	uri := func(s string) *url.URL { u, _ := url.Parse(s); return u }
-	ed, _ := GenerateKey("gateway/gw-1")
 	broken := bytes.Clone(der)
 	broken[len(broken)-5] ^= 1
 	for _, tt := range []struct {
 		name, want string
 		der        []byte
 	}{
-		{"for another id", "want spiffe://ward.example/gateway/gw-1", mustRequest(t, Identity{cluster, RoleGateway, "gw-2"})},
-		{"for another role", "want spiffe://ward.example/gateway/gw-1", mustRequest(t, s1)},
-		{"for another cluster", "want spiffe://ward.example/gateway/gw-1", mustRequest(t, Identity{"other.example", RoleGateway, "gw-1"})},
+		{"for another id", "want spiffe://ward.example/gateway/gw-1", requestOf(t, Identity{cluster, RoleGateway, "gw-2"}, key)},
+		{"for another role", "want spiffe://ward.example/gateway/gw-1", requestOf(t, s1, key)},
+		{"for another cluster", "want spiffe://ward.example/gateway/gw-1", requestOf(t, Identity{"other.example", RoleGateway, "gw-1"}, key)},
 		{"for two names", ErrName.Error(), make(x509.CertificateRequest{URIs: []*url.URL{uri(gw1.URI()), uri(s1.URI())}}, key)},
 		{"for a DNS name too", ErrName.Error(), make(x509.CertificateRequest{URIs: []*url.URL{uri(gw1.URI())}, DNSNames: []string{"s1"}}, key)},
 		{"for no name", ErrName.Error(), make(x509.CertificateRequest{}, key)},
-		{"over an Ed25519 key", "want ECDSA P-256", make(x509.CertificateRequest{URIs: []*url.URL{uri(gw1.URI())}}, ed.PrivateKey())},
+		{"over an Ed25519 key", "want ECDSA P-256", make(x509.CertificateRequest{URIs: []*url.URL{uri(gw1.URI())}}, recordKey(t).PrivateKey())},
 		{"with a false signature", "not signed by the key", broken},
 		{"of rubbish", "not PKCS#10", []byte("rubbish")},
 		{"of 3,000 bytes", "at most 2048", bytes.Repeat([]byte{0x30}, 3000)},
@@ -57,12 +51,8 @@ func TestRequests(t *testing.T) {
 	}
 }
 
-func mustRequest(t *testing.T, id Identity) []byte {
+func requestOf(t testing.TB, id Identity, key crypto.Signer) []byte {
 	t.Helper()
-	key, err := NewTLSKey()
-	if err != nil {
-		t.Fatal(err)
-	}
 	der, err := Request(id, key)
 	if err != nil {
 		t.Fatal(err)
@@ -74,13 +64,6 @@ func mustRequest(t *testing.T, id Identity) []byte {
 func TestNewcomerChecksTheIssuer(t *testing.T) {
 	ca, evil := newTestCA(t, cluster), newTestCA(t, cluster)
 	tok, clock := testToken(t, ca, gw1), func() time.Time { return now }
-	listener := func(c Credentials, root *CA) *tls.Config {
-		cfg, err := EnrolServerConfig(c, root.RootPEM())
-		if err != nil {
-			t.Fatal(err)
-		}
-		return cfg
-	}
 	other := newTestCA(t, "other.example")
 	for _, tt := range []struct {
 		name   string
@@ -88,14 +71,14 @@ func TestNewcomerChecksTheIssuer(t *testing.T) {
 		change func(*tls.Config)
 		want   error
 	}{
-		{"the issuer", listener(good(t, ca, op1), ca), nil, nil},
-		{"another authority", listener(good(t, evil, op1), evil), nil, ErrUntrusted},
-		{"another authority that shows our root", listener(good(t, evil, op1), ca), nil, ErrUntrusted},
+		{"the issuer", enrolConfig(t, good(t, ca, op1), ca), nil, nil},
+		{"another authority", enrolConfig(t, good(t, evil, op1), evil), nil, ErrUntrusted},
+		{"another authority that shows our root", enrolConfig(t, good(t, evil, op1), ca), nil, ErrUntrusted},
 		{"a node that does not show the root", ServerConfigOpen(good(t, ca, op1)), nil, ErrUntrusted},
-		{"a gateway of the cluster", listener(good(t, ca, gw1), ca), nil, ErrRole},
-		{"an operator of another cluster", listener(good(t, other, Identity{"other.example", RoleOperator, "op-1"}), other), nil, ErrUntrusted},
-		{"an expired operator", listener(mint{ca: ca, at: now.Add(-48 * time.Hour)}.credentials(t, op1, ca), ca), nil, ErrExpired},
-		{"one that agrees on no protocol", listener(good(t, ca, op1), ca), func(c *tls.Config) { c.NextProtos = nil; c.VerifyConnection = nil }, ErrProtocol},
+		{"a gateway of the cluster", enrolConfig(t, good(t, ca, gw1), ca), nil, ErrRole},
+		{"an operator of another cluster", enrolConfig(t, good(t, other, Identity{"other.example", RoleOperator, "op-1"}), other), nil, ErrUntrusted},
+		{"an expired operator", enrolConfig(t, mint{ca: ca, at: now.Add(-48 * time.Hour)}.credentials(t, op1, ca), ca), nil, ErrExpired},
+		{"one that agrees on no protocol", enrolConfig(t, good(t, ca, op1), ca), func(c *tls.Config) { c.NextProtos = nil; c.VerifyConnection = nil }, ErrProtocol},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			if tt.change != nil {
@@ -108,37 +91,32 @@ func TestNewcomerChecksTheIssuer(t *testing.T) {
 	// The other way round: the listener takes anyone who speaks our protocol.
 	client := EnrolClientConfig(tok, clock)
 	client.NextProtos = nil
-	got, _ := shake(t, listener(good(t, ca, op1), ca), client)
+	got, _ := shake(t, enrolConfig(t, good(t, ca, op1), ca), client)
 	wantRefusal(t, got, ErrProtocol, "")
 	client = EnrolClientConfig(tok, clock)
 	client.MinVersion, client.MaxVersion = tls.VersionTLS12, tls.VersionTLS12
-	got, _ = shake(t, listener(good(t, ca, op1), ca), client)
+	got, _ = shake(t, enrolConfig(t, good(t, ca, op1), ca), client)
 	wantRefusal(t, got, nil, "unsupported versions")
+}
+
+// enrolConfig is the listener for newcomers of a node that shows a root.
+func enrolConfig(t *testing.T, c Credentials, root *CA) *tls.Config {
+	t.Helper()
+	cfg, err := EnrolServerConfig(c, root.RootPEM())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return cfg
 }
 
 // ServerConfigOpen is a listener of a node that asks for no certificate and
 // shows no root.
 func ServerConfigOpen(c Credentials) *tls.Config {
-	return &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{c.Certificate}, NextProtos: []string{ProtocolGRPC}, Time: c.now}
-}
-
-type publicOf struct{ pub any }
-
-func (p publicOf) Public() any { return p.pub }
-
-func mustKey(t *testing.T) publicOf {
-	t.Helper()
-	k, err := NewTLSKey()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return publicOf{k.Public()}
+	return &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{c.Certificate}, NextProtos: []string{ProtocolGRPC}, Time: c.Clock}
 }
 
 func FuzzRequest(f *testing.F) {
-	key, _ := NewTLSKey()
-	der, _ := Request(gw1, key)
-	f.Add(der)
+	f.Add(requestOf(f, gw1, tlsKey(f)))
 	f.Fuzz(func(t *testing.T, der []byte) {
 		if pub, err := CheckRequest(der, gw1); err == nil && !isP256(pub) {
 			t.Errorf("accepted a key of type %T", pub)

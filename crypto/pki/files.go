@@ -10,12 +10,11 @@ import (
 	"os"
 )
 
-func encodeCertificates(ders ...[]byte) []byte {
-	var b bytes.Buffer
+func encodeCertificates(ders ...[]byte) (text []byte) {
 	for _, der := range ders {
-		b.Write(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+		text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
 	}
-	return b.Bytes()
+	return text
 }
 
 // readCertificates reads a PEM file of 1 to 8 certificates and nothing else.

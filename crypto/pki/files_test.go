@@ -54,27 +54,19 @@ func onlyKey(t *testing.T, ca *CA) (dir string) {
 // TestNothingIsOverwritten: neither a key nor a certificate.
 func TestNothingIsOverwritten(t *testing.T) {
 	ca := newTestCA(t, cluster)
-	record, err := GenerateKey("server/s1")
-	if err != nil {
-		t.Fatal(err)
+	record := recordKey(t)
+	root := func(dir string) error {
+		return ca.WriteRoot(filepath.Join(dir, "root.pem"), filepath.Join(dir, "root.key"))
 	}
 	for name, write := range map[string]func(dir string) error{
-		"root.key": func(dir string) error {
-			return ca.WriteRoot(filepath.Join(dir, "root.pem"), filepath.Join(dir, "root.key"))
-		},
-		"root.pem": func(dir string) error {
-			return ca.WriteRoot(filepath.Join(dir, "root.pem"), filepath.Join(dir, "root.key"))
-		},
+		"root.key":    root,
+		"root.pem":    root,
 		"gateway.key": func(dir string) error { return ca.WriteIssuer(dir, RoleGateway) },
 		"gateway.pem": func(dir string) error { return ca.WriteIssuer(dir, RoleGateway) },
 		"record.key":  func(dir string) error { return record.WriteFile(filepath.Join(dir, "record.key")) },
 	} {
-		dir := t.TempDir()
-		if err := os.Chmod(dir, 0o700); err != nil {
-			t.Fatal(err)
-		}
-		file := filepath.Join(dir, name)
-		testkit.Write(t, file, "mine")
+		dir := issuerDir(t, ca)
+		file := testkit.Write(t, filepath.Join(dir, name), "mine")
 		if err := write(dir); !errors.Is(err, fs.ErrExist) {
 			t.Errorf("%s is there: %v, want %v", name, err, fs.ErrExist)
 		}
@@ -98,8 +90,7 @@ func TestCertificateFiles(t *testing.T) {
 		{"of 64 KiB", around("", one, strings.Repeat("\n", maxFile-len(one))), 1},
 		{"a byte longer", around("", one, strings.Repeat("\n", maxFile-len(one)+1)), 0},
 	} {
-		file := filepath.Join(t.TempDir(), "x.pem")
-		testkit.Write(t, file, tt.data)
+		file := testkit.Write(t, filepath.Join(t.TempDir(), "x.pem"), tt.data)
 		if certs, err := readCertificates(file); len(certs) != tt.want || (err == nil) != (tt.want > 0) {
 			t.Errorf("%s: %d certificates, %v, want %d", tt.name, len(certs), err, tt.want)
 		}
@@ -130,18 +121,12 @@ func TestCertificateTimes(t *testing.T) {
 		t.Error("not gateways alone have 30 days, all others 7")
 	}
 	ca := newTestCA(t, cluster)
-	key, err := NewTLSKey()
-	if err != nil {
-		t.Fatal(err)
-	}
+	key := tlsKey(t)
 	chain, err := ca.Issue(s1, key.Public(), 170*time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}
-	certs, err := parseCertificates(chain)
-	if err != nil {
-		t.Fatal(err)
-	}
+	certs := parsed(t, chain)
 	c := Credentials{Certificate: tls.Certificate{Leaf: certs[0]}}
 	if leaf := certs[0]; !leaf.NotBefore.Equal(now.Add(-10*time.Minute)) || !c.Expires().Equal(now.Add(170*time.Minute)) || !c.RenewAt().Equal(now.Add(110*time.Minute)) {
 		t.Errorf("valid from %v to %v, renewed at %v; want -10, 170 and 110 minutes from %v", leaf.NotBefore, c.Expires(), c.RenewAt(), now)
@@ -155,7 +140,8 @@ func TestCertificateTimes(t *testing.T) {
 func TestRootDigests(t *testing.T) {
 	ca := newTestCA(t, cluster)
 	want := sha256.Sum256(ca.root.Raw)
-	c, err := LoadCredentialsAt(provisionAt(t, ca))
+	cert, key, root := provision(t, ca, s1, now)
+	c, err := LoadCredentialsAt(cert, key, root, func() time.Time { return now })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -177,8 +163,28 @@ func TestRootDigests(t *testing.T) {
 	}
 }
 
-func provisionAt(t *testing.T, ca *CA) (cert, key, root string, clock func() time.Time) {
-	t.Helper()
-	cert, key, root = provision(t, ca, s1, now)
-	return cert, key, root, func() time.Time { return now }
+// TestSeal: only the owner of the key reads it, whole or not at all.
+func TestSeal(t *testing.T) {
+	mine := recordKey(t)
+	other := recordKey(t)
+	for _, size := range []int{0, 1, 100_000} {
+		data := bytes.Repeat([]byte("p"), size)
+		sealed, err := Seal(mine.Public(), data)
+		if err != nil || size > 1 && bytes.Contains(sealed, data[:10]) {
+			t.Fatalf("%d bytes: %v, or they can be read", size, err)
+		}
+		if got, err := mine.Open(sealed); err != nil || !bytes.Equal(got, data) {
+			t.Errorf("%d bytes: %d came back, %v", size, len(got), err)
+		}
+		if _, err := other.Open(sealed); err == nil {
+			t.Errorf("%d bytes: somebody else can read them", size)
+		}
+		sealed[len(sealed)-1] ^= 1
+		if _, err := mine.Open(sealed); err == nil {
+			t.Errorf("%d bytes: a changed one is read", size)
+		}
+	}
+	if _, err := Seal(nil, nil); err == nil {
+		t.Error("sealed for nobody")
+	}
 }

@@ -51,6 +51,11 @@ func (i Identity) Path() string {
 // URI is the name as the certificate carries it.
 func (i Identity) URI() string { return "spiffe://" + i.Cluster + "/" + i.Path() }
 
+// uris is the same as package x509 takes it.
+func (i Identity) uris() []*url.URL {
+	return []*url.URL{{Scheme: "spiffe", Host: i.Cluster, Path: "/" + i.Path()}}
+}
+
 // String is the path; the cluster is the same for everyone who talks.
 func (i Identity) String() string { return i.Path() }
 

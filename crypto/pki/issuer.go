@@ -5,7 +5,6 @@ import (
 	"crypto"
 	"crypto/x509"
 	"fmt"
-	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -83,15 +82,12 @@ func LoadIssuer(dir, role string, c Credentials) (*Issuer, error) {
 	if want := (Identity{c.Identity.Cluster, roleIssuer, role}).URI(); u.String() != want {
 		return nil, fmt.Errorf("read issuer %s: %w: %s, want %s", file, ErrIssuer, u, want)
 	}
-	_, err = cert.Verify(x509.VerifyOptions{Roots: c.Roots, CurrentTime: c.now(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+	_, err = cert.Verify(x509.VerifyOptions{Roots: c.Roots, CurrentTime: c.Clock(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	if err != nil {
 		return nil, fmt.Errorf("read issuer %s: %w: %w", file, ErrUntrusted, err)
 	}
 	return &Issuer{cluster: c.Identity.Cluster, role: role, iss: issuer{cert, key}}, nil
 }
-
-// Role is the one role that the issuer signs for.
-func (i *Issuer) Role() string { return i.role }
 
 // Expires is when the issuer itself stops being valid.
 func (i *Issuer) Expires() time.Time { return i.iss.cert.NotAfter }
@@ -129,7 +125,7 @@ func (ca *CA) newIssuer(role string) (*issuer, error) {
 	}
 	t := caTemplate("statnet "+ca.cluster+" issuer of "+role, ca.now, ca.root.NotAfter)
 	t.MaxPathLenZero = true
-	t.URIs = []*url.URL{{Scheme: "spiffe", Host: ca.cluster, Path: "/" + roleIssuer + "/" + role}}
+	t.URIs = Identity{ca.cluster, roleIssuer, role}.uris()
 	cert, err := sign(t, ca.root, key.Public(), ca.key)
 	if err != nil {
 		return nil, fmt.Errorf("make issuer of %s: %w", role, err)

@@ -32,7 +32,7 @@ func TestIssuerIssuesItsRoleOnly(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	key, _ := NewTLSKey()
+	key := tlsKey(t)
 	chain, err := iss.Issue(gw1, key.Public(), now)
 	if err != nil {
 		t.Fatal(err)
@@ -68,8 +68,7 @@ func TestIssuerIssuesItsRoleOnly(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	certs, _ = parseCertificates(forged)
-	if _, err := c.verifyChain(certs, cluster, x509.ExtKeyUsageClientAuth); !errors.Is(err, ErrIssuer) {
+	if _, err := c.verifyChain(parsed(t, forged), cluster, x509.ExtKeyUsageClientAuth); !errors.Is(err, ErrIssuer) {
 		t.Errorf("certificate by the issuer of servers for a gateway: %v, want %v", err, ErrIssuer)
 	}
 }

@@ -100,7 +100,7 @@ func checkMode(path string, forbidden, want os.FileMode) error {
 	if err != nil {
 		return err
 	}
-	if mode := info.Mode().Perm(); mode&forbidden != 0 && runtime.GOOS != "windows" { // whose files have no such mode
+	if mode := info.Mode().Perm(); mode&forbidden != 0 {
 		return &ModeError{Path: path, Mode: mode, Want: want}
 	}
 	return nil

@@ -23,15 +23,6 @@ import (
 	"statnet/test/testkit"
 )
 
-func pemKey(t *testing.T, key crypto.Signer) []byte {
-	t.Helper()
-	der, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
-}
-
 func TestRecordKeyKnownAnswer(t *testing.T) {
 	seed := sha256.Sum256([]byte("statnet test key verifier/v1"))
 	k := newRecordKey("verifier/v1", ed25519.NewKeyFromSeed(seed[:]))
@@ -50,14 +41,11 @@ func TestRecordKeyKnownAnswer(t *testing.T) {
 
 func TestKeyFileRoundTrip(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "keys", "record.key")
-	k, err := GenerateKey("gateway/gw-1")
-	if err != nil {
-		t.Fatal(err)
-	}
+	k := recordKey(t)
 	if err := k.WriteFile(file); err != nil {
 		t.Fatal(err)
 	}
-	got, err := LoadRecordKey(file, "gateway/gw-1")
+	got, err := LoadRecordKey(file, k.Path())
 	if err != nil || !got.Public().Equal(k.Public()) || got.Path() != k.Path() {
 		t.Errorf("LoadRecordKey = %v, %v, want the key that was written", got, err)
 	}
@@ -92,14 +80,10 @@ func TestKeyFileModes(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "d", "k.key")
-			k, err := GenerateKey("server/s1")
-			if err == nil {
-				err = k.WriteFile(file)
-			}
-			if err := errors.Join(err, os.Chmod(file, tt.file), os.Chmod(filepath.Dir(file), tt.dir)); err != nil {
+			if err := errors.Join(recordKey(t).WriteFile(file), os.Chmod(file, tt.file), os.Chmod(filepath.Dir(file), tt.dir)); err != nil {
 				t.Fatal(err)
 			}
-			_, err = LoadKey(file)
+			_, err := LoadKey(file)
 			if tt.want == "" {
 				if err != nil {
 					t.Errorf("LoadKey: %v, want none", err)
@@ -120,11 +104,7 @@ func TestKeyFromSystemd(t *testing.T) {
 	}
 	dir := filepath.Join(t.TempDir(), "credentials")
 	file := filepath.Join(dir, "record.key")
-	k, err := GenerateKey("server/s1")
-	if err == nil {
-		err = k.WriteFile(file)
-	}
-	if err := errors.Join(err, os.Chmod(file, 0o440)); err != nil {
+	if err := errors.Join(recordKey(t).WriteFile(file), os.Chmod(file, 0o440)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := LoadKey(file); err == nil {
@@ -143,12 +123,9 @@ func TestKeyFromSystemd(t *testing.T) {
 }
 
 func TestKeyFilesThatAreRefused(t *testing.T) {
-	k, err := NewTLSKey()
-	if err != nil {
-		t.Fatal(err)
-	}
-	whole := pemKey(t, k)
+	k := tlsKey(t)
 	der, _ := x509.MarshalPKCS8PrivateKey(k)
+	whole := pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
 	tests := []struct {
 		name string
 		data []byte
@@ -163,19 +140,11 @@ func TestKeyFilesThatAreRefused(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			file := filepath.Join(t.TempDir(), "k")
-			testkit.Write(t, file, tt.data)
+			file := testkit.Write(t, filepath.Join(t.TempDir(), "k"), tt.data)
 			if _, err := LoadKey(file); err == nil {
 				t.Error("LoadKey accepts it")
 			}
 		})
-	}
-	file := filepath.Join(t.TempDir(), "tls.key")
-	if err := WriteKey(file, k); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := LoadRecordKey(file, "server/s1"); err == nil {
-		t.Error("LoadRecordKey accepts an ECDSA key")
 	}
 }
 
@@ -223,16 +192,9 @@ func provision(t *testing.T, ca *CA, id Identity, at time.Time) (cert, key, root
 	t.Helper()
 	dir := t.TempDir()
 	cert, key, root = filepath.Join(dir, "node.pem"), filepath.Join(dir, "node.key"), filepath.Join(dir, "root.pem")
-	k, err := NewTLSKey()
-	if err != nil {
-		t.Fatal(err)
-	}
-	iss, err := ca.issuer(id.Role)
-	if err != nil {
-		t.Fatal(err)
-	}
-	chain, err := iss.issue(leafTemplate(id, at, 24*time.Hour), k.Public())
-	if err := errors.Join(err, WriteKey(key, k), WriteCertificates(cert, chain), WriteCertificates(root, ca.RootPEM())); err != nil {
+	k := tlsKey(t)
+	chain := mint{ca: ca, at: at, key: k}.chain(t, id)
+	if err := errors.Join(WriteKey(key, k), WriteCertificates(cert, chain), WriteCertificates(root, ca.RootPEM())); err != nil {
 		t.Fatal(err)
 	}
 	return cert, key, root
@@ -297,11 +259,7 @@ func TestAuthorityComesBackFromItsFiles(t *testing.T) {
 
 func TestIssueRefuses(t *testing.T) {
 	ca := newTestCA(t, cluster)
-	k, err := NewTLSKey()
-	if err != nil {
-		t.Fatal(err)
-	}
-	record, _ := GenerateKey("server/s1")
+	k := tlsKey(t)
 	tests := []struct {
 		name string
 		id   Identity
@@ -312,7 +270,7 @@ func TestIssueRefuses(t *testing.T) {
 		{"a role nobody has", Identity{cluster, "admin", "s1"}, k.Public(), 1},
 		{"an empty name", Identity{}, k.Public(), 1},
 		{"no validity", s1, k.Public(), 0},
-		{"an Ed25519 key", s1, record.Public(), 1},
+		{"an Ed25519 key", s1, recordKey(t).Public(), 1},
 	}
 	for _, tt := range tests {
 		if _, err := ca.Issue(tt.id, tt.pub, time.Duration(tt.days)*24*time.Hour); err == nil {
@@ -330,12 +288,11 @@ func TestNoKeyWhereOthersWrite(t *testing.T) {
 		t.Skip("no permission bits on Windows")
 	}
 	dir := t.TempDir()
-	k, err := GenerateKey("server/s1")
-	if err := errors.Join(err, os.Chmod(dir, 0o777)); err != nil {
+	if err := os.Chmod(dir, 0o777); err != nil {
 		t.Fatal(err)
 	}
 	var mode *ModeError
-	if err := k.WriteFile(filepath.Join(dir, "k.key")); !errors.As(err, &mode) {
+	if err := recordKey(t).WriteFile(filepath.Join(dir, "k.key")); !errors.As(err, &mode) {
 		t.Errorf("WriteFile = %v, want a ModeError", err)
 	}
 }

@@ -1,6 +1,7 @@
 package pki
 
 import (
+	"crypto"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -10,18 +11,11 @@ import (
 	"time"
 )
 
-// holder is the certificate in force, shared by every copy of one Credentials.
-type holder struct {
-	at atomic.Pointer[tls.Certificate]
-}
-
-// Reloadable returns c with a certificate that Replace can change: connections
+// reloadable returns c with a certificate that Replace can change: connections
 // opened later use the new one, open ones go on.
-func (c Credentials) Reloadable() Credentials {
-	h := &holder{}
-	cert := c.Certificate
-	h.at.Store(&cert)
-	c.live = h
+func (c Credentials) reloadable() Credentials {
+	c.live = new(atomic.Pointer[tls.Certificate])
+	c.live.Store(new(c.Certificate))
 	return c
 }
 
@@ -30,7 +24,7 @@ func (c Credentials) current() *tls.Certificate {
 	if c.live == nil {
 		return &c.Certificate
 	}
-	return c.live.at.Load()
+	return c.live.Load()
 }
 
 // Replace puts a renewed certificate chain (PEM, node first) in the place of
@@ -54,12 +48,16 @@ func (c Credentials) Replace(chainPEM []byte) error {
 	if id != c.Identity {
 		return fmt.Errorf("replace certificate: it is that of %s, this node is %s", id, c.Identity)
 	}
-	next := tls.Certificate{PrivateKey: c.Certificate.PrivateKey, Leaf: chain[0]}
-	for _, cert := range chain {
-		next.Certificate = append(next.Certificate, cert.Raw)
-	}
-	c.live.at.Store(&next)
+	c.live.Store(new(certificateOf(chain, c.Key())))
 	return nil
+}
+
+func certificateOf(chain []*x509.Certificate, key crypto.Signer) tls.Certificate {
+	out := tls.Certificate{PrivateKey: key, Leaf: chain[0]}
+	for _, cert := range chain {
+		out.Certificate = append(out.Certificate, cert.Raw)
+	}
+	return out
 }
 
 // RenewAt is when two thirds of the certificate's validity are over: the last

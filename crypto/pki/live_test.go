@@ -1,8 +1,8 @@
 package pki
 
 import (
+	"crypto"
 	"crypto/tls"
-	"crypto/x509"
 	"path/filepath"
 	"testing"
 	"time"
@@ -10,7 +10,6 @@ import (
 	"statnet/test/testkit"
 )
 
-// Open connections go on, later ones see the new certificate, on both sides.
 // servedSerial is the number of the certificate that s1 shows to a client.
 func servedSerial(t *testing.T, ca *CA, listening *tls.Config) (seen string) {
 	t.Helper()
@@ -26,27 +25,18 @@ func servedSerial(t *testing.T, ca *CA, listening *tls.Config) (seen string) {
 	return seen
 }
 
+// Open connections go on, later ones see the new certificate, on both sides.
 func TestReplacedCertificateIsUsedByTheNextConnection(t *testing.T) {
 	ca := newTestCA(t, cluster)
-	key, _ := NewTLSKey()
-	issue := func(id Identity, from time.Time, k interface{ Public() any }) []byte {
-		iss, err := ca.issuer(id.Role)
-		if err != nil {
-			t.Fatal(err)
-		}
-		chain, err := iss.issue(leafTemplate(id, from, 24*time.Hour), k.Public())
-		if err != nil {
-			t.Fatal(err)
-		}
-		return chain
+	key := tlsKey(t)
+	issue := func(id Identity, from time.Time, k crypto.Signer) []byte {
+		return mint{ca: ca, at: from, key: k}.chain(t, id)
 	}
-	serverKey := publicOf{key.Public()}
 	c := mint{ca: ca, key: key}.credentials(t, s1, ca)
-	c.Certificate.Leaf, _ = x509.ParseCertificate(c.Certificate.Certificate[0])
-	if err := c.Replace(issue(s1, now, serverKey)); err == nil {
+	if err := c.Replace(issue(s1, now, key)); err == nil {
 		t.Error("fixed credentials are replaced")
 	}
-	c = c.Reloadable()
+	c = c.reloadable()
 	copied := c
 	listening := ServerConfig(copied, ProtocolGRPC, []string{RoleGateway}, func(string) bool { return true })
 	serial := func() string { return servedSerial(t, ca, listening) }
@@ -55,10 +45,9 @@ func TestReplacedCertificateIsUsedByTheNextConnection(t *testing.T) {
 	if want := now.Add(-clockSlack + (24*time.Hour+clockSlack)*2/3); !old.Equal(want) {
 		t.Errorf("RenewAt = %v, want %v", old, want)
 	}
-	otherKey, _ := NewTLSKey()
 	for name, chain := range map[string][]byte{
-		"of another node": issue(Identity{cluster, RoleServer, "s2"}, now, serverKey), "over another key": issue(s1, now, publicOf{otherKey.Public()}),
-		"that has expired": issue(s1, now.Add(-48*time.Hour), serverKey), "of the future": issue(s1, now.Add(time.Hour), serverKey),
+		"of another node": issue(Identity{cluster, RoleServer, "s2"}, now, key), "over another key": issue(s1, now, tlsKey(t)),
+		"that has expired": issue(s1, now.Add(-48*time.Hour), key), "of the future": issue(s1, now.Add(time.Hour), key),
 		"of no form": []byte("x"), "of nothing": nil,
 	} {
 		if err := c.Replace(chain); err == nil {
@@ -68,7 +57,7 @@ func TestReplacedCertificateIsUsedByTheNextConnection(t *testing.T) {
 	if serial() != before {
 		t.Error("a refused certificate is in force")
 	}
-	if err := c.Replace(issue(s1, now.Add(5*time.Minute), serverKey)); err != nil {
+	if err := c.Replace(issue(s1, now.Add(5*time.Minute), key)); err != nil {
 		t.Fatal(err)
 	}
 	if serial() == before {
@@ -81,23 +70,13 @@ func TestReplacedCertificateIsUsedByTheNextConnection(t *testing.T) {
 
 func TestNewestCertificate(t *testing.T) {
 	ca := newTestCA(t, cluster)
-	dir, key := t.TempDir(), mustKey(t)
-	write := func(name string, from time.Time, k interface{ Public() any }) string {
-		iss, _ := ca.issuer(RoleGateway)
-		chain, err := iss.issue(leafTemplate(gw1, from, time.Hour), k.Public())
-		if err != nil {
-			t.Fatal(err)
-		}
-		file := filepath.Join(dir, name)
-		if err := WriteCertificates(file, chain); err != nil {
-			t.Fatal(err)
-		}
-		return file
+	dir, key := t.TempDir(), tlsKey(t)
+	write := func(name string, from time.Time, k crypto.Signer) string {
+		return testkit.Write(t, filepath.Join(dir, name), mint{ca: ca, at: from, key: k}.chain(t, gw1))
 	}
 	base, later := write("base", now, key), write("later", now.Add(time.Minute), key)
-	foreign := write("foreign", now.Add(time.Hour), mustKey(t))
-	broken := filepath.Join(dir, "broken")
-	testkit.Write(t, broken, "-----BEGIN")
+	foreign := write("foreign", now.Add(time.Hour), tlsKey(t))
+	broken := testkit.Write(t, filepath.Join(dir, "broken"), "-----BEGIN")
 	for _, tt := range []struct{ name, file, renewed, want string }{
 		{"renewed", base, later, later},
 		{"none renewed", base, filepath.Join(dir, "absent"), base},

@@ -1,6 +1,7 @@
 package pki
 
 import (
+	"cmp"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -31,11 +32,7 @@ type RefusedError struct {
 }
 
 func (e *RefusedError) Error() string {
-	peer := e.Peer
-	if peer == "" {
-		peer = "unnamed peer"
-	}
-	return fmt.Sprintf("refuse %s: %v: %s", peer, e.Reason, e.Detail)
+	return fmt.Sprintf("refuse %s: %v: %s", cmp.Or(e.Peer, "unnamed peer"), e.Reason, e.Detail)
 }
 
 // Unwrap gives the reason.

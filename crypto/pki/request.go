@@ -6,7 +6,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"net/url"
 )
 
 // MaxRequest bounds a certificate request, in bytes; ours has about 300.
@@ -18,8 +17,7 @@ func Request(id Identity, key crypto.Signer) ([]byte, error) {
 	if err := id.Validate(); err != nil {
 		return nil, fmt.Errorf("make certificate request: %w", err)
 	}
-	u := &url.URL{Scheme: "spiffe", Host: id.Cluster, Path: "/" + id.Path()}
-	der, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{URIs: []*url.URL{u}}, key)
+	der, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{URIs: id.uris()}, key)
 	if err != nil {
 		return nil, fmt.Errorf("make certificate request of %s: %w", id, err)
 	}

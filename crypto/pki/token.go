@@ -101,12 +101,9 @@ func ParseToken(text string) (*Token, error) {
 	if !ok || len(text) > maxToken {
 		return nil, fmt.Errorf("read token: want %s followed by letters and digits, at most %d in all", tokenPrefix, maxToken)
 	}
-	data, err := base64.RawURLEncoding.Strict().DecodeString(rest)
-	if err != nil {
-		return nil, errors.New("read token: it was cut or changed on its way")
-	}
 	var w tokenWire
-	if err := tokenDecoder.Unmarshal(data, &w); err != nil {
+	data, err := base64.RawURLEncoding.Strict().DecodeString(rest)
+	if err != nil || tokenDecoder.Unmarshal(data, &w) != nil {
 		return nil, errors.New("read token: it was cut or changed on its way")
 	}
 	if w.Version != tokenVersion {

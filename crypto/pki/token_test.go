@@ -6,13 +6,14 @@ import (
 	"crypto/tls"
 	"encoding/base64"
 	"fmt"
+	"net"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/fxamacker/cbor/v2"
+	"golang.org/x/sync/errgroup"
 
-	"statnet/test/testkit"
+	"github.com/fxamacker/cbor/v2"
 )
 
 func testToken(t *testing.T, ca *CA, id Identity) *Token {
@@ -127,38 +128,23 @@ func TestExporter(t *testing.T) {
 	tok := testToken(t, ca, gw1)
 	values := map[string]int{}
 	for range 2 {
-		server, err := EnrolServerConfig(good(t, ca, op1), ca.RootPEM())
-		if err != nil {
-			t.Fatal(err)
+		var atServer, atClient []byte
+		here, there := net.Pipe()
+		server := tls.Server(here, enrolConfig(t, good(t, ca, op1), ca))
+		client := tls.Client(there, EnrolClientConfig(tok, func() time.Time { return now }))
+		var both errgroup.Group
+		for conn, value := range map[*tls.Conn]*[]byte{server: &atServer, client: &atClient} {
+			both.Go(func() (err error) {
+				if err = conn.Handshake(); err == nil {
+					*value, err = Exporter(conn.ConnectionState())
+				}
+				return err
+			})
 		}
-		lis := testkit.Listen(t)
-		got := make(chan string, 1)
-		go func() {
-			conn, err := lis.Accept()
-			if err != nil {
-				got <- err.Error()
-				return
-			}
-			defer conn.Close()
-			s := tls.Server(conn, server)
-			if err := s.Handshake(); err != nil {
-				got <- err.Error()
-				return
-			}
-			b, err := Exporter(s.ConnectionState())
-			got <- fmt.Sprintf("%x %v", b, err)
-		}()
-		conn, err := tls.Dial("tcp", lis.Addr().String(), EnrolClientConfig(tok, func() time.Time { return now }))
-		if err != nil {
-			t.Fatal(err)
+		if err := both.Wait(); err != nil || !bytes.Equal(atServer, atClient) || len(atClient) != 32 {
+			t.Errorf("exporters %x and %x, %v; want the same 32 bytes", atServer, atClient, err)
 		}
-		b, err := Exporter(conn.ConnectionState())
-		if server, client := <-got, fmt.Sprintf("%x %v", b, err); server != client || len(b) != 32 {
-			t.Errorf("exporters differ: %s, %s", server, client)
-		}
-		values[fmt.Sprintf("%x", b)]++
-		conn.Close()
-		lis.Close()
+		values[string(atClient)]++
 	}
 	if len(values) != 2 {
 		t.Error("two connections have one exporter")

@@ -34,7 +34,7 @@ func ServerConfig(c Credentials, alpn string, allowed []string, known func(path 
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return c.current(), nil },
 		NextProtos:     []string{alpn},
 		ClientAuth:     tls.RequireAnyClientCert,
-		Time:           c.now,
+		Time:           c.Clock,
 		// A resumed session would skip the check of a removed node's certificate.
 		SessionTicketsDisabled: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {
@@ -57,7 +57,7 @@ func ClientConfig(c Credentials, alpn string, want Identity) *tls.Config {
 			return c.current(), nil
 		},
 		NextProtos: []string{alpn},
-		Time:       c.now,
+		Time:       c.Clock,
 		// Node names are not DNS names. VerifyConnection below does all that
 		// this switches off, and more.
 		InsecureSkipVerify:     true,
@@ -85,17 +85,9 @@ func EnrolServerConfig(c Credentials, root []byte) (*tls.Config, error) {
 		},
 		NextProtos:             []string{ProtocolGRPC},
 		ClientAuth:             tls.NoClientCert,
-		Time:                   c.now,
+		Time:                   c.Clock,
 		SessionTicketsDisabled: true,
-		VerifyConnection: func(cs tls.ConnectionState) error {
-			if cs.Version < tls.VersionTLS13 {
-				return &RefusedError{"", ErrVersion, tls.VersionName(cs.Version)}
-			}
-			if cs.NegotiatedProtocol != ProtocolGRPC {
-				return &RefusedError{"", ErrProtocol, fmt.Sprintf("%q, want %q", cs.NegotiatedProtocol, ProtocolGRPC)}
-			}
-			return nil
-		},
+		VerifyConnection:       func(cs tls.ConnectionState) error { return checkProtocol(cs, "", ProtocolGRPC) },
 	}, nil
 }
 
@@ -134,18 +126,25 @@ func (c Credentials) verifyPeer(cs tls.ConnectionState, alpn string, usage x509.
 	if len(cs.PeerCertificates) == 0 {
 		return &RefusedError{"", ErrNoCertificate, "peer sent none"}
 	}
-	peer := claimedName(cs.PeerCertificates[0])
-	if cs.Version < tls.VersionTLS13 {
-		return &RefusedError{peer, ErrVersion, tls.VersionName(cs.Version)}
-	}
-	if cs.NegotiatedProtocol != alpn {
-		return &RefusedError{peer, ErrProtocol, fmt.Sprintf("%q, want %q", cs.NegotiatedProtocol, alpn)}
+	if err := checkProtocol(cs, claimedName(cs.PeerCertificates[0]), alpn); err != nil {
+		return err
 	}
 	id, err := c.verifyChain(cs.PeerCertificates, c.Identity.Cluster, usage)
 	if err != nil {
 		return err
 	}
 	return accept(id)
+}
+
+// checkProtocol refuses a peer that has not agreed on TLS 1.3 and alpn.
+func checkProtocol(cs tls.ConnectionState, peer, alpn string) error {
+	if cs.Version < tls.VersionTLS13 {
+		return &RefusedError{peer, ErrVersion, tls.VersionName(cs.Version)}
+	}
+	if cs.NegotiatedProtocol != alpn {
+		return &RefusedError{peer, ErrProtocol, fmt.Sprintf("%q, want %q", cs.NegotiatedProtocol, alpn)}
+	}
+	return nil
 }
 
 // verifyChain checks signatures, validity and names of leaf, issuer and root,
@@ -156,7 +155,7 @@ func (c Credentials) verifyChain(certs []*x509.Certificate, cluster string, usag
 		return Identity{}, &RefusedError{claimedName(leaf), reason, fmt.Sprintf(format, args...)}
 	}
 	// The clock first: x509 calls both an early and a late certificate expired.
-	now := c.now()
+	now := c.Clock()
 	if now.Before(leaf.NotBefore) {
 		return refuse(ErrNotYetValid, "valid from %s, now %s", leaf.NotBefore.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 	}
@@ -198,7 +197,7 @@ func (c Credentials) findIssuer(certs []*x509.Certificate, usage x509.ExtKeyUsag
 	chains, err := leaf.Verify(x509.VerifyOptions{
 		Roots:         c.Roots,
 		Intermediates: between,
-		CurrentTime:   c.now(),
+		CurrentTime:   c.Clock(),
 		KeyUsages:     []x509.ExtKeyUsage{usage},
 	})
 	if err != nil {

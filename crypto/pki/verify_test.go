@@ -1,6 +1,7 @@
 package pki
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/tls"
 	"crypto/x509"
@@ -22,7 +23,6 @@ const cluster = "ward.example"
 type mint struct {
 	ca     *CA
 	issuer string // role whose issuer signs; "" is the peer's own
-	uris   []string
 	at     time.Time
 	key    crypto.Signer
 	byRoot bool
@@ -38,54 +38,63 @@ func newTestCA(t *testing.T, cluster string) *CA {
 	return ca
 }
 
-// credentials gives id the certificate that m describes; it trusts trust.
-func (m mint) credentials(t *testing.T, id Identity, trust *CA) Credentials {
+func tlsKey(t testing.TB) crypto.Signer {
 	t.Helper()
-	if m.uris == nil {
-		m.uris = []string{id.URI()}
+	key, err := NewTLSKey()
+	if err != nil {
+		t.Fatal(err)
 	}
-	if m.issuer == "" {
-		m.issuer = id.Role
+	return key
+}
+
+func recordKey(t testing.TB) *RecordKey {
+	t.Helper()
+	key, err := GenerateKey("server/s1")
+	if err != nil {
+		t.Fatal(err)
 	}
-	if m.at.IsZero() {
-		m.at = now
-	}
-	iss, err := m.ca.issuer(m.issuer)
+	return key
+}
+
+// chain is the certificate of id that m describes, for a day, and its issuer's.
+func (m mint) chain(t *testing.T, id Identity) []byte {
+	t.Helper()
+	iss, err := m.ca.issuer(cmp.Or(m.issuer, id.Role))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if m.byRoot {
 		iss = &issuer{m.ca.root, m.ca.key}
 	}
-	key := m.key
-	if key == nil {
-		if key, err = NewTLSKey(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	template := leafTemplate(id, m.at, 24*time.Hour)
-	template.URIs = nil
-	for _, s := range m.uris {
-		u, err := url.Parse(s)
-		if err != nil {
-			t.Fatal(err)
-		}
-		template.URIs = append(template.URIs, u)
-	}
+	template := leafTemplate(id, cmp.Or(m.at, now), 24*time.Hour)
 	if m.change != nil {
 		m.change(template)
 	}
-	chain, err := iss.issue(template, key.Public())
+	chain, err := iss.issue(template, m.key.Public())
 	if err != nil {
 		t.Fatal(err)
 	}
-	cert, err := tls.X509KeyPair(chain, pemKey(t, key))
-	if err != nil {
-		t.Fatal(err)
+	return chain
+}
+
+// credentials gives id that certificate, over a new key unless m has one; it trusts trust.
+func (m mint) credentials(t *testing.T, id Identity, trust *CA) Credentials {
+	t.Helper()
+	if m.key == nil {
+		m.key = tlsKey(t)
 	}
 	roots := x509.NewCertPool()
 	roots.AddCert(trust.root)
-	return Credentials{Identity: id, Certificate: cert, Roots: roots, Now: func() time.Time { return now }}
+	return Credentials{Identity: id, Certificate: certificateOf(parsed(t, m.chain(t, id)), m.key), Roots: roots, Now: func() time.Time { return now }}
+}
+
+func parsed(t *testing.T, chain []byte) []*x509.Certificate {
+	t.Helper()
+	certs, err := parseCertificates(chain)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return certs
 }
 
 // shake runs one handshake over loopback and returns what each side said.
@@ -141,53 +150,21 @@ var refusals = []struct {
 			c.Certificate.Certificate = c.Certificate.Certificate[:1] // without its issuer
 			return c
 		}},
-	{name: "expired a second ago", want: ErrExpired,
-		peer: func(t *testing.T, ca *CA, id Identity) Credentials {
-			return mint{ca: ca, at: now.Add(-24*time.Hour - time.Second)}.credentials(t, id, ca)
-		}},
-	{name: "valid for one more second",
-		peer: func(t *testing.T, ca *CA, id Identity) Credentials {
-			return mint{ca: ca, at: now.Add(-24*time.Hour + time.Second)}.credentials(t, id, ca)
-		}},
-	{name: "valid from a second on", want: ErrNotYetValid,
-		peer: func(t *testing.T, ca *CA, id Identity) Credentials {
-			return mint{ca: ca, at: now.Add(clockSlack + time.Second)}.credentials(t, id, ca)
-		}},
-	{name: "wrong cluster", want: ErrCluster,
-		peer: func(t *testing.T, ca *CA, id Identity) Credentials {
-			other := Identity{"other.example", id.Role, id.ID}
-			return mint{ca: ca, uris: []string{other.URI()}}.credentials(t, id, ca)
-		}},
-	{name: "no URI name", want: ErrName,
-		peer: func(t *testing.T, ca *CA, id Identity) Credentials {
-			return mint{ca: ca, uris: []string{}}.credentials(t, id, ca)
-		}},
-	{name: "two URI names", want: ErrName,
-		peer: func(t *testing.T, ca *CA, id Identity) Credentials {
-			return mint{ca: ca, uris: []string{id.URI(), "spiffe://ward.example/verifier/v1"}}.credentials(t, id, ca)
-		}},
-	{name: "a URI name of another form", want: ErrName,
-		peer: func(t *testing.T, ca *CA, id Identity) Credentials {
-			return mint{ca: ca, uris: []string{"https://ward.example/x"}}.credentials(t, id, ca)
-		}},
-	{name: "issued by the issuer of another role", want: ErrIssuer,
-		peer: func(t *testing.T, ca *CA, id Identity) Credentials {
-			return mint{ca: ca, issuer: RoleQuerier}.credentials(t, id, ca)
-		}},
-	{name: "issued by the root itself", want: ErrUntrusted,
-		peer: func(t *testing.T, ca *CA, id Identity) Credentials {
-			return mint{ca: ca, byRoot: true}.credentials(t, id, ca)
-		}},
+	{name: "expired a second ago", want: ErrExpired, peer: mint{at: now.Add(-24*time.Hour - time.Second)}.under},
+	{name: "valid for one more second", peer: mint{at: now.Add(-24*time.Hour + time.Second)}.under},
+	{name: "valid from a second on", want: ErrNotYetValid, peer: mint{at: now.Add(clockSlack + time.Second)}.under},
+	{name: "wrong cluster", want: ErrCluster, peer: altered(func(c *x509.Certificate) { c.URIs[0].Host = "other.example" })},
+	{name: "no URI name", want: ErrName, peer: altered(func(c *x509.Certificate) { c.URIs = nil })},
+	{name: "two URI names", want: ErrName, peer: altered(func(c *x509.Certificate) { c.URIs = append(c.URIs, Identity{cluster, RoleVerifier, "v1"}.uris()...) })},
+	{name: "a URI name of another form", want: ErrName, peer: altered(func(c *x509.Certificate) { c.URIs[0].Scheme, c.URIs[0].Path = "https", "/x" })},
+	{name: "issued by the issuer of another role", want: ErrIssuer, peer: mint{issuer: RoleQuerier}.under},
+	{name: "issued by the root itself", want: ErrUntrusted, peer: mint{byRoot: true}.under},
 	{name: "a DNS name beside the URI", want: ErrName, peer: altered(func(c *x509.Certificate) { c.DNSNames = []string{"s1.ward.example"} })},
 	{name: "an authority as a node", want: ErrUntrusted, peer: altered(func(c *x509.Certificate) { c.IsCA = true })},
 	{name: "a certificate for mail", want: ErrUntrusted, peer: altered(func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageEmailProtection} })},
 	{name: "an Ed25519 key", want: ErrUntrusted,
 		peer: func(t *testing.T, ca *CA, id Identity) Credentials {
-			k, err := GenerateKey(id.Path())
-			if err != nil {
-				t.Fatal(err)
-			}
-			return mint{ca: ca, key: k.PrivateKey()}.credentials(t, id, ca)
+			return mint{key: recordKey(t).PrivateKey()}.under(t, ca, id)
 		}},
 	{name: "TLS 1.2", peer: good, change: func(c *tls.Config) { c.MinVersion, c.MaxVersion = tls.VersionTLS12, tls.VersionTLS12 },
 		server: "unsupported versions", client: "protocol version"},
@@ -196,15 +173,17 @@ var refusals = []struct {
 		server: "unsupported application protocols", client: "no application protocol"},
 }
 
-func altered(change func(*x509.Certificate)) func(*testing.T, *CA, Identity) Credentials {
-	return func(t *testing.T, ca *CA, id Identity) Credentials {
-		return mint{ca: ca, change: change}.credentials(t, id, ca)
-	}
+// under gives id the certificate that m describes by ca, which it trusts.
+func (m mint) under(t *testing.T, ca *CA, id Identity) Credentials {
+	m.ca = ca
+	return m.credentials(t, id, ca)
 }
 
-func good(t *testing.T, ca *CA, id Identity) Credentials {
-	return mint{ca: ca}.credentials(t, id, ca)
+func altered(change func(*x509.Certificate)) func(*testing.T, *CA, Identity) Credentials {
+	return mint{change: change}.under
 }
+
+func good(t *testing.T, ca *CA, id Identity) Credentials { return mint{}.under(t, ca, id) }
 
 func TestPeersThatAreRefused(t *testing.T) {
 	ca := newTestCA(t, cluster)
@@ -314,7 +293,7 @@ func TestRefusalNamesThePeer(t *testing.T) {
 
 func TestClaimedNameIsBounded(t *testing.T) {
 	ca := newTestCA(t, cluster)
-	c := mint{ca: ca, uris: []string{"x:" + strings.Repeat("y", 5000)}}.credentials(t, gw1, ca)
+	c := altered(func(c *x509.Certificate) { c.URIs = []*url.URL{{Scheme: "x", Opaque: strings.Repeat("y", 5000)}} })(t, ca, gw1)
 	got, _ := shake(t, ServerConfig(good(t, ca, s1), ProtocolGRPC, Roles, func(string) bool { return true }), ClientConfig(c, ProtocolGRPC, s1))
 	var refused *RefusedError
 	if !errors.As(got, &refused) || len(refused.Peer) > maxClaimed+8 {
@@ -325,15 +304,8 @@ func TestClaimedNameIsBounded(t *testing.T) {
 // Go's TLS stops these before our check; it must not depend on that.
 func TestCheckStandsAlone(t *testing.T) {
 	ca := newTestCA(t, cluster)
-	c, peer := good(t, ca, s1), good(t, ca, gw1)
-	state := tls.ConnectionState{Version: tls.VersionTLS13, NegotiatedProtocol: ProtocolGRPC}
-	for _, der := range peer.Certificate.Certificate {
-		cert, err := x509.ParseCertificate(der)
-		if err != nil {
-			t.Fatal(err)
-		}
-		state.PeerCertificates = append(state.PeerCertificates, cert)
-	}
+	c, peer := good(t, ca, s1), parsed(t, mint{ca: ca, key: tlsKey(t)}.chain(t, gw1))
+	state := tls.ConnectionState{Version: tls.VersionTLS13, NegotiatedProtocol: ProtocolGRPC, PeerCertificates: peer}
 	check := func(cs tls.ConnectionState) error {
 		return c.verifyPeer(cs, ProtocolGRPC, x509.ExtKeyUsageClientAuth, func(Identity) error { return nil })
 	}

@@ -80,10 +80,7 @@ func bisect(group []member) (bad []int, err error) {
 // knowledge (Groth16, ePrint 2016/260, section 3; small exponents, Bellare,
 // Garay, Rabin 1998).
 func checkTogether(group []member) (bool, error) {
-	s, err := newBatchSums(group[0].key, len(group))
-	if err != nil {
-		return false, err
-	}
+	s := newBatchSums(group[0].key, len(group))
 	for j := range group {
 		if err := s.add(j, group[j].prepared); err != nil {
 			return false, err
@@ -109,30 +106,22 @@ type batchSums struct {
 	all     []bn254.G1Affine   // every D_ji
 }
 
-func newBatchSums(key *verifying, n int) (*batchSums, error) {
-	s := &batchSums{
-		key: key, inputs: make([]fr.Element, len(key.key.G1.K)),
+func newBatchSums(key *verifying, n int) *batchSums {
+	return &batchSums{
+		key: key, rho: randomWeights(n), tau: randomWeights(n), inputs: make([]fr.Element, len(key.key.G1.K)),
 		lists: make([][]bn254.G1Affine, key.circuit.lists()), folds: make([][]fr.Element, key.circuit.lists()),
 	}
-	var err error
-	if s.rho, err = randomWeights(n); err != nil {
-		return nil, err
-	}
-	s.tau, err = randomWeights(n)
-	return s, err
 }
 
 // randomWeights draws n uniform numbers of 128 bits.
-func randomWeights(n int) ([]fr.Element, error) {
+func randomWeights(n int) []fr.Element {
 	buf := make([]byte, 16*n)
-	if _, err := rand.Read(buf); err != nil {
-		return nil, fmt.Errorf("read randomness: %w", err)
-	}
+	rand.Read(buf) // never fails: the process would end
 	w := make([]fr.Element, n)
 	for i := range w {
 		w[i].SetBytes(buf[16*i : 16*i+16])
 	}
-	return w, nil
+	return w
 }
 
 func (s *batchSums) add(j int, p *prepared) error {

@@ -2,6 +2,7 @@ package zk
 
 import (
 	"fmt"
+	"math/big"
 	"os"
 	"slices"
 	"testing"
@@ -15,27 +16,11 @@ import (
 // which few are different: what is checked together does not depend on it.
 func provenSamples(t testing.TB, k *Keys, c Circuit, n int) []Item {
 	t.Helper()
-	d, err := definitionOf(c)
-	if err != nil {
-		t.Fatal(err)
-	}
 	var few []Item
 	for range min(n, 3) {
-		st, a, err := d.sample(k.shape)
-		if err != nil {
-			t.Fatal(err)
-		}
-		p, err := k.prove(t.Context(), st, a)
-		if err != nil {
-			t.Fatal(err)
-		}
-		few = append(few, Item{st, p})
+		few = append(few, provenSample(t, k, c))
 	}
-	out := make([]Item, n)
-	for i := range out {
-		out[i] = few[i%len(few)]
-	}
-	return out
+	return slices.Repeat(few, n)[:n]
 }
 
 // altered decodes a proof, changes it and encodes it again.
@@ -54,14 +39,10 @@ func altered(t testing.TB, it Item, change func(p *groth16.Proof)) Item {
 }
 
 func somePoint(times int64) (d bn254.G1Affine) {
-	_, _, g, _ := bn254.Generators()
-	var s fr.Element
-	s.SetInt64(times)
-	d.ScalarMultiplication(&g, s.BigInt(mul(1)))
-	return d
+	return *d.ScalarMultiplicationBase(new(big.Int).Mod(big.NewInt(times), fr.Modulus()))
 }
 
-// shifted returns a point plus times·G.
+// shiftedPoint returns a point plus times·G.
 func shiftedPoint(p bn254.G1Affine, times int64) bn254.G1Affine {
 	d := somePoint(times)
 	p.Add(&p, &d)
@@ -158,10 +139,7 @@ func TestCancellingProofs(t *testing.T) {
 // productWithoutWeights is checkTogether with every weight 1.
 func productWithoutWeights(t *testing.T, k *Keys, items []Item) bool {
 	t.Helper()
-	s, err := newBatchSums(k.circuits[items[0].Statement.circuit()].verifying, len(items))
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := newBatchSums(k.circuits[items[0].Statement.circuit()].verifying, len(items))
 	for j := range items {
 		s.rho[j].SetOne()
 		s.tau[j].SetOne()
@@ -200,7 +178,7 @@ func TestBatchOfSeveralCircuits(t *testing.T) {
 
 func TestProofsAreBoundToTheirStatement(t *testing.T) {
 	k := toyKeys(t, Epoch)
-	it := provenSamples(t, k, Epoch, 1)[0]
+	it := provenSample(t, k, Epoch)
 	for name, change := range map[string]func(*EpochStatement){
 		"origin":    func(st *EpochStatement) { st.Origin += "x" },
 		"gateway":   func(st *EpochStatement) { st.Gateway = "gateway/other" },

@@ -104,13 +104,7 @@ func overBudget(t *testing.T, k *Keys, d definition) (over []string) {
 	t.Helper()
 	var it Item
 	r := reference(t)
-	prove := median(t, 3, func() {
-		st, a, err := d.sample(k.shape)
-		must(t, err)
-		p, err := k.prove(t.Context(), st, a)
-		must(t, err)
-		it = Item{st, p}
-	})
+	prove := median(t, 3, func() { it = provenSample(t, k, d.name) })
 	verify := perCall(t, 10, func() { must(t, k.Verify(it.Statement, it.Proof)) })
 	items := slices.Repeat([]Item{it}, 128)
 	batch := median(t, 3, func() { wantBad(t, k, items) }) / 128
@@ -166,8 +160,7 @@ func loadAverage() string {
 // so that both see the same machine. It makes its own keys: two minutes.
 func BenchmarkSystems(b *testing.B) {
 	for _, c := range []Circuit{Epoch, Answer4, Answer16} {
-		d, err := definitionOf(c)
-		must(b, err)
+		d := defined(b, c)
 		shapes, keys := []shape{firstShape, fullShape}, [2]*Keys{}
 		for i, sh := range shapes {
 			comp, err := compile(d, sh)
@@ -184,14 +177,11 @@ func BenchmarkSystems(b *testing.B) {
 				n++
 				for i, k := range keys {
 					start := cpuTime(b)
-					st, a, err := d.sample(k.shape)
-					must(b, err)
-					p, err := k.prove(b.Context(), st, a)
-					must(b, err)
+					it := provenSample(b, k, c)
 					prove[i] += cpuTime(b) - start
 					start = cpuTime(b)
 					for range 20 {
-						must(b, k.Verify(st, p))
+						must(b, k.Verify(it.Statement, it.Proof))
 					}
 					verify[i] += (cpuTime(b) - start) / 20
 				}

@@ -123,8 +123,7 @@ func answerCheat(before func(w *AnswerWitness), after func(st *AnswerStatement, 
 func cheatOn(sel uint64, before func(w *AnswerWitness), after func(st *AnswerStatement, c *answerCircuit)) func(t testing.TB) forgery {
 	return func(t testing.TB) forgery {
 		s := newSampler(toyShape, 21)
-		st, w, err := s.answer(2, sel)
-		must(t, err)
+		st, w := s.someAnswer(t, 2, sel)
 		if before != nil {
 			before(&w)
 		}
@@ -164,8 +163,7 @@ func limbAt(j int) int { return firstValueAt + valueLimbs*j }
 
 func bentAnswer(t testing.TB) forgery {
 	s := newSampler(toyShape, 22)
-	st, w, err := s.answer(2, 0xffff)
-	must(t, err)
+	st, w := s.someAnswer(t, 2, 0xffff)
 	w.U[0] = 2
 	reencrypt(t, s, &st, w)
 	r := st.remainders(w.U, w.M)
@@ -234,11 +232,7 @@ func keyShareCheat(before func(w *KeyShareWitness), after func(st *KeyShareState
 		if before != nil {
 			before(&w)
 		}
-		minus := make([]int8, len(w.S))
-		for i, x := range w.S {
-			minus[i] = -x
-		}
-		st.B = mulAdd(st.A, minus, widen(w.E))
+		st.B = mulAdd(st.A, negated(w.S), widen(w.E))
 		left, k := st.remainders(w.S)
 		f := forgery{}
 		if w.S[0] > 1 { // packed as 1, the rest in the weights

@@ -1,7 +1,6 @@
 package zk
 
 import (
-	"fmt"
 	"os"
 	"testing"
 )
@@ -49,7 +48,7 @@ func TestCircuitsArePinned(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got, want := fmt.Sprintf("%x", hash), pinned[sh.system()][tt.c]; got != want {
+			if got, want := hash, pinned[sh.system()][tt.c]; got != want {
 				t.Errorf("%s of %s: constraints have hash %s, pinned %s", tt.c, sh.system(), got, want)
 			}
 		}

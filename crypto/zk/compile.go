@@ -2,6 +2,7 @@ package zk
 
 import (
 	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"math/big"
 	"reflect"
@@ -13,7 +14,6 @@ import (
 	cs "github.com/consensys/gnark/constraint/bn254"
 	"github.com/consensys/gnark/constraint/solver"
 	"github.com/consensys/gnark/frontend"
-	gnarkcs "github.com/consensys/gnark/frontend/cs"
 	"github.com/consensys/gnark/frontend/cs/r1cs"
 	"github.com/consensys/gnark/frontend/schema"
 	"github.com/consensys/gnark/logger"
@@ -79,14 +79,14 @@ func (c *compiled) check(rounds int) error {
 	return nil
 }
 
-// hash returns the SHA-256 of the encoded constraints. It is the same on every
+// hash returns the SHA-256 of the encoded constraints, in hexadecimal. It is the same on every
 // architecture.
-func (c *compiled) hash() ([32]byte, error) {
+func (c *compiled) hash() (string, error) {
 	h := sha256.New()
 	if _, err := c.r1cs.WriteTo(h); err != nil {
-		return [32]byte{}, fmt.Errorf("hash constraints: %w", err)
+		return "", fmt.Errorf("hash constraints: %w", err)
 	}
-	return [32]byte(h.Sum(nil)), nil
+	return hex.EncodeToString(h.Sum(nil)), nil
 }
 
 // witness returns the public inputs and the assigned secret inputs, in the
@@ -164,9 +164,6 @@ var randomizeID = func() solver.HintID {
 	}
 	return 0
 }()
-
-// commitmentID is the hint that stands for a challenge.
-var commitmentID = solver.GetHintID(gnarkcs.Bsb22CommitmentComputePlaceholder)
 
 // zeroHint gives the library's mask the value zero.
 func zeroHint(_ *big.Int, _, out []*big.Int) error {

@@ -9,6 +9,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"statnet/test/testkit"
 )
 
 // crossCircuits are proven on the other machine; answer16 is answer4 with more
@@ -32,7 +34,7 @@ func TestKeysCrossMachines(t *testing.T) {
 	writeToyKeys(t, toyKeys(t, crossCircuits...), dir)
 	k := loadToyKeys(t, dir)
 	for _, c := range crossCircuits {
-		must(t, os.WriteFile(proofFile(dir, runtime.GOARCH, c), provenSamples(t, k, c, 1)[0].Proof, 0o600))
+		must(t, os.WriteFile(proofFile(dir, runtime.GOARCH, c), provenSample(t, k, c).Proof, 0o600))
 	}
 	for _, other := range strings.Split(others, ";") {
 		emulator, binary, _ := strings.Cut(other, " ")
@@ -58,7 +60,7 @@ func crossed(t *testing.T, dir string) {
 	for _, c := range crossCircuits {
 		verifyFile(t, k, proofFile(dir, os.Getenv("STATNET_ZK_CROSS_FROM"), c), c)
 		before := cpuTime(t)
-		p := provenSamples(t, k, c, 1)[0].Proof
+		p := provenSample(t, k, c).Proof
 		t.Logf("%s/%s: %s proves and verifies in %v", runtime.GOOS, runtime.GOARCH, c, (cpuTime(t) - before).Round(1e6))
 		must(t, os.WriteFile(proofFile(dir, runtime.GOARCH, c), p, 0o600))
 	}
@@ -72,13 +74,8 @@ func proofFile(dir, arch string, c Circuit) string {
 // everywhere.
 func verifyFile(t *testing.T, k *Keys, file string, c Circuit) {
 	t.Helper()
-	p, err := os.ReadFile(file)
-	must(t, err)
-	d, err := definitionOf(c)
-	must(t, err)
-	st, _, err := d.sample(toyShape)
-	must(t, err)
-	if err := k.Verify(st, p); err != nil {
+	st, _ := sampleOf(t, c, toyShape)
+	if err := k.Verify(st, testkit.Read(t, file)); err != nil {
 		t.Errorf("%s is refused by %s: %v", filepath.Base(file), runtime.GOARCH, err)
 	}
 }
@@ -86,8 +83,7 @@ func verifyFile(t *testing.T, k *Keys, file string, c Circuit) {
 // loadToyKeys also makes and verifies one proof of each circuit.
 func loadToyKeys(t *testing.T, dir string) *Keys {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(dir, manifestName))
-	must(t, err)
+	text := testkit.Read(t, filepath.Join(dir, manifestName))
 	k, err := load(dir, sha256.Sum256(text), toyShape, toyPins(t), Options{Prove: crossCircuits})
 	must(t, err)
 	return k
@@ -101,7 +97,7 @@ func toyPins(t *testing.T) map[Circuit]string {
 	for _, c := range Circuits() {
 		hash, err := toyCompiled(t, c).hash()
 		must(t, err)
-		pins[c] = fmt.Sprintf("%x", hash)
+		pins[c] = hash
 	}
 	return pins
 }

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"statnet/stat"
@@ -45,17 +46,14 @@ func totalsOf(s State) stat.Totals {
 func wantEpoch(t *testing.T, sh shape, old State, e EpochInput) State {
 	t.Helper()
 	e.Rhythm = sh.rhythm
-	end, err := old.Apply(e)
-	if err != nil {
-		t.Fatal(err)
-	}
+	end := applied(t, old, e)
 	want := totalsOf(old)
 	want.Add(epochTotals(old, e))
 	if got := totalsOf(end); got != want {
 		t.Errorf("sums = %+v, want %+v", got, want)
 	}
 	st := EpochStatement{ComOld: old.Commit(), ComNew: end.Commit(), EpochOld: old.Epoch, Epoch: e.Epoch}
-	wantSolved(t, compiledOf(t, Epoch, sh), sh, st, epochAttempt(sh, EpochWitness{old, e}), true)
+	wantSolved(t, sh, st, epochAttempt(sh, EpochWitness{old, e}))
 	return end
 }
 
@@ -120,13 +118,7 @@ func TestRandomEpochsAgreeWithStat(t *testing.T) {
 	}
 }
 
-func repeat(n int, b Beat) []Beat {
-	out := make([]Beat, n)
-	for i := range out {
-		out[i] = b
-	}
-	return out
-}
+func repeat(n int, b Beat) []Beat { return slices.Repeat([]Beat{b}, n) }
 
 func TestEpochsAtTheEdges(t *testing.T) {
 	before := wantEpoch(t, toyShape, State{}, knownEpoch()) // ends at 1795330209582 with RR 639

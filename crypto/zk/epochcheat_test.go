@@ -1,6 +1,7 @@
 package zk
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
@@ -84,10 +85,18 @@ func elementOf(t *testing.T, v frontend.Variable) fr.Element {
 // as the circuit does: a forger's best effort.
 type epochForger struct {
 	*testing.T
-	c        *epochCircuit
-	oldEpoch uint64
-	epoch    uint64
-	lies     bool // the rhythm is forged, too
+	c    *epochCircuit
+	lies bool // the rhythm is forged, too
+}
+
+// newEpochForger starts from the honest inputs of epoch 1 after genesis, whose
+// first beat comes lead ms after its start.
+func newEpochForger(t *testing.T, lead uint64, e EpochInput) epochForger {
+	in := fits(State{}, 1, lead, slices.Clone(e.Beats)...)
+	in.Observed, in.Rejected = e.Observed, e.Rejected
+	c := newEpochCircuit(toyShape)
+	c.assign(State{}, in)
+	return epochForger{T: t, c: c}
 }
 
 func (f epochForger) join(b []frontend.Variable) (sum fr.Element) {
@@ -101,8 +110,8 @@ func (f epochForger) join(b []frontend.Variable) (sum fr.Element) {
 
 // small returns v if it is below limit.
 func (f epochForger) small(v frontend.Variable, limit uint64) (uint64, bool) {
-	e := elementOf(f.T, v)
-	return e.Uint64(), e.IsUint64() && e.Uint64() < limit
+	n, ok := number(v)
+	return n, ok && n < limit
 }
 
 func (f epochForger) gap(i int) fr.Element { return f.join(f.c.gap(i)) }
@@ -127,12 +136,8 @@ func (f epochForger) multiplicities() {
 		}
 	}
 	f.c.MV[0] = rr[0]
-	for i := range f.c.MV[1:] {
-		f.c.MV[1+i] = rr[MinRR+i]
-	}
-	for i := range f.c.MS {
-		f.c.MS[i] = diff[i]
-	}
+	assign(f.c.MV[1:], rr[MinRR:])
+	assign(f.c.MS[:], diff[:])
 	f.countBytes()
 }
 
@@ -149,9 +154,7 @@ func (f epochForger) countBytes() {
 			bytes[b]++
 		}
 	}
-	for i := range f.c.MB {
-		f.c.MB[i] = bytes[i]
-	}
+	assign(f.c.MB[:], bytes[:])
 }
 
 // sides are what E10 compares.
@@ -246,7 +249,7 @@ func (f epochForger) room() {
 	if !f.exists(0) {
 		return
 	}
-	start := fr.NewElement(epochMillis * f.epoch)
+	start := fr.NewElement(epochMillis)
 	first, slack, length := f.join(f.c.TS[:]), fr.NewElement(startSlack), fr.NewElement(epochMillis-1)
 	rr, gap := elementOf(f.T, f.c.RR[0]), f.gap(0)
 	first.Add(&first, &rr)
@@ -318,7 +321,7 @@ func (f epochForger) elements() (w [stateElements]fr.Element) {
 	add(8, analysableAt, analysable)
 	add(8, irregularAt, irregular)
 	add(8, pausesAt, elementOf(f.T, f.c.Rhythm[rhythmPauses]))
-	add(10, epochAt, fr.NewElement(f.epoch))
+	add(10, epochAt, fr.One())
 	add(10, lastTSAt, f.newTS())
 	add(10, lastRRAt, last)
 	add(10, rhoAt, f.join(f.c.RhoNew[:]))
@@ -334,7 +337,6 @@ func (f epochForger) inputs(comp *compiled) fr.Vector {
 	}
 	f.multiplicities() // the room is made of bytes too
 	var old State
-	old.Epoch = uint32(f.oldEpoch)
 	elements := old.elements()
 	for e := range f.c.Old {
 		elements[e] = elementOf(f.T, f.c.Old[e])
@@ -346,7 +348,7 @@ func (f epochForger) inputs(comp *compiled) fr.Vector {
 		part.v.Mul(&part.v, &powersOfTwo[part.at])
 		elements[10].Add(&elements[10], &part.v)
 	}
-	public := []fr.Element{fr.NewElement(77), commitElements(elements), commitElements(f.elements()), fr.NewElement(f.oldEpoch), fr.NewElement(f.epoch)}
+	public := []fr.Element{fr.NewElement(77), commitElements(elements), commitElements(f.elements()), {}, fr.One()}
 	in, err := comp.witness(f.c, public)
 	if err != nil {
 		f.Fatal(err)
@@ -441,13 +443,8 @@ func setLast(c *epochCircuit, rr uint64) {
 func TestEveryRuleOfTheEpochStopsACheat(t *testing.T) {
 	for _, tt := range cheats {
 		t.Run(tt.name, func(t *testing.T) {
-			c := newEpochCircuit(toyShape)
-			in := tt.in
-			in.Beats = append([]Beat{}, tt.in.Beats...)
-			in = fits(State{}, 1, 1000, in.Beats...)
-			c.assign(State{}, in)
-			tt.forge(c)
-			f := epochForger{T: t, c: c, epoch: 1}
+			f := newEpochForger(t, 1000, tt.in)
+			tt.forge(f.c)
 			whole := toyCompiled(t, Epoch)
 			v := f.inputs(whole)
 			if _, err := solve(t, whole, v, someChallenges); err == nil {
@@ -472,10 +469,8 @@ func TestForgedCommitmentsAreRefused(t *testing.T) {
 		{"another new commitment", assertAfterPairs(toyShape, assertNew), 2},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			c := newEpochCircuit(toyShape)
-			c.assign(State{}, fits(State{}, 1, 0, Beat{RR: 800}))
 			whole := toyCompiled(t, Epoch)
-			v := epochForger{T: t, c: c, epoch: 1}.inputs(whole)
+			v := newEpochForger(t, 0, beatsOf(800)).inputs(whole)
 			if _, err := solve(t, whole, v, someChallenges); err != nil {
 				t.Fatalf("honest epoch: %v", err)
 			}
@@ -520,26 +515,23 @@ func TestEveryComparisonOfTheRhythmStopsALie(t *testing.T) {
 				tt.in, tt.was = with(irregular(40), 300, 0), 1
 			}
 			t.Run(tt.name, func(t *testing.T) {
-				c := newEpochCircuit(toyShape)
-				in := fits(State{}, 1, 1000, append([]Beat{}, tt.in.Beats...)...)
-				in.Observed, in.Rejected = tt.in.Observed, tt.in.Rejected
-				c.assign(State{}, in)
-				if got, _ := number(c.Rhythm[i]); got != tt.was {
+				f := newEpochForger(t, 1000, tt.in)
+				if got, _ := number(f.c.Rhythm[i]); got != tt.was {
 					t.Fatalf("comparison %d is %d, want %d", i, got, tt.was)
 				}
-				c.Rhythm[i] = 1 - tt.was
+				f.c.Rhythm[i], f.lies = 1-tt.was, true
 				whole := toyCompiled(t, Epoch)
-				if _, err := solve(t, whole, epochForger{T: t, c: c, epoch: 1, lies: true}.inputs(whole), someChallenges); err == nil {
+				if _, err := solve(t, whole, f.inputs(whole), someChallenges); err == nil {
 					t.Error("the circuit accepts the lie")
 				}
-				c.without = i + 1
+				f.c.without = i + 1
 				weak, err := compile(definition{name: Epoch, rounds: 1, empty: func(sh shape) frontend.Circuit {
 					e := newEpochCircuit(sh)
 					e.without = i + 1
 					return e
 				}}, toyShape)
 				must(t, err)
-				if _, err := solve(t, weak, epochForger{T: t, c: c, epoch: 1, lies: true}.inputs(weak), someChallenges); err != nil {
+				if _, err := solve(t, weak, f.inputs(weak), someChallenges); err != nil {
 					t.Errorf("without the comparison the lie is still refused, so it shows nothing: %v", err)
 				}
 			})

@@ -19,16 +19,10 @@ func TestEverySecretInputOfTheEpochMatters(t *testing.T) {
 		step = 1
 	}
 	comp := toyCompiled(t, Epoch)
-	old, err := State{}.Apply(knownEpoch())
-	if err != nil {
-		t.Fatal(err)
-	}
+	old := applied(t, State{}, knownEpoch())
 	r := rand.New(rand.NewPCG(3, 4))
 	w := EpochWitness{old, randomEpoch(r, old, someEpoch+1, 40)}
-	end, err := old.Apply(w.Input)
-	if err != nil {
-		t.Fatal(err)
-	}
+	end := applied(t, old, w.Input)
 	st := EpochStatement{ComOld: old.Commit(), ComNew: end.Commit(), EpochOld: old.Epoch, Epoch: w.Input.Epoch}
 	honest := inputs(t, comp, toyShape, st, epochAttempt(toyShape, w), someChallenges)
 	for i := comp.public + r.IntN(step); i < len(honest); i += step {

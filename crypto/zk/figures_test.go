@@ -39,10 +39,9 @@ func BenchmarkFigures(b *testing.B) {
 	for range b.N {
 		var all []figure
 		for _, c := range Circuits() {
-			f := measureApart(b, c, "2")
-			one := measureApart(b, c, "1")
+			f, one, made := apart(b, "measure", c, "2"), apart(b, "measure", c, "1"), apart(b, "setup", c, "2")
 			f.One, f.OneWall = one.Prove, one.ProveWall
-			f.Setup, f.Compile, f.SetupPeakMB = measureSetup(b, c)
+			f.Setup, f.Compile, f.SetupPeakMB = made.Setup, made.Compile, made.SetupPeakMB
 			all = append(all, f)
 		}
 		printFigures(all, cacheDir(b))
@@ -76,23 +75,8 @@ var batchSizes = [3]int{1, 16, 128}
 
 func (f figure) ratio() float64 { return float64(f.Prove) / float64(f.R) }
 
-// measureApart measures a circuit in a process of its own with so many threads.
-func measureApart(b *testing.B, c Circuit, threads string) figure {
-	b.Helper()
-	var f figure
-	apart(b, "measure", c, threads, &f)
-	return f
-}
-
-func measureSetup(b *testing.B, c Circuit) (setup, compile time.Duration, peak float64) {
-	b.Helper()
-	var f figure
-	apart(b, "setup", c, "2", &f)
-	return f.Setup, f.Compile, f.SetupPeakMB
-}
-
-// apart runs TestFigureApart in a child and reads what it wrote.
-func apart(b *testing.B, what string, c Circuit, threads string, into *figure) {
+// apart runs TestFigureApart in a child with so many threads and reads what it wrote.
+func apart(b *testing.B, what string, c Circuit, threads string) (f figure) {
 	b.Helper()
 	out := filepath.Join(b.TempDir(), "figure.json")
 	cmd := exec.CommandContext(b.Context(), os.Args[0], "-test.run", "^TestFigureApart$", "-test.timeout", "30m")
@@ -102,7 +86,8 @@ func apart(b *testing.B, what string, c Circuit, threads string, into *figure) {
 	}
 	text, err := os.ReadFile(out)
 	must(b, err)
-	must(b, json.Unmarshal(text, into))
+	must(b, json.Unmarshal(text, &f))
+	return f
 }
 
 // TestFigureApart is the child of BenchmarkFigures; alone it does nothing.
@@ -128,20 +113,14 @@ func figureOf(t *testing.T, c Circuit) figure {
 	must(t, err)
 	k, err := Load(dir, hash, Options{Prove: []Circuit{c}})
 	must(t, err)
-	d, err := definitionOf(c)
-	must(t, err)
 	f := figure{Circuit: c, LoadMB: peakMB()}
 	resetPeak()
 	var walls []time.Duration
 	var it Item
 	f.Prove = median(t, 3, func() {
 		start := time.Now()
-		st, a, err := d.sample(k.shape)
-		must(t, err)
-		p, err := k.prove(t.Context(), st, a)
-		must(t, err)
+		it = provenSample(t, k, c)
 		walls = append(walls, time.Since(start))
-		it = Item{st, p}
 	})
 	slices.Sort(walls)
 	f.ProveWall, f.Proof, f.PeakMB = walls[len(walls)/2], len(it.Proof), peakMB()
@@ -167,8 +146,7 @@ func evaluate(t testing.TB, k *Keys, st Statement) {
 }
 
 func setupOf(t *testing.T, c Circuit) (f figure) {
-	d, err := definitionOf(c)
-	must(t, err)
+	d := defined(t, c)
 	start := cpuTime(t)
 	comp, err := compile(d, fullShape)
 	must(t, err)

@@ -1,11 +1,9 @@
 package zk
 
 import (
-	"slices"
 	"testing"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
-	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
 )
 
 // TestChosenChallengeOfAnEpochIsRefused: whoever knows x before the list is
@@ -33,31 +31,17 @@ func TestChosenChallengeOfAnEpochIsRefused(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			f := newForger(t, Epoch)
-			c := newEpochCircuit(toyShape)
-			c.assign(State{}, fits(State{}, 1, 1000, slices.Clone(tt.in.Beats)...))
-			tt.make(c)
-			ef := epochForger{T: t, c: c, epoch: 1}
+			ef := newEpochForger(t, 1000, tt.in)
+			tt.make(ef.c)
 			ef.inputs(f.p.compiled) // honest multiplicities, as far as there are any
-			tt.rig(c)
+			tt.rig(ef.c)
 			com := commitElements(ef.elements())
 			st := EpochStatement{ComOld: genesisCommitment, ComNew: com.Bytes(), Epoch: 1}
 			bind, err := st.bind(toyShape, f.keys.circuits[Epoch].vkHash)
 			must(t, err)
-			public := bind(nil)
-			in, err := f.p.compiled.witness(c, public)
+			in, err := f.p.compiled.witness(ef.c, bind(nil))
 			must(t, err)
-			wires, err := solve(t, f.p.compiled, in, challenges{gamma: x})
-			if err != nil {
-				t.Fatalf("the attack violates a constraint, so it shows nothing: %v", err)
-			}
-			proof := f.prove(wires)
-			if !f.holdsWith(proof, public, []fr.Element{x}) {
-				t.Fatal("the pairing equation does not hold for the chosen challenge: the attack shows nothing")
-			}
-			f.wantRefused(st, proof)
-			if groth16.Verify(proof, f.keys.circuits[Epoch].verifying.key, slices.Clip(slices.Clone(public))) == nil {
-				t.Error("accepted by the library")
-			}
+			f.wantChosenRefused(st, in, challenges{gamma: x})
 		})
 	}
 }

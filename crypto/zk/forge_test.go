@@ -9,8 +9,6 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	"github.com/consensys/gnark/constraint/solver"
 	"github.com/consensys/gnark/frontend"
-
-	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
 )
 
 // TestForgerIsAProver is the guard of this file: from honest wires the forger's
@@ -84,14 +82,11 @@ func named1(list []cheat, name string) cheat {
 // no dealer and no sampler would draw.
 func largeQuotient(t testing.TB) forgery {
 	s := newSampler(toyShape, 25)
-	st, w, err := s.answer(2, 0xffff)
-	must(t, err)
-	a, b := s.uniform(), Residues{make([]uint64, toyShape.n), make([]uint64, toyShape.n)}
-	for i := range toyShape.n {
-		b.Q0[i], b.Q1[i] = halfQ.mod(q0), halfQ.mod(q1)
-		w.U[i] = -1
-	}
-	w.U[0] = 1
+	st, w := s.someAnswer(t, 2, 0xffff)
+	a := s.uniform()
+	b, u := aligned(toyShape.n, 1)
+	w.U = u
+	var err error
 	st.PublicKey, err = newPublicKey(toyShape, a, b)
 	must(t, err)
 	st.encrypt(a, b, w)
@@ -170,20 +165,7 @@ func TestChosenChallengesAreRefused(t *testing.T) {
 					opts = append(opts, forged.bend.weights(ch.gamma, &ch.x))
 				}
 				in := inputs(t, f.p.compiled, toyShape, forged.st, forged.a, ch)
-				wires, err := solve(t, f.p.compiled, in, ch, opts...)
-				if err != nil {
-					t.Fatalf("the attack violates a constraint, so it shows nothing: %v", err)
-				}
-				proof := f.prove(wires)
-				public := in[:f.p.compiled.public]
-				if !f.holdsWith(proof, public, []fr.Element{ch.gamma, ch.x}) {
-					t.Fatal("the pairing equation does not hold for the chosen challenges: the attack shows nothing")
-				}
-				f.wantRefused(forged.st, proof)
-				vk := f.keys.circuits[f.c].verifying.key
-				if groth16.Verify(proof, vk, slices.Clip(slices.Clone(public))) == nil {
-					t.Error("accepted with the evaluations at the chosen gamma as public inputs")
-				}
+				f.wantChosenRefused(forged.st, in, ch, opts...)
 			})
 		}
 	}
@@ -194,8 +176,7 @@ func TestChosenChallengesAreRefused(t *testing.T) {
 func TestProofsDoNotMove(t *testing.T) {
 	f := newForger(t, Answer4)
 	s := newSampler(toyShape, 31)
-	st, w, err := s.answer(3, 0x3fff)
-	must(t, err)
+	st, w := s.someAnswer(t, 3, 0x3fff)
 	st.QueryID[0] = 1
 	p, err := f.keys.ProveAnswer(t.Context(), st, w)
 	must(t, err)

@@ -3,6 +3,7 @@ package zk
 import (
 	"errors"
 	"math/big"
+	"slices"
 	"testing"
 
 	"github.com/consensys/gnark-crypto/ecc"
@@ -210,10 +211,7 @@ func (f *forger) holdsWith(p *groth16.Proof, public, chosen []fr.Element) bool {
 // honest returns the wires of a true statement.
 func (f *forger) honest() (Statement, fr.Vector) {
 	f.t.Helper()
-	d, err := definitionOf(f.c)
-	must(f.t, err)
-	st, a, err := d.sample(toyShape)
-	must(f.t, err)
+	st, a := sampleOf(f.t, f.c, toyShape)
 	ch := challenges{}
 	if f.c.lists() > 1 {
 		ch.gamma = f.gamma(st, a)
@@ -222,4 +220,23 @@ func (f *forger) honest() (Statement, fr.Vector) {
 	wires, err := solve(f.t, f.p.compiled, in, ch, solver.OverrideHint(commitmentID, f.honestHint))
 	must(f.t, err)
 	return st, wires
+}
+
+// wantChosenRefused proves inputs with challenges of the forger's choice. Every
+// constraint and the pairing equation must hold for these, so that the attack is
+// real, and both verifiers must refuse it.
+func (f *forger) wantChosenRefused(st Statement, in fr.Vector, ch challenges, opts ...solver.Option) {
+	f.t.Helper()
+	wires, err := solve(f.t, f.p.compiled, in, ch, opts...)
+	if err != nil {
+		f.t.Fatalf("the attack violates a constraint, so it shows nothing: %v", err)
+	}
+	proof, public := f.prove(wires), in[:f.p.compiled.public]
+	if !f.holdsWith(proof, public, []fr.Element{ch.gamma, ch.x}[:f.c.lists()]) {
+		f.t.Fatal("the pairing equation does not hold for the chosen challenges: the attack shows nothing")
+	}
+	f.wantRefused(st, proof)
+	if groth16.Verify(proof, f.keys.circuits[f.c].verifying.key, slices.Clip(slices.Clone(public))) == nil {
+		f.t.Error("the library accepts it with the public inputs that go with the chosen challenges")
+	}
 }

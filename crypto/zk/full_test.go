@@ -1,7 +1,6 @@
 package zk
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"sync"
@@ -55,17 +54,10 @@ func TestFullSizeProves(t *testing.T) {
 	if !k.Insecure() {
 		t.Error("keys of a set-up on one machine are not called insecure")
 	}
-	for _, d := range definitions() {
-		st, a, err := d.sample(k.shape)
-		if err != nil {
-			t.Fatal(err)
-		}
-		p, err := k.prove(context.Background(), st, a)
-		if err != nil {
-			t.Fatalf("prove %s: %v", d.name, err)
-		}
-		if err := k.Verify(st, p); err != nil || len(p) != d.name.Size() {
-			t.Errorf("verify %s of %d bytes: %v", d.name, len(p), err)
+	for _, c := range Circuits() {
+		it := provenSample(t, k, c)
+		if err := k.Verify(it.Statement, it.Proof); err != nil || len(it.Proof) != c.Size() {
+			t.Errorf("verify %s of %d bytes: %v", c, len(it.Proof), err)
 		}
 	}
 }

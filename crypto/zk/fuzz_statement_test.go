@@ -78,8 +78,7 @@ func wantJudged(t *testing.T, st Statement, a *attempt, err error) {
 // statement panic, prover's or verifier's side.
 func FuzzStatements(f *testing.F) {
 	s := newSampler(toyShape, 51)
-	answer, wa, err := s.answer(3, 0xffff)
-	must(f, err)
+	answer, wa := s.someAnswer(f, 3, 0xffff)
 	share, ws := s.keyShare()
 	sw, wsw := s.keySwitch(2)
 	for i := range byte(24) {

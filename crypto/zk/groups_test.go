@@ -11,8 +11,7 @@ import (
 // compileWithout compiles a circuit that lacks one group of constraints.
 func compileWithout(t testing.TB, c Circuit, sh shape, g group) *compiled {
 	t.Helper()
-	d, err := definitionOf(c)
-	must(t, err)
+	d := defined(t, c)
 	full := d.empty
 	d.empty = func(sh shape) frontend.Circuit {
 		switch c := full(sh).(type) {

@@ -31,19 +31,20 @@ type heNetwork struct {
 	dealt   []*he.Contribution
 	reveals []*he.PublicSubKey
 	pk      *he.PublicKey
+	enc     *he.Encryptor
 }
 
-func newHeNetwork(t testing.TB, n, threshold int) *heNetwork {
+func newHeNetwork(t testing.TB) *heNetwork {
 	t.Helper()
 	c, err := he.New(he.Std4096())
 	must(t, err)
 	var members []he.Member
-	for i := 1; i <= n; i++ {
+	for i := 1; i <= 3; i++ {
 		nonce := sha256.Sum256([]byte{byte(i)})
 		members = append(members, he.Member{ID: fmt.Sprint("s", i), Key: make([]byte, 32), Nonce: nonce, Commit: c.NonceCommit(7, i, nonce)})
 	}
 	net := &heNetwork{c: c}
-	net.crs, err = c.NewCRS(7, threshold, members)
+	net.crs, err = c.NewCRS(7, 2, members)
 	must(t, err)
 	var commits []he.Digest
 	for _, set := range net.crs.Committee.Sets() {
@@ -55,6 +56,9 @@ func newHeNetwork(t testing.TB, n, threshold int) *heNetwork {
 	}
 	net.pk, err = c.NewPublicKey(net.crs, commits, net.reveals)
 	must(t, err)
+	net.enc, err = c.NewEncryptor(net.pk, 0)
+	must(t, err)
+	t.Cleanup(net.enc.Close)
 	return net
 }
 
@@ -79,7 +83,7 @@ func must(t testing.TB, err error) {
 }
 
 func TestSubKeysOfHeAreProvable(t *testing.T) {
-	net := newHeNetwork(t, 3, 2)
+	net := newHeNetwork(t)
 	for i, set := range net.crs.Committee.Sets() {
 		st := KeyShareStatement{Origin: "o", KeyGeneration: 7, Set: uint16(set), A: Residues(net.c.Common(net.crs)), B: Residues(net.reveals[i].Residues())}
 		w := net.dealt[i].Witness()
@@ -90,23 +94,20 @@ func TestSubKeysOfHeAreProvable(t *testing.T) {
 			t.Errorf("set %v: hash of b differs from he's bytes", set)
 		}
 		if i == 0 {
-			wantSolved(t, compiledOf(t, KeyShare, fullShape), fullShape, st, a, true)
+			wantSolved(t, fullShape, st, a)
 		}
 	}
 }
 
 func TestCiphertextsOfHeAreProvable(t *testing.T) {
-	net := newHeNetwork(t, 3, 2)
-	enc, err := net.c.NewEncryptor(net.pk, 0)
-	must(t, err)
-	defer enc.Close()
-	st, w, err := newSampler(fullShape, 9).answer(3, 0xffff)
-	must(t, err)
+	net := newHeNetwork(t)
+	st, w := newSampler(fullShape, 9).someAnswer(t, 3, 0xffff)
 	b, a := net.pk.Residues()
-	st.PublicKey, err = NewPublicKey(Residues(a), Residues(b))
+	pk, err := NewPublicKey(Residues(a), Residues(b))
 	must(t, err)
+	st.PublicKey = pk
 	for range 20 { // quotients and errors of every ciphertext, exactly
-		ct, hw, err := enc.Encrypt(w.M)
+		ct, hw, err := net.enc.Encrypt(w.M)
 		must(t, err)
 		c0, c1 := ct.Residues()
 		st.C0, st.C1 = Residues(c0), Residues(c1)
@@ -120,7 +121,7 @@ func TestCiphertextsOfHeAreProvable(t *testing.T) {
 	}
 	at, err := answerAttempt(fullShape, st, w)
 	must(t, err)
-	wantSolved(t, compiledOf(t, Answer4, fullShape), fullShape, st, at, true)
+	wantSolved(t, fullShape, st, at)
 }
 
 // captured keeps what an Opener hands to its prover, and refuses to prove.
@@ -143,11 +144,8 @@ type openGate struct{}
 func (openGate) Admit(context.Context, he.Opening, he.Digest) error { return nil }
 
 func TestSharesOfHeAreProvable(t *testing.T) {
-	net := newHeNetwork(t, 3, 2)
-	enc, err := net.c.NewEncryptor(net.pk, 0)
-	must(t, err)
-	defer enc.Close()
-	ct, _, err := enc.Encrypt(make([]uint16, Opened))
+	net := newHeNetwork(t)
+	ct, _, err := net.enc.Encrypt(make([]uint16, Opened))
 	must(t, err)
 	sum, err := net.c.NewSum(7, Opened)
 	must(t, err)
@@ -165,7 +163,7 @@ func TestSharesOfHeAreProvable(t *testing.T) {
 		a, err := keySwitchAttempt(fullShape, got.st, got.w)
 		must(t, err)
 		if i == 0 {
-			wantSolved(t, compiledOf(t, KeySwitch, fullShape), fullShape, got.st, a, true)
+			wantSolved(t, fullShape, got.st, a)
 		}
 	}
 }

@@ -32,10 +32,6 @@ func toyKeys(t testing.TB, circuits ...Circuit) *Keys {
 
 func makeToyKeys(t testing.TB, c Circuit) *circuitKeys {
 	t.Helper()
-	d, err := definitionOf(c)
-	if err != nil {
-		t.Fatal(err)
-	}
 	comp := toyCompiled(t, c)
 	pair, err := setup(comp)
 	if err != nil {
@@ -46,7 +42,7 @@ func makeToyKeys(t testing.TB, c Circuit) *circuitKeys {
 		t.Fatal(err)
 	}
 	k := &Keys{shape: toyShape, circuits: map[Circuit]*circuitKeys{c: ck}}
-	if err := k.arm(d, &proving{compiled: comp, key: pair.Proving}); err != nil {
+	if err := k.arm(defined(t, c), &proving{compiled: comp, key: pair.Proving}); err != nil {
 		t.Fatal(err)
 	}
 	return ck
@@ -65,11 +61,7 @@ func compiledOf(t testing.TB, c Circuit, sh shape) *compiled {
 	if got, ok := compiledCache.Load(cacheKey{c, sh}); ok {
 		return got.(*compiled)
 	}
-	d, err := definitionOf(c)
-	if err != nil {
-		t.Fatal(err)
-	}
-	comp, err := compile(d, sh)
+	comp, err := compile(defined(t, c), sh)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -78,3 +70,53 @@ func compiledOf(t testing.TB, c Circuit, sh shape) *compiled {
 }
 
 func toyCompiled(t testing.TB, c Circuit) *compiled { return compiledOf(t, c, toyShape) }
+
+func defined(t testing.TB, c Circuit) definition {
+	t.Helper()
+	d, err := definitionOf(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return d
+}
+
+// sampleOf returns the true statement that every circuit brings with it.
+func sampleOf(t testing.TB, c Circuit, sh shape) (Statement, *attempt) {
+	t.Helper()
+	st, a, err := defined(t, c).sample(sh)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return st, a
+}
+
+// provenSample returns that statement with a new proof.
+func provenSample(t testing.TB, k *Keys, c Circuit) Item {
+	t.Helper()
+	st, a := sampleOf(t, c, k.shape)
+	p, err := k.prove(t.Context(), st, a)
+	if err != nil {
+		t.Fatalf("prove %s: %v", c, err)
+	}
+	return Item{st, p}
+}
+
+// someAnswer draws a true answer about so many patients.
+func (s sampler) someAnswer(t testing.TB, patients int, sel uint64) (AnswerStatement, AnswerWitness) {
+	t.Helper()
+	st, w, err := s.answer(patients, sel)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return st, w
+}
+
+// applied returns the state after an epoch that must be possible.
+func applied(t testing.TB, old State, e EpochInput) State {
+	t.Helper()
+	end, err := old.Apply(e)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return end
+}

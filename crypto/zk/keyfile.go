@@ -140,15 +140,16 @@ func readProving(path, hash string) (*groth16.ProvingKey, error) {
 
 // writeFile replaces dir/name with what write produces, all or nothing, and
 // returns the SHA-256 of it.
-func writeFile(dir, name string, write func(io.Writer) error) (hash string, err error) {
+func writeFile(dir, name string, write func(io.Writer) (int64, error)) (hash string, err error) {
 	f, err := os.CreateTemp(dir, name+".tmp-")
 	if err != nil {
 		return "", err
 	}
 	defer os.Remove(f.Name()) // gone already when all went well
 	h := sha256.New()
-	w := bufio.NewWriterSize(io.MultiWriter(f, h), 1<<16)  // the library writes point by point
-	err = errors.Join(write(w), w.Flush(), f.Chmod(0o644)) // public: what is secret in a set-up is never written
+	w := bufio.NewWriterSize(io.MultiWriter(f, h), 1<<16) // the library writes point by point
+	_, err = write(w)
+	err = errors.Join(err, w.Flush(), f.Chmod(0o644)) // public: what is secret in a set-up is never written
 	if err == nil {
 		err = f.Sync()
 	}

@@ -110,8 +110,8 @@ func (k *Keys) loadProving(dir string, m *manifest, c Circuit) error {
 	if err != nil {
 		return err
 	}
-	if got := fmt.Sprintf("%x", hash); got != e.CCS || comp.r1cs.GetNbConstraints() != e.Constraints {
-		return fmt.Errorf("constraints have hash %.16s, manifest %.16s: %w", got, e.CCS, ErrKeys)
+	if hash != e.CCS || comp.r1cs.GetNbConstraints() != e.Constraints {
+		return fmt.Errorf("constraints have hash %.16s, manifest %.16s: %w", hash, e.CCS, ErrKeys)
 	}
 	key, err := readProving(filepath.Join(dir, e.Circuit+".pk"), e.PK)
 	if err != nil {

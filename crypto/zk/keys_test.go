@@ -71,10 +71,7 @@ func TestLoadProvesAndVerifies(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantBad(t, verifier, provenSamples(t, k, KeyShare, 1))
-	st, a, err := keyShareDefinition().sample(toyShape)
-	if err != nil {
-		t.Fatal(err)
-	}
+	st, a := sampleOf(t, KeyShare, toyShape)
 	if _, err := verifier.prove(t.Context(), st, a); !errors.Is(err, ErrNoProver) {
 		t.Errorf("prove without a proving key = %v, want %v", err, ErrNoProver)
 	}
@@ -215,14 +212,7 @@ func TestInsecureMakesWhatIsMissing(t *testing.T) {
 		t.Skip("five set-ups need STATNET_FULL=1")
 	}
 	dir, hash, _ := toyDir(t, nil)
-	pins := map[Circuit]string{}
-	for _, c := range Circuits() {
-		h, err := toyCompiled(t, c).hash()
-		if err != nil {
-			t.Fatal(err)
-		}
-		pins[c] = hex.EncodeToString(h[:])
-	}
+	pins := toyPins(t)
 	var steps []string
 	got, err := insecure(dir, toyShape, pins, func(c Circuit, done, total int) { steps = append(steps, fmt.Sprint(c, done, total)) })
 	if err != nil || got == hash {
@@ -241,7 +231,7 @@ func TestInsecureMakesWhatIsMissing(t *testing.T) {
 func TestKeysAreCompleteWithEveryFile(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
-		remove string
+		absent string
 		ccs    string
 		want   bool
 	}{
@@ -252,11 +242,8 @@ func TestKeysAreCompleteWithEveryFile(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		for _, name := range []string{"epoch.pk", "epoch.vk"} {
-			testkit.Write(t, filepath.Join(dir, name), name)
-		}
-		if tt.remove != "" {
-			if err := os.Remove(filepath.Join(dir, tt.remove)); err != nil {
-				t.Fatal(err)
+			if name != tt.absent {
+				testkit.Write(t, filepath.Join(dir, name), name)
 			}
 		}
 		m := manifest{Circuits: []manifestEntry{{Circuit: "epoch", CCS: tt.ccs, PK: hashHex([]byte("epoch.pk")), VK: hashHex([]byte("epoch.vk"))}}}
@@ -295,13 +282,20 @@ func TestInsecureNeverReplacesACeremony(t *testing.T) {
 	}
 }
 
-func someManifest() *manifest {
+// manifestWith returns the text of a good manifest after a change.
+func manifestWith(t testing.TB, change func(m *manifest)) []byte {
+	t.Helper()
 	h := strings.Repeat("ab", 32)
 	m := &manifest{Version: manifestVersion, Origin: originInsecure, Transcript: h}
 	for _, c := range Circuits() {
 		m.Circuits = append(m.Circuits, manifestEntry{Circuit: string(c), Gnark: gnarkVersion, Constraints: 5, CCS: h, PK: h, VK: h})
 	}
-	return m
+	change(m)
+	b, err := m.encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
 }
 
 func TestManifestRefuses(t *testing.T) {
@@ -317,20 +311,11 @@ func TestManifestRefuses(t *testing.T) {
 		"short hash":        func(m *manifest) { m.Circuits[4].PK = "ab" },
 		"name with a slash": func(m *manifest) { m.Circuits[0].Circuit = "../epoch" },
 	} {
-		m := someManifest()
-		change(m)
-		b, err := m.encode()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := parseManifest(b); !errors.Is(err, ErrEncoding) {
+		if _, err := parseManifest(manifestWith(t, change)); !errors.Is(err, ErrEncoding) {
 			t.Errorf("%s: parseManifest = %v, want %v", name, err, ErrEncoding)
 		}
 	}
-	good, err := someManifest().encode()
-	if err != nil {
-		t.Fatal(err)
-	}
+	good := manifestWith(t, func(*manifest) {})
 	for name, b := range map[string][]byte{
 		"a space":          append([]byte(" "), good...),
 		"a second value":   append(bytes.Clone(good), good...),
@@ -344,11 +329,7 @@ func TestManifestRefuses(t *testing.T) {
 }
 
 func FuzzManifest(f *testing.F) {
-	good, err := someManifest().encode()
-	if err != nil {
-		f.Fatal(err)
-	}
-	f.Add(good)
+	f.Add(manifestWith(f, func(*manifest) {}))
 	f.Add([]byte("{}"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		m, err := parseManifest(b)
@@ -363,13 +344,13 @@ func FuzzManifest(f *testing.F) {
 
 func TestWriteFileLeavesNothingHalfDone(t *testing.T) {
 	dir := t.TempDir()
-	if _, err := writeFile(dir, "x", func(io.Writer) error { return io.ErrShortWrite }); !errors.Is(err, io.ErrShortWrite) {
+	if _, err := writeFile(dir, "x", func(io.Writer) (int64, error) { return 0, io.ErrShortWrite }); !errors.Is(err, io.ErrShortWrite) {
 		t.Errorf("writeFile = %v", err)
 	}
 	if left, _ := os.ReadDir(dir); len(left) != 0 {
 		t.Errorf("left behind: %v", left)
 	}
-	hash, err := writeFile(dir, "x", func(w io.Writer) error { _, err := w.Write([]byte("abc")); return err })
+	hash, err := writeFile(dir, "x", strings.NewReader("abc").WriteTo)
 	if sum := sha256.Sum256([]byte("abc")); err != nil || hash != hex.EncodeToString(sum[:]) {
 		t.Errorf("writeFile = %s, %v", hash, err)
 	}

@@ -106,13 +106,9 @@ type shareRemainders struct {
 
 func (st KeySwitchStatement) remainders(w KeySwitchWitness) (r shareRemainders) {
 	n, none := len(w.Sigma), Residues{}
-	minus := make([]int8, n)
-	for i, x := range w.Sigma {
-		minus[i] = -x
-	}
 	v := transformSmall(w.V)
 	keys := make(spectrum, 2*n).addMul(transformRaw(fold(none, st.AQ, true)), v)
-	keys.addMul(transformRaw(fold(st.A, none, true)), transformSmall(minus))
+	keys.addMul(transformRaw(fold(st.A, none, true)), transformSmall(negated(w.Sigma)))
 	share := make(spectrum, 2*n).addMul(transformRaw(fold(st.BQ, none, true)), v)
 	share.addMul(transformRaw(fold(st.C1, none, true)), transformSmall(w.Sigma))
 
@@ -183,4 +179,12 @@ func openedLimbs(opened []remainder) (rc, limbs, top []uint64) {
 
 func (c *keySwitchCircuit) attempt() *attempt {
 	return &attempt{assigned: c, masks: []*frontend.Variable{&c.Mask0, &c.Mask1}}
+}
+
+func negated(s []int8) []int8 {
+	minus := make([]int8, len(s))
+	for i, x := range s {
+		minus[i] = -x
+	}
+	return minus
 }

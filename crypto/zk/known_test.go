@@ -57,10 +57,7 @@ func knownEpoch() EpochInput {
 }
 
 func TestKnownEpoch(t *testing.T) {
-	got, err := State{}.Apply(knownEpoch())
-	if err != nil {
-		t.Fatal(err)
-	}
+	got := applied(t, State{}, knownEpoch())
 	want := State{N: 6, M: 4, NN50: 2, NIRR: 2, OBS: 10, REJ: 2, S1: 4379, S2: 3267921, D2: 100001, H1: 5044, H2: 4331454,
 		Epoch: 5984434, LastTS: 1795330209582, LastRR: 639, Rho: knownRho()}
 	want.Bins[15], want.Bins[16], want.Bins[17], want.Bins[25], want.Bins[30] = 1, 1, 1, 2, 1
@@ -72,10 +69,7 @@ func TestKnownEpoch(t *testing.T) {
 }
 
 func TestKnownPlaintext(t *testing.T) {
-	end, err := State{}.Apply(knownEpoch())
-	if err != nil {
-		t.Fatal(err)
-	}
+	end := applied(t, State{}, knownEpoch())
 	w, err := difference(&State{}, &end)
 	if err != nil {
 		t.Fatal(err)

@@ -14,10 +14,10 @@ import (
 )
 
 // inputNames lists the inputs of a circuit in the order of their wires.
-func inputNames(t testing.TB, d definition, sh shape) (names []string) {
+func inputNames(t testing.TB, c Circuit, sh shape) (names []string) {
 	t.Helper()
 	for _, v := range []schema.Visibility{schema.Public, schema.Secret} {
-		_, err := schema.Walk(ecc.BN254.ScalarField(), d.empty(sh), reflect.TypeFor[frontend.Variable](), func(leaf schema.LeafInfo, _ reflect.Value) error {
+		_, err := schema.Walk(ecc.BN254.ScalarField(), defined(t, c).empty(sh), reflect.TypeFor[frontend.Variable](), func(leaf schema.LeafInfo, _ reflect.Value) error {
 			if leaf.Visibility == v {
 				names = append(names, leaf.FullName())
 			}
@@ -42,13 +42,10 @@ func TestEveryInputIsConstrained(t *testing.T) {
 		sh shape
 	}{{Answer4, toyShape}, {KeyShare, toyShape}, {KeySwitch, tailShape}} {
 		t.Run(string(tt.c), func(t *testing.T) {
-			d, err := definitionOf(tt.c)
-			must(t, err)
-			st, a, err := d.sample(tt.sh)
-			must(t, err)
+			st, a := sampleOf(t, tt.c, tt.sh)
 			c := compiledOf(t, tt.c, tt.sh)
 			honest := inputs(t, c, tt.sh, st, a, someChallenges)
-			names := inputNames(t, d, tt.sh)
+			names := inputNames(t, tt.c, tt.sh)
 			if len(names) != len(honest) {
 				t.Fatalf("%d names for %d inputs", len(names), len(honest))
 			}
@@ -82,10 +79,8 @@ func listOf(name string) string { return strings.TrimRight(name, "_0123456789") 
 // after gamma. States are bound by their commitments, Mask1 hides list 1.
 func TestSecretInputsAreCommittedBeforeGamma(t *testing.T) {
 	for _, c := range Circuits()[1:] {
-		d, err := definitionOf(c)
-		must(t, err)
 		comp := toyCompiled(t, c)
-		for i, name := range inputNames(t, d, toyShape) {
+		for i, name := range inputNames(t, c, toyShape) {
 			if i < comp.public {
 				continue
 			}

@@ -12,12 +12,9 @@ import (
 //
 //	Ar 32 | Bs 64 | Krs 32 | be32 count | count commitments of 32 | proof of knowledge 32
 const (
-	countAt     = 32 + 64 + 32
-	pointsAt    = countAt + 4
-	pointSize   = 32
-	epochLists  = 1
-	otherLists  = 2
-	maxEncoding = ProofSize
+	countAt    = 32 + 64 + 32
+	epochLists = 1
+	otherLists = 2
 )
 
 // lists returns the number of commitments in a proof of the circuit.
@@ -56,7 +53,7 @@ func decodeProof(c Circuit, b Proof) (*groth16.Proof, error) {
 // encodeProof writes a proof. What decodeProof would refuse is an error there.
 func encodeProof(p *groth16.Proof) (Proof, error) {
 	var buf bytes.Buffer
-	buf.Grow(maxEncoding)
+	buf.Grow(ProofSize)
 	if _, err := p.WriteTo(&buf); err != nil {
 		return nil, fmt.Errorf("encode proof: %w", err)
 	}

@@ -17,17 +17,32 @@ func reencrypt(t testing.TB, s sampler, st *AnswerStatement, w AnswerWitness) {
 	st.encrypt(a, b, w)
 }
 
+// restate makes commitments, plaintext and ciphertext anew, after a test changed
+// the states of w.
+func restate(t testing.TB, s sampler, st *AnswerStatement, w *AnswerWitness) {
+	t.Helper()
+	for i := range w.Start {
+		st.Start[i], st.End[i] = w.Start[i].Commit(), w.End[i].Commit()
+	}
+	var err error
+	w.M, err = Plaintext(st.Sel, w.Start, w.End)
+	must(t, err)
+	reencrypt(t, s, st, *w)
+}
+
+// filled is the polynomial whose every coefficient is v.
+func filled(sh shape, v int8) []int8 { return slices.Repeat([]int8{v}, sh.n) }
+
 func wantAnswer(t testing.TB, st AnswerStatement, w AnswerWitness) {
 	t.Helper()
 	a, err := answerAttempt(toyShape, st, w)
 	must(t, err)
-	wantSolved(t, toyCompiled(t, st.circuit()), toyShape, st, a, true)
+	wantSolved(t, toyShape, st, a)
 }
 
 func TestAnswersOfOneToSixteenPatients(t *testing.T) {
 	for p := 1; p <= MaxPatients; p++ {
-		st, w, err := newSampler(toyShape, uint64(p)).answer(p, 0xffff)
-		must(t, err)
+		st, w := newSampler(toyShape, uint64(p)).someAnswer(t, p, 0xffff)
 		if got, want := st.circuit() == Answer4, p <= 4; got != want {
 			t.Errorf("%d patients use %s", p, st.circuit())
 		}
@@ -39,8 +54,7 @@ func TestAnswersOfOneToSixteenPatients(t *testing.T) {
 func TestEverySelectionBit(t *testing.T) {
 	for _, bit := range []int{0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 20, 21, 43} {
 		sel := uint64(1 | 1<<bit)
-		st, w, err := newSampler(toyShape, 77).answer(2, sel)
-		must(t, err)
+		st, w := newSampler(toyShape, 77).someAnswer(t, 2, sel)
 		wantAnswer(t, st, w)
 		for i, v := range w.M {
 			if v != 0 && !coefficientOf(bit, i) && !coefficientOf(0, i) {
@@ -66,26 +80,20 @@ func coefficientOf(bit, i int) bool {
 }
 
 func TestWindowsWithoutBeats(t *testing.T) {
-	st, w, err := newSampler(toyShape, 5).answer(4, 0xffff)
-	must(t, err)
-	w.End[0], st.End[0] = w.Start[0], st.Start[0] // nothing since
-	for i := 1; i < 3; i++ {                      // never anything
-		w.Start[i], w.End[i] = State{}, State{}
-		st.Start[i], st.End[i] = GenesisCommitment(), GenesisCommitment()
-	}
-	w.M, err = Plaintext(st.Sel, w.Start, w.End)
-	must(t, err)
+	st, w := newSampler(toyShape, 5).someAnswer(t, 4, 0xffff)
+	w.End[0] = w.Start[0] // nothing since
+	clear(w.Start[1:3])   // never anything
+	clear(w.End[1:3])
+	restate(t, newSampler(toyShape, 6), &st, &w)
 	if w.M[1] != 1 {
 		t.Errorf("patients with beats = %d, want 1", w.M[1])
 	}
-	reencrypt(t, newSampler(toyShape, 6), &st, w)
 	wantAnswer(t, st, w)
 }
 
 // TestPartsAddUp splits patients over two parts in every way: sums stay.
 func TestPartsAddUp(t *testing.T) {
-	_, w, err := newSampler(toyShape, 8).answer(6, 0xffff)
-	must(t, err)
+	_, w := newSampler(toyShape, 8).someAnswer(t, 6, 0xffff)
 	whole, err := Plaintext(0xffff, w.Start, w.End)
 	must(t, err)
 	for cut := 1; cut < 6; cut++ {
@@ -127,11 +135,8 @@ func TestExtremesOfAnAnswer(t *testing.T) {
 		name string
 		u, e int8
 	}{{"largest", 1, maxError}, {"smallest", -1, -maxError}, {"zero", 0, 0}} {
-		st, w, err := s.answer(1, 0xffff)
-		must(t, err)
-		for i := range w.U {
-			w.U[i], w.E0[i], w.E1[i] = tt.u, tt.e, tt.e
-		}
+		st, w := s.someAnswer(t, 1, 0xffff)
+		w.U, w.E0, w.E1 = filled(toyShape, tt.u), filled(toyShape, tt.e), filled(toyShape, tt.e)
 		reencrypt(t, s, &st, w)
 		t.Run(tt.name, func(t *testing.T) { wantAnswer(t, st, w) })
 	}
@@ -149,13 +154,9 @@ func fullState() State {
 
 func TestLargestSums(t *testing.T) {
 	s := newSampler(toyShape, 11)
-	st, w, err := s.answer(1, 0xffff)
-	must(t, err)
+	st, w := s.someAnswer(t, 1, 0xffff)
 	w.Start[0], w.End[0] = State{}, fullState()
-	st.Start[0], st.End[0] = w.Start[0].Commit(), w.End[0].Commit()
-	w.M, err = Plaintext(st.Sel, w.Start, w.End)
-	must(t, err)
-	reencrypt(t, s, &st, w)
+	restate(t, s, &st, &w)
 	wantAnswer(t, st, w)
 
 	for _, tt := range []struct {
@@ -203,7 +204,7 @@ func wantShare(t testing.TB, sh shape, st KeySwitchStatement, w KeySwitchWitness
 	t.Helper()
 	a, err := keySwitchAttempt(sh, st, w)
 	must(t, err)
-	wantSolved(t, compiledOf(t, KeySwitch, sh), sh, st, a, true)
+	wantSolved(t, sh, st, a)
 }
 
 func TestExtremesOfAShare(t *testing.T) {
@@ -218,25 +219,14 @@ func TestExtremesOfAShare(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			st, w := s.keySwitch(4)
-			e := make([]int8, tailShape.n)
-			smudge := make([]int128, tailShape.k)
-			for i := range e {
-				w.V[i], e[i] = tt.v, tt.e
-			}
-			for i := range smudge {
-				smudge[i] = tt.smudge
-			}
-			st.share(w, e, smudge)
+			w.V = filled(tailShape, tt.v)
+			st.share(w, filled(tailShape, tt.e), slices.Repeat([]int128{tt.smudge}, tailShape.k))
 			wantShare(t, tailShape, st, w)
 		})
 	}
 	t.Run("largest sub-keys and errors", func(t *testing.T) {
 		st, w := s.keySwitch(0)
-		sigma, e := make([]int8, tailShape.n), make([]int8, tailShape.n)
-		for i := range sigma {
-			sigma[i], e[i] = maxKeys, maxErrors
-		}
-		setSigma(&st, &w, sigma, e)
+		setSigma(&st, &w, filled(tailShape, maxKeys), filled(tailShape, maxErrors))
 		st.share(w, make([]int8, tailShape.n), make([]int128, tailShape.k))
 		wantShare(t, tailShape, st, w)
 	})
@@ -244,26 +234,16 @@ func TestExtremesOfAShare(t *testing.T) {
 
 // setSigma replaces the sum of sub-keys and its public part.
 func setSigma(st *KeySwitchStatement, w *KeySwitchWitness, sigma, e []int8) {
-	minus := make([]int8, len(sigma))
-	for i, x := range sigma {
-		minus[i] = -x
-	}
-	w.Sigma, st.B = sigma, mulAdd(st.A, minus, widen(e))
+	w.Sigma, st.B = sigma, mulAdd(st.A, negated(sigma), widen(e))
 }
 
 func TestExtremesOfASubKey(t *testing.T) {
 	st, w := newSampler(toyShape, 13).keyShare()
-	for i := range w.S {
-		w.S[i], w.E[i] = 1, -maxError
-	}
-	minus := make([]int8, len(w.S))
-	for i := range minus {
-		minus[i] = -1
-	}
-	st.B = mulAdd(st.A, minus, widen(w.E))
+	w.S, w.E = filled(toyShape, 1), filled(toyShape, -maxError)
+	st.B = mulAdd(st.A, negated(w.S), widen(w.E))
 	a, err := keyShareAttempt(toyShape, st, w)
 	must(t, err)
-	wantSolved(t, toyCompiled(t, KeyShare), toyShape, st, a, true)
+	wantSolved(t, toyShape, st, a)
 }
 
 // TestCircuitsOfTheFirstRelease: networks go on with their keys until the ledger starts
@@ -271,11 +251,10 @@ func TestExtremesOfASubKey(t *testing.T) {
 func TestCircuitsOfTheFirstRelease(t *testing.T) {
 	first := toyShape
 	first.rhythm = false
-	st, w, err := newSampler(first, 5).answer(2, 0xffff)
-	must(t, err)
+	st, w := newSampler(first, 5).someAnswer(t, 2, 0xffff)
 	a, err := answerAttempt(first, st, w)
 	must(t, err)
-	wantSolved(t, compiledOf(t, Answer4, first), first, st, a, true)
+	wantSolved(t, first, st, a)
 	wantAnswer(t, st, w)
 
 	s := wantEpoch(t, first, State{}, knownEpoch())

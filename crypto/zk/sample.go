@@ -74,11 +74,7 @@ func (r Residues) head(k int) Residues { return Residues{r.Q0[:k], r.Q1[:k]} }
 // subKey deals a sub-key for a.
 func (s sampler) subKey(a Residues) (w KeyShareWitness, b Residues) {
 	w = KeyShareWitness{S: s.short(1), E: s.short(maxError)}
-	minus := make([]int8, len(w.S))
-	for i, x := range w.S {
-		minus[i] = -x
-	}
-	return w, mulAdd(a, minus, widen(w.E))
+	return w, mulAdd(a, negated(w.S), widen(w.E))
 }
 
 func (s sampler) keyShare() (KeyShareStatement, KeyShareWitness) {

@@ -1,11 +1,10 @@
 package zk
 
 import (
+	"bytes"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
-	"strings"
 
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
 )
@@ -160,18 +159,11 @@ func (w *keyWriter) write(name Circuit, comp *compiled, pair KeyPair) error {
 	if err != nil {
 		return err
 	}
-	e := manifestEntry{Circuit: string(name), Gnark: gnarkVersion, Constraints: comp.r1cs.GetNbConstraints(), CCS: fmt.Sprintf("%x", ccs)}
-	e.PK, err = writeFile(w.dir, e.Circuit+".pk", func(to io.Writer) error {
-		_, err := pair.Proving.WriteRawTo(to)
-		return err
-	})
-	if err != nil {
+	e := manifestEntry{Circuit: string(name), Gnark: gnarkVersion, Constraints: comp.r1cs.GetNbConstraints(), CCS: ccs}
+	if e.PK, err = writeFile(w.dir, e.Circuit+".pk", pair.Proving.WriteRawTo); err != nil {
 		return err
 	}
-	e.VK, err = writeFile(w.dir, e.Circuit+".vk", func(to io.Writer) error {
-		_, err := pair.Verifying.WriteTo(to)
-		return err
-	})
+	e.VK, err = writeFile(w.dir, e.Circuit+".vk", pair.Verifying.WriteTo)
 	w.m.Circuits = append(w.m.Circuits, e)
 	return err
 }
@@ -184,10 +176,7 @@ func (w *keyWriter) finish() ([32]byte, error) {
 	if err := w.m.check(); err != nil {
 		return [32]byte{}, err
 	}
-	hash, err := writeFile(w.dir, manifestName, func(to io.Writer) error {
-		_, err := io.Copy(to, strings.NewReader(string(b)))
-		return err
-	})
+	hash, err := writeFile(w.dir, manifestName, bytes.NewReader(b).WriteTo)
 	if err != nil {
 		return [32]byte{}, err
 	}

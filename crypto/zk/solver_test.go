@@ -4,6 +4,8 @@ import (
 	"math/big"
 	"testing"
 
+	gnarkcs "github.com/consensys/gnark/frontend/cs"
+
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	cs "github.com/consensys/gnark/constraint/bn254"
 	"github.com/consensys/gnark/constraint/solver"
@@ -14,6 +16,9 @@ type challenges struct{ gamma, x fr.Element }
 
 // someChallenges stand for those of a proof wherever no proof is made.
 var someChallenges = challenges{fr.NewElement(1234567891011), fr.NewElement(987654321987654321)}
+
+// commitmentID is the hint that stands for a challenge.
+var commitmentID = solver.GetHintID(gnarkcs.Bsb22CommitmentComputePlaceholder)
 
 // hint gives the solver the challenges instead of a commitment's hash.
 func (c challenges) hint(_ *big.Int, in, out []*big.Int) error {
@@ -58,12 +63,12 @@ func inputs(t testing.TB, c *compiled, sh shape, st Statement, a *attempt, ch ch
 	return in
 }
 
-// wantSolved requires that every constraint holds, or that one does not.
-func wantSolved(t testing.TB, c *compiled, sh shape, st Statement, a *attempt, want bool) {
+// wantSolved requires that every constraint of the statement's circuit holds.
+func wantSolved(t testing.TB, sh shape, st Statement, a *attempt) {
 	t.Helper()
-	_, err := solve(t, c, inputs(t, c, sh, st, a, someChallenges), someChallenges)
-	if got := err == nil; got != want {
-		t.Errorf("%s: all constraints hold = %v, want %v", st.circuit(), got, want)
+	c := compiledOf(t, st.circuit(), sh)
+	if _, err := solve(t, c, inputs(t, c, sh, st, a, someChallenges), someChallenges); err != nil {
+		t.Errorf("%s: %v", st.circuit(), err)
 	}
 }
 

@@ -121,10 +121,7 @@ func TestPlaintextOfNothingIsZero(t *testing.T) {
 }
 
 func FuzzState(f *testing.F) {
-	end, err := State{}.Apply(knownEpoch())
-	if err != nil {
-		f.Fatal(err)
-	}
+	end := applied(f, State{}, knownEpoch())
 	f.Add(end.Marshal())
 	f.Add(State{}.Marshal())
 	f.Add([]byte{})
@@ -143,10 +140,7 @@ func FuzzState(f *testing.F) {
 }
 
 func TestParseStateRefusesDamage(t *testing.T) {
-	end, err := State{}.Apply(knownEpoch())
-	if err != nil {
-		t.Fatal(err)
-	}
+	end := applied(t, State{}, knownEpoch())
 	good := end.Marshal()
 	if got, err := ParseState(good); err != nil || got != end {
 		t.Fatalf("round trip = %+v, %v", got, err)
@@ -166,10 +160,7 @@ func TestParseStateRefusesDamage(t *testing.T) {
 // TestParseStateRefusesContradictions changes one field of a possible state, to
 // the last value that is possible or to the next one.
 func TestParseStateRefusesContradictions(t *testing.T) {
-	end, err := State{}.Apply(knownEpoch()) // 6 beats, 4 pairs
-	if err != nil {
-		t.Fatal(err)
-	}
+	end := applied(t, State{}, knownEpoch()) // 6 beats, 4 pairs
 	for _, tt := range []struct {
 		name   string
 		change func(s *State)

@@ -15,8 +15,7 @@ func wantErr(t testing.TB, got, want error) {
 
 func TestAnswerRefusesBadWitnesses(t *testing.T) {
 	s := newSampler(toyShape, 41)
-	st, w, err := s.answer(3, 0xffff)
-	must(t, err)
+	st, w := s.someAnswer(t, 3, 0xffff)
 	for name, tt := range map[string]struct {
 		change func(st *AnswerStatement, w *AnswerWitness)
 		want   error
@@ -68,8 +67,7 @@ func TestAnswerRefusesBadWitnesses(t *testing.T) {
 
 // TestHistogramWindows: patients times epochs, at the bound and one above it.
 func TestHistogramWindows(t *testing.T) {
-	st, _, err := newSampler(toyShape, 42).answer(16, 0xffff)
-	must(t, err)
+	st, _ := newSampler(toyShape, 42).someAnswer(t, 16, 0xffff)
 	st.From = 1
 	for _, tt := range []struct {
 		epochs uint64
@@ -85,13 +83,9 @@ func TestHistogramWindows(t *testing.T) {
 func TestQuotientOutOfRange(t *testing.T) {
 	f := largeQuotient(t)
 	s := newSampler(toyShape, 25)
-	_, w, err := s.answer(2, 0xffff)
-	must(t, err)
-	for i := range w.U {
-		w.U[i] = -1
-	}
-	w.U[0] = 1
-	_, err = answerAttempt(toyShape, f.st.(AnswerStatement), w)
+	_, w := s.someAnswer(t, 2, 0xffff)
+	_, w.U = aligned(toyShape.n, 1)
+	_, err := answerAttempt(toyShape, f.st.(AnswerStatement), w)
 	wantErr(t, err, ErrReencrypt)
 }
 
@@ -147,9 +141,8 @@ func TestShareRefusesBadWitnesses(t *testing.T) {
 }
 
 func TestStatementsRefuseWhatIsNoFieldElement(t *testing.T) {
-	st, _, err := newSampler(toyShape, 45).answer(1, 1)
-	must(t, err)
-	_, err = st.bind(toyShape, [32]byte{})
+	st, _ := newSampler(toyShape, 45).someAnswer(t, 1, 1)
+	_, err := st.bind(toyShape, [32]byte{})
 	wantErr(t, err, nil)
 	for i := range st.End[0] {
 		st.End[0][i] = 0xff
@@ -159,8 +152,7 @@ func TestStatementsRefuseWhatIsNoFieldElement(t *testing.T) {
 }
 
 func TestSeventeenPatientsAreTooMany(t *testing.T) {
-	st, _, err := newSampler(toyShape, 46).answer(MaxPatients, 1)
-	must(t, err)
+	st, _ := newSampler(toyShape, 46).someAnswer(t, MaxPatients, 1)
 	wantErr(t, st.check(toyShape), nil)
 	st.Pseudonyms = append(st.Pseudonyms, [16]byte{0xff})
 	st.Start, st.End = append(st.Start, st.Start[0]), append(st.End, st.End[0])
@@ -181,10 +173,7 @@ func aligned(n int, size int8) (a Residues, s []int8) {
 func TestQuotientsOfKeysOutOfRange(t *testing.T) {
 	st, w := newSampler(fullShape, 47).keyShare()
 	a, minus := aligned(fullShape.n, 1)
-	st.A = a
-	for i, x := range minus {
-		w.S[i] = -x
-	}
+	st.A, w.S = a, negated(minus)
 	st.B = mulAdd(st.A, minus, widen(w.E))
 	_, err := keyShareAttempt(fullShape, st, w)
 	wantErr(t, err, ErrReencrypt)
@@ -207,5 +196,40 @@ func TestFailingProverSaysNothing(t *testing.T) {
 	wantErr(t, err, ErrWitness)
 	if got, want := err.Error(), "prove keyshare: "+ErrWitness.Error(); got != want {
 		t.Errorf("error = %q, want %q", got, want)
+	}
+}
+
+// TestAPatientInTwoPlaces: an answer leaves out epochs 101 and 102 of a patient. The circuit
+// does not know who is in a place, so a proof takes what is left of her in two, under the same
+// keys.
+func TestAPatientInTwoPlaces(t *testing.T) {
+	k := toyKeys(t, Answer4)
+	s := newSampler(toyShape, 9)
+	st, w := s.someAnswer(t, 3, 0xffff)
+	var states []State // of epochs 99 to 103
+	var x State
+	for e := uint32(99); e < 104; e++ {
+		in := EpochInput{Epoch: e, Observed: 150, Rhythm: true}
+		for range 20 {
+			in.Beats = append(in.Beats, Beat{RR: uint16(600 + s.r.IntN(300))})
+		}
+		in.Beats[0].Gap = epochMillis*uint64(e) - x.LastTS
+		x = applied(t, x, in)
+		states = append(states, x)
+	}
+	st.From, st.To = 100, 104
+	st.Pseudonyms[2] = st.Pseudonyms[1]
+	for place, at := range map[int][2]int{1: {0, 1}, 2: {3, 4}} {
+		w.Start[place], w.End[place] = states[at[0]], states[at[1]]
+	}
+	restate(t, s, &st, &w)
+	p, err := k.ProveAnswer(t.Context(), st, w)
+	must(t, err)
+	if err := k.Verify(st, p); err != nil {
+		t.Error(err)
+	}
+	st.Start[2] = st.Start[1]
+	if err := k.Verify(st, p); err == nil {
+		t.Error("the proof shows another stretch, too")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -51,15 +52,15 @@ func (c *power) Define(api frontend.API) error {
 func toy(t testing.TB) *Setting {
 	t.Helper()
 	s := &Setting{write: writeToy}
-	for name, steps := range map[zk.Circuit]int{"small": 5, "large": 20} {
-		ccs, err := frontend.Compile(ecc.BN254.ScalarField(), r1cs.NewBuilder, &power{steps: steps})
+	for _, c := range []struct {
+		name  zk.Circuit
+		steps int
+	}{{"small", 5}, {"large", 20}} {
+		ccs, err := frontend.Compile(ecc.BN254.ScalarField(), r1cs.NewBuilder, &power{steps: c.steps})
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.circuits = append(s.circuits, circuit{name, ccs.(*cs.R1CS)})
-	}
-	if s.circuits[0].name != "small" {
-		s.circuits[0], s.circuits[1] = s.circuits[1], s.circuits[0]
+		s.circuits = append(s.circuits, circuit{c.name, ccs.(*cs.R1CS)})
 	}
 	return s
 }
@@ -109,41 +110,50 @@ func members(t testing.TB, paths ...string) (ms []member, cs []Contributor) {
 	return ms, cs
 }
 
-// hold runs a whole ceremony, reopening the directory for every step as
-// separate processes would, and returns it.
-func hold(t testing.TB, set *Setting, ms []member, cs []Contributor) (dir string, manifest Hash) {
-	t.Helper()
-	return holdVersion(t, Version, set, ms, cs)
+// folder is the directory of a toy ceremony, with its members.
+type folder struct {
+	dir string
+	set *Setting
+	ms  []member
 }
 
-func holdVersion(t testing.TB, version int, set *Setting, ms []member, cs []Contributor) (dir string, manifest Hash) {
+// begun begins a ceremony of members with these paths.
+func begun(t testing.TB, paths ...string) folder {
 	t.Helper()
-	dir = filepath.Join(t.TempDir(), "ceremony")
-	c, err := Begin(dir, set, "ward.example", cs, nil)
-	if err != nil {
+	ms, contributors := members(t, paths...)
+	f := folder{filepath.Join(t.TempDir(), "ceremony"), toy(t), ms}
+	if _, err := Begin(f.dir, f.set, "ward.example", contributors, nil); err != nil {
 		t.Fatal(err)
 	}
-	c.t.Head.Version = version
-	if err := c.save(); err != nil {
-		t.Fatal(err)
-	}
-	for _, round := range c.t.Head.rounds() {
+	return f
+}
+
+// turn lets a member contribute, in a process of its own as it were.
+func (f folder) turn(t testing.TB, m member) (Round, error) {
+	t.Helper()
+	return f.open(t).Contribute(m, m.nonce)
+}
+
+// hold runs the ceremony to its end.
+func (f folder) hold(t testing.TB) (manifest Hash) {
+	t.Helper()
+	for _, round := range f.open(t).t.Head.rounds() {
 		if round == RoundPhase2 {
-			if _, done, err := reopen(t, dir, set).Seal(); err != nil || done {
+			if _, done, err := f.open(t).Seal(); err != nil || done {
 				t.Fatalf("Seal after reveal = %v, %v", done, err)
 			}
 		}
-		for _, m := range ms {
-			if got, err := reopen(t, dir, set).Contribute(m, m.nonce); err != nil || got != round {
+		for _, m := range f.ms {
+			if got, err := f.turn(t, m); err != nil || got != round {
 				t.Fatalf("Contribute by %s = %s, %v, want %s", m.path, got, err, round)
 			}
 		}
 	}
-	manifest, done, err := reopen(t, dir, set).Seal()
+	manifest, done, err := f.open(t).Seal()
 	if err != nil || !done {
 		t.Fatalf("Seal = %v, %v", done, err)
 	}
-	return dir, manifest
+	return manifest
 }
 
 // given is set as Open wants it.
@@ -151,9 +161,9 @@ func given(set *Setting) func() (*Setting, error) {
 	return func() (*Setting, error) { return set, nil }
 }
 
-func reopen(t testing.TB, dir string, set *Setting) *Ceremony {
+func (f folder) open(t testing.TB) *Ceremony {
 	t.Helper()
-	c, err := Open(dir, given(set), nil)
+	c, err := Open(f.dir, given(f.set), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -163,25 +173,21 @@ func reopen(t testing.TB, dir string, set *Setting) *Ceremony {
 // TestCeremony: three contributors, keys that prove and verify, and a replay
 // that gives the same manifest.
 func TestCeremony(t *testing.T) {
-	set := toy(t)
-	ms, contributors := members(t, "server/s1", "verifier/v1", "verifier/v2")
-	dir, manifest := hold(t, set, ms, contributors)
+	f := begun(t, "server/s1", "verifier/v1", "verifier/v2")
+	manifest := f.hold(t)
 
-	if got, err := reopen(t, dir, set).Verify(); err != nil || got != manifest {
+	if got, err := f.open(t).Verify(); err != nil || got != manifest {
 		t.Fatalf("Verify = %x, %v, want %x", got, err, manifest)
 	}
-	keys, err := reopen(t, dir, set).replay()
+	keys, err := f.open(t).replay()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, y := range map[zk.Circuit]int{"small": 32, "large": 1 << 20} {
+	for i, y := range []int{32, 1 << 20} {
+		name, ccs := f.set.circuits[i].name, f.set.circuits[i].ccs
 		w, err := frontend.NewWitness(&power{X: 2, Y: y}, ecc.BN254.ScalarField())
 		if err != nil {
 			t.Fatal(err)
-		}
-		ccs := set.circuits[0].ccs
-		if name == "large" {
-			ccs = set.circuits[1].ccs
 		}
 		proof, err := groth16.Prove(ccs, keys[name].Proving, w)
 		if err != nil {
@@ -195,13 +201,13 @@ func TestCeremony(t *testing.T) {
 			t.Errorf("circuit %s: %v", name, err)
 		}
 	}
-	if _, _, ok := reopen(t, dir, set).Due(); ok {
+	if _, _, ok := f.open(t).Due(); ok {
 		t.Error("a turn is due after the last one")
 	}
-	if _, err := reopen(t, dir, set).Contribute(ms[0], ms[0].nonce); !errors.Is(err, ErrTurn) {
+	if _, err := f.turn(t, f.ms[0]); !errors.Is(err, ErrTurn) {
 		t.Errorf("one turn more: %v, want %v", err, ErrTurn)
 	}
-	if info, err := os.Stat(ms[0].nonce); err != nil || info.Mode().Perm() != 0o600 {
+	if info, err := os.Stat(f.ms[0].nonce); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("nonce file: %v, %v, want mode 0600", info.Mode(), err)
 	}
 }
@@ -209,57 +215,45 @@ func TestCeremony(t *testing.T) {
 // TestTurns: nobody acts out of turn, under another's name, or before the work
 // between the rounds is done.
 func TestTurns(t *testing.T) {
-	set := toy(t)
-	ms, contributors := members(t, "server/s1", "server/s2")
-	dir := filepath.Join(t.TempDir(), "ceremony")
-	if _, err := Begin(dir, set, "ward.example", contributors, nil); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := Begin(dir, set, "ward.example", contributors, nil); err == nil {
+	f := begun(t, "server/s1", "server/s2")
+	if _, err := Begin(f.dir, f.set, "ward.example", f.open(t).Head().Contributors, nil); err == nil {
 		t.Error("a second beginning is accepted")
 	}
-	if _, _, err := reopen(t, dir, set).Seal(); !errors.Is(err, ErrTurn) {
+	if _, _, err := f.open(t).Seal(); !errors.Is(err, ErrTurn) {
 		t.Errorf("Seal at the beginning: %v", err)
 	}
-	if _, err := reopen(t, dir, set).Contribute(ms[1], ms[1].nonce); !errors.Is(err, ErrTurn) {
+	if _, err := f.turn(t, f.ms[1]); !errors.Is(err, ErrTurn) {
 		t.Errorf("out of turn: %v", err)
 	}
-	forger := ms[1]
-	forger.path = ms[0].path
-	if _, err := reopen(t, dir, set).Contribute(forger, forger.nonce); !errors.Is(err, ErrTranscript) {
+	forger := f.ms[1]
+	forger.path = f.ms[0].path
+	if _, err := f.turn(t, forger); !errors.Is(err, ErrTranscript) {
 		t.Errorf("another's name: %v", err)
 	}
 	for range 3 { // commit, phase 1, reveal
-		for _, m := range ms {
-			if _, err := reopen(t, dir, set).Contribute(m, m.nonce); err != nil {
+		for _, m := range f.ms {
+			if _, err := f.turn(t, m); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	if _, err := reopen(t, dir, set).Contribute(ms[0], ms[0].nonce); !errors.Is(err, ErrTurn) || !strings.Contains(err.Error(), "seal") {
+	if _, err := f.turn(t, f.ms[0]); !errors.Is(err, ErrTurn) || !strings.Contains(err.Error(), "seal") {
 		t.Errorf("phase 2 before its start: %v", err)
 	}
-	if _, err := reopen(t, dir, set).Verify(); !errors.Is(err, ErrTurn) {
+	if _, err := f.open(t).Verify(); !errors.Is(err, ErrTurn) {
 		t.Errorf("Verify before the end: %v", err)
 	}
-	if _, err := openReordered(t, dir); err == nil {
+	slices.Reverse(f.set.circuits)
+	if _, err := Open(f.dir, given(f.set), nil); err == nil {
 		t.Error("a ceremony for other circuits is opened")
 	}
 }
 
-// openReordered opens dir with the circuits in another order.
-func openReordered(t *testing.T, dir string) (*Ceremony, error) {
-	set := toy(t)
-	set.circuits[0], set.circuits[1] = set.circuits[1], set.circuits[0]
-	return Open(dir, given(set), nil)
-}
-
 // FuzzParse: what is accepted is in its one form.
 func FuzzParse(f *testing.F) {
-	ms, contributors := members(f, "server/s1")
-	dir, _ := hold(f, toy(f), ms, contributors)
-	b := testkit.Read(f, dir, transcriptFile)
-	f.Add(b)
+	held := begun(f, "server/s1")
+	held.hold(f)
+	f.Add(testkit.Read(f, held.dir, transcriptFile))
 	f.Add([]byte("{}"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		tr, err := Parse(b)

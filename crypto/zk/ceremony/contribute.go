@@ -162,9 +162,7 @@ func newNonce(file string, head Hash) (Hash, error) {
 		}
 	}
 	var n Hash
-	if _, err := rand.Read(n[:]); err != nil {
-		return n, err
-	}
+	rand.Read(n[:])
 	if err := os.WriteFile(file, append(n[:], head[:]...), 0o600); err != nil {
 		return n, fmt.Errorf("keep nonce: %w", err)
 	}

@@ -132,26 +132,20 @@ func TestNonces(t *testing.T) {
 		t.Error("a nonce that cannot be kept is used")
 	}
 
-	set := toy(t)
-	ms, contributors := members(t, "server/s1")
-	c, err := Begin(filepath.Join(t.TempDir(), "ceremony"), set, "a", contributors, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	f := begun(t, "server/s1")
 	for range 2 {
-		if _, err := c.Contribute(ms[0], ms[0].nonce); err != nil {
+		if _, err := f.turn(t, f.ms[0]); err != nil {
 			t.Fatal(err)
 		}
 	}
-	nonce := testkit.Read(t, ms[0].nonce)
+	nonce := testkit.Read(t, f.ms[0].nonce)
 	for name, data := range map[string][]byte{"short": nonce[:31], "other": bytes.Repeat([]byte{1}, 32)} {
-		testkit.Write(t, ms[0].nonce, data)
-		again := reopen(t, c.dir, set)
-		if _, err := again.Contribute(ms[0], ms[0].nonce); err == nil {
+		testkit.Write(t, f.ms[0].nonce, data)
+		if _, err := f.turn(t, f.ms[0]); err == nil {
 			t.Errorf("%s nonce is revealed", name)
 		}
 	}
-	if _, err := reopen(t, c.dir, set).Contribute(ms[0], "absent"); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := f.open(t).Contribute(f.ms[0], "absent"); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("lost nonce: %v", err)
 	}
 }
@@ -162,12 +156,9 @@ type short struct{ member }
 func (short) Sign([]byte) ([]byte, error) { return []byte("x"), nil }
 
 func TestSignaturesOfAnotherSize(t *testing.T) {
-	ms, contributors := members(t, "server/s1")
-	c, err := Begin(filepath.Join(t.TempDir(), "ceremony"), toy(t), "a", contributors, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := c.Contribute(short{ms[0]}, ms[0].nonce); err == nil || !strings.Contains(err.Error(), "signature of 1 bytes, want 64") || len(c.t.Entries) != 0 {
+	f := begun(t, "server/s1")
+	c := f.open(t)
+	if _, err := c.Contribute(short{f.ms[0]}, f.ms[0].nonce); err == nil || !strings.Contains(err.Error(), "signature of 1 bytes, want 64") || len(c.t.Entries) != 0 {
 		t.Errorf("a signature of one byte: %v, %d entries", err, len(c.t.Entries))
 	}
 }
@@ -214,40 +205,33 @@ func TestFilesAreBounded(t *testing.T) {
 // TestNothingFollowsADamagedFile: whose turn it is hears of it, in both phases,
 // and can go on once the file is as it was.
 func TestNothingFollowsADamagedFile(t *testing.T) {
-	set := toy(t)
-	ms, contributors := members(t, "server/s1", "server/s2")
-	dir := filepath.Join(t.TempDir(), "ceremony")
-	if _, err := Begin(dir, set, "a", contributors, nil); err != nil {
-		t.Fatal(err)
-	}
-	damage := func(name string) { // of a start, how many points follow
-		edit(t, filepath.Join(dir, name), func(b []byte) []byte { b[36] ^= 1; return b })
-	}
+	f := begun(t, "server/s1", "server/s2")
+	damage := func(name string) { flip(name, 36)(t, f.dir) } // of a start, how many points follow
 	for _, round := range rounds {
 		if round == RoundPhase2 {
 			damage("phase1/02-server-s2.bin")
-			if _, _, err := reopen(t, dir, set).Seal(); !errors.Is(err, ErrTranscript) {
+			if _, _, err := f.open(t).Seal(); !errors.Is(err, ErrTranscript) {
 				t.Errorf("seal over a damaged contribution: %v", err)
 			}
 			damage("phase1/02-server-s2.bin")
-			if _, _, err := reopen(t, dir, set).Seal(); err != nil {
+			if _, _, err := f.open(t).Seal(); err != nil {
 				t.Fatal(err)
 			}
 		}
-		for i, m := range ms {
+		for i, m := range f.ms {
 			before := map[Round]string{RoundPhase1: "phase1/01-server-s1.bin", RoundPhase2: "phase2/large/01-server-s1.bin"}[round]
 			if i == 0 && round == RoundPhase2 {
 				before = "phase2/large/00-start.bin"
 			}
 			if before != "" && (i == 1 || round == RoundPhase2) {
 				damage(before)
-				c := reopen(t, dir, set)
-				if _, err := c.Contribute(m, m.nonce); !errors.Is(err, ErrTranscript) || len(c.t.Entries) != len(reopen(t, dir, set).t.Entries) {
+				c := f.open(t)
+				if _, err := c.Contribute(m, m.nonce); !errors.Is(err, ErrTranscript) || len(c.t.Entries) != len(f.open(t).t.Entries) {
 					t.Errorf("%s by %s after damage to %s: %v", round, m.path, before, err)
 				}
 				damage(before)
 			}
-			if _, err := reopen(t, dir, set).Contribute(m, m.nonce); err != nil {
+			if _, err := f.turn(t, m); err != nil {
 				t.Fatalf("%s by %s: %v", round, m.path, err)
 			}
 		}

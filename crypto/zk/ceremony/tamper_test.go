@@ -23,7 +23,7 @@ func flip(name string, at int) tampering {
 }
 
 func change(name string, f func([]byte) []byte) tampering {
-	return func(t *testing.T, dir string) { edit(t, filepath.Join(dir, name), f) }
+	return func(t *testing.T, dir string) { testkit.Edit(t, filepath.Join(dir, name), f) }
 }
 
 // resign changes the transcript, if change is not nil, and then redoes all hashes
@@ -31,7 +31,7 @@ func change(name string, f func([]byte) []byte) tampering {
 // randomness.
 func resign(ms []member, change func(t *Transcript)) tampering {
 	return func(t *testing.T, dir string) {
-		edit(t, filepath.Join(dir, transcriptFile), func(b []byte) []byte {
+		testkit.Edit(t, filepath.Join(dir, transcriptFile), func(b []byte) []byte {
 			tr := &Transcript{}
 			if err := json.Unmarshal(b, tr); err != nil {
 				t.Fatal(err)
@@ -66,13 +66,6 @@ func resignEntry(t *testing.T, dir string, ms []member, e *Entry) {
 	}
 }
 
-func both(a, b tampering) tampering {
-	return func(t *testing.T, dir string) {
-		a(t, dir)
-		b(t, dir)
-	}
-}
-
 func remove(name string) tampering {
 	return func(t *testing.T, dir string) {
 		if err := os.Remove(filepath.Join(dir, name)); err != nil {
@@ -94,7 +87,7 @@ func swap(a, b string) tampering {
 // challenge, in the place of a file.
 func restart(name string, contribute func(dir string) ([]byte, error)) tampering {
 	return func(t *testing.T, dir string) {
-		edit(t, filepath.Join(dir, name), func(b []byte) []byte {
+		testkit.Edit(t, filepath.Join(dir, name), func(b []byte) []byte {
 			fresh, err := contribute(dir)
 			if err != nil {
 				t.Fatal(err)
@@ -107,7 +100,12 @@ func restart(name string, contribute func(dir string) ([]byte, error)) tampering
 
 // tamperings lists what may be done to the ceremony of ms, by name.
 func tamperings(set *Setting, ms []member) map[string]tampering {
-	signed := func(change tampering) tampering { return both(change, resign(ms, nil)) }
+	signed := func(change tampering) tampering {
+		return func(t *testing.T, dir string) {
+			change(t, dir)
+			resign(ms, nil)(t, dir)
+		}
+	}
 	return map[string]tampering{
 		"contribution altered":             flip("phase1/02-server-s2.bin", 5000),
 		"phase 1 altered and signed again": signed(flip("phase1/02-server-s2.bin", -100)),
@@ -158,18 +156,14 @@ func tamperings(set *Setting, ms []member) map[string]tampering {
 // TestTamperedCeremony: whatever is changed in the directory, Open or Verify
 // refuses it.
 func TestTamperedCeremony(t *testing.T) {
-	set := toy(t)
-	ms, contributors := members(t, "server/s1", "server/s2", "verifier/v1")
-	dir, _ := hold(t, set, ms, contributors)
-	for name, tamper := range tamperings(set, ms) {
+	f := begun(t, "server/s1", "server/s2", "verifier/v1")
+	f.hold(t)
+	for name, tamper := range tamperings(f.set, f.ms) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			copied := filepath.Join(t.TempDir(), "ceremony")
-			if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {
-				t.Fatal(err)
-			}
+			copied := testkit.Copy(t, f.dir)
 			tamper(t, copied)
-			c, err := Open(copied, given(set), nil)
+			c, err := Open(copied, given(f.set), nil)
 			if err == nil {
 				_, err = c.Verify()
 			}
@@ -182,25 +176,16 @@ func TestTamperedCeremony(t *testing.T) {
 
 // A file that was damaged on a USB stick is named before anything is replayed.
 func TestDamageIsFoundFirst(t *testing.T) {
-	set := toy(t)
-	ms, contributors := members(t, "server/s1", "server/s2")
-	dir, _ := hold(t, set, ms, contributors)
+	f := begun(t, "server/s1", "server/s2")
+	f.hold(t)
 	const file = "phase2/large/02-server-s2.bin"
-	edit(t, filepath.Join(dir, file), func(b []byte) []byte { b[100] ^= 1; return b })
+	flip(file, 100)(t, f.dir)
 	var told []string
-	c, err := Open(dir, given(set), func(line string) { told = append(told, line) })
+	c, err := Open(f.dir, given(f.set), func(line string) { told = append(told, line) })
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.Verify(); !errors.Is(err, ErrTranscript) || !strings.Contains(err.Error(), file) || len(told) > 0 {
 		t.Errorf("Verify = %v after %q, want a refusal that names %s, at once", err, told, file)
-	}
-}
-
-func edit(t *testing.T, path string, change func([]byte) []byte) {
-	t.Helper()
-	b := testkit.Read(t, path)
-	if err := os.WriteFile(path, change(b), 0o644); err != nil {
-		t.Fatal(err)
 	}
 }

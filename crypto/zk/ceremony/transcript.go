@@ -192,13 +192,13 @@ func (t *Transcript) checkEntry(e Entry, commits map[string]Hash) error {
 	case (e.Value != nil) != (round != RoundPhase1 && round != RoundPhase2):
 		return fmt.Errorf("value: %w", ErrTranscript)
 	}
-	if want := fileNames(t.Head, round, by.Path); len(want) != len(e.Files) {
+	want := fileNames(t.Head, round, by.Path)
+	if len(want) != len(e.Files) {
 		return fmt.Errorf("%d files, want %d: %w", len(e.Files), len(want), ErrTranscript)
-	} else {
-		for i, name := range want {
-			if e.Files[i].Name != name {
-				return fmt.Errorf("file %q, want %q: %w", e.Files[i].Name, name, ErrTranscript)
-			}
+	}
+	for i, name := range want {
+		if e.Files[i].Name != name {
+			return fmt.Errorf("file %q, want %q: %w", e.Files[i].Name, name, ErrTranscript)
 		}
 	}
 	if !ed25519.Verify(by.Key[:], e.signed(), e.Signature[:]) {

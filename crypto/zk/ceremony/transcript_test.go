@@ -45,10 +45,9 @@ func TestKnownHashes(t *testing.T) {
 
 // TestBeaconOfPhase2 follows from nothing that is in the transcript while phase 2 runs.
 func TestBeaconOfPhase2(t *testing.T) {
-	set := toy(t)
-	ms, contributors := members(t, "server/s1", "server/s2")
-	dir, _ := hold(t, set, ms, contributors)
-	tr := reopen(t, dir, set).t
+	f := begun(t, "server/s1", "server/s2")
+	f.hold(t)
+	tr := f.open(t).t
 	last := tr.of(RoundFinish)
 	if len(last) != 2 || bytes.Equal(tr.beacon(RoundPhase1), tr.beacon(RoundPhase2)) {
 		t.Fatalf("%d nonces revealed after phase 2, beacons %x and %x", len(last), tr.beacon(RoundPhase1), tr.beacon(RoundPhase2))
@@ -69,13 +68,17 @@ func TestBeaconOfPhase2(t *testing.T) {
 // TestFirstVersion: a ceremony that the first release began can be ended, and verified
 // for ever.
 func TestFirstVersion(t *testing.T) {
-	set := toy(t)
-	ms, contributors := members(t, "server/s1", "server/s2")
-	dir, manifest := holdVersion(t, 1, set, ms, contributors)
-	if got, err := reopen(t, dir, set).Verify(); err != nil || got != manifest {
+	f := begun(t, "server/s1", "server/s2")
+	c := f.open(t)
+	c.t.Head.Version = 1
+	if err := c.save(); err != nil {
+		t.Fatal(err)
+	}
+	manifest := f.hold(t)
+	if got, err := f.open(t).Verify(); err != nil || got != manifest {
 		t.Errorf("Verify = %x, %v, want %x", got, err, manifest)
 	}
-	if n := len(reopen(t, dir, set).t.Entries); n != 8 {
+	if n := len(f.open(t).t.Entries); n != 8 {
 		t.Errorf("%d turns, want four rounds of two", n)
 	}
 }
