@@ -130,8 +130,8 @@ func (l *Line) deliver(s Sink) error {
 func (l *Line) timeOf(i int64) int64 { return SampleTime(i, l.det.cfg.RateMilliHz) }
 
 // SampleTime returns when sample i of a source with a constant rate is taken:
-// round(i*10^9/rate) nanoseconds after sample 0. |i| is at most 2^39+1, the rate
-// at least 100 Hz.
+// round(i*10^9/rate) nanoseconds after sample 0. That must be less than 2^63,
+// 292 years.
 func SampleTime(i, rateMilliHz int64) int64 {
 	if i < 0 {
 		return -SampleTime(-i, rateMilliHz)
@@ -139,7 +139,7 @@ func SampleTime(i, rateMilliHz int64) int64 {
 	rate := uint64(rateMilliHz)
 	hi, lo := bits.Mul64(uint64(i), 1_000_000_000_000)
 	lo, carry := bits.Add64(lo, rate/2, 0)
-	q, _ := bits.Div64(hi+carry, lo, rate) // hi < 2^16 < rate
+	q, _ := bits.Div64(hi+carry, lo, rate) // hi < rate, as the quotient fits
 	return int64(q)
 }
 

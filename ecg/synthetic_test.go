@@ -30,6 +30,14 @@ func detectSynth(t testing.TB, cfg ecg.Config, s synth.Config, seconds int64) re
 	if err != nil {
 		t.Fatal(err)
 	}
+	r := detectIn(t, cfg, seconds, g.Next)
+	r.truth = g.Truth(nil)
+	return r
+}
+
+// detectIn plays so many seconds of samples into a line.
+func detectIn(t testing.TB, cfg ecg.Config, seconds int64, next func() int32) result {
+	t.Helper()
 	line, err := ecg.NewLine(cfg, 0)
 	if err != nil {
 		t.Fatal(err)
@@ -44,8 +52,7 @@ func detectSynth(t testing.TB, cfg ecg.Config, s synth.Config, seconds int64) re
 		Second: func(int64) error { r.seconds++; return nil },
 	}
 	for range seconds * cfg.RateMilliHz / 1000 {
-		x := g.Next()
-		if x == synth.Missing {
+		if x := next(); x == synth.Missing {
 			err = line.Gap(1, sink)
 		} else {
 			err = line.Put(x, sink)
@@ -57,13 +64,12 @@ func detectSynth(t testing.TB, cfg ecg.Config, s synth.Config, seconds int64) re
 	if err := line.End(sink); err != nil {
 		t.Fatal(err)
 	}
-	r.truth = g.Truth(nil)
 	return r
 }
 
 // match pairs peaks with true beats within 100 ms; it returns for every peak the
-// index of its beat or -1, and the number of beats without a peak.
-func (r result) match() (of []int, missed int) {
+// index of its beat or -1, the number of beats without a peak, and of peaks without a beat.
+func (r result) match() (of []int, missed, extra int) {
 	j, hit := 0, 0
 	for _, b := range r.beats {
 		us := b.At
@@ -78,13 +84,13 @@ func (r result) match() (of []int, missed int) {
 		}
 		of = append(of, -1)
 	}
-	return of, len(r.truth) - hit
+	return of, len(r.truth) - hit, len(of) - hit
 }
 
 // meanRRError is the mean |RR error| in ms between neighbours, with the
 // detector's full resolution.
 func (r result) meanRRError(hz int64) float64 {
-	of, _ := r.match()
+	of, _, _ := r.match()
 	var sum float64
 	n := 0
 	for i := 1; i < len(of); i++ {
@@ -109,13 +115,7 @@ func TestSyntheticTruth(t *testing.T) {
 				limit = 0.30
 			}
 			r := detectSynth(t, patch(hz, ecg.DefaultTuning()), synth.Config{Seed: 1}, 300)
-			of, missed := r.match()
-			extra := 0
-			for _, j := range of {
-				if j < 0 {
-					extra++
-				}
-			}
+			_, missed, extra := r.match()
 			if last := r.truth[len(r.truth)-1]; missed > 0 && last.AtNs > 299_800_000_000 {
 				missed-- // its peak lies beyond the last sample
 			}
@@ -141,13 +141,7 @@ func with(change func(*ecg.Tuning)) ecg.Tuning {
 func TestRhythmsAreFollowed(t *testing.T) {
 	for _, rhythm := range []synth.Rhythm{synth.Sinus, synth.AF, synth.PVC, synth.Brady, synth.Tachy, synth.Pause} {
 		r := detectSynth(t, patch(250, ecg.DefaultTuning()), synth.Config{Rhythm: rhythm, Seed: 2}, 300)
-		of, missed := r.match()
-		extra := 0
-		for _, j := range of {
-			if j < 0 {
-				extra++
-			}
-		}
+		_, missed, extra := r.match()
 		if missed > 1 || extra > 0 {
 			t.Errorf("%s: missed %d, invented %d of %d beats", rhythm, missed, extra, len(r.truth))
 		}
@@ -174,7 +168,7 @@ func TestSlowHeartsAreInGoodSignal(t *testing.T) {
 				want++
 			}
 		}
-		_, missed := r.match()
+		_, missed, _ := r.match()
 		if missed > 1 || len(r.beats) > len(r.truth) || marked > 0 || pauses < want-1 || pauses > want || r.seconds < 590 {
 			t.Errorf("every %g ms: %d beats of %d, %d marked, %d pauses of %d, observed %d s", mean, len(r.beats), len(r.truth), marked, pauses, want, r.seconds)
 		}
@@ -201,7 +195,7 @@ func TestNoBeatAndNoIntervalWithoutSignal(t *testing.T) {
 			if firsts != 6 {
 				t.Errorf("%d stretches, want 6", firsts)
 			}
-			if _, missed := r.match(); missed > 20 {
+			if _, missed, _ := r.match(); missed > 20 {
 				t.Errorf("missed %d of %d beats, want at most four around each lead-off", missed, len(r.truth))
 			}
 			if r.seconds < 240 || r.seconds > 250 {
@@ -214,35 +208,21 @@ func TestNoBeatAndNoIntervalWithoutSignal(t *testing.T) {
 // The noise of a lead that hangs in the air is soon no signal.
 func TestNoiseIsNoHeart(t *testing.T) {
 	for _, uv := range []float64{5, 15, 30} {
-		line, err := ecg.NewLine(patch(250, ecg.DefaultTuning()), 0)
-		if err != nil {
-			t.Fatal(err)
-		}
 		rng := rand.New(rand.NewPCG(1, 1))
-		seconds, beats := 0, 0
-		sink := ecg.Sink{Beat: func(ecg.Peak, ecg.Beat) error { beats++; return nil }, Second: func(int64) error { seconds++; return nil }}
-		for range 600 * 250 {
-			if err := line.Put(int32(uv*rng.NormFloat64()), sink); err != nil {
-				t.Fatal(err)
-			}
-		}
-		if seconds > 20 || beats > 50 {
-			t.Errorf("noise of %g uV: %d beats, and %d s observed of 600", uv, beats, seconds)
+		r := detectIn(t, patch(250, ecg.DefaultTuning()), 600, func() int32 { return int32(uv * rng.NormFloat64()) })
+		if r.seconds > 20 || len(r.beats) > 50 {
+			t.Errorf("noise of %g uV: %d beats, and %d s observed of 600", uv, len(r.beats), r.seconds)
 		}
 	}
 }
 
 func TestHeartRateIsAbsentWithoutSignal(t *testing.T) {
-	d, err := ecg.New(patch(250, ecg.DefaultTuning()))
-	if err != nil {
-		t.Fatal(err)
-	}
+	d := newDetector(t, patch(250, ecg.DefaultTuning()))
 	if d.HasSignal() {
 		t.Error("HasSignal before the first second, want false")
 	}
-	g, _ := synth.New(synth.Config{RateMilliHz: 250_000, Rhythm: synth.Flat, Seed: 1})
-	for i := range 60 * 250 {
-		d.Put(g.Next(), nil)
+	for i, v := range samples(250, 60, synth.Flat, 1) {
+		d.Put(v, nil)
 		if want := i < 30*250 || i >= 40*250; i%250 == 249 && (i < 29*250 || i > 32*250) && d.HasSignal() != want {
 			t.Errorf("HasSignal after %d s = %v, want %v", i/250+1, d.HasSignal(), want)
 		}

@@ -3,6 +3,7 @@ package stat
 import (
 	"fmt"
 	"math/bits"
+	"slices"
 )
 
 // check refuses sums that contradict each other: relations that hold for every
@@ -34,8 +35,9 @@ func (s *Sums) check() error {
 		{"more analysable time than observed", []int{valueAnalysable, valueOBS}, s.Analysable*MinRhythmSeconds <= s.OBS},
 		{"more pauses than rejected beats", []int{valuePauses, valueREJ}, s.Pauses <= s.REJ},
 	}
+	closed := func(value int) bool { return !s.Sel.has(value) }
 	for _, r := range rules {
-		if s.Sel.hasAll(r.needs) && !r.holds {
+		if !r.holds && !slices.ContainsFunc(r.needs, closed) {
 			return fmt.Errorf("%s: %w", r.text, ErrImpossible)
 		}
 	}
@@ -54,15 +56,6 @@ func (s *Sums) checkBins() error {
 		return fmt.Errorf("histogram does not add up to the count: %w", ErrImpossible)
 	}
 	return nil
-}
-
-func (s Selection) hasAll(values []int) bool {
-	for _, v := range values {
-		if !s.has(v) {
-			return false
-		}
-	}
-	return true
 }
 
 // atMost tells whether a·b <= c·d, without wrapping.

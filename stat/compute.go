@@ -56,21 +56,17 @@ type computation struct {
 
 // unit returns the unit of the value.
 func (c computation) unit() string {
-	base, square := "ms", "ms2"
-	if c.q.Signal == HR {
-		base, square = "1/min", "1/min2"
-	}
 	switch c.q.Statistic {
 	case Count:
 		return unitBeats
 	case Variance:
-		return square
+		return c.q.Signal.unit() + "2"
 	case PNN50, CV:
 		return unitRatio
 	case Summary, Arrhythmia, Burden, Profile, Series:
 		return unitMixed
 	}
-	return base
+	return c.q.Signal.unit()
 }
 
 // hide returns the result of a cohort that is too small to show anything of.
@@ -86,7 +82,7 @@ func (c computation) fill(r *Result) {
 	s := c.s
 	switch c.q.Statistic {
 	case Count:
-		r.Value.Number = decimal(new(big.Rat).SetInt(integer(s.N)))
+		r.Value.Number = decimal(whole(s.N))
 	case Sum:
 		r.Value.Number = decimal(c.sum())
 	case Mean:
@@ -110,9 +106,11 @@ func (c computation) fill(r *Result) {
 		r.Value.Number = c.cv()
 	case Quantile:
 		r.Quantile = decimal(big.NewRat(int64(c.q.QuantilePPM), 1_000_000))
-		c.fillLocated(r, c.locate())
-	case Min, Max, Median:
-		c.fillLocated(r, c.locate())
+		c.fillLocated(r, quantile(cells(s, c.q.Signal), c.q.QuantilePPM))
+	case Median:
+		c.fillLocated(r, quantile(cells(s, c.q.Signal), 500_000))
+	case Min, Max:
+		c.fillLocated(r, c.extreme(c.q.Statistic))
 	case Histogram:
 		r.Value.Object = c.histogram()
 	case Summary:
@@ -191,7 +189,7 @@ func (c computation) perFreedom(r *big.Rat) *big.Rat {
 	if r == nil || c.s.N < 2 {
 		return nil
 	}
-	return new(big.Rat).Quo(r, new(big.Rat).SetInt(integer(c.s.N-1)))
+	return new(big.Rat).Quo(r, whole(c.s.N-1))
 }
 
 // variance is (N·Σx² − (Σx)²)/(N(N−1)), TF's SDNN squared.
@@ -208,10 +206,7 @@ func (c computation) parts() *Parts {
 	if inside.Cmp(total) > 0 {
 		inside = total
 	}
-	p := Parts{Within: decimal(c.perFreedom(inside)), Unit: "ms2"}
-	if c.q.Signal == HR {
-		p.Unit = "1/min2"
-	}
+	p := Parts{Within: decimal(c.perFreedom(inside)), Unit: c.q.Signal.unit() + "2"}
 	p.Between = minus(decimal(c.variance()), p.Within)
 	return &p
 }
@@ -223,17 +218,6 @@ func (c computation) cv() Decimal {
 		return ""
 	}
 	return root(v.Quo(v, m.Mul(m, m)))
-}
-
-func (c computation) locate() *located {
-	bins := cells(c.s, c.q.Signal)
-	switch c.q.Statistic {
-	case Min, Max:
-		return c.extreme(c.q.Statistic)
-	case Median:
-		return quantile(bins, 500_000)
-	}
-	return quantile(bins, c.q.QuantilePPM)
 }
 
 func (c computation) fillLocated(r *Result, at *located) {

@@ -27,21 +27,43 @@ func wardBeats() [][]int32 {
 	return [][]int32{slow, fast}
 }
 
+// totalsOf are those of intervals that follow each other, and prev if that is not 0.
+func totalsOf(prev int32, rrs ...int32) (x stat.Totals) {
+	for _, rr := range rrs {
+		x.Accept(rr, prev)
+		prev = rr
+	}
+	return x
+}
+
 // ward are the sums of wardBeats, each patient at a gateway of his own.
 func ward(t *testing.T) stat.Sums {
 	t.Helper()
 	var parts [][]stat.Totals
 	for _, rrs := range wardBeats() {
-		var x stat.Totals
-		prev := int32(0)
-		for _, rr := range rrs {
-			x.Accept(rr, prev)
-			prev = rr
-		}
-		parts = append(parts, []stat.Totals{x})
+		parts = append(parts, []stat.Totals{totalsOf(0, rrs...)})
 	}
 	parts[0][0].OBS, parts[1][0].OBS, parts[1][0].REJ = 300, 290, 80
 	return openParts(t, parts)
+}
+
+// compute answers a question; cells of fewer than k patients are hidden.
+func compute(t *testing.T, q stat.Question, s stat.Sums, k uint64) stat.Result {
+	t.Helper()
+	r, err := stat.ComputeCohort(q, s, k)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func jsonOf(t *testing.T, value any) []byte {
+	t.Helper()
+	b, err := json.Marshal(value)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return b
 }
 
 // TestGoldenResults pins the JSON of every question: it is what users see. The
@@ -52,14 +74,8 @@ func TestGoldenResults(t *testing.T) {
 	for _, q := range append(questions(), stat.Question{Statistic: stat.Histogram, Signal: stat.RR, Bins: 8}) {
 		for _, k := range []uint64{1, 3} {
 			s.Sel = q.Selection()
-			r, err := stat.ComputeCohort(q, s, k)
-			if err != nil {
-				t.Fatal(err)
-			}
-			b, err := json.Marshal(r)
-			if err != nil {
-				t.Fatal(err)
-			}
+			r := compute(t, q, s, k)
+			b := jsonOf(t, r)
 			if k == 3 && !strings.Contains(string(b), `"patients":"\u003c3"`) {
 				t.Errorf("%s of %s of 2 patients, at least 3 wanted: not hidden", q.Statistic, q.Signal)
 			}
@@ -74,19 +90,11 @@ func TestGoldenResults(t *testing.T) {
 // TestAbsentValues: a divisor of zero gives no value, never 0 or NaN.
 func TestAbsentValues(t *testing.T) {
 	none := stat.Sums{Providers: 1}
-	var beat stat.Totals
-	beat.Accept(800, 0)
-	one := openParts(t, [][]stat.Totals{{beat}})
+	one := openParts(t, [][]stat.Totals{{totalsOf(0, 800)}})
 	for _, q := range questions() {
 		none.Sel = q.Selection()
-		r, err := stat.Compute(q, none)
-		if err != nil {
-			t.Fatal(err)
-		}
-		b, err := json.Marshal(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := compute(t, q, none, 1)
+		b := jsonOf(t, r)
 		if slices.Contains([]stat.Statistic{stat.Count, stat.Sum}, q.Statistic) {
 			if r.Value.Number != "0" {
 				t.Errorf("%s of no beats = %s, want 0", q.Statistic, r.Value.Number)
@@ -100,10 +108,7 @@ func TestAbsentValues(t *testing.T) {
 		if q.Statistic == stat.Profile {
 			continue
 		}
-		r, err = stat.Compute(q, one)
-		if err != nil {
-			t.Fatal(err)
-		}
+		r = compute(t, q, one, 1)
 		needsTwo := slices.Contains([]stat.Statistic{stat.Variance, stat.StdDev, stat.RMSSD, stat.PNN50, stat.CV}, q.Statistic)
 		if needsTwo != r.Value.Absent() {
 			t.Errorf("%s of one beat: absent = %v, want %v", q.Statistic, r.Value.Absent(), needsTwo)
@@ -125,10 +130,7 @@ func TestPartsAddUp(t *testing.T) {
 		}
 		s := openParts(t, [][]stat.Totals{patients})
 		for _, signal := range []stat.Signal{stat.RR, stat.HR} {
-			res, err := stat.Compute(stat.Question{Statistic: stat.Variance, Signal: signal}, s)
-			if err != nil {
-				t.Fatal(err)
-			}
+			res := compute(t, stat.Question{Statistic: stat.Variance, Signal: signal}, s, 1)
 			total, _ := res.Value.Number.Float()
 			within, _ := res.Parts.Within.Float()
 			between, ok := res.Parts.Between.Float()
@@ -146,10 +148,7 @@ func TestPartsAddUp(t *testing.T) {
 func TestVarianceIsExact(t *testing.T) {
 	const n = 3_000_000_000
 	s := stat.Sums{Providers: 1, Patients: 1, N: n, S1: n*1000 + 1, S2: n*1_000_000 + 2001, Sel: 0xffff}
-	r, err := stat.Compute(stat.Question{Statistic: stat.Variance, Signal: stat.RR}, s)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := compute(t, stat.Question{Statistic: stat.Variance, Signal: stat.RR}, s, 1)
 	// Σ(x−1000)² = 2001 − 2000·1 = 1, so the variance is 1/n to ten places.
 	if r.Value.Number != "0" {
 		t.Errorf("variance of n equal intervals and one 1 ms longer = %s, want 0 (3.3e-10 rounded)", r.Value.Number)
@@ -168,14 +167,8 @@ func TestComputeRefusesOtherSums(t *testing.T) {
 }
 
 func TestScreeningFlagIsLabelled(t *testing.T) {
-	r, err := stat.Compute(stat.Question{Statistic: stat.Arrhythmia, Signal: stat.RR}, ward(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	b, err := json.Marshal(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := compute(t, stat.Question{Statistic: stat.Arrhythmia, Signal: stat.RR}, ward(t), 1)
+	b := jsonOf(t, r)
 	const line = "screening hint, not a diagnosis; not a medical device"
 	if strings.Count(string(b), line) != 2 {
 		t.Errorf("%s\nwant the line %q in the flag and in the notes", b, line)

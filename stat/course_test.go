@@ -57,10 +57,7 @@ func TestCourseOfFindsEpisodesAndExtremes(t *testing.T) {
 
 func TestACourseIsReadAsItWasWritten(t *testing.T) {
 	want := stat.CourseOf("p-0001", "gw-1", []stat.Epoch{five(101, 400, 750, true), {Number: 102}})
-	data, err := json.Marshal(want)
-	if err != nil {
-		t.Fatal(err)
-	}
+	data := jsonOf(t, want)
 	var got stat.PatientCourse
 	if err := json.Unmarshal(data, &got); err != nil {
 		t.Fatal(err)

@@ -18,6 +18,8 @@ func ratio(a, b *big.Int) *big.Rat {
 
 func integer(v uint64) *big.Int { return new(big.Int).SetUint64(v) }
 
+func whole(v uint64) *big.Rat { return new(big.Rat).SetUint64(v) }
+
 func fraction(a, b uint64) *big.Rat { return ratio(integer(a), integer(b)) }
 
 func times(r *big.Rat, num, den int64) *big.Rat {

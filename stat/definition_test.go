@@ -254,10 +254,7 @@ func TestResultsFollowTheDefinitions(t *testing.T) {
 			continue // rhythm_test.go, profile_test.go
 		}
 		d := definition{patients: wardBeats(), rejected: 80, observed: 590, signal: q.Signal}
-		r, err := stat.Compute(q, s)
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := compute(t, q, s, 1)
 		want := d.statistics()
 		for name, got := range printed(r) {
 			if e, ok := want[name]; !ok || !e.printedAs(got) {

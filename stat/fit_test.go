@@ -3,6 +3,7 @@ package stat_test
 import (
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -69,12 +70,7 @@ func TestPartSizeShrinksWithTheWindow(t *testing.T) {
 // extremeEpochs are beats at the limits of one epoch: the fastest, the slowest
 // and the most alternating that an epoch admits.
 func extremeEpochs() map[string][]int32 {
-	repeat := func(n int, rr ...int32) (out []int32) {
-		for len(out) < n {
-			out = append(out, rr...)
-		}
-		return out[:n]
-	}
+	repeat := func(n int, rr ...int32) []int32 { return slices.Repeat(rr, n)[:n] }
 	return map[string][]int32{
 		"fastest":     repeat(stat.MaxEpochBeats, stat.MinRR),
 		"slowest":     repeat(stat.MaxEpochRR/stat.MaxRR, stat.MaxRR),
@@ -86,15 +82,11 @@ func extremeEpochs() map[string][]int32 {
 // the worst beats that an epoch can hold over the longest window that fits.
 func TestExtremesStayWithinTheirBounds(t *testing.T) {
 	for name, beats := range extremeEpochs() {
-		var epoch stat.Totals
 		prev := int32(stat.MinRR)
 		if beats[0] == stat.MinRR {
 			prev = stat.MaxRR // the pair that reaches back into the epoch before
 		}
-		for _, rr := range beats {
-			epoch.Accept(rr, prev)
-			prev = rr
-		}
+		epoch := totalsOf(prev, beats...)
 		if epoch.S1 > stat.MaxEpochRR || epoch.N > stat.MaxEpochBeats {
 			t.Fatalf("%s: epoch of %d beats and %d ms is not one", name, epoch.N, epoch.S1)
 		}
@@ -117,11 +109,7 @@ func encodeLongest(t *testing.T, name string, q stat.Question, epoch stat.Totals
 			longest += step
 		}
 	}
-	window := scale(epoch, uint64(longest))
-	patients := make([]stat.Totals, stat.MaxPatients)
-	for i := range patients {
-		patients[i] = window
-	}
+	patients := slices.Repeat([]stat.Totals{scale(epoch, uint64(longest))}, stat.MaxPatients)
 	if _, err := stat.Encode(patients, sel); err != nil {
 		t.Errorf("%s: %s of %s over %d epochs: Encode = %v, want what fits to be encoded", name, q.Statistic, q.Signal, longest, err)
 	}

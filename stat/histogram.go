@@ -1,6 +1,7 @@
 package stat
 
 import (
+	"cmp"
 	"math/big"
 	"slices"
 )
@@ -130,10 +131,10 @@ func quantile(c []cell, ppm uint32) *located {
 	}
 	rank := new(big.Rat).SetFrac(new(big.Int).Mul(integer(total), big.NewInt(int64(ppm))), big.NewInt(1_000_000))
 	for _, x := range c {
-		after := new(big.Rat).SetInt(integer(before + x.count))
+		after := whole(before + x.count)
 		if x.count > 0 && after.Cmp(rank) >= 0 {
-			share := new(big.Rat).Sub(rank, new(big.Rat).SetInt(integer(before)))
-			share.Quo(share, new(big.Rat).SetInt(integer(x.count)))
+			share := new(big.Rat).Sub(rank, whole(before))
+			share.Quo(share, whole(x.count))
 			width := new(big.Rat).Sub(x.to, x.from)
 			return &located{new(big.Rat).Add(x.from, width.Mul(width, share)), x, ruleQuantile}
 		}
@@ -143,10 +144,7 @@ func quantile(c []cell, ppm uint32) *located {
 }
 
 func (c computation) histogram() HistogramValue {
-	n := c.q.Bins
-	if n == 0 {
-		n = NumBins
-	}
+	n := cmp.Or(c.q.Bins, NumBins)
 	bins := merge(cells(c.s, c.q.Signal), n)
 	counts := make([]uint64, n)
 	for i, b := range bins {

@@ -1,7 +1,6 @@
 package stat_test
 
 import (
-	"errors"
 	"math"
 	"math/rand/v2"
 	"slices"
@@ -32,10 +31,7 @@ func TestQuantilesLieInTheirBin(t *testing.T) {
 			{stat.Question{Statistic: stat.Min, Signal: stat.RR}, values[0]},
 			{stat.Question{Statistic: stat.Max, Signal: stat.RR}, values[len(values)-1]},
 		} {
-			res, err := stat.Compute(tt.q, s)
-			if err != nil {
-				t.Fatal(err)
-			}
+			res := compute(t, tt.q, s, 1)
 			from, _ := res.Resolved.From.Float()
 			to, _ := res.Resolved.To.Float()
 			got, _ := res.Value.Number.Float()
@@ -57,10 +53,7 @@ func TestHighestRate(t *testing.T) {
 	}
 	s := openParts(t, [][]stat.Totals{{x}})
 	for statistic, want := range map[stat.Statistic][3]float64{stat.Max: {142, 146, 151}, stat.Min: {41, 41.6, 43}} {
-		r, err := stat.Compute(stat.Question{Statistic: statistic, Signal: stat.HR}, s)
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := compute(t, stat.Question{Statistic: statistic, Signal: stat.HR}, s, 1)
 		from, _ := r.Resolved.From.Float()
 		got, _ := r.Value.Number.Float()
 		to, _ := r.Resolved.To.Float()
@@ -79,11 +72,8 @@ func TestRejectedBeatsLieBeyond(t *testing.T) {
 	for rejected, want := range map[uint64][2]stat.Decimal{0: {"640", "1290"}, 1: {"660", "1260"}} {
 		x.REJ = rejected
 		s := openParts(t, [][]stat.Totals{{x}})
-		least, err1 := stat.Compute(stat.Question{Statistic: stat.Min, Signal: stat.RR}, s)
-		most, err2 := stat.Compute(stat.Question{Statistic: stat.Max, Signal: stat.RR}, s)
-		if err := errors.Join(err1, err2); err != nil {
-			t.Fatal(err)
-		}
+		least := compute(t, stat.Question{Statistic: stat.Min, Signal: stat.RR}, s, 1)
+		most := compute(t, stat.Question{Statistic: stat.Max, Signal: stat.RR}, s, 1)
 		if got := [2]stat.Decimal{least.Value.Number, most.Value.Number}; got != want {
 			t.Errorf("%d rejected: shortest and longest %v, want %v", rejected, got, want)
 		}
@@ -104,10 +94,7 @@ func TestSmallCellsAreHidden(t *testing.T) {
 	}
 	patients[0].Bins[stat.Bin(900)], patients[0].Bins[stat.Bin(700)] = 2, 60
 	s := openParts(t, [][]stat.Totals{patients})
-	r, err := stat.ComputeCohort(stat.Question{Statistic: stat.Histogram, Signal: stat.RR}, s, 3)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := compute(t, stat.Question{Statistic: stat.Histogram, Signal: stat.RR}, s, 3)
 	bins := r.Value.Object.(stat.HistogramValue).Bins
 	if got := bins[stat.Bin(900)].Count.String(); got != "<3" {
 		t.Errorf("bin of 2 beats = %s, want <3", got)
@@ -134,18 +121,12 @@ func TestSmallCellsAreHidden(t *testing.T) {
 		if err != nil || r.Value.Absent() != absent {
 			t.Errorf("maximum in a bin of 21 beats, k = %d: absent = %v, %v, want %v", k, r.Value.Absent(), err, absent)
 		}
-		all, err := stat.ComputeCohort(stat.Question{Statistic: stat.Summary, Signal: stat.RR}, s, k)
-		if err != nil {
-			t.Fatal(err)
-		}
+		all := compute(t, stat.Question{Statistic: stat.Summary, Signal: stat.RR}, s, k)
 		if q, _ := all.Value.Object.(stat.Members).Get("max"); q.Value.Absent() != absent {
 			t.Errorf("maximum in the summary, k = %d: %q, want absent = %v", k, q.Value, absent)
 		}
 	}
-	r, err = stat.ComputeCohort(stat.Question{Statistic: stat.Histogram, Signal: stat.RR, Bins: 8}, s, 3)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r = compute(t, stat.Question{Statistic: stat.Histogram, Signal: stat.RR, Bins: 8}, s, 3)
 	if _, ok := r.Sums.Get("bins"); ok {
 		t.Error("fine bins are shown beside wide ones: their difference shows hidden cells")
 	}
@@ -154,10 +135,7 @@ func TestSmallCellsAreHidden(t *testing.T) {
 // TestWideBinsHoldTheBeatsBetweenTheirEdges counts the beats again.
 func TestWideBinsHoldTheBeatsBetweenTheirEdges(t *testing.T) {
 	for _, n := range []int{2, 8, 63} {
-		r, err := stat.Compute(stat.Question{Statistic: stat.Histogram, Signal: stat.RR, Bins: n}, ward(t))
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := compute(t, stat.Question{Statistic: stat.Histogram, Signal: stat.RR, Bins: n}, ward(t), 1)
 		bins := r.Value.Object.(stat.HistogramValue).Bins
 		if len(bins) != n || bins[0].From != "200" || bins[n-1].To != "3000" {
 			t.Errorf("%d bins from %s to %s, want %d from 200 to 3000", len(bins), bins[0].From, bins[len(bins)-1].To, n)
@@ -186,10 +164,7 @@ func TestFineBinsBesideWideOnes(t *testing.T) {
 		k     uint64
 		shown bool
 	}{{8, 1, true}, {8, 2, false}, {stat.NumBins, 2, true}, {0, 2, true}} {
-		r, err := stat.ComputeCohort(stat.Question{Statistic: stat.Histogram, Signal: stat.RR, Bins: tt.bins}, s, tt.k)
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := compute(t, stat.Question{Statistic: stat.Histogram, Signal: stat.RR, Bins: tt.bins}, s, tt.k)
 		if _, ok := r.Sums.Get("bins"); ok != tt.shown {
 			t.Errorf("%d bins, k = %d: the fine ones are among the sums: %t, want %t", tt.bins, tt.k, ok, tt.shown)
 		}

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"statnet/stat"
+	"statnet/test/ecgtest"
 )
 
 // The known answers of the epoch and the window circuits: (RR, gap before) of
@@ -44,10 +45,7 @@ func TestKnownWindowPlaintext(t *testing.T) {
 		want[at] = 1
 	}
 	want[178] = 2
-	got, err := stat.Encode([]stat.Totals{exampleEpoch()}, 0xffff)
-	if err != nil {
-		t.Fatal(err)
-	}
+	got := encode(t, 0xffff, exampleEpoch())
 	if got != want {
 		t.Errorf("plaintext of the known window =\n%v, want\n%v", got, want)
 	}
@@ -104,7 +102,7 @@ func TestCleanRecords(t *testing.T) {
 		{"208", 1495, 1459, 814996, 460312916, 941, 2636611, 316, 1584638, 20, 22, 127},
 		{"232", 627, 1152, 894587, 753430417, 854, 423888, 10, 918674, 3, 6, 89},
 	} {
-		ivs := intervals(readAnnotations(t, tt.record))
+		ivs := intervals(t, tt.record)
 		want := stat.Totals{N: tt.n, S1: tt.s1, S2: tt.s2, M: tt.m, D2: tt.d2, NN50: tt.nn50, H1: tt.h1, REJ: tt.rejected}
 		want.H2, want.NIRR, want.Bins = countAgain(ivs)
 		if got := clean(ivs); got != want {
@@ -145,11 +143,10 @@ func countAgain(ivs []interval) (squaredRates, irregular uint64, bins [64]uint64
 func TestIrregularityThreshold(t *testing.T) {
 	type outcome struct{ flagged, irregular bool }
 	epochs, records := map[outcome]int{}, map[outcome]int{}
-	for _, record := range sharedRecords {
-		ivs := intervals(readAnnotations(t, record))
+	for _, record := range ecgtest.Names {
+		ivs := intervals(t, record)
 		windows, _ := rawWindows(ivs)
 		votes := map[int64]int{} // irregular minus regular windows, by epoch
-		seen := map[int64]bool{}
 		all := 0
 		for _, w := range windows {
 			vote := -1
@@ -157,15 +154,14 @@ func TestIrregularityThreshold(t *testing.T) {
 				vote = 1
 			}
 			votes[w.at/300_000] += vote
-			seen[w.at/300_000] = true
 			all += vote
 		}
 		at := byEpoch(ivs)
 		var total stat.Totals
 		for e, x := range at {
 			total.Add(x)
-			if seen[int64(e)] && e < 6 { // the seventh has five seconds
-				epochs[outcome{raised(t, x), votes[int64(e)] > 0}]++
+			if vote, seen := votes[int64(e)]; seen && e < 6 { // the seventh has five seconds
+				epochs[outcome{raised(t, x), vote > 0}]++
 			}
 		}
 		records[outcome{raised(t, total), all > 0}]++
@@ -199,10 +195,7 @@ func byEpoch(ivs []interval) []stat.Totals {
 func raised(t *testing.T, x stat.Totals) bool {
 	t.Helper()
 	s := stat.Sums{Providers: 1, Patients: 1, N: x.N, S1: x.S1, S2: x.S2, M: x.M, D2: x.D2, NN50: x.NN50, NIRR: x.NIRR, REJ: x.REJ, Sel: 0xffff}
-	r, err := stat.Compute(stat.Question{Statistic: stat.Arrhythmia, Signal: stat.RR}, s)
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := compute(t, stat.Question{Statistic: stat.Arrhythmia, Signal: stat.RR}, s, 1)
 	return *r.Value.Object.(stat.Members).Flags[0].Raised
 }
 

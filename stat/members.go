@@ -3,6 +3,7 @@ package stat
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"math/big"
 )
 
@@ -39,10 +40,7 @@ func (c computation) summary() Members {
 		m.add("heart_rate", decimal(s.heartRate()), "1/min")
 		c.variability(&m)
 	}
-	bins, unit := cells(s, c.q.Signal), "ms"
-	if c.q.Signal == HR {
-		unit = "1/min"
-	}
+	bins, unit := cells(s, c.q.Signal), c.q.Signal.unit()
 	m.add("min", c.shown(c.extreme(Min)), unit)
 	m.add("quartile1", c.shown(quantile(bins, 250_000)), unit)
 	m.add("median", c.shown(quantile(bins, 500_000)), unit)
@@ -116,13 +114,10 @@ func irregular(s *Sums) Flag {
 }
 
 func (c computation) point() SeriesPoint {
-	p := SeriesPoint{Mean: Quantity{decimal(c.mean()), "ms"}, StdDev: Quantity{root(c.variance()), "ms"},
+	unit := c.q.Signal.unit()
+	return SeriesPoint{Mean: Quantity{decimal(c.mean()), unit}, StdDev: Quantity{root(c.variance()), unit},
 		HeartRate: Quantity{decimal(c.s.heartRate()), "1/min"},
 		Beats:     &Cell{Count: c.s.N}, Patients: &Cell{Count: c.s.Patients}}
-	if c.q.Signal == HR {
-		p.Mean.Unit, p.StdDev.Unit = "1/min", "1/min"
-	}
-	return p
 }
 
 func (m *Members) add(label string, v Decimal, unit string) {
@@ -141,37 +136,31 @@ func (m Members) Get(label string) (Quantity, bool) {
 
 // MarshalJSON writes {"mean":{"value":…,"unit":…},…,"flags":[…]} in order.
 func (m Members) MarshalJSON() ([]byte, error) {
-	var b bytes.Buffer
-	b.WriteByte('{')
-	for i, q := range m.Quantities {
-		if i > 0 {
-			b.WriteByte(',')
-		}
-		if err := writeMember(&b, q.Label, q.Quantity); err != nil {
-			return nil, err
-		}
+	var all []member
+	for _, q := range m.Quantities {
+		all = append(all, member{q.Label, q.Quantity})
 	}
 	if m.Flags != nil {
-		b.WriteByte(',')
-		if err := writeMember(&b, "flags", m.Flags); err != nil {
-			return nil, err
-		}
+		all = append(all, member{"flags", m.Flags})
 	}
-	b.WriteByte('}')
-	return b.Bytes(), nil
+	return object(all)
 }
 
-func writeMember(b *bytes.Buffer, name string, v any) error {
-	key, err := json.Marshal(name)
-	if err != nil {
-		return err
+// member is one of a JSON object.
+type member struct {
+	name  string
+	value any
+}
+
+// object writes members in their order, which a map would not keep.
+func object(all []member) ([]byte, error) {
+	var written [][]byte
+	for _, m := range all {
+		one, err := json.Marshal(map[string]any{m.name: m.value})
+		if err != nil {
+			return nil, err
+		}
+		written = append(written, one[1:len(one)-1]) // without its braces
 	}
-	val, err := json.Marshal(v)
-	if err != nil {
-		return err
-	}
-	b.Write(key)
-	b.WriteByte(':')
-	b.Write(val)
-	return nil
+	return fmt.Appendf(nil, "{%s}", bytes.Join(written, []byte(","))), nil
 }

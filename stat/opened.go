@@ -1,7 +1,5 @@
 package stat
 
-import "bytes"
-
 // openedNames are the JSON names and units of the opened integers, in plaintext
 // order.
 var openedNames = [numValues]struct{ name, unit string }{
@@ -45,20 +43,13 @@ func (o Opened) MarshalJSON() ([]byte, error) {
 	if o == nil {
 		return []byte("null"), nil
 	}
-	var b bytes.Buffer
-	b.WriteByte('{')
-	for i, s := range o {
-		if i > 0 {
-			b.WriteByte(',')
-		}
-		var v any = s.Sum
+	var all []member
+	for _, s := range o {
+		m := member{s.Name, s.Sum}
 		if s.Bins != nil {
-			v = s.Bins
+			m.value = s.Bins
 		}
-		if err := writeMember(&b, s.Name, v); err != nil {
-			return nil, err
-		}
+		all = append(all, m)
 	}
-	b.WriteByte('}')
-	return b.Bytes(), nil
+	return object(all)
 }

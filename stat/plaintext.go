@@ -129,8 +129,7 @@ func (p *Plaintext) put(at, limbs int, v uint64) error {
 // addition: totals come from disk and may be anything.
 func sumPatients(patients []Totals) (Sums, error) {
 	var s Sums
-	for i := range patients {
-		t := patients[i]
+	for _, t := range patients {
 		wrr, err := within(t.N, t.S1, t.S2)
 		if err != nil {
 			return Sums{}, err
@@ -139,12 +138,8 @@ func sumPatients(patients []Totals) (Sums, error) {
 		if err != nil {
 			return Sums{}, err
 		}
-		one := uint64(0)
-		if t.N > 0 {
-			one = 1
-		}
 		fast, slow := pace(&t.Bins)
-		add := [numValues]uint64{one, t.N, t.S1, t.S2, t.M, t.D2, t.NN50, t.NIRR, t.H1, t.H2, t.OBS, t.REJ, wrr, wh,
+		add := [numValues]uint64{min(t.N, 1), t.N, t.S1, t.S2, t.M, t.D2, t.NN50, t.NIRR, t.H1, t.H2, t.OBS, t.REJ, wrr, wh,
 			t.Analysable, t.Irregular, t.Pauses, fast, slow}
 		for j, v := range s.values() {
 			sum, carry := bits.Add64(*v, add[j], 0)

@@ -56,10 +56,7 @@ func TestUnselectedComponentsAreZero(t *testing.T) {
 	patient := exampleEpoch()
 	for _, q := range questions() {
 		sel := q.Selection()
-		p, err := stat.Encode([]stat.Totals{patient}, sel)
-		if err != nil {
-			t.Fatal(err)
-		}
+		p := encode(t, sel, patient)
 		for i, c := range p {
 			selected := i == 0 ||
 				i < 57 && i > 0 && sel>>((i-1)/4)&1 == 1 ||
@@ -105,10 +102,7 @@ func TestSelections(t *testing.T) {
 
 // TestDecodeRefuses alters one opened coefficient of a valid sum.
 func TestDecodeRefuses(t *testing.T) {
-	p, err := stat.Encode([]stat.Totals{exampleEpoch()}, everything)
-	if err != nil {
-		t.Fatal(err)
-	}
+	p := encode(t, everything, exampleEpoch())
 	good := widen(p)
 	for _, tt := range []struct {
 		name string
@@ -218,16 +212,21 @@ func TestAnySplitGivesTheSameSums(t *testing.T) {
 	}
 }
 
+func encode(t testing.TB, sel stat.Selection, patients ...stat.Totals) stat.Plaintext {
+	t.Helper()
+	p, err := stat.Encode(patients, sel)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
 // openParts encodes, adds and decodes.
 func openParts(t *testing.T, parts [][]stat.Totals) stat.Sums {
 	t.Helper()
 	sum := make([]uint32, stat.K)
 	for _, part := range parts {
-		p, err := stat.Encode(part, everything)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for i, v := range p {
+		for i, v := range encode(t, everything, part...) {
 			sum[i] += uint32(v)
 		}
 	}
@@ -268,10 +267,7 @@ func TestAcceptOutsideTheLimitsRejects(t *testing.T) {
 
 // FuzzDecode feeds arbitrary coefficients; what is accepted must survive.
 func FuzzDecode(f *testing.F) {
-	p, err := stat.Encode([]stat.Totals{exampleEpoch()}, everything)
-	if err != nil {
-		f.Fatal(err)
-	}
+	p := encode(f, everything, exampleEpoch())
 	seed := make([]byte, 0, 4*stat.K)
 	for _, v := range p {
 		seed = append(seed, byte(v), byte(v>>8), 0, 0)

@@ -39,15 +39,12 @@ func TestProfile(t *testing.T) {
 		sums = append(sums, stat.SumCell([]stat.Totals{c}))
 	}
 	q := stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: 0b0111, Closed: true}
-	p, err := stat.EncodeProfile([]stat.Totals{day}, sums, q.Selection())
-	if err != nil {
-		t.Fatal(err)
-	}
+	var p stat.Plaintext
 	for _, rhythm := range []bool{false, true} {
-		if q.Rhythm = rhythm; rhythm {
-			if p, err = stat.EncodeProfile([]stat.Totals{day}, sums, q.Selection()); err != nil {
-				t.Fatal(err)
-			}
+		q.Rhythm = rhythm
+		var err error
+		if p, err = stat.EncodeProfile([]stat.Totals{day}, sums, q.Selection()); err != nil {
+			t.Fatal(err)
 		}
 		open, err := stat.Decode(widen(p), q.Selection())
 		if err != nil {

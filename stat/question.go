@@ -49,6 +49,14 @@ const (
 	HR Signal = "hr" // heart rate, 1/min
 )
 
+// unit is that of the signal's values; that of their squares has a 2 behind it.
+func (s Signal) unit() string {
+	if s == HR {
+		return "1/min"
+	}
+	return "ms"
+}
+
 // Question is one thing a querier may ask about a cohort and a window, which
 // are not part of it. The zero value is refused.
 type Question struct {
@@ -79,43 +87,24 @@ var rrOnly = []Statistic{RMSSD, PNN50, CV, Arrhythmia, Burden, Profile, Course}
 // Validate reports every problem of q at once, each with a value that works.
 func (q Question) Validate() error {
 	var errs []error
-	add := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
-	if !slices.Contains(Statistics(), q.Statistic) {
-		add("statistic %.40q: unknown, e.g. mean", string(q.Statistic))
+	refuse := func(wrong bool, format string, args ...any) {
+		if wrong {
+			errs = append(errs, fmt.Errorf(format, args...))
+		}
 	}
-	if q.Signal != RR && q.Signal != HR {
-		add("signal %.40q: must be rr or hr", string(q.Signal))
-	}
-	if q.Signal == HR && slices.Contains(rrOnly, q.Statistic) {
-		add("signal hr: %s is defined on rr only", q.Statistic)
-	}
-	if q.Statistic == Quantile && (q.QuantilePPM < 1 || q.QuantilePPM > 999_999) {
-		add("quantile %d ppm: must lie strictly between 0 and 1, e.g. 0.9", q.QuantilePPM)
-	}
-	if q.Statistic != Quantile && q.QuantilePPM != 0 {
-		add("quantile %d ppm: only for statistic quantile", q.QuantilePPM)
-	}
-	if q.Statistic == Histogram && q.Bins != 0 && (q.Bins < 2 || q.Bins > NumBins) {
-		add("bins %d: must be 2..64, e.g. 16", q.Bins)
-	}
-	if q.Statistic != Histogram && q.Bins != 0 {
-		add("bins %d: only for statistic histogram", q.Bins)
-	}
-	if q.Rhythm && (q.Signal != RR || q.Statistic != Summary && q.Statistic != Arrhythmia && q.Statistic != Profile) {
-		add("rhythm: only with summary, arrhythmia and profile of rr")
-	}
-	if q.Undivided && !q.Divides() {
-		add("undivided: %s has no parts within and between patients", q.Statistic)
-	}
-	if q.ECG && q.Statistic != Course {
-		add("ecg: only with course")
-	}
-	if q.Closed && q.Statistic != Profile {
-		add("closed: only a profile has cells")
-	}
-	if (q.Statistic == Profile) != (q.Cells != 0) || q.Cells>>NumCells != 0 {
-		add("cells %#x: a profile opens 1 to %d, no other statistic any", q.Cells, NumCells)
-	}
+	is := func(one ...Statistic) bool { return slices.Contains(one, q.Statistic) }
+	refuse(!is(Statistics()...), "statistic %.40q: unknown, e.g. mean", string(q.Statistic))
+	refuse(q.Signal != RR && q.Signal != HR, "signal %.40q: must be rr or hr", string(q.Signal))
+	refuse(q.Signal == HR && is(rrOnly...), "signal hr: %s is defined on rr only", q.Statistic)
+	refuse(is(Quantile) && (q.QuantilePPM < 1 || q.QuantilePPM > 999_999), "quantile %d ppm: must lie strictly between 0 and 1, e.g. 0.9", q.QuantilePPM)
+	refuse(!is(Quantile) && q.QuantilePPM != 0, "quantile %d ppm: only for statistic quantile", q.QuantilePPM)
+	refuse(is(Histogram) && q.Bins != 0 && (q.Bins < 2 || q.Bins > NumBins), "bins %d: must be 2..64, e.g. 16", q.Bins)
+	refuse(!is(Histogram) && q.Bins != 0, "bins %d: only for statistic histogram", q.Bins)
+	refuse(q.Rhythm && (q.Signal != RR || !is(Summary, Arrhythmia, Profile)), "rhythm: only with summary, arrhythmia and profile of rr")
+	refuse(q.Undivided && !q.Divides(), "undivided: %s has no parts within and between patients", q.Statistic)
+	refuse(q.ECG && !is(Course), "ecg: only with course")
+	refuse(q.Closed && !is(Profile), "closed: only a profile has cells")
+	refuse(is(Profile) != (q.Cells != 0) || q.Cells>>NumCells != 0, "cells %#x: a profile opens 1 to %d, no other statistic any", q.Cells, NumCells)
 	if len(errs) > 0 {
 		return fmt.Errorf("%w: %w", ErrQuestion, errors.Join(errs...))
 	}

@@ -1,7 +1,5 @@
 package stat
 
-import "math/big"
-
 // Limits of an epoch whose rhythm can be judged.
 const (
 	MinRhythmPairs   = 16  // pairs of accepted neighbours
@@ -76,8 +74,8 @@ func (c computation) rhythm(m *Members) {
 		return
 	}
 	m.add("irregular_burden", decimal(fraction(s.Irregular, s.Analysable)), unitRatio)
-	m.add("analysable_seconds", decimal(new(big.Rat).SetInt(integer(s.Analysable*EpochSeconds))), "s")
-	m.add("pauses_over_3s", decimal(new(big.Rat).SetInt(integer(s.Pauses))), "pauses")
+	m.add("analysable_seconds", decimal(whole(s.Analysable*EpochSeconds)), "s")
+	m.add("pauses_over_3s", decimal(whole(s.Pauses)), "pauses")
 	time := max(s.S1, 1000*s.OBS) // that of rejected beats may have been fast, slow or neither, but for pauses
 	m.add("fast_share", decimal(fraction(min(s.Fast, time), time)), unitRatio)
 	m.add("slow_share", decimal(fraction(min(s.Slow+MinPause*s.Pauses, time), time)), unitRatio)

@@ -1,14 +1,17 @@
 package stat_test
 
 import (
+	"bytes"
 	"encoding/csv"
 	"fmt"
 	"math"
-	"os"
+	"slices"
 	"strconv"
 	"testing"
 
 	"statnet/stat"
+	"statnet/test/ecgtest"
+	"statnet/test/testkit"
 )
 
 // labelled is an epoch of a public recording whose rhythm people have labelled.
@@ -21,12 +24,7 @@ type labelled struct {
 
 func readLabelled(t *testing.T) (out []labelled) {
 	t.Helper()
-	f, err := os.Open(dataFile(t, "af", "epochs.csv"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	rows, err := csv.NewReader(f).ReadAll()
+	rows, err := csv.NewReader(bytes.NewReader(testkit.Read(t, ecgtest.File(t, "af", "epochs.csv")))).ReadAll()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,15 +106,7 @@ func TestRhythmOfLabelledEpochs(t *testing.T) {
 
 // epochOf makes the sums of one epoch that alternates between two intervals.
 func epochOf(a, b int32, beats int, observed, rejected uint64) (t stat.Totals) {
-	prev := int32(0)
-	for i := range beats {
-		rr := a
-		if i%2 == 1 {
-			rr = b
-		}
-		t.Accept(rr, prev)
-		prev = rr
-	}
+	t = totalsOf(0, slices.Repeat([]int32{a, b}, beats)[:beats]...)
 	t.OBS, t.REJ = observed, rejected
 	t.CountRhythm()
 	return t
@@ -135,10 +125,7 @@ func TestBurden(t *testing.T) {
 	for _, q := range []stat.Question{{Statistic: stat.Burden}, {Statistic: stat.Summary, Rhythm: true}, {Statistic: stat.Arrhythmia, Rhythm: true}} {
 		q.Signal = stat.RR
 		sums.Sel = q.Selection()
-		r, err := stat.Compute(q, sums)
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := compute(t, q, sums, 1)
 		m := r.Value.Object.(stat.Members)
 		const observed = 1249_000 // of them 706 s in accepted intervals
 		for name, want := range map[string]float64{
@@ -153,9 +140,8 @@ func TestBurden(t *testing.T) {
 		}
 		if q.Rhythm = false; q.Statistic != stat.Burden {
 			sums.Sel = q.Selection()
-			r, err = stat.Compute(q, sums)
-			if _, ok := r.Value.Object.(stat.Members).Get("irregular_burden"); ok || err != nil {
-				t.Errorf("%s without rhythm has a burden: %v", q.Statistic, err)
+			if _, ok := compute(t, q, sums, 1).Value.Object.(stat.Members).Get("irregular_burden"); ok {
+				t.Errorf("%s without rhythm has a burden", q.Statistic)
 			}
 		}
 	}

@@ -65,10 +65,10 @@ func Join(windows []Window, answers []*Result) (Result, error) {
 		if a.Patients.Below != 0 {
 			hidden++
 		}
-		r.Beats = r.Beats.plus(a.Beats)
-		r.Patients = larger(r.Patients, a.Patients)
-		r.ObservedSeconds = r.ObservedSeconds.plus(a.ObservedSeconds)
-		r.RejectedBeats = r.RejectedBeats.plus(a.RejectedBeats)
+		r.Beats.Count += a.Beats.Count // a hidden cell adds nothing
+		r.ObservedSeconds.Count += a.ObservedSeconds.Count
+		r.RejectedBeats.Count += a.RejectedBeats.Count
+		r.Patients.Count = max(r.Patients.Count, a.Patients.Count) // the most that any hour describes
 	}
 	all := Sums{N: r.Beats.Count, REJ: r.RejectedBeats.Count, OBS: r.ObservedSeconds.Count}
 	r.Value.Object, r.Also = points, []Labelled{{"heart_rate", Quantity{decimal(all.heartRate()), "1/min"}}}
@@ -80,9 +80,3 @@ func Join(windows []Window, answers []*Result) (Result, error) {
 	}
 	return r, nil
 }
-
-// plus adds what is shown; a hidden cell adds nothing.
-func (c Cell) plus(o Cell) Cell { return Cell{Count: c.Count + o.Count} }
-
-// larger returns the larger shown count: the most patients any hour describes.
-func larger(a, b Cell) Cell { return Cell{Count: max(a.Count, b.Count)} }

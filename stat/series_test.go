@@ -37,14 +37,8 @@ func TestHours(t *testing.T) {
 func TestJoin(t *testing.T) {
 	s := ward(t)
 	q := stat.Question{Statistic: stat.Series, Signal: stat.RR}
-	shown, err := stat.Compute(q, s)
-	if err != nil {
-		t.Fatal(err)
-	}
-	hidden, err := stat.ComputeCohort(q, s, 3)
-	if err != nil {
-		t.Fatal(err)
-	}
+	shown := compute(t, q, s, 1)
+	hidden := compute(t, q, s, 3)
 	windows := []stat.Window{{0, 3600}, {3600, 7200}, {7200, 10800}}
 	r, err := stat.Join(windows, []*stat.Result{&shown, nil, &hidden})
 	if err != nil {
@@ -60,10 +54,7 @@ func TestJoin(t *testing.T) {
 	if points[1].From != 3600 || r.Beats.Count != 500 || len(r.Notes) != 2 {
 		t.Errorf("joined = %+v, want hour 1 at 3600, 500 beats and two notes", r)
 	}
-	mean, err := stat.Compute(stat.Question{Statistic: stat.Mean, Signal: stat.RR}, s)
-	if err != nil {
-		t.Fatal(err)
-	}
+	mean := compute(t, stat.Question{Statistic: stat.Mean, Signal: stat.RR}, s, 1)
 	if _, err := stat.Join(windows[:1], []*stat.Result{&mean}); !errors.Is(err, stat.ErrSeries) {
 		t.Errorf("Join of a mean = %v, want ErrSeries", err)
 	}

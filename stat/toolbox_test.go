@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"statnet/stat"
+	"statnet/test/ecgtest"
 	"statnet/test/testkit"
 )
 
@@ -24,12 +25,12 @@ type hrv struct {
 // toolbox, for the normal and for all intervals of each record, to its six
 // printed decimals.
 func TestReferenceToolbox(t *testing.T) {
-	b := testkit.Read(t, dataFile(t, "ecg", "hrv_reference.json"))
+	b := testkit.Read(t, ecgtest.File(t, "ecg", "hrv_reference.json"))
 	var rows map[string]map[string]json.RawMessage
 	if err := json.Unmarshal(b, &rows); err != nil {
 		t.Fatal(err)
 	}
-	for _, record := range sharedRecords {
+	for _, record := range ecgtest.Names {
 		for _, kind := range []string{"nn", "all"} {
 			var want hrv
 			if err := json.Unmarshal(rows[record][kind], &want); err != nil {
@@ -56,10 +57,7 @@ func compareReference(t *testing.T, name string, want hrv) {
 		{stat.Question{Statistic: stat.PNN50, Signal: stat.RR}, want.PNN50},
 		{stat.Question{Statistic: stat.CV, Signal: stat.RR}, want.CV},
 	} {
-		r, err := stat.Compute(tt.q, s)
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := compute(t, tt.q, s, 1)
 		if got, _ := r.Value.Number.Float(); math.Abs(got-tt.want) > 1.5e-6 {
 			t.Errorf("%s: %s of %s = %s, want %f", name, tt.q.Statistic, tt.q.Signal, r.Value.Number, tt.want)
 		}
@@ -71,10 +69,7 @@ func compareReference(t *testing.T, name string, want hrv) {
 func TestPooledRecords(t *testing.T) {
 	s := stat.Sums{Patients: 48, N: 82809, S1: 66375764, S2: 56528846236, M: 78364, D2: 711801965, NN50: 16738, Sel: 0xffff}
 	for statistic, want := range map[stat.Statistic]float64{stat.Mean: 801.5525, stat.Variance: 40155.3502, stat.RMSSD: 95.3062} {
-		r, err := stat.Compute(stat.Question{Statistic: statistic, Signal: stat.RR}, s)
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := compute(t, stat.Question{Statistic: statistic, Signal: stat.RR}, s, 1)
 		if got, _ := r.Value.Number.Float(); math.Abs(got-want) > 5e-5 {
 			t.Errorf("pooled %s = %s, want %.4f", statistic, r.Value.Number, want)
 		}
@@ -101,7 +96,7 @@ func TestAnnotatedIntervals(t *testing.T) {
 	} {
 		var got stat.Totals
 		var prev int32
-		for _, iv := range intervals(readAnnotations(t, tt.record)) {
+		for _, iv := range intervals(t, tt.record) {
 			rr := iv.rr
 			if rr < stat.MinRR || rr > stat.MaxRR || (tt.nn && !iv.nn) {
 				rr = 0

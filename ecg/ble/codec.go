@@ -125,7 +125,8 @@ type cursor struct {
 	bad bool
 }
 
-var zeros [16]byte
+// zeros stand in for a field that is missing; a name is the longest.
+var zeros [MaxName]byte
 
 func (c *cursor) take(n int) []byte {
 	if len(c.b) < n {
@@ -182,22 +183,12 @@ func (c *cursor) seen(f *Frame) {
 	if c.bad {
 		return
 	}
-	f.Text = c.utf8(c.take2(name))
+	f.Text = c.utf8(c.take(name))
 	n := int(c.u8())
-	if c.fail(n > MaxUUIDs); c.bad || len(c.b) != 16*n {
-		c.bad = true
+	if c.fail(n > MaxUUIDs || len(c.b) != 16*n); c.bad {
 		return
 	}
 	for range n {
 		f.Services = append(f.Services, UUID(c.take(16)))
 	}
-}
-
-// take2 is take for lengths beyond the zeros.
-func (c *cursor) take2(n int) []byte {
-	if len(c.b) < n {
-		c.bad, c.b = true, nil
-		return nil
-	}
-	return c.take(n)
 }

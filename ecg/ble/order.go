@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 )
 
@@ -179,7 +180,7 @@ func (p OrderPatch) validate() error {
 	case p.Control != nil && p.Reply != "indicate" && p.Reply != "notify" && p.Reply != "none":
 		return fmt.Errorf("reply %.20q, want indicate, notify or none", p.Reply)
 	}
-	for _, w := range append(append([]Write(nil), p.Start...), p.Stop...) {
+	for _, w := range slices.Concat(p.Start, p.Stop) {
 		if len(w.Value) == 0 || len(w.Value) > MaxValue || len(w.Expect) > MaxValue {
 			return fmt.Errorf("write of %d bytes, expecting %d", len(w.Value), len(w.Expect))
 		}

@@ -1,5 +1,11 @@
 package ble
 
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
 // Kinds of profiles.
 const (
 	Samples   = "samples"
@@ -93,18 +99,10 @@ const DefaultGap = Seconds(500e6)
 
 // WithDefaults fills absent fields.
 func (p Profile) WithDefaults() Profile {
-	if p.Kind == "" {
-		p.Kind = Samples
-	}
-	if p.MTU == 0 {
-		p.MTU = 23
-	}
-	if p.Gap == 0 {
-		p.Gap = DefaultGap
-	}
-	if p.RRPerS == 0 {
-		p.RRPerS = 1024
-	}
+	p.Kind = cmp.Or(p.Kind, Samples)
+	p.MTU = cmp.Or(p.MTU, 23)
+	p.Gap = cmp.Or(p.Gap, DefaultGap)
+	p.RRPerS = cmp.Or(p.RRPerS, 1024)
 	return p
 }
 
@@ -114,19 +112,8 @@ func (p Profile) Recognises(name string, services []UUID) bool {
 	if p.Match.NamePrefix == "" && len(p.Match.Services) == 0 {
 		return false
 	}
-	if len(name) < len(p.Match.NamePrefix) || name[:len(p.Match.NamePrefix)] != p.Match.NamePrefix {
-		return false
-	}
-	for _, want := range p.Match.Services {
-		found := false
-		for _, s := range services {
-			found = found || s == want
-		}
-		if !found {
-			return false
-		}
-	}
-	return true
+	lacks := func(u UUID) bool { return !slices.Contains(services, u) }
+	return strings.HasPrefix(name, p.Match.NamePrefix) && !slices.ContainsFunc(p.Match.Services, lacks)
 }
 
 // framesPerMin is the nominal rate of notifications: how many samples a frame
@@ -145,21 +132,17 @@ func (p Profile) framesPerMin() int {
 
 // Order is what the child must know to serve a patch of this profile.
 func (p Profile) Order(index uint16, a Address, random bool) OrderPatch {
-	o := OrderPatch{Index: index, Address: a, Random: random, MTU: p.MTU, StallMS: 5000, FramesPerMin: p.framesPerMin()}
-	main := Subscription{Char: p.Data.Char, Stream: StreamECG}
+	o := OrderPatch{Index: index, Address: a, Random: random, MTU: p.MTU, StallMS: 2000, FramesPerMin: p.framesPerMin()}
+	o.Subscriptions = []Subscription{{Char: p.Data.Char, Stream: StreamECG}}
 	if p.Kind == HeartRate {
-		main.Stream = StreamHeartRate
-	} else {
-		o.StallMS = 2000
+		o.Subscriptions[0].Stream, o.StallMS = StreamHeartRate, 5000
 	}
-	o.Subscriptions = []Subscription{main}
 	if p.Kind == Samples && p.Data.Char != HeartRateMeasurement {
 		o.Subscriptions = append(o.Subscriptions, Subscription{Char: HeartRateMeasurement, Stream: StreamHeartRate, Optional: true})
 	}
 	o.Subscriptions = append(o.Subscriptions, Subscription{Char: BatteryLevel, Stream: StreamBattery, Optional: true})
 	if p.Control.Char != (UUID{}) {
-		control := p.Control.Char
-		o.Control, o.Reply = &control, p.Control.Reply
+		o.Control, o.Reply = &p.Control.Char, p.Control.Reply
 	}
 	o.Start, o.Stop = writes(p.Start), writes(p.Stop)
 	return o

@@ -14,7 +14,8 @@ func load(text string) ([]Profile, error) {
 	var all []Profile
 	err := config.DecodeList("patches.yaml", []byte(text), &all, func(report func(key, message, example string)) {
 		for i, p := range all {
-			for _, f := range p.WithDefaults().Faults() {
+			all[i] = p.WithDefaults()
+			for _, f := range all[i].Faults() {
 				report(fmt.Sprintf("[%d].%s", i, f.Key), f.Message, f.Example)
 			}
 		}
@@ -23,14 +24,9 @@ func load(text string) ([]Profile, error) {
 }
 
 func TestBuiltinProfilesAreValid(t *testing.T) {
-	all, err := load(string(Builtin))
-	if err != nil {
-		t.Fatal(err)
-	}
 	var ids []string
-	for i, p := range all {
+	for i, p := range builtins(t) {
 		ids = append(ids, p.ID)
-		p = p.WithDefaults()
 		o := Order{Version: Version, Mode: ModeStream, Patches: []OrderPatch{p.Order(uint16(i), Address{0xc0}, true)}}
 		if err := o.Validate(); err != nil {
 			t.Errorf("%s: %v", p.ID, err)
@@ -222,7 +218,6 @@ func FuzzProfile(f *testing.F) {
 			return
 		}
 		for _, p := range all {
-			p = p.WithDefaults()
 			o := Order{Version: Version, Mode: ModeStream, Patches: []OrderPatch{p.Order(0, Address{0xc0}, true)}}
 			if err := o.Validate(); err != nil {
 				t.Errorf("%s: %v", p.ID, err)

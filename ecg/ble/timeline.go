@@ -1,6 +1,9 @@
 package ble
 
-import "math"
+import (
+	"cmp"
+	"math"
+)
 
 // Out receives what a timeline makes of the frames. All functions are required
 // and are called in the order of time by the goroutine that calls the timeline.
@@ -158,9 +161,7 @@ func (t *Timeline) Break(cause string) {
 // stop closes the segment that is open. The first cause of a gap counts.
 func (t *Timeline) stop(cause string) {
 	if t.index == 0 {
-		if t.cause == "" {
-			t.cause = cause
-		}
+		t.cause = cmp.Or(t.cause, cause)
 		return
 	}
 	t.end, t.cause = max(t.endNow(), t.end), cause

@@ -2,6 +2,7 @@ package ble
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"testing"
 )
@@ -137,6 +138,17 @@ func TestSegmentsAndGaps(t *testing.T) {
 		got, counts := timelineEvents(p, tt.resume, tt.list)
 		if !slices.Equal(got, tt.want) || counts != tt.counts {
 			t.Errorf("%s:\ngot  %q, %+v\nwant %q, %+v", tt.name, got, counts, tt.want, tt.counts)
+		}
+	}
+}
+
+// A period that is stored must be a number: JSON has no other, and the gateway
+// that could not write its state would end.
+func TestOnlyPlausiblePeriodsAreBelieved(t *testing.T) {
+	line := &Timeline{p: &Profile{RateHz: 250}}
+	for period, far := range map[float64]bool{4e6: false, 4.19e6: false, 4.21e6: true, 0: true, -4e6: true, math.NaN(): true, math.Inf(1): true} {
+		if got := line.far(period); got != far {
+			t.Errorf("far(%v) = %v, want %v", period, got, far)
 		}
 	}
 }

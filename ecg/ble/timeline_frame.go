@@ -1,6 +1,9 @@
 package ble
 
-import "math"
+import (
+	"cmp"
+	"math"
+)
 
 // verdict is what the tests of a frame come to.
 type verdict int
@@ -52,12 +55,16 @@ func (t *Timeline) anchor(at Stamp, n int64) (dev int64) {
 	if t.arrival != 0 {
 		dev = max(dev, t.devLast+int64(at.Boot)-t.arrival)
 	}
-	last := dev
-	if t.hasTime() && t.p.Frame.Time.Of == "first" {
-		last += int64(float64(n-1) * t.period)
-	}
-	t.wall.anchor(at, last)
+	t.wall.anchor(at, t.lastOf(dev, n))
 	t.blocks.reset()
+	return dev
+}
+
+// lastOf is the time of the last of a frame's n samples, whose stamped one has dev.
+func (t *Timeline) lastOf(dev, n int64) int64 {
+	if t.hasTime() && t.p.Frame.Time.Of == "first" {
+		return dev + int64(float64(n-1)*t.period)
+	}
 	return dev
 }
 
@@ -188,19 +195,13 @@ func (t *Timeline) judgeArrival(at Stamp, n int64) (verdict, string) {
 // judgeLate asks whether the frame arrived when its device time says. A frame
 // that continues the last may be as late as it likes.
 func (t *Timeline) judgeLate(v verdict, cause string, at Stamp, dev, n int64) (verdict, string) {
-	if t.hasTime() && t.p.Frame.Time.Of == "first" {
-		dev += int64(float64(n-1) * t.period)
-	}
-	r, ok := t.wall.late(at, dev)
+	r, ok := t.wall.late(at, t.lastOf(dev, n))
 	continues := v == goesOn && !t.broken && (t.hasSeq() || t.hasTime())
 	switch {
 	case !ok:
 		return v, cause
 	case r < earlyMost, r > lateMost && !continues:
-		if cause == "" {
-			cause = GapDevice
-		}
-		return isFresh, cause
+		return isFresh, cmp.Or(cause, GapDevice)
 	case r > lateMost:
 		t.count.Late++
 	}

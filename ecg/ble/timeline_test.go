@@ -66,6 +66,14 @@ func (d *device) frame() (Decoded, Stamp) {
 	return f, Stamp{Boot: uint64(d.last), Unix: d.last + d.step + 1_700_000_000*nsPerS}
 }
 
+// play sends its frames to a timeline up to so many minutes of samples.
+func (d *device) play(line *Timeline, minutes int) {
+	for d.next < int64(minutes*60*d.p.RateHz) {
+		f, at := d.frame()
+		line.Frame(&f, at)
+	}
+}
+
 // recorder checks, while it listens, everything that must hold in any run.
 type recorder struct {
 	t        testing.TB
@@ -235,9 +243,7 @@ func rrErrors(t *testing.T, d *device, minutes int) (rms, most float64) {
 	var errs []float64
 	line = NewTimeline(d.p, Resume{}, Out{
 		Samples: func(counts []int32) {
-			for range counts {
-				index++
-			}
+			index += int64(len(counts))
 			for ; last+200 < index; last += 200 {
 				at := line.TimeOf(last)
 				if before != 0 && last > int64(70*d.p.RateHz) {
@@ -249,10 +255,7 @@ func rrErrors(t *testing.T, d *device, minutes int) (rms, most float64) {
 		End: func() { t.Error("the segment ended") },
 		Gap: func(int64, int64, string) { t.Error("a gap") },
 	})
-	for d.next < int64(minutes*60*d.p.RateHz) {
-		f, at := d.frame()
-		line.Frame(&f, at)
-	}
+	d.play(line, minutes)
 	for _, e := range errs {
 		rms += e * e
 		most = max(most, math.Abs(e))
@@ -276,7 +279,7 @@ func TestClockOfMilliseconds(t *testing.T) {
 func TestRateOfADeviceWithoutClock(t *testing.T) {
 	for _, tt := range []struct {
 		p       Profile
-		minutes int64
+		minutes int
 		ppm     float64
 	}{{builtin(t, "healthypi-v4"), 4, 25}, {builtin(t, "healthypi-v4"), 12, 5}, {seqOnly(8), 12, 5}} {
 		worst := 0.0
@@ -284,10 +287,7 @@ func TestRateOfADeviceWithoutClock(t *testing.T) {
 			d := newDevice(&tt.p, seed, 9)
 			d.late = func() int64 { return 5_000_000 + d.rng.Int64N(45_000_000) }
 			r := record(t, d, Resume{})
-			for d.next < tt.minutes*60*int64(tt.p.RateHz) {
-				f, at := d.frame()
-				r.line.Frame(&f, at)
-			}
+			d.play(r.line, tt.minutes)
 			worst = max(worst, math.Abs(r.line.Period()/d.period-1)*1e6)
 			if len(r.gapList) > 0 {
 				t.Errorf("gaps %v in an unbroken stream", r.gapList)
@@ -307,10 +307,7 @@ func TestRateThatIsNotBelieved(t *testing.T) {
 	d := newDevice(&p, 1, 9)
 	d.period = nsPerS / 125.0 * 1.06
 	r := record(t, d, Resume{})
-	for d.next < 5*60*125 {
-		f, at := d.frame()
-		r.line.Frame(&f, at)
-	}
+	d.play(r.line, 5)
 	if c := r.line.Counts(); c.Rates == 0 && c.Anchors < 2 || r.line.Period() != 8_000_000 {
 		t.Errorf("counts %+v, period %v, want the nominal rate and a gap", c, r.line.Period())
 	}
@@ -346,10 +343,7 @@ func TestNarrowClocksWrap(t *testing.T) {
 	p.Frame.Time.Type.Bytes = 2
 	d := newDevice(&p, 1, 16)
 	r := record(t, d, Resume{})
-	for d.next < 5*60*125 {
-		f, at := d.frame()
-		r.line.Frame(&f, at)
-	}
+	d.play(r.line, 5)
 	if c := r.line.Counts(); len(r.gapList) != 0 || c.Anchors != 1 {
 		t.Errorf("gaps %v, counts %+v, want none and one anchor", r.gapList, c)
 	}
@@ -360,19 +354,15 @@ func TestTheLastFramesAreKnownAfterARestart(t *testing.T) {
 	p := seqOnly(8)
 	d := newDevice(&p, 1, 16)
 	r := record(t, d, Resume{})
-	var frames []Decoded
-	var stamps []Stamp
+	var again []func(*Timeline)
 	for range 200 {
 		f, at := d.frame()
-		frames, stamps = append(frames, f), append(stamps, at)
-		f.Counts = f.counts[:16]
 		r.line.Frame(&f, at)
+		again = append(again, func(line *Timeline) { line.Frame(&f, at) })
 	}
 	next := record(t, d, r.line.State())
-	for i := 190; i < 200; i++ {
-		f := frames[i]
-		f.Counts = f.counts[:16]
-		next.line.Frame(&f, stamps[i])
+	for _, send := range again[190:] {
+		send(next.line)
 	}
 	if len(next.ids) != 0 || next.line.Counts().Duplicates != 10 {
 		t.Errorf("%d samples again after a restart, counts %+v", len(next.ids), next.line.Counts())
@@ -392,7 +382,7 @@ func FuzzTimeline(f *testing.F) {
 			}})
 			var d Decoded
 			for c := (cursor{b: b}); len(c.b) > 0; {
-				d.Time, d.Seq = c.u64()&p.Frame.Time.Type.maskOrZero(), uint64(c.u8())
+				d.Time, d.Seq = c.u64()&p.Frame.Time.Type.mask(), uint64(c.u8())
 				at := Stamp{Boot: c.u64() >> 2, Unix: int64(c.u64() >> 2)}
 				d.Counts = d.counts[:1+c.u8()%64]
 				line.Frame(&d, at)
@@ -405,13 +395,6 @@ func FuzzTimeline(f *testing.F) {
 			}
 		}
 	})
-}
-
-func (n Number) maskOrZero() uint64 {
-	if n.Bytes == 0 {
-		return 0
-	}
-	return n.mask()
 }
 
 // TestLabelsAreNotUsedTwice: the system clock goes back by ten seconds, and

@@ -1,6 +1,7 @@
 package ble
 
 import (
+	"bytes"
 	"encoding/hex"
 	"fmt"
 	"regexp"
@@ -12,28 +13,16 @@ import (
 // single spaces between bytes where they help the eye.
 type Spaced []byte
 
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (s *Spaced) UnmarshalText(text []byte) error {
-	bad := fmt.Errorf("%.40q is not bytes in lower-case hexadecimal digits, e.g. \"0200 01\"", text)
-	var out []byte
-	for i := 0; i < len(text); i += 2 {
-		if text[i] == ' ' && i > 0 && i+1 < len(text) {
-			i++
-		}
-		if i+2 > len(text) || !lower(text[i]) || !lower(text[i+1]) {
-			return bad
-		}
-		var b [1]byte
-		if _, err := hex.Decode(b[:], text[i:i+2]); err != nil {
-			return bad
-		}
-		out = append(out, b[0])
-	}
-	*s = out
-	return nil
-}
+var spacedForm = regexp.MustCompile(`^([0-9a-f]{2}( ?[0-9a-f]{2})*)?$`)
 
-func lower(c byte) bool { return c >= '0' && c <= '9' || c >= 'a' && c <= 'f' }
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (s *Spaced) UnmarshalText(text []byte) (err error) {
+	if !spacedForm.Match(text) {
+		return fmt.Errorf("%.40q is not bytes in lower-case hexadecimal digits, e.g. \"0200 01\"", text)
+	}
+	*s, err = hex.AppendDecode(nil, bytes.ReplaceAll(text, []byte(" "), nil))
+	return err
+}
 
 // Octet is one byte of a profile, decimal or as 0x3f.
 type Octet uint8

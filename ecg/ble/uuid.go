@@ -38,14 +38,11 @@ func ParseUUID(s string) (UUID, error) {
 		digits = s[:8] + s[9:13] + s[14:18] + s[19:23] + s[24:]
 	}
 	b, err := hex.DecodeString(digits)
-	if err != nil || strings.ToLower(s) != s {
-		return UUID{}, fmt.Errorf("UUID %.40q is not 4 or 32 lower-case hexadecimal digits, e.g. 180d", s)
-	}
 	switch {
+	case err != nil || strings.ToLower(s) != s || len(s) != 4 && (len(s) != 36 || len(b) != 16):
+		return UUID{}, fmt.Errorf("UUID %.40q is not 4 or 32 lower-case hexadecimal digits, e.g. 180d", s)
 	case len(s) == 4:
 		return Short(uint16(b[0])<<8 | uint16(b[1])), nil
-	case len(s) != 36 || len(b) != 16:
-		return UUID{}, fmt.Errorf("UUID %.40q is not 4 or 32 lower-case hexadecimal digits, e.g. 180d", s)
 	}
 	u := UUID(b)
 	if u.String() != s {

@@ -6,13 +6,12 @@ import (
 	"encoding/hex"
 	"fmt"
 	"math"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
-	"statnet/config"
 	"statnet/ecg"
+	"statnet/test/testkit"
 )
 
 func unhex(t testing.TB, s string) []byte {
@@ -24,20 +23,20 @@ func unhex(t testing.TB, s string) []byte {
 	return b
 }
 
-// builtin returns one of the built-in profiles.
-func builtin(t testing.TB, id string) Profile {
+// builtins are the built-in profiles, with their defaults.
+func builtins(t testing.TB) []Profile {
 	t.Helper()
-	var all []Profile
-	if err := config.DecodeList("builtin.yaml", Builtin, &all, nil); err != nil {
+	all, err := load(string(Builtin))
+	if err != nil {
 		t.Fatal(err)
 	}
-	for _, p := range all {
-		if p.ID == id {
-			return p.WithDefaults()
-		}
-	}
-	t.Fatalf("no built-in profile %s", id)
-	return Profile{}
+	return all
+}
+
+func builtin(t testing.TB, id string) Profile {
+	t.Helper()
+	all := builtins(t)
+	return all[slices.IndexFunc(all, func(p Profile) bool { return p.ID == id })]
 }
 
 // TestHeartRateVectors: those of the Polar SDK's BleHrClientTest, and the last
@@ -111,10 +110,7 @@ func TestPolarVector(t *testing.T) {
 // github.com/phdiethelm/h10_ecg, exploration/gatttool.md (commit 88d1b0c6).
 func h10(t testing.TB) [][]byte {
 	t.Helper()
-	text, err := os.ReadFile("testdata/h10.hex")
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := testkit.Read(t, "testdata/h10.hex")
 	all := unhex(t, string(text))
 	if got := fmt.Sprintf("%x", sha256.Sum256(all)); got != "3188717353f4c2d672fdd15ce536ccc72300f698150e9faedeca82b1525f6e43" || len(all) != 916 {
 		t.Fatalf("h10.hex has %d bytes with SHA-256 %s", len(all), got)
@@ -245,10 +241,7 @@ func FuzzHeartRate(f *testing.F) {
 
 // FuzzDecode sends arbitrary notifications to every built-in profile.
 func FuzzDecode(f *testing.F) {
-	var all []Profile
-	if err := config.DecodeList("builtin.yaml", Builtin, &all, nil); err != nil {
-		f.Fatal(err)
-	}
+	all := builtins(f)
 	for _, frame := range h10(f) {
 		f.Add(frame)
 	}
@@ -259,7 +252,6 @@ func FuzzDecode(f *testing.F) {
 			if p.Kind == HeartRate {
 				continue
 			}
-			p = p.WithDefaults()
 			if err := p.Decode(b, &d); err != nil {
 				continue
 			}

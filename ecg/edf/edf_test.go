@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"statnet/ecg/wfdb"
+	"statnet/test/testkit"
 )
 
 // channel is a signal as a test describes it.
@@ -66,14 +66,12 @@ func write(t testing.TB, version, reserved string, seconds string, records int, 
 			}
 		}
 	}
-	path := filepath.Join(t.TempDir(), "x.edf")
-	if err := os.WriteFile(path, b.Bytes(), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
+	return testkit.Write(t, filepath.Join(t.TempDir(), "x.edf"), b.Bytes())
 }
 
 const edf, bdf = "0       ", "\xffBIOSEMI"
+
+var good = channel{"ECG", "mV", [2]float64{-1, 1}, [2]int{-100, 100}, 2, []int{1, 2, 3, 4}, nil}
 
 func TestFiles(t *testing.T) {
 	resp := channel{"Resp thorax", "mV", [2]float64{-1, 1}, [2]int{-100, 100}, 1, []int{7, 8, 9}, nil}
@@ -151,7 +149,6 @@ func TestSignalsAsRecordersLeaveThem(t *testing.T) {
 
 // TestRefusedFiles: by their cause, and without a word of them.
 func TestRefusedFiles(t *testing.T) {
-	good := channel{"ECG", "mV", [2]float64{-1, 1}, [2]int{-100, 100}, 2, []int{1, 2, 3, 4}, nil}
 	none, flat, still := good, good, good
 	none.perRecord, none.samples = 0, nil
 	flat.digital = [2]int{5, 5}
@@ -175,14 +172,9 @@ func TestRefusedFiles(t *testing.T) {
 		}
 	}
 	whole := write(t, edf, "", "0.01", 2, []channel{good})
-	b, err := os.ReadFile(whole)
-	if err != nil {
-		t.Fatal(err)
-	}
+	b := testkit.Read(t, whole)
 	for _, n := range []int{100, 300, len(b) - 1} {
-		if err := os.WriteFile(whole, b[:n], 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testkit.Write(t, whole, b[:n])
 		if r, err := Open(whole); err == nil && len(r.Doubts()) == 0 {
 			t.Errorf("the first %d of %d bytes are accepted without a word", n, len(b))
 		}
@@ -190,13 +182,9 @@ func TestRefusedFiles(t *testing.T) {
 }
 
 func FuzzHeader(f *testing.F) {
-	good := channel{"ECG", "mV", [2]float64{-1, 1}, [2]int{-100, 100}, 2, []int{1, 2, 3, 4}, nil}
 	day := channel{"EDF Annotations", "", [2]float64{-1, 1}, [2]int{-32768, 32767}, 8, nil, []string{"+0\x14\x14", "+0.03\x14\x14"}}
 	for _, version := range []string{edf, bdf} {
-		b, err := os.ReadFile(write(f, version, "EDF+D", "0.01", 2, []channel{good, day}))
-		if err != nil {
-			f.Fatal(err)
-		}
+		b := testkit.Read(f, write(f, version, "EDF+D", "0.01", 2, []channel{good, day}))
 		f.Add(b)
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -10,6 +10,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/ecg/wfdb"
+	"statnet/test/testkit"
 )
 
 // TestContentDecides: a record goes by any of its names, and lists beside it are
@@ -20,14 +21,14 @@ func TestContentDecides(t *testing.T) {
 	if err == nil {
 		err = rec.Write(dir)
 	}
+	if err != nil {
+		t.Fatal(err)
+	}
 	for name, text := range map[string]string{
 		"a.txt": "812\n820\n831\n", "a.rr": "0.812\n0.820\n0.831\n", "rr": "time,rr\n2026-01-02T10:00:01Z,812\n2026-01-02T10:00:01.820Z,820\n", "b.csv": "time_s,ecg\n0,0.1\n0.004,0.2\n0.008,0.25\n",
 		"words.txt": "nothing\n", "huge.csv": "", "lone.dat": "\x00\x01\x02\x03",
 	} {
-		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
-	}
-	if err != nil {
-		t.Fatal(err)
+		testkit.Write(t, filepath.Join(dir, name), text)
 	}
 	for name, want := range map[string]struct {
 		says    string

@@ -3,9 +3,7 @@ package file
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -13,6 +11,7 @@ import (
 	"statnet/ecg"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
+	"statnet/test/testkit"
 )
 
 // TestSameBeatsInEveryFormat: the first minutes of the shared records, written once more
@@ -30,10 +29,7 @@ func TestSameBeatsInEveryFormat(t *testing.T) {
 		s := original.ECG.Signals[original.Signal]
 		dir := t.TempDir()
 		var want []ecg.Beat
-		for i, file := range append([]string{name + "_16"}, others(t, dir, name, s, counts)...) {
-			if i == 0 {
-				writeWFDB(t, dir, name, 16, s, counts)
-			}
+		for i, file := range append([]string{writeWFDB(t, dir, name, 16, s, counts)}, others(t, dir, name, s, counts)...) {
 			r, err := Open(filepath.Join(dir, file), Options{})
 			if err != nil {
 				t.Errorf("%s: %v", file, err)
@@ -73,9 +69,7 @@ func others(t *testing.T, dir, name string, s wfdb.Signal, counts []int32) (file
 		fmt.Fprintf(&milli, "%.6f;%.3f\n", float64(i)/360, uv/1000)
 	}
 	for file, b := range map[string][]byte{".edf": edf.Bytes(), ".bdf": bdf.Bytes(), "_uv.csv": append([]byte("Sample Rate: 360 Hz\r\n"), micro.Bytes()...), "_mv.csv": milli.Bytes()} {
-		if err := os.WriteFile(filepath.Join(dir, name+file), b, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testkit.Write(t, filepath.Join(dir, name+file), b)
 		files = append(files, name+file)
 	}
 	return files
@@ -99,8 +93,7 @@ func writeWFDB(t *testing.T, dir, name string, format int, s wfdb.Signal, counts
 	}
 	file := fmt.Sprintf("%s_%d", name, format)
 	header := fmt.Sprintf("%s 1 360 %d\n%s.dat %d %g(%d)/mV 11 1024 0 0 0 %s\n", file, len(counts), file, format, s.Gain, s.Baseline, s.Name)
-	if err := errors.Join(os.WriteFile(filepath.Join(dir, file+".dat"), b, 0o600), os.WriteFile(filepath.Join(dir, file+".hea"), []byte(header), 0o600)); err != nil {
-		t.Fatal(err)
-	}
+	testkit.Write(t, filepath.Join(dir, file+".dat"), b)
+	testkit.Write(t, filepath.Join(dir, file+".hea"), header)
 	return file
 }

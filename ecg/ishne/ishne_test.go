@@ -2,11 +2,12 @@ package ishne
 
 import (
 	"encoding/binary"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"statnet/test/testkit"
 )
 
 // lead is one of a file's, as a test describes it.
@@ -49,9 +50,7 @@ func TestFiles(t *testing.T) {
 		"cut off":               {file(250, 9, 0, []lead{{11, 1000}, {12, 1000}}, []int16{1, 2, 3, 4}), 1, []int32{2, 4}, "V2", 1000, 1},
 		"all leads are counted": {file(250, 4, 0, []lead{{11, 1000}, {12, 1000}}, []int16{1, 2, 3, 4}), 1, []int32{2, 4}, "V2", 1000, 0},
 	} {
-		if err := os.WriteFile(path, tt.bytes, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testkit.Write(t, path, tt.bytes)
 		r, err := Open(path)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -63,9 +62,7 @@ func TestFiles(t *testing.T) {
 		}
 	}
 	for name, b := range map[string][]byte{"no leads": file(250, 4, 0, nil, nil), "no rate": file(0, 4, 0, []lead{{5, 1000}}, nil), "half a header": file(250, 4, 0, nil, nil)[:300]} {
-		if err := os.WriteFile(path, b, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testkit.Write(t, path, b)
 		if _, err := Open(path); err == nil || !strings.Contains(err.Error(), "header") || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -77,9 +74,7 @@ func FuzzOpen(f *testing.F) {
 	f.Add(file(250, 2, 7, []lead{{5, 1000}, {6, 0}}, []int16{1, 2, 3, 4}))
 	path := filepath.Join(f.TempDir(), "x.ecg")
 	f.Fuzz(func(t *testing.T, b []byte) {
-		if err := os.WriteFile(path, b, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testkit.Write(t, path, b)
 		r, err := Open(path)
 		if err != nil {
 			return

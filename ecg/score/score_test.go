@@ -9,12 +9,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"sync"
 	"testing"
 
 	"statnet/ecg"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
+	"statnet/test/testkit"
 )
 
 func annotations(codes map[int64]uint8, at ...int64) (out []wfdb.Annotation) {
@@ -81,46 +81,38 @@ func TestAnnotationsAgainstThemselves(t *testing.T) {
 	}
 }
 
-// found is what the detector finds in the shared records, as text, once per run.
-var found = sync.OnceValues(func() (map[string][]byte, error) {
-	out := map[string][]byte{}
-	for _, name := range ecgtest.Names {
-		r, err := wfdb.Open(filepath.Join(recordDir, name))
-		if err != nil {
-			return nil, err
-		}
-		b := bytes.NewBufferString("# made by a test\n")
-		err = r.Beats(0, 0, ecg.DefaultTuning(), ecg.Sink{Beat: func(p ecg.Peak, _ ecg.Beat) error {
-			fmt.Fprintf(b, "%.2f trailing words\n", float64(p.Offset())/1024)
-			return nil
-		}})
-		if err != nil {
-			return nil, err
-		}
-		out[name] = b.Bytes()
-	}
-	return out, nil
-})
-
-var recordDir string // set by writeDetections before found is called
+// found is what the detector finds in the shared records, as text, which several tests look at.
+var found = map[string][]byte{}
 
 // writeDetections stores the detections of all records but without's.
 func writeDetections(t *testing.T, refDir, without string) (detDir string) {
 	t.Helper()
-	recordDir, detDir = refDir, t.TempDir()
-	texts, err := found()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name, text := range texts {
-		if name == without {
-			continue
+	detDir = t.TempDir()
+	for _, name := range ecgtest.Names {
+		if found[name] == nil {
+			found[name] = detect(t, filepath.Join(refDir, name))
 		}
-		if err := os.WriteFile(filepath.Join(detDir, name+".txt"), text, 0o600); err != nil {
-			t.Fatal(err)
+		if name != without {
+			testkit.Write(t, filepath.Join(detDir, name+".txt"), found[name])
 		}
 	}
 	return detDir
+}
+
+func detect(t *testing.T, record string) []byte {
+	t.Helper()
+	text := []byte("# made by a test\n")
+	r, err := wfdb.Open(record)
+	if err == nil {
+		err = r.Beats(0, 0, ecg.DefaultTuning(), ecg.Sink{Beat: func(p ecg.Peak, _ ecg.Beat) error {
+			text = fmt.Appendf(text, "%.2f trailing words\n", float64(p.Offset())/1024)
+			return nil
+		}})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
 }
 
 // The reference script and this package print the same bytes. The script comes
@@ -156,10 +148,7 @@ func TestEqualsReferenceScript(t *testing.T) {
 		if got.String() != string(want) {
 			t.Errorf("full %v: table differs, got\n%swant\n%s", full, got.String(), want)
 		}
-		wantCSV, err := os.ReadFile(csv)
-		if err != nil {
-			t.Fatal(err)
-		}
+		wantCSV := testkit.Read(t, csv)
 		got.Reset()
 		if err := WriteCSV(&got, recs); err != nil || got.String() != string(wantCSV) {
 			t.Errorf("CSV differs: %v, got\n%swant\n%s", err, got.String(), wantCSV)
@@ -196,9 +185,7 @@ func TestDetectionsOfOthers(t *testing.T) {
 		{"a.txt", "\xff\xfe7\x007\x00\n\x003\x007\x000\x00\n\x006\x006\x002\x00"}, {"a.qrs", string(ann)}, {"a.wqrs", string(ann)},
 	} {
 		dir := t.TempDir()
-		if err := os.WriteFile(filepath.Join(dir, c.file), []byte(c.text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testkit.Write(t, filepath.Join(dir, c.file), c.text)
 		if det, err := detections(dir, "a"); err != nil || !slices.Equal(det, []float64{77, 370, 662}) {
 			t.Errorf("%s %q: %v, %v", c.file, c.text, det, err)
 		}
@@ -208,10 +195,7 @@ func TestDetectionsOfOthers(t *testing.T) {
 func TestRefusedDetections(t *testing.T) {
 	dir := t.TempDir()
 	for _, text := range []string{"x\n", "1\nbirth 1950\n", "1\nNaN\n", "inf\n"} {
-		path := filepath.Join(dir, "a.txt")
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		path := testkit.Write(t, filepath.Join(dir, "a.txt"), text)
 		if _, err := ReadDetections(path); err == nil {
 			t.Errorf("detections %q are accepted", text)
 		}

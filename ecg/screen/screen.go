@@ -1,7 +1,7 @@
 // Package screen looks for rhythms that a doctor may want to see: too fast, too
-// slow, pausing, irregular. Pure integers, one interval at a time.
+// slow, irregular. Pure integers, one interval at a time.
 //
-//	RR, RR, ─gap─ RR ──▶ Counter ──▶ {windows, irregular, tachycardia, bradycardia, pauses}
+//	RR, RR, ─gap─ RR ──▶ Counter ──▶ {windows, irregular, tachycardia, bradycardia}
 //
 // Every figure is a screening hint, not a diagnosis, and this is not a medical
 // device. Intervals must be raw: cleaning removes what this looks for. Frequent
@@ -9,11 +9,7 @@
 // word is "irregular", never "atrial fibrillation".
 package screen
 
-import (
-	"errors"
-	"fmt"
-	"slices"
-)
+import "slices"
 
 // Window is how many intervals are judged together for irregularity.
 const Window = 128
@@ -28,44 +24,13 @@ const (
 	MaxRR = 3000
 )
 
-// Limits are the thresholds; the zero value of a field means its default.
-type Limits struct {
-	TachySumMS int32 `json:"tachy_sum_ms"` // ten intervals that sum to less are fast: 6000, 100/min
-	BradySumMS int32 `json:"brady_sum_ms"` // ten that sum to more are slow: 12000, 50/min
-	PauseMS    int32 `json:"pause_ms"`     // a longer interval is a pause: 3000; 2000 is stricter
-	Irregular  int32 `json:"irregular"`    // of 127 differences so many make a window irregular: 73
-	DifferPart int32 `json:"differ_part"`  // a difference counts if it exceeds median/part: 16, 6.25 %
-}
-
-// WithDefaults fills zero fields.
-func (l Limits) WithDefaults() Limits {
-	for _, f := range []struct {
-		v    *int32
-		want int32
-	}{{&l.TachySumMS, 6000}, {&l.BradySumMS, 12_000}, {&l.PauseMS, 3000}, {&l.Irregular, 73}, {&l.DifferPart, 16}} {
-		if *f.v == 0 {
-			*f.v = f.want
-		}
-	}
-	return l
-}
-
-// Validate reports every limit that makes no sense.
-func (l Limits) Validate() error {
-	l = l.WithDefaults()
-	var errs []error
-	check := func(name string, v, lo, hi, eg int32) {
-		if v < lo || v > hi {
-			errs = append(errs, fmt.Errorf("%s: %d is outside [%d, %d], e.g. %d", name, v, lo, hi, eg))
-		}
-	}
-	check("tachy_sum_ms", l.TachySumMS, run*MinRR, l.BradySumMS, 6000)
-	check("brady_sum_ms", l.BradySumMS, run*MinRR, run*MaxRR, 12_000)
-	check("pause_ms", l.PauseMS, 1000, 60_000, 3000)
-	check("irregular", l.Irregular, 1, Window-1, 73)
-	check("differ_part", l.DifferPart, 2, 100, 16)
-	return errors.Join(errs...)
-}
+// The thresholds.
+const (
+	tachySum   = 6000   // ms; ten intervals that sum to less are fast: 100/min
+	bradySum   = 12_000 // ms; ten that sum to more are slow: 50/min
+	irregular  = 73     // of 127 differences so many make a window irregular
+	differPart = 16     // a difference counts if it exceeds median/16: 6.25 %
+)
 
 // Counts is what a Counter found. All of it adds up over stretches.
 type Counts struct {
@@ -74,12 +39,12 @@ type Counts struct {
 	Largest     uint64 `json:"largest_count"`     // most differences over the limit in one window
 	Tachycardia uint64 `json:"tachycardia_beats"` // beats that end ten fast intervals
 	Bradycardia uint64 `json:"bradycardia_beats"` // beats that end ten slow ones
-	Pauses      uint64 `json:"pauses"`
+	Pauses      uint64 `json:"pauses"`            // left to the caller, who knows how good the signal was
 }
 
-// Counter screens one patient's intervals in order. Its memory is constant.
+// Counter screens one patient's intervals in order. The zero value is at the start of
+// a segment; its memory is constant.
 type Counter struct {
-	limits Limits
 	counts Counts
 
 	last [run]int32 // the last intervals of the run, a ring
@@ -88,14 +53,6 @@ type Counter struct {
 
 	window [Window]int32
 	filled int
-}
-
-// NewCounter returns a counter at the start of a segment.
-func NewCounter(l Limits) (*Counter, error) {
-	if err := l.Validate(); err != nil {
-		return nil, fmt.Errorf("screening limits: %w", err)
-	}
-	return &Counter{limits: l.WithDefaults()}, nil
 }
 
 // Counts returns what was found so far.
@@ -108,11 +65,8 @@ func (c *Counter) Gap() {
 }
 
 // Put takes the next raw interval of the segment, ms. One outside [MinRR,
-// MaxRR] may be a pause, and ends runs and windows.
+// MaxRR] ends runs and windows.
 func (c *Counter) Put(rr int32) {
-	if rr > c.limits.PauseMS {
-		c.counts.Pauses++
-	}
 	if rr < MinRR || rr > MaxRR {
 		c.Gap()
 		return
@@ -134,10 +88,10 @@ func (c *Counter) pace(rr int32) {
 	if c.n < run {
 		return
 	}
-	if c.sum < c.limits.TachySumMS {
+	if c.sum < tachySum {
 		c.counts.Tachycardia++
 	}
-	if c.sum > c.limits.BradySumMS {
+	if c.sum > bradySum {
 		c.counts.Bradycardia++
 	}
 }
@@ -150,13 +104,13 @@ func (c *Counter) judge() {
 	count := int32(0)
 	for i := 1; i < Window; i++ {
 		d := c.window[i] - c.window[i-1]
-		if c.limits.DifferPart*max(d, -d) > median {
+		if differPart*max(d, -d) > median {
 			count++
 		}
 	}
 	c.counts.Windows++
 	c.counts.Largest = max(c.counts.Largest, uint64(count))
-	if count >= c.limits.Irregular {
+	if count >= irregular {
 		c.counts.Irregular++
 	}
 }

@@ -9,48 +9,33 @@ func feed(c *Counter, rr int32, n int) {
 	}
 }
 
-func counter(t *testing.T, l Limits) *Counter {
-	t.Helper()
-	c, err := NewCounter(l)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c
-}
-
+// It is the sum of ten intervals that decides, by one millisecond, and anew after a gap.
 func TestPaceAtItsEdges(t *testing.T) {
 	for _, tt := range []struct {
 		name         string
-		rr           int32
+		rr           int32 // n times
 		n            int
+		last         int32
 		tachy, brady uint64
 	}{
-		{"nine fast intervals decide nothing", 500, 9, 0, 0},
-		{"ten do", 500, 10, 1, 0},
-		{"600 ms is exactly 100 a minute: not fast", 600, 50, 0, 0},
-		{"599 ms is", 599, 11, 2, 0},
-		{"1200 ms is exactly 50 a minute: not slow", 1200, 50, 0, 0},
-		{"1201 ms is", 1201, 12, 0, 3},
+		{"nine fast intervals decide nothing", 500, 8, 500, 0, 0},
+		{"ten do", 500, 9, 500, 1, 0},
+		{"600 ms is exactly 100 a minute: not fast", 600, 49, 600, 0, 0},
+		{"599 ms is", 599, 10, 599, 2, 0},
+		{"so is one of 599 ms in ten", 600, 9, 599, 1, 0},
+		{"1200 ms is exactly 50 a minute: not slow", 1200, 49, 1200, 0, 0},
+		{"1201 ms is", 1201, 11, 1201, 0, 3},
+		{"so is one of 1201 ms in ten", 1200, 9, 1201, 0, 1},
 	} {
-		c := counter(t, Limits{})
-		feed(c, tt.rr, tt.n)
-		if got := c.Counts(); got.Tachycardia != tt.tachy || got.Bradycardia != tt.brady {
-			t.Errorf("%s: %d fast, %d slow, want %d, %d", tt.name, got.Tachycardia, got.Bradycardia, tt.tachy, tt.brady)
-		}
-	}
-}
-
-// It is the sum of ten intervals that decides, by one millisecond.
-func TestPaceIsASum(t *testing.T) {
-	for _, tt := range []struct {
-		rr, last     int32 // nine times, then once
-		tachy, brady uint64
-	}{{600, 600, 0, 0}, {600, 599, 1, 0}, {1200, 1200, 0, 0}, {1200, 1201, 0, 1}} {
-		c := counter(t, Limits{})
-		feed(c, tt.rr, 9)
-		c.Put(tt.last)
-		if got := c.Counts(); got.Tachycardia != tt.tachy || got.Bradycardia != tt.brady {
-			t.Errorf("nine of %d ms and one of %d: %d fast, %d slow, want %d, %d", tt.rr, tt.last, got.Tachycardia, got.Bradycardia, tt.tachy, tt.brady)
+		var used Counter
+		feed(&used, 800, 13)
+		used.Gap()
+		for when, c := range map[string]*Counter{"at the start": {}, "after a gap": &used} {
+			feed(c, tt.rr, tt.n)
+			c.Put(tt.last)
+			if got := c.Counts(); got.Tachycardia != tt.tachy || got.Bradycardia != tt.brady {
+				t.Errorf("%s, %s: %d fast, %d slow, want %d, %d", tt.name, when, got.Tachycardia, got.Bradycardia, tt.tachy, tt.brady)
+			}
 		}
 	}
 }
@@ -71,7 +56,7 @@ func TestRunsAndWindowsEndAtGapsAndRange(t *testing.T) {
 		"too short": func(c *Counter) { c.Put(MinRR - 1) },
 		"too long":  func(c *Counter) { c.Put(MaxRR + 1) },
 	} {
-		c := counter(t, Limits{})
+		c := new(Counter)
 		feed(c, 800, Window-1)
 		cut(c)
 		feed(c, 500, 9) // with one of the 800 they would be fast
@@ -82,21 +67,6 @@ func TestRunsAndWindowsEndAtGapsAndRange(t *testing.T) {
 		if got := c.Counts(); got.Windows != 1 {
 			t.Errorf("%s: %d windows, want one of its own", name, got.Windows)
 		}
-	}
-}
-
-func TestPauses(t *testing.T) {
-	c := counter(t, Limits{})
-	for _, rr := range []int32{3000, 3001, 5900, 100_000} {
-		c.Put(rr)
-	}
-	if got := c.Counts().Pauses; got != 3 {
-		t.Errorf("%d pauses, want 3: above 3000 ms", got)
-	}
-	strict := counter(t, Limits{PauseMS: 2000})
-	strict.Put(2001)
-	if got := strict.Counts().Pauses; got != 1 {
-		t.Errorf("%d pauses above 2000 ms, want 1", got)
 	}
 }
 
@@ -112,7 +82,7 @@ func TestIrregularityAtItsEdges(t *testing.T) {
 		{"51 ms is one, 73 of them are irregular", 51, 73, true},
 		{"72 are not", 51, 72, false},
 	} {
-		c := counter(t, Limits{})
+		c := new(Counter)
 		for i := range Window {
 			rr := int32(800)
 			if i >= Window-tt.jumps && (i-Window+tt.jumps)%2 == 0 {
@@ -122,14 +92,6 @@ func TestIrregularityAtItsEdges(t *testing.T) {
 		}
 		if irregular := c.Counts().Irregular == 1; irregular != tt.want {
 			t.Errorf("%s: irregular = %v, want %v (%d differences)", tt.name, irregular, tt.want, c.Counts().Largest)
-		}
-	}
-}
-
-func TestLimitsAreChecked(t *testing.T) {
-	for _, l := range []Limits{{TachySumMS: 13_000}, {BradySumMS: 40_000}, {PauseMS: 999}, {Irregular: 128}, {DifferPart: 1}, {PauseMS: -1}} {
-		if _, err := NewCounter(l); err == nil {
-			t.Errorf("limits %+v are accepted", l)
 		}
 	}
 }
@@ -164,7 +126,7 @@ func TestPooledVector(t *testing.T) {
 
 // TestLargestCount keeps the most differences of any window.
 func TestLargestCount(t *testing.T) {
-	c := counter(t, Limits{})
+	c := new(Counter)
 	for _, jumps := range []int{3, 9, 5} {
 		for i := range Window {
 			rr := int32(800)
@@ -177,38 +139,6 @@ func TestLargestCount(t *testing.T) {
 	// 900 at 1, 3, 5, 7 and 9: each there and back.
 	if got := c.Counts(); got.Largest != 10 || got.Windows != 3 || got.Irregular != 0 {
 		t.Errorf("counts %+v, want 10 differences at most", got)
-	}
-}
-
-// TestPaceStartsAgainAfterAGap, to the millisecond.
-func TestPaceStartsAgainAfterAGap(t *testing.T) {
-	for _, tt := range []struct {
-		rr           int32
-		tachy, brady uint64
-	}{{600, 0, 0}, {599, 1, 0}, {1200, 0, 0}, {1201, 0, 1}} {
-		c := counter(t, Limits{})
-		feed(c, 800, 13)
-		c.Gap()
-		feed(c, tt.rr, 10)
-		if got := c.Counts(); got.Tachycardia != tt.tachy || got.Bradycardia != tt.brady {
-			t.Errorf("ten of %d ms: %d fast, %d slow, want %d, %d", tt.rr, got.Tachycardia, got.Bradycardia, tt.tachy, tt.brady)
-		}
-	}
-}
-
-func TestLimitsAtTheirEdges(t *testing.T) {
-	for _, l := range []Limits{{TachySumMS: 12_000}, {TachySumMS: 2000}, {BradySumMS: 30_000}, {PauseMS: 1000}, {PauseMS: 60_000}, {Irregular: 1}, {Irregular: 127}, {DifferPart: 2}, {DifferPart: 100}} {
-		if _, err := NewCounter(l); err != nil {
-			t.Errorf("limits %+v: %v", l, err)
-		}
-	}
-	if got := (Limits{}).WithDefaults(); got != (Limits{6000, 12_000, 3000, 73, 16}) {
-		t.Errorf("defaults = %+v", got)
-	}
-	for _, l := range []Limits{{TachySumMS: 1999}, {TachySumMS: 3000, BradySumMS: 2999}, {PauseMS: 60_001}, {Irregular: -1}, {DifferPart: 101}} {
-		if _, err := NewCounter(l); err == nil {
-			t.Errorf("limits %+v are accepted", l)
-		}
 	}
 }
 

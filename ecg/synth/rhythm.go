@@ -1,6 +1,7 @@
 package synth
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -34,8 +35,7 @@ func Rhythms() []Rhythm {
 // rhythm draws R times one after the other.
 type rhythm struct {
 	kind Rhythm
-	mean float64   // ms
-	pcg  *rand.PCG // what rand draws from
+	mean float64 // ms
 	rand *rand.Rand
 	n    int64   // beats so far
 	at   int64   // of the last beat, ns
@@ -52,8 +52,7 @@ const (
 )
 
 func newRhythm(cfg Config) (rhythm, error) {
-	pcg := rand.NewPCG(cfg.Seed, 1)
-	r := rhythm{kind: cfg.Rhythm, mean: 850, pcg: pcg, rand: rand.New(pcg)}
+	r := rhythm{kind: cfg.Rhythm, mean: 850, rand: rand.New(rand.NewPCG(cfg.Seed, 1))}
 	switch cfg.Rhythm {
 	case "":
 		r.kind = Sinus
@@ -65,9 +64,7 @@ func newRhythm(cfg Config) (rhythm, error) {
 	default:
 		return r, fmt.Errorf("synth: rhythm %q: want one of %s", cfg.Rhythm, strings.Trim(fmt.Sprint(Rhythms()), "[]"))
 	}
-	if cfg.MeanMS != 0 {
-		r.mean = cfg.MeanMS
-	}
+	r.mean = cmp.Or(cfg.MeanMS, r.mean)
 	if !(r.mean >= 200 && r.mean <= 5000) {
 		return r, fmt.Errorf("synth: mean RR %g ms: want 200 to 5000, e.g. 850", cfg.MeanMS)
 	}

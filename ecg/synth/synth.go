@@ -10,10 +10,12 @@
 package synth
 
 import (
+	"cmp"
 	"fmt"
 	"math"
-	"math/bits"
 	"math/rand/v2"
+
+	"statnet/ecg"
 )
 
 // Missing is the count of a sample that a drop-out swallowed.
@@ -42,7 +44,6 @@ type Config struct {
 type Generator struct {
 	cfg    Config
 	rhythm rhythm
-	pcg    *rand.PCG // what noise draws from
 	noise  *rand.Rand
 	next   int64  // sample that comes next
 	beats  []wave // near the next sample, rising
@@ -64,18 +65,12 @@ func New(cfg Config) (*Generator, error) {
 	if cfg.RateMilliHz < 1000 || cfg.RateMilliHz > 10_000_000 {
 		return nil, fmt.Errorf("synth: rate %d mHz: want 1 to 10000 Hz, e.g. 250", cfg.RateMilliHz)
 	}
-	if cfg.NoiseUV == 0 {
-		cfg.NoiseUV = 10
-	}
-	if cfg.WanderUV == 0 {
-		cfg.WanderUV = 200
-	}
+	cfg.NoiseUV, cfg.WanderUV = cmp.Or(cfg.NoiseUV, 10), cmp.Or(cfg.WanderUV, 200)
 	r, err := newRhythm(cfg)
 	if err != nil {
 		return nil, err
 	}
-	pcg := rand.NewPCG(cfg.Seed, 2)
-	return &Generator{cfg: cfg, rhythm: r, pcg: pcg, noise: rand.New(pcg)}, nil
+	return &Generator{cfg: cfg, rhythm: r, noise: rand.New(rand.NewPCG(cfg.Seed, 2))}, nil
 }
 
 // reach is how far a wave extends before and after its R peak: P begins at -325
@@ -148,17 +143,7 @@ func (g *Generator) Truth(out []Beat) []Beat {
 }
 
 // timeOf returns the time of sample i in nanoseconds, rounded.
-func (g *Generator) timeOf(i int64) int64 {
-	rate := uint64(g.cfg.RateMilliHz)
-	hi, lo := bits.Mul64(uint64(i), 1_000_000_000_000)
-	lo, carry := bits.Add64(lo, rate/2, 0)
-	hi += carry
-	if hi >= rate {
-		return math.MaxInt64 // 292 years
-	}
-	q, _ := bits.Div64(hi, lo, rate)
-	return int64(min(q, math.MaxInt64))
-}
+func (g *Generator) timeOf(i int64) int64 { return ecg.SampleTime(i, g.cfg.RateMilliHz) }
 
 // gaussian is one bump of a beat: offset and sigma in ms, height in mV.
 type gaussian struct{ offset, sigma, height float64 }

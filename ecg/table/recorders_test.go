@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"statnet/ecg"
 )
 
 // beat is one of the made-up recordings below: its number, the interval that ends with it
@@ -23,6 +21,13 @@ func heart() (out []beat) {
 		out = append(out, beat{i, rr, at})
 	}
 	return out
+}
+
+func heartIntervals() (rr []int) {
+	for _, b := range heart() {
+		rr = append(rr, b.rr)
+	}
+	return rr
 }
 
 // rows writes a line for each beat.
@@ -100,15 +105,7 @@ func TestIntervalsOfRecorders(t *testing.T) {
 		"a mark in some first ones": rows("\tRR\n", func(b beat) string { return strings.Repeat("x", b.i%20/19) + "\t" + rr(b) }),
 	} {
 		beats, says, err := beatsOf(text, 1_000_000, Options{})
-		var got, want []int
-		for _, b := range beats {
-			if b.Flags&ecg.First == 0 {
-				got = append(got, int(b.RR))
-			}
-		}
-		for _, b := range heart() {
-			want = append(want, b.rr)
-		}
+		got, want := intervalsOf(beats), heartIntervals()
 		near := func(a, b int) bool { return a-b <= 4 && b-a <= 4 } // samples are that long
 		if err != nil || !slices.EqualFunc(got, want, near) && !(strings.Contains(says, "samples") || strings.Contains(says, "times of")) || !slices.EqualFunc(got[max(len(got)-59, 0):], want[1:], near) {
 			t.Errorf("%s: %v, %v (%s), want %v", name, got, err, says, want)

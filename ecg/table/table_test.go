@@ -26,6 +26,16 @@ func beatsOf(text string, startUs int64, o Options) (out []ecg.Beat, says string
 	return out, t.says(), err
 }
 
+// intervalsOf are those of beats, ms: the first of a segment has none.
+func intervalsOf(beats []ecg.Beat) (rr []int) {
+	for _, b := range beats {
+		if b.Flags&ecg.First == 0 {
+			rr = append(rr, int(b.RR))
+		}
+	}
+	return rr
+}
+
 func TestIntervalsAreJudged(t *testing.T) {
 	got, says, err := beatsOf("time_ms,rr_ms\n1000,800\n1800,800\n2800,1000\r\n3300,500\n9300,700\n10050,750\n10850,0\n11650,800", 7_000_000, Options{})
 	want := []ecg.Beat{
@@ -121,13 +131,7 @@ func TestListsAsPeopleHaveThem(t *testing.T) {
 		"comments":                 list("# made by hand\n", "{rr}\n"),
 	} {
 		beats, says, err := beatsOf(text, 1_000_000, Options{})
-		var got []int
-		for _, b := range beats {
-			if b.Flags&ecg.First == 0 {
-				got = append(got, int(b.RR))
-			}
-		}
-		if err != nil || !slices.Equal(got, intervals) {
+		if got := intervalsOf(beats); err != nil || !slices.Equal(got, intervals) {
 			t.Errorf("%s: %v, %v (%s), want %v", name, got, err, says, intervals)
 		}
 	}
@@ -170,16 +174,13 @@ func TestTimesOfArrival(t *testing.T) {
 		fmt.Fprintf(&b, "%d,%d\n", at/2000*2+2, rr) // once in two seconds
 	}
 	beats, says, err := beatsOf(b.String(), 0, Options{})
-	n, first, last := 0, 0, int64(0)
+	n, last := len(intervalsOf(beats)), int64(0)
+	first := len(beats) - n
 	for _, b := range beats {
 		if b.At <= last && last > 0 {
 			t.Errorf("beat at %d after %d", b.At, last)
 		}
-		if last = b.At; b.Flags&ecg.First != 0 {
-			first++
-		} else {
-			n++
-		}
+		last = b.At
 	}
 	if err != nil || n != 600 || first != 2 || last/1000 < int64(at)-2000 || last/1000 > int64(at)+2000 {
 		t.Errorf("%d intervals in %d segments until %d ms, %v, want 600 in 2 until about %d", n, first, last/1000, err, at)

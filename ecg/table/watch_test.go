@@ -6,18 +6,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"statnet/ecg"
 )
 
 // TestWatches: the intervals and samples of JSON exports, wherever they stand.
 func TestWatches(t *testing.T) {
 	join := func(line func(b beat) string) string {
-		var out []string
-		for _, b := range heart() {
-			out = append(out, line(b))
-		}
-		return strings.Join(out, ",\n")
+		return strings.ReplaceAll(strings.TrimSpace(rows("", line)), "\n", ",\n")
 	}
 	for name, text := range map[string]string{
 		"durations": `{"name": "x", "exercises": [{"averageHeartRate": 71, "samples": {"rr": [` + join(func(b beat) string { return fmt.Sprintf(`{"duration": "PT%.3fS"}`, seconds(b.rr)) }) + `]}}]}`,
@@ -31,14 +25,8 @@ func TestWatches(t *testing.T) {
 		"missing keys": `{"ibi_ms": [` + join(func(b beat) string { return fmt.Sprintf(`{"rr": %d%s}`, b.rr, strings.Repeat(`, "note": "x"`, b.i%2)) }) + `]}`,
 	} {
 		beats, says, err := beatsOf(text, 1_000_000, Options{})
-		n, sum := 0, 0
-		for _, b := range beats {
-			if b.Flags&ecg.First == 0 {
-				n, sum = n+1, sum+int(b.RR)
-			}
-		}
-		if all := heart(); err != nil || n != 60 || sum != all[59].at {
-			t.Errorf("%s: %d intervals of %d ms, %v (%s), want 60 of %d", name, n, sum, err, says, all[59].at)
+		if got, want := intervalsOf(beats), heartIntervals(); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: %v, %v (%s), want %v", name, got, err, says, want)
 		}
 	}
 	var counts, pairs, objects []string

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"statnet/ecg"
+	"statnet/test/testkit"
 )
 
 // pack is the formats once more, written from signal(5) and not from the reader.
@@ -100,13 +101,8 @@ func TestRules(t *testing.T) {
 		}
 	}
 	dir, _ := writeSmall(t)
-	if err := edit(filepath.Join(dir, "small.dat"), func(b []byte) []byte { b[4] ^= 1; return b }); err != nil {
-		t.Fatal(err)
-	}
-	r, err := Open(filepath.Join(dir, "small"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testkit.Edit(t, filepath.Join(dir, "small.dat"), func(b []byte) []byte { b[4] ^= 1; return b })
+	r := record(t, dir, "small")
 	for _, signal := range []int{1, 0, 0} { // the bit is in signal 0
 		if _, err := r.Counts(signal); err != nil || len(r.Doubts()) != 1-signal {
 			t.Errorf("signal %d: %q, %v, want a doubt about signal 0 alone", signal, r.Doubts(), err)
@@ -128,10 +124,7 @@ func TestLead(t *testing.T) {
 		{"x 1 250\nx.dat 16 1000/mV 0 0 0 0 0 PLETH\n", 0, -1},
 		{"x 0 250\n", 0, -1},
 	} {
-		h, err := ParseHeader([]byte(tt.header))
-		if err != nil {
-			t.Fatal(err)
-		}
+		h := header(t, tt.header)
 		got, err := (&Record{Header: h}).Lead(tt.asked, false)
 		if (err != nil) != (tt.want < 0) || err == nil && got != tt.want {
 			t.Errorf("%q, %d asked: %d, %v, want %d", tt.header, tt.asked, got, err, tt.want)
@@ -142,22 +135,12 @@ func TestLead(t *testing.T) {
 // TestSegments: parts with other gains, signals that come and go, and nothing in between.
 func TestSegments(t *testing.T) {
 	dir := t.TempDir()
-	write := func(name, text string, samples []int32) error {
-		return errors.Join(os.WriteFile(filepath.Join(dir, name+".hea"), []byte(text), 0o600), os.WriteFile(filepath.Join(dir, name+".dat"), pack(16, samples), 0o600))
-	}
-	err := errors.Join(
-		write("x", "x/5 2 250 9\nx_layout 0\nx_1 2\n~ 3\nx_2 2\nx_3 2\n", nil),
-		write("x_layout", "x_layout 2 250 0\n~ 0 100/mV 0 0 0 0 0 II\n~ 0 100/mV 0 0 0 0 0 V\n", nil),
-		write("x_1", "x_1 1 250 2\nx_1.dat 16 100/mV 0 0 0 0 0 II\n", []int32{1, 2}),
-		write("x_2", "x_2 2 250 2\nx_2.dat 16 200(10)/mV 0 0 0 0 0 V\nx_2.dat 16 200(10)/mV 0 0 0 0 0 II\n", []int32{9, 30, 9, 50}),
-		write("x_3", "x_3 1 250 2\nx_3.dat 16 100/mV 0 0 0 0 0 V\n", []int32{5, 6}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	r, err := Open(filepath.Join(dir, "x"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	writeRecord(t, dir, "x", "x/5 2 250 9\nx_layout 0\nx_1 2\n~ 3\nx_2 2\nx_3 2\n", nil)
+	writeRecord(t, dir, "x_layout", "x_layout 2 250 0\n~ 0 100/mV 0 0 0 0 0 II\n~ 0 100/mV 0 0 0 0 0 V\n", nil)
+	writeRecord(t, dir, "x_1", "x_1 1 250 2\nx_1.dat 16 100/mV 0 0 0 0 0 II\n", pack(16, []int32{1, 2}))
+	writeRecord(t, dir, "x_2", "x_2 2 250 2\nx_2.dat 16 200(10)/mV 0 0 0 0 0 V\nx_2.dat 16 200(10)/mV 0 0 0 0 0 II\n", pack(16, []int32{9, 30, 9, 50}))
+	writeRecord(t, dir, "x_3", "x_3 1 250 2\nx_3.dat 16 100/mV 0 0 0 0 0 V\n", pack(16, []int32{5, 6}))
+	r := record(t, dir, "x")
 	if got, err := r.Counts(0); err != nil || !slices.Equal(got, []int32{1, 2, Missing, Missing, Missing, 10, 20, Missing, Missing}) {
 		t.Errorf("signal II = %v, %v", got, err)
 	}
@@ -175,13 +158,9 @@ func TestSegments(t *testing.T) {
 // TestABrokenSignalMatters only if it is read.
 func TestABrokenSignalMatters(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "x.dat"), pack(16, []int32{1, 2, 3}), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testkit.Write(t, filepath.Join(dir, "x.dat"), pack(16, []int32{1, 2, 3}))
 	for name, other := range map[string]string{"a file that is gone": "y.dat 16 200 16 0 0 0 0 ECG", "a packed one": "y.dat 516 200 16 0 0 0 0 ECG", "one that is too short": "x.hea 16 200 16 0 0 0 0 ECG"} {
-		if err := os.WriteFile(filepath.Join(dir, "x.hea"), []byte("x 2 250 3\n"+other+"\nx.dat 16 200 16 0 0 0 0 V5\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testkit.Write(t, filepath.Join(dir, "x.hea"), "x 2 250 3\n"+other+"\nx.dat 16 200 16 0 0 0 0 V5\n")
 		r, err := Open(filepath.Join(dir, "x"))
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
@@ -197,9 +176,7 @@ func TestABrokenSignalMatters(t *testing.T) {
 		}
 	}
 	for header, want := range map[string]string{"mitdb/100 1 360\n100.dat 212\n": "folder", "a/b 1 360\n100.dat 212\n": "folder", "x 1 360\ndat/100.dat 212\n": "folder", "x 1 250\nx.dat 8\n": "format 8"} {
-		if err := os.WriteFile(filepath.Join(dir, "x.hea"), []byte(header), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testkit.Write(t, filepath.Join(dir, "x.hea"), header)
 		if _, err := Open(filepath.Join(dir, "x")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v, want %q", header, err, want)
 		}
@@ -211,9 +188,7 @@ func TestABrokenSignalMatters(t *testing.T) {
 func TestAnnouncedForAges(t *testing.T) {
 	dir := t.TempDir()
 	for name, header := range map[string]string{"null": "null 1 0.001 274877906944\n~ 0x10000 200 0 0 0 0 0 ECG\n", "parts": "parts/2 1 250\n~ 274877906944\nnull 5\n"} {
-		if err := os.WriteFile(filepath.Join(dir, name+".hea"), []byte(header), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testkit.Write(t, filepath.Join(dir, name+".hea"), header)
 		r, err := Open(filepath.Join(dir, name))
 		if err == nil {
 			if r.Length(0) <= 0 {

@@ -1,13 +1,13 @@
 package wfdb
 
 import (
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"statnet/test/testkit"
 )
 
 func FuzzHeader(f *testing.F) {
@@ -45,6 +45,7 @@ func FuzzAnnotations(f *testing.F) {
 
 func FuzzSignal(f *testing.F) {
 	f.Add([]byte{0xe3, 0x33, 0xf3}, true)
+	f.Add([]byte("00"), true) // one sample, and the last word cut off
 	f.Fuzz(func(t *testing.T, data []byte, packed bool) {
 		format := 16
 		if packed {
@@ -60,7 +61,7 @@ func FuzzSignal(f *testing.F) {
 				stored[i] = formats[format].missing
 			}
 		}
-		if again, err := readBack(t, fmt.Sprintf("x 1 250\nx.dat %d\n", format), pack(format, stored)); err != nil || !slices.Equal(again, got) {
+		if again, err := readBack(t, fmt.Sprintf("x 1 250 %d\nx.dat %d\n", len(got), format), pack(format, stored)); err != nil || !slices.Equal(again, got) {
 			t.Errorf("round trip of %v = %v, %v", got, again, err)
 		}
 	})
@@ -69,13 +70,16 @@ func FuzzSignal(f *testing.F) {
 // readBack reads signal 0 of a record with one signal file.
 func readBack(t testing.TB, header string, data []byte) ([]int32, error) {
 	t.Helper()
-	dir := t.TempDir()
-	if err := errors.Join(os.WriteFile(filepath.Join(dir, "x.hea"), []byte(header), 0o600), os.WriteFile(filepath.Join(dir, "x.dat"), data, 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	r, err := Open(filepath.Join(dir, "x"))
+	r, err := Open(writeRecord(t, t.TempDir(), "x", header, data))
 	if err != nil {
 		return nil, err
 	}
 	return r.Counts(0)
+}
+
+// writeRecord writes a record's two files and returns the path of its header.
+func writeRecord(t testing.TB, dir, name, header string, data []byte) string {
+	t.Helper()
+	testkit.Write(t, filepath.Join(dir, name+".dat"), data)
+	return testkit.Write(t, filepath.Join(dir, name+".hea"), header)
 }

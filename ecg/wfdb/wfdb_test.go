@@ -2,7 +2,6 @@ package wfdb
 
 import (
 	"bytes"
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,6 +10,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/test/ecgtest"
+	"statnet/test/testkit"
 )
 
 func TestSharedRecordsMatchTheirChecksums(t *testing.T) {
@@ -26,10 +26,7 @@ func TestSharedRecordsMatchTheirChecksums(t *testing.T) {
 		{"mitdb/104", 2, nil, []int16{-14371, 17572}, 650_000, 360},
 		{"mitdb130/100_130", 1, []int32{-116}, []int16{23917}, 234_723, 130},
 	} {
-		r, err := Open(filepath.Join(dir, tt.path))
-		if err != nil {
-			t.Fatal(err)
-		}
+		r := record(t, dir, tt.path)
 		if len(r.Signals) != tt.signals || r.Samples != tt.samples || r.RateMilliHz != 1000*tt.hz {
 			t.Errorf("%s: %d signals, %d samples, %d mHz", tt.path, len(r.Signals), r.Samples, r.RateMilliHz)
 		}
@@ -47,10 +44,7 @@ func TestSharedRecordsMatchTheirChecksums(t *testing.T) {
 
 func TestSharedAnnotations(t *testing.T) {
 	dir := filepath.Join(ecgtest.Dir(t), "mitdb")
-	raw, err := os.ReadFile(filepath.Join(dir, "100.atr"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	raw := testkit.Read(t, dir, "100.atr")
 	if want := []byte{0x12, 0x70, 3, 0xfc, 0x28, 0x4e, 0, 0, 0x3b, 4, 0x25, 5}; !bytes.HasPrefix(raw, want) {
 		t.Fatalf("100.atr starts % x, want % x", raw[:12], want)
 	}
@@ -65,10 +59,7 @@ func TestSharedAnnotations(t *testing.T) {
 		t.Errorf("%d annotations, beats at %d and %d, want 2274, 77, 370", len(ann), ann[1].Sample, ann[2].Sample)
 	}
 	for _, name := range ecgtest.Names {
-		raw, err := os.ReadFile(filepath.Join(dir, name+".atr"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		raw := testkit.Read(t, dir, name+".atr")
 		ann, err := ParseAnnotations(raw)
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
@@ -84,11 +75,27 @@ func TestSharedAnnotations(t *testing.T) {
 	}
 }
 
-func TestHeaderDefaults(t *testing.T) {
-	h, err := ParseHeader([]byte("x 2\r\n# note\r\nx.dat 16\r\nx.dat 16 0(3)/uV 12 7 -1 65535 0 lead II\r\n"))
+func header(t *testing.T, text string) Header {
+	t.Helper()
+	h, err := ParseHeader([]byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}
+	return h
+}
+
+// record opens one that is sound.
+func record(t *testing.T, path ...string) *Record {
+	t.Helper()
+	r, err := Open(filepath.Join(path...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func TestHeaderDefaults(t *testing.T) {
+	h := header(t, "x 2\r\n# note\r\nx.dat 16\r\nx.dat 16 0(3)/uV 12 7 -1 65535 0 lead II\r\n")
 	if h.RateMilliHz != 250_000 || h.Samples != 0 || h.Comments[0] != " note" {
 		t.Errorf("header = %+v, want 250 Hz and unknown length", h)
 	}
@@ -98,15 +105,12 @@ func TestHeaderDefaults(t *testing.T) {
 	if s := h.Signals[1]; s.Gain != 200 || s.Units != "uV" || s.Baseline != 3 || s.ADCZero != 7 || s.Checksum != -1 || s.Name != "lead II" {
 		t.Errorf("signal 1 = %+v", s)
 	}
-	if h, _ = ParseHeader([]byte("x 1 360 10\nx.dat 212 200 11 1024 5\n")); h.Signals[0].Baseline != 1024 {
-		t.Errorf("baseline = %d, want that of ADCZERO, 1024", h.Signals[0].Baseline)
+	if h = header(t, "x 1 0 10\nx.dat 16\n"); h.RateMilliHz != 250_000 {
+		t.Errorf("rate 0 = %d mHz, want the format's default of 250 Hz", h.RateMilliHz)
 	}
-	if h, err = ParseHeader([]byte("x 1 0 10\nx.dat 16\n")); err != nil || h.RateMilliHz != 250_000 {
-		t.Errorf("rate 0 = %d mHz, %v, want the format's default of 250 Hz", h.RateMilliHz, err)
-	}
-	h, _ = ParseHeader([]byte("x 1 360 10\nx.dat 212 200 11 1024 5\n"))
-	if low, high := h.Signals[0].rails(); low != -1024 || high != 1023 {
-		t.Errorf("rails = %d, %d, want -1024, 1023", low, high)
+	s := header(t, "x 1 360 10\nx.dat 212 200 11 1024 5\n").Signals[0]
+	if low, high := s.rails(); s.Baseline != 1024 || low != -1024 || high != 1023 {
+		t.Errorf("baseline %d, rails %d and %d; want that of ADCZERO, 1024, and -1024, 1023", s.Baseline, low, high)
 	}
 }
 
@@ -116,9 +120,8 @@ func TestHeadersAsSaved(t *testing.T) {
 	wide := func(s string) string { return strings.ReplaceAll(s, "", "\x00")[1:] }
 	for _, text := range []string{header, strings.ReplaceAll(header, "\n", "\r"), strings.ReplaceAll(header, "\n", "\r\n"), "\ufeff" + header, "\xff\xfe" + wide(header), wide(header)} {
 		dir := t.TempDir()
-		if err := errors.Join(os.WriteFile(filepath.Join(dir, "A.HEA"), []byte(text), 0o600), os.WriteFile(filepath.Join(dir, "A.DAT"), make([]byte, 8), 0o600)); err != nil {
-			t.Fatal(err)
-		}
+		testkit.Write(t, filepath.Join(dir, "A.HEA"), text)
+		testkit.Write(t, filepath.Join(dir, "A.DAT"), make([]byte, 8))
 		for _, name := range []string{"a", "A.HEA", "a.hea"} {
 			r, err := Open(filepath.Join(dir, name))
 			if err != nil {
@@ -168,10 +171,7 @@ func TestRefusedHeaders(t *testing.T) {
 // TestALeadThatWasTurnedRound: its gain is negative, and the detector gets the
 // voltage the right way up.
 func TestALeadThatWasTurnedRound(t *testing.T) {
-	h, err := ParseHeader([]byte("x 1 360 10\nx.dat 16 -200(24) 11 1024\n"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	h := header(t, "x 1 360 10\nx.dat 16 -200(24) 11 1024\n")
 	s := h.Signals[0]
 	if low, high := s.rails(); s.Gain != -200 || s.upright(-176) != 200 || low != -2023 || high != 24 {
 		t.Errorf("gain %g, 1 mV is %d counts, rails %d and %d; want -200, 200, -2023, 24", s.Gain, s.upright(-176), low, high)
@@ -203,10 +203,7 @@ func writeSmall(t *testing.T) (dir string, r *Record) {
 // TestWrittenRecordsAreReadBack: from files as from memory.
 func TestWrittenRecordsAreReadBack(t *testing.T) {
 	dir, memory := writeSmall(t)
-	files, err := Open(filepath.Join(dir, "small.hea"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	files := record(t, dir, "small.hea")
 	for _, r := range []*Record{memory, files} {
 		for i, want := range small {
 			if got, err := r.Counts(i); err != nil || !slices.Equal(got, want) || len(r.Doubts()) > 0 {
@@ -223,12 +220,9 @@ func TestWrittenRecordsAreReadBack(t *testing.T) {
 // empty result.
 func TestErrorsNameWhatWasRead(t *testing.T) {
 	dir, r := writeSmall(t)
-	bad := filepath.Join(dir, "bad")
-	if err := os.WriteFile(bad, []byte("time_ms,rr_ms\nx"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	bad := testkit.Write(t, filepath.Join(dir, "bad"), "time_ms,rr_ms\nx")
 	_, annotations := ReadAnnotations(bad)
-	_, header := ReadHeader(bad)
+	_, head := ReadHeader(bad)
 	_, below := r.Counts(-1)
 	_, above := r.Counts(2)
 	for _, tt := range []struct {
@@ -237,7 +231,7 @@ func TestErrorsNameWhatWasRead(t *testing.T) {
 		want string
 	}{
 		{"damaged annotations", annotations, bad},
-		{"damaged header", header, bad},
+		{"damaged header", head, bad},
 		{"signal -1", below, "no signal -1"},
 		{"signal 2 of 2", above, "no signal 2"},
 		{"beats of signal 2", r.Beats(2, 0, ecg.Tuning{}, ecg.Sink{}), "no signal 2"},
@@ -249,30 +243,20 @@ func TestErrorsNameWhatWasRead(t *testing.T) {
 }
 
 func TestDamagedRecordsAreRefused(t *testing.T) {
-	for name, damage := range map[string]func(dat, hea string) error{
-		"a byte missing": func(dat, _ string) error { return edit(dat, func(b []byte) []byte { return b[:len(b)-1] }) },
-		"a byte more":    func(dat, _ string) error { return edit(dat, func(b []byte) []byte { return append(b, 0) }) },
-		"no data":        func(dat, _ string) error { return os.Remove(dat) },
-		"a huge announced length": func(_, hea string) error {
-			return edit(hea, func(b []byte) []byte { return bytes.Replace(b, []byte(" 5\n"), []byte(" 200000000000\n"), 1) })
+	for name, damage := range map[string]func(dat, hea string){
+		"a byte missing": func(dat, _ string) { testkit.Edit(t, dat, func(b []byte) []byte { return b[:len(b)-1] }) },
+		"a byte more":    func(dat, _ string) { testkit.Edit(t, dat, func(b []byte) []byte { return append(b, 0) }) },
+		"no data":        func(dat, _ string) { os.Remove(dat) },
+		"a huge announced length": func(_, hea string) {
+			testkit.Edit(t, hea, func(b []byte) []byte { return bytes.Replace(b, []byte(" 5\n"), []byte(" 200000000000\n"), 1) })
 		},
 	} {
 		dir, _ := writeSmall(t)
-		if err := damage(filepath.Join(dir, "small.dat"), filepath.Join(dir, "small.hea")); err != nil {
-			t.Fatal(err)
-		}
+		damage(filepath.Join(dir, "small.dat"), filepath.Join(dir, "small.hea"))
 		if _, err := Open(filepath.Join(dir, "small")); err == nil {
 			t.Errorf("%s: record is accepted", name)
 		}
 	}
-}
-
-func edit(path string, f func([]byte) []byte) error {
-	b, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(path, f(b), 0o600)
 }
 
 func TestRefusedAnnotations(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"strings"
@@ -45,13 +46,9 @@ func TestAChildFromHelloToStop(t *testing.T) {
 	for _, unplugged := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			p, lib := newPeripheral(), &library{}
-			p.reply = accept
 			c := connectorOf(t, lib, p).child
 			c.adapter.address = ble.Address{1, 2, 3, 4, 5, 6}
-			in, parent := io.Pipe()
-			done := make(chan error, 1)
-			go func() { done <- c.serve(t.Context(), in, order) }()
-			synctest.Wait()
+			parent, done := c.serving(t, order)
 			p.send("2a37", []byte{1})
 			if unplugged {
 				close(lib.gone)
@@ -83,15 +80,11 @@ func TestAChildFromHelloToStop(t *testing.T) {
 func TestAChildThatHangs(t *testing.T) {
 	order := ble.Order{Version: ble.Version, Mode: ble.ModeStream, Patches: []ble.OrderPatch{streaming()}}
 	for _, fails := range []bool{false, true} {
-		synctest.Test(t, func(t *testing.T) {
-			defer time.Sleep(2 * time.Hour) // fake clock: calls that hang end as well
+		bubble(t, fmt.Sprint("fails ", fails), func(t *testing.T) {
 			lib := &library{dial: func(context.Context, goble.Addr) (goble.Client, error) { time.Sleep(time.Hour); return nil, errLibrary }}
 			c := childOf(lib)
 			defer close(lib.gone)
-			in, parent := io.Pipe()
-			done := make(chan error, 1)
-			go func() { done <- c.serve(t.Context(), in, order) }()
-			synctest.Wait()
+			parent, done := c.serving(t, order)
 			start := time.Now()
 			parent.Close()
 			synctest.Wait()
@@ -214,30 +207,24 @@ func TestHowAScanEnds(t *testing.T) {
 		{"unplugged", until, func(l *library, _ io.Closer) { close(l.gone) }, ble.CauseAdapterGone, 2, 0},
 		{"refused", func(context.Context, goble.AdvHandler) error { return errLibrary }, func(*library, io.Closer) {}, ble.CauseWedged, 1, 0},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				defer time.Sleep(2 * time.Hour) // fake clock: calls that hang end as well
-				lib := &library{scan: tt.scan}
-				c := childOf(lib)
-				in, parent := io.Pipe()
-				done := make(chan error, 1)
-				go func() { done <- c.serve(t.Context(), in, order) }()
-				synctest.Wait()
-				start := time.Now()
-				tt.end(lib, parent)
-				err := <-done
-				var exit *ExitError
-				if errors.As(err, &exit) != (tt.cause != 0) || exit != nil && exit.Cause != tt.cause || time.Since(start) != tt.took {
-					t.Errorf("serve = %v after %v, want cause %v after %v", err, time.Since(start), tt.cause, tt.took)
-				}
-				if got := c.out.take(nil); len(got) != tt.frames || got[0].Kind != ble.KindHello || got[0].Adapter != 2 {
-					t.Errorf("frames %+v, want %d", got, tt.frames)
-				}
-				if tt.cause != ble.CauseAdapterGone {
-					close(lib.gone)
-				}
-				parent.Close()
-			})
+		bubble(t, tt.name, func(t *testing.T) {
+			lib := &library{scan: tt.scan}
+			c := childOf(lib)
+			parent, done := c.serving(t, order)
+			start := time.Now()
+			tt.end(lib, parent)
+			err := <-done
+			var exit *ExitError
+			if errors.As(err, &exit) != (tt.cause != 0) || exit != nil && exit.Cause != tt.cause || time.Since(start) != tt.took {
+				t.Errorf("serve = %v after %v, want cause %v after %v", err, time.Since(start), tt.cause, tt.took)
+			}
+			if got := c.out.take(nil); len(got) != tt.frames || got[0].Kind != ble.KindHello || got[0].Adapter != 2 {
+				t.Errorf("frames %+v, want %d", got, tt.frames)
+			}
+			if tt.cause != ble.CauseAdapterGone {
+				close(lib.gone)
+			}
+			parent.Close()
 		})
 	}
 }

@@ -7,9 +7,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	goble "github.com/go-ble/ble"
 	"github.com/go-ble/ble/linux/hci"
@@ -53,6 +56,33 @@ func childOf(l *library) *child {
 		adapter: &adapter{dev: l, hci: l, links: map[*link]bool{}}}
 }
 
+// serving lets it serve an order. Closing parent is the end of the order's pipe.
+func (c *child) serving(t *testing.T, order ble.Order) (parent io.Closer, done <-chan error) {
+	in, w := io.Pipe()
+	ended := make(chan error, 1)
+	go func() { ended <- c.serve(t.Context(), in, order) }()
+	synctest.Wait()
+	return w, ended
+}
+
+// ends is why it has decided to end, 0 if it has not.
+func (c *child) ends() ble.Cause {
+	if len(c.over) == 0 {
+		return 0
+	}
+	return (<-c.over).Cause
+}
+
+// bubble is a subtest with a fake clock, by which calls that hang end as well.
+func bubble(t *testing.T, name string, test func(*testing.T)) {
+	t.Run(name, func(t *testing.T) {
+		synctest.Test(t, func(t *testing.T) {
+			defer time.Sleep(2 * time.Hour)
+			test(t)
+		})
+	})
+}
+
 // peripheral is a patch as the library shows it to its client. What a test does not
 // set works.
 type peripheral struct {
@@ -77,7 +107,7 @@ var controlUUID = ble.UUID{0xfb, 0, 0x5c, 0x81, 0x02, 0xe7, 0xf3, 0x87, 0x1c, 0x
 
 func newPeripheral() *peripheral {
 	conn, _ := memPair()
-	p := &peripheral{conn: conn, mtu: 247, fail: map[string]error{}, handlers: map[string]goble.NotificationHandler{},
+	p := &peripheral{conn: conn, mtu: 247, reply: accept, fail: map[string]error{}, handlers: map[string]goble.NotificationHandler{},
 		values: map[string]string{"2a19": "\x5a", "2a29": "Maker ", "2a24": "H1", "2a26": "2.0/b"}}
 	s := &goble.Service{}
 	for id := range p.values {
@@ -150,10 +180,8 @@ func (p *peripheral) WriteCharacteristic(_ *goble.Characteristic, b []byte, noRe
 	if err := p.call("write", " %x %t", b, noReply); err != nil {
 		return err
 	}
-	if p.reply != nil {
-		if r := p.reply(b); r != nil {
-			p.send(control, r)
-		}
+	if r := p.reply(b); r != nil {
+		p.send(control, r)
 	}
 	return nil
 }

@@ -166,22 +166,29 @@ func (l *link) end(cause ble.Cause, text string) {
 	l.state, l.early = ended, nil
 	l.mu.Unlock()
 	l.down(cause, text)
-	select {
-	case <-l.closed:
+	if l.lost() {
 		return
-	case <-l.child.adapter.gone():
-		return // any call would panic
-	default:
 	}
 	// Not client.CancelConnection: its lock may be held by a request that hangs.
-	closed := guard(func() error { return l.client.Conn().Close() })
+	// Its error adds nothing: the link ends, or the child does.
+	guard(func() error { return l.client.Conn().Close() })
 	select {
 	case <-l.closed:
 	case <-l.child.adapter.gone():
 	case <-time.After(cancelTimeout):
 		l.child.fail(ble.CauseWedged, "patch %d: the connection does not end", l.patch.Index)
 	}
-	_ = closed // its error adds nothing: the link has ended, or the child does
+}
+
+// lost reports that the link or its adapter is gone; without the adapter any call would panic.
+func (l *link) lost() bool {
+	select {
+	case <-l.closed:
+	case <-l.child.adapter.gone():
+	default:
+		return false
+	}
+	return true
 }
 
 // stop asks the patch to stop streaming: otherwise some record offline, and some
@@ -191,15 +198,8 @@ func (l *link) stop() {
 	l.mu.Lock()
 	streams := l.state == up
 	l.mu.Unlock()
-	if !streams {
+	if !streams || l.lost() {
 		return
-	}
-	select {
-	case <-l.closed:
-		return
-	case <-l.child.adapter.gone():
-		return
-	default:
 	}
 	done := guard(func() error {
 		if control, _ := l.find(l.patch.Control); control != nil {

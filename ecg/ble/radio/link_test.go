@@ -4,7 +4,6 @@ package radio
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -16,6 +15,7 @@ import (
 	"github.com/go-ble/ble/linux/hci/evt"
 
 	"statnet/ecg/ble"
+	"statnet/test/testkit"
 )
 
 // accept replies to the start command as a patch does that obeys it.
@@ -39,13 +39,10 @@ func isClosed(ch <-chan struct{}) bool {
 func TestALinkFromDialToStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, lib := newPeripheral(), &library{}
-		p.reply = accept
 		k := connectorOf(t, lib, p)
 		k.patch.Start = append([]ble.Write{{Value: ble.Bytes{1}}}, k.patch.Start...) // nobody replies to the first
 		k.patch.MTU = p.mtu                                                          // just enough
-		ctx, cancel := context.WithCancel(t.Context())
-		done := make(chan time.Duration, 1)
-		go func() { done <- k.connect(ctx) }()
+		stop := testkit.Go(t, func(ctx context.Context) error { k.connect(ctx); return nil })
 		synctest.Wait()
 		want := []string{"mtu 247", "discover", "subscribe fb005c81 true", "subscribe 2a37 false", "subscribe 2a19 false", "write 01 false", "write 0200 false"}
 		if got := p.did(); !slices.Equal(got, want) {
@@ -53,8 +50,7 @@ func TestALinkFromDialToStop(t *testing.T) {
 		}
 		p.send("2a37", []byte{1})
 		p.send("2a19", []byte{80})
-		cancel()
-		<-done
+		stop()
 		want = append(want, "write 0300 false", "unsubscribe fb005c81 true", "unsubscribe 2a37 false", "unsubscribe 2a19 false")
 		if got := p.did(); !slices.Equal(got, want) {
 			t.Errorf("in all = %q, want %q", got, want)
@@ -100,7 +96,7 @@ func TestSetUpsThatFail(t *testing.T) {
 		{"a failing control", func(p *peripheral, _ *ble.OrderPatch) { p.fail["subscribe"] = errLibrary }, ble.CauseSetup, "subscribe to control " + controlUUID.String()},
 		{"a failing command", func(p *peripheral, _ *ble.OrderPatch) { p.fail["write"] = errLibrary }, ble.CauseSetup, "write start command: the library says no"},
 		{"a refused start", func(p *peripheral, _ *ble.OrderPatch) { p.reply = refuse }, ble.CauseStart, "reply f0 02 00 05, want f0 02 00 00"},
-		{"no reply", func(*peripheral, *ble.OrderPatch) {}, ble.CauseStart, "no reply within 1.5s, want f0 02 00 00"},
+		{"no reply", func(p *peripheral, _ *ble.OrderPatch) { p.reply = func([]byte) []byte { return nil } }, ble.CauseStart, "no reply within 1.5s, want f0 02 00 00"},
 		{"a panic", func(p *peripheral, _ *ble.OrderPatch) { p.profile = nil }, ble.CauseSetup, "the Bluetooth library panicked"},
 		{"a request that hangs", func(p *peripheral, _ *ble.OrderPatch) { p.hang = make(chan struct{}) }, ble.CauseSetup, "not done within 5s"},
 		{"a link that breaks", func(p *peripheral, _ *ble.OrderPatch) {
@@ -109,26 +105,24 @@ func TestSetUpsThatFail(t *testing.T) {
 		}, ble.CauseDisconnected, "no reason given"},
 		{"a request on a broken link", func(p *peripheral, _ *ble.OrderPatch) { p.conn.Close(); p.fail["mtu"] = errLibrary }, ble.CauseDisconnected, "no reason given"},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				p := newPeripheral()
-				k := connectorOf(t, &library{}, p)
-				tt.spoil(p, &k.patch)
-				if streamed := k.connect(t.Context()); streamed != 0 {
-					t.Errorf("streamed for %v", streamed)
-				}
-				if p.hang != nil {
-					close(p.hang) // it comes back too late
-					synctest.Wait()
-				}
-				got := k.child.out.take(nil)
-				if len(got) != 1 || got[0].Kind != ble.KindDown || got[0].Cause != tt.cause || !strings.HasPrefix(got[0].Text, tt.text) {
-					t.Errorf("frames %+v, want down, %v, %q", got, tt.cause, tt.text)
-				}
-				if !isClosed(p.Disconnected()) || len(k.child.over) != 0 {
-					t.Errorf("closed %t, %d reasons to end the child", isClosed(p.Disconnected()), len(k.child.over))
-				}
-			})
+		bubble(t, tt.name, func(t *testing.T) {
+			p := newPeripheral()
+			k := connectorOf(t, &library{}, p)
+			tt.spoil(p, &k.patch)
+			if streamed := k.connect(t.Context()); streamed != 0 {
+				t.Errorf("streamed for %v", streamed)
+			}
+			if p.hang != nil {
+				close(p.hang) // it comes back too late
+				synctest.Wait()
+			}
+			got := k.child.out.take(nil)
+			if len(got) != 1 || got[0].Kind != ble.KindDown || got[0].Cause != tt.cause || !strings.HasPrefix(got[0].Text, tt.text) {
+				t.Errorf("frames %+v, want down, %v, %q", got, tt.cause, tt.text)
+			}
+			if !isClosed(p.Disconnected()) || len(k.child.over) != 0 {
+				t.Errorf("closed %t, %d reasons to end the child", isClosed(p.Disconnected()), len(k.child.over))
+			}
 		})
 	}
 }
@@ -147,20 +141,15 @@ func TestAStopIsShort(t *testing.T) {
 		{"with a command that hangs", func(p *peripheral) { p.reply = func([]byte) []byte { time.Sleep(time.Minute); return nil } }, "write 0300 false", stopTimeout / 2},
 		{"with a subscription that stays", func(p *peripheral) { p.fail["unsubscribe"] = errLibrary }, "unsubscribe fb005c81 true", 0},
 	} {
-		synctest.Test(t, func(t *testing.T) {
-			defer time.Sleep(time.Hour) // fake clock: calls that hang end as well
+		bubble(t, tt.name, func(t *testing.T) {
 			p := newPeripheral()
-			p.reply = accept
 			k := connectorOf(t, &library{}, p)
 			k.patch.Start = nil
 			tt.spoil(p)
-			ctx, cancel := context.WithCancel(t.Context())
-			done := make(chan time.Duration, 1)
-			go func() { done <- k.connect(ctx) }()
+			stop := testkit.Go(t, func(ctx context.Context) error { k.connect(ctx); return nil })
 			synctest.Wait()
 			start := time.Now()
-			cancel()
-			<-done
+			stop()
 			got, calls := k.child.out.take(nil), p.did()
 			if f := got[len(got)-1]; f.Kind != ble.KindDown || f.Cause != ble.CauseStop || time.Since(start) != tt.took || !isClosed(p.Disconnected()) {
 				t.Errorf("%s: last frame %+v after %v, disconnected %t", tt.name, f, time.Since(start), isClosed(p.Disconnected()))
@@ -207,7 +196,6 @@ func TestWhatAPatchNeedNotHave(t *testing.T) {
 		"impossible values": func(p *peripheral) { p.values = map[string]string{"2a19": "\x65", "2a29": "\x00/"} },
 	} {
 		p := newPeripheral()
-		p.reply = accept
 		spoil(p)
 		f, err := newLink(connectorOf(t, &library{}), p).requests()
 		if err != nil || f.Battery != ble.BatteryUnknown || f.Text != "" || f.MTU != 247 {
@@ -313,36 +301,29 @@ func TestHowAStreamEnds(t *testing.T) {
 		{"silence of the adapter", func() error { return errLibrary }, late, ble.CauseStalled, "no data for 2000 ms", ble.CauseWedged},
 		{"an adapter that hangs", func() error { time.Sleep(time.Minute); return nil }, late, ble.CauseStalled, "no data for 2000 ms", ble.CauseWedged},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				defer time.Sleep(time.Hour) // fake clock: calls that hang end as well
-				p := newPeripheral()
-				p.reply = accept
-				k, drop := connectorOf(t, &library{probe: tt.probe}, p), make(chan struct{}, 1)
-				k.drop, k.child.drops = drop, map[uint16]chan struct{}{3: drop}
-				if tt.probe == nil {
-					k.patch.StallMS = 60_000 // it is not about silence
-				}
-				done := make(chan time.Duration, 1)
-				go func() { done <- k.connect(t.Context()) }()
-				synctest.Wait()
-				tt.end(k, p)
-				<-done
-				got := k.child.out.take(nil)
-				if f := got[len(got)-1]; got[0].Kind != ble.KindUp || f.Kind != ble.KindDown || f.Cause != tt.cause || !strings.HasPrefix(f.Text, tt.text) {
-					t.Errorf("frames from %+v to %+v, want up and down, %v, %q", got[0], f, tt.cause, tt.text)
-				}
-				var child ble.Cause
-				if len(k.child.over) > 0 {
-					child = (<-k.child.over).Cause
-				}
-				if stopped := slices.Contains(p.did(), "write 0300 false"); stopped == (tt.name == "link lost") {
-					t.Errorf("told to stop: %t, want it wherever the link is there", stopped)
-				}
-				if child != tt.child {
-					t.Errorf("the child ends with %v, want %v", child, tt.child)
-				}
-			})
+		bubble(t, tt.name, func(t *testing.T) {
+			p := newPeripheral()
+			k, drop := connectorOf(t, &library{probe: tt.probe}, p), make(chan struct{}, 1)
+			k.drop, k.child.drops = drop, map[uint16]chan struct{}{3: drop}
+			if tt.probe == nil {
+				k.patch.StallMS = 60_000 // it is not about silence
+			}
+			done := make(chan time.Duration, 1)
+			go func() { done <- k.connect(t.Context()) }()
+			synctest.Wait()
+			tt.end(k, p)
+			<-done
+			got := k.child.out.take(nil)
+			if f := got[len(got)-1]; got[0].Kind != ble.KindUp || f.Kind != ble.KindDown || f.Cause != tt.cause || !strings.HasPrefix(f.Text, tt.text) {
+				t.Errorf("frames from %+v to %+v, want up and down, %v, %q", got[0], f, tt.cause, tt.text)
+			}
+			child := k.child.ends()
+			if stopped := slices.Contains(p.did(), "write 0300 false"); stopped == (tt.name == "link lost") {
+				t.Errorf("told to stop: %t, want it wherever the link is there", stopped)
+			}
+			if child != tt.child {
+				t.Errorf("the child ends with %v, want %v", child, tt.child)
+			}
 		})
 	}
 }
@@ -359,10 +340,7 @@ func TestAConnectionThatDoesNotEnd(t *testing.T) {
 				close(lib.gone)
 			}
 			l.end(ble.CauseStalled, "no data")
-			var cause ble.Cause
-			if len(l.child.over) > 0 {
-				cause = (<-l.child.over).Cause
-			}
+			cause := l.child.ends()
 			if took := time.Since(start); gone && (cause != 0 || took != 0) || !gone && (cause != ble.CauseWedged || took != cancelTimeout) {
 				t.Errorf("adapter gone %t: the child ends with %v after %v", gone, cause, took)
 			}
@@ -390,30 +368,22 @@ func TestDial(t *testing.T) {
 		{"waits for another one", forever, true, time.Second, time.Second, "", 0},
 		{"stopped before", forever, false, 0, 0, "", 0},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				defer time.Sleep(2 * time.Hour) // fake clock: calls that hang end as well
-				k, start := connectorOf(t, &library{dial: tt.dial}), time.Now()
-				if tt.busy {
-					k.child.dialing <- struct{}{}
-				}
-				ctx, cancel := context.WithTimeout(t.Context(), tt.stop)
-				defer cancel()
-				if k.dial(ctx) != nil || time.Since(start) != tt.took {
-					t.Errorf("took %v, want %v and no client", time.Since(start), tt.took)
-				}
-				got := k.child.out.take(nil)
-				if tt.down == "" && len(got) != 0 || tt.down != "" && (len(got) != 1 || got[0].Cause != ble.CauseSetup || got[0].Text != tt.down) {
-					t.Errorf("frames %+v, want down %q", got, tt.down)
-				}
-				var child ble.Cause
-				if len(k.child.over) > 0 {
-					child = (<-k.child.over).Cause
-				}
-				if child != tt.child || len(k.child.dialing) > 0 != tt.busy {
-					t.Errorf("the child ends with %v, want %v; others may dial: %t", child, tt.child, len(k.child.dialing) == 0)
-				}
-			})
+		bubble(t, tt.name, func(t *testing.T) {
+			k, start := connectorOf(t, &library{dial: tt.dial}), time.Now()
+			if tt.busy {
+				k.child.dialing <- struct{}{}
+			}
+			if k.dial(testkit.Within(t, tt.stop)) != nil || time.Since(start) != tt.took {
+				t.Errorf("took %v, want %v and no client", time.Since(start), tt.took)
+			}
+			got := k.child.out.take(nil)
+			if tt.down == "" && len(got) != 0 || tt.down != "" && (len(got) != 1 || got[0].Cause != ble.CauseSetup || got[0].Text != tt.down) {
+				t.Errorf("frames %+v, want down %q", got, tt.down)
+			}
+			child := k.child.ends()
+			if child != tt.child || len(k.child.dialing) > 0 != tt.busy {
+				t.Errorf("the child ends with %v, want %v; others may dial: %t", child, tt.child, len(k.child.dialing) == 0)
+			}
 		})
 	}
 }
@@ -438,9 +408,7 @@ func TestAPatchIsDialledEverLater(t *testing.T) {
 			return nil, errLibrary
 		}})
 		k.patch.DelayMS = 5000
-		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
-		defer cancel()
-		k.run(ctx)
+		k.run(testkit.Within(t, 30*time.Second))
 		want := []time.Duration{5000, 250, 500, 1000, 2000, 4000, 8000, 8000}
 		for i := range want {
 			want[i] *= time.Millisecond
@@ -496,19 +464,4 @@ func TestTheReasonMayComeLater(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestGuardedCalls(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		defer time.Sleep(time.Hour) // fake clock: calls that hang end as well
-		if err := within(time.Second, guard(func() error { return errLibrary })); !errors.Is(err, errLibrary) {
-			t.Errorf("error = %v, want %v", err, errLibrary)
-		}
-		if err := within(time.Second, guard(func() error { panic("index out of range") })); err == nil || !strings.Contains(err.Error(), "panicked: index out of range") {
-			t.Errorf("panic = %v", err)
-		}
-		if err := within(time.Second, guard(func() error { time.Sleep(time.Minute); return nil })); !errors.Is(err, errTimeout) {
-			t.Errorf("hanging call = %v, want %v", err, errTimeout)
-		}
-	})
 }

@@ -104,21 +104,20 @@ func (c *child) serve(ctx context.Context, in io.Reader, order ble.Order) error 
 		Address: c.adapter.address, Patches: uint16(len(order.Patches))})
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	go c.awaitAdapter()
-	if order.Mode == ble.ModeScan {
-		go c.readParent(in, cancel)
-		return c.scan(ctx)
-	}
-	return c.stream(ctx, cancel, in, order)
-}
-
-// stream runs one connector a patch.
-func (c *child) stream(ctx context.Context, cancel func(), in io.Reader, order ble.Order) error {
 	c.drops = map[uint16]chan struct{}{}
 	for _, p := range order.Patches {
 		c.drops[p.Index] = make(chan struct{}, 1)
 	}
 	go c.readParent(in, cancel)
+	go c.awaitAdapter()
+	if order.Mode == ble.ModeScan {
+		return c.scan(ctx)
+	}
+	return c.stream(ctx, order)
+}
+
+// stream runs one connector a patch.
+func (c *child) stream(ctx context.Context, order ble.Order) error {
 	var connectors sync.WaitGroup
 	for _, p := range order.Patches {
 		k := &connector{child: c, patch: p, drop: c.drops[p.Index]}
