@@ -14,6 +14,7 @@ import (
 	"statnet/internal/page"
 	"statnet/roles/querier"
 	"statnet/stat"
+	"statnet/test/fsmtest"
 )
 
 // hours is a time of the window, in hours since its beginning.
@@ -85,13 +86,6 @@ func (h heart) epoch(number int64, i, n int) stat.Epoch {
 	return e
 }
 
-// asker signs a question that nobody checks again.
-type asker struct{ path string }
-
-func (a asker) Path() string              { return a.path }
-func (asker) Sign([]byte) ([]byte, error) { return make([]byte, 64), nil }
-func (asker) KeyID() (id [8]byte)         { return id }
-
 // Keep writes a question of dr-a and its answer into her data_dir, and returns its id.
 func Keep(dir string, asked, to time.Time, patients []stat.PatientCourse) (string, error) {
 	from := to.Add(-24 * time.Hour)
@@ -102,7 +96,7 @@ func Keep(dir string, asked, to time.Time, patients []stat.PatientCourse) (strin
 		names, rec.Pseudonyms = append(names, p.Patient), append(rec.Pseudonyms, record.PseudonymOf("ward", p.Patient))
 	}
 	rec.Pseudonyms = record.SortPseudonyms(rec.Pseudonyms)
-	leaf, err := record.Seal("ward/00", asker{"querier/dr-a"}, rec)
+	leaf, err := record.Seal("ward/00", fsmtest.Signer("querier/dr-a"), rec)
 	if err != nil {
 		return "", err
 	}

@@ -8,9 +8,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"statnet/test/testkit"
 )
 
 const root = "../.."
@@ -19,47 +22,30 @@ const root = "../.."
 // every test that must notice it exists.
 func TestFaultsFitTheSource(t *testing.T) {
 	for _, f := range Faults {
-		if _, _, err := f.find(root); err != nil {
-			t.Error(err)
-		}
-		files, err := filepath.Glob(filepath.Join(root, f.Pkg, "*_test.go"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		found := false
-		for _, file := range files {
-			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			found = found || bytes.Contains(text, []byte("\nfunc "+f.Test+"(t *testing.T)"))
-		}
-		if !found {
+		t.Run(f.Name, func(t *testing.T) { f.find(t, root) })
+		if having(t, filepath.Join(root, f.Pkg, "*_test.go"), "\nfunc "+f.Test+"(t *testing.T)") == nil {
 			t.Errorf("%s: there is no %s in %s", f.Name, f.Test, f.Pkg)
 		}
 	}
 }
 
+// having lists the files that have a text, as often as they have it.
+func having(t *testing.T, pattern, text string) (files []string) {
+	all, _ := filepath.Glob(pattern) // a wrong pattern has none
+	for _, file := range all {
+		files = append(files, slices.Repeat([]string{file}, bytes.Count(testkit.Read(t, file), []byte(text)))...)
+	}
+	return files
+}
+
 // find returns the file that has the line, wherever in its package it is now.
-func (f Fault) find(module string) (file string, source []byte, err error) {
-	files, err := filepath.Glob(filepath.Join(module, f.In, "*.go"))
-	if err != nil {
-		return "", nil, err
+func (f Fault) find(t *testing.T, module string) string {
+	t.Helper()
+	files := slices.DeleteFunc(having(t, filepath.Join(module, f.In, "*.go"), f.Old), func(file string) bool { return strings.HasSuffix(file, "_test.go") })
+	if len(files) != 1 {
+		t.Fatalf("%s: package %s has %d times, want once:\n%s", f.Name, f.In, len(files), f.Old)
 	}
-	count := 0
-	for _, path := range files {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return "", nil, err
-		}
-		if n := bytes.Count(text, []byte(f.Old)); n > 0 && !strings.HasSuffix(path, "_test.go") {
-			file, source, count = path, text, count+n
-		}
-	}
-	if count != 1 {
-		return "", nil, fmt.Errorf("%s: package %s has %d times, want once:\n%s", f.Name, f.In, count, f.Old)
-	}
-	return file, source, nil
+	return files[0]
 }
 
 // TestFaultsAreCaught runs each named test over the source with its fault, and
@@ -108,23 +94,13 @@ func caught(t *testing.T, module string, f Fault) {
 // seed writes the altered file and an overlay that puts it in the original's place.
 func seed(t *testing.T, module string, f Fault) (overlay string) {
 	t.Helper()
-	original, src, err := f.find(module)
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	altered := filepath.Join(dir, filepath.Base(original))
+	original, dir := f.find(t, module), t.TempDir()
+	altered := testkit.Write(t, filepath.Join(dir, filepath.Base(original)), bytes.Replace(testkit.Read(t, original), []byte(f.Old), []byte(f.New), 1))
 	data, err := json.Marshal(map[string]map[string]string{"Replace": {original: altered}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	overlay = filepath.Join(dir, "overlay.json")
-	for file, text := range map[string][]byte{altered: bytes.Replace(src, []byte(f.Old), []byte(f.New), 1), overlay: data} {
-		if err := os.WriteFile(file, text, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return overlay
+	return testkit.Write(t, filepath.Join(dir, "overlay.json"), data)
 }
 
 // firstFailure is the first thing that a failed test says, shortened.

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"statnet/test/testkit"
 )
 
 const architecture = "docs/ARCHITECTURE.md"
@@ -37,6 +39,7 @@ var (
 // names does not say the step, and when a file says a step that the table
 // does not list for it.
 func TestLifeOfAQueryTableAgreesWithTheCode(t *testing.T) {
+	t.Chdir(root)
 	table := map[string]map[string]bool{} // file -> steps
 	seen := map[string]bool{}
 	for _, row := range stepRow.FindAllStringSubmatch(read(t, architecture), -1) {
@@ -74,6 +77,7 @@ func TestLifeOfAQueryTableAgreesWithTheCode(t *testing.T) {
 
 // TestEveryFolderHasARow holds the table of packages to the tree, both ways.
 func TestEveryFolderHasARow(t *testing.T) {
+	t.Chdir(root)
 	_, section, ok := strings.Cut(read(t, architecture), "\n## Packages\n")
 	if !ok {
 		t.Fatalf("%s has no section Packages", architecture)
@@ -104,6 +108,7 @@ func TestEveryFolderHasARow(t *testing.T) {
 // TestLinksLeadSomewhere follows every relative link of every page, and every
 // page that a comment names. Links to other sites are not followed.
 func TestLinksLeadSomewhere(t *testing.T) {
+	t.Chdir(root)
 	for _, file := range files(t, ".md") {
 		for _, target := range links(read(t, file)) {
 			if why := broken(t, file, target); why != "" {
@@ -201,9 +206,5 @@ func files(t *testing.T, ext string) (found []string) {
 
 func read(t *testing.T, file string) string {
 	t.Helper()
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
+	return string(testkit.Read(t, file))
 }

@@ -41,6 +41,7 @@ var layers = []struct {
 	{"chain/note", nil},
 	{"internal/cli", nil},
 	{"internal/host", nil},
+	{"internal/fanout", nil},
 	// Files that must not change unnoticed; store and chain both keep some.
 	{"internal/disk", nil},
 	// How an answer looks; what is in it is for others.
@@ -62,7 +63,7 @@ var layers = []struct {
 	// What a gateway notes of an epoch, beside its sums.
 	{"chain/course", []string{"chain/record", "crypto/zk", "ecg/strip", "stat"}},
 	{"chain/bundle", []string{"chain/...", "stat", "crypto/...", "config", "ecg/strip"}},
-	{"chain/...", []string{"chain/...", "stat", "crypto/...", "config", "internal/disk"}},
+	{"chain/...", []string{"chain/...", "stat", "crypto/...", "config", "internal/disk", "internal/fanout"}},
 	{"wire/pb", nil},
 	{"wire", []string{"wire/pb", "crypto/pki", "config"}},
 
@@ -73,7 +74,7 @@ var layers = []struct {
 	// What every role asks of the ledger: its time, its open questions, to write to it.
 	{"internal/clock", []string{"chain/fsm", "internal/disk", "internal/host"}},
 	{"internal/queries", []string{"chain/fsm", "chain/record"}},
-	{"internal/quorum", []string{"chain/fsm", "wire"}},
+	{"internal/quorum", []string{"chain/fsm", "wire", "internal/clock", "internal/fanout"}},
 	{"internal/proofkeys", []string{"chain/record", "crypto/zk", "internal/disk"}},
 	// A node's part in a ceremony rests on an opened node.
 	{"internal/contributor", []string{"config", "crypto/zk/...", "chain/...", "wire", "internal/..."}},
@@ -127,14 +128,12 @@ var keepers = []struct {
 	{"math/rand/v2", []string{"wire/link.go", "ecg/synth/*.go", "crypto/zk/sample.go"}, "randomness is crypto/rand or an argument; weak is enough for the jitter of a reconnection, for made-up hearts that must be repeatable, and for the made-up statements of a self-test"},
 }
 
-func TestMain(m *testing.M) {
-	if err := os.Chdir("../.."); err != nil { // the module
-		panic(err)
-	}
-	os.Exit(m.Run())
-}
+// root is the module's. Each test goes there by itself: go test's cache does not see where
+// TestMain goes, and would not notice a changed file.
+const root = "../.."
 
 func TestImportsGoOneWay(t *testing.T) {
+	t.Chdir(root)
 	for _, f := range sources(t) {
 		row := slices.IndexFunc(layers, func(l layer) bool { return matches(l.folder, f.folder) })
 		if row < 0 {
@@ -152,6 +151,7 @@ func TestImportsGoOneWay(t *testing.T) {
 // TestLaboratoryStaysOutOfTheWard: code that cheats or simulates is reached by the
 // hidden commands of a demonstration and by tests, and by nothing that runs in a ward.
 func TestLaboratoryStaysOutOfTheWard(t *testing.T) {
+	t.Chdir(root)
 	for _, f := range sources(t) {
 		may := f.path == "commands/root.go" || matches("lab/...", f.folder) || matches("test/...", f.folder)
 		if !may && slices.ContainsFunc(f.ours, func(target string) bool { return matches("lab/...", target) }) {
@@ -162,6 +162,7 @@ func TestLaboratoryStaysOutOfTheWard(t *testing.T) {
 
 // TestEquipmentStaysOutOfTheProgram: what only tests use is below test, whatever the table says.
 func TestEquipmentStaysOutOfTheProgram(t *testing.T) {
+	t.Chdir(root)
 	for _, f := range sources(t) {
 		for _, target := range slices.Concat(f.ours, f.others) {
 			if !matches("test/...", f.folder) && (matches("test/...", target) || matches("testing/...", target)) {
@@ -172,6 +173,7 @@ func TestEquipmentStaysOutOfTheProgram(t *testing.T) {
 }
 
 func TestLibrariesStayWithTheirKeepers(t *testing.T) {
+	t.Chdir(root)
 	for _, f := range sources(t) {
 		for _, k := range keepers {
 			kept := slices.ContainsFunc(k.files, func(p string) bool { ok, _ := path.Match(p, f.path); return ok })
