@@ -45,8 +45,13 @@ seeded: ## the faults of test/seeded/faults.go: each is built, its test must fai
 # one lock of chain/disclosure is held by roles/verifier.
 RACE = ./test/network $(shell grep -lrE --include='*.go' --exclude='*_test.go' 'go func|errgroup|sync\.[A-Z]|atomic\.' chain commands crypto/he crypto/pki internal roles store wire | xargs -n 1 dirname | sort -u | grep -vE 'chain/disclosure|wire/pb' | sed 's|^|./|')
 
+# Those of them that test in virtual time, the slow roles first. They get one processor each: the race detector crashes when two
+# run timers of one bubble at once (golang/go#78156). chain has few such timers, and needs its processors for raft's real ones.
+VIRTUAL = $(filter-out ./chain,$(filter $(RACE),$(shell grep -lr --include='*_test.go' testing/synctest $(RACE) | xargs -n 1 dirname | sort -ru)))
+
 race: ## the race detector, where there are goroutines
-	CGO_ENABLED=1 $(GO) test -vet=off -short -race -timeout 20m $(RACE)
+	CGO_ENABLED=1 $(GO) test -vet=off -short -race -timeout 20m $(filter-out $(VIRTUAL),$(RACE))
+	CGO_ENABLED=1 $(GO) test -vet=off -short -race -timeout 20m -cpu 1 $(VIRTUAL)
 	CGO_ENABLED=1 $(GO) test -vet=off -short -race -timeout 20m -run 'Shared|Lock|Urgent' ./crypto/zk
 
 # Packages that calculate, encode or store. Proofs are slow without 64-bit
