@@ -3,12 +3,16 @@
 package e2e
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"statnet/commands/status"
+	"statnet/roles/querier"
+	"statnet/stat"
 	"statnet/test/program"
 	"statnet/test/testkit"
 )
@@ -34,15 +38,15 @@ func TestProofsStart(t *testing.T) {
 	if out, _ := succeeds(t, "ceremony", "run", keys, "--since", "30m", "--config", c.file("op-1")); !strings.Contains(out, "OK: answers about what is recorded from") {
 		t.Fatalf("ceremony run printed %s", out)
 	}
-	c.committed(t, 4)
-	c.asked(t, "verified", "--window", "15m", "--reverify")
+	window := c.proven(t, 15*time.Minute)
+	c.asked(t, "verified", append(window, "--reverify")...)
 	c.query(t, 6, "heartbeats are proven from", "--stat", "mean", "--window", "2h")
 	if out, _, _ := run(t, "status", "--config", c.file("dr-a")); !strings.Contains(out, "INSECURE TEST KEYS") {
 		t.Errorf("status does not say that the keys are test keys\n%s", out)
 	}
 	c.kill(nodes...)
 	c.start(nodes...)
-	c.asked(t, "verified", "--window", "15m")
+	c.asked(t, "verified", window...)
 }
 
 // accept has a node take test keys.
@@ -52,24 +56,29 @@ func accept(t *testing.T, file string) {
 }
 
 // asked asks a question that everybody answers, and wants to hear this of proofs.
-func (c *cluster) asked(t *testing.T, status string, args ...string) {
+func (c *cluster) asked(t *testing.T, want string, args ...string) {
 	t.Helper()
 	a := c.query(t, 0, "", append([]string{"--stat", "mean", "--timeout", "1m"}, args...)...) // proofs take seconds
-	if a.Verification.Status != status {
-		t.Errorf("query %v: the answer is %s, want %s", args, a.Verification.Status, status)
+	if a.Verification.Status != want {
+		t.Errorf("query %v: the answer is %s, want %s", args, a.Verification.Status, want)
 	}
 }
 
-// committed waits until gw-1 has committed to some epochs and the servers have a key
-// with proofs.
-func (c *cluster) committed(t *testing.T, epochs int) {
+// proven waits until the servers have a key with proofs, and verifiers have accepted gw-1's part of
+// the newest window that can be asked about now. It returns that window's flags.
+func (c *cluster) proven(t *testing.T, length time.Duration) []string {
 	t.Helper()
-	for deadline := time.Now().Add(4 * time.Minute); logged(t, c, "epoch committed", "gw-1") < epochs || logged(t, c, "collective key active", "s1") < 2; {
-		if time.Now().After(deadline) {
-			t.Fatalf("%d epochs committed after 4 minutes, want %d", logged(t, c, "epoch committed", "gw-1"), epochs)
+	to := time.Now().Add(-querier.EpochDelay).Truncate(stat.EpochSeconds * time.Second).UTC()
+	c.waitFor(func() error {
+		out, errs, _ := run(t, "status", "--config", c.file("dr-a"), "--output", "json")
+		for _, n := range decode[status.Cluster](t, out).Nodes {
+			if through, err := time.Parse(time.RFC3339, n.Committed); err == nil && !through.Before(to) && logged(t, c, "collective key active", "s1") > 1 {
+				return nil
+			}
 		}
-		time.Sleep(time.Second)
-	}
+		return fmt.Errorf("no second key, or no heartbeats accepted through %v\n%s%s", to, out, errs)
+	})
+	return []string{"--from", to.Add(-length).Format(time.RFC3339), "--to", to.Format(time.RFC3339)}
 }
 
 // TestCeremony: two nodes and an operator's machine make keys that nobody can forge
@@ -105,6 +114,5 @@ func TestCeremony(t *testing.T) {
 	if code != 0 || strings.Contains(out, "INSECURE") {
 		t.Fatalf("ceremony run = %d\n%s%s", code, out, errs)
 	}
-	c.committed(t, 6)
-	c.asked(t, "verified", "--window", "30m", "--reverify")
+	c.asked(t, "verified", append(c.proven(t, 30*time.Minute), "--reverify")...)
 }

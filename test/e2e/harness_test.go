@@ -231,6 +231,23 @@ func (c *cluster) stop() {
 	}
 }
 
+// patient is how long a cluster gets for what must happen.
+const patient = 5 * time.Minute
+
+// waitFor tries something every second until it succeeds, or ends the test with its last error.
+func (c *cluster) waitFor(try func() error) {
+	c.t.Helper()
+	for deadline := time.Now().Add(patient); ; time.Sleep(time.Second) {
+		err := try()
+		if err == nil {
+			return
+		}
+		if time.Now().After(deadline) {
+			c.t.Fatal(err)
+		}
+	}
+}
+
 // query asks as the default doctor, and ends as said. The answer is the zero one with codes that show none.
 func (c *cluster) query(t *testing.T, want int, says string, args ...string) (a answer) {
 	t.Helper()

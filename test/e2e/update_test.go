@@ -215,15 +215,12 @@ func (u *rolling) verifier(n string) {
 func (u *rolling) answersOlder() {
 	u.t.Helper()
 	args := append([]string{"query", "--config", u.file("dr-a"), "--data-dir", u.t.TempDir()}, u.yesterday...)
-	for deadline := time.Now().Add(patient); ; time.Sleep(time.Second) {
-		_, errs, code := runAs(u.t, u.old, args...)
-		if code == 0 {
-			return
+	u.waitFor(func() error {
+		if _, errs, code := runAs(u.t, u.old, args...); code != 0 {
+			return fmt.Errorf("the older build does not take over again: %d\n%s", code, errs)
 		}
-		if time.Now().After(deadline) {
-			u.t.Fatalf("the older build does not take over again: %d\n%s", code, errs)
-		}
-	}
+		return nil
+	})
 }
 
 // olderBuilds get no answer, and a verifier that is put back says what to do.

@@ -25,21 +25,15 @@ import (
 	"statnet/test/testkit"
 )
 
-// patient is how long this file waits for what must happen.
-const patient = 5 * time.Minute
-
 // says repeats a command until its output has a text.
 func (c *cluster) says(text, command string, args ...string) {
 	c.t.Helper()
-	for deadline := time.Now().Add(patient); ; time.Sleep(time.Second) {
-		out, errs, code := run(c.t, append([]string{command, "--config", c.file("dr-a")}, args...)...)
-		if strings.Contains(out+errs, text) {
-			return
+	c.waitFor(func() error {
+		if out, errs, code := run(c.t, append([]string{command, "--config", c.file("dr-a")}, args...)...); !strings.Contains(out+errs, text) {
+			return fmt.Errorf("%s = %d, want %q\n%s%s", command, code, text, out, errs)
 		}
-		if time.Now().After(deadline) {
-			c.t.Fatalf("%s = %d, want %q\n%s%s", command, code, text, out, errs)
-		}
-	}
+		return nil
+	})
 }
 
 // watchGateways has gateways write every second and show how much.
