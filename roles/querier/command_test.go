@@ -37,8 +37,9 @@ func asJSON[T any](t *testing.T, cmd *cobra.Command, args ...string) (value T) {
 func TestCommandsWithoutANetwork(t *testing.T) {
 	w := wardtest.Write(t, provision.Spec{Gateways: 2, Patients: 5, Servers: 1, Verifiers: 1})
 	file := filepath.Join(w.Dir, "dr-a", "node.yaml")
+	day := time.Now().AddDate(0, 0, -2).Format(time.DateOnly) // what is 90 days old is asked about by the hour
 	plan := func(args ...string) Plan {
-		return asJSON[Plan](t, Command(), append(args, "--config", file, "--dry-run", "--from", "2026-11-20T00:30:00Z", "--to", "2026-11-20T03:00:00Z")...)
+		return asJSON[Plan](t, Command(), append(args, "--config", file, "--dry-run", "--from", day+"T00:30:00Z", "--to", day+"T03:00:00Z")...)
 	}
 	p := plan("--stat", "variance")
 	if p.Questions != 1 || p.Patients != 5 || p.MinCohort != 3 || p.Cohort != provision.CohortAll || p.Purpose != "clinical" || p.Policy != "allowed" ||
