@@ -11,8 +11,6 @@ import (
 	"time"
 
 	"statnet/commands/status"
-	"statnet/roles/querier"
-	"statnet/stat"
 	"statnet/test/program"
 	"statnet/test/testkit"
 )
@@ -65,10 +63,10 @@ func (c *cluster) asked(t *testing.T, want string, args ...string) {
 }
 
 // proven waits until the servers have a key with proofs, and verifiers have accepted gw-1's part of
-// the newest window that can be asked about now. It returns that window's flags.
+// the latest window, whose flags it returns.
 func (c *cluster) proven(t *testing.T, length time.Duration) []string {
 	t.Helper()
-	to := time.Now().Add(-querier.EpochDelay).Truncate(stat.EpochSeconds * time.Second).UTC()
+	window, to := latest(length)
 	c.waitFor(func() error {
 		out, errs, _ := run(t, "status", "--config", c.file("dr-a"), "--output", "json")
 		for _, n := range decode[status.Cluster](t, out).Nodes {
@@ -78,7 +76,7 @@ func (c *cluster) proven(t *testing.T, length time.Duration) []string {
 		}
 		return fmt.Errorf("no second key, or no heartbeats accepted through %v\n%s%s", to, out, errs)
 	})
-	return []string{"--from", to.Add(-length).Format(time.RFC3339), "--to", to.Format(time.RFC3339)}
+	return window
 }
 
 // TestCeremony: two nodes and an operator's machine make keys that nobody can forge
@@ -99,10 +97,10 @@ func TestCeremony(t *testing.T) {
 		out, errs, code = program.Run(2*time.Hour, binary, "ceremony", "run", dir, "--since", "40m", "--config", c.file("op-1"))
 	}()
 	slowest := time.Duration(0)
-	from, to := began.Add(-65*time.Minute).Format(time.RFC3339), began.Add(-5*time.Minute).Format(time.RFC3339) // without proofs a heartbeat is told in one sum only
+	hour, _ := latest(time.Hour)
 	for waiting := true; waiting; {
 		asked := time.Now()
-		c.asked(t, "checked", "--from", from, "--to", to)
+		c.asked(t, "checked", hour...)
 		slowest = max(slowest, time.Since(asked))
 		select {
 		case <-done:

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"statnet/test/testkit"
 )
@@ -125,7 +126,8 @@ func TestRepair(t *testing.T) {
 	t.Parallel()
 	c := deploy(t, "--gateways", "1", "--servers", "3", "--verifiers", "4", "--patients", "3")
 	c.start("v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1")
-	ask := []string{"--stat", "mean", "--window", "1h", "--min-cohort", "0"}
+	ask, _ := latest(time.Hour)
+	ask = append(ask, "--stat", "mean", "--min-cohort", "0")
 	c.query(t, 0, "", ask...)
 	ends(t, 2, "it is running", "verifier", "repair", "--config", c.file("v4"))
 	c.kill("v4")

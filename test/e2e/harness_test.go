@@ -18,6 +18,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"statnet/lab/fleet"
+	"statnet/roles/querier"
+	"statnet/stat"
 	"statnet/test/program"
 	"statnet/test/testkit"
 )
@@ -246,6 +248,13 @@ func (c *cluster) waitFor(try func() error) {
 			c.t.Fatal(err)
 		}
 	}
+}
+
+// latest is the window that --window means now, as flags that keep their meaning, and its end. That
+// flag moves on every five minutes, and a question about nearly the same time may be refused.
+func latest(length time.Duration) (flags []string, to time.Time) {
+	to = time.Now().Add(-querier.EpochDelay).Truncate(stat.EpochSeconds * time.Second).UTC()
+	return []string{"--from", to.Add(-length).Format(time.RFC3339), "--to", to.Format(time.RFC3339)}, to
 }
 
 // query asks as the default doctor, and ends as said. The answer is the zero one with codes that show none.
