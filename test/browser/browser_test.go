@@ -234,7 +234,7 @@ func TestDashboard(t *testing.T) {
 	if got := b.text("main"); !strings.Contains(got, "Patient p-0002") || !strings.Contains(got, "/min") {
 		t.Errorf("the answer says:\n%s", got)
 	}
-	if got := get(b, "title", chromedp.Title()); !strings.HasPrefix(got, "Rhythm and variability of p-0002, 2 h up to today ") {
+	if got := get(b, "title", chromedp.Title()); !regexp.MustCompile(`^Rhythm and variability of p-0002, 2 h up to (today |.* 23:5)`).MatchString(got) {
 		t.Errorf("the tab of the answer is called %q", got)
 	}
 	b.look("answer")
