@@ -29,7 +29,7 @@ func TestProofsStart(t *testing.T) {
 	c := deploy(t, "--gateways", "1", "--servers", "2", "--verifiers", "1", "--patients", "3")
 	nodes := []string{"v1", "s1", "s2", "gw-1"}
 	for _, n := range append(nodes, "dr-a") {
-		accept(t, c.file(n))
+		testkit.Edit(t, c.file(n), func(was []byte) []byte { return append(was, "proofs: {insecure: true}\n"...) })
 	}
 	c.start(nodes...)
 	c.asked(t, "checked", "--window", "1h")
@@ -45,12 +45,6 @@ func TestProofsStart(t *testing.T) {
 	c.kill(nodes...)
 	c.start(nodes...)
 	c.asked(t, "verified", window...)
-}
-
-// accept has a node take test keys.
-func accept(t *testing.T, file string) {
-	t.Helper()
-	testkit.Write(t, file, append(testkit.Read(t, file), "proofs: {insecure: true}\n"...))
 }
 
 // asked asks a question that everybody answers, and wants to hear this of proofs.

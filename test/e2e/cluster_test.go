@@ -67,26 +67,22 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 	})
 	t.Run("patches", func(t *testing.T) {
 		for _, reader := range []string{"op-1", "dr-a"} { // the policy of init names all patients to dr-a
-			out, errs, code := run(t, "status", "--patches", "--config", c.file(reader))
-			if code != 0 || strings.Count(out, "running, made up") != 9 || !strings.Contains(out, "p-0009") {
-				t.Errorf("patches for %s = %d, want 9 that run\n%s%s", reader, code, out, errs)
+			if out, _ := succeeds(t, "status", "--patches", "--config", c.file(reader)); strings.Count(out, "running, made up") != 9 || !strings.Contains(out, "p-0009") {
+				t.Errorf("patches for %s, want 9 that run\n%s", reader, out)
 			}
 		}
 	})
 	t.Run("status", func(t *testing.T) {
-		out, errs, code := run(t, "status", "--config", c.file("dr-a"))
-		if code != 0 || strings.Count(out, " ok ") != 10 {
-			t.Errorf("status = %d\n%s%s", code, out, errs)
+		if out, _ := succeeds(t, "status", "--config", c.file("dr-a")); strings.Count(out, " ok ") != 10 {
+			t.Errorf("status, want 10 nodes ok\n%s", out)
 		}
 	})
 	t.Run("the ledger re-reads", func(t *testing.T) {
-		out, errs, code := run(t, "ledger", "verify", "--config", c.file("op-1"))
-		if code != 0 || !strings.HasSuffix(out, "OK\n") {
-			t.Errorf("ledger verify = %d\n%s%s", code, out, errs)
+		if out, _ := succeeds(t, "ledger", "verify", "--config", c.file("op-1")); !strings.HasSuffix(out, "OK\n") {
+			t.Errorf("ledger verify printed\n%s", out)
 		}
-		out, _, code = run(t, "ledger", "log", "--config", c.file("op-1"), "--output", "csv")
-		if code != 0 || strings.Count(out, ",END,") < 5 {
-			t.Errorf("ledger log = %d\n%s", code, out)
+		if out, _ := succeeds(t, "ledger", "log", "--config", c.file("op-1"), "--output", "csv"); strings.Count(out, ",END,") < 5 {
+			t.Errorf("ledger log, want 5 questions that ended\n%s", out)
 		}
 	})
 }
@@ -94,17 +90,12 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 // checkReceipt verifies a receipt offline, then with one byte changed.
 func checkReceipt(t *testing.T, c *cluster, file string) {
 	t.Helper()
-	out, errs, code := run(t, "ledger", "verify", file, "--config", c.file("op-1"))
-	if code != 0 || !strings.HasSuffix(out, "OK\n") || !strings.Contains(out, "NOT CHECKED: proofs") {
-		t.Errorf("ledger verify = %d, want 0\n%s%s", code, out, errs)
+	if out, _ := succeeds(t, "ledger", "verify", file, "--config", c.file("op-1")); !strings.HasSuffix(out, "OK\n") || !strings.Contains(out, "NOT CHECKED: proofs") {
+		t.Errorf("ledger verify printed\n%s", out)
 	}
-	data := testkit.Read(t, file)
-	data[len(data)/2] ^= 1
-	bad := file + ".bad"
-	testkit.Write(t, bad, data)
-	out, errs, code = run(t, "ledger", "verify", bad, "--config", c.file("op-1"))
-	if code != 5 || strings.Contains(out, "OK\n") || !strings.Contains(errs, "VERIFICATION FAILED") {
-		t.Errorf("ledger verify of a changed receipt = %d, want 5\n%s%s", code, out, errs)
+	testkit.Edit(t, file, func(data []byte) []byte { data[len(data)/2] ^= 1; return data })
+	if out, _ := ends(t, 5, "VERIFICATION FAILED", "ledger", "verify", file, "--config", c.file("op-1")); strings.Contains(out, "OK\n") {
+		t.Errorf("ledger verify of a changed receipt printed\n%s", out)
 	}
 }
 
@@ -113,8 +104,7 @@ func logged(t *testing.T, c *cluster, text string, nodes ...string) int {
 	t.Helper()
 	n := 0
 	for _, node := range nodes {
-		data := testkit.Read(t, c.log(node))
-		n += strings.Count(string(data), text)
+		n += strings.Count(string(testkit.Read(t, c.log(node))), text)
 	}
 	return n
 }
@@ -142,9 +132,8 @@ func TestRepair(t *testing.T) {
 	if _, errs, code := run(t, "verifier", "--config", c.file("v4")); code != 1 || !strings.Contains(errs, "ledger.db") || !strings.Contains(errs, "next:  statnet verifier repair --config") {
 		t.Errorf("start with a damaged ledger = %d, want 1 and the repair\n%s", code, errs)
 	}
-	out, errs, code := run(t, "verifier", "repair", "--config", c.file("v4"))
-	if code != 0 || !strings.Contains(out, "built anew") {
-		t.Fatalf("repair = %d\n%s%s", code, out, errs)
+	if out, _ := succeeds(t, "verifier", "repair", "--config", c.file("v4")); !strings.Contains(out, "built anew") {
+		t.Fatalf("repair printed\n%s", out)
 	}
 	c.start("v4")
 	c.kill("v1") // v4 must sign now: three of four are needed
