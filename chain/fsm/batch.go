@@ -22,9 +22,9 @@ type Commitments interface {
 
 // Refusal of a SAMPLE by a BATCH.
 type refusedSample struct {
-	Leaf  uint64 // BATCH
-	Epoch uint64
-	Code  record.Code
+	Leaf  uint64      `cbor:"Leaf"` // BATCH
+	Epoch uint64      `cbor:"Epoch"`
+	Code  record.Code `cbor:"Code"`
 }
 
 // Keep has the state read commitments from c. Step never asks c: it depends on the leaves

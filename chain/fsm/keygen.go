@@ -26,27 +26,27 @@ const (
 
 // Entry is a digest and the leaf that says it.
 type Entry struct {
-	Leaf   uint64
-	Digest record.Hash
+	Leaf   uint64      `cbor:"Leaf"`
+	Digest record.Hash `cbor:"Digest"`
 }
 
 // Key is the generation of one collective key and its use.
 type Key struct {
-	Generation uint64
-	StartedMS  uint64 // ledger time of its first record
-	Status     Status
-	Reason     string      // if KeyAborted
-	Proofs     record.Hash // manifest of the keys of its proofs; the zero hash: it has none
+	Generation uint64      `cbor:"Generation"`
+	StartedMS  uint64      `cbor:"StartedMS"` // ledger time of its first record
+	Status     Status      `cbor:"Status"`
+	Reason     string      `cbor:"Reason"` // if KeyAborted
+	Proofs     record.Hash `cbor:"Proofs"` // manifest of the keys of its proofs; the zero hash: it has none
 
-	Commits    map[string]Entry             // round 1, by server
-	Nonces     map[string]Entry             // round 2: the nonces r_i themselves, by server
-	KeyCommits map[uint16]Entry             // round 3, by sub-key set
-	Keys       map[uint16]Entry             // round 4: digests of key contributions, by sub-key set
-	Confirms   map[uint16]map[string]uint64 // round 5: leaf, by sub-key set and member
-	KeyProofs  map[uint16]*KeyProof         // round 4 with proofs, by sub-key set; empty without
-	Leaves     []uint64                     // all of them, and the BATCHes that accepted the proofs, ascending
-	ActiveLeaf uint64                       // the last CONFIRM or BATCH that it took; QUERY names it
-	Reserved   uint64                       // openings made or promised, of MaxOpenings
+	Commits    map[string]Entry             `cbor:"Commits"`    // round 1, by server
+	Nonces     map[string]Entry             `cbor:"Nonces"`     // round 2: the nonces r_i themselves, by server
+	KeyCommits map[uint16]Entry             `cbor:"KeyCommits"` // round 3, by sub-key set
+	Keys       map[uint16]Entry             `cbor:"Keys"`       // round 4: digests of key contributions, by sub-key set
+	Confirms   map[uint16]map[string]uint64 `cbor:"Confirms"`   // round 5: leaf, by sub-key set and member
+	KeyProofs  map[uint16]*KeyProof         `cbor:"KeyProofs"`  // round 4 with proofs, by sub-key set; empty without
+	Leaves     []uint64                     `cbor:"Leaves"`     // all of them, and the BATCHes that accepted the proofs, ascending
+	ActiveLeaf uint64                       `cbor:"ActiveLeaf"` // the last CONFIRM or BATCH that it took; QUERY names it
+	Reserved   uint64                       `cbor:"Reserved"`   // openings made or promised, of MaxOpenings
 }
 
 func (k *Key) clone() *Key {

@@ -10,10 +10,10 @@ import (
 
 // KeyProof is a KEYGEN of round 4 with its proof, and what became of it.
 type KeyProof struct {
-	Leaf     uint64
-	Proof    record.Hash
-	Decision Decision
-	Votes    []string `cbor:",omitempty"` // before rules 5: verifiers who have called it valid
+	Leaf     uint64      `cbor:"Leaf"`
+	Proof    record.Hash `cbor:"Proof"`
+	Decision Decision    `cbor:"Decision"`
+	Votes    []string    `cbor:"Votes,omitempty"` // before rules 5: verifiers who have called it valid
 }
 
 // PendingKeys returns the number of the key generation that is running and copies of

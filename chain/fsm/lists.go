@@ -53,8 +53,8 @@ func policyOfRoster(origin string, r Roster, size uint64) note.Policy {
 // ExcludedKey is a cosigning key that signed two ledgers. Under a checkpoint that
 // covers the EVIDENCE its signature does not count.
 type ExcludedKey struct {
-	Key  [32]byte
-	Leaf uint64 // of the EVIDENCE
+	Key  [32]byte `cbor:"Key"`
+	Leaf uint64   `cbor:"Leaf"` // of the EVIDENCE
 }
 
 func (r Roster) excludes(v record.GenesisVerifier, size uint64) bool {

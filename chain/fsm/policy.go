@@ -11,9 +11,10 @@ import (
 
 // PolicyEntry is the policy document in force.
 type PolicyEntry struct {
-	Leaf     uint64 // of its POLICY record; 0 is cluster.yaml's own policy
-	Seq      uint64
-	From, To uint64 // Unix seconds; To 0 = open end
+	Leaf uint64 `cbor:"Leaf"` // of its POLICY record; 0 is cluster.yaml's own policy
+	Seq  uint64 `cbor:"Seq"`
+	From uint64 `cbor:"From"` // Unix seconds
+	To   uint64 `cbor:"To"`   // Unix seconds; 0 = open end
 }
 
 // Policy is the policy in force. QUERY key 13 names its leaf.

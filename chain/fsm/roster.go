@@ -18,17 +18,18 @@ const Pending = 1 << 62
 // Below From the old list signs checkpoints, above it this one, at From both must:
 // whoever signs above From has seen a quorum of the old list end its part.
 type Roster struct {
-	Leaf      uint64 // of its ROSTER record; 0 is GENESIS
-	From      uint64 // checkpoint size from which it counts; 0 for GENESIS's, Pending until a CUT fixes it
-	Seq       uint64 // of its ROSTER record
-	F, Q      uint64
-	Verifiers []record.GenesisVerifier
+	Leaf      uint64                   `cbor:"Leaf"` // of its ROSTER record; 0 is GENESIS
+	From      uint64                   `cbor:"From"` // checkpoint size from which it counts; 0 for GENESIS's, Pending until a CUT fixes it
+	Seq       uint64                   `cbor:"Seq"`  // of its ROSTER record
+	F         uint64                   `cbor:"F"`
+	Q         uint64                   `cbor:"Q"`
+	Verifiers []record.GenesisVerifier `cbor:"Verifiers"`
 
-	Effective uint64 // smallest From that its approvers wanted
+	Effective uint64 `cbor:"Effective"` // smallest From that its approvers wanted
 
-	Excluded []ExcludedKey // keys that signed two ledgers; of any list
+	Excluded []ExcludedKey `cbor:"Excluded"` // keys that signed two ledgers; of any list
 
-	Rules uint64 `cbor:",omitempty"` // that its checkpoints name in their origin, 0 for none; see rules5.go
+	Rules uint64 `cbor:"Rules,omitempty"` // that its checkpoints name in their origin, 0 for none; see rules5.go
 }
 
 // Rosters lists every list of verifiers, oldest first; the first is GENESIS's.

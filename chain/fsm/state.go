@@ -13,45 +13,46 @@ import (
 
 // data is everything that the leaves decide. Its deterministic encoding is the
 // state digest, so every field is exported and none is derived from the clock,
-// the machine or the configuration.
+// the machine or the configuration. The cbor tags here and in every type below
+// it are keys in ledger.state: a field may be renamed, but its tag must stay.
 type data struct {
-	Size     uint64
-	Origin   string
-	LedgerMS uint64 // Unix milliseconds
-	LastCut  uint64 // leaf, 0 = none
-	TimeCut  uint64 // leaf of the CUT that set LedgerMS, 0 = GENESIS
-	Idem     map[record.Hash]idemEntry
-	Queries  map[record.Hash]*Query
-	Keygens  map[uint64]*Key
-	Latest   uint64 // newest key generation begun, 0 = none
+	Size     uint64                    `cbor:"Size"`
+	Origin   string                    `cbor:"Origin"`
+	LedgerMS uint64                    `cbor:"LedgerMS"` // Unix milliseconds
+	LastCut  uint64                    `cbor:"LastCut"`  // leaf, 0 = none
+	TimeCut  uint64                    `cbor:"TimeCut"`  // leaf of the CUT that set LedgerMS, 0 = GENESIS
+	Idem     map[record.Hash]idemEntry `cbor:"Idem"`
+	Queries  map[record.Hash]*Query    `cbor:"Queries"`
+	Keygens  map[uint64]*Key           `cbor:"Keygens"`
+	Latest   uint64                    `cbor:"Latest"` // newest key generation begun, 0 = none
 
 	// Membership and policy; see roster.go, policy.go, evidence.go.
-	Rules        uint64                   // version of the rules in force
-	Rosters      []Roster                 // lists of verifiers, oldest first
-	RosterSeq    uint64                   // of the newest ROSTER
-	MemberLeaves []uint64                 // ROSTERs of kinds 1 to 3, ascending
-	Policy       PolicyEntry              // in force
-	Policies     []PolicyEntry            // those before, oldest first
-	Lists        map[string][]Stay        // see stays.go
-	Keys         map[string][][32]byte    // every record key that a node has had, oldest first, by path
-	Suspended    map[string]uint64        // leaf of EVIDENCE, by gateway
-	Evidence     map[record.Hash]Evidence // by SHA-256 of what is shown
+	Rules        uint64                   `cbor:"Rules"`        // version of the rules in force
+	Rosters      []Roster                 `cbor:"Rosters"`      // lists of verifiers, oldest first
+	RosterSeq    uint64                   `cbor:"RosterSeq"`    // of the newest ROSTER
+	MemberLeaves []uint64                 `cbor:"MemberLeaves"` // ROSTERs of kinds 1 to 3, ascending
+	Policy       PolicyEntry              `cbor:"Policy"`       // in force
+	Policies     []PolicyEntry            `cbor:"Policies"`     // those before, oldest first
+	Lists        map[string][]Stay        `cbor:"Lists"`        // see stays.go
+	Keys         map[string][][32]byte    `cbor:"Keys"`         // every record key that a node has had, oldest first, by path
+	Suspended    map[string]uint64        `cbor:"Suspended"`    // leaf of EVIDENCE, by gateway
+	Evidence     map[record.Hash]Evidence `cbor:"Evidence"`     // by SHA-256 of what is shown
 
 	// With proofs only; see batch.go.
-	ProofsFrom uint64 // Unix seconds; 0: from the beginning
-	LastBatch  uint64
-	Refused    map[string]refusedSample // the newest one, by gateway
+	ProofsFrom uint64                   `cbor:"ProofsFrom"` // Unix seconds; 0: from the beginning
+	LastBatch  uint64                   `cbor:"LastBatch"`
+	Refused    map[string]refusedSample `cbor:"Refused"` // the newest one, by gateway
 
-	Day       uint64   // of ledger time, since 1970
-	Days      []uint64 // first CUT of each of the last days; see forget.go
-	LastTally uint64   // see tally.go
+	Day       uint64   `cbor:"Day"`       // of ledger time, since 1970
+	Days      []uint64 `cbor:"Days"`      // first CUT of each of the last days; see forget.go
+	LastTally uint64   `cbor:"LastTally"` // see tally.go
 }
 
 type idemEntry struct {
-	Leaf  uint64
-	Hash  record.Hash // leaf hash
-	Type  record.Type
-	Query record.Hash
+	Leaf  uint64      `cbor:"Leaf"`
+	Hash  record.Hash `cbor:"Hash"` // leaf hash
+	Type  record.Type `cbor:"Type"`
+	Query record.Hash `cbor:"Query"`
 }
 
 func newData() data {

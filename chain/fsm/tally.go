@@ -18,9 +18,9 @@ const TallyRules = 5
 
 // Tally is a TALLY of a question. What it points to is shared, do not change.
 type Tally struct {
-	Leaf uint64
+	Leaf uint64 `cbor:"Leaf"`
 	*record.TallyBody
-	Shares []record.EndShare `cbor:",omitempty"` // that the ledger names
+	Shares []record.EndShare `cbor:"Shares,omitempty"` // that the ledger names
 }
 
 // Newest is the TALLY that is to be opened, or nil.
