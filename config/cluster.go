@@ -41,7 +41,7 @@ type Cluster struct {
 	Operators []Operator `yaml:"operators" required:"true" example:"[{id: op-1, record_key: <64 hex>}]" doc:"who may change the roster; the first one signed the ledger's first record"`
 	Officers  []Officer  `yaml:"officers" example:"[{id: dpo-1, record_key: <64 hex>}]" doc:"data protection officers: who may change the policy; without any, it cannot be changed"`
 	Cohorts   []Cohort   `yaml:"cohorts" example:"[{id: ward-a, patients: [p-0001, p-0002]}]" doc:"named groups of patients"`
-	Policy    []Rule     `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical}]" doc:"who may ask what about whom; what is not listed is refused"`
+	Policy    []Rule     `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], patients: [p-0001, p-0002], min_cohort: 3, purpose: clinical}]" doc:"who may ask what about whom; what is not listed is refused"`
 
 	Raw    []byte   `yaml:"-"` // the file as read
 	Digest [32]byte `yaml:"-"` // SHA-256 of Raw

@@ -14,7 +14,7 @@ type Document struct {
 	Version  int          `yaml:"version" required:"true" enum:"1" example:"1" doc:"version of this file's format"`
 	Gateways []Assignment `yaml:"gateways" example:"[{id: gw-3, server: s1, patients: [p-0013]}]" doc:"gateways whose server or patients change; those not listed are as in cluster.yaml"`
 	Cohorts  []Cohort     `yaml:"cohorts" example:"[{id: ward-a, patients: [p-0001, p-0002]}]" doc:"named groups of patients: all of them"`
-	Policy   []Rule       `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical}]" doc:"who may ask what about whom: all of it; what is not listed is refused"`
+	Policy   []Rule       `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], patients: [p-0001, p-0002], min_cohort: 3, purpose: clinical}]" doc:"who may ask what about whom: all of it; what is not listed is refused"`
 }
 
 // Assignment says which patients a gateway holds and which server adds its

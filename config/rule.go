@@ -14,7 +14,7 @@ type Rule struct {
 	Statistics []string `yaml:"statistics" required:"true" enum:"count|sum|mean|variance|stddev|rmssd|pnn50|cv|min|max|median|quantile|histogram|summary|arrhythmia|burden|profile|series|course|ecg" example:"[mean, variance]" doc:"which statistics; course is about named patients only, and tells their totals since enrolment, too; ecg adds strips of 30 s to it"`
 	Signals    []string `yaml:"signals" required:"true" enum:"rr|hr" example:"[rr, hr]" doc:"of which signal: rr in ms, hr in 1/min"`
 	Cohorts    []string `yaml:"cohorts" example:"[ward-a]" doc:"about which cohorts; the first one is the default of a question that names none"`
-	Patients   []string `yaml:"patients" example:"[p-0001]" doc:"named patients whom this querier treats and may ask about one by one; only with purpose clinical"`
+	Patients   []string `yaml:"patients" example:"[p-0001]" doc:"named patients whom this querier treats and may ask about one by one; only with purpose clinical. Disclosure control does not restrict a query about a cohort whose patients are all named here"`
 	MinCohort  int      `yaml:"min_cohort" required:"true" example:"3" doc:"fewest patients that an answer about a cohort must rest on; research: at least 10"`
 	Purpose    string   `yaml:"purpose" required:"true" enum:"clinical|research" example:"clinical" doc:"clinical: treatment; research: registered cohorts only"`
 	Grain      Duration `yaml:"grain" example:"1h" doc:"windows begin and end at multiples of this, a multiple of 5m; research: at least 1h. Default: 5m, research 1h"`

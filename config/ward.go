@@ -34,7 +34,7 @@ type Ward struct {
 	Operators []WardOperator `yaml:"operators" example:"[{id: op-1, host: admin.home.lan}]" doc:"who may change the roster; the first one issues certificates. Default: op-1"`
 	Officers  []Person       `yaml:"officers" example:"[{id: dpo-1}]" doc:"data protection officers: who may change the policy. Default: dpo-1"`
 	Cohorts   []Cohort       `yaml:"cohorts" example:"[{id: ward-a, patients: [p-0001, p-0002]}]" doc:"named groups of patients. Default: all, with every patient"`
-	Policy    []Rule         `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [all], min_cohort: 3, purpose: clinical}]" doc:"who may ask what about whom; what is not listed is refused"`
+	Policy    []Rule         `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [all], patients: [p-0001, p-0002], min_cohort: 3, purpose: clinical}]" doc:"who may ask what about whom; what is not listed is refused"`
 }
 
 // Person is someone with a key and no machine that others dial.

@@ -40,8 +40,11 @@ officers: # one of them signs each change of the policy; nothing replaces a lost
 # Who may ask what about whom. What is not listed is refused. The cohort "all" is everybody.
 policy:
   - querier: dr-a
-    statistics: [mean, variance, summary, arrhythmia]
+    statistics: [mean, variance, summary, arrhythmia, profile, series]
     signals: [rr, hr]
     cohorts: [all]
+    # The patients whom dr-a treats and may query by name. While this list covers the cohort,
+    # disclosure control does not restrict her cohort queries: add every new patient here, too.
+    patients: [p-0001, p-0002, p-0003, p-0004, p-0005]
     min_cohort: 3
     purpose: clinical

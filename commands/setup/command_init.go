@@ -34,7 +34,8 @@ ward.yaml describes the whole cluster: hosts, patients and their patches, who ma
 what. With --file it is read, without it the flags write one into DIR, to be changed
 and used for the next cluster.
 
-The default policy lets the querier dr-a ask everything about the cohort "all".
+The default policy lets the querier dr-a ask everything about the cohort "all"
+and about each of its patients by name.
 A gateway has no patches until its node.yaml names them. For a trial --synthetic gives
 every patient a made-up heart.
 

@@ -280,6 +280,12 @@ func Digest(parts ...any) record.Hash { return sha256.Sum256(fmt.Append(nil, par
 // the hour before now.
 func (l *Ledger) QueryRecord() *record.Query {
 	l.T.Helper()
+	return l.QueryOf("ward-a")
+}
+
+// QueryOf is QueryRecord for another cohort of cluster.yaml.
+func (l *Ledger) QueryOf(cohort string) *record.Query {
+	l.T.Helper()
 	key, ok := l.State.CurrentKey()
 	if !ok {
 		l.T.Fatal("test ledger has no key yet")
@@ -288,7 +294,7 @@ func (l *Ledger) QueryRecord() *record.Query {
 	to := l.NowMS / 1000 / 300 * 300
 	q := &record.Query{
 		Statistic: "mean", Params: stat.Question{Statistic: stat.Mean, Signal: stat.RR}.Params(),
-		From: to - 3600, To: to, Cohort: "ward-a", CohortHash: record.CohortDigest(l.Cohort("ward-a")),
+		From: to - 3600, To: to, Cohort: cohort, CohortHash: record.CohortDigest(l.Cohort(cohort)),
 		MinCohort: 1, Purpose: "clinical", QuerierKey: Digest("querier key", l.nonce),
 		ParamsID: record.Hash(l.Cluster.Params), KeyLeaf: key.ActiveLeaf,
 		NotAfter: l.NowMS + 300_000, TimeoutMS: 120_000, Coordinator: l.Servers[0],
