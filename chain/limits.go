@@ -43,6 +43,10 @@ func (n *Node) roomFor(what string, need int64) error {
 	return nil
 }
 
+// DiskNearlyFull begins the health of a verifier that is short of disk space. The status command
+// of released builds matches it, so it must not change.
+const DiskNearlyFull = "disk nearly full"
+
 // full says what this node refuses for want of disk space, "" if nothing.
 func (n *Node) full() string {
 	l := n.cfg.Limits
@@ -51,7 +55,7 @@ func (n *Node) full() string {
 		need int64
 	}{{"records", l.RecordFree}, {"ciphertexts", l.BlobFree}} {
 		if free, err := l.Free(); err == nil && free < kind.need {
-			return fmt.Sprintf("disk nearly full: %d MiB free, %s are refused below %d MiB", free>>20, kind.what, kind.need>>20)
+			return fmt.Sprintf("%s: %d MiB free, %s are refused below %d MiB", DiskNearlyFull, free>>20, kind.what, kind.need>>20)
 		}
 	}
 	return ""

@@ -144,7 +144,8 @@ func (s logs) GetLog(index uint64, l *raft.Log) error {
 }
 
 // errOlder refuses a snapshot that ends before what this node has applied: raft
-// would drop its log and ask for applied entries once more.
+// would drop its log and ask for applied entries once more. A leader of any
+// release matches the text, so it must not change.
 var errOlder = errors.New("older than what this node has applied")
 
 // snapshotSender is the transport by which a leader sends its snapshots. Raft sends

@@ -28,7 +28,8 @@ import (
 var ErrBegins = errors.New("rules 5 of the ledger begin: start again")
 
 // errApproved marks a directory as a diverged one: a build that does not know rules 5 shows it,
-// and neither votes nor signs from there.
+// and neither votes nor signs from there. The text is stored in ledger.db and matched at every
+// start, so it must not change.
 var errApproved = errors.New("this verifier has approved rules 5: install the newer statnet again")
 
 // takeAgain is the pause between two attempts, the leader's and everybody's.

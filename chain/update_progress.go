@@ -74,7 +74,8 @@ func (n *Node) progress() string {
 // errUpdating is what it tells those whom it does not serve meanwhile.
 func (n *Node) errUpdating() error { return fmt.Errorf("%w: %s", ErrUnavailable, n.updating()) }
 
-// Updating begins what a verifier that waits tells everybody.
+// Updating begins what a verifier that waits tells everybody. The query and status commands of
+// released builds match it, so it must not change.
 const Updating = "the network is being updated"
 
 func (n *Node) updating() string {

@@ -12,8 +12,8 @@ import (
 // Chain is where a patient's run of accepted intervals stands: all that the
 // next epoch needs of the ones before. The zero value is enrolment.
 type Chain struct {
-	At int64 // the last accepted beat, Unix microseconds; 0 for none
-	RR int32 // its interval, ms
+	At int64 `cbor:"At"` // the last accepted beat, Unix microseconds; 0 for none
+	RR int32 `cbor:"RR"` // its interval, ms
 }
 
 // ms is the time at which the chain continues.

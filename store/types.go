@@ -90,22 +90,22 @@ type Report struct {
 
 // Part is one encrypted vector of an answer.
 type Part struct {
-	Ciphertext []byte
-	Digest     [32]byte
-	Proof      []byte `cbor:",omitempty"` // that it holds the committed sums; none in a cluster without proofs
+	Ciphertext []byte   `cbor:"Ciphertext"`
+	Digest     [32]byte `cbor:"Digest"`
+	Proof      []byte   `cbor:"Proof,omitempty"` // that it holds the committed sums; none in a cluster without proofs
 }
 
 // Spending is what an answer costs one patient's privacy budget of one day.
 type Spending struct {
-	Patient string
-	Day     int64 `cbor:",omitempty"` // UTC days since 1970
-	Units   uint64
-	Limit   uint64 // the patient's allowance of that day; 0 = no limit
+	Patient string `cbor:"Patient"`
+	Day     int64  `cbor:"Day,omitempty"` // UTC days since 1970
+	Units   uint64 `cbor:"Units"`
+	Limit   uint64 `cbor:"Limit"` // the patient's allowance of that day; 0 = no limit
 }
 
 // Answer is what a gateway sends for a question, exactly as it was first made.
 type Answer struct {
-	Parts []Part
-	Leaf  []byte // the sealed ANSWER record
-	Spent []Spending
+	Parts []Part     `cbor:"Parts"`
+	Leaf  []byte     `cbor:"Leaf"` // the sealed ANSWER record
+	Spent []Spending `cbor:"Spent"`
 }

@@ -73,6 +73,7 @@ func Code(err error) string {
 	return ""
 }
 
+// refusedCertificate ends the text of an error that [Refused] matches. It must not change.
 const refusedCertificate = "the node refused this node's certificate"
 
 // Refused reports whether the peer is there and lets this node in no more: its roster does not

@@ -60,5 +60,6 @@ func (h *healthService) now(ctx context.Context) healthpb.HealthCheckResponse_Se
 	return healthpb.HealthCheckResponse_SERVING
 }
 
-// healthy is NodeStatus.Health of a node without a problem.
+// healthy is NodeStatus.Health of a node without a problem. Released builds match it, so it
+// must not change.
 const healthy = "ok"

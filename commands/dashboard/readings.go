@@ -14,7 +14,8 @@ import (
 	"statnet/internal/disk"
 )
 
-// Findings that a doctor reads on an ECG.
+// Findings that a doctor reads on an ECG. These values and the verdicts are stored in read.json,
+// so they must not change.
 const (
 	pauses    = "pauses"
 	irregular = "irregular"

@@ -207,7 +207,7 @@ func explain(t *pki.Token, err error) error {
 	case wire.CodeBadAnswer:
 		return badAnswer(t.Identity, err)
 	}
-	if errors.As(err, &refused) || strings.Contains(err.Error(), "refuse ") {
+	if errors.As(err, &refused) || strings.Contains(err.Error(), pki.RefusedPrefix) {
 		return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: issuer: " + t.Issuer + " is not the one that the token names", Cause: err.Error(), Err: err,
 			Next: "nothing was sent; check the address in the token with the operator"}
 	}

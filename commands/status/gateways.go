@@ -21,7 +21,7 @@ type sightings struct {
 }
 
 // committed begins what verifiers say of the heartbeats of a gateway.
-const committed = "committed "
+const committed = wire.CommittedPrefix
 
 // aboutOthers begin what nodes say about others: it stands in those nodes' lines.
 var aboutOthers = []string{wire.MemberPrefix, wire.SuspendedPrefix, wire.RivalPrefix, wire.SyntheticPrefix, samples.PacePrefix, wire.RulesKnown + " ", committed}
@@ -47,13 +47,20 @@ func (s *sightings) take(m config.Member, a answer) {
 		}
 		delete(a.Detail, key)
 		have := s.about[key]
-		later := have == "" || have == "never" || value != "never" && value > have
+		later := have == "" || have == wire.NeverCommitted || value != wire.NeverCommitted && value > have
 		if strings.HasPrefix(key, committed) && !later || strings.HasPrefix(key, samples.PacePrefix) && !newest {
 			continue
 		}
 		s.about[key] = value
 	}
 }
+
+// These begin a gateway's health in the JSON output, and [Cluster.remedy] matches them. They must
+// not change.
+const (
+	rivalHealth     = "a second machine"
+	suspendedHealth = "suspended"
+)
 
 // notCommitted is said of a gateway whose patients would be missing in an answer.
 const notCommitted = "no heartbeats committed yet"
@@ -65,7 +72,7 @@ func (s *sightings) gateway(g config.Gateway, suspended string) Node {
 		if made := s.about[wire.SyntheticPrefix+g.ID]; made != "" {
 			n.Detail["synthetic_patients"] = made
 		}
-		if n.Committed == "never" {
+		if n.Committed == wire.NeverCommitted {
 			n.Health = notCommitted
 		}
 		if pace := new(samples.Pace); json.Unmarshal([]byte(s.about[samples.PacePrefix+g.ID]), pace) == nil {
@@ -75,10 +82,10 @@ func (s *sightings) gateway(g config.Gateway, suspended string) Node {
 		n.Health = "unknown: " + g.Server + " is unreachable" // it dials only its server; only that one would know
 	}
 	if rival := s.about[wire.RivalPrefix+g.ID]; rival != "" {
-		n.Health = "a second machine, at " + rival + ", has its identity and was turned away"
+		n.Health = rivalHealth + ", at " + rival + ", has its identity and was turned away"
 	}
 	if suspended != "" {
-		n.Health = "suspended since " + suspended + ": its patients are in no answer"
+		n.Health = suspendedHealth + " since " + suspended + ": its patients are in no answer"
 	}
 	return n
 }

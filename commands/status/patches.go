@@ -17,6 +17,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/node"
 	"statnet/roles/gateway"
+	"statnet/roles/gateway/intake"
 )
 
 // Patch is how one patient's patch was when its gateway last said so.
@@ -132,7 +133,7 @@ func (p *Patches) forget(down map[string]bool) {
 // lost lists the patients of whom nothing comes any more, by pseudonym, and why.
 func (p *Patches) lost(cluster string) (out []string) {
 	for _, x := range p.Patches {
-		if strings.HasPrefix(x.State, gateway.LeftOut) || strings.HasPrefix(x.State, "failed") {
+		if strings.HasPrefix(x.State, gateway.LeftOut) || strings.HasPrefix(x.State, string(intake.Failed)) {
 			out = append(out, fmt.Sprintf("%s: patient %x: %s", x.Gateway, record.PseudonymOf(cluster, x.Patient), x.State))
 		}
 	}

@@ -230,15 +230,15 @@ func (c *Cluster) remedy() string {
 	}
 	role, id, _ := strings.Cut(c.Nodes[i].Path, "/")
 	switch health := c.Nodes[i].Health; {
-	case strings.HasPrefix(health, "suspended"):
+	case strings.HasPrefix(health, suspendedHealth):
 		return "docs/operating.md says how " + id + " comes back: What to do when"
-	case strings.HasPrefix(health, "a second machine"):
+	case strings.HasPrefix(health, rivalHealth):
 		return "end the second machine, or give it an identity of its own: statnet token create, then statnet enroll TOKEN"
 	case health == notCommitted:
 		return "wait some minutes; if it stays so, see that node.yaml of " + id + " names its patches, and that they are worn"
 	case strings.HasPrefix(health, chain.Updating):
 		return "install the newest statnet on every machine; rules of the ledger begin by themselves then"
-	case strings.HasPrefix(health, "disk nearly full"):
+	case strings.HasPrefix(health, chain.DiskNearlyFull):
 		return "make room on the machine of " + id + "; blob_quota and keep_blobs in its node.yaml"
 	}
 	if c.beside != "" {

@@ -40,10 +40,10 @@ type ShareRecord struct {
 
 // Opened says in which opening a ciphertext was included.
 type Opened struct {
-	Context Digest // octx
-	Subject Digest // octx without attempt and active set
-	Attempt uint32
-	Active  []int // active servers, ascending, 1..16
+	Context Digest `cbor:"Context"` // octx
+	Subject Digest `cbor:"Subject"` // octx without attempt and active set
+	Attempt uint32 `cbor:"Attempt"`
+	Active  []int  `cbor:"Active"` // active servers, ascending, 1..16
 }
 
 // MemoryLog is a ShareLog that forgets when the process ends. It is for tests

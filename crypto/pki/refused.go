@@ -31,8 +31,12 @@ type RefusedError struct {
 	Detail string // the number or name that was wrong
 }
 
+// RefusedPrefix begins the text of a [RefusedError]. gRPC keeps only the text of a failed handshake,
+// so the enroll command matches this prefix.
+const RefusedPrefix = "refuse "
+
 func (e *RefusedError) Error() string {
-	return fmt.Sprintf("refuse %s: %v: %s", cmp.Or(e.Peer, "unnamed peer"), e.Reason, e.Detail)
+	return fmt.Sprintf("%s%s: %v: %s", RefusedPrefix, cmp.Or(e.Peer, "unnamed peer"), e.Reason, e.Detail)
 }
 
 // Unwrap gives the reason.

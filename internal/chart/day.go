@@ -10,13 +10,16 @@ import (
 
 // Hour is one hour of a profile. Known is false if nothing is shown of it.
 type Hour struct {
-	From      time.Time
-	Mean      float64 // beats a minute
-	Low, High float64 // one standard deviation of the intervals to either side; both Mean if it is not known
-	Known     bool
+	From  time.Time `json:"From"`
+	Mean  float64   `json:"Mean"` // beats a minute
+	Low   float64   `json:"Low"`  // one standard deviation of the intervals below Mean; Mean if it is not known
+	High  float64   `json:"High"` // likewise above
+	Known bool      `json:"Known"`
 
 	// Five-minute epochs, of one patient only.
-	Epochs, Analysable, Irregular int
+	Epochs     int `json:"Epochs"`
+	Analysable int `json:"Analysable"`
+	Irregular  int `json:"Irregular"`
 }
 
 // Length is how many hours each of them stands for.

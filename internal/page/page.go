@@ -13,21 +13,25 @@ import (
 	"statnet/internal/chart"
 )
 
-// Report is an answer, or why there is none, in the order in which it is read.
+// Report is an answer, or why there is none, in the order in which it is read. It is stored in
+// answer.json, so its tags must stay. The dashboard compares two stored reports only if Whom and
+// the Name of the first figure are equal: rewording either ends the comparison with older results.
 type Report struct {
-	Title, Whom, When string
-	Badge             Badge
-	Finding           *Finding // nil: nothing was looked for
-	Figures           []Figure
-	Warnings          []Message // what is missing
-	Profile           *Profile
-	Table             Table
-	Charts            []template.HTML
-	Note              string    // under the charts
-	Next              []Message // what to do now, if a check failed
-	Origin            []Line    // who asked, how it was checked, how to check again
-	Exact             []Line    // behind a fold
-	Foot              string
+	Title    string          `json:"Title"`
+	Whom     string          `json:"Whom"`
+	When     string          `json:"When"`
+	Badge    Badge           `json:"Badge"`
+	Finding  *Finding        `json:"Finding"` // nil: nothing was looked for
+	Figures  []Figure        `json:"Figures"`
+	Warnings []Message       `json:"Warnings"` // what is missing
+	Profile  *Profile        `json:"Profile"`
+	Table    Table           `json:"Table"`
+	Charts   []template.HTML `json:"Charts"`
+	Note     string          `json:"Note"`   // under the charts
+	Next     []Message       `json:"Next"`   // what to do now, if a check failed
+	Origin   []Line          `json:"Origin"` // who asked, how it was checked, how to check again
+	Exact    []Line          `json:"Exact"`  // behind a fold
+	Foot     string          `json:"Foot"`
 }
 
 // Stopped reports whether the page says that there is no result. It then has digits in
@@ -35,9 +39,13 @@ type Report struct {
 func (r Report) Stopped() bool { return r.Badge.Icon == Stop }
 
 // Badge says at a glance what the numbers are worth.
-type Badge struct{ Icon, Title, Text string }
+type Badge struct {
+	Icon  string `json:"Icon"`
+	Title string `json:"Title"`
+	Text  string `json:"Text"`
+}
 
-// Icons of a badge. Orange stands for hearts alone.
+// Icons of a badge. Orange stands for hearts alone. The values are stored in answer.json.
 const (
 	OK   = "ok"
 	Look = "look" // something is missing
@@ -47,44 +55,53 @@ const (
 // Finding is the answer in one sentence. Look: somebody should. Unjudged: nothing was
 // found, and that means nothing.
 type Finding struct {
-	Title, Text          string
-	Look, Unjudged, Stop bool
+	Title    string `json:"Title"`
+	Text     string `json:"Text"`
+	Look     bool   `json:"Look"`
+	Unjudged bool   `json:"Unjudged"`
+	Stop     bool   `json:"Stop"`
 }
 
 // Figure is one of the five or six numbers that everybody reads.
 type Figure struct {
-	Name, Value, Unit string
-	Note              string // what it leaves out
-	Look              bool
+	Name  string `json:"Name"`
+	Value string `json:"Value"`
+	Unit  string `json:"Unit"`
+	Note  string `json:"Note"` // what it leaves out
+	Look  bool   `json:"Look"`
 }
 
 // Message has its first words in bold.
-type Message struct{ Title, Text string }
+type Message struct {
+	Title string `json:"Title"`
+	Text  string `json:"Text"`
+}
 
 // Line is a name and what stands for it. Code is text for a machine.
 type Line struct {
-	Name, Text string
-	Code       bool
+	Name string `json:"Name"`
+	Text string `json:"Text"`
+	Code bool   `json:"Code"`
 }
 
 // Profile is a chart of hours, and the same as a table.
 type Profile struct {
-	Chart template.HTML
-	Table Table
-	Hours []chart.Hour
+	Chart template.HTML `json:"Chart"`
+	Table Table         `json:"Table"`
+	Hours []chart.Hour  `json:"Hours"`
 }
 
 // Table is numbers by name.
 type Table struct {
-	Head []string
-	Rows []Row
+	Head []string `json:"Head"`
+	Rows []Row    `json:"Rows"`
 }
 
 // Row is a line of a table. Class "sec" begins a group, "sub" belongs to the row above.
 type Row struct {
-	Name  string
-	Cells []string
-	Class string
+	Name  string   `json:"Name"`
+	Cells []string `json:"Cells"`
+	Class string   `json:"Class"`
 }
 
 //go:embed report.html

@@ -66,7 +66,8 @@ func (g *Gateway) tellPatches(ctx context.Context) error {
 	}
 }
 
-// LeftOut begins the state of a patient whom this gateway cannot commit any more.
+// LeftOut begins the state of a patient whom this gateway cannot commit any more. The status
+// command of released builds matches it, so it must not change.
 const LeftOut = "in no answer: "
 
 // gist is what readers should hear soon: anything but that another heartbeat came.

@@ -130,7 +130,7 @@ const nearTimeout = 5 * time.Second
 
 // near finds the earlier question that a verifier names in its refusal; nil if it names none.
 func (q *Querier) near(ctx context.Context, refusal string) (earlier *fsm.Query) {
-	_, id, _ := strings.Cut(refusal, "(question ")
+	_, id, _ := strings.Cut(refusal, fsm.OverlapPrefix)
 	id, _, named := strings.Cut(id, ")")
 	if !named {
 		return nil

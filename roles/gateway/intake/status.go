@@ -28,13 +28,14 @@ type PatchStatus struct {
 	Link    *LinkStatus // nil unless it is a Bluetooth patch
 }
 
-// Summary is whether heartbeats come from it, and why not.
+// Summary is whether heartbeats come from it, and why not. The status command of released builds
+// recognises a failed patch by the prefix [Failed].
 func (s PatchStatus) Summary() string {
 	switch {
 	case s.Link != nil:
 		return s.Link.summary()
 	case s.State == Failed:
-		return "failed: " + s.Why
+		return string(Failed) + ": " + s.Why
 	}
 	return string(s.State)
 }
@@ -86,7 +87,7 @@ func (c *Collector) Status() Status {
 func (s LinkStatus) summary() string {
 	switch {
 	case s.Failed != "":
-		return "failed, tried again every minute: " + s.Failed
+		return string(Failed) + ", tried again every minute: " + s.Failed
 	case s.Excluded:
 		return "left out: it comes before every crash of the radio"
 	case !s.Up:

@@ -1,0 +1,14 @@
+package intake
+
+import (
+	"reflect"
+	"testing"
+
+	"statnet/test/testkit"
+)
+
+func TestStoredKeysStay(t *testing.T) {
+	testkit.StoredKeys(t, "testdata/stored-keys.txt", "json", map[string]reflect.Type{
+		"source": reflect.TypeFor[sourceState](),
+	})
+}

@@ -1,0 +1,15 @@
+package querier
+
+import (
+	"reflect"
+	"testing"
+
+	"statnet/test/testkit"
+)
+
+func TestStoredKeysStay(t *testing.T) {
+	testkit.StoredKeys(t, "testdata/stored-keys.txt", "json", map[string]reflect.Type{
+		"answer.json": reflect.TypeFor[Shown](),
+		"asked.json":  reflect.TypeFor[askedFor](),
+	})
+}

@@ -1,0 +1,16 @@
+package store
+
+import (
+	"reflect"
+	"testing"
+
+	"statnet/test/testkit"
+)
+
+func TestStoredKeysStay(t *testing.T) {
+	testkit.StoredKeys(t, "testdata/stored-keys.txt", "cbor", map[string]reflect.Type{
+		"answer":     reflect.TypeFor[Answer](),
+		"commitment": reflect.TypeFor[Commitment](),
+		"sample":     reflect.TypeFor[Sample](),
+	})
+}

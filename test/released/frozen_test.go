@@ -1,0 +1,98 @@
+package released
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"statnet/chain"
+	"statnet/chain/samples"
+	"statnet/commands/roster"
+	"statnet/crypto/he"
+	"statnet/crypto/zk/ceremony"
+	"statnet/roles/gateway"
+	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/test/testkit"
+	"statnet/wire"
+)
+
+// TestStoredKeysStay covers the exported types. A package that stores an unexported type has a test
+// of the same name.
+func TestStoredKeysStay(t *testing.T) {
+	testkit.StoredKeys(t, "testdata/stored-keys-cbor.txt", "cbor", map[string]reflect.Type{
+		"opening": reflect.TypeFor[he.Opened](),
+	})
+	testkit.StoredKeys(t, "testdata/stored-keys-json.txt", "json", map[string]reflect.Type{
+		"evidence":   reflect.TypeFor[chain.EvidenceFile](),
+		"join":       reflect.TypeFor[wire.JoinRequest](),
+		"pace":       reflect.TypeFor[samples.Pace](),
+		"patches":    reflect.TypeFor[gateway.PatchReport](),
+		"proposal":   reflect.TypeFor[roster.Proposal](),
+		"radio":      reflect.TypeFor[bluetooth.Report](),
+		"transcript": reflect.TypeFor[ceremony.Transcript](),
+	})
+}
+
+// matchedTexts lists, by package, the texts that a released build has stored or looks for in what
+// a peer sends. Each is declared at package level, with a comment that says what matches it.
+var matchedTexts = map[string][]string{
+	"chain": {
+		"this verifier has approved rules 5: install the newer statnet again",
+		"older than what this node has applied",
+		"the network is being updated",
+		"disk nearly full",
+	},
+	"chain/fsm":            {"refused by policy ", "(question "},
+	"chain/samples":        {"catching_up "},
+	"commands/dashboard":   {"pauses", "irregular", "slow", "fast", "confirmed", "not so", "cannot tell"},
+	"commands/status":      {"a second machine", "suspended"},
+	"crypto/pki":           {"refuse "},
+	"internal/page":        {"ok", "look", "stop"},
+	"roles/gateway":        {"in no answer: "},
+	"roles/gateway/intake": {"failed"},
+	"wire": {
+		"the node refused this node's certificate", "ok", "never", "rules", "rules_known", "rules_wait", "proof_keys",
+		"committed ", "member ", "suspended ", "rival ", "synthetic ",
+	},
+}
+
+// TestMatchedTextsStay reads the source, so that a constant may be unexported or renamed.
+func TestMatchedTextsStay(t *testing.T) {
+	for pkg, texts := range matchedTexts {
+		declared := declaredTexts(t, filepath.Join("../..", pkg))
+		for _, text := range texts {
+			if !slices.Contains(declared, text) {
+				t.Errorf("package %s no longer declares %q, which released builds store or match", pkg, text)
+			}
+		}
+	}
+}
+
+// declaredTexts returns the string literals in the package-level constants and variables of dir.
+func declaredTexts(t *testing.T, dir string) (texts []string) {
+	for _, file := range match(t, dir, "*.go") {
+		if strings.HasSuffix(file, "_test.go") {
+			continue
+		}
+		tree, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
+		must(t, err)
+		ast.Inspect(tree, func(n ast.Node) bool {
+			switch n := n.(type) {
+			case *ast.FuncDecl, *ast.FuncLit, *ast.ImportSpec:
+				return false
+			case *ast.BasicLit:
+				if text, err := strconv.Unquote(n.Value); err == nil {
+					texts = append(texts, text)
+				}
+			}
+			return true
+		})
+	}
+	return texts
+}
