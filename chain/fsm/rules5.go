@@ -35,6 +35,8 @@ func (s *State) checkRules5(index uint64, b *record.RosterBody) error {
 	switch anew := b.Rules >= TallyRules && s.d.Rules < TallyRules; {
 	case anew != (b.Size != 0):
 		return refuse(Malformed, "ROSTER: from rules %d to %d with size %d: rules %d begin by themselves, when a quorum of verifiers knows them", s.d.Rules, b.Rules, b.Size, TallyRules)
+	case anew && b.Rules != TallyRules: // a quorum must not begin rules that need every verifier
+		return refuse(Malformed, "ROSTER: from rules %d to %d: rules %d must begin first", s.d.Rules, b.Rules, TallyRules)
 	case anew && b.Size != index:
 		return refuse(Stale, "ROSTER: rules %d go on from %d leaves, the ledger has %d", b.Rules, b.Size, index)
 	}

@@ -76,6 +76,7 @@ func TestRules5Begin(t *testing.T) {
 		code fsm.Code
 	}{
 		{"all approve, no size", l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: 5}), fsm.Malformed},
+		{"rules 6 at once", l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: 6, Size: size, Root: make([]byte, 32)}), fsm.Malformed},
 		{"a leaf less", l.Roster(fifth(size - 1)), fsm.Stale},
 		{"a leaf more", l.Roster(fifth(size + 1)), fsm.Stale},
 		{"fewer than a quorum", l.Roster(fifth(size), now[:2]...), fsm.WrongRole},

@@ -2,12 +2,14 @@ package status
 
 import (
 	"errors"
+	"fmt"
 	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
+	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/wire"
@@ -73,17 +75,17 @@ func TestSummary(t *testing.T) {
 	c.Verifiers, c.Servers = []config.Verifier{{ID: "v1"}, {ID: "v2"}}, []config.Server{{ID: "s1"}, {ID: "s2"}}
 	away := answer{err: errors.New("connection refused")}
 	got := summary(c, map[string]answer{
-		"verifier/v1": {NodeStatus: wire.NodeStatus{Health: "ok", Version: "v1.0", LedgerSize: 9, RaftState: "leader", Detail: map[string]string{"committed gw-1": "never", "leader": "v1", "rules": "1", "rules_known": "5", "rules_wait": "later"}}},
+		"verifier/v1": {NodeStatus: wire.NodeStatus{Health: "ok", Version: "v1.0", LedgerSize: 9, RaftState: "leader", Detail: map[string]string{"committed gw-1": "never", "leader": "v1", "rules": "1", "rules_known": fmt.Sprint(fsm.Version), "rules_wait": "later"}}},
 		"verifier/v2": away,
-		"server/s1":   {NodeStatus: wire.NodeStatus{Health: "disk is full", Attached: []string{"gw-1", "gw-4"}, Detail: map[string]string{"rules_known gw-1": "5"}}}, // of the first release
+		"server/s1":   {NodeStatus: wire.NodeStatus{Health: "disk is full", Attached: []string{"gw-1", "gw-4"}, Detail: map[string]string{"rules_known gw-1": fmt.Sprint(fsm.Version)}}}, // of the first release
 		"server/s2":   away,
 	})
 	want := []Node{
-		{Path: "verifier/v1", Role: "verifier", Health: "ok", Version: "v1.0", LedgerSize: 9, Raft: "leader", Detail: map[string]string{"leader": "v1"}, Rules: 5},
+		{Path: "verifier/v1", Role: "verifier", Health: "ok", Version: "v1.0", LedgerSize: 9, Raft: "leader", Detail: map[string]string{"leader": "v1"}, Rules: fsm.Version},
 		{Path: "verifier/v2", Role: "verifier", Health: "unreachable"},
 		{Path: "server/s1", Role: "server", Health: "disk is full", Detail: map[string]string{}, Rules: 1},
 		{Path: "server/s2", Role: "server", Health: "unreachable"},
-		{Path: "gateway/gw-1", Role: "gateway", Health: notCommitted, Committed: "never", Detail: map[string]string{"attached_to": "s1"}, Rules: 5},
+		{Path: "gateway/gw-1", Role: "gateway", Health: notCommitted, Committed: "never", Detail: map[string]string{"attached_to": "s1"}, Rules: fsm.Version},
 		{Path: "gateway/gw-2", Role: "gateway", Health: "not attached to s1"},
 		{Path: "gateway/gw-3", Role: "gateway", Health: "unknown: s2 is unreachable"},
 		{Path: "gateway/gw-4", Role: "gateway", Health: "ok", Detail: map[string]string{"attached_to": "s1"}, Rules: 1},
@@ -94,8 +96,8 @@ func TestSummary(t *testing.T) {
 	if got.Proofs != "full" || !strings.HasPrefix(got.Digest, "ab00") {
 		t.Errorf("proofs %q, digest %s, want full and ab00…", got.Proofs, got.Digest)
 	}
-	if got.Rules != 1 || got.Newest != 5 || got.Waits != "later" || !slices.Equal(got.TooOld, []string{"server/s1", "gateway/gw-4"}) {
-		t.Errorf("rules %d, newest %d, too old %v, they wait: %q; want 1, 5, s1 and gw-4, later", got.Rules, got.Newest, got.TooOld, got.Waits)
+	if got.Rules != 1 || got.Newest != fsm.Version || got.Waits != "later" || !slices.Equal(got.TooOld, []string{"server/s1", "gateway/gw-4"}) {
+		t.Errorf("rules %d, newest %d, too old %v, they wait: %q; want 1, %d, s1 and gw-4, later", got.Rules, got.Newest, got.TooOld, got.Waits, fsm.Version)
 	}
 	if got := summary(&config.Cluster{}, nil); got.Proofs != "none" {
 		t.Errorf("proofs %q in a cluster without, want none", got.Proofs)

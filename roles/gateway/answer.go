@@ -61,7 +61,7 @@ func (g *Gateway) registered(ctx context.Context, t Task) (*fsm.Query, error) {
 	var answers bool
 	err = g.Ledger.Until(ctx, func(s *fsm.State) bool {
 		found, ok := s.Query(t.QueryID)
-		q, answers = found, takesPart(s)
+		q, answers = found, s.Rules() == fsm.Version // a build serves queries under its own rules only
 		return ok || s.Size() > leaf
 	})
 	switch {

@@ -16,9 +16,9 @@ import (
 )
 
 // follow does this server's part in every open question. It has none while the ledger has
-// rules before 5: it is being updated.
+// older rules than this build.
 func (s *Server) follow(ctx context.Context) error {
-	if err := s.Ledger.Until(ctx, func(st *fsm.State) bool { return st.Rules() >= fsm.TallyRules }); err != nil {
+	if err := s.Ledger.Until(ctx, func(st *fsm.State) bool { return st.Rules() == fsm.Version }); err != nil {
 		return err
 	}
 	return queries.Follow(ctx, s.Ledger, s.Log, func(id record.Hash) queries.Worker { return &opening{s: s, id: id} })

@@ -10,6 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/clock"
+	"statnet/wire"
 )
 
 // inbox returns that of an open question; after a restart with what was handed in before.
@@ -119,6 +120,9 @@ func (v *Verifier) handIn(ctx context.Context, peer string, item answers.Item) e
 		return refusal(fsm.WrongRole, fmt.Sprintf("%s by %s, handed in by %s", e.Type, e.Signer, peer))
 	}
 	q, box, err := v.await(ctx, e.QueryID(), nil)
+	if err == nil && e.Type == record.TypeAnswer {
+		err = v.checkRules(wire.CodeUnavailable)
+	}
 	stored := v.Answers.Has(e.QueryID(), item.ID())
 	if r, ok := fsm.AsRefusal(err); ok && r.Code == fsm.Late && stored {
 		return nil

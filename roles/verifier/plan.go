@@ -19,6 +19,9 @@ func (v *Verifier) plan(ctx context.Context, querier string, query []byte) ([]by
 	if err := v.updating(); err != nil {
 		return nil, err
 	}
+	if err := v.checkRules(wire.CodePhase); err != nil { // released queriers print the text of this code
+		return nil, err
+	}
 	p, err := record.DecodePayload(record.TypeQuery, query)
 	if err != nil {
 		return nil, refusal(fsm.Malformed, err.Error())

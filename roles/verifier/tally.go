@@ -147,6 +147,9 @@ func (p *tallier) look(ctx context.Context, box *inbox, q *fsm.Query) {
 // tally proposes the sum once all gateways have answered, or have had their time:
 // query step Q6.
 func (p *tallier) tally(ctx context.Context, box *inbox, q *fsm.Query, log *slog.Logger) error {
+	if p.v.upgradeDue() {
+		return p.expire(ctx, q)
+	}
 	since, all := box.complete()
 	over := p.v.passed(q, answersEnd)
 	if over && !all {

@@ -187,7 +187,8 @@ func TestNotesBegin(t *testing.T) {
 	}
 }
 
-// TestRulesBegin: a verifier alone brings its ledger to the newest rules, with all leaves.
+// TestRulesBegin: a verifier alone brings its ledger to rules 5, with all leaves. Package
+// verifier takes it from there to the newest rules.
 func TestRulesBegin(t *testing.T) {
 	for _, release := range []string{"released-cluster", "released-c94b860"} {
 		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
@@ -203,8 +204,8 @@ func TestRulesBegin(t *testing.T) {
 		}
 		v, rules := openVerifier(t, dir), uint64(0)
 		v.View(func(s *fsm.State) { rules = s.Rules() })
-		if got, err := v.Root(size); err != nil || string(got) != string(root) || rules != fsm.Version || v.Size() != size+1 {
-			t.Errorf("%s: %d leaves with rules %d, %v; want %d with rules %d behind the %d of before", release, v.Size(), rules, err, size+1, fsm.Version, size)
+		if got, err := v.Root(size); err != nil || string(got) != string(root) || rules != fsm.TallyRules || v.Size() != size+1 {
+			t.Errorf("%s: %d leaves with rules %d, %v; want %d with rules %d behind the %d of before", release, v.Size(), rules, err, size+1, fsm.TallyRules, size)
 		}
 	}
 }

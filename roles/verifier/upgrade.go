@@ -1,0 +1,171 @@
+package verifier
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/internal/clock"
+	"statnet/internal/fanout"
+	"statnet/wire"
+)
+
+// From rules 5 on, newer rules begin with an ordinary ROSTER that every verifier in force has
+// approved. Until then the ledger goes on under the older rules, and the older build can take
+// over again. Package chain brings a ledger of rules 1 to 4 to rules 5 first.
+//
+//	each updated verifier ─ROSTER of kind 2─▶ all others ─n approvals─▶ ledger
+//	                                            └─refusal, silence─▶ holdouts ─▶ status
+
+// upgradeRetry is the pause between two requests for approvals of newer rules.
+const upgradeRetry = 2 * time.Second
+
+// holdouts lists the verifiers, by id in roster order, that did not approve this build's rules.
+type holdouts struct {
+	tooOld []string // their build does not know the rules
+	silent []string // they did not answer, or their ledger is not at the same ROSTER
+}
+
+// upgradeDue reports whether the ledger has older rules than this build.
+func (v *Verifier) upgradeDue() (due bool) {
+	v.Ledger.View(func(s *fsm.State) { due = s.Rules() < fsm.Version })
+	return due
+}
+
+// upgradeLedger proposes this build's rules until the ledger has them or ctx ends.
+func (v *Verifier) upgradeLedger(ctx context.Context) error {
+	for logged := ""; v.upgradeDue(); {
+		if err := v.proposeRules(ctx); err != nil && ctx.Err() == nil {
+			v.Log.Debug("newer ledger rules were not accepted", "rules", fsm.Version, "err", err)
+		}
+		if text := v.upgradeProgress(); text != logged && text != "" {
+			logged = text
+			v.Log.Info("queries pause until the ledger is upgraded", "progress", text)
+		}
+		if !clock.Sleep(ctx, upgradeRetry) {
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// proposeRules asks every other verifier to approve this build's rules, and submits the ROSTER
+// if all do. It notes those that do not.
+func (v *Verifier) proposeRules(ctx context.Context) (err error) {
+	var body record.RosterBody
+	var keys map[string][32]byte
+	v.Ledger.View(func(s *fsm.State) {
+		body = rulesRoster(s, fsm.Version)
+		keys, _ = s.Approvers(record.TypeRoster, record.RosterRules)
+		err = s.CheckRoster(&body)
+	})
+	if _, member := keys[v.Signer.Path()]; err != nil || !member {
+		v.holdouts.Store(nil)
+		return err
+	}
+	approvals, missing, err := v.collectRulesApprovals(ctx, body, keys)
+	if v.holdouts.Store(missing); err != nil || len(approvals) < len(keys) {
+		return err
+	}
+	slices.SortFunc(approvals, func(a, b record.Approval) int { return strings.Compare(a.Path, b.Path) })
+	return v.submit(ctx, &record.Roster{Body: body, Approvals: approvals})
+}
+
+// rulesRoster returns the body of the next ROSTER if it begins the given rules.
+func rulesRoster(s *fsm.State, rules uint64) record.RosterBody {
+	return record.RosterBody{Seq: s.RosterSeq() + 1, Kind: record.RosterRules, Rules: rules}
+}
+
+// collectRulesApprovals returns the valid approvals of body, including this verifier's. Unlike
+// [Verifier.approvals] it goes on after a refusal, because operators need every holdout named.
+func (v *Verifier) collectRulesApprovals(ctx context.Context, body record.RosterBody, keys map[string][32]byte) ([]record.Approval, *holdouts, error) {
+	own, err := record.Approve(v.Origin, v.Signer, record.TypeRoster, body)
+	if err != nil {
+		return nil, nil, err
+	}
+	encoded, err := record.EncodeStrict(body)
+	if err != nil {
+		return nil, nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, approveFor)
+	defer cancel()
+	others := v.others()
+	approvals, answers := []record.Approval{own}, map[string]error{}
+	for r := range fanout.Ask(ctx, len(others), func(ctx context.Context, i int) (record.Approval, error) {
+		return v.approvalOf(ctx, others[i], record.TypeRoster, encoded)
+	}) {
+		if r.Err == nil {
+			_, r.Err = fsm.CheckApprovals(v.Origin, record.TypeRoster, body, []record.Approval{r.Value}, keys)
+		}
+		if answers[others[r.From]] = r.Err; r.Err == nil {
+			approvals = append(approvals, r.Value)
+		}
+	}
+	missing := &holdouts{}
+	for _, id := range others {
+		if err, answered := answers[id]; lacksRules(err) {
+			missing.tooOld = append(missing.tooOld, id)
+		} else if err != nil || !answered {
+			missing.silent = append(missing.silent, id)
+		}
+	}
+	return approvals, missing, nil
+}
+
+// lacksRules reports whether err is how a build refuses rules that it does not know: the build
+// of rules 5 with CodePhase, earlier builds with CodeMalformed or, lacking the call, with
+// CodeInternal, and later builds as [Verifier.approveRules] does.
+func lacksRules(err error) bool {
+	return slices.Contains([]string{wire.CodePhase, wire.CodeMalformed, wire.CodeInternal, string(fsm.Unsupported)}, wire.Code(err))
+}
+
+// approveRules returns nil if b is the next ROSTER and only begins rules that this build knows.
+// These may be older than its own, so that the other verifiers need not wait for a second update.
+func (v *Verifier) approveRules(_ context.Context, _ string, b *record.RosterBody) (err error) {
+	if b.Rules > fsm.Version {
+		return wire.NewError(string(fsm.Unsupported), "approve rules %d: this build knows rules up to %d", b.Rules, fsm.Version)
+	}
+	v.Ledger.View(func(s *fsm.State) {
+		if want := rulesRoster(s, b.Rules); !reflect.DeepEqual(*b, want) {
+			err = fmt.Errorf("got a ROSTER of kind %d with seq %d, want kind %d with seq %d and no other change", b.Kind, b.Seq, want.Kind, want.Seq)
+			return
+		}
+		err = s.CheckRoster(b)
+	})
+	if err != nil {
+		return wire.NewError(wire.CodeStale, "approve rules %d: %v", b.Rules, err)
+	}
+	return nil
+}
+
+// upgradeProgress says what this build's rules wait for. It is empty once the ledger has them.
+func (v *Verifier) upgradeProgress() (text string) {
+	missing := v.holdouts.Load()
+	v.Ledger.View(func(s *fsm.State) {
+		lists := s.Rosters()
+		switch newest := lists[len(lists)-1]; {
+		case s.Rules() >= fsm.Version:
+		case newest.From == fsm.Pending:
+			text = fmt.Sprintf("rules %d begin when the verifiers of leaf %d have taken over; until then only the older build serves queries", fsm.Version, newest.Leaf)
+		default:
+			text = fmt.Sprintf("rules %d begin when all %d verifiers know them", fsm.Version, len(newest.Verifiers)) + missing.describe()
+		}
+	})
+	return text
+}
+
+// describe returns the end of a sentence that names the holdouts; h may be nil.
+func (h *holdouts) describe() (text string) {
+	if h != nil && len(h.tooOld) > 0 {
+		text += "; too old: " + strings.Join(h.tooOld, ", ")
+	}
+	if h != nil && len(h.silent) > 0 {
+		text += "; no answer: " + strings.Join(h.silent, ", ")
+	}
+	return text
+}
