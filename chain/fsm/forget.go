@@ -48,9 +48,22 @@ func (s *State) Grain(at uint64) uint64 {
 	return record.WindowGrain
 }
 
+// HourlyBefore returns the full hour, in Unix seconds, before which the gaps of q must begin and end
+// on the hour. It depends on the query alone, so all verifiers agree whenever they ask, and it
+// satisfies [State.Grain] for as long as the query can be registered.
+func HourlyBefore(q *record.Query) uint64 {
+	const hourMS = coarseHour * 1000
+	return (max(q.NotAfter, fineMS) - fineMS + hourMS - 1) / hourMS * coarseHour
+}
+
 func (s *State) onGrain(q *record.Query) error {
 	if q.From%s.Grain(q.From) != 0 || q.To%s.Grain(q.To) != 0 {
 		return policy("P4", "window of %s to %s: what is more than 90 days ago is kept by the hour", second(q.From), second(q.To))
+	}
+	for _, g := range q.Without {
+		if s.d.Rules >= PresenceRules && (g.From%s.Grain(g.From) != 0 || g.To%s.Grain(g.To) != 0) {
+			return policy("P4", "gap from %s to %s: sums older than 90 days are kept by the hour", second(g.From), second(g.To))
+		}
 	}
 	return nil
 }

@@ -1,0 +1,54 @@
+package fsm
+
+import (
+	"slices"
+
+	"statnet/chain/record"
+)
+
+// Blind reports whether the recorded epochs in the query's sum are unknown: it has no proofs and
+// is older than [PresenceRules]. Disclosure control lets no later sum take a part of a blind result.
+func (q *Query) Blind() bool { return !q.Proven() && q.rules != nil && q.rules.version < PresenceRules }
+
+// BlindWindow reports whether a blind result restricts q, and returns the window of one query that
+// lifts the restriction for all blind results about q's patients. It ignores results that no query
+// can cover any more, because they precede the proofs or contain a patient whom no gateway holds.
+func (s *State) BlindWindow(q *record.Query) (window record.Span, restricts bool) {
+	released, patients := s.Told(0), s.PatientsOf(q)
+	window = record.Span{From: record.Always}
+	for i, old := range released {
+		w := old.Record.Window()
+		if !old.Blind() || w.From < s.d.ProofsFrom || len(common(old.in, patients)) == 0 || len(s.Unheld(old.in)) > 0 {
+			continue
+		}
+		if !slices.ContainsFunc(released[i+1:], old.coveredBy) {
+			window = record.Span{From: min(window.From, w.From), To: max(window.To, w.To)}
+			restricts = restricts || !w.Cut(q.Window()).Empty()
+		}
+	}
+	if !restricts {
+		return record.Span{}, false
+	}
+	from, to := s.Grain(window.From), s.Grain(window.To)
+	return record.Span{From: window.From / from * from, To: (window.To + to - 1) / to * to}, true
+}
+
+// coveredBy reports whether one sum of a later result, with known epochs, contains all of q's.
+func (q *Query) coveredBy(later *Query) bool {
+	if later.Blind() || !anyContains(Windows(later.Record), q.Record.Window()) {
+		return false
+	}
+	return !slices.ContainsFunc(q.in, func(p record.Pseudonym) bool {
+		return !contains(later.in, p) || !allWithin(q.Record.Spans(p), later.Record.Spans(p))
+	})
+}
+
+// anyContains reports whether one of the spans contains x.
+func anyContains(spans []record.Span, x record.Span) bool {
+	return slices.ContainsFunc(spans, func(s record.Span) bool { return s.Cut(x) == x })
+}
+
+// allWithin reports whether each inner span lies in one of the outer ones.
+func allWithin(inner, outer []record.Span) bool {
+	return !slices.ContainsFunc(inner, func(x record.Span) bool { return !anyContains(outer, x) })
+}

@@ -1,0 +1,62 @@
+package fsm
+
+import (
+	"bytes"
+	"slices"
+
+	"statnet/chain/record"
+	"statnet/stat"
+)
+
+// individualLevel returns plan marked as Individual if the querier could ask the same of each of
+// its patients by name, and plan itself otherwise. Patients for whom no gateway answers are in no
+// sum and are ignored. The stricter limits of the cohort's rule and the naming rules apply.
+func (r *rules) individualLevel(querier string, question stat.Question, q *record.Query, patients []record.Pseudonym, plan Plan) Plan {
+	if r.version < PresenceRules || q.Purpose != clinical {
+		return plan
+	}
+	marked := plan
+	marked.Individual = true
+	unnamed, _ := partition(patients, r.held)
+	for _, g := range r.grants[querier] {
+		if len(g.named) == 0 || !g.covers(question, q) || !g.allowsWindows(q) {
+			continue
+		}
+		var named []record.Pseudonym
+		if named, unnamed = partition(unnamed, g.named); len(named) > 0 {
+			marked.Budget, marked.MaxRepeats = min(marked.Budget, g.Budget), min(marked.MaxRepeats, g.MaxRepeats)
+		}
+	}
+	if len(unnamed) > 0 {
+		return plan
+	}
+	return marked
+}
+
+// allowsWindows reports whether the window of q and each of its open cells lie on the rule's grain.
+func (g grant) allowsWindows(q *record.Query) bool {
+	return g.onGrain(q) && !slices.ContainsFunc(Windows(q), func(w record.Span) bool {
+		return !g.onGrain(&record.Query{From: w.From, To: w.To})
+	})
+}
+
+// partition returns the members of a that are in b, and the others. Both lists are sorted. It
+// takes linear time, because every gateway runs it over the whole cohort.
+func partition(a, b []record.Pseudonym) (in, out []record.Pseudonym) {
+	in = make([]record.Pseudonym, 0, min(len(a), len(b)))
+	for _, p := range a {
+		for len(b) > 0 && bytes.Compare(b[0][:], p[:]) < 0 {
+			b = b[1:]
+		}
+		if len(b) > 0 && b[0] == p {
+			in = append(in, p)
+		} else {
+			out = append(out, p)
+		}
+	}
+	return in, out
+}
+
+// Audited reports whether disclosure control applies to the query and records its result in the
+// release history: it is about a cohort and is not individual-level.
+func (q *Query) Audited() bool { return q.Record.Cohort != "" && !q.Individual }
