@@ -103,6 +103,8 @@ var Faults = []Fault{
 		"case rec.Previous > last || len(own)", "case len(own)", "roles/verifier", "TestPool"},
 	{"the proofs of a SAMPLE start from any commitment", "chain/fsm",
 		"t := tip(c.Patient)\n", "t := Link{Epoch: tip(c.Patient).Epoch}\n", "roles/verifier", "TestEpochStatements"},
+	{"a gateway commits to an epoch without a heartbeat", "store",
+		"if k = keyTime(key); p.worn(k) {", "if k = keyTime(key); p.worn(k) || true {", "roles/gateway", "TestAPatchOnATableCommitsToNothing"},
 	{"evidence is believed without the accused's signature", "chain/fsm",
 		"if a.Verify(s.d.Origin, key[:]) == nil {", "if true || a.Verify(s.d.Origin, key[:]) == nil {", "chain/fsm", "TestEvidence"},
 	{"two encodings of one record", "chain/record",
