@@ -112,7 +112,11 @@ func (v *Verifier) listOf(digest record.Hash) []byte {
 // be signed.
 func (v *Verifier) approveBatch(ctx context.Context, by string, body *record.BatchBody) error {
 	fresh := false
-	v.Ledger.View(func(s *fsm.State) { fresh = v.caughtUp(s) && s.LastBatch() == body.Previous })
+	v.Ledger.View(func(s *fsm.State) {
+		if fresh = v.caughtUp(s) && s.LastBatch() == body.Previous; fresh {
+			v.pool.settle(s) // catchUp may not have come to it yet
+		}
+	})
 	if !fresh {
 		return wire.NewError(wire.CodeStale, "this verifier has another last BATCH")
 	}
@@ -152,15 +156,14 @@ func (l *list) has(e *entry) {
 	}
 }
 
+// list returns the judged SAMPLEs that one BATCH can decide. The others wait for the next BATCH.
 func (p *pool) list() (l list) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	l.newest = map[string]uint64{}
+	fitting := p.countFitting()
 	for _, gateway := range slices.Sorted(maps.Keys(p.by)) {
-		for _, o := range p.by[gateway] {
-			if o.code == 0 || len(l.leaves)+len(l.refused) == record.MaxBatch {
-				break
-			}
+		for _, o := range p.by[gateway][:fitting[gateway]] {
 			l.has(o)
 			if l.newest[gateway] = o.sample.Epoch; o.code.Rejects() {
 				l.refused = append(l.refused, record.Refused{Gateway: gateway, Epoch: o.sample.Epoch, Code: o.code})
@@ -196,12 +199,13 @@ func (p *pool) agrees(leaves [][]byte, b *record.BatchBody) bool {
 		}
 		return nil
 	}
+	chains := batchChains{}
 	for _, leaf := range leaves {
 		e, err := record.Decode(leaf)
 		if err != nil {
 			return false
 		}
-		if o := next(e.Signer); o == nil || o.code != record.CodeValid || o.digest != sha256.Sum256(leaf) {
+		if o := next(e.Signer); o == nil || o.code != record.CodeValid || o.digest != sha256.Sum256(leaf) || !chains.add(o.sample) {
 			return false
 		}
 	}

@@ -31,9 +31,10 @@ type pool struct {
 	index  *samples.Index
 	proofs epochProofs
 
-	mu   sync.Mutex
-	by   map[string][]*entry // SAMPLEs by gateway
-	keys map[uint64]*entry   // key shares by leaf
+	mu      sync.Mutex
+	by      map[string][]*entry // SAMPLEs by gateway
+	keys    map[uint64]*entry   // key shares by leaf
+	settled uint64              // leaf of the BATCH against which dropOvertaken last checked
 }
 
 // entry is a SAMPLE whose form is right, or a key share. Its code is 0 until its proofs are
@@ -219,6 +220,7 @@ func (p *pool) settle(s *fsm.State) {
 			return refused || o.sample.Epoch <= last
 		})
 	}
+	p.dropOvertaken()
 }
 
 // waiting counts the SAMPLEs that no BATCH has decided.

@@ -1,0 +1,131 @@
+package verifier
+
+import (
+	"crypto/sha256"
+	"slices"
+	"testing"
+
+	"statnet/chain/record"
+)
+
+// offerOf has the verifier take and judge a SAMPLE about one patient.
+func (b *bench) offerOf(t *testing.T, gateway string, patient record.Pseudonym, epoch, previous uint64, reset bool) []byte {
+	t.Helper()
+	s := b.l.SampleOf(gateway, epoch, patient)
+	if s.Previous = previous; reset {
+		s.Anew = []record.Pseudonym{patient}
+	}
+	s.Patients[0].Proof = b.put(t, b.proof(record.EpochProofSize, byte(epoch)))
+	leaf := b.l.Seal(gateway, s)
+	must(b.offer(leaf))(t)
+	b.round(t)
+	return leaf
+}
+
+// batchOf returns the next BATCH of these SAMPLEs, and its list.
+func (b *bench) batchOf(t *testing.T, leaves [][]byte) (record.BatchBody, []byte) {
+	t.Helper()
+	data := batchList(t, leaves...)
+	return record.BatchBody{Previous: b.l.State.LastBatch(), List: sha256.Sum256(data), Count: uint64(len(leaves))}, data
+}
+
+// approvesList reports whether the verifier approves another verifier's BATCH of these SAMPLEs.
+func (b *bench) approvesList(t *testing.T, leaves ...[]byte) bool {
+	t.Helper()
+	body, data := b.batchOf(t, leaves)
+	b.peer.has[body.List] = data
+	return b.approveBatch(t.Context(), "v2", &body) == nil
+}
+
+// logBatch logs and indexes a BATCH of these SAMPLEs. The pool has not heard of it yet.
+func (b *bench) logBatch(t *testing.T, leaves ...[]byte) {
+	t.Helper()
+	body, data := b.batchOf(t, leaves)
+	must(0, b.Index.Add(b.l.Must("verifier/v2", b.l.BatchRecord(body)), body.Previous, data))(t)
+}
+
+// nextBatch checks that the verifier proposes and approves exactly these SAMPLEs, and logs them.
+func (b *bench) nextBatch(t *testing.T, want ...[]byte) {
+	t.Helper()
+	b.pool.settle(b.l.State)
+	if got := b.pool.list().leaves; !slices.EqualFunc(got, want, slices.Equal) {
+		t.Fatalf("the verifier proposes %d SAMPLEs, want %d others", len(got), len(want))
+	}
+	if !b.approvesList(t, want...) {
+		t.Fatal("the verifier does not approve its own list")
+	}
+	b.logBatch(t, want...)
+}
+
+// moveToGateway1 logs a POLICY that gives the first patient of gw-2 to gw-1.
+func (b *bench) moveToGateway1() {
+	b.l.Must("operator/op-1", b.l.Policy(`version: 1
+gateways:
+  - {id: gw-1, server: s1, patients: [p-0001, p-0002, p-0003, p-0004]}
+  - {id: gw-2, server: s2, patients: [p-0005]}
+cohorts: [{id: ward-a, patients: [p-0001, p-0002, p-0003, p-0004]}]
+policy:
+  - {querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical}
+`))
+}
+
+// TestASecondResetWaitsForTheNextBatch: the gateway loses nothing, and holds up no other gateway.
+func TestASecondResetWaitsForTheNextBatch(t *testing.T) {
+	b := batchBench(t)
+	last, patient := b.l.LastEpoch(), b.l.Own(gw1)[0]
+	first := b.offerOf(t, gw1, patient, last-4, 0, true)
+	second := b.offerOf(t, gw1, patient, last-3, last-4, false)
+	third := b.offerOf(t, gw1, patient, last-2, last-3, true)
+	fourth := b.offerOf(t, gw1, patient, last-1, last-2, false)
+	other := b.offerOf(t, gw2, b.l.Own(gw2)[0], last, 0, true)
+	if b.approvesList(t, first, second, third) {
+		t.Error("a BATCH with two resets of one chain is approved")
+	}
+	b.nextBatch(t, first, second, other)
+	b.nextBatch(t, third, fourth)
+	chainOf := func(epoch uint64) uint64 { return b.Index.Newest(patient, epoch+1, b.l.State.Size()).First }
+	if got := []uint64{chainOf(last - 4), chainOf(last - 3), chainOf(last - 2), chainOf(last - 1)}; got[0] != got[1] || got[1] == got[2] || got[2] != got[3] {
+		t.Errorf("the epochs are in the chains of leaves %v, want two chains of two epochs", got)
+	}
+}
+
+// TestAMovedPatientHasOneGatewayInABatch: the previous gateway goes first, and both get through.
+func TestAMovedPatientHasOneGatewayInABatch(t *testing.T) {
+	b := batchBench(t)
+	last, patient := b.l.LastEpoch(), b.l.Own(gw2)[0]
+	before := b.offerOf(t, gw2, patient, last-2, 0, true)
+	b.moveToGateway1()
+	after := b.offerOf(t, gw1, patient, last-1, 0, true)
+	if b.approvesList(t, before, after) || b.approvesList(t, after, before) {
+		t.Error("a BATCH in which two gateways commit to one patient is approved")
+	}
+	b.nextBatch(t, before)
+	b.nextBatch(t, after)
+}
+
+// TestAnOvertakenSampleIsNotApproved: its proof starts from a commitment that is no longer the
+// patient's newest, so the index would link it to one from which it does not follow.
+func TestAnOvertakenSampleIsNotApproved(t *testing.T) {
+	for _, tt := range []struct {
+		name  string
+		age   uint64 // of the waiting SAMPLE, in epochs; the accepted one has 2
+		reset bool
+		want  bool
+	}{
+		{"a later epoch that continues the old chain", 1, false, false},
+		{"a reset in the same epoch", 2, true, false},
+		{"a reset in an earlier epoch", 3, true, false},
+		{"a reset in a later epoch", 1, true, true},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			b := batchBench(t)
+			last, patient := b.l.LastEpoch(), b.l.Own(gw2)[0]
+			waiting := b.offerOf(t, gw2, patient, last-tt.age, 0, tt.reset)
+			b.moveToGateway1()
+			b.logBatch(t, b.offerOf(t, gw1, patient, last-2, 0, false))
+			if got := b.approvesList(t, waiting); got != tt.want || (len(b.pool.list().leaves) == 1) != tt.want {
+				t.Errorf("approved: %t, %d SAMPLEs proposed; want approved and proposed: %t", got, len(b.pool.list().leaves), tt.want)
+			}
+		})
+	}
+}
