@@ -158,3 +158,67 @@ func TestAudit(t *testing.T) {
 	l.Cut(86_400_000 - l.NowMS%86_400_000) // midnight
 	l.Must("server/s1", &record.Audit{Day: today + 1})
 }
+
+// fillEvidence logs false objections of a node until the ledger takes no more about it.
+func fillEvidence(t *testing.T, l *fsmtest.Ledger, accused string) {
+	t.Helper()
+	objection := l.Seal(accused, record.Objection(record.Hash{1}, 0, record.Hash{2}, record.CodeInvalid, "none/1"))
+	piece := func(i byte) *record.Evidence {
+		return &record.Evidence{Kind: record.EvidenceVerdict, Accused: accused, First: objection, Second: []byte{i}}
+	}
+	for i := range byte(16) {
+		l.Must("verifier/v2", piece(i))
+	}
+	refused(t, l, "verifier/v2", piece(16), fsm.Late, "")
+}
+
+// replayBasis applies the leaves of the basis alone, as the reader of a receipt does.
+func replayBasis(t *testing.T, l *fsmtest.Ledger) *fsm.State {
+	t.Helper()
+	s := fsm.NewReplay(l.Cluster)
+	for _, i := range append([]uint64{0}, l.State.Basis()...) {
+		if err := step(s, i, l.Leaves[i]); err != nil {
+			t.Fatalf("replay leaf %d: %v", i, err)
+		}
+	}
+	return s
+}
+
+// TestAForkIsLoggedBeyondTheEvidenceLimit: a verifier cannot protect its key by filling the ledger
+// with harmless evidence against itself. One fork is enough, so the limit holds for the second.
+func TestAForkIsLoggedBeyondTheEvidenceLimit(t *testing.T) {
+	l := newLedger(t)
+	fillEvidence(t, l, "verifier/v2")
+	leaf := l.Must("verifier/v3", fork(t, l, "v2", 4, 9))
+	refused(t, l, "verifier/v3", fork(t, l, "v2", 5, 9), fsm.Late, "")
+	for name, s := range map[string]*fsm.State{"ledger": l.State, "excerpt": replayBasis(t, l), "snapshot": l.Restored()} {
+		if got := fsm.PolicyAt(s.Origin(), s.Rosters(), leaf+1).Excluded; !slices.Equal(got, []string{"v2"}) {
+			t.Errorf("%s: excluded verifiers = %v, want v2", name, got)
+		}
+	}
+}
+
+// TestAGatewayIsSuspendedBeyondTheEvidenceLimit, but not again for what a replaced key signed.
+func TestAGatewayIsSuspendedBeyondTheEvidenceLimit(t *testing.T) {
+	l := newLedger(t)
+	id := l.Ask(l.QueryRecord())
+	first, second := twoAnswers(l, id, gw1, 0), twoAnswers(l, id, gw1, 1)
+	fillEvidence(t, l, gw1)
+	leaf := l.Must("verifier/v3", first)
+	for name, s := range map[string]*fsm.State{"ledger": l.State, "excerpt": replayBasis(t, l)} {
+		if got, ok := s.Suspended(gw1); !ok || got != leaf {
+			t.Errorf("%s: Suspended = %d, %t; want leaf %d", name, got, ok, leaf)
+		}
+	}
+	refused(t, l, "verifier/v3", second, fsm.Late, "")
+	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: []string{gw1},
+		Added: []record.Member{{Path: gw1, Key: [32]byte(fsmtest.Signer("gw-1 again").Public())}}}))
+	refused(t, l, "verifier/v3", second, fsm.Late, "")
+}
+
+// TestTheEvidenceLimitOfRules5 has no exception: released builds must reach the same state.
+func TestTheEvidenceLimitOfRules5(t *testing.T) {
+	l := ledgerOf(t, fsmtest.Options{Rules: fsm.TallyRules})
+	fillEvidence(t, l, "verifier/v2")
+	refused(t, l, "verifier/v3", fork(t, l, "v2", 4, 9), fsm.Late, "")
+}

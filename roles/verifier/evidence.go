@@ -21,7 +21,8 @@ const accuseStagger = 500 * time.Millisecond
 const maxFound = 64
 
 // accuse keeps and files what the ledger catches: two records under one idem
-// key, contradicting notes.
+// key, contradicting notes. It bypasses the queue, which a verifier could fill with
+// false objections to hide its fork.
 func (v *Verifier) accuse(ctx context.Context) error {
 	for {
 		es, err := v.Ledger.NextEvidence(ctx)
@@ -33,7 +34,7 @@ func (v *Verifier) accuse(ctx context.Context) error {
 			return nil
 		}
 		for _, e := range es {
-			v.accusation(e)
+			v.file(ctx, e)
 		}
 	}
 }

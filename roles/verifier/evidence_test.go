@@ -1,14 +1,19 @@
 package verifier
 
 import (
+	"bytes"
+	"context"
 	"errors"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"statnet/chain"
 	"statnet/chain/fsm"
+	"statnet/chain/note"
 	"statnet/chain/record"
+	"statnet/test/fsmtest"
 	"statnet/test/testkit"
 )
 
@@ -44,6 +49,44 @@ func TestEvidenceIsFiledInTurn(t *testing.T) {
 				t.Errorf("%d pieces of evidence on the ledger, %v, want one", len(b.l.State.EvidenceLog()), err)
 			}
 		})
+	}
+}
+
+// reportingLedger is a ledger that has caught the evidence in its channel.
+type reportingLedger struct {
+	*memory
+	caught chan *record.Evidence
+}
+
+// NextEvidence implements Ledger.
+func (l reportingLedger) NextEvidence(context.Context) ([]*record.Evidence, error) {
+	if e, ok := <-l.caught; ok {
+		return []*record.Evidence{e}, nil
+	}
+	return nil, chain.ErrUnavailable
+}
+
+// TestAForkIsFiledWhileTheQueueIsFull of evidence that the same verifier has provoked.
+func TestAForkIsFiledWhileTheQueueIsFull(t *testing.T) {
+	b := newBench(t)
+	for range maxFound {
+		b.accusation(&record.Evidence{Kind: record.EvidenceVerdict, Accused: "verifier/v2"})
+	}
+	var notes [][]byte
+	for root := range byte(2) {
+		cp := note.Checkpoint{Origin: b.Origin, Size: 5, Root: [32]byte{root}}
+		notes = append(notes, note.Format(cp, []note.Line{fsmtest.Cosign("verifier/v2", cp, 1795000000)}))
+	}
+	slices.SortFunc(notes, bytes.Compare)
+	caught := make(chan *record.Evidence, 1)
+	caught <- &record.Evidence{Kind: record.EvidenceTwoRoots, Accused: "verifier/v2", First: notes[0], Second: notes[1]}
+	close(caught)
+	b.Ledger = reportingLedger{b.ledger, caught}
+	if err := b.accuse(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if got := b.l.State.EvidenceLog(); len(got) != 1 || got[0].Kind != record.EvidenceTwoRoots {
+		t.Errorf("evidence = %+v, want the fork", got)
 	}
 }
 
