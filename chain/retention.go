@@ -66,8 +66,11 @@ func (n *Node) named(now int64, f func(blob.Digest)) error {
 	var keys []uint64
 	n.View(func(s *fsm.State) {
 		first = s.LastCut()
-		for k, ok := s.Key(1); ok; k, ok = s.Key(k.Generation + 1) {
-			keys = append(keys, k.Leaves...)
+		next, _ := s.NextKeyGeneration()
+		for generation := range next {
+			if k, ok := s.Key(generation); ok { // the state forgets failed generations
+				keys = append(keys, k.Leaves...)
+			}
 		}
 	})
 	read := func(from uint64, max int) (int, error) {
