@@ -28,6 +28,7 @@ type Verifiers struct {
 	live          func() *config.Cluster // the roster in force
 
 	gave    atomic.Pointer[string] // path of the verifier that gave the last blob
+	planner atomic.Uint32          // how often RotatePlanner was called
 	fetches chan struct{}          // one for each call of Answers in progress
 }
 
@@ -72,11 +73,6 @@ func (v *Verifiers) Ticket(ctx context.Context, queryID []byte) ([]byte, error) 
 		return nil, fmt.Errorf("no verifier gives a ticket: %w", err)
 	}
 	return ticket, nil
-}
-
-// Plan has a verifier complete a question. The others compare what it says.
-func (v *Verifiers) Plan(ctx context.Context, query []byte) ([]byte, error) {
-	return v.first(ctx, func(ctx context.Context, c *wire.VerifierClient) ([]byte, error) { return c.Plan(ctx, query) })
 }
 
 // Reachable counts the verifiers that answer at all, and lists what is wrong with those

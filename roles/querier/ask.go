@@ -2,6 +2,7 @@ package querier
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/internal/cli"
 	"statnet/internal/clock"
 	"statnet/internal/node"
 	"statnet/internal/quorum"
@@ -44,7 +46,11 @@ func (q *Querier) register(ctx context.Context, ask Ask) (*registered, error) {
 		if !clock.Sleep(ctx, time.Duration(again)*200*time.Millisecond) {
 			return nil, ctx.Err()
 		}
+		q.Verifiers.RotatePlanner() // the planning verifier may be behind, or may have named false leaves
 		r, err = q.submit(ctx, ask)
+	}
+	if _, explained := errors.AsType[*cli.Error](err); explained {
+		return nil, err
 	}
 	if refusal, ok := quorum.Refusal(err); ok {
 		return nil, q.refused("register the question", refusal)
@@ -69,6 +75,10 @@ func (q *Querier) submit(ctx context.Context, ask Ask) (*registered, error) {
 	}
 	p, err := q.plan(ctx, ask, coordinator)
 	if err != nil {
+		return nil, err
+	}
+	if err := ask.attempts.earlierFailure(p.record); err != nil {
+		p.key.destroy()
 		return nil, err
 	}
 	for _, w := range q.unfinished(ctx, p.plan.Asked, p.window, math.MaxUint64, q.Now()) {

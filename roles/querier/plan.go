@@ -40,9 +40,10 @@ type Ask struct {
 	Reverify  bool // check sums and proofs here, too
 	WithBlobs bool // keep what that needs in the receipt
 
-	closed uint32      // cells of a profile that were about too few patients
-	after  record.Hash // the question that this one repeats, see askAgain
-	others []string    // patients whom she may name in another course only, see named
+	closed   uint32      // cells of a profile that were about too few patients
+	after    record.Hash // the question that this one repeats, see askAgain
+	others   []string    // patients whom she may name in another course only, see named
+	attempts *attempts   // set by [Querier.one]
 }
 
 // Window is the snapped window, Unix seconds, multiples of 300.
@@ -101,7 +102,7 @@ func (q *Querier) plan(ctx context.Context, ask Ask, coordinator string) (*plann
 		return nil, err
 	}
 	p.record.KeyLeaf, p.record.QuerierKey = key.ActiveLeaf, sha256.Sum256(p.key.public())
-	return p, q.leaveOut(ctx, p)
+	return p, q.fetchPlan(ctx, p)
 }
 
 // draft is plan without a key: all that can be said without the ledger.

@@ -27,7 +27,7 @@ func wholeHours(w Window) (Window, error) {
 // complete adds to a question what can be asked besides: the rhythm, where ledger and
 // policy allow it, and the cells of a profile that are about enough patients.
 func (q *Querier) complete(rec *record.Query, question stat.Question, closed uint32) (stat.Question, error) {
-	question.Rhythm = false // of an earlier question that comes again
+	question.Rhythm, question.Undivided = false, false // of an earlier question that comes again
 	if question.Statistic == stat.Profile {
 		cells, err := stat.Cells(int64(rec.From), int64(rec.To))
 		if err != nil {

@@ -30,6 +30,7 @@ type ward struct {
 	away    int                  // verifiers that do not answer
 	ailing  []string             // what is wrong with some that do
 	shown   []byte               // the checkpoint that verifiers show when asked for it; nil for their own
+	planner int                  // how often RotatePlanner was called
 	onAsked func(id record.Hash) // plays the other roles once a question is on the ledger
 }
 
@@ -166,6 +167,8 @@ func (w *ward) Plan(_ context.Context, query []byte) (plan []byte, err error) {
 	})
 	return plan, err
 }
+
+func (w *ward) RotatePlanner() { w.planner++ }
 
 func (w *ward) Reachable(context.Context) (int, []string) {
 	return len(w.l.Verifiers) - w.away, w.ailing

@@ -1,0 +1,100 @@
+package querier
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"statnet/chain/record"
+	"statnet/internal/cli"
+)
+
+// A query can take several attempts. An attempt that is not decrypted costs no budget.
+//
+//	first attempt ─too_close─▶ retry, planned from the first one's answers
+//	      ▲                      │ fails, too
+//	      └── another verifier ──┘ at most f times, as the plans may have been false
+
+// attempts remembers the failed attempts of one query.
+type attempts struct {
+	failed  map[planKey]error
+	suspect bool // a false plan could explain the failure of the current round
+}
+
+// planKey identifies what a verifier decides about a query. Honest verifiers return equal plans,
+// so an attempt whose plan has failed already is not sent again.
+type planKey struct {
+	after           record.Hash
+	params, without string
+}
+
+func planKeyOf(rec *record.Query) planKey {
+	return planKey{rec.After, string(rec.Params), fmt.Sprint(rec.Without)}
+}
+
+// one runs a query about one window, in as many attempts as can help.
+func (q *Querier) one(ctx context.Context, ask Ask) (*Answer, error) {
+	ask.attempts = &attempts{failed: map[planKey]error{}}
+	for round := 0; ; round++ {
+		ask.attempts.suspect = false
+		a, err := q.attemptAndRetry(ctx, ask)
+		code := cli.CodeOf(err)
+		if !ask.attempts.suspect || code != cli.Refused && !errors.Is(err, errNotOpened) || round >= q.Cluster.F() {
+			return a, err
+		}
+		q.Log.Debug("planning again with another verifier", "step", "Q1", "reason", err)
+		q.Verifiers.RotatePlanner()
+	}
+}
+
+// attemptAndRetry sends the query, and sends it again if its answers show what must be suppressed.
+func (q *Querier) attemptAndRetry(ctx context.Context, ask Ask) (*Answer, error) {
+	for {
+		a, err := q.attempt(ctx, ask)
+		again, ok := errors.AsType[*askAgain](err)
+		switch {
+		case ok && again.after != (record.Hash{}) && ask.after == (record.Hash{}):
+			ask.after = again.after
+		case ok && again.closed&^ask.closed != 0:
+			ask.closed |= again.closed
+		default:
+			return a, err
+		}
+	}
+}
+
+// attempt registers one QUERY, waits for its END and decrypts the result.
+func (q *Querier) attempt(ctx context.Context, ask Ask) (*Answer, error) {
+	clock := newStopwatch(q.Now)
+	asked, err := q.register(ctx, ask)
+	if err != nil {
+		return nil, err
+	}
+	defer asked.key.destroy()
+	clock.lap("register")
+	if err := q.watch(ctx, asked, ask.Timeout+closeGrace); err != nil {
+		return nil, err
+	}
+	clock.lap("answer")
+	a, err := q.open(ctx, asked, clock)
+	if errors.Is(err, errNotOpened) {
+		ask.attempts.noteFailure(asked.planned, q.query(asked.id).Outcome, err)
+	}
+	return a, err
+}
+
+// noteFailure records an attempt that ended without a result. Verifiers end a query with a false
+// plan as too_close, unless the plan has left too little data to get that far.
+func (t *attempts) noteFailure(p *planned, outcome record.Outcome, err error) {
+	tooLittle := outcome == record.OutcomeCohortTooSmall || outcome == record.OutcomeNoAnswers
+	trimmed := len(p.record.Without) > 0 || p.ask.Question.Closed
+	t.failed[planKeyOf(p.record)] = err
+	t.suspect = t.suspect || outcome == record.OutcomeTooClose || tooLittle && trimmed
+}
+
+// earlierFailure returns the error of an earlier attempt with the same plan, or nil.
+func (t *attempts) earlierFailure(rec *record.Query) error {
+	err := t.failed[planKeyOf(rec)]
+	t.suspect = t.suspect || err != nil
+	return err
+}

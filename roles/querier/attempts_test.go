@@ -1,0 +1,163 @@
+package querier
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"statnet/chain/disclosure"
+	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/stat"
+	"statnet/test/fsmtest"
+)
+
+// byzantinePlanner is a committee in which the first verifier, or every one, falsifies its plans.
+type byzantinePlanner struct {
+	*ward
+	falsify func(*disclosure.Planned)
+	all     bool
+	calls   int
+}
+
+func (v *byzantinePlanner) Plan(ctx context.Context, query []byte) ([]byte, error) {
+	v.calls++
+	data, err := v.ward.Plan(ctx, query)
+	if err != nil || v.planner%len(v.l.Verifiers) != 0 && !v.all {
+		return data, err
+	}
+	plan, err := disclosure.ParsePlanned(data)
+	if err != nil {
+		return nil, err
+	}
+	v.falsify(plan)
+	return plan.Marshal()
+}
+
+// editQuestion falsifies the parameters of a plan.
+func editQuestion(edit func(*stat.Question)) func(*disclosure.Planned) {
+	return func(p *disclosure.Planned) {
+		question, _ := stat.ParseQuestion(p.Query.Statistic, p.Query.Params)
+		edit(&question)
+		p.Query.Params = question.Params()
+	}
+}
+
+// gapsOf suppresses the whole window of some patients.
+func gapsOf(rec *record.Query, patients ...record.Pseudonym) (out []record.Gap) {
+	for _, p := range patients {
+		out = append(out, record.Gap{Patient: p, From: rec.From, To: rec.To})
+	}
+	return out
+}
+
+// TestWhatAPlanMayChange: a valid plan takes one call; after an invalid one the next verifier plans.
+func TestWhatAPlanMayChange(t *testing.T) {
+	w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Statistics: "mean, variance, series"}))
+	w.followed(t, q)
+	patients := w.l.State.PatientsOf(w.l.QueryRecord())
+	for _, tt := range []struct {
+		name      string
+		statistic stat.Statistic
+		falsify   func(*disclosure.Planned)
+		valid     bool
+	}{
+		{"nothing", stat.Mean, func(*disclosure.Planned) {}, true},
+		{"a gap", stat.Mean, func(p *disclosure.Planned) { p.Query.Without = gapsOf(p.Query, patients[0]) }, true},
+		{"no squares", stat.Variance, editQuestion(func(q *stat.Question) { q.Undivided = true }), true},
+		{"a closed cell", stat.Profile, editQuestion(func(q *stat.Question) { q.Cells, q.Closed = 0b101, true }), true},
+		{"a closed cell that is not declared", stat.Profile, editQuestion(func(q *stat.Question) { q.Cells = 0b101 }), false},
+		{"no totals although all cells are open", stat.Profile, editQuestion(func(q *stat.Question) { q.Closed = true }), false},
+		{"another cell", stat.Profile, editQuestion(func(q *stat.Question) { q.Cells = 0b1111 }), false},
+		{"another signal", stat.Mean, editQuestion(func(q *stat.Question) { q.Signal = stat.HR }), false},
+		{"another cohort digest", stat.Mean, func(p *disclosure.Planned) { p.Query.CohortHash[0]++ }, false},
+		{"another window", stat.Mean, func(p *disclosure.Planned) { p.Query.From += 300 }, false},
+		{"malformed parameters", stat.Mean, func(p *disclosure.Planned) { p.Query.Params = []byte("v9") }, false},
+		{"a gap of a stranger", stat.Mean, func(p *disclosure.Planned) { p.Query.Without = gapsOf(p.Query, record.Pseudonym{1}) }, false},
+		{"too few patients left", stat.Mean, func(p *disclosure.Planned) { p.Query.Without = gapsOf(p.Query, patients[1:]...) }, false},
+		{"more epochs kept than recorded", stat.Mean, func(p *disclosure.Planned) { p.Left = p.Wanted + 1 }, false},
+		{"a negative count", stat.Mean, func(p *disclosure.Planned) { p.Left = -1 }, false},
+		{"more epochs than the window has", stat.Mean, func(p *disclosure.Planned) { p.Wanted = 6*36 + 1 }, false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			end := q.Now().Truncate(time.Hour)
+			ask := Ask{Question: stat.Question{Statistic: tt.statistic, Signal: stat.RR}, From: end.Add(-3 * time.Hour), To: end, Timeout: time.Minute}
+			v := &byzantinePlanner{ward: w, falsify: tt.falsify}
+			q.Verifiers, w.planner = v, 0
+			if _, err := q.plan(t.Context(), ask, q.anyServer()); err != nil || (v.calls == 1) != tt.valid || v.calls > 2 {
+				t.Errorf("got %d calls, error %v; want the first plan accepted: %t", v.calls, err, tt.valid)
+			}
+			if v.all = true; !tt.valid {
+				_, err := q.plan(t.Context(), ask, q.anyServer())
+				explained(t, err, cli.Unavailable, "no verifier returned a valid plan")
+			}
+		})
+	}
+}
+
+// TestFalsePlansBlockNoQuery: the first verifier's plans are well-formed but wrong. The query is
+// answered in full with another verifier's plan.
+func TestFalsePlansBlockNoQuery(t *testing.T) {
+	for _, tt := range []struct {
+		name    string
+		stale   bool
+		outcome record.Outcome // of a query with a false gap
+		sent    int
+	}{
+		{"verifiers reject it", false, record.OutcomeTooClose, 3},
+		{"it leaves too few patients with data", false, record.OutcomeCohortTooSmall, 2},
+		{"it leaves no data", false, record.OutcomeNoAnswers, 2},
+		{"it names another TALLY", true, 0, 1},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := fsmtest.New(t, fsmtest.Options{})
+				world := fsmtest.NewReal(l)
+				w, q := wardOf(t, l)
+				w.Blobs = world.Blobs
+				patient := l.State.PatientsOf(l.QueryRecord())[0]
+				q.Verifiers = &byzantinePlanner{ward: w, falsify: func(p *disclosure.Planned) {
+					if p.Query.Without = gapsOf(p.Query, patient); tt.stale {
+						p.Query.Tally++
+					}
+				}}
+				w.onAsked = func(id record.Hash) {
+					w.Change(func(l *fsmtest.Ledger) {
+						if len(l.Query(id).Record.Without) == 0 {
+							w.play(world, id)
+							return
+						}
+						w.ends(id, tt.outcome, record.Hash{}, l.RepliesOf(id, nil))
+					})
+				}
+				a, err := q.Answer(t.Context(), lastHour(q))
+				if err != nil {
+					t.Fatal(err)
+				}
+				if rec := a.Query.Record; len(rec.Without) != 0 || rec.After != (record.Hash{}) || len(w.taken) != tt.sent {
+					t.Errorf("got %d attempts, the last with gaps %v after %x; want %d, the last a first attempt without gaps", len(w.taken), rec.Without, rec.After, tt.sent)
+				}
+			})
+		})
+	}
+}
+
+// TestConfirmedPlanIsNotSentAgain: a second verifier returns the plans that failed, so the failure
+// is final and no gateway is asked a third time.
+func TestConfirmedPlanIsNotSentAgain(t *testing.T) {
+	w, q := newWard(t)
+	v := &byzantinePlanner{ward: w, falsify: func(*disclosure.Planned) {}}
+	q.Verifiers = v
+	w.onAsked = func(id record.Hash) {
+		w.Change(func(l *fsmtest.Ledger) {
+			w.ends(id, record.OutcomeTooClose, record.Hash{}, l.RepliesOf(id, honest(l, id, l.Gateways...)))
+		})
+	}
+	_, err := q.Answer(t.Context(), lastHour(q))
+	explained(t, err, cli.Refused, "too_close_to_earlier")
+	if got, want := []int{len(w.taken), v.calls, w.planner}, []int{2, 4, 1}; !slices.Equal(got, want) {
+		t.Errorf("attempts, plans and rotations = %v, want %v", got, want)
+	}
+}
