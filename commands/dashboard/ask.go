@@ -49,7 +49,7 @@ func formOf(c *config.Cluster, id string) form {
 		for _, cohort := range r.Cohorts {
 			if h, ok := c.Cohort(cohort); ok && !has(f.Cohorts, "cohort "+cohort) {
 				f.Cohorts = append(f.Cohorts, choice{Value: "cohort " + cohort, Title: nameOf(cohort) + " together", Says: strings.ToLower(nameOf(cohort)[:1]) + nameOf(cohort)[1:],
-					Text: fmt.Sprintf("%d patients; nobody is singled out", len(h.Patients))})
+					Text: cohortHint(c, id, h)})
 			}
 			f.Fewest = max(f.Fewest, r.MinCohort)
 			f.Care = cmp.Or(f.Care, careWith(c, id, cohort, r.MinCohort))
@@ -70,16 +70,29 @@ func formOf(c *config.Cluster, id string) form {
 	return f
 }
 
+// cohortHint describes a cohort to a querier who is about to choose it.
+func cohortHint(c *config.Cluster, id string, cohort *config.Cohort) string {
+	if countUnnamed(c, id, cohort) == 0 {
+		return fmt.Sprintf("%d patients, all of whom you may name", len(cohort.Patients))
+	}
+	return fmt.Sprintf("%d patients; nobody is singled out", len(cohort.Patients))
+}
+
+// countUnnamed returns how many patients of a cohort no rule lets the querier name.
+func countUnnamed(c *config.Cluster, id string, cohort *config.Cohort) (n int) {
+	for _, p := range cohort.Patients {
+		if !slices.ContainsFunc(c.Rules(id), func(r config.Rule) bool { return slices.Contains(r.Patients, p) }) {
+			n++
+		}
+	}
+	return n
+}
+
 // careWith warns who may ask about some of a small group by name: from answers that others got she
 // could subtract these. No rule stops that.
 func careWith(c *config.Cluster, id, cohort string, least int) string {
 	h, _ := c.Cohort(cohort)
-	others := len(h.Patients)
-	for _, p := range h.Patients {
-		if slices.ContainsFunc(c.Rules(id), func(r config.Rule) bool { return slices.Contains(r.Patients, p) }) {
-			others--
-		}
-	}
+	others := countUnnamed(c, id, h)
 	if others == len(h.Patients) || others == 0 || others >= 2*least {
 		return ""
 	}

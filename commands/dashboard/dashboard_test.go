@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"errors"
+	"html"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -464,7 +465,7 @@ func TestTasks(t *testing.T) {
 // TestListedAnswers are read once; one whose check failed may still get better.
 func TestListedAnswers(t *testing.T) {
 	s, _ := pagesOf(t, "dr-a")
-	k := querier.Kept{ID: record.Hash{1}}
+	k := querier.Kept{ID: record.Hash{1}, Record: &record.Query{Cohort: "all"}}
 	file := filepath.Join(filepath.Dir(s.desk.querier.ReceiptOf(k.ID)), "answer.json")
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		t.Fatal(err)
@@ -529,6 +530,16 @@ func TestListSaysTheFinding(t *testing.T) {
 		e := entry{Shown: &querier.Shown{Page: &page.Report{Badge: page.Badge{Icon: page.OK}, Finding: finding, Figures: []page.Figure{{Name: "SDNN", Value: "16", Unit: "ms"}}}}}
 		if got := e.Answer(); got != want || e.Look() != (want == "A pause.") {
 			t.Errorf("%+v: the list says %q, look %t, want %q", finding, got, e.Look(), want)
+		}
+	}
+}
+
+// TestPagesMarkIndividualLevelData wherever they show a result about named patients.
+func TestPagesMarkIndividualLevelData(t *testing.T) {
+	_, b := morning(t)
+	for _, path := range []string{"/", "/patients/p-0002", "/answers"} {
+		if !strings.Contains(html.UnescapeString(b.page(path)), cli.IndividualLevel) {
+			t.Errorf("%s lacks %q", path, cli.IndividualLevel)
 		}
 	}
 }

@@ -81,13 +81,13 @@ whether the patient is in an answer.`,
 					if err != nil {
 						return err
 					}
-					return cli.Print(cmd.OutOrStdout(), setup.Globals.Output, asked, questionRows(asked))
+					return cli.Print(cmd.OutOrStdout(), setup.Globals.Output, asked, questionRows(asked, setup.Globals.Output))
 				}
 				lines, err := pick(l, from, count, func(x Line, _ record.Envelope) (Line, bool) { return x, all || x.Type != "CUT" })
 				if err != nil {
 					return err
 				}
-				return cli.Print(cmd.OutOrStdout(), setup.Globals.Output, lines, lineRows(lines))
+				return cli.Print(cmd.OutOrStdout(), setup.Globals.Output, lines, lineRows(lines, setup.Globals.Output))
 			})
 		},
 	}
@@ -99,10 +99,10 @@ whether the patient is in an answer.`,
 	return cmd
 }
 
-func lineRows(lines []Line) cli.Rows {
-	rows := cli.Rows{Head: []string{"index", "type", "signer", "query", "what"}}
+func lineRows(lines []Line, format cli.Format) cli.Rows {
+	rows := cli.Rows{Head: []string{"index", "type", "signer", "query", "what", "handling"}}
 	for _, x := range lines {
-		rows.Add(x.Index, x.Type, x.Signer, x.Query, x.Summary)
+		rows.AddMarked(format, x.Marking, x.Index, x.Type, x.Signer, x.Query, x.Summary)
 	}
 	return rows
 }
@@ -128,6 +128,12 @@ func showCommand() *cobra.Command {
 					return err
 				}
 				rows := values("index", s.Index, "type", s.Type, "signer", s.Signer, "leaf hash", s.LeafHash, "payload", string(s.Payload))
+				if e, err := record.Decode(leaf); err == nil { // show has decoded it
+					s.Marking = l.marking(e)
+				}
+				if s.IndividualLevel {
+					rows.Add("handling", s.Handling)
+				}
 				return cli.Print(cmd.OutOrStdout(), setup.Globals.Output, s, rows)
 			})
 		},

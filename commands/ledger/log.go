@@ -7,16 +7,19 @@ import (
 	"strings"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/internal/cli"
 )
 
 // Line is one record of `statnet ledger log`.
 type Line struct {
-	Index   uint64 `json:"index"`
-	Type    string `json:"type"`
-	Signer  string `json:"signer"`
-	Query   string `json:"query,omitempty"` // first 8 bytes
-	Summary string `json:"summary,omitempty"`
+	Index       uint64 `json:"index"`
+	Type        string `json:"type"`
+	Signer      string `json:"signer"`
+	Query       string `json:"query,omitempty"` // first 8 bytes
+	Summary     string `json:"summary,omitempty"`
+	cli.Marking        // of a QUERY: how its result must be handled
 }
 
 // line describes a leaf for people, and returns what it holds.
@@ -32,6 +35,21 @@ func line(index uint64, leaf []byte) (Line, record.Envelope, error) {
 	return l, e, nil
 }
 
+// marking marks a QUERY whose result is individual-level data.
+func (l *Ledger) marking(e record.Envelope) cli.Marking {
+	asked, ok := e.Payload.(*record.Query)
+	if !ok {
+		return cli.Marking{}
+	}
+	individual := asked.Cohort == ""
+	l.View(func(s *fsm.State) {
+		if q := s.Look(e.QueryID()); q != nil && q.Individual {
+			individual = true
+		}
+	})
+	return cli.Mark(individual)
+}
+
 // pick lists what choose makes of the records from one on, at most count.
 func pick[T any](l *Ledger, from uint64, count int, choose func(Line, record.Envelope) (T, bool)) ([]T, error) {
 	out := []T{}
@@ -44,6 +62,7 @@ func pick[T any](l *Ledger, from uint64, count int, choose func(Line, record.Env
 		if err != nil {
 			return nil, err
 		}
+		x.Marking = l.marking(e)
 		if chosen, ok := choose(x, e); ok {
 			out = append(out, chosen)
 		}

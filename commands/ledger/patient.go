@@ -64,14 +64,14 @@ func within(q *fsm.Query, patient record.Pseudonym) string {
 	return "yes"
 }
 
-func questionRows(all []Question) cli.Rows {
-	rows := cli.Rows{Head: []string{"index", "query", "asked", "by", "for", "about", "in the answer"}}
+func questionRows(all []Question, format cli.Format) cli.Rows {
+	rows := cli.Rows{Head: []string{"index", "query", "asked", "by", "for", "about", "in the answer", "handling"}}
 	for _, q := range all {
 		about := "by name"
 		if q.Cohort != "" {
 			about = "cohort " + q.Cohort
 		}
-		rows.Add(q.Index, q.Query, q.Asked.Format("2006-01-02 15:04"), q.Signer, q.Summary, about, q.Within)
+		rows.AddMarked(format, q.Marking, q.Index, q.Query, q.Asked.Format("2006-01-02 15:04"), q.Signer, q.Summary, about, q.Within)
 	}
 	return rows
 }

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -70,7 +71,7 @@ func TestWhoHasAskedAboutAPatient(t *testing.T) {
 			t.Errorf("%s:\n%q, want\n%q", tt.args, got, tt.want)
 		}
 	}
-	if out, err := run(t, w, "log", "--patient", "p-0001", "--from", "13", "--count", "1", "--output", "csv"); err != nil || !strings.HasPrefix(out, "index,query,asked,by,for,about,in the answer\n18,") || !strings.Contains(out, ",2027-02-18 11:10,querier/dr-a,") || !strings.HasSuffix(out, ",by name,yes\n") {
+	if out, err := run(t, w, "log", "--patient", "p-0001", "--from", "13", "--count", "1", "--output", "csv"); err != nil || !strings.HasPrefix(out, "index,query,asked,by,for,about,in the answer,handling\n18,") || !strings.Contains(out, ",2027-02-18 11:10,querier/dr-a,") || !strings.HasSuffix(out, ",by name,yes,"+cli.IndividualLevel+"\n") {
 		t.Errorf("as a table: %q, %v", out, err)
 	}
 	for _, id := range []string{"p-9999", "P-0001", "\"\""} {
@@ -103,6 +104,41 @@ func TestWithinAnAnswer(t *testing.T) {
 	} {
 		if got := within(l.Query(tt.id), record.PseudonymOf(l.Cluster.Name, tt.patient)); got != tt.want {
 			t.Errorf("%s is in the answer: %q, want %q", tt.patient, got, tt.want)
+		}
+	}
+}
+
+// TestLogMarksIndividualLevelQueries: the same cohort query is marked once the querier may name
+// every patient.
+func TestLogMarksIndividualLevelQueries(t *testing.T) {
+	_, w := ward(t, func(l *fsmtest.Ledger) {
+		l.Keygen()
+		for _, named := range []string{"p-0001", "p-0001, p-0002, p-0003"} {
+			l.Must("operator/op-1", l.Policy(`version: 1
+cohorts:
+  - {id: ward-a, patients: [p-0001, p-0002, p-0003]}
+policy:
+  - {querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], patients: [`+named+`], min_cohort: 2, purpose: clinical}
+`))
+			l.Cut(20)
+			q := l.QueryRecord()
+			q.PolicyLeaf, q.CohortHash = l.State.Policy().Leaf, record.CohortDigest(l.State.PatientsOf(q))
+			l.Run(q)
+		}
+	})
+	var got []bool
+	var last string
+	for _, x := range printed[[]Line](t, w, "log") {
+		if x.Type == "QUERY" || x.IndividualLevel {
+			got, last = append(got, x.IndividualLevel), strconv.FormatUint(x.Index, 10)
+		}
+	}
+	if want := []bool{false, true}; !slices.Equal(got, want) {
+		t.Errorf("queries marked: %v, want %v", got, want)
+	}
+	for _, args := range [][]string{{"log"}, {"log", "--output", "csv"}, {"log", "--patient", "p-0002"}, {"show", last}} {
+		if out, err := run(t, w, args...); err != nil || strings.Count(out, cli.IndividualLevel) != 1 {
+			t.Errorf("%v: %v, want the marking once in\n%s", args, err, out)
 		}
 	}
 }

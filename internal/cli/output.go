@@ -15,6 +15,7 @@ import (
 
 // Rows is a result as a table: the same cells become `table` and `csv`.
 type Rows struct {
+	Lead  []string // lines above the table; not part of csv
 	Head  []string
 	Cells [][]string
 	Notes []string // lines under the table; not part of csv
@@ -55,6 +56,9 @@ func render(w *bytes.Buffer, f Format, value any, rows Rows, colour bool) error 
 	case CSV:
 		return csv.NewWriter(w).WriteAll(rows.all())
 	default:
+		for _, line := range rows.Lead {
+			w.WriteString(line + "\n")
+		}
 		w.WriteString(renderTable(rows, colour))
 		return nil
 	}

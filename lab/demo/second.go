@@ -17,7 +17,8 @@ import (
 //	all 9 patients  −  the 8 without p-0009  =  p-0009
 //
 // Verifiers see that the two answers together would say so, and leave two more patients out of the
-// second one: what is left by subtraction is about three.
+// second one: what is left by subtraction is about three. The first doctor's result plays no part
+// in that: she may name every patient, so it is individual-level data and enters no release history.
 
 const (
 	secondDoctor = "dr-b"
@@ -49,6 +50,7 @@ type heard struct {
 // subtract has her ask her two questions, and says what she learns. Whatever becomes of them, the
 // first doctor has her answer.
 func (d *Demo) subtract(ctx context.Context, written *provision.Written) {
+	d.Progress("%s may ask about every patient by name, so disclosure control suppresses nothing in her results.", provision.DefaultQuerier)
 	d.Progress("%s may ask about groups only. To learn about %s she asks two questions, and subtracts:", secondDoctor, target)
 	all := d.hear(ctx, written, "all", provision.CohortAll)
 	if all == nil {

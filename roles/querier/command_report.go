@@ -60,6 +60,7 @@ type Asked struct {
 	To        time.Time `json:"to"`
 	Whom      string    `json:"whom"`  // cohort, or how many named patients
 	State     string    `json:"state"` // read, not read, or why there is no answer
+	cli.Marking
 }
 
 func list(cmd *cobra.Command, q *Querier, format cli.Format) error {
@@ -68,11 +69,11 @@ func list(cmd *cobra.Command, q *Querier, format cli.Format) error {
 		return err
 	}
 	out := []Asked{}
-	rows := cli.Rows{Head: []string{"query", "asked", "question", "window", "whom", "state"}}
+	rows := cli.Rows{Head: []string{"query", "asked", "question", "window", "whom", "state", "handling"}}
 	for _, k := range kept {
 		a := q.line(k)
 		out = append(out, a)
-		rows.Add(a.QueryID[:16], a.Asked.Format(time.RFC3339), a.Statistic+" of "+a.Signal,
+		rows.AddMarked(format, a.Marking, a.QueryID[:16], a.Asked.Format(time.RFC3339), a.Statistic+" of "+a.Signal,
 			a.From.Format(time.RFC3339)+" to "+a.To.Format(time.RFC3339), a.Whom, a.State)
 	}
 	return cli.Print(cmd.OutOrStdout(), format, out, rows)
@@ -80,7 +81,8 @@ func list(cmd *cobra.Command, q *Querier, format cli.Format) error {
 
 func (q *Querier) line(k Kept) Asked {
 	a := Asked{QueryID: fmt.Sprintf("%x", k.ID), Asked: k.Asked().Truncate(time.Second), Statistic: k.Record.Statistic, Signal: string(k.Question().Signal),
-		From: second(k.Record.From), To: second(k.Record.To), Whom: k.Record.Cohort, State: q.State(k)}
+		From: second(k.Record.From), To: second(k.Record.To), Whom: k.Record.Cohort, State: q.State(k),
+		Marking: cli.Mark(k.Individual || k.Record.Cohort == "")}
 	if n := len(k.Record.Pseudonyms); n > 0 {
 		a.Whom = fmt.Sprintf("%d named", n)
 	}

@@ -72,13 +72,13 @@ func whyMissing(c stat.PatientCourse) string {
 // courseLines is a course for a spreadsheet: a line for each five minutes, and one for each patient
 // of whom nothing is known.
 func courseLines(all []stat.PatientCourse) cli.Rows {
-	r := cli.Rows{Head: []string{"patient", "gateway", "from", "heart_rate", "beats", "observed_seconds", "analysable", "irregular", "pauses", "missing"}}
+	r := cli.Rows{Head: []string{"patient", "gateway", "from", "heart_rate", "beats", "observed_seconds", "analysable", "irregular", "pauses", "missing", "handling"}}
 	for _, c := range all {
 		if absentee(c) {
-			r.Add(c.Patient, c.Gateway, "", "", "", "", "", "", "", c.Missing)
+			r.Add(c.Patient, c.Gateway, "", "", "", "", "", "", "", c.Missing, cli.IndividualLevel)
 		}
 		for _, f := range c.FiveMinutes {
-			r.Add(c.Patient, c.Gateway, f.From.Format(time.RFC3339), f.HeartRate, f.Beats, f.ObservedSeconds, f.Analysable, f.Irregular, f.Pauses, "")
+			r.Add(c.Patient, c.Gateway, f.From.Format(time.RFC3339), f.HeartRate, f.Beats, f.ObservedSeconds, f.Analysable, f.Irregular, f.Pauses, "", cli.IndividualLevel)
 		}
 	}
 	return r

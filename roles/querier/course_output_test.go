@@ -29,6 +29,7 @@ func fourPatients(t *testing.T) (*Querier, *Answer) {
 		return out
 	}
 	a.Ask.Question, a.Ask.Patients = stat.Question{Statistic: stat.Course, Signal: stat.RR}, []string{"p-0001", "p-0002", "p-0003", "p-0005"}
+	a.Query.Record.Cohort = ""
 	a.Result = courseResult([]stat.PatientCourse{
 		stat.CourseOf("p-0001", "gw-1", epochs(11, 800, 0)), stat.CourseOf("p-0002", "gw-1", epochs(11, 600, 2)),
 		stat.CourseOf("p-0003", "gw-2", epochs(2, 900, 0)), {Patient: "p-0005", Gateway: "gw-3", Missing: "no_answer"},

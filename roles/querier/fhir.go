@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"statnet/internal/cli"
 )
 
 // An answer as a FHIR R4 bundle, for a patient's record: one Observation for each number,
@@ -18,6 +20,7 @@ import (
 type fhirBundle struct {
 	Type      string    `json:"resourceType"`
 	ID        string    `json:"id"`
+	Meta      meta      `json:"meta,omitzero"`
 	Kind      string    `json:"type"`
 	Timestamp time.Time `json:"timestamp"`
 	Entries   []entry   `json:"entry"`
@@ -32,7 +35,7 @@ type entry struct {
 // FHIR forbids empty ones.
 type resource struct {
 	Type       string       `json:"resourceType"`
-	Meta       *meta        `json:"meta,omitempty"`
+	Meta       meta         `json:"meta,omitzero"`
 	Identifier []identifier `json:"identifier,omitempty"`
 	Status     string       `json:"status,omitempty"`
 	Category   []concept    `json:"category,omitempty"`
@@ -102,6 +105,7 @@ type annotation struct {
 type meta struct {
 	Security []coding `json:"security,omitempty"`
 	Profile  []string `json:"profile,omitempty"`
+	Tag      []coding `json:"tag,omitempty"`
 }
 
 // loinc has codes for those numbers that have one, in one unit of the JSON.
@@ -124,7 +128,7 @@ var comparators = map[string]string{"at least": ">=", "at most": "<="}
 type bundler struct {
 	fhirBundle
 	id   []byte
-	meta *meta // of every resource that has no other
+	meta meta // security labels and tags of every resource
 }
 
 func (b *bundler) next() string {
@@ -137,8 +141,9 @@ func (b *bundler) next() string {
 
 func (b *bundler) add(r resource) string {
 	url := b.next()
-	if r.Meta == nil {
-		r.Meta = b.meta
+	r.Meta.Security, r.Meta.Tag = b.meta.Security, b.meta.Tag
+	if r.Type == "DiagnosticReport" && b.meta.Tag != nil {
+		r.Conclusion += " " + Capital(cli.IndividualLevel) + "."
 	}
 	b.Entries = append(b.Entries, entry{url, r})
 	return url
@@ -167,8 +172,12 @@ func (q *Querier) fhir(o Output, a *Answer, called string) ([]byte, error) {
 		report.Conclusion += " " + l.Title() + " " + l.Text
 	}
 	if n := o.Providers.Synthetic; n > 0 {
-		b.meta = &meta{Security: []coding{{"http://terminology.hl7.org/CodeSystem/v3-ActReason", "HTEST", "test health data"}}}
+		b.meta.Security = []coding{{"http://terminology.hl7.org/CodeSystem/v3-ActReason", "HTEST", "test health data"}}
 		report.Conclusion = madeUp(o) + " " + report.Conclusion
+	}
+	if o.IndividualLevel {
+		b.meta.Tag = []coding{{"urn:statnet:handling", "individual-level", o.Handling}}
+		b.Meta.Tag = b.meta.Tag
 	}
 	if all := coursesOf(o.Result); all != nil {
 		for _, c := range all {
@@ -228,10 +237,7 @@ func (b *bundler) complete(made *resource, of resource) {
 	category := "procedure"
 	if made.Value != nil && b.Entries[0].Resource.Type == "Patient" && slices.Equal(made.Code.Coding, []coding{loinc["heart_rate"].coding}) {
 		category = "vital-signs"
-		made.Meta = &meta{Profile: []string{"http://hl7.org/fhir/StructureDefinition/heartrate"}}
-		if b.meta != nil {
-			made.Meta.Security = b.meta.Security
-		}
+		made.Meta.Profile = []string{"http://hl7.org/fhir/StructureDefinition/heartrate"}
 	}
 	made.Category = []concept{{Coding: []coding{{System: "http://terminology.hl7.org/CodeSystem/observation-category", Code: category}}}}
 }

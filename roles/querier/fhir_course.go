@@ -34,7 +34,7 @@ func (b *bundler) addCourse(c stat.PatientCourse, patient, like resource) {
 		zero := fhirQuantity{"0", "", ucum["1/min"], "http://unitsofmeasure.org", ucum["1/min"]}
 		rate.Sampled = &sampledData{Origin: zero, Period: 1000 * stat.EpochSeconds, Dimensions: 1, Data: sampled(c, from, to)}
 	}
-	if b.meta != nil {
+	if b.meta.Security != nil {
 		report.Conclusion = "Made-up hearts are in this answer. " + report.Conclusion
 	}
 	b.complete(&rate, report)

@@ -29,14 +29,15 @@ const (
 
 // Kept is a question that was asked from this directory.
 type Kept struct {
-	ID       record.Hash
-	Record   *record.Query
-	From, To time.Time // as asked for
-	Patients []string  // named ones; questions of older builds have none
-	others   []string  // see Ask
-	covered  covered
-	Read     bool // its answer was opened and printed
-	Weekly   bool // its asker wants to be reminded of it each Monday
+	ID         record.Hash
+	Record     *record.Query
+	From, To   time.Time // as asked for
+	Patients   []string  // named ones; questions of older builds have none
+	others     []string  // see Ask
+	covered    covered
+	Individual bool // a cohort query whose result is individual-level data
+	Read       bool // its answer was opened and printed
+	Weekly     bool // its asker wants to be reminded of it each Monday
 }
 
 // askedAt is when a question was planned, by the clock of its asker.
@@ -46,16 +47,17 @@ func askedAt(r *record.Query) time.Time {
 
 // askedFor is the content of askedName.
 type askedFor struct {
-	From     time.Time `json:"from"`
-	To       time.Time `json:"to"`
-	Patients []string  `json:"patients,omitempty"`
-	Others   []string  `json:"others,omitempty"`
+	From       time.Time `json:"from"`
+	To         time.Time `json:"to"`
+	Patients   []string  `json:"patients,omitempty"`
+	Others     []string  `json:"others,omitempty"`
+	Individual bool      `json:"individual,omitempty"`
 	covered
 }
 
 // keepQuestion writes all that Fetch needs to read the answer later.
 func (q *Querier) keepQuestion(r *registered, secret []byte) error {
-	typed, err := json.Marshal(askedFor{r.ask.From.UTC(), r.ask.To.UTC(), r.ask.Patients, r.ask.others, r.covered})
+	typed, err := json.Marshal(askedFor{r.ask.From.UTC(), r.ask.To.UTC(), r.ask.Patients, r.ask.others, r.plan.Individual, r.covered})
 	if err != nil {
 		return fmt.Errorf("keep the window asked for: %w", err)
 	}
@@ -91,6 +93,7 @@ func (q *Querier) load(id record.Hash) (Kept, error) {
 	text, err := os.ReadFile(filepath.Join(q.dir(id), askedName))
 	if err == nil && json.Unmarshal(text, &typed) == nil { // older questions have none
 		k.From, k.To, k.Patients, k.others, k.covered = typed.From, typed.To, typed.Patients, typed.Others, typed.covered
+		k.Individual = typed.Individual
 	}
 	_, err = os.Stat(q.ReceiptOf(id))
 	k.Read = err == nil

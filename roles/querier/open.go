@@ -20,20 +20,21 @@ import (
 
 // Answer is a checked and opened answer.
 type Answer struct {
-	Query    *fsm.Query
-	Window   Window
-	Ask      Ask
-	Result   stat.Result
-	Report   *bundle.Report
-	Receipt  []byte                   // the archive that `statnet ledger verify` checks
-	Timing   map[string]time.Duration // by part: register, answer, open, total
-	Proven   bool                     // every number has proofs
-	Insecure bool                     // whose keys are test keys
-	Hours    int                      // questions that a series took; 0 for a single one
-	LeftOut  *LeftOut                 // so that nobody is given away; nil for nothing
-	covered  covered
-	notAsked []Excluded // gateways of which the question leaves out everybody
-	partial  bool       // time is missing: an hour of a series, or what a gateway has yet to commit to
+	Query      *fsm.Query
+	Window     Window
+	Ask        Ask
+	Result     stat.Result
+	Report     *bundle.Report
+	Receipt    []byte                   // the archive that `statnet ledger verify` checks
+	Timing     map[string]time.Duration // by part: register, answer, open, total
+	Proven     bool                     // every number has proofs
+	Insecure   bool                     // whose keys are test keys
+	Hours      int                      // questions that a series took; 0 for a single one
+	LeftOut    *LeftOut                 // so that nobody is given away; nil for nothing
+	covered    covered
+	individual bool       // an hour of a series is individual-level data
+	notAsked   []Excluded // gateways of which the question leaves out everybody
+	partial    bool       // time is missing: an hour of a series, or what a gateway has yet to commit to
 }
 
 // Partial reports that a provider, or an hour of a series, is missing.

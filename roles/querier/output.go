@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/internal/cli"
 	"statnet/stat"
 )
@@ -20,7 +21,8 @@ type Output struct {
 	Schema  string       `json:"schema"`
 	QueryID string       `json:"query_id"`
 	Window  OutputWindow `json:"window"`
-	Finding *Finding     `json:"finding,omitempty"` // the answer in one sentence, if it looked for anything
+	cli.Marking
+	Finding *Finding `json:"finding,omitempty"` // the answer in one sentence, if it looked for anything
 	stat.Result
 	Providers    Providers        `json:"providers"`
 	Coverage     Coverage         `json:"coverage"`
@@ -96,12 +98,16 @@ type OutputCheckpoint struct {
 	Root   string `json:"root"`
 }
 
+// individualLevel reports whether the result of a query is individual-level data: the querier has
+// named its patients, or could have.
+func individualLevel(query *fsm.Query) bool { return query.Individual || query.Record.Cohort == "" }
+
 // output is the JSON form of an answer.
 func (q *Querier) output(a *Answer) Output {
 	from, to := time.Unix(a.Window.From, 0).UTC(), time.Unix(a.Window.To, 0).UTC()
 	o := Output{
 		Schema: Schema, QueryID: fmt.Sprintf("%x", a.Query.ID), Result: a.Result,
-		Window:    OutputWindow{From: from, To: to},
+		Window: OutputWindow{From: from, To: to}, Marking: cli.Mark(a.individual || individualLevel(a.Query)),
 		Providers: Providers{Asked: len(a.Query.Asked), Included: len(a.Query.AcceptedGateways()), Excluded: []Excluded{}},
 		Coverage: Coverage{
 			ExpectedSeconds: uint64(a.Window.To-a.Window.From) * a.Result.Patients.Count,

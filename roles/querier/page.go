@@ -77,7 +77,7 @@ func (q *Querier) page(o Output, a *Answer) page.Report {
 	fields := fieldsOf(o)
 	r := page.Report{
 		Title: titleOf(a.Ask, a.Query.Record.Cohort, o.Window.length()), Whom: whom(a.Ask, o, len(a.Query.Patients)),
-		When: span(o.Window.From, o.Window.To), Badge: badge(o), Finding: (*page.Finding)(o.Finding), Warnings: missingFrom(o),
+		When: span(o.Window.From, o.Window.To), Handling: o.Handling, Badge: badge(o), Finding: (*page.Finding)(o.Finding), Warnings: missingFrom(o),
 		Profile: profileOf(hoursOf(o)), Table: tableOf(o, fields), Charts: chartsOf(o),
 		Origin: q.origin(o, a), Foot: "statnet, " + time.Now().Format("2 Jan 2006"),
 	}

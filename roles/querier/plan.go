@@ -85,6 +85,9 @@ type planned struct {
 	covered covered
 }
 
+// individualLevel reports whether the result will be individual-level data.
+func (p *planned) individualLevel() bool { return p.plan.Individual || p.record.Cohort == "" }
+
 // plan makes the QUERY record of a question; it is query step Q1. Whether the
 // policy allows it is found here, too, to tell the asker early; what counts is
 // what verifiers, servers and gateways find.

@@ -66,7 +66,20 @@ func rows(o Output, format cli.Format) cli.Rows {
 	if format == cli.Table {
 		r.Cells = wrapped(r.Cells)
 	}
+	addNotice(&r, format, "handling", o.Handling)
 	return r
+}
+
+// addNotice adds a text, if there is one, that must not be overlooked. It stands above a table. In
+// CSV it is the last row, so that the other rows keep their places.
+func addNotice(r *cli.Rows, format cli.Format, name, text string) {
+	switch {
+	case text == "":
+	case format == cli.Table:
+		r.Lead = append(r.Lead, wrapWords(text, width)...)
+	default:
+		r.Add(name, text)
+	}
 }
 
 // exact lists the numbers of an answer with every digit that is known, by their labels.
@@ -156,6 +169,7 @@ type Plan struct {
 	Ciphertext int           `json:"ciphertext_bytes_each"`
 	Proof      int           `json:"proof_bytes_each"`
 	Learns     []PartyLearns `json:"learns"`
+	cli.Marking
 
 	Named  []string `json:"named,omitempty"`     // whom a course is about
 	Others []string `json:"not_asked,omitempty"` // whom another rule lets her name
@@ -182,6 +196,7 @@ func dryRun(w io.Writer, q *Querier, ask Ask, format cli.Format) error {
 		From: second(p.record.From), To: second(p.record.To), Questions: 1,
 		Policy: "allowed", Purpose: p.record.Purpose, Cohort: p.record.Cohort,
 		Patients: len(p.plan.Patients), MinCohort: p.plan.Minimum, Ciphertext: size,
+		Marking: cli.Mark(p.individualLevel()),
 		Learns: []PartyLearns{
 			{"gateways", "the question; nothing about other gateways' patients"},
 			{"servers", "who asks what, and which gateways answer; no value"},
@@ -206,7 +221,7 @@ func dryRun(w io.Writer, q *Querier, ask Ask, format cli.Format) error {
 		out.Gateways = append(out.Gateways, trimRole(path))
 	}
 	slices.Sort(out.Gateways)
-	return cli.Print(w, format, out, planRows(out))
+	return cli.Print(w, format, out, planRows(out, format))
 }
 
 // ofCourse says what is different where nothing is added.
@@ -220,7 +235,7 @@ func (out *Plan) ofCourse(p *planned) {
 	}
 }
 
-func planRows(p Plan) cli.Rows {
+func planRows(p Plan, format cli.Format) cli.Rows {
 	r := cli.Rows{Head: []string{"what", "value"}}
 	r.Add("question", p.Statistic+" of "+p.Signal)
 	r.Add("window", p.From.Format(time.RFC3339)+" to "+p.To.Format(time.RFC3339))
@@ -246,5 +261,6 @@ func planRows(p Plan) cli.Rows {
 	for _, l := range p.Learns {
 		r.Add(l.Party+" learn", l.What)
 	}
+	addNotice(&r, format, "handling", p.Handling)
 	return r
 }

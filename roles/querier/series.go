@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"statnet/internal/cli"
@@ -67,6 +68,7 @@ func askHours(ask Ask, window Window, hours []stat.Window, one func(Ask) (*Answe
 		"%d questions, one an hour; query, providers, checkpoint and time are those of the last one answered", len(hours)))
 	out := *last
 	out.Result, out.Window, out.Ask, out.Hours, out.partial, out.Proven = joined, window, ask, len(hours), partial, proven
+	out.individual = slices.ContainsFunc(answered, func(a *Answer) bool { return a.Query.Individual })
 	out.LeftOut = overHours(answered)
 	return &out, nil
 }

@@ -94,6 +94,9 @@ func (q *Querier) Shown(k Kept) (s Shown, err error) {
 	if err := json.Unmarshal(data, &s); err != nil {
 		return s, fmt.Errorf("read %s: %w", path, err)
 	}
+	if s.Page != nil && !s.Page.Stopped() && k.Record.Cohort == "" { // older builds stored no marking
+		s.Page.Handling = cli.IndividualLevel
+	}
 	return s, nil
 }
 

@@ -99,19 +99,25 @@ func wrapped(lines [][]string) (out [][]string) {
 			out = append(out, row)
 			continue
 		}
-		name, line := row[0], ""
-		for _, word := range strings.Split(row[1], " ") {
-			if line != "" && utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > width-names-2 {
-				out = append(out, []string{name, line})
-				name, line = "", word
-				continue
-			}
-			if line != "" {
-				line += " "
-			}
-			line += word
+		name := row[0]
+		for _, line := range wrapWords(row[1], width-names-2) {
+			out, name = append(out, []string{name, line}), ""
 		}
-		out = append(out, []string{name, line})
 	}
 	return out
+}
+
+// wrapWords breaks a text between words into lines of at most so many columns.
+func wrapWords(text string, columns int) (lines []string) {
+	line := ""
+	for word := range strings.SplitSeq(text, " ") {
+		if line != "" && utf8.RuneCountInString(line)+1+utf8.RuneCountInString(word) > columns {
+			lines, line = append(lines, line), ""
+		}
+		if line != "" {
+			line += " "
+		}
+		line += word
+	}
+	return append(lines, line)
 }
