@@ -121,6 +121,8 @@ func (q *Query) openAnswer(leaf []byte) (gateway string, a *record.Answer, err e
 		return "", nil, refuse(Malformed, "%s by %s is no ANSWER to the question", e.Type, e.Signer)
 	case !slices.Contains(q.Asked, e.Signer):
 		return "", nil, refuse(WrongRole, "ANSWER by %s, which was not asked", e.Signer)
+	case a.Outcome == record.DeclinedImporting && q.rules.version < PresenceRules:
+		return "", nil, refuse(Unsupported, "ANSWER by %s: outcome %d is known since rules %d", e.Signer, a.Outcome, PresenceRules)
 	}
 	key := q.rules.keys[e.Signer]
 	if err := e.Verify(q.rules.origin, key[:]); err != nil {

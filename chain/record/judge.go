@@ -88,18 +88,19 @@ const (
 const (
 	ExcludedMissing   Code = 8  // no ANSWER before the deadline
 	ExcludedUndecided Code = 9  // fewer than q valid verdicts, not rejected
-	ExcludedDeclined  Code = 10 // plus the ANSWER's outcome, 11 to 15
+	ExcludedDeclined  Code = 10 // plus the ANSWER's outcome, 11 to 16
 )
 
 var codeNames = map[Code]string{
 	CodeValid: "valid", CodeInvalid: "proof_invalid", CodeMalformed: "malformed", CodeSignature: "bad_signature",
 	CodeUnavailable: "blob_unavailable", CodeTimeout: "verdict_timeout", CodePolicy: "policy",
 	ExcludedMissing: "no_answer", ExcludedUndecided: "undecided",
-	ExcludedDeclined + Code(DeclinedPolicy):   "declined_policy",
-	ExcludedDeclined + Code(DeclinedBudget):   "declined_budget",
-	ExcludedDeclined + Code(DeclinedNoData):   "declined_no_data",
-	ExcludedDeclined + Code(DeclinedClock):    "declined_clock",
-	ExcludedDeclined + Code(DeclinedInternal): "declined_internal",
+	ExcludedDeclined + Code(DeclinedPolicy):    "declined_policy",
+	ExcludedDeclined + Code(DeclinedBudget):    "declined_budget",
+	ExcludedDeclined + Code(DeclinedNoData):    "declined_no_data",
+	ExcludedDeclined + Code(DeclinedClock):     "declined_clock",
+	ExcludedDeclined + Code(DeclinedInternal):  "declined_internal",
+	ExcludedDeclined + Code(DeclinedImporting): "declined_importing",
 }
 
 // String is the reason that a querier's output shows, for example "no_answer".

@@ -134,6 +134,10 @@ const (
 	DeclinedNoData   AnswerOutcome = 3
 	DeclinedClock    AnswerOutcome = 4
 	DeclinedInternal AnswerOutcome = 5
+
+	// DeclinedImporting says that the window's heartbeats are still to come: the gateway is reading
+	// its history or, with proofs, committing to it. Since rules 6.
+	DeclinedImporting AnswerOutcome = 6
 )
 
 // Proof systems of ANSWER key 3 and SAMPLE key 3. A cluster has one of them at a time;
@@ -217,7 +221,7 @@ func (a *Answer) AllPatients() []Pseudonym {
 
 func (a *Answer) check() error {
 	switch {
-	case a.Outcome > DeclinedInternal:
+	case a.Outcome > DeclinedImporting:
 		return malformed("ANSWER: unknown outcome %d", a.Outcome)
 	case a.Declined() && (len(a.Parts) > 0 || a.ProofSystem != "" || len(a.Samples) > 0 || len(a.Cells) > 0 || a.Omitted > 0 || len(a.Anew) > 0 || len(a.Opened) > 0):
 		return malformed("ANSWER: declined with data")

@@ -74,6 +74,8 @@ func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage 
 			if t, err := time.Parse(time.RFC3339, n.Committed); err == nil {
 				g.State += "; heartbeats committed up to " + dayOf(t, now)
 			}
+		} else if n.Importing() {
+			p.Needs = append(p.Needs, need{"Gateway " + id + ": " + n.Health + ".", "Wait. Its patients may be missing from results until the import is complete."})
 		} else {
 			p.Needs = append(p.Needs, need{"Gateway " + id + ": " + n.Health + ".", "Check its power, then its network. Until it is back, its patients are in no answer."})
 		}

@@ -138,12 +138,13 @@ func (f found) Buttons() (out []button) {
 
 // reasons why nothing is known of a patient, by stat.PatientCourse.Missing.
 var reasons = map[string]need{
-	"no_answer":        {"Gateway %s did not answer", "See under Ward what it needs, then ask again."},
-	"no_data":          {"Nothing was recorded", "See under Ward whether the patch is worn and heard."},
-	"declined_no_data": {"Nothing was recorded", "See under Ward whether the patch is worn and heard."},
-	"check_failed":     {"A check failed", "So no number is shown. Tell an operator that it was the answer of gateway %s."},
-	"declined_budget":  {"Asked about too often today", "Gateway %s answers again after midnight UTC."},
-	"suspended":        {"Gateway %s is suspended", "It contradicted itself. Ask an operator."},
+	"no_answer":          {"Gateway %s did not answer", "See under Ward what it needs, then ask again."},
+	"no_data":            {"Nothing was recorded", "See under Ward whether the patch is worn and heard."},
+	"declined_no_data":   {"Nothing was recorded", "See under Ward whether the patch is worn and heard."},
+	"declined_importing": {"Gateway %s is still importing its recordings", "See under Ward how far it is, then ask again."},
+	"check_failed":       {"A check failed", "So no number is shown. Tell an operator that it was the answer of gateway %s."},
+	"declined_budget":    {"Asked about too often today", "Gateway %s answers again after midnight UTC."},
+	"suspended":          {"Gateway %s is suspended", "It contradicted itself. Ask an operator."},
 }
 
 func (p patient) missing() need {

@@ -24,7 +24,7 @@ type sightings struct {
 const committed = wire.CommittedPrefix
 
 // aboutOthers begin what nodes say about others: it stands in those nodes' lines.
-var aboutOthers = []string{wire.MemberPrefix, wire.SuspendedPrefix, wire.RivalPrefix, wire.SyntheticPrefix, samples.PacePrefix, wire.RulesKnown + " ", committed}
+var aboutOthers = []string{wire.MemberPrefix, wire.SuspendedPrefix, wire.RivalPrefix, wire.SyntheticPrefix, wire.ImportingPrefix, samples.PacePrefix, wire.RulesKnown + " ", committed}
 
 // take moves what a node says about others out of its detail. Of what a gateway has committed to
 // the latest word counts: a verifier may be behind, and this is for operators, who have `statnet
@@ -65,6 +65,16 @@ const (
 // notCommitted is said of a gateway whose patients would be missing in an answer.
 const notCommitted = "no heartbeats committed yet"
 
+// importing begins the health of a gateway that is still reading files or generating a synthetic
+// history. Its detail then has the key importedPercent.
+const (
+	importing       = "importing its history"
+	importedPercent = "imported_percent"
+)
+
+// Importing reports whether the node is a gateway that is still importing its history.
+func (n Node) Importing() bool { return strings.HasPrefix(n.Health, importing) }
+
 func (s *sightings) gateway(g config.Gateway, suspended string) Node {
 	n := Node{Path: config.RoleGateway + "/" + g.ID, Role: config.RoleGateway, Health: "not attached to " + g.Server, Committed: s.about[committed+g.ID]}
 	if server, ok := s.attached[g.ID]; ok {
@@ -74,6 +84,9 @@ func (s *sightings) gateway(g config.Gateway, suspended string) Node {
 		}
 		if n.Committed == wire.NeverCommitted {
 			n.Health = notCommitted
+		}
+		if percent := s.about[wire.ImportingPrefix+g.ID]; percent != "" {
+			n.Health, n.Detail[importedPercent] = importing+", "+percent+" % done", percent
 		}
 		if pace := new(samples.Pace); json.Unmarshal([]byte(s.about[samples.PacePrefix+g.ID]), pace) == nil {
 			n.CatchingUp = pace

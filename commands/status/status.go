@@ -234,6 +234,8 @@ func (c *Cluster) remedy() string {
 		return "docs/operating.md says how " + id + " comes back: What to do when"
 	case strings.HasPrefix(health, rivalHealth):
 		return "end the second machine, or give it an identity of its own: statnet token create, then statnet enroll TOKEN"
+	case c.Nodes[i].Importing():
+		return "wait for the import of " + id + " to complete, then run statnet status again"
 	case health == notCommitted:
 		return "wait some minutes; if it stays so, see that node.yaml of " + id + " names its patches, and that they are worn"
 	case strings.HasPrefix(health, chain.Updating):

@@ -166,9 +166,7 @@ func (c *committer) idle(ctx context.Context, d time.Duration) error {
 
 // finishPast notes that there was nothing left to prove or to judge.
 func (c *committer) finishPast() {
-	select {
-	case <-c.done:
-	default:
+	if !c.pastIsDone() {
 		close(c.done)
 	}
 }

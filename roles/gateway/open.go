@@ -38,7 +38,7 @@ func Open(n *node.Node) (g *Gateway, err error) {
 			err = errors.Join(err, release())
 		}
 	}()
-	link, err := dialLink(n, follower.Checkpoint, func(t Task) { g.Take(t) })
+	link, err := dialLink(n, follower.Checkpoint, func(t Task) { g.Take(t) }, func() wire.Import { return g.importProgress() })
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func synthetic(patches []config.Patch) (n uint32) {
 	return n
 }
 
-func dialLink(n *node.Node, checkpoint func() []byte, take func(Task)) (*wire.Link, error) {
+func dialLink(n *node.Node, checkpoint func() []byte, take func(Task), importing func() wire.Import) (*wire.Link, error) {
 	own, ok := n.Live().Gateway(n.Config.ID)
 	if !ok {
 		return nil, fmt.Errorf("gateway %s is not in the roster", n.Config.ID)
@@ -99,7 +99,7 @@ func dialLink(n *node.Node, checkpoint func() []byte, take func(Task)) (*wire.Li
 	}
 	return wire.DialLink(wire.LinkConfig{
 		Credentials: n.Credentials, Server: home.ID, Address: home.Address, Log: n.Log, Checkpoint: checkpoint,
-		Rules: fsm.Version, Machine: host.Machine(n.Config.DataDir), Synthetic: synthetic(n.Config.Patches),
+		Rules: fsm.Version, Machine: host.Machine(n.Config.DataDir), Synthetic: synthetic(n.Config.Patches), Import: importing,
 		OnTask: func(t wire.Task) {
 			if len(t.QueryID) == 32 {
 				take(Task{QueryID: [32]byte(t.QueryID), Ticket: t.Ticket, Deadline: t.Deadline})

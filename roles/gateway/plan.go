@@ -41,6 +41,8 @@ func outcomeText(o record.AnswerOutcome) string {
 		return "declined: no data"
 	case record.DeclinedClock:
 		return "declined: clock"
+	case record.DeclinedImporting:
+		return "declined: importing"
 	default:
 		return "declined: internal"
 	}

@@ -76,7 +76,7 @@ func (g *Gateway) sums(ctx context.Context, p *plan) (in []place, unreadable uin
 	case lost != nil:
 		return nil, 0, &declined{record.DeclinedInternal, lost}
 	default:
-		return nil, 0, decline(record.DeclinedNoData, "no heartbeats of %d patients in %d epochs", len(p.members), p.to-p.from)
+		return nil, 0, decline(g.noDataOutcome(p.query, p.members), "no heartbeats of %d patients in %d epochs", len(p.members), p.to-p.from)
 	}
 }
 
@@ -213,7 +213,7 @@ func (g *Gateway) awaitClosed(ctx context.Context, p *plan) error {
 			return err
 		}
 		if !clock.Sleep(ctx, wait) {
-			return decline(record.DeclinedNoData, "the window of %d patients is not closed yet", len(open))
+			return decline(g.noDataOutcome(p.query, open), "the window of %d patients is not closed yet", len(open))
 		}
 		if err := g.collector.Flush(); err != nil {
 			return err

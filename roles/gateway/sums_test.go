@@ -172,6 +172,7 @@ func TestOnlyAcceptedSamplesCount(t *testing.T) {
 		w.commit(t)
 		w.ask(firstEpoch)
 		w.vote(t, record.CodeValid) // after the question
+		w.committer.finishPast()
 		if a := w.answered(t); a.Outcome != record.DeclinedNoData || len(w.rec.answers) != 0 {
 			t.Errorf("answer = %+v after %d proofs, want declined: no data", a, len(w.rec.answers))
 		}

@@ -18,7 +18,8 @@ import (
 // commitment hides whether there is a heartbeat in it, and without one the gateway
 // must leave the patient out: so the warning names both.
 //
-// An answer says so itself, and verifiers compare it with what they keep.
+// An answer says so itself, and verifiers compare it with what they keep. The warnings end with
+// the gateways that are missing because of their import.
 func omitted(q *fsm.Query) (warnings []string) {
 	for _, path := range q.AcceptedGateways() {
 		a, missing := q.Answers[path].Record, missingOf(q, path)
@@ -27,7 +28,7 @@ func omitted(q *fsm.Query) (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("%s has no heartbeats in this window of %d of the patients asked for%s", trimRole(path), len(missing), named(len(missing), missing)))
 		}
 	}
-	return warnings
+	return append(warnings, importWarnings(q)...)
 }
 
 // missingOf are the patients of an accepted answer's gateway whom the question wants in it and who

@@ -33,6 +33,14 @@ func TestEveryEndIsExplained(t *testing.T) {
 		{"gateways are silent", nothing, record.OutcomeNoAnswers, cli.Unavailable, "No gateway answered in time", []string{"no gateway answered within 66 s", "gw-1: no_answer", "next:  statnet status"}},
 		{"no heartbeats", declined(record.DeclinedNoData, all...), record.OutcomeNoAnswers, cli.Unavailable, "Nothing was recorded at that time",
 			[]string{"no gateway has heartbeats of this window", "next:  ask about another time"}},
+		{"gateways are importing", declined(record.DeclinedImporting, all...), record.OutcomeNoAnswers, cli.Unavailable, "The gateways are still importing their recordings",
+			[]string{"cause: gateways are still importing their history; gw-1: declined_importing", "next:  statnet status shows how far"}},
+		{"too few patients without those being imported", func(l *fsmtest.Ledger, id record.Hash) []byte {
+			answers := honest(l, id, all[0])
+			answers[all[1]] = &record.Answer{QueryID: id, HomeServer: "server/s2", Outcome: record.DeclinedImporting}
+			return l.RepliesOf(id, answers)
+		}, record.OutcomeCohortTooSmall, cli.Refused, "Too few patients are in the answer: 2, and it needs 3",
+			[]string{"gateways are still importing their history; gw-2: declined_importing", "next:  statnet status shows how far"}},
 		{"budgets are spent", declined(record.DeclinedBudget, all...), record.OutcomeNoAnswers, cli.Unavailable, "These patients were asked about too often today",
 			[]string{"every gateway declined", "gw-3: declined_budget", "next:  statnet ledger log"}},
 		{"one is silent, two have no heartbeats", declined(record.DeclinedNoData, all[:2]...), record.OutcomeNoAnswers, cli.Unavailable, "No gateway could answer",

@@ -60,6 +60,7 @@ var byOutcome = map[record.Outcome]string{
 var byReason = map[record.Code]string{
 	record.ExcludedMissing: "No gateway answered in time",
 	record.ExcludedDeclined + record.Code(record.DeclinedNoData): "Nothing was recorded at that time",
+	declinedImporting: "The gateways are still importing their recordings",
 	record.ExcludedDeclined + record.Code(record.DeclinedBudget): "These patients were asked about too often today",
 	record.ExcludedDeclined + record.Code(record.DeclinedPolicy): "The gateways do not allow this question",
 }

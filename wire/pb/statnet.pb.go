@@ -816,6 +816,7 @@ type AttachRequest struct {
 	//	*AttachRequest_Hello
 	//	*AttachRequest_Failed
 	//	*AttachRequest_Patches
+	//	*AttachRequest_Import
 	Message       isAttachRequest_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -885,6 +886,15 @@ func (x *AttachRequest) GetPatches() *Patches {
 	return nil
 }
 
+func (x *AttachRequest) GetImport() *Import {
+	if x != nil {
+		if x, ok := x.Message.(*AttachRequest_Import); ok {
+			return x.Import
+		}
+	}
+	return nil
+}
+
 type isAttachRequest_Message interface {
 	isAttachRequest_Message()
 }
@@ -901,11 +911,17 @@ type AttachRequest_Patches struct {
 	Patches *Patches `protobuf:"bytes,4,opt,name=patches,proto3,oneof"` // only to a server whose Welcome wants them
 }
 
+type AttachRequest_Import struct {
+	Import *Import `protobuf:"bytes,5,opt,name=import,proto3,oneof"` // likewise
+}
+
 func (*AttachRequest_Hello) isAttachRequest_Message() {}
 
 func (*AttachRequest_Failed) isAttachRequest_Message() {}
 
 func (*AttachRequest_Patches) isAttachRequest_Message() {}
+
+func (*AttachRequest_Import) isAttachRequest_Message() {}
 
 type AttachResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1015,6 +1031,7 @@ type Hello struct {
 	Rules          uint32                 `protobuf:"varint,4,opt,name=rules,proto3" json:"rules,omitempty"`
 	Machine        []byte                 `protobuf:"bytes,5,opt,name=machine,proto3" json:"machine,omitempty"`
 	Synthetic      uint32                 `protobuf:"varint,6,opt,name=synthetic,proto3" json:"synthetic,omitempty"`
+	Import         *Import                `protobuf:"bytes,7,opt,name=import,proto3" json:"import,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1084,6 +1101,66 @@ func (x *Hello) GetSynthetic() uint32 {
 	return 0
 }
 
+func (x *Hello) GetImport() *Import {
+	if x != nil {
+		return x.Import
+	}
+	return nil
+}
+
+// Import is the progress of a gateway that reads recordings or generates a synthetic history.
+type Import struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Running       bool                   `protobuf:"varint,1,opt,name=running,proto3" json:"running,omitempty"`
+	Percent       uint32                 `protobuf:"varint,2,opt,name=percent,proto3" json:"percent,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Import) Reset() {
+	*x = Import{}
+	mi := &file_statnet_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Import) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Import) ProtoMessage() {}
+
+func (x *Import) ProtoReflect() protoreflect.Message {
+	mi := &file_statnet_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Import.ProtoReflect.Descriptor instead.
+func (*Import) Descriptor() ([]byte, []int) {
+	return file_statnet_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *Import) GetRunning() bool {
+	if x != nil {
+		return x.Running
+	}
+	return false
+}
+
+func (x *Import) GetPercent() uint32 {
+	if x != nil {
+		return x.Percent
+	}
+	return 0
+}
+
 // Patches is how a gateway's patches are, sealed for each who may know; servers keep
 // the newest and cannot read it.
 type Patches struct {
@@ -1095,7 +1172,7 @@ type Patches struct {
 
 func (x *Patches) Reset() {
 	*x = Patches{}
-	mi := &file_statnet_proto_msgTypes[18]
+	mi := &file_statnet_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1107,7 +1184,7 @@ func (x *Patches) String() string {
 func (*Patches) ProtoMessage() {}
 
 func (x *Patches) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[18]
+	mi := &file_statnet_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1120,7 +1197,7 @@ func (x *Patches) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Patches.ProtoReflect.Descriptor instead.
 func (*Patches) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{18}
+	return file_statnet_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Patches) GetSealed() []*SealedPatches {
@@ -1140,7 +1217,7 @@ type SealedPatches struct {
 
 func (x *SealedPatches) Reset() {
 	*x = SealedPatches{}
-	mi := &file_statnet_proto_msgTypes[19]
+	mi := &file_statnet_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1152,7 +1229,7 @@ func (x *SealedPatches) String() string {
 func (*SealedPatches) ProtoMessage() {}
 
 func (x *SealedPatches) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[19]
+	mi := &file_statnet_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1165,7 +1242,7 @@ func (x *SealedPatches) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealedPatches.ProtoReflect.Descriptor instead.
 func (*SealedPatches) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{19}
+	return file_statnet_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SealedPatches) GetReader() string {
@@ -1190,13 +1267,14 @@ type Welcome struct {
 	Credit        uint32                 `protobuf:"varint,3,opt,name=credit,proto3" json:"credit,omitempty"`
 	Tasks         []*Task                `protobuf:"bytes,5,rep,name=tasks,proto3" json:"tasks,omitempty"`
 	Patches       bool                   `protobuf:"varint,6,opt,name=patches,proto3" json:"patches,omitempty"`
+	Imports       bool                   `protobuf:"varint,7,opt,name=imports,proto3" json:"imports,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_statnet_proto_msgTypes[20]
+	mi := &file_statnet_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1208,7 +1286,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[20]
+	mi := &file_statnet_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1221,7 +1299,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{20}
+	return file_statnet_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Welcome) GetProtocol() uint32 {
@@ -1259,6 +1337,13 @@ func (x *Welcome) GetPatches() bool {
 	return false
 }
 
+func (x *Welcome) GetImports() bool {
+	if x != nil {
+		return x.Imports
+	}
+	return false
+}
+
 type Task struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	QueryId        []byte                 `protobuf:"bytes,1,opt,name=query_id,json=queryId,proto3" json:"query_id,omitempty"`
@@ -1270,7 +1355,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_statnet_proto_msgTypes[21]
+	mi := &file_statnet_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1282,7 +1367,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[21]
+	mi := &file_statnet_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1295,7 +1380,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{21}
+	return file_statnet_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Task) GetQueryId() []byte {
@@ -1327,7 +1412,7 @@ type Drain struct {
 
 func (x *Drain) Reset() {
 	*x = Drain{}
-	mi := &file_statnet_proto_msgTypes[22]
+	mi := &file_statnet_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1339,7 +1424,7 @@ func (x *Drain) String() string {
 func (*Drain) ProtoMessage() {}
 
 func (x *Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[22]
+	mi := &file_statnet_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1352,7 +1437,7 @@ func (x *Drain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drain.ProtoReflect.Descriptor instead.
 func (*Drain) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{22}
+	return file_statnet_proto_rawDescGZIP(), []int{23}
 }
 
 // DealRequest hands the members of a sub-key set their common seed. The
@@ -1368,7 +1453,7 @@ type DealRequest struct {
 
 func (x *DealRequest) Reset() {
 	*x = DealRequest{}
-	mi := &file_statnet_proto_msgTypes[23]
+	mi := &file_statnet_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1380,7 +1465,7 @@ func (x *DealRequest) String() string {
 func (*DealRequest) ProtoMessage() {}
 
 func (x *DealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[23]
+	mi := &file_statnet_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1393,7 +1478,7 @@ func (x *DealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DealRequest.ProtoReflect.Descriptor instead.
 func (*DealRequest) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{23}
+	return file_statnet_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DealRequest) GetEpoch() uint64 {
@@ -1427,7 +1512,7 @@ type CeremonyFile struct {
 
 func (x *CeremonyFile) Reset() {
 	*x = CeremonyFile{}
-	mi := &file_statnet_proto_msgTypes[24]
+	mi := &file_statnet_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1439,7 +1524,7 @@ func (x *CeremonyFile) String() string {
 func (*CeremonyFile) ProtoMessage() {}
 
 func (x *CeremonyFile) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[24]
+	mi := &file_statnet_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1452,7 +1537,7 @@ func (x *CeremonyFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CeremonyFile.ProtoReflect.Descriptor instead.
 func (*CeremonyFile) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{24}
+	return file_statnet_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CeremonyFile) GetName() string {
@@ -1480,7 +1565,7 @@ type TurnRequest struct {
 
 func (x *TurnRequest) Reset() {
 	*x = TurnRequest{}
-	mi := &file_statnet_proto_msgTypes[25]
+	mi := &file_statnet_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1492,7 +1577,7 @@ func (x *TurnRequest) String() string {
 func (*TurnRequest) ProtoMessage() {}
 
 func (x *TurnRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[25]
+	mi := &file_statnet_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1505,7 +1590,7 @@ func (x *TurnRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnRequest.ProtoReflect.Descriptor instead.
 func (*TurnRequest) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{25}
+	return file_statnet_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *TurnRequest) GetTranscript() []byte {
@@ -1536,7 +1621,7 @@ type TurnResponse struct {
 
 func (x *TurnResponse) Reset() {
 	*x = TurnResponse{}
-	mi := &file_statnet_proto_msgTypes[26]
+	mi := &file_statnet_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1548,7 +1633,7 @@ func (x *TurnResponse) String() string {
 func (*TurnResponse) ProtoMessage() {}
 
 func (x *TurnResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[26]
+	mi := &file_statnet_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1561,7 +1646,7 @@ func (x *TurnResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnResponse.ProtoReflect.Descriptor instead.
 func (*TurnResponse) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{26}
+	return file_statnet_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *TurnResponse) GetMissing() [][]byte {
@@ -1596,7 +1681,7 @@ type ApproveRequest struct {
 
 func (x *ApproveRequest) Reset() {
 	*x = ApproveRequest{}
-	mi := &file_statnet_proto_msgTypes[27]
+	mi := &file_statnet_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1608,7 +1693,7 @@ func (x *ApproveRequest) String() string {
 func (*ApproveRequest) ProtoMessage() {}
 
 func (x *ApproveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[27]
+	mi := &file_statnet_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1621,7 +1706,7 @@ func (x *ApproveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveRequest.ProtoReflect.Descriptor instead.
 func (*ApproveRequest) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{27}
+	return file_statnet_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ApproveRequest) GetBody() []byte {
@@ -1648,7 +1733,7 @@ type ApproveResponse struct {
 
 func (x *ApproveResponse) Reset() {
 	*x = ApproveResponse{}
-	mi := &file_statnet_proto_msgTypes[28]
+	mi := &file_statnet_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1660,7 +1745,7 @@ func (x *ApproveResponse) String() string {
 func (*ApproveResponse) ProtoMessage() {}
 
 func (x *ApproveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[28]
+	mi := &file_statnet_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1673,7 +1758,7 @@ func (x *ApproveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveResponse.ProtoReflect.Descriptor instead.
 func (*ApproveResponse) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{28}
+	return file_statnet_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ApproveResponse) GetMissing() [][]byte {
@@ -1699,7 +1784,7 @@ type GetPatchesResponse struct {
 
 func (x *GetPatchesResponse) Reset() {
 	*x = GetPatchesResponse{}
-	mi := &file_statnet_proto_msgTypes[29]
+	mi := &file_statnet_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1711,7 +1796,7 @@ func (x *GetPatchesResponse) String() string {
 func (*GetPatchesResponse) ProtoMessage() {}
 
 func (x *GetPatchesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[29]
+	mi := &file_statnet_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1724,7 +1809,7 @@ func (x *GetPatchesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPatchesResponse.ProtoReflect.Descriptor instead.
 func (*GetPatchesResponse) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{29}
+	return file_statnet_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GetPatchesResponse) GetGateways() []*GatewayPatches {
@@ -1744,7 +1829,7 @@ type GatewayPatches struct {
 
 func (x *GatewayPatches) Reset() {
 	*x = GatewayPatches{}
-	mi := &file_statnet_proto_msgTypes[30]
+	mi := &file_statnet_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1756,7 +1841,7 @@ func (x *GatewayPatches) String() string {
 func (*GatewayPatches) ProtoMessage() {}
 
 func (x *GatewayPatches) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[30]
+	mi := &file_statnet_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1769,7 +1854,7 @@ func (x *GatewayPatches) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GatewayPatches.ProtoReflect.Descriptor instead.
 func (*GatewayPatches) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{30}
+	return file_statnet_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GatewayPatches) GetGateway() string {
@@ -1802,7 +1887,7 @@ type StatusServiceGetResponse struct {
 
 func (x *StatusServiceGetResponse) Reset() {
 	*x = StatusServiceGetResponse{}
-	mi := &file_statnet_proto_msgTypes[31]
+	mi := &file_statnet_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1814,7 +1899,7 @@ func (x *StatusServiceGetResponse) String() string {
 func (*StatusServiceGetResponse) ProtoMessage() {}
 
 func (x *StatusServiceGetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[31]
+	mi := &file_statnet_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1827,7 +1912,7 @@ func (x *StatusServiceGetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusServiceGetResponse.ProtoReflect.Descriptor instead.
 func (*StatusServiceGetResponse) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{31}
+	return file_statnet_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *StatusServiceGetResponse) GetPath() string {
@@ -1903,7 +1988,7 @@ type EnrolRequest struct {
 
 func (x *EnrolRequest) Reset() {
 	*x = EnrolRequest{}
-	mi := &file_statnet_proto_msgTypes[32]
+	mi := &file_statnet_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1915,7 +2000,7 @@ func (x *EnrolRequest) String() string {
 func (*EnrolRequest) ProtoMessage() {}
 
 func (x *EnrolRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[32]
+	mi := &file_statnet_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1928,7 +2013,7 @@ func (x *EnrolRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolRequest.ProtoReflect.Descriptor instead.
 func (*EnrolRequest) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{32}
+	return file_statnet_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *EnrolRequest) GetToken() string {
@@ -1991,7 +2076,7 @@ type EnrolResponse struct {
 
 func (x *EnrolResponse) Reset() {
 	*x = EnrolResponse{}
-	mi := &file_statnet_proto_msgTypes[33]
+	mi := &file_statnet_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2003,7 +2088,7 @@ func (x *EnrolResponse) String() string {
 func (*EnrolResponse) ProtoMessage() {}
 
 func (x *EnrolResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[33]
+	mi := &file_statnet_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2016,7 +2101,7 @@ func (x *EnrolResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolResponse.ProtoReflect.Descriptor instead.
 func (*EnrolResponse) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{33}
+	return file_statnet_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *EnrolResponse) GetCertificate() []byte {
@@ -2078,7 +2163,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_statnet_proto_msgTypes[34]
+	mi := &file_statnet_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2090,7 +2175,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[34]
+	mi := &file_statnet_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2103,7 +2188,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{34}
+	return file_statnet_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *InviteRequest) GetJoin() []byte {
@@ -2172,34 +2257,40 @@ const file_statnet_proto_rawDesc = "" +
 	"commitment\"=\n" +
 	"\x13ApproveBatchRequest\x12\x12\n" +
 	"\x04body\x18\x01 \x01(\fR\x04body\x12\x12\n" +
-	"\x04type\x18\x02 \x01(\rR\x04type\"\xa9\x01\n" +
+	"\x04type\x18\x02 \x01(\rR\x04type\"\xd7\x01\n" +
 	"\rAttachRequest\x12)\n" +
 	"\x05hello\x18\x01 \x01(\v2\x11.statnet.v1.HelloH\x00R\x05hello\x12+\n" +
 	"\x06failed\x18\x03 \x01(\v2\x11.statnet.v1.EmptyH\x00R\x06failed\x12/\n" +
-	"\apatches\x18\x04 \x01(\v2\x13.statnet.v1.PatchesH\x00R\apatchesB\t\n" +
+	"\apatches\x18\x04 \x01(\v2\x13.statnet.v1.PatchesH\x00R\apatches\x12,\n" +
+	"\x06import\x18\x05 \x01(\v2\x12.statnet.v1.ImportH\x00R\x06importB\t\n" +
 	"\amessageJ\x04\b\x02\x10\x03\"\xab\x01\n" +
 	"\x0eAttachResponse\x12/\n" +
 	"\awelcome\x18\x01 \x01(\v2\x13.statnet.v1.WelcomeH\x00R\awelcome\x12&\n" +
 	"\x04task\x18\x02 \x01(\v2\x10.statnet.v1.TaskH\x00R\x04task\x12)\n" +
 	"\x05drain\x18\x05 \x01(\v2\x11.statnet.v1.DrainH\x00R\x05drainB\t\n" +
-	"\amessageJ\x04\b\x03\x10\x04J\x04\b\x04\x10\x05\"\xa0\x01\n" +
+	"\amessageJ\x04\b\x03\x10\x04J\x04\b\x04\x10\x05\"\xcc\x01\n" +
 	"\x05Hello\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\rR\bprotocol\x12'\n" +
 	"\x0flast_checkpoint\x18\x02 \x01(\fR\x0elastCheckpoint\x12\x14\n" +
 	"\x05rules\x18\x04 \x01(\rR\x05rules\x12\x18\n" +
 	"\amachine\x18\x05 \x01(\fR\amachine\x12\x1c\n" +
-	"\tsynthetic\x18\x06 \x01(\rR\tsyntheticJ\x04\b\x03\x10\x04\"<\n" +
+	"\tsynthetic\x18\x06 \x01(\rR\tsynthetic\x12*\n" +
+	"\x06import\x18\a \x01(\v2\x12.statnet.v1.ImportR\x06importJ\x04\b\x03\x10\x04\"<\n" +
+	"\x06Import\x12\x18\n" +
+	"\arunning\x18\x01 \x01(\bR\arunning\x12\x18\n" +
+	"\apercent\x18\x02 \x01(\rR\apercent\"<\n" +
 	"\aPatches\x121\n" +
 	"\x06sealed\x18\x01 \x03(\v2\x19.statnet.v1.SealedPatchesR\x06sealed\";\n" +
 	"\rSealedPatches\x12\x16\n" +
 	"\x06reader\x18\x01 \x01(\tR\x06reader\x12\x12\n" +
-	"\x04data\x18\x02 \x01(\fR\x04data\"\xa2\x01\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\"\xbc\x01\n" +
 	"\aWelcome\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\rR\bprotocol\x12\x1b\n" +
 	"\tmax_chunk\x18\x02 \x01(\rR\bmaxChunk\x12\x16\n" +
 	"\x06credit\x18\x03 \x01(\rR\x06credit\x12&\n" +
 	"\x05tasks\x18\x05 \x03(\v2\x10.statnet.v1.TaskR\x05tasks\x12\x18\n" +
-	"\apatches\x18\x06 \x01(\bR\apatchesJ\x04\b\x04\x10\x05\"c\n" +
+	"\apatches\x18\x06 \x01(\bR\apatches\x12\x18\n" +
+	"\aimports\x18\a \x01(\bR\aimportsJ\x04\b\x04\x10\x05\"c\n" +
 	"\x04Task\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\fR\aqueryId\x12\x16\n" +
 	"\x06ticket\x18\x02 \x01(\fR\x06ticket\x12(\n" +
@@ -2325,7 +2416,7 @@ func file_statnet_proto_rawDescGZIP() []byte {
 	return file_statnet_proto_rawDescData
 }
 
-var file_statnet_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
+var file_statnet_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_statnet_proto_goTypes = []any{
 	(*Empty)(nil),                    // 0: statnet.v1.Empty
 	(*Bytes)(nil),                    // 1: statnet.v1.Bytes
@@ -2345,108 +2436,111 @@ var file_statnet_proto_goTypes = []any{
 	(*AttachRequest)(nil),            // 15: statnet.v1.AttachRequest
 	(*AttachResponse)(nil),           // 16: statnet.v1.AttachResponse
 	(*Hello)(nil),                    // 17: statnet.v1.Hello
-	(*Patches)(nil),                  // 18: statnet.v1.Patches
-	(*SealedPatches)(nil),            // 19: statnet.v1.SealedPatches
-	(*Welcome)(nil),                  // 20: statnet.v1.Welcome
-	(*Task)(nil),                     // 21: statnet.v1.Task
-	(*Drain)(nil),                    // 22: statnet.v1.Drain
-	(*DealRequest)(nil),              // 23: statnet.v1.DealRequest
-	(*CeremonyFile)(nil),             // 24: statnet.v1.CeremonyFile
-	(*TurnRequest)(nil),              // 25: statnet.v1.TurnRequest
-	(*TurnResponse)(nil),             // 26: statnet.v1.TurnResponse
-	(*ApproveRequest)(nil),           // 27: statnet.v1.ApproveRequest
-	(*ApproveResponse)(nil),          // 28: statnet.v1.ApproveResponse
-	(*GetPatchesResponse)(nil),       // 29: statnet.v1.GetPatchesResponse
-	(*GatewayPatches)(nil),           // 30: statnet.v1.GatewayPatches
-	(*StatusServiceGetResponse)(nil), // 31: statnet.v1.StatusServiceGetResponse
-	(*EnrolRequest)(nil),             // 32: statnet.v1.EnrolRequest
-	(*EnrolResponse)(nil),            // 33: statnet.v1.EnrolResponse
-	(*InviteRequest)(nil),            // 34: statnet.v1.InviteRequest
-	nil,                              // 35: statnet.v1.StatusServiceGetResponse.DetailEntry
+	(*Import)(nil),                   // 18: statnet.v1.Import
+	(*Patches)(nil),                  // 19: statnet.v1.Patches
+	(*SealedPatches)(nil),            // 20: statnet.v1.SealedPatches
+	(*Welcome)(nil),                  // 21: statnet.v1.Welcome
+	(*Task)(nil),                     // 22: statnet.v1.Task
+	(*Drain)(nil),                    // 23: statnet.v1.Drain
+	(*DealRequest)(nil),              // 24: statnet.v1.DealRequest
+	(*CeremonyFile)(nil),             // 25: statnet.v1.CeremonyFile
+	(*TurnRequest)(nil),              // 26: statnet.v1.TurnRequest
+	(*TurnResponse)(nil),             // 27: statnet.v1.TurnResponse
+	(*ApproveRequest)(nil),           // 28: statnet.v1.ApproveRequest
+	(*ApproveResponse)(nil),          // 29: statnet.v1.ApproveResponse
+	(*GetPatchesResponse)(nil),       // 30: statnet.v1.GetPatchesResponse
+	(*GatewayPatches)(nil),           // 31: statnet.v1.GatewayPatches
+	(*StatusServiceGetResponse)(nil), // 32: statnet.v1.StatusServiceGetResponse
+	(*EnrolRequest)(nil),             // 33: statnet.v1.EnrolRequest
+	(*EnrolResponse)(nil),            // 34: statnet.v1.EnrolResponse
+	(*InviteRequest)(nil),            // 35: statnet.v1.InviteRequest
+	nil,                              // 36: statnet.v1.StatusServiceGetResponse.DetailEntry
 }
 var file_statnet_proto_depIdxs = []int32{
 	13, // 0: statnet.v1.GetCommittedResponse.heads:type_name -> statnet.v1.Committed
 	17, // 1: statnet.v1.AttachRequest.hello:type_name -> statnet.v1.Hello
 	0,  // 2: statnet.v1.AttachRequest.failed:type_name -> statnet.v1.Empty
-	18, // 3: statnet.v1.AttachRequest.patches:type_name -> statnet.v1.Patches
-	20, // 4: statnet.v1.AttachResponse.welcome:type_name -> statnet.v1.Welcome
-	21, // 5: statnet.v1.AttachResponse.task:type_name -> statnet.v1.Task
-	22, // 6: statnet.v1.AttachResponse.drain:type_name -> statnet.v1.Drain
-	19, // 7: statnet.v1.Patches.sealed:type_name -> statnet.v1.SealedPatches
-	21, // 8: statnet.v1.Welcome.tasks:type_name -> statnet.v1.Task
-	24, // 9: statnet.v1.TurnRequest.files:type_name -> statnet.v1.CeremonyFile
-	24, // 10: statnet.v1.ApproveRequest.files:type_name -> statnet.v1.CeremonyFile
-	30, // 11: statnet.v1.GetPatchesResponse.gateways:type_name -> statnet.v1.GatewayPatches
-	35, // 12: statnet.v1.StatusServiceGetResponse.detail:type_name -> statnet.v1.StatusServiceGetResponse.DetailEntry
-	1,  // 13: statnet.v1.LedgerService.Submit:input_type -> statnet.v1.Bytes
-	0,  // 14: statnet.v1.LedgerService.GetCheckpoint:input_type -> statnet.v1.Empty
-	1,  // 15: statnet.v1.LedgerService.GetTicket:input_type -> statnet.v1.Bytes
-	4,  // 16: statnet.v1.LedgerService.GetEntries:input_type -> statnet.v1.GetEntriesRequest
-	5,  // 17: statnet.v1.LedgerService.GetConsistency:input_type -> statnet.v1.GetConsistencyRequest
-	6,  // 18: statnet.v1.LedgerService.Watch:input_type -> statnet.v1.WatchRequest
-	3,  // 19: statnet.v1.LedgerService.GetCommitted:input_type -> statnet.v1.List
-	1,  // 20: statnet.v1.LedgerService.Plan:input_type -> statnet.v1.Bytes
-	8,  // 21: statnet.v1.BlobService.Put:input_type -> statnet.v1.PutRequest
-	1,  // 22: statnet.v1.BlobService.Get:input_type -> statnet.v1.Bytes
-	10, // 23: statnet.v1.AnswerService.HandIn:input_type -> statnet.v1.ItemPart
-	1,  // 24: statnet.v1.AnswerService.Handed:input_type -> statnet.v1.Bytes
-	11, // 25: statnet.v1.AnswerService.GetHanded:input_type -> statnet.v1.GetHandedRequest
-	1,  // 26: statnet.v1.PeerService.Forward:input_type -> statnet.v1.Bytes
-	1,  // 27: statnet.v1.PeerService.PushCosignature:input_type -> statnet.v1.Bytes
-	2,  // 28: statnet.v1.PeerService.ClaimTime:input_type -> statnet.v1.Number
-	2,  // 29: statnet.v1.PeerService.GetRoot:input_type -> statnet.v1.Number
-	14, // 30: statnet.v1.PeerService.ApproveBatch:input_type -> statnet.v1.ApproveBatchRequest
-	15, // 31: statnet.v1.GatewayLinkService.Attach:input_type -> statnet.v1.AttachRequest
-	23, // 32: statnet.v1.ServerService.Deal:input_type -> statnet.v1.DealRequest
-	0,  // 33: statnet.v1.QueryService.Run:input_type -> statnet.v1.Empty
-	0,  // 34: statnet.v1.StatusService.Get:input_type -> statnet.v1.Empty
-	1,  // 35: statnet.v1.StatusService.GetPatches:input_type -> statnet.v1.Bytes
-	8,  // 36: statnet.v1.CeremonyService.Put:input_type -> statnet.v1.PutRequest
-	1,  // 37: statnet.v1.CeremonyService.Get:input_type -> statnet.v1.Bytes
-	25, // 38: statnet.v1.CeremonyService.Turn:input_type -> statnet.v1.TurnRequest
-	27, // 39: statnet.v1.CeremonyService.Approve:input_type -> statnet.v1.ApproveRequest
-	32, // 40: statnet.v1.EnrolService.Enrol:input_type -> statnet.v1.EnrolRequest
-	1,  // 41: statnet.v1.EnrolService.Renew:input_type -> statnet.v1.Bytes
-	34, // 42: statnet.v1.EnrolService.Invite:input_type -> statnet.v1.InviteRequest
-	0,  // 43: statnet.v1.EnrolService.Waiting:input_type -> statnet.v1.Empty
-	1,  // 44: statnet.v1.EnrolService.Sign:input_type -> statnet.v1.Bytes
-	2,  // 45: statnet.v1.LedgerService.Submit:output_type -> statnet.v1.Number
-	1,  // 46: statnet.v1.LedgerService.GetCheckpoint:output_type -> statnet.v1.Bytes
-	1,  // 47: statnet.v1.LedgerService.GetTicket:output_type -> statnet.v1.Bytes
-	3,  // 48: statnet.v1.LedgerService.GetEntries:output_type -> statnet.v1.List
-	3,  // 49: statnet.v1.LedgerService.GetConsistency:output_type -> statnet.v1.List
-	7,  // 50: statnet.v1.LedgerService.Watch:output_type -> statnet.v1.WatchResponse
-	12, // 51: statnet.v1.LedgerService.GetCommitted:output_type -> statnet.v1.GetCommittedResponse
-	1,  // 52: statnet.v1.LedgerService.Plan:output_type -> statnet.v1.Bytes
-	0,  // 53: statnet.v1.BlobService.Put:output_type -> statnet.v1.Empty
-	9,  // 54: statnet.v1.BlobService.Get:output_type -> statnet.v1.GetResponse
-	0,  // 55: statnet.v1.AnswerService.HandIn:output_type -> statnet.v1.Empty
-	1,  // 56: statnet.v1.AnswerService.Handed:output_type -> statnet.v1.Bytes
-	10, // 57: statnet.v1.AnswerService.GetHanded:output_type -> statnet.v1.ItemPart
-	2,  // 58: statnet.v1.PeerService.Forward:output_type -> statnet.v1.Number
-	0,  // 59: statnet.v1.PeerService.PushCosignature:output_type -> statnet.v1.Empty
-	1,  // 60: statnet.v1.PeerService.ClaimTime:output_type -> statnet.v1.Bytes
-	1,  // 61: statnet.v1.PeerService.GetRoot:output_type -> statnet.v1.Bytes
-	1,  // 62: statnet.v1.PeerService.ApproveBatch:output_type -> statnet.v1.Bytes
-	16, // 63: statnet.v1.GatewayLinkService.Attach:output_type -> statnet.v1.AttachResponse
-	0,  // 64: statnet.v1.ServerService.Deal:output_type -> statnet.v1.Empty
-	0,  // 65: statnet.v1.QueryService.Run:output_type -> statnet.v1.Empty
-	31, // 66: statnet.v1.StatusService.Get:output_type -> statnet.v1.StatusServiceGetResponse
-	29, // 67: statnet.v1.StatusService.GetPatches:output_type -> statnet.v1.GetPatchesResponse
-	0,  // 68: statnet.v1.CeremonyService.Put:output_type -> statnet.v1.Empty
-	9,  // 69: statnet.v1.CeremonyService.Get:output_type -> statnet.v1.GetResponse
-	26, // 70: statnet.v1.CeremonyService.Turn:output_type -> statnet.v1.TurnResponse
-	28, // 71: statnet.v1.CeremonyService.Approve:output_type -> statnet.v1.ApproveResponse
-	33, // 72: statnet.v1.EnrolService.Enrol:output_type -> statnet.v1.EnrolResponse
-	1,  // 73: statnet.v1.EnrolService.Renew:output_type -> statnet.v1.Bytes
-	1,  // 74: statnet.v1.EnrolService.Invite:output_type -> statnet.v1.Bytes
-	3,  // 75: statnet.v1.EnrolService.Waiting:output_type -> statnet.v1.List
-	0,  // 76: statnet.v1.EnrolService.Sign:output_type -> statnet.v1.Empty
-	45, // [45:77] is the sub-list for method output_type
-	13, // [13:45] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	19, // 3: statnet.v1.AttachRequest.patches:type_name -> statnet.v1.Patches
+	18, // 4: statnet.v1.AttachRequest.import:type_name -> statnet.v1.Import
+	21, // 5: statnet.v1.AttachResponse.welcome:type_name -> statnet.v1.Welcome
+	22, // 6: statnet.v1.AttachResponse.task:type_name -> statnet.v1.Task
+	23, // 7: statnet.v1.AttachResponse.drain:type_name -> statnet.v1.Drain
+	18, // 8: statnet.v1.Hello.import:type_name -> statnet.v1.Import
+	20, // 9: statnet.v1.Patches.sealed:type_name -> statnet.v1.SealedPatches
+	22, // 10: statnet.v1.Welcome.tasks:type_name -> statnet.v1.Task
+	25, // 11: statnet.v1.TurnRequest.files:type_name -> statnet.v1.CeremonyFile
+	25, // 12: statnet.v1.ApproveRequest.files:type_name -> statnet.v1.CeremonyFile
+	31, // 13: statnet.v1.GetPatchesResponse.gateways:type_name -> statnet.v1.GatewayPatches
+	36, // 14: statnet.v1.StatusServiceGetResponse.detail:type_name -> statnet.v1.StatusServiceGetResponse.DetailEntry
+	1,  // 15: statnet.v1.LedgerService.Submit:input_type -> statnet.v1.Bytes
+	0,  // 16: statnet.v1.LedgerService.GetCheckpoint:input_type -> statnet.v1.Empty
+	1,  // 17: statnet.v1.LedgerService.GetTicket:input_type -> statnet.v1.Bytes
+	4,  // 18: statnet.v1.LedgerService.GetEntries:input_type -> statnet.v1.GetEntriesRequest
+	5,  // 19: statnet.v1.LedgerService.GetConsistency:input_type -> statnet.v1.GetConsistencyRequest
+	6,  // 20: statnet.v1.LedgerService.Watch:input_type -> statnet.v1.WatchRequest
+	3,  // 21: statnet.v1.LedgerService.GetCommitted:input_type -> statnet.v1.List
+	1,  // 22: statnet.v1.LedgerService.Plan:input_type -> statnet.v1.Bytes
+	8,  // 23: statnet.v1.BlobService.Put:input_type -> statnet.v1.PutRequest
+	1,  // 24: statnet.v1.BlobService.Get:input_type -> statnet.v1.Bytes
+	10, // 25: statnet.v1.AnswerService.HandIn:input_type -> statnet.v1.ItemPart
+	1,  // 26: statnet.v1.AnswerService.Handed:input_type -> statnet.v1.Bytes
+	11, // 27: statnet.v1.AnswerService.GetHanded:input_type -> statnet.v1.GetHandedRequest
+	1,  // 28: statnet.v1.PeerService.Forward:input_type -> statnet.v1.Bytes
+	1,  // 29: statnet.v1.PeerService.PushCosignature:input_type -> statnet.v1.Bytes
+	2,  // 30: statnet.v1.PeerService.ClaimTime:input_type -> statnet.v1.Number
+	2,  // 31: statnet.v1.PeerService.GetRoot:input_type -> statnet.v1.Number
+	14, // 32: statnet.v1.PeerService.ApproveBatch:input_type -> statnet.v1.ApproveBatchRequest
+	15, // 33: statnet.v1.GatewayLinkService.Attach:input_type -> statnet.v1.AttachRequest
+	24, // 34: statnet.v1.ServerService.Deal:input_type -> statnet.v1.DealRequest
+	0,  // 35: statnet.v1.QueryService.Run:input_type -> statnet.v1.Empty
+	0,  // 36: statnet.v1.StatusService.Get:input_type -> statnet.v1.Empty
+	1,  // 37: statnet.v1.StatusService.GetPatches:input_type -> statnet.v1.Bytes
+	8,  // 38: statnet.v1.CeremonyService.Put:input_type -> statnet.v1.PutRequest
+	1,  // 39: statnet.v1.CeremonyService.Get:input_type -> statnet.v1.Bytes
+	26, // 40: statnet.v1.CeremonyService.Turn:input_type -> statnet.v1.TurnRequest
+	28, // 41: statnet.v1.CeremonyService.Approve:input_type -> statnet.v1.ApproveRequest
+	33, // 42: statnet.v1.EnrolService.Enrol:input_type -> statnet.v1.EnrolRequest
+	1,  // 43: statnet.v1.EnrolService.Renew:input_type -> statnet.v1.Bytes
+	35, // 44: statnet.v1.EnrolService.Invite:input_type -> statnet.v1.InviteRequest
+	0,  // 45: statnet.v1.EnrolService.Waiting:input_type -> statnet.v1.Empty
+	1,  // 46: statnet.v1.EnrolService.Sign:input_type -> statnet.v1.Bytes
+	2,  // 47: statnet.v1.LedgerService.Submit:output_type -> statnet.v1.Number
+	1,  // 48: statnet.v1.LedgerService.GetCheckpoint:output_type -> statnet.v1.Bytes
+	1,  // 49: statnet.v1.LedgerService.GetTicket:output_type -> statnet.v1.Bytes
+	3,  // 50: statnet.v1.LedgerService.GetEntries:output_type -> statnet.v1.List
+	3,  // 51: statnet.v1.LedgerService.GetConsistency:output_type -> statnet.v1.List
+	7,  // 52: statnet.v1.LedgerService.Watch:output_type -> statnet.v1.WatchResponse
+	12, // 53: statnet.v1.LedgerService.GetCommitted:output_type -> statnet.v1.GetCommittedResponse
+	1,  // 54: statnet.v1.LedgerService.Plan:output_type -> statnet.v1.Bytes
+	0,  // 55: statnet.v1.BlobService.Put:output_type -> statnet.v1.Empty
+	9,  // 56: statnet.v1.BlobService.Get:output_type -> statnet.v1.GetResponse
+	0,  // 57: statnet.v1.AnswerService.HandIn:output_type -> statnet.v1.Empty
+	1,  // 58: statnet.v1.AnswerService.Handed:output_type -> statnet.v1.Bytes
+	10, // 59: statnet.v1.AnswerService.GetHanded:output_type -> statnet.v1.ItemPart
+	2,  // 60: statnet.v1.PeerService.Forward:output_type -> statnet.v1.Number
+	0,  // 61: statnet.v1.PeerService.PushCosignature:output_type -> statnet.v1.Empty
+	1,  // 62: statnet.v1.PeerService.ClaimTime:output_type -> statnet.v1.Bytes
+	1,  // 63: statnet.v1.PeerService.GetRoot:output_type -> statnet.v1.Bytes
+	1,  // 64: statnet.v1.PeerService.ApproveBatch:output_type -> statnet.v1.Bytes
+	16, // 65: statnet.v1.GatewayLinkService.Attach:output_type -> statnet.v1.AttachResponse
+	0,  // 66: statnet.v1.ServerService.Deal:output_type -> statnet.v1.Empty
+	0,  // 67: statnet.v1.QueryService.Run:output_type -> statnet.v1.Empty
+	32, // 68: statnet.v1.StatusService.Get:output_type -> statnet.v1.StatusServiceGetResponse
+	30, // 69: statnet.v1.StatusService.GetPatches:output_type -> statnet.v1.GetPatchesResponse
+	0,  // 70: statnet.v1.CeremonyService.Put:output_type -> statnet.v1.Empty
+	9,  // 71: statnet.v1.CeremonyService.Get:output_type -> statnet.v1.GetResponse
+	27, // 72: statnet.v1.CeremonyService.Turn:output_type -> statnet.v1.TurnResponse
+	29, // 73: statnet.v1.CeremonyService.Approve:output_type -> statnet.v1.ApproveResponse
+	34, // 74: statnet.v1.EnrolService.Enrol:output_type -> statnet.v1.EnrolResponse
+	1,  // 75: statnet.v1.EnrolService.Renew:output_type -> statnet.v1.Bytes
+	1,  // 76: statnet.v1.EnrolService.Invite:output_type -> statnet.v1.Bytes
+	3,  // 77: statnet.v1.EnrolService.Waiting:output_type -> statnet.v1.List
+	0,  // 78: statnet.v1.EnrolService.Sign:output_type -> statnet.v1.Empty
+	47, // [47:79] is the sub-list for method output_type
+	15, // [15:47] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_statnet_proto_init() }
@@ -2458,6 +2552,7 @@ func file_statnet_proto_init() {
 		(*AttachRequest_Hello)(nil),
 		(*AttachRequest_Failed)(nil),
 		(*AttachRequest_Patches)(nil),
+		(*AttachRequest_Import)(nil),
 	}
 	file_statnet_proto_msgTypes[16].OneofWrappers = []any{
 		(*AttachResponse_Welcome)(nil),
@@ -2470,7 +2565,7 @@ func file_statnet_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_statnet_proto_rawDesc), len(file_statnet_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   36,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   10,
 		},

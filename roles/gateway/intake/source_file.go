@@ -31,6 +31,7 @@ const bulkBeats = 1 << 16
 type fileSource struct {
 	cfg config.Source
 	log *slog.Logger
+	progress
 }
 
 // Run implements source.
@@ -75,9 +76,11 @@ func (s *fileSource) samples(im *importer, r *file.Recording, state []byte) erro
 			return err
 		}
 	}
+	endUs := startUs + samples*microsPerSecond*1000/rate
 	im.pending.tape = strip.NewTape(rec.Rate(r.Signal))
 	sink := im.pending.sink("missing")
 	sink.Beat = func(_ ecg.Peak, b ecg.Beat) error {
+		s.reached(startUs, b.At, endUs)
 		im.pending.beat(b)
 		return im.full()
 	}
@@ -87,7 +90,7 @@ func (s *fileSource) samples(im *importer, r *file.Recording, state []byte) erro
 	for _, doubt := range rec.Doubts() {
 		s.log.Warn("a file may be damaged", "file", s.cfg.File, "why", doubt)
 	}
-	return im.finish(startUs + samples*microsPerSecond*1000/rate)
+	return im.finish(endUs)
 }
 
 // signalDigest identifies a signal by its samples, what they mean, their rate in mHz, and

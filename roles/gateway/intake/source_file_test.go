@@ -173,7 +173,7 @@ func rrFile(t testing.TB, n int) string {
 func abs(x int) int { return max(x, -x) }
 
 func replay(src config.Source) *fileSource {
-	return &fileSource{src, slog.New(slog.DiscardHandler)}
+	return &fileSource{cfg: src, log: slog.New(slog.DiscardHandler)}
 }
 
 // batchesOf are those that a source delivers until it ends, from a state on.
@@ -300,7 +300,7 @@ func TestDoubtfulListIsRead(t *testing.T) {
 		src := rrSourceOf(path)
 		for i := range got {
 			log.Reset()
-			got[i] = batchesOf(t, &fileSource{src, slog.New(slog.NewTextHandler(&log, nil))}, nil)[0].Beats
+			got[i] = batchesOf(t, &fileSource{cfg: src, log: slog.New(slog.NewTextHandler(&log, nil))}, nil)[0].Beats
 			if len(got[i]) < 60 || strings.Contains(log.String(), "write unit: ms") != (i == 0) {
 				t.Errorf("%s with unit %q: %d beats, log %s", name, src.Unit, len(got[i]), &log)
 			}

@@ -1,0 +1,21 @@
+package fsm_test
+
+import (
+	"testing"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/test/fsmtest"
+)
+
+// TestImportingIsAnOutcomeSinceRules6 checks that rules 5 refuse it, as their released builds do.
+func TestImportingIsAnOutcomeSinceRules6(t *testing.T) {
+	for rules, want := range map[int]fsm.Code{fsm.TallyRules: fsm.Unsupported, fsm.PresenceRules: ""} {
+		l := fsmtest.Keyed(t, fsmtest.Options{Rules: rules})
+		id := l.Ask(l.QueryRecord())
+		leaf := l.Seal(gw1, &record.Answer{QueryID: id, Outcome: record.DeclinedImporting, HomeServer: "server/s1"})
+		if _, _, err := l.Query(id).ReadAnswer(leaf); code(err) != want {
+			t.Errorf("rules %d: %v, want code %q", rules, err, want)
+		}
+	}
+}

@@ -1,0 +1,56 @@
+package intake
+
+import "sync/atomic"
+
+// progress is the share of its past that a source has delivered. The zero value is 0 %.
+type progress struct{ percent atomic.Int64 }
+
+// reached records that the source has come to time at on its way through [from, to).
+func (p *progress) reached(from, at, to int64) {
+	if from < at && from < to {
+		p.percent.Store(min(100*(at-from)/(to-from), 100))
+	}
+}
+
+func (p *progress) percentDone() int { return int(p.percent.Load()) }
+
+// historySource is a source that begins with a past: a file or a synthetic history. A Bluetooth
+// patch has none, so it never counts as importing, however long it is silent.
+type historySource interface{ percentDone() int }
+
+// Importing reports whether the patient's file or synthetic history is not completely read yet.
+// A source that has failed is not importing.
+func (c *Collector) Importing(patient string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, p := range c.patches {
+		if _, ok := p.source.(historySource); ok && p.Patient == patient {
+			return c.behind[patient]
+		}
+	}
+	return false
+}
+
+// ImportProgress reports whether any patient is [Collector.Importing] and, if so, the mean progress
+// of all files and histories, from 0 to 99. A list of intervals counts as 0 until it is complete,
+// because its length is not known before.
+func (c *Collector) ImportProgress() (percent int, running bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	sum, sources := 0, 0
+	for _, p := range c.patches {
+		s, ok := p.source.(historySource)
+		if !ok {
+			continue
+		}
+		done := 100
+		if c.behind[p.Patient] {
+			done, running = s.percentDone(), true
+		}
+		sum, sources = sum+done, sources+1
+	}
+	if !running {
+		return 0, false
+	}
+	return min(sum/sources, 99), true
+}
