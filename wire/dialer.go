@@ -33,6 +33,7 @@ type DialerConfig struct {
 	Credentials pki.Credentials
 	Addresses   map[string]string // path ("verifier/v1") -> host:port
 	Log         *slog.Logger      // nil discards
+	Rules       uint64            // newest ledger rules that this build knows: see PeerRules
 
 	patience float64 // multiplies the limits of calls, for tests; 0 is 1
 	ping     pings
@@ -136,6 +137,7 @@ func newClientConn(cfg DialerConfig, path, address string, dial func(context.Con
 	conn, err := grpc.NewClient("passthrough:///"+address,
 		grpc.WithTransportCredentials(loggedCredentials{creds, cfg.Log.With("peer", path)}),
 		grpc.WithContextDialer(dial),
+		grpc.WithUserAgent(fmt.Sprint(rulesAgent, cfg.Rules)),
 		grpc.WithDefaultServiceConfig(serviceConfig()),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 200 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: 5 * time.Second},

@@ -54,7 +54,7 @@ func (h *healthService) now(ctx context.Context) healthpb.HealthCheckResponse_Se
 	if h.server.base.Err() != nil {
 		return healthpb.HealthCheckResponse_NOT_SERVING
 	}
-	if s, err := h.status(ctx); err != nil || s.Health != healthy {
+	if s, err := h.status(ctx); err != nil || s.Health != healthy && !s.Serving {
 		return healthpb.HealthCheckResponse_NOT_SERVING
 	}
 	return healthpb.HealthCheckResponse_SERVING

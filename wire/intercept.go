@@ -79,7 +79,11 @@ func (s *Server) admitMember(ctx context.Context, method string) (context.Contex
 		s.log.Warn("refuse call", "peer", id.Path(), "method", method, "reason", "role")
 		return nil, NewError(CodeNotAllowed, "a %s may not call %s", id.Role, method)
 	}
-	return context.WithValue(ctx, peerKey{}, id), nil
+	ctx = context.WithValue(ctx, peerKey{}, id)
+	if s.called != nil {
+		s.called(ctx)
+	}
+	return ctx, nil
 }
 
 // peerIdentity reads the name in the certificate that the handshake checked.

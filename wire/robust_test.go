@@ -216,7 +216,7 @@ func TestHealthFollowsTheNodesOwnStatus(t *testing.T) {
 		if broken.Load() {
 			return NodeStatus{}, errors.New("no status")
 		}
-		return NodeStatus{Path: "verifier/v1", Health: health.Load().(string)}, nil
+		return NodeStatus{Path: "verifier/v1", Health: health.Load().(string), Serving: health.Load() == "being updated"}, nil
 	})
 	running := serve(t, "verifier/v1", s, testkit.Listen(t))
 	client := healthpb.NewHealthClient(connTo(t, dialAs(t, "operator/op-1", running), running.path))
@@ -243,8 +243,12 @@ func TestHealthFollowsTheNodesOwnStatus(t *testing.T) {
 	health.Store("diverged: raft.db contradicts the ledger")
 	check(healthpb.HealthCheckResponse_NOT_SERVING)
 	next(healthpb.HealthCheckResponse_NOT_SERVING)
+	health.Store("being updated")
+	check(healthpb.HealthCheckResponse_SERVING)
+	next(healthpb.HealthCheckResponse_SERVING)
 	health.Store("ok")
 	broken.Store(true)
+	next(healthpb.HealthCheckResponse_NOT_SERVING)
 	check(healthpb.HealthCheckResponse_NOT_SERVING)
 	broken.Store(false)
 	next(healthpb.HealthCheckResponse_SERVING)

@@ -34,9 +34,10 @@ type Server struct {
 
 	moving transfers
 
-	errors func(error) *Error // see WithErrors; may be nil
-	ping   pings              // how silent peers are found
-	grace  time.Duration      // graceLimit, but for tests
+	called func(context.Context) // see WithCallers; may be nil
+	errors func(error) *Error    // see WithErrors; may be nil
+	ping   pings                 // how silent peers are found
+	grace  time.Duration         // graceLimit, but for tests
 
 	maxConns int // at once; 0: any number
 

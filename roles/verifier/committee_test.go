@@ -75,8 +75,8 @@ func runCommittee(t *testing.T, name string, o fsmtest.Options, test func(*testi
 	t.Run(name, func(t *testing.T) { inCommittee(t, o, test) })
 }
 
-// newCommittee has a key, somebody who asks, and all verifiers running.
-func newCommittee(t *testing.T, o fsmtest.Options) *committee {
+// newCommittee has a key, somebody who asks, and all verifiers running. prepare runs before they start.
+func newCommittee(t *testing.T, o fsmtest.Options, prepare ...func(*committee)) *committee {
 	t.Helper()
 	c := &committee{t: t, bench: newBenchOf(t, o)}
 	l := c.l
@@ -97,6 +97,9 @@ func newCommittee(t *testing.T, o fsmtest.Options) *committee {
 	for _, path := range l.Verifiers {
 		_, id, _ := record.SplitPath(path)
 		c.members = append(c.members, &member{c: c, id: id, dir: t.TempDir()})
+	}
+	for _, f := range prepare {
+		f(c)
 	}
 	for _, m := range c.members {
 		m.start()

@@ -121,7 +121,7 @@ func (v *Verifier) handIn(ctx context.Context, peer string, item answers.Item) e
 	}
 	q, box, err := v.await(ctx, e.QueryID(), nil)
 	if err == nil && e.Type == record.TypeAnswer {
-		err = v.checkRules(wire.CodeUnavailable)
+		err = v.checkRules(ctx, wire.CodeUnavailable)
 	}
 	stored := v.Answers.Has(e.QueryID(), item.ID())
 	if r, ok := fsm.AsRefusal(err); ok && r.Code == fsm.Late && stored {

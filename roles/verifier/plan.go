@@ -19,7 +19,7 @@ func (v *Verifier) plan(ctx context.Context, querier string, query []byte) ([]by
 	if err := v.updating(); err != nil {
 		return nil, err
 	}
-	if err := v.checkRules(wire.CodePhase); err != nil { // released queriers print the text of this code
+	if err := v.checkRules(ctx, wire.CodePhase); err != nil { // released queriers print the text of this code
 		return nil, err
 	}
 	p, err := record.DecodePayload(record.TypeQuery, query)

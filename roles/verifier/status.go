@@ -20,7 +20,7 @@ import (
 )
 
 // status is what this verifier tells operators.
-func (v *Verifier) status(context.Context) (wire.NodeStatus, error) {
+func (v *Verifier) status(ctx context.Context) (wire.NodeStatus, error) {
 	st := v.Ledger.Status()
 	health := "ok"
 	switch {
@@ -51,10 +51,12 @@ func (v *Verifier) status(context.Context) (wire.NodeStatus, error) {
 		}
 	})
 	v.catchingUp(detail)
-	return wire.NodeStatus{
+	out := wire.NodeStatus{
 		Path: v.Signer.Path(), Role: record.RoleVerifier, Version: cli.Version(), Health: health,
 		LedgerSize: st.Size, Root: st.Root[:], RaftState: st.Raft, Detail: detail,
-	}, nil
+	}
+	v.reportUpgrade(ctx, &out)
+	return out, nil
 }
 
 // members adds who takes part now, for `statnet status`: cluster.yaml lists only those

@@ -1,0 +1,109 @@
+package verifier
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"statnet/chain"
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/wire"
+)
+
+// A released build cannot learn of an update by itself, but it prints a verifier's health and the
+// text of a refusal. So a verifier notes which callers run an older build and names them there.
+
+// maxNamed bounds the nodes that one sentence names: the text of an error has 1 KiB.
+const maxNamed = 12
+
+// updateThisMachine is what a querier of an older build hears once the ledger has newer rules.
+const updateThisMachine = chain.Updating + ": this machine runs an older build; install the newest statnet on it"
+
+// noteCaller remembers whether a server or gateway that calls runs an older build.
+func (v *Verifier) noteCaller(ctx context.Context) {
+	peer := wire.PeerFrom(ctx)
+	if peer.Role != record.RoleServer && peer.Role != record.RoleGateway {
+		return
+	}
+	if rules := wire.PeerRules(ctx); rules < fsm.Version {
+		v.outdated.Store(peer.Path(), rules)
+	} else {
+		v.outdated.Delete(peer.Path())
+	}
+}
+
+// outdatedCallers returns, by path, the rules claimed by the servers and gateways of the roster
+// whose last call came from an older build.
+func (v *Verifier) outdatedCallers() map[string]uint64 {
+	out := map[string]uint64{}
+	v.Ledger.View(func(s *fsm.State) {
+		for path, rules := range v.outdated.Range {
+			if _, member := s.RecordKey(path.(string)); member {
+				out[path.(string)] = rules.(uint64)
+			}
+		}
+	})
+	return out
+}
+
+// pauseReason says why the caller cannot have a query answered now, or returns "". A query of an
+// older querier would cost the patients' budget and enter the release history, although that
+// querier cannot read the ledger up to its result.
+func (v *Verifier) pauseReason(ctx context.Context) string {
+	switch {
+	case v.upgradeDue():
+		return v.upgradeNotice()
+	case wire.PeerFrom(ctx).Role == record.RoleQuerier && wire.PeerRules(ctx) < fsm.Version:
+		return updateThisMachine
+	}
+	return ""
+}
+
+// upgradeNotice names the nodes that an upgrade waits for. Released builds match its beginning.
+func (v *Verifier) upgradeNotice() string {
+	var h holdouts
+	if last := v.holdouts.Load(); last != nil {
+		h = *last
+	}
+	var callers []string
+	for path := range v.outdatedCallers() {
+		_, id, _ := strings.Cut(path, "/")
+		callers = append(callers, id)
+	}
+	slices.Sort(callers)
+	causes := appendCause(nil, slices.Concat(h.tooOld, callers), "runs an older build", "run an older build")
+	causes = appendCause(causes, h.silent, "does not answer", "do not answer")
+	if len(causes) == 0 {
+		return chain.Updating
+	}
+	return chain.Updating + ": " + strings.Join(causes, "; ")
+}
+
+// appendCause appends a sentence about the nodes with these ids, if there are any.
+func appendCause(causes, ids []string, singular, plural string) []string {
+	switch {
+	case len(ids) == 0:
+		return causes
+	case len(ids) == 1:
+		return append(causes, ids[0]+" "+singular)
+	case len(ids) > maxNamed:
+		return append(causes, fmt.Sprintf("%s and %d more %s", strings.Join(ids[:maxNamed], ", "), len(ids)-maxNamed, plural))
+	}
+	return append(causes, strings.Join(ids, ", ")+" "+plural)
+}
+
+// reportUpgrade adds to a status what an upgrade waits for and which callers are too old.
+func (v *Verifier) reportUpgrade(ctx context.Context, st *wire.NodeStatus) {
+	for path, rules := range v.outdatedCallers() {
+		st.Detail[wire.RulesKnown+" "+path] = fmt.Sprint(rules)
+	}
+	if st.Detail[wire.RulesWait] != "" { // package chain says what rules 5 wait for
+		return
+	}
+	st.Detail[wire.RulesWait] = v.upgradeProgress()
+	if reason := v.pauseReason(ctx); reason != "" && st.Health == "ok" {
+		st.Health, st.Serving = reason, true
+	}
+}

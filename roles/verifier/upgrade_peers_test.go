@@ -1,0 +1,59 @@
+package verifier
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/crypto/he"
+	"statnet/internal/provision"
+	"statnet/test/wardtest"
+	"statnet/wire"
+)
+
+// TestOlderCallersAreNamed: over the network, a querier of an older build is told to update before
+// it can register a query, and the status lists an older server until that calls with this build.
+func TestOlderCallersAreNamed(t *testing.T) {
+	w := wardtest.Small(t, provision.Spec{})
+	v := must(Open(wardtest.Open(t, w.Written, "v1"), w.API, w.Raft, WithHeartbeat(50*time.Millisecond)))(t)
+	defer wardtest.Start(t, v.Run, &v.Ready)()
+	as := func(id string, rules uint64) *wire.VerifierClient {
+		n := wardtest.Open(t, w.Written, id)
+		d := wire.NewDialer(wire.DialerConfig{Credentials: n.Credentials, Addresses: map[string]string{"verifier/v1": n.Cluster.Verifiers[0].Address}, Rules: rules})
+		t.Cleanup(func() { d.Close() })
+		return d.Verifier("v1")
+	}
+	ctx, key := t.Context(), []byte("key")
+	digest := he.DigestOf(key)
+	old, current := as("dr-a", 0), wardtest.Open(t, w.Written, "dr-a").Dialer.Verifier("v1")
+
+	_, planErr := old.Plan(ctx, []byte("query"))
+	for what, err := range map[string]error{"plan": planErr, "store the key": old.PutBlob(ctx, digest[:], key)} {
+		if err == nil || !strings.HasSuffix(err.Error(), updateThisMachine) {
+			t.Errorf("%s for an older querier: %v, want %q", what, err, updateThisMachine)
+		}
+	}
+	if err := current.PutBlob(ctx, digest[:], key); err != nil {
+		t.Errorf("store the key of this build's querier: %v", err)
+	}
+	for client, want := range map[*wire.VerifierClient]string{old: updateThisMachine, current: "ok", as("op-1", 0): "ok"} {
+		if got := must(client.Status(ctx))(t).Health; got != want {
+			t.Errorf("health = %q, want %q", got, want)
+		}
+	}
+	for _, rules := range []uint64{0, fsm.Version} {
+		must(as("s1", rules).Checkpoint(ctx))(t)
+		if _, listed := must(current.Status(ctx))(t).Detail[wire.RulesKnown+" server/s1"]; listed != (rules == 0) {
+			t.Errorf("a server that claims rules %d is listed as older: %t", rules, listed)
+		}
+	}
+}
+
+// TestALongListOfNodesIsCut, so that it fits into the text of an error.
+func TestALongListOfNodesIsCut(t *testing.T) {
+	got := appendCause(nil, strings.Fields(strings.Repeat("gw ", 1000)), "is old", "are old")
+	if want := strings.Repeat("gw, ", maxNamed-1) + "gw and 988 more are old"; len(got) != 1 || got[0] != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

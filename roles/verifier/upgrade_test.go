@@ -1,0 +1,313 @@
+package verifier
+
+import (
+	"context"
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"statnet/chain"
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/test/fsmtest"
+	"statnet/test/testkit"
+	"statnet/wire"
+)
+
+// mixed is a committee on a ledger of rules 5 in which some verifiers play the build of those
+// rules: they neither propose nor approve newer ones, and do all else.
+type mixed struct {
+	*committee
+	old     sync.Map     // ids of the verifiers that play the older build
+	skipped atomic.Int64 // how far the clocks were set forward
+}
+
+// inMixed runs a test in which v4 plays the older build at first.
+func inMixed(t *testing.T, o fsmtest.Options, test func(*testing.T, *mixed)) {
+	o.Rules = fsm.TallyRules
+	synctest.Test(t, func(t *testing.T) {
+		x := &mixed{}
+		x.old.Store("v4", true)
+		newCommittee(t, o, func(c *committee) {
+			now := c.now
+			x.committee, c.now = c, func() time.Time { return now().Add(time.Duration(x.skipped.Load())) }
+			for _, m := range c.members {
+				m.approves(x.approver(m))
+			}
+		})
+		test(t, x)
+	})
+}
+
+func (x *mixed) approver(m *member) approver {
+	return func(ctx context.Context, by string, t record.Type, body []byte) ([]byte, error) {
+		_, asksOld := x.old.Load(by)
+		_, isOld := x.old.Load(m.id)
+		v := m.on.Load()
+		switch {
+		case t == record.TypeRoster && isOld:
+			return nil, wire.NewError(wire.CodePhase, "approve rules 6: this verifier does not wait for them")
+		case t == record.TypeRoster && asksOld, v == nil, !m.answers(v):
+			return nil, errors.New("connection refused")
+		}
+		defer m.calls.Done()
+		return v.approve(ctx, by, t, body)
+	}
+}
+
+// install restarts a verifier on its files with the older build or with this one.
+func (x *mixed) install(m *member, old bool) {
+	m.halt()
+	if x.old.Delete(m.id); old {
+		x.old.Store(m.id, true)
+	}
+	m.start()
+}
+
+// expectRules checks the ledger's rules after every verifier has proposed newer ones again.
+func (x *mixed) expectRules(want uint64) {
+	x.t.Helper()
+	time.Sleep(2 * (upgradeRetry + approveFor))
+	x.live.View(func(s *fsm.State) {
+		if s.Rules() != want {
+			x.t.Fatalf("ledger rules = %d, want %d", s.Rules(), want)
+		}
+	})
+}
+
+// expectStatus checks v1's health and what it says that the rules wait for.
+func (x *mixed) expectStatus(health, wait string) {
+	x.t.Helper()
+	st := wire.NodeStatus{Health: "ok", Detail: map[string]string{}}
+	x.members[0].on.Load().reportUpgrade(x.t.Context(), &st)
+	if st.Health != health || st.Detail[wire.RulesWait] != wait || st.Serving != (health != "ok") {
+		x.t.Errorf("health %q, waits %q, serving %t; want %q and %q", st.Health, st.Detail[wire.RulesWait], st.Serving, health, wait)
+	}
+}
+
+// reserved returns how many openings of the current key are taken.
+func (x *mixed) reserved() (n int) {
+	x.live.View(func(s *fsm.State) {
+		key, _ := s.CurrentKey()
+		n = int(key.Reserved)
+	})
+	return n
+}
+
+// changeVerifiers logs a list of verifiers that takes over at the first CUT from the given size on.
+func (x *mixed) changeVerifiers(f, q, effective uint64, edit func([]record.GenesisVerifier) []record.GenesisVerifier) (leaf uint64) {
+	x.live.Change(func(l *fsmtest.Ledger) {
+		body := record.RosterBody{Kind: record.RosterVerifiers, Verifiers: edit(l.VerifierList()), F: &f, Q: &q, Effective: new(l.State.Size() + effective)}
+		leaf = l.Must("operator/op-1", l.Roster(body, l.Verifiers[:3]...))
+	})
+	return leaf
+}
+
+// cut posts a CUT at the verifiers' time.
+func (x *mixed) cut() {
+	x.live.Change(func(l *fsmtest.Ledger) {
+		l.NowMS = uint64(x.now().UnixMilli())
+		l.Cut(0)
+	})
+}
+
+// TestRulesBeginWithTheLastVerifier: a quorum is not enough, a rollback holds the rules up again,
+// and the status names the verifiers that are missing.
+func TestRulesBeginWithTheLastVerifier(t *testing.T) {
+	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
+		waits := fmt.Sprintf("rules %d begin when all 4 verifiers know them", fsm.Version)
+		x.expectRules(fsm.TallyRules)
+		x.expectStatus(chain.Updating+": v4 runs an older build", waits+"; too old: v4")
+
+		x.install(x.members[1], true)
+		x.members[2].hangs.Store(true)
+		x.expectRules(fsm.TallyRules)
+		x.expectStatus(chain.Updating+": v2, v4 run an older build; v3 does not answer", waits+"; too old: v2, v4; no answer: v3")
+
+		x.members[2].hangs.Store(false)
+		x.install(x.members[3], false)
+		x.expectRules(fsm.TallyRules)
+		x.install(x.members[1], false)
+		x.expectRules(fsm.Version)
+		x.expectStatus("ok", "")
+		x.ended()
+	})
+}
+
+// TestRulesBeginWithoutARemovedVerifier: a dead verifier holds the rules up until a quorum has
+// removed it under the older rules, and until that list has taken over.
+func TestRulesBeginWithoutARemovedVerifier(t *testing.T) {
+	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
+		x.members[3].halt()
+		x.expectRules(fsm.TallyRules)
+		x.expectStatus(chain.Updating+": v4 does not answer", fmt.Sprintf("rules %d begin when all 4 verifiers know them; no answer: v4", fsm.Version))
+		leaf := x.changeVerifiers(1, 3, 3, func(all []record.GenesisVerifier) []record.GenesisVerifier { return all[:3] })
+		x.cut()
+		x.expectRules(fsm.TallyRules)
+		x.expectStatus(chain.Updating, fmt.Sprintf("rules %d begin when the verifiers of leaf %d have taken over; until then only the older build serves queries", fsm.Version, leaf))
+		x.cut()
+		x.expectRules(fsm.Version)
+	})
+}
+
+// TestRulesWaitForAVerifierThatJoins: a newcomer has no say before its list takes over, and must
+// approve from then on.
+func TestRulesWaitForAVerifierThatJoins(t *testing.T) {
+	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
+		const path = "verifier/v5"
+		newcomer := &member{c: x.committee, id: "v5", dir: t.TempDir()}
+		newcomer.approves(x.approver(newcomer))
+		for _, m := range x.members { // they read the list of members
+			m.halt()
+		}
+		x.members = append(x.members, newcomer)
+		for _, m := range x.members {
+			m.start()
+		}
+		x.expectRules(fsm.TallyRules)
+		if h := newcomer.on.Load().holdouts.Load(); h != nil {
+			t.Errorf("a verifier outside the roster asked for approvals: %+v", h)
+		}
+		x.install(newcomer, true)
+		x.changeVerifiers(1, 4, 1, func(all []record.GenesisVerifier) []record.GenesisVerifier {
+			return append(all, record.GenesisVerifier{ID: "v5", Address: "127.0.0.1:7105", Raft: "127.0.0.1:7205", Instance: [16]byte{0xcc, 5},
+				CosignKey: [32]byte(fsmtest.CosignKey(path).Public().(ed25519.PublicKey)), RecordKey: [32]byte(fsmtest.Signer(path).Public())})
+		})
+		x.install(x.members[3], false)
+		x.expectRules(fsm.TallyRules)
+		x.cut()
+		x.expectRules(fsm.TallyRules)
+		x.expectStatus(chain.Updating+": v5 runs an older build", fmt.Sprintf("rules %d begin when all 5 verifiers know them; too old: v5", fsm.Version))
+		x.install(newcomer, false)
+		x.expectRules(fsm.Version)
+	})
+}
+
+// TestVerifiersApproveOnlyNewerRules: an approval counts for any kind of ROSTER that verifiers
+// sign, so one verifier must not obtain a change of the roster this way.
+func TestVerifiersApproveOnlyNewerRules(t *testing.T) {
+	b := newBenchOf(t, fsmtest.Options{Rules: fsm.TallyRules})
+	rules := func(seq, rules uint64) record.RosterBody {
+		return record.RosterBody{Seq: seq, Kind: record.RosterRules, Rules: rules}
+	}
+	for name, tt := range map[string]struct {
+		body record.RosterBody
+		code string
+	}{
+		"this build's rules": {rules(1, fsm.Version), ""},
+		"a later build's":    {rules(1, fsm.Version+1), string(fsm.Unsupported)},
+		"the rules in force": {rules(1, fsm.TallyRules), wire.CodeStale},
+		"a later ROSTER":     {rules(2, fsm.Version), wire.CodeStale},
+		"fewer verifiers":    {record.RosterBody{Seq: 1, Verifiers: b.l.VerifierList()[:3], F: new(uint64(0)), Q: new(uint64(2))}, wire.CodeStale},
+		"other proof keys":   {record.RosterBody{Seq: 1, Kind: record.RosterProofs, Manifest: []byte(strings.Repeat("k", 32))}, wire.CodeStale},
+	} {
+		_, err := b.approve(t.Context(), "v2", record.TypeRoster, must(record.EncodeStrict(tt.body))(t))
+		if wire.Code(err) != tt.code || (err == nil) != (tt.code == "") || lacksRules(err) != (tt.body.Rules > fsm.Version) {
+			t.Errorf("%s: %v, want code %q", name, err, tt.code)
+		}
+	}
+}
+
+// TestQueriesOfOlderBuildsEnd: updated verifiers judge no answer under older rules, but a query
+// that an older build has registered ends, and takes an opening only if it had a TALLY.
+func TestQueriesOfOlderBuildsEnd(t *testing.T) {
+	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
+		x.expectRules(fsm.TallyRules)
+		v1 := x.members[0].on.Load()
+		id, sent := x.answered(nil)
+		_, planErr := v1.plan(t.Context(), "querier/dr-a", must(record.Encode(x.query(id).Record))(t))
+		_, tallyErr := v1.approve(t.Context(), "v4", record.TypeTally, must(record.EncodeStrict(record.TallyBody{QueryID: id}))(t))
+		_, endErr := v1.approve(t.Context(), "v4", record.TypeEnd, must(record.EncodeStrict(record.EndBody{QueryID: id, List: record.Hash{1}}))(t))
+		_, ownErr := v1.approvals(t.Context(), record.TypeTally, record.TallyBody{QueryID: id}, time.Second)
+		for what, err := range map[string]error{"plan": planErr, "answer": x.hand(sent[0], 0)[0], "TALLY": tallyErr, "END with a list": endErr, "own TALLY": ownErr} {
+			if e, ok := err.(*wire.Error); !ok || e.Text != chain.Updating+": v4 runs an older build" {
+				t.Errorf("%s: %v, want a refusal that names v4", what, err)
+			}
+		}
+		x.members[3].halt() // the updated verifiers need no older one for this
+		x.ends(id, delay{95 * time.Second, 2 * time.Minute}, record.OutcomeNoVerdicts)
+		if n := x.reserved(); n != 0 {
+			t.Errorf("%d openings are taken after a query without a TALLY, want 0", n)
+		}
+
+		id = x.ask(nil)
+		x.live.Change(func(l *fsmtest.Ledger) { l.Must("verifier/v4", l.TallyRecord(id, l.Gateways...)) })
+		if q := x.ends(id, within(2*time.Minute), record.OutcomeShareMissing); len(q.Tallies) != 1 {
+			t.Errorf("%d TALLYs, want only the older verifiers' one", len(q.Tallies))
+		}
+
+		id = x.ask(nil)
+		x.install(x.members[3], false)
+		x.ends(id, within(upgradeRetry), record.OutcomeRosterChanged)
+		if n := x.reserved(); n != 1 {
+			t.Errorf("%d openings are taken, want that of the one TALLY", n)
+		}
+	})
+}
+
+// TestEightDaysWithAnOldVerifier: SAMPLEs expire after seven days, so they must be accepted during
+// an update, also across a rollback. So must a new collective key.
+func TestEightDaysWithAnOldVerifier(t *testing.T) {
+	inMixed(t, fsmtest.Options{Proofs: true}, func(t *testing.T, x *mixed) {
+		var epochs []uint64
+		for halfDay := range 16 {
+			if halfDay == 5 || halfDay == 9 {
+				x.install(x.members[0], halfDay == 5)
+			}
+			epochs = append(epochs, x.commitEpoch())
+		}
+		x.live.Change(func(*fsmtest.Ledger) { x.keygen(t, nil) })
+		x.upload()
+		x.expectRules(fsm.TallyRules)
+		x.live.View(func(s *fsm.State) {
+			if _, waiting := s.PendingKeys(); len(waiting) != 0 {
+				t.Errorf("%d key shares are not judged, want none", len(waiting))
+			}
+		})
+		x.install(x.members[3], false)
+		x.expectRules(fsm.Version)
+		epochs = append(epochs, x.commitEpoch())
+		for _, m := range x.members {
+			for _, epoch := range epochs {
+				if got := m.on.Load().Index.Newest(x.l.Own(gw1)[0], epoch, 1<<60); got.Epoch != epoch {
+					t.Errorf("%s has the commitment of epoch %d, want that of %d", m.id, got.Epoch, epoch)
+				}
+			}
+		}
+	})
+}
+
+// commitEpoch lets half a day pass, has every gateway offer a SAMPLE, and waits for their BATCH.
+func (x *mixed) commitEpoch() uint64 {
+	x.t.Helper()
+	x.skipped.Add(int64(12 * time.Hour))
+	x.cut()
+	epoch := uint64(x.now().Unix())/record.WindowGrain - 1
+	var leaves [][]byte
+	var before uint64
+	x.live.Change(func(l *fsmtest.Ledger) {
+		before = l.State.LastBatch()
+		for _, gateway := range l.Gateways {
+			leaves = append(leaves, x.signed(x.t, gateway, epoch, x.members[0].on.Load().Index.Last(gateway), false))
+		}
+	})
+	x.upload()
+	for _, leaf := range leaves {
+		for _, m := range x.members {
+			if _, err := m.on.Load().offer(leaf); err != nil {
+				x.t.Fatalf("offer to %s: %v", m.id, err)
+			}
+		}
+	}
+	if err := x.live.Until(testkit.Within(x.t, 5*time.Minute), func(s *fsm.State) bool { return s.LastBatch() != before }); err != nil {
+		x.t.Fatalf("no BATCH accepts epoch %d: %v", epoch, err)
+	}
+	time.Sleep(2 * batchPace) // every verifier reads its list
+	return epoch
+}
