@@ -135,7 +135,13 @@ func (v *Verifier) approveEnd(ctx context.Context, by string, b *record.EndBody)
 	if err != nil {
 		return err
 	}
+	newest := uint64(0)
+	if q.Newest() != nil {
+		newest = q.Newest().Leaf
+	}
 	switch {
+	case b.Tally != newest: // the proposer could keep the approval until a later TALLY
+		return wire.NewError(wire.CodeStale, "END names the TALLY of leaf %d, the newest here is leaf %d", b.Tally, newest)
 	case q.Newest() != nil:
 		if !box.agrees(q, b) { // what is missing here is there
 			box.gather(ctx)

@@ -1,11 +1,9 @@
 package verifier
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -110,26 +108,4 @@ func (b *inbox) receive(ctx context.Context, item answers.Item) error {
 		return b.objected(item.Leaf)
 	}
 	return refusal(fsm.Malformed, e.Type.String()+" is not handed in")
-}
-
-// leftOut finds a gateway whose answer is valid here and came in time, and which a list leaves
-// out without a reason; empty for none.
-func (b *inbox) leftOut(lines []record.Reply) string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	seen := map[record.Hash]bool{} // as in list
-	for _, line := range lines {
-		own := b.replies[line.Gateway]
-		if len(own) != 1 || own[0].code != record.CodeValid || own[0].record.Declined() {
-			continue
-		}
-		two := len(line.Answers) == 2 && !bytes.Equal(line.Answers[0], line.Answers[1])
-		if line.Code != record.CodeValid && (two || b.excused(own[0].id, line.Objections)) || copied(own[0].record, seen) {
-			continue
-		}
-		if line.Code != record.CodeValid && own[0].early {
-			return strings.TrimPrefix(line.Gateway, record.RoleGateway+"/")
-		}
-	}
-	return ""
 }

@@ -238,15 +238,8 @@ func (b *inbox) concludeOf(ctx context.Context, by string, digest record.Hash) (
 	if err != nil {
 		return nil, err
 	}
-	for _, line := range lines {
-		for _, leaf := range line.Objections {
-			if err := b.objected(leaf); err != nil {
-				b.v.Log.Debug("objection not taken", "verifier", by, "err", err)
-			}
-		}
-	}
-	if gateway := b.leftOut(lines); gateway != "" {
-		return nil, wire.NewError(wire.CodePhase, "the answer of %s is valid here, and not in the sum", gateway)
+	if err := b.checkExclusions(ctx, by, lines); err != nil {
+		return nil, err
 	}
 	c, err := b.conclude(ctx, list, lines)
 	if err != nil {

@@ -1,0 +1,161 @@
+package verifier
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"statnet/chain/answers"
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/stat"
+	"statnet/test/fsmtest"
+)
+
+// giveOnly submits an item to one member, which may refuse it.
+func (c *committee) giveOnly(item answers.Item, m *member) {
+	c.hand(item, slices.Index(c.members, m))
+}
+
+// approveAll checks that every other verifier signs what a member proposes.
+func (c *committee) approveAll(proposer *member, kind record.Type, body any) {
+	c.t.Helper()
+	for _, m := range c.members {
+		if m == proposer {
+			continue
+		}
+		if _, err := m.on.Load().approve(c.t.Context(), proposer.id, kind, must(record.EncodeStrict(body))(c.t)); err != nil {
+			c.t.Errorf("%s does not approve %s: %v", m.id, kind, err)
+		}
+	}
+}
+
+// TestCommitteeChecksEveryExclusion: the proposer has seen gw-3's valid answer before the other
+// verifiers, and excludes it under each code that exists. Only after the deadline may it call the
+// answer missing or unavailable, and it may never blame the gateway.
+func TestCommitteeChecksEveryExclusion(t *testing.T) {
+	for _, late := range []bool{false, true} {
+		for _, served := range []bool{false, true} {
+			runCommittee(t, fmt.Sprintf("late %t, served %t", late, served), fsmtest.Options{}, func(t *testing.T, c *committee) {
+				id, sent := c.answered(nil)
+				c.mute(true)
+				liar := c.turn(id, 3)
+				c.give(sent[:2]...)
+				lines := liar.lines(id)
+				if late {
+					time.Sleep(67 * time.Second)
+				}
+				if served {
+					c.giveOnly(sent[2], liar)
+				}
+				for code := record.CodeInvalid; code <= record.ExcludedDeclined+record.Code(record.DeclinedInternal); code++ {
+					for _, shown := range [][][]byte{nil, {sent[2].Leaf}, {sent[2].Leaf, sent[1].Leaf}} {
+						lines[2].Code, lines[2].Answers = code, shown
+						body := c.lie(liar, id, lines, sent[:2]...)
+						if late && (code == record.ExcludedMissing && len(shown) == 0 || code == record.CodeUnavailable && len(shown) == 1) {
+							c.approveAll(liar, record.TypeTally, body)
+						} else if c.refuse(liar, record.TypeTally, body); t.Failed() {
+							t.Fatalf("gw-3 is excluded as %s with %d answers", code, len(shown))
+						}
+					}
+				}
+			})
+		}
+	}
+}
+
+// TestCommitteeApprovesNoFalseReason for excluding a gateway that is rightly not in the sum.
+func TestCommitteeApprovesNoFalseReason(t *testing.T) {
+	for name, answer := range map[string]func(*committee, record.Hash) answers.Item{
+		"malformed": func(c *committee, id record.Hash) answers.Item { return c.malformed(id, gw3) },
+		"declined":  func(c *committee, id record.Hash) answers.Item { return c.declined(id, gw3, record.DeclinedBudget) },
+	} {
+		runCommittee(t, name, fsmtest.Options{}, func(t *testing.T, c *committee) {
+			id, sent := c.answered(nil)
+			c.mute(true)
+			liar := c.turn(id, 0)
+			c.give(sent[:2]...)
+			c.hand(answer(c, id))
+			right := liar.lines(id)[2]
+			time.Sleep(67 * time.Second)
+			for _, line := range []record.Reply{
+				{Gateway: gw3, Code: record.CodeInvalid, Answers: right.Answers},
+				{Gateway: gw3, Code: record.ExcludedDeclined + record.Code(record.DeclinedPolicy), Answers: right.Answers},
+				{Gateway: gw3, Code: record.ExcludedMissing},
+			} {
+				c.refuse(liar, record.TypeTally, c.lie(liar, id, append(liar.lines(id)[:2], line), sent[:2]...))
+			}
+			c.approveAll(liar, record.TypeTally, c.lie(liar, id, liar.lines(id), sent[:2]...))
+		})
+	}
+}
+
+// TestCommitteeWaitsForNoGatewayThatHasAnswered, even if the answer that excludes it has reached
+// the proposer alone.
+func TestCommitteeWaitsForNoGatewayThatHasAnswered(t *testing.T) {
+	type items = []answers.Item
+	for name, answer := range map[string]func(*committee, record.Hash, items) items{
+		"malformed": func(c *committee, id record.Hash, _ items) items { return items{c.malformed(id, gw3)} },
+		"declined": func(c *committee, id record.Hash, _ items) items {
+			return items{c.declined(id, gw3, record.DeclinedNoData)}
+		},
+		"copied": func(c *committee, id record.Hash, s items) items {
+			return items{c.answerWith(id, gw3, s[0].Blobs[0], nil)}
+		},
+		"two": func(c *committee, id record.Hash, s items) items { return items{s[2], c.answer(id, gw3, 77)} },
+	} {
+		runCommittee(t, name, fsmtest.Options{}, func(t *testing.T, c *committee) {
+			id, sent := c.answered(nil)
+			for _, item := range answer(c, id, sent) {
+				c.giveOnly(item, c.turn(id, 0))
+			}
+			c.give(sent[:2]...)
+			c.adds(id, atOnce, sent[:2]...)
+			c.excludes(id, gw3)
+		})
+	}
+}
+
+// TestCommitteeWithAProposerWhoseClockIsAhead: the others approve at their own deadline, and the
+// proposer need not ask again.
+func TestCommitteeWithAProposerWhoseClockIsAhead(t *testing.T) {
+	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+		id, sent := c.answered(nil)
+		c.mute(true)
+		c.give(sent[:2]...)
+		proposer, deadline := c.turn(id, 0), at(c.query(id), answersEnd)
+		body := c.lie(proposer, id, proposer.lines(id), sent[:2]...)
+		time.Sleep(deadline.Sub(c.now()) - handInWait - time.Millisecond)
+		c.refuse(proposer, record.TypeTally, body)
+		time.Sleep(handInWait - 200*time.Millisecond)
+		c.approveAll(proposer, record.TypeTally, body)
+		if got := c.now(); !got.Equal(deadline) {
+			t.Errorf("approved %v after the deadline, want at the deadline", got.Sub(deadline))
+		}
+	})
+}
+
+// TestCommitteeGivesACourseItsTime: a course has no TALLY, so its END carries the list.
+func TestCommitteeGivesACourseItsTime(t *testing.T) {
+	inCommittee(t, fsmtest.Options{Statistics: "course"}, func(t *testing.T, c *committee) {
+		id := c.ask(func(q *record.Query) { c.l.ByName(fsmtest.Asking(q, stat.Course, 0), "p-0001") })
+		liar := c.muted(id, 3)
+		list := c.shown(liar, liar.lines(id))
+		c.refuse(liar, record.TypeEnd, record.EndBody{QueryID: id, Outcome: record.OutcomeNoAnswers, List: sha256.Sum256(list)})
+	})
+}
+
+// TestCommitteeApprovesNoEndOfALaterTally: the proposer could log it as soon as that TALLY is there.
+func TestCommitteeApprovesNoEndOfALaterTally(t *testing.T) {
+	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+		id := c.ask(nil)
+		c.mute(true)
+		time.Sleep(97 * time.Second)
+		var next uint64
+		c.live.View(func(s *fsm.State) { next = s.Size() })
+		c.refuse(c.turn(id, 0), record.TypeEnd, record.EndBody{QueryID: id, Outcome: record.OutcomeNoVerdicts, Tally: next})
+		c.approveAll(c.turn(id, 0), record.TypeEnd, record.EndBody{QueryID: id, Outcome: record.OutcomeNoVerdicts})
+	})
+}

@@ -1,0 +1,91 @@
+package verifier
+
+import (
+	"context"
+	"crypto/sha256"
+	"slices"
+
+	"statnet/chain/record"
+	"statnet/internal/clock"
+	"statnet/wire"
+)
+
+// checkExclusions returns an error unless this verifier can confirm the reason for every gateway
+// that the proposer's list excludes from the sum. The caller must also pass the list to
+// [fsm.Query.Take], which verifies the signatures of the ANSWERs in it and the codes of those that
+// decline.
+func (b *inbox) checkExclusions(ctx context.Context, proposer string, lines []record.Reply) error {
+	b.fetchExcluded(ctx, proposer, lines)
+	if slices.ContainsFunc(lines, needsDeadline) {
+		// The proposer's clock may be a little ahead, and a refusal would cost it a retry.
+		if left := at(b.q, answersEnd).Sub(b.v.Now()); left > 0 && left <= handInWait && !clock.Sleep(ctx, left) {
+			return ctx.Err()
+		}
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	seen := map[record.Hash]bool{} // ciphertexts of the lines so far, as in list
+	for _, line := range lines {
+		if !b.confirmsLine(line, seen) {
+			return wire.NewError(wire.CodePhase, "the list excludes %s as %s, which this verifier cannot confirm", line.Gateway, line.Code)
+		}
+	}
+	return nil
+}
+
+// needsDeadline reports whether a line says that no answer could be checked in time.
+func needsDeadline(line record.Reply) bool {
+	return line.Code == record.ExcludedMissing && len(line.Answers) == 0 || line.Code == record.CodeUnavailable && len(line.Answers) == 1
+}
+
+// fetchExcluded fetches and judges the excluded answers that have not arrived here, and records
+// the objections to them.
+func (b *inbox) fetchExcluded(ctx context.Context, proposer string, lines []record.Reply) {
+	var ids []record.Hash
+	for _, line := range lines {
+		if line.Code != record.CodeValid && len(line.Answers) == 1 {
+			ids = append(ids, sha256.Sum256(line.Answers[0]))
+		}
+	}
+	b.fetch(ctx, ids, proposer)
+	for _, line := range lines {
+		for _, leaf := range line.Objections {
+			if err := b.objected(leaf); err != nil {
+				b.v.Log.Debug("objection not taken", "verifier", proposer, "err", err)
+			}
+		}
+	}
+}
+
+// confirmsLine reports whether a line includes its gateway, or excludes it for a reason that holds
+// here. It adds the ciphertexts of a valid answer to seen. b.mu is held.
+func (b *inbox) confirmsLine(line record.Reply, seen map[record.Hash]bool) bool {
+	own := b.replies[line.Gateway]
+	timedOut := needsDeadline(line) && b.v.passed(b.q, answersEnd) && (len(own) != 1 || !own[0].early)
+	switch len(line.Answers) {
+	case 0:
+		return timedOut
+	case maxSigned:
+		return line.Code == record.CodeMalformed
+	}
+	id := record.Hash(sha256.Sum256(line.Answers[0]))
+	r := b.find(line.Gateway, id)
+	valid := r != nil && r.code == record.CodeValid
+	switch {
+	case line.Code == record.CodeValid: // accepted checks it
+		if valid {
+			copied(r.record, seen)
+		}
+		return true
+	case line.Code > record.ExcludedDeclined:
+		return true
+	case !line.Code.Rejects() && line.Code != record.CodeUnavailable:
+		return false
+	case timedOut, len(own) == maxSigned, b.excused(id, line.Objections):
+		return true
+	case valid:
+		return line.Code == record.CodeMalformed && copied(r.record, seen)
+	}
+	// A verifier records CodeUnavailable only after the deadline, and has then objected itself.
+	return r != nil && (r.code == line.Code || r.code == record.CodeUnavailable)
+}
