@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"statnet/chain"
+	"statnet/chain/answers"
 	"statnet/chain/fsm"
 	"statnet/chain/keys"
 	"statnet/chain/note"
@@ -26,21 +27,23 @@ import (
 	"statnet/crypto/zk"
 	"statnet/roles/querier"
 	"statnet/roles/server"
+	"statnet/stat"
 	"statnet/store"
 	"statnet/test/testkit"
+	"statnet/wire"
 )
 
-// TestCommitments: verifiers keep what a gateway can open, from a ledger that began with
-// rules 4, and from one that has had rules 1 to 4 and holds SAMPLEs itself.
+// TestCommitments: verifiers keep what a gateway can open, from ledgers that began with
+// rules 4 and 5, and from one that has had rules 1 to 4 and holds SAMPLEs itself.
 func TestCommitments(t *testing.T) {
 	root := Unpack(t, "../../testdata/released-c94b860.tar.gz")
-	for _, dir := range []string{root, filepath.Join(root, "updated")} {
+	for dir, rules := range map[string]uint64{root: 4, filepath.Join(root, "updated"): 4, Unpack(t, "../../testdata/released-fa279e18.tar.gz"): 5} {
 		v, s := openVerifier(t, dir), openStore(t, dir)
 		sameRoot(t, v, readAnswer(t, filepath.Join(dir, "answer.json")))
 		index := openIndex(t, dir)
 		v.View(func(ledger *fsm.State) {
 			ledger.Keep(index)
-			if at, ok := index.At(); !ok || at != ledger.LastBatch() || ledger.Rules() != 4 {
+			if at, ok := index.At(); !ok || at != ledger.LastBatch() || ledger.Rules() != rules {
 				t.Errorf("commitments through leaf %d, %t, want %d; rules %d", at, ok, ledger.LastBatch(), ledger.Rules())
 			}
 			for _, g := range ledger.Cluster().Gateways {
@@ -97,6 +100,10 @@ func readAgain(t *testing.T, dir string, v *chain.Node, want answer) (patients [
 	}
 	a, err := q.Fetch(t.Context(), kept, querier.Ask{Reverify: want.whole})
 	must(t, err)
+	if kept.Question().Statistic == stat.Course { // it has no sums, and no server takes part
+		sameCourses(t, encoded(t, a.Result.Value), want.Value)
+		return kept.Patients
+	}
 	if got := decoded(t, encoded(t, a.Result.Sums)); !holds(got, want.Sums) {
 		t.Errorf("sums %v, want %v", got, want.Sums)
 	}
@@ -142,7 +149,7 @@ func openQuerier(t *testing.T, dir string, v *chain.Node) *querier.Querier {
 	key, err := pki.LoadRecordKey(filepath.Join(dir, "dr-a/record.key"), "querier/dr-a")
 	must(t, err)
 	return &querier.Querier{ID: "dr-a", Dir: filepath.Join(dir, "dr-a/data"), Cluster: cluster, Origin: policy.Origin, Policy: policy,
-		Signer: key, Ledger: follower, Verifiers: verifiers{node: v, index: openIndex(t, dir)}, HE: hctx, Log: log,
+		Signer: key, Ledger: follower, Verifiers: verifiers{node: v, index: openIndex(t, dir), answers: openAnswers(t, dir)}, HE: hctx, Log: log,
 		Proofs: func(_ context.Context, manifest record.Hash) (querier.ProofKeys, error) {
 			return zk.Load(filepath.Join(dir, "proofs"), manifest, zk.Options{})
 		}}
@@ -196,6 +203,7 @@ type verifiers struct {
 	querier.Verifiers // nothing else is asked
 	node              *chain.Node
 	index             *samples.Index
+	answers           *answers.Store
 }
 
 func (v verifiers) GetBlob(_ context.Context, digest []byte, limit int64) ([]byte, error) {
@@ -205,6 +213,26 @@ func (v verifiers) GetBlob(_ context.Context, digest []byte, limit int64) ([]byt
 	return v.node.Blobs().Get([32]byte(digest), limit)
 }
 func (v verifiers) Checkpoints(context.Context) [][]byte { return [][]byte{v.node.Checkpoint()} }
+
+func (v verifiers) Answers(_ context.Context, queryID []byte, ids [][]byte, got func(wire.Item) error) error {
+	for _, id := range ids {
+		item, err := v.answers.Get(record.Hash(queryID), record.Hash(id))
+		if err == nil {
+			err = got(wire.Item(item))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func openAnswers(t *testing.T, dir string) *answers.Store {
+	t.Helper()
+	s, err := answers.Open(filepath.Join(dir, "v1/data/answers"), func(int64) error { return nil })
+	must(t, err)
+	return s
+}
 
 func openIndex(t *testing.T, dir string) *samples.Index {
 	t.Helper()

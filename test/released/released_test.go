@@ -23,6 +23,13 @@ import (
 	"statnet/test/testkit"
 )
 
+// Archives in testdata, without ".tar.gz".
+var (
+	beforeRules5 = []string{"released-cluster", "released-c94b860"}
+	withRules5   = []string{"released-fa279e18", "released-fa279e18-no-proofs"}
+	releases     = slices.Concat(beforeRules5, withRules5)
+)
+
 // answer is what the released `statnet query --output json` printed. Figures that
 // follow from the sums are not compared: later builds may compute them better.
 type answer struct {
@@ -42,7 +49,7 @@ type answer struct {
 // TestReleasedFilesOpen reads each role's files with today's code and compares
 // them with the answers that the release printed.
 func TestReleasedFilesOpen(t *testing.T) {
-	for _, release := range []string{"released-cluster", "released-c94b860"} {
+	for _, release := range releases {
 		t.Run(release, func(t *testing.T) {
 			dir := Unpack(t, "../../testdata/"+release+".tar.gz")
 			t.Run("commands", func(t *testing.T) { readFiles(t, dir) })
@@ -167,7 +174,7 @@ func holds(got, want any) bool {
 // TestNotesBegin with the update: a gateway goes on with its store, and what it closes from then on
 // has notes.
 func TestNotesBegin(t *testing.T) {
-	for _, release := range []string{"released-cluster", "released-c94b860"} {
+	for _, release := range beforeRules5 {
 		s := openStore(t, Unpack(t, "../../testdata/"+release+".tar.gz"))
 		ids, err := s.Patients()
 		must(t, err)
@@ -190,7 +197,7 @@ func TestNotesBegin(t *testing.T) {
 // TestRulesBegin: a verifier alone brings its ledger to rules 5, with all leaves. Package
 // verifier takes it from there to the newest rules.
 func TestRulesBegin(t *testing.T) {
-	for _, release := range []string{"released-cluster", "released-c94b860"} {
+	for _, release := range beforeRules5 {
 		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
 		cfg := verifierConfig(t, dir)
 		cfg.Heartbeat = 100 * time.Millisecond
@@ -213,7 +220,7 @@ func TestRulesBegin(t *testing.T) {
 // TestRepair looks at a directory in which no newer build has run. Its cluster has no other
 // verifier to fetch anything from.
 func TestRepair(t *testing.T) {
-	for _, release := range []string{"released-cluster", "released-c94b860"} {
+	for _, release := range releases {
 		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
 		blobs := match(t, dir, "v1/data/blobs/*/*")
 		must(t, os.WriteFile(blobs[0], []byte("other"), 0o600))

@@ -1,0 +1,127 @@
+package released
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"statnet/chain"
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/ecg/strip"
+	"statnet/test/testkit"
+	"statnet/wire"
+)
+
+// course is the part of a printed course that a gateway measured; later builds may derive the
+// other figures differently.
+type course struct {
+	Patient string
+	Beats   uint64
+	Pauses  []struct {
+		From time.Time
+		Ms   int
+	}
+	Epochs []struct {
+		From          time.Time
+		Beats, Pauses int
+	} `json:"five_minutes"`
+	ECG []struct{ Microvolts []int32 }
+}
+
+func decodeCourses(t *testing.T, value []byte) (all []course) {
+	t.Helper()
+	must(t, json.Unmarshal(value, &all))
+	if len(all) == 0 || len(all[0].Pauses) == 0 || len(all[0].ECG) == 0 {
+		t.Fatalf("no course with pauses and ECG in %.200s", value)
+	}
+	return all
+}
+
+func sameCourses(t *testing.T, got, want []byte) {
+	t.Helper()
+	if !reflect.DeepEqual(decodeCourses(t, got), decodeCourses(t, want)) {
+		t.Errorf("course %.2000s, want %.2000s", got, want)
+	}
+}
+
+// TestNotesAndStrips: the gateway's store holds the pauses and the ECG that the release printed.
+func TestNotesAndStrips(t *testing.T) {
+	dir := Unpack(t, "../../testdata/released-fa279e18.tar.gz")
+	want, s := decodeCourses(t, readAnswer(t, filepath.Join(dir, "answer-course.json")).Value)[0], openStore(t, dir)
+	for i, epoch := range want.Epochs {
+		k := epoch.From.Unix() / record.WindowGrain
+		opening, ok, err := s.Notes(want.Patient, k)
+		if err != nil || !ok || len(opening.Notes.Pauses) != epoch.Pauses {
+			t.Fatalf("notes of epoch %d: %d pauses, %t, %v; want %d", k, len(opening.Notes.Pauses), ok, err, epoch.Pauses)
+		}
+		packed, err := s.Strip(want.Patient, k)
+		must(t, err)
+		got, err := strip.Decode(packed)
+		must(t, err)
+		if sha256.Sum256(packed) != opening.Notes.Strip || !slices.Equal(got.Microvolts, want.ECG[i].Microvolts) {
+			t.Errorf("the strip of epoch %d differs from its digest in the notes, or from the one that was printed", k)
+		}
+	}
+}
+
+// TestSnapshotEqualsReplay: a verifier that starts from the release's ledger.state has the same
+// state as one that replays every leaf. A key that Restore no longer knew would be lost silently.
+func TestSnapshotEqualsReplay(t *testing.T) {
+	for _, release := range withRules5 {
+		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
+		digest := func() (d record.Hash) {
+			v, err := chain.Open(verifierConfig(t, dir))
+			must(t, err)
+			v.View(func(s *fsm.State) { d = s.Digest() })
+			must(t, v.Close())
+			return d
+		}
+		restored := digest()
+		must(t, os.Remove(filepath.Join(dir, "v1/data/ledger.state")))
+		if replayed := digest(); restored != replayed {
+			t.Errorf("%s: restored state has digest %x, replayed state %x", release, restored, replayed)
+		}
+	}
+}
+
+// TestProfileAnswerKeepsItsCells: without proofs, an ANSWER under rules 5 counts the patients of
+// each cell in key 8.
+func TestProfileAnswerKeepsItsCells(t *testing.T) {
+	dir := Unpack(t, "../../testdata/released-fa279e18-no-proofs.tar.gz")
+	id, err := hex.DecodeString(readAnswer(t, filepath.Join(dir, "answer-profile.json")).ID)
+	must(t, err)
+	query, stored := record.Hash(id), openAnswers(t, dir)
+	ids, err := stored.IDs(query)
+	must(t, err)
+	var got []uint64
+	for _, id := range ids {
+		item, err := stored.Get(query, id)
+		must(t, err)
+		e, err := record.Decode(item.Leaf)
+		must(t, err)
+		if a, ok := e.Payload.(*record.Answer); ok {
+			got = append(got, a.Cells...)
+		}
+	}
+	if want := []uint64{3, 3}; !slices.Equal(got, want) {
+		t.Errorf("patients in each cell = %v, want %v", got, want)
+	}
+}
+
+func TestJoinRequestOpens(t *testing.T) {
+	dir := Unpack(t, "../../testdata/released-fa279e18-no-proofs.tar.gz")
+	j, err := wire.ParseJoin(testkit.Read(t, dir, "op-1/data/requests/gateway-gw-2.json"))
+	must(t, err)
+	got := fmt.Sprintf("%s %v %x", j.Node, j.Patients, []byte(j.RecordKey))
+	if want := "gateway/gw-2 [p-0004] 65f38394c8deb7083054629ffff3b27de91fea254b8c73dd2e8ad73fbe5a10ba"; got != want {
+		t.Errorf("request = %s, want %s", got, want)
+	}
+}
