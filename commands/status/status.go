@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"statnet/chain"
-	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/config"
@@ -144,15 +143,7 @@ func summary(c *config.Cluster, answers map[string]answer) *Cluster {
 			out.Nodes = append(out.Nodes, seen.gateway(g, suspended[g.ID]))
 		}
 	}
-	out.Newest = fsm.Version
-	for _, n := range out.Nodes {
-		out.Newest = max(out.Newest, n.Rules)
-	}
-	for _, n := range out.Nodes {
-		if n.Rules != 0 && n.Rules < out.Newest {
-			out.TooOld = append(out.TooOld, n.Path)
-		}
-	}
+	out.findOutdated(seen.about)
 	return out
 }
 
@@ -240,6 +231,8 @@ func (c *Cluster) remedy() string {
 		return "wait some minutes; if it stays so, see that node.yaml of " + id + " names its patches, and that they are worn"
 	case strings.HasPrefix(health, chain.Updating):
 		return "install the newest statnet on every machine; rules of the ledger begin by themselves then"
+	case strings.HasPrefix(health, outdatedHealth), health == unreachable && slices.Contains(c.TooOld, c.Nodes[i].Path):
+		return "install the newest statnet on the machine of " + id + ", and start it again"
 	case strings.HasPrefix(health, chain.DiskNearlyFull):
 		return "make room on the machine of " + id + "; blob_quota and keep_blobs in its node.yaml"
 	}
@@ -284,8 +277,10 @@ func rows(c *Cluster) cli.Rows {
 		r.Add(n.Path, health, size, n.Raft, strings.Join(detail, " "))
 	}
 	r.Notes = []string{fmt.Sprintf("cluster %s (cluster.yaml %s…), ledger %s, proofs: %s", c.Name, c.Digest[:16], c.FaultModel, c.Proofs)}
-	if note := c.rulesNote(); note != "" {
-		r.Notes = append(r.Notes, note)
+	for _, note := range []string{c.rulesNote(), c.outdatedNote()} {
+		if note != "" {
+			r.Notes = append(r.Notes, note)
+		}
 	}
 	r.Notes = append(r.Notes, c.Lost...)
 	if c.Keys != "" {

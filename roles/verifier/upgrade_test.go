@@ -275,7 +275,7 @@ func TestEightDaysWithAnOldVerifier(t *testing.T) {
 		epochs = append(epochs, x.commitEpoch())
 		for _, m := range x.members {
 			for _, epoch := range epochs {
-				if got := m.on.Load().Index.Newest(x.l.Own(gw1)[0], epoch, 1<<60); got.Epoch != epoch {
+				if got := m.on.Load().Index.Newest(x.l.Own(gw1)[0], epoch+1, 1<<60); got.Epoch != epoch {
 					t.Errorf("%s has the commitment of epoch %d, want that of %d", m.id, got.Epoch, epoch)
 				}
 			}
