@@ -74,6 +74,28 @@ func TestOldBlobsGo(t *testing.T) {
 	}
 }
 
+// TestBlobsOfAFailedKeyGenerationGo, while those of the keys before and after it stay.
+func TestBlobsOfAFailedKeyGenerationGo(t *testing.T) {
+	t.Parallel()
+	l := fsmtest.Keyed(t, fsmtest.Options{})
+	l.KeygenUntil(2, record.RoundConfirm)
+	l.Must("server/s2", &record.KeyGen{Epoch: 2, Round: record.RoundComplaint, Set: 3})
+	l.Keygen()
+	l.Cut(1000)
+	l.Cut(91 * 24 * 3600_000)
+	n := stillWithFiles(t, l)
+	n.ledger = folded(t, l)
+	kept := map[blob.Digest]bool{}
+	if err := n.named(n.LedgerTime(), func(d blob.Digest) { kept[d] = true }); err != nil {
+		t.Fatal(err)
+	}
+	for generation, want := range map[int]bool{1: true, 2: false, 3: true} {
+		if got := kept[fsmtest.Digest("key", generation, l.State.SubKeySets()[0])]; got != want {
+			t.Errorf("sub-key of generation %d is kept: %t, want %t", generation, got, want)
+		}
+	}
+}
+
 // TestBlobsOf: every record names the blobs that it rests on, and no digest of
 // anything else.
 func TestBlobsOf(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 //
 //	idem keys     after 8 days: a record that comes again is refused by what it says
 //	questions     90 days after they ended, if nobody knows the answer
+//	failed keys   8 days after their generation began, since rules 6; never the newest
 const (
 	dayMS       = 24 * 3600 * 1000
 	keptDays    = 8
@@ -30,6 +31,11 @@ func (s *State) forget(cut uint64) {
 		if q.Phase == Closed && len(q.Tallies) == 0 && s.d.LedgerMS >= q.T0+q.Record.TimeoutMS+keptQueryMS {
 			delete(s.d.Queries, id)
 		}
+	}
+	if s.d.Rules >= PresenceRules { // one server can make any number of key generations fail
+		maps.DeleteFunc(s.d.Keygens, func(generation uint64, k *Key) bool {
+			return k.Status == KeyAborted && generation != s.d.Latest && s.d.LedgerMS >= k.StartedMS+keptDays*dayMS
+		})
 	}
 }
 

@@ -1,6 +1,7 @@
 package fsm_test
 
 import (
+	"slices"
 	"testing"
 
 	"statnet/chain/fsm"
@@ -81,5 +82,52 @@ policy:
 		l.Run(again())
 		refused(t, l, "querier/dr-a", again(), fsm.PolicyRule, "P6")
 		l.Must("querier/dr-b", again()) // each has her own count
+	}
+}
+
+// TestFailedKeyGenerationsAreForgotten after eight days, from rules 6 on. Keys that were in use
+// stay, and so does the newest generation, which numbers the next one.
+func TestFailedKeyGenerationsAreForgotten(t *testing.T) {
+	for rules, want := range map[int][]uint64{fsm.TallyRules: {1, 2, 3, 4, 5}, fsm.PresenceRules: {1, 4, 5}} {
+		l := ledgerOf(t, fsmtest.Options{Rules: rules})
+		abort := func(generation uint64) {
+			l.KeygenUntil(generation, record.RoundKey)
+			l.Must("server/s2", &record.KeyGen{Epoch: generation, Round: record.RoundComplaint, Set: 3})
+		}
+		check := func(when string, want ...uint64) {
+			var got []uint64
+			for generation := range uint64(7) {
+				if _, ok := l.State.Key(generation); ok {
+					got = append(got, generation)
+				}
+			}
+			if !slices.Equal(got, want) {
+				t.Errorf("rules %d, %s: key generations = %v, want %v", rules, when, got, want)
+			}
+		}
+		abort(2)
+		l.KeygenUntil(3, record.RoundNonce) // it times out
+		l.Cut(fsm.KeygenTimeoutMS)
+		l.Keygen()
+		abort(5)
+		for range 7 {
+			l.Cut(oneDay)
+		}
+		check("after 7 days", 1, 2, 3, 4, 5)
+		for range 3 {
+			l.Cut(oneDay)
+		}
+		check("after 10 days", want...)
+		for _, s := range l.KeygenRound(2, record.RoundCommit) {
+			if _, err := l.Post(s.Path, s.Record); code(err) == "" {
+				t.Errorf("rules %d: generation 2 begins again: %v, want a refusal", rules, err)
+			}
+		}
+		if k, ok := l.State.CurrentKey(); !ok || k.Generation != 4 {
+			t.Errorf("rules %d: generation 4 is not the current key", rules)
+		}
+		if got := l.Keygen(); got != 6 {
+			t.Errorf("rules %d: next generation = %d, want 6", rules, got)
+		}
 	}
 }

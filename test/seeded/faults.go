@@ -125,6 +125,8 @@ var Faults = []Fault{
 		"return r != nil && (r.code == line.Code", "return r == nil || (r.code == line.Code", "roles/verifier", "TestCommitteeChecksEveryExclusion"},
 	{"an END is approved for a TALLY that is yet to come", "roles/verifier",
 		"case b.Tally != newest:", "case b.Tally < newest:", "roles/verifier", "TestCommitteeApprovesNoEndOfALaterTally"},
+	{"the keys behind a forgotten key generation lose their blobs", "chain",
+		"\t\t\t\tkeys = append(keys, k.Leaves...)\n\t\t\t}", "\t\t\t\tkeys = append(keys, k.Leaves...)\n\t\t\t} else if generation > 0 {\n\t\t\t\tbreak\n\t\t\t}", "chain", "TestBlobsOfAFailedKeyGenerationGo"},
 	{"evidence is believed without the accused's signature", "chain/fsm",
 		"if a.Verify(s.d.Origin, key[:]) == nil {", "if true || a.Verify(s.d.Origin, key[:]) == nil {", "chain/fsm", "TestEvidence"},
 	{"two encodings of one record", "chain/record",
