@@ -1,0 +1,250 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"statnet/config"
+	"statnet/internal/provision"
+	"statnet/stat"
+	"statnet/test/program"
+)
+
+// These tests run a treating doctor's usual queries, move the window and run them again. Every result
+// must be complete and equal to the sums of the input. All times are counted from a whole hour in
+// the past, so the tests do the same at any time of day.
+
+const epoch = stat.EpochSeconds * time.Second
+
+// pastHour returns the last whole hour that is at least 20 minutes ago: the three epochs after it
+// can be committed and queried.
+func pastHour() time.Time { return time.Now().Add(-20 * time.Minute).Truncate(time.Hour).UTC() }
+
+func TestSequenceOverADay(t *testing.T) {
+	t.Parallel()
+	end := pastHour()
+	in := dayOfIntervals(t, 6, end)
+	w := startWard(t, in, provision.Spec{Verifiers: 4, Servers: 3, Gateways: 3}, false)
+	w.runSequence(end.Add(-epoch))
+	w.runSequence(end)
+	w.runLatestDay()
+}
+
+// TestSequenceOverRecords places the records across a whole hour, so that the profile and the series
+// cut them.
+func TestSequenceOverRecords(t *testing.T) {
+	for name, proofs := range map[string]bool{"without proofs": false, "with proofs": true} {
+		t.Run(name, func(t *testing.T) {
+			if !proofs {
+				t.Parallel()
+			} else if withProofs() != "--proofs" {
+				t.Skip("set STATNET_ZK_CACHE to a folder with keys, or STATNET_FULL=1")
+			}
+			hour := pastHour()
+			w := startWard(t, mitRecords(t, hour.Add(-4*epoch)), provision.Spec{Verifiers: 1, Servers: 1, Gateways: 1}, proofs)
+			w.runSequence(hour.Add(epoch))
+			w.runSequence(hour.Add(2 * epoch))
+			// With proofs, a gateway whose records have ended counts as catching up for five minutes
+			// after its last commitment, and a window that ends now is reported as partial.
+			if !proofs {
+				w.runLatestDay()
+			}
+		})
+	}
+}
+
+// TestSequenceOverAProvenDay has the three patients that the default policy requires.
+func TestSequenceOverAProvenDay(t *testing.T) {
+	if os.Getenv("STATNET_FULL") != "1" {
+		t.Skip("898 epoch proofs; needs STATNET_FULL=1")
+	}
+	end := pastHour()
+	w := startWard(t, dayOfIntervals(t, 3, end), provision.Spec{Verifiers: 1, Servers: 1, Gateways: 1}, true)
+	w.runSequence(end.Add(-epoch))
+	w.runSequence(end)
+}
+
+// provisioned writes a cluster on free ports, for what the flags of init cannot describe.
+func provisioned(t *testing.T, spec provision.Spec) *cluster {
+	t.Helper()
+	c := newCluster(t, filepath.Join(t.TempDir(), "ward"), binary)
+	spec.BasePort = freeBase(t)
+	if _, err := provision.Write(c.dir, spec); err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+// ward is a running cluster that has imported an input. The policy names every patient to dr-a, as
+// that of init does, and none to dr-b.
+type ward struct {
+	*cluster
+	t      *testing.T
+	in     *input
+	proofs bool
+}
+
+// startWard returns when the gateways have stored the input and, with proofs, when all of it is
+// accepted. Only the timeout of go test limits that.
+func startWard(t *testing.T, in *input, spec provision.Spec, proofs bool) *ward {
+	t.Helper()
+	spec.Patients, spec.Queriers = len(in.sources), []string{"dr-a", "dr-b"}
+	spec.Sources = func(_ int, patient string) []config.Source { return []config.Source{in.sources[patient]} }
+	spec.Policy = func(c *config.Cluster) []config.Rule {
+		rules := provision.DefaultPolicy(c)
+		cohortOnly := rules[0]
+		cohortOnly.Querier, cohortOnly.Patients = "dr-b", nil
+		return append(rules, cohortOnly)
+	}
+	w := &ward{cluster: provisioned(t, spec), t: t, in: in, proofs: proofs}
+	if proofs {
+		keys := cmp.Or(os.Getenv("STATNET_ZK_CACHE"), filepath.Join(t.TempDir(), "keys"))
+		succeeds(t, "ceremony", "insecure", keys)
+		succeeds(t, "ceremony", "install", keys, w.dir)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), timeLeft(t))
+	defer cancel()
+	began := time.Now()
+	var all errgroup.Group
+	for prefix, n := range map[string]int{"v": spec.Verifiers, "s": spec.Servers, "gw-": spec.Gateways} {
+		for i := range n {
+			node := fmt.Sprint(prefix, i+1)
+			all.Go(func() error { return w.fleet.Start(ctx, node, role(node), "--config", w.file(node)) })
+		}
+	}
+	if err := all.Wait(); err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("%d intervals of %d patients are ready after %v", len(in.intervals), spec.Patients, time.Since(began).Round(time.Second))
+	return w
+}
+
+// timeLeft returns nine tenths of the time until go test gives up; the rest is for reporting.
+func timeLeft(t *testing.T) time.Duration {
+	if deadline, ok := t.Deadline(); ok {
+		return time.Until(deadline) / 10 * 9
+	}
+	return 24 * time.Hour
+}
+
+// result is the part of a query's JSON that the sequence checks beside an answer's.
+type result struct {
+	answer
+	Window  struct{ From, To time.Time }
+	LeftOut json.RawMessage `json:"left_out"`
+}
+
+// ask runs a query that must exit with code 0 and include every gateway.
+func (w *ward) ask(querier string, statistic stat.Statistic, window ...string) result {
+	w.t.Helper()
+	args := append([]string{"query", "--config", w.file(querier), "--output", "json", "--timeout", "30m", "--stat", string(statistic)}, window...)
+	out, errs, code := program.Run(timeLeft(w.t), binary, args...)
+	if code != 0 {
+		w.t.Fatalf("statnet %s = %d, want 0\n%s%s", strings.Join(args, " "), code, out, errs)
+	}
+	r := decode[result](w.t, out)
+	if proven := r.Verification.Status == "verified"; proven != w.proofs || r.Providers.Included != r.Providers.Asked {
+		w.t.Errorf("%s %v: %s, from %d of %d gateways; want all, and proofs %t", statistic, window, r.Verification.Status, r.Providers.Included, r.Providers.Asked, w.proofs)
+	}
+	return r
+}
+
+// between returns the flags of the window [from, to).
+func between(from, to time.Time) []string {
+	return []string{"--from", from.Format(time.RFC3339), "--to", to.Format(time.RFC3339)}
+}
+
+// runSequence runs dr-a's queries over windows that end at end.
+func (w *ward) runSequence(end time.Time) {
+	w.t.Helper()
+	for _, q := range []struct {
+		statistic stat.Statistic
+		hours     time.Duration
+	}{{stat.Mean, 2}, {stat.Mean, 8}, {stat.Profile, 24}, {stat.Series, 3}, {stat.Variance, 24}} {
+		length, to := q.hours*time.Hour, end
+		r := w.ask("dr-a", q.statistic, between(to.Add(-length), to)...)
+		if q.statistic == stat.Profile { // its cells are whole hours
+			to = to.Truncate(time.Hour)
+		}
+		w.checkComplete(q.statistic, r, to.Add(-length), to)
+	}
+}
+
+// runLatestDay runs `statnet query --stat variance --window 24h`, whose window depends on the clock.
+func (w *ward) runLatestDay() {
+	w.t.Helper()
+	_, earliest := latest(0)
+	r := w.ask("dr-a", stat.Variance, "--window", "24h")
+	if _, last := latest(0); r.Window.To.Before(earliest) || r.Window.To.After(last) {
+		w.t.Errorf("--window 24h ends at %v, want %v to %v", r.Window.To, earliest, last)
+	}
+	w.checkComplete(stat.Variance, r, r.Window.To.Add(-24*time.Hour), r.Window.To)
+}
+
+// checkComplete checks that a result covers [from, to) with nothing suppressed.
+func (w *ward) checkComplete(statistic stat.Statistic, r result, from, to time.Time) {
+	w.t.Helper()
+	name := fmt.Sprintf("%s over %.0fh to %s", statistic, to.Sub(from).Hours(), to.Format("15:04"))
+	if !r.Window.From.Equal(from) || !r.Window.To.Equal(to) || r.LeftOut != nil {
+		w.t.Errorf("%s: window %v to %v, left out %s; want the whole window", name, r.Window.From, r.Window.To, r.LeftOut)
+	}
+	if statistic == stat.Profile || statistic == stat.Series {
+		w.checkCells(name, r, from, to)
+	} else {
+		w.checkSums(name, statistic, r, w.in.sums(from, to))
+	}
+}
+
+// checkSums compares the decrypted integers and the value of a mean or variance with want.
+func (w *ward) checkSums(name string, statistic stat.Statistic, r result, want totals) {
+	w.t.Helper()
+	sums, value := map[string]int64{"count": want.n, "sum": want.s1}, want.mean()
+	if statistic == stat.Variance {
+		sums["sum_squares"], value = want.s2, want.variance()
+	}
+	for key, sum := range sums {
+		if got := r.sum(w.t, key); got != sum || sum == 0 {
+			w.t.Errorf("%s: sums.%s = %d, want %d and not 0", name, key, got, sum)
+		}
+	}
+	if got := decode[float64](w.t, string(r.Value)); !near(got, value) {
+		w.t.Errorf("%s = %f, want %f", name, got, value)
+	}
+	w.t.Logf("%s: %d beats, value %s", name, r.sum(w.t, "count"), r.Value)
+}
+
+// checkCells checks that the hours of a profile or series tile [from, to), each with its own sums.
+func (w *ward) checkCells(name string, r result, from, to time.Time) {
+	w.t.Helper()
+	type cell struct {
+		From, To, Beats int64
+		Mean            struct{ Value float64 }
+	}
+	cells, next, beats := decode[[]cell](w.t, string(r.Value)), from.Unix(), int64(0)
+	for _, c := range cells {
+		want := w.in.sums(time.Unix(c.From, 0), time.Unix(c.To, 0))
+		if c.From != next || c.To-c.From > 3600 || c.Beats != want.n || want.n > 0 && !near(c.Mean.Value, want.mean()) {
+			w.t.Errorf("%s: cell %+v, want at most an hour from %d, with %d beats and mean %f", name, c, next, want.n, want.mean())
+		}
+		next, beats = c.To, beats+c.Beats
+	}
+	if next != to.Unix() || beats == 0 {
+		w.t.Errorf("%s: cells end at %d with %d beats, want %d and some", name, next, beats, to.Unix())
+	}
+	w.t.Logf("%s: %d beats in %d cells", name, beats, len(cells))
+}
+
+// near allows for the six decimals of a printed value, and for the rounding of a float64 variance.
+func near(got, want float64) bool { return math.Abs(got-want) < 2e-6 }
