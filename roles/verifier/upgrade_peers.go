@@ -9,14 +9,12 @@ import (
 	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/internal/node"
 	"statnet/wire"
 )
 
 // A released build cannot learn of an update by itself, but it prints a verifier's health and the
 // text of a refusal. So a verifier notes which callers run an older build and names them there.
-
-// maxNamed bounds the nodes that one sentence names: the text of an error has 1 KiB.
-const maxNamed = 12
 
 // updateThisMachine is what a querier of an older build hears once the ledger has newer rules.
 const updateThisMachine = chain.Updating + ": this machine runs an older build; install the newest statnet on it"
@@ -83,15 +81,13 @@ func (v *Verifier) upgradeNotice() string {
 
 // appendCause appends a sentence about the nodes with these ids, if there are any.
 func appendCause(causes, ids []string, singular, plural string) []string {
-	switch {
-	case len(ids) == 0:
+	switch len(ids) {
+	case 0:
 		return causes
-	case len(ids) == 1:
+	case 1:
 		return append(causes, ids[0]+" "+singular)
-	case len(ids) > maxNamed:
-		return append(causes, fmt.Sprintf("%s and %d more %s", strings.Join(ids[:maxNamed], ", "), len(ids)-maxNamed, plural))
 	}
-	return append(causes, strings.Join(ids, ", ")+" "+plural)
+	return append(causes, node.ListIDs(ids)+" "+plural)
 }
 
 // reportUpgrade adds to a status what an upgrade waits for and which callers are too old.

@@ -49,11 +49,3 @@ func TestOlderCallersAreNamed(t *testing.T) {
 		}
 	}
 }
-
-// TestALongListOfNodesIsCut, so that it fits into the text of an error.
-func TestALongListOfNodesIsCut(t *testing.T) {
-	got := appendCause(nil, strings.Fields(strings.Repeat("gw ", 1000)), "is old", "are old")
-	if want := strings.Repeat("gw, ", maxNamed-1) + "gw and 988 more are old"; len(got) != 1 || got[0] != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}

@@ -1,0 +1,65 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"statnet/chain/fsm"
+	"statnet/config"
+	"statnet/wire"
+)
+
+// OlderBuilds asks every verifier and server for its status, and returns the ids of the nodes that
+// do not know this build's ledger rules, in roster order. The claims are not verified: they serve
+// to explain a failure, and decide nothing.
+func (n *Node) OlderBuilds(ctx context.Context) []string {
+	members := n.Live().Members()
+	asked := slices.DeleteFunc(slices.Clone(members), func(m config.Member) bool {
+		return m.Role != config.RoleVerifier && m.Role != config.RoleServer
+	})
+	statuses := make([]wire.NodeStatus, len(asked))
+	Answering(ctx, len(asked), 1, func(ctx context.Context, i int) (err error) {
+		if asked[i].Role == config.RoleVerifier {
+			statuses[i], err = n.Verifier(asked[i].ID).Status(ctx)
+		} else {
+			statuses[i], err = n.Server(asked[i].ID).Status(ctx)
+		}
+		return err
+	})
+	return olderBuilds(members, statuses)
+}
+
+// olderBuilds returns the ids of the members that the statuses show to be older. A node's own
+// word, or that of a gateway's server, overrides a verifier's memory of its last call.
+func olderBuilds(members []config.Member, statuses []wire.NodeStatus) (ids []string) {
+	current := map[string]string{} // rules known, by path
+	for _, st := range statuses {
+		current[st.Path] = st.Detail[wire.RulesKnown]
+		for _, gateway := range st.Attached {
+			current[config.RoleGateway+"/"+gateway] = st.Detail[wire.RulesKnown+" "+gateway]
+		}
+	}
+	for _, m := range members {
+		text, said := current[m.Path()]
+		rules, _ := strconv.ParseUint(text, 10, 32) // the first release names none
+		reported := slices.ContainsFunc(statuses, func(st wire.NodeStatus) bool { return st.Detail[wire.RulesKnown+" "+m.Path()] != "" })
+		if said && rules < fsm.Version || !said && reported {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
+}
+
+// maxListed bounds the ids in one sentence: the text of an error on the wire has 1 KiB.
+const maxListed = 12
+
+// ListIDs joins the ids of nodes for a message, and counts the end of a long list.
+func ListIDs(ids []string) string {
+	if len(ids) > maxListed {
+		return fmt.Sprintf("%s and %d more", strings.Join(ids[:maxListed], ", "), len(ids)-maxListed)
+	}
+	return strings.Join(ids, ", ")
+}

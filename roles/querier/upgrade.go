@@ -1,0 +1,69 @@
+package querier
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"statnet/chain"
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/internal/node"
+)
+
+// olderBuilds returns the ids of the nodes that do not know this build's ledger rules.
+func (q *Querier) olderBuilds(ctx context.Context) []string {
+	if q.OlderBuilds == nil || ctx.Err() != nil {
+		return nil
+	}
+	return q.OlderBuilds(ctx)
+}
+
+// tooOld names nodes that need an update.
+func tooOld(ids []string) string {
+	return fmt.Sprintf("too old for ledger rules %d: %s", fsm.Version, node.ListIDs(ids))
+}
+
+// warnOfOlderBuilds logs and returns a warning if nodes need an update, and "" if none does.
+func (q *Querier) warnOfOlderBuilds(ctx context.Context) string {
+	ids := q.olderBuilds(ctx)
+	if len(ids) == 0 {
+		return ""
+	}
+	warning := tooOld(ids) + "; they take no part in queries until they are updated"
+	q.Log.Warn(warning)
+	return warning
+}
+
+// nameOlderBuilds adds the nodes that need an update to a partial result, or to the error of a
+// query that lacked a node. The ledger records such nodes only as missing.
+func (q *Querier) nameOlderBuilds(ctx context.Context, a *Answer, err error) {
+	if err == nil {
+		if a.Query.Outcome == record.OutcomePartial {
+			if warning := q.warnOfOlderBuilds(ctx); warning != "" {
+				a.Report.Warnings = append(a.Report.Warnings, warning)
+			}
+		}
+		return
+	}
+	e, ok := errors.AsType[*cli.Error](err)
+	if !ok || e.Code != cli.Unavailable && !errors.Is(err, errNotOpened) {
+		return
+	}
+	ids := q.olderBuilds(ctx)
+	if strings.HasPrefix(e.Cause, chain.Updating) { // a verifier has named some of them
+		named := strings.FieldsFunc(e.Cause, func(r rune) bool { return r == ' ' || r == ',' })
+		ids = slices.DeleteFunc(ids, func(id string) bool { return slices.Contains(named, id) })
+		e.Next = "statnet status names the machines to update; queries resume once every verifier is updated"
+	}
+	if len(ids) == 0 {
+		return
+	}
+	e.Cause += "; " + tooOld(ids)
+	if plain, ok := errors.AsType[*Plain](err); ok && plain.Text != "" {
+		plain.Text += ". Not updated yet: " + node.ListIDs(ids)
+	}
+}

@@ -1,0 +1,62 @@
+package querier
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"statnet/chain"
+	"statnet/chain/bundle"
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/test/fsmtest"
+)
+
+func olderAre(ids ...string) func(context.Context) []string {
+	return func(context.Context) []string { return slices.Clone(ids) }
+}
+
+// TestNoQueryUnderOlderRules: nothing is registered, and the error names the nodes to update.
+func TestNoQueryUnderOlderRules(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Rules: fsm.TallyRules}))
+		q.OlderBuilds = olderAre("v4", "gw-2")
+		_, err := q.Answer(t.Context(), lastHour(q))
+		explained(t, err, cli.Unavailable, chain.Updating, tooOld([]string{"v4", "gw-2"}), "names the machines to update")
+		if len(w.taken) != 0 {
+			t.Errorf("%d queries on the ledger, want none", len(w.taken))
+		}
+	})
+}
+
+// TestOlderBuildsExplainWhatIsMissing, on the command line and on a page, and nothing else.
+func TestOlderBuildsExplainWhatIsMissing(t *testing.T) {
+	_, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{}))
+	q.OlderBuilds = olderAre("v1", "gw-1")
+	both, gateway := tooOld([]string{"v1", "gw-1"}), tooOld([]string{"gw-1"})
+	for _, tt := range []struct {
+		err         *cli.Error
+		cause, page string
+	}{
+		{&cli.Error{Code: cli.Unavailable, Cause: "too few servers"}, "too few servers; " + both, ""},
+		{&cli.Error{Code: cli.Unavailable, Cause: chain.Updating + ": v1 runs an older build"}, chain.Updating + ": v1 runs an older build; " + gateway, ""},
+		{&cli.Error{Code: cli.Refused, Cause: "2 patients", Err: &Plain{Text: "Too few", error: errNotOpened}}, "2 patients; " + both, "Too few. Not updated yet: v1, gw-1"},
+		{&cli.Error{Code: cli.Refused, Cause: "P1", Err: &Plain{Text: "Not allowed", error: errors.New("P1")}}, "P1", "Not allowed"},
+	} {
+		q.nameOlderBuilds(t.Context(), nil, fmt.Errorf("wrapped: %w", tt.err))
+		if page := WhyOf(tt.err).What; tt.err.Cause != tt.cause || page != tt.page {
+			t.Errorf("cause %q, page %q; want %q and %q", tt.err.Cause, page, tt.cause, tt.page)
+		}
+	}
+	for outcome, want := range map[record.Outcome]bool{record.OutcomePartial: true, record.OutcomeComplete: false} {
+		a := &Answer{Query: &fsm.Query{Outcome: outcome}, Report: &bundle.Report{}}
+		if q.nameOlderBuilds(t.Context(), a, nil); strings.Contains(fmt.Sprint(a.Report.Warnings), both) != want {
+			t.Errorf("%s: warnings %q, want the older builds named: %t", outcome, a.Report.Warnings, want)
+		}
+	}
+}
