@@ -82,7 +82,7 @@ func (c MemberChange) body(s *fsm.State) (body, error) {
 }
 
 // rulesBegin is why nobody proposes newer rules of the ledger, as older builds did.
-const rulesBegin = "they begin by themselves when a quorum of verifiers knows them"
+const rulesBegin = "they begin by themselves when the verifiers are updated"
 
 // newerRules is a proposal that nobody needs to sign. Operators' scripts of then write it, hand it
 // around and go on when that succeeds.

@@ -24,6 +24,14 @@ var Faults = []Fault{
 	{"a wiped directory returns under the old identity", "chain",
 		"if string(data) != hex.EncodeToString(want[:])+\"\\n\" {", "if string(data) != hex.EncodeToString(want[:])+\"\\n\" && false {", "chain", "TestInstance"},
 
+	// Newer rules of the ledger.
+	{"a verifier approves any ROSTER that another one proposes", "roles/verifier",
+		"!reflect.DeepEqual(*b, want) {", "!reflect.DeepEqual(*b, want) && false {", "roles/verifier", "TestVerifiersApproveOnlyNewerRules"},
+	{"a quorum begins rules that need every verifier", "chain/fsm",
+		"case anew && b.Rules != TallyRules:", "case false:", "chain/fsm", "TestRules5Begin"},
+	{"a verifier approves a sum under older rules", "roles/verifier",
+		"case record.TallyBody:\n\t\treturn v.checkRules(ctx, wire.CodeUnavailable)", "case record.TallyBody:", "roles/verifier", "TestQueriesOfOlderBuildsEnd"},
+
 	// Raft and what a bad leader can do.
 	{"no applied check: entries that were applied can be overwritten", "chain/raftstore",
 		"if l.Index <= s.applied.Load() {", "if l.Index <= s.applied.Load() && false {", "chain/raftstore", "TestAppliedCannotBeReplaced"},

@@ -1,0 +1,72 @@
+package released
+
+import (
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"statnet/chain"
+	"statnet/chain/fsm"
+	"statnet/chain/merkle"
+	"statnet/chain/record"
+	"statnet/test/testkit"
+)
+
+// TestSnapshotsAcrossTheUpgrade: under rules 5 this build stores the state that the release stored,
+// so the release can take over again. And the release's state, which ends before the ROSTER of the
+// newest rules, goes on behind that leaf like one that was replayed.
+func TestSnapshotsAcrossTheUpgrade(t *testing.T) {
+	for _, release := range withRules5 {
+		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
+		file := testkit.Read(t, dir, "v1/data/ledger.state")
+		stored := file[merkle.HashSize : len(file)-4] // between root and checksum
+		must(t, os.Remove(filepath.Join(dir, "v1/data/ledger.state")))
+		cfg := verifierConfig(t, dir)
+		v, err := chain.Open(cfg)
+		must(t, err)
+		defer v.Close()
+		restored, err := fsm.Restore(cfg.Cluster, stored, v.Leaf)
+		must(t, err)
+		replayed := fsm.New(cfg.Cluster)
+		for i := range restored.Size() {
+			leaf, err := v.Leaf(i)
+			must(t, err)
+			step(t, replayed, leaf)
+		}
+		written, err := replayed.Snapshot()
+		must(t, err)
+		var got, want any
+		must(t, cbor.Unmarshal(written, &got))
+		must(t, cbor.Unmarshal(stored, &want))
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: this build stores another state of %d leaves than the release", release, restored.Size())
+		}
+
+		body := record.RosterBody{Seq: restored.RosterSeq() + 1, Kind: record.RosterRules, Rules: fsm.Version}
+		approval, err := record.Approve(restored.Origin(), cfg.RecordKey, record.TypeRoster, body)
+		must(t, err)
+		leaf, err := record.Seal(restored.Origin(), cfg.RecordKey, &record.Roster{Body: body, Approvals: []record.Approval{approval}})
+		must(t, err)
+		step(t, restored, leaf)
+		step(t, replayed, leaf)
+		if restored.Rules() != fsm.Version || restored.Digest() != replayed.Digest() {
+			t.Errorf("%s: rules %d, digest %x; want %d and %x", release, restored.Rules(), restored.Digest(), fsm.Version, replayed.Digest())
+		}
+		// The release replays these leaves when it restores a state, so it refuses this one.
+		if !slices.Contains(restored.Basis(), restored.Size()-1) {
+			t.Errorf("%s: basis %v lacks the ROSTER of the newest rules", release, restored.Basis())
+		}
+	}
+}
+
+func step(t *testing.T, s *fsm.State, leaf []byte) {
+	t.Helper()
+	command, err := record.Command(leaf)
+	must(t, err)
+	_, err = s.Step(s.Size(), command)
+	must(t, err)
+}
