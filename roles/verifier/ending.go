@@ -12,9 +12,6 @@ import (
 	"statnet/wire"
 )
 
-// readyFor is how long a server can open after it has asked what was handed in.
-const readyFor = 5 * time.Second
-
 // tallySeen is when this verifier saw the newest TALLY.
 func (b *inbox) tallySeen(q *fsm.Query) time.Time {
 	b.mu.Lock()
@@ -69,61 +66,17 @@ func (p *tallier) reopen(ctx context.Context, box *inbox, q *fsm.Query, log *slo
 	return p.open(ctx, q, body)
 }
 
-// openers chooses who opens: servers that have said lately that they can, the coordinator
-// last. Of a second choice first come those who have sent a share, and who had their time is
-// only better than who cannot open: it may be slow.
-func (b *inbox) openers(q *fsm.Query) []byte {
-	var before, there []byte
-	if q.Newest() != nil {
-		before = q.Newest().Servers
-		good, _ := b.sharesOf(q)
-		for _, s := range good {
-			there = append(there, s.Server)
-		}
-	}
-	need := 0
-	b.v.Ledger.View(func(s *fsm.State) { need = s.Cluster().Opening.Threshold })
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	rank := func(server byte) int {
-		path := q.Servers[server-1]
-		had := slices.Contains(before, server)
-		switch {
-		case slices.Contains(there, server):
-			return 0
-		case b.v.Now().Sub(b.ready[path]) > readyFor:
-			if had {
-				return 5
-			}
-			return 4
-		case had:
-			return 3
-		case path == q.Record.Coordinator:
-			return 2
-		}
-		return 1
-	}
-	var all []byte
-	for i := range q.Servers {
-		all = append(all, byte(i+1))
-	}
-	slices.SortStableFunc(all, func(x, y byte) int { return rank(x) - rank(y) })
-	return slices.Sorted(slices.Values(all[:min(need, len(all))]))
-}
-
 // approveReissue lets others open the same sum if this verifier has waited for the first ones
 // as well. Step compares the rest with the first TALLY.
-func (b *inbox) approveReissue(q *fsm.Query, t *record.TallyBody) error {
+func (b *inbox) approveReissue(ctx context.Context, by string, q *fsm.Query, t *record.TallyBody) error {
 	if len(q.Tallies) != 1 || b.v.Now().Before(b.tallySeen(q).Add(part(q, reopenAfter))) {
 		return wire.NewError(wire.CodePhase, "the servers of the first TALLY have time left, or there is none")
 	}
-	good, _ := b.sharesOf(q)
-	for _, s := range good {
-		if !slices.Contains(t.Servers, s.Server) {
-			return wire.NewError(wire.CodePhase, "leaves out server %d, which has sent its share", s.Server)
-		}
+	if b.checkOpeners(q, t.Servers) == nil {
+		return nil
 	}
-	return nil
+	b.gatherFrom(ctx, by) // the proposer may have shares that have not arrived here
+	return b.checkOpeners(q, t.Servers)
 }
 
 // approveEnd holds another verifier's end of a question to what is known here; nil if it may

@@ -23,13 +23,18 @@ const (
 // gather takes what the other verifiers have of the question and this one lacks.
 func (b *inbox) gather(ctx context.Context) {
 	for _, id := range b.v.others() {
-		wait, cancel := context.WithTimeout(ctx, headStart(b.q))
-		ids, err := b.v.Peers.Handed(wait, id, b.q.ID)
-		if cancel(); err != nil {
-			b.v.Log.Debug("answers not listed", "verifier", id, "err", err)
-		}
-		b.fetch(ctx, ids, id)
+		b.gatherFrom(ctx, id)
 	}
+}
+
+// gatherFrom fetches the items of the query that one other verifier has and this one lacks.
+func (b *inbox) gatherFrom(ctx context.Context, id string) {
+	wait, cancel := context.WithTimeout(ctx, headStart(b.q))
+	ids, err := b.v.Peers.Handed(wait, id, b.q.ID)
+	if cancel(); err != nil {
+		b.v.Log.Debug("answers not listed", "verifier", id, "err", err)
+	}
+	b.fetch(ctx, ids, id)
 }
 
 // read finds a list, and fetches the answers in its sum that are not here.

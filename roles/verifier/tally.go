@@ -20,6 +20,7 @@ import (
 const (
 	answersEnd  = 550 // gateways are done
 	blindFrom   = 700 // from here on a verifier objects to what it could not check, too
+	pardonFrom  = 700 // a server whose share was once rejected may replace a slow one
 	tallyEnd    = 800 // without TALLY the question ends with the reason
 	reopenAfter = 100 // after TALLY: others open in the place of silent servers
 	sharesEnd   = 950 // without all shares the question ends
@@ -215,10 +216,13 @@ func (v *Verifier) approveTally(ctx context.Context, by string, b *record.TallyB
 		return err
 	}
 	if b.Attempt == record.AttemptReissue {
-		return box.approveReissue(q, b)
+		return box.approveReissue(ctx, by, q, b)
 	}
 	if q.Newest() != nil {
 		return wire.NewError(wire.CodeLate, "the question has a TALLY")
+	}
+	if err := box.checkOpeners(q, b.Servers); err != nil {
+		return err
 	}
 	c, err := box.concludeOf(ctx, by, b.List)
 	if err != nil {

@@ -1,0 +1,163 @@
+package verifier
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+	"time"
+
+	"statnet/chain/answers"
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/test/fsmtest"
+)
+
+// withholding has these servers announce themselves and send no share.
+func (c *committee) withholding(servers ...int) {
+	c.deliver = func(server int, share answers.Item) {
+		if !slices.Contains(servers, server) {
+			c.hand(share) // the query may be over
+		}
+	}
+}
+
+// finish waits for the end of a query, and until the servers have noticed it.
+func (c *committee) finish(id record.Hash, d delay, want record.Outcome) *fsm.Query {
+	c.t.Helper()
+	q := c.ends(id, d, want)
+	c.open.Wait()
+	return q
+}
+
+// rejectServer2 runs a query that ends with an invalid share of server 2, which is honest afterwards.
+func (c *committee) rejectServer2() {
+	c.t.Helper()
+	c.deliver = func(server int, share answers.Item) {
+		if server == 2 {
+			data := share.Blobs[0]
+			copy(data[len(data)/2:], bytes.Repeat([]byte{0xff}, 16))
+			share = c.shareOf(c.query(must(record.Decode(share.Leaf))(c.t).QueryID()), server, data, nil)
+		}
+		c.hand(share)
+	}
+	id, _ := c.tallied(1, 2, 3)
+	c.finish(id, anyTime, record.OutcomeShareInvalid)
+	c.withholding()
+}
+
+// decryptedBy checks the servers of each TALLY of a query.
+func (c *committee) decryptedBy(q *fsm.Query, want ...[]byte) {
+	c.t.Helper()
+	var got [][]byte
+	for _, t := range q.Tallies {
+		got = append(got, t.Servers)
+	}
+	if !slices.EqualFunc(got, want, bytes.Equal) {
+		c.t.Errorf("the TALLYs name servers %v, want %v", got, want)
+	}
+}
+
+// reissue is the second TALLY of a query, with other servers.
+func reissue(q *fsm.Query, servers ...byte) record.TallyBody {
+	body := *q.Newest().TallyBody
+	body.Attempt, body.Servers = record.AttemptReissue, servers
+	return body
+}
+
+// TestCommitteeRemembersAnInvalidShare in every later query, at no cost in time, and after all
+// verifiers have restarted.
+func TestCommitteeRemembersAnInvalidShare(t *testing.T) {
+	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+		c.rejectServer2()
+		for range 2 {
+			id, _ := c.tallied(1, 2, 3)
+			c.decryptedBy(c.finish(id, within(2*time.Second), record.OutcomeComplete), []byte{1, 3})
+			for _, m := range c.members {
+				m.halt()
+				m.start()
+			}
+		}
+	})
+}
+
+// TestCommitteeLetsNoProposerChooseARejectedServer, neither in the first TALLY, before any server has
+// announced itself, nor in the second, in the place of a slow one.
+func TestCommitteeLetsNoProposerChooseARejectedServer(t *testing.T) {
+	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+		c.rejectServer2()
+		c.withholding(3)
+		id, sent := c.answered(nil)
+		c.mute(true)
+		c.give(sent...)
+		liar := c.turn(id, 0)
+		body := c.lie(liar, id, liar.lines(id), sent...)
+		c.live.View(func(s *fsm.State) { body.Newest = s.LastTally() })
+		for _, body.Servers = range [][]byte{{1, 2}, {2, 3}} {
+			c.refuse(liar, record.TypeTally, body)
+		}
+		body.Servers = []byte{1, 3}
+		c.approveAll(liar, record.TypeTally, body)
+
+		c.mute(false)
+		c.serve(id, 1, 2, 3)
+		q := c.until(id, anyTime, fsm.Switch)
+		time.Sleep(20 * time.Second)
+		c.refuse(liar, record.TypeTally, reissue(q, 1, 2))
+		c.hand(c.share(id, 3))
+		c.decryptedBy(c.ends(id, anyTime, record.OutcomeComplete), []byte{1, 3})
+	})
+}
+
+// TestCommitteeFallsBackOnARejectedServer that has been repaired, if another one fails. Its valid
+// share restores it.
+func TestCommitteeFallsBackOnARejectedServer(t *testing.T) {
+	for _, tt := range []struct {
+		name    string
+		running []int
+		took    delay
+	}{
+		{"server 3 is down", []int{1, 2}, delay{12 * time.Second, 16 * time.Second}},
+		{"server 3 withholds its share", []int{1, 2, 3}, delay{82 * time.Second, 88 * time.Second}},
+	} {
+		runCommittee(t, tt.name, fsmtest.Options{}, func(t *testing.T, c *committee) {
+			c.rejectServer2()
+			c.withholding(3)
+			id, _ := c.tallied(tt.running...)
+			c.decryptedBy(c.finish(id, tt.took, record.OutcomeComplete), []byte{1, 3}, []byte{1, 2})
+			id, _ = c.tallied(tt.running...)
+			c.decryptedBy(c.ends(id, within(2*time.Second), record.OutcomeComplete), []byte{1, 2})
+		})
+	}
+}
+
+// TestCommitteeDoesWithoutServersThatWithholdShares: with 3 of 5, two of them can spoil both TALLYs of
+// one query, but not of the next.
+func TestCommitteeDoesWithoutServersThatWithholdShares(t *testing.T) {
+	inCommittee(t, fsmtest.Options{Servers: 5, Threshold: 3}, func(t *testing.T, c *committee) {
+		c.withholding(2, 5)
+		id, _ := c.tallied(1, 2, 3, 4, 5)
+		c.decryptedBy(c.finish(id, anyTime, record.OutcomeShareMissing), []byte{2, 3, 4}, []byte{3, 4, 5})
+		id, _ = c.tallied(1, 2, 3, 4, 5)
+		c.finish(id, anyTime, record.OutcomeComplete)
+		id, _ = c.tallied(1, 2, 3, 4, 5)
+		c.decryptedBy(c.ends(id, within(2*time.Second), record.OutcomeComplete), []byte{1, 3, 4})
+	})
+}
+
+// TestCommitteeLetsNoProposerWasteTheSecondTally on a server that is down: there is no third.
+func TestCommitteeLetsNoProposerWasteTheSecondTally(t *testing.T) {
+	inCommittee(t, fsmtest.Options{Servers: 5, Threshold: 3}, func(t *testing.T, c *committee) {
+		take := c.hold()
+		id, q := c.tallied(1, 2, 3, 4)
+		c.mute(true)
+		liar := c.turn(id, 0)
+		time.Sleep(13 * time.Second)
+		for _, share := range take() { // those of servers 3 and 4 reach the proposer alone
+			if must(record.Decode(share.Leaf))(t).Signer != q.Servers[1] {
+				c.giveOnly(share, liar)
+			}
+		}
+		c.approveAll(liar, record.TypeTally, reissue(q, 1, 3, 4))
+		c.refuse(liar, record.TypeTally, reissue(q, 3, 4, 5))
+	})
+}
