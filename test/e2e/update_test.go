@@ -13,13 +13,15 @@ import (
 	"testing"
 	"time"
 
+	"statnet/chain/fsm"
 	"statnet/test/program"
 )
 
 // Builds whose clusters every later one takes over.
 const (
-	firstRelease = "25a2644" // rules 1
-	lastOfBefore = "c94b860" // rules 4: the last build before rules 5
+	firstRelease  = "25a2644"  // rules 1
+	lastOfBefore  = "c94b860"  // rules 4: the last build before rules 5
+	rules5Release = "fa279e18" // rules 5
 )
 
 // released builds a commit out of the repository's history.
@@ -48,7 +50,8 @@ func (c *cluster) replace(build string, nodes ...string) {
 }
 
 // TestRollingUpdate takes a cluster of the last build before rules 5 to this build, machine by
-// machine, while questions are asked: this build's are answered once rules 5 have begun by themselves.
+// machine, while questions are asked: this build's are answered once rules 5 and then the newest
+// have begun by themselves.
 func TestRollingUpdate(t *testing.T) {
 	rollingUpdate(t, lastOfBefore, "gw-1", "gw-2", "s1", "s2", "s3", "v4", "v3", "v2", "v1")
 }
@@ -62,9 +65,13 @@ func TestRollingUpdateOfTheFirst(t *testing.T) {
 }
 
 func rollingUpdate(t *testing.T, commit string, nodes ...string) {
-	old := released(t, commit)
 	if os.Getenv("STATNET_FULL") != "1" {
 		t.Parallel()
+	}
+	old := released(t, commit)
+	update := updateFromRules4
+	if commit == rules5Release {
+		update = updateFromRules5
 	}
 	t.Run("without proofs", func(t *testing.T) {
 		c := deployAs(t, old, "--gateways", "2", "--servers", "3", "--verifiers", "4", "--patients", "6")
@@ -129,13 +136,16 @@ type rolling struct {
 	verifiers, gateways []string // in the order of the update
 	yesterday           []string // arguments of a question
 	asked               *asking
-	first               string // the node that is updated first
-	new                 int    // verifiers that have this build
-	dead                string // a verifier that is away when the third of four is updated
+	receipt, id         string   // of the older build's query
+	before              [][]byte // the leaves at that time
+	first               string   // the node that is updated first
+	new                 int      // verifiers that have this build
+	dead                string   // a verifier that is away when the third of four is updated
 }
 
-// update installs this build on one node after another. A question has a timeout.
-func update(t *testing.T, old string, c *cluster, timeout string, nodes ...string) {
+// beginUpdate starts the nodes with the older build, keeps a receipt of it, and has this build
+// repeat that query from now on. Every query has the given timeout.
+func beginUpdate(t *testing.T, old string, c *cluster, timeout string, nodes ...string) *rolling {
 	u := &rolling{cluster: c, old: old, first: nodes[0]}
 	for _, n := range nodes {
 		switch role(n) {
@@ -147,17 +157,23 @@ func update(t *testing.T, old string, c *cluster, timeout string, nodes ...strin
 	}
 	c.watchGateways(u.gateways)
 	c.start(nodes...)
-	receipt := filepath.Join(t.TempDir(), "receipt.tar")
+	u.receipt = filepath.Join(t.TempDir(), "receipt.tar")
 	out, errs, code := runAs(t, old, "query", "--config", c.file("dr-a"), "--output", "json", "--timeout", timeout,
-		"--stat", "variance", "--window", "24h", "--receipt", receipt)
+		"--stat", "variance", "--window", "24h", "--receipt", u.receipt)
 	if code != 0 {
 		t.Fatalf("query of the older build = %d\n%s", code, errs)
 	}
 	first := decode[timed](t, out)
-	before := c.leaves("v1")
+	u.before, u.id = c.leaves("v1"), decode[map[string]any](t, out)["query_id"].(string)
 	u.yesterday = []string{"--output", "json", "--timeout", timeout, "--stat", "variance",
 		"--from", first.Window.From.Format(time.RFC3339), "--to", first.Window.To.Format(time.RFC3339)}
 	u.asked = c.askAlways(fmt.Sprint(parse(t, out).Sums), u.yesterday...)
+	return u
+}
+
+// updateFromRules4 installs this build on one node after another, in a cluster of rules 1 to 4.
+func updateFromRules4(t *testing.T, old string, c *cluster, timeout string, nodes ...string) {
+	u := beginUpdate(t, old, c, timeout, nodes...)
 	for _, n := range nodes {
 		if role(n) == "verifier" {
 			u.verifier(n)
@@ -166,24 +182,33 @@ func update(t *testing.T, old string, c *cluster, timeout string, nodes ...strin
 			c.record(u.gateways...)
 		}
 	}
-	u.asked.again(t)
 	if u.dead != "" {
+		c.says(fmt.Sprintf("rules %d begin when all 4 verifiers know them; no answer: %s", fsm.Version, u.dead), "status")
 		c.replace(binary, u.dead)
 	}
-	c.says("ledger rules 5: a build that does not know them cannot take over again", "status")
-	c.sameLedger(before, u.verifiers)
-	if out, errs, code := run(t, "ledger", "verify", receipt, "--config", c.file("op-1")); code != 0 || !strings.HasSuffix(out, "OK\n") {
+	u.finish(t, "install the newer statnet again", nodes...)
+}
+
+// finish checks a cluster in which every node has this build. A verifier that is put back to the
+// older build must say the given text.
+func (u *rolling) finish(t *testing.T, putBack string, nodes ...string) {
+	u.says(fmt.Sprintf("ledger rules %d: a build that does not know them cannot take over again", fsm.Version), "status")
+	u.asked.again(t)
+	u.sameLedger(u.before, u.verifiers)
+	if out, errs, code := run(t, "ledger", "verify", u.receipt, "--config", u.file("op-1")); code != 0 || !strings.HasSuffix(out, "OK\n") {
 		t.Errorf("the older build's receipt = %d\n%s%s", code, out, errs)
 	}
-	u.olderBuilds()
-	c.replace(binary, nodes...)
+	succeeds(t, "report", u.id, "--config", u.file("dr-a"))
+	u.olderBuilds(putBack)
+	u.replace(binary, nodes...)
+	u.record(u.gateways...)
 	u.asked.again(t)
 	u.asked.stop()
 	t.Logf("no question was answered for %v at most", u.asked.pause.Round(time.Second))
 }
 
 // verifier updates one. Until three have this build, what they wait for is said, heartbeats are
-// recorded, and the older build can take over again. One that is dead holds nothing up.
+// recorded, and the older build can take over again. One that is dead does not hold rules 5 up.
 func (u *rolling) verifier(n string) {
 	u.t.Helper()
 	if u.new++; u.new == 3 && len(u.verifiers) == 4 {
@@ -195,7 +220,6 @@ func (u *rolling) verifier(n string) {
 	}
 	u.replace(binary, n)
 	if u.new >= 3 {
-		u.says("ledger rules 5", "status")
 		return
 	}
 	u.says(fmt.Sprintf("rules 5 begin when 3 of %d verifiers know them; too old: ", len(u.verifiers)), "status")
@@ -223,15 +247,23 @@ func (u *rolling) answersOlder() {
 	})
 }
 
-// olderBuilds get no answer, and a verifier that is put back says what to do.
-func (u *rolling) olderBuilds() {
+// olderBuilds checks that a querier and a verifier of the older build say what to do.
+func (u *rolling) olderBuilds(putBack string) {
 	u.t.Helper()
-	if out, _, code := runAs(u.t, u.old, "query", "--config", u.file("dr-a"), "--data-dir", u.t.TempDir(), "--stat", "mean", "--window", "1h", "--timeout", "20s"); code == 0 || out != "" {
-		u.t.Errorf("a querier of the older build got an answer under rules that it does not know: %d\n%s", code, out)
-	}
+	u.olderQuerierHears("this machine runs an older build; install the newest statnet on it")
 	u.kill("v1")
-	if _, errs, _ := program.Run(30*time.Second, u.old, "verifier", "--config", u.file("v1")); !strings.Contains(errs, "install the newer statnet again") {
-		u.t.Errorf("the older build in a directory of rules 5 says\n%s", errs)
+	if _, errs, _ := program.Run(30*time.Second, u.old, "verifier", "--config", u.file("v1")); !strings.Contains(errs, putBack) {
+		u.t.Errorf("the older build in a directory of the newest rules says\n%s", errs)
 	}
 	u.replace(binary, "v1")
+}
+
+// olderQuerierHears checks that a query of the older build ends with exit code 7 and names a cause.
+func (u *rolling) olderQuerierHears(cause string) {
+	u.t.Helper()
+	out, errs, code := runAs(u.t, u.old, append([]string{"query", "--config", u.file("dr-a"), "--data-dir", u.t.TempDir()}, u.yesterday...)...)
+	if code != 7 || out != "" || !strings.Contains(errs, cause) {
+		u.t.Errorf("query of the older build = %d, want 7 and %q\n%s%s", code, cause, out, errs)
+	}
+	u.t.Logf("the older querier says\n%s", errs)
 }
