@@ -19,7 +19,7 @@ import (
 // transportOn is raft's transport over a listener, until the test ends.
 func transportOn(t testing.TB, l net.Listener, dial func(context.Context, string) (net.Conn, error)) (*stream, *raft.NetworkTransport) {
 	layer := newStream(l, dial)
-	tr := newTransport(layer, slog.New(slog.DiscardHandler), time.Now)
+	tr := newTransport(layer, slog.New(slog.DiscardHandler), func() time.Time { return time.Time{} })
 	t.Cleanup(func() { tr.CloseStreams(); _ = tr.Close(); layer.closeAll() })
 	return layer, tr
 }

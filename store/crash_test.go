@@ -67,9 +67,8 @@ func writeForEver(path string) error {
 // damaged, and the prefix sums equal the beats.
 func TestKilledWhileFlushing(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "beats.db")
-	r := rand.New(rand.NewPCG(uint64(time.Now().UnixNano()), 0))
 	for round := range 4 {
-		acknowledged := runAndKill(t, childEnv, path, time.Duration(r.IntN(60_000))*time.Microsecond)
+		acknowledged := runAndKill(t, childEnv, path, rand.N(60*time.Millisecond))
 		s := openAt(t, path)
 		if err := s.Check(); err != nil {
 			t.Fatalf("round %d: %v", round, err)

@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"errors"
 	"html"
 	"io"
@@ -30,33 +31,55 @@ import (
 // is the addresses that were told.
 func pagesOf(t *testing.T, id string) (*server, chan string) {
 	t.Helper()
-	w := wardtest.Write(t, provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 3,
-		Addresses: &provision.Addresses{Verifiers: []string{"127.0.0.1:1"}, Servers: []string{"127.0.0.1:2"}, Raft: []string{"127.0.0.1:3"}}})
-	told := make(chan string, 9)
-	s, err := open(wardtest.Open(t, w, id), "", func(address string) { told <- address })
-	if err != nil {
-		t.Fatal(err)
-	}
+	s, told := openServer(t, id)
 	srv := httptest.NewServer(s.handler())
 	s.host = srv.Listener.Addr().String()
-	t.Cleanup(func() { srv.Close(); _ = s.desk.ledger.Close() })
+	t.Cleanup(srv.Close)
 	return s, told
 }
 
-// entered is pagesOf with a browser that was let in.
+// openServer is pagesOf without a socket.
+func openServer(t *testing.T, id string) (*server, chan string) {
+	t.Helper()
+	w := wardtest.Write(t, provision.Spec{Gateways: 1, Servers: 1, Verifiers: 1, Patients: 3,
+		Addresses: &provision.Addresses{Verifiers: []string{"127.0.0.1:1"}, Servers: []string{"127.0.0.1:2"}, Raft: []string{"127.0.0.1:3"}}})
+	told := make(chan string, 9)
+	s, err := open(wardtest.Open(t, w, id), "127.0.0.1:7080", func(address string) { told <- address })
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = s.desk.ledger.Close() })
+	return s, told
+}
+
+// eightOClock is when most tests of pages begin.
+var eightOClock = time.Date(2026, 12, 22, 8, 0, 0, 0, time.Local)
+
+// entered returns a server and a browser that was let in. No socket is between them, so they can
+// run in virtual time.
 func entered(t *testing.T, id string) (*server, *browser) {
 	t.Helper()
-	s, _ := pagesOf(t, id)
-	b := &browser{T: t, site: "http://" + s.host}
+	s, _ := openServer(t, id)
+	b := &browser{T: t, site: "http://" + s.host, transport: direct{s.handler()}}
 	b.get(strings.TrimPrefix(s.entrance(), b.site))
 	return s, b
+}
+
+// direct passes requests to a handler in the caller's goroutine.
+type direct struct{ http.Handler }
+
+func (d direct) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	d.ServeHTTP(w, r)
+	return w.Result(), nil
 }
 
 // browser keeps cookies, as browsers do, and follows no redirection.
 type browser struct {
 	*testing.T
-	site    string
-	cookies []*http.Cookie
+	site      string
+	cookies   []*http.Cookie
+	transport http.RoundTripper // nil means the network
 }
 
 func (b *browser) send(r *http.Request) (code int, body string) {
@@ -64,7 +87,7 @@ func (b *browser) send(r *http.Request) (code int, body string) {
 	for _, c := range b.cookies {
 		r.AddCookie(c)
 	}
-	answer, err := http.DefaultTransport.RoundTrip(r)
+	answer, err := cmp.Or(b.transport, http.DefaultTransport).RoundTrip(r)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -242,20 +265,22 @@ func TestForm(t *testing.T) {
 // TestProposal: a doctor reads what would be missing before anybody is asked, and her yes asks the
 // same question.
 func TestProposal(t *testing.T) {
-	s, b := entered(t, "dr-a")
-	typed := url.Values{"whom": {"cohort all"}, "window": {"other"}, "from": {`"><b>`}, "what": {"mean"}, "sure": {"yes"}}
-	w := httptest.NewRecorder()
-	s.askPage(w, typed, nil, &proposal{&querier.LeftOut{Percent: 66, Text: "Left out: 2 patients."}, "/ask", typed, "1f3a"})
-	for _, want := range []string{"<b>Answered for 66 % of the ", "</b> Left out: 2 patients.", `action="/ask"`,
-		`name="sure" value="yes"`, `name="whom" value="cohort all"`, `name="from" value="&#34;&gt;&lt;b&gt;"`, `href="/answers/1f3a"`} {
-		if !strings.Contains(w.Body.String(), want) {
-			t.Errorf("the page lacks %s:\n%s", want, w.Body)
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		typed := url.Values{"whom": {"cohort all"}, "window": {"other"}, "from": {`"><b>`}, "what": {"mean"}, "sure": {"yes"}}
+		w := httptest.NewRecorder()
+		s.askPage(w, typed, nil, &proposal{&querier.LeftOut{Percent: 66, Text: "Left out: 2 patients."}, "/ask", typed, "1f3a"})
+		for _, want := range []string{"<b>Answered for 66 % of the ", "</b> Left out: 2 patients.", `action="/ask"`,
+			`name="sure" value="yes"`, `name="whom" value="cohort all"`, `name="from" value="&#34;&gt;&lt;b&gt;"`, `href="/answers/1f3a"`} {
+			if !strings.Contains(w.Body.String(), want) {
+				t.Errorf("the page lacks %s:\n%s", want, w.Body)
+			}
 		}
-	}
-	typed.Set("window", "24h")
-	if code, text := b.post("/ask", typed); code != http.StatusSeeOther || len(s.desk.now()) != 1 {
-		t.Errorf("her yes: %d %s", code, text)
-	}
+		typed.Set("window", "24h")
+		if code, text := b.post("/ask", typed); code != http.StatusSeeOther || len(s.desk.now()) != 1 {
+			t.Errorf("her yes: %d %s", code, text)
+		}
+	})
 }
 
 // TestCare: who could subtract what she knows by name is asked not to.
@@ -536,10 +561,12 @@ func TestListSaysTheFinding(t *testing.T) {
 
 // TestPagesMarkIndividualLevelData wherever they show a result about named patients.
 func TestPagesMarkIndividualLevelData(t *testing.T) {
-	_, b := morning(t)
-	for _, path := range []string{"/", "/patients/p-0002", "/answers"} {
-		if !strings.Contains(html.UnescapeString(b.page(path)), cli.IndividualLevel) {
-			t.Errorf("%s lacks %q", path, cli.IndividualLevel)
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		_, b := morning(t)
+		for _, path := range []string{"/", "/patients/p-0002", "/answers"} {
+			if !strings.Contains(html.UnescapeString(b.page(path)), cli.IndividualLevel) {
+				t.Errorf("%s lacks %q", path, cli.IndividualLevel)
+			}
 		}
-	}
+	})
 }

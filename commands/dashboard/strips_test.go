@@ -16,6 +16,7 @@ import (
 	"statnet/stat"
 	"statnet/test/courses"
 	"statnet/test/ecgtest"
+	"statnet/test/testkit"
 )
 
 // recorded is a shared record's strips of 30 s, by their begin in seconds.
@@ -101,29 +102,31 @@ func TestUnsureHeartbeats(t *testing.T) {
 
 // TestUnclearPauses rank behind all findings, and their reason is said.
 func TestUnclearPauses(t *testing.T) {
-	s, b := entered(t, "dr-a")
-	keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
-		all := courses.Ward(to)
-		for i := range all[1].Pauses {
-			all[1].Pauses[i].Disturbed = true
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
+			all := courses.Ward(to)
+			for i := range all[1].Pauses {
+				all[1].Pauses[i].Disturbed = true
+			}
+			all[1].Episodes = nil
+			for i := range all[1].FiveMinutes {
+				all[1].FiveMinutes[i].Irregular = false
+			}
+			all[4].FiveMinutes[100].Pauses, all[4].Pauses = 1, []stat.Pause{{From: all[4].FiveMinutes[100].From, Ms: 3100, NoECG: true}}
+			return all
+		})
+		text := b.page("/")
+		compare(t, listed(text)[:5], "p-0005: Pause of 3.1 s", "p-0001: .*", "p-0003: .*", "p-0004: .*", "p-0002: Unclear pause of 7.2 s")
+		for _, want := range []string{"without ECG", "an electrode may have moved. So it does in 29 more"} {
+			if !strings.Contains(text, want) {
+				t.Errorf("today does not say %q", want)
+			}
 		}
-		all[1].Episodes = nil
-		for i := range all[1].FiveMinutes {
-			all[1].FiveMinutes[i].Irregular = false
+		if text := b.page("/patients/p-0002"); !strings.Contains(text, "Unclear pause") || !strings.Contains(text, "30 unclear") {
+			t.Errorf("her page:\n%s", text)
 		}
-		all[4].FiveMinutes[100].Pauses, all[4].Pauses = 1, []stat.Pause{{From: all[4].FiveMinutes[100].From, Ms: 3100, NoECG: true}}
-		return all
 	})
-	text := b.page("/")
-	compare(t, listed(text)[:5], "p-0005: Pause of 3.1 s", "p-0001: .*", "p-0003: .*", "p-0004: .*", "p-0002: Unclear pause of 7.2 s")
-	for _, want := range []string{"without ECG", "an electrode may have moved. So it does in 29 more"} {
-		if !strings.Contains(text, want) {
-			t.Errorf("today does not say %q", want)
-		}
-	}
-	if text := b.page("/patients/p-0002"); !strings.Contains(text, "Unclear pause") || !strings.Contains(text, "30 unclear") {
-		t.Errorf("her page:\n%s", text)
-	}
 }
 
 // TestMayECG: one rule must let her see the ECG of all of them, beside their course.
@@ -145,7 +148,7 @@ func TestMayECG(t *testing.T) {
 
 // TestOneStripOneEvent: an extreme on the ECG of a pause is not shown once more.
 func TestOneStripOneEvent(t *testing.T) {
-	to := time.Now().Truncate(5 * time.Minute)
+	to := eightOClock
 	c := courses.Ward(to)[1]
 	kinds := func() (out string) {
 		for _, e := range patientOf(c, person{}, nil, to.Add(-24*time.Hour), to).events() {
@@ -165,29 +168,31 @@ func TestOneStripOneEvent(t *testing.T) {
 
 // TestWhyNoECG: who has no right hears whom to ask; who has one, that the patch sends none.
 func TestWhyNoECG(t *testing.T) {
-	s, b := entered(t, "dr-a")
-	keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
-		all := courses.Ward(to)
-		for i := range all {
-			all[i].ECG = nil
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
+			all := courses.Ward(to)
+			for i := range all {
+				all[i].ECG = nil
+			}
+			return all
+		})
+		why := func() string {
+			text := b.page("/patients/p-0002")
+			m := regexp.MustCompile(`<p class="small soft none">(.*?)</p>`).FindStringSubmatch(text)
+			if m == nil {
+				t.Fatalf("no reason on\n%s", text)
+			}
+			return m[1]
 		}
-		return all
+		policy := s.desk.node.Cluster.Policy
+		policy[0].Statistics = slices.DeleteFunc(policy[0].Statistics, func(s string) bool { return s == "ecg" })
+		if got := why(); got != "The policy gives you no right to see ECG. Ask dpo-1, who signs it." {
+			t.Errorf("without the right: %q", got)
+		}
+		policy[0].Statistics = append(policy[0].Statistics, "ecg")
+		if got := why(); got != "This patch sends no ECG." {
+			t.Errorf("with the right: %q", got)
+		}
 	})
-	why := func() string {
-		text := b.page("/patients/p-0002")
-		m := regexp.MustCompile(`<p class="small soft none">(.*?)</p>`).FindStringSubmatch(text)
-		if m == nil {
-			t.Fatalf("no reason on\n%s", text)
-		}
-		return m[1]
-	}
-	policy := s.desk.node.Cluster.Policy
-	policy[0].Statistics = slices.DeleteFunc(policy[0].Statistics, func(s string) bool { return s == "ecg" })
-	if got := why(); got != "The policy gives you no right to see ECG. Ask dpo-1, who signs it." {
-		t.Errorf("without the right: %q", got)
-	}
-	policy[0].Statistics = append(policy[0].Statistics, "ecg")
-	if got := why(); got != "This patch sends no ECG." {
-		t.Errorf("with the right: %q", got)
-	}
 }

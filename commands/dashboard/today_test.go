@@ -56,9 +56,22 @@ func compare(t *testing.T, got []string, want ...string) {
 	}
 }
 
-// TestToday puts first who has most to look at, and moves down what was read, also tomorrow.
+// TestToday puts first who has most to look at, and moves down what was read, also tomorrow. An
+// epoch, a day or a year may end while the doctor reads.
 func TestToday(t *testing.T) {
+	for _, start := range []time.Time{
+		eightOClock,
+		eightOClock.Add(5*time.Minute - time.Second),
+		time.Date(2026, 12, 31, 23, 59, 59, 0, time.Local),
+	} {
+		t.Run(start.Format("Jan 2 15:04:05"), func(t *testing.T) { testkit.At(t, start, readToday) })
+	}
+}
+
+func readToday(t *testing.T) {
+	start := time.Now()
 	s, b := morning(t)
+	time.Sleep(2 * time.Second)
 	text := b.page("/")
 	compare(t, listed(text), "p-0002: Pause of 5.9 s", "p-0001: Irregular 4 h 10 min", "p-0003: Irregular 30 min", "p-0004: Irregular 24 h",
 		"p-0006: Nothing recorded since .*", "p-0010: Gateway gw-3 did not answer",
@@ -83,127 +96,137 @@ func TestToday(t *testing.T) {
 
 	// An hour later nothing is new; a day later new pauses and a fast heart are, a confirmed rhythm is not.
 	read("p-0003", "irregular", "not so")
-	keepDay(t, s, time.Now().Add(time.Hour), func(to time.Time) []stat.PatientCourse { return courses.Ward(to.Add(-time.Hour)) })
+	time.Sleep(time.Hour)
+	keepDay(t, s, time.Now(), func(time.Time) []stat.PatientCourse { return courses.Ward(start.Truncate(5 * time.Minute)) })
 	compare(t, listed(b.page("/"))[:2], "p-0004: .*", "p-0006: .*")
-	keepDay(t, s, time.Now().Add(24*time.Hour), courses.Ward)
+	time.Sleep(23 * time.Hour)
+	keepDay(t, s, time.Now(), courses.Ward)
 	compare(t, listed(b.page("/"))[:5], "p-0002: Pause of 5.9 s", "p-0003: Irregular 30 min", "p-0004: .*", "p-0001: Fast, up to 146 /min", "p-0006: .*")
 }
 
 // TestWrongReadings change nothing, and a damaged file is not written over.
 func TestWrongReadings(t *testing.T) {
-	s, b := morning(t)
-	for path, want := range map[string]int{"p-0002": http.StatusUnprocessableEntity, "p-0099": http.StatusNotFound, "p-0010": http.StatusUnprocessableEntity, "..%2fx": http.StatusNotFound} {
-		if code, _ := b.post("/patients/"+path+"/read", url.Values{"finding": {"pauses"}, "verdict": {"<b>"}}); code != want {
-			t.Errorf("a reading of %s: %d, want %d", path, code, want)
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := morning(t)
+		for path, want := range map[string]int{"p-0002": http.StatusUnprocessableEntity, "p-0099": http.StatusNotFound, "p-0010": http.StatusUnprocessableEntity, "..%2fx": http.StatusNotFound} {
+			if code, _ := b.post("/patients/"+path+"/read", url.Values{"finding": {"pauses"}, "verdict": {"<b>"}}); code != want {
+				t.Errorf("a reading of %s: %d, want %d", path, code, want)
+			}
 		}
-	}
-	if all, err := s.desk.readings.all(); len(all) != 0 || err != nil {
-		t.Errorf("kept %v, %v", all, err)
-	}
-	testkit.Write(t, s.desk.readings.path, "{")
-	if code, _ := b.post("/patients/p-0002/read", url.Values{"finding": {"pauses"}, "verdict": {"confirmed"}}); code != http.StatusInternalServerError {
-		t.Errorf("with a damaged file: %d", code)
-	}
-	if data, _ := os.ReadFile(s.desk.readings.path); string(data) != "{" {
-		t.Errorf("the damaged file is now %s", data)
-	}
-	if text := b.page("/"); !strings.Contains(text, "What you have read before is not known") {
-		t.Errorf("today does not say so:\n%s", text)
-	}
+		if all, err := s.desk.readings.all(); len(all) != 0 || err != nil {
+			t.Errorf("kept %v, %v", all, err)
+		}
+		testkit.Write(t, s.desk.readings.path, "{")
+		if code, _ := b.post("/patients/p-0002/read", url.Values{"finding": {"pauses"}, "verdict": {"confirmed"}}); code != http.StatusInternalServerError {
+			t.Errorf("with a damaged file: %d", code)
+		}
+		if data, _ := os.ReadFile(s.desk.readings.path); string(data) != "{" {
+			t.Errorf("the damaged file is now %s", data)
+		}
+		if text := b.page("/"); !strings.Contains(text, "What you have read before is not known") {
+			t.Errorf("today does not say so:\n%s", text)
+		}
+	})
 }
 
 // TestNamesStay: pages have names, as text; nothing else has.
 func TestNamesStay(t *testing.T) {
-	s, b := morning(t)
-	const name = `Hübner <script>alert("x")</script>`
-	table := "patient;name;place;known\np-0002;\"" + strings.ReplaceAll(name, `"`, `""`) + "\";bed 12;\np-0004;Steiner;;AF\n"
-	testkit.Write(t, filepath.Join(s.desk.querier.Dir, namesFile), table)
-	text := b.page("/")
-	compare(t, listed(text)[:3], "p-0002: .*", "p-0001: .*", "p-0003: .*") // p-0004 is known
-	if !strings.Contains(text, "Hübner &lt;script&gt;") || !strings.Contains(text, "bed 12") || strings.Contains(text, "<script>alert") {
-		t.Errorf("today:\n%s", text)
-	}
-	text = b.page("/patients/p-0002")
-	if !strings.Contains(text, "<h1>Hübner &lt;script&gt;") || !strings.Contains(text, "<title>p-0002 · statnet</title>") {
-		t.Errorf("her page:\n%s", text)
-	}
-	b.post("/patients/p-0002/read", url.Values{"finding": {"pauses"}, "verdict": {"confirmed"}})
-	b.post("/today", nil)
-	err := filepath.WalkDir(filepath.Dir(filepath.Dir(s.desk.querier.Dir)), func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || d.Name() == namesFile {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := morning(t)
+		const name = `Hübner <script>alert("x")</script>`
+		table := "patient;name;place;known\np-0002;\"" + strings.ReplaceAll(name, `"`, `""`) + "\";bed 12;\np-0004;Steiner;;AF\n"
+		testkit.Write(t, filepath.Join(s.desk.querier.Dir, namesFile), table)
+		text := b.page("/")
+		compare(t, listed(text)[:3], "p-0002: .*", "p-0001: .*", "p-0003: .*") // p-0004 is known
+		if !strings.Contains(text, "Hübner &lt;script&gt;") || !strings.Contains(text, "bed 12") || strings.Contains(text, "<script>alert") {
+			t.Errorf("today:\n%s", text)
+		}
+		text = b.page("/patients/p-0002")
+		if !strings.Contains(text, "<h1>Hübner &lt;script&gt;") || !strings.Contains(text, "<title>p-0002 · statnet</title>") {
+			t.Errorf("her page:\n%s", text)
+		}
+		b.post("/patients/p-0002/read", url.Values{"finding": {"pauses"}, "verdict": {"confirmed"}})
+		b.post("/today", nil)
+		err := filepath.WalkDir(filepath.Dir(filepath.Dir(s.desk.querier.Dir)), func(path string, d fs.DirEntry, err error) error {
+			if err != nil || d.IsDir() || d.Name() == namesFile {
+				return err
+			}
+			data, err := os.ReadFile(path)
+			if strings.Contains(string(data), "Hübner") {
+				t.Errorf("%s has a patient's name", path)
+			}
 			return err
+		})
+		if err != nil {
+			t.Error(err)
 		}
-		data, err := os.ReadFile(path)
-		if strings.Contains(string(data), "Hübner") {
-			t.Errorf("%s has a patient's name", path)
-		}
-		return err
 	})
-	if err != nil {
-		t.Error(err)
-	}
 }
 
 // TestAskDay asks about all whom the policy lets her name, and that page is then the first one.
 func TestAskDay(t *testing.T) {
-	s, b := entered(t, "dr-a")
-	policy := s.desk.node.Cluster.Policy
-	policy[0].Statistics = slices.DeleteFunc(policy[0].Statistics, func(s string) bool { return s == string(stat.Course) })
-	if text := b.page("/"); !strings.Contains(text, "What do you want to know?") || strings.Contains(text, ">Today</a>") || !strings.Contains(text, `value="patient p-0001"`) {
-		t.Errorf("without that right:\n%s", text)
-	}
-	policy[0].Statistics = append(policy[0].Statistics, string(stat.Course))
-	if text := b.page("/"); !strings.Contains(text, "<h1>Your 3 patients</h1>") || !strings.Contains(text, `>Today</a>`) {
-		t.Errorf("before the first question:\n%s", text)
-	}
-	if text := b.page("/ask"); strings.Contains(text, `value="patient p-`) || !strings.Contains(text, `value="cohort all"`) {
-		t.Errorf("the form still offers single patients:\n%s", text)
-	}
-	if text := b.page("/ask?whom=patient+p-0002"); !strings.Contains(text, `value="patient p-0002" checked`) || strings.Contains(text, `value="patient p-0001"`) {
-		t.Errorf("asked from the page of a patient:\n%s", text)
-	}
-	if code, _ := b.post("/today", nil); code != http.StatusSeeOther {
-		t.Fatalf("asking: %d", code)
-	}
-	if tasks := s.desk.now(); len(tasks) != 1 || tasks[0].Title != "the last 24 hours of 3 patients" || tasks[0].Statistic != stat.Course || len(tasks[0].Steps()) != 4 {
-		t.Errorf("asked %+v", tasks)
-	}
-	if text := b.page("/"); !strings.Contains(text, "Waiting for the one before: the last 24 hours") || !strings.Contains(text, `data-renew="/" data-every="1"`) {
-		t.Errorf("while it runs:\n%s", text)
-	}
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		policy := s.desk.node.Cluster.Policy
+		policy[0].Statistics = slices.DeleteFunc(policy[0].Statistics, func(s string) bool { return s == string(stat.Course) })
+		if text := b.page("/"); !strings.Contains(text, "What do you want to know?") || strings.Contains(text, ">Today</a>") || !strings.Contains(text, `value="patient p-0001"`) {
+			t.Errorf("without that right:\n%s", text)
+		}
+		policy[0].Statistics = append(policy[0].Statistics, string(stat.Course))
+		if text := b.page("/"); !strings.Contains(text, "<h1>Your 3 patients</h1>") || !strings.Contains(text, `>Today</a>`) {
+			t.Errorf("before the first question:\n%s", text)
+		}
+		if text := b.page("/ask"); strings.Contains(text, `value="patient p-`) || !strings.Contains(text, `value="cohort all"`) {
+			t.Errorf("the form still offers single patients:\n%s", text)
+		}
+		if text := b.page("/ask?whom=patient+p-0002"); !strings.Contains(text, `value="patient p-0002" checked`) || strings.Contains(text, `value="patient p-0001"`) {
+			t.Errorf("asked from the page of a patient:\n%s", text)
+		}
+		if code, _ := b.post("/today", nil); code != http.StatusSeeOther {
+			t.Fatalf("asking: %d", code)
+		}
+		if tasks := s.desk.now(); len(tasks) != 1 || tasks[0].Title != "the last 24 hours of 3 patients" || tasks[0].Statistic != stat.Course || len(tasks[0].Steps()) != 4 {
+			t.Errorf("asked %+v", tasks)
+		}
+		if text := b.page("/"); !strings.Contains(text, "Waiting for the one before: the last 24 hours") || !strings.Contains(text, `data-renew="/" data-every="1"`) {
+			t.Errorf("while it runs:\n%s", text)
+		}
+	})
 }
 
 // TestOtherDays: an earlier answer opens from the list, with its patients; one question about a
 // single patient does not push the ward off the first page.
 func TestOtherDays(t *testing.T) {
-	s, b := morning(t)
-	old := keepDay(t, s, time.Now().Add(-30*time.Hour), courses.Ward)
-	keepDay(t, s, time.Now().Add(time.Hour), func(to time.Time) []stat.PatientCourse { return courses.Ward(to)[4:5] })
-	s.desk.node.Cluster.Policy[0].Statistics = append(s.desk.node.Cluster.Policy[0].Statistics, string(stat.Course))
-	if text := b.page("/"); len(listed(text)) != 10 {
-		t.Errorf("the first page has %q", listed(text))
-	}
-	if text := b.page("/answers"); !strings.Contains(text, "Patients with a finding 4 of 10") {
-		t.Errorf("the list says\n%s", text)
-	}
-	text := b.page("/answers/" + old)
-	if !strings.Contains(text, `href="/patients/p-0002?of=`+old+`"`) || !strings.Contains(text, "30 hours old: ask again") {
-		t.Errorf("an earlier answer:\n%s", text)
-	}
-	text = b.page("/patients/p-0002?of=" + old)
-	if !strings.Contains(text, `action="/patients/p-0002/read?of=`+old+`"`) || !strings.Contains(text, `href="/answers/`+old+`">All patients`) {
-		t.Errorf("a patient of it:\n%s", text)
-	}
-	for _, path := range []string{"/patients/p-0099", "/patients/p-0002?of=12"} {
-		if code, _ := b.get(path); code != http.StatusNotFound {
-			t.Errorf("%s: %d", path, code)
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := morning(t)
+		old := keepDay(t, s, time.Now().Add(-30*time.Hour), courses.Ward)
+		keepDay(t, s, time.Now().Add(time.Hour), func(to time.Time) []stat.PatientCourse { return courses.Ward(to)[4:5] })
+		s.desk.node.Cluster.Policy[0].Statistics = append(s.desk.node.Cluster.Policy[0].Statistics, string(stat.Course))
+		if text := b.page("/"); len(listed(text)) != 10 {
+			t.Errorf("the first page has %q", listed(text))
 		}
-	}
+		if text := b.page("/answers"); !strings.Contains(text, "Patients with a finding 4 of 10") {
+			t.Errorf("the list says\n%s", text)
+		}
+		text := b.page("/answers/" + old)
+		if !strings.Contains(text, `href="/patients/p-0002?of=`+old+`"`) || !strings.Contains(text, "30 hours old: ask again") {
+			t.Errorf("an earlier answer:\n%s", text)
+		}
+		text = b.page("/patients/p-0002?of=" + old)
+		if !strings.Contains(text, `action="/patients/p-0002/read?of=`+old+`"`) || !strings.Contains(text, `href="/answers/`+old+`">All patients`) {
+			t.Errorf("a patient of it:\n%s", text)
+		}
+		for _, path := range []string{"/patients/p-0099", "/patients/p-0002?of=12"} {
+			if code, _ := b.get(path); code != http.StatusNotFound {
+				t.Errorf("%s: %d", path, code)
+			}
+		}
+	})
 }
 
 // TestMissingPatients: a page says why there is no number, and has none.
 func TestMissingPatients(t *testing.T) {
-	now := time.Now()
+	now := eightOClock
 	for reason, want := range map[string]string{"no_answer": "Gateway gw-1 did not answer", "no_data": "Nothing was recorded", "check_failed": "A check failed",
 		"declined_clock": "No answer of gateway gw-1"} {
 		p := patientOf(stat.PatientCourse{Patient: "p-1", Gateway: "gw-1", Missing: reason}, person{}, nil, now.Add(-24*time.Hour), now)

@@ -322,7 +322,7 @@ func TestCertificate(t *testing.T) {
 		}
 	}
 	for name, text := range map[string]string{"absent": "", "rubbish": "x", "no certificate": "-----BEGIN CERTIFICATE-----\neA==\n-----END CERTIFICATE-----\n"} {
-		d := &Doctor{Node: &config.Node{Keys: config.Keys{Certificate: filepath.Join(t.TempDir(), "x")}}, now: time.Now}
+		d := &Doctor{Node: &config.Node{Keys: config.Keys{Certificate: filepath.Join(t.TempDir(), "x")}}, now: func() time.Time { return start }}
 		if text != "" {
 			_ = os.WriteFile(d.Node.Keys.Certificate, []byte(text), 0o600)
 		}

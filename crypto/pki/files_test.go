@@ -20,7 +20,7 @@ import (
 // TestAbsentFilesAreNamed: whoever misses a file says which.
 func TestAbsentFilesAreNamed(t *testing.T) {
 	ca := newTestCA(t, cluster)
-	cert, key, root := provision(t, ca, s1, time.Now())
+	cert, key, root := provision(t, ca, s1, now)
 	absent := filepath.Join(filepath.Dir(key), "absent")
 	third := func(_ any, err error) error { return err }
 	for name, err := range map[string]error{

@@ -201,35 +201,37 @@ func provision(t *testing.T, ca *CA, id Identity, at time.Time) (cert, key, root
 }
 
 func TestLoadCredentials(t *testing.T) {
-	ca, err := NewCA(cluster, time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	cert, key, root := provision(t, ca, s1, time.Now())
-	c, err := LoadCredentials(cert, key, root)
-	if err != nil || c.Identity != s1 {
-		t.Fatalf("LoadCredentials = %v, %v, want %v", c.Identity, err, s1)
-	}
-	if err := c.CheckRoots([]string{ca.RootDigest()}); err != nil {
-		t.Errorf("CheckRoots: %v, want none", err)
-	}
-	if err := c.CheckRoots([]string{strings.Repeat("0", 64)}); err == nil {
-		t.Error("CheckRoots accepts a root that the cluster does not list")
-	}
-	if left := time.Until(c.Expires()); left < 23*time.Hour || left > 24*time.Hour {
-		t.Errorf("expires in %v, want a day", left)
-	}
-	_, otherKey, _ := provision(t, ca, s1, time.Now())
-	if _, err := LoadCredentials(cert, otherKey, root); err == nil {
-		t.Error("LoadCredentials accepts a key of another certificate")
-	}
-	_, _, otherRoot := provision(t, newTestCA(t, cluster), s1, time.Now())
-	if _, err := LoadCredentials(cert, key, otherRoot); !errors.Is(err, ErrUntrusted) {
-		t.Errorf("LoadCredentials under another root: %v, want %v", err, ErrUntrusted)
-	}
-	if _, err := LoadCredentials(provision(t, ca, s1, time.Now().Add(-48*time.Hour))); !errors.Is(err, ErrExpired) {
-		t.Errorf("LoadCredentials of an old certificate: %v, want %v", err, ErrExpired)
-	}
+	testkit.At(t, now, func(t *testing.T) {
+		ca, err := NewCA(cluster, time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		cert, key, root := provision(t, ca, s1, time.Now())
+		c, err := LoadCredentials(cert, key, root)
+		if err != nil || c.Identity != s1 {
+			t.Fatalf("LoadCredentials = %v, %v, want %v", c.Identity, err, s1)
+		}
+		if err := c.CheckRoots([]string{ca.RootDigest()}); err != nil {
+			t.Errorf("CheckRoots: %v, want none", err)
+		}
+		if err := c.CheckRoots([]string{strings.Repeat("0", 64)}); err == nil {
+			t.Error("CheckRoots accepts a root that the cluster does not list")
+		}
+		if left := time.Until(c.Expires()); left < 23*time.Hour || left > 24*time.Hour {
+			t.Errorf("expires in %v, want a day", left)
+		}
+		_, otherKey, _ := provision(t, ca, s1, time.Now())
+		if _, err := LoadCredentials(cert, otherKey, root); err == nil {
+			t.Error("LoadCredentials accepts a key of another certificate")
+		}
+		_, _, otherRoot := provision(t, newTestCA(t, cluster), s1, time.Now())
+		if _, err := LoadCredentials(cert, key, otherRoot); !errors.Is(err, ErrUntrusted) {
+			t.Errorf("LoadCredentials under another root: %v, want %v", err, ErrUntrusted)
+		}
+		if _, err := LoadCredentials(provision(t, ca, s1, time.Now().Add(-48*time.Hour))); !errors.Is(err, ErrExpired) {
+			t.Errorf("LoadCredentials of an old certificate: %v, want %v", err, ErrExpired)
+		}
+	})
 }
 
 func TestAuthorityComesBackFromItsFiles(t *testing.T) {

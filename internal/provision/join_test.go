@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"statnet/config"
@@ -18,43 +19,47 @@ import (
 
 // With an issuer certificates are short and every node knows where to renew.
 func TestClusterWithIssuer(t *testing.T) {
-	now := time.Now().Truncate(time.Second)
-	w := mustWrite(t, Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1, Issuer: true, Now: now})
-	for _, n := range w.Nodes {
-		node := nodeIn(t, n.Dir)
-		if want := (config.Renew{Issuer: "op-1", Address: "127.0.0.1:7301"}); node.Renew != want {
-			t.Errorf("%s: renew %+v, want %+v", n.Path(), node.Renew, want)
+	synctest.Test(t, func(t *testing.T) {
+		now := time.Now().Truncate(time.Second)
+		w := mustWrite(t, Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1, Issuer: true, Now: now})
+		for _, n := range w.Nodes {
+			node := nodeIn(t, n.Dir)
+			if want := (config.Renew{Issuer: "op-1", Address: "127.0.0.1:7301"}); node.Renew != want {
+				t.Errorf("%s: renew %+v, want %+v", n.Path(), node.Renew, want)
+			}
+			if node.Issuer.On() != (n.Role == config.RoleOperator) {
+				t.Errorf("%s: issuer %+v", n.Path(), node.Issuer)
+			}
+			want := 7 * 24 * time.Hour
+			if n.Role == config.RoleGateway {
+				want = 30 * 24 * time.Hour
+			}
+			if got := ends(t, node.Keys.Certificate).Sub(now); got != want {
+				t.Errorf("%s: certificate valid for %v, want %v", n.Path(), got, want)
+			}
 		}
-		if node.Issuer.On() != (n.Role == config.RoleOperator) {
-			t.Errorf("%s: issuer %+v", n.Path(), node.Issuer)
+		op := nodeIn(t, w.Dir, "op-1")
+		creds, err := pki.LoadCredentials(op.Keys.Certificate, op.Keys.TLSKeyFile, op.Keys.Root)
+		if err != nil {
+			t.Fatal(err)
 		}
-		want := 7 * 24 * time.Hour
-		if n.Role == config.RoleGateway {
-			want = 30 * 24 * time.Hour
+		for _, role := range pki.Roles {
+			if _, err := pki.LoadIssuer(op.Issuer.Dir, role, creds); err != nil {
+				t.Errorf("issuer of %s: %v", role, err)
+			}
 		}
-		if got := ends(t, node.Keys.Certificate).Sub(now); got != want {
-			t.Errorf("%s: certificate valid for %v, want %v", n.Path(), got, want)
-		}
-	}
-	op := nodeIn(t, w.Dir, "op-1")
-	creds, err := pki.LoadCredentials(op.Keys.Certificate, op.Keys.TLSKeyFile, op.Keys.Root)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, role := range pki.Roles {
-		if _, err := pki.LoadIssuer(op.Issuer.Dir, role, creds); err != nil {
-			t.Errorf("issuer of %s: %v", role, err)
-		}
-	}
+	})
 }
 
 // Without one they are long, because nothing renews them.
 func TestClusterWithoutIssuer(t *testing.T) {
-	w := mustWrite(t, small)
-	node := nodeIn(t, w.Nodes[0].Dir)
-	if left := time.Until(ends(t, node.Keys.Certificate)); left < 364*24*time.Hour || node.Renew.On() {
-		t.Errorf("certificate valid for %v, renew %+v", left, node.Renew)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		w := mustWrite(t, small)
+		node := nodeIn(t, w.Nodes[0].Dir)
+		if left := time.Until(ends(t, node.Keys.Certificate)); left < 364*24*time.Hour || node.Renew.On() {
+			t.Errorf("certificate valid for %v, renew %+v", left, node.Renew)
+		}
+	})
 }
 
 func ends(t *testing.T, file string) time.Time {
@@ -69,57 +74,59 @@ func ends(t *testing.T, file string) time.Time {
 }
 
 func TestJoinedDirectoryIsComplete(t *testing.T) {
-	w := mustWrite(t, Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1, Issuer: true})
-	ca, err := pki.LoadCA(w.Cluster.Name, filepath.Join(w.Dir, "ca", "root.pem"), filepath.Join(w.Dir, "ca", "root.key"), time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	id := pki.Identity{Cluster: w.Cluster.Name, Role: pki.RoleGateway, ID: "gw-9"}
-	dir := filepath.Join(t.TempDir(), "gw-9")
-	keys, err := KeysOf(dir, id)
-	if err != nil {
-		t.Fatal(err)
-	}
-	key, err := pki.LoadKey(keys.TLSKeyFile)
-	if err != nil {
-		t.Fatal(err)
-	}
-	chain, err := ca.Issue(id, key.Public(), time.Hour)
-	if err != nil {
-		t.Fatal(err)
-	}
-	clusterText := testkit.Read(t, w.Dir, ClusterFile)
-	j := Joined{Identity: id, Certificate: chain, Root: ca.RootPEM(), Cluster: clusterText, Genesis: w.Genesis, Renew: config.Renew{Issuer: "op-1", Address: "127.0.0.1:7301"}}
-	if err := WriteJoined(dir, j); err != nil {
-		t.Fatal(err)
-	}
-	n := nodeIn(t, dir)
-	if n.Path() != "gateway/gw-9" || n.Renew != j.Renew || len(n.Patches) != 0 {
-		t.Errorf("node.yaml says %+v", n)
-	}
-	if _, err := pki.LoadCredentials(n.Keys.Certificate, n.Keys.TLSKeyFile, n.Keys.Root); err != nil {
-		t.Error(err)
-	}
-	if got, err := pki.LoadRecordKey(n.Keys.RecordKeyFile, id.Path()); err != nil || got.PublicHex() != keys.Record.PublicHex() {
-		t.Errorf("record key: %v", err)
-	}
-	for name, want := range map[string][]byte{ClusterFile: clusterText, GenesisFile: w.Genesis} {
-		if got, err := os.ReadFile(filepath.Join(dir, name)); err != nil || !bytes.Equal(got, want) {
-			t.Errorf("%s is not as the issuer sent it: %v", name, err)
+	synctest.Test(t, func(t *testing.T) {
+		w := mustWrite(t, Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1, Issuer: true})
+		ca, err := pki.LoadCA(w.Cluster.Name, filepath.Join(w.Dir, "ca", "root.pem"), filepath.Join(w.Dir, "ca", "root.key"), time.Now())
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	// A directory in use is never written over: the key in it is on the ledger.
-	if _, err := KeysOf(dir, id); err == nil {
-		t.Error("keys are written into a directory that is not empty")
-	}
-	j.Identity.Cluster = "other.example"
-	if err := WriteJoined(dir, j); err == nil || !strings.Contains(err.Error(), "the token of other.example") {
-		t.Errorf("a cluster of another name: %v", err)
-	}
-	j.Cluster = []byte("version: 1\n")
-	if err := WriteJoined(dir, j); err == nil {
-		t.Error("a cluster.yaml without content is taken")
-	}
+		id := pki.Identity{Cluster: w.Cluster.Name, Role: pki.RoleGateway, ID: "gw-9"}
+		dir := filepath.Join(t.TempDir(), "gw-9")
+		keys, err := KeysOf(dir, id)
+		if err != nil {
+			t.Fatal(err)
+		}
+		key, err := pki.LoadKey(keys.TLSKeyFile)
+		if err != nil {
+			t.Fatal(err)
+		}
+		chain, err := ca.Issue(id, key.Public(), time.Hour)
+		if err != nil {
+			t.Fatal(err)
+		}
+		clusterText := testkit.Read(t, w.Dir, ClusterFile)
+		j := Joined{Identity: id, Certificate: chain, Root: ca.RootPEM(), Cluster: clusterText, Genesis: w.Genesis, Renew: config.Renew{Issuer: "op-1", Address: "127.0.0.1:7301"}}
+		if err := WriteJoined(dir, j); err != nil {
+			t.Fatal(err)
+		}
+		n := nodeIn(t, dir)
+		if n.Path() != "gateway/gw-9" || n.Renew != j.Renew || len(n.Patches) != 0 {
+			t.Errorf("node.yaml says %+v", n)
+		}
+		if _, err := pki.LoadCredentials(n.Keys.Certificate, n.Keys.TLSKeyFile, n.Keys.Root); err != nil {
+			t.Error(err)
+		}
+		if got, err := pki.LoadRecordKey(n.Keys.RecordKeyFile, id.Path()); err != nil || got.PublicHex() != keys.Record.PublicHex() {
+			t.Errorf("record key: %v", err)
+		}
+		for name, want := range map[string][]byte{ClusterFile: clusterText, GenesisFile: w.Genesis} {
+			if got, err := os.ReadFile(filepath.Join(dir, name)); err != nil || !bytes.Equal(got, want) {
+				t.Errorf("%s is not as the issuer sent it: %v", name, err)
+			}
+		}
+		// A directory in use is never written over: the key in it is on the ledger.
+		if _, err := KeysOf(dir, id); err == nil {
+			t.Error("keys are written into a directory that is not empty")
+		}
+		j.Identity.Cluster = "other.example"
+		if err := WriteJoined(dir, j); err == nil || !strings.Contains(err.Error(), "the token of other.example") {
+			t.Errorf("a cluster of another name: %v", err)
+		}
+		j.Cluster = []byte("version: 1\n")
+		if err := WriteJoined(dir, j); err == nil {
+			t.Error("a cluster.yaml without content is taken")
+		}
+	})
 }
 
 // TestAVerifierJoins with three keys and an instance of its own, and in a cluster

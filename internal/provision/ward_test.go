@@ -59,7 +59,7 @@ func TestEveryValidWardIsWritten(t *testing.T) {
 			t.Fatalf("%v\n%s", err, text)
 		}
 		n++
-		w, err := Write(filepath.Join(dir, fmt.Sprint(n)), Spec{Ward: ward, Now: time.Now()})
+		w, err := Write(filepath.Join(dir, fmt.Sprint(n)), Spec{Ward: ward, Now: time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)})
 		if err != nil {
 			t.Fatalf("%v\n%s", err, text)
 		}

@@ -59,12 +59,16 @@ func TestRadioPatches(t *testing.T) {
 	if code, err := d.askRadio(over, nil); code != cli.Unavailable || err == nil {
 		t.Errorf("askRadio = %d, %v; want that no patch was received", code, err)
 	}
-	if err := d.waitUntil(over, time.Now().Add(time.Hour)); !errors.Is(err, context.Canceled) {
-		t.Errorf("waitUntil = %v, want context.Canceled", err)
-	}
-	if err := d.waitUntil(t.Context(), time.Now()); err != nil {
-		t.Errorf("waitUntil a time that is over = %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		cancelled, cancel := context.WithCancel(t.Context())
+		cancel()
+		if err := d.waitUntil(cancelled, time.Now().Add(time.Hour)); !errors.Is(err, context.Canceled) {
+			t.Errorf("waitUntil = %v, want context.Canceled", err)
+		}
+		if err := d.waitUntil(t.Context(), time.Now()); err != nil {
+			t.Errorf("waitUntil a time that is over = %v", err)
+		}
+	})
 }
 
 // TestRadioFlags refuses what does not go together before anything is simulated.
@@ -90,7 +94,7 @@ func TestRadioFlags(t *testing.T) {
 		if err := set.Set(tt.changed, "x"); err != nil {
 			t.Fatal(err)
 		}
-		if _, _, err := tt.f.plan(set, time.Now()); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), tt.fail) {
+		if _, _, err := tt.f.plan(set, at(t, "12:33:00")); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), tt.fail) {
 			t.Errorf("%s: %v, want exit code 2 and %q", tt.changed, err, tt.fail)
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"statnet/internal/nodeconfig"
 	"statnet/internal/provision"
 	"statnet/stat"
+	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
 
@@ -35,47 +36,49 @@ func asJSON[T any](t *testing.T, cmd *cobra.Command, args ...string) (value T) {
 
 // TestCommandsWithoutANetwork: what a plan or a list needs is on this machine.
 func TestCommandsWithoutANetwork(t *testing.T) {
-	w := wardtest.Write(t, provision.Spec{Gateways: 2, Patients: 5, Servers: 1, Verifiers: 1})
-	file := filepath.Join(w.Dir, "dr-a", "node.yaml")
-	day := time.Now().AddDate(0, 0, -2).Format(time.DateOnly) // what is 90 days old is asked about by the hour
-	plan := func(args ...string) Plan {
-		return asJSON[Plan](t, Command(), append(args, "--config", file, "--dry-run", "--from", day+"T00:30:00Z", "--to", day+"T03:00:00Z")...)
-	}
-	p := plan("--stat", "variance")
-	if p.Questions != 1 || p.Patients != 5 || p.MinCohort != 3 || p.Cohort != provision.CohortAll || p.Purpose != "clinical" || p.Policy != "allowed" ||
-		!slices.Equal(p.Gateways, []string{"gw-1", "gw-2"}) || p.Ciphertext != 108_592 || p.Proof != 0 || p.To.Sub(p.From) != 150*time.Minute {
-		t.Errorf("plan = %+v", p)
-	}
-	if p := plan("--stat", "series"); p.Questions != 3 { // 0:30 to 1:00, 1:00 to 2:00, 2:00 to 3:00
-		t.Errorf("a series of %d questions, want 3", p.Questions)
-	}
-	if p := plan("--stat", "mean", "--patient", "p-0004"); p.Patients != 1 || p.Cohort != "" || !slices.Equal(p.Gateways, []string{"gw-2"}) {
-		t.Errorf("plan of one patient = %+v", p)
-	}
-	if _, _, err := wardtest.Type(t.Context(), Command(), "--config", filepath.Join(w.Dir, "s1", "node.yaml"), "--stat", "mean", "--window", "1h"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "role is server, must be querier") {
-		t.Errorf("a server asks: %v", err)
-	}
+	testkit.At(t, time.Date(2026, 12, 22, 9, 0, 0, 0, time.UTC), func(t *testing.T) {
+		w := wardtest.Write(t, provision.Spec{Gateways: 2, Patients: 5, Servers: 1, Verifiers: 1})
+		file := filepath.Join(w.Dir, "dr-a", "node.yaml")
+		day := time.Now().AddDate(0, 0, -2).Format(time.DateOnly) // what is 90 days old is asked about by the hour
+		plan := func(args ...string) Plan {
+			return asJSON[Plan](t, Command(), append(args, "--config", file, "--dry-run", "--from", day+"T00:30:00Z", "--to", day+"T03:00:00Z")...)
+		}
+		p := plan("--stat", "variance")
+		if p.Questions != 1 || p.Patients != 5 || p.MinCohort != 3 || p.Cohort != provision.CohortAll || p.Purpose != "clinical" || p.Policy != "allowed" ||
+			!slices.Equal(p.Gateways, []string{"gw-1", "gw-2"}) || p.Ciphertext != 108_592 || p.Proof != 0 || p.To.Sub(p.From) != 150*time.Minute {
+			t.Errorf("plan = %+v", p)
+		}
+		if p := plan("--stat", "series"); p.Questions != 3 { // 0:30 to 1:00, 1:00 to 2:00, 2:00 to 3:00
+			t.Errorf("a series of %d questions, want 3", p.Questions)
+		}
+		if p := plan("--stat", "mean", "--patient", "p-0004"); p.Patients != 1 || p.Cohort != "" || !slices.Equal(p.Gateways, []string{"gw-2"}) {
+			t.Errorf("plan of one patient = %+v", p)
+		}
+		if _, _, err := wardtest.Type(t.Context(), Command(), "--config", filepath.Join(w.Dir, "s1", "node.yaml"), "--stat", "mean", "--window", "1h"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "role is server, must be querier") {
+			t.Errorf("a server asks: %v", err)
+		}
 
-	list := func() []Asked { return asJSON[[]Asked](t, ReportCommand(), "--config", file) }
-	if asked := list(); asked == nil || len(asked) != 0 { // [], not null
-		t.Errorf("questions before the first one: %v", asked)
-	}
-	q := &Querier{Dir: filepath.Join(w.Dir, "dr-a", "data")}
-	now := time.Now().Truncate(time.Second)
-	old, fresh := keepOne(t, q, now.Add(-time.Hour)), keepOne(t, q, now)
-	asked := list()
-	if len(asked) != 2 || asked[0].QueryID != hexOf(fresh) || asked[1].QueryID != hexOf(old) {
-		t.Fatalf("list = %+v, want the newer question first", asked)
-	}
-	if a := asked[1]; !a.Asked.Equal(now.Add(-time.Hour)) || a.Statistic != "mean" || a.Signal != "rr" || a.Whom != "all" || a.State != "no answer: not_registered" || a.To.Sub(a.From) != 10*time.Minute {
-		t.Errorf("old question = %+v", a)
-	}
-	if asked[0].State != "not read" { // the ledger may still get it
-		t.Errorf("state of a question that was asked now = %q", asked[0].State)
-	}
-	if table, _, err := wardtest.Type(t.Context(), ReportCommand(), "--config", file); err != nil || !strings.Contains(table, hexOf(fresh)[:16]) || strings.Contains(table, hexOf(fresh)[:17]) {
-		t.Errorf("table = %s, %v", table, err)
-	}
+		list := func() []Asked { return asJSON[[]Asked](t, ReportCommand(), "--config", file) }
+		if asked := list(); asked == nil || len(asked) != 0 { // [], not null
+			t.Errorf("questions before the first one: %v", asked)
+		}
+		q := &Querier{Dir: filepath.Join(w.Dir, "dr-a", "data")}
+		now := time.Now().Truncate(time.Second)
+		old, fresh := keepOne(t, q, now.Add(-time.Hour)), keepOne(t, q, now)
+		asked := list()
+		if len(asked) != 2 || asked[0].QueryID != hexOf(fresh) || asked[1].QueryID != hexOf(old) {
+			t.Fatalf("list = %+v, want the newer question first", asked)
+		}
+		if a := asked[1]; !a.Asked.Equal(now.Add(-time.Hour)) || a.Statistic != "mean" || a.Signal != "rr" || a.Whom != "all" || a.State != "no answer: not_registered" || a.To.Sub(a.From) != 10*time.Minute {
+			t.Errorf("old question = %+v", a)
+		}
+		if asked[0].State != "not read" { // the ledger may still get it
+			t.Errorf("state of a question that was asked now = %q", asked[0].State)
+		}
+		if table, _, err := wardtest.Type(t.Context(), ReportCommand(), "--config", file); err != nil || !strings.Contains(table, hexOf(fresh)[:16]) || strings.Contains(table, hexOf(fresh)[:17]) {
+			t.Errorf("table = %s, %v", table, err)
+		}
+	})
 }
 
 // TestListNamesWhom: a question about named patients says how many they are.

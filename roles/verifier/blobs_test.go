@@ -56,7 +56,7 @@ func TestEpochProofs(t *testing.T) {
 func TestEpochProofsRefuse(t *testing.T) {
 	proof := bytes.Repeat([]byte{1}, record.EpochProofSize)
 	var p epochProofs
-	now := time.Now()
+	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
 	if p.put(sha256.Sum256(proof[1:]), proof[1:], now) || p.put(record.Hash{1}, proof, now) {
 		t.Error("taken with another size, or another digest")
 	}

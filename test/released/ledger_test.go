@@ -164,6 +164,9 @@ func openVerifier(t *testing.T, dir string) *chain.Node {
 	return n
 }
 
+// afterReleases is later than every record in the archives.
+var afterReleases = time.Date(2026, 12, 26, 13, 0, 0, 0, time.UTC)
+
 func verifierConfig(t *testing.T, dir string) chain.Config {
 	t.Helper()
 	data := filepath.Join(dir, "v1")
@@ -174,8 +177,10 @@ func verifierConfig(t *testing.T, dir string) chain.Config {
 	cosign, err := pki.LoadKey(filepath.Join(data, "cosign.key"))
 	must(t, err)
 	listener := testkit.Listen(t) // raft does not run
+	start := time.Now()
+	now := func() time.Time { return afterReleases.Add(time.Since(start)) }
 	return chain.Config{Dir: filepath.Join(data, "data"), ID: "v1", Genesis: testkit.Read(t, dir, "genesis.cbor"), Cluster: cluster,
-		RecordKey: key, CosignKey: cosign.(ed25519.PrivateKey), Listener: listener, Now: time.Now, Log: slog.New(slog.DiscardHandler),
+		RecordKey: key, CosignKey: cosign.(ed25519.PrivateKey), Listener: listener, Now: now, Log: slog.New(slog.DiscardHandler),
 		Dial:  func(context.Context, string) (net.Conn, error) { return nil, errors.ErrUnsupported },
 		Peers: struct{ chain.Peers }{}}
 }

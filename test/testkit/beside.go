@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -18,6 +19,16 @@ func Within(t testing.TB, d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	t.Cleanup(cancel)
 	return ctx
+}
+
+// At runs test in a synctest bubble whose clock shows start, so that code which reads the clock
+// itself gets the same time in every run. The time must be after the year 2000 began.
+func At(t *testing.T, start time.Time, test func(*testing.T)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(start))
+		test(t)
+	})
 }
 
 // Eventually asks until cond holds, for what happens in real time and tells nobody. A question

@@ -52,7 +52,7 @@ func TestNothingIsRememberedUnasked(t *testing.T) {
 	p := newPatch(t, Config{Kind: Statnet})
 	p.frame(100)
 	p.note(100)
-	if rr, streams := p.SentIntervals(time.Time{}, time.Now().Add(time.Hour)); len(rr) != 0 || streams != 0 || p.memory != nil {
+	if rr, streams := p.SentIntervals(time.Time{}, p.Start().Add(time.Hour)); len(rr) != 0 || streams != 0 || p.memory != nil {
 		t.Errorf("%d intervals, %d streams", len(rr), streams)
 	}
 }

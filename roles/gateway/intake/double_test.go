@@ -125,7 +125,7 @@ func (m *memory) put(patient string) func(store.PatientBatch) error {
 	}
 }
 
-// testClock is this machine's clock unless now is set.
+// testClock stands still unless now is set.
 type testClock struct {
 	now     func() time.Time
 	unknown bool // whether it is right
@@ -135,7 +135,7 @@ func (c testClock) Trusted() bool { return !c.unknown }
 
 func (c testClock) Now() time.Time {
 	if c.now == nil {
-		return time.Now()
+		return time.Date(2026, 12, 26, 12, 0, 0, 0, time.UTC) // after every recording of these tests
 	}
 	return c.now()
 }

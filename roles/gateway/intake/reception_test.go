@@ -31,7 +31,7 @@ func statnetPatches(n int) (patches []config.Patch) {
 	return patches
 }
 
-// hubOf is the hub of some patches, by the real clock.
+// hubOf is the hub of some patches, with a clock that stands still.
 func hubOf(t *testing.T, patches ...config.Patch) *hub {
 	t.Helper()
 	h, _, err := newRadio(Config{Patches: patches, Clock: testClock{}, Log: slog.New(slog.DiscardHandler)})

@@ -15,7 +15,9 @@ import (
 )
 
 // synthOf is a source of the clock.
-func synthOf(src config.Source) *synthSource { return &synthSource{cfg: src, clock: testClock{}} }
+func synthOf(src config.Source) *synthSource {
+	return &synthSource{cfg: src, clock: testClock{now: time.Now}}
+}
 
 // playLive lets a source play into mem for so long, from the state that it has left there.
 func playLive(t *testing.T, src *synthSource, mem *memory, d time.Duration) {

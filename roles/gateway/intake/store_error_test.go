@@ -85,13 +85,13 @@ func TestSourcesThatCannotBegin(t *testing.T) {
 	}{
 		{"a damaged state of a list", replay(list), "{", "committed source state"},
 		{"a damaged state of a record", replay(record), "{", "committed source state"},
-		{"a damaged state of a synthetic heart", synthOf(config.Source{RateHz: 100, Live: true}), "{", "committed source state"},
+		{"a damaged state of a synthetic heart", &synthSource{cfg: config.Source{RateHz: 100, Live: true}, clock: testClock{}}, "{", "committed source state"},
 		{"a damaged state of a patch", radioOf(t, "statnet-patch"), "{", "committed source state"},
 		{"a list that is gone", replay(gone), "", "none.csv: no such file"},
 		{"a list of something else", replay(unordered), "", "no column of numbers"},
 		{"a record that is gone", replay(missing), "", "open record"},
 		{"a signal that is not there", replay(second), "", "no signal 9"},
-		{"a rhythm that is not there", synthOf(config.Source{RateHz: 100, Live: true, Rhythm: "tango"}), "", "tango"},
+		{"a rhythm that is not there", &synthSource{cfg: config.Source{RateHz: 100, Live: true, Rhythm: "tango"}, clock: testClock{}}, "", "tango"},
 	} {
 		err := tt.source.Run(t.Context(), []byte(tt.state), func(store.PatientBatch) error { t.Errorf("%s: a batch", tt.name); return nil })
 		if err == nil || !strings.Contains(err.Error(), tt.want) {
@@ -109,12 +109,12 @@ func TestAStopIsNoFaultOfAnImport(t *testing.T) {
 		t.Errorf("stopped list: Run = %v, want %v", err, context.Canceled)
 	}
 	killed := errors.New("killed")
-	for name, src := range map[string]source{"record": replay(wfdbSourceOf(t, "100")), "history": synthOf(config.Source{RateHz: 100, History: config.Duration(time.Minute)})} {
+	for name, src := range map[string]source{"record": replay(wfdbSourceOf(t, "100")), "history": &synthSource{cfg: config.Source{RateHz: 100, History: config.Duration(time.Minute)}, clock: testClock{}}} {
 		if err := src.Run(t.Context(), nil, func(store.PatientBatch) error { return killed }); !errors.Is(err, killed) {
 			t.Errorf("%s: Run = %v, want %v", name, err, killed)
 		}
 	}
-	if err := synthOf(config.Source{RateHz: 100, History: config.Duration(time.Minute)}).Run(ctx, nil, nil); !errors.Is(err, context.Canceled) {
+	if err := (&synthSource{cfg: config.Source{RateHz: 100, History: config.Duration(time.Minute)}, clock: testClock{}}).Run(ctx, nil, nil); !errors.Is(err, context.Canceled) {
 		t.Errorf("stopped history: Run = %v, want %v", err, context.Canceled)
 	}
 }
