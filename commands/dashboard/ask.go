@@ -180,7 +180,7 @@ type askPage struct {
 
 // proposal is a question that waits for a yes, as its answer would not be about all.
 type proposal struct {
-	*querier.LeftOut
+	*querier.Forecast
 	Action  string     // where its form goes
 	Typed   url.Values // with the yes
 	Earlier string     // her answer that has most of it; "" if little is missing
@@ -234,25 +234,30 @@ func (s *server) ask(w http.ResponseWriter, r *http.Request) {
 // previewTimeout bounds the wait for what an answer would leave out.
 const previewTimeout = 3 * time.Second
 
-// propose asks a question. If its answer would leave something out, or be refused, its asker hears
-// that first, and decides.
+// propose asks a question. If the result would be partial or refused, the querier sees that first
+// and decides. If that cannot be predicted, the page says so while the query runs.
 func (s *server) propose(w http.ResponseWriter, r *http.Request, title string, question querier.Ask) {
-	if r.PostForm.Get("sure") == "" {
-		ctx, cancel := context.WithTimeout(r.Context(), previewTimeout)
-		defer cancel()
-		left, err := s.desk.preview(ctx, question)
-		if err != nil {
-			s.askPage(w, r.PostForm, whyOf(err), nil)
-			return
-		}
-		if left != nil {
-			typed := maps.Clone(r.PostForm)
-			typed.Set("sure", "yes")
-			s.askPage(w, r.PostForm, nil, &proposal{left, r.URL.Path, typed, s.desk.readable(left.Open())})
-			return
-		}
+	t := &task{Title: title, Statistic: question.Question.Statistic, get: func(ctx context.Context) (*querier.Answer, error) { return s.desk.querier.Answer(ctx, question) }}
+	if r.PostForm.Get("sure") != "" {
+		s.send(w, r, t)
+		return
 	}
-	s.send(w, r, &task{Title: title, Statistic: question.Question.Statistic, get: func(ctx context.Context) (*querier.Answer, error) { return s.desk.querier.Answer(ctx, question) }})
+	ctx, cancel := context.WithTimeout(r.Context(), previewTimeout)
+	defer cancel()
+	switch forecast, err := s.desk.preview(ctx, question); {
+	case err != nil && forecast.Unknown == "":
+		s.askPage(w, r.PostForm, whyOf(err), nil)
+	case forecast.Partial != nil:
+		p := &proposal{Forecast: forecast, Action: r.URL.Path, Typed: maps.Clone(r.PostForm)}
+		p.Typed.Set("sure", "yes")
+		if forecast.LeftOut != nil {
+			p.Earlier = s.desk.readable(forecast.LeftOut.Open())
+		}
+		s.askPage(w, r.PostForm, nil, p)
+	default:
+		t.Unknown = forecast.Unknown
+		s.send(w, r, t)
+	}
 }
 
 // send puts a question to the others and shows how it goes.

@@ -141,7 +141,7 @@ func summaryOf(s querier.Shown) *page.Report {
 	}
 	r := page.Report{Whom: querier.Count(len(s.Courses), "patient"), Figures: []page.Figure{{Name: "Patients with a finding", Value: fmt.Sprint(look), Unit: fmt.Sprintf("of %d", len(s.Courses))}}}
 	if s.Page != nil {
-		r.Badge, r.Handling = s.Page.Badge, s.Page.Handling
+		r.Badge, r.Partial, r.Handling = s.Page.Badge, s.Page.Partial, s.Page.Handling
 	}
 	return &r
 }

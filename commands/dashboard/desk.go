@@ -42,6 +42,7 @@ type task struct {
 	State     string
 	Progress  querier.Progress
 	ID        string       // of the question, once it is known
+	Unknown   string       // why the preview could not predict the verdict
 	Why       *querier.Why // if it failed
 	get       func(context.Context) (*querier.Answer, error)
 }
@@ -146,9 +147,9 @@ func (d *desk) ask(t *task) bool {
 	}
 }
 
-// preview says what the answer to a question would leave out. The desk's querier may be asking
+// preview predicts the verdict on a query. The desk's querier may be asking
 // another one meanwhile.
-func (d *desk) preview(ctx context.Context, ask querier.Ask) (*querier.LeftOut, error) {
+func (d *desk) preview(ctx context.Context, ask querier.Ask) (*querier.Forecast, error) {
 	return querier.New(d.node, d.ledger).Preview(ctx, ask)
 }
 
@@ -230,7 +231,7 @@ func (d *desk) shown(k querier.Kept) *querier.Shown {
 		s.Page, s.Courses = summaryOf(s), nil
 	}
 	if p := s.Page; p != nil && !p.Stopped() { // the others may still get an answer
-		d.seen[k.ID] = &querier.Shown{From: s.From, To: s.To, Page: &page.Report{Whom: p.Whom, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures}}
+		d.seen[k.ID] = &querier.Shown{From: s.From, To: s.To, Page: &page.Report{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures}}
 	}
 	return &s
 }

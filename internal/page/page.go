@@ -20,6 +20,7 @@ type Report struct {
 	Title    string          `json:"Title"`
 	Whom     string          `json:"Whom"`
 	When     string          `json:"When"`
+	Partial  *Message        `json:"Partial,omitempty"`  // the time covered, if some is missing
 	Handling string          `json:"Handling,omitempty"` // how individual-level data may be passed on
 	Badge    Badge           `json:"Badge"`
 	Finding  *Finding        `json:"Finding"` // nil: nothing was looked for

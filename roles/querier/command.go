@@ -65,7 +65,7 @@ Exit code 0 is an answer, 3 an answer without some providers; with any other cod
 	fs.Uint64Var(&f.minCohort, "min-cohort", 0, "refuse an answer from fewer patients; the policy may demand more")
 	fs.Var((*config.Duration)(&f.timeout), "timeout", "how long the whole question may take, 10s to 24h; --stat course: 20s if you do not say")
 	f.delivery.flags(fs)
-	fs.BoolVar(&f.dryRun, "dry-run", false, "show who would be asked and what each would learn; sends nothing")
+	fs.BoolVar(&f.dryRun, "dry-run", false, "show the verdict that the query would get, who would be asked and what each would learn; registers nothing")
 	return cmd
 }
 
@@ -80,7 +80,7 @@ func run(cmd *cobra.Command, f *flags) error {
 	return with(cmd, func(q *Querier, setup *nodeconfig.Setup) error {
 		return f.deliver(cmd, q, setup, func(ctx context.Context) (*Answer, error) {
 			if f.dryRun {
-				return nil, dryRun(cmd.OutOrStdout(), q, ask, setup.Globals.Output)
+				return nil, dryRun(ctx, cmd.OutOrStdout(), q, ask, setup.Globals.Output)
 			}
 			return q.Answer(ctx, ask)
 		})

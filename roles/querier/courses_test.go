@@ -239,10 +239,9 @@ func TestNobodyIsNamed(t *testing.T) {
 // TestWhatACourseWouldTell: a dry run names the patients, and who is left to another question. Its
 // timeout is short, unless somebody says how long.
 func TestWhatACourseWouldTell(t *testing.T) {
-	m, q := newMorning(t, false)
-	m.followed(t, q)
+	_, q := newMorning(t, false)
 	var out bytes.Buffer
-	if err := dryRun(&out, q, courseAsk(q), cli.Table); err != nil {
+	if err := dryRun(t.Context(), &out, q, courseAsk(q), cli.Table); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"p-0001 p-0003 p-0004 p-0005\n", "p-0006, whom another rule names", "for each patient, sealed to you", "nothing that they could open"} {

@@ -70,6 +70,9 @@ func sheet(o Output, a *Answer) ([]byte, error) {
 		rows = slices.Insert(rows, 4, []string{"finding", f.Title + " " + f.Text})
 	}
 	rows = append(rows, []string{"query", o.QueryID}, []string{"status", o.Verification.Status})
+	if o.Partial != nil {
+		rows = append(rows, []string{"partial", o.Partial.String()})
+	}
 	if o.IndividualLevel {
 		rows = append(rows, []string{"handling", o.Handling})
 	}

@@ -168,6 +168,9 @@ func (q *Querier) fhir(o Output, a *Answer, called string) ([]byte, error) {
 	if f := o.Finding; f != nil {
 		report.Conclusion = f.Title + " " + f.Text
 	}
+	if s := o.Partial; s != nil {
+		report.Conclusion = s.Title + " " + report.Conclusion
+	}
 	if l := o.LeftOut; l != nil {
 		report.Conclusion += " " + l.Title() + " " + l.Text
 	}

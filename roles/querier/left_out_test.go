@@ -1,11 +1,9 @@
 package querier
 
 import (
-	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -68,40 +66,6 @@ func TestWhatIsLeftOut(t *testing.T) {
 				t.Errorf("offers %q, want an answer: %t", l.Open(), tt.open)
 			}
 		})
-	}
-}
-
-// TestPreview: before anybody is asked a doctor reads what would be missing, and a refusal says
-// what she can do instead. Nothing is registered.
-func TestPreview(t *testing.T) {
-	w, q, first := answeredBefore(t)
-	rec := w.l.Query(first).Record
-	ask := lastHour(q)
-	for _, tt := range []struct {
-		name          string
-		before, after time.Duration // that the window is longer than the first
-		want          string
-		refused       bool
-	}{
-		{"the same again", 0, 0, "null", false},
-		{"twice as long", 0, time.Hour, `"answered_percent":50`, false},
-		{"half of it", -30 * time.Minute, 0, "", true},
-	} {
-		ask.From, ask.To = second(rec.From).Add(-tt.before), second(rec.To).Add(tt.after)
-		l, err := q.Preview(t.Context(), ask)
-		if got, _ := json.Marshal(l); !strings.Contains(string(got), tt.want) || tt.refused != (err != nil) {
-			t.Errorf("%s: %s, %v; want %s", tt.name, got, err, tt.want)
-		}
-		if tt.refused {
-			_, asked := q.Answer(t.Context(), ask)
-			if fmt.Sprint(asked) != fmt.Sprint(err) {
-				t.Errorf("%s: asked without a preview, she reads %v, want %v", tt.name, asked, err)
-			}
-			explained(t, err, cli.Refused, "you have most of this already, in your answer of Wed 18 Nov, 11:10; the rest would give a few patients away; nothing was asked", "open that one: "+reportCommand(first)+", or ask from Wed 18 Nov, 11:10 on")
-		}
-	}
-	if len(w.taken) > 0 {
-		t.Errorf("%d questions were registered", len(w.taken))
 	}
 }
 

@@ -1,15 +1,12 @@
 package querier
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/chain/samples"
 )
 
 // omitted warns of patients whose gateway committed to recordings of theirs in the
@@ -69,68 +66,6 @@ func absentees(gateway string, anew, omitted int, missing ...record.Pseudonym) (
 	}
 	if omitted > 0 {
 		warnings = append(warnings, fmt.Sprintf("%s left out %d of its patients%s, whom it recorded in this window: they had no usable heartbeats, it cannot read them any more, or it withholds them", gateway, omitted, named(omitted, missing)))
-	}
-	return warnings
-}
-
-// paceTimeout bounds the search for gateways that are catching up: nobody waits for a note.
-const paceTimeout = 5 * time.Second
-
-// unfinishedBy is unfinished as of a question on the ledger.
-func (q *Querier) unfinishedBy(ctx context.Context, query *fsm.Query) []string {
-	if !query.Proven() {
-		return nil
-	}
-	w := Window{int64(query.Record.From), int64(query.Record.To)}
-	return q.unfinished(ctx, query.Asked, w, query.Leaf, time.UnixMilli(int64(query.T0)))
-}
-
-// unfinished warns of gateways that a question with proofs asks although they have yet to commit
-// to a part of its window. They answer about the rest, and prove that. What counts is what was
-// accepted below a leaf, at that time.
-func (q *Querier) unfinished(ctx context.Context, asked []string, w Window, below uint64, now time.Time) (warnings []string) {
-	ctx, cancel := context.WithTimeout(ctx, paceTimeout)
-	defer cancel()
-	read := samples.Reader{Leaf: q.Ledger.Leaf, List: func(digest record.Hash) ([]byte, error) {
-		return q.Verifiers.GetBlob(ctx, digest[:], record.MaxList)
-	}}
-	var batch uint64
-	proven, before := false, false
-	q.Ledger.View(func(s *fsm.State) {
-		batch, proven = s.LastBatch(), s.Proofs() && uint64(w.From) >= s.ProofsFrom()
-		before = older(s, 0)
-	})
-	switch {
-	case !proven, batch == 0 && before: // what they committed to before the network was updated goes on
-		return nil
-	case batch == 0:
-		return []string{"no gateway has committed to any heartbeats yet: they have only started"}
-	}
-	batch, err := read.Before(below, batch)
-	var all map[string]samples.Pace
-	if err == nil {
-		all, err = read.CatchingUp(batch, now)
-	}
-	from, to := second(uint64(w.From)), second(uint64(w.To))
-	late := slices.DeleteFunc(slices.Sorted(slices.Values(asked)), func(path string) bool {
-		pace, ok := all[path]
-		return !ok || !pace.Through.Before(to)
-	})
-	var has map[string]time.Duration
-	if len(late) > 0 {
-		has, err = read.Committed(batch, late, from, to)
-	}
-	if err != nil {
-		q.Log.Debug("not known how far gateways are that are catching up", "err", err)
-	}
-	for _, path := range late {
-		part := "a part"
-		if d, ok := has[path]; ok {
-			part = samples.Span(d)
-		} else if err == nil {
-			part = "nothing"
-		}
-		warnings = append(warnings, fmt.Sprintf("%s has committed %s of the %s asked for, and is catching up: %s", trimRole(path), part, samples.Span(to.Sub(from)), all[path].Rest()))
 	}
 	return warnings
 }

@@ -32,6 +32,7 @@ type Answer struct {
 	Hours      int                      // questions that a series took; 0 for a single one
 	LeftOut    *LeftOut                 // so that nobody is given away; nil for nothing
 	covered    covered
+	time       timeCovered
 	individual bool       // an hour of a series is individual-level data
 	notAsked   []Excluded // gateways of which the question leaves out everybody
 	partial    bool       // time is missing: an hour of a series, or what a gateway has yet to commit to
@@ -76,10 +77,11 @@ func (q *Querier) open(ctx context.Context, r *registered, clock *stopwatch) (*A
 	if !r.ask.WithBlobs {
 		receipt.Trim(report)
 	}
-	late := q.unfinishedBy(ctx, query)
-	report.Warnings = slices.Concat(report.Warnings, omitted(query), late)
-	a := &Answer{Query: query, Window: r.window, Ask: r.ask, Result: result, Report: report, Proven: query.Proven(), Timing: clock.stop(), partial: len(late) > 0,
+	late := q.backlogAt(ctx, query)
+	report.Warnings = slices.Concat(report.Warnings, omitted(query), late.catchingUp, late.lagging)
+	a := &Answer{Query: query, Window: r.window, Ask: r.ask, Result: result, Report: report, Proven: query.Proven(), Timing: clock.stop(), partial: len(late.catchingUp) > 0,
 		LeftOut: q.leftOut(query.Record, r.covered, query.Proven()), covered: r.covered, notAsked: q.notAsked(query)}
+	a.time = q.measureResult(a, late)
 	if a.Proven {
 		keys, err := q.Proofs(ctx, query.Proofs)
 		switch {

@@ -21,6 +21,7 @@ type Output struct {
 	Schema  string       `json:"schema"`
 	QueryID string       `json:"query_id"`
 	Window  OutputWindow `json:"window"`
+	Partial *Shortfall   `json:"partial,omitempty"` // the time covered, if some is missing
 	cli.Marking
 	Finding *Finding `json:"finding,omitempty"` // the answer in one sentence, if it looked for anything
 	stat.Result
@@ -121,8 +122,8 @@ func (q *Querier) output(a *Answer) Output {
 			},
 			NotChecked: a.Report.NotChecked, Warnings: a.Report.Warnings,
 		},
-		LeftOut: a.LeftOut,
-		Timing:  map[string]int64{},
+		LeftOut: a.LeftOut, Partial: a.time.shortfall(a.Window, a.LeftOut),
+		Timing: map[string]int64{},
 	}
 	if a.Proven {
 		o.Verification.Status, o.Verification.Proofs = "verified", "full"

@@ -82,6 +82,9 @@ func (q *Querier) page(o Output, a *Answer) page.Report {
 		Origin: q.origin(o, a), Foot: "statnet, " + time.Now().Format("2 Jan 2006"),
 	}
 	r.Figures = figures(o, fields, r.Profile)
+	if s := o.Partial; s != nil {
+		r.Partial = &page.Message{Title: s.Title, Text: s.Text}
+	}
 	describeCourse(&r, o)
 	if o.Beats.Below > 0 || len(a.Ask.Patients) == 0 && len(r.Charts) > 0 {
 		r.Note = fmt.Sprintf("What describes fewer than %d patients is hidden.", a.Query.Minimum)

@@ -1,16 +1,11 @@
 package querier
 
 import (
-	"cmp"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
 
-	"statnet/chain/course"
-	"statnet/chain/record"
-	"statnet/crypto/he"
 	"statnet/internal/cli"
 	"statnet/stat"
 )
@@ -46,10 +41,7 @@ func rows(o Output, format cli.Format) cli.Rows {
 		r.Add("SYNTHETIC", fmt.Sprintf("%d of the patients have a made-up heart", n))
 	}
 	if l := o.LeftOut; l != nil {
-		r.Add("left out", l.Title()+" "+l.Text)
-		if l.Open() != "" {
-			r.Add("that answer", "statnet report "+l.Nearest[:16])
-		}
+		l.addRows(&r)
 	}
 	for _, n := range o.Notes {
 		r.Add("note", n)
@@ -66,8 +58,17 @@ func rows(o Output, format cli.Format) cli.Rows {
 	if format == cli.Table {
 		r.Cells = wrapped(r.Cells)
 	}
+	addNotice(&r, format, "partial", o.Partial.String())
 	addNotice(&r, format, "handling", o.Handling)
 	return r
+}
+
+// addRows says what disclosure control suppressed.
+func (l *LeftOut) addRows(r *cli.Rows) {
+	r.Add("left out", l.Title()+" "+l.Text)
+	if l.Open() != "" {
+		r.Add("that answer", "statnet report "+l.Nearest[:16])
+	}
 }
 
 // addNotice adds a text, if there is one, that must not be overlooked. It stands above a table. In
@@ -150,117 +151,4 @@ func quantity(d stat.Decimal, unit string) string {
 		return text(d)
 	}
 	return text(d) + " " + unit
-}
-
-// Plan is the JSON form of --dry-run.
-type Plan struct {
-	Schema     string        `json:"schema"` // "statnet.plan.v1"
-	Statistic  string        `json:"stat"`
-	Signal     string        `json:"signal"`
-	From       time.Time     `json:"from"`
-	To         time.Time     `json:"to"`
-	Questions  int           `json:"questions"` // more than 1 for a series
-	Policy     string        `json:"policy"`    // "allowed"; a refusal is an error
-	Purpose    string        `json:"purpose"`
-	Cohort     string        `json:"cohort,omitempty"`
-	Patients   int           `json:"patients"`
-	MinCohort  uint64        `json:"min_cohort"`
-	Gateways   []string      `json:"gateways"`
-	Ciphertext int           `json:"ciphertext_bytes_each"`
-	Proof      int           `json:"proof_bytes_each"`
-	Learns     []PartyLearns `json:"learns"`
-	cli.Marking
-
-	Named  []string `json:"named,omitempty"`     // whom a course is about
-	Others []string `json:"not_asked,omitempty"` // whom another rule lets her name
-}
-
-// PartyLearns says what one party would see of the question.
-type PartyLearns struct {
-	Party string `json:"party"`
-	What  string `json:"what"`
-}
-
-// dryRun plans by the own copy of the roster and policy, without asking anyone.
-func dryRun(w io.Writer, q *Querier, ask Ask, format cli.Format) error {
-	size, err := q.HE.Size(he.KindCiphertext, 0)
-	if err != nil {
-		return err
-	}
-	p, err := q.draft(ask, q.anyServer())
-	if err != nil {
-		return err
-	}
-	out := Plan{
-		Schema: "statnet.plan.v1", Statistic: string(ask.Question.Statistic), Signal: string(ask.Question.Signal),
-		From: second(p.record.From), To: second(p.record.To), Questions: 1,
-		Policy: "allowed", Purpose: p.record.Purpose, Cohort: p.record.Cohort,
-		Patients: len(p.plan.Patients), MinCohort: p.plan.Minimum, Ciphertext: size,
-		Marking: cli.Mark(p.individualLevel()),
-		Learns: []PartyLearns{
-			{"gateways", "the question; nothing about other gateways' patients"},
-			{"servers", "who asks what, and which gateways answer; no value"},
-			{"verifiers", "who asks what, and which gateways answer; no value"},
-			{"you", "the one result and the opened sums listed in it"},
-		},
-	}
-	if q.Cluster.Proofs.On() {
-		out.Proof = record.ProofSize
-	}
-	if ask.Question.Statistic == stat.Course {
-		out.ofCourse(p)
-	}
-	if ask.Question.Statistic == series {
-		hours, err := stat.Hours(p.window.From, p.window.To)
-		if err != nil {
-			return cli.Usagef("statnet query --help", "--stat series: %v", err)
-		}
-		out.Questions = len(hours)
-	}
-	for _, path := range p.plan.Asked {
-		out.Gateways = append(out.Gateways, trimRole(path))
-	}
-	slices.Sort(out.Gateways)
-	return cli.Print(w, format, out, planRows(out, format))
-}
-
-// ofCourse says what is different where nothing is added.
-func (out *Plan) ofCourse(p *planned) {
-	out.Ciphertext, out.Proof, out.Named, out.Others = course.SealedSize(p.record), 0, p.ask.Patients, p.ask.others
-	out.Learns = []PartyLearns{
-		{"gateways", "the question; nothing about other gateways' patients"},
-		{"servers", "who asks about whom, and when; nothing that they could open, even together"},
-		{"verifiers", "the same"},
-		{"you", "every five minutes of these patients, and their sums since enrolment"},
-	}
-}
-
-func planRows(p Plan, format cli.Format) cli.Rows {
-	r := cli.Rows{Head: []string{"what", "value"}}
-	r.Add("question", p.Statistic+" of "+p.Signal)
-	r.Add("window", p.From.Format(time.RFC3339)+" to "+p.To.Format(time.RFC3339))
-	r.Add("questions", p.Questions)
-	r.Add("policy", fmt.Sprintf("%s, %s", p.Policy, p.Purpose))
-	r.Add("patients", fmt.Sprintf("%s, %d, at least %d must take part", cmp.Or(p.Cohort, "named patients"), p.Patients, p.MinCohort))
-	if len(p.Named) > 0 {
-		r.Add("about", strings.Join(p.Named, " "))
-	}
-	if len(p.Others) > 0 {
-		r.Add("not about", strings.Join(p.Others, " ")+", whom another rule names")
-	}
-	r.Add("gateways", strings.Join(p.Gateways, " "))
-	proof := "no proof"
-	if p.Proof > 0 {
-		proof = fmt.Sprintf("%d bytes of proof for each 16 patients", p.Proof)
-	}
-	sends := fmt.Sprintf("%d bytes of ciphertext a question, %s", p.Ciphertext, proof)
-	if len(p.Named) > 0 {
-		sends = fmt.Sprintf("%d bytes for each patient, sealed to you", p.Ciphertext)
-	}
-	r.Add("each sends", sends)
-	for _, l := range p.Learns {
-		r.Add(l.Party+" learn", l.What)
-	}
-	addNotice(&r, format, "handling", p.Handling)
-	return r
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/stat"
 )
@@ -34,21 +35,23 @@ func askHours(ask Ask, window Window, hours []stat.Window, one func(Ask) (*Answe
 	var lastErr error
 	results := make([]*stat.Result, len(hours))
 	var answered []*Answer
+	var empty, lost []record.Span // hours without heartbeats, and hours that failed
 	partial, proven := false, true
 	for i, h := range hours {
 		hour := ask
 		hour.From, hour.To = time.Unix(h.From, 0), time.Unix(h.To, 0)
+		at := record.Span{From: uint64(h.From), To: uint64(h.To)}
 		a, err := one(hour)
 		if errors.Is(err, errNoData) { // known, and nobody's fault
 			nothing, cerr := stat.Compute(ask.Question, stat.Sums{Sel: ask.Question.Selection()})
 			if cerr != nil {
 				return nil, cerr
 			}
-			results[i], lastErr = &nothing, err
+			results[i], lastErr, empty = &nothing, err, append(empty, at)
 			continue
 		}
 		if errors.Is(err, errNotOpened) || cli.CodeOf(err) == cli.Unavailable {
-			lastErr, partial = err, true
+			lastErr, partial, lost = err, true, append(lost, at)
 			continue
 		}
 		if err != nil {
@@ -69,6 +72,6 @@ func askHours(ask Ask, window Window, hours []stat.Window, one func(Ask) (*Answe
 	out := *last
 	out.Result, out.Window, out.Ask, out.Hours, out.partial, out.Proven = joined, window, ask, len(hours), partial, proven
 	out.individual = slices.ContainsFunc(answered, func(a *Answer) bool { return a.Query.Individual })
-	out.LeftOut = overHours(answered)
+	out.LeftOut, out.time = overHours(answered), joinHours(answered, empty, lost)
 	return &out, nil
 }

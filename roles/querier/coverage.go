@@ -1,0 +1,205 @@
+package querier
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+)
+
+// Shortfall states the time that a partial result covers. It is computed from the signed QUERY and
+// the ledger. Time in which a patient recorded nothing is not missing for that reason.
+type Shortfall struct {
+	Title            string `json:"title"`
+	Text             string `json:"text,omitempty"`
+	RequestedSeconds uint64 `json:"requested_seconds"` // summed over the patients
+	CoveredSeconds   uint64 `json:"covered_seconds"`   // likewise
+}
+
+// String returns title and text; it is empty for nil, a result that is not partial.
+func (s *Shortfall) String() string {
+	if s == nil {
+		return ""
+	}
+	return strings.TrimSpace(s.Title + " " + s.Text)
+}
+
+// patientTime is how much of one patient's time a query requests and its result covers, in seconds.
+type patientTime struct {
+	requested, covered uint64
+	hull               record.Span // of the covered time
+}
+
+func (t *patientTime) addCovered(s record.Span) {
+	if !s.Empty() {
+		t.addTime(patientTime{covered: s.To - s.From, hull: s})
+	}
+}
+
+func (t *patientTime) addTime(o patientTime) {
+	if t.covered == 0 {
+		t.hull = o.hull
+	} else if o.covered > 0 {
+		t.hull = record.Span{From: min(t.hull.From, o.hull.From), To: max(t.hull.To, o.hull.To)}
+	}
+	t.requested, t.covered = t.requested+o.requested, t.covered+o.covered
+}
+
+// timeCovered has an entry for each patient of a query.
+type timeCovered map[record.Pseudonym]patientTime
+
+// measureTime returns the time that a result covers: the patients' stays in the cohort without
+// gaps, closed cells and uncommitted epochs. holders maps each patient who counts to a gateway;
+// included lists the gateways in the result.
+func (q *Querier) measureTime(rec *record.Query, holders map[record.Pseudonym]string, included []string, late backlog) timeCovered {
+	var stays []fsm.Stay
+	q.Ledger.View(func(s *fsm.State) { stays = s.Stays(rec.Cohort, rec.Window()) })
+	for _, p := range rec.Pseudonyms {
+		stays = append(stays, fsm.Stay{Patient: p, From: rec.From, To: rec.To})
+	}
+	included = slices.Sorted(slices.Values(included))
+	out, open := timeCovered{}, fsm.Windows(rec)
+	for _, stay := range stays {
+		gateway, counts := holders[stay.Patient]
+		if !counts {
+			continue
+		}
+		limit, behind := late.committed[gateway]
+		if !behind {
+			limit = committedPart{through: record.Always, seconds: record.Always}
+		}
+		if _, in := slices.BinarySearch(included, gateway); !in {
+			limit = committedPart{}
+		}
+		t := out[stay.Patient]
+		t.requested += stay.To - stay.From
+		for _, span := range rec.Spans(stay.Patient) {
+			for _, cell := range open {
+				t.addCovered(span.Cut(cell).Cut(record.Span{From: stay.From, To: min(stay.To, limit.through)}))
+			}
+		}
+		t.covered = min(t.covered, limit.seconds)
+		out[stay.Patient] = t
+	}
+	return out
+}
+
+// measureResult returns the time that the result of a closed query covers.
+func (q *Querier) measureResult(a *Answer, late backlog) timeCovered {
+	query, holders := a.Query, map[record.Pseudonym]string{}
+	if len(query.NotAsked()) > 0 { // otherwise a patient without a gateway was discharged, and does not count
+		for _, p := range query.Patients {
+			holders[p] = ""
+		}
+	}
+	for _, gateway := range slices.Concat(query.Asked, query.LeftOut()) {
+		held, _ := query.Held(gateway)
+		for _, p := range held {
+			holders[p] = gateway
+		}
+	}
+	for _, c := range coursesOf(a.Result) {
+		if absentee(c) {
+			holders[record.PseudonymOf(q.Cluster.Name, c.Patient)] = ""
+		}
+	}
+	return q.measureTime(query.Record, holders, query.AcceptedGateways(), late)
+}
+
+// joinHours adds up the time covered by the hours of a series. An hour without heartbeats counts
+// as covered, and a failed one as missing.
+func joinHours(answered []*Answer, empty, failed []record.Span) timeCovered {
+	out := timeCovered{}
+	for _, a := range answered {
+		for p, hour := range a.time {
+			t := out[p]
+			t.addTime(hour)
+			out[p] = t
+		}
+	}
+	for p, t := range out {
+		for _, hour := range slices.Concat(empty, failed) {
+			t.requested += hour.To - hour.From
+		}
+		for _, hour := range empty {
+			t.addCovered(hour)
+		}
+		out[p] = t
+	}
+	return out
+}
+
+// shortfall describes what is covered of a window, or returns nil if all requested time is.
+func (c timeCovered) shortfall(w Window, suppressed *LeftOut) *Shortfall {
+	s, all := &Shortfall{}, slices.Collect(maps.Values(c))
+	for _, t := range all {
+		s.RequestedSeconds, s.CoveredSeconds = s.RequestedSeconds+t.requested, s.CoveredSeconds+t.covered
+	}
+	if s.CoveredSeconds == s.RequestedSeconds {
+		return nil
+	}
+	window, first := hoursAndMinutes(uint64(w.To-w.From)), all[0]
+	if first.covered == 0 || slices.ContainsFunc(all, func(t patientTime) bool { return t != first }) {
+		s.Title = "Partial result: covers " + describeGroups(all, window) + "."
+	} else {
+		s.Title = fmt.Sprintf("Partial result: covers %s of the %s requested.", hoursAndMinutes(first.covered), window)
+		if first.hull.To-first.hull.From == first.covered {
+			s.Text = "That is " + span(second(first.hull.From), second(first.hull.To)) + "."
+		}
+	}
+	if suppressed != nil {
+		s.Text = strings.TrimSpace(s.Text + " " + suppressed.Title())
+	}
+	return s
+}
+
+// describeGroups says for how many patients all, some and none of the window is covered.
+func describeGroups(all []patientTime, window string) string {
+	var whole, none int
+	var some []uint64
+	for _, t := range all {
+		switch t.covered {
+		case t.requested:
+			whole++
+		case 0:
+			none++
+		default:
+			some = append(some, t.covered)
+		}
+	}
+	var parts []string
+	of := " of " + Count(len(all), "patient")
+	add := func(n int, time string) {
+		if n > 0 {
+			parts, of = append(parts, fmt.Sprintf("%s for %d%s", time, n, of)), ""
+		}
+	}
+	add(whole, window)
+	if len(some) > 0 {
+		time := hoursAndMinutes(slices.Min(some))
+		if slices.Max(some) > slices.Min(some) {
+			time += " to " + hoursAndMinutes(slices.Max(some))
+		}
+		if whole == 0 {
+			time += " of " + window
+		}
+		add(len(some), time)
+	}
+	add(none, "nothing")
+	return strings.Join(parts, ", ")
+}
+
+// hoursAndMinutes writes a duration without rounding, so that a missing epoch shows.
+func hoursAndMinutes(seconds uint64) string {
+	switch h, m := seconds/3600, seconds/60%60; {
+	case h == 0:
+		return fmt.Sprintf("%d min", m)
+	case m == 0:
+		return fmt.Sprintf("%d h", h)
+	default:
+		return fmt.Sprintf("%d h %d min", h, m)
+	}
+}
