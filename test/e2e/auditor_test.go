@@ -50,7 +50,7 @@ func export(t *testing.T, c *cluster, file func(string) string) {
 }
 
 // doctorLeaves presses Ctrl-C while a gateway is waited for, and runs what the
-// message says. She asks about more than the minutes of which everybody has been told.
+// message says.
 func doctorLeaves(t *testing.T, c *cluster) {
 	c.kill("gw-2")
 	cmd := exec.Command(binary, "query", "--config", c.file("dr-a"), "--stat", "mean", "--window", "24h", "--timeout", "15s", "--log-level", "debug")

@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -19,9 +18,6 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 	c := deploy(t, "--gateways", "3", "--servers", "3", "--verifiers", "4", "--patients", "9")
 	c.start("v1", "v2", "v3", "v4", "s1", "s2", "s3", "gw-1", "gw-2", "gw-3")
 	ask := []string{"--stat", "variance", "--window", "24h"}
-	for i := range 9 { // by name, as a cohort's answer without one gateway would give its patients away beside the first
-		ask = append(ask, "--patient", fmt.Sprintf("p-%04d", i+1))
-	}
 
 	receipt := filepath.Join(t.TempDir(), "receipt.tar")
 	c.query(t, 0, "", append(ask, "--receipt", receipt)...).of(t, 3, 9)

@@ -251,7 +251,7 @@ func (c *cluster) waitFor(try func() error) {
 }
 
 // latest is the window that --window means now, as flags that keep their meaning, and its end. That
-// flag moves on every five minutes, and a question about nearly the same time may be refused.
+// flag moves on every five minutes.
 func latest(length time.Duration) (flags []string, to time.Time) {
 	to = time.Now().Add(-querier.EpochDelay).Truncate(stat.EpochSeconds * time.Second).UTC()
 	return []string{"--from", to.Add(-length).Format(time.RFC3339), "--to", to.Format(time.RFC3339)}, to

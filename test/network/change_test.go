@@ -51,21 +51,7 @@ func fails(t *testing.T, code cli.Code, says string, args ...string) {
 
 func answered(t *testing.T, n *Net, gateways int) *querier.Answer {
 	t.Helper()
-	return answeredOf(t, n, n.Question(stat.Mean, stat.RR), gateways)
-}
-
-// fiveMinutes is a question about some of the window: without proofs nobody is told more of what
-// others were in, too.
-func fiveMinutes(n *Net, from int) querier.Ask {
-	ask := n.Question(stat.Mean, stat.RR)
-	ask.From = ask.From.Add(time.Duration(from) * 5 * time.Minute)
-	ask.To = ask.From.Add(5 * time.Minute)
-	return ask
-}
-
-func answeredOf(t *testing.T, n *Net, q querier.Ask, gateways int) *querier.Answer {
-	t.Helper()
-	a := ask(t, n, q)
+	a := ask(t, n, n.Question(stat.Mean, stat.RR))
 	if got := len(a.Query.AcceptedGateways()); got != gateways {
 		t.Fatalf("%d gateways answered, want %d", got, gateways)
 	}
@@ -77,7 +63,7 @@ func answeredOf(t *testing.T, n *Net, q querier.Ask, gateways int) *querier.Answ
 func TestChangesOfALivingCluster(t *testing.T) {
 	n := long(t, Options{Patients: 9})
 	with := func(args ...string) []string { return n.On("op-1", args...) }
-	answeredOf(t, n, fiveMinutes(n, 0), 3)
+	answered(t, n, 3)
 
 	t.Run("stolen gateway", func(t *testing.T) {
 		fails(t, cli.Usage, "--out", with("roster", "propose", "--remove", "gateway/gw-1")...)
@@ -99,7 +85,7 @@ func TestChangesOfALivingCluster(t *testing.T) {
 		t.Logf("cut %v after the record", time.Since(record).Round(time.Millisecond))
 		testkit.Eventually(t, "its certificate is refused", func() bool { return strings.Contains(n.Logs("s1"), `id not in the roster`) })
 		fails(t, cli.Refused, "something else was changed", with("roster", "approve", n.File("gw.json"), "--yes")...)
-		answeredOf(t, n, fiveMinutes(n, 1), 2)
+		answered(t, n, 2)
 	})
 
 	t.Run("a gateway says two things", func(t *testing.T) {
@@ -127,7 +113,7 @@ func TestChangesOfALivingCluster(t *testing.T) {
 		fails(t, cli.Refused, "is leaf", "ledger", "evidence", files[0], "--submit", "--config", n.Config("v2"))
 		edit(t, files[0], `"accused": "gateway/gw-2"`, `"accused": "gateway/gw-3"`)
 		fails(t, cli.Usage, "its payload says otherwise", with("ledger", "evidence", files[0])...)
-		answeredOf(t, n, fiveMinutes(n, 2), 1)
+		answered(t, n, 1)
 		// A ROSTER that names it lets it in again, with a new key only.
 		must(t, with("roster", "propose", "--remove", "gateway/gw-2", "--out", n.File("gw2.json"))...)
 		must(t, with("roster", "approve", n.File("gw2.json"), "--yes")...)
@@ -144,7 +130,7 @@ func TestChangesOfALivingCluster(t *testing.T) {
 		fails(t, cli.NotAuthorised, "may not sign", with("policy", "approve", n.File("policy.json"), "--key", key, "--officer", "dpo-2", "--yes")...)
 		must(t, append(approve, "--yes")...)
 		testkit.Eventually(t, "the policy counts", func() bool { // once the doctor's copy has the policy: one gateway of three patients is left
-			_, err := n.Ask(t.Context(), fiveMinutes(n, 2))
+			_, err := n.Ask(t.Context(), n.Question(stat.Mean, stat.RR))
 			return cli.CodeOf(err) == cli.Refused && strings.Contains(err.Error(), "fewer than 4 patients")
 		})
 	})

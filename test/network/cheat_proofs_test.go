@@ -42,7 +42,7 @@ func TestLiesWithValidProofsAreCaught(t *testing.T) {
 		},
 	})
 	lying := []string{"gw-3", "gw-4", "gw-5", "gw-6"}
-	for i, tt := range []struct {
+	for _, tt := range []struct {
 		question stat.Statistic
 		in, out  []string
 	}{
@@ -51,9 +51,7 @@ func TestLiesWithValidProofsAreCaught(t *testing.T) {
 		// suspended and not even asked.
 		{stat.Variance, []string{"gw-1", "gw-2"}, []string{"gw-3", "gw-5", "gw-6", "gw-7"}},
 	} {
-		want := fiveMinutes(n, i) // another time, so that what was told before leaves nobody out
-		want.Question.Statistic = tt.question
-		a := ask(t, n, want)
+		a := ask(t, n, n.Question(tt.question, stat.RR))
 		check(t, n, a, tt.in...)
 		var out []string
 		for _, e := range a.Query.Excluded() {
