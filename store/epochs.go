@@ -70,7 +70,13 @@ func (p patient) closeEpochs(upTo int64) error {
 			}
 		}
 	}
-	return p.setValue(kindClosed, timeKey(upTo))
+	if err := p.setValue(kindClosed, timeKey(upTo)); err != nil {
+		return err
+	}
+	if _, err := p.indexRecorded(); !IsUnreadable(err) { // a damaged index must not stop recording
+		return err
+	}
+	return nil
 }
 
 // nextWithData returns the first epoch from k on with a beat or an observed

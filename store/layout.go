@@ -22,13 +22,14 @@ import (
 //	                commits   epoch (8)             → CBOR: state, commitment, proof
 //	                notes     epoch (8)             → secret (16), zero while it is open; pauses, digest of the strip
 //	                strips    epoch (8)             → 30 s of ECG, packed
-//	                state, closed (8); of earlier builds also late (8)
+//	                runs      epoch (8)             → the epoch (8) before which all are recorded from there on
+//	                state, closed (8), indexed (8); of earlier builds also late (8)
 //	samples   epoch (8)     → CBOR: status, patients, leaf, index
 //	answers   query id (32) → open or closed (1) CBOR
 //	budget    patient 0 day (4) → units (8); without 0 and day: before days were counted
 //
-// Rhythm, notes and strips have buckets of their own: builds that know none go on with the same
-// file. What they closed cannot be analysed, and has no notes.
+// Rhythm, notes, strips and runs have buckets of their own: builds that know none go on with the same
+// file. What they closed cannot be analysed, and has no notes. Its runs are added later.
 var (
 	kindBeats    = kind{name: []byte("beats"), size: 6, place: ofTime}
 	kindHours    = kind{name: []byte("hours"), later: true, place: ofTime}
@@ -39,10 +40,12 @@ var (
 	kindCommits  = kind{name: []byte("commits"), place: ofEpoch}
 	kindNotes    = kind{name: []byte("notes"), later: true, place: ofEpoch}
 	kindStrips   = kind{name: []byte("strips"), later: true, place: ofEpoch}
+	kindRuns     = kind{name: []byte("runs"), size: 8, later: true, place: ofEpoch}
 
 	kindState   = kind{name: []byte("state")}
 	kindClosed  = kind{name: []byte("closed"), size: 8}
 	kindThinned = kind{name: []byte("thinned"), size: 8} // the epoch below which rows are thinned out
+	kindIndexed = kind{name: []byte("indexed"), size: 8} // the epoch below which runs are complete
 
 	kindSamples = kind{name: []byte("samples"), place: ofEpoch}
 	kindAnswers = kind{name: []byte("answers"), place: func(id []byte) string { return fmt.Sprintf(" %x", id[:4]) }}

@@ -55,6 +55,9 @@ func (s *Store) Tidy(now time.Time, keep Keep) (more bool, err error) {
 func fineFrom(now time.Time) int64 { return now.Add(-fineFor).UnixMicro() / hourUs * hourEpochs }
 
 func (p patient) tidy(now time.Time, keep Keep) (more bool, err error) {
+	if more, err = p.indexRecorded(); more || err != nil { // it reads what is deleted below
+		return more, err
+	}
 	drop, strips := now.Add(-max(keep.Beats, MinKeep)), now
 	if keep.Strips != nil {
 		strips = now.Add(-keep.Strips(p.id))

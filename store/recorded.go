@@ -1,0 +1,108 @@
+package store
+
+import (
+	"errors"
+)
+
+// Run is a stretch of consecutive epochs, half open.
+type Run struct{ From, To int64 }
+
+// indexStep bounds the rows of sums that one transaction adds to a patient's runs, so that a store
+// of an older build is indexed without holding up recording.
+const indexStep = 2048
+
+// Recorded returns the runs of closed epochs in [from, to) in which the patient has a beat in a
+// good signal: the epochs that [Store.NextEpoch] has a gateway commit to. The result stays the same
+// after beats are deleted and sums are thinned out.
+func (s *Store) Recorded(id string, from, to int64) (runs []Run, err error) {
+	err = s.of(id, func(p patient) error {
+		runs, err = p.recorded(from, to)
+		return err
+	})
+	return runs, wrap(err, "read recorded epochs in [%d, %d)", from, to)
+}
+
+func (p patient) recorded(from, to int64) (runs []Run, err error) {
+	indexed, err := p.number(kindIndexed)
+	if err != nil {
+		return nil, err
+	}
+	rows := p.table(kindRuns)
+	first, _, _ := rows.last(from + 1) // each reports a damaged row
+	err = rows.each(first, timeKey(to), func(key, body []byte) error {
+		runs = appendRun(runs, Run{max(keyTime(key), from), min(keyTime(body), to)})
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	rest, _ := p.scanRecorded(max(from, indexed), to, maxEpoch)
+	for _, r := range rest {
+		runs = appendRun(runs, r)
+	}
+	return runs, nil
+}
+
+// appendRun adds r behind the ascending runs, joined to the last one if they touch.
+func appendRun(runs []Run, r Run) []Run {
+	switch n := len(runs); {
+	case r.From >= r.To:
+	case n > 0 && runs[n-1].To == r.From:
+		runs[n-1].To = r.To
+	default:
+		runs = append(runs, r)
+	}
+	return runs
+}
+
+// scanRecorded finds the recorded epochs of [from, to) in at most limit rows of sums, and returns the
+// epoch at which it stopped.
+//
+// Sums that have gained an interval or a pause prove a beat in a good signal, even if an older build
+// has deleted the beats. An hour that an older build has thinned out counts as one epoch, because
+// time without heartbeats must never count as recorded.
+func (p patient) scanRecorded(from, to int64, limit int) (runs []Run, next int64) {
+	before, beforeErr := p.sumsBefore(from)
+	rows := p.table(kindSums)
+	for next = from; ; limit-- {
+		key, body, err := rows.first(next)
+		if key == nil || keyTime(key) >= to {
+			return runs, max(to, from)
+		}
+		if limit == 0 {
+			return runs, next
+		}
+		var now sums
+		if err == nil {
+			now, err = p.sums(key, body)
+		}
+		k := keyTime(key)
+		gained := err == nil && beforeErr == nil && (now.totals.N > before.totals.N || now.totals.Pauses > before.totals.Pauses)
+		if gained || p.worn(k) {
+			runs = appendRun(runs, Run{k, k + 1})
+		}
+		before, beforeErr, next = now, err, k+1
+	}
+}
+
+// indexRecorded adds closed epochs to the patient's runs, and reports whether more are left. It
+// also catches up with epochs that an older build has closed.
+func (p patient) indexRecorded() (more bool, err error) {
+	closed, closedErr := p.number(kindClosed)
+	indexed, err := p.number(kindIndexed)
+	if err := errors.Join(closedErr, err); err != nil || indexed >= closed {
+		return false, err
+	}
+	runs, next := p.scanRecorded(indexed, closed, indexStep)
+	rows := p.table(kindRuns)
+	// A damaged last run stays as it is, and Recorded reports it.
+	if key, body, err := rows.last(maxEpoch); err == nil && key != nil && len(runs) > 0 && keyTime(body) == runs[0].From {
+		runs[0].From = keyTime(key)
+	}
+	for _, r := range runs {
+		if err := p.table(kindRuns).put(timeKey(r.From), timeKey(r.To)); err != nil {
+			return false, err
+		}
+	}
+	return next < closed, p.setValue(kindIndexed, timeKey(next))
+}
