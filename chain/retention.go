@@ -58,9 +58,9 @@ func (n *Node) sweep(now int64) error {
 	return nil
 }
 
-// named calls f with the blobs that the ledger needs at ledger time now: those of keys, which
-// outlive any question, and those that a record of the last time names. So nobody may have a
-// key's blob deleted by naming it in a record of his own.
+// named calls f with the blobs that the ledger needs at ledger time now: those of keys and the lists
+// of answers in the release history, which outlive any query, and those that a recent record names.
+// So no node can have one of the former deleted by naming it in a record of its own.
 func (n *Node) named(now int64, f func(blob.Digest)) error {
 	var first uint64
 	var keys []uint64
@@ -70,6 +70,11 @@ func (n *Node) named(now int64, f func(blob.Digest)) error {
 		for generation := range next {
 			if k, ok := s.Key(generation); ok { // the state forgets failed generations
 				keys = append(keys, k.Leaves...)
+			}
+		}
+		for _, q := range s.Told(0) {
+			if q.Declares() {
+				f(q.List())
 			}
 		}
 	})

@@ -74,6 +74,26 @@ func TestOldBlobsGo(t *testing.T) {
 	}
 }
 
+// TestListsOfTheReleaseHistoryStay checks that a list of answers is kept for good just if disclosure
+// control needs its declarations.
+func TestListsOfTheReleaseHistoryStay(t *testing.T) {
+	t.Parallel()
+	l := fsmtest.Keyed(t, fsmtest.Options{})
+	cohort, _ := l.Run(l.QueryRecord())
+	byName, _ := l.Run(l.ByName(l.QueryRecord(), "p-0001"))
+	l.Cut(1000)
+	l.Cut(400 * 24 * 3600_000)
+	n := stillWithFiles(t, l)
+	n.ledger = folded(t, l)
+	kept := map[blob.Digest]bool{}
+	if err := n.named(n.LedgerTime(), func(d blob.Digest) { kept[d] = true }); err != nil {
+		t.Fatal(err)
+	}
+	if audited, other := kept[l.Query(cohort).List()], kept[l.Query(byName).List()]; !audited || other {
+		t.Errorf("the list of a cohort query is kept: %t, of a query by name: %t; want true, false", audited, other)
+	}
+}
+
 // TestBlobsOfAFailedKeyGenerationGo, while those of the keys before and after it stay.
 func TestBlobsOfAFailedKeyGenerationGo(t *testing.T) {
 	t.Parallel()

@@ -2,6 +2,7 @@ package disclosure
 
 import (
 	"encoding/binary"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -59,7 +60,7 @@ func columnsOfSquares(w *world, sums []Sum, knows func(record.Pseudonym) uint64)
 		}
 		in := map[string][]int{}
 		for i, s := range sums {
-			if d := heartbeats(w, s)[p]; d != "" {
+			if d := fmt.Sprint(s[p]); len(s[p]) > 0 {
 				in[d] = append(in[d], i)
 			}
 		}

@@ -1,124 +1,133 @@
 package disclosure
 
 import (
+	"cmp"
+	"iter"
 	"maps"
 	"slices"
+	"sort"
 
 	"statnet/chain/record"
 )
 
-// Groups are the heartbeats of the sums that somebody has heard, by the sums that hold them.
+// Groups partitions the epochs of released sums by the sums that contain them.
 type Groups struct {
-	recorded Recorded
-	parts    map[record.Pseudonym][]part         // ascending and apart
-	time     map[uint64]map[record.Pseudonym]int // by group: epochs with heartbeats of each patient
-	last     uint64                              // newest group
+	parts map[record.Pseudonym][]part         // ascending and apart
+	time  map[uint64]map[record.Pseudonym]int // by group: the number of epochs of each patient
+	blind map[uint64]bool                     // groups that may have epochs without heartbeats
+	last  uint64                              // newest group
 }
 
 // part is a stretch of one patient's time that lies in one group.
 type part struct {
 	Span
-	group uint64 // 0: no sum holds it
+	group uint64 // unreleased, or the number of a group
 }
 
-// NewGroups is of somebody who has heard nothing.
-func NewGroups(r Recorded) *Groups {
-	return &Groups{recorded: r, parts: map[record.Pseudonym][]part{}, time: map[uint64]map[record.Pseudonym]int{}}
+// unreleased stands for the epochs that no sum contains.
+const unreleased = 0
+
+// NewGroups returns the partition before any sum is released.
+func NewGroups() *Groups {
+	return &Groups{parts: map[record.Pseudonym][]part{}, time: map[uint64]map[record.Pseudonym]int{}, blind: map[uint64]bool{}}
 }
 
-func (g *Groups) copy() *Groups {
-	out := *g
-	out.parts, out.time = maps.Clone(g.parts), map[uint64]map[record.Pseudonym]int{} // parts are replaced, never changed
+func (g *Groups) clone() *Groups {
+	out := &Groups{parts: maps.Clone(g.parts), time: maps.Clone(g.time), blind: maps.Clone(g.blind), last: g.last}
+	for p, own := range g.parts {
+		out.parts[p] = slices.Clone(own)
+	}
 	for group, time := range g.time {
 		out.time[group] = maps.Clone(time)
-	}
-	return &out
-}
-
-// cut divides a span of a patient's time by the groups in it.
-func (g *Groups) cut(p record.Pseudonym, s Span) (out []part) {
-	own := g.parts[p]
-	first, _ := slices.BinarySearchFunc(own, s.From, func(x part, at uint64) int {
-		if x.To <= at {
-			return -1
-		}
-		return 1
-	})
-	at := s.From
-	for _, x := range own[first:] {
-		if x.From >= s.To {
-			break
-		}
-		if at < x.From {
-			out = append(out, part{Span{at, x.From}, 0})
-		}
-		x.Span = x.cut(s)
-		out, at = append(out, x), x.To
-	}
-	if at < s.To {
-		out = append(out, part{Span{at, s.To}, 0})
 	}
 	return out
 }
 
-// Add has her hear a sum: it divides each group that it holds a part of.
-func (g *Groups) Add(s Sum) {
-	next := map[uint64]uint64{} // what a group becomes inside of the sum
-	for p, spans := range s {
-		for _, span := range spans {
-			taken := g.cut(p, span)
-			for i, x := range taken {
-				if next[x.group] == 0 {
-					g.last++
-					next[x.group] = g.last
-				}
-				n := in(g.recorded, p, x.Span)
-				g.move(p, x.group, -n)
-				taken[i].group = next[x.group]
-				g.move(p, taken[i].group, n)
+// split yields a patient's spans, divided by the groups in them.
+func (g *Groups) split(p record.Pseudonym, spans []Span) iter.Seq[part] {
+	return func(yield func(part) bool) {
+		own := g.parts[p]
+		for _, s := range spans {
+			if len(own) > 1 && own[1].To <= s.From {
+				own = own[firstAfter(own, s.From):]
 			}
-			g.replace(p, span, taken)
+			for !s.empty() {
+				for len(own) > 0 && own[0].To <= s.From {
+					own = own[1:]
+				}
+				next := part{s, unreleased}
+				if len(own) > 0 && own[0].From <= s.From {
+					next = part{own[0].cut(s), own[0].group}
+				} else if len(own) > 0 {
+					next.To = min(s.To, own[0].From)
+				}
+				if !yield(next) {
+					return
+				}
+				s.From = next.To
+			}
 		}
 	}
 }
 
-func (g *Groups) move(p record.Pseudonym, group uint64, n int) {
-	if group == 0 || n == 0 {
+// firstAfter returns the index of the first part that ends after an epoch.
+func firstAfter(parts []part, epoch uint64) int {
+	return sort.Search(len(parts), func(i int) bool { return parts[i].To > epoch })
+}
+
+// Add records a released sum, which divides each group that it contains a part of.
+func (g *Groups) Add(s Sum) { g.add(s, false) }
+
+// add is Add for a sum whose spans may be blind. The part of a blind group that a sum with known
+// epochs contains is no longer blind.
+func (g *Groups) add(s Sum, blind bool) {
+	inside := map[uint64]uint64{} // what each group becomes inside of the sum
+	for p, spans := range s {
+		taken := slices.Collect(g.split(p, spans))
+		for i, x := range taken {
+			if inside[x.group] == unreleased {
+				g.last++
+				if inside[x.group] = g.last; blind {
+					g.blind[g.last] = true
+				}
+			}
+			taken[i].group = inside[x.group]
+			g.count(p, x.group, -x.length())
+			g.count(p, taken[i].group, x.length())
+		}
+		g.replace(p, spans, taken)
+	}
+}
+
+// count changes the number of a patient's epochs in a group.
+func (g *Groups) count(p record.Pseudonym, group uint64, by int) {
+	if group == unreleased {
 		return
 	}
-	if g.time[group] == nil {
-		g.time[group] = map[record.Pseudonym]int{}
+	time := g.time[group]
+	if time == nil {
+		time = map[record.Pseudonym]int{}
+		g.time[group] = time
 	}
-	if g.time[group][p] += n; g.time[group][p] == 0 {
-		delete(g.time[group], p)
+	if time[p] += by; time[p] == 0 {
+		delete(time, p)
 	}
-	if len(g.time[group]) == 0 {
+	if len(time) == 0 {
 		delete(g.time, group)
+		delete(g.blind, group)
 	}
 }
 
-// replace puts new parts in the place of a span.
-func (g *Groups) replace(p record.Pseudonym, s Span, by []part) {
-	var next []part
-	keep := func(span Span, group uint64) {
-		if span.empty() || in(g.recorded, p, span) == 0 {
-			return
-		}
-		if n := len(next); n > 0 && next[n-1].group == group && in(g.recorded, p, Span{next[n-1].To, span.From}) == 0 {
-			next[n-1].To = span.To
-			return
-		}
-		next = append(next, part{span, group})
-	}
+// replace puts new parts in the place of some spans of a patient.
+func (g *Groups) replace(p record.Pseudonym, spans []Span, parts []part) {
 	own := g.parts[p]
-	for _, x := range own {
-		keep(Span{x.From, min(x.To, s.From)}, x.group)
+	from := firstAfter(own, spans[0].From)
+	to := from
+	for ; to < len(own) && own[to].From < spans[len(spans)-1].To; to++ {
+		for _, rest := range minus([]Span{own[to].Span}, spans) {
+			parts = append(parts, part{rest, own[to].group})
+		}
 	}
-	for _, x := range by {
-		keep(x.Span, x.group)
-	}
-	for _, x := range own {
-		keep(Span{max(x.From, s.To), x.To}, x.group)
-	}
-	g.parts[p] = next
+	slices.SortFunc(parts, func(a, b part) int { return cmp.Compare(a.From, b.From) })
+	g.parts[p] = slices.Replace(own, from, to, parts...)
 }

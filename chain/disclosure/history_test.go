@@ -34,17 +34,17 @@ func TestReaders(t *testing.T) {
 			beds := [][2]int{{0, 0}, {0, 8}, {from, from + 1 + r.IntN(8-from)}, {6, 8}}[r.IntN(4)]
 			readers = append(readers, w.reader(fmt.Sprint("dr-", i), beds[0], beds[1]))
 		}
-		h := NewHistory(w)
+		h := NewHistory()
 		told := map[string][]Sum{}
 		var all []Sum
 		for _, want := range curious(r, w, epochs, 20, k) {
 			by := readers[r.IntN(3)].Name
 			to := h.Audiences(by, readers)
-			s, ok := mostOf(want, w, to)
+			s, ok := mostOf(want, to)
 			if !ok {
 				continue
 			}
-			if again, ok := mostOf(s, w, to); !ok || !Same(w, again, s) {
+			if again, ok := mostOf(s, to); !ok || !same(again, s) {
 				t.Fatalf("world %d: a plan fails its own check", seed)
 			}
 			h.Tell(by, s, MayShow(s, to))
@@ -78,7 +78,7 @@ func TestReaders(t *testing.T) {
 func TestSquaresAreRemembered(t *testing.T) {
 	for _, shown := range []bool{true, false} {
 		w := always(8, 288)
-		h, readers := NewHistory(w), []Reader{w.reader("dr-a", 0, 0), w.reader("dr-b", 0, 0)}
+		h, readers := NewHistory(), []Reader{w.reader("dr-a", 0, 0), w.reader("dr-b", 0, 0)}
 		h.Tell("dr-a", w.sum(Span{0, 288}, w.all()...), shown)
 		for _, r := range readers {
 			if got := MayShow(w.sum(Span{0, 288}, w.all()[1:]...), h.Audiences(r.Name, readers)); got == shown {
@@ -92,7 +92,7 @@ func TestSquaresAreRemembered(t *testing.T) {
 func TestExposed(t *testing.T) {
 	for named, alone := range [][]int{nil, nil, nil, {3, 4}, {4}, nil} {
 		w := always(5, 288)
-		h := NewHistory(w)
+		h := NewHistory()
 		h.Tell("dr-a", w.sum(Span{0, 100}, w.all()...), false)
 		want := []record.Pseudonym(nil)
 		for _, i := range alone {
@@ -109,21 +109,21 @@ func TestExposed(t *testing.T) {
 func TestNobodyChooses(t *testing.T) {
 	for _, n := range []int{5, 30} {
 		w := always(n, 288)
-		h, all := NewHistory(w), w.all()
+		h, all := NewHistory(), w.all()
 		readers := []Reader{w.reader("dr-a", 0, 0), w.reader("dr-b", 0, 0)}
 		day := Span{0, 288}
 		everybody := w.sum(day, all...)
-		got, ok := mostOf(everybody, w, h.Audiences("dr-a", readers))
-		if !ok || !Same(w, got, everybody) {
+		got, ok := mostOf(everybody, h.Audiences("dr-a", readers))
+		if !ok || !same(got, everybody) {
 			t.Errorf("ward of %d: %d patients of all", n, len(got))
 		}
 		for _, chosen := range [][]record.Pseudonym{all[:3], all[:n-1], all[:n-2]} {
-			if Same(w, got, w.sum(day, chosen...)) {
+			if same(got, w.sum(day, chosen...)) {
 				t.Errorf("ward of %d: she may choose %d", n, len(chosen))
 			}
 		}
 		h.Tell("dr-a", got, true)
-		if again, ok := mostOf(everybody, w, h.Audiences("dr-b", readers)); !ok || len(again) != n {
+		if again, ok := mostOf(everybody, h.Audiences("dr-b", readers)); !ok || len(again) != n {
 			t.Errorf("ward of %d: the other doctor is told of %d", n, len(again))
 		}
 	}

@@ -1,10 +1,8 @@
 package disclosure
 
 import (
-	"crypto/sha256"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 
 	"statnet/chain/fsm"
@@ -12,148 +10,6 @@ import (
 	"statnet/stat"
 	"statnet/test/fsmtest"
 )
-
-const doctor, colleague = "querier/dr-a", "querier/dr-b"
-
-// cluster is a ledger with an honest verifier, and two doctors who may ask about ward-a.
-type cluster struct {
-	*fsmtest.Ledger
-	planner *Planner
-}
-
-func newCluster(t testing.TB, o fsmtest.Options) *cluster {
-	t.Helper()
-	l := fsmtest.Keyed(t, o)
-	c := &cluster{l, NewPlanner(l.Index)}
-	c.policy(o.Gateways*o.Patients, "")
-	return c
-}
-
-// policy has the first patients lie in ward-a, and the doctor name some.
-func (c *cluster) policy(patients int, named string) {
-	c.T.Helper()
-	var ward []string
-	for i := range patients {
-		ward = append(ward, fmt.Sprintf("p-%04d", i+1))
-	}
-	c.wardOf(ward, named)
-}
-
-func (c *cluster) wardOf(patients []string, named string) {
-	c.T.Helper()
-	rule := "signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical, max_repeats: 300}"
-	c.Must("operator/op-1", c.Policy(fmt.Sprintf(`version: 1
-cohorts: [{id: ward-a, patients: [%s]}]
-policy: [{querier: dr-a, statistics: [mean, variance, series], patients: [%s], %s, {querier: dr-b, statistics: [mean, variance, series], %s]
-`, strings.Join(patients, ", "), named, rule, rule)))
-}
-
-// want is a question about ward-a in some hours before now.
-func (c *cluster) want(from, to int, q stat.Question) *record.Query {
-	r := c.QueryRecord()
-	now := c.NowMS / 1000 / 3600 * 3600
-	r.From, r.To, r.PolicyLeaf = now-uint64(from)*3600, now-uint64(to)*3600, c.State.Policy().Leaf
-	r.Statistic, r.Params = string(q.Statistic), q.Params()
-	return r
-}
-
-func mean() stat.Question { return stat.Question{Statistic: stat.Mean, Signal: stat.RR} }
-
-func profile(cells uint32) stat.Question {
-	return stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: cells}
-}
-
-// ask plans a question, has some gateways answer it, and says what became of it. If the others were
-// missed, it comes again without them.
-func (c *cluster) ask(by string, want *record.Query, gateways ...string) (*fsm.Query, error) {
-	c.T.Helper()
-	q, err := c.once(by, want, nil, gateways...)
-	if err != nil || q.Outcome != record.OutcomeTooClose {
-		return q, err
-	}
-	var silent []record.Pseudonym
-	for _, g := range c.Gateways {
-		if !slices.Contains(gateways, g) {
-			silent = append(silent, c.Own(g)...)
-		}
-	}
-	again := *want
-	again.Nonce[15]++
-	again.After = q.ID
-	return c.once(by, &again, silent, gateways...)
-}
-
-func (c *cluster) once(by string, want *record.Query, silent []record.Pseudonym, gateways ...string) (*fsm.Query, error) {
-	c.T.Helper()
-	p, err := c.planner.Plan(c.State, by, want, silent)
-	if err != nil {
-		return nil, err
-	}
-	res, err := c.Post(by, p.Query)
-	if err != nil {
-		c.T.Fatalf("a planned question is refused: %v", err)
-	}
-	c.Cut(20)
-	q := c.Query(res.Query)
-	if !c.planner.AsPlanned(c.State, q, silent) {
-		c.T.Errorf("another verifier plans question %x otherwise", q.ID[:4])
-	}
-	list := c.Replies(q.ID, gateways...)
-	q = c.Taken(q.ID, list)
-	end := record.EndBody{QueryID: q.ID, Outcome: q.OutcomeNow(), List: sha256.Sum256(list)}
-	if end.Outcome.Opened() {
-		near, ok := c.planner.Stands(c.State, q)
-		if ok {
-			c.Must(c.Verifiers[0], c.TallyRecord(q.ID, gateways...))
-			c.Finish(q.ID)
-			return c.Query(q.ID), nil
-		}
-		end.Outcome, end.Near = record.OutcomeTooClose, near
-	}
-	c.Must(c.Verifiers[0], c.EndOf(end))
-	c.Cut(20)
-	return c.Query(q.ID), nil
-}
-
-// wear has each patient record one epoch in each of her hours before now.
-func (c *cluster) wear(hours ...[]int) {
-	c.T.Helper()
-	if !c.State.Proofs() {
-		return
-	}
-	now := c.NowMS / 1000 / 3600 * 12
-	for h := 24; h > 0; h-- {
-		var all []*record.Sample
-		var by []string
-		i := 0
-		for _, g := range c.Gateways {
-			var own []record.Pseudonym
-			for _, p := range c.Own(g) {
-				if i < len(hours) && slices.Contains(hours[i], h) {
-					own = append(own, p)
-				}
-				i++
-			}
-			if len(own) > 0 {
-				by, all = append(by, g), append(all, c.SampleOf(g, now-uint64(h)*12, own...))
-			}
-		}
-		if len(all) > 0 {
-			c.Batch(by, all...)
-		}
-	}
-	c.Cut(1000)
-}
-
-// lacks counts the epochs that an answer leaves out.
-func (c *cluster) lacks(q *fsm.Query) (n int) {
-	for _, g := range q.Record.Without {
-		if n++; c.State.Proofs() {
-			n += c.Index.Before(g.Patient, g.To/300) - c.Index.Before(g.Patient, g.From/300) - 1
-		}
-	}
-	return n
-}
 
 // TestTwoAnswersGiveNobodyAway: of six patients at three gateways the difference of two answers
 // would be about one or two. These are left out, or nothing is opened.
@@ -186,54 +42,19 @@ func TestTwoAnswersGiveNobodyAway(t *testing.T) {
 		{"a gateway is back", same(2, 1), asked{2, 0, mean(), all[:2], 0, ""}, asked{2, 0, mean(), all, 4, ""}},
 		{"two patients recorded", [][]int{{1}, {1}}, asked{2, 0, mean(), all, 0, "P3"}, asked{1, 0, mean(), all, 0, "P3"}},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			c := newCluster(t, fsmtest.Options{Proofs: true, Gateways: 3, Patients: 2})
+		inBothModes(t, tt.name, func(t *testing.T, proofs bool) {
+			c := newCluster(t, fsmtest.Options{Proofs: proofs, Gateways: 3, Patients: 2})
 			c.wear(tt.worn...)
 			for i, x := range []asked{tt.first, tt.then} {
 				q, err := c.ask([]string{doctor, colleague}[i], c.want(x.from, x.to, x.question), x.gateways...)
 				r, refused := fsm.AsRefusal(err)
 				switch {
+				case x.rule == "P3" && !proofs && err == nil && q.Outcome == record.OutcomeCohortTooSmall: // only the answers show it
 				case refused != (x.rule != "") || refused && r.Rule != x.rule:
 					t.Errorf("question %d: %v, want refused by %q", i, err, x.rule)
 				case !refused && (!q.Outcome.Opened() || c.lacks(q) != x.lacks):
 					t.Errorf("question %d: %s, lacks %d epochs, want %d", i, q.Outcome, c.lacks(q), x.lacks)
 				}
-			}
-		})
-	}
-}
-
-// TestWithoutProofs: nobody knows who recorded when, so each heartbeat is opened once. The same sum
-// is told again, to anybody.
-func TestWithoutProofs(t *testing.T) {
-	all := []string{"gateway/gw-1", "gateway/gw-2", "gateway/gw-3"}
-	for _, tt := range []struct {
-		name     string
-		from, to int
-		first    []string // gateways that answer
-		then     []string
-		patients int // in the second answer; 0: refused
-		without  int // spans that it leaves out
-	}{
-		{"the same again", 3, 1, all, all, 6, 0},
-		{"the same, and a gateway is away", 3, 1, all, all[:2], 0, 0},
-		{"the same, and a gateway is back", 3, 1, all[:2], all, 4, 2},
-		{"an hour more", 4, 1, all, all, 6, 6},
-		{"half of it", 2, 1, all, all, 0, 0},
-		{"two hours more", 5, 1, all, all, 6, 6},
-		{"another time", 1, 0, all, all, 6, 0},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			c := newCluster(t, fsmtest.Options{Gateways: 3, Patients: 2})
-			if q, err := c.ask(doctor, c.want(3, 1, mean()), tt.first...); err != nil || !q.Outcome.Opened() {
-				t.Fatalf("%v, %v", q, err)
-			}
-			q, err := c.ask(colleague, c.want(tt.from, tt.to, mean()), tt.then...)
-			switch {
-			case tt.patients == 0 && err == nil && q.Outcome.Opened():
-				t.Errorf("opened, of %d patients", q.Participants())
-			case tt.patients > 0 && (err != nil || int(q.Participants()) != tt.patients || c.lacks(q) != tt.without):
-				t.Errorf("%v, %+v; want %d patients, without %d spans", err, q, tt.patients, tt.without)
 			}
 		})
 	}
@@ -274,7 +95,7 @@ func TestOnlyThePlan(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := c.planner.AsPlanned(c.State, c.Query(res.Query), nil); got != tt.want {
+		if got := c.asPlanned(c.Query(res.Query), nil); got != tt.want {
 			t.Errorf("without %s: as planned %t, want %t", tt.name, got, tt.want)
 		}
 		c.Cut(20)
@@ -289,7 +110,7 @@ func TestOnlyThePlan(t *testing.T) {
 	open := c.want(3, 0, profile(0b111))
 	open.CohortHash = record.CohortDigest(c.State.PatientsOf(open))
 	res, err := c.Post(doctor, open)
-	if err != nil || c.planner.AsPlanned(c.State, c.Query(res.Query), nil) {
+	if err != nil || c.asPlanned(c.Query(res.Query), nil) {
 		t.Errorf("with that hour open it is as planned, too, %v", err)
 	}
 }
@@ -312,4 +133,89 @@ func TestWhoMayNameSome(t *testing.T) {
 			t.Errorf("her colleague: %v", err)
 		}
 	}
+}
+
+// TestConcurrentQueries checks that a query is compared with the history as of its own leaf for its
+// plan, and with the newest one before it is decrypted.
+func TestConcurrentQueries(t *testing.T) {
+	inBothModes(t, "", func(t *testing.T, proofs bool) {
+		c := newCluster(t, fsmtest.Options{Proofs: proofs, Gateways: 3, Patients: 2})
+		others, hers := []int{3, 2}, []int{3, 2, 1}
+		c.wear(others, others, others, hers, others, others)
+		slow, err := c.register(colleague, c.want(3, 1, mean()), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		fast, err := c.ask(doctor, c.want(3, 0, mean()), c.Gateways...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := c.answer(slow, nil, c.Gateways...); got.Outcome != record.OutcomeTooClose || got.Near != fast.ID {
+			t.Errorf("the slower query ends as %s near %x, want too close to the faster one", got.Outcome, got.Near[:4])
+		}
+	})
+}
+
+// TestIndividualLevelGapsAreThePlan checks that the treating doctor cannot cut finer than her grain
+// with gaps of her own, also not while the policy changes.
+func TestIndividualLevelGapsAreThePlan(t *testing.T) {
+	c := newCluster(t, fsmtest.Options{Gateways: 3, Patients: 2})
+	c.policy(6, everybody(6))
+	honest, cut := c.want(2, 0, mean()), c.want(2, 0, mean())
+	cut.Without = []record.Gap{{Patient: c.State.PatientsOf(cut)[0], From: cut.From, To: cut.From + 300}}
+	ids := []record.Hash{c.Ask(honest), c.Ask(cut)}
+	for _, when := range []string{"under its policy", "under the next policy"} {
+		if honestOK, cutOK := c.asPlanned(c.Query(ids[0]), nil), c.asPlanned(c.Query(ids[1]), nil); !honestOK || cutOK {
+			t.Errorf("%s: as planned without gaps %t, with a gap %t; want true, false", when, honestOK, cutOK)
+		}
+		c.policy(6, everybody(6))
+	}
+}
+
+// TestADischargedPatientIsNotSuppressed checks that the time of a patient whom no gateway holds any more
+// does not make the treating doctor's result look trimmed.
+func TestADischargedPatientIsNotSuppressed(t *testing.T) {
+	inBothModes(t, "", func(t *testing.T, proofs bool) {
+		c := newCluster(t, fsmtest.Options{Proofs: proofs, Gateways: 3, Patients: 2})
+		c.wear([]int{1}, []int{1}, []int{1}, []int{1}, []int{1}, []int{1})
+		c.Must("operator/op-1", c.Policy(fmt.Sprintf(`version: 1
+gateways: [{id: gw-3, server: s3, patients: [p-0005]}]
+cohorts: [{id: ward-a, patients: [%s]}]
+policy: [{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], patients: [%[1]s], min_cohort: 3, purpose: clinical}]
+`, everybody(5))))
+		p, err := c.plan(doctor, c.want(2, 0, mean()), nil)
+		if err != nil || p.Left != p.Wanted || len(p.Query.Without) > 0 {
+			t.Errorf("got %+v, %v; want a plan that suppresses nothing", p, err)
+		}
+	})
+}
+
+// TestOldSuppressionIsByTheHour checks that suppressing whole hours, where gateways keep no finer sums,
+// isolates no patient either. One patient alone has recorded behind the end of the first window.
+func TestOldSuppressionIsByTheHour(t *testing.T) {
+	inBothModes(t, "", func(t *testing.T, proofs bool) {
+		w := newWard(t, fsmtest.Options{Proofs: proofs, Gateways: 3, Patients: 3}, "", 1)
+		for i := range w.worn {
+			for e := range 4 * hour {
+				w.worn[i] = append(w.worn[i], e < 42 || i == 0)
+			}
+		}
+		w.Cut(4 * 3600_000)
+		for e := w.begin; proofs && e < w.begin+4*hour; e++ {
+			for _, g := range w.Gateways {
+				if own := slices.DeleteFunc(w.Own(g), func(p record.Pseudonym) bool { return !w.Worn(p, e) }); len(own) > 0 {
+					w.Batch([]string{g}, w.SampleOf(g, e, own...))
+				}
+			}
+		}
+		var x tally
+		all, first := w.want(4, 0, mean()), w.want(4, 0, mean())
+		first.To -= 6 * record.WindowGrain
+		w.count(&x, doctor, first, w.Gateways...)
+		w.Cut(100 * oneDay)
+		w.count(&x, doctor, all, w.Gateways...) // the ledger refuses gaps that are not on the hour
+		if isolated := w.isolated(x.released, 0); x.refused > 0 || x.trimmed != 1 || isolated > 0 {
+			t.Errorf("%v, %d patients isolated; want the second result trimmed and none", &x, isolated)
+		}
+	})
 }

@@ -18,16 +18,16 @@ func TestNobodyIsGivenAway(t *testing.T) {
 	for seed := range uint64(worlds) {
 		r := rand.New(rand.NewPCG(seed, 3))
 		w := random(r, 8, epochs)
-		her, some := w.listener(k, nobody), w.listener(k, nobody)
+		her, some := listener(k, nobody), listener(k, nobody)
 		wanted := curious(r, w, epochs, 20, k)
 		var got, squares []Sum
 		for i, want := range wanted {
-			s, ok := mostOf(want, w, []Audience{her})
+			s, ok := mostOf(want, []Audience{her})
 			if !ok {
 				continue
 			}
 			for _, a := range []Audience{her, some} {
-				if again, ok := mostOf(s, w, []Audience{a}); !ok || !Same(w, again, s) {
+				if again, ok := mostOf(s, []Audience{a}); !ok || !same(again, s) {
 					t.Fatalf("world %d, question %d: a plan fails its own check", seed, i)
 				}
 			}
@@ -87,12 +87,12 @@ func TestKnownCases(t *testing.T) {
 			}
 		}
 		w := newWorld(worn)
-		her := w.listener(k, nobody)
+		her := listener(k, nobody)
 		var got []Sum
 		for _, x := range append(slices.Clone(tt.first), tt.then) {
 			want := w.sum(x, w.all()...)
-			s, ok := mostOf(want, w, []Audience{her})
-			lacks := want.Epochs(w) - s.Epochs(w)
+			s, ok := mostOf(want, []Audience{her})
+			lacks := want.Epochs() - s.Epochs()
 			if !ok || x == tt.then && lacks != tt.lacks || x != tt.then && lacks != 0 {
 				t.Errorf("%s: epochs %d to %d: %t, lacks %d epochs, want %d", tt.name, x.From, x.To, ok, lacks, tt.lacks)
 			}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"testing"
 
-	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
 )
@@ -41,14 +40,15 @@ func (h *hospital) recordDay() {
 			}
 		}
 		for _, g := range h.Gateways {
-			if len(own[g]) > 0 {
+			if len(own[g]) > 0 && h.State.Proofs() {
 				at := h.NowMS/300_000 + uint64(hour)*12
 				by, all = append(by, g), append(all, h.SampleOf(g, at, record.SortPseudonyms(own[g])...))
 			}
 		}
 	}
-	h.Cut(oneDay)
-	h.Batch(by, all...)
+	if h.Cut(oneDay); h.State.Proofs() {
+		h.Batch(by, all...)
+	}
 	h.Cut(1000)
 }
 
@@ -66,22 +66,32 @@ func (h *hospital) admit() {
 	for _, i := range h.beds {
 		ward = append(ward, fmt.Sprintf("p-%04d", i+1))
 	}
-	h.wardOf(ward, "")
+	h.wardOf(ward, everybody(len(h.worn)))
 }
 
-// TestQuarter asks for a quarter of a year what doctors ask, on a ledger: hardly anything is refused, and no
-// combination of the answers is about fewer than three patients. Without the rule many are.
-func TestQuarter(t *testing.T) {
+// TestQuarter runs the queries of a quarter of a year, while patients come and go and gateways fail.
+// Cohort-only queriers are refused at most 2 % of the time, and no combination of their results
+// isolates fewer than three patients. Without disclosure control some do. The treating doctor, who
+// sends the same queries, is never refused and nothing is suppressed for her.
+func TestQuarter(t *testing.T) { inBothModes(t, "", quarter) }
+
+func quarter(t *testing.T, proofs bool) {
 	days := 90
 	if testing.Short() {
 		days = 42
 	}
-	h := &hospital{cluster: newCluster(t, fsmtest.Options{Proofs: true, Gateways: 4, Patients: 3}), world: &world{worn: make([][]bool, 12)},
+	h := &hospital{cluster: newCluster(t, fsmtest.Options{Proofs: proofs, Gateways: 4, Patients: 3}), world: &world{worn: make([][]bool, 12)},
 		r: rand.New(rand.NewPCG(90, 0)), beds: []int{0, 1, 2, 3, 4, 6}, waiting: []int{5, 7, 8, 9, 10, 11}, on: map[int]bool{}}
 	h.Cut(oneDay - h.NowMS%oneDay)
 	h.begin = h.NowMS / 300_000
-	var told, wanted []Sum
-	asked, refused, missing, all := 0, 0, 0, 0
+	number := map[record.Pseudonym]int{}
+	for i := range h.worn {
+		number[h.patient(i)] = i
+	}
+	h.Worn = func(p record.Pseudonym, e uint64) bool {
+		return e >= h.begin && e%12 == 0 && h.worn[number[p]][(e-h.begin)/12]
+	}
+	var cohortOnly, treating tally
 	for day := range days {
 		for i := range h.worn {
 			h.worn[i] = append(h.worn[i], make([]bool, 24)...)
@@ -102,33 +112,17 @@ func TestQuarter(t *testing.T) {
 		}
 		for _, want := range questions {
 			gateways := slices.DeleteFunc(slices.Clone(h.Gateways), func(string) bool { return h.r.IntN(40) == 0 })
-			p, _ := h.planner.Plan(h.State, doctor, want, nil)
-			q, err := h.ask([]string{doctor, colleague}[h.r.IntN(2)], want, gateways...)
-			if r, ok := fsm.AsRefusal(err); ok && r.Rule == "P3" {
-				continue // too few patients, whatever was told before
-			}
-			if asked++; err != nil || !q.Outcome.Opened() {
-				refused++
-				continue
-			}
-			all, missing = all+p.Wanted, missing+p.Wanted-p.Left
-			told = append(told, h.planner.sumsOf(q, true)...)
-			without := *q.Record
-			without.Without = nil
-			plain := *q
-			plain.Record = &without
-			wanted = append(wanted, h.planner.sumsOf(&plain, true)...)
+			h.count(&cohortOnly, colleague, want, gateways...)
+			h.count(&treating, doctor, want, gateways...)
 		}
 	}
-	t.Logf("%d questions: %d refused, %.1f %% of the recorded time left out", asked, refused, 100*float64(missing)/float64(all))
-	if 20*refused > asked || 20*missing > all {
-		t.Errorf("%d of %d questions are refused, %d of %d epochs left out", refused, asked, missing, all)
-	}
-	if bad := h.givenAway(told); len(bad) > 0 {
-		t.Errorf("%d patients are given away by %d sums", len(bad), len(told))
-	}
-	if len(h.givenAway(wanted)) == 0 {
-		t.Error("without the rule nobody is given away, either: the test sees too little")
+	isolated, unguarded := len(h.givenAway(cohortOnly.released)), len(h.givenAway(cohortOnly.untrimmed))
+	t.Logf("treating doctor: %v", &treating)
+	t.Logf("cohort only: %v; %d patients isolated, %d without the rule", &cohortOnly, isolated, unguarded)
+	treating.wantWhole(t)
+	cohortOnly.wantMostlyAnswered(t)
+	if isolated > 0 || unguarded == 0 {
+		t.Errorf("%d patients are isolated, %d without the rule; want none and some", isolated, unguarded)
 	}
 }
 

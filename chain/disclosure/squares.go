@@ -8,104 +8,99 @@ import (
 	"statnet/chain/record"
 )
 
-// Squares are the answers in which somebody has seen the squares about each patient's own mean.
-// These do not add up over time: that of a day less those of its halves is about the patients
-// who have heartbeats in both. So of each answer that shows them at least k patients must have
-// heartbeats in it that, taken together, are in no other: then no combination does without them.
+// Squares records the results that showed the squares about each patient's own mean. These do not
+// add up over time: that of a day less those of its halves is about the patients who have heartbeats
+// in both. So in each such result at least k patients must have a selection of epochs that no other
+// result has, and then no combination does without them.
 type Squares struct {
-	recorded Recorded
-	shown    []map[record.Pseudonym]string
-	times    map[record.Pseudonym]map[string]int // how many answers hold just these of a patient
+	shown   [][]selection
+	holders map[selection][]int // the indexes in shown that have it
 }
 
-// NewSquares is of somebody who has seen none.
-func NewSquares(r Recorded) *Squares {
-	return &Squares{recorded: r, times: map[record.Pseudonym]map[string]int{}}
+// selection identifies the epochs of one patient in a sum.
+type selection struct {
+	patient record.Pseudonym
+	epochs  string
 }
 
-// heartbeats names those of each patient in a sum.
-func heartbeats(r Recorded, s Sum) map[record.Pseudonym]string {
-	out := map[record.Pseudonym]string{}
-	for p, spans := range s {
-		var runs []int
-		for _, x := range spans {
-			from, to := r.Before(p, x.From), r.Before(p, x.To)
-			if n := len(runs); n > 0 && runs[n-1] == from {
-				runs[n-1] = to
-			} else if from < to {
-				runs = append(runs, from, to)
-			}
+// NewSquares returns the record before any result.
+func NewSquares() *Squares { return &Squares{holders: map[selection][]int{}} }
+
+func (x *Squares) clone() *Squares {
+	return &Squares{shown: slices.Clip(x.shown), holders: maps.Clone(x.holders)}
+}
+
+// selectionsOf returns one selection for each patient of a sum, sorted by patient.
+func selectionsOf(s Sum) (out []selection) {
+	var name []byte
+	for _, p := range patients(s) {
+		at := uint64(0)
+		name = name[:0]
+		for _, x := range s[p] {
+			name = binary.AppendUvarint(binary.AppendUvarint(name, x.From-at), x.To-x.From)
+			at = x.To
 		}
-		var name []byte
-		for _, x := range runs {
-			name = binary.AppendUvarint(name, uint64(x))
-		}
-		if name != nil {
-			out[p] = string(name)
-		}
+		out = append(out, selection{p, string(name)})
 	}
 	return out
 }
 
-// Same reports whether two sums hold the same heartbeats.
-func Same(r Recorded, a, b Sum) bool { return maps.Equal(heartbeats(r, a), heartbeats(r, b)) }
-
-func (x *Squares) has(s map[record.Pseudonym]string) bool {
-	return slices.ContainsFunc(x.shown, func(o map[record.Pseudonym]string) bool { return maps.Equal(s, o) })
+// has reports whether a result with just these selections was shown. An empty one shows nothing.
+func (x *Squares) has(s []selection) bool {
+	return len(s) == 0 || slices.ContainsFunc(x.holders[s[0]], func(i int) bool { return slices.Equal(x.shown[i], s) })
 }
 
-func (x *Squares) count(s map[record.Pseudonym]string, by int) {
-	for p, d := range s {
-		if x.times[p] == nil {
-			x.times[p] = map[string]int{}
-		}
-		if x.times[p][d] += by; x.times[p][d] == 0 {
-			delete(x.times[p], d)
-		}
-	}
-}
-
-// Add has her see those of an answer.
+// Add records a result that showed its squares.
 func (x *Squares) Add(s Sum) {
-	if of := heartbeats(x.recorded, s); !x.has(of) {
-		x.count(of, 1)
-		x.shown = append(x.shown, of)
+	selections := selectionsOf(s)
+	if x.has(selections) {
+		return
 	}
+	for _, one := range selections {
+		x.holders[one] = append(slices.Clip(x.holders[one]), len(x.shown)) // clones share the arrays
+	}
+	x.shown = append(x.shown, selections)
 }
 
-// MayShow reports whether an answer may also show its squares.
+// MayShow reports whether the result of a sum may also show its squares to all audiences.
 func MayShow(s Sum, to []Audience) bool {
-	return !slices.ContainsFunc(to, func(a Audience) bool { return !a.maySee(s) })
+	selections := selectionsOf(s)
+	return !slices.ContainsFunc(to, func(a Audience) bool { return !a.maySee(selections) })
 }
 
-func (a Audience) maySee(s Sum) bool {
+func (a Audience) maySee(next []selection) bool {
 	x := a.Seen
-	mine := heartbeats(x.recorded, s)
-	if x.has(mine) {
-		return true // known already
+	if x.has(next) {
+		return true
 	}
-	bad := func(of map[record.Pseudonym]string) bool {
-		own, others := 0, 0
-		for p, d := range of {
-			if a.Knows(p) > 0 {
-				continue
-			}
-			if others++; x.times[p][d] == 1 {
-				own++
-			}
+	if unique, unknown := a.countHeldBy(next, 0); unknown > 0 && unique < a.K {
+		return false
+	}
+	lost := map[int]int{} // by earlier result: its unique selections that the new one repeats
+	for _, one := range next {
+		if holders := x.holders[one]; len(holders) == 1 && a.Knows(one.patient) == 0 {
+			lost[holders[0]]++
 		}
-		return others > 0 && own < a.K
 	}
-	before := make([]bool, len(x.shown)) // true only where rights have changed since
-	for i, o := range x.shown {
-		before[i] = bad(o)
-	}
-	x.count(mine, 1)
-	defer x.count(mine, -1)
-	for i, o := range x.shown {
-		if !before[i] && bad(o) {
+	for i, n := range lost {
+		// A result has fewer than K already only if rights have changed since it was shown.
+		if unique, _ := a.countHeldBy(x.shown[i], 1); unique >= a.K && unique-n < a.K {
 			return false
 		}
 	}
-	return !bad(mine)
+	return true
+}
+
+// countHeldBy counts the selections of patients whom the audience does not know by name, and those
+// of them that exactly so many shown results have.
+func (a Audience) countHeldBy(selections []selection, results int) (held, unknown int) {
+	for _, one := range selections {
+		if a.Knows(one.patient) > 0 {
+			continue
+		}
+		if unknown++; len(a.Seen.holders[one]) == results {
+			held++
+		}
+	}
+	return held, unknown
 }

@@ -1,38 +1,21 @@
 package disclosure
 
 import (
+	"maps"
 	"math/rand/v2"
+	"slices"
 
 	"statnet/chain/record"
 )
 
 // world is some hours in which patients wear patches, or not.
 type world struct {
-	worn   [][]bool // by patient and epoch
-	before [][]int
+	worn [][]bool // by patient and epoch
 }
 
 func patient(i int) record.Pseudonym { return record.Pseudonym{byte(i >> 8), byte(i)} }
 
-// Before implements Recorded.
-func (w *world) Before(p record.Pseudonym, epoch uint64) int {
-	own := w.before[int(p[0])<<8|int(p[1])]
-	return own[min(epoch, uint64(len(own)-1))]
-}
-
-func newWorld(worn [][]bool) *world {
-	w := &world{worn: worn}
-	for _, own := range worn {
-		n := make([]int, len(own)+1)
-		for e, on := range own {
-			if n[e+1] = n[e]; on {
-				n[e+1]++
-			}
-		}
-		w.before = append(w.before, n)
-	}
-	return w
-}
+func newWorld(worn [][]bool) *world { return &world{worn: worn} }
 
 // always is a world whose patients wear their patch all the time.
 func always(patients, epochs int) *world {
@@ -72,8 +55,10 @@ func (w *world) all() (out []record.Pseudonym) {
 func (w *world) sum(x Span, of ...record.Pseudonym) Sum {
 	out := Sum{}
 	for _, p := range of {
-		if in(w, p, x) > 0 {
-			out[p] = []Span{x}
+		for e, on := range w.worn[int(p[0])<<8|int(p[1])] {
+			if on {
+				out.Add(p, Span{uint64(e), uint64(e) + 1}.cut(x))
+			}
 		}
 	}
 	return out
@@ -110,12 +95,14 @@ func curious(r *rand.Rand, w *world, epochs, questions, k int) (out []Sum) {
 func nobody(record.Pseudonym) uint64 { return 0 }
 
 // mostOf is Plan, and whether it leaves at least half: less is refused.
-func mostOf(want Sum, w *world, to []Audience) (Sum, bool) {
-	get := Plan(want, w, to)
-	return get, get.Epochs(w) > 0 && 2*get.Epochs(w) >= want.Epochs(w)
+func mostOf(want Sum, to []Audience) (Sum, bool) {
+	get := Plan(want, to)
+	return get, get.Epochs() > 0 && 2*get.Epochs() >= want.Epochs()
 }
 
 // listener is an audience that has heard nothing yet.
-func (w *world) listener(k int, knows func(record.Pseudonym) uint64) Audience {
-	return Audience{Heard: NewGroups(w), Seen: NewSquares(w), K: k, Knows: knows}
+func listener(k int, knows func(record.Pseudonym) uint64) Audience {
+	return Audience{Heard: NewGroups(), Seen: NewSquares(), K: k, Knows: knows}
 }
+
+func same(a, b Sum) bool { return maps.EqualFunc(a, b, slices.Equal) }

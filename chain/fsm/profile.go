@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"slices"
 	"time"
 
 	"statnet/chain/record"
@@ -13,11 +14,12 @@ import (
 //
 //	grain            its edges, when it is registered
 //	budget           it counts as one question for each open cell
-//	minimum cohort   every ANSWER says how many of its patients have heartbeats in each
-//	                 cell; if an open one has some, but too few, nothing is opened, and
-//	                 the question may come again without that cell
-//
-// So no verifier has to know who wore a patch when, and no gateway what others have.
+//	minimum cohort   verifiers count the patients with heartbeats in each cell, by their
+//	                 commitments or declarations; if an open one has some, but too few,
+//	                 nothing is decrypted, and the query comes again without that cell
+
+// Profile reports whether the query is one.
+func (q *Query) Profile() bool { return q.Record.Statistic == string(stat.Profile) }
 
 // knowsRhythm refuses what gateways cannot answer, or not prove, yet.
 func (s *State) knowsRhythm(q *record.Query) error {
@@ -88,8 +90,16 @@ func (q *Query) answeredCells() []uint64 {
 		if a.Decision != Accepted {
 			continue
 		}
-		for i, n := range a.Record.Cells {
+		for i, n := range a.Record.Cells { // before rules 6
 			out[i] += n
+		}
+		for _, epochs := range a.Record.Recorded {
+			runs := epochs.Spans()
+			for i, w := range cells {
+				if slices.ContainsFunc(runs, func(run record.Span) bool { return !run.Cut(spanOf(w)).Empty() }) {
+					out[i]++
+				}
+			}
 		}
 	}
 	return out

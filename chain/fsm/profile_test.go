@@ -36,41 +36,25 @@ func profile(l *fsmtest.Ledger, cells uint32) *record.Query {
 	return fsmtest.Asking(r, stat.Profile, cells)
 }
 
-// answered has everybody answer, and verifiers decide.
-func answered(l *fsmtest.Ledger, r *record.Query, counts map[string][]uint64) *fsm.Query {
-	l.T.Helper()
-	id := l.Ask(r)
-	l.Settle(id, l.RepliesOf(id, counted(l, id, counts)))
-	return l.Query(id)
-}
-
-// counted are the honest answers, but for the patients in each cell if counts are given.
-func counted(l *fsmtest.Ledger, id record.Hash, counts map[string][]uint64) map[string]*record.Answer {
-	answers := map[string]*record.Answer{}
-	for _, g := range l.Query(id).Asked {
-		answers[g] = l.AnswerRecord(id, g)
-		if counts != nil {
-			answers[g].Cells = counts[g]
-		}
-	}
-	return answers
-}
-
-// TestACellOfTooFewPatientsIsNeverOpened: without proofs only the answers tell. The question ends
-// before anything is added, and may come again without that cell.
+// TestACellOfTooFewPatientsIsNeverOpened checks that without proofs the declared epochs say who is in a
+// cell. The query ends before anything is decrypted, and may come again without that cell.
 func TestACellOfTooFewPatientsIsNeverOpened(t *testing.T) {
 	l := night(t, fsmtest.Options{})
-	counts := map[string][]uint64{gw1: {2, 1, 2}, gw2: {2, 0, 2}, gw3: {2, 0, 2}}
-	first := answered(l, profile(l, 0b111), counts)
-	if first.Outcome != record.OutcomeCellTooSmall {
-		t.Fatalf("%s, outcome %s; want it to end as %s", first.Phase, first.Outcome, record.OutcomeCellTooSmall)
+	middle := profile(l, 0).From/record.WindowGrain + 12
+	l.Worn = func(p record.Pseudonym, epoch uint64) bool {
+		return epoch < middle || epoch >= middle+12 || p == l.Own(gw1)[0]
 	}
-	list := l.RepliesOf(first.ID, counted(l, first.ID, counts)) // the ledger has its digest
-	if n := l.Taken(first.ID, list).CellPatients(); !slices.Equal(n, []uint64{6, 1, 6}) {
-		t.Errorf("patients of the cells %v", n)
-	}
-	if second := answered(l, profile(l, 0b101), counts); second.Phase != fsm.Switch {
-		t.Fatalf("without that cell: %s, outcome %s", second.Phase, second.Outcome)
+	for cells, want := range map[uint32]fsm.Phase{0b111: fsm.Closed, 0b101: fsm.Switch} {
+		id := l.Ask(profile(l, cells))
+		list := l.Replies(id)
+		l.Settle(id, list)
+		q := l.Taken(id, list)
+		if q.Phase != want || want == fsm.Closed && q.Outcome != record.OutcomeTooClose {
+			t.Errorf("cells %b: phase %s, outcome %s; want %s", cells, q.Phase, q.Outcome, want)
+		}
+		if got := q.CellPatients(); !slices.Equal(got, []uint64{6, 1, 6}) {
+			t.Errorf("cells %b: %v patients, want 6, 1 and 6", cells, got)
+		}
 	}
 }
 

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"slices"
 
@@ -140,14 +141,16 @@ func (q *Query) checkForm(signer string, a *record.Answer) error {
 	}
 	cells, _ := q.cells()
 	switch {
-	case q.Proven() && len(a.Cells) > 0, !q.Proven() && len(a.Cells) != len(cells):
-		return refuse(Malformed, "ANSWER by %s: counts patients of %d cells, the question has %d, and with proofs verifiers count", signer, len(a.Cells), len(cells))
+	case q.Blind() && len(a.Cells) != len(cells):
+		return refuse(Malformed, "ANSWER by %s: counts the patients of %d cells, want %d", signer, len(a.Cells), len(cells))
+	case !q.Blind() && len(a.Cells) > 0:
+		return refuse(Malformed, "ANSWER by %s: counts the patients of its cells, which verifiers do", signer)
 	case len(a.Samples) > 0 || a.LogRows != 0:
 		return refuse(Unsupported, "ANSWER by %s names leaves or rows, which none does since rules %d", signer, TallyRules)
 	case q.Proven() != (len(a.Opened) > 0):
 		return refuse(Malformed, "ANSWER by %s: commitments that proofs open: %t, want %t", signer, !q.Proven(), q.Proven())
 	}
-	if err := q.checkParts(signer, a); err != nil {
+	if err := cmp.Or(q.checkParts(signer, a), q.checkDeclared(signer, a)); err != nil {
 		return err
 	}
 	return q.checkProofSystem(signer, a)

@@ -184,8 +184,8 @@ func (q *Query) OutcomeNow() record.Outcome {
 		return record.OutcomeNoAnswers
 	case q.Participants() < q.Minimum:
 		return record.OutcomeCohortTooSmall
-	case q.smallIn(q.CellPatients()):
-		return record.OutcomeCellTooSmall
+	case q.smallIn(q.CellPatients()): // the plan of the next attempt closes that cell
+		return record.OutcomeTooClose
 	}
 	return q.OpenedWith(uint64(len(q.AcceptedGateways())))
 }

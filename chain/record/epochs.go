@@ -3,6 +3,8 @@ package record
 import (
 	"bytes"
 	"encoding/binary"
+	"iter"
+	"slices"
 )
 
 // Epochs is a set of epochs of five minutes, run-length encoded as unsigned varints: the number of
@@ -45,4 +47,40 @@ func (e Epochs) Spans() (out []Span) {
 		return nil
 	}
 	return out
+}
+
+// Declared yields each patient of the answer with her recorded epochs, if the answer declares any.
+func (a *Answer) Declared() iter.Seq2[Pseudonym, Epochs] {
+	return func(yield func(Pseudonym, Epochs) bool) {
+		if len(a.Recorded) == 0 {
+			return
+		}
+		for i, p := range a.AllPatients() {
+			if !yield(p, a.Recorded[i]) {
+				return
+			}
+		}
+	}
+}
+
+// DeclaredSize returns the number of bytes of the answer's declarations.
+func (a *Answer) DeclaredSize() (size int) {
+	for _, epochs := range a.Recorded {
+		size += len(epochs)
+	}
+	return size
+}
+
+// checkRecorded wants no declaration, or a valid one for each patient.
+func (a *Answer) checkRecorded() error {
+	if len(a.Recorded) == 0 {
+		return nil
+	}
+	if patients := len(a.AllPatients()); len(a.Recorded) != patients {
+		return malformed("ANSWER: recorded epochs of %d patients, want %d", len(a.Recorded), patients)
+	}
+	if slices.ContainsFunc(a.Recorded, func(e Epochs) bool { return e.Spans() == nil }) {
+		return malformed("ANSWER: recorded epochs are empty or not in their one encoding")
+	}
+	return nil
 }

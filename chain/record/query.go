@@ -165,7 +165,7 @@ type Answer struct {
 	HomeServer  string        `cbor:"5,keyasint"`           // "server/s1"
 	LogRows     uint8         `cbor:"6,keyasint"`           // floor(log2 rows)
 	Synthetic   uint64        `cbor:"7,keyasint,omitempty"` // patients with a made-up heart; since rules 2
-	Cells       []uint64      `cbor:"8,keyasint,omitempty"` // of a profile: patients with heartbeats in each cell; since rules 3, with proofs until rules 5
+	Cells       []uint64      `cbor:"8,keyasint,omitempty"` // of a profile: patients with heartbeats in each cell; rules 3 to 5, with proofs until rules 5
 
 	// Omitted counts the patients of the question who have commitments in its window and
 	// are not in the answer. Anew lists those in it whose commitments began again within
@@ -176,6 +176,10 @@ type Answer struct {
 	// Opened are the commitments that the proofs open, beside AllPatients. Since rules 5, in
 	// place of Samples and LogRows.
 	Opened []Opened `cbor:"11,keyasint,omitempty"`
+
+	// Recorded declares, beside AllPatients, in which epochs each patient has heartbeats in an
+	// answer without proofs. Since rules 6, in place of Cells.
+	Recorded []Epochs `cbor:"12,keyasint,omitempty"`
 }
 
 // Opened are two commitments to one patient's sums: the answer is their difference.
@@ -238,7 +242,7 @@ func (a *Answer) check() error {
 	case a.LogRows > 63:
 		return malformed("ANSWER: row bucket %d", a.LogRows)
 	}
-	return cmp.Or(a.checkParts(), checkRuns("ANSWER: samples", a.Samples), checkServer("ANSWER: home server", a.HomeServer))
+	return cmp.Or(a.checkParts(), a.checkRecorded(), checkRuns("ANSWER: samples", a.Samples), checkServer("ANSWER: home server", a.HomeServer))
 }
 
 // checkParts wants each ciphertext and each patient once.

@@ -3,8 +3,6 @@ package samples
 import (
 	"bytes"
 	"encoding/binary"
-	"slices"
-	"sort"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -16,12 +14,15 @@ import (
 // keeps them beside the commitments, so that who counts epochs need not read all of these.
 type run struct {
 	from, to uint32 // epochs, half open
-	before   uint32 // how many she has before it
+	before   uint32 // how many she has before it; only older builds read it
 	begun    uint32 // first epoch of its part of her chain
 	first    uint64 // as in fsm.Link, of its part
 }
 
-const runSize = 4 + 4 + 4 + 8
+const (
+	runSize  = 4 + 4 + 4 + 8
+	maxEpoch = 1<<32 - 1
+)
 
 func (r run) put(tx *bolt.Tx, p record.Pseudonym) error {
 	v := binary.BigEndian.AppendUint32(nil, r.to)
@@ -41,7 +42,7 @@ func readRun(tx *bolt.Tx, k, v []byte) (r run, err error) {
 // extend takes note of an epoch of a patient, behind all others of hers.
 func extend(tx *bolt.Tx, p record.Pseudonym, epoch uint32, first uint64) error {
 	next := run{from: epoch, to: epoch + 1, begun: epoch, first: first}
-	if k, v := seekBefore(tx.Bucket([]byte(bucketRun)).Cursor(), p[:], 1<<32-1); bytes.HasPrefix(k, p[:]) {
+	if k, v := seekBefore(tx.Bucket([]byte(bucketRun)).Cursor(), p[:], maxEpoch); bytes.HasPrefix(k, p[:]) {
 		last, err := readRun(tx, k, v)
 		if err != nil {
 			return err
@@ -83,69 +84,46 @@ func counted(tx *bolt.Tx) error {
 	return countAgain(tx)
 }
 
-// runsOf are those of a patient, ascending; none if the file cannot be read.
-func (x *Index) runsOf(p record.Pseudonym) []run {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if all, ok := x.runs[p]; ok {
-		return all
-	}
-	var all []run
-	err := x.db.View(func(tx *bolt.Tx) error {
+// Recorded returns the runs of a patient's epochs that an answer about a window sums, if it opens
+// the commitments that were accepted below a leaf. known is the part of the window about which her
+// chain is conclusive: from its newest beginning to its newest commitment. All spans are in epochs.
+func (x *Index) Recorded(p record.Pseudonym, window record.Span, leaf uint64) (runs []record.Span, known record.Span, err error) {
+	err = x.db.View(func(tx *bolt.Tx) error {
+		if known, err = conclusive(tx, p, window, leaf); err != nil || known.Empty() {
+			return err
+		}
 		c := tx.Bucket([]byte(bucketRun)).Cursor()
-		for k, v := c.Seek(p[:]); bytes.HasPrefix(k, p[:]); k, v = c.Next() {
+		for k, v := seekBefore(c, p[:], known.From+1); bytes.HasPrefix(k, p[:]); k, v = c.Next() {
 			r, err := readRun(tx, k, v)
-			if err != nil {
+			if err != nil || uint64(r.from) >= known.To {
 				return err
 			}
-			all = append(all, r)
+			if in := known.Cut(record.Span{From: uint64(r.from), To: uint64(r.to)}); !in.Empty() {
+				runs = append(runs, in)
+			}
 		}
 		return nil
 	})
-	if err != nil {
-		return nil
-	}
-	x.runs[p] = all
-	return all
+	return runs, known, err
 }
 
-// update changes the file and forgets what was read of it.
-func (x *Index) update(f func(*bolt.Tx) error) error {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	clear(x.runs)
-	return x.db.Update(f)
-}
-
-// Before counts the epochs of a patient before another with commitments.
-func (x *Index) Before(p record.Pseudonym, epoch uint64) int {
-	all := x.runsOf(p)
-	i := sort.Search(len(all), func(i int) bool { return uint64(all[i].from) >= epoch })
-	if i == 0 {
-		return 0
+// conclusive cuts a window to the newest part of a patient's chain as it stood below a leaf.
+func conclusive(tx *bolt.Tx, p record.Pseudonym, window record.Span, leaf uint64) (record.Span, error) {
+	// The search starts at the first commitment behind the window. From her newest one it would
+	// pass every commitment that was accepted since the leaf.
+	end := window.To
+	if k, _ := tx.Bucket([]byte(bucketLink)).Cursor().Seek(key(p[:], end)); bytes.HasPrefix(k, p[:]) {
+		end = uint64(binary.BigEndian.Uint32(k[len(p):])) + 1
 	}
-	r := all[i-1]
-	return int(uint64(r.before) + min(epoch, uint64(r.to)) - uint64(r.from))
-}
-
-// Takes is what an answer takes of some epochs of a patient, from one to before another, if it
-// opens commitments that were accepted below a leaf: nothing behind the newest of these, nor from
-// before her chain began anew. It is nothing if from is not before to.
-func (x *Index) Takes(p record.Pseudonym, from, to, leaf uint64) (uint64, uint64) {
-	last := uint64(0)
-	err := x.db.View(func(tx *bolt.Tx) (err error) {
-		last, _, err = below(tx, p, to, leaf)
-		return err
-	})
-	if err != nil {
-		return 0, 0
+	last, row, err := below(tx, p, end, leaf)
+	if err != nil || row == nil {
+		return record.Span{}, err
 	}
-	all := x.runsOf(p)
-	for _, r := range slices.Backward(all) {
-		if r.first < max(leaf, 1) {
-			from = max(from, uint64(r.begun))
-			break
+	c := tx.Bucket([]byte(bucketRun)).Cursor()
+	for k, v := seekBefore(c, p[:], maxEpoch); bytes.HasPrefix(k, p[:]); k, v = c.Prev() {
+		if r, err := readRun(tx, k, v); err != nil || r.first < max(leaf, 1) {
+			return window.Cut(record.Span{From: uint64(r.begun), To: last + 1}), err
 		}
 	}
-	return from, min(to, last+1)
+	return record.Span{}, disk.Damaged(tx.DB().Path(), "commitment of epoch %d is in no run", last)
 }

@@ -3,6 +3,7 @@ package samples_test
 import (
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
@@ -13,8 +14,9 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestEpochsAreCounted, also of a file that an older build wrote, and after some were forgotten.
-func TestEpochsAreCounted(t *testing.T) {
+// TestRecordedEpochs compares random windows with a list of epochs, also in a file that an older
+// build wrote and after the newest BATCHes were dropped.
+func TestRecordedEpochs(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
 	r := rand.New(rand.NewPCG(1, 2))
 	x, path := begun(t, nil)
@@ -43,43 +45,30 @@ func TestEpochsAreCounted(t *testing.T) {
 	}
 	check := func(when string, upTo uint64) {
 		t.Helper()
-		for _, p := range own {
-			for e := uint64(first - 1); e < last+2; e++ {
-				want := 0
-				for _, x := range recorded[p] {
-					if x < e && x < upTo {
-						want++
-					}
+		for range 200 {
+			p, from, asOf := own[r.IntN(2)], first-5+r.Uint64N(130), first+r.Uint64N(130)
+			window := record.Span{From: from, To: from + 1 + r.Uint64N(60)}
+			chain := slices.DeleteFunc(slices.Clone(recorded[p]), func(e uint64) bool {
+				return e >= min(upTo, asOf) || p == own[0] && e < anew && anew < min(upTo, asOf)
+			})
+			var wantKnown record.Span
+			if len(chain) > 0 {
+				wantKnown = window.Cut(record.Span{From: chain[0], To: chain[len(chain)-1] + 1})
+			}
+			want := slices.DeleteFunc(chain, func(e uint64) bool { return e < window.From || e >= window.To })
+			runs, known, err := x.Recorded(p, window, asOf*10)
+			var got []uint64
+			for _, run := range runs {
+				for e := run.From; e < run.To; e++ {
+					got = append(got, e)
 				}
-				if got := x.Before(p, e); got != want {
-					t.Fatalf("%s: %d epochs before %d, want %d", when, got, e, want)
-				}
+			}
+			if err != nil || !slices.Equal(got, want) || known != wantKnown && !(known.Empty() && wantKnown.Empty()) {
+				t.Fatalf("%s: window %v as of epoch %d: got %v in %v, %v; want %v in %v", when, window, asOf, got, known, err, want, wantKnown)
 			}
 		}
 	}
 	check("as they came", last)
-	newest := func(leaf uint64) (epoch uint64) {
-		for _, e := range recorded[own[0]] {
-			if at[e] < leaf {
-				epoch = e
-			}
-		}
-		return epoch
-	}
-	for _, tt := range []struct {
-		name           string
-		from, to, leaf uint64
-		wantFrom       uint64
-		wantTo         uint64
-	}{
-		{"all of it", first, last, last * 10, anew, newest(last*10) + 1},
-		{"as of the fortieth epoch", first, last, (first + 40) * 10, recorded[own[0]][0], newest((first+40)*10) + 1},
-		{"before anything", first, last, first * 10, recorded[own[0]][0], 1},
-	} {
-		if from, to := x.Takes(own[0], tt.from, tt.to, tt.leaf); from != tt.wantFrom || to != tt.wantTo {
-			t.Errorf("%s: epochs %d to %d, want %d to %d", tt.name, from, to, tt.wantFrom, tt.wantTo)
-		}
-	}
 	if err := x.Close(); err != nil {
 		t.Fatal(err)
 	}

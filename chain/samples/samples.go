@@ -15,7 +15,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"sync"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -46,9 +45,6 @@ var ErrOrder = errors.New("another BATCH comes first")
 // Index is an open file. Safe for concurrent use.
 type Index struct {
 	db *bolt.DB
-
-	mu   sync.Mutex
-	runs map[record.Pseudonym][]run // as far as somebody has counted; guarded by mu
 }
 
 // Open opens or creates the file.
@@ -60,7 +56,7 @@ func Open(path string) (*Index, error) {
 	if err := db.Update(counted); err != nil {
 		return nil, errors.Join(fmt.Errorf("count commitments: %w", err), db.Close())
 	}
-	return &Index{db: db, runs: map[record.Pseudonym][]run{}}, nil
+	return &Index{db: db}, nil
 }
 
 // Close releases the file.
@@ -80,7 +76,7 @@ func (x *Index) At() (leaf uint64, ok bool) {
 
 // Begin takes over what Logged has found. The first BATCH follows leaf 0.
 func (x *Index) Begin(old []Commitment) error {
-	return x.update(func(tx *bolt.Tx) error {
+	return x.db.Update(func(tx *bolt.Tx) error {
 		for _, l := range old {
 			g, err := number(tx, l.By)
 			if err != nil {
@@ -103,7 +99,7 @@ func (x *Index) Add(leaf, previous uint64, list []byte) error {
 	if err != nil {
 		return err
 	}
-	return x.update(func(tx *bolt.Tx) error {
+	return x.db.Update(func(tx *bolt.Tx) error {
 		if at := tx.Bucket([]byte(bucketState)).Get([]byte("at")); !bytes.Equal(at, be64(previous)) {
 			return fmt.Errorf("BATCH of leaf %d: %w", leaf, ErrOrder)
 		}
@@ -123,7 +119,7 @@ func (x *Index) Add(leaf, previous uint64, list []byte) error {
 // Back forgets the BATCHes behind a leaf: when rules 5 began, the ledger may have gone on from
 // fewer leaves. Those of before stay, as perhaps no other verifier has their lists.
 func (x *Index) Back(leaf uint64) error {
-	return x.update(func(tx *bolt.Tx) error {
+	return x.db.Update(func(tx *bolt.Tx) error {
 		var gone [][]byte
 		lists := tx.Bucket([]byte(bucketList))
 		err := lists.ForEach(func(digest, at []byte) error {
@@ -315,7 +311,7 @@ func (x *Index) Last(gateway string) (epoch uint64) {
 		if g == nil {
 			return nil
 		}
-		if k, _ := seekBefore(tx.Bucket([]byte(bucketSample)).Cursor(), g, 1<<32-1); bytes.HasPrefix(k, g) {
+		if k, _ := seekBefore(tx.Bucket([]byte(bucketSample)).Cursor(), g, maxEpoch); bytes.HasPrefix(k, g) {
 			epoch = uint64(binary.BigEndian.Uint32(k[len(g):]))
 		}
 		return nil

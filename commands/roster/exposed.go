@@ -16,12 +16,6 @@ import (
 //
 //	ward of 5, told before  −  p-1 p-2 p-3, whom she may name from now on  =  p-4 and p-5
 
-// everybody counts as recorded all the time in which an answer has them: the ledger says no more.
-type everybody struct{}
-
-// Before implements disclosure.Recorded.
-func (everybody) Before(_ record.Pseudonym, epoch uint64) int { return int(epoch) }
-
 // givenAway has a line for each querier to whom a new policy would give somebody away.
 func givenAway(s *fsm.State, now, next *config.Cluster) (out []string) {
 	var h *disclosure.History
@@ -80,9 +74,10 @@ func patientIDs(c *config.Cluster) (out []string) {
 	return slices.Compact(out)
 }
 
-// told is the history of all answers about groups.
+// told returns the release history as if every patient had recorded all the time that a result took
+// of her. The ledger alone says no more.
 func told(s *fsm.State) *disclosure.History {
-	h := disclosure.NewHistory(everybody{})
+	h := disclosure.NewHistory()
 	for _, q := range s.Told(0) {
 		for _, w := range fsm.Windows(q.Record) {
 			sum := disclosure.Sum{}

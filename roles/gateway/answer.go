@@ -176,7 +176,9 @@ func (g *Gateway) prepare(ctx context.Context, q *fsm.Query) (a store.Answer, er
 	if rec.Synthetic, err = g.madeUp(patients); err != nil {
 		return a, err
 	}
-	g.describe(rec, p, all, unreadable)
+	if err := g.describe(rec, p, all, unreadable); err != nil {
+		return store.Answer{}, err
+	}
 	a.Spent = g.spending(p, patients)
 	if a.Leaf, err = record.Seal(g.origin, g.Signer, rec); err != nil {
 		return a, err
@@ -207,20 +209,21 @@ func (g *Gateway) encrypted(ctx context.Context, p *plan) (parts []store.Part, a
 
 // describe says in an ANSWER what verifiers must know of the patients in it, and of those who are
 // missing.
-func (g *Gateway) describe(rec *record.Answer, p *plan, all []place, unreadable uint64) {
+func (g *Gateway) describe(rec *record.Answer, p *plan, all []place, unreadable uint64) error {
 	if p.query.Proven() { // verifiers know from the commitments who is in a cell
 		rec.Opened = fsm.Opened(each(all, boundOf))
 		g.Ledger.View(func(s *fsm.State) { rec.Omitted, rec.Anew = s.Missing(p.query, g.path, rec.AllPatients()) })
-		return
+		return nil
 	}
-	rec.Omitted, rec.Cells = unreadable, make([]uint64, len(all[0].cells))
-	for _, x := range all {
-		for i, t := range x.cells {
-			if hasBeats(t) {
-				rec.Cells[i]++
-			}
-		}
+	rec.Omitted = unreadable
+	if !p.query.Declares() {
+		return nil
 	}
+	rec.Recorded = each(all, func(x place) record.Epochs { return record.EncodeEpochs(x.recorded) })
+	if size, limit := rec.DeclaredSize(), p.query.MaxDeclared(); size > limit {
+		return decline(record.DeclinedPolicy, "the recorded epochs of %d patients take %d bytes, limit %d: the window is too long", len(all), size, limit)
+	}
+	return nil
 }
 
 // madeUp counts the patients with a made-up heart.

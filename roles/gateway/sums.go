@@ -27,6 +27,7 @@ type place struct {
 	fsm.Bound // its span; with proofs also what is opened
 	window    stat.Totals
 	cells     []stat.Totals // of a profile, one each
+	recorded  []record.Span // the time with heartbeats, if the answer declares it
 }
 
 func memberOf(x place) member              { return x.member }
@@ -93,7 +94,7 @@ func (g *Gateway) places(p *plan, m member) (out []place, err error) {
 			out = append(out, x)
 			continue
 		}
-		out[0].window = all
+		out[0].window, out[0].recorded = all, append(out[0].recorded, x.recorded...)
 		for i, t := range x.cells {
 			out[0].cells[i].Add(t)
 		}
@@ -106,19 +107,30 @@ func (g *Gateway) places(p *plan, m member) (out []place, err error) {
 
 // read gives the sums of one span.
 func (g *Gateway) read(q *fsm.Query, m member, b fsm.Bound) (x place, err error) {
-	sums := g.closedSums
-	if q.Proven() {
-		sums = g.committedSums
+	x = place{member: m, Bound: b}
+	sums := g.committedSums
+	if !q.Proven() {
+		// Epochs may close during the reads below, which must all be about the same ones.
+		if b.Span, err = g.closedPart(m, b.Span); err != nil {
+			return x, err
+		}
+		sums = g.closedSums
 	}
 	var cells []fsm.Bound
 	g.Ledger.View(func(s *fsm.State) { cells = s.CellsOf(q, b) })
-	x = place{member: m, Bound: b, cells: make([]stat.Totals, len(cells))}
+	x.cells = make([]stat.Totals, len(cells))
 	for i, cell := range cells {
 		if x.cells[i], err = sums(m, cell); err != nil {
 			return x, err
 		}
 	}
-	x.window, err = sums(m, b)
+	if x.window, err = sums(m, b); err != nil || !q.Declares() || b.Span.Empty() {
+		return x, err
+	}
+	runs, err := g.Store.Recorded(m.id, int64(b.Span.From/stat.EpochSeconds), int64(b.Span.To/stat.EpochSeconds))
+	for _, r := range runs {
+		x.recorded = append(x.recorded, record.Span{From: uint64(r.From) * stat.EpochSeconds, To: uint64(r.To) * stat.EpochSeconds})
+	}
 	return x, err
 }
 
@@ -187,14 +199,17 @@ func (g *Gateway) settle(ctx context.Context, q *fsm.Query) {
 	}
 }
 
-// closedSums are a patient's by her closed epochs. Those behind the end of a patch that has
-// ended hold nothing, and so do those of a patient without data.
-func (g *Gateway) closedSums(m member, b fsm.Bound) (t stat.Totals, err error) {
+// closedPart cuts a span to a patient's closed epochs. Those behind the end of a patch that has
+// ended hold nothing, and neither do those of a patient without data.
+func (g *Gateway) closedPart(m member, span record.Span) (record.Span, error) {
 	closed, err := g.closed(m.id)
-	if err != nil {
-		return t, err
-	}
-	from, to := int64(b.Span.From/stat.EpochSeconds), min(int64(b.Span.To/stat.EpochSeconds), closed)
+	span.To = max(span.From, min(span.To, uint64(closed)*stat.EpochSeconds))
+	return span, err
+}
+
+// closedSums returns a patient's sums over closed epochs.
+func (g *Gateway) closedSums(m member, b fsm.Bound) (t stat.Totals, err error) {
+	from, to := int64(b.Span.From/stat.EpochSeconds), int64(b.Span.To/stat.EpochSeconds)
 	if from >= to {
 		return t, nil
 	}

@@ -3,6 +3,7 @@ package gateway
 import (
 	"bytes"
 	"errors"
+	"maps"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -73,11 +74,11 @@ func TestAnAnswerHoldsWhatTheQuestionTakes(t *testing.T) {
 		for name, tt := range map[string]struct {
 			change func(*record.Query)
 			epochs [][][2]int64 // by patient
-			cells  []uint64
+			cells  int
 		}{
-			"mean":                  {func(*record.Query) {}, [][][2]int64{{{0, 3}}, {{0, 3}}, {{0, 3}}}, nil},
-			"profile":               {profileOf, [][][2]int64{{{0, 3}}, {{0, 3}}, {{0, 3}}}, []uint64{0, 0, 3}},
-			"mean with things left": {func(q *record.Query) { q.Without = []record.Gap{gap(patients[1], 1, 2), gap(patients[2], 0, 3)} }, [][][2]int64{{{0, 3}}, {{0, 1}, {2, 3}}, nil}, nil},
+			"mean":                  {func(*record.Query) {}, [][][2]int64{{{0, 3}}, {{0, 3}}, {{0, 3}}}, 0},
+			"profile":               {profileOf, [][][2]int64{{{0, 3}}, {{0, 3}}, {{0, 3}}}, 3},
+			"mean with things left": {func(q *record.Query) { q.Without = []record.Gap{gap(patients[1], 1, 2), gap(patients[2], 0, 3)} }, [][][2]int64{{{0, 3}}, {{0, 1}, {2, 3}}, nil}, 0},
 		} {
 			w.ask(firstEpoch, tt.change)
 			q := w.ledger.l.Query(w.id)
@@ -102,18 +103,26 @@ func TestAnAnswerHoldsWhatTheQuestionTakes(t *testing.T) {
 					want, windows = append(want, p), append(windows, all)
 				}
 			}
-			counted := tt.cells
-			if q.Proven() { // verifiers know it
-				counted = nil
+			if a.Omitted != 0 || !slices.Equal(a.AllPatients(), want) {
+				t.Errorf("%s: places of %x without %d; want %x", name, a.AllPatients(), a.Omitted, want)
 			}
-			if a.Omitted != 0 || !slices.Equal(a.AllPatients(), want) || !slices.Equal(a.Cells, counted) {
-				t.Errorf("%s: places of %x without %d, cells %v; want %x, cells %v", name, a.AllPatients(), a.Omitted, a.Cells, want, counted)
+			declared := maps.Collect(a.Declared())
+			for i, p := range patients {
+				var recorded []record.Span
+				for _, e := range tt.epochs[i] {
+					if !q.Proven() { // with proofs the commitments say it
+						recorded = append(recorded, gap(p, uint64(e[0]), uint64(e[1])).Span())
+					}
+				}
+				if got := declared[p].Spans(); !slices.Equal(got, recorded) {
+					t.Errorf("%s: patient %d is declared as recorded in %v, want %v", name, i, got, recorded)
+				}
 			}
 			question, err := stat.ParseQuestion(q.Record.Statistic, q.Record.Params)
 			if err != nil {
 				t.Fatal(err)
 			}
-			cells := make([]stat.CellSums, len(tt.cells))
+			cells := make([]stat.CellSums, tt.cells)
 			if len(cells) > 0 { // all is in the last hour
 				cells[len(cells)-1] = stat.SumCell(windows)
 			}
@@ -235,8 +244,9 @@ func TestWindow(t *testing.T) {
 		{"nobody", "p-0009", 0, 3, stat.Totals{}},
 	} {
 		span := record.Span{From: (firstEpoch + tt.from) * 300, To: (firstEpoch + tt.to) * 300}
-		if got, err := w.closedSums(member{id: tt.patient}, fsm.Bound{Span: span}); err != nil || got != tt.want {
-			t.Errorf("%s: %+v, %v, want %+v", tt.name, got, err, tt.want)
+		got, err := w.read(w.ledger.l.Query(w.id), member{id: tt.patient}, fsm.Bound{Span: span})
+		if err != nil || got.window != tt.want || len(got.recorded) != min(int(tt.want.N), 1) {
+			t.Errorf("%s: %+v in %v, %v, want %+v", tt.name, got.window, got.recorded, err, tt.want)
 		}
 	}
 	w.shut(t)

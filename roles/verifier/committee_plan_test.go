@@ -51,8 +51,12 @@ func (c *committee) whole(proposer *member, id record.Hash, sent []answers.Item)
 // second answer is compared with the first, also if its sum was proposed before that.
 func TestCommitteeWithTwoDoctorsAtOnce(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
+		half := c.l.QueryRecord().From + 1800 // before it only one patient has recorded
+		c.l.Worn = func(p record.Pseudonym, epoch uint64) bool {
+			return epoch >= half/record.WindowGrain || p == c.l.Own(gw3)[0]
+		}
 		first, sent := c.answered(nil)
-		second, then := c.answered(func(q *record.Query) { q.From += 1800 })
+		second, then := c.answered(func(q *record.Query) { q.From = half })
 		early := c.turn(second, 0)
 		c.mute(true) // nobody is faster than the first answer
 		old := c.whole(early, second, then)

@@ -25,16 +25,14 @@ func TestCommitteeEndsWithAReason(t *testing.T) {
 		{"nobody answers", nil, 0, true, record.OutcomeNoAnswers, 66 * time.Second},
 		{"a small cell of a profile", func(q *record.Query) {
 			fsmtest.Asking(q, stat.Profile, 0b111).From = q.To - 3*3600
-		}, 0, false, record.OutcomeCellTooSmall, 0},
+		}, 0, false, record.OutcomeTooClose, 0},
 	} {
 		runCommittee(t, tt.name, fsmtest.Options{Statistics: "mean, series"}, func(t *testing.T, c *committee) {
 			id := c.ask(tt.edit)
+			lastHour := c.query(id).Record.To/record.WindowGrain - 12
+			c.l.Worn = func(p record.Pseudonym, epoch uint64) bool { return epoch >= lastHour || p == c.l.Own(gw3)[0] }
 			for i, g := range c.query(id).Asked {
-				item := c.answerWith(id, g, c.ciphertext(t, 1), func(a *record.Answer) {
-					if i > 0 && len(a.Cells) > 1 {
-						a.Cells[1] = 0
-					}
-				})
+				item := c.answer(id, g, 1)
 				if i >= 3-tt.decline {
 					item = c.declined(id, g, record.DeclinedNoData)
 				}

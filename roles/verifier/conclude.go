@@ -70,16 +70,20 @@ func (b *inbox) conclude(ctx context.Context, list []byte, lines []record.Reply)
 	if err != nil {
 		return nil, err
 	}
-	b.v.Ledger.View(func(s *fsm.State) {
+	err = b.v.withHistory(ctx, func(s *fsm.State) error {
 		c.body.Newest, c.body.Cells = s.LastTally(), s.CellPatients(c.q)
 		if c.why = c.q.OutcomeNow(); !c.why.Opened() {
-			return
+			return nil
 		}
-		near, ok := b.v.planner.Stands(s, c.q)
-		if !planned || !ok {
+		near, ok, err := b.v.planner.Stands(s, c.q, planned.first)
+		if !planned.ok || !ok {
 			c.why, c.near = record.OutcomeTooClose, near
 		}
+		return err
 	})
+	if err != nil {
+		return nil, err
+	}
 	if c.why.Opened() && c.sum != nil {
 		c.body.C0, c.body.C1 = c.sum.Hashes()
 	}

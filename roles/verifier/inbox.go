@@ -22,7 +22,7 @@ type inbox struct {
 	unread  []record.Hash // shares of an earlier run, to be judged again; its tallier owns it
 
 	planning sync.Mutex
-	planned  *bool // see asPlanned; guarded by planning
+	planned  *planCheck // see asPlanned; guarded by planning
 
 	mu      sync.Mutex
 	changed chan struct{} // closed and replaced when something came in

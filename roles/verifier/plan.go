@@ -2,7 +2,7 @@ package verifier
 
 import (
 	"context"
-	"slices"
+	"errors"
 
 	"statnet/chain/disclosure"
 	"statnet/chain/fsm"
@@ -27,69 +27,74 @@ func (v *Verifier) plan(ctx context.Context, querier string, query []byte) ([]by
 		return nil, refusal(fsm.Malformed, err.Error())
 	}
 	q := p.(*record.Query)
-	silent, err := v.silentIn(ctx, q.After)
+	first, err := v.firstAttempt(ctx, q.After)
 	if err != nil {
 		return nil, err
 	}
 	var planned *disclosure.Planned
-	v.Ledger.View(func(s *fsm.State) {
-		if s.Proofs() && !v.caughtUp(s) {
-			err = wire.NewError(wire.CodePhase, "%v", errBehind)
-			return
-		}
-		planned, err = v.planner.Plan(s, querier, q, silent)
+	err = v.withHistory(ctx, func(s *fsm.State) (err error) {
+		planned, err = v.planner.Plan(s, querier, q, first)
+		return err
 	})
+	if errors.Is(err, disclosure.ErrBehind) {
+		return nil, wire.NewError(wire.CodePhase, "%v", err)
+	}
 	if err != nil {
 		return nil, err
 	}
 	return planned.Marshal()
 }
 
-// silentIn lists the patients whose gateways were missing when an answer was too close to an
-// earlier one: the question comes again without them.
-func (v *Verifier) silentIn(ctx context.Context, question record.Hash) (out []record.Pseudonym, err error) {
-	if question == (record.Hash{}) {
+// firstAttempt returns the query that another one repeats, with its answers taken, or nil for the
+// zero hash. Its answers say which gateways were silent and, without proofs, who recorded when.
+func (v *Verifier) firstAttempt(ctx context.Context, id record.Hash) (q *fsm.Query, err error) {
+	if id == (record.Hash{}) {
 		return nil, nil
 	}
-	var q *fsm.Query
-	v.Ledger.View(func(s *fsm.State) { q, _ = s.Query(question) })
+	v.Ledger.View(func(s *fsm.State) { q, _ = s.Query(id) })
 	if q == nil || q.Outcome != record.OutcomeTooClose {
 		return nil, refusal(fsm.Malformed, "the question that this one repeats was not too close to another")
 	}
 	list, err := v.find(ctx, q.Ending.List, record.MaxReplies, v.others()...)
-	if err == nil {
-		err = q.Take(list)
-	}
 	if err != nil {
 		return nil, err
 	}
-	there := q.AcceptedGateways()
-	for _, gateway := range q.Asked {
-		if held, _ := q.Held(gateway); !slices.Contains(there, gateway) {
-			out = append(out, held...)
-		}
-	}
-	return out, nil
+	return q, q.Take(list)
 }
 
-// asPlanned reports whether the question leaves out what it must, and nothing else. It is found
-// once, best before there are other answers.
-func (b *inbox) asPlanned(ctx context.Context) (bool, error) {
+// planCheck is a verifier's verdict on the plan of a registered query.
+type planCheck struct {
+	ok    bool       // the query suppresses what it must, and nothing else
+	first *fsm.Query // see firstAttempt
+}
+
+// asPlanned checks the plan of the inbox's query. It does so once, best before answers arrive.
+func (b *inbox) asPlanned(ctx context.Context) (*planCheck, error) {
 	b.planning.Lock()
 	defer b.planning.Unlock()
 	if b.planned != nil {
-		return *b.planned, nil
+		return b.planned, nil
 	}
-	silent, err := b.v.silentIn(ctx, b.q.Record.After)
+	first, err := b.v.firstAttempt(ctx, b.q.Record.After)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	if b.v.behind(b.q) {
-		return false, errBehind
+		return nil, errBehind
 	}
-	b.v.Ledger.View(func(s *fsm.State) {
-		yes := b.v.planner.AsPlanned(s, b.q, silent)
-		b.planned = &yes
+	check := &planCheck{first: first}
+	err = b.v.withHistory(ctx, func(s *fsm.State) error {
+		if b.q.Audited() {
+			if err := b.v.planner.Update(s); err != nil {
+				return err
+			}
+		}
+		check.ok = b.v.planner.AsPlanned(s, b.q, first)
+		return nil
 	})
-	return *b.planned, nil
+	if err != nil {
+		return nil, err
+	}
+	b.planned = check
+	return check, nil
 }

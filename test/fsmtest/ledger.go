@@ -39,6 +39,9 @@ type Ledger struct {
 	Verifiers, Servers, Gateways []string
 	Index                        *samples.Index // what verifiers keep beside the state
 	nonce                        uint64
+
+	// Worn says in which epochs a patient has heartbeats, for answers without proofs; nil: in all.
+	Worn func(p record.Pseudonym, epoch uint64) bool
 }
 
 // New is a ledger with GENESIS and its first CUT.

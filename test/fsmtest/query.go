@@ -57,12 +57,53 @@ func (l *Ledger) AnswerRecord(id record.Hash, gateway string) *record.Answer {
 	if q.Course() {
 		a.Parts = l.courses(q, gateway, own)
 	}
-	for range l.State.CellsOf(q, fsm.Bound{}) {
-		if !q.Proven() {
-			a.Cells = append(a.Cells, uint64(len(own)))
-		}
+	if !q.Proven() && !q.Course() {
+		l.declare(q, a)
 	}
 	return a
+}
+
+// declare removes the patients without heartbeats from an answer without proofs, and says when the
+// others have recorded as the query's rules demand.
+func (l *Ledger) declare(q *fsm.Query, a *record.Answer) {
+	var in []record.Pseudonym
+	for _, p := range a.Parts[0].Patients {
+		runs := l.wornIn(p, q.Record.Spans(p))
+		if len(runs) == 0 {
+			continue
+		}
+		if in = append(in, p); q.Declares() {
+			a.Recorded = append(a.Recorded, record.EncodeEpochs(runs))
+		}
+	}
+	if a.Parts[0].Patients = in; in == nil {
+		*a = record.Answer{QueryID: a.QueryID, Outcome: record.DeclinedNoData, HomeServer: a.HomeServer}
+		return
+	}
+	for range l.State.CellsOf(q, fsm.Bound{}) {
+		if q.Blind() {
+			a.Cells = append(a.Cells, uint64(len(in)))
+		}
+	}
+}
+
+// wornIn returns the parts of some spans in which a patient has heartbeats.
+func (l *Ledger) wornIn(p record.Pseudonym, spans []record.Span) (runs []record.Span) {
+	if l.Worn == nil {
+		return spans
+	}
+	for _, span := range spans {
+		for at := span.From; at < span.To; at += record.WindowGrain {
+			switch n := len(runs); {
+			case !l.Worn(p, at/record.WindowGrain):
+			case n > 0 && runs[n-1].To == at:
+				runs[n-1].To += record.WindowGrain
+			default:
+				runs = append(runs, record.Span{From: at, To: at + record.WindowGrain})
+			}
+		}
+	}
+	return runs
 }
 
 // Finish posts END and a CUT, and returns the size of the checkpoint that a receipt needs.

@@ -1,0 +1,176 @@
+package disclosure
+
+import (
+	"math/bits"
+	"slices"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/stat"
+)
+
+// audit holds one cohort query against the release history. Its Planner is locked while it is in use.
+type audit struct {
+	state *fsm.State
+	query *fsm.Query
+	presence
+
+	// history is nil if nothing is suppressed: the query is individual-level, or it is the first
+	// attempt without proofs and no epochs are declared yet.
+	history *History
+	readers []Reader // nil for an individual-level query; the last one is the querier
+}
+
+// newAudit prepares the audit of q against the TALLYs below a leaf. For attempts see presenceOf.
+func (x *Planner) newAudit(s *fsm.State, q *fsm.Query, leaf uint64, attempts ...*fsm.Query) (a *audit, err error) {
+	a = &audit{state: s, query: q}
+	if a.presence, err = x.presenceOf(s, q, attempts...); err != nil || !q.Audited() {
+		return a, err
+	}
+	a.readers = readersOf(s, q.Querier, q.Apart, q.Patients)
+	if !a.known {
+		return a, nil
+	}
+	if a.history, err = x.historyBelow(s, leaf, q.Querier); err != nil {
+		return nil, err
+	}
+	a.idle = a.history.confirmedIdle(a.presence)
+	return a, nil
+}
+
+// audiences returns those of the query in a history, which may be nil.
+func (a *audit) audiences(h *History) []Audience {
+	if h == nil {
+		return nil
+	}
+	to := h.Audiences(a.query.Querier, a.readers)
+	for i := range to {
+		to[i].Idle = a.idle
+	}
+	return to
+}
+
+// plan returns a copy of the query with its gaps, closed cells and squares decided. silent holds the
+// patients whose gateways did not answer the first attempt.
+func (a *audit) plan(silent map[record.Pseudonym]bool) *Planned {
+	q := *a.query.Record
+	unheld := setOf(a.state.Unheld(a.query.Patients))
+	all, want := a.cohortTime(unheld), Sum{}
+	p := &Planned{Query: &q, others: a.fewOthers(unheld)}
+	for patient, spans := range all {
+		if p.others == 0 && !silent[patient] {
+			want[patient] = spans
+		}
+	}
+	question, _ := stat.ParseQuestion(q.Statistic, q.Params) // the ledger's rules have accepted it
+	if question.Statistic == stat.Profile {
+		a.closeCells(p, &question, all, want)
+	} else {
+		p.Wanted, p.asked, p.there = all.Epochs(), want.Epochs(), len(want)
+		want = a.releasable(want)
+		p.Left, p.patients = want.Epochs(), len(want)
+	}
+	q.Without = a.gaps(want, silent, unheld)
+	question.Undivided = question.Undivided || showsSquares(&q) && !a.mayShowSquares(&q, want)
+	q.Params = question.Params()
+	if p.Left < p.Wanted && a.query.Audited() {
+		p.Near = nearest(a.state, &q, all)
+	}
+	return p
+}
+
+func setOf(patients []record.Pseudonym) map[record.Pseudonym]bool {
+	out := make(map[record.Pseudonym]bool, len(patients))
+	for _, p := range patients {
+		out[p] = true
+	}
+	return out
+}
+
+// cohortTime returns the epochs that an answer may contain of each patient while she belonged to the
+// cohort.
+func (a *audit) cohortTime(unheld map[record.Pseudonym]bool) Sum {
+	all := Sum{}
+	for _, stay := range a.state.Stays(a.query.Record.Cohort, a.query.Record.Window()) {
+		if p := stay.Patient; !unheld[p] {
+			all.set(p, union(all[p], clip(a.possible[p], epochsOf(record.Span{From: stay.From, To: stay.To}))))
+		}
+	}
+	return a.dropPartialHours(all)
+}
+
+// fewOthers returns the number of patients whom the querier may not query by name if that is 1 to
+// k-1, and 0 otherwise. She could subtract all the others, so nothing about the cohort is released.
+func (a *audit) fewOthers(unheld map[record.Pseudonym]bool) int {
+	if a.readers == nil {
+		return 0
+	}
+	her := a.readers[len(a.readers)-1]
+	held := slices.DeleteFunc(slices.Clone(a.query.Patients), func(p record.Pseudonym) bool { return unheld[p] })
+	if her.others(a.query.Patients) < her.K {
+		return her.others(held)
+	}
+	return 0
+}
+
+// releasable returns the part of a sum that may be released and that gateways can compute.
+func (a *audit) releasable(want Sum) Sum {
+	for to := a.audiences(a.history); ; {
+		planned := Plan(want, to)
+		if want = a.dropPartialHours(planned); want.Epochs() == planned.Epochs() {
+			return want
+		}
+	}
+}
+
+// closeCells leaves those cells of a profile open that may be released whole, and counts their time.
+func (a *audit) closeCells(p *Planned, question *stat.Question, all, want Sum) {
+	var sums []Sum
+	for _, w := range windowsOf(p.Query) {
+		sums = append(sums, want.within(w))
+		p.Wanted += all.within(w).Epochs()
+	}
+	remaining := question.Cells
+	for i, whole := range a.releasableWhole(sums) {
+		cell := uint32(1) << bits.TrailingZeros32(remaining)
+		remaining &^= cell
+		if p.there = max(p.there, len(sums[i])); len(sums[i]) >= int(a.query.Minimum) {
+			p.asked += sums[i].Epochs() // the policy closes the other cells, whatever was released
+		}
+		if !whole {
+			question.Cells &^= cell
+			continue
+		}
+		p.patients, p.Left = max(p.patients, len(sums[i])), p.Left+sums[i].Epochs()
+	}
+	cells, _ := stat.Cells(int64(p.Query.From), int64(p.Query.To)) // the ledger's rules have accepted it
+	question.Closed = question.Cells != 1<<len(cells)-1
+}
+
+// releasableWhole reports for each sum whether it may be released as it is, after those before it.
+// A sum must be empty or have the query's minimum of patients.
+func (a *audit) releasableWhole(sums []Sum) []bool {
+	h, out := a.history, make([]bool, len(sums))
+	onTrial := h != nil && len(sums) > 1
+	if onTrial {
+		h = h.clone(a.query.Querier)
+	}
+	for i, sum := range sums {
+		out[i] = len(sum) == 0 || len(sum) >= int(a.query.Minimum) && Plan(sum, a.audiences(h)).Epochs() == sum.Epochs()
+		if out[i] && onTrial {
+			h.Tell(a.query.Querier, sum, false)
+		}
+	}
+	return out
+}
+
+// mayShowSquares reports whether the result of q, with the content s, may show the squares about each
+// patient's own mean. A patient with a gap would have two means, one on either side of it.
+func (a *audit) mayShowSquares(q *record.Query, s Sum) bool {
+	for p, runs := range s {
+		if len(overlapping(spansOf(q, p), Span{runs[0].From, runs[len(runs)-1].To})) > 1 {
+			return false
+		}
+	}
+	return a.history == nil || !a.history.overlapsBlindSquares(s) && MayShow(s, a.audiences(a.history))
+}

@@ -1,0 +1,58 @@
+package disclosure
+
+import (
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+)
+
+const hour = 3600 / record.WindowGrain // epochs
+
+// hourlyBefore returns the epoch before which gateways keep sums by the hour only.
+func (a *audit) hourlyBefore() uint64 { return fsm.HourlyBefore(a.query.Record) / record.WindowGrain }
+
+// dropPartialHours removes the hours of which a sum has only a part of a patient's epochs, where
+// gateways keep sums by the hour.
+func (a *audit) dropPartialHours(s Sum) Sum {
+	old := Span{epochsOf(a.query.Record.Window()).From, a.hourlyBefore()}
+	if old.empty() {
+		return s
+	}
+	out := make(Sum, len(s))
+	for p, spans := range s {
+		var hours []Span
+		for _, x := range minus(clip(a.possible[p], old), spans) {
+			hours = appendSpan(hours, Span{x.From / hour * hour, (x.To + hour - 1) / hour * hour})
+		}
+		out.set(p, minus(spans, hours))
+	}
+	return out
+}
+
+// gaps returns what the query must exclude so that its answers contain only the sum s, which has no
+// partial hours. Patients whom no gateway holds need no gap.
+func (a *audit) gaps(s Sum, silent, unheld map[record.Pseudonym]bool) (out []record.Gap) {
+	window := epochsOf(a.query.Record.Window())
+	for _, p := range a.query.Patients {
+		if unheld[p] {
+			continue
+		}
+		for _, gap := range minus([]Span{window}, s[p]) {
+			if gap = a.shrinkToHours(gap, window); silent[p] || len(overlapping(a.possible[p], gap)) > 0 {
+				out = append(out, record.Gap{Patient: p, From: gap.From * record.WindowGrain, To: gap.To * record.WindowGrain})
+			}
+		}
+	}
+	return out
+}
+
+// shrinkToHours moves the old edges of a gap inwards to the hour, unless they are the window's.
+func (a *audit) shrinkToHours(gap, window Span) Span {
+	old := a.hourlyBefore()
+	if gap.From < old && gap.From != window.From {
+		gap.From = (gap.From + hour - 1) / hour * hour
+	}
+	if gap.To < old && gap.To != window.To {
+		gap.To = gap.To / hour * hour
+	}
+	return gap
+}

@@ -1,0 +1,116 @@
+package disclosure
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+)
+
+// presence is what verifiers know about the recorded epochs of a query's patients in its window.
+// It is the only place in which queries with and without proofs differ.
+type presence struct {
+	known    bool // false before any gateway has declared its epochs
+	recorded Sum  // epochs with heartbeats
+	idle     Sum  // epochs without any
+	possible Sum  // epochs that an answer may contain: the recorded ones, and those still undeclared
+}
+
+// presenceOf reads the commitments that were accepted before q or, without proofs, the declarations
+// of the attempts whose answers have been taken. An attempt may be nil.
+func (x *Planner) presenceOf(s *fsm.State, q *fsm.Query, attempts ...*fsm.Query) (presence, error) {
+	out := presence{recorded: Sum{}, idle: Sum{}, possible: Sum{}}
+	window := epochsOf(q.Record.Window())
+	if q.Proven() {
+		if !x.hasCommitments(s, q) {
+			return out, ErrBehind
+		}
+		for _, p := range q.Patients {
+			runs, conclusive, err := x.committed(p, window, q.Leaf)
+			if err != nil {
+				return out, err
+			}
+			out.recorded.set(p, runs)
+			out.idle.set(p, minus([]Span{conclusive}, runs))
+		}
+		out.known, out.possible = true, out.recorded
+		return out, nil
+	}
+	for _, p := range q.Patients {
+		out.possible.Add(p, window)
+	}
+	for _, attempt := range attempts {
+		if attempt != nil && attempt.Declares() {
+			out.learnFrom(attempt)
+		}
+	}
+	return out, nil
+}
+
+// learnFrom adds the declarations in the answers to a query. A patient who is in none of them
+// contributes nothing, but she may have heartbeats that her gateway did not deliver.
+func (k *presence) learnFrom(answered *fsm.Query) {
+	k.known = true
+	declared := sumOf(answered.Declared())
+	for _, p := range answered.Patients {
+		undeclared := minus(spansOf(answered.Record, p), declared[p])
+		k.possible.set(p, minus(k.possible[p], undeclared))
+		if declared[p] != nil {
+			k.recorded.set(p, union(k.recorded[p], declared[p]))
+			k.idle.set(p, minus(union(k.idle[p], undeclared), k.recorded[p]))
+		}
+	}
+}
+
+// ErrBehind reports that the index lacks commitments that were accepted before a query.
+var ErrBehind = errors.New("the commitments of a BATCH are not here yet")
+
+// hasCommitments reports whether the index has every BATCH before q. A query of rules 4 or older
+// does not name its BATCH.
+func (x *Planner) hasCommitments(s *fsm.State, q *fsm.Query) bool {
+	at, begun := x.commitments.At()
+	return begun && at >= cmp.Or(q.Record.Batch, s.LastBatch())
+}
+
+// committed returns the runs of a patient's commitments in a window; see samples.Index.Recorded.
+func (x *Planner) committed(p record.Pseudonym, window Span, leaf uint64) (runs []Span, conclusive Span, err error) {
+	all, known, err := x.commitments.Recorded(p, record.Span(window), leaf)
+	if err != nil {
+		return nil, Span{}, fmt.Errorf("read the committed epochs of a patient: %w", err)
+	}
+	runs = make([]Span, len(all))
+	for i, r := range all {
+		runs[i] = Span(r)
+	}
+	return runs, Span(known), nil
+}
+
+// spansOf returns the epochs that a query takes of a patient: its window without her gaps.
+func spansOf(q *record.Query, p record.Pseudonym) (out []Span) {
+	for _, s := range q.Spans(p) {
+		out = append(out, epochsOf(s))
+	}
+	return out
+}
+
+// windowsOf returns the windows of which a result shows one sum each: a profile has one for each
+// open cell.
+func windowsOf(q *record.Query) (out []Span) {
+	for _, w := range fsm.Windows(q) {
+		out = append(out, epochsOf(w))
+	}
+	return out
+}
+
+// sumOf decodes declarations.
+func sumOf(declared map[record.Pseudonym]record.Epochs) Sum {
+	out := make(Sum, len(declared))
+	for p, epochs := range declared {
+		for _, s := range epochs.Spans() {
+			out.Add(p, epochsOf(s))
+		}
+	}
+	return out
+}
