@@ -58,11 +58,14 @@ type PartyLearns struct {
 const probeTimeout = 3 * time.Second
 
 // dryRun prints the plan of a query and its verdict, and returns the error that the query would
-// end with. It registers nothing and contacts verifiers only.
+// end with. It registers nothing, and asks servers only for their status.
 func dryRun(ctx context.Context, w io.Writer, q *Querier, ask Ask, format cli.Format) error {
 	f, err := q.previewOnce(ctx, ask)
 	if err != nil {
 		return err
+	}
+	if f.Unknown != unknownOffline {
+		f.Warnings = append(f.Warnings, q.upgradeWarnings(ctx)...)
 	}
 	out, err := q.describePlan(f)
 	if err != nil {

@@ -27,15 +27,13 @@ func tooOld(ids []string) string {
 	return fmt.Sprintf("too old for ledger rules %d: %s", fsm.Version, node.ListIDs(ids))
 }
 
-// warnOfOlderBuilds logs and returns a warning if nodes need an update, and "" if none does.
-func (q *Querier) warnOfOlderBuilds(ctx context.Context) string {
+// upgradeWarnings returns a warning that names the nodes that need an update, or none.
+func (q *Querier) upgradeWarnings(ctx context.Context) []string {
 	ids := q.olderBuilds(ctx)
 	if len(ids) == 0 {
-		return ""
+		return nil
 	}
-	warning := tooOld(ids) + "; they take no part in queries until they are updated"
-	q.Log.Warn(warning)
-	return warning
+	return []string{tooOld(ids) + "; they take no part in queries until they are updated"}
 }
 
 // nameOlderBuilds adds the nodes that need an update to a partial result, or to the error of a
@@ -43,7 +41,8 @@ func (q *Querier) warnOfOlderBuilds(ctx context.Context) string {
 func (q *Querier) nameOlderBuilds(ctx context.Context, a *Answer, err error) {
 	if err == nil {
 		if a.Query.Outcome == record.OutcomePartial {
-			if warning := q.warnOfOlderBuilds(ctx); warning != "" {
+			for _, warning := range q.upgradeWarnings(ctx) {
+				q.Log.Warn(warning) // for scripts that keep only standard error
 				a.Report.Warnings = append(a.Report.Warnings, warning)
 			}
 		}

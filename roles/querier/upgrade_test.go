@@ -21,13 +21,19 @@ func olderAre(ids ...string) func(context.Context) []string {
 	return func(context.Context) []string { return slices.Clone(ids) }
 }
 
-// TestNoQueryUnderOlderRules: nothing is registered, and the error names the nodes to update.
+// TestNoQueryUnderOlderRules: nothing is registered, and the error and a dry run name the nodes
+// to update.
 func TestNoQueryUnderOlderRules(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Rules: fsm.TallyRules}))
 		q.OlderBuilds = olderAre("v4", "gw-2")
 		_, err := q.Answer(t.Context(), lastHour(q))
 		explained(t, err, cli.Unavailable, chain.Updating, tooOld([]string{"v4", "gw-2"}), "names the machines to update")
+		var plan strings.Builder
+		q.Ledger = w.follower(t) // of another process
+		if err := dryRun(t.Context(), &plan, q, lastHour(q), cli.JSON); err != nil || !strings.Contains(plan.String(), tooOld([]string{"v4", "gw-2"})) {
+			t.Errorf("dry run = %v, want a warning that names v4 and gw-2\n%s", err, plan.String())
+		}
 		if len(w.taken) != 0 {
 			t.Errorf("%d queries on the ledger, want none", len(w.taken))
 		}
