@@ -101,7 +101,7 @@ func (d *desk) entries() ([]entry, error) {
 	}
 	tasks := d.now()
 	var out []entry
-	for _, k := range kept {
+	for _, k := range slices.DeleteFunc(kept, querier.Kept.Repeated) {
 		e := entry{Kept: k, ID: fmt.Sprintf("%x", k.ID), What: querier.NameOf(k.Question().Statistic, k.Question().Signal), Whom: whomOf(k.Record.Cohort, k.Patients), When: dayOf(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
 		if s := d.shown(k); s != nil {
 			e.Shown, e.Length = s, s.To.Sub(s.From)

@@ -297,7 +297,10 @@ func (t task) Steps() []step {
 	if p.Added > 0 {
 		steps[1].Text = fmt.Sprintf("%d of %d have answered.", p.Added, p.Asked)
 	}
-	done := map[querier.Stage]int{querier.Registered: 1, querier.Answering: 1, querier.Opening: 3, querier.Closed: 4}[p.Stage]
+	if p.Stage == querier.Replanning {
+		steps[2].Text = "Disclosure control decides what the result must leave out."
+	}
+	done := map[querier.Stage]int{querier.Registered: 1, querier.Answering: 1, querier.Replanning: 2, querier.Opening: 3, querier.Closed: 4}[p.Stage]
 	if t.Statistic == stat.Course { // nothing is added
 		steps[1] = step{Title: "Gateways seal", Text: "Each its own patients’ day, for you alone."}
 		steps = slices.Delete(steps, 3, 4)

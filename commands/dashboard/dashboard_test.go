@@ -24,6 +24,7 @@ import (
 	"statnet/roles/gateway"
 	"statnet/roles/querier"
 	"statnet/stat"
+	"statnet/test/courses"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 )
@@ -584,5 +585,20 @@ func TestPreviewSaysThatItCannotKnow(t *testing.T) {
 	s.ask(w, r)
 	if page := b.page("/ask"); w.Code != http.StatusSeeOther || !strings.Contains(page, "could not be known in advance: the ledger is not available") {
 		t.Errorf("status %d, page %s", w.Code, page)
+	}
+}
+
+// TestFirstAttemptIsNoFailure: the steps stop at the verifiers, and the list shows only the retry.
+func TestFirstAttemptIsNoFailure(t *testing.T) {
+	steps := task{State: running, Progress: querier.Progress{Stage: querier.Replanning}}.Steps()
+	if steps[2].Class != "now" || !strings.HasPrefix(steps[2].Text, "Disclosure control") {
+		t.Errorf("steps = %+v, want the verifiers at work", steps)
+	}
+	s, _ := pagesOf(t, "dr-a")
+	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
+	first, retry := keepDay(t, s, now, courses.Ward), keepDay(t, s, now.Add(5*time.Minute), courses.Ward)
+	testkit.Write(t, filepath.Join(s.desk.querier.Dir, "queries", first, "repeated-as"), retry)
+	if list, err := s.desk.entries(); err != nil || len(list) != 1 || list[0].ID != retry {
+		t.Errorf("got %d entries, %v; want the retry only", len(list), err)
 	}
 }

@@ -100,6 +100,9 @@ func (q *Querier) submit(ctx context.Context, ask Ask) (*registered, error) {
 	if err := q.keepQuestion(r, secret); err != nil {
 		return nil, err
 	}
+	if err := q.linkAttempt(ask.attempts, r.id); err != nil {
+		return nil, err
+	}
 	q.sent = r.id
 	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()

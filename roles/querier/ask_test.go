@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/provision"
@@ -90,6 +91,10 @@ func TestProgressLine(t *testing.T) {
 	show(progressOf(l.Query(id)))
 	line("registered → added up 2/3 → opening → co-signed\n")
 	end() // there is no line to leave any more
+	first := l.Ask(l.QueryRecord())
+	l.EndAs(record.EndBody{QueryID: first, Outcome: record.OutcomeTooClose})
+	show(progressOf(l.Query(first)))
+	line("registered → asked 3 → applying disclosure control") // the retry overwrites this line
 	b.Reset()
 	show(Progress{Stage: Registered})
 	end()

@@ -15,8 +15,9 @@ import (
 //	      ▲                      │ fails, too
 //	      └── another verifier ──┘ at most f times, as the plans may have been false
 
-// attempts remembers the failed attempts of one query.
+// attempts remembers the earlier attempts of one query.
 type attempts struct {
+	last    record.Hash // the newest attempt that was stored
 	failed  map[planKey]error
 	suspect bool // a false plan could explain the failure of the current round
 }
@@ -49,18 +50,12 @@ func (q *Querier) one(ctx context.Context, ask Ask) (*Answer, error) {
 
 // attemptAndRetry sends the query, and sends it again if its answers show what must be suppressed.
 func (q *Querier) attemptAndRetry(ctx context.Context, ask Ask) (*Answer, error) {
-	for {
-		a, err := q.attempt(ctx, ask)
-		again, ok := errors.AsType[*askAgain](err)
-		switch {
-		case ok && again.after != (record.Hash{}) && ask.after == (record.Hash{}):
-			ask.after = again.after
-		case ok && again.closed&^ask.closed != 0:
-			ask.closed |= again.closed
-		default:
-			return a, err
-		}
+	a, err := q.attempt(ctx, ask)
+	if again, ok := errors.AsType[*askAgain](err); ok {
+		ask.after = again.after
+		return q.attempt(ctx, ask)
 	}
+	return a, err
 }
 
 // attempt registers one QUERY, waits for its END and decrypts the result.
@@ -98,3 +93,27 @@ func (t *attempts) earlierFailure(rec *record.Query) error {
 	t.suspect = t.suspect || err != nil
 	return err
 }
+
+// linkAttempt stores that a new attempt replaces the one before, which is then no failure to report.
+func (q *Querier) linkAttempt(t *attempts, id record.Hash) error {
+	before := t.last
+	if t.last = id; before == (record.Hash{}) {
+		return nil
+	}
+	return q.keep(before, repeatedName, fmt.Appendf(nil, "%x", id))
+}
+
+// lastAttempt returns the attempt that has replaced k in the end, or k itself.
+func (q *Querier) lastAttempt(k Kept) Kept {
+	for seen := (map[record.Hash]bool{k.ID: true}); k.Repeated() && !seen[k.repeatedAs]; seen[k.ID] = true {
+		next, err := q.load(k.repeatedAs)
+		if err != nil {
+			break // its directory was deleted
+		}
+		k = next
+	}
+	return k
+}
+
+// Repeated reports whether a later attempt of the same query has replaced this one.
+func (k Kept) Repeated() bool { return k.repeatedAs != record.Hash{} }

@@ -129,7 +129,11 @@ func TestFalsePlansBlockNoQuery(t *testing.T) {
 							w.play(world, id)
 							return
 						}
-						w.ends(id, tt.outcome, record.Hash{}, l.RepliesOf(id, nil))
+						var answers map[string]*record.Answer
+						if tt.outcome == record.OutcomeTooClose {
+							answers = honest(l, id, l.Gateways...)
+						}
+						w.ends(id, tt.outcome, record.Hash{}, l.RepliesOf(id, answers))
 					})
 				}
 				a, err := q.Answer(t.Context(), lastHour(q))
@@ -160,4 +164,42 @@ func TestConfirmedPlanIsNotSentAgain(t *testing.T) {
 	if got, want := []int{len(w.taken), v.calls, w.planner}, []int{2, 4, 1}; !slices.Equal(got, want) {
 		t.Errorf("attempts, plans and rotations = %v, want %v", got, want)
 	}
+}
+
+// TestFirstAttemptLeadsToItsRetry in the list of queries and in statnet report.
+func TestFirstAttemptLeadsToItsRetry(t *testing.T) {
+	l := fsmtest.New(t, fsmtest.Options{})
+	world := fsmtest.NewReal(l)
+	w, q := wardOf(t, l)
+	w.Blobs = world.Blobs
+	w.onAsked = func(id record.Hash) {
+		w.Change(func(l *fsmtest.Ledger) {
+			if len(w.taken) > 1 {
+				w.play(world, id)
+				return
+			}
+			w.ends(id, record.OutcomeTooClose, record.Hash{}, l.RepliesOf(id, honest(l, id, l.Gateways...)))
+		})
+	}
+	var stages []Stage
+	q.Progress = func(p Progress) { stages = append(stages, p.Stage) }
+	a, err := q.Answer(t.Context(), lastHour(q))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if slices.Index(stages, Closed) != len(stages)-1 || !slices.Contains(stages, Replanning) {
+		t.Errorf("stages = %v, want Replanning, and Closed only at the end", stages)
+	}
+	first, err := q.load(a.Query.Record.After)
+	if want := "repeated as " + short(a.Query.ID); err != nil || q.State(first) != want {
+		t.Fatalf("the first attempt is %q, %v; want %q", q.State(first), err, want)
+	}
+	q.Ledger = w.follower(t)
+	if again, err := q.Fetch(t.Context(), first, Ask{}); err != nil || again.Query.ID != a.Query.ID {
+		t.Errorf("report of the first attempt: %v, want the result of the retry", err)
+	}
+	first.repeatedAs = record.Hash{} // as if the querier had been interrupted
+	q.Ledger = w.follower(t)
+	_, err = q.Fetch(t.Context(), first, Ask{})
+	explained(t, err, cli.Refused, "next:  ask again: ")
 }

@@ -136,8 +136,8 @@ func progressLine(w io.Writer) (show func(Progress), end func()) {
 	return func(p Progress) {
 		var steps []string
 		for stage := Registered; stage <= p.Stage; stage++ {
-			if stage == Opening && p.Added == 0 {
-				continue // it ended before
+			if stage == Opening && p.Added == 0 || stage == Closed && p.Stage == Replanning {
+				continue // it ended before, or goes on in another attempt
 			}
 			at := p
 			at.Stage = stage

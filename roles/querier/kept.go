@@ -24,6 +24,7 @@ const (
 	questionName = "query.cbor"  // the signed QUERY; written last of these three
 	receiptName  = "receipt.tar" // once the answer has been read
 	shownName    = "answer.json" // what its asker saw
+	repeatedName = "repeated-as" // id of the next attempt of the same query, hexadecimal
 	weeklyName   = "weekly"      // empty: to be asked again each Monday
 )
 
@@ -35,6 +36,7 @@ type Kept struct {
 	Patients   []string  // named ones; questions of older builds have none
 	others     []string  // see Ask
 	covered    covered
+	repeatedAs record.Hash
 	Individual bool // a cohort query whose result is individual-level data
 	Read       bool // its answer was opened and printed
 	Weekly     bool // its asker wants to be reminded of it each Monday
@@ -99,6 +101,9 @@ func (q *Querier) load(id record.Hash) (Kept, error) {
 	k.Read = err == nil
 	_, err = os.Stat(filepath.Join(q.dir(id), weeklyName))
 	k.Weekly = err == nil
+	if text, err := os.ReadFile(filepath.Join(q.dir(id), repeatedName)); err == nil {
+		k.repeatedAs, _ = parseID(string(text)) // a damaged link leads to no query
+	}
 	return k, nil
 }
 

@@ -149,7 +149,7 @@ func TestListThatIsGone(t *testing.T) {
 	explained(t, q.notOpened(t.Context(), w.l.Query(id)), cli.Unavailable, "fetch who answered", "verifiers delete this after 90 days")
 }
 
-// TestTooCloseToAnEarlierQuestion: it comes once more without the gateways that were silent. Both
+// TestTooCloseToAnEarlierQuestion: it is planned once more without the gateways that were silent. Both
 // questions' lists say who has to come back.
 func TestTooCloseToAnEarlierQuestion(t *testing.T) {
 	w, q := newWard(t)
@@ -163,15 +163,19 @@ func TestTooCloseToAnEarlierQuestion(t *testing.T) {
 	ask.From, ask.To = second(asked.From), second(asked.To)
 	w.l.Cut(300_000)
 	_, err := q.Answer(t.Context(), ask)
-	if len(w.taken) != 2 || w.taken[0].After != (record.Hash{}) || w.taken[1].After == (record.Hash{}) {
-		t.Errorf("%d questions, want the second one to repeat the first", len(w.taken))
+	if len(w.taken) != 1 {
+		t.Errorf("%d queries, want the plan of the retry to be refused", len(w.taken))
 	}
-	explained(t, err, cli.Refused, "too_close_to_earlier", "gateway gw-2 is away now, and compared with your answer of Wed 18 Nov, 11:10, this one would give a few patients away; nothing was opened",
+	explained(t, err, cli.Refused, "refused by disclosure control: overlaps query "+short(first), "gateway gw-2 is away now, and most of the data would have to be suppressed", "or again when gw-2 can answer")
+	err = q.notOpened(t.Context(), w.l.Query(theQuestion(t, q).ID))
+	explained(t, err, cli.Refused, "too_close_to_earlier: refused by disclosure control: overlaps query "+short(first),
+		"gateway gw-2 is away now, and the difference from your answer of Wed 18 Nov, 11:10 could identify a few patients; nothing was decrypted",
 		"next:  open that one: statnet report "+short(first)+", ask from Wed 18 Nov, 11:10 on, or again when gw-2 can answer")
-	onPage(t, err, "Gateway gw-2 is away now, and compared with your answer of Wed 18 Nov, 11:10, this one would give a few patients away")
+	onPage(t, err, "Gateway gw-2 is away now, and the difference from your answer of Wed 18 Nov, 11:10 could identify a few patients")
 }
 
-// TestProfileComesAgainWithoutSmallCells: only the list says which hours these were.
+// TestProfileComesAgainWithoutSmallCells: without proofs, only the answers to the first attempt show
+// which hours these are.
 func TestProfileComesAgainWithoutSmallCells(t *testing.T) {
 	w, q := wardOf(t, fsmtest.New(t, fsmtest.Options{Statistics: "mean, series"}))
 	w.l.Keygen()
@@ -181,13 +185,11 @@ func TestProfileComesAgainWithoutSmallCells(t *testing.T) {
 				w.ends(id, record.OutcomeNoAnswers, record.Hash{}, nil)
 				return
 			}
-			answers := honest(l, id, l.Gateways...)
-			for g, a := range answers {
-				if a.Cells = []uint64{2, 0, 2}; g == "gateway/gw-1" {
-					a.Cells[1] = 1
-				}
+			middle := l.Query(id).Record.From/record.WindowGrain + 12
+			l.Worn = func(p record.Pseudonym, epoch uint64) bool {
+				return epoch < middle || epoch >= middle+12 || p == l.Own("gateway/gw-1")[0]
 			}
-			w.ends(id, record.OutcomeCellTooSmall, record.Hash{}, l.RepliesOf(id, answers))
+			w.ends(id, record.OutcomeTooClose, record.Hash{}, l.RepliesOf(id, honest(l, id, l.Gateways...)))
 		})
 	}
 	ask := lastHour(q)

@@ -30,8 +30,8 @@ func WhyOf(e *cli.Error) *Why {
 }
 
 const (
-	checkFailed = "A check failed, so there is no number"
-	givesAway   = "Beside earlier answers this one would give a few patients away"
+	checkFailed   = "A check failed, so there is no number"
+	couldIdentify = "Together with earlier results, this one could identify a few patients"
 )
 
 // byRule says which rule of the policy a question breaks.
@@ -41,7 +41,7 @@ var byRule = map[string]string{
 	"P2": "The policy does not let you ask this about these patients",
 	"P3": "Too few patients would be in the answer",
 	"P4": "The policy gives answers about whole hours or days only, and this time begins or ends between them",
-	"P5": givesAway,
+	"P5": couldIdentify,
 	"P6": "You have asked the same too often",
 	"P8": "No more can be asked until the operators have made a new key",
 	"P9": "This is about a time of which nothing is proven",
@@ -49,7 +49,7 @@ var byRule = map[string]string{
 
 // byOutcome says how a question ended that was not answered.
 var byOutcome = map[record.Outcome]string{
-	record.OutcomeTooClose:      givesAway,
+	record.OutcomeTooClose:      couldIdentify,
 	record.OutcomeCellTooSmall:  "Some of the hours are about too few patients",
 	record.OutcomeNoVerdicts:    "Too few verifiers checked the answers in time",
 	record.OutcomeShareMissing:  "A server stopped before the answer was complete",

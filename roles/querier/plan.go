@@ -40,7 +40,6 @@ type Ask struct {
 	Reverify  bool // check sums and proofs here, too
 	WithBlobs bool // keep what that needs in the receipt
 
-	closed   uint32      // cells of a profile that were about too few patients
 	after    record.Hash // the question that this one repeats, see askAgain
 	others   []string    // patients whom she may name in another course only, see named
 	attempts *attempts   // set by [Querier.one]
@@ -150,7 +149,7 @@ func (q *Querier) draft(ask Ask, coordinator string) (*planned, error) {
 	if err := q.enough(rec, ask); err != nil {
 		return nil, err
 	}
-	if ask.Question, err = q.complete(rec, ask.Question, ask.closed); err != nil {
+	if ask.Question, err = q.complete(rec, ask.Question); err != nil {
 		return nil, err
 	}
 	allowed, err := q.allows(rec)

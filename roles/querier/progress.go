@@ -17,6 +17,7 @@ const (
 	Answering
 	Opening
 	Closed
+	Replanning // in place of Closed: the answers show that something must be suppressed
 )
 
 // Progress is what a person may see while waiting. It is comparable.
@@ -40,6 +41,8 @@ func (p Progress) String() string {
 		return "opening"
 	case p.Stage == Closed:
 		return "co-signed"
+	case p.Stage == Replanning:
+		return "applying disclosure control"
 	}
 	return ""
 }
@@ -54,6 +57,10 @@ func progressOf(q *fsm.Query) Progress {
 		p.Stage = Answering
 	case fsm.Switch:
 		p.Stage = Opening
+	case fsm.Closed:
+		if q.Outcome == record.OutcomeTooClose {
+			p.Stage = Replanning
+		}
 	}
 	return p
 }

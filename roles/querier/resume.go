@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/internal/cli"
 	"statnet/stat"
 )
 
@@ -21,6 +23,7 @@ const catchUp = 30 * time.Second
 // have: the same checks, the same errors. again says whether to repeat what the
 // verifiers did; the rest of it is the question's own.
 func (q *Querier) Fetch(ctx context.Context, k Kept, again Ask) (*Answer, error) {
+	k = q.lastAttempt(k)
 	q.sent = k.ID
 	a, err := q.follow(ctx, func(ctx context.Context) (*Answer, error) { return q.resume(ctx, k, again) })
 	q.keepShown(Ask{Cohort: k.Record.Cohort, Patients: k.Patients, From: k.From, To: k.To}, a, err)
@@ -69,6 +72,9 @@ func (q *Querier) resume(ctx context.Context, k Kept, again Ask) (*Answer, error
 	}
 	clock.lap("answer")
 	a, err := q.open(ctx, r, clock)
+	if first, ok := errors.AsType[*askAgain](err); ok && k.Record.After == (record.Hash{}) {
+		return nil, notRetried(first)
+	}
 	if err != nil || r.ask.Question.Statistic != series {
 		return a, err
 	}
@@ -76,11 +82,21 @@ func (q *Querier) resume(ctx context.Context, k Kept, again Ask) (*Answer, error
 	return a, err
 }
 
+// notRetried explains a first attempt that needs a retry, which [Querier.Fetch] does not send.
+func notRetried(first *askAgain) error {
+	const next = "ask again: disclosure control then suppresses what it must, or says what to ask instead"
+	e, _ := errors.AsType[*cli.Error](first)
+	return &cli.Error{Code: e.Code, What: e.What, Cause: e.Cause, Next: next, Err: &Plain{Text: WhyOf(e).What, error: errNotOpened}}
+}
+
 // State says what became of a question, as far as the own copy of
 // the ledger has read.
 func (q *Querier) State(k Kept) string {
 	if k.Read {
 		return "read"
+	}
+	if k.Repeated() {
+		return "repeated as " + short(k.repeatedAs)
 	}
 	state := "not read"
 	q.Ledger.View(func(s *fsm.State) {

@@ -7,7 +7,6 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/cli"
 	"statnet/stat"
 )
 
@@ -25,21 +24,15 @@ func wholeHours(w Window) (Window, error) {
 }
 
 // complete adds to a question what can be asked besides: the rhythm, where ledger and
-// policy allow it, and the cells of a profile that are about enough patients.
-func (q *Querier) complete(rec *record.Query, question stat.Question, closed uint32) (stat.Question, error) {
+// policy allow it, and all cells of a profile. The plan closes those that it must.
+func (q *Querier) complete(rec *record.Query, question stat.Question) (stat.Question, error) {
 	question.Rhythm, question.Undivided = false, false // of an earlier question that comes again
 	if question.Statistic == stat.Profile {
 		cells, err := stat.Cells(int64(rec.From), int64(rec.To))
 		if err != nil {
 			return question, err
 		}
-		question.Cells, question.Closed = (1<<len(cells)-1)&^closed, closed != 0
-		if question.Cells == 0 {
-			few := wrong("%s: too few patients were recorded in every hour", Part{"stat", "profile"})
-			few.Code, few.Cause = cli.Refused, "each hour must be about as many patients as the policy wants; nothing was asked"
-			few.Next = "ask about the whole window, not by the hour"
-			return question, few
-		}
+		question.Cells, question.Closed = 1<<len(cells)-1, false
 	}
 	with := question
 	if with.Rhythm = true; with.Validate() == nil {
@@ -49,17 +42,6 @@ func (q *Querier) complete(rec *record.Query, question stat.Question, closed uin
 	}
 	rec.Params = question.Params()
 	return question, nil
-}
-
-// tooFewIn is the mask of the cells of a profile that were about too few patients: all
-// that the question may come again without.
-func tooFewIn(query *fsm.Query) (closed uint32) {
-	for i, n := range query.CellPatients() {
-		if n > 0 && n < query.Minimum {
-			closed |= 1 << i
-		}
-	}
-	return closed
 }
 
 // closedCells says in words which cells of a profile are not shown.

@@ -160,7 +160,17 @@ func (w *ward) Plan(_ context.Context, query []byte) (plan []byte, err error) {
 		return nil, err
 	}
 	w.View(func(s *fsm.State) {
-		p, refused := disclosure.NewPlanner(w.l.Index).Plan(s, "querier/dr-a", q.(*record.Query), nil)
+		planner := disclosure.NewPlanner(w.l.Index)
+		for _, released := range s.Told(0) {
+			_ = planner.Load(w.Blobs[released.List()]) // Plan reports a list that it lacks
+		}
+		first, repeats := s.Query(q.(*record.Query).After)
+		if repeats {
+			if err = first.Take(w.Blobs[first.List()]); err != nil {
+				return
+			}
+		}
+		p, refused := planner.Plan(s, "querier/dr-a", q.(*record.Query), first)
 		if err = refused; err == nil {
 			plan, err = p.Marshal()
 		}

@@ -1,0 +1,70 @@
+package querier
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/test/fsmtest"
+)
+
+// refusalBeside is a verifier's refusal of a query that overlaps an earlier one.
+func refusalBeside(earlier record.Hash) error {
+	return &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P5", Text: "beside an earlier result " + fsm.OverlapPrefix + short(earlier) + "), little is left"}
+}
+
+// TestOverlapIsExplained names the earlier query and what to do instead.
+func TestOverlapIsExplained(t *testing.T) {
+	w, q, first := answeredBefore(t)
+	err := q.notPlanned(t.Context(), w.l.Query(first).Record, refusalBeside(first))
+	const reason = "ost of the data would have to be suppressed, because the difference from your answer of Wed 18 Nov, 11:10 could identify a few patients"
+	explained(t, err, cli.Refused, "error: plan the question: refused by disclosure control: overlaps query "+short(first)+"\n",
+		"cause: m"+reason+"; nothing was decrypted", "next:  open that one: "+reportCommand(first)+", or ask from Wed 18 Nov, 11:10 on\n")
+	onPage(t, err, "M"+reason)
+}
+
+// TestHowToLiftTheRestriction of two unproven results from before rules 6: the refusal and the note
+// on a trimmed result give one command, which the policy allows and which covers both.
+func TestHowToLiftTheRestriction(t *testing.T) {
+	l := fsmtest.Keyed(t, fsmtest.Options{Rules: fsm.PresenceRules - 1})
+	now := l.QueryRecord().To
+	hoursAgo := func(from, to uint64) *record.Query {
+		rec := l.QueryRecord()
+		rec.From, rec.To = now-from*3600, now-to*3600
+		return rec
+	}
+	l.Run(hoursAgo(9, 7))
+	earlier, _ := l.Run(hoursAgo(4, 2))
+	l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.Version}))
+	w, q := wardOf(t, l)
+	w.followed(t, q)
+
+	const command = "statnet query --stat mean --signal rr --cohort ward-a --purpose clinical --from 2026-11-18T02:10:00Z --to 2026-11-18T09:10:00Z"
+	const advice = "ask once about Wed 18 Nov 2026, 02:10 to 09:10 UTC, with all gateways up"
+	rec := hoursAgo(3, 0)
+	err := q.notPlanned(t.Context(), rec, refusalBeside(earlier))
+	explained(t, err, cli.Refused, advice+": "+command+"\n")
+	if next := WhyOf(err.(*cli.Error)).Next; !strings.HasSuffix(next, advice) {
+		t.Errorf("a page says %q, want the advice without a command", next)
+	}
+
+	if advice, _ := q.liftAdvice(hoursAgo(7, 4)); advice != "" {
+		t.Errorf("a window between the two results gets the advice %q", advice)
+	}
+
+	cmd := Command()
+	if err := cmd.ParseFlags(strings.Fields(command)[2:]); err != nil {
+		t.Fatal(err)
+	}
+	flag := func(name string) string { return cmd.Flag(name).Value.String() }
+	ask, err := Form{Statistic: flag("stat"), Signal: flag("signal"), Cohort: flag("cohort"), From: flag("from"), To: flag("to")}.Ask(q.Now().Truncate(time.Second))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if p, err := q.draft(ask, q.anyServer()); err != nil || p.record.Window() != hoursAgo(9, 2).Window() {
+		t.Errorf("the command plans %+v, %v; want the window of both results", p, err)
+	}
+}
