@@ -91,16 +91,18 @@ func TestASecondResetWaitsForTheNextBatch(t *testing.T) {
 
 // TestAMovedPatientHasOneGatewayInABatch: the previous gateway goes first, and both get through.
 func TestAMovedPatientHasOneGatewayInABatch(t *testing.T) {
-	b := batchBench(t)
-	last, patient := b.l.LastEpoch(), b.l.Own(gw2)[0]
-	before := b.offerOf(t, gw2, patient, last-2, 0, true)
-	b.moveToGateway1()
-	after := b.offerOf(t, gw1, patient, last-1, 0, true)
-	if b.approvesList(t, before, after) || b.approvesList(t, after, before) {
-		t.Error("a BATCH in which two gateways commit to one patient is approved")
+	for _, reset := range []bool{false, true} {
+		b := batchBench(t)
+		last, patient := b.l.LastEpoch(), b.l.Own(gw2)[0]
+		before := b.offerOf(t, gw2, patient, last-2, 0, reset)
+		b.moveToGateway1()
+		after := b.offerOf(t, gw1, patient, last-1, 0, true)
+		if b.approvesList(t, before, after) || b.approvesList(t, after, before) {
+			t.Errorf("previous gateway resets: %t: a BATCH in which two gateways commit to one patient is approved", reset)
+		}
+		b.nextBatch(t, before)
+		b.nextBatch(t, after)
 	}
-	b.nextBatch(t, before)
-	b.nextBatch(t, after)
 }
 
 // TestAnOvertakenSampleIsNotApproved: its proof starts from a commitment that is no longer the
