@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/provision"
 	"statnet/stat"
@@ -32,6 +33,7 @@ const epoch = stat.EpochSeconds * time.Second
 // can be committed and queried.
 func pastHour() time.Time { return time.Now().Add(-20 * time.Minute).Truncate(time.Hour).UTC() }
 
+// TestSequenceOverADay also has a cohort-only querier slide a window over the same data.
 func TestSequenceOverADay(t *testing.T) {
 	t.Parallel()
 	end := pastHour()
@@ -40,6 +42,7 @@ func TestSequenceOverADay(t *testing.T) {
 	w.runSequence(end.Add(-epoch))
 	w.runSequence(end)
 	w.runLatestDay()
+	w.slideCohortWindow(end)
 }
 
 // TestSequenceOverRecords places the records across a whole hour, so that the profile and the series
@@ -191,6 +194,26 @@ func (w *ward) runLatestDay() {
 		w.t.Errorf("--window 24h ends at %v, want %v to %v", r.Window.To, earliest, last)
 	}
 	w.checkComplete(stat.Variance, r, r.Window.To.Add(-24*time.Hour), r.Window.To)
+}
+
+// slideCohortWindow runs dr-b's `variance` over three overlapping days of [dayOfIntervals]. The last
+// one adds an epoch in which one patient alone was recorded: verifiers must reject the first attempt,
+// and the retry must suppress that epoch and nothing else.
+func (w *ward) slideCohortWindow(end time.Time) {
+	w.t.Helper()
+	const day = 24 * time.Hour
+	for _, to := range []time.Time{end.Add(-2 * epoch), end.Add(-epoch)} {
+		w.checkComplete(stat.Variance, w.ask("dr-b", stat.Variance, between(to.Add(-day), to)...), to.Add(-day), to)
+	}
+	r := w.ask("dr-b", stat.Variance, between(end.Add(-day), end)...)
+	if r.LeftOut == nil {
+		w.t.Error("dr-b's last result does not say that something was suppressed")
+	}
+	w.checkSums("dr-b's variance without the last epoch", stat.Variance, r, w.in.sums(end.Add(-day), end.Add(-epoch)))
+	log, _ := succeeds(w.t, "ledger", "log", "--config", w.file("op-1"))
+	if got := strings.Count(log, record.OutcomeTooClose.String()); got != 1 {
+		w.t.Errorf("%d attempts ended as %s, want 1\n%s", got, record.OutcomeTooClose, log)
+	}
 }
 
 // checkComplete checks that a result covers [from, to) with nothing suppressed.
