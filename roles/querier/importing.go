@@ -1,6 +1,7 @@
 package querier
 
 import (
+	"context"
 	"slices"
 
 	"statnet/chain/fsm"
@@ -18,11 +19,30 @@ func isImporting(e record.Excluded) bool { return e.Code == declinedImporting }
 // anyImporting reports whether a gateway declined the query because of its import.
 func anyImporting(query *fsm.Query) bool { return slices.ContainsFunc(query.Excluded(), isImporting) }
 
-// importWarnings names the gateways that are missing from a result because of their import.
-func importWarnings(query *fsm.Query) (warnings []string) {
+// reasonInFirstAttempt returns why a gateway that a retry does not ask was missing from the first
+// attempt: declinedImporting if it said so, otherwise [record.ExcludedMissing].
+func (q *Querier) reasonInFirstAttempt(ctx context.Context, first *fsm.Query, gateway string) record.Code {
+	if len(first.Answers) == 0 {
+		if _, err := q.replies(ctx, first); err != nil { // the result is valid without the reason
+			q.Log.Debug("cannot read the answers to the first attempt", "query", short(first.ID), "err", err)
+		}
+	}
+	if slices.Contains(first.Excluded(), record.Excluded{Path: gateway, Code: declinedImporting}) {
+		return declinedImporting
+	}
+	return record.ExcludedMissing
+}
+
+// importWarnings names the gateways that are missing from a result because of their import, in
+// this query or in the attempt that it retries.
+func importWarnings(query *fsm.Query, notAsked []Excluded) (warnings []string) {
+	var all []Excluded
 	for _, e := range query.Excluded() {
-		if isImporting(e) {
-			warnings = append(warnings, trimRole(e.Path)+" is still importing its history, so its patients are missing from this result")
+		all = append(all, Excluded{ID: trimRole(e.Path), Reason: e.Code.String()})
+	}
+	for _, e := range append(all, notAsked...) {
+		if e.Reason == declinedImporting.String() {
+			warnings = append(warnings, e.ID+" is still importing its history, so its patients are missing from this result")
 		}
 	}
 	return warnings

@@ -111,14 +111,14 @@ func (q *Querier) answerOf(earlier *fsm.Query) string {
 
 func onDay(t time.Time) string { return t.Local().Format("Mon 2 Jan, 15:04") }
 
-// notAsked are the gateways of which the question leaves out everybody: those that were silent when
-// it came before, and those without whom an earlier answer was.
-func (q *Querier) notAsked(query *fsm.Query) (out []Excluded) {
+// notAsked are the gateways of which the question leaves out everybody: those that were silent or
+// importing when it came before, and those without whom an earlier answer was.
+func (q *Querier) notAsked(ctx context.Context, query *fsm.Query) (out []Excluded) {
 	first := q.query(query.Record.After)
 	for _, path := range query.LeftOut() {
 		reason := "left_out"
 		if first != nil && slices.Contains(first.Asked, path) {
-			reason = record.ExcludedMissing.String()
+			reason = q.reasonInFirstAttempt(ctx, first, path).String()
 		}
 		out = append(out, Excluded{trimRole(path), reason})
 	}

@@ -15,8 +15,7 @@ import (
 // commitment hides whether there is a heartbeat in it, and without one the gateway
 // must leave the patient out: so the warning names both.
 //
-// An answer says so itself, and verifiers compare it with what they keep. The warnings end with
-// the gateways that are missing because of their import.
+// An answer says so itself, and verifiers compare it with what they keep.
 func omitted(q *fsm.Query) (warnings []string) {
 	for _, path := range q.AcceptedGateways() {
 		a, missing := q.Answers[path].Record, missingOf(q, path)
@@ -25,7 +24,7 @@ func omitted(q *fsm.Query) (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("%s has no heartbeats in this window of %d of the patients asked for%s", trimRole(path), len(missing), named(len(missing), missing)))
 		}
 	}
-	return append(warnings, importWarnings(q)...)
+	return warnings
 }
 
 // missingOf are the patients of an accepted answer's gateway whom the question wants in it and who

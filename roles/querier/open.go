@@ -78,9 +78,10 @@ func (q *Querier) open(ctx context.Context, r *registered, clock *stopwatch) (*A
 		receipt.Trim(report)
 	}
 	late := q.backlogAt(ctx, query)
-	report.Warnings = slices.Concat(report.Warnings, omitted(query), late.catchingUp, late.lagging)
+	notAsked := q.notAsked(ctx, query)
+	report.Warnings = slices.Concat(report.Warnings, omitted(query), importWarnings(query, notAsked), late.catchingUp, late.lagging)
 	a := &Answer{Query: query, Window: r.window, Ask: r.ask, Result: result, Report: report, Proven: query.Proven(), Timing: clock.stop(), partial: len(late.catchingUp) > 0,
-		LeftOut: q.leftOut(query.Record, r.covered, query.Proven()), covered: r.covered, notAsked: q.notAsked(query)}
+		LeftOut: q.leftOut(query.Record, r.covered, query.Proven()), covered: r.covered, notAsked: notAsked}
 	a.time = q.measureResult(a, late)
 	if a.Proven {
 		keys, err := q.Proofs(ctx, query.Proofs)
