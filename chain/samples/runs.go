@@ -98,7 +98,12 @@ func (x *Index) Recorded(p record.Pseudonym, window record.Span, leaf uint64) (r
 			if err != nil || uint64(r.from) >= known.To {
 				return err
 			}
-			if in := known.Cut(record.Span{From: uint64(r.from), To: uint64(r.to)}); !in.Empty() {
+			in := known.Cut(record.Span{From: uint64(r.from), To: uint64(r.to)})
+			switch n := len(runs); {
+			case in.Empty():
+			case n > 0 && in.From < runs[n-1].To: // a single verifier of an older build could accept a SAMPLE twice
+				runs[n-1].To = max(runs[n-1].To, in.To)
+			default:
 				runs = append(runs, in)
 			}
 		}

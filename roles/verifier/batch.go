@@ -37,12 +37,16 @@ func (v *Verifier) batchAll(ctx context.Context) error {
 			v.Log.Warn("SAMPLEs and key shares not judged", "err", err)
 		}
 		v.Ledger.View(v.pool.takeKeys) // others may have been faster
-		for _, l := range []list{v.pool.keyList(), v.pool.list()} {
-			if l.empty() || !v.due(l) {
+		for _, take := range []func() list{v.pool.keyList, v.pool.list} {
+			if l := take(); l.empty() || !v.due(l) {
+				continue
+			}
+			l, previous := v.currentList(take)
+			if l.empty() {
 				continue
 			}
 			log := v.Log.With("samples", len(l.leaves), "refused", len(l.refused), "keys", len(l.keys))
-			if err := v.propose(ctx, l); err == nil {
+			if err := v.propose(ctx, l, previous); err == nil {
 				log.Info("SAMPLEs and key shares accepted")
 			} else if ctx.Err() == nil {
 				log.Info("SAMPLEs and key shares not accepted yet", "err", err)
@@ -82,14 +86,26 @@ func (v *Verifier) due(l list) bool {
 	return waited >= time.Duration(turn)*batchTurn
 }
 
-// propose collects the approvals of a quorum and posts the BATCH.
-func (v *Verifier) propose(ctx context.Context, l list) error {
+// currentList takes a list from the pool as it stands after the BATCH at leaf previous, the newest.
+// The list is empty until the index has that BATCH: the pool may still hold SAMPLEs that it accepted,
+// and the proposer's own approval does not pass through [Verifier.approveBatch].
+func (v *Verifier) currentList(take func() list) (l list, previous uint64) {
+	v.Ledger.View(func(s *fsm.State) {
+		if v.caughtUp(s) {
+			v.pool.settle(s)
+			l, previous = take(), s.LastBatch()
+		}
+	})
+	return l, previous
+}
+
+// propose collects the approvals of a quorum and posts the BATCH that follows the one at leaf previous.
+func (v *Verifier) propose(ctx context.Context, l list, previous uint64) error {
 	data, err := record.EncodeList(l.leaves)
 	if err != nil {
 		return err
 	}
-	body := record.BatchBody{List: sha256.Sum256(data), Count: uint64(len(l.leaves)), Refused: l.refused, Keys: l.keys}
-	v.Ledger.View(func(s *fsm.State) { body.Previous = s.LastBatch() })
+	body := record.BatchBody{List: sha256.Sum256(data), Count: uint64(len(l.leaves)), Refused: l.refused, Keys: l.keys, Previous: previous}
 	v.proposed.Store(&proposal{digest: body.List, data: data})
 	return v.agree(ctx, approveFor, body, func(a []record.Approval) record.Payload { return &record.Batch{Body: body, Approvals: a} })
 }
