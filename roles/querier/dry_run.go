@@ -225,7 +225,7 @@ func planRows(p Plan, format cli.Format) cli.Rows {
 		r.Add(l.Party+" learn", l.What)
 	}
 	if p.LeftOut != nil {
-		p.LeftOut.addRows(&r)
+		p.LeftOut.addRows(&r, format)
 	}
 	for _, w := range p.Warnings {
 		r.Add("warning", w)

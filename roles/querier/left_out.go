@@ -14,17 +14,17 @@ import (
 // LeftOut is what an answer does without, so that no combination of answers is about a few
 // patients, in words for the doctor who asked.
 type LeftOut struct {
-	Percent  int    `json:"answered_percent"`           // of the recorded time, without proofs of that asked about; rounded down
+	Percent  int    `json:"answered_percent"`           // of the recorded time, rounded down
 	Patients int    `json:"patients"`                   // of whom some time is left out
 	Text     string `json:"text"`                       // who, when and why
 	Nearest  string `json:"nearest_query_id,omitempty"` // the earlier question whose answer is most like this one
 	Own      bool   `json:"-"`                          // who asks this can open that answer
-	of       string // what Percent is of
+	Lift     string `json:"lift_command,omitempty"`     // lifts the restriction by results from before ledger rules 6
 }
 
 // Title is the first thing to know.
 func (l *LeftOut) Title() string {
-	return fmt.Sprintf("Answered for %d %% of the %s.", l.Percent, l.of)
+	return fmt.Sprintf("Answered for %d %% of the recorded time.", l.Percent)
 }
 
 // Open is the earlier question whose answer she may rather want, as much is missing here; else "".
@@ -43,9 +43,9 @@ type covered struct {
 	Near     string `json:"near,omitempty"` // hexadecimal
 }
 
-// leftOut is nil if a question gets all that it asks for.
-func (q *Querier) leftOut(rec *record.Query, a covered, proven bool) *LeftOut {
-	if a.Left >= a.Recorded {
+// leftOut describes what the plan of a query suppresses, or returns nil if it suppresses nothing.
+func (q *Querier) leftOut(rec *record.Query, a covered, individual bool) *LeftOut {
+	if a.Left >= a.Recorded || len(rec.Without) == 0 && !(Kept{Record: rec}).Question().Closed {
 		return nil
 	}
 	var earlier *fsm.Query
@@ -58,10 +58,7 @@ func (q *Querier) leftOut(rec *record.Query, a covered, proven bool) *LeftOut {
 		who[g.Patient] = true
 		hull = record.Span{From: min(hull.From, g.From), To: max(hull.To, g.To)}
 	}
-	l := &LeftOut{Percent: 100 * a.Left / a.Recorded, Patients: len(who), of: "recorded time"}
-	if !proven { // nobody knows then who was recorded when
-		l.of = "time asked about"
-	}
+	l := &LeftOut{Percent: 100 * a.Left / a.Recorded, Patients: len(who)}
 	what := "hours that would be about a few patients" // of a profile
 	if len(who) > 0 {
 		what = Count(len(who), "patient")
@@ -70,14 +67,14 @@ func (q *Querier) leftOut(rec *record.Query, a covered, proven bool) *LeftOut {
 		what += ", " + span(second(hull.From), second(hull.To))
 	}
 	why := "Too few others were recorded then to hide them."
-	if earlier != nil {
+	if earlier != nil && !individual {
 		l.Nearest, l.Own = fmt.Sprintf("%x", earlier.ID), earlier.Querier == q.Signer.Path()
-		why = fmt.Sprintf("Compared with %s, this one would otherwise tell about a few patients alone.", q.answerOf(earlier))
-		if !proven {
-			why = fmt.Sprintf("Without proofs one answer cannot have this and what is in %s.", q.answerOf(earlier))
-		}
+		why = fmt.Sprintf("Compared with %s, this result could otherwise identify a few patients.", q.answerOf(earlier))
 	}
 	l.Text = "Left out: " + what + ". " + why
+	if advice, command := q.liftAdvice(rec); advice != "" && !individual {
+		l.Text, l.Lift = l.Text+" "+Capital(advice)+".", command
+	}
 	return l
 }
 

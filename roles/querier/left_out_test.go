@@ -8,6 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/stat"
 	"statnet/test/fsmtest"
 )
 
@@ -33,26 +34,27 @@ func TestWhatIsLeftOut(t *testing.T) {
 		name    string
 		without []record.Gap
 		covered covered
-		proven  bool
 		by      string
 		want    string
 		open    bool
 	}{
-		{"nothing", nil, covered{100, 100, ""}, true, "", "", false},
-		{"two patients", all, covered{100, 66, near}, true, "", "Answered for 66 % of the recorded time. Left out: 2 patients. Compared with your answer of Wed 18 Nov, 11:10, this one would otherwise tell about a few patients alone.", true},
-		{"ten minutes of one", part, covered{1000, 999, near}, true, "", "Answered for 99 % of the recorded time. Left out: 1 patient, Wed 18 Nov 2026, 10:10 to 10:20 UTC. Compared with", false},
-		{"the only one there", part, covered{100, 90, ""}, true, "", "to 10:20 UTC. Too few others were recorded then to hide them.", false},
-		{"beside another doctor's answer", all, covered{100, 66, near}, true, "querier/dr-b", "Compared with the answer that dr-a got of Wed 18 Nov, 11:10,", false},
-		{"without proofs", part, covered{100, 60, near}, false, "", "Without proofs one answer cannot have this and what is in your answer of Wed 18 Nov, 11:10.", true},
-		{"hours of a profile", nil, covered{100, 60, ""}, true, "", "Left out: hours that would be about a few patients.", false},
+		{"nothing", nil, covered{100, 100, ""}, "", "", false},
+		{"two patients", all, covered{100, 66, near}, "", "Answered for 66 % of the recorded time. Left out: 2 patients. Compared with your answer of Wed 18 Nov, 11:10, this result could otherwise identify a few patients.", true},
+		{"ten minutes of one", part, covered{1000, 999, near}, "", "Answered for 99 % of the recorded time. Left out: 1 patient, Wed 18 Nov 2026, 10:10 to 10:20 UTC. Compared with", false},
+		{"the only one there", part, covered{100, 90, ""}, "", "to 10:20 UTC. Too few others were recorded then to hide them.", false},
+		{"beside another doctor's answer", all, covered{100, 66, near}, "querier/dr-b", "Compared with the answer that dr-a got of Wed 18 Nov, 11:10,", false},
+		{"a discharged patient", nil, covered{100, 60, ""}, "", "", false},
+		{"hours of a profile", nil, covered{100, 60, ""}, "", "Left out: hours that would be about a few patients.", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			reader := *q
 			if tt.by != "" {
 				reader.Signer = fsmtest.Signer(tt.by)
 			}
-			rec.Without = tt.without
-			l := reader.leftOut(&rec, tt.covered, tt.proven)
+			if rec.Without = tt.without; tt.name == "hours of a profile" {
+				rec.Statistic, rec.Params = string(stat.Profile), stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: 1, Closed: true}.Params()
+			}
+			l := reader.leftOut(&rec, tt.covered, false)
 			if l == nil {
 				if tt.want != "" {
 					t.Errorf("nothing is said, want %q", tt.want)

@@ -81,7 +81,7 @@ func (q *Querier) open(ctx context.Context, r *registered, clock *stopwatch) (*A
 	notAsked := q.notAsked(ctx, query)
 	report.Warnings = slices.Concat(report.Warnings, omitted(query), importWarnings(query, notAsked), late.catchingUp, late.lagging)
 	a := &Answer{Query: query, Window: r.window, Ask: r.ask, Result: result, Report: report, Proven: query.Proven(), Timing: clock.stop(), partial: len(late.catchingUp) > 0,
-		LeftOut: q.leftOut(query.Record, r.covered, query.Proven()), covered: r.covered, notAsked: notAsked}
+		LeftOut: q.leftOut(query.Record, r.covered, query.Individual), covered: r.covered, notAsked: notAsked}
 	a.time = q.measureResult(a, late)
 	if a.Proven {
 		keys, err := q.Proofs(ctx, query.Proofs)

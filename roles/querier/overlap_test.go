@@ -51,6 +51,14 @@ func TestHowToLiftTheRestriction(t *testing.T) {
 		t.Errorf("a page says %q, want the advice without a command", next)
 	}
 
+	rec.Without = gapsOf(rec, l.State.PatientsOf(rec)[0])
+	note := q.leftOut(rec, covered{100, 70, hexOf(earlier)}, false)
+	if table := printedAs(t, cli.Table, Output{LeftOut: note}); !strings.Contains(note.Text, advice) || !strings.HasSuffix(table, "\n"+command+"\n") {
+		t.Errorf("note %+v, printed as\n%s\nwant the advice, and the command on one line", note, table)
+	}
+	if note := q.leftOut(rec, covered{100, 70, ""}, true); note.Lift != "" {
+		t.Errorf("an individual-level result advises %q, although nothing restricts it", note.Lift)
+	}
 	if advice, _ := q.liftAdvice(hoursAgo(7, 4)); advice != "" {
 		t.Errorf("a window between the two results gets the advice %q", advice)
 	}

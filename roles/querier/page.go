@@ -119,7 +119,7 @@ func missingFrom(o Output) (out []page.Message) {
 		out = append(out, page.Message{Title: madeUp(o), Text: "These are no real heartbeats."})
 	}
 	if l := o.LeftOut; l != nil {
-		out = append(out, page.Message{Title: l.Title(), Text: l.Text})
+		out = append(out, page.Message{Title: l.Title(), Text: strings.TrimSpace(l.Text + " " + l.Lift)})
 	}
 	for _, w := range o.Verification.Warnings {
 		out = append(out, page.Message{Title: "Note:", Text: w})

@@ -94,7 +94,7 @@ func (q *Querier) predictCoverage(ctx context.Context, f *Forecast, proven bool)
 		late = q.findBacklog(ctx, p.plan.Asked, p.window, math.MaxUint64, q.Now(), longestLag)
 	}
 	holders := q.currentHolders()
-	f.LeftOut = q.leftOut(p.record, p.covered, proven)
+	f.LeftOut = q.leftOut(p.record, p.covered, p.plan.Individual)
 	f.Partial = q.measureTime(p.record, holders, p.plan.Asked, late).shortfall(p.window, f.LeftOut)
 	f.Warnings = slices.Concat(late.catchingUp, late.lagging)
 	f.incomplete = len(late.catchingUp) > 0 || slices.ContainsFunc(p.plan.Patients, func(patient record.Pseudonym) bool {

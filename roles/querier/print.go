@@ -41,7 +41,7 @@ func rows(o Output, format cli.Format) cli.Rows {
 		r.Add("SYNTHETIC", fmt.Sprintf("%d of the patients have a made-up heart", n))
 	}
 	if l := o.LeftOut; l != nil {
-		l.addRows(&r)
+		l.addRows(&r, format)
 	}
 	for _, n := range o.Notes {
 		r.Add("note", n)
@@ -64,10 +64,17 @@ func rows(o Output, format cli.Format) cli.Rows {
 }
 
 // addRows says what disclosure control suppressed.
-func (l *LeftOut) addRows(r *cli.Rows) {
+func (l *LeftOut) addRows(r *cli.Rows, format cli.Format) {
 	r.Add("left out", l.Title()+" "+l.Text)
 	if l.Open() != "" {
 		r.Add("that answer", "statnet report "+l.Nearest[:16])
+	}
+	switch {
+	case l.Lift == "":
+	case format == cli.Table: // unwrapped, so that it can be copied
+		r.Notes = append(r.Notes, "", "To lift the restriction:", l.Lift)
+	default:
+		r.Add("to lift it", l.Lift)
 	}
 }
 
