@@ -25,6 +25,8 @@ var Faults = []Fault{
 		"if string(data) != hex.EncodeToString(want[:])+\"\\n\" {", "if string(data) != hex.EncodeToString(want[:])+\"\\n\" && false {", "chain", "TestInstance"},
 
 	// Newer rules of the ledger.
+	{"rules 5 accept the outcome declined_importing", "chain/fsm",
+		"record.DeclinedImporting && q.rules.version < PresenceRules:", "record.DeclinedImporting && false:", "chain/fsm", "TestImportingIsAnOutcomeSinceRules6"},
 	{"a verifier approves any ROSTER that another one proposes", "roles/verifier",
 		"!reflect.DeepEqual(*b, want) {", "!reflect.DeepEqual(*b, want) && false {", "roles/verifier", "TestVerifiersApproveOnlyNewerRules"},
 	{"a quorum begins rules that need every verifier", "chain/fsm",
@@ -201,6 +203,8 @@ var Faults = []Fault{
 		"{ return t.N > 0 || t.Pauses > 0 }", "{ return t != (stat.Totals{}) }", "roles/gateway", "TestOnlyHeartbeatsMakeAParticipant"},
 	{"a gateway answers before it takes in what was accepted", "roles/gateway",
 		"errors.Join(g.committer.takeIn(ctx), g.committer.refresh(ctx, anyAge))", "g.committer.refresh(ctx, anyAge)", "roles/gateway", "TestQuestionsWhileCatchingUp"},
+	{"a verifier proposes SAMPLEs that the newest BATCH has accepted", "roles/verifier",
+		"if v.caughtUp(s) {\n\t\t\tv.pool.settle(s)\n\t\t\tl, previous", "if true {\n\t\t\tv.pool.settle(s)\n\t\t\tl, previous", "roles/verifier", "TestAcceptedSamplesAreNotProposedAgain"},
 	{"a heart's rate leaves rejected beats out", "stat",
 		"fraction(s.N+s.REJ, s.OBS)", "fraction(s.N, s.OBS)", "stat", "TestResultsFollowTheDefinitions"},
 	{"a verifier's plan may change the query", "roles/querier",
