@@ -57,21 +57,16 @@ func TestCheatingGatewaysAreNamedAndExcluded(t *testing.T) {
 	t.Parallel()
 	n := Start(t, Options{Gateways: 6, Patients: 12, Timeout: 20 * time.Second, Absent: []string{"gw-6"},
 		Doubles: map[string]any{"gw-3": malformed, "gw-4": double.ReplaysAnswer, "gw-5": double.OtherPatient}})
-	for _, tt := range []struct {
-		statistic stat.Statistic
-		excluded  map[string]string
-	}{
-		{stat.Mean, map[string]string{"gateway/gw-3": "malformed", "gateway/gw-6": "no_answer"}},
-		{stat.Variance, nil}, // the same sum: these two are not asked, and missing all the same
-	} {
-		a := ask(t, n, n.Question(tt.statistic, stat.RR))
+	excluded := map[string]string{"gateway/gw-3": "malformed", "gateway/gw-6": "no_answer"}
+	for _, statistic := range []stat.Statistic{stat.Mean, stat.Variance} {
+		a := ask(t, n, n.Question(statistic, stat.RR))
 		check(t, n, a, "gw-1", "gw-2", "gw-4", "gw-5")
 		out := map[string]string{}
 		for _, e := range a.Query.Excluded() {
 			out[e.Path] = e.Code.String()
 		}
-		if !a.Partial() || !maps.Equal(out, tt.excluded) {
-			t.Errorf("%s: partial = %v, excluded %v, want it partial, without %v", tt.statistic, a.Partial(), out, tt.excluded)
+		if !a.Partial() || !maps.Equal(out, excluded) {
+			t.Errorf("%s: partial = %v, excluded %v, want it partial, without %v", statistic, a.Partial(), out, excluded)
 		}
 	}
 	heard(t, n, "gw-4", "which counts for the earlier question")
