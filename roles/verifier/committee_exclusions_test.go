@@ -125,7 +125,7 @@ func TestCommitteeWithAProposerWhoseClockIsAhead(t *testing.T) {
 		id, sent := c.answered(nil)
 		c.mute(true)
 		c.give(sent[:2]...)
-		proposer, deadline := c.turn(id, 0), at(c.query(id), answersEnd)
+		proposer, deadline := c.turn(id, 0), time.UnixMilli(int64(c.query(id).T0)).Add(part(c.query(id), answersEnd))
 		body := c.lie(proposer, id, proposer.lines(id), sent[:2]...)
 		time.Sleep(deadline.Sub(c.now()) - handInWait - time.Millisecond)
 		c.refuse(proposer, record.TypeTally, body)

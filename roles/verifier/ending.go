@@ -35,8 +35,8 @@ func (p *tallier) end(ctx context.Context, box *inbox, q *fsm.Query, log *slog.L
 		body.Outcome, body.Shares = record.OutcomeShareInvalid, bad
 	case len(good) == len(q.Newest().Servers):
 		body.Shares = good
-	case p.v.passed(q, sharesEnd):
-		body.Outcome, since = record.OutcomeShareMissing, at(q, sharesEnd)
+	case box.passed(sharesEnd):
+		body.Outcome, since = record.OutcomeShareMissing, box.at(sharesEnd)
 	default:
 		p.look(ctx, box, q)
 		if len(q.Tallies) == 1 && !p.v.Now().Before(reopen) && p.turn(q, reopen) {
@@ -104,7 +104,7 @@ func (v *Verifier) approveEnd(ctx context.Context, by string, b *record.EndBody)
 		}
 		return nil
 	case b.List == record.Hash{}:
-		if b.Outcome != record.OutcomeNoVerdicts || !v.passed(q, tallyEnd) {
+		if b.Outcome != record.OutcomeNoVerdicts || !box.passed(tallyEnd) {
 			return wire.NewError(wire.CodePhase, "the question has time left")
 		}
 		return nil
@@ -126,7 +126,7 @@ func (b *inbox) agrees(q *fsm.Query, e *record.EndBody) bool {
 		return len(e.Shares) > 0 && b.has(q, e.Shares, false)
 	case record.OutcomeShareMissing:
 		good, _ := b.sharesOf(q)
-		return len(good) < len(q.Newest().Servers) && b.v.passed(q, sharesEnd)
+		return len(good) < len(q.Newest().Servers) && b.passed(sharesEnd)
 	}
 	return e.Outcome.Opened() && b.has(q, e.Shares, true)
 }

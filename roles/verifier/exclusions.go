@@ -18,7 +18,7 @@ func (b *inbox) checkExclusions(ctx context.Context, proposer string, lines []re
 	b.fetchExcluded(ctx, proposer, lines)
 	if slices.ContainsFunc(lines, needsDeadline) {
 		// The proposer's clock may be a little ahead, and a refusal would cost it a retry.
-		if left := at(b.q, answersEnd).Sub(b.v.Now()); left > 0 && left <= handInWait && !clock.Sleep(ctx, left) {
+		if left := b.at(answersEnd).Sub(b.v.Now()); left > 0 && left <= handInWait && !clock.Sleep(ctx, left) {
 			return ctx.Err()
 		}
 	}
@@ -61,7 +61,7 @@ func (b *inbox) fetchExcluded(ctx context.Context, proposer string, lines []reco
 // here. It adds the ciphertexts of a valid answer to seen. b.mu is held.
 func (b *inbox) confirmsLine(line record.Reply, seen map[record.Hash]bool) bool {
 	own := b.replies[line.Gateway]
-	timedOut := needsDeadline(line) && b.v.passed(b.q, answersEnd) && (len(own) != 1 || !own[0].early)
+	timedOut := needsDeadline(line) && b.passed(answersEnd) && (len(own) != 1 || !own[0].early)
 	switch len(line.Answers) {
 	case 0:
 		return timedOut

@@ -74,7 +74,7 @@ func (b *inbox) fetch(ctx context.Context, ids []record.Hash, from ...string) {
 // unknown keeps the ids of what is not here. Who cannot check answers asks for them once, to
 // object.
 func (b *inbox) unknown(ids []record.Hash) []record.Hash {
-	behind, early := b.v.behind(b.q), !b.v.passed(b.q, blindFrom)
+	behind, early := b.v.behind(b.q), !b.passed(blindFrom)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.DeleteFunc(ids, func(id record.Hash) bool {

@@ -15,8 +15,9 @@ import (
 //
 //	HandIn ─▶ judge ─▶ store ─▶ take note ─▶ acknowledged
 type inbox struct {
-	v *Verifier
-	q *fsm.Query // as it was when its time began; read only
+	v     *Verifier
+	q     *fsm.Query // as it was when its time began; read only
+	start time.Time  // of its timeout; see startOf
 
 	signing sync.Mutex    // held while this verifier objects to an answer; taken before mu
 	unread  []record.Hash // shares of an earlier run, to be judged again; its tallier owns it
@@ -54,7 +55,7 @@ func (r *reply) refusal() error {
 }
 
 func newInbox(v *Verifier, q *fsm.Query) *inbox {
-	return &inbox{v: v, q: q, changed: make(chan struct{}), replies: map[string][]*reply{},
+	return &inbox{v: v, q: q, start: v.startOf(q), changed: make(chan struct{}), replies: map[string][]*reply{},
 		against: map[record.Hash]map[string][]byte{}, ready: map[string]time.Time{}}
 }
 
@@ -81,7 +82,7 @@ func (b *inbox) answer(ctx context.Context, item answers.Item) error {
 	// Who hands it in may go away: that says nothing about the answer.
 	unknown := b.judge(context.WithoutCancel(ctx), gateway, r, item)
 	if unknown != nil {
-		if _, refused := fsm.AsRefusal(unknown); refused || !b.v.passed(b.q, blindFrom) {
+		if _, refused := fsm.AsRefusal(unknown); refused || !b.passed(blindFrom) {
 			return unknown
 		}
 		r.code, r.text = record.CodeUnavailable, unknown.Error()
@@ -126,7 +127,7 @@ func (b *inbox) keep(gateway string, r *reply) error {
 	case old == nil && len(own) == maxSigned:
 		return errTwo
 	case old == nil:
-		r.early = !b.v.passed(b.q, answersEnd)
+		r.early = !b.passed(answersEnd)
 		own = append(own, r)
 		b.replies[gateway] = own
 		b.wake()

@@ -58,7 +58,7 @@ func (b *inbox) restore() error {
 		}
 	}
 	for _, o := range own {
-		if r := b.find(o.gateway, o.id); r != nil && o.code.Rejects() {
+		if r := b.find(o.gateway, o.id); r != nil { // after "unavailable" its later verdict is not on disk
 			r.code, r.text = o.code, o.code.String()
 		}
 	}

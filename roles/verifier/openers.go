@@ -91,7 +91,7 @@ func (b *inbox) standingOf(q *fsm.Query, c candidate) standing {
 		return slow
 	case c.Rejected == 0:
 		return ready
-	case b.v.passed(q, pardonFrom):
+	case b.passed(pardonFrom):
 		return pardoned
 	}
 	return suspect

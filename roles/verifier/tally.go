@@ -15,37 +15,6 @@ import (
 	"statnet/wire"
 )
 
-// When things happen, in permille of a question's time by this verifier's clock. Nothing in
-// the ledger's rules depends on it.
-const (
-	answersEnd  = 550 // gateways are done
-	blindFrom   = 700 // from here on a verifier objects to what it could not check, too
-	pardonFrom  = 700 // a server whose share was once rejected may replace a slow one
-	tallyEnd    = 800 // without TALLY the question ends with the reason
-	reopenAfter = 100 // after TALLY: others open in the place of silent servers
-	sharesEnd   = 950 // without all shares the question ends
-	agreeFor    = 250 // for approvals: others fetch and check what they lack
-	turnShare   = 20  // see headStart
-	lookShare   = 5   // see look
-)
-
-// part is a share of a question's time.
-func part(q *fsm.Query, permille uint64) time.Duration {
-	return time.Duration(q.Record.TimeoutMS*permille/1000) * time.Millisecond
-}
-
-// at is when a share of it has passed.
-func at(q *fsm.Query, permille uint64) time.Time {
-	return time.UnixMilli(int64(q.T0)).Add(part(q, permille))
-}
-
-func (v *Verifier) passed(q *fsm.Query, permille uint64) bool {
-	return !v.Now().Before(at(q, permille))
-}
-
-// headStart is that of each verifier before the next, and how long one waits for a silent one.
-func headStart(q *fsm.Query) time.Duration { return min(part(q, turnShare), 2*time.Second) }
-
 // follow does this verifier's part in every open question.
 func (v *Verifier) follow(ctx context.Context) error {
 	return queries.Follow(ctx, v.Ledger, v.Log, func(id record.Hash) queries.Worker { return &tallier{v: v, id: id} })
@@ -149,12 +118,12 @@ func (p *tallier) look(ctx context.Context, box *inbox, q *fsm.Query) {
 // query step Q6.
 func (p *tallier) tally(ctx context.Context, box *inbox, q *fsm.Query, log *slog.Logger) error {
 	if p.v.upgradeDue() {
-		return p.expire(ctx, q)
+		return p.expire(ctx, box, q)
 	}
 	since, all := box.complete()
-	over := p.v.passed(q, answersEnd)
+	over := box.passed(answersEnd)
 	if over && !all {
-		since = at(q, answersEnd)
+		since = box.at(answersEnd)
 	}
 	if since.IsZero() || !p.turn(q, since) {
 		return nil
@@ -171,7 +140,7 @@ func (p *tallier) tally(ctx context.Context, box *inbox, q *fsm.Query, log *slog
 		log.Info("answers added up", "step", "Q6", "gateways", c.body.Gateways, "asked", len(q.Asked), "outcome", c.why.String())
 		return nil
 	}
-	if !p.v.passed(q, tallyEnd) {
+	if !box.passed(tallyEnd) {
 		return fmt.Errorf("answers not accepted yet: %w", err)
 	}
 	return errors.Join(err, p.post(ctx, q, &record.EndBody{QueryID: q.ID, Outcome: record.OutcomeNoVerdicts}))

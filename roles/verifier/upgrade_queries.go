@@ -39,8 +39,8 @@ func (v *Verifier) checkSignable(ctx context.Context, body any) error {
 }
 
 // expire ends a query without a TALLY once its deadline has passed.
-func (p *tallier) expire(ctx context.Context, q *fsm.Query) error {
-	if !p.v.passed(q, tallyEnd) || !p.turn(q, at(q, tallyEnd)) {
+func (p *tallier) expire(ctx context.Context, box *inbox, q *fsm.Query) error {
+	if !box.passed(tallyEnd) || !p.turn(q, box.at(tallyEnd)) {
 		return nil
 	}
 	return p.post(ctx, q, &record.EndBody{QueryID: q.ID, Outcome: record.OutcomeNoVerdicts})
