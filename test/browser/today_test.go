@@ -95,6 +95,9 @@ func TestToday(t *testing.T) {
 	if got := b.text(".who"); !strings.Contains(got, "Huber, Maria") || !strings.Contains(got, "Pause of 5.9 s") {
 		t.Errorf("the first patient:\n%s", got)
 	}
+	if got := b.text(".head .handling"); !strings.HasSuffix(got, "pass it on only as you would a patient's record") {
+		t.Errorf("the head of the page is marked %q", got)
+	}
 	b.look("today")
 	b.printed("today")
 	b.do("open the first patient", chromedp.Click(".who a"), chromedp.WaitVisible(".events"))
