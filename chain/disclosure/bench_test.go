@@ -34,7 +34,7 @@ func BenchmarkLedger(b *testing.B) {
 // that has released a variance on each of 455 days. Each patch comes off three times a day.
 func BenchmarkLongHistory(b *testing.B) {
 	const days = 455
-	c := newCluster(b, fsmtest.Options{Gateways: 100, Patients: 3})
+	c := newCluster(b, fsmtest.Options{Gateways: 150, Patients: 2})
 	c.Cut(oneDay - c.NowMS%oneDay)
 	r, begin, worn := rand.New(rand.NewPCG(1, 1)), c.NowMS/300_000, map[record.Pseudonym][]bool{}
 	for _, p := range c.Cohort("ward-a") {
