@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -50,6 +51,8 @@ func TestScripts(t *testing.T) {
 		Setup: func(e *testscript.Env) error {
 			wd, err := os.Getwd()
 			e.Setenv("MODULE", wd)
+			// With --base-port $BASE_PORT, a dry run calls the first verifier on a port of this test.
+			e.Setenv("BASE_PORT", strconv.Itoa(int(netip.MustParseAddrPort(testkit.Address(t)).Port())-101))
 			return err
 		},
 	})

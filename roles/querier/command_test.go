@@ -37,7 +37,7 @@ func asJSON[T any](t *testing.T, cmd *cobra.Command, args ...string) (value T) {
 // TestCommandsWithoutANetwork: what a plan or a list needs is on this machine.
 func TestCommandsWithoutANetwork(t *testing.T) {
 	testkit.At(t, time.Date(2026, 12, 22, 9, 0, 0, 0, time.UTC), func(t *testing.T) {
-		w := wardtest.Write(t, provision.Spec{Gateways: 2, Patients: 5, Servers: 1, Verifiers: 1})
+		w := wardtest.Write(t, provision.Spec{Gateways: 2, Patients: 5, Servers: 1, Verifiers: 1, Addresses: wardtest.Addresses(t, 1, 1)})
 		file := filepath.Join(w.Dir, "dr-a", "node.yaml")
 		day := time.Now().AddDate(0, 0, -2).Format(time.DateOnly) // what is 90 days old is asked about by the hour
 		plan := func(args ...string) Plan {

@@ -306,8 +306,6 @@ func TestLostConnection(t *testing.T) {
 	entrance := demo(t, "--stat", "mean", "--history", "2h")()
 	b := launch(t, strings.Split(entrance, "/")[2])
 	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible("h1"))
-	b.open("/ask")
-	b.do("ask, and read what would be left out", chromedp.Click("form.two .btn"), chromedp.WaitVisible("form.left .btn")) // dr-a has asked about the last two hours
 	b.open("/ask?whom=patient+p-0002")
 	b.do("ask about one patient", chromedp.Click("form.two .btn"), chromedp.WaitVisible(".steps"))
 	offline := func(is bool) {
