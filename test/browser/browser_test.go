@@ -309,8 +309,10 @@ func TestLostConnection(t *testing.T) {
 	b.open("/ask?whom=patient+p-0002")
 	b.do("ask about one patient", chromedp.Click("form.two .btn"), chromedp.WaitVisible(".steps"))
 	offline := func(is bool) {
-		_, err := chromedp.Call(b.ctx, network.EmulateNetworkConditionsByRule, network.EmulateNetworkConditionsByRuleParams{
-			MatchedNetworkConditions: []*network.Conditions{{Offline: is, DownloadThroughput: -1, UploadThroughput: -1}}})
+		// Chromium 148 requires "offline" beside the rules; later versions read it in each rule.
+		emulate := cdp.Command[map[string]any, network.EmulateNetworkConditionsByRuleResult]{Method: network.CommandEmulateNetworkConditionsByRule}
+		_, err := chromedp.Call(b.ctx, emulate, map[string]any{"offline": is,
+			"matchedNetworkConditions": []*network.Conditions{{Offline: is, DownloadThroughput: -1, UploadThroughput: -1}}})
 		if err != nil {
 			t.Fatal(err)
 		}
