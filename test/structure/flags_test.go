@@ -1,0 +1,72 @@
+package structure
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"statnet/test/program"
+	"statnet/test/testkit"
+)
+
+// recordingGo stands in for the go command. For every call that would compile, it appends a line to
+// $CALLS: the cgo setting, GOFLAGS and the arguments.
+const recordingGo = `#!/bin/sh
+if [ "$1" = env ]; then echo "$GOFLAGS"; else echo "CGO_ENABLED=$CGO_ENABLED $GOFLAGS $*" >> "$CALLS"; fi
+`
+
+// TestDependenciesAreCompiledOnce checks that the targets for this machine, and the builds that
+// tests start, agree on every setting that is part of a key in Go's build cache.
+func TestDependenciesAreCompiledOnce(t *testing.T) {
+	if _, err := exec.LookPath("make"); err != nil {
+		t.Skip("make is not installed")
+	}
+	makefile := testkit.Read(t, filepath.Join(root, "Makefile"))
+	for _, tt := range []struct{ name, goflags, cgo, want string }{
+		{"a fresh machine", "", "", "-trimpath CGO_ENABLED=0"},
+		{"the user has settings", "-gcflags=all=-l", "1", "-gcflags=all=-l -trimpath CGO_ENABLED=0"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			dir := t.TempDir()
+			t.Chdir(dir)
+			testkit.Write(t, "Makefile", makefile)
+			if err := os.WriteFile("go", []byte(recordingGo), 0o700); err != nil {
+				t.Fatal(err)
+			}
+			t.Setenv("PATH", dir+string(os.PathListSeparator)+os.Getenv("PATH"))
+			t.Setenv("GO", "go")
+			t.Setenv("MAKEFLAGS", "")
+			t.Setenv("GOFLAGS", tt.goflags)
+			t.Setenv("CGO_ENABLED", tt.cgo)
+			check := func(name string, run func() error) {
+				calls := filepath.Join(dir, name+".calls")
+				t.Setenv("CALLS", calls)
+				if err := run(); err != nil {
+					t.Fatalf("%s: %v", name, err)
+				}
+				for call := range strings.Lines(read(t, calls)) {
+					if got := compileSettings(call); got != tt.want {
+						t.Errorf("%s compiles with %q, want %q: %s", name, got, tt.want, call)
+					}
+				}
+			}
+			for _, target := range []string{"demo", "build", "test", "e2e", "networks", "budgets", "lint", "deb-amd64"} {
+				check("make "+target, exec.Command("make", target).Run)
+			}
+			check("program.Build", func() error { return program.Build("statnet", "", "statnet") })
+		})
+	}
+}
+
+// compileSettings returns the words of a recorded call that change how dependencies are compiled.
+func compileSettings(call string) string {
+	words := slices.DeleteFunc(strings.Fields(call), func(word string) bool {
+		name, _, _ := strings.Cut(word, "=")
+		return !slices.Contains([]string{"CGO_ENABLED", "-trimpath", "-gcflags", "-asmflags", "-buildmode", "-race", "-cover", "-pgo"}, name)
+	})
+	slices.Sort(words)
+	return strings.Join(slices.Compact(words), " ")
+}
