@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/test/fsmtest"
@@ -129,6 +131,37 @@ func TestOneCutForAll(t *testing.T) {
 	})
 	if got != 1 {
 		t.Errorf("%d CUTs for 20 records at once, want 1", got)
+	}
+}
+
+// TestCutIsSignedWithoutCommitTimeout: followers sign the newest CUT although no record follows it
+// and Raft's commit timeout never expires.
+func TestCutIsSignedWithoutCommitTimeout(t *testing.T) {
+	t.Parallel()
+	h := started(t, fsmtest.Options{}, func(c *Config) { c.tuning.commit = time.Hour })
+	var term uint64
+	h.eventually("a co-signed checkpoint over all leaves", func() bool {
+		id := h.leader()
+		s := h.node(id).Status()
+		if s.Term != term { // an election on a busy machine may have dropped the barrier
+			term = s.Term
+			h.write(id, term)
+			return false
+		}
+		return s.Cosigned == s.Size
+	})
+}
+
+// TestNoBarrierUnderOlderRules: verifiers of an older build never receive a barrier.
+func TestNoBarrierUnderOlderRules(t *testing.T) {
+	t.Parallel()
+	h := started(t, fsmtest.Options{Rules: fsm.TallyRules}, nil)
+	h.cosigned(h.write("v1", 1) + 1)
+	h.cosigned(h.write("v1", 2) + 1)
+	for i := range h.lastIndex("v1") {
+		if h.entry("v1", i+1).Type == raft.LogBarrier {
+			t.Errorf("Raft entry %d is a barrier", i+1)
+		}
 	}
 }
 

@@ -39,6 +39,7 @@ type tuning struct {
 	threshold uint64
 	interval  time.Duration
 	pending   uint64
+	commit    time.Duration // Raft's CommitTimeout
 }
 
 func (t tuning) withDefaults() tuning {
@@ -60,6 +61,7 @@ func (n *Node) raftConfig() *raft.Config {
 	c.TrailingLogs = t.trailing
 	c.SnapshotThreshold = t.threshold
 	c.SnapshotInterval = t.interval
+	c.CommitTimeout = cmp.Or(t.commit, c.CommitTimeout)
 	c.NoSnapshotRestoreOnStart = true // ledger.db is the state; a manifest cannot restore it
 	c.NoLegacyTelemetry = true
 	c.Logger = raftLogger(n.log, n.cfg.Now)

@@ -52,7 +52,9 @@ func (r *repairer) replay(tx *bolt.Tx, leaves *bolt.Bucket) error {
 	if err != nil {
 		return err
 	}
-	for i := l.applied + 1; i <= last; i++ {
+	// A snapshot may end with entries that are not commands, such as the barrier after a CUT. A node
+	// that received the snapshot from its leader does not have them.
+	for i := max(l.applied, r.n.snapshots.end()) + 1; i <= last; i++ {
 		var e raft.Log
 		if err := r.n.store.GetLog(i, &e); errors.Is(err, raft.ErrLogNotFound) {
 			break

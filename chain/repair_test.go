@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/hashicorp/raft"
+
 	"statnet/chain/blob"
 	"statnet/test/fsmtest"
 	"statnet/test/testkit"
@@ -101,6 +103,28 @@ func TestCorruption(t *testing.T) {
 			h.repairedGoesOn()
 		})
 	}
+}
+
+// TestRepairAfterSnapshotThatEndsWithBarrier: the Raft log of a node that received such a snapshot
+// begins two entries after the snapshot's last command.
+func TestRepairAfterSnapshotThatEndsWithBarrier(t *testing.T) {
+	t.Parallel()
+	h := behind(t)
+	h.all("a snapshot that ends with a barrier", func(n *Node) bool {
+		_ = n.running().Snapshot().Error() // fails if nothing is new
+		var last raft.Log
+		s := n.Status()
+		return s.Cosigned == s.Size && n.snapshots.end() == n.running().LastIndex() &&
+			n.store.GetLog(n.snapshots.end(), &last) == nil && last.Type == raft.LogBarrier
+	})
+	h.edit = nil // v4 takes no snapshot of its own
+	h.start("v4")
+	h.checkAcked()
+	h.eventually("the leader's snapshot at v4", func() bool { return h.node("v4").snapshots.end() > 0 })
+	index := h.write("v1", 100)
+	h.eventually("a signature of v4", func() bool { return h.node("v4").Status().Signed > index })
+	h.stop("v4")
+	h.repairedGoesOn()
 }
 
 // harmAndRepair harms one file of a copy of v4 and repairs it.

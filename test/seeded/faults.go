@@ -55,6 +55,12 @@ var Faults = []Fault{
 		"func (s *terms) LocalAddr() raft.ServerAddress { return s.self }", "func (s *terms) LocalAddr() raft.ServerAddress { return s.NetworkTransport.LocalAddr() }", "chain", "TestOneVoteATerm"},
 	{"a leader offers a snapshot for ever that its follower is ahead of", "chain",
 		"if err != nil && strings.Contains(err.Error(), errOlder.Error()) {", "if err != nil && strings.Contains(err.Error(), errOlder.Error()) && false {", "chain", "TestNewerSnapshotIsTaken"},
+	{"no barrier follows a CUT", "chain",
+		"\tn.announceCommit()\n", "", "chain", "TestCutIsSignedWithoutCommitTimeout"},
+	{"a barrier is sent to verifiers of older builds", "chain",
+		"r != nil && rules >= fsm.PresenceRules {", "r != nil && rules >= fsm.TallyRules {", "chain", "TestNoBarrierUnderOlderRules"},
+	{"a repair stops at the barrier that ends a received snapshot", "chain",
+		"max(l.applied, r.n.snapshots.end()) + 1", "l.applied + 1", "chain", "TestRepairAfterSnapshotThatEndsWithBarrier"},
 	{"entries go through raft's pipeline, which can stop for good", "chain",
 		"rpcsInFlight = 1", "rpcsInFlight = 2", "chain", "TestAbsurdAnswers"},
 
