@@ -1,0 +1,59 @@
+package dashboard
+
+import (
+	"testing"
+
+	"statnet/chain/record"
+	"statnet/internal/page"
+	"statnet/roles/querier"
+	"statnet/stat"
+)
+
+// TestListNamesQuestions by what they were taken of, and says what their numbers leave out.
+func TestListNamesQuestions(t *testing.T) {
+	for _, tt := range []struct {
+		question stat.Question
+		want     string
+	}{
+		{stat.Question{Statistic: stat.Max, Signal: stat.RR}, "Longest interval"},
+		{stat.Question{Statistic: stat.Max, Signal: stat.HR}, "Fastest beats (five minutes of them)"},
+		{stat.Question{Statistic: stat.StdDev, Signal: stat.HR}, "Deviation of heart rates"},
+		{stat.Question{Statistic: stat.RMSSD, Signal: stat.RR}, "RMSSD"},
+		{stat.Question{Statistic: stat.Summary, Signal: stat.HR}, "Distribution"},
+	} {
+		k := querier.Kept{Record: &record.Query{Statistic: string(tt.question.Statistic), Params: tt.question.Params()}}
+		if got := querier.NameOf(k.Question().Statistic, k.Question().Signal); got != tt.want {
+			t.Errorf("%s of %s is called %q, want %q", tt.question.Statistic, tt.question.Signal, got, tt.want)
+		}
+	}
+	for _, s := range stat.Statistics() {
+		for _, signal := range []stat.Signal{stat.RR, stat.HR} {
+			q := stat.Question{Statistic: s, Signal: signal, Cells: 1}
+			if s != stat.Profile {
+				q.Cells = 0
+			}
+			if got := querier.NameOf(s, signal); q.Validate() == nil && got == string(s) {
+				t.Errorf("%s of %s has no name that people read", s, signal)
+			}
+		}
+	}
+	e := entry{Shown: &querier.Shown{Page: &page.Report{Figures: []page.Figure{{Name: "SDNN", Value: "16", Unit: "ms", Note: "without 26 % of the beats"}}}}}
+	if got, want := e.Answer(), "SDNN 16 ms (without 26 % of the beats)"; got != want {
+		t.Errorf("the list says %q, want %q", got, want)
+	}
+}
+
+// TestListSaysTheFinding where it matters more than the numbers.
+func TestListSaysTheFinding(t *testing.T) {
+	for finding, want := range map[*page.Finding]string{
+		nil:                              "SDNN 16 ms",
+		{Title: "Nothing."}:              "SDNN 16 ms",
+		{Title: "A pause.", Look: true}:  "A pause.",
+		{Title: "Half.", Unjudged: true}: "Half.",
+	} {
+		e := entry{Shown: &querier.Shown{Page: &page.Report{Badge: page.Badge{Icon: page.OK}, Finding: finding, Figures: []page.Figure{{Name: "SDNN", Value: "16", Unit: "ms"}}}}}
+		if got := e.Answer(); got != want || e.Look() != (want == "A pause.") {
+			t.Errorf("%+v: the list says %q, look %t, want %q", finding, got, e.Look(), want)
+		}
+	}
+}

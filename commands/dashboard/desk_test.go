@@ -1,0 +1,107 @@
+package dashboard
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/roles/querier"
+	"statnet/test/courses"
+	"statnet/test/testkit"
+)
+
+// TestNoCommandLine: what a page says of an error is nothing that can only be typed.
+func TestNoCommandLine(t *testing.T) {
+	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
+	ask := func(f querier.Form) error { _, err := f.Ask(now); return err }
+	snap := func(from, to time.Duration) error {
+		_, err := querier.Snap(now.Add(from), now.Add(to), now)
+		return err
+	}
+	for _, tt := range []struct {
+		err               error
+		what, cause, next string
+	}{
+		{ask(querier.Form{}), "what: required, e.g. RR variance", "", ""},
+		{ask(querier.Form{Statistic: "mean", Signal: "rr", Window: "24h", From: "1h"}), "24h and from, to: give the one or the others", "", ""},
+		{snap(time.Hour, 2*time.Hour), "lies in the future, e.g. 24h", "", ""},
+		{snap(-5*time.Minute, 0), "ended at least 3m ago, e.g. 1h", "", ""},
+		{snap(-500*24*time.Hour, 0), "499 days are too long, at most 455, e.g. 24h", "", instead[cli.Refused]},
+		{&cli.Error{Code: cli.Unavailable, What: "the ledger is not available", Cause: "1 of 3 verifiers reachable", Next: "statnet status shows which nodes to start"},
+			"the ledger is not available", "1 of 3 verifiers reachable", "see under Ward what is away, and ask again"},
+		{&cli.Error{Code: cli.Refused, What: "cohort too small", Cause: "only 2 patients", Next: "ask about a larger cohort"}, "cohort too small", "only 2 patients", "ask about a larger cohort"},
+		{&cli.Error{Code: cli.Unavailable, What: "query 0eabf8ec: no_answers", Cause: "gw-1: declined_no_data", Next: "ask about another time", Err: &querier.Plain{Text: "Nothing was recorded at that time"}},
+			"Nothing was recorded at that time", "", "ask about another time"},
+		{errors.New("disk full"), "The question could not be asked", "disk full", ""},
+	} {
+		why := whyOf(tt.err)
+		if !strings.HasSuffix(why.What, tt.what) || why.Cause != tt.cause || why.Next != tt.next {
+			t.Errorf("%v is said as %+v, want %q, %q, %q", tt.err, why, tt.what, tt.cause, tt.next)
+		}
+		if all := why.What + why.Cause + why.Next; strings.Contains(all, "--") || strings.Contains(all, "statnet ") {
+			t.Errorf("a page says %s", all)
+		}
+	}
+}
+
+// TestTasks: what has ended stands on the page until the next question, and a queue has an end.
+func TestTasks(t *testing.T) {
+	d := &desk{queue: make(chan *task, 2)}
+	if !d.ask(&task{Title: "first"}) || !d.ask(&task{Title: "second"}) || d.ask(&task{Title: "third"}) {
+		t.Error("want room for two questions")
+	}
+	(<-d.queue).State = answered
+	if !d.ask(&task{Title: "fourth"}) {
+		t.Error("no room after one was answered")
+	}
+	var titles []string
+	for _, task := range d.now() {
+		titles = append(titles, task.Title)
+	}
+	if got := strings.Join(titles, ", "); got != "fourth, second" {
+		t.Errorf("the page has %s", got)
+	}
+}
+
+// TestListedAnswers are read once; one whose check failed may still get better.
+func TestListedAnswers(t *testing.T) {
+	s, _ := pagesOf(t, "dr-a")
+	k := querier.Kept{ID: record.Hash{1}, Record: &record.Query{Cohort: "all"}}
+	file := filepath.Join(filepath.Dir(s.desk.querier.ReceiptOf(k.ID)), "answer.json")
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if s.desk.shown(k) != nil {
+		t.Error("an answer that nobody has read")
+	}
+	for _, tt := range []struct{ text, want string }{
+		{`{"page":{"Badge":{"Icon":"stop"},"Whom":"nobody"}}`, "nobody"},
+		{`{"page":{"Badge":{"Icon":"ok"},"Whom":"9 patients"}}`, "9 patients"},
+		{`{"page":{"Badge":{"Icon":"ok"},"Whom":"read again"}}`, "9 patients"},
+	} {
+		testkit.Write(t, file, tt.text)
+		if got := s.desk.shown(k); got == nil || got.Page.Whom != tt.want {
+			t.Errorf("after %s: %+v", tt.text, got)
+		}
+	}
+}
+
+// TestFirstAttemptIsNoFailure: the steps stop at the verifiers, and the list shows only the retry.
+func TestFirstAttemptIsNoFailure(t *testing.T) {
+	steps := task{State: running, Progress: querier.Progress{Stage: querier.Replanning}}.Steps()
+	if steps[2].Class != "now" || !strings.HasPrefix(steps[2].Text, "Disclosure control") {
+		t.Errorf("steps = %+v, want the verifiers at work", steps)
+	}
+	s, _ := pagesOf(t, "dr-a")
+	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
+	first, retry := keepDay(t, s, now, courses.Ward), keepDay(t, s, now.Add(5*time.Minute), courses.Ward)
+	testkit.Write(t, filepath.Join(s.desk.querier.Dir, "queries", first, "repeated-as"), retry)
+	if list, err := s.desk.entries(); err != nil || len(list) != 1 || list[0].ID != retry {
+		t.Errorf("got %d entries, %v; want the retry only", len(list), err)
+	}
+}

@@ -1,0 +1,36 @@
+package dashboard
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/commands/status"
+	"statnet/roles/gateway"
+)
+
+// TestWard puts first what needs somebody, and once: patches of a silent gateway do not.
+func TestWard(t *testing.T) {
+	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.Local)
+	low := 9
+	patch := func(gw, patient string, beat, told time.Duration, battery *int) status.Patch {
+		return status.Patch{Gateway: gw, At: now.Add(-told), PatchState: gateway.PatchState{Patient: patient, Patch: "patch-1", State: "connected", Battery: battery, LastBeat: now.Add(-beat)}}
+	}
+	p := wardOf(&status.Cluster{Nodes: []status.Node{
+		{Path: "verifier/v1", Role: "verifier", Health: "ok"}, {Path: "server/s1", Role: "server", Health: "ok"}, {Path: "server/s2", Role: "server", Health: "unreachable"},
+		{Path: "gateway/gw-1", Role: "gateway", Health: "ok", Committed: now.Add(-time.Hour).Format(time.RFC3339)}, {Path: "gateway/gw-2", Role: "gateway", Health: "not attached to s1"},
+	}}, &status.Patches{Patches: []status.Patch{
+		patch("gw-1", "p-1", time.Second, 0, nil), patch("gw-1", "p-10", time.Second, 0, &low), patch("gw-1", "p-2", time.Hour, 0, nil), patch("gw-2", "p-4", 10*time.Hour, 10*time.Hour, nil),
+	}}, now)
+	var needs []string
+	for _, n := range p.Needs {
+		needs = append(needs, n.Title)
+	}
+	want := "Server s2: unreachable.\nGateway gw-2: not attached to s1.\nNo heartbeat of p-2 since today 11:00.\nThe patch of p-10 has 9 % of its battery left."
+	if got := strings.Join(needs, "\n"); got != want {
+		t.Errorf("needs\n%s\nwant\n%s", got, want)
+	}
+	if g := p.Gateways; len(g) != 2 || g[0].State != "connected; heartbeats committed up to today 11:00" || g[1].Patches[0].Worn != "unknown since today 02:00" || p.Others != "" {
+		t.Errorf("gateways %+v, others %q", g, p.Others)
+	}
+}
