@@ -236,6 +236,47 @@ func TestNobodyIsNamed(t *testing.T) {
 	explained(t, err, cli.Refused, "{querier: dr-a, statistics: [course], signals: [rr], patients: [p-0001], min_cohort: 1, purpose: clinical}")
 }
 
+// TestCourseRefusalNamesTheMissingRight checks that the advice adds what the rule lacks, and
+// nothing that it has.
+func TestCourseRefusalNamesTheMissingRight(t *testing.T) {
+	rule := func(patient, signal string, statistics ...string) config.Rule {
+		return config.Rule{Querier: "dr-a", Statistics: statistics, Signals: []string{signal}, Patients: []string{patient}, Purpose: "clinical"}
+	}
+	mean, course, ecg := rule("p-0001", "rr", "mean"), rule("p-0002", "rr", "course"), rule("p-0003", "rr", "course", "ecg")
+	const addECG = "ask without --ecg, or have the officers add ecg to the statistics of the rule that names p-0002 for dr-a"
+	for _, tt := range []struct {
+		name     string
+		policy   []config.Rule
+		patients []string
+		want     string
+	}{
+		{"the rule lacks ecg", []config.Rule{course}, nil, addECG},
+		{"an earlier rule lacks both", []config.Rule{mean, course}, nil, addECG},
+		{"only another patient's rule has ecg", []config.Rule{ecg, course}, []string{"p-0002"}, addECG},
+		{"the patient's rule lacks both", []config.Rule{course, mean}, []string{"p-0001"}, "add course and ecg to the statistics of the rule that names p-0001"},
+		{"the rule lacks course", []config.Rule{rule("p-0001", "rr", "ecg")}, nil, "add course to the statistics of the rule"},
+		{"the rule lacks rr", []config.Rule{rule("p-0001", "hr", "course", "ecg")}, nil, "add rr to the signals of the rule"},
+		{"no rule names the patient", []config.Rule{ecg}, []string{"p-0002"}, "add p-0002 to a rule of dr-a with course and ecg"},
+		{"no rule names any patient", []config.Rule{{Querier: "dr-a", Cohorts: []string{"ward-a"}}}, nil, "statistics: [course, ecg]"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			_, q := newWard(t)
+			cluster := *q.Cluster
+			cluster.Policy, q.Cluster = tt.policy, &cluster
+			ask := courseAsk(q, tt.patients...)
+			ask.Question.ECG = true
+			_, err := q.named(ask)
+			explained(t, err, cli.Refused, "plan the question: refused by policy", tt.want)
+		})
+	}
+	_, q := newWard(t)
+	q.Cluster.Policy = []config.Rule{course}
+	ask := courseAsk(q)
+	ask.Purpose = "research"
+	_, err := q.named(ask)
+	explained(t, err, cli.Refused, "ask with --purpose clinical")
+}
+
 // TestWhatACourseWouldTell: a dry run names the patients, and who is left to another question. Its
 // timeout is short, unless somebody says how long.
 func TestWhatACourseWouldTell(t *testing.T) {

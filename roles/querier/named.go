@@ -22,7 +22,7 @@ func (q *Querier) named(ask Ask) (Ask, error) {
 		return len(r.Patients) == 0 || !ask.covered(r)
 	})
 	if len(all) > 0 && len(rules) == 0 {
-		return ask, q.noCourse(all)
+		return ask, q.noCourse(ask, all)
 	}
 	var known []string
 	for _, r := range rules {
@@ -38,30 +38,92 @@ func (q *Querier) named(ask Ask) (Ask, error) {
 	if len(rules) == 0 || slices.ContainsFunc(rules, ask.fits) {
 		return ask, nil
 	}
-	return ask, q.notTogether(ask.Patients, rules, known)
+	if i := slices.IndexFunc(all, ask.withoutECG().fits); i >= 0 { // another rule grants the ECG, but not of these patients
+		return ask, q.noECG(ask, all[i])
+	}
+	return ask, q.notTogether(ask, rules, known)
 }
 
 // unique sorts names, each once.
 func unique(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 
-// noCourse refuses the course of anybody, and says what the policy lacks.
-func (q *Querier) noCourse(all []config.Rule) error {
-	next := fmt.Sprintf("have the officers add under policy: {querier: %s, statistics: [course], signals: [rr], patients: [p-0001], min_cohort: 1, purpose: clinical}, with your patients", q.ID)
-	if i := slices.IndexFunc(all, func(r config.Rule) bool { return len(r.Patients) > 0 }); i >= 0 {
-		what := "course to the statistics"
-		if !slices.Contains(all[i].Signals, string(stat.RR)) {
-			what += ", and rr to the signals,"
+// noCourse refuses a course that no rule with named patients covers, and says what the policy lacks.
+func (q *Querier) noCourse(ask Ask, all []config.Rule) error {
+	next := fmt.Sprintf("have the officers add under policy: {querier: %s, statistics: [%s], signals: [rr], patients: [p-0001], min_cohort: 1, purpose: clinical}, with your patients (statnet policy propose)",
+		q.ID, strings.Join(missingStatistics(ask, config.Rule{}), ", "))
+	if rule, found := closestRule(ask, all); found {
+		if ask.withoutECG().covered(rule) {
+			return q.noECG(ask, rule)
 		}
-		next = fmt.Sprintf("have the officers add %s of the rule that names %s for %s", what, listed(all[i].Patients), q.ID)
+		next = q.adviseOnRule(ask, rule)
 	}
-	return &cli.Error{Code: cli.Refused, What: "plan the question: refused by policy", Next: next + " (statnet policy propose)",
+	return &cli.Error{Code: cli.Refused, What: "plan the question: refused by policy", Next: next,
 		Cause: "no rule lets " + q.ID + " see the course of named patients",
 		Err:   &Plain{Text: "The policy does not let you see the day of any patient", Next: "Whoever runs the network can have that changed", error: errNotOpened}}
 }
 
+// noECG refuses a course with ECG that a rule would allow without it.
+func (q *Querier) noECG(ask Ask, r config.Rule) error {
+	return &cli.Error{Code: cli.Refused, What: "plan the question: refused by policy", Next: "ask without --ecg, or " + q.adviseOnRule(ask, r),
+		Cause: fmt.Sprintf("the rule that lets %s see the course of %s does not include their ECG", q.ID, listed(r.Patients)),
+		Err:   &Plain{Text: "The policy does not let you see the ECG of these patients", Next: "An operator can propose a change of the policy", error: errNotOpened}}
+}
+
+// withoutECG returns the same query without ECG strips.
+func (a Ask) withoutECG() Ask {
+	a.Question.ECG = false
+	return a
+}
+
+// missingStatistics returns the entries that a rule's statistics lack for a course.
+func missingStatistics(ask Ask, r config.Rule) []string {
+	needed := []string{string(stat.Course)}
+	if ask.Question.ECG {
+		needed = append(needed, config.ECG)
+	}
+	return slices.DeleteFunc(needed, func(s string) bool { return slices.Contains(r.Statistics, s) })
+}
+
+// closestRule returns the rule with named patients that is closest to covering a course. It prefers
+// a rule that names the requested patients, and then one that lacks nothing but the ECG.
+func closestRule(ask Ask, all []config.Rule) (rule config.Rule, found bool) {
+	best := -1
+	for _, r := range all {
+		if len(r.Patients) == 0 {
+			continue
+		}
+		score := 0
+		if !slices.ContainsFunc(ask.Patients, func(p string) bool { return !slices.Contains(r.Patients, p) }) {
+			score += 2
+		}
+		if ask.withoutECG().covered(r) {
+			score++
+		}
+		if score > best {
+			rule, best = r, score
+		}
+	}
+	return rule, best >= 0
+}
+
+// adviseOnRule says how a rule that does not cover a course would have to change.
+func (q *Querier) adviseOnRule(ask Ask, r config.Rule) string {
+	var additions []string
+	if missing := missingStatistics(ask, r); len(missing) > 0 {
+		additions = append(additions, strings.Join(missing, " and ")+" to the statistics")
+	}
+	if !slices.Contains(r.Signals, string(stat.RR)) {
+		additions = append(additions, "rr to the signals")
+	}
+	if len(additions) == 0 {
+		return fmt.Sprintf("ask with --purpose %s, as the rule that names %s for %s requires", r.Purpose, listed(r.Patients), q.ID)
+	}
+	return fmt.Sprintf("have the officers add %s of the rule that names %s for %s (statnet policy propose)", strings.Join(additions, " and "), listed(r.Patients), q.ID)
+}
+
 // notTogether refuses patients of whom no rule names all.
-func (q *Querier) notTogether(patients []string, rules []config.Rule, known []string) error {
-	strangers := slices.DeleteFunc(slices.Clone(patients), func(p string) bool { return slices.Contains(known, p) })
+func (q *Querier) notTogether(ask Ask, rules []config.Rule, known []string) error {
+	strangers := slices.DeleteFunc(slices.Clone(ask.Patients), func(p string) bool { return slices.Contains(known, p) })
 	for _, p := range strangers {
 		if _, ok := q.Cluster.GatewayOf(p); !ok {
 			return wrong("%s: not in cluster.yaml, %s", Part{"patient", p}, q.anyPatient(rules[0]))
@@ -69,8 +131,13 @@ func (q *Querier) notTogether(patients []string, rules []config.Rule, known []st
 	}
 	e := &cli.Error{Code: cli.Refused, What: "plan the question: refused by policy"}
 	if len(strangers) > 0 {
-		e.Cause = fmt.Sprintf("no rule lets %s see the course of %s", q.ID, listed(strangers))
-		e.Next = fmt.Sprintf("ask about %s, or have the officers add %s to a rule of %s with course", listed(known), listed(strangers), q.ID)
+		what := "course"
+		if ask.Question.ECG {
+			what = "course with ECG"
+		}
+		e.Cause = fmt.Sprintf("no rule lets %s see the %s of %s", q.ID, what, listed(strangers))
+		e.Next = fmt.Sprintf("ask about %s, or have the officers add %s to a rule of %s with %s", listed(known), listed(strangers), q.ID,
+			strings.Join(missingStatistics(ask, config.Rule{}), " and "))
 	} else {
 		e.Cause = "no single rule names all of these patients, and a question must fit one"
 		e.Next = "ask about those of one rule: " + flagsOf(rules[0].Patients)
