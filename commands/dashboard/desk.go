@@ -150,7 +150,9 @@ func (d *desk) ask(t *task) bool {
 // preview predicts the verdict on a query. The desk's querier may be asking
 // another one meanwhile.
 func (d *desk) preview(ctx context.Context, ask querier.Ask) (*querier.Forecast, error) {
-	return querier.New(d.node, d.ledger).Preview(ctx, ask)
+	q := querier.New(d.node, d.ledger)
+	q.Verifiers = d.querier.Verifiers
+	return q.Preview(ctx, ask)
 }
 
 // readable is the id of a question if its answer can be read here, else "".

@@ -2,13 +2,24 @@ package dashboard
 
 import (
 	"context"
+	"errors"
+	"html"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"reflect"
+	"regexp"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"statnet/chain"
+	"statnet/chain/disclosure"
+	"statnet/chain/fsm"
+	"statnet/chain/record"
 	"statnet/roles/querier"
+	"statnet/test/fsmtest"
 	"statnet/test/testkit"
 )
 
@@ -29,6 +40,98 @@ func TestProposal(t *testing.T) {
 		typed.Set("window", "24h")
 		if code, text := b.post("/ask", typed); code != http.StatusSeeOther || len(s.desk.now()) != 1 {
 			t.Errorf("her yes: %d %s", code, text)
+		}
+	})
+}
+
+// planningVerifiers serve a test ledger and plan queries with the real disclosure control.
+type planningVerifiers struct {
+	*fsmtest.Verifiers
+	ledger *fsmtest.Ledger
+}
+
+func (v planningVerifiers) Plan(_ context.Context, payload []byte) (plan []byte, err error) {
+	query, err := record.DecodePayload(record.TypeQuery, payload)
+	if err != nil {
+		return nil, err
+	}
+	v.View(func(s *fsm.State) {
+		p, refused := disclosure.NewPlanner(v.ledger.Index).Plan(s, "querier/dr-a", query.(*record.Query), nil)
+		if err = refused; err == nil {
+			plan, err = p.Marshal()
+		}
+	})
+	return plan, err
+}
+
+func (planningVerifiers) RotatePlanner() {}
+
+func (v planningVerifiers) Reachable(context.Context) (int, []string) {
+	return len(v.ledger.Verifiers), nil
+}
+
+// followLedger points the dashboard at a test ledger in place of its own cluster.
+func followLedger(t *testing.T, s *server, l *fsmtest.Ledger) {
+	t.Helper()
+	v := planningVerifiers{l.Serve(), l}
+	follower, err := chain.NewFollower(chain.FollowerConfig{Genesis: l.Leaves[0], Cluster: l.Cluster, Sources: []chain.Source{v}, Log: s.log})
+	if err = errors.Join(err, s.desk.ledger.Close()); err != nil {
+		t.Fatal(err)
+	}
+	s.desk.node.Cluster, s.desk.ledger, s.desk.querier.Verifiers = l.Cluster, follower, v
+	testkit.Go(t, follower.Run)
+	synctest.Wait()
+}
+
+var hiddenField = regexp.MustCompile(`<input type="hidden" name="([^"]*)" value="([^"]*)">`)
+
+// TestPartialResultNeedsConfirmation follows a query from the form through the preview. After a
+// released result, one patient goes on recording, so a longer window would isolate that patient.
+func TestPartialResultNeedsConfirmation(t *testing.T) {
+	const card = "Not everything would be answered"
+	testkit.At(t, time.UnixMilli(fsmtest.StartMS).Add(2*time.Hour+10*time.Minute), func(t *testing.T) {
+		l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true})
+		l.Sample(l.LastEpoch()-1, l.LastEpoch())
+		l.Cut(20)
+		released := l.QueryRecord()
+		l.Run(released)
+		l.Cut(300_000)
+		l.Accept("gateway/gw-1", l.SampleOf("gateway/gw-1", l.LastEpoch(), l.Own("gateway/gw-1")[0]))
+		l.Cut(2 * 3600_000)
+		s, b := entered(t, "dr-a")
+		followLedger(t, s, l)
+		until := func(end uint64) url.Values {
+			format := func(seconds uint64) []string {
+				return []string{time.Unix(int64(seconds), 0).UTC().Format(time.RFC3339)}
+			}
+			return url.Values{"whom": {"cohort ward-a"}, "what": {"mean"}, "window": {"other"}, "from": format(released.From), "to": format(end)}
+		}
+
+		longer := until(released.To + record.WindowGrain)
+		code, page := b.post("/ask", longer)
+		if code != http.StatusOK || len(s.desk.now()) != 0 {
+			t.Fatalf("got status %d and %d queries, want the card and no query:\n%s", code, len(s.desk.now()), page)
+		}
+		for _, want := range []string{card, "<b>Partial result: covers 1 h 5 min for 5 of 6 patients, 1 h for 1.</b>", "Left out: 1 patient", "Ask for the rest"} {
+			if !strings.Contains(page, want) {
+				t.Errorf("the page lacks %q:\n%s", want, page)
+			}
+		}
+
+		confirmed := url.Values{}
+		for _, field := range hiddenField.FindAllStringSubmatch(page, -1) {
+			confirmed.Add(field[1], html.UnescapeString(field[2]))
+		}
+		if got, want := typedForm(confirmed), typedForm(longer); !reflect.DeepEqual(got, want) {
+			t.Errorf("the card submits %+v, want %+v", got, want)
+		}
+		if code, page := b.post("/ask", confirmed); code != http.StatusSeeOther || len(s.desk.now()) != 1 {
+			t.Errorf("after confirming: got status %d and %d queries, want one query:\n%s", code, len(s.desk.now()), page)
+		}
+
+		code, _ = b.post("/ask", until(released.To))
+		if tasks := s.desk.now(); code != http.StatusSeeOther || len(tasks) != 2 || tasks[0].Unknown != "" {
+			t.Errorf("a complete result: got status %d and tasks %+v, want it sent at once with a known verdict", code, tasks)
 		}
 	})
 }
