@@ -76,7 +76,7 @@ func readToday(t *testing.T) {
 	compare(t, listed(text), "p-0002: Pause of 5.9 s", "p-0001: Irregular 4 h 10 min", "p-0003: Irregular 30 min", "p-0004: Irregular 24 h",
 		"p-0006: Nothing recorded since .*", "p-0010: Gateway gw-3 did not answer",
 		"p-0005: Nothing found", "p-0007: Nothing found", "p-0008: Nothing found", "p-0009: Nothing found")
-	if !strings.Contains(text, "<h1>4 of 10 patients to look at</h1>") || !strings.Contains(text, "Made-up hearts: 10 of 10.") {
+	if !strings.Contains(text, "<h1>4 of 10 patients to look at</h1>") || !strings.Contains(text, "Synthetic patients: 10 of 10.") {
 		t.Errorf("the page says\n%s", text)
 	}
 	read := func(patient, finding, verdict string) {

@@ -35,7 +35,7 @@ func (b *bundler) addCourse(c stat.PatientCourse, patient, like resource) {
 		rate.Sampled = &sampledData{Origin: zero, Period: 1000 * stat.EpochSeconds, Dimensions: 1, Data: sampled(c, from, to)}
 	}
 	if b.meta.Security != nil {
-		report.Conclusion = "Made-up hearts are in this answer. " + report.Conclusion
+		report.Conclusion = "This result includes synthetic patients. " + report.Conclusion
 	}
 	b.complete(&rate, report)
 	report.Result = []reference{{Reference: b.add(rate), Display: rate.Code.Text}}

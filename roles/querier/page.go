@@ -116,7 +116,7 @@ func missingFrom(o Output) (out []page.Message) {
 		out = append(out, page.Message{Title: "Gateway " + e.ID + " is missing", Text: "(" + strings.ReplaceAll(e.Reason, "_", " ") + "). Its patients are in no number here."})
 	}
 	if o.Providers.Synthetic > 0 {
-		out = append(out, page.Message{Title: madeUp(o), Text: "These are no real heartbeats."})
+		out = append(out, page.Message{Title: madeUp(o), Text: "Their heartbeats are simulated."})
 	}
 	if l := o.LeftOut; l != nil {
 		out = append(out, page.Message{Title: l.Title(), Text: strings.TrimSpace(l.Text + " " + l.Lift)})
@@ -128,7 +128,7 @@ func missingFrom(o Output) (out []page.Message) {
 }
 
 func madeUp(o Output) string {
-	return fmt.Sprintf("Made-up hearts: %d of %s.", o.Providers.Synthetic, o.Patients)
+	return fmt.Sprintf("Synthetic patients: %d of %s.", o.Providers.Synthetic, o.Patients)
 }
 
 // share is how much of the window was recorded, in percent; absent if hidden.

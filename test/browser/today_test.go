@@ -75,7 +75,7 @@ func TestDemo(t *testing.T) {
 	entrance := demo(t)()
 	b := launch(t, strings.Split(entrance, "/")[2])
 	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
-	if got := b.text("main"); !regexp.MustCompile(`(?s)2 of 9 patients to look at.*Made-up hearts: 9 of 9.*Look first\s.*p-0002.*[Pp]ause.*p-0005\s+Irregular.*Cannot be judged\s.*p-0007.*Nothing new\s`).MatchString(got) {
+	if got := b.text("main"); !regexp.MustCompile(`(?s)2 of 9 patients to look at.*Synthetic patients: 9 of 9.*Look first\s.*p-0002.*[Pp]ause.*p-0005\s+Irregular.*Cannot be judged\s.*p-0007.*Nothing new\s`).MatchString(got) {
 		t.Errorf("the demonstration opens on\n%s", got)
 	}
 	b.look("demo")

@@ -107,7 +107,7 @@ func Keep(dir string, asked, to time.Time, patients []stat.PatientCourse) (strin
 	id := fmt.Sprintf("%x", e.QueryID())
 	answer := querier.Shown{From: from, To: to, Courses: patients, Page: &page.Report{
 		Badge:    page.Badge{Icon: page.OK, Title: "Checked by 3 of 4 verifiers", Text: "Fixed before you asked."},
-		Warnings: []page.Message{{Title: "Made-up hearts: 10 of 10.", Text: "These are no real heartbeats."}},
+		Warnings: []page.Message{{Title: "Synthetic patients: 10 of 10.", Text: "Their heartbeats are simulated."}},
 		Origin: []page.Line{{Name: "Asked", Text: "by dr-a, for treatment"},
 			{Name: "Proofs", Text: "full: every epoch, answer, sub-key and share, checked by the verifiers"},
 			{Name: "Not proven", Text: "that the beats come from a heart, and that none was left out"},

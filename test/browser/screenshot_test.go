@@ -1,0 +1,56 @@
+//go:build e2e
+
+package browser
+
+import (
+	"bytes"
+	"image/png"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/chromedp"
+
+	"statnet/test/testkit"
+)
+
+const (
+	screenshotWidth    = 1200      // pixels
+	maxScreenshotBytes = 250 << 10 // every version stays in git
+)
+
+// TestScreenshot writes the README's picture to $SCREENSHOT: the Today page of the demo, down to
+// the legend of its charts. `make screenshot` runs it.
+func TestScreenshot(t *testing.T) {
+	file := os.Getenv("SCREENSHOT")
+	if file == "" {
+		t.Skip("run make screenshot")
+	}
+	entrance := demo(t)()
+	b := launch(t, strings.Split(entrance, "/")[2])
+	light := emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: "light"}}}
+	if _, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, light); err != nil {
+		t.Fatal(err)
+	}
+	b.do("enter", chromedp.EmulateViewport(screenshotWidth, 1000), chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
+	if got := b.text("main"); !strings.Contains(got, "Look first") || !strings.Contains(got, "Synthetic patients: 9 of 9") {
+		t.Fatalf("the page has no finding, or does not mark its patients as synthetic:\n%s", got)
+	}
+	height := get(b, "measure the page", chromedp.Evaluate[int64](
+		`document.fonts.ready.then(() => Math.ceil(document.querySelector(".key").getBoundingClientRect().bottom) + 12)`, chromedp.EvalAwaitPromise))
+	b.do("crop", chromedp.EmulateViewport(screenshotWidth, height))
+
+	shot, err := png.Decode(bytes.NewReader(get(b, "capture", chromedp.CaptureScreenshot())))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var small bytes.Buffer
+	if err := (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(&small, shot); err != nil {
+		t.Fatal(err)
+	}
+	if width := shot.Bounds().Dx(); width != screenshotWidth || small.Len() > maxScreenshotBytes {
+		t.Fatalf("got %d px and %d bytes, want %d px and at most %d bytes", width, small.Len(), screenshotWidth, maxScreenshotBytes)
+	}
+	testkit.Write(t, file, small.Bytes())
+}
