@@ -1,6 +1,6 @@
-// Command statnet answers questions about the heartbeats of many patients
-// without showing any of them. This file has the signals and the exit code;
-// commands/root.go lists what can be typed.
+// Command statnet computes verifiable, encrypted statistics over the heartbeats of many
+// patients. Named patients' trends and ECG can be released to their doctor if the policy grants
+// it. This file has the signals and the exit code; commands/root.go lists what can be typed.
 package main
 
 import (

@@ -54,10 +54,19 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 func Root() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "statnet",
-		Short: "Heart statistics over many patients, without showing any of them",
-		Long: `statnet answers a question about the hearts of many patients (variance of the RR
-intervals over 24 hours, mean heart rate of a ward) and shows nobody anything
-else: gateways encrypt, servers add, verifiers check and keep the ledger.`,
+		Short: "Verifiable, encrypted heart rate and rhythm statistics over many patients",
+		Long: `statnet computes heart rate variability and rhythm statistics over many patients
+without collecting their ECGs in one place. Gateways encrypt their sums with
+threshold homomorphic encryption and can prove them correct in zero knowledge.
+Verifiers check them and keep a ledger. A threshold of servers re-encrypts the
+total for the querier; that many servers could also decrypt a gateway's sums.
+
+Named patients' trends and ECG can be released to their doctor if the signed
+access policy grants it. Disclosure control audits cohort queries, unless the
+querier may query every patient of the cohort by name. Every node learns who
+queried what, and whose patch recorded when.
+
+statnet is not a medical device.`,
 		SilenceErrors: true, SilenceUsage: true,
 	}
 	f := root.PersistentFlags()

@@ -8,9 +8,11 @@ priority: optional
 maintainer: statnet <root@localhost>
 description: |-
   Encrypted statistics about the heartbeats of many patients
-  A doctor asks one question about many hearts and gets sums over all of them, with proof
-  that they follow from what was recorded. This package has the program for every role, and
-  a service for gateway, server, verifier and issuer.
+  statnet computes heart rate variability and rhythm statistics over a cohort
+  with threshold homomorphic encryption and zero-knowledge proofs. Named
+  patients' trends and ECG can be released to their doctor if the access policy
+  grants it. This package has the program for every role, and a service for
+  gateway, server, verifier and issuer.
 license: Apache-2.0
 depends: [systemd | systemd-standalone-sysusers] # postinst makes the user
 scripts:
@@ -29,6 +31,7 @@ contents:
   - {src: "deploy/*.yaml", dst: /usr/share/doc/statnet/examples/, file_info: {mode: 0644}}
   # No tree: its folders would get the files' mode, and only root could read them.
   - {src: "docs/*.*", dst: /usr/share/doc/statnet/docs/, file_info: {mode: 0644}}
+  - {src: "docs/img/*", dst: /usr/share/doc/statnet/docs/img/, file_info: {mode: 0644}}
   - {src: "docs/reference/*", dst: /usr/share/doc/statnet/docs/reference/, file_info: {mode: 0644}}
   - {src: "docs/decisions/*", dst: /usr/share/doc/statnet/docs/decisions/, file_info: {mode: 0644}}
   - {src: README.md, dst: /usr/share/doc/statnet/README.md, file_info: {mode: 0644}}

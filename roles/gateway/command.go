@@ -21,8 +21,9 @@ func Command() *cobra.Command {
 	return &cobra.Command{
 		Use:   "gateway --config FILE",
 		Short: "Collect heartbeats; answer questions with encrypted sums",
-		Long:  "Runs one gateway until SIGTERM: it finds its patients' heartbeats, keeps them on its disk and answers what the policy allows.",
-		Args:  cobra.NoArgs,
+		Long: "Runs one gateway until SIGTERM: it finds its patients' heartbeats, keeps them on its disk and answers what the policy allows.\n" +
+			"Named patients' trends and ECG can be released to their doctor if the policy grants it.",
+		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			n, _, err := node.Start(cmd.Context(), cmd.Flags(), config.RoleGateway)
 			if err != nil {

@@ -277,6 +277,17 @@ func TestCourseRefusalNamesTheMissingRight(t *testing.T) {
 	explained(t, err, cli.Refused, "ask with --purpose clinical")
 }
 
+// TestDryRunStatesThatECGIsReleased checks the list of what the querier would learn.
+func TestDryRunStatesThatECGIsReleased(t *testing.T) {
+	for _, ecg := range []bool{false, true} {
+		var plan Plan
+		plan.ofCourse(&planned{record: &record.Query{}, ask: Ask{Question: stat.Question{Statistic: stat.Course, ECG: ecg}}})
+		if you := plan.Learns[len(plan.Learns)-1]; you.Party != "you" || strings.Contains(you.What, "ECG") != ecg {
+			t.Errorf("with ECG %t: got %+v", ecg, you)
+		}
+	}
+}
+
 // TestWhatACourseWouldTell: a dry run names the patients, and who is left to another question. Its
 // timeout is short, unless somebody says how long.
 func TestWhatACourseWouldTell(t *testing.T) {

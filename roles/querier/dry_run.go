@@ -138,8 +138,8 @@ func (q *Querier) describePlan(f *Forecast) (Plan, error) {
 		Verdict: f.verdict(), Unknown: f.Unknown, Partial: f.Partial, LeftOut: f.LeftOut, Warnings: f.Warnings, Marking: f.Marking,
 		Learns: []PartyLearns{
 			{"gateways", "the question; nothing about other gateways' patients"},
-			{"servers", "who asks what, and which gateways answer; no value"},
-			{"verifiers", "who asks what, and which gateways answer; no value"},
+			{"servers", "who asks what, which gateways answer, and whose patch recorded when; no single server can decrypt a value"},
+			{"verifiers", "who asks what, which gateways answer, and whose patch recorded when; no value"},
 			{"you", "the one result and the opened sums listed in it"},
 		},
 	}
@@ -190,11 +190,15 @@ func (out *Plan) verdictText() string {
 // ofCourse says what is different where nothing is added.
 func (out *Plan) ofCourse(p *planned) {
 	out.Ciphertext, out.Proof, out.Named, out.Others = course.SealedSize(p.record), 0, p.ask.Patients, p.ask.others
+	released := "every five minutes of these patients, and their sums since enrolment"
+	if p.ask.Question.ECG {
+		released += "; also 30-second strips of their ECG"
+	}
 	out.Learns = []PartyLearns{
 		{"gateways", "the question; nothing about other gateways' patients"},
-		{"servers", "who asks about whom, and when; nothing that they could open, even together"},
+		{"servers", "who asks about whom and when, and whose patch recorded when; nothing that they could open, even together"},
 		{"verifiers", "the same"},
-		{"you", "every five minutes of these patients, and their sums since enrolment"},
+		{"you", released},
 	}
 }
 
