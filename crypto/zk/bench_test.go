@@ -157,18 +157,14 @@ func loadAverage() string {
 }
 
 // BenchmarkSystems proves the circuits that differ between the two proof systems in turn,
-// so that both see the same machine. It makes its own keys: two minutes.
+// so that both see the same machine. It makes its own keys.
 func BenchmarkSystems(b *testing.B) {
 	for _, c := range []Circuit{Epoch, Answer4, Answer16} {
-		d := defined(b, c)
 		shapes, keys := []shape{firstShape, fullShape}, [2]*Keys{}
 		for i, sh := range shapes {
-			comp, err := compile(d, sh)
+			pair, err := setup(compiledOf(b, c, sh))
 			must(b, err)
-			pair, err := setup(comp)
-			must(b, err)
-			keys[i] = &Keys{shape: sh, circuits: map[Circuit]*circuitKeys{c: {verifying: &verifying{key: pair.Verifying, circuit: c, public: comp.public}}}}
-			must(b, keys[i].arm(d, &proving{compiled: comp, key: pair.Proving}))
+			keys[i], _ = keysOf(b, c, sh, pair)
 		}
 		b.Run(string(c), func(b *testing.B) {
 			var prove, verify [2]time.Duration

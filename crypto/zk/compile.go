@@ -4,12 +4,10 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"math/big"
 	"reflect"
 
 	"github.com/consensys/gnark-crypto/ecc"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
-	"github.com/consensys/gnark/backend/witness"
 	"github.com/consensys/gnark/constraint"
 	cs "github.com/consensys/gnark/constraint/bn254"
 	"github.com/consensys/gnark/constraint/solver"
@@ -114,18 +112,22 @@ func (c *compiled) witness(assigned frontend.Circuit, public []fr.Element) (fr.V
 	return v, nil
 }
 
-// wrap gives the library a vector in its own type.
-func (c *compiled) wrap(v fr.Vector) (witness.Witness, error) {
-	w, err := witness.New(ecc.BN254.ScalarField())
-	if err != nil {
-		return nil, err
+// wires returns the number of wires, the constant 1 included.
+func (c *compiled) wires() int { return 1 + c.public + c.secret + c.r1cs.NbInternalVariables }
+
+// uncommittedWires returns the wires that make up a proof's C: those that are not public, not committed and no challenge.
+func (c *compiled) uncommittedWires() []int {
+	elsewhere := make([]bool, c.wires())
+	for wire := range 1 + c.public {
+		elsewhere[wire] = true
 	}
-	values := make(chan any, len(v))
-	for i := range v {
-		values <- v[i]
+	for _, list := range c.lists {
+		elsewhere[list.CommitmentIndex] = true
+		for _, wire := range list.PrivateCommitted {
+			elsewhere[wire] = true
+		}
 	}
-	close(values)
-	return w, w.Fill(c.public, c.secret, values)
+	return unmarked(elsewhere)
 }
 
 // listed returns the public inputs that are hashed with commitment 0, given the
@@ -164,11 +166,3 @@ var randomizeID = func() solver.HintID {
 	}
 	return 0
 }()
-
-// zeroHint gives the library's mask the value zero.
-func zeroHint(_ *big.Int, _, out []*big.Int) error {
-	for _, o := range out {
-		o.SetUint64(0)
-	}
-	return nil
-}

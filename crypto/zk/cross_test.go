@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,7 +32,7 @@ func TestKeysCrossMachines(t *testing.T) {
 		t.Skip("no test binaries of other machines; make cross has them")
 	}
 	dir := t.TempDir()
-	writeToyKeys(t, toyKeys(t, crossCircuits...), dir)
+	writeToyKeys(t, dir, crossCircuits...)
 	k := loadToyKeys(t, dir)
 	for _, c := range crossCircuits {
 		must(t, os.WriteFile(proofFile(dir, runtime.GOARCH, c), provenSample(t, k, c).Proof, 0o600))
@@ -104,16 +105,16 @@ func toyPins(t *testing.T) map[Circuit]string {
 
 // writeToyKeys writes keys and their manifest. The keys of circuits that nobody
 // proves are those of KeyShare: Load looks at the file alone.
-func writeToyKeys(t *testing.T, k *Keys, dir string) {
+func writeToyKeys(t *testing.T, dir string, proven ...Circuit) {
 	t.Helper()
 	w, err := newKeyWriter(dir, System, originInsecure, [32]byte{})
 	must(t, err)
 	for _, c := range Circuits() {
-		ck := k.circuits[c]
-		if ck == nil {
-			ck = k.circuits[KeyShare]
+		keys := KeyShare
+		if slices.Contains(proven, c) {
+			keys = c
 		}
-		must(t, w.write(c, toyCompiled(t, c), KeyPair{Proving: ck.proving.key, Verifying: ck.verifying.key}))
+		must(t, w.write(c, toyCompiled(t, c), toyOf(t, keys).pair))
 	}
 	_, err = w.finish()
 	must(t, err)

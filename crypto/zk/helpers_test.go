@@ -9,43 +9,53 @@ import (
 // 255 = 5·51 as 4095 = 5·819.
 var toyShape = shape{n: 256, k: 256, beats: 64, rhythm: true}
 
+// toyCircuit is a circuit of toy size with its keys, also in the form of gnark.
+type toyCircuit struct {
+	keys   *circuitKeys
+	prover *proving
+	pair   KeyPair
+}
+
 // toy holds keys of toy size, made once for each circuit that a test uses.
 var toy = struct {
-	mu   sync.Mutex
-	keys map[Circuit]*circuitKeys // guarded by mu
-}{keys: map[Circuit]*circuitKeys{}}
+	mu       sync.Mutex
+	circuits map[Circuit]*toyCircuit // guarded by mu
+}{circuits: map[Circuit]*toyCircuit{}}
+
+func toyOf(t testing.TB, c Circuit) *toyCircuit {
+	t.Helper()
+	toy.mu.Lock()
+	defer toy.mu.Unlock()
+	if toy.circuits[c] == nil {
+		pair, err := setup(toyCompiled(t, c))
+		must(t, err)
+		k, prover := keysOf(t, c, toyShape, pair)
+		toy.circuits[c] = &toyCircuit{k.circuits[c], prover, pair}
+	}
+	return toy.circuits[c]
+}
 
 // toyKeys returns keys of toy size for some circuits.
 func toyKeys(t testing.TB, circuits ...Circuit) *Keys {
 	t.Helper()
-	toy.mu.Lock()
-	defer toy.mu.Unlock()
 	k := &Keys{shape: toyShape, circuits: map[Circuit]*circuitKeys{}, insecure: true}
 	for _, c := range circuits {
-		if toy.keys[c] == nil {
-			toy.keys[c] = makeToyKeys(t, c)
-		}
-		k.circuits[c] = toy.keys[c]
+		k.circuits[c] = toyOf(t, c).keys
 	}
 	return k
 }
 
-func makeToyKeys(t testing.TB, c Circuit) *circuitKeys {
+// keysOf returns keys that prove and verify one circuit, after its self-test.
+func keysOf(t testing.TB, c Circuit, sh shape, pair KeyPair) (*Keys, *proving) {
 	t.Helper()
-	comp := toyCompiled(t, c)
-	pair, err := setup(comp)
-	if err != nil {
-		t.Fatal(err)
-	}
+	comp := compiledOf(t, c, sh)
 	ck := &circuitKeys{verifying: &verifying{key: pair.Verifying, circuit: c, public: comp.public}, vkHash: hash256("toy", []byte(c))}
-	if err := ck.verifying.check(); err != nil {
-		t.Fatal(err)
-	}
-	k := &Keys{shape: toyShape, circuits: map[Circuit]*circuitKeys{c: ck}}
-	if err := k.arm(defined(t, c), &proving{compiled: comp, key: pair.Proving}); err != nil {
-		t.Fatal(err)
-	}
-	return ck
+	must(t, ck.verifying.check())
+	prover, err := newProving(comp, pair.Proving)
+	must(t, err)
+	k := &Keys{shape: sh, circuits: map[Circuit]*circuitKeys{c: ck}}
+	must(t, k.arm(defined(t, c), prover))
+	return k, prover
 }
 
 var compiledCache sync.Map // of cacheKey to *compiled

@@ -4,9 +4,9 @@ import (
 	"math/big"
 	"testing"
 
-	gnarkcs "github.com/consensys/gnark/frontend/cs"
-
+	"github.com/consensys/gnark-crypto/ecc"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
+	"github.com/consensys/gnark/backend/witness"
 	cs "github.com/consensys/gnark/constraint/bn254"
 	"github.com/consensys/gnark/constraint/solver"
 )
@@ -16,9 +16,6 @@ type challenges struct{ gamma, x fr.Element }
 
 // someChallenges stand for those of a proof wherever no proof is made.
 var someChallenges = challenges{fr.NewElement(1234567891011), fr.NewElement(987654321987654321)}
-
-// commitmentID is the hint that stands for a challenge.
-var commitmentID = solver.GetHintID(gnarkcs.Bsb22CommitmentComputePlaceholder)
 
 // hint gives the solver the challenges instead of a commitment's hash.
 func (c challenges) hint(_ *big.Int, in, out []*big.Int) error {
@@ -30,7 +27,7 @@ func (c challenges) hint(_ *big.Int, in, out []*big.Int) error {
 	return nil
 }
 
-// solve returns the value of every wire; an error means that some constraint
+// solve returns the value of every wire by gnark's solver; an error means that some constraint
 // does not hold. No keys are needed. More options may replace hints.
 func solve(t testing.TB, c *compiled, in fr.Vector, ch challenges, opts ...solver.Option) (fr.Vector, error) {
 	t.Helper()
@@ -44,6 +41,28 @@ func solve(t testing.TB, c *compiled, in fr.Vector, ch challenges, opts ...solve
 		return nil, err
 	}
 	return s.(*cs.R1CSSolution).W, nil
+}
+
+// wrap gives the library a vector in its own type.
+func (c *compiled) wrap(v fr.Vector) (witness.Witness, error) {
+	w, err := witness.New(ecc.BN254.ScalarField())
+	if err != nil {
+		return nil, err
+	}
+	values := make(chan any, len(v))
+	for i := range v {
+		values <- v[i]
+	}
+	close(values)
+	return w, w.Fill(c.public, c.secret, values)
+}
+
+// zeroHint gives the library's mask the value zero.
+func zeroHint(_ *big.Int, _, out []*big.Int) error {
+	for _, o := range out {
+		o.SetUint64(0)
+	}
+	return nil
 }
 
 // inputs returns the inputs of an attempt, with the evaluations at gamma.

@@ -114,7 +114,7 @@ func (s *Store) load(ctx context.Context, manifest record.Hash) (*zk.Keys, error
 	if err := s.complete(ctx, dir, manifest); err != nil {
 		return nil, err
 	}
-	return zk.Load(dir, manifest, zk.Options{Prove: s.cfg.Prove})
+	return zk.Load(dir, manifest, zk.Options{Prove: s.cfg.Prove, DeferTestKeys: true})
 }
 
 // Folder is where the keys of a manifest lie.

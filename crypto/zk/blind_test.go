@@ -1,0 +1,108 @@
+package zk
+
+// A proof that is not blinded verifies like any other, so only these tests notice a fault in the blinding.
+
+import (
+	"bytes"
+	"math/big"
+	"testing"
+
+	"github.com/consensys/gnark-crypto/ecc/bn254"
+	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
+	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
+	"github.com/consensys/gnark/frontend"
+)
+
+// TestProofsDoNotConfirmAGuessedWitness takes the part of somebody who has guessed all wires, masks included, and computes
+// the unblinded proof. No point may confirm the guess, nor may e(A, B), which the factor t alone would leave unchanged.
+func TestProofsDoNotConfirmAGuessedWitness(t *testing.T) {
+	k, p := toyKeys(t, KeyShare), toyOf(t, KeyShare).prover
+	st, a := sampleOf(t, KeyShare, toyShape)
+	for i, mask := range a.masks {
+		*mask = 1000 + i
+	}
+	a.masks = append(a.masks[:0:0], new(frontend.Variable)) // the prover draws this one, and the circuit's stay fixed
+	public, err := st.bind(toyShape, k.circuits[KeyShare].vkHash)
+	must(t, err)
+	inputs, d0, err := p.assign(public, a)
+	must(t, err)
+	s, commitments, err := p.solve(inputs, d0)
+	must(t, err)
+	guess, err := p.unblindedProof(s, commitments)
+	must(t, err)
+
+	seen := []*groth16.Proof{guess}
+	for range 2 {
+		b, err := k.prove(t.Context(), st, a)
+		must(t, err)
+		proof, err := decodeProof(KeyShare, b)
+		must(t, err)
+		if proof.CommitmentPok != guess.CommitmentPok {
+			t.Fatal("the proof is not about the guessed wires, so the test shows nothing")
+		}
+		for i, other := range seen {
+			for part, equal := range map[string]bool{
+				"A": proof.Ar == other.Ar, "B": proof.Bs == other.Bs, "C": proof.Krs == other.Krs, "e(A, B)": pairing(t, proof) == pairing(t, other),
+			} {
+				if equal {
+					t.Errorf("proof %d has the same %s as proof %d (0 is the unblinded one)", len(seen), part, i)
+				}
+			}
+		}
+		seen = append(seen, proof)
+	}
+}
+
+func pairing(t *testing.T, p *groth16.Proof) bn254.GT {
+	t.Helper()
+	e, err := bn254.Pair([]bn254.G1Affine{p.Ar}, []bn254.G2Affine{p.Bs})
+	must(t, err)
+	return e
+}
+
+// TestBlindFollowsThePaper uses points with known logarithms, A = 6, B = 5, C = 7 and δ = 11, and two full-length draws.
+func TestBlindFollowsThePaper(t *testing.T) {
+	_, _, g1, g2 := bn254.Generators()
+	in1 := func(n *big.Int) bn254.G1Affine { return *new(bn254.G1Affine).ScalarMultiplication(&g1, n) }
+	in2 := func(n *big.Int) bn254.G2Affine { return *new(bn254.G2Affine).ScalarMultiplication(&g2, n) }
+	first, second := bytes.Repeat([]byte{0x21}, fr.Bytes), bytes.Repeat([]byte{0x13}, fr.Bytes)
+	random, n := append(bytes.Clone(first), second...), big.NewInt
+	delta, proof := in2(n(11)), groth16.Proof{Ar: in1(n(6)), Bs: in2(n(5)), Krs: in1(n(7))}
+
+	for _, short := range [][]byte{nil, first} {
+		if unchanged := proof; blind(&unchanged, &delta, bytes.NewReader(short)) == nil {
+			t.Errorf("blind succeeds with %d random bytes", len(short))
+		}
+	}
+	must(t, blind(&proof, &delta, bytes.NewReader(random)))
+	r1, r2 := new(big.Int).SetBytes(first), new(big.Int).SetBytes(second)
+	r1.Add(r1, n(1))
+	r2.Add(r2, n(1))
+	a, b, c := new(big.Int).ModInverse(r1, fr.Modulus()), new(big.Int).Mul(r2, n(11)), new(big.Int).Mul(r2, n(6))
+	if want := in1(a.Mul(a, n(6))); proof.Ar != want {
+		t.Errorf("A = %s, want A/t = %s", &proof.Ar, &want)
+	}
+	if want := in2(b.Add(b, n(5)).Mul(b, r1).Mod(b, fr.Modulus())); proof.Bs != want {
+		t.Errorf("B = %s, want t·(B + u·δ) = %s", &proof.Bs, &want)
+	}
+	if want := in1(c.Add(c, n(7))); proof.Krs != want {
+		t.Errorf("C = %s, want C + u·A = %s", &proof.Krs, &want)
+	}
+}
+
+// TestCommitmentsAreMasked proves one witness twice. The commitments are not rerandomised, so they need fresh masks.
+func TestCommitmentsAreMasked(t *testing.T) {
+	for _, c := range []Circuit{Epoch, KeyShare} {
+		var proofs [2]*groth16.Proof
+		for i := range proofs {
+			var err error
+			proofs[i], err = decodeProof(c, provenSample(t, toyKeys(t, c), c).Proof)
+			must(t, err)
+		}
+		for i, d := range proofs[0].Commitments {
+			if d == proofs[1].Commitments[i] {
+				t.Errorf("%s: two proofs have the same commitment %d", c, i)
+			}
+		}
+	}
+}

@@ -1,0 +1,61 @@
+package zk
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/consensys/gnark-crypto/ecc/bn254"
+
+	"statnet/test/testkit"
+)
+
+var deferKeyShare = Options{Prove: []Circuit{KeyShare}, DeferTestKeys: true}
+
+func TestTestKeysAreLoadedForTheFirstProof(t *testing.T) {
+	dir, hash, pins := toyDir(t, nil)
+	k, err := load(dir, hash, toyShape, pins, deferKeyShare)
+	must(t, err)
+	path := filepath.Join(dir, "keyshare.pk")
+	key := testkit.Read(t, path)
+	st, a := sampleOf(t, KeyShare, toyShape)
+
+	testkit.Write(t, path, key[1:])
+	if _, err := k.prove(t.Context(), st, a); !errors.Is(err, ErrKeys) {
+		t.Errorf("proof with a file that changed after the start: error %v, want %v", err, ErrKeys)
+	}
+	if _, err := load(dir, hash, toyShape, pins, deferKeyShare); !errors.Is(err, ErrKeys) {
+		t.Errorf("start with a damaged file: error %v, want %v", err, ErrKeys)
+	}
+
+	testkit.Write(t, path, key)
+	provenSample(t, k, KeyShare)
+	must(t, os.Remove(path))
+	provenSample(t, k, KeyShare) // the key stays in memory
+}
+
+// TestKeysOfACeremonyAreNeverDeferred uses a key that only a self-test can refuse.
+func TestKeysOfACeremonyAreNeverDeferred(t *testing.T) {
+	dir, hash, pins := toyDir(t, func(_ Circuit, p *KeyPair) {
+		p.Proving = cloneProving(p.Proving)
+		p.Proving.G1.Alpha = bn254.G1Affine{}
+	})
+	k, err := load(dir, hash, toyShape, pins, deferKeyShare)
+	must(t, err)
+	st, a := sampleOf(t, KeyShare, toyShape)
+	if proof, err := k.prove(t.Context(), st, a); err == nil {
+		t.Errorf("a wrong test key returned the proof %x", proof)
+	}
+
+	m, _, err := findManifest(filepath.Join(dir, manifestName))
+	must(t, err)
+	w, err := newKeyWriter(dir, System, "ceremony", [32]byte{1})
+	must(t, err)
+	w.m.Circuits = m.Circuits
+	hash, err = w.finish()
+	must(t, err)
+	if _, err := load(dir, hash, toyShape, pins, deferKeyShare); !errors.Is(err, ErrKeys) {
+		t.Errorf("start with a wrong key of a ceremony: error %v, want %v", err, ErrKeys)
+	}
+}
