@@ -33,7 +33,8 @@ var layers = []struct {
 	{"crypto/he", nil},
 	// Proofs take residues, small integers and bytes: whoever verifies one needs
 	// nothing of ours.
-	{"crypto/zk", nil},
+	{"crypto/zk", []string{"crypto/zk/msm"}},
+	{"crypto/zk/msm", nil},
 	// The ceremony makes keys for the circuits and knows nothing else of ours.
 	{"crypto/zk/ceremony", []string{"crypto/zk"}},
 	{"crypto/pki", nil},
