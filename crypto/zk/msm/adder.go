@@ -1,146 +1,139 @@
 package msm
 
-import "slices"
+import (
+	"runtime"
+	"slices"
+	"sync"
+	"sync/atomic"
+)
 
-// maxLanes is how many sums an adder computes side by side. They share one inversion per step.
-const maxLanes = 1024
-
-// adder computes many sums of points. Each sum occupies a lane, and a step adds one more point to every lane.
+// adder computes many sums of points. Each sum occupies a lane of a batch, and each step adds one more term to every lane.
 // An adder belongs to one goroutine.
 type adder struct {
+	batchAdder
 	lanes []lane
-	at    []int32 // for each lane, the index of the point that the step adds
 
-	sum, next *list // for each lane, the sum so far and that point
-	slope     column
-	s, t      column
-	work      *workspace
-
-	special []int // lanes of the step for which the chord rule may not hold
-	results *list // their sums
-
-	addends []addend // a buffer for callers of sumAll
+	step    []term // buffers
+	sorted  []term
+	addends []addend
 }
 
 // lane is a sum in progress.
 type lane struct {
-	run       int32 // index of the result
+	sum       int32 // index of the result
 	next, end int32 // terms that remain
 }
 
-func newAdder(degree int) *adder {
-	return &adder{
-		at: make([]int32, maxLanes), sum: newList(degree, maxLanes), next: newList(degree, maxLanes), results: newList(degree, maxLanes),
-		slope: newColumn(degree, maxLanes), s: newColumn(degree, maxLanes), t: newColumn(degree, maxLanes), work: newWorkspace(maxLanes),
-	}
+// addend assigns a term to a sum.
+type addend struct {
+	sum  int32
+	term term
 }
 
-// addend says that a point of a list belongs to a sum.
-type addend struct{ sum, point int32 }
+func newAdder(degree int) *adder { return &adder{batchAdder: newBatchAdder(degree)} }
 
-// sumAll returns n sums. The addends may come in any order.
-func (a *adder) sumAll(src *list, addends []addend, n int) *list {
-	sizes, starts, terms := make([]int32, n), make([]int32, n), make([]int32, len(addends))
-	for _, t := range addends {
+// collect assigns a term to a sum for the next call of sumCollected.
+func (a *adder) collect(sum int, t term) { a.addends = append(a.addends, addend{int32(sum), t}) }
+
+// sumCollected returns n sums of points of src, with the terms that were collected since its last call.
+func (a *adder) sumCollected(src list, n int) list {
+	sizes, starts := make([]int32, n), make([]int32, n)
+	for _, t := range a.addends {
 		sizes[t.sum]++
 	}
 	for i := 1; i < n; i++ {
 		starts[i] = starts[i-1] + sizes[i-1]
 	}
-	for _, t := range addends {
-		terms[starts[t.sum]] = t.point
+	a.sorted = slices.Grow(a.sorted[:0], len(a.addends))[:len(a.addends)]
+	for _, t := range a.addends {
+		a.sorted[starts[t.sum]] = t.term
 		starts[t.sum]++
 	}
-	return a.sumRuns(src, terms, sizes)
+	a.addends = a.addends[:0]
+	return a.sumRuns(src, a.sorted, sizes)
 }
 
-// sumRuns returns one sum for each size: the sum of the points of src that the next so many terms index.
-func (a *adder) sumRuns(src *list, terms, sizes []int32) *list {
+// sumRuns returns one sum for each size, of the next so many terms.
+func (a *adder) sumRuns(src list, terms []term, sizes []int32) list {
 	// A run that outlasts the others would pay an inversion for each addition, so it is summed in pieces.
 	longest := int32(max(4, len(terms)/maxLanes))
 	if !slices.ContainsFunc(sizes, func(n int32) bool { return n > longest }) {
 		return a.sumShortRuns(src, terms, sizes)
 	}
-	var pieces, partials []int32
+	var pieces []int32
+	var partials []term
 	counts := make([]int32, len(sizes))
 	for i, n := range sizes {
 		for ; n > 0; n -= longest {
-			pieces, partials = append(pieces, min(n, longest)), append(partials, int32(len(partials)))
+			pieces, partials = append(pieces, min(n, longest)), append(partials, newTerm(len(partials), 0))
 			counts[i]++
 		}
 	}
 	return a.sumRuns(a.sumShortRuns(src, terms, pieces), partials, counts)
 }
 
-func (a *adder) sumShortRuns(src *list, terms, sizes []int32) *list {
-	out := newList(src.degree(), len(sizes))
-	var run, start int32
-	for {
-		for ; len(a.lanes) < maxLanes && int(run) < len(sizes); run, start = run+1, start+sizes[run] {
-			switch n := sizes[run]; {
-			case n == 1:
-				out.set(int(run), src, int(terms[start]))
-			case n > 1:
-				a.sum.set(len(a.lanes), src, int(terms[start]))
-				a.lanes = append(a.lanes, lane{run, start + 1, start + n})
+// sumShortRuns gives each run a free lane. It adds only when most lanes are busy or no run is left, because a step costs one
+// inversion however few lanes it has.
+func (a *adder) sumShortRuns(src list, terms []term, sizes []int32) list {
+	out := newList(src.degree, len(sizes))
+	for run, start := 0, int32(0); run < len(sizes) || len(a.lanes) > 0; {
+		busy := len(a.lanes)
+		for ; len(a.lanes) < maxLanes && run < len(sizes); run, start = run+1, start+sizes[run] {
+			if sizes[run] > 0 {
+				a.lanes = append(a.lanes, lane{int32(run), start, start + sizes[run]})
 			}
 		}
-		if len(a.lanes) == 0 {
-			return out
+		a.sum.gather(busy, src, a.advance(terms, busy))
+		a.retire(out, busy) // sums of one term
+		if len(a.lanes) > 0 && (len(a.lanes) > maxLanes*7/8 || run == len(sizes)) {
+			a.next.gather(0, src, a.advance(terms, 0))
+			a.add(len(a.lanes))
+			a.retire(out, 0)
 		}
-		at := a.at[:len(a.lanes)]
-		for j := range a.lanes {
-			at[j] = terms[a.lanes[j].next]
-			a.lanes[j].next++
-		}
-		a.next.x.gather(src.x, at)
-		a.next.y.gather(src.y, at)
-		a.step(len(at))
-		a.retire(out)
 	}
+	return out
 }
 
-// retire stores the sums that are complete and frees their lanes.
-func (a *adder) retire(out *list) {
-	for j := len(a.lanes) - 1; j >= 0; j-- {
+// advance returns the next term of each lane from first on.
+func (a *adder) advance(terms []term, first int) []term {
+	a.step = a.step[:0]
+	for j := first; j < len(a.lanes); j++ {
+		a.step = append(a.step, terms[a.lanes[j].next])
+		a.lanes[j].next++
+	}
+	return a.step
+}
+
+// retire stores the sums that are complete, from lane first on, and moves the last lanes to their places.
+func (a *adder) retire(out list, first int) {
+	moved := a.results.at(0) // unused between additions
+	for j := len(a.lanes) - 1; j >= first; j-- {
 		if l, last := a.lanes[j], len(a.lanes)-1; l.next == l.end {
-			out.set(int(l.run), a.sum, j)
-			a.sum.set(j, a.sum, last)
+			a.sum.store(out.at(int(l.sum)), j)
+			if j != last {
+				a.sum.store(moved, last)
+				a.sum.load(j, moved)
+			}
 			a.lanes[j], a.lanes = a.lanes[last], a.lanes[:last]
 		}
 	}
 }
 
-// step adds a.next to a.sum in the first n lanes by the chord rule:
-//
-//	λ = (y2 - y1)/(x2 - x1),  x3 = λ² - x1 - x2,  y3 = λ·(x1 - x3) - y1
-func (a *adder) step(n int) {
-	x1, y1, x2, y2 := a.sum.x.slice(0, n), a.sum.y.slice(0, n), a.next.x.slice(0, n), a.next.y.slice(0, n)
-	slope, s, t := a.slope.slice(0, n), a.s.slice(0, n), a.t.slice(0, n)
-	s.sub(x2, x1)
-
-	// The rule does not hold for equal or opposite points, nor for the point at infinity.
-	a.special = a.special[:0]
-	for j := range n {
-		if mayBeZero(&s[0][j]) || mayBeZero(&y1[0][j]) || mayBeZero(&y2[0][j]) {
-			a.special = append(a.special, j)
-			a.results.addOne(j, a.sum, a.next)
-			s[0][j].SetOne() // a zero would spoil the shared inversion
-		}
+// inParallel divides [0, n) into ranges of the given size and calls task for each, with one adder per processor.
+func inParallel(degree, n, size int, task func(a *adder, from, to int)) {
+	var taken atomic.Int64
+	var wg sync.WaitGroup
+	for range min(runtime.GOMAXPROCS(0), (n+size-1)/size) {
+		wg.Go(func() {
+			a := newAdder(degree)
+			for {
+				from := int(taken.Add(int64(size))) - size
+				if from >= n {
+					return
+				}
+				task(a, from, min(from+size, n))
+			}
+		})
 	}
-
-	t.inverse(s, a.work)
-	s.sub(y2, y1)
-	slope.mul(s, t, a.work)
-	t.square(slope, a.work)
-	t.sub(t, x1)
-	t.sub(t, x2)
-	s.sub(x1, t)
-	a.sum.x, a.t = a.t, a.sum.x // t holds x3
-	x2.mul(slope, s, a.work)
-	y1.sub(x2, y1)
-
-	for _, j := range a.special {
-		a.sum.set(j, a.results, j)
-	}
+	wg.Wait()
 }

@@ -13,29 +13,12 @@ func newColumn(degree, n int) (c column) {
 	return c
 }
 
-// degree is 1 in G1 and 2 in G2.
-func (c column) degree() int {
+// head returns the first n elements.
+func (c column) head(n int) column {
 	if c[1] == nil {
-		return 1
+		return column{c[0][:n]}
 	}
-	return 2
-}
-
-func (c column) slice(from, to int) (part column) {
-	for i := range c.degree() {
-		part[i] = c[i][from:to]
-	}
-	return part
-}
-
-// gather sets element j to element at[j] of src.
-func (c column) gather(src column, at []int32) {
-	for i := range c.degree() {
-		to, from := c[i][:len(at)], src[i]
-		for j, k := range at {
-			to[j] = from[k]
-		}
-	}
+	return column{c[0][:n], c[1][:n]}
 }
 
 // sub sets c to x - y. It may alias both.

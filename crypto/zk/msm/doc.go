@@ -2,7 +2,7 @@
 // multiplications for the prover, and many multiples of one generator for the set-up of test keys.
 //
 // Both are reduced to one operation, many independent sums of points, which an adder computes side by side in affine
-// coordinates. One field inversion then serves a thousand additions, and an addition costs 6 multiplications in G1 and
+// coordinates. One field inversion then serves hundreds of additions, and an addition costs 6 multiplications in G1 and
 // 15 in G2. All field arithmetic is gnark-crypto's, on whole vectors, so it uses AVX-512 where that exists.
 //
 // Running time and memory accesses depend on the scalars, as they do in gnark-crypto.

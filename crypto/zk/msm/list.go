@@ -10,107 +10,89 @@ type Point interface {
 	bn254.G1Affine | bn254.G2Affine
 }
 
-// list holds points of one group by coordinate. A new list holds the point at infinity, (0, 0), everywhere.
-type list struct{ x, y column }
+// list holds points of one group, each as x and then y. A coordinate is one field element in G1 and two in G2, so a point
+// of G1 fills one cache line. A new list holds the point at infinity, (0, 0), everywhere.
+type list struct {
+	degree   int // field elements per coordinate
+	elements []fp.Element
+}
 
-func newList(degree, n int) *list { return &list{newColumn(degree, n), newColumn(degree, n)} }
+func newList(degree, n int) list { return list{degree, make([]fp.Element, 2*degree*n)} }
 
 // listOf copies points to a new list.
-func listOf[P Point](points []P) *list {
-	l := newList(degreeOf[P](), len(points))
+func listOf[P Point](points []P) list {
+	degree := 2
+	if _, ok := any(points).([]bn254.G1Affine); ok {
+		degree = 1
+	}
+	l := newList(degree, len(points))
 	for j := range points {
-		put(l, j, &points[j])
+		encode(l.at(j), &points[j])
 	}
 	return l
 }
 
-func degreeOf[P Point]() int {
-	if _, ok := any((*P)(nil)).(*bn254.G1Affine); ok {
-		return 1
-	}
-	return 2
-}
+func (l list) len() int { return len(l.elements) / (2 * l.degree) }
 
-func (l *list) len() int    { return len(l.x[0]) }
-func (l *list) degree() int { return l.x.degree() }
+// at returns the elements of point j.
+func (l list) at(j int) []fp.Element { return l.elements[2*l.degree*j:][:2*l.degree] }
 
-// set copies point k of src to position j.
-func (l *list) set(j int, src *list, k int) {
-	l.x[0][j], l.y[0][j] = src.x[0][k], src.y[0][k]
-	if l.x[1] != nil {
-		l.x[1][j], l.y[1][j] = src.x[1][k], src.y[1][k]
-	}
-}
+// from returns the elements of all points from j on.
+func (l list) from(j int) []fp.Element { return l.elements[2*l.degree*j:] }
 
 // isInfinity relies on both curves having odd order: no finite point has y = 0.
-func (l *list) isInfinity(j int) bool {
-	return l.y[0][j].IsZero() && (l.y[1] == nil || l.y[1][j].IsZero())
+func (l list) isInfinity(j int) bool {
+	p := l.at(j)
+	return p[len(p)-1].IsZero() && p[l.degree].IsZero()
 }
 
-// withNegatives returns a list of twice the length: the points, then their negatives.
-func (l *list) withNegatives() *list {
-	n := l.len()
-	out := newList(l.degree(), 2*n)
-	for i := range l.degree() {
-		copy(out.x[i], l.x[i])
-		copy(out.x[i][n:], l.x[i])
-		copy(out.y[i], l.y[i])
-	}
-	negated := out.y.slice(n, 2*n)
-	negated.sub(negated, l.y)
-	return out
-}
-
-func get[P Point](l *list, j int) (p P) {
+func decode[P Point](e []fp.Element) (p P) {
 	switch p := any(&p).(type) {
 	case *bn254.G1Affine:
-		p.X, p.Y = l.x[0][j], l.y[0][j]
+		p.X, p.Y = e[0], e[1]
 	case *bn254.G2Affine:
-		p.X, p.Y = bn254.E2{A0: l.x[0][j], A1: l.x[1][j]}, bn254.E2{A0: l.y[0][j], A1: l.y[1][j]}
+		p.X, p.Y = bn254.E2{A0: e[0], A1: e[1]}, bn254.E2{A0: e[2], A1: e[3]}
 	}
 	return p
 }
 
-func put[P Point](l *list, j int, p *P) {
+func encode[P Point](e []fp.Element, p *P) {
 	switch p := any(p).(type) {
 	case *bn254.G1Affine:
-		l.x[0][j], l.y[0][j] = p.X, p.Y
+		e[0], e[1] = p.X, p.Y
 	case *bn254.G2Affine:
-		l.x[0][j], l.x[1][j], l.y[0][j], l.y[1][j] = p.X.A0, p.X.A1, p.Y.A0, p.Y.A1
+		e[0], e[1], e[2], e[3] = p.X.A0, p.X.A1, p.Y.A0, p.Y.A1
 	}
 }
 
-// addOne sets point j of l to the sum of points j of p and q by gnark-crypto's addition, which is right for all points.
-func (l *list) addOne(j int, p, q *list) {
-	if l.degree() == 1 {
-		a, b := get[bn254.G1Affine](p, j), get[bn254.G1Affine](q, j)
-		put(l, j, a.Add(&a, &b))
+// addOne sets sum to p + q by gnark-crypto's addition, which is right for all points but needs an inversion of its own.
+func addOne(sum, p, q []fp.Element) {
+	if len(sum) == 2 {
+		a, b := decode[bn254.G1Affine](p), decode[bn254.G1Affine](q)
+		encode(sum, a.Add(&a, &b))
 		return
 	}
-	a, b := get[bn254.G2Affine](p, j), get[bn254.G2Affine](q, j)
-	put(l, j, a.Add(&a, &b))
+	a, b := decode[bn254.G2Affine](p), decode[bn254.G2Affine](q)
+	encode(sum, a.Add(&a, &b))
 }
 
 // horner returns the sum of 2^j times point j.
-func horner[P Point](l *list) (sum P) {
+func horner[P Point](l list) (sum P) {
 	switch sum := any(&sum).(type) {
 	case *bn254.G1Affine:
 		var acc bn254.G1Jac
 		for j := l.len() - 1; j >= 0; j-- {
-			p := get[bn254.G1Affine](l, j)
+			p := decode[bn254.G1Affine](l.at(j))
 			acc.DoubleAssign().AddMixed(&p)
 		}
 		sum.FromJacobian(&acc)
 	case *bn254.G2Affine:
 		var acc bn254.G2Jac
 		for j := l.len() - 1; j >= 0; j-- {
-			p := get[bn254.G2Affine](l, j)
+			p := decode[bn254.G2Affine](l.at(j))
 			acc.DoubleAssign().AddMixed(&p)
 		}
 		sum.FromJacobian(&acc)
 	}
 	return sum
 }
-
-// mayBeZero is true for zero and for one other field element in 2^64.
-func mayBeZero(e *fp.Element) bool { return e[0] == 0 }

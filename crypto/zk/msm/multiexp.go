@@ -1,21 +1,19 @@
 package msm
 
 import (
-	"runtime"
-	"sync"
-	"sync/atomic"
+	"slices"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 )
 
 // Basis holds fixed points that are prepared for multi-scalar multiplications. It is safe for concurrent use.
 type Basis[P Point] struct {
-	points *list   // the distinct points
+	points list    // the distinct points
 	index  []int32 // for each given point, its position among them
 }
 
 // NewBasis copies points. It keeps equal points once: wires that occur only in the same constraint have the same point in
-// a proving key, and adding their scalars is a thousand times cheaper than multiplying each.
+// a proving key, and adding their scalars costs far less than multiplying each.
 func NewBasis[P Point](points []P) *Basis[P] {
 	b := &Basis[P]{index: make([]int32, len(points))}
 	seen, distinct := make(map[P]int32, len(points)), make([]P, 0, len(points))
@@ -44,103 +42,75 @@ func (b *Basis[P]) MultiExp(scalars []fr.Element) P {
 	c := bestWindow(digits, func(int) int { return 1 })
 	windows := (scalarBits-1)/c + 1
 
-	// A task has enough digits to fill an adder's lanes, and few enough for the cache.
-	perTask := max(1, min(16*maxLanes/(len(digits)+1), windows/4))
-	byBit := newList(points.degree(), windows*c)
-	inParallel(points.degree(), windows, perTask, func(a *adder, from, to int) {
+	// A task has enough digits to keep all lanes busy, and few enough for the cache.
+	perTask := max(1, min(32*maxLanes/(len(digits)+1), windows/4))
+	byBit := newList(points.degree, windows*c)
+	inParallel(points.degree, windows, perTask, func(a *adder, from, to int) {
 		buckets := a.fillBuckets(points, digits, c, from, to)
-		sums := a.sumByBit(buckets, c, to-from)
-		for j := range sums.len() {
-			byBit.set(from*c+j, sums, j)
-		}
+		copy(byBit.from(from*c), a.sumByBit(buckets, c, to-from).elements)
 	})
 	return horner[P](byBit)
 }
 
-// mergeEqualScalars returns the distinct scalars other than zero, and for each the sum of its points, followed by the
-// negatives of these sums. A lookup has a wire 1/(x-q) for every query q, but few of them differ.
-func (b *Basis[P]) mergeEqualScalars(scalars []fr.Element) (*list, []scalar) {
+// mergeEqualScalars returns the distinct scalars other than zero, and for each the sum of its points. A lookup has a wire
+// 1/(x-q) for every query q, but few of them differ.
+func (b *Basis[P]) mergeEqualScalars(scalars []fr.Element) (list, []scalar) {
 	merged := make([]fr.Element, b.points.len())
 	for i, at := range b.index {
 		merged[at].Add(&merged[at], &scalars[i])
 	}
-	seen, distinct := make(map[fr.Element]int32, len(merged)), make([]scalar, 0, len(merged))
-	addends := make([]addend, 0, len(merged))
+	type group struct{ position, first int32 }
+	seen := make(map[uint64]group, len(merged)) // by the first word; after a collision a scalar merely occurs twice
+	a, distinct := newAdder(b.points.degree), make([]scalar, 0, len(merged))
+	a.addends = make([]addend, 0, len(merged))
 	for i := range merged {
 		if merged[i].IsZero() {
 			continue
 		}
-		at, ok := seen[merged[i]]
-		if !ok {
-			at = int32(len(distinct))
-			seen[merged[i]], distinct = at, append(distinct, newScalar(&merged[i]))
+		g, ok := seen[merged[i][0]]
+		if !ok || merged[g.first] != merged[i] {
+			g = group{int32(len(distinct)), int32(i)}
+			seen[merged[i][0]], distinct = g, append(distinct, newScalar(&merged[i]))
 		}
-		addends = append(addends, addend{at, int32(i)})
+		a.collect(int(g.position), newTerm(i, 0))
 	}
-	return newAdder(b.points.degree()).sumAll(b.points, addends, len(distinct)).withNegatives(), distinct
+	return a.sumCollected(b.points, len(distinct)), distinct
 }
 
 // fillBuckets returns 2^(c-1) buckets for each window in [from, to). Bucket k is the sum of the points whose digit is k+1,
 // and of the negatives of those whose digit is -(k+1).
-func (a *adder) fillBuckets(points *list, scalars []scalar, c, from, to int) *list {
-	addends, n := a.addends[:0], int32(len(scalars))
+func (a *adder) fillBuckets(points list, scalars []scalar, c, from, to int) list {
+	a.addends = slices.Grow(a.addends, (to-from)*len(scalars))
 	for w := from; w < to; w++ {
-		first := int32(w-from)<<(c-1) - 1
 		for i := range scalars {
 			if d, negative := scalars[i].digit(c, w); d != 0 {
-				addends = append(addends, addend{first + d, int32(i) + negative*n})
+				a.collect((w-from)<<(c-1)+int(d)-1, newTerm(i, negative))
 			}
 		}
 	}
-	a.addends = addends
-	return a.sumAll(points, addends, (to-from)<<(c-1))
+	return a.sumCollected(points, (to-from)<<(c-1))
 }
 
 // sumByBit returns c sums for each window, of which sum b has the buckets whose digit has bit b. It takes two additions per
 // bucket: it first sums the buckets by the low and by the high half of their digit, and then these few sums by bit.
-func (a *adder) sumByBit(buckets *list, c, windows int) *list {
+func (a *adder) sumByBit(buckets list, c, windows int) list {
 	h := (c + 1) / 2 // bits of a half
-	addends := a.addends[:0]
 	for j := range buckets.len() {
-		if !buckets.isInfinity(j) {
-			w, d := j>>(c-1), j&(1<<(c-1)-1)+1
-			for half, v := range [2]int{d & (1<<h - 1), d >> h} {
-				if v != 0 {
-					addends = append(addends, addend{int32((2*w+half)<<h + v), int32(j)})
-				}
+		w, d := j>>(c-1), j&(1<<(c-1)-1)+1
+		for half, v := range [2]int{d & (1<<h - 1), d >> h} {
+			if v != 0 && !buckets.isInfinity(j) {
+				a.collect((2*w+half)<<h+v, newTerm(j, 0))
 			}
 		}
 	}
-	halves := a.sumAll(buckets, addends, 2*windows<<h)
-
-	addends = addends[:0]
+	halves := a.sumCollected(buckets, 2*windows<<h)
 	for j := range halves.len() {
 		w, half := j>>(h+1), j>>h&1
 		for b := range h {
 			if j>>b&1 == 1 && !halves.isInfinity(j) {
-				addends = append(addends, addend{int32(w*c + half*h + b), int32(j)})
+				a.collect(w*c+half*h+b, newTerm(j, 0))
 			}
 		}
 	}
-	a.addends = addends
-	return a.sumAll(halves, addends, windows*c)
-}
-
-// inParallel divides [0, n) into ranges of the given size and calls task for each, with one adder per processor.
-func inParallel(degree, n, size int, task func(a *adder, from, to int)) {
-	var taken atomic.Int64
-	var wg sync.WaitGroup
-	for range min(runtime.GOMAXPROCS(0), (n+size-1)/size) {
-		wg.Go(func() {
-			a := newAdder(degree)
-			for {
-				from := int(taken.Add(int64(size))) - size
-				if from >= n {
-					return
-				}
-				task(a, from, min(from+size, n))
-			}
-		})
-	}
-	wg.Wait()
+	return a.sumCollected(halves, windows*c)
 }

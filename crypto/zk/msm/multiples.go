@@ -2,6 +2,7 @@ package msm
 
 import (
 	"math/bits"
+	"slices"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 )
@@ -16,45 +17,36 @@ func Multiples[P Point](g P, scalars []fr.Element) []P {
 	c := bestWindow(digits, func(c int) int { return c / 2 })
 	windows := (scalarBits-1)/c + 1
 	table, out := newTable(g, c, windows), make([]P, len(scalars))
-	inParallel(table.degree(), len(out), 2*maxLanes, func(a *adder, from, to int) {
-		terms, sizes := make([]int32, 0, (to-from)*windows), make([]int32, to-from)
-		for i := range sizes {
+	inParallel(table.degree, len(out), 2*maxLanes, func(a *adder, from, to int) {
+		for i := from; i < to; i++ {
 			for w := range windows {
-				if d, negative := digits[from+i].digit(c, w); d != 0 {
-					terms = append(terms, (int32(w)+negative*int32(windows))<<(c-1)+d-1)
-					sizes[i]++
+				if d, negative := digits[i].digit(c, w); d != 0 {
+					a.collect(i-from, newTerm(w<<(c-1)+int(d)-1, negative))
 				}
 			}
 		}
-		sums := a.sumRuns(table, terms, sizes)
-		for i := range sizes {
-			out[from+i] = get[P](sums, i)
+		sums := a.sumCollected(table, to-from)
+		for i := from; i < to; i++ {
+			out[i] = decode[P](sums.at(i - from))
 		}
 	})
 	return out
 }
 
-// newTable returns d·2^(c·w) times g at w·2^(c-1) + d - 1, for d from 1 to 2^(c-1), followed by the negatives.
-func newTable[P Point](g P, c, windows int) *list {
-	powers := newList(degreeOf[P](), c*windows) // 2^j times g
-	put(powers, 0, &g)
+// newTable returns d·2^(c·w) times g at w·2^(c-1) + d - 1, for d from 1 to 2^(c-1).
+func newTable[P Point](g P, c, windows int) list {
+	powers := listOf(slices.Repeat([]P{g}, c*windows)) // becomes 2^j times g
 	for j := 1; j < powers.len(); j++ {
-		powers.set(j, powers, j-1)
-		powers.addOne(j, powers, powers)
+		addOne(powers.at(j), powers.at(j-1), powers.at(j-1))
 	}
-	table := newList(powers.degree(), windows<<(c-1))
-	inParallel(table.degree(), windows, 1, func(a *adder, w, _ int) {
-		addends := a.addends[:0]
-		for d := uint(1); d <= 1<<(c-1); d++ {
-			for rest := d; rest != 0; rest &= rest - 1 {
-				addends = append(addends, addend{int32(d - 1), int32(w*c + bits.TrailingZeros(rest))})
+	table := newList(powers.degree, windows<<(c-1))
+	inParallel(table.degree, windows, 1, func(a *adder, w, _ int) {
+		for d := 1; d <= 1<<(c-1); d++ {
+			for rest := uint(d); rest != 0; rest &= rest - 1 {
+				a.collect(d-1, newTerm(w*c+bits.TrailingZeros(rest), 0))
 			}
 		}
-		a.addends = addends
-		row := a.sumAll(powers, addends, 1<<(c-1))
-		for j := range row.len() {
-			table.set(w<<(c-1)+j, row, j)
-		}
+		copy(table.from(w<<(c-1)), a.sumCollected(powers, 1<<(c-1)).elements)
 	})
-	return table.withNegatives()
+	return table
 }
