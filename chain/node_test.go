@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"flag"
+	"net"
 	"runtime"
 	"slices"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"go.uber.org/goleak"
@@ -236,4 +238,23 @@ func TestTwoOfFourAreNotEnough(t *testing.T) {
 	}
 	h.start("v3")
 	h.submit("v1", leaf) // the same bytes, as the error says
+}
+
+// TestFirstElectionNeedsNoTimeout: a new cluster elects a leader as soon as a majority runs.
+func TestFirstElectionNeedsNoTimeout(t *testing.T) {
+	t.Parallel()
+	h := newHarness(t, fsmtest.Options{Verifiers: 3, Quorum: 3}, looseState)
+	h.edit = func(c *Config) {
+		c.Heartbeat = time.Hour
+		if c.ID == "v1" { // it only votes: a split vote would last for the hour
+			c.Dial = func(context.Context, string) (net.Conn, error) { return nil, errDown }
+		}
+	}
+	h.start("v1")
+	h.all("a candidate", func(n *Node) bool { return n.Status().Raft == "Candidate" })
+	h.start("v2")
+	if got := h.leader(); got != "v2" {
+		t.Errorf("%s leads, want v2", got)
+	}
+	h.node("v2").stopRaft(false) // a handover would wait for the hour, too
 }

@@ -82,6 +82,7 @@ func (n *Node) startRaft() error {
 		n.stopTransport()
 		return fmt.Errorf("bootstrap raft: %w", err)
 	}
+	isNew := !n.waits && n.Size() == 1 && n.term() == 1
 	err := withoutPanic(func() error {
 		cached, err := raft.NewLogCache(maxAppendEntries, logs{n.store, &n.snapshots.newest})
 		if err != nil {
@@ -89,6 +90,9 @@ func (n *Node) startRaft() error {
 		}
 		r, err := raft.NewRaft(n.raftConfig(), (*machine)(n), cached, n.store, n.snapshots, snapshotSender{trans, n})
 		n.raft.Store(r)
+		if err == nil && isNew {
+			err = campaignNow(r)
+		}
 		return err
 	})
 	if err != nil {
@@ -96,6 +100,17 @@ func (n *Node) startRaft() error {
 		return fmt.Errorf("start raft: %w", err)
 	}
 	return nil
+}
+
+// campaignNow starts an election without waiting for the heartbeat timeout: a new cluster has no
+// leader to wait for. If it has one after all, the pre-vote fails and changes nothing. Raft has no
+// call for this, but a follower checks for its leader whenever that timeout is shortened.
+func campaignNow(r *raft.Raft) error {
+	usual := r.ReloadableConfig()
+	longer := usual
+	longer.HeartbeatTimeout++
+	longer.ElectionTimeout++
+	return errors.Join(r.ReloadConfig(longer), r.ReloadConfig(usual))
 }
 
 func newTransport(layer raft.StreamLayer, log *slog.Logger, now func() time.Time) *raft.NetworkTransport {

@@ -12,7 +12,6 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/note"
 	"statnet/internal/cli"
-	"statnet/internal/clock"
 )
 
 // Limits of reading a ledger for a command.
@@ -99,15 +98,27 @@ func (n *Node) CatchUp(ctx context.Context, f *chain.Follower) error {
 // holds its own files against the ledger: they may be as old as its copy of that.
 func (n *Node) MustCatchUp(ctx context.Context, f *chain.Follower) error {
 	for {
+		size := f.Size()
 		err := n.CatchUp(ctx, f)
 		if err == nil {
 			return nil
 		}
 		n.Log.Debug("ledger not caught up yet", "err", err)
-		if !clock.Sleep(ctx, retryPause) {
+		if !awaitCheckpoint(ctx, f, size) {
 			return ctx.Err()
 		}
 	}
+}
+
+// awaitCheckpoint waits until the follower has more than size leaves, which shows that verifiers
+// answer, or for retryPause. It reports whether ctx still lives.
+func awaitCheckpoint(ctx context.Context, f *chain.Follower, size uint64) bool {
+	pause, cancel := context.WithTimeout(ctx, retryPause)
+	defer cancel()
+	if f.UntilSigned(pause, size+1) != nil {
+		<-pause.Done() // a follower that has stopped returns at once
+	}
+	return ctx.Err() == nil
 }
 
 // reach is what an honest verifier has.
