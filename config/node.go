@@ -104,7 +104,7 @@ type Source struct {
 	File    string    `yaml:"file" example:"ecg/100" doc:"wfdb, rr: a WFDB record without extension, or a text file with RR intervals or an ECG"`
 	Unit    string    `yaml:"unit" enum:"ms|s|uV|mV" example:"ms" doc:"wfdb, rr: what the numbers of a text file are. Default: found out"`
 	Signal  int       `yaml:"signal" example:"0" doc:"wfdb: index of the signal in the record. Default: 0"`
-	Start   time.Time `yaml:"start" example:"2026-11-20T00:00:00Z" doc:"wfdb, rr: when the file begins. Lists of intervals with dates need none"`
+	Start   time.Time `yaml:"start" example:"2026-11-20T00:00:00Z" doc:"wfdb, rr: when the file begins. Lists of intervals with dates need none. synth: when the history begins, in the past; a live patch then fills the time until now"`
 }
 
 // Path is "role/id", the name of the node in records and certificates.

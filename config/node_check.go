@@ -96,7 +96,6 @@ func (s Source) check(ps *Problems, at string) {
 		{"unit", s.Unit != "", []string{SourceWFDB, SourceRR}},
 		{"file", s.File != "", []string{SourceWFDB, SourceRR}},
 		{"signal", s.Signal != 0, []string{SourceWFDB}},
-		{"start", !s.Start.IsZero(), []string{SourceWFDB, SourceRR}},
 	}
 	for _, u := range used {
 		if u.set && s.Kind != "" && !slices.Contains(u.kinds, s.Kind) {

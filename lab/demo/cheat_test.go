@@ -34,7 +34,7 @@ func TestCheaterFitsThePlan(t *testing.T) {
 		{text: "gw-1=value", change: recordings, verifiers: 3, all: "gw-1=value"},
 		{text: "gw-1=omit", change: recordings, fail: "takes a gateway with two patients"},
 	} {
-		plan := Synthetic(time.Hour, time.Unix(1_795_000_200, 0))
+		plan := Synthetic(time.Hour, false, time.Unix(1_795_000_200, 0))
 		if tt.change != nil {
 			tt.change(&plan)
 		}

@@ -44,8 +44,8 @@ shows what was tried, who noticed, by which check and in which record, and wheth
   v1, v2, v3, v4     ` + strings.Join(cheat.Names("verifier"), " ") + ` (with four verifiers, of which one may be bad)
 The exit code is that of the question, or 1 if the cheat was not caught as docs/cheats.md says.
 
-The keys of the proofs are test keys (PROOFS: INSECURE TEST KEYS): this machine makes them once, which takes about a
-minute, and keeps them in the user's cache folder (statnet/proofs) or in $STATNET_ZK_CACHE. --proofs=false does without.`,
+The keys of the proofs are test keys (PROOFS: INSECURE TEST KEYS): this machine makes them once, which takes some
+seconds, and keeps them in the user's cache folder (statnet/proofs) or in $STATNET_ZK_CACHE. --proofs=false does without.`,
 		Example: `  statnet demo
   statnet demo --stat mean --signal hr --output json
   statnet demo --radio --stat mean
@@ -71,7 +71,7 @@ minute, and keeps them in the user's cache folder (statnet/proofs) or in $STATNE
 				return err
 			}
 			plain := radio == nil && trial == nil && plan.Spec.PatientsOf == nil && f.ptnt == "" && !f.dashboard && !globals.Quiet
-			if err := show(cmd, globals, &Demo{Plan: plan, Radio: radio, Patient: f.ptnt, Proofs: f.proofs, Query: query, Trial: trial, Second: plain, Dashboard: f.dashboard}, f.keep); err != nil {
+			if err := show(cmd, globals, &Demo{Plan: plan, Now: time.Now, Temporary: f.keep == "", Radio: radio, Patient: f.ptnt, Proofs: f.proofs, Query: query, Trial: trial, Second: plain, Dashboard: f.dashboard}, f.keep); err != nil {
 				return err
 			}
 			if f.report != "" && !globals.Quiet {
@@ -86,7 +86,7 @@ minute, and keeps them in the user's cache folder (statnet/proofs) or in $STATNE
 	fs.IntVar(&f.like.RateHz, "rate", 0, "sampling rate of an ECG in a text file without times, Hz")
 	fs.StringVar(&f.like.Unit, "unit", "", "what the numbers of text files are: "+strings.Join(table.Units, ", ")+" (default: found out)")
 	fs.StringArrayVar(&f.rr, "rr", nil, "replay this list of RR intervals as one patient; may be repeated, one file goes to three gateways")
-	fs.StringVar(&f.history, "history", shortHistory, "how long the synthetic patches have been sending; 1h if --proofs=false and not given")
+	fs.StringVar(&f.history, "history", shortHistory, "length of the synthetic history and of the query's window, in whole 5-minute epochs; 1h if --proofs=false and not given")
 	fs.BoolVar(&f.radio, "radio", false, "Bluetooth patches in simulated air instead, through the real Bluetooth stack; takes 4 to 9 minutes")
 	fs.StringVar(&f.kind, "radio-kind", string(patch.Statnet), "what the patches of --radio are: "+radio.Kinds())
 	fs.StringVar(&f.listen, "listen", "1m", "how long the patches of --radio are received at least; to the end of that 5-minute epoch")

@@ -24,7 +24,6 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/node"
 	"statnet/internal/provision"
 	"statnet/lab/fleet"
 )
@@ -42,6 +41,7 @@ type Demo struct {
 	Binary   string // this program
 	Dir      string // where the cluster is written; absent or empty
 	Plan     Plan
+	Now      func() time.Time
 	LogLevel string
 	Query    []string  // further arguments of `statnet query`
 	Out      io.Writer // the result
@@ -55,6 +55,7 @@ type Demo struct {
 	Patient string // that the question is about; "" for all
 	Trial   *trial // somebody cheats; nil if nobody does
 
+	Temporary bool // Dir is deleted afterwards
 	Second    bool // a second doctor, who may name nobody, tries to learn about one patient
 	Dashboard bool // the network stays up for questions in a browser
 }
@@ -84,7 +85,7 @@ func (d *Demo) Run(ctx context.Context) (cli.Code, error) {
 	if err != nil {
 		return cli.Unexpected, err
 	}
-	defer f.Stop()
+	defer d.stop(f)
 	if err := d.startAll(ctx, f, written); err != nil {
 		if ctx.Err() != nil {
 			return cli.Interrupted, ctx.Err()
@@ -100,13 +101,25 @@ func (d *Demo) Run(ctx context.Context) (cli.Code, error) {
 	return d.askPlainly(ctx, written)
 }
 
-// write writes the cluster, with keys for proofs if it has any.
+// stop ends the nodes. If their files are about to be deleted, it does not wait for the Raft leader,
+// which spends a second on handing over to verifiers that are stopping, too.
+func (d *Demo) stop(f *fleet.Fleet) {
+	if d.Temporary && d.Radio == nil { // a gateway must end its radio process itself
+		f.Grace = time.Millisecond
+	}
+	f.Stop()
+}
+
+// write writes the cluster, with keys for proofs if it has any. It chooses the final window after
+// the keys are made, which takes a while on the first run.
 func (d *Demo) write(ctx context.Context, spec provision.Spec) (_ *provision.Written, err error) {
 	if d.Proofs {
 		if spec.Proofs, err = d.proofKeys(ctx); err != nil {
 			return nil, err
 		}
 	}
+	d.Plan = d.Plan.withWindow(d.Plan.To.Sub(d.Plan.From), d.Now())
+	spec.Sources = d.Plan.Spec.Sources
 	return provision.Write(d.Dir, spec)
 }
 
@@ -169,7 +182,7 @@ func (d *Demo) rehearse(ctx context.Context, spec provision.Spec) (cli.Code, err
 	return d.query(ctx, written, io.Discard, "--dry-run")
 }
 
-// proofKeys are the test keys of this machine's user.
+// proofKeys are the test keys of this machine's user. The query warns that they are insecure.
 func (d *Demo) proofKeys(ctx context.Context) (keys provision.Proofs, err error) {
 	dir, err := KeyCache()
 	if err != nil {
@@ -179,9 +192,6 @@ func (d *Demo) proofKeys(ctx context.Context) (keys provision.Proofs, err error)
 		keys, err = TestKeys(ctx, dir, show)
 		return err
 	})
-	if err == nil {
-		d.Progress("%s (%s)", node.InsecureProofs, dir)
-	}
 	return keys, err
 }
 

@@ -88,7 +88,7 @@ func TestSecondDoctor(t *testing.T) {
 		if c, _ := w.Cluster.Cohort(allBut); len(c.Patients) != figurePatients-1 || strings.Contains(strings.Join(c.Patients, " "), target) {
 			t.Errorf("%s is %v", allBut, c.Patients)
 		}
-		d := &Demo{Binary: os.Args[0], Plan: Synthetic(time.Hour, time.Unix(1_795_000_200, 0))}
+		d := &Demo{Binary: os.Args[0], Plan: Synthetic(time.Hour, false, time.Unix(1_795_000_200, 0))}
 		said := d.sayings()
 		d.subtract(t.Context(), w)
 		for part := range strings.SplitSeq(want, "|") {

@@ -29,7 +29,7 @@ type flags struct {
 	cheat string
 }
 
-// A history costs 9 proofs for every five minutes, 0.6 s of one core each.
+// A history costs 9 proofs for every five minutes.
 const (
 	shortHistory = "30m"
 	longHistory  = "1h" // without proofs
@@ -54,7 +54,7 @@ func (f *flags) plan(set *pflag.FlagSet, now time.Time) (Plan, *Radio, error) {
 	if err != nil || history.Std() < 10*time.Minute || history.Std() > 24*time.Hour {
 		return Plan{}, nil, usage("--history %s: must be a duration from 10m to 24h, e.g. 30m", f.history)
 	}
-	plan := Synthetic(history.Std(), now)
+	plan := Synthetic(history.Std(), f.dashboard || f.keep != "", now) // a later query needs later heartbeats
 	switch {
 	case len(f.records) > 0 && len(f.rr) > 0:
 		err = usage("--record and --rr: give one of them")

@@ -34,15 +34,41 @@ type Plan struct {
 	Commitments int // about how many proofs of an epoch the past takes
 }
 
-// Synthetic is the figure with a synthetic heart on every patch, which have
-// been sending for as long as history before now.
-func Synthetic(history time.Duration, now time.Time) Plan {
-	spec := figure()
+// Synthetic is the figure with a synthetic heart on every patch. The whole epochs of history are
+// the window. Live patches go on sending after it; the others end with it, so that the gateways
+// prove no epoch that the query does not cover.
+func Synthetic(history time.Duration, live bool, now time.Time) Plan {
+	history = history.Truncate(grain)
+	spec, healthy := figure(), provision.Synthetic(config.Duration(history))
 	spec.Patients, spec.Gateways = figurePatients, figureGateways
-	spec.Sources = provision.Synthetic(config.Duration(history))
-	to := floor(now.Add(-querier.EpochDelay))
-	return Plan{Spec: spec, From: floor(now).Add(-history), To: to, Commitments: figurePatients * int(history/grain+1),
-		Says: fmt.Sprintf("%d synthetic patches on %d gateways", figurePatients, figureGateways)}
+	spec.Sources = func(gateway int, patient string) []config.Source {
+		sources := healthy(gateway, patient)
+		sources[0].Live = live
+		return sources
+	}
+	epochs := int(history / grain)
+	if live {
+		epochs++ // one may have ended that a query cannot cover yet
+	}
+	return Plan{Spec: spec, Commitments: figurePatients * epochs,
+		Says: fmt.Sprintf("%d synthetic patches on %d gateways", figurePatients, figureGateways)}.withWindow(history, now)
+}
+
+// withWindow returns the plan with the latest window of this length that may be queried now. Every
+// source begins with the window, whenever its gateway starts.
+func (p Plan) withWindow(length time.Duration, now time.Time) Plan {
+	p.To = floor(now.Add(-querier.EpochDelay))
+	p.From = p.To.Add(-length)
+	if undated := p.Spec.Sources; undated != nil {
+		p.Spec.Sources = func(gateway int, patient string) []config.Source {
+			sources := undated(gateway, patient)
+			for i := range sources {
+				sources[i].Start = p.From
+			}
+			return sources
+		}
+	}
+	return p
 }
 
 // Replay gives every file a patient; like is a source as each of them is read.
@@ -80,20 +106,15 @@ func Replay(flag string, files []string, like config.Source, now time.Time) (Pla
 		of[patient] = s
 		spec.PatientsOf[i%gateways] = append(spec.PatientsOf[i%gateways], patient)
 	}
-	to := floor(now.Add(-querier.EpochDelay))
-	from := floor(to.Add(-longest - grain + 1))
-	if n := int64(to.Sub(from) / grain); n > stat.MaxEpochs {
+	length := (longest + grain - 1).Truncate(grain) + grain // one epoch to spare
+	if int64(length/grain) > stat.MaxEpochs {
 		return Plan{}, cli.Usagef("statnet demo --help", "--%s: %v of heartbeats are more than one question may cover", flag, longest)
 	}
-	spec.Sources = func(_ int, patient string) []config.Source {
-		s := of[patient]
-		s.Start = from
-		return []config.Source{s}
-	}
-	return Plan{Spec: spec, From: from, To: to, Commitments: len(sources) * int(longest/grain+1), Says: querier.Count(len(sources), "recording") + " on " + querier.Count(gateways, "gateway")}, nil
+	spec.Sources = func(_ int, patient string) []config.Source { return []config.Source{of[patient]} }
+	return Plan{Spec: spec, Commitments: len(sources) * int(longest/grain+1),
+		Says: querier.Count(len(sources), "recording") + " on " + querier.Count(gateways, "gateway")}.withWindow(length, now), nil
 }
 
-// counted is a number of things: 1 gateway, 2 gateways.
 func figure() provision.Spec {
 	return provision.Spec{Name: "demo.example", Servers: figureServers, Verifiers: figureVerifiers, Policy: withECG}
 }

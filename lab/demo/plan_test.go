@@ -8,7 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/roles/querier"
 	"statnet/test/testkit"
 )
 
@@ -41,9 +43,11 @@ func TestPlanOfFlags(t *testing.T) {
 		commitments int
 		fail        string
 	}{
-		{name: "with proofs", now: "12:33:00", f: flags{history: "30m", proofs: true}, from: "12:00:00", to: "12:30:00", commitments: 9 * 7},
-		{name: "a second too early", now: "12:32:59", f: flags{history: "30m", proofs: true}, from: "12:00:00", to: "12:25:00", commitments: 9 * 7},
-		{name: "without proofs, an hour", now: "12:33:00", f: flags{history: "30m"}, from: "11:30:00", to: "12:30:00", commitments: 9 * 13},
+		{name: "with proofs", now: "12:33:00", f: flags{history: "30m", proofs: true}, from: "12:00:00", to: "12:30:00", commitments: 9 * 6},
+		{name: "a second too early", now: "12:32:59", f: flags{history: "30m", proofs: true}, from: "11:55:00", to: "12:25:00", commitments: 9 * 6},
+		{name: "whole epochs of the history", now: "12:33:00", f: flags{history: "14m", proofs: true}, from: "12:20:00", to: "12:30:00", commitments: 9 * 2},
+		{name: "a kept cluster goes on recording", now: "12:33:00", f: flags{history: "30m", proofs: true, keep: "kept"}, from: "12:00:00", to: "12:30:00", commitments: 9 * 7},
+		{name: "without proofs, an hour", now: "12:33:00", f: flags{history: "30m"}, from: "11:30:00", to: "12:30:00", commitments: 9 * 12},
 		{name: "one list of intervals goes to three gateways", now: "12:33:00", f: flags{history: "30m", proofs: true, rr: []string{hour}}, from: "11:25:00", to: "12:30:00", gateways: []int{1, 1, 1}, commitments: 3 * 12},
 		{name: "four lists", now: "12:33:00", f: flags{history: "30m", proofs: true, rr: []string{hour, hour, hour, hour}}, from: "11:25:00", to: "12:30:00", gateways: []int{2, 1, 1}, commitments: 4 * 12},
 		{name: "two lists", now: "12:33:00", f: flags{history: "30m", proofs: true, rr: []string{hour, hour}}, from: "11:25:00", to: "12:30:00", gateways: []int{1, 1}, commitments: 2 * 12},
@@ -80,6 +84,54 @@ func TestPlanOfFlags(t *testing.T) {
 				t.Errorf("patients by gateway = %v, %d on %d; want %v", patients, p.Spec.Patients, p.Spec.Gateways, tt.gateways)
 			}
 		})
+	}
+}
+
+// TestWindowIsRecordedAtEveryTime: whenever the demo starts and however long its keys take, the
+// written sources begin with a window of full length that may be queried. Only the patches of a
+// network that outlives the query record later epochs.
+func TestWindowIsRecordedAtEveryTime(t *testing.T) {
+	for _, tt := range []struct {
+		planned, written, to string
+		f                    flags
+	}{
+		{"12:29:59", "12:29:59", "12:25:00", flags{}},
+		{"12:30:00", "12:30:00", "12:25:00", flags{}},
+		{"12:30:01", "12:30:01", "12:25:00", flags{}},
+		{"12:29:59", "12:30:01", "12:25:00", flags{}},
+		{"12:32:59", "12:33:00", "12:30:00", flags{}},
+		{"12:29:00", "12:49:00", "12:45:00", flags{}},
+		{"00:00:00", "00:08:00", "00:05:00", flags{}},
+		{"12:29:59", "12:33:00", "12:30:00", flags{dashboard: true}},
+		{"12:29:59", "12:33:00", "12:30:00", flags{keep: "kept"}},
+	} {
+		tt.f.history, tt.f.proofs = "10m", true
+		plan, _, err := tt.f.plan(Command().Flags(), at(t, tt.planned))
+		if err != nil {
+			t.Fatal(err)
+		}
+		d := &Demo{Dir: t.TempDir(), Plan: plan, Now: func() time.Time { return at(t, tt.written) }}
+		written, err := d.write(t.Context(), plan.Spec)
+		if err != nil {
+			t.Fatal(err)
+		}
+		to := at(t, tt.to)
+		from := to.Add(-10 * time.Minute)
+		got, err := querier.Snap(d.Plan.From, d.Plan.To, d.Now())
+		if want := (querier.Window{From: from.Unix(), To: to.Unix()}); err != nil || got != want {
+			t.Errorf("written at %s: window %v to %v, %v; want 10 minutes to %s", tt.written, d.Plan.From, d.Plan.To, err, tt.to)
+		}
+		for _, gateway := range written.Of(config.RoleGateway) {
+			node, err := config.ReadNode(gateway.File)
+			if err != nil || len(node.Patches) != 3 {
+				t.Fatalf("%s: %+v, %v; want 3 patches", gateway.ID, node, err)
+			}
+			for _, p := range node.Patches {
+				if s := p.Source; !s.Start.Equal(from) || s.History.Std() != 10*time.Minute || s.Live != (tt.f.dashboard || tt.f.keep != "") {
+					t.Errorf("written at %s: %s has the source %+v, want 10 minutes from %v", tt.written, p.Patient, s, from)
+				}
+			}
+		}
 	}
 }
 

@@ -52,6 +52,47 @@ func TestSynthHistoryIsWholeEpochs(t *testing.T) {
 	})
 }
 
+// TestSynthHistoryWithStart: the history does not depend on when the process starts.
+func TestSynthHistoryWithStart(t *testing.T) {
+	const history = 10 * time.Minute
+	for _, tt := range []struct {
+		name   string
+		ago    time.Duration // of the start
+		live   bool
+		closed int64 // epochs; 0 if the source is refused
+	}{
+		{"it ends after its length", 15 * time.Minute, false, 2},
+		{"an old one does, too", 48 * time.Hour, false, 2},
+		{"it ends now at the latest", 5 * time.Minute, false, 1},
+		{"a live patch fills the time until now", 20 * time.Minute, true, 4},
+		{"but not more than a day", history + maxCatchUp + 5*time.Minute, true, 0},
+		{"a start in the future is refused", -5 * time.Minute, false, 0},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				mem, start := newMemory(), time.Now().Add(-tt.ago)
+				src := synthOf(config.Source{RateHz: 250, History: config.Duration(history), Start: start, Live: tt.live})
+				err := src.Run(testkit.Within(t, time.Minute), nil, mem.put(patient))
+				if tt.closed == 0 {
+					if err == nil || len(mem.beats[patient]) > 0 {
+						t.Errorf("Run = %v with %d beats, want an error and none", err, len(mem.beats[patient]))
+					}
+					return
+				}
+				if err != nil && !tt.live {
+					t.Fatal(err)
+				}
+				if got := mem.segs[patient][0].From; got != start.UnixMicro() {
+					t.Errorf("history begins at %d, want %d", got, start.UnixMicro())
+				}
+				if got := mem.closed[patient] - start.Unix()/300; got != tt.closed {
+					t.Errorf("%d epochs closed, want %d", got, tt.closed)
+				}
+			})
+		})
+	}
+}
+
 func TestLivePatchClosesEpochsBehindIt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem := newMemory()
