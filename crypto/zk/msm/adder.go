@@ -11,17 +11,8 @@ import (
 // An adder belongs to one goroutine.
 type adder struct {
 	batchAdder
-	lanes []lane
-
-	step    []term // buffers
-	sorted  []term
+	sorted  []term // buffers that are kept from call to call
 	addends []addend
-}
-
-// lane is a sum in progress.
-type lane struct {
-	sum       int32 // index of the result
-	next, end int32 // terms that remain
 }
 
 // addend assigns a term to a sum.
@@ -30,6 +21,9 @@ type addend struct {
 	term term
 }
 
+// run locates the terms of a sum in a sorted list.
+type run struct{ sum, start, size int32 }
+
 func newAdder(degree int) *adder { return &adder{batchAdder: newBatchAdder(degree)} }
 
 // collect assigns a term to a sum for the next call of sumCollected.
@@ -37,86 +31,85 @@ func (a *adder) collect(sum int, t term) { a.addends = append(a.addends, addend{
 
 // sumCollected returns n sums of points of src, with the terms that were collected since its last call.
 func (a *adder) sumCollected(src list, n int) list {
-	sizes, starts := make([]int32, n), make([]int32, n)
+	runs := make([]run, n)
 	for _, t := range a.addends {
-		sizes[t.sum]++
+		runs[t.sum].size++
 	}
-	for i := 1; i < n; i++ {
-		starts[i] = starts[i-1] + sizes[i-1]
+	end := int32(0)
+	for i := range runs {
+		end += runs[i].size
+		runs[i].sum, runs[i].start = int32(i), end
 	}
 	a.sorted = slices.Grow(a.sorted[:0], len(a.addends))[:len(a.addends)]
 	for _, t := range a.addends {
-		a.sorted[starts[t.sum]] = t.term
-		starts[t.sum]++
+		runs[t.sum].start--
+		a.sorted[runs[t.sum].start] = t.term
 	}
 	a.addends = a.addends[:0]
-	return a.sumRuns(src, a.sorted, sizes)
+	return a.sumRuns(src, a.sorted, runs)
 }
 
-// sumRuns returns one sum for each size, of the next so many terms.
-func (a *adder) sumRuns(src list, terms []term, sizes []int32) list {
+// sumRuns returns the sum of each run of terms. It overwrites runs.
+func (a *adder) sumRuns(src list, terms []term, runs []run) list {
 	// A run that outlasts the others would pay an inversion for each addition, so it is summed in pieces.
 	longest := int32(max(4, len(terms)/maxLanes))
-	if !slices.ContainsFunc(sizes, func(n int32) bool { return n > longest }) {
-		return a.sumShortRuns(src, terms, sizes)
+	if !slices.ContainsFunc(runs, func(r run) bool { return r.size > longest }) {
+		return a.sumShortRuns(src, terms, runs, longest)
 	}
-	var pieces []int32
+	var pieces []run
 	var partials []term
-	counts := make([]int32, len(sizes))
-	for i, n := range sizes {
-		for ; n > 0; n -= longest {
-			pieces, partials = append(pieces, min(n, longest)), append(partials, newTerm(len(partials), 0))
-			counts[i]++
+	for i, r := range runs {
+		first := int32(len(pieces))
+		for ; r.size > 0; r.start, r.size = r.start+longest, r.size-longest {
+			partials = append(partials, newTerm(len(pieces), 0))
+			pieces = append(pieces, run{int32(len(pieces)), r.start, min(r.size, longest)})
 		}
+		runs[i].start, runs[i].size = first, int32(len(pieces))-first
 	}
-	return a.sumRuns(a.sumShortRuns(src, terms, pieces), partials, counts)
+	return a.sumRuns(a.sumShortRuns(src, terms, pieces, longest), partials, runs)
 }
 
-// sumShortRuns gives each run a free lane. It adds only when most lanes are busy or no run is left, because a step costs one
-// inversion however few lanes it has.
-func (a *adder) sumShortRuns(src list, terms []term, sizes []int32) list {
-	out := newList(src.degree, len(sizes))
-	for run, start := 0, int32(0); run < len(sizes) || len(a.lanes) > 0; {
-		busy := len(a.lanes)
-		for ; len(a.lanes) < maxLanes && run < len(sizes); run, start = run+1, start+sizes[run] {
-			if sizes[run] > 0 {
-				a.lanes = append(a.lanes, lane{int32(run), start, start + sizes[run]})
+// sumShortRuns fills each batch with runs of nearly equal size, the longest first, so that the busy lanes are always the first ones.
+func (a *adder) sumShortRuns(src list, terms []term, runs []run, longest int32) list {
+	out := newList(src.degree, len(runs))
+	var step [maxLanes]term
+	for lanes := range slices.Chunk(longestFirst(runs, longest), maxLanes) {
+		for k := int32(0); len(lanes) > 0; k++ {
+			for j, r := range lanes {
+				step[j] = terms[r.start+k]
 			}
-		}
-		a.sum.gather(busy, src, a.advance(terms, busy))
-		a.retire(out, busy) // sums of one term
-		if len(a.lanes) > 0 && (len(a.lanes) > maxLanes*7/8 || run == len(sizes)) {
-			a.next.gather(0, src, a.advance(terms, 0))
-			a.add(len(a.lanes))
-			a.retire(out, 0)
+			if k == 0 {
+				a.sum.gather(src, step[:len(lanes)])
+			} else {
+				a.next.gather(src, step[:len(lanes)])
+				a.add(len(lanes))
+			}
+			for j := len(lanes) - 1; j >= 0 && lanes[j].size == k+1; j-- {
+				a.sum.store(out.at(int(lanes[j].sum)), j)
+				lanes = lanes[:j]
+			}
 		}
 	}
 	return out
 }
 
-// advance returns the next term of each lane from first on.
-func (a *adder) advance(terms []term, first int) []term {
-	a.step = a.step[:0]
-	for j := first; j < len(a.lanes); j++ {
-		a.step = append(a.step, terms[a.lanes[j].next])
-		a.lanes[j].next++
+// longestFirst returns the runs that are not empty, by a counting sort.
+func longestFirst(runs []run, longest int32) []run {
+	next := make([]int32, longest+2) // becomes the position of the next run of size longest-i
+	for _, r := range runs {
+		next[longest-r.size+1]++
 	}
-	return a.step
-}
-
-// retire stores the sums that are complete, from lane first on, and moves the last lanes to their places.
-func (a *adder) retire(out list, first int) {
-	moved := a.results.at(0) // unused between additions
-	for j := len(a.lanes) - 1; j >= first; j-- {
-		if l, last := a.lanes[j], len(a.lanes)-1; l.next == l.end {
-			a.sum.store(out.at(int(l.sum)), j)
-			if j != last {
-				a.sum.store(moved, last)
-				a.sum.load(j, moved)
-			}
-			a.lanes[j], a.lanes = a.lanes[last], a.lanes[:last]
+	for i := range longest {
+		next[i+1] += next[i]
+	}
+	sorted := make([]run, next[longest])
+	for _, r := range runs {
+		if r.size > 0 {
+			sorted[next[longest-r.size]] = r
+			next[longest-r.size]++
 		}
 	}
+	return sorted
 }
 
 // inParallel divides [0, n) into ranges of the given size and calls task for each, with one adder per processor.

@@ -11,18 +11,26 @@ type term int32
 func newTerm(index int, negative int32) term { return term(2*int32(index) + negative) }
 
 // batch holds one point in each lane, arranged by coordinate for vector arithmetic.
-type batch struct{ x, y column }
-
-func newBatch(degree int) batch {
-	return batch{newColumn(degree, maxLanes), newColumn(degree, maxLanes)}
+type batch struct {
+	x, y    column
+	touched uint64 // keeps the compiler from dropping the first loop of gather
 }
 
-// gather loads the terms into the lanes from first on. Its first loop has no branch that depends on a term, so the processor
-// can wait for many cache misses at once.
-func (b *batch) gather(first int, src list, terms []term) {
+func newBatch(degree int) batch {
+	return batch{x: newColumn(degree, maxLanes), y: newColumn(degree, maxLanes)}
+}
+
+// gather loads the terms into the first lanes. Its loops have no branch that depends on a term.
+func (b *batch) gather(src list, terms []term) {
+	// Go has no prefetch instruction. This short loop lets the processor wait for many cache misses at once.
+	var touched uint64
+	for _, t := range terms {
+		touched += src.elements[int(t&^1)*src.degree][0]
+	}
+	b.touched = touched
 	var negative [maxLanes + 1]int32
 	for i := range src.degree {
-		x, y, n := b.x[i][first:][:len(terms)], b.y[i][first:][:len(terms)], 0
+		x, y, n := b.x[i][:len(terms)], b.y[i][:len(terms)], 0
 		for j, t := range terms {
 			at := int(t&^1)*src.degree + i
 			x[j], y[j] = src.elements[at], src.elements[at+src.degree]
@@ -70,7 +78,7 @@ func newBatchAdder(degree int) batchAdder {
 	}
 }
 
-// add adds a.next, which it overwrites, to a.sum in the first n lanes by the chord rule:
+// add adds a.next, which it overwrites, to a.sum in the first n lanes by the chord rule. The other lanes are lost.
 //
 //	λ = (y2 - y1)/(x2 - x1),  x3 = λ² - x1 - x2,  y3 = λ·(x1 - x3) - y1
 func (a *batchAdder) add(n int) {

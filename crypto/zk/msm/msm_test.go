@@ -53,7 +53,7 @@ func sources() []source {
 		// Sums of these points meet their doubles, their negatives and the point at infinity.
 		{"tiny", func(r *rand.Rand) (e fr.Element) { return *e.SetInt64(r.Int64N(41) - 20) }},
 		{"repeated", func(r *rand.Rand) fr.Element { return randomScalar(rand.New(rand.NewPCG(r.Uint64N(5), 0))) }},
-		{"equal first words", func(r *rand.Rand) fr.Element { return fr.Element{7, r.Uint64N(3), 1, 1} }},
+		{"colliding", func(r *rand.Rand) fr.Element { return fr.Element{r.Uint64N(3), 1<<64 - 1, 1, 1} }},
 		{"zero", func(*rand.Rand) (e fr.Element) { return e }},
 	}
 }

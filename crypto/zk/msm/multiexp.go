@@ -1,6 +1,7 @@
 package msm
 
 import (
+	"math/bits"
 	"slices"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
@@ -59,20 +60,24 @@ func (b *Basis[P]) mergeEqualScalars(scalars []fr.Element) (list, []scalar) {
 	for i, at := range b.index {
 		merged[at].Add(&merged[at], &scalars[i])
 	}
-	type group struct{ position, first int32 }
-	seen := make(map[uint64]group, len(merged)) // by the first word; after a collision a scalar merely occurs twice
+	// An open-addressing table is several times faster than a map here. The Montgomery form serves as the hash.
+	type slot struct{ position, first int32 } // position 0 marks a free slot, so the others count from 1
+	table := make([]slot, 1<<bits.Len(uint(len(merged)*3/2)))
 	a, distinct := newAdder(b.points.degree), make([]scalar, 0, len(merged))
 	a.addends = make([]addend, 0, len(merged))
 	for i := range merged {
 		if merged[i].IsZero() {
 			continue
 		}
-		g, ok := seen[merged[i][0]]
-		if !ok || merged[g.first] != merged[i] {
-			g = group{int32(len(distinct)), int32(i)}
-			seen[merged[i][0]], distinct = g, append(distinct, newScalar(&merged[i]))
+		at := int(merged[i][1]) & (len(table) - 1)
+		for table[at].position != 0 && merged[table[at].first] != merged[i] {
+			at = (at + 1) & (len(table) - 1)
 		}
-		a.collect(int(g.position), newTerm(i, 0))
+		if table[at].position == 0 {
+			distinct = append(distinct, newScalar(&merged[i]))
+			table[at] = slot{int32(len(distinct)), int32(i)}
+		}
+		a.collect(int(table[at].position-1), newTerm(i, 0))
 	}
 	return a.sumCollected(b.points, len(distinct)), distinct
 }
