@@ -14,12 +14,13 @@ import (
 
 // When a BATCH is due. With all gateways alive there is one an epoch.
 const (
-	batchPace  = time.Second      // between two looks
-	batchWait  = 90 * time.Second // after an epoch's end, for gateways that are late
-	batchLeast = 10 * time.Second // between the first judged SAMPLE and a BATCH without some gateway's
-	batchTurn  = 20 * time.Second // head start of each verifier before the next: the first may leave a gateway out
-	keysTurn   = approveFor       // likewise for key shares: a key waits for them
-	approveFor = 5 * time.Second  // for all approvals
+	batchPace  = time.Second           // between two looks
+	batchRetry = 50 * time.Millisecond // after a proposal that failed; doubles up to batchPace
+	batchWait  = 90 * time.Second      // after an epoch's end, for gateways that are late
+	batchLeast = 10 * time.Second      // between the first judged SAMPLE and a BATCH without some gateway's
+	batchTurn  = 20 * time.Second      // head start of each verifier before the next: the first may leave a gateway out
+	keysTurn   = approveFor            // likewise for key shares: a key waits for them
+	approveFor = 5 * time.Second       // for all approvals
 )
 
 // batchAll judges SAMPLEs and key shares, and accepts them together with the other verifiers,
@@ -27,32 +28,57 @@ const (
 func (v *Verifier) batchAll(ctx context.Context) error {
 	tick := time.NewTicker(batchPace)
 	defer tick.Stop()
-	for {
+	var again <-chan time.Time
+	for pause := batchRetry; ; {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-tick.C:
+		case <-again:
+		case <-v.pool.complete:
 		}
-		if err := v.judgeRound(ctx); err != nil && ctx.Err() == nil {
-			v.Log.Warn("SAMPLEs and key shares not judged", "err", err)
-		}
-		v.Ledger.View(v.pool.takeKeys) // others may have been faster
-		for _, take := range []func() list{v.pool.keyList, v.pool.list} {
-			if l := take(); l.empty() || !v.due(l) {
-				continue
-			}
-			l, previous := v.currentList(take)
-			if l.empty() {
-				continue
-			}
-			log := v.Log.With("samples", len(l.leaves), "refused", len(l.refused), "keys", len(l.keys))
-			if err := v.propose(ctx, l, previous); err == nil {
-				log.Info("SAMPLEs and key shares accepted")
-			} else if ctx.Err() == nil {
-				log.Info("SAMPLEs and key shares not accepted yet", "err", err)
-			}
+		if !v.batchRound(ctx) {
+			pause = batchRetry
+		} else if pause < batchPace { // the other verifiers may be about to finish judging
+			again, pause = time.After(pause), 2*pause
 		}
 	}
+}
+
+// batchRound judges what waits and proposes what is due. It reports whether a proposal failed.
+func (v *Verifier) batchRound(ctx context.Context) (failed bool) {
+	if err := v.judgeRound(ctx); err != nil && ctx.Err() == nil {
+		v.Log.Warn("SAMPLEs and key shares not judged", "err", err)
+	}
+	v.Ledger.View(v.pool.takeKeys) // others may have been faster
+	for _, take := range []func() list{v.pool.keyList, v.pool.list} {
+		if l := take(); l.empty() || !v.due(l) {
+			continue
+		}
+		l, previous := v.currentList(take)
+		if l.empty() {
+			continue
+		}
+		log := v.Log.With("samples", len(l.leaves), "refused", len(l.refused), "keys", len(l.keys))
+		if err := v.propose(ctx, l, previous); err == nil {
+			log.Info("SAMPLEs and key shares accepted")
+		} else if ctx.Err() == nil {
+			log.Info("SAMPLEs and key shares not accepted yet", "err", err)
+			failed = true
+		}
+	}
+	return failed
+}
+
+// allCommitting reports whether cond holds for the path of every gateway that a BATCH waits for.
+func allCommitting(s *fsm.State, cond func(path string) bool) bool {
+	for _, g := range s.Cluster().Gateways {
+		path := record.RoleGateway + "/" + g.ID
+		if _, suspended := s.Suspended(path); !g.Removed && !suspended && len(g.Patients) > 0 && !cond(path) {
+			return false
+		}
+	}
+	return true
 }
 
 // due reports whether it is time for a list, and this verifier's turn to post it.
@@ -63,12 +89,7 @@ func (v *Verifier) due(l list) bool {
 	}
 	all, turn := true, 0
 	v.Ledger.View(func(s *fsm.State) {
-		for _, g := range s.Cluster().Gateways {
-			path := record.RoleGateway + "/" + g.ID
-			if _, suspended := s.Suspended(path); !g.Removed && !suspended && len(g.Patients) > 0 {
-				all = all && max(l.newest[path], v.Index.Last(path)) >= newest
-			}
-		}
+		all = allCommitting(s, func(path string) bool { return max(l.newest[path], v.Index.Last(path)) >= newest })
 		place, n := slices.Index(s.Verifiers(), record.RoleVerifier+"/"+v.ID), len(s.Verifiers())
 		turn = (place + n - int(s.LastBatch()%uint64(n))) % n
 	})

@@ -1,8 +1,15 @@
 package verifier
 
 import (
+	"context"
+	"errors"
 	"slices"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"statnet/test/testkit"
 )
 
 // TestAcceptedSamplesAreNotProposedAgain follows the time between a BATCH and the moment at which
@@ -27,4 +34,51 @@ func TestAcceptedSamplesAreNotProposedAgain(t *testing.T) {
 	if l, previous := b.currentList(b.pool.list); previous != leaf || !slices.EqualFunc(l.leaves, [][]byte{second}, slices.Equal) {
 		t.Errorf("after it is indexed: %d SAMPLEs proposed behind leaf %d, want only the second, behind leaf %d", len(l.leaves), previous, leaf)
 	}
+}
+
+// TestLastSampleIsJudgedAtOnce: the SAMPLE that a BATCH waited for does not wait for the next round,
+// and the ones before it start no round of their own. A proposal that fails is repeated soon, then
+// once a round.
+func TestLastSampleIsJudgedAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := batchBench(t)
+		peers := &unconvinced{Peers: b.Peers}
+		b.Peers = peers
+		defer testkit.Go(t, b.batchAll)()
+		for _, tt := range []struct {
+			gateway string
+			judged  int
+		}{{gw1, 0}, {"gateway/gw-2", 2}} {
+			if _, err := b.offer(b.signed(t, tt.gateway, b.l.LastEpoch(), 0, false)); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+			if got := len(b.pool.list().leaves); got != tt.judged {
+				t.Errorf("after the SAMPLE of %s: %d judged, want %d", tt.gateway, got, tt.judged)
+			}
+		}
+		for _, tt := range []struct {
+			wait      time.Duration
+			proposals int64
+		}{{900 * time.Millisecond, 5}, {time.Second, 2}, {10 * time.Second, 10}} {
+			time.Sleep(tt.wait)
+			if got := peers.asked.Swap(0); got != tt.proposals {
+				t.Errorf("%d proposals in the next %v, want %d", got, tt.wait, tt.proposals)
+			}
+		}
+	})
+}
+
+// unconvinced are verifiers that approve nothing.
+type unconvinced struct {
+	Peers
+	asked atomic.Int64 // how often v2 was
+}
+
+// Approve implements Peers.
+func (u *unconvinced) Approve(_ context.Context, id string, _ uint16, _ []byte) ([]byte, error) {
+	if id == "v2" {
+		u.asked.Add(1)
+	}
+	return nil, errors.New("not judged yet")
 }

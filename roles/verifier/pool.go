@@ -31,6 +31,10 @@ type pool struct {
 	index  *samples.Index
 	proofs epochProofs
 
+	// complete wakes batchAll when a new SAMPLE has come and every gateway has one waiting. Until
+	// then SAMPLEs are judged once in batchPace, many at a time, which is cheaper.
+	complete chan struct{}
+
 	mu      sync.Mutex
 	by      map[string][]*entry // SAMPLEs by gateway
 	keys    map[uint64]*entry   // key shares by leaf
@@ -127,6 +131,12 @@ func (p *pool) offer(s *fsm.State, leaf []byte, now time.Time) (index uint64, ot
 		return 0, nil, err
 	}
 	p.by[e.Signer] = append(own, &entry{proofs: x.Proofs, sample: x, leaf: bytes.Clone(leaf), digest: digest})
+	if allCommitting(s, func(path string) bool { return len(p.by[path]) > 0 }) {
+		select {
+		case p.complete <- struct{}{}:
+		default:
+		}
+	}
 	return 0, nil, nil
 }
 
