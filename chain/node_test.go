@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"net"
 	"runtime"
 	"slices"
 	"strconv"
@@ -240,21 +239,12 @@ func TestTwoOfFourAreNotEnough(t *testing.T) {
 	h.submit("v1", leaf) // the same bytes, as the error says
 }
 
-// TestFirstElectionNeedsNoTimeout: a new cluster elects a leader as soon as a majority runs.
+// TestFirstElectionNeedsNoTimeout: a new cluster elects a leader as soon as its last verifier runs.
 func TestFirstElectionNeedsNoTimeout(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t, fsmtest.Options{Verifiers: 3, Quorum: 3}, looseState)
-	h.edit = func(c *Config) {
-		c.Heartbeat = time.Hour
-		if c.ID == "v1" { // it only votes: a split vote would last for the hour
-			c.Dial = func(context.Context, string) (net.Conn, error) { return nil, errDown }
-		}
+	h := started(t, fsmtest.Options{}, func(c *Config) { c.Heartbeat = time.Hour })
+	if got := h.leader(); got != "v4" {
+		t.Errorf("%s leads, want v4", got)
 	}
-	h.start("v1")
-	h.all("a candidate", func(n *Node) bool { return n.Status().Raft == "Candidate" })
-	h.start("v2")
-	if got := h.leader(); got != "v2" {
-		t.Errorf("%s leads, want v2", got)
-	}
-	h.node("v2").stopRaft(false) // a handover would wait for the hour, too
+	h.node("v4").stopRaft(false) // a handover would wait for the hour, too
 }

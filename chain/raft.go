@@ -82,7 +82,8 @@ func (n *Node) startRaft() error {
 		n.stopTransport()
 		return fmt.Errorf("bootstrap raft: %w", err)
 	}
-	isNew := !n.waits && n.Size() == 1 && n.term() == 1
+	founders := n.genesis[0].Verifiers // only the last one campaigns early: several would split the vote
+	campaigns := !n.waits && n.Size() == 1 && n.term() == 1 && founders[len(founders)-1].ID == n.cfg.ID
 	err := withoutPanic(func() error {
 		cached, err := raft.NewLogCache(maxAppendEntries, logs{n.store, &n.snapshots.newest})
 		if err != nil {
@@ -90,7 +91,7 @@ func (n *Node) startRaft() error {
 		}
 		r, err := raft.NewRaft(n.raftConfig(), (*machine)(n), cached, n.store, n.snapshots, snapshotSender{trans, n})
 		n.raft.Store(r)
-		if err == nil && isNew {
+		if err == nil && campaigns {
 			err = campaignNow(r)
 		}
 		return err
