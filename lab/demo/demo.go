@@ -179,7 +179,7 @@ func (d *Demo) rehearse(ctx context.Context, spec provision.Spec) (cli.Code, err
 	if err != nil {
 		return cli.Unexpected, err
 	}
-	return d.query(ctx, written, io.Discard, "--dry-run")
+	return d.query(ctx, written, io.Discard, "--dry-run", "--offline")
 }
 
 // proofKeys are the test keys of this machine's user. The query warns that they are insecure.

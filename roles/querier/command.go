@@ -24,7 +24,7 @@ type flags struct {
 	minCohort                                       uint64
 	timeout                                         time.Duration
 	waits                                           bool // its asker has said how long
-	ecg, dryRun                                     bool
+	ecg, dryRun, offline                            bool
 	delivery
 }
 
@@ -66,6 +66,8 @@ Exit code 0 is an answer, 3 an answer without some providers; with any other cod
 	fs.Var((*config.Duration)(&f.timeout), "timeout", "how long the whole question may take, 10s to 24h; --stat course: 20s if you do not say")
 	f.delivery.flags(fs)
 	fs.BoolVar(&f.dryRun, "dry-run", false, "show the verdict that the query would get, who would be asked and what each would learn; registers nothing")
+	fs.BoolVar(&f.offline, "offline", false, "with --dry-run: check the policy only, and contact no verifier")
+	_ = fs.MarkHidden("offline") // for the demonstration, whose network does not run yet
 	return cmd
 }
 
@@ -80,6 +82,7 @@ func run(cmd *cobra.Command, f *flags) error {
 	return with(cmd, func(q *Querier, setup *nodeconfig.Setup) error {
 		return f.deliver(cmd, q, setup, func(ctx context.Context) (*Answer, error) {
 			if f.dryRun {
+				q.offline = f.offline
 				return nil, dryRun(ctx, cmd.OutOrStdout(), q, ask, setup.Globals.Output)
 			}
 			return q.Answer(ctx, ask)

@@ -109,6 +109,9 @@ func (q *Querier) previewOnce(ctx context.Context, ask Ask) (f *Forecast, err er
 // probeLedger returns a ledger size that an honest verifier has reached, and whether any verifier
 // answers.
 func (q *Querier) probeLedger(ctx context.Context) (size uint64, online bool) {
+	if q.offline {
+		return 0, false
+	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	var sizes []uint64

@@ -89,6 +89,16 @@ func TestDryRunGivesTheVerdict(t *testing.T) {
 	}
 }
 
+// TestOfflineDryRun ignores verifiers that would answer.
+func TestOfflineDryRun(t *testing.T) {
+	_, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{}))
+	q.offline = true
+	var table strings.Builder
+	if err := dryRun(t.Context(), &table, q, lastHour(q), cli.Table); err != nil || !strings.Contains(table.String(), unknownOffline) {
+		t.Errorf("got %v and\n%s\nwant %q", err, &table, unknownOffline)
+	}
+}
+
 // TestDryRunWhileAGatewayCatchesUp exits with code 3, as the query would.
 func TestDryRunWhileAGatewayCatchesUp(t *testing.T) {
 	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true})
