@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,8 +22,8 @@ const (
 	patients        = 9
 	rowsPerGateway  = 302_400
 	rowsPerPatient  = rowsPerGateway * gateways / patients
-	shortestRR      = 236 // ms; at most 1,271 beats in an epoch, of 1,280
-	questions       = 7   // to each network
+	meanRR          = 1000 // ms, so the rows of a patient span 28 hours
+	questions       = 7    // to each network
 	preparationTime = 90 * time.Minute
 )
 
@@ -47,8 +48,8 @@ type prepared struct {
 // prints the phases of both, and fails if the large one takes half as long again
 // as the small one: the time must not depend on the rows.
 //
-// Committing the large past takes about 730 proofs of an epoch, ten minutes of
-// one core. It is kept in $STATNET_BENCH_DIR, if that is set, so that a second
+// Committing the large past takes 1,008 epoch proofs per gateway, a quarter of an
+// hour of CPU in all. It is kept in $STATNET_BENCH_DIR, if that is set, so that a second
 // run only asks; kept networks are good for a week, after which a ledger takes no
 // more heartbeats of that age.
 func BenchmarkRows(b *testing.B) {
@@ -127,13 +128,12 @@ func lists(b *testing.B, dir string) (flags []string) {
 	return flags
 }
 
-// listOf is the intervals of one heart, as fast as a commitment can take
-// them: 252 beats a minute.
+// listOf returns the intervals of one synthetic patient at 60 beats a minute.
 func listOf(patient int) []byte {
 	list := []byte(listHead)
-	at := 0
-	for i := range rowsPerPatient {
-		rr := shortestRR + (7*i+i*i/11+3*patient)%5
+	r, at := rand.New(rand.NewPCG(uint64(patient), 0)), 0
+	for range rowsPerPatient {
+		rr := meanRR - 60 + r.IntN(121)
 		at += rr
 		list = fmt.Appendf(list, "%d,%d\n", at, rr)
 	}
