@@ -68,6 +68,9 @@ func reference(t testing.TB) time.Duration {
 	})
 }
 
+// mostProve is the most CPU that a proof of each circuit's sample may cost, in R.
+var mostProve = map[Circuit]float64{Epoch: 2, Answer4: 3.8, Answer16: 5.5, KeyShare: 3, KeySwitch: 5.5}
+
 // Most CPU of verifying, in R: 5 ms alone, 1.2 ms in a batch of 128, statement
 // and evaluation included, where R is 157 ms.
 const (
@@ -113,7 +116,7 @@ func overBudget(t *testing.T, k *Keys, d definition) (over []string) {
 		cost time.Duration
 		most float64
 	}{
-		{"a proof", prove, documented[d.name].budget}, {"verifying one", verify, mostVerify}, {"verifying one of 128", batch, mostBatch},
+		{"a proof", prove, mostProve[d.name]}, {"verifying one", verify, mostVerify}, {"verifying one of 128", batch, mostBatch},
 	} {
 		ratio := float64(x.cost) / float64(r)
 		t.Logf("%-9s %-20s CPU %8.2f ms, R = %.0f ms, ratio %.4f, budget %.4f", d.name, x.what, float64(x.cost)/1e6, float64(r)/1e6, ratio, x.most)
@@ -154,40 +157,4 @@ func loadAverage() string {
 		return "unknown"
 	}
 	return strings.Join(strings.Fields(string(b))[:2], " ")
-}
-
-// BenchmarkSystems proves the circuits that differ between the two proof systems in turn,
-// so that both see the same machine. It makes its own keys.
-func BenchmarkSystems(b *testing.B) {
-	for _, c := range []Circuit{Epoch, Answer4, Answer16} {
-		shapes, keys := []shape{firstShape, fullShape}, [2]*Keys{}
-		for i, sh := range shapes {
-			pair, err := setup(compiledOf(b, c, sh))
-			must(b, err)
-			keys[i], _ = keysOf(b, c, sh, pair)
-		}
-		b.Run(string(c), func(b *testing.B) {
-			var prove, verify [2]time.Duration
-			n := 0
-			for b.Loop() {
-				n++
-				for i, k := range keys {
-					start := cpuTime(b)
-					it := provenSample(b, k, c)
-					prove[i] += cpuTime(b) - start
-					start = cpuTime(b)
-					for range 20 {
-						must(b, k.Verify(it.Statement, it.Proof))
-					}
-					verify[i] += (cpuTime(b) - start) / 20
-				}
-			}
-			for i, sh := range shapes {
-				name := sh.system()[len(sh.system())-1:]
-				b.ReportMetric(float64(prove[i].Milliseconds())/float64(n), "prove/"+name+"-ms")
-				b.ReportMetric(float64(verify[i].Microseconds())/1000/float64(n), "verify/"+name+"-ms")
-			}
-			b.ReportMetric(0, "ns/op")
-		})
-	}
 }

@@ -10,9 +10,10 @@
 //	ledger ──statement──▶ Verify, VerifyBatch ──▶ verdict
 //
 // Proofs are Groth16 over BN254 (ePrint 2016/260) with commitments to witness
-// values (LegoSNARK, ePrint 2019/142; BSB22), made by gnark.
+// values (LegoSNARK, ePrint 2019/142; BSB22). gnark compiles the circuits and
+// verifies; the prover is this package's, and is tested against gnark's.
 //
-// The package imports nothing of ours: it takes residues, small integers and
+// The package imports only its own msm: it takes residues, small integers and
 // bytes. It does not know the ledger: that a statement is the right one (the
 // head of the chain, the certified ciphertext, the current key) is for the
 // caller to look up, never to be taken from the prover. It does not prove that

@@ -8,30 +8,14 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"text/tabwriter"
 	"time"
 )
 
-// documented are the figures that the circuits were designed to have, measured on
-// a machine with R = 157 ms, and the most CPU that one proof may cost, in R.
-var documented = map[Circuit]struct {
-	cpu, wall          float64 // seconds of a proof, two threads
-	ratio, budget      float64
-	setup              float64 // seconds of CPU
-	verify             float64 // ms, group part
-	pkMB               float64
-	vk, peakMB, proofs int
-}{
-	Epoch:     {0.64, 0.34, 4.0, 5.5, 11.1, 1.9, 13.65, 680, 78, 196},
-	Answer4:   {1.02, 0.54, 6.4, 8, 11.1, 2.2, 13.38, 1132, 92, 228},
-	Answer16:  {1.47, 0.85, 9.3, 12, 15.2, 2.6, 19.39, 2092, 117, 228},
-	KeyShare:  {0.76, 0.40, 5.0, 6.5, 7.4, 2.0, 8.94, 772, 61, 228},
-	KeySwitch: {1.58, 0.94, 9.7, 12.5, 17.4, 2.1, 20.75, 900, 110, 228},
-}
-
-// BenchmarkFigures prints every figure of every circuit beside the documented
-// one. Each circuit is measured in processes of its own, so that the peak of
+// BenchmarkFigures prints the figures of docs/figures-proofs.md.
+// Each circuit is measured in processes of its own, so that the peak of
 // memory is its own, and beside R in each of them: what depends on the machine
-// cancels in the ratio. About three minutes of CPU.
+// cancels in the ratio. About a minute of CPU.
 //
 //	STATNET_FULL=1 go test -run '^$' -bench Figures -benchtime 1x ./crypto/zk
 func BenchmarkFigures(b *testing.B) {
@@ -161,21 +145,20 @@ func setupOf(t *testing.T, c Circuit) (f figure) {
 func printFigures(all []figure, dir string) {
 	ms := func(d time.Duration) float64 { return float64(d) / 1e6 }
 	s := time.Duration.Seconds
-	fmt.Printf("\nMeasured (documented). CPU time, but for wall; R beside each. load %s\n", loadAverage())
-	fmt.Printf("%-9s %6s | %-15s %-15s %-13s %-13s | %-15s %6s %-17s | %-15s %-15s\n", "circuit", "R ms", "prove CPU s", "wall s", "prove/R", "budget",
-		"1 thread CPU s", "wall", "peak MB, loading", "set-up CPU s", "its peak MB")
+	fmt.Printf("\nCPU time unless it is called wall; load %s\n", loadAverage())
+	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
+	defer w.Flush()
+	fmt.Fprintln(w, "circuit\tR ms\tprove ms, 2 / 1 threads\twall ms, 2 / 1\tprove/R (budget)\tpeak MB, proving / loading\tsetup s, peak MB\tcompile s")
 	for _, f := range all {
-		d := documented[f.Circuit]
-		fmt.Printf("%-9s %6.0f | %5.2f (%4.2f)    %5.2f (%4.2f)    %4.1f (%4.1f)   %-13.1f | %-15.2f %6.2f %4.0f (%3d) %4.0f   | %5.1f (%4.1f)    %-15.0f\n", f.Circuit, ms(f.R),
-			s(f.Prove), d.cpu, s(f.ProveWall), d.wall, f.ratio(), d.ratio, d.budget, s(f.One), s(f.OneWall), f.PeakMB, d.peakMB, f.LoadMB, s(f.Setup), d.setup, f.SetupPeakMB)
+		fmt.Fprintf(w, "%s\t%.0f\t%.0f / %.0f\t%.0f / %.0f\t%.1f (%.1f)\t%.0f / %.0f\t%.1f, %.0f\t%.2f\n", f.Circuit, ms(f.R), ms(f.Prove), ms(f.One),
+			ms(f.ProveWall), ms(f.OneWall), f.ratio(), mostProve[f.Circuit], f.PeakMB, f.LoadMB, s(f.Setup), f.SetupPeakMB, s(f.Compile))
 	}
-	fmt.Printf("\n%-9s | %-24s %-12s | %-9s %-9s %-22s | %-11s %-15s %-13s %-7s\n", "circuit", "constraints (most)", "evaluate ms", "verify ms", "of 16 ms",
-		"of 128 ms (of 128 / R)", "proof B", "pk MB", "vk B", "compile s")
+	fmt.Fprintln(w, "\ncircuit\tconstraints (most)\tevaluate ms\tverify ms, alone / of 16 / of 128\tof 128 / R\tproof B\tpk MB\tvk B")
 	for _, f := range all {
-		d, row := documented[f.Circuit], figures[slices.Index(Circuits(), f.Circuit)]
+		row := figures[slices.Index(Circuits(), f.Circuit)]
 		pk, vk := keySizes(dir, f.Circuit)
-		fmt.Printf("%-9s | %6d (%6d)          %-12.2f | %-9.2f %-9.2f %5.2f (%.4f)         | %3d (%3d)   %5.2f (%5.2f)   %4d (%4d)   %-7.2f\n", f.Circuit, row.constraints, row.most,
-			ms(f.Evaluate), ms(f.Verify), ms(f.Batch[1]), ms(f.Batch[2]), float64(f.Batch[2])/float64(f.R), f.Proof, d.proofs, pk, d.pkMB, vk, d.vk, s(f.Compile))
+		fmt.Fprintf(w, "%s\t%d (%d)\t%.2f\t%.1f / %.2f / %.2f\t%.4f\t%d\t%.2f\t%d\n", f.Circuit, row.constraints, row.most,
+			ms(f.Evaluate), ms(f.Verify), ms(f.Batch[1]), ms(f.Batch[2]), float64(f.Batch[2])/float64(f.R), f.Proof, pk, vk)
 	}
 }
 

@@ -27,7 +27,7 @@ var full struct {
 }
 
 // fullKeys returns keys of full size with all provers, or skips the test: they
-// cost a minute of CPU the first time and seconds later.
+// cost several seconds of CPU.
 func fullKeys(t testing.TB) *Keys {
 	t.Helper()
 	if testing.Short() || os.Getenv("STATNET_FULL") != "1" {

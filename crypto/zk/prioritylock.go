@@ -7,7 +7,7 @@ import (
 )
 
 // proverLock lets one proof be made at a time in a process: a proof uses all
-// CPUs and 60 to 120 MB. Answers are urgent, because a doctor waits for them;
+// CPUs and tens of megabytes. Answers are urgent, because a doctor waits for them;
 // epochs are not.
 var proverLock priorityLock
 

@@ -112,8 +112,8 @@ func speedups(t testing.TB, k *Keys, turns int) (epoch, query float64) {
 	return slices.Min(epochs), query
 }
 
-// BenchmarkProvers compares the two provers by medians of seven. With -tags noadx gnark-crypto uses neither ADX nor
-// AVX-512, and with -tags purego no assembly, as on a 32-bit Raspberry Pi.
+// BenchmarkProvers compares the two provers by medians of seven. With -tags noavx gnark-crypto does not use
+// AVX-512, and with -tags purego no assembly at all, as on a 32-bit Raspberry Pi.
 func BenchmarkProvers(b *testing.B) {
 	k := fullKeys(b)
 	for b.Loop() {
