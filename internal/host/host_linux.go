@@ -24,6 +24,15 @@ func synchronised(state int, t *unix.Timex, err error) (bool, error) {
 	return state != unix.TIME_ERROR && t.Status&unix.STA_UNSYNC == 0, nil
 }
 
+// Memory returns the RAM that the kernel manages, in bytes.
+func Memory() (uint64, error) {
+	var info unix.Sysinfo_t
+	if err := unix.Sysinfo(&info); err != nil {
+		return 0, fmt.Errorf("ask the kernel about its memory: %w", err)
+	}
+	return uint64(info.Totalram) * uint64(info.Unit), nil
+}
+
 // DiskFree returns the room for unprivileged processes where path is, in bytes,
 // and its share of the whole in percent.
 func DiskFree(path string) (bytes uint64, percent int, err error) {

@@ -5,6 +5,9 @@ package host
 // ClockSynchronised does not know.
 func ClockSynchronised() (bool, error) { return false, ErrUnknown }
 
+// Memory does not know.
+func Memory() (uint64, error) { return 0, ErrUnknown }
+
 // DiskFree does not know.
 func DiskFree(string) (bytes uint64, percent int, err error) { return 0, 0, ErrUnknown }
 

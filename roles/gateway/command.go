@@ -25,6 +25,7 @@ func Command() *cobra.Command {
 			"Named patients' trends and ECG can be released to their doctor if the policy grants it.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			limitMemory(host.Memory) // before the proving keys are loaded
 			n, _, err := node.Start(cmd.Context(), cmd.Flags(), config.RoleGateway)
 			if err != nil {
 				return err
