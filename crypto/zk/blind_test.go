@@ -4,52 +4,67 @@ package zk
 
 import (
 	"bytes"
+	"crypto/rand"
+	"io"
 	"math/big"
+	"slices"
 	"testing"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
-	"github.com/consensys/gnark/frontend"
 )
 
 // TestProofsDoNotConfirmAGuessedWitness takes the part of somebody who has guessed all wires, masks included, and computes
 // the unblinded proof. No point may confirm the guess, nor may e(A, B), which the factor t alone would leave unchanged.
 func TestProofsDoNotConfirmAGuessedWitness(t *testing.T) {
-	k, p := toyKeys(t, KeyShare), toyOf(t, KeyShare).prover
-	st, a := sampleOf(t, KeyShare, toyShape)
-	for i, mask := range a.masks {
-		*mask = 1000 + i
-	}
-	a.masks = append(a.masks[:0:0], new(frontend.Variable)) // the prover draws this one, and the circuit's stay fixed
-	public, err := st.bind(toyShape, k.circuits[KeyShare].vkHash)
-	must(t, err)
-	inputs, d0, err := p.assign(public, a)
-	must(t, err)
-	s, commitments, err := p.solve(inputs, d0)
-	must(t, err)
-	guess, err := p.unblindedProof(s, commitments)
-	must(t, err)
-
-	seen := []*groth16.Proof{guess}
-	for range 2 {
-		b, err := k.prove(t.Context(), st, a)
+	for _, c := range []Circuit{Epoch, Answer4, KeyShare, KeySwitch} {
+		k, p := toyKeys(t, c), toyOf(t, c).prover
+		st, a := sampleOf(t, c, toyShape)
+		public, err := st.bind(toyShape, k.circuits[c].vkHash)
 		must(t, err)
-		proof, err := decodeProof(KeyShare, b)
-		must(t, err)
-		if proof.CommitmentPok != guess.CommitmentPok {
-			t.Fatal("the proof is not about the guessed wires, so the test shows nothing")
+		masks := max(1, len(a.masks))
+		var guess *groth16.Proof
+		withZeroMasks(masks, func() {
+			inputs, d0, err := p.assign(public, a)
+			must(t, err)
+			s, commitments, err := p.solve(inputs, d0)
+			must(t, err)
+			guess, err = p.unblindedProof(s, commitments)
+			must(t, err)
+		})
+		seen := []*groth16.Proof{guess}
+		for range 2 {
+			withZeroMasks(masks, func() {
+				b, err := k.prove(t.Context(), st, a)
+				must(t, err)
+				proof, err := decodeProof(c, b)
+				must(t, err)
+				wantUnlinkable(t, c, proof, seen)
+				seen = append(seen, proof)
+			})
 		}
-		for i, other := range seen {
-			for part, equal := range map[string]bool{
-				"A": proof.Ar == other.Ar, "B": proof.Bs == other.Bs, "C": proof.Krs == other.Krs, "e(A, B)": pairing(t, proof) == pairing(t, other),
-			} {
-				if equal {
-					t.Errorf("proof %d has the same %s as proof %d (0 is the unblinded one)", len(seen), part, i)
-				}
+	}
+}
+
+// withZeroMasks calls f while the first n random scalars, which a prover uses as masks, are zero.
+func withZeroMasks(n int, f func()) {
+	withRandomness(io.MultiReader(io.LimitReader(zeroReader{}, int64(n*fr.Bytes)), rand.Reader), f)
+}
+
+func wantUnlinkable(t *testing.T, c Circuit, proof *groth16.Proof, others []*groth16.Proof) {
+	t.Helper()
+	for i, other := range others {
+		if proof.CommitmentPok != other.CommitmentPok {
+			t.Fatalf("%s: the proof is not about the guessed wires, so the test shows nothing", c)
+		}
+		for part, equal := range map[string]bool{
+			"A": proof.Ar == other.Ar, "B": proof.Bs == other.Bs, "C": proof.Krs == other.Krs, "e(A, B)": pairing(t, proof) == pairing(t, other),
+		} {
+			if equal {
+				t.Errorf("%s: proof %d has the same %s as proof %d (0 is the unblinded one)", c, len(others), part, i)
 			}
 		}
-		seen = append(seen, proof)
 	}
 }
 
@@ -90,18 +105,25 @@ func TestBlindFollowsThePaper(t *testing.T) {
 	}
 }
 
-// TestCommitmentsAreMasked proves one witness twice. The commitments are not rerandomised, so they need fresh masks.
+// TestCommitmentsAreMasked solves one witness twice. Commitments are not rerandomised, so each needs a fresh mask of full
+// length. A uniform scalar has fewer than 200 bits once in 2^53 draws.
 func TestCommitmentsAreMasked(t *testing.T) {
-	for _, c := range []Circuit{Epoch, KeyShare} {
-		var proofs [2]*groth16.Proof
-		for i := range proofs {
-			var err error
-			proofs[i], err = decodeProof(c, provenSample(t, toyKeys(t, c), c).Proof)
+	for _, c := range []Circuit{Epoch, Answer4, KeyShare, KeySwitch} {
+		p, seen := toyOf(t, c).prover, map[fr.Element]bool{}
+		st, a := sampleOf(t, c, toyShape)
+		public, err := st.bind(toyShape, toyOf(t, c).keys.vkHash)
+		must(t, err)
+		for range 2 {
+			inputs, d0, err := p.assign(public, a)
 			must(t, err)
-		}
-		for i, d := range proofs[0].Commitments {
-			if d == proofs[1].Commitments[i] {
-				t.Errorf("%s: two proofs have the same commitment %d", c, i)
+			s, _, err := p.solve(inputs, d0)
+			must(t, err)
+			for i, list := range p.compiled.lists {
+				mask := s.wires[list.PrivateCommitted[slices.IndexFunc(list.PrivateCommitted, p.compiled.isMask)]]
+				if length := mask.BigInt(new(big.Int)).BitLen(); length < 200 || seen[mask] {
+					t.Errorf("%s: the mask of commitment %d has %d bits, used before: %t; want a fresh one of full length", c, i, length, seen[mask])
+				}
+				seen[mask] = true
 			}
 		}
 	}

@@ -13,26 +13,20 @@ import (
 
 var deferKeyShare = Options{Prove: []Circuit{KeyShare}, DeferTestKeys: true}
 
-func TestTestKeysAreLoadedForTheFirstProof(t *testing.T) {
+func TestDeferredKeysDoNotDependOnTheirFolder(t *testing.T) {
 	dir, hash, pins := toyDir(t, nil)
 	k, err := load(dir, hash, toyShape, pins, deferKeyShare)
 	must(t, err)
 	path := filepath.Join(dir, "keyshare.pk")
-	key := testkit.Read(t, path)
-	st, a := sampleOf(t, KeyShare, toyShape)
-
-	testkit.Write(t, path, key[1:])
-	if _, err := k.prove(t.Context(), st, a); !errors.Is(err, ErrKeys) {
-		t.Errorf("proof with a file that changed after the start: error %v, want %v", err, ErrKeys)
-	}
+	testkit.Write(t, path, testkit.Read(t, path)[1:])
 	if _, err := load(dir, hash, toyShape, pins, deferKeyShare); !errors.Is(err, ErrKeys) {
 		t.Errorf("start with a damaged file: error %v, want %v", err, ErrKeys)
 	}
-
-	testkit.Write(t, path, key)
-	provenSample(t, k, KeyShare)
-	must(t, os.Remove(path))
-	provenSample(t, k, KeyShare) // the key stays in memory
+	must(t, os.RemoveAll(dir))
+	for range 2 {
+		it := provenSample(t, k, KeyShare)
+		must(t, k.Verify(it.Statement, it.Proof))
+	}
 }
 
 // TestKeysOfACeremonyAreNeverDeferred uses a key that only a self-test can refuse.

@@ -123,17 +123,13 @@ func (v *verifying) checkLists(lists [][]int) error {
 	return nil
 }
 
-// readProving reads a proving key. Only its hash is checked: that it belongs to
-// the verifying key shows in the self-test.
-func readProving(path, hash string) (*groth16.ProvingKey, error) {
-	b, err := readHashed(path, hash, maxProvingKey)
-	if err != nil {
-		return nil, err
-	}
+// parseProving reads a proving key whose hash was right. That it belongs to the
+// verifying key shows when a proof is verified.
+func parseProving(b []byte) (*groth16.ProvingKey, error) {
 	key := new(groth16.ProvingKey)
 	n, err := key.UnsafeReadFrom(bytes.NewReader(b))
 	if err != nil || n != int64(len(b)) {
-		return nil, fmt.Errorf("read %s: no key in %d bytes: %w", path, len(b), ErrKeys)
+		return nil, fmt.Errorf("no key in %d bytes: %w", len(b), ErrKeys)
 	}
 	return key, nil
 }

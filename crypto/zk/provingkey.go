@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/consensys/gnark-crypto/ecc"
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr/fft"
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
@@ -45,7 +46,7 @@ func newProving(c *compiled, pk *groth16.ProvingKey) (*proving, error) {
 		len(pk.G1.A) != len(p.aWires) || len(pk.G2.B) != len(p.bWires) || len(pk.G1.K) != len(p.cWires) {
 		return nil, fmt.Errorf("the key does not have the points of %d wires: %w", c.wires(), ErrKeys)
 	}
-	if size := len(pk.G1.Z) + 1; uint64(size) != pk.Domain.Cardinality || size < c.r1cs.GetNbConstraints() {
+	if size := ecc.NextPowerOfTwo(uint64(c.r1cs.GetNbConstraints())); pk.Domain.Cardinality != size || uint64(len(pk.G1.Z)) != size-1 {
 		return nil, fmt.Errorf("the key does not have the points of %d constraints: %w", c.r1cs.GetNbConstraints(), ErrKeys)
 	}
 	p.a, p.b, p.c = msm.NewBasis(pk.G1.A), msm.NewBasis(pk.G2.B), msm.NewBasis(slices.Concat(pk.G1.K, pk.G1.Z))

@@ -8,6 +8,8 @@ import (
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
+
+	"statnet/test/testkit"
 )
 
 // workload is a true statement of full size, and how many proofs like it a query of three gateways and two servers needs.
@@ -53,11 +55,7 @@ func proveWithGnark(t testing.TB, k *Keys, c *compiled, pk *groth16.ProvingKey, 
 // compareProvers returns the median CPU time of gnark's prover and of ours. They take turns, so both see the same machine.
 func compareProvers(t testing.TB, k *Keys, w workload, turns int) (gnark, ours time.Duration) {
 	t.Helper()
-	m, _, err := findManifest(filepath.Join(cacheDir(t), manifestName))
-	must(t, err)
-	e, err := m.entry(w.circuit)
-	must(t, err)
-	pk, err := readProving(filepath.Join(cacheDir(t), e.Circuit+".pk"), e.PK)
+	pk, err := parseProving(testkit.Read(t, filepath.Join(cacheDir(t), string(w.circuit)+".pk")))
 	must(t, err)
 	comp := compiledOf(t, w.circuit, fullShape)
 	st, a := w.draw()
