@@ -31,7 +31,7 @@ func Main(m *testing.M, binary *string) (code int) {
 
 // Build builds the main package pkg of the module in dir.
 func Build(pkg, dir, binary string) error {
-	build := exec.Command("go", "build", "-trimpath", "-o", binary, pkg) // one cache for all places
+	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", binary, pkg) // as make build does
 	build.Dir, build.Env = dir, append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("build %s: %w\n%s", pkg, err, out)
