@@ -121,7 +121,8 @@ func written(t *testing.T, as string) (*Demo, *provision.Written) {
 	t.Helper()
 	t.Setenv(program.ActsAs, as)
 	w := wardtest.Small(t, provision.Spec{Gateways: 2, Patients: 4}).Written
-	return &Demo{Binary: os.Args[0], Dir: w.Dir, Now: time.Now, Plan: Synthetic(time.Hour, false, time.Unix(1_795_000_200, 0)), Out: new(bytes.Buffer), Err: new(bytes.Buffer),
+	return &Demo{Binary: os.Args[0], Dir: w.Dir, Now: func() time.Time { return time.Unix(1_795_000_200, 0) },
+		Plan: Synthetic(time.Hour, false, time.Unix(1_795_000_200, 0)), Out: new(bytes.Buffer), Err: new(bytes.Buffer),
 		Progress: func(string, ...any) {}}, w
 }
 
