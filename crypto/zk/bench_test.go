@@ -15,6 +15,8 @@ import (
 	"github.com/consensys/gnark-crypto/ecc"
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
+
+	"statnet/crypto/zk/msm"
 )
 
 // cpuTime returns the CPU time of this process, user and system.
@@ -61,7 +63,7 @@ func reference(t testing.TB) time.Duration {
 		must(t, err)
 	}
 	_, _, g, _ := bn254.Generators()
-	points := bn254.BatchScalarMultiplicationG1(&g, scalars)
+	points := msm.Multiples(g, scalars)
 	return median(t, 5, func() {
 		_, err := new(bn254.G1Affine).MultiExp(points, scalars, ecc.MultiExpConfig{NbTasks: 1})
 		must(t, err)

@@ -78,11 +78,11 @@ const (
 	leastQuerySpeedup = 2.0
 )
 
-// TestProverKeepsItsSpeedup measures again before it fails, for the reason given at budgetRounds.
+// TestProverKeepsItsSpeedup measures again, with more turns, before it fails, for the reason given at budgetRounds.
 func TestProverKeepsItsSpeedup(t *testing.T) {
 	k := fullKeys(t)
 	for round := 1; ; round++ {
-		epoch, query := speedups(t, k, round|1)
+		epoch, query := speedups(t, k, 2*round-1)
 		if epoch >= leastEpochSpeedup && query >= leastQuerySpeedup {
 			return
 		}
