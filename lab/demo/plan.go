@@ -106,12 +106,14 @@ func Replay(flag string, files []string, like config.Source, now time.Time) (Pla
 		of[patient] = s
 		spec.PatientsOf[i%gateways] = append(spec.PatientsOf[i%gateways], patient)
 	}
-	length := (longest + grain - 1).Truncate(grain) + grain // one epoch to spare
+	// The window ends with the last epoch that has beats. After a long import, an empty epoch at its end would make the
+	// gateways look as if they were still catching up.
+	length := (longest + grain - 1).Truncate(grain)
 	if int64(length/grain) > stat.MaxEpochs {
 		return Plan{}, cli.Usagef("statnet demo --help", "--%s: %v of heartbeats are more than one question may cover", flag, longest)
 	}
 	spec.Sources = func(_ int, patient string) []config.Source { return []config.Source{of[patient]} }
-	return Plan{Spec: spec, Commitments: len(sources) * int(longest/grain+1),
+	return Plan{Spec: spec, Commitments: len(sources) * int(length/grain),
 		Says: querier.Count(len(sources), "recording") + " on " + querier.Count(gateways, "gateway")}.withWindow(length, now), nil
 }
 

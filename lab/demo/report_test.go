@@ -110,7 +110,7 @@ func TestReplayedRecords(t *testing.T) {
 	if err != nil || air != nil {
 		t.Fatalf("plan = %v, %v", air, err)
 	}
-	if !p.From.Equal(at(t, "12:15:00")) || !p.To.Equal(at(t, "12:30:00")) || p.Commitments != 3 || p.Says != "1 recording on 1 gateway" {
+	if !p.From.Equal(at(t, "12:20:00")) || !p.To.Equal(at(t, "12:30:00")) || p.Commitments != 2 || p.Says != "1 recording on 1 gateway" {
 		t.Errorf("ten minutes: %v to %v, %d proofs, %s", p.From, p.To, p.Commitments, p.Says)
 	}
 	if got := p.Spec.Sources(0, "p-0001"); len(got) != 1 || got[0] != (config.Source{Kind: config.SourceWFDB, File: filepath.Join(dir, "r"), Signal: 1, Start: p.From}) {
