@@ -52,6 +52,7 @@ func BenchmarkYears(b *testing.B) {
 		led.state, led.rules = l.State, func(_ *fsm.State, index uint64, cmd []byte) (fsm.Result, error) {
 			return fsm.Result{Index: index, Leaf: cmd[32:]}, nil
 		}
+		indexed := l.State.LastBatch()
 		for range days {
 			for epoch := range 288 {
 				l.Cut(300_000)
@@ -63,7 +64,12 @@ func BenchmarkYears(b *testing.B) {
 					l.Run(q)
 				}
 				if k, _ := l.State.CurrentKey(); k.Reserved > 250 {
+					// The BATCHes above bypass the index, and the one of the key shares does not.
+					if err := l.Index.Add(l.State.LastBatch(), indexed, nil); err != nil {
+						b.Fatal(err)
+					}
 					l.Keygen()
+					indexed = l.State.LastBatch()
 				}
 			}
 			extend(b, led, l.Leaves...)
