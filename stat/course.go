@@ -1,6 +1,10 @@
 package stat
 
-import "time"
+import (
+	"time"
+
+	"statnet/ecg/event"
+)
 
 // PatientCourse is what five minutes after five minutes say of one named patient: the value
 // of Course is a list of them, one a patient.
@@ -18,6 +22,11 @@ type PatientCourse struct {
 	Pauses          []Pause       `json:"pauses"`   // over 3 s, of which the gateway has noted the time
 	FiveMinutes     []FiveMinutes `json:"five_minutes"`
 	ECG             []ECG         `json:"ecg,omitempty"` // strips, ascending, if she may see them
+
+	Events           []Event      `json:"events"` // most urgent first
+	EventTotals      []EventTotal `json:"event_totals"`
+	AnalysedSeconds  uint64       `json:"analysed_seconds"`  // of epochs whose ECG the gateway searched for events
+	VentricularBeats uint64       `json:"ventricular_beats"` // in those epochs
 }
 
 // Pause is an interval of more than 3 s between two heartbeats.
@@ -58,12 +67,16 @@ type FiveMinutes struct {
 	Analysable      bool      `json:"analysable"`
 	Irregular       bool      `json:"irregular"`
 	Pauses          uint64    `json:"pauses"` // intervals over 3 s
+
+	ECGAnalysed      bool   `json:"ecg_analysed"`
+	VentricularBeats uint64 `json:"ventricular_beats"`
 }
 
 // Epoch is what one epoch adds to a patient's totals.
 type Epoch struct {
 	Number int64 // Unix seconds / EpochSeconds
 	Totals
+	ECG *event.Summary // nil if its ECG was not searched for events
 }
 
 func epochStart(number int64) time.Time { return time.Unix(number*EpochSeconds, 0).UTC() }

@@ -27,7 +27,8 @@ var layers = []struct {
 	may    []string
 }{
 	// Nothing of ours: pure ideas that everything else rests on.
-	{"stat", nil},
+	{"ecg/event", nil},
+	{"stat", []string{"ecg/event"}},
 	{"ecg", nil},
 	{"config", nil},
 	{"crypto/he", nil},
@@ -56,13 +57,13 @@ var layers = []struct {
 	// Sources of samples and judges of detections know what a beat is.
 	{"ecg/...", []string{"ecg/..."}},
 	// What a commitment fixes beside the sums is ECG that a doctor sees.
-	{"store", []string{"stat", "ecg", "ecg/strip", "internal/disk"}},
+	{"store", []string{"stat", "ecg", "ecg/event", "ecg/strip", "internal/disk"}},
 
 	// The ledger knows its own parts, what is counted and encrypted, and the
 	// roster. It does not know the network: wire and chain meet in roles.
 	{"chain/record", []string{"chain/merkle"}},
 	// What a gateway notes of an epoch, beside its sums.
-	{"chain/course", []string{"chain/record", "crypto/zk", "ecg/strip", "stat"}},
+	{"chain/course", []string{"chain/record", "crypto/zk", "ecg/event", "ecg/strip", "stat"}},
 	{"chain/bundle", []string{"chain/...", "stat", "crypto/...", "config", "ecg/strip"}},
 	{"chain/...", []string{"chain/...", "stat", "crypto/...", "config", "internal/disk", "internal/fanout"}},
 	{"wire/pb", nil},

@@ -1,0 +1,138 @@
+// Package event defines the timed events of a Holter report: their kinds, their thresholds, their
+// order of urgency, and how the pieces that each five-minute epoch reports are joined.
+//
+// Thresholds are absolute rates and durations, never shares of a window. Times are Unix microseconds.
+package event
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+)
+
+// Kind says what happened. Its number is stored in notes, and its name is printed in JSON.
+type Kind uint8
+
+// The kinds.
+const (
+	VentricularFibrillation Kind = iota
+	Asystole
+	VentricularTachycardia
+	Pause
+	Bradycardia
+	Tachycardia
+	Irregular
+	SignalLost
+	Artefact
+
+	Kinds = iota // how many there are
+)
+
+var names = [Kinds]string{"ventricular_fibrillation", "asystole", "ventricular_tachycardia", "pause", "bradycardia", "tachycardia",
+	"irregular", "signal_lost", "artefact"}
+
+// String returns the name that JSON uses.
+func (k Kind) String() string {
+	if k >= Kinds {
+		return fmt.Sprintf("kind %d", uint8(k))
+	}
+	return names[k]
+}
+
+// MarshalText implements encoding.TextMarshaler.
+func (k Kind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (k *Kind) UnmarshalText(text []byte) error {
+	i := slices.Index(names[:], string(text))
+	if i < 0 {
+		return fmt.Errorf("read event: unknown kind %q", text)
+	}
+	*k = Kind(i)
+	return nil
+}
+
+// Thresholds of rate, 1/min.
+const (
+	BradycardiaBelow = 40
+	VentricularFrom  = 100 // a ventricular rhythm is a tachycardia
+	TachycardiaFrom  = 120 // for LongTachycardia
+	UrgentFrom       = 150 // a tachycardia counts after Sustained
+)
+
+// Thresholds of duration.
+const (
+	PauseOver       = 3 * time.Second // of lost signal and artefact, too
+	MinFibrillation = 6 * time.Second
+	MinAsystole     = 10 * time.Second
+	Sustained       = 30 * time.Second // ventricular tachycardia; the least of bradycardia and urgent tachycardia
+	LongTachycardia = 5 * time.Minute
+)
+
+// Event is a stretch of time with one finding, or the piece of it that lies in one epoch.
+type Event struct {
+	Kind     Kind
+	From, To int64
+	Rate     int // mean, 1/min; 0 if it has none or the beats could not be counted
+
+	Continued bool // it was under way when its epoch began
+	Continues bool // it was under way when its epoch ended
+}
+
+// Duration returns how long the event lasted.
+func (e Event) Duration() time.Duration { return time.Duration(e.To-e.From) * time.Microsecond }
+
+// Priority ranks events; the lowest value is the most urgent.
+type Priority uint8
+
+// The priorities. Two kinds have two each, by duration or rate.
+const (
+	PriorityFibrillation Priority = iota
+	PriorityAsystole
+	PrioritySustainedVT
+	PriorityPause
+	PriorityBradycardia
+	PriorityUrgentTachycardia
+	PriorityNonSustainedVT
+	PriorityTachycardia
+	PriorityIrregular
+	PrioritySignalLost
+	PriorityArtefact
+)
+
+var priorities = [Kinds]Priority{PriorityFibrillation, PriorityAsystole, PrioritySustainedVT, PriorityPause, PriorityBradycardia,
+	PriorityTachycardia, PriorityIrregular, PrioritySignalLost, PriorityArtefact}
+
+// Priority returns the rank of the event.
+func (e Event) Priority() Priority {
+	switch {
+	case e.Kind == VentricularTachycardia && e.Duration() < Sustained:
+		return PriorityNonSustainedVT
+	case e.Kind == Tachycardia && e.Rate >= UrgentFrom:
+		return PriorityUrgentTachycardia
+	}
+	return priorities[e.Kind]
+}
+
+// ByUrgency orders events by priority, then the longer one first, then the earlier one.
+func ByUrgency(a, b Event) int {
+	return cmp.Or(cmp.Compare(a.Priority(), b.Priority()), cmp.Compare(b.Duration(), a.Duration()), cmp.Compare(a.From, b.From))
+}
+
+// Epoch is what the analysis of the ECG found in five minutes.
+type Epoch struct {
+	Number           int64   // Unix seconds / 300
+	Events           []Event // cut at the epoch's bounds, by From; a piece at a bound may be too short to count alone
+	VentricularBeats []int64 // ascending
+}
+
+// Summary is what the notes of an epoch keep of it.
+type Summary struct {
+	Events           []Event      // the most urgent ones, by From
+	Totals           [Kinds]Total // of all events, listed or not
+	VentricularBeats int
+}
+
+// Total adds up the events of one kind.
+type Total struct{ Count, Seconds int }
