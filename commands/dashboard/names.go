@@ -9,7 +9,6 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -30,7 +29,7 @@ const maxNames = 4 << 20
 // person is a line of it.
 type person struct {
 	Name, Born, Place string
-	Known             string // a rhythm, such as atrial fibrillation
+	Known             string // one of knownAF, or a remark
 }
 
 // names are persons by patient, in lower case.
@@ -181,13 +180,21 @@ func (p person) age(now time.Time) string {
 	return "born " + p.Born
 }
 
-var (
-	irregularRhythm = regexp.MustCompile(`(?i)fibril|flimmer|flutter|flattern|irregular|arr?h?[iy]th?m|extrasyst|ectop|\b(p?af|afib|vhf|vhfli)\b`)
-	denied          = regexp.MustCompile(`(?i)\b(no|not|none|never|without|excluded|kein\w*|nicht|ohne|ausgeschlossen|pas|sans|sin)\b|\?`)
-)
+// knownAF lists the terms, in lower case, that declare atrial fibrillation as known. Free text is never
+// interpreted: "AF ruled out" and "AF, suspected" contain a term and mean something else.
+var knownAF = []string{"af", "afib", "atrial fibrillation", "paroxysmal af", "persistent af", "permanent af",
+	"paroxysmal atrial fibrillation", "persistent atrial fibrillation", "permanent atrial fibrillation", "vhf", "vorhofflimmern"}
 
-// irregular reports whether the rhythm is known to be irregular. Words that are not understood
-// leave her where she is, at the top.
-func (p person) irregular() bool {
-	return irregularRhythm.MatchString(p.Known) && !denied.MatchString(p.Known)
+// hasKnownAF reports whether the whole cell "known" is one of [knownAF].
+func (p person) hasKnownAF() bool { return slices.Contains(knownAF, strings.ToLower(p.Known)) }
+
+// Background returns the cell "known" with a label that says whether it affects the order of patients.
+func (p person) Background() string {
+	switch {
+	case p.Known == "":
+		return ""
+	case p.hasKnownAF():
+		return "Known: " + p.Known
+	}
+	return "Remark: " + p.Known
 }

@@ -84,14 +84,19 @@ func TestAge(t *testing.T) {
 	}
 }
 
-// TestKnownRhythm: only what is understood keeps a patient from the top.
-func TestKnownRhythm(t *testing.T) {
-	for text, want := range map[string]bool{
-		"atrial fibrillation": true, "AF": true, "pAF since 2019": true, "Vorhofflimmern": true, "VHF": true, "absolute Arrhythmie": true, "aritmia": true, "frequent ectopic beats": true,
-		"": false, "diabetes": false, "no AF": false, "kein Vorhofflimmern": false, "AF excluded": false, "AF?": false, "staff": false, "pacemaker": false,
+// TestOnlyExactTermsAreKnown: any other text is a remark, whichever terms it contains.
+func TestOnlyExactTermsAreKnown(t *testing.T) {
+	for label, cells := range map[string][]string{
+		"Known: ": {"AF", "af", "Atrial Fibrillation", "permanent AF", "Vorhofflimmern", "VHF"},
+		"Remark: ": {"AF ruled out", "suspected AF", "Defibrillator", "AF, ruled out", "AF; suspected", "AF?", "no AF", "kein Vorhofflimmern",
+			"ventricular fibrillation", "mother had AF", "frequent ectopic beats", "arrhythmia", "staff", "pacemaker"},
+		"": {""},
 	} {
-		if got := (person{Known: text}).irregular(); got != want {
-			t.Errorf("%q: %t", text, got)
+		for _, cell := range cells {
+			p := person{Known: cell}
+			if got, want := p.Background(), label+cell; got != want || p.hasKnownAF() != (label == "Known: ") {
+				t.Errorf("%q is shown as %q and counts as known: %t; want %q", cell, got, p.hasKnownAF(), want)
+			}
 		}
 	}
 }

@@ -104,7 +104,7 @@ func (p patient) course() chart.Course {
 		}
 		c.Five = append(c.Five, drawn)
 	}
-	c.Known = p.irregular() || slices.ContainsFunc(p.Found, func(f found) bool { return f.Kind == irregular && !f.New })
+	c.Known = p.hasKnownAF() || slices.ContainsFunc(p.Found, func(f found) bool { return f.Kind == irregular && !f.New })
 	if p.Finding.Irregular { // else the rule takes it for chance
 		for _, e := range p.Episodes {
 			c.Irregular = append(c.Irregular, chart.Span{From: e.From.Local(), To: e.To.Local()})

@@ -55,7 +55,7 @@ func patientOf(c stat.PatientCourse, who person, read []reading, from, to time.T
 				this.Times, this.Pauses = append(this.Times, five.From), this.Pauses+five.Pauses
 			}
 		}
-		this.New = !this.Reading.covers(this.Times) && (f.kind != irregular || !who.irregular())
+		this.New = !this.Reading.covers(this.Times) && (f.kind != irregular || !who.hasKnownAF())
 		this.Unclear = f.kind == pauses && this.Pauses <= p.unclear()
 		p.Found = append(p.Found, this)
 	}

@@ -73,8 +73,8 @@ func (p patient) Text() string {
 	if p.Finding.Doubt != "" && len(p.Found) == 0 {
 		out = append(out, "Nothing was found in that time")
 	}
-	if first != nil && p.Known != "" {
-		out = append(out, "Known: "+p.Known)
+	if p.Known != "" && (first != nil || !p.hasKnownAF()) {
+		out = append(out, p.Background())
 	}
 	if len(out) == 0 {
 		return ""
@@ -101,7 +101,7 @@ func (p patient) where(f found) string {
 
 // known says why a finding is not new.
 func (f found) known(who person) string {
-	if f.Kind == irregular && who.irregular() {
+	if f.Kind == irregular && who.hasKnownAF() {
 		return "known: " + who.Known
 	}
 	return f.Reading.String()
