@@ -81,3 +81,9 @@ func moduleRoot(t testing.TB) string {
 
 // Names lists the shared records.
 var Names = []string{"100", "104", "108", "113", "116", "119", "200", "203", "207", "208", "222", "232"}
+
+// Case returns the path, without extension, of a short record whose events are known.
+func Case(t testing.TB, name string) string {
+	t.Helper()
+	return strings.TrimSuffix(File(t, "..", "cases", "events", name+".hea"), ".hea")
+}
