@@ -93,6 +93,9 @@ func (d PatientBatch) validate() error {
 		if t.Epoch < 0 || t.Epoch >= maxEpoch || len(t.Strip) > strip.MaxSize || len(t.Notes.Pauses) > stat.MaxEpochPauses {
 			return fmt.Errorf("ECG of %d bytes with %d pauses", len(t.Strip), len(t.Notes.Pauses))
 		}
+		if t.Found != nil && t.Found.Number != t.Epoch {
+			return fmt.Errorf("events of epoch %d in the trace of epoch %d", t.Found.Number, t.Epoch)
+		}
 	}
 	if len(d.State) > maxState || d.Until < 0 || d.Until >= maxAt {
 		return fmt.Errorf("state of %d bytes until %d", len(d.State), d.Until)

@@ -21,6 +21,8 @@ import (
 //	                rhythm    epoch (8)             → 3 counters (8 each), beside those of sums
 //	                commits   epoch (8)             → CBOR: state, commitment, proof
 //	                notes     epoch (8)             → secret (16), zero while it is open; pauses, digest of the strip
+//	                found     epoch (8)             → CBOR: all events of an epoch that is still open
+//	                events    epoch (8)             → their summary; with it the notes are of version 2
 //	                strips    epoch (8)             → 30 s of ECG, packed
 //	                runs      epoch (8)             → the epoch (8) before which all are recorded from there on
 //	                state, closed (8), indexed (8); of earlier builds also late (8)
@@ -28,7 +30,7 @@ import (
 //	answers   query id (32) → open or closed (1) CBOR
 //	budget    patient 0 day (4) → units (8); without 0 and day: before days were counted
 //
-// Rhythm, notes, strips and runs have buckets of their own: builds that know none go on with the same
+// Rhythm, notes, events, strips and runs have buckets of their own: builds that know none go on with the same
 // file. What they closed cannot be analysed, and has no notes. Its runs are added later.
 var (
 	kindBeats    = kind{name: []byte("beats"), size: 6, place: ofTime}
@@ -39,6 +41,8 @@ var (
 	kindRhythm   = kind{name: []byte("rhythm"), size: 3 * 8, later: true, place: ofEpoch}
 	kindCommits  = kind{name: []byte("commits"), place: ofEpoch}
 	kindNotes    = kind{name: []byte("notes"), later: true, place: ofEpoch}
+	kindFound    = kind{name: []byte("found"), later: true, place: ofEpoch}
+	kindEvents   = kind{name: []byte("events"), later: true, place: ofEpoch}
 	kindStrips   = kind{name: []byte("strips"), later: true, place: ofEpoch}
 	kindRuns     = kind{name: []byte("runs"), size: 8, later: true, place: ofEpoch}
 

@@ -3,6 +3,7 @@ package store
 import (
 	"bytes"
 	"crypto/rand"
+	"errors"
 	"slices"
 
 	"statnet/ecg/strip"
@@ -10,6 +11,7 @@ import (
 
 // Notes returns what the commitment of epoch k must be made with, so that it fixes the notes, too.
 // ok is false if there are none: the epoch is open, an earlier build closed it, or it is too long ago.
+// They are of version 2 if the ECG was analysed; [strip.Opening.Version1] gives the other version.
 func (s *Store) Notes(id string, k int64) (o strip.Opening, ok bool, err error) {
 	err = s.of(id, func(p patient) error {
 		o, err = p.notes(k)
@@ -28,12 +30,22 @@ func (s *Store) Strip(id string, k int64) (packed []byte, err error) {
 	return packed, wrap(err, "read ECG of epoch %d", k)
 }
 
-func (p patient) notes(k int64) (strip.Opening, error) {
+func (p patient) notes(k int64) (o strip.Opening, err error) {
+	if o, err = p.notesRow(k); err != nil || o.R == [16]byte{} {
+		return o, err
+	}
+	o.Notes.Events, err = p.events(k)
+	return o, err
+}
+
+// notesRow reads the notes without their events. The row is always of version 1, so that an earlier
+// build can read it.
+func (p patient) notesRow(k int64) (strip.Opening, error) {
 	row, err := p.table(kindNotes).get(timeKey(k))
 	if err != nil || row == nil {
 		return strip.Opening{}, err
 	}
-	o, err := strip.DecodeOpening(row)
+	o, err := strip.DecodeOpening(row, k)
 	if err != nil {
 		return o, p.table(kindNotes).damaged(timeKey(k), "")
 	}
@@ -46,22 +58,32 @@ func (p patient) appendTraces(traces []strip.Trace, closed int64) error {
 		if t.Epoch < closed {
 			continue // its notes are final
 		}
-		if err := p.table(kindNotes).put(timeKey(t.Epoch), strip.Opening{Notes: t.Notes}.Encode()); err != nil {
-			return err
-		}
-		if t.Strip == nil {
-			continue
-		}
-		if err := p.table(kindStrips).put(timeKey(t.Epoch), slices.Clone(t.Strip)); err != nil {
+		if err := p.appendTrace(t); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// closeNotes notes the pauses that the sums of epoch k count, and what the ECG showed of them.
+// appendTrace adds a trace to what an earlier run of the source has left of the same epoch.
+func (p patient) appendTrace(t strip.Trace) error {
+	earlier := p.readFound(t.Epoch)
+	if o, err := p.notesRow(t.Epoch); err == nil { // a damaged row is replaced
+		earlier.Notes = o.Notes
+	}
+	t = strip.Resume(earlier, t)
+	key := timeKey(t.Epoch)
+	err := errors.Join(p.table(kindNotes).put(key, strip.Opening{Notes: t.Notes}.Version1().Encode()), p.putFound(t))
+	if err != nil || t.Strip == nil {
+		return err
+	}
+	return p.table(kindStrips).put(key, slices.Clone(t.Strip))
+}
+
+// closeNotes notes the pauses that the sums of epoch k count, and what the ECG showed of them
+// and of events.
 func (p patient) closeNotes(k int64, pauses []strip.Pause) error {
-	seen, err := p.notes(k)
+	seen, err := p.notesRow(k)
 	if err != nil {
 		return err
 	}
@@ -76,5 +98,5 @@ func (p patient) closeNotes(k int64, pauses []strip.Pause) error {
 	if _, err := rand.Read(o.R[:]); err != nil {
 		return err
 	}
-	return p.table(kindNotes).put(timeKey(k), o.Encode())
+	return errors.Join(p.table(kindNotes).put(timeKey(k), o.Encode()), p.closeEvents(k))
 }

@@ -75,6 +75,8 @@ func (p patient) tidy(now time.Time, keep Keep) (more bool, err error) {
 		{kindSegments, drop, p.segmentEnd},
 		{kindGaps, drop, func(key []byte) (int64, error) { return keyTime(key[8:]), nil }},
 		{kindNotes, now.Add(-fineFor), epochEnd},
+		{kindFound, now.Add(-fineFor), epochEnd},
+		{kindEvents, now.Add(-fineFor), epochEnd},
 		{kindStrips, strips, epochEnd},
 	} {
 		if err := p.table(old.kind).deleteWhile(nil, func(key []byte) (bool, error) {

@@ -18,8 +18,8 @@ const (
 	MaxHanded = 10_000 // items of one Handed
 	MaxFetch  = 64     // items of one GetHanded
 
-	MaxItemBlob  = 512 << 10 // bytes; a ciphertext has 108,592, a course of 7 days with ECG 486,768
-	maxItemBlobs = 100       // of one item
+	MaxItemBlob  = 1 << 20 // bytes; a ciphertext has 108,592, a course of 7 days with ECG 822,192
+	maxItemBlobs = 100     // of one item
 )
 
 // answerService moves items between an AnswerHandler and the wire.

@@ -77,6 +77,7 @@ func (c *checker) openCourses() error {
 			} else {
 				of = describe(of, opened)
 				states += len(opened.Points) - 1
+				c.warnOfOmittedPauses(of.Patient, opened)
 			}
 		}
 		c.report.Courses = append(c.report.Courses, of)
@@ -86,6 +87,19 @@ func (c *checker) openCourses() error {
 		c.line("states: %d, as committed to before the question", states)
 	}
 	return nil
+}
+
+// warnOfOmittedPauses reports the epochs whose pauses are counted, but missing from the list.
+func (c *checker) warnOfOmittedPauses(patient string, opened course.Course) {
+	n := 0
+	for _, p := range opened.Points {
+		if p.PausesOmitted() {
+			n++
+		}
+	}
+	if n > 0 {
+		c.warn("%s: the result has no room to list the pauses of %d five-minute epochs, which are counted only", patient, n)
+	}
 }
 
 // openCourse opens that of one patient.

@@ -27,21 +27,30 @@ import (
 var ErrDamaged = errors.New("course is damaged")
 
 // Sizes depend on the length of the window and on whether ECG was asked for, as servers and
-// verifiers see them.
+// verifiers see them, and never on what was found.
 const (
 	firstSize = 1024 // bytes for the first state, whole
-	nextSize  = 216  // and for what one more adds, with notes of three pauses
-	stripSize = 4096 // for each strip, on average
+	stateSize = 140  // for what one more adds, at most
+
+	// nextSize has room for any state with any notes of version 2, and for three pauses more. Epochs
+	// share that room and what their states do not use.
+	nextSize  = stateSize + 2 + strip.NotesSize + 3*7
+	stripSize = 2 + strip.MaxKept
+
+	// Before rules 6 a course had notes of version 1 only, and its strips shared their room.
+	nextSizeV1, stripSizeV1 = 216, 4096
 
 	// MaxStrips is how many strips of ECG a course has at most.
 	MaxStrips = 12
 )
 
 // Size is the length of what Encode makes of a window of so many epochs.
-func Size(epochs int, ecg bool) int {
-	n := firstSize + nextSize*epochs
+func Size(epochs int, ecg bool) int { return size(epochs, ecg, nextSize, stripSize) }
+
+func size(epochs int, ecg bool, perEpoch, perStrip int) int {
+	n := firstSize + perEpoch*epochs
 	if ecg {
-		n += MaxStrips * stripSize
+		n += MaxStrips * perStrip
 	}
 	return n
 }
@@ -56,7 +65,13 @@ type Course struct {
 type Point struct {
 	zk.State
 	Notes strip.Opening
+
+	omitted bool // it has notes of version 1 for which the course had no room
 }
+
+// PausesOmitted reports whether the epoch has a list of pauses for which the course had no room.
+// Its sums still count them, and its events are never omitted.
+func (p Point) PausesOmitted() bool { return p.omitted || p.Notes.PausesOmitted() }
 
 func (p Point) noted() bool { return p.Notes.R != [16]byte{} }
 
@@ -79,50 +94,6 @@ func numbers(s *zk.State) []*uint64 {
 	}
 	return out
 }
-
-// Encode writes the state before a window of so many epochs and those in it: the first whole,
-// of the others what they add. Notes and strips for which no place is left stay away.
-func (c Course) Encode(epochs int, ecg bool) ([]byte, error) {
-	room := Size(epochs, false)
-	b := binary.BigEndian.AppendUint16(make([]byte, 0, Size(epochs, ecg)), uint16(len(c.Points)))
-	var before zk.State
-	for i := range c.Points {
-		p := &c.Points[i]
-		if p.Epoch < before.Epoch || i > 0 && p.Epoch == before.Epoch {
-			return nil, fmt.Errorf("encode course: epoch %d after %d", p.Epoch, before.Epoch)
-		}
-		b = binary.AppendUvarint(b, uint64(p.Epoch-before.Epoch))
-		b = binary.AppendUvarint(b, uint64(p.LastRR))
-		old := numbers(&before)
-		for j, v := range numbers(&p.State) {
-			if *v < *old[j] {
-				return nil, fmt.Errorf("encode course: a sum of epoch %d is below the one before", p.Epoch)
-			}
-			b = binary.AppendUvarint(b, *v-*old[j])
-		}
-		notes := p.Notes.Encode()
-		if !p.noted() || len(b)+len(notes)+plainSize*(len(c.Points)-i) > room {
-			b = append(append(b, 0), p.Rho[:]...)
-		} else {
-			b = append(binary.AppendUvarint(b, uint64(len(notes))), notes...)
-		}
-		before = p.State
-	}
-	if len(c.Points) > epochs+1 || len(b) > room {
-		return nil, fmt.Errorf("encode course: %d states in %d bytes do not fit into %d epochs", len(c.Points), len(b), epochs)
-	}
-	size := Size(epochs, ecg)
-	for n, s := range c.Strips {
-		if !ecg || n == MaxStrips || len(b)+2+len(s) > size {
-			break
-		}
-		b = append(binary.BigEndian.AppendUint16(b, uint16(len(s))), s...)
-	}
-	return append(b, make([]byte, size-len(b))...), nil
-}
-
-// plainSize is what a state takes at most without notes.
-const plainSize = 160
 
 // Decode is the inverse of Encode. Whether the states are those of the ledger, Chain tells.
 func Decode(b []byte) (c Course, err error) {
@@ -180,13 +151,14 @@ func (p *Point) read(r *bytes.Reader, later bool) error {
 	if err != nil || n > uint64(r.Len()) {
 		return errors.Join(err, io.ErrUnexpectedEOF)
 	}
-	if n == 0 {
+	if n == noNotes || n == notesOmitted {
+		p.omitted = n == notesOmitted
 		_, err = io.ReadFull(r, p.Rho[:])
 		return err
 	}
 	notes := make([]byte, n)
 	if _, err = io.ReadFull(r, notes); err == nil {
-		p.Notes, err = strip.DecodeOpening(notes)
+		p.Notes, err = strip.DecodeOpening(notes, int64(p.Epoch))
 	}
 	p.Rho = p.Notes.Rho()
 	return err

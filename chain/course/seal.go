@@ -30,6 +30,12 @@ func SealedSize(q *record.Query) int {
 	return Size(int((q.To-q.From)/record.WindowGrain), question.ECG) + Overhead
 }
 
+// SealedSizeV1 is [SealedSize] for a query that was registered before rules 6.
+func SealedSizeV1(q *record.Query) int {
+	question, _ := stat.ParseQuestion(q.Statistic, q.Params) // it was registered
+	return size(int((q.To-q.From)/record.WindowGrain), question.ECG, nextSizeV1, stripSizeV1) + Overhead
+}
+
 // Key opens what is sealed for one question.
 type Key struct{ private hpke.PrivateKey }
 

@@ -17,7 +17,7 @@ func (c Course) Epochs() (out []stat.Epoch) {
 	for i := 1; i < len(c.Points); i++ {
 		t, err := Totals(c.Points[i].State).Sub(Totals(c.Points[i-1].State))
 		if err == nil { // Decode takes none that fall
-			out = append(out, stat.Epoch{Number: int64(c.Points[i].Epoch), Totals: t})
+			out = append(out, stat.Epoch{Number: int64(c.Points[i].Epoch), Totals: t, ECG: c.Points[i].Notes.Notes.Events})
 		}
 	}
 	return out

@@ -139,6 +139,9 @@ func (j *Judge) read(a *Answer) (items []zk.Item, f *Fault) {
 // other. What is in it only the querier can say.
 func (j *Judge) sealed(a *Answer, each int) *Fault {
 	size := course.SealedSize(j.Query.Record)
+	if j.Query.Rules() < fsm.PresenceRules {
+		size = course.SealedSizeV1(j.Query.Record)
+	}
 	for i, part := range a.Record.Parts {
 		if data := a.Blobs[each*i]; len(data) != size || sha256.Sum256(data) != part.Ciphertext {
 			return fault(record.CodeMalformed, "part %d: %d bytes, want %d, or another digest", i, len(data), size)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"statnet/ecg"
+	"statnet/ecg/event"
 )
 
 const (
@@ -53,16 +54,42 @@ func (t *Tape) moves(from, to int64) uint8 {
 	return uint8(min((int(high)-int(low))*Step/100, NoECG-1))
 }
 
-// around is a strip with a moment in its middle, if its stretch is long enough.
-func (t *Tape) around(at int64) (from, to int) {
-	i, end, _ := t.find(at)
+// window is the samples [from, to) of a strip, and the one that it is about.
+type window struct{ from, focus, to int }
+
+// around returns a strip that begins lead µs before a moment, as far as the moment's stretch allows.
+// ok is false if no sample was taken then.
+func (t *Tape) around(at, lead int64) (w window, ok bool) {
+	i, end, ok := t.find(at)
+	if !ok {
+		return w, false
+	}
 	begin := 0
 	if m := t.last(func(m mark) bool { return m.sample > i || !m.begins }); m >= 0 {
 		begin = max(begin, t.marks[m].sample)
 	}
 	n := int(length * t.rate / (1000 * second))
-	from = max(begin, min(i-n/2, end-n))
-	return from, min(from+n, end)
+	from := max(begin, min(i-int(lead*t.rate/(1000*second)), end-n))
+	return window{from, i, min(from+n, end)}, true
+}
+
+// choose returns the strip of an epoch: that of its most urgent event, else that of the given
+// pause, else the clearest one.
+func (t *Tape) choose(begin int64, found *event.Epoch, pause Pause, beats []ecg.Beat) window {
+	if found != nil {
+		if e, ok := Focus(Summarize(*found).Events); ok {
+			if w, ok := t.show(e); ok {
+				return w
+			}
+		}
+	}
+	if pause.Moves != NoECG {
+		if w, ok := t.around(begin+int64(pause.End)*1000-int64(pause.Ms)*500, length/2); ok {
+			return w
+		}
+	}
+	from, to := t.clearest(begin, beats)
+	return window{from, from, to}
 }
 
 // clearest is the strip of an epoch with the most irregular heartbeats for each unit by which the

@@ -4,6 +4,9 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"slices"
+
+	"statnet/ecg/event"
 )
 
 const (
@@ -17,6 +20,12 @@ const (
 	maxPauses = 127 // as an epoch counts
 	pauseSize = 4 + 2 + 1
 	epochMs   = 300_000
+
+	notesVersion1 = 1 // pauses and the digest of the strip
+	notesVersion2 = 2 // a summary of events, and the digests of the pauses and of the strip
+
+	// NotesSize is the length of the committed part of notes of version 2.
+	NotesSize = 16 + 1 + SummarySize + 20 + 32
 )
 
 // Pause is an interval of more than 3 s between two heartbeats.
@@ -32,52 +41,127 @@ func (p Pause) Disturbed() bool { return p.Moves >= disturbed && p.Moves != NoEC
 
 // Notes say of an epoch what its sums do not.
 type Notes struct {
-	Pauses []Pause  // in order, at most 127
-	Strip  [32]byte // SHA-256 of the encoded strip; zero: none was kept
+	Pauses []Pause        // those that the sums count, in order, at most 127
+	Strip  [32]byte       // SHA-256 of the encoded strip; zero: none was kept
+	Events *event.Summary // nil if the ECG was not analysed: the notes are of version 1
 }
 
 // Opening is what Rho of an epoch's commitment stands for. The zero value opens nothing.
 type Opening struct {
 	R     [16]byte // secret: who knows it can try notes until they fit
 	Notes Notes
+
+	omitted [20]byte // version 2: the digest of pauses that are not listed
+}
+
+// Version1 returns the notes without their events, as ledgers before rules 6 commit to them.
+func (o Opening) Version1() Opening {
+	o.Notes.Events = nil
+	return o
+}
+
+// WithoutPauses returns notes of version 2 without their list of pauses. Rho stays the same.
+func (o Opening) WithoutPauses() Opening {
+	o.omitted, o.Notes.Pauses = o.pausesDigest(), nil
+	return o
+}
+
+// PausesOmitted reports whether the notes commit to pauses that they do not list.
+func (o Opening) PausesOmitted() bool { return o.omitted != [20]byte{} }
+
+func (o Opening) pausesDigest() [20]byte {
+	if len(o.Notes.Pauses) == 0 {
+		return o.omitted
+	}
+	return digest("statnet/v1/pauses\x00", appendPauses(nil, o.Notes.Pauses))
+}
+
+func digest(label string, b []byte) [20]byte {
+	sum := sha256.Sum256(append([]byte(label), b...))
+	return [20]byte(sum[:])
 }
 
 // Rho takes the place of random bytes in a committed state, so that the commitment fixes the
 // notes, too. Without R it says nothing about them.
-func (o Opening) Rho() (rho [20]byte) {
-	h := sha256.New()
-	h.Write([]byte("statnet/v1/notes\x00"))
-	h.Write(o.Encode())
-	copy(rho[:], h.Sum(nil))
-	return rho
+func (o Opening) Rho() [20]byte {
+	b := o.Encode()
+	if o.Notes.Events != nil {
+		b = b[:NotesSize]
+	}
+	return digest("statnet/v1/notes\x00", b)
 }
 
-// Encode writes R and the notes: version, number of pauses, pauses, digest of the strip.
+// Encode writes R and the notes. Version 2 commits to a part of fixed size, which fixes the pauses
+// by their digest; their list follows it and may be omitted.
+//
+//	version 1   R (16)  1  number of pauses (1)  pauses (7 each)  digest of the strip (32)
+//	version 2   R (16)  2  summary (126)  digest of the pauses (20)  digest of the strip (32) │ pauses (7 each)
 func (o Opening) Encode() []byte {
-	b := make([]byte, 0, 16+2+pauseSize*len(o.Notes.Pauses)+32)
-	b = append(append(b, o.R[:]...), version, byte(len(o.Notes.Pauses)))
-	for _, p := range o.Notes.Pauses {
+	n := o.Notes
+	if n.Events == nil {
+		return slices.Concat(o.R[:], appendPauses([]byte{notesVersion1, byte(len(n.Pauses))}, n.Pauses), n.Strip[:])
+	}
+	pauses := o.pausesDigest()
+	return appendPauses(slices.Concat(o.R[:], []byte{notesVersion2}, EncodeSummary(n.Events), pauses[:], n.Strip[:]), n.Pauses)
+}
+
+func appendPauses(b []byte, pauses []Pause) []byte {
+	for _, p := range pauses {
 		b = binary.BigEndian.AppendUint32(b, p.End)
 		b = append(binary.BigEndian.AppendUint16(b, p.Ms), p.Moves)
 	}
-	return append(b, o.Notes.Strip[:]...)
+	return b
 }
 
-// DecodeOpening is the inverse of Encode. It accepts nothing that Encode does not write.
-func DecodeOpening(b []byte) (o Opening, err error) {
-	if len(b) < 18 || b[16] != version || b[17] > maxPauses || len(b) != 18+pauseSize*int(b[17])+32 {
-		return o, fmt.Errorf("read notes of %d bytes: %w", len(b), ErrFormat)
+// DecodeOpening is the inverse of Encode for the notes of an epoch. It accepts nothing that Encode
+// does not write.
+func DecodeOpening(b []byte, epoch int64) (o Opening, err error) {
+	switch {
+	case len(b) >= 18 && b[16] == notesVersion1 && len(b) == 18+pauseSize*int(b[17])+32:
+		o.Notes.Strip = [32]byte(b[len(b)-32:])
+		o.Notes.Pauses, err = decodePauses(b[18 : len(b)-32])
+	case len(b) >= NotesSize && b[16] == notesVersion2:
+		o, err = decodeVersion2(b[17:], epoch)
+	default:
+		err = fmt.Errorf("read notes of %d bytes: %w", len(b), ErrFormat)
 	}
-	copy(o.R[:], b)
-	last := uint32(0)
-	for b = b[18:]; len(b) > 32; b = b[pauseSize:] {
+	if err != nil {
+		return Opening{}, err
+	}
+	o.R = [16]byte(b)
+	return o, nil
+}
+
+// decodeVersion2 reads what follows R and the version.
+func decodeVersion2(b []byte, epoch int64) (o Opening, err error) {
+	if o.Notes.Events, err = DecodeSummary(b[:SummarySize], epoch); err != nil {
+		return o, err
+	}
+	b = b[SummarySize:]
+	committed := [20]byte(b)
+	o.Notes.Strip = [32]byte(b[20:])
+	if o.Notes.Pauses, err = decodePauses(b[20+32:]); err != nil {
+		return o, err
+	}
+	if len(o.Notes.Pauses) == 0 {
+		o.omitted = committed
+	}
+	if o.pausesDigest() != committed {
+		return o, fmt.Errorf("read notes: the pauses are not those of their digest: %w", ErrFormat)
+	}
+	return o, nil
+}
+
+func decodePauses(b []byte) (pauses []Pause, err error) {
+	if len(b)%pauseSize != 0 || len(b) > maxPauses*pauseSize {
+		return nil, fmt.Errorf("read notes: pauses of %d bytes: %w", len(b), ErrFormat)
+	}
+	for last := uint32(0); len(b) > 0; b = b[pauseSize:] {
 		p := Pause{binary.BigEndian.Uint32(b), binary.BigEndian.Uint16(b[4:]), b[6]}
 		if p.End < last || p.End >= epochMs || int64(p.Ms) > Length.Milliseconds() {
-			return Opening{}, fmt.Errorf("read notes: a pause of %d ms that ends after %d ms: %w", p.Ms, p.End, ErrFormat)
+			return nil, fmt.Errorf("read notes: a pause of %d ms that ends after %d ms: %w", p.Ms, p.End, ErrFormat)
 		}
-		last = p.End
-		o.Notes.Pauses = append(o.Notes.Pauses, p)
+		last, pauses = p.End, append(pauses, p)
 	}
-	copy(o.Notes.Strip[:], b)
-	return o, nil
+	return pauses, nil
 }

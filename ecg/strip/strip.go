@@ -1,8 +1,8 @@
 // Package strip keeps of a patient's ECG what a doctor looks at: 30 seconds of every
-// five minutes, and notes of the pauses in them.
+// five minutes, and notes of the pauses and events in them.
 //
-//	samples, beats ──Tape, 6 minutes──▶ Trace ─┬─ Strip   packed, deleted after a while
-//	                                           └─ Notes   its digest, pauses ──r──▶ Rho of the commitment
+//	samples, beats, events ──Tape, 6 minutes──▶ Trace ─┬─ Strip   packed, deleted after a while
+//	                                                   └─ Notes   its digest, pauses, events ──r──▶ Rho of the commitment
 //
 // Times are Unix microseconds, an epoch is Unix seconds / 300. Nothing here reads a clock,
 // and arithmetic is with integers: every machine packs the same bytes.
@@ -27,9 +27,14 @@ const (
 	// MaxSize bounds an encoded strip: no sample takes more than 33 bits.
 	MaxSize = 32 << 10
 
+	// MaxKept bounds the encoded strips that a tape leaves, so that a course can reserve room for
+	// each. The tape shortens a strip that would be longer.
+	MaxKept = 8<<10 - 2
+
+	stripVersion = 1
+
 	maxRate    = 250_000 // thousandths of a hertz
 	maxSamples = maxRate / 1000 * int(Length/time.Second)
-	version    = 1
 	headSize   = 1 + 8 + 4 + 2
 )
 
@@ -46,7 +51,7 @@ type Strip struct {
 // Encode packs a strip: version, time, rate, number of samples, and of each one the difference
 // from the one before, in steps.
 func (s Strip) Encode() []byte {
-	b := append(make([]byte, 0, headSize+len(s.Microvolts)), version)
+	b := append(make([]byte, 0, headSize+len(s.Microvolts)), stripVersion)
 	b = binary.BigEndian.AppendUint64(b, uint64(s.From))
 	b = binary.BigEndian.AppendUint32(b, uint32(s.RateMilliHz))
 	b = binary.BigEndian.AppendUint16(b, uint16(len(s.Microvolts)))
@@ -60,7 +65,7 @@ func (s Strip) Encode() []byte {
 
 // Decode is the inverse of Encode. It accepts nothing that Encode does not write.
 func Decode(b []byte) (Strip, error) {
-	if len(b) < headSize || len(b) > MaxSize || b[0] != version {
+	if len(b) < headSize || len(b) > MaxSize || b[0] != stripVersion {
 		return Strip{}, fmt.Errorf("read ECG strip of %d bytes: %w", len(b), ErrFormat)
 	}
 	s := Strip{From: int64(binary.BigEndian.Uint64(b[1:])), RateMilliHz: int64(binary.BigEndian.Uint32(b[9:]))}

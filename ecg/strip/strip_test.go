@@ -62,7 +62,7 @@ func FuzzDecode(f *testing.F) {
 		if s, err := strip.Decode(b); err == nil && !bytes.Equal(s.Encode(), b) {
 			t.Error("two encodings of one strip")
 		}
-		if o, err := strip.DecodeOpening(b); err == nil && !bytes.Equal(o.Encode(), b) {
+		if o, err := strip.DecodeOpening(b, 0); err == nil && !bytes.Equal(o.Encode(), b) {
 			t.Error("two encodings of the same notes")
 		}
 	})
@@ -98,16 +98,16 @@ func TestNotesThatAreRefused(t *testing.T) {
 	} {
 		o := opening()
 		change(&o)
-		if _, err := strip.DecodeOpening(o.Encode()); !errors.Is(err, strip.ErrFormat) {
+		if _, err := strip.DecodeOpening(o.Encode(), 0); !errors.Is(err, strip.ErrFormat) {
 			t.Errorf("%s: %v, want %v", name, err, strip.ErrFormat)
 		}
 	}
 	b := opening().Encode()
-	if o, err := strip.DecodeOpening(b); err != nil || !reflect.DeepEqual(o, opening()) {
+	if o, err := strip.DecodeOpening(b, 0); err != nil || !reflect.DeepEqual(o, opening()) {
 		t.Errorf("what was written: %v, %v", o, err)
 	}
 	for _, other := range [][]byte{nil, b[:17], b[:len(b)-1], append(slices.Clone(b), 0)} {
-		if _, err := strip.DecodeOpening(other); !errors.Is(err, strip.ErrFormat) {
+		if _, err := strip.DecodeOpening(other, 0); !errors.Is(err, strip.ErrFormat) {
 			t.Errorf("%d bytes of %d: %v, want %v", len(other), len(b), err, strip.ErrFormat)
 		}
 	}

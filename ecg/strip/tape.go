@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"statnet/ecg"
+	"statnet/ecg/event"
 )
 
 const (
@@ -24,15 +25,22 @@ const (
 // Trace is what the ECG of an epoch leaves behind.
 type Trace struct {
 	Epoch int64
-	Notes Notes
+	Notes Notes  // without Events: the store summarizes Found when it closes the epoch
 	Strip []byte // encoded; nil if none is kept
+
+	Found *event.Epoch // nil if the ECG was not analysed
+	Since int64        // when the tape got its very first sample; see [Resume]
 }
 
 // Tape holds the last minutes of a patient's ECG and heartbeats, and leaves a Trace of each
-// epoch with heartbeats. One goroutine may use it.
+// epoch with heartbeats or findings. One goroutine may use it.
 //
 //	mark────mark────mark─┄ break ┄─mark────mark──▶   a mark a second: no patch keeps its rate
 type Tape struct {
+	// Findings, if set before the first sample, returns what an analysis of the same samples found
+	// in the epochs that ended until then, ascending and each once.
+	Findings func(until int64) []event.Epoch
+
 	rate  int64 // of what is held, thousandths of a hertz
 	every int64 // so many samples of the patch make one
 
@@ -41,7 +49,8 @@ type Tape struct {
 	marks   []mark
 	broken  bool // the next sample begins a stretch
 
-	epoch  int64 // the next to leave a trace; 0: no heartbeat is held
+	since  int64 // time of the first sample
+	epoch  int64 // the next to leave a trace for its heartbeats; 0: no heartbeat is held
 	beats  []ecg.Beat
 	traces []Trace
 }
@@ -62,6 +71,9 @@ func NewTape(rateMilliHz int64) *Tape {
 
 // Put takes the next sample.
 func (t *Tape) Put(at int64, microvolts int32) {
+	if t.since == 0 {
+		t.since = at
+	}
 	t.sum += int64(microvolts)
 	if t.n++; t.n < t.every {
 		return
@@ -119,25 +131,41 @@ func (t *Tape) forget() {
 
 // cut leaves a trace of each epoch that ended until then.
 func (t *Tape) cut(until int64) {
+	var found []event.Epoch
+	if t.Findings != nil {
+		found = t.Findings(until)
+	}
 	for t.epoch != 0 && (t.epoch+1)*epochUs <= until {
+		found = t.cutBeatless(found, t.epoch)
 		begin := t.epoch * epochUs
 		n := 0
 		for n < len(t.beats) && t.beats[n].At < begin+epochUs {
 			n++
 		}
-		if n > 0 && t.beats[n-1].At >= begin {
-			t.traces = append(t.traces, t.trace(begin, t.beats[:n]))
+		if len(found) > 0 && found[0].Number == t.epoch {
+			t.traces, found = append(t.traces, t.trace(begin, t.beats[:n], &found[0])), found[1:]
+		} else if n > 0 && t.beats[n-1].At >= begin {
+			t.traces = append(t.traces, t.trace(begin, t.beats[:n], nil))
 		}
 		if t.epoch++; n == len(t.beats) {
 			t.epoch = 0
 		}
 		t.beats = slices.Delete(t.beats, 0, max(n-1, 0)) // a pause may follow the last one
 	}
+	t.cutBeatless(found, math.MaxInt64)
+}
+
+// cutBeatless leaves a trace of each analysed epoch before the given one, and returns the others.
+func (t *Tape) cutBeatless(found []event.Epoch, before int64) []event.Epoch {
+	for ; len(found) > 0 && found[0].Number < before; found = found[1:] {
+		t.traces = append(t.traces, t.trace(found[0].Number*epochUs, nil, &found[0]))
+	}
+	return found
 }
 
 // trace is what is left of the epoch that begins then. beats are its own, and the one before.
-func (t *Tape) trace(begin int64, beats []ecg.Beat) Trace {
-	out := Trace{Epoch: begin / epochUs}
+func (t *Tape) trace(begin int64, beats []ecg.Beat, found *event.Epoch) Trace {
+	out := Trace{Epoch: begin / epochUs, Found: found, Since: t.since}
 	shown := Pause{Moves: NoECG}
 	for i := 1; i < len(beats); i++ {
 		if b := beats[i]; b.At >= begin && IsPause(b, beats[i-1]) {
@@ -148,17 +176,21 @@ func (t *Tape) trace(begin int64, beats []ecg.Beat) Trace {
 			}
 		}
 	}
-	var from, to int
-	if shown.Moves != NoECG {
-		from, to = t.around(begin + int64(shown.End)*1000 - int64(shown.Ms)*500)
-	} else {
-		from, to = t.clearest(begin, beats)
-	}
-	if from < to {
-		out.Strip = t.strip(from, to).Encode()
+	if w := t.choose(begin, found, shown, beats); w.from < w.to {
+		out.Strip = t.encode(w)
 		out.Notes.Strip = sha256.Sum256(out.Strip)
 	}
 	return out
+}
+
+// encode packs a window into at most MaxKept bytes, shortening it towards its focus if need be.
+func (t *Tape) encode(w window) []byte {
+	for {
+		if b := t.strip(w.from, w.to).Encode(); len(b) <= MaxKept {
+			return b
+		}
+		w.from, w.to = w.from+(w.focus-w.from)/8, w.to-(w.to-w.focus)/8
+	}
 }
 
 func (t *Tape) strip(from, to int) Strip {

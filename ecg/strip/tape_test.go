@@ -219,7 +219,7 @@ func TestAnyTape(t *testing.T) {
 				if s, err := strip.Decode(trace.Strip); trace.Strip != nil && (err != nil || len(s.Microvolts) > 7500) {
 					t.Fatalf("a strip that cannot be read: %v", err)
 				}
-				if _, err := strip.DecodeOpening(strip.Opening{Notes: trace.Notes}.Encode()); err != nil {
+				if _, err := strip.DecodeOpening(strip.Opening{Notes: trace.Notes}.Encode(), trace.Epoch); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -3,7 +3,6 @@ package gateway
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -70,21 +69,6 @@ func (c *committer) commitEpoch(ctx context.Context, m member, k int64) (com sto
 	}
 	return store.Commitment{Epoch: k, Previous: before.Epoch, State: state.Marshal(),
 		Value: st.ComNew[:], Proof: proof, End: epoch.End}, true, nil
-}
-
-// rho hides what is committed to, and fixes the notes of the epoch. They were stored before, so
-// whoever is stopped here commits to the same again. An epoch whose notes are missing, as an
-// earlier build closed it, or damaged, is committed to all the same.
-func (c *committer) rho(m member, k int64) (rho [20]byte, err error) {
-	notes, ok, err := c.store.Notes(m.id, k)
-	if ok {
-		return notes.Rho(), nil
-	}
-	if err != nil && !store.IsUnreadable(err) {
-		return rho, err
-	}
-	_, err = rand.Read(rho[:])
-	return rho, err
 }
 
 // newest is the commitment that the patient's of epoch k continues, with its state: the zero

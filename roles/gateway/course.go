@@ -68,12 +68,21 @@ func (g *Gateway) committedPoints(p *plan, x place) (points []course.Point, err 
 				return nil, err
 			}
 		}
-		if point.Notes.Rho() != point.Rho { // an earlier build committed to it
-			point.Notes = strip.Opening{}
-		}
+		point.Notes = committedNotes(point.Notes, point.Rho)
 		points = append(points, point)
 	}
 	return points, nil
+}
+
+// committedNotes returns the version of the notes that rho stands for: version 1 for an epoch that
+// was committed before rules 6, and none if a build without notes committed it.
+func committedNotes(o strip.Opening, rho [20]byte) strip.Opening {
+	for _, version := range []strip.Opening{o, o.Version1()} {
+		if version.Rho() == rho {
+			return version
+		}
+	}
+	return strip.Opening{}
 }
 
 // closedPoints are the same without commitments. They count from the beginning of the window on.

@@ -1,0 +1,123 @@
+package course
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"statnet/crypto/zk"
+)
+
+// A state is followed by the length of its notes and the notes, or by one of these and Rho.
+const (
+	noNotes      = 0
+	notesOmitted = 1
+)
+
+// Encode writes the state before a window of so many epochs and those in it: the first whole, of
+// the others what they add. All events and MaxStrips strips of a tape always fit. Lists of pauses
+// share the remaining room, and each list that does not fit is marked: see [Point.PausesOmitted].
+func (c Course) Encode(epochs int, ecg bool) ([]byte, error) {
+	states, err := c.encodeStates()
+	if err != nil {
+		return nil, err
+	}
+	if !ecg {
+		c.Strips = nil
+	}
+	c.Strips = c.Strips[:min(len(c.Strips), MaxStrips)]
+	room := Size(epochs, false)
+	points := c.fitPauses(room - 2 - len(slices.Concat(states...)))
+	b := binary.BigEndian.AppendUint16(make([]byte, 0, Size(epochs, ecg)), uint16(len(points)))
+	for i, p := range points {
+		b = append(append(b, states[i]...), p.encodeNotes()...)
+	}
+	if len(points) > epochs+1 || len(b) > room {
+		return nil, fmt.Errorf("encode course: %d states in %d bytes do not fit into %d epochs", len(points), len(b), epochs)
+	}
+	size := Size(epochs, ecg)
+	for _, s := range c.Strips {
+		// Only an earlier build has left strips that may be too long, or notes that may be omitted.
+		if i := c.pointOf(s); len(b)+2+len(s) <= size && (i < 0 || !points[i].omitted) {
+			b = append(binary.BigEndian.AppendUint16(b, uint16(len(s))), s...)
+		}
+	}
+	return append(b, make([]byte, size-len(b))...), nil
+}
+
+// encodeStates returns what each state adds to the one before it.
+func (c Course) encodeStates() (states [][]byte, err error) {
+	var before zk.State
+	for i, p := range c.Points {
+		if p.Epoch < before.Epoch || i > 0 && p.Epoch == before.Epoch {
+			return nil, fmt.Errorf("encode course: epoch %d after %d", p.Epoch, before.Epoch)
+		}
+		b := binary.AppendUvarint(binary.AppendUvarint(nil, uint64(p.Epoch-before.Epoch)), uint64(p.LastRR))
+		old := numbers(&before)
+		for j, v := range numbers(&p.State) {
+			if *v < *old[j] {
+				return nil, fmt.Errorf("encode course: a sum of epoch %d is below the one before", p.Epoch)
+			}
+			b = binary.AppendUvarint(b, *v-*old[j])
+		}
+		states, before = append(states, b), p.State
+	}
+	return states, nil
+}
+
+func (p Point) encodeNotes() []byte {
+	switch {
+	case p.omitted:
+		return append([]byte{notesOmitted}, p.Rho[:]...)
+	case !p.noted():
+		return append([]byte{noNotes}, p.Rho[:]...)
+	}
+	notes := p.Notes.Encode()
+	return append(binary.AppendUvarint(nil, uint64(len(notes))), notes...)
+}
+
+// fitPauses returns the points with as many lists of pauses as their notes can have in room bytes:
+// first the lists of epochs with a strip, then those with the longest pauses.
+func (c Course) fitPauses(room int) []Point {
+	points := slices.Clone(c.Points)
+	var paused []int
+	rank := make([]int, len(points))
+	for i, p := range c.Points {
+		for _, pause := range p.Notes.Notes.Pauses {
+			rank[i] = max(rank[i], int(pause.Ms))
+		}
+		if p.noted() && len(p.Notes.Notes.Pauses) > 0 {
+			paused, points[i] = append(paused, i), p.withoutPauses()
+		}
+		room -= len(points[i].encodeNotes())
+	}
+	for _, s := range c.Strips {
+		if i := c.pointOf(s); i >= 0 {
+			rank[i] += 1 << 16
+		}
+	}
+	slices.SortStableFunc(paused, func(a, b int) int { return cmp.Compare(rank[b], rank[a]) })
+	for _, i := range paused {
+		if more := len(c.Points[i].encodeNotes()) - len(points[i].encodeNotes()); more <= room {
+			points[i], room = c.Points[i], room-more
+		}
+	}
+	return points
+}
+
+// withoutPauses returns the point without its list of pauses. Notes of version 1 cannot be opened in part.
+func (p Point) withoutPauses() Point {
+	if p.Notes.Notes.Events == nil {
+		return Point{State: p.State, omitted: true}
+	}
+	p.Notes = p.Notes.WithoutPauses()
+	return p
+}
+
+// pointOf returns the index of the point whose notes name a strip, or -1.
+func (c Course) pointOf(packed []byte) int {
+	digest := sha256.Sum256(packed)
+	return slices.IndexFunc(c.Points, func(p Point) bool { return p.Notes.Notes.Strip == digest })
+}
