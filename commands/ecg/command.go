@@ -146,6 +146,7 @@ func synthCommand() *cobra.Command {
 		Use:   "synth --out PATH",
 		Short: "Make a record whose beats are known, or disturb a record with noise",
 		Example: "  statnet ecg synth --out /tmp/sinus --seconds 60 --rate 250 --rhythm pvc --seed 1\n" +
+			"  statnet ecg synth --out /tmp/vt --seconds 600 --rhythm vt --start 2026-11-20T08:00:00Z\n" +
 			"  statnet ecg synth --record mitdb/119 --noise em:0 --seed 1 --out /tmp/119",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return makeSynth(o) },
@@ -154,7 +155,8 @@ func synthCommand() *cobra.Command {
 	f.StringVar(&o.out, "out", "", "record to write: PATH.hea, .dat, .atr and truth in nanoseconds, .csv")
 	f.IntVar(&o.seconds, "seconds", 60, "length")
 	f.Float64Var(&o.rateHz, "rate", 250, "sampling rate, 100 to 1000 Hz")
-	f.StringVar(&o.rhythm, "rhythm", "sinus", "sinus, af, pvc, brady, tachy, pause, flat, rail, drop, off or sss")
+	f.StringVar(&o.rhythm, "rhythm", "sinus", "sinus, af, pvc, brady, tachy, pause, flat, rail, drop, off, sss, ectopy or vt")
+	f.StringVar(&o.start, "start", "", "make the synthetic patient of --seed, as a gateway does, beginning at this time, e.g. 2026-11-20T08:00:00+01:00")
 	f.Uint64Var(&o.seed, "seed", 1, "the same seed makes the same record")
 	f.StringVar(&o.record, "record", "", "disturb this record instead")
 	f.StringVar(&o.noise, "noise", "", "KIND:DECIBEL with KIND pl, ma, bw or em, e.g. em:0")

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 
 	"statnet/ecg/synth"
 	"statnet/ecg/wfdb"
@@ -22,6 +23,7 @@ type synthOptions struct {
 	rateHz  float64
 	rhythm  string
 	seed    uint64
+	start   string // of a synthetic patient; "" for the test signal
 	record  string // disturb this record instead
 	noise   string // KIND:SNR
 }
@@ -34,6 +36,9 @@ func makeSynth(o synthOptions) error {
 		return cli.Usagef(synthHelp, "--out: required, e.g. --out /tmp/sinus")
 	}
 	name := filepath.Base(o.out)
+	if o.record != "" && o.start != "" {
+		return cli.Usagef(synthHelp, "--record and --start: give one of them")
+	}
 	if o.record != "" {
 		return o.disturb(name)
 	}
@@ -46,8 +51,12 @@ func makeSynth(o synthOptions) error {
 	if !(o.rateHz >= 100 && o.rateHz <= 1000) {
 		return cli.Usagef(synthHelp, "--rate %g: must be 100 to 1000 Hz, e.g. 250", o.rateHz)
 	}
+	patient, err := o.parsePatient()
+	if err != nil {
+		return err
+	}
 	rate := int64(math.Round(o.rateHz * 1000))
-	g, err := synth.New(synth.Config{RateMilliHz: rate, Rhythm: synth.Rhythm(o.rhythm), Seed: o.seed})
+	g, err := synth.New(synth.Config{RateMilliHz: rate, Rhythm: synth.Rhythm(o.rhythm), Seed: o.seed, Patient: patient})
 	if err != nil {
 		return cli.Usagef(synthHelp, "--rhythm %s: must be one of %v", o.rhythm, synth.Rhythms())
 	}
@@ -60,6 +69,18 @@ func makeSynth(o synthOptions) error {
 	return o.store(head, counts, g.Truth(nil), rate)
 }
 
+// parsePatient returns the synthetic patient that --start asks for, or nil for the test signal.
+func (o synthOptions) parsePatient() (*synth.Patient, error) {
+	if o.start == "" {
+		return nil, nil
+	}
+	start, err := time.Parse(time.RFC3339, o.start)
+	if err != nil {
+		return nil, cli.Usagef(synthHelp, "--start %s: must be a time with its zone, e.g. 2026-11-20T08:00:00+01:00", o.start)
+	}
+	return &synth.Patient{Seed: o.seed, Start: start}, nil
+}
+
 func (o synthOptions) store(head wfdb.Header, counts []int32, truth []synth.Beat, rate int64) error {
 	rec, err := wfdb.NewRecord(head, [][]int32{counts})
 	if err != nil {
@@ -69,8 +90,11 @@ func (o synthOptions) store(head wfdb.Header, counts []int32, truth []synth.Beat
 	csv := bytes.NewBufferString("time_ns,kind\n")
 	for _, b := range truth {
 		code, kind := uint8(wfdb.CodeNormal), "N"
-		if b.Wide {
+		switch {
+		case b.Wide:
 			code, kind = wfdb.CodePVC, "V"
+		case b.Supraventricular:
+			code, kind = wfdb.CodeAPB, "A"
 		}
 		ann = append(ann, wfdb.Annotation{Sample: nearestSample(b.AtNs, rate), Code: code})
 		fmt.Fprintf(csv, "%d,%s\n", b.AtNs, kind)
@@ -111,7 +135,7 @@ func (o synthOptions) disturb(name string) error {
 	return o.write(noisy, labels, nil)
 }
 
-// write stores a record, its labels and, if it was made up, its truth.
+// write stores a record, its labels and, if it is synthetic, its truth.
 func (o synthOptions) write(rec *wfdb.Record, labels, truth []byte) error {
 	dir := filepath.Dir(o.out)
 	if err := os.MkdirAll(dir, 0o755); err != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 )
 
@@ -14,7 +15,7 @@ type Rhythm string
 // The rhythms. Flat, Rail and Drop are sinus rhythm whose lead falls off for ten
 // seconds of every minute.
 const (
-	Sinus Rhythm = "sinus" // 850 ms, breathing and jitter
+	Sinus Rhythm = "sinus" // 850 ms or the patient's rate, with breathing and jitter
 	AF    Rhythm = "af"    // irregular, no P waves
 	PVC   Rhythm = "pvc"   // every eighth beat early and wide, then a pause
 	Brady Rhythm = "brady" // 1400 ms
@@ -25,21 +26,36 @@ const (
 	Drop  Rhythm = "drop"  // missing there
 	Off   Rhythm = "off"   // sinus rhythm for ten minutes, then the patch has fallen off
 	SSS   Rhythm = "sss"   // sick sinus: AF for ten minutes, pauses of 3 to 6 s for five, then sinus
+
+	Ectopy Rhythm = "ectopy" // sinus rhythm with up to 1 % of isolated ventricular and supraventricular beats
+	VT     Rhythm = "vt"     // Ectopy, with one run of ventricular tachycardia after seven minutes: 32 beats at 167/min
 )
 
 // Rhythms lists all of them.
 func Rhythms() []Rhythm {
-	return []Rhythm{Sinus, AF, PVC, Brady, Tachy, Pause, Flat, Rail, Drop, Off, SSS}
+	return []Rhythm{Sinus, AF, PVC, Brady, Tachy, Pause, Flat, Rail, Drop, Off, SSS, Ectopy, VT}
 }
 
 // rhythm draws R times one after the other.
 type rhythm struct {
-	kind Rhythm
-	mean float64 // ms
-	rand *rand.Rand
-	n    int64   // beats so far
-	at   int64   // of the last beat, ns
-	owed float64 // ms that the next interval is longer, after an early beat
+	kind   Rhythm
+	mean   float64 // ms; 0 follows the person's day
+	person *person // nil for the test signal
+	shape  *morphology
+	ectopy ectopy
+	rand   *rand.Rand
+
+	n           int64   // beats so far
+	at          int64   // of the last beat, ns
+	owed        float64 // ms that the next interval is longer, after an early beat
+	lastEctopic int64   // number of the last ectopic beat
+	vtDone      int     // beats of the VT run so far
+}
+
+// ectopy describes the premature beats of the rhythms Ectopy and VT.
+type ectopy struct {
+	ventricular, supraventricular float64 // probability for each beat
+	coupling                      float64 // interval before a ventricular beat, as a fraction of the sinus interval
 }
 
 const (
@@ -49,60 +65,120 @@ const (
 	sssEvery   = 12
 	sssPauses  = 10 * 60_000_000_000 // when they begin, ns
 	sssSinus   = 15 * 60_000_000_000
+
+	// ectopySpacing is the least number of beats from one ectopic beat to the next. Each costs three
+	// rejected intervals, and a result calls more than 10 % of those a reason to look at the ECG.
+	ectopySpacing = 40
+	minCouplingMS = 440 // a ventricular beat does not fall on the T wave
+
+	vtStart   = 7 * 60_000_000_000 // ns; within the shortest history of the demo
+	vtLeadIn  = 10                 // sinus beats before the run, at least
+	vtBeats   = 32
+	vtCycleMS = 360
 )
 
 func newRhythm(cfg Config) (rhythm, error) {
-	r := rhythm{kind: cfg.Rhythm, mean: 850, rand: rand.New(rand.NewPCG(cfg.Seed, 1))}
-	switch cfg.Rhythm {
-	case "":
-		r.kind = Sinus
-	case Brady:
-		r.mean = 1400
-	case Tachy:
-		r.mean = 480
-	case Sinus, AF, PVC, Pause, Flat, Rail, Drop, Off, SSS:
-	default:
+	r := rhythm{kind: cmp.Or(cfg.Rhythm, Sinus), shape: &testMorphology, ectopy: ectopy{0.006, 0.002, 0.65},
+		rand: rand.New(rand.NewPCG(cfg.Seed, 1))}
+	if !slices.Contains(Rhythms(), r.kind) {
 		return r, fmt.Errorf("synth: rhythm %q: want one of %s", cfg.Rhythm, strings.Trim(fmt.Sprint(Rhythms()), "[]"))
 	}
-	r.mean = cmp.Or(cfg.MeanMS, r.mean)
-	if !(r.mean >= 200 && r.mean <= 5000) {
+	if cfg.MeanMS != 0 && !(cfg.MeanMS >= 200 && cfg.MeanMS <= 5000) {
 		return r, fmt.Errorf("synth: mean RR %g ms: want 200 to 5000, e.g. 850", cfg.MeanMS)
 	}
+	r.mean = cmp.Or(cfg.MeanMS, map[Rhythm]float64{Brady: 1400, Tachy: 480}[r.kind])
+	if cfg.Patient == nil {
+		r.mean = cmp.Or(r.mean, 850)
+		return r, nil
+	}
+	r.person = newPerson(*cfg.Patient)
+	r.shape, r.ectopy = &r.person.shape, r.person.ectopy
 	return r, nil
 }
 
-// fibrillates reports whether the next interval is one of AF.
-func (r *rhythm) fibrillates() bool { return r.kind == AF || r.kind == SSS && r.at < sssPauses }
+// fibrillates reports whether the atria fibrillate at time ns.
+func fibrillates(kind Rhythm, ns int64) bool { return kind == AF || kind == SSS && ns < sssPauses }
 
 // next draws the next beat.
 func (r *rhythm) next() wave {
 	r.n++
-	w := wave{noP: r.fibrillates()}
-	rr := r.interval()
-	switch {
-	case r.kind == PVC && r.n%pvcEvery == 0:
-		r.owed = 0.35 * rr // the sinus node keeps its beat
-		rr, w.Wide = 0.65*rr, true
-	case r.kind == Pause && r.n%pauseEvery == 0:
-		rr = pauseMS
-	case r.kind == SSS && r.n%sssEvery == 0 && r.at >= sssPauses && r.at < sssSinus:
-		rr = 3000 + 3000*r.rand.Float64()
-	default:
-		rr, r.owed = rr+r.owed, 0
+	fibrillation, cycle := fibrillates(r.kind, r.at), r.mean
+	if cycle == 0 {
+		cycle = 60_000 / r.person.meanRate(r.person.timeAt(r.at))
 	}
+	rr, beat := r.placeBeat(r.interval(cycle))
 	r.at += int64(math.Round(rr * 1e6))
-	w.AtNs = r.at
+	beat.AtNs = r.at
+	w := r.shape.newWave(beat, fibrillation)
+	if r.person != nil {
+		if beat.Wide && r.vtDone > 0 && r.vtDone < vtBeats {
+			cycle = vtCycleMS
+		}
+		w.adapt(cycle, r.person.breath(r.at))
+	}
 	return w
 }
 
-// interval draws an RR interval in ms.
-func (r *rhythm) interval() float64 {
-	if r.fibrillates() {
-		return max(300, r.mean*(1+0.22*r.rand.NormFloat64()))
+// placeBeat returns the interval in ms before the next beat, and the beat's type. rr is the
+// interval of the underlying rhythm.
+func (r *rhythm) placeBeat(rr float64) (float64, Beat) {
+	switch {
+	case r.kind == PVC && r.n%pvcEvery == 0:
+		r.owed = 0.35 * rr // the sinus node keeps its beat
+		return 0.65 * rr, Beat{Wide: true}
+	case r.kind == Pause && r.n%pauseEvery == 0:
+		return pauseMS, Beat{}
+	case r.kind == SSS && r.n%sssEvery == 0 && r.at >= sssPauses && r.at < sssSinus:
+		return 3000 + 3000*r.rand.Float64(), Beat{}
+	case r.kind == VT && r.at >= vtStart && r.vtDone < vtBeats && (r.vtDone > 0 || r.n-r.lastEctopic > vtLeadIn):
+		return r.placeVTBeat(rr), Beat{Wide: true}
+	case (r.kind == Ectopy || r.kind == VT) && r.n-r.lastEctopic >= ectopySpacing:
+		return r.drawEctopy(rr)
 	}
-	floor := min(400, 0.8*r.mean) // 400 unless a faster heart was asked for
-	breath := 50 * r.mean / 850 * math.Sin(2*math.Pi*0.25*float64(r.at)/1e9)
-	return max(floor, r.mean+breath+20*r.mean/850*r.rand.NormFloat64())
+	rr, r.owed = rr+r.owed, 0
+	return rr, Beat{}
+}
+
+// drawEctopy is placeBeat for a beat that may be premature.
+func (r *rhythm) drawEctopy(rr float64) (float64, Beat) {
+	switch u := r.rand.Float64(); {
+	case u < r.ectopy.ventricular:
+		early := r.couplingInterval(rr)
+		r.lastEctopic, r.owed = r.n, rr-early // the sinus node keeps its beat: a full compensatory pause
+		return early, Beat{Wide: true}
+	case u < r.ectopy.ventricular+r.ectopy.supraventricular:
+		r.lastEctopic, r.owed = r.n, 0.08*rr // the beat resets the sinus node: less than compensatory
+		return 0.72 * rr, Beat{Supraventricular: true}
+	}
+	return rr, Beat{}
+}
+
+// couplingInterval returns the ms from a sinus beat to a ventricular one.
+func (r *rhythm) couplingInterval(rr float64) float64 {
+	return min(max(r.ectopy.coupling*rr, minCouplingMS), 0.75*rr)
+}
+
+// placeVTBeat returns the interval in ms before the next beat of the VT run.
+func (r *rhythm) placeVTBeat(rr float64) float64 {
+	r.vtDone++
+	r.lastEctopic, r.owed = r.n, 0.4*rr
+	if r.vtDone == 1 {
+		return r.couplingInterval(rr)
+	}
+	return vtCycleMS + 5*r.rand.NormFloat64()
+}
+
+// interval draws an RR interval in ms around mean.
+func (r *rhythm) interval(mean float64) float64 {
+	if fibrillates(r.kind, r.at) {
+		return max(300, mean*(1+0.22*r.rand.NormFloat64()))
+	}
+	if r.person != nil {
+		return mean * (1 + r.person.variability(r.at, r.rand.NormFloat64()))
+	}
+	floor := min(400, 0.8*mean) // 400 unless a faster heart was asked for
+	breath := 50 * mean / 850 * math.Sin(2*math.Pi*0.25*float64(r.at)/1e9)
+	return max(floor, mean+breath+20*mean/850*r.rand.NormFloat64())
 }
 
 // off reports that the lead shows nothing at time ns.

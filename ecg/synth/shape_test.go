@@ -156,7 +156,8 @@ func TestWaves(t *testing.T) {
 	if b.at(159) == 0 || b.at(41) == 0 {
 		t.Error("a wave ends before six sigma")
 	}
-	normal, fibrillation, ventricular := wave{}, wave{noP: true}, wave{Beat: Beat{Wide: true}}
+	m := &testMorphology
+	normal, fibrillation, ventricular := m.newWave(Beat{}, false), m.newWave(Beat{}, true), m.newWave(Beat{Wide: true}, false)
 	for _, tt := range []struct {
 		name string
 		w    wave

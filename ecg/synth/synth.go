@@ -4,7 +4,9 @@
 //	                    └──────────────▶ truth, nanoseconds
 //
 // A generator is endless and needs constant memory; the same seed has the same R
-// times at every rate. These are test signals, not physiology. Exponentials
+// times at every rate. Without a [Patient] it makes a test signal with one
+// waveform and a fixed mean rate. With one it imitates a person, well enough for
+// a demonstration but not for measuring a detector's accuracy. Exponentials
 // differ in the last bit between platforms: samples agree within 1 uV, R times
 // exactly unless the rhythm draws with sin or square roots of other hardware.
 package synth
@@ -27,7 +29,9 @@ const RailUV int32 = 10_000
 // Beat is one heartbeat of the truth.
 type Beat struct {
 	AtNs int64 // R time, nanoseconds after sample 0
-	Wide bool  // a premature ventricular beat
+	Wide bool  // a ventricular beat
+
+	Supraventricular bool // a premature atrial beat
 }
 
 // Config says what to make. Config and nothing else decides every sample.
@@ -35,42 +39,43 @@ type Config struct {
 	RateMilliHz int64  // any rate from 1 to 10,000 Hz
 	Rhythm      Rhythm // "" is Sinus
 	Seed        uint64
-	MeanMS      float64 // mean RR; 0 is the rhythm's own
-	NoiseUV     float64 // white noise, rms; 0 means 10, negative none
-	WanderUV    float64 // baseline wander at 0.2 Hz, amplitude; 0 means 200, negative none
+	MeanMS      float64 // mean RR; 0 is the rhythm's own, or else the patient's
+	NoiseUV     float64 // white noise, rms; 0 means 10 or the patient's, negative none
+	WanderUV    float64 // amplitude of baseline wander; 0 means 200 or the patient's, negative none
+
+	Patient *Patient // nil for the test signal
 }
 
 // Generator is an endless patch. One goroutine may use it.
 type Generator struct {
-	cfg    Config
-	rhythm rhythm
-	noise  *rand.Rand
-	next   int64  // sample that comes next
-	beats  []wave // near the next sample, rising
-	truth  []Beat // passed, not yet fetched
+	cfg      Config
+	rhythm   rhythm
+	noise    *rand.Rand
+	wanderHz float64
+	next     int64  // sample that comes next
+	beats    []wave // near the next sample, rising
+	truth    []Beat // passed, not yet fetched
 }
 
 // maxTruth bounds the beats kept for Truth: a caller that never asks must not
 // fill the memory.
 const maxTruth = 1 << 16
 
-// wave is a beat with its shape.
-type wave struct {
-	Beat
-	noP bool
-}
-
 // New returns a generator at time 0.
 func New(cfg Config) (*Generator, error) {
 	if cfg.RateMilliHz < 1000 || cfg.RateMilliHz > 10_000_000 {
 		return nil, fmt.Errorf("synth: rate %d mHz: want 1 to 10000 Hz, e.g. 250", cfg.RateMilliHz)
 	}
-	cfg.NoiseUV, cfg.WanderUV = cmp.Or(cfg.NoiseUV, 10), cmp.Or(cfg.WanderUV, 200)
 	r, err := newRhythm(cfg)
 	if err != nil {
 		return nil, err
 	}
-	return &Generator{cfg: cfg, rhythm: r, noise: rand.New(rand.NewPCG(cfg.Seed, 2))}, nil
+	noiseUV, wanderUV, wanderHz := 10.0, 200.0, 0.2
+	if p := r.person; p != nil {
+		noiseUV, wanderUV, wanderHz = p.noiseUV, p.wanderUV, p.breathHz
+	}
+	cfg.NoiseUV, cfg.WanderUV = cmp.Or(cfg.NoiseUV, noiseUV), cmp.Or(cfg.WanderUV, wanderUV)
+	return &Generator{cfg: cfg, rhythm: r, wanderHz: wanderHz, noise: rand.New(rand.NewPCG(cfg.Seed, 2))}, nil
 }
 
 // reach is how far a wave extends before and after its R peak: P begins at -325
@@ -87,13 +92,16 @@ func (g *Generator) Next() int32 {
 	for len(g.beats) == 0 || g.beats[len(g.beats)-1].AtNs-reachBefore <= now {
 		g.beats = append(g.beats, g.rhythm.next())
 	}
+	g.pass(now)
 	for g.beats[0].AtNs+reachAfter < now {
 		g.beats = append(g.beats[:0], g.beats[1:]...)
 	}
-	g.pass(now)
 	uv := 1000 * g.clean(now)
+	if g.cfg.Patient != nil && fibrillates(g.cfg.Rhythm, now) {
+		uv += fibrillatoryWaves(now)
+	}
 	if g.cfg.WanderUV > 0 {
-		uv += g.cfg.WanderUV * math.Sin(2*math.Pi*0.2*float64(now)/1e9)
+		uv += g.cfg.WanderUV * math.Sin(2*math.Pi*g.wanderHz*float64(now)/1e9)
 	}
 	if g.cfg.NoiseUV > 0 {
 		uv += g.cfg.NoiseUV * g.noise.NormFloat64()
@@ -116,7 +124,8 @@ func (g *Generator) clean(now int64) float64 {
 // pass adds the beats up to now to the truth, each once. Beats that a flat,
 // saturated or missing signal hides are none: nobody could see them.
 func (g *Generator) pass(now int64) {
-	for _, b := range g.beats {
+	for i := range g.beats {
+		b := &g.beats[i]
 		if b.AtNs > now || b.AtNs <= g.passed() {
 			continue
 		}
@@ -144,36 +153,3 @@ func (g *Generator) Truth(out []Beat) []Beat {
 
 // timeOf returns the time of sample i in nanoseconds, rounded.
 func (g *Generator) timeOf(i int64) int64 { return ecg.SampleTime(i, g.cfg.RateMilliHz) }
-
-// gaussian is one bump of a beat: offset and sigma in ms, height in mV.
-type gaussian struct{ offset, sigma, height float64 }
-
-var (
-	bumpP  = gaussian{-200, 25, 0.12}
-	narrow = []gaussian{{-28, 9, -0.12}, {0, 11, 1.10}, {30, 10, -0.25}, {280, 45, 0.28}}
-	// A ventricular beat: wide, no P, T against the R wave.
-	wide = []gaussian{{-60, 22, -0.15}, {0, 30, 1.30}, {75, 28, -0.35}, {330, 60, -0.30}}
-)
-
-func (b gaussian) at(ms float64) float64 {
-	z := (ms - b.offset) / b.sigma
-	if z > 6 || z < -6 {
-		return 0
-	}
-	return b.height * math.Exp(-z*z/2)
-}
-
-// at returns the wave's millivolts ms after its R time.
-func (w *wave) at(ms float64) (mv float64) {
-	shape := narrow
-	if w.Wide {
-		shape = wide
-	}
-	for _, b := range shape {
-		mv += b.at(ms)
-	}
-	if !w.Wide && !w.noP {
-		mv += bumpP.at(ms)
-	}
-	return mv
-}

@@ -32,6 +32,7 @@ const (
 const (
 	CodeNormal    = 1
 	CodePVC       = 5
+	CodeAPB       = 8
 	CodeNote      = 22
 	CodeVFOn      = 32
 	CodeVFOff     = 33
