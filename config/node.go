@@ -97,9 +97,9 @@ const (
 type Source struct {
 	Kind    string    `yaml:"kind" required:"true" enum:"synth|wfdb|rr" example:"synth" doc:"synth: synthetic ECG; wfdb, rr: a file, replayed at once"`
 	RateHz  int       `yaml:"rate_hz" example:"250" doc:"synth: samples a second, 100 to 1000, by default 250; wfdb, rr: of an ECG in a text file without times"`
-	Rhythm  string    `yaml:"rhythm" example:"sinus" doc:"synth: name of the rhythm. Default: sinus"`
-	Seed    uint64    `yaml:"seed" example:"1" doc:"synth: seed of the generator; equal seeds give equal hearts. Default: 0"`
-	History Duration  `yaml:"history" example:"1h" doc:"synth: how much signal before the start of the process is made up, at once. Default: none"`
+	Rhythm  string    `yaml:"rhythm" example:"sinus" doc:"synth: sinus; ectopy, with up to 1 % of premature beats; vt, with a run of ventricular tachycardia after 7 min as well; af, pvc, brady, tachy, pause, sss; or a faulty lead: flat, rail, drop, off. Default: sinus"`
+	Seed    uint64    `yaml:"seed" example:"1" doc:"synth: selects the patient's resting rate, variability, waveforms and hours of sleep, in the gateway's time zone; equal seeds give equal patients. Default: 0"`
+	History Duration  `yaml:"history" example:"1h" doc:"synth: how much signal before the start of the process is generated, at once. Default: none"`
 	Live    bool      `yaml:"live" example:"true" doc:"synth: whether the patch goes on sending, in real time. Default: false"`
 	File    string    `yaml:"file" example:"ecg/100" doc:"wfdb, rr: a WFDB record without extension, or a text file with RR intervals or an ECG"`
 	Unit    string    `yaml:"unit" enum:"ms|s|uV|mV" example:"ms" doc:"wfdb, rr: what the numbers of a text file are. Default: found out"`

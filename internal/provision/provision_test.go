@@ -320,6 +320,9 @@ func TestDefaults(t *testing.T) {
 	if one[0] != again[0] || one[0].Seed == other[0].Seed || !one[0].Live || one[0].History.Std() != time.Hour {
 		t.Errorf("hearts = %+v, %+v, %+v; want a patient's the same everywhere", one, again, other)
 	}
+	if one[0].Rhythm != "ectopy" || other[0].Rhythm != "sinus" {
+		t.Errorf("rhythms = %s, %s; want ectopy, sinus", one[0].Rhythm, other[0].Rhythm)
+	}
 	if DefaultPolicy(&config.Cluster{Queriers: []config.Querier{{ID: "dr-a"}}}) != nil || DefaultPolicy(&config.Cluster{Cohorts: []config.Cohort{{ID: "all"}}}) != nil {
 		t.Error("a policy without a querier, or about nobody")
 	}

@@ -35,14 +35,15 @@ func DefaultPolicy(c *config.Cluster) []config.Rule {
 }
 
 // Synthetic gives each patient one synthetic patch with that much history, live
-// from then on.
+// from then on. Every other patient has occasional ectopic beats.
 func Synthetic(history config.Duration) func(int, string) []config.Source {
 	return func(gateway int, patient string) []config.Source {
 		seed := uint64(1)
 		for _, c := range []byte(patient) { // equal patients, equal hearts, on every machine
 			seed = seed*131 + uint64(c)
 		}
-		return []config.Source{{Kind: config.SourceSynth, RateHz: 250, Rhythm: "sinus", Seed: seed % 1_000_000, History: history, Live: true}}
+		rhythm := [...]string{"sinus", "ectopy"}[seed%2]
+		return []config.Source{{Kind: config.SourceSynth, RateHz: 250, Rhythm: rhythm, Seed: seed % 1_000_000, History: history, Live: true}}
 	}
 }
 

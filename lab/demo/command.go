@@ -101,7 +101,7 @@ seconds, and keeps them in the user's cache folder (statnet/proofs) or in $STATN
 	fs.StringVar(&f.keep, "keep", "", "keep the cluster's files in this directory, which must be absent or empty")
 	fs.StringVar(&f.receipt, "receipt", "", "write the receipt to this file")
 	fs.StringVar(&f.report, "report", "", "write the answer to this file, too, as in statnet query: .html, .csv or .json")
-	fs.BoolVar(&f.dashboard, "dashboard", false, "then keep the network up and open statnet dashboard, on patients with made-up hearts of which three need a look")
+	fs.BoolVar(&f.dashboard, "dashboard", false, "then keep the network up and open statnet dashboard, on synthetic patients of whom four need attention")
 	return cmd
 }
 

@@ -5,8 +5,8 @@ import (
 	"statnet/ecg/synth"
 )
 
-// hearts are those of the figure's patients who need a doctor: her page puts them first.
-var hearts = map[string]synth.Rhythm{"p-0002": synth.SSS, "p-0005": synth.AF, "p-0007": synth.Off}
+// hearts holds the rhythms of the patients who need attention. The dashboard lists them first.
+var hearts = map[string]synth.Rhythm{"p-0002": synth.SSS, "p-0003": synth.VT, "p-0005": synth.AF, "p-0007": synth.Off}
 
 // toLookAt gives some of the synthetic patients a rhythm that is worth a look.
 func (p Plan) toLookAt() Plan {
@@ -18,6 +18,6 @@ func (p Plan) toLookAt() Plan {
 		}
 		return sources
 	}
-	p.Says += ", three with something to look at"
+	p.Says += ", four with something to look at"
 	return p
 }
