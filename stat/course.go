@@ -27,6 +27,7 @@ type PatientCourse struct {
 	EventTotals      []EventTotal `json:"event_totals"`
 	AnalysedSeconds  uint64       `json:"analysed_seconds"`  // of epochs whose ECG the gateway searched for events
 	VentricularBeats uint64       `json:"ventricular_beats"` // in those epochs
+	UnreadSeconds    uint64       `json:"unread_seconds"`    // of the window: no signal, or artefact
 }
 
 // Pause is an interval of more than 3 s between two heartbeats.
@@ -70,6 +71,7 @@ type FiveMinutes struct {
 
 	ECGAnalysed      bool   `json:"ecg_analysed"`
 	VentricularBeats uint64 `json:"ventricular_beats"`
+	RateUnreliable   bool   `json:"rate_unreliable,omitempty"` // ventricular rhythm, asystole, artefact or a flat signal falsify HeartRate
 }
 
 // Epoch is what one epoch adds to a patient's totals.
@@ -81,7 +83,8 @@ type Epoch struct {
 
 func epochStart(number int64) time.Time { return time.Unix(number*EpochSeconds, 0).UTC() }
 
-// CourseOf describes a patient by the epochs that were recorded of her, ascending.
+// CourseOf describes a patient by the recorded epochs, ascending. Its events are those from the first
+// epoch to the last; a caller that knows the window and the pauses then calls [PatientCourse.FindEvents].
 func CourseOf(patient, gateway string, epochs []Epoch) PatientCourse {
 	c := PatientCourse{Patient: patient, Gateway: gateway, Episodes: []Episode{}, Pauses: []Pause{}, FiveMinutes: []FiveMinutes{}}
 	var all, episode Totals
@@ -89,10 +92,14 @@ func CourseOf(patient, gateway string, epochs []Epoch) PatientCourse {
 	regular := int64(0) // first epoch after the last irregular one
 	for _, e := range epochs {
 		five := FiveMinutes{From: epochStart(e.Number), HeartRate: rateOf(e.Totals), Beats: e.N + e.REJ, ObservedSeconds: e.OBS,
-			Analysable: e.Analysable > 0, Irregular: e.Irregular > 0, Pauses: e.Pauses}
+			Analysable: e.Analysable > 0, Irregular: e.Irregular > 0, Pauses: e.Pauses, RateUnreliable: e.rateUnreliable()}
+		if e.ECG != nil {
+			five.ECGAnalysed, five.VentricularBeats = true, uint64(e.ECG.VentricularBeats)
+			c.AnalysedSeconds, c.VentricularBeats = c.AnalysedSeconds+EpochSeconds, c.VentricularBeats+five.VentricularBeats
+		}
 		c.FiveMinutes = append(c.FiveMinutes, five)
 		all.Add(e.Totals)
-		if rate, ok := five.HeartRate.Float(); ok && e.OBS >= MinRhythmSeconds {
+		if rate, ok := five.HeartRate.Float(); ok && e.OBS >= MinRhythmSeconds && !five.RateUnreliable {
 			x := &Extreme{five.From, five.HeartRate}
 			if c.Slowest == nil || rate < slowest {
 				c.Slowest, slowest = x, rate
@@ -117,6 +124,11 @@ func CourseOf(patient, gateway string, epochs []Epoch) PatientCourse {
 		last.To, last.HeartRate = epochStart(regular), rateOf(episode)
 	}
 	c.HeartRate, c.RecordedSeconds, c.Beats, c.RejectedBeats = rateOf(all), all.OBS, all.N+all.REJ, all.REJ
+	var from, to time.Time
+	if n := len(epochs); n > 0 {
+		from, to = epochStart(epochs[0].Number), epochStart(epochs[n-1].Number+1)
+	}
+	c.FindEvents(epochs, from, to)
 	return c
 }
 

@@ -1,6 +1,8 @@
 package stat
 
 import (
+	"cmp"
+	"fmt"
 	"time"
 
 	"statnet/ecg/event"
@@ -9,22 +11,138 @@ import (
 // Sources of an event.
 const (
 	FromECG  = "ecg"              // the gateway's analysis of the signal
-	FromSums = "five_minute_sums" // means of five minutes, noted pauses and missing epochs
+	FromSums = "five_minute_sums" // wholly or partly from means of five minutes, noted pauses and missing epochs
 )
 
 // Event is a timed finding in a patient's course.
 type Event struct {
-	Kind      event.Kind `json:"kind"`
-	From      time.Time  `json:"from"`
-	To        time.Time  `json:"to"`
-	HeartRate int        `json:"heart_rate,omitempty"` // mean, 1/min
-	Ongoing   bool       `json:"ongoing,omitempty"`    // it had not ended when the window or the recording did
-	Source    string     `json:"source"`
+	Kind         event.Kind `json:"kind"`
+	From         time.Time  `json:"from"`
+	To           time.Time  `json:"to"`
+	HeartRate    int        `json:"heart_rate,omitempty"`    // mean, 1/min
+	BeganEarlier bool       `json:"began_earlier,omitempty"` // it was under way when the window began
+	Ongoing      bool       `json:"ongoing,omitempty"`       // it had not ended when the window or the recording did
+	Disturbed    bool       `json:"disturbed,omitempty"`     // see [Pause]
+	Untimed      uint64     `json:"untimed,omitempty"`       // it stands for so many pauses whose time was not noted; From and To are their epoch's
+	Source       string     `json:"source"`
 }
 
 // EventTotal adds up the events of one kind, also those for which an epoch's notes had no slot.
 type EventTotal struct {
-	Kind    event.Kind `json:"kind"`
-	Count   uint64     `json:"count"`
-	Seconds uint64     `json:"seconds"`
+	Kind     event.Kind `json:"kind"`
+	Count    uint64     `json:"count"`
+	Seconds  uint64     `json:"seconds"`
+	Unlisted uint64     `json:"unlisted,omitempty"` // the part of Count that had no slot
+}
+
+// timed returns the event in the terms of package event.
+func (e Event) timed() event.Event {
+	from := e.From.UnixMicro()
+	return event.Event{Kind: e.Kind, From: from, To: from + e.Duration().Microseconds(), Rate: e.HeartRate, Continued: e.BeganEarlier, Continues: e.Ongoing}
+}
+
+// Duration returns how long the event lasted; for untimed pauses, the least that a pause lasts.
+func (e Event) Duration() time.Duration {
+	if e.Untimed > 0 {
+		return event.PauseOver
+	}
+	return e.To.Sub(e.From)
+}
+
+// Priority returns the rank of the event; the lowest value is the most urgent.
+func (e Event) Priority() event.Priority {
+	if e.Disturbed {
+		return event.PriorityDisturbedPause
+	}
+	return e.timed().Priority()
+}
+
+// Urgent reports whether the event ranks above a long tachycardia.
+func (e Event) Urgent() bool { return e.Priority() < event.PriorityTachycardia }
+
+// ByUrgency orders events by priority, then the longer one first, then the earlier one.
+func ByUrgency(a, b Event) int {
+	return cmp.Or(cmp.Compare(a.Priority(), b.Priority()), cmp.Compare(b.Duration(), a.Duration()), a.From.Compare(b.From))
+}
+
+// Name returns the clinical name of the event, without figures.
+func (e Event) Name() string {
+	switch {
+	case e.Disturbed:
+		return "Pause or moved electrode"
+	case e.Untimed == 1:
+		return "1 pause over 3 s"
+	case e.Untimed > 1:
+		return fmt.Sprintf("%d pauses over 3 s", e.Untimed)
+	}
+	return e.timed().Name()
+}
+
+// Describe returns the clinical wording of the event, with its time, duration and rate. The caller's
+// clock writes a time.
+func (e Event) Describe(clock func(time.Time) string) string {
+	switch {
+	case e.Disturbed:
+		return fmt.Sprintf("%s, %s at %s", e.Name(), event.FormatDuration(e.Duration()), clock(e.From))
+	case e.Untimed > 0:
+		return fmt.Sprintf("%s between %s and %s", e.Name(), clock(e.From), clock(e.To))
+	}
+	return e.timed().Describe(func(at int64) string { return clock(time.UnixMicro(at)) })
+}
+
+// End returns when the strip ends.
+func (s ECG) End() time.Time {
+	if s.RateHz <= 0 {
+		return s.From
+	}
+	return s.From.Add(time.Duration(float64(len(s.Microvolts)) / s.RateHz * float64(time.Second)))
+}
+
+// StripOf returns the strip that shows the onset of an event, or else the most of it; nil if no strip does.
+func (c PatientCourse) StripOf(e Event) (best *ECG) {
+	if e.Untimed > 0 {
+		return nil
+	}
+	exact := e.Source == FromECG || e.Kind == event.Pause || e.Kind == event.Asystole
+	var most int64
+	for i, s := range c.ECG {
+		shown := overlap(s.From.UnixMicro(), s.End().UnixMicro(), e.timed())
+		if onset := !s.From.After(e.From); exact && onset && shown >= min(e.Duration(), event.PauseOver).Microseconds() {
+			return &c.ECG[i]
+		}
+		if shown > most {
+			best, most = &c.ECG[i], shown
+		}
+	}
+	return best
+}
+
+// overlap returns how many µs of [from, to) an event covers.
+func overlap(from, to int64, e event.Event) int64 { return max(min(to, e.To)-max(from, e.From), 0) }
+
+// lossBeside is how soon after an urgent event a lost signal is reported with it.
+const lossBeside = time.Minute
+
+// SignalLostAfter returns the longest loss of signal that began during an urgent event or within a
+// minute after it; nil if there is none.
+func (c PatientCourse) SignalLostAfter(e Event) *Event {
+	if !e.Urgent() {
+		return nil
+	}
+	for i, lost := range c.Events {
+		if lost.Kind == event.SignalLost && !lost.From.Before(e.From) && lost.From.Sub(e.To) <= lossBeside {
+			return &c.Events[i]
+		}
+	}
+	return nil
+}
+
+// Total returns the total of one kind of event.
+func (c PatientCourse) Total(kind event.Kind) EventTotal {
+	for _, t := range c.EventTotals {
+		if t.Kind == kind {
+			return t
+		}
+	}
+	return EventTotal{Kind: kind}
 }

@@ -40,6 +40,9 @@ func (k Kind) String() string {
 	return names[k]
 }
 
+// Unread reports whether events of the kind are time in which the rhythm could not be read.
+func (k Kind) Unread() bool { return k == SignalLost || k == Artefact }
+
 // MarshalText implements encoding.TextMarshaler.
 func (k Kind) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
@@ -97,6 +100,7 @@ const (
 	PriorityNonSustainedVT
 	PriorityTachycardia
 	PriorityIrregular
+	PriorityDisturbedPause // the signal moved so much in it that the heart may have beaten
 	PrioritySignalLost
 	PriorityArtefact
 )
@@ -104,10 +108,10 @@ const (
 var priorities = [Kinds]Priority{PriorityFibrillation, PriorityAsystole, PrioritySustainedVT, PriorityPause, PriorityBradycardia,
 	PriorityTachycardia, PriorityIrregular, PrioritySignalLost, PriorityArtefact}
 
-// Priority returns the rank of the event.
+// Priority returns the rank of the event. A ventricular tachycardia that was not seen to end ranks as sustained.
 func (e Event) Priority() Priority {
 	switch {
-	case e.Kind == VentricularTachycardia && e.Duration() < Sustained:
+	case e.Kind == VentricularTachycardia && e.Duration() < Sustained && !e.Continues:
 		return PriorityNonSustainedVT
 	case e.Kind == Tachycardia && e.Rate >= UrgentFrom:
 		return PriorityUrgentTachycardia

@@ -30,10 +30,14 @@ func fourPatients(t *testing.T) (*Querier, *Answer) {
 	}
 	a.Ask.Question, a.Ask.Patients = stat.Question{Statistic: stat.Course, Signal: stat.RR}, []string{"p-0001", "p-0002", "p-0003", "p-0005"}
 	a.Query.Record.Cohort = ""
-	a.Result = courseResult([]stat.PatientCourse{
+	all := []stat.PatientCourse{
 		stat.CourseOf("p-0001", "gw-1", epochs(11, 800, 0)), stat.CourseOf("p-0002", "gw-1", epochs(11, 600, 2)),
 		stat.CourseOf("p-0003", "gw-2", epochs(2, 900, 0)), {Patient: "p-0005", Gateway: "gw-3", Missing: "no_answer"},
-	})
+	}
+	for i := range all {
+		all[i].FindEvents(nil, time.Unix(a.Window.From, 0), time.Unix(a.Window.To, 0))
+	}
+	a.Result = courseResult(all)
 	return q, a
 }
 
@@ -46,7 +50,7 @@ func TestACourseHasItsNumbers(t *testing.T) {
 	golden(t, "course.csv", printedAs(t, cli.CSV, o))
 	text := document(t, q, "x.json", "", o, a)
 	keep(t, "ward", text)
-	for _, want := range []string{`"period": 300000`, `"data": "E 75 `, `"code": "unknown"`, `22 pauses`} {
+	for _, want := range []string{`"period": 300000`, `"data": "E 75 `, `"code": "unknown"`, `2 pauses over 3 s between `} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %s in %s", want, text)
 		}
@@ -55,7 +59,7 @@ func TestACourseHasItsNumbers(t *testing.T) {
 		t.Errorf("%d observations, want one a patient", n)
 	}
 	page := document(t, q, "x.html", "", o, a)
-	for _, want := range []string{"Look at the ECG of p-0002.", "22 pauses over 3 s, irregular rhythm", "nothing known, gw-3: no answer"} {
+	for _, want := range []string{"Look at the ECG of p-0002.", "2 pauses over 3 s between ", "nothing known, gw-3: no answer"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("no %q in the page", want)
 		}

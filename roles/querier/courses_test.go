@@ -162,7 +162,7 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 			t.Errorf("proofs %t: %q\nwant %q", proofs, said, want)
 		}
 		o := q.output(a)
-		if !a.Partial() || o.Patients.Count != 2 || o.Providers.Included != 2 || o.Finding == nil || o.Finding.Title != "Look at the ECG of p-0003." {
+		if !a.Partial() || o.Patients.Count != 2 || o.Providers.Included != 2 || o.Finding == nil || !strings.Contains(o.Finding.Title, "(p-0003)") {
 			t.Errorf("%d patients, providers %+v, finding %+v", o.Patients.Count, o.Providers, o.Finding)
 		}
 		if notes := strings.Join(a.Result.Notes, " "); !strings.Contains(notes, "--patient p-0006") {

@@ -1,68 +1,118 @@
 package querier
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"statnet/ecg/event"
 	"statnet/internal/page"
 	"statnet/stat"
 )
 
-// findingOfAll says which patients of a course need a look, and of whom nothing can be said. Of one
-// it says what every answer about her would.
+// patientFinding is the course of a patient with its finding.
+type patientFinding struct {
+	stat.PatientCourse
+	finding CourseFinding
+}
+
+// findingsOf returns the findings of patients, the most urgent first and absentees last.
+func findingsOf(all []stat.PatientCourse, window time.Duration) []patientFinding {
+	var known, absent []patientFinding
+	for _, c := range all {
+		if p := (patientFinding{c, FindingOf(c, window)}); absentee(c) {
+			absent = append(absent, p)
+		} else {
+			known = append(known, p)
+		}
+	}
+	slices.SortStableFunc(known, func(a, b patientFinding) int { return a.finding.Compare(b.finding) })
+	return append(known, absent...)
+}
+
+// findingOfAll sums up the findings of a course's patients, the most urgent first. For one patient
+// it is that patient's finding.
 func findingOfAll(all []stat.PatientCourse, window time.Duration) *page.Finding {
 	if len(all) == 1 {
 		f := FindingOf(all[0], window).Finding
 		return &f
 	}
-	var look, why []string
+	var found, check, look []string
 	var unclear byReasons
-	for _, c := range all {
-		f := FindingOf(c, window)
-		switch {
-		case absentee(c):
-			unclear.add(c.Patient, whyMissing(c))
+	var quiet []stat.PatientCourse
+	for _, p := range findingsOf(all, window) {
+		switch f := p.finding; {
 		case f.Look:
-			look, why = append(look, c.Patient), append(why, strings.Join(f.seen(), ", ")+" ("+c.Patient+")")
+			found = append(found, f.Headline+" ("+p.Patient+")")
 		case f.Unjudged:
-			unclear.add(c.Patient, f.Doubt)
+			unclear.add(p.Patient, f.Doubt)
+		default:
+			quiet = append(quiet, p.PatientCourse)
+		}
+		switch p.finding.Advice {
+		case checkPatient:
+			check = append(check, p.Patient)
+		case lookAtECG:
+			look = append(look, p.Patient)
 		}
 	}
-	doubt := ""
+	if more := len(found) - maxNamed; more > 0 {
+		found = append(found[:maxNamed], "findings in "+Count(more, "more patient"))
+	}
+	parts := slices.Clone(found)
 	if unclear.patients > 0 {
-		doubt = "nothing can be said of " + unclear.String()
+		parts = append(parts, "nothing can be said of "+unclear.String())
 	}
-	if len(look) > 0 {
-		return &page.Finding{Title: sentences("look at the ECG of " + listed(look)), Look: true,
-			Text: sentences("found: "+strings.Join(why[:min(len(why), maxNamed)], "; "), doubt, notADiagnosis)}
+	parts = append(parts, nothingFoundIn(quiet, window)...)
+	if len(parts) == 0 {
+		return nil
 	}
-	judged := len(all) - unclear.patients
-	found := fmt.Sprintf("no slow, fast or irregular rhythm, and no pause over 3 s, was found in %d %s", judged, plural(judged, "patient"))
-	if doubt != "" {
-		if judged == 0 {
-			found = ""
+	return &page.Finding{Look: len(found) > 0, Unjudged: len(found) == 0 && unclear.patients > 0,
+		Title: sentences(parts[0], advise("check %s first, then the patch", check), advise("look at the ECG of %s", look)),
+		Text:  sentences(append(parts[1:], notSoughtInAll(all), notADiagnosis)...)}
+}
+
+func advise(format string, patients []string) string {
+	if len(patients) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(format, listed(patients))
+}
+
+// nothingFoundIn says in how many patients nothing was found, and how much of their time was not read.
+func nothingFoundIn(quiet []stat.PatientCourse, window time.Duration) []string {
+	if len(quiet) == 0 {
+		return nil
+	}
+	found := fmt.Sprintf("nothing found in %s in %s", Count(len(quiet), "patient"), ShortLength(window))
+	if slices.ContainsFunc(quiet, func(c stat.PatientCourse) bool { return c.Total(event.Irregular).Count > 0 }) {
+		found += ", apart from brief irregular rhythm"
+	}
+	worst := slices.MaxFunc(quiet, func(a, b stat.PatientCourse) int { return cmp.Compare(a.UnreadSeconds, b.UnreadSeconds) })
+	if worst.UnreadSeconds == 0 {
+		return []string{found, "all of that time was read"}
+	}
+	return []string{found, fmt.Sprintf("not read of that time: at most %s (%s)", event.FormatDuration(seconds(worst.UnreadSeconds)), worst.Patient)}
+}
+
+// notSoughtInAll says what was not looked for, and in which patients five-minute means were all that was known.
+func notSoughtInAll(all []stat.PatientCourse) string {
+	var bySums []string
+	for _, c := range all {
+		if slices.ContainsFunc(c.FiveMinutes, func(f stat.FiveMinutes) bool { return !f.ECGAnalysed && !f.HeartRate.Absent() }) {
+			bySums = append(bySums, c.Patient)
 		}
-		return &page.Finding{Title: sentences(doubt), Text: sentences(found, notADiagnosis), Unjudged: true}
 	}
-	return &page.Finding{Title: sentences(found + " in " + ShortLength(window)), Text: sentences("never looked for: extra beats, ventricular rhythms", notADiagnosis)}
+	if bySums == nil {
+		return "not looked for: " + neverSought
+	}
+	return fmt.Sprintf("not looked for: %s; where only five-minute means are known (%s), %s", neverSought, listed(bySums), needsECG)
 }
 
 // seen says in short what to look at.
-func (f CourseFinding) seen() (out []string) {
-	if f.Pauses > 0 {
-		out = append(out, Count(int(f.Pauses), "pause")+" over 3 s")
-	}
-	for _, s := range []struct {
-		is   bool
-		text string
-	}{{f.Irregular, "irregular rhythm"}, {f.Slow, "slow heart rate"}, {f.Fast, "fast heart rate"}} {
-		if s.is {
-			out = append(out, s.text)
-		}
-	}
-	return out
-}
+func (f CourseFinding) seen() []string { return []string{f.Headline} }
 
 // byReasons are patients, each beside the reason why nothing is known of her.
 type byReasons struct {

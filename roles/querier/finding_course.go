@@ -1,43 +1,215 @@
 package querier
 
 import (
-	"math"
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
 	"time"
 
+	"statnet/chain/bundle"
+	"statnet/ecg/event"
 	"statnet/internal/page"
 	"statnet/stat"
 )
 
-// CourseFinding is what the rule of all answers says of one patient's course, and what it
-// rests on.
+const (
+	// signalEndsAfter is how long a signal must be missing at the window's end to be a finding. The
+	// newest epoch alone may be on its way to the ledger.
+	signalEndsAfter = stat.EpochSeconds * time.Second
+
+	// The rule for irregular rhythm flags about one regular epoch in a hundred. So a finding needs an
+	// episode of irregularEpisode, or shorter ones of irregularInAll.
+	irregularEpisode = 10 * time.Minute
+	irregularInAll   = 30 * time.Minute
+
+	checkPatient = "Check the patient first, then the patch"
+	lookAtECG    = "Look at the ECG"
+)
+
+// CourseFinding is the finding of one patient's course, for terminal, dashboard, CSV and FHIR. Title
+// and Text say all of it; the other fields are their parts, without a full stop.
 type CourseFinding struct {
 	page.Finding
-	Pauses                uint64 // over 3 s
-	Irregular, Slow, Fast bool   // enough of it to look at the ECG
-	Doubt                 string // why nothing found would mean nothing; empty if it does
+	Events []stat.Event // those that need a look, most urgent first
+	Ended  *stat.Event  // the one of Events with which the heartbeat or the signal ended for good; nil if neither did
+
+	Headline  string   // the first of Events in words, or why there is none
+	Also      []string // the worst event of each other priority in words, and how many more there are
+	Advice    string   // empty if there is nothing to do
+	Doubt     string   // why nothing found would mean nothing; empty if it does
+	NotRead   string   // the time without signal or with artefact
+	NotSought string   // what was not looked for
+
+	Pauses                uint64 // over 3 s, with the asystoles
+	Irregular, Slow, Fast bool   // Events has irregular rhythm, bradycardia, tachycardia
 }
 
-// FindingOf judges the course of one patient over a window.
+// Clock returns the function that writes the times of a window in the reader's time zone.
+func Clock(window time.Duration) func(time.Time) string {
+	layout := "15:04"
+	if window > 25*time.Hour {
+		layout = "Mon 15:04"
+	}
+	return func(t time.Time) string { return t.Local().Format(layout) }
+}
+
+// FindingOf returns the finding of one patient's course over a window of the given length.
 func FindingOf(c stat.PatientCourse, window time.Duration) CourseFinding {
-	r := rhythm{patients: 1, counted: true, pausesCounted: true, byMeans: true, recorded: time.Duration(c.RecordedSeconds) * time.Second, window: window}
-	r.rejected = float64(c.RejectedBeats) / float64(max(c.Beats, 1))
-	rate, _ := c.HeartRate.Float()
-	r.rate = math.Round(rate)
-	for _, f := range c.FiveMinutes {
-		r.pauses += f.Pauses
-		if f.Analysable {
-			r.analysable++
+	if absentee(c) {
+		return findingOfAbsentee(c)
+	}
+	f := CourseFinding{Doubt: doubtOf(c, window), NotRead: notRead(c, window), NotSought: notSought(c),
+		Pauses: c.Total(event.Pause).Count + c.Total(event.Asystole).Count}
+	f.selectEvents(c)
+	manyMisfits := float64(c.RejectedBeats) > manyRejected*float64(c.Beats)
+	doubt, ending := f.Doubt, ""
+	switch {
+	case len(f.Events) > 0:
+		f.Look = true
+		ending = f.describeEvents(c, window)
+	case doubt != "":
+		f.Headline, f.Unjudged, f.Look, doubt = "The rhythm cannot be judged: "+doubt, true, manyMisfits, ""
+		if manyMisfits {
+			f.Advice = lookAtECG
 		}
-		if f.Irregular {
-			r.irregular++
+	default:
+		f.Headline = "Nothing found in " + event.FormatDuration(timeRead(c, window))
+	}
+	if brief := c.Total(event.Irregular); brief.Count > 0 && !f.Irregular {
+		if !f.Look && !f.Unjudged {
+			f.Headline += ", apart from brief irregular rhythm"
 		}
-		share := float64(f.ObservedSeconds) / float64(max(c.RecordedSeconds, 1))
-		if mean, ok := f.HeartRate.Float(); ok && mean > fastAbove {
-			r.fast += share
-		} else if ok && mean < slowBelow {
-			r.slow += share
+		f.Also = append(f.Also, fmt.Sprintf("Irregular rhythm in %s of five minutes, too brief to suggest AF", Count(int(brief.Count), "episode")))
+	}
+	f.Title = sentences(f.Headline, ending, f.Advice)
+	also := slices.DeleteFunc(slices.Clone(f.Also), func(s string) bool { return s == ending })
+	f.Text = sentences(append(also, doubt, f.NotRead, f.NotSought, notADiagnosis)...)
+	return f
+}
+
+// findingOfAbsentee says why nothing is known of a patient. A signal may have ended before the window began.
+func findingOfAbsentee(c stat.PatientCourse) CourseFinding {
+	f := CourseFinding{Headline: "Nothing is known of this time (" + whyMissing(c) + ")", Doubt: whyMissing(c)}
+	if strings.HasSuffix(c.Missing, bundle.MissingData) {
+		f.Advice = checkPatient
+	}
+	f.Finding = page.Finding{Title: sentences(f.Headline, f.Advice), Text: notADiagnosis, Unjudged: true}
+	return f
+}
+
+// selectEvents takes the events that need a look. Gaps and artefact do not, unless the signal ends with them.
+func (f *CourseFinding) selectEvents(c stat.PatientCourse) {
+	ended := endOf(c)
+	often := time.Duration(c.Total(event.Irregular).Seconds)*time.Second >= irregularInAll
+	for i, e := range c.Events {
+		brief := e.Kind == event.Irregular && e.Duration() < irregularEpisode && !e.Ongoing && !often
+		if &c.Events[i] != ended && (brief || e.Kind.Unread()) {
+			continue
+		}
+		f.Events = append(f.Events, e)
+		f.Irregular = f.Irregular || e.Kind == event.Irregular
+		f.Slow = f.Slow || e.Kind == event.Bradycardia
+		f.Fast = f.Fast || e.Kind == event.Tachycardia
+	}
+	f.Ended = ended
+}
+
+// endOf returns the asystole that no beat follows, or else the event with which the unread end of
+// the window begins; nil if the signal lasts.
+func endOf(c stat.PatientCourse) (first *stat.Event) {
+	var until time.Time
+	for i, e := range c.Events {
+		switch {
+		case !e.Ongoing:
+		case e.Kind == event.Asystole:
+			return &c.Events[i]
+		case e.Kind.Unread():
+			if first == nil || e.From.Before(first.From) {
+				first = &c.Events[i]
+			}
+			if e.To.After(until) {
+				until = e.To
+			}
 		}
 	}
-	return CourseFinding{Finding: *r.finding(), Pauses: r.pauses, Irregular: r.isIrregular(), Doubt: r.doubt(),
-		Slow: r.rate > 0 && r.rate < slowBelow || r.slow >= paceWorthSaying, Fast: r.rate > fastAbove || r.fast >= paceWorthSaying}
+	afterUrgent := func(e stat.Event) bool { lost := c.SignalLostAfter(e); return lost != nil && lost.Ongoing }
+	if first == nil || until.Sub(first.From) <= signalEndsAfter && !slices.ContainsFunc(c.Events, afterUrgent) {
+		return nil
+	}
+	return first
+}
+
+// describeEvents words the worst event of each priority. It returns the words for the end of the
+// signal if that is not the headline.
+func (f *CourseFinding) describeEvents(c stat.PatientCourse, window time.Duration) (ending string) {
+	clock := Clock(window)
+	var said []string
+	rest := f.Events
+	if f.Ended != nil {
+		ending = f.Ended.Describe(clock)
+		rest = slices.DeleteFunc(slices.Clone(rest), func(e stat.Event) bool { return e == *f.Ended })
+	}
+	for len(rest) > 0 {
+		n := 1
+		for n < len(rest) && rest[n].Priority() == rest[0].Priority() {
+			n++
+		}
+		said, rest = append(said, describeGroup(c, rest[:n], f.Ended, clock)), rest[n:]
+	}
+	switch f.Advice = lookAtECG; {
+	case f.Ended == nil:
+	case f.Events[0] == *f.Ended:
+		said, ending, f.Advice = slices.Insert(said, 0, ending), "", checkPatient
+	default:
+		said, f.Advice = slices.Insert(said, 1, ending), checkPatient
+	}
+	f.Headline, f.Also = said[0], said[1:]
+	if text := unlistedText(c); text != "" {
+		f.Also = append(f.Also, text)
+	}
+	return ending
+}
+
+// describeGroup words the first of some events of one priority, the loss of signal beside it unless
+// that is the event ended, and the number of the others.
+func describeGroup(c stat.PatientCourse, group []stat.Event, ended *stat.Event, clock func(time.Time) string) string {
+	text := group[0].Describe(clock)
+	if lost := c.SignalLostAfter(group[0]); lost != nil && (ended == nil || !lost.Ongoing) {
+		text += ", then no signal for " + event.FormatDuration(lost.Duration())
+	}
+	var more uint64
+	for _, e := range group[1:] {
+		more += max(e.Untimed, 1)
+	}
+	if more > 0 {
+		text += fmt.Sprintf(" (and %d more)", more)
+	}
+	return text
+}
+
+// unlistedText mentions the events for which their epoch's notes had no slot.
+func unlistedText(c stat.PatientCourse) string {
+	var kinds []string
+	for _, t := range c.EventTotals {
+		if t.Unlisted > 0 && !t.Kind.Unread() {
+			kinds = append(kinds, fmt.Sprintf("%s × %d", t.Kind.Title(), t.Unlisted))
+		}
+	}
+	if kinds == nil {
+		return ""
+	}
+	return "Counted but not listed: " + strings.Join(kinds, ", ")
+}
+
+// Compare orders the findings of patients: by their most urgent event, then those that cannot be
+// judged, then the rest.
+func (f CourseFinding) Compare(g CourseFinding) int {
+	if len(f.Events) > 0 && len(g.Events) > 0 {
+		return stat.ByUrgency(f.Events[0], g.Events[0])
+	}
+	rank := func(x CourseFinding) int {
+		return slices.Index([]bool{len(x.Events) > 0, x.Look, x.Unjudged, true}, true)
+	}
+	return cmp.Compare(rank(f), rank(g))
 }

@@ -97,6 +97,11 @@ func (q *Querier) Shown(k Kept) (s Shown, err error) {
 	if s.Page != nil && !s.Page.Stopped() && k.Record.Cohort == "" { // older builds stored no marking
 		s.Page.Handling = cli.IndividualLevel
 	}
+	for i := range s.Courses {
+		if c := &s.Courses[i]; c.Events == nil && !absentee(*c) { // older builds stored none
+			c.FindEvents(nil, second(k.Record.From), second(k.Record.To))
+		}
+	}
 	return s, nil
 }
 

@@ -65,6 +65,7 @@ func Ward(to time.Time) (out []stat.PatientCourse) {
 			c.Missing = "no_answer"
 		}
 		h.record(&c)
+		c.FindEvents(epochs, to.Add(-24*time.Hour), to)
 		out = append(out, c)
 	}
 	return out

@@ -1,0 +1,200 @@
+package stat
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"statnet/ecg/event"
+)
+
+const epochMicros = EpochSeconds * 1_000_000
+
+// FindEvents sets the events of a course over the window [from, to), with their totals and the time
+// that was not read. epochs are those given to [CourseOf]; without them, as for a result that an
+// older build stored, all events come from FiveMinutes and Pauses.
+func (c *PatientCourse) FindEvents(epochs []Epoch, from, to time.Time) {
+	c.Events, c.EventTotals, c.UnreadSeconds = []Event{}, []EventTotal{}, 0
+	if c.Missing != "" {
+		return
+	}
+	s := eventSearch{course: c, from: from.UnixMicro(), to: to.UnixMicro(), summaries: map[int64]*event.Summary{}}
+	for _, e := range epochs {
+		if e.ECG != nil {
+			s.summaries[e.Number] = e.ECG
+		}
+	}
+	s.collectEpochs()
+	s.collectPauses()
+	s.collectIrregular()
+	joined := event.Join(s.pieces)
+	event.MarkOpenEnds(joined, s.from, s.to)
+	for _, e := range joined {
+		c.Events = append(c.Events, Event{Kind: e.Kind, From: time.UnixMicro(e.From).UTC(), To: time.UnixMicro(e.To).UTC(),
+			HeartRate: e.Rate, BeganEarlier: e.Continued, Ongoing: e.Continues, Source: s.sourceOf(e)})
+	}
+	c.EventTotals = s.totals()
+	slices.SortStableFunc(c.Events, ByUrgency)
+}
+
+// eventSearch holds the state of FindEvents. Times are Unix microseconds.
+type eventSearch struct {
+	course    *PatientCourse
+	from, to  int64
+	summaries map[int64]*event.Summary // by epoch
+	pieces    []event.Event
+}
+
+func epochOf(t time.Time) int64 { return t.Unix() / EpochSeconds }
+
+// collectEpochs takes the pieces of each epoch from its summary, or else from its mean rate. Time
+// that has neither is lost signal.
+func (s *eventSearch) collectEpochs() {
+	at, read := s.from, int64(0)
+	for _, f := range s.course.FiveMinutes {
+		begin, summary := f.From.UnixMicro(), s.summaries[epochOf(f.From)]
+		if summary == nil && f.HeartRate.Absent() {
+			continue
+		}
+		s.addLoss(at, begin)
+		at = begin + epochMicros
+		if summary == nil {
+			read += int64(min(f.ObservedSeconds, EpochSeconds))
+			s.addMean(f)
+			continue
+		}
+		read += int64(max(EpochSeconds-summary.Totals[event.SignalLost].Seconds-summary.Totals[event.Artefact].Seconds, 0))
+		for _, p := range summary.Events {
+			if p.Kind != event.Irregular {
+				s.pieces = append(s.pieces, p)
+			}
+		}
+	}
+	s.addLoss(at, s.to)
+	s.course.UnreadSeconds = uint64(max((s.to-s.from)/1_000_000-read, 0))
+}
+
+func (s *eventSearch) addLoss(from, to int64) {
+	if from < to {
+		s.pieces = append(s.pieces, event.Event{Kind: event.SignalLost, From: from, To: to, Continued: from == s.from})
+	}
+}
+
+// addMean adds five minutes whose mean rate is a bradycardia or a tachycardia.
+func (s *eventSearch) addMean(f FiveMinutes) {
+	mean, _ := f.HeartRate.Float()
+	p := event.Event{From: f.From.UnixMicro(), To: f.From.UnixMicro() + epochMicros, Rate: int(math.Round(mean)), Continued: true}
+	switch {
+	case f.ObservedSeconds < MinRhythmSeconds:
+		return
+	case p.Rate < event.BradycardiaBelow:
+		p.Kind = event.Bradycardia
+	case p.Rate >= event.TachycardiaFrom:
+		p.Kind = event.Tachycardia
+	default:
+		return
+	}
+	s.pieces = append(s.pieces, p)
+}
+
+// collectPauses adds the pauses of the epochs without a summary. An epoch counts those that end in it.
+func (s *eventSearch) collectPauses() {
+	c, noted := s.course, map[int64]uint64{}
+	for _, p := range c.Pauses {
+		end := p.From.Add(time.Duration(p.Ms) * time.Millisecond)
+		noted[epochOf(end)]++
+		switch {
+		case s.summaries[epochOf(end)] != nil:
+		case p.Disturbed:
+			c.Events = append(c.Events, Event{Kind: event.Pause, From: p.From, To: end, Disturbed: true, Source: FromSums})
+		default:
+			s.pieces = append(s.pieces, event.Event{Kind: event.Pause, From: p.From.UnixMicro(), To: end.UnixMicro()})
+		}
+	}
+	for _, f := range c.FiveMinutes {
+		if k := epochOf(f.From); s.summaries[k] == nil && f.Pauses > noted[k] {
+			c.Events = append(c.Events, Event{Kind: event.Pause, From: f.From, To: epochStart(k + 1), Untimed: f.Pauses - noted[k], Source: FromSums})
+		}
+	}
+}
+
+// collectIrregular adds the episodes of irregular rhythm. Epochs with an unreliable rate neither
+// begin nor end one: ventricular fibrillation and artefact look irregular in the sums, too.
+func (s *eventSearch) collectIrregular() {
+	five := s.course.FiveMinutes
+	first, last := -1, -1
+	closeEpisode := func() {
+		if first >= 0 {
+			rate, _ := meanRate(five[first : last+1]).Float()
+			s.pieces = append(s.pieces, event.Event{Kind: event.Irregular, From: five[first].From.UnixMicro(),
+				To: five[last].From.UnixMicro() + epochMicros, Rate: int(math.Round(rate)), Continued: true})
+		}
+	}
+	for i, f := range five {
+		if !f.Irregular || f.RateUnreliable {
+			continue
+		}
+		if first < 0 || epochOf(f.From)-epochOf(five[last].From) > episodeEnd {
+			closeEpisode()
+			first = i
+		}
+		last = i
+	}
+	closeEpisode()
+}
+
+// sourceOf returns FromECG if the gateway analysed the ECG of all epochs that an event touches.
+func (s *eventSearch) sourceOf(e event.Event) string {
+	for k := e.From / epochMicros; k*epochMicros < e.To; k++ {
+		if e.Kind == event.Irregular || s.summaries[k] == nil {
+			return FromSums
+		}
+	}
+	return FromECG
+}
+
+// totals adds up the course's events by kind, and those that had no slot.
+func (s *eventSearch) totals() []EventTotal {
+	var all [event.Kinds]EventTotal
+	var lasted [event.Kinds]time.Duration
+	var until [event.Kinds]time.Time
+	for _, e := range s.course.Events { // the joined ones are in order, an enclosing one first
+		all[e.Kind].Count += max(e.Untimed, 1)
+		if e.Kind != event.Tachycardia || e.To.After(until[e.Kind]) { // a burst adds no time to the episode around it
+			lasted[e.Kind], until[e.Kind] = lasted[e.Kind]+time.Duration(max(e.Untimed, 1))*e.Duration(), e.To
+		}
+	}
+	for _, summary := range s.summaries {
+		for kind, t := range unlisted(summary) {
+			all[kind].Unlisted += uint64(t.Count)
+			lasted[kind] += time.Duration(t.Seconds) * time.Second
+		}
+	}
+	out := []EventTotal{}
+	for kind, t := range all {
+		t.Kind, t.Count, t.Seconds = event.Kind(kind), t.Count+t.Unlisted, uint64(lasted[kind].Round(time.Second)/time.Second)
+		if t.Count > 0 {
+			out = append(out, t)
+		}
+	}
+	return out
+}
+
+// unlisted returns the totals of an epoch's events that had no slot.
+func unlisted(s *event.Summary) [event.Kinds]event.Total {
+	out := s.Totals
+	var listed [event.Kinds]time.Duration
+	for _, e := range s.Events {
+		if e.Kind < event.Kinds {
+			out[e.Kind].Count--
+			listed[e.Kind] += e.Duration()
+		}
+	}
+	for kind := range out {
+		out[kind].Seconds = max(out[kind].Seconds-int(listed[kind].Round(time.Second)/time.Second), 0)
+		if out[kind].Count <= 0 || event.Kind(kind) == event.Irregular {
+			out[kind] = event.Total{}
+		}
+	}
+	return out
+}

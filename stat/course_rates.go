@@ -1,0 +1,61 @@
+package stat
+
+import (
+	"strconv"
+
+	"statnet/ecg/event"
+)
+
+// Limits from which the mean rate of an epoch is unreliable, s.
+const (
+	unreliableVT   = 10 // the detector loses beats in fast wide rhythms
+	unreliableFlat = 30 // observed time without a signal, which lowers the rate
+)
+
+// rateUnreliable reports whether the analysis of the ECG shows that the epoch's beats were not counted right.
+func (e Epoch) rateUnreliable() bool {
+	if e.ECG == nil {
+		return false
+	}
+	t := e.ECG.Totals
+	unobserved := EpochSeconds - int(min(e.OBS, EpochSeconds))
+	return t[event.VentricularFibrillation].Count > 0 || t[event.Asystole].Count > 0 || t[event.VentricularTachycardia].Seconds >= unreliableVT ||
+		2*t[event.Artefact].Seconds > EpochSeconds-t[event.SignalLost].Seconds || t[event.SignalLost].Seconds-unobserved >= unreliableFlat
+}
+
+// MeanRate returns the heart rate to report, 1/min: that of all beats, without the five minutes
+// whose rate is unreliable. Slowest and Fastest leave out the same five minutes.
+func (c PatientCourse) MeanRate() Decimal {
+	for _, f := range c.FiveMinutes {
+		if f.RateUnreliable {
+			return meanRate(c.FiveMinutes)
+		}
+	}
+	return c.HeartRate
+}
+
+// meanRate returns the rate of all beats in the five minutes whose rate is reliable; absent if there are none.
+func meanRate(five []FiveMinutes) Decimal {
+	var beats, minutes float64
+	for _, f := range five {
+		if rate, ok := f.HeartRate.Float(); ok && rate > 0 && !f.RateUnreliable {
+			beats, minutes = beats+float64(f.Beats), minutes+float64(f.Beats)/rate
+		}
+	}
+	if minutes == 0 {
+		return ""
+	}
+	return Decimal(strconv.FormatFloat(beats/minutes, 'f', 1, 64))
+}
+
+// VentricularShare returns the ventricular beats as a share of all beats in the analysed epochs; ok is
+// false if there are no such beats.
+func (c PatientCourse) VentricularShare() (share float64, ok bool) {
+	var beats uint64
+	for _, f := range c.FiveMinutes {
+		if f.ECGAnalysed {
+			beats += max(f.Beats, f.VentricularBeats)
+		}
+	}
+	return float64(c.VentricularBeats) / float64(max(beats, 1)), beats > 0
+}
