@@ -174,6 +174,15 @@ func (s *Store) NextEpoch(id string, from int64) (k int64, ok bool, err error) {
 	return k, ok, err
 }
 
+// Beatless reports whether epoch k lacks a beat in a good signal, so that [Store.NextEpoch] passes it.
+func (s *Store) Beatless(id string, k int64) (beatless bool, err error) {
+	err = s.of(id, func(p patient) error {
+		beatless = !p.worn(k)
+		return nil
+	})
+	return beatless, err
+}
+
 // worn reports whether an epoch has a beat in a good signal. One that cannot be read counts, too:
 // Epoch says what is wrong with it.
 func (p patient) worn(k int64) bool {

@@ -59,15 +59,8 @@ func (p patient) closeEpochs(upTo int64) error {
 		if k < 0 || k >= upTo {
 			break
 		}
-		before := state
-		pauses, err := p.addEpoch(&state, k)
-		if err != nil {
+		if err := p.closeEpoch(&state, k); err != nil {
 			return err
-		}
-		if state != before {
-			if err := errors.Join(p.putSums(k, state), p.closeNotes(k, pauses)); err != nil {
-				return err
-			}
 		}
 	}
 	if err := p.setValue(kindClosed, timeKey(upTo)); err != nil {
@@ -79,8 +72,24 @@ func (p patient) closeEpochs(upTo int64) error {
 	return nil
 }
 
-// nextWithData returns the first epoch from k on with a beat or an observed
-// stretch, -1 if there is none.
+// closeEpoch adds epoch k to the prefix sum and closes its notes. A flat signal changes no sum,
+// but has notes.
+func (p patient) closeEpoch(state *sums, k int64) error {
+	before := *state
+	pauses, err := p.addEpoch(state, k)
+	switch {
+	case err != nil:
+		return err
+	case *state != before:
+		return errors.Join(p.putSums(k, *state), p.closeNotes(k, pauses))
+	case p.table(kindNotes).has(timeKey(k)):
+		return p.closeNotes(k, nil)
+	}
+	return nil
+}
+
+// nextWithData returns the first epoch from k on with a beat, an observed
+// stretch or notes, -1 if there is none.
 func (p patient) nextWithData(k int64) (int64, error) {
 	found := int64(-1)
 	take := func(at int64) {
@@ -90,6 +99,9 @@ func (p patient) nextWithData(k int64) (int64, error) {
 	}
 	if key, _, _ := p.table(kindBeats).first(k * epochUs); key != nil {
 		take(keyTime(key))
+	}
+	if key, _, _ := p.table(kindNotes).first(k); key != nil {
+		take(keyTime(key) * epochUs)
 	}
 	before, next, err := p.around(k * epochUs)
 	if err != nil {

@@ -2,6 +2,8 @@ package store
 
 import (
 	"errors"
+
+	"statnet/stat"
 )
 
 // Run is a stretch of consecutive epochs, half open.
@@ -20,6 +22,45 @@ func (s *Store) Recorded(id string, from, to int64) (runs []Run, err error) {
 		return err
 	})
 	return runs, wrap(err, "read recorded epochs in [%d, %d)", from, to)
+}
+
+// RecordedWindow is [Store.Window] without the observed seconds and rejected beats of epochs that are
+// not recorded. Of an hour that was thinned out it takes all or nothing.
+func (s *Store) RecordedWindow(id string, from, to int64) (t stat.Totals, err error) {
+	err = s.of(id, func(p patient) error {
+		t, err = p.recordedWindow(from, to)
+		return err
+	})
+	return t, wrap(err, "read recorded sums in [%d, %d)", from, to)
+}
+
+func (p patient) recordedWindow(from, to int64) (sum stat.Totals, err error) {
+	runs, err := p.recorded(from, to)
+	if err != nil {
+		return sum, err
+	}
+	for i, r := range runs {
+		t, err := p.window(r.From, r.To)
+		if err != nil {
+			return sum, err
+		}
+		sum.Add(t)
+		// The only row of a thinned hour may lie behind the run whose beats it holds.
+		end := min((r.To+hourEpochs-1)/hourEpochs*hourEpochs, to)
+		if i+1 < len(runs) {
+			end = min(end, runs[i+1].From)
+		}
+		if end == r.To {
+			continue
+		}
+		if t, err = p.window(r.To, end); err != nil {
+			return sum, err
+		}
+		if t.N > 0 || t.Pauses > 0 {
+			sum.Add(t)
+		}
+	}
+	return sum, nil
 }
 
 func (p patient) recorded(from, to int64) (runs []Run, err error) {

@@ -108,6 +108,9 @@ func bases(signer string, p *record.Sample, tip func(record.Pseudonym) Link) (ou
 		if p.BeginsAnew(c.Patient) {
 			t = Link{}
 		}
+		if n := uint64(p.BeatlessAt(i)); n != 0 && t.LastRecorded()+n != p.Epoch {
+			return nil, refuse(Malformed, "SAMPLE by %s: entry %d of epoch %d is beatless for %d epochs, its last recorded epoch is %d", signer, i, p.Epoch, n, t.LastRecorded())
+		}
 		out = append(out, t)
 	}
 	return out, nil
@@ -166,10 +169,10 @@ func (s *State) boundIn(w record.Span, leaf uint64, p record.Pseudonym) Bound {
 	return Bound{Patient: p, Span: w, Start: s.inNewest(p, w.From/record.WindowGrain, leaf), End: s.inNewest(p, w.To/record.WindowGrain, leaf)}
 }
 
-// dataWithin keeps the patients of whom something in the window was committed to below
+// dataWithin keeps the patients of whom a recorded epoch in the window was committed to below
 // leaf.
 func (s *State) dataWithin(w record.Span, leaf uint64, patients []record.Pseudonym) []record.Pseudonym {
 	return slices.DeleteFunc(slices.Clone(patients), func(p record.Pseudonym) bool {
-		return s.Accepted(p, w.From/record.WindowGrain, leaf).Epoch == s.Accepted(p, w.To/record.WindowGrain, leaf).Epoch
+		return s.Accepted(p, w.From/record.WindowGrain, leaf).Epoch >= s.Accepted(p, w.To/record.WindowGrain, leaf).LastRecorded()
 	})
 }

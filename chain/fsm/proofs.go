@@ -145,11 +145,12 @@ type Bound struct {
 // for whom an ANSWER must leave out. What a place opens are the newest commitments of epochs
 // before its span and before its end that were accepted below QUERY's leaf: these stand once
 // QUERY is logged, so gateway, verifiers and readers take the same ones whenever they look. Of a
-// chain that began again only the newest part counts.
+// chain that began again only the newest part counts. A span with beatless epochs only is a place
+// in a course, and in no sum: it would add a patient to the minimum cohort.
 func (s *State) Places(q *Query, patients []record.Pseudonym) (out []Bound) {
 	for _, p := range patients {
 		for _, span := range q.Record.Spans(p) {
-			if b := s.boundIn(span, q.Leaf, p); b.Start.Epoch != b.End.Epoch {
+			if b := s.boundIn(span, q.Leaf, p); b.Start.Epoch != b.End.Epoch && (q.Course() || b.End.LastRecorded() > b.Start.Epoch) {
 				out = append(out, b)
 			}
 		}

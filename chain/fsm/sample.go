@@ -20,7 +20,12 @@ type Link struct {
 
 	First uint64 // leaf at which its part of the chain began anew; 0 for the very beginning
 	By    string // the gateway
+
+	Beatless uint8 // epochs since the last recorded commitment; 0 if this one is recorded
 }
+
+// LastRecorded returns the epoch of the newest commitment, up to this one, that is not beatless.
+func (l Link) LastRecorded() uint64 { return l.Epoch - uint64(l.Beatless) }
 
 // Sample is a SAMPLE that verifiers judge.
 type Sample struct {
@@ -52,6 +57,8 @@ func (s *State) checkCommitments(signer string, p *record.Sample, now uint64) er
 		return refuse(Unsupported, "SAMPLE by %s: this cluster has no proofs", signer)
 	case p.ProofSystem != s.ProofSystem():
 		return refuse(Unsupported, "SAMPLE by %s: proof system %.32q, this cluster has %q", signer, p.ProofSystem, s.ProofSystem())
+	case (len(p.Beatless) > 0 || p.Idle) && s.d.Rules < PresenceRules:
+		return refuse(Unsupported, "SAMPLE by %s: the flags beatless and idle are known since rules %d", signer, PresenceRules)
 	case p.Epoch == 0 || p.Epoch >= maxEpochNumber:
 		return refuse(Malformed, "SAMPLE by %s: epoch %d is not within [1, %d)", signer, p.Epoch, maxEpochNumber)
 	case now < end:

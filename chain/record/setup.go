@@ -45,6 +45,26 @@ type Sample struct {
 	// gateway cannot open the earlier ones, or they were about somebody else. Sorted.
 	// Since rules 2.
 	Anew []Pseudonym `cbor:"5,keyasint,omitempty"`
+
+	// Beatless has a byte for each of Patients: 0 if the epoch is recorded, that is, has a beat in a
+	// good signal, and otherwise how many epochs ago the patient's last recorded commitment was, at
+	// most MaxBeatless. It is empty if all would be 0. Since rules 6.
+	Beatless []byte `cbor:"6,keyasint,omitempty"`
+
+	// Idle says that the gateway has no later epoch to commit to and expects none, so that readers
+	// do not take it for late. Since rules 6.
+	Idle bool `cbor:"7,keyasint,omitempty"`
+}
+
+// MaxBeatless is for how many epochs after a patient's last recorded one commitments go on: an hour.
+const MaxBeatless = 12
+
+// BeatlessAt returns the entry of [Sample.Beatless] for the i-th patient.
+func (s *Sample) BeatlessAt(i int) uint8 {
+	if len(s.Beatless) == 0 {
+		return 0
+	}
+	return s.Beatless[i]
 }
 
 // BeginsAnew reports whether a patient's commitments begin again here.
@@ -83,6 +103,19 @@ func (s *Sample) check() error {
 		if !slices.ContainsFunc(s.Patients, func(c Commitment) bool { return c.Patient == p }) {
 			return malformed("SAMPLE: a patient begins anew without a commitment")
 		}
+	}
+	return s.checkBeatless()
+}
+
+func (s *Sample) checkBeatless() error {
+	if len(s.Beatless) == 0 {
+		return nil
+	}
+	if len(s.Beatless) != len(s.Patients) {
+		return malformed("SAMPLE: %d beatless flags for %d patients", len(s.Beatless), len(s.Patients))
+	}
+	if longest := slices.Max(s.Beatless); longest == 0 || longest > MaxBeatless {
+		return malformed("SAMPLE: beatless for %d epochs, want 1 to %d", longest, MaxBeatless)
 	}
 	return nil
 }

@@ -57,12 +57,13 @@ func (r Reader) Before(leaf, batch uint64) (uint64, error) {
 
 // CatchingUp lists the gateways that were catching up at the given time, by path, as the
 // BATCH at a leaf and those before it say. One that has committed to no epoch while a whole
-// one passed is not among them: its patches are silent, or it is. Until then one that has read a
-// recording of some time ago to its end looks like one with more to come.
+// one passed is not among them: its patches are silent, or it is. Neither is one whose newest
+// SAMPLE says that it is idle: its recordings have ended.
 func (r Reader) CatchingUp(leaf uint64, now time.Time) (map[string]Pace, error) {
 	type mark struct {
 		epoch uint64
 		at    time.Time
+		idle  bool
 	}
 	first, last := map[string]mark{}, map[string]mark{}
 	for leaf != 0 {
@@ -79,7 +80,8 @@ func (r Reader) CatchingUp(leaf uint64, now time.Time) (map[string]Pace, error) 
 			return nil, err
 		}
 		for gateway, some := range all {
-			first[gateway] = mark{some[len(some)-1].Epoch, at}
+			newest := some[len(some)-1]
+			first[gateway] = mark{newest.Epoch, at, newest.Idle}
 			if last[gateway].epoch == 0 {
 				last[gateway] = first[gateway]
 			}
@@ -89,7 +91,7 @@ func (r Reader) CatchingUp(leaf uint64, now time.Time) (map[string]Pace, error) 
 	out := map[string]Pace{}
 	for gateway, l := range last {
 		behind := now.Sub(endOf(l.epoch))
-		if behind <= lateAfter || now.Sub(l.at) > epoch {
+		if l.idle || behind <= lateAfter || now.Sub(l.at) > epoch {
 			continue
 		}
 		p := Pace{Through: endOf(l.epoch), Behind: int64(behind.Seconds())}

@@ -10,7 +10,7 @@ import (
 	"statnet/internal/disk"
 )
 
-// run is a stretch of epochs with commitments, of which a patient has a few a day. The file
+// run is a stretch of recorded epochs with commitments, of which a patient has a few a day. The file
 // keeps them beside the commitments, so that who counts epochs need not read all of these.
 type run struct {
 	from, to uint32 // epochs, half open
@@ -68,12 +68,19 @@ func countAgain(tx *bolt.Tx) error {
 	if err != nil {
 		return err
 	}
-	return tx.Bucket([]byte(bucketLink)).ForEach(func(k, v []byte) error {
-		if len(k) != 16+4 || len(v) < linkSize {
-			return disk.Damaged(tx.DB().Path(), "commitment of %d bytes", len(v))
-		}
-		return extend(tx, record.Pseudonym(k), binary.BigEndian.Uint32(k[16:]), binary.BigEndian.Uint64(v[2:]))
-	})
+	return tx.Bucket([]byte(bucketLink)).ForEach(func(k, v []byte) error { return countLink(tx, k, v) })
+}
+
+// countLink adds a row of the link bucket to its patient's runs. A beatless epoch is in no run,
+// so disclosure control does not take it for cover.
+func countLink(tx *bolt.Tx, k, v []byte) error {
+	if len(k) != 16+4 || len(v) < linkSize {
+		return disk.Damaged(tx.DB().Path(), "commitment of %d bytes", len(v))
+	}
+	if len(v) == beatlessSize {
+		return nil
+	}
+	return extend(tx, record.Pseudonym(k), binary.BigEndian.Uint32(k[16:]), binary.BigEndian.Uint64(v[2:]))
 }
 
 // counted has a file that an older build wrote count its epochs.
@@ -84,7 +91,7 @@ func counted(tx *bolt.Tx) error {
 	return countAgain(tx)
 }
 
-// Recorded returns the runs of a patient's epochs that an answer about a window sums, if it opens
+// Recorded returns the runs of a patient's recorded epochs that an answer about a window sums, if it opens
 // the commitments that were accepted below a leaf. known is the part of the window about which her
 // chain is conclusive: from its newest beginning to its newest commitment. All spans are in epochs.
 func (x *Index) Recorded(p record.Pseudonym, window record.Span, leaf uint64) (runs []record.Span, known record.Span, err error) {

@@ -26,7 +26,7 @@ import (
 const (
 	bucketGateway = "gateway" // path                   → number (2), and back
 	bucketSample  = "sample"  // gateway (2) epoch (4)  → leaf (8) signed SAMPLE; none if the ledger has it
-	bucketLink    = "link"    // patient (16) epoch (4) → gateway (2) first (8), and if the ledger has the SAMPLE: leaf (8) decided (8) commitment (32)
+	bucketLink    = "link"    // patient (16) epoch (4) → gateway (2) first (8); if it is beatless: for how long (1); if the ledger has the SAMPLE: leaf (8) decided (8) commitment (32)
 	bucketRun     = "run"     // patient (16) epoch (4) → the epochs from there on, see runs.go
 	bucketBatch   = "batch"   // leaf (8)               → its list: gateway (2) epoch (4), repeated
 	bucketList    = "list"    // SHA-256 of a list      → leaf (8) of its BATCH
@@ -34,9 +34,10 @@ const (
 )
 
 const (
-	linkSize   = 2 + 8
-	loggedSize = linkSize + 8 + 8 + 32
-	itemSize   = 2 + 4
+	linkSize     = 2 + 8
+	beatlessSize = linkSize + 1
+	loggedSize   = linkSize + 8 + 8 + 32
+	itemSize     = 2 + 4
 )
 
 // ErrOrder reports a BATCH that does not follow the newest one that is in.
@@ -182,7 +183,7 @@ func add(tx *bolt.Tx, leaf uint64, signed []byte) (item []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, c := range s.Patients {
+	for i, c := range s.Patients {
 		before, err := newest(tx, c.Patient, s.Epoch, leaf+1)
 		if err != nil {
 			return nil, err
@@ -191,8 +192,11 @@ func add(tx *bolt.Tx, leaf uint64, signed []byte) (item []byte, err error) {
 		if s.BeginsAnew(c.Patient) {
 			first = leaf
 		}
-		err = errors.Join(put(tx, bucketLink, key(c.Patient[:], s.Epoch), append(bytes.Clone(g), be64(first)...)), extend(tx, c.Patient, uint32(s.Epoch), first))
-		if err != nil {
+		k, v := key(c.Patient[:], s.Epoch), append(bytes.Clone(g), be64(first)...)
+		if n := s.BeatlessAt(i); n != 0 {
+			v = append(v, n)
+		}
+		if err := errors.Join(put(tx, bucketLink, k, v), countLink(tx, k, v)); err != nil {
 			return nil, err
 		}
 	}
@@ -255,7 +259,7 @@ func below(tx *bolt.Tx, p record.Pseudonym, before, leaf uint64) (epoch uint64, 
 	for ; bytes.HasPrefix(k, p[:]) && len(k) > 0; k, v = c.Prev() {
 		epoch = uint64(binary.BigEndian.Uint32(k[len(p):]))
 		decided := v[min(linkSize+8, len(v)):]
-		if len(v) == linkSize {
+		if len(v) == linkSize || len(v) == beatlessSize {
 			decided = tx.Bucket([]byte(bucketSample)).Get(key(v[:2], epoch))
 		}
 		if len(decided) < 8 {
@@ -270,13 +274,16 @@ func below(tx *bolt.Tx, p record.Pseudonym, before, leaf uint64) (epoch uint64, 
 
 // link reads a row of the link bucket, and what the SAMPLE says that it names.
 func link(tx *bolt.Tx, p record.Pseudonym, epoch uint64, v []byte) (l fsm.Link, err error) {
-	if len(v) != linkSize && len(v) != loggedSize {
+	if len(v) != linkSize && len(v) != beatlessSize && len(v) != loggedSize {
 		return l, disk.Damaged(tx.DB().Path(), "commitment of %d bytes", len(v))
 	}
 	l = fsm.Link{Epoch: epoch, First: binary.BigEndian.Uint64(v[2:]), By: string(tx.Bucket([]byte(bucketGateway)).Get(v[:2]))}
 	if len(v) == loggedSize {
 		l.Leaf, l.Decided, l.Commitment = binary.BigEndian.Uint64(v[linkSize:]), binary.BigEndian.Uint64(v[linkSize+8:]), record.Hash(v[linkSize+16:])
 		return l, nil
+	}
+	if len(v) == beatlessSize {
+		l.Beatless = v[linkSize]
 	}
 	row := tx.Bucket([]byte(bucketSample)).Get(key(v[:2], epoch))
 	if len(row) <= 8 {

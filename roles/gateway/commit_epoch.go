@@ -36,8 +36,8 @@ func epochInput(e store.Epoch, system string, rho [20]byte) zk.EpochInput {
 	return in
 }
 
-// commitEpoch makes one patient's commitment of epoch k. ok is false if the epoch adds
-// nothing.
+// commitEpoch makes one patient's commitment of epoch k. ok is false if the store has no
+// sums of it.
 func (c *committer) commitEpoch(ctx context.Context, m member, k int64) (com store.Commitment, ok bool, err error) {
 	before, old, err := c.newest(m, k)
 	if store.IsUnreadable(err) {
@@ -46,7 +46,7 @@ func (c *committer) commitEpoch(ctx context.Context, m member, k int64) (com sto
 	if err != nil {
 		return com, false, err
 	}
-	epoch, ok, err := c.store.Epoch(m.id, k, before.End)
+	epoch, ok, err := c.readEpoch(m, k, before.End)
 	if err != nil || !ok {
 		return com, false, err
 	}

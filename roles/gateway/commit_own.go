@@ -31,6 +31,9 @@ func (o ownCommitments) Newest(p record.Pseudonym, epoch, leaf uint64) fsm.Link 
 		l.Commitment = record.Hash(c.Value)
 		l.First, err = o.beganAnew(id, p)
 	}
+	if err == nil && ok {
+		l.Beatless, err = o.beatlessIn(c.Epoch, p)
+	}
 	switch {
 	case store.IsUnreadable(err):
 		return o.inSamples(id, p, epoch, leaf)
@@ -70,12 +73,12 @@ func (o ownCommitments) readSamples(id string, p record.Pseudonym) (links []fsm.
 		if sm.Status != store.SampleAccepted || s == nil {
 			return nil
 		}
-		for _, c := range s.Patients {
+		for i, c := range s.Patients {
 			if c.Patient == p {
 				if s.BeginsAnew(p) {
 					first = sm.Index
 				}
-				links = append(links, fsm.Link{Epoch: uint64(k), Leaf: sm.Index, Decided: sm.Index, Commitment: record.Hash(c.Commitment), First: first, By: o.g.path})
+				links = append(links, fsm.Link{Epoch: uint64(k), Leaf: sm.Index, Decided: sm.Index, Commitment: record.Hash(c.Commitment), First: first, By: o.g.path, Beatless: s.BeatlessAt(i)})
 			}
 		}
 		return nil
@@ -93,6 +96,17 @@ func (o ownCommitments) beganAnew(id string, p record.Pseudonym) (uint64, error)
 	sm, _, err := o.g.Store.Sample(first)
 	if s := recordOf(sm); s != nil && s.BeginsAnew(p) {
 		return sm.Index, err
+	}
+	return 0, err
+}
+
+// beatlessIn returns what the SAMPLE of epoch k says of a patient; see [record.Sample.Beatless].
+func (o ownCommitments) beatlessIn(k int64, p record.Pseudonym) (uint8, error) {
+	sm, _, err := o.g.Store.Sample(k)
+	if s := recordOf(sm); s != nil {
+		if i := slices.IndexFunc(s.Patients, func(c record.Commitment) bool { return c.Patient == p }); i >= 0 {
+			return s.BeatlessAt(i), err
+		}
 	}
 	return 0, err
 }

@@ -100,9 +100,20 @@ func (c *committer) seal(ctx context.Context, r row) (leaf []byte, err error) {
 		if anew {
 			rec.Anew = append(rec.Anew, m.pseudonym)
 		}
+		last, err := c.lastRecorded(m, com)
+		if err != nil {
+			return nil, err
+		}
+		rec.Beatless = append(rec.Beatless, uint8(r.epoch-last))
 	}
 	if len(rec.Patients) != len(r.Patients) { // a POLICY has taken one away
 		return nil, errMoved
+	}
+	if slices.Max(rec.Beatless) == 0 {
+		rec.Beatless = nil
+	}
+	if rec.Idle, err = c.isIdleAfter(r.epoch); err != nil {
+		return nil, err
 	}
 	if err := c.putProofs(ctx, r); err != nil {
 		return nil, err

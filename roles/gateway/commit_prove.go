@@ -93,7 +93,8 @@ func (c *committer) ownsNow(m member) bool {
 }
 
 // nextOf is the patient's first closed epoch that is not committed, behind the newest SAMPLE:
-// there is one an epoch, and each names the one before.
+// there is one an epoch, and each names the one before. Within an hour after her last recorded
+// commitment every epoch counts, and later only a recorded one.
 func (c *committer) nextOf(m member, newest int64) (k int64, ok bool, err error) {
 	if c.givenUp(m.id) != nil {
 		return 0, false, nil
@@ -103,6 +104,24 @@ func (c *committer) nextOf(m member, newest int64) (k int64, ok bool, err error)
 		return 0, false, err
 	}
 	k = max(before.Epoch+1, int64(c.elsewhere(m.id).Epoch)+1, c.skipped[m.id], c.since.Load())
+	through, err := c.beatlessThrough(m, before)
+	if err != nil {
+		return 0, false, err
+	}
+	first := max(k, newest+1)
+	if k, ok, err = c.nextRecorded(m, k, newest); err != nil || first > through || ok && k == first {
+		return k, ok, err
+	}
+	closed, err := c.store.ClosedThrough(m.id)
+	if store.IsUnreadable(err) { // no further epoch will be closed
+		return k, ok, nil
+	}
+	c.skipped[m.id] = first
+	return first, first < closed && !c.g.Config.Clock.Now().Before(endOf(first)), err
+}
+
+// nextRecorded returns the patient's first recorded epoch from k on that lies behind the newest SAMPLE.
+func (c *committer) nextRecorded(m member, k, newest int64) (_ int64, ok bool, err error) {
 	for {
 		k, ok, err = c.store.NextEpoch(m.id, k)
 		if errors.Is(err, store.ErrPatient) {

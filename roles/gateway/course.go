@@ -91,19 +91,25 @@ func (g *Gateway) closedPoints(p *plan, m member) ([]course.Point, error) {
 	if err != nil {
 		return nil, err
 	}
+	noted, err := g.notedEpochs(p, m)
+	if err != nil {
+		return nil, err
+	}
 	points, sum := []course.Point{{}}, stat.Totals{}
 	for k := p.from; k < min(p.to, closed); k++ {
 		t, err := g.Store.Window(m.id, k, k+1)
 		if err != nil {
 			return nil, err
 		}
-		if t == (stat.Totals{}) {
+		if t == (stat.Totals{}) && !noted[k] {
 			continue
 		}
 		sum.Add(t)
 		point := course.Point{State: course.StateOf(uint32(k), sum)}
-		if point.Notes, err = g.notes(m, point.Epoch); err != nil {
-			return nil, err
+		if noted[k] {
+			if point.Notes, err = g.notes(m, point.Epoch); err != nil {
+				return nil, err
+			}
 		}
 		points = append(points, point)
 	}

@@ -73,6 +73,16 @@ func (l *ledger) apply(leaf []byte) (index uint64, err error) {
 	return index, err
 }
 
+// tip is a patient's newest commitment, waiting or accepted.
+func (l *ledger) tip(p record.Pseudonym) fsm.Link {
+	for _, s := range slices.Backward(l.shown[len(l.shown)-len(l.waiting):]) {
+		if i := slices.IndexFunc(s.Patients, func(c record.Commitment) bool { return c.Patient == p }); i >= 0 {
+			return fsm.Link{Epoch: s.Epoch, Beatless: s.BeatlessAt(i)}
+		}
+	}
+	return l.l.Index.Newest(p, 1<<24, 1<<60)
+}
+
 // show is what verifiers say to a SAMPLE.
 func (l *ledger) show(leaf []byte, gateway string, s *record.Sample) (uint64, error) {
 	if at, old, ok := l.l.Index.Accepted(gateway, s.Epoch); ok {
@@ -95,7 +105,7 @@ func (l *ledger) show(leaf []byte, gateway string, s *record.Sample) (uint64, er
 	case s.Previous > last || len(l.waiting) == mostWaiting:
 		return 0, &fsm.Refusal{Code: fsm.WrongPhase, Text: "the one before is not here, or too many wait"}
 	}
-	if _, err := l.l.State.CheckSample(leaf, l.l.NowMS, func(p record.Pseudonym) fsm.Link { return l.l.Index.Newest(p, 1<<24, 1<<60) }); err != nil {
+	if _, err := l.l.State.CheckSample(leaf, l.l.NowMS, l.tip); err != nil {
 		return 0, err
 	}
 	l.shown, l.waiting = append(l.shown, s), append(l.waiting, bytes.Clone(leaf))

@@ -81,7 +81,8 @@ func (g *Gateway) sums(ctx context.Context, p *plan) (in []place, unreadable uin
 	}
 }
 
-// places are those of one patient, none if she has no heartbeats in them.
+// places are those of one patient, none if she has no heartbeats in them. A course also takes her if
+// it has only notes to show, whatever they say: other nodes see who is in an answer.
 func (g *Gateway) places(p *plan, m member) (out []place, err error) {
 	var all stat.Totals
 	for _, b := range g.bounds(p.query, m) {
@@ -99,8 +100,14 @@ func (g *Gateway) places(p *plan, m member) (out []place, err error) {
 			out[0].cells[i].Add(t)
 		}
 	}
-	if !hasBeats(all) {
+	if hasBeats(all) || p.query.Course() && p.query.Proven() {
+		return out, nil
+	}
+	if !p.query.Course() {
 		return nil, nil
+	}
+	if noted, err := g.notedEpochs(p, m); err != nil || len(noted) == 0 {
+		return nil, err
 	}
 	return out, nil
 }
@@ -115,6 +122,9 @@ func (g *Gateway) read(q *fsm.Query, m member, b fsm.Bound) (x place, err error)
 			return x, err
 		}
 		sums = g.closedSums
+		if q.Declares() {
+			sums = g.recordedSums
+		}
 	}
 	var cells []fsm.Bound
 	g.Ledger.View(func(s *fsm.State) { cells = s.CellsOf(q, b) })
@@ -217,6 +227,15 @@ func (g *Gateway) closedSums(m member, b fsm.Bound) (t stat.Totals, err error) {
 		return t, fmt.Errorf("read sums of %d epochs: %w", to-from, err)
 	}
 	return t, nil
+}
+
+// recordedSums returns a patient's sums over the closed epochs that an answer declares. Disclosure
+// control does not see the others, whose observed seconds would tell asystole from a lost signal.
+func (g *Gateway) recordedSums(m member, b fsm.Bound) (stat.Totals, error) {
+	if b.Span.Empty() {
+		return stat.Totals{}, nil
+	}
+	return g.Store.RecordedWindow(m.id, int64(b.Span.From/stat.EpochSeconds), int64(b.Span.To/stat.EpochSeconds))
 }
 
 // awaitClosed returns once every patient's window is closed: no beat can still enter

@@ -144,9 +144,9 @@ func (p *pool) offer(s *fsm.State, leaf []byte, now time.Time) (index uint64, ot
 // accepted one.
 func tip(s *fsm.State, own []*entry, ps record.Pseudonym) fsm.Link {
 	for _, o := range slices.Backward(own) {
-		for _, c := range o.sample.Record.Patients {
+		for i, c := range o.sample.Record.Patients {
 			if c.Patient == ps {
-				return fsm.Link{Epoch: o.sample.Epoch, Commitment: record.Hash(c.Commitment)}
+				return fsm.Link{Epoch: o.sample.Epoch, Commitment: record.Hash(c.Commitment), Beatless: o.sample.Record.BeatlessAt(i)}
 			}
 		}
 	}

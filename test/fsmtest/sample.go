@@ -132,3 +132,12 @@ func (l *Ledger) JudgeKeys(code record.Code) (leaf uint64) {
 	}
 	return leaf
 }
+
+// Beatless flags the i-th patient of a SAMPLE as beatless for so many epochs.
+func Beatless(s *record.Sample, i int, epochs uint8) *record.Sample {
+	if s.Beatless == nil {
+		s.Beatless = make([]byte, len(s.Patients))
+	}
+	s.Beatless[i] = epochs
+	return s
+}

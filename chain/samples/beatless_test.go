@@ -1,0 +1,57 @@
+package samples_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/test/fsmtest"
+)
+
+// TestBeatlessEpochsAreNotRecorded, also after the runs were counted again.
+func TestBeatlessEpochsAreNotRecorded(t *testing.T) {
+	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
+	first, her := l.LastEpoch()-10, l.Own(gw1)[0]
+	for i, epochs := range []uint8{0, 1, 2, 0, 1} {
+		s := l.SampleOf(gw1, first+uint64(i), her)
+		if epochs != 0 {
+			fsmtest.Beatless(s, 0, epochs)
+		}
+		l.Accept(gw1, s)
+	}
+	want := []record.Span{{From: first, To: first + 1}, {From: first + 3, To: first + 4}}
+	for _, when := range []string{"as they came", "counted again"} {
+		runs, known, err := l.Index.Recorded(her, record.Span{From: first, To: first + 10}, l.State.Size())
+		if err != nil || !slices.Equal(runs, want) || known.To != first+5 {
+			t.Errorf("%s: got %v in %v, %v; want %v in five epochs", when, runs, known, err, want)
+		}
+		if got := l.Index.Newest(her, first+3, l.State.Size()); got.Epoch != first+2 || got.LastRecorded() != first {
+			t.Errorf("%s: got %+v, want the second beatless epoch", when, got)
+		}
+		if err := l.Index.Back(l.State.Size()); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// TestAnIdleGatewayIsNotLate: only the newest SAMPLE says whether a gateway has more to commit to.
+func TestAnIdleGatewayIsNotLate(t *testing.T) {
+	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
+	first := l.LastEpoch() - 9
+	for i, idle := range []bool{false, true, false} {
+		s := l.SampleRecord(gw1, first+uint64(i))
+		s.Idle = idle
+		batch := l.Accept(gw1, s)
+		l.Cut(1000)
+		now := time.UnixMilli(l.State.LedgerTime())
+		catchingUp, err := reader(l).CatchingUp(batch, now)
+		if _, late := catchingUp[gw1]; err != nil || late == idle {
+			t.Errorf("SAMPLE %d, idle %t: catching up %t, %v", i, idle, late, err)
+		}
+		through, err := reader(l).Through(batch, l.Gateways, now, time.Hour)
+		if _, late := through[gw1]; err != nil || late == idle {
+			t.Errorf("SAMPLE %d, idle %t: lagging %t, %v", i, idle, late, err)
+		}
+	}
+}
