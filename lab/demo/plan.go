@@ -106,8 +106,7 @@ func Replay(flag string, files []string, like config.Source, now time.Time) (Pla
 		of[patient] = s
 		spec.PatientsOf[i%gateways] = append(spec.PatientsOf[i%gateways], patient)
 	}
-	// The window ends with the last epoch that has beats. After a long import, an empty epoch at its end would make the
-	// gateways look as if they were still catching up.
+	// The window ends with the last epoch that has beats.
 	length := (longest + grain - 1).Truncate(grain)
 	if int64(length/grain) > stat.MaxEpochs {
 		return Plan{}, cli.Usagef("statnet demo --help", "--%s: %v of heartbeats are more than one question may cover", flag, longest)

@@ -151,7 +151,7 @@ func storedTotals(written *provision.Written, id string, l *findings, from, to u
 			if record.PseudonymOf(written.Cluster.Name, patient) != p {
 				continue
 			}
-			t, err := window(st, patient, from, to)
+			t, err := window(st, patient, l.question, from, to)
 			if l.rejected[path] {
 				t, err = committed(st, patient, l.question, from, to)
 			}
@@ -164,8 +164,9 @@ func storedTotals(written *provision.Written, id string, l *findings, from, to u
 	return sums, nil
 }
 
-// window is a patient's totals; behind the last epoch there are none.
-func window(st *store.Store, patient string, from, to uint64) (stat.Totals, error) {
+// window is a patient's totals; behind the last epoch there are none. Proven and declared sums
+// consist of recorded epochs only.
+func window(st *store.Store, patient string, q *fsm.Query, from, to uint64) (stat.Totals, error) {
 	closed, err := st.ClosedThrough(patient)
 	if err != nil {
 		return stat.Totals{}, err
@@ -173,6 +174,9 @@ func window(st *store.Store, patient string, from, to uint64) (stat.Totals, erro
 	first, end := int64(from/record.WindowGrain), min(int64(to/record.WindowGrain), closed)
 	if first >= end {
 		return stat.Totals{}, nil
+	}
+	if q.Proven() || q.Declares() {
+		return st.RecordedWindow(patient, first, end)
 	}
 	return st.Window(patient, first, end)
 }

@@ -59,11 +59,7 @@ func TestSequenceOverRecords(t *testing.T) {
 			w := startWard(t, mitRecords(t, hour.Add(-4*epoch)), provision.Spec{Verifiers: 1, Servers: 1, Gateways: 1}, proofs)
 			w.runSequence(hour.Add(epoch))
 			w.runSequence(hour.Add(2 * epoch))
-			// With proofs, a gateway whose records have ended counts as catching up for five minutes
-			// after its last commitment, and a window that ends now is reported as partial.
-			if !proofs {
-				w.runLatestDay()
-			}
+			w.runLatestDay()
 		})
 	}
 }
