@@ -1,0 +1,64 @@
+package rhythm
+
+import (
+	"cmp"
+	"slices"
+
+	"statnet/ecg/event"
+	"statnet/ecg/rhythm/measure"
+)
+
+const (
+	hz      = measure.Hz
+	one     = measure.One
+	seconds = measure.Seconds
+
+	// The epoch's bounds within its window, in samples.
+	epochFrom = measure.Before * hz
+	epochTo   = epochFrom + measure.Epoch*hz
+)
+
+type span = measure.Span
+
+// Classifier turns one patient's windows, in order, into events.
+type Classifier struct {
+	last carried
+}
+
+// carried is what was under way when an epoch ended.
+type carried struct {
+	next       int64 // the epoch that may continue it
+	still      bool  // a pause or an asystole
+	stillSince int64
+	arrest     bool // it followed a ventricular rhythm
+}
+
+// analysis is the work on one window.
+type analysis struct {
+	*measure.Window
+	before, after carried
+	events        []event.Event
+
+	ventricular, noisy, lost [seconds]bool
+}
+
+// Classify returns the events of a window's epoch.
+func (c *Classifier) Classify(w *measure.Window) event.Epoch {
+	a := &analysis{Window: w, after: carried{next: w.Epoch + 1}}
+	if c.last.next == w.Epoch {
+		a.before = c.last
+	}
+	a.findGaps()
+	a.findRates()
+	c.last = a.after
+	slices.SortStableFunc(a.events, func(x, y event.Event) int { return cmp.Compare(x.From, y.From) })
+	return event.Epoch{Number: w.Epoch, Events: a.events}
+}
+
+// report adds the part of an event that lies in the epoch.
+func (a *analysis) report(kind event.Kind, s span, rate int) {
+	if in := inEpoch(s); in.Len() > 0 {
+		a.events = append(a.events, event.Event{Kind: kind, From: a.Time(in.From), To: a.Time(in.To), Rate: rate,
+			Continued: s.From < epochFrom, Continues: s.To > epochTo})
+	}
+}

@@ -1,0 +1,92 @@
+package measure
+
+import "math/bits"
+
+// One is 1.0 in the fixed-point format of features and scores.
+const One = 256
+
+// Unit is 1.0 in the finer format of correlations and of normalised waveforms.
+const Unit = 1 << unitBits
+
+const unitBits = 12
+
+// logTable holds ln(1 + k/8) in 1/65536.
+var logTable = [9]int32{0, 7719, 14624, 20870, 26573, 31818, 36675, 41196, 45426}
+
+// ln returns the natural logarithm in 1/One; that of anything below 1 is 0.
+func ln[T int | int32 | int64](x T) int32 {
+	if x <= 1 {
+		return 0
+	}
+	n := bits.Len64(uint64(x)) - 1
+	mantissa := int32(uint64(x)<<(63-n)>>52) & 2047
+	k, rest := mantissa>>8, mantissa&255
+	return (int32(n)*logTable[8] + logTable[k] + (logTable[k+1]-logTable[k])*rest>>8 + 128) >> 8
+}
+
+// sqrt returns the square root, rounded down.
+func sqrt(x int64) int64 {
+	if x <= 0 {
+		return 0
+	}
+	r := int64(1) << ((bits.Len64(uint64(x)) + 1) / 2)
+	for {
+		next := (r + x/r) / 2
+		if next >= r {
+			return r
+		}
+		r = next
+	}
+}
+
+// normalise writes v without its mean and with the length Unit to out; a constant v gives zeros.
+func normalise(out []int16, v []int32) {
+	var sum, energy int64
+	for _, x := range v {
+		sum, energy = sum+int64(x), energy+int64(x)*int64(x)
+	}
+	n := int64(len(v))
+	scale := (Unit << 24) / (sqrt(n*(n*energy-sum*sum)) + 1)
+	for i, x := range v {
+		out[i] = int16(((n*int64(x)-sum)*scale + 1<<23) >> 24)
+	}
+}
+
+// correlation returns the inner product of two normalised waveforms, in 1/Unit.
+func correlation(a, b []int16) int32 {
+	var sum int32
+	b = b[:len(a)]
+	for i, x := range a {
+		sum += int32(x) * int32(b[i])
+	}
+	return sum >> unitBits
+}
+
+// distance spreads out correlations near 1: ln(1.01 − r), in 1/One.
+func distance(r int32) int32 { return ln(Unit+Unit/100-min(r, Unit)) - ln(Unit) }
+
+// coarse converts from 1/Unit to 1/One.
+func coarse(r int32) int32 { return r / (Unit / One) }
+
+func abs[T int | int32 | int64](x T) T { return max(x, -x) }
+
+func clamp[T int | int32 | int64](x, low, high T) T { return min(max(x, low), high) }
+
+func floorDiv(x, by int64) int64 {
+	if x < 0 {
+		x -= by - 1
+	}
+	return x / by
+}
+
+// PeakToPeak returns the range of v, 0 if v is empty.
+func PeakToPeak(v []int32) int32 {
+	if len(v) == 0 {
+		return 0
+	}
+	low, high := v[0], v[0]
+	for _, x := range v {
+		low, high = min(low, x), max(high, x)
+	}
+	return high - low
+}

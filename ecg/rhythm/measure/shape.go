@@ -1,0 +1,135 @@
+package measure
+
+// The parts of a beat, in samples from the middle of its QRS complex.
+const (
+	pFrom, pTo         = -36, -10
+	qrsFrom, qrsTo     = -12, 13
+	wholeFrom, wholeTo = -10, 42
+	maxShift           = 3 // by which two complexes are moved against each other
+
+	qrsLen, pLen, wholeLen = qrsTo - qrsFrom, pTo - pFrom, wholeTo - wholeFrom
+)
+
+// waveform is the signal around one beat, or the mean of several, µV.
+type waveform [wholeTo - pFrom + 2*(maxShift+1)]int32
+
+func (v *waveform) part(from, to int) []int32 { return v[from-pFrom+maxShift+1 : to-pFrom+maxShift+1] }
+
+// shape is a waveform with what is measured on it alone. Logarithms are in 1/One.
+type shape struct {
+	wave waveform
+	qrs  [qrsLen]int16 // normalised
+
+	size, steep int32 // peak-to-peak amplitude, µV, and steepest slope, µV in two samples
+	width       int32 // ln of amplitude over slope, both as RMS: a time, in samples
+	blunt       int32 // ln of slope over curvature
+	spread      int32 // ln of the standard deviation in time of the slope's energy
+	duration    int32 // ln of the samples between the first and the last steep part
+}
+
+// cutBeats places the detected beats in the window and returns their shapes.
+func (w *Window) cutBeats(times []int64) []shape {
+	shapes := make([]shape, 0, len(times))
+	w.Beats = make([]Beat, 0, len(times))
+	for _, at := range times {
+		if at < w.Time(0) || at >= w.Time(samples) {
+			continue
+		}
+		position := int((at - w.Time(0)) / Step)
+		s := newShape(w.cut(w.centre(position)))
+		shapes = append(shapes, s)
+		w.Beats = append(w.Beats, Beat{At: at, Position: position, Size: s.size, Steep: s.steep})
+	}
+	return shapes
+}
+
+func (w *Window) sample(i int) int32 { return w.Signal[clamp(i, 0, samples-1)] }
+
+// centre returns the centroid of the slope's energy near an R peak, in 1/One samples. Unlike the peak,
+// it does not jump between the R and the S wave.
+func (w *Window) centre(position int) (centre int) {
+	for range 2 {
+		sum, moment := int64(1), int64(0)
+		for k := -11; k <= 11; k++ {
+			d := int64(w.sample(position+k+1) - w.sample(position+k-1))
+			sum, moment = sum+d*d, moment+d*d*int64(k)
+		}
+		centre = position*One + int(moment*One/sum)
+		position = (centre + One/2) >> 8
+	}
+	return centre
+}
+
+// cut returns the waveform around a centre, by cubic (Catmull-Rom) interpolation.
+func (w *Window) cut(centre int) (v waveform) {
+	t := int32(centre & (One - 1))
+	t2, t3 := t*t/One, t*t*t/(One*One)
+	c0, c2, c3 := -t3+2*t2-t, -3*t3+4*t2+t, t3-t2
+	c1 := 2*One - c0 - c2 - c3
+	first := centre>>8 + pFrom - maxShift - 1
+	a, b, c := w.sample(first-1), w.sample(first), w.sample(first+1)
+	for i := range v {
+		d := w.sample(first + i + 2)
+		v[i] = (c0*a + c1*b + c2*c + c3*d + One) >> 9
+		a, b, c = b, c, d
+	}
+	return v
+}
+
+func newShape(v waveform) shape {
+	s := shape{wave: v}
+	qrs, wider := v.part(qrsFrom, qrsTo), v.part(qrsFrom-1, qrsTo+1)
+	normalise(s.qrs[:], qrs)
+	var sum, energy, slopes, curves, moment int64
+	for i, x := range qrs {
+		slope, curve, k := int64(wider[i+2]-wider[i]), int64(wider[i+2]-2*x+wider[i]), int64(i+qrsFrom)
+		sum, energy = sum+int64(x), energy+int64(x)*int64(x)
+		slopes, curves, moment = slopes+slope*slope, curves+curve*curve, moment+slope*slope*k*k
+		s.steep = max(s.steep, int32(abs(slope)))
+	}
+	s.size = PeakToPeak(qrs)
+	s.width = (ln(4*(energy-sum*sum/qrsLen)) - ln(slopes)) / 2
+	s.blunt = (ln(slopes/4) - ln(curves)) / 2
+	s.spread = (ln(moment) - ln(slopes)) / 2
+	s.duration = ln(steepSamples(v.part(qrsFrom-3, qrsTo+3), s.steep/4))
+	return s
+}
+
+// steepSamples counts the samples from the first to the last slope above a limit.
+func steepSamples(v []int32, limit int32) int {
+	first, last := len(v), 0
+	for i := 2; i < len(v); i++ {
+		if abs(v[i]-v[i-2]) > limit {
+			first, last = min(first, i), i
+		}
+	}
+	return last - first + 1
+}
+
+// match returns the best correlation of the complex with a normalised one, and the shift that gives it.
+func (s *shape) match(other *[qrsLen]int16, reach int) (best int32, shift int) {
+	best = -Unit
+	for k := -reach; k <= reach; k++ {
+		if r := correlation(s.qrs[max(k, 0):qrsLen+min(k, 0)], other[max(-k, 0):]); r > best {
+			best, shift = r, k
+		}
+	}
+	return best, shift
+}
+
+// pWave returns the normalised slope ahead of the complex; the slope ignores what is left of a T wave.
+func (s *shape) pWave(shift int) (out [pLen]int16) {
+	var slope [pLen]int32
+	v := s.wave.part(pFrom+shift-1, pTo+shift+1)
+	for i := range slope {
+		slope[i] = v[i+2] - v[i]
+	}
+	normalise(out[:], slope[:])
+	return out
+}
+
+// whole returns the normalised QRS complex with its T wave.
+func (s *shape) whole(shift int) (out [wholeLen]int16) {
+	normalise(out[:], s.wave.part(wholeFrom+shift, wholeTo+shift))
+	return out
+}

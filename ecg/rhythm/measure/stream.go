@@ -1,0 +1,139 @@
+// Package measure turns an ECG and its detected beats into the features that package rhythm
+// classifies. It uses integers only, and nothing in it is fitted.
+//
+//	samples ▸ resampler ▸ six minutes at 125 Hz ─┬─▶ beats ▸ clusters ▸ dominant beat ▸ features of each beat
+//	beats ───────────────────────────────────────┘                                    ▸ features of each second
+package measure
+
+import (
+	"math"
+	"slices"
+)
+
+// A Window is an epoch with context on both sides. The lengths are in seconds.
+const (
+	Before  = 45
+	Epoch   = 300
+	After   = 15
+	Seconds = Before + Epoch + After
+)
+
+const (
+	second    = int64(1_000_000)
+	samples   = Seconds * Hz
+	missing   = math.MinInt16
+	maxChange = math.MaxInt16
+	maxBeats  = Seconds * 6 // more than the detector's refractory period allows
+	maxTime   = 1 << 60
+)
+
+// buffer holds the signal of one window. It stores differences, so that 16 bits suffice whatever the
+// electrodes' offset is.
+type buffer struct {
+	first   int64 // grid sample of changes[0]
+	changes [samples]int16
+	hum     [Seconds]int32 // sum of the magnitudes of what the low-pass removed, µV
+	flat    [Seconds]bool
+}
+
+func (b *buffer) set(sample int64, change int16, removed int32, flat bool) {
+	if sample < b.first || sample >= b.first+samples {
+		return
+	}
+	i := int(sample - b.first)
+	b.changes[i] = change
+	b.hum[i/Hz] += min(removed, 1<<20)
+	b.flat[i/Hz] = b.flat[i/Hz] || flat
+}
+
+// moveTo makes the buffer that of another epoch, and keeps what both have in common.
+func (b *buffer) moveTo(epoch int64) {
+	first, kept := (epoch*Epoch-Before)*Hz, 0
+	if first == b.first+Epoch*Hz {
+		kept = copy(b.hum[:], b.hum[Epoch:])
+		copy(b.flat[:], b.flat[Epoch:])
+		copy(b.changes[:], b.changes[Epoch*Hz:])
+	}
+	b.first = first
+	clear(b.hum[kept:])
+	clear(b.flat[kept:])
+	for i := kept * Hz; i < samples; i++ {
+		b.changes[i] = missing
+	}
+}
+
+// Stream cuts one patient's ECG into windows. One goroutine may use it.
+type Stream struct {
+	Dominant Template // carried from window to window
+
+	emit    func(*Window)
+	maxStep int64 // a longer time between two samples is a gap, µs
+	last    int64 // time of the last sample
+	in      resampler
+	signal  buffer
+	beats   []int64
+
+	epoch   int64   // the one that signal holds
+	sampled [2]bool // it, and the next one, have a sample
+}
+
+// NewStream returns a stream that calls emit with the window of each epoch that has a sample.
+func NewStream(rateMilliHz int64, emit func(*Window)) *Stream {
+	const jitter = 50_000 // µs, by which an estimated clock may be corrected
+	return &Stream{emit: emit, maxStep: jitter + 2000*second/max(rateMilliHz, 50_000), last: -maxTime, epoch: -maxTime / (Epoch * second)}
+}
+
+// Put takes the next sample. It drops one that is not later than the last, as after a clock was set back.
+func (s *Stream) Put(at int64, microvolts int32) {
+	if at <= s.last || at > maxTime {
+		return
+	}
+	if at >= s.end()+After*second {
+		s.Flush(at - After*second)
+		if at >= s.end()+After*second {
+			s.moveTo(floorDiv(at, Epoch*second))
+		}
+	}
+	if at >= s.end() {
+		s.sampled[1] = true
+	} else if at >= s.end()-Epoch*second {
+		s.sampled[0] = true
+	}
+	value := int64(clamp(microvolts, -maxInput, maxInput))
+	if s.in.running && at-s.last <= s.maxStep {
+		s.in.put(at, value, &s.signal)
+	} else {
+		s.in.start(at, value)
+	}
+	s.last = at
+}
+
+// Break says that samples are missing before the next one.
+func (s *Stream) Break() { s.in.running = false }
+
+// Beat takes the time of the next R peak. It drops one that is not later than the last.
+func (s *Stream) Beat(at int64) {
+	if n := len(s.beats); n < maxBeats && at <= s.last+second && (n == 0 || at > s.beats[n-1]) {
+		s.beats = append(s.beats, at)
+	}
+}
+
+// Flush emits the epochs that have ended until then, even if less than After has been seen beyond them.
+func (s *Stream) Flush(until int64) {
+	for (s.sampled[0] || s.sampled[1]) && s.end() <= until {
+		if s.sampled[0] {
+			s.emit(newWindow(s.epoch, &s.signal, s.beats, &s.Dominant))
+		}
+		s.sampled = [2]bool{s.sampled[1]}
+		s.moveTo(s.epoch + 1)
+	}
+}
+
+func (s *Stream) end() int64 { return (s.epoch + 1) * Epoch * second }
+
+func (s *Stream) moveTo(epoch int64) {
+	s.epoch = epoch
+	s.signal.moveTo(epoch)
+	old, _ := slices.BinarySearch(s.beats, s.signal.first*Step)
+	s.beats = slices.Delete(s.beats, 0, old)
+}
