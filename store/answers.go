@@ -14,6 +14,7 @@ import (
 const (
 	maxAnswerParts = 50 // the ledger's bound
 	maxCiphertext  = 1 << 20
+	maxPartProof   = 128 << 10 // a course has its commitments here: 72,612 bytes for 7 days
 	maxLeaf        = 64 << 10
 	maxDay         = 1 << 31 // fits a key
 	answerRest     = 4 << 10 // more than a row mostly has beside ciphertexts, proofs and record
@@ -60,7 +61,7 @@ func encodeAnswer(a Answer, question byte) ([]byte, error) {
 	size := 0
 	for i, p := range a.Parts {
 		size += len(p.Ciphertext) + len(p.Proof)
-		if len(p.Ciphertext) > maxCiphertext || len(p.Proof) > maxProof {
+		if len(p.Ciphertext) > maxCiphertext || len(p.Proof) > maxPartProof {
 			return nil, fmt.Errorf("part %d of %d bytes, proof of %d: %w", i, len(p.Ciphertext), len(p.Proof), ErrBatch)
 		}
 	}

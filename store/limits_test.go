@@ -29,7 +29,7 @@ func TestAtTheLimits(t *testing.T) {
 		{"segments", batch(store.PatientBatch{Segments: []store.Segment{{1, 1}, {lastUs - 1, lastUs}}})},
 		{"gap and cause", batch(store.PatientBatch{Gaps: []store.Gap{{1, lastUs, strings.Repeat("x", 64)}}})},
 		{"state", batch(store.PatientBatch{State: make([]byte, 1<<20)})},
-		{"ciphertext, proof and record", s.SaveAnswer([32]byte{1}, store.Answer{Parts: []store.Part{{Ciphertext: make([]byte, 1<<20), Proof: make([]byte, 4<<10)}}, Leaf: make([]byte, 64<<10)})},
+		{"ciphertext, proof and record", s.SaveAnswer([32]byte{1}, store.Answer{Parts: []store.Part{{Ciphertext: make([]byte, 1<<20), Proof: make([]byte, 128<<10)}}, Leaf: make([]byte, 64<<10)})},
 		{"50 parts", s.SaveAnswer([32]byte{2}, store.Answer{Parts: make([]store.Part, 50)})},
 		{"budget of the last day", s.SaveAnswer([32]byte{3}, store.Answer{Spent: []store.Spending{{Patient: id, Day: 1 << 31, Units: 1, Limit: 1}}})},
 		{"commitment", s.Commit(whole.Epoch, map[string]store.Commitment{id: whole})},
@@ -57,7 +57,7 @@ func TestAtTheLimits(t *testing.T) {
 		"behind itself":          edit(func(c *store.Commitment) { c.Previous = c.Epoch }),
 		"behind epoch -1":        edit(func(c *store.Commitment) { c.Previous = -1 }),
 		"record of 65,537 bytes": s.SealSample(whole.Epoch, make([]byte, 64<<10+1)),
-		"proof of an answer":     s.SaveAnswer([32]byte{9}, store.Answer{Parts: []store.Part{{Proof: make([]byte, 4<<10+1)}}}),
+		"proof of an answer":     s.SaveAnswer([32]byte{9}, store.Answer{Parts: []store.Part{{Proof: make([]byte, 128<<10+1)}}}),
 		"budget of a long name":  s.SaveAnswer([32]byte{9}, store.Answer{Spent: []store.Spending{{Patient: id + "p"}}}),
 	} {
 		if !errors.Is(err, store.ErrBatch) {

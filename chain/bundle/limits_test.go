@@ -67,20 +67,20 @@ func TestSizesOfTheArchive(t *testing.T) {
 		data []byte
 		want string
 	}{
-		{"a member of 64 MiB that is cut short", member(64 << 20), "unexpected EOF"},
-		{"a member of one byte more", member(64<<20 + 1), "over 67108864 bytes"},
-		{"128 MiB of nothing", make([]byte, 128<<20), "missing"},
-		{"one byte more", make([]byte, 128<<20+1), "limit 134217728"},
+		{"a member of 128 MiB that is cut short", member(128 << 20), "unexpected EOF"},
+		{"a member of one byte more", member(128<<20 + 1), "over 134217728 bytes"},
+		{"256 MiB of nothing", make([]byte, 256<<20), "missing"},
+		{"one byte more", make([]byte, 256<<20+1), "limit 268435456"},
 	} {
 		if _, err := bundle.Read(tt.data); !errors.Is(err, bundle.ErrArchive) || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v, want ErrArchive that says %q", tt.name, err, tt.want)
 		}
 	}
-	if err := (&bundle.Receipt{Result: make([]byte, 64<<20+1)}).Write(io.Discard); err == nil || !strings.Contains(err.Error(), "result.json has 67108865 bytes") {
+	if err := (&bundle.Receipt{Result: make([]byte, 128<<20+1)}).Write(io.Discard); err == nil || !strings.Contains(err.Error(), "result.json has 134217729 bytes") {
 		t.Errorf("a member that nobody could read was written: %v", err)
 	}
-	if err := (&bundle.Receipt{Result: make([]byte, 64<<20)}).Write(io.Discard); err != nil {
-		t.Errorf("a member of 64 MiB: %v", err)
+	if err := (&bundle.Receipt{Result: make([]byte, 128<<20)}).Write(io.Discard); err != nil {
+		t.Errorf("a member of 128 MiB: %v", err)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 // maxReceipt is the largest receipt that is read, in bytes.
-const maxReceipt = 64 << 20
+const maxReceipt = 256 << 20
 
 // Checked is what a verification that succeeded says; one that fails is an
 // error, and nothing of it is printed.

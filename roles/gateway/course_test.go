@@ -7,6 +7,7 @@ import (
 	"statnet/chain/course"
 	"statnet/chain/record"
 	"statnet/stat"
+	"statnet/store"
 	"statnet/test/fsmtest"
 )
 
@@ -65,6 +66,20 @@ func TestACourseOpensTheCommittedStates(t *testing.T) {
 		t.Error("without notes")
 	}
 	w.compare(t, c, firstEpoch+1)
+}
+
+// TestTheLongestCourseCanBeStored: with proofs each part has the commitments of all its epochs beside it.
+func TestTheLongestCourseCanBeStored(t *testing.T) {
+	var chain record.Chain
+	for k := range uint32(stat.MaxCourse + 1) {
+		chain = chain.Add(k+1, [32]byte{})
+	}
+	st := newCommitWorld(t).openStore(t)
+	defer st.Close()
+	part := store.Part{Ciphertext: make([]byte, course.Size(stat.MaxCourse, true)+course.Overhead), Proof: chain}
+	if err := st.SaveAnswer([32]byte{1}, store.Answer{Parts: []store.Part{part}}); err != nil {
+		t.Error(err)
+	}
 }
 
 func TestACourseWithoutProofs(t *testing.T) {
