@@ -8,10 +8,12 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
 	"statnet/ecg"
+	"statnet/ecg/event"
 	"statnet/ecg/strip"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
@@ -47,6 +49,7 @@ func export(ctx context.Context, st *store.Store, id, dir string) (files []File,
 		{"heartbeats/DAY.csv", "each heartbeat that is still kept", writeBeats},
 		{"sums.csv", "what all answers about groups are made of", writeSums},
 		{"pauses.csv", "more than 3 s between two heartbeats", writePauses},
+		{"events.csv", "what the analysis of the ECG found; no diagnosis", writeEvents},
 		{"interruptions.csv", "when no signal came", writeGaps},
 		{"ecg/DAY/TIME.csv", "ECG, 30 s a file", writeStrips},
 	} {
@@ -141,6 +144,33 @@ func writePauses(st *store.Store, id string, t *tables) error {
 			}
 		}
 		return nil
+	})
+}
+
+// writeEvents writes the notes as they are stored: an event that spans several epochs has a row in each.
+func writeEvents(st *store.Store, id string, t *tables) error {
+	head := []string{"from (UTC)", "to (UTC)", "what", "heart rate (per minute)", "count", "duration (s)"}
+	return st.EachNote(id, func(k int64, n strip.Notes) (err error) {
+		if n.Events == nil {
+			return nil
+		}
+		add := func(from, to int64, cells ...any) {
+			err = errors.Join(err, t.add("events.csv", head, append([]any{stamp(from), stamp(to)}, cells...)...))
+		}
+		for _, e := range n.Events.Events {
+			rate := ""
+			if e.Rate > 0 {
+				rate = strconv.Itoa(e.Rate)
+			}
+			add(e.From, e.To, e.Kind, rate, 1, fmt.Sprintf("%.2f", e.Duration().Seconds()))
+		}
+		for kind, total := range n.Events.Totals {
+			if total.Count > 0 {
+				add(epoch(k), epoch(k+1), "total of "+event.Kind(kind).String(), "", total.Count, total.Seconds)
+			}
+		}
+		add(epoch(k), epoch(k+1), "total of ventricular beats", "", n.Events.VentricularBeats, "")
+		return err
 	})
 }
 

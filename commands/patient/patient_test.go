@@ -11,6 +11,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/ecg"
+	"statnet/ecg/event"
 	"statnet/ecg/strip"
 	"statnet/internal/cli"
 	"statnet/internal/provision"
@@ -66,7 +67,8 @@ func recorded(t *testing.T, w *provision.Written, patients ...string) {
 		Segments: []store.Segment{{From: start, To: start + 10*second}},
 		Gaps:     []store.Gap{{From: start + 10*second, To: start + 300*second, Cause: "radio"}},
 		Traces: []strip.Trace{{Epoch: epoch0, Strip: packed, Notes: strip.Notes{Strip: sha256.Sum256(packed),
-			Pauses: []strip.Pause{{End: 6000, Ms: 4000, Moves: 2}}}}},
+			Pauses: []strip.Pause{{End: 6000, Ms: 4000, Moves: 2}}},
+			Found: &event.Epoch{Number: epoch0, Events: []event.Event{{Kind: event.Pause, From: start + 2*second, To: start + 6*second}}}}},
 		Until: start + 301*second,
 	}
 	for _, id := range patients {
@@ -100,6 +102,9 @@ func TestExport(t *testing.T) {
 		"heartbeats/2026-11-23.csv": "time (UTC)|since the heartbeat before (ms)|not in statistics because\n" +
 			"2026-11-23 00:00:01.000||first after an interruption\n2026-11-23 00:00:02.000|1000|\n" +
 			"2026-11-23 00:00:06.000|4000|not between 200 ms and 3000 ms; more than 20 % off the one before\n",
+		"events.csv": "from (UTC)|to (UTC)|what|heart rate (per minute)|count|duration (s)\n" +
+			"2026-11-23 00:00:02.000|2026-11-23 00:00:06.000|pause||1|4.00\n2026-11-23 00:00:00.000|2026-11-23 00:05:00.000|total of pause||1|4\n" +
+			"2026-11-23 00:00:00.000|2026-11-23 00:05:00.000|total of ventricular beats||0|\n",
 		"pauses.csv":                  "end (UTC)|length (ms)|ECG in it\n2026-11-23 00:00:06.000|4000|quiet\n",
 		"interruptions.csv":           "from (UTC)|to (UTC)|cause\n2026-11-23 00:00:10.000|2026-11-23 00:05:00.000|radio\n",
 		"ecg/2026-11-23/00-00-01.csv": "time (UTC)|ECG (µV)\n2026-11-23 00:00:01.000|-120\n2026-11-23 00:00:01.004|30\n2026-11-23 00:00:01.008|1000\n",
