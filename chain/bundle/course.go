@@ -75,7 +75,7 @@ func (c *checker) openCourses() error {
 				c.warn("%s: %v", of.Patient, err)
 				of.Missing = MissingCheck
 			} else {
-				of = describe(of, opened)
+				of = describe(of, opened, q.Record)
 				states += len(opened.Points) - 1
 				c.warnOfOmittedPauses(of.Patient, opened)
 			}
@@ -136,16 +136,8 @@ func openCourse(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, a *
 }
 
 // describe says in the doctor's terms what was opened of a patient.
-func describe(of stat.PatientCourse, c course.Course) stat.PatientCourse {
-	of = stat.CourseOf(of.Patient, of.Gateway, c.Epochs())
-	for _, p := range c.Points[1:] {
-		begin := time.Unix(int64(p.Epoch)*stat.EpochSeconds, 0).UTC()
-		for _, pause := range p.Notes.Notes.Pauses {
-			end := begin.Add(time.Duration(pause.End) * time.Millisecond)
-			of.Pauses = append(of.Pauses, stat.Pause{From: end.Add(-time.Duration(pause.Ms) * time.Millisecond), Ms: uint64(pause.Ms),
-				Disturbed: pause.Disturbed(), NoECG: pause.Moves == strip.NoECG})
-		}
-	}
+func describe(of stat.PatientCourse, c course.Course, q *record.Query) stat.PatientCourse {
+	of = c.Describe(of.Patient, of.Gateway, time.Unix(int64(q.From), 0), time.Unix(int64(q.To), 0))
 	for _, packed := range c.Strips {
 		if s, err := strip.Decode(packed); err == nil { // one that a later build packed is left out
 			of.ECG = append(of.ECG, stat.ECG{From: time.UnixMicro(s.From).UTC(), RateHz: float64(s.RateMilliHz) / 1000, Microvolts: s.Microvolts})

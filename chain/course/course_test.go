@@ -155,38 +155,6 @@ func TestEncodeRefusesWhatDoesNotGrow(t *testing.T) {
 	}
 }
 
-// TestManyPausesFitIn: the size stays, whatever a gateway has noted; the sums count all of them.
-func TestManyPausesFitIn(t *testing.T) {
-	c := day(t, 288, true, 5)
-	for i := range c.Points[1:] {
-		c.Points[i+1].Notes.Notes.Pauses = slices.Repeat([]strip.Pause{{Ms: 3100}}, 90)
-		c.Points[i+1].Rho = c.Points[i+1].Notes.Rho()
-	}
-	plain, err := c.Encode(288, false)
-	if err != nil || len(plain) != course.Size(288, false) {
-		t.Fatalf("%d bytes: %v", len(plain), err)
-	}
-	got, err := course.Decode(plain)
-	if err != nil || got.Chain().Digest() != c.Chain().Digest() || len(got.Points[1].Notes.Notes.Pauses) != 90 {
-		t.Errorf("read back with another chain: %v", err)
-	}
-}
-
-// TestTheECGOfThePausesComesFirst, then that of irregular rhythm, then all of the day.
-func TestTheECGOfThePausesComesFirst(t *testing.T) {
-	c := day(t, 288, true, 5)
-	for i := range c.Points {
-		c.Points[i].Notes.Notes.Pauses = nil
-	}
-	c.Points[200].Notes.Notes.Pauses = []strip.Pause{{Ms: 5873, Moves: 4}}
-	c.Points[100].Notes.Notes.Pauses = []strip.Pause{{Ms: 9000, Moves: 27}} // an electrode moved
-	c.Points[50].Notes.Notes.Pauses = []strip.Pause{{Ms: 3200, Moves: 2}}
-	got := c.Telling()
-	if want := []int64{first + 199, first + 49}; !slices.Equal(got[:2], want) || len(got) < course.MaxStrips {
-		t.Errorf("first %v of %d, want %v", got[:2], len(got), want)
-	}
-}
-
 // TestDecodeIsTheInverse: Decode takes nothing that Encode would write otherwise.
 func TestDecodeIsTheInverse(t *testing.T) {
 	whole := encoded(t, day(t, 4, true, 2), 4, false)
@@ -212,7 +180,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add(make([]byte, course.Size(0, false)))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if c, err := course.Decode(b); err == nil {
-			c.Telling()
+			telling(c, 12)
 		}
 	})
 }

@@ -150,6 +150,24 @@ func TestCourses(t *testing.T) {
 	}
 }
 
+// TestTheSizeOfACourseFollowsTheRules of its query: gateways of rules 5 keep their sizes.
+func TestTheSizeOfACourseFollowsTheRules(t *testing.T) {
+	for rules, size := range map[int]func(epochs int) int{
+		fsm.TallyRules:    func(epochs int) int { return 1024 + 216*epochs + 1136 },
+		fsm.PresenceRules: func(epochs int) int { return 1024 + 358*epochs + 1136 },
+	} {
+		l := fsmtest.Keyed(t, fsmtest.Options{Rules: rules})
+		j := &judge.Judge{Origin: l.State.Origin(), Query: l.Query(l.Ask(l.QueryRecord()))}
+		q := fsmtest.Asking(j.Query.Record, stat.Course, 0)
+		for _, n := range []int{course.SealedSizeV1(q), course.SealedSize(q)} {
+			faults, err := j.Check(t.Context(), []*judge.Answer{answered(l, j.Query, "gateway/gw-1", make([]byte, n))})
+			if want := size(int((q.To - q.From) / record.WindowGrain)); err != nil || (faults[0] == nil) != (n == want) {
+				t.Errorf("rules %d, %d bytes: %v, %v; want only %d accepted", rules, n, faults, err, want)
+			}
+		}
+	}
+}
+
 // TestProofs: every part's proof is checked against a statement with the commitments of the
 // part's own patients, and what does not verify is a fault of the answer it belongs to.
 func TestProofs(t *testing.T) {

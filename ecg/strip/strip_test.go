@@ -58,6 +58,8 @@ func TestLargestStrip(t *testing.T) {
 func FuzzDecode(f *testing.F) {
 	f.Add(strip.Strip{From: start, RateMilliHz: 130_000, Microvolts: []int32{0, 10, -500, 90_000, 80}}.Encode())
 	f.Add(opening().Encode())
+	f.Add(openingWithEvents().Encode())
+	f.Add(openingWithEvents().WithoutPauses().Encode())
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if s, err := strip.Decode(b); err == nil && !bytes.Equal(s.Encode(), b) {
 			t.Error("two encodings of one strip")

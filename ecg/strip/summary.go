@@ -80,8 +80,11 @@ func fillSlots(all []event.Event, begin int64) []event.Event {
 
 // mayJoin reports whether [event.Join] could join an event with one of a neighbouring epoch.
 func mayJoin(e event.Event, begin int64) bool {
-	const bridge = 10 * second
-	return e.Continued || e.Continues || isRate(e) && (e.From <= begin+bridge || e.To >= begin+epochUs-bridge)
+	bridge := second
+	if isRate(e) {
+		bridge = 10 * second
+	}
+	return e.From <= begin+bridge || e.To >= begin+epochUs-bridge
 }
 
 func isRate(e event.Event) bool { return e.Kind == event.Bradycardia || e.Kind == event.Tachycardia }

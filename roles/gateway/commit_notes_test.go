@@ -1,12 +1,20 @@
 package gateway
 
 import (
+	"errors"
+	"reflect"
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
 
+	"statnet/chain/course"
+	"statnet/chain/fsm"
+	"statnet/chain/record"
 	"statnet/crypto/zk"
+	"statnet/ecg/event"
+	"statnet/ecg/strip"
 	"statnet/store"
+	"statnet/test/fsmtest"
 )
 
 // rhoOf is what hides the patient's committed state of an epoch.
@@ -48,6 +56,44 @@ func TestKilledBeforeTheCommitment(t *testing.T) {
 	notes, ok, err := w.Store.Notes("p-0001", firstEpoch)
 	if rho := w.rhoOf(t, firstEpoch); err != nil || !ok || rho != notes.Rho() {
 		t.Errorf("the notes give %x, the commitment has %x (%t, %v)", notes.Rho(), rho, ok, err)
+	}
+}
+
+// TestNotesVersion2BeginWithRules6: the ECG of both epochs is analysed under rules 5, and only the
+// one that is committed afterwards has its events in the commitment. A course opens both.
+func TestNotesVersion2BeginWithRules6(t *testing.T) {
+	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Patients: 1, Statistics: "course", Rules: fsm.TallyRules})
+	l.Keygen()
+	w := newCommitWorldOf(t, l, []string{patient}, func(w *world) {
+		st, b := w.openStore(t), store.PatientBatch{}
+		for k := firstEpoch; k < firstEpoch+2; k++ {
+			b.Traces = append(b.Traces, strip.Trace{Epoch: int64(k), Found: &event.Epoch{Number: int64(k), VentricularBeats: []int64{1, 2}}})
+		}
+		_, err := st.Append(store.Batch{patient: b})
+		if err := errors.Join(err, st.Close()); err != nil {
+			t.Fatal(err)
+		}
+	})
+	w.open(t)
+	w.accept(t, 1)
+	w.ledger.change(func() {
+		l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.PresenceRules}))
+	})
+	w.accept(t, 2)
+	var key *course.Key
+	w.ask(firstEpoch, func(q *record.Query) { key = askCourse(w, q) })
+	a, err := w.judged(t)
+	if err != nil || a.Declined() {
+		t.Fatalf("answer %+v: %v", a, err)
+	}
+	c := w.opened(t, key, a)
+	if c.Chain().Digest() != a.Parts[0].Proof || len(c.Points) != 4 {
+		t.Fatalf("%d states, which open other commitments than the ANSWER names", len(c.Points))
+	}
+	for i, want := range []*event.Summary{nil, {VentricularBeats: 2}, nil} { // the third epoch's ECG was not analysed
+		if got := c.Epochs()[i].ECG; !reflect.DeepEqual(got, want) || c.Points[i+1].Notes.R == [16]byte{} {
+			t.Errorf("epoch %d: events %+v, want notes with %+v", i, got, want)
+		}
 	}
 }
 

@@ -40,7 +40,7 @@ func (g *Gateway) sealedOf(p *plan, x place, key []byte) (part store.Part, err e
 		c.Points, err = g.closedPoints(p, x.member)
 	}
 	if err == nil && p.question.ECG {
-		c.Strips, err = g.strips(x.member, c)
+		c.Strips, err = g.strips(x.member, c.Telling(endOf(p.from-1), endOf(p.to-1)))
 	}
 	if err != nil {
 		return part, err
@@ -125,9 +125,9 @@ func (g *Gateway) notes(m member, epoch uint32) (strip.Opening, error) {
 	return o, err
 }
 
-// strips are the ECG of the epochs that a doctor wants to see first.
-func (g *Gateway) strips(m member, c course.Course) (strips [][]byte, err error) {
-	for _, epoch := range c.Telling() {
+// strips are the ECG of the first of the given epochs that still have some.
+func (g *Gateway) strips(m member, epochs []int64) (strips [][]byte, err error) {
+	for _, epoch := range epochs {
 		packed, err := g.Store.Strip(m.id, epoch)
 		if err != nil && !store.IsUnreadable(err) {
 			return nil, err

@@ -1,0 +1,101 @@
+package course_test
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"reflect"
+	"slices"
+	"testing"
+
+	"statnet/chain/course"
+	"statnet/ecg/event"
+	"statnet/ecg/strip"
+	"statnet/stat"
+)
+
+// piece returns an event between two seconds of the i-th epoch. It is flagged where it touches a bound.
+func piece(kind event.Kind, i int, from, to int64) event.Event {
+	begin := int64(first+i) * 300
+	return event.Event{Kind: kind, From: (begin + from) * 1e6, To: (begin + to) * 1e6, Continued: from == 0, Continues: to == 300}
+}
+
+// note gives the i-th epoch of a course notes of version 2.
+func note(c course.Course, i int, events ...event.Event) {
+	p := &c.Points[i+1]
+	p.Notes.Notes.Events = strip.Summarize(event.Epoch{Number: int64(p.Epoch), Events: events})
+	p.Rho = p.Notes.Rho()
+}
+
+// TestAnIllDayFitsWhole into the size of a healthy one: the largest sums that an epoch can have, every
+// slot used, three pauses in each epoch, and twelve strips of the largest size.
+func TestAnIllDayFitsWhole(t *testing.T) {
+	healthy, ill := day(t, 288, false, 1), day(t, 288, true, 1)
+	largest := stat.Totals{N: stat.MaxEpochBeats, M: stat.MaxEpochBeats, NN50: stat.MaxEpochBeats, NIRR: stat.MaxEpochBeats, OBS: 300,
+		REJ: stat.MaxEpochRejected, S1: stat.MaxEpochRR, S2: 1 << 34, D2: 1 << 34, H1: 1 << 27, H2: 1 << 34, Analysable: 1, Irregular: 1, Pauses: 127}
+	for k := range stat.MaxEpochBeats / 128 {
+		largest.Bins[k] = 128
+	}
+	var sum stat.Totals
+	for i := range 288 {
+		note(healthy, i)
+		sum.Add(largest)
+		p := &ill.Points[i+1]
+		p.State = course.StateOf(p.Epoch, sum)
+		p.LastTS, p.LastRR = uint64(p.Epoch)*300_000, 3000
+		if i < course.MaxStrips {
+			ill.Strips = append(ill.Strips, bytes.Repeat([]byte{byte(i)}, strip.MaxKept))
+			p.Notes.Notes.Strip = sha256.Sum256(ill.Strips[i])
+		}
+		var events []event.Event
+		for n := range int64(30) {
+			events = append(events, piece(event.Kind(n%event.Kinds), i, 10*n, 10*n+10))
+		}
+		note(ill, i, events...)
+	}
+	plain := encoded(t, ill, 288, true)
+	if got, want := len(plain), len(encoded(t, healthy, 288, true)); got != want {
+		t.Errorf("an ill day has %d bytes, a healthy one %d", got, want)
+	}
+	got, err := course.Decode(plain)
+	if err != nil || !reflect.DeepEqual(got, ill) {
+		t.Fatalf("the ill day is not read as it was written: %v", err)
+	}
+	if s := got.Epochs()[287].ECG; s == nil || len(s.Events) != strip.Slots {
+		t.Errorf("summary of the last epoch: %+v", s)
+	}
+}
+
+// TestPausesWithoutRoomAreMarked in both versions. Events stay, and so does the list of the longest pause.
+func TestPausesWithoutRoomAreMarked(t *testing.T) {
+	for _, version := range []int{1, 2} {
+		c := day(t, 288, true, 5)
+		c.Strips = [][]byte{{1, 2, 3}}
+		c.Points[280].Notes.Notes.Strip = sha256.Sum256(c.Strips[0])
+		for i := range 288 {
+			p := &c.Points[i+1]
+			p.Notes.Notes.Pauses = slices.Repeat([]strip.Pause{{Ms: 3100}}, 90)
+			if i == 287 {
+				p.Notes.Notes.Pauses[0].Ms = 9000
+			}
+			if p.Rho = p.Notes.Rho(); version == 2 {
+				note(c, i, piece(event.Pause, i, 10, 14))
+			}
+		}
+		got, err := course.Decode(encoded(t, c, 288, true))
+		if err != nil || got.Chain().Digest() != c.Chain().Digest() {
+			t.Fatalf("version %d: read back with another chain: %v", version, err)
+		}
+		omitted := 0
+		for i, p := range got.Points[1:] {
+			if listed := len(p.Notes.Notes.Pauses) == 90; listed == p.PausesOmitted() || (p.Notes.Notes.Events != nil) != (version == 2) {
+				t.Fatalf("version %d, epoch %d: %d pauses, marked %t, events %v", version, i, len(p.Notes.Notes.Pauses), p.PausesOmitted(), p.Notes.Notes.Events)
+			}
+			if p.PausesOmitted() {
+				omitted++
+			}
+		}
+		if omitted == 0 || got.Points[288].PausesOmitted() || got.Points[280].PausesOmitted() || len(got.Strips) != 1 {
+			t.Errorf("version %d: %d lists are omitted; want some, but not those of the longest pause and of the strip", version, omitted)
+		}
+	}
+}

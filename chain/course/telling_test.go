@@ -1,0 +1,78 @@
+package course_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"statnet/chain/course"
+	"statnet/ecg/event"
+	"statnet/ecg/strip"
+	"statnet/stat"
+)
+
+// telling returns the epochs that Telling chooses in a window of so many, counted from the first.
+func telling(c course.Course, epochs int64) []int64 {
+	out := c.Telling(time.Unix(first*300, 0), time.Unix((first+epochs)*300, 0))
+	for i := range out {
+		out[i] -= first
+	}
+	return out
+}
+
+// steady returns a course of epochs with a strip each, at 60/min unless rates has another.
+func steady(epochs int, rates map[int]int) course.Course {
+	c, sum := course.Course{Points: []course.Point{{}}}, stat.Totals{}
+	for i := range epochs {
+		e, rate := stat.Totals{OBS: 300}, 60
+		if r, ok := rates[i]; ok {
+			rate = r
+		}
+		for range 5 * rate {
+			e.Accept(int32(60_000/rate), 0)
+		}
+		sum.Add(e)
+		c.Points = append(c.Points, course.Point{State: course.StateOf(uint32(first+i), sum),
+			Notes: strip.Opening{R: [16]byte{1}, Notes: strip.Notes{Strip: [32]byte{1, byte(i)}}}})
+	}
+	return c
+}
+
+// TestTheWorstOfEachKindComesFirst, although 20 asystoles are more urgent than most of them.
+func TestTheWorstOfEachKindComesFirst(t *testing.T) {
+	c := steady(100, map[int]int{70: 35, 75: 125}) // these two epochs were not analysed
+	events := map[int][]event.Event{
+		10: {piece(event.VentricularFibrillation, 10, 250, 300)},
+		11: {piece(event.VentricularFibrillation, 11, 0, 100), piece(event.Pause, 11, 200, 209)}, // its strip does not show the pause
+		15: {piece(event.Pause, 15, 20, 24)},
+		16: {piece(event.Pause, 16, 20, 25)},
+		17: {piece(event.VentricularTachycardia, 17, 20, 23)},
+		18: {piece(event.VentricularTachycardia, 18, 20, 80)},
+		19: {piece(event.SignalLost, 19, 20, 290)},
+		99: {piece(event.SignalLost, 99, 200, 300)},
+	}
+	for i := 30; i < 50; i++ {
+		events[i] = []event.Event{piece(event.Asystole, i, 20, int64(i)+10)}
+	}
+	for i := range 100 {
+		if i != 70 && i != 75 {
+			note(c, i, events[i]...)
+		}
+	}
+	got := telling(c, 100)
+	if want := []int64{10, 49, 18, 16, 70, 17, 75, 99}; !slices.Equal(got[:len(want)], want) || len(got) != 100 {
+		t.Errorf("first %v of %d, want %v of 100", got[:course.MaxStrips], len(got), want)
+	}
+}
+
+// TestStripsOfVersion1 show the longest pause, a disturbed one, the last ECG before the signal ended,
+// and then the other pauses.
+func TestStripsOfVersion1(t *testing.T) {
+	c := steady(100, nil)
+	c.Points[81].Notes.Notes.Pauses = []strip.Pause{{End: 1000, Ms: 5873, Moves: 4}}
+	c.Points[61].Notes.Notes.Pauses = []strip.Pause{{End: 9000, Ms: 9000, Moves: 27}} // an electrode moved
+	c.Points[21].Notes.Notes.Pauses = []strip.Pause{{End: 9000, Ms: 3200, Moves: 2}}
+	if got, want := telling(c, 288), []int64{80, 60, 99, 20}; !slices.Equal(got[:4], want) {
+		t.Errorf("first %v, want %v", got[:4], want)
+	}
+}

@@ -1,0 +1,82 @@
+package store_test
+
+import (
+	"reflect"
+	"testing"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+
+	"statnet/ecg/event"
+	"statnet/ecg/strip"
+	"statnet/store"
+)
+
+// analysed returns the batch of paused(epoch0) from a run that began so many seconds into the epoch.
+func analysed(since int64, events ...event.Event) store.PatientBatch {
+	b := paused(epoch0)
+	b.Traces[0].Since, b.Traces[0].Found = start+since*second, &event.Epoch{Number: epoch0, Events: events}
+	return b
+}
+
+func between(kind event.Kind, from, to int64) event.Event {
+	return event.Event{Kind: kind, From: start + from*second, To: start + to*second, Continued: from == 0, Continues: to == 300}
+}
+
+// TestEventsOfTwoRunsAreKept: the gateway stops after 100 s of an epoch and runs again 30 s later.
+func TestEventsOfTwoRunsAreKept(t *testing.T) {
+	s := open(t)
+	add(t, s, analysed(-600, between(event.Pause, 10, 14), between(event.SignalLost, 100, 300)))
+	s.restart(t)
+	later := analysed(130, between(event.SignalLost, 0, 130), between(event.VentricularTachycardia, 200, 203))
+	later.Traces[0].Notes, later.Traces[0].Strip = strip.Notes{Strip: [32]byte{9}}, []byte{9}
+	add(t, s, later)
+	add(t, s, later)
+	closeTo(t, s, epoch0+1)
+	add(t, s, analysed(-600)) // too late
+	o, _ := notes(t, s, epoch0)
+	want := []event.Event{between(event.Pause, 10, 14), between(event.SignalLost, 100, 130), between(event.VentricularTachycardia, 200, 203)}
+	if o.Notes.Events == nil || !reflect.DeepEqual(o.Notes.Events.Events, want) {
+		t.Fatalf("events %+v, want %+v", o.Notes.Events, want)
+	}
+	first := paused(epoch0).Traces[0]
+	packed, err := s.Strip(patient, epoch0)
+	if err != nil || !reflect.DeepEqual(packed, first.Strip) || o.Notes.Strip != first.Notes.Strip || o.Notes.Pauses[0].Moves != 2 {
+		t.Errorf("strip %v and pauses %+v, want those of the first run (%v)", packed, o.Notes.Pauses, err)
+	}
+}
+
+// bucketRows returns the rows of one of the patient's buckets, without their checksums.
+func bucketRows(t *testing.T, s *file, bucket string) (rows [][]byte) {
+	t.Helper()
+	s.restart(t, func(tx *bolt.Tx) error {
+		return tx.Bucket([]byte("patients")).Bucket([]byte(patient)).Bucket([]byte(bucket)).ForEach(func(_, v []byte) error {
+			rows = append(rows, append([]byte(nil), v[:len(v)-4]...))
+			return nil
+		})
+	})
+	return rows
+}
+
+// TestEventsLeaveTheNotesRowAsItWas, so that an earlier build can read it, and are deleted with it.
+func TestEventsLeaveTheNotesRowAsItWas(t *testing.T) {
+	s := open(t)
+	add(t, s, analysed(-600, between(event.Pause, 10, 14)))
+	closeTo(t, s, epoch0+1)
+	never := paused(epoch0 + 1)
+	never.Traces[0].Found = &event.Epoch{Number: epoch0 + 1}
+	add(t, s, never)
+	o, _ := notes(t, s, epoch0)
+	if got := bucketRows(t, s, "notes")[0]; !reflect.DeepEqual(got, o.Version1().Encode()) || got[16] != 1 {
+		t.Errorf("row %x, want version 1", got)
+	}
+	if found, events := len(bucketRows(t, s, "found")), len(bucketRows(t, s, "events")); found != 1 || events != 1 {
+		t.Errorf("%d open and %d closed rows of events, want 1 each", found, events)
+	}
+	if _, err := s.Tidy(time.UnixMicro(start).Add(92*oneDay), store.Keep{}); err != nil {
+		t.Fatal(err)
+	}
+	if n := len(bucketRows(t, s, "found")) + len(bucketRows(t, s, "events")); n != 0 {
+		t.Errorf("%d rows of events after 92 days, want none", n)
+	}
+}
