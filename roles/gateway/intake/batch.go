@@ -2,7 +2,6 @@ package intake
 
 import (
 	"statnet/ecg"
-	"statnet/ecg/strip"
 	"statnet/store"
 )
 
@@ -21,23 +20,23 @@ type batcher struct {
 	beats    []ecg.Beat
 	segments []store.Segment
 	gaps     []store.Gap
-	tape     *strip.Tape // nil for a source without ECG
+	ecg      *analysis // nil for a source without ECG
 }
 
-// sink feeds b and its tape from a detector. cause names the gaps.
+// sink feeds b and its analysis from a detector. cause names the gaps.
 func (b *batcher) sink(cause string) ecg.Sink {
 	return ecg.Sink{
-		Sample: b.tape.Put,
+		Sample: b.ecg.putSample,
 		Beat:   func(_ ecg.Peak, beat ecg.Beat) error { b.beat(beat); return nil },
 		Second: func(startUs int64) error { b.second(startUs); return nil },
-		Gap:    func(from, to int64) error { b.tape.Break(); b.gap(from, to, cause); return nil },
+		Gap:    func(from, to int64) error { b.ecg.markGap(); b.gap(from, to, cause); return nil },
 	}
 }
 
 func (b *batcher) beat(beat ecg.Beat) {
 	b.beats = append(b.beats, beat)
-	if b.tape != nil {
-		b.tape.Beat(beat)
+	if b.ecg != nil {
+		b.ecg.putBeat(beat)
 	}
 }
 
@@ -88,15 +87,24 @@ func (b *batcher) gap(from, to int64, cause string) {
 	}
 }
 
+// stop ends the analysis of a run that is stopped, so that the next batch has what it found.
+func (b *batcher) stop() {
+	if b.ecg != nil {
+		b.ecg.finish()
+	}
+}
+
 // take empties b into a batch. until is the source's watermark and state what
 // it resumes from. A segment that may still grow stays, so that its later
 // report begins where this one did.
-func (b *batcher) take(until int64, state []byte, growing bool) store.PatientBatch {
-	out := store.PatientBatch{Beats: b.beats, Segments: b.segments, Gaps: b.gaps, State: state, Until: until}
-	if b.tape != nil {
-		out.Traces = b.tape.Take(until)
+func (b *batcher) take(until int64, state sourceState, growing bool) store.PatientBatch {
+	out := store.PatientBatch{Beats: b.beats, Segments: b.segments, Gaps: b.gaps, Until: until}
+	if b.ecg != nil {
+		out.Traces = b.ecg.takeTraces(until)
+		state.Resume = b.ecg.saved
 	}
-	*b = batcher{tape: b.tape}
+	out.State = state.bytes()
+	*b = batcher{ecg: b.ecg}
 	if n := len(out.Segments); growing && n > 0 {
 		b.segments = []store.Segment{out.Segments[n-1]}
 	}

@@ -68,9 +68,8 @@ func TestRecordLeavesItsPauses(t *testing.T) {
 			}
 		}
 	})
-	middle := shown.From + int64(len(shown.Microvolts))*1_000_000_000/shown.RateMilliHz/2
-	if counted != 31 || longest.Ms != 5873 || math.Abs(float64(middle-end+5873*500)) > 20_000 {
-		t.Errorf("%d pauses, the longest %d ms; want 31 and 5873, in the middle of its ECG", counted, longest.Ms)
+	if counted != 31 || longest.Ms != 5873 || math.Abs(float64(end-5873*1000-shown.From-10*microsPerSecond)) > 50_000 {
+		t.Errorf("%d pauses, the longest %d ms; want 31 and 5873, after 10 s of its ECG", counted, longest.Ms)
 	}
 }
 
@@ -83,6 +82,9 @@ func TestNobodyMaySeeIt(t *testing.T) {
 		epochs(t, st, func(k int64, notes strip.Notes, packed []byte, _ stat.Totals) {
 			if packed != nil || notes.Strip != [32]byte{} {
 				t.Errorf("%s: epoch %d has %d bytes of ECG", name, k, len(packed))
+			}
+			if notes.Events == nil {
+				t.Errorf("%s: epoch %d was not analysed", name, k)
 			}
 			for _, p := range notes.Pauses {
 				if pauses++; p.Moves > 9 {
@@ -102,7 +104,7 @@ func TestListHasNoECG(t *testing.T) {
 	collect(t, st, rrSourceOf(rrFile(t, 1000)), everybody)
 	n := 0
 	epochs(t, st, func(k int64, notes strip.Notes, packed []byte, _ stat.Totals) {
-		if n++; packed != nil || notes.Strip != [32]byte{} {
+		if n++; packed != nil || notes.Strip != [32]byte{} || notes.Events != nil {
 			t.Errorf("epoch %d of a list has ECG", k)
 		}
 	})

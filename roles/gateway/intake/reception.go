@@ -6,7 +6,6 @@ import (
 
 	"statnet/ecg"
 	"statnet/ecg/ble"
-	"statnet/ecg/strip"
 	"statnet/store"
 )
 
@@ -73,7 +72,7 @@ func (s *radioSource) newReception(st sourceState) (*reception, error) {
 	if st.Radio != nil {
 		from = st.Radio.Line
 		if st.Radio.Device != s.device() {
-			from = ble.Resume{End: from.End}
+			from, st.Resume = ble.Resume{End: from.End}, nil
 		}
 	}
 	r.lastBeat = from.End
@@ -85,7 +84,7 @@ func (s *radioSource) newReception(st sourceState) (*reception, error) {
 	var err error
 	r.lead = ecg.Config{RateMilliHz: int64(s.profile.RateHz) * 1000, NanovoltPerCount: s.profile.Frame.Samples.NV, Tuning: ecg.DefaultTuning()}
 	r.detector, err = ecg.New(r.lead)
-	r.pending.tape = strip.NewTape(r.lead.RateMilliHz)
+	r.pending.ecg = newAnalysis(r.lead.RateMilliHz, st.Resume)
 	r.peaks = make([]ecg.Peak, 0, 64)
 	r.timeline = ble.NewTimeline(&s.profile, from, ble.Out{Samples: r.samples, End: r.samplesEnd, Gap: r.pending.gap})
 	r.line = r.timeline
@@ -107,7 +106,7 @@ func (r *reception) flush(put func(store.PatientBatch) error) error {
 		}
 		st.Counts, st.Gaps = r.line.Counts(), st.Gaps+missing
 	})
-	err := put(r.pending.take(max(s.Until, 0), s.bytes(), true))
+	err := put(r.pending.take(max(s.Until, 0), s, true))
 	if err == nil {
 		r.source.note(func(st *LinkStatus) { st.Failed = "" })
 	}
@@ -156,7 +155,7 @@ func (r *reception) beat(p ecg.Peak, dev, at int64) {
 func (r *reception) samples(counts []int32) {
 	r.open = true
 	for _, c := range counts {
-		r.pending.tape.Put(r.timeOf(r.taken), r.lead.Microvolts(c))
+		r.pending.ecg.putSample(r.timeOf(r.taken), r.lead.Microvolts(c))
 		r.taken++
 		r.peaks = r.detector.Put(c, r.peaks[:0])
 		r.deliverPeaks()
@@ -203,7 +202,7 @@ func (r *reception) samplesEnd() {
 	r.deliverPeaks()
 	r.interval(from, to, signal)
 	r.clean.Reset()
-	r.pending.tape.Break()
+	r.pending.ecg.markGap()
 	r.taken, r.seconds, r.observed, r.open = 0, 0, 0, false
 }
 

@@ -102,7 +102,7 @@ func listen(t *testing.T, s *radioSource, state sourceState, frames []ble.Frame)
 	t.Helper()
 	r := receive(t, s, state, frames...)
 	r.line.Break("end of test")
-	return r.pending.take(0, nil, false), r
+	return r.pending.take(0, sourceState{}, false), r
 }
 
 // flushed is listen with the flush that brings the patch's status up to date.

@@ -16,7 +16,6 @@ import (
 	"statnet/config"
 	"statnet/ecg"
 	"statnet/ecg/file"
-	"statnet/ecg/strip"
 	"statnet/ecg/table"
 	"statnet/store"
 )
@@ -77,7 +76,7 @@ func (s *fileSource) samples(im *importer, r *file.Recording, state []byte) erro
 		}
 	}
 	endUs := startUs + samples*microsPerSecond*1000/rate
-	im.pending.tape = strip.NewTape(rec.Rate(r.Signal))
+	im.pending.ecg = newAnalysis(rate, nil) // an interrupted import begins again, and finds the same
 	sink := im.pending.sink("missing")
 	sink.Beat = func(_ ecg.Peak, b ecg.Beat) error {
 		s.reached(startUs, b.At, endUs)
@@ -183,12 +182,12 @@ func (im *importer) full() error {
 	if err := im.ctx.Err(); err != nil {
 		return err
 	}
-	return im.put(im.pending.take(0, im.state.bytes(), true))
+	return im.put(im.pending.take(0, im.state, true))
 }
 
 // finish puts the rest and closes every epoch through the one that holds endUs,
 // so that each beat lies in a closed epoch.
 func (im *importer) finish(endUs int64) error {
 	im.state.Done, im.state.Until = true, endUs
-	return im.put(im.pending.take(closingMark(endUs), im.state.bytes(), false))
+	return im.put(im.pending.take(closingMark(endUs), im.state, false))
 }

@@ -114,6 +114,7 @@ func (s *radioSource) receive(ctx context.Context, state []byte, put func(store.
 		select {
 		case <-ctx.Done():
 			r.line.Break(ble.CauseStop.String())
+			r.pending.stop()
 			return errors.Join(ctx.Err(), r.flush(put))
 		case f := <-s.inbox:
 			if err := r.handle(f); err != nil {

@@ -9,6 +9,7 @@ import (
 
 func TestStoredKeysStay(t *testing.T) {
 	testkit.StoredKeys(t, "testdata/stored-keys.txt", "json", map[string]reflect.Type{
-		"source": reflect.TypeFor[sourceState](),
+		"analysis": reflect.TypeFor[savedAnalysis](),
+		"source":   reflect.TypeFor[sourceState](),
 	})
 }

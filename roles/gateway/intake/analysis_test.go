@@ -1,0 +1,94 @@
+package intake
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"statnet/config"
+	"statnet/ecg/event"
+	"statnet/store"
+	"statnet/test/testkit"
+)
+
+// eventsOfEpoch plays a live synthetic patch with pauses into a store, in runs of the given lengths,
+// and returns the summary of the first epoch. After a crash the store has only what was put while the
+// source ran.
+func eventsOfEpoch(t *testing.T, crash bool, runs ...time.Duration) *event.Summary {
+	t.Helper()
+	st, k := openStore(t), time.Now().Unix()/300
+	src := synthOf(config.Source{RateHz: 130, Rhythm: "pause", Live: true})
+	for _, d := range runs {
+		state, _ := st.State(patient) // none at first
+		ctx := testkit.Within(t, d+time.Millisecond)
+		err := src.Run(ctx, state, func(b store.PatientBatch) (err error) {
+			if !crash || ctx.Err() == nil {
+				_, err = st.Append(store.Batch{patient: b})
+			}
+			return err
+		})
+		if !errors.Is(err, context.DeadlineExceeded) {
+			t.Fatal(err)
+		}
+	}
+	o, _, err := st.Notes(patient, k)
+	if err != nil || o.Notes.Events == nil {
+		t.Fatalf("the epoch was not analysed: %v", err)
+	}
+	return o.Notes.Events
+}
+
+// TestRestartWithinAnEpoch: a clean stop keeps what was found. After a crash the part that was not
+// analysed is lost signal, and no pause or asystole.
+func TestRestartWithinAnEpoch(t *testing.T) {
+	for _, crash := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			restart := time.Now().Add(150 * time.Second).UnixMicro()
+			s := eventsOfEpoch(t, crash, 150*time.Second, 170*time.Second)
+			var before, after int
+			for _, e := range s.Events {
+				switch {
+				case e.Kind != event.Pause:
+				case e.From < restart:
+					before++
+				default:
+					after++
+				}
+			}
+			lost := s.Totals[event.SignalLost].Seconds
+			if after == 0 || s.Totals[event.Asystole].Count > 0 || (before == 0) != crash || (lost >= 150) != crash || lost%150 > 3 { // a run begins and ends between two beats
+				t.Errorf("crash %t: %d pauses before the restart and %d after it, %d s lost: %+v", crash, before, after, lost, s.Events)
+			}
+		})
+	}
+}
+
+// TestTheDominantBeatSurvivesARestart, unless the patient has another device then.
+func TestTheDominantBeatSurvivesARestart(t *testing.T) {
+	s := radioOf(t, "statnet-patch")
+	r := receive(t, s, sourceState{}, newHeart(t).until(1500)...)
+	r.line.Break("stop")
+	r.pending.stop()
+	var got store.PatientBatch
+	if err := r.flush(func(b store.PatientBatch) error { got = b; return nil }); err != nil {
+		t.Fatal(err)
+	}
+	st, err := readState(sourceRadio, got.State)
+	if err != nil || st.Resume == nil || len(got.Traces) == 0 || got.Traces[0].Found == nil {
+		t.Fatalf("state %s with %d traces: %v", got.State, len(got.Traces), err)
+	}
+	var want savedAnalysis
+	if err := json.Unmarshal(*st.Resume, &want); err != nil {
+		t.Fatal(err)
+	}
+	if got := receive(t, s, st).pending.ecg.analyzer.State(); string(got) != string(want.DominantBeat) {
+		t.Errorf("resumed with %x, want %x", got, want.DominantBeat)
+	}
+	st.Radio.Device = "another"
+	if got := receive(t, s, st).pending.ecg.analyzer.State(); got != nil {
+		t.Errorf("another device resumed with %x, want nothing", got)
+	}
+}
