@@ -22,24 +22,27 @@ type span = measure.Span
 
 // Classifier turns one patient's windows, in order, into events.
 type Classifier struct {
-	last carried
+	Model *Model // nil for the built-in one
+	last  carried
 }
 
 // carried is what was under way when an epoch ended.
 type carried struct {
-	next       int64 // the epoch that may continue it
-	still      bool  // a pause or an asystole
-	stillSince int64
-	arrest     bool // it followed a ventricular rhythm
+	next        int64 // the epoch that may continue it
+	ventricular bool  // a ventricular rhythm
+	still       bool  // a pause or an asystole
+	stillSince  int64
+	arrest      bool // it followed a ventricular rhythm
 }
 
 // analysis is the work on one window.
 type analysis struct {
 	*measure.Window
+	Scores
 	before, after carried
 	events        []event.Event
 
-	ventricular, noisy, lost [seconds]bool
+	ventricular, fibrillation, still, lost, noisy [seconds]bool
 }
 
 // Classify returns the events of a window's epoch.
@@ -48,11 +51,17 @@ func (c *Classifier) Classify(w *measure.Window) event.Epoch {
 	if c.last.next == w.Epoch {
 		a.before = c.last
 	}
+	m := cmp.Or(c.Model, &fitted)
+	a.ScoreArtefact(w, &m.Artefact)
+	a.ScoreBeats(w, &m.Beat)
+	a.ScoreRhythm(w, &m.Rhythm)
+	a.findVentricular()
 	a.findGaps()
+	a.findArtefact()
 	a.findRates()
 	c.last = a.after
 	slices.SortStableFunc(a.events, func(x, y event.Event) int { return cmp.Compare(x.From, y.From) })
-	return event.Epoch{Number: w.Epoch, Events: a.events}
+	return event.Epoch{Number: w.Epoch, Events: a.events, VentricularBeats: a.ventricularBeats()}
 }
 
 // report adds the part of an event that lies in the epoch.

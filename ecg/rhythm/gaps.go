@@ -30,12 +30,7 @@ func (a *analysis) findGaps() {
 			}
 		}
 	}
-	slices.SortFunc(lost, func(x, y span) int { return x.From - y.From })
-	var joined []span
-	for _, s := range lost {
-		joined = appendJoined(joined, s, 0)
-	}
-	for _, s := range joined {
+	for _, s := range joinSpans(lost, 0) {
 		if mark(&a.lost, s); s.Len() >= samplesIn(event.PauseOver) {
 			a.report(event.SignalLost, s, 0)
 		}
@@ -81,6 +76,7 @@ func (a *analysis) reportStill(gap span) (end int) {
 		kind = event.Asystole
 	}
 	a.report(kind, still, 0)
+	mark(&a.still, still)
 	if crosses(still, epochTo) {
 		a.after.still, a.after.stillSince, a.after.arrest = true, since, arrest
 	}

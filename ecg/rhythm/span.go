@@ -1,6 +1,7 @@
 package rhythm
 
 import (
+	"slices"
 	"time"
 
 	"statnet/ecg/rhythm/measure"
@@ -39,6 +40,15 @@ func appendJoined(spans []span, s span, bridge int) []span {
 		return spans
 	}
 	return append(spans, s)
+}
+
+// joinSpans sorts spans, and joins those that are at most bridge samples apart.
+func joinSpans(spans []span, bridge int) (out []span) {
+	slices.SortFunc(spans, func(x, y span) int { return x.From - y.From })
+	for _, s := range spans {
+		out = appendJoined(out, s, bridge)
+	}
+	return out
 }
 
 // without returns what remains of s outside the ascending spans.

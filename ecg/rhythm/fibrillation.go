@@ -1,0 +1,104 @@
+package rhythm
+
+import (
+	"statnet/ecg/event"
+	"statnet/ecg/rhythm/measure"
+)
+
+// flutterFrom is the rate from which a ventricular rhythm is flutter, 1/min.
+const flutterFrom = 250
+
+// reportVentricular divides a ventricular rhythm into fibrillation and tachycardia. Tachycardia that
+// borders on fibrillation stands by itself only if it is sustained.
+func (a *analysis) reportVentricular(whole span) {
+	sustained := samplesIn(event.Sustained)
+	var fibrillation []span
+	for _, s := range stretches(0, func(i int) bool { return a.mostlyChaotic(i, whole) }) {
+		if s = intersect(s, whole); s.Len() >= min(12*hz, max(samplesIn(event.MinFibrillation), whole.Len()/2)) {
+			fibrillation = appendJoined(fibrillation, s, sustained)
+		}
+	}
+	for i, s := range fibrillation {
+		if s.From-whole.From < sustained {
+			s.From = whole.From
+		}
+		if whole.To-s.To < sustained {
+			s.To = whole.To
+		}
+		fibrillation[i] = s
+		mark(&a.fibrillation, s)
+		a.report(event.VentricularFibrillation, s, 0)
+	}
+	for _, s := range without(whole, fibrillation) {
+		a.report(event.VentricularTachycardia, s, a.ventricularRate(s))
+	}
+}
+
+// mostlyChaotic reports whether most of the nine seconds around one, as far as they lie in a rhythm, are chaotic.
+func (a *analysis) mostlyChaotic(second int, rhythm span) bool {
+	around := intersect(span{From: (second - 4) * hz, To: (second + 5) * hz}, rhythm)
+	return around.Len() > 0 && 2*count(around, a.chaotic)*hz > around.Len()
+}
+
+// chaotic reports whether a second has flutter waves, or complexes that do not repeat.
+func (a *analysis) chaotic(second int) bool {
+	s := &a.Seconds[second]
+	if s.Periodic >= measure.Unit*7/10 {
+		return periodRate(s.Period) >= flutterFrom
+	}
+	from, to := a.BeatsIn(span{From: (second - 1) * hz, To: (second + 2) * hz})
+	repeating := 0
+	for i := from; i < to; i++ {
+		if a.Beats[i].Repeats > measure.Unit*9/10 {
+			repeating++
+		}
+	}
+	return 2*repeating <= to-from
+}
+
+// periodRate converts a period in 1/one samples to a rate, 1/min.
+func periodRate(period int32) int { return int((60*hz*one + period/2) / max(period, 1)) }
+
+// ventricularRate returns the rate of a ventricular tachycardia, or 0 if it cannot be measured. The
+// detector loses beats in fast, wide rhythms, so the period of the signal comes first; the beats count
+// only if no interval suggests a lost or an extra one.
+func (a *analysis) ventricularRate(s span) int {
+	if in := inEpoch(s); in.Len() >= 10*hz {
+		s = in
+	}
+	var periods, intervals []int32
+	for i := s.From/hz + 1; i < s.To/hz-1; i++ {
+		if a.Seconds[i].Periodic > measure.Unit/2 {
+			periods = append(periods, a.Seconds[i].Period)
+		}
+	}
+	from, to := a.BeatsIn(span{From: s.From, To: s.To + 1})
+	for i := from + 1; i < to; i++ {
+		intervals = append(intervals, int32(a.Beats[i].Position-a.Beats[i-1].Position)*one)
+	}
+	period, _ := typicalPeriod(periods)
+	interval, regular := typicalPeriod(intervals)
+	switch {
+	case len(periods) >= 3 && 3*len(periods)*hz >= s.Len() && (100*regular < 90*len(intervals) || 2*period < 3*interval):
+	case len(intervals) >= minRunBeats-1 && 100*regular >= 75*len(intervals):
+		period = interval
+	default:
+		return 0
+	}
+	if rate := periodRate(period); rate >= event.VentricularFrom {
+		return rate
+	}
+	return 0
+}
+
+// typicalPeriod returns the mean of the values within a third of their median, and how many those are.
+func typicalPeriod(v []int32) (period int32, n int) {
+	median := measure.Median(v)
+	var sum int64
+	for _, x := range v {
+		if 3*max(x-median, median-x) <= median {
+			sum, n = sum+int64(x), n+1
+		}
+	}
+	return int32(sum / int64(max(n, 1))), n
+}

@@ -1,0 +1,147 @@
+package main
+
+import (
+	"math"
+	"math/rand/v2"
+	"path/filepath"
+	"slices"
+
+	"statnet/ecg/rhythm/measure"
+	"statnet/ecg/score"
+	"statnet/ecg/wfdb"
+)
+
+// augmentation makes a copy of a record that could come from another patient or patch. Every copy is
+// at about 130 Hz and has a random polarity, gain, speed and position of the epochs' bounds.
+type augmentation struct {
+	databases []score.Database
+	turn      float64 // the lead is a mix of the record's two, turned from the first by up to this angle
+	noisy     bool    // stretches of recorded noise are added
+}
+
+var (
+	hearts = []score.Database{score.Arrhythmia, score.Malignant, score.Creighton}
+	beats  = []score.Database{score.Arrhythmia}
+
+	augmentations = []augmentation{
+		{databases: append([]score.Database{score.NoiseOnly}, hearts...), turn: math.Pi / 2},
+		{databases: append([]score.Database{score.NoiseOnly}, hearts...), turn: math.Pi / 2},
+		{databases: beats, turn: math.Pi / 4},
+		{databases: beats, noisy: true},
+		{databases: beats, turn: math.Pi / 4, noisy: true},
+	}
+)
+
+// loadLeads returns the first two signals of a record at strapHz, in microvolts.
+func loadLeads(path string) (leads [][]float64, _ error) {
+	record, err := wfdb.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	for signal := range min(2, len(record.Signals)) {
+		r, err := score.Resample(record, signal, strapHz)
+		if err != nil {
+			return nil, err
+		}
+		var lead []float64
+		if err := r.Read(0, func(c int32) error { lead = append(lead, 1000*r.Signals[0].Millivolts(c)); return nil }); err != nil {
+			return nil, err
+		}
+		leads = append(leads, lead)
+	}
+	return leads, nil
+}
+
+// loadNoises returns recorded electrode motion, twice because it is what imitates beats, and muscle noise.
+func loadNoises(dataDir string) (noises [][]float64, _ error) {
+	for _, name := range []string{"em", "em", "ma"} {
+		leads, err := loadLeads(filepath.Join(dataDir, "events", "nstdb", name))
+		if err != nil {
+			return nil, err
+		}
+		noises = append(noises, leads...)
+	}
+	return noises, nil
+}
+
+func (a augmentation) apply(labels *score.Labels, leads, noises [][]float64, seed uint64) (*recording, error) {
+	random := rand.New(rand.NewPCG(seed, 1))
+	rate := int64(strapHz * 1000 * logUniform(random, 0.85, 1.2))
+	r := &recording{labels: labels, hz: strapHz, augmented: true, otherLead: a.turn > 0 && len(leads) > 1,
+		start: random.Int64N(measure.Epoch * 1e6), speed: float64(rate) / (strapHz * 1000)}
+	x := a.mix(leads, random)
+	if a.noisy {
+		r.noise = addNoise(x, noises, random)
+	}
+	gain := logUniform(random, 0.5, 1.5) * float64(1-2*random.IntN(2))
+	return r, r.measure(wfdb.Microvolts(labels.Name, rate, int64(len(x)), func(sink func(int32) error) error {
+		for _, v := range x {
+			if err := sink(int32(v * gain)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}))
+}
+
+// mix returns a combination of the leads that changes every ten minutes, as if the patient had turned over.
+func (a augmentation) mix(leads [][]float64, random *rand.Rand) []float64 {
+	const stretch, change = 600 * strapHz, 2 * strapHz
+	x := slices.Clone(leads[0])
+	var angle, next, sin, cos float64
+	for i := 0; i < len(x) && len(leads) > 1; i++ {
+		if i%stretch == 0 {
+			if next = a.turn * (2*random.Float64() - 1); i == 0 {
+				angle = next
+			}
+		}
+		if left := change - i%stretch; left > 0 {
+			angle += (next - angle) / float64(left)
+			sin, cos = math.Sincos(angle)
+		}
+		x[i] = cos*leads[0][i] + sin*leads[1][i]
+	}
+	return x
+}
+
+// addNoise disturbs a part of every minute, and returns the noise's relative strength by second.
+func addNoise(x []float64, noises [][]float64, random *rand.Rand) []float64 {
+	var ranges []float64
+	for part := range slices.Chunk(x, 2*strapHz) {
+		ranges = append(ranges, slices.Max(part)-slices.Min(part))
+	}
+	slices.Sort(ranges)
+	strength := make([]float64, len(x)/strapHz+1)
+	for from := 15; from+50 < len(strength); from += 60 {
+		n, noise, level := 8+random.IntN(40), noises[random.IntN(len(noises))], logUniform(random, 0.05, 0.8)
+		part := standardised(noise[random.IntN(len(noise)-n*strapHz):][:n*strapHz])
+		for i, v := range part {
+			fade := min(1, float64(min(i, len(part)-i))/(strapHz/2))
+			x[from*strapHz+i] += v * fade * level * ranges[len(ranges)/2]
+			strength[from+i/strapHz] = level
+		}
+	}
+	return strength
+}
+
+// standardised returns v with the mean 0 and the standard deviation 1.
+func standardised(v []float64) []float64 {
+	mean, deviation := meanAndDeviation(v)
+	out := make([]float64, len(v))
+	for i, x := range v {
+		out[i] = (x - mean) / deviation
+	}
+	return out
+}
+
+func meanAndDeviation(v []float64) (mean, deviation float64) {
+	var squares float64
+	for _, x := range v {
+		mean, squares = mean+x/float64(len(v)), squares+x*x/float64(len(v))
+	}
+	return mean, math.Sqrt(max(squares-mean*mean, 1e-9))
+}
+
+func logUniform(random *rand.Rand, low, high float64) float64 {
+	return low * math.Pow(high/low, random.Float64())
+}

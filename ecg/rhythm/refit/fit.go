@@ -1,0 +1,134 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"slices"
+
+	"statnet/ecg/event"
+	"statnet/ecg/rhythm"
+	"statnet/ecg/score"
+)
+
+// models are the one fitted to all patients, and for each patient one that has not seen that patient.
+type models struct {
+	all     *rhythm.Model
+	without map[string]*rhythm.Model
+}
+
+// fitFolds deals the patients into folds, in the order of their names.
+func fitFolds(all []*recording, folds int) models {
+	var patients []string
+	known := make([]targets, len(all))
+	for _, r := range all {
+		patients = append(patients, r.labels.Patient())
+	}
+	inParallel(len(all), func(i int) {
+		if r := all[i]; r.augmented || r.hz == 0 {
+			known[i] = r.targets()
+		}
+	})
+	slices.Sort(patients)
+	patients = slices.Compact(patients)
+	fitted := make([]*rhythm.Model, folds+1)
+	inParallel(folds+1, func(fold int) {
+		used := slices.Clone(known)
+		for i, r := range all {
+			if fold < folds && slices.Index(patients, r.labels.Patient())%folds == fold {
+				used[i] = targets{}
+			}
+		}
+		fitted[fold] = fit(all, used)
+	})
+	m := models{all: fitted[folds], without: map[string]*rhythm.Model{}}
+	for i := 0; i < len(patients) && folds > 0; i++ {
+		m.without[patients[i]] = fitted[i%folds]
+	}
+	return m
+}
+
+// fit trains the three classifiers in turn; known[i] are the targets of all[i].
+func fit(all []*recording, known []targets) *rhythm.Model {
+	var m rhythm.Model
+	var artefact, beat, rhythms examples
+	scores := make([][]rhythm.Scores, len(all))
+	for i, r := range all {
+		for _, t := range known[i].artefact {
+			artefact.add(r.windows[t.window].Seconds[t.index].Features[:], t)
+		}
+		if len(known[i].rhythm)+len(known[i].beat) > 0 {
+			scores[i] = make([]rhythm.Scores, len(r.windows))
+		}
+	}
+	m.Artefact = artefact.train()
+	for i, r := range all {
+		for k := range scores[i] {
+			scores[i][k].ScoreArtefact(r.windows[k], &m.Artefact)
+		}
+		for _, t := range known[i].beat {
+			in := scores[i][t.window].BeatInputs(r.windows[t.window], t.index)
+			beat.add(in[:], t)
+		}
+	}
+	m.Beat = beat.train()
+	for i, r := range all {
+		for k := range scores[i] {
+			scores[i][k].ScoreBeats(r.windows[k], &m.Beat)
+		}
+		for _, t := range known[i].rhythm {
+			in := scores[i][t.window].RhythmInputs(r.windows[t.window], t.index)
+			rhythms.add(in[:], t)
+		}
+	}
+	m.Rhythm = rhythms.train()
+	return &m
+}
+
+// findings returns what a model finds in a recording that is not augmented.
+func (r *recording) findings(m *rhythm.Model) (f score.Findings) {
+	c := rhythm.Classifier{Model: m}
+	for _, w := range r.windows {
+		epoch := c.Classify(w)
+		for _, e := range epoch.Events {
+			e.From, e.To = max(e.From-r.start, 0), min(e.To-r.start, int64(r.labels.Seconds*1e6))
+			f.Events = append(f.Events, e)
+		}
+		for _, at := range epoch.VentricularBeats {
+			f.VentricularBeats = append(f.VentricularBeats, at-r.start)
+		}
+	}
+	f.Events = event.Join(f.Events)
+	return f
+}
+
+func figures(all []*recording, hz int, model func(patient string) *rhythm.Model) score.Figures {
+	var counts []score.Counts
+	for _, r := range all {
+		if !r.augmented && r.hz == hz {
+			counts = append(counts, r.labels.Count(r.findings(model(r.labels.Patient()))))
+		}
+	}
+	return score.EventFigures(counts)
+}
+
+// printFigures prints a table with a column for each rate, fitted and cross-validated.
+func printFigures(out io.Writer, all []*recording, m models) {
+	titles := []string{"fitted", "fitted, 130 Hz", "cross-validated", "cross-validated, 130 Hz"}
+	choices := []func(string) *rhythm.Model{func(string) *rhythm.Model { return m.all }, func(p string) *rhythm.Model { return m.without[p] }}
+	if len(m.without) == 0 {
+		titles = titles[:2]
+	}
+	columns := make([]score.Figures, len(titles))
+	inParallel(len(columns), func(i int) { columns[i] = figures(all, i%2*strapHz, choices[i/2]) })
+	fmt.Fprintf(out, "%-31s", "% or per hour (count/of)")
+	for _, title := range titles {
+		fmt.Fprintf(out, " %24s", title)
+	}
+	for row, f := range columns[0] {
+		fmt.Fprintf(out, "\n%-31s", f.Name)
+		for _, c := range columns {
+			fmt.Fprintf(out, " %24s", fmt.Sprintf("%.2f (%.0f/%.0f)", c[row].Value(), c[row].Count, c[row].Of))
+		}
+	}
+	fmt.Fprintln(out)
+}
