@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -42,7 +43,7 @@ func TestSynthHistoryIsWholeEpochs(t *testing.T) {
 		if got, want := mem.closed[patient], (now+microsPerEpoch-1)/microsPerEpoch; got != want {
 			t.Errorf("closed through %d, want %d: the epoch in which it ends", got, want)
 		}
-		if n := len(mem.beats[patient]); n < 900 || n > 1300 {
+		if n := len(mem.beats[patient]); n < 15*50 || n > 15*100 {
 			t.Errorf("beats in 15 minutes = %d", n)
 		}
 		before := len(mem.beats[patient])
@@ -154,7 +155,7 @@ func TestRestartCatchesUp(t *testing.T) {
 		mem := newMemory()
 		mem.state[patient] = fmt.Appendf(nil, `{"kind":"synth","until":%d,"run":1,"live":true,"resume":{"start":1,"line":"AA=="}}`, time.Now().Add(-time.Hour).UnixMicro())
 		playLive(t, synthOf(config.Source{RateHz: 100, Live: true}), mem, time.Minute)
-		if n := len(mem.beats[patient]); n < 3600*9/10 || len(mem.gaps[patient]) != 0 {
+		if n := len(mem.beats[patient]); n < 60*50 || len(mem.gaps[patient]) != 0 {
 			t.Errorf("%d beats and gaps %v after an hour off, want more", n, mem.gaps[patient])
 		}
 	})
@@ -178,8 +179,37 @@ func TestClockJumpIsAGap(t *testing.T) {
 		if len(gaps) != 1 || gaps[0].Cause != "clock" || gaps[0].To-gaps[0].From < 3500*microsPerSecond {
 			t.Errorf("gaps = %+v, want one of an hour", gaps)
 		}
-		if n := len(mem.beats[patient]); n < 50 || n > 90 {
+		if n := len(mem.beats[patient]); n < 45 || n > 100 {
 			t.Errorf("beats = %d in a minute of signal", n)
+		}
+	})
+}
+
+// TestSynthPatientSurvivesARestart: the rate of every hour follows from the seed and the time,
+// whichever run of the source generates it, and the patient has a night.
+func TestSynthPatientSurvivesARestart(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		// beats counts those of the five minutes before now, in the run after the given one.
+		beats := func(seed uint64, run int) int {
+			mem := newMemory()
+			mem.state[patient] = fmt.Appendf(nil, `{"kind":"synth","until":%d,"run":%d}`, time.Now().Add(-5*time.Minute).UnixMicro(), run)
+			src := synthOf(config.Source{RateHz: 100, Seed: seed, History: config.Duration(time.Hour)})
+			if err := src.Run(t.Context(), mem.state[patient], mem.put(patient)); err != nil {
+				t.Fatal(err)
+			}
+			return len(mem.beats[patient])
+		}
+		var day []int
+		for range 8 {
+			first, later, other := beats(1, 1), beats(1, 2), beats(2, 1)
+			if later < first-2 || later > first+2 {
+				t.Errorf("at %v: %d beats in one run and %d in the next", time.Now(), first, later)
+			}
+			day = append(day, first, other)
+			time.Sleep(3 * time.Hour)
+		}
+		if low, high := slices.Min(day), slices.Max(day); high-low < 5*15 {
+			t.Errorf("two patients have %d to %d beats in five minutes over a day, want rates 15/min apart", low, high)
 		}
 	})
 }
