@@ -19,7 +19,7 @@ type Flags uint16
 
 // The flags, by bit.
 const (
-	First      Flags = 1 << iota // first beat of a segment, or RR unknown (RR = 0)
+	First      Flags = 1 << iota // first beat of a segment, or RR unknown, as after an overload (RR = 0)
 	Range                        // RR outside [MinRR, MaxRR]
 	Jump                         // RR differs from the previous one by more than 20 %
 	Quality                      // found while the signal quality was bad

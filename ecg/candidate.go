@@ -14,6 +14,10 @@ type candidate struct {
 	index int64 // R peak: sample
 	frac  int32 // 1/1024 sample
 	amp   int32 // raw uV
+	raw   span  // of the raw signal within stepHoldMS of the R peak
+
+	faint    bool // too small beside the usual beat to be one
+	overload bool // shaped like an overload of the amplifier
 }
 
 // candidates is a bounded queue, oldest first.
@@ -49,8 +53,8 @@ type tracker struct {
 	v  int64 // its value
 }
 
-// follow looks at the newest sample; it reports whether a maximum stands.
-func (t *tracker) follow(f *filter) bool {
+// follow looks at the newest sample; it reports whether a maximum has stood for confirm samples.
+func (t *tracker) follow(f *filter, confirm int64) bool {
 	n := f.n - 1
 	v := f.m[n&f.mask]
 	switch {
@@ -59,7 +63,7 @@ func (t *tracker) follow(f *filter) bool {
 	case t.on && v > t.v:
 		t.p, t.v = n, v
 	}
-	return t.on && n-t.p >= f.confirm
+	return t.on && n-t.p >= confirm
 }
 
 // next leaves the maximum that stood and looks for the one behind it: the
@@ -95,5 +99,10 @@ func (f *filter) candidateAt(p int64) (c candidate, ok bool) {
 		c.slope = max(c.slope, abs(int64(f.d[i&f.mask])))
 	}
 	c.index, c.frac, c.amp = f.fiducial(q)
-	return c, !f.isStep(q)
+	c.raw = f.span(max(c.index-f.hold, 0), max(c.index, min(c.index+f.hold, f.n-1)))
+	if f.isStep(q) {
+		return c, false
+	}
+	c.overload = f.isOverload(q)
+	return c, true
 }

@@ -8,7 +8,7 @@ func (d *Detector) decide(c candidate, out []Peak) []Peak {
 		return out
 	case c.f < d.floor():
 		d.toNoise(c)
-	case c.v <= d.v.threshold(d.t.ThresholdV) || c.f <= d.b.threshold(d.t.ThresholdF) || d.tWave(c):
+	case c.faint || c.v <= d.v.threshold(d.t.ThresholdV) || c.f <= d.b.threshold(d.t.ThresholdF) || d.tWave(c):
 		d.toNoise(c)
 		d.noise.push(c)
 	default:
@@ -44,16 +44,18 @@ func (d *Detector) toNoise(c candidate) {
 func (d *Detector) beat(c candidate, weight int32, how Flags, out []Peak) []Peak {
 	d.v.beat(c.v, &d.topV, weight)
 	d.b.beat(c.f, &d.topB, weight)
+	d.distrust.steady = inARow(d.isSteady(c), d.distrust.steady)
+	if d.distrust.holds(c.p) {
+		how |= First | Quality
+	}
 	if d.recent {
-		switch rr := c.index - d.last.index; {
-		case rr < 3*d.f.second:
-			d.rate.put(rr)
-		case d.missed(c):
-			how |= Quality
-		}
+		how |= d.putInterval(c)
 	}
 	d.recent, d.last, d.restart = true, c, c.p
 	d.searchDelay = d.rate.searchDelay(d.t.SearchAfter, d.f.second)
+	if d.confirm = d.f.confirm; d.rate.isFast(d.f.second) && c.p >= d.distrust.until { // movement after an overload is fast, too
+		d.confirm = fastConfirmMS * d.f.second / 1000
+	}
 	d.noise.dropUntil(c.p)
 	if d.fresh {
 		how |= First
@@ -69,11 +71,32 @@ func (d *Detector) beat(c candidate, weight int32, how Flags, out []Peak) []Peak
 	return append(out, Peak{Index: c.index, Frac: c.frac, Amp: c.amp, Flags: how})
 }
 
+// putInterval learns from the interval that ends in c. It returns Quality for a pause that may be none.
+func (d *Detector) putInterval(c candidate) Flags {
+	rr := c.index - d.last.index
+	if rr >= 3*d.f.second {
+		if d.missed(c) {
+			return Quality
+		}
+		return 0
+	}
+	onTime := d.rate.repeats(rr, 1) || d.rate.repeats(rr, 2) // the latter in bigeminy
+	if onTime && !d.quality.bad && !d.distrust.holds(c.p) {
+		d.usual.add(c)
+	}
+	d.rate.put(rr)
+	return 0
+}
+
 // missed reports that something between the last beat and c may have been one:
 // then the heart did not pause. P and T waves are smaller.
 func (d *Detector) missed(c candidate) bool {
+	level := d.v.signal
+	if d.restart > d.last.p { // the levels have restarted from the pause itself
+		level = max(level, min(c.v, d.last.v))
+	}
 	for _, x := range d.noise.of[:d.noise.n] {
-		if x.p < c.p && 16*x.v > d.v.signal {
+		if x.p < c.p && 16*x.v > level {
 			return true
 		}
 	}
@@ -90,7 +113,7 @@ func (d *Detector) searchBack(n int64, out []Peak) []Peak {
 	best := -1
 	for i := range d.noise.n {
 		c := &d.noise.of[i]
-		if c.at <= n && c.v > v && c.f > f && !d.refractory(*c) && !d.tWave(*c) &&
+		if c.at <= n && !c.faint && c.v > v && c.f > f && !d.refractory(*c) && !d.tWave(*c) &&
 			(best < 0 || c.v > d.noise.of[best].v) {
 			best = i
 		}

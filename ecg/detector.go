@@ -12,9 +12,11 @@ type Detector struct {
 	t   Tuning // with defaults
 	f   filter
 
-	track   tracker
-	lead    leadCheck // is there a signal
-	quality qualityCheck
+	track    tracker
+	lead     leadCheck // is there a signal
+	quality  qualityCheck
+	usual    usualBeat
+	distrust distrust
 
 	// Learning: candidates wait until levels are known.
 	learning  bool
@@ -30,6 +32,7 @@ type Detector struct {
 	recent      bool       // last is a beat of this stretch
 	last        candidate  // the last beat
 	searchDelay int64      // search-back when this many samples followed last.p
+	confirm     int64      // a maximum stands after so many samples; fewer in a fast rhythm
 	stale       bool       // nothing changed since search-back last found nothing
 	restart     int64      // sample of the last beat or restart of the levels
 	fresh       bool       // the next peak is the first of a stretch
@@ -48,8 +51,8 @@ func New(cfg Config) (*Detector, error) {
 
 // reset forgets the segment.
 func (d *Detector) reset() {
-	d.f.n = 0
-	d.lead = leadCheck{}
+	d.f.n, d.confirm = 0, d.f.confirm
+	d.lead, d.usual, d.distrust = leadCheck{}, usualBeat{}, distrust{}
 	d.begin(0)
 }
 
@@ -74,10 +77,12 @@ func (d *Detector) Put(count int32, out []Peak) []Peak {
 	d.f.put(d.cfg.Microvolts(count))
 	ended := d.lead.put(d, count)
 	switch {
-	case d.lead.off:
-		if d.lead.railed && d.lead.settled(&d.f) {
+	case d.lead.off && d.lead.railed:
+		if d.lead.settled(&d.f) {
 			d.back()
 		}
+	case d.lead.off:
+		d.watch()
 	case d.lead.rail == railRun:
 		out = d.leadOff(out)
 		d.lead.railed = true
@@ -94,7 +99,7 @@ func (d *Detector) Put(count int32, out []Peak) []Peak {
 func (d *Detector) step(out []Peak) []Peak {
 	n := d.f.n - 1
 	d.quality.put(&d.f)
-	if d.track.follow(&d.f) {
+	if d.track.follow(&d.f, d.confirm) {
 		out = d.take(d.track.p, out)
 		d.track.next(&d.f)
 	}
@@ -115,10 +120,15 @@ func (d *Detector) step(out []Peak) []Peak {
 // its maxima.
 func (d *Detector) second(out []Peak) []Peak {
 	w := &d.lead
+	if d.f.n-d.last.p > d.searchDelay+d.f.confirm {
+		d.distrust.steady = 0
+	}
+	d.usual.expire(&d.f, w.now)
+	w.now.small, w.now.distrusted = d.usual.dwarfs(w.now.topB), d.distrust.holds(d.f.n)
 	w.close(d.floor())
 	if w.off {
-		if !w.railed && !w.last.noSignal {
-			d.back()
+		if !w.railed && w.weakSeconds == 0 && !w.last.railed {
+			d.resume()
 		}
 		return out
 	}
@@ -143,6 +153,32 @@ func (d *Detector) back() {
 	d.begin(d.f.n)
 }
 
+// watch collects candidates while the lead is off for stillness: the one that ends the
+// stillness is a beat, too.
+func (d *Detector) watch() {
+	if !d.track.follow(&d.f, d.confirm) {
+		return
+	}
+	if c, ok := d.measure(d.track.p); ok {
+		d.pending.push(c)
+	}
+	d.track.next(&d.f)
+}
+
+// resume starts a new stretch after stillness, with the candidates of the second that
+// ended it. That second counts in the levels no higher than the usual beat, because
+// an electrode that is put back makes far larger waves.
+func (d *Detector) resume() {
+	track, pending, last := d.track, d.pending, d.lead.last
+	d.back()
+	d.track, d.pending = track, pending
+	d.pending.dropUntil(d.f.n - 1 - d.f.second - d.f.confirm)
+	if share := min(256*d.usual.height/max(last.topB, 1), 256); share > 0 {
+		d.topB.add(last.topB * share / 256)
+		d.topV.add(last.topM / 256 * share / 256 * share) // energy goes by the square
+	}
+}
+
 // leadOff ends the stretch. What came before is finished; a maximum that the
 // saturated samples made themselves is not.
 func (d *Detector) leadOff(out []Peak) []Peak {
@@ -151,6 +187,9 @@ func (d *Detector) leadOff(out []Peak) []Peak {
 	}
 	out = d.finish(out)
 	d.lead.off = true
+	if d.lead.weakSeconds < weakOff { // saturated or dead: the electrode may come back elsewhere
+		d.usual = usualBeat{}
+	}
 	return out
 }
 
@@ -205,7 +244,7 @@ func (d *Detector) relevel() {
 // take passes the candidate at p on, or lets it wait while levels are being
 // learned. One that a step of the baseline made is dropped and moves no level.
 func (d *Detector) take(p int64, out []Peak) []Peak {
-	c, ok := d.f.candidateAt(p)
+	c, ok := d.measure(p)
 	if !ok {
 		return out
 	}
@@ -214,6 +253,18 @@ func (d *Detector) take(p int64, out []Peak) []Peak {
 		return out
 	}
 	return d.decide(c, out)
+}
+
+// measure returns the candidate at p, compared with the usual beat; ok is false if a
+// step of the baseline made it.
+func (d *Detector) measure(p int64) (c candidate, ok bool) {
+	c, ok = d.f.candidateAt(p)
+	if c.overload && c.f > 2*d.usual.height {
+		d.distrust.extend(p, d.f.second)
+	}
+	c.faint = d.usual.faint(&d.f, c)
+	d.lead.now.wave = d.lead.now.wave || !c.faint && c.f >= d.floor()
+	return c, ok
 }
 
 // Seconds returns how many whole seconds of the segment are complete, and how

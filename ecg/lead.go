@@ -15,6 +15,9 @@ type tally struct {
 	low, high        int32 // raw range, uV
 	topB, topD, topM int64
 	railed           bool
+	small            bool // far below the usual beat
+	wave             bool // it had a candidate that was neither faint nor below the floor
+	distrusted       bool // after an overload
 	noSignal         bool // set when the second is complete
 }
 
@@ -22,7 +25,7 @@ type tally struct {
 //
 // A saturated or dead lead is off: the detector stops, and the signal that comes
 // back is learned anew, because an interval across it would be invented. After
-// saturation that is as soon as the filters have forgotten it, otherwise after
+// saturation that is as soon as the filters have forgotten it, otherwise with
 // the first second with a signal. Seconds that are merely weak may be a heart
 // that pauses, so the interval over them remains, though from the fifth in a row
 // on they are not observed; eight mean that the lead is off. A lead that hangs in
@@ -79,14 +82,14 @@ func (d *Detector) railed(count int32) bool {
 }
 
 // close completes the second and says whether it had a signal. It is weak if its
-// filtered signal stays below floor.
+// filtered signal stays below floor, or if it has only faint waves.
 func (c *leadCheck) close(floor int64) {
 	t := &c.now
 	dead := t.high-t.low < deadUV
 	c.deadSeconds = inARow(dead, c.deadSeconds)
 	c.noisy = c.noisy && t.topB < 8*noiseUV
-	c.weakSeconds = inARow(dead || c.noisy || t.topB < floor, c.weakSeconds)
-	t.noSignal = t.railed || dead || c.weakSeconds > restOff
+	c.weakSeconds = inARow(dead || c.noisy || t.topB < floor || t.small && !t.wave, c.weakSeconds)
+	t.noSignal = t.railed || t.distrusted || dead || c.weakSeconds > restOff
 	c.complete++
 	if !t.noSignal {
 		c.observed++

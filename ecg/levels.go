@@ -41,6 +41,23 @@ func (r *rates) put(rr int64) {
 	}
 }
 
+// In a fast, wide rhythm the integrated signal of the next beat overtakes a maximum
+// within the usual 200 ms, and two beats would become one.
+const (
+	fastBelowMS   = 450 // mean of the last eight intervals
+	fastConfirmMS = 140
+)
+
+func (r *rates) isFast(second int64) bool {
+	sum, n := sumOf(&r.all, r.nAll)
+	return n == 8 && 1000*sum < fastBelowMS*n*second
+}
+
+// repeats reports whether rr is within 20 % of the interval so many places before it.
+func (r *rates) repeats(rr, back int64) bool {
+	return 5*abs(rr-r.all[(r.nAll+8-back)%8]) <= rr
+}
+
 // searchDelay returns factor/256 times the expected interval: the smaller average,
 // one second while fewer than two intervals are known.
 func (r *rates) searchDelay(factor int32, second int64) int64 {

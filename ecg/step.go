@@ -25,7 +25,7 @@ const (
 // Levels that the segment does not show long enough prove nothing: false.
 func (f *filter) isStep(q int64) bool {
 	c := q - f.delay
-	at, jump := f.steepest(max(c-f.seek, 0), c+f.seek)
+	at, jump := f.steepest(max(c-f.seek, 0), c+f.seek, f.rise)
 	if jump == 0 || at < f.hold || at+f.rise+f.hold >= f.n {
 		return false
 	}
@@ -43,9 +43,9 @@ func (f *filter) isStep(q int64) bool {
 
 // steepest returns where in [lo, hi] the raw signal moves most within rise
 // samples, the first of equals, and by how much.
-func (f *filter) steepest(lo, hi int64) (at, jump int64) {
-	for i := lo; i <= min(hi, f.n-1)-f.rise; i++ {
-		if v := int64(f.x[(i+f.rise)&f.mask]) - int64(f.x[i&f.mask]); abs(v) > abs(jump) {
+func (f *filter) steepest(lo, hi, rise int64) (at, jump int64) {
+	for i := lo; i <= min(hi, f.n-1)-rise; i++ {
+		if v := int64(f.x[(i+rise)&f.mask]) - int64(f.x[i&f.mask]); abs(v) > abs(jump) {
 			at, jump = i, v
 		}
 	}

@@ -129,7 +129,7 @@ func TestSteepestLooksAtTakenSamplesOnly(t *testing.T) {
 		{"the move ends with the range", f.ring - 20, f.ring, f.ring - f.rise, -1000},
 		{"the move ends behind the range", f.ring - 20, f.ring - 1, 0, 0},
 	} {
-		if at, by := f.steepest(tt.lo, tt.hi); at != tt.wantAt || by != tt.wantBy {
+		if at, by := f.steepest(tt.lo, tt.hi, f.rise); at != tt.wantAt || by != tt.wantBy {
 			t.Errorf("%s: steepest = %d at %d, want %d at %d", tt.name, by, at, tt.wantBy, tt.wantAt)
 		}
 	}
