@@ -1,0 +1,58 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"statnet/chain/course"
+	"statnet/config"
+	"statnet/ecg/event"
+	"statnet/internal/provision"
+	"statnet/stat"
+)
+
+// TestCourseOfAWeek queries the longest window with ECG about 16 patients of one gateway. The size of
+// an answer depends on the window alone, so half an hour of recordings reaches every limit. With
+// STATNET_FULL=1 the first patient has recorded the whole week.
+func TestCourseOfAWeek(t *testing.T) {
+	t.Parallel()
+	const patients, week = 16, 7 * 24 * time.Hour
+	window, to := latest(week)
+	history := map[string]time.Duration{}
+	if os.Getenv("STATNET_FULL") == "1" {
+		history["p-0001"] = week
+	}
+	recorded := func(patient string) time.Duration { return cmp.Or(history[patient], 30*time.Minute) }
+	c := provisioned(t, provision.Spec{
+		Verifiers: 1, Servers: 1, Gateways: 1, Patients: patients,
+		Policy: func(c *config.Cluster) []config.Rule {
+			return []config.Rule{{Querier: "dr-a", Purpose: "clinical", MinCohort: 1, Patients: c.Gateways[0].Patients,
+				Signals: []string{"rr"}, Statistics: []string{string(stat.Course), config.ECG}}}
+		},
+		Sources: func(_ int, patient string) []config.Source {
+			return []config.Source{{Kind: config.SourceSynth, RateHz: 130, Rhythm: "pause", Start: to.Add(-recorded(patient)), History: config.Duration(recorded(patient))}}
+		},
+	})
+	c.start("v1", "s1", "gw-1")
+	receipt := filepath.Join(t.TempDir(), "week.receipt")
+	out, _ := succeeds(t, append([]string{"query", "--config", c.file("dr-a"), "--output", "json", "--stat", "course", "--ecg", "--receipt", receipt}, window...)...)
+	courses := decode[struct{ Value []stat.PatientCourse }](t, out).Value
+	if len(courses) != patients {
+		t.Fatalf("%d patients, want %d", len(courses), patients)
+	}
+	for _, p := range courses {
+		epochs := int(recorded(p.Patient) / (5 * time.Minute))
+		if p.AnalysedSeconds != uint64(300*epochs) || len(p.ECG) != min(epochs, course.MaxStrips) || len(p.Pauses) == 0 {
+			t.Fatalf("%s: %d s analysed, %d strips, %d pauses; want those of %d epochs", p.Patient, p.AnalysedSeconds, len(p.ECG), len(p.Pauses), epochs)
+		}
+		if first := p.Events[0]; first.Kind != event.Pause || first.Source != stat.FromECG || p.StripOf(first) == nil {
+			t.Errorf("%s: the first event is %+v, want a pause from the ECG with its strip", p.Patient, first)
+		}
+	}
+	succeeds(t, "ledger", "verify", receipt, "--config", c.file("op-1"))
+}
