@@ -12,6 +12,7 @@ import (
 	"statnet/chain/course"
 	"statnet/chain/record"
 	"statnet/crypto/zk"
+	"statnet/ecg/event"
 	"statnet/ecg/strip"
 )
 
@@ -19,7 +20,7 @@ const first = 5_984_352
 
 // day has the states of a window of so many epochs, behind a first one. An ill heart has few
 // pairs, many bins and large squares.
-func day(t *testing.T, epochs int, ill bool, seed uint64) course.Course {
+func day(t testing.TB, epochs int, ill bool, seed uint64) course.Course {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 1))
 	s, c := zk.State{}, course.Course{Points: []course.Point{{}}}
@@ -57,7 +58,7 @@ func day(t *testing.T, epochs int, ill bool, seed uint64) course.Course {
 }
 
 // encoded is a course as a gateway writes it.
-func encoded(t *testing.T, c course.Course, epochs int, ecg bool) []byte {
+func encoded(t testing.TB, c course.Course, epochs int, ecg bool) []byte {
 	t.Helper()
 	plain, err := c.Encode(epochs, ecg)
 	if err != nil {
@@ -178,6 +179,9 @@ func TestDecodeIsTheInverse(t *testing.T) {
 
 func FuzzDecode(f *testing.F) {
 	f.Add(make([]byte, course.Size(0, false)))
+	c := day(f, 3, true, 1)
+	note(c, 1, piece(event.Asystole, 1, 280, 300))
+	f.Add(encoded(f, c, 3, false))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if c, err := course.Decode(b); err == nil {
 			telling(c, 12)

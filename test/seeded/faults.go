@@ -287,4 +287,12 @@ var Faults = []Fault{
 		"opt.DeferTestKeys && k.insecure", "opt.DeferTestKeys", "crypto/zk", "TestKeysOfACeremonyAreNeverDeferred"},
 	{"keys without a second phase are loaded (delta = gamma)", "crypto/zk",
 		"if g.Delta.Equal(&g.Gamma) {", "if g.Delta.Equal(&g.Gamma) && false {", "crypto/zk", "TestLoadRefusesKeysOfNoFinishedSetup"},
+
+	// Notes and courses.
+	{"notes of version 2 are committed before rules 6", "roles/gateway",
+		"\t\t\tnotes = notes.Version1()\n", "", "roles/gateway", "TestNotesVersion2BeginWithRules6"},
+	{"notes of version 2 list other pauses than they commit to", "ecg/strip",
+		"if o.pausesDigest() != committed {", "if o.pausesDigest() != committed && false {", "ecg/strip", "TestVersion2ThatIsRefused"},
+	{"a course of rules 5 must have the size of rules 6", "chain/judge",
+		"if j.Query.Rules() < fsm.PresenceRules {", "if j.Query.Rules() < fsm.TallyRules {", "chain/judge", "TestTheSizeOfACourseFollowsTheRules"},
 }
