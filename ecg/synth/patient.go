@@ -63,7 +63,7 @@ func newPerson(p Patient) *person {
 		bedtime:         d.between(21.5, 23.5),
 		wakeTime:        d.between(5.5, 7.5),
 		breathHz:        d.between(0.20, 0.30),
-		sinusArrhythmia: d.between(0.008, 0.026),
+		sinusArrhythmia: d.between(0.014, 0.032),
 		noiseUV:         d.between(6, 12),
 		wanderUV:        d.between(30, 90),
 		ectopy: ectopy{

@@ -2,6 +2,7 @@ package synth
 
 import (
 	"math"
+	"os"
 	"slices"
 	"testing"
 	"time"
@@ -84,9 +85,14 @@ func TestAConfiguredRateHoldsDayAndNight(t *testing.T) {
 }
 
 // TestHealthyPatientsAreQuietAllDay applies the gateway's rules to every epoch of a day.
+// STATNET_FULL=1 tries more patients than those of the demo.
 func TestHealthyPatientsAreQuietAllDay(t *testing.T) {
+	patients := uint64(9)
+	if os.Getenv("STATNET_FULL") == "1" {
+		patients = 200
+	}
 	const epoch = int64(stat.EpochSeconds * time.Second)
-	for seed := uint64(wardSeed); seed < wardSeed+9; seed++ {
+	for seed := uint64(wardSeed); seed < wardSeed+patients; seed++ {
 		var cleaner ecg.Cleaner
 		var prev int32
 		totals := make([]stat.Totals, 288)
@@ -108,6 +114,9 @@ func TestHealthyPatientsAreQuietAllDay(t *testing.T) {
 			sums.CountRhythm()
 			if beats := sums.N + sums.REJ; beats <= 5*50 || beats >= 5*100 || sums.Analysable != 1 || sums.Irregular != 0 || 10*sums.REJ > beats {
 				t.Errorf("seed %d, epoch %d: %d beats, %d rejected, analysable %d, irregular %d", seed, k, beats, sums.REJ, sums.Analysable, sums.Irregular)
+			}
+			if ppm := 1_000_000 * (sums.NIRR + sums.REJ) / (sums.M + sums.REJ); ppm >= stat.IrregularityPPM {
+				t.Errorf("seed %d, epoch %d: an irregularity of %d ppm raises the screening flag", seed, k, ppm)
 			}
 		}
 	}
