@@ -72,6 +72,9 @@ func (h heart) totals(from, to int64) (all stat.Totals) {
 // sums adds the accepted beats of the epochs [from, to) in the plainest way.
 func (h heart) sums(from, to int64) stat.Totals {
 	var t stat.Totals
+	if len(h.beats) == 0 { // the patient has an ECG instead
+		return t
+	}
 	var prev int32
 	for _, b := range h.beats {
 		inside := b.At/microsPerEpoch >= from && b.At/microsPerEpoch < to

@@ -48,6 +48,8 @@ type Options struct {
 	Absent []string
 	// Early patients take their patches off five minutes before the others.
 	Early []string
+	// ECG has, by patient, a text file with 125 samples a second that replaces her list of heartbeats.
+	ECG map[string][]byte
 }
 
 const (
@@ -113,6 +115,10 @@ func write(t testing.TB, opt Options, end time.Time) *Net {
 		Gateways: opt.Gateways, Servers: opt.Servers, Verifiers: opt.Verifiers, Patients: opt.Patients,
 		Addresses: wardtest.Addresses(t, opt.Servers, opt.Verifiers), Queriers: opt.Queriers, Policy: opt.Policy, LogLevel: "debug", Proofs: opt.Proofs,
 		Sources: func(_ int, patient string) []config.Source {
+			if samples, ok := opt.ECG[patient]; ok {
+				file := testkit.Write(t, n.File(fmt.Sprintf("ecg-%d.csv", slices.Index(slices.Sorted(maps.Keys(opt.ECG)), patient))), samples)
+				return []config.Source{{Kind: config.SourceRR, File: file, RateHz: 125, Unit: "uV", Start: end.Add(-history)}}
+			}
 			return []config.Source{{Kind: config.SourceRR, File: n.heart(patient)}}
 		},
 	})

@@ -1,0 +1,64 @@
+//go:build e2e
+
+package network
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/ecg/event"
+	"statnet/stat"
+)
+
+// arrest is an ECG whose heart stops after 290 s and beats again after 910 s, so that its second
+// and third epoch have no beat.
+func arrest() (samples []byte) {
+	qrs := []int{0, -100, 400, 1200, 500, -250, -100, 0}
+	for i := range int(history/time.Second) * 125 {
+		microvolts := (i*7+i/13)%9 - 4
+		if second, at := i/125, i%100; at < len(qrs) && (second < 290 || second >= 910) {
+			microvolts += qrs[at]
+		}
+		samples = fmt.Appendf(samples, "%d\n", microvolts)
+	}
+	return samples
+}
+
+// TestBeatlessEpochsWithProofs: verifiers accept the proofs of two beatless epochs and of the one
+// behind them. The doctor gets their notes, and a cohort result does not count the patient in them.
+func TestBeatlessEpochsWithProofs(t *testing.T) {
+	n := Start(t, Options{Gateways: 1, Patients: 3, Timeout: 3 * time.Minute, Proofs: testKeys(t), ECG: map[string][]byte{"p-0001": arrest()},
+		Policy: func(c *config.Cluster) []config.Rule {
+			rule := config.Rule{Querier: "dr-a", Statistics: []string{"mean", "course"}, Signals: []string{"rr"}, MinCohort: 2, Purpose: "clinical"}
+			rule.Cohorts, rule.Patients = []string{c.Cohorts[0].ID}, c.Cohorts[0].Patients
+			return []config.Rule{rule}
+		}})
+	her := record.PseudonymOf(n.Cluster.Name, "p-0001")
+	still := n.Question(stat.Mean, stat.RR)
+	still.To = still.From.Add(2 * epochSeconds * time.Second)
+	if a := ask(t, n, still); a.Partial() || len(a.Query.In()) != 2 || slices.Contains(a.Query.In(), her) {
+		t.Errorf("beatless epochs: partial %t, %d patients; want a complete result about the 2 others", a.Partial(), len(a.Query.In()))
+	}
+
+	// The recordings ended at least ten minutes ago, and the gateway has only just committed to them.
+	latest := n.Question(stat.Mean, stat.RR)
+	latest.To = n.To.Add(epochSeconds * time.Second)
+	if a := ask(t, n, latest); a.Partial() || len(a.Query.In()) != 3 {
+		t.Errorf("beyond the recordings: partial %t, %d patients; want a complete result about all 3", a.Partial(), len(a.Query.In()))
+	}
+
+	still.Question, still.Patients = stat.Question{Statistic: stat.Course, Signal: stat.RR}, []string{"p-0001"}
+	a := ask(t, n, still)
+	courses, _ := a.Result.Value.Object.([]stat.PatientCourse)
+	if len(courses) != 1 || a.Partial() {
+		t.Fatalf("course: partial %t, %s", a.Partial(), marshal(t, a.Result))
+	}
+	c := courses[0]
+	if c.Missing != "" || c.Beats != 0 || c.AnalysedSeconds == 0 || len(c.Events) == 0 || c.Events[0].Kind != event.Asystole {
+		t.Errorf("got %s, want no beats, and asystole from the notes", marshal(t, c))
+	}
+}
