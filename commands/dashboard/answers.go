@@ -255,7 +255,8 @@ func (s *server) file(w http.ResponseWriter, r *http.Request) {
 		http.ServeFile(w, r, s.desk.querier.ReceiptOf(e.Kept.ID))
 	case name == "report.html" && e.Readable():
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
-		if err := e.Shown.Page.Write(w); err != nil {
+		d := day{entry: e}
+		if err := querier.WithPatients(d.Page(), d.Shown.Courses, d.From(), d.To()).Write(w); err != nil {
 			s.log.Warn("page not sent", "err", err)
 		}
 	case name == "report.csv" && e.Shown != nil && e.Shown.Sheet != nil:

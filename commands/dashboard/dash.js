@@ -6,6 +6,12 @@ if (print) {
   print.addEventListener("click", () => window.print());
 }
 for (const field of document.querySelectorAll(".fields input")) field.addEventListener("input", () => { document.getElementById("other").checked = true; });
+function markStrip() {
+  const shown = document.querySelector(".pane:target") ?? document.querySelector(".pane.open");
+  for (const tab of document.querySelectorAll(".tabs a")) tab.ariaCurrent = tab.hash === "#" + shown.id ? "true" : null;
+}
+addEventListener("hashchange", markStrip);
+addEventListener("load", markStrip);
 async function renew() {
   try {
     const answer = await fetch(page.renew);

@@ -22,10 +22,10 @@ type day struct {
 }
 
 // From and To are those of the window, in her own time.
-func (d day) From() time.Time { return d.Shown.From.Local() }
+func (d day) From() time.Time { return time.Unix(int64(d.Record.From), 0) }
 
 // To is the end of the window.
-func (d day) To() time.Time { return d.Shown.To.Local() }
+func (d day) To() time.Time { return time.Unix(int64(d.Record.To), 0) }
 
 // Window says which time the answer is about.
 func (d day) Window() string {

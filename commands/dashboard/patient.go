@@ -1,36 +1,40 @@
 package dashboard
 
 import (
+	"cmp"
 	"fmt"
 	"html/template"
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"statnet/internal/chart"
-	"statnet/internal/page"
-	"statnet/stat"
+	"statnet/roles/querier"
 )
+
+// holterID begins the element ids of the report on a patient's page.
+const holterID = "patient"
 
 type patientPage struct {
 	frame
 	Day     day
 	Patient patient
 	Next    *patient // by urgency
-	Figures []page.Figure
-	Chart   template.HTML
-	Events  []event
-	NoECG   string // why some have none
+	Holter  template.HTML
 	Hatch   template.HTML
 }
 
-// onePatient finds the patient of a request, in the answer that its address names or in the newest.
+// onePatient finds the patient of a request, in the answer that its form or address names or in the newest.
+// A reading names the answer that the doctor saw: a newer one may have events that she has not seen.
 func (s *server) onePatient(w http.ResponseWriter, r *http.Request) (d day, i int, ok bool) {
 	entries, err := s.desk.entries()
 	e, found := newestDay(entries, s.desk.named())
 	of := r.FormValue("of")
-	if j := slices.IndexFunc(entries, func(e entry) bool { return e.ID == of && e.isCourse() && e.Readable() }); of != "" {
+	id := cmp.Or(r.PostFormValue("seen"), of)
+	if j := slices.IndexFunc(entries, func(e entry) bool { return e.ID == id && e.isCourse() && e.Readable() }); id != "" {
 		if found = j >= 0; found {
 			e = entries[j]
 		}
@@ -54,97 +58,67 @@ func (s *server) patient(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	who := d.Patients[i]
-	p := patientPage{frame: s.frame("Today"), Day: d, Patient: who, Figures: who.figures(), Events: who.events(), Hatch: chart.Hatch}
-	p.NoECG = s.noECG(d, who)
+	p := patientPage{frame: s.frame("Today"), Day: d, Patient: who, Hatch: chart.Hatch}
 	p.Title = who.Patient // browsers keep titles, and some send them elsewhere
 	if i+1 < len(d.Patients) {
 		p.Next = &d.Patients[i+1]
 	}
-	if len(who.FiveMinutes) > 0 {
-		var marks []chart.Mark
-		for _, e := range p.Events {
-			marks = append(marks, chart.Mark{At: e.At, Number: e.Number})
-		}
-		p.Chart = who.course().Day(marks)
+	var err error
+	if p.Holter, err = s.drawHolter(&d, who); err != nil {
+		s.wrong(w, http.StatusInternalServerError, "The patient cannot be shown", err.Error())
+		return
 	}
 	s.render(w, "patient", p)
 }
 
-// read keeps what a doctor says of a finding.
+// drawHolter draws a patient's report, with a form under the first strip of each finding.
+func (s *server) drawHolter(d *day, who patient) (template.HTML, error) {
+	h := who.Page(holterID)
+	if len(who.ECG) == 0 {
+		h.NoECG = s.noECG(*d, who)
+	}
+	for i, pane := range h.Panes {
+		var forms strings.Builder
+		for _, f := range who.Found {
+			if !slices.Contains(pane.Kinds, f.Kind.String()) {
+				continue
+			}
+			if err := pages.ExecuteTemplate(&forms, "reading", f.form(d, who.Patient, pane.Number)); err != nil {
+				return "", err
+			}
+		}
+		h.Panes[i].Forms = template.HTML(forms.String()) //nolint:gosec // html/template has escaped it
+	}
+	return h.HTML()
+}
+
+// read stores what a doctor says of a finding. A form without a note leaves the earlier note.
 func (s *server) read(w http.ResponseWriter, r *http.Request) {
 	d, i, ok := s.onePatient(w, r)
 	if !ok {
 		return
 	}
 	who, verdict := d.Patients[i], r.PostFormValue("verdict")
-	j := slices.IndexFunc(who.Found, func(f found) bool { return f.Kind == r.PostFormValue("finding") })
+	j := slices.IndexFunc(who.Found, func(f found) bool { return findingKey(f.Kind) == r.PostFormValue("finding") })
 	if j < 0 || verdict != "" && !slices.Contains(verdicts, verdict) {
 		s.wrong(w, http.StatusUnprocessableEntity, "There is no such finding", "Go back, and read the page again.")
 		return
 	}
-	err := s.desk.readings.put(reading{Patient: who.Patient, Finding: who.Found[j].Kind, Verdict: verdict, Read: time.Now().UTC().Truncate(time.Second), Times: who.Found[j].Times})
+	f := who.Found[j]
+	note, ok := cleanNote(r.PostFormValue("note"))
+	if !ok {
+		s.wrong(w, http.StatusUnprocessableEntity, "The note is too long", fmt.Sprintf("Your reading was not stored. Go back, and shorten the note to %d characters.", maxNote))
+		return
+	}
+	if !r.PostForm.Has("note") && f.Reading != nil {
+		note = f.Reading.Note
+	}
+	err := s.desk.readings.put(reading{Patient: who.Patient, Finding: findingKey(f.Kind), Verdict: verdict, Note: note,
+		Read: time.Now().UTC().Truncate(time.Second), Times: epochsOf(f.Events...)})
 	if err != nil {
 		s.wrong(w, http.StatusInternalServerError, "Your reading was not kept", err.Error())
 		return
 	}
-	http.Redirect(w, r, "/patients/"+url.PathEscape(who.Patient)+d.Of+"#"+who.Found[j].Kind, http.StatusSeeOther)
-}
-
-// course is what charts need of a patient.
-func (p patient) course() chart.Course {
-	c := chart.Course{From: p.from, To: p.to, Pauses: drawn(p.Pauses)}
-	noted := map[int64]int{} // pauses, by the five minutes in which they ended
-	for _, q := range p.Pauses {
-		noted[q.From.Add(time.Duration(q.Ms)*time.Millisecond).Unix()/stat.EpochSeconds]++
-	}
-	for _, f := range p.FiveMinutes {
-		drawn := chart.FiveMinutes{From: f.From.Local(), Pauses: max(int(f.Pauses)-noted[f.From.Unix()/stat.EpochSeconds], 0)}
-		if f.ObservedSeconds >= stat.MinRhythmSeconds {
-			drawn.Rate = rateOf(f.HeartRate)
-		}
-		c.Five = append(c.Five, drawn)
-	}
-	c.Known = p.hasKnownAF() || slices.ContainsFunc(p.Found, func(f found) bool { return f.Kind == irregular && !f.New })
-	if p.Finding.Irregular { // else the rule takes it for chance
-		for _, e := range p.Episodes {
-			c.Irregular = append(c.Irregular, chart.Span{From: e.From.Local(), To: e.To.Local()})
-		}
-	}
-	c.Label = "Heart rate: nothing is known"
-	if r := p.Range(); r != "" {
-		c.Label = "Heart rate " + r + " a minute, recorded for " + p.Recorded()
-	}
-	for _, f := range p.Found {
-		c.Label += "; " + p.headOf(f)
-	}
-	return c
-}
-
-func (p patient) figures() []page.Figure {
-	if len(p.FiveMinutes) == 0 {
-		return nil
-	}
-	analysable, flagged := 0, 0
-	for _, f := range p.FiveMinutes {
-		if f.Analysable {
-			analysable++
-		}
-		if f.Irregular {
-			flagged++
-		}
-	}
-	out := p.pauseFigures()
-	if analysable > 0 {
-		out = append(out, page.Figure{Name: "Irregular", Value: chart.Grouped(100*float64(flagged)/float64(analysable), 0), Unit: "% of time", Look: p.Finding.Irregular})
-	}
-	for _, x := range []struct {
-		name string
-		*stat.Extreme
-		look bool
-	}{{"Slowest 5 min", p.Slowest, p.Finding.Slow}, {"Fastest 5 min", p.Fastest, p.Finding.Fast}} {
-		if x.Extreme != nil {
-			out = append(out, page.Figure{Name: x.name, Value: fmt.Sprintf("%.0f", rateOf(x.HeartRate)), Unit: "/min at " + p.clock(x.From), Look: x.look})
-		}
-	}
-	return append(out, page.Figure{Name: "Recorded", Value: fmt.Sprintf("%.1f", float64(p.RecordedSeconds)/3600), Unit: fmt.Sprintf("of %.0f h", p.to.Sub(p.from).Hours())})
+	pane, _ := strconv.Atoi(r.PostFormValue("pane"))
+	http.Redirect(w, r, "/patients/"+url.PathEscape(who.Patient)+d.Of+"#"+querier.PaneID(holterID, max(pane, 1)), http.StatusSeeOther)
 }

@@ -2,12 +2,11 @@ package dashboard
 
 import (
 	"cmp"
-	"fmt"
-	"math"
 	"slices"
 	"strings"
 	"time"
 
+	"statnet/ecg/event"
 	"statnet/roles/querier"
 	"statnet/stat"
 )
@@ -15,68 +14,80 @@ import (
 // patient is one of a doctor's, with what a course says and what she knows herself.
 type patient struct {
 	person
-	stat.PatientCourse
-	Finding  querier.CourseFinding
-	Found    []found // most urgent first
-	from, to time.Time
+	querier.Holter
+	Open  querier.CourseFinding // the finding of the course without the events that are known or read
+	Found []found               // most urgent first
 }
 
-// found is a finding, and the five minutes that it is in.
+// found is the events of one kind that need a look.
 type found struct {
-	Kind    string
-	Times   []time.Time
-	Pauses  uint64
-	Unclear bool     // an electrode may have moved in all of these pauses
-	Reading *reading // her last one
-	New     bool     // neither read nor known
+	Kind    event.Kind
+	Events  []stat.Event // most urgent first
+	Reading *reading     // the last one; may be nil
+	Known   bool         // names.csv declares it
+	Pinned  bool         // neither names.csv nor a reading moves it down
+}
+
+// settles reports whether one of the finding's events is nothing new.
+func (f found) settles(e stat.Event) bool { return !f.Pinned && (f.Known || f.Reading.covers(e)) }
+
+// isRead reports whether the reading covers all of the finding's events.
+func (f found) isRead() bool {
+	return !slices.ContainsFunc(f.Events, func(e stat.Event) bool { return !f.Reading.covers(e) })
+}
+
+// isSettled reports whether none of the finding's events is new.
+func (f found) isSettled() bool { return !f.Pinned && (f.Known || f.isRead()) }
+
+// pinned reports whether findings of a kind always stay among those to look at. Unread time is a
+// finding only when the signal has ended.
+func pinned(k event.Kind) bool {
+	return k == event.VentricularFibrillation || k == event.Asystole || k == event.VentricularTachycardia || k.Unread()
 }
 
 func patientOf(c stat.PatientCourse, who person, read []reading, from, to time.Time) patient {
-	p := patient{person: who, PatientCourse: c, Finding: querier.FindingOf(c, to.Sub(from)), from: from, to: to}
-	if c.Missing != "" {
-		return p
-	}
-	for _, f := range []struct {
-		kind string
-		is   bool
-		in   func(stat.FiveMinutes) bool
-	}{
-		{pauses, p.Finding.Pauses > 0, func(f stat.FiveMinutes) bool { return f.Pauses > 0 }},
-		{irregular, p.Finding.Irregular, func(f stat.FiveMinutes) bool { return f.Irregular }},
-		{fast, p.Finding.Fast, func(f stat.FiveMinutes) bool { return rateOf(f.HeartRate) > 100 }},
-		{slow, p.Finding.Slow, func(f stat.FiveMinutes) bool { r := rateOf(f.HeartRate); return r > 0 && r < 50 }},
-	} {
-		if !f.is {
-			continue
+	p := patient{person: who, Holter: querier.HolterOf(c, from, to)}
+	for _, e := range p.Finding.Events {
+		if p.found(e.Kind) == nil {
+			p.Found = append(p.Found, found{Kind: e.Kind, Reading: find(read, c.Patient, findingKey(e.Kind)),
+				Known: e.Kind == event.Irregular && who.hasKnownAF(), Pinned: pinned(e.Kind)})
 		}
-		this := found{Kind: f.kind, Reading: find(read, c.Patient, f.kind)}
-		for _, five := range c.FiveMinutes {
-			if f.in(five) {
-				this.Times, this.Pauses = append(this.Times, five.From), this.Pauses+five.Pauses
-			}
-		}
-		this.New = !this.Reading.covers(this.Times) && (f.kind != irregular || !who.hasKnownAF())
-		this.Unclear = f.kind == pauses && this.Pauses <= p.unclear()
-		p.Found = append(p.Found, this)
+		f := p.found(e.Kind)
+		f.Events = append(f.Events, e)
 	}
-	slices.SortStableFunc(p.Found, func(a, b found) int { return cmp.Compare(a.urgency(), b.urgency()) })
+	settled := map[stat.Event]bool{}
+	for _, f := range p.Found {
+		for _, e := range f.Events {
+			settled[e] = f.settles(e)
+		}
+	}
+	p.Settled = func(e stat.Event) bool { return settled[e] }
+	c.Events = slices.DeleteFunc(slices.Clone(c.Events), p.Settled)
+	c.EventTotals = slices.DeleteFunc(slices.Clone(c.EventTotals), func(t stat.EventTotal) bool {
+		f := p.found(t.Kind)
+		return f != nil && f.isSettled()
+	})
+	p.Open = querier.FindingOf(c, to.Sub(from))
 	return p
 }
 
-func rateOf(d stat.Decimal) float64 {
-	x, _ := d.Float()
-	return x
+// found returns the patient's finding of a kind; nil if there is none.
+func (p patient) found(k event.Kind) *found {
+	if i := slices.IndexFunc(p.Found, func(f found) bool { return f.Kind == k }); i >= 0 {
+		return &p.Found[i]
+	}
+	return nil
 }
 
 // Title is what a doctor calls her patient.
 func (p patient) Title() string { return cmp.Or(p.Name, p.Patient) }
 
 // About is what else she knows of him, in a line.
-func (p patient) About() string { return about(p.person.age(p.to), p.Place) }
+func (p patient) About() string { return about(p.person.age(p.To), p.Place) }
 
 // Whole is what identifies a patient, on paper too.
 func (p patient) Whole() string {
-	age := p.person.age(p.to)
+	age := p.person.age(p.To)
 	if age != "" && !strings.HasSuffix(age, p.Born) {
 		age += ", born " + p.Born
 	}
@@ -98,111 +109,17 @@ const (
 	nothingNew
 )
 
-// first is the finding to look at; nil if there is nothing new.
-func (p patient) first() *found {
-	i := slices.IndexFunc(p.Found, func(f found) bool { return f.New })
-	if i < 0 {
-		return nil
-	}
-	return &p.Found[i]
-}
-
 func (p patient) group() int {
 	switch {
-	case p.first() != nil:
+	case len(p.Open.Events) > 0:
 		return lookFirst
-	case p.Missing != "" || p.Finding.Doubt != "":
+	case p.Open.Unjudged:
 		return unjudged
 	}
 	return nothingNew
 }
 
-// urgency is the place of a finding among others.
-func (f found) urgency() int {
-	if f.Unclear {
-		return math.MaxInt
-	}
-	return slices.Index([]string{pauses, irregular, fast, slow}, f.Kind)
-}
-
-// byUrgency: the longest pause, then irregular rhythm by the heart rate in it, then a fast and a
-// slow heart, then pauses that may be none; who cannot be judged; who has nothing new, those with something known first.
+// byUrgency orders patients by what is new, then by what is known or read, then by name.
 func byUrgency(a, b patient) int {
-	if c := cmp.Compare(a.group(), b.group()); c != 0 {
-		return c
-	}
-	if f, g := a.first(), b.first(); f != nil && g != nil {
-		c := cmp.Compare(f.urgency(), g.urgency())
-		if l, m := a.longest(), b.longest(); c == 0 && f.Kind == pauses {
-			if l != nil && m != nil {
-				c = cmp.Compare(m.Ms, l.Ms)
-			}
-			c = cmp.Or(c, cmp.Compare(g.Pauses, f.Pauses))
-		}
-		if c = cmp.Or(c, cmp.Compare(b.fastestEpisode().rate, a.fastestEpisode().rate)); c != 0 {
-			return c
-		}
-	}
-	return cmp.Or(cmp.Compare(len(b.Found), len(a.Found)), strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), inOrder(a.Patient, b.Patient))
-}
-
-// episode is one of irregular rhythm, in her own time.
-type episode struct {
-	from, to time.Time
-	rate     float64 // of all beats in it
-}
-
-func (p patient) fastestEpisode() (out episode) {
-	for _, e := range p.Episodes {
-		if rate := rateOf(e.HeartRate); out.from.IsZero() || rate > out.rate {
-			out = episode{e.From.Local(), e.To.Local(), rate}
-		}
-	}
-	return out
-}
-
-// irregularTime is how long its episodes are together.
-func (p patient) irregularTime() (sum time.Duration) {
-	for _, e := range p.Episodes {
-		sum += e.To.Sub(e.From)
-	}
-	return sum
-}
-
-// silentSince is when the last heartbeat was recorded, if that is long before the window's end.
-func (p patient) silentSince() (last time.Time, silent bool) {
-	if len(p.FiveMinutes) == 0 {
-		return last, false
-	}
-	last = p.FiveMinutes[len(p.FiveMinutes)-1].From.Add(five).Local()
-	return last, p.to.Sub(last) >= 30*time.Minute
-}
-
-const five = stat.EpochSeconds * time.Second
-
-// long writes a length as people say it.
-func long(d time.Duration) string {
-	switch {
-	case d < time.Hour:
-		return fmt.Sprintf("%d min", int(d.Minutes()))
-	case d%time.Hour == 0:
-		return fmt.Sprintf("%d h", int(d.Hours()))
-	}
-	return fmt.Sprintf("%d h %02d min", int(d.Hours()), int(d.Minutes())%60)
-}
-
-// clock is a time of a window of one or a few days.
-func (p patient) clock(t time.Time) string {
-	if p.to.Sub(p.from) > 25*time.Hour {
-		return t.Local().Format("Mon 15:04")
-	}
-	return t.Local().Format("15:04")
-}
-
-// span are the first and the last of some five minutes.
-func (p patient) span(times []time.Time) string {
-	if len(times) == 1 {
-		return "at " + p.clock(times[0])
-	}
-	return "from " + p.clock(times[0]) + " to " + p.clock(times[len(times)-1].Add(five))
+	return cmp.Or(a.Open.Compare(b.Open), a.Finding.Compare(b.Finding), strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), inOrder(a.Patient, b.Patient))
 }

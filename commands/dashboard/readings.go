@@ -1,6 +1,7 @@
 package dashboard
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -8,20 +9,26 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
+	"statnet/ecg/event"
 	"statnet/internal/disk"
+	"statnet/stat"
 )
 
-// Findings that a doctor reads on an ECG. These values and the verdicts are stored in read.json,
-// so they must not change.
-const (
-	pauses    = "pauses"
-	irregular = "irregular"
-	slow      = "slow"
-	fast      = "fast"
-)
+// storedKinds are the names in read.json that differ from those of package event. These names and
+// the verdicts are stored, so they must not change.
+var storedKinds = map[event.Kind]string{event.Pause: "pauses", event.Bradycardia: "slow", event.Tachycardia: "fast"}
+
+// findingKey returns the name of a kind of finding in read.json and in forms.
+func findingKey(k event.Kind) string { return cmp.Or(storedKinds[k], k.String()) }
+
+// maxNote bounds the note of a reading, in characters.
+const maxNote = 500
 
 // What she says of them.
 const confirmed = "confirmed"
@@ -35,18 +42,43 @@ type reading struct {
 	Verdict string      `json:"verdict"`
 	Read    time.Time   `json:"read"`
 	Times   []time.Time `json:"five_minutes"`
+	Note    string      `json:"note,omitempty"`
 }
 
-// covers reports whether a finding in these five minutes is nothing new. Pauses and a slow or
-// fast heart are new whenever they come; an irregular rhythm that was confirmed stays known.
-func (r *reading) covers(times []time.Time) bool {
-	if r == nil {
+// covers reports whether the reading has a verdict and was made with all of an event in view.
+func (r *reading) covers(e stat.Event) bool {
+	if r == nil || r.Verdict == "" {
 		return false
 	}
-	if r.Finding == irregular && r.Verdict == confirmed {
-		return true
+	return !slices.ContainsFunc(epochsOf(e), func(t time.Time) bool {
+		_, found := slices.BinarySearchFunc(r.Times, t, time.Time.Compare)
+		return !found
+	})
+}
+
+// epochsOf returns the starts of the five minutes that events touch, ascending. A pause belongs to
+// those in which it ends, as in the readings of released builds.
+func epochsOf(events ...stat.Event) (out []time.Time) {
+	const epoch = stat.EpochSeconds * time.Second
+	for _, e := range events {
+		if e.Kind == event.Pause && e.Untimed == 0 {
+			e.From = e.To
+		}
+		for t := e.From.UTC().Truncate(epoch); !t.After(e.From) || t.Before(e.To); t = t.Add(epoch) {
+			out = append(out, t)
+		}
 	}
-	return !slices.ContainsFunc(times, func(t time.Time) bool { return !slices.ContainsFunc(r.Times, t.Equal) })
+	slices.SortFunc(out, time.Time.Compare)
+	return slices.CompactFunc(out, time.Time.Equal)
+}
+
+// cleanNote returns a note as one line of printable text; ok is false if it is too long.
+func cleanNote(typed string) (note string, ok bool) {
+	words := strings.FieldsFunc(strings.ToValidUTF8(typed, " "), func(r rune) bool {
+		return unicode.IsSpace(r) || unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r)
+	})
+	note = strings.Join(words, " ")
+	return note, utf8.RuneCountInString(note) <= maxNote
 }
 
 // readings are all of them, in a file on this computer.
@@ -70,7 +102,7 @@ func (r *readings) all() (out []reading, err error) {
 	return out, nil
 }
 
-// put keeps a reading in the place of the earlier one; without a verdict it takes that back.
+// put keeps a reading in the place of the earlier one; without verdict and note it takes that back.
 func (r *readings) put(this reading) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -79,7 +111,7 @@ func (r *readings) put(this reading) error {
 		return err // a file that cannot be read is not written over
 	}
 	all = slices.DeleteFunc(all, func(old reading) bool { return old.Patient == this.Patient && old.Finding == this.Finding })
-	if this.Verdict != "" {
+	if this.Verdict != "" || this.Note != "" {
 		all = append(all, this)
 	}
 	data, err := json.Marshal(all)

@@ -2,9 +2,12 @@ package dashboard
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
+	"statnet/ecg/event"
+	"statnet/stat"
 	"statnet/test/released"
 )
 
@@ -20,7 +23,31 @@ func TestReleasedFilesOpen(t *testing.T) {
 		t.Fatalf("readings %+v, %v; want one", all, err)
 	}
 	first := time.Date(2026, 12, 26, 12, 25, 0, 0, time.UTC)
-	if r := all[0]; r.Patient != "p-0002" || r.Finding != pauses || r.Verdict != confirmed || !r.covers([]time.Time{first, first.Add(5 * time.Minute)}) {
+	if r := all[0]; r.Patient != "p-0002" || r.Finding != findingKey(event.Pause) || r.Note != "" || r.Verdict != confirmed || !r.covers(stat.Event{From: first, To: first.Add(10 * time.Minute)}) {
 		t.Errorf("reading %+v, want the confirmed pauses of p-0002 in two epochs from %v", r, first)
+	}
+}
+
+// TestReleasedCourseOpens shows the result that fa279e18 stored, with its reading, its strips and its report.
+func TestReleasedCourseOpens(t *testing.T) {
+	s, b := entered(t, "dr-a")
+	s.desk.querier.Dir = filepath.Join(released.Unpack(t, "../../testdata/released-fa279e18.tar.gz"), "dr-a/data")
+	s.desk.readings.path = filepath.Join(s.desk.querier.Dir, "queries/read.json")
+	entries, err := s.desk.entries()
+	course, ok := newestDay(entries, nil)
+	if err != nil || !ok {
+		t.Fatalf("no course among %d results: %v", len(entries), err)
+	}
+	for path, wants := range map[string][]string{
+		"/":                                      {"Synthetic Patient Two", "Pause, ", "onfirmed, "},
+		"/patients/p-0002":                       {`value="" aria-pressed="true">confirmed`, `class="trace"`, "From five-minute means"},
+		"/answers/" + course.ID + "/report.html": {"Pause, ", `class="trace"`, "From five-minute means"},
+	} {
+		text := b.page(path)
+		for _, want := range wants {
+			if !strings.Contains(text, want) {
+				t.Errorf("%s lacks %q", path, want)
+			}
+		}
 	}
 }

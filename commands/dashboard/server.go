@@ -42,8 +42,10 @@ func icon(name string) template.HTML {
 }
 
 var pages = template.Must(template.New("").Funcs(template.FuncMap{
-	"icon": icon,
-	"pair": func(name string, c choice) map[string]any { return map[string]any{"Name": name, "C": c} },
+	"icon":       icon,
+	"legend":     page.Legend,
+	"disclaimer": func() string { return page.Disclaimer },
+	"pair":       func(name string, c choice) map[string]any { return map[string]any{"Name": name, "C": c} },
 }).ParseFS(files, "*.html"))
 
 // server is the pages of one person, for one browser at a time.

@@ -2,6 +2,7 @@ package dashboard
 
 import (
 	"context"
+	"fmt"
 	"html/template"
 	"net/http"
 	"path/filepath"
@@ -30,15 +31,17 @@ type todayPage struct {
 // group is patients who matter alike.
 type group struct {
 	Title, Class string
+	NotSought    string // what was not looked for in its patients; a row says where that differs
 	Rows         []row
 }
 
 // row is a patient in the list.
 type row struct {
 	patient
-	Chart template.HTML
-	ECG   template.HTML // of what is to look at; may be missing
-	Of    string        // ends its address
+	Chart     template.HTML
+	ECG       template.HTML // of what is to look at; may be missing
+	Of        string        // ends its address
+	NotSought string        // empty if the group says it
 }
 
 // first is the page that a doctor sees first: her patients, if the policy names any to her.
@@ -80,7 +83,7 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 	}
 	if p.Day == nil {
 		for _, id := range patients {
-			p.Named = append(p.Named, row{patient: patient{person: known.of(id), PatientCourse: stat.PatientCourse{Patient: id}, to: time.Now()}})
+			p.Named = append(p.Named, row{patient: patient{person: known.of(id), Holter: querier.Holter{PatientCourse: stat.PatientCourse{Patient: id}, To: time.Now()}}})
 		}
 	}
 	return p, true
@@ -115,17 +118,40 @@ func todayOf(d *day) todayPage {
 	p := todayPage{Day: d, Hatch: chart.Hatch, Axis: chart.Course{From: d.From(), To: d.To()}.RowAxis()}
 	for g, height := range []float64{lookFirst: 62, unjudged: 40, nothingNew: 34} {
 		this := group{Title: []string{"Look first", "Cannot be judged", "Nothing new"}[g], Class: []string{"look", "none", "calm"}[g]}
-		for _, who := range d.Patients {
-			if who.group() == g {
-				this.Rows = append(this.Rows, row{who, who.course().Row(height, g == lookFirst), who.small(), d.Of})
-				p.ECG = p.ECG || this.Rows[len(this.Rows)-1].ECG != ""
+		for i, who := range d.Patients {
+			if who.group() != g {
+				continue
 			}
+			r := row{patient: who, Chart: who.Trend().Row(height, g == lookFirst), Of: d.Of}
+			if g == lookFirst {
+				r.ECG = who.Thumbnail(who.Open.Events[0], fmt.Sprintf("trace-%d", i))
+			}
+			this.Rows, p.ECG = append(this.Rows, r), p.ECG || r.ECG != ""
+		}
+		if g == nothingNew {
+			this.stateLimits()
 		}
 		if this.Rows != nil {
 			p.Groups = append(p.Groups, this)
 		}
 	}
 	return p
+}
+
+// stateLimits says what was not looked for: once for the group what holds for most of its patients,
+// and in the rows of the others.
+func (g *group) stateLimits() {
+	patients := map[string]int{}
+	for _, r := range g.Rows {
+		if patients[r.Finding.NotSought]++; patients[r.Finding.NotSought] > patients[g.NotSought] {
+			g.NotSought = r.Finding.NotSought
+		}
+	}
+	for i, r := range g.Rows {
+		if r.Finding.NotSought != g.NotSought {
+			g.Rows[i].NotSought = r.Finding.NotSought
+		}
+	}
 }
 
 // dayTimeout is short, as nothing is added up: a silent gateway is not waited for.

@@ -73,11 +73,14 @@ func readToday(t *testing.T) {
 	s, b := morning(t)
 	time.Sleep(2 * time.Second)
 	text := b.page("/")
-	compare(t, listed(text), "p-0002: Pause of 5.9 s", "p-0001: Irregular 4 h 10 min", "p-0003: Irregular 30 min", "p-0004: Irregular 24 h",
-		"p-0006: Nothing recorded since .*", "p-0010: Gateway gw-3 did not answer",
-		"p-0005: Nothing found", "p-0007: Nothing found", "p-0008: Nothing found", "p-0009: Nothing found")
-	if !strings.Contains(text, "<h1>4 of 10 patients to look at</h1>") || !strings.Contains(text, "Synthetic patients: 10 of 10.") {
-		t.Errorf("the page says\n%s", text)
+	compare(t, listed(text), "p-0002: Pause, 5.8 s at .*", "p-0001: Tachycardia, .*", "p-0004: Irregular rhythm.*", "p-0003: Irregular rhythm.* 30 min from .*",
+		"p-0006: No signal since .*", "p-0010: Nothing is known .*",
+		"p-0005: Nothing found in 24 h", "p-0007: Nothing found in 23 h 30 min", "p-0008: Nothing found in 24 h", "p-0009: Nothing found in 24 h")
+	for _, want := range []string{"<h1>5 of 10 patients to look at</h1>", "Synthetic patients: 10 of 10.", "Gateway gw-3 did not answer", "<strong>Check the patient first",
+		"Not read: 30 min without signal", "All of the time was read", "From five-minute means. Not looked for: ventricular rhythms", "no alarm system"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the page lacks %q:\n%s", want, text)
+		}
 	}
 	read := func(patient, finding, verdict string) {
 		t.Helper()
@@ -92,16 +95,16 @@ func readToday(t *testing.T) {
 	read("p-0003", "irregular", "not so")
 	compare(t, listed(b.page("/"))[:4], "p-0004: .*", "p-0006: .*", "p-0010: .*", "p-000[12]: .*")
 	read("p-0003", "irregular", "") // taken back
-	compare(t, listed(b.page("/"))[:2], "p-0003: Irregular 30 min", "p-0004: .*")
+	compare(t, listed(b.page("/"))[:3], "p-0004: .*", "p-0003: Irregular .*", "p-0006: .*")
 
-	// An hour later nothing is new; a day later new pauses and a fast heart are, a confirmed rhythm is not.
+	// An hour later nothing is new; a day later every event is.
 	read("p-0003", "irregular", "not so")
 	time.Sleep(time.Hour)
 	keepDay(t, s, time.Now(), func(time.Time) []stat.PatientCourse { return courses.Ward(start.Truncate(5 * time.Minute)) })
 	compare(t, listed(b.page("/"))[:2], "p-0004: .*", "p-0006: .*")
 	time.Sleep(23 * time.Hour)
 	keepDay(t, s, time.Now(), courses.Ward)
-	compare(t, listed(b.page("/"))[:5], "p-0002: Pause of 5.9 s", "p-0003: Irregular 30 min", "p-0004: .*", "p-0001: Fast, up to 146 /min", "p-0006: .*")
+	compare(t, listed(b.page("/"))[:5], "p-0002: Pause, .*", "p-0001: Tachycardia, .*", "p-0004: .*", "p-0003: Irregular .*", "p-0006: .*")
 }
 
 // TestWrongReadings change nothing, and a damaged file is not written over.
@@ -205,7 +208,7 @@ func TestOtherDays(t *testing.T) {
 		if text := b.page("/"); len(listed(text)) != 10 {
 			t.Errorf("the first page has %q", listed(text))
 		}
-		if text := b.page("/answers"); !strings.Contains(text, "Patients with a finding 4 of 10") {
+		if text := b.page("/answers"); !strings.Contains(text, "Patients with a finding 5 of 10") {
 			t.Errorf("the list says\n%s", text)
 		}
 		text := b.page("/answers/" + old)
@@ -230,7 +233,7 @@ func TestMissingPatients(t *testing.T) {
 	for reason, want := range map[string]string{"no_answer": "Gateway gw-1 did not answer", "no_data": "Nothing was recorded", "check_failed": "A check failed",
 		"declined_clock": "No answer of gateway gw-1"} {
 		p := patientOf(stat.PatientCourse{Patient: "p-1", Gateway: "gw-1", Missing: reason}, person{}, nil, now.Add(-24*time.Hour), now)
-		if p.group() != unjudged || p.Head() != want || p.Text() == "" || p.figures() != nil || p.events() != nil || strings.Contains(p.Text(), "%") {
+		if p.group() != unjudged || !strings.HasPrefix(p.Text(), want) || p.Page(holterID).Figures != nil || (p.Advice() != "") != (reason == "no_data") || strings.Contains(p.Text(), "%") {
 			t.Errorf("%s: group %d, %q, %q", reason, p.group(), p.Head(), p.Text())
 		}
 	}

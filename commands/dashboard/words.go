@@ -3,6 +3,7 @@ package dashboard
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -10,113 +11,91 @@ import (
 	"statnet/stat"
 )
 
-// Head is what a doctor reads of a patient first.
+// Head is what a doctor reads of a patient first: the most urgent new event, or why there is none.
 func (p patient) Head() string {
-	last, silent := p.silentSince()
-	switch f := p.first(); {
-	case f != nil:
-		return p.headOf(*f)
-	case p.Missing != "":
-		return p.missing().Title
-	case p.Finding.Doubt != "" && silent:
-		return "Nothing recorded since " + p.clock(last)
-	case p.Finding.Doubt != "":
-		return querier.Capital(p.Finding.Doubt)
-	case len(p.Found) > 0:
-		return p.headOf(p.Found[0])
+	if p.group() == nothingNew {
+		return p.Finding.Headline
 	}
-	return "Nothing found"
+	return p.Open.Headline
 }
 
-func (p patient) headOf(f found) string {
-	switch f.Kind {
-	case pauses:
-		return p.headOfPauses(f)
-	case irregular:
-		return "Irregular " + long(p.irregularTime())
-	case fast:
-		return fmt.Sprintf("Fast, up to %.0f /min", p.rateOf(p.Fastest))
-	}
-	return fmt.Sprintf("Slow, down to %.0f /min", p.rateOf(p.Slowest))
-}
-
-// rateOf an extreme; that of the whole window if no five minutes were recorded well enough.
-func (p patient) rateOf(x *stat.Extreme) float64 {
-	if x == nil {
-		return rateOf(p.HeartRate)
-	}
-	return rateOf(x.HeartRate)
-}
-
-// Text follows Head.
-func (p patient) Text() string {
-	if p.Missing != "" {
-		return p.missing().Text
-	}
-	first := p.first()
-	var out []string
-	for i, f := range p.Found {
-		switch {
-		case first != nil && f.Kind == first.Kind:
-			out = append(out, querier.Capital(p.where(f)))
-		case first == nil && i == 0 && p.group() == nothingNew: // it is the head
-			out = append(out, querier.Capital(f.known(p.person)))
-		case f.New:
-			out = append(out, p.headOf(f))
-		default:
-			out = append(out, p.headOf(f)+": "+f.known(p.person))
-		}
-	}
-	if doubt := p.Finding.Doubt; doubt != "" && p.Head() != querier.Capital(doubt) {
-		out = append(out, querier.Capital(doubt))
-	}
-	if p.Finding.Doubt != "" && len(p.Found) == 0 {
-		out = append(out, "Nothing was found in that time")
-	}
-	if p.Known != "" && (first != nil || !p.hasKnownAF()) {
-		out = append(out, p.Background())
-	}
-	if len(out) == 0 {
+// Advice is what to do about a heartbeat or a signal that has ended; empty otherwise.
+func (p patient) Advice() string {
+	if p.Open.Ended == nil && p.Missing == "" {
 		return ""
 	}
-	return strings.Join(out, ". ") + "."
+	return sentences(p.ending(), p.Open.Advice)
 }
 
-// where says when a finding was.
-func (p patient) where(f found) string {
-	switch e := p.fastestEpisode(); {
-	case f.Kind == pauses:
-		return p.wherePauses(f)
-	case f.Kind == irregular && len(p.Episodes) > 1:
-		return fmt.Sprintf("%d episodes, the fastest from %s at %.0f /min", len(p.Episodes), p.clock(e.from), e.rate)
-	case f.Kind == irregular && len(p.Episodes) == 1:
-		return fmt.Sprintf("from %s at %.0f /min", p.clock(e.from), e.rate)
-	case f.Kind == fast:
-		return "over 100 /min for " + long(time.Duration(len(f.Times))*five)
-	case f.Kind == slow:
-		return "under 50 /min for " + long(time.Duration(len(f.Times))*five)
+// ending says when the heartbeat or the signal ended, unless Head does.
+func (p patient) ending() string {
+	if e := p.Open.Ended; e != nil && *e != p.Open.Events[0] {
+		return p.describe(*e)
 	}
-	return p.span(f.Times)
+	return ""
 }
 
-// known says why a finding is not new.
-func (f found) known(who person) string {
-	if f.Kind == irregular && who.hasKnownAF() {
-		return "known: " + who.Known
+func (p patient) describe(e stat.Event) string { return e.Describe(querier.Clock(p.To.Sub(p.From))) }
+
+// sentences joins the parts that are not empty, each with a full stop.
+func sentences(parts ...string) (text string) {
+	for _, part := range parts {
+		if part != "" {
+			text += " " + querier.Capital(strings.TrimSuffix(part, ".")) + "."
+		}
+	}
+	return strings.TrimSpace(text)
+}
+
+// Text follows Head: other events, what is known or read, and the time that was not read.
+func (p patient) Text() string {
+	if p.Missing != "" {
+		return sentences(p.missing().Title, p.missing().Text)
+	}
+	out := slices.DeleteFunc(slices.Clone(p.Open.Also), func(s string) bool { return s == p.ending() })
+	for i, f := range p.Found {
+		switch status := f.status(); {
+		case status == "":
+			if f.Known && !strings.HasPrefix(p.Head(), p.describe(f.Events[0])) {
+				out = append(out, p.describe(f.Events[0]))
+			}
+		case i == 0 && p.Head() == p.Finding.Headline:
+			out = slices.Insert(out, 0, status)
+		case f.isSettled():
+			out = append(out, p.describe(f.Events[0])+": "+status)
+		default:
+			out = append(out, f.Kind.Title()+": "+status)
+		}
+	}
+	if p.group() == lookFirst {
+		return sentences(append(out, p.Background(), p.Open.Doubt)...)
+	}
+	return sentences(append(out, p.Background(), p.Finding.NotRead)...)
+}
+
+// status says how the doctor has read a finding, with her note; empty without a reading.
+func (f found) status() string {
+	if f.Reading != nil && f.Reading.Note != "" {
+		return f.readingStatus() + " (“" + f.Reading.Note + "”)"
+	}
+	return f.readingStatus()
+}
+
+// readingStatus says when a finding was read, and whether events have followed; empty without a reading.
+func (f found) readingStatus() string {
+	switch {
+	case f.Reading == nil:
+		return ""
+	case f.Reading.Verdict != "" && !f.isRead():
+		return "new since your reading (" + f.Reading.String() + ")"
 	}
 	return f.Reading.String()
 }
 
 // String says what was read, and when.
 func (r *reading) String() string {
-	if r == nil {
-		return ""
-	}
-	return r.Verdict + ", " + dayOf(r.Read, time.Now())
+	return cmp.Or(r.Verdict, "note") + ", " + dayOf(r.Read, time.Now())
 }
-
-// Ago is when it was read.
-func (r *reading) Ago() string { return "read " + dayOf(r.Read, time.Now()) }
 
 // button is one of the words that a doctor may say of a finding. Pressed again it takes that back.
 type button struct {
@@ -124,10 +103,30 @@ type button struct {
 	Pressed      bool
 }
 
-// Buttons are those of a finding.
-func (f found) Buttons() (out []button) {
+// readingForm is the form in which a doctor reads one finding.
+type readingForm struct {
+	Day                *day
+	Patient, Key, Name string
+	Verdict            string // empty if events have followed the reading
+	Status, Note       string
+	Pane, MaxNote      int
+}
+
+func (f found) form(d *day, patient string, pane int) readingForm {
+	out := readingForm{Day: d, Patient: patient, Key: findingKey(f.Kind), Name: f.Kind.Title(), Status: f.readingStatus(), Pane: pane, MaxNote: maxNote}
+	if f.Reading != nil {
+		out.Note = f.Reading.Note
+	}
+	if f.isRead() {
+		out.Verdict = f.Reading.Verdict
+	}
+	return out
+}
+
+// Buttons are the verdicts to choose from.
+func (f readingForm) Buttons() (out []button) {
 	for _, v := range verdicts {
-		b := button{v, v, f.Reading != nil && f.Reading.Verdict == v}
+		b := button{v, v, f.Verdict == v}
 		if b.Pressed {
 			b.Value = ""
 		}
@@ -156,20 +155,14 @@ func (p patient) missing() need {
 	return need{strings.ReplaceAll(why.Title, "%s", gateway), strings.ReplaceAll(why.Text, "%s", gateway)}
 }
 
-// Range is the slowest and the fastest five minutes.
+// Range is the lowest and the highest rate.
 func (p patient) Range() string {
-	if p.Slowest == nil || p.Fastest == nil {
-		return ""
+	lowest, highest, ok := p.RateRange()
+	if !ok || lowest.Value == highest.Value {
+		return lowest.Value
 	}
-	slowest, fastest := fmt.Sprintf("%.0f", rateOf(p.Slowest.HeartRate)), fmt.Sprintf("%.0f", rateOf(p.Fastest.HeartRate))
-	if slowest == fastest {
-		return slowest
-	}
-	return slowest + "–" + fastest
+	return lowest.Value + "–" + highest.Value
 }
 
 // Recorded is for how long there is something of her.
 func (p patient) Recorded() string { return fmt.Sprintf("%.1f h", float64(p.RecordedSeconds)/3600) }
-
-// Mean is the heart rate of all beats.
-func (p patient) Mean() string { return fmt.Sprintf("%.0f", rateOf(p.HeartRate)) }

@@ -1,7 +1,6 @@
 package chart
 
 import (
-	"fmt"
 	"html/template"
 	"time"
 )
@@ -9,29 +8,27 @@ import (
 // Course is the heart of one patient, five minutes after five minutes. Its times are in the
 // reader's zone.
 type Course struct {
-	From, To  time.Time     // of the window
-	Five      []FiveMinutes // ascending; what is not in it was not recorded
-	Irregular []Span
-	Pauses    []Pause // ascending
-	Known     bool    // the rhythm is known to be irregular
-	Label     string  // for those who do not see it
+	From, To time.Time     // of the window
+	Five     []FiveMinutes // ascending; what is not in it was not recorded
+	Events   []Event       // most urgent first
+	Label    string        // for those who do not see it
 }
 
 // FiveMinutes begin at a time.
 type FiveMinutes struct {
-	From   time.Time
-	Rate   float64 // mean, 1/min; 0 if too little was recorded
-	Pauses int     // of which no time is known
+	From time.Time
+	Rate float64 // mean, 1/min; 0 if it is unknown or unreliable
 }
 
-// Pause is a time without a heartbeat. Unclear: nobody can say whether there was one.
-type Pause struct {
-	From    time.Time
-	Seconds float64
-	Unclear bool
+// Event is a timed finding on a trend or a strip.
+type Event struct {
+	Span
+	Lane      string  // short name of its kind
+	Label     string  // written on a strip
+	Rate      float64 // 1/min; 0 if it has none
+	Quiet     bool    // drawn in grey: it is known, was read, or needs no look
+	Technical bool    // it describes the signal, not the heart
 }
-
-func (p Pause) length() string { return fmt.Sprintf("%.1f s", p.Seconds) }
 
 // Span is a time from, to.
 type Span struct{ From, To time.Time }
@@ -40,6 +37,7 @@ type Span struct{ From, To time.Time }
 type Mark struct {
 	At     time.Time
 	Number int
+	Target string // id of the element that it links to; may be empty
 }
 
 const five = 5 * time.Minute
@@ -56,13 +54,27 @@ const (
 	paperWidth = 700
 )
 
+// newArea returns an area whose axis reaches the lowest and the highest rate within the course's window.
+func (c Course) newArea(v *canvas) area {
+	a := area{canvas: v, Course: c, room: 3, scale: usualScale}
+	for _, f := range a.recorded() {
+		a.scale = a.scale.including(f.Rate)
+	}
+	for _, e := range a.findings() {
+		a.scale = a.scale.including(e.Rate)
+	}
+	return a
+}
+
 // Row draws a course as a line of a list. With marks, numbers are written in it.
 func (c Course) Row(height float64, marks bool) template.HTML {
 	return twice(c.Label, rowWidth, func(v *canvas) float64 {
-		a := area{canvas: v, Course: c, bottom: height, room: 3}
+		a := c.newArea(v)
+		a.bottom = height - 6
 		a.ground()
 		a.line()
-		a.combs(0, 20, marks)
+		a.drawEventRates()
+		a.drawEvents(a.findings(), a.bottom, 6, "comb", "unclear")
 		if marks {
 			a.extremes()
 		}
@@ -78,41 +90,36 @@ func (c Course) RowAxis() template.HTML {
 	})
 }
 
-// Day draws a course with its axes: for a wide screen, a narrow one, and paper.
+// Day draws a course with its axes and a lane for each kind of event: for a wide screen, a narrow one, and paper.
 func (c Course) Day(marks []Mark) template.HTML {
 	draw := func(v *canvas) float64 {
-		a := area{canvas: v, Course: c, left: 30, right: 4, top: 22, bottom: 106, room: 3}
 		if v.w == dayWidth {
-			a.bottom = 172
+			return c.drawTrend(v, 170, false, marks)
 		}
-		a.ground()
-		a.rates()
-		a.line()
-		a.extremes()
-		a.names()
-		a.combs(a.bottom+6, a.bottom+20, true)
-		a.clock(a.bottom + 34)
-		a.marks(marks)
-		return a.bottom + 38
+		return c.drawTrend(v, 110, false, marks)
 	}
 	return sized(c.Label, draw, &canvas{w: dayWidth, class: "wide screen"}, &canvas{w: Narrow, class: "narrow screen", narrow: true}, &canvas{w: paperWidth, class: "onpaper"})
 }
 
-// Part draws a short window around a mark with each five minutes as a step, and over it how long
-// pauses were.
+// Part draws a short window around a mark, with each five minutes as a step.
 func (c Course) Part(m Mark) template.HTML {
-	return twice(c.Label, partWidth, func(v *canvas) float64 {
-		a := area{canvas: v, Course: c, left: 30, right: 4, top: 22, steps: true}
-		a.top += a.lengths(m)
-		a.bottom = a.top + 82
-		a.ground()
-		a.rates()
-		a.line()
-		if a.within(m.At) {
-			a.canvas.line(a.x(m.At), 9, a.x(m.At), a.bottom, "at")
-			a.marks([]Mark{m})
-		}
-		a.clock(a.bottom + 15)
-		return a.bottom + 19
-	})
+	return twice(c.Label, partWidth, func(v *canvas) float64 { return c.drawTrend(v, 82, true, []Mark{m}) })
+}
+
+// drawTrend draws the rate at the given height, with marks above and lanes and clock below. It returns the height of all.
+func (c Course) drawTrend(v *canvas, height float64, steps bool, marks []Mark) float64 {
+	a := c.newArea(v)
+	a.left, a.right, a.top, a.bottom, a.steps = 30, 4, 26, 26+height, steps
+	if !v.narrow && len(a.visibleEvents()) > 0 {
+		a.left = 88 // for the names of the lanes
+	}
+	a.ground()
+	a.rates()
+	a.line()
+	a.drawEventRates()
+	a.extremes()
+	a.drawMarks(marks)
+	bottom := a.drawLanes(a.bottom + 2)
+	a.clock(bottom + 15)
+	return bottom + 19
 }

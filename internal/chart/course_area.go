@@ -1,7 +1,9 @@
 package chart
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 )
@@ -13,6 +15,7 @@ type area struct {
 	left, right, top, bottom float64
 	room                     float64 // over and under the scale
 	steps                    bool
+	scale                    scale
 }
 
 func (a area) x(t time.Time) float64 {
@@ -20,7 +23,7 @@ func (a area) x(t time.Time) float64 {
 }
 
 func (a area) y(rate float64) float64 {
-	return a.top + a.room + (a.bottom-a.top-2*a.room)*(highest-min(max(rate, lowest), highest))/(highest-lowest)
+	return a.top + a.room + (a.bottom-a.top-2*a.room)*a.scale.depth(rate)
 }
 
 func (a area) within(t time.Time) bool { return !t.Before(a.From) && t.Before(a.To) }
@@ -32,30 +35,25 @@ func (a area) cut(s Span) (from, to float64) {
 
 // span fills a time.
 func (a area) span(s Span, y, height float64, class string) {
-	if from, to := a.cut(s); to > from {
+	if from, to := a.cut(s); to >= from {
 		width := max(to-from, 2)
 		a.rect(min(from, a.w-a.right-width), y, width, height, class)
 	}
 }
 
-// ground is what lies behind the line: night, irregular rhythm, what was not recorded.
+// ground is what lies behind the line: night, the time without a rate, events.
 func (a area) ground() {
 	height := a.bottom - a.top
 	for _, n := range a.nights() {
-		a.span(n, a.top, height, "night")
-	}
-	band, lane := "band", "irr"
-	if a.Known {
-		band, lane = "known", "cell"
-	}
-	for _, s := range a.Irregular {
-		a.span(s, a.top, height, band)
-		a.span(s, a.bottom-4, 4, lane)
+		if n.To.After(a.From) {
+			a.span(n, a.top, height, "night")
+		}
 	}
 	for _, gap := range a.gaps() {
 		from, to := a.x(gap.From), a.x(gap.To)
 		fmt.Fprintf(&a.b, `<rect x="%s" y="%s" width="%s" height="%s" fill="url(#void)"/>`, num(from), num(a.top), num(to-from), num(height))
 	}
+	a.drawEvents(a.findings(), a.top, height, "band", "known")
 	for _, rate := range []float64{50, 100} {
 		a.canvas.line(a.left, a.y(rate), a.w-a.right, a.y(rate), "limit")
 	}
@@ -120,41 +118,44 @@ func (a area) line() {
 	flush()
 }
 
-// extremes writes the lowest and the highest rate beside the line.
+// extremes writes the lowest and the highest rate, of five minutes or of an event, beside where it is drawn.
 func (a area) extremes() {
-	known := a.recorded()
-	if len(known) < 2 {
+	var rates []Point // X is a position, Y a rate
+	for _, f := range a.recorded() {
+		rates = append(rates, Point{a.x(f.From.Add(five / 2)), f.Rate})
+	}
+	for _, e := range a.findings() {
+		if from, to := a.cut(e.Span); e.Rate > 0 {
+			rates = append(rates, Point{(from + to) / 2, e.Rate})
+		}
+	}
+	if len(rates) < 2 {
 		return
 	}
-	byRate := func(x, y FiveMinutes) int { return int(1e6 * (x.Rate - y.Rate)) }
-	write := func(f FiveMinutes, below float64) {
-		x := min(max(a.x(f.From.Add(five/2)), a.left+12), a.w-a.right-12)
-		a.text(x, min(max(a.y(f.Rate)+below, a.top+11), a.bottom-5), middle, "b halo", fmt.Sprintf("%.0f", f.Rate))
+	byRate := func(p, q Point) int { return cmp.Compare(p.Y, q.Y) }
+	highest, lowest := slices.MaxFunc(rates, byRate), slices.MinFunc(rates, byRate)
+	a.writeRate(highest, -5)
+	if math.Round(lowest.Y) < math.Round(highest.Y) {
+		a.writeRate(lowest, 14)
 	}
-	write(slices.MaxFunc(known, byRate), -5)
-	write(slices.MinFunc(known, byRate), 14)
+}
+
+// writeRate writes a rate above or below its point, or beside it at the edge of the chart.
+func (a area) writeRate(p Point, below float64) {
+	x, y := p.X, min(max(a.y(p.Y)+below, a.top+10), a.bottom-2)
+	if math.Abs(y-a.y(p.Y)-below) > 4 {
+		x += math.Copysign(16, a.w/2-x)
+	}
+	a.text(min(max(x, a.left+12), a.w-a.right-12), y, middle, "b halo", fmt.Sprintf("%.0f", p.Y))
 }
 
 // rates writes the scale.
 func (a area) rates() {
-	for _, rate := range []float64{50, 75, 100, 125} {
-		if rate == 75 || rate == 125 {
+	for _, rate := range a.scale.ticks(a.bottom - a.top - 2*a.room) {
+		if rate != 50 && rate != 100 {
 			a.canvas.line(a.left, a.y(rate), a.w-a.right, a.y(rate), "grid")
 		}
 		a.text(a.left-6, a.y(rate)+4, end, "", fmt.Sprintf("%.0f", rate))
-	}
-}
-
-// names says in the chart what its longest shades are, if there is room.
-func (a area) names() {
-	if a.narrow {
-		return
-	}
-	for _, s := range a.Irregular {
-		if from, to := a.cut(s); to-from > 70 {
-			a.text(from+6, a.top+15, start, "look", "irregular")
-			break
-		}
 	}
 }
 
@@ -188,15 +189,5 @@ func (a area) clock(y float64) {
 			anchor = end
 		}
 		a.text(x, y, anchor, "k", t.Format(format))
-	}
-}
-
-// marks puts numbers over the chart, beside each other where their times are close.
-func (a area) marks(marks []Mark) {
-	last := 0.0
-	for _, m := range marks {
-		last = min(max(a.x(m.At), last+19), a.w-9)
-		fmt.Fprintf(&a.b, `<circle cx="%s" cy="9" r="8" class="heart"/>`, num(last))
-		a.text(last, 13, middle, "on", fmt.Sprint(m.Number))
 	}
 }

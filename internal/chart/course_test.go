@@ -49,7 +49,11 @@ func count(list []string, what string) (n int) {
 // TestCourse: a gap is hatched and breaks the line; what is known is not orange.
 func TestCourse(t *testing.T) {
 	from := time.Date(2026, 12, 17, 8, 0, 0, 0, time.UTC)
-	c := Course{From: from, To: from.Add(24 * time.Hour), Irregular: []Span{{from.Add(14 * time.Hour), from.Add(18 * time.Hour)}}}
+	c := Course{From: from, To: from.Add(24 * time.Hour), Events: []Event{
+		{Span: Span{from.Add(time.Hour), from.Add(time.Hour + 3*time.Second)}, Lane: "VT"},
+		{Span: Span{from.Add(14 * time.Hour), from.Add(18 * time.Hour)}, Lane: "AF", Quiet: true},
+		{Span: Span{from.Add(20 * time.Hour), from.Add(21 * time.Hour)}, Lane: "Artefact", Quiet: true, Technical: true},
+	}}
 	for i := range 288 {
 		f := FiveMinutes{From: from.Add(time.Duration(i) * five), Rate: 70}
 		switch {
@@ -57,8 +61,6 @@ func TestCourse(t *testing.T) {
 			f.Rate = 146
 		case i == 61:
 			f.Rate = 38
-		case i == 220:
-			f.Pauses = 2
 		case i >= 100 && i < 110:
 			continue
 		case i == 150:
@@ -67,24 +69,47 @@ func TestCourse(t *testing.T) {
 		c.Five = append(c.Five, f)
 	}
 	row := shapes(t, string(c.Row(62, true)))
-	for what, want := range map[string]int{"polyline rate": 3, "rect url(#void)": 2, "rect band": 1, "rect night": 1, "rect comb": 1, "146": 1, "38": 1, "2 pauses": 1} {
+	for what, want := range map[string]int{"polyline rate": 3, "rect url(#void)": 2, "rect band": 1, "rect night": 1, "rect comb": 1, "146": 1, "38": 1, "rect known": 1, "rect unclear": 1} {
 		if got := count(row, what); got != 2*want { // wide and narrow
 			t.Errorf("%d times %q, want %d twice: %q", got, what, want, row)
 		}
 	}
-	c.Pauses = []Pause{{from.Add(15 * time.Hour), 3.1, false}, {from.Add(16 * time.Hour), 5.9, false}, {from.Add(17 * time.Hour), 9, true}}
-	if row := string(c.Row(62, true)); !strings.Contains(row, `height="19.7" class="comb"`) || count(shapes(t, row), "4 pauses") != 2 || count(shapes(t, row), "rect unclear") != 2 {
-		t.Errorf("pauses of 3.1, 5.9 and perhaps 9 s: %q", row)
+	if row := shapes(t, string(c.Row(34, false))); count(row, "146") != 0 {
+		t.Errorf("without marks: %q", row)
 	}
-	if part := shapes(t, string(c.Part(Mark{from.Add(16 * time.Hour), 1}))); count(part, "circle comb") != 4 || count(part, "5") != 2 || count(part, "Pauses, seconds") != 2 {
-		t.Errorf("their lengths: %q", part)
+	day := string(c.Day([]Mark{{At: from, Number: 1, Target: "ecg-1"}}))
+	for what, want := range map[string]int{"svg chart onpaper": 1, "1": 3, "VT": 3, "AF": 3, "Artefact": 3, "rect comb": 3, "rect unclear": 6} {
+		if got := count(shapes(t, day), what); got != want {
+			t.Errorf("the day has %q %d times, want %d", what, got, want)
+		}
 	}
-	c.Known = true
-	if row := shapes(t, string(c.Row(34, false))); count(row, "rect band") != 0 || count(row, "rect known") != 2 || count(row, "146") != 0 {
-		t.Errorf("known, without marks: %q", row)
+	if !strings.Contains(day, `<a href="#ecg-1"`) {
+		t.Error("the mark does not link to its strip")
 	}
-	if day := shapes(t, string(c.Day([]Mark{{from, 1}}))); count(day, "svg chart onpaper") != 1 || count(day, "1") != 3 || count(day, "22") != 2 {
-		t.Errorf("the day: %q", day)
+	c.From, c.To = from.Add(15*time.Hour), from.Add(17*time.Hour)
+	if part := shapes(t, string(c.Part(Mark{At: c.From, Number: 1}))); count(part, "AF") != 2 || count(part, "VT") != 0 {
+		t.Errorf("two hours within the AF: %q", part)
+	}
+}
+
+// TestTheAxisReachesEveryRate: 31/min is not drawn at 40, nor 212/min at 150.
+func TestTheAxisReachesEveryRate(t *testing.T) {
+	from := time.Date(2026, 12, 17, 8, 0, 0, 0, time.UTC)
+	c := Course{From: from, To: from.Add(time.Hour), Five: []FiveMinutes{{from, 31}, {from.Add(five), 70}},
+		Events: []Event{{Span: Span{from, from.Add(time.Minute)}, Rate: 212}}}
+	a := c.newArea(&canvas{w: dayWidth})
+	a.bottom = 100
+	if a.y(31) <= a.y(40) || a.y(31) > a.bottom || a.y(212) >= a.y(200) || a.y(212) < a.top {
+		t.Errorf("31, 40, 200 and 212/min are drawn at %g, %g, %g and %g of 100", a.y(31), a.y(40), a.y(200), a.y(212))
+	}
+	day := shapes(t, string(c.Day(nil)))
+	for _, label := range []string{"30", "220", "31", "212"} {
+		if count(day, label) != 3 {
+			t.Errorf("the three drawings do not each say %s: %q", label, day)
+		}
+	}
+	if hours := shapes(t, string(Profile([]Hour{{From: from, Known: true, Mean: 31, Low: 31, High: 31}}))); count(hours, "30") != 2 {
+		t.Errorf("the axis of the hourly chart does not reach 30: %q", hours)
 	}
 }
 
@@ -111,11 +136,10 @@ func TestNothingLeavesTheChart(t *testing.T) {
 		at := from.Add(-time.Hour)
 		for _, skip := range rapid.SliceOfN(rapid.IntRange(1, 40), 0, 60).Draw(t, "gaps") {
 			at = at.Add(time.Duration(skip) * five)
-			c.Five = append(c.Five, FiveMinutes{From: at, Rate: rapid.Float64Range(0, 400).Draw(t, "rate"), Pauses: skip % 3})
-			c.Pauses = append(c.Pauses, Pause{at, float64(skip), skip%2 == 0})
-			c.Irregular = append(c.Irregular, Span{at, at.Add(time.Duration(skip) * five)})
+			c.Five = append(c.Five, FiveMinutes{From: at, Rate: rapid.Float64Range(0, 400).Draw(t, "rate")})
+			c.Events = append(c.Events, Event{Span: Span{at, at.Add(time.Duration(skip-1) * five)}, Lane: strconv.Itoa(skip % 3), Rate: float64(7 * skip)})
 		}
-		for name, drawing := range map[string]string{"row": string(c.Row(62, true)), "day": string(c.Day([]Mark{{at, 1}, {from, 2}})), "part": string(c.Part(Mark{at, 1}))} {
+		for name, drawing := range map[string]string{"row": string(c.Row(62, true)), "day": string(c.Day([]Mark{{At: at}, {At: from}})), "part": string(c.Part(Mark{At: at}))} {
 			shapes(t, drawing)
 			for _, m := range places.FindAllStringSubmatch(drawing, -1) {
 				if x, err := strconv.ParseFloat(m[1], 64); err != nil || x < -1 || x > dayWidth {

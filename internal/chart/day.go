@@ -30,12 +30,6 @@ func Length(hours []Hour) int {
 	return max(1, int(hours[1].From.Sub(hours[0].From).Hours()))
 }
 
-// Scale of every heart rate in this program, beats a minute.
-const (
-	lowest  = 40
-	highest = 150
-)
-
 // Profile draws the heart rate of consecutive hours. Dates are those of the hours' zone;
 // the night is from 22 to 6.
 func Profile(hours []Hour) template.HTML {
@@ -50,7 +44,12 @@ func Profile(hours []Hour) template.HTML {
 		label = fmt.Sprintf("Heart rate by hour, %d of %d hours known, on average %.0f beats a minute. The table below has every hour.", known, len(hours), sum/float64(known))
 	}
 	return twice(label, Wide, func(c *canvas) float64 {
-		p := &profile{canvas: c, hours: hours, top: 24, height: 120}
+		p := &profile{canvas: c, hours: hours, top: 24, height: 120, scale: usualScale}
+		for _, h := range hours {
+			if h.Known {
+				p.scale = p.scale.including(h.Mean).including(h.Low).including(h.High)
+			}
+		}
 		legend := "hourly mean"
 		if n := Length(hours); n > 1 {
 			legend = fmt.Sprintf("mean of %d hours", n)
@@ -80,6 +79,7 @@ func Profile(hours []Hour) template.HTML {
 type profile struct {
 	*canvas
 	hours             []Hour
+	scale             scale
 	top, height, step float64
 	bottom            float64 // where the clock begins
 }
@@ -87,7 +87,7 @@ type profile struct {
 func (p *profile) x(i float64) float64 { return 30 + i*p.step }
 
 func (p *profile) y(rate float64) float64 {
-	return p.top + p.height*(highest-min(max(rate, lowest), highest))/(highest-lowest)
+	return p.top + p.height*p.scale.depth(rate)
 }
 
 func (p *profile) grid() {
@@ -96,7 +96,7 @@ func (p *profile) grid() {
 			p.rect(p.x(float64(i)), p.top, p.step, p.height, "night")
 		}
 	}
-	for _, rate := range []float64{50, 75, 100, 125} {
+	for _, rate := range p.scale.ticks(p.height) {
 		class := "grid"
 		if rate == 50 || rate == 100 {
 			class = "edge"

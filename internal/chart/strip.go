@@ -10,15 +10,15 @@ import (
 	"time"
 )
 
-// Strip is a stretch of ECG on squared paper: 25 mm a second, 10 mm a millivolt. The unit of
+// Strip is a stretch of ECG on squared paper: 25 mm a second, at each of the [Gains]. The unit of
 // its drawings is a millimetre, of its times a second since its begin.
 type Strip struct {
 	ID         string    // of its line in the page
 	From       time.Time // in the reader's zone
 	RateHz     float64
 	Microvolts []int32
-	Beats      []Beat // none: nobody is sure of them
-	Pauses     []Pause
+	Beats      []Beat  // none: nobody is sure of them
+	Events     []Event // most urgent first
 	Label      string
 }
 
@@ -29,13 +29,25 @@ type Beat struct {
 }
 
 const (
-	mmPerSecond    = 25
-	mmPerMillivolt = 10
-	square         = 5    // mm
-	stepUV         = 10   // of the line: 0.1 mm
-	PaperSeconds   = 7.5  // on a line of A4
-	paperHeight    = 25.0 // of that line
+	mmPerSecond       = 25
+	mmPerMillivolt    = 10
+	square            = 5      // mm
+	stepUV            = 10     // of the line: 0.1 mm
+	paperSeconds      = 7.5    // on a line of A4
+	maxOver, maxUnder = 30, 20 // mm at the standard gain: larger deflections are cut off
 )
+
+// Gains are the amplitudes at which a strip is drawn, mm/mV. The page shows the drawings of one:
+// they have the class "g" followed by the gain.
+var Gains = []int{5, mmPerMillivolt, 20}
+
+// Gain returns the gain to show first: the standard one, unless it would cut the trace off.
+func (s Strip) Gain() int {
+	if over, under := s.reach(mmPerMillivolt); over >= maxOver || under >= maxUnder {
+		return Gains[0]
+	}
+	return mmPerMillivolt
+}
 
 // Seconds is how long it is.
 func (s Strip) Seconds() float64 { return float64(len(s.Microvolts)) / s.RateHz }
@@ -83,59 +95,57 @@ func (s Strip) path() string {
 		strconv.FormatFloat(mmPerSecond/s.RateHz, 'g', 8, 64), strconv.FormatFloat(mmPerMillivolt*stepUV/1000.0, 'g', 8, 64))
 }
 
-// reach is how far its line goes over and under the middle, mm. Both have room for a heartbeat.
-func (s Strip) reach() (over, under float64) {
-	middle := s.middle()
-	mm := func(v int32) float64 { return (float64(v) - middle) * mmPerMillivolt / 1000 }
-	return min(max(mm(slices.Max(s.Microvolts)), 6), 30), min(max(-mm(slices.Min(s.Microvolts)), 4), 20)
+// reach returns how far the trace goes over and under its middle at a gain, mm. The upper part has
+// room for the calibration mark.
+func (s Strip) reach(gain float64) (over, under float64) {
+	middle, limit := s.middle(), max(gain/mmPerMillivolt, 1)
+	mm := func(v int32) float64 { return (float64(v) - middle) * gain / 1000 }
+	return min(max(mm(slices.Max(s.Microvolts)), .6*gain), maxOver*limit), min(max(-mm(slices.Min(s.Microvolts)), .3*gain), maxUnder*limit)
 }
 
-// Whole draws all of it, line after line: three on a wide screen, more on a narrow one.
-func (s Strip) Whole() template.HTML {
-	draw := func(v *canvas) float64 {
-		p := s.on(v, 10, 15, 1)
-		if v.narrow {
-			p = s.on(v, 5, 0, 1.4)
+// Whole draws all of the strip, line after line, at each gain: for a wide screen, a narrow one,
+// and true to scale for A4.
+func (s Strip) Whole() (out template.HTML) {
+	for _, gain := range Gains {
+		over, under := s.reach(float64(gain))
+		for _, p := range []squared{
+			{canvas: &canvas{class: "wide screen"}, seconds: 10, margin: 15, size: 1},
+			{canvas: &canvas{class: "narrow screen"}, seconds: 5, margin: 10, size: 1.4},
+			{canvas: &canvas{class: "onpaper"}, seconds: paperSeconds, margin: 7.5, size: 1},
+		} {
+			p.Strip, p.gain, p.over, p.under = s, float64(gain), over, under
+			p.w, p.class = p.margin+p.seconds*mmPerSecond, fmt.Sprintf("ecg %s g%d", p.class, gain)
+			out += sized(s.Label, func(*canvas) float64 { return p.drawLines() }, p.canvas)
 		}
-		for at := 0.0; at < s.Seconds()-.1; at += p.seconds {
-			p.line(at)
-			p.top += p.height
-		}
-		return p.top
 	}
-	return sized(s.Label, draw, &canvas{w: 10*mmPerSecond + 15, class: "ecg wide screen"}, &canvas{w: 5 * mmPerSecond, class: "ecg narrow screen", narrow: true})
-}
-
-// OnPaper draws as much from a second on as a line of A4 has room for, true to scale.
-func (s Strip) OnPaper(from float64) template.HTML {
-	return sized(s.Label, func(v *canvas) float64 {
-		p := s.on(v, PaperSeconds, 7.5, 1)
-		p.height = paperHeight
-		p.line(from)
-		return p.height
-	}, &canvas{w: PaperSeconds*mmPerSecond + 7.5, class: "ecg onpaper"})
+	return out
 }
 
 // Small draws all of it as high as there is room for, with a line each second.
 func (s Strip) Small() template.HTML {
 	const width, height = 248, 58
 	return sized(s.Label, func(v *canvas) float64 {
-		over, under := s.reach()
-		perMM, perSecond := (height-16)/(over+under), width/s.Seconds()
+		over, under := s.reach(mmPerMillivolt)
+		perMM, perSecond := (height-12)/(over+under), width/s.Seconds()
 		for i := 1.0; i < s.Seconds(); i++ {
 			v.line(i*perSecond, 0, i*perSecond, height, "grid")
 		}
-		base := 12 + over*perMM
+		base := 3 + over*perMM
 		fmt.Fprintf(&v.b, `<g transform="translate(0 %s) scale(%.4f %.4f)">%s</g>`, num(base), perSecond/mmPerSecond, perMM, s.path())
-		for _, p := range s.Pauses {
-			from := p.From.Sub(s.From).Seconds()
-			if to := from + p.Seconds; from >= 0 && to <= s.Seconds() {
-				v.span(from*perSecond, to*perSecond, base-8, 3, true, true)
-				v.text((from+p.Seconds/2)*perSecond, base-12, middle, "look halo", p.length())
+		for _, e := range s.Events {
+			from, to := s.secondsOf(e.Span)
+			if to > 0 && from < s.Seconds() {
+				v.span(max(from, 0)*perSecond, min(to, s.Seconds())*perSecond, height-5, 3, from >= 0, to <= s.Seconds())
+				break
 			}
 		}
 		return height
 	}, &canvas{w: width, class: "thumb"})
+}
+
+// secondsOf returns the bounds of a span in seconds since the strip began.
+func (s Strip) secondsOf(t Span) (from, to float64) {
+	return t.From.Sub(s.From).Seconds(), t.To.Sub(s.From).Seconds()
 }
 
 // span measures a length between two places. begins and ends say where it does not go on.

@@ -2,6 +2,9 @@ package chart
 
 import (
 	"fmt"
+	"html"
+	"math"
+	"slices"
 	"time"
 )
 
@@ -15,25 +18,30 @@ type squared struct {
 	seconds     float64 // a line
 	margin      float64 // before it, mm: for the calibration mark
 	size        float64 // of what is written, 1 is 3 mm
+	gain        float64 // mm/mV
 	top, height float64
 	over, under float64
 }
 
-func (s Strip) on(v *canvas, seconds, margin, size float64) *squared {
-	p := &squared{canvas: v, Strip: s, seconds: seconds, margin: margin, size: size}
-	p.over, p.under = s.reach()
-	for p.height = 4 * square; p.height < p.head()+p.over+p.under+1; {
-		p.height += square
+// drawLines draws the whole strip and returns its height.
+func (p *squared) drawLines() float64 {
+	p.height = square * math.Ceil((p.head()+p.over+p.under+p.foot())/square)
+	for at := 0.0; at == 0 || at < p.Seconds()-.1; at += p.seconds {
+		p.line(at)
+		p.top += p.height
 	}
-	return p
+	return p.top
 }
 
+// foot is the room for the time and for events under a line.
+func (p *squared) foot() float64 { return 5 * p.size }
+
 // head is the room for heartbeats and intervals over a line.
-func (p *squared) head() float64 { return 5 * p.size }
+func (p *squared) head() float64 { return 4 * p.size }
 
 // base is where the line rests.
 func (p *squared) base() float64 {
-	return p.top + p.head() + (p.height-p.head())*(p.over+.5)/(p.over+p.under+1)
+	return p.top + p.head() + (p.height-p.head()-p.foot())*p.over/(p.over+p.under)
 }
 
 func (p *squared) x(second, from float64) float64 { return p.margin + (second-from)*mmPerSecond }
@@ -42,17 +50,14 @@ func (p *squared) x(second, from float64) float64 { return p.margin + (second-fr
 func (p *squared) line(from float64) {
 	width, base := p.seconds*mmPerSecond, p.base()
 	fmt.Fprintf(&p.b, `<rect x="0" y="%s" width="%s" height="%s" fill="url(#paper)"/>`, num(p.top), num(p.margin+width), num(p.height))
-	if p.margin > 0 { // a millivolt, for a fifth of a second
-		fmt.Fprintf(&p.b, `<path class="mark" d="M%s %sh1v-%dh5v%dh1"/>`, num((p.margin-7)/2), num(base), mmPerMillivolt, mmPerMillivolt)
-	}
-	fmt.Fprintf(&p.b, `<svg x="%s" y="%s" width="%s" height="%s" viewBox="%.2f %s %s %s"><use href="#%s"/></svg>`,
-		num(p.margin), num(p.top), num(width), num(p.height), from*mmPerSecond, num(p.top-base), num(width), num(p.height), p.ID)
+	// The calibration mark is a millivolt, for a fifth of a second.
+	fmt.Fprintf(&p.b, `<path class="mark" d="M%s %sh1v-%[3]sh5v%[3]sh1"/>`, num((p.margin-7)/2), num(base), num(p.gain))
+	fmt.Fprintf(&p.b, `<svg x="%s" y="%s" width="%s" height="%s" viewBox="%.2f %s %s %s"><use href="#%s" transform="scale(1 %s)"/></svg>`,
+		num(p.margin), num(p.top), num(width), num(p.height), from*mmPerSecond, num(p.top-base), num(width), num(p.height), html.EscapeString(p.ID), num(p.gain/mmPerMillivolt))
 	p.beats(from)
-	for _, pause := range p.Pauses {
-		p.pause(pause, from)
-	}
+	p.drawEvents(from)
 	at := p.From.Add(time.Duration(from * float64(time.Second)))
-	p.text(1, p.top+p.height-1, start, "halo", at.Format("15:04:05"))
+	p.text(1, p.top+p.height-.7, start, "halo", at.Format("15:04:05"))
 }
 
 // beats marks heartbeats, and writes the interval between two, in ms.
@@ -68,16 +73,28 @@ func (p *squared) beats(from float64) {
 	}
 }
 
-// pause measures one, as far as it lies on this line. Its length stands where most of it is.
-func (p *squared) pause(pause Pause, from float64) {
-	begin := pause.From.Sub(p.From).Seconds()
-	a, b := max(begin, from), min(begin+pause.Seconds, from+p.seconds)
-	if b-a < .2 {
-		return
+// drawEvents brackets each event under the line that begins at from, and names it where there is
+// room. Of overlapping events only the most urgent one is drawn.
+func (p *squared) drawEvents(from float64) {
+	type extent struct{ from, to float64 }
+	free := func(taken []extent, e extent) bool {
+		return !slices.ContainsFunc(taken, func(t extent) bool { return e.from < t.to-1 && t.from < e.to-1 })
 	}
-	y := p.base() - 4
-	p.span(p.x(a, from), p.x(b, from), y, 1.5, a == begin, b == begin+pause.Seconds)
-	if b-a >= pause.Seconds/2 {
-		p.text(p.x((a+b)/2, from), y-2, middle, "len halo", pause.length())
+	brackets, labels := []extent{}, []extent{{0, 16 * p.size}} // the time stands there
+	for _, e := range p.Events {
+		begins, ends := p.secondsOf(e.Span)
+		a, b := max(begins, from), min(ends, from+p.seconds, p.Seconds())
+		bracket := extent{p.x(a, from), p.x(b, from)}
+		if b-a < .1 || !free(brackets, bracket) {
+			continue
+		}
+		brackets = append(brackets, bracket)
+		p.span(bracket.from, bracket.to, p.top+p.height-4.2*p.size, 1, a == begins, b == ends)
+		width := 1.8 * p.size * float64(len(e.Label))
+		x := max(min(bracket.from, p.w-width), labels[0].to)
+		if label := (extent{x, x + width}); free(labels, label) {
+			labels = append(labels, label)
+			p.text(x, p.top+p.height-.7, start, "len halo", e.Label)
+		}
 	}
 }

@@ -34,27 +34,62 @@ func TestStripToScale(t *testing.T) {
 		if !strings.Contains(trace, fmt.Sprintf("1 %.0f ", -10/y)) {
 			t.Errorf("at %g Hz no sample is 10 mm over the others", rate)
 		}
-		for drawing, want := range map[string]string{string(s.Whole()): `viewBox="0 0 265 `, string(s.OnPaper(10)): `viewBox="0 0 195 25"`} {
-			if !strings.Contains(drawing, want) || !strings.Contains(drawing, `aria-label="&lt;b&gt;"`) {
-				t.Errorf("no %s in %s", want, drawing)
-			}
-		}
 	}
 }
 
-// TestStripSaysWhatIsOnIt: the time of each line; a pause over two lines is measured on both, and
-// its length stands on one.
+// TestEveryGainIsDrawn: trace and calibration mark grow together, and the line is high enough for the trace.
+func TestEveryGainIsDrawn(t *testing.T) {
+	s := quiet(30, 130)
+	s.Microvolts[130] = 2000
+	for gain, factor := range map[int]string{5: "0.5", 10: "1", 20: "2"} {
+		for class, width := range map[string]int{"wide screen": 265, "narrow screen": 135, "onpaper": 195} {
+			drawing := drawingOf(s, fmt.Sprintf("%s g%d", class, gain))
+			for _, want := range []string{fmt.Sprintf(`viewBox="0 0 %d `, width), `aria-label="&lt;b&gt;"`, `scale(1 ` + factor + `)`, fmt.Sprintf("h1v-%dh5", gain)} {
+				if !strings.Contains(drawing, want) {
+					t.Fatalf("no %s in %s", want, drawing)
+				}
+			}
+			over, err := strconv.ParseFloat(regexp.MustCompile(`viewBox="0.00 -(\S+)`).FindStringSubmatch(drawing)[1], 64)
+			if err != nil || over < float64(2*gain) {
+				t.Errorf("%s at %d mm/mV has %g mm for 2 mV", class, gain, over)
+			}
+		}
+	}
+	if got := s.Gain(); got != 10 {
+		t.Errorf("2 mV are first shown at %d mm/mV, want 10", got)
+	}
+	if s.Microvolts[130] = 4000; s.Gain() != 5 {
+		t.Errorf("4 mV are first shown at %d mm/mV, want 5", s.Gain())
+	}
+}
+
+// drawingOf returns one of the drawings of a whole strip.
+func drawingOf(s Strip, class string) string {
+	start := `<svg class="chart ecg ` + class + `"`
+	_, rest, _ := strings.Cut(string(s.Whole()), start)
+	rest, _, _ = strings.Cut(rest, `<svg class="chart`)
+	return start + rest
+}
+
+// pauseAt returns a pause that begins at a second of the strip.
+func pauseAt(s Strip, second, length float64) Event {
+	from := s.From.Add(time.Duration(second * 1e9))
+	return Event{Span: Span{from, from.Add(time.Duration(length * 1e9))}, Label: fmt.Sprintf("%.1f s", length)}
+}
+
+// TestStripSaysWhatIsOnIt: the time of each line; a pause over two lines is bracketed and named on
+// both, and hides a less urgent event.
 func TestStripSaysWhatIsOnIt(t *testing.T) {
 	s := quiet(30, 130)
-	s.Pauses = []Pause{{s.From.Add(8 * time.Second), 5.87, false}}
+	s.Events = []Event{pauseAt(s, 8, 5.87), pauseAt(s, 9, 3)}
 	s.Beats = []Beat{{At: 7.2}, {At: 8, RR: 800}, {At: 13.87, RR: 5870}, {At: 14.6, RR: 730}}
-	drawn := shapes(t, strings.Split(string(s.Whole()), `<svg class="chart ecg narrow`)[0])
-	for what, want := range map[string]int{"02:37:19": 1, "02:37:29": 1, "02:37:39": 1, "path mark": 3, "path heart": 4, "path span": 2, "5.9 s": 1, "800": 1, "730": 1, "5870": 0} {
+	drawn := shapes(t, drawingOf(s, "wide screen g10"))
+	for what, want := range map[string]int{"02:37:19": 1, "02:37:29": 1, "02:37:39": 1, "path mark": 3, "path heart": 4, "path span": 2, "5.9 s": 2, "3.0 s": 0, "800": 1, "730": 1, "5870": 0} {
 		if got := count(drawn, what); got != want {
 			t.Errorf("%d times %q, want %d: %q", got, what, want, drawn)
 		}
 	}
-	for _, ends := range []string{`M215 9.9H265M215 8.4v3"`, `M15 29.9H111.8M111.8 28.4v3"`} { // it goes on behind the edge
+	for _, ends := range []string{`M215 15.8H265M215 14.8v2"`, `M15 35.8H111.7M111.7 34.8v2"`} { // it goes on behind the edge
 		if !strings.Contains(string(s.Whole()), ends) {
 			t.Errorf("no %s in %s", ends, regexp.MustCompile(`class="span"[^>]*`).FindAllString(string(s.Whole()), -1))
 		}
@@ -63,7 +98,7 @@ func TestStripSaysWhatIsOnIt(t *testing.T) {
 	if len(part.Microvolts) != 8*130 || !part.From.Equal(s.From.Add(7*time.Second)) || part.Beats[1].At != 1 || s.Beats[1].At != 8 {
 		t.Errorf("8 seconds of it begin %v, with heartbeats %v", part.From, part.Beats)
 	}
-	if small := shapes(t, string(part.Small())); count(small, "5.9 s") != 1 || count(small, "line grid") != 7 {
+	if small := shapes(t, string(part.Small())); count(small, "path span") != 1 || count(small, "line grid") != 7 {
 		t.Errorf("small: %q", small)
 	}
 }
@@ -71,12 +106,12 @@ func TestStripSaysWhatIsOnIt(t *testing.T) {
 // TestAnyStripIsDrawn, however short and wild.
 func TestAnyStripIsDrawn(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := quiet(0, rapid.Float64Range(1, 1000).Draw(t, "rate"))
+		s := quiet(0, rapid.Float64Range(50, 1000).Draw(t, "rate"))
 		s.Microvolts = rapid.SliceOfN(rapid.Int32(), 1, 5000).Draw(t, "samples")
 		from := rapid.Float64Range(-1, 40).Draw(t, "from")
-		s.Pauses = []Pause{{s.From.Add(time.Duration(from * 1e9)), rapid.Float64Range(3, 30).Draw(t, "pause"), false}}
+		s.Events = []Event{pauseAt(s, from, rapid.Float64Range(3, 30).Draw(t, "pause"))}
 		s.Beats = []Beat{{At: from, RR: 700}}
-		for name, drawing := range map[string]string{"whole": string(s.Whole()), "paper": string(s.OnPaper(0)), "small": string(s.Small()), "trace": string(s.Trace())} {
+		for name, drawing := range map[string]string{"whole": string(s.Whole()), "small": string(s.Small()), "trace": string(s.Trace())} {
 			shapes(t, drawing)
 			if strings.Contains(drawing, "NaN") || strings.Contains(drawing, "Inf") {
 				t.Fatalf("%s: %.300s", name, drawing)

@@ -1,5 +1,5 @@
 // Package page writes an answer as one self-contained HTML file: no script, nothing from
-// elsewhere, one A4 sheet on paper. It knows the order of the page, not what is in it.
+// elsewhere, A4 on paper. It knows the order of the page, not what is in it.
 package page
 
 import (
@@ -34,11 +34,16 @@ type Report struct {
 	Origin   []Line          `json:"Origin"` // who asked, how it was checked, how to check again
 	Exact    []Line          `json:"Exact"`  // behind a fold
 	Foot     string          `json:"Foot"`
+
+	Patients []Holter `json:"-"` // of a course, most urgent first
 }
 
 // Stopped reports whether the page says that there is no result. It then has digits in
 // its identifiers only.
 func (r Report) Stopped() bool { return r.Badge.Icon == Stop }
+
+// Disclaimer stands on every page.
+const Disclaimer = "Screening hint, not a diagnosis; not a medical device. This is no alarm system: findings appear only after a query."
 
 // Badge says at a glance what the numbers are worth.
 type Badge struct {
@@ -86,6 +91,9 @@ type Line struct {
 	Code bool   `json:"Code"`
 }
 
+// Folded reports whether the line is a hash or a command, or explains one. Pages fold these away.
+func (l Line) Folded() bool { return l.Code || l.Name == "Receipt" }
+
 // Profile is a chart of hours, and the same as a table.
 type Profile struct {
 	Chart template.HTML `json:"Chart"`
@@ -109,6 +117,12 @@ type Row struct {
 //go:embed report.html
 var layout string
 
+//go:embed holter.html
+var holterLayout string
+
+//go:embed holter.css
+var holterStyle string
+
 //go:embed report.css
 var style string
 
@@ -128,13 +142,15 @@ var icons = map[string]template.HTML{
 func Icon(name string) template.HTML { return icons[name] }
 
 var sheet = template.Must(template.New("report").Funcs(template.FuncMap{
-	"icon": Icon,
-}).Parse(layout))
+	"icon":       Icon,
+	"disclaimer": func() string { return Disclaimer },
+	"hatch":      func() template.HTML { return chart.Hatch },
+}).Parse(layout + holterLayout))
 
 // Style is the whole style sheet, with its fonts.
 func (Report) Style() template.CSS {
 	var b bytes.Buffer
-	b.WriteString(style)
+	b.WriteString(style + holterStyle)
 	b.WriteString("/* Inter, (c) The Inter Project Authors, SIL Open Font License 1.1; Latin subset */")
 	for i, font := range [][]byte{regular, semibold} {
 		fmt.Fprintf(&b, `@font-face{font-family:Inter;font-weight:%d;src:url(data:font/woff2;base64,%s)format("woff2")}`, 400+200*i, base64.StdEncoding.EncodeToString(font))
@@ -143,9 +159,14 @@ func (Report) Style() template.CSS {
 }
 
 // Sheet is the page's content, for a page that has more around it and Style.
-func (r Report) Sheet() (template.HTML, error) {
+func (r Report) Sheet() (template.HTML, error) { return render("sheet", r) }
+
+// Provenance returns the lines of Origin, with hashes and commands folded away.
+func (r Report) Provenance() (template.HTML, error) { return render("origin", r.Origin) }
+
+func render(name string, data any) (template.HTML, error) {
 	var b bytes.Buffer
-	if err := sheet.ExecuteTemplate(&b, "sheet", r); err != nil {
+	if err := sheet.ExecuteTemplate(&b, name, data); err != nil {
 		return "", fmt.Errorf("write page: %w", err)
 	}
 	return template.HTML(b.String()), nil // html/template escaped it

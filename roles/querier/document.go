@@ -28,7 +28,7 @@ func (q *Querier) document(path, subject string, o Output, a *Answer) ([]byte, e
 		return q.fhir(o, a, subject)
 	}
 	var b bytes.Buffer
-	err := q.page(o, a).Write(&b)
+	err := WithPatients(q.page(o, a), coursesOf(a.Result), o.Window.From, o.Window.To).Write(&b)
 	return b.Bytes(), err
 }
 

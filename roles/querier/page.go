@@ -86,7 +86,7 @@ func (q *Querier) page(o Output, a *Answer) page.Report {
 		r.Partial = &page.Message{Title: s.Title, Text: s.Text}
 	}
 	describeCourse(&r, o)
-	if o.Beats.Below > 0 || len(a.Ask.Patients) == 0 && len(r.Charts) > 0 {
+	if a.Query.Minimum > 1 && (o.Beats.Below > 0 || len(a.Ask.Patients) == 0 && len(r.Charts) > 0) {
 		r.Note = fmt.Sprintf("What describes fewer than %d patients is hidden.", a.Query.Minimum)
 	}
 	for _, s := range o.Sums {

@@ -1,0 +1,123 @@
+package dashboard
+
+import (
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/ecg/event"
+	"statnet/stat"
+	"statnet/test/courses"
+	"statnet/test/days"
+	"statnet/test/testkit"
+)
+
+// TestDangerousFindingsNeverMoveDown, whatever names.csv and the readings say. The others do.
+func TestDangerousFindingsNeverMoveDown(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		keepDay(t, s, time.Now(), courses.Holter)
+		dangerous := []string{"p-0006: Suspected ventricular fibrillation or flutter for 8 min from 02:01", "p-0007: Asystole, 15 s at 21:59", "p-0005: Sustained .*"}
+		compare(t, listed(b.page("/"))[:8], append(dangerous, "p-0004: Pause, 4.2 s .*", "p-0003: Tachycardia, 165/min .*", "p-0008: Non-sustained VT.*",
+			"p-0002: Irregular .*", "p-0009: No signal since 02:00")...)
+		table := "patient,known\n"
+		for _, c := range courses.Holter(time.Now()) {
+			table += c.Patient + ",AF\n"
+			for _, f := range patientOf(c, person{}, nil, time.Now().Add(-24*time.Hour), time.Now()).Found {
+				if code, text := b.post("/patients/"+c.Patient+"/read", url.Values{"finding": {findingKey(f.Kind)}, "verdict": {"not so"}}); code != http.StatusSeeOther {
+					t.Fatalf("read %s of %s: %d %s", f.Kind, c.Patient, code, text)
+				}
+			}
+		}
+		testkit.Write(t, filepath.Join(s.desk.querier.Dir, namesFile), table)
+		text := b.page("/")
+		compare(t, listed(text)[:5], append(dangerous, "p-0008: Non-sustained VT.*", "p-0009: No signal since 02:00")...)
+		if !strings.Contains(text, "<h1>5 of 10 patients to look at</h1>") || strings.Count(text, "Check the patient first, then the patch.</strong>") != 2 {
+			t.Errorf("after reading everything:\n%s", text)
+		}
+	})
+}
+
+// TestARemarkHidesNothing, and a known AF hides no tachycardia.
+func TestARemarkHidesNothing(t *testing.T) {
+	for _, tt := range []struct {
+		day, known string
+		want       int
+	}{{"af", "AF", nothingNew}, {"af", "AF ruled out", lookFirst}, {"af", "suspected AF", lookFirst}, {"af", "Defibrillator", lookFirst}, {"flutter", "AF", lookFirst}} {
+		p := patientOf(courses.Case(tt.day, "p-1", eightOClock), person{Known: tt.known}, nil, eightOClock.Add(-24*time.Hour), eightOClock)
+		if p.group() != tt.want || !strings.Contains(p.Text(), tt.known) {
+			t.Errorf("%s with %q is in group %d, want %d; its text is %q", tt.day, tt.known, p.group(), tt.want, p.Text())
+		}
+	}
+}
+
+// TestANewEventShowsAgain: the page names the new pause, not the longer one that was read. That holds
+// too if the newer result arrived while the doctor had the older one open.
+func TestANewEventShowsAgain(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		pauses := func(hoursLater time.Duration) func(time.Time) []stat.PatientCourse {
+			return func(to time.Time) []stat.PatientCourse {
+				d := days.New(to.Add(-24*time.Hour), true)
+				d.AddEvent(event.Pause, (12-hoursLater)*time.Hour, 6*time.Second, 0)
+				if hoursLater > 0 {
+					d.AddEvent(event.Pause, 23*time.Hour+30*time.Minute, 4*time.Second, 0)
+				}
+				return []stat.PatientCourse{d.Course("p-0001")}
+			}
+		}
+		seen := keepDay(t, s, time.Now(), pauses(0))
+		if text := b.page("/patients/p-0001"); !strings.Contains(text, `name="seen" value="`+seen+`"`) {
+			t.Errorf("the form does not name its result:\n%s", text)
+		}
+		time.Sleep(time.Hour)
+		keepDay(t, s, time.Now(), pauses(1))
+		b.post("/patients/p-0001/read", url.Values{"finding": {"pauses"}, "verdict": {"confirmed"}, "seen": {seen}})
+		text := b.page("/")
+		compare(t, listed(text), "p-0001: Pause, 4 s at 08:30")
+		if !strings.Contains(text, "1 of 1 patient to look at") || !strings.Contains(text, "new since your reading") {
+			t.Errorf("with a new pause:\n%s", text)
+		}
+		if text := b.page("/patients/p-0001"); strings.Contains(text, `aria-pressed="true"`) {
+			t.Error("the old verdict is shown as that of the new pause")
+		}
+	})
+}
+
+// TestNotes are bounded, stay text, outlast a verdict without one, and move nothing down by themselves.
+func TestNotes(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		id := keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse { return []stat.PatientCourse{courses.Case("af", "p-0001", to)} })
+		post := func(form url.Values, wantCode int, wantNote, wantHeading string) {
+			t.Helper()
+			form.Set("finding", "irregular")
+			code, _ := b.post("/patients/p-0001/read", form)
+			all, err := s.desk.readings.all()
+			if code != wantCode || err != nil || len(all) != min(len(wantNote), 1) || len(all) == 1 && all[0].Note != wantNote {
+				t.Fatalf("got status %d and %+v, %v; want %d and the note %q", code, all, err, wantCode, wantNote)
+			}
+			if text := b.page("/"); !strings.Contains(text, "<h1>"+wantHeading) {
+				t.Errorf("the page does not begin with %q:\n%s", wantHeading, text)
+			}
+		}
+		const note = `</textarea><script>alert("ü")</script> call`
+		post(url.Values{"note": {strings.Replace(note, " ", "\r\n\x00\xff\u202e", 1)}}, http.StatusSeeOther, note, "1 of 1")
+		for _, path := range []string{"/", "/patients/p-0001"} {
+			if text := b.page(path); strings.Contains(text, "<script>alert") || !strings.Contains(text, "&lt;/textarea&gt;&lt;script&gt;") {
+				t.Errorf("%s does not show the note as text", path)
+			}
+		}
+		if strings.Contains(b.page("/answers/"+id+"/report.html"), "alert(") {
+			t.Error("the note is in a file that is passed on")
+		}
+		post(url.Values{"verdict": {"confirmed"}}, http.StatusSeeOther, note, "Nothing new")
+		longest := strings.Repeat("ü", maxNote)
+		post(url.Values{"note": {longest + "x"}}, http.StatusUnprocessableEntity, note, "Nothing new")
+		post(url.Values{"note": {longest}, "verdict": {"confirmed"}}, http.StatusSeeOther, longest, "Nothing new")
+		post(url.Values{"note": {""}}, http.StatusSeeOther, "", "1 of 1")
+	})
+}

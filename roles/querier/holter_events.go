@@ -1,0 +1,101 @@
+package querier
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"statnet/ecg/event"
+	"statnet/internal/page"
+	"statnet/stat"
+)
+
+// A group shows its most urgent events and those with a strip; the rest is folded away.
+const (
+	maxListed  = 3
+	maxPrinted = 30 // of a group that needs a look
+)
+
+// groupEvents lists all events under their names, the most urgent first.
+func (h Holter) groupEvents(panes []pane) (out []page.EventGroup) {
+	var order []string
+	byName := map[string][]stat.Event{}
+	for _, e := range h.Events {
+		name := e.Name()
+		if e.Untimed > 0 {
+			name = e.Kind.Title()
+		}
+		if byName[name] == nil {
+			order = append(order, name)
+		}
+		byName[name] = append(byName[name], e)
+	}
+	for i, name := range order {
+		events := byName[name]
+		g := h.listEvents(events, panes)
+		g.Name, g.Summary = name, summarize(events)
+		lastOfKind := !slices.ContainsFunc(order[i+1:], func(other string) bool { return byName[other][0].Kind == events[0].Kind })
+		if n := h.Total(events[0].Kind).Unlisted; n > 0 && lastOfKind {
+			g.Summary += fmt.Sprintf("; %d more counted but not listed", n)
+		}
+		out = append(out, g)
+	}
+	return out
+}
+
+// listEvents lists events of one name, which come most urgent first.
+func (h Holter) listEvents(events []stat.Event, panes []pane) page.EventGroup {
+	g := page.EventGroup{Look: slices.ContainsFunc(events, h.isOpen)}
+	if i := slices.IndexFunc(panes, func(p pane) bool { return slices.Contains(p.leads, events[0]) }); i >= 0 {
+		g.Target = panes[i].Target
+	}
+	for i, e := range events {
+		switch line := h.eventLine(e, panes); {
+		case i < maxListed || line.Number > 0:
+			g.Listed = append(g.Listed, line)
+		case i < maxPrinted && h.needsLook[e]:
+			g.Printed = append(g.Printed, line)
+		}
+	}
+	if len(g.Listed) < len(events) {
+		for _, e := range slices.SortedStableFunc(slices.Values(events), byTime) {
+			g.All = append(g.All, h.eventLine(e, panes))
+		}
+	}
+	return g
+}
+
+func byTime(a, b stat.Event) int { return a.From.Compare(b.From) }
+
+func (h Holter) eventLine(e stat.Event, panes []pane) page.EventLine {
+	line := page.EventLine{When: h.exactClock(e.From), Text: measure(e)}
+	if e.Untimed > 0 || e.Duration() >= stat.EpochSeconds*time.Second {
+		line.When = h.clock(e.From) + "–" + h.clock(e.To)
+	}
+	if strip := h.StripOf(e); strip != nil {
+		p := panes[slices.IndexFunc(panes, func(p pane) bool { return p.strip == strip })] // every strip has a pane
+		line.Number, line.Target = p.Number, p.Target
+	}
+	return line
+}
+
+// summarize counts events and adds up their time. Time that two of them share counts once.
+func summarize(events []stat.Event) string {
+	var n uint64
+	var total time.Duration
+	var until time.Time
+	for _, e := range slices.SortedStableFunc(slices.Values(events), byTime) {
+		n += max(e.Untimed, 1)
+		if e.To.After(until) {
+			total, until = total+min(e.Duration(), e.To.Sub(until)), e.To
+		}
+	}
+	text := Count(int(n), "episode")
+	if events[0].Kind == event.Pause {
+		return Count(int(n), "pause")
+	}
+	if n > 1 {
+		text += ", " + event.FormatDuration(total) + " in all"
+	}
+	return text
+}
