@@ -74,6 +74,7 @@ func (s *server) patient(w http.ResponseWriter, r *http.Request) {
 // drawHolter draws a patient's report, with a form under the first strip of each finding.
 func (s *server) drawHolter(d *day, who patient) (template.HTML, error) {
 	h := who.Page(holterID)
+	h.Title = who.Title()
 	if len(who.ECG) == 0 {
 		h.NoECG = s.noECG(*d, who)
 	}

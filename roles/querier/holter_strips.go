@@ -106,7 +106,7 @@ func (h Holter) drawPane(p pane) page.Pane {
 		s := h.chartStrip(*p.strip, p.Target+"-trace", p.title)
 		s.Beats = beatsOf(*p.strip, h.Events)
 		out.ECG, out.Gain = s.Trace()+s.Whole(), s.Gain()
-		out.Scale = fmt.Sprintf("%.0f s from %s, 25 mm/s", s.Seconds(), h.exactClock(s.From))
+		out.Scale = fmt.Sprintf("%.0f s from %s, 25 mm/s", s.Seconds(), s.From.Format("Mon 2 Jan 15:04:05"))
 		if len(s.Beats) > 0 {
 			out.Scale += ", intervals in ms"
 		}

@@ -102,7 +102,8 @@ func (b *tab) another() *tab {
 	b.Cleanup(cancel)
 	n := &tab{b.T, ctx, b.host}
 	err := chromedp.Listen(ctx, func(event any) {
-		if e, ok := event.(*network.EventRequestWillBeSent); ok && !strings.HasPrefix(e.Request.URL, "http://"+b.host+"/") && !strings.HasPrefix(e.Request.URL, "data:") {
+		if e, ok := event.(*network.EventRequestWillBeSent); ok && !strings.HasPrefix(e.Request.URL, "http://"+b.host+"/") && !strings.HasPrefix(e.Request.URL, "data:") &&
+			!(strings.HasPrefix(e.Request.URL, "file:") && e.Type == network.ResourceTypeDocument) {
 			b.Errorf("a page asks for %s", e.Request.URL)
 		}
 	})
@@ -187,15 +188,15 @@ func (b *tab) answered() {
 	b.do("wait for the answer", chromedp.WaitVisible(`.task a[href^="/answers/"].btn`), chromedp.WaitNotPresent(".steps"))
 }
 
-// printed reports whether the page takes one sheet of A4, and keeps that in $SHOTS, too.
-func (b *tab) printed(name string) {
+// printed checks that the page takes at most so many sheets of A4, and keeps them in $SHOTS, too.
+func (b *tab) printed(name string, sheets int) {
 	b.Helper()
 	pdf := get(b, "print", chromedp.PrintToPDF(chromedp.PDFPreferCSSPageSize(), chromedp.PDFPrintBackground()))
 	if dir := os.Getenv("SHOTS"); dir != "" {
 		testkit.Write(b, filepath.Join(dir, name+".pdf"), pdf)
 	}
-	if n := len(regexp.MustCompile(`/Type\s*/Page\b[^s]`).FindAll(pdf, -1)); n != 1 {
-		b.Errorf("%s prints on %d sheets, want 1", name, n)
+	if n := len(regexp.MustCompile(`/Type\s*/Page\b[^s]`).FindAll(pdf, -1)); n < 1 || n > sheets {
+		b.Errorf("%s prints on %d sheets, want at most %d", name, n, sheets)
 	}
 }
 
@@ -238,7 +239,7 @@ func TestDashboard(t *testing.T) {
 		t.Errorf("the tab of the answer is called %q", got)
 	}
 	b.look("answer")
-	b.printed("answer")
+	b.printed("answer", 1)
 
 	// Repeat, and be reminded.
 	b.do("ask again", chromedp.Click(`.tools form .btn`), chromedp.WaitVisible(".steps"))

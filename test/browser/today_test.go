@@ -15,6 +15,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"statnet/internal/provision"
+	"statnet/stat"
 	"statnet/test/courses"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
@@ -35,38 +36,55 @@ func silent(t *testing.T) string {
 }
 
 // morning starts the pages of a doctor who asked before the network went away.
-func morning(t *testing.T) (entrance string) {
+func morning(t *testing.T, ward func(time.Time) []stat.PatientCourse) (entrance, data string) {
 	t.Helper()
 	w := wardtest.Write(t, provision.Spec{Gateways: 3, Servers: 1, Verifiers: 1, Patients: 10,
 		Addresses: &provision.Addresses{Verifiers: []string{silent(t)}, Servers: []string{silent(t)}, Raft: []string{silent(t)}}})
-	data := filepath.Join(w.Dir, "dr-a", "data")
+	data = filepath.Join(w.Dir, "dr-a", "data")
 	now := time.Now()
-	if _, err := courses.Keep(data, now, now.Truncate(5*time.Minute), courses.Ward(now)); err != nil {
+	if _, err := courses.Keep(data, now, now.Truncate(5*time.Minute), ward(now.Truncate(5*time.Minute))); err != nil {
 		t.Fatal(err)
 	}
 	testkit.Write(t, filepath.Join(data, "names.csv"), namesCSV)
-	return pages(t, "dashboard", "--config", wardtest.File(w, "dr-a"), "--browser=false")()
+	return pages(t, "dashboard", "--config", wardtest.File(w, "dr-a"), "--browser=false")(), data
 }
 
-// toScale: on paper 30 seconds of ECG are 750 mm long, and a millivolt is 10 mm high.
-func (b *tab) toScale() {
+// toScale: on paper 30 seconds of ECG are 750 mm long, and a millivolt is as high as the gain of each strip says.
+func (b *tab) toScale(gains ...float64) {
 	b.Helper()
 	if _, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"}); err != nil {
 		b.Fatal(err)
 	}
 	const mm = 96 / 25.4 // CSS pixels
-	sizes := get(b, "measure the ECG", chromedp.Evaluate[[]float64](`[...document.querySelectorAll(".ecg.onpaper")].flatMap(s =>
+	sizes := get(b, "measure the ECG", chromedp.Evaluate[[][2]float64](`[...document.querySelectorAll(".ecg")].filter(s => s.checkVisibility()).map(s =>
 		[s.querySelector("use").getBoundingClientRect().width, s.querySelector(".mark").getBoundingClientRect().height])`))
-	if len(sizes) != 8 {
-		b.Errorf("%d numbers, want those of 4 strips", len(sizes))
+	if len(sizes) != len(gains) {
+		b.Fatalf("%d strips are printed, want %d", len(sizes), len(gains))
 	}
 	for i, got := range sizes {
-		if want := []float64{750, 10}[i%2]; math.Abs(got/mm-want) > .5 {
-			b.Errorf("%.1f mm on paper, want %.1f", got/mm, want)
+		if math.Abs(got[0]/mm-750) > .5 || math.Abs(got[1]/mm-gains[i]) > .5 {
+			b.Errorf("strip %d has %.1f mm for 30 s and %.1f mm/mV, want 750 and %g", i+1, got[0]/mm, got[1]/mm, gains[i])
 		}
 	}
 	if _, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{}); err != nil {
 		b.Fatal(err)
+	}
+}
+
+// changeGain chooses each gain of the first strip, and checks that its trace grows in proportion.
+func (b *tab) changeGain() {
+	b.Helper()
+	height := func(gain string) float64 {
+		b.do("choose "+gain+" mm/mV", chromedp.Click(`.pane.open input[value="`+gain+`"]`))
+		shown := get(b, "measure the trace", chromedp.Evaluate[[]float64](`[...document.querySelector(".pane.open").querySelectorAll(".ecg")].filter(s => s.checkVisibility()).map(s =>
+			s.querySelector("use").getBoundingClientRect().height)`))
+		if len(shown) != 1 {
+			b.Fatalf("%d drawings are shown at %s mm/mV, want 1", len(shown), gain)
+		}
+		return shown[0]
+	}
+	if half, usual, double := height("5"), height("10"), height("20"); usual < 10 || math.Abs(2*half-usual) > 2 || math.Abs(double-2*usual) > 2 {
+		b.Errorf("the trace is %.0f, %.0f and %.0f px high at 5, 10 and 20 mm/mV", half, usual, double)
 	}
 }
 
@@ -75,53 +93,88 @@ func TestDemo(t *testing.T) {
 	entrance := demo(t)()
 	b := launch(t, strings.Split(entrance, "/")[2])
 	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
-	if got := b.text("main"); !regexp.MustCompile(`(?s)2 of 9 patients to look at.*Synthetic patients: 9 of 9.*Look first\s.*p-0002.*[Pp]ause.*p-0005\s+Irregular.*Cannot be judged\s.*p-0007.*Nothing new\s`).MatchString(got) {
+	if got := b.text("main"); !regexp.MustCompile(`(?s)4 of 9 patients to look at.*Synthetic patients: 9 of 9.*Look first\s.*p-0002\s+Pause.*p-0003\s+Non-sustained VT.*p-0005\s.*Irregular.*p-0007\s+No signal since.*Nothing new\s.*Not looked for`).MatchString(got) {
 		t.Errorf("the demonstration opens on\n%s", got)
 	}
 	b.look("demo")
 	b.do("open the first patient", chromedp.Click(".who a"), chromedp.WaitVisible(".events"))
 	b.look("demo-patient")
-	b.printed("demo-patient")
+	b.printed("demo-patient", 8)
 }
 
 // TestToday: a doctor sees who needs her first, reads a finding, and finds it moved down.
 func TestToday(t *testing.T) {
-	entrance := morning(t)
+	entrance, _ := morning(t, courses.Ward)
 	b := launch(t, strings.Split(entrance, "/")[2])
 	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
-	if got := b.text("h1"); got != "3 of 10 patients to look at" {
+	if got := b.text("h1"); got != "4 of 10 patients to look at" {
 		t.Errorf("the page begins with %q", got)
 	}
-	if got := b.text(".who"); !strings.Contains(got, "Huber, Maria") || !strings.Contains(got, "Pause of 5.9 s") {
+	if got := b.text(".who"); !strings.Contains(got, "Huber, Maria") || !strings.Contains(got, "Pause, 5.8 s") {
 		t.Errorf("the first patient:\n%s", got)
 	}
 	if got := b.text(".head .handling"); !strings.HasSuffix(got, "pass it on only as you would a patient's record") {
 		t.Errorf("the head of the page is marked %q", got)
 	}
 	b.look("today")
-	b.printed("today")
+	b.printed("today", 1)
 	b.do("open the first patient", chromedp.Click(".who a"), chromedp.WaitVisible(".events"))
 	if got := get(b, "title", chromedp.Title()); strings.Contains(got, "Huber") {
 		t.Errorf("the browser keeps the name of a patient: %q", got)
 	}
 	b.look("patient")
-	b.printed("patient")
-	b.toScale()
-	b.do("read a finding", chromedp.Click(`#pauses button[value=confirmed]`), chromedp.WaitVisible(`#pauses button[aria-pressed=true]`),
-		chromedp.Click(`.ev[href="#irregular"]`), chromedp.WaitVisible(`#irregular`), chromedp.Click(`#irregular button[value="not so"]`), chromedp.WaitVisible(`#irregular button[aria-pressed=true]`))
+	b.printed("patient", 4)
+	b.toScale(10, 10, 10, 10)
+	b.changeGain()
+	b.toScale(20, 10, 10, 10)
+	const note = `<b>Holter</b> & "ECG" on Monday`
+	const pauses, irregular = `[data-finding=pauses] `, `[data-finding=irregular] `
+	b.do("read the findings", chromedp.SendKeys(pauses+`textarea`, note), chromedp.Click(pauses+`button[value=confirmed]`), chromedp.WaitVisible(pauses+`button[aria-pressed=true]`),
+		chromedp.Click(`.kind:nth-of-type(2) li a`), chromedp.WaitVisible(irregular), chromedp.WaitNotVisible(pauses),
+		chromedp.Click(irregular+`button[value="not so"]`), chromedp.WaitVisible(irregular+`button[aria-pressed=true]`))
+	if got := get(b, "read the note", chromedp.Evaluate[string](`document.querySelector("`+pauses+`textarea").value`)); got != note {
+		t.Errorf("the note is %q, want %q", got, note)
+	}
 	b.look("reading")
 	b.open("/patients/p-0003")
 	if got := b.text(".pane.open .none"); got != "This patch sends no ECG." {
 		t.Errorf("without ECG: %q", got)
 	}
 	b.look("list")
-	b.printed("list")
+	b.printed("list", 1)
 	b.open("/")
-	if got := b.text("h1"); got != "2 of 10 patients to look at" {
+	if got := b.text("h1"); got != "3 of 10 patients to look at" {
 		t.Errorf("after reading, the page begins with %q", got)
 	}
-	if got := b.text(".calm"); !regexp.MustCompile(`(?s)Huber, Maria.*Confirmed, today`).MatchString(got) {
+	if got := b.text(".calm"); !regexp.MustCompile(`(?s)Huber, Maria.*Confirmed, today`).MatchString(got) || !strings.Contains(got, note) {
 		t.Errorf("what was read is not under what is known:\n%s", got)
 	}
 	b.look("read")
+}
+
+// TestHolterReport: a cardiac arrest comes first and opens on its ECG. The saved report has the same
+// strips, and its gain control works without a script.
+func TestHolterReport(t *testing.T) {
+	entrance, data := morning(t, func(to time.Time) []stat.PatientCourse {
+		return []stat.PatientCourse{courses.Case("runs", "p-0001", to), courses.Case("arrest", "p-0002", to)}
+	})
+	b := launch(t, strings.Split(entrance, "/")[2])
+	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
+	if got := b.text(".who"); !regexp.MustCompile(`(?s)Huber.*ventricular fibrillation.*No heartbeat since.*Check the patient first`).MatchString(got) {
+		t.Errorf("the first patient:\n%s", got)
+	}
+	report := get(b, "save the report", chromedp.Evaluate[string](`fetch(document.querySelector('a[href$="report.html"]').href).then(r => r.text())`, chromedp.EvalAwaitPromise))
+	b.do("open the first patient", chromedp.Click(".who a"), chromedp.WaitVisible(".pane.open .ecg"))
+	if got := b.text(".pane.open h3"); !strings.Contains(got, "ventricular fibrillation") {
+		t.Errorf("the first strip is %q", got)
+	}
+	b.do("open the last strip", chromedp.Click(".tabs li:last-child a"), chromedp.WaitVisible(".pane:last-child h3"), chromedp.WaitNotVisible(".pane.open"))
+
+	file := filepath.Join(data, "report.html")
+	testkit.Write(t, file, report)
+	b.do("open the report", chromedp.Navigate("file://"+file), chromedp.WaitVisible(".ward-list"))
+	b.look("report")
+	b.printed("report", 8)
+	b.changeGain()
+	b.toScale(20, 10, 10, 10, 10)
 }
