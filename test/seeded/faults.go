@@ -295,4 +295,11 @@ var Faults = []Fault{
 		"if o.pausesDigest() != committed {", "if o.pausesDigest() != committed && false {", "ecg/strip", "TestVersion2ThatIsRefused"},
 	{"a course of rules 5 must have the size of rules 6", "chain/judge",
 		"if j.Query.Rules() < fsm.PresenceRules {", "if j.Query.Rules() < fsm.TallyRules {", "chain/judge", "TestTheSizeOfACourseFollowsTheRules"},
+	// The dashboard.
+	{"a reading moves a dangerous finding down", "commands/dashboard",
+		"Pinned: pinned(e.Kind)", "Pinned: false", "commands/dashboard", "TestDangerousFindingsNeverMoveDown"},
+	{"a reading covers events that the doctor has not seen", "commands/dashboard",
+		`cmp.Or(r.PostFormValue("seen"), of)`, "cmp.Or(of)", "commands/dashboard", "TestANewEventShowsAgain"},
+	{"a note has no bound", "commands/dashboard",
+		"utf8.RuneCountInString(note) <= maxNote", "utf8.RuneCountInString(note) >= 0", "commands/dashboard", "TestNotes"},
 }
