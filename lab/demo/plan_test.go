@@ -160,7 +160,7 @@ func TestQueryIsHandedOn(t *testing.T) {
 	}
 }
 
-// TestPatientsToLookAt: with the dashboard three hearts are ill, without it none.
+// TestPatientsToLookAt: with the dashboard four patients are ill, without it none.
 func TestPatientsToLookAt(t *testing.T) {
 	for _, dashboard := range []bool{true, false} {
 		p, _, err := (&flags{history: "30m", proofs: true, dashboard: dashboard}).plan(Command().Flags(), at(t, "12:33:00"))
@@ -171,9 +171,9 @@ func TestPatientsToLookAt(t *testing.T) {
 		for i := range figurePatients {
 			rhythms = append(rhythms, p.Spec.Sources(0, fmt.Sprintf("p-%04d", i+1))[0].Rhythm)
 		}
-		want := strings.Repeat("sinus ", 9)
+		want := strings.Repeat("ectopy sinus ", 4) + "ectopy "
 		if dashboard {
-			want = "sinus sss sinus sinus af sinus off sinus sinus "
+			want = "ectopy sss vt sinus af sinus off sinus ectopy "
 		}
 		if got := strings.Join(rhythms, " ") + " "; got != want {
 			t.Errorf("dashboard %t: %s", dashboard, got)
