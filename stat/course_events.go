@@ -97,14 +97,15 @@ func (s *eventSearch) addMean(f FiveMinutes) {
 	s.pieces = append(s.pieces, p)
 }
 
-// collectPauses adds the pauses of the epochs without a summary. An epoch counts those that end in it.
+// collectPauses adds the pauses whose ECG was not analysed: those of epochs without a summary, and
+// those before a gateway's restart within an epoch. An epoch counts the pauses that end in it.
 func (s *eventSearch) collectPauses() {
 	c, noted := s.course, map[int64]uint64{}
 	for _, p := range c.Pauses {
 		end := p.From.Add(time.Duration(p.Ms) * time.Millisecond)
 		noted[epochOf(end)]++
 		switch {
-		case s.summaries[epochOf(end)] != nil:
+		case s.summaries[epochOf(end)] != nil && !p.NoECG:
 		case p.Disturbed:
 			c.Events = append(c.Events, Event{Kind: event.Pause, From: p.From, To: end, Disturbed: true, Source: FromSums})
 		default:
@@ -112,10 +113,23 @@ func (s *eventSearch) collectPauses() {
 		}
 	}
 	for _, f := range c.FiveMinutes {
-		if k := epochOf(f.From); s.summaries[k] == nil && f.Pauses > noted[k] {
-			c.Events = append(c.Events, Event{Kind: event.Pause, From: f.From, To: epochStart(k + 1), Untimed: f.Pauses - noted[k], Source: FromSums})
+		k := epochOf(f.From)
+		untimed := f.Pauses - min(noted[k], f.Pauses)
+		if summary := s.summaries[k]; summary != nil {
+			untimed = 0
+			if f.Pauses > 0 && s.summaries[k-1] == nil && slices.ContainsFunc(summary.Events, isEndOfPause) {
+				untimed = 1 // no summary has its beginning
+			}
+		}
+		if untimed > 0 {
+			c.Events = append(c.Events, Event{Kind: event.Pause, From: f.From, To: epochStart(k + 1), Untimed: untimed, Source: FromSums})
 		}
 	}
+}
+
+// isEndOfPause reports whether a piece ends a stillness of the epoch before and is too short to count alone.
+func isEndOfPause(p event.Event) bool {
+	return (p.Kind == event.Pause || p.Kind == event.Asystole) && p.Continued && p.Duration() <= event.PauseOver
 }
 
 // collectIrregular adds the episodes of irregular rhythm. Epochs with an unreliable rate neither
@@ -145,8 +159,12 @@ func (s *eventSearch) collectIrregular() {
 
 // sourceOf returns FromECG if the gateway analysed the ECG of all epochs that an event touches.
 func (s *eventSearch) sourceOf(e event.Event) string {
+	noted := func(p Pause) bool { return p.NoECG && p.From.UnixMicro() == e.From }
+	if e.Kind == event.Irregular || (e.Kind == event.Pause || e.Kind == event.Asystole) && slices.ContainsFunc(s.course.Pauses, noted) {
+		return FromSums
+	}
 	for k := e.From / epochMicros; k*epochMicros < e.To; k++ {
-		if e.Kind == event.Irregular || s.summaries[k] == nil {
+		if s.summaries[k] == nil {
 			return FromSums
 		}
 	}

@@ -120,17 +120,24 @@ func (c PatientCourse) StripOf(e Event) (best *ECG) {
 // overlap returns how many µs of [from, to) an event covers.
 func overlap(from, to int64, e event.Event) int64 { return max(min(to, e.To)-max(from, e.From), 0) }
 
-// lossBeside is how soon after an urgent event a lost signal is reported with it.
+// lossBeside is how close to an urgent event a lost signal is reported with it.
 const lossBeside = time.Minute
 
 // SignalLostAfter returns the longest loss of signal that began during an urgent event or within a
 // minute after it; nil if there is none.
 func (c PatientCourse) SignalLostAfter(e Event) *Event {
-	if !e.Urgent() {
-		return nil
-	}
-	for i, lost := range c.Events {
-		if lost.Kind == event.SignalLost && !lost.From.Before(e.From) && lost.From.Sub(e.To) <= lossBeside {
+	return c.findLoss(e, func(lost Event) bool { return !lost.From.Before(e.From) && lost.From.Sub(e.To) <= lossBeside })
+}
+
+// SignalLostBefore returns the longest loss of signal that ended within a minute before an urgent
+// event; nil if there is none.
+func (c PatientCourse) SignalLostBefore(e Event) *Event {
+	return c.findLoss(e, func(lost Event) bool { return lost.From.Before(e.From) && e.From.Sub(lost.To) <= lossBeside })
+}
+
+func (c PatientCourse) findLoss(e Event, beside func(Event) bool) *Event {
+	for i := 0; e.Urgent() && i < len(c.Events); i++ {
+		if c.Events[i].Kind == event.SignalLost && beside(c.Events[i]) {
 			return &c.Events[i]
 		}
 	}

@@ -55,11 +55,11 @@ func TestACourseHasItsNumbers(t *testing.T) {
 			t.Errorf("no %s in %s", want, text)
 		}
 	}
-	if n := strings.Count(text, `"resourceType": "Observation"`); n != 4 {
-		t.Errorf("%d observations, want one a patient", n)
+	if n := strings.Count(text, `"text": "Mean heart rate of each five minutes"`); n != 4 {
+		t.Errorf("%d observations of the heart rate, want one a patient", n)
 	}
 	page := document(t, q, "x.html", "", o, a)
-	for _, want := range []string{"Look at the ECG of p-0002.", "2 pauses over 3 s between ", "nothing known, gw-3: no answer"} {
+	for _, want := range []string{"Look at the ECG of p-0002.", "2 pauses over 3 s between ", "Nothing is known of this time (gw-3: no answer)"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("no %q in the page", want)
 		}

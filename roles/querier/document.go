@@ -49,8 +49,7 @@ func (q *Querier) failure(path string, ask Ask, cause error) []byte {
 // sheet is the page's numbers for a spreadsheet.
 func sheet(o Output, a *Answer) ([]byte, error) {
 	if all := coursesOf(o.Result); all != nil {
-		lines := courseLines(all)
-		return written(append([][]string{lines.Head}, lines.Cells...))
+		return courseSheet(all, o.Window.length())
 	}
 	rows := [][]string{{"name", "value", "unit", "remark"},
 		{"question", titleOf(a.Ask, a.Query.Record.Cohort, o.Window.length())},

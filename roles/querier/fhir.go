@@ -45,10 +45,11 @@ type resource struct {
 	Issued     time.Time    `json:"issued,omitzero"`
 
 	Value     *fhirQuantity `json:"valueQuantity,omitempty"`
+	Text      string        `json:"valueString,omitempty"`
 	Sampled   *sampledData  `json:"valueSampledData,omitempty"`
 	Absent    *concept      `json:"dataAbsentReason,omitempty"` // in place of a value
 	Note      []annotation  `json:"note,omitempty"`
-	Component []component   `json:"component,omitempty"` // in place of a value
+	Component []component   `json:"component,omitempty"`
 
 	Result     []reference `json:"result,omitempty"`
 	Conclusion string      `json:"conclusion,omitempty"`
@@ -135,18 +136,24 @@ func (b *bundler) next() string {
 	u := bytes.Clone(b.id[:16])
 	u[15] += byte(len(b.Entries))
 	u[14] += byte(len(b.Entries) >> 8)
+	u[13] += byte(len(b.Entries) >> 16)
 	u[6], u[8] = u[6]&0x0f|0x80, u[8]&0x3f|0x80
 	return fmt.Sprintf("urn:uuid:%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:])
 }
 
 func (b *bundler) add(r resource) string {
 	url := b.next()
+	b.Entries = append(b.Entries, entry{url, b.mark(r)})
+	return url
+}
+
+// mark returns a resource with the labels of synthetic and of individual-level data.
+func (b *bundler) mark(r resource) resource {
 	r.Meta.Security, r.Meta.Tag = b.meta.Security, b.meta.Tag
 	if r.Type == "DiagnosticReport" && b.meta.Tag != nil {
 		r.Conclusion += " " + Capital(cli.IndividualLevel) + "."
 	}
-	b.Entries = append(b.Entries, entry{url, r})
-	return url
+	return r
 }
 
 // fhir writes an answer as a bundle. called is what the patient's record knows its patient
@@ -193,6 +200,11 @@ func (q *Querier) fhir(o Output, a *Answer, called string) ([]byte, error) {
 		}
 		b.add(report)
 	}
+	return b.encode()
+}
+
+// encode gives the bundle its id and returns its JSON.
+func (b *bundler) encode() ([]byte, error) {
 	b.ID = strings.TrimPrefix(b.next(), "urn:uuid:")
 	text, err := json.MarshalIndent(b.fhirBundle, "", "  ")
 	return append(text, '\n'), err

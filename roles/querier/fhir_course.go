@@ -26,16 +26,10 @@ func (b *bundler) addCourse(c stat.PatientCourse, patient, like resource) {
 	rate := resource{Code: concept{Coding: []coding{loinc["heart_rate"].coding}, Text: "Mean heart rate of each five minutes"}}
 	from, to := like.Effective.Start, like.Effective.End
 	if absentee(c) {
-		report.Conclusion = "Nothing is known of this time: " + strings.ReplaceAll(c.Missing, "_", " ") + "."
 		rate.Absent = &concept{Coding: []coding{{"http://terminology.hl7.org/CodeSystem/data-absent-reason", "unknown", "Unknown"}}, Text: strings.ReplaceAll(c.Missing, "_", " ")}
 	} else {
-		f := FindingOf(c, to.Sub(from))
-		report.Conclusion = f.Title + " " + f.Text
 		zero := fhirQuantity{"0", "", ucum["1/min"], "http://unitsofmeasure.org", ucum["1/min"]}
 		rate.Sampled = &sampledData{Origin: zero, Period: 1000 * stat.EpochSeconds, Dimensions: 1, Data: sampled(c, from, to)}
-	}
-	if b.meta.Security != nil {
-		report.Conclusion = "This result includes synthetic patients. " + report.Conclusion
 	}
 	b.complete(&rate, report)
 	report.Result = []reference{{Reference: b.add(rate), Display: rate.Code.Text}}
@@ -44,6 +38,7 @@ func (b *bundler) addCourse(c stat.PatientCourse, patient, like resource) {
 		b.complete(&made, report)
 		report.Result = append(report.Result, reference{Reference: b.add(made), Display: made.Code.Text})
 	}
+	b.addFinding(c, &report)
 	b.add(report)
 }
 
@@ -58,11 +53,13 @@ func ecgOf(s stat.ECG) resource {
 		Sampled: &sampledData{Origin: fhirQuantity{"0", "", "mV", "http://unitsofmeasure.org", "mV"}, Period: 1000 / s.RateHz, Factor: 0.001, Dimensions: 1, Data: strings.Join(data, " ")}}
 }
 
-// sampled writes a patient's heart rates from epoch to epoch.
+// sampled writes a patient's heart rates from epoch to epoch, without the unreliable ones.
 func sampled(c stat.PatientCourse, from, to time.Time) string {
 	rates := map[int64]stat.Decimal{}
 	for _, f := range c.FiveMinutes {
-		rates[f.From.Unix()] = f.HeartRate
+		if !f.RateUnreliable {
+			rates[f.From.Unix()] = f.HeartRate
+		}
 	}
 	var out []string
 	for at := from.Unix(); at < to.Unix(); at += stat.EpochSeconds {

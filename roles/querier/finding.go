@@ -39,7 +39,6 @@ type rhythm struct {
 	patients         uint64
 	rate             float64 // of all beats, 1/min; 0: unknown
 	slow, fast       float64 // share of time, at least
-	byMeans          bool    // of five minutes each: then the shares are exact
 	pauses           uint64  // over 3 s
 	pausesCounted    bool
 	counted          bool   // irregular epochs are
@@ -78,9 +77,9 @@ func rhythmOf(o Output) rhythm {
 	return r
 }
 
-// finding is the answer in one sentence: what a cardiologist would say first. That nothing
-// was found is said only where enough could be judged. It is nil for a question that looked
-// for nothing, unless the heart rate is worth a word.
+// finding words a result that consists of sums over the whole window, as every result but a course
+// does. Such sums have no events, so it names what they cannot show and never says "nothing found".
+// It is nil for a query that looked for nothing, unless the heart rate is worth a word.
 func (r rhythm) finding() *page.Finding {
 	var seen []string
 	for _, s := range []struct {
@@ -88,10 +87,10 @@ func (r rhythm) finding() *page.Finding {
 		text string
 	}{
 		{r.pauses > 0, Count(int(r.pauses), "pause") + " over 3 s"},
-		{r.rate > 0 && r.rate < slowBelow, fmt.Sprintf("slow heart rate, %.0f a minute", r.rate)},
-		{r.rate > fastAbove, fmt.Sprintf("fast heart rate, %.0f a minute", r.rate)},
+		{r.rate > 0 && r.rate < slowBelow, fmt.Sprintf("slow heart rate, %.0f/min", r.rate)},
+		{r.rate > fastAbove, fmt.Sprintf("fast heart rate, %.0f/min", r.rate)},
 		{r.slow >= paceWorthSaying && r.rate >= slowBelow || r.fast >= paceWorthSaying && r.rate <= fastAbove, r.pace()},
-		{r.isIrregular(), "irregular rhythm: atrial fibrillation, or many extra beats"},
+		{r.isIrregular(), "irregular rhythm, possible AF or many ectopic beats"},
 	} {
 		if s.is {
 			seen = append(seen, s.text)
@@ -101,17 +100,17 @@ func (r rhythm) finding() *page.Finding {
 	switch {
 	case len(seen) > 0:
 		return &page.Finding{Title: sentences(strings.Join(seen, "; "), "look at the ECG"), Look: true,
-			Text: sentences(doubt, r.epochs(), r.whose(), notADiagnosis)}
+			Text: sentences(doubt, r.epochs(), r.unsought(), r.whose(), notADiagnosis)}
 	case !r.counted && r.flag == nil:
 		return nil
 	case doubt != "":
-		f := &page.Finding{Title: sentences("the rhythm cannot be judged: " + doubt), Text: sentences(r.epochs(), notADiagnosis), Unjudged: true}
+		f := &page.Finding{Title: sentences("the rhythm cannot be judged: " + doubt), Text: sentences(r.epochs(), r.unsought(), notADiagnosis), Unjudged: true}
 		if f.Look = r.rejected > manyRejected; f.Look {
 			f.Title += " Look at the ECG."
 		}
 		return f
 	}
-	return &page.Finding{Title: sentences(r.nothing()),
+	return &page.Finding{Title: sentences(r.nothing(), "they cannot rule out a dangerous rhythm"),
 		Text: sentences(r.pace(), r.epochs(), r.unsought(), r.whose(), notADiagnosis)}
 }
 
@@ -154,31 +153,28 @@ func (r rhythm) whose() string {
 	if r.patients < 2 {
 		return ""
 	}
-	return fmt.Sprintf("a sum of %d patients does not say whose heart it is, and can hide one: ask about single patients", r.patients)
+	return fmt.Sprintf("a sum of %d patients does not say whose heart it is, and can hide one", r.patients)
 }
 
 // pace says for how long the heart was slow or fast.
 func (r rhythm) pace() string {
 	var out []string
-	least := "at least "
-	if r.byMeans {
-		least = ""
-	}
 	if r.slow >= paceSeen {
-		out = append(out, fmt.Sprintf("under 50 a minute in %s%.0f %% of time", least, 100*r.slow))
+		out = append(out, fmt.Sprintf("under 50/min in at least %.0f %% of time", 100*r.slow))
 	}
 	if r.fast >= paceSeen {
-		out = append(out, fmt.Sprintf("over 100 a minute in %s%.0f %% of time", least, 100*r.fast))
+		out = append(out, fmt.Sprintf("over 100/min in at least %.0f %% of time", 100*r.fast))
 	}
 	return strings.Join(out, ", ")
 }
 
-// unsought says what the answer does not know.
+// unsought names what the sums cannot show.
 func (r rhythm) unsought() string {
-	if !r.pausesCounted {
-		return "not looked for: pauses, extra beats, ventricular rhythms"
+	pauses := "pauses"
+	if r.pausesCounted {
+		pauses = "long pauses"
 	}
-	return "never looked for: extra beats, ventricular rhythms"
+	return "these sums cannot show ventricular rhythms, asystole, " + pauses + ", episodes of bradycardia or tachycardia, or a signal that ends: ask for the course of single patients"
 }
 
 func (r rhythm) nothing() string {
@@ -190,9 +186,9 @@ func (r rhythm) nothing() string {
 		text = "no irregular rhythm"
 	}
 	if r.pausesCounted {
-		text += ", and no pause over 3 s,"
+		text += " and no pause over 3 s"
 	}
-	return text + " was found in " + ShortLength(min(r.recorded, r.window))
+	return "the sums of " + ShortLength(min(r.recorded, r.window)) + " show " + text
 }
 
 // sentences joins what is not empty, each with a capital and a full stop.

@@ -46,6 +46,9 @@ func findingOfAll(all []stat.PatientCourse, window time.Duration) *page.Finding 
 		switch f := p.finding; {
 		case f.Look:
 			found = append(found, f.Headline+" ("+p.Patient+")")
+			if f.Ended != nil && *f.Ended != f.Events[0] {
+				found[len(found)-1] += ". " + f.Ended.Describe(Clock(window)) + " (" + p.Patient + ")"
+			}
 		case f.Unjudged:
 			unclear.add(p.Patient, f.Doubt)
 		default:
@@ -87,9 +90,6 @@ func nothingFoundIn(quiet []stat.PatientCourse, window time.Duration) []string {
 		return nil
 	}
 	found := fmt.Sprintf("nothing found in %s in %s", Count(len(quiet), "patient"), ShortLength(window))
-	if slices.ContainsFunc(quiet, func(c stat.PatientCourse) bool { return c.Total(event.Irregular).Count > 0 }) {
-		found += ", apart from brief irregular rhythm"
-	}
 	worst := slices.MaxFunc(quiet, func(a, b stat.PatientCourse) int { return cmp.Compare(a.UnreadSeconds, b.UnreadSeconds) })
 	if worst.UnreadSeconds == 0 {
 		return []string{found, "all of that time was read"}
@@ -110,9 +110,6 @@ func notSoughtInAll(all []stat.PatientCourse) string {
 	}
 	return fmt.Sprintf("not looked for: %s; where only five-minute means are known (%s), %s", neverSought, listed(bySums), needsECG)
 }
-
-// seen says in short what to look at.
-func (f CourseFinding) seen() []string { return []string{f.Headline} }
 
 // byReasons are patients, each beside the reason why nothing is known of her.
 type byReasons struct {

@@ -18,11 +18,6 @@ const (
 	// newest epoch alone may be on its way to the ledger.
 	signalEndsAfter = stat.EpochSeconds * time.Second
 
-	// The rule for irregular rhythm flags about one regular epoch in a hundred. So a finding needs an
-	// episode of irregularEpisode, or shorter ones of irregularInAll.
-	irregularEpisode = 10 * time.Minute
-	irregularInAll   = 30 * time.Minute
-
 	checkPatient = "Check the patient first, then the patch"
 	lookAtECG    = "Look at the ECG"
 )
@@ -41,8 +36,8 @@ type CourseFinding struct {
 	NotRead   string   // the time without signal or with artefact
 	NotSought string   // what was not looked for
 
-	Pauses                uint64 // over 3 s, with the asystoles
-	Irregular, Slow, Fast bool   // Events has irregular rhythm, bradycardia, tachycardia
+	Pauses    uint64 // over 3 s, with the asystoles
+	Irregular bool   // Events has irregular rhythm
 }
 
 // Clock returns the function that writes the times of a window in the reader's time zone.
@@ -76,12 +71,6 @@ func FindingOf(c stat.PatientCourse, window time.Duration) CourseFinding {
 	default:
 		f.Headline = "Nothing found in " + event.FormatDuration(timeRead(c, window))
 	}
-	if brief := c.Total(event.Irregular); brief.Count > 0 && !f.Irregular {
-		if !f.Look && !f.Unjudged {
-			f.Headline += ", apart from brief irregular rhythm"
-		}
-		f.Also = append(f.Also, fmt.Sprintf("Irregular rhythm in %s of five minutes, too brief to suggest AF", Count(int(brief.Count), "episode")))
-	}
 	f.Title = sentences(f.Headline, ending, f.Advice)
 	also := slices.DeleteFunc(slices.Clone(f.Also), func(s string) bool { return s == ending })
 	f.Text = sentences(append(also, doubt, f.NotRead, f.NotSought, notADiagnosis)...)
@@ -101,16 +90,12 @@ func findingOfAbsentee(c stat.PatientCourse) CourseFinding {
 // selectEvents takes the events that need a look. Gaps and artefact do not, unless the signal ends with them.
 func (f *CourseFinding) selectEvents(c stat.PatientCourse) {
 	ended := endOf(c)
-	often := time.Duration(c.Total(event.Irregular).Seconds)*time.Second >= irregularInAll
 	for i, e := range c.Events {
-		brief := e.Kind == event.Irregular && e.Duration() < irregularEpisode && !e.Ongoing && !often
-		if &c.Events[i] != ended && (brief || e.Kind.Unread()) {
+		if e.Kind.Unread() && &c.Events[i] != ended {
 			continue
 		}
 		f.Events = append(f.Events, e)
 		f.Irregular = f.Irregular || e.Kind == event.Irregular
-		f.Slow = f.Slow || e.Kind == event.Bradycardia
-		f.Fast = f.Fast || e.Kind == event.Tachycardia
 	}
 	f.Ended = ended
 }
@@ -150,12 +135,14 @@ func (f *CourseFinding) describeEvents(c stat.PatientCourse, window time.Duratio
 		ending = f.Ended.Describe(clock)
 		rest = slices.DeleteFunc(slices.Clone(rest), func(e stat.Event) bool { return e == *f.Ended })
 	}
-	for len(rest) > 0 {
-		n := 1
-		for n < len(rest) && rest[n].Priority() == rest[0].Priority() {
-			n++
+	groups := byPriority(rest)
+	for i, group := range groups {
+		kind := group[0].Kind
+		unlisted := c.Total(kind).Unlisted // the least urgent events of a kind get no slot
+		if slices.ContainsFunc(groups[i+1:], func(later []stat.Event) bool { return later[0].Kind == kind }) {
+			unlisted = 0
 		}
-		said, rest = append(said, describeGroup(c, rest[:n], f.Ended, clock)), rest[n:]
+		said = append(said, describeGroup(c, group, unlisted, clock))
 	}
 	switch f.Advice = lookAtECG; {
 	case f.Ended == nil:
@@ -171,14 +158,23 @@ func (f *CourseFinding) describeEvents(c stat.PatientCourse, window time.Duratio
 	return ending
 }
 
-// describeGroup words the first of some events of one priority, the loss of signal beside it unless
-// that is the event ended, and the number of the others.
-func describeGroup(c stat.PatientCourse, group []stat.Event, ended *stat.Event, clock func(time.Time) string) string {
-	text := group[0].Describe(clock)
-	if lost := c.SignalLostAfter(group[0]); lost != nil && (ended == nil || !lost.Ongoing) {
+// describeWithLoss words an event and the gaps in the signal beside it. A signal that begins or ends
+// there has words of its own.
+func describeWithLoss(c stat.PatientCourse, e stat.Event, clock func(time.Time) string) string {
+	text := e.Describe(clock)
+	if lost := c.SignalLostBefore(e); lost != nil && !lost.BeganEarlier {
+		text += ", after " + event.FormatDuration(lost.Duration()) + " without signal"
+	}
+	if lost := c.SignalLostAfter(e); lost != nil && !lost.Ongoing {
 		text += ", then no signal for " + event.FormatDuration(lost.Duration())
 	}
-	var more uint64
+	return text
+}
+
+// describeGroup words the first of some events of one priority, and the number of the others, listed or not.
+func describeGroup(c stat.PatientCourse, group []stat.Event, unlisted uint64, clock func(time.Time) string) string {
+	text := describeWithLoss(c, group[0], clock)
+	more := unlisted
 	for _, e := range group[1:] {
 		more += max(e.Untimed, 1)
 	}

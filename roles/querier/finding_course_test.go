@@ -53,13 +53,8 @@ func TestFindingOfACourse(t *testing.T) {
 		{"flutter", bySums, func(d *days.Day) { d.SetRate(72, 96, 132) }, look, "Tachycardia, 132/min for 2 h from {06:00}. Look at the ECG.", ""},
 		{"ten irregular minutes", bySums, func(d *days.Day) { d.Epoch[72].Irregular, d.Epoch[73].Irregular = 1, 1 }, look,
 			"Irregular rhythm, possible AF or many ectopic beats, 70/min for 10 min from {06:00}. Look at the ECG.", ""},
-		{"two irregular epochs apart", bySums, func(d *days.Day) { d.Epoch[72].Irregular, d.Epoch[200].Irregular = 1, 1 }, quiet,
-			"Nothing found in 24 h, apart from brief irregular rhythm.", "Irregular rhythm in 2 episodes of five minutes"},
-		{"six irregular epochs apart", bySums, func(d *days.Day) {
-			for i := range 6 {
-				d.Epoch[12*(i+1)].Irregular = 1
-			}
-		}, look, "Irregular rhythm, possible AF or many ectopic beats, 70/min for 5 min from {01:00} (and 5 more). Look at the ECG.", ""},
+		{"ten minutes of AF may flag one epoch only", bySums, func(d *days.Day) { d.Epoch[72].Irregular, d.Epoch[200].Irregular = 1, 1 }, look,
+			"Irregular rhythm, possible AF or many ectopic beats, 70/min for 5 min from {06:00} (and 1 more). Look at the ECG.", ""},
 		{"pauses without a time", bySums, func(d *days.Day) { d.Epoch[72].Pauses, d.Epoch[80].Pauses = 4, 2 }, look, "4 pauses over 3 s between {06:00} and {06:05} (and 2 more). Look at the ECG.", ""},
 		{"VT among lesser events", byECG, func(d *days.Day) {
 			d.AddEvent(event.Pause, h, 4200*time.Millisecond, 0)
@@ -82,7 +77,11 @@ func TestFindingOfACourse(t *testing.T) {
 			d.AddEvent(event.VentricularTachycardia, 6*h, 5*s, 180)
 			d.AddEvent(event.SignalLost, 6*h+65*s, 3*m, 0)
 		}, look, "Non-sustained VT, 180/min for 5 s from {06:00}, then no signal for 3 min. Look at the ECG.", ""},
-		{"a gap later than that", byECG, func(d *days.Day) {
+		{"a gap a minute before an asystole", byECG, func(d *days.Day) {
+			d.AddEvent(event.SignalLost, 6*h-100*s, 40*s, 0)
+			d.AddEvent(event.Asystole, 6*h, 12*s, 0)
+		}, look, "Asystole, 12 s at {06:00}, after 40 s without signal. Look at the ECG.", ""},
+		{"a gap more than a minute after VT", byECG, func(d *days.Day) {
 			d.AddEvent(event.VentricularTachycardia, 6*h, 5*s, 180)
 			d.AddEvent(event.SignalLost, 6*h+66*s, 3*m, 0)
 		}, look, "Non-sustained VT, 180/min for 5 s from {06:00}. Look at the ECG.", ""},
@@ -93,7 +92,7 @@ func TestFindingOfACourse(t *testing.T) {
 		{"more events than slots", byECG, func(d *days.Day) {
 			d.AddEvent(event.Pause, h, 4*s, 0)
 			d.Epoch[12].ECG.Totals[event.Pause] = event.Total{Count: 20, Seconds: 70}
-		}, look, "Pause, 4 s at {01:00}. Look at the ECG.", "Counted but not listed: Pause × 19."},
+		}, look, "Pause, 4 s at {01:00} (and 19 more). Look at the ECG.", "Counted but not listed: Pause × 19."},
 		{"the recording begins at 02:00", byECG, func(d *days.Day) { clear(d.Epoch[:24]) }, quiet, "Nothing found in 22 h.", "Not read: 2 h without signal (the recording begins at {02:00})."},
 		{"the recording begins at 14:00", byECG, func(d *days.Day) { clear(d.Epoch[:168]) }, unjudged, "The rhythm cannot be judged: recorded 10 h of 24 h.", "(the recording begins at {14:00})"},
 		{"many beats rejected", bySums, func(d *days.Day) {

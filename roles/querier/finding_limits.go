@@ -12,8 +12,9 @@ import (
 // The functions below word the limits of a course's finding: what was not read, and what was not looked for.
 
 const (
-	neverSought = "supraventricular beats, type of block or flutter, pacing, ST and QT"
-	needsECG    = "ventricular rhythms and beats, long pauses and short episodes"
+	notReadLabel = "Not read: "
+	neverSought  = "supraventricular beats, type of block or flutter, pacing, ST and QT"
+	needsECG     = "ventricular rhythms and beats, long pauses and short episodes"
 )
 
 func seconds(n uint64) time.Duration { return time.Duration(n) * time.Second }
@@ -51,7 +52,7 @@ func notRead(c stat.PatientCourse, window time.Duration) string {
 	if parts == nil {
 		return "All of the time was read"
 	}
-	return "Not read: " + strings.Join(parts, ", ")
+	return notReadLabel + strings.Join(parts, ", ")
 }
 
 // notSought says what was not looked for, which is more where the gateway did not analyse the ECG.

@@ -21,32 +21,32 @@ func TestFinding(t *testing.T) {
 		look    bool
 		unknown bool
 	}{
-		"well": {func(*rhythm) {}, "No slow, fast or irregular rhythm, and no pause over 3 s, was found in 24 h.",
-			[]string{"Never looked for: extra beats, ventricular rhythms.", "not a medical device"}, false, false},
-		"pauses come first": {func(r *rhythm) { r.pauses, r.rate, r.irregular, r.rejected = 30, 40, 100, 0.37 }, "30 pauses over 3 s; slow heart rate, 40 a minute; irregular rhythm: atrial fibrillation, or many extra beats. Look at the ECG.",
+		"well": {func(*rhythm) {}, "The sums of 24 h show no slow, fast or irregular rhythm and no pause over 3 s. They cannot rule out a dangerous rhythm.",
+			[]string{"asystole, long pauses, episodes", "not a medical device"}, false, false},
+		"pauses come first": {func(r *rhythm) { r.pauses, r.rate, r.irregular, r.rejected = 30, 40, 100, 0.37 }, "30 pauses over 3 s; slow heart rate, 40/min; irregular rhythm, possible AF or many ectopic beats. Look at the ECG.",
 			[]string{"37 % of the beats", "(100 of 288 "}, true, false},
 		"one pause":                  {func(r *rhythm) { r.pauses = 1 }, "1 pause over 3 s. Look at the ECG.", nil, true, false},
-		"slow":                       {func(r *rhythm) { r.rate, r.irregular = 49.4, 288 }, "Slow heart rate, 49 a minute; irregular rhythm: atrial fibrillation, or many extra beats. Look at the ECG.", nil, true, false},
-		"slow, not asked for rhythm": {func(r *rhythm) { *r = rhythm{patients: 1, rate: 22, recorded: day, window: day} }, "Slow heart rate, 22 a minute. Look at the ECG.", nil, true, false},
-		"at 50":                      {func(r *rhythm) { r.rate = 50 }, "No slow,", nil, false, false},
-		"at 100":                     {func(r *rhythm) { r.rate = 100 }, "No slow,", nil, false, false},
-		"fast":                       {func(r *rhythm) { r.rate = 101 }, "Fast heart rate, 101 a minute. Look at the ECG.", nil, true, false},
-		"fast for a part of it":      {func(r *rhythm) { r.fast, r.slow = 0.104, 0.03 }, "Under 50 a minute in at least 3 % of time, over 100 a minute in at least 10 % of time. Look at the ECG.", nil, true, false},
-		"slow all the time":          {func(r *rhythm) { r.rate, r.slow = 22, 0.97 }, "Slow heart rate, 22 a minute. Look at the ECG.", nil, true, false},
-		"slow, and fast at times":    {func(r *rhythm) { r.rate, r.slow, r.fast = 45, 0.8, 0.2 }, "Slow heart rate, 45 a minute; under 50 a minute in at least 80 % of time, over 100", nil, true, false},
-		"slow at night":              {func(r *rhythm) { r.slow = 0.05 }, "No irregular rhythm, and no pause over 3 s, was found in 24 h.", []string{"Under 50 a minute in at least 5 % of time."}, false, false},
-		"irregular":                  {func(r *rhythm) { r.irregular, r.rejected = 3, 0.5 }, "Irregular rhythm: atrial fibrillation, or many extra beats. Look at the ECG.", []string{"1.0 % of analysable time (3 of 288 "}, true, false},
-		"hardly irregular":           {func(r *rhythm) { r.irregular = 2 }, "Hardly any irregular rhythm, and no pause over 3 s, was found in 24 h.", []string{"0.7 %"}, false, false},
+		"slow":                       {func(r *rhythm) { r.rate, r.irregular = 49.4, 288 }, "Slow heart rate, 49/min; irregular rhythm, possible AF or many ectopic beats. Look at the ECG.", nil, true, false},
+		"slow, not asked for rhythm": {func(r *rhythm) { *r = rhythm{patients: 1, rate: 22, recorded: day, window: day} }, "Slow heart rate, 22/min. Look at the ECG.", nil, true, false},
+		"at 50":                      {func(r *rhythm) { r.rate = 50 }, "The sums of 24 h show no slow,", nil, false, false},
+		"at 100":                     {func(r *rhythm) { r.rate = 100 }, "The sums of 24 h show no slow,", nil, false, false},
+		"fast":                       {func(r *rhythm) { r.rate = 101 }, "Fast heart rate, 101/min. Look at the ECG.", nil, true, false},
+		"fast for a part of it":      {func(r *rhythm) { r.fast, r.slow = 0.104, 0.03 }, "Under 50/min in at least 3 % of time, over 100/min in at least 10 % of time. Look at the ECG.", nil, true, false},
+		"slow all the time":          {func(r *rhythm) { r.rate, r.slow = 22, 0.97 }, "Slow heart rate, 22/min. Look at the ECG.", nil, true, false},
+		"slow, and fast at times":    {func(r *rhythm) { r.rate, r.slow, r.fast = 45, 0.8, 0.2 }, "Slow heart rate, 45/min; under 50/min in at least 80 % of time, over 100", nil, true, false},
+		"slow at night":              {func(r *rhythm) { r.slow = 0.05 }, "The sums of 24 h show no irregular rhythm and no pause over 3 s. They cannot rule out a dangerous rhythm.", []string{"Under 50/min in at least 5 % of time."}, false, false},
+		"irregular":                  {func(r *rhythm) { r.irregular, r.rejected = 3, 0.5 }, "Irregular rhythm, possible AF or many ectopic beats. Look at the ECG.", []string{"1.0 % of analysable time (3 of 288 "}, true, false},
+		"hardly irregular":           {func(r *rhythm) { r.irregular = 2 }, "The sums of 24 h show hardly any irregular rhythm and no pause over 3 s. They cannot rule out a dangerous rhythm.", []string{"0.7 %"}, false, false},
 		"many beats rejected":        {func(r *rhythm) { r.rejected = 0.23 }, "The rhythm cannot be judged: 23 % of the beats do not fit a regular rhythm.", nil, true, true},
 		"little recorded":            {func(r *rhythm) { r.recorded, r.analysable = 29*time.Minute, 5 }, "The rhythm cannot be judged: recorded 29 min of 24 h.", nil, false, true},
-		"half recorded":              {func(r *rhythm) { r.recorded, r.analysable = 12*time.Hour, 144 }, "No slow, fast or irregular rhythm, and no pause over 3 s, was found in 12 h.", nil, false, false},
+		"half recorded":              {func(r *rhythm) { r.recorded, r.analysable = 12*time.Hour, 144 }, "The sums of 12 h show no slow, fast or irregular rhythm and no pause over 3 s. They cannot rule out a dangerous rhythm.", nil, false, false},
 		"little recorded, a pause":   {func(r *rhythm) { r.recorded, r.analysable, r.pauses = 29*time.Minute, 5, 2 }, "2 pauses over 3 s. Look at the ECG.", []string{"Recorded 29 min of 24 h."}, true, false},
 		"counted for an hour only":   {func(r *rhythm) { r.analysable = 12 }, "The rhythm cannot be judged: analysable in 1 h of 24 h.", nil, false, true},
-		"several patients": {func(r *rhythm) { r.patients, r.analysable = 9, 9*288 }, "No slow,",
+		"several patients": {func(r *rhythm) { r.patients, r.analysable = 9, 9*288 }, "The sums of 24 h show no slow,",
 			[]string{"A sum of 9 patients does not say whose heart it is, and can hide one"}, false, false},
-		"no pauses counted":     {func(r *rhythm) { r.pausesCounted = false }, "No slow, fast or irregular rhythm was found in 24 h.", []string{"Not looked for: pauses,"}, false, false},
-		"an older rule, raised": {func(r *rhythm) { r.counted, r.flag = false, &stat.Flag{Raised: &raised} }, "Irregular rhythm:", nil, true, false},
-		"an older rule, quiet":  {func(r *rhythm) { r.counted, r.pausesCounted, r.flag = false, false, &stat.Flag{Raised: &quiet} }, "No slow, fast or irregular rhythm was found in 24 h.", nil, false, false},
+		"no pauses counted":     {func(r *rhythm) { r.pausesCounted = false }, "The sums of 24 h show no slow, fast or irregular rhythm. They cannot rule out a dangerous rhythm.", []string{"asystole, pauses, episodes"}, false, false},
+		"an older rule, raised": {func(r *rhythm) { r.counted, r.flag = false, &stat.Flag{Raised: &raised} }, "Irregular rhythm, possible AF", nil, true, false},
+		"an older rule, quiet":  {func(r *rhythm) { r.counted, r.pausesCounted, r.flag = false, false, &stat.Flag{Raised: &quiet} }, "The sums of 24 h show no slow, fast or irregular rhythm. They cannot rule out a dangerous rhythm.", nil, false, false},
 		"too few beats for it":  {func(r *rhythm) { r.counted, r.flag = false, &stat.Flag{} }, "The rhythm cannot be judged: too few beats.", nil, false, true},
 	} {
 		r := well
@@ -56,7 +56,7 @@ func TestFinding(t *testing.T) {
 			t.Errorf("%s: %+v, want %q, look %v, unjudged %v", name, f, tt.title, tt.look, tt.unknown)
 			continue
 		}
-		for _, text := range tt.text {
+		for _, text := range append(tt.text, "These sums cannot show ventricular rhythms") {
 			if !strings.Contains(f.Text, text) {
 				t.Errorf("%s: the text is %q, without %q", name, f.Text, text)
 			}

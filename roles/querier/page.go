@@ -85,7 +85,6 @@ func (q *Querier) page(o Output, a *Answer) page.Report {
 	if s := o.Partial; s != nil {
 		r.Partial = &page.Message{Title: s.Title, Text: s.Text}
 	}
-	describeCourse(&r, o)
 	if a.Query.Minimum > 1 && (o.Beats.Below > 0 || len(a.Ask.Patients) == 0 && len(r.Charts) > 0) {
 		r.Note = fmt.Sprintf("What describes fewer than %d patients is hidden.", a.Query.Minimum)
 	}

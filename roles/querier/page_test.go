@@ -23,7 +23,7 @@ func init() { time.Local = time.UTC } // what people read is in their own time
 func TestPage(t *testing.T) {
 	for statistic, want := range map[stat.Statistic][]string{
 		stat.Summary:    {"Heart rhythm of ward-a, 1 hour", "4 of 6 patients", "2 of 3 gateways answered", "Gateway gw-3 is missing", "SDNN", "RR intervals", "within patients"},
-		stat.Arrhythmia: {"No slow, fast or irregular rhythm was found in 1 h.", "not a medical device"},
+		stat.Arrhythmia: {"The sums of 1 h show no slow, fast or irregular rhythm.", "not a medical device"},
 	} {
 		q, a := answeredTo(t, stat.Question{Statistic: statistic, Signal: stat.RR})
 		data, err := q.document("x.html", "", q.output(a), a)

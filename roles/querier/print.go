@@ -14,7 +14,7 @@ import (
 // a line.
 func rows(o Output, format cli.Format) cli.Rows {
 	if all := coursesOf(o.Result); all != nil && format != cli.Table {
-		return courseLines(all)
+		return courseLines(all, o.Window.length())
 	}
 	r := cli.Rows{Head: []string{"what", "value"}}
 	r.Add("question", fmt.Sprintf("%s of %s", o.Statistic, o.Signal))
@@ -23,7 +23,7 @@ func rows(o Output, format cli.Format) cli.Rows {
 	}
 	if format == cli.Table {
 		r.Add("window", span(o.Window.From, o.Window.To))
-		r.Cells = slices.Concat(r.Cells, patientTable(o), lines(o))
+		r.Cells = slices.Concat(r.Cells, patientTable(o), eventRows(o), lines(o))
 	} else {
 		exact(o, &r)
 	}
@@ -38,7 +38,7 @@ func rows(o Output, format cli.Format) cli.Rows {
 		r.Add("  excluded", e.ID+": "+e.Reason)
 	}
 	if n := o.Providers.Synthetic; n > 0 {
-		r.Add("SYNTHETIC", fmt.Sprintf("%d of the patients have a made-up heart", n))
+		r.Add("SYNTHETIC", Count(int(n), "patient")+" with a synthetic heart")
 	}
 	if l := o.LeftOut; l != nil {
 		l.addRows(&r, format)

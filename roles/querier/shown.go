@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"statnet/chain/record"
@@ -97,12 +98,29 @@ func (q *Querier) Shown(k Kept) (s Shown, err error) {
 	if s.Page != nil && !s.Page.Stopped() && k.Record.Cohort == "" { // older builds stored no marking
 		s.Page.Handling = cli.IndividualLevel
 	}
-	for i := range s.Courses {
-		if c := &s.Courses[i]; c.Events == nil && !absentee(*c) { // older builds stored none
-			c.FindEvents(nil, second(k.Record.From), second(k.Record.To))
+	if slices.ContainsFunc(s.Courses, func(c stat.PatientCourse) bool { return c.Events == nil && !absentee(c) }) {
+		if err := s.addEvents(k); err != nil {
+			return s, fmt.Errorf("read %s: %w", path, err)
 		}
 	}
 	return s, nil
+}
+
+// addEvents gives the courses that an older build stored their events, and corrects the finding in
+// page, spreadsheet and FHIR bundle: that build's finding missed dangerous rhythms. The file stays as it is.
+func (s *Shown) addEvents(k Kept) (err error) {
+	from, to := second(k.Record.From), second(k.Record.To)
+	for i := range s.Courses {
+		s.Courses[i].FindEvents(nil, from, to)
+	}
+	if s.Page != nil {
+		s.Page.Finding = findingOfAll(s.Courses, to.Sub(from))
+	}
+	if s.Sheet, err = courseSheet(s.Courses, to.Sub(from)); err != nil || s.FHIR == nil {
+		return err
+	}
+	s.FHIR, err = addEventsToBundle(s.FHIR, k.ID[:], s.Courses)
+	return err
 }
 
 // Asked is when the question was planned, by the clock of its asker.

@@ -94,7 +94,15 @@ func readAgain(t *testing.T, dir string, v *chain.Node, want answer) (patients [
 	if shown, err := os.ReadFile(filepath.Join(q.Dir, "queries", want.ID, "answer.json")); err == nil {
 		got, err := q.Shown(kept)
 		must(t, err)
-		if !holds(decoded(t, encoded(t, got)), decoded(t, shown)) {
+		stored := decoded(t, shown)
+		if len(got.Courses) > 0 {
+			checkCorrectedCourse(t, got, shown)
+			fields := stored.(map[string]any)
+			delete(fields, "csv")
+			delete(fields, "fhir")
+			delete(fields["page"].(map[string]any), "Finding")
+		}
+		if !holds(decoded(t, encoded(t, got)), stored) {
 			t.Errorf("of the answer as it was shown some is lost: %s", shown)
 		}
 	}
