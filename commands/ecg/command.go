@@ -1,8 +1,8 @@
 // Package ecg is the command `statnet ecg`: the detector, its score, heart
-// rate variability and synthetic ECG, on files.
+// rate variability, timed events and synthetic ECG, on files.
 //
 //	RECORD ──detect──▶ beats ──score──▶ Se, PPV        RECORD ──hrv──▶ sums, hints
-//	synth ──▶ RECORD with known beats, or with noise
+//	synth ──▶ RECORD with known beats, or with noise      RECORD ──events──▶ pauses, VT, VF
 //
 // The gateway finds beats in files by the same call, wfdb.Record.Beats, so that
 // what this command prints is what a query counts.
@@ -22,8 +22,8 @@ import (
 
 // Command returns the `ecg` command.
 func Command() *cobra.Command {
-	c := &cobra.Command{Use: "ecg", Short: "Find heartbeats in files, score them, make test ECG"}
-	c.AddCommand(detectCommand(), scoreCommand(), hrvCommand(), synthCommand())
+	c := &cobra.Command{Use: "ecg", Short: "Find heartbeats and arrhythmia in files, score detections, make test ECG"}
+	c.AddCommand(detectCommand(), scoreCommand(), hrvCommand(), eventsCommand(), synthCommand())
 	return c
 }
 
@@ -120,6 +120,33 @@ func hrvCommand() *cobra.Command {
 	o.source.flags(c)
 	tuningFlag(c, &o.tuning)
 	f.StringVar(&o.plot, "plot", "", "draw tachogram and Poincare plot into this SVG file")
+	return c
+}
+
+func eventsCommand() *cobra.Command {
+	var o eventsOptions
+	c := &cobra.Command{
+		Use:   "events RECORD",
+		Short: "List the pauses, ventricular rhythms and rate episodes of an ECG, most urgent first",
+		Long: "Lists the timed events of a Holter report, by the analysis that gateways run: asystole and pauses, suspected\n" +
+			"ventricular fibrillation and tachycardia, bradycardia, tachycardia, irregular rhythm, lost signal and artefact.\n" +
+			"A list of RR intervals shows only pauses, five-minute rates and irregular rhythm.\n" +
+			"This is a screening aid: it is no alarm system and makes no diagnosis. The exit code does not depend on the events.",
+		Example: "  statnet ecg events holter.edf\n" +
+			"  statnet ecg events mitdb/207 --signal 1 --output json",
+		Args: cli.Exactly[*cobra.Command](1, "RECORD", "statnet ecg events mitdb/207"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			g, err := cli.GlobalsFrom(cmd.Flags())
+			if err != nil {
+				return err
+			}
+			o.output, o.notes, o.forced = g.Output, cmd.ErrOrStderr(), cmd.Flags().Changed("signal")
+			return printEvents(cmd.OutOrStdout(), args[0], o)
+		},
+	}
+	c.Flags().IntVar(&o.signal, "signal", 0, "signal of the record; 0 is the first that is an ECG")
+	o.source.flags(c)
+	tuningFlag(c, &o.tuning)
 	return c
 }
 

@@ -76,7 +76,11 @@ func (o *detectOptions) detectIn(path string, t ecg.Tuning, put func(found) erro
 		o.tell(path, r)
 		return nil, &cli.Error{Code: cli.Usage, What: path + " holds heartbeats and no ECG to find them in", Cause: "it was taken for " + r.Says, Next: "statnet ecg hrv " + path}
 	}
-	return o.detect(path, r, t, put)
+	d, err := o.detect(path, r, t, put, nil)
+	if err == nil {
+		o.warn(path, d.silence(path))
+	}
+	return d, err
 }
 
 func (o *detectOptions) check(records int) error {

@@ -2,9 +2,11 @@ package ecg
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"statnet/ecg"
+	"statnet/ecg/event"
 	"statnet/ecg/screen"
 	"statnet/stat"
 )
@@ -71,7 +73,9 @@ type figures struct {
 	counts                tally
 	chosen, observed, raw selection
 	pauses                uint64
-	began, lasted         int64 // the first beat, and the sum of the intervals; microseconds
+	counted               []int64 // the middles of the pauses over 3 s, microseconds
+	unreliable            string  // see hrvResult
+	began, lasted         int64   // the first beat, and the sum of the intervals; microseconds
 	drawn                 []interval
 }
 
@@ -94,11 +98,30 @@ func (f *figures) put(b found) error {
 	f.counter.Put(x.rr)
 	if x.rr > f.pauseMS && observed && !x.poor {
 		f.pauses++
+		if x.rr > ecg.MaxRR {
+			f.counted = append(f.counted, x.us-500*int64(x.rr))
+		}
 	}
 	if f.plot {
 		f.drawn = append(f.drawn, x)
 	}
 	return nil
+}
+
+// addEvents counts the pauses that no interval showed, and notes the first event that makes the
+// rate unreliable. events are those of the same ECG, most urgent first.
+func (f *figures) addEvents(events []stat.Event) {
+	for _, e := range events {
+		i, _ := slices.BinarySearch(f.counted, e.From.UnixMicro())
+		shown := i < len(f.counted) && f.counted[i] < e.To.UnixMicro()
+		missed := (e.Kind == event.Pause || e.Kind == event.Asystole) && !shown
+		if missed && e.Duration().Milliseconds() > int64(f.pauseMS) {
+			f.pauses++
+		}
+		if f.unreliable == "" && e.Priority() <= event.PrioritySustainedVT {
+			f.unreliable = e.Describe(func(t time.Time) string { return fmt.Sprintf("second %d", t.Unix()) })
+		}
+	}
 }
 
 // misfit says that intervals and the times beside them are no heart's, "" if they may be:

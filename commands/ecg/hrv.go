@@ -44,6 +44,7 @@ type hrvResult struct {
 	Counts     tally          `json:"counts"`
 	Rejected   *float64       `json:"rejected_share"`
 	Screening  screen.Counts  `json:"screening"`
+	Unreliable string         `json:"rate_unreliable,omitempty"` // the most urgent event that the intervals do not describe
 	Disclaimer string         `json:"note"`
 }
 
@@ -63,7 +64,7 @@ func hrv(w io.Writer, path string, o hrvOptions) error {
 		return err
 	}
 	res := hrvResult{
-		Record: name, From: o.from, Beats: o.beats, Limits: o.limits, Disclaimer: disclaimer,
+		Record: name, From: o.from, Beats: o.beats, Limits: o.limits, Unreliable: f.unreliable, Disclaimer: disclaimer,
 		Sums: f.chosen.Sums, Derived: f.chosen.Derive(), Raw: f.raw.Sums, Counts: f.counts, Screening: f.counter.Counts(),
 	}
 	res.Derived.MeanHR = f.observed.Derive().MeanHR // of all beats, as in every answer
@@ -119,8 +120,14 @@ func (o *hrvOptions) read(path string, f *figures) (name string, err error) {
 		return "", err
 	}
 	if r.ECG != nil {
-		_, err := o.detect(path, r, tuning, f.put)
-		return r.Name, err
+		a := newAnalysis()
+		if _, err := o.detect(path, r, tuning, f.put, a); err != nil {
+			return "", err
+		}
+		if f.addEvents(a.finish().Events); f.unreliable != "" {
+			o.warn(path, fmt.Sprintf("the rate and the variability are unreliable (%s); see `statnet ecg events %s`", f.unreliable, path))
+		}
+		return r.Name, nil
 	}
 	if err := r.Beats(0, func(b ecg.Beat) error { return f.put(found{Beat: b}) }); err != nil {
 		return "", badInput(err, "correct the line, or take it out")
@@ -205,7 +212,11 @@ func (r hrvResult) rows() cli.Rows {
 	rows := cli.Rows{Head: []string{"figure", "value", "unit"}}
 	rows.Add("record", r.Record+" ("+r.From+", "+r.Beats+", "+r.Limits+")", "")
 	rows.Add("beats", r.Counts.Detected, "")
-	s, d := r.Sums, r.Derived
+	s, d, rateUnit := r.Sums, r.Derived, "/min"
+	if r.Unreliable != "" {
+		rateUnit += ", unreliable"
+		rows.Notes = append(rows.Notes, r.Unreliable+": the intervals do not describe this. `statnet ecg events` lists such events.")
+	}
 	for _, x := range []struct {
 		name string
 		v    uint64
@@ -215,7 +226,7 @@ func (r hrvResult) rows() cli.Rows {
 	for _, x := range []struct {
 		name, unit string
 		v          *float64
-	}{{"mean RR", "ms", d.MeanRR}, {"HR", "/min", d.MeanHR}, {"variance", "ms^2", d.Variance}, {"SDNN", "ms", d.SDNN},
+	}{{"mean RR", "ms", d.MeanRR}, {"HR", rateUnit, d.MeanHR}, {"variance", "ms^2", d.Variance}, {"SDNN", "ms", d.SDNN},
 		{"RMSSD", "ms", d.RMSSD}, {"pNN50", "", d.PNN50}, {"CV", "", d.CV}, {"rejected share", "", r.Rejected}} {
 		rows.Add(x.name, figure(x.v), x.unit)
 	}

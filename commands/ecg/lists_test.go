@@ -172,7 +172,7 @@ func TestPlotsOfNearlyNothing(t *testing.T) {
 	hole := slices.Repeat([]int32{wfdb.Missing}, 2000)
 	for name, counts := range map[string][]int32{"nothing": {}, "one sample": {7}, "a flat line": make([]int32, 2000), "only missing samples": hole} {
 		rec := recordOf(t, wfdb.OneSignal("x", 250_000, 800, "ECG"), counts)
-		d, err := detect(&file.Recording{ECG: rec}, ecg.DefaultTuning(), nil)
+		d, err := detect(&file.Recording{ECG: rec}, ecg.DefaultTuning(), nil, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/goccy/go-yaml"
 
 	"statnet/ecg"
+	"statnet/ecg/event"
 	"statnet/ecg/file"
 	"statnet/ecg/table"
 	"statnet/ecg/wfdb"
@@ -107,17 +108,41 @@ type detection struct {
 	beats    []found // none if they were passed on at once
 	counts   tally
 	observed int // seconds with signal
+
+	lastBeat, silentFrom, silent int64 // the longest time without a beat; microseconds
+}
+
+// longSilence is the time without a beat from which the detector may end a stretch, so that no interval shows it.
+const longSilence = 7500 * time.Millisecond
+
+func (d *detection) noteBeat(at int64) {
+	if at-d.lastBeat > d.silent {
+		d.silentFrom, d.silent = d.lastBeat, at-d.lastBeat
+	}
+	d.lastBeat = at
+}
+
+// silence points to `ecg events` if there was no beat for long; "" otherwise.
+func (d *detection) silence(path string) string {
+	d.noteBeat(d.record.Length(d.signal).Microseconds())
+	longest := time.Duration(d.silent) * time.Microsecond
+	if longest < longSilence || d.counts.Detected == 0 {
+		return ""
+	}
+	return fmt.Sprintf("no heartbeat for %s from second %d; `statnet ecg events %s` tells pauses from lost signal",
+		event.FormatDuration(longest.Round(time.Second)), d.silentFrom/secondUs, path)
 }
 
 // detect runs the detector over a recording; times count from the first sample. It
-// passes the beats to put, or keeps them without.
-func detect(r *file.Recording, t ecg.Tuning, put func(found) error) (*detection, error) {
+// passes the beats to put, or keeps them without. It feeds a, unless that is nil.
+func detect(r *file.Recording, t ecg.Tuning, put func(found) error, a *analysis) (*detection, error) {
 	d := &detection{record: r.ECG, signal: r.Signal}
 	var broken error // what put says
-	err := r.ECG.Beats(r.Signal, 0, t, ecg.Sink{
+	sink := ecg.Sink{
 		Beat: func(p ecg.Peak, b ecg.Beat) error {
 			f := found{Beat: b, offset: p.Offset(), at: p.Index}
 			d.counts.add(b.Flags)
+			d.noteBeat(b.At)
 			if put != nil {
 				broken = put(f)
 				return broken
@@ -126,7 +151,11 @@ func detect(r *file.Recording, t ecg.Tuning, put func(found) error) (*detection,
 			return nil
 		},
 		Second: func(int64) error { d.observed++; return nil },
-	})
+	}
+	if a != nil {
+		sink = a.attach(r.ECG.Rate(r.Signal), r.ECG.Length(r.Signal), sink)
+	}
+	err := r.ECG.Beats(r.Signal, 0, t, sink)
 	if broken != nil {
 		return nil, broken
 	}
@@ -158,9 +187,9 @@ func (d *detection) doubt() string {
 }
 
 // detect says on standard error what an ECG was taken for, runs the detector, and says what is doubtful.
-func (o source) detect(path string, r *file.Recording, t ecg.Tuning, put func(found) error) (*detection, error) {
+func (o source) detect(path string, r *file.Recording, t ecg.Tuning, put func(found) error, a *analysis) (*detection, error) {
 	o.tell(path, r)
-	d, err := detect(r, t, put)
+	d, err := detect(r, t, put, a)
 	if err == nil {
 		o.warn(path, append(d.record.Doubts(), d.doubt())...)
 	}

@@ -17,6 +17,7 @@ import (
 	"math/bits"
 	"strconv"
 	"strings"
+	"time"
 
 	"statnet/ecg/wfdb"
 )
@@ -50,6 +51,7 @@ func readHeader(file *io.SectionReader) (h wfdb.Header, err error) {
 		return h, errors.New("number of data records: want a whole number")
 	}
 	h.Samples = max(int64(records), 0) // -1 while it was recorded
+	h.Start = startTime(string(b[168:184]))
 	h.RateMilliHz = max(int64(math.Round(1000/seconds)), 1)
 	n, format := int(signals), 16
 	if isBDF(b) {
@@ -72,6 +74,20 @@ func readHeader(file *io.SectionReader) (h wfdb.Header, err error) {
 		h.Gaps, err = gaps(file, h, seconds) // its data records need not follow each other
 	}
 	return h, err
+}
+
+// startTime reads "dd.mm.yyhh.mm.ss". Years count from 1985, whose first day stands for an unknown date.
+func startTime(field string) time.Time {
+	t, err := time.Parse("02.01.0615.04.05", field)
+	switch {
+	case err != nil || field == "01.01.8500.00.00":
+		return time.Time{}
+	case strings.HasPrefix(field, "01.01.85"):
+		return t.AddDate(-1985, 0, 0)
+	case t.Year() < 1985:
+		return t.AddDate(100, 0, 0)
+	}
+	return t
 }
 
 // signal reads one signal's fields; field returns the one that begins so many bytes

@@ -64,7 +64,7 @@ func Open(path string, o Options) (*Recording, error) {
 		return nil, err
 	}
 	rec.Measured(o.Unit)
-	r := &Recording{Name: rec.Name, ECG: rec}
+	r := &Recording{Name: rec.Name, ECG: rec, Facts: table.Facts{Start: rec.Start}}
 	if r.Signal, err = rec.Lead(o.Signal, o.Forced); err != nil {
 		return nil, err
 	}

@@ -10,16 +10,19 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"statnet/ecg/wfdb"
 )
 
 // Places of fields in the header, which follows eight bytes of magic and a checksum.
 const (
-	samplesAt, signalsAt = 14, 22 // number of samples of a lead; where the first one is
-	leadsAt              = 156    // number, then twelve names, qualities and resolutions in nanovolts
+	samplesAt, signalsAt = 14, 22   // number of samples of a lead; where the first one is
+	dateAt, clockAt      = 138, 150 // day, month and year of the recording; hour, minute and second
+	leadsAt              = 156      // number, then twelve names, qualities and resolutions in nanovolts
 	namesAt, stepsAt     = 158, 206
 	rateAt               = 272
 	header               = 522
@@ -46,6 +49,8 @@ func readHeader(file *io.SectionReader) (h wfdb.Header, err error) {
 	if n < 1 || n > maxLeads || rate < 1 || from < header {
 		return h, errors.New("its header is damaged: the number of leads, their sampling rate or their place is none")
 	}
+	start := fmt.Sprint(short(dateAt), short(dateAt+2), short(dateAt+4), short(clockAt), short(clockAt+2), short(clockAt+4))
+	h.Start, _ = time.Parse("2 1 2006 15 4 5", start) // zero if the fields hold no time
 	h.RateMilliHz = int64(rate) * 1000
 	h.Samples = int64(binary.LittleEndian.Uint32(b[samplesAt:]))
 	if file.Size() == int64(from)+2*h.Samples {

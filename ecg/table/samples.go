@@ -1,6 +1,9 @@
 package table
 
-import "math"
+import (
+	"math"
+	"time"
+)
 
 // Missing is a sample that was not recorded, as in package wfdb.
 const Missing int32 = -1 << 31
@@ -19,7 +22,11 @@ func (t *Table) Samples(sink func(int32) error) error {
 	for cells := range t.data {
 		uv := t.value(cells, &t.values) * t.values.scale
 		if t.times != nil && has(cells, t.times.places[0]) { // else its time is that of the row above
-			absent += p.skipped(t.time(cells, t.times))
+			at := t.time(cells, t.times)
+			if math.IsNaN(p.last) && t.dated() {
+				t.start = time.UnixMicro(int64(at))
+			}
+			absent += p.skipped(at)
 		} else if t.times != nil && math.IsNaN(p.last) {
 			t.unused++ // above the first time
 			continue

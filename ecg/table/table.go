@@ -14,6 +14,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Options say what a file does not.
@@ -37,6 +38,8 @@ type Table struct {
 	unused int // intervals left out
 	gaps   int // places where beats are missing
 	end    int // line where another section begins, 0 without
+
+	start time.Time // see Facts
 }
 
 // Read finds out what r holds.
@@ -60,16 +63,17 @@ func (t *Table) RateMilliHz() int64 { return int64(math.Round(t.rateHz * 1000)) 
 
 // Facts are what is known of a file that was read.
 type Facts struct {
-	Says    string // what it was taken for, and how much of it there was
-	Why     string // what spoke for that; "" if its format does
-	Doubt   string // why only Options.Likely let it be read, and what to write to make it certain
-	Guessed bool   // nothing but the numbers said what they are
-	Dated   bool   // a list of intervals says on which day it began
+	Says    string    // what it was taken for, and how much of it there was
+	Why     string    // what spoke for that; "" if its format does
+	Doubt   string    // why only Options.Likely let it be read, and what to write to make it certain
+	Guessed bool      // nothing but the numbers said what they are
+	Dated   bool      // a list of intervals says on which day it began
+	Start   time.Time // of an ECG whose header or times say so; zero otherwise
 }
 
 // Facts returns what is known so far.
 func (t *Table) Facts() Facts {
-	f := Facts{Says: t.says(), Why: strings.Join(t.why, ", "), Guessed: t.values.role == unknown, Dated: t.dated()}
+	f := Facts{Says: t.says(), Why: strings.Join(t.why, ", "), Guessed: t.values.role == unknown, Dated: t.dated(), Start: t.start}
 	if u := t.values.unit; t.doubt != nil {
 		f.Doubt = t.doubt.Error()
 		if slices.Contains(Units, string(u)) {

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
 
 	"statnet/ecg/table"
 )
@@ -29,7 +30,8 @@ var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 type Header struct {
 	Name        string
 	RateMilliHz int64
-	Samples     int64 // per signal; 0 unknown
+	Samples     int64     // per signal; 0 unknown
+	Start       time.Time // on the recorder's clock, whose zone is unknown; zero if not given, in year 0 without a date
 	Signals     []Signal
 	Segments    []Segment // of a record in several parts
 	Gaps        []Gap     // rising; only other formats have them
@@ -119,7 +121,20 @@ func (l *line) record(h *Header) (signals, segments int) {
 	l.want(recordName.MatchString(name), "record name: want letters, digits, -, _ and points")
 	signals = int(l.whole(l.field(1), 0, maxSignals, "number of signals: want 0 to %d", maxSignals))
 	h.Name, h.RateMilliHz, h.Samples = name, l.rate(l.field(2)), l.length(l.field(3))
+	h.Start = baseTime(l.field(4), l.field(5))
 	return signals, segments
+}
+
+// baseTime reads `HH:MM:SS[.sss] [DD/MM/YYYY]`. What is no time is left out, and so is midnight
+// without a date, which headers write in place of none.
+func baseTime(clock, date string) time.Time {
+	if t, err := time.Parse("15:4:5 2/1/2006", clock+" "+date); err == nil {
+		return t
+	}
+	if t, err := time.Parse("15:4:5", clock); err == nil && t.Format(time.TimeOnly) != "00:00:00" {
+		return t
+	}
+	return time.Time{}
 }
 
 // segment reads `NAME NSAMP`.

@@ -1,0 +1,157 @@
+package ecg
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"statnet/ecg"
+	"statnet/ecg/event"
+	"statnet/ecg/rhythm"
+	"statnet/ecg/strip"
+	"statnet/stat"
+)
+
+const (
+	secondUs = 1_000_000
+	epochUs  = stat.EpochSeconds * secondUs
+
+	lateBeats = 60 * secondUs // no beat is reported later than this after its sample
+)
+
+// analysis finds the events of a recording as a gateway and a querier do together, but keeps every
+// event of an epoch, not only those that fit its notes. It holds about 1 kB for five minutes. Times
+// are microseconds from the recording's start, so epochs begin there and not on the clock.
+//
+//	samples, beats ─▶ rhythm.Analyzer ─┬─▶ epochs ─▶ stat.PatientCourse
+//	beats, seconds ─▶ sums ────────────┘
+type analysis struct {
+	analyzer  *rhythm.Analyzer // nil for a list of intervals
+	length    int64
+	keepBeats bool // fill ventricular
+
+	epochs      map[int64]*stat.Epoch
+	pauses      []stat.Pause // between beats; a course uses them where it has no analysis of the ECG
+	ventricular []int64
+	beats       uint64
+	before      ecg.Beat
+	taken       int64 // the analyzer's epochs have been taken until then
+}
+
+func newAnalysis() *analysis { return &analysis{epochs: map[int64]*stat.Epoch{}} }
+
+func (a *analysis) epochAt(at int64) *stat.Epoch {
+	k := max(at, 0) / epochUs
+	if a.epochs[k] == nil {
+		a.epochs[k] = &stat.Epoch{Number: k}
+	}
+	return a.epochs[k]
+}
+
+// attach returns a sink that feeds the analysis before it passes beats and seconds on to next.
+func (a *analysis) attach(rateMilliHz int64, length time.Duration, next ecg.Sink) ecg.Sink {
+	a.analyzer, a.length = rhythm.NewAnalyzer(rateMilliHz, nil), length.Microseconds()
+	return ecg.Sink{
+		Sample: func(at int64, microvolts int32) {
+			if a.analyzer.Put(at, microvolts); at-a.taken > epochUs+lateBeats {
+				a.takeEpochs(at - lateBeats)
+			}
+		},
+		Beat: func(p ecg.Peak, b ecg.Beat) error {
+			a.analyzer.Beat(b)
+			a.addBeat(b)
+			return next.Beat(p, b)
+		},
+		Second: func(at int64) error {
+			a.epochAt(at).OBS++
+			return next.Second(at)
+		},
+		Gap: func(_, _ int64) error {
+			a.analyzer.Break()
+			return nil
+		},
+	}
+}
+
+// addBeat adds a beat's interval to the sums of its epoch.
+func (a *analysis) addBeat(b ecg.Beat) {
+	switch e := a.epochAt(b.At); {
+	case b.Flags.Accepted() && a.before.Flags.Accepted():
+		e.Accept(b.RR, a.before.RR)
+	case b.Flags.Accepted():
+		e.Accept(b.RR, 0)
+	case b.Flags.Rejected():
+		e.Reject()
+		if strip.IsPause(b, a.before) {
+			e.Pauses++
+			a.pauses = append(a.pauses, stat.Pause{From: time.UnixMicro(b.At - int64(b.RR)*1000), Ms: uint64(b.RR)})
+		}
+	}
+	a.before, a.beats = b, a.beats+1
+}
+
+// addListed adds a beat of a list of intervals. Its interval is observed time, unless it is so long
+// that the signal was lost.
+func (a *analysis) addListed(b ecg.Beat) {
+	if b.RR <= stat.MaxPause {
+		for s := max(b.At-int64(b.RR)*1000, a.length) / secondUs; s < b.At/secondUs; s++ {
+			a.epochAt(s*secondUs).OBS++
+		}
+	}
+	a.addBeat(b)
+	a.length = b.At
+}
+
+func (a *analysis) takeEpochs(until int64) {
+	a.taken = until
+	for _, found := range a.analyzer.Take(until) {
+		s := &event.Summary{VentricularBeats: len(found.VentricularBeats)}
+		var lasted [event.Kinds]time.Duration
+		for _, e := range found.Events {
+			if e.To >= a.length { // the analyzer reports the rest of the last epoch as lost signal
+				e.To, e.Continues = a.length, true
+			}
+			if e.From < e.To {
+				s.Events, lasted[e.Kind] = append(s.Events, e), lasted[e.Kind]+e.Duration()
+				s.Totals[e.Kind] = event.Total{Count: s.Totals[e.Kind].Count + 1, Seconds: int(lasted[e.Kind].Round(time.Second).Seconds())}
+			}
+		}
+		a.epochAt(found.Number * epochUs).ECG = s
+		if a.keepBeats {
+			a.ventricular = append(a.ventricular, found.VentricularBeats...)
+		}
+	}
+}
+
+// finish returns the events and totals of the whole recording.
+func (a *analysis) finish() stat.PatientCourse {
+	if a.analyzer != nil {
+		a.takeEpochs(math.MaxInt64)
+	}
+	var epochs []stat.Epoch
+	for _, k := range slices.Sorted(maps.Keys(a.epochs)) {
+		a.epochs[k].CountRhythm()
+		epochs = append(epochs, *a.epochs[k])
+	}
+	c := stat.CourseOf("", "", epochs)
+	c.Pauses, c.Beats = a.pauses, a.beats
+	c.FindEvents(epochs, time.UnixMicro(0), time.UnixMicro(a.length))
+	a.clipToLength(&c)
+	return c
+}
+
+// clipToLength corrects what a course derives from whole epochs: the last one ends with the recording.
+func (a *analysis) clipToLength(c *stat.PatientCourse) {
+	end := time.UnixMicro(a.length)
+	for i := range c.Events {
+		if e := &c.Events[i]; e.To.After(end) {
+			total := &c.EventTotals[slices.IndexFunc(c.EventTotals, func(t stat.EventTotal) bool { return t.Kind == e.Kind })]
+			total.Seconds -= min(uint64(e.To.Sub(end).Round(time.Second).Seconds()), total.Seconds)
+			e.To = end
+		}
+	}
+	if a.analyzer != nil {
+		c.UnreadSeconds = c.Total(event.SignalLost).Seconds + c.Total(event.Artefact).Seconds
+	}
+}

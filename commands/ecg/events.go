@@ -1,0 +1,66 @@
+package ecg
+
+import (
+	"io"
+	"time"
+
+	"statnet/ecg"
+	"statnet/ecg/file"
+	"statnet/internal/cli"
+)
+
+// eventsOptions are the flags of `ecg events`.
+type eventsOptions struct {
+	source
+	tuning string
+	output cli.Format
+}
+
+// printEvents runs `ecg events`.
+func printEvents(w io.Writer, path string, o eventsOptions) error {
+	tuning, err := readTuning(o.tuning)
+	if err != nil {
+		return err
+	}
+	r, err := o.open(path)
+	if err != nil {
+		return err
+	}
+	a := newAnalysis()
+	a.keepBeats = o.output == cli.JSON || o.output == cli.YAML
+	start := r.Start
+	if r.ECG != nil {
+		_, err = o.detect(path, r, tuning, func(found) error { return nil }, a)
+	} else {
+		start, err = o.analyseList(path, r, a)
+	}
+	if err != nil {
+		return err
+	}
+	report := newEventsReport(r.Name, start, a)
+	if o.output == cli.CSV {
+		return cli.Print(w, o.output, nil, report.csv())
+	}
+	return cli.Print(w, o.output, report.value(), report.table())
+}
+
+// analyseList reads a list of intervals, whose times count from its first beat. It returns when
+// that was, if the list has dates.
+func (o source) analyseList(path string, r *file.Recording, a *analysis) (start time.Time, err error) {
+	var f figures
+	err = r.Beats(0, func(b ecg.Beat) error {
+		err := f.put(found{Beat: b})
+		b.At -= f.began
+		a.addListed(b)
+		return err
+	})
+	if err != nil {
+		return start, badInput(err, "correct the line, or take it out")
+	}
+	o.tell(path, r) // now its rows are counted
+	o.warn(path, f.misfit())
+	if r.Dated {
+		start = time.UnixMicro(f.began)
+	}
+	return start, nil
+}

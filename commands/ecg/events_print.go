@@ -1,0 +1,172 @@
+package ecg
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"statnet/ecg/event"
+	"statnet/internal/cli"
+	"statnet/roles/querier"
+	"statnet/stat"
+)
+
+// shownOfAKind is how many events of one kind the table for people lists.
+const shownOfAKind = 10
+
+// eventsReport is the result of `ecg events`. The times of its course count from Unix time 0.
+type eventsReport struct {
+	stat.PatientCourse
+	record      string
+	start       time.Time // zero if unknown; in year 0 if only the time of day is known
+	length      time.Duration
+	hasECG      bool
+	ventricular []int64
+	finding     querier.CourseFinding
+}
+
+func newEventsReport(record string, start time.Time, a *analysis) eventsReport {
+	r := eventsReport{PatientCourse: a.finish(), record: record, start: start, length: time.Duration(a.length) * time.Microsecond, hasECG: a.analyzer != nil}
+	if r.hasECG {
+		r.AnalysedSeconds = max(r.AnalysedSeconds, 1) // also of a file without a single sample
+	}
+	unclocked := r.PatientCourse // the finding would write the onset of the signal in the reader's time zone
+	unclocked.Events = slices.DeleteFunc(slices.Clone(r.Events), func(e stat.Event) bool { return e.Kind == event.SignalLost })
+	r.ventricular, r.finding = a.ventricular, querier.FindingOf(unclocked, r.length)
+	return r
+}
+
+// clock writes a time of the course as the recorder's clock showed it, or else as the time elapsed.
+func (r eventsReport) clock(t time.Time) string {
+	elapsed := t.Sub(time.UnixMicro(0))
+	switch s := int64(elapsed.Seconds()); {
+	case r.start.IsZero():
+		return fmt.Sprintf("%d:%02d:%02d", s/3600, s/60%60, s%60)
+	case r.start.Year() > 0:
+		return r.start.Add(elapsed).Format(time.DateTime)
+	case r.length > 24*time.Hour:
+		at := r.start.Add(elapsed)
+		return fmt.Sprintf("day %d, %s", int(at.Sub(r.start.Truncate(24*time.Hour)).Hours())/24+1, at.Format(time.TimeOnly))
+	}
+	return r.start.Add(elapsed).Format(time.TimeOnly)
+}
+
+type eventValue struct {
+	Kind     event.Kind `json:"kind"`
+	StartS   float64    `json:"start_s"`
+	EndS     float64    `json:"end_s"`
+	Rate     *int       `json:"rate_bpm"` // null if it has none, or its beats could not be counted
+	Earlier  bool       `json:"began_earlier"`
+	Ongoing  bool       `json:"ongoing"`
+	Clock    string     `json:"clock,omitempty"`
+	Describe string     `json:"text"`
+}
+
+type totalValue struct {
+	Kind    event.Kind `json:"kind"`
+	Count   uint64     `json:"count"`
+	Seconds uint64     `json:"seconds"`
+}
+
+type eventsValue struct {
+	Schema       string       `json:"schema"`
+	Record       string       `json:"record"`
+	From         string       `json:"from"` // ecg or list
+	Start        string       `json:"start,omitempty"`
+	DurationS    float64      `json:"duration_s"`
+	UnreadS      uint64       `json:"unread_s"`
+	Beats        uint64       `json:"beats"`
+	MeanRate     stat.Decimal `json:"mean_hr_bpm"`
+	Events       []eventValue `json:"events"`
+	Totals       []totalValue `json:"totals"`
+	Ventricular  []float64    `json:"ventricular_beats_s"` // null if they were not looked for
+	NotLookedFor string       `json:"not_looked_for"`
+	Note         string       `json:"note"`
+}
+
+// secondsOf rounds microseconds to whole milliseconds, in seconds.
+func secondsOf(us int64) float64 { return float64((us+500)/1000) / 1000 }
+
+func (r eventsReport) eventValue(e stat.Event) eventValue {
+	v := eventValue{Kind: e.Kind, StartS: secondsOf(e.From.UnixMicro()), EndS: secondsOf(e.To.UnixMicro()),
+		Earlier: e.BeganEarlier, Ongoing: e.Ongoing, Describe: e.Describe(r.clock)}
+	if e.HeartRate > 0 {
+		v.Rate = &e.HeartRate
+	}
+	if !r.start.IsZero() {
+		v.Clock = r.clock(e.From)
+	}
+	return v
+}
+
+func (r eventsReport) value() eventsValue {
+	v := eventsValue{Schema: "statnet.events.v1", Record: r.record, From: "list", DurationS: secondsOf(r.length.Microseconds()), UnreadS: r.UnreadSeconds,
+		Beats: r.Beats, MeanRate: r.MeanRate(), Events: []eventValue{}, Totals: []totalValue{}, NotLookedFor: r.finding.NotSought, Note: disclaimer}
+	if !r.start.IsZero() {
+		v.Start = r.clock(time.UnixMicro(0))
+	}
+	for _, e := range r.Events {
+		v.Events = append(v.Events, r.eventValue(e))
+	}
+	for _, t := range r.EventTotals {
+		v.Totals = append(v.Totals, totalValue{t.Kind, t.Count, t.Seconds})
+	}
+	if r.hasECG {
+		v.From, v.Ventricular = "ecg", make([]float64, len(r.ventricular))
+		for i, at := range r.ventricular {
+			v.Ventricular[i] = secondsOf(at)
+		}
+	}
+	return v
+}
+
+func (r eventsReport) csv() cli.Rows {
+	rows := cli.Rows{Head: []string{"kind", "start_s", "end_s", "rate_bpm", "began_earlier", "ongoing", "clock", "text"}}
+	for _, e := range r.Events {
+		v, rate := r.eventValue(e), ""
+		if v.Rate != nil {
+			rate = strconv.Itoa(*v.Rate)
+		}
+		rows.Add(v.Kind, fmt.Sprintf("%.3f", v.StartS), fmt.Sprintf("%.3f", v.EndS), rate, v.Earlier, v.Ongoing, v.Clock, v.Describe)
+	}
+	return rows
+}
+
+// table lists the most urgent events of each kind, and adds up what it leaves out.
+func (r eventsReport) table() cli.Rows {
+	rows := cli.Rows{Lead: []string{r.overview(), ""}, Head: []string{"events, most urgent first"}}
+	var listed [event.Kinds]int
+	for _, e := range r.Events {
+		if listed[e.Kind]++; listed[e.Kind] <= shownOfAKind {
+			rows.Add(e.Describe(r.clock))
+		}
+	}
+	for _, t := range r.EventTotals {
+		if t.Count > shownOfAKind {
+			rows.Notes = append(rows.Notes, fmt.Sprintf("%s: %d events, %s in all; --output csv lists the other %d.",
+				t.Kind.Title(), t.Count, event.FormatDuration(time.Duration(t.Seconds)*time.Second), t.Count-shownOfAKind))
+		}
+	}
+	if !slices.ContainsFunc(r.Events, func(e stat.Event) bool { return !e.Kind.Unread() }) {
+		rows.Cells = slices.Insert(rows.Cells, 0, []string{r.finding.Headline})
+	}
+	rows.Notes = append(rows.Notes, r.finding.NotRead+".", r.finding.NotSought+".", disclaimer)
+	return rows
+}
+
+// overview says how long the recording is, and how fast and how often ventricular its beats were.
+func (r eventsReport) overview() string {
+	parts := []string{event.FormatDuration(r.length) + ", times from its start"}
+	if !r.start.IsZero() {
+		parts[0] = event.FormatDuration(r.length) + " from " + r.clock(time.UnixMicro(0))
+	}
+	if rate, ok := r.MeanRate().Float(); ok {
+		parts = append(parts, fmt.Sprintf("mean rate %.0f/min", rate))
+	}
+	if r.hasECG {
+		parts = append(parts, fmt.Sprintf("%d of %d beats ventricular", r.VentricularBeats, r.Beats))
+	}
+	return r.record + ": " + strings.Join(parts, "; ")
+}
