@@ -84,7 +84,7 @@ func TestOnePatientHasHerHours(t *testing.T) {
 	if !strings.Contains(text, "12345") {
 		t.Errorf("no subject in %s", text)
 	}
-	if p := q.page(o, a); len(p.Figures) != 6 || p.Profile == nil || len(p.Table.Rows) != 0 {
-		t.Errorf("page of one patient: %+v", p.Figures)
+	if p := WithPatients(q.page(o, a), all[1:2], o.Window.From, o.Window.To); len(p.Patients) != 1 || len(p.Patients[0].Figures) == 0 || p.Profile == nil || len(p.Table.Rows) != 0 {
+		t.Errorf("page of one patient: %+v", p)
 	}
 }
