@@ -10,6 +10,7 @@ import (
 	"statnet/chain/bundle"
 	"statnet/chain/course"
 	"statnet/chain/record"
+	"statnet/ecg/event"
 	"statnet/ecg/strip"
 	"statnet/stat"
 	"statnet/test/fsmtest"
@@ -18,7 +19,7 @@ import (
 const gateway1 = "gateway/gw-1"
 
 // courseOf is the receipt of a course of one patient, whose gateway has sealed one epoch.
-func courseOf(t *testing.T, sums stat.Totals) (*fixture, *course.Key, map[record.Hash][]byte) {
+func courseOf(t *testing.T, sums stat.Totals, edits ...func(*strip.Opening)) (*fixture, *course.Key, map[record.Hash][]byte) {
 	t.Helper()
 	l := fsmtest.Keyed(t, fsmtest.Options{Statistics: "course"})
 	key, err := course.NewKey()
@@ -29,6 +30,9 @@ func courseOf(t *testing.T, sums stat.Totals) (*fixture, *course.Key, map[record
 	r.QuerierKey = sha256.Sum256(key.Public())
 	id := l.Ask(r)
 	notes := strip.Opening{R: [16]byte{1}, Notes: strip.Notes{Pauses: []strip.Pause{{End: 60_000, Ms: 4_000}}}}
+	for _, edit := range edits {
+		edit(&notes)
+	}
 	one := course.Course{Points: []course.Point{{}, {State: course.StateOf(uint32(r.From/record.WindowGrain), sums), Notes: notes}}}
 	plain, err := one.Encode(int((r.To-r.From)/record.WindowGrain), false)
 	if err != nil {
@@ -67,6 +71,28 @@ func TestAReceiptOpensACourse(t *testing.T) {
 		if len(r.Courses) != 1 || r.Courses[0].Patient != "p-0001" || r.Courses[0].Gateway != "gw-1" || r.Courses[0].HeartRate != "80" || len(r.Courses[0].Episodes) != 1 ||
 			len(r.Courses[0].Pauses) != 1 || r.Courses[0].Pauses[0].From != r.Courses[0].FiveMinutes[0].From.Add(56*time.Second) {
 			t.Errorf("read %+v", r.Courses)
+		}
+	}
+}
+
+// TestPausesOfVersion2 are listed as those of version 1 are, and a list that is omitted gives a warning.
+func TestPausesOfVersion2(t *testing.T) {
+	for _, omitted := range []bool{false, true} {
+		f, key, sealed := courseOf(t, stat.Totals{N: 400, S1: 300_000, OBS: 300, Pauses: 1}, func(o *strip.Opening) {
+			if o.Notes.Events = (&event.Summary{VentricularBeats: 7}); omitted {
+				*o = o.WithoutPauses()
+			}
+		})
+		report, err := bundle.Check(f.receipt, f.policy)
+		if err == nil {
+			err = f.receipt.AddCourse(report, key, sealed)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		warned := slices.ContainsFunc(report.Warnings, func(s string) bool { return strings.Contains(s, "no room to list the pauses of 1 ") })
+		if c := report.Courses[0]; warned != omitted || (len(c.Pauses) == 0) != omitted || c.VentricularBeats != 7 {
+			t.Errorf("omitted %t: pauses %+v, %d ventricular beats, warnings %q", omitted, c.Pauses, c.VentricularBeats, report.Warnings)
 		}
 	}
 }

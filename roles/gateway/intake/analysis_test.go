@@ -4,12 +4,15 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"runtime"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"statnet/config"
+	"statnet/ecg"
 	"statnet/ecg/event"
+	"statnet/ecg/synth"
 	"statnet/store"
 	"statnet/test/testkit"
 )
@@ -91,4 +94,42 @@ func TestTheDominantBeatSurvivesARestart(t *testing.T) {
 	if got := receive(t, s, st).pending.ecg.analyzer.State(); got != nil {
 		t.Errorf("another device resumed with %x, want nothing", got)
 	}
+}
+
+// BenchmarkEpoch measures all that a gateway does with five minutes of one patch at 130 Hz, and the
+// memory that this holds between epochs.
+func BenchmarkEpoch(b *testing.B) {
+	gen, err := synth.New(synth.Config{RateMilliHz: 130_000})
+	if err != nil {
+		b.Fatal(err)
+	}
+	counts := make([]int32, 300*130)
+	for i := range counts {
+		counts[i] = gen.Next()
+	}
+	before := liveHeap()
+	line, err := ecg.NewLine(ecg.Config{RateMilliHz: 130_000, NanovoltPerCount: synthNanovolt, Tuning: ecg.DefaultTuning()}, microsPerEpoch)
+	if err != nil {
+		b.Fatal(err)
+	}
+	pending := batcher{ecg: newAnalysis(130_000, nil)}
+	sink := pending.sink("")
+	for b.Loop() {
+		for _, c := range counts {
+			if err := line.Put(c, sink); err != nil {
+				b.Fatal(err)
+			}
+		}
+		pending.take(0, sourceState{}, false)
+	}
+	b.ReportMetric(float64(liveHeap()-before)/1000, "kB-held")
+	runtime.KeepAlive([]any{counts, line, sink})
+}
+
+func liveHeap() int64 {
+	var m runtime.MemStats
+	runtime.GC()
+	runtime.GC() // the first leaves what pools hold
+	runtime.ReadMemStats(&m)
+	return int64(m.HeapAlloc)
 }
