@@ -124,11 +124,19 @@ func (a *analysis) takeEpochs(until int64) {
 	}
 }
 
-// finish returns the events and totals of the whole recording.
-func (a *analysis) finish() stat.PatientCourse {
-	if a.analyzer != nil {
-		a.takeEpochs(math.MaxInt64)
+// endSamples analyses the rest of an ECG and returns how many of its beats were ventricular.
+func (a *analysis) endSamples() (ventricular int) {
+	a.takeEpochs(math.MaxInt64)
+	for _, e := range a.epochs {
+		if e.ECG != nil {
+			ventricular += e.ECG.VentricularBeats
+		}
 	}
+	return ventricular
+}
+
+// finish returns the events and totals of the whole recording; for an ECG, after endSamples.
+func (a *analysis) finish() stat.PatientCourse {
 	var epochs []stat.Epoch
 	for _, k := range slices.Sorted(maps.Keys(a.epochs)) {
 		a.epochs[k].CountRhythm()

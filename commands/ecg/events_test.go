@@ -96,6 +96,13 @@ func TestHRVAndDetectDoNotHideStillness(t *testing.T) {
 	}
 }
 
+// A third of the beats of this chest strap's recording are ventricular, so nearly all intervals are rejected.
+func TestFrequentEctopyIsNotTakenForNoise(t *testing.T) {
+	if _, warned, err := execute("events", ecgtest.File(t, "events", "polar", "h10.hea")); err != nil || strings.Contains(warned, "warning") {
+		t.Errorf("%q, %v; want no warning", warned, err)
+	}
+}
+
 // cutCase writes the first seconds of a case as a record whose header ends with the given start.
 func cutCase(t *testing.T, name string, seconds int, start string) string {
 	t.Helper()

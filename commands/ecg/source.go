@@ -109,6 +109,8 @@ type detection struct {
 	counts   tally
 	observed int // seconds with signal
 
+	ventricular int // beats; 0 without an analysis
+
 	lastBeat, silentFrom, silent int64 // the longest time without a beat; microseconds
 }
 
@@ -162,6 +164,9 @@ func detect(r *file.Recording, t ecg.Tuning, put func(found) error, a *analysis)
 	if err != nil {
 		return nil, badInput(err, "statnet ecg detect --help")
 	}
+	if a != nil {
+		d.ventricular = a.endSamples()
+	}
 	return d, nil
 }
 
@@ -180,7 +185,7 @@ func (d *detection) doubt() string {
 		return "no heartbeats found: perhaps it is no ECG"
 	case c.Detected > 20 && (perMinute < 20 || perMinute > 250):
 		return fmt.Sprintf("%d heartbeats in %d s are %.0f a minute: perhaps its sampling rate is another, or it is no ECG", c.Detected, d.observed, perMinute)
-	case c.Detected > 20 && share > 0.75:
+	case c.Detected > 20 && share > 0.75 && 5*d.ventricular < c.Detected: // frequent ectopy explains even more
 		return fmt.Sprintf("%.0f %% of the intervals were rejected, more than in any rhythm: perhaps it is no ECG, or mostly noise", 100*share)
 	}
 	return ""
