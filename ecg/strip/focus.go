@@ -17,6 +17,15 @@ func Focus(events []event.Event) (focus event.Event, ok bool) {
 			focus, ok = e, true
 		}
 	}
+	// An earlier epoch has the onset of a ventricular rhythm that continues here. If it ends in
+	// asystole, the onset of the asystole shows both.
+	if ok && focus.Continued && (focus.Kind == event.VentricularFibrillation || focus.Kind == event.VentricularTachycardia) {
+		for _, e := range events {
+			if e.Kind == event.Asystole && e.From >= focus.To && e.From-focus.To <= leadIn/2 {
+				return e, true
+			}
+		}
+	}
 	return focus, ok
 }
 

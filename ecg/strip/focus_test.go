@@ -42,6 +42,8 @@ func TestTheStripShowsTheMostUrgentEvent(t *testing.T) {
 		"an onset at the epoch's start":      {400, []event.Event{piece(vf, 2, 200)}, -8},
 		"an onset at its end":                {400, []event.Event{piece(event.Pause, 298, 300)}, 285},
 		"the middle of one that goes on":     {400, []event.Event{piece(vf, 0, 100)}, 35},
+		"fibrillation that ends in asystole": {400, []event.Event{piece(vf, 0, 100), piece(event.Asystole, 102, 300)}, 92},
+		"asystole long after fibrillation":   {400, []event.Event{piece(vf, 0, 100), piece(event.Asystole, 200, 300)}, 35},
 		"the end of the signal":              {120, []event.Event{piece(lost, 120, 300)}, 90},
 		"a signal that turns flat":           {400, []event.Event{piece(lost, 120, 300)}, 100},
 		"a run, not a short piece of a rate": {400, []event.Event{piece(event.VentricularTachycardia, 50, 53), piece(event.Bradycardia, 290, 300)}, 40},

@@ -142,8 +142,7 @@ func (d day) checkFirst(t *testing.T, c stat.PatientCourse, second time.Time) {
 		t.Errorf("rate = %d, want %d", e.HeartRate, d.rate)
 	}
 	if !slices.ContainsFunc(c.ECG, func(s stat.ECG) bool {
-		end := s.From.Add(time.Duration(float64(len(s.Microvolts)) / s.RateHz * float64(time.Second)))
-		return s.From.Before(e.To.Add(-3*time.Second)) && end.After(e.From.Add(3*time.Second))
+		return s.From.Before(e.To.Add(-3*time.Second)) && s.End().After(e.From.Add(3*time.Second))
 	}) {
 		t.Errorf("none of %d strips shows the event", len(c.ECG))
 	}
