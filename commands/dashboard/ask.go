@@ -73,9 +73,9 @@ func formOf(c *config.Cluster, id string) form {
 // cohortHint describes a cohort to a querier who is about to choose it.
 func cohortHint(c *config.Cluster, id string, cohort *config.Cohort) string {
 	if countUnnamed(c, id, cohort) == 0 {
-		return fmt.Sprintf("%d patients, all of whom you may name", len(cohort.Patients))
+		return querier.Count(len(cohort.Patients), "patient") + ", all of whom you may name"
 	}
-	return fmt.Sprintf("%d patients; nobody is singled out", len(cohort.Patients))
+	return querier.Count(len(cohort.Patients), "patient") + "; nobody is singled out"
 }
 
 // countUnnamed returns how many patients of a cohort no rule lets the querier name.
@@ -96,7 +96,7 @@ func careWith(c *config.Cluster, id, cohort string, least int) string {
 	if others == len(h.Patients) || others == 0 || others >= 2*least {
 		return ""
 	}
-	return fmt.Sprintf("You may ask about all but %d patients of %s by name. Do not subtract what you know of these from an answer that another doctor got: that would give the others away.", others, cohort)
+	return fmt.Sprintf("You may ask about all but %s of %s by name. Do not subtract what you know of these from an answer that another doctor got: that would give the others away.", querier.Count(others, "patient"), cohort)
 }
 
 func has(list []choice, value string) bool {

@@ -23,6 +23,7 @@ import (
 
 	"statnet/internal/node"
 	"statnet/internal/page"
+	"statnet/roles/querier"
 )
 
 //go:embed *.html *.css dash.js
@@ -43,6 +44,7 @@ func icon(name string) template.HTML {
 
 var pages = template.Must(template.New("").Funcs(template.FuncMap{
 	"icon":       icon,
+	"count":      querier.Count,
 	"legend":     page.Legend,
 	"disclaimer": func() string { return page.Disclaimer },
 	"pair":       func(name string, c choice) map[string]any { return map[string]any{"Name": name, "C": c} },

@@ -94,7 +94,7 @@ func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage 
 		}
 	}
 	if servers, verifiers := well[config.RoleServer], well[config.RoleVerifier]; servers+verifiers+len(p.Gateways) == len(c.Nodes) {
-		p.Others = fmt.Sprintf("All %d servers and %d verifiers are well.", servers, verifiers)
+		p.Others = fmt.Sprintf("All %s and %s are well.", querier.Count(servers, "server"), querier.Count(verifiers, "verifier"))
 	}
 	return p
 }
@@ -117,7 +117,7 @@ func patchOf(x status.Patch, now time.Time) (v patchView, needs []need) {
 		if !x.LastBeat.IsZero() {
 			title = "No heartbeat of " + x.Patient + " since " + v.Last + "."
 		}
-		needs = append(needs, need{title, "The patch says: " + cmp.Or(x.State, "nothing") + ". See that it is worn and near its gateway."})
+		needs = append(needs, need{title, "The patch says: " + cmp.Or(x.State, "nothing") + ". Check the patient first, then that the patch is worn and near its gateway."})
 	}
 	if x.Battery != nil {
 		v.Battery, v.Charge, v.Low = fmt.Sprintf("%d %%", *x.Battery), 0.25*float64(*x.Battery), *x.Battery < gateway.LowBattery

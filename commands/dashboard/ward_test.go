@@ -30,6 +30,9 @@ func TestWard(t *testing.T) {
 	if got := strings.Join(needs, "\n"); got != want {
 		t.Errorf("needs\n%s\nwant\n%s", got, want)
 	}
+	if text := p.Needs[2].Text; !strings.Contains(text, "Check the patient first") {
+		t.Errorf("the advice for a silent patch is %q", text)
+	}
 	if g := p.Gateways; len(g) != 2 || g[0].State != "connected; heartbeats committed up to today 11:00" || g[1].Patches[0].Worn != "unknown since today 02:00" || p.Others != "" {
 		t.Errorf("gateways %+v, others %q", g, p.Others)
 	}

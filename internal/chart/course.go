@@ -37,7 +37,6 @@ type Span struct{ From, To time.Time }
 type Mark struct {
 	At     time.Time
 	Number int
-	Target string // id of the element that it links to; may be empty
 }
 
 const five = 5 * time.Minute

@@ -2,7 +2,6 @@ package chart
 
 import (
 	"fmt"
-	"html"
 	"slices"
 )
 
@@ -79,13 +78,7 @@ func (a area) drawMarks(marks []Mark) {
 		at := max(a.x(m.At), a.left)
 		x = min(max(at, x+step), a.w-radius-step*float64(len(marks)-1-i))
 		a.canvas.line(x, 2*radius, at, a.top, "at")
-		if m.Target != "" { // the event list has the same links for keyboards and screen readers
-			fmt.Fprintf(&a.b, `<a href="#%s" tabindex="-1">`, html.EscapeString(m.Target))
-		}
 		fmt.Fprintf(&a.b, `<circle cx="%s" cy="9" r="%d" class="heart"/>`, num(x), radius)
 		a.text(x, 13, middle, "on", fmt.Sprint(m.Number))
-		if m.Target != "" {
-			a.b.WriteString("</a>")
-		}
 	}
 }

@@ -77,14 +77,11 @@ func TestCourse(t *testing.T) {
 	if row := shapes(t, string(c.Row(34, false))); count(row, "146") != 0 {
 		t.Errorf("without marks: %q", row)
 	}
-	day := string(c.Day([]Mark{{At: from, Number: 1, Target: "ecg-1"}}))
+	day := string(c.Day([]Mark{{At: from, Number: 1}}))
 	for what, want := range map[string]int{"svg chart onpaper": 1, "1": 3, "VT": 3, "AF": 3, "Artefact": 3, "rect comb": 3, "rect unclear": 6} {
 		if got := count(shapes(t, day), what); got != want {
 			t.Errorf("the day has %q %d times, want %d", what, got, want)
 		}
-	}
-	if !strings.Contains(day, `<a href="#ecg-1"`) {
-		t.Error("the mark does not link to its strip")
 	}
 	c.From, c.To = from.Add(15*time.Hour), from.Add(17*time.Hour)
 	if part := shapes(t, string(c.Part(Mark{At: c.From, Number: 1}))); count(part, "AF") != 2 || count(part, "VT") != 0 {

@@ -47,7 +47,7 @@ func (h Holter) groupEvents(panes []pane) (out []page.EventGroup) {
 func (h Holter) listEvents(events []stat.Event, panes []pane) page.EventGroup {
 	g := page.EventGroup{Look: slices.ContainsFunc(events, h.isOpen)}
 	if i := slices.IndexFunc(panes, func(p pane) bool { return slices.Contains(p.leads, events[0]) }); i >= 0 {
-		g.Target = panes[i].Target
+		g.Target = panes[i].id
 	}
 	for i, e := range events {
 		switch line := h.eventLine(e, panes); {
@@ -74,7 +74,7 @@ func (h Holter) eventLine(e stat.Event, panes []pane) page.EventLine {
 	}
 	if strip := h.StripOf(e); strip != nil {
 		p := panes[slices.IndexFunc(panes, func(p pane) bool { return p.strip == strip })] // every strip has a pane
-		line.Number, line.Target = p.Number, p.Target
+		line.Number, line.Target = p.Number, p.id
 	}
 	return line
 }

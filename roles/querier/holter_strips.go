@@ -22,6 +22,7 @@ const (
 // pane is a strip, or a finding that no strip shows.
 type pane struct {
 	chart.Mark
+	id          string
 	strip       *stat.ECG // nil if there is none
 	name, title string
 	look        bool
@@ -38,7 +39,7 @@ func (h Holter) choosePanes(id string) (panes []pane) {
 		i := slices.IndexFunc(panes, func(q pane) bool { return q.strip == p.strip })
 		if i < 0 || p.strip == nil {
 			i = len(panes)
-			p.Number, p.Target = i+1, PaneID(id, i+1)
+			p.Number, p.id = i+1, PaneID(id, i+1)
 			panes = append(panes, p)
 		}
 		return &panes[i]
@@ -97,13 +98,13 @@ func (h Holter) paneOfStrip(s *stat.ECG) pane {
 }
 
 func (h Holter) drawPane(p pane) page.Pane {
-	out := page.Pane{ID: p.Target, Number: p.Number, Name: p.name, Title: p.title, Look: p.look,
-		Near: h.trendNear(p.At).Part(chart.Mark{At: p.At, Number: p.Number})}
+	out := page.Pane{ID: p.id, Number: p.Number, Name: p.name, Title: p.title, Look: p.look,
+		Near: h.trendNear(p.At).Part(p.Mark)}
 	for _, e := range p.leads {
 		out.Kinds = append(out.Kinds, e.Kind.String())
 	}
 	if p.strip != nil && drawable(*p.strip) {
-		s := h.chartStrip(*p.strip, p.Target+"-trace", p.title)
+		s := h.chartStrip(*p.strip, p.id+"-trace", p.title)
 		s.Beats = beatsOf(*p.strip, h.Events)
 		out.ECG, out.Gain = s.Trace()+s.Whole(), s.Gain()
 		out.Scale = fmt.Sprintf("%.0f s from %s, 25 mm/s", s.Seconds(), s.From.Format("Mon 2 Jan 15:04:05"))

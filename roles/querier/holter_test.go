@@ -37,7 +37,7 @@ func TestEveryStripIsShown(t *testing.T) {
 			continue
 		}
 		worst, first := h.Finding.Events[0], p.Panes[0]
-		if !strings.HasPrefix(h.Finding.Headline, first.Title) || !strings.Contains(string(p.Trend), `href="#`+first.ID+`"`) {
+		if !strings.HasPrefix(h.Finding.Headline, first.Title) || !strings.Contains(string(p.Trend), `class="on">1<`) {
 			t.Errorf("%s: the first strip is %q, want %q with a mark on the trend", name, first.Title, h.Finding.Headline)
 		}
 		if h.StripOf(worst) != nil && (p.Groups[0].Listed[0].Target != first.ID || !strings.Contains(string(first.ECG), `class="span"`)) {

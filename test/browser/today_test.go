@@ -164,7 +164,7 @@ func TestHolterReport(t *testing.T) {
 		t.Errorf("the first patient:\n%s", got)
 	}
 	report := get(b, "save the report", chromedp.Evaluate[string](`fetch(document.querySelector('a[href$="report.html"]').href).then(r => r.text())`, chromedp.EvalAwaitPromise))
-	b.do("open the first patient", chromedp.Click(".who a"), chromedp.WaitVisible(".pane.open .ecg"))
+	b.do("open the first patient", chromedp.Click(".who a"), chromedp.WaitVisible(".pane.open .gain"))
 	if got := b.text(".pane.open h3"); !strings.Contains(got, "ventricular fibrillation") {
 		t.Errorf("the first strip is %q", got)
 	}
