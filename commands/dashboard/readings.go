@@ -20,9 +20,9 @@ import (
 	"statnet/stat"
 )
 
-// storedKinds are the names in read.json that differ from those of package event. These names and
-// the verdicts are stored, so they must not change.
-var storedKinds = map[event.Kind]string{event.Pause: "pauses", event.Bradycardia: "slow", event.Tachycardia: "fast"}
+// storedKinds are the names of findings in read.json; other kinds have the name of package event.
+// These names and the verdicts are stored, so they must not change.
+var storedKinds = map[event.Kind]string{event.Pause: "pauses", event.Irregular: "irregular", event.Bradycardia: "slow", event.Tachycardia: "fast"}
 
 // findingKey returns the name of a kind of finding in read.json and in forms.
 func findingKey(k event.Kind) string { return cmp.Or(storedKinds[k], k.String()) }

@@ -37,6 +37,7 @@ type Span struct{ From, To time.Time }
 type Mark struct {
 	At     time.Time
 	Number int
+	Quiet  bool // drawn in outline: it shows no finding
 }
 
 const five = 5 * time.Minute
@@ -95,7 +96,7 @@ func (c Course) Day(marks []Mark) template.HTML {
 		if v.w == dayWidth {
 			return c.drawTrend(v, 170, false, marks)
 		}
-		return c.drawTrend(v, 110, false, marks)
+		return c.drawTrend(v, 100, false, marks)
 	}
 	return sized(c.Label, draw, &canvas{w: dayWidth, class: "wide screen"}, &canvas{w: Narrow, class: "narrow screen", narrow: true}, &canvas{w: paperWidth, class: "onpaper"})
 }

@@ -70,7 +70,7 @@ func (a area) drawLanes(top float64) float64 {
 // drawMarks puts numbers over the chart, each with a line to its time. Numbers with close times
 // stand beside each other.
 func (a area) drawMarks(marks []Mark) {
-	const apart, radius = 19, 8
+	const apart, radius = 20, 9
 	marks = slices.DeleteFunc(slices.Clone(marks), func(m Mark) bool { return m.At.Before(a.From.Add(-five)) || m.At.After(a.To) })
 	slices.SortStableFunc(marks, func(m, n Mark) int { return m.At.Compare(n.At) })
 	step, x := min(apart, (a.w-2*radius)/float64(max(len(marks), 1))), 0.0
@@ -78,7 +78,11 @@ func (a area) drawMarks(marks []Mark) {
 		at := max(a.x(m.At), a.left)
 		x = min(max(at, x+step), a.w-radius-step*float64(len(marks)-1-i))
 		a.canvas.line(x, 2*radius, at, a.top, "at")
-		fmt.Fprintf(&a.b, `<circle cx="%s" cy="9" r="%d" class="heart"/>`, num(x), radius)
-		a.text(x, 13, middle, "on", fmt.Sprint(m.Number))
+		circle, digits := "heart", "on"
+		if m.Quiet {
+			circle, digits = "paper at", "k"
+		}
+		fmt.Fprintf(&a.b, `<circle cx="%s" cy="9" r="%d" class="%s"/>`, num(x), radius, circle)
+		a.text(x, 13, middle, digits, fmt.Sprint(m.Number))
 	}
 }

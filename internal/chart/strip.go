@@ -20,6 +20,8 @@ type Strip struct {
 	Beats      []Beat  // none: nobody is sure of them
 	Events     []Event // most urgent first
 	Label      string
+
+	printed [2]float64 // the seconds from and to which paper shows it; zero: all of it
 }
 
 // Beat is a heartbeat.
@@ -43,7 +45,7 @@ var Gains = []int{5, mmPerMillivolt, 20}
 
 // Gain returns the gain to show first: the standard one, unless it would cut the trace off.
 func (s Strip) Gain() int {
-	if over, under := s.reach(mmPerMillivolt); over >= maxOver || under >= maxUnder {
+	if over, under := s.reach(s.middle(), mmPerMillivolt); over >= maxOver || under >= maxUnder {
 		return Gains[0]
 	}
 	return mmPerMillivolt
@@ -61,6 +63,14 @@ func (s Strip) Part(from, to float64) Strip {
 	for n := range s.Beats {
 		s.Beats[n].At -= begin
 	}
+	return s
+}
+
+// Excerpt returns the strip with only the lines that hold the given seconds on paper, centred on them.
+func (s Strip) Excerpt(from, to float64) Strip {
+	length := paperSeconds * max(math.Ceil((to-from)/paperSeconds), 1)
+	from = max(min((from+to-length)/2, s.Seconds()-length), 0)
+	s.printed = [2]float64{from, min(from+length, s.Seconds())}
 	return s
 }
 
@@ -95,10 +105,10 @@ func (s Strip) path() string {
 		strconv.FormatFloat(mmPerSecond/s.RateHz, 'g', 8, 64), strconv.FormatFloat(mmPerMillivolt*stepUV/1000.0, 'g', 8, 64))
 }
 
-// reach returns how far the trace goes over and under its middle at a gain, mm. The upper part has
+// reach returns how far the trace goes over and under a level at a gain, mm. The upper part has
 // room for the calibration mark.
-func (s Strip) reach(gain float64) (over, under float64) {
-	middle, limit := s.middle(), max(gain/mmPerMillivolt, 1)
+func (s Strip) reach(middle, gain float64) (over, under float64) {
+	limit := max(gain/mmPerMillivolt, 1)
 	mm := func(v int32) float64 { return (float64(v) - middle) * gain / 1000 }
 	return min(max(mm(slices.Max(s.Microvolts)), .6*gain), maxOver*limit), min(max(-mm(slices.Min(s.Microvolts)), .3*gain), maxUnder*limit)
 }
@@ -106,8 +116,9 @@ func (s Strip) reach(gain float64) (over, under float64) {
 // Whole draws all of the strip, line after line, at each gain: for a wide screen, a narrow one,
 // and true to scale for A4.
 func (s Strip) Whole() (out template.HTML) {
+	level := s.middle()
 	for _, gain := range Gains {
-		over, under := s.reach(float64(gain))
+		over, under := s.reach(level, float64(gain))
 		for _, p := range []squared{
 			{canvas: &canvas{class: "wide screen"}, seconds: 10, margin: 15, size: 1},
 			{canvas: &canvas{class: "narrow screen"}, seconds: 5, margin: 10, size: 1.4},
@@ -115,7 +126,14 @@ func (s Strip) Whole() (out template.HTML) {
 		} {
 			p.Strip, p.gain, p.over, p.under = s, float64(gain), over, under
 			p.w, p.class = p.margin+p.seconds*mmPerSecond, fmt.Sprintf("ecg %s g%d", p.class, gain)
-			out += sized(s.Label, func(*canvas) float64 { return p.drawLines() }, p.canvas)
+			from, to := 0.0, s.Seconds()
+			if p.seconds == paperSeconds && s.printed[1] > 0 {
+				from, to = s.printed[0], s.printed[1]
+				if part := s.Part(from, to); len(part.Microvolts) > 0 {
+					p.over, p.under = part.reach(level, p.gain)
+				}
+			}
+			out += sized(s.Label, func(*canvas) float64 { return p.drawLines(from, to) }, p.canvas)
 		}
 	}
 	return out
@@ -125,7 +143,8 @@ func (s Strip) Whole() (out template.HTML) {
 func (s Strip) Small() template.HTML {
 	const width, height = 248, 58
 	return sized(s.Label, func(v *canvas) float64 {
-		over, under := s.reach(mmPerMillivolt)
+		over, under := s.reach(s.middle(), 1) // at 1 mm/mV nothing is cut off
+		over, under = over*mmPerMillivolt, under*mmPerMillivolt
 		perMM, perSecond := (height-12)/(over+under), width/s.Seconds()
 		for i := 1.0; i < s.Seconds(); i++ {
 			v.line(i*perSecond, 0, i*perSecond, height, "grid")

@@ -23,10 +23,10 @@ type squared struct {
 	over, under float64
 }
 
-// drawLines draws the whole strip and returns its height.
-func (p *squared) drawLines() float64 {
+// drawLines draws the strip between two seconds and returns the height.
+func (p *squared) drawLines(from, to float64) float64 {
 	p.height = square * math.Ceil((p.head()+p.over+p.under+p.foot())/square)
-	for at := 0.0; at == 0 || at < p.Seconds()-.1; at += p.seconds {
+	for at := from; at == from || at < to-.1; at += p.seconds {
 		p.line(at)
 		p.top += p.height
 	}

@@ -94,6 +94,15 @@ func TestStripSaysWhatIsOnIt(t *testing.T) {
 			t.Errorf("no %s in %s", ends, regexp.MustCompile(`class="span"[^>]*`).FindAllString(string(s.Whole()), -1))
 		}
 	}
+	for _, tt := range []struct {
+		from, to float64
+		lines    int
+		first    string
+	}{{8, 13.87, 1, "02:37:26"}, {8, 17, 2, "02:37:24"}, {29, 40, 2, "02:37:34"}, {-5, 99, 4, "02:37:19"}} {
+		if paper := shapes(t, drawingOf(s.Excerpt(tt.from, tt.to), "onpaper g10")); count(paper, "path mark") != tt.lines || count(paper, tt.first) != 1 {
+			t.Errorf("seconds %g to %g are printed as %q, want %d lines from %s", tt.from, tt.to, paper, tt.lines, tt.first)
+		}
+	}
 	part := s.Part(7, 15)
 	if len(part.Microvolts) != 8*130 || !part.From.Equal(s.From.Add(7*time.Second)) || part.Beats[1].At != 1 || s.Beats[1].At != 8 {
 		t.Errorf("8 seconds of it begin %v, with heartbeats %v", part.From, part.Beats)

@@ -97,7 +97,7 @@ func (h Holter) Trend() chart.Course {
 func (h Holter) chartEvent(e stat.Event) chart.Event {
 	out := chart.Event{Span: chart.Span{From: e.From.Local(), To: e.To.Local()}, Lane: shortTitle(e.Kind), Label: shortTitle(e.Kind) + ", " + measure(e),
 		Quiet: !h.isOpen(e), Technical: e.Kind.Unread()}
-	if e.Disturbed {
+	if e.Disturbed || e.Kind == event.Asystole { // their names say if an electrode may be the cause
 		out.Label = e.Name() + ", " + measure(e)
 	}
 	if hasOwnRate(e) {
@@ -145,12 +145,12 @@ func (h Holter) RateRange() (lowest, highest page.Figure, ok bool) {
 	for _, x := range []*stat.Extreme{h.Slowest, h.Fastest} {
 		if x != nil {
 			value, _ := x.HeartRate.Float()
-			all = append(all, rate{value, "5 min from " + h.clock(x.From)})
+			all = append(all, rate{value, "5 min at " + h.clock(x.From)})
 		}
 	}
 	for _, e := range h.Events {
 		if hasOwnRate(e) {
-			all = append(all, rate{float64(e.HeartRate), event.FormatDuration(e.Duration()) + " from " + h.clock(e.From)})
+			all = append(all, rate{float64(e.HeartRate), event.FormatDuration(e.Duration()) + " at " + h.clock(e.From)})
 		}
 	}
 	if len(all) == 0 {

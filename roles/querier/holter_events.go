@@ -3,6 +3,7 @@ package querier
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"statnet/ecg/event"
@@ -36,7 +37,7 @@ func (h Holter) groupEvents(panes []pane) (out []page.EventGroup) {
 		g.Name, g.Summary = name, summarize(events)
 		lastOfKind := !slices.ContainsFunc(order[i+1:], func(other string) bool { return byName[other][0].Kind == events[0].Kind })
 		if n := h.Total(events[0].Kind).Unlisted; n > 0 && lastOfKind {
-			g.Summary += fmt.Sprintf("; %d more counted but not listed", n)
+			g.Summary = strings.TrimPrefix(fmt.Sprintf("%s; %d more counted but not listed", g.Summary, n), "; ")
 		}
 		out = append(out, g)
 	}
@@ -79,7 +80,7 @@ func (h Holter) eventLine(e stat.Event, panes []pane) page.EventLine {
 	return line
 }
 
-// summarize counts events and adds up their time. Time that two of them share counts once.
+// summarize counts events and adds up their time. Shared time counts once. One event needs no summary.
 func summarize(events []stat.Event) string {
 	var n uint64
 	var total time.Duration
@@ -90,12 +91,11 @@ func summarize(events []stat.Event) string {
 			total, until = total+min(e.Duration(), e.To.Sub(until)), e.To
 		}
 	}
-	text := Count(int(n), "episode")
-	if events[0].Kind == event.Pause {
+	switch {
+	case n == 1:
+		return ""
+	case events[0].Kind == event.Pause:
 		return Count(int(n), "pause")
 	}
-	if n > 1 {
-		text += ", " + event.FormatDuration(total) + " in all"
-	}
-	return text
+	return Count(int(n), "episode") + ", " + event.FormatDuration(total) + " in all"
 }

@@ -26,6 +26,7 @@ type pane struct {
 	strip       *stat.ECG // nil if there is none
 	name, title string
 	look        bool
+	event       *stat.Event  // the finding that it is the strip of; may be nil
 	leads       []stat.Event // for each kind of finding that is shown here first, its most urgent event
 }
 
@@ -74,7 +75,7 @@ func (h Holter) firstWithStrip(e stat.Event) stat.Event {
 }
 
 func (h Holter) paneOfEvent(e stat.Event) pane {
-	p := pane{Mark: chart.Mark{At: e.From.Local()}, strip: h.StripOf(e), title: e.Describe(h.clock), look: h.isOpen(e)}
+	p := pane{Mark: chart.Mark{At: e.From.Local()}, strip: h.StripOf(e), title: e.Describe(h.clock), look: h.isOpen(e), event: &e}
 	if p.strip != nil && p.strip.From.After(e.From) {
 		p.At = p.strip.From.Local()
 	}
@@ -84,7 +85,12 @@ func (h Holter) paneOfEvent(e stat.Event) pane {
 
 // paneOfStrip names a strip that is not the strip of a finding.
 func (h Holter) paneOfStrip(s *stat.ECG) pane {
-	p := pane{Mark: chart.Mark{At: s.From.Local()}, strip: s, name: "ECG " + h.clock(s.From), title: "ECG at " + h.clock(s.From)}
+	p := pane{Mark: chart.Mark{At: s.From.Local(), Quiet: true}, strip: s, name: "ECG " + h.clock(s.From), title: "ECG at " + h.clock(s.From)}
+	during := func(e stat.Event) bool { return e.Untimed == 0 && e.From.Before(s.End()) && e.To.After(s.From) }
+	if i := slices.IndexFunc(h.Finding.Events, during); i >= 0 {
+		e := h.Finding.Events[i]
+		p.name, p.title = shortTitle(e.Kind)+" "+h.clock(s.From), p.title+", during: "+e.Describe(h.clock)
+	}
 	for _, x := range []struct {
 		name string
 		*stat.Extreme
@@ -105,14 +111,28 @@ func (h Holter) drawPane(p pane) page.Pane {
 	}
 	if p.strip != nil && drawable(*p.strip) {
 		s := h.chartStrip(*p.strip, p.id+"-trace", p.title)
+		s = p.printedPart(s)
 		s.Beats = beatsOf(*p.strip, h.Events)
 		out.ECG, out.Gain = s.Trace()+s.Whole(), s.Gain()
-		out.Scale = fmt.Sprintf("%.0f s from %s, 25 mm/s", s.Seconds(), s.From.Format("Mon 2 Jan 15:04:05"))
+		out.Scale = s.From.Format("Mon 2 Jan 2006") + ", 25 mm/s"
 		if len(s.Beats) > 0 {
 			out.Scale += ", intervals in ms"
 		}
 	}
 	return out
+}
+
+// printedPart limits how much of the pane's strip is printed: all of a finding's first strip, up to
+// 15 s around the onset of another event, and one line of any other strip.
+func (p pane) printedPart(s chart.Strip) chart.Strip {
+	switch {
+	case len(p.leads) > 0:
+		return s
+	case p.event == nil:
+		return s.Excerpt(s.Seconds()/2, s.Seconds()/2)
+	}
+	onset := max(p.event.From.Sub(s.From).Seconds(), 0)
+	return s.Excerpt(onset-1, onset+min(p.event.Duration().Seconds()+1, 13))
 }
 
 // drawable reports whether a strip has samples, and a length that a page can hold.

@@ -49,8 +49,8 @@ func TestEveryStripIsShown(t *testing.T) {
 func TestHolterFigures(t *testing.T) {
 	for name, wants := range map[string][]string{
 		"block":   {"Minimum rate 31", "Pauses over 3 s 1 longest: 4.2 s", "Ventricular beats 41 <0.1 % of beats"},
-		"flutter": {"Maximum rate 165 50 s from 15:01"},
-		"vt":      {"Maximum rate 150 15 min from 14:01", "Ventricular beats 791 0.8 % of beats"},
+		"flutter": {"Maximum rate 165 50 s at 15:01"},
+		"vt":      {"Maximum rate 150 15 min at 14:01", "Ventricular beats 791 0.8 % of beats"},
 		"af":      {"Possible AF burden 0.7"},
 	} {
 		var got []string

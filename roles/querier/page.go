@@ -169,6 +169,8 @@ func (f field) figure() page.Figure {
 	out.Value, out.Unit = f.text()
 	if f.label == "irregular_burden" {
 		out.Unit = "% of time"
+	} else if f.over != "" && out.Unit == "" {
+		out.Unit = "in " + f.over
 	} else if f.over != "" {
 		out.Unit += ", " + f.over
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"statnet/internal/cli"
+	"statnet/internal/page"
 	"statnet/stat"
 	"statnet/test/testkit"
 )
@@ -38,6 +39,22 @@ func TestPage(t *testing.T) {
 		if bad := regexp.MustCompile(`<script|https?://|@import|url\([^d]`).Find(data); bad != nil {
 			t.Errorf("%s: the page has %q", statistic, bad)
 		}
+	}
+}
+
+// TestNoBrokenText: a count names its time in words, and nothing is hidden of one patient, in stored pages too.
+func TestNoBrokenText(t *testing.T) {
+	if f := (field{exact: "22", over: "161 min"}).figure(); f.Value != "22" || f.Unit != "in 161 min" {
+		t.Errorf("the figure reads %q %q, want 22 in 161 min", f.Value, f.Unit)
+	}
+	q, a := answeredTo(t, stat.Question{Statistic: stat.Summary, Signal: stat.RR})
+	a.Ask.Patients, a.Query.Minimum = nil, 1
+	if note := q.page(q.output(a), a).Note; note != "" {
+		t.Errorf("with a minimum of one patient the page says %q", note)
+	}
+	stored := page.Report{Note: "What describes fewer than 1 patients is hidden.", Figures: []page.Figure{{Value: "22", Unit: ", 161 min"}}}
+	if repairText(&stored); stored.Note != "" || stored.Figures[0].Unit != "in 161 min" {
+		t.Errorf("the stored page is repaired to %+v", stored)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"statnet/chain/record"
@@ -98,12 +99,27 @@ func (q *Querier) Shown(k Kept) (s Shown, err error) {
 	if s.Page != nil && !s.Page.Stopped() && k.Record.Cohort == "" { // older builds stored no marking
 		s.Page.Handling = cli.IndividualLevel
 	}
+	if s.Page != nil {
+		repairText(s.Page)
+	}
 	if slices.ContainsFunc(s.Courses, func(c stat.PatientCourse) bool { return c.Events == nil && !absentee(c) }) {
 		if err := s.addEvents(k); err != nil {
 			return s, fmt.Errorf("read %s: %w", path, err)
 		}
 	}
 	return s, nil
+}
+
+// repairText corrects the broken text of pages that older builds stored: "22 , 161 min" and "fewer than 1 patients".
+func repairText(r *page.Report) {
+	if strings.Contains(r.Note, "fewer than 1 patients") {
+		r.Note = ""
+	}
+	for i, f := range r.Figures {
+		if length, broken := strings.CutPrefix(f.Unit, ", "); broken {
+			r.Figures[i].Unit = "in " + length
+		}
+	}
 }
 
 // addEvents gives the courses that an older build stored their events, and corrects the finding in

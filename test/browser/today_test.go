@@ -99,7 +99,7 @@ func TestDemo(t *testing.T) {
 	b.look("demo")
 	b.do("open the first patient", chromedp.Click(".who a"), chromedp.WaitVisible(".events"))
 	b.look("demo-patient")
-	b.printed("demo-patient", 8)
+	b.printed("demo-patient", 4)
 }
 
 // TestToday: a doctor sees who needs her first, reads a finding, and finds it moved down.
@@ -123,7 +123,7 @@ func TestToday(t *testing.T) {
 		t.Errorf("the browser keeps the name of a patient: %q", got)
 	}
 	b.look("patient")
-	b.printed("patient", 4)
+	b.printed("patient", 3)
 	b.toScale(10, 10, 10, 10)
 	b.changeGain()
 	b.toScale(20, 10, 10, 10)
@@ -174,7 +174,7 @@ func TestHolterReport(t *testing.T) {
 	testkit.Write(t, file, report)
 	b.do("open the report", chromedp.Navigate("file://"+file), chromedp.WaitVisible(".ward-list"))
 	b.look("report")
-	b.printed("report", 8)
+	b.printed("report", 6)
 	b.changeGain()
 	b.toScale(20, 10, 10, 10, 10)
 }
