@@ -24,7 +24,7 @@ func (d *Detector) floor() int64 { return 8 * int64(d.t.FloorUV) }
 // refractory reports a candidate too soon after the last beat: no heart
 // contracts again within 200 ms. It moves no level.
 func (d *Detector) refractory(c candidate) bool {
-	return d.recent && 1000*(c.index-d.last.index) < int64(d.t.RefractoryMS)*d.f.second
+	return c.index < d.earliest || d.recent && 1000*(c.index-d.last.index) < int64(d.t.RefractoryMS)*d.f.second
 }
 
 // tWave reports a candidate that is close behind a beat and much less steep

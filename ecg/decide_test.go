@@ -243,3 +243,14 @@ func TestLevelsForgetSaturation(t *testing.T) {
 		t.Errorf("%d maxima after recovery, the first %d, want one of at most %d, twice a beat", d.topV.put, d.topV.of[0], 2*beat)
 	}
 }
+
+// A wave on the border of two stretches is a candidate of both, and must not become a beat twice.
+func TestTheRefractoryPeriodOutlastsAStretch(t *testing.T) {
+	for index, want := range map[int64]int{9_990: 0, 10_000: 0, 10_199: 0, 10_200: 1} {
+		d := decided(t)
+		d.begin(11_000)
+		if got := d.decide(candidate{p: index, index: index, v: 1000, f: 8000, slope: 900}, nil); len(got) != want {
+			t.Errorf("candidate at %d ms, after a stretch that ended with a beat at 10000: %d beats, want %d", index, len(got), want)
+		}
+	}
+}

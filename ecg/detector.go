@@ -31,6 +31,7 @@ type Detector struct {
 	noise       candidates // what search-back may return to
 	recent      bool       // last is a beat of this stretch
 	last        candidate  // the last beat
+	earliest    int64      // no beat lies before this sample: the last stretch has ended with one
 	searchDelay int64      // search-back when this many samples followed last.p
 	confirm     int64      // a maximum stands after so many samples; fewer in a fast rhythm
 	stale       bool       // nothing changed since search-back last found nothing
@@ -54,6 +55,7 @@ func (d *Detector) reset() {
 	d.f.n, d.confirm = 0, d.f.confirm
 	d.lead, d.usual, d.distrust = leadCheck{}, usualBeat{}, distrust{}
 	d.begin(0)
+	d.earliest = 0
 }
 
 // begin starts a stretch of signal at sample n: everything is learned anew.
@@ -65,6 +67,9 @@ func (d *Detector) begin(n int64) {
 	d.v, d.b = level{}, level{}
 	d.topV, d.topB = maxima{}, maxima{}
 	d.rate = rates{}
+	if d.recent {
+		d.earliest = d.last.index + (int64(d.t.RefractoryMS)*d.f.second+999)/1000
+	}
 	d.recent, d.last = false, candidate{}
 	d.searchDelay, d.stale = 0, true
 	d.restart, d.fresh, d.replay = n, true, false
