@@ -47,7 +47,11 @@ func pinned(k event.Kind) bool {
 
 func patientOf(c stat.PatientCourse, who person, read []reading, from, to time.Time) patient {
 	p := patient{person: who, Holter: querier.HolterOf(c, from, to)}
-	for _, e := range p.Finding.Events {
+	events := slices.Clone(p.Finding.Events)
+	if p.Finding.Mean != nil {
+		events = append(events, *p.Finding.Mean)
+	}
+	for _, e := range events {
 		if p.found(e.Kind) == nil {
 			p.Found = append(p.Found, found{Kind: e.Kind, Reading: find(read, c.Patient, findingKey(e.Kind)),
 				Known: e.Kind == event.Irregular && who.hasKnownAF(), Pinned: pinned(e.Kind)})
@@ -111,7 +115,7 @@ const (
 
 func (p patient) group() int {
 	switch {
-	case len(p.Open.Events) > 0:
+	case len(p.Open.Events) > 0, p.Finding.Mean != nil && !p.Settled(*p.Finding.Mean):
 		return lookFirst
 	case p.Open.Unjudged:
 		return unjudged

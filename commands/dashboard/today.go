@@ -123,7 +123,7 @@ func todayOf(d *day) todayPage {
 				continue
 			}
 			r := row{patient: who, Chart: who.Trend().Row(height, g == lookFirst), Of: d.Of}
-			if g == lookFirst {
+			if len(who.Open.Events) > 0 {
 				r.ECG = who.Thumbnail(who.Open.Events[0], fmt.Sprintf("trace-%d", i))
 			}
 			this.Rows, p.ECG = append(this.Rows, r), p.ECG || r.ECG != ""

@@ -15,6 +15,7 @@ import (
 	"statnet/config"
 	"statnet/stat"
 	"statnet/test/courses"
+	"statnet/test/days"
 	"statnet/test/testkit"
 )
 
@@ -105,6 +106,29 @@ func readToday(t *testing.T) {
 	time.Sleep(23 * time.Hour)
 	keepDay(t, s, time.Now(), courses.Ward)
 	compare(t, listed(b.page("/"))[:5], "p-0002: Pause, .*", "p-0001: Tachycardia, .*", "p-0004: .*", "p-0003: Irregular .*", "p-0006: .*")
+}
+
+// TestAFastDayWithoutEvents stands among those to look at until the doctor has read it.
+func TestAFastDayWithoutEvents(t *testing.T) {
+	testkit.At(t, eightOClock, func(t *testing.T) {
+		s, b := entered(t, "dr-a")
+		keepDay(t, s, time.Now(), func(to time.Time) []stat.PatientCourse {
+			d := days.New(to.Add(-24*time.Hour), true)
+			d.SetRate(0, 288, 115)
+			return []stat.PatientCourse{d.Course("p-0001")}
+		})
+		text := b.page("/")
+		compare(t, listed(text), "p-0001: Fast mean heart rate, 115/min in 24 h")
+		if !strings.Contains(text, "Look first") {
+			t.Errorf("the patient is not under Look first:\n%s", text)
+		}
+		if code, text := b.post("/patients/p-0001/read", url.Values{"finding": {"fast"}, "verdict": {"confirmed"}}); code != http.StatusSeeOther {
+			t.Fatalf("reading = %d %s", code, text)
+		}
+		if text = b.page("/"); strings.Contains(text, "Look first") || !strings.Contains(b.page("/patients/p-0001"), "Fast mean heart rate") {
+			t.Errorf("after the reading, the patient is under Look first or has lost the finding:\n%s", text)
+		}
+	})
 }
 
 // TestWrongReadings change nothing, and a damaged file is not written over.

@@ -3,6 +3,7 @@ package querier
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -28,6 +29,7 @@ type CourseFinding struct {
 	page.Finding
 	Events []stat.Event // those that need a look, most urgent first
 	Ended  *stat.Event  // the one of Events with which the heartbeat or the signal ended for good; nil if neither did
+	Mean   *stat.Event  // the whole recording, if its mean rate is slow or fast and Events has none of that kind
 
 	Headline  string   // the first of Events in words, or why there is none
 	Also      []string // the worst event of each other priority in words, and how many more there are
@@ -57,12 +59,18 @@ func FindingOf(c stat.PatientCourse, window time.Duration) CourseFinding {
 	f := CourseFinding{Doubt: doubtOf(c, window), NotRead: notRead(c, window), NotSought: notSought(c),
 		Pauses: c.Total(event.Pause).Count + c.Total(event.Asystole).Count}
 	f.selectEvents(c)
+	f.Mean = unusualMean(c)
 	manyMisfits := float64(c.RejectedBeats) > manyRejected*float64(c.Beats)
 	doubt, ending := f.Doubt, ""
 	switch {
 	case len(f.Events) > 0:
 		f.Look = true
 		ending = f.describeEvents(c, window)
+		if f.Mean != nil {
+			f.Also = append(f.Also, describeMean(*f.Mean))
+		}
+	case f.Mean != nil:
+		f.Headline, f.Look, f.Advice = describeMean(*f.Mean)+" in "+event.FormatDuration(timeRead(c, window)), true, lookAtECG
 	case doubt != "":
 		f.Headline, f.Unjudged, f.Look, doubt = "The rhythm cannot be judged: "+doubt, true, manyMisfits, ""
 		if manyMisfits {
@@ -75,6 +83,32 @@ func FindingOf(c stat.PatientCourse, window time.Duration) CourseFinding {
 	also := slices.DeleteFunc(slices.Clone(f.Also), func(s string) bool { return s == ending })
 	f.Text = sentences(append(also, doubt, f.NotRead, f.NotSought, notADiagnosis)...)
 	return f
+}
+
+// unusualMean applies the bounds that every other statistic has for a mean rate: a whole day at
+// 115/min has no event, but needs a look.
+func unusualMean(c stat.PatientCourse) *stat.Event {
+	mean, ok := c.MeanRate().Float()
+	if !ok || len(c.FiveMinutes) == 0 {
+		return nil
+	}
+	last := c.FiveMinutes[len(c.FiveMinutes)-1]
+	e := stat.Event{Kind: event.Tachycardia, From: c.FiveMinutes[0].From, To: last.From.Add(stat.EpochSeconds * time.Second),
+		HeartRate: int(math.Round(mean)), Source: stat.FromSums}
+	if e.HeartRate < slowBelow {
+		e.Kind = event.Bradycardia
+	}
+	if e.HeartRate >= slowBelow && e.HeartRate <= fastAbove || c.Total(e.Kind).Count > 0 {
+		return nil
+	}
+	return &e
+}
+
+func describeMean(e stat.Event) string {
+	if e.Kind == event.Bradycardia {
+		return fmt.Sprintf("Slow mean heart rate, %d/min", e.HeartRate)
+	}
+	return fmt.Sprintf("Fast mean heart rate, %d/min", e.HeartRate)
 }
 
 // findingOfAbsentee says why nothing is known of a patient. A signal may have ended before the window began.
