@@ -39,7 +39,7 @@ func (a *Analyzer) Put(at int64, microvolts int32) { a.stream.Put(at, microvolts
 func (a *Analyzer) Break() { a.stream.Break() }
 
 // Beat takes the next beat that the detector found in the samples so far.
-func (a *Analyzer) Beat(b ecg.Beat) { a.stream.Beat(b.At) }
+func (a *Analyzer) Beat(b ecg.Beat) { a.stream.Beat(b) }
 
 // Take returns, once, every epoch that had a sample and ended at or before until. The caller promises
 // that no earlier beat follows. Time of such an epoch without samples is signal_lost.

@@ -28,33 +28,40 @@ type Classifier struct {
 
 // carried is what was under way when an epoch ended.
 type carried struct {
-	next        int64 // the epoch that may continue it
-	ventricular bool  // a ventricular rhythm
-	still       bool  // a pause or an asystole
-	stillSince  int64
-	arrest      bool // it followed a ventricular rhythm
+	next        int64       // the epoch that may continue it
+	ventricular bool        // a ventricular rhythm
+	still       *standstill // nil for none
 }
 
 // analysis is the work on one window.
 type analysis struct {
 	*measure.Window
 	Scores
+	model         *Model
 	before, after carried
+	rhythms       []span // ventricular ones
+	lastAsystole  *standstill
+	shocks        []span // while the baseline recovers from one
 	events        []event.Event
 
 	ventricular, fibrillation, still, lost, noisy [seconds]bool
 }
 
+// Score applies the model to a window.
+func (c *Classifier) Score(w *measure.Window) (s Scores) {
+	m := cmp.Or(c.Model, &fitted)
+	s.ScoreArtefact(w, &m.Artefact)
+	s.ScoreBeats(w, &m.Beat)
+	s.ScoreRhythm(w, &m.Rhythm)
+	return s
+}
+
 // Classify returns the events of a window's epoch.
 func (c *Classifier) Classify(w *measure.Window) event.Epoch {
-	a := &analysis{Window: w, after: carried{next: w.Epoch + 1}}
+	a := &analysis{Window: w, Scores: c.Score(w), model: cmp.Or(c.Model, &fitted), after: carried{next: w.Epoch + 1}}
 	if c.last.next == w.Epoch {
 		a.before = c.last
 	}
-	m := cmp.Or(c.Model, &fitted)
-	a.ScoreArtefact(w, &m.Artefact)
-	a.ScoreBeats(w, &m.Beat)
-	a.ScoreRhythm(w, &m.Rhythm)
 	a.findVentricular()
 	a.findGaps()
 	a.findArtefact()

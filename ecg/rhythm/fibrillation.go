@@ -6,15 +6,15 @@ import (
 )
 
 // flutterFrom is the rate from which a ventricular rhythm is flutter, 1/min.
-const flutterFrom = 250
+const flutterFrom = 270
 
 // reportVentricular divides a ventricular rhythm into fibrillation and tachycardia. Tachycardia that
 // borders on fibrillation stands by itself only if it is sustained.
 func (a *analysis) reportVentricular(whole span) {
 	sustained := samplesIn(event.Sustained)
-	var fibrillation []span
+	var fibrillation []span // the smoothing of the scores adds a second at each end
 	for _, s := range stretches(0, func(i int) bool { return a.mostlyChaotic(i, whole) }) {
-		if s = intersect(s, whole); s.Len() >= min(12*hz, max(samplesIn(event.MinFibrillation), whole.Len()/2)) {
+		if s = intersect(s, whole); s.Len() >= min(12*hz, max(samplesIn(event.MinFibrillation)+2*hz, whole.Len()/2)) && count(s, a.certain) >= 6 {
 			fibrillation = appendJoined(fibrillation, s, sustained)
 		}
 	}
@@ -40,20 +40,17 @@ func (a *analysis) mostlyChaotic(second int, rhythm span) bool {
 	return around.Len() > 0 && 2*count(around, a.chaotic)*hz > around.Len()
 }
 
-// chaotic reports whether a second has flutter waves, or complexes that do not repeat.
+// chaotic reports whether a second is fibrillation or flutter. The classifier decides only where the
+// waves have no clear period, or one between 200/min and flutterFrom.
 func (a *analysis) chaotic(second int) bool {
 	s := &a.Seconds[second]
-	if s.Periodic >= measure.Unit*7/10 {
-		return periodRate(s.Period) >= flutterFrom
+	switch rate := periodRate(s.Period); {
+	case s.Periodic >= measure.Unit*8/10 && rate < 200:
+		return false
+	case s.Periodic >= measure.Unit/2 && rate >= flutterFrom:
+		return true
 	}
-	from, to := a.BeatsIn(span{From: (second - 1) * hz, To: (second + 2) * hz})
-	repeating := 0
-	for i := from; i < to; i++ {
-		if a.Beats[i].Repeats > measure.Unit*9/10 {
-			repeating++
-		}
-	}
-	return 2*repeating <= to-from
+	return a.model.Fibrillation.Score(s.Features[:]) > fibrillationFrom
 }
 
 // periodRate converts a period in 1/one samples to a rate, 1/min.

@@ -19,15 +19,19 @@ const (
 // findGaps divides the time without beats into that in which the heart stood still and lost signal.
 func (a *analysis) findGaps() {
 	lost := slices.Clone(a.Holes)
-	ventricular := stretches(0, func(i int) bool { return a.ventricular[i] })
 	for _, whole := range a.betweenBeats() {
-		for _, gap := range without(whole, ventricular) {
+		for _, gap := range without(whole, a.rhythms) {
 			if gap.Len() <= samplesIn(event.PauseOver) {
 				continue
 			}
 			if gap.From = a.reportStill(gap); gap.Len() > 0 {
 				lost = append(lost, gap)
 			}
+		}
+	}
+	for _, shock := range a.shocks {
+		if count(shock, func(i int) bool { return a.still[i] }) == 0 {
+			lost = append(lost, shock)
 		}
 	}
 	for _, s := range joinSpans(lost, 0) {
@@ -47,7 +51,7 @@ func (a *analysis) betweenBeats() (out []span) {
 		last = next
 	}
 	for i := range a.Beats {
-		if b := &a.Beats[i]; !b.Small {
+		if b := &a.Beats[i]; a.isQRS(b) {
 			add(b.Position)
 		}
 	}
@@ -55,37 +59,45 @@ func (a *analysis) betweenBeats() (out []span) {
 	return out
 }
 
+// standstill is a time in which the heart did not beat.
+type standstill struct {
+	since, until int64 // Unix µs
+	arrest       bool  // it followed a ventricular rhythm
+}
+
 // reportStill reports the first part of a gap as a pause or an asystole if the heart stood still in it,
 // and returns where that part ends.
 func (a *analysis) reportStill(gap span) (end int) {
-	since, arrest := a.Time(gap.From), a.followsVentricular(gap)
-	continued := a.before.still && crosses(gap, epochFrom)
-	switch {
+	s := standstill{since: a.Time(gap.From), arrest: a.followsVentricular(gap)}
+	continued := a.before.still != nil && crosses(gap, epochFrom)
+	switch last := a.lastAsystole; {
 	case continued:
-		since, arrest = a.before.stillSince, a.before.arrest
-	case gap.From == 0 || !arrest && !a.beginsCalmly(gap):
+		s = *a.before.still
+	case last != nil && s.since-last.until < time.Second.Microseconds() && !a.jolts(gap): // an escape beat
+		s = *last
+	case gap.From == 0 || !s.arrest && !a.beginsCalmly(gap):
 		return gap.From
 	}
-	still := span{From: gap.From, To: a.liveUntil(gap, arrest)}
-	still.To = int(min(int64(still.To), (since+maxAsystole.Microseconds()-a.Time(0))/measure.Step))
+	still := span{From: gap.From, To: a.liveUntil(gap, s.arrest)}
+	still.To = int(min(int64(still.To), (s.since+maxAsystole.Microseconds()-a.Time(0))/measure.Step))
 	if still.Len() <= samplesIn(event.PauseOver) || !continued && !a.quiet(still) {
 		return gap.From
 	}
 	kind := event.Pause
-	if time.Duration(a.Time(still.To)-since)*time.Microsecond >= event.MinAsystole {
-		kind = event.Asystole
+	if s.until = a.Time(still.To); still.Len() >= samplesIn(event.MinAsystole) {
+		kind, a.lastAsystole = event.Asystole, &s
 	}
 	a.report(kind, still, 0)
 	mark(&a.still, still)
 	if crosses(still, epochTo) {
-		a.after.still, a.after.stillSince, a.after.arrest = true, since, arrest
+		a.after.still = &s
 	}
 	return still.To
 }
 
 // followsVentricular reports whether the half minute before a gap had a ventricular rhythm.
 func (a *analysis) followsVentricular(gap span) bool {
-	return count(span{From: gap.From - 30*hz, To: gap.From}, func(i int) bool { return a.ventricular[i] }) >= 8
+	return count(span{From: gap.From - 30*hz, To: gap.From}, func(i int) bool { return a.ventricular[i] && a.certain(i) }) >= 6
 }
 
 // liveUntil returns where the electrodes stop delivering a signal in a gap. After a ventricular rhythm a
@@ -97,7 +109,7 @@ func (a *analysis) liveUntil(gap span, arrest bool) int {
 			end = min(end, max(h.From, gap.From))
 		}
 	}
-	for _, dead := range stretches(0, func(i int) bool { return a.Seconds[i].Hum || a.Seconds[i].Flat && !arrest }) {
+	for _, dead := range stretches(0, func(i int) bool { return a.Seconds[i].Hum || a.Seconds[i].Flat && (!arrest || a.recovering(i*hz)) }) {
 		if dead = intersect(dead, gap); dead.Len() >= 2*hz {
 			end = min(end, dead.From)
 		}
@@ -108,11 +120,18 @@ func (a *analysis) liveUntil(gap span, arrest bool) int {
 // loud reports whether half a second moves as much as a small QRS complex would.
 func (a *analysis) loud(from int) bool {
 	v := a.Signal[from:min(from+hz/2+1, len(a.Signal))]
-	steepest := int32(0)
-	for i := 2; i < len(v); i++ {
-		steepest = max(steepest, v[i]-v[i-2], v[i-2]-v[i])
+	if a.recovering(from) { // the baseline moves by itself
+		return steepest(v) > max(100, a.Dominant.Steep()/2)
 	}
-	return measure.PeakToPeak(v) > max(200, a.Dominant.Size()*4/10) || steepest > max(40, a.Dominant.Steep()*3/10)
+	return measure.PeakToPeak(v) > max(200, a.Dominant.Size()*4/10) || steepest(v) > max(40, a.Dominant.Steep()*3/10)
+}
+
+// steepest returns the largest change within two samples.
+func steepest(v []int32) (change int32) {
+	for i := 2; i < len(v); i++ {
+		change = max(change, v[i]-v[i-2], v[i-2]-v[i])
+	}
+	return change
 }
 
 // loudShare returns the percentage of loud half seconds among the first n of a gap.
@@ -128,25 +147,31 @@ func (a *analysis) loudShare(gap span, n int) int {
 
 func (a *analysis) quiet(gap span) bool { return a.loudShare(gap, 24) < 30 }
 
-// beginsCalmly reports whether a gap follows clean beats without the jolt of an electrode that comes off.
-func (a *analysis) beginsCalmly(gap span) bool {
-	const minSize, jolt, step = 250, 1000, 700 // µV
-	size := a.Dominant.Size()
-	if !a.Dominant.Known() || size < minSize || a.loudShare(gap, 6) > 0 {
-		return false
-	}
+// jolts reports whether a gap begins with the movement of an electrode that comes off.
+func (a *analysis) jolts(gap span) bool {
+	const jolt, step = 1000, 700 // µV
 	start := gap.From + afterBeat
 	before, first := a.Raw[max(0, gap.From-3*hz):start], a.Raw[start:min(start+3*hz, gap.To-beforeBeat)]
 	shift := measure.Median(slices.Clone(before)) - measure.Median(slices.Clone(first))
-	if measure.PeakToPeak(first) >= jolt || max(shift, -shift) >= step || measure.PeakToPeak(before) >= 3*size+jolt {
+	return measure.PeakToPeak(first) >= jolt || max(shift, -shift) >= step || measure.PeakToPeak(before) >= 3*a.Dominant.Size()+jolt
+}
+
+// beginsCalmly reports whether a gap begins quietly, and most of the three beats before it are clean.
+func (a *analysis) beginsCalmly(gap span) bool {
+	const minSize = 250 // µV; smaller beats can hide in a quiet signal
+	if !a.Dominant.Known() || a.Dominant.Size() < minSize || a.loudShare(gap, 6) > 0 || a.jolts(gap) {
 		return false
 	}
-	var likeness []int32
+	seen, clean := 0, 0
 	_, last := a.BeatsIn(span{To: gap.From + 1})
-	for i := last - 1; i >= 0 && len(likeness) < 3; i-- {
-		if b := &a.Beats[i]; !b.Small {
-			likeness = append(likeness, max(b.Twin, b.Like))
+	for i := last - 1; i >= 0 && seen < 3; i-- {
+		b := &a.Beats[i]
+		if !a.isQRS(b) {
+			continue
+		}
+		if seen++; b.Size >= minSize && (b.Like > measure.Unit*85/100 || b.Twin > measure.Unit*95/100) && a.Artefact[b.Position/hz] < artefactFrom {
+			clean++
 		}
 	}
-	return measure.Median(likeness) > measure.Unit*9/10
+	return 2*clean > seen
 }

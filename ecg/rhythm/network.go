@@ -18,24 +18,33 @@ type Unit struct {
 // WeightOne is a weight of 1.
 const WeightOne = 1 << 10
 
+// UnitGroup divides the number of a network's units.
+const UnitGroup = 4
+
 // maxInputs bounds the inputs of a network.
 const maxInputs = 64
 
 // Score returns the output for the inputs.
 func (n *Network) Score(inputs []int16) int32 {
 	var buffer [maxInputs]int32
-	clipped := buffer[:len(n.Low)]
-	for i := range clipped {
-		clipped[i] = int32(min(max(inputs[i], n.Low[i]), n.High[i]))
+	x := buffer[:len(n.Low)]
+	for i := range x {
+		x[i] = int32(min(max(inputs[i], n.Low[i]), n.High[i]))
 	}
 	var total int64
-	for i := range n.Units {
-		u := &n.Units[i]
-		sum, weights := u.Bias, u.Weights[:len(clipped)]
-		for k, x := range clipped {
-			sum += x * int32(weights[k])
-		}
-		total += int64(max(sum, 0)) * int64(u.Output)
+	for units := n.Units; len(units) >= UnitGroup; units = units[UnitGroup:] {
+		total += outputOf((*[UnitGroup]Unit)(units), x)
 	}
 	return n.Bias + int32(total/(WeightOne*WeightOne))
+}
+
+// outputOf returns the weighted output of four units, which share one pass over the inputs.
+func outputOf(u *[UnitGroup]Unit, x []int32) int64 {
+	s0, s1, s2, s3 := u[0].Bias, u[1].Bias, u[2].Bias, u[3].Bias
+	w0, w1, w2, w3 := u[0].Weights[:len(x)], u[1].Weights[:len(x)], u[2].Weights[:len(x)], u[3].Weights[:len(x)]
+	for k, v := range x {
+		s0, s1, s2, s3 = s0+v*int32(w0[k]), s1+v*int32(w1[k]), s2+v*int32(w2[k]), s3+v*int32(w3[k])
+	}
+	return int64(max(s0, 0))*int64(u[0].Output) + int64(max(s1, 0))*int64(u[1].Output) +
+		int64(max(s2, 0))*int64(u[2].Output) + int64(max(s3, 0))*int64(u[3].Output)
 }

@@ -4,11 +4,12 @@ import "statnet/ecg/rhythm/measure"
 
 //go:generate go run ./refit -o model_gen.go
 
-// Model holds the three fitted classifiers. Each uses the scores of those before it.
+// Model holds the fitted classifiers. Each uses the scores of those before it.
 type Model struct {
-	Artefact Network // is this second unreadable?
-	Beat     Network // is this beat ventricular?
-	Rhythm   Network // is this second in a ventricular tachycardia or fibrillation?
+	Artefact     Network // is this second unreadable?
+	Beat         Network // is this beat ventricular?
+	Rhythm       Network // is this second in a ventricular tachycardia or fibrillation?
+	Fibrillation Network // if so, is it fibrillation or flutter?
 }
 
 // Scores are the outputs of a Model for one window: logarithms of odds, in 1/measure.One. The

@@ -1,7 +1,7 @@
 package measure
 
 // BeatFeatures is the number of features of a beat.
-const BeatFeatures = 42
+const BeatFeatures = 43
 
 // Intervals are limited to this range before they become features, in samples.
 const minRR, maxRR = Hz * 15 / 100, Hz * 5 / 2
@@ -16,6 +16,7 @@ type Beat struct {
 	Repeats     int32 // correlation with the beat before it
 	Twin        int32 // the best correlation with one of the beats near it
 	Small       bool  // too small for a QRS complex of this patient: a P wave, or noise
+	First       bool  // the interval before it is not known
 	Features    [BeatFeatures]int16
 
 	before, after, pace int32 // the intervals at it, and the median of those around it, samples
@@ -106,11 +107,11 @@ func (w *Window) rankNear(i, reach, percent int, value func(*Beat) int32) int32 
 }
 
 // describeBeats compares every beat with the dominant one and with its neighbours.
-func (w *Window) describeBeats(shapes []shape, clusters []cluster) {
+func (w *Window) describeBeats(shapes []*shape, clusters []cluster) {
 	ref := newReference(w.Dominant.orTypical())
 	for i := range w.Beats {
 		b := &w.Beats[i]
-		b.relative = ref.compare(&shapes[i])
+		b.relative = ref.compare(shapes[i])
 		b.Like, b.members = b.relative.like, ln(len(clusters[b.Cluster].members))
 		b.Small = ref.dwarfs(b)
 		for k := max(0, i-4); k < i; k++ {
@@ -123,7 +124,7 @@ func (w *Window) describeBeats(shapes []shape, clusters []cluster) {
 		c := &clusters[i]
 		shared := w.clusterFeatures(c, ref)
 		for _, k := range c.members {
-			own := w.beatFeatures(k, &shapes[k], ref)
+			own := w.beatFeatures(k, shapes[k], ref)
 			store(w.Beats[k].Features[:], own[:], shared[:], []int32{dominantP, ref.width})
 		}
 	}
@@ -132,6 +133,9 @@ func (w *Window) describeBeats(shapes []shape, clusters []cluster) {
 // dwarfs reports whether a detection is too small to be a QRS complex beside the dominant one.
 func (r *reference) dwarfs(b *Beat) bool {
 	const qrsSize = 400 // µV; no P wave is as large
+	if alone := b.before == maxRR && b.after == maxRR; alone && b.Size < qrsSize && b.Like < alike && 2*b.Steep < r.steep {
+		return true
+	}
 	return b.Size < qrsSize && 5*b.Size < r.size && 4*b.Steep < r.steep && (b.Like < alike || 10*b.Size < r.size || b.relative.width > One/4)
 }
 
@@ -152,10 +156,10 @@ func (w *Window) beatFeatures(i int, s *shape, ref *reference) [29]int32 {
 	return [...]int32{
 		// The shape, relative to the dominant beat and by itself.
 		distance(r.like), coarse(r.like), r.whole, r.p, r.onset, r.differs, r.tDiffers,
-		r.size, r.steep, r.width, r.blunt, r.spread, r.duration, s.width, s.spread, s.blunt,
+		r.steep, r.width, r.blunt, r.spread, r.duration, s.width, s.spread, s.blunt,
+		s.repolarisation, s.repolarisation - ref.repolarisation, s.discordance,
 		// The timing.
-		b.early(), ln(b.after) - ln(b.pace), ln(b.before+b.after) - ln(b.pace), ln(b.before) - ln(ref.rr), ln(b.before),
-		w.rankNear(i, 8, 30, func(b *Beat) int32 { return min(abs(b.before-b.after), b.pace) }) * One / b.pace,
+		b.early(), ln(b.after) - ln(b.pace), ln(b.before+b.after) - ln(b.pace), ln(b.before) - ln(ref.rr),
 		// The surroundings: in noise the neighbours differ from the dominant beat, too.
 		distance(b.Twin), distance(previous.Like), distance(next.Like),
 		w.rankNear(i, 5, 20, func(b *Beat) int32 { return b.relative.differs }),
@@ -174,10 +178,10 @@ func (w *Window) activity(from, to int) int32 {
 }
 
 // clusterFeatures describes the mean of a cluster, in which noise has averaged out.
-func (w *Window) clusterFeatures(c *cluster, ref *reference) [11]int32 {
+func (w *Window) clusterFeatures(c *cluster, ref *reference) [12]int32 {
 	r := ref.compare(&c.mean)
 	return [...]int32{
-		ln(min(len(c.members), 64)), ln(len(c.members)) - ln(len(w.Beats)), distance(r.like), r.differs, r.width, r.spread, r.p, r.tDiffers,
+		ln(min(len(c.members), 64)), ln(len(c.members)) - ln(len(w.Beats)), distance(r.like), r.differs, r.width, r.spread, r.p, r.tDiffers, c.mean.width,
 		c.meanOf(func(i int) int32 { return w.Beats[i].early() }),
 		c.meanOf(func(i int) int32 { return ln(w.Beats[i].after) - ln(w.Beats[i].before) }),
 		c.meanOf(func(i int) int32 { return w.Beats[i].relative.p }),

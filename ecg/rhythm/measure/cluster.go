@@ -16,11 +16,11 @@ type cluster struct {
 }
 
 // clusterBeats groups the beats in one pass: each joins the cluster whose mean it resembles most.
-func (w *Window) clusterBeats(shapes []shape) []cluster {
+func (w *Window) clusterBeats(shapes []*shape) []cluster {
 	var all []cluster
 	var open []int
 	for i := range shapes {
-		c, shift := nearest(&shapes[i], all, open)
+		c, shift := nearest(shapes[i], all, open)
 		if c < 0 {
 			if len(open) == maxCompared {
 				smallest := slices.MinFunc(open, func(a, b int) int { return len(all[a].members) - len(all[b].members) })
@@ -28,7 +28,7 @@ func (w *Window) clusterBeats(shapes []shape) []cluster {
 			}
 			c, all, open = len(all), append(all, cluster{}), append(open, len(all))
 		}
-		all[c].add(i, &shapes[i], shift)
+		all[c].add(i, shapes[i], shift)
 		w.Beats[i].Cluster = c
 	}
 	for i := range all {

@@ -7,12 +7,13 @@ import (
 )
 
 const (
-	minMembers = 8              // of a cluster that may become the dominant beat
-	fastRR     = Hz * 60 / 100  // samples; shorter intervals are a tachycardia
-	narrow     = One * 65 / 100 // a shape's width below which a complex is not ventricular
-	wide       = One * 105 / 100
-	minSize    = 60 // µV
+	minMembers = 8             // of a cluster that may become the dominant beat
+	minSize    = 60            // µV
+	fastRR     = Hz * 60 / 100 // samples; shorter intervals are a tachycardia
 )
+
+// Values of a shape's width. They belong to QRS complexes of roughly 80, 100 and 130 ms.
+const narrow, borderline, wide = One * 65 / 100, One * 90 / 100, One * 105 / 100
 
 // Template is the patient's dominant beat: the mean of the beats that are frequent, on time and narrow.
 // The zero value means that none is known yet.
@@ -45,7 +46,7 @@ func (t *Template) orTypical() *Template {
 }
 
 // updateDominant replaces the template by the window's best candidate, if that is admissible.
-func (w *Window) updateDominant(t *Template, shapes []shape, clusters []cluster) {
+func (w *Window) updateDominant(t *Template, shapes []*shape, clusters []cluster) {
 	w.timeBeats()
 	var best *cluster
 	var bestMerit int32
@@ -108,7 +109,7 @@ func (t *Template) admits(next *Template, majority bool) bool {
 	case !wider:
 		return true
 	case next.rr < fastRR:
-		return next.width < narrow && majority && (t.moved || next.width < t.width+One/5)
+		return majority && (t.moved && next.width < borderline || next.width < min(narrow, t.width+One/5))
 	}
 	return majority || next.width < narrow
 }

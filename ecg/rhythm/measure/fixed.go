@@ -55,7 +55,9 @@ func normalise(out []int16, v []int32) {
 // correlation returns the inner product of two normalised waveforms, in 1/Unit.
 func correlation(a, b []int16) int32 {
 	var sum int32
-	b = b[:len(a)]
+	for ; len(a) >= 4 && len(b) >= 4; a, b = a[4:], b[4:] {
+		sum += int32(a[0])*int32(b[0]) + int32(a[1])*int32(b[1]) + int32(a[2])*int32(b[2]) + int32(a[3])*int32(b[3])
+	}
 	for i, x := range a {
 		sum += int32(x) * int32(b[i])
 	}

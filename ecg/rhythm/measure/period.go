@@ -6,7 +6,7 @@ const lags = 52
 // autocorrelation holds sums of products by lag, and the energy of the delayed signal for each.
 type autocorrelation struct{ product, energy [lags]int64 }
 
-// measure correlates one second, which follows a margin, with the signal before it.
+// measure correlates a second between two margins with its delayed copies.
 func (a *autocorrelation) measure(v *[Hz + 2*margin]int32) {
 	const n = (Hz + 1) / 2
 	var halved [lags + n]int64
@@ -15,18 +15,18 @@ func (a *autocorrelation) measure(v *[Hz + 2*margin]int32) {
 		halved[k] = int64(v[i-1]+2*v[i]+v[i+1]) >> 2
 	}
 	own := (*[n]int64)(halved[lags:])
-	for lag := range lags {
-		delayed := (*[n]int64)(halved[lags-lag:])
-		var s0, s1, s2 int64
-		for k := 0; k < n-2; k += 3 {
-			s0, s1, s2 = s0+own[k]*delayed[k], s1+own[k+1]*delayed[k+1], s2+own[k+2]*delayed[k+2]
+	for lag := 0; lag < lags; lag += 4 { // four lags share one pass
+		delayed := (*[n + 3]int64)(halved[lags-lag-3:])
+		var s0, s1, s2, s3 int64
+		for k, x := range own {
+			s0, s1, s2, s3 = s0+x*delayed[k+3], s1+x*delayed[k+2], s2+x*delayed[k+1], s3+x*delayed[k]
 		}
-		if a.product[lag] = s0 + s1 + s2; lag == 0 {
-			a.energy[0] = a.product[0]
-			continue
-		}
-		gone := halved[lags-lag+n]
-		a.energy[lag] = a.energy[lag-1] + delayed[0]*delayed[0] - gone*gone
+		a.product[lag], a.product[lag+1], a.product[lag+2], a.product[lag+3] = s0, s1, s2, s3
+	}
+	a.energy[0] = a.product[0]
+	for lag := 1; lag < lags; lag++ {
+		added, gone := halved[lags-lag], halved[lags-lag+n]
+		a.energy[lag] = a.energy[lag-1] + added*added - gone*gone
 	}
 }
 

@@ -14,9 +14,14 @@ const (
 	flatCells  = Hz      // half a second
 )
 
-// lowPass is the first half of a symmetric filter at 250 Hz, in 1/4096: a sinc with its cut-off at
-// 33 Hz in a Hamming window. It removes mains hum, and makes all input rates look alike.
-var lowPass = [taps / 2]int64{-1, 8, 20, 24, -4, -70, -134, -112, 71, 409, 791, 1046}
+// lowPass is a symmetric filter at 250 Hz: a sinc with its cut-off at 33 Hz in a Hamming window, in 1/4096.
+// It removes mains hum, and makes all input rates look alike.
+func lowPass(v *[taps]int32) int32 {
+	sum := -1*int64(v[0]+v[23]) + 8*int64(v[1]+v[22]) + 20*int64(v[2]+v[21]) + 24*int64(v[3]+v[20]) +
+		-4*int64(v[4]+v[19]) - 70*int64(v[5]+v[18]) - 134*int64(v[6]+v[17]) - 112*int64(v[7]+v[16]) +
+		71*int64(v[8]+v[15]) + 409*int64(v[9]+v[14]) + 791*int64(v[10]+v[13]) + 1046*int64(v[11]+v[12])
+	return int32((sum + 2048) >> 12)
+}
 
 // resampler moves samples with arbitrary times onto the grid.
 //
@@ -69,11 +74,7 @@ func (r *resampler) filter(mean int32, out *buffer) {
 		return
 	}
 	cells := (*[taps]int32)(r.cells[r.oldest:])
-	sum := int64(2048)
-	for k, c := range &lowPass {
-		sum += c * int64(cells[k]+cells[taps-1-k])
-	}
-	low := int32(sum >> 12)
+	low := lowPass(cells)
 	change := clamp(low-r.output, -maxChange, maxChange)
 	r.output += change
 	out.set(middle>>1, int16(change), abs(cells[taps/2]-low), r.flat == flatCells)

@@ -76,7 +76,7 @@ func (w *Window) momentsOf(i int) (m moments) {
 }
 
 // describeSeconds computes the features of every second that has samples.
-func (w *Window) describeSeconds(shapes []shape) {
+func (w *Window) describeSeconds(shapes []*shape) {
 	var near [3]moments // of the seconds i−1, i and i+1
 	for i := -1; i < Seconds; i++ {
 		near[(i+1)%3] = moments{}
@@ -121,7 +121,7 @@ func (w *Window) signalFeatures(i int, m *moments) [signalFeatures]int32 {
 }
 
 // rhythmFeatures describes the beats of the four seconds around second i.
-func (w *Window) rhythmFeatures(i int, shapes []shape) [rhythmFeatures]int32 {
+func (w *Window) rhythmFeatures(i int, shapes []*shape) [rhythmFeatures]int32 {
 	from, to := w.BeatsIn(Span{i*Hz - 3*Hz/2, i*Hz + 5*Hz/2})
 	if from == to {
 		return [...]int32{0, One / 2, 0, 0, -One, 0, One / 2, One, 0, 0, 0, 0}

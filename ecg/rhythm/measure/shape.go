@@ -1,5 +1,7 @@
 package measure
 
+import "statnet/ecg"
+
 // The parts of a beat, in samples from the middle of its QRS complex.
 const (
 	pFrom, pTo         = -36, -10
@@ -20,27 +22,40 @@ type shape struct {
 	wave waveform
 	qrs  [qrsLen]int16 // normalised
 
-	size, steep int32 // peak-to-peak amplitude, µV, and steepest slope, µV in two samples
-	width       int32 // ln of amplitude over slope, both as RMS: a time, in samples
-	blunt       int32 // ln of slope over curvature
-	spread      int32 // ln of the standard deviation in time of the slope's energy
-	duration    int32 // ln of the samples between the first and the last steep part
+	size, steep    int32 // peak-to-peak amplitude, µV, and steepest slope, µV in two samples
+	width          int32 // ln of amplitude over slope, both as RMS: a time, in samples
+	blunt          int32 // ln of slope over curvature
+	spread         int32 // ln of the standard deviation in time of the slope's energy
+	repolarisation int32 // ln of the area of the ST segment and T wave over that of the complex
+	discordance    int32 // positive if QRS and T point in opposite directions
+	duration       int32 // ln of the samples between the first and the last steep part
 }
 
 // cutBeats places the detected beats in the window and returns their shapes.
-func (w *Window) cutBeats(times []int64) []shape {
-	shapes := make([]shape, 0, len(times))
-	w.Beats = make([]Beat, 0, len(times))
-	for _, at := range times {
-		if at < w.Time(0) || at >= w.Time(samples) {
-			continue
+func (w *Window) cutBeats(detected []ecg.Beat, dominant *Template) []*shape {
+	found := make([]detection, 0, len(detected))
+	for _, b := range detected {
+		if b.At >= w.Time(0) && b.At < w.Time(samples) {
+			d := w.detect(b.At)
+			d.beat.First = b.Flags&ecg.First != 0
+			found = append(found, d)
 		}
-		position := int((at - w.Time(0)) / Step)
-		s := newShape(w.cut(w.centre(position)))
-		shapes = append(shapes, s)
-		w.Beats = append(w.Beats, Beat{At: at, Position: position, Size: s.size, Steep: s.steep})
+	}
+	found = w.addMissed(found, dominant)
+	shapes := make([]*shape, len(found))
+	w.Beats = make([]Beat, len(found))
+	for i, d := range found {
+		w.Beats[i], shapes[i] = d.beat, d.shape
 	}
 	return shapes
+}
+
+// detect measures the beat at a time within the window.
+func (w *Window) detect(at int64) detection {
+	position := int((at - w.Time(0)) / Step)
+	centre := w.centre(position)
+	s := newShape(w.cut(centre))
+	return detection{Beat{At: at, Position: position, Size: s.size, Steep: s.steep}, (centre + One/2) >> 8, &s}
 }
 
 func (w *Window) sample(i int) int32 { return w.Signal[clamp(i, 0, samples-1)] }
@@ -92,7 +107,24 @@ func newShape(v waveform) shape {
 	s.blunt = (ln(slopes/4) - ln(curves)) / 2
 	s.spread = (ln(moment) - ln(slopes)) / 2
 	s.duration = ln(steepSamples(v.part(qrsFrom-3, qrsTo+3), s.steep/4))
+	s.measureT()
 	return s
+}
+
+// measureT compares the ST segment and T wave with the QRS complex, from the level just before that.
+func (s *shape) measureT() {
+	onset := s.wave.part(qrsFrom-2, qrsFrom+2)
+	level := (onset[0] + onset[1] + onset[2] + onset[3]) / 4
+	sums := func(v []int32) (sum, magnitude int64) {
+		for _, x := range v {
+			sum, magnitude = sum+int64(x-level), magnitude+int64(abs(x-level))
+		}
+		return sum, magnitude + 1
+	}
+	qrs, qrsMagnitude := sums(s.wave.part(qrsFrom, qrsTo-3))
+	t, tMagnitude := sums(s.wave.part(qrsTo, wholeTo-6))
+	s.repolarisation = ln(tMagnitude) - ln(qrsMagnitude)
+	s.discordance = int32(-qrs * t * One / (qrsMagnitude * tMagnitude))
 }
 
 // steepSamples counts the samples from the first to the last slope above a limit.

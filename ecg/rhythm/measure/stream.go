@@ -6,8 +6,11 @@
 package measure
 
 import (
+	"cmp"
 	"math"
 	"slices"
+
+	"statnet/ecg"
 )
 
 // A Window is an epoch with context on both sides. The lengths are in seconds.
@@ -71,7 +74,7 @@ type Stream struct {
 	last    int64 // time of the last sample
 	in      resampler
 	signal  buffer
-	beats   []int64
+	beats   []ecg.Beat
 
 	epoch   int64   // the one that signal holds
 	sampled [2]bool // it, and the next one, have a sample
@@ -111,10 +114,10 @@ func (s *Stream) Put(at int64, microvolts int32) {
 // Break says that samples are missing before the next one.
 func (s *Stream) Break() { s.in.running = false }
 
-// Beat takes the time of the next R peak. It drops one that is not later than the last.
-func (s *Stream) Beat(at int64) {
-	if n := len(s.beats); n < maxBeats && at <= s.last+second && (n == 0 || at > s.beats[n-1]) {
-		s.beats = append(s.beats, at)
+// Beat takes the next beat. It drops one that is not later than the last.
+func (s *Stream) Beat(b ecg.Beat) {
+	if n := len(s.beats); n < maxBeats && b.At <= s.last+second && (n == 0 || b.At > s.beats[n-1].At) {
+		s.beats = append(s.beats, b)
 	}
 }
 
@@ -134,6 +137,6 @@ func (s *Stream) end() int64 { return (s.epoch + 1) * Epoch * second }
 func (s *Stream) moveTo(epoch int64) {
 	s.epoch = epoch
 	s.signal.moveTo(epoch)
-	old, _ := slices.BinarySearch(s.beats, s.signal.first*Step)
+	old, _ := slices.BinarySearchFunc(s.beats, s.signal.first*Step, func(b ecg.Beat, at int64) int { return cmp.Compare(b.At, at) })
 	s.beats = slices.Delete(s.beats, 0, old)
 }

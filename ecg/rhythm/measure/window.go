@@ -1,6 +1,11 @@
 package measure
 
-import "slices"
+import (
+	"slices"
+	"sort"
+
+	"statnet/ecg"
+)
 
 // maxAmplitude bounds the signal without its baseline, µV, so that sums of fourth powers fit 64 bits.
 const maxAmplitude = 8000
@@ -27,12 +32,12 @@ func (w *Window) Time(position int) int64 {
 	return (w.Epoch*Epoch-Before)*second + int64(position)*Step
 }
 
-func newWindow(epoch int64, b *buffer, beats []int64, dominant *Template) *Window {
+func newWindow(epoch int64, b *buffer, beats []ecg.Beat, dominant *Template) *Window {
 	w := &Window{Epoch: epoch, Raw: make([]int32, samples), Seconds: make([]Second, Seconds)}
 	w.restore(b)
 	w.Signal = removeBaseline(w.Raw)
 	w.markDead(b)
-	shapes := w.cutBeats(beats)
+	shapes := w.cutBeats(beats, dominant)
 	clusters := w.clusterBeats(shapes)
 	w.updateDominant(dominant, shapes, clusters)
 	w.Dominant = *dominant
@@ -63,7 +68,12 @@ func (w *Window) restore(b *buffer) {
 func removeBaseline(raw []int32) []int32 {
 	const half, width = 31, 63
 	out := make([]int32, len(raw))
-	at := func(i int) int64 { return int64(raw[clamp(i, 0, len(raw)-1)] - raw[0]) }
+	at := func(i int) int64 {
+		if uint(i) >= uint(len(raw)) {
+			i = clamp(i, 0, len(raw)-1)
+		}
+		return int64(raw[i] - raw[0])
+	}
 	var slope, sum int64 // the second difference of the triangle is three impulses
 	for i := -2 * half; i < len(raw); i++ {
 		slope += at(i+2*half) - 2*at(i-1) + at(i-2*half-2)
@@ -92,8 +102,7 @@ func (w *Window) markDead(b *buffer) {
 // BeatsIn returns the range of the beats that lie in a span.
 func (w *Window) BeatsIn(s Span) (from, to int) {
 	find := func(position int) int {
-		i, _ := slices.BinarySearchFunc(w.Beats, position, func(b Beat, p int) int { return b.Position - p })
-		return i
+		return sort.Search(len(w.Beats), func(i int) bool { return w.Beats[i].Position >= position })
 	}
 	return find(s.From), find(s.To)
 }

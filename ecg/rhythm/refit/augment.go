@@ -8,6 +8,7 @@ import (
 
 	"statnet/ecg/rhythm/measure"
 	"statnet/ecg/score"
+	"statnet/ecg/synth"
 	"statnet/ecg/wfdb"
 )
 
@@ -16,6 +17,7 @@ import (
 type augmentation struct {
 	databases []score.Database
 	turn      float64 // the lead is a mix of the record's two, turned from the first by up to this angle
+	late      bool    // it begins with the first sustained ventricular rhythm, so no dominant beat is known
 	noisy     bool    // stretches of recorded noise are added
 }
 
@@ -27,6 +29,7 @@ var (
 		{databases: append([]score.Database{score.NoiseOnly}, hearts...), turn: math.Pi / 2},
 		{databases: append([]score.Database{score.NoiseOnly}, hearts...), turn: math.Pi / 2},
 		{databases: beats, turn: math.Pi / 4},
+		{databases: []score.Database{score.Malignant, score.Creighton}, late: true},
 		{databases: beats, noisy: true},
 		{databases: beats, turn: math.Pi / 4, noisy: true},
 	}
@@ -61,7 +64,38 @@ func loadNoises(dataDir string) (noises [][]float64, _ error) {
 		}
 		noises = append(noises, leads...)
 	}
+	for _, kind := range syntheticNoises {
+		noise, err := synth.Noise(kind, strapHz, noiseSeconds*strapHz, 1)
+		if err != nil {
+			return nil, err
+		}
+		noises = append(noises, noise)
+	}
 	return noises, nil
+}
+
+var syntheticNoises = []synth.Kind{synth.Electrode, synth.Wander}
+
+const noiseSeconds = 900
+
+// noiseOnly returns recordings without a heart, one of each noise. They belong to no fold.
+func noiseOnly(noises [][]float64) (out []*recording, _ error) {
+	for i, noise := range noises {
+		random := rand.New(rand.NewPCG(uint64(i), 2))
+		var x []float64
+		for range noiseSeconds / 100 {
+			level := logUniform(random, 50, 1500) // µV
+			for _, v := range standardised(excerpt(noise, 50*strapHz, random)) {
+				x = append(x, v*level)
+			}
+		}
+		r, err := augmentation{}.apply(&score.Labels{Database: score.NoiseOnly}, [][]float64{x}, nil, uint64(i))
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, r)
+	}
+	return out, nil
 }
 
 func (a augmentation) apply(labels *score.Labels, leads, noises [][]float64, seed uint64) (*recording, error) {
@@ -73,7 +107,11 @@ func (a augmentation) apply(labels *score.Labels, leads, noises [][]float64, see
 	if a.noisy {
 		r.noise = addNoise(x, noises, random)
 	}
-	gain := logUniform(random, 0.5, 1.5) * float64(1-2*random.IntN(2))
+	if a.late && len(labels.Sustained) > 0 {
+		first := int(labels.Sustained[0].From * strapHz)
+		x, r.skipped = x[first:min(len(x), first+120*strapHz)], float64(first)/strapHz
+	}
+	gain := logUniform(random, 0.35, 1.5) * float64(1-2*random.IntN(2))
 	return r, r.measure(wfdb.Microvolts(labels.Name, rate, int64(len(x)), func(sink func(int32) error) error {
 		for _, v := range x {
 			if err := sink(int32(v * gain)); err != nil {
@@ -113,8 +151,8 @@ func addNoise(x []float64, noises [][]float64, random *rand.Rand) []float64 {
 	slices.Sort(ranges)
 	strength := make([]float64, len(x)/strapHz+1)
 	for from := 15; from+50 < len(strength); from += 60 {
-		n, noise, level := 8+random.IntN(40), noises[random.IntN(len(noises))], logUniform(random, 0.05, 0.8)
-		part := standardised(noise[random.IntN(len(noise)-n*strapHz):][:n*strapHz])
+		n, noise, level := 8+random.IntN(40), noises[random.IntN(len(noises))], logUniform(random, 0.05, 1.2)
+		part := standardised(excerpt(noise, n*strapHz, random))
 		for i, v := range part {
 			fade := min(1, float64(min(i, len(part)-i))/(strapHz/2))
 			x[from*strapHz+i] += v * fade * level * ranges[len(ranges)/2]
@@ -122,6 +160,16 @@ func addNoise(x []float64, noises [][]float64, random *rand.Rand) []float64 {
 		}
 	}
 	return strength
+}
+
+// excerpt returns n samples from a random place, played at a random speed.
+func excerpt(v []float64, n int, random *rand.Rand) []float64 {
+	out, speed, first := make([]float64, n), logUniform(random, 0.7, 1.4), random.IntN(len(v)-2*n)
+	for i := range out {
+		k, fraction := math.Modf(float64(i) * speed)
+		out[i] = v[first+int(k)]*(1-fraction) + v[first+int(k)+1]*fraction
+	}
+	return out
 }
 
 // standardised returns v with the mean 0 and the standard deviation 1.

@@ -21,7 +21,9 @@ func fitFolds(all []*recording, folds int) models {
 	var patients []string
 	known := make([]targets, len(all))
 	for _, r := range all {
-		patients = append(patients, r.labels.Patient())
+		if !r.augmented {
+			patients = append(patients, r.labels.Patient())
+		}
 	}
 	inParallel(len(all), func(i int) {
 		if r := all[i]; r.augmented || r.hz == 0 {
@@ -50,17 +52,20 @@ func fitFolds(all []*recording, folds int) models {
 // fit trains the three classifiers in turn; known[i] are the targets of all[i].
 func fit(all []*recording, known []targets) *rhythm.Model {
 	var m rhythm.Model
-	var artefact, beat, rhythms examples
+	var artefact, beat, rhythms, fibrillation examples
 	scores := make([][]rhythm.Scores, len(all))
 	for i, r := range all {
 		for _, t := range known[i].artefact {
 			artefact.add(r.windows[t.window].Seconds[t.index].Features[:], t)
 		}
+		for _, t := range known[i].fibrillation {
+			fibrillation.add(r.windows[t.window].Seconds[t.index].Features[:], t)
+		}
 		if len(known[i].rhythm)+len(known[i].beat) > 0 {
 			scores[i] = make([]rhythm.Scores, len(r.windows))
 		}
 	}
-	m.Artefact = artefact.train()
+	m.Artefact, m.Fibrillation = artefact.train(), fibrillation.train()
 	for i, r := range all {
 		for k := range scores[i] {
 			scores[i][k].ScoreArtefact(r.windows[k], &m.Artefact)
@@ -103,12 +108,32 @@ func (r *recording) findings(m *rhythm.Model) (f score.Findings) {
 
 func figures(all []*recording, hz int, model func(patient string) *rhythm.Model) score.Figures {
 	var counts []score.Counts
+	tachycardia, fibrillation := score.Figure{Name: "vt_time_named_vt"}, score.Figure{Name: "vf_time_named_vf"}
 	for _, r := range all {
-		if !r.augmented && r.hz == hz {
-			counts = append(counts, r.labels.Count(r.findings(model(r.labels.Patient()))))
+		if r.augmented || r.hz != hz {
+			continue
+		}
+		f := r.findings(model(r.labels.Patient()))
+		counts = append(counts, r.labels.Count(f))
+		if r.labels.Database == score.Malignant { // the only one that tells them apart throughout
+			addAgreement(&tachycardia, f, event.VentricularTachycardia, r.labels.RhythmSpans("VT"))
+			addAgreement(&fibrillation, f, event.VentricularFibrillation, fibrillationSpans(r.labels))
 		}
 	}
-	return score.EventFigures(counts)
+	return append(score.EventFigures(counts), tachycardia, fibrillation)
+}
+
+// addAgreement adds the labelled seconds that lie in any ventricular event, and those in one of the right kind.
+func addAgreement(to *score.Figure, f score.Findings, kind event.Kind, labelled score.Spans) {
+	for _, e := range f.Events {
+		if e.Kind != event.VentricularTachycardia && e.Kind != event.VentricularFibrillation {
+			continue
+		}
+		seconds := labelled.Cover(score.Span{From: float64(e.From) / 1e6, To: float64(e.To) / 1e6})
+		if to.Of += seconds; e.Kind == kind {
+			to.Count += seconds
+		}
+	}
 }
 
 // printFigures prints a table with a column for each rate, fitted and cross-validated.

@@ -16,6 +16,7 @@ func generate(m *rhythm.Model) ([]byte, error) {
 	writeNetwork(&b, "Artefact", m.Artefact)
 	writeNetwork(&b, "Beat", m.Beat)
 	writeNetwork(&b, "Rhythm", m.Rhythm)
+	writeNetwork(&b, "Fibrillation", m.Fibrillation)
 	b.WriteString("}\n")
 	return format.Source(b.Bytes())
 }

@@ -23,13 +23,14 @@ type recording struct {
 	augmented bool // otherwise it is scored
 	otherLead bool // the labels were not made on this lead
 
-	start int64     // time of the first sample, µs
-	speed float64   // seconds of the labels in a second of the copy
-	noise []float64 // by second of the labels: RMS of the added noise, relative to the QRS amplitude
+	start   int64     // time of the first sample, µs
+	skipped float64   // seconds of the labels before it
+	speed   float64   // seconds of the labels in a second of the copy
+	noise   []float64 // by second of the labels: RMS of the added noise, relative to the QRS amplitude
 }
 
 // labelTime converts Unix microseconds to the seconds of the labels.
-func (r *recording) labelTime(at int64) float64 { return float64(at-r.start) / 1e6 * r.speed }
+func (r *recording) labelTime(at int64) float64 { return r.skipped + float64(at-r.start)/1e6*r.speed }
 
 // measure runs the detector and the measurements as an Analyzer does.
 func (r *recording) measure(record *wfdb.Record) error {
@@ -41,7 +42,7 @@ func (r *recording) measure(record *wfdb.Record) error {
 	})
 	err := record.Beats(0, r.start, ecg.DefaultTuning(), ecg.Sink{
 		Sample: stream.Put,
-		Beat:   func(_ ecg.Peak, b ecg.Beat) error { stream.Beat(b.At); return nil },
+		Beat:   func(_ ecg.Peak, b ecg.Beat) error { stream.Beat(b); return nil },
 		Gap:    func(_, _ int64) error { stream.Break(); return nil },
 	})
 	stream.Flush(math.MaxInt64)
@@ -60,7 +61,8 @@ func loadRecordings(dataDir string, with []augmentation) ([]*recording, error) {
 	}
 	each, errs := make([][]*recording, len(paths)), make([]error, len(paths))
 	inParallel(len(paths), func(i int) { each[i], errs[i] = loadRecord(paths[i], with, noises, uint64(i)) })
-	return slices.Concat(each...), errors.Join(errs...)
+	heartless, err := noiseOnly(noises)
+	return append(slices.Concat(each...), heartless...), errors.Join(append(errs, err)...)
 }
 
 func loadRecord(path string, with []augmentation, noises [][]float64, seed uint64) (out []*recording, _ error) {

@@ -25,7 +25,7 @@ type target struct {
 }
 
 // targets are those of one recording, for each classifier.
-type targets struct{ artefact, beat, rhythm []target }
+type targets struct{ artefact, beat, rhythm, fibrillation []target }
 
 // wideRuns are monitor records with runs of wide beats that have no label.
 var wideRuns = []string{"1485", "2247", "2885"}
@@ -38,6 +38,7 @@ func within(spans score.Spans, at, margin float64) bool {
 func (r *recording) targets() (t targets) {
 	l := r.labels
 	tachycardia, unclear := l.RhythmSpans("VT"), l.RhythmSpans("HGEA", "VER")
+	fibrillation := fibrillationSpans(l)
 	add := func(to *[]target, window, index int, c class, easy bool) {
 		if weight := 1.0; c != unknown {
 			if c == no && easy { // most of a Holter recording; it teaches little
@@ -63,11 +64,13 @@ func (r *recording) targets() (t targets) {
 			easy := len(near) > 1 && len(near) < 8 && !slices.ContainsFunc(near, func(b measure.Beat) bool { return b.Like < measure.Unit*95/100 })
 			add(&t.artefact, k, i, r.artefactClass(at, near), easy)
 			add(&t.rhythm, k, i, r.rhythmClass(at, unclear), easy)
+			add(&t.fibrillation, k, i, r.fibrillationClass(at, tachycardia, fibrillation), false)
 		}
 	}
 	r.balance(t.artefact, 600)
 	r.balance(t.beat, 300)
 	r.balance(t.rhythm, 200)
+	equalise(t.fibrillation)
 	return t
 }
 
@@ -89,6 +92,33 @@ func (r *recording) balance(targets []target, usual float64) {
 			t.weight *= 0.6
 		}
 	}
+}
+
+// equalise weighs each class of a recording by the square root of its number.
+func equalise(targets []target) {
+	var n [yes + 1]float64
+	for _, t := range targets {
+		n[t.class]++
+	}
+	for i, t := range targets {
+		targets[i].weight /= math.Sqrt(n[t.class])
+	}
+}
+
+func fibrillationSpans(l *score.Labels) score.Spans {
+	return append(l.RhythmSpans("VF", "VFIB", "VFL"), l.Flutter...)
+}
+
+func (r *recording) fibrillationClass(at float64, tachycardia, fibrillation score.Spans) class {
+	switch {
+	case within(r.labels.Noise, at, 0) || r.noise != nil:
+		return unknown
+	case within(fibrillation, at, -1):
+		return yes
+	case within(tachycardia, at, -1):
+		return no
+	}
+	return unknown
 }
 
 func (r *recording) beatClass(at float64, tachycardia score.Spans) class {

@@ -11,17 +11,14 @@ import (
 
 // A network is the mean of several small ones, each trained with Adam (Kingma and Ba, 2015) on the
 // logistic loss. Weight decay and noise on the inputs keep it from learning single patients.
-var (
-	members    = 3
-	draws      = 400_000 // examples that each member sees
-	decay      = 3e-4
-	inputNoise = 0.25 // standard deviations
-)
-
 const (
-	hidden    = 8
-	batch     = 50
-	firstRate = 0.01 // the learning rate falls from here to 0
+	members    = 3
+	hidden     = 2 * rhythm.UnitGroup // units of each member
+	draws      = 250_000              // examples that each member sees
+	batch      = 50
+	firstRate  = 0.01 // the learning rate falls from here to 0
+	decay      = 1.5e-3
+	inputNoise = 0.3 // standard deviations
 )
 
 // examples is a weighted training set.
@@ -134,7 +131,7 @@ func (e *examples) trainMember(scales []scale, random *rand.Rand) perceptron {
 		if p.addGradient(g, x, e.classes[k]); (seen+1)%batch != 0 {
 			continue
 		}
-		rate := firstRate * (1 - float64(seen)/float64(draws))
+		rate := firstRate * (1 - float64(seen)/draws)
 		for i := range p {
 			d := g[i]/batch + decay*p[i]
 			momentum[i], variance[i], g[i] = 0.9*momentum[i]+0.1*d, 0.99*variance[i]+0.01*d*d, 0
@@ -155,12 +152,10 @@ func (e *examples) train() (n rhythm.Network) {
 	}
 	for range members {
 		p := e.trainMember(scales, random)
-		n.Bias += int32(math.Round(p[len(p)-1] * measure.One / float64(members)))
+		n.Bias += int32(math.Round(p[len(p)-1] * measure.One / members))
 		for i := range hidden {
 			weights, output := p.unit(i, e.inputs)
-			if u := roundUnit(weights, *output/float64(members), scales); u.Output != 0 {
-				n.Units = append(n.Units, u)
-			}
+			n.Units = append(n.Units, roundUnit(weights, *output/members, scales))
 		}
 	}
 	return n

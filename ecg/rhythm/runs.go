@@ -1,0 +1,62 @@
+package rhythm
+
+import "statnet/ecg/event"
+
+const minRunBeats = 4
+
+// ventricularRuns finds four or more ventricular beats in a row, at 100/min or more, outside artefact.
+func (a *analysis) ventricularRuns() (out []span) {
+	const maxInterval = hz * 3 / 4
+	var row []int
+	for i := range a.Beats {
+		b := &a.Beats[i]
+		if !a.isQRS(b) {
+			continue
+		}
+		if n := len(row); n > 0 && (a.Beat[i] <= runBeat || b.Position-a.Beats[row[n-1]].Position > maxInterval) {
+			out, row = a.appendRun(out, row), row[:0]
+		}
+		if a.Beat[i] > runBeat {
+			row = append(row, i)
+		}
+	}
+	return a.appendRun(out, row)
+}
+
+// appendRun appends the longest part of a row of beats that is a run.
+func (a *analysis) appendRun(runs []span, row []int) []span {
+	const maxTrimmed = 3 // beats at each end
+	for trimmed := 0; trimmed <= 2*maxTrimmed && len(row)-trimmed >= minRunBeats; trimmed++ {
+		for first := max(0, trimmed-maxTrimmed); first <= min(trimmed, maxTrimmed); first++ {
+			if part := row[first : first+len(row)-trimmed]; a.isRun(part) {
+				return append(runs, span{From: a.Beats[part[0]].Position, To: a.Beats[part[len(part)-1]].Position})
+			}
+		}
+	}
+	return runs
+}
+
+func (a *analysis) isRun(beats []int) bool {
+	first, last, n := beats[0], beats[len(beats)-1], len(beats)
+	var score, artefact, called int32
+	for _, i := range beats {
+		if a.Beat[i] > beatFrom {
+			called++
+		}
+		score, artefact = score+a.Beat[i], artefact+a.Artefact[a.Beats[i].Position/hz]
+	}
+	return (a.Beats[last].Position-a.Beats[first].Position)*event.VentricularFrom <= (n-1)*60*hz &&
+		called >= minRunBeats-1 && min(a.Beat[first], a.Beat[last]) > runEnd && score > int32(n)*runMean && artefact < int32(n)*artefactFrom
+}
+
+// ventricularBeats returns the times of the epoch's ventricular beats. In a disturbed signal they must score higher.
+func (a *analysis) ventricularBeats() (out []int64) {
+	for i := range a.Beats {
+		b := &a.Beats[i]
+		doubt := min(max(a.Artefact[b.Position/hz]+2*one, 0), 2*one)
+		if b.Position >= epochFrom && b.Position < epochTo && a.isQRS(b) && a.Beat[i] > beatFrom+doubt && !a.fibrillation[b.Position/hz] {
+			out = append(out, b.At)
+		}
+	}
+	return out
+}
