@@ -102,8 +102,7 @@ func (b *tab) another() *tab {
 	b.Cleanup(cancel)
 	n := &tab{b.T, ctx, b.host}
 	err := chromedp.Listen(ctx, func(event any) {
-		if e, ok := event.(*network.EventRequestWillBeSent); ok && !strings.HasPrefix(e.Request.URL, "http://"+b.host+"/") && !strings.HasPrefix(e.Request.URL, "data:") &&
-			!(strings.HasPrefix(e.Request.URL, "file:") && e.Type == network.ResourceTypeDocument) {
+		if e, ok := event.(*network.EventRequestWillBeSent); ok && !strings.HasPrefix(e.Request.URL, "http://"+b.host+"/") && !strings.HasPrefix(e.Request.URL, "data:") {
 			b.Errorf("a page asks for %s", e.Request.URL)
 		}
 	})

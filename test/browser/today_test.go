@@ -3,8 +3,11 @@
 package browser
 
 import (
+	"io"
 	"math"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -36,17 +39,17 @@ func silent(t *testing.T) string {
 }
 
 // morning starts the pages of a doctor who asked before the network went away.
-func morning(t *testing.T, ward func(time.Time) []stat.PatientCourse) (entrance, data string) {
+func morning(t *testing.T, ward func(time.Time) []stat.PatientCourse) (entrance string) {
 	t.Helper()
 	w := wardtest.Write(t, provision.Spec{Gateways: 3, Servers: 1, Verifiers: 1, Patients: 10,
 		Addresses: &provision.Addresses{Verifiers: []string{silent(t)}, Servers: []string{silent(t)}, Raft: []string{silent(t)}}})
-	data = filepath.Join(w.Dir, "dr-a", "data")
+	data := filepath.Join(w.Dir, "dr-a", "data")
 	now := time.Now()
 	if _, err := courses.Keep(data, now, now.Truncate(5*time.Minute), ward(now.Truncate(5*time.Minute))); err != nil {
 		t.Fatal(err)
 	}
 	testkit.Write(t, filepath.Join(data, "names.csv"), namesCSV)
-	return pages(t, "dashboard", "--config", wardtest.File(w, "dr-a"), "--browser=false")(), data
+	return pages(t, "dashboard", "--config", wardtest.File(w, "dr-a"), "--browser=false")()
 }
 
 // toScale: on paper 30 seconds of ECG are 750 mm long, and a millivolt is as high as the gain of each strip says.
@@ -104,7 +107,7 @@ func TestDemo(t *testing.T) {
 
 // TestToday: a doctor sees who needs her first, reads a finding, and finds it moved down.
 func TestToday(t *testing.T) {
-	entrance, _ := morning(t, courses.Ward)
+	entrance := morning(t, courses.Ward)
 	b := launch(t, strings.Split(entrance, "/")[2])
 	b.do("enter", chromedp.Navigate(entrance), chromedp.WaitVisible(".who"))
 	if got := b.text("h1"); got != "4 of 10 patients to look at" {
@@ -155,7 +158,7 @@ func TestToday(t *testing.T) {
 // TestHolterReport: a cardiac arrest comes first and opens on its ECG. The saved report has the same
 // strips, and its gain control works without a script.
 func TestHolterReport(t *testing.T) {
-	entrance, data := morning(t, func(to time.Time) []stat.PatientCourse {
+	entrance := morning(t, func(to time.Time) []stat.PatientCourse {
 		return []stat.PatientCourse{courses.Case("runs", "p-0001", to), courses.Case("arrest", "p-0002", to)}
 	})
 	b := launch(t, strings.Split(entrance, "/")[2])
@@ -170,9 +173,10 @@ func TestHolterReport(t *testing.T) {
 	}
 	b.do("open the last strip", chromedp.Click(".tabs li:last-child a"), chromedp.WaitVisible(".pane:last-child h3"), chromedp.WaitNotVisible(".pane.open"))
 
-	file := filepath.Join(data, "report.html")
-	testkit.Write(t, file, report)
-	b.do("open the report", chromedp.Navigate("file://"+file), chromedp.WaitVisible(".ward-list"))
+	saved := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, report) }))
+	defer saved.Close()
+	b = (&tab{T: t, ctx: b.ctx, host: saved.Listener.Addr().String()}).another()
+	b.do("open the report", chromedp.Navigate(saved.URL+"/"), chromedp.WaitVisible("ol.ward-list")) // ".ward-list" would match the inline style sheet too
 	b.look("report")
 	b.printed("report", 6)
 	b.changeGain()

@@ -106,7 +106,7 @@ func Keep(dir string, asked, to time.Time, patients []stat.PatientCourse) (strin
 		return "", err
 	}
 	id := fmt.Sprintf("%x", e.QueryID())
-	answer := querier.Shown{From: from, To: to, Courses: patients, Page: &page.Report{
+	answer := querier.Shown{From: from, To: to, Courses: patients, Page: &page.Report{Title: "Heart rhythm, 24 hours",
 		Badge:    page.Badge{Icon: page.OK, Title: "Checked by 3 of 4 verifiers", Text: "Fixed before you asked."},
 		Warnings: []page.Message{{Title: "Synthetic patients: 10 of 10.", Text: "Their heartbeats are simulated."}},
 		Origin: []page.Line{{Name: "Asked", Text: "by dr-a, for treatment"},
