@@ -128,7 +128,7 @@ func TestUnreliableRatesAreNoExtremes(t *testing.T) {
 		c := d.Course("p-1")
 		got, want := []stat.Decimal{c.Slowest.HeartRate, c.MeanRate(), c.Fastest.HeartRate}, []stat.Decimal{"20", c.HeartRate, "250"}
 		if tt.want {
-			want = []stat.Decimal{"70", "70.0", "70"}
+			want = []stat.Decimal{"70", "70.000", "70"}
 		}
 		if !slices.Equal(got, want) || c.FiveMinutes[12].RateUnreliable != tt.want {
 			t.Errorf("%d s of %s: rates %v, want %v", tt.seconds, tt.kind, got, want)

@@ -45,7 +45,7 @@ func meanRate(five []FiveMinutes) Decimal {
 	if minutes == 0 {
 		return ""
 	}
-	return Decimal(strconv.FormatFloat(beats/minutes, 'f', 1, 64))
+	return Decimal(strconv.FormatFloat(beats/minutes, 'f', 3, 64)) // readers round it again
 }
 
 // VentricularShare returns the ventricular beats as a share of all beats in the analysed epochs; ok is

@@ -92,11 +92,12 @@ func (c Course) RowAxis() template.HTML {
 
 // Day draws a course with its axes and a lane for each kind of event: for a wide screen, a narrow one, and paper.
 func (c Course) Day(marks []Mark) template.HTML {
+	steps := c.To.Sub(c.From) <= 4*time.Hour
 	draw := func(v *canvas) float64 {
 		if v.w == dayWidth {
-			return c.drawTrend(v, 170, false, marks)
+			return c.drawTrend(v, 170, steps, marks)
 		}
-		return c.drawTrend(v, 100, false, marks)
+		return c.drawTrend(v, 100, steps, marks)
 	}
 	return sized(c.Label, draw, &canvas{w: dayWidth, class: "wide screen"}, &canvas{w: Narrow, class: "narrow screen", narrow: true}, &canvas{w: paperWidth, class: "onpaper"})
 }

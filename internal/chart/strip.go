@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"cmp"
 	"fmt"
 	"html/template"
 	"math"
@@ -113,30 +114,30 @@ func (s Strip) reach(middle, gain float64) (over, under float64) {
 	return min(max(mm(slices.Max(s.Microvolts)), .6*gain), maxOver*limit), min(max(-mm(slices.Min(s.Microvolts)), .3*gain), maxUnder*limit)
 }
 
-// Whole draws all of the strip, line after line, at each gain: for a wide screen, a narrow one,
-// and true to scale for A4.
+// Whole draws the strip, line after line, at each gain: for a wide screen, a narrow one, and true to scale for A4.
 func (s Strip) Whole() (out template.HTML) {
 	level := s.middle()
 	for _, gain := range Gains {
-		over, under := s.reach(level, float64(gain))
-		for _, p := range []squared{
-			{canvas: &canvas{class: "wide screen"}, seconds: 10, margin: 15, size: 1},
-			{canvas: &canvas{class: "narrow screen"}, seconds: 5, margin: 10, size: 1.4},
-			{canvas: &canvas{class: "onpaper"}, seconds: paperSeconds, margin: 7.5, size: 1},
-		} {
-			p.Strip, p.gain, p.over, p.under = s, float64(gain), over, under
-			p.w, p.class = p.margin+p.seconds*mmPerSecond, fmt.Sprintf("ecg %s g%d", p.class, gain)
-			from, to := 0.0, s.Seconds()
-			if p.seconds == paperSeconds && s.printed[1] > 0 {
-				from, to = s.printed[0], s.printed[1]
-				if part := s.Part(from, to); len(part.Microvolts) > 0 {
-					p.over, p.under = part.reach(level, p.gain)
-				}
-			}
-			out += sized(s.Label, func(*canvas) float64 { return p.drawLines(from, to) }, p.canvas)
-		}
+		wide, narrow := s.newSquared(level, gain, 10, 15, 1), s.newSquared(level, gain, 5, 10, 1.4)
+		wide.class, narrow.class = fmt.Sprintf("ecg wide screen g%d", gain), fmt.Sprintf("ecg narrow screen g%d", gain)
+		out += wide.drawLines() + narrow.drawLines() + s.drawOnPaper(level, gain)
 	}
 	return out
+}
+
+// drawOnPaper makes a drawing of each printed line, so that a sheet can end between two.
+func (s Strip) drawOnPaper(level float64, gain int) template.HTML {
+	from, to := s.printed[0], cmp.Or(s.printed[1], s.Seconds())
+	p := s.newSquared(level, gain, paperSeconds, 7.5, 1)
+	if part := s.Part(from, to); len(part.Microvolts) > 0 {
+		p.fit(part.reach(level, p.gain))
+	}
+	out := template.HTML(fmt.Sprintf(`<div class="ecg onpaper g%d" role="img" aria-label="%s">`, gain, template.HTMLEscapeString(s.Label)))
+	for at := from; at == from || at < to-.1; at += paperSeconds {
+		p.canvas = &canvas{w: p.w}
+		out += sized("", func(*canvas) float64 { p.line(at); return p.height }, p.canvas)
+	}
+	return out + "</div>"
 }
 
 // Small draws all of it as high as there is room for, with a line each second.

@@ -3,6 +3,7 @@ package chart
 import (
 	"fmt"
 	"html"
+	"html/template"
 	"math"
 	"slices"
 	"time"
@@ -23,14 +24,25 @@ type squared struct {
 	over, under float64
 }
 
-// drawLines draws the strip between two seconds and returns the height.
-func (p *squared) drawLines(from, to float64) float64 {
-	p.height = square * math.Ceil((p.head()+p.over+p.under+p.foot())/square)
-	for at := from; at == from || at < to-.1; at += p.seconds {
+// newSquared returns the paper for lines of so many seconds, around the level at which the strip rests.
+func (s Strip) newSquared(level float64, gain int, seconds, margin, size float64) *squared {
+	p := &squared{canvas: &canvas{w: margin + seconds*mmPerSecond}, Strip: s, seconds: seconds, margin: margin, size: size, gain: float64(gain)}
+	p.fit(s.reach(level, p.gain))
+	return p
+}
+
+// fit makes a line high enough, in whole squares, for a trace that reaches so many mm over and under its level.
+func (p *squared) fit(over, under float64) {
+	p.over, p.under, p.height = over, under, square*math.Ceil((p.head()+over+under+p.foot())/square)
+}
+
+// drawLines draws all lines of the strip as one drawing.
+func (p *squared) drawLines() template.HTML {
+	for at := 0.0; at == 0 || at < p.Seconds()-.1; at += p.seconds {
 		p.line(at)
 		p.top += p.height
 	}
-	return p.top
+	return sized(p.Label, func(*canvas) float64 { return p.top }, p.canvas)
 }
 
 // foot is the room for the time and for events under a line.

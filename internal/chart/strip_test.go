@@ -65,10 +65,14 @@ func TestEveryGainIsDrawn(t *testing.T) {
 
 // drawingOf returns one of the drawings of a whole strip.
 func drawingOf(s Strip, class string) string {
-	start := `<svg class="chart ecg ` + class + `"`
-	_, rest, _ := strings.Cut(string(s.Whole()), start)
-	rest, _, _ = strings.Cut(rest, `<svg class="chart`)
-	return start + rest
+	for _, drawing := range regexp.MustCompile(`<(?:svg class="chart |div class=")ecg `).Split(string(s.Whole()), -1) {
+		if rest, ok := strings.CutPrefix(drawing, class+`"`); ok && strings.HasPrefix(class, "onpaper") {
+			return "<div" + rest
+		} else if ok {
+			return "<svg" + rest
+		}
+	}
+	return ""
 }
 
 // pauseAt returns a pause that begins at a second of the strip.

@@ -135,7 +135,7 @@ func measure(e stat.Event) string {
 }
 
 // RateRange returns the lowest and the highest rate, of five minutes or of an event, as the trend
-// draws them. ok is false if no rate is reliable.
+// draws them. ok is false if no five minutes have a reliable rate: events alone give no range.
 func (h Holter) RateRange() (lowest, highest page.Figure, ok bool) {
 	type rate struct {
 		value float64
@@ -148,13 +148,13 @@ func (h Holter) RateRange() (lowest, highest page.Figure, ok bool) {
 			all = append(all, rate{value, "5 min at " + h.clock(x.From)})
 		}
 	}
+	if len(all) == 0 {
+		return lowest, highest, false
+	}
 	for _, e := range h.Events {
 		if hasOwnRate(e) {
 			all = append(all, rate{float64(e.HeartRate), event.FormatDuration(e.Duration()) + " at " + h.clock(e.From)})
 		}
-	}
-	if len(all) == 0 {
-		return lowest, highest, false
 	}
 	byValue := func(a, b rate) int { return cmp.Compare(a.value, b.value) }
 	figure := func(name string, r rate) page.Figure {
@@ -163,7 +163,8 @@ func (h Holter) RateRange() (lowest, highest page.Figure, ok bool) {
 	return figure("Minimum rate", slices.MinFunc(all, byValue)), figure("Maximum rate", slices.MaxFunc(all, byValue)), true
 }
 
-func (h Holter) figures() (out []page.Figure) {
+func (h Holter) figures() []page.Figure {
+	out := []page.Figure{{Name: "Heart rate", Value: absent, Note: "no reliable rate"}}
 	if lowest, highest, ok := h.RateRange(); ok {
 		out = []page.Figure{lowest, {Name: "Mean rate", Value: rateText(h.MeanRate()), Unit: "/min"}, highest}
 	}

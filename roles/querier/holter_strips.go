@@ -104,8 +104,10 @@ func (h Holter) paneOfStrip(s *stat.ECG) pane {
 }
 
 func (h Holter) drawPane(p pane) page.Pane {
-	out := page.Pane{ID: p.id, Number: p.Number, Name: p.name, Title: p.title, Look: p.look,
-		Near: h.trendNear(p.At).Part(p.Mark)}
+	out := page.Pane{ID: p.id, Number: p.Number, Name: p.name, Title: p.title, Look: p.look}
+	if h.To.Sub(h.From) > nearWindow {
+		out.Near = h.trendNear(p.At).Part(p.Mark)
+	}
 	for _, e := range p.leads {
 		out.Kinds = append(out.Kinds, e.Kind.String())
 	}

@@ -78,6 +78,11 @@ func TestAnUnreliableRateIsNotDrawn(t *testing.T) {
 			}
 		}
 	}
+	h = holterOf("vt")
+	h.Slowest, h.Fastest = nil, nil
+	if f := h.Page("p").Figures[0]; f.Note != "no reliable rate" {
+		t.Errorf("the rate of a VT alone gives the figure %+v", f)
+	}
 	if unreliable == 0 {
 		t.Error("the case has no unreliable rate")
 	}
