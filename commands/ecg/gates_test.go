@@ -1,0 +1,88 @@
+package ecg
+
+import (
+	"math/bits"
+	"path/filepath"
+	"testing"
+
+	"statnet/ecg"
+	"statnet/ecg/event"
+	"statnet/ecg/file"
+	"statnet/ecg/score"
+	"statnet/test/ecgtest"
+)
+
+// eventGates are the least that the analysis must reach on the development set. The tables of
+// ecg/rhythm were fitted on these records; its DESIGN.md has the cross-validated figures.
+var eventGates = []struct {
+	figure string
+	of     func(score.Figure) float64
+	least  float64
+	most   float64
+}{
+	{"ventricular_beats_se", score.Figure.Value, 90, 100},
+	{"ventricular_beats_ppv", score.Figure.Value, 96, 100},
+	{"ventricular_beats_in_noise_se", score.Figure.Value, 75, 100},
+	{"ventricular_beats_in_noise_ppv", score.Figure.Value, 95, 100},
+	{"sustained_named_ventricular", counted, 37, 39},
+	{"ventricular_runs_se", counted, 9, 15},
+	{"ventricular_runs_ppv", wrong, 0, 2},
+	{"pauses_se", counted, 33, 34},
+	{"pauses_ppv", wrong, 0, 6},
+	{"asystole_se", counted, 6, 8},
+	{"asystole_not_silent", counted, 8, 8},
+	{"false_urgent_quiet", score.Figure.Value, 0, 0.15},
+	{"false_urgent_noise", score.Figure.Value, 0, 0.5},
+	{"false_grave_quiet", counted, 0, 0},
+	{"false_grave_noise", counted, 0, 0},
+	{"unread_mitdb", score.Figure.Value, 0, 0.5},
+}
+
+func counted(f score.Figure) float64 { return f.Count }
+func wrong(f score.Figure) float64   { return f.Of - f.Count }
+
+// scoreEvents runs what `ecg events` runs on a labelled record, at its own rate if hz is 0.
+func scoreEvents(t *testing.T, path string, hz int) score.Counts {
+	t.Helper()
+	r, labels, err := score.OpenLabelled(path, hz)
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := newAnalysis()
+	a.keepBeats = true
+	if _, err := detect(&file.Recording{ECG: r}, ecg.DefaultTuning(), func(found) error { return nil }, a); err != nil {
+		t.Fatal(err)
+	}
+	var f score.Findings
+	for _, e := range a.finish().Events {
+		f.Events = append(f.Events, event.Event{Kind: e.Kind, From: e.From.UnixMicro(), To: e.To.UnixMicro(), Rate: e.HeartRate})
+	}
+	f.VentricularBeats = a.ventricular
+	return labels.Count(f)
+}
+
+func TestEventGates(t *testing.T) {
+	if bits.UintSize == 32 {
+		t.Skip("too slow on 32 bit; TestEventsOfKnownCases runs there")
+	}
+	paths, err := score.DevelopmentSet(filepath.Dir(ecgtest.File(t, "events")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, hz := range map[string]int{"own rate": 0, "130 Hz": 130} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var counts []score.Counts
+			for _, path := range paths {
+				counts = append(counts, scoreEvents(t, path, hz))
+			}
+			figures := score.EventFigures(counts)
+			t.Logf("\n%v", figures)
+			for _, g := range eventGates {
+				if f := figures.Get(g.figure); !(f.Of > 0 && g.of(f) >= g.least && g.of(f) <= g.most) {
+					t.Errorf("%v: got %.2f, want %g to %g", f, g.of(f), g.least, g.most)
+				}
+			}
+		})
+	}
+}
