@@ -53,7 +53,7 @@ func (p patient) readFound(k int64) strip.Trace {
 // closeEvents replaces the findings of epoch k with their summary, which is final.
 func (p patient) closeEvents(k int64) error {
 	if t := p.readFound(k); t.Found != nil {
-		if err := p.table(kindEvents).put(timeKey(k), strip.EncodeSummary(strip.Summarize(*t.Found))); err != nil {
+		if err := p.table(kindEvents).put(timeKey(k), strip.EncodeSummary(strip.Summarise(*t.Found))); err != nil {
 			return err
 		}
 	}

@@ -22,7 +22,7 @@ func piece(kind event.Kind, i int, from, to int64) event.Event {
 // note gives the i-th epoch of a course notes of version 2.
 func note(c course.Course, i int, events ...event.Event) {
 	p := &c.Points[i+1]
-	p.Notes.Notes.Events = strip.Summarize(event.Epoch{Number: int64(p.Epoch), Events: events})
+	p.Notes.Notes.Events = strip.Summarise(event.Epoch{Number: int64(p.Epoch), Events: events})
 	p.Rho = p.Notes.Rho()
 }
 

@@ -77,7 +77,7 @@ func (t *Tape) around(at, lead int64) (w window, ok bool) {
 // pause, else the clearest one.
 func (t *Tape) choose(begin int64, found *event.Epoch, pause Pause, beats []ecg.Beat) window {
 	if found != nil {
-		if e, ok := Focus(Summarize(*found).Events); ok {
+		if e, ok := Focus(Summarise(*found).Events); ok {
 			if w, ok := t.show(e); ok {
 				return w
 			}

@@ -29,10 +29,10 @@ const (
 	maxBPM   = 1<<12 - 1
 )
 
-// Summarize returns what the notes keep of an epoch's events. Times are rounded outwards to 10 ms.
+// Summarise returns what the notes keep of an epoch's events. Times are rounded outwards to 10 ms.
 // The worst event of each kind gets a slot first, then each piece that may join one of a neighbouring
 // epoch, then the rest by urgency. The totals count all events and pieces, listed or not.
-func Summarize(e event.Epoch) *event.Summary {
+func Summarise(e event.Epoch) *event.Summary {
 	begin := e.Number * epochUs
 	s := &event.Summary{VentricularBeats: min(len(e.VentricularBeats), math.MaxUint16)}
 	var all []event.Event
@@ -112,7 +112,7 @@ func slotOrder(e event.Event, begin int64) uint64 {
 	return v&(1<<42-1)<<6 | v>>42
 }
 
-// EncodeSummary writes a result of [Summarize] or [DecodeSummary]. Times are relative to their epoch.
+// EncodeSummary writes a result of [Summarise] or [DecodeSummary]. Times are relative to their epoch.
 func EncodeSummary(s *event.Summary) []byte {
 	b := append(make([]byte, 0, SummarySize), byte(len(s.Events)))
 	for _, e := range s.Events {

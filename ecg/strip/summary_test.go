@@ -27,7 +27,7 @@ func piece(kind event.Kind, from, to float64) event.Event {
 func openingWithEvents() strip.Opening {
 	o, run := opening(), piece(event.VentricularTachycardia, 12.345, 15.671)
 	run.Rate = 170
-	o.Notes.Events = strip.Summarize(event.Epoch{Number: firstEpoch, VentricularBeats: make([]int64, 9),
+	o.Notes.Events = strip.Summarise(event.Epoch{Number: firstEpoch, VentricularBeats: make([]int64, 9),
 		Events: []event.Event{run, piece(event.Asystole, 280, 300)}})
 	return o
 }
@@ -85,7 +85,7 @@ func TestSlotsOfACrowdedEpoch(t *testing.T) {
 	for i := range 40 {
 		all = append(all, piece(event.Pause, 40+5*float64(i), 44+5*float64(i)))
 	}
-	s := strip.Summarize(event.Epoch{Number: firstEpoch, Events: all})
+	s := strip.Summarise(event.Epoch{Number: firstEpoch, Events: all})
 	for _, e := range want {
 		if !slices.Contains(s.Events, e) {
 			t.Errorf("no slot for %+v", e)
@@ -107,7 +107,7 @@ func TestEverySummaryHasOneSize(t *testing.T) {
 			return event.Event{Kind: event.Kind(rapid.IntRange(0, event.Kinds).Draw(t, "kind")), From: at.Draw(t, "from"), To: at.Draw(t, "to"),
 				Rate: rapid.IntRange(-1, 5000).Draw(t, "rate"), Continued: rapid.Bool().Draw(t, "continued"), Continues: rapid.Bool().Draw(t, "continues")}
 		}), 0, 60).Draw(t, "events")}
-		want := strip.Opening{R: [16]byte{1}, Notes: strip.Notes{Events: strip.Summarize(e)}}
+		want := strip.Opening{R: [16]byte{1}, Notes: strip.Notes{Events: strip.Summarise(e)}}
 		b := want.Encode()
 		if got, err := strip.DecodeOpening(b, firstEpoch); err != nil || len(b) != strip.NotesSize || !reflect.DeepEqual(got, want) {
 			t.Fatalf("%d bytes: %+v, %v, want %+v", len(b), got.Notes.Events, err, want.Notes.Events)

@@ -25,7 +25,7 @@ const (
 // Trace is what the ECG of an epoch leaves behind.
 type Trace struct {
 	Epoch int64
-	Notes Notes  // without Events: the store summarizes Found when it closes the epoch
+	Notes Notes  // without Events: the store summarises Found when it closes the epoch
 	Strip []byte // encoded; nil if none is kept
 
 	Found *event.Epoch // nil if the ECG was not analysed

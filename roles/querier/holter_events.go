@@ -34,7 +34,7 @@ func (h Holter) groupEvents(panes []pane) (out []page.EventGroup) {
 	for i, name := range order {
 		events := byName[name]
 		g := h.listEvents(events, panes)
-		g.Name, g.Summary = name, summarize(events)
+		g.Name, g.Summary = name, summarise(events)
 		lastOfKind := !slices.ContainsFunc(order[i+1:], func(other string) bool { return byName[other][0].Kind == events[0].Kind })
 		if n := h.Total(events[0].Kind).Unlisted; n > 0 && lastOfKind {
 			g.Summary = strings.TrimPrefix(fmt.Sprintf("%s; %d more counted but not listed", g.Summary, n), "; ")
@@ -80,8 +80,8 @@ func (h Holter) eventLine(e stat.Event, panes []pane) page.EventLine {
 	return line
 }
 
-// summarize counts events and adds up their time. Shared time counts once. One event needs no summary.
-func summarize(events []stat.Event) string {
+// summarise counts events and adds up their time. Shared time counts once. One event needs no summary.
+func summarise(events []stat.Event) string {
 	var n uint64
 	var total time.Duration
 	var until time.Time
