@@ -61,7 +61,7 @@ func onTime(ms int) int64 { return t0 + int64(ms)*1000 }
 // The digests pin the arithmetic: they are the same on every platform. The first changes with the
 // features, the second also with the rules and with every refit.
 func TestKnownAnswer(t *testing.T) {
-	const wantFeatures, wantEvents = "9e6cab6b77781850", "0925d251a46a33de"
+	const wantFeatures, wantEvents = "9e6cab6b77781850", "fa9d4763330a6a89"
 	features, events := sha256.New(), sha256.New()
 	var c rhythm.Classifier
 	s := measure.NewStream(250_000, func(w *measure.Window) {

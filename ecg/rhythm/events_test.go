@@ -75,6 +75,23 @@ func TestEverySamplingRateFindsTheSame(t *testing.T) {
 	}
 }
 
+func TestARunIsFoundThoughTheDetectorLosesBeats(t *testing.T) {
+	h := resting().beat(ventricular, 400, 6).rest()
+	h.beats = slices.DeleteFunc(h.beats, func(ms int) bool { return ms > 60_000 && ms < 63_000 && ms != 60_800 && ms != 62_000 })
+	a := rhythm.NewAnalyzer(250_000, nil)
+	feed(h, a.Put, a.Beat, onTime)
+	r := result{epochs: a.Take(math.MaxInt64)}
+	r.join(t, t0, onTime(len(h.signal)))
+	if r.expect(t, found{event.VentricularTachycardia, 60.4, 62.4, .05, 150}); r.ventricular != 6 {
+		t.Errorf("got %d ventricular beats, want 6", r.ventricular)
+	}
+}
+
+func TestAnEscapeBeatDoesNotTurnAsystoleIntoLostSignal(t *testing.T) {
+	r := patch{phase: 150 * time.Second}.record(t, resting().beat(ventricular, 200_000, 1).wait(30_000).rest())
+	r.expect(t, found{event.Asystole, 60, 260, .1, 0}, found{event.Asystole, 260, 291, .1, 0})
+}
+
 func TestAsystoleBecomesLostSignalAfterAnHour(t *testing.T) {
 	for name, h := range map[string]*heart{
 		"live baseline": resting().fibrillate(40).wait(3_900_000),
@@ -88,12 +105,20 @@ func TestAsystoleBecomesLostSignalAfterAnHour(t *testing.T) {
 }
 
 func TestSwingsAfterAShockAreNoBeats(t *testing.T) {
-	recovery := func(ms int) int32 { // a step, and a damped swing
-		u := int64(6000 - ms)
-		return int32(-3000*u*u/36_000_000*int64(1500-min(ms%3000, 3000-ms%3000)*2)/1500) + int32(ms*7919%23)
+	recovery := func(ms int) int32 { // a step of 3 mV that decays, with swings of 0.8 mV
+		left := int64(6000 - ms)
+		return int32(-3000*left*left/36_000_000) + int32(min(ms%750, 750-ms%750)*800/375+ms*7919%23)
 	}
-	r := patch{}.record(t, resting().fibrillate(40).replace(6, recovery).rest())
-	r.expect(t, found{event.VentricularFibrillation, 61, 100, 2.5, 0}, found{event.Pause, 100, 107.5, 2, 0})
+	h := resting().fibrillate(40)
+	for i := range 5 { // detections that the swings cause
+		h.beats = append(h.beats, h.now+400+750*i)
+	}
+	h.replace(6, recovery).rest()
+	a := rhythm.NewAnalyzer(250_000, nil)
+	feed(h, a.Put, a.Beat, onTime)
+	r := result{epochs: a.Take(math.MaxInt64)}
+	r.join(t, t0, onTime(len(h.signal)))
+	r.expect(t, found{event.VentricularFibrillation, 61, 100, 2.5, 0}, found{event.Pause, 100, 107.5, 1, 0})
 }
 
 func TestAPatchOnATableHasNoAsystole(t *testing.T) {
@@ -135,7 +160,7 @@ func TestAPatchInAnotherPositionIsLearned(t *testing.T) {
 func TestHealthySyntheticPatientsStayQuiet(t *testing.T) {
 	for seed := range uint64(8) {
 		const n = 600 * 130
-		g, err := synth.New(synth.Config{RateMilliHz: 130_000, Seed: seed, Patient: &synth.Patient{Seed: seed, Start: time.Unix(int64(seed)*3*3600, 0).UTC()}})
+		g, err := synth.New(synth.Config{RateMilliHz: 130_000, Rhythm: synth.Ectopy, Seed: seed, Patient: &synth.Patient{Seed: seed, Start: time.Unix(int64(seed)*3*3600, 0).UTC()}})
 		if err != nil {
 			t.Fatal(err)
 		}

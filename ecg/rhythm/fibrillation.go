@@ -12,9 +12,11 @@ const flutterFrom = 270
 // borders on fibrillation stands by itself only if it is sustained.
 func (a *analysis) reportVentricular(whole span) {
 	sustained := samplesIn(event.Sustained)
-	var fibrillation []span // the smoothing of the scores adds a second at each end
+	// The smoothing of the scores adds a second at each end. In a long rhythm, a brief disorder does not count.
+	least := min(12*hz, max(samplesIn(event.MinFibrillation)+2*hz, whole.Len()/2))
+	var fibrillation []span
 	for _, s := range stretches(0, func(i int) bool { return a.mostlyChaotic(i, whole) }) {
-		if s = intersect(s, whole); s.Len() >= min(12*hz, max(samplesIn(event.MinFibrillation)+2*hz, whole.Len()/2)) && count(s, a.certain) >= 6 {
+		if s = intersect(s, whole); s.Len() >= least && count(s, a.certain) >= 6 {
 			fibrillation = appendJoined(fibrillation, s, sustained)
 		}
 	}
@@ -75,12 +77,13 @@ func (a *analysis) ventricularRate(s span) int {
 	}
 	period, _ := typicalPeriod(periods)
 	interval, regular := typicalPeriod(intervals)
-	switch {
-	case len(periods) >= 3 && 3*len(periods)*hz >= s.Len() && (100*regular < 90*len(intervals) || 2*period < 3*interval):
-	case len(intervals) >= minRunBeats-1 && 100*regular >= 75*len(intervals):
+	periodic := len(periods) >= 3 && 3*len(periods)*hz >= s.Len()
+	alternating := 100*regular >= 90*len(intervals) && 2*period >= 3*interval // two shapes make one period
+	if !periodic || alternating {
+		if len(intervals) < minRunBeats-1 || 100*regular < 75*len(intervals) {
+			return 0
+		}
 		period = interval
-	default:
-		return 0
 	}
 	if rate := periodRate(period); rate >= event.VentricularFrom {
 		return rate

@@ -4,7 +4,7 @@ import "statnet/ecg/rhythm/measure"
 
 //go:generate go run ./refit -o model_gen.go
 
-// Model holds the fitted classifiers. Each uses the scores of those before it.
+// Model holds the fitted classifiers. Beat uses the scores of Artefact, and Rhythm those of both.
 type Model struct {
 	Artefact     Network // is this second unreadable?
 	Beat         Network // is this beat ventricular?

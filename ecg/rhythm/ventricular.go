@@ -56,6 +56,7 @@ func (a *analysis) ventricularRhythms() (out []span) {
 	return out
 }
 
+// maxWaning is the longest stretch of fine waves that does not end a ventricular rhythm.
 const maxWaning = 30 * hz
 
 // wanes reports whether an established rhythm has only become fine from its end until a position: there are
@@ -70,12 +71,14 @@ func (a *analysis) wanes(rhythm span, until int) bool {
 	waves := count(gap, func(i int) bool {
 		return a.Seconds[i].Range >= minWave && a.Seconds[i].Period > 0 && periodRate(a.Seconds[i].Period) >= flutterFrom
 	})
-	return 2*waves*hz > gap.Len() && !slices.ContainsFunc(a.Beats[first:end], func(b measure.Beat) bool { return 2*b.Steep > a.Dominant.Steep() && b.Like > measure.Unit*85/100 })
+	dominant := func(b measure.Beat) bool { return 2*b.Steep > a.Dominant.Steep() && b.Like > measure.Unit*85/100 }
+	return 2*waves*hz > gap.Len() && !slices.ContainsFunc(a.Beats[first:end], dominant)
 }
 
 // minWave is the amplitude of the finest fibrillation, µV; anything smaller is asystole.
 const minWave = 100
 
+// certain reports whether a second scores high enough to begin a ventricular rhythm.
 func (a *analysis) certain(second int) bool { return a.Rhythm[second] > rhythmOn }
 
 // faint reports whether the signal around a second is too small to be told from asystole. Fibrillation

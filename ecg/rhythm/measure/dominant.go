@@ -12,7 +12,7 @@ const (
 	fastRR     = Hz * 60 / 100 // samples; shorter intervals are a tachycardia
 )
 
-// Values of a shape's width. They belong to QRS complexes of roughly 80, 100 and 130 ms.
+// Values of a shape's width. Normal complexes mostly lie below narrow, ventricular ones above wide.
 const narrow, borderline, wide = One * 65 / 100, One * 90 / 100, One * 105 / 100
 
 // Template is the patient's dominant beat: the mean of the beats that are frequent, on time and narrow.

@@ -78,7 +78,7 @@ var syntheticNoises = []synth.Kind{synth.Electrode, synth.Wander}
 
 const noiseSeconds = 900
 
-// noiseOnly returns recordings without a heart, one of each noise. They belong to no fold.
+// noiseOnly returns recordings without a heart, one of each noise. They are in the training set of every fold.
 func noiseOnly(noises [][]float64) (out []*recording, _ error) {
 	for i, noise := range noises {
 		random := rand.New(rand.NewPCG(uint64(i), 2))

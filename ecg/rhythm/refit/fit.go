@@ -49,7 +49,7 @@ func fitFolds(all []*recording, folds int) models {
 	return m
 }
 
-// fit trains the three classifiers in turn; known[i] are the targets of all[i].
+// fit trains the classifiers in turn; known[i] are the targets of all[i].
 func fit(all []*recording, known []targets) *rhythm.Model {
 	var m rhythm.Model
 	var artefact, beat, rhythms, fibrillation examples
