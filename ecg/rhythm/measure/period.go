@@ -38,7 +38,7 @@ func (a *autocorrelation) add(o *autocorrelation) {
 }
 
 // period returns the fundamental period in 1/One samples, the normalised autocorrelation there, and its
-// minimum. The fundamental is the first peak that is nearly as high as the highest (McLeod and Wyvill's rule).
+// minimum. The fundamental is the first peak that is nearly as high as the highest.
 func (a *autocorrelation) period() (period, height, trough int32) {
 	const shortest = 7 // 112 ms
 	var r [lags]int32

@@ -9,7 +9,7 @@ import (
 	"statnet/ecg/rhythm/measure"
 )
 
-// A network is the mean of several small ones, each trained with Adam (Kingma and Ba, 2015) on the
+// A network is the mean of several small ones, each trained with Adam on the
 // logistic loss. Weight decay and noise on the inputs keep it from learning single patients.
 const (
 	members    = 3
