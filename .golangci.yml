@@ -89,7 +89,7 @@ linters:
       - path: crypto/pki/verify\.go
         text: G402 # VerifyConnection checks names of ours, which are no host names
         linters: [gosec]
-      - path: ecg/synth/|crypto/zk/sample\.go|wire/link\.go
+      - path: ecg/synth/|ecg/rhythm/refit/|crypto/zk/sample\.go|wire/link\.go
         text: G404 # simulations that a seed repeats, and jitter
         linters: [gosec]
       - path: commands/dashboard/

@@ -166,7 +166,8 @@ func (r eventsReport) overview() string {
 		parts = append(parts, fmt.Sprintf("mean rate %.0f/min", rate))
 	}
 	if r.hasECG {
-		parts = append(parts, fmt.Sprintf("%d of %d beats ventricular", r.VentricularBeats, r.Beats))
+		all := max(r.Beats, r.VentricularBeats) // the analysis finds wide beats that the detector loses
+		parts = append(parts, fmt.Sprintf("%d of %d beats ventricular", r.VentricularBeats, all))
 	}
 	return r.record + ": " + strings.Join(parts, "; ")
 }

@@ -233,9 +233,15 @@ func unlistedText(c stat.PatientCourse) string {
 }
 
 // Compare orders the findings of patients: by their most urgent event, then those that cannot be
-// judged, then the rest.
+// judged, then the rest. Of two with equally urgent events, one whose heartbeat or signal ended comes first.
 func (f CourseFinding) Compare(g CourseFinding) int {
 	if len(f.Events) > 0 && len(g.Events) > 0 {
+		if f.Events[0].Priority() == g.Events[0].Priority() && (f.Ended == nil) != (g.Ended == nil) {
+			if f.Ended != nil {
+				return -1
+			}
+			return 1
+		}
 		return stat.ByUrgency(f.Events[0], g.Events[0])
 	}
 	rank := func(x CourseFinding) int {

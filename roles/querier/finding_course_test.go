@@ -120,6 +120,18 @@ func TestFindingOfACourse(t *testing.T) {
 	}
 }
 
+func TestAnArrestComesBeforeALongerFibrillationThatEnded(t *testing.T) {
+	survived, arrest := days.New(midnight, true), days.New(midnight, true)
+	survived.AddEvent(event.VentricularFibrillation, 6*time.Hour, 9*time.Minute, 0)
+	arrest.AddEvent(event.VentricularFibrillation, 18*time.Hour-8*time.Minute, 8*time.Minute, 0)
+	clear(arrest.Epoch[216:])
+	for _, all := range [][]stat.PatientCourse{{survived.Course("p-1"), arrest.Course("p-2")}, {arrest.Course("p-2"), survived.Course("p-1")}} {
+		if first := findingsOf(all, 24*time.Hour)[0].Patient; first != "p-2" {
+			t.Errorf("%s comes first, want p-2", first)
+		}
+	}
+}
+
 func TestTheMostUrgentPatientComesFirst(t *testing.T) {
 	healthy, ended, block, vf := days.New(midnight, true), days.New(midnight, true), days.New(midnight, false), days.New(midnight, true)
 	healthy.AddEvent(event.Artefact, time.Hour, 9*time.Second, 0)

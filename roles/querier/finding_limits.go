@@ -41,7 +41,10 @@ func notRead(c stat.PatientCourse, window time.Duration) string {
 	var parts []string
 	if lost := c.UnreadSeconds - artefact; lost > 0 {
 		text := event.FormatDuration(seconds(lost)) + " without signal"
-		if i := slices.IndexFunc(c.Events, func(e stat.Event) bool { return e.Kind == event.SignalLost && e.BeganEarlier && !e.Ongoing }); i >= 0 {
+		beganLate := func(e stat.Event) bool {
+			return e.Kind == event.SignalLost && e.BeganEarlier && !e.Ongoing && e.Duration() >= time.Minute
+		}
+		if i := slices.IndexFunc(c.Events, beganLate); i >= 0 {
 			text += " (the recording begins at " + Clock(window)(c.Events[i].To) + ")"
 		}
 		parts = append(parts, text)
