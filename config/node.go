@@ -69,17 +69,29 @@ type NodeProofs struct {
 type Radio struct {
 	Adapter  string   `yaml:"adapter" example:"hci0" doc:"Bluetooth adapter, hci0 to hci255. Default: the first that can be opened"`
 	Profiles []string `yaml:"profiles" example:"[my-patches.yaml]" doc:"files with profiles of further kinds of patches"`
+	Stack    string   `yaml:"stack" enum:"kernel|hci" example:"kernel" doc:"kernel: use the adapter through the kernel, beside bluetoothd, which paired patches need; hci: take the whole adapter by raw HCI, without encryption. Default: hci"`
 }
+
+// Values of radio.stack.
+const (
+	StackKernel = "kernel"
+	StackHCI    = "hci"
+)
+
+// Kernel reports whether the gateway shares the adapter with bluetoothd. Otherwise it uses raw HCI.
+func (r Radio) Kernel() bool { return r.Stack == StackKernel }
 
 // Patch is one source of heartbeats of one patient: a Bluetooth patch with an
 // address, or anything else with a source.
 type Patch struct {
-	ID          string `yaml:"id" required:"true" example:"patch-1" doc:"name of the patch"`
-	Patient     string `yaml:"patient" required:"true" example:"p-0001" doc:"pseudonym of the patient who wears it"`
-	Source      Source `yaml:"source" example:"{kind: synth, history: 1h, live: true}" doc:"where its signal comes from, if it is no Bluetooth patch"`
-	Address     string `yaml:"address" example:"c0:11:22:33:44:55" doc:"Bluetooth patch: its device address; statnet patch scan shows it"`
-	AddressType string `yaml:"address_type" enum:"public|random" example:"random" doc:"Bluetooth patch: type of the address"`
-	Profile     string `yaml:"profile" example:"polar-pmd" doc:"Bluetooth patch: what kind it is; statnet patch list names them"`
+	ID            string `yaml:"id" required:"true" example:"patch-1" doc:"name of the patch"`
+	Patient       string `yaml:"patient" required:"true" example:"p-0001" doc:"pseudonym of the patient who wears it"`
+	Source        Source `yaml:"source" example:"{kind: synth, history: 1h, live: true}" doc:"where its signal comes from, if it is no Bluetooth patch"`
+	Address       string `yaml:"address" example:"c0:11:22:33:44:55" doc:"Bluetooth patch: its device address; statnet patch scan shows it"`
+	AddressType   string `yaml:"address_type" enum:"public|random" example:"random" doc:"Bluetooth patch: type of the address"`
+	Profile       string `yaml:"profile" example:"polar-pmd" doc:"Bluetooth patch: what kind it is; statnet patch list names them"`
+	Paired        bool   `yaml:"paired" example:"true" doc:"Bluetooth patch: accept its data only over a link encrypted with the key from statnet patch pair. Needs radio.stack: kernel. Default: false"`
+	LegacyPairing bool   `yaml:"legacy_pairing" example:"true" doc:"paired patch: records that its key is from legacy pairing, which an eavesdropper on the pairing can break. Default: false"`
 }
 
 // Radio reports whether the patch is a Bluetooth device.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"regexp"
 	"strconv"
 	"strings"
@@ -15,7 +16,7 @@ var (
 const maxRadioPatches = 64
 
 func (n *Node) checkRadio(ps *Problems) {
-	if n.Role != RoleGateway && (n.Radio.Adapter != "" || len(n.Radio.Profiles) > 0) {
+	if n.Role != RoleGateway && (n.Radio.Adapter != "" || n.Radio.Stack != "" || len(n.Radio.Profiles) > 0) {
 		ps.addCross("radio", "", "only a gateway has a Bluetooth side; role is %s", n.Role)
 	}
 	if n.Radio.Adapter != "" && n.Radio.AdapterNumber() < 0 {
@@ -25,10 +26,11 @@ func (n *Node) checkRadio(ps *Problems) {
 		ps.add("radio.profiles", "", "%d files, at most 16", len(n.Radio.Profiles))
 	}
 	devices := 0
-	for _, p := range n.Patches {
+	for i, p := range n.Patches {
 		if p.Radio() {
 			devices++
 		}
+		p.checkPairing(ps, fmt.Sprintf("patches[%d]", i), n.Radio)
 	}
 	if devices > maxRadioPatches {
 		ps.add("patches", "", "%d Bluetooth patches, at most %d", devices, maxRadioPatches)
@@ -45,6 +47,18 @@ func (r Radio) AdapterNumber() int {
 		return -1
 	}
 	return n
+}
+
+// checkPairing refuses keys that would promise an encrypted link where there is none.
+func (p Patch) checkPairing(ps *Problems, at string, r Radio) {
+	switch {
+	case p.LegacyPairing && !p.Paired:
+		ps.addCross(at+".legacy_pairing", "paired: true", "only a paired patch has a key from legacy pairing")
+	case p.Paired && !p.Radio():
+		ps.addCross(at+".paired", "", "only a Bluetooth patch can be paired")
+	case p.Paired && !r.Kernel():
+		ps.addCross(at+".paired", "radio: {stack: kernel}", "a paired patch needs the kernel stack: raw HCI cannot encrypt")
+	}
 }
 
 // checkRadio holds a Bluetooth patch to what a gateway can reach. Which

@@ -102,7 +102,8 @@ const (
 	CauseCharacteristic Cause = 6
 	CauseStop           Cause = 7 // orderly
 	CauseFlood          Cause = 8
-	CausePairing        Cause = 9 // the patch wants to be paired, which nothing here can
+	CausePairing        Cause = 9  // the patch demands encryption and is not paired
+	CauseKey            Cause = 15 // a paired patch cannot encrypt: one side has lost the key
 	CauseAdapterGone    Cause = 16
 	CauseWedged         Cause = 17
 	CauseNotOpenable    Cause = 18
@@ -116,6 +117,7 @@ const ExitCode = 7
 var causes = map[Cause]string{
 	CauseDisconnected: "disconnected", CauseStalled: "stalled", CauseSetup: "set-up failed", CauseStart: "start refused",
 	CauseMTU: "MTU too small", CauseCharacteristic: "characteristic missing", CauseStop: "stopped", CauseFlood: "flood", CausePairing: "pairing demanded",
+	CauseKey:         "not encrypted",
 	CauseAdapterGone: "adapter gone", CauseWedged: "adapter wedged", CauseNotOpenable: "adapter cannot be opened",
 	CauseDialWedged: "connecting wedged", CauseConfiguration: "bad configuration",
 }

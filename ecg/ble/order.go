@@ -38,6 +38,7 @@ type Order struct {
 	Version int          `json:"version"`
 	Mode    string       `json:"mode"`              // ModeStream or ModeScan
 	Adapter int          `json:"adapter"`           // N of hciN, 0 to 255, or FirstAdapter
+	Kernel  bool         `json:"kernel,omitempty"`  // use the kernel's stack beside bluetoothd, not raw HCI
 	Patches []OrderPatch `json:"patches,omitempty"` // ModeStream: at least one
 }
 
@@ -47,6 +48,7 @@ type OrderPatch struct {
 	Index         uint16         `json:"index"` // Frame.Patch
 	Address       Address        `json:"address"`
 	Random        bool           `json:"random,omitempty"` // type of the address
+	Paired        bool           `json:"paired,omitempty"` // the link is up only when it is encrypted with the key of a bond; needs Order.Kernel
 	MTU           int            `json:"mtu"`              // least effective MTU, 23 to 515
 	Subscriptions []Subscription `json:"subscriptions"`
 	Control       *UUID          `json:"control,omitempty"` // where Start and Stop are written; nil for none
@@ -154,6 +156,9 @@ func (o Order) Validate() error {
 			return fmt.Errorf("%w: patch %d: its index or address is there twice", ErrOrder, p.Index)
 		}
 		indices[p.Index], addresses[p.Address] = true, true
+		if p.Paired && !o.Kernel {
+			return fmt.Errorf("%w: patch %d is paired, and raw HCI cannot encrypt", ErrOrder, p.Index)
+		}
 		if err := p.validate(); err != nil {
 			return fmt.Errorf("%w: patch %d: %w", ErrOrder, p.Index, err)
 		}

@@ -44,7 +44,7 @@ func (r *reception) handle(f ble.Frame) error {
 // unusable reports a cause that lies in the patch or its profile: dialling again
 // does not help.
 func unusable(c ble.Cause) bool {
-	return c == ble.CauseStart || c == ble.CauseMTU || c == ble.CauseCharacteristic || c == ble.CausePairing
+	return c == ble.CauseStart || c == ble.CauseMTU || c == ble.CauseCharacteristic || c == ble.CausePairing || c == ble.CauseKey
 }
 
 func describeCause(c ble.Cause, text string) string {

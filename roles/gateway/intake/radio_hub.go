@@ -37,6 +37,7 @@ type radio interface {
 //	  └── restarted after 0.2 s, 0.4 s ... 10 s; a patch that crashes it is left out
 type hub struct {
 	adapter  int
+	kernel   bool // radio.stack is kernel
 	start    func(ble.Order) radio
 	log      *slog.Logger
 	patches  []*radioSource // by index; set before run, read only afterwards
@@ -90,12 +91,13 @@ func (h *hub) run(ctx context.Context) {
 
 // order says whom the next child serves, and in which order it begins to.
 func (h *hub) order(q *quarantine, now time.Time) (o ble.Order, patches []int) {
-	o = ble.Order{Version: ble.Version, Mode: ble.ModeStream, Adapter: h.adapter}
+	o = ble.Order{Version: ble.Version, Mode: ble.ModeStream, Adapter: h.adapter, Kernel: h.kernel}
 	patches = q.next(now)
 	for i, patch := range patches {
 		h.exclude(patch, false)
 		s := h.patches[patch]
 		p := s.profile.Order(uint16(patch), s.address, s.random)
+		p.Paired = s.paired
 		p.DelayMS = int(q.delay(i).Milliseconds())
 		o.Patches = append(o.Patches, p)
 	}

@@ -31,7 +31,7 @@ func (h *hub) report() {
 	for _, p := range h.patches {
 		st := p.link()
 		report.Patches = append(report.Patches, bluetooth.PatchReport{ID: p.patch, Up: st.Up && st.Failed == "",
-			Unusable: st.Unusable || st.Failed != "", State: st.summary()})
+			Encrypted: st.Encrypted, Unusable: st.Unusable || st.Failed != "", State: st.summary()})
 	}
 	if report.Radio == r.last.Radio && slices.Equal(report.Patches, r.last.Patches) && report.At.Sub(r.last.At) < bluetooth.ReportEvery {
 		return

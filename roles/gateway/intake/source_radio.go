@@ -32,6 +32,7 @@ type radioSource struct {
 	profile ble.Profile
 	address ble.Address
 	random  bool
+	paired  bool
 	hub     *hub
 	clock   Clock
 	log     *slog.Logger
@@ -60,6 +61,7 @@ func newRadio(cfg Config) (*hub, map[string]*radioSource, error) {
 		return nil, nil, err
 	}
 	h := newHub(cfg.Radio.AdapterNumber(), cfg.Dir, cfg.Log)
+	h.kernel = cfg.Radio.Kernel()
 	var errs []error
 	for _, p := range patches {
 		s, err := newRadioSource(p, profiles)
@@ -86,7 +88,7 @@ func newRadioSource(p config.Patch, profiles []ble.Profile) (*radioSource, error
 	if err != nil {
 		return nil, &SourceError{Patch: p.ID, Reason: err.Error()}
 	}
-	return &radioSource{patch: p.ID, profile: profile, address: address, random: p.AddressType == "random",
+	return &radioSource{patch: p.ID, profile: profile, address: address, random: p.AddressType == "random", paired: p.Paired,
 		inbox: make(chan ble.Frame, inboxFrames), stopped: make(chan struct{}), status: LinkStatus{Battery: -1, Cause: "not connected yet"}}, nil
 }
 
@@ -132,7 +134,9 @@ func (s *radioSource) receive(ctx context.Context, state []byte, put func(store.
 func (s *radioSource) link() LinkStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.status
+	st := s.status
+	st.Encrypted = st.Up && s.paired // the child reports a paired patch as up only after encryption
+	return st
 }
 
 func (s *radioSource) note(change func(*LinkStatus)) {

@@ -50,6 +50,7 @@ type RadioStatus struct {
 // LinkStatus is how a Bluetooth patch is.
 type LinkStatus struct {
 	Up         bool
+	Encrypted  bool   // it is up, and encrypted with the key of its bond
 	Cause      string // why it is down
 	Battery    int    // percent; -1 unknown
 	Excluded   bool   // for a while: it comes before every crash of the radio

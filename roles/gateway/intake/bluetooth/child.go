@@ -176,7 +176,9 @@ func (c *Child) command(stdin, frames, stderr *os.File) *exec.Cmd {
 	cmd.Env = []string{"LOGXI=*=OFF", "GOTRACEBACK=single"}
 	// No Pdeathsig: it is bound to the thread that starts the child. The end of
 	// its standard input tells the child that the parent is gone.
-	cmd.SysProcAttr = &syscall.SysProcAttr{AmbientCaps: Held()}
+	if !c.Order.Kernel { // only raw HCI needs capabilities
+		cmd.SysProcAttr = &syscall.SysProcAttr{AmbientCaps: Held()}
+	}
 	return cmd
 }
 

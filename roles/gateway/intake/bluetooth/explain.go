@@ -25,6 +25,10 @@ func Explain(err error) (cause, next string) {
 		return "the child refused its order: " + end.Text, "use the same statnet for parent and child; restart the gateway"
 	case end.Cause != ble.CauseNotOpenable:
 		return err.Error(), "statnet doctor"
+	case has("bluetoothd is not running"):
+		return end.Text, "install bluez and start it: systemctl enable --now bluetooth"
+	case has("is powered off"):
+		return end.Text, "rfkill unblock bluetooth; bluetoothctl power on"
 	case has("ebusy", "resource busy"):
 		return "another program holds the adapter: " + end.Text, "stop the gateway to scan (systemctl stop statnet-gateway); if it is bluetoothd: systemctl stop bluetooth"
 	case has("eafnosupport", "address family not supported"):

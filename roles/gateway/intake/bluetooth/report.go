@@ -27,10 +27,11 @@ type Report struct {
 
 // PatchReport is how one patch is.
 type PatchReport struct {
-	ID       string `json:"id"`
-	Up       bool   `json:"up"`
-	Unusable bool   `json:"unusable"` // stays so until somebody acts
-	State    string `json:"state"`    // in words, with the cause
+	ID        string `json:"id"`
+	Up        bool   `json:"up"`
+	Encrypted bool   `json:"encrypted"`
+	Unusable  bool   `json:"unusable"` // stays so until somebody acts
+	State     string `json:"state"`    // in words, with the cause
 }
 
 // Write replaces the report in dir. It is not synced: a report does not outlive
