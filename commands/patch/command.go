@@ -1,8 +1,10 @@
 package patch
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,28 +17,32 @@ import (
 	"statnet/roles/gateway/intake/bluetooth"
 )
 
-// radio carries out an order.
-type radio func(ble.Order) Runner
+// radio is the Bluetooth side of this machine.
+type radio struct {
+	run  func(ble.Order) Runner                            // carries out an order
+	open func(ctx context.Context, n int) (adapter, error) // opens hciN through bluetoothd
+}
 
 // Command is `statnet patch`.
 func Command() *cobra.Command {
-	return command(func(o ble.Order) Runner { return &bluetooth.Child{Order: o} })
+	return command(radio{open: openAdapter, run: func(o ble.Order) Runner { return &bluetooth.Child{Order: o} }})
 }
 
 func command(r radio) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "patch", Short: "Find and try Bluetooth patches",
-		Long: "Finds and tries Bluetooth patches. The adapter serves one program: stop the gateway to scan or test.",
+		Use: "patch", Short: "Find, pair and try Bluetooth patches",
+		Long: "Finds, pairs and tries Bluetooth patches. A gateway with radio.stack: kernel keeps recording meanwhile. With raw HCI the adapter serves one program, so stop the gateway first.",
 	}
-	cmd.AddCommand(listCommand(), scanCommand(r), testCommand(r))
+	cmd.AddCommand(listCommand(), scanCommand(r), pairCommand(r), testCommand(r))
 	return cmd
 }
 
-// settings are what the three commands share.
+// settings are what the commands share.
 type settings struct {
 	node     *config.Node // nil without node.yaml
 	profiles []ble.Profile
 	adapter  int
+	stack    string // of --stack or node.yaml; empty if neither names one
 	output   cli.Format
 }
 
@@ -62,7 +68,13 @@ func load(f *pflag.FlagSet) (s settings, err error) {
 			return s, cli.Usagef("statnet patch scan --help", "--adapter %s: must be hci0 to hci255, e.g. hci0", radio.Adapter)
 		}
 	}
-	s.adapter = radio.AdapterNumber()
+	if given := f.Lookup("stack"); given != nil && given.Changed {
+		radio.Stack = given.Value.String()
+		if radio.Stack != config.StackKernel && radio.Stack != config.StackHCI {
+			return s, cli.Usagef("statnet patch scan --help", "--stack %s: must be kernel or hci, e.g. kernel", radio.Stack)
+		}
+	}
+	s.adapter, s.stack = radio.AdapterNumber(), radio.Stack
 	if s.profiles, err = bluetooth.Profiles(files); err != nil {
 		return s, nodeconfig.Explain("read profiles", "profiles", err)
 	}
@@ -73,10 +85,15 @@ func profileFlag(f *pflag.FlagSet) {
 	f.StringSlice("profiles", nil, "files with further profiles, beside those of node.yaml")
 }
 
-func radioFlags(f *pflag.FlagSet) {
+func adapterFlags(f *pflag.FlagSet, length time.Duration) {
 	profileFlag(f)
 	f.String("adapter", "", "Bluetooth adapter (default: node.yaml's, else the first)")
-	f.Duration("time", 10*time.Second, "how long, 1s to 10m")
+	f.Duration("time", length, "how long, 1s to 10m")
+}
+
+func radioFlags(f *pflag.FlagSet) {
+	adapterFlags(f, 10*time.Second)
+	f.String("stack", "", "kernel or hci (default: node.yaml's, else kernel if bluetoothd manages the adapter)")
 }
 
 func length(f *pflag.FlagSet) (time.Duration, error) {
@@ -158,8 +175,12 @@ func scanCommand(r radio) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			order := ble.Order{Version: ble.Version, Mode: ble.ModeScan, Adapter: s.adapter}
-			devices, err := Scan(cmd.Context(), r(order), d, s.profiles)
+			stack := r.selectStack(cmd.Context(), s)
+			defer stack.close()
+			devices, err := Scan(cmd.Context(), r.run(stack.order(ble.ModeScan)), d, s.profiles)
+			if err == nil {
+				err = stack.markBonds(cmd.Context(), devices)
+			}
 			if err != nil {
 				return explain("patch scan", err)
 			}
@@ -173,7 +194,7 @@ func scanCommand(r radio) *cobra.Command {
 func testCommand(r radio) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "test [PATCH] [--address A --address-type T --profile P]", Short: "Connect to one patch and say how it does", Args: cobra.MaximumNArgs(1),
-		Long: "Connects to one patch of node.yaml, or to one that is named by its address, and says what it sends within --time, from its first data on; some take half a minute to send any. Nothing is stored. Exit code 7 if it delivers nothing usable.",
+		Long: "Connects to one patch of node.yaml, or to one that is named by its address, and says what it sends within --time, from its first data on; some take half a minute to send any. It uses a bond if there is one, and says whether the link is encrypted. --output json adds the versions of this machine's software for a bug report, and contains no ECG and no key. Nothing is stored. Exit code 7 if it delivers nothing usable.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := load(cmd.Flags())
 			if err != nil {
@@ -187,9 +208,17 @@ func testCommand(r radio) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			order := ble.Order{Version: ble.Version, Mode: ble.ModeStream, Adapter: s.adapter, Patches: []ble.OrderPatch{p.Order(0, a, random)}}
-			t, err := Try(cmd.Context(), r(order), d, p, a, cmd.ErrOrStderr())
+			stack := r.selectStack(cmd.Context(), s)
+			defer stack.close()
+			patch := p.Order(0, a, random)
+			if patch.Paired = s.isPaired(a); patch.Paired && !stack.kernel {
+				return cli.Usagef("statnet patch test --help", "--stack hci: patch %s is paired, and raw HCI cannot encrypt; use --stack kernel", a)
+			}
+			t, err := r.testPatch(cmd.Context(), stack, patch, !cmd.Flags().Changed("address-type"), p, d, cmd.ErrOrStderr())
 			if err != nil {
+				if s.output == cli.JSON && t.Error != "" {
+					_ = cli.Print(cmd.OutOrStdout(), s.output, t, cli.Rows{}) // the radio's error matters more
+				}
 				return explain("patch test", err)
 			}
 			if err := cli.Print(cmd.OutOrStdout(), s.output, t, t.rows(d)); err != nil {
@@ -244,6 +273,14 @@ func (s settings) chosen(f *pflag.FlagSet, args []string) (p ble.Profile, a ble.
 		return p, a, false, cli.Usagef("statnet patch list", "--profile %s: must be one of %s", profile, bluetooth.Names(s.profiles))
 	}
 	return p, a, random, nil
+}
+
+// isPaired reports whether node.yaml demands encryption for an address.
+func (s settings) isPaired(a ble.Address) bool {
+	return s.node != nil && slices.ContainsFunc(s.node.Patches, func(p config.Patch) bool {
+		own, err := ble.ParseAddress(p.Address)
+		return err == nil && own == a && p.Paired
+	})
 }
 
 func (s settings) ofNode(id string) (config.Patch, error) {

@@ -142,7 +142,7 @@ func TestTry(t *testing.T) {
 		{"connected and silent", []ble.Frame{up}, false, "MTU 247, a/b/c", "put it on"},
 		{"rubbish", []ble.Frame{up, {Kind: ble.KindData, Stream: ble.StreamHeartRate, Value: []byte{0x10}}}, false, "1 unreadable", "statnet patch list"},
 		{"another device", []ble.Frame{{Kind: ble.KindDown, Cause: ble.CauseCharacteristic}}, false, "characteristic missing", "another kind of device"},
-		{"paired only", []ble.Frame{{Kind: ble.KindDown, Cause: ble.CausePairing}}, false, "pairing demanded", "cannot pair"},
+		{"paired only", []ble.Frame{{Kind: ble.KindDown, Cause: ble.CausePairing}}, false, "pairing demanded", "statnet patch pair c0:"},
 		{"old firmware", []ble.Frame{{Kind: ble.KindDown, Cause: ble.CauseCharacteristic}}, false, "characteristic missing", "update it"},
 		{"in its charger", []ble.Frame{{Kind: ble.KindDown, Cause: ble.CauseStart}}, false, "start refused", "charger"},
 		{"short MTU", []ble.Frame{{Kind: ble.KindDown, Cause: ble.CauseMTU}}, false, "MTU too small", "lower mtu"},
@@ -246,7 +246,7 @@ func TestRadioThatSendsRubbish(t *testing.T) {
 // flags are those of `patch test`, with a node.yaml.
 func flags(t *testing.T, args ...string) *pflag.FlagSet {
 	t.Helper()
-	cmd := testCommand(nil)
+	cmd := testCommand(radio{})
 	cmd.Flags().String(cli.FlagConfig, "", "")
 	cmd.Flags().String(cli.FlagOutput, "", "")
 	if err := cmd.ParseFlags(args); err != nil {
@@ -409,7 +409,7 @@ func TestCommands(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var order *ble.Order
-				cmd := command(func(o ble.Order) Runner { order = &o; return tt.radio })
+				cmd := command(radio{open: noDaemon, run: func(o ble.Order) Runner { order = &o; return tt.radio }})
 				out, _, err := wardtest.Type(t.Context(), cmd, append([]string{"--output", "csv"}, tt.args...)...)
 				if cli.CodeOf(err) != tt.code || !strings.Contains(out, tt.out) || tt.out == "" && out != "" {
 					t.Errorf("%q, %v, want exit code %d with %q", out, err, tt.code, tt.out)

@@ -29,8 +29,10 @@ type Device struct {
 	Services []string `json:"services,omitempty"`
 	Profiles []string `json:"profiles,omitempty"` // that recognise it
 	Note     string   `json:"note,omitempty"`
+	Paired   bool     `json:"paired,omitempty"` // the adapter has a bond with it
 
 	services map[ble.UUID]bool // of all its advertisements
+	pairable bool              // it has no bond, and the stack can create one
 }
 
 // listen collects the frames of a run until a timer ends it after so long; take may set it anew.
@@ -104,14 +106,18 @@ func Scan(ctx context.Context, r Runner, length time.Duration, profiles []ble.Pr
 
 // newDevice is one as its first advertisement shows it.
 func newDevice(f ble.Frame) *Device {
-	d := &Device{Address: f.Address.String(), Type: "public", RSSI: int(f.RSSI), services: map[ble.UUID]bool{}}
-	if f.Random {
-		d.Type = "random"
-		if f.Address.CheckRandom() != nil {
-			d.Note = "address changes every few minutes: cannot be used"
-		}
+	d := &Device{Address: f.Address.String(), Type: addressType(f.Random), RSSI: int(f.RSSI), services: map[ble.UUID]bool{}}
+	if f.Random && f.Address.CheckRandom() != nil {
+		d.Note = "address changes every few minutes: cannot be used without pairing"
 	}
 	return d
+}
+
+func addressType(random bool) string {
+	if random {
+		return "random"
+	}
+	return "public"
 }
 
 // recognising names the profiles of a device, the one to take first: an ECG before
@@ -141,6 +147,18 @@ func printable(s string) string {
 	}, s)
 }
 
+// formatEntry returns a patch's line for node.yaml.
+func formatEntry(address, addressType, profile string, paired, legacy bool) string {
+	line := fmt.Sprintf("for node.yaml: - {id: patch-N, patient: p-NNNN, address: %q, address_type: %s, profile: %s", address, addressType, profile)
+	if paired {
+		line += ", paired: true"
+	}
+	if legacy {
+		line += ", legacy_pairing: true"
+	}
+	return line + "}"
+}
+
 func scanRows(devices []Device) cli.Rows {
 	rows := cli.Rows{Head: []string{"ADDRESS", "TYPE", "RSSI", "NAME", "PROFILE"}}
 	for _, d := range devices {
@@ -148,7 +166,10 @@ func scanRows(devices []Device) cli.Rows {
 	}
 	for _, d := range devices {
 		if len(d.Profiles) > 0 && d.Note == "" {
-			rows.Notes = append(rows.Notes, fmt.Sprintf("for node.yaml: - {id: patch-N, patient: p-NNNN, address: %q, address_type: %s, profile: %s}", d.Address, d.Type, d.Profiles[0]))
+			rows.Notes = append(rows.Notes, formatEntry(d.Address, d.Type, d.Profiles[0], d.Paired, false))
+		}
+		if len(d.Profiles) > 0 && d.pairable {
+			rows.Notes = append(rows.Notes, "for an encrypted link: sudo statnet patch pair "+d.Address)
 		}
 	}
 	if len(devices) == 0 {

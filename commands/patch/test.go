@@ -11,6 +11,7 @@ import (
 
 	"statnet/ecg"
 	"statnet/ecg/ble"
+	"statnet/ecg/ble/bluez"
 	"statnet/internal/cli"
 )
 
@@ -32,6 +33,14 @@ type Trial struct {
 	HeartRate float64  `json:"heart_rate,omitempty"` // mean, a minute
 	Gaps      int      `json:"gaps"`
 	NotWorn   bool     `json:"not_worn,omitempty"`
+
+	Stack     string       `json:"stack"`                        // kernel or hci
+	Encrypted bool         `json:"encrypted"`                    // the link came up, encrypted with the key of a bond
+	Pairing   bluez.Method `json:"pairing,omitempty"`            // of the bond; only root can read it
+	SetUp     float64      `json:"setup_seconds,omitempty"`      // from opening the adapter to the first accepted start
+	FirstData float64      `json:"first_data_seconds,omitempty"` // from then to the first frame
+	Error     string       `json:"error,omitempty"`              // why the radio did not run
+	System    System       `json:"system"`
 }
 
 // OK reports whether the patch delivered what a gateway needs.
@@ -62,16 +71,21 @@ func Try(ctx context.Context, r Runner, length time.Duration, p ble.Profile, a b
 		}
 		t.line = ble.NewTimeline(&t.p, ble.Resume{}, ble.Out{Samples: t.samples, End: t.end, Gap: func(int64, int64, string) { t.Gaps++ }})
 	}
-	waiting := false // for the first data of a patch that is connected
+	waiting := false   // for the first data of a patch that is connected
+	step := time.Now() // when the current step began
 	err := listen(ctx, r, length, func(f ble.Frame, end *time.Timer) {
 		t.take(f)
 		switch {
+		case f.Kind == ble.KindHello:
+			step = time.Now()
 		case f.Kind == ble.KindUp && !waiting && t.received() == 0:
 			waiting = true
+			t.SetUp, step = secondsSince(step), time.Now()
 			fmt.Fprintf(progress, "connected; some patches take half a minute to send their first data\n")
 			end.Reset(ble.FirstData)
 		case waiting && t.received() > 0:
 			waiting = false
+			t.FirstData = secondsSince(step)
 			end.Reset(length)
 		}
 	})
@@ -88,6 +102,8 @@ func Try(ctx context.Context, r Runner, length time.Duration, p ble.Profile, a b
 	}
 	return t.Trial, err
 }
+
+func secondsSince(t time.Time) float64 { return float64(time.Since(t).Milliseconds()) / 1000 }
 
 // received counts the frames of its signal, readable or not.
 func (t *trial) received() uint64 {
@@ -194,6 +210,7 @@ func (t Trial) rows(length time.Duration) cli.Rows {
 		rows.Add("connection", "none in "+length.String())
 	} else {
 		rows.Add("connection", fmt.Sprintf("MTU %d, %s", t.MTU, orUnknown(t.Device)))
+		rows.Add("security", t.describeSecurity())
 	}
 	if t.Battery >= 0 {
 		rows.Add("battery", fmt.Sprintf("%d %%", t.Battery))
@@ -216,6 +233,16 @@ func (t Trial) rows(length time.Duration) cli.Rows {
 	return rows
 }
 
+func (t Trial) describeSecurity() string {
+	switch {
+	case !t.Encrypted:
+		return "not encrypted: anyone in range can read it; see statnet patch pair"
+	case t.Pairing == "":
+		return "encrypted"
+	}
+	return "encrypted, " + describeMethod(t.Pairing)
+}
+
 func orUnknown(s string) string {
 	if strings.Trim(s, "/") == "" {
 		return "maker unknown"
@@ -229,8 +256,12 @@ func (t Trial) remedy() (cause, next string) {
 	switch {
 	case t.Bad > 0:
 		return fmt.Sprintf("%d of its frames cannot be read by profile %s", t.Bad, t.Profile), "statnet patch list shows other profiles; its maker's documentation has the layout"
+	case strings.Contains(all, ble.CauseKey.String()):
+		return all, "sudo statnet patch pair " + t.Address
 	case strings.Contains(all, ble.CausePairing.String()):
-		return all, "statnet cannot pair. Switch pairing off in its maker's app or reset it to its factory settings; if it still wants it, use another patch"
+		return all, "sudo statnet patch pair " + t.Address + "; it needs bluetoothd, and the gateway then needs radio.stack: kernel"
+	case strings.Contains(all, bluez.ErrBusy.Error()):
+		return all, "if the gateway records this patch, statnet status --patches shows it; stop the gateway to test it"
 	case strings.Contains(all, ble.CauseMTU.String()):
 		return all, "the device allows only short frames: lower mtu in a profile of your own"
 	case strings.Contains(all, ble.CauseCharacteristic.String()):

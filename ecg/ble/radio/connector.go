@@ -59,7 +59,11 @@ func pause(ctx context.Context, d time.Duration) {
 
 // connect is one connection from Dial to its end. It returns how long data came.
 func (k *connector) connect(ctx context.Context) (streamed time.Duration) {
-	client := k.dial(ctx)
+	dial := k.dial
+	if k.child.kernel != nil {
+		dial = k.dialKernel
+	}
+	client := dial(ctx)
 	if client == nil {
 		return 0
 	}

@@ -151,6 +151,9 @@ func (l *link) stalled(since time.Duration) (ble.Cause, string) {
 
 // why returns the controller's reason, which follows the end of the link.
 func (l *link) why() string {
+	if c, ok := l.client.(bearerClient); ok {
+		return c.bearer.why()
+	}
 	select {
 	case r := <-l.reason:
 		return fmt.Sprintf("HCI reason %02x", r)

@@ -19,8 +19,9 @@
 //   - connection parameters are set before each Dial, because Dial leaves the
 //     address type of a random peer in them.
 //
-// It decodes nothing and knows no profile. It cannot pair, so it cannot tell a
-// patch from a device that imitates one.
+// It decodes nothing and knows no profile. With Order.Kernel the library is only the GATT
+// client, on a channel that the kernel connects and encrypts (kernel.go, bearer.go). Raw HCI cannot
+// encrypt, so it cannot tell a patch from a device that imitates one.
 package radio
 
 import (
@@ -58,7 +59,9 @@ func (e *ExitError) Error() string { return fmt.Sprintf("radio child: %v: %s", e
 
 // child is one process's radio.
 type child struct {
-	out     *queue
+	out    *queue
+	kernel kernelStack // nil with raw HCI
+
 	adapter *adapter
 	dialing chan struct{} // holds one token: the right to Dial
 	drops   map[uint16]chan struct{}
@@ -88,8 +91,7 @@ func (c *child) run(ctx context.Context, in io.Reader) error {
 	if err != nil {
 		return &ExitError{ble.CauseConfiguration, err.Error()}
 	}
-	c.adapter, err = open(order.Adapter, openTimeout)
-	if err != nil {
+	if err := c.openAdapter(ctx, order); err != nil {
 		return &ExitError{ble.CauseNotOpenable, err.Error()}
 	}
 	if err := dropCapabilities(); err != nil {

@@ -32,7 +32,12 @@ type seen struct {
 // scan reports every device in range until ctx is cancelled.
 func (c *child) scan(ctx context.Context) error {
 	s := &seen{out: c.out, old: map[ble.Address]ble.Frame{}}
-	scanned := guard(func() error { return c.adapter.dev.Scan(ctx, true, s.handle) })
+	scanned := guard(func() error {
+		if c.kernel != nil {
+			return s.scanKernel(ctx, c.kernel)
+		}
+		return c.adapter.dev.Scan(ctx, true, s.handle)
+	})
 	select {
 	case e := <-c.over:
 		return e

@@ -26,7 +26,7 @@ func Explain(err error) (cause, next string) {
 	case end.Cause != ble.CauseNotOpenable:
 		return err.Error(), "statnet doctor"
 	case has("bluetoothd is not running"):
-		return end.Text, "install bluez and start it: systemctl enable --now bluetooth"
+		return end.Text, "sudo apt install bluez && sudo systemctl enable --now bluetooth; or, for raw HCI without bluetoothd, set radio.stack: hci in node.yaml"
 	case has("is powered off"):
 		return end.Text, "rfkill unblock bluetooth; bluetoothctl power on"
 	case has("ebusy", "resource busy"):
@@ -34,7 +34,7 @@ func Explain(err error) (cause, next string) {
 	case has("eafnosupport", "address family not supported"):
 		return "no Bluetooth in this kernel: " + end.Text, "statnet demo --radio needs none; a Raspberry Pi's kernel has it: modprobe bluetooth"
 	case has("eperm", "eacces", "not permitted", "permission denied"):
-		return "not allowed to take the adapter: " + end.Text, "setcap cap_net_admin,cap_net_raw+ep on the statnet binary, or AmbientCapabilities= in its unit"
+		return "not allowed to take the adapter: " + end.Text, "setcap cap_net_admin,cap_net_raw+ep on the statnet binary, or run it as root; for the service: sudo statnet config apply, then restart it"
 	case has("erfkill", "rf-kill", "rfkill"):
 		return "the radio is switched off: " + end.Text, "rfkill unblock bluetooth"
 	case has("enodev", "no such device", "no devices available", "no such adapter"):

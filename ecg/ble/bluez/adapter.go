@@ -1,0 +1,143 @@
+// Package bluez uses a Bluetooth adapter that stays under the control of the Linux kernel and
+// bluetoothd.
+//
+//	Adapter ──D-Bus──▶ bluetoothd ──keys──▶ kernel ══ encrypted link ══ patch
+//	Channel ──L2CAP socket, channel 4─────────▲
+//
+// D-Bus carries scanning, pairing and the list of bonds. A patch's values travel only on a Channel.
+package bluez
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/godbus/dbus/v5"
+
+	"statnet/ecg/ble"
+)
+
+const (
+	adapterInterface = "org.bluez.Adapter1"
+	deviceInterface  = "org.bluez.Device1"
+
+	// callTimeout bounds every call but Pair. The slowest is Disconnect, which takes 2 s.
+	callTimeout = 5 * time.Second
+)
+
+// Reasons why an adapter cannot be used.
+var (
+	ErrNoDaemon   = errors.New("bluetoothd is not running")
+	ErrNoAdapter  = errors.New("bluetoothd has no such adapter")
+	ErrPoweredOff = errors.New("the adapter is powered off")
+)
+
+// Adapter is one adapter that bluetoothd manages. Its methods may be called concurrently.
+type Adapter struct {
+	Number  int // N of hciN
+	Address ble.Address
+
+	bus   bus
+	path  dbus.ObjectPath
+	store string // bluetoothd's directory of keys
+	dial  func(ctx context.Context, from, to ble.Address, random, encrypt bool) (*Channel, error)
+}
+
+// State is the current state of an adapter.
+type State struct {
+	Powered  bool
+	Pairable bool
+	BlueZ    string // version, such as "5.66"; empty if main.conf overrides the device ID
+}
+
+// Open returns hciN, or the adapter with the lowest number for ble.FirstAdapter. It changes nothing
+// and never starts bluetoothd. The caller closes the adapter.
+func Open(ctx context.Context, n int) (*Adapter, error) {
+	b, err := connectBus(ctx)
+	if err != nil {
+		return nil, err
+	}
+	a, err := findAdapter(ctx, b, n)
+	if err != nil {
+		_ = b.Close()
+	}
+	return a, err
+}
+
+func findAdapter(ctx context.Context, b bus, n int) (*Adapter, error) {
+	a := &Adapter{Number: -1, bus: b, store: "/var/lib/bluetooth", dial: dialChannel}
+	all, err := a.listObjects(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for path, o := range all {
+		number, err := strconv.Atoi(strings.TrimPrefix(string(path), "/org/bluez/hci"))
+		address, ok := addressOf(o[adapterInterface])
+		if err == nil && ok && (number == n || n == ble.FirstAdapter && (a.Number < 0 || number < a.Number)) {
+			a.Number, a.Address, a.path = number, address, path
+		}
+	}
+	if a.Number < 0 {
+		return nil, ErrNoAdapter
+	}
+	return a, nil
+}
+
+// Close ends the connection to bluetoothd. Open channels are not affected.
+func (a *Adapter) Close() error { return a.bus.Close() }
+
+// Name returns hciN.
+func (a *Adapter) Name() string { return fmt.Sprintf("hci%d", a.Number) }
+
+// State reads the adapter's state. It returns ErrNoAdapter if another adapter has taken its number.
+func (a *Adapter) State(ctx context.Context) (State, error) {
+	all, err := a.listObjects(ctx)
+	if err != nil {
+		return State{}, err
+	}
+	p := all[a.path][adapterInterface]
+	if address, _ := addressOf(p); p == nil || address != a.Address {
+		return State{}, ErrNoAdapter
+	}
+	return State{Powered: get[bool](p, "Powered"), Pairable: get[bool](p, "Pairable"), BlueZ: parseVersion(get[string](p, "Modalias"))}, nil
+}
+
+// BlueZ's default device ID ends with its major and minor version, one byte each.
+var deviceID = regexp.MustCompile(`^usb:v1D6Bp0246d([0-9A-F]{4})$`)
+
+func parseVersion(modalias string) string {
+	m := deviceID.FindStringSubmatch(modalias)
+	if m == nil {
+		return ""
+	}
+	v, _ := strconv.ParseUint(m[1], 16, 16) // the pattern allows nothing else
+	return fmt.Sprintf("%d.%d", v>>8, v&0xff)
+}
+
+// PowerOn powers the adapter on if it is off. It returns ErrPoweredOff if bluetoothd refuses, as it
+// does while rfkill blocks the adapter.
+func (a *Adapter) PowerOn(ctx context.Context) error {
+	if s, err := a.State(ctx); err != nil || s.Powered {
+		return err
+	}
+	if err := a.set(ctx, "Powered", true); err != nil {
+		return fmt.Errorf("%w: %w", ErrPoweredOff, err)
+	}
+	return nil
+}
+
+// SetPairable decides whether the adapter may create bonds.
+func (a *Adapter) SetPairable(ctx context.Context, pairable bool) error {
+	return a.set(ctx, "Pairable", pairable)
+}
+
+func (a *Adapter) set(ctx context.Context, property string, value bool) error {
+	if err := a.call(ctx, a.path, "org.freedesktop.DBus.Properties.Set", adapterInterface, property, dbus.MakeVariant(value)); err != nil {
+		return fmt.Errorf("set %s of %s to %t: %w", property, a.Name(), value, err)
+	}
+	return nil
+}

@@ -1,0 +1,131 @@
+//go:build linux
+
+package radio
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	goble "github.com/go-ble/ble"
+	"github.com/go-ble/ble/linux/hci"
+
+	"statnet/ecg/ble"
+	"statnet/ecg/ble/bluez"
+)
+
+// keyPause follows a failed encryption. The patch is not given up, because any device that imitates
+// its address once could then end the recording. The pause also leaves the patch to `patch pair`.
+const keyPause = 20 * time.Second
+
+// kernelStack is what a child uses of *bluez.Adapter.
+type kernelStack interface {
+	State(ctx context.Context) (bluez.State, error)
+	Scan(ctx context.Context, report func(bluez.Device) bool) error
+	Connect(ctx context.Context, address ble.Address, random, paired bool) (*bluez.Channel, error)
+}
+
+// kernelController stands for a controller that the kernel configures and supervises.
+type kernelController struct{}
+
+func (kernelController) Option(...goble.Option) error          { return nil }
+func (kernelController) Send(hci.Command, hci.CommandRP) error { return nil }
+func (kernelController) Done() <-chan bool                     { return nil }
+
+// openAdapter opens the adapter of an order, by the stack that it names.
+func (c *child) openAdapter(ctx context.Context, order ble.Order) (err error) {
+	if !order.Kernel {
+		c.adapter, err = open(order.Adapter, openTimeout)
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, openTimeout)
+	defer cancel()
+	a, err := bluez.Open(ctx, order.Adapter)
+	if err != nil {
+		return err
+	}
+	if err = a.PowerOn(ctx); err == nil && order.Mode == ble.ModeStream {
+		err = a.SetPairable(ctx, false) // or a patch that asks for security could bond by itself
+	}
+	if err != nil {
+		return errors.Join(err, a.Close())
+	}
+	c.kernel, c.adapter = a, &adapter{hci: kernelController{}, address: a.Address, links: map[*link]bool{}}
+	return nil
+}
+
+// dialKernel waits for the patch, independently of all others. It returns nil after a failure, which
+// it has reported, or when ctx ends.
+func (k *connector) dialKernel(ctx context.Context) goble.Client {
+	for {
+		began := time.Now()
+		client, err := k.connectKernel(ctx)
+		switch {
+		case err == nil:
+			return client
+		case ctx.Err() != nil:
+			return nil
+		}
+		k.reportFailure(ctx, err)
+		if !errors.Is(err, bluez.ErrNotReached) || time.Since(began) < maxBackoff {
+			return nil
+		}
+		// The kernel has only stopped waiting. A backoff would delay a patch that returns.
+	}
+}
+
+func (k *connector) connectKernel(ctx context.Context) (goble.Client, error) {
+	c, err := k.child.kernel.Connect(ctx, k.patch.Address, k.patch.Random, k.patch.Paired)
+	if err != nil {
+		return nil, err
+	}
+	return newClient(c, max(preferredMTU, k.patch.MTU))
+}
+
+// reportFailure says why the patch has no link. If the adapter is lost, the child ends so that the
+// next one opens it again, but not while another patch is still connected.
+func (k *connector) reportFailure(ctx context.Context, err error) {
+	const advice = ": pair it again with statnet patch pair"
+	state, lost := k.child.kernel.State(ctx)
+	if lost == nil && !state.Powered {
+		lost = bluez.ErrPoweredOff
+	}
+	switch {
+	case ctx.Err() != nil:
+	case lost != nil && !k.child.adapter.hasLinks():
+		k.child.fail(ble.CauseAdapterGone, "%v", lost)
+	case lost != nil:
+		k.down(ble.CauseSetup, "not reached: "+lost.Error())
+	case errors.Is(err, bluez.ErrNoBond):
+		k.down(ble.CauseKey, err.Error()+advice)
+	case errors.Is(err, bluez.ErrKeyRefused), errors.Is(err, bluez.ErrNotEncrypted), errors.Is(err, bluez.ErrShortKey):
+		k.down(ble.CauseKey, err.Error()+advice)
+		pause(ctx, keyPause)
+	default:
+		k.down(ble.CauseSetup, "not reached: "+err.Error())
+	}
+}
+
+func (a *adapter) hasLinks() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return len(a.links) > 0
+}
+
+// scanKernel reports the devices that bluetoothd hears, until ctx is cancelled.
+func (s *seen) scanKernel(ctx context.Context, stack kernelStack) error {
+	return stack.Scan(ctx, func(d bluez.Device) bool {
+		if d.Heard {
+			s.report(ble.Frame{Kind: ble.KindSeen, At: now(), Address: d.Address, Random: d.Random, RSSI: int8(d.RSSI),
+				Text: clean(d.Name), Services: d.Services[:min(len(d.Services), ble.MaxUUIDs)]})
+		}
+		return true
+	})
+}
+
+// why says why the channel has closed.
+func (b *bearer) why() string {
+	<-b.closed
+	return fmt.Sprint(b.reason)
+}
