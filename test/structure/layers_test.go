@@ -52,7 +52,8 @@ var layers = []struct {
 
 	// What a radio delivers is bytes and times; which bytes are heartbeats is for others.
 	{"ecg/ble", nil},
-	{"ecg/ble/radio", []string{"ecg/ble"}},
+	{"ecg/ble/bluez", []string{"ecg/ble"}},
+	{"ecg/ble/radio", []string{"ecg/ble", "ecg/ble/bluez"}},
 
 	// Sources of samples and judges of detections know what a beat is.
 	{"ecg/...", []string{"ecg/..."}},
@@ -124,6 +125,7 @@ var keepers = []struct {
 	{"github.com/spf13/viper", []string{"internal/nodeconfig/*.go"}, "its traps are handled in one place"},
 	{"github.com/goccy/go-yaml", []string{"config/*.go", "internal/cli/*.go", "internal/provision/*.go", "commands/ecg/*.go"}, "configuration is read in one place; `statnet ecg` reads a developer's tuning file, which is none"},
 	{"github.com/go-ble/ble/...", []string{"ecg/ble/radio/*.go", "lab/radio/patch/*.go"}, "any device in range can crash it: it runs in the radio child, and in simulated patches"},
+	{"github.com/godbus/dbus/...", []string{"ecg/ble/bluez/*.go", "test/bluez/*.go", "test/bluez/*/*.go"}, "one package talks to bluetoothd; the tests' strap is a client of its own"},
 	{"github.com/ldsec/lattigo/...", []string{"crypto/he/ring.go"}, "of a library that trusts its input only the ring is used, on polynomials that were checked"},
 	{"github.com/ldsec/lattigo/v2/bfv/...", nil, "it decrypts wrongly on 32-bit machines; tests compare with it on others"},
 	{"math/rand", nil, "randomness is crypto/rand or an argument"},
