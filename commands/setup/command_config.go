@@ -22,7 +22,7 @@ import (
 // every key, so `statnet help config` is the reference.
 func configCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "config", Short: "Check and explain configuration files", Long: keysText()}
-	cmd.AddCommand(validate(), show(), schema())
+	cmd.AddCommand(validate(), show(), schema(), applyCommand(), unblockCommand())
 	return cmd
 }
 

@@ -29,7 +29,7 @@ const (
 // place is where this user's node goes.
 func place() (target, error) {
 	if os.Geteuid() == 0 {
-		return target{dir: nodeconfig.SystemDir, data: systemData, owner: systemUser}, nil
+		return target{dir: nodeconfig.SystemDir, data: systemData, owner: systemUser, service: systemService()}, nil
 	}
 	dir, err := nodeconfig.UserDir()
 	return target{dir: dir, data: filepath.Join(dir, "data")}, err
@@ -39,6 +39,8 @@ func place() (target, error) {
 type target struct {
 	dir, data string
 	owner     string // system user; "" for whoever runs the command
+
+	service *gatewayService // nil where the node does not run as a service
 }
 
 func install(flags *pflag.FlagSet, folder string, to target) (*config.Node, error) {
@@ -79,7 +81,12 @@ func install(flags *pflag.FlagSet, folder string, to target) (*config.Node, erro
 	if err := c.tree(folder, to.dir); err != nil {
 		return nil, err
 	}
-	return s.Node, setDataDir(filepath.Join(to.dir, "node.yaml"), to.data)
+	file := filepath.Join(to.dir, "node.yaml")
+	if err := setDataDir(file, to.data); err != nil || to.service == nil {
+		return s.Node, err
+	}
+	_, err = to.service.apply(file)
+	return s.Node, err
 }
 
 // used finds what a process has left in a data directory. A new verifier's has its

@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"os/user"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/pflag"
 
@@ -73,10 +71,4 @@ func settle(flags *pflag.FlagSet, folder string, to target, start func(service s
 }
 
 // startService returns once the process serves, which it does before it is let in.
-func startService(service string) error {
-	out, err := exec.Command("systemctl", "enable", "--now", service).CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("%w: %s", err, strings.Join(strings.Fields(string(out)), " "))
-	}
-	return nil
-}
+func startService(service string) error { return systemctl("enable", "--now", service) }

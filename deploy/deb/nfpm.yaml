@@ -15,9 +15,11 @@ description: |-
   gateway, server, verifier and issuer.
 license: Apache-2.0
 depends: [systemd | systemd-standalone-sysusers] # postinst makes the user
+recommends: [bluez] # only a gateway with radio.stack: kernel needs it
 scripts:
   postinstall: deploy/deb/postinst
   preremove: deploy/deb/prerm
+  postremove: deploy/deb/postrm
 contents:
   - {src: "dist/statnet-linux-${DIST_ARCH}", dst: /usr/bin/statnet, expand: true, file_info: {mode: 0755}}
   - {src: "deploy/systemd/*.service", dst: /usr/lib/systemd/system/, file_info: {mode: 0644}}

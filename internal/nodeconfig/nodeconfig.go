@@ -90,6 +90,10 @@ func LoadFile(path string, flags *pflag.FlagSet, roles ...string) (*Setup, error
 // SystemDir is where the machine's node is.
 const SystemDir = "/etc/statnet"
 
+// RawHCIDropIn is the systemd drop-in that lets the machine's gateway use raw HCI.
+// `statnet config apply` writes and removes it, and deploy/deb/postrm removes it.
+const RawHCIDropIn = "/etc/systemd/system/statnet-gateway.service.d/10-raw-hci.conf"
+
 // UserDir is where the user's own node is: ~/.config/statnet.
 func UserDir() (string, error) {
 	dir, err := os.UserConfigDir()

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 
 	"statnet/commands"
 	"statnet/config"
+	"statnet/internal/nodeconfig"
 	"statnet/test/testkit"
 )
 
@@ -23,6 +25,11 @@ const root = "../.."
 
 // common is the drop-in that every statnet service has beside its own file.
 const common = "deploy/systemd/statnet-.service.d/common.conf"
+
+// rawHCI is the drop-in that `statnet config apply` gives a gateway that uses raw HCI.
+const rawHCI = "commands/setup/raw-hci.conf"
+
+const gatewayUnit = "deploy/systemd/statnet-gateway.service"
 
 // units are the services in deploy, by file name, with the options of the file and of
 // the drop-in.
@@ -34,15 +41,22 @@ func units(t *testing.T) map[string]map[string][]string {
 	}
 	out := map[string]map[string][]string{}
 	for _, file := range files {
-		out[file] = map[string][]string{}
-		for _, part := range []string{file, common} {
-			options, err := unit.DeserializeOptions(bytes.NewReader(testkit.Read(t, part)))
-			if err != nil {
-				t.Fatalf("%s: %v", part, err)
-			}
-			for _, o := range options {
-				out[file][o.Name] = append(out[file][o.Name], strings.Fields(o.Value)...)
-			}
+		out[file] = options(t, file, common)
+	}
+	return out
+}
+
+// options returns the words of each option in the files. An empty option has an entry without words.
+func options(t *testing.T, files ...string) map[string][]string {
+	t.Helper()
+	out := map[string][]string{}
+	for _, file := range files {
+		all, err := unit.DeserializeOptions(bytes.NewReader(testkit.Read(t, file)))
+		if err != nil {
+			t.Fatalf("%s: %v", file, err)
+		}
+		for _, o := range all {
+			out[o.Name] = append(out[o.Name], strings.Fields(o.Value)...)
 		}
 	}
 	return out
@@ -82,35 +96,30 @@ func TestUnitsRunACommand(t *testing.T) {
 	}
 }
 
-// TestGatewayUnitAllowsTheRadio: exactly the two capabilities that the radio
-// child needs once, the socket it opens, no rival, and the kernel's word on the
-// clock.
+// TestGatewayUnitAllowsTheRadio checks that the shipped unit has no capabilities, leaves
+// bluetoothd alone, and allows Bluetooth sockets, D-Bus and reading the clock's state.
 func TestGatewayUnitAllowsTheRadio(t *testing.T) {
 	t.Chdir(root)
-	o := units(t)["deploy/systemd/statnet-gateway.service"]
-	for name, want := range map[string][]string{
-		"AmbientCapabilities":   {"CAP_NET_ADMIN", "CAP_NET_RAW"},
-		"CapabilityBoundingSet": {"CAP_NET_ADMIN", "CAP_NET_RAW"},
-	} {
-		if !slices.Equal(o[name], want) {
-			t.Errorf("%s=%v, want %v", name, o[name], want)
-		}
+	o := units(t)[gatewayUnit]
+	if bound, set := o["CapabilityBoundingSet"]; !set || len(bound) > 0 {
+		t.Errorf("CapabilityBoundingSet=%v, set: %t; want it set and empty", bound, set)
+	}
+	if !slices.Contains(o["RestrictAddressFamilies"], "AF_UNIX") {
+		t.Errorf("RestrictAddressFamilies=%v lacks AF_UNIX, which D-Bus needs", o["RestrictAddressFamilies"])
+	}
+	pre := o["ExecStartPre"]
+	if cmd, args, err := commands.Root().Find(pre[1:]); err != nil || pre[0] != "+-statnet" || cmd.Name() != "unblock-adapter" || cmd.ValidateArgs(args) != nil {
+		t.Errorf("ExecStartPre=%v, %v; want only the command that unblocks the adapter", pre, err)
 	}
 	for name, want := range map[string]string{"RestrictAddressFamilies": "AF_BLUETOOTH", "SystemCallFilter": "adjtimex"} {
 		if !slices.Contains(o[name], want) {
 			t.Errorf("%s=%v lacks %s", name, o[name], want)
 		}
 	}
-	for _, name := range []string{"ProtectClock", "PrivateUsers", "PrivateNetwork"} {
+	for _, name := range []string{"ProtectClock", "PrivateUsers", "PrivateNetwork", "AmbientCapabilities", "RuntimeDirectory", "Conflicts"} {
 		if o[name] != nil {
-			t.Errorf("%s=%v takes away what a gateway needs", name, o[name])
+			t.Errorf("%s=%v, want it unset", name, o[name])
 		}
-	}
-	// bluetoothd waits while the gateway runs. Conflicts= would end the gateway when
-	// bluetoothctl or an upgrade starts it.
-	rival, err := os.ReadFile("deploy/systemd/bluetooth.service.d/statnet.conf")
-	if want := "\nConditionPathExists=!/run/" + strings.Join(o["RuntimeDirectory"], "") + "\n"; err != nil || !strings.Contains(string(rival), want) || o["Conflicts"] != nil {
-		t.Errorf("Conflicts=%v; bluetooth.service has %s, %v, want%s", o["Conflicts"], rival, err, want)
 	}
 	text := testkit.Read(t, "deploy/gateway.yaml")
 	n, err := config.ParseNode("gateway.yaml", text)
@@ -119,6 +128,31 @@ func TestGatewayUnitAllowsTheRadio(t *testing.T) {
 	}
 	if want := "/var/lib/" + strings.Join(o["StateDirectory"], ""); n.DataDir != want {
 		t.Errorf("data_dir of deploy/gateway.yaml is %s, the unit's StateDirectory %s", n.DataDir, want)
+	}
+}
+
+// TestDropInAllowsRawHCI checks that the drop-in grants exactly the two capabilities that the radio
+// child needs, keeps bluetoothd away, and is removed with the package.
+func TestDropInAllowsRawHCI(t *testing.T) {
+	t.Chdir(root)
+	o := options(t, gatewayUnit, rawHCI, common)
+	for _, name := range []string{"AmbientCapabilities", "CapabilityBoundingSet"} {
+		if want := []string{"CAP_NET_ADMIN", "CAP_NET_RAW"}; !slices.Equal(o[name], want) {
+			t.Errorf("%s=%v, want %v", name, o[name], want)
+		}
+	}
+	if got, want := strings.Join(o["ExecStartPre"], " "), "+-systemctl stop bluetooth.service"; !strings.HasSuffix(got, want) {
+		t.Errorf("ExecStartPre=%s, want %s at its end", got, want)
+	}
+	// bluetoothd waits while the gateway runs. Conflicts= would end the gateway when
+	// bluetoothctl or an upgrade starts it.
+	rival, err := os.ReadFile("deploy/systemd/bluetooth.service.d/statnet.conf")
+	if want := "\nConditionPathExists=!/run/" + strings.Join(o["RuntimeDirectory"], "") + "\n"; err != nil || !strings.Contains(string(rival), want) || o["Conflicts"] != nil {
+		t.Errorf("Conflicts=%v; bluetooth.service has %s, %v, want%s", o["Conflicts"], rival, err, want)
+	}
+	dir, name := path.Split(nodeconfig.RawHCIDropIn)
+	if script := string(testkit.Read(t, "deploy/deb/postrm")); !strings.Contains(script, path.Clean(dir)) || !strings.Contains(script, name) {
+		t.Errorf("postrm does not name %s", nodeconfig.RawHCIDropIn)
 	}
 }
 
@@ -137,7 +171,10 @@ func TestSystemdTakesTheUnits(t *testing.T) {
 	for file := range units(t) {
 		text := testkit.Read(t, file)
 		copied := filepath.Join(t.TempDir(), filepath.Base(file))
-		whole := strings.ReplaceAll(string(text), "=statnet ", "="+self+" ") + "\n" + string(dropIn)
+		whole := strings.NewReplacer("=statnet ", "="+self+" ", "=+-statnet ", "=+-"+self+" ").Replace(string(text)) + "\n" + string(dropIn)
+		if file == gatewayUnit {
+			whole += string(testkit.Read(t, rawHCI))
+		}
 		testkit.Write(t, copied, []byte(whole))
 		if out, err := exec.Command(analyze, "verify", "--man=no", copied).CombinedOutput(); err != nil || len(out) > 0 {
 			t.Errorf("systemd-analyze verify %s: %v\n%s", file, err, out)
