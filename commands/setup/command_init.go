@@ -19,7 +19,7 @@ import (
 
 // initCommand writes a deployable cluster into a directory.
 func initCommand() *cobra.Command {
-	spec := provision.Spec{}
+	spec := provision.Spec{RadioStack: config.StackKernel}
 	history := config.Duration(time.Hour)
 	var after, file string
 	var synthetic bool
@@ -38,6 +38,8 @@ The default policy lets the querier dr-a ask everything about the cohort "all"
 and about each of its patients by name.
 A gateway has no patches until its node.yaml names them. For a trial --synthetic gives
 every patient a made-up heart.
+Gateways get radio.stack: kernel, so their Bluetooth patches need bluetoothd. For raw
+HCI without bluetoothd, change it to hci, or run them with STATNET_RADIO_STACK=hci.
 
 A ledger that has lost its quorum for ever is followed by a new one: --after names
 the node.yaml of a stopped node of the old cluster, best the one with the longest

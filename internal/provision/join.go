@@ -102,6 +102,9 @@ func WriteJoined(dir string, j Joined) error {
 			n.Proofs.Manifest = ProofsDir + "/" + manifestFile
 		}
 	}
+	if n.Role == config.RoleGateway {
+		n.Radio.Stack = config.StackKernel
+	}
 	n = n.WithDefaults()
 	if err := complete(dir, &n, j.Patients, map[string][]byte{
 		n.Keys.Root: j.Root, n.Keys.Certificate: j.Certificate, ClusterFile: j.Cluster, GenesisFile: j.Genesis,

@@ -166,6 +166,11 @@ issuer: {{line .Issuer}}
 {{- if eq .Role "gateway"}}
 flush_interval: {{.FlushInterval}} # a power cut loses at most this much
 {{- end}}
+{{- if .Radio.Stack}}
+# The stack "kernel" needs bluetoothd (apt install bluez) and can encrypt the link to a patch.
+# The stack "hci" takes the adapter for itself, needs root or capabilities, and cannot encrypt.
+radio: {{line .Radio}}
+{{- end}}
 {{- if .Patches}}
 patches: # where each patient's heartbeats come from
 {{- range .Patches}}
