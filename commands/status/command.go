@@ -69,6 +69,6 @@ func Command() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&named, "patches", false, "how each patch is: worn, battery, last heartbeat")
+	cmd.Flags().BoolVar(&named, "patches", false, "how each patch is: worn, battery, last heartbeat, encryption")
 	return cmd
 }

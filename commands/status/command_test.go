@@ -137,12 +137,18 @@ func TestPatchesTable(t *testing.T) {
 		return gateway.PatchState{Patient: patient, Patch: "patch-1", State: state, LastBeat: last}
 	}
 	worn := state("p-1", "connected", now.Add(-time.Minute))
-	worn.Battery = &battery
+	yes, no := true, false
+	worn.Battery, worn.Encrypted = &battery, &yes
+	link := func(s gateway.PatchState, encrypted *bool) gateway.PatchState {
+		s.Encrypted = encrypted
+		return s
+	}
 	p.add(&gateway.PatchReport{Gateway: "gw-1", At: now.Add(-time.Hour), Patches: []gateway.PatchState{state("p-1", "old", now)}})
 	p.add(&gateway.PatchReport{Gateway: "gw-1", At: now, Patches: []gateway.PatchState{worn, state("p-2", "down: out of range", now.Add(-3*time.Hour)), {Patient: "p-3", State: "no patch"}}})
 	p.add(&gateway.PatchReport{Gateway: "gw-1", At: now.Add(-time.Minute), Patches: []gateway.PatchState{state("p-1", "late", now)}})
-	p.add(&gateway.PatchReport{Gateway: "gw-2", At: now.Add(-72 * time.Hour), Patches: []gateway.PatchState{state("p-4", "connected", now.Add(-72*time.Hour))}})
-	p.add(&gateway.PatchReport{Gateway: "gw-5", At: now, Patches: []gateway.PatchState{state("p-7", "running", now)}})
+	p.add(&gateway.PatchReport{Gateway: "gw-2", At: now.Add(-72 * time.Hour), Patches: []gateway.PatchState{link(state("p-4", "connected", now.Add(-72*time.Hour)), &yes)}})
+	p.add(&gateway.PatchReport{Gateway: "gw-5", At: now, Patches: []gateway.PatchState{link(state("p-7", "running", now), &yes)}})
+	p.add(&gateway.PatchReport{Gateway: "gw-6", At: now, Patches: []gateway.PatchState{link(state("p-8", "connected", now), &no)}})
 	p.forget(map[string]bool{"gw-1": false, "gw-5": true})
 	rows := p.rows(now)
 	var lines []string
@@ -150,11 +156,12 @@ func TestPatchesTable(t *testing.T) {
 		lines = append(lines, strings.Join(c, " | "))
 	}
 	want := []string{
-		"p-1 | patch-1 | gw-1 | connected | 7 % | 2026-12-22T11:59:00Z",
-		"p-2 | patch-1 | gw-1 | down: out of range | - | 2026-12-22T09:00:00Z, silent for 3 h",
-		"p-3 | - | gw-1 | no patch | - | never",
-		"p-4 | patch-1 | gw-2 | unknown: nothing heard of gw-2 for 3 days | - | 2026-12-19T12:00:00Z, silent for 3 days",
-		"p-7 | patch-1 | gw-5 | unknown: gw-5 does not run, or does not reach its server | - | 2026-12-22T12:00:00Z",
+		"p-1 | patch-1 | gw-1 | connected | 7 % | 2026-12-22T11:59:00Z | yes",
+		"p-2 | patch-1 | gw-1 | down: out of range | - | 2026-12-22T09:00:00Z, silent for 3 h | -",
+		"p-3 | - | gw-1 | no patch | - | never | -",
+		"p-4 | patch-1 | gw-2 | unknown: nothing heard of gw-2 for 3 days | - | 2026-12-19T12:00:00Z, silent for 3 days | -",
+		"p-7 | patch-1 | gw-5 | unknown: gw-5 does not run, or does not reach its server | - | 2026-12-22T12:00:00Z | -",
+		"p-8 | patch-1 | gw-6 | connected | - | 2026-12-22T12:00:00Z | no",
 	}
 	if got := strings.Join(lines, "\n"); got != strings.Join(want, "\n") {
 		t.Errorf("table\n%s\nwant\n%s", got, strings.Join(want, "\n"))

@@ -126,6 +126,7 @@ func (p *Patches) forget(down map[string]bool) {
 	for i, x := range p.Patches {
 		if down[x.Gateway] {
 			p.Patches[i].State = "unknown: " + x.Gateway + " does not run, or does not reach its server"
+			p.Patches[i].Encrypted = nil
 		}
 	}
 }
@@ -160,14 +161,16 @@ func (c *Cluster) lost(ctx context.Context, n *node.Node) []string {
 }
 
 func (p *Patches) rows(now time.Time) cli.Rows {
-	r := cli.Rows{Head: []string{"patient", "patch", "gateway", "state", "battery", "last heartbeat"}}
+	r := cli.Rows{Head: []string{"patient", "patch", "gateway", "state", "battery", "last heartbeat", "encrypted"}}
 	for _, x := range p.Patches {
-		state, battery := x.State, "-"
+		state, battery, encrypted := x.State, "-", "-"
 		if x.MadeUp {
 			state += ", made up"
 		}
 		if age := now.Sub(x.At); age > Silence {
 			state = "unknown: nothing heard of " + x.Gateway + " for " + ago(age)
+		} else if x.Encrypted != nil {
+			encrypted = map[bool]string{true: "yes", false: "no"}[*x.Encrypted]
 		}
 		if x.Battery != nil {
 			battery = fmt.Sprintf("%d %%", *x.Battery)
@@ -179,7 +182,7 @@ func (p *Patches) rows(now time.Time) cli.Rows {
 				last += ", silent for " + ago(quiet)
 			}
 		}
-		r.Add(x.Patient, cmp.Or(x.Patch, "-"), x.Gateway, state, battery, last)
+		r.Add(x.Patient, cmp.Or(x.Patch, "-"), x.Gateway, state, battery, last, encrypted)
 	}
 	if len(p.Patches) == 0 {
 		r.Notes = append(r.Notes, "no gateway has told you about a patch: operators hear of all, others of patients whom a rule of the policy names to them")

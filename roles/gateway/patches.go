@@ -37,6 +37,9 @@ type PatchState struct {
 	Battery  *int      `json:"battery_percent,omitempty"`
 	LastBeat time.Time `json:"last_heartbeat,omitzero"`
 	MadeUp   bool      `json:"synthetic,omitempty"`
+
+	// Encrypted is nil unless a Bluetooth link is up. Released gateways never send it.
+	Encrypted *bool `json:"encrypted,omitempty"`
 }
 
 // tellPatches seals a report for each reader, now, every minute and after a change.
@@ -74,7 +77,7 @@ const LeftOut = "in no answer: "
 func gist(states []PatchState) string {
 	var b strings.Builder
 	for _, s := range states {
-		fmt.Fprintln(&b, s.Patient, s.Patch, s.State, s.Battery != nil && *s.Battery < LowBattery, s.LastBeat.IsZero())
+		fmt.Fprintln(&b, s.Patient, s.Patch, s.State, s.Battery != nil && *s.Battery < LowBattery, s.LastBeat.IsZero(), s.Encrypted != nil && *s.Encrypted)
 	}
 	return b.String()
 }
@@ -149,6 +152,9 @@ func (g *Gateway) patchStates() (out []PatchState) {
 			s.Patch, s.State = p.ID, p.Summary()
 			if p.Link != nil && p.Link.Battery >= 0 {
 				s.Battery = &p.Link.Battery
+			}
+			if p.Link != nil && p.Link.Up {
+				s.Encrypted = &p.Link.Encrypted
 			}
 			s.MadeUp = slices.ContainsFunc(g.Config.Patches, func(c config.Patch) bool { return c.ID == p.ID && c.Source.Kind == config.SourceSynth })
 		}

@@ -25,7 +25,7 @@ func TestPatchesForTheirReaders(t *testing.T) {
 		cfg.Live = func() *config.Cluster { return &live }
 	})
 	w.collector = fakeCollector{collector: w.collector, status: intake.Status{Patches: []intake.PatchStatus{
-		{ID: "patch-1", Patient: "p-0001", State: intake.Running, Link: &intake.LinkStatus{Up: true, Battery: 80}},
+		{ID: "patch-1", Patient: "p-0001", State: intake.Running, Link: &intake.LinkStatus{Up: true, Encrypted: true, Battery: 80}},
 		{ID: "patch-2", Patient: "p-0002", State: intake.Failed, Why: "no such file"},
 	}}}
 	now := time.Unix(1_790_000_000, 0).UTC()
@@ -41,6 +41,9 @@ func TestPatchesForTheirReaders(t *testing.T) {
 	first, second := all.Patches[0], all.Patches[1]
 	if first.Patient != "p-0001" || first.State != "connected" || *first.Battery != 80 || first.LastBeat.Unix() != (firstEpoch+3)*300-1 || second.State != "failed: no such file" || second.Battery != nil {
 		t.Errorf("the operator reads %+v", all.Patches)
+	}
+	if first.Encrypted == nil || !*first.Encrypted || second.Encrypted != nil {
+		t.Errorf("encrypted: %v and %v, want true for the link and nothing for the file", first.Encrypted, second.Encrypted)
 	}
 	named, err := OpenPatches(sealed["querier/dr-a"], doctor, w.origin, "gw-1", from)
 	if err != nil || len(named.Patches) != 1 || named.Patches[0].Patient != "p-0001" {
