@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -37,7 +38,8 @@ func eraseCommand() *cobra.Command {
 		Long: `Deletes heartbeats, sums and ECG of a patient, and what opens the patient's commitments on the ledger: nobody can learn
 anything from these any more. Other patients' records go on, and receipts of earlier answers stay valid. What stays is the pseudonym,
 and when something was recorded.
-It refuses while a patch in node.yaml or the policy still gives the patient to this gateway. The gateway's service must be stopped meanwhile.`,
+It refuses while a patch in node.yaml or the policy still gives the patient to this gateway. The gateway's service must be stopped meanwhile.
+The bond of a paired patch is stored by bluetoothd, not by the gateway. Remove it with: sudo bluetoothctl remove ADDRESS`,
 		Example: "  sudo systemctl stop statnet-gateway\n  sudo statnet patient erase p-0001 --yes\n  sudo systemctl start statnet-gateway",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient erase p-0001"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -70,7 +72,7 @@ It refuses while a patch in node.yaml or the policy still gives the patient to t
 			if err := st.Erase(args[0]); err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "deleted: everything that this gateway has recorded of %s\n", args[0])
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "deleted: everything that this gateway has recorded of %s\n%s", args[0], bondNote(s.Node))
 			return err
 		},
 	}
@@ -84,8 +86,22 @@ func worn(n *config.Node, id string) error {
 	if i < 0 {
 		return nil
 	}
+	next := "take that line out of " + n.File
+	if n.Patches[i].Paired {
+		next += ", and remove the patch's bond: sudo bluetoothctl remove " + strings.ToUpper(strings.ReplaceAll(n.Patches[i].Address, "-", ":"))
+	}
 	return &cli.Error{Code: cli.Refused, What: "erase " + id + ": the patient's patch is still configured", Cause: "patches in " + n.File + " has " + n.Patches[i].ID + " for " + id,
-		Next: "take that line out of " + n.File}
+		Next: next}
+}
+
+// bondNote says how to remove the bond of an erased patient's patch. The command cannot do that
+// itself: node.yaml no longer names the patch, and other bonds may belong to a keyboard or to a
+// spare patch.
+func bondNote(n *config.Node) string {
+	if !n.Radio.Kernel() {
+		return ""
+	}
+	return "note: if the patient's patch was paired, bluetoothd still has its key: find it with bluetoothctl devices, then sudo bluetoothctl remove ADDRESS\n"
 }
 
 // listed refuses a patient whom the policy in force still gives to this gateway.

@@ -82,3 +82,19 @@ func TestErase(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestEraseSaysHowToRemoveTheBond(t *testing.T) {
+	n := &config.Node{Patches: []config.Patch{{ID: "patch-1", Patient: "p-0001", Address: "c0-de-00-00-00-01"}}}
+	for _, paired := range []bool{false, true} {
+		if n.Patches[0].Paired = paired; paired {
+			n.Radio.Stack = config.StackKernel
+		}
+		var refusal *cli.Error
+		if err := worn(n, "p-0001"); !errors.As(err, &refusal) || strings.HasSuffix(refusal.Next, "bluetoothctl remove C0:DE:00:00:00:01") != paired {
+			t.Errorf("paired %t: the refusal is %+v", paired, refusal)
+		}
+		if note := bondNote(n); strings.Contains(note, "bluetoothctl remove") != paired {
+			t.Errorf("paired %t: the note is %q", paired, note)
+		}
+	}
+}

@@ -171,6 +171,20 @@ func lost(role string) string {
 	return ""
 }
 
+// pairAgain returns a note for each paired patch. Its key is in /var/lib/bluetooth and in no backup.
+func pairAgain(n *config.Node) (notes string) {
+	for _, p := range n.Patches {
+		if p.Paired {
+			legacy := ""
+			if p.LegacyPairing {
+				legacy = " --legacy"
+			}
+			notes += fmt.Sprintf("note: the key of %s is not in the backup; on a new disk or machine, pair it again: sudo statnet patch pair %s%s\n", p.ID, p.Address, legacy)
+		}
+	}
+	return notes
+}
+
 // irreplaceable refuses a verifier: what it has signed is in no backup, and without it
 // it could contradict itself.
 func irreplaceable(n *config.Node) error {

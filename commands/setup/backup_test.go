@@ -149,3 +149,14 @@ func TestABackupWithSudoIsNotRoots(t *testing.T) {
 		t.Errorf("the backup belongs to %s, want %s", got, want)
 	}
 }
+
+func TestBackupNamesThePatchesToPairAgain(t *testing.T) {
+	got := pairAgain(&config.Node{Patches: []config.Patch{
+		{ID: "a", Address: "c0:00:00:00:00:01"},
+		{ID: "b", Address: "c0:00:00:00:00:02", Paired: true},
+		{ID: "c", Address: "c0:00:00:00:00:03", Paired: true, LegacyPairing: true},
+	}})
+	if strings.Count(got, "\n") != 2 || !strings.Contains(got, "patch pair c0:00:00:00:00:02\n") || !strings.Contains(got, "patch pair c0:00:00:00:00:03 --legacy\n") {
+		t.Errorf("got %q, want a note for b and one with --legacy for c", got)
+	}
+}

@@ -22,6 +22,7 @@ func backupCommand() *cobra.Command {
 		Use: "backup FILE", Short: "Write a node's identity and configuration into an encrypted file",
 		Long: `Writes the folder of a node into one encrypted file, for the day on which its disk is lost: keys, certificate, node.yaml, cluster.yaml.
 Its data are not in it: an old copy of them would contradict the ledger. The passphrase is made here and shown once.
+The keys of paired patches are not in it either: they belong to one adapter, so a new Raspberry Pi pairs each patch again.
 Once after the set-up is enough, and again after a change of node.yaml.`,
 		Example: "  sudo statnet backup /media/usb/gw-1.age",
 		Args:    cli.Exactly[*cobra.Command](1, "FILE", "statnet backup gw-1.age"),
@@ -47,7 +48,8 @@ Once after the set-up is enough, and again after a change of node.yaml.`,
 			if err := errors.Join(writeBackup(file, passphrase, s.Node), file.Sync(), file.Close(), disk.LikeFolder(args[0])); err != nil {
 				return errors.Join(err, os.Remove(args[0]))
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s has the identity of %s\npassphrase: %s\nWrite it down, and keep it apart from the file: it is stored nowhere.\n", args[0], s.Node.Path(), passphrase)
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s has the identity of %s\npassphrase: %s\nWrite it down, and keep it apart from the file: it is stored nowhere.\n%s",
+				args[0], s.Node.Path(), passphrase, pairAgain(s.Node))
 			return err
 		},
 	}
@@ -73,7 +75,7 @@ The old disk must not run any more: a second machine with one identity is turned
 			if err := printInstalled(cmd, n, to); err != nil {
 				return err
 			}
-			_, err = fmt.Fprintln(cmd.OutOrStdout(), "note:", lost(n.Role))
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "note: %s\n%s", lost(n.Role), pairAgain(n))
 			return err
 		},
 	}
