@@ -14,7 +14,9 @@ keys:
   record_key_file: record.key
 proofs: {manifest: keys/manifest.json} # keys/NAME.pk and keys/NAME.vk beside it
 flush_interval: 1m # a power cut loses at most this much
-radio: {adapter: hci0} # for patches with an address; without it the first adapter
+radio: # for patches with an address
+  stack: kernel # beside bluetoothd; hci takes the adapter for itself and cannot encrypt
+  adapter: hci0 # without it the first adapter
 patches:
   # A synthetic heart, to try a cluster without patients.
   - id: patch-1
@@ -29,5 +31,6 @@ patches:
     patient: p-0003
     source: {kind: rr, file: beats.csv, start: 2026-11-20T00:00:00Z}
   # A Bluetooth patch: statnet patch scan shows addresses, patch list profiles.
-  - {id: patch-4, patient: p-0004, address: "c0:11:22:33:44:55", address_type: random, profile: polar-pmd}
+  # After statnet patch pair, paired: true requires an encrypted link.
+  - {id: patch-4, patient: p-0004, address: "c0:11:22:33:44:55", address_type: random, profile: polar-pmd, paired: true}
 renew: {issuer: op-1, address: "ca.example.org:7301"}

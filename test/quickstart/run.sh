@@ -61,6 +61,10 @@ pid_of() { service "$1" MainPID; }
 takes_part() { service "$1" StatusText | grep 'takes part'; }
 waits() { service "$1" StatusText | grep 'waits for the rest of the cluster' || fail "$1 does not say that it waits"; }
 
+# capabilities NAME MASK: the process of its service can have no other capabilities than these.
+capabilities() { inside "$1" grep "^CapBnd:.0*$2\$" "/proc/$(pid_of "$1")/status" || fail "$1 does not have the capabilities $2"; }
+dropins=/etc/systemd/system/statnet-gateway.service.d
+
 # answered FLAG…: the manual's question, asked once, has a proven answer of all gateways. Its timeout allows
 # for thirteen machines on two busy processors. answer_is_complete is the same, or the end.
 answered() {
@@ -76,7 +80,7 @@ machines admin dr-a gw-4 "${nodes[@]}"
 step "the package"
 # What its scripts call comes with packages that every machine has, or with those that it needs.
 needs=$(dpkg-deb --field "$package" Depends | tr -d ',|')
-scripts=$(dpkg-deb --info "$package" postinst prerm)
+scripts=$(dpkg-deb --info "$package" postinst prerm postrm)
 for program in systemd-sysusers systemctl install; do
 	grep -qw -- "$program" <<< "$scripts" || fail "no script calls $program"
 	for owner in $(dpkg --search "*bin/$program" | cut -d: -f1 | sort -u); do
@@ -121,6 +125,7 @@ cat "$base/answer"
 
 step "the next package, machine by machine, while questions are asked"
 version=$(dpkg-deb --field "$next" Version)
+inside gw-2 sed -i /^radio:/d /etc/statnet/node.yaml # as released builds wrote it: raw HCI
 # updated NAME: its service runs the new program, and takes part.
 updated() { inside "$1" "/proc/$(pid_of "$1")/exe" version | grep "version  *$version" && { [ "$1" = admin ] || takes_part "$1"; }; }
 (
@@ -138,6 +143,14 @@ for name in gw-1 v1 s1 v2 gw-2 s2 v3 s3 v4 gw-3 admin dr-a; do
 done
 touch "$base/updated"
 wait "$asking"
+
+step "a gateway keeps raw HCI until it moves to the kernel stack"
+capabilities gw-1 0
+capabilities gw-2 3000
+inside gw-2 test -d /run/statnet-radio
+on gw-2 "echo 'radio: {stack: kernel}' | sudo tee --append /etc/statnet/node.yaml; $(block 'Bluetooth patches' 3 | grep statnet)"
+capabilities gw-2 0
+inside gw-2 test ! -e /run/statnet-radio -a ! -e "$dropins"
 
 step "a gateway is down"
 on gw-1 "sudo systemctl stop statnet-gateway"
@@ -181,6 +194,8 @@ await on dr-a "(statnet status || true) | grep 'gateway/gw-4.*attached_to'" # it
 on gw-4 "sudo statnet doctor" > "$base/said" 2>&1 || fail "$(cat "$base/said")"
 
 step "a node that cannot start leaves no half package behind"
+on gw-4 "sudo sed -i /^radio:/d /etc/statnet/node.yaml"
 on gw-4 "echo 'wrong: yes' | sudo tee --append /etc/statnet/node.yaml; sudo timeout 120 dpkg --install statnet_any.deb"
-on gw-4 "dpkg --status statnet | grep 'install ok installed'; sudo timeout 120 dpkg --remove statnet"
+on gw-4 "dpkg --status statnet | grep 'install ok installed'; test -s $dropins/10-raw-hci.conf; sudo timeout 120 dpkg --remove statnet"
+on gw-4 "test ! -e $dropins; sudo timeout 120 dpkg --purge statnet; sudo test -s /etc/statnet/record.key"
 step "all as the manual says"
