@@ -4,13 +4,14 @@
 
 # Checked against bytes of real devices: Polar H10, H7.
 - {id: heart-rate-service, kind: heart-rate, match: {services: ["180d"]}, data: {char: "2a37"}}
-# Not verified: the name is assumed. RR in milliseconds instead of 1/1024 s.
-- {id: heartypatch, kind: heart-rate, match: {name_prefix: "Heartypatch"}, data: {char: "2a37"}, rr_per_s: 1000}
+# Not verified. RR in milliseconds instead of 1/1024 s.
+- {id: heartypatch, kind: heart-rate, match: {name_prefix: "HeartyPatch"}, data: {char: "2a37"}, rr_per_s: 1000}
 # Checked against bytes of a real Polar H10.
 - id: polar-pmd
   match: {name_prefix: "Polar H10"}
   mtu: 232
   rate_hz: 130
+  sleep_s: 120 # it streams off the body, too, until it is disconnected
   control: {char: "fb005c81-02e7-f387-1cad-8acd2d8df0c8", reply: indicate}
   data: {char: "fb005c82-02e7-f387-1cad-8acd2d8df0c8"}
   start: [{write: "0200 0001 8200 0101 0e00", expect: "f0 02 00 00"}]
@@ -33,15 +34,22 @@
     match: [{at: 0, mask: 0xff, eq: 2}, {at: 1, mask: 0xff, eq: 0x63}]
     time: {at: 2, type: u32le, unit_ns: 1000000, of: first}
     samples: {at: 6, type: i32le, nv: 381}
-# Not verified: custom firmware, scale and rate assumed.
+# Not verified: custom firmware, scale assumed. Firmware 0.9.0 sends 16 samples
+# behind microseconds; earlier firmware sends milliseconds, at an assumed rate.
 - id: movesense-ble-ecg
   match: {services: ["1859"]}
-  mtu: 39
-  rate_hz: 125
+  mtu: 43
+  rate_hz: 250
   data: {char: "2bf1"}
   frame:
-    time: {at: 0, type: u32le, unit_ns: 1000000, of: last}
-    samples: {at: 4, type: i16le, nv: 381, invalid: -32768}
+    len: 40
+    time: {at: 0, type: u64le, unit_ns: 1000, of: last}
+    samples: {at: 8, type: i16le, nv: 381, invalid: -32768}
+  fallback:
+    rate_hz: 125
+    frame:
+      time: {at: 0, type: u32le, unit_ns: 1000000, of: last}
+      samples: {at: 4, type: i16le, nv: 381, invalid: -32768}
 # Not verified: rate and scale from its register values. Nothing is ever written
 # to it: a write to 1424 would switch it to another signal.
 - id: healthypi-v4

@@ -261,8 +261,8 @@ func TestWhatIsNoOrder(t *testing.T) {
 }
 
 func TestDrops(t *testing.T) {
-	r := bytes.NewReader(append(Drop{Patch: 0x102}.Append(Drop{Patch: 3}.Append(nil)), 2, 0, 0, 1))
-	for _, want := range []Drop{{3}, {0x102}} {
+	r := bytes.NewReader(append(Drop{Patch: 0x102, Sleep: true}.Append(Drop{Patch: 3}.Append(nil)), 3, 0, 0, 1))
+	for _, want := range []Drop{{3, false}, {0x102, true}} {
 		if got, err := ReadDrop(r); err != nil || got != want {
 			t.Errorf("ReadDrop = %v, %v, want %v", got, err, want)
 		}

@@ -56,6 +56,7 @@ type OrderPatch struct {
 	Start         []Write        `json:"start,omitempty"`
 	Stop          []Write        `json:"stop,omitempty"`
 	DelayMS       int            `json:"delay_ms,omitempty"` // not dialled earlier than so long after the start
+	SleepMS       int            `json:"sleep_ms,omitempty"` // not dialled for so long after a Drop with Sleep
 	StallMS       int            `json:"stall_ms"`           // without a value of the main stream, after the first: stalled
 	FramesPerMin  int            `json:"frames_per_min"`     // nominal, of the main stream; four times as many for 10 s is a flood
 }
@@ -174,6 +175,8 @@ func (p OrderPatch) validate() error {
 		return fmt.Errorf("stall_ms %d, want 100 to 60000", p.StallMS)
 	case p.DelayMS < 0 || p.DelayMS > 600_000:
 		return fmt.Errorf("delay_ms %d, want 0 to 600000", p.DelayMS)
+	case p.SleepMS < 0 || p.SleepMS > 600_000:
+		return fmt.Errorf("sleep_ms %d, want 0 to 600000", p.SleepMS)
 	case p.FramesPerMin < 1 || p.FramesPerMin > 60_000:
 		return fmt.Errorf("frames_per_min %d, want 1 to 60000", p.FramesPerMin)
 	case len(p.Subscriptions) == 0 || len(p.Subscriptions) > 4:
@@ -203,11 +206,20 @@ func (p OrderPatch) validate() error {
 
 // Drop is what a parent may send behind the order, any number of times: the
 // link of one patch is to be dropped and dialled anew, because what it sends
-// cannot be read. On the wire: u8 1, u16 patch.
-type Drop struct{ Patch uint16 }
+// cannot be read or so that it can sleep. On the wire: u8 1, or 2 with Sleep; u16 patch.
+type Drop struct {
+	Patch uint16
+	Sleep bool // the patch is left alone for its SleepMS
+}
 
 // Append appends the message to b.
-func (d Drop) Append(b []byte) []byte { return le.AppendUint16(append(b, 1), d.Patch) }
+func (d Drop) Append(b []byte) []byte {
+	kind := byte(1)
+	if d.Sleep {
+		kind = 2
+	}
+	return le.AppendUint16(append(b, kind), d.Patch)
+}
 
 // ReadDrop reads one. io.EOF means that the parent is gone; anything but a
 // message is ErrOrder.
@@ -216,8 +228,8 @@ func ReadDrop(r io.Reader) (Drop, error) {
 	if _, err := io.ReadFull(r, b[:]); err != nil {
 		return Drop{}, err
 	}
-	if b[0] != 1 {
+	if b[0] != 1 && b[0] != 2 {
 		return Drop{}, fmt.Errorf("%w: message %d", ErrOrder, b[0])
 	}
-	return Drop{Patch: le.Uint16(b[1:])}, nil
+	return Drop{Patch: le.Uint16(b[1:]), Sleep: b[0] == 2}, nil
 }

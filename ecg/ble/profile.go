@@ -29,6 +29,15 @@ type Profile struct {
 	Gap     Seconds `yaml:"gap_s" example:"0.5" doc:"silence that is a gap of a device that sends neither seq nor time, 0.2 to 10. Default: 0.5"`
 	Resend  Seconds `yaml:"resend_s" example:"0" doc:"how far back the device sends again after a reconnect, 0 to 600. Default: 0"`
 	RRPerS  int     `yaml:"rr_per_s" example:"1024" doc:"heart-rate: units of an RR interval in a second, 100 to 100000. Default: 1024"`
+
+	Sleep    Seconds  `yaml:"sleep_s" example:"120" doc:"samples: how long the device is left disconnected after an hour without heartbeats, so that it can fall asleep, 0 to 600. Default: 0, it stays connected"`
+	Fallback Fallback `yaml:"fallback" example:"{rate_hz: 125, frame: {samples: {type: i16le, nv: 1000}}}" doc:"samples: the format of other firmware, whose frames do not have frame.len"`
+}
+
+// Fallback is a second format of the same device. See [Profile.ForFrame].
+type Fallback struct {
+	RateHz int    `yaml:"rate_hz" required:"true" example:"125" doc:"nominal samples a second, 100 to 1000"`
+	Frame  Layout `yaml:"frame" required:"true" example:"{samples: {type: i16le, nv: 1000}}" doc:"what lies where in a notification"`
 }
 
 // Match recognises a device while scanning. An empty Match matches nothing.
@@ -97,6 +106,9 @@ type SamplePlace struct {
 // clock.
 const DefaultGap = Seconds(500e6)
 
+// MaxSleep bounds [Profile.Sleep].
+const MaxSleep = Seconds(600e9)
+
 // WithDefaults fills absent fields.
 func (p Profile) WithDefaults() Profile {
 	p.Kind = cmp.Or(p.Kind, Samples)
@@ -104,6 +116,20 @@ func (p Profile) WithDefaults() Profile {
 	p.Gap = cmp.Or(p.Gap, DefaultGap)
 	p.RRPerS = cmp.Or(p.RRPerS, 1024)
 	return p
+}
+
+// ForFrame returns the profile that reads a device whose first notification is
+// value: p itself, or p with the rate and layout of its fallback.
+func (p Profile) ForFrame(value []byte) (chosen Profile, fallback bool) {
+	if !p.hasFallback() || len(value) == p.Frame.Len {
+		return p, false
+	}
+	p.RateHz, p.Frame, p.Fallback = p.Fallback.RateHz, p.Fallback.Frame, Fallback{}
+	return p, true
+}
+
+func (p Profile) hasFallback() bool {
+	return p.Fallback.RateHz != 0 || p.Fallback.Frame.Samples.Type.Bytes != 0
 }
 
 // Recognises reports whether a scanned device is of this profile: the name
@@ -132,7 +158,10 @@ func (p Profile) framesPerMin() int {
 
 // Order is what the child must know to serve a patch of this profile.
 func (p Profile) Order(index uint16, a Address, random bool) OrderPatch {
-	o := OrderPatch{Index: index, Address: a, Random: random, MTU: p.MTU, StallMS: 2000, FramesPerMin: p.framesPerMin()}
+	o := OrderPatch{Index: index, Address: a, Random: random, MTU: p.MTU, StallMS: 2000, SleepMS: int(p.Sleep / 1e6), FramesPerMin: p.framesPerMin()}
+	if other, ok := p.ForFrame(nil); ok {
+		o.FramesPerMin = max(o.FramesPerMin, other.framesPerMin())
+	}
 	o.Subscriptions = []Subscription{{Char: p.Data.Char, Stream: StreamECG}}
 	if p.Kind == HeartRate {
 		o.Subscriptions[0].Stream, o.StallMS = StreamHeartRate, 5000

@@ -30,9 +30,29 @@ func (p Profile) Faults() []Fault {
 		c.heartRate(p)
 		return c.faults
 	}
-	c.when(p.RateHz < 100 || p.RateHz > 1000, "rate_hz", "rate_hz: 130", "%d is not between 100 and 1000", p.RateHz)
-	c.layout(p.Frame, p.MTU)
+	c.when(p.Sleep < 0 || p.Sleep > MaxSleep, "sleep_s", "sleep_s: 120", "%g is not between 0 and 600", float64(p.Sleep)/1e9)
+	c.format(p.RateHz, p.Frame, p.MTU)
+	if p.hasFallback() {
+		c.fallback(p)
+	}
 	return c.faults
+}
+
+func (c *checker) format(rateHz int, f Layout, mtu int) {
+	c.when(rateHz < 100 || rateHz > 1000, "rate_hz", "rate_hz: 130", "%d is not between 100 and 1000", rateHz)
+	c.layout(f, mtu)
+}
+
+func (c *checker) fallback(p Profile) {
+	c.when(p.Frame.Len == 0, "frame.len", "len: 40", "required with a fallback, which reads the frames of other lengths")
+	var own checker
+	own.format(p.Fallback.RateHz, p.Fallback.Frame, p.MTU)
+	for _, f := range own.faults {
+		if f.Key != "mtu" {
+			f.Key = "fallback." + f.Key
+		}
+		c.faults = append(c.faults, f)
+	}
 }
 
 type checker struct{ faults []Fault }
@@ -55,6 +75,8 @@ func (c *checker) steps(key string, steps []Step, reply string) {
 
 func (c *checker) heartRate(p Profile) {
 	c.when(p.RateHz != 0, "rate_hz", "", "has no meaning for kind heart-rate")
+	c.when(p.Sleep != 0, "sleep_s", "", "has no meaning for kind heart-rate")
+	c.when(p.hasFallback(), "fallback", "", "has no meaning for kind heart-rate")
 	f := p.Frame
 	used := f.Len != 0 || len(f.Match) > 0 || f.Seq.Type.Bytes != 0 || f.Time.Type.Bytes != 0 || f.Samples.Type.Bytes != 0
 	c.when(used, "frame", "", "has no meaning for kind heart-rate")

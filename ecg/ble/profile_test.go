@@ -36,10 +36,16 @@ func TestBuiltinProfilesAreValid(t *testing.T) {
 		t.Errorf("built-in profiles are %s, want %s", got, want)
 	}
 	h10 := builtin(t, "polar-pmd").Order(0, Address{0xc0}, true)
-	if h10.MTU != 232 || h10.FramesPerMin != 107 || h10.Reply != "indicate" || len(h10.Subscriptions) != 3 ||
+	if h10.MTU != 232 || h10.SleepMS != 120_000 || h10.FramesPerMin != 107 || h10.Reply != "indicate" || len(h10.Subscriptions) != 3 ||
 		fmt.Sprintf("%x", []byte(h10.Start[0].Value)) != "02000001820001010e00" || fmt.Sprintf("%x", []byte(h10.Start[0].Expect)) != "f0020000" {
 		t.Errorf("order for an H10 = %+v", h10)
 	}
+}
+
+// olderMovesense is the profile of firmware before 0.9.0.
+func olderMovesense(t testing.TB) Profile {
+	p, _ := builtin(t, "movesense-ble-ecg").ForFrame(make([]byte, 36))
+	return p
 }
 
 const good = `- {id: x, mtu: 41, rate_hz: 250, data: {char: "2a37"}, frame: {samples: {at: 6, type: i16le, nv: 1000}}}`
@@ -50,6 +56,10 @@ func TestProfilesAreRefused(t *testing.T) {
 	}
 	for name, tt := range map[string]struct{ old, new, want string }{
 		"unknown key":              {"mtu: 41", "mtu: 41, mut: 3", "patches.yaml:1:20: [0].mut: unknown key"},
+		"fallback without len":     {"mtu: 41", "mtu: 41, fallback: {rate_hz: 125, frame: {samples: {type: i16le, nv: 1}}}", "[0].frame.len: required with a fallback"},
+		"fallback too slow":        {"mtu: 41", "mtu: 41, fallback: {rate_hz: 99, frame: {samples: {type: i16le, nv: 1}}}", "[0].fallback.rate_hz: 99 is not between"},
+		"fallback without samples": {"mtu: 41", "mtu: 41, fallback: {rate_hz: 125, frame: {len: 4}}", "[0].fallback.frame.samples: required"},
+		"sleep too long":           {"mtu: 41", "mtu: 41, sleep_s: 601", "[0].sleep_s: 601 is not between"},
 		"duplicate key":            {"mtu: 41", "mtu: 41, mtu: 42", "[0].mtu: duplicate key"},
 		"unquoted UUID":            {`"2a37"`, "2a37", "[0].data.char: not in quotes"},
 		"UUID read as a number":    {`"2a37"`, "2010", "[0].data.char: not in quotes"},

@@ -157,7 +157,7 @@ func seqOnly(bits int) Profile {
 
 func TestEveryRunKeepsItsLaws(t *testing.T) {
 	profiles := map[string]Profile{"seq and ms clock": builtin(t, "statnet-patch"), "ns clock": builtin(t, "polar-pmd"),
-		"ms clock of last": builtin(t, "movesense-ble-ecg"), "neither": builtin(t, "healthypi-v4"), "seq of 8 bits": seqOnly(8), "seq of 16 bits": seqOnly(16)}
+		"µs clock of last": builtin(t, "movesense-ble-ecg"), "ms clock of last": olderMovesense(t), "neither": builtin(t, "healthypi-v4"), "seq of 8 bits": seqOnly(8), "seq of 16 bits": seqOnly(16)}
 	for name, p := range profiles {
 		t.Run(name, func(t *testing.T) {
 			seeds := uint64(10)
@@ -265,8 +265,8 @@ func rrErrors(t *testing.T, d *device, minutes int) (rms, most float64) {
 
 // TestClockOfMilliseconds: intervals are 35 times better than the clock's steps.
 func TestClockOfMilliseconds(t *testing.T) {
-	for _, id := range []string{"statnet-patch", "movesense-ble-ecg", "movesense-gsp"} {
-		p := builtin(t, id)
+	for _, p := range []Profile{builtin(t, "statnet-patch"), olderMovesense(t), builtin(t, "movesense-gsp")} {
+		id := p.ID
 		rms, most := rrErrors(t, newDevice(&p, 3, 16), 15)
 		t.Logf("%s: interval error %.4f ms rms, %.4f ms at most", id, rms, most)
 		if rms > 0.01 || most > 0.05 {
@@ -339,7 +339,7 @@ func TestLabelsFollowTheWall(t *testing.T) {
 
 // TestNarrowClocksWrap: 16 bits of milliseconds wrap every 65 s.
 func TestNarrowClocksWrap(t *testing.T) {
-	p := builtin(t, "movesense-ble-ecg")
+	p := olderMovesense(t)
 	p.Frame.Time.Type.Bytes = 2
 	d := newDevice(&p, 1, 16)
 	r := record(t, d, Resume{})

@@ -35,8 +35,10 @@ const (
 	WrongStart       Fault = "wrongstart" // the victim is a Polar H10 that refuses to start
 	SmallMTU         Fault = "mtu23"
 	NoCharacteristic Fault = "nochar"
-	Pairing          Fault = "pairing" // the victim refuses commands until it is paired
-	Late             Fault = "late"    // its first data come 30 s after the start command
+	Pairing          Fault = "pairing"  // the victim refuses commands until it is paired
+	Security         Fault = "security" // it sends a Security Request, and leaves without pairing
+	Slow             Fault = "slow"     // it is a Polar H10 that takes half a second for each request
+	Late             Fault = "late"     // its first data come 30 s after the start command
 )
 
 // cycles is how many links Cycle kills.
@@ -45,7 +47,7 @@ const cycles = 20
 // Faults lists all of them.
 func Faults() []Fault {
 	return []Fault{None, Kill, Unplug, Unsolicited, ShortACL, Signal, EmptyATT, ShortNotify, Drop, Flooding, Stall, Rubbish, Repeat,
-		ConnFail, Cycle, Crash, WrongStart, SmallMTU, NoCharacteristic, Pairing, Late}
+		ConnFail, Cycle, Crash, WrongStart, SmallMTU, NoCharacteristic, Pairing, Security, Slow, Late}
 }
 
 // crashers are L2CAP bytes that kill go-ble: header, then what is too short.

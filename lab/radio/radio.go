@@ -112,6 +112,10 @@ func (r *Radio) patchConfig(i int) (patch.Config, error) {
 		p.NoData = true
 	case Pairing:
 		p.Pairing = true
+	case Security:
+		p.Security = true
+	case Slow:
+		p.Kind, p.RateMilliHz, p.RoundTrip = patch.PolarPMD, 0, 500*time.Millisecond
 	case Late:
 		p.First = 30 * time.Second
 	case Repeat:

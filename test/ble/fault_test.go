@@ -115,7 +115,7 @@ func TestFaults(t *testing.T) {
 				if c.fault != radio.None && i == 0 && l.lost == 0 && len(d.causes(0)) == 0 {
 					t.Error("the victim lost nothing: did the fault happen?")
 				}
-				if l.first-d.missed > 2*time.Second+3*d.busy() || l.last < whole-500*time.Millisecond || l.twice != 0 {
+				if l.first > 2*time.Second+3*d.busy() || l.last < whole-500*time.Millisecond || l.twice != 0 {
 					t.Errorf("patch %d: data from %v to %v, %d frames twice; events %s", i, l.first, l.last, l.twice, d.story())
 				}
 				t.Logf("patch %d: lost %d samples in %d gaps", i, l.lost*perFrame, l.gaps)

@@ -68,7 +68,6 @@ type driver struct {
 	values   map[uint16][]value // by patch, main stream
 	events   []event
 	children int
-	missed   time.Duration // until when children were discounted
 	stderr   *testkit.Log
 	cpu      time.Duration // of ended children
 }
@@ -78,7 +77,7 @@ type value struct {
 	b  []byte
 }
 
-// newRadio is one for a machine that runs many tests at once.
+// newRadio starts the patches, or skips a test that cannot run here.
 func newRadio(t testing.TB, cfg radio.Config) *radio.Radio {
 	t.Helper()
 	needShim(t)
@@ -86,7 +85,6 @@ func newRadio(t testing.TB, cfg radio.Config) *radio.Radio {
 	if err != nil {
 		t.Fatal(err)
 	}
-	radio.Air.Delay = 50 * time.Millisecond
 	return radio
 }
 
@@ -161,7 +159,6 @@ func (d *driver) child(ctx context.Context) error {
 		return err
 	}
 	defer r.Close()
-	begin := len(d.events)
 	cmd := exec.Command(binary, "radio")
 	cmd.Env = []string{"LOGXI=*=OFF", "GOTRACEBACK=single"}
 	cmd.ExtraFiles = []*os.File{w}
@@ -188,27 +185,7 @@ func (d *driver) child(ctx context.Context) error {
 	_ = cmd.Wait()
 	d.cpu += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	<-ended
-	d.discount(begin)
 	return readErr
-}
-
-// discount forgets a child that ended, as it should, because the library missed
-// a connection before any patch streamed: that is this machine being busy, and
-// no fault of the test.
-func (d *driver) discount(begin int) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	wedged := false
-	for _, e := range d.events[begin:] {
-		wedged = wedged || e.Kind == ble.KindExit && e.Cause == ble.CauseDialWedged
-		if e.Kind == ble.KindUp {
-			return
-		}
-	}
-	if wedged && d.radio.Config.Fault != radio.ConnFail {
-		d.children--
-		d.missed = time.Since(d.start)
-	}
 }
 
 // busy is how much longer than 100 ms the first child took until it had its

@@ -2,6 +2,7 @@ package ble
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,24 +42,50 @@ func TestEightFastPatches(t *testing.T) {
 	}
 }
 
-// TestFailingConnections: for 8 s from the start every connection fails. The
-// library hangs; children end themselves; everybody is up 7 s after it is over.
+// TestFailingConnections: for 8 s from the start every connection fails. The child
+// goes on, and every patch is up with its next attempt.
 func TestFailingConnections(t *testing.T) {
 	full(t)
 	t.Parallel()
-	d := drive(t, radio.Config{Fault: radio.ConnFail}, 18*time.Second)
+	d := driveUntil(t, radio.Config{Fault: radio.ConnFail}, nil, func(d *driver) bool { return d.flows(0) && d.flows(1) && d.flows(2) })
 	for i := range d.radio.Patches {
-		l := d.lossOf(i)
-		if l.frames == 0 || l.first > 15*time.Second || l.lost != 0 {
-			t.Errorf("patch %d: first data at %v, %d frames lost; want all up within 15 s\n%s", i, l.first, l.lost, d.story())
+		if l := d.lossOf(i); l.first > 15*time.Second || l.lost != 0 || d.children != 1 {
+			t.Errorf("patch %d: first data at %v, %d frames lost, %d children; want all up within 15 s\n%s", i, l.first, l.lost, d.children, d.story())
 		}
 	}
-	for _, e := range d.events {
-		if e.Kind == ble.KindExit && e.Cause != ble.CauseDialWedged {
-			t.Errorf("exit cause %v, want %v", e.Cause, ble.CauseDialWedged)
+	t.Logf("all up at %v", max(d.upAt(0), d.upAt(1), d.upAt(2)))
+}
+
+// TestAbsentPatchesDelayNobody: the adapter is never asked to connect to a patch that
+// does not advertise, which would occupy it for seconds.
+func TestAbsentPatchesDelayNobody(t *testing.T) {
+	t.Parallel()
+	addAbsent := func(o *ble.Order) {
+		for i := range 6 {
+			absent := o.Patches[0]
+			absent.Index, absent.Address[1] = uint16(1+i), byte(i)
+			o.Patches = append(o.Patches, absent)
 		}
+		o.Patches[0].DelayMS = 200 // the others are waited for first
 	}
-	t.Logf("%d restarts, all up at %v", d.children-1, d.lossOf(2).first)
+	d := driveUntil(t, radio.Config{Patches: 1, Fault: radio.Kill, At: time.Second, RateHz: calm}, addAbsent, func(d *driver) bool { return d.ups(0) == 2 })
+	const createConnection = 0x200d
+	if got := d.radio.Air.Counts().Opcodes[createConnection]; got != 2 || d.children != 1 {
+		t.Errorf("%d attempts to connect by %d children, want 2 by 1%s", got, d.children, d.story())
+	}
+	t.Logf("up at %v", d.upAt(0))
+}
+
+// TestSlowPolar: an H10 that takes half a second for each request streams over its first
+// link, and the other patches do not wait for it.
+func TestSlowPolar(t *testing.T) {
+	t.Parallel()
+	d := driveUntil(t, radio.Config{Fault: radio.Slow, RateHz: calm}, nil, func(d *driver) bool { return d.flows(0) || len(d.causes(0)) > 0 })
+	if len(d.causes(0)) != 0 || max(d.upAt(1), d.upAt(2)) > d.upAt(0) {
+		t.Errorf("want the slow patch up last, and no link ended:%s", d.story())
+	}
+	d.undisturbed(t, 1, 2)
+	t.Logf("slow patch up at %v, the others at %v and %v", d.upAt(0), d.upAt(1), d.upAt(2))
 }
 
 // TestCycle: twenty links lost in 14 s are twenty gaps, and everybody is back.
@@ -87,6 +114,7 @@ func TestRefusedPatches(t *testing.T) {
 		radio.WrongStart:       ble.CauseStart,
 		radio.SmallMTU:         ble.CauseMTU,
 		radio.NoCharacteristic: ble.CauseCharacteristic,
+		radio.Security:         ble.CausePairing,
 		radio.Pairing:          ble.CausePairing,
 	} {
 		t.Run(string(fault), func(t *testing.T) {
@@ -97,6 +125,12 @@ func TestRefusedPatches(t *testing.T) {
 			causes := d.causes(0)
 			if slices.ContainsFunc(causes, func(c ble.Cause) bool { return c != want }) {
 				t.Errorf("causes = %v, want %v each time\n%s", causes, want, d.story())
+			}
+			if want == ble.CausePairing && !strings.Contains(d.story(), "statnet patch pair c0:de:00:00:00:01") {
+				t.Errorf("events do not name the command that pairs:%s", d.story())
+			}
+			if fault == radio.Security && d.radio.Patches[0].Counts().Refusals == 0 {
+				t.Error("the patch got no well-formed refusal of its Security Request")
 			}
 			if n := len(d.values[0]); n != 0 {
 				t.Errorf("%d values of a refused patch", n)
@@ -140,9 +174,7 @@ func TestPolar(t *testing.T) {
 	d := driveUntil(t, radio.Config{Kind: patch.PolarPMD}, nil, func(d *driver) bool { return d.flows(0) && d.flows(1) && d.flows(2) })
 	for i := range d.radio.Patches {
 		values := d.values[uint16(i)]
-		// go-ble may hang while it connects one patch. The child then ends and begins anew,
-		// which costs the others the frames of that moment.
-		if missing := missingIn(patch.PolarPMD, values); missing != 0 && d.children == 1 {
+		if missing := missingIn(patch.PolarPMD, values); missing != 0 || d.children != 1 {
 			t.Errorf("patch %d: %d frames are missing\n%s", i, missing, d.story())
 		}
 		for _, v := range values {

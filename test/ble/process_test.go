@@ -18,7 +18,6 @@ import (
 func connected(t *testing.T, cfg radio.Config) *gateway {
 	t.Helper()
 	radio := newRadio(t, cfg)
-	radio.Air.Delay = 200 * time.Millisecond // nothing here is about losses
 	g := startGateway(t, radio)
 	g.await(t, "all patches connected", 10*time.Second, func() bool { return g.connections() == 3 })
 	return g

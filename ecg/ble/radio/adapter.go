@@ -30,15 +30,24 @@ type adapter struct {
 	links map[*link]bool // that are up, for their reasons
 }
 
-// device is what a child uses of *linux.Device.
+// device connects and scans. Dial may be called for several patches at once.
 type device interface {
 	Dial(ctx context.Context, a goble.Addr) (goble.Client, error)
 	Scan(ctx context.Context, allowDup bool, h goble.AdvHandler) error
 }
 
+// rawDevice is the library's device with a Dial of our own.
+type rawDevice struct {
+	*rawDialer[*hci.Conn]
+	scanner *linux.Device
+}
+
+func (d rawDevice) Scan(ctx context.Context, allowDup bool, h goble.AdvHandler) error {
+	return d.scanner.Scan(ctx, allowDup, h)
+}
+
 // controller is what a child uses of *hci.HCI.
 type controller interface {
-	Option(opts ...goble.Option) error
 	Send(c hci.Command, r hci.CommandRP) error
 	Done() <-chan bool
 }
@@ -74,9 +83,14 @@ func within(d time.Duration, done <-chan error) error {
 func open(n int, timeout time.Duration) (*adapter, error) {
 	a := &adapter{links: map[*link]bool{}}
 	var dev *linux.Device
+	dialer := newRawDialer[*hci.Conn]()
 	opened := guard(func() (err error) {
-		dev, err = linux.NewDeviceWithName("statnet", goble.OptDeviceID(n), goble.OptDisconnectHandler(a.disconnected))
-		return err
+		dev, err = linux.NewDeviceWithName("statnet", goble.OptDeviceID(n), goble.OptDisconnectHandler(a.disconnected),
+			deliverConnections(dialer.conns)) // last: the library returns only the last option's error
+		if err != nil {
+			return err
+		}
+		return dialer.tap.insert(dev.HCI)
 	})
 	name := fmt.Sprintf("hci%d", n)
 	if n == ble.FirstAdapter {
@@ -85,7 +99,8 @@ func open(n int, timeout time.Duration) (*adapter, error) {
 	if err := within(timeout, opened); err != nil {
 		return nil, fmt.Errorf("open %s: %w", name, err)
 	}
-	a.dev, a.hci = dev, dev.HCI
+	a.dev, a.hci, dialer.hci = rawDevice{dialer, dev}, dev.HCI, dev.HCI
+	go dialer.run()
 	if b, err := net.ParseMAC(dev.Address().String()); err == nil && len(b) == 6 {
 		a.address = ble.Address(b)
 	}
@@ -94,15 +109,6 @@ func open(n int, timeout time.Duration) (*adapter, error) {
 
 // gone is closed when the adapter is.
 func (a *adapter) gone() <-chan bool { return a.hci.Done() }
-
-// prepare sets the connection parameters: 30 to 50 ms interval, 4 s
-// supervision. Dial leaves its address type in them, so each Dial needs this.
-func (a *adapter) prepare() error {
-	return a.hci.Option(goble.OptConnParams(cmd.LECreateConnection{
-		LEScanInterval: 0x60, LEScanWindow: 0x30,
-		ConnIntervalMin: 0x18, ConnIntervalMax: 0x28, SupervisionTimeout: 0x190,
-	}))
-}
 
 // peer is an address as the library wants it.
 func peer(a ble.Address, random bool) goble.Addr {

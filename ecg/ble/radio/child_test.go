@@ -118,10 +118,10 @@ func TestWhatTheParentSays(t *testing.T) {
 	}{
 		{"nothing", nil, 0, true},
 		{"two drops, and one of a patch that is not here", say(3, 3, 9), 1, true},
-		{"rubbish", append(say(3), 2, 0, 0), 1, false},
+		{"rubbish", append(say(3), 3, 0, 0), 1, false},
 	} {
 		c := childOf(&library{})
-		c.drops = map[uint16]chan struct{}{3: make(chan struct{}, 1)}
+		c.drops = map[uint16]chan ble.Drop{3: make(chan ble.Drop, 1)}
 		stopped := false
 		c.readParent(bytes.NewReader(tt.in), func() { stopped = true })
 		if len(c.drops[3]) != tt.dropped || stopped != tt.stopped || len(c.over) == 1 == tt.stopped {

@@ -25,7 +25,7 @@ const (
 type connector struct {
 	child *child
 	patch ble.OrderPatch
-	drop  <-chan struct{} // the parent cannot read what the patch sends
+	drop  <-chan ble.Drop // the parent wants the link ended
 }
 
 // run keeps the patch connected until ctx is cancelled.
@@ -67,6 +67,7 @@ func (k *connector) connect(ctx context.Context) (streamed time.Duration) {
 	if client == nil {
 		return 0
 	}
+	discard(k.drop) // it was meant for an earlier link
 	l := newLink(k, client)
 	k.child.adapter.track(l, true)
 	defer k.child.adapter.track(l, false)
@@ -76,39 +77,34 @@ func (k *connector) connect(ctx context.Context) (streamed time.Duration) {
 	}
 	streamed = l.streamed()
 	l.stop()
-	l.end(cause, text)
+	l.end(l.blamePairing(cause, text))
+	if l.sleep {
+		pause(ctx, time.Duration(k.patch.SleepMS)*time.Millisecond)
+	}
 	return streamed
 }
 
-// dial connects, one connector at a time. It returns nil if the patch was not
-// reached, and ends the child if the library hangs.
+// dial waits for the patch over raw HCI, independently of all others. It returns nil
+// after a failure, which it has reported, or when ctx ends. If the controller does
+// not answer, the child ends.
 func (k *connector) dial(ctx context.Context) goble.Client {
-	c := k.child
-	select {
-	case c.dialing <- struct{}{}:
-	case <-ctx.Done():
-		return nil
-	}
-	defer func() { <-c.dialing }()
-	if ctx.Err() != nil {
-		return nil
-	}
 	var client goble.Client
-	limited, cancel := context.WithTimeout(ctx, dialTimeout)
-	defer cancel()
 	dialled := guard(func() (err error) {
-		if err := c.adapter.prepare(); err != nil {
-			return err
-		}
-		client, err = c.adapter.dev.Dial(limited, peer(k.patch.Address, k.patch.Random))
+		client, err = k.child.adapter.dev.Dial(ctx, peer(k.patch.Address, k.patch.Random))
 		return err
 	})
-	err := within(dialTimeout+dialGrace, dialled)
+	var err error
+	select {
+	case err = <-dialled:
+	case <-time.After(absentAfter):
+		k.down(ble.CauseSetup, "not reached: it is out of range, asleep or connected to another device")
+		err = <-dialled
+	}
 	switch {
 	case err == nil:
 		return client
 	case errors.Is(err, errTimeout):
-		c.fail(ble.CauseDialWedged, "connecting to patch %d: the library does not come back", k.patch.Index)
+		k.child.fail(ble.CauseDialWedged, "connecting to patch %d: %v", k.patch.Index, err)
 	case ctx.Err() == nil:
 		k.down(ble.CauseSetup, "not reached: "+err.Error())
 	}

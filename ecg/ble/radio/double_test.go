@@ -16,43 +16,29 @@ import (
 
 	goble "github.com/go-ble/ble"
 	"github.com/go-ble/ble/linux/hci"
-	"github.com/go-ble/ble/linux/hci/cmd"
 
 	"statnet/ecg/ble"
 )
 
 // library is an adapter whose calls a test answers.
 type library struct {
-	dial    func(ctx context.Context, a goble.Addr) (goble.Client, error)
-	scan    func(ctx context.Context, h goble.AdvHandler) error
-	probe   func() error
-	gone    chan bool
-	options []cmd.LECreateConnection // connection parameters, each time they were set
-}
-
-// options takes what the library's options set.
-type options struct {
-	goble.DeviceOption // nil: nothing else is set
-	l                  *library
-}
-
-func (o options) SetConnParams(p cmd.LECreateConnection) error {
-	o.l.options = append(o.l.options, p)
-	return nil
+	dial  func(ctx context.Context, a goble.Addr) (goble.Client, error)
+	scan  func(ctx context.Context, h goble.AdvHandler) error
+	probe func() error
+	gone  chan bool
 }
 
 func (l *library) Dial(ctx context.Context, a goble.Addr) (goble.Client, error) {
 	return l.dial(ctx, a)
 }
 func (l *library) Scan(ctx context.Context, _ bool, h goble.AdvHandler) error { return l.scan(ctx, h) }
-func (l *library) Option(opts ...goble.Option) error                          { return opts[0](options{l: l}) }
 func (l *library) Send(hci.Command, hci.CommandRP) error                      { return l.probe() }
 func (l *library) Done() <-chan bool                                          { return l.gone }
 
 // childOf is a child with that adapter.
 func childOf(l *library) *child {
 	l.gone = make(chan bool)
-	return &child{out: newQueue(), dialing: make(chan struct{}, 1), over: make(chan *ExitError, 1),
+	return &child{out: newQueue(), over: make(chan *ExitError, 1),
 		adapter: &adapter{dev: l, hci: l, links: map[*link]bool{}}}
 }
 
@@ -152,11 +138,15 @@ func (p *peripheral) send(id string, b []byte) {
 
 func (p *peripheral) ExchangeMTU(n int) (int, error) { return p.mtu, p.call("mtu", " %d", n) }
 
-func (p *peripheral) DiscoverProfile(bool) (*goble.Profile, error) {
+func (p *peripheral) DiscoverCharacteristics([]goble.UUID, *goble.Service) ([]*goble.Characteristic, error) {
 	if p.hang != nil {
 		<-p.hang
 	}
-	return p.profile, p.call("discover", "")
+	return p.profile.Services[0].Characteristics, p.call("discover", "")
+}
+
+func (p *peripheral) DiscoverDescriptors([]goble.UUID, *goble.Characteristic) ([]*goble.Descriptor, error) {
+	return nil, p.fail["descriptors"]
 }
 
 func (p *peripheral) ReadCharacteristic(c *goble.Characteristic) ([]byte, error) {
@@ -212,5 +202,5 @@ func connectorOf(t *testing.T, l *library, clients ...goble.Client) *connector {
 			return c, nil
 		}
 	}
-	return &connector{child: childOf(l), patch: streaming(), drop: make(chan struct{}, 1)}
+	return &connector{child: childOf(l), patch: streaming(), drop: make(chan ble.Drop, 1)}
 }

@@ -29,7 +29,6 @@ type kernelStack interface {
 // kernelController stands for a controller that the kernel configures and supervises.
 type kernelController struct{}
 
-func (kernelController) Option(...goble.Option) error          { return nil }
 func (kernelController) Send(hci.Command, hci.CommandRP) error { return nil }
 func (kernelController) Done() <-chan bool                     { return nil }
 

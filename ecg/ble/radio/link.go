@@ -28,8 +28,9 @@ type link struct {
 	closed  <-chan struct{} // the library says so
 	reason  chan uint8      // why, right after closed
 	replies chan []byte     // of the control characteristic
-	profile *goble.Profile
+	chars   []*goble.Characteristic
 	subs    []subscribed
+	sleep   bool // it was ended so that the patch can sleep
 
 	began   time.Time
 	main    atomic.Int64 // values of the main stream
@@ -118,7 +119,10 @@ func (l *link) stream(ctx context.Context) (ble.Cause, string) {
 			return ble.CauseStop, "the gateway stops"
 		case <-l.closed:
 			return ble.CauseDisconnected, l.why()
-		case <-l.drop:
+		case d := <-l.drop:
+			if l.sleep = d.Sleep; d.Sleep {
+				return ble.CauseDisconnected, "by the gateway, so that it can sleep"
+			}
 			return ble.CauseDisconnected, "dropped by the gateway"
 		case <-flood.C:
 			n := l.main.Load()

@@ -68,8 +68,8 @@ func TestALinkFromDialToStop(t *testing.T) {
 		if f := got[3]; f.Kind != ble.KindDown || f.Patch != 3 || f.Cause != ble.CauseStop {
 			t.Errorf("down = %+v", f)
 		}
-		if !isClosed(p.Disconnected()) || len(k.child.adapter.links) != 0 || len(k.child.dialing) != 0 || len(lib.options) != 1 {
-			t.Errorf("closed %t, %d links tracked, %d dialling, parameters set %d times", isClosed(p.Disconnected()), len(k.child.adapter.links), len(k.child.dialing), len(lib.options))
+		if !isClosed(p.Disconnected()) || len(k.child.adapter.links) != 0 {
+			t.Errorf("closed %t, %d links tracked", isClosed(p.Disconnected()), len(k.child.adapter.links))
 		}
 	})
 }
@@ -88,6 +88,7 @@ func TestSetUpsThatFail(t *testing.T) {
 		{"no MTU request", func(p *peripheral, _ *ble.OrderPatch) { p.fail["mtu"] = goble.ErrReqNotSupp }, ble.CauseMTU, "MTU 23, the profile needs 100"},
 		{"a failing MTU request", func(p *peripheral, _ *ble.OrderPatch) { p.fail["mtu"] = errLibrary }, ble.CauseSetup, "exchange MTU: the library says no"},
 		{"a failing discovery", func(p *peripheral, _ *ble.OrderPatch) { p.fail["discover"] = errLibrary }, ble.CauseSetup, "discover: the library says no"},
+		{"failing descriptors", func(p *peripheral, _ *ble.OrderPatch) { p.fail["descriptors"] = errLibrary }, ble.CauseSetup, "discover descriptors of 2a37: the library says no"},
 		{"no signal", func(_ *peripheral, o *ble.OrderPatch) { o.Subscriptions[0].Char = ble.Short(0x2a38) }, ble.CauseCharacteristic, "characteristic 2a38 is missing"},
 		{"no control", func(p *peripheral, _ *ble.OrderPatch) { p.find(controlUUID.String()).UUID = goble.UUID16(1) }, ble.CauseCharacteristic, "characteristic " + controlUUID.String() + " is missing"},
 		{"a signal without descriptor", func(p *peripheral, _ *ble.OrderPatch) { p.find("2a37").CCCD = nil }, ble.CauseCharacteristic, "characteristic 2a37 cannot be subscribed to"},
@@ -96,9 +97,9 @@ func TestSetUpsThatFail(t *testing.T) {
 		{"a failing control", func(p *peripheral, _ *ble.OrderPatch) { p.fail["subscribe"] = errLibrary }, ble.CauseSetup, "subscribe to control " + controlUUID.String()},
 		{"a failing command", func(p *peripheral, _ *ble.OrderPatch) { p.fail["write"] = errLibrary }, ble.CauseSetup, "write start command: the library says no"},
 		{"a refused start", func(p *peripheral, _ *ble.OrderPatch) { p.reply = refuse }, ble.CauseStart, "reply f0 02 00 05, want f0 02 00 00"},
-		{"no reply", func(p *peripheral, _ *ble.OrderPatch) { p.reply = func([]byte) []byte { return nil } }, ble.CauseStart, "no reply within 1.5s, want f0 02 00 00"},
+		{"no reply", func(p *peripheral, _ *ble.OrderPatch) { p.reply = func([]byte) []byte { return nil } }, ble.CauseStart, "no reply within 30s, want f0 02 00 00"},
 		{"a panic", func(p *peripheral, _ *ble.OrderPatch) { p.profile = nil }, ble.CauseSetup, "the Bluetooth library panicked"},
-		{"a request that hangs", func(p *peripheral, _ *ble.OrderPatch) { p.hang = make(chan struct{}) }, ble.CauseSetup, "not done within 5s"},
+		{"a request that hangs", func(p *peripheral, _ *ble.OrderPatch) { p.hang = make(chan struct{}) }, ble.CauseSetup, "not done within 2m0s"},
 		{"a link that breaks", func(p *peripheral, _ *ble.OrderPatch) {
 			p.hang = make(chan struct{})
 			time.AfterFunc(time.Second, func() { p.conn.Close() })
@@ -238,19 +239,6 @@ func TestWhatAPatchIsAskedFor(t *testing.T) {
 	}
 }
 
-// TestConnectionParameters: 30 to 50 ms between two events, and 4 s without one end a
-// link. The units are 1.25 and 10 ms.
-func TestConnectionParameters(t *testing.T) {
-	lib := &library{}
-	if err := childOf(lib).adapter.prepare(); err != nil || len(lib.options) != 1 {
-		t.Fatalf("prepare = %v, %d times", err, len(lib.options))
-	}
-	p := lib.options[0]
-	if p.ConnIntervalMin*5/4 != 30 || p.ConnIntervalMax*5/4 != 50 || p.SupervisionTimeout != 400 || p.LEScanWindow > p.LEScanInterval || p.PeerAddressType != 0 {
-		t.Errorf("parameters = %+v", p)
-	}
-}
-
 // TestHowLongDataCame is from the first to the last value of the main stream.
 func TestHowLongDataCame(t *testing.T) {
 	l, _ := testLink()
@@ -282,7 +270,7 @@ func TestHowAStreamEnds(t *testing.T) {
 		text  string
 		child ble.Cause // 0: it goes on
 	}{
-		{"dropped", nil, func(k *connector, _ *peripheral) { k.child.drops[3] <- struct{}{} }, ble.CauseDisconnected, "dropped by the gateway", 0},
+		{"dropped", nil, func(k *connector, _ *peripheral) { k.child.drops[3] <- ble.Drop{Patch: 3} }, ble.CauseDisconnected, "dropped by the gateway", 0},
 		{"link lost", nil, func(k *connector, p *peripheral) {
 			p.conn.Close()
 			k.child.adapter.disconnected(evt.DisconnectionComplete{0, 64, 0, 8})
@@ -303,8 +291,8 @@ func TestHowAStreamEnds(t *testing.T) {
 	} {
 		bubble(t, tt.name, func(t *testing.T) {
 			p := newPeripheral()
-			k, drop := connectorOf(t, &library{probe: tt.probe}, p), make(chan struct{}, 1)
-			k.drop, k.child.drops = drop, map[uint16]chan struct{}{3: drop}
+			k, drop := connectorOf(t, &library{probe: tt.probe}, p), make(chan ble.Drop, 1)
+			k.drop, k.child.drops = drop, map[uint16]chan ble.Drop{3: drop}
 			if tt.probe == nil {
 				k.patch.StallMS = 60_000 // it is not about silence
 			}
@@ -348,31 +336,39 @@ func TestAConnectionThatDoesNotEnd(t *testing.T) {
 	}
 }
 
-// TestDial: one that fails is reported, one that hangs ends the child, one that was
-// not begun when the gateway stops is not.
+// TestSlowDisconnectionEndsNoOtherLink: a patch out of range never confirms, and the
+// controller gives up only after the supervision timeout, for which an H10 asks 6 s.
+func TestSlowDisconnectionEndsNoOtherLink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPeripheral()
+		p.conn.once.Do(func() { time.AfterFunc(6*time.Second, func() { close(p.conn.done) }) })
+		l := newLink(connectorOf(t, &library{}), p)
+		if l.end(ble.CauseStalled, "no data"); len(l.child.over) != 0 {
+			t.Errorf("the child ends with %v", l.child.ends())
+		}
+	})
+}
+
+// TestDial: a failure is reported, an absent patch once, and a silent controller ends the child.
 func TestDial(t *testing.T) {
-	forever := func(context.Context, goble.Addr) (goble.Client, error) { time.Sleep(time.Hour); return nil, errLibrary }
+	failing := func(err error) func(context.Context, goble.Addr) (goble.Client, error) {
+		return func(context.Context, goble.Addr) (goble.Client, error) { return nil, err }
+	}
+	absent := func(ctx context.Context, _ goble.Addr) (goble.Client, error) { <-ctx.Done(); return nil, ctx.Err() }
 	for _, tt := range []struct {
-		name  string
-		dial  func(context.Context, goble.Addr) (goble.Client, error)
-		busy  bool // another patch is dialled
-		stop  time.Duration
-		took  time.Duration
-		down  string
-		child ble.Cause
+		name       string
+		dial       func(context.Context, goble.Addr) (goble.Client, error)
+		stop, took time.Duration
+		down       string
+		child      ble.Cause
 	}{
-		{"refused", func(context.Context, goble.Addr) (goble.Client, error) { return nil, errLibrary }, false, time.Hour, 0, "not reached: the library says no", 0},
-		{"nobody there", func(ctx context.Context, _ goble.Addr) (goble.Client, error) { <-ctx.Done(); return nil, ctx.Err() }, false, time.Hour, dialTimeout, "not reached: context deadline exceeded", 0},
-		{"stopped meanwhile", func(ctx context.Context, _ goble.Addr) (goble.Client, error) { <-ctx.Done(); return nil, ctx.Err() }, false, time.Second, time.Second, "", 0},
-		{"hangs", forever, false, time.Hour, dialTimeout + dialGrace, "", ble.CauseDialWedged},
-		{"waits for another one", forever, true, time.Second, time.Second, "", 0},
-		{"stopped before", forever, false, 0, 0, "", 0},
+		{"refused", failing(errLibrary), time.Hour, 0, "not reached: the library says no", 0},
+		{"absent", absent, 24 * time.Hour, 24 * time.Hour, "not reached: it is out of range, asleep or connected to another device", 0},
+		{"stopped meanwhile", absent, time.Second, time.Second, "", 0},
+		{"the controller is silent", failing(errTimeout), time.Hour, 0, "", ble.CauseDialWedged},
 	} {
 		bubble(t, tt.name, func(t *testing.T) {
 			k, start := connectorOf(t, &library{dial: tt.dial}), time.Now()
-			if tt.busy {
-				k.child.dialing <- struct{}{}
-			}
 			if k.dial(testkit.Within(t, tt.stop)) != nil || time.Since(start) != tt.took {
 				t.Errorf("took %v, want %v and no client", time.Since(start), tt.took)
 			}
@@ -380,12 +376,41 @@ func TestDial(t *testing.T) {
 			if tt.down == "" && len(got) != 0 || tt.down != "" && (len(got) != 1 || got[0].Cause != ble.CauseSetup || got[0].Text != tt.down) {
 				t.Errorf("frames %+v, want down %q", got, tt.down)
 			}
-			child := k.child.ends()
-			if child != tt.child || len(k.child.dialing) > 0 != tt.busy {
-				t.Errorf("the child ends with %v, want %v; others may dial: %t", child, tt.child, len(k.child.dialing) == 0)
+			if child := k.child.ends(); child != tt.child {
+				t.Errorf("the child ends with %v, want %v", child, tt.child)
 			}
 		})
 	}
+}
+
+// TestPatchIsLeftAloneToSleep: it is told to stop, and dialled again only after its SleepMS, each
+// time. A request that arrives without a link does not end the next one.
+func TestPatchIsLeftAloneToSleep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		links, drop := make(chan *peripheral, 1), make(chan ble.Drop, 1)
+		k := connectorOf(t, &library{dial: func(context.Context, goble.Addr) (goble.Client, error) {
+			p := newPeripheral()
+			links <- p
+			return p, nil
+		}})
+		k.drop, k.patch.SleepMS = drop, 120_000
+		testkit.Go(t, func(ctx context.Context) error { k.run(ctx); return nil })
+		p := <-links
+		for range 2 {
+			if synctest.Wait(); isClosed(p.Disconnected()) {
+				t.Fatal("a new link was ended")
+			}
+			began := time.Now()
+			drop <- ble.Drop{Sleep: true}
+			if synctest.Wait(); !isClosed(p.Disconnected()) || !slices.Contains(p.did(), "write 0300 false") {
+				t.Errorf("got requests %q, want the stop command and a disconnection", p.did())
+			}
+			drop <- ble.Drop{Sleep: true}
+			if p = <-links; time.Since(began).Truncate(time.Second) != 2*time.Minute {
+				t.Errorf("dialled again after %v, want 2m", time.Since(began))
+			}
+		}
+	})
 }
 
 func TestPeer(t *testing.T) {
@@ -398,7 +423,7 @@ func TestPeer(t *testing.T) {
 	}
 }
 
-// TestAPatchIsDialledEverLater while it is away: from 0.25 to 8 s.
+// TestAPatchIsDialledEverLater while its connections fail: from 0.25 to 8 s.
 func TestAPatchIsDialledEverLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		last := time.Now()

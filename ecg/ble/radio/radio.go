@@ -16,8 +16,7 @@
 //   - a notification handler copies and pushes, nothing else: 16 notifications
 //     wait, the next one is lost without an error;
 //   - no GATT request while a patch streams: a pending one holds up everything;
-//   - connection parameters are set before each Dial, because Dial leaves the
-//     address type of a random peer in them.
+//   - its Dial is not used: see rawDialer.
 //
 // It decodes nothing and knows no profile. With Order.Kernel the library is only the GATT
 // client, on a channel that the kernel connects and encrypts (kernel.go, bearer.go). Raw HCI cannot
@@ -38,12 +37,11 @@ import (
 // Timers. Each bounds a call of the library that may hang.
 const (
 	openTimeout   = 2500 * time.Millisecond // the parent kills a child that is silent for 3 s
-	dialTimeout   = 4 * time.Second
-	dialGrace     = 2 * time.Second // after which a Dial is wedged
-	setupTimeout  = 5 * time.Second
-	replyTimeout  = 1500 * time.Millisecond // of a start command
+	absentAfter   = 4 * time.Second         // a patch that is waited for is reported as not reached
+	setupTimeout  = 2 * time.Minute         // of all requests, with a start that is tried twice
+	replyTimeout  = 30 * time.Second        // of a start command; Polar's SDK waits as long
 	probeTimeout  = time.Second             // of a command to the adapter
-	cancelTimeout = 2 * time.Second         // of a disconnection
+	cancelTimeout = 35 * time.Second        // of a disconnection: out of range it takes the supervision timeout, up to 32 s
 	stopTimeout   = time.Second             // orderly stop, all patches
 	heartbeat     = 500 * time.Millisecond
 )
@@ -63,8 +61,7 @@ type child struct {
 	kernel kernelStack // nil with raw HCI
 
 	adapter *adapter
-	dialing chan struct{} // holds one token: the right to Dial
-	drops   map[uint16]chan struct{}
+	drops   map[uint16]chan ble.Drop
 
 	once sync.Once
 	over chan *ExitError // the first reason to end
@@ -75,7 +72,7 @@ type child struct {
 // already reported as the last frame). Goroutines of the library may be left
 // behind: the caller ends the process.
 func Run(ctx context.Context, in io.Reader, out io.Writer) error {
-	c := &child{out: newQueue(), dialing: make(chan struct{}, 1), over: make(chan *ExitError, 1)}
+	c := &child{out: newQueue(), over: make(chan *ExitError, 1)}
 	w := startWriter(c.out, out)
 	err := c.run(ctx, in)
 	var exit *ExitError
@@ -106,9 +103,9 @@ func (c *child) serve(ctx context.Context, in io.Reader, order ble.Order) error 
 		Address: c.adapter.address, Patches: uint16(len(order.Patches))})
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	c.drops = map[uint16]chan struct{}{}
+	c.drops = map[uint16]chan ble.Drop{}
 	for _, p := range order.Patches {
-		c.drops[p.Index] = make(chan struct{}, 1)
+		c.drops[p.Index] = make(chan ble.Drop, 1)
 	}
 	go c.readParent(in, cancel)
 	go c.awaitAdapter()
@@ -161,7 +158,7 @@ func (c *child) readParent(in io.Reader, cancel func()) {
 			return
 		}
 		select {
-		case c.drops[d.Patch] <- struct{}{}: // nil for an unknown patch: never ready
+		case c.drops[d.Patch] <- d: // nil for an unknown patch: never ready
 		default:
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -48,14 +47,6 @@ func (l *link) setUp(ctx context.Context) (ble.Cause, string) {
 	}
 }
 
-// pairing reports whether a request was refused because the link is neither
-// encrypted nor authenticated. The library can do neither.
-func pairing(err error) bool {
-	var refused goble.ATTError
-	return errors.As(err, &refused) && slices.Contains([]goble.ATTError{
-		goble.ErrAuthentication, goble.ErrAuthorization, goble.ErrInsuffEnc, goble.ErrInsuffEncrKeySize}, refused)
-}
-
 func (l *link) setupCause(err error) (ble.Cause, string) {
 	var known *setupError
 	switch {
@@ -63,8 +54,8 @@ func (l *link) setupCause(err error) (ble.Cause, string) {
 		return 0, ""
 	case errors.As(err, &known):
 		return known.cause, known.text
-	case pairing(err):
-		return ble.CausePairing, err.Error()
+	case needsPairing(err):
+		return ble.CausePairing, l.pairingAdvice(err.Error())
 	}
 	select {
 	case <-l.closed: // the request failed because of it
@@ -81,8 +72,8 @@ func (l *link) requests() (ble.Frame, error) {
 	if err != nil {
 		return ble.Frame{}, err
 	}
-	if l.profile, err = l.client.DiscoverProfile(true); err != nil {
-		return ble.Frame{}, fmt.Errorf("discover: %w", err)
+	if err := l.discover(); err != nil {
+		return ble.Frame{}, err
 	}
 	f := ble.Frame{Kind: ble.KindUp, Patch: l.patch.Index, MTU: uint16(mtu), Battery: l.battery(), Text: l.information()}
 	control, err := l.subscribeAll()
@@ -129,25 +120,6 @@ func (l *link) exchange() (int, error) {
 		return 0, &setupError{ble.CauseMTU, fmt.Sprintf("MTU %d, the profile needs %d", mtu, l.patch.MTU)}
 	}
 	return mtu, nil
-}
-
-// find returns a characteristic, under its short or long name.
-func (l *link) find(u *ble.UUID) (*goble.Characteristic, error) {
-	if u == nil || l.profile == nil {
-		return nil, nil
-	}
-	long := goble.UUID(slices.Clone(u[:]))
-	slices.Reverse(long) // the library keeps the least significant byte first
-	names := []goble.UUID{long}
-	if *u == ble.Short(uint16(u[2])<<8|uint16(u[3])) {
-		names = append(names, goble.UUID{u[3], u[2]})
-	}
-	for _, name := range names {
-		if c := l.profile.FindCharacteristic(goble.NewCharacteristic(name)); c != nil {
-			return c, nil
-		}
-	}
-	return nil, &setupError{ble.CauseCharacteristic, "characteristic " + u.String() + " is missing"}
 }
 
 // battery is the level in percent, or unknown.

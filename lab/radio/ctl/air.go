@@ -4,18 +4,10 @@ import (
 	"io"
 	"maps"
 	"sync"
-	"time"
 )
-
-// DefaultDelay is how long a connection takes at least.
-const DefaultDelay = 15 * time.Millisecond
 
 // Air is what adapters and peers share. The zero value is not usable; NewAir is.
 type Air struct {
-	// Delay is before every connection; set before Serve. go-ble loses one that
-	// completes before it waits for it, which on a busy machine takes a while.
-	Delay time.Duration
-
 	mu       sync.Mutex
 	peers    []Peer
 	links    map[Address]*Link // connections that are up
@@ -29,7 +21,7 @@ type Air struct {
 
 // NewAir returns air without peers.
 func NewAir() *Air {
-	return &Air{Delay: DefaultDelay, links: map[Address]*Link{}, adapters: map[*session]bool{}, opcodes: map[uint16]int{}, changed: make(chan struct{})}
+	return &Air{links: map[Address]*Link{}, adapters: map[*session]bool{}, opcodes: map[uint16]int{}, changed: make(chan struct{})}
 }
 
 // Add lets a peer advertise.

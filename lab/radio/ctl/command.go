@@ -54,7 +54,7 @@ func (s *session) command(op uint16, p []byte) {
 		complete(statusOK)
 		s.scanning(len(p) > 0 && p[0] == 1, len(p) > 1 && p[1] == 1)
 	case opLEConnect:
-		status(s.begin(p))
+		s.begin(p, status)
 	case opLECancel:
 		s.cancel(complete)
 	case opDisconnect:
@@ -90,19 +90,19 @@ func (s *session) scanning(on, once bool) {
 	}
 }
 
-// begin starts a connection and returns the status of the command.
-func (s *session) begin(p []byte) byte {
-	if len(p) < 12 {
-		return statusDisallowed
-	}
+// begin starts a connection, whose event follows the status of the command.
+func (s *session) begin(p []byte, status func(byte)) {
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.pending != nil {
-		return statusDisallowed
+	if len(p) < 12 || s.pending != nil {
+		s.mu.Unlock()
+		status(statusDisallowed)
+		return
 	}
-	s.pending = &pending{to: fromWire(p[6:12], p[5]), stopped: make(chan struct{})}
-	go s.connect(s.pending)
-	return statusOK
+	wanted := &pending{to: fromWire(p[6:12], p[5]), stopped: make(chan struct{})}
+	s.pending = wanted
+	s.mu.Unlock()
+	status(statusOK)
+	go s.connect(wanted)
 }
 
 // cancel gives a pending connection up.

@@ -67,6 +67,7 @@ const (
 	statusOK           = 0x00
 	statusUnknownConn  = 0x02
 	statusDisallowed   = 0x0c
+	ReasonSecurity     = 0x05 // authentication failure
 	ReasonTimeout      = 0x08 // supervision timeout: out of range
 	ReasonPeer         = 0x13 // the peer ended the connection
 	ReasonHost         = 0x16 // the host did
@@ -75,4 +76,5 @@ const (
 	maxFragment = 251
 	cidATT      = 4
 	cidSignal   = 5
+	cidSecurity = 6
 )

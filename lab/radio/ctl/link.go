@@ -15,6 +15,7 @@ type Link struct {
 
 	in   chan []byte
 	sigs chan []byte // signalling
+	smp  chan []byte // commands of the Security Manager
 	rest []byte      // of the PDU that is being put together; owned by session.run
 
 	once sync.Once
@@ -22,7 +23,7 @@ type Link struct {
 }
 
 func newLink(s *session, p Peer) *Link {
-	return &Link{s: s, peer: p, in: make(chan []byte, 64), sigs: make(chan []byte, 1), done: make(chan struct{})}
+	return &Link{s: s, peer: p, in: make(chan []byte, 64), sigs: make(chan []byte, 1), smp: make(chan []byte, 1), done: make(chan struct{})}
 }
 
 // Read returns the next ATT PDU from the host.
@@ -43,6 +44,13 @@ func (l *Link) Signal(command []byte) error { return l.send(cidSignal, command) 
 
 // Signals delivers the host's signalling commands. What nobody waits for is dropped.
 func (l *Link) Signals() <-chan []byte { return l.sigs }
+
+// RequestSecurity sends a Security Request for bonding with Secure Connections, and
+// returns the channel of the host's answers. An answer whose length field promises
+// more bytes than follow never arrives.
+func (l *Link) RequestSecurity() (<-chan []byte, error) {
+	return l.smp, l.send(cidSecurity, []byte{0x0b, 0x09})
+}
 
 func (l *Link) send(channel uint16, b []byte) error {
 	p := binary.LittleEndian.AppendUint16(nil, uint16(len(b)))
@@ -117,5 +125,10 @@ func (l *Link) fragment(boundary uint16, b []byte) {
 		case l.sigs <- pdu:
 		default:
 		}
-	} // pairing is not simulated
+	case cidSecurity:
+		select {
+		case l.smp <- pdu:
+		default:
+		}
+	}
 }

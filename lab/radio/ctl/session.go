@@ -78,15 +78,8 @@ func (s *session) event(code byte, body ...byte) {
 	_, _ = s.conn.Write(append([]byte{packetEvent, code, byte(len(body))}, body...))
 }
 
-// connect works on a pending connection, after the air's delay.
+// connect works on a pending connection. One to a free peer completes at once.
 func (s *session) connect(p *pending) {
-	select {
-	case <-time.After(s.air.Delay):
-	case <-p.stopped:
-		return
-	case <-s.done:
-		return
-	}
 	for {
 		l, failed, wait := s.air.join(s, p.to)
 		if l != nil || failed {

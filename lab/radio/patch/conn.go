@@ -15,9 +15,10 @@ import (
 // conn lets go-ble's server talk over a link.
 type conn struct {
 	*ctl.Link
-	peer net.HardwareAddr
-	rx   atomic.Int64
-	tx   atomic.Int64
+	peer      net.HardwareAddr
+	roundTrip time.Duration // of a request
+	rx        atomic.Int64
+	tx        atomic.Int64
 
 	mu  sync.Mutex
 	ctx context.Context // go-ble keeps its state there
@@ -38,12 +39,16 @@ const confirmation = 0x1e
 
 // Read gives a confirmation a moment's delay: the library's server drops one
 // that is there before it waits for it, and then hangs for 30 s. A radio link
-// takes longer than that.
+// takes longer than that. Requests wait for the link's round trip.
 func (c *conn) Read(b []byte) (int, error) {
 	n, err := c.Link.Read(b)
+	delay := c.roundTrip
 	if n > 0 && b[0] == confirmation {
+		delay = 5 * time.Millisecond
+	}
+	if delay > 0 {
 		select {
-		case <-time.After(5 * time.Millisecond):
+		case <-time.After(delay):
 		case <-c.Done():
 		}
 	}

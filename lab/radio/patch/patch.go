@@ -50,6 +50,8 @@ type Config struct {
 	NoData     bool          // the data characteristic is missing
 	WrongStart bool          // the start command is answered wrongly
 	Pairing    bool          // commands are refused until somebody pairs, which nobody can
+	Security   bool          // it sends a Security Request and nothing else, and leaves when that is refused
+	RoundTrip  time.Duration // of every request
 	First      time.Duration // from the start command to the first frame
 	Repeat     int           // frames that are sent again after a reconnection, at most 64
 
@@ -58,14 +60,15 @@ type Config struct {
 
 // Patch is one device. It is a ctl.Peer.
 type Patch struct {
-	cfg   Config
-	kind  kind
-	start time.Time
-	mode  atomic.Int32
-	skip  atomic.Int64 // frames to lose
-	sent  atomic.Int64
-	reads atomic.Int64 // of the serial number
-	links atomic.Int64
+	cfg      Config
+	kind     kind
+	start    time.Time
+	mode     atomic.Int32
+	skip     atomic.Int64 // frames to lose
+	sent     atomic.Int64
+	reads    atomic.Int64 // of the serial number
+	links    atomic.Int64
+	refusals atomic.Int64 // of Security Requests
 
 	mu     sync.Mutex
 	signal Signal
@@ -125,11 +128,12 @@ type Counts struct {
 	Sent        int64 // frames, Flood's repetitions included
 	Connections int64
 	SerialReads int64 // reads of its serial number, which identifies a patient
+	Refusals    int64 // well-formed refusals of its Security Requests
 }
 
 // Counts returns them.
 func (p *Patch) Counts() Counts {
-	return Counts{p.sent.Load(), p.links.Load(), p.reads.Load()}
+	return Counts{p.sent.Load(), p.links.Load(), p.reads.Load(), p.refusals.Load()}
 }
 
 // h10 is what a real Polar H10 advertises: the heart rate service and Polar's own in
@@ -153,7 +157,12 @@ func (p *Patch) Advertise() (data, response []byte) {
 // Accept implements ctl.Peer: a GATT server for one connection.
 func (p *Patch) Accept(l *ctl.Link) {
 	p.links.Add(1)
+	if p.cfg.Security {
+		p.demandSecurity(l)
+		return
+	}
 	s := &session{patch: p, link: l, conn: newConn(l, p.kind.mtu, p.cfg.Address), started: make(chan struct{})}
+	s.conn.roundTrip = p.cfg.RoundTrip
 	if p.kind.start == nil {
 		s.once.Do(func() { close(s.started) })
 	}

@@ -76,3 +76,20 @@ func (s *session) indicate(_ goble.Request, n goble.Notifier) {
 		}
 	}
 }
+
+// h10Extras are the services of a real H10 that a gateway has no use for. They
+// make a discovery of everything take dozens of requests, as on the device.
+func h10Extras() (services []*goble.Service) {
+	for _, ids := range [][]string{
+		{"181c", "2a99", "2a9a", "2a9f", "2a8a", "2a90", "2a80", "2a8c", "2a98", "2a8e", "2aa2"},
+		{"6217ff4b-fb31-1140-ad5a-a45545d7ecf3", "6217ff4c-c8ec-b1fb-1380-3ad986708e2d", "6217ff4d-91bb-91d0-7e2a-7cd3bda8a1f3"},
+		{"feee", "fb005c51" + pmdTail, "fb005c52" + pmdTail, "fb005c53" + pmdTail},
+	} {
+		service := goble.NewService(uuid(ids[0]))
+		for _, id := range ids[1:] {
+			service.NewCharacteristic(uuid(id)).HandleNotify(goble.NotifyHandlerFunc(func(goble.Request, goble.Notifier) {}))
+		}
+		services = append(services, service)
+	}
+	return services
+}

@@ -52,6 +52,9 @@ func (s *session) services() []*goble.Service {
 		hr.NewCharacteristic(goble.UUID16(0x2a37)).HandleNotify(goble.NotifyHandlerFunc(s.pulse))
 		services = append(services, hr)
 	}
+	if p.cfg.Kind == PolarPMD {
+		services = append(services, h10Extras()...)
+	}
 	return services
 }
 

@@ -39,5 +39,9 @@ func become(sock int, argv []string) error {
 	}
 	_ = unix.Close(listener)
 	unix.CloseOnExec(sock) // kept until exec, to report that it failed
+	// The program must not find the machine's bluetoothd, or it would choose a real adapter.
+	if err := os.Setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path=/dev/null"); err != nil {
+		return fmt.Errorf("%s: %w", Command, err)
+	}
 	return fmt.Errorf("run %s: %w", path, syscall.Exec(path, argv, os.Environ()))
 }

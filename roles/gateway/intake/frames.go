@@ -14,6 +14,7 @@ func (r *reception) handle(f ble.Frame) error {
 	case ble.KindUp:
 		r.line.Break("reconnected")
 		r.unreadable, r.dropped = 0, false
+		r.noteLink(true)
 		r.source.note(func(st *LinkStatus) {
 			st.Up = true
 			if !st.Unusable { // it has to show first that it can be used now
@@ -27,6 +28,7 @@ func (r *reception) handle(f ble.Frame) error {
 		r.source.log.Info("patch connected", "mtu", f.MTU, "battery", f.Battery)
 	case ble.KindDown:
 		r.line.Break(f.Cause.String())
+		r.noteLink(false)
 		if !r.dropped {
 			r.source.note(func(st *LinkStatus) {
 				st.Up, st.Unusable, st.Cause = false, unusable(f.Cause), describeCause(f.Cause, f.Text)
@@ -37,6 +39,7 @@ func (r *reception) handle(f ble.Frame) error {
 		r.line.Break("overflow")
 	case ble.KindExit:
 		r.line.Break("radio child: " + f.Cause.String())
+		r.noteLink(false)
 	}
 	return r.broken
 }
@@ -83,7 +86,7 @@ func (r *reception) decode(f ble.Frame) error {
 		r.pulse.Measure(&r.measured, f.At)
 		return nil
 	}
-	if err := r.source.profile.Decode(f.Value, &r.decoded); err != nil {
+	if err := r.profile.Decode(f.Value, &r.decoded); err != nil {
 		return err
 	}
 	r.timeline.Frame(&r.decoded, f.At)

@@ -28,6 +28,8 @@ type radio interface {
 	Run(ctx context.Context, out chan<- ble.Frame) error
 	// Drop asks for the link of one patch to be dropped and made anew.
 	Drop(patch uint16)
+	// Sleep asks for one patch to be disconnected for as long as its order says.
+	Sleep(patch uint16)
 }
 
 // hub keeps the radio running and gives each patch its frames.
@@ -182,6 +184,13 @@ func (h *hub) childEnded(err error) {
 func (h *hub) drop(patch uint16) {
 	if child := h.running.Load(); child != nil {
 		(*child).Drop(patch)
+	}
+}
+
+// letSleep has a patch disconnected so that it can fall asleep.
+func (h *hub) letSleep(patch uint16) {
+	if child := h.running.Load(); child != nil {
+		(*child).Sleep(patch)
 	}
 }
 

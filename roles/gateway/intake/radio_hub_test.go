@@ -26,6 +26,7 @@ func (s *scripted) Run(ctx context.Context, out chan<- ble.Frame) error {
 }
 
 func (s *scripted) Drop(patch uint16) { s.drops = append(s.drops, patch) }
+func (s *scripted) Sleep(uint16)      {}
 
 // playing starts radios that do so in each run.
 func playing(run func(context.Context, ble.Order, chan<- ble.Frame) error) func(ble.Order) radio {

@@ -39,6 +39,8 @@ type line interface {
 // batches. One goroutine owns it.
 type reception struct {
 	source  *radioSource
+	profile ble.Profile // the source's, or its fallback
+	sleep   sleepTimer
 	pending batcher
 	clean   ecg.Cleaner
 	line    line // of its kind
@@ -55,19 +57,25 @@ type reception struct {
 	pulse    *ble.Pulse // kind heart-rate
 	measured ble.Measurement
 
-	open       bool  // a segment is open
-	unreadable int   // frames in a row
-	dropped    bool  // the end of the link has been asked for
-	lastBeat   int64 // its time
-	watermark  int64 // of the last batch
-	gapEnd     int64 // of the last gap
-	broken     error // our own bug, or a time that cannot be
+	formatKnown bool  // the link has delivered its first frame
+	fallback    bool  // profile is the fallback
+	open        bool  // a segment is open
+	unreadable  int   // frames in a row
+	dropped     bool  // the end of the link has been asked for
+	lastBeat    int64 // its time
+	watermark   int64 // of the last batch
+	gapEnd      int64 // of the last gap
+	broken      error // our own bug, or a time that cannot be
 }
 
 // newReception starts where the committed state ends. Of another device's state it
 // takes only the time up to which there are beats.
 func (s *radioSource) newReception(st sourceState) (*reception, error) {
-	r := &reception{source: s, watermark: st.Until}
+	return s.newReceptionAs(s.profile, st)
+}
+
+func (s *radioSource) newReceptionAs(profile ble.Profile, st sourceState) (*reception, error) {
+	r := &reception{source: s, profile: profile, sleep: newSleepTimer(s.clock.Now()), watermark: st.Until}
 	var from ble.Resume
 	if st.Radio != nil {
 		from = st.Radio.Line
@@ -76,17 +84,17 @@ func (s *radioSource) newReception(st sourceState) (*reception, error) {
 		}
 	}
 	r.lastBeat = from.End
-	if s.profile.Kind == ble.HeartRate {
-		r.pulse = ble.NewPulse(&s.profile, from, ble.PulseOut{Beat: r.pulseBeat, End: r.pulseEnd, Gap: r.pending.gap})
+	if profile.Kind == ble.HeartRate {
+		r.pulse = ble.NewPulse(&r.profile, from, ble.PulseOut{Beat: r.pulseBeat, End: r.pulseEnd, Gap: r.pending.gap})
 		r.line = r.pulse
 		return r, nil
 	}
 	var err error
-	r.lead = ecg.Config{RateMilliHz: int64(s.profile.RateHz) * 1000, NanovoltPerCount: s.profile.Frame.Samples.NV, Tuning: ecg.DefaultTuning()}
+	r.lead = ecg.Config{RateMilliHz: int64(profile.RateHz) * 1000, NanovoltPerCount: profile.Frame.Samples.NV, Tuning: ecg.DefaultTuning()}
 	r.detector, err = ecg.New(r.lead)
 	r.pending.ecg = newAnalysis(r.lead.RateMilliHz, st.Resume)
 	r.peaks = make([]ecg.Peak, 0, 64)
-	r.timeline = ble.NewTimeline(&s.profile, from, ble.Out{Samples: r.samples, End: r.samplesEnd, Gap: r.pending.gap})
+	r.timeline = ble.NewTimeline(&r.profile, from, ble.Out{Samples: r.samples, End: r.samplesEnd, Gap: r.pending.gap})
 	r.line = r.timeline
 	return r, err
 }
@@ -106,7 +114,9 @@ func (r *reception) flush(put func(store.PatientBatch) error) error {
 		}
 		st.Counts, st.Gaps = r.line.Counts(), st.Gaps+missing
 	})
-	err := put(r.pending.take(max(s.Until, 0), s, true))
+	batch := r.pending.take(max(s.Until, 0), s, true)
+	r.letSleep(batch.Beats, batch.Traces)
+	err := put(batch)
 	if err == nil {
 		r.source.note(func(st *LinkStatus) { st.Failed = "" })
 	}
@@ -176,7 +186,7 @@ func (r *reception) second() {
 	if complete == r.seconds {
 		return
 	}
-	rate := int64(r.source.profile.RateHz)
+	rate := int64(r.profile.RateHz)
 	r.interval(r.timeOf(r.seconds*rate), r.timeOf(complete*rate), observed > r.observed)
 	r.seconds, r.observed = complete, observed
 }
@@ -195,7 +205,7 @@ func (r *reception) timeOf(sample int64) int64 { return r.timeline.Label(r.timel
 // samplesEnd finishes a segment: pending beats are delivered, the started second
 // is observed as the one before it was.
 func (r *reception) samplesEnd() {
-	from := r.timeOf(r.seconds * int64(r.source.profile.RateHz))
+	from := r.timeOf(r.seconds * int64(r.profile.RateHz))
 	signal := r.detector.HasSignal() || r.seconds == 0
 	to := r.timeline.Now()
 	r.peaks = r.detector.End(r.peaks[:0])

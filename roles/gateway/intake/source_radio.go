@@ -115,10 +115,11 @@ func (s *radioSource) receive(ctx context.Context, state []byte, put func(store.
 	for {
 		select {
 		case <-ctx.Done():
-			r.line.Break(ble.CauseStop.String())
-			r.pending.stop()
-			return errors.Join(ctx.Err(), r.flush(put))
+			return errors.Join(ctx.Err(), r.finish(ble.CauseStop.String(), put))
 		case f := <-s.inbox:
+			if r, err = r.matchFormat(f, put); err != nil {
+				return err
+			}
 			if err := r.handle(f); err != nil {
 				return err
 			}

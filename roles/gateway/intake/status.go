@@ -54,6 +54,7 @@ type LinkStatus struct {
 	Cause      string // why it is down
 	Battery    int    // percent; -1 unknown
 	Excluded   bool   // for a while: it comes before every crash of the radio
+	Idle       bool   // no heartbeat for over an hour: it may be disconnected. Reports to other nodes must not show Up then
 	Unusable   bool   // it cannot be used as its profile says
 	Failed     string // why its source ended; "" while it runs
 	Unreadable uint64
@@ -91,6 +92,8 @@ func (s LinkStatus) summary() string {
 		return string(Failed) + ", tried again every minute: " + s.Failed
 	case s.Excluded:
 		return "left out: it comes before every crash of the radio"
+	case s.Idle && !s.Unusable:
+		return stateIdle
 	case !s.Up:
 		return "down: " + s.Cause
 	case s.Cause != "":

@@ -101,12 +101,17 @@ func (c *Child) Run(ctx context.Context, out chan<- ble.Frame) error {
 
 // Drop tells the child to drop the link of a patch. Without a child it does
 // nothing: links are dropped then, too.
-func (c *Child) Drop(patch uint16) {
+func (c *Child) Drop(patch uint16) { c.send(ble.Drop{Patch: patch}) }
+
+// Sleep tells the child to disconnect a patch and leave it alone for its SleepMS.
+func (c *Child) Sleep(patch uint16) { c.send(ble.Drop{Patch: patch, Sleep: true}) }
+
+func (c *Child) send(d ble.Drop) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.stdin != nil {
 		_ = c.stdin.SetWriteDeadline(time.Now().Add(100 * time.Millisecond))
-		_, _ = c.stdin.Write(ble.Drop{Patch: patch}.Append(nil)) // a child that does not read is killed for sending nothing
+		_, _ = c.stdin.Write(d.Append(nil)) // a child that does not read is killed for sending nothing
 	}
 }
 

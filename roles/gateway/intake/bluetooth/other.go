@@ -37,6 +37,9 @@ func (c *Child) Run(context.Context, chan<- ble.Frame) error {
 // Drop does nothing.
 func (c *Child) Drop(uint16) {}
 
+// Sleep does nothing.
+func (c *Child) Sleep(uint16) {}
+
 // Held returns nothing.
 func Held() []uintptr { return nil }
 

@@ -1,0 +1,204 @@
+package intake
+
+import (
+	"context"
+	"encoding/binary"
+	"math"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"statnet/ecg/ble"
+	"statnet/ecg/event"
+	"statnet/ecg/synth"
+	"statnet/store"
+)
+
+// strap is a Polar H10 and its radio child, in virtual time. It streams whatever its
+// electrodes pick up for as long as it is connected.
+type strap struct {
+	t     *testing.T
+	r     *reception
+	boot  time.Time
+	heart *synth.Generator
+	n     int64 // samples so far
+
+	connected bool
+	redial    time.Time   // the child does not connect before
+	sleeps    []time.Time // when the child was told to disconnect
+	events    []event.Event
+	accepted  int
+	states    []stateChange
+}
+
+// stateChange is what readers of the patch's state, and so other nodes, can observe.
+type stateChange struct {
+	after time.Duration
+	state string
+}
+
+func (s *strap) Run(context.Context, chan<- ble.Frame) error { return nil }
+func (s *strap) Drop(uint16)                                 { s.t.Error("the link was dropped as unreadable") }
+
+func (s *strap) Sleep(uint16) {
+	s.sleeps, s.redial = append(s.sleeps, time.Now()), time.Now().Add(time.Duration(s.r.profile.Sleep))
+}
+
+func newStrap(t *testing.T) *strap {
+	source := radioOf(t, "polar-pmd")
+	source.clock = testClock{now: time.Now}
+	gen, err := synth.New(synth.Config{RateMilliHz: 130_000, Seed: 7})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &strap{t: t, r: receive(t, source, sourceState{}), boot: time.Now(), heart: gen}
+	source.hub.running.Store(new(radio(s)))
+	return s
+}
+
+// The signals, in microvolts.
+func (s *strap) beating() int32 { return s.heart.Next() }
+func (s *strap) still() int32   { return int32(s.n*7919%23) - 11 }
+func (s *strap) flat() int32    { return 0 }
+
+func (s *strap) fibrillating() int32 {
+	x := 2 * math.Pi * float64(s.n) / 130
+	return int32((500+150*math.Sin(0.31*x))*math.Sin(5.2*x+2*math.Sin(0.43*x)) + 150*math.Sin(6.7*x))
+}
+
+// play lets time pass. A strap that advertises is connected whenever the child may.
+func (s *strap) play(d time.Duration, signal func() int32, advertises bool) {
+	const samples = 130 // a second in a frame, to keep the test short
+	for range d / time.Second {
+		time.Sleep(time.Second)
+		if up := !time.Now().Before(s.redial) && (s.connected || advertises); up != s.connected {
+			s.connected = up
+			s.handle(map[bool]ble.Frame{true: {Kind: ble.KindUp, Battery: 90}, false: {Kind: ble.KindDown, Cause: ble.CauseDisconnected}}[up])
+		}
+		if s.connected {
+			value := append(binary.LittleEndian.AppendUint64([]byte{0}, uint64(time.Since(s.boot))), 0)
+			for range samples {
+				s.n++
+				v := signal()
+				value = append(value, byte(v), byte(v>>8), byte(v>>16))
+			}
+			s.handle(ble.Frame{Kind: ble.KindData, At: stampSince(s.boot), Value: value})
+		}
+		if err := s.r.flush(s.put); err != nil {
+			s.t.Fatal(err)
+		}
+		if state := s.r.source.link().summary(); len(s.states) == 0 || state != s.states[len(s.states)-1].state {
+			s.states = append(s.states, stateChange{time.Since(s.boot), state})
+		}
+	}
+}
+
+func (s *strap) handle(f ble.Frame) {
+	if err := s.r.handle(f); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *strap) put(b store.PatientBatch) error {
+	for _, beat := range b.Beats {
+		if beat.Flags.Accepted() {
+			s.accepted++
+		}
+	}
+	for _, t := range b.Traces {
+		if t.Found != nil {
+			s.events = append(s.events, t.Found.Events...)
+		}
+	}
+	return nil
+}
+
+func (s *strap) total(kind event.Kind) (d time.Duration) {
+	for _, e := range s.events {
+		if e.Kind == kind {
+			d += e.Duration()
+		}
+	}
+	return d
+}
+
+// TestSilentStrapIsDisconnected twice in a row: after an hour, never during an event, and with the
+// same states at the same times whatever the cause. Its beats end in minute 6 of every 100.
+func TestSilentStrapIsDisconnected(t *testing.T) {
+	const worn, round = 6 * time.Minute, 100 * time.Minute
+	for _, tt := range []struct {
+		name         string
+		fibrillation time.Duration
+		silence      func(*strap) int32
+		asystole     time.Duration
+		disconnected time.Duration
+	}{
+		{"on a table", 0, (*strap).flat, 0, 76 * time.Minute},
+		{"asystole", 0, (*strap).still, time.Hour, 76 * time.Minute},
+		{"fibrillation, then asystole", 15 * time.Minute, (*strap).still, time.Hour, 91 * time.Minute},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := newStrap(t)
+				for i := range time.Duration(2) {
+					s.events, s.sleeps, s.accepted = nil, nil, 0
+					s.play(worn, s.beating, true)
+					s.play(tt.fibrillation, s.fibrillating, true)
+					s.play(round-worn-tt.fibrillation, func() int32 { return tt.silence(s) }, false)
+					if want := s.boot.Add(i*round + tt.disconnected); len(s.sleeps) != 1 || !s.sleeps[0].Equal(want) {
+						t.Errorf("round %d: disconnected at %v, want at %v", i, s.sleeps, want)
+					}
+					if got := s.total(event.Asystole); (got - tt.asystole).Abs() > 5*time.Second {
+						t.Errorf("round %d: got %v of asystole, want %v", i, got, tt.asystole)
+					}
+					if s.accepted < 360 {
+						t.Errorf("round %d: got %d intervals, want those of six minutes", i, s.accepted)
+					}
+				}
+				if len(s.states) == 4 { // beats return some seconds after the strap is put on
+					s.states[2].after = s.states[2].after.Truncate(time.Minute)
+				}
+				want := []stateChange{{time.Second, "connected"}, {76 * time.Minute, stateIdle}, {round, "connected"}, {round + 76*time.Minute, stateIdle}}
+				if !slices.Equal(s.states, want) {
+					t.Errorf("got states %v, want %v", s.states, want)
+				}
+			})
+		})
+	}
+}
+
+// TestStrapThatStaysAwakeIsDisconnectedAgain, each time after a whole epoch without events.
+func TestStrapThatStaysAwakeIsDisconnectedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newStrap(t)
+		s.play(95*time.Minute, s.flat, true)
+		var got []time.Duration
+		for _, at := range s.sleeps {
+			got = append(got, at.Sub(s.boot)/time.Minute)
+		}
+		if want := []time.Duration{71, 81, 91}; !slices.Equal(got, want) || len(s.states) != 2 {
+			t.Errorf("disconnected in minutes %d with states %v, want %d and one change", got, s.states, want)
+		}
+	})
+}
+
+// TestStrapStaysConnected if the lack of beats is the clock's doing, or its profile has no sleep_s.
+func TestStrapStaysConnected(t *testing.T) {
+	for name, change := range map[string]func(*strap){
+		"the clock is not set": func(s *strap) { s.r.source.clock = testClock{now: time.Now, unknown: true}; time.Sleep(2 * time.Hour) },
+		"the clock steps forward": func(s *strap) {
+			s.r.source.clock = testClock{now: func() time.Time { return time.Now().Add(2 * time.Hour) }}
+		},
+		"no sleep_s": func(s *strap) { s.r.profile.Sleep = 0; time.Sleep(2 * time.Hour) },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newStrap(t)
+			s.play(time.Second, s.flat, true)
+			change(s)
+			if s.play(time.Second, s.flat, true); len(s.sleeps) != 0 || s.r.source.link().Idle {
+				t.Errorf("%s: disconnected at %v, state %q", name, s.sleeps, s.r.source.link().summary())
+			}
+		})
+	}
+}
