@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -9,12 +10,49 @@ import (
 	"time"
 
 	"statnet/ecg/ble"
+	"statnet/internal/nodeconfig"
 	"statnet/roles/gateway/intake/bluetooth"
 )
 
 // bluetooth checks the radio without touching it: a gateway may be using it.
-func (d *Doctor) bluetooth() []Line {
-	return append([]Line{d.profiles(), d.adapter(), d.rfkill(), d.capabilities(), d.bluetoothd()}, d.patches()...)
+func (d *Doctor) bluetooth(ctx context.Context) []Line {
+	lines := []Line{d.profiles(), d.adapter(), d.rfkill()}
+	if d.system {
+		lines = append(lines, d.dropIn())
+	}
+	if d.Node.Radio.Kernel() {
+		lines = append(lines, d.kernelStack(ctx)...)
+	} else {
+		lines = append(lines, d.capabilities(), d.bluetoothd())
+	}
+	return append(lines, d.patches()...)
+}
+
+// streams reports whether the running gateway has a link to a patch that it can use.
+func (d *Doctor) streams() bool {
+	r, ok, _ := bluetooth.ReadReport(d.Node.DataDir) // patches reports the error
+	return ok && d.now().Sub(r.At) <= 2*bluetooth.ReportEvery &&
+		slices.ContainsFunc(r.Patches, func(p bluetooth.PatchReport) bool { return p.Up && !p.Unusable })
+}
+
+// dropIn checks that the gateway's service has the drop-in for raw HCI exactly if it needs it.
+func (d *Doctor) dropIn() Line {
+	const apply = "sudo statnet config apply && sudo systemctl restart statnet-gateway"
+	_, err := os.Stat(d.root + nodeconfig.RawHCIDropIn)
+	present, kernel := err == nil, d.Node.Radio.Kernel()
+	switch {
+	case kernel && present:
+		return Line{Fail, "service", "radio.stack is kernel, but the drop-in for raw HCI stops bluetoothd", apply}
+	case kernel:
+		return Line{OK, "service", "runs beside bluetoothd, without the drop-in for raw HCI", ""}
+	case present:
+		return Line{OK, "service", "has the drop-in for raw HCI", ""}
+	}
+	line := Line{Fail, "service", "lacks the drop-in that grants the capabilities for raw HCI", apply}
+	if d.streams() { // under a unit of the operator's own, or until its next start
+		line.Level = Warn
+	}
+	return line
 }
 
 // patches is what the running gateway says of each; nothing if none runs.
@@ -31,7 +69,14 @@ func (d *Doctor) patches() (lines []Line) {
 	}
 	for _, p := range r.Patches {
 		line := Line{OK, "patch " + p.ID, p.State, ""}
+		if p.Up && p.Encrypted {
+			line.Found += ", encrypted"
+		} else if p.Up {
+			line.Found += ", not encrypted"
+		}
 		switch {
+		case p.Unusable && strings.Contains(p.State, "patch pair"):
+			line.Level, line.Next = Fail, "pair it with sudo statnet patch pair ADDRESS; node.yaml needs radio.stack: kernel and paired: true"
 		case p.Unusable:
 			line.Level, line.Next = Fail, "is its profile right? stop the gateway, then statnet patch test "+p.ID
 		case !p.Up:
@@ -94,7 +139,7 @@ func (d *Doctor) rfkill() Line {
 			return Line{Fail, "rfkill", name + " is switched off by hardware", "use the switch or key of the machine"}
 		}
 		if reads(base+"soft", "1") {
-			return Line{Fail, "rfkill", name + " is switched off", "rfkill unblock bluetooth"}
+			return Line{Fail, "rfkill", name + " is switched off (soft-blocked)", "sudo rfkill unblock bluetooth"}
 		}
 	}
 	return Line{OK, "rfkill", "no adapter is switched off", ""}
@@ -114,13 +159,16 @@ func (d *Doctor) capabilities() Line {
 		return Line{OK, "capabilities", "this process has CAP_NET_ADMIN and CAP_NET_RAW; the gateway's own unit decides for the gateway", ""}
 	}
 	return Line{Warn, "capabilities", "this process has not both CAP_NET_ADMIN and CAP_NET_RAW; " + ble.CauseNotOpenable.String() + " without them",
-		"fine if the gateway's unit has AmbientCapabilities=; else setcap cap_net_admin,cap_net_raw+ep on the binary"}
+		"fine if the gateway's service has the drop-in for raw HCI; else setcap cap_net_admin,cap_net_raw+ep on the binary"}
 }
 
-// bluetoothd looks for the daemon that claims adapters for itself.
+// bluetoothd looks for the daemon, which competes with raw HCI for the adapter.
 func (d *Doctor) bluetoothd() Line {
 	if reads(d.root+"/proc/[0-9]*/comm", "bluetoothd") {
-		return Line{Fail, "bluetoothd", "runs and holds the adapter", "systemctl disable --now bluetooth"}
+		if d.streams() {
+			return Line{OK, "bluetoothd", "runs, but the gateway has its adapter: a patch streams", ""}
+		}
+		return Line{Fail, "bluetoothd", "runs and holds the adapter", "systemctl disable --now bluetooth, or share the adapter with radio.stack: kernel"}
 	}
 	return Line{OK, "bluetoothd", "does not run", ""}
 }

@@ -51,11 +51,13 @@ type Doctor struct {
 	dial   func(ctx context.Context, address string) error
 	synced func() (bool, error)                                     // by a time server
 	free   func(path string) (bytes uint64, percent int, err error) // room where path is
+	bluez  func(ctx context.Context, number int) (adapter, error)   // as bluetoothd manages it
 }
 
 // New is a Doctor that asks this machine.
 func New(node *config.Node, cluster *config.Cluster) *Doctor {
-	return &Doctor{Node: node, Cluster: cluster, system: service(node.File), now: time.Now, dial: dialTCP, synced: host.ClockSynchronised, free: host.DiskFree}
+	return &Doctor{Node: node, Cluster: cluster, system: service(node.File), now: time.Now, dial: dialTCP, synced: host.ClockSynchronised, free: host.DiskFree,
+		bluez: openAdapter}
 }
 
 // Examine runs every check and returns the lines in a fixed order.
@@ -64,7 +66,7 @@ func (d *Doctor) Examine(ctx context.Context) []Line {
 	lines = append(lines, d.ports(ctx)...)
 	lines = append(lines, d.reachable(ctx)...)
 	if d.radioPatches() > 0 {
-		lines = append(lines, d.bluetooth()...)
+		lines = append(lines, d.bluetooth(ctx)...)
 	}
 	return lines
 }

@@ -362,7 +362,7 @@ func TestPatchesOfARunningGateway(t *testing.T) {
 	}
 	got := d.patches()
 	for i, want := range []Level{OK, Warn, Fail} {
-		if len(got) != 3 || got[i].Level != want || got[i].Found != r.Patches[i].State || (want == OK) != (got[i].Next == "") {
+		if len(got) != 3 || got[i].Level != want || !strings.HasPrefix(got[i].Found, r.Patches[i].State) || (want == OK) != (got[i].Next == "") {
 			t.Fatalf("%+v, want %s for patch %s", got, want, r.Patches[i].ID)
 		}
 	}

@@ -1,0 +1,147 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"statnet/config"
+	"statnet/ecg/ble"
+	"statnet/ecg/ble/bluez"
+)
+
+// adapter is the part of [bluez.Adapter] that changes nothing.
+type adapter interface {
+	State(context.Context) (bluez.State, error)
+	Bonded(context.Context, ble.Address) (bool, error)
+	Pairing(ble.Address) (bluez.Method, error)
+	Close() error
+}
+
+func openAdapter(ctx context.Context, number int) (adapter, error) {
+	return bluez.Open(ctx, number)
+}
+
+// kernelStack checks what a gateway with radio.stack: kernel needs from bluetoothd.
+func (d *Doctor) kernelStack(ctx context.Context) []Line {
+	a, err := d.bluez(ctx, d.Node.Radio.AdapterNumber())
+	if err != nil {
+		return []Line{explainDaemon(err)}
+	}
+	defer a.Close()
+	state, err := a.State(ctx)
+	if err != nil {
+		return []Line{explainDaemon(err)}
+	}
+	powered, pairable := Line{OK, "powered", "the adapter is on", ""}, Line{OK, "pairable", "the adapter accepts no new bonds", ""}
+	if !state.Powered {
+		powered = Line{Fail, "powered", "the adapter is off", "sudo rfkill unblock bluetooth && sudo bluetoothctl power on"}
+	}
+	if state.Pairable {
+		pairable = Line{Warn, "pairable", "the adapter accepts new bonds", "close bluetoothctl and any desktop Bluetooth applet, then restart the gateway"}
+	}
+	lines := []Line{{OK, "bluetoothd", "runs", ""}, powered, pairable, d.supervisionTimeout()}
+	for _, p := range d.Node.Patches {
+		if p.Radio() {
+			lines = append(lines, checkBond(ctx, a, p))
+		}
+	}
+	return lines
+}
+
+func explainDaemon(err error) Line {
+	next := "sudo systemctl restart bluetooth; journalctl -u bluetooth"
+	switch {
+	case errors.Is(err, bluez.ErrNoDaemon):
+		next = "sudo apt install bluez && sudo systemctl enable --now bluetooth; for raw HCI without it, set radio.stack: hci"
+	case errors.Is(err, bluez.ErrNoAdapter):
+		next = "compare radio.adapter with bluetoothctl list, and stop any program that uses the adapter by raw HCI"
+	}
+	return Line{Fail, "bluetoothd", oneLine(err), next}
+}
+
+// checkBond compares a patch's entry in node.yaml with its bond. Only root can read the pairing
+// method, so the gateway cannot compare it with legacy_pairing itself.
+func checkBond(ctx context.Context, a adapter, p config.Patch) Line {
+	check, pair := "bond "+p.ID, "sudo statnet patch pair "+p.Address
+	if !p.Paired {
+		return Line{Warn, check, "node.yaml does not require encryption: anyone in radio range can pose as this patch, and read an unencrypted link",
+			pair + ", then paired: true in node.yaml"}
+	}
+	if p.LegacyPairing {
+		pair += " --legacy"
+	}
+	address, err := ble.ParseAddress(p.Address)
+	if err != nil {
+		return Line{Fail, check, oneLine(err), "correct its address in node.yaml"}
+	}
+	if bonded, err := a.Bonded(ctx, address); err != nil {
+		return Line{Fail, check, oneLine(err), "sudo systemctl restart bluetooth"}
+	} else if !bonded {
+		return Line{Fail, check, "this adapter has no key for " + p.Address, pair}
+	}
+	replace := "sudo bluetoothctl remove " + strings.ToUpper(address.String()) + " && " + pair
+	switch method, err := a.Pairing(address); {
+	case errors.Is(err, fs.ErrPermission):
+		return Line{OK, check, "bonded; only root can read the pairing method", ""}
+	case err != nil:
+		return Line{Fail, check, oneLine(err), replace}
+	case method == bluez.Legacy && !p.LegacyPairing:
+		return Line{Fail, check, "its key is from legacy pairing, which node.yaml does not allow", replace}
+	case method == bluez.Legacy:
+		return Line{OK, check, "bonded by legacy pairing, which an eavesdropper on the pairing can break", ""}
+	}
+	return Line{OK, check, "bonded by LE Secure Connections", ""}
+}
+
+const (
+	bluezConfig = "/etc/bluetooth/main.conf"
+
+	// wantedTimeout is in the specification's unit of 10 ms. The kernel's default of 42 is short for a
+	// body between patch and adapter.
+	wantedTimeout = 400
+	maxTimeout    = 3200 // bluetoothd ignores more
+)
+
+// supervisionTimeout checks after how long a silence the adapter ends a link.
+func (d *Doctor) supervisionTimeout() Line {
+	const check = "supervision timeout"
+	next := fmt.Sprintf("set ConnectionSupervisionTimeout=%d under [LE] in %s, then sudo systemctl restart bluetooth", wantedTimeout, bluezConfig)
+	text, err := os.ReadFile(d.root + bluezConfig)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return Line{Warn, check, oneLine(err), next}
+	}
+	units := parseSupervisionTimeout(string(text))
+	timeout := time.Duration(units) * 10 * time.Millisecond
+	switch {
+	case units == 0:
+		return Line{Warn, check, "not set: a link ends after 420ms without a packet", next}
+	case units < wantedTimeout:
+		return Line{Warn, check, fmt.Sprintf("a link ends after %s without a packet", timeout), next}
+	}
+	return Line{OK, check, timeout.String(), ""}
+}
+
+// parseSupervisionTimeout returns the last value of the key in main.conf's group [LE], or 0 if
+// there is no valid one.
+func parseSupervisionTimeout(text string) (units int) {
+	group := ""
+	for line := range strings.Lines(text) {
+		line = strings.TrimSpace(line)
+		key, value, _ := strings.Cut(line, "=")
+		if strings.HasPrefix(line, "[") {
+			group = line
+		} else if group == "[LE]" && strings.TrimSpace(key) == "ConnectionSupervisionTimeout" {
+			n, err := strconv.ParseUint(strings.TrimSpace(value), 0, 16)
+			if units = int(n); err != nil || units > maxTimeout {
+				units = 0
+			}
+		}
+	}
+	return units
+}

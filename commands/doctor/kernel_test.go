@@ -1,0 +1,161 @@
+package doctor
+
+import (
+	"context"
+	"io/fs"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/config"
+	"statnet/ecg/ble"
+	"statnet/ecg/ble/bluez"
+	"statnet/internal/nodeconfig"
+	"statnet/roles/gateway/intake/bluetooth"
+)
+
+// fakeAdapter is bluetoothd with at most one bond.
+type fakeAdapter struct {
+	state     bluez.State
+	bond      string // its address
+	method    bluez.Method
+	methodErr error
+	openErr   error
+}
+
+func (a *fakeAdapter) State(context.Context) (bluez.State, error) { return a.state, nil }
+func (a *fakeAdapter) Pairing(ble.Address) (bluez.Method, error)  { return a.method, a.methodErr }
+func (a *fakeAdapter) Close() error                               { return nil }
+func (a *fakeAdapter) Bonded(_ context.Context, address ble.Address) (bool, error) {
+	return address.String() == a.bond, nil
+}
+
+// TestKernelStack changes one thing of a healthy gateway at a time. Every other line must stay OK.
+func TestKernelStack(t *testing.T) {
+	const address = "c0:00:00:00:00:01"
+	root := machine(t, "sys/class/bluetooth/hci0/", "proc/12/comm=bluetoothd\n", "etc/bluetooth/main.conf=[LE]\nConnectionSupervisionTimeout=400\n")
+	for _, tt := range []struct {
+		name   string
+		change func(*fakeAdapter, *config.Patch)
+		check  string
+		level  Level
+		want   string // in what was found or in the next step
+	}{
+		{"healthy", func(*fakeAdapter, *config.Patch) {}, "bond a", OK, "Secure Connections"},
+		{"no bluetoothd", func(a *fakeAdapter, _ *config.Patch) { a.openErr = bluez.ErrNoDaemon }, "bluetoothd", Fail, "radio.stack: hci"},
+		{"adapter not managed", func(a *fakeAdapter, _ *config.Patch) { a.openErr = bluez.ErrNoAdapter }, "bluetoothd", Fail, "bluetoothctl list"},
+		{"off", func(a *fakeAdapter, _ *config.Patch) { a.state.Powered = false }, "powered", Fail, "rfkill unblock"},
+		{"pairable", func(a *fakeAdapter, _ *config.Patch) { a.state.Pairable = true }, "pairable", Warn, "accepts new bonds"},
+		{"lost key", func(a *fakeAdapter, _ *config.Patch) { a.bond = "c0:00:00:00:00:02" }, "bond a", Fail, "patch pair " + address},
+		{"a bond that node.yaml ignores", func(_ *fakeAdapter, p *config.Patch) { p.Paired = false }, "bond a", Warn, "paired: true"},
+		{"legacy key", func(a *fakeAdapter, _ *config.Patch) { a.method = bluez.Legacy }, "bond a", Fail, "remove C0:00:00:00:00:01"},
+		{"legacy key allowed", func(a *fakeAdapter, p *config.Patch) { a.method, p.LegacyPairing = bluez.Legacy, true }, "bond a", OK, "legacy"},
+		{"short key", func(a *fakeAdapter, _ *config.Patch) { a.methodErr = bluez.ErrShortKey }, "bond a", Fail, "shorter"},
+		{"not root", func(a *fakeAdapter, _ *config.Patch) { a.methodErr = fs.ErrPermission }, "bond a", OK, "only root"},
+	} {
+		a := &fakeAdapter{state: bluez.State{Powered: true}, bond: address, method: bluez.SecureConnections}
+		p := config.Patch{ID: "a", Address: address, Profile: "polar-pmd", Paired: true}
+		tt.change(a, &p)
+		d := &Doctor{Node: &config.Node{DataDir: root, Radio: config.Radio{Stack: config.StackKernel}, Patches: []config.Patch{p, {ID: "file"}}},
+			root: root, system: true, bluez: func(context.Context, int) (adapter, error) { return a, a.openErr }}
+		lines := d.bluetooth(t.Context())
+		if !slices.ContainsFunc(lines, func(l Line) bool {
+			return l.Check == tt.check && l.Level == tt.level && strings.Contains(l.Found+l.Next, tt.want)
+		}) {
+			t.Errorf("%s: %+v, want %s %s with %q", tt.name, lines, tt.level, tt.check, tt.want)
+		}
+		for _, l := range lines {
+			if l.Check != tt.check && l.Level != OK {
+				t.Errorf("%s: %+v, want OK", tt.name, l)
+			}
+		}
+	}
+}
+
+func TestSupervisionTimeout(t *testing.T) {
+	const key = "ConnectionSupervisionTimeout"
+	for text, want := range map[string]Level{
+		"":                                       Warn,
+		"[LE]\n#" + key + "=400":                 Warn,
+		"[LE]\n[GATT]\n" + key + "=400":          Warn,
+		"[LE]\n" + key + "=399":                  Warn,
+		"[LE]\n" + key + "=3201":                 Warn,
+		"[LE]\n" + key + "=4s":                   Warn,
+		"[LE]\n" + key + "=400\n" + key + "=42":  Warn,
+		"[LE]\n" + key + "=400":                  OK,
+		"[BR]\n[LE]\r\n " + key + " = 0xc80\r\n": OK,
+	} {
+		d := &Doctor{root: machine(t, "etc/bluetooth/main.conf="+text)}
+		if got := d.supervisionTimeout(); got.Level != want {
+			t.Errorf("%q: %+v, want %s", text, got, want)
+		}
+	}
+}
+
+func FuzzParseSupervisionTimeout(f *testing.F) {
+	f.Add("[LE]\nConnectionSupervisionTimeout=400\n")
+	f.Fuzz(func(t *testing.T, text string) {
+		if got := parseSupervisionTimeout(text); got < 0 || got > maxTimeout {
+			t.Errorf("got %d, want 0 to %d", got, maxTimeout)
+		}
+	})
+}
+
+// reporting returns a Doctor beside a gateway that has reported on one patch.
+func reporting(t *testing.T, age time.Duration, p bluetooth.PatchReport, files ...string) *Doctor {
+	t.Helper()
+	now := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
+	d := &Doctor{Node: &config.Node{DataDir: t.TempDir()}, root: machine(t, files...), now: func() time.Time { return now }}
+	if err := (bluetooth.Report{At: now.Add(-age), Patches: []bluetooth.PatchReport{p}}).Write(d.Node.DataDir); err != nil {
+		t.Fatal(err)
+	}
+	return d
+}
+
+func TestBluetoothdBesideRawHCI(t *testing.T) {
+	for _, tt := range []struct {
+		age   time.Duration
+		patch bluetooth.PatchReport
+		want  Level
+	}{
+		{time.Minute, bluetooth.PatchReport{Up: true}, OK},
+		{time.Minute, bluetooth.PatchReport{}, Fail},
+		{time.Hour, bluetooth.PatchReport{Up: true}, Fail},
+	} {
+		if got := reporting(t, tt.age, tt.patch, "proc/12/comm=bluetoothd\n").bluetoothd(); got.Level != tt.want {
+			t.Errorf("%+v, reported %s ago: %+v, want %s", tt.patch, tt.age, got, tt.want)
+		}
+	}
+}
+
+func TestDropInMustMatchTheStack(t *testing.T) {
+	present := []string{nodeconfig.RawHCIDropIn + "=[Service]"}
+	for _, tt := range []struct {
+		stack string
+		files []string
+		up    bool
+		want  Level
+	}{
+		{"", present, false, OK}, {"", nil, false, Fail}, {config.StackHCI, nil, true, Warn},
+		{config.StackKernel, nil, false, OK}, {config.StackKernel, present, true, Fail},
+	} {
+		d := reporting(t, 0, bluetooth.PatchReport{Up: tt.up}, tt.files...)
+		d.Node.Radio.Stack = tt.stack
+		if got := d.dropIn(); got.Level != tt.want || strings.Contains(got.Next, "config apply") == (tt.want == OK) {
+			t.Errorf("%+v: %+v", tt, got)
+		}
+	}
+}
+
+func TestPatchesSayWhetherTheyAreEncrypted(t *testing.T) {
+	for want, p := range map[string]bluetooth.PatchReport{
+		"connected, encrypted":     {Up: true, Encrypted: true, State: "connected"},
+		"connected, not encrypted": {Up: true, State: "connected"},
+		"down: disconnected":       {Encrypted: true, State: "down: disconnected"},
+	} {
+		if got := reporting(t, 0, p).patches(); len(got) != 1 || got[0].Found != want {
+			t.Errorf("%+v, want %q", got, want)
+		}
+	}
+}
