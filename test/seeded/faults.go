@@ -295,6 +295,11 @@ var Faults = []Fault{
 		"if o.pausesDigest() != committed {", "if o.pausesDigest() != committed && false {", "ecg/strip", "TestVersion2ThatIsRefused"},
 	{"a course of rules 5 must have the size of rules 6", "chain/judge",
 		"if j.Query.Rules() < fsm.PresenceRules {", "if j.Query.Rules() < fsm.TallyRules {", "chain/judge", "TestTheSizeOfACourseFollowsTheRules"},
+	// The gateway's service and its bonds.
+	{"a gateway on the kernel stack gets the capabilities of raw HCI", "commands/setup",
+		"n.Role == config.RoleGateway && !n.Radio.Kernel()", "n.Role == config.RoleGateway", "commands/setup", "TestDropInFollowsTheStack"},
+	{"doctor accepts a legacy key that node.yaml does not allow", "commands/doctor",
+		"method == bluez.Legacy && !p.LegacyPairing:", "method == bluez.Legacy && false:", "commands/doctor", "TestKernelStack"},
 	// The dashboard.
 	{"a reading moves a dangerous finding down", "commands/dashboard",
 		"Pinned: pinned(e.Kind)", "Pinned: false", "commands/dashboard", "TestDangerousFindingsNeverMoveDown"},
