@@ -421,3 +421,19 @@ func TestCommands(t *testing.T) {
 		})
 	}
 }
+
+func TestTryRecognisesMovesenseFirmware(t *testing.T) {
+	for hz, stamp := range map[uint64]func(ns uint64) []byte{
+		250: func(ns uint64) []byte { return binary.LittleEndian.AppendUint64(nil, ns/1e3) },
+		125: func(ns uint64) []byte { return binary.LittleEndian.AppendUint32(nil, uint32(ns/1e6)) },
+	} {
+		frames := []ble.Frame{{Kind: ble.KindUp}}
+		for i := range uint64(50) {
+			ns := 1e12 + i*16e9/hz
+			frames = append(frames, ble.Frame{Kind: ble.KindData, Value: append(stamp(ns), make([]byte, 32)...), At: ble.Stamp{Boot: ns, Unix: 1.8e18 + int64(ns)}})
+		}
+		if got := try(t, "movesense-ble-ecg", frames...); got.Frames != 50 || got.Gaps != 0 || uint64(got.RateHz+0.5) != hz {
+			t.Errorf("got %+v, want 50 frames at %d Hz", got, hz)
+		}
+	}
+}

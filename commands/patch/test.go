@@ -65,11 +65,9 @@ type trial struct {
 func Try(ctx context.Context, r Runner, length time.Duration, p ble.Profile, a ble.Address, progress io.Writer) (Trial, error) {
 	t := &trial{p: p, Trial: Trial{Address: a.String(), Profile: p.ID, Battery: -1}}
 	if p.Kind == ble.Samples {
-		var err error
-		if t.det, err = ecg.New(ecg.Config{RateMilliHz: int64(p.RateHz) * 1000, NanovoltPerCount: p.Frame.Samples.NV, Tuning: ecg.DefaultTuning()}); err != nil {
+		if err := t.useFormat(p); err != nil {
 			return t.Trial, err
 		}
-		t.line = ble.NewTimeline(&t.p, ble.Resume{}, ble.Out{Samples: t.samples, End: t.end, Gap: func(int64, int64, string) { t.Gaps++ }})
 	}
 	waiting := false   // for the first data of a patch that is connected
 	step := time.Now() // when the current step began
@@ -104,6 +102,27 @@ func Try(ctx context.Context, r Runner, length time.Duration, p ble.Profile, a b
 }
 
 func secondsSince(t time.Time) float64 { return float64(time.Since(t).Milliseconds()) / 1000 }
+
+// useFormat prepares the detector and the timeline for the rate and layout of p.
+func (t *trial) useFormat(p ble.Profile) error {
+	det, err := ecg.New(ecg.Config{RateMilliHz: int64(p.RateHz) * 1000, NanovoltPerCount: p.Frame.Samples.NV, Tuning: ecg.DefaultTuning()})
+	if err != nil {
+		return err
+	}
+	t.p, t.det = p, det
+	t.line = ble.NewTimeline(&t.p, ble.Resume{}, ble.Out{Samples: t.samples, End: t.end, Gap: func(int64, int64, string) { t.Gaps++ }})
+	return nil
+}
+
+// decode reads a frame of samples. The first one decides whether the profile's fallback applies.
+func (t *trial) decode(value []byte) error {
+	if p, fallback := t.p.ForFrame(value); fallback && t.received() == 0 {
+		if err := t.useFormat(p); err != nil {
+			return err
+		}
+	}
+	return t.p.Decode(value, &t.decoded)
+}
 
 // received counts the frames of its signal, readable or not.
 func (t *trial) received() uint64 {
@@ -149,7 +168,7 @@ func (t *trial) data(f ble.Frame) {
 	case f.Stream == ble.StreamHeartRate && t.line == nil:
 		t.pulse(f)
 	case f.Stream == ble.StreamECG && t.line != nil:
-		err := t.p.Decode(f.Value, &t.decoded)
+		err := t.decode(f.Value)
 		switch {
 		case errors.Is(err, ble.ErrSkip):
 			t.Skipped++
