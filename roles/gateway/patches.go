@@ -38,7 +38,7 @@ type PatchState struct {
 	LastBeat time.Time `json:"last_heartbeat,omitzero"`
 	MadeUp   bool      `json:"synthetic,omitempty"`
 
-	// Encrypted is nil unless a Bluetooth link is up. Released gateways never send it.
+	// Encrypted is nil unless a Bluetooth link is up and not idle. Released gateways never send it.
 	Encrypted *bool `json:"encrypted,omitempty"`
 }
 
@@ -153,7 +153,7 @@ func (g *Gateway) patchStates() (out []PatchState) {
 			if p.Link != nil && p.Link.Battery >= 0 {
 				s.Battery = &p.Link.Battery
 			}
-			if p.Link != nil && p.Link.Up {
+			if p.Link != nil && p.Link.Up && !p.Link.Idle { // an idle patch's link may be up because of an event
 				s.Encrypted = &p.Link.Encrypted
 			}
 			s.MadeUp = slices.ContainsFunc(g.Config.Patches, func(c config.Patch) bool { return c.ID == p.ID && c.Source.Kind == config.SourceSynth })

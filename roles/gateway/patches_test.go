@@ -3,6 +3,7 @@ package gateway
 import (
 	"bytes"
 	"errors"
+	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -98,5 +99,19 @@ func TestGist(t *testing.T) {
 		if gist([]PatchState{changed}) == gist([]PatchState{state}) {
 			t.Errorf("%s is not told at once", name)
 		}
+	}
+}
+
+// TestIdlePatchHidesItsLink: an event keeps the link of an idle patch up, and servers see the size of a report.
+func TestIdlePatchHidesItsLink(t *testing.T) {
+	w := newWorld(t)
+	var states [][]PatchState
+	for _, up := range []bool{true, false} {
+		link := &intake.LinkStatus{Idle: true, Up: up, Encrypted: up, Battery: 80}
+		w.collector = fakeCollector{collector: w.collector, status: intake.Status{Patches: []intake.PatchStatus{{ID: "patch-1", Patient: "p-0001", Link: link}}}}
+		states = append(states, w.patchStates())
+	}
+	if !reflect.DeepEqual(states[0], states[1]) {
+		t.Errorf("got %+v while connected and %+v afterwards, want the same", states[0], states[1])
 	}
 }

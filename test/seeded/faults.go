@@ -300,6 +300,13 @@ var Faults = []Fault{
 		"n.Role == config.RoleGateway && !n.Radio.Kernel()", "n.Role == config.RoleGateway", "commands/setup", "TestDropInFollowsTheStack"},
 	{"doctor accepts a legacy key that node.yaml does not allow", "commands/doctor",
 		"method == bluez.Legacy && !p.LegacyPairing:", "method == bluez.Legacy && false:", "commands/doctor", "TestKernelStack"},
+	// Idle patches.
+	{"a patch is disconnected during an event", "roles/gateway/intake",
+		"return s.eventful < analysed", "return true", "roles/gateway/intake", "TestSilentStrapIsDisconnected"},
+	{"the state of an idle patch shows that an event keeps it connected", "roles/gateway/intake",
+		"case s.Idle && !s.Unusable:", "case s.Idle && !s.Unusable && !s.Up:", "roles/gateway/intake", "TestSilentStrapIsDisconnected"},
+	{"the report of an idle patch shows whether its link is up", "roles/gateway",
+		"p.Link.Up && !p.Link.Idle {", "p.Link.Up {", "roles/gateway", "TestIdlePatchHidesItsLink"},
 	// The dashboard.
 	{"a reading moves a dangerous finding down", "commands/dashboard",
 		"Pinned: pinned(e.Kind)", "Pinned: false", "commands/dashboard", "TestDangerousFindingsNeverMoveDown"},

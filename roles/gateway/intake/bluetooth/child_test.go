@@ -58,11 +58,9 @@ func child(what string) int {
 		_, _ = io.Copy(io.Discard, os.Stdin) // until the parent is gone
 		return 0
 	case "drop":
-		d, err := ble.ReadDrop(os.Stdin)
-		if err == nil {
-			send(ble.Frame{Kind: ble.KindDown, Patch: d.Patch, Cause: ble.CauseDisconnected})
+		for d, err := ble.ReadDrop(os.Stdin); err == nil; d, err = ble.ReadDrop(os.Stdin) {
+			send(ble.Frame{Kind: ble.KindDown, Patch: d.Patch, Cause: ble.CauseDisconnected, Text: map[bool]string{true: "sleep"}[d.Sleep]})
 		}
-		_, _ = io.Copy(io.Discard, os.Stdin)
 	case "panic":
 		panic("as the library would")
 	case "exit":
@@ -157,8 +155,12 @@ func TestDropReachesTheChild(t *testing.T) {
 	testkit.Go(t, func(ctx context.Context) error { return c.Run(ctx, out) })
 	<-out
 	c.Drop(0)
-	if f := <-out; f.Kind != ble.KindDown || f.Patch != 0 {
+	if f := <-out; f.Kind != ble.KindDown || f.Patch != 0 || f.Text != "" {
 		t.Errorf("frame = %+v, want the link down", f)
+	}
+	c.Sleep(0)
+	if f := <-out; f.Text != "sleep" {
+		t.Errorf("frame = %+v, want the link down for sleep", f)
 	}
 }
 
