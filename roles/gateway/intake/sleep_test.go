@@ -130,22 +130,26 @@ func TestSilentStrapIsDisconnected(t *testing.T) {
 	for _, tt := range []struct {
 		name         string
 		fibrillation time.Duration
-		silence      func(*strap) int32
+		onSkin       bool
 		asystole     time.Duration
 		disconnected time.Duration
 	}{
-		{"on a table", 0, (*strap).flat, 0, 76 * time.Minute},
-		{"asystole", 0, (*strap).still, time.Hour, 76 * time.Minute},
-		{"fibrillation, then asystole", 15 * time.Minute, (*strap).still, time.Hour, 91 * time.Minute},
+		{"on a table", 0, false, 0, 76 * time.Minute},
+		{"asystole", 0, true, time.Hour, 76 * time.Minute},
+		{"fibrillation, then asystole", 15 * time.Minute, true, time.Hour, 91 * time.Minute},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newStrap(t)
+				silence := s.flat
+				if tt.onSkin {
+					silence = s.still
+				}
 				for i := range time.Duration(2) {
 					s.events, s.sleeps, s.accepted = nil, nil, 0
 					s.play(worn, s.beating, true)
 					s.play(tt.fibrillation, s.fibrillating, true)
-					s.play(round-worn-tt.fibrillation, func() int32 { return tt.silence(s) }, false)
+					s.play(round-worn-tt.fibrillation, silence, false)
 					if want := s.boot.Add(i*round + tt.disconnected); len(s.sleeps) != 1 || !s.sleeps[0].Equal(want) {
 						t.Errorf("round %d: disconnected at %v, want at %v", i, s.sleeps, want)
 					}
@@ -185,19 +189,23 @@ func TestStrapThatStaysAwakeIsDisconnectedAgain(t *testing.T) {
 
 // TestStrapStaysConnected if the lack of beats is the clock's doing, or its profile has no sleep_s.
 func TestStrapStaysConnected(t *testing.T) {
-	for name, change := range map[string]func(*strap){
-		"the clock is not set": func(s *strap) { s.r.source.clock = testClock{now: time.Now, unknown: true}; time.Sleep(2 * time.Hour) },
-		"the clock steps forward": func(s *strap) {
-			s.r.source.clock = testClock{now: func() time.Time { return time.Now().Add(2 * time.Hour) }}
-		},
-		"no sleep_s": func(s *strap) { s.r.profile.Sleep = 0; time.Sleep(2 * time.Hour) },
+	for _, tt := range []struct {
+		name         string
+		unset        bool
+		step, passed time.Duration
+		sleep        ble.Seconds
+	}{
+		{"the clock is not set", true, 0, 2 * time.Hour, 120e9},
+		{"the clock steps forward", false, 2 * time.Hour, 0, 120e9},
+		{"no sleep_s", false, 0, 2 * time.Hour, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newStrap(t)
 			s.play(time.Second, s.flat, true)
-			change(s)
+			s.r.source.clock, s.r.profile.Sleep = testClock{now: func() time.Time { return time.Now().Add(tt.step) }, unknown: tt.unset}, tt.sleep
+			time.Sleep(tt.passed)
 			if s.play(time.Second, s.flat, true); len(s.sleeps) != 0 || s.r.source.link().Idle {
-				t.Errorf("%s: disconnected at %v, state %q", name, s.sleeps, s.r.source.link().summary())
+				t.Errorf("%s: disconnected at %v, state %q", tt.name, s.sleeps, s.r.source.link().summary())
 			}
 		})
 	}
