@@ -63,6 +63,9 @@ func explainPairing(address ble.Address, b bluez.Bond, err error) error {
 	case errors.Is(err, bluez.ErrLegacy):
 		e.Cause += ", which an eavesdropper on the pairing can break, so the bond is not kept"
 		e.Next = "update the patch's firmware, or, where no stranger is in radio range: " + again + " --legacy"
+	case b.Existing:
+		e.Cause += "; its existing bond was kept"
+		e.Next = "put the patch on and try again. If it was reset: bluetoothctl remove " + strings.ToUpper(address.String()) + ", then statnet patch scan"
 	case errors.Is(err, bluez.ErrNotReached):
 		e.Next = "put the patch on and close apps that may hold it; statnet patch scan shows its current address"
 	default:

@@ -70,7 +70,8 @@ func classify(err error, encrypt bool) error {
 		return ErrKeyRefused
 	case errno == unix.EBUSY:
 		return ErrBusy
-	case errno == unix.ETIMEDOUT || errno == unix.ECONNREFUSED:
+	// ENOSYS stands for every status without a number, such as "connection failed to be established".
+	case errno == unix.ETIMEDOUT || errno == unix.ECONNREFUSED || errno == unix.ENOSYS:
 		return ErrNotReached
 	}
 	return err

@@ -73,7 +73,7 @@ func (a *Adapter) checkExistingBond(ctx context.Context, address ble.Address, al
 	case errors.Is(err, ErrNoBond):
 		return Bond{}, nil
 	case err != nil:
-		return Bond{}, err
+		return Bond{Existing: true}, err
 	}
 	method, err := a.checkMethod(d, allowLegacy)
 	return Bond{Device: d, Method: method, Existing: true}, err
