@@ -1,0 +1,39 @@
+package intake
+
+import (
+	"log/slog"
+	"testing"
+	"time"
+
+	"statnet/config"
+	"statnet/ecg/ble"
+)
+
+// TestOnlyAPairedLinkIsEncrypted follows paired: true from node.yaml to the child's order and to
+// the link status.
+func TestOnlyAPairedLinkIsEncrypted(t *testing.T) {
+	patches := []config.Patch{radioPatch("a", "c0:00:00:00:00:01", "polar-pmd"), radioPatch("b", "c0:00:00:00:00:02", "polar-pmd")}
+	patches[0].Paired = true
+	h, _, err := newRadio(Config{Patches: patches, Radio: config.Radio{Stack: config.StackKernel}, Log: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	order, _ := h.order(newQuarantine(2), time.Time{})
+	if err := order.Validate(); err != nil || !order.Kernel || !order.Patches[0].Paired || order.Patches[1].Paired {
+		t.Errorf("order = %+v, %v, want the kernel stack and only the first patch paired", order, err)
+	}
+	if order.Kernel = false; order.Validate() == nil {
+		t.Error("a paired patch can be ordered over raw HCI")
+	}
+	for _, up := range []bool{true, false} {
+		for i, s := range h.patches {
+			s.note(func(st *LinkStatus) { st.Up = up })
+			if got, want := s.link().Encrypted, up && i == 0; got != want {
+				t.Errorf("patch %s, up %t: encrypted = %t, want %t", s.patch, up, got, want)
+			}
+		}
+	}
+	if !unusable(ble.CauseKey) {
+		t.Error("a lost key is not reported as needing an operator")
+	}
+}
