@@ -36,7 +36,7 @@ func pairCommand(r radio) *cobra.Command {
 			return cli.Print(cmd.OutOrStdout(), s.output, p, p.rows())
 		},
 	}
-	adapterFlags(cmd.Flags(), 30*time.Second)
+	adapterFlags(cmd.Flags(), time.Minute) // bluetoothd reads all of a patch's services before it reports success
 	cmd.Flags().Bool("legacy", false, "accept legacy pairing, whose key an eavesdropper on the pairing can compute")
 	return cmd
 }

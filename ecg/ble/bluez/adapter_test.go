@@ -93,6 +93,10 @@ func TestConnect(t *testing.T) {
 			d.bond()
 			d.device["Connected"], d.device["ServicesResolved"] = true, true
 		}, nil, "Disconnect", ""},
+		{"a pairing is not interrupted", true, func(d *daemon) {
+			d.know(identity)
+			d.device["Connected"], d.device["ServicesResolved"] = true, true
+		}, ErrNoBond, "", "Disconnect"},
 		{"the link of another program is left alone", true, func(d *daemon) {
 			d.bond()
 			d.device["Connected"], d.dials = true, []error{ErrBusy}

@@ -30,13 +30,8 @@ var (
 // If paired is set, the channel is encrypted with the 16-byte key of a bond. The caller must still
 // call Discard before it reads, because the patch may have sent packets before the encryption.
 func (a *Adapter) Connect(ctx context.Context, address ble.Address, random, paired bool) (*Channel, error) {
-	d, err := a.awaitDisconnection(ctx, address)
-	if err != nil {
+	if err := a.awaitDisconnection(ctx, address, paired); err != nil {
 		return nil, err
-	}
-	// Asked for encryption without a key, the kernel would pair with any device at that address.
-	if paired && !d.Bonded {
-		return nil, ErrNoBond
 	}
 	c, err := a.dial(ctx, a.Address, address, random, paired)
 	if err != nil || !paired {
@@ -56,23 +51,31 @@ func (a *Adapter) Connect(ctx context.Context, address ble.Address, random, pair
 
 // awaitDisconnection lets an earlier link end, because a patch allows one MTU exchange per link.
 // bluetoothd takes every link that no socket waits for and never lets go, so such a link is ended.
-// The link of another program is left alone.
-func (a *Adapter) awaitDisconnection(ctx context.Context, address ble.Address) (Device, error) {
+// The link of another program is left alone, and so is that of a paired patch without a bond, which
+// may be pairing right now.
+func (a *Adapter) awaitDisconnection(ctx context.Context, address ble.Address, paired bool) error {
 	held := true // during the whole wait, which is longer than a pairing holds it
 	for waited := time.Duration(0); ; waited += lingerPoll {
 		d, err := a.deviceAt(ctx, address)
-		if err != nil || !d.Connected {
-			return d, err
+		if err != nil {
+			return err
+		}
+		// Asked for encryption without a key, the kernel would pair with any device at that address.
+		if paired && !d.Bonded {
+			return ErrNoBond
+		}
+		if !d.Connected {
+			return nil
 		}
 		held = held && d.held
 		if waited >= lingerTimeout {
 			if held {
 				err = a.call(ctx, d.path, deviceInterface+".Disconnect")
 			}
-			return d, err
+			return err
 		}
 		if err := pause(ctx, lingerPoll); err != nil {
-			return d, err
+			return err
 		}
 	}
 }
