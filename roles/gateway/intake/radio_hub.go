@@ -171,7 +171,12 @@ func (h *hub) childEnded(err error) {
 	if again {
 		level = slog.LevelDebug // an adapter that is missing for a week is one line
 	}
-	h.log.Log(context.Background(), level, "radio child ended; another one follows", "err", text)
+	attrs := []any{"err", text}
+	if cause == ble.CauseNotOpenable { // it stays so until the operator acts
+		_, next := bluetooth.Explain(err)
+		attrs = append(attrs, "next", next)
+	}
+	h.log.Log(context.Background(), level, "radio child ended; another one follows", attrs...)
 	if end != nil && end.Tail != "" {
 		h.log.Warn("radio child crashed", "stderr", end.Tail)
 	}
