@@ -14,6 +14,7 @@ import (
 // realClock lists the test files, as path.Match patterns, that may read the time of day, and why.
 var realClock = map[string]string{
 	"test/ble/*":     "real processes; skipped with -short",
+	"test/bluez/*":   "a guest whose clock always starts at the same date; build tag e2e",
 	"test/browser/*": "real processes; build tag e2e",
 	"test/chaos/*":   "real processes; skipped with -short",
 	"test/e2e/*":     "real processes; build tag e2e",

@@ -1,0 +1,94 @@
+#!/usr/bin/env bash
+# Runs the tests of this directory in a QEMU guest with Debian's kernel, systemd and BlueZ.
+#   run.sh [TEST FLAG...]
+# OLD_DEB and NEW_DEB name the packages for the update tests, and SUITE the guest's Debian release. The guest has no
+# network, needs no KVM, and leaves its journal and its btmon captures in dist/bluez. Its clock counts instructions,
+# skips idle time and always starts at the same date, so neither the host's load nor the time of day affects a test.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+PATH=$PATH:/usr/sbin:/sbin
+suite=${SUITE:-bookworm}
+image=$PWD/.cache/bluez/$suite # delete it to get newer packages
+out=$PWD/dist/bluez
+packages=(systemd dbus bluez kmod mount dpkg dash coreutils diffutils findutils grep sed libc-bin)
+modules=(crypto lib net/{bluetooth,rfkill,9p} fs/{9p,netfs,fscache} drivers/{virtio,bluetooth/hci_vhci,char/hw_random/virtio})
+tmp=$(mktemp -d)
+trap 'rm -rf "$tmp"' EXIT
+
+# download fetches the guest's packages from this machine's Debian mirror. It installs nothing.
+download() {
+	local mirror options
+	apt-get indextargets | grep -x 'Label: Debian' >/dev/null || apt-get update -qq
+	mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | sed -n 1p)
+	mkdir -p "$tmp"/apt/{lists,archives}/partial
+	: >"$tmp/apt/status"
+	echo "deb [arch=amd64 signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror $suite main" >"$tmp/apt/sources.list"
+	options=(-o Dir::State="$tmp/apt" -o Dir::State::status="$tmp/apt/status" -o Dir::Cache="$tmp/apt" -o Dir::Cache::pkgcache=pkgcache.bin
+		-o Dir::Etc::SourceList="$tmp/apt/sources.list" -o Dir::Etc::SourceParts=/dev/null -o APT::Architecture=amd64
+		-o APT::Sandbox::User="$(id -un)" -o Acquire::Languages=none -o Acquire::GzipIndexes=false -o Acquire::Retries=3)
+	apt-get -qq "${options[@]}" update
+	apt-get -qq "${options[@]}" install --download-only --no-install-recommends "${packages[@]}" >/dev/null
+	cd "$tmp/apt/archives"
+	apt-get -qq "${options[@]}" download "$(apt-cache "${options[@]}" depends linux-image-amd64 | awk '/Depends: linux-image/ { print $2 }')"
+}
+
+# archive DIRECTORY prints it as an initramfs.
+archive() { (cd "$1" && find . | cpio --create --format newc --owner 0:0 --quiet); }
+
+# build_image unpacks the packages. It leaves out Perl, udev and most kernel modules, which would only slow the boot.
+build_image() {
+	local root=$tmp/root deb
+	(download)
+	mkdir -p "$root"/{usr/{bin,sbin,lib,lib64},proc,sys,dev,tmp,root,out,var/tmp} "$image"
+	ln -s usr/{bin,sbin,lib,lib64} "$root"
+	for deb in "$tmp"/apt/archives/*.deb; do
+		case ${deb##*/} in
+		*perl* | udev_* | dmsetup_* | passwd_*) ;;
+		linux-image-*)
+			dpkg-deb --fsys-tarfile "$deb" | tar -x --keep-directory-symlink -C "$tmp" --one-top-level=kernel
+			(cd "$tmp/kernel" && find . -type f | grep -F "$(printf '/kernel/%s\n' "${modules[@]}")"$'\n/modules.' | xargs cp --parents -t "$root")
+			cp "$tmp"/kernel/boot/vmlinuz-* "$image/kernel"
+			rm -r "$tmp/kernel"
+			;;
+		*) dpkg-deb --fsys-tarfile "$deb" | tar -x --keep-directory-symlink -C "$root" --exclude=./usr/share/{doc,man,info,locale} --exclude=gconv ;;
+		esac
+	done
+	depmod --basedir "$root" "$(ls "$root/lib/modules")"
+	archive "$root" >"$image/partial"
+	mv "$image/partial" "$image/root.cpio"
+	rm -r "$root" "$tmp/apt"
+}
+
+# add_tests prints a second initramfs with the program, its units, the tests and their flags.
+add_tests() {
+	local root=$tmp/tests
+	mkdir -p "$root"/{rig,etc/systemd/system}
+	go build -ldflags '-s -w' -o "$root/rig/statnet" .
+	go test -c -tags e2e -ldflags '-s -w' -o "$root/rig/tests" ./test/bluez
+	cp -r deploy/systemd "$root/rig"
+	[ -z "${OLD_DEB:-}" ] || { cp "$OLD_DEB" "$root/rig/old.deb" && cp "$NEW_DEB" "$root/rig/new.deb"; }
+	printf '%s\n' -test.v "$@" >"$root/rig/flags"
+	cp test/bluez/guest/init "$root"
+	cp test/bluez/guest/tests.service "$root/etc/systemd/system"
+	archive "$root"
+}
+
+hash qemu-system-x86_64 cpio depmod 2>/dev/null ||
+	{ apt-get update -qq && apt-get -o DPkg::Lock::Timeout=600 install -y -qq --no-install-recommends qemu-system-x86 cpio kmod >/dev/null; }
+[ "$image/root.cpio" -nt test/bluez/run.sh ] || build_image
+cp "$image/root.cpio" "$tmp/initramfs"
+CGO_ENABLED=0 GOOS=linux GOARCH=amd64 add_tests "$@" >>"$tmp/initramfs"
+mkdir -p "$out"
+rm -f "$out/status"
+
+timeout --foreground 30m qemu-system-x86_64 -accel tcg -icount shift=0,sleep=off -rtc base=2030-01-07T12:03:00,clock=vm -m 1536 \
+	-nodefaults -nic none -display none -no-reboot -kernel "$image/kernel" -initrd "$tmp/initramfs" \
+	-append 'console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests init_on_alloc=0 statnet.guest' \
+	-device virtio-rng-pci -virtfs "local,path=$out,mount_tag=out,security_model=none" \
+	-serial "file:$out/console.txt" -serial stdio </dev/null || true
+if [ ! -s "$out/status" ]; then
+	echo "The tests did not finish. The guest's console ends with:"
+	tail -n 40 "$out/console.txt"
+	exit 1
+fi
+[ "$(cat "$out/status")" = 0 ]

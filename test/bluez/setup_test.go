@@ -1,0 +1,73 @@
+//go:build e2e && linux
+
+package bluez
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// TestLegacyPairing: a strap without Secure Connections needs --legacy, and its line in node.yaml
+// needs legacy_pairing. make bluez runs this test.
+func TestLegacyPairing(t *testing.T) {
+	m := newMachine(t)
+	m.installBuild(t)
+	m.startBluetooth(t)
+	s := m.newStrap(t, 0x11, model{legacy: true})
+
+	_, err := execute("statnet", "patch", "pair", s.public.String())
+	check(t, unless(err != nil && strings.Contains(err.Error(), "--legacy"), "patch pair returned %v, want a refusal that names --legacy", err))
+	check(t, unless(!m.hasKey(s), "the refused pairing has left a key behind"))
+	check(t, m.adapterIs("Pairable", false))
+	t.Log(err)
+
+	m.pair(t, s, "--legacy")
+	installGateway(t, first.entry(s, ", paired: true, legacy_pairing: true"))
+	shell(t, "systemctl start statnet-gateway")
+	first.awaitEncryptedBeats(t).wantNoLoss(t)
+}
+
+// TestUnpairedStrap: a strap that needs no pairing streams without encryption, and the commands
+// say so. A strap that needs it makes patch test recommend pairing.
+func TestUnpairedStrap(t *testing.T) {
+	m := newMachine(t)
+	m.installBuild(t)
+	m.startBluetooth(t)
+	open, guarded := m.newStrap(t, 0x11, model{open: true}), m.newStrap(t, 0x12, model{})
+	testPatch(t, open, false)
+
+	_, err := execute("statnet", "patch", "test", "--address", guarded.public.String(), "--profile", "polar-pmd", "--time", "10s")
+	check(t, unless(err != nil && strings.Contains(err.Error(), "patch pair"), "patch test returned %v, want a failure that names patch pair", err))
+	check(t, unless(!m.hasKey(guarded), "patch test has paired with the strap"))
+
+	installGateway(t, first.entry(open, ""))
+	shell(t, "systemctl start statnet-gateway")
+	first.awaitBeats(t).wantNoLoss(t)
+	first.awaitStatus(t, "is connected without encryption", func(s linkStatus) bool { return s.Up && !s.Encrypted })
+}
+
+// TestBlockedAdapter: the unit lifts an rfkill soft block, and doctor accepts the result.
+func TestBlockedAdapter(t *testing.T) {
+	m := newMachine(t)
+	m.installBuild(t)
+	m.startBluetooth(t)
+	s := m.newStrap(t, 0x11, model{})
+	m.pair(t, s)
+	installGateway(t, first.entry(s, ", paired: true"))
+
+	switches, err := filepath.Glob("/sys/class/bluetooth/" + m.adapter.name() + "/rfkill*/soft")
+	check(t, unless(len(switches) == 1, "the adapter has the switches %v: %v", switches, err))
+	check(t, os.WriteFile(switches[0], []byte("1"), 0))
+	await(t, "the adapter is off", func() error { return m.adapterIs("Powered", false) })
+	shell(t, "systemctl start statnet-gateway")
+	first.awaitEncryptedBeats(t)
+
+	report, _ := execute("statnet", "doctor", "--output", "csv") // it fails, because no server runs
+	for _, name := range []string{"service", "bluetoothd", "powered", "pairable", "bond patch-1", "patch patch-1"} {
+		check(t, unless(strings.Contains(report, "OK,"+name+","), "want the check %q to be OK in:\n%s", name, report))
+	}
+	check(t, unless(strings.Contains(report, ", encrypted"), "want an encrypted link in:\n%s", report))
+	t.Log("doctor:\n" + report)
+}
