@@ -27,6 +27,7 @@ const (
 
 	// callTimeout bounds every call but Pair. The slowest is Disconnect, which takes 2 s.
 	callTimeout = 5 * time.Second
+	busyPause   = 50 * time.Millisecond
 )
 
 // Reasons why an adapter cannot be used.
@@ -135,9 +136,18 @@ func (a *Adapter) SetPairable(ctx context.Context, pairable bool) error {
 	return a.set(ctx, "Pairable", pairable)
 }
 
+// set changes a property of the adapter. bluetoothd is busy while it changes the same property
+// itself, as it does at its start and whenever an agent comes or goes.
 func (a *Adapter) set(ctx context.Context, property string, value bool) error {
-	if err := a.call(ctx, a.path, "org.freedesktop.DBus.Properties.Set", adapterInterface, property, dbus.MakeVariant(value)); err != nil {
-		return fmt.Errorf("set %s of %s to %t: %w", property, a.Name(), value, err)
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	for {
+		err := a.call(ctx, a.path, "org.freedesktop.DBus.Properties.Set", adapterInterface, property, dbus.MakeVariant(value))
+		if err == nil {
+			return nil
+		}
+		if !isError(err, "org.bluez.Error.Busy") || pause(ctx, busyPause) != nil {
+			return fmt.Errorf("set %s of %s to %t: %w", property, a.Name(), value, err)
+		}
 	}
-	return nil
 }

@@ -27,6 +27,15 @@ func TestPair(t *testing.T) {
 	}{
 		{"a private address gives the identity", private, false, func(*daemon) {}, "secure-connections", false, true},
 		{"a powered-off adapter is powered on", private, false, func(d *daemon) { d.adapter["Powered"] = false }, "secure-connections", false, true},
+		{"a busy bluetoothd is asked again", private, false, func(d *daemon) {
+			busy := false
+			d.before["Set"] = func(ctx context.Context) error {
+				if busy = !busy; busy {
+					return refuse("org.bluez.Error.Busy")(ctx)
+				}
+				return nil
+			}
+		}, "secure-connections", false, true},
 		{"legacy pairing is refused", private, false, legacy, "from legacy pairing", false, false},
 		{"legacy pairing is allowed", private, true, legacy, "legacy", false, true},
 		{"a short key is refused", private, true, func(d *daemon) { d.info = keyFile(2, 7) }, "shorter than 16", false, false},
