@@ -30,7 +30,7 @@ func TestCommands(t *testing.T) {
 		"a scan proposes the ECG of a strap that has it": {[]string{"sim", "--kind", "polar-pmd", "--", binary, "patch", "scan", "--time", "2s"}, 0,
 			[]string{`Polar H10 51A70001 +polar-pmd or heart-rate-service`, `address: "c0:de:00:00:00:01", address_type: random, profile: polar-pmd\}`}, nil},
 		"a patch that wants to be paired": {[]string{"sim", "--fault", "pairing", "--kind", "polar-pmd", "--", binary, "patch", "test", "--address", "C0:DE:00:00:00:01", "--profile", "polar-pmd", "--time", "3s"}, 7,
-			nil, []string{`(?m)^cause: pairing demanded: .*insufficient authentication`, `(?m)^next:  statnet cannot pair`}},
+			nil, []string{`(?m)^cause: pairing demanded: .*insufficient authentication`, `(?m)^next:  sudo statnet patch pair c0:de:00:00:00:01`}},
 		"a patch with old firmware": {[]string{"sim", "--fault", "nochar", "--kind", "polar-pmd", "--", binary, "patch", "test", "--address", "c0:de:00:00:00:01", "--profile", "polar-pmd", "--time", "3s"}, 7,
 			nil, []string{`(?m)^cause: characteristic missing: characteristic fb005c82-\S+ is missing on statnet/polar-pmd/1.0`, `(?m)^next:  its firmware may be too old`}},
 		"a patch is tried": {[]string{"sim", "--kind", "polar-pmd", "--", binary, "patch", "test", "--address", "c0:de:00:00:00:01", "--profile", "polar-pmd", "--time", "6s"}, 0,

@@ -228,7 +228,7 @@ func TestDoctorSaysWhyAPatchCannotBeUsed(t *testing.T) {
 			for tick := time.NewTicker(time.Second); ctx.Err() == nil; <-tick.C {
 				// Its exit code says that something is wrong: the machine has no adapter.
 				out, _ = exec.CommandContext(ctx, binary, "doctor", "--config", g.node.File, "--output", "json").Output()
-				if strings.Contains(string(out), cause) && strings.Count(string(out), `"connected"`) == len(g.radio.Patches)-1 {
+				if strings.Contains(string(out), cause) && strings.Count(string(out), `"connected, not encrypted"`) == len(g.radio.Patches)-1 {
 					break
 				}
 			}

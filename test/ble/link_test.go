@@ -43,14 +43,14 @@ func TestEightFastPatches(t *testing.T) {
 }
 
 // TestFailingConnections: for 8 s from the start every connection fails. The child
-// goes on, and every patch is up with its next attempt.
+// goes on, and every patch is up with its next attempt, after at most 8 s of backoff.
 func TestFailingConnections(t *testing.T) {
 	full(t)
 	t.Parallel()
 	d := driveUntil(t, radio.Config{Fault: radio.ConnFail}, nil, func(d *driver) bool { return d.flows(0) && d.flows(1) && d.flows(2) })
 	for i := range d.radio.Patches {
-		if l := d.lossOf(i); l.first > 15*time.Second || l.lost != 0 || d.children != 1 {
-			t.Errorf("patch %d: first data at %v, %d frames lost, %d children; want all up within 15 s\n%s", i, l.first, l.lost, d.children, d.story())
+		if l := d.lossOf(i); l.first > 18*time.Second || l.lost != 0 || d.children != 1 {
+			t.Errorf("patch %d: first data at %v, %d frames lost, %d children; want all up within 18 s\n%s", i, l.first, l.lost, d.children, d.story())
 		}
 	}
 	t.Logf("all up at %v", max(d.upAt(0), d.upAt(1), d.upAt(2)))
