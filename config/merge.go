@@ -34,7 +34,7 @@ type NodeCodec struct {
 // for NodeFile.Finish.
 func (c *NodeCodec) Decode(data []byte, into map[string]any) error {
 	f := &NodeFile{path: c.Path}
-	f.doc, f.problems = decode(c.Path, Text(data), &f.node)
+	f.doc, f.problems = decode(c.Path, nodeText(data), &f.node)
 	if f.doc == nil {
 		return f.problems
 	}

@@ -144,7 +144,7 @@ func ReadNode(path string) (*Node, error) {
 // ParseNode decodes and validates bytes; file is used in messages only. Paths
 // stay relative, and no file is touched.
 func ParseNode(file string, data []byte) (*Node, error) {
-	n, _, err := load(file, Text(data), (*Node).problems)
+	n, _, err := load(file, nodeText(data), (*Node).problems)
 	if err == nil {
 		n.File = file
 	}

@@ -15,6 +15,13 @@ var (
 // maxRadioPatches is what one child process serves.
 const maxRadioPatches = 64
 
+// replacedRadio matches the line that init writes, if a second radio key follows it.
+var replacedRadio = regexp.MustCompile(`(?ms)^radio: \{stack: kernel\}(\r?\n(?:.*?\n)?radio:)`)
+
+// nodeText is [Text] for node.yaml. Released builds wrote no radio key, so scripts append their own.
+// Such a key replaces init's line, which YAML would refuse as a duplicate. Line numbers stay.
+func nodeText(data []byte) []byte { return replacedRadio.ReplaceAll(Text(data), []byte("$1")) }
+
 func (n *Node) checkRadio(ps *Problems) {
 	if n.Role != RoleGateway && (n.Radio.Adapter != "" || n.Radio.Stack != "" || len(n.Radio.Profiles) > 0) {
 		ps.addCross("radio", "", "only a gateway has a Bluetooth side; role is %s", n.Role)

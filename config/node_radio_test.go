@@ -1,0 +1,28 @@
+package config_test
+
+import (
+	"testing"
+
+	"statnet/config"
+)
+
+func TestAnAppendedRadioKeyReplacesThatOfInit(t *testing.T) {
+	const head = "version: 1\nrole: gateway\nid: gw-1\n"
+	for _, tt := range []struct {
+		text, stack, adapter string
+		refused              bool
+	}{
+		{text: "radio: {stack: kernel}\npatches: []\n", stack: "kernel"},
+		{text: "radio: {stack: kernel}\n# radio: {adapter: hci2}\n", stack: "kernel"},
+		{text: "radio: {stack: kernel}\nradio: {adapter: hci2}\n", adapter: "hci2"},
+		{text: "radio: {stack: kernel}\r\npatches: []\r\nradio:\r\n  adapter: hci2\r\n  stack: kernel\r\n", stack: "kernel", adapter: "hci2"},
+		{text: "radio: {adapter: hci1}\nradio: {adapter: hci2}\n", refused: true},
+		{text: "radio: {stack: kernel}\nradio: {adapter: hci2}\npatches:\n" +
+			"  - {id: a, patient: p-1, address: \"c0:11:22:33:44:55\", address_type: random, profile: polar-pmd, paired: true}\n", refused: true},
+	} {
+		n, err := config.ParseNode("node.yaml", []byte(head+tt.text))
+		if (err != nil) != tt.refused || err == nil && (n.Radio.Stack != tt.stack || n.Radio.Adapter != tt.adapter) {
+			t.Errorf("%q = %+v, %v", tt.text, n, err)
+		}
+	}
+}
