@@ -66,7 +66,9 @@ func classify(err error, encrypt bool) error {
 	var errno unix.Errno
 	errors.As(err, &errno)
 	switch {
-	case encrypt && (errno == unix.EACCES || errno == unix.EBADE): // authentication failure, key missing
+	// These mean authentication failure, key missing, and terminated by the local host. The last is the
+	// usual one: the kernel disconnects when encryption fails, and the controller reports only that.
+	case encrypt && (errno == unix.EACCES || errno == unix.EBADE || errno == unix.ECONNABORTED):
 		return ErrKeyRefused
 	case errno == unix.EBUSY:
 		return ErrBusy

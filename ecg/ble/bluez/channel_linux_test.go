@@ -15,6 +15,8 @@ func TestClassify(t *testing.T) {
 	}{
 		{unix.EACCES, true, ErrKeyRefused},
 		{unix.EBADE, true, ErrKeyRefused},
+		{unix.ECONNABORTED, true, ErrKeyRefused},
+		{unix.ECONNABORTED, false, unix.ECONNABORTED},
 		{unix.EACCES, false, unix.EACCES},
 		{unix.ENOSYS, true, ErrNotReached}, // a weak signal must not cost a bond
 		{unix.ETIMEDOUT, true, ErrNotReached},

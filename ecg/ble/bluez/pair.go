@@ -82,7 +82,7 @@ func (a *Adapter) checkExistingBond(ctx context.Context, address ble.Address, al
 // tryKey connects with the stored key. A patch that stays connected to another program, which is
 // usually the gateway, counts as accepting it.
 func (a *Adapter) tryKey(ctx context.Context, d Device) error {
-	for wasConnected := false; ; {
+	for wasConnected, wasRefused := false, false; ; {
 		c, err := a.Connect(ctx, d.Address, d.Random, true)
 		switch {
 		case err == nil:
@@ -90,6 +90,8 @@ func (a *Adapter) tryKey(ctx context.Context, d Device) error {
 			return nil
 		case ctx.Err() != nil:
 			return ErrNotReached
+		case errors.Is(err, ErrKeyRefused) && !wasRefused:
+			wasRefused = true // a disconnection by another program looks the same, and must not cost the bond
 		case errors.Is(err, ErrBusy):
 			now, _ := a.deviceAt(ctx, d.Address) // the next Connect reports a failure
 			if wasConnected && now.Connected {

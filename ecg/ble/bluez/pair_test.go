@@ -59,7 +59,11 @@ func TestPair(t *testing.T) {
 		}, "secure-connections", true, true},
 		{"the bond of an absent patch is kept", identity, false, func(d *daemon) { d.bond(); d.before["dial"] = hang }, "does not answer", true, true},
 		{"an existing legacy bond needs the flag too", identity, false, func(d *daemon) { legacy(d); d.bond() }, "from legacy pairing", true, true},
-		{"a refused key is replaced", identity, false, func(d *daemon) { d.bond(); d.dials = []error{ErrBusy, ErrNotReached, ErrKeyRefused} }, "secure-connections", false, true},
+		{"one refusal does not cost the bond", identity, false, func(d *daemon) { d.bond(); d.dials = []error{ErrKeyRefused} }, "secure-connections", true, true},
+		{"a refused key is replaced", identity, false, func(d *daemon) {
+			d.bond()
+			d.dials = []error{ErrBusy, ErrNotReached, ErrKeyRefused, ErrKeyRefused}
+		}, "secure-connections", false, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
