@@ -62,7 +62,7 @@ func explainPairing(address ble.Address, b bluez.Bond, err error) error {
 		e.Next = "to keep the existing bond: " + again + " --legacy; to delete it: bluetoothctl remove " + strings.ToUpper(address.String())
 	case errors.Is(err, bluez.ErrLegacy):
 		e.Cause += ", which an eavesdropper on the pairing can break, so the bond is not kept"
-		e.Next = "update the patch's firmware, or, where no stranger is in radio range: " + again + " --legacy"
+		e.Next = "update the patch's firmware, or, where no stranger is in radio range: " + again + " --legacy (a patch that keeps the refused key needs a reset first)"
 	case b.Existing:
 		e.Cause += "; its existing bond was kept"
 		e.Next = "put the patch on and try again. If it was reset: bluetoothctl remove " + strings.ToUpper(address.String()) + ", then statnet patch scan"
