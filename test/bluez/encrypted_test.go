@@ -3,7 +3,6 @@
 package bluez
 
 import (
-	"fmt"
 	"math"
 	"os"
 	"regexp"
@@ -104,7 +103,8 @@ func testPatch(t *testing.T, s *strap, encrypted bool, flags ...string) (frames 
 func (w *ward) stream(t *testing.T) {
 	frames := testPatch(t, w.private, true)
 	rest := shell(t, "btmon --no-pager --color never --read "+w.captureFile())
-	const notification = "ATT: Handle Value Notification"
+	check(t, os.WriteFile("/out/pairing.txt", []byte(rest), 0o644))
+	notification := regexp.MustCompile(`ATT: Handle (Multiple )?Value Notification`)
 	for _, pattern := range []string{
 		`SMP: Pairing Request`, `Authentication requirement: Bonding, [\w ]+, SC`,
 		`SMP: Pairing Response`, `Authentication requirement: Bonding, [\w ]+, SC`, `Max encryption key size: 16`,
@@ -113,14 +113,14 @@ func (w *ward) stream(t *testing.T) {
 		`LE Connection Complete`, `HCI Event: Encryption Change`, `Encryption: Enabled with AES-CCM`, // patch test uses the bond
 	} {
 		at := regexp.MustCompile(pattern).FindStringIndex(rest)
-		check(t, unless(at != nil, "the capture lacks %q at its place; run btmon --read on the file in dist/bluez", pattern))
-		check(t, unless(!strings.Contains(rest[:at[0]], notification), "the capture has a notification before %q", pattern))
+		check(t, unless(at != nil, "dist/bluez/pairing.txt lacks %q at its place", pattern))
+		check(t, unless(!notification.MatchString(rest[:at[0]]), "the capture has a notification before %q", pattern))
 		t.Log("btmon:", rest[at[0]:at[1]])
 		rest = rest[at[1]:]
 	}
-	n := strings.Count(rest, notification)
+	n := len(notification.FindAllString(rest, -1))
 	check(t, unless(n >= frames, "the capture has %d notifications after the encryption, want %d or more", n, frames))
-	t.Logf("btmon: %d times %s", n, notification)
+	t.Logf("btmon: %d times %s", n, notification.FindString(rest))
 }
 
 func (w *ward) startGateway(t *testing.T) {
@@ -203,23 +203,19 @@ func (w *ward) leaveAndReturn(t *testing.T) {
 	t.Logf("the strap left as %s and returned as %s", before, after)
 }
 
-// restart first restarts bluetoothd under the running gateway. It then removes the adapter, so
-// that the kernel forgets all keys, and starts everything in the order of a boot.
+// restart removes the adapter, so that the kernel forgets all keys, and starts everything in the
+// order of a boot.
 func (w *ward) restart(t *testing.T) {
-	for _, script := range []string{"systemctl stop bluetooth", "systemctl stop bluetooth statnet-gateway"} {
-		w.private.stop()
-		w.public.stop()
-		shell(t, script)
-		if len(gatewayProcesses()) == 0 {
-			w.replugAdapter(t)
-		}
-		w.startBluetooth(t)
-		w.private.start(t, systemBus)
-		w.public.start(t, systemBus)
-		shell(t, "systemctl start statnet-gateway")
-		first.awaitEncryptedBeats(t)
-		second.awaitEncryptedBeats(t)
-	}
+	w.private.stop()
+	w.public.stop()
+	shell(t, "systemctl stop bluetooth statnet-gateway")
+	w.replugAdapter(t)
+	w.startBluetooth(t)
+	w.private.start(t, systemBus)
+	w.public.start(t, systemBus)
+	shell(t, "systemctl start statnet-gateway")
+	first.awaitEncryptedBeats(t)
+	second.awaitEncryptedBeats(t)
 }
 
 func (m *machine) replugAdapter(t *testing.T) {
@@ -247,8 +243,8 @@ func (w *ward) loseStrapKey(t *testing.T) {
 // loseGatewayKey deletes the gateway's bond. The gateway must not pair again by itself, although
 // the strap is willing and an agent would agree.
 func (w *ward) loseGatewayKey(t *testing.T) {
-	device := "dev_" + strings.ToUpper(strings.ReplaceAll(w.public.public.String(), ":", "_"))
-	shell(t, fmt.Sprintf("busctl call org.bluez /org/bluez/%s org.bluez.Adapter1 RemoveDevice o /org/bluez/%[1]s/%s", w.adapter.name(), device))
+	w.adapter.removeBond(t, w.public.controller)
+	w.public.removeBond(t, w.adapter) // BlueZ refuses a second pairing while it has a key
 	status := second.awaitStatus(t, "needs pairing", needsPairing)
 	from := time.Now()
 	first.awaitBeats(t)

@@ -22,7 +22,10 @@ import (
 	"statnet/store"
 )
 
-const nodeFile = "/etc/statnet/node.yaml"
+const (
+	nodeFile      = "/etc/statnet/node.yaml"
+	flushInterval = 3 * time.Second
+)
 
 // patch is the number N of patch-N, which the patient p-000N wears.
 type patch int
@@ -40,7 +43,7 @@ func (p patch) entry(s *strap, keys string) string {
 func installGateway(t *testing.T, entries ...string) {
 	t.Helper()
 	shell(t, fmt.Sprintf("statnet init /tmp/ward --gateways 1 --servers 1 --verifiers 1 --patients %d", len(entries)))
-	replaceInFile(t, "/tmp/ward/gw-1/node.yaml", `(?m)^flush_interval:.*`, "flush_interval: 2s")
+	replaceInFile(t, "/tmp/ward/gw-1/node.yaml", `(?m)^flush_interval:.*`, "flush_interval: "+flushInterval.String())
 	replaceInFile(t, "/tmp/ward/gw-1/node.yaml", `(?m)^patches: \[\].*\n`, "patches:\n"+strings.Join(entries, ""))
 	shell(t, "statnet install /tmp/ward/gw-1")
 }
@@ -128,7 +131,9 @@ func (p patch) stored(t *testing.T) (r recording) {
 	st, err := store.Open("/tmp/copy/gateway.db", store.Options{})
 	check(t, err)
 	defer st.Close()
-	r.gaps, err = st.Gaps(p.patient())
+	if r.gaps, err = st.Gaps(p.patient()); errors.Is(err, store.ErrPatient) {
+		return r
+	}
 	check(t, errors.Join(err,
 		st.Beats(p.patient(), 0, math.MaxInt64, func(b ecg.Beat) error { r.beats = append(r.beats, b); return nil }),
 		st.EachStrip(p.patient(), func(s strip.Strip) error { r.strips = append(r.strips, s); return nil })))
@@ -144,6 +149,7 @@ func (r recording) between(from, to time.Time) []ecg.Beat {
 func (p patch) awaitBeats(t *testing.T) (r recording) {
 	t.Helper()
 	from := time.Now()
+	time.Sleep(5*rr + flushInterval) // reading the store is expensive, and cannot succeed earlier
 	await(t, "the gateway stores new beats of "+p.id(), func() error {
 		r = p.stored(t)
 		n := len(r.between(from, time.Now()))

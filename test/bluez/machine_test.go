@@ -55,14 +55,15 @@ func newMachine(t *testing.T) *machine {
 	began := time.Now()
 	t.Cleanup(func() {
 		if t.Failed() {
-			t.Log("The journal ends with:\n" + shell(t, fmt.Sprintf("journalctl --since @%d --lines 50 --no-hostname --output short-precise", began.Unix())))
+			t.Log("The journal ends with:\n" + shell(t, fmt.Sprintf("journalctl --since @%d --no-hostname --output short-precise | grep -v -e dbus-daemon -e again_in -e plugin -e sap-server -e profiles/ | tail -n 40", began.Unix())))
 		}
+		shell(t, "cp "+m.captureFile()+" /out")
 		shell(t, `systemctl stop 'statnet-*' bluetooth; systemctl reset-failed; rm -rf /var/lib/bluetooth/* /etc/statnet /var/lib/statnet /tmp/ward`)
 	})
 	return m
 }
 
-func (m *machine) captureFile() string { return filepath.Join("/out", m.owner.Name()+".btsnoop") }
+func (m *machine) captureFile() string { return filepath.Join("/tmp", m.owner.Name()+".btsnoop") }
 
 // background runs a program until stop is called or the machine's test ends.
 func (m *machine) background(t *testing.T, command ...string) (stop func()) {
@@ -77,8 +78,8 @@ func (m *machine) background(t *testing.T, command ...string) (stop func()) {
 // installBuild installs the program and the shipped units where the package puts them.
 func (m *machine) installBuild(t *testing.T) {
 	t.Helper()
-	shell(t, `cp /rig/statnet /usr/bin; cp -r /rig/systemd/*.service* /usr/lib/systemd/system; systemd-sysusers /rig/systemd/statnet.sysusers
-		install -d -m 0750 -g statnet /etc/statnet; systemctl daemon-reload`)
+	shell(t, `ln -f /rig/statnet /usr/bin; cp -r /rig/systemd/*.service* /usr/lib/systemd/system; systemd-sysusers /rig/systemd/statnet.sysusers
+		install -d -m 0750 -g statnet /etc/statnet`)
 }
 
 // startBluetooth starts Debian's bluetooth.service and waits until it has powered the gateway's adapter.

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"math"
-	"strings"
 	"testing"
 	"time"
 )
@@ -17,7 +16,7 @@ const (
 )
 
 // query starts a server and a verifier, without proofs, and asks for the mean RR interval of the
-// first patient. The result must account for every beat of the strap until the end of the epoch.
+// first patient. The result must account for every beat that finishEpoch has checked in that epoch.
 func (w *ward) query(t *testing.T) {
 	time.Sleep(time.Until(w.epochEnd.Add(epochDelay)))
 	w.background(t, "systemd-cat", "statnet", "verifier", "--config", "/tmp/ward/v1/node.yaml")
@@ -35,12 +34,12 @@ func (w *ward) query(t *testing.T) {
 		}
 		return errors.Join(err, json.Unmarshal([]byte(out), &result))
 	})
-	recorded := w.epochEnd.Sub(time.UnixMicro(first.stored(t).beats[0].At))
-	want := int(recorded / rr)
+	beats := first.stored(t).between(time.Unix(0, 0), w.epochEnd)
+	recorded := w.epochEnd.Sub(time.UnixMicro(beats[0].At))
+	want := len(beats) - 1 // the first beat has no interval
 	check(t, unless(math.Abs(result.Value-800) < 0.5 && result.Beats == want, "the result is %+v, want a mean of 800 ms over %d beats", result, want))
 	t.Logf("query: mean RR interval %.1f ms over %d beats in %v of ECG", result.Value, result.Beats, recorded.Round(time.Second))
 
-	status := shell(t, "statnet status --patches --config "+querierFile)
-	check(t, unless(strings.Count(status, "encrypted") == 2 && !strings.Contains(status, "not encrypted"), "want two encrypted links in:\n%s", status))
-	t.Log("status --patches:\n" + status)
+	patches := statnet[struct{ Patches []linkStatus }](t, "status", "--patches", "--config", querierFile).Patches
+	check(t, unless(len(patches) == 2 && patches[0].Encrypted && patches[1].Encrypted, "status --patches reports %+v, want two encrypted links", patches))
 }

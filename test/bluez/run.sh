@@ -35,6 +35,13 @@ download() {
 # archive DIRECTORY prints it as an initramfs.
 archive() { (cd "$1" && find . | cpio --create --format newc --owner 0:0 --quiet); }
 
+# unpack_kernel FILE prints the ELF file inside a compressed kernel. The guest would need seconds to unpack it.
+unpack_kernel() {
+	local setup_sectors offset
+	setup_sectors=$(od -An -tu1 -j 497 -N 1 "$1") offset=$(od -An -tu4 -j 584 -N 4 "$1") # Linux/x86 boot protocol 2.08
+	xz --decompress --single-stream < <(tail -c +$(((setup_sectors + 1) * 512 + offset + 1)) "$1")
+}
+
 # build_image unpacks the packages. It leaves out Perl, udev and most kernel modules, which would only slow the boot.
 build_image() {
 	local root=$tmp/root deb
@@ -45,9 +52,9 @@ build_image() {
 		case ${deb##*/} in
 		*perl* | udev_* | dmsetup_* | passwd_*) ;;
 		linux-image-*)
-			dpkg-deb --fsys-tarfile "$deb" | tar -x --keep-directory-symlink -C "$tmp" --one-top-level=kernel
+			dpkg-deb --fsys-tarfile "$deb" | tar -x --keep-directory-symlink -C "$tmp" --one-top-level=kernel --exclude={sound,gpu,media,scsi,infiniband,drivers/net}
 			(cd "$tmp/kernel" && find . -type f | grep -F "$(printf '/kernel/%s\n' "${modules[@]}")"$'\n/modules.' | xargs cp --parents -t "$root")
-			cp "$tmp"/kernel/boot/vmlinuz-* "$image/kernel"
+			unpack_kernel "$tmp"/kernel/boot/vmlinuz-* >"$image/kernel"
 			rm -r "$tmp/kernel"
 			;;
 		*) dpkg-deb --fsys-tarfile "$deb" | tar -x --keep-directory-symlink -C "$root" --exclude=./usr/share/{doc,man,info,locale} --exclude=gconv ;;
@@ -73,17 +80,17 @@ add_tests() {
 	archive "$root"
 }
 
-hash qemu-system-x86_64 cpio depmod 2>/dev/null ||
-	{ apt-get update -qq && apt-get -o DPkg::Lock::Timeout=600 install -y -qq --no-install-recommends qemu-system-x86 cpio kmod >/dev/null; }
+hash qemu-system-x86_64 cpio depmod xz 2>/dev/null ||
+	{ apt-get update -qq && apt-get -o DPkg::Lock::Timeout=600 install -y -qq --no-install-recommends qemu-system-x86 cpio kmod xz-utils >/dev/null; }
 [ "$image/root.cpio" -nt test/bluez/run.sh ] || build_image
 cp "$image/root.cpio" "$tmp/initramfs"
 CGO_ENABLED=0 GOOS=linux GOARCH=amd64 add_tests "$@" >>"$tmp/initramfs"
 mkdir -p "$out"
 rm -f "$out/status"
 
-timeout --foreground 30m qemu-system-x86_64 -accel tcg -icount shift=0,sleep=off -rtc base=2030-01-07T12:03:00,clock=vm -m 1536 \
+timeout --foreground 30m qemu-system-x86_64 -accel tcg -icount shift=0,sleep=off -rtc base=2030-01-07T12:03:00,clock=vm -m 1024 \
 	-nodefaults -nic none -display none -no-reboot -kernel "$image/kernel" -initrd "$tmp/initramfs" \
-	-append 'console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests init_on_alloc=0 statnet.guest' \
+	-append 'console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests init_on_alloc=0 audit=0 nowatchdog tsc=reliable statnet.guest' \
 	-device virtio-rng-pci -virtfs "local,path=$out,mount_tag=out,security_model=none" \
 	-serial "file:$out/console.txt" -serial stdio </dev/null || true
 if [ ! -s "$out/status" ]; then

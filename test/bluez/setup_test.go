@@ -23,6 +23,7 @@ func TestLegacyPairing(t *testing.T) {
 	check(t, m.adapterIs("Pairable", false))
 	t.Log(err)
 
+	s.removeBond(t, m.adapter) // BlueZ refuses a second pairing while it has a key
 	m.pair(t, s, "--legacy")
 	installGateway(t, first.entry(s, ", paired: true, legacy_pairing: true"))
 	shell(t, "systemctl start statnet-gateway")
@@ -48,6 +49,30 @@ func TestUnpairedStrap(t *testing.T) {
 	first.awaitStatus(t, "is connected without encryption", func(s linkStatus) bool { return s.Up && !s.Encrypted })
 }
 
+// TestRecovery: a running gateway resumes after bluetoothd has restarted, and after its adapter was unplugged.
+func TestRecovery(t *testing.T) {
+	m := newMachine(t)
+	m.installBuild(t)
+	m.startBluetooth(t)
+	s := m.newStrap(t, 0x11, model{private: true})
+	m.pair(t, s)
+	installGateway(t, first.entry(s, ", paired: true"))
+	shell(t, "systemctl start statnet-gateway")
+	first.awaitEncryptedBeats(t)
+	gateway := gatewayProcesses()[0]
+
+	s.stop()
+	shell(t, "systemctl stop bluetooth")
+	first.awaitStatus(t, "is disconnected", func(s linkStatus) bool { return !s.Up })
+	m.startBluetooth(t)
+	s.start(t, systemBus)
+	first.awaitEncryptedBeats(t)
+
+	m.replugAdapter(t)
+	first.awaitEncryptedBeats(t)
+	check(t, unless(gatewayProcesses()[0] == gateway, "the gateway has restarted"))
+}
+
 // TestBlockedAdapter: the unit lifts an rfkill soft block, and doctor accepts the result.
 func TestBlockedAdapter(t *testing.T) {
 	m := newMachine(t)
@@ -56,6 +81,7 @@ func TestBlockedAdapter(t *testing.T) {
 	s := m.newStrap(t, 0x11, model{})
 	m.pair(t, s)
 	installGateway(t, first.entry(s, ", paired: true"))
+	replaceInFile(t, nodeFile, `stack: kernel`, "stack: kernel, adapter: hci0") // or the strap's adapter would do
 
 	switches, err := filepath.Glob("/sys/class/bluetooth/" + m.adapter.name() + "/rfkill*/soft")
 	check(t, unless(len(switches) == 1, "the adapter has the switches %v: %v", switches, err))

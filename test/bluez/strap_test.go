@@ -248,6 +248,14 @@ func (s *strap) remove(t *testing.T) {
 	s.stop()
 }
 
+// removeBond makes bluetoothd forget the key that an adapter shares with a peer.
+func (c *controller) removeBond(t *testing.T, peer *controller) {
+	t.Helper()
+	adapter := "/org/bluez/" + c.name()
+	device := adapter + "/dev_" + strings.ToUpper(strings.ReplaceAll(peer.public.String(), ":", "_"))
+	shell(t, "busctl call org.bluez "+adapter+" org.bluez.Adapter1 RemoveDevice o "+device)
+}
+
 // keyDirectory is where bluetoothd keeps an adapter's bonds.
 func (c *controller) keyDirectory() string {
 	return "/var/lib/bluetooth/" + strings.ToUpper(c.public.String())

@@ -40,7 +40,7 @@ func TestUpdateWithBlueZ(t *testing.T) {
 	t.Log("The operator switches to the kernel path and pairs the strap.")
 	s.stop()
 	stopStraps()
-	replaceInFile(t, nodeFile, `(?m)^patches:`, "radio: {stack: kernel}\npatches:")
+	replaceInFile(t, nodeFile, `adapter: hci0`, "adapter: hci0, stack: kernel")
 	shell(t, "statnet config apply; systemctl restart statnet-gateway; systemctl start bluetooth; test ! -e /run/statnet-radio")
 	s.start(t, systemBus)
 	first.awaitBeats(t)
@@ -76,6 +76,7 @@ func (m *machine) installOldGateway(t *testing.T) (s *strap, stopStraps func()) 
 	shell(t, "dpkg --install /rig/old.deb")
 	s = &strap{controller: m.air.plug(t, 0x11), model: model{open: true}}
 	installGateway(t, first.entry(s, ""))
+	replaceInFile(t, nodeFile, `(?m)^patches:`, "radio: {adapter: hci0}\npatches:") // or it would take the strap's
 	shell(t, "systemctl start statnet-gateway")
 	await(t, "the gateway has taken hci0", func() (err error) {
 		m.air.locked(func() { err = unless(m.adapter.connectionRequest != nil, "it does not try to connect") })
