@@ -33,9 +33,8 @@ func packet(s string) []byte {
 // chip is a controller with patches in range. It reports a connection before it has
 // answered the command that asks for it.
 type chip struct {
-	controller // nil: nothing else is called
-	d          *rawDialer[*memConn]
-	gone       chan bool
+	d    *rawDialer[*memConn]
+	gone chan bool
 
 	mu       sync.Mutex
 	inRange  []byte // the last address bytes of patches that advertise
