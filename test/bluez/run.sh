@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # Runs the tests of this directory in a QEMU guest with Debian's kernel, systemd and BlueZ.
 #   run.sh [TEST FLAG...]
-# OLD_DEB and NEW_DEB name the packages for the update tests, and SUITE the guest's Debian release. The guest has no
-# network, needs no KVM, and leaves its journal and its btmon captures in dist/bluez. Its clock counts instructions,
-# skips idle time and always starts at the same date, so neither the host's load nor the time of day affects a test.
+# OLD_DEB and NEW_DEB name the packages for the update tests. The guest has no network, needs no KVM, and leaves its
+# journal and its btmon captures in dist/bluez. Its clock counts instructions, skips idle time and always starts at
+# the same date, so neither the load of the host nor the time of day affects a test.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 PATH=$PATH:/usr/sbin:/sbin
-suite=${SUITE:-bookworm}
+suite=bookworm
 image=$PWD/.cache/bluez/$suite # delete it to get newer packages
 out=$PWD/dist/bluez
 packages=(systemd dbus bluez kmod mount dpkg dash coreutils diffutils findutils grep sed libc-bin)
