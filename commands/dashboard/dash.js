@@ -1,6 +1,14 @@
 // Everything works without this; it saves reloading.
 "use strict";
 const page = document.body.dataset, lost = document.getElementById("lost"), print = document.getElementById("print");
+// The session's cookie is valid only under its base path. Local storage belongs to this port alone, so it can lead a bookmark there.
+const base = location.pathname.match(/^\/s\/\w+/)?.[0];
+try {
+  if (base && document.querySelector(".bar nav")) localStorage.base = base;
+  else if (!base && localStorage.base && !location.pathname.startsWith("/enter/")) location.replace(localStorage.base + location.pathname + location.search + location.hash);
+} catch {
+  // The browser forbids local storage.
+}
 if (print) {
   print.hidden = false;
   print.addEventListener("click", () => window.print());

@@ -5,17 +5,16 @@
 package dashboard
 
 import (
-	"bytes"
 	"context"
-	"crypto/rand"
-	"crypto/subtle"
 	"embed"
 	"errors"
 	"html/template"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -58,8 +57,8 @@ type server struct {
 	tell func(address string) // only the person who started this may read it
 
 	mu      sync.Mutex
-	token   string // opens the pages once; guarded by mu
-	session string // value of the cookie; guarded by mu
+	token   string  // opens the pages once; guarded by mu
+	session session // guarded by mu
 }
 
 func open(n *node.Node, host string, tell func(address string)) (*server, error) {
@@ -68,22 +67,6 @@ func open(n *node.Node, host string, tell func(address string)) (*server, error)
 		return nil, err
 	}
 	return &server{desk: d, log: n.Log, host: host, tell: tell}, nil
-}
-
-// entrance is the address that opens the pages, once. It is told when it is new: while it
-// waits for its browser there is no other.
-func (s *server) entrance() (address string) {
-	s.mu.Lock()
-	isNew := s.token == ""
-	if isNew {
-		s.token = rand.Text()
-	}
-	address = "http://" + s.host + "/enter/" + s.token
-	s.mu.Unlock()
-	if isNew {
-		s.tell(address)
-	}
-	return address
 }
 
 // Run serves the pages until ctx ends.
@@ -134,6 +117,7 @@ func (s *server) handler() http.Handler {
 		inside.Handle("GET /{$}", http.RedirectHandler("/ward", http.StatusSeeOther))
 	}
 	inside.HandleFunc("GET /ward", s.ward)
+	inside.HandleFunc("GET /dash.css", s.style) // pages link to it under their base path
 	inside.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		s.wrong(w, http.StatusNotFound, "There is no such page", "Choose one above.")
 	})
@@ -141,7 +125,7 @@ func (s *server) handler() http.Handler {
 	mux.HandleFunc("GET /enter/{token}", s.enter)
 	mux.HandleFunc("GET /dash.css", s.style)
 	mux.HandleFunc("GET /dash.js", func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, files, "dash.js") })
-	mux.Handle("/", s.known(inside))
+	mux.Handle("/", s.requireSession(inside))
 	return s.guard(mux)
 }
 
@@ -167,53 +151,6 @@ func (s *server) guard(next http.Handler) http.Handler {
 		}
 		sameOrigin.ServeHTTP(w, r)
 	})
-}
-
-const cookie = "statnet"
-
-// enter lets the browser in that has the address; the one before is out then.
-func (s *server) enter(w http.ResponseWriter, r *http.Request) {
-	session := s.exchange(r.PathValue("token"))
-	if session == "" {
-		s.outside(w)
-		return
-	}
-	http.SetCookie(w, &http.Cookie{Name: cookie, Value: session, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode})
-	http.Redirect(w, r, "/", http.StatusSeeOther)
-}
-
-// exchange gives a session for the token of the address; "" if it is another one.
-func (s *server) exchange(token string) (session string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.token == "" || subtle.ConstantTimeCompare([]byte(token), []byte(s.token)) != 1 {
-		return ""
-	}
-	s.token, s.session = "", rand.Text()
-	return s.session
-}
-
-func (s *server) known(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		s.mu.Lock()
-		session := s.session
-		s.mu.Unlock()
-		c, err := r.Cookie(cookie)
-		if err != nil || session == "" || subtle.ConstantTimeCompare([]byte(c.Value), []byte(session)) != 1 {
-			s.outside(w)
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
-}
-
-// outside turns a browser away. A new address waits where statnet dashboard was started: who
-// closed her browser reads it there, and nobody else does.
-func (s *server) outside(w http.ResponseWriter) {
-	s.entrance()
-	w.WriteHeader(http.StatusForbidden)
-	s.render(w, "message", message{Title: "This browser is not let in",
-		Text: "The pages are open to one browser at a time. To use this one, open the last address in the window where statnet dashboard was started. It works once."})
 }
 
 func (s *server) style(w http.ResponseWriter, _ *http.Request) {
@@ -260,11 +197,15 @@ func (s *server) wrong(w http.ResponseWriter, code int, title, text string) {
 }
 
 func (s *server) render(w http.ResponseWriter, name string, data any) {
-	var b bytes.Buffer
+	var b strings.Builder
 	if err := pages.ExecuteTemplate(&b, name, data); err != nil {
 		s.log.Error("page not written", "page", name, "err", err)
 		http.Error(w, "this page cannot be shown: "+err.Error(), http.StatusInternalServerError)
 		return
 	}
-	_, _ = w.Write(b.Bytes())
+	text := b.String()
+	if based, ok := w.(basedWriter); ok {
+		text = based.rebaseLinks(text)
+	}
+	_, _ = io.WriteString(w, text)
 }

@@ -5,6 +5,8 @@ package browser
 import (
 	"context"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -138,9 +140,10 @@ func get[T any](b *tab, what string, action chromedp.Action[T]) T {
 	return v
 }
 
+// open goes to a route as a bookmark does. A browser with a session is led to its base path.
 func (b *tab) open(path string) {
 	b.Helper()
-	b.do("open "+path, chromedp.Navigate("http://"+b.host+path))
+	b.do("open "+path, chromedp.Navigate("http://"+b.host+path), chromedp.WaitReady(".bar nav"))
 }
 
 func (b *tab) text(selector string) string {
@@ -184,7 +187,7 @@ func (b *tab) look(name string) {
 
 func (b *tab) answered() {
 	b.Helper()
-	b.do("wait for the answer", chromedp.WaitVisible(`.task a[href^="/answers/"].btn`), chromedp.WaitNotPresent(".steps"))
+	b.do("wait for the answer", chromedp.WaitVisible(`.task a[href*="/answers/"].btn`), chromedp.WaitNotPresent(".steps"))
 }
 
 // printed checks that the page takes at most so many sheets of A4, and keeps them in $SHOTS, too.
@@ -207,7 +210,7 @@ func TestDashboard(t *testing.T) {
 	host := strings.Split(entrance, "/")[2]
 	b := launch(t, host)
 
-	b.open("/")
+	b.do("open without the address", chromedp.Navigate("http://"+host))
 	if got := b.text("h1"); got != "This browser is not let in" {
 		t.Errorf("without the address: %q", got)
 	}
@@ -230,7 +233,7 @@ func TestDashboard(t *testing.T) {
 	b.answered()
 	second.answered() // the other tab has followed, too
 	b.look("answered")
-	b.do("read", chromedp.Click(`.task a[href^="/answers/"]`), chromedp.WaitVisible(".figures"))
+	b.do("read", chromedp.Click(`.task a[href*="/answers/"]`), chromedp.WaitVisible(".figures"))
 	if got := b.text("main"); !strings.Contains(got, "Patient p-0002") || !strings.Contains(got, "/min") {
 		t.Errorf("the answer says:\n%s", got)
 	}
@@ -274,11 +277,21 @@ func TestDashboard(t *testing.T) {
 	b.open("/ask?whom=patient+p-0002")
 	b.do("choose the day", chromedp.Click(`input[value="profile"]`), chromedp.Click("form.two .btn"), chromedp.WaitVisible(".steps"))
 	b.answered()
-	b.do("read", chromedp.Click(`.task a[href^="/answers/"]`), chromedp.WaitVisible(".hours"))
+	b.do("read", chromedp.Click(`.task a[href*="/answers/"]`), chromedp.WaitVisible(".hours"))
 	if got := b.text(".figures"); !strings.Contains(got, "Irregular rhythm") || !strings.Contains(got, "Slowest hour") {
 		t.Errorf("the day by the hour:\n%s", got)
 	}
 	b.look("day")
+
+	// Another port of this computer receives no cookie.
+	cookies := make(chan string, 9)
+	other := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { cookies <- r.Header.Get("Cookie") }))
+	defer other.Close()
+	visitor := (&tab{t, b.ctx, other.Listener.Addr().String()}).another()
+	visitor.do("visit another port", chromedp.Navigate(other.URL+"/answers"))
+	if got := <-cookies; got != "" {
+		t.Errorf("another port receives the cookie %q, want none", got)
+	}
 
 	// What cannot be asked is said on the page, and what was typed stays.
 	b.open("/ask")

@@ -308,6 +308,10 @@ var Faults = []Fault{
 	{"the report of an idle patch shows whether its link is up", "roles/gateway",
 		"p.Link.Up && !p.Link.Idle {", "p.Link.Up {", "roles/gateway", "TestIdlePatchHidesItsLink"},
 	// The dashboard.
+	{"a browser sends its session to every port", "commands/dashboard",
+		`s.setCookie(w, started, started.base+"/")`, `s.setCookie(w, started, "/")`, "commands/dashboard", "TestAnotherPortGetsNoSession"},
+	{"a browser is taken for a script", "commands/dashboard",
+		`"Mozilla/") || r.Header`, `"Mozilla/") && r.Header`, "commands/dashboard", "TestBrowserStaysUnderItsBasePath"},
 	{"a reading moves a dangerous finding down", "commands/dashboard",
 		"Pinned: pinned(e.Kind)", "Pinned: false", "commands/dashboard", "TestDangerousFindingsNeverMoveDown"},
 	{"a reading covers events that the doctor has not seen", "commands/dashboard",
