@@ -71,7 +71,7 @@ func Open(n *node.Node) (g *Gateway, err error) {
 	if err != nil {
 		return nil, err
 	}
-	g.close = release
+	g.close, g.controlDir = release, n.Config.DataDir
 	return g, nil
 }
 

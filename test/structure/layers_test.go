@@ -88,7 +88,8 @@ var layers = []struct {
 	// business. The process that holds the Bluetooth adapter knows no heartbeats.
 	{"roles/gateway/intake/bluetooth", []string{"config", "ecg/ble/...", "internal/cli", "internal/host"}},
 	{"roles/gateway/intake", []string{"config", "ecg/...", "store", "roles/gateway/intake/bluetooth"}},
-	{"roles/gateway", append([]string{"roles/gateway/intake/..."}, below...)},
+	{"roles/gateway/control", nil},
+	{"roles/gateway", append([]string{"roles/gateway/control", "roles/gateway/intake/..."}, below...)},
 	{"roles/...", below}, // a role never imports another role
 
 	// The laboratory: a virtual radio plays hearts and knows nothing of who listens;

@@ -1,0 +1,29 @@
+package gateway
+
+import (
+	"context"
+
+	"statnet/roles/gateway/control"
+)
+
+// controlServer has every operation that local commands can ask of a running gateway.
+func (g *Gateway) controlServer() *control.Server {
+	s := new(control.Server)
+	return s
+}
+
+// serveControl serves the control socket of a gateway that Open made. A gateway that cannot
+// serve it goes on recording.
+func (g *Gateway) serveControl(ctx context.Context) error {
+	if g.controlDir == "" {
+		return nil
+	}
+	listener, err := control.Listen(g.controlDir)
+	if err == nil {
+		err = g.controlServer().Serve(ctx, listener)
+	}
+	if err != nil {
+		g.Config.Log.Warn("local commands cannot reach this gateway: the control socket failed", "err", err)
+	}
+	return nil
+}
