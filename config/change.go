@@ -57,6 +57,29 @@ func (c *Cluster) WithServerAt(path, address string) (*Cluster, error) {
 	return out.checked()
 }
 
+// WithServerReplaced returns the cluster in which next has the position and the gateways of the
+// server with the id old. An id is never used twice, so policy documents may go on naming old.
+func (c *Cluster) WithServerReplaced(old string, next Server) (*Cluster, error) {
+	out := c.copy()
+	s, ok := out.ServerOrSuccessor(old)
+	switch _, used := out.ServerOrSuccessor(next.ID); {
+	case !ok:
+		return nil, fmt.Errorf("server/%s is not in the roster", old)
+	case s.ID != old:
+		return nil, fmt.Errorf("server/%s was already replaced; server/%s holds its position", old, s.ID)
+	case used:
+		return nil, fmt.Errorf("server/%s is or was in the roster; a replacement needs a new id", next.ID)
+	}
+	next.Predecessors = slices.Concat(s.Predecessors, []string{old})
+	*s = next
+	for i := range out.Gateways {
+		if out.Gateways[i].Server == old {
+			out.Gateways[i].Server = next.ID
+		}
+	}
+	return out.checked()
+}
+
 // WithProofs is the cluster with other keys of the proofs.
 func (c *Cluster) WithProofs(manifest Hex, system string) *Cluster {
 	out := c.copy()

@@ -90,6 +90,8 @@ type Server struct {
 	ID        string `yaml:"id" required:"true" example:"s1" doc:"name of the node"`
 	Address   string `yaml:"address" required:"true" example:"s1.example.org:7000" doc:"host:port of its API"`
 	RecordKey Hex    `yaml:"record_key" required:"true" example:"<64 hexadecimal digits>" doc:"Ed25519 public key that signs its records, 32 bytes"`
+
+	Predecessors []string `yaml:"-"` // ids of the servers that held its position before ROSTER records replaced them, oldest first
 }
 
 // Gateway is one data provider.

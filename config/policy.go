@@ -51,6 +51,9 @@ func (c *Cluster) WithDocument(d *Document) (*Cluster, error) {
 			continue
 		}
 		g.Server, g.Patients = a.Server, slices.Clone(a.Patients)
+		if s, ok := out.ServerOrSuccessor(a.Server); ok {
+			g.Server = s.ID
+		}
 	}
 	out.Cohorts, out.Policy = d.Cohorts, rulesWithDefaults(d.Policy)
 	ps = append(ps, out.problems()...)

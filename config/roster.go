@@ -47,6 +47,12 @@ func (c *Cluster) Server(id string) (*Server, bool) {
 	return find(c.Servers, func(s *Server) bool { return s.ID == id })
 }
 
+// ServerOrSuccessor finds the server that has this id or, if that server was replaced, the one
+// that holds its position now.
+func (c *Cluster) ServerOrSuccessor(id string) (*Server, bool) {
+	return find(c.Servers, func(s *Server) bool { return s.ID == id || slices.Contains(s.Predecessors, id) })
+}
+
 // Gateway finds a gateway by id.
 func (c *Cluster) Gateway(id string) (*Gateway, bool) {
 	return find(c.Gateways, func(g *Gateway) bool { return g.ID == id })

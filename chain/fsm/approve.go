@@ -11,6 +11,7 @@ import (
 // how many must: a quorum of verifiers a new list of verifiers (ROSTER kind 0), all of
 // them newer rules (kind 2), all servers and verifiers the keys of the proofs (kind 3),
 // operators members (kind 1), officers a POLICY, a quorum of verifiers a BATCH, TALLY or END.
+// A server's replacement (kind 4) needs several quorums: see [State.ReplacementQuorums].
 func (s *State) Approvers(t record.Type, kind uint8) (keys map[string][32]byte, need int) {
 	r, keys := s.rules, map[string][32]byte{}
 	switch {

@@ -22,6 +22,7 @@ const (
 	KeyRunning Status = iota + 1
 	KeyActive
 	KeyAborted
+	KeyRetired // was active until one of its servers was replaced
 )
 
 // Entry is a digest and the leaf that says it.
@@ -35,8 +36,12 @@ type Key struct {
 	Generation uint64      `cbor:"Generation"`
 	StartedMS  uint64      `cbor:"StartedMS"` // ledger time of its first record
 	Status     Status      `cbor:"Status"`
-	Reason     string      `cbor:"Reason"` // if KeyAborted
+	Reason     string      `cbor:"Reason"` // if KeyAborted or KeyRetired
 	Proofs     record.Hash `cbor:"Proofs"` // manifest of the keys of its proofs; the zero hash: it has none
+
+	// Servers are the key's holders in roster order; shared, do not change. They are absent from a
+	// key that began before rules 6 until a server is replaced: they are those of cluster.yaml.
+	Servers []record.Member `cbor:"Servers,omitempty"`
 
 	Commits    map[string]Entry             `cbor:"Commits"`    // round 1, by server
 	Nonces     map[string]Entry             `cbor:"Nonces"`     // round 2: the nonces r_i themselves, by server
@@ -155,6 +160,9 @@ func (s *State) beginKeygen(index uint64, signer string, p *record.KeyGen) (appl
 		Generation: p.Epoch, StartedMS: s.d.LedgerMS, Status: KeyRunning, Proofs: s.Manifest(), Leaves: []uint64{index},
 		Commits: map[string]Entry{signer: {index, p.Digest}}, Nonces: map[string]Entry{},
 		KeyCommits: map[uint16]Entry{}, Keys: map[uint16]Entry{}, Confirms: map[uint16]map[string]uint64{}, KeyProofs: map[uint16]*KeyProof{},
+	}
+	if s.d.Rules >= PresenceRules {
+		k.Servers = s.rules.serverMembers()
 	}
 	return func() bool {
 		if old := s.d.Keygens[s.d.Latest]; old != nil && old.Status == KeyRunning {

@@ -19,7 +19,7 @@ func (s *State) ShareFaults() map[byte]ShareFault {
 	rejected, missed, delivered := newestLeaves{}, newestLeaves{}, newestLeaves{}
 	for _, q := range s.d.Queries {
 		last := q.Newest()
-		if last == nil {
+		if last == nil || !slices.Equal(q.Servers, s.rules.servers) { // a replacement inherits no faults
 			continue
 		}
 		if s.d.LedgerMS < q.T0+dayMS {

@@ -30,7 +30,7 @@ type data struct {
 	Rules        uint64                   `cbor:"Rules"`        // version of the rules in force
 	Rosters      []Roster                 `cbor:"Rosters"`      // lists of verifiers, oldest first
 	RosterSeq    uint64                   `cbor:"RosterSeq"`    // of the newest ROSTER
-	MemberLeaves []uint64                 `cbor:"MemberLeaves"` // ROSTERs of kinds 1 to 3, ascending
+	MemberLeaves []uint64                 `cbor:"MemberLeaves"` // ROSTERs of kinds 1 to 4, ascending
 	Policy       PolicyEntry              `cbor:"Policy"`       // in force
 	Policies     []PolicyEntry            `cbor:"Policies"`     // those before, oldest first
 	Lists        map[string][]Stay        `cbor:"Lists"`        // see stays.go

@@ -14,6 +14,7 @@ package keys
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -24,10 +25,23 @@ import (
 // Fetch returns the blob with the given SHA-256 and at most max bytes.
 type Fetch func(ctx context.Context, digest record.Hash, max int64) ([]byte, error)
 
+// Holders returns the ids and record keys of the servers of a key generation, in roster order.
+// They differ from the cluster's if a server was replaced before or since.
+func Holders(cluster *config.Cluster, k *fsm.Key) []config.Server {
+	if k.Servers == nil {
+		return cluster.Servers
+	}
+	var servers []config.Server
+	for _, m := range k.Servers {
+		servers = append(servers, config.Server{ID: strings.TrimPrefix(m.Path, record.RoleServer+"/"), RecordKey: m.Key[:]})
+	}
+	return servers
+}
+
 // CRS derives the common random string of a key generation. All nonces must be in.
 func CRS(hctx *he.Context, cluster *config.Cluster, k *fsm.Key) (he.CRS, error) {
-	members := make([]he.Member, 0, len(cluster.Servers))
-	for _, s := range cluster.Servers {
+	var members []he.Member
+	for _, s := range Holders(cluster, k) {
 		path := record.RoleServer + "/" + s.ID
 		nonce, ok := k.Nonces[path]
 		if !ok {

@@ -121,12 +121,13 @@ const (
 	RosterMembers   = 1 // adds and removes gateways, queriers and operators, moves servers
 	RosterRules     = 2 // starts newer rules of the ledger
 	RosterProofs    = 3 // names the keys of the proofs
+	RosterServer    = 4 // replaces one server, since rules 6
 )
 
 // RosterBody is what is approved. Kind 0 replaces the verifiers, kind 1 adds
 // and removes members, kind 2 names the rules and kind 3 the keys of the proofs that
-// count from the next leaf on. Kind 2 keeps its form for ever: a build must read of
-// rules that it does not know.
+// count from the next leaf on, and kind 4 replaces a server. Kind 2 keeps its form for
+// ever: a build must read of rules that it does not know.
 type RosterBody struct {
 	Seq       uint64            `cbor:"1,keyasint"`
 	Kind      uint8             `cbor:"2,keyasint"`
@@ -145,6 +146,32 @@ type RosterBody struct {
 	System    string            `cbor:"15,keyasint,omitempty"` // kind 3, since rules 3: proof system of the keys; absent: ProofGroth16
 	Size      uint64            `cbor:"16,keyasint,omitempty"` // kind 2, to rules 5: leaves that the ledger goes on from
 	Root      []byte            `cbor:"17,keyasint,omitempty"` // beside Size: of these leaves
+	Replace   *Replacement      `cbor:"18,keyasint,omitempty"` // kind 4
+}
+
+// Replacement names a server that leaves for good and the new server that takes its position.
+type Replacement struct {
+	_       struct{} `cbor:",toarray"`
+	Old     string   // "server/s3"
+	New     string   // "server/s4"
+	Key     [32]byte // Ed25519 record key of New
+	Address string   // host:port of New
+}
+
+func (r *Replacement) check() error {
+	for _, path := range []string{r.Old, r.New} {
+		role, _, err := SplitPath(path)
+		if err != nil {
+			return err
+		}
+		if role != RoleServer {
+			return malformed("ROSTER: %s is not a server", path)
+		}
+	}
+	if len(r.Address) > maxAddress {
+		return malformed("ROSTER: address of %d bytes, limit %d", len(r.Address), maxAddress)
+	}
+	return nil
 }
 
 // Moved says where a server is from now on.
@@ -156,8 +183,10 @@ type Moved struct {
 
 func (r *Roster) check() error {
 	switch {
-	case r.Body.Kind > RosterProofs:
+	case r.Body.Kind > RosterServer:
 		return malformed("ROSTER: unknown kind %d", r.Body.Kind)
+	case (r.Body.Kind == RosterServer) != (r.Body.Replace != nil):
+		return malformed("ROSTER: kind %d, but kind %d and no other names a server's replacement", r.Body.Kind, RosterServer)
 	case (r.Body.Kind == RosterRules) != (r.Body.Rules != 0):
 		return malformed("ROSTER: kind %d with rules %d", r.Body.Kind, r.Body.Rules)
 	case r.Body.Kind != RosterProofs && (r.Body.Manifest != nil || r.Body.From != 0 || r.Body.System != ""):
@@ -174,6 +203,11 @@ func (r *Roster) check() error {
 		return malformed("ROSTER: reason of %d bytes, limit %d", len(r.Body.Reason), MaxReason)
 	case r.Body.Effective != nil && *r.Body.Effective > 1<<62:
 		return malformed("ROSTER: effective size %d", *r.Body.Effective)
+	}
+	if r.Body.Replace != nil {
+		if err := r.Body.Replace.check(); err != nil {
+			return err
+		}
 	}
 	for _, m := range r.Body.Moved {
 		if _, _, err := SplitPath(m.Path); err != nil {

@@ -1,0 +1,154 @@
+package fsm
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"statnet/chain/record"
+	"statnet/config"
+)
+
+// Quorum is one group of approvers, of which Need must sign.
+type Quorum struct {
+	Role string              // "server", "officer" or "operator"
+	Keys map[string][32]byte // record keys, by path
+	Need int
+}
+
+// Missing returns how many approvals the quorum still lacks. It does not verify signatures.
+func (q Quorum) Missing(approvals []record.Approval) int {
+	missing := q.Need
+	for path := range q.Keys {
+		if slices.ContainsFunc(approvals, func(a record.Approval) bool { return a.Path == path }) {
+			missing--
+		}
+	}
+	return max(missing, 0)
+}
+
+// QuorumKeys returns the keys of all members of the quorums, for [CheckApprovals].
+func QuorumKeys(quorums []Quorum) map[string][32]byte {
+	keys := map[string][32]byte{}
+	for _, q := range quorums {
+		maps.Copy(keys, q.Keys)
+	}
+	return keys
+}
+
+// ReplacementQuorums returns the quorums that must all approve the replacement of the server with
+// the path old: surviving servers, officers and operators. As many servers must approve as can
+// decrypt together, so a replacement gives no coalition a power that it did not have. The error is
+// a [Refusal] that says why this server cannot be replaced at all.
+func (s *State) ReplacementQuorums(old string) ([]Quorum, error) {
+	r := s.rules
+	survivors := Quorum{Role: config.RoleServer, Keys: map[string][32]byte{}, Need: r.threshold}
+	for _, path := range r.servers {
+		if path != old {
+			survivors.Keys[path] = r.keys[path]
+		}
+	}
+	officers, operators := Quorum{Role: config.RoleOfficer}, Quorum{Role: config.RoleOperator}
+	officers.Keys, officers.Need = s.Approvers(record.TypePolicy, 0)
+	operators.Keys, operators.Need = s.Approvers(record.TypeRoster, record.RosterMembers)
+	switch {
+	case s.d.Rules < PresenceRules:
+		return nil, refuse(Unsupported, "ROSTER: replacing a server needs rules %d, the ledger has rules %d; update every node first", PresenceRules, s.d.Rules)
+	case !slices.Contains(r.servers, old):
+		return nil, refuse(Stale, "ROSTER: %s is not a server of the roster, which has %s", old, strings.Join(r.servers, ", "))
+	case len(survivors.Keys) < survivors.Need:
+		return nil, refuse(WrongRole, "ROSTER: %s cannot be replaced: the threshold is %d of %d servers, so the other %d are too few to approve it",
+			old, r.threshold, len(r.servers), len(survivors.Keys))
+	case len(officers.Keys) == 0:
+		return nil, refuse(WrongRole, "ROSTER: %s cannot be replaced: officers must approve it, and cluster.yaml names none", old)
+	}
+	return []Quorum{survivors, officers, operators}, nil
+}
+
+// checkReplacementApprovals verifies the approvals of a ROSTER of kind 4. Each one signs the
+// ledger's origin and the whole body.
+func (s *State) checkReplacementApprovals(r *record.Roster) error {
+	quorums, err := s.ReplacementQuorums(r.Body.Replace.Old)
+	if err != nil {
+		return err
+	}
+	if _, err := CheckApprovals(s.d.Origin, record.TypeRoster, r.Body, r.Approvals, QuorumKeys(quorums)); err != nil {
+		return err
+	}
+	for _, q := range quorums {
+		if missing := q.Missing(r.Approvals); missing > 0 {
+			return refuse(WrongRole, "ROSTER: %d approvals by %ss, %d are needed to replace a server", q.Need-missing, q.Role, q.Need)
+		}
+	}
+	return nil
+}
+
+// replaceServer gives a server's position and gateways to a new server. The predecessor's disk may
+// be in other hands, so nothing more is encrypted or decrypted under a key of which it has a share.
+func (s *State) replaceServer(index uint64, b *record.RosterBody) (apply, error) {
+	r := b.Replace
+	if r == nil || changesMembers(b) {
+		return nil, refuse(Malformed, "ROSTER: kind 4 replaces one server, and nothing else")
+	}
+	if _, err := s.ReplacementQuorums(r.Old); err != nil {
+		return nil, err
+	}
+	if s.keyWasUsed(r.Key) {
+		return nil, refuse(Malformed, "ROSTER: %s has a record key that was in use before", r.New)
+	}
+	const prefix = record.RoleServer + "/"
+	base, err := s.base.WithServerReplaced(strings.TrimPrefix(r.Old, prefix),
+		config.Server{ID: strings.TrimPrefix(r.New, prefix), Address: r.Address, RecordKey: slices.Clone(r.Key[:])})
+	if err != nil {
+		return nil, refuse(Malformed, "ROSTER: %v", oneLine(err))
+	}
+	next, err := s.rebuild(base, s.doc, s.d.Policy.Leaf, s.d.Suspended)
+	if err != nil {
+		return nil, err
+	}
+	return func() bool {
+		s.closeAll(index)
+		s.retireKeys(fmt.Sprintf("%s replaced %s (leaf %d)", r.New, r.Old, index))
+		s.d.RosterSeq = b.Seq
+		s.d.MemberLeaves = append(s.d.MemberLeaves, index)
+		s.install(base, next)
+		return true
+	}, nil
+}
+
+// keyWasUsed reports whether any node has ever had the key, for records or for checkpoints.
+func (s *State) keyWasUsed(key [32]byte) bool {
+	for _, keys := range s.d.Keys {
+		if slices.Contains(keys, key) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(allVerifiers(s.d.Rosters), func(v record.GenesisVerifier) bool { return v.CosignKey == key })
+}
+
+// retireKeys retires every active key and aborts a running key generation. The rules in force must
+// still be those from before the replacement.
+func (s *State) retireKeys(reason string) {
+	for _, k := range s.d.Keygens {
+		if k.Servers == nil {
+			k.Servers = s.rules.serverMembers()
+		}
+		switch k.Status {
+		case KeyActive:
+			k.Status, k.Reason = KeyRetired, reason
+		case KeyRunning:
+			k.Status, k.Reason = KeyAborted, reason
+		case KeyAborted, KeyRetired:
+		}
+	}
+}
+
+// serverMembers returns the servers with their record keys, in roster order.
+func (r *rules) serverMembers() []record.Member {
+	var members []record.Member
+	for _, path := range r.servers {
+		members = append(members, record.Member{Path: path, Key: r.keys[path]})
+	}
+	return members
+}
