@@ -78,12 +78,14 @@ statnet is not a medical device.`,
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return cli.Usagef(cmd.CommandPath()+" --help", "%s", flagMessage(cmd, err))
 	})
+	patients := patient.Command()
+	patients.AddCommand(roster.PatientCommands()...)
 	root.AddCommand(setup.Commands()...)
 	root.AddCommand(roster.Commands()...)
 	root.AddCommand(issuer.Commands()...)
 	root.AddCommand(radio.Commands()...)
 	root.AddCommand(
-		ceremony.Command(), dashboard.Command(), doctor.Command(), ecg.Command(), ledger.Command(), patch.Command(), patient.Command(), status.Command(),
+		ceremony.Command(), dashboard.Command(), doctor.Command(), ecg.Command(), ledger.Command(), patch.Command(), patients, status.Command(),
 		gateway.Command(), server.Command(), verifier.Command(), querier.Command(), querier.ReportCommand(),
 		bluetooth.Command(), demo.Command(), bench.Command(), double.Command(),
 	)

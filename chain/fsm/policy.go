@@ -55,6 +55,16 @@ func (s *State) CheckPolicy(b *record.PolicyBody) error {
 	return err
 }
 
+// ClusterUnder returns the cluster that a POLICY with this document would put in force now. A
+// document applies to cluster.yaml and the roster, not to the policy before it.
+func (s *State) ClusterUnder(document []byte) (*config.Cluster, error) {
+	doc, err := config.ParseDocument("policy.yaml", document)
+	if err != nil {
+		return nil, err
+	}
+	return s.base.WithDocument(doc)
+}
+
 func (s *State) checkPolicy(index uint64, b *record.PolicyBody) (*config.Document, *rules, error) {
 	now := s.d.LedgerMS / 1000
 	switch {

@@ -13,7 +13,6 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/node"
 	"statnet/wire"
@@ -51,13 +50,14 @@ type admission struct {
 	*ledger
 	wire.JoinRequest
 	consent
-	officer string // file of an officer's key; "" for none
+	officerKeys []string // files of the keys of officers who sign
+	doctors     []string // queriers who may name a gateway's patients
 	// leave has the issuer keep a signature for the others who must sign.
 	leave func(ctx context.Context, node string, a wire.Approval) error
 }
 
 // admit lets the node of this name in.
-func admit(ctx context.Context, n *node.Node, name string, by consent, officer string) (*Outcome, error) {
+func admit(ctx context.Context, n *node.Node, name string, by consent, officerKeys, doctors []string) (*Outcome, error) {
 	list, err := waiting(ctx, n)
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func admit(ctx context.Context, n *node.Node, name string, by consent, officer s
 	if i < 0 {
 		return nil, cli.Usagef("statnet roster show", "%s: is no file, and no node of that name waits to be let in", name)
 	}
-	a := &admission{ledgerOf(n), list[i], by, officer, n.Dialer.Issuer(n.Config.Renew.Issuer).Sign}
+	a := &admission{ledgerOf(n), list[i], by, officerKeys, doctors, n.Dialer.Issuer(n.Config.Renew.Issuer).Sign}
 	return a.run(ctx)
 }
 
@@ -74,16 +74,18 @@ func admit(ctx context.Context, n *node.Node, name string, by consent, officer s
 // submits it: the roster, and for a gateway's patients the policy.
 func (a *admission) run(ctx context.Context) (out *Outcome, err error) {
 	var now *config.Cluster
-	var officer *pki.RecordKey
+	var placement []string
 	if err := a.view(ctx, func(s *fsm.State) (err error) {
 		now = s.Cluster()
-		officer, err = officerOf(s, a.officer)
+		if _, err = loadOfficers(s, a.officerKeys); err == nil {
+			placement, err = a.previewPlacement(s)
+		}
 		return err
 	}); err != nil {
 		return nil, err
 	}
 	if !a.yes {
-		for _, line := range placeLines(now, a.JoinRequest) {
+		for _, line := range placement {
 			fmt.Fprintln(a.show, line)
 		}
 	}
@@ -95,11 +97,11 @@ func (a *admission) run(ctx context.Context) (out *Outcome, err error) {
 	if len(a.Patients) == 0 {
 		return out, nil
 	}
-	then, err := a.place(ctx, officer)
+	then, err := a.place(ctx)
 	if err != nil || out == nil {
 		return then, err
 	}
-	out.then, out.PolicyLeaf, out.PolicyFile = then, then.Leaf, then.File
+	out.then, out.PolicyLeaf, out.PolicyFile, out.Next = then, then.Leaf, then.File, then.Next
 	return out, nil
 }
 

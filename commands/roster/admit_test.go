@@ -36,7 +36,7 @@ func letIn(t *testing.T, l *fsmtest.Ledger, signer string, j *wire.JoinRequest, 
 	t.Helper()
 	t.Chdir(t.TempDir())
 	var shown bytes.Buffer
-	a := &admission{ledger: ledgerIn(l, signer), JoinRequest: *j, consent: consent{fsmtest.Signer(signer), yes, &shown}, officer: officer,
+	a := &admission{ledger: ledgerIn(l, signer), JoinRequest: *j, consent: consent{fsmtest.Signer(signer), yes, &shown}, officerKeys: strings.Fields(officer),
 		leave: func(_ context.Context, node string, s Approval) error {
 			j.Approvals = append(j.Approvals, s)
 			return nil
@@ -62,7 +62,7 @@ func TestOneApprovalLetsAGatewayIn(t *testing.T) {
 	j := asks("gateway/gw-9", func(j *wire.JoinRequest) { j.Patients = []string{"p-0010", "p-0011"} })
 	officer := officerKey(t, "officer/dpo-1")
 	_, shown, err := letIn(t, l, "operator/op-1", j, false, officer)
-	for _, want := range []string{"+ gateway/gw-9 joins: record key ", "~ gateway/gw-9: patients p-0010 p-0011\n", "+ cohort ward-a: 8 patients"} {
+	for _, want := range []string{"+ gateway/gw-9 joins: record key ", "+ patient p-0011 is admitted to gateway/gw-9\n", "~ cohort ward-a gains p-0010 p-0011: 8 patients"} {
 		if !strings.Contains(shown, want) {
 			t.Errorf("shown is %q, want %q", shown, want)
 		}
@@ -183,7 +183,7 @@ policy:
   - {querier: %s, statistics: [mean], signals: [rr], cohorts: [ward-a], patients: [%s], min_cohort: 3, purpose: clinical}
 `, querier, strings.Join(patients, ", "))
 		b := made(t, l, PolicyChange{Document: []byte(document)}.body)
-		return slices.DeleteFunc(b.changes(l.State), func(line string) bool { return !strings.HasPrefix(line, "!") })
+		return slices.DeleteFunc(b.changes(l.State), func(line string) bool { return !strings.HasPrefix(line, "! GIVES") })
 	}
 	four := []string{"p-0001", "p-0002", "p-0003", "p-0004"}
 	if got := propose("dr-a", four...); len(got) > 0 {

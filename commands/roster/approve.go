@@ -31,6 +31,10 @@ type Outcome struct {
 	Leaf      *uint64  `json:"leaf,omitempty"` // of the record, once submitted
 	waits     bool     // on the ledger, and not in force yet
 
+	Preview   bool     `json:"preview,omitempty"`   // the change was only shown
+	Unchanged bool     `json:"unchanged,omitempty"` // there was nothing to do
+	Next      []string `json:"next,omitempty"`      // what to do once the change is in force
+
 	// Of a gateway that joins with patients: the leaf that gives it them, or the proposal that
 	// officers must sign for that.
 	PolicyLeaf *uint64  `json:"policy_leaf,omitempty"`
@@ -48,7 +52,10 @@ func (o Outcome) rows() cli.Rows {
 	for _, c := range o.Changes {
 		r.Add("", c)
 	}
-	if o.Needed == 0 {
+	if o.Unchanged {
+		r.Notes = o.nextNotes()
+	}
+	if o.Needed == 0 || o.Preview {
 		return r
 	}
 	r.Add("signed", fmt.Sprintf("%d of %d: %v", len(o.Approvals), o.Needed, o.Approvals))
@@ -58,7 +65,7 @@ func (o Outcome) rows() cli.Rows {
 	switch {
 	case o.Leaf == nil && o.File == "":
 		r.Notes = []string{"", fmt.Sprintf("%d more must sign, each on the own machine with the same command", o.Needed-len(o.Approvals))}
-	case o.Leaf == nil && o.Kind == Policy && len(o.Approvals) == 0:
+	case o.Leaf == nil && o.Kind == Policy:
 		r.Notes = []string{"", "a data protection officer signs it: statnet policy approve " + o.File + " --key KEY --officer ID --yes"}
 	case o.Leaf == nil:
 		r.Notes = []string{"", "hand " + o.File + " to the next who must sign"}
@@ -66,12 +73,20 @@ func (o Outcome) rows() cli.Rows {
 		r.Notes = []string{"", "the change is on the ledger, and not in force yet: statnet roster show says when"}
 	default:
 		r.Notes = []string{"", "the change is on the ledger"}
+		r.Notes = append(r.Notes, o.nextNotes()...)
 	}
 	if o.then != nil {
 		then := o.then.rows()
 		r.Cells, r.Notes = append(r.Cells, then.Cells...), then.Notes // the first is on the ledger, or there is none
 	}
 	return r
+}
+
+func (o Outcome) nextNotes() (notes []string) {
+	for _, step := range o.Next {
+		notes = append(notes, "next: "+step)
+	}
+	return notes
 }
 
 func refusedBy(err error) error {
@@ -180,7 +195,7 @@ func sign(s *fsm.State, origin string, b body, list []record.Approval, signer re
 		list = append(list, a)
 	}
 	slices.SortFunc(list, byPath)
-	out.Changes, out.Needed = b.changes(s), need
+	out.Changes, out.Needed, out.Next = b.changes(s), need, b.nextSteps(s)
 	for _, a := range list {
 		out.Approvals = append(out.Approvals, a.Path)
 	}

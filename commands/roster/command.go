@@ -125,7 +125,7 @@ Newer rules of the ledger need no proposal: ` + rulesBegin + `.`,
 
 func rosterApprove() *cobra.Command {
 	var yes bool
-	var officerKey string
+	var officerKeys, doctors []string
 	cmd := &cobra.Command{
 		Use: "approve FILE", Short: "Sign a change of the roster; the last signature submits it", Args: cobra.ExactArgs(1),
 		Long: `Shows what the proposal in FILE would change on the ledger as it is now and, with --yes, signs it in the name of the
@@ -134,20 +134,21 @@ When enough have signed, the change is submitted; new verifiers are in force whe
 wanted them later.
 
 FILE can be the name of a node that has enrolled, as roster show lists it: then its request is proposed, signed and
-submitted at once. --officer-key also signs where its patients are.`,
-		Example: "  statnet roster approve change.json --yes\n  sudo statnet roster approve gw-4 --yes --officer-key ward/officers/dpo-1.key",
+submitted at once. --officer-key also signs where its patients are, and each --doctor may name them.`,
+		Example: "  statnet roster approve change.json --yes\n  sudo statnet roster approve gw-4 --yes --doctor dr-a --officer-key ward/officers/dpo-1.key",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return with(cmd, func(n *node.Node) (result, error) {
 				by := consent{n.Key, yes, cmd.ErrOrStderr()}
 				if isFile(args[0]) {
 					return approve(cmd.Context(), ledgerOf(n), args[0], by)
 				}
-				return admit(cmd.Context(), n, args[0], by, officerKey)
+				return admit(cmd.Context(), n, args[0], by, officerKeys, doctors)
 			}, config.RoleOperator, config.RoleVerifier)
 		},
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "sign; without it the change is only shown")
-	cmd.Flags().StringVar(&officerKey, "officer-key", "", "key of a data protection officer, who signs where a new gateway's patients are")
+	cmd.Flags().StringArrayVar(&officerKeys, "officer-key", nil, "key of a data protection officer, who signs where a new gateway's patients are; repeat it for each officer")
+	cmd.Flags().StringSliceVar(&doctors, "doctor", nil, "querier who treats a new gateway's patients and may name them; repeatable")
 	return cmd
 }
 
@@ -184,7 +185,7 @@ or patients differ from cluster.yaml. It replaces the policy as a whole. The dat
 
 func policyCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "policy", Short: "Change what may be asked"}
-	cmd.AddCommand(policyPropose(), policyApprove(), policyShow())
+	cmd.AddCommand(policyPropose(), policyApprove(), policyShow(), policyGrant(), policyRevoke())
 	return cmd
 }
 

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -98,70 +97,4 @@ func verifierChanges(s *fsm.State, b *record.RosterBody) []string {
 		out = append(out, "open queries are ABORTED")
 	}
 	return withReason(out, b.Reason)
-}
-
-func policyChanges(s *fsm.State, b *record.PolicyBody) []string {
-	var out []string
-	doc, err := config.ParseDocument("policy.yaml", b.Document)
-	if err != nil {
-		return []string{"the document cannot be read: " + err.Error()}
-	}
-	now := s.Cluster()
-	next, err := now.WithDocument(doc)
-	if err != nil {
-		return []string{"the document does not fit the roster: " + err.Error()}
-	}
-	out = append(out, lineDiff(cohortLines(now), cohortLines(next))...)
-	out = append(out, lineDiff(ruleLines(now), ruleLines(next))...)
-	for _, a := range doc.Gateways {
-		out = append(out, fmt.Sprintf("~ gateway/%s: server %s, patients %s", a.ID, a.Server, strings.Join(a.Patients, " ")))
-	}
-	out = append(out, givenAway(s, now, next)...)
-	if len(out) == 0 {
-		out = append(out, "nothing changes")
-	}
-	in := "in force from " + stamp(b.From) + " on"
-	if b.To != 0 {
-		in += ", until " + stamp(b.To) + ": after that nobody may ask anything"
-	}
-	return append(out, in)
-}
-
-func stamp(s uint64) string { return time.Unix(int64(s), 0).UTC().Format(time.RFC3339) }
-
-func cohortLines(c *config.Cluster) []string {
-	var out []string
-	for _, h := range c.Cohorts {
-		out = append(out, fmt.Sprintf("cohort %s: %d patients: %s", h.ID, len(h.Patients), strings.Join(h.Patients, " ")))
-	}
-	return out
-}
-
-func ruleLines(c *config.Cluster) []string {
-	var out []string
-	for _, r := range c.Policy {
-		about := "cohorts " + strings.Join(r.Cohorts, " ")
-		if len(r.Patients) > 0 {
-			about += ", each of " + strings.Join(r.Patients, " ")
-		}
-		out = append(out, fmt.Sprintf("%s may ask %s of %s about %s for %s: at least %d patients, windows of %s, each question %d times, %d a day about one patient",
-			r.Querier, strings.Join(r.Statistics, " "), strings.Join(r.Signals, " "), about, r.Purpose, r.MinCohort, r.Grain, r.MaxRepeats, r.Budget))
-	}
-	return out
-}
-
-// lineDiff lists what goes and what comes.
-func lineDiff(old, next []string) []string {
-	var out []string
-	for _, l := range old {
-		if !slices.Contains(next, l) {
-			out = append(out, "- "+l)
-		}
-	}
-	for _, l := range next {
-		if !slices.Contains(old, l) {
-			out = append(out, "+ "+l)
-		}
-	}
-	return out
 }

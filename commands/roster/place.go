@@ -2,9 +2,6 @@ package roster
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -16,73 +13,70 @@ import (
 	"statnet/wire"
 )
 
-// place gives a gateway that is in the roster its patients. What one officer here cannot decide
-// is a file for the officers.
-func (a *admission) place(ctx context.Context, officer *pki.RecordKey) (*Outcome, error) {
-	_, id, _ := strings.Cut(a.Node, "/")
-	file := id + "-patients.json"
-	policy := func(s *fsm.State) (body, error) {
-		return PolicyChange{Document: documentText(withPatients(s.Cluster(), a.JoinRequest))}.body(s)
-	}
-	if officer == nil && !a.yes {
-		return nil, cli.Usagef("the same command with --yes writes a proposal for them", "the patients of %s wait for a data protection officer: --officer-key FILE", a.Node)
-	}
-	out, err := propose(ctx, a.ledger, file, policy)
-	if err != nil || officer == nil {
-		return out, err
-	}
-	out, err = approve(ctx, a.ledger, file, consent{officer, a.yes, a.show})
-	if !a.yes || err == nil && out.Leaf != nil {
-		err = errors.Join(err, os.Remove(file))
-	}
-	if err == nil && out.Leaf != nil {
-		out.File = ""
+// place gives a gateway that is in the roster its patients. If officers' signatures are missing,
+// it writes a proposal for them.
+func (a *admission) place(ctx context.Context) (*Outcome, error) {
+	out, err := amend(ctx, a.ledger, placePatients(a.JoinRequest, a.doctors), signing{keys: a.officerKeys, yes: a.yes})
+	if err == nil && out.Preview {
+		return out, a.unread(out)
 	}
 	return out, err
 }
 
-// officerOf finds whose key it is; nil for none.
-func officerOf(s *fsm.State, file string) (*pki.RecordKey, error) {
-	if file == "" {
+// previewPlacement says what will become of a new gateway's patients, before the roster has the
+// gateway. It fails if the policy cannot take them, so that the gateway is not let in without them.
+func (a *admission) previewPlacement(s *fsm.State) ([]string, error) {
+	if len(a.Patients) == 0 {
+		if len(a.doctors) > 0 {
+			return nil, cli.Usagef("statnet policy grant --help", "--doctor: is for a gateway's patients, and %s brings none", a.Node)
+		}
 		return nil, nil
 	}
-	key, err := pki.LoadRecordKey(file, config.RoleOfficer)
+	next, err := placePatients(a.JoinRequest, a.doctors).apply(s)
 	if err != nil {
-		return nil, cli.Usagef("ls ward/officers", "--officer-key %s: %v", file, err)
+		return nil, err
 	}
-	officers, _ := s.Approvers(record.TypePolicy, 0)
-	for path, public := range officers {
-		if slices.Equal(public[:], key.Public()) {
-			return pki.LoadRecordKey(file, path)
-		}
+	if key, ok := s.Cluster().RecordKey(a.Node); ok && slices.Equal(key, a.RecordKey) {
+		return nil, nil // place shows the change
 	}
-	return nil, cli.Usagef("ls ward/officers", "--officer-key %s: is not the key of %s", file, strings.Join(names(officers), " or "))
+	changes := clusterChanges(s.Cluster(), next)
+	if len(changes) > 0 && hasEnded(s) {
+		return nil, policyEnded(s)
+	}
+	return append(changes, warnings(s, next)...), nil
 }
 
-// withPatients is the cluster once a gateway that has joined has its patients: in place of the
-// gateway that it replaces, and in every cohort that is everybody.
-func withPatients(c *config.Cluster, j wire.JoinRequest) *config.Cluster {
+// placePatients gives a joining gateway its patients, with those and the server of a gateway that
+// it replaces. New patients join every cohort that has all patients.
+func placePatients(j wire.JoinRequest, doctors []string) amendment {
 	_, id, _ := strings.Cut(j.Node, "/")
-	out := *c
-	out.Gateways, out.Cohorts = slices.Clone(c.Gateways), slices.Clone(c.Cohorts)
-	all, server := patientIDs(c), leastUsed(c, id)
-	for i, g := range out.Gateways {
-		switch {
-		case g.ID == j.Replaces:
-			server, out.Gateways[i].Patients = g.Server, nil
-		case g.Removed:
-			out.Gateways[i].Patients = slices.DeleteFunc(slices.Clone(g.Patients), func(p string) bool { return slices.Contains(j.Patients, p) })
+	edit := func(s *fsm.State, c *config.Cluster) error {
+		if _, ok := c.Gateway(id); !ok { // only in the preview
+			c.Gateways = append(c.Gateways, config.Gateway{ID: id, RecordKey: j.RecordKey})
 		}
-	}
-	if g, ok := out.Gateway(id); ok {
-		g.Server, g.Patients = server, union(g.Patients, j.Patients)
-	}
-	for i, h := range out.Cohorts {
-		if len(union(h.Patients, all)) == len(h.Patients) {
-			out.Cohorts[i].Patients = union(h.Patients, j.Patients)
+		g, _ := c.Gateway(id)
+		if g.Removed = false; len(g.Patients) == 0 {
+			g.Server = leastUsed(c, id)
 		}
+		patients := j.Patients
+		for i, other := range c.Gateways {
+			switch {
+			case other.ID == id:
+			case other.ID == j.Replaces && len(other.Patients) > 0:
+				g.Server, patients, c.Gateways[i].Patients = other.Server, union(patients, other.Patients), nil
+			case other.Removed:
+				c.Gateways[i].Patients = without(other.Patients, j.Patients)
+			}
+		}
+		g.Patients = union(g.Patients, patients)
+		if newcomers := without(patients, patientIDs(s.Cluster())); len(newcomers) > 0 {
+			if err := joinCohorts(s, c, defaultCohorts(s, false), newcomers); err != nil {
+				return err
+			}
+		}
+		return nameByDoctors(s.Cluster(), c, doctors, patients)
 	}
-	return &out
+	return amendment{name: id + "-patients", edit: edit, done: id + " has its patients"}
 }
 
 // leastUsed is the server with the fewest gateways beside one.
@@ -97,22 +91,28 @@ func leastUsed(c *config.Cluster, but string) string {
 	return least.ID
 }
 
-// union is a, with what b has beside it.
-func union(a, b []string) []string {
-	a = slices.Clone(a)
-	for _, x := range b {
-		if !slices.Contains(a, x) {
-			a = append(a, x)
+// loadOfficers reads the key files of --officer-key, and finds whose each one is.
+func loadOfficers(s *fsm.State, files []string) (out []record.Signer, err error) {
+	for _, file := range files {
+		key, err := loadOfficer(s, file)
+		if err != nil {
+			return nil, err
 		}
+		out = append(out, key)
 	}
-	return a
+	return out, nil
 }
 
-// placeLines says where a newcomer's patients will be, before the ledger knows its gateway.
-func placeLines(c *config.Cluster, j wire.JoinRequest) []string {
-	if len(j.Patients) == 0 {
-		return nil
+func loadOfficer(s *fsm.State, file string) (*pki.RecordKey, error) {
+	key, err := pki.LoadRecordKey(file, config.RoleOfficer)
+	if err != nil {
+		return nil, cli.Usagef("ls ward/officers", "--officer-key %s: %v", file, err)
 	}
-	next := withPatients(c, j)
-	return append([]string{fmt.Sprintf("~ %s: patients %s", j.Node, strings.Join(j.Patients, " "))}, lineDiff(cohortLines(c), cohortLines(next))...)
+	officers, _ := s.Approvers(record.TypePolicy, 0)
+	for path, public := range officers {
+		if slices.Equal(public[:], key.Public()) {
+			return pki.LoadRecordKey(file, path)
+		}
+	}
+	return nil, cli.Usagef("ls ward/officers", "--officer-key %s: is not the key of %s", file, strings.Join(names(officers), " or "))
 }

@@ -90,10 +90,10 @@ func TestChangesAreDescribed(t *testing.T) {
 			[]string{"~ verifier/v1: address 127.0.0.1:7101 becomes new.example:7100", "~ verifier/v1: raft 127.0.0.1:7201 becomes new.example:7200",
 				"quorum: 3 of 4 must sign and 1 may lie; it was 3 of 4, and 1"}},
 		{"a new policy for an hour", PolicyChange{Document: []byte(newPolicy), For: hour}.body, []string{
-			"- cohort ward-a: 6 patients: p-0001 p-0002 p-0003 p-0004 p-0005 p-0006",
-			"+ cohort ward-a: 5 patients: p-0001 p-0002 p-0003 p-0004 p-0005",
-			"- dr-a may ask mean variance of rr about cohorts ward-a room-1, each of p-0001 for clinical: at least 3 patients, windows of 5m, each question 300 times, 1000 a day about one patient",
-			"+ dr-b may ask mean of rr about cohorts ward-a for clinical: at least 4 patients, windows of 5m, each question 3 times, 1000 a day about one patient",
+			"~ cohort ward-a loses p-0006: 5 patients",
+			"- dr-a, rule 1: may query mean variance of rr about cohorts ward-a room-1 and each of p-0001 for purpose clinical; min_cohort 3, grain 5m, max_repeats 300, budget 1000",
+			"+ dr-b, rule 1: may query mean of rr about cohorts ward-a for purpose clinical; min_cohort 4, grain 5m, max_repeats 3, budget 1000",
+			"~ the policy had no end, and now ends at 2026-11-18T12:10:00Z",
 			"in force from 2026-11-18T11:10:00Z on, until 2026-11-18T12:10:00Z: after that nobody may ask anything"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -443,7 +443,7 @@ func TestThePolicyInForceCanBeProposed(t *testing.T) {
 	for range 2 { // that of cluster.yaml, then that of a record
 		b := made(t, l, PolicyChange{Document: policyText(l.State)}.body)
 		for _, line := range b.changes(l.State) {
-			if line[0] == '+' || line[0] == '-' {
+			if line != noChange && !strings.HasPrefix(line, "in force from ") {
 				t.Errorf("proposing what is in force changes %q", line)
 			}
 		}

@@ -1,0 +1,232 @@
+package roster
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/quorum"
+)
+
+// maxAttempts bounds how often an amendment is derived again because another policy came first.
+const maxAttempts = 4
+
+// amendment is an edit of the policy in force. The policy derived from it keeps the end of that
+// one, and everything that the edit does not touch.
+type amendment struct {
+	name string // of its proposal file, without ".json"
+	// edit changes a copy of the cluster in force. It replaces lists of names and never writes to them.
+	edit     func(s *fsm.State, c *config.Cluster) error
+	done     string    // the state that the edit brings about, for a repeated command
+	repeated *transfer // whose next steps a repeated command prints; nil for none
+}
+
+// signing says who signs an amendment.
+type signing struct {
+	keys []string // files of officers' keys
+	yes  bool     // false: only preview
+	file string   // for a proposal that lacks signatures; "": named after the amendment
+}
+
+// apply returns the cluster in force after the edit.
+func (a amendment) apply(s *fsm.State) (*config.Cluster, error) {
+	c := *s.Cluster()
+	c.Gateways, c.Cohorts, c.Policy = slices.Clone(c.Gateways), slices.Clone(c.Cohorts), slices.Clone(c.Policy)
+	if err := a.edit(s, &c); err != nil {
+		return nil, err
+	}
+	if problems := config.AsProblems(c.Validate()); len(problems) > 0 {
+		return nil, refusedPolicy(fmt.Errorf("%s: %s", problems[0].Key, problems[0].Message))
+	}
+	return &c, nil
+}
+
+// derive returns the POLICY body that puts a cluster's patients, cohorts and rules in force. It
+// begins at ledger time, whatever this machine's clock says, and ends when the policy in force does.
+func derive(s *fsm.State, next *config.Cluster) (body, error) {
+	if hasEnded(s) {
+		return body{}, policyEnded(s)
+	}
+	b := body{policy: &record.PolicyBody{Seq: s.Policy().Seq + 1, Document: documentText(next), From: uint64(s.LedgerTime() / 1000), To: s.Policy().To}}
+	if err := b.check(s); err != nil {
+		return body{}, refusedPolicy(err)
+	}
+	return b, nil
+}
+
+func policyEnded(s *fsm.State) error {
+	return &cli.Error{Code: cli.Refused, What: "the policy ended at " + stamp(s.Policy().To), Cause: "this command amends the policy in force, and never renews it",
+		Next: "statnet policy show >policy.yaml, then statnet policy propose --document policy.yaml --for 365d --out policy.json"}
+}
+
+func refusedPolicy(err error) error {
+	return &cli.Error{Code: cli.Refused, What: "the ledger would refuse this change", Cause: err.Error(), Err: err, Next: "statnet policy show"}
+}
+
+// amend previews an amendment or, with consent, signs it. It submits the policy and waits until it
+// is in force if enough officers have signed, and writes a proposal file otherwise. If another
+// policy reaches the ledger first, amend applies the edit to that one.
+func amend(ctx context.Context, l *ledger, a amendment, by signing) (out *Outcome, err error) {
+	err = l.read(ctx, func(c copied) error {
+		for attempt := 1; ; attempt++ {
+			var d draft
+			c.View(func(s *fsm.State) { err = d.prepare(s, l.origin, a, by) })
+			if out = d.out; err != nil || d.policy == nil || !by.yes {
+				return err
+			}
+			err = d.finish(ctx, l, c)
+			if r, ok := quorum.Refusal(err); !ok || r.Code != fsm.Stale || attempt == maxAttempts || !awaitPolicy(ctx, c, d.seq()) {
+				return err
+			}
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// awaitPolicy reports whether the policy with a sequence number reaches this copy of the ledger.
+func awaitPolicy(ctx context.Context, c copied, seq uint64) bool {
+	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
+	defer cancel()
+	return c.Until(ctx, func(s *fsm.State) bool { return s.Policy().Seq >= seq }) == nil
+}
+
+// draft is one attempt at an amendment. Its body is empty if there is nothing to do.
+type draft struct {
+	body
+	out       *Outcome
+	approvals []record.Approval
+	file      string
+	resumed   bool // file has this proposal already
+}
+
+func (d *draft) prepare(s *fsm.State, origin string, a amendment, by signing) error {
+	officers, err := loadOfficers(s, by.keys)
+	if err != nil {
+		return err
+	}
+	next, err := a.apply(s)
+	if err != nil {
+		return err
+	}
+	if len(clusterChanges(s.Cluster(), next)) == 0 {
+		d.out = nothingToDo(s, a)
+		return nil
+	}
+	if d.body, err = derive(s, next); err != nil {
+		return err
+	}
+	keys, need := d.approvers(s)
+	if len(keys) == 0 {
+		return refusedPolicy(errors.New("cluster.yaml names no data protection officer, so the policy cannot be changed"))
+	}
+	if by.yes {
+		if err := d.chooseFile(s, origin, a.name, by.file); err != nil {
+			return err
+		}
+		for _, officer := range officers {
+			if d.approvals, err = sign(s, origin, d.body, d.approvals, officer, new(Outcome)); err != nil {
+				return err
+			}
+		}
+	}
+	d.out = d.outcome("")
+	d.out.Changes, d.out.Needed, d.out.Next, d.out.Preview = d.changes(s), need, d.nextSteps(s), !by.yes
+	for _, x := range d.approvals {
+		d.out.Approvals = append(d.out.Approvals, x.Path)
+	}
+	return nil
+}
+
+func nothingToDo(s *fsm.State, a amendment) *Outcome {
+	out := body{policy: &record.PolicyBody{Seq: s.Policy().Seq}}.outcome("")
+	out.Changes, out.Unchanged = []string{"nothing to do: " + a.done}, true
+	if a.repeated != nil {
+		out.Next = a.repeated.nextSteps(s)
+	}
+	return out
+}
+
+// chooseFile finds the file for the proposal. It resumes the same proposal with its signatures, so
+// that each officer can run the same command, and it overwrites only a proposal that the ledger
+// can no longer accept.
+func (d *draft) chooseFile(s *fsm.State, origin, name, chosen string) error {
+	for n := 1; ; n++ {
+		switch {
+		case chosen != "":
+			d.file = chosen
+		case n == 1:
+			d.file = name + ".json"
+		default:
+			d.file = fmt.Sprintf("%s-%d.json", name, n)
+		}
+		if _, err := os.Lstat(d.file); err != nil { // writing reports any other cause than absence
+			return nil
+		}
+		if b, approvals, ok := policyProposalIn(d.file, origin); ok {
+			if b.check(s) != nil {
+				return nil
+			}
+			if bytes.Equal(b.policy.Document, d.policy.Document) && b.policy.To == d.policy.To {
+				d.body, d.approvals, d.resumed = b, approvals, true
+				return nil
+			}
+		}
+		if chosen != "" {
+			return cli.Usagef("choose another name", "--out %s: the file exists, and a proposal is never written over another", chosen)
+		}
+	}
+}
+
+// policyProposalIn reads a file if it is a proposal of a policy for this ledger.
+func policyProposalIn(file, origin string) (b body, approvals []record.Approval, ok bool) {
+	p, err := readProposal(file)
+	if err != nil || p.Origin != origin || p.Kind != Policy {
+		return body{}, nil, false
+	}
+	if b, err = p.open(); err == nil {
+		approvals, err = decodeApprovals(p.Approvals)
+	}
+	return b, approvals, err == nil
+}
+
+// finish submits the policy, or writes its proposal if signatures are missing.
+func (d *draft) finish(ctx context.Context, l *ledger, c copied) error {
+	if len(d.approvals) < d.out.Needed {
+		return d.writeProposal(l.origin)
+	}
+	err := submit(ctx, l, d.body, d.approvals, d.out)
+	if e := (*cli.Error)(nil); errors.As(err, &e) && e.Code == cli.Unavailable {
+		e.Next = "the same command again"
+	}
+	if err != nil {
+		return err
+	}
+	d.out.waits = !counts(ctx, c, *d.out.Leaf)
+	if d.resumed {
+		_ = os.Remove(d.file) // the change is made; a file that stays can never be submitted again
+	}
+	return nil
+}
+
+func (d *draft) writeProposal(origin string) error {
+	p, err := newProposal(origin, d.body, d.out.Changes)
+	if err != nil {
+		return err
+	}
+	p.Approvals, d.out.File = encodeApprovals(d.approvals), d.file
+	if err = p.write(d.file); errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist) {
+		return cli.Usagef("the same command in a directory that you may write to", "the proposal for the officers cannot be written: %v", err)
+	}
+	return err
+}

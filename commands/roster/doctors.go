@@ -1,0 +1,86 @@
+package roster
+
+import (
+	"slices"
+
+	"statnet/config"
+)
+
+// nameByDoctors lets doctors name patients in next, where the patients have joined their cohorts
+// already. now is the cluster in force.
+func nameByDoctors(now, next *config.Cluster, doctors, patients []string) error {
+	for _, doctor := range doctors {
+		if err := checkQuerier(next, "--doctor", doctor); err != nil {
+			return err
+		}
+		for _, p := range patients {
+			if !slices.Contains(named(next, doctor), p) {
+				addToTreatingRules(now, next, doctor, p)
+			}
+			keepIndividualLevel(now, next, doctor, p)
+		}
+	}
+	return nil
+}
+
+// addToTreatingRules names a patient in the rules by which a doctor treats the patient's cohorts.
+// It leaves alone a rule that gives more rights over a few patients, such as their ECG.
+func addToTreatingRules(now, next *config.Cluster, doctor, patient string) {
+	cohorts, held := cohortsOf(next, patient), heldPatients(now)
+	own := clinicalRules(next, doctor)
+	if len(own) == 0 {
+		next.Policy = append(next.Policy, grant{Querier: doctor, Patients: []string{patient}}.withDefaults(nil))
+		return
+	}
+	namesCohort := func(r *config.Rule) bool {
+		return slices.ContainsFunc(cohorts, func(id string) bool {
+			h, ok := now.Cohort(id)
+			return ok && len(r.Patients) > 0 && includes(r.Patients, without(common(h.Patients, held), []string{patient}))
+		})
+	}
+	chosen := slices.DeleteFunc(slices.Clone(own), func(r *config.Rule) bool { return !namesCohort(r) })
+	if len(chosen) == 0 { // the rule that names most patients, else one about her cohorts, else the first
+		chosen = append(chosen, slices.MaxFunc(own, func(a, b *config.Rule) int {
+			if n := len(a.Patients) - len(b.Patients); n != 0 {
+				return n
+			}
+			return len(common(a.Cohorts, cohorts)) - len(common(b.Cohorts, cohorts))
+		}))
+	}
+	for _, r := range chosen {
+		r.Patients = union(r.Patients, []string{patient})
+	}
+}
+
+// keepIndividualLevel names a patient in as many more of a doctor's rules as it takes to keep her
+// individual-level queries so. That is needed where several rules name a cohort between them.
+func keepIndividualLevel(now, next *config.Cluster, doctor, patient string) {
+	for _, id := range cohortsOf(next, patient) {
+		h, ok := now.Cohort(id)
+		if !ok {
+			continue
+		}
+		before := common(h.Patients, heldPatients(now))
+		for _, q := range cohortQueries() {
+			if unnamed, allowed := unnamedIn(now.Rules(doctor), q, id, before); !allowed || len(unnamed) > 0 {
+				continue
+			}
+			for _, r := range clinicalRules(next, doctor) {
+				unnamed, _ := unnamedIn(next.Rules(doctor), q, id, []string{patient})
+				if len(unnamed) > 0 && allowsClinical(*r, q) && len(common(r.Patients, before)) > 0 {
+					r.Patients = union(r.Patients, unnamed)
+				}
+			}
+		}
+	}
+}
+
+// clinicalRules returns pointers into the policy of c.
+func clinicalRules(c *config.Cluster, querier string) (out []*config.Rule) {
+	for i, r := range c.Policy {
+		if r.Querier == querier && r.Purpose == clinical {
+			out = append(out, &c.Policy[i])
+		}
+	}
+	return out
+}

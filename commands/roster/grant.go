@@ -1,0 +1,232 @@
+package roster
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"statnet/chain/fsm"
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/stat"
+)
+
+// Defaults of min_cohort for a querier's first rule.
+const (
+	defaultMinCohort  = 3
+	researchMinCohort = 10
+)
+
+var allSignals = []string{string(stat.RR), string(stat.HR)}
+
+// grant is a rule as the flags of `policy grant` and `policy revoke` give it. A field is zero if
+// its flag is absent.
+type grant config.Rule
+
+// check refuses names that the policy does not know.
+func (g grant) check(c *config.Cluster) error {
+	if unknown := without(g.Cohorts, cohortIDs(c)); len(unknown) > 0 {
+		return unknownCohort(c, unknown[0])
+	}
+	if unknown := without(g.Patients, patientIDs(c)); len(unknown) > 0 {
+		return cli.Usagef("statnet patient list", "--patient %s: is not admitted", unknown[0])
+	}
+	for _, f := range []struct {
+		flag         string
+		given, known []string
+	}{
+		{"--stat", g.Statistics, append(config.Statistics(), config.ECG)},
+		{"--signal", g.Signals, allSignals},
+		{"--purpose", []string{cmp.Or(g.Purpose, clinical)}, []string{clinical, research}},
+	} {
+		if unknown := without(f.given, f.known); len(unknown) > 0 {
+			return cli.Usagef("statnet policy grant --help", "%s %s: must be one of: %s", f.flag, unknown[0], words(f.known))
+		}
+	}
+	return nil
+}
+
+// withDefaults returns the rule that a grant stands for. Absent limits are those of the first of
+// the querier's rules that allows a part of it, else of her first rule with that purpose.
+func (g grant) withDefaults(own []config.Rule) config.Rule {
+	r := config.Rule(g)
+	r.Purpose = cmp.Or(r.Purpose, clinical)
+	if len(r.Statistics) == 0 {
+		r.Statistics = config.Statistics()
+	}
+	if slices.Contains(r.Statistics, config.ECG) { // strips come with a course of the same rule only
+		r.Statistics = union(r.Statistics, []string{string(stat.Course)})
+	}
+	if len(r.Signals) == 0 {
+		r.Signals = allSignals
+	}
+	r.Statistics, r.Signals, r.Cohorts, r.Patients = union(nil, r.Statistics), union(nil, r.Signals), union(nil, r.Cohorts), union(nil, r.Patients)
+	model := config.Rule{MinCohort: defaultMinCohort, Grain: config.DefaultGrain, MaxRepeats: config.DefaultMaxRepeats, Budget: config.DefaultBudget}
+	if r.Purpose == research {
+		model.MinCohort, model.Grain = researchMinCohort, config.DefaultResearchGrain
+	}
+	if i := slices.IndexFunc(own, func(o config.Rule) bool { return overlap(o, r) }); i >= 0 {
+		model = own[i]
+	} else if i := slices.IndexFunc(own, func(o config.Rule) bool { return o.Purpose == r.Purpose }); i >= 0 {
+		model = own[i]
+	}
+	r.MinCohort, r.Grain = cmp.Or(r.MinCohort, model.MinCohort), cmp.Or(r.Grain, model.Grain)
+	r.MaxRepeats, r.Budget = cmp.Or(r.MaxRepeats, model.MaxRepeats), cmp.Or(r.Budget, model.Budget)
+	return r
+}
+
+// grantRights adds rights to those that a querier has. With byName she may also name the present
+// patients of the cohorts.
+func grantRights(g grant, byName bool) amendment {
+	edit := func(_ *fsm.State, c *config.Cluster) error {
+		if err := cmp.Or(checkQuerier(c, "QUERIER", g.Querier), g.check(c)); err != nil {
+			return err
+		}
+		if len(g.Cohorts)+len(g.Patients) == 0 {
+			return cli.Usagef("statnet policy grant --help", "--cohort or --patient: required; the policy has the cohorts: %s", cmp.Or(words(cohortIDs(c)), "none"))
+		}
+		wanted := g
+		for _, h := range c.Cohorts {
+			if byName && slices.Contains(g.Cohorts, h.ID) {
+				wanted.Patients = union(wanted.Patients, h.Patients)
+			}
+		}
+		c.Policy = addRule(c.Policy, wanted.withDefaults(c.Rules(g.Querier)), g.setsLimits())
+		return nil
+	}
+	return amendment{name: "grant-" + g.Querier, edit: edit, done: g.Querier + " has these rights"}
+}
+
+func (g grant) setsLimits() bool {
+	return g.MinCohort != 0 || g.Grain != 0 || g.MaxRepeats != 0 || g.Budget != 0
+}
+
+// addRule returns a policy that also allows what r does. The first rule that allows a query sets
+// its limits, so if the limits of r are to apply, r goes before the rules that it overlaps.
+func addRule(policy []config.Rule, r config.Rule, limitsApply bool) []config.Rule {
+	first := slices.IndexFunc(policy, func(o config.Rule) bool { return overlap(o, r) })
+	if limitsApply && slices.ContainsFunc(policy, func(o config.Rule) bool { return overlap(o, r) && !sameLimits(o, r) }) {
+		if sameLimits(policy[first], r) && allowsAll(policy[first:first+1], r) {
+			return policy
+		}
+		superseded := func(o config.Rule) bool { return allowsAll([]config.Rule{r}, o) }
+		return slices.Concat(policy[:first], []config.Rule{r}, slices.DeleteFunc(slices.Clone(policy[first:]), superseded))
+	}
+	if allowsAll(policy, r) {
+		return policy
+	}
+	for i, o := range policy {
+		sameKind := sameSet(o.Statistics, r.Statistics) && sameSet(o.Signals, r.Signals)
+		sameSubjects := sameSet(o.Cohorts, r.Cohorts) && sameSet(o.Patients, r.Patients)
+		widens := sameKind || sameSubjects && (sameSet(o.Statistics, r.Statistics) || sameSet(o.Signals, r.Signals))
+		if o.Querier == r.Querier && o.Purpose == r.Purpose && sameLimits(o, r) && widens { // the union allows what the two do, and no more
+			o.Statistics, o.Signals = union(o.Statistics, r.Statistics), union(o.Signals, r.Signals)
+			o.Cohorts, o.Patients = union(o.Cohorts, r.Cohorts), union(o.Patients, r.Patients)
+			return slices.Replace(policy, i, i+1, o)
+		}
+	}
+	return append(policy, r)
+}
+
+func sameLimits(a, b config.Rule) bool {
+	return a.MinCohort == b.MinCohort && a.Grain == b.Grain && a.MaxRepeats == b.MaxRepeats && a.Budget == b.Budget
+}
+
+// overlap reports whether two rules list a common querier, purpose, statistic, signal, and cohort
+// or patient.
+func overlap(a, b config.Rule) bool {
+	return a.Querier == b.Querier && a.Purpose == b.Purpose && len(common(a.Statistics, b.Statistics)) > 0 &&
+		len(common(a.Signals, b.Signals)) > 0 && len(common(a.Cohorts, b.Cohorts))+len(common(a.Patients, b.Patients)) > 0
+}
+
+// allowsAll reports whether some rules together list everything that r does.
+func allowsAll(rules []config.Rule, r config.Rule) bool {
+	rest := []config.Rule{r}
+	for _, o := range rules {
+		rest = subtractFromAll(rest, o)
+	}
+	return len(rest) == 0
+}
+
+func subtractFromAll(rules []config.Rule, cut config.Rule) (out []config.Rule) {
+	for _, r := range rules {
+		out = append(out, subtract(r, cut)...)
+	}
+	return out
+}
+
+// subtract returns rules with the limits of r that list what r does and cut does not. A rule allows
+// every combination of its lists, so that takes up to three.
+func subtract(r, cut config.Rule) []config.Rule {
+	if !overlap(r, cut) {
+		return []config.Rule{r}
+	}
+	others, statistics := r, r
+	others.Cohorts, others.Patients = without(r.Cohorts, cut.Cohorts), without(r.Patients, cut.Patients)
+	statistics.Cohorts, statistics.Patients = common(r.Cohorts, cut.Cohorts), common(r.Patients, cut.Patients)
+	signals := statistics
+	statistics.Statistics = without(r.Statistics, cut.Statistics)
+	signals.Statistics, signals.Signals = common(r.Statistics, cut.Statistics), without(r.Signals, cut.Signals)
+	if slices.Contains(signals.Statistics, config.ECG) {
+		signals.Statistics = union(signals.Statistics, common(r.Statistics, []string{string(stat.Course)}))
+	}
+	return slices.DeleteFunc([]config.Rule{others, statistics, signals}, allowsNothing)
+}
+
+func allowsNothing(r config.Rule) bool {
+	return len(r.Statistics) == 0 || len(r.Signals) == 0 || len(r.Cohorts)+len(r.Patients) == 0
+}
+
+// revokeRights takes rights from a querier. An absent flag stands for every value.
+func revokeRights(g grant) amendment {
+	edit := func(_ *fsm.State, c *config.Cluster) error {
+		if _, known := c.Querier(g.Querier); !known { // the rules of a removed querier can go, too
+			return checkQuerier(c, "QUERIER", g.Querier)
+		}
+		if err := g.check(c); err != nil {
+			return err
+		}
+		for _, purpose := range []string{clinical, research} {
+			if g.Purpose == "" || g.Purpose == purpose {
+				c.Policy = subtractFromAll(c.Policy, g.revoked(c, purpose))
+			}
+		}
+		return g.checkRevoked(c)
+	}
+	return amendment{name: "revoke-" + g.Querier, edit: edit, done: g.Querier + " has none of these rights"}
+}
+
+// revoked returns the rule that lists everything of one purpose that a revocation takes.
+func (g grant) revoked(c *config.Cluster, purpose string) config.Rule {
+	r := config.Rule(g)
+	r.Purpose = purpose
+	if len(r.Statistics) == 0 {
+		r.Statistics = config.Statistics()
+	}
+	if slices.Contains(r.Statistics, string(stat.Course)) { // gateways would go on storing strips that no query can reach
+		r.Statistics = union(r.Statistics, []string{config.ECG})
+	}
+	if len(r.Signals) == 0 {
+		r.Signals = allSignals
+	}
+	if len(r.Cohorts)+len(r.Patients) == 0 {
+		r.Cohorts, r.Patients = cohortIDs(c), patientIDs(c)
+	}
+	return r
+}
+
+// checkRevoked refuses to revoke a statistic that another one, which stays, would still allow.
+func (g grant) checkRevoked(c *config.Cluster) error {
+	for _, r := range c.Rules(g.Querier) {
+		cut := g.revoked(c, cmp.Or(g.Purpose, r.Purpose))
+		for _, kept := range r.Statistics {
+			cut.Statistics = []string{kept}
+			for _, name := range g.Statistics {
+				if overlap(r, cut) && kept != name && fsm.Covers(cut, stat.Question{Statistic: stat.Statistic(name)}) {
+					return cli.Usagef(fmt.Sprintf("the same command with --stat %s,%s", name, kept), "--stat %s: %s could still query it, because %s includes it", name, g.Querier, kept)
+				}
+			}
+		}
+	}
+	return nil
+}

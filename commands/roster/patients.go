@@ -1,0 +1,191 @@
+package roster
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/internal/cli"
+)
+
+// cohortAll is the id that `statnet init` gives to the cohort of every patient.
+const cohortAll = "all"
+
+// admitPatient gives a patient to a gateway, puts her in cohorts and lets doctors name her. For a
+// patient who is at that gateway already it adds the cohorts and doctors.
+func admitPatient(patient, gateway string, cohorts, doctors []string) amendment {
+	edit := func(s *fsm.State, c *config.Cluster) error {
+		if !config.ValidID(patient) {
+			return cli.Usagef("statnet patient list", "PATIENT %q: must be a pseudonym of 1 to 63 of a-z, 0-9 and '-', e.g. p-0010", patient)
+		}
+		g, err := gatewayInRoster(c, gateway)
+		if err != nil {
+			return err
+		}
+		at, admitted := c.GatewayOf(patient)
+		if admitted && at.ID != gateway {
+			return cli.Usagef(fmt.Sprintf("statnet patient move %s --gateway %s, or another pseudonym for another person", patient, gateway),
+				"PATIENT %s: is admitted to gateway %s", patient, at.ID)
+		}
+		join := cohorts
+		if !admitted {
+			join = union(defaultCohorts(s, len(cohorts) > 0), cohorts)
+		}
+		g.Patients = union(g.Patients, []string{patient})
+		if err := joinCohorts(s, c, join, []string{patient}); err != nil {
+			return err
+		}
+		return nameByDoctors(s.Cluster(), c, doctors, []string{patient})
+	}
+	return amendment{name: "admit-" + patient, edit: edit, done: fmt.Sprintf("%s is admitted to %s, with these cohorts and doctors", patient, gateway),
+		repeated: &transfer{patient: patient, to: gateway}}
+}
+
+// movePatient gives a patient to another gateway. Her cohorts and doctors stay.
+func movePatient(patient, gateway string) amendment {
+	edit := func(_ *fsm.State, c *config.Cluster) error {
+		to, err := gatewayInRoster(c, gateway)
+		if err != nil {
+			return err
+		}
+		from, ok := c.GatewayOf(patient)
+		if !ok {
+			return cli.Usagef(fmt.Sprintf("statnet patient list, or statnet patient admit %s --gateway %s", patient, gateway), "PATIENT %s: is not admitted", patient)
+		}
+		if from.ID != to.ID {
+			from.Patients, to.Patients = without(from.Patients, []string{patient}), union(to.Patients, []string{patient})
+		}
+		return nil
+	}
+	return amendment{name: "move-" + patient, edit: edit, done: patient + " is at " + gateway, repeated: &transfer{patient: patient, to: gateway}}
+}
+
+// dischargePatient takes a patient off her gateway, her cohorts and all rules. A policy cannot have
+// an empty cohort, or a rule about no cohort and no patient, so these go with their last patient.
+func dischargePatient(patient string) amendment {
+	edit := func(s *fsm.State, c *config.Cluster) error {
+		g, ok := c.GatewayOf(patient)
+		if !ok {
+			if len(formerGateways(s, patient)) == 0 && !s.EverListed(record.PseudonymOf(c.Name, patient)) {
+				return cli.Usagef("statnet patient list", "PATIENT %s: was never admitted", patient)
+			}
+			return nil
+		}
+		gone := []string{patient}
+		g.Patients = without(g.Patients, gone)
+		var emptied []string
+		for i, h := range c.Cohorts {
+			if c.Cohorts[i].Patients = without(h.Patients, gone); len(c.Cohorts[i].Patients) == 0 {
+				emptied = append(emptied, h.ID)
+			}
+		}
+		c.Cohorts = slices.DeleteFunc(c.Cohorts, func(h config.Cohort) bool { return len(h.Patients) == 0 })
+		for i, r := range c.Policy {
+			c.Policy[i].Cohorts, c.Policy[i].Patients = without(r.Cohorts, emptied), without(r.Patients, gone)
+		}
+		c.Policy = slices.DeleteFunc(c.Policy, allowsNothing)
+		return nil
+	}
+	return amendment{name: "discharge-" + patient, edit: edit, done: patient + " is discharged", repeated: &transfer{patient: patient}}
+}
+
+// gatewayInRoster finds the gateway that --gateway names.
+func gatewayInRoster(c *config.Cluster, id string) (*config.Gateway, error) {
+	if g, ok := c.Gateway(id); ok && !g.Removed {
+		return g, nil
+	}
+	return nil, cli.Usagef("statnet roster show", "--gateway %s: is no gateway in the roster, which has: %s", id, words(memberIDs(c, config.RoleGateway)))
+}
+
+// checkQuerier refuses an id that is no querier's. given is how the command line names it.
+func checkQuerier(c *config.Cluster, given, id string) error {
+	if all := memberIDs(c, config.RoleQuerier); !slices.Contains(all, id) {
+		return cli.Usagef("statnet roster show; a new doctor enrols first, see statnet token create --help", "%s %s: is no querier in the roster, which has: %s", given, id, words(all))
+	}
+	return nil
+}
+
+func memberIDs(c *config.Cluster, role string) (out []string) {
+	for _, m := range c.Members() {
+		if m.Role == role {
+			out = append(out, m.ID)
+		}
+	}
+	return out
+}
+
+func cohortIDs(c *config.Cluster) (out []string) {
+	for _, h := range c.Cohorts {
+		out = append(out, h.ID)
+	}
+	return out
+}
+
+// completeCohorts returns the cohorts that have every patient.
+func completeCohorts(c *config.Cluster) (out []string) {
+	all := patientIDs(c)
+	for _, h := range c.Cohorts {
+		if includes(h.Patients, all) {
+			out = append(out, h.ID)
+		}
+	}
+	return out
+}
+
+// defaultCohorts returns the cohorts that a new patient joins unasked: those that have every
+// patient. If the operator has chosen cohorts, only "all" is added to them.
+func defaultCohorts(s *fsm.State, chosen bool) []string {
+	complete := completeCohorts(s.Cluster())
+	if len(patientIDs(s.Cluster())) == 0 && everExisted(s, cohortAll) {
+		complete = []string{cohortAll}
+	}
+	if chosen {
+		return common(complete, []string{cohortAll})
+	}
+	return complete
+}
+
+func everExisted(s *fsm.State, cohort string) bool {
+	return config.ValidID(cohort) && len(s.Stays(cohort, record.Span{To: record.Always})) > 0
+}
+
+// joinCohorts adds patients to cohorts. A cohort that went with its last patient comes back; any
+// other unknown id is taken for a typing error.
+func joinCohorts(s *fsm.State, c *config.Cluster, cohorts, patients []string) error {
+	for _, id := range cohorts {
+		if h, ok := c.Cohort(id); ok {
+			h.Patients = union(h.Patients, patients)
+		} else if everExisted(s, id) {
+			c.Cohorts = append(c.Cohorts, config.Cohort{ID: id, Patients: patients})
+		} else {
+			return unknownCohort(c, id)
+		}
+	}
+	return nil
+}
+
+func unknownCohort(c *config.Cluster, id string) error {
+	return cli.Usagef("statnet policy show; a new cohort needs statnet policy propose", "--cohort %s: is no cohort of the policy, which has: %s", id, cmp.Or(words(cohortIDs(c)), "none"))
+}
+
+func cohortsOf(c *config.Cluster, patient string) (out []string) {
+	for _, h := range c.Cohorts {
+		if slices.Contains(h.Patients, patient) {
+			out = append(out, h.ID)
+		}
+	}
+	return out
+}
+
+// doctorsOf returns the queriers in the roster who may name a patient.
+func doctorsOf(c *config.Cluster, patient string) (out []string) {
+	for _, r := range c.Policy {
+		if q, ok := c.Querier(r.Querier); ok && !q.Removed && slices.Contains(r.Patients, patient) {
+			out = union(out, []string{r.Querier})
+		}
+	}
+	return out
+}

@@ -1,0 +1,184 @@
+package roster
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/stat"
+)
+
+// Purposes of a rule.
+const (
+	clinical = "clinical"
+	research = "research"
+)
+
+// lookBack is the longest window for which the preview considers a cohort's former members.
+const lookBack = 7 * 24 * time.Hour
+
+// warnings lists the consequences of a change that its lines do not state: queries that will be
+// refused or trimmed, and patients whom a new right discloses. Each line begins with "!".
+func warnings(s *fsm.State, next *config.Cluster) []string {
+	now := s.Cluster()
+	out := without(tooSmall(next), tooSmall(now))
+	for _, q := range next.Queriers {
+		for _, h := range next.Cohorts {
+			if !q.Removed {
+				out = append(out, cohortWarnings(s, next, q.ID, h)...)
+			}
+		}
+	}
+	for _, t := range transfers(now, next) {
+		if t.from == "" {
+			out = append(out, admissionWarnings(now, next, t.patient)...)
+		}
+	}
+	return append(out, givenAway(s, now, next)...)
+}
+
+// heldPatients returns the patients for whom a gateway in the roster answers.
+func heldPatients(c *config.Cluster) (out []string) {
+	for _, g := range c.Gateways {
+		if !g.Removed {
+			out = append(out, g.Patients...)
+		}
+	}
+	return out
+}
+
+// tooSmall has a line for each rule and cohort with fewer patients than the rule's min_cohort.
+func tooSmall(c *config.Cluster) (out []string) {
+	held := heldPatients(c)
+	for _, r := range c.Policy {
+		for _, id := range r.Cohorts {
+			h, _ := c.Cohort(id)
+			q, _ := c.Querier(r.Querier)
+			if n := len(common(h.Patients, held)); n < r.MinCohort && !q.Removed {
+				out = union(out, []string{fmt.Sprintf("! queries of %s about cohort %s are refused: it has %s, and min_cohort is %d", r.Querier, id, countPatients(n), r.MinCohort)})
+			}
+		}
+	}
+	return out
+}
+
+// cohortWarnings says what a querier loses because she may not name some patients of a cohort.
+func cohortWarnings(s *fsm.State, next *config.Cluster, querier string, h config.Cohort) []string {
+	now := s.Cluster()
+	old, existed := now.Cohort(h.ID)
+	rules := next.Rules(querier)
+	if !existed || !slices.ContainsFunc(rules, func(r config.Rule) bool { return slices.Contains(r.Cohorts, h.ID) }) {
+		return nil
+	}
+	newcomers := without(h.Patients, old.Patients)
+	lost := func(former []string) []string {
+		if s.Rules() < fsm.PresenceRules {
+			return nil
+		}
+		before := common(union(old.Patients, former), heldPatients(now))
+		return newlyUnnamed(now.Rules(querier), rules, h.ID, before, common(union(h.Patients, former), heldPatients(next)))
+	}
+	if unnamed := lost(nil); len(unnamed) > 0 {
+		return []string{fmt.Sprintf("! %s loses individual-level results about cohort %s, because she may not name %s: disclosure control may trim or refuse her queries%s",
+			querier, h.ID, words(unnamed), doctorHint(querier, unnamed, newcomers))}
+	}
+	if unnamed := lost(recentMembers(s, next, h.ID)); len(unnamed) > 0 {
+		return []string{fmt.Sprintf("! %s loses individual-level results about cohort %s for windows in which it had %s, whom she may not name%s",
+			querier, h.ID, words(unnamed), doctorHint(querier, unnamed, without(patientIDs(next), patientIDs(now))))}
+	}
+	if unnamed := without(newcomers, named(next, querier)); len(unnamed) > 0 {
+		return []string{fmt.Sprintf("! %s may not name %s, new in cohort %s: disclosure control may trim or refuse her queries that overlap earlier results%s",
+			querier, words(unnamed), h.ID, auditedHint(next, querier, h.ID))}
+	}
+	return nil
+}
+
+// doctorHint names the flag that avoids a loss, if only newcomers cause the loss.
+func doctorHint(querier string, unnamed, newcomers []string) string {
+	if !includes(newcomers, unnamed) {
+		return ""
+	}
+	return "; --doctor " + querier + " on admission avoids that"
+}
+
+// auditedHint says how a querier who is under disclosure control already can be spared.
+func auditedHint(c *config.Cluster, querier, cohort string) string {
+	if slices.ContainsFunc(c.Rules(querier), func(r config.Rule) bool { return r.Purpose == clinical && slices.Contains(r.Cohorts, cohort) }) {
+		return fmt.Sprintf("; if she treats them all, statnet policy grant %s --cohort %s --by-name and --doctor %[1]s on admission avoid that", querier, cohort)
+	}
+	return "; admission to other cohorts only, with --cohort, avoids that"
+}
+
+// recentMembers returns the patients of c who were in a cohort during the last [lookBack].
+func recentMembers(s *fsm.State, c *config.Cluster, cohort string) []string {
+	now := uint64(s.LedgerTime() / 1000)
+	stayed := map[record.Pseudonym]bool{}
+	for _, x := range s.Stays(cohort, record.Span{From: now - min(now, uint64(lookBack/time.Second)), To: record.Always}) {
+		stayed[x.Patient] = true
+	}
+	return slices.DeleteFunc(patientIDs(c), func(p string) bool { return !stayed[record.PseudonymOf(c.Name, p)] })
+}
+
+// newlyUnnamed returns the patients because of whom a query about a cohort, individual-level under
+// a querier's old rules, is audited under her next ones. before and after are the cohort's patients.
+func newlyUnnamed(old, next []config.Rule, cohort string, before, after []string) (out []string) {
+	for _, q := range cohortQueries() {
+		if unnamed, allowed := unnamedIn(old, q, cohort, before); allowed && len(unnamed) == 0 {
+			unnamed, _ = unnamedIn(next, q, cohort, after)
+			out = union(out, unnamed)
+		}
+	}
+	return out
+}
+
+// unnamedIn reports whether rules allow a clinical query about a cohort, and returns those of its
+// patients about whom they do not allow the same by name, for every window. Without any, the
+// ledger marks the query as individual-level.
+func unnamedIn(rules []config.Rule, q stat.Question, cohort string, patients []string) (unnamed []string, allowed bool) {
+	i := slices.IndexFunc(rules, func(r config.Rule) bool { return allowsClinical(r, q) && slices.Contains(r.Cohorts, cohort) })
+	if i < 0 {
+		return nil, false
+	}
+	for _, r := range rules {
+		if allowsClinical(r, q) && rules[i].Grain%r.Grain == 0 {
+			patients = without(patients, r.Patients)
+		}
+	}
+	return patients, true
+}
+
+func allowsClinical(r config.Rule, q stat.Question) bool {
+	return r.Purpose == clinical && fsm.Covers(r, q) && slices.Contains(r.Signals, string(q.Signal))
+}
+
+// cohortQueries lists the kinds of cohort query that rules can tell apart.
+func cohortQueries() (out []stat.Question) {
+	for _, statistic := range stat.Statistics() {
+		for _, signal := range []stat.Signal{stat.RR, stat.HR} {
+			if statistic != stat.Course {
+				out = append(out, stat.Question{Statistic: statistic, Signal: signal})
+			}
+			if statistic == stat.Summary || statistic == stat.Profile {
+				out = append(out, stat.Question{Statistic: statistic, Signal: signal, Rhythm: true})
+			}
+		}
+	}
+	return out
+}
+
+// admissionWarnings points out a new patient who is missing where the operator may expect her.
+func admissionWarnings(now, next *config.Cluster, patient string) (out []string) {
+	cohorts := cohortsOf(next, patient)
+	for _, id := range without(completeCohorts(now), cohorts) {
+		if _, ok := next.Cohort(id); ok {
+			out = append(out, fmt.Sprintf("! %s does not join cohort %s, which had every patient; --cohort %[2]s adds her", patient, id))
+		}
+	}
+	if len(cohorts) == 0 && len(doctorsOf(next, patient)) == 0 {
+		out = append(out, fmt.Sprintf("! %s is in no cohort and has no doctor, so no query can include her; see --cohort and --doctor", patient))
+	}
+	return out
+}
