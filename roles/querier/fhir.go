@@ -109,12 +109,12 @@ type meta struct {
 	Tag      []coding `json:"tag,omitempty"`
 }
 
-// loinc has codes for those numbers that have one, in one unit of the JSON.
-var loinc = map[string]struct {
+// fhirCodes has codes for those numbers that have one, in one unit of the JSON.
+var fhirCodes = map[string]struct {
 	code string
 	coding
 }{
-	"heart_rate": {"1/min", coding{"http://loinc.org", "8867-4", "Heart rate"}},
+	"heart_rate": {"1/min", meanHeartRate},
 	"mean":       {"ms", coding{"http://loinc.org", "8637-1", "R-R interval by EKG"}},
 	"sdnn":       {"ms", coding{"http://loinc.org", "80404-7", "R-R interval.standard deviation (Heart rate variability)"}},
 }
@@ -223,7 +223,7 @@ func (b *bundler) observations(fields []field, of resource) (out []resource) {
 			continue
 		}
 		made := resource{Code: concept{Text: f.title()}, Value: value}
-		if c, ok := loinc[f.label]; ok && c.code == f.code {
+		if c, ok := fhirCodes[f.label]; ok && c.code == f.code {
 			made.Code.Coding = []coding{c.coding}
 		}
 		if f.hour != nil {
@@ -250,9 +250,9 @@ func (b *bundler) complete(made *resource, of resource) {
 		made.Effective = of.Effective
 	}
 	category := "procedure"
-	if made.Value != nil && b.Entries[0].Resource.Type == "Patient" && slices.Equal(made.Code.Coding, []coding{loinc["heart_rate"].coding}) {
+	if b.isVitalSign(made) {
 		category = "vital-signs"
-		made.Meta.Profile = []string{"http://hl7.org/fhir/StructureDefinition/heartrate"}
+		made.Code.Coding, made.Meta.Profile = []coding{loincHeartRate}, []string{heartRateProfile}
 	}
 	made.Category = []concept{{Coding: []coding{{System: "http://terminology.hl7.org/CodeSystem/observation-category", Code: category}}}}
 }

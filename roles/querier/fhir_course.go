@@ -23,7 +23,7 @@ func (b *bundler) addCourse(c stat.PatientCourse, patient, like resource) {
 	report := like
 	report.Subject = reference{Reference: b.add(patient)}
 	report.Identifier = []identifier{{"urn:statnet:query", like.Identifier[0].Value + "/" + c.Patient}}
-	rate := resource{Code: concept{Coding: []coding{loinc["heart_rate"].coding}, Text: "Mean heart rate of each five minutes"}}
+	rate := resource{Code: concept{Coding: []coding{meanHeartRate}, Text: "Mean heart rate of each five minutes"}}
 	from, to := like.Effective.Start, like.Effective.End
 	if absentee(c) {
 		rate.Absent = &concept{Coding: []coding{{"http://terminology.hl7.org/CodeSystem/data-absent-reason", "unknown", "Unknown"}}, Text: strings.ReplaceAll(c.Missing, "_", " ")}

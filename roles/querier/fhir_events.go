@@ -52,7 +52,7 @@ func eventObservation(e stat.Event, words string) resource {
 		made.Component = append(made.Component, component{concept{Text: "Duration"}, length})
 	}
 	if e.HeartRate > 0 {
-		made.Component = append(made.Component, component{concept{Coding: []coding{loinc["heart_rate"].coding}, Text: "Mean heart rate"},
+		made.Component = append(made.Component, component{concept{Coding: []coding{meanHeartRate}, Text: "Mean heart rate"},
 			ucumQuantity(strconv.Itoa(e.HeartRate), ucum["1/min"])})
 	}
 	return made

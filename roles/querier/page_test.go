@@ -172,7 +172,7 @@ func TestEveryStatisticHasItsNumbers(t *testing.T) {
 		{Statistic: stat.Max, Signal: stat.RR}:                      {"Longest interval,840,ms,at least", `"\u003e="`, "read from,\"bin 840 to 860 ms"},
 		{Statistic: stat.Histogram, Signal: stat.RR, Bins: 16}:      {"780 to 860 ms,17600,", `"text": "780 to 860 ms"`, "780 to 860 ms,17600 beats"},
 		{Statistic: stat.Burden, Signal: stat.RR}:                   {"Pauses over 3 s,0,", "Time over 100 /min", "fast_share,0"},
-		{Statistic: stat.Profile, Signal: stat.RR, Cells: 1}:        {`"Mean heart rate, Wed 10:00",74,/min`, "8867-4", `"Mean heart rate, Wed 10:00",73.6`},
+		{Statistic: stat.Profile, Signal: stat.RR, Cells: 1}:        {`"Mean heart rate, Wed 10:00",74,/min`, "mean_heart_rate", `"Mean heart rate, Wed 10:00",73.6`},
 		{Statistic: stat.Summary, Signal: stat.HR}:                  {"Variance of", "Mean of single rates", "instantaneous_mean,"},
 		{Statistic: stat.Arrhythmia, Signal: stat.RR, Rhythm: true}: {"The rhythm cannot be judged: analysable in 0 min of 1 h.", "Pauses over 3 s", "pauses_over_3s,0 pauses"},
 	}
@@ -200,8 +200,10 @@ func TestEveryStatisticHasItsNumbers(t *testing.T) {
 	}
 }
 
-// keep writes a bundle to $BUNDLES, if that is set, for test/fhir.
+// keep checks the heart rates of a bundle and writes it to $BUNDLES, if that is set, for test/fhir.
 func keep(t *testing.T, name, bundle string) {
+	t.Helper()
+	checkHeartRates(t, bundle)
 	if dir := os.Getenv("BUNDLES"); dir != "" {
 		testkit.Write(t, filepath.Join(dir, filepath.Base(t.Name())+" "+name+".json"), bundle)
 	}

@@ -102,6 +102,9 @@ func (q *Querier) Shown(k Kept) (s Shown, err error) {
 	if s.Page != nil {
 		repairText(s.Page)
 	}
+	if s.FHIR, err = recodeHeartRates(s.FHIR); err != nil {
+		return s, fmt.Errorf("read %s: %w", path, err)
+	}
 	if slices.ContainsFunc(s.Courses, func(c stat.PatientCourse) bool { return c.Events == nil && !absentee(c) }) {
 		if err := s.addEvents(k); err != nil {
 			return s, fmt.Errorf("read %s: %w", path, err)

@@ -28,6 +28,19 @@ function check(file, resource, profile) {
 	}
 }
 
+// HL7's validator applies the heart rate profile wherever LOINC 8867-4 appears, declared or not.
+const heartRate = 'http://hl7.org/fhir/StructureDefinition/heartrate';
+function checkHeartRate(file, resource) {
+	const { code, ...rest } = resource;
+	const mentions = (part) => JSON.stringify(part ?? null).includes('"code":"8867-4"');
+	const vitalSign = resource.resourceType === 'Observation' && resource.subject?.reference.startsWith('Patient/') &&
+		resource.valueQuantity?.code === '/min' && resource.meta?.profile?.includes(heartRate);
+	if (mentions(rest) || (mentions(code) && !vitalSign)) {
+		wrong++;
+		console.error(`${file}: "${code?.text}" has LOINC 8867-4, but not as the code of one patient's Quantity`);
+	}
+}
+
 for (const file of files) {
 	let text = readFileSync(file, 'utf8');
 	for (const { fullUrl, resource } of JSON.parse(text).entry) {
@@ -37,6 +50,7 @@ for (const file of files) {
 	const bundle = JSON.parse(text);
 	check(file, bundle);
 	for (const { resource } of bundle.entry) {
+		checkHeartRate(file, resource);
 		for (const url of resource.meta?.profile ?? []) check(file, resource, profiles.get(url));
 	}
 }
