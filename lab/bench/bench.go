@@ -46,6 +46,7 @@ type Bench struct {
 	Verifiers int
 	Own       int // providers that are processes of their own at most
 	Progress  func(format string, args ...any)
+	Abort     <-chan struct{} // closing it kills the nodes that are still stopping; may be nil
 }
 
 // Run measures every size. After an error it also returns the sizes that were finished.
@@ -79,7 +80,7 @@ func (b *Bench) measure(ctx context.Context, providers int) (s Size, err error) 
 	if err != nil {
 		return s, err
 	}
-	f := &fleet.Fleet{Binary: b.Binary, LogDir: dir}
+	f := &fleet.Fleet{Binary: b.Binary, LogDir: dir, Abort: b.Abort}
 	defer f.Stop()
 	own := min(b.Own, providers)
 	b.Progress("%d providers: starting %d verifiers, %d servers and the gateways, %d of them processes of their own", providers, b.Verifiers, servers, own)

@@ -18,6 +18,7 @@ import (
 	"statnet/internal/host"
 	"statnet/internal/node"
 	"statnet/lab/demo"
+	"statnet/lab/fleet"
 )
 
 // Command is `statnet bench`.
@@ -93,6 +94,9 @@ func (f *flags) run(cmd *cobra.Command, globals cli.Globals) error {
 	if b.Binary, err = os.Executable(); err != nil {
 		return fmt.Errorf("find this program: %w", err)
 	}
+	ctx, abort, stop := fleet.CatchSignals(cmd.Context())
+	defer stop()
+	b.Abort = abort
 	if b.Dir, err = os.MkdirTemp("", "statnet-bench-"); err != nil {
 		return err
 	}
@@ -115,11 +119,11 @@ func (f *flags) run(cmd *cobra.Command, globals cli.Globals) error {
 		defer line.Unlock()
 		globals.Progress(cmd.ErrOrStderr(), "%6.1f s  %s", time.Since(start).Seconds(), fmt.Sprintf(format, args...))
 	}
-	if r.Single, err = f.single(cmd.Context(), b); err != nil {
+	if r.Single, err = f.single(ctx, b); err != nil {
 		return err
 	}
 	var failed error
-	if r.Sizes, failed = b.Run(cmd.Context()); len(r.Sizes) > 0 {
+	if r.Sizes, failed = b.Run(ctx); len(r.Sizes) > 0 {
 		r.Notes = notes(r)
 		if err := cli.Print(cmd.OutOrStdout(), globals.Output, r, r.rows()); err != nil {
 			return err
@@ -131,8 +135,8 @@ func (f *flags) run(cmd *cobra.Command, globals cli.Globals) error {
 		}
 	}
 	switch {
-	case cmd.Context().Err() != nil:
-		return cmd.Context().Err()
+	case ctx.Err() != nil:
+		return ctx.Err()
 	case failed != nil:
 		return &cli.Error{Code: cli.Unavailable, What: "bench: a size could not be measured", Cause: failed.Error(), Next: "statnet bench with fewer --providers, or when the machine has less to do", Err: failed}
 	}

@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,6 +15,7 @@ import (
 	"statnet/ecg/table"
 	"statnet/internal/cli"
 	"statnet/lab/cheat"
+	"statnet/lab/fleet"
 	"statnet/lab/radio"
 	"statnet/lab/radio/patch"
 )
@@ -111,6 +110,9 @@ func show(cmd *cobra.Command, globals cli.Globals, d *Demo, keep string) error {
 	if err != nil {
 		return fmt.Errorf("find this program: %w", err)
 	}
+	ctx, abort, stop := fleet.CatchSignals(cmd.Context())
+	defer stop()
+	d.Abort = abort
 	dir := keep
 	if dir == "" {
 		parent, err := os.MkdirTemp("", "statnet-demo-")
@@ -126,7 +128,6 @@ func show(cmd *cobra.Command, globals cli.Globals, d *Demo, keep string) error {
 	if left, err := os.ReadDir(dir); len(left) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return cli.Usagef("ls -A "+keep, "--keep %s: must be absent or an empty directory, e.g. %s-2", keep, filepath.Clean(keep))
 	}
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // whoever stops reading does not leave the nodes behind
 	start := time.Now()
 	d.Binary, d.Dir, d.LogLevel, d.Out, d.Err = binary, dir, globals.LogLevel, cmd.OutOrStdout(), cmd.ErrOrStderr()
 	var line sync.Mutex // nodes of several roles are ready at once
@@ -140,10 +141,10 @@ func show(cmd *cobra.Command, globals cli.Globals, d *Demo, keep string) error {
 	if !globals.Quiet && cli.IsTerminal(d.Err) {
 		d.Terminal = d.Err
 	}
-	code, err := d.Run(cmd.Context())
+	code, err := d.Run(ctx)
 	var told *cli.Error
 	switch {
-	case err != nil && (cmd.Context().Err() != nil || errors.As(err, &told)):
+	case err != nil && (ctx.Err() != nil || errors.As(err, &told)):
 		return err
 	case err != nil:
 		return &cli.Error{Code: code, What: "demo: the network did not start", Cause: err.Error(), Next: "statnet demo --keep DIR, then read DIR/logs", Err: err}

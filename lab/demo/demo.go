@@ -47,6 +47,7 @@ type Demo struct {
 	Out      io.Writer // the result
 	Err      io.Writer // what the query says
 	Progress func(format string, args ...any)
+	Abort    <-chan struct{} // closing it kills the children that are still stopping; may be nil
 
 	Proofs   bool      // every record carries its zero-knowledge proof
 	Terminal io.Writer // where bars are drawn; nil for plain lines
@@ -125,7 +126,7 @@ func (d *Demo) write(ctx context.Context, spec provision.Spec) (_ *provision.Wri
 
 // fleet is where the nodes will run: gateways in their air, cheaters as what they are.
 func (d *Demo) fleet(written *provision.Written) (*fleet.Fleet, error) {
-	f := &fleet.Fleet{Binary: d.Binary, LogDir: filepath.Join(d.Dir, "logs")}
+	f := &fleet.Fleet{Binary: d.Binary, LogDir: filepath.Join(d.Dir, "logs"), Abort: d.Abort}
 	if err := os.Mkdir(f.LogDir, 0o700); err != nil {
 		return nil, err
 	}
@@ -257,7 +258,7 @@ func (d *Demo) run(ctx context.Context, out io.Writer, args ...string) (cli.Code
 	cmd.Stdout, cmd.Stderr = out, d.Err
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = fleet.Grace
-	err := cmd.Run()
+	err := fleet.RunChild(cmd, d.Abort)
 	var exit *exec.ExitError
 	switch {
 	case ctx.Err() != nil:

@@ -3,6 +3,7 @@ package demo
 import (
 	"fmt"
 	"os"
+	"os/signal"
 	"slices"
 	"strings"
 	"testing"
@@ -24,6 +25,8 @@ func standIn(as string, args []string) int {
 	switch args[0] {
 	case "query":
 		return question(as, args)
+	case "dashboard":
+		return dashboardStandIn(as)
 	case "demo":
 		cmd := Command()
 		cmd.SetArgs(args[1:])
@@ -32,6 +35,21 @@ func standIn(as string, args []string) int {
 		return int(cli.CodeOf(cmd.Execute()))
 	}
 	return program.Node(as)
+}
+
+// dashboardStandIn serves until it is interrupted, or for a minute. As "hangs" it ignores the interrupt.
+func dashboardStandIn(as string) int {
+	interrupts := make(chan os.Signal, 1)
+	signal.Notify(interrupts, os.Interrupt)
+	fmt.Fprintln(os.Stderr, "dashboard serves")
+	go func() {
+		<-interrupts
+		if as != "hangs" {
+			os.Exit(0)
+		}
+		fmt.Fprintln(os.Stderr, "dashboard hangs")
+	}()
+	return program.Node("silent")
 }
 
 // question prints how it was called, and writes a copy of an answer if it shall.

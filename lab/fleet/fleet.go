@@ -3,6 +3,8 @@
 //
 //	Start ─▶ statnet ROLE --config node.yaml ──READY=1, takes part──▶ returns
 //	Stop  ─▶ SIGTERM to all, then SIGKILL to those that stay
+//
+// No node outlives the command that started it: see [CatchSignals] and [RunChild].
 package fleet
 
 import (
@@ -42,6 +44,7 @@ type Fleet struct {
 	LogDir string
 	Launch func(name string, cmd *exec.Cmd) error // instead of cmd.Start; nil for that
 	Grace  time.Duration                          // for all to leave after SIGTERM; 0 is the usual one
+	Abort  <-chan struct{}                        // closing it ends the grace at once; may be nil
 
 	mu    sync.Mutex
 	nodes []*process // guarded by mu
@@ -94,14 +97,14 @@ func (f *Fleet) spawn(name string, args []string, env ...string) (*process, erro
 	if launch == nil {
 		launch = func(_ string, cmd *exec.Cmd) error { return cmd.Start() }
 	}
-	if err := launch(name, cmd); err != nil {
+	p := &process{name: name, cmd: cmd, log: log, done: make(chan struct{})}
+	ended := func(err error) {
+		p.err = err
+		close(p.done)
+	}
+	if err := startChild(cmd, func() error { return launch(name, cmd) }, ended); err != nil {
 		return nil, errors.Join(fmt.Errorf("start %s: %w", name, err), log.Close())
 	}
-	p := &process{name: name, cmd: cmd, log: log, done: make(chan struct{})}
-	go func() {
-		p.err = cmd.Wait()
-		close(p.done)
-	}()
 	f.mu.Lock()
 	f.nodes = append(f.nodes, p)
 	f.mu.Unlock()
@@ -131,9 +134,10 @@ func (f *Fleet) Stop(names ...string) {
 		select {
 		case <-p.done:
 		case <-grace.Done():
-			_ = p.cmd.Process.Kill()
-			<-p.done
+		case <-f.Abort:
 		}
+		_ = p.cmd.Process.Kill() // does nothing if the process has ended
+		<-p.done
 		_ = p.log.Close()
 	}
 }
