@@ -3,6 +3,7 @@
 name: statnet
 arch: ${DEB_ARCH}
 version: ${DEB_VERSION}
+release: 1 # with a revision, the changelog has one name whether or not the version has a hyphen
 section: net
 priority: optional
 maintainer: statnet <root@localhost>
@@ -14,7 +15,9 @@ description: |-
   grants it. This package has the program for every role, and a service for
   gateway, server, verifier and issuer.
 license: Apache-2.0
-depends: [systemd | systemd-standalone-sysusers] # postinst makes the user
+depends:
+  - systemd | systemd-standalone-sysusers # postinst makes the user
+  - procps # /bin/kill, for ExecReload
 recommends: [bluez] # only a gateway with radio.stack: kernel needs it
 scripts:
   postinstall: deploy/deb/postinst
@@ -37,4 +40,8 @@ contents:
   - {src: "docs/reference/*", dst: /usr/share/doc/statnet/docs/reference/, file_info: {mode: 0644}}
   - {src: "docs/decisions/*", dst: /usr/share/doc/statnet/docs/decisions/, file_info: {mode: 0644}}
   - {src: README.md, dst: /usr/share/doc/statnet/README.md, file_info: {mode: 0644}}
-  - {src: LICENSE, dst: /usr/share/doc/statnet/copyright, file_info: {mode: 0644}}
+  - {src: CHANGELOG.md, dst: /usr/share/doc/statnet/CHANGELOG.md, file_info: {mode: 0644}}
+  - {src: "dist/changelog-${DIST_ARCH}.gz", dst: /usr/share/doc/statnet/changelog.Debian.gz, expand: true, file_info: {mode: 0644}}
+  - {src: deploy/deb/copyright, dst: /usr/share/doc/statnet/copyright, file_info: {mode: 0644}}
+  - {src: "dist/notices-linux-${DIST_ARCH}.txt", dst: /usr/share/doc/statnet/THIRD-PARTY-NOTICES.txt, expand: true, file_info: {mode: 0644}}
+  - {src: deploy/deb/lintian-overrides, dst: /usr/share/lintian/overrides/statnet, file_info: {mode: 0644}}

@@ -18,7 +18,7 @@ var bluezFiles = []string{
 
 // TestUpdateWithoutBlueZ: a gateway from the previous release's package streams after the update.
 func TestUpdateWithoutBlueZ(t *testing.T) {
-	m := newMachineForUpdate(t, "systemd", "dbus")
+	m := newMachineForUpdate(t, "systemd", "procps", "dbus")
 	for _, file := range bluezFiles {
 		check(t, os.Rename(file, file+".removed"))
 		t.Cleanup(func() { check(t, os.Rename(file+".removed", file)) })
@@ -30,7 +30,7 @@ func TestUpdateWithoutBlueZ(t *testing.T) {
 
 // TestUpdateWithBlueZ is the same with bluez installed, which must stay away from the adapter.
 func TestUpdateWithBlueZ(t *testing.T) {
-	m := newMachineForUpdate(t, "systemd", "dbus", "bluez")
+	m := newMachineForUpdate(t, "systemd", "procps", "dbus", "bluez")
 	m.startBluetooth(t)
 	s, stopStraps := m.installOldGateway(t)
 	m.update(t)

@@ -108,6 +108,7 @@ var layers = []struct {
 	{"commands/issuer", append([]string{"commands/setup", "roles/..."}, below...)},
 	{"commands/...", append([]string{"roles/..."}, below...)},
 	{".", []string{"commands", "internal/cli"}},
+	{"deploy/notices", nil},
 	{"deploy/man", []string{"commands"}}, // writes the commands' manual pages
 	{"test/testkit", nil},                // so that tests of every package may import it
 	{"test/...", []string{"..."}},
