@@ -10,7 +10,9 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 )
 
@@ -43,7 +45,7 @@ func listPackages(platform string) (packages []goPackage, err error) {
 	if strings.HasPrefix(goarch, "armv") {
 		goarch = "arm"
 	}
-	cmd := exec.Command("go", "list", "-deps", "-json=Dir,Root,Standard,Module,EmbedFiles", "statnet")
+	cmd := exec.Command("go", "list", "-deps", "-json=Dir,Standard,Module,EmbedFiles", "statnet")
 	cmd.Env, cmd.Stderr = append(os.Environ(), "GOOS="+goos, "GOARCH="+goarch, "CGO_ENABLED=0"), os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
@@ -56,5 +58,26 @@ func listPackages(platform string) (packages []goPackage, err error) {
 		}
 		packages = append(packages, p)
 	}
-	return packages, nil
+	return packages, locateGoLicence(packages)
+}
+
+// locateGoLicence points the standard library's packages at a directory with Go's licence. Linux
+// distributions move it out of GOROOT; golang.org/x/sys has the same text.
+func locateGoLicence(packages []goPackage) error {
+	out, err := exec.Command("go", "env", "GOROOT").Output()
+	if err != nil {
+		return fmt.Errorf("find GOROOT: %w", err)
+	}
+	root := filepath.Clean(strings.TrimSpace(string(out)))
+	_, absent := os.Stat(filepath.Join(root, "LICENSE"))
+	sys := slices.IndexFunc(packages, func(p goPackage) bool { return p.Module != nil && p.Module.Path == "golang.org/x/sys" })
+	for i := range packages {
+		if p := &packages[i]; p.Standard {
+			p.root = root
+			if absent != nil && sys >= 0 {
+				p.Dir, p.root = packages[sys].Module.Dir, packages[sys].Module.Dir
+			}
+		}
+	}
+	return nil
 }

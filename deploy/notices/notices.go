@@ -13,10 +13,12 @@ import (
 
 // goPackage and goModule are the parts of the output of `go list -json` that locate licences.
 type goPackage struct {
-	Dir, Root  string
+	Dir        string
 	Standard   bool
 	Module     *goModule
 	EmbedFiles []string // relative to Dir
+
+	root string // of the Go installation, for a standard package
 }
 
 type goModule struct {
@@ -80,7 +82,7 @@ func renderNotices(packages []goPackage, goVersion string) ([]byte, error) {
 func (p goPackage) origin(goVersion string) (title, root string) {
 	switch m := p.Module; {
 	case p.Standard:
-		return "Go runtime and standard library, " + goVersion, p.Root
+		return "Go runtime and standard library, " + goVersion, p.root
 	case m.Main:
 		return "Material embedded in statnet", m.Dir
 	case m.Replace != nil:
