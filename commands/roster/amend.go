@@ -77,13 +77,13 @@ func refusedPolicy(err error) error {
 func amend(ctx context.Context, l *ledger, a amendment, by signing) (out *Outcome, err error) {
 	err = l.read(ctx, func(c copied) error {
 		for attempt := 1; ; attempt++ {
-			var d draft
+			d := draft{held: readHoldings(c)}
 			c.View(func(s *fsm.State) { err = d.prepare(s, l.origin, a, by) })
 			if out = d.out; err != nil || d.policy == nil || !by.yes {
 				return err
 			}
 			err = d.finish(ctx, l, c)
-			if r, ok := quorum.Refusal(err); !ok || r.Code != fsm.Stale || attempt == maxAttempts || !awaitPolicy(ctx, c, d.seq()) {
+			if !overtaken(err) || attempt == maxAttempts || !awaitPolicy(ctx, c, d.seq()) {
 				return err
 			}
 		}
@@ -92,6 +92,13 @@ func amend(ctx context.Context, l *ledger, a amendment, by signing) (out *Outcom
 		return nil, err
 	}
 	return out, nil
+}
+
+// overtaken reports whether the ledger may have refused a policy because another one has taken its
+// sequence number. That is a conflict if the same operator submitted both.
+func overtaken(err error) bool {
+	r, ok := quorum.Refusal(err)
+	return ok && (r.Code == fsm.Stale || r.Code == fsm.Conflict)
 }
 
 // awaitPolicy reports whether the policy with a sequence number reaches this copy of the ledger.
@@ -104,6 +111,7 @@ func awaitPolicy(ctx context.Context, c copied, seq uint64) bool {
 // draft is one attempt at an amendment. Its body is empty if there is nothing to do.
 type draft struct {
 	body
+	held      holdings
 	out       *Outcome
 	approvals []record.Approval
 	file      string
@@ -120,8 +128,8 @@ func (d *draft) prepare(s *fsm.State, origin string, a amendment, by signing) er
 		return err
 	}
 	if len(clusterChanges(s.Cluster(), next)) == 0 {
-		d.out = nothingToDo(s, a)
-		return nil
+		d.out, err = nothingToDo(s, a, d.held)
+		return err
 	}
 	if d.body, err = derive(s, next); err != nil {
 		return err
@@ -141,20 +149,23 @@ func (d *draft) prepare(s *fsm.State, origin string, a amendment, by signing) er
 		}
 	}
 	d.out = d.outcome("")
-	d.out.Changes, d.out.Needed, d.out.Next, d.out.Preview = d.changes(s), need, d.nextSteps(s), !by.yes
+	d.out.Changes, d.out.Needed, d.out.Next, d.out.Preview = d.changes(s), need, d.nextStepsWith(s, d.held), !by.yes
 	for _, x := range d.approvals {
 		d.out.Approvals = append(d.out.Approvals, x.Path)
 	}
 	return nil
 }
 
-func nothingToDo(s *fsm.State, a amendment) *Outcome {
+func nothingToDo(s *fsm.State, a amendment, h holdings) (*Outcome, error) {
 	out := body{policy: &record.PolicyBody{Seq: s.Policy().Seq}}.outcome("")
 	out.Changes, out.Unchanged = []string{"nothing to do: " + a.done}, true
-	if a.repeated != nil {
-		out.Next = a.repeated.nextSteps(s)
+	if t := a.repeated; t != nil {
+		if t.to == "" && h != nil && len(h[t.patient]) == 0 { // a typing error must not pass for a discharge
+			return nil, cli.Usagef("statnet patient list", "PATIENT %s: was never admitted", t.patient)
+		}
+		out.Next = t.nextSteps(h)
 	}
-	return out
+	return out, nil
 }
 
 // chooseFile finds the file for the proposal. It resumes the same proposal with its signatures, so

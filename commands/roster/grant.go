@@ -105,7 +105,8 @@ func (g grant) setsLimits() bool {
 // its limits, so if the limits of r are to apply, r goes before the rules that it overlaps.
 func addRule(policy []config.Rule, r config.Rule, limitsApply bool) []config.Rule {
 	first := slices.IndexFunc(policy, func(o config.Rule) bool { return overlap(o, r) })
-	if limitsApply && slices.ContainsFunc(policy, func(o config.Rule) bool { return overlap(o, r) && !sameLimits(o, r) }) {
+	otherLimits := func(o config.Rule) bool { return overlap(o, r) && !sameLimits(o, r) }
+	if limitsApply && slices.ContainsFunc(policy, otherLimits) {
 		if sameLimits(policy[first], r) && allowsAll(policy[first:first+1], r) {
 			return policy
 		}
@@ -116,10 +117,11 @@ func addRule(policy []config.Rule, r config.Rule, limitsApply bool) []config.Rul
 		return policy
 	}
 	for i, o := range policy {
+		// Two rules become one if that allows no more than they do, and overrides no later limits.
 		sameKind := sameSet(o.Statistics, r.Statistics) && sameSet(o.Signals, r.Signals)
 		sameSubjects := sameSet(o.Cohorts, r.Cohorts) && sameSet(o.Patients, r.Patients)
 		widens := sameKind || sameSubjects && (sameSet(o.Statistics, r.Statistics) || sameSet(o.Signals, r.Signals))
-		if o.Querier == r.Querier && o.Purpose == r.Purpose && sameLimits(o, r) && widens { // the union allows what the two do, and no more
+		if o.Querier == r.Querier && o.Purpose == r.Purpose && sameLimits(o, r) && widens && !slices.ContainsFunc(policy[i:], otherLimits) {
 			o.Statistics, o.Signals = union(o.Statistics, r.Statistics), union(o.Signals, r.Signals)
 			o.Cohorts, o.Patients = union(o.Cohorts, r.Cohorts), union(o.Patients, r.Patients)
 			return slices.Replace(policy, i, i+1, o)

@@ -3,13 +3,49 @@ package roster
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"statnet/chain/fsm"
 	"statnet/config"
 )
 
+// holdings lists by patient the periods in which a gateway held her. It is nil if the ledger's
+// history was not read.
+type holdings map[string][]fsm.Holding
+
+// readHoldings returns nil if the history cannot be read. It only serves advice, and its failure
+// must not prevent a change.
+func readHoldings(c copied) holdings {
+	var history fsm.History
+	c.View(func(s *fsm.State) { history = s.History() })
+	all, err := history.Holdings(c.(leafReader).Leaf, time.Time{})
+	if err != nil {
+		return nil
+	}
+	return all
+}
+
+type leafReader interface {
+	Leaf(index uint64) ([]byte, error)
+}
+
+// gateways lists the gateways that ever held a patient, oldest first. retired are those of them
+// that the roster has lost, or has with another key.
+func (h holdings) gateways(patient string) (running, retired []string) {
+	for _, period := range h[patient] {
+		if period.Retired == "" {
+			running = union(running, []string{period.Gateway})
+		} else {
+			retired = union(retired, []string{period.Gateway})
+		}
+	}
+	return running, retired
+}
+
 // nextSteps lists what remains to be done once a policy is in force. It returns nil for a roster.
-func (b body) nextSteps(s *fsm.State) (out []string) {
+func (b body) nextSteps(s *fsm.State) []string { return b.nextStepsWith(s, nil) }
+
+func (b body) nextStepsWith(s *fsm.State, h holdings) (out []string) {
 	if b.policy == nil {
 		return nil
 	}
@@ -20,7 +56,7 @@ func (b body) nextSteps(s *fsm.State) (out []string) {
 	}
 	moved := transfers(now, next)
 	for _, t := range moved {
-		out = append(out, t.nextSteps(s)...)
+		out = append(out, t.nextSteps(h)...)
 	}
 	for _, id := range memberIDs(next, config.RoleQuerier) {
 		if len(moved) == 0 && len(ruleChanges(now.Rules(id), next.Rules(id))) > 0 {
@@ -38,29 +74,25 @@ func describeRights(querier string, rules []config.Rule) string {
 }
 
 // nextSteps says what to do on the gateways after a patient's admission, move or discharge.
-func (t transfer) nextSteps(s *fsm.State) []string {
-	held := formerGateways(s, t.patient)
-	if t.to == "" {
-		if len(held) == 0 {
-			return nil
+func (t transfer) nextSteps(h holdings) (out []string) {
+	running, retired := h.gateways(t.patient)
+	if t.to != "" {
+		out = append(out, fmt.Sprintf("on %s, unless her patch is assigned there: sudo statnet patch assign %s ADDRESS", t.to, t.patient))
+		if earlier := without(union(running, []string{t.from}), []string{t.to, ""}); len(earlier) > 0 {
+			out = append(out, fmt.Sprintf("what was recorded of %s on %s stays there until it is erased, and queries do not include it", t.patient, strings.Join(earlier, " and ")))
 		}
-		on := "on " + strings.Join(held, " and on ")
-		return []string{
-			fmt.Sprintf("%s, for a copy of her data: sudo statnet patient export %s", on, t.patient),
-			fmt.Sprintf("%s, to delete her data: sudo statnet patient erase %s --yes", on, t.patient),
-		}
+		return out
 	}
-	out := []string{fmt.Sprintf("on %s, unless her patch is assigned there: sudo statnet patch assign %s ADDRESS", t.to, t.patient)}
-	if earlier := without(held, []string{t.to}); len(earlier) > 0 {
-		out = append(out, fmt.Sprintf("what was recorded of %s on %s stays there until it is erased, and queries do not include it", t.patient, strings.Join(earlier, " and ")))
+	if h == nil {
+		return []string{fmt.Sprintf("export and erase the data of %s on every gateway that ever held her; statnet patient discharge %[1]s lists them", t.patient)}
+	}
+	if len(running) > 0 {
+		on := "on " + strings.Join(running, " and on ")
+		out = append(out, fmt.Sprintf("%s, for a copy of her data: sudo statnet patient export %s", on, t.patient),
+			fmt.Sprintf("%s, to delete her data: sudo statnet patient erase %s --yes", on, t.patient))
+	}
+	for _, id := range retired {
+		out = append(out, fmt.Sprintf("the former gateway %s also held %s: if its disk still exists, erase her data there or destroy it", id, t.patient))
 	}
 	return out
-}
-
-// formerGateways lists the gateways that hold a patient or ever held her.
-func formerGateways(s *fsm.State, patient string) []string {
-	if g, ok := s.Cluster().GatewayOf(patient); ok {
-		return []string{g.ID}
-	}
-	return nil
 }

@@ -66,12 +66,9 @@ func movePatient(patient, gateway string) amendment {
 // dischargePatient takes a patient off her gateway, her cohorts and all rules. A policy cannot have
 // an empty cohort, or a rule about no cohort and no patient, so these go with their last patient.
 func dischargePatient(patient string) amendment {
-	edit := func(s *fsm.State, c *config.Cluster) error {
+	edit := func(_ *fsm.State, c *config.Cluster) error {
 		g, ok := c.GatewayOf(patient)
 		if !ok {
-			if len(formerGateways(s, patient)) == 0 && !s.EverListed(record.PseudonymOf(c.Name, patient)) {
-				return cli.Usagef("statnet patient list", "PATIENT %s: was never admitted", patient)
-			}
 			return nil
 		}
 		gone := []string{patient}

@@ -26,7 +26,7 @@ func policyText(s *fsm.State) []byte {
 // documentText is the document that gives a cluster its patients, cohorts and policy.
 func documentText(c *config.Cluster) []byte {
 	var b bytes.Buffer
-	b.WriteString("version: 1\ngateways:\n")
+	b.WriteString("version: 1\n" + listKey("gateways", len(c.Gateways)))
 	for _, g := range c.Gateways {
 		gone := ""
 		if g.Removed {
@@ -34,11 +34,11 @@ func documentText(c *config.Cluster) []byte {
 		}
 		fmt.Fprintf(&b, "  - {id: %q, server: %q, patients: %s}%s\n", g.ID, g.Server, list(g.Patients), gone)
 	}
-	b.WriteString("cohorts:\n")
+	b.WriteString(listKey("cohorts", len(c.Cohorts)))
 	for _, h := range c.Cohorts {
 		fmt.Fprintf(&b, "  - {id: %q, patients: %s}\n", h.ID, list(h.Patients))
 	}
-	b.WriteString("policy:\n")
+	b.WriteString(listKey("policy", len(c.Policy)))
 	for _, r := range c.Policy {
 		fmt.Fprintf(&b, "  - querier: %q\n    statistics: %s\n    signals: %s\n", r.Querier, list(r.Statistics), list(r.Signals))
 		for _, l := range []struct {
@@ -52,6 +52,14 @@ func documentText(c *config.Cluster) []byte {
 		fmt.Fprintf(&b, "    min_cohort: %d\n    purpose: %s\n    grain: %s\n    max_repeats: %d\n    budget: %d\n", r.MinCohort, r.Purpose, r.Grain, r.MaxRepeats, r.Budget)
 	}
 	return b.Bytes()
+}
+
+// listKey begins a list of n entries. A key without a value would not be an empty list.
+func listKey(key string, n int) string {
+	if n == 0 {
+		return key + ": []\n"
+	}
+	return key + ":\n"
 }
 
 func list(words []string) string {

@@ -1,0 +1,383 @@
+package roster
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/test/fsmtest"
+	"statnet/test/testkit"
+	"statnet/wire"
+)
+
+const (
+	sixPatients = "p-0001, p-0002, p-0003, p-0004, p-0005, p-0006"
+	treating    = "querier: dr-a, statistics: [mean], cohorts: [ward-a], patients: [" + sixPatients + "]"
+)
+
+func (l living) Leaf(index uint64) ([]byte, error) { return l.LeafAt(index) }
+
+// ward is a ledger on which one officer's key changes the policy.
+type ward struct {
+	*fsmtest.Ledger
+	t   *testing.T
+	key string
+}
+
+// newWard has the cohorts ward-a, of all six patients, and room-1, and the given rules.
+func newWard(t *testing.T, rules ...string) ward {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	w := ward{fsmtest.Keyed(t, fsmtest.Options{Approvals: 1}), t, officerKey(t, "officer/dpo-1")}
+	rules = slices.Clone(rules)
+	for i, r := range rules {
+		for _, field := range []string{"signals: [rr]", "min_cohort: 3", "purpose: clinical"} {
+			if key, _, _ := strings.Cut(field, ":"); !strings.Contains(r, key) {
+				r += ", " + field
+			}
+		}
+		rules[i] = "{" + r + "}"
+	}
+	w.Must("operator/op-1", w.Policy("version: 1\ncohorts: [{id: ward-a, patients: ["+sixPatients+"]}, {id: room-1, patients: [p-0001, p-0002]}]\npolicy: ["+strings.Join(rules, ", ")+"]\n"))
+	return w
+}
+
+func (w ward) try(a amendment, yes bool) (*Outcome, error) {
+	return amend(w.t.Context(), ledgerIn(w.Ledger, "operator/op-1"), a, signing{keys: []string{w.key}, yes: yes})
+}
+
+// do makes a change, and checks that the preview showed it and that repeating it changes nothing.
+func (w ward) do(a amendment) *Outcome {
+	w.t.Helper()
+	size := w.State.Size()
+	preview, err := w.try(a, false)
+	if err != nil || !preview.Preview || w.State.Size() != size {
+		w.t.Fatalf("preview of %s: %+v, %v", a.name, preview, err)
+	}
+	out, err := w.try(a, true)
+	if err != nil || out.Leaf == nil || !slices.Equal(out.Changes, preview.Changes) {
+		w.t.Fatalf("%s: %+v, %v; the preview was %q", a.name, out, err, preview.Changes)
+	}
+	if again, err := w.try(a, true); err != nil || !again.Unchanged || w.State.Size() != size+1 {
+		w.t.Fatalf("%s again: %+v, %v; want nothing to do", a.name, again, err)
+	}
+	if files, _ := os.ReadDir("."); len(files) > 0 {
+		w.t.Fatalf("%s leaves the files %v", a.name, files)
+	}
+	return out
+}
+
+func wantLines(t *testing.T, got []string, want ...string) {
+	t.Helper()
+	if !slices.Equal(got, want) {
+		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+	}
+}
+
+func linesWith(prefix string, lines []string) []string {
+	return slices.DeleteFunc(slices.Clone(lines), func(l string) bool { return !strings.HasPrefix(l, prefix) })
+}
+
+func ids(text string) []string { return strings.Fields(text) }
+
+// individual registers dr-a's query about ward-a over the last hours, and reports whether the ledger
+// marks it as individual-level.
+func (w ward) individual(hours uint64) bool {
+	w.t.Helper()
+	q := w.QueryRecord()
+	q.From, q.PolicyLeaf = q.To-hours*3600, w.State.Policy().Leaf
+	q.CohortHash = record.CohortDigest(w.State.PatientsOf(q))
+	return w.Query(w.Ask(q)).Individual
+}
+
+// TestTheTreatingDoctorIsNeverTrimmed follows a patient through two stays.
+func TestTheTreatingDoctorIsNeverTrimmed(t *testing.T) {
+	w := newWard(t, treating)
+	for _, step := range []struct {
+		amendment
+		gateway string
+	}{
+		{admitPatient("p-0010", "gw-1", nil, ids("dr-a")), "gw-1"},
+		{movePatient("p-0010", "gw-2"), "gw-2"},
+		{movePatient("p-0010", "gw-1"), "gw-1"},
+		{dischargePatient("p-0010"), ""},
+		{admitPatient("p-0010", "gw-3", nil, ids("dr-a")), "gw-3"},
+	} {
+		wantLines(t, linesWith("!", w.do(step.amendment).Changes))
+		if got := gatewaysByPatient(w.State.Cluster())["p-0010"]; got != step.gateway {
+			t.Errorf("after %s: at gateway %q, want %q", step.name, got, step.gateway)
+		}
+		w.Cut(600_000)
+		for _, hours := range []uint64{1, 24, 7 * 24, 1, 24, 7 * 24} {
+			if !w.individual(hours) {
+				t.Errorf("after %s: the query over %d h is not individual-level", step.name, hours)
+			}
+		}
+	}
+}
+
+func TestEachCommandNamesTheNextStep(t *testing.T) {
+	w := newWard(t, treating)
+	out := w.do(admitPatient("p-0010", "gw-1", nil, ids("dr-a")))
+	wantLines(t, out.Changes[:3], "+ patient p-0010 is admitted to gateway/gw-1", "~ cohort ward-a gains p-0010: 7 patients", "~ dr-a, rule 1: patients gains p-0010")
+	wantLines(t, out.rows().Notes[2:], "next: on gw-1, unless her patch is assigned there: sudo statnet patch assign p-0010 ADDRESS")
+	want := Patient{ID: "p-0010", Gateway: "gw-1", Cohorts: ids("ward-a"), Doctors: ids("dr-a")}
+	if got := patientsOf(w.State.Cluster()).Patients; len(got) != 7 || !reflect.DeepEqual(got[6], want) {
+		t.Errorf("patient list: got %+v, want the last to be %+v", got, want)
+	}
+	w.Cut(600_000)
+	wantLines(t, w.do(movePatient("p-0010", "gw-2")).Next, "on gw-2, unless her patch is assigned there: sudo statnet patch assign p-0010 ADDRESS",
+		"what was recorded of p-0010 on gw-1 stays there until it is erased, and queries do not include it")
+	w.Cut(600_000)
+	erase := []string{"on gw-1 and on gw-2, for a copy of her data: sudo statnet patient export p-0010", "on gw-1 and on gw-2, to delete her data: sudo statnet patient erase p-0010 --yes"}
+	wantLines(t, w.do(dischargePatient("p-0010")).Next, erase...)
+	again, _ := w.try(dischargePatient("p-0010"), true)
+	wantLines(t, again.Next, erase...)
+}
+
+// TestThePreviewWarns also checks each warning of a loss, and its absence, against the ledger.
+func TestThePreviewWarns(t *testing.T) {
+	const loses = "! dr-a loses individual-level results about cohort ward-a, because she may not name "
+	admit := func(cohorts, doctors string) amendment {
+		return admitPatient("p-0010", "gw-1", ids(cohorts), ids(doctors))
+	}
+	for name, tt := range map[string]struct {
+		other  string
+		change amendment
+		want   []string
+	}{
+		"no doctor":    {"", admit("", ""), []string{loses + "p-0010: disclosure control may trim or refuse her queries; --doctor dr-a on admission avoids that"}},
+		"wrong doctor": {"", admit("", "dr-b"), []string{loses + "p-0010: disclosure control may trim or refuse her queries; --doctor dr-a on admission avoids that"}},
+		"revocation":   {"", revokeRights(grant{Querier: "dr-a", Patients: ids("p-0002")}), []string{loses + "p-0002: disclosure control may trim or refuse her queries"}},
+		"audited querier": {"querier: dr-b, statistics: [mean], cohorts: [ward-a]", admit("", "dr-a"), []string{"! dr-b may not name p-0010, new in cohort ward-a: disclosure control may trim or " +
+			"refuse her queries that overlap earlier results; if she treats them all, statnet policy grant dr-b --cohort ward-a --by-name and --doctor dr-b on admission avoid that"}},
+		"another cohort": {"", admit("room-1", ""), []string{"! p-0010 does not join cohort ward-a, which had every patient; --cohort ward-a adds her"}},
+		"below min_cohort": {"querier: dr-b, statistics: [mean], cohorts: [ward-a], min_cohort: 6", dischargePatient("p-0006"),
+			[]string{"! queries of dr-b about cohort ward-a are refused: it has 5 patients, and min_cohort is 6"}},
+		"at min_cohort": {"querier: dr-b, statistics: [mean], cohorts: [ward-a], min_cohort: 5", dischargePatient("p-0006"), nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWard(t, slices.DeleteFunc([]string{treating, tt.other}, func(r string) bool { return r == "" })...)
+			got := linesWith("!", w.do(tt.change).Changes)
+			wantLines(t, got, tt.want...)
+			w.Cut(600_000)
+			if warned := len(linesWith(loses, got)) > 0; w.individual(1) == warned {
+				t.Errorf("warned of a loss: %t, and the ledger disagrees", warned)
+			}
+		})
+	}
+}
+
+// TestReadmissionElsewhereIsWarnedOf checks a patient who returns to another cohort, and is still
+// in the windows of her former one.
+func TestReadmissionElsewhereIsWarnedOf(t *testing.T) {
+	w := newWard(t, treating)
+	w.do(dischargePatient("p-0006"))
+	w.Cut(2 * 3600_000)
+	wantLines(t, linesWith("! dr-a", w.do(admitPatient("p-0006", "gw-1", ids("room-1"), nil)).Changes),
+		"! dr-a loses individual-level results about cohort ward-a for windows in which it had p-0006, whom she may not name; --doctor dr-a on admission avoids that")
+	if !w.individual(1) || w.individual(24) {
+		t.Error("want individual-level results over 1 h, and none over 24 h")
+	}
+}
+
+func TestWhichRulesNameANewPatient(t *testing.T) {
+	const a = "querier: dr-a, statistics: [mean], "
+	for name, tt := range map[string]struct {
+		rules []string
+		want  []int // indexes of dr-a's rules that name her
+	}{
+		"no rule":              {nil, []int{0}},
+		"research only":        {[]string{a + "cohorts: [ward-a], purpose: research, min_cohort: 10"}, []int{1}},
+		"no naming rule":       {[]string{a + "cohorts: [room-1]", a + "cohorts: [ward-a]"}, []int{1}},
+		"ECG of one patient":   {[]string{"querier: dr-a, statistics: [course, ecg], patients: [p-0001]", treating}, []int{1}},
+		"two treating rules":   {[]string{treating, "querier: dr-a, statistics: [course], patients: [" + sixPatients + "]"}, []int{0, 1}},
+		"some of the patients": {[]string{a + "patients: [p-0001]", a + "patients: [p-0002, p-0003]"}, []int{1}},
+		"a cohort named in parts": {[]string{"querier: dr-a, statistics: [variance], patients: [" + sixPatients + "]",
+			a + "cohorts: [ward-a], patients: [p-0001, p-0002, p-0003]", a + "patients: [p-0004, p-0005, p-0006]"}, []int{0, 1}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWard(t, tt.rules...)
+			wantLines(t, linesWith("! dr-a loses", w.do(admitPatient("p-0010", "gw-1", nil, ids("dr-a"))).Changes))
+			var got []int
+			for i, r := range w.State.Cluster().Rules("dr-a") {
+				if slices.Contains(r.Patients, "p-0010") {
+					got = append(got, i)
+					if slices.Contains(r.Statistics, config.ECG) {
+						t.Errorf("rule %d releases her ECG", i)
+					}
+				}
+			}
+			if !slices.Equal(got, tt.want) {
+				t.Errorf("rules that name her: got %v, want %v", got, tt.want)
+			}
+		})
+	}
+}
+
+func TestTheLastPatientLeaves(t *testing.T) {
+	w := newWard(t, treating, "querier: dr-b, statistics: [mean], cohorts: [room-1], min_cohort: 1")
+	w.do(dischargePatient("p-0001"))
+	wantLines(t, linesWith("-", w.do(dischargePatient("p-0002")).Changes), "- patient p-0002 is discharged from gateway/gw-1", "- cohort room-1: 1 patient: p-0002",
+		"- dr-b, rule 1: may query mean of rr about cohorts room-1 for purpose clinical; min_cohort 1, grain 5m, max_repeats 32, budget 1000")
+	for _, p := range ids("p-0003 p-0004 p-0005 p-0006") {
+		w.do(dischargePatient(p))
+	}
+	if c := w.State.Cluster(); len(patientIDs(c))+len(c.Cohorts)+len(c.Policy) > 0 {
+		t.Errorf("an empty ward has the policy\n%s", documentText(c))
+	}
+	w.do(admitPatient("p-0010", "gw-1", ids("room-1"), ids("dr-a")))
+	wantLines(t, cohortsOf(w.State.Cluster(), "p-0010"), "room-1")
+}
+
+func TestWrongAmendmentsAreNamed(t *testing.T) {
+	w := newWard(t, treating, "querier: dr-b, statistics: [burden, arrhythmia], cohorts: [ward-a]")
+	w.Must("operator/op-1", w.Roster(*made(t, w.Ledger, leaves("gateway/gw-3")).roster))
+	size, cohort := w.State.Size(), ids("ward-a")
+	for want, a := range map[string]amendment{
+		`PATIENT "../x": must be a pseudonym`:                               admitPatient("../x", "gw-1", nil, nil),
+		"--gateway gw-9: is no gateway in the roster, which has: gw-1 gw-2": admitPatient("p-0010", "gw-9", nil, nil),
+		"--gateway gw-3: is no gateway in the roster":                       movePatient("p-0001", "gw-3"),
+		"--doctor dr-x: is no querier in the roster, which has: dr-a dr-b":  admitPatient("p-0010", "gw-1", nil, ids("dr-x")),
+		"--cohort ward: is no cohort of the policy":                         admitPatient("p-0010", "gw-1", ids("ward"), nil),
+		"PATIENT p-0001: is admitted to gateway gw-1":                       admitPatient("p-0001", "gw-2", nil, nil),
+		"PATIENT p-0010: is not admitted":                                   movePatient("p-0010", "gw-2"),
+		"PATIENT p-0010: was never admitted":                                dischargePatient("p-0010"),
+		"QUERIER dr-x: is no querier":                                       revokeRights(grant{Querier: "dr-x"}),
+		"--cohort or --patient: required":                                   grantRights(grant{Querier: "dr-b"}, false),
+		"--patient p-0010: is not admitted":                                 grantRights(grant{Querier: "dr-b", Patients: ids("p-0010")}, false),
+		"--stat maen: must be one of":                                       revokeRights(grant{Querier: "dr-a", Statistics: ids("maen")}),
+		"dr-b could still query it, because arrhythmia includes it":         revokeRights(grant{Querier: "dr-b", Statistics: ids("burden")}),
+		"purpose research never allows single patients":                     grantRights(grant{Querier: "dr-b", Cohorts: cohort, Purpose: research}, true),
+	} {
+		if _, err := w.try(a, true); err == nil || !strings.Contains(err.Error(), want) || w.State.Size() != size {
+			t.Errorf("got %v, want %q and no record", err, want)
+		}
+	}
+	w.do(movePatient("p-0005", "gw-1")) // from the gateway that has left
+	wantLines(t, w.do(dischargePatient("p-0005")).Next[2:], "the former gateway gw-3 also held p-0005: if its disk still exists, erase her data there or destroy it")
+}
+
+// TestAnotherOperatorComesFirst checks that neither of two simultaneous changes is lost.
+func TestAnotherOperatorComesFirst(t *testing.T) {
+	for _, operator := range ids("op-1 op-2") { // the first change is op-1's
+		t.Run(operator, func(t *testing.T) { admitSecond(t, "operator/"+operator) })
+	}
+}
+
+func admitSecond(t *testing.T, operator string) {
+	w := newWard(t, treating)
+	l := ledgerIn(w.Ledger, operator)
+	submit := l.submit
+	l.submit = func(ctx context.Context, leaf []byte) (uint64, error) {
+		if _, err := w.try(admitPatient("p-0011", "gw-2", nil, ids("dr-a")), true); err != nil {
+			t.Fatal(err)
+		}
+		return submit(ctx, leaf)
+	}
+	out, err := amend(t.Context(), l, admitPatient("p-0010", "gw-1", nil, ids("dr-a")), signing{keys: []string{w.key}, yes: true})
+	if err != nil || out.Seq != 3 || !includes(named(w.State.Cluster(), "dr-a"), ids("p-0010 p-0011")) {
+		t.Errorf("got %+v, %v; dr-a may name %v", out, err, named(w.State.Cluster(), "dr-a"))
+	}
+}
+
+func TestTwoOfficersSignAnAmendment(t *testing.T) {
+	t.Chdir(t.TempDir())
+	l := fsmtest.New(t, fsmtest.Options{})
+	op, one, two := ledgerIn(l, "operator/op-1"), officerKey(t, "officer/dpo-1"), officerKey(t, "officer/dpo-2")
+	run := func(a amendment, file string, keys ...string) {
+		t.Helper()
+		l.Cut(5000)
+		out, err := amend(t.Context(), op, a, signing{keys: keys, yes: true})
+		if err != nil || out.File != file || (out.Leaf == nil) != (file != "") {
+			t.Fatalf("%s with %d keys: %+v, %v; want the file %q", a.name, len(keys), out, err, file)
+		}
+	}
+	admit, move := admitPatient("p-0010", "gw-1", nil, nil), movePatient("p-0001", "gw-2")
+	run(move, "move-p-0001.json", one)
+	run(movePatient("p-0001", "gw-3"), "move-p-0001-2.json") // a pending proposal is not overwritten
+	run(admit, "admit-p-0010.json")
+	run(admit, "admit-p-0010.json", one, one)
+	run(admit, "", two) // the file has the first signature
+	if _, err := os.Stat("admit-p-0010.json"); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("the submitted proposal: %v, want it removed", err)
+	}
+	second := consent{fsmtest.Signer("officer/dpo-2"), true, io.Discard}
+	if _, err := approve(t.Context(), op, "move-p-0001.json", second); cli.CodeOf(err) != cli.Refused {
+		t.Errorf("a stale proposal: %v, want it refused", err)
+	}
+	run(move, "move-p-0001.json", one)
+	if out, err := approve(t.Context(), op, "move-p-0001.json", second); err != nil || out.Leaf == nil || len(out.Next) == 0 {
+		t.Errorf("policy approve: %+v, %v; want a leaf and next steps", out, err)
+	}
+	testkit.Write(t, "discharge-p-0010.json", "my notes")
+	run(dischargePatient("p-0010"), "discharge-p-0010-2.json", one)
+	run(dischargePatient("p-0002"), "", one, two)
+}
+
+// TestAGatewayLeavesThePolicyItsEnd: officers have allowed queries for a day. Giving a new gateway
+// its patients neither extends that nor revives it.
+func TestAGatewayLeavesThePolicyItsEnd(t *testing.T) {
+	for name, later := range map[string]uint64{"in force": 3600_000, "over": 48 * 3600_000} {
+		t.Run(name, func(t *testing.T) {
+			l := fsmtest.New(t, fsmtest.Options{Approvals: 1})
+			from := uint64(l.State.LedgerTime() / 1000)
+			l.Must("operator/op-1", l.PolicyOf(record.PolicyBody{Seq: 1, Document: documentText(l.Cluster), From: from, To: from + 24*3600}))
+			l.Cut(later)
+			j := asks("gateway/gw-9", func(j *wire.JoinRequest) { j.Patients = []string{"p-0010"} })
+			_, _, err := letIn(t, l, "operator/op-1", j, true, officerKey(t, "officer/dpo-1"))
+			if got := l.State.Policy().To; got != from+24*3600 {
+				t.Errorf("the policy ends at %d (0: never), want at %d as before; %v", got, from+24*3600, err)
+			}
+			if _, placed := l.State.Cluster().GatewayOf("p-0010"); placed != (name == "in force") || placed != (err == nil) {
+				t.Errorf("the patient is placed: %t; %v", placed, err)
+			}
+		})
+	}
+}
+
+func TestAmendmentsKeepThePolicysEnd(t *testing.T) {
+	w := newWard(t, treating)
+	from := uint64(w.State.LedgerTime() / 1000)
+	w.Must("operator/op-1", w.PolicyOf(record.PolicyBody{Seq: 2, Document: documentText(w.State.Cluster()), From: from, To: from + 3600}))
+	all := []amendment{admitPatient("p-0010", "gw-1", nil, nil), movePatient("p-0001", "gw-2"), dischargePatient("p-0002"),
+		grantRights(grant{Querier: "dr-b", Cohorts: ids("ward-a")}, false), revokeRights(grant{Querier: "dr-a"})}
+	for _, a := range all {
+		if w.do(a); w.State.Policy().To != from+3600 {
+			t.Errorf("after %s the policy ends at %d, want %d", a.name, w.State.Policy().To, from+3600)
+		}
+	}
+	w.Cut(3600_000)
+	if _, err := w.try(movePatient("p-0001", "gw-1"), true); cli.CodeOf(err) != cli.Refused || !strings.Contains(err.Error(), "the policy ended at") {
+		t.Errorf("after the end: %v, want a refusal", err)
+	}
+}
+
+func TestANewGatewaysDoctor(t *testing.T) {
+	w := newWard(t, treating)
+	var shown strings.Builder
+	j := asks("gateway/gw-9", func(j *wire.JoinRequest) { j.Patients = ids("p-0010 p-0011") })
+	a := &admission{ledger: ledgerIn(w.Ledger, "operator/op-1"), JoinRequest: *j, consent: consent{fsmtest.Signer("operator/op-1"), false, &shown}, officerKeys: []string{w.key}}
+	if _, err := a.run(t.Context()); cli.CodeOf(err) != cli.Usage || !strings.Contains(shown.String(), "she may not name p-0010 p-0011: disclosure control may trim or refuse her queries; --doctor dr-a") {
+		t.Errorf("the preview: %v\n%s", err, &shown)
+	}
+	a.yes, a.doctors = true, ids("dr-x")
+	if _, err := a.run(t.Context()); cli.CodeOf(err) != cli.Usage || w.State.Known("gateway/gw-9") {
+		t.Errorf("an unknown doctor: %v, want a refusal before the roster changes", err)
+	}
+	a.doctors = ids("dr-a")
+	if _, err := a.run(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if w.Cut(600_000); !includes(named(w.State.Cluster(), "dr-a"), j.Patients) || !w.individual(1) {
+		t.Errorf("dr-a may name %v, and has lost individual-level results", named(w.State.Cluster(), "dr-a"))
+	}
+}
