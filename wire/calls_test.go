@@ -38,7 +38,7 @@ var methodTable = map[string]string{
 	"ServerService/Deal":        "s",
 	"QueryService/Run":          "q",
 	"CeremonyService/Put":       "o", "CeremonyService/Get": "o", "CeremonyService/Turn": "o", "CeremonyService/Approve": "o",
-	"EnrolService/Renew": "gsvqo", "EnrolService/Enrol": "", "EnrolService/Invite": "o", "EnrolService/Waiting": "vo", "EnrolService/Sign": "vo",
+	"EnrolService/Renew": "gsvqo", "EnrolService/Enrol": "", "EnrolService/Invite": "o", "EnrolService/Waiting": "svo", "EnrolService/Sign": "svo",
 	"StatusService/Get": "gsvqo", "StatusService/GetPatches": "qo",
 
 	"/grpc.health.v1.Health/Check": "gsvqo", "/grpc.health.v1.Health/Watch": "gsvqo", "/grpc.health.v1.Health/List": "gsvqo",

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc"
@@ -11,6 +12,7 @@ import (
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/peer"
 
+	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/wire/pb"
 )
@@ -71,7 +73,8 @@ type IssuerHandler interface {
 	Invite(ctx context.Context, j JoinRequest, life time.Duration) (token string, err error)
 	// Waiting lists the nodes that have enrolled and are not let in yet.
 	Waiting(ctx context.Context) ([]JoinRequest, error)
-	// Sign keeps the peer's own signature for the others who must sign.
+	// Sign keeps the peer's own signature for the others who must sign. Officers run no node, so
+	// an operator may also leave an officer's.
 	Sign(ctx context.Context, node string, a Approval) error
 }
 
@@ -98,7 +101,7 @@ func issuerService(h IssuerHandler) *grpc.ServiceDesc {
 			if err != nil {
 				return none{}, err
 			}
-			if len(j.Approvals) != 1 || j.Approvals[0].Path != PeerFrom(ctx).Path() {
+			if len(j.Approvals) != 1 || !mayLeave(PeerFrom(ctx), j.Approvals[0]) {
 				return none{}, NewError(CodeMalformed, "want one signature, of %s", PeerFrom(ctx).Path())
 			}
 			return none{}, h.Sign(ctx, j.Node, j.Approvals[0])
@@ -106,17 +109,22 @@ func issuerService(h IssuerHandler) *grpc.ServiceDesc {
 	})
 }
 
+// mayLeave reports whether a peer may leave an approval with the issuer.
+func mayLeave(peer pki.Identity, a Approval) bool {
+	return a.Path == peer.Path() || peer.Role == pki.RoleOperator && strings.HasPrefix(a.Path, config.RoleOfficer+"/")
+}
+
 // NewEnrolServer makes the listener for newcomers: TLS without client certificates, one
 // method. It takes anyone and hands what they ask to h. root is the cluster's root
 // certificate in PEM.
 func NewEnrolServer(creds pki.Credentials, root []byte, log *slog.Logger, h EnrolHandler) (*Server, error) {
-	config, err := pki.EnrolServerConfig(creds, root)
+	tlsConfig, err := pki.EnrolServerConfig(creds, root)
 	if err != nil {
 		return nil, err
 	}
 	anybody := func(ctx context.Context, _ string) (context.Context, error) { return ctx, nil }
 	s := &Server{admit: anybody, maxConns: maxEnrolConns}
-	s.begin(log, config,
+	s.begin(log, tlsConfig,
 		grpc.MaxRecvMsgSize(maxEnrolMessage),
 		grpc.MaxConcurrentStreams(1),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionAge: maxEnrolAge, MaxConnectionAgeGrace: time.Second}),

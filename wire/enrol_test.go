@@ -231,6 +231,30 @@ func TestOperatorsInvite(t *testing.T) {
 	}
 	sig.Path = "operator/op-3"
 	wantCode(t, "another's signature", issuer.Sign(t.Context(), "gateway/gw-9", sig), CodeMalformed)
+	sig.Path = "officer/dpo-1"
+	if err := issuer.Sign(t.Context(), "server/s4", sig); err != nil {
+		t.Errorf("an operator leaves an officer's signature: %v", err)
+	}
+	wantCode(t, "a server leaves an officer's signature", dialAs(t, "server/s1", op).Issuer("op-1").Sign(t.Context(), "server/s4", sig), CodeMalformed)
+}
+
+// TestJoinRequestsAreWellFormed: no field can carry another field, a path or a control character.
+func TestJoinRequestsAreWellFormed(t *testing.T) {
+	for _, address := range []string{"v5.home.lan:7100", "V_5.lan.:1", "10.0.0.5:7100", "[fe80::1%eth0]:7100"} {
+		if _, err := ParseJoin(JoinRequest{Node: "verifier/v5", Address: address, Raft: address}.Encode()); err != nil {
+			t.Errorf("%s: %v", address, err)
+		}
+	}
+	for _, j := range []JoinRequest{
+		{}, {Node: "gateway/../x"}, {Node: "officer/dpo-1"}, {Node: "gateway/gw-9\n"},
+		{Node: "gateway/gw-9", Patients: []string{"p-1 p-2"}}, {Node: "gateway/gw-9", Patients: []string{""}},
+		{Node: "querier/gw-1", Patients: []string{"p-1"}}, {Node: "server/s4", Replaces: "s3\x1b[2K"},
+		{Node: "server/s4", Address: "a\nb:1"}, {Node: "server/s4", Address: "0.0.0.0:1"}, {Node: "server/s4", Address: "[fe80::1%\x1b]:1"},
+		{Node: "verifier/v5", Raft: "a:1,id=v9"}, {Node: "verifier/v5", Raft: "a,id=v9,raft=b:1"},
+	} {
+		_, err := ParseJoin(j.Encode())
+		wantCode(t, string(j.Encode()), err, CodeMalformed)
+	}
 }
 
 // TestWhatANodeSaysOfItselfIsProved: by the token, on this connection, like its key.

@@ -2,8 +2,11 @@ package wire
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"encoding/json"
+	"fmt"
 	"slices"
+	"strings"
 
 	"statnet/config"
 	"statnet/crypto/pki"
@@ -18,9 +21,10 @@ type JoinRequest struct {
 
 	Patients []string `json:"patients,omitempty"` // of a gateway
 
+	Replaces string `json:"replaces,omitempty"` // id of the gateway, verifier or server that leaves
+	Address  string `json:"address,omitempty"`  // of a verifier or server
+
 	// Of a verifier.
-	Replaces  string     `json:"replaces,omitempty"` // id of the one that leaves
-	Address   string     `json:"address,omitempty"`
 	Raft      string     `json:"raft,omitempty"`
 	CosignKey config.Hex `json:"cosign_key,omitempty"`
 	Instance  config.Hex `json:"instance,omitempty"`
@@ -45,6 +49,7 @@ const (
 	maxSigners = 64
 	joinAsked  = "statnet/join/asked" // what a newcomer proves
 	joinFiled  = "statnet/join/filed" // what the issuer seals
+	joinPrint  = "statnet/join/fingerprint"
 )
 
 // Encode writes the request.
@@ -56,8 +61,16 @@ func (j JoinRequest) Encode() []byte {
 	return b
 }
 
-// ParseJoin reads what Encode writes, also that of a newer build. Whether names and keys
-// are right is for the ledger's rules to say.
+// Fingerprint identifies what an approver agrees to. It is the beginning of the record key,
+// followed by a digest of the node's name, keys, addresses, patients and predecessor.
+func (j JoinRequest) Fingerprint() string {
+	digest := sha256.Sum256(fmt.Appendf(nil, "%s %q %x %q %q %q %q %x %x", joinPrint,
+		j.Node, []byte(j.RecordKey), j.Patients, j.Replaces, j.Address, j.Raft, []byte(j.CosignKey), []byte(j.Instance)))
+	return fmt.Sprintf("%.8x-%x", []byte(j.RecordKey), digest[:12])
+}
+
+// ParseJoin reads what Encode writes, also that of a newer build, and checks the form of
+// every field. The ledger's rules decide whether the request fits the roster.
 func ParseJoin(data []byte) (j JoinRequest, err error) {
 	if err := between("request to join", data, maxJoin); err != nil {
 		return j, err
@@ -82,12 +95,32 @@ func ParseJoin(data []byte) (j JoinRequest, err error) {
 			return j, err
 		}
 	}
-	for _, text := range append(slices.Clone(j.Patients), j.Node, j.Replaces, j.Address, j.Raft) {
-		if err := atMost("text", []byte(text), maxText); err != nil {
-			return j, err
+	return j, j.Check()
+}
+
+// Check returns an error unless the request's name, patients, predecessor and addresses are well
+// formed. A request that passes can be printed, and its name can become a file name.
+func (j JoinRequest) Check() error {
+	role, id, _ := strings.Cut(j.Node, "/")
+	switch {
+	case !slices.Contains(pki.Roles, role) || !config.ValidID(id):
+		return NewError(CodeMalformed, "request to join: node %.80q must be role/id", j.Node)
+	case j.Replaces != "" && !config.ValidID(j.Replaces):
+		return NewError(CodeMalformed, "request of %s: predecessor %.80q is not an id", j.Node, j.Replaces)
+	case len(j.Patients) > 0 && role != pki.RoleGateway:
+		return NewError(CodeMalformed, "request of %s: only a gateway has patients", j.Node)
+	}
+	for _, p := range j.Patients {
+		if !config.ValidID(p) {
+			return NewError(CodeMalformed, "request of %s: patient %.80q is not an id", j.Node, p)
 		}
 	}
-	return j, nil
+	for _, address := range []string{j.Address, j.Raft} {
+		if err := config.CheckAddress(address); address != "" && err != nil {
+			return NewError(CodeMalformed, "request of %s: address %.80q: %.120v", j.Node, address, err)
+		}
+	}
+	return nil
 }
 
 // proveJoin is the newcomer's proof for what it says of itself, on one connection.

@@ -50,7 +50,7 @@ var (
 	queriers  = []string{pki.RoleQuerier}
 	gateways  = []string{pki.RoleGateway}
 	operators = []string{pki.RoleOperator}
-	signers   = []string{pki.RoleOperator, pki.RoleVerifier}                                 // of changes of the roster
+	signers   = []string{pki.RoleOperator, pki.RoleVerifier, pki.RoleServer}                 // of changes of the roster
 	readers   = []string{pki.RoleVerifier, pki.RoleServer, pki.RoleQuerier, pki.RoleGateway} // of answers
 
 	up   = grpc.StreamDesc{ClientStreams: true}

@@ -90,8 +90,11 @@ func tokenCreate() *cobra.Command {
 The issuer (statnet issuer) makes it, wherever that runs; if none runs, it is left in data_dir for the next one.
 
 What is said here about the node is what its operators are asked for once it has enrolled: a gateway's patients, and
-the node that it replaces, whose patients or address it takes over.`,
-		Example: "  sudo statnet token create --id gw-4 --patients p-0010,p-0011\n  sudo statnet token create --role verifier --id v5 --replaces v2",
+the node that it replaces, whose patients or address it takes over. A server joins only in place of a lost one.
+
+A new token voids the node's earlier tokens, and withdraws a request of that name that still waits for approval.`,
+		Example: "  sudo statnet token create --id gw-4 --patients p-0010,p-0011\n  sudo statnet token create --role verifier --id v5 --replaces v2\n" +
+			"  sudo statnet token create --role server --id s4 --replaces s3",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			n, setup, err := node.FromFlags(cmd.Context(), cmd.Flags(), config.RoleOperator)
 			if err != nil {
@@ -102,7 +105,9 @@ the node that it replaces, whose patients or address it takes over.`,
 				return noIssuer(n.Config)
 			}
 			j.Node = role + "/" + id
-			if host != "" {
+			if host != "" && role == pki.RoleServer {
+				j.Address = net.JoinHostPort(host, strconv.Itoa(config.ServerPort))
+			} else if host != "" {
 				j.Address = net.JoinHostPort(host, strconv.Itoa(config.VerifierPort))
 				j.Raft = net.JoinHostPort(host, strconv.Itoa(config.RaftPort))
 			}
@@ -118,8 +123,8 @@ the node that it replaces, whose patients or address it takes over.`,
 	f.StringVar(&id, "id", "", "its name, e.g. gw-4")
 	f.Var(&life, "ttl", "how long the token can be used, 1m to 24h")
 	f.StringSliceVar(&j.Patients, "patients", nil, "a gateway's patients, e.g. p-0010,p-0011")
-	f.StringVar(&j.Replaces, "replaces", "", "gateway or verifier that leaves when this one is let in, e.g. v2")
-	f.StringVar(&host, "host", "", "a verifier's machine, as others reach it, e.g. v5.home.lan")
+	f.StringVar(&j.Replaces, "replaces", "", "gateway, verifier or server that leaves when this one is let in, e.g. v2")
+	f.StringVar(&host, "host", "", "a verifier's or server's machine, as others reach it, e.g. v5.home.lan (default: the address of the node that it replaces)")
 	return cmd
 }
 
@@ -181,7 +186,8 @@ func enrollCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "enroll TOKEN", Short: "Make this machine a node of a running cluster", Args: cobra.ExactArgs(1),
 		Long: `Makes keys, checks that the issuer stands under the root that TOKEN names before it sends anything, gets a certificate
-and the cluster's configuration, and asks the operators to let the node in: the command for that is printed. With sudo,
+and the cluster's configuration, and asks the operators to let the node in: the command for that is printed, with
+a fingerprint that binds the approval to this machine's keys. With sudo,
 on a machine with the package, the node is installed and its service started; it waits until it is let in, and fetches
 the keys for its proofs then. With --dir, and for anybody else, a complete folder is written, and no more. The secret
 keys never leave the machine. TOKEN - reads it from standard input, so that it stands in no list of processes.
@@ -206,7 +212,7 @@ With --again a node whose certificate has ended gets a new one for the keys that
 	f := cmd.Flags()
 	f.StringVar(&r.Dir, "dir", "", "directory to write, and nothing else (default: ./ID)")
 	f.StringVar(&r.Proofs, "proofs", "", "folder with the cluster's proof keys, to be copied (default: they are fetched)")
-	f.StringVar(&r.Listen, "listen", "", "a verifier: host:port of its API, as others reach it (default: as its token was made for)")
+	f.StringVar(&r.Listen, "listen", "", "a verifier or server: host:port of its API, as others reach it (default: as its token was made for)")
 	f.StringVar(&r.RaftListen, "raft-listen", "", "a verifier: host:port for the other verifiers (default: likewise)")
 	f.BoolVar(&again, "again", false, "a new certificate for the node of --config, whose own has ended")
 	return cmd
@@ -227,12 +233,15 @@ func run(cmd *cobra.Command, r Request, again bool) (*Outcome, error) {
 		return Again(cmd.Context(), r.Token, setup.Node)
 	}
 	switch verifier := id.Role == pki.RoleVerifier; {
-	case !mayJoin(id.Role):
-		return nil, cli.Usagef(next, "TOKEN: it is for %s, which cannot join a running cluster; with --again it renews one that is listed", id.Path())
 	case verifier && (r.Listen == "") != (r.RaftListen == ""):
 		return nil, cli.Usagef(next, "--listen and --raft-listen: one needs the other, e.g. --listen v5.example.org:7100 --raft-listen v5.example.org:7200")
-	case !verifier && r.Listen+r.RaftListen != "":
-		return nil, cli.Usagef(next, "--listen and --raft-listen: only a verifier listens; the token is for %s", id.Path())
+	case !verifier && r.RaftListen != "", !listens(id.Role) && r.Listen != "":
+		return nil, cli.Usagef(next, "--listen and --raft-listen: only a verifier listens at both, and a server at --listen; the token is for %s", id.Path())
+	}
+	for _, f := range [][2]string{{"--listen", r.Listen}, {"--raft-listen", r.RaftListen}} {
+		if err := config.CheckAddress(f[1]); f[1] != "" && err != nil {
+			return nil, cli.Usagef(next, "%s %.80q: %v, e.g. %s.example.org:7100", f[0], f[1], err, id.ID)
+		}
 	}
 	if r.Dir != "" {
 		return Enroll(cmd.Context(), r)
@@ -270,6 +279,9 @@ func (o *Outcome) rows() cli.Rows {
 	r.Add("node", o.Node)
 	r.Add("config", o.Config)
 	r.Add("record key", o.RecordKey)
+	if o.Fingerprint != "" {
+		r.Add("fingerprint", o.Fingerprint)
+	}
 	r.Add("certificate until", o.Expires.Format(time.RFC3339))
 	if o.note != "" {
 		r.Notes = append(r.Notes, "", o.note)
@@ -277,6 +289,9 @@ func (o *Outcome) rows() cli.Rows {
 	if o.Approve != "" {
 		role, _, _ := strings.Cut(o.Node, "/")
 		r.Notes = append(r.Notes, "", "it has asked to be let in; "+node.WhereLetIn(role)+":", "  "+o.Approve)
+		if role == pki.RoleServer {
+			r.Notes = append(r.Notes, "on the operator's machine add: --officer-key ward/"+provision.OfficerKey)
+		}
 	} else if o.Propose != "" {
 		r.Notes = append(r.Notes, "", "it takes part once operators have signed this (statnet roster approve):", "  "+o.Propose)
 	}

@@ -45,7 +45,7 @@ func TestTokenToNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"gateway/gw-9", "\n  sudo statnet roster approve gw-9 --yes\n", "\nthen list its patients"} {
+	for _, want := range []string{"gateway/gw-9", "\n  sudo statnet roster approve gw-9 --fingerprint " + o.waits(t)[0].Fingerprint() + " --yes\n", "\nthen list its patients"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("enroll lacks %q:\n%s", want, out)
 		}
@@ -115,7 +115,9 @@ func TestEnrollChecksItsFlags(t *testing.T) {
 	}{
 		{[]string{"-"}, "TOKEN -: nothing on standard input"},
 		{[]string{secret[:len(secret)-1]}, "TOKEN: "},
-		{[]string{token("server", "s1")}, "it is for server/s1, which cannot join"},
+		{[]string{token("server", "s4"), "--raft-listen", "a:1"}, "a server at --listen"},
+		{[]string{token("server", "s4"), "--listen", "a,id=s9:1"}, "the host must be a DNS name"},
+		{[]string{token("verifier", "v9"), "--listen", "a:1", "--raft-listen", "a:2,id=v8"}, `--raft-listen "a:2,id=v8": port`},
 		{[]string{token("verifier", "v9"), "--listen", "a:1"}, "one needs the other"},
 		{[]string{secret, "--raft-listen", "a:1"}, "only a verifier listens"},
 		{[]string{secret, "--again", "--config", "absent.yaml"}, "absent.yaml"},

@@ -2,6 +2,7 @@ package issuer
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -27,7 +28,7 @@ type Request struct {
 	Dir    string // of the new node
 	Proofs string // folder of proof keys to copy, "" for none
 
-	Listen, RaftListen string // of a verifier
+	Listen, RaftListen string // of a verifier; a server has only Listen
 }
 
 // Outcome says what a new node has now and what it lacks.
@@ -41,6 +42,9 @@ type Outcome struct {
 	Approve   string    `json:"approve,omitempty"` // what an operator must run: the request is with the issuer
 	Propose   string    `json:"propose,omitempty"` // what an operator can run instead, step by step
 	Missing   []string  `json:"missing,omitempty"` // what else
+
+	// Fingerprint identifies the request that the issuer has filed: see [wire.JoinRequest.Fingerprint].
+	Fingerprint string `json:"fingerprint,omitempty"`
 
 	note string // about where it is
 }
@@ -71,9 +75,10 @@ func enroll(ctx context.Context, r Request, keys *provision.NewKeys) (*Outcome, 
 	if err != nil {
 		return nil, err
 	}
-	filed := got.Filed
-	if filed == nil { // by an issuer of an older build
-		filed = &says
+	says.RecordKey = config.Hex(keys.Record.Public())
+	filed := cmp.Or(got.Filed, &says) // an issuer of an older build files nothing
+	if err := checkFiled(says, *filed); err != nil {
+		return nil, badAnswer(id, err)
 	}
 	r.Listen, r.RaftListen = filed.Address, filed.Raft
 	if err := provision.WriteJoined(r.Dir, provision.Joined{
@@ -87,9 +92,10 @@ func enroll(ctx context.Context, r Request, keys *provision.NewKeys) (*Outcome, 
 	if err != nil {
 		return nil, badAnswer(id, err)
 	}
-	out.RecordKey, out.Propose = keys.Record.PublicHex(), proposal(r, keys)
+	out.RecordKey, out.Propose = keys.Record.PublicHex(), proposal(r, keys, filed.Replaces)
 	if got.Filed != nil {
-		out.Approve = "sudo statnet roster approve " + id.ID + " --yes"
+		out.Fingerprint = filed.Fingerprint()
+		out.Approve = "sudo statnet roster approve " + id.ID + " --fingerprint " + out.Fingerprint + " --yes"
 		if len(filed.Patients) > 0 {
 			out.Approve += " --officer-key ward/" + provision.OfficerKey
 		}
@@ -104,6 +110,20 @@ func enroll(ctx context.Context, r Request, keys *provision.NewKeys) (*Outcome, 
 		out.Missing = append(out.Missing, "say where their heartbeats come from: patches in its node.yaml")
 	}
 	return out, nil
+}
+
+// checkFiled returns an error unless the issuer has filed the node's own name, keys and addresses.
+// The fingerprint that the node prints would otherwise vouch for a stranger's.
+func checkFiled(says, filed wire.JoinRequest) error {
+	says.Patients, says.Replaces = filed.Patients, filed.Replaces
+	says.Address, says.Raft = cmp.Or(says.Address, filed.Address), cmp.Or(says.Raft, filed.Raft)
+	switch {
+	case says.Fingerprint() != filed.Fingerprint():
+		return errors.New("the issuer has filed another name, key or address than this node sent")
+	case !mayJoin(filed):
+		return errors.New("the issuer is too old to replace a server")
+	}
+	return nil
 }
 
 // check opens what was written as the node will.
@@ -125,12 +145,15 @@ func check(r Request, got wire.Enrolled) (*Outcome, error) {
 }
 
 // proposal is the command that lets the new node in.
-func proposal(r Request, keys *provision.NewKeys) string {
+func proposal(r Request, keys *provision.NewKeys, replaces string) string {
 	id := r.Token.Identity
 	change := fmt.Sprintf("--add %s=%s", id.Path(), keys.Record.PublicHex())
 	if id.Role == pki.RoleVerifier {
 		change = fmt.Sprintf("--add-verifier id=%s,address=%s,raft=%s,record_key=%s,cosign_key=%s,instance=%x",
 			id.ID, r.Listen, r.RaftListen, keys.Record.PublicHex(), keys.Cosign.PublicHex(), keys.Instance)
+	}
+	if id.Role == pki.RoleServer {
+		change = fmt.Sprintf("--replace-server old=%s,new=%s,address=%s,record_key=%s", replaces, id.ID, r.Listen, keys.Record.PublicHex())
 	}
 	return fmt.Sprintf("statnet roster propose %s --reason 'new %s' --out %s.json", change, id.Role, id.ID)
 }
@@ -201,6 +224,10 @@ func explainDir(dir string, err error) error {
 func explain(t *pki.Token, err error) error {
 	var refused *pki.RefusedError
 	again := fmt.Sprintf("ask the operator for a new token: statnet token create --role %s --id %s", t.Identity.Role, t.Identity.ID)
+	if t.Identity.Role == pki.RoleServer && wire.Code(err) == wire.CodeMalformed {
+		return &cli.Error{Code: cli.Usage, What: "TOKEN: it is for " + t.Identity.Path() + ", which cannot join a running cluster; with --again it renews one that is listed",
+			Cause: err.Error(), Next: "to replace a lost server: statnet token create --role server --id NEW --replaces LOST", Err: err}
+	}
 	switch wire.Code(err) {
 	case wire.CodeNotAllowed, wire.CodeMalformed:
 		return &cli.Error{Code: cli.NotAuthorised, What: "enroll " + t.Identity.Path() + ": the issuer refuses", Cause: err.Error(), Next: again, Err: err}

@@ -59,8 +59,10 @@ func (i *Issuer) Enrol(_ context.Context, n wire.Newcomer) (wire.Enrolled, error
 	refuse := func(err error) (wire.Enrolled, error) {
 		i.node.Log.Warn("enrolment refused", "token", n.Token, "err", err)
 		// One answer for all: whether a token exists is nobody's business.
-		return wire.Enrolled{}, wire.NewError(wire.CodeNotAllowed, "the token is not one that this issuer takes: it was used, has expired, or is of another issuer")
+		return wire.Enrolled{}, wire.NewError(wire.CodeNotAllowed, "the token is not one that this issuer takes: it was used, has expired, was voided by a newer one, or is of another issuer")
 	}
+	filing.Lock()
+	defer filing.Unlock()
 	t, err := tokensOf(i.node).open(n.Token)
 	if err != nil {
 		return refuse(err)
@@ -134,8 +136,8 @@ func (i *Issuer) issuer(role string) (*pki.Issuer, error) {
 	return nil, wire.NewError(wire.CodeNotAllowed, "this issuer signs for %s, not for a %s: its keys are kept elsewhere", strings.Join(i.roles(), ", "), role)
 }
 
-// joins lists the roles that may join a running cluster. The collective key is
-// shared among the servers of the beginning.
-var joins = []string{pki.RoleGateway, pki.RoleQuerier, pki.RoleVerifier, pki.RoleOperator}
-
-func mayJoin(role string) bool { return slices.Contains(joins, role) }
+// mayJoin reports whether a running cluster can admit the node. The number of servers is fixed,
+// so a server joins only in place of another one.
+func mayJoin(j wire.JoinRequest) bool {
+	return j.Replaces != "" || !strings.HasPrefix(j.Node, pki.RoleServer+"/")
+}

@@ -33,10 +33,14 @@ func checkInvitation(n *node.Node, j wire.JoinRequest, life time.Duration) error
 		return cli.Usagef(next, "--patients: only a gateway has patients, not a %s", role)
 	case len(j.Patients) > config.MaxPatientsOfGateway:
 		return cli.Usagef(next, "--patients: %d, at most %d for a gateway", len(j.Patients), config.MaxPatientsOfGateway)
-	case j.Address != "" && role != pki.RoleVerifier:
-		return cli.Usagef(next, "--host: only a verifier is reached by others, not a %s", role)
-	case j.Replaces != "" && role != pki.RoleVerifier && role != pki.RoleGateway:
-		return cli.Usagef(next, "--replaces: only a gateway or verifier replaces another, not a %s", role)
+	case j.Address != "" && !listens(role):
+		return cli.Usagef(next, "--host: only a verifier or server is reached by others, not a %s", role)
+	case j.Replaces != "" && !listens(role) && role != pki.RoleGateway:
+		return cli.Usagef(next, "--replaces: only a gateway, verifier or server replaces another, not a %s", role)
+	case j.Replaces != "" && !config.ValidID(j.Replaces):
+		return cli.Usagef(next, "--replaces %.80q: must be the id of a %s, without its role", j.Replaces, role)
+	case j.Address != "" && config.CheckAddress(j.Address) != nil:
+		return cli.Usagef(next, "--host: %.80q must be a DNS name or an IP address without a port, e.g. %s.home.lan", j.Address, id)
 	}
 	for _, p := range j.Patients {
 		if !config.ValidID(p) {
@@ -46,19 +50,23 @@ func checkInvitation(n *node.Node, j wire.JoinRequest, life time.Duration) error
 	return nil
 }
 
+// listens reports whether the roster lists an address for nodes of a role.
+func listens(role string) bool { return role == pki.RoleVerifier || role == pki.RoleServer }
+
 func identity(n *node.Node, j wire.JoinRequest) pki.Identity {
 	role, id, _ := strings.Cut(j.Node, "/")
 	return pki.Identity{Cluster: n.Cluster.Name, Role: role, ID: id}
 }
 
 // newToken makes a token where the issuer of n spends it, and notes what the node will be.
+// It voids the node's earlier tokens and withdraws its waiting request.
 func newToken(n *node.Node, j wire.JoinRequest, life time.Duration) (*pki.Token, error) {
 	if err := checkInvitation(n, j, life); err != nil {
 		return nil, err
 	}
 	who, now := identity(n, j), n.Credentials.Clock()
-	if _, listed := n.Live().RecordKey(j.Node); !listed && !mayJoin(who.Role) {
-		return nil, cli.Usagef("statnet init", "--role %s: a running cluster takes no further servers: they share the collective key from the beginning", who.Role)
+	if _, listed := n.Live().RecordKey(j.Node); !listed && !mayJoin(j) {
+		return nil, cli.Usagef("statnet token create --help", "--role %s: a running cluster takes no further servers; to replace a lost one, add --replaces ID", who.Role)
 	}
 	if _, err := pki.LoadIssuer(n.Config.Issuer.Dir, who.Role, n.Credentials); err != nil {
 		return nil, &cli.Error{Code: cli.Usage, What: "--role " + who.Role + ": this issuer does not sign for it", Cause: err.Error(), Err: err, Next: "ls " + n.Config.Issuer.Dir}
@@ -76,6 +84,11 @@ func newToken(n *node.Node, j wire.JoinRequest, life time.Duration) (*pki.Token,
 	if err != nil {
 		return nil, err
 	}
+	filing.Lock()
+	defer filing.Unlock()
+	if err := tokensOf(n).void(j.Node); err != nil {
+		return nil, err
+	}
 	if err := requestsOf(n).put(j); err != nil {
 		return nil, err
 	}
@@ -89,16 +102,22 @@ func takeOver(c *config.Cluster, j wire.JoinRequest) (wire.JoinRequest, error) {
 	if j.Replaces != "" {
 		_, listed := c.RecordKey(role + "/" + j.Replaces)
 		_, verifier := c.Verifier(j.Replaces)
+		old, server := c.Server(j.Replaces)
 		switch {
 		case j.Replaces == id:
 			return j, cli.Usagef("statnet roster show", "--id %s: who replaces it needs an id that no node has had", id)
 		case !listed && verifier:
 			return j, cli.Usagef("the same command with --role verifier", "--replaces %s: is a verifier, not a %s; add --role verifier", j.Replaces, role)
+		case !listed && server:
+			return j, cli.Usagef("the same command with --role server", "--replaces %s: is a server, not a %s; add --role server", j.Replaces, role)
 		case !listed:
 			return j, cli.Usagef("statnet roster show", "--replaces %s: must be another %s of the roster", j.Replaces, role)
 		}
 		if v, ok := c.Verifier(j.Replaces); ok && role == pki.RoleVerifier {
 			j.Address, j.Raft = cmp.Or(j.Address, v.Address), cmp.Or(j.Raft, v.Raft)
+		}
+		if role == pki.RoleServer {
+			j.Address = cmp.Or(j.Address, old.Address)
 		}
 		if g, ok := c.Gateway(j.Replaces); ok && role == pki.RoleGateway {
 			j.Patients = append(slices.Clone(g.Patients), j.Patients...)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 
 	"statnet/chain"
 	"statnet/chain/fsm"
+	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/metrics"
@@ -84,6 +86,9 @@ func (i *Issuer) Close() error { return i.ledger.Close() }
 // Invite implements wire.IssuerHandler: an operator's command gets its token where it will be
 // spent, whatever machine, folder or user it runs from.
 func (i *Issuer) Invite(ctx context.Context, j wire.JoinRequest, life time.Duration) (string, error) {
+	if err := i.checkReplacement(j); err != nil {
+		return "", wire.NewError(wire.CodeMalformed, "--replaces %s: %v", j.Replaces, err)
+	}
 	t, err := newToken(i.node, j, life)
 	var wrong *cli.Error
 	if errors.As(err, &wrong) {
@@ -96,6 +101,23 @@ func (i *Issuer) Invite(ctx context.Context, j wire.JoinRequest, life time.Durat
 	return t.Text(), nil
 }
 
+// checkReplacement returns the reason for which the ledger could never accept a server's
+// replacement, so that the operator learns it before a machine is set up.
+func (i *Issuer) checkReplacement(j wire.JoinRequest) (err error) {
+	role, id, _ := strings.Cut(j.Node, "/")
+	if role != pki.RoleServer || j.Replaces == "" {
+		return nil
+	}
+	i.ledger.View(func(s *fsm.State) {
+		if _, used := s.Cluster().ServerOrSuccessor(id); used {
+			err = fmt.Errorf("%s is or was in the roster; a replacement needs a new --id", j.Node)
+		} else {
+			_, err = s.ReplacementQuorums(role + "/" + j.Replaces)
+		}
+	})
+	return err
+}
+
 // Waiting implements wire.IssuerHandler.
 func (i *Issuer) Waiting(context.Context) (list []wire.JoinRequest, err error) {
 	i.ledger.View(func(s *fsm.State) { list, err = requestsOf(i.node).waiting(s) })
@@ -104,6 +126,10 @@ func (i *Issuer) Waiting(context.Context) (list []wire.JoinRequest, err error) {
 
 // Sign implements wire.IssuerHandler.
 func (i *Issuer) Sign(_ context.Context, node string, a wire.Approval) error {
+	if id, officer := strings.CutPrefix(a.Path, config.RoleOfficer+"/"); officer &&
+		!slices.ContainsFunc(i.node.Cluster.Officers, func(o config.Officer) bool { return o.ID == id }) {
+		return wire.NewError(wire.CodeMalformed, "%.80q is not an officer of this cluster", a.Path)
+	}
 	return requestsOf(i.node).sign(node, a)
 }
 

@@ -1,6 +1,7 @@
 package issuer
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"os"
@@ -48,15 +49,16 @@ func (r Requests) of(node string) (wire.JoinRequest, error) {
 	return wire.ParseJoin(text)
 }
 
-// signing is held while a signature is added: two may come at once.
-var signing sync.Mutex
+// filing is held while tokens and requests change, so that a token that is being voided cannot
+// file a request, and no signature is lost.
+var filing sync.Mutex
 
 // sign adds a signature, in place of the signer's earlier one.
 func (r Requests) sign(node string, a wire.Approval) error {
-	signing.Lock()
-	defer signing.Unlock()
-	if role, id, _ := strings.Cut(node, "/"); !mayJoin(role) || !config.ValidID(id) { // it becomes a file name
-		return wire.NewError(wire.CodeMalformed, "%q does not join", node)
+	filing.Lock()
+	defer filing.Unlock()
+	if err := (wire.JoinRequest{Node: node}).Check(); err != nil { // it becomes a file name
+		return err
 	}
 	j, err := r.of(node)
 	if err != nil {
@@ -71,6 +73,8 @@ func (r Requests) sign(node string, a wire.Approval) error {
 
 // waiting lists the nodes that have enrolled, and forgets those that the ledger lists whole.
 func (r Requests) waiting(s *fsm.State) (list []wire.JoinRequest, err error) {
+	filing.Lock()
+	defer filing.Unlock()
 	files, err := filepath.Glob(filepath.Join(string(r), "*.json"))
 	for _, file := range files {
 		text, err := os.ReadFile(file)
@@ -103,19 +107,28 @@ func letIn(s *fsm.State, j wire.JoinRequest) bool {
 }
 
 // request is what the operators are asked for: what they said themselves when they made the
-// token, and what the node has proved to say. Nil if it cannot be filed here: a verifier of an
-// older build says too little.
+// token, and what the node has proved to say. It returns nil if there is nothing to file: a
+// verifier of an older build says too little, and a listed server only needs a certificate.
 func (i *Issuer) request(t *pki.Token, n wire.Newcomer) (*wire.JoinRequest, error) {
+	role := t.Identity.Role
 	says, ok, err := n.JoinAsked(t)
-	if err != nil || !mayJoin(t.Identity.Role) || !ok && t.Identity.Role == pki.RoleVerifier {
+	if err != nil || !ok && listens(role) {
 		return nil, err
 	}
 	j, err := requestsOf(i.node).of(t.Identity.Path())
-	if err != nil {
+	switch {
+	case err != nil:
 		return nil, err
+	case !mayJoin(j):
+		return nil, wire.NewError(wire.CodeMalformed, "the token of %s names no server that it replaces", j.Node)
+	case len(j.RecordKey) > 0 && !slices.Equal(j.RecordKey, n.RecordKey): // older builds did not void tokens
+		return nil, wire.NewError(wire.CodeNotAllowed, "%s has already enrolled with another token", j.Node)
 	}
 	j.RecordKey, j.TestKeys, j.Approvals = n.RecordKey, i.node.Config.Proofs.Insecure, nil
-	if t.Identity.Role != pki.RoleVerifier {
+	if role == pki.RoleServer {
+		j.Address = cmp.Or(says.Address, j.Address)
+	}
+	if role != pki.RoleVerifier {
 		return &j, nil
 	}
 	j.CosignKey, j.Instance = says.CosignKey, says.Instance

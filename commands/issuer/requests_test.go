@@ -48,7 +48,7 @@ func TestATokenReachesTheIssuer(t *testing.T) {
 	}
 	dir := filepath.Join(t.TempDir(), "gw-9")
 	out, _, err := statnet(t, token, "enroll", "-", "--dir", dir)
-	if want := "\n  sudo statnet roster approve gw-9 --yes --officer-key ward/officers/dpo-1.key\n"; err != nil || !strings.Contains(out, want) {
+	if want := "\n  sudo statnet roster approve gw-9 --fingerprint " + o.waits(t)[0].Fingerprint() + " --yes --officer-key ward/officers/dpo-1.key\n"; err != nil || !strings.Contains(out, want) {
 		t.Errorf("enroll = %s, %v, want %q", out, err, want)
 	}
 	got := o.waits(t)
@@ -81,7 +81,7 @@ func TestAVerifierTakesAnothersPlace(t *testing.T) {
 	o := startOffice(t)
 	v1 := o.Cluster.Verifiers[0]
 	out, err := enrol(t, Request{Token: o.invite(t, wire.JoinRequest{Node: "verifier/v5", Replaces: "v1"})})
-	if err != nil || out.Approve != "sudo statnet roster approve v5 --yes" {
+	if err != nil || out.Approve != "sudo statnet roster approve v5 --fingerprint "+o.waits(t)[0].Fingerprint()+" --yes" {
 		t.Fatalf("%+v, %v", out, err)
 	}
 	if said := strings.Join(out.rows().Notes, "\n"); !strings.Contains(said, "verifier's machine") || strings.Contains(said, "operator") {
@@ -110,16 +110,21 @@ func TestInvitationsThatAreRefused(t *testing.T) {
 	o := startOffice(t)
 	operator := []string{"token", "create", "--config", o.Of(config.RoleOperator)[0].File}
 	for args, want := range map[string]string{
-		"--id gw-9 --patients P1":               `--patients "P1": must be`,
-		"--id gw-9 --patients p-0001":           "--patients p-0001: is with gateway gw-1",
-		"--id gw-9 --replaces gw-7":             "--replaces gw-7: must be another gateway",
-		"--id gw-1 --replaces gw-1":             "--id gw-1: who replaces it needs an id that no node has had",
-		"--id v5 --replaces v1":                 "add --role verifier",
-		"--id gw-9 --host a":                    "only a verifier",
-		"--role querier --id x --patients p-1":  "only a gateway has patients",
-		"--role querier --id x --replaces dr-a": "only a gateway or verifier",
-		"--role verifier --id v5 --replaces v9": "--replaces v9: must be another verifier",
-		"--role server --id s9":                 "takes no further servers",
+		"--id gw-9 --patients P1":                    `--patients "P1": must be`,
+		"--id gw-9 --patients p-0001":                "--patients p-0001: is with gateway gw-1",
+		"--id gw-9 --replaces gw-7":                  "--replaces gw-7: must be another gateway",
+		"--id gw-1 --replaces gw-1":                  "--id gw-1: who replaces it needs an id that no node has had",
+		"--id v5 --replaces v1":                      "add --role verifier",
+		"--id gw-9 --host a":                         "only a verifier",
+		"--role querier --id x --patients p-1":       "only a gateway has patients",
+		"--role querier --id x --replaces dr-a":      "only a gateway, verifier or server",
+		"--id s9 --replaces s1":                      "add --role server",
+		"--role server --id s9 --replaces server/s1": "must be the id of a server",
+		"--role server --id s9 --replaces s1":        "server/s1 cannot be replaced",
+		"--role server --id s1 --replaces s2":        "a replacement needs a new --id",
+		"--role verifier --id v5 --host a,id=v9":     "must be a DNS name or an IP address",
+		"--role verifier --id v5 --replaces v9":      "--replaces v9: must be another verifier",
+		"--role server --id s9":                      "takes no further servers",
 	} {
 		if _, _, err := statnet(t, "", append(slices.Clone(operator), strings.Fields(args)...)...); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", args, err, want)

@@ -52,6 +52,23 @@ func (t Tokens) add(tok *pki.Token, now time.Time) error {
 	return nil
 }
 
+// void removes the unused tokens of a node.
+func (t Tokens) void(node string) error {
+	entries, err := os.ReadDir(string(t))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	for _, e := range entries {
+		if tok, unusable := t.open(e.Name()); unusable == nil && tok.Identity.Path() == node {
+			err = errors.Join(err, os.Remove(filepath.Join(string(t), e.Name())))
+		}
+	}
+	if err := errors.Join(err, disk.SyncDir(string(t))); err != nil {
+		return fmt.Errorf("void the earlier tokens of %s: %w", node, err)
+	}
+	return nil
+}
+
 // open reads a token that is not used.
 func (t Tokens) open(lookup string) (*pki.Token, error) {
 	if !lookupForm.MatchString(lookup) { // it becomes a file name

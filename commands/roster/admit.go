@@ -2,6 +2,7 @@ package roster
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -57,17 +58,47 @@ type admission struct {
 }
 
 // admit lets the node of this name in.
-func admit(ctx context.Context, n *node.Node, name string, by consent, officerKeys, doctors []string) (*Outcome, error) {
+func admit(ctx context.Context, n *node.Node, name string, by review, officerKeys, doctors []string) (*Outcome, error) {
 	list, err := waiting(ctx, n)
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(list, func(j wire.JoinRequest) bool { return j.Node == name || strings.HasSuffix(j.Node, "/"+name) })
-	if i < 0 {
-		return nil, cli.Usagef("statnet roster show", "%s: is no file, and no node of that name waits to be let in", name)
+	a := &admission{ledger: ledgerOf(n), consent: by.consent, officerKeys: officerKeys, doctors: doctors, leave: n.Dialer.Issuer(n.Config.Renew.Issuer).Sign}
+	return a.choose(ctx, list, name, by)
+}
+
+// choose approves the waiting request that name means, if it is the one that the signer has reviewed.
+func (a *admission) choose(ctx context.Context, list []wire.JoinRequest, name string, by review) (*Outcome, error) {
+	list = slices.DeleteFunc(slices.Clone(list), func(j wire.JoinRequest) bool { return !isNamed(j.Node, name) })
+	switch len(list) {
+	case 0:
+		return a.alreadyAdmitted(ctx, name, by.want)
+	case 1:
+		a.JoinRequest = list[0]
+		_, id, _ := strings.Cut(a.Node, "/")
+		return by.guard(id, a.Fingerprint(), func() (*Outcome, error) { return a.run(ctx) })
 	}
-	a := &admission{ledgerOf(n), list[i], by, officerKeys, doctors, n.Dialer.Issuer(n.Config.Renew.Issuer).Sign}
-	return a.run(ctx)
+	return nil, cli.Usagef("statnet roster show", "%s: both %s and %s wait for approval; give the role, too", name, list[0].Node, list[1].Node)
+}
+
+// isNamed reports whether name is a node's path or its id.
+func isNamed(path, name string) bool { return path == name || strings.HasSuffix(path, "/"+name) }
+
+// alreadyAdmitted reports that there is nothing to do for a node of the roster. It returns an error
+// if the roster lacks the node, or lists another key than the one that the fingerprint begins with.
+func (a *admission) alreadyAdmitted(ctx context.Context, name, fingerprint string) (out *Outcome, err error) {
+	prefix, _, _ := strings.Cut(strings.ToLower(fingerprint), "-")
+	err = a.view(ctx, func(s *fsm.State) error {
+		for _, m := range s.Cluster().Members() {
+			if key := hex.EncodeToString(m.RecordKey); isNamed(m.Path(), name) && strings.HasPrefix(key, prefix) {
+				out = body{roster: &record.RosterBody{Seq: s.RosterSeq(), Kind: record.RosterMembers}}.outcome("")
+				out.Unchanged, out.Changes = true, []string{"nothing to do: " + m.Path() + " is in the roster, with record key " + key}
+				return nil
+			}
+		}
+		return cli.Usagef("statnet roster show", "%s: is no file, and no node of that name waits to be let in", name)
+	})
+	return out, err
 }
 
 // run proposes what the node asks for, as propose would, signs it and, once enough have signed,
@@ -94,6 +125,9 @@ func (a *admission) run(ctx context.Context) (out *Outcome, err error) {
 			return out, err
 		}
 	}
+	if len(a.Patients) == 0 && out == nil { // the issuer's copy of the ledger is behind
+		return a.alreadyAdmitted(ctx, a.Node, "")
+	}
 	if len(a.Patients) == 0 {
 		return out, nil
 	}
@@ -118,9 +152,12 @@ func (a *admission) join(ctx context.Context) (*Outcome, error) {
 	}); err != nil {
 		return nil, err
 	}
-	var own Approval
-	out, err := a.approve(ctx, a.ledger, b, list, "", func(signed []Approval) error {
-		own = signed[slices.IndexFunc(signed, func(x Approval) bool { return x.Path == a.signer.Path() })]
+	if b.kind() == Server && len(a.officerKeys) > 0 && !strings.HasPrefix(a.signer.Path(), config.RoleOperator+"/") {
+		return nil, cli.Usagef("the same command without --officer-key", "--officer-key: officers sign on an operator's machine, not on that of %s", a.signer.Path())
+	}
+	var added []Approval
+	out, err := a.approveWith(ctx, a.ledger, b, list, "", a.officerKeys, func(signed []Approval) error {
+		added = slices.DeleteFunc(signed, func(x Approval) bool { return hasSigned(list, x.Path) })
 		return nil
 	})
 	if other := (*cli.Error)(nil); errors.As(err, &other) && other.Code == cli.NotAuthorised { // there is no file to hand on
@@ -130,7 +167,12 @@ func (a *admission) join(ctx context.Context) (*Outcome, error) {
 	if err != nil || out.Leaf != nil {
 		return out, err
 	}
-	return out, a.leave(ctx, a.Node, own)
+	for _, approval := range added {
+		if err := a.leave(ctx, a.Node, approval); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
 }
 
 // countersigned are those of the request's signatures that are under a body: after another change

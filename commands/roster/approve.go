@@ -3,6 +3,7 @@ package roster
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -35,6 +36,10 @@ type Outcome struct {
 	Unchanged bool     `json:"unchanged,omitempty"` // there was nothing to do
 	Next      []string `json:"next,omitempty"`      // what to do once the change is in force
 
+	Fingerprint string    `json:"fingerprint,omitempty"` // of the join request or proposal file
+	Missing     []Missing `json:"missing,omitempty"`     // who must still sign
+	newcomer    string    // id of the server that replaces another
+
 	// Of a gateway that joins with patients: the leaf that gives it them, or the proposal that
 	// officers must sign for that.
 	PolicyLeaf *uint64  `json:"policy_leaf,omitempty"`
@@ -43,7 +48,11 @@ type Outcome struct {
 }
 
 func (b body) outcome(file string) *Outcome {
-	return &Outcome{Schema: "statnet.change.v1", File: file, Kind: b.kind(), Seq: b.seq(), Approvals: []string{}}
+	out := &Outcome{Schema: "statnet.change.v1", File: file, Kind: b.kind(), Seq: b.seq(), Approvals: []string{}}
+	if b.kind() == Server {
+		out.newcomer = strings.TrimPrefix(b.roster.Replace.New, serverPrefix)
+	}
+	return out
 }
 
 func (o Outcome) rows() cli.Rows {
@@ -59,10 +68,17 @@ func (o Outcome) rows() cli.Rows {
 		return r
 	}
 	r.Add("signed", fmt.Sprintf("%d of %d: %v", len(o.Approvals), o.Needed, o.Approvals))
+	if o.Fingerprint != "" {
+		r.Add("fingerprint", o.Fingerprint)
+	}
 	if o.Leaf != nil {
 		r.Add("leaf", *o.Leaf)
 	}
 	switch {
+	case o.Leaf == nil && o.Kind == Server:
+		r.Notes = append([]string{""}, o.missingLines()...)
+	case o.Kind == Server:
+		r.Notes = []string{"", "the change is on the ledger; queries pause until the servers have generated a new key: statnet status"}
 	case o.Leaf == nil && o.File == "":
 		r.Notes = []string{"", fmt.Sprintf("%d more must sign, each on the own machine with the same command", o.Needed-len(o.Approvals))}
 	case o.Leaf == nil && o.Kind == Policy:
@@ -96,6 +112,12 @@ func refusedBy(err error) error {
 
 // approve signs the proposal in a file, which keeps the signatures.
 func approve(ctx context.Context, l *ledger, file string, by consent) (*Outcome, error) {
+	return approveFile(ctx, l, file, review{consent: by}, nil)
+}
+
+// approveFile is approve, bound to what the signer has reviewed. The file is read once, so the
+// preview, the fingerprint and the signature are of the same bytes.
+func approveFile(ctx context.Context, l *ledger, file string, by review, officerKeys []string) (*Outcome, error) {
 	p, err := readProposal(file)
 	if err != nil {
 		return nil, cli.Usagef("statnet roster propose --help", "%v", err)
@@ -108,9 +130,11 @@ func approve(ctx context.Context, l *ledger, file string, by consent) (*Outcome,
 	if err = cmp.Or(err, unsigned); err != nil {
 		return nil, cli.Usagef("propose it anew", "%s: %v", file, err)
 	}
-	return by.approve(ctx, l, b, list, file, func(signed []Approval) error {
-		p.Approvals = signed
-		return p.write(file)
+	return by.guard(fileSubject(file), p.fingerprint(), func() (*Outcome, error) {
+		return by.approveWith(ctx, l, b, list, file, officerKeys, func(signed []Approval) error {
+			p.Approvals = signed
+			return p.write(file)
+		})
 	})
 }
 
@@ -124,20 +148,26 @@ type consent struct {
 // approve shows what a body would change, adds a signature to its list if the signer has said
 // yes, hands the list to keep, and submits the record once enough have signed.
 func (by consent) approve(ctx context.Context, l *ledger, b body, list []record.Approval, file string, keep func([]Approval) error) (*Outcome, error) {
+	return by.approveWith(ctx, l, b, list, file, nil, keep)
+}
+
+// approveWith is approve, and also signs a server's replacement with the officers' keys in the
+// files officerKeys.
+func (by consent) approveWith(ctx context.Context, l *ledger, b body, list []record.Approval, file string, officerKeys []string, keep func([]Approval) error) (*Outcome, error) {
 	out := b.outcome(file)
 	if b.kind() == Rules {
 		out.Changes = b.changes(nil)
 		return out, nil
 	}
 	return out, l.read(ctx, func(c copied) (err error) {
-		c.View(func(s *fsm.State) { list, err = sign(s, l.origin, b, list, by.signer, out) })
+		c.View(func(s *fsm.State) { list, err = by.signAll(s, l.origin, b, list, officerKeys, out) })
 		if err != nil {
 			return err
 		}
 		if !by.yes {
 			return by.unread(out)
 		}
-		if err := keep(encodeApprovals(list)); err != nil || len(list) < out.Needed {
+		if err := keep(encodeApprovals(list)); err != nil || len(out.Missing) > 0 {
 			return err
 		}
 		if err := submit(ctx, l, b, list, out); err != nil {
@@ -148,12 +178,42 @@ func (by consent) approve(ctx context.Context, l *ledger, b body, list []record.
 	})
 }
 
+// signAll adds the signer's approval and, to a server's replacement, the officers'. For a preview,
+// out says which approvals are missing without them.
+func (by consent) signAll(s *fsm.State, origin string, b body, list []record.Approval, officerKeys []string, out *Outcome) ([]record.Approval, error) {
+	signers := []record.Signer{by.signer}
+	if b.kind() == Server {
+		officers, err := loadOfficers(s, officerKeys)
+		if err != nil {
+			return nil, err
+		}
+		signers = append(signers, officers...)
+	}
+	signed := slices.Clone(list)
+	for _, signer := range signers {
+		var err error
+		if signed, err = sign(s, origin, b, signed, signer, out); err != nil {
+			return nil, err
+		}
+	}
+	if !by.yes {
+		out.Missing = missingApprovals(b.quorums(s), list)
+	}
+	return signed, nil
+}
+
+// errNotSigned is in the error with which a preview ends.
+var errNotSigned = errors.New("previewed, not signed")
+
 // unread shows the change to a signer who has not said yes.
 func (by consent) unread(out *Outcome) error {
 	for _, c := range out.Changes {
 		fmt.Fprintln(by.show, c)
 	}
-	return &cli.Error{Code: cli.Usage, What: fmt.Sprintf("not signed yet: %s %d", out.Kind, out.Seq),
+	if out.Kind == Server && len(out.Missing) > 0 {
+		fmt.Fprintln(by.show, strings.Join(out.missingLines(), "\n"))
+	}
+	return &cli.Error{Code: cli.Usage, Err: errNotSigned, What: fmt.Sprintf("not signed yet: %s %d", out.Kind, out.Seq),
 		Cause: "a signature says that its signer has read the change, which stands above",
 		Next:  fmt.Sprintf("the same command with --yes, if %s wants that", by.signer.Path())}
 }
@@ -175,8 +235,8 @@ func counts(ctx context.Context, c copied, leaf uint64) bool {
 
 // sign checks the proposal against the ledger and adds one approval.
 func sign(s *fsm.State, origin string, b body, list []record.Approval, signer record.Signer, out *Outcome) ([]record.Approval, error) {
-	if err := b.check(s); err != nil {
-		return nil, refusedBy(err)
+	if err := b.validate(s); err != nil {
+		return nil, err
 	}
 	keys, need := b.approvers(s)
 	if key, ok := keys[signer.Path()]; !ok || signer.KeyID() != record.KeyID(key[:]) {
@@ -187,7 +247,7 @@ func sign(s *fsm.State, origin string, b body, list []record.Approval, signer re
 		return nil, &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: approvals: proposal", Cause: err.Error(), Err: err,
 			Next: "do not sign it; propose it anew"}
 	}
-	if !slices.ContainsFunc(list, func(a record.Approval) bool { return a.Path == signer.Path() }) {
+	if !hasSigned(list, signer.Path()) {
 		a, err := record.Approve(origin, signer, b.recordType(), b.value())
 		if err != nil {
 			return nil, err
@@ -196,6 +256,7 @@ func sign(s *fsm.State, origin string, b body, list []record.Approval, signer re
 	}
 	slices.SortFunc(list, byPath)
 	out.Changes, out.Needed, out.Next = b.changes(s), need, b.nextSteps(s)
+	out.Approvals, out.Missing = []string{}, missingApprovals(b.quorums(s), list)
 	for _, a := range list {
 		out.Approvals = append(out.Approvals, a.Path)
 	}
@@ -223,6 +284,10 @@ func submit(ctx context.Context, l *ledger, b body, list []record.Approval, out 
 	}
 	out.Leaf = &index
 	return nil
+}
+
+func hasSigned(list []record.Approval, path string) bool {
+	return slices.ContainsFunc(list, func(a record.Approval) bool { return a.Path == path })
 }
 
 func byPath(a, b record.Approval) int { return strings.Compare(a.Path, b.Path) }

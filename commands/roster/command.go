@@ -56,7 +56,7 @@ func rosterShow() *cobra.Command {
 					r.Waiting = waitingNodes(list)
 				}
 				return r, err
-			}, config.RoleOperator, config.RoleVerifier, config.RoleQuerier)
+			}, config.RoleOperator, config.RoleVerifier, config.RoleServer, config.RoleQuerier)
 		},
 	}
 }
@@ -65,14 +65,15 @@ func rosterPropose() *cobra.Command {
 	var members MemberChange
 	verifiers := VerifierChange{F: -1, Q: -1}
 	var rules uint64
-	var out string
+	var out, replace string
 	var move []string
 	cmd := &cobra.Command{
 		Use: "propose --out FILE", Short: "Write a proposal to change the roster", Args: cobra.NoArgs,
 		Long: `Writes a file that names the change, for those who must sign it (statnet roster approve). A node that is removed and
 added in one proposal gets a new key. A removed gateway is cut off within 5 seconds of the record. Verifiers change
 separately: a list of verifiers counts from the first checkpoint after its record, which old and new verifiers sign.
---move is for a server or verifier whose machine has another address now.
+--move is for a server or verifier whose machine has another address now. --replace-server is for a server that is lost
+for good: the threshold of the surviving servers, the officers and the operators must all sign.
 Newer rules of the ledger need no proposal: ` + rulesBegin + `.`,
 		Example: "  statnet roster propose --remove gateway/gw-1 --reason 'stolen' --out gw-1.json --config op-1/node.yaml\n" +
 			"  statnet roster propose --cosign-key v1=<64 hex> --out v1.json --config op-1/node.yaml",
@@ -90,6 +91,15 @@ Newer rules of the ledger need no proposal: ` + rulesBegin + `.`,
 			switch {
 			case out == "":
 				return cli.Usagef(cmd.CommandPath()+" --help", "--out: required, e.g. --out change.json")
+			case replace != "" && (wants || verifiers.any() || rules > 0):
+				return cli.Usagef(cmd.CommandPath()+" --help", "--replace-server: cannot stand beside other changes; make two proposals")
+			case replace != "":
+				server, err := parseReplacement(replace)
+				if err != nil {
+					return cli.Usagef(cmd.CommandPath()+" --help", "%v", err)
+				}
+				server.Reason = members.Reason
+				change = server.body
 			case rules > 0 && (wants || verifiers.any()):
 				return cli.Usagef(cmd.CommandPath()+" --help", "--rules: cannot stand beside other changes; make two proposals")
 			case rules > 0:
@@ -111,6 +121,7 @@ Newer rules of the ledger need no proposal: ` + rulesBegin + `.`,
 	f.StringArrayVar(&members.Add, "add", nil, "PATH=KEY: a gateway, querier or operator joins, e.g. gateway/gw-9=<64 hex>")
 	f.StringArrayVar(&members.Remove, "remove", nil, "PATH: a gateway, querier or operator leaves, e.g. gateway/gw-1")
 	f.StringArrayVar(&move, "move", nil, "PATH=HOST:PORT: a server has another address, e.g. server/s1=s1.home.lan:7000; a verifier has two, verifier/v1=v1.home.lan:7100,v1.home.lan:7200")
+	f.StringVar(&replace, "replace-server", "", "a new server replaces a lost one: "+replacementExample)
 	f.StringVar(&members.Reason, "reason", "", "why, for those who sign and for the ledger")
 	f.StringArrayVar(&verifiers.Add, "add-verifier", nil, "a verifier joins: "+verifierExample)
 	f.StringArrayVar(&verifiers.Remove, "remove-verifier", nil, "ID: a verifier leaves, e.g. v2")
@@ -123,8 +134,12 @@ Newer rules of the ledger need no proposal: ` + rulesBegin + `.`,
 	return cmd
 }
 
+const fingerprintHelp = `After a preview, --yes on the same node refuses with exit code 5 if what was shown has changed since. --fingerprint
+does the same without a preview.`
+
 func rosterApprove() *cobra.Command {
 	var yes bool
+	var fingerprint string
 	var officerKeys, doctors []string
 	cmd := &cobra.Command{
 		Use: "approve FILE", Short: "Sign a change of the roster; the last signature submits it", Args: cobra.ExactArgs(1),
@@ -134,20 +149,27 @@ When enough have signed, the change is submitted; new verifiers are in force whe
 wanted them later.
 
 FILE can be the name of a node that has enrolled, as roster show lists it: then its request is proposed, signed and
-submitted at once. --officer-key also signs where its patients are, and each --doctor may name them.`,
+submitted at once. --officer-key also signs where its patients are, and each --doctor may name them.
+
+A server that replaces a lost one is approved on the machine of each surviving server, and on the operator's with
+--officer-key, in any order. Each command prints who must still sign.
+
+` + fingerprintHelp,
 		Example: "  statnet roster approve change.json --yes\n  sudo statnet roster approve gw-4 --yes --doctor dr-a --officer-key ward/officers/dpo-1.key",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return with(cmd, func(n *node.Node) (result, error) {
-				by := consent{n.Key, yes, cmd.ErrOrStderr()}
+				l := ledgerOf(n)
+				by := review{consent{n.Key, yes, cmd.ErrOrStderr()}, l.previews, fingerprint}
 				if isFile(args[0]) {
-					return approve(cmd.Context(), ledgerOf(n), args[0], by)
+					return approveFile(cmd.Context(), l, args[0], by, officerKeys)
 				}
 				return admit(cmd.Context(), n, args[0], by, officerKeys, doctors)
-			}, config.RoleOperator, config.RoleVerifier)
+			}, config.RoleOperator, config.RoleVerifier, config.RoleServer)
 		},
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "sign; without it the change is only shown")
-	cmd.Flags().StringArrayVar(&officerKeys, "officer-key", nil, "key of a data protection officer, who signs where a new gateway's patients are; repeat it for each officer")
+	cmd.Flags().StringArrayVar(&officerKeys, "officer-key", nil, "key of a data protection officer, who signs where a new gateway's patients are, or a server's replacement; repeat it for each officer")
+	cmd.Flags().StringVar(&fingerprint, "fingerprint", "", "refuse unless the request or proposal has this fingerprint, as enroll or propose printed it")
 	cmd.Flags().StringSliceVar(&doctors, "doctor", nil, "querier who treats a new gateway's patients and may name them; repeatable")
 	return cmd
 }
@@ -209,12 +231,14 @@ func policyShow() *cobra.Command {
 
 func policyApprove() *cobra.Command {
 	var yes bool
-	var key, id string
+	var key, id, fingerprint string
 	cmd := &cobra.Command{
 		Use: "approve FILE --key KEY --officer ID", Short: "Sign a new policy as a data protection officer; the last signature submits it", Args: cobra.ExactArgs(1),
 		Long: `Shows what the proposal in FILE would change on the ledger as it is now and, with --yes, signs it with an officer's
 key. An officer runs no node: the connection is that of an operator's --config, who also submits the policy when
-enough officers have signed.`,
+enough officers have signed.
+
+` + fingerprintHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if key == "" || id == "" {
 				return cli.Usagef(cmd.CommandPath()+" --help", "--key and --officer: required, e.g. --key officers/dpo-1.key --officer dpo-1")
@@ -224,13 +248,15 @@ enough officers have signed.`,
 				return cli.Usagef(cmd.CommandPath()+" --help", "--key %s: %v", key, err)
 			}
 			return with(cmd, func(n *node.Node) (result, error) {
-				return approve(cmd.Context(), ledgerOf(n), args[0], consent{signer, yes, cmd.ErrOrStderr()})
+				l := ledgerOf(n)
+				return approveFile(cmd.Context(), l, args[0], review{consent{signer, yes, cmd.ErrOrStderr()}, l.previews, fingerprint}, nil)
 			}, config.RoleOperator)
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&key, "key", "", "the officer's key file")
 	f.StringVar(&id, "officer", "", "the officer's id in cluster.yaml, e.g. dpo-1")
+	f.StringVar(&fingerprint, "fingerprint", "", "refuse unless the proposal has this fingerprint, as propose printed it")
 	f.BoolVar(&yes, "yes", false, "sign; without it the change is only shown")
 	return cmd
 }

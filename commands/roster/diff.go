@@ -8,48 +8,98 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/internal/cli"
 )
 
-// changes describes what a body changes in the ledger's present state.
-func (b body) changes(s *fsm.State) []string {
+// changes describes what a body changes in the ledger's present state. No line has a control
+// character, whatever the body or the ledger holds.
+func (b body) changes(s *fsm.State) (lines []string) {
 	switch b.kind() {
 	case Policy:
-		return policyChanges(s, b.policy)
+		lines = policyChanges(s, b.policy)
 	case Verifiers:
-		return verifierChanges(s, b.roster)
+		lines = verifierChanges(s, b.roster)
+	case Server:
+		lines = serverChanges(s, b.roster)
 	case Rules:
-		return []string{"nothing needs to be proposed or signed for newer rules of the ledger: " + rulesBegin}
+		lines = []string{"nothing needs to be proposed or signed for newer rules of the ledger: " + rulesBegin}
+	default:
+		lines = memberChanges(s, b.roster)
 	}
-	return memberChanges(s, b.roster)
+	for i := range lines {
+		lines[i] = cli.Printable(lines[i])
+	}
+	return lines
 }
 
+// memberChanges compares the members before and after a ROSTER of kind 1.
 func memberChanges(s *fsm.State, b *record.RosterBody) []string {
+	now := s.Cluster()
+	next, err := withMembers(now, b)
+	if err != nil {
+		return []string{"the change does not fit the roster: " + err.Error()}
+	}
 	var out []string
-	for _, path := range b.Removed {
-		if slices.ContainsFunc(b.Added, func(m record.Member) bool { return m.Path == path }) {
-			continue
+	for _, m := range now.Members() {
+		if _, stays := next.RecordKey(m.Path()); !stays {
+			out = append(out, leaveLine(now, m))
 		}
-		line := "- " + path + " leaves: its connections close, its records are refused"
-		role, id, _ := strings.Cut(path, "/")
-		if g, ok := s.Cluster().Gateway(id); ok && role == config.RoleGateway && len(g.Patients) > 0 {
-			line += fmt.Sprintf("; nobody answers for its %d patients", len(g.Patients))
+	}
+	for _, m := range next.Members() {
+		switch key, listed := now.RecordKey(m.Path()); {
+		case !listed:
+			out = append(out, fmt.Sprintf("+ %s joins: record key %x%s", m.Path(), []byte(m.RecordKey), inheritance(next, m)))
+		case !slices.Equal(key, m.RecordKey):
+			out = append(out, fmt.Sprintf("+ %s changes its key: record key %x", m.Path(), []byte(m.RecordKey)))
 		}
-		out = append(out, line)
+		if was, ok := now.Server(m.ID); ok && m.Role == config.RoleServer && was.Address != m.Address {
+			out = append(out, fmt.Sprintf("~ %s: address %s becomes %s", m.Path(), was.Address, m.Address))
+		}
 	}
 	for _, m := range b.Added {
-		verb := "joins"
-		if slices.Contains(b.Removed, m.Path) {
-			verb = "changes its key"
+		if leaf, ok := s.Suspended(m.Path); ok {
+			out = append(out, fmt.Sprintf("~ %s: its suspension for the evidence of leaf %d ENDS", m.Path, leaf))
 		}
-		out = append(out, fmt.Sprintf("+ %s %s: record key %x", m.Path, verb, m.Key))
 	}
-	for _, m := range b.Moved {
-		_, id, _ := strings.Cut(m.Path, "/")
-		if server, ok := s.Cluster().Server(id); ok {
-			out = append(out, fmt.Sprintf("~ %s: address %s becomes %s", m.Path, server.Address, m.Address))
-		}
+	if len(out) == 0 {
+		out = append(out, "nothing changes")
 	}
 	return withReason(out, b.Reason)
+}
+
+// withMembers returns the cluster after a ROSTER of kind 1.
+func withMembers(c *config.Cluster, b *record.RosterBody) (*config.Cluster, error) {
+	var added []config.Member
+	for _, m := range b.Added {
+		role, id, _ := strings.Cut(m.Path, "/")
+		added = append(added, config.Member{Role: role, ID: id, RecordKey: m.Key[:]})
+	}
+	c, err := c.WithMembers(added, b.Removed)
+	for _, m := range b.Moved {
+		if err == nil {
+			c, err = c.WithServerAt(m.Path, m.Address)
+		}
+	}
+	return c, err
+}
+
+func leaveLine(c *config.Cluster, m config.Member) string {
+	line := "- " + m.Path() + " leaves: its connections close, its records are refused"
+	if g, ok := c.Gateway(m.ID); ok && m.Role == config.RoleGateway && len(g.Patients) > 0 {
+		line += fmt.Sprintf("; nobody answers for its %d patients", len(g.Patients))
+	}
+	return line
+}
+
+// inheritance describes what the policy gives to a node that joins under an id that was in use before.
+func inheritance(c *config.Cluster, m config.Member) string {
+	if g, ok := c.Gateway(m.ID); ok && m.Role == config.RoleGateway && len(g.Patients) > 0 {
+		return "; the policy gives this id the patients " + strings.Join(g.Patients, " ")
+	}
+	if m.Role == config.RoleQuerier && slices.ContainsFunc(c.Policy, func(r config.Rule) bool { return r.Querier == m.ID }) {
+		return "; the policy has rules for this id, which apply again"
+	}
+	return ""
 }
 
 func withReason(out []string, reason string) []string {
@@ -57,6 +107,17 @@ func withReason(out []string, reason string) []string {
 		out = append(out, fmt.Sprintf("reason: %q", reason))
 	}
 	return out
+}
+
+// sharedIDs lists the verifiers of list that are also in other, in the order of list.
+func sharedIDs(list, other []record.GenesisVerifier) string {
+	var ids []string
+	for _, v := range list {
+		if indexOf(other, v.ID) >= 0 {
+			ids = append(ids, v.ID)
+		}
+	}
+	return strings.Join(ids, " ")
 }
 
 func verifierChanges(s *fsm.State, b *record.RosterBody) []string {
@@ -85,6 +146,9 @@ func verifierChanges(s *fsm.State, b *record.RosterBody) []string {
 				out = append(out, fmt.Sprintf("~ verifier/%s: %s %s becomes %s", v.ID, c.what, c.from, c.to))
 			}
 		}
+	}
+	if before, after := sharedIDs(old.Verifiers, b.Verifiers), sharedIDs(b.Verifiers, old.Verifiers); before != after {
+		out = append(out, "~ the order of the verifiers "+before+" becomes "+after)
 	}
 	if b.F != nil && b.Q != nil {
 		out = append(out, fmt.Sprintf("quorum: %d of %d must sign and %d may lie; it was %d of %d, and %d",

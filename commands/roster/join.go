@@ -5,11 +5,13 @@ import (
 	"strings"
 
 	"statnet/chain/fsm"
+	"statnet/chain/record"
 	"statnet/config"
 	"statnet/wire"
 )
 
-// joins is the change of the roster for which a node asks: what `roster propose` would be told.
+// joins is the change of the roster for which a node asks. Each field of the request goes into
+// its own field of the record, and none is parsed.
 func joins(j wire.JoinRequest) func(*fsm.State) (body, error) {
 	role, id, _ := strings.Cut(j.Node, "/")
 	reason := "new " + role
@@ -17,10 +19,20 @@ func joins(j wire.JoinRequest) func(*fsm.State) (body, error) {
 		reason += " in place of " + j.Replaces
 	}
 	return func(s *fsm.State) (body, error) {
-		if role == config.RoleVerifier {
-			return joinsVerifiers(s, j, id, reason)
+		if err := j.Check(); err != nil {
+			return body{}, err
 		}
-		c := MemberChange{Add: []string{j.Node + "=" + j.RecordKey.String()}, Reason: reason}
+		if len(j.RecordKey) != 32 {
+			return body{}, fmt.Errorf("the request of %s has no record key", j.Node)
+		}
+		key := [32]byte(j.RecordKey)
+		switch role {
+		case config.RoleVerifier:
+			return joinsVerifiers(s, j, id, reason)
+		case config.RoleServer:
+			return ServerChange{Old: j.Replaces, New: id, Key: key, Address: j.Address, Reason: reason}.body(s)
+		}
+		c := MemberChange{joining: []record.Member{{Path: j.Node, Key: key}}, Reason: reason}
 		for _, path := range []string{j.Node, role + "/" + j.Replaces} { // one that is there gets another key
 			if _, listed := s.Cluster().RecordKey(path); listed {
 				c.Remove = append(c.Remove, path)
@@ -32,8 +44,11 @@ func joins(j wire.JoinRequest) func(*fsm.State) (body, error) {
 
 // joinsVerifiers keeps what the verifiers promise, as far as their number allows.
 func joinsVerifiers(s *fsm.State, j wire.JoinRequest, id, reason string) (body, error) {
-	c := VerifierChange{F: -1, Q: -1, Reason: reason, Add: []string{fmt.Sprintf("id=%s,address=%s,raft=%s,record_key=%s,cosign_key=%s,instance=%s",
-		id, j.Address, j.Raft, j.RecordKey, j.CosignKey, j.Instance)}}
+	if len(j.CosignKey) != 32 || len(j.Instance) != 16 {
+		return body{}, fmt.Errorf("the request of %s has no cosigning key or no instance", j.Node)
+	}
+	c := VerifierChange{F: -1, Q: -1, Reason: reason, joining: []record.GenesisVerifier{{ID: id, Address: j.Address, Raft: j.Raft,
+		RecordKey: [32]byte(j.RecordKey), CosignKey: [32]byte(j.CosignKey), Instance: [16]byte(j.Instance)}}}
 	if j.Replaces != "" {
 		c.Remove = []string{j.Replaces}
 	} else {

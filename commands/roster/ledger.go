@@ -2,6 +2,7 @@ package roster
 
 import (
 	"context"
+	"path/filepath"
 
 	"statnet/chain"
 	"statnet/chain/fsm"
@@ -15,6 +16,8 @@ type ledger struct {
 	key    record.Signer // of the node, which submits the record
 	read   func(ctx context.Context, use func(copied) error) error
 	submit func(ctx context.Context, leaf []byte) (index uint64, err error)
+
+	previews previews
 }
 
 // copied is a verified copy of the ledger, which goes on while it is used.
@@ -27,7 +30,8 @@ func ledgerOf(n *node.Node) *ledger {
 	read := func(ctx context.Context, use func(copied) error) error {
 		return n.Read(ctx, func(f *chain.Follower) error { return use(f) })
 	}
-	return &ledger{origin: n.Origin, key: n.Key, read: read, submit: n.Verifiers.Submit}
+	return &ledger{origin: n.Origin, key: n.Key, read: read, submit: n.Verifiers.Submit,
+		previews: previews(filepath.Join(n.Config.DataDir, "previews"))}
 }
 
 // view shows the state as it is now.

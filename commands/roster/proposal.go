@@ -10,14 +10,17 @@ package roster
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/wire"
 )
@@ -33,6 +36,7 @@ const (
 	Members   = "members"   // ROSTER kind 1: gateways, queriers, operators
 	Verifiers = "verifiers" // ROSTER kind 0
 	Rules     = "rules"     // ROSTER kind 2, which nobody signs any more
+	Server    = "server"    // ROSTER kind 4: a lost server is replaced
 	Policy    = "policy"    // POLICY
 )
 
@@ -65,6 +69,8 @@ func (b body) kind() string {
 		return Verifiers
 	case b.roster.Kind == record.RosterRules:
 		return Rules
+	case b.roster.Kind == record.RosterServer:
+		return Server
 	}
 	return Members
 }
@@ -91,14 +97,35 @@ func (b body) recordType() record.Type {
 	return record.TypeRoster
 }
 
-func (b body) approvers(s *fsm.State) (keys map[string][32]byte, need int) {
+// quorums returns the groups that must all approve a body that has passed [body.check].
+func (b body) quorums(s *fsm.State) []fsm.Quorum {
+	var q fsm.Quorum
 	switch b.kind() {
 	case Rules:
-		return nil, 0
+		return nil
+	case Server:
+		quorums, _ := s.ReplacementQuorums(b.roster.Replace.Old) // check has reported the error
+		return quorums
 	case Policy:
-		return s.Approvers(record.TypePolicy, 0)
+		q.Role = config.RoleOfficer
+		q.Keys, q.Need = s.Approvers(record.TypePolicy, 0)
+	case Verifiers:
+		q.Role = config.RoleVerifier
+		q.Keys, q.Need = s.Approvers(record.TypeRoster, record.RosterVerifiers)
+	default:
+		q.Role = config.RoleOperator
+		q.Keys, q.Need = s.Approvers(record.TypeRoster, b.roster.Kind)
 	}
-	return s.Approvers(record.TypeRoster, b.roster.Kind)
+	return []fsm.Quorum{q}
+}
+
+// approvers returns the keys of all who may approve, and the least number of signatures.
+func (b body) approvers(s *fsm.State) (keys map[string][32]byte, need int) {
+	quorums := b.quorums(s)
+	for _, q := range quorums {
+		need += q.Need
+	}
+	return fsm.QuorumKeys(quorums), need
 }
 
 // check is what the ledger would say to the body now.
@@ -116,6 +143,38 @@ func (b body) check(s *fsm.State) error {
 		return s.CheckPolicy(b.policy)
 	}
 	return s.CheckRoster(b.roster)
+}
+
+// validate returns an error if the ledger would refuse the body, or if the body brings a malformed
+// address into the roster.
+func (b body) validate(s *fsm.State) error {
+	if err := b.check(s); err != nil {
+		return refusedBy(err)
+	}
+	for _, address := range b.newAddresses(s) {
+		if err := config.CheckAddress(address); err != nil {
+			return cli.Usagef("statnet roster propose --help", "address %.80q: %v", address, err)
+		}
+	}
+	return nil
+}
+
+func (b body) newAddresses(s *fsm.State) (out []string) {
+	if b.roster == nil {
+		return nil
+	}
+	for _, m := range b.roster.Moved {
+		out = append(out, m.Address)
+	}
+	if r := b.roster.Replace; r != nil {
+		out = append(out, r.Address)
+	}
+	for _, v := range b.roster.Verifiers {
+		if !slices.ContainsFunc(newestList(s).Verifiers, func(o record.GenesisVerifier) bool { return o.Address == v.Address && o.Raft == v.Raft }) {
+			out = append(out, v.Address, v.Raft)
+		}
+	}
+	return out
 }
 
 // payload is the record that the proposal becomes.
@@ -139,6 +198,12 @@ func newProposal(origin string, b body, changes []string) (*Proposal, error) {
 	return p, nil
 }
 
+// fingerprint identifies the bytes that approvals sign.
+func (p *Proposal) fingerprint() string {
+	digest := sha256.Sum256(fmt.Appendf(nil, "statnet/proposal/fingerprint %q %x", p.Origin, []byte(p.Body)))
+	return fmt.Sprintf("%x", digest[:16])
+}
+
 // open decodes the signed body.
 func (p *Proposal) open() (b body, err error) {
 	if p.Kind == Policy {
@@ -151,10 +216,14 @@ func (p *Proposal) open() (b body, err error) {
 	switch {
 	case err != nil:
 		return b, fmt.Errorf("body: %w", err)
-	case b.roster != nil && b.roster.Kind > record.RosterRules:
+	case b.kind() == Server && b.roster.Replace == nil:
+		return b, fmt.Errorf("its body names no server")
+	case b.kind() == Members && b.roster.Kind != record.RosterMembers:
 		return b, fmt.Errorf("nodes sign the keys of proofs themselves, and only what they have computed: statnet ceremony run")
 	case b.kind() != p.Kind || b.seq() != p.Seq:
 		return b, fmt.Errorf("says %s %d, its body is %s %d", p.Kind, p.Seq, b.kind(), b.seq())
+	case b.policy != nil && p.Document != string(bytes.Runes(b.policy.Document)): // JSON replaces invalid UTF-8 in the same way
+		return b, fmt.Errorf("its document differs from the one in its body, which is what would be signed")
 	}
 	return b, nil
 }

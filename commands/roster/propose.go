@@ -31,12 +31,15 @@ func propose(ctx context.Context, l *ledger, file string, make func(*fsm.State) 
 		out = b.outcome(file)
 		out.Changes = b.changes(s)
 		_, out.Needed = b.approvers(s)
+		out.Missing = missingApprovals(b.quorums(s), nil)
 		p, err = newProposal(l.origin, b, out.Changes)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
+	out.Fingerprint = p.fingerprint()
+	l.previews.forget(fileSubject(file)) // of an earlier file of that name
 	return out, p.write(file)
 }
 
@@ -46,10 +49,7 @@ func acceptable(s *fsm.State, make func(*fsm.State) (body, error)) (body, error)
 	if err != nil {
 		return b, cli.Usagef("statnet roster show", "%v", err)
 	}
-	if err := b.check(s); err != nil {
-		return b, refusedBy(err)
-	}
-	return b, nil
+	return b, b.validate(s)
 }
 
 // MemberChange is what `roster propose --add --remove` asks for.
@@ -58,11 +58,13 @@ type MemberChange struct {
 	Remove []string // "gateway/gw-1"
 	Move   []string // "server/s1=s1.new.lan:7000"
 	Reason string
+
+	joining []record.Member // from join requests
 }
 
 // body makes the ROSTER body. A node in both lists gets a new key.
 func (c MemberChange) body(s *fsm.State) (body, error) {
-	b := &record.RosterBody{Seq: s.RosterSeq() + 1, Kind: record.RosterMembers, Removed: c.Remove, Reason: c.Reason}
+	b := &record.RosterBody{Seq: s.RosterSeq() + 1, Kind: record.RosterMembers, Added: slices.Clone(c.joining), Removed: c.Remove, Reason: c.Reason}
 	for _, text := range c.Add {
 		path, key, _ := strings.Cut(text, "=")
 		m := record.Member{Path: path}
@@ -105,6 +107,8 @@ type VerifierChange struct {
 	Effective uint64   // 0: from the next checkpoint on
 	Force     bool
 	Reason    string
+
+	joining []record.GenesisVerifier // from join requests
 }
 
 func (c VerifierChange) any() bool {
@@ -144,6 +148,7 @@ func (c VerifierChange) body(s *fsm.State) (body, error) {
 		}
 		list = append(list, v)
 	}
+	list = append(list, c.joining...)
 	f, q := now.F, now.Q
 	if c.F >= 0 {
 		f = uint64(c.F)
@@ -167,10 +172,25 @@ const verifierExample = "id=v5,address=v5.example.org:7100,raft=v5.example.org:7
 func parseVerifier(text string) (v record.GenesisVerifier, err error) {
 	texts := map[string]*string{"id": &v.ID, "address": &v.Address, "raft": &v.Raft}
 	keys := map[string][]byte{"record_key": v.RecordKey[:], "cosign_key": v.CosignKey[:], "instance": v.Instance[:]}
-	seen := map[string]bool{}
+	seen, err := parseFields(text, texts, keys)
+	if err == nil && len(seen) != 6 {
+		err = errors.New("six fields are needed")
+	}
+	if err != nil {
+		return v, fmt.Errorf("--add-verifier %s: %w, e.g. %s", text, err, verifierExample)
+	}
+	return v, nil
+}
+
+// parseFields reads a flag's "name=value,..." into texts and hexadecimal keys, and returns the
+// names that it found. No name may appear twice.
+func parseFields(text string, texts map[string]*string, keys map[string][]byte) (seen map[string]bool, err error) {
+	seen = map[string]bool{}
 	for field := range strings.SplitSeq(text, ",") {
 		name, value, _ := strings.Cut(field, "=")
-		switch seen[name] = true; {
+		switch {
+		case seen[name]:
+			err = fmt.Errorf("%s is given twice", name)
 		case texts[name] != nil:
 			*texts[name] = value
 		case keys[name] != nil:
@@ -179,13 +199,11 @@ func parseVerifier(text string) (v record.GenesisVerifier, err error) {
 			err = fmt.Errorf("unknown %q", name)
 		}
 		if err != nil {
-			return v, fmt.Errorf("--add-verifier %s: %w, e.g. %s", text, err, verifierExample)
+			return nil, err
 		}
+		seen[name] = true
 	}
-	if len(seen) != 6 {
-		return v, fmt.Errorf("--add-verifier %s: six fields are needed, e.g. %s", text, verifierExample)
-	}
-	return v, nil
+	return seen, nil
 }
 
 func hexInto(out []byte, text string) error {

@@ -27,7 +27,7 @@ type Roster struct {
 
 	VerifiersFrom uint64 `json:"verifiers_from,omitempty"` // ledger size at which the newest change replaces the verifiers above
 
-	Waiting []Waiting `json:"waiting,omitempty"` // nodes that have enrolled; only operators see them
+	Waiting []Waiting `json:"waiting,omitempty"` // nodes that have enrolled; queriers do not see them
 }
 
 // Waiting is a node that asks to be let in.
@@ -36,11 +36,14 @@ type Waiting struct {
 	Key      string   `json:"record_key"`
 	Patients []string `json:"patients,omitempty"`
 	Replaces string   `json:"replaces,omitempty"`
+
+	Address     string `json:"address,omitempty"`
+	Fingerprint string `json:"fingerprint"`
 }
 
 func waitingNodes(list []wire.JoinRequest) (out []Waiting) {
 	for _, j := range list {
-		out = append(out, Waiting{j.Node, j.RecordKey.String(), j.Patients, j.Replaces})
+		out = append(out, Waiting{j.Node, j.RecordKey.String(), j.Patients, j.Replaces, j.Address, j.Fingerprint()})
 	}
 	return out
 }
@@ -83,7 +86,7 @@ func rosterOf(s *fsm.State) Roster {
 func (s Roster) rows() cli.Rows {
 	r := cli.Rows{Head: []string{"node", "address", "record key", "cosign key"}}
 	for _, m := range s.Members {
-		r.Add(m.Path, m.Address, m.Key, m.Cosign)
+		r.Add(m.Path, cli.Printable(m.Address), m.Key, m.Cosign)
 	}
 	r.Notes = []string{"", fmt.Sprintf("roster change %d, policy of leaf %d (0: cluster.yaml), %d verifiers must sign, %d may lie", s.Seq, s.Policy, s.Quorum, s.Faulty)}
 	if s.VerifiersFrom > 0 {
@@ -97,7 +100,8 @@ func (s Roster) rows() cli.Rows {
 	}
 	for _, w := range s.Waiting {
 		role, _, _ := strings.Cut(w.Path, "/")
-		r.Notes = append(r.Notes, fmt.Sprintf("asks to be let in: %s, record key %s; %s: sudo statnet roster approve %s", w.Path, w.Key, node.WhereLetIn(role), w.Path))
+		r.Notes = append(r.Notes, fmt.Sprintf("asks to be let in: %s, record key %s; %s: sudo statnet roster approve %s --fingerprint %s",
+			w.Path, w.Key, node.WhereLetIn(role), w.Path, w.Fingerprint))
 	}
 	return r
 }

@@ -60,7 +60,7 @@ func settle(flags *pflag.FlagSet, folder string, to target, start func(service s
 	if err := os.RemoveAll(folder); err != nil { // one identity in two folders would run twice
 		return to.dir, "", err
 	}
-	if !slices.Contains([]string{config.RoleGateway, config.RoleVerifier}, n.Role) {
+	if !slices.Contains([]string{config.RoleGateway, config.RoleVerifier, config.RoleServer}, n.Role) {
 		return to.dir, "", nil
 	}
 	service := "statnet-" + n.Role

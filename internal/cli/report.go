@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
+	"unicode"
 )
 
 // Report writes an error in three lines and returns the exit code. It writes
@@ -35,4 +37,18 @@ func Report(w io.Writer, err error) Code {
 }
 
 // oneLine keeps the promise of three lines whatever a library put into an error.
-func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }
+func oneLine(s string) string { return Printable(strings.Join(strings.Fields(s), " ")) }
+
+// Printable returns s with every character that a terminal would act on or hide, such as an escape
+// code, a newline or a change of writing direction, replaced by its Go escape sequence.
+func Printable(s string) string {
+	var out strings.Builder
+	for _, r := range s {
+		if unicode.IsGraphic(r) {
+			out.WriteRune(r)
+		} else {
+			out.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
+		}
+	}
+	return out.String()
+}
