@@ -152,3 +152,28 @@ func (r *rules) serverMembers() []record.Member {
 	}
 	return members
 }
+
+// RetiredThrough returns the newest key generation that began before a server was replaced, or zero.
+// Nothing is decrypted under it or under an older one.
+func (s *State) RetiredThrough() (generation uint64) {
+	current := s.rules.serverMembers()
+	for _, k := range s.d.Keygens {
+		if k.Servers != nil && !slices.Equal(k.Servers, current) {
+			generation = max(generation, k.Generation)
+		}
+	}
+	return generation
+}
+
+// AwaitedServers returns the paths of the servers that have not yet joined the next key generation,
+// in roster order. A generation that stalls in a later round begins again, so a lost server ends up
+// in this list. It is empty while the newest generation is active.
+func (s *State) AwaitedServers() []string {
+	k := s.d.Keygens[s.d.Latest]
+	if k != nil && k.Status == KeyActive {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(s.rules.servers), func(path string) bool {
+		return k != nil && k.Status == KeyRunning && k.Commits[path] != Entry{}
+	})
+}

@@ -19,46 +19,47 @@ func (s *State) ShareFaults() map[byte]ShareFault {
 	rejected, missed, delivered := newestLeaves{}, newestLeaves{}, newestLeaves{}
 	for _, q := range s.d.Queries {
 		last := q.Newest()
-		if last == nil || !slices.Equal(q.Servers, s.rules.servers) { // a replacement inherits no faults
+		if last == nil {
 			continue
 		}
 		if s.d.LedgerMS < q.T0+dayMS {
 			for _, server := range q.Tallies[0].Servers {
 				if !slices.Contains(last.Servers, server) {
-					missed.note(last.Leaf, server)
+					missed.note(q, last.Leaf, server)
 				}
 			}
 			if q.Outcome == record.OutcomeShareMissing { // END does not say whose
-				missed.note(q.CloseLeaf, last.Servers...)
+				missed.note(q, q.CloseLeaf, last.Servers...)
 			}
 		}
 		for _, share := range last.Shares {
 			if q.Outcome == record.OutcomeShareInvalid && q.Ending != nil {
-				rejected.note(q.CloseLeaf, share.Server)
+				rejected.note(q, q.CloseLeaf, share.Server)
 			} else if q.Outcome.Opened() {
-				delivered.note(last.Leaf, share.Server)
+				delivered.note(q, last.Leaf, share.Server)
 			}
 		}
 	}
 	faults := map[byte]ShareFault{}
-	for i := range s.rules.servers {
-		server := byte(i + 1)
-		faults[server] = ShareFault{Rejected: rejected.after(server, delivered[server]), Missed: missed.after(server, delivered[server])}
+	for i, server := range s.rules.servers {
+		faults[byte(i+1)] = ShareFault{Rejected: rejected.after(server, delivered[server]), Missed: missed.after(server, delivered[server])}
 	}
 	return faults
 }
 
-// newestLeaves holds the newest leaf of one kind of event, by server.
-type newestLeaves map[byte]uint64
+// newestLeaves holds the newest leaf of one kind of event, by server path: a replacement inherits its
+// predecessor's index, but not its faults.
+type newestLeaves map[string]uint64
 
-func (n newestLeaves) note(leaf uint64, servers ...byte) {
-	for _, server := range servers {
+func (n newestLeaves) note(q *Query, leaf uint64, servers ...byte) {
+	for _, i := range servers {
+		server := q.Servers[i-1]
 		n[server] = max(n[server], leaf)
 	}
 }
 
 // after returns the server's leaf if it is later than the given one, and otherwise zero.
-func (n newestLeaves) after(server byte, leaf uint64) uint64 {
+func (n newestLeaves) after(server string, leaf uint64) uint64 {
 	if n[server] > leaf {
 		return n[server]
 	}

@@ -54,6 +54,9 @@ func (c *conductor) run(ctx context.Context) (leaf uint64, body *record.RosterBo
 	if rules < fsm.TallyRules { // before hours of work
 		return 0, nil, &cli.Error{Code: cli.Unavailable, What: "the ledger takes no new keys now", Cause: chain.Updating, Next: "statnet status, which says which verifiers to update"}
 	}
+	for _, s := range cluster.Servers { // they may have moved, or replaced those of cluster.yaml
+		c.n.Dialer.SetAddress(config.RoleServer+"/"+s.ID, s.Address)
+	}
 	manifest, files, err := c.testKeyFiles()
 	if err != nil {
 		return 0, nil, err

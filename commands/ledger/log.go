@@ -139,6 +139,8 @@ func roster(b *record.RosterBody) string {
 		return fmt.Sprintf("rules %d", b.Rules)
 	case record.RosterProofs:
 		return fmt.Sprintf("keys of proofs %x, from %s", b.Manifest[:8], clock(b.From))
+	case record.RosterServer:
+		return fmt.Sprintf("%s at %s replaces %s", b.Replace.New, b.Replace.Address, b.Replace.Old)
 	}
 	var out []string
 	for _, m := range b.Added {

@@ -70,8 +70,8 @@ func OpenEnrolled(ctx context.Context, cfg *config.Node, cluster *config.Cluster
 		return n, nil
 	}
 	var missing *NotListedError
-	if err := n.listed(); errors.As(err, &missing) && cfg.Role == config.RoleServer {
-		return nil, err // the collective key is the servers' of cluster.yaml
+	if err := n.listed(); errors.As(err, &missing) && cfg.Role == config.RoleServer && missing.Has != nil {
+		return nil, errors.Join(err, n.Close()) // no ROSTER changes a server's key: a replacement has a new id
 	}
 	if missing == nil || missing.Has != nil {
 		limit = min(cmp.Or(limit, listedWait), listedWait)
@@ -216,8 +216,12 @@ func (n *Node) notEnrolled(why error) error {
 		Next: WhereLetIn(n.Config.Role) + ": sudo statnet roster approve " + n.Config.ID + " --yes"}
 }
 
-// WhereLetIn says where the request of a newcomer is approved: no operator admits a verifier.
+// WhereLetIn says where the request of a newcomer is approved: no operator admits a verifier,
+// and none admits a server alone.
 func WhereLetIn(role string) string {
+	if role == config.RoleServer {
+		return "on the operator's machine with the officers' keys, and on the surviving servers' machines, until enough have signed"
+	}
 	if role == config.RoleVerifier {
 		return "on one verifier's machine after another, until enough have signed"
 	}

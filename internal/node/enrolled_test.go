@@ -24,7 +24,7 @@ import (
 
 // TestAnUnlistedNode: with a key that cluster.yaml does not have, Open refuses,
 // a command gives up with exit code 4; a stopped process does not run, and a
-// server is refused at once: the collective key is the servers' of cluster.yaml.
+// server is refused at once: no ROSTER gives it another key.
 func TestAnUnlistedNode(t *testing.T) {
 	t.Parallel()
 	w := write(t, provision.Spec{BasePort: 1})

@@ -108,7 +108,7 @@ func Check(cfg *config.Node, cluster *config.Cluster, genesis []byte) (*Node, er
 }
 
 // Listed reports whether cluster.yaml lists the node as its NODE.yaml says;
-// otherwise the ledger must. Only that of a server cannot.
+// otherwise the ledger must.
 func (n *Node) Listed() error {
 	if err := n.listed(); err != nil {
 		return err

@@ -130,16 +130,15 @@ func TestTheConfigurationIsFound(t *testing.T) {
 	}
 }
 
-// TestOnlyServersMustBeInClusterYAML: others may have joined later, which the
-// ledger knows.
-func TestOnlyServersMustBeInClusterYAML(t *testing.T) {
+// TestNoNodeMustBeInClusterYAML: it may have joined later, which the ledger knows.
+func TestNoNodeMustBeInClusterYAML(t *testing.T) {
 	w := ward(t)
-	for id, code := range map[string]cli.Code{"s1": cli.NotAuthorised, "gw-1": cli.OK, "dr-a": cli.OK} {
+	for _, id := range []string{"s1", "gw-1", "dr-a"} {
 		file := filepath.Join(w.Dir, id, "node.yaml")
 		text := testkit.Read(t, file)
 		testkit.Write(t, file, []byte(strings.Replace(string(text), "id: "+id, "id: newcomer", 1)))
-		if _, err := Load(flags(t, "--config", file)); cli.CodeOf(err) != code || err != nil && !strings.Contains(err.Error(), "server/newcomer is not enrolled") {
-			t.Errorf("%s under another name: %v, want exit code %d", id, err, code)
+		if _, err := Load(flags(t, "--config", file)); err != nil {
+			t.Errorf("%s under another name: %v", id, err)
 		}
 	}
 }

@@ -136,10 +136,6 @@ func (s *Setup) readCluster(path string) error {
 	if err != nil {
 		return Explain("read cluster file", s.Node.Cluster, err)
 	}
-	// Others than servers may have joined later: the ledger knows (internal/node).
-	if err := s.Node.CheckMember(cluster); err != nil && s.Node.Role == config.RoleServer {
-		return notEnrolled(path, s.Node, err)
-	}
 	if err := s.Node.CheckProofs(cluster); err != nil {
 		return Explain("read "+path, path, err)
 	}
@@ -155,13 +151,6 @@ func (s *Setup) readCluster(path string) error {
 	}
 	s.Cluster = cluster
 	return nil
-}
-
-// notEnrolled is exit code 4: the file is well formed, but the cluster does not
-// know the node.
-func notEnrolled(path string, node *config.Node, err error) error {
-	return &cli.Error{Code: cli.NotAuthorised, What: "find this node in the cluster: " + node.Path() + " is not enrolled", Err: err,
-		Cause: err.Error(), Next: "ask an operator to enrol it, or check role and id in " + path}
 }
 
 // Log returns the process's log on standard error, as NODE.yaml and --log-level

@@ -69,7 +69,14 @@ func (q *Querier) register(ctx context.Context, ask Ask) (*registered, error) {
 // submit plans and submits once. Key and question are on disk before anyone
 // hears of them, so that an interrupted query can be read later.
 func (q *Querier) submit(ctx context.Context, ask Ask) (*registered, error) {
+	if err := q.contact(ctx, fsm.Version); err != nil { // the key may have been retired since the last attempt
+		return nil, err
+	}
+	q.inForce()
 	coordinator, err := q.coordinator(ctx, ask.Question.Statistic)
+	if err != nil && q.serversChanged(ctx) {
+		coordinator, err = q.coordinator(ctx, ask.Question.Statistic)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -52,7 +52,7 @@ func TestEveryEndIsExplained(t *testing.T) {
 			[]string{"one of [server/s1 server/s2] stopped during opening; nothing was opened; gw-3: no_answer", "next:  ask again: the other servers will open"}},
 		{"a wrong share", summed, record.OutcomeShareInvalid, cli.VerificationFailed, "A check failed, so there is no number",
 			[]string{"VERIFICATION FAILED: share of server/s2: rejected by 3 of 4 verifiers (leaf "}},
-		{"the verifiers change", nothing, record.OutcomeRosterChanged, cli.Unavailable, "The verifiers changed while the question ran", []string{"the verifiers changed while it was open; nothing was opened\n"}},
+		{"the verifiers change", nothing, record.OutcomeRosterChanged, cli.Unavailable, "The cluster changed while the question ran", []string{"the verifiers, a server or the ledger's rules changed while it was open; nothing was opened\n"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w, q := newWard(t)

@@ -53,7 +53,7 @@ var byOutcome = map[record.Outcome]string{
 	record.OutcomeCellTooSmall:  "Some of the hours are about too few patients",
 	record.OutcomeNoVerdicts:    "Too few verifiers checked the answers in time",
 	record.OutcomeShareMissing:  "A server stopped before the answer was complete",
-	record.OutcomeRosterChanged: "The verifiers changed while the question ran",
+	record.OutcomeRosterChanged: "The cluster changed while the question ran",
 }
 
 // byReason says why gateways did not answer, where all had the same reason.

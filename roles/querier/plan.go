@@ -98,7 +98,7 @@ func (q *Querier) plan(ctx context.Context, ask Ask, coordinator string) (*plann
 	var key *fsm.Key
 	q.Ledger.View(func(s *fsm.State) { key, _ = s.CurrentKey() })
 	if key == nil {
-		return nil, errors.New("no collective key is active")
+		return nil, unavailable("plan the query", errors.New("no collective key is active"), "statnet status")
 	}
 	if p.key, err = q.newKey(ask.Question.Statistic, key.Generation); err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ func Command() *cobra.Command {
 		Long:  "Runs one server until SIGTERM: it passes questions to its gateways, adds what verifiers accepted and makes key-switch shares.",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			n, _, err := node.FromFlags(cmd.Context(), cmd.Flags(), "server")
+			n, _, err := node.Start(cmd.Context(), cmd.Flags(), "server")
 			if err != nil {
 				return err
 			}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"statnet/chain/fsm"
 	"statnet/chain/record"
 )
 
@@ -66,4 +67,21 @@ func (l *Ledger) VerifierList() []record.GenesisVerifier {
 // Member is a member with the key of Signer.
 func Member(path string) record.Member {
 	return record.Member{Path: path, Key: [32]byte(Signer(path).Public())}
+}
+
+// Replacement is the body of the next ROSTER, by which the server next replaces old. Both are paths.
+func (l *Ledger) Replacement(old, next string) record.RosterBody {
+	return record.RosterBody{Seq: l.State.RosterSeq() + 1, Kind: record.RosterServer,
+		Replace: &record.Replacement{Old: old, New: next, Key: Member(next).Key, Address: strings.TrimPrefix(next, "server/") + ".example:7000"}}
+}
+
+// ReplaceServer logs a replacement that all surviving servers, officers and operators have approved.
+func (l *Ledger) ReplaceServer(old, next string) {
+	l.T.Helper()
+	quorums, err := l.State.ReplacementQuorums(old)
+	if err != nil {
+		l.T.Fatal(err)
+	}
+	l.Must("operator/op-1", l.Roster(l.Replacement(old, next), slices.Sorted(maps.Keys(fsm.QuorumKeys(quorums)))...))
+	l.Servers[slices.Index(l.Servers, old)] = next
 }

@@ -44,7 +44,8 @@ func (l *Ledger) AnswerRecord(id record.Hash, gateway string) *record.Answer {
 	}
 	_, gw, _ := record.SplitPath(gateway)
 	g, _ := l.Cluster.Gateway(gw)
-	a := &record.Answer{QueryID: id, ProofSystem: record.ProofNone, HomeServer: "server/" + g.Server,
+	home, _ := l.State.Cluster().ServerOrSuccessor(g.Server)
+	a := &record.Answer{QueryID: id, ProofSystem: record.ProofNone, HomeServer: "server/" + home.ID,
 		Parts: []record.Part{{Ciphertext: Digest("ciphertext", id, gateway), Patients: own}}}
 	if q.Proven() {
 		a.ProofSystem = q.ProofSystem()

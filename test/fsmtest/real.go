@@ -23,7 +23,7 @@ func NewReal(l *Ledger) *Real {
 	l.T.Helper()
 	hctx := NewHE(l.T)
 	generation, _ := l.State.NextKeyGeneration()
-	r := &Real{Ledger: l, Key: NewKey(l.T, hctx, l.Cluster, generation), HE: hctx, Blobs: map[record.Hash][]byte{}}
+	r := &Real{Ledger: l, Key: NewKey(l.T, hctx, l.State.Cluster(), generation), HE: hctx, Blobs: map[record.Hash][]byte{}}
 	l.Reveal(r.Key, func(sub *he.PublicSubKey, rec *record.KeyGen) {
 		rec.Digest = r.Put(sub.Bytes())
 		rec.Proof, rec.ProofSize = r.proof("key", sub.Set())

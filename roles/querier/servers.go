@@ -1,0 +1,43 @@
+package querier
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"statnet/chain/fsm"
+	"statnet/config"
+	"statnet/internal/cli"
+)
+
+// serversChanged brings the ledger copy up to date and reports whether it names other servers, or
+// other addresses, than the querier has tried.
+func (q *Querier) serversChanged(ctx context.Context) bool {
+	tried := q.Cluster.Servers
+	size, online := q.probeLedger(ctx)
+	if !online || q.until(ctx, contactTimeout, func(s *fsm.State) bool { return s.Size() >= size }) != nil {
+		return false
+	}
+	q.inForce()
+	return !slices.EqualFunc(tried, q.Cluster.Servers, func(a, b config.Server) bool { return a.ID == b.ID && a.Address == b.Address })
+}
+
+// keyRetiredError returns exit code 7 if a server's replacement has retired the collective key and
+// the next one is not active yet, and otherwise nil.
+func (q *Querier) keyRetiredError() error {
+	var retired bool
+	var awaited []string
+	q.Ledger.View(func(s *fsm.State) {
+		_, active := s.CurrentKey()
+		retired, awaited = !active && s.RetiredThrough() > 0, s.AwaitedServers()
+	})
+	if !retired {
+		return nil
+	}
+	cause := "a server was replaced, which retired the key; the servers are generating the next one"
+	if len(awaited) > 0 {
+		cause += " and wait for " + strings.Join(awaited, ", ")
+	}
+	return &cli.Error{Code: cli.Unavailable, What: "register the query: no collective key is active", Cause: cause,
+		Next: "run the query again in a minute; statnet status shows which servers to start"}
+}
