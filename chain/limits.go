@@ -2,8 +2,10 @@ package chain
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
 	"time"
 
@@ -50,11 +52,15 @@ const DiskNearlyFull = "disk nearly full"
 // full says what this node refuses for want of disk space, "" if nothing.
 func (n *Node) full() string {
 	l := n.cfg.Limits
+	free, err := l.Free()
+	if err != nil { // roomFor refuses everything then
+		return "cannot measure its free disk space, and refuses records: " + err.Error()
+	}
 	for _, kind := range []struct {
 		what string
 		need int64
 	}{{"records", l.RecordFree}, {"ciphertexts", l.BlobFree}} {
-		if free, err := l.Free(); err == nil && free < kind.need {
+		if free < kind.need {
 			return fmt.Sprintf("%s: %d MiB free, %s are refused below %d MiB", DiskNearlyFull, free>>20, kind.what, kind.need>>20)
 		}
 	}
@@ -64,6 +70,9 @@ func (n *Node) full() string {
 // yieldPause bounds how often a leader without room hands leadership on, for the
 // case that no verifier has room.
 const yieldPause = 30 * time.Second
+
+// yieldWarnPause is the time between two warnings that no verifier took leadership over.
+const yieldWarnPause = time.Hour
 
 // roomForRecord refuses records while the disk is nearly full. A leader would
 // refuse everybody's, so it hands leadership on: the outcome is then unknown to
@@ -85,10 +94,14 @@ func (n *Node) roomForRecord() error {
 		return err
 	}
 	if transfer := r.LeadershipTransfer().Error(); transfer != nil {
-		n.log.Warn("hand leadership on", "reason", err, "err", transfer)
 		n.mu.Lock()
 		n.yielded = time.Time{} // the next record may try again
+		level := slog.LevelDebug
+		if now.Sub(n.yieldWarned).Abs() >= yieldWarnPause {
+			level, n.yieldWarned = slog.LevelWarn, now
+		}
 		n.mu.Unlock()
+		n.log.Log(context.Background(), level, "hand leadership on", "reason", err, "err", transfer)
 		return err
 	}
 	n.log.Warn("leadership handed on", "reason", err)

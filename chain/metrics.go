@@ -20,7 +20,6 @@ type Metrics struct {
 	Conflicts   uint64                   // items that got valid and invalid verdicts, since start
 	Missing     []string                 // verifiers in force without a line under the newest q-cosigned checkpoint
 	Clocks      map[string]time.Duration // by verifier: its last clock reading less this machine's time when it was applied
-	Restoring   bool                     // leaves are fetched from other verifiers
 }
 
 // Metrics reports them. Every leaf has been hashed and folded by then: Open does
@@ -35,7 +34,6 @@ func (n *Node) Metrics() Metrics {
 			m.Voters = len(f.Configuration().Servers)
 		}
 	}
-	m.Restoring = n.copying.Load()
 	list := n.inForce()
 	n.mu.RLock()
 	defer n.mu.RUnlock()

@@ -45,16 +45,17 @@ type Node struct {
 	stopTransport func()                    // set before raft is
 
 	// Guarded by mu.
-	watch    watched // for Metrics
-	handed   uint64  // newest raft entry that raft has applied in this run
-	voting   configured
-	wantsCut bool      // a leaf after the last CUT asks for one soon
-	yielded  time.Time // when leadership was last handed on for lack of room
-	toSign   []signJob
-	lines    map[string][]held // by verifier id: its newest lines, see hold
-	mine     note.Checkpoint   // own newest signed one; Size 0 if none
-	suspects []suspicion       // contradictions that were seen and not shown yet
-	outdated map[string]bool   // verifiers that lack newest
+	watch       watched // for Metrics
+	handed      uint64  // newest raft entry that raft has applied in this run
+	voting      configured
+	wantsCut    bool      // a leaf after the last CUT asks for one soon
+	yielded     time.Time // when leadership was last handed on for lack of room
+	yieldWarned time.Time // when a failure of that was last logged as a warning
+	toSign      []signJob
+	lines       map[string][]held // by verifier id: its newest lines, see hold
+	mine        note.Checkpoint   // own newest signed one; Size 0 if none
+	suspects    []suspicion       // contradictions that were seen and not shown yet
+	outdated    map[string]bool   // verifiers that lack newest
 }
 
 // Run votes, applies and signs until ctx is cancelled, then hands leadership on,
@@ -151,11 +152,17 @@ type Status struct {
 	Full     string      // what it refuses for want of disk space, "" for nothing
 	Waits    string      // what it waits for before it takes part, "" if it does
 	Updating string      // the same for who asks questions meanwhile
+
+	Restoring bool // leaves are fetched from other verifiers
 }
+
+// Restoring is the health of a verifier that fetches the leaves of a snapshot. The status command of
+// other builds matches it, so it must not change.
+const Restoring = "copying the ledger from the other verifiers"
 
 // Status reports the node's state.
 func (n *Node) Status() Status {
-	s := Status{Raft: raft.Shutdown.String(), Signed: n.lastSigned(), Full: n.full()}
+	s := Status{Raft: raft.Shutdown.String(), Signed: n.lastSigned(), Full: n.full(), Restoring: n.copying.Load()}
 	if r := n.running(); r != nil {
 		_, id := r.LeaderWithID()
 		s.Raft, s.Leader, s.Term = r.State().String(), string(id), r.CurrentTerm()

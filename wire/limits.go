@@ -102,7 +102,7 @@ func statusToPB(s NodeStatus) *pb.StatusServiceGetResponse {
 	return &pb.StatusServiceGetResponse{
 		Path: s.Path, Version: s.Version, Health: s.Health,
 		LedgerSize: s.LedgerSize, Root: s.Root, RaftState: s.RaftState,
-		Attached: s.Attached, Detail: s.Detail,
+		Attached: s.Attached, Detail: s.Detail, ClockUnixMs: s.ClockMS,
 	}
 }
 
@@ -120,7 +120,7 @@ func statusFromPB(path string, r *pb.StatusServiceGetResponse) (NodeStatus, erro
 	}
 	s := NodeStatus{
 		Path: path, Role: roleOf(path), Version: cleanText(r.GetVersion()), Health: cleanText(r.GetHealth()),
-		LedgerSize: r.GetLedgerSize(), Root: r.GetRoot(), RaftState: cleanText(r.GetRaftState()),
+		LedgerSize: r.GetLedgerSize(), Root: r.GetRoot(), RaftState: cleanText(r.GetRaftState()), ClockMS: r.GetClockUnixMs(),
 	}
 	for _, gw := range r.GetAttached() {
 		s.Attached = append(s.Attached, cleanText(gw))

@@ -22,8 +22,8 @@ const (
 
 // place is who has, or last had, a gateway's stream.
 type place struct {
-	machine, address string
-	left             time.Time // when the stream ended; zero while it is up
+	machine, hardware, address string
+	left                       time.Time // when the stream ended; zero while it is up
 
 	rival   string    // address of the last machine that was turned away
 	rivalAt time.Time // when
@@ -37,8 +37,7 @@ func (h *LinkHub) claim(l *link) error {
 		p = &place{}
 		h.places[l.gateway] = p
 	}
-	other := p.machine != "" && l.machine != "" && p.machine != l.machine
-	if up := p.left.IsZero(); other && (up || time.Since(p.left) < h.takeover) {
+	if up := p.left.IsZero(); p.isAnothers(l) && (up || time.Since(p.left) < h.takeover) {
 		p.rival, p.rivalAt = l.address, time.Now()
 		text := "holds its stream"
 		if !up {
@@ -46,8 +45,18 @@ func (h *LinkHub) claim(l *link) error {
 		}
 		return NewError(CodeInUse, "another machine, at %s, runs as gateway/%s and %s: end one of the two", p.address, l.gateway, text)
 	}
-	p.machine, p.address, p.left = l.machine, l.address, time.Time{}
+	p.machine, p.hardware, p.address, p.left = l.machine, l.hardware, l.address, time.Time{}
 	return nil
+}
+
+// isAnothers reports whether the place belongs to another machine than l's. The hardware ids decide
+// if both builds send one. Otherwise the older ids do, so that neither an update nor a rollback
+// looks like a second machine.
+func (p *place) isAnothers(l *link) bool {
+	if p.hardware != "" && l.hardware != "" {
+		return p.hardware != l.hardware
+	}
+	return p.machine != "" && l.machine != "" && p.machine != l.machine
 }
 
 // Rival is the address of a second machine that lately wanted a gateway's place, ""

@@ -64,3 +64,33 @@ func TestSecondMachineIsTurnedAway(t *testing.T) {
 		t.Errorf("attached %v, want the second machine in its place", got)
 	}
 }
+
+// TestPlaceAcrossBuilds checks which stream may follow which. Under the systemd unit, the older id
+// is the same on all machines.
+func TestPlaceAcrossBuilds(t *testing.T) {
+	type ids struct{ machine, hardware string }
+	for name, tt := range map[string]struct {
+		first, second ids
+		refused       bool
+	}{
+		"a copied card":           {ids{"unit", "pi"}, ids{"unit", "copy"}, true},
+		"a restart":               {ids{"unit", "pi"}, ids{"unit", "pi"}, false},
+		"an update":               {ids{"unit", ""}, ids{"unit", "pi"}, false},
+		"a rollback":              {ids{"unit", "pi"}, ids{"unit", ""}, false},
+		"a new network card":      {ids{"one card", "pi"}, ids{"two cards", "pi"}, false},
+		"a copy that was updated": {ids{"one card", ""}, ids{"another", "copy"}, true},
+	} {
+		hub := NewLinkHub(HubConfig{})
+		attach := func(id ids) error {
+			l := newLink("gw-1")
+			l.machine, l.hardware = id.machine, id.hardware
+			return hub.register(l)
+		}
+		if err := attach(tt.first); err != nil {
+			t.Fatal(err)
+		}
+		if err := attach(tt.second); (err != nil) != tt.refused {
+			t.Errorf("%s: second stream: %v, want refused %t", name, err, tt.refused)
+		}
+	}
+}

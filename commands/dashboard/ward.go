@@ -64,7 +64,7 @@ func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage 
 			if n.Health == "ok" {
 				well[n.Role]++
 			} else {
-				p.Needs = append(p.Needs, need{querier.Capital(n.Role) + " " + id + ": " + n.Health + ".", "Questions are answered while enough others are well. Tell whoever runs that machine."})
+				p.Needs = append(p.Needs, need{querier.Capital(n.Role) + " " + id + ": " + n.Health + ".", "Questions are answered while enough others are well. Tell whoever runs that machine" + strings.TrimSuffix(": "+n.Remedy, ": ") + "."})
 			}
 			continue
 		}
@@ -76,6 +76,8 @@ func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage 
 			}
 		} else if n.Importing() {
 			p.Needs = append(p.Needs, need{"Gateway " + id + ": " + n.Health + ".", "Wait. Its patients may be missing from results until the import is complete."})
+		} else if n.Running() {
+			p.Needs = append(p.Needs, need{"Gateway " + id + ": " + n.Health + ".", "It has power and network. For the operator: " + n.Remedy + "."})
 		} else {
 			p.Needs = append(p.Needs, need{"Gateway " + id + ": " + n.Health + ".", "Check its power, then its network. Until it is back, its patients are in no answer."})
 		}

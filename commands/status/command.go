@@ -30,6 +30,7 @@ func testKeys(ctx context.Context, n *node.Node, manifest record.Hash) bool {
 func Of(ctx context.Context, n *node.Node) *Cluster {
 	c := ask(ctx, n.Dialer, n.Cluster)
 	c.beside = trial(n)
+	c.addRemedies()
 	if c.Proofs != "none" && testKeys(ctx, n, c.manifest) {
 		c.Keys = insecureKeys
 	}

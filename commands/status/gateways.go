@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -24,7 +25,7 @@ type sightings struct {
 const committed = wire.CommittedPrefix
 
 // aboutOthers begin what nodes say about others: it stands in those nodes' lines.
-var aboutOthers = []string{wire.MemberPrefix, wire.SuspendedPrefix, wire.RivalPrefix, wire.SyntheticPrefix, wire.ImportingPrefix, samples.PacePrefix, wire.RulesKnown + " ", committed}
+var aboutOthers = []string{wire.MemberPrefix, wire.SuspendedPrefix, wire.RivalPrefix, wire.SyntheticPrefix, wire.ImportingPrefix, wire.UnhealthyPrefix, samples.PacePrefix, wire.RulesKnown + " ", committed}
 
 // take moves what a node says about others out of its detail. Of what a gateway has committed to
 // the latest word counts: a verifier may be behind, and this is for operators, who have `statnet
@@ -55,12 +56,16 @@ func (s *sightings) take(m config.Member, a answer) {
 	}
 }
 
-// These begin a gateway's health in the JSON output, and [Cluster.remedy] matches them. They must
+// These begin a gateway's health in the JSON output, and [Cluster.remedyFor] matches them. They must
 // not change.
 const (
 	rivalHealth     = "a second machine"
 	suspendedHealth = "suspended"
+	unknownHealth   = "unknown: "
 )
+
+// attachedTo is the key of a gateway's detail that names its server.
+const attachedTo = "attached_to"
 
 // notCommitted is said of a gateway whose patients would be missing in an answer.
 const notCommitted = "no heartbeats committed yet"
@@ -78,7 +83,7 @@ func (n Node) Importing() bool { return strings.HasPrefix(n.Health, importing) }
 func (s *sightings) gateway(g config.Gateway, suspended string) Node {
 	n := Node{Path: config.RoleGateway + "/" + g.ID, Role: config.RoleGateway, Health: "not attached to " + g.Server, Committed: s.about[committed+g.ID]}
 	if server, ok := s.attached[g.ID]; ok {
-		n.Health, n.Detail, n.Rules = "ok", map[string]string{"attached_to": server}, max(1, number(s.about[wire.RulesKnown+" "+g.ID]))
+		n.Health, n.Detail, n.Rules = "ok", map[string]string{attachedTo: server}, max(1, number(s.about[wire.RulesKnown+" "+g.ID]))
 		if made := s.about[wire.SyntheticPrefix+g.ID]; made != "" {
 			n.Detail["synthetic_patients"] = made
 		}
@@ -88,11 +93,13 @@ func (s *sightings) gateway(g config.Gateway, suspended string) Node {
 		if percent := s.about[wire.ImportingPrefix+g.ID]; percent != "" {
 			n.Health, n.Detail[importedPercent] = importing+", "+percent+" % done", percent
 		}
+		// An import ends by itself; a fault may need the operator.
+		n.Health = cmp.Or(s.about[wire.UnhealthyPrefix+g.ID], n.Health)
 		if pace := new(samples.Pace); json.Unmarshal([]byte(s.about[samples.PacePrefix+g.ID]), pace) == nil {
 			n.CatchingUp = pace
 		}
 	} else if s.away[g.Server] {
-		n.Health = "unknown: " + g.Server + " is unreachable" // it dials only its server; only that one would know
+		n.Health = unknownHealth + g.Server + " is unreachable" // it dials only its server; only that one would know
 	}
 	if rival := s.about[wire.RivalPrefix+g.ID]; rival != "" {
 		n.Health = rivalHealth + ", at " + rival + ", has its identity and was turned away"

@@ -9,11 +9,8 @@ import (
 	"statnet/wire"
 )
 
-// outdatedHealth begins the health of a gateway whose build cannot follow the ledger.
-const outdatedHealth = "too old for the ledger"
-
-// findOutdated sets Newest and TooOld, and marks the gateways that cannot follow the ledger. A
-// server that cannot follow it exits, so for nodes that say nothing themselves the verifiers'
+// findOutdated sets Newest and TooOld, and marks the gateways whose build does not fit the ledger.
+// A server that cannot follow it exits, so for nodes that say nothing themselves the verifiers'
 // reports count.
 func (c *Cluster) findOutdated(reports map[string]string) {
 	c.Newest = fsm.Version
@@ -25,8 +22,12 @@ func (c *Cluster) findOutdated(reports map[string]string) {
 		if n.Rules == 0 && reported || n.Rules != 0 && n.Rules < c.Newest {
 			c.TooOld = append(c.TooOld, n.Path)
 		}
-		if n.Role == config.RoleGateway && n.Health == "ok" && n.Rules < c.Rules {
-			c.Nodes[i].Health = outdatedHealth + ": it records, but neither answers nor commits"
+		switch {
+		case n.Role != config.RoleGateway || n.Health != "ok" || c.Rules == 0:
+		case n.Rules < c.Rules:
+			c.Nodes[i].Health = wire.GatewayTooOld
+		case n.Rules > c.Rules && n.Rules >= fsm.TallyRules: // a released server does not pass the gateway's own report on
+			c.Nodes[i].Health = wire.GatewayTooNew(c.Rules)
 		}
 	}
 }

@@ -12,13 +12,14 @@ import (
 	"statnet/wire"
 )
 
-// TestOlderBuildsAreNamed: before the newest rules begin, older nodes still work. Afterwards an
-// older gateway is not ok, and an older server, which has exited, is known from a verifier's report.
+// TestOlderBuildsAreNamed: before the newest rules begin, older nodes still work and an updated
+// gateway is not ok. Afterwards an older gateway is not ok, and an older server, which has exited,
+// is known from a verifier's report.
 func TestOlderBuildsAreNamed(t *testing.T) {
 	c := &config.Cluster{Verifiers: []config.Verifier{{ID: "v1"}}, Servers: []config.Server{{ID: "s1"}, {ID: "s2"}, {ID: "s3"}},
 		Gateways: []config.Gateway{{ID: "gw-1", Server: "s1"}, {ID: "gw-2", Server: "s1"}}}
 	newest, older := fmt.Sprint(fsm.Version), fmt.Sprint(fsm.Version-1)
-	for _, tt := range []struct{ rules, waits, gateway string }{{older, "they wait", "ok"}, {newest, "", outdatedHealth}} {
+	for _, tt := range []struct{ rules, waits, updated, gateway string }{{older, "they wait", wire.HealthTooNew, "ok"}, {newest, "", "ok", wire.HealthTooOld}} {
 		away := answer{err: errors.New("connection refused")}
 		got := summary(c, map[string]answer{
 			"verifier/v1": says(9, map[string]string{wire.RulesActive: tt.rules, wire.RulesKnown: newest, wire.RulesWait: tt.waits,
@@ -31,8 +32,8 @@ func TestOlderBuildsAreNamed(t *testing.T) {
 		if notes := rows(got).Notes; !slices.ContainsFunc(notes, func(note string) bool { return strings.HasSuffix(note, want) }) {
 			t.Errorf("rules %s: notes %q, want %q", tt.rules, notes, want)
 		}
-		if gw1, gw2 := got.Nodes[4].Health, got.Nodes[5].Health; gw1 != "ok" || !strings.HasPrefix(gw2, tt.gateway) {
-			t.Errorf("rules %s: gateways are %q and %q, want ok and %q", tt.rules, gw1, gw2, tt.gateway)
+		if gw1, gw2 := got.Nodes[4].Health, got.Nodes[5].Health; !strings.HasPrefix(gw1, tt.updated) || !strings.HasPrefix(gw2, tt.gateway) {
+			t.Errorf("rules %s: gateways are %q and %q, want %q and %q", tt.rules, gw1, gw2, tt.updated, tt.gateway)
 		}
 		if remedy := got.remedy(); !strings.HasPrefix(remedy, "install the newest statnet on the machine of s2") {
 			t.Errorf("rules %s: remedy %q, want the update of s2", tt.rules, remedy)

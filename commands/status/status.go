@@ -16,7 +16,6 @@ import (
 	"sync"
 	"time"
 
-	"statnet/chain"
 	"statnet/chain/record"
 	"statnet/chain/samples"
 	"statnet/config"
@@ -35,7 +34,8 @@ const askTimeout = 3 * time.Second
 type Node struct {
 	Path       string            `json:"node"`
 	Role       string            `json:"role"`
-	Health     string            `json:"health"` // "ok", "unreachable" or what is wrong
+	Health     string            `json:"health"`           // "ok", "unreachable" or what is wrong
+	Remedy     string            `json:"remedy,omitempty"` // what to do, unless Health is "ok"
 	Version    string            `json:"version,omitempty"`
 	Committed  string            `json:"committed,omitempty"` // gateways: end of the newest epoch that verifiers accepted, "never"
 	LedgerSize uint64            `json:"ledger_size,omitempty"`
@@ -75,8 +75,9 @@ func (c *Cluster) Healthy() bool {
 // answer is what a node says of itself, or why it said nothing.
 type answer struct {
 	wire.NodeStatus
-	err error
-	at  string // where it was asked
+	err      error
+	at       string // where it was asked
+	received time.Time
 }
 
 // ask asks every node that listens, all at once, and then those that it has learnt of.
@@ -112,7 +113,7 @@ func hear(ctx context.Context, d *wire.Dialer, c *config.Cluster, answers map[st
 			} else {
 				a.NodeStatus, a.err = d.Server(l.ID).Status(ctx)
 			}
-			a.Role = l.Role
+			a.Role, a.received = l.Role, time.Now()
 			mu.Lock()
 			defer mu.Unlock()
 			answers[l.Path()] = a
@@ -144,6 +145,7 @@ func summary(c *config.Cluster, answers map[string]answer) *Cluster {
 		}
 	}
 	out.findOutdated(seen.about)
+	out.markWrongClocks(answers)
 	return out
 }
 
@@ -212,36 +214,6 @@ func (c *Cluster) ailing() string {
 	return strings.Join(list, ", ")
 }
 
-// remedy is what to type first: verifiers and servers before the gateways that
-// need them.
-func (c *Cluster) remedy() string {
-	i := slices.IndexFunc(c.Nodes, func(n Node) bool { return n.Health != "ok" })
-	if i < 0 {
-		return ""
-	}
-	role, id, _ := strings.Cut(c.Nodes[i].Path, "/")
-	switch health := c.Nodes[i].Health; {
-	case strings.HasPrefix(health, suspendedHealth):
-		return "docs/operating.md says how " + id + " comes back: What to do when"
-	case strings.HasPrefix(health, rivalHealth):
-		return "end the second machine, or give it an identity of its own: statnet token create, then statnet enroll TOKEN"
-	case c.Nodes[i].Importing():
-		return "wait for the import of " + id + " to complete, then run statnet status again"
-	case health == notCommitted:
-		return "wait some minutes; if it stays so, see that node.yaml of " + id + " names its patches, and that they are worn"
-	case strings.HasPrefix(health, chain.Updating):
-		return "install the newest statnet on every machine; rules of the ledger begin by themselves then"
-	case strings.HasPrefix(health, outdatedHealth), health == unreachable && slices.Contains(c.TooOld, c.Nodes[i].Path):
-		return "install the newest statnet on the machine of " + id + ", and start it again"
-	case strings.HasPrefix(health, chain.DiskNearlyFull):
-		return "make room on the machine of " + id + "; blob_quota and keep_blobs in its node.yaml"
-	}
-	if c.beside != "" {
-		return fmt.Sprintf("statnet %s --config %s", role, filepath.Join(c.beside, id, "node.yaml"))
-	}
-	return fmt.Sprintf("on the machine of %s: sudo systemctl start statnet-%s; if it runs: journalctl -u statnet-%s", id, role, role)
-}
-
 // trial is the folder of a cluster that init has written for one machine, without services; "" for
 // others: what is left there of nodes that run elsewhere must not be started.
 func trial(n *node.Node) string {
@@ -270,6 +242,9 @@ func rows(c *Cluster) cli.Rows {
 			detail = append(detail, "committed="+n.Committed)
 		}
 		slices.Sort(detail)
+		if n.Remedy != "" {
+			detail = append(detail, "next: "+n.Remedy)
+		}
 		health := n.Health
 		if n.CatchingUp != nil && health == "ok" {
 			health = n.CatchingUp.String()

@@ -54,6 +54,9 @@ type Clock struct {
 	read    bool      // since the start, not only from the file; guarded by mu
 	written time.Time // what the file holds; guarded by mu
 	sure    bool      // see Trusted; guarded by mu
+
+	observed   time.Time // see Observe, zero for none; guarded by mu
+	observedAt time.Time // when, with its monotonic part; guarded by mu
 }
 
 // Open reads the last ledger time of dir; "" keeps none. A file that cannot be
@@ -86,7 +89,7 @@ func (c *Clock) Follow(l Ledger) {
 
 // synced asks the kernel.
 func synced() bool {
-	ok, _ := host.ClockSynchronised() // false with an error
+	ok, _ := host.ClockSynchronised() // false with an error, which a node logs when it starts
 	return ok
 }
 

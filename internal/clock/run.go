@@ -61,6 +61,9 @@ func (w *watch) compare(ms int64) {
 	// pause: they say nothing about now. Nor does the first one.
 	fresh := (time.Since(w.at) - passed).Abs() < strict
 	w.compared, w.at = ms, time.Now()
+	if fresh {
+		w.clock.Observe(time.UnixMilli(ms))
+	}
 	ahead := w.clock.Machine().Sub(time.UnixMilli(ms))
 	if ahead >= -off && (ahead <= off || !fresh) {
 		return

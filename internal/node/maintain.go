@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"time"
 
+	"statnet/config"
+	"statnet/internal/host"
 	"statnet/internal/metrics"
 	"statnet/internal/nodeconfig"
 )
@@ -41,6 +43,9 @@ func (n *Node) Maintain(collect func() []metrics.Sample) error {
 	c.reloaded.Store(time.Now().Unix())
 	c.reloadOK.Store(true)
 	n.maintenance = c
+	for _, err := range host.CheckProbes(n.Config.DataDir, n.Config.Role == config.RoleGateway) {
+		n.Log.Warn("a check of this machine does not work", "err", err)
+	}
 	if n.Config.Metrics != "" {
 		lis, err := metrics.Listen(n.Config.Metrics)
 		if err != nil {
@@ -99,6 +104,7 @@ func (n *Node) samples() []metrics.Sample {
 	return []metrics.Sample{
 		{Name: "certificate_expires_seconds", Help: "when this node's certificate ends, Unix time", Value: float64(n.Credentials.Expires().Unix())},
 		{Name: "certificate_renew_seconds", Help: "when it should be renewed, Unix time", Value: float64(n.Credentials.RenewAt().Unix())},
+		{Name: "clock_offset_seconds", Help: "how far this machine's clock is known to be ahead of the cluster's time; negative if behind", Value: n.Clock.Offset().Seconds()},
 		{Name: "config_loaded_seconds", Help: "when the configuration in force was read, Unix time", Value: float64(n.maintenance.reloaded.Load())},
 		{Name: "config_ok", Help: "0 if node.yaml was found wrong on the last SIGHUP: the one before is in force", Value: metrics.Bool(n.maintenance.reloadOK.Load())},
 	}

@@ -228,7 +228,9 @@ func (c *committer) useKeys(ctx context.Context) (ok bool, err error) {
 	if manifest == c.keys {
 		return true, nil
 	}
-	if err := c.g.LoadKeys(ctx, manifest); err != nil {
+	err = c.g.LoadKeys(ctx, manifest)
+	c.g.setbacks.noProvingKeys.Store(err != nil)
+	if err != nil {
 		c.log.Warn("no keys for proofs yet, will try again", "err", err)
 		return false, ctx.Err()
 	}

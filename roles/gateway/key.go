@@ -140,7 +140,9 @@ func (g *Gateway) prepareKeys(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if _, err := g.Keys.Cipher(ctx, k); err == nil {
+		_, err = g.Keys.Cipher(ctx, k)
+		g.setbacks.noCollectiveKey.Store(err != nil)
+		if err == nil {
 			have, wait = k.Generation, 0
 			g.Config.Log.Info("collective key ready", "key_epoch", k.Generation)
 		} else if !pause(ctx, &wait) {

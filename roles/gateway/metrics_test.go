@@ -33,7 +33,7 @@ func TestMetrics(t *testing.T) {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		want := map[string]float64{"ledger_size": float64(len(w.ledger.l.Leaves)), "link_up": 1, "beats_stored_total": 1, "beats_late_total": 2,
+		want := map[string]float64{"ledger_size": float64(len(w.ledger.l.Leaves)), "healthy": 1, "link_up": 1, "beats_stored_total": 1, "beats_late_total": 2,
 			"committed_through_seconds": 0, "samples_open": 3}
 		if got := figures(w.Gateway); !maps.Equal(got, want) {
 			t.Errorf("figures = %v, want %v", got, want)
@@ -41,14 +41,15 @@ func TestMetrics(t *testing.T) {
 		w.vote(t, record.CodeValid)
 		w.link.down.Store(true)
 		pass(time.Second)
+		want["healthy"] = 0
 		want["ledger_size"]++ // the BATCH
 		want["link_up"], want["committed_through_seconds"], want["samples_open"] = 0, (firstEpoch+3)*300, 0
 		if got := figures(w.Gateway); !maps.Equal(got, want) {
 			t.Errorf("figures after the BATCH = %v, want %v", got, want)
 		}
 	})
-	if got := figures(newWorld(t).Gateway); len(got) != 4 {
-		t.Errorf("figures of a cluster without proofs = %v, want the first four", got)
+	if got := figures(newWorld(t).Gateway); len(got) != 5 {
+		t.Errorf("figures of a cluster without proofs = %v, want the first five", got)
 	}
 }
 

@@ -38,7 +38,7 @@ func Open(n *node.Node) (g *Gateway, err error) {
 			err = errors.Join(err, release())
 		}
 	}()
-	link, err := dialLink(n, follower.Checkpoint, func(t Task) { g.Take(t) }, func() wire.Import { return g.importProgress() })
+	link, err := dialLink(n, follower.Checkpoint, func(t Task) { g.Take(t) }, func() wire.Import { return g.importProgress() }, func() string { return g.fault() })
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func synthetic(patches []config.Patch) (n uint32) {
 	return n
 }
 
-func dialLink(n *node.Node, checkpoint func() []byte, take func(Task), importing func() wire.Import) (*wire.Link, error) {
+func dialLink(n *node.Node, checkpoint func() []byte, take func(Task), importing func() wire.Import, fault func() string) (*wire.Link, error) {
 	own, ok := n.Live().Gateway(n.Config.ID)
 	if !ok {
 		return nil, fmt.Errorf("gateway %s is not in the roster", n.Config.ID)
@@ -99,7 +99,8 @@ func dialLink(n *node.Node, checkpoint func() []byte, take func(Task), importing
 	}
 	return wire.DialLink(wire.LinkConfig{
 		Credentials: n.Credentials, Server: home.ID, Address: home.Address, Log: n.Log, Checkpoint: checkpoint,
-		Rules: fsm.Version, Machine: host.Machine(n.Config.DataDir), Synthetic: synthetic(n.Config.Patches), Import: importing,
+		Rules: fsm.Version, Synthetic: synthetic(n.Config.Patches), Import: importing,
+		Machine: host.LegacyMachine(n.Config.DataDir), Hardware: host.Machine(n.Config.DataDir), Fault: fault, OnServerTime: n.Clock.Observe,
 		OnTask: func(t wire.Task) {
 			if len(t.QueryID) == 32 {
 				take(Task{QueryID: [32]byte(t.QueryID), Ticket: t.Ticket, Deadline: t.Deadline})

@@ -11,16 +11,18 @@ import (
 
 // metrics is what this server shows its operator's monitoring.
 func (s *Server) metrics() []metrics.Sample {
-	var size, generation uint64
+	var size, rules, generation uint64
 	var open int
 	var gateways []config.Gateway
 	s.Ledger.View(func(l *fsm.State) {
-		size, open, gateways = l.Size(), len(l.OpenQueries()), l.Cluster().Gateways
+		size, rules, open, gateways = l.Size(), l.Rules(), len(l.OpenQueries()), l.Cluster().Gateways
 		if k, ok := l.CurrentKey(); ok {
 			generation = k.Generation
 		}
 	})
+	health, _ := s.health()
 	out := []metrics.Sample{
+		{Name: "healthy", Help: "1 if this node finds nothing wrong with itself: else statnet status says what", Value: metrics.Bool(health == "ok")},
 		{Name: "ledger_size", Help: "records of the ledger that this node has checked", Value: float64(size)},
 		{Name: "open_queries", Help: "questions that are not closed", Value: float64(open)},
 		{Name: "key_epoch", Help: "key generation in force on the ledger, 0 for none", Value: float64(generation)},
@@ -37,6 +39,11 @@ func (s *Server) metrics() []metrics.Sample {
 				metrics.Sample{Name: "gateway_rival", Help: "1 if a second machine wanted to run as the gateway lately", Label: "gateway", Of: g.ID,
 					Value: metrics.Bool(s.Links.Rival(g.ID) != "")})
 		}
+	}
+	for _, id := range attached {
+		g, ok := s.Links.Gateway(id)
+		out = append(out, metrics.Sample{Name: "gateway_healthy", Help: "1 if the attached gateway can record and answer: else statnet status says why not", Label: "gateway", Of: id,
+			Value: metrics.Bool(ok && g.Fault == "" && !g.Import.Running && uint64(g.Rules) >= rules)})
 	}
 	return out
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/chain/fsm"
 	"statnet/crypto/he"
 	"statnet/internal/cli"
 	"statnet/internal/provision"
@@ -16,6 +17,14 @@ import (
 	"statnet/test/wardtest"
 	"statnet/wire"
 )
+
+// reporting has a gateway with a fault, a healthy one, and one that is too old.
+type reporting struct{ Links }
+
+// Gateway implements Links.
+func (reporting) Gateway(id string) (wire.AttachedGateway, bool) {
+	return map[string]wire.AttachedGateway{"gw-1": {Rules: fsm.Version, Fault: "wrong clock"}, "gw-2": {Rules: fsm.Version}, "gw-3": {Rules: 1}}[id], true
+}
 
 // TestStatus: an operator sees what is missing, and how long the key lasts.
 func TestStatus(t *testing.T) {
@@ -42,6 +51,7 @@ func TestStatus(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+			w.Links = reporting{w.Links}
 			st, err := w.status(t.Context())
 			if err != nil || st.Health != tt.health || st.Path != "server/s2" || st.LedgerSize != w.ledger.State.Size() || len(st.Attached) != 3 {
 				t.Errorf("status = %+v, %v, want %q", st, err, tt.health)
@@ -49,20 +59,24 @@ func TestStatus(t *testing.T) {
 			if left := st.Detail["openings_left_here"]; tt.held == 1 && (left != fmt.Sprint(he.MaxOpenings-1) || st.Detail["key_epoch"] != "2") {
 				t.Errorf("detail = %v, want all openings of key 2 but one", st.Detail)
 			}
+			if got := st.Detail["unhealthy gw-1"]; got != "wrong clock" {
+				t.Errorf("fault of gw-1 = %q, want what it has reported", got)
+			}
 			got := map[string]float64{}
 			for _, s := range w.metrics() {
 				got[s.Name+s.Of] = s.Value
 			}
 			want := map[string]float64{"ledger_size": float64(w.ledger.State.Size()), "open_queries": 0, "key_epoch": tt.key, "key_part_held": tt.held,
-				"openings_left": he.MaxOpenings - tt.held, "link_upgw-2": 1, "gateway_rivalgw-2": 0} // gw-1 and gw-3 belong to others
+				"openings_left": he.MaxOpenings - tt.held, "link_upgw-2": 1, "gateway_rivalgw-2": 0, // gw-1 and gw-3 belong to others
+				"healthy": tt.held, "gateway_healthygw-1": 0, "gateway_healthygw-2": 1, "gateway_healthygw-3": 0}
 			if fmt.Sprint(got) != fmt.Sprint(want) {
 				t.Errorf("metrics = %v, want %v", got, want)
 			}
 			if err := w.Vault.Close(); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := w.status(t.Context()); (err != nil) != (tt.held == 1) {
-				t.Errorf("status without the vault: %v", err)
+			if st, err := w.status(t.Context()); err != nil || st.Health == "ok" {
+				t.Errorf("status without the vault = %q, %v; want what is wrong", st.Health, err)
 			}
 			for _, s := range w.metrics() {
 				if s.Name == "openings_left" {

@@ -112,6 +112,8 @@ type Server struct {
 	// CatchUp waits until Ledger has what an honest verifier has now; nil: it has.
 	CatchUp func(ctx context.Context) error
 
+	clockFault func() string // see clock.Clock.Fault; may be nil
+
 	index   int // 1..n in roster order
 	ready   sync.Once
 	forked  chan error    // a gateway has seen another ledger; Run ends

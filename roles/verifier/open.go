@@ -90,6 +90,7 @@ func open(n *node.Node, api, raft net.Listener, o options) (*Verifier, error) {
 	v := &Verifier{
 		ID: n.Config.ID, Cluster: n.Cluster, Origin: n.Origin, Signer: n.Key, Ledger: ledger,
 		Waits: ledger.Waits(), Peers: p, HE: n.HE, Proofs: n.Proofs, Index: index, Answers: handed, KeepAnswers: keepAnswers(n.Config), Now: n.Clock.Now, Log: n.Log, Dir: n.Config.DataDir,
+		clockFault: n.Clock.Fault,
 	}
 	s := wire.NewServer(n.Credentials, n.Log, n.Known, wire.WithErrors(node.WireError), wire.WithCallers(v.noteCaller))
 	own := service{ledger, n.Proofs, v}

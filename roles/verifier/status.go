@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/chain/samples"
@@ -19,20 +20,35 @@ import (
 	"statnet/wire"
 )
 
+// health returns "ok" or what is wrong with this verifier, apart from an upgrade that is due. See
+// [wire.NodeStatus.Serving] for serving.
+func (v *Verifier) health(st chain.Status) (health string, serving bool) {
+	switch {
+	case st.Diverged != "":
+		return "diverged: " + st.Diverged, false
+	case st.Halted != "":
+		return "halted: " + st.Halted, false
+	case st.Waits != "":
+		return st.Updating, false
+	case st.Leader == "":
+		return "no leader", false
+	case st.Full != "":
+		return st.Full, false
+	case st.Restoring:
+		return chain.Restoring, true
+	}
+	if v.clockFault != nil {
+		if fault := v.clockFault(); fault != "" {
+			return fault, true
+		}
+	}
+	return "ok", false
+}
+
 // status is what this verifier tells operators.
 func (v *Verifier) status(ctx context.Context) (wire.NodeStatus, error) {
 	st := v.Ledger.Status()
-	health := "ok"
-	switch {
-	case st.Diverged != "":
-		health = "diverged: " + st.Diverged
-	case st.Waits != "":
-		health = st.Updating
-	case st.Leader == "":
-		health = "no leader"
-	case st.Full != "":
-		health = st.Full
-	}
+	health, serving := v.health(st)
 	detail := map[string]string{wire.RulesKnown: fmt.Sprint(fsm.Version), wire.RulesWait: st.Waits, "cosigned": fmt.Sprint(st.Cosigned), "leader": st.Leader, "proof_system": record.ProofNone}
 	v.Ledger.View(func(s *fsm.State) {
 		detail[wire.RulesActive] = fmt.Sprint(s.Rules())
@@ -53,7 +69,7 @@ func (v *Verifier) status(ctx context.Context) (wire.NodeStatus, error) {
 	v.catchingUp(detail)
 	out := wire.NodeStatus{
 		Path: v.Signer.Path(), Role: record.RoleVerifier, Version: cli.Version(), Health: health,
-		LedgerSize: st.Size, Root: st.Root[:], RaftState: st.Raft, Detail: detail,
+		LedgerSize: st.Size, Root: st.Root[:], RaftState: st.Raft, Detail: detail, ClockMS: time.Now().UnixMilli(), Serving: serving,
 	}
 	v.reportUpgrade(ctx, &out)
 	return out, nil
@@ -125,7 +141,9 @@ func (v *Verifier) metrics() []metrics.Sample {
 			suspended[g.ID] = out && !g.Removed
 		}
 	})
+	health, _ := v.health(m.Status)
 	out := []metrics.Sample{
+		{Name: "healthy", Help: "1 if this node finds nothing wrong with itself: else statnet status says what", Value: metrics.Bool(health == "ok" && !v.upgradeDue())},
 		{Name: "ledger_size", Help: "records of the ledger that this node has checked", Value: float64(m.Size)},
 		{Name: "ledger_cosigned_size", Help: "records under the newest checkpoint that a quorum has signed", Value: float64(m.Cosigned)},
 		{Name: "ledger_signed_size", Help: "records under the newest checkpoint that this verifier has signed", Value: float64(m.Signed)},

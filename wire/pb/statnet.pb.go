@@ -817,6 +817,7 @@ type AttachRequest struct {
 	//	*AttachRequest_Failed
 	//	*AttachRequest_Patches
 	//	*AttachRequest_Import
+	//	*AttachRequest_Health
 	Message       isAttachRequest_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -895,6 +896,15 @@ func (x *AttachRequest) GetImport() *Import {
 	return nil
 }
 
+func (x *AttachRequest) GetHealth() *Health {
+	if x != nil {
+		if x, ok := x.Message.(*AttachRequest_Health); ok {
+			return x.Health
+		}
+	}
+	return nil
+}
+
 type isAttachRequest_Message interface {
 	isAttachRequest_Message()
 }
@@ -915,6 +925,10 @@ type AttachRequest_Import struct {
 	Import *Import `protobuf:"bytes,5,opt,name=import,proto3,oneof"` // likewise
 }
 
+type AttachRequest_Health struct {
+	Health *Health `protobuf:"bytes,6,opt,name=health,proto3,oneof"` // only to a server whose Welcome has its time
+}
+
 func (*AttachRequest_Hello) isAttachRequest_Message() {}
 
 func (*AttachRequest_Failed) isAttachRequest_Message() {}
@@ -923,6 +937,8 @@ func (*AttachRequest_Patches) isAttachRequest_Message() {}
 
 func (*AttachRequest_Import) isAttachRequest_Message() {}
 
+func (*AttachRequest_Health) isAttachRequest_Message() {}
+
 type AttachResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Message:
@@ -930,6 +946,7 @@ type AttachResponse struct {
 	//	*AttachResponse_Welcome
 	//	*AttachResponse_Task
 	//	*AttachResponse_Drain
+	//	*AttachResponse_Time
 	Message       isAttachResponse_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -999,6 +1016,15 @@ func (x *AttachResponse) GetDrain() *Drain {
 	return nil
 }
 
+func (x *AttachResponse) GetTime() *ServerTime {
+	if x != nil {
+		if x, ok := x.Message.(*AttachResponse_Time); ok {
+			return x.Time
+		}
+	}
+	return nil
+}
+
 type isAttachResponse_Message interface {
 	isAttachResponse_Message()
 }
@@ -1015,11 +1041,17 @@ type AttachResponse_Drain struct {
 	Drain *Drain `protobuf:"bytes,5,opt,name=drain,proto3,oneof"`
 }
 
+type AttachResponse_Time struct {
+	Time *ServerTime `protobuf:"bytes,6,opt,name=time,proto3,oneof"` // answers a Health
+}
+
 func (*AttachResponse_Welcome) isAttachResponse_Message() {}
 
 func (*AttachResponse_Task) isAttachResponse_Message() {}
 
 func (*AttachResponse_Drain) isAttachResponse_Message() {}
+
+func (*AttachResponse_Time) isAttachResponse_Message() {}
 
 // Hello opens the stream. rules are the newest rules of the ledger that the gateway's build
 // knows; builds before rules 2 say nothing. machine tells two machines with one identity
@@ -1032,6 +1064,8 @@ type Hello struct {
 	Machine        []byte                 `protobuf:"bytes,5,opt,name=machine,proto3" json:"machine,omitempty"`
 	Synthetic      uint32                 `protobuf:"varint,6,opt,name=synthetic,proto3" json:"synthetic,omitempty"`
 	Import         *Import                `protobuf:"bytes,7,opt,name=import,proto3" json:"import,omitempty"`
+	Health         *Health                `protobuf:"bytes,8,opt,name=health,proto3" json:"health,omitempty"`
+	Hardware       []byte                 `protobuf:"bytes,9,opt,name=hardware,proto3" json:"hardware,omitempty"` // replaces machine, which is the same on all machines under the systemd units
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1108,6 +1142,109 @@ func (x *Hello) GetImport() *Import {
 	return nil
 }
 
+func (x *Hello) GetHealth() *Health {
+	if x != nil {
+		return x.Health
+	}
+	return nil
+}
+
+func (x *Hello) GetHardware() []byte {
+	if x != nil {
+		return x.Hardware
+	}
+	return nil
+}
+
+// Health says why a gateway cannot record or answer; fault is empty if it can.
+type Health struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Fault         string                 `protobuf:"bytes,1,opt,name=fault,proto3" json:"fault,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Health) Reset() {
+	*x = Health{}
+	mi := &file_statnet_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Health) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Health) ProtoMessage() {}
+
+func (x *Health) ProtoReflect() protoreflect.Message {
+	mi := &file_statnet_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Health.ProtoReflect.Descriptor instead.
+func (*Health) Descriptor() ([]byte, []int) {
+	return file_statnet_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *Health) GetFault() string {
+	if x != nil {
+		return x.Fault
+	}
+	return ""
+}
+
+type ServerTime struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UnixMs        int64                  `protobuf:"varint,1,opt,name=unix_ms,json=unixMs,proto3" json:"unix_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ServerTime) Reset() {
+	*x = ServerTime{}
+	mi := &file_statnet_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ServerTime) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ServerTime) ProtoMessage() {}
+
+func (x *ServerTime) ProtoReflect() protoreflect.Message {
+	mi := &file_statnet_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ServerTime.ProtoReflect.Descriptor instead.
+func (*ServerTime) Descriptor() ([]byte, []int) {
+	return file_statnet_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *ServerTime) GetUnixMs() int64 {
+	if x != nil {
+		return x.UnixMs
+	}
+	return 0
+}
+
 // Import is the progress of a gateway that reads recordings or generates a synthetic history.
 type Import struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1119,7 +1256,7 @@ type Import struct {
 
 func (x *Import) Reset() {
 	*x = Import{}
-	mi := &file_statnet_proto_msgTypes[18]
+	mi := &file_statnet_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1131,7 +1268,7 @@ func (x *Import) String() string {
 func (*Import) ProtoMessage() {}
 
 func (x *Import) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[18]
+	mi := &file_statnet_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1144,7 +1281,7 @@ func (x *Import) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Import.ProtoReflect.Descriptor instead.
 func (*Import) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{18}
+	return file_statnet_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Import) GetRunning() bool {
@@ -1172,7 +1309,7 @@ type Patches struct {
 
 func (x *Patches) Reset() {
 	*x = Patches{}
-	mi := &file_statnet_proto_msgTypes[19]
+	mi := &file_statnet_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1184,7 +1321,7 @@ func (x *Patches) String() string {
 func (*Patches) ProtoMessage() {}
 
 func (x *Patches) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[19]
+	mi := &file_statnet_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1197,7 +1334,7 @@ func (x *Patches) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Patches.ProtoReflect.Descriptor instead.
 func (*Patches) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{19}
+	return file_statnet_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Patches) GetSealed() []*SealedPatches {
@@ -1217,7 +1354,7 @@ type SealedPatches struct {
 
 func (x *SealedPatches) Reset() {
 	*x = SealedPatches{}
-	mi := &file_statnet_proto_msgTypes[20]
+	mi := &file_statnet_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1229,7 +1366,7 @@ func (x *SealedPatches) String() string {
 func (*SealedPatches) ProtoMessage() {}
 
 func (x *SealedPatches) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[20]
+	mi := &file_statnet_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1242,7 +1379,7 @@ func (x *SealedPatches) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealedPatches.ProtoReflect.Descriptor instead.
 func (*SealedPatches) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{20}
+	return file_statnet_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *SealedPatches) GetReader() string {
@@ -1268,13 +1405,14 @@ type Welcome struct {
 	Tasks         []*Task                `protobuf:"bytes,5,rep,name=tasks,proto3" json:"tasks,omitempty"`
 	Patches       bool                   `protobuf:"varint,6,opt,name=patches,proto3" json:"patches,omitempty"`
 	Imports       bool                   `protobuf:"varint,7,opt,name=imports,proto3" json:"imports,omitempty"`
+	Time          *ServerTime            `protobuf:"bytes,8,opt,name=time,proto3" json:"time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_statnet_proto_msgTypes[21]
+	mi := &file_statnet_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1286,7 +1424,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[21]
+	mi := &file_statnet_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1299,7 +1437,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{21}
+	return file_statnet_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Welcome) GetProtocol() uint32 {
@@ -1344,6 +1482,13 @@ func (x *Welcome) GetImports() bool {
 	return false
 }
 
+func (x *Welcome) GetTime() *ServerTime {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
 type Task struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	QueryId        []byte                 `protobuf:"bytes,1,opt,name=query_id,json=queryId,proto3" json:"query_id,omitempty"`
@@ -1355,7 +1500,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_statnet_proto_msgTypes[22]
+	mi := &file_statnet_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1367,7 +1512,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[22]
+	mi := &file_statnet_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1380,7 +1525,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{22}
+	return file_statnet_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Task) GetQueryId() []byte {
@@ -1412,7 +1557,7 @@ type Drain struct {
 
 func (x *Drain) Reset() {
 	*x = Drain{}
-	mi := &file_statnet_proto_msgTypes[23]
+	mi := &file_statnet_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1424,7 +1569,7 @@ func (x *Drain) String() string {
 func (*Drain) ProtoMessage() {}
 
 func (x *Drain) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[23]
+	mi := &file_statnet_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1437,7 +1582,7 @@ func (x *Drain) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Drain.ProtoReflect.Descriptor instead.
 func (*Drain) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{23}
+	return file_statnet_proto_rawDescGZIP(), []int{25}
 }
 
 // DealRequest hands the members of a sub-key set their common seed. The
@@ -1453,7 +1598,7 @@ type DealRequest struct {
 
 func (x *DealRequest) Reset() {
 	*x = DealRequest{}
-	mi := &file_statnet_proto_msgTypes[24]
+	mi := &file_statnet_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1465,7 +1610,7 @@ func (x *DealRequest) String() string {
 func (*DealRequest) ProtoMessage() {}
 
 func (x *DealRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[24]
+	mi := &file_statnet_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1478,7 +1623,7 @@ func (x *DealRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DealRequest.ProtoReflect.Descriptor instead.
 func (*DealRequest) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{24}
+	return file_statnet_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DealRequest) GetEpoch() uint64 {
@@ -1512,7 +1657,7 @@ type CeremonyFile struct {
 
 func (x *CeremonyFile) Reset() {
 	*x = CeremonyFile{}
-	mi := &file_statnet_proto_msgTypes[25]
+	mi := &file_statnet_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1524,7 +1669,7 @@ func (x *CeremonyFile) String() string {
 func (*CeremonyFile) ProtoMessage() {}
 
 func (x *CeremonyFile) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[25]
+	mi := &file_statnet_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1537,7 +1682,7 @@ func (x *CeremonyFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CeremonyFile.ProtoReflect.Descriptor instead.
 func (*CeremonyFile) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{25}
+	return file_statnet_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *CeremonyFile) GetName() string {
@@ -1565,7 +1710,7 @@ type TurnRequest struct {
 
 func (x *TurnRequest) Reset() {
 	*x = TurnRequest{}
-	mi := &file_statnet_proto_msgTypes[26]
+	mi := &file_statnet_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1577,7 +1722,7 @@ func (x *TurnRequest) String() string {
 func (*TurnRequest) ProtoMessage() {}
 
 func (x *TurnRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[26]
+	mi := &file_statnet_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1735,7 @@ func (x *TurnRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnRequest.ProtoReflect.Descriptor instead.
 func (*TurnRequest) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{26}
+	return file_statnet_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *TurnRequest) GetTranscript() []byte {
@@ -1621,7 +1766,7 @@ type TurnResponse struct {
 
 func (x *TurnResponse) Reset() {
 	*x = TurnResponse{}
-	mi := &file_statnet_proto_msgTypes[27]
+	mi := &file_statnet_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1633,7 +1778,7 @@ func (x *TurnResponse) String() string {
 func (*TurnResponse) ProtoMessage() {}
 
 func (x *TurnResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[27]
+	mi := &file_statnet_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1646,7 +1791,7 @@ func (x *TurnResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TurnResponse.ProtoReflect.Descriptor instead.
 func (*TurnResponse) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{27}
+	return file_statnet_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TurnResponse) GetMissing() [][]byte {
@@ -1681,7 +1826,7 @@ type ApproveRequest struct {
 
 func (x *ApproveRequest) Reset() {
 	*x = ApproveRequest{}
-	mi := &file_statnet_proto_msgTypes[28]
+	mi := &file_statnet_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1693,7 +1838,7 @@ func (x *ApproveRequest) String() string {
 func (*ApproveRequest) ProtoMessage() {}
 
 func (x *ApproveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[28]
+	mi := &file_statnet_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1706,7 +1851,7 @@ func (x *ApproveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveRequest.ProtoReflect.Descriptor instead.
 func (*ApproveRequest) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{28}
+	return file_statnet_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ApproveRequest) GetBody() []byte {
@@ -1733,7 +1878,7 @@ type ApproveResponse struct {
 
 func (x *ApproveResponse) Reset() {
 	*x = ApproveResponse{}
-	mi := &file_statnet_proto_msgTypes[29]
+	mi := &file_statnet_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1745,7 +1890,7 @@ func (x *ApproveResponse) String() string {
 func (*ApproveResponse) ProtoMessage() {}
 
 func (x *ApproveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[29]
+	mi := &file_statnet_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1758,7 +1903,7 @@ func (x *ApproveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveResponse.ProtoReflect.Descriptor instead.
 func (*ApproveResponse) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{29}
+	return file_statnet_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ApproveResponse) GetMissing() [][]byte {
@@ -1784,7 +1929,7 @@ type GetPatchesResponse struct {
 
 func (x *GetPatchesResponse) Reset() {
 	*x = GetPatchesResponse{}
-	mi := &file_statnet_proto_msgTypes[30]
+	mi := &file_statnet_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1796,7 +1941,7 @@ func (x *GetPatchesResponse) String() string {
 func (*GetPatchesResponse) ProtoMessage() {}
 
 func (x *GetPatchesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[30]
+	mi := &file_statnet_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1809,7 +1954,7 @@ func (x *GetPatchesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPatchesResponse.ProtoReflect.Descriptor instead.
 func (*GetPatchesResponse) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{30}
+	return file_statnet_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GetPatchesResponse) GetGateways() []*GatewayPatches {
@@ -1829,7 +1974,7 @@ type GatewayPatches struct {
 
 func (x *GatewayPatches) Reset() {
 	*x = GatewayPatches{}
-	mi := &file_statnet_proto_msgTypes[31]
+	mi := &file_statnet_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1841,7 +1986,7 @@ func (x *GatewayPatches) String() string {
 func (*GatewayPatches) ProtoMessage() {}
 
 func (x *GatewayPatches) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[31]
+	mi := &file_statnet_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1854,7 +1999,7 @@ func (x *GatewayPatches) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GatewayPatches.ProtoReflect.Descriptor instead.
 func (*GatewayPatches) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{31}
+	return file_statnet_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GatewayPatches) GetGateway() string {
@@ -1881,13 +2026,14 @@ type StatusServiceGetResponse struct {
 	RaftState     string                 `protobuf:"bytes,6,opt,name=raft_state,json=raftState,proto3" json:"raft_state,omitempty"`
 	Attached      []string               `protobuf:"bytes,7,rep,name=attached,proto3" json:"attached,omitempty"`
 	Detail        map[string]string      `protobuf:"bytes,8,rep,name=detail,proto3" json:"detail,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	ClockUnixMs   int64                  `protobuf:"varint,9,opt,name=clock_unix_ms,json=clockUnixMs,proto3" json:"clock_unix_ms,omitempty"` // of the machine; 0 from older builds
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatusServiceGetResponse) Reset() {
 	*x = StatusServiceGetResponse{}
-	mi := &file_statnet_proto_msgTypes[32]
+	mi := &file_statnet_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1899,7 +2045,7 @@ func (x *StatusServiceGetResponse) String() string {
 func (*StatusServiceGetResponse) ProtoMessage() {}
 
 func (x *StatusServiceGetResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[32]
+	mi := &file_statnet_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1912,7 +2058,7 @@ func (x *StatusServiceGetResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusServiceGetResponse.ProtoReflect.Descriptor instead.
 func (*StatusServiceGetResponse) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{32}
+	return file_statnet_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *StatusServiceGetResponse) GetPath() string {
@@ -1971,6 +2117,13 @@ func (x *StatusServiceGetResponse) GetDetail() map[string]string {
 	return nil
 }
 
+func (x *StatusServiceGetResponse) GetClockUnixMs() int64 {
+	if x != nil {
+		return x.ClockUnixMs
+	}
+	return 0
+}
+
 // EnrolRequest names a token without its secret; proof is the HMAC that only
 // its owner can make, on this connection, for this request and key. join is what
 // the newcomer says of itself (wire.JoinRequest), join_proof the same for that.
@@ -1988,7 +2141,7 @@ type EnrolRequest struct {
 
 func (x *EnrolRequest) Reset() {
 	*x = EnrolRequest{}
-	mi := &file_statnet_proto_msgTypes[33]
+	mi := &file_statnet_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2000,7 +2153,7 @@ func (x *EnrolRequest) String() string {
 func (*EnrolRequest) ProtoMessage() {}
 
 func (x *EnrolRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[33]
+	mi := &file_statnet_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2013,7 +2166,7 @@ func (x *EnrolRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolRequest.ProtoReflect.Descriptor instead.
 func (*EnrolRequest) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{33}
+	return file_statnet_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *EnrolRequest) GetToken() string {
@@ -2076,7 +2229,7 @@ type EnrolResponse struct {
 
 func (x *EnrolResponse) Reset() {
 	*x = EnrolResponse{}
-	mi := &file_statnet_proto_msgTypes[34]
+	mi := &file_statnet_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2088,7 +2241,7 @@ func (x *EnrolResponse) String() string {
 func (*EnrolResponse) ProtoMessage() {}
 
 func (x *EnrolResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[34]
+	mi := &file_statnet_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2101,7 +2254,7 @@ func (x *EnrolResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolResponse.ProtoReflect.Descriptor instead.
 func (*EnrolResponse) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{34}
+	return file_statnet_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *EnrolResponse) GetCertificate() []byte {
@@ -2163,7 +2316,7 @@ type InviteRequest struct {
 
 func (x *InviteRequest) Reset() {
 	*x = InviteRequest{}
-	mi := &file_statnet_proto_msgTypes[35]
+	mi := &file_statnet_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2175,7 +2328,7 @@ func (x *InviteRequest) String() string {
 func (*InviteRequest) ProtoMessage() {}
 
 func (x *InviteRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_statnet_proto_msgTypes[35]
+	mi := &file_statnet_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2188,7 +2341,7 @@ func (x *InviteRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InviteRequest.ProtoReflect.Descriptor instead.
 func (*InviteRequest) Descriptor() ([]byte, []int) {
-	return file_statnet_proto_rawDescGZIP(), []int{35}
+	return file_statnet_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *InviteRequest) GetJoin() []byte {
@@ -2257,25 +2410,34 @@ const file_statnet_proto_rawDesc = "" +
 	"commitment\"=\n" +
 	"\x13ApproveBatchRequest\x12\x12\n" +
 	"\x04body\x18\x01 \x01(\fR\x04body\x12\x12\n" +
-	"\x04type\x18\x02 \x01(\rR\x04type\"\xd7\x01\n" +
+	"\x04type\x18\x02 \x01(\rR\x04type\"\x85\x02\n" +
 	"\rAttachRequest\x12)\n" +
 	"\x05hello\x18\x01 \x01(\v2\x11.statnet.v1.HelloH\x00R\x05hello\x12+\n" +
 	"\x06failed\x18\x03 \x01(\v2\x11.statnet.v1.EmptyH\x00R\x06failed\x12/\n" +
 	"\apatches\x18\x04 \x01(\v2\x13.statnet.v1.PatchesH\x00R\apatches\x12,\n" +
-	"\x06import\x18\x05 \x01(\v2\x12.statnet.v1.ImportH\x00R\x06importB\t\n" +
-	"\amessageJ\x04\b\x02\x10\x03\"\xab\x01\n" +
+	"\x06import\x18\x05 \x01(\v2\x12.statnet.v1.ImportH\x00R\x06import\x12,\n" +
+	"\x06health\x18\x06 \x01(\v2\x12.statnet.v1.HealthH\x00R\x06healthB\t\n" +
+	"\amessageJ\x04\b\x02\x10\x03\"\xd9\x01\n" +
 	"\x0eAttachResponse\x12/\n" +
 	"\awelcome\x18\x01 \x01(\v2\x13.statnet.v1.WelcomeH\x00R\awelcome\x12&\n" +
 	"\x04task\x18\x02 \x01(\v2\x10.statnet.v1.TaskH\x00R\x04task\x12)\n" +
-	"\x05drain\x18\x05 \x01(\v2\x11.statnet.v1.DrainH\x00R\x05drainB\t\n" +
-	"\amessageJ\x04\b\x03\x10\x04J\x04\b\x04\x10\x05\"\xcc\x01\n" +
+	"\x05drain\x18\x05 \x01(\v2\x11.statnet.v1.DrainH\x00R\x05drain\x12,\n" +
+	"\x04time\x18\x06 \x01(\v2\x16.statnet.v1.ServerTimeH\x00R\x04timeB\t\n" +
+	"\amessageJ\x04\b\x03\x10\x04J\x04\b\x04\x10\x05\"\x94\x02\n" +
 	"\x05Hello\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\rR\bprotocol\x12'\n" +
 	"\x0flast_checkpoint\x18\x02 \x01(\fR\x0elastCheckpoint\x12\x14\n" +
 	"\x05rules\x18\x04 \x01(\rR\x05rules\x12\x18\n" +
 	"\amachine\x18\x05 \x01(\fR\amachine\x12\x1c\n" +
 	"\tsynthetic\x18\x06 \x01(\rR\tsynthetic\x12*\n" +
-	"\x06import\x18\a \x01(\v2\x12.statnet.v1.ImportR\x06importJ\x04\b\x03\x10\x04\"<\n" +
+	"\x06import\x18\a \x01(\v2\x12.statnet.v1.ImportR\x06import\x12*\n" +
+	"\x06health\x18\b \x01(\v2\x12.statnet.v1.HealthR\x06health\x12\x1a\n" +
+	"\bhardware\x18\t \x01(\fR\bhardwareJ\x04\b\x03\x10\x04\"\x1e\n" +
+	"\x06Health\x12\x14\n" +
+	"\x05fault\x18\x01 \x01(\tR\x05fault\"%\n" +
+	"\n" +
+	"ServerTime\x12\x17\n" +
+	"\aunix_ms\x18\x01 \x01(\x03R\x06unixMs\"<\n" +
 	"\x06Import\x12\x18\n" +
 	"\arunning\x18\x01 \x01(\bR\arunning\x12\x18\n" +
 	"\apercent\x18\x02 \x01(\rR\apercent\"<\n" +
@@ -2283,14 +2445,15 @@ const file_statnet_proto_rawDesc = "" +
 	"\x06sealed\x18\x01 \x03(\v2\x19.statnet.v1.SealedPatchesR\x06sealed\";\n" +
 	"\rSealedPatches\x12\x16\n" +
 	"\x06reader\x18\x01 \x01(\tR\x06reader\x12\x12\n" +
-	"\x04data\x18\x02 \x01(\fR\x04data\"\xbc\x01\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\"\xe8\x01\n" +
 	"\aWelcome\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\rR\bprotocol\x12\x1b\n" +
 	"\tmax_chunk\x18\x02 \x01(\rR\bmaxChunk\x12\x16\n" +
 	"\x06credit\x18\x03 \x01(\rR\x06credit\x12&\n" +
 	"\x05tasks\x18\x05 \x03(\v2\x10.statnet.v1.TaskR\x05tasks\x12\x18\n" +
 	"\apatches\x18\x06 \x01(\bR\apatches\x12\x18\n" +
-	"\aimports\x18\a \x01(\bR\aimportsJ\x04\b\x04\x10\x05\"c\n" +
+	"\aimports\x18\a \x01(\bR\aimports\x12*\n" +
+	"\x04time\x18\b \x01(\v2\x16.statnet.v1.ServerTimeR\x04timeJ\x04\b\x04\x10\x05\"c\n" +
 	"\x04Task\x12\x19\n" +
 	"\bquery_id\x18\x01 \x01(\fR\aqueryId\x12\x16\n" +
 	"\x06ticket\x18\x02 \x01(\fR\x06ticket\x12(\n" +
@@ -2324,7 +2487,7 @@ const file_statnet_proto_rawDesc = "" +
 	"\bgateways\x18\x01 \x03(\v2\x1a.statnet.v1.GatewayPatchesR\bgateways\">\n" +
 	"\x0eGatewayPatches\x12\x18\n" +
 	"\agateway\x18\x01 \x01(\tR\agateway\x12\x12\n" +
-	"\x04data\x18\x02 \x01(\fR\x04data\"\xd5\x02\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\"\xf9\x02\n" +
 	"\x18StatusServiceGetResponse\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
@@ -2335,7 +2498,8 @@ const file_statnet_proto_rawDesc = "" +
 	"\n" +
 	"raft_state\x18\x06 \x01(\tR\traftState\x12\x1a\n" +
 	"\battached\x18\a \x03(\tR\battached\x12H\n" +
-	"\x06detail\x18\b \x03(\v20.statnet.v1.StatusServiceGetResponse.DetailEntryR\x06detail\x1a9\n" +
+	"\x06detail\x18\b \x03(\v20.statnet.v1.StatusServiceGetResponse.DetailEntryR\x06detail\x12\"\n" +
+	"\rclock_unix_ms\x18\t \x01(\x03R\vclockUnixMs\x1a9\n" +
 	"\vDetailEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa6\x01\n" +
@@ -2416,7 +2580,7 @@ func file_statnet_proto_rawDescGZIP() []byte {
 	return file_statnet_proto_rawDescData
 }
 
-var file_statnet_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_statnet_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_statnet_proto_goTypes = []any{
 	(*Empty)(nil),                    // 0: statnet.v1.Empty
 	(*Bytes)(nil),                    // 1: statnet.v1.Bytes
@@ -2436,111 +2600,117 @@ var file_statnet_proto_goTypes = []any{
 	(*AttachRequest)(nil),            // 15: statnet.v1.AttachRequest
 	(*AttachResponse)(nil),           // 16: statnet.v1.AttachResponse
 	(*Hello)(nil),                    // 17: statnet.v1.Hello
-	(*Import)(nil),                   // 18: statnet.v1.Import
-	(*Patches)(nil),                  // 19: statnet.v1.Patches
-	(*SealedPatches)(nil),            // 20: statnet.v1.SealedPatches
-	(*Welcome)(nil),                  // 21: statnet.v1.Welcome
-	(*Task)(nil),                     // 22: statnet.v1.Task
-	(*Drain)(nil),                    // 23: statnet.v1.Drain
-	(*DealRequest)(nil),              // 24: statnet.v1.DealRequest
-	(*CeremonyFile)(nil),             // 25: statnet.v1.CeremonyFile
-	(*TurnRequest)(nil),              // 26: statnet.v1.TurnRequest
-	(*TurnResponse)(nil),             // 27: statnet.v1.TurnResponse
-	(*ApproveRequest)(nil),           // 28: statnet.v1.ApproveRequest
-	(*ApproveResponse)(nil),          // 29: statnet.v1.ApproveResponse
-	(*GetPatchesResponse)(nil),       // 30: statnet.v1.GetPatchesResponse
-	(*GatewayPatches)(nil),           // 31: statnet.v1.GatewayPatches
-	(*StatusServiceGetResponse)(nil), // 32: statnet.v1.StatusServiceGetResponse
-	(*EnrolRequest)(nil),             // 33: statnet.v1.EnrolRequest
-	(*EnrolResponse)(nil),            // 34: statnet.v1.EnrolResponse
-	(*InviteRequest)(nil),            // 35: statnet.v1.InviteRequest
-	nil,                              // 36: statnet.v1.StatusServiceGetResponse.DetailEntry
+	(*Health)(nil),                   // 18: statnet.v1.Health
+	(*ServerTime)(nil),               // 19: statnet.v1.ServerTime
+	(*Import)(nil),                   // 20: statnet.v1.Import
+	(*Patches)(nil),                  // 21: statnet.v1.Patches
+	(*SealedPatches)(nil),            // 22: statnet.v1.SealedPatches
+	(*Welcome)(nil),                  // 23: statnet.v1.Welcome
+	(*Task)(nil),                     // 24: statnet.v1.Task
+	(*Drain)(nil),                    // 25: statnet.v1.Drain
+	(*DealRequest)(nil),              // 26: statnet.v1.DealRequest
+	(*CeremonyFile)(nil),             // 27: statnet.v1.CeremonyFile
+	(*TurnRequest)(nil),              // 28: statnet.v1.TurnRequest
+	(*TurnResponse)(nil),             // 29: statnet.v1.TurnResponse
+	(*ApproveRequest)(nil),           // 30: statnet.v1.ApproveRequest
+	(*ApproveResponse)(nil),          // 31: statnet.v1.ApproveResponse
+	(*GetPatchesResponse)(nil),       // 32: statnet.v1.GetPatchesResponse
+	(*GatewayPatches)(nil),           // 33: statnet.v1.GatewayPatches
+	(*StatusServiceGetResponse)(nil), // 34: statnet.v1.StatusServiceGetResponse
+	(*EnrolRequest)(nil),             // 35: statnet.v1.EnrolRequest
+	(*EnrolResponse)(nil),            // 36: statnet.v1.EnrolResponse
+	(*InviteRequest)(nil),            // 37: statnet.v1.InviteRequest
+	nil,                              // 38: statnet.v1.StatusServiceGetResponse.DetailEntry
 }
 var file_statnet_proto_depIdxs = []int32{
 	13, // 0: statnet.v1.GetCommittedResponse.heads:type_name -> statnet.v1.Committed
 	17, // 1: statnet.v1.AttachRequest.hello:type_name -> statnet.v1.Hello
 	0,  // 2: statnet.v1.AttachRequest.failed:type_name -> statnet.v1.Empty
-	19, // 3: statnet.v1.AttachRequest.patches:type_name -> statnet.v1.Patches
-	18, // 4: statnet.v1.AttachRequest.import:type_name -> statnet.v1.Import
-	21, // 5: statnet.v1.AttachResponse.welcome:type_name -> statnet.v1.Welcome
-	22, // 6: statnet.v1.AttachResponse.task:type_name -> statnet.v1.Task
-	23, // 7: statnet.v1.AttachResponse.drain:type_name -> statnet.v1.Drain
-	18, // 8: statnet.v1.Hello.import:type_name -> statnet.v1.Import
-	20, // 9: statnet.v1.Patches.sealed:type_name -> statnet.v1.SealedPatches
-	22, // 10: statnet.v1.Welcome.tasks:type_name -> statnet.v1.Task
-	25, // 11: statnet.v1.TurnRequest.files:type_name -> statnet.v1.CeremonyFile
-	25, // 12: statnet.v1.ApproveRequest.files:type_name -> statnet.v1.CeremonyFile
-	31, // 13: statnet.v1.GetPatchesResponse.gateways:type_name -> statnet.v1.GatewayPatches
-	36, // 14: statnet.v1.StatusServiceGetResponse.detail:type_name -> statnet.v1.StatusServiceGetResponse.DetailEntry
-	1,  // 15: statnet.v1.LedgerService.Submit:input_type -> statnet.v1.Bytes
-	0,  // 16: statnet.v1.LedgerService.GetCheckpoint:input_type -> statnet.v1.Empty
-	1,  // 17: statnet.v1.LedgerService.GetTicket:input_type -> statnet.v1.Bytes
-	4,  // 18: statnet.v1.LedgerService.GetEntries:input_type -> statnet.v1.GetEntriesRequest
-	5,  // 19: statnet.v1.LedgerService.GetConsistency:input_type -> statnet.v1.GetConsistencyRequest
-	6,  // 20: statnet.v1.LedgerService.Watch:input_type -> statnet.v1.WatchRequest
-	3,  // 21: statnet.v1.LedgerService.GetCommitted:input_type -> statnet.v1.List
-	1,  // 22: statnet.v1.LedgerService.Plan:input_type -> statnet.v1.Bytes
-	8,  // 23: statnet.v1.BlobService.Put:input_type -> statnet.v1.PutRequest
-	1,  // 24: statnet.v1.BlobService.Get:input_type -> statnet.v1.Bytes
-	10, // 25: statnet.v1.AnswerService.HandIn:input_type -> statnet.v1.ItemPart
-	1,  // 26: statnet.v1.AnswerService.Handed:input_type -> statnet.v1.Bytes
-	11, // 27: statnet.v1.AnswerService.GetHanded:input_type -> statnet.v1.GetHandedRequest
-	1,  // 28: statnet.v1.PeerService.Forward:input_type -> statnet.v1.Bytes
-	1,  // 29: statnet.v1.PeerService.PushCosignature:input_type -> statnet.v1.Bytes
-	2,  // 30: statnet.v1.PeerService.ClaimTime:input_type -> statnet.v1.Number
-	2,  // 31: statnet.v1.PeerService.GetRoot:input_type -> statnet.v1.Number
-	14, // 32: statnet.v1.PeerService.ApproveBatch:input_type -> statnet.v1.ApproveBatchRequest
-	15, // 33: statnet.v1.GatewayLinkService.Attach:input_type -> statnet.v1.AttachRequest
-	24, // 34: statnet.v1.ServerService.Deal:input_type -> statnet.v1.DealRequest
-	0,  // 35: statnet.v1.QueryService.Run:input_type -> statnet.v1.Empty
-	0,  // 36: statnet.v1.StatusService.Get:input_type -> statnet.v1.Empty
-	1,  // 37: statnet.v1.StatusService.GetPatches:input_type -> statnet.v1.Bytes
-	8,  // 38: statnet.v1.CeremonyService.Put:input_type -> statnet.v1.PutRequest
-	1,  // 39: statnet.v1.CeremonyService.Get:input_type -> statnet.v1.Bytes
-	26, // 40: statnet.v1.CeremonyService.Turn:input_type -> statnet.v1.TurnRequest
-	28, // 41: statnet.v1.CeremonyService.Approve:input_type -> statnet.v1.ApproveRequest
-	33, // 42: statnet.v1.EnrolService.Enrol:input_type -> statnet.v1.EnrolRequest
-	1,  // 43: statnet.v1.EnrolService.Renew:input_type -> statnet.v1.Bytes
-	35, // 44: statnet.v1.EnrolService.Invite:input_type -> statnet.v1.InviteRequest
-	0,  // 45: statnet.v1.EnrolService.Waiting:input_type -> statnet.v1.Empty
-	1,  // 46: statnet.v1.EnrolService.Sign:input_type -> statnet.v1.Bytes
-	2,  // 47: statnet.v1.LedgerService.Submit:output_type -> statnet.v1.Number
-	1,  // 48: statnet.v1.LedgerService.GetCheckpoint:output_type -> statnet.v1.Bytes
-	1,  // 49: statnet.v1.LedgerService.GetTicket:output_type -> statnet.v1.Bytes
-	3,  // 50: statnet.v1.LedgerService.GetEntries:output_type -> statnet.v1.List
-	3,  // 51: statnet.v1.LedgerService.GetConsistency:output_type -> statnet.v1.List
-	7,  // 52: statnet.v1.LedgerService.Watch:output_type -> statnet.v1.WatchResponse
-	12, // 53: statnet.v1.LedgerService.GetCommitted:output_type -> statnet.v1.GetCommittedResponse
-	1,  // 54: statnet.v1.LedgerService.Plan:output_type -> statnet.v1.Bytes
-	0,  // 55: statnet.v1.BlobService.Put:output_type -> statnet.v1.Empty
-	9,  // 56: statnet.v1.BlobService.Get:output_type -> statnet.v1.GetResponse
-	0,  // 57: statnet.v1.AnswerService.HandIn:output_type -> statnet.v1.Empty
-	1,  // 58: statnet.v1.AnswerService.Handed:output_type -> statnet.v1.Bytes
-	10, // 59: statnet.v1.AnswerService.GetHanded:output_type -> statnet.v1.ItemPart
-	2,  // 60: statnet.v1.PeerService.Forward:output_type -> statnet.v1.Number
-	0,  // 61: statnet.v1.PeerService.PushCosignature:output_type -> statnet.v1.Empty
-	1,  // 62: statnet.v1.PeerService.ClaimTime:output_type -> statnet.v1.Bytes
-	1,  // 63: statnet.v1.PeerService.GetRoot:output_type -> statnet.v1.Bytes
-	1,  // 64: statnet.v1.PeerService.ApproveBatch:output_type -> statnet.v1.Bytes
-	16, // 65: statnet.v1.GatewayLinkService.Attach:output_type -> statnet.v1.AttachResponse
-	0,  // 66: statnet.v1.ServerService.Deal:output_type -> statnet.v1.Empty
-	0,  // 67: statnet.v1.QueryService.Run:output_type -> statnet.v1.Empty
-	32, // 68: statnet.v1.StatusService.Get:output_type -> statnet.v1.StatusServiceGetResponse
-	30, // 69: statnet.v1.StatusService.GetPatches:output_type -> statnet.v1.GetPatchesResponse
-	0,  // 70: statnet.v1.CeremonyService.Put:output_type -> statnet.v1.Empty
-	9,  // 71: statnet.v1.CeremonyService.Get:output_type -> statnet.v1.GetResponse
-	27, // 72: statnet.v1.CeremonyService.Turn:output_type -> statnet.v1.TurnResponse
-	29, // 73: statnet.v1.CeremonyService.Approve:output_type -> statnet.v1.ApproveResponse
-	34, // 74: statnet.v1.EnrolService.Enrol:output_type -> statnet.v1.EnrolResponse
-	1,  // 75: statnet.v1.EnrolService.Renew:output_type -> statnet.v1.Bytes
-	1,  // 76: statnet.v1.EnrolService.Invite:output_type -> statnet.v1.Bytes
-	3,  // 77: statnet.v1.EnrolService.Waiting:output_type -> statnet.v1.List
-	0,  // 78: statnet.v1.EnrolService.Sign:output_type -> statnet.v1.Empty
-	47, // [47:79] is the sub-list for method output_type
-	15, // [15:47] is the sub-list for method input_type
-	15, // [15:15] is the sub-list for extension type_name
-	15, // [15:15] is the sub-list for extension extendee
-	0,  // [0:15] is the sub-list for field type_name
+	21, // 3: statnet.v1.AttachRequest.patches:type_name -> statnet.v1.Patches
+	20, // 4: statnet.v1.AttachRequest.import:type_name -> statnet.v1.Import
+	18, // 5: statnet.v1.AttachRequest.health:type_name -> statnet.v1.Health
+	23, // 6: statnet.v1.AttachResponse.welcome:type_name -> statnet.v1.Welcome
+	24, // 7: statnet.v1.AttachResponse.task:type_name -> statnet.v1.Task
+	25, // 8: statnet.v1.AttachResponse.drain:type_name -> statnet.v1.Drain
+	19, // 9: statnet.v1.AttachResponse.time:type_name -> statnet.v1.ServerTime
+	20, // 10: statnet.v1.Hello.import:type_name -> statnet.v1.Import
+	18, // 11: statnet.v1.Hello.health:type_name -> statnet.v1.Health
+	22, // 12: statnet.v1.Patches.sealed:type_name -> statnet.v1.SealedPatches
+	24, // 13: statnet.v1.Welcome.tasks:type_name -> statnet.v1.Task
+	19, // 14: statnet.v1.Welcome.time:type_name -> statnet.v1.ServerTime
+	27, // 15: statnet.v1.TurnRequest.files:type_name -> statnet.v1.CeremonyFile
+	27, // 16: statnet.v1.ApproveRequest.files:type_name -> statnet.v1.CeremonyFile
+	33, // 17: statnet.v1.GetPatchesResponse.gateways:type_name -> statnet.v1.GatewayPatches
+	38, // 18: statnet.v1.StatusServiceGetResponse.detail:type_name -> statnet.v1.StatusServiceGetResponse.DetailEntry
+	1,  // 19: statnet.v1.LedgerService.Submit:input_type -> statnet.v1.Bytes
+	0,  // 20: statnet.v1.LedgerService.GetCheckpoint:input_type -> statnet.v1.Empty
+	1,  // 21: statnet.v1.LedgerService.GetTicket:input_type -> statnet.v1.Bytes
+	4,  // 22: statnet.v1.LedgerService.GetEntries:input_type -> statnet.v1.GetEntriesRequest
+	5,  // 23: statnet.v1.LedgerService.GetConsistency:input_type -> statnet.v1.GetConsistencyRequest
+	6,  // 24: statnet.v1.LedgerService.Watch:input_type -> statnet.v1.WatchRequest
+	3,  // 25: statnet.v1.LedgerService.GetCommitted:input_type -> statnet.v1.List
+	1,  // 26: statnet.v1.LedgerService.Plan:input_type -> statnet.v1.Bytes
+	8,  // 27: statnet.v1.BlobService.Put:input_type -> statnet.v1.PutRequest
+	1,  // 28: statnet.v1.BlobService.Get:input_type -> statnet.v1.Bytes
+	10, // 29: statnet.v1.AnswerService.HandIn:input_type -> statnet.v1.ItemPart
+	1,  // 30: statnet.v1.AnswerService.Handed:input_type -> statnet.v1.Bytes
+	11, // 31: statnet.v1.AnswerService.GetHanded:input_type -> statnet.v1.GetHandedRequest
+	1,  // 32: statnet.v1.PeerService.Forward:input_type -> statnet.v1.Bytes
+	1,  // 33: statnet.v1.PeerService.PushCosignature:input_type -> statnet.v1.Bytes
+	2,  // 34: statnet.v1.PeerService.ClaimTime:input_type -> statnet.v1.Number
+	2,  // 35: statnet.v1.PeerService.GetRoot:input_type -> statnet.v1.Number
+	14, // 36: statnet.v1.PeerService.ApproveBatch:input_type -> statnet.v1.ApproveBatchRequest
+	15, // 37: statnet.v1.GatewayLinkService.Attach:input_type -> statnet.v1.AttachRequest
+	26, // 38: statnet.v1.ServerService.Deal:input_type -> statnet.v1.DealRequest
+	0,  // 39: statnet.v1.QueryService.Run:input_type -> statnet.v1.Empty
+	0,  // 40: statnet.v1.StatusService.Get:input_type -> statnet.v1.Empty
+	1,  // 41: statnet.v1.StatusService.GetPatches:input_type -> statnet.v1.Bytes
+	8,  // 42: statnet.v1.CeremonyService.Put:input_type -> statnet.v1.PutRequest
+	1,  // 43: statnet.v1.CeremonyService.Get:input_type -> statnet.v1.Bytes
+	28, // 44: statnet.v1.CeremonyService.Turn:input_type -> statnet.v1.TurnRequest
+	30, // 45: statnet.v1.CeremonyService.Approve:input_type -> statnet.v1.ApproveRequest
+	35, // 46: statnet.v1.EnrolService.Enrol:input_type -> statnet.v1.EnrolRequest
+	1,  // 47: statnet.v1.EnrolService.Renew:input_type -> statnet.v1.Bytes
+	37, // 48: statnet.v1.EnrolService.Invite:input_type -> statnet.v1.InviteRequest
+	0,  // 49: statnet.v1.EnrolService.Waiting:input_type -> statnet.v1.Empty
+	1,  // 50: statnet.v1.EnrolService.Sign:input_type -> statnet.v1.Bytes
+	2,  // 51: statnet.v1.LedgerService.Submit:output_type -> statnet.v1.Number
+	1,  // 52: statnet.v1.LedgerService.GetCheckpoint:output_type -> statnet.v1.Bytes
+	1,  // 53: statnet.v1.LedgerService.GetTicket:output_type -> statnet.v1.Bytes
+	3,  // 54: statnet.v1.LedgerService.GetEntries:output_type -> statnet.v1.List
+	3,  // 55: statnet.v1.LedgerService.GetConsistency:output_type -> statnet.v1.List
+	7,  // 56: statnet.v1.LedgerService.Watch:output_type -> statnet.v1.WatchResponse
+	12, // 57: statnet.v1.LedgerService.GetCommitted:output_type -> statnet.v1.GetCommittedResponse
+	1,  // 58: statnet.v1.LedgerService.Plan:output_type -> statnet.v1.Bytes
+	0,  // 59: statnet.v1.BlobService.Put:output_type -> statnet.v1.Empty
+	9,  // 60: statnet.v1.BlobService.Get:output_type -> statnet.v1.GetResponse
+	0,  // 61: statnet.v1.AnswerService.HandIn:output_type -> statnet.v1.Empty
+	1,  // 62: statnet.v1.AnswerService.Handed:output_type -> statnet.v1.Bytes
+	10, // 63: statnet.v1.AnswerService.GetHanded:output_type -> statnet.v1.ItemPart
+	2,  // 64: statnet.v1.PeerService.Forward:output_type -> statnet.v1.Number
+	0,  // 65: statnet.v1.PeerService.PushCosignature:output_type -> statnet.v1.Empty
+	1,  // 66: statnet.v1.PeerService.ClaimTime:output_type -> statnet.v1.Bytes
+	1,  // 67: statnet.v1.PeerService.GetRoot:output_type -> statnet.v1.Bytes
+	1,  // 68: statnet.v1.PeerService.ApproveBatch:output_type -> statnet.v1.Bytes
+	16, // 69: statnet.v1.GatewayLinkService.Attach:output_type -> statnet.v1.AttachResponse
+	0,  // 70: statnet.v1.ServerService.Deal:output_type -> statnet.v1.Empty
+	0,  // 71: statnet.v1.QueryService.Run:output_type -> statnet.v1.Empty
+	34, // 72: statnet.v1.StatusService.Get:output_type -> statnet.v1.StatusServiceGetResponse
+	32, // 73: statnet.v1.StatusService.GetPatches:output_type -> statnet.v1.GetPatchesResponse
+	0,  // 74: statnet.v1.CeremonyService.Put:output_type -> statnet.v1.Empty
+	9,  // 75: statnet.v1.CeremonyService.Get:output_type -> statnet.v1.GetResponse
+	29, // 76: statnet.v1.CeremonyService.Turn:output_type -> statnet.v1.TurnResponse
+	31, // 77: statnet.v1.CeremonyService.Approve:output_type -> statnet.v1.ApproveResponse
+	36, // 78: statnet.v1.EnrolService.Enrol:output_type -> statnet.v1.EnrolResponse
+	1,  // 79: statnet.v1.EnrolService.Renew:output_type -> statnet.v1.Bytes
+	1,  // 80: statnet.v1.EnrolService.Invite:output_type -> statnet.v1.Bytes
+	3,  // 81: statnet.v1.EnrolService.Waiting:output_type -> statnet.v1.List
+	0,  // 82: statnet.v1.EnrolService.Sign:output_type -> statnet.v1.Empty
+	51, // [51:83] is the sub-list for method output_type
+	19, // [19:51] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_statnet_proto_init() }
@@ -2553,11 +2723,13 @@ func file_statnet_proto_init() {
 		(*AttachRequest_Failed)(nil),
 		(*AttachRequest_Patches)(nil),
 		(*AttachRequest_Import)(nil),
+		(*AttachRequest_Health)(nil),
 	}
 	file_statnet_proto_msgTypes[16].OneofWrappers = []any{
 		(*AttachResponse_Welcome)(nil),
 		(*AttachResponse_Task)(nil),
 		(*AttachResponse_Drain)(nil),
+		(*AttachResponse_Time)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -2565,7 +2737,7 @@ func file_statnet_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_statnet_proto_rawDesc), len(file_statnet_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   37,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   10,
 		},

@@ -1,0 +1,74 @@
+package status
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"statnet/chain"
+	"statnet/internal/clock"
+	"statnet/wire"
+)
+
+// addRemedies sets the remedy of every node that is not ok.
+func (c *Cluster) addRemedies() {
+	for i, n := range c.Nodes {
+		if n.Health != "ok" {
+			c.Nodes[i].Remedy = c.remedyFor(n)
+		}
+	}
+}
+
+// remedy is what to type first: verifiers and servers before the gateways that
+// need them.
+func (c *Cluster) remedy() string {
+	i := slices.IndexFunc(c.Nodes, func(n Node) bool { return n.Health != "ok" })
+	if i < 0 {
+		return ""
+	}
+	return c.remedyFor(c.Nodes[i])
+}
+
+// remedyFor returns what to do about a node that is not ok. The advice is this program's own: a
+// node's text only selects it.
+func (c *Cluster) remedyFor(n Node) string {
+	role, id, _ := strings.Cut(n.Path, "/")
+	is := func(prefix string) bool { return strings.HasPrefix(n.Health, prefix) }
+	switch {
+	case is(suspendedHealth):
+		return "docs/operating.md says how " + id + " comes back: What to do when"
+	case is(rivalHealth):
+		return "end the second machine, or give it an identity of its own: statnet token create, then statnet enroll TOKEN"
+	case n.Importing():
+		return "wait for the import of " + id + " to complete, then run statnet status again"
+	case is(notCommitted):
+		return "wait some minutes; if it stays so, see that node.yaml of " + id + " names its patches, and that they are worn"
+	case is(chain.Updating), is(wire.HealthTooNew):
+		return "install the newest statnet on every machine; rules of the ledger begin by themselves then"
+	case is(wire.HealthTooOld), n.Health == unreachable && slices.Contains(c.TooOld, n.Path):
+		return "install the newest statnet on the machine of " + id + ", and start it again"
+	case is(chain.DiskNearlyFull):
+		return "make room on the machine of " + id + "; blob_quota and keep_blobs in its node.yaml"
+	case is(chain.Restoring):
+		return "wait until " + id + " has copied the ledger, then run statnet status again"
+	case is(clock.HealthWrong):
+		return "on the machine of " + id + ": sudo timedatectl set-ntp true, and check that it reaches a time server"
+	case is(wire.HealthNoAdapter):
+		return "on the machine of " + id + ": plug the adapter in; sudo statnet doctor says what else it lacks"
+	case is(clock.HealthStale), is(wire.HealthNoLedger):
+		return "start the verifiers; if they run, on the machine of " + id + ": sudo statnet doctor"
+	case is(unknownHealth):
+		return "start the server of " + id + ", then run statnet status again"
+	case n.Running() && c.beside != "":
+		return "read the log of " + id
+	case n.Running():
+		return fmt.Sprintf("on the machine of %s: journalctl -u statnet-%s", id, role)
+	case c.beside != "":
+		return fmt.Sprintf("statnet %s --config %s", role, filepath.Join(c.beside, id, "node.yaml"))
+	}
+	return fmt.Sprintf("on the machine of %s: sudo systemctl start statnet-%s; if it runs: journalctl -u statnet-%s", id, role, role)
+}
+
+// Running reports whether the node is a gateway that holds its stream to its server.
+func (n Node) Running() bool { return n.Detail[attachedTo] != "" }

@@ -1,0 +1,82 @@
+package clock
+
+import (
+	"fmt"
+	"time"
+)
+
+// These begin the health of a node. The status command of other builds chooses its advice by them,
+// so they must not change.
+const (
+	HealthWrong = "wrong clock"
+	HealthStale = "out of touch with the ledger"
+)
+
+// staleAfter is three times the interval at which an idle ledger renews its time.
+const staleAfter = 15 * time.Minute
+
+// Observe records a time that another machine has read just now. It serves only to notice that this
+// machine's clock is ahead, and never changes [Clock.Now].
+func (c *Clock) Observe(t time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.observed, c.observedAt = t, time.Now()
+}
+
+// Offset returns how far this machine's clock is known to be ahead of the cluster's time, or behind
+// it if negative. The ledger's time may be minutes old, so it can only show that a clock is behind.
+// That a clock is ahead takes an observation, which in turn is not believed against a slow clock:
+// a server whose own clock is ahead must not make its gateways look wrong.
+func (c *Clock) Offset() time.Duration {
+	ledger, machine := c.Ledger(), c.Machine()
+	if machine.Before(ledger) {
+		return machine.Sub(ledger)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.observed.IsZero() {
+		return 0
+	}
+	return max(0, min(machine.Sub(ledger), machine.Sub(c.observed.Add(time.Since(c.observedAt)))))
+}
+
+// Fault returns the health of a node whose clock is wrong or whose copy of the ledger has stopped
+// advancing, and "" for any other.
+func (c *Clock) Fault() string {
+	if fault := OffsetFault(c.Offset()); fault != "" {
+		return fault
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if age := time.Since(c.came); !c.ledger.IsZero() && age > staleAfter {
+		return HealthStale + ": no new record for " + roughly(age)
+	}
+	return ""
+}
+
+// OffsetFault returns the health of a node whose clock is that far ahead, or "" within 30 s.
+func OffsetFault(ahead time.Duration) string {
+	switch {
+	case ahead > off:
+		return HealthWrong + ": " + roughly(ahead) + " ahead of the cluster"
+	case ahead < -off:
+		return HealthWrong + ": " + roughly(ahead.Abs()) + " behind the cluster"
+	}
+	return ""
+}
+
+// roughly formats a duration in one unit.
+func roughly(d time.Duration) string {
+	const day = 24 * time.Hour
+	switch {
+	case d < 2*time.Minute:
+		return fmt.Sprintf("%.0f s", d.Seconds())
+	case d < 2*time.Hour:
+		return fmt.Sprintf("%.0f min", d.Minutes())
+	case d < 2*day:
+		return fmt.Sprintf("%.0f h", d.Hours())
+	case d < 2*365*day:
+		return fmt.Sprintf("%.0f days", d.Hours()/24)
+	}
+	return fmt.Sprintf("%.0f years", d.Hours()/24/365.25)
+}

@@ -1,0 +1,44 @@
+package gateway
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/roles/gateway/intake"
+)
+
+// TestFault checks the health that a gateway reports, and its figure.
+func TestFault(t *testing.T) {
+	shift := func(d time.Duration) func(*world) {
+		return func(w *world) {
+			c := w.Config.Clock
+			now := c.Ledger()
+			c.Observe(now)
+			c.Machine = func() time.Time { return now.Add(d) }
+		}
+	}
+	radio := func(s intake.RadioStatus) func(*world) {
+		return func(w *world) { w.collector = fakeCollector{collector: w.collector, status: intake.Status{Radio: &s}} }
+	}
+	for name, tt := range map[string]struct {
+		change func(*world)
+		want   string
+	}{
+		"nothing wrong":     {shift(0), ""},
+		"a slow clock":      {shift(-5 * time.Hour), "wrong clock: 5 h behind the cluster"},
+		"a fast clock":      {shift(5 * time.Hour), "wrong clock: 5 h ahead of the cluster"},
+		"an adapter":        {radio(intake.RadioStatus{Up: true, State: "up"}), ""},
+		"no adapter":        {radio(intake.RadioStatus{State: "down: no such device"}), "no Bluetooth adapter: its patches record nothing; the radio is down: no such device"},
+		"too old":           {func(w *world) { w.setbacks.tooOld.Store(true) }, "too old for the ledger"},
+		"no collective key": {func(w *world) { w.setbacks.noCollectiveKey.Store(true) }, "cannot load the collective key"},
+		"no proving keys":   {func(w *world) { w.setbacks.noProvingKeys.Store(true) }, "cannot load the proving keys"},
+	} {
+		w := newWorld(t)
+		shift(0)(w)
+		tt.change(w)
+		if got := w.fault(); !strings.HasPrefix(got, tt.want) || (got == "") != (tt.want == "") || w.healthy() != (tt.want == "") {
+			t.Errorf("%s: fault = %q, healthy %t; want %q", name, got, w.healthy(), tt.want)
+		}
+	}
+}

@@ -1,0 +1,95 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/crypto/he"
+	"statnet/internal/cli"
+	"statnet/wire"
+)
+
+// status is what this server tells operators.
+func (s *Server) status(ctx context.Context) (wire.NodeStatus, error) {
+	st := wire.NodeStatus{
+		Path: s.path(), Role: record.RoleServer, Version: cli.Version(), ClockMS: time.Now().UnixMilli(),
+		Attached: s.Links.Attached(), Detail: map[string]string{wire.RulesKnown: fmt.Sprint(fsm.Version)},
+	}
+	st.Health, st.Serving = s.health()
+	for _, gw := range st.Attached {
+		s.describeGateway(gw, st.Detail)
+	}
+	// A released status command calls every attached gateway ok. It prints the fault in this
+	// server's line. A released querier needs no such help: verifiers tell it to update.
+	if wire.PeerFrom(ctx).Role == record.RoleOperator && wire.PeerRules(ctx) == 0 {
+		st.Attached = slices.DeleteFunc(slices.Clone(st.Attached), func(gw string) bool { return st.Detail[wire.UnhealthyPrefix+gw] != "" })
+	}
+	var generation uint64
+	s.Ledger.View(func(l *fsm.State) {
+		st.LedgerSize, generation = l.Size(), currentGeneration(l)
+		st.Detail[wire.RulesActive] = fmt.Sprint(l.Rules())
+	})
+	if n, err := s.Vault.Openings(generation); err == nil && s.opener(generation) != nil { // health has the error
+		st.Detail["key_epoch"] = fmt.Sprint(generation)
+		st.Detail["openings_left_here"] = fmt.Sprint(he.MaxOpenings - n)
+	}
+	return st, nil
+}
+
+// describeGateway adds what this server knows of an attached gateway to the detail of a status.
+func (s *Server) describeGateway(id string, detail map[string]string) {
+	g, _ := s.Links.Gateway(id)
+	detail[wire.RulesKnown+" "+id] = fmt.Sprint(g.Rules)
+	if g.Synthetic > 0 {
+		detail[wire.SyntheticPrefix+id] = fmt.Sprint(g.Synthetic)
+	}
+	if g.Import.Running {
+		detail[wire.ImportingPrefix+id] = fmt.Sprint(g.Import.Percent)
+	}
+	if g.Fault != "" {
+		detail[wire.UnhealthyPrefix+id] = g.Fault
+	}
+	if rival := s.Links.Rival(id); rival != "" {
+		detail[wire.RivalPrefix+id] = rival
+	}
+}
+
+// health returns "ok" or why this server cannot take part in a query. See
+// [wire.NodeStatus.Serving] for serving.
+func (s *Server) health() (health string, serving bool) {
+	var size, rules, generation uint64
+	s.Ledger.View(func(l *fsm.State) { size, rules, generation = l.Size(), l.Rules(), currentGeneration(l) })
+	used, err := s.Vault.Openings(generation)
+	switch {
+	case size == 0:
+		return wire.HealthNoLedger, false
+	case generation == 0:
+		return "the collective key is not generated yet", false
+	case s.opener(generation) == nil:
+		return fmt.Sprintf("has no part of key generation %d", generation), false
+	case err != nil:
+		return "cannot read its key share: " + err.Error(), false
+	case used >= he.MaxOpenings:
+		return fmt.Sprintf("has used up key generation %d", generation), true
+	case rules < fsm.Version:
+		return fmt.Sprintf("%s, which has rules %d: it decrypts no result", wire.HealthTooNew, rules), true
+	}
+	if s.clockFault != nil {
+		if fault := s.clockFault(); fault != "" {
+			return fault, true
+		}
+	}
+	return "ok", false
+}
+
+// currentGeneration returns the generation of the collective key in force, 0 for none.
+func currentGeneration(l *fsm.State) uint64 {
+	if k, ok := l.CurrentKey(); ok {
+		return k.Generation
+	}
+	return 0
+}

@@ -1,0 +1,86 @@
+package wire
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"statnet/wire/pb"
+)
+
+// A gateway listens nowhere, so it reports its health to its server: in Hello, after every change,
+// and once a minute. The server answers each report with its time, by which the gateway checks its
+// own clock.
+const (
+	healthCheckEvery  = time.Second
+	healthReportEvery = time.Minute
+)
+
+// UnhealthyPrefix, followed by a gateway's id, is the key under which a server's status holds
+// [AttachedGateway.Fault].
+const UnhealthyPrefix = "unhealthy "
+
+// These begin the health of a node that is not ok. The status command of other builds chooses its
+// advice by them, so they must not change.
+const (
+	HealthTooOld    = "too old for the ledger"
+	HealthTooNew    = "too new for the ledger"
+	HealthNoLedger  = "no verifier reached yet"
+	HealthNoAdapter = "no Bluetooth adapter"
+)
+
+// GatewayTooOld is the health of a gateway whose build does not know the rules of the ledger.
+const GatewayTooOld = HealthTooOld + ": it records, but neither answers nor commits"
+
+// GatewayTooNew returns the health of a gateway whose build has newer rules than the ledger.
+func GatewayTooNew(ledgerRules uint64) string {
+	return fmt.Sprintf("%s, which has rules %d: it records, but answers no query", HealthTooNew, ledgerRules)
+}
+
+// currentHealth returns the gateway's health now.
+func (l *Link) currentHealth() *pb.Health {
+	if l.cfg.Fault == nil {
+		return &pb.Health{}
+	}
+	return &pb.Health{Fault: cleanText(l.cfg.Fault())}
+}
+
+// reportHealth sends the gateway's health until the stream ends, unless the server takes no reports.
+func (l *Link) reportHealth(ctx context.Context, s *session) {
+	if s.health == nil {
+		return
+	}
+	tick := time.NewTicker(healthCheckEvery)
+	defer tick.Stop()
+	for sent, sentAt := s.health, time.Now(); ; {
+		if now := l.currentHealth(); now.GetFault() != sent.GetFault() || time.Since(sentAt) >= healthReportEvery {
+			select {
+			case <-ctx.Done():
+				return
+			case s.out <- &pb.AttachRequest{Message: &pb.AttachRequest_Health{Health: now}}:
+				sent, sentAt = now, time.Now()
+			}
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+	}
+}
+
+// takeServerTime passes a reading of the server's clock on to the gateway.
+func (l *Link) takeServerTime(m *pb.ServerTime) {
+	if m.GetUnixMs() > 0 && l.cfg.OnServerTime != nil {
+		l.cfg.OnServerTime(time.UnixMilli(m.GetUnixMs()))
+	}
+}
+
+// setHealth records what a gateway has reported on its stream.
+func (h *LinkHub) setHealth(l *link, m *pb.Health) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	l.fault = cleanText(m.GetFault())
+}
+
+func (h *LinkHub) serverTime() *pb.ServerTime { return &pb.ServerTime{UnixMs: h.cfg.Now().UnixMilli()} }
