@@ -24,6 +24,22 @@ var Faults = []Fault{
 	{"a wiped directory returns under the old identity", "chain",
 		"if string(data) != hex.EncodeToString(want[:])+\"\\n\" {", "if string(data) != hex.EncodeToString(want[:])+\"\\n\" && false {", "chain", "TestInstance"},
 
+	// What is signed is what was shown.
+	{"a new token leaves older ones valid", "commands/issuer",
+		"unusable == nil && tok.Identity.Path() == node {", "unusable == nil && tok.Identity.Path() == node && false {", "commands/issuer", "TestANewTokenVoidsOlderOnes"},
+	{"a stored token replaces a waiting request", "commands/issuer",
+		"case len(j.RecordKey) > 0 && !slices.Equal(j.RecordKey, n.RecordKey):", "case false:", "commands/issuer", "TestAStoredTokenReplacesNoRequest"},
+	{"enroll prints the fingerprint of a stranger's key", "commands/issuer",
+		"case says.Fingerprint() != filed.Fingerprint():", "case false:", "commands/issuer", "TestEnrollVouchesOnlyForItsOwnKeys"},
+	{"a request that changed after its preview is signed", "commands/roster",
+		"!strings.EqualFold(want, fingerprint) {", "false {", "commands/roster", "TestAnApprovalIsBoundToWhatWasSeen"},
+	{"a proposal's document may differ from its body", "commands/roster",
+		"p.Document != string(bytes.Runes(b.policy.Document)):", "false:", "commands/roster", "TestAFileIsSignedAsItWasShown"},
+	{"a preview prints control characters", "commands/roster",
+		"lines[i] = cli.Printable(lines[i])", "_ = cli.Printable(lines[i])", "commands/roster", "TestAnAddressIsOnlyAnAddress"},
+	{"the fields of a join request are not validated", "wire",
+		"return j, j.Check()", "return j, nil", "wire", "TestJoinRequestsAreWellFormed"},
+
 	// Newer rules of the ledger.
 	{"rules 5 accept the outcome declined_importing", "chain/fsm",
 		"record.DeclinedImporting && q.rules.version < PresenceRules:", "record.DeclinedImporting && false:", "chain/fsm", "TestImportingIsAnOutcomeSinceRules6"},
