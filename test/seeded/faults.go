@@ -40,6 +40,16 @@ var Faults = []Fault{
 	{"the fields of a join request are not validated", "wire",
 		"return j, j.Check()", "return j, nil", "wire", "TestJoinRequestsAreWellFormed"},
 
+	// What officers are shown of a policy, and what is derived for them.
+	{"the preview applies a document to the policy in force", "chain/fsm",
+		"return s.base.WithDocument(doc)", "return s.Cluster().WithDocument(doc)", "commands/roster", "TestAnOmittedGatewayIsShownToRevert"},
+	{"the preview omits a change of the policy's end", "commands/roster",
+		"case end == old:", "case end == old || true:", "commands/roster", "TestThePreviewShowsEveryDifference"},
+	{"a derived policy has no end", "commands/roster",
+		", To: s.Policy().To}", "}", "commands/roster", "TestAGatewayLeavesThePolicyItsEnd"},
+	{"a new patient is named in every rule of her doctor", "commands/roster",
+		"return !namesCohort(r) })", "return !namesCohort(r) && false })", "commands/roster", "TestWhichRulesNameANewPatient"},
+
 	// Newer rules of the ledger.
 	{"rules 5 accept the outcome declined_importing", "chain/fsm",
 		"record.DeclinedImporting && q.rules.version < PresenceRules:", "record.DeclinedImporting && false:", "chain/fsm", "TestImportingIsAnOutcomeSinceRules6"},
