@@ -3,7 +3,6 @@
 name: statnet
 arch: ${DEB_ARCH}
 version: ${DEB_VERSION}
-release: 1 # with a revision, the changelog has one name whether or not the version has a hyphen
 section: net
 priority: optional
 maintainer: statnet <root@localhost>
@@ -29,6 +28,7 @@ contents:
   - {src: deploy/systemd/statnet-.service.d/common.conf, dst: /usr/lib/systemd/system/statnet-.service.d/common.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/bluetooth.service.d/statnet.conf, dst: /usr/lib/systemd/system/bluetooth.service.d/statnet.conf, file_info: {mode: 0644}}
   - {src: deploy/systemd/statnet.sysusers, dst: /usr/lib/sysusers.d/statnet.conf, file_info: {mode: 0644}}
+  - {src: deploy/systemd/journald.conf, dst: /usr/share/statnet/journald.conf, file_info: {mode: 0644}} # for the operator to copy
   - {src: "dist/man/*.1.gz", dst: /usr/share/man/man1/, file_info: {mode: 0644}}
   - {src: dist/completion/statnet.bash, dst: /usr/share/bash-completion/completions/statnet, file_info: {mode: 0644}}
   - {src: dist/completion/_statnet, dst: /usr/share/zsh/vendor-completions/_statnet, file_info: {mode: 0644}}
@@ -41,7 +41,7 @@ contents:
   - {src: "docs/decisions/*", dst: /usr/share/doc/statnet/docs/decisions/, file_info: {mode: 0644}}
   - {src: README.md, dst: /usr/share/doc/statnet/README.md, file_info: {mode: 0644}}
   - {src: CHANGELOG.md, dst: /usr/share/doc/statnet/CHANGELOG.md, file_info: {mode: 0644}}
-  - {src: "dist/changelog-${DIST_ARCH}.gz", dst: /usr/share/doc/statnet/changelog.Debian.gz, expand: true, file_info: {mode: 0644}}
+  - {src: "dist/changelog-${DIST_ARCH}.gz", dst: /usr/share/doc/statnet/changelog.gz, expand: true, file_info: {mode: 0644}}
   - {src: deploy/deb/copyright, dst: /usr/share/doc/statnet/copyright, file_info: {mode: 0644}}
   - {src: "dist/notices-linux-${DIST_ARCH}.txt", dst: /usr/share/doc/statnet/THIRD-PARTY-NOTICES.txt, expand: true, file_info: {mode: 0644}}
   - {src: deploy/deb/lintian-overrides, dst: /usr/share/lintian/overrides/statnet, file_info: {mode: 0644}}
