@@ -1,77 +1,128 @@
 package store
 
 import (
+	"errors"
+	"slices"
+
+	"statnet/ecg"
 	"statnet/ecg/strip"
 	"statnet/stat"
 )
 
-// What a patient may see of her own: Beats, and what follows. f must not write to the store, and
-// its first error ends the reading.
+// Beats and the functions below export a patient's records. They read in steps and call f between
+// the transactions, because bbolt cannot grow the file while one is open: a slow reader would stop
+// the recording. The first error of f ends the reading.
 
-// EachSum calls f for what each stretch of epochs [from, to) has added to the patient's sums, in
-// order: five minutes, or an hour of which Tidy has left only the end.
-func (s *Store) EachSum(id string, f func(from, to int64, added stat.Totals) error) error {
-	return s.of(id, func(p patient) error {
-		thinned, err := p.number(kindThinned)
-		if err != nil {
+// The size of one step.
+const (
+	stepBeats = 16384
+	stepRows  = 64 // 2 MB of ECG strips
+)
+
+// errStepFull ends a step that is not the last one.
+var errStepFull = errors.New("the step is full")
+
+// inSteps calls f for what read collects, and repeats that as long as read returns errStepFull.
+func inSteps[T any](s *Store, id string, f func(T) error, read func(p patient, step *[]T) error) error {
+	for step := []T(nil); ; step = step[:0] {
+		err := s.of(id, func(p patient) error { return read(p, &step) })
+		for _, x := range step {
+			if err := f(x); err != nil {
+				return err
+			}
+		}
+		if !errors.Is(err, errStepFull) {
 			return err
 		}
-		var before sums
-		next := int64(0)
-		return p.table(kindSums).each(nil, nil, func(key, body []byte) error {
-			now, err := p.sums(key, body)
-			if err != nil {
-				return err
+	}
+}
+
+// eachRow calls f for every decoded row of a kind, in order.
+func eachRow[T any](s *Store, id string, k kind, f func(T) error, decode func(p patient, key, body []byte) (T, error)) error {
+	var from []byte
+	return inSteps(s, id, f, func(p patient, step *[]T) error {
+		return p.table(k).each(from, nil, func(key, body []byte) error {
+			if len(*step) == stepRows {
+				from = slices.Clone(key)
+				return errStepFull
 			}
-			added, err := now.minus(before)
-			if err != nil {
-				return err
+			x, err := decode(p, key, body)
+			if err == nil {
+				*step = append(*step, x)
 			}
-			k := keyTime(key)
-			from := k
-			if k < thinned && next > 0 {
-				from = max(next, k/hourEpochs*hourEpochs)
-			}
-			before, next = now, k+1
-			return f(from, next, added)
+			return err
 		})
 	})
 }
 
+// EachBeat calls f for every beat that is kept.
+func (s *Store) EachBeat(id string, f func(ecg.Beat) error) error { return s.Beats(id, 0, maxAt, f) }
+
+// Sum is what the epochs [From, To) have added to a patient's sums.
+type Sum struct {
+	From, To int64
+	Added    stat.Totals
+}
+
+// EachSum calls f for each stretch of epochs, in order: five minutes, or an hour of which Tidy has
+// left only the end.
+func (s *Store) EachSum(id string, f func(Sum) error) error {
+	var before sums
+	next := int64(0)
+	return eachRow(s, id, kindSums, f, func(p patient, key, body []byte) (Sum, error) {
+		thinned, err := p.number(kindThinned)
+		if err != nil {
+			return Sum{}, err
+		}
+		now, err := p.sums(key, body)
+		if err != nil {
+			return Sum{}, err
+		}
+		k := keyTime(key)
+		sum := Sum{From: k, To: k + 1}
+		if k < thinned && next > 0 {
+			sum.From = max(next, k/hourEpochs*hourEpochs)
+		}
+		sum.Added, err = now.minus(before)
+		before, next = now, k+1
+		return sum, err
+	})
+}
+
+// EpochNotes are the notes of one epoch.
+type EpochNotes struct {
+	Epoch int64
+	Notes strip.Notes
+}
+
 // EachNote calls f for the notes of every epoch that has some.
-func (s *Store) EachNote(id string, f func(k int64, n strip.Notes) error) error {
-	return s.of(id, func(p patient) error {
-		return p.table(kindNotes).each(nil, nil, func(key, _ []byte) error {
-			o, err := p.notes(keyTime(key))
-			if err != nil {
-				return err
-			}
-			return f(keyTime(key), o.Notes)
-		})
+func (s *Store) EachNote(id string, f func(EpochNotes) error) error {
+	return eachRow(s, id, kindNotes, f, func(p patient, key, _ []byte) (EpochNotes, error) {
+		o, err := p.notes(keyTime(key))
+		return EpochNotes{keyTime(key), o.Notes}, err
 	})
 }
 
 // EachStrip calls f for every stretch of ECG that is kept.
 func (s *Store) EachStrip(id string, f func(strip.Strip) error) error {
-	return s.of(id, func(p patient) error {
-		rows := p.table(kindStrips)
-		return rows.each(nil, nil, func(key, packed []byte) error {
-			ecg, err := strip.Decode(packed)
-			if err != nil {
-				return rows.damaged(key, "")
-			}
-			return f(ecg)
-		})
+	return eachRow(s, id, kindStrips, f, func(p patient, key, packed []byte) (strip.Strip, error) {
+		decoded, err := strip.Decode(packed)
+		if err != nil {
+			return decoded, p.table(kindStrips).damaged(key, "")
+		}
+		return decoded, nil
 	})
 }
 
-// Gaps lists when the patient's signal was missing, as far as beats are kept.
-func (s *Store) Gaps(id string) (out []Gap, err error) {
-	err = s.of(id, func(p patient) error {
-		return p.table(kindGaps).each(nil, nil, func(key, cause []byte) error {
-			out = append(out, Gap{keyTime(key[:8]), keyTime(key[8:]), string(cause)})
-			return nil
-		})
+// EachGap calls f for every time in which the patient's signal was missing, as far as beats are kept.
+func (s *Store) EachGap(id string, f func(Gap) error) error {
+	return eachRow(s, id, kindGaps, f, func(_ patient, key, cause []byte) (Gap, error) {
+		return Gap{keyTime(key[:8]), keyTime(key[8:]), string(cause)}, nil
 	})
+}
+
+// Gaps lists what [Store.EachGap] reads.
+func (s *Store) Gaps(id string) (out []Gap, err error) {
+	err = s.EachGap(id, func(g Gap) error { out = append(out, g); return nil })
 	return out, err
 }

@@ -96,7 +96,7 @@ func TestErase(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 { // again, as after a full disk
-		if err := s.Erase(patient); err != nil {
+		if _, err := s.Erase(t.Context(), patient); err != nil {
 			t.Fatal(err)
 		}
 	}

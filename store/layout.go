@@ -29,6 +29,7 @@ import (
 //	samples   epoch (8)     → CBOR: status, patients, leaf, index
 //	answers   query id (32) → open or closed (1) CBOR
 //	budget    patient 0 day (4) → units (8); without 0 and day: before days were counted
+//	erasing   patient 0 number (8)  <id> → a patient's former bucket, until its erasure is complete
 //
 // Rhythm, notes, events, strips and runs have buckets of their own: builds that know none go on with the same
 // file. What they closed cannot be analysed, and has no notes. Its runs are added later.
@@ -57,6 +58,7 @@ var (
 
 	bucketMeta     = []byte("meta")
 	bucketPatients = []byte("patients")
+	bucketErasing  = []byte("erasing")
 	topBuckets     = [][]byte{bucketMeta, bucketPatients, kindAnswers.name, kindBudget.name, kindSamples.name}
 	enrolled       = []kind{kindBeats, kindSegments, kindGaps, kindSums, kindCommits} // every patient has these
 

@@ -140,7 +140,8 @@ func TestEachSum(t *testing.T) {
 	for _, thinned := range []bool{false, true} {
 		var all stat.Totals
 		before, rows, hours := int64(0), 0, 0
-		if err := s.EachSum(patient, func(from, to int64, added stat.Totals) error {
+		if err := s.EachSum(patient, func(sum store.Sum) error {
+			from, to, added := sum.From, sum.To, sum.Added
 			if from < before || from >= to || from/12 != (to-1)/12 {
 				t.Errorf("[%d, %d) after %d", from, to, before)
 			}
@@ -162,7 +163,7 @@ func TestEachSum(t *testing.T) {
 		tidy(t, s, end.Add(100*oneDay), 3650*oneDay)
 	}
 	stop := errors.New("stop")
-	if err := s.EachSum(patient, func(int64, int64, stat.Totals) error { return stop }); !errors.Is(err, stop) {
+	if err := s.EachSum(patient, func(store.Sum) error { return stop }); !errors.Is(err, stop) {
 		t.Errorf("EachSum = %v, want the error of its caller", err)
 	}
 }

@@ -12,7 +12,6 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"statnet/ecg"
-	"statnet/stat"
 	"statnet/store"
 	"statnet/test/testkit"
 )
@@ -26,7 +25,7 @@ var uses = []struct {
 	{"Window", "closed sums rhythm", func(s *store.Store) error { _, err := s.Window(patient, epoch0, epoch0+1); return err }},
 	{"Gaps", "gaps", func(s *store.Store) error { _, err := s.Gaps(patient); return err }},
 	{"EachSum", "sums rhythm", func(s *store.Store) error {
-		return s.EachSum(patient, func(int64, int64, stat.Totals) error { return nil })
+		return s.EachSum(patient, func(store.Sum) error { return nil })
 	}},
 	{"Notes", "notes", func(s *store.Store) error { _, _, err := s.Notes(patient, epoch0); return err }},
 	{"Strip", "strips", func(s *store.Store) error { _, err := s.Strip(patient, epoch0); return err }},

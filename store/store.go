@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"sync"
+	"sync/atomic"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -21,6 +23,9 @@ type Store struct {
 	db   *bolt.DB
 	path string
 	max  int64 // bytes, 0 for no limit
+
+	readers atomic.Int64 // read transactions that are open or about to begin
+	erasing sync.Mutex   // one erasure at a time
 }
 
 // Open opens or creates the store at path (mode 0600). It fails with disk.ErrLocked when
@@ -113,6 +118,8 @@ func (s *Store) updateOthers(n need, f func(tx *bolt.Tx, bad []string) error) (b
 // the memory map. It has rolled the transaction back by the time that disk.Guard returns.
 
 func (s *Store) view(f func(*bolt.Tx) error) error {
+	s.readers.Add(1)
+	defer s.readers.Add(-1)
 	return isDamage(disk.Guard(s.path, func() error { return s.db.View(f) }))
 }
 

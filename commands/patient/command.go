@@ -1,13 +1,14 @@
 // Package patient answers residents who ask what a gateway has of them, or want it deleted. It
-// works on the gateway's store, which belongs to one process: the service must be stopped.
+// reaches a running gateway through its control socket, and opens the store of a stopped one.
 //
 //	gateway.db ─▶ export ─▶ a folder of CSV files
-//	           ─▶ erase  ─▶ a smaller gateway.db; commitments on the ledger can be opened by nobody
+//	           ─▶ erase  ─▶ no byte of the patient in gateway.db; commitments on the ledger can be opened by nobody
 package patient
 
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -20,6 +21,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
+	"statnet/internal/node"
 	"statnet/internal/nodeconfig"
 	"statnet/roles/gateway"
 	"statnet/store"
@@ -40,29 +42,34 @@ func exportCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "export PATIENT", Short: "Write everything that this gateway has recorded of a patient as CSV files",
 		Long: `Writes heartbeats, sums, pauses, interruptions and ECG of a patient into a new folder, as tables that every spreadsheet
-opens. Times are UTC. The gateway's service must be stopped meanwhile.`,
-		Example: "  sudo systemctl stop statnet-gateway\n  sudo statnet patient export p-0001\n  sudo systemctl start statnet-gateway",
+opens. Times are UTC. The gateway may be running or stopped. The command names every other gateway that has held the patient:
+each has the records of its own time.`,
+		Example: "  sudo statnet patient export p-0001",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient export p-0001"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			s, err := nodeconfig.Load(cmd.Flags(), config.RoleGateway)
 			if err != nil {
 				return err
 			}
-			st, err := open(s, cmd.CommandPath()+" "+args[0])
+			g, err := connect(cmd.Context(), s, cmd.CommandPath()+" "+args[0], args[0], readAvailable(cmd.Context(), nodeOf(cmd)))
 			if err != nil {
 				return err
 			}
-			defer func() { err = errors.Join(err, st.Close()) }()
-			if err := known(st, args[0]); err != nil {
-				return err
+			defer func() { err = errors.Join(err, g.close()) }()
+			w := whereaboutsOf(args[0], s.Node.ID, g.PatientInfo)
+			if !slices.Contains(g.Stored, args[0]) {
+				return w.unknown(g.Stored)
 			}
-			files, err := export(cmd.Context(), st, args[0], cmp.Or(dir, args[0]))
+			files, err := export(cmd.Context(), g, w, cmp.Or(dir, args[0]))
 			if err != nil {
 				return err
 			}
 			rows := cli.Rows{Head: []string{"file", "rows", "what"}}
 			for _, f := range files {
 				rows.Add(f.Name, f.Rows, f.What)
+			}
+			if rows.Notes = w.exportSteps(); s.Globals.Output != cli.Table && (len(w.others()) > 0 || w.stale != "") {
+				fmt.Fprintln(cmd.ErrOrStderr(), strings.Join(rows.Notes, "\n")) // the other formats have no notes
 			}
 			return cli.Print(cmd.OutOrStdout(), s.Globals.Output, files, rows)
 		},
@@ -83,8 +90,8 @@ func open(s *nodeconfig.Setup, command string) (*store.Store, error) {
 	}
 	switch {
 	case errors.Is(err, disk.ErrLocked):
-		return nil, &cli.Error{Code: cli.Usage, What: command + ": the gateway runs", Cause: err.Error(), Err: err,
-			Next: "sudo systemctl stop statnet-gateway, then this command again, then sudo systemctl start statnet-gateway"}
+		return nil, &cli.Error{Code: cli.Usage, What: command + ": the gateway runs, but does not answer on its control socket", Cause: err.Error(), Err: err,
+			Next: "try again when it has started; after an update, first sudo systemctl restart statnet-gateway"}
 	case errors.Is(err, fs.ErrPermission):
 		return nil, &cli.Error{Code: cli.Usage, What: command + ": " + file + " cannot be read", Cause: err.Error(), Err: err, Next: "the same command with sudo"}
 	case errors.Is(err, fs.ErrNotExist):
@@ -95,11 +102,10 @@ func open(s *nodeconfig.Setup, command string) (*store.Store, error) {
 	return nil, err
 }
 
-// known refuses a patient of whom nothing was ever recorded here.
-func known(st *store.Store, id string) error {
-	all, err := st.Patients()
-	if err != nil || slices.Contains(all, id) {
-		return err
+// nodeOf returns the function that opens this machine's gateway identity.
+func nodeOf(cmd *cobra.Command) func() (*node.Node, error) {
+	return func() (*node.Node, error) {
+		n, _, err := node.FromFlags(cmd.Context(), cmd.Flags(), config.RoleGateway)
+		return n, err
 	}
-	return cli.Usagef("statnet policy show says which gateway has a patient", "PATIENT %s: this gateway has recorded nothing of this patient, only of %s", id, strings.Join(all, ", "))
 }

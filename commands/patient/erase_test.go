@@ -1,6 +1,7 @@
 package patient
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -9,6 +10,8 @@ import (
 	"time"
 
 	"statnet/config"
+	"statnet/ecg/ble"
+	"statnet/ecg/ble/bluez"
 	"statnet/internal/cli"
 	"statnet/internal/provision"
 	"statnet/roles/verifier"
@@ -40,7 +43,7 @@ func TestErase(t *testing.T) {
 		code       cli.Code
 		want       string
 	}{
-		{"whose patch is configured", "p-0002 --yes", cli.Refused, "the patient's patch is still configured"},
+		{"whose patch is configured", "p-0002 --yes", cli.Refused, "the policy still has the patient"},
 		{"whom the policy lists", "p-0001 --yes", cli.Refused, "the policy still has the patient"},
 		{"whom nobody knows", "p-0007 --yes", cli.Usage, "only of p-0001, p-0002, p-0009"},
 		{"without --yes", "p-0009", cli.Usage, "nothing is deleted yet"},
@@ -83,18 +86,26 @@ func TestErase(t *testing.T) {
 	}
 }
 
-func TestEraseSaysHowToRemoveTheBond(t *testing.T) {
-	n := &config.Node{Patches: []config.Patch{{ID: "patch-1", Patient: "p-0001", Address: "c0-de-00-00-00-01"}}}
-	for _, paired := range []bool{false, true} {
-		if n.Patches[0].Paired = paired; paired {
-			n.Radio.Stack = config.StackKernel
-		}
-		var refusal *cli.Error
-		if err := worn(n, "p-0001"); !errors.As(err, &refusal) || strings.HasSuffix(refusal.Next, "bluetoothctl remove C0:DE:00:00:00:01") != paired {
-			t.Errorf("paired %t: the refusal is %+v", paired, refusal)
-		}
-		if note := bondNote(n); strings.Contains(note, "bluetoothctl remove") != paired {
-			t.Errorf("paired %t: the note is %q", paired, note)
+func TestEraseRemovesOnlyHerBonds(t *testing.T) {
+	n := &config.Node{Radio: config.Radio{Stack: config.StackKernel}, Patches: []config.Patch{
+		{ID: "patch-1", Patient: "p-0001", Address: "c0-de-00-00-00-01"},
+		{ID: "patch-2", Patient: "p-0002", Address: "c0:de:00:00:00:02"},
+		{ID: "patch-3", Patient: "p-0003", Address: "C0-DE-00-00-00-02"}, // the strap that p-0002 wore
+		{ID: "patch-4", Patient: "p-0004", Source: config.Source{Kind: config.SourceSynth}},
+	}}
+	for _, tt := range []struct {
+		patient          string
+		err              error
+		removed, warning string
+	}{
+		{"p-0001", nil, "c0:de:00:00:00:01", ""},
+		{"p-0001", bluez.ErrNoDaemon, "", "sudo bluetoothctl remove C0:DE:00:00:00:01"},
+		{"p-0002", nil, "", ""},
+		{"p-0004", nil, "", ""},
+	} {
+		removed, warnings := removeBonds(t.Context(), n, tt.patient, func(context.Context, config.Radio, ble.Address) (bool, error) { return tt.err == nil, tt.err })
+		if warned := strings.Join(warnings, ""); strings.Join(removed, "") != tt.removed || !strings.HasSuffix(warned, tt.warning) || (warned == "") != (tt.warning == "") {
+			t.Errorf("%s, %v: removed %q with warnings %q, want %q and %q", tt.patient, tt.err, removed, warnings, tt.removed, tt.warning)
 		}
 	}
 }

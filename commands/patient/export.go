@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -26,11 +25,17 @@ type File struct {
 	Name string `json:"name"` // below the folder; DAY and TIME stand for many
 	Rows int    `json:"rows"`
 	What string `json:"what"`
+
+	Gateways []Holding `json:"gateways,omitempty"` // the rows of gatewaysFile
 }
+
+// gatewaysFile lists every gateway that has held the patient.
+const gatewaysFile = "gateways.csv"
 
 // export writes everything about a patient into a new folder. One that is not complete does not
 // stay.
-func export(ctx context.Context, st *store.Store, id, dir string) (files []File, err error) {
+func export(ctx context.Context, st records, w whereabouts, dir string) (files []File, err error) {
+	id := w.patient
 	if err := os.Mkdir(dir, 0o700); errors.Is(err, fs.ErrExist) {
 		return nil, cli.Usagef("statnet patient export "+id+" --dir another-folder", "--dir %s: is there already", dir)
 	} else if err != nil {
@@ -44,7 +49,7 @@ func export(ctx context.Context, st *store.Store, id, dir string) (files []File,
 	rows := 0
 	for _, part := range []struct {
 		name, what string
-		write      func(*store.Store, string, *tables) error
+		write      func(records, string, *tables) error
 	}{
 		{"heartbeats/DAY.csv", "each heartbeat that is still kept", writeBeats},
 		{"sums.csv", "what all answers about groups are made of", writeSums},
@@ -57,12 +62,17 @@ func export(ctx context.Context, st *store.Store, id, dir string) (files []File,
 		if err := errors.Join(part.write(st, id, t), t.close()); err != nil {
 			return nil, explain(id, err)
 		}
-		files = append(files, File{filepath.Join(dir, filepath.FromSlash(part.name)), t.rows, part.what})
+		files = append(files, File{Name: filepath.Join(dir, filepath.FromSlash(part.name)), Rows: t.rows, What: part.what})
 		rows += t.rows
 	}
 	if rows == 0 {
-		return nil, cli.Usagef("statnet ledger log --patient "+id, "PATIENT %s: nothing of this patient is kept here any more", id)
+		return nil, cli.Usagef(w.lookElsewhere("statnet ledger log --patient "+id), "PATIENT %s: nothing of this patient is kept here any more", id)
 	}
+	t := &tables{ctx: ctx, dir: dir}
+	if err := errors.Join(w.write(t), t.close()); err != nil {
+		return nil, err
+	}
+	files = append(files, File{Name: filepath.Join(dir, gatewaysFile), Rows: t.rows, What: "every gateway that has held the patient", Gateways: w.holdings})
 	return files, errors.Join(disk.LikeFolder(dir), disk.KeepOwner(dir))
 }
 
@@ -79,9 +89,9 @@ func stamp(us int64) string { return time.UnixMicro(us).UTC().Format("2006-01-02
 
 func epoch(k int64) int64 { return k * stat.EpochSeconds * 1e6 }
 
-func writeBeats(st *store.Store, id string, t *tables) error {
+func writeBeats(st records, id string, t *tables) error {
 	head := []string{"time (UTC)", "since the heartbeat before (ms)", "not in statistics because"}
-	return st.Beats(id, 0, math.MaxInt64, func(b ecg.Beat) error {
+	return st.EachBeat(id, func(b ecg.Beat) error {
 		at := stamp(b.At)
 		name := "heartbeats/" + at[:10] + ".csv"
 		if b.Flags&ecg.First != 0 {
@@ -109,15 +119,15 @@ func reasons(f ecg.Flags) string {
 	return strings.Join(out, "; ")
 }
 
-func writeSums(st *store.Store, id string, t *tables) error {
+func writeSums(st records, id string, t *tables) error {
 	head := []string{"from (UTC)", "to (UTC)", "signal (s)", "heartbeats", "mean heart rate (per minute)", "not counted", "pauses over 3 s",
 		"rhythm judged (times 5 min)", "irregular (times 5 min)", "sum of intervals (ms)", "sum of their squares (ms²)", "pairs of intervals",
 		"sum of squared differences (ms²)", "differences over 50 ms", "differences over 6.25 %", "sum of heart rates (0.1 per minute)", "sum of their squares (0.01 per minute²)"}
 	for k := range stat.NumBins {
 		head = append(head, fmt.Sprintf("intervals from %d ms", stat.BinEdge(k)))
 	}
-	return st.EachSum(id, func(from, to int64, s stat.Totals) error {
-		rate := ""
+	return st.EachSum(id, func(sum store.Sum) error {
+		from, to, s, rate := sum.From, sum.To, sum.Added, ""
 		if s.N > 0 {
 			rate = fmt.Sprintf("%.1f", float64(s.H1)/float64(s.N)/10)
 		}
@@ -129,9 +139,10 @@ func writeSums(st *store.Store, id string, t *tables) error {
 	})
 }
 
-func writePauses(st *store.Store, id string, t *tables) error {
+func writePauses(st records, id string, t *tables) error {
 	head := []string{"end (UTC)", "length (ms)", "ECG in it"}
-	return st.EachNote(id, func(k int64, n strip.Notes) error {
+	return st.EachNote(id, func(notes store.EpochNotes) error {
+		k, n := notes.Epoch, notes.Notes
 		for _, p := range n.Pauses {
 			seen := "quiet"
 			if p.Disturbed() {
@@ -148,9 +159,10 @@ func writePauses(st *store.Store, id string, t *tables) error {
 }
 
 // writeEvents writes the notes as they are stored: an event that spans several epochs has a row in each.
-func writeEvents(st *store.Store, id string, t *tables) error {
+func writeEvents(st records, id string, t *tables) error {
 	head := []string{"from (UTC)", "to (UTC)", "what", "heart rate (per minute)", "count", "duration (s)"}
-	return st.EachNote(id, func(k int64, n strip.Notes) (err error) {
+	return st.EachNote(id, func(notes store.EpochNotes) (err error) {
+		k, n := notes.Epoch, notes.Notes
 		if n.Events == nil {
 			return nil
 		}
@@ -174,15 +186,13 @@ func writeEvents(st *store.Store, id string, t *tables) error {
 	})
 }
 
-func writeGaps(st *store.Store, id string, t *tables) error {
-	gaps, err := st.Gaps(id)
-	for _, g := range gaps {
-		err = errors.Join(err, t.add("interruptions.csv", []string{"from (UTC)", "to (UTC)", "cause"}, stamp(g.From), stamp(g.To), g.Cause))
-	}
-	return err
+func writeGaps(st records, id string, t *tables) error {
+	return st.EachGap(id, func(g store.Gap) error {
+		return t.add("interruptions.csv", []string{"from (UTC)", "to (UTC)", "cause"}, stamp(g.From), stamp(g.To), g.Cause)
+	})
 }
 
-func writeStrips(st *store.Store, id string, t *tables) error {
+func writeStrips(st records, id string, t *tables) error {
 	head := []string{"time (UTC)", "ECG (µV)"}
 	return st.EachStrip(id, func(s strip.Strip) error {
 		at := stamp(s.From)

@@ -21,6 +21,9 @@ func (o ownCommitments) Newest(p record.Pseudonym, epoch, leaf uint64) fsm.Link 
 	}
 	c, at, ok, err := o.g.Store.NewestAccepted(id, int64(min(epoch, 1<<40)), leaf)
 	if other := o.g.committer.elsewhere(id); other.Epoch != 0 && (!ok || uint64(c.Epoch) <= other.Epoch) {
+		if o.erasedHere(id, other) { // verifiers count her as omitted until her new chain begins
+			return o.inSamples(id, p, epoch, leaf)
+		}
 		if other.Epoch < epoch {
 			return other
 		}
@@ -49,7 +52,7 @@ type sampled struct {
 	links []fsm.Link
 }
 
-// inSamples is Newest of a patient whose own rows are damaged. Nothing of her can be opened,
+// inSamples is Newest of a patient whose own rows are damaged or erased. Nothing of her can be opened,
 // and answers must say that she is missing where something is committed.
 func (o ownCommitments) inSamples(id string, p record.Pseudonym, epoch, leaf uint64) fsm.Link {
 	c := o.g.committer

@@ -118,7 +118,7 @@ func TestOthersGoOnWhenAPatientIsErased(t *testing.T) {
 		}
 		rest := strings.ReplaceAll(strings.Join(l.Cluster.Cohorts[0].Patients, ", "), "p-0002, ", "")
 		w.ledger.change(func() { l.Must("operator/op-1", l.Policy(policyOf("p-0001", "p-0003, p-0004", rest))) })
-		if err := w.Store.Erase("p-0002"); err != nil {
+		if _, err := w.Store.Erase(t.Context(), "p-0002"); err != nil {
 			t.Fatal(err)
 		}
 		w.atRest(t)

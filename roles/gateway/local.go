@@ -9,6 +9,7 @@ import (
 // controlServer has every operation that local commands can ask of a running gateway.
 func (g *Gateway) controlServer() *control.Server {
 	s := new(control.Server)
+	g.handleRecords(s)
 	return s
 }
 

@@ -56,6 +56,7 @@ func Open(n *node.Node) (g *Gateway, err error) {
 		Verifiers: verifiers, Keys: NewKeys(n.HE, n.Cluster, fetch), Signer: n.Key,
 		CatchUp: func(ctx context.Context) error { return n.MustCatchUp(ctx, follower) },
 	}
+	parts.Leaf = follower.Leaf
 	parts.Committed = func(ctx context.Context, patients [][]byte) (uint64, []Committed, error) {
 		return committed(ctx, n, patients)
 	}

@@ -154,7 +154,7 @@ func (g *Gateway) bounds(q *fsm.Query, m member) (out []fsm.Bound) {
 		return out
 	}
 	g.Ledger.View(func(s *fsm.State) { out = s.Places(q, []record.Pseudonym{m.pseudonym}) })
-	if len(out) > 0 && out[len(out)-1].End == g.committer.elsewhere(m.id) {
+	if len(out) > 0 && out[len(out)-1].End.Epoch <= g.committer.elsewhere(m.id).Epoch {
 		return nil
 	}
 	return out

@@ -23,6 +23,9 @@ func (g *Gateway) tidy(ctx context.Context) error {
 	tick := time.NewTicker(tidyEvery)
 	defer tick.Stop()
 	for {
+		if err := g.Store.FinishErasures(ctx); err != nil && ctx.Err() == nil {
+			g.Config.Log.Error("an interrupted erasure is not complete: run statnet patient erase again", "err", err)
+		}
 		var now time.Time
 		g.Ledger.View(func(s *fsm.State) { now = time.UnixMilli(s.LedgerTime()) })
 		keep.Hours = g.is(takesPart)

@@ -1,0 +1,61 @@
+package patient
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"statnet/config"
+	"statnet/ecg/ble"
+	"statnet/ecg/ble/bluez"
+)
+
+// bondTime bounds the call to bluetoothd.
+const bondTime = 10 * time.Second
+
+// bondRemover deletes the keys of a device, and reports whether there were any.
+type bondRemover func(ctx context.Context, radio config.Radio, address ble.Address) (bool, error)
+
+func removeBlueZBond(ctx context.Context, radio config.Radio, address ble.Address) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, bondTime)
+	defer cancel()
+	number, err := strconv.Atoi(strings.TrimPrefix(radio.Adapter, "hci"))
+	if err != nil {
+		number = ble.FirstAdapter
+	}
+	a, err := bluez.Open(ctx, number)
+	if err != nil {
+		return false, err
+	}
+	defer a.Close()
+	return a.RemoveBond(ctx, address)
+}
+
+// removeBonds deletes the bonds of a patient's patches, except where another patient's entry has the
+// same address. A failure is a warning, because it must not keep her heartbeats on the disk.
+func removeBonds(ctx context.Context, n *config.Node, patient string, remove bondRemover) (removed, warnings []string) {
+	removed = []string{}
+	for _, p := range n.Patches {
+		address, err := ble.ParseAddress(p.Address)
+		if p.Patient != patient || err != nil || !n.Radio.Kernel() || usedByOthers(n.Patches, patient, address) {
+			continue
+		}
+		switch found, err := remove(ctx, n.Radio, address); {
+		case err != nil:
+			warnings = append(warnings, "bluetoothd may still have the key of "+p.ID+" ("+strings.ReplaceAll(err.Error(), "\n", "; ")+
+				"): sudo bluetoothctl remove "+strings.ToUpper(address.String()))
+		case found:
+			removed = append(removed, address.String())
+		}
+	}
+	return removed, warnings
+}
+
+func usedByOthers(patches []config.Patch, patient string, address ble.Address) bool {
+	return slices.ContainsFunc(patches, func(p config.Patch) bool {
+		other, err := ble.ParseAddress(p.Address)
+		return err == nil && p.Patient != patient && other == address
+	})
+}

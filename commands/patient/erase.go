@@ -1,0 +1,141 @@
+package patient
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/clock"
+	"statnet/roles/gateway"
+)
+
+// erasePoll is how often a running gateway is asked again while an erasure must wait.
+const erasePoll = time.Second
+
+// Erased is the result of `patient erase`.
+type Erased struct {
+	Patient  string    `json:"patient"`
+	Gateway  string    `json:"gateway"`
+	Deleted  bool      `json:"deleted"` // false: this gateway had no records left
+	Patches  []string  `json:"removed_patches"`
+	Bonds    []string  `json:"removed_bonds"`
+	Gateways []Holding `json:"gateways"`
+	ToDo     []string  `json:"still_to_do"` // the other gateways that have held the patient
+	Warnings []string  `json:"warnings,omitempty"`
+
+	steps []string
+}
+
+// eraser erases one patient on this machine.
+type eraser struct {
+	node       *config.Node
+	gateway    *localGateway
+	patient    string
+	wait       time.Duration
+	progress   io.Writer
+	removeBond bondRemover
+}
+
+// check refuses an erasure that the policy does not allow, or that has nothing to act on.
+func (e eraser) check(w whereabouts) error {
+	switch id := e.patient; {
+	case e.gateway.Stale != "":
+		return &cli.Error{Code: cli.Unavailable, What: "erase " + id + ": the policy in force cannot be read", Cause: e.gateway.Stale, Next: "statnet status"}
+	case e.gateway.HeldBy(e.node.ID):
+		return &cli.Error{Code: cli.Refused, What: "erase " + id + ": the policy still has the patient", Cause: "it lists " + id + " among the patients of " + e.node.ID,
+			Next: "on the operator's machine: statnet patient discharge " + id}
+	case !slices.Contains(e.gateway.Stored, id) && !w.heldHere() && len(e.patches()) == 0:
+		return w.unknown(e.gateway.Stored)
+	}
+	return nil
+}
+
+func (e eraser) patches() []config.Patch {
+	return slices.DeleteFunc(slices.Clone(e.node.Patches), func(p config.Patch) bool { return p.Patient != e.patient })
+}
+
+// preview says what --yes would do.
+func (e eraser) preview(w whereabouts) error {
+	cause := "what this gateway has recorded of " + e.patient + " is nowhere else, and cannot be brought back"
+	for _, p := range e.patches() {
+		cause += "; " + p.ID + " would be removed from " + e.node.File
+	}
+	if others := w.others(); len(others) > 0 {
+		cause += "; other gateways that have held the patient: " + strings.Join(others, ", ")
+	}
+	return &cli.Error{Code: cli.Usage, What: "nothing is deleted yet", Cause: cause,
+		Next: "the same command with --yes; to keep a copy for the patient, first statnet patient export " + e.patient}
+}
+
+// run deletes the bond, the entry in node.yaml and the records, in this order: after a crash the
+// entry still names a bond that is left, and no source can write to erased records.
+func (e eraser) run(ctx context.Context, w whereabouts) (Erased, error) {
+	out := Erased{Patient: e.patient, Gateway: e.node.ID, Patches: []string{}, Gateways: w.holdings, ToDo: w.others(), steps: w.eraseSteps()}
+	out.Bonds, out.Warnings = removeBonds(ctx, e.node, e.patient, e.removeBond)
+	for _, warning := range out.Warnings { // now, because the next step deletes the address that it names
+		fmt.Fprintln(e.progress, "warning: "+warning)
+	}
+	for _, p := range e.patches() {
+		out.Patches = append(out.Patches, p.ID)
+	}
+	if err := e.removePatches(ctx); err != nil {
+		return out, err
+	}
+	erasure, err := e.eraseRecords(ctx)
+	out.Deleted = erasure.Found
+	return out, err
+}
+
+func (e eraser) removePatches(context.Context) error {
+	if len(e.patches()) == 0 {
+		return nil
+	}
+	return &cli.Error{Code: cli.Refused, What: "erase " + e.patient + ": the patient's patch is still configured", Next: "take that line out of " + e.node.File}
+}
+
+// eraseRecords waits for a running gateway, and says for what. Nothing moves on in a stopped one.
+func (e eraser) eraseRecords(ctx context.Context) (gateway.Erasure, error) {
+	for said, waited := "", time.Duration(0); ; waited += erasePoll {
+		erasure, err := e.gateway.erase(e.patient)
+		if err != nil || erasure.Pending == "" {
+			return erasure, err
+		}
+		unavailable := &cli.Error{Code: cli.Unavailable, What: "erase " + e.patient + ": " + erasure.Pending, Cause: "the records are still needed, and none is deleted yet",
+			Next: "statnet status, then the same command again"}
+		if !e.gateway.running {
+			unavailable.Cause, unavailable.Next = "they are in one record with those of other patients", "sudo systemctl start statnet-gateway, then the same command again"
+			return erasure, unavailable
+		}
+		if waited >= e.wait {
+			return erasure, unavailable
+		}
+		if said != erasure.Pending {
+			said = erasure.Pending
+			fmt.Fprintf(e.progress, "waiting up to %s: %s\n", e.wait-waited, said)
+		}
+		if !clock.Sleep(ctx, erasePoll) {
+			return erasure, errors.Join(ctx.Err(), unavailable)
+		}
+	}
+}
+
+// lines words the result.
+func (r Erased) lines() []string {
+	lines := []string{"deleted: everything that this gateway has recorded of " + r.Patient}
+	if !r.Deleted {
+		lines[0] = "nothing to delete: this gateway has no records of " + r.Patient
+	}
+	for _, id := range r.Patches {
+		lines = append(lines, "removed from node.yaml: "+id)
+	}
+	for _, address := range r.Bonds {
+		lines = append(lines, "deleted: the Bluetooth bond with "+address)
+	}
+	return append(lines, r.steps...)
+}

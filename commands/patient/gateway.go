@@ -1,0 +1,129 @@
+package patient
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"slices"
+	"time"
+
+	"statnet/chain"
+	"statnet/chain/fsm"
+	"statnet/ecg"
+	"statnet/ecg/strip"
+	"statnet/internal/cli"
+	"statnet/internal/node"
+	"statnet/internal/nodeconfig"
+	"statnet/roles/gateway"
+	"statnet/roles/gateway/control"
+	"statnet/store"
+)
+
+// catchUpTime bounds how long an export from a stopped gateway waits for the verifiers.
+const catchUpTime = 5 * time.Second
+
+// records are the rows of patients: a [store.Store], or [gateway.Records] of a running gateway.
+type records interface {
+	EachBeat(id string, f func(ecg.Beat) error) error
+	EachSum(id string, f func(store.Sum) error) error
+	EachNote(id string, f func(store.EpochNotes) error) error
+	EachGap(id string, f func(store.Gap) error) error
+	EachStrip(id string, f func(strip.Strip) error) error
+}
+
+// localGateway is this machine's gateway, running or stopped, with what it knows about one patient.
+type localGateway struct {
+	records
+	gateway.PatientInfo
+	running bool
+	erase   func(id string) (gateway.Erasure, error)
+	close   func() error
+}
+
+// ledgerReader calls use with a copy of the ledger. stale says why that copy may be behind.
+type ledgerReader func(use func(*chain.Follower) error) (stale string, err error)
+
+// connect reaches the gateway through its control socket. If it is stopped, connect opens its store
+// and uses read for the ledger. command names the caller in errors.
+func connect(ctx context.Context, s *nodeconfig.Setup, command, id string, read ledgerReader) (*localGateway, error) {
+	remote := gateway.RecordsAt(ctx, s.Node.DataDir)
+	info, err := remote.Describe(id)
+	switch {
+	case err == nil:
+		return &localGateway{records: remote, PatientInfo: info, running: true, erase: remote.Erase, close: func() error { return nil }}, nil
+	case errors.Is(err, fs.ErrPermission):
+		return nil, &cli.Error{Code: cli.Usage, What: command + ": the gateway cannot be reached", Cause: err.Error(), Err: err, Next: "the same command with sudo"}
+	case !errors.Is(err, control.ErrNotRunning) && !errors.Is(err, control.ErrUnknown):
+		return nil, err
+	}
+	st, err := open(s, command)
+	if err != nil {
+		return nil, err
+	}
+	g := &localGateway{records: st, close: st.Close, erase: func(id string) (gateway.Erasure, error) { return eraseStopped(ctx, st, id) }}
+	if g.Stored, err = st.Patients(); err == nil {
+		g.Stale, err = read(func(f *chain.Follower) error {
+			var history fsm.History
+			f.View(func(s *fsm.State) { history = s.History() })
+			all, err := history.Holdings(f.Leaf, time.Time{})
+			g.Holdings = all[id]
+			return err
+		})
+	}
+	if err != nil {
+		return nil, errors.Join(err, st.Close())
+	}
+	return g, nil
+}
+
+// readCurrent reads the ledger to its end, or fails.
+func readCurrent(ctx context.Context, openNode func() (*node.Node, error)) ledgerReader {
+	return func(use func(*chain.Follower) error) (string, error) {
+		n, err := openNode()
+		if err != nil {
+			return "", err
+		}
+		defer n.Close()
+		return "", n.Read(ctx, use)
+	}
+}
+
+// readAvailable reads the gateway's own copy of the ledger, and as much more as the verifiers give.
+// It never fails: a patient gets her records even if the cluster is gone.
+func readAvailable(ctx context.Context, openNode func() (*node.Node, error)) ledgerReader {
+	return func(use func(*chain.Follower) error) (stale string, _ error) {
+		n, err := openNode()
+		if err != nil {
+			return err.Error(), nil
+		}
+		defer n.Close()
+		err = n.ReadKept(ctx, func(ctx context.Context, f *chain.Follower) error {
+			ctx, cancel := context.WithTimeout(ctx, catchUpTime)
+			defer cancel()
+			if n.CatchUp(ctx, f) != nil {
+				stale = "the verifiers do not answer"
+			}
+			return use(f)
+		})
+		if err != nil {
+			stale = err.Error()
+		}
+		return stale, nil
+	}
+}
+
+// eraseStopped erases a patient from the store of a stopped gateway, unless a signed SAMPLE about her
+// waits for its BATCH: verifiers may ask for its proofs again, and it holds the other patients'
+// commitments too.
+func eraseStopped(ctx context.Context, st *store.Store, id string) (e gateway.Erasure, err error) {
+	err = st.Samples(0, func(_ int64, sm store.Sample) error {
+		if !sm.Status.Final() && sm.Status != store.SampleProven && slices.Contains(sm.Patients, id) {
+			e.Pending = gateway.PendingSample
+		}
+		return nil
+	})
+	if err == nil && e.Pending == "" {
+		e.Found, err = st.Erase(ctx, id)
+	}
+	return e, err
+}

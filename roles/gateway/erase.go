@@ -1,0 +1,119 @@
+package gateway
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/roles/gateway/intake"
+	"statnet/store"
+)
+
+// Erasure is the result of one attempt to erase a patient.
+type Erasure struct {
+	Pending string // what must be over first; empty if the patient is erased
+	Found   bool   // the store had records of the patient
+}
+
+// What an erasure may have to wait for.
+const (
+	pendingLedger = "the ledger cannot be read"
+	pendingPatch  = "the patient's patch is still being recorded"
+	pendingQuery  = "an open query about the patient is not answered yet"
+
+	// PendingSample lasts until the next BATCH, which comes 90 s after an epoch's end at the latest.
+	PendingSample = "the ledger has not decided about the newest heartbeats yet"
+)
+
+var errStillHeld = errors.New("the policy still gives the patient to this gateway")
+
+// erasePatient erases a patient while the others are recorded. It first makes sure that no part of
+// the gateway can write anything of hers afterwards: her source, the buffer, the committer, an answer.
+func (g *Gateway) erasePatient(ctx context.Context, id string) (e Erasure, err error) {
+	if err := g.catchUpBriefly(ctx); err != nil {
+		return Erasure{Pending: pendingLedger + ": " + err.Error()}, nil
+	}
+	if own, ok := g.Config.Live().Gateway(g.Config.ID); ok && !own.Removed && slices.Contains(own.Patients, id) {
+		return e, errStillHeld
+	}
+	pseudonym := record.PseudonymOf(g.Config.Cluster.Name, id)
+	if e.Pending, err = g.pendingWork(member{id, pseudonym}); e.Pending != "" || err != nil {
+		return e, err
+	}
+	if err := g.collector.Flush(); err != nil {
+		return e, err
+	}
+	if e.Found, err = g.Store.Erase(ctx, id); err != nil {
+		return e, err
+	}
+	g.committer.forgetPatient(id)
+	g.Config.Log.Info("patient erased", "patient", hex.EncodeToString(pseudonym[:]))
+	return e, nil
+}
+
+// pendingWork returns what still needs the records of a patient who has left, or "".
+func (g *Gateway) pendingWork(m member) (string, error) {
+	if g.collector.State(m.id) == intake.Running {
+		return pendingPatch, nil
+	}
+	g.committer.discardUnsaved()
+	waiting, err := g.committer.undecided()
+	if err != nil {
+		return "", err
+	}
+	if slices.ContainsFunc(waiting, func(r row) bool { return slices.Contains(r.Patients, m.id) }) {
+		return PendingSample, nil
+	}
+	for _, id := range g.openQueriesAbout(m) {
+		if _, answered, err := g.Store.Answer(id); err != nil {
+			return "", fmt.Errorf("look for the answer to an open query: %w", err)
+		} else if !answered {
+			return pendingQuery, nil
+		}
+	}
+	return "", nil
+}
+
+// openQueriesAbout lists the queries that were registered while this gateway held the patient, and
+// that still take answers.
+func (g *Gateway) openQueriesAbout(m member) (ids []record.Hash) {
+	g.Ledger.View(func(s *fsm.State) {
+		for _, q := range s.OpenQueries() {
+			held, _ := q.Held(g.path)
+			if q.Phase == fsm.Open && slices.Contains(q.Asked, g.path) && slices.Contains(held, m.pseudonym) && slices.Contains(q.Patients, m.pseudonym) {
+				ids = append(ids, q.ID)
+			}
+		}
+	})
+	return ids
+}
+
+// discardUnsaved keeps the epoch that is being proven from being stored, because its patients may
+// have been chosen under an earlier policy. The committer proves it again.
+func (c *committer) discardUnsaved() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.rewind = true
+}
+
+// forgetPatient drops what the committer remembers of an erased patient. The verifiers are asked
+// again, because her newest commitment can no longer be opened here.
+func (c *committer) forgetPatient(id string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.lost, id)
+	delete(c.sampled, id)
+	c.ledger.at = time.Time{}
+}
+
+// erasedHere reports whether this gateway signed a commitment that its store can no longer open: the
+// SAMPLE is there, and the patient's rows were erased.
+func (o ownCommitments) erasedHere(id string, l fsm.Link) bool {
+	sm, ok, err := o.g.Store.Sample(int64(l.Epoch))
+	return err == nil && ok && sm.Status == store.SampleAccepted && slices.Contains(sm.Patients, id)
+}

@@ -1,0 +1,92 @@
+package gateway
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"statnet/chain/fsm"
+	"statnet/roles/gateway/control"
+)
+
+// The operations of the control socket that serve `statnet patient export` and `erase`. The gateway
+// only reads its store and streams the rows; the command writes the files.
+const (
+	opPatient = "patient"
+	opErase   = "patient-erase"
+	opBeats   = "patient-beats"
+	opSums    = "patient-sums"
+	opNotes   = "patient-notes"
+	opGaps    = "patient-gaps"
+	opStrips  = "patient-strips"
+)
+
+// catchUpTime bounds how long a local command waits for the newest leaves of the ledger.
+const catchUpTime = 5 * time.Second
+
+// PatientInfo is what a gateway knows about a patient's records.
+type PatientInfo struct {
+	Stored   []string      // all patients of this gateway's store
+	Holdings []fsm.Holding // every period in which a gateway held the patient
+	Stale    string        // why Holdings may lack the newest changes; empty if the ledger was read to its end
+}
+
+// HeldBy reports whether the policy in force gives the patient to a gateway.
+func (p PatientInfo) HeldBy(gateway string) bool {
+	return slices.ContainsFunc(p.Holdings, func(h fsm.Holding) bool { return h.Gateway == gateway && h.To.IsZero() })
+}
+
+func (g *Gateway) handleRecords(s *control.Server) {
+	control.Handle(s, opPatient, g.describePatient)
+	control.Handle(s, opErase, g.erasePatient)
+	handleRows(s, opBeats, g.Store.EachBeat)
+	handleRows(s, opSums, g.Store.EachSum)
+	handleRows(s, opNotes, g.Store.EachNote)
+	handleRows(s, opGaps, g.Store.EachGap)
+	handleRows(s, opStrips, g.Store.EachStrip)
+}
+
+// describePatient first stores the buffered heartbeats, so that an export that follows has them.
+func (g *Gateway) describePatient(ctx context.Context, id string) (info PatientInfo, err error) {
+	if err := g.collector.Flush(); err != nil {
+		return info, err
+	}
+	if info.Stored, err = g.Store.Patients(); err != nil {
+		return info, err
+	}
+	if err := g.catchUpBriefly(ctx); err != nil {
+		info.Stale = err.Error()
+	}
+	var history fsm.History
+	g.Ledger.View(func(s *fsm.State) { history = s.History() })
+	all, err := history.Holdings(g.Leaf, time.Time{})
+	info.Holdings = all[id]
+	return info, err
+}
+
+func (g *Gateway) catchUpBriefly(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, catchUpTime)
+	defer cancel()
+	err := g.CatchUp(ctx)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return errors.New("the verifiers do not answer")
+	}
+	return err
+}
+
+// handleRows streams one kind of a patient's rows as a CBOR sequence.
+func handleRows[T any](s *control.Server, name string, each func(id string, f func(T) error) error) {
+	control.HandleStream(s, name, func(_ context.Context, id string, w io.Writer) error {
+		buffered := bufio.NewWriterSize(w, 64<<10)
+		encoder := cbor.NewEncoder(buffered)
+		if err := each(id, func(row T) error { return encoder.Encode(row) }); err != nil {
+			return err
+		}
+		return buffered.Flush()
+	})
+}
