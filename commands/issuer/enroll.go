@@ -101,13 +101,13 @@ func enroll(ctx context.Context, r Request, keys *provision.NewKeys) (*Outcome, 
 		}
 	}
 	if id.Role == pki.RoleQuerier {
-		out.Missing = append(out.Missing, "say what it may ask: a rule in a document for statnet policy propose")
+		out.Missing = append(out.Missing, "say what it may ask: statnet policy grant "+id.ID)
 	}
 	if id.Role == pki.RoleGateway {
 		if len(filed.Patients) == 0 {
-			out.Missing = append(out.Missing, "list its patients: gateways in a document for statnet policy propose")
+			out.Missing = append(out.Missing, "list its patients: statnet patient admit PATIENT --gateway "+id.ID)
 		}
-		out.Missing = append(out.Missing, "say where their heartbeats come from: patches in its node.yaml")
+		out.Missing = append(out.Missing, "say where their heartbeats come from: sudo statnet patch assign PATIENT ADDRESS")
 	}
 	return out, nil
 }

@@ -126,7 +126,7 @@ func takeOver(c *config.Cluster, j wire.JoinRequest) (wire.JoinRequest, error) {
 	for _, g := range c.Gateways {
 		for _, p := range j.Patients {
 			if slices.Contains(g.Patients, p) && !g.Removed && g.ID != id && g.ID != j.Replaces {
-				return j, cli.Usagef("statnet policy propose --help", "--patients %s: is with gateway %s; a policy moves a patient", p, g.ID)
+				return j, cli.Usagef("statnet patient move --help", "--patients %s: is with gateway %s; statnet patient move moves a patient", p, g.ID)
 			}
 		}
 	}
