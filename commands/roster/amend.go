@@ -214,6 +214,9 @@ func policyProposalIn(file, origin string) (b body, approvals []record.Approval,
 // finish submits the policy, or writes its proposal if signatures are missing.
 func (d *draft) finish(ctx context.Context, l *ledger, c copied) error {
 	if len(d.approvals) < d.out.Needed {
+		if !d.resumed {
+			l.previews.forget(fileSubject(d.file))
+		}
 		return d.writeProposal(l.origin)
 	}
 	err := submit(ctx, l, d.body, d.approvals, d.out)

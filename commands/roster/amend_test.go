@@ -23,8 +23,6 @@ const (
 	treating    = "querier: dr-a, statistics: [mean], cohorts: [ward-a], patients: [" + sixPatients + "]"
 )
 
-func (l living) Leaf(index uint64) ([]byte, error) { return l.LeafAt(index) }
-
 // ward is a ledger on which one officer's key changes the policy.
 type ward struct {
 	*fsmtest.Ledger

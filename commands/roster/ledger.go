@@ -24,6 +24,7 @@ type ledger struct {
 type copied interface {
 	View(look func(*fsm.State))
 	Until(ctx context.Context, holds func(*fsm.State) bool) error
+	Leaf(index uint64) ([]byte, error)
 }
 
 func ledgerOf(n *node.Node) *ledger {

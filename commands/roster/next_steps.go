@@ -18,15 +18,11 @@ type holdings map[string][]fsm.Holding
 func readHoldings(c copied) holdings {
 	var history fsm.History
 	c.View(func(s *fsm.State) { history = s.History() })
-	all, err := history.Holdings(c.(leafReader).Leaf, time.Time{})
+	all, err := history.Holdings(c.Leaf, time.Time{})
 	if err != nil {
 		return nil
 	}
 	return all
-}
-
-type leafReader interface {
-	Leaf(index uint64) ([]byte, error)
 }
 
 // gateways lists the gateways that ever held a patient, oldest first. retired are those of them

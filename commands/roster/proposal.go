@@ -278,5 +278,9 @@ func (p *Proposal) write(path string) error {
 	if err != nil {
 		return err
 	}
-	return disk.WriteFile(path, append(data, '\n'))
+	if err := disk.WriteFile(path, append(data, '\n')); err != nil {
+		return err
+	}
+	giveToInvoker(path)
+	return nil
 }

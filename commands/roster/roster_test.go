@@ -297,6 +297,8 @@ type living struct{ *fsmtest.Ledger }
 
 func (l living) View(look func(*fsm.State)) { look(l.State) }
 
+func (l living) Leaf(index uint64) ([]byte, error) { return l.LeafAt(index) }
+
 func (l living) Until(_ context.Context, holds func(*fsm.State) bool) error {
 	for range 10 {
 		if holds(l.State) {
