@@ -104,14 +104,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }}: {{ $value }} openings are left under the collective key"
-          action: "start all servers: they make the next key together"
+          action: "start all servers: they make the next key together. Replace one that is lost for good: statnet token create --role server --id NEW --replaces ID"
       - alert: StatnetKeyPartMissing
         expr: statnet_key_epoch > 0 and statnet_key_part_held == 0
         for: 15m
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.node }} has no part of the collective key in force: it cannot help to open a result"
-          action: "start all servers: they make the next key together"
+          action: "start all servers: they make the next key together. Replace one that is lost for good: statnet token create --role server --id NEW --replaces ID"
 
   - name: statnet-identity
     rules:

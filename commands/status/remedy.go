@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"statnet/chain"
+	"statnet/config"
 	"statnet/internal/clock"
 	"statnet/wire"
 )
@@ -67,7 +68,11 @@ func (c *Cluster) remedyFor(n Node) string {
 	case c.beside != "":
 		return fmt.Sprintf("statnet %s --config %s", role, filepath.Join(c.beside, id, "node.yaml"))
 	}
-	return fmt.Sprintf("on the machine of %s: sudo systemctl start statnet-%s; if it runs: journalctl -u statnet-%s", id, role, role)
+	start := fmt.Sprintf("on the machine of %s: sudo systemctl start statnet-%s; if it runs: journalctl -u statnet-%s", id, role, role)
+	if role == config.RoleServer && is(unreachable) {
+		start += "; if it is lost for good, replace it before the key is used up: statnet token create --role server --id NEW --replaces " + id
+	}
+	return start
 }
 
 // Running reports whether the node is a gateway that holds its stream to its server.

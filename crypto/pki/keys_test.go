@@ -25,7 +25,7 @@ import (
 
 func TestRecordKeyKnownAnswer(t *testing.T) {
 	seed := sha256.Sum256([]byte("statnet test key verifier/v1"))
-	k := newRecordKey("verifier/v1", ed25519.NewKeyFromSeed(seed[:]))
+	k := NewRecordKey("verifier/v1", ed25519.NewKeyFromSeed(seed[:]))
 	if got, want := k.PublicHex(), "70e042973f32aeb398359c5420753cc2e0014a98c13556b3d552fd0ad6c4dc93"; got != want {
 		t.Errorf("public key = %s, want %s", got, want)
 	}
@@ -151,7 +151,7 @@ func TestKeyFilesThatAreRefused(t *testing.T) {
 // No verb, logger or encoder prints a key.
 func TestSecretsDoNotPrint(t *testing.T) {
 	seed := bytes.Repeat([]byte{0xab}, 32)
-	k := newRecordKey("server/s1", ed25519.NewKeyFromSeed(seed))
+	k := NewRecordKey("server/s1", ed25519.NewKeyFromSeed(seed))
 	ca := newTestCA(t, cluster)
 	creds := good(t, ca, s1)
 	type node struct { // fmt cannot call methods of unexported fields

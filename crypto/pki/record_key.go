@@ -26,10 +26,11 @@ func GenerateKey(path string) (*RecordKey, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make record key of %s: %w", path, err)
 	}
-	return newRecordKey(path, key), nil
+	return NewRecordKey(path, key), nil
 }
 
-func newRecordKey(path string, key ed25519.PrivateKey) *RecordKey {
+// NewRecordKey returns the record key of the node at path.
+func NewRecordKey(path string, key ed25519.PrivateKey) *RecordKey {
 	return &RecordKey{path: path, key: func() ed25519.PrivateKey { return key }}
 }
 
@@ -44,7 +45,7 @@ func LoadRecordKey(file, path string) (*RecordKey, error) {
 	if !ok {
 		return nil, fmt.Errorf("read record key %s: file holds %T, want an Ed25519 key", file, signer)
 	}
-	return newRecordKey(path, key), nil
+	return NewRecordKey(path, key), nil
 }
 
 // WriteFile writes the key to a new file under the rules of WriteKey.

@@ -40,9 +40,10 @@ func worldOf(t *testing.T, l *fsmtest.Ledger, id string) *world {
 	w.Server = &Server{
 		ID: id, Dir: t.TempDir(), Cluster: l.Cluster, Origin: l.State.Origin(), Signer: fsmtest.Signer("server/" + id),
 		Ledger: w, Links: w, Verifiers: w.shelf, Vault: newVault(t, t.TempDir()+"/data"), HE: fsmtest.NewHE(t), Checker: binds{}, Log: slog.New(slog.DiscardHandler),
-		Now: func() time.Time { return time.UnixMilli(int64(w.ledger.NowMS)) },
+		Decrypt: fsmtest.Signer("server/" + id).Decrypt,
+		Now:     func() time.Time { return time.UnixMilli(int64(w.ledger.NowMS)) },
 	}
-	if err := w.init(); err != nil {
+	if err := w.init(l.State.Cluster()); err != nil {
 		t.Fatal(err)
 	}
 	return w

@@ -40,15 +40,17 @@ func (s *Server) keygen(ctx context.Context) error {
 		var next uint64
 		var free bool
 		var used []*fsm.Key
-		var proofs bool
+		var proofs, member bool
+		var retired uint64
 		s.Ledger.View(func(st *fsm.State) {
 			size = st.Size()
 			latest, _ = st.LatestKey()
 			next, free = st.NextKeyGeneration()
 			used = keysInUse(st)
-			proofs = st.Proofs()
+			proofs, member, retired = st.Proofs(), st.Known(s.path()), st.RetiredThrough()
 		})
-		if size > 0 {
+		g.eraseRetired(retired)
+		if size > 0 && member { // a replacement takes no part in its predecessor's keys
 			g.activateAll(ctx, used)
 			if err := g.advance(ctx, latest, next, free, proofs); err != nil && ctx.Err() == nil {
 				s.Log.Warn("key generation waits", "err", err)
@@ -62,16 +64,17 @@ func (s *Server) keygen(ctx context.Context) error {
 
 // generator is the owner goroutine's memory of running key generations.
 type generator struct {
-	s     *Server
-	since map[uint64]time.Time // when all keys of one were seen revealed
-	lost  uint64               // newest generation whose part this server has lost
+	s      *Server
+	since  map[uint64]time.Time // when all keys of one were seen revealed
+	lost   uint64               // newest generation whose part this server has lost
+	erased uint64               // newest retired generation whose secrets were erased
 }
 
 // advance posts what is missing from this server, if anything. A key without proofs is
 // replaced once the cluster has some.
 func (g *generator) advance(ctx context.Context, latest *fsm.Key, next uint64, free, proofs bool) error {
 	switch {
-	case latest == nil || latest.Status == fsm.KeyAborted:
+	case latest == nil || latest.Status == fsm.KeyAborted || latest.Status == fsm.KeyRetired:
 		return g.commitNonce(ctx, next)
 	case latest.Status == fsm.KeyRunning && free:
 		return g.commitNonce(ctx, next)

@@ -45,6 +45,32 @@ func (g *generator) activateAll(ctx context.Context, used []*fsm.Key) {
 	}
 }
 
+// eraseRetired destroys this server's sub-keys of all generations up to the given one, in memory and
+// on disk. Together with the replaced server's disk they could decrypt old ciphertexts.
+func (g *generator) eraseRetired(through uint64) {
+	if through <= g.erased {
+		return
+	}
+	g.erased = through
+	s := g.s
+	var retired []*he.Opener
+	s.mu.Lock()
+	for generation, opener := range s.openers {
+		if generation <= through {
+			retired = append(retired, opener)
+			delete(s.openers, generation)
+			delete(s.answerKeys, generation)
+		}
+	}
+	s.mu.Unlock()
+	for _, opener := range retired {
+		opener.Close() // it waits for a share in progress, which takes s.mu
+	}
+	if err := s.Vault.eraseThrough(through); err != nil {
+		s.Log.Error("retired sub-keys are not erased; the next start tries again", "err", err)
+	}
+}
+
 // remembers refuses an old copy of server.db: what it has forgotten to have opened, it
 // could open once more.
 func (s *Server) remembers(generation uint64) error {

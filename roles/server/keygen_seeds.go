@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/keys"
 	"statnet/chain/record"
+	"statnet/config"
 	"statnet/crypto/he"
 )
 
@@ -26,38 +27,68 @@ func (g *generator) deal(ctx context.Context, crs he.CRS, set he.Set, c *he.Cont
 	if _, err := g.s.Vault.keep(bucketSeed, setKey(crs.Generation, set), seed); err != nil {
 		return err
 	}
+	var k *fsm.Key
+	var sealed bool
+	g.s.Ledger.View(func(st *fsm.State) {
+		k, _ = st.Key(crs.Generation)
+		sealed = sealsSeeds(st)
+	})
+	if k == nil {
+		return fmt.Errorf("deal the seed of set %v: key generation %d is not on the ledger", set, crs.Generation)
+	}
+	servers := keys.Holders(g.s.Cluster, k)
 	for _, j := range set.Members() {
 		if j == g.s.index {
 			continue
 		}
-		id := g.s.Cluster.Servers[j-1].ID
-		if err := g.s.Servers.Deal(ctx, id, crs.Generation, uint16(set), seed); err != nil {
-			return fmt.Errorf("deal the seed of set %v to server %s: %w", set, id, err)
+		d := delivery{g.s.Origin, crs.Generation, set, servers[g.s.index-1], servers[j-1]}
+		message := seed
+		if sealed {
+			message, err = d.seal(g.s.Signer, seed)
+		}
+		if err == nil {
+			err = g.s.Servers.Deal(ctx, d.to.ID, crs.Generation, uint16(set), message)
+		}
+		if err != nil {
+			return fmt.Errorf("deal the seed of set %v to server %s: %w", set, d.to.ID, err)
 		}
 	}
 	return nil
 }
 
+// sealsSeeds reports whether seeds are sealed. Under older rules a member may run a build that
+// takes only bare ones.
+func sealsSeeds(st *fsm.State) bool { return st.Rules() >= fsm.PresenceRules }
+
 // Dealt takes a seed from the dealer of a set. It is checked when the dealer's
 // sub-key is on the ledger; the first seed of a set stays.
 func (s *Server) Dealt(from string, generation uint64, set uint16, seed []byte) error {
-	a := he.Set(set)
-	dealer := a.Dealer()
-	if dealer < 1 || dealer > len(s.Cluster.Servers) || s.Cluster.Servers[dealer-1].ID != from || !a.Has(s.index) {
-		return fmt.Errorf("seed of set %v from server %q: not its dealer, or this server is not a member", a, from)
-	}
-	if size, err := s.HE.Size(he.KindSeed, 0); err != nil || len(seed) != size {
-		return fmt.Errorf("seed of set %v has %d bytes, want %d", a, len(seed), size)
-	}
 	var latest uint64
+	var servers []config.Server
+	var sealed bool
 	s.Ledger.View(func(st *fsm.State) {
 		if k, ok := st.LatestKey(); ok {
 			latest = k.Generation
 		}
+		servers, sealed = st.Cluster().Servers, sealsSeeds(st)
 	})
+	a := he.Set(set)
+	dealer := a.Dealer()
+	if dealer < 1 || dealer > len(servers) || servers[dealer-1].ID != from || !a.Has(s.index) {
+		return fmt.Errorf("seed of set %v from server %q: not its dealer, or this server is not a member", a, from)
+	}
 	// This server may see the generation begin a moment after its dealer does.
 	if generation < latest || generation > latest+1 {
 		return fmt.Errorf("seed of key generation %d, the ledger is at %d", generation, latest)
+	}
+	if sealed { // a dealer that is at other rules for a moment deals again
+		var err error
+		if seed, err = (delivery{s.Origin, generation, a, servers[dealer-1], servers[s.index-1]}).unseal(s.Decrypt, seed); err != nil {
+			return fmt.Errorf("seed of set %v from server %q: %w", a, from, err)
+		}
+	}
+	if size, err := s.HE.Size(he.KindSeed, 0); err != nil || len(seed) != size {
+		return fmt.Errorf("seed of set %v has %d bytes, want %d", a, len(seed), size)
 	}
 	_, err := s.Vault.keep(bucketSeed, setKey(generation, a), seed)
 	return err
@@ -100,10 +131,7 @@ func (g *generator) confirm(ctx context.Context, crs he.CRS, k *fsm.Key) error {
 }
 
 func (g *generator) seed(crs he.CRS, set he.Set) (*he.Seed, error) {
-	data, err := g.s.Vault.get(bucketSeed, setKey(crs.Generation, set))
-	if err == nil && data == nil {
-		err = fmt.Errorf("seed of set %v: %w", set, ErrNoKey)
-	}
+	data, err := g.s.Vault.Seed(crs.Generation, set)
 	if err != nil {
 		return nil, err
 	}

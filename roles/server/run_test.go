@@ -98,7 +98,7 @@ func TestCloseReleasesEverything(t *testing.T) {
 func TestServerMustBeInTheCluster(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{})
 	w.ID = "s9"
-	if err := w.init(); err == nil || !strings.Contains(err.Error(), `no server "s9"`) {
+	if err := w.init(w.Cluster); err == nil || !strings.Contains(err.Error(), `no server "s9"`) {
 		t.Errorf("init = %v", err)
 	}
 }

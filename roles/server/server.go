@@ -92,11 +92,12 @@ type Checker interface {
 // Server holds one part of the collective key. All exported fields are set
 // before Run and only read afterwards.
 type Server struct {
-	ID        string // "s1"
-	Dir       string // data directory, for evidence
-	Cluster   *config.Cluster
-	Origin    string // of the ledger
+	ID        string          // "s1"
+	Dir       string          // data directory, for evidence
+	Cluster   *config.Cluster // cluster.yaml; the servers in force are the ledger's
+	Origin    string          // of the ledger
 	Signer    record.Signer
+	Decrypt   func(sealed []byte) ([]byte, error) // opens what is sealed to Signer's key
 	Ledger    Ledger
 	Verifiers Verifiers
 	Servers   Servers
@@ -127,12 +128,15 @@ type Server struct {
 	answers    map[record.Hash]map[string]*fsm.Answer // that TALLYs accept, by question; guarded by mu
 }
 
-// init derives what Run and the handlers need from the exported fields. Open
-// calls it before anything is served.
-func (s *Server) init() error {
-	s.index = 1 + slices.IndexFunc(s.Cluster.Servers, func(c config.Server) bool { return c.ID == s.ID })
+// init derives what Run and the handlers need from the exported fields and the roster in force.
+// Open calls it before anything is served.
+func (s *Server) init(roster *config.Cluster) error {
+	s.index = 1 + slices.IndexFunc(roster.Servers, func(c config.Server) bool { return c.ID == s.ID })
 	if s.index == 0 {
-		return fmt.Errorf("cluster.yaml has no server %q", s.ID)
+		if successor, ok := roster.ServerOrSuccessor(s.ID); ok {
+			return fmt.Errorf("server %s was replaced by %s and cannot return", s.ID, successor.ID)
+		}
+		return fmt.Errorf("the roster has no server %q", s.ID)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"statnet/chain/fsm"
@@ -62,11 +63,20 @@ func (s *Server) describeGateway(id string, detail map[string]string) {
 // [wire.NodeStatus.Serving] for serving.
 func (s *Server) health() (health string, serving bool) {
 	var size, rules, generation uint64
-	s.Ledger.View(func(l *fsm.State) { size, rules, generation = l.Size(), l.Rules(), currentGeneration(l) })
+	var retired bool
+	var waits string
+	s.Ledger.View(func(l *fsm.State) {
+		size, rules, generation, retired = l.Size(), l.Rules(), currentGeneration(l), l.RetiredThrough() > 0
+		if awaited := l.AwaitedServers(); len(awaited) > 0 {
+			waits = "; the next key waits for " + strings.Join(awaited, ", ")
+		}
+	})
 	used, err := s.Vault.Openings(generation)
 	switch {
 	case size == 0:
 		return wire.HealthNoLedger, false
+	case generation == 0 && retired:
+		return "a replacement has retired the collective key" + waits, true
 	case generation == 0:
 		return "the collective key is not generated yet", false
 	case s.opener(generation) == nil:
@@ -74,7 +84,7 @@ func (s *Server) health() (health string, serving bool) {
 	case err != nil:
 		return "cannot read its key share: " + err.Error(), false
 	case used >= he.MaxOpenings:
-		return fmt.Sprintf("has used up key generation %d", generation), true
+		return fmt.Sprintf("has used up key generation %d%s", generation, waits), true
 	case rules < fsm.Version:
 		return fmt.Sprintf("%s, which has rules %d: it decrypts no result", wire.HealthTooNew, rules), true
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"sync"
 
 	"github.com/fxamacker/cbor/v2"
 	bolt "go.etcd.io/bbolt"
@@ -37,7 +38,12 @@ var ErrNoKey = errors.New("not in this server's vault")
 //
 // Whoever reads the file has this server's part of the key. Restoring an older
 // copy makes the server forget shares it has made: never do it.
-type Vault struct{ db *bolt.DB }
+type Vault struct {
+	path string
+
+	mu sync.RWMutex // held for writing only while the file is replaced
+	db *bolt.DB     // guarded by mu
+}
 
 var _ he.ShareLog = (*Vault)(nil)
 
@@ -64,11 +70,15 @@ func OpenVault(dir string) (*Vault, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open vault: %w", err)
 	}
-	return &Vault{db: db}, nil
+	return &Vault{path: path, db: db}, nil
 }
 
 // Close releases the file.
-func (v *Vault) Close() error { return v.db.Close() }
+func (v *Vault) Close() error {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return v.db.Close()
+}
 
 func generationKey(generation uint64) []byte { return binary.BigEndian.AppendUint64(nil, generation) }
 
@@ -77,6 +87,8 @@ func setKey(generation uint64, set he.Set) []byte {
 }
 
 func (v *Vault) get(bucket string, key []byte) (value []byte, err error) {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
 	err = v.db.View(func(tx *bolt.Tx) error {
 		if b := tx.Bucket([]byte(bucket)).Get(key); b != nil {
 			value = append([]byte{}, b...)
@@ -92,6 +104,8 @@ func (v *Vault) get(bucket string, key []byte) (value []byte, err error) {
 // keep writes value unless the key is there, and returns what is there then: a
 // secret that was committed to is never replaced.
 func (v *Vault) keep(bucket string, key, value []byte) (kept []byte, err error) {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
 	err = v.db.Update(func(tx *bolt.Tx) error {
 		b := tx.Bucket([]byte(bucket))
 		if old := b.Get(key); old != nil {
@@ -117,6 +131,15 @@ func (v *Vault) once(bucket string, key []byte, fresh func() ([]byte, error)) ([
 		return nil, err
 	}
 	return v.keep(bucket, key, value)
+}
+
+// Seed returns the exported seed of a sub-key set, or [ErrNoKey].
+func (v *Vault) Seed(generation uint64, set he.Set) ([]byte, error) {
+	data, err := v.get(bucketSeed, setKey(generation, set))
+	if err == nil && data == nil {
+		err = fmt.Errorf("seed of set %v: %w", set, ErrNoKey)
+	}
+	return data, err
 }
 
 // PutQuerierKey keeps the public key of a query's asker.
@@ -175,6 +198,8 @@ func (v *Vault) Store(r he.ShareRecord) error {
 	if err != nil {
 		return fmt.Errorf("store share: %w", err)
 	}
+	v.mu.RLock()
+	defer v.mu.RUnlock()
 	err = v.db.Update(func(tx *bolt.Tx) error {
 		shares := tx.Bucket([]byte(bucketShare))
 		if shares.Get(r.Opened.Context[:]) != nil {

@@ -21,7 +21,8 @@ type ward struct {
 	*fsmtest.Verifiers
 	ledger  *fsmtest.Ledger
 	servers []*world
-	mute    string // this server's seeds reach nobody
+	mute    string   // this server's seeds reach nobody
+	dealt   [][]byte // every seed as it was sent
 }
 
 // neighbour is how one server of a ward reaches the others.
@@ -39,6 +40,7 @@ func (n neighbour) Deal(_ context.Context, id string, generation uint64, set uin
 	if n.self == n.w.mute {
 		return nil
 	}
+	n.w.dealt = append(n.w.dealt, seed)
 	return n.find(id).Dealt(n.self, generation, set, seed)
 }
 
@@ -177,7 +179,7 @@ func TestTheNextKeyIsMadeInTime(t *testing.T) {
 
 // TestDealt: a seed comes from the dealer of a set to its members, once.
 func TestDealt(t *testing.T) {
-	w := newWorld(t, fsmtest.Options{}) // server s2, key generation 1
+	w := newWorld(t, fsmtest.Options{Rules: 5}) // server s2, key generation 1; seeds are not sealed
 	size, err := w.HE.Size(he.KindSeed, 0)
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/crypto/pki"
 )
 
 // Options of a test cluster. Zero values give 4/1/3 verifiers, 2 of 3 servers,
@@ -65,6 +66,11 @@ func (k KeySigner) KeyID() [8]byte { return record.KeyID(k.Public()) }
 
 // Public is the public key.
 func (k KeySigner) Public() ed25519.PublicKey { return key(k.path).Public().(ed25519.PublicKey) }
+
+// Decrypt opens what [pki.Seal] has encrypted to the key.
+func (k KeySigner) Decrypt(sealed []byte) ([]byte, error) {
+	return pki.NewRecordKey(k.path, key(k.path)).Open(sealed)
+}
 
 // CosignKey is the checkpoint key of a verifier, derived from its path.
 func CosignKey(path string) ed25519.PrivateKey { return key(path + " cosign") }

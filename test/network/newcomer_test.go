@@ -18,9 +18,10 @@ import (
 type Newcomer struct {
 	Path      string
 	RecordKey string // hexadecimal
+	Address   string // of a server or verifier
 
 	// Of a verifier.
-	Address, Raft, CosignKey, Instance string
+	Raft, CosignKey, Instance string
 }
 
 // Proposal is the newcomer as `statnet roster propose` wants it: for --add, or
@@ -77,8 +78,11 @@ func (n *Net) add(id, role string, listen ...string) (c Newcomer, file string) {
 		n.t.Fatal(err)
 	}
 	c = Newcomer{Path: who.Path(), RecordKey: hex.EncodeToString(keys.Record.Public())}
+	if len(listen) > 0 {
+		c.Address = listen[0]
+	}
 	if keys.Cosign != nil {
-		c.Address, c.Raft = listen[0], listen[1]
+		c.Raft = listen[1]
 		c.CosignKey, c.Instance = hex.EncodeToString(keys.Cosign.Public()), hex.EncodeToString(keys.Instance[:])
 	}
 	if err := provision.WriteJoined(dir, provision.Joined{Identity: who, Certificate: certificate, Root: ca.RootPEM(),

@@ -3,8 +3,6 @@ package double
 import (
 	"context"
 	"fmt"
-	"slices"
-	"sync"
 
 	"statnet/chain/fsm"
 	"statnet/chain/keys"
@@ -19,31 +17,10 @@ import (
 type part struct {
 	s      *server.Server
 	prover server.Prover // the real one
-
-	mu    sync.Mutex
-	seeds map[he.Set][]byte // of the newest key generation; guarded by mu
 }
 
-// partOf keeps the seeds that a server deals from now on.
-func partOf(s *server.Server) *part {
-	p := &part{s: s, prover: s.Prover, seeds: map[he.Set][]byte{}}
-	s.Servers = keeper{s.Servers, p}
-	return p
-}
-
-// keeper keeps the seeds that this server deals.
-type keeper struct {
-	server.Servers
-	p *part
-}
-
-// Deal implements server.Servers.
-func (k keeper) Deal(ctx context.Context, id string, epoch uint64, set uint16, seed []byte) error {
-	k.p.mu.Lock()
-	k.p.seeds[he.Set(set)] = slices.Clone(seed)
-	k.p.mu.Unlock()
-	return k.Servers.Deal(ctx, id, epoch, set, seed)
-}
+// partOf returns the part of a server, with the prover that it has now.
+func partOf(s *server.Server) *part { return &part{s: s, prover: s.Prover} }
 
 // share opens one ciphertext for who asks q, together with another server. Its proof is
 // valid, under the context of the opening that it claims to be of: the zero one is its own.
@@ -132,14 +109,16 @@ func (p *part) key(ctx context.Context, epoch uint64) (*he.ServerKey, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
 	var seeds []*he.Seed
 	for _, set := range crs.Committee.Sets() {
 		if !set.Has(1) {
 			continue
 		}
-		seed, err := p.s.HE.ParseSeed(crs, p.seeds[set])
+		data, err := p.s.Vault.Seed(epoch, set)
+		if err != nil {
+			return nil, err
+		}
+		seed, err := p.s.HE.ParseSeed(crs, data)
 		if err != nil {
 			return nil, fmt.Errorf("seed of set %v: %w", set, err)
 		}
