@@ -224,7 +224,7 @@ var Faults = []Fault{
 	{"the keys behind a forgotten key generation lose their blobs", "chain",
 		"\t\t\t\tkeys = append(keys, k.Leaves...)\n\t\t\t}", "\t\t\t\tkeys = append(keys, k.Leaves...)\n\t\t\t} else if generation > 0 {\n\t\t\t\tbreak\n\t\t\t}", "chain", "TestBlobsOfAFailedKeyGenerationGo"},
 	{"a server with an invalid share is chosen again", "chain/fsm",
-		"rejected.note(q, q.CloseLeaf, share.Server)", "rejected.note(0, share.Server)", "roles/verifier", "TestCommitteeDoesWithoutAServerThatLies"},
+		"rejected.note(q, q.CloseLeaf, share.Server)", "rejected.note(q, 0, share.Server)", "roles/verifier", "TestCommitteeDoesWithoutAServerThatLies"},
 	{"a proposer may choose a server with an invalid share", "roles/verifier",
 		"if err := box.checkOpeners(q, b.Servers); err != nil {", "if err := box.checkOpeners(q, b.Servers); err != nil && false {", "roles/verifier", "TestCommitteeLetsNoProposerChooseARejectedServer"},
 	{"a proposer may spend the second TALLY on an offline server", "roles/verifier",
