@@ -249,7 +249,7 @@ func TestFilesThatCannotBeUsed(t *testing.T) {
 		{"score " + dir + " " + dir + " --window-ms 1001", cli.Usage, "--window-ms 1001"},
 		{"score " + dir + " " + dir + " --learn-s -1", cli.Usage, "--learn-s -1"},
 		{"score " + under + " " + dir, cli.Usage, "file"},
-		{"score " + dir + " " + filepath.Join(dir, "absent") + " --allow-missing", cli.Partial, "1 records have no detections"},
+		{"score " + dir + " " + filepath.Join(dir, "absent") + " --allow-missing", cli.Partial, "no detections of 1 record in"},
 	} {
 		if out, err := run(strings.Fields(tt.args)...); cli.CodeOf(err) != tt.code || !strings.Contains(err.Error(), tt.want) || out != "" {
 			t.Errorf("ecg %s: %q, %v, want exit code %d with %q", tt.args, out, err, tt.code, tt.want)

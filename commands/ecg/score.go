@@ -42,7 +42,7 @@ func scoreDir(w, warn io.Writer, refDir, detDir string, o scoreOptions) error {
 	if len(missing) > 0 {
 		fmt.Fprintln(warn, "missing detections:", strings.Join(missing, " "))
 		if !o.allowMissing || len(recs) == 0 {
-			return &cli.Error{Code: cli.Partial, What: fmt.Sprintf("%d records have no detections in %s", len(missing), detDir),
+			return &cli.Error{Code: cli.Partial, What: fmt.Sprintf("no detections of %s in %s", cli.Count(len(missing), "record"), detDir),
 				Cause: "statnet ecg detect was not run on them", Next: "statnet ecg detect RECORD... --samples-only --out-dir " + detDir}
 		}
 	}

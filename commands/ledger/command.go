@@ -48,7 +48,7 @@ func values(pairs ...any) cli.Rows {
 // isThere refuses the index of a record that the ledger does not have.
 func (l *Ledger) isThere(what string, index uint64) error {
 	if size := l.Signed.Size; index >= size {
-		return cli.Usagef("statnet ledger log", "%s %d: the ledger has %d records, e.g. %d for the last one", what, index, size, size-1)
+		return cli.Usagef("statnet ledger log", "%s %d: the ledger has %s, e.g. %d for the last one", what, index, cli.Count(size, "record"), size-1)
 	}
 	return nil
 }

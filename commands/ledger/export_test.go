@@ -59,7 +59,7 @@ func TestExport(t *testing.T) {
 		t.Errorf("verifyExport = %+v, %v, want 2 lines", c, err)
 	}
 	whole, p := exported(t, "a key")
-	if c, err := verifyExport(bytes.NewReader(whole), p); err != nil || len(c.Lines) != 3 || c.Lines[2] != "1 ciphertexts, shares and proofs have their digests" {
+	if c, err := verifyExport(bytes.NewReader(whole), p); err != nil || len(c.Lines) != 3 || c.Lines[2] != "digests of ciphertexts, shares and proofs: 1 checked" {
 		t.Errorf("verifyExport with blobs = %+v, %v, want a line about 1", c, err)
 	}
 	other := policy

@@ -84,7 +84,7 @@ func summary(p record.Payload) string {
 		if p.Declined() {
 			return "declined: " + (record.ExcludedDeclined + record.Code(p.Outcome)).String()
 		}
-		return fmt.Sprintf("%d ciphertexts, %d patients", len(p.Parts), p.Patients())
+		return cli.Count(len(p.Parts), "ciphertext") + ", " + cli.Count(p.Patients(), "patient")
 	case *record.Verdict:
 		return fmt.Sprintf("phase %d: %s", p.Phase, verdicts(p))
 	case *record.Aggregate:
@@ -92,15 +92,15 @@ func summary(p record.Payload) string {
 	case *record.KeySwitch:
 		return fmt.Sprintf("share %x", p.Share[:8])
 	case *record.Result:
-		return fmt.Sprintf("%d participants, %d excluded", p.Participants, len(p.Excluded))
+		return fmt.Sprintf("%s, %d excluded", cli.Count(p.Participants, "participant"), len(p.Excluded))
 	case *record.Close:
 		return p.Outcome.String()
 	case *record.KeyGen:
 		return fmt.Sprintf("epoch %d round %d set %#x", p.Epoch, p.Round, p.Set)
 	case *record.Cut:
-		return fmt.Sprintf("%d clocks", len(p.Claims))
+		return cli.Count(len(p.Claims), "clock")
 	case *record.Sample:
-		return fmt.Sprintf("%s, %d patients", clock(p.Epoch*record.WindowGrain), len(p.Patients))
+		return fmt.Sprintf("%s, %s", clock(p.Epoch*record.WindowGrain), cli.Count(len(p.Patients), "patient"))
 	case *record.Batch:
 		text := fmt.Sprintf("%d SAMPLEs accepted", p.Body.Count)
 		if len(p.Body.Keys) > 0 {
@@ -118,7 +118,7 @@ func summary(p record.Payload) string {
 		for _, b := range p.Body.Patients {
 			n += bits.OnesCount8(b)
 		}
-		return fmt.Sprintf("%d patients of %d gateways, opened by servers %v", n, p.Body.Gateways, p.Body.Servers)
+		return fmt.Sprintf("%s of %s, opened by servers %v", cli.Count(n, "patient"), cli.Count(p.Body.Gateways, "gateway"), p.Body.Servers)
 	case *record.End:
 		return p.Body.Outcome.String()
 	case *record.Roster:
@@ -134,7 +134,7 @@ func summary(p record.Payload) string {
 func roster(b *record.RosterBody) string {
 	switch b.Kind {
 	case record.RosterVerifiers:
-		return fmt.Sprintf("%d verifiers", len(b.Verifiers))
+		return cli.Count(len(b.Verifiers), "verifier")
 	case record.RosterRules:
 		return fmt.Sprintf("rules %d", b.Rules)
 	case record.RosterProofs:

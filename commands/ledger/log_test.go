@@ -67,7 +67,7 @@ func TestOlderRecordsAreExplained(t *testing.T) {
 		record record.Payload
 		want   string
 	}{
-		{"gateway/gw-1", &record.Answer{QueryID: id, HomeServer: "server/s1", ProofSystem: record.ProofNone, Parts: []record.Part{{Patients: own}}}, "ANSWER 1 ciphertexts, 2 patients"},
+		{"gateway/gw-1", &record.Answer{QueryID: id, HomeServer: "server/s1", ProofSystem: record.ProofNone, Parts: []record.Part{{Patients: own}}}, "ANSWER 1 ciphertext, 2 patients"},
 		{"gateway/gw-1", &record.Answer{QueryID: id, HomeServer: "server/s1", Outcome: record.DeclinedNoData}, "ANSWER declined: declined_no_data"},
 		{"gateway/gw-1", l.SampleOf("gateway/gw-1", l.LastEpoch(), own...), "SAMPLE 2026-11-18 11:05, 2 patients"},
 		{"verifier/v1", &record.Verdict{QueryID: id, Phase: record.PhaseAnswers, Version: "none/1", Items: []record.VerdictRun{{First: 7, Count: 3, Code: record.CodeValid}}}, "VERDICT phase 1: 3 valid "},

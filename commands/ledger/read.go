@@ -104,7 +104,7 @@ func (l *Ledger) verify() (Checked, error) {
 			Cause: fmt.Sprintf("%d of %d verifiers showed their checkpoint, %d must", agree, c.N(), need)}
 	}
 	out := Checked{Lines: []string{
-		fmt.Sprintf("%d records of %s hashed and applied", size, l.node.Origin),
+		fmt.Sprintf("%s of %s hashed and applied", cli.Count(size, "record"), l.node.Origin),
 		fmt.Sprintf("checkpoint: size %d, co-signed by at least %d of %d verifiers", size, c.Q(), c.N()),
 		fmt.Sprintf("checkpoints of %d of %d verifiers compared: one ledger", agree, c.N()),
 	}, NotChecked: []string{judged}}

@@ -16,6 +16,7 @@ import (
 	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/config"
+	"statnet/internal/cli"
 )
 
 // checker folds an export as it is read.
@@ -164,11 +165,11 @@ func (c *checker) result() (Checked, error) {
 		return Checked{}, errors.New("checkpoint: the records have another root")
 	}
 	out := Checked{Lines: []string{
-		fmt.Sprintf("%d records of %s hashed and applied", c.tree.Size(), signed.Origin),
+		fmt.Sprintf("%s of %s hashed and applied", cli.Count(c.tree.Size(), "record"), signed.Origin),
 		fmt.Sprintf("checkpoint: size %d, co-signed by %s", signed.Size, strings.Join(signed.Signers, " ")),
 	}, NotChecked: []string{judged}}
 	if c.blobs > 0 {
-		out.Lines = append(out.Lines, fmt.Sprintf("%d ciphertexts, shares and proofs have their digests", c.blobs))
+		out.Lines = append(out.Lines, fmt.Sprintf("digests of ciphertexts, shares and proofs: %d checked", c.blobs))
 	}
 	return out, nil
 }

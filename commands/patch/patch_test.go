@@ -399,7 +399,7 @@ func TestCommands(t *testing.T) {
 		{"scan without a radio", []string{"scan"}, played{err: &bluetooth.EndError{Cause: ble.CauseNotOpenable}}, &ble.Order{Mode: ble.ModeScan, Adapter: -1}, cli.Unavailable, ""},
 		{"scan for too long", []string{"scan", "--time", "11m"}, played{}, nil, cli.Usage, ""},
 		{"scan in a wrong format", []string{"scan", "--output", "xml"}, played{}, nil, cli.Usage, ""},
-		{"test", device, played{frames: []ble.Frame{up, beat}}, &ble.Order{Mode: ble.ModeStream, Adapter: -1}, cli.OK, "\nheart,\"1 beats, 60 a minute\"\n"},
+		{"test", device, played{frames: []ble.Frame{up, beat}}, &ble.Order{Mode: ble.ModeStream, Adapter: -1}, cli.OK, "\nheart,\"1 beat, 60 a minute\"\n"},
 		{"test a silent one", device, played{}, &ble.Order{Mode: ble.ModeStream, Adapter: -1}, cli.Unavailable, "\nconnection,none in 10s\n"},
 		{"test without a radio", device, played{err: &bluetooth.EndError{Cause: ble.CauseNotOpenable}}, &ble.Order{Mode: ble.ModeStream, Adapter: -1}, cli.Unavailable, ""},
 		{"test nothing", []string{"test"}, played{}, nil, cli.Usage, ""},

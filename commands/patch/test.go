@@ -234,7 +234,7 @@ func (t Trial) rows(length time.Duration) cli.Rows {
 	if t.Battery >= 0 {
 		rows.Add("battery", fmt.Sprintf("%d %%", t.Battery))
 	}
-	rows.Add("frames", fmt.Sprintf("%d, %d lost, %d unreadable, %d of another kind, %d gaps", t.Frames, t.Lost, t.Bad, t.Skipped, t.Gaps))
+	rows.Add("frames", fmt.Sprintf("%d, %d lost, %d unreadable, %d of another kind, %s", t.Frames, t.Lost, t.Bad, t.Skipped, cli.Count(t.Gaps, "gap")))
 	if t.RateHz > 0 {
 		rows.Add("rate", fmt.Sprintf("%.2f Hz", t.RateHz))
 	}
@@ -242,7 +242,7 @@ func (t Trial) rows(length time.Duration) cli.Rows {
 	case t.NotWorn:
 		rows.Add("heart", "the device says that it is not worn")
 	case t.HeartRate > 0:
-		rows.Add("heart", fmt.Sprintf("%d beats, %.0f a minute", t.Beats, t.HeartRate))
+		rows.Add("heart", fmt.Sprintf("%s, %.0f a minute", cli.Count(t.Beats, "beat"), t.HeartRate))
 	default:
 		rows.Add("heart", "no beats found")
 	}

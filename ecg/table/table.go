@@ -105,6 +105,9 @@ func (t *Table) says() string {
 		n    int
 		says string
 	}{{t.place, "the section with line %d"}, {t.end, "not the one from line %d"}, {t.title, "line %d taken for a title"}, {t.rows, "%d rows"}, {t.gaps, "%d gaps"}, {t.unused, "%d rows without a usable interval"}} {
+		if x.n == 1 {
+			x.says = strings.NewReplacer("rows", "row", "gaps", "gap").Replace(x.says)
+		}
 		if x.n > 0 {
 			out = append(out, fmt.Sprintf(x.says, x.n))
 		}

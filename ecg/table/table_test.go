@@ -53,7 +53,7 @@ func TestIntervalsAreJudged(t *testing.T) {
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("beats = %v, %v\nwant %v", got, err, want)
 	}
-	if want := "RR intervals in milliseconds, with the times of the beats, column 2, 8 rows, 2 gaps, 1 rows without a usable interval"; says != want {
+	if want := "RR intervals in milliseconds, with the times of the beats, column 2, 8 rows, 2 gaps, 1 row without a usable interval"; says != want {
 		t.Errorf("says %q, want %q", says, want)
 	}
 }
@@ -185,7 +185,7 @@ func TestTimesOfArrival(t *testing.T) {
 	if err != nil || n != 600 || first != 2 || last/1000 < int64(at)-2000 || last/1000 > int64(at)+2000 {
 		t.Errorf("%d intervals in %d segments until %d ms, %v, want 600 in 2 until about %d", n, first, last/1000, err, at)
 	}
-	if want := "RR intervals in milliseconds, with times of arrival, column 2, 600 rows, 1 gaps"; says != want {
+	if want := "RR intervals in milliseconds, with times of arrival, column 2, 600 rows, 1 gap"; says != want {
 		t.Errorf("says %q, want %q", says, want)
 	}
 }
@@ -200,7 +200,7 @@ func TestMidnight(t *testing.T) {
 
 func TestGapMark(t *testing.T) {
 	beats, says, err := beatsOf("800\n810\n# gap\n820\n830\n", 0, Options{})
-	if err != nil || len(beats) != 6 || beats[3].Flags != ecg.First || !strings.Contains(says, "1 gaps") {
+	if err != nil || len(beats) != 6 || beats[3].Flags != ecg.First || !strings.Contains(says, "1 gap") {
 		t.Errorf("beats = %v, %v (%s), want two segments", beats, err, says)
 	}
 }
@@ -209,7 +209,7 @@ func TestGapMark(t *testing.T) {
 func TestUnknownInterval(t *testing.T) {
 	for _, mark := range []string{"0", "n/a", "NaN", "--"} {
 		beats, says, err := beatsOf("800\n810\n"+mark+"\n820\n830\n", 0, Options{})
-		if err != nil || len(beats) != 6 || beats[3].Flags != ecg.First || beats[5].RR != 830 || !strings.Contains(says, "1 rows without") {
+		if err != nil || len(beats) != 6 || beats[3].Flags != ecg.First || beats[5].RR != 830 || !strings.Contains(says, "1 row without") {
 			t.Errorf("%s: beats = %v, %v (%s), want four intervals", mark, beats, err, says)
 		}
 	}

@@ -45,7 +45,7 @@ func ShortLength(window time.Duration) string {
 }
 
 // Count is a number of things: "1 pause", "2 pauses".
-func Count(n int, thing string) string { return fmt.Sprintf("%d %s", n, plural(n, thing)) }
+func Count(n int, thing string) string { return cli.Count(n, thing) }
 
 func plural(n int, word string) string {
 	if n == 1 {
