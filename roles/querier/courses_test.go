@@ -230,20 +230,20 @@ func TestWhoseCourse(t *testing.T) {
 func TestNobodyIsNamed(t *testing.T) {
 	_, q := newWard(t)
 	_, err := q.named(courseAsk(q))
-	explained(t, err, cli.Refused, "no rule lets dr-a see the course of named patients", "add course to the statistics of the rule that names p-0001 for dr-a")
+	explained(t, err, cli.Refused, "no rule lets dr-a see the course of named patients", "policy grant dr-a --patient p-0001 --stat course --signal rr")
 	q.Cluster.Policy = []config.Rule{{Querier: "dr-a", Statistics: []string{"mean"}, Signals: []string{"rr"}, Cohorts: []string{"ward-a"}}}
 	_, err = q.named(courseAsk(q))
-	explained(t, err, cli.Refused, "{querier: dr-a, statistics: [course], signals: [rr], patients: [p-0001], min_cohort: 1, purpose: clinical}")
+	explained(t, err, cli.Refused, "policy grant dr-a --patient PATIENT --stat course --signal rr")
 }
 
-// TestCourseRefusalNamesTheMissingRight checks that the advice adds what the rule lacks, and
-// nothing that it has.
+// TestCourseRefusalNamesTheMissingRight checks that the advised grant covers the course, for the
+// patients of the query or else of the closest rule.
 func TestCourseRefusalNamesTheMissingRight(t *testing.T) {
 	rule := func(patient, signal string, statistics ...string) config.Rule {
 		return config.Rule{Querier: "dr-a", Statistics: statistics, Signals: []string{signal}, Patients: []string{patient}, Purpose: "clinical"}
 	}
 	mean, course, ecg := rule("p-0001", "rr", "mean"), rule("p-0002", "rr", "course"), rule("p-0003", "rr", "course", "ecg")
-	const addECG = "ask without --ecg, or have the officers add ecg to the statistics of the rule that names p-0002 for dr-a"
+	const addECG = "ask without --ecg, or ask an operator to run: statnet policy grant dr-a --patient p-0002 --stat course,ecg --signal rr"
 	for _, tt := range []struct {
 		name     string
 		policy   []config.Rule
@@ -253,11 +253,11 @@ func TestCourseRefusalNamesTheMissingRight(t *testing.T) {
 		{"the rule lacks ecg", []config.Rule{course}, nil, addECG},
 		{"an earlier rule lacks both", []config.Rule{mean, course}, nil, addECG},
 		{"only another patient's rule has ecg", []config.Rule{ecg, course}, []string{"p-0002"}, addECG},
-		{"the patient's rule lacks both", []config.Rule{course, mean}, []string{"p-0001"}, "add course and ecg to the statistics of the rule that names p-0001"},
-		{"the rule lacks course", []config.Rule{rule("p-0001", "rr", "ecg")}, nil, "add course to the statistics of the rule"},
-		{"the rule lacks rr", []config.Rule{rule("p-0001", "hr", "course", "ecg")}, nil, "add rr to the signals of the rule"},
-		{"no rule names the patient", []config.Rule{ecg}, []string{"p-0002"}, "add p-0002 to a rule of dr-a with course and ecg"},
-		{"no rule names any patient", []config.Rule{{Querier: "dr-a", Cohorts: []string{"ward-a"}}}, nil, "statistics: [course, ecg]"},
+		{"the patient's rule lacks both", []config.Rule{course, mean}, []string{"p-0001"}, "policy grant dr-a --patient p-0001 --stat course,ecg --signal rr"},
+		{"the rule lacks course", []config.Rule{rule("p-0001", "rr", "ecg")}, nil, "policy grant dr-a --patient p-0001 --stat course,ecg --signal rr"},
+		{"the rule lacks rr", []config.Rule{rule("p-0001", "hr", "course", "ecg")}, nil, "policy grant dr-a --patient p-0001 --stat course,ecg --signal rr"},
+		{"no rule names the patient", []config.Rule{ecg}, []string{"p-0002"}, "policy grant dr-a --patient p-0002 --stat course,ecg --signal rr"},
+		{"no rule names any patient", []config.Rule{{Querier: "dr-a", Cohorts: []string{"ward-a"}}}, nil, "policy grant dr-a --patient PATIENT --stat course,ecg --signal rr"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			_, q := newWard(t)

@@ -25,7 +25,7 @@ func TestRefusalsHaveAnExitCode(t *testing.T) {
 		{&fsm.Refusal{Code: fsm.UnknownSigner, Text: "no such querier"}, cli.NotAuthorised, "cause: no such querier\nnext:  ask an operator of the cluster to enrol querier dr-a"},
 		{&fsm.Refusal{Code: fsm.BadSignature}, cli.NotAuthorised, "not authorised"},
 		{&fsm.Refusal{Code: fsm.WrongRole}, cli.NotAuthorised, "not authorised"},
-		{&fsm.Refusal{Code: fsm.PolicyRule, Rule: "P6", Text: "asked 32 times"}, cli.Refused, "ask: refused by policy\ncause: P6: asked 32 times\nnext:  ask an operator for a rule"},
+		{&fsm.Refusal{Code: fsm.PolicyRule, Rule: "P6", Text: "asked 32 times"}, cli.Refused, "ask: refused by policy\ncause: P6: asked 32 times\nnext:  ask an operator to run: statnet policy grant"},
 		{&fsm.Refusal{Code: fsm.Late, Text: string(fsm.Late) + ": too late"}, cli.Unavailable, "cause: too late\nnext:  statnet status"},
 		{errors.New("disk full"), cli.Unexpected, "ask: disk full"},
 	} {
@@ -63,8 +63,8 @@ func TestAllowedQuestion(t *testing.T) {
 		{[]config.Rule{cohort, patient}, command + "--cohort ward-a"},
 		{[]config.Rule{patient, cohort}, command + "--patient p-2"},
 		{[]config.Rule{mean, cohort}, command + "--cohort ward-a"}, // the first one is about nobody
-		{[]config.Rule{{Querier: "dr-a", Signals: []string{"rr"}}, {Querier: "dr-a", Statistics: []string{"mean"}}}, "ask an operator for a rule under policy: in cluster.yaml"},
-		{[]config.Rule{{Querier: "dr-b"}}, "ask an operator for a rule under policy: in cluster.yaml"},
+		{[]config.Rule{{Querier: "dr-a", Signals: []string{"rr"}}, {Querier: "dr-a", Statistics: []string{"mean"}}}, "ask an operator to run: statnet policy grant dr-a --cohort COHORT"},
+		{[]config.Rule{{Querier: "dr-b"}}, "ask an operator to run: statnet policy grant dr-a --cohort COHORT"},
 	} {
 		q := &Querier{ID: "dr-a", Cluster: &config.Cluster{Policy: tt.rules}}
 		if got := q.allowed(); got != tt.want {

@@ -49,8 +49,7 @@ func unique(names []string) []string { return slices.Compact(slices.Sorted(slice
 
 // noCourse refuses a course that no rule with named patients covers, and says what the policy lacks.
 func (q *Querier) noCourse(ask Ask, all []config.Rule) error {
-	next := fmt.Sprintf("have the officers add under policy: {querier: %s, statistics: [%s], signals: [rr], patients: [p-0001], min_cohort: 1, purpose: clinical}, with your patients (statnet policy propose)",
-		q.ID, strings.Join(missingStatistics(ask, config.Rule{}), ", "))
+	next := q.adviseGrant(ask)
 	if rule, found := closestRule(ask, all); found {
 		if ask.withoutECG().covered(rule) {
 			return q.noECG(ask, rule)
@@ -73,15 +72,6 @@ func (q *Querier) noECG(ask Ask, r config.Rule) error {
 func (a Ask) withoutECG() Ask {
 	a.Question.ECG = false
 	return a
-}
-
-// missingStatistics returns the entries that a rule's statistics lack for a course.
-func missingStatistics(ask Ask, r config.Rule) []string {
-	needed := []string{string(stat.Course)}
-	if ask.Question.ECG {
-		needed = append(needed, config.ECG)
-	}
-	return slices.DeleteFunc(needed, func(s string) bool { return slices.Contains(r.Statistics, s) })
 }
 
 // closestRule returns the rule with named patients that is closest to covering a course. It prefers
@@ -108,17 +98,13 @@ func closestRule(ask Ask, all []config.Rule) (rule config.Rule, found bool) {
 
 // adviseOnRule says how a rule that does not cover a course would have to change.
 func (q *Querier) adviseOnRule(ask Ask, r config.Rule) string {
-	var additions []string
-	if missing := missingStatistics(ask, r); len(missing) > 0 {
-		additions = append(additions, strings.Join(missing, " and ")+" to the statistics")
-	}
-	if !slices.Contains(r.Signals, string(stat.RR)) {
-		additions = append(additions, "rr to the signals")
-	}
-	if len(additions) == 0 {
+	if ask.Purpose = ""; ask.covered(r) {
 		return fmt.Sprintf("ask with --purpose %s, as the rule that names %s for %s requires", r.Purpose, listed(r.Patients), q.ID)
 	}
-	return fmt.Sprintf("have the officers add %s of the rule that names %s for %s (statnet policy propose)", strings.Join(additions, " and "), listed(r.Patients), q.ID)
+	if len(ask.Patients) == 0 {
+		ask.Patients = r.Patients
+	}
+	return q.adviseGrant(ask)
 }
 
 // notTogether refuses patients of whom no rule names all.
@@ -126,7 +112,7 @@ func (q *Querier) notTogether(ask Ask, rules []config.Rule, known []string) erro
 	strangers := slices.DeleteFunc(slices.Clone(ask.Patients), func(p string) bool { return slices.Contains(known, p) })
 	for _, p := range strangers {
 		if _, ok := q.Cluster.GatewayOf(p); !ok {
-			return wrong("%s: not in cluster.yaml, %s", Part{"patient", p}, q.anyPatient(rules[0]))
+			return q.notAdmitted(p, rules[0])
 		}
 	}
 	e := &cli.Error{Code: cli.Refused, What: "plan the question: refused by policy"}
@@ -136,8 +122,7 @@ func (q *Querier) notTogether(ask Ask, rules []config.Rule, known []string) erro
 			what = "course with ECG"
 		}
 		e.Cause = fmt.Sprintf("no rule lets %s see the %s of %s", q.ID, what, listed(strangers))
-		e.Next = fmt.Sprintf("ask about %s, or have the officers add %s to a rule of %s with %s", listed(known), listed(strangers), q.ID,
-			strings.Join(missingStatistics(ask, config.Rule{}), " and "))
+		e.Next = fmt.Sprintf("ask about %s, or %s", listed(known), q.adviseGrant(ask))
 	} else {
 		e.Cause = "no single rule names all of these patients, and a question must fit one"
 		e.Next = "ask about those of one rule: " + flagsOf(rules[0].Patients)

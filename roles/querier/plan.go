@@ -154,7 +154,7 @@ func (q *Querier) draft(ask Ask, coordinator string) (*planned, error) {
 	}
 	allowed, err := q.allows(rec)
 	if err != nil {
-		return nil, q.refused("plan the question", err)
+		return nil, q.refusedPlan(ask, rec, err)
 	}
 	return &planned{record: rec, ask: ask, window: window, plan: allowed}, nil
 }
@@ -174,7 +174,7 @@ func (q *Querier) about(rec *record.Query, ask Ask) (config.Rule, error) {
 	rules := q.Cluster.Rules(q.ID)
 	if len(rules) == 0 {
 		return config.Rule{}, &cli.Error{Code: cli.NotAuthorised, What: "plan the question: " + q.ID + " may ask nothing",
-			Cause: "cluster.yaml has no policy rule for this querier", Next: q.allowed()}
+			Cause: "the policy in force has no rule for this querier", Next: q.adviseGrant(ask)}
 	}
 	rule := rules[max(slices.IndexFunc(rules, ask.fits), 0)] // if none fits, the question is refused later, with its reason
 	rec.Purpose = cmp.Or(ask.Purpose, rule.Purpose)
@@ -209,7 +209,7 @@ func (a Ask) covered(r config.Rule) bool {
 func (q *Querier) aboutPatients(rec *record.Query, patients []string, rule config.Rule) error {
 	for _, p := range patients {
 		if _, ok := q.Cluster.GatewayOf(p); !ok {
-			return wrong("%s: not in cluster.yaml, %s", Part{"patient", p}, q.anyPatient(rule))
+			return q.notAdmitted(p, rule)
 		}
 		rec.Pseudonyms = append(rec.Pseudonyms, record.PseudonymOf(q.Cluster.Name, p))
 	}
@@ -226,7 +226,7 @@ func (q *Querier) aboutCohort(rec *record.Query) error {
 		for _, c := range q.Cluster.Cohorts {
 			all = append(all, c.ID)
 		}
-		return wrong("%s: not in cluster.yaml, which has: %s", Part{"cohort", rec.Cohort}, strings.Join(all, " "))
+		return wrong("%s: not in the policy, which has: %s", Part{"cohort", rec.Cohort}, strings.Join(all, " "))
 	}
 	return nil
 }

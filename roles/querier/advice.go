@@ -1,0 +1,71 @@
+package querier
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/stat"
+)
+
+// adviseGrant returns the command with which an operator can have the policy allow a query. A
+// placeholder stands for a name that the querier did not give or that the policy does not know.
+func (q *Querier) adviseGrant(ask Ask) string {
+	statistics := string(ask.Question.Statistic)
+	if ask.Question.ECG {
+		statistics += "," + config.ECG
+	}
+	command := fmt.Sprintf("statnet policy grant %s %s --stat %s --signal %s", q.ID, q.subjectFlag(ask), statistics, ask.Question.Signal)
+	if ask.Purpose == "research" && len(ask.Patients) == 0 && ask.Question.Statistic != stat.Course {
+		command += " --purpose research"
+	}
+	return "ask an operator to run: " + command
+}
+
+// subjectFlag returns the flag of `policy grant` that names the cohort or the patients of a query.
+func (q *Querier) subjectFlag(ask Ask) string {
+	if len(ask.Patients) > 0 || ask.Question.Statistic == stat.Course {
+		unknown := func(p string) bool { _, ok := q.Cluster.GatewayOf(p); return !ok }
+		if len(ask.Patients) == 0 || slices.ContainsFunc(ask.Patients, unknown) {
+			return "--patient PATIENT"
+		}
+		return "--patient " + strings.Join(ask.Patients, ",")
+	}
+	if ask.Cohort == "" && len(q.Cluster.Cohorts) > 0 {
+		ask.Cohort = q.Cluster.Cohorts[0].ID
+	}
+	if _, ok := q.Cluster.Cohort(ask.Cohort); !ok {
+		return "--cohort COHORT"
+	}
+	return "--cohort " + ask.Cohort
+}
+
+// refusedPlan explains the policy's refusal of a drafted query. If no rule of the querier allows
+// the query, the advice also says how to get one.
+func (q *Querier) refusedPlan(ask Ask, rec *record.Query, refusal error) error {
+	err := q.refused("plan the question", refusal)
+	ask.Cohort, ask.Purpose = rec.Cohort, ""
+	granted := slices.ContainsFunc(q.Cluster.Rules(q.ID), ask.fits) // for some purpose
+	if r, ok := refusalOf(refusal); ok && (r.Rule == "P1" || r.Rule == "P2") && !granted {
+		if e, ok := errors.AsType[*cli.Error](err); ok {
+			ask.Purpose = rec.Purpose
+			e.Next += "; or " + q.adviseGrant(ask)
+		}
+	}
+	return err
+}
+
+// notAdmitted refuses a patient whom the policy in force gives to no gateway.
+func (q *Querier) notAdmitted(patient string, rule config.Rule) error {
+	e := wrong("%s: not admitted, %s", Part{"patient", patient}, q.anyPatient(rule))
+	e.Cause = "the policy in force has no such patient"
+	if !config.ValidID(patient) {
+		patient = "PATIENT"
+	}
+	e.Next = fmt.Sprintf("check the name; for a new patient, ask an operator to run: statnet patient admit %s --gateway GATEWAY --doctor %s", patient, q.ID)
+	return e
+}

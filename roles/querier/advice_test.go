@@ -1,0 +1,43 @@
+package querier
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/internal/cli"
+	"statnet/stat"
+)
+
+// TestADoctorWithoutRightsIsSentToThePolicy checks the advised command, with her own values.
+func TestADoctorWithoutRightsIsSentToThePolicy(t *testing.T) {
+	_, q := newWard(t)
+	const grant = "ask an operator to run: statnet policy grant "
+	for _, tt := range []struct {
+		name, querier string
+		ask           Ask
+		statistic     stat.Statistic
+		code          cli.Code
+		want          string
+	}{
+		{"no rule", "dr-z", Ask{}, stat.Mean, cli.NotAuthorised, grant + "dr-z --cohort ward-a --stat mean --signal rr"},
+		{"no rule for research", "dr-z", Ask{Cohort: "room-1", Purpose: "research"}, stat.Mean, cli.NotAuthorised, grant + "dr-z --cohort room-1 --stat mean --signal rr --purpose research"},
+		{"no rule and no such cohort", "dr-z", Ask{Cohort: "a; b"}, stat.Mean, cli.NotAuthorised, grant + "dr-z --cohort COHORT --stat mean --signal rr"},
+		{"another statistic", "dr-a", Ask{Cohort: "room-1"}, stat.Sum, cli.Refused, "; or " + grant + "dr-a --cohort room-1 --stat sum --signal rr"},
+		{"another patient", "dr-a", Ask{Patients: []string{"p-0002"}}, stat.Mean, cli.Refused, "; or " + grant + "dr-a --patient p-0002 --stat mean --signal rr"},
+		{"only another purpose", "dr-a", Ask{Purpose: "research"}, stat.Mean, cli.Refused, "--purpose clinical --cohort ward-a"},
+		{"a new patient", "dr-a", Ask{Patients: []string{"p-0010"}}, stat.Mean, cli.Usage, "statnet patient admit p-0010 --gateway GATEWAY --doctor dr-a"},
+		{"no pseudonym", "dr-a", Ask{Patients: []string{"a; b"}}, stat.Mean, cli.Usage, "statnet patient admit PATIENT --gateway GATEWAY --doctor dr-a"},
+	} {
+		q.ID = tt.querier
+		ask := tt.ask
+		ask.Question = stat.Question{Statistic: tt.statistic, Signal: stat.RR}
+		ask.From, ask.To, ask.Timeout = q.Now().Add(-2*time.Hour), q.Now().Add(-time.Hour), time.Minute
+		_, err := q.draft(ask, "server/s1")
+		e, ok := errors.AsType[*cli.Error](err)
+		if !ok || e.Code != tt.code || !strings.HasSuffix(e.Next, tt.want) || strings.Contains(e.Error()+e.Next, "cluster.yaml") {
+			t.Errorf("%s: %#v, want exit code %d and advice that ends with %q", tt.name, err, tt.code, tt.want)
+		}
+	}
+}
