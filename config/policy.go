@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 )
 
@@ -37,6 +38,30 @@ func ParseDocument(file string, data []byte) (*Document, error) {
 	}
 	d.Policy = rulesWithDefaults(d.Policy)
 	return d, nil
+}
+
+// CheckDocument validates a policy document as far as that is possible without the roster: it
+// assumes that the queriers, gateways and patients exist. Errors are Problems.
+func CheckDocument(file string, data []byte) (*Document, error) {
+	d, err := ParseDocument(file, data)
+	if err != nil {
+		return nil, err
+	}
+	assumed := Cluster{Cohorts: d.Cohorts, Policy: d.Policy, Gateways: make([]Gateway, 1)}
+	all := &assumed.Gateways[0].Patients
+	for _, h := range d.Cohorts {
+		*all = append(*all, h.Patients...)
+	}
+	for _, r := range d.Policy {
+		*all = append(*all, r.Patients...)
+		assumed.Queriers = append(assumed.Queriers, Querier{ID: r.Querier})
+	}
+	var ps Problems
+	checkTags(reflect.ValueOf(*d), "", &ps)
+	assumed.checkCohorts(&ps)
+	assumed.checkPolicy(&ps)
+	positions, _ := decode(file, data, new(Document))
+	return d, positions.with(nil, ps)
 }
 
 // WithDocument is the cluster under a policy document; the receiver is not

@@ -72,7 +72,7 @@ func Enrol(ctx context.Context, t *pki.Token, request, recordKey []byte, join *J
 	d := tls.Dialer{Config: pki.EnrolClientConfig(t, now)}
 	raw, err := d.DialContext(ctx, "tcp", t.Issuer)
 	if err != nil {
-		return Enrolled{}, fromStatus(op, NewError(CodeUnavailable, "%v", err))
+		return Enrolled{}, fromStatus(op, NewError(CodeUnavailable, "%v", explainLookup(err)))
 	}
 	defer raw.Close()
 	state := raw.(*tls.Conn).ConnectionState()

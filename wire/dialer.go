@@ -121,7 +121,8 @@ func (d *Dialer) conn(path string) (*grpc.ClientConn, error) {
 }
 
 func dialTCP(ctx context.Context, address string) (net.Conn, error) {
-	return new(net.Dialer).DialContext(ctx, "tcp", address)
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	return conn, explainLookup(err)
 }
 
 // newClientConn makes a lazy connection to the node at path.

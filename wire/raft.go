@@ -48,7 +48,7 @@ func DialRaft(creds pki.Credentials, idOf func(address string) (string, bool)) f
 		d := tls.Dialer{Config: pki.ClientConfig(creds, pki.ProtocolRaft, want)}
 		conn, err := d.DialContext(ctx, "tcp", address)
 		if err != nil {
-			return nil, fmt.Errorf("dial raft %s (%s): %w", address, want.Path(), err)
+			return nil, fmt.Errorf("dial raft %s (%s): %w", address, want.Path(), explainLookup(err))
 		}
 		return conn, nil
 	}

@@ -63,7 +63,7 @@ func New(node *config.Node, cluster *config.Cluster) *Doctor {
 // Examine runs every check and returns the lines in a fixed order.
 func (d *Doctor) Examine(ctx context.Context) []Line {
 	lines := []Line{{OK, "configuration", d.Node.File + ", role " + d.Node.Role, ""}, d.keys(), d.files(), d.certificate(), d.clock(), d.disk()}
-	lines = append(lines, d.ports(ctx)...)
+	lines = slices.Concat(lines, d.journal(), d.hostNames(), d.ports(ctx))
 	lines = append(lines, d.reachable(ctx)...)
 	if d.radioPatches() > 0 {
 		lines = append(lines, d.bluetooth(ctx)...)

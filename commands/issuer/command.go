@@ -115,6 +115,7 @@ A new token voids the node's earlier tokens, and withdraws a request of that nam
 			if err != nil {
 				return err
 			}
+			nodeconfig.WarnMDNS(cmd.ErrOrStderr(), j.Address, t.Issuer)
 			return printToken(cmd, setup.Globals.Output, t)
 		},
 	}

@@ -105,6 +105,14 @@ func TestAVerifierTakesAnothersPlace(t *testing.T) {
 	}
 }
 
+func TestALocalHostNameIsAWarning(t *testing.T) {
+	operator := startOffice(t).Of(config.RoleOperator)[0].File
+	token, said, err := statnet(t, "", "token", "create", "--role", "verifier", "--id", "v5", "--host", "v5.local", "--config", operator)
+	if err != nil || strings.Count(token, "\n") != 1 || !strings.Contains(said, "warning: v5.local: ") {
+		t.Errorf("token create = %q, %q, %v; want a token and a warning", token, said, err)
+	}
+}
+
 // TestInvitationsThatAreRefused before a token is made.
 func TestInvitationsThatAreRefused(t *testing.T) {
 	o := startOffice(t)

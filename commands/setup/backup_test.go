@@ -67,7 +67,7 @@ func TestBackup(t *testing.T) {
 			t.Errorf("%s: nothing is said to be lost", id)
 		}
 		_, other := backedUp(t, folder)
-		if _, _, err := restored(t, file, other); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "the passphrase is another one") {
+		if _, _, err := restored(t, file, other); cli.CodeOf(err) != cli.Usage || !strings.HasSuffix(err.Error(), "cannot be decrypted: the passphrase is another one, or the file is damaged") {
 			t.Errorf("%s: with another passphrase: %v", id, err)
 		}
 	}

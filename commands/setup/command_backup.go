@@ -99,7 +99,8 @@ func restore(cmd *cobra.Command, file string, to target) (*config.Node, error) {
 	defer os.RemoveAll(dir)
 	if err := readBackup(f, passphrase, dir); err != nil {
 		if errors.Is(err, errPassphrase) {
-			return nil, cli.Usagef("type it as backup has shown it", "restore %s: %v", file, errPassphrase)
+			return nil, &cli.Error{Code: cli.Usage, What: "restore " + file + ": cannot be decrypted", Cause: errPassphrase.Error(),
+				Next: "run the command again with the passphrase that backup printed for this file; each backup has its own"}
 		}
 		return nil, err
 	}

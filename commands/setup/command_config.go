@@ -29,20 +29,26 @@ func configCommand() *cobra.Command {
 func validate() *cobra.Command {
 	var textOnly bool
 	cmd := &cobra.Command{
-		Use:   "validate FILE",
-		Short: "Check a node.yaml, cluster.yaml or ward.yaml, and report every problem at once",
+		Use:   "validate [FILE]",
+		Short: "Check a node.yaml, cluster.yaml, ward.yaml or policy document, and report every problem at once",
 		Long: `Checks a file as a node would at its start. For a node.yaml this includes the
 environment, the modes of its key files, and that certificate, keys, cluster.yaml
-and first ledger record belong together; --text-only checks nothing but the text.`,
-		Example: "  statnet config validate ward/gw-1/node.yaml\n  statnet config validate ward/cluster.yaml",
-		Args:    cli.Exactly[*cobra.Command](1, "FILE", "statnet config validate ward/cluster.yaml"),
+and first ledger record belong together; --text-only checks nothing but the text.
+Without FILE it checks the node.yaml that other commands use. A policy document is
+checked by itself; policy propose also checks it against the roster.`,
+		Example: "  sudo statnet config validate\n  statnet config validate ward/gw-1/node.yaml\n  statnet config validate ward/cluster.yaml",
+		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			kind, err := check(cmd, args[0], textOnly)
+			path, err := fileArgument(cmd, args)
+			if err != nil {
+				return err
+			}
+			kind, err := check(cmd, path, textOnly)
 			if err != nil {
 				return err
 			}
 			warnEnvironment(cmd)
-			fmt.Fprintf(cmd.OutOrStdout(), "%s: ok (%s)\n", args[0], kind)
+			fmt.Fprintf(cmd.OutOrStdout(), "%s: ok (%s)\n", path, kind)
 			return nil
 		},
 	}
@@ -50,24 +56,43 @@ and first ledger record belong together; --text-only checks nothing but the text
 	return cmd
 }
 
-// check validates a file of either kind and says which it was.
+// fileArgument returns the file that a command names, or else the node.yaml that other commands use.
+func fileArgument(cmd *cobra.Command, args []string) (string, error) {
+	if len(args) == 1 {
+		return args[0], nil
+	}
+	globals, err := cli.GlobalsFrom(cmd.Flags())
+	if err != nil {
+		return "", err
+	}
+	return nodeconfig.FindFile(globals.Config)
+}
+
+// check validates a file of any kind and says which it was.
 func check(cmd *cobra.Command, path string, textOnly bool) (kind string, err error) {
 	text, err := textOf(path)
 	if err != nil {
 		return "", nodeconfig.Explain("read "+path, path, err)
 	}
 	switch kindOf(text) {
+	case policyDocument:
+		if _, err := config.CheckDocument(path, text); err != nil {
+			return "", nodeconfig.Explain("read "+path, path, err)
+		}
+		return "policy document; statnet policy propose checks it against the roster", nil
 	case config.WardSchema:
 		w, err := config.ParseWard(path, text)
 		if err != nil {
 			return "", nodeconfig.Explain("read "+path, path, err)
 		}
+		nodeconfig.WarnMDNS(cmd.ErrOrStderr(), w.Addresses()...)
 		return fmt.Sprintf("ward %s: %d gateways, %d servers, %d verifiers", w.Name, len(w.Gateways), len(w.Servers), len(w.Verifiers)), nil
 	case config.ClusterSchema:
 		c, err := config.ReadCluster(path)
 		if err != nil {
 			return "", nodeconfig.Explain("read "+path, path, err)
 		}
+		nodeconfig.WarnMDNS(cmd.ErrOrStderr(), c.Addresses()...)
 		return fmt.Sprintf("cluster %s, ledger %s, SHA-256 %x", c.Name, c.FaultModel(), c.Digest), nil
 	}
 	if textOnly {
@@ -75,12 +100,14 @@ func check(cmd *cobra.Command, path string, textOnly bool) (kind string, err err
 		if err != nil {
 			return "", nodeconfig.Explain("read "+path, path, err)
 		}
+		nodeconfig.WarnMDNS(cmd.ErrOrStderr(), n.Renew.Address)
 		return n.Path(), nil
 	}
 	s, err := nodeconfig.LoadFile(path, cmd.Flags())
 	if err != nil {
 		return "", err
 	}
+	nodeconfig.WarnMDNS(cmd.ErrOrStderr(), append(s.Cluster.Addresses(), s.Node.Renew.Address)...)
 	n, err := node.Check(s.Node, s.Cluster, s.Genesis)
 	if err == nil {
 		err = intake.Check(s.Node)
@@ -130,13 +157,23 @@ func textOf(path string) ([]byte, error) {
 	return os.ReadFile(path)
 }
 
-// kindOf tells the kinds of file apart: only cluster.yaml and ward.yaml list nodes, and
-// only cluster.yaml has keys and digests.
+// policyDocument is the kind of file that has no schema of its own.
+const policyDocument = "policy"
+
+// kindOf tells the kinds of file apart: only cluster.yaml and ward.yaml list verifiers and
+// servers, and only cluster.yaml has keys and digests. A policy document shares its other keys with
+// both of them, and none with node.yaml.
 func kindOf(text []byte) string {
-	kind := config.NodeSchema
+	kind, role := config.NodeSchema, false
 	for line := range strings.Lines(string(config.Text(text))) {
 		switch key, _, _ := strings.Cut(line, ":"); key {
-		case "verifiers", "servers", "gateways", "ledger":
+		case "role":
+			role = true
+		case "gateways", "cohorts", "policy":
+			if kind == config.NodeSchema {
+				kind = policyDocument
+			}
+		case "verifiers", "servers", "queriers", "ledger":
 			kind = config.WardSchema
 		case "params", "roots":
 			return config.ClusterSchema
@@ -144,6 +181,9 @@ func kindOf(text []byte) string {
 		if strings.Contains(line, "record_key:") {
 			return config.ClusterSchema
 		}
+	}
+	if role && kind == policyDocument { // a node.yaml with a stray key
+		return config.NodeSchema
 	}
 	return kind
 }
@@ -167,12 +207,9 @@ func show() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			path := globals.Config
-			if len(args) == 1 {
-				path = args[0]
-			}
-			if path == "" {
-				return cli.Usagef("statnet config show --help", "FILE: required, e.g. statnet config show ward/gw-1/node.yaml")
+			path, err := fileArgument(cmd, args)
+			if err != nil {
+				return err
 			}
 			values, err := values(cmd, path)
 			if err != nil {
@@ -190,6 +227,9 @@ func values(cmd *cobra.Command, path string) ([]nodeconfig.Origin, error) {
 	text, err := textOf(path)
 	if err == nil && kindOf(text) == config.ClusterSchema {
 		return clusterValues(path)
+	}
+	if err == nil && kindOf(text) == policyDocument {
+		return nil, cli.Usagef("statnet config validate "+path, "FILE %s: is a policy document, must be a node.yaml or cluster.yaml", path)
 	}
 	var out []nodeconfig.Origin
 	if err == nil {

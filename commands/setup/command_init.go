@@ -142,6 +142,13 @@ func runInit(cmd *cobra.Command, dir string, spec provision.Spec) error {
 	if err != nil {
 		return explainInit(dir, err)
 	}
+	addresses := written.Cluster.Addresses()
+	for _, operator := range written.Of(config.RoleOperator) {
+		if n, err := config.ReadNode(operator.File); err == nil {
+			addresses = append(addresses, n.Renew.Address)
+		}
+	}
+	nodeconfig.WarnMDNS(cmd.ErrOrStderr(), addresses...)
 	return printInit(cmd, globals, written, spec.After)
 }
 

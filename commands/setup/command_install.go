@@ -2,6 +2,7 @@ package setup
 
 import (
 	"fmt"
+	"path/filepath"
 
 	"github.com/spf13/cobra"
 
@@ -34,13 +35,24 @@ One machine has one node there, and each user one more.`,
 }
 
 func printInstalled(cmd *cobra.Command, n *config.Node, to target) error {
-	next := "statnet query --stat variance --window 24h"
-	switch n.Role {
-	case config.RoleOperator:
-		next = "statnet issuer, or as a service: sudo systemctl enable --now statnet-issuer"
-	case config.RoleGateway, config.RoleServer, config.RoleVerifier:
-		next = "sudo systemctl enable --now statnet-" + n.Role
-	}
-	_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s is in %s, its data in %s\nnext: %s\n", n.Path(), to.dir, to.data, next)
+	_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s is in %s, its data in %s\n%s", n.Path(), to.dir, to.data, adviseAfterInstall(n, to))
 	return err
+}
+
+// adviseAfterInstall returns the lines that say how to start a node. The services read the system's
+// folder only, and skip their start without an error if it has no node.
+func adviseAfterInstall(n *config.Node, to target) string {
+	command := n.Role
+	switch n.Role {
+	case config.RoleQuerier:
+		return "next: statnet query --stat variance --window 24h\n"
+	case config.RoleOperator:
+		command = "issuer"
+	}
+	enable := "sudo systemctl enable --now statnet-" + command
+	if to.service != nil {
+		return "next: " + enable + "\n"
+	}
+	return fmt.Sprintf("next: statnet %s --config %s\nnote: the service finds only a node that root has installed. To use it instead, before the node's first start:\n"+
+		"      sudo statnet install %s && %s\n", command, filepath.Join(to.dir, "node.yaml"), to.dir, enable)
 }

@@ -64,7 +64,7 @@ func LoadFile(path string, flags *pflag.FlagSet, roles ...string) (*Setup, error
 		return nil, err
 	}
 	if path == "" {
-		if path, err = findFile(globals.Config); err != nil {
+		if path, err = FindFile(globals.Config); err != nil {
 			return nil, err
 		}
 	}
@@ -100,9 +100,9 @@ func UserDir() (string, error) {
 	return filepath.Join(dir, "statnet"), err
 }
 
-// findFile applies the default of --config: $STATNET_CONFIG, else the first node.yaml
+// FindFile applies the default of --config: $STATNET_CONFIG, else the first node.yaml
 // of this folder, the user's place and the system's.
-func findFile(flag string) (string, error) {
+func FindFile(flag string) (string, error) {
 	if named := cmp.Or(flag, os.Getenv("STATNET_CONFIG")); named != "" {
 		return named, nil
 	}

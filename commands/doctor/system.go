@@ -1,0 +1,38 @@
+package doctor
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+
+	"statnet/config"
+)
+
+// hostNames warns about names under .local that this node would dial. It returns no line if there
+// are none.
+func (d *Doctor) hostNames() []Line {
+	problem := config.MDNSProblem(append(d.Cluster.Addresses(), d.Node.Renew.Address)...)
+	if problem == "" {
+		return nil
+	}
+	return []Line{{Warn, "host names", problem, config.MDNSAdvice}}
+}
+
+// journal warns if the service's log does not survive a reboot, as on Raspberry Pi OS. It returns no
+// line otherwise. journald removes the machine's directory below /run once it writes to the disk, so
+// that directory shows the effect of all its settings.
+func (d *Doctor) journal() []Line {
+	id, err := os.ReadFile(filepath.Join(d.root, "/etc/machine-id"))
+	machine := strings.TrimSpace(string(id))
+	if !d.system || err != nil || machine == "" {
+		return nil
+	}
+	if _, err := os.Stat(filepath.Join(d.root, "/run/log/journal", machine)); err != nil {
+		return nil
+	}
+	return []Line{{Warn, "journal", "is kept in memory only, so a reboot or power cut erases this node's log", keepJournal + " (this writes more to the SD card)"}}
+}
+
+// keepJournal is the command of docs/operating.md that makes the journal persistent.
+const keepJournal = "sudo install -D -m 0644 /usr/share/statnet/journald.conf /etc/systemd/journald.conf.d/90-statnet.conf" +
+	" && sudo systemctl restart systemd-journald && sudo journalctl --flush"

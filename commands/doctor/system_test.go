@@ -1,0 +1,45 @@
+package doctor
+
+import (
+	"strings"
+	"testing"
+
+	"statnet/config"
+	"statnet/test/testkit"
+)
+
+func TestLocalNamesAreAWarning(t *testing.T) {
+	d := &Doctor{Node: &config.Node{}, Cluster: &config.Cluster{Servers: []config.Server{{Address: "s1.home.lan:7000"}}}}
+	if got := d.hostNames(); got != nil {
+		t.Errorf("without such names: %+v", got)
+	}
+	d.Cluster.Verifiers, d.Node.Renew.Address = []config.Verifier{{Address: "10.0.0.1:7100", Raft: "v1.local:7200"}}, "admin.local:7301"
+	if got := d.hostNames(); len(got) != 1 || got[0].Level != Warn || !strings.HasPrefix(got[0].Found, "admin.local, v1.local: ") {
+		t.Errorf("%+v, want one warning that names both hosts", got)
+	}
+}
+
+func TestAVolatileJournalIsAWarning(t *testing.T) {
+	const id = "etc/machine-id=0123\n"
+	for _, tt := range []struct {
+		name          string
+		files         []string
+		service, want bool
+	}{
+		{"in memory", []string{id, "run/log/journal/0123/"}, true, true},
+		{"in memory although /var/log/journal exists", []string{id, "run/log/journal/0123/", "var/log/journal/0123/"}, true, true},
+		{"on the disk", []string{id, "run/log/journal/", "var/log/journal/0123/"}, true, false},
+		{"no machine id", []string{"etc/machine-id=", "run/log/journal/"}, true, false},
+		{"no service", []string{id, "run/log/journal/0123/"}, false, false},
+	} {
+		got := (&Doctor{system: tt.service, root: machine(t, tt.files...)}).journal()
+		if warned := len(got) == 1 && got[0].Level == Warn; warned != tt.want {
+			t.Errorf("%s: %+v, want a warning: %t", tt.name, got, tt.want)
+		}
+	}
+	for file, want := range map[string]string{"docs/operating.md": keepJournal, "deploy/deb/nfpm.yaml": "/usr/share/statnet/journald.conf"} {
+		if !strings.Contains(string(testkit.Read(t, "../../"+file)), want) {
+			t.Errorf("%s lacks %q", file, want)
+		}
+	}
+}
