@@ -50,12 +50,19 @@ func Guard(file string, f func() error) (err error) {
 
 // WriteFile replaces path by data: after a power cut the file has the old or
 // the new bytes, whole. The mode is 0600.
-func WriteFile(path string, data []byte) (err error) {
+func WriteFile(path string, data []byte) error {
+	return replaceFile(path, data, func(*os.File) error { return nil })
+}
+
+// replaceFile calls prepare with the new file, before that one has its name.
+func replaceFile(path string, data []byte, prepare func(*os.File) error) error {
 	f, err := os.CreateTemp(filepath.Dir(path), ".tmp-*")
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
-	_, err = f.Write(data)
+	if _, err = f.Write(data); err == nil {
+		err = prepare(f)
+	}
 	if err == nil {
 		err = f.Sync()
 	}

@@ -71,7 +71,7 @@ var layers = []struct {
 	{"wire", []string{"wire/pb", "crypto/pki", "config"}},
 
 	{"internal/metrics", []string{"internal/cli"}}, // the program's version
-	{"internal/nodeconfig", []string{"config", "internal/cli"}},
+	{"internal/nodeconfig", []string{"config", "internal/cli", "internal/disk"}},
 	// fsm.Genesis is the one first record that a ledger accepts.
 	{"internal/provision", []string{"config", "crypto/pki", "crypto/zk", "chain", "chain/record", "chain/fsm", "internal/proofkeys"}},
 	// What every role asks of the ledger: its time, its open questions, to write to it.
