@@ -263,13 +263,13 @@ func TestWhatIsNoOrder(t *testing.T) {
 func TestDrops(t *testing.T) {
 	r := bytes.NewReader(append(Drop{Patch: 0x102, Sleep: true}.Append(Drop{Patch: 3}.Append(nil)), 3, 0, 0, 1))
 	for _, want := range []Drop{{3, false}, {0x102, true}} {
-		if got, err := ReadDrop(r); err != nil || got != want {
-			t.Errorf("ReadDrop = %v, %v, want %v", got, err, want)
+		if got, err := ReadMessage(r); err != nil || got.Drop != want {
+			t.Errorf("ReadMessage = %v, %v, want %v", got, err, want)
 		}
 	}
 	for _, want := range []error{ErrOrder, io.ErrUnexpectedEOF, io.EOF} {
-		if _, err := ReadDrop(r); !errors.Is(err, want) {
-			t.Errorf("ReadDrop = %v, want %v", err, want)
+		if _, err := ReadMessage(r); !errors.Is(err, want) {
+			t.Errorf("ReadMessage = %v, want %v", err, want)
 		}
 	}
 }

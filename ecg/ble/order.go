@@ -31,7 +31,7 @@ const (
 // FirstAdapter as an adapter means the first that can be opened.
 const FirstAdapter = -1
 
-// Order is what the parent writes to the child's standard input, once: u32
+// Order is what the parent writes to the child's standard input first: u32
 // length, then this as JSON. The input stays open; its end means that the
 // parent is gone.
 type Order struct {
@@ -221,15 +221,41 @@ func (d Drop) Append(b []byte) []byte {
 	return le.AppendUint16(append(b, kind), d.Patch)
 }
 
-// ReadDrop reads one. io.EOF means that the parent is gone; anything but a
+// Message is what a child reads behind its order: a Drop, or the update of the order.
+type Message struct {
+	Drop
+
+	// Order, if set, lists the patches from now on. One whose index is in both orders keeps its
+	// link. An index is never given to another patch. The adapter and the stack do not change.
+	Order *Order
+}
+
+// updateKind begins an update. On the wire: u8 4; u16 0; the order with its length.
+const updateKind = 4
+
+// AppendUpdate appends the message that replaces a child's patches by those of o.
+func (o Order) AppendUpdate(b []byte) ([]byte, error) {
+	out := bytes.NewBuffer(append(b, updateKind, 0, 0))
+	_, err := o.WriteTo(out)
+	return out.Bytes(), err
+}
+
+// ReadMessage reads one. io.EOF means that the parent is gone; anything but a
 // message is ErrOrder.
-func ReadDrop(r io.Reader) (Drop, error) {
+func ReadMessage(r io.Reader) (Message, error) {
 	var b [3]byte
 	if _, err := io.ReadFull(r, b[:]); err != nil {
-		return Drop{}, err
+		return Message{}, err
 	}
-	if b[0] != 1 && b[0] != 2 {
-		return Drop{}, fmt.Errorf("%w: message %d", ErrOrder, b[0])
+	switch b[0] {
+	case 1, 2:
+		return Message{Drop: Drop{Patch: le.Uint16(b[1:]), Sleep: b[0] == 2}}, nil
+	case updateKind:
+		o, err := ReadOrder(r)
+		if err != nil {
+			return Message{}, err
+		}
+		return Message{Order: &o}, nil
 	}
-	return Drop{Patch: le.Uint16(b[1:]), Sleep: b[0] == 2}, nil
+	return Message{}, fmt.Errorf("%w: message %d", ErrOrder, b[0])
 }

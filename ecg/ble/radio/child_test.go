@@ -101,7 +101,7 @@ func TestAChildThatHangs(t *testing.T) {
 	}
 }
 
-// TestWhatTheParentSays: drops for the patches of the order, then the end. Anything
+// TestWhatTheParentSays: drops, then the end. Anything
 // else ends the child.
 func TestWhatTheParentSays(t *testing.T) {
 	say := func(patches ...uint16) (b []byte) {
@@ -117,15 +117,15 @@ func TestWhatTheParentSays(t *testing.T) {
 		stopped bool
 	}{
 		{"nothing", nil, 0, true},
-		{"two drops, and one of a patch that is not here", say(3, 3, 9), 1, true},
+		{"three drops", say(3, 3, 9), 3, true},
 		{"rubbish", append(say(3), 3, 0, 0), 1, false},
 	} {
 		c := childOf(&library{})
-		c.drops = map[uint16]chan ble.Drop{3: make(chan ble.Drop, 1)}
+		messages := make(chan ble.Message, 3)
 		stopped := false
-		c.readParent(bytes.NewReader(tt.in), func() { stopped = true })
-		if len(c.drops[3]) != tt.dropped || stopped != tt.stopped || len(c.over) == 1 == tt.stopped {
-			t.Errorf("%s: %d drops, stopped %t, %d reasons to end; want %d, %t", tt.name, len(c.drops[3]), stopped, len(c.over), tt.dropped, tt.stopped)
+		c.readParent(t.Context(), bytes.NewReader(tt.in), messages, func() { stopped = true })
+		if len(messages) != tt.dropped || stopped != tt.stopped || len(c.over) == 1 == tt.stopped {
+			t.Errorf("%s: %d drops, stopped %t, %d reasons to end; want %d, %t", tt.name, len(messages), stopped, len(c.over), tt.dropped, tt.stopped)
 		}
 	}
 }

@@ -80,7 +80,11 @@ func TestKernelWaitsForAllPatchesAllDay(t *testing.T) {
 		k := kernelConnector(s)
 		ctx, cancel := context.WithTimeout(t.Context(), 24*time.Hour-time.Second)
 		defer cancel()
-		if err := k.child.stream(ctx, ble.Order{Patches: []ble.OrderPatch{k.patch, k.patch, k.patch}}); err != nil {
+		patches := []ble.OrderPatch{k.patch, k.patch, k.patch}
+		for i := range patches {
+			patches[i].Index, patches[i].Address[5] = uint16(i), byte(i)
+		}
+		if err := k.child.stream(ctx, ble.Order{Patches: patches}, nil); err != nil {
 			t.Fatal(err)
 		}
 		if got, want := s.paired.Load(), int32(3*24*90); got != want {

@@ -262,6 +262,7 @@ func TestHowAStreamEnds(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		p.send("2a37", []byte{1})
 	}
+	var drop chan ble.Drop // of the connector under test
 	for _, tt := range []struct {
 		name  string
 		probe func() error
@@ -270,7 +271,7 @@ func TestHowAStreamEnds(t *testing.T) {
 		text  string
 		child ble.Cause // 0: it goes on
 	}{
-		{"dropped", nil, func(k *connector, _ *peripheral) { k.child.drops[3] <- ble.Drop{Patch: 3} }, ble.CauseDisconnected, "dropped by the gateway", 0},
+		{"dropped", nil, func(k *connector, _ *peripheral) { drop <- ble.Drop{Patch: 3} }, ble.CauseDisconnected, "dropped by the gateway", 0},
 		{"link lost", nil, func(k *connector, p *peripheral) {
 			p.conn.Close()
 			k.child.adapter.disconnected(evt.DisconnectionComplete{0, 64, 0, 8})
@@ -291,8 +292,9 @@ func TestHowAStreamEnds(t *testing.T) {
 	} {
 		bubble(t, tt.name, func(t *testing.T) {
 			p := newPeripheral()
-			k, drop := connectorOf(t, &library{probe: tt.probe}, p), make(chan ble.Drop, 1)
-			k.drop, k.child.drops = drop, map[uint16]chan ble.Drop{3: drop}
+			k := connectorOf(t, &library{probe: tt.probe}, p)
+			drop = make(chan ble.Drop, 1)
+			k.drop = drop
 			if tt.probe == nil {
 				k.patch.StallMS = 60_000 // it is not about silence
 			}

@@ -61,7 +61,6 @@ type child struct {
 	kernel kernelStack // nil with raw HCI
 
 	adapter *adapter
-	drops   map[uint16]chan ble.Drop
 
 	once sync.Once
 	over chan *ExitError // the first reason to end
@@ -103,41 +102,13 @@ func (c *child) serve(ctx context.Context, in io.Reader, order ble.Order) error 
 		Address: c.adapter.address, Patches: uint16(len(order.Patches))})
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	c.drops = map[uint16]chan ble.Drop{}
-	for _, p := range order.Patches {
-		c.drops[p.Index] = make(chan ble.Drop, 1)
-	}
-	go c.readParent(in, cancel)
+	messages := make(chan ble.Message)
+	go c.readParent(ctx, in, messages, cancel)
 	go c.awaitAdapter()
 	if order.Mode == ble.ModeScan {
 		return c.scan(ctx)
 	}
-	return c.stream(ctx, order)
-}
-
-// stream runs one connector a patch.
-func (c *child) stream(ctx context.Context, order ble.Order) error {
-	var connectors sync.WaitGroup
-	for _, p := range order.Patches {
-		k := &connector{child: c, patch: p, drop: c.drops[p.Index]}
-		connectors.Go(func() { k.run(ctx) })
-	}
-	stopped := make(chan struct{})
-	go func() { connectors.Wait(); close(stopped) }()
-	select {
-	case e := <-c.over:
-		return e
-	case <-stopped:
-		return nil
-	case <-ctx.Done():
-	}
-	select {
-	case e := <-c.over:
-		return e
-	case <-stopped:
-	case <-time.After(stopTimeout):
-	}
-	return nil
+	return c.stream(ctx, order, messages)
 }
 
 // fail ends the child; the first reason counts.
@@ -145,10 +116,10 @@ func (c *child) fail(cause ble.Cause, format string, args ...any) {
 	c.once.Do(func() { c.over <- &ExitError{cause, fmt.Sprintf(format, args...)} })
 }
 
-// readParent waits for the end of the order's pipe, and passes drops on.
-func (c *child) readParent(in io.Reader, cancel func()) {
+// readParent waits for the end of the order's pipe, and passes its messages on.
+func (c *child) readParent(ctx context.Context, in io.Reader, messages chan<- ble.Message, cancel func()) {
 	for {
-		d, err := ble.ReadDrop(in)
+		m, err := ble.ReadMessage(in)
 		if errors.Is(err, ble.ErrOrder) {
 			c.fail(ble.CauseConfiguration, "%v", err)
 			return
@@ -158,8 +129,9 @@ func (c *child) readParent(in io.Reader, cancel func()) {
 			return
 		}
 		select {
-		case c.drops[d.Patch] <- d: // nil for an unknown patch: never ready
-		default:
+		case messages <- m:
+		case <-ctx.Done():
+			return
 		}
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"statnet/config"
+	"statnet/ecg/ble"
+	"statnet/roles/gateway/intake/bluetooth"
 	"statnet/store"
 )
 
@@ -37,7 +39,7 @@ type Buffer interface {
 
 // Config is what a Collector is made of. It is only read after New.
 type Config struct {
-	Patches []config.Patch // one a patient
+	Patches []config.Patch // at the start, one a patient
 	Radio   config.Radio   // for Bluetooth patches
 	Dir     string         // where `statnet doctor` looks for the report on Bluetooth; "" for none
 	Store   Store
@@ -46,59 +48,104 @@ type Config struct {
 	Log     *slog.Logger
 
 	KeepsECG func(patient string) bool // whether strips of her ECG are kept now; nil: of nobody. Any source asks
+	Assigned func(patient string) bool // whether the policy gives her to this gateway now; nil: everybody
 }
 
 // Collector runs the source of every patch and has their heartbeats stored.
 type Collector struct {
-	cfg     Config
-	log     *slog.Logger
-	patches []patch // set by New, read only afterwards
-	hub     *hub    // nil without Bluetooth patches
+	cfg Config
+	log *slog.Logger
+	hub *hub
 
 	caughtUp chan struct{} // closed when every import and history is stored
+	changes  chan change
+	stopped  chan struct{} // closed when Run takes no more changes
 
-	mu     sync.Mutex
-	state  map[string]State  // by patient; guarded by mu
-	why    map[string]string // by patient, why its source failed; guarded by mu
-	behind map[string]bool   // patients whose import or history is not complete; guarded by mu
-	late   int               // late heartbeats that the log has reported; guarded by mu
+	mu      sync.Mutex
+	patches []patch           // guarded by mu; only Run's supervisor replaces it
+	until   map[string]int64  // by patient, the watermark of her newest batch; guarded by mu
+	state   map[string]State  // by patient; guarded by mu
+	why     map[string]string // by patient, why its source failed; guarded by mu
+	behind  map[string]bool   // patients whose import or history is not complete; guarded by mu
+	late    int               // late heartbeats that the log has reported; guarded by mu
 }
 
 type patch struct {
 	config.Patch
-	source source
+	source source // nil while the patch waits
 }
 
 // New builds the source of every patch. It starts nothing, and reports everything
 // that is wrong with the configuration at once.
 func New(cfg Config) (*Collector, error) {
-	c := &Collector{cfg: cfg, log: cfg.Log, caughtUp: make(chan struct{}), state: map[string]State{}, why: map[string]string{}, behind: map[string]bool{}}
-	hub, radios, err := newRadio(cfg)
-	errs := []error{err}
-	c.hub = hub
-	for _, p := range cfg.Patches {
-		if _, twice := c.state[p.Patient]; twice {
+	c := &Collector{cfg: cfg, log: cfg.Log, hub: newHub(cfg.Radio.AdapterNumber(), cfg.Dir, cfg.Log),
+		caughtUp: make(chan struct{}), changes: make(chan change), stopped: make(chan struct{}),
+		state: map[string]State{}, why: map[string]string{}, behind: map[string]bool{}, until: map[string]int64{}}
+	c.hub.kernel = cfg.Radio.Kernel()
+	all, err := c.buildPatches(cfg.Patches)
+	if err != nil {
+		return nil, err
+	}
+	var fresh []patch
+	for i, p := range all {
+		if !c.isAssigned(p.Patient) {
+			all[i].source = nil
+			continue
+		}
+		c.hub.add(p.source)
+		fresh = append(fresh, p)
+	}
+	if c.publish(all, fresh); len(fresh) == 0 {
+		close(c.caughtUp)
+	}
+	return c, nil
+}
+
+// Check reports everything for which this collector cannot take the patches over.
+func (c *Collector) Check(patches []config.Patch) error {
+	_, err := c.buildPatches(patches)
+	return err
+}
+
+func (c *Collector) buildPatches(patches []config.Patch) (all []patch, err error) {
+	var errs []error
+	build, seen := c.sourceBuilder(), map[string]bool{}
+	for _, p := range patches {
+		if seen[p.Patient] {
 			// Two sources would count one heart twice, and neither could be
 			// resumed: a patient has one state.
 			errs = append(errs, &SourceError{Patch: p.ID, Reason: "its patient already has a patch; one patch a patient"})
 			continue
 		}
-		c.state[p.Patient], c.behind[p.Patient] = Running, true
-		var src source
-		if p.Radio() {
-			src = radios[p.ID]
-		} else if src, err = newSource(p, cfg.Clock, cfg.Log); err != nil {
-			errs = append(errs, err)
+		seen[p.Patient] = true
+		src, err := build(p)
+		var own *SourceError
+		if err != nil && !errors.As(err, &own) { // the profiles cannot be read
+			return nil, errors.Join(append(errs, err)...)
 		}
-		c.patches = append(c.patches, patch{p, src})
+		errs = append(errs, err)
+		all = append(all, patch{p, src})
 	}
-	if len(c.patches) == 0 {
-		close(c.caughtUp)
+	return all, errors.Join(errs...)
+}
+
+// sourceBuilder returns a function that builds sources. It reads the profiles once, if at all.
+func (c *Collector) sourceBuilder() func(config.Patch) (source, error) {
+	readProfiles := sync.OnceValues(func() ([]ble.Profile, error) { return bluetooth.Profiles(c.cfg.Radio.Profiles) })
+	return func(p config.Patch) (source, error) {
+		if !p.Radio() {
+			return newSource(p, c.cfg.Clock, c.log)
+		}
+		profiles, err := readProfiles()
+		if err != nil {
+			return nil, err
+		}
+		return c.hub.newSource(p, profiles, c.cfg.Clock)
 	}
-	if err := errors.Join(errs...); err != nil {
-		return nil, err
-	}
-	return c, nil
+}
+
+func (c *Collector) isAssigned(patient string) bool {
+	return c.cfg.Assigned == nil || c.cfg.Assigned(patient)
 }
 
 // Run collects until ctx is cancelled, then flushes. A patch that fails is
@@ -106,21 +153,18 @@ func New(cfg Config) (*Collector, error) {
 func (c *Collector) Run(ctx context.Context) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.Go(func() error { return c.collect(ctx) })
-	if c.hub != nil {
-		eg.Go(func() error {
-			c.hub.run(ctx)
-			return nil
-		})
-	}
+	eg.Go(func() error {
+		c.hub.run(ctx)
+		return nil
+	})
 	return eg.Wait()
 }
 
 func (c *Collector) collect(ctx context.Context) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.Go(func() error { return c.cfg.Buffer.Run(ctx) })
-	for _, p := range c.patches {
-		eg.Go(func() error { return c.runPatch(ctx, p) })
-	}
+	s := &supervisor{Collector: c, group: eg, tasks: map[string]func(){}}
+	eg.Go(func() error { return s.supervise(ctx) })
 	err := eg.Wait()
 	// The buffer's own last flush may have come before a source's last batch.
 	if ferr := c.Flush(); ferr != nil {

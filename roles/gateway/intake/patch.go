@@ -117,6 +117,9 @@ func (c *Collector) add(p patch, b store.PatientBatch, start time.Time) error {
 	if err := c.cfg.Buffer.Add(store.Batch{p.Patient: b}); err != nil {
 		return err
 	}
+	c.mu.Lock()
+	c.until[p.Patient] = b.Until
+	c.mu.Unlock()
 	if c.State(p.Patient) == Failed {
 		c.setState(p.Patient, Running)
 		c.log.Info("patch runs again", "patch", p.ID)
@@ -140,7 +143,13 @@ func (c *Collector) complete(patient string) error {
 		return nil
 	}
 	err := c.Flush()
-	close(c.caughtUp)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	select {
+	case <-c.caughtUp: // by the patches of the start
+	default:
+		close(c.caughtUp)
+	}
 	return err
 }
 

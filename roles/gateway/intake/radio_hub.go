@@ -30,6 +30,8 @@ type radio interface {
 	Drop(patch uint16)
 	// Sleep asks for one patch to be disconnected for as long as its order says.
 	Sleep(patch uint16)
+	// Update replaces the patches of a radio that has said hello. The others keep their links.
+	Update(ble.Order)
 }
 
 // hub keeps the radio running and gives each patch its frames.
@@ -42,41 +44,45 @@ type hub struct {
 	kernel   bool // radio.stack is kernel
 	start    func(ble.Order) radio
 	log      *slog.Logger
-	patches  []*radioSource // by index; set before run, read only afterwards
-	reporter reporter       // owned by run
+	changed  chan struct{} // holds a token if patches has changed
+	reporter reporter      // owned by run
 
 	running atomic.Pointer[radio]
 
 	mu      sync.Mutex
-	lastEnd string // how the child ended last; guarded by mu
-	starts  int    // of children; guarded by mu
-	up      bool   // a child is there and has said hello; guarded by mu
+	patches []*radioSource // replaced, never changed in place; guarded by mu
+	next    uint16         // index of the next patch; guarded by mu
+	lastEnd string         // how the child ended last; guarded by mu
+	starts  int            // of children; guarded by mu
+	up      bool           // a child is there and has said hello; guarded by mu
 }
 
 func newHub(adapter int, dir string, log *slog.Logger) *hub {
-	return &hub{adapter: adapter, log: log, reporter: reporter{dir: dir},
+	return &hub{adapter: adapter, log: log, reporter: reporter{dir: dir}, changed: make(chan struct{}, 1),
 		start: func(o ble.Order) radio { return &bluetooth.Child{Order: o} }}
 }
 
-// run keeps a radio running until ctx is cancelled.
+// run keeps a radio running while there are patches, until ctx is cancelled.
 func (h *hub) run(ctx context.Context) {
-	if h.reporter.dir != "" {
-		defer bluetooth.RemoveReport(h.reporter.dir)
-	}
-	q, wait := newQuarantine(len(h.patches)), firstRetry
-	for {
+	defer h.reporter.remove()
+	q, wait := newQuarantine(), firstRetry
+	for h.awaitPatch(ctx) {
 		began := time.Now()
 		order, patches := h.order(q, began)
 		hadData, err := h.runChild(ctx, order)
 		if ctx.Err() != nil {
 			return
 		}
+		if len(h.sources()) == 0 {
+			continue
+		}
 		h.childEnded(err)
 		h.report()
 		if crashed(err) {
-			if p, ok := q.crash(time.Now(), patches, time.Since(began)); ok {
-				h.log.Error("patch left out for a while: it comes before every crash of the radio", "patch", h.patches[p].patch, "minutes", quarantineTime.Minutes())
-				h.exclude(p, true)
+			p, ok := q.crash(time.Now(), patches, time.Since(began))
+			if s := h.find(uint16(p)); ok && s != nil {
+				h.log.Error("patch left out for a while: it comes before every crash of the radio", "patch", s.patch, "minutes", quarantineTime.Minutes())
+				s.note(func(st *LinkStatus) { st.Excluded = true })
 			}
 		}
 		if hadData && time.Since(began) > retryReset {
@@ -86,6 +92,7 @@ func (h *hub) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-time.After(wait):
+		case <-h.changed:
 		}
 		wait = min(2*wait, maxRetry)
 	}
@@ -93,21 +100,29 @@ func (h *hub) run(ctx context.Context) {
 
 // order says whom the next child serves, and in which order it begins to.
 func (h *hub) order(q *quarantine, now time.Time) (o ble.Order, patches []int) {
-	o = ble.Order{Version: ble.Version, Mode: ble.ModeStream, Adapter: h.adapter, Kernel: h.kernel}
-	patches = q.next(now)
+	var all []int
+	for _, s := range h.sources() {
+		all = append(all, int(s.index))
+	}
+	o, patches = h.emptyOrder(), q.next(now, all)
 	for i, patch := range patches {
-		h.exclude(patch, false)
-		s := h.patches[patch]
-		p := s.profile.Order(uint16(patch), s.address, s.random)
-		p.Paired = s.paired
-		p.DelayMS = int(q.delay(i).Milliseconds())
-		o.Patches = append(o.Patches, p)
+		if s := h.find(uint16(patch)); s != nil {
+			s.note(func(st *LinkStatus) { st.Excluded = false })
+			o.Patches = append(o.Patches, s.order(q.delay(i)))
+		}
 	}
 	return o, patches
 }
 
-func (h *hub) exclude(patch int, out bool) {
-	h.patches[patch].note(func(st *LinkStatus) { st.Excluded = out })
+func (h *hub) emptyOrder() ble.Order {
+	return ble.Order{Version: ble.Version, Mode: ble.ModeStream, Adapter: h.adapter, Kernel: h.kernel}
+}
+
+func (s *radioSource) order(delay time.Duration) ble.OrderPatch {
+	p := s.profile.Order(s.index, s.address, s.random)
+	p.Paired = s.paired
+	p.DelayMS = int(delay.Milliseconds())
+	return p
 }
 
 var errAllExcluded = errors.New("every patch is left out for a while")
@@ -124,27 +139,45 @@ func (h *hub) runChild(ctx context.Context, order ble.Order) (hadData bool, err 
 	h.starts++
 	h.mu.Unlock()
 	frames := make(chan ble.Frame, bluetooth.Queue)
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.Go(func() error {
 		defer close(frames)
 		return child.Run(ctx, frames)
 	})
-	for f := range frames {
-		hadData = hadData || f.Kind == ble.KindData
-		switch f.Kind {
-		case ble.KindHello:
-			h.mu.Lock()
-			h.up = true
-			h.mu.Unlock()
-		case ble.KindHeartbeat: // of the process, not of a patient
-			h.report()
-		default:
-			if int(f.Patch) < len(h.patches) {
-				h.patches[f.Patch].deliver(ctx, f)
+	var changed <-chan struct{} // nil until the child reads updates
+	for {
+		select {
+		case <-changed:
+			if !h.updateChild(child) {
+				stop()
 			}
+		case f, ok := <-frames:
+			if !ok {
+				return hadData, eg.Wait()
+			}
+			if hadData = hadData || f.Kind == ble.KindData; f.Kind == ble.KindHello {
+				changed = h.changed
+			}
+			h.handle(ctx, f)
 		}
 	}
-	return hadData, eg.Wait()
+}
+
+func (h *hub) handle(ctx context.Context, f ble.Frame) {
+	switch f.Kind {
+	case ble.KindHello:
+		h.mu.Lock()
+		h.up = true
+		h.mu.Unlock()
+	case ble.KindHeartbeat: // of the process, not of a patient
+		h.report()
+	default:
+		if s := h.find(f.Patch); s != nil { // frames of a removed patch are nobody's
+			s.deliver(ctx, f)
+		}
+	}
 }
 
 // crashed reports an end that a patch may have caused.
@@ -180,7 +213,7 @@ func (h *hub) childEnded(err error) {
 	if end != nil && end.Tail != "" {
 		h.log.Warn("radio child crashed", "stderr", end.Tail)
 	}
-	for _, p := range h.patches {
+	for _, p := range h.sources() {
 		p.interrupt(cause, text)
 	}
 }

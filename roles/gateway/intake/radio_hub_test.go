@@ -27,6 +27,7 @@ func (s *scripted) Run(ctx context.Context, out chan<- ble.Frame) error {
 
 func (s *scripted) Drop(patch uint16) { s.drops = append(s.drops, patch) }
 func (s *scripted) Sleep(uint16)      {}
+func (s *scripted) Update(ble.Order)  {}
 
 // playing starts radios that do so in each run.
 func playing(run func(context.Context, ble.Order, chan<- ble.Frame) error) func(ble.Order) radio {
@@ -224,7 +225,7 @@ func TestALongRunWithDataIsForgiven(t *testing.T) {
 func TestEveryPatchLeftOut(t *testing.T) {
 	h := hubOf(t, statnetPatches(1)...)
 	h.start = func(ble.Order) radio { t.Error("a child without patches"); return nil }
-	q := newQuarantine(1)
+	q := newQuarantine()
 	q.excluded[0] = time.Unix(100, 0)
 	order, patches := h.order(q, time.Unix(99, 0))
 	if _, err := h.runChild(t.Context(), order); !errors.Is(err, errAllExcluded) || len(patches) != 0 {

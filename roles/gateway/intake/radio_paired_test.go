@@ -14,11 +14,12 @@ import (
 func TestOnlyAPairedLinkIsEncrypted(t *testing.T) {
 	patches := []config.Patch{radioPatch("a", "c0:00:00:00:00:01", "polar-pmd"), radioPatch("b", "c0:00:00:00:00:02", "polar-pmd")}
 	patches[0].Paired = true
-	h, _, err := newRadio(Config{Patches: patches, Radio: config.Radio{Stack: config.StackKernel}, Log: slog.New(slog.DiscardHandler)})
+	c, err := New(Config{Patches: patches, Radio: config.Radio{Stack: config.StackKernel}, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	order, _ := h.order(newQuarantine(2), time.Time{})
+	h := c.hub
+	order, _ := h.order(newQuarantine(), time.Time{})
 	if err := order.Validate(); err != nil || !order.Kernel || !order.Patches[0].Paired || order.Patches[1].Paired {
 		t.Errorf("order = %+v, %v, want the kernel stack and only the first patch paired", order, err)
 	}

@@ -20,7 +20,6 @@ const (
 // It does not prove anything: a patch that crashes the radio only now and then
 // keeps everybody's gaps short, but is not found.
 type quarantine struct {
-	n          int
 	crashes    []time.Time // within the window
 	oneByOne   bool
 	rotation   int
@@ -28,13 +27,13 @@ type quarantine struct {
 	excluded   map[int]time.Time // until when, by patch
 }
 
-func newQuarantine(n int) *quarantine {
-	return &quarantine{n: n, suspicions: map[int]int{}, excluded: map[int]time.Time{}}
+func newQuarantine() *quarantine {
+	return &quarantine{suspicions: map[int]int{}, excluded: map[int]time.Time{}}
 }
 
-// next returns the patches of the next run, in the order in which they begin.
-func (q *quarantine) next(now time.Time) (patches []int) {
-	for p := range q.n {
+// next returns those of all patches that are in the next run, in the order in which they begin.
+func (q *quarantine) next(now time.Time, all []int) (patches []int) {
+	for _, p := range all {
 		if until, ok := q.excluded[p]; ok && now.Before(until) {
 			continue
 		}

@@ -9,10 +9,10 @@ import (
 // TestQuarantine step by step: the third crash of a minute has patches added one by
 // one, and the one that was added last before two crashes is left out.
 func TestQuarantine(t *testing.T) {
-	q, now := newQuarantine(3), time.Unix(0, 0)
+	q, now := newQuarantine(), time.Unix(0, 0)
 	next := func(want ...int) {
 		t.Helper()
-		if got := q.next(now); !slices.Equal(got, want) {
+		if got := q.next(now, []int{0, 1, 2}); !slices.Equal(got, want) {
 			t.Fatalf("at %v: patches %v, want %v", now.Sub(time.Unix(0, 0)), got, want)
 		}
 	}
@@ -57,16 +57,16 @@ func TestQuarantine(t *testing.T) {
 
 // TestTheOnlyPatchIsLeftOut, too; then it is tried like a new one.
 func TestTheOnlyPatchIsLeftOut(t *testing.T) {
-	q, now := newQuarantine(1), time.Unix(0, 0)
+	q, now := newQuarantine(), time.Unix(0, 0)
 	for i := range 5 {
-		if got := q.next(now); len(got) != 1 {
+		if got := q.next(now, []int{0}); len(got) != 1 {
 			t.Fatalf("run %d serves %v", i, got)
 		}
 		if _, out := q.crash(now, []int{0}, time.Second); out != (i == 4) {
 			t.Fatalf("left out after %d crashes: %t", i+1, out)
 		}
 	}
-	if got := q.next(now); len(got) != 0 || q.oneByOne {
+	if got := q.next(now, []int{0}); len(got) != 0 || q.oneByOne {
 		t.Errorf("patches %v, one by one %t, want none", got, q.oneByOne)
 	}
 }

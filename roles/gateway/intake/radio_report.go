@@ -19,6 +19,14 @@ type reporter struct {
 	failed  bool // the last write
 }
 
+// remove deletes the report, when no radio runs any more.
+func (r *reporter) remove() {
+	if r.dir != "" {
+		bluetooth.RemoveReport(r.dir)
+	}
+	*r = reporter{dir: r.dir}
+}
+
 // report writes the report when something has changed: an SD card bears only so
 // many writes.
 func (h *hub) report() {
@@ -28,7 +36,7 @@ func (h *hub) report() {
 	}
 	r.checked = time.Now()
 	report := bluetooth.Report{At: time.Now().UTC(), Radio: h.status().State}
-	for _, p := range h.patches {
+	for _, p := range h.sources() {
 		st := p.link()
 		report.Patches = append(report.Patches, bluetooth.PatchReport{ID: p.patch, Up: st.Up && st.Failed == "",
 			Encrypted: st.Encrypted, Unusable: st.Unusable || st.Failed != "", State: st.summary()})

@@ -34,11 +34,11 @@ func statnetPatches(n int) (patches []config.Patch) {
 // hubOf is the hub of some patches, with a clock that stands still.
 func hubOf(t *testing.T, patches ...config.Patch) *hub {
 	t.Helper()
-	h, _, err := newRadio(Config{Patches: patches, Clock: testClock{}, Log: slog.New(slog.DiscardHandler)})
+	c, err := New(Config{Patches: patches, Clock: testClock{}, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return h
+	return c.hub
 }
 
 func radioOf(t *testing.T, profile string) *radioSource {

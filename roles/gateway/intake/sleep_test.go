@@ -41,6 +41,8 @@ type stateChange struct {
 func (s *strap) Run(context.Context, chan<- ble.Frame) error { return nil }
 func (s *strap) Drop(uint16)                                 { s.t.Error("the link was dropped as unreadable") }
 
+func (s *strap) Update(ble.Order) {}
+
 func (s *strap) Sleep(uint16) {
 	s.sleeps, s.redial = append(s.sleeps, time.Now()), time.Now().Add(time.Duration(s.r.profile.Sleep))
 }

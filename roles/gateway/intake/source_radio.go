@@ -43,37 +43,17 @@ type radioSource struct {
 	stopped chan struct{} // closed while nobody reads the inbox; guarded by mu
 }
 
-// newRadio builds the sources of the Bluetooth patches, by patch, and the hub they
-// share; nil if there are none. Every problem of profiles and patches is reported.
-func newRadio(cfg Config) (*hub, map[string]*radioSource, error) {
-	all := map[string]*radioSource{}
-	var patches []config.Patch
-	for _, p := range cfg.Patches {
-		if p.Radio() {
-			patches = append(patches, p)
-		}
+// newSource builds the source of a Bluetooth patch. The hub serves it after [hub.add].
+func (h *hub) newSource(p config.Patch, profiles []ble.Profile, clock Clock) (source, error) {
+	if p.Paired && !h.kernel {
+		return nil, &SourceError{Patch: p.ID, Reason: "it is paired, and this gateway was started with raw HCI; radio.stack: kernel needs a restart"}
 	}
-	if len(patches) == 0 {
-		return nil, all, nil
-	}
-	profiles, err := bluetooth.Profiles(cfg.Radio.Profiles)
+	s, err := newRadioSource(p, profiles)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	h := newHub(cfg.Radio.AdapterNumber(), cfg.Dir, cfg.Log)
-	h.kernel = cfg.Radio.Kernel()
-	var errs []error
-	for _, p := range patches {
-		s, err := newRadioSource(p, profiles)
-		if err != nil {
-			errs = append(errs, err)
-			continue
-		}
-		s.index, s.hub, s.clock, s.log = uint16(len(h.patches)), h, cfg.Clock, cfg.Log.With("patch", p.ID)
-		h.patches = append(h.patches, s)
-		all[p.ID] = s
-	}
-	return h, all, errors.Join(errs...)
+	s.index, s.hub, s.clock, s.log = h.newIndex(), h, clock, h.log.With("patch", p.ID)
+	return s, nil
 }
 
 func newRadioSource(p config.Patch, profiles []ble.Profile) (*radioSource, error) {

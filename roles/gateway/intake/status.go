@@ -1,6 +1,9 @@
 package intake
 
-import "statnet/ecg/ble"
+import (
+	"statnet/config"
+	"statnet/ecg/ble"
+)
 
 // State is where the source of a patch stands.
 type State string
@@ -10,6 +13,7 @@ const (
 	Running State = "running"
 	Ended   State = "ended" // a finite source, completely stored
 	Failed  State = "failed"
+	Waiting State = "waiting" // the policy does not give its patient to this gateway
 )
 
 // Status is how the patches are, for operators. Patches go by their ids in
@@ -21,11 +25,12 @@ type Status struct {
 
 // PatchStatus is how one patch is.
 type PatchStatus struct {
-	ID      string
-	Patient string
-	State   State
-	Why     string      // it failed
-	Link    *LinkStatus // nil unless it is a Bluetooth patch
+	ID        string
+	Patient   string
+	State     State
+	Synthetic bool
+	Why       string      // it failed
+	Link      *LinkStatus // nil unless it is a Bluetooth patch that does not wait
 }
 
 // Summary is whether heartbeats come from it, and why not. The status command of released builds
@@ -34,6 +39,8 @@ func (s PatchStatus) Summary() string {
 	switch {
 	case s.Link != nil:
 		return s.Link.summary()
+	case s.State == Waiting:
+		return string(Waiting) + ": the policy does not give its patient to this gateway"
 	case s.State == Failed:
 		return string(Failed) + ": " + s.Why
 	}
@@ -66,20 +73,18 @@ type LinkStatus struct {
 // Status reads the current state.
 func (c *Collector) Status() Status {
 	var s Status
-	links := map[string]*LinkStatus{}
-	if c.hub != nil {
+	if len(c.hub.sources()) > 0 {
 		radio := c.hub.status()
 		s.Radio = &radio
-		for _, p := range c.hub.patches {
-			link := p.link()
-			links[p.patch] = &link
-		}
 	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	for _, p := range c.patches {
-		st := PatchStatus{ID: p.ID, Patient: p.Patient, Link: links[p.ID]}
-		c.mu.Lock()
-		st.State, st.Why = c.state[p.Patient], c.why[p.Patient]
-		c.mu.Unlock()
+		st := PatchStatus{ID: p.ID, Patient: p.Patient, State: c.state[p.Patient], Why: c.why[p.Patient], Synthetic: p.Source.Kind == config.SourceSynth}
+		if radio, ok := p.source.(*radioSource); ok {
+			link := radio.link()
+			st.Link = &link
+		}
 		s.Patches = append(s.Patches, st)
 	}
 	return s

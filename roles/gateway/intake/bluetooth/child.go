@@ -37,6 +37,8 @@ type Child struct {
 
 	mu    sync.Mutex
 	stdin *os.File // guarded by mu; nil when there is no child
+
+	added sync.Map // of the indices that updates have named
 }
 
 // EndError says how a child ended that was not told to.
@@ -75,6 +77,7 @@ func (c *Child) Run(ctx context.Context, out chan<- ble.Frame) error {
 		return err
 	}
 	defer p.close()
+	p.added = &c.added
 	stop := context.AfterFunc(ctx, func() {
 		c.setStdin(nil)
 		_ = p.frames.SetReadDeadline(time.Now().Add(stopTimeout))
@@ -106,6 +109,24 @@ func (c *Child) Drop(patch uint16) { c.send(ble.Drop{Patch: patch}) }
 // Sleep tells the child to disconnect a patch and leave it alone for its SleepMS.
 func (c *Child) Sleep(patch uint16) { c.send(ble.Drop{Patch: patch, Sleep: true}) }
 
+// Update replaces the patches of a child that has said hello; see [ble.Message]. If the child cannot
+// be told, it is ended, and Run returns.
+func (c *Child) Update(o ble.Order) {
+	for _, p := range o.Patches {
+		c.added.Store(p.Index, true)
+	}
+	message, err := o.AppendUpdate(nil)
+	c.mu.Lock()
+	if err == nil && c.stdin != nil {
+		_ = c.stdin.SetWriteDeadline(time.Now().Add(frameTimeout))
+		_, err = c.stdin.Write(message)
+	}
+	c.mu.Unlock()
+	if err != nil {
+		c.setStdin(nil)
+	}
+}
+
 func (c *Child) send(d ble.Drop) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -128,7 +149,16 @@ func (c *Child) setStdin(f *os.File) {
 type process struct {
 	cmd    *exec.Cmd
 	frames *os.File
-	stderr *os.File // a file in memory: no goroutine has to read it
+	stderr *os.File  // a file in memory: no goroutine has to read it
+	added  *sync.Map // see Child; nil for none
+}
+
+// wasAdded reports whether an update has named the patch.
+func (p *process) wasAdded(index uint16) (ok bool) {
+	if p.added != nil {
+		_, ok = p.added.Load(index)
+	}
+	return ok
 }
 
 func (c *Child) start() (p *process, err error) {
@@ -224,7 +254,7 @@ func (p *process) read(ctx context.Context, order ble.Order, out chan<- ble.Fram
 		case f.Kind == ble.KindExit:
 			end.Cause, end.Text = f.Cause, f.Text
 			continue
-		case f.Kind == ble.KindHello && !first, ofPatch(f.Kind) && !known[f.Patch], f.Kind == ble.KindSeen && order.Mode != ble.ModeScan:
+		case f.Kind == ble.KindHello && !first, ofPatch(f.Kind) && !known[f.Patch] && !p.wasAdded(f.Patch), f.Kind == ble.KindSeen && order.Mode != ble.ModeScan:
 			return fmt.Errorf("%v frame for patch %d: %w", f.Kind, f.Patch, ble.ErrFrame)
 		case f.Kind == ble.KindHeartbeat:
 			p.prune()

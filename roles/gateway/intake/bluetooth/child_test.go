@@ -58,7 +58,7 @@ func child(what string) int {
 		_, _ = io.Copy(io.Discard, os.Stdin) // until the parent is gone
 		return 0
 	case "drop":
-		for d, err := ble.ReadDrop(os.Stdin); err == nil; d, err = ble.ReadDrop(os.Stdin) {
+		for d, err := ble.ReadMessage(os.Stdin); err == nil; d, err = ble.ReadMessage(os.Stdin) {
 			send(ble.Frame{Kind: ble.KindDown, Patch: d.Patch, Cause: ble.CauseDisconnected, Text: map[bool]string{true: "sleep"}[d.Sleep]})
 		}
 	case "panic":

@@ -37,6 +37,9 @@ func (c *Child) Run(context.Context, chan<- ble.Frame) error {
 // Drop does nothing.
 func (c *Child) Drop(uint16) {}
 
+// Update does nothing.
+func (c *Child) Update(ble.Order) {}
+
 // Sleep does nothing.
 func (c *Child) Sleep(uint16) {}
 

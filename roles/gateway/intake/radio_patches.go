@@ -1,0 +1,98 @@
+package intake
+
+import (
+	"context"
+	"slices"
+)
+
+// add has the hub serve a source, if it is a Bluetooth patch.
+func (h *hub) add(src source) {
+	if s, ok := src.(*radioSource); ok {
+		h.changePatches(func() { h.patches = append(slices.Clone(h.patches), s) })
+	}
+}
+
+// remove undoes add.
+func (h *hub) remove(src source) {
+	if s, ok := src.(*radioSource); ok {
+		h.changePatches(func() {
+			h.patches = slices.DeleteFunc(slices.Clone(h.patches), func(p *radioSource) bool { return p == s })
+		})
+	}
+}
+
+func (h *hub) changePatches(change func()) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	change()
+	select {
+	case h.changed <- struct{}{}:
+	default:
+	}
+}
+
+// newIndex returns an index that no patch has, and that none had in the last 65,000 changes. So
+// frames that a device sent for one patient cannot reach the next one who wears it.
+func (h *hub) newIndex() uint16 {
+	for {
+		h.mu.Lock()
+		index := h.next
+		h.next++
+		h.mu.Unlock()
+		if h.find(index) == nil {
+			return index
+		}
+	}
+}
+
+// sources returns the patches that the hub serves now. The slice is read only.
+func (h *hub) sources() []*radioSource {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.patches
+}
+
+// find returns the patch with an index, or nil.
+func (h *hub) find(index uint16) *radioSource {
+	for _, s := range h.sources() {
+		if s.index == index {
+			return s
+		}
+	}
+	return nil
+}
+
+// awaitPatch returns true when there is a patch to serve, and false when ctx ends. Without
+// patches no child runs, so the adapter is free.
+func (h *hub) awaitPatch(ctx context.Context) bool {
+	select {
+	case <-h.changed: // the next order includes it
+	default:
+	}
+	for len(h.sources()) == 0 {
+		h.reporter.remove()
+		h.mu.Lock()
+		h.up, h.lastEnd = false, ""
+		h.mu.Unlock()
+		select {
+		case <-ctx.Done():
+			return false
+		case <-h.changed:
+		}
+	}
+	return true
+}
+
+// updateChild tells a running child the present patches. It returns false if none is left for it.
+func (h *hub) updateChild(child radio) bool {
+	order := h.emptyOrder()
+	for _, s := range h.sources() {
+		if !s.link().Excluded {
+			order.Patches = append(order.Patches, s.order(0))
+		}
+	}
+	if len(order.Patches) > 0 {
+		child.Update(order)
+	}
+	return len(order.Patches) > 0
+}

@@ -1,0 +1,256 @@
+package intake
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"statnet/config"
+	"statnet/store"
+)
+
+// A patch records while it is in node.yaml and the policy gives its patient to this gateway. A
+// change starts and stops only the sources that it concerns:
+//
+//	waiting ──the policy gives her──▶ running ──moved, discharged, removed──▶ her last epoch is closed
+//	                                     └──another strap──▶ running, from the stored state
+
+// errStopped reports a change that came after the end of Run.
+var errStopped = errors.New("the gateway is stopping")
+
+// change asks Run to bring the sources in line with the configuration and the policy.
+type change struct {
+	patches *[]config.Patch // nil keeps the present ones
+	done    chan error
+}
+
+// SetPatches replaces the patches, which [Collector.Check] must have accepted. It returns when the
+// sources that are gone have stopped and their heartbeats are stored.
+func (c *Collector) SetPatches(ctx context.Context, patches []config.Patch) error {
+	return c.request(ctx, &patches)
+}
+
+// FollowPolicy is SetPatches with the present patches, after the result of Config.Assigned may
+// have changed.
+func (c *Collector) FollowPolicy(ctx context.Context) error { return c.request(ctx, nil) }
+
+func (c *Collector) request(ctx context.Context, patches *[]config.Patch) error {
+	done := make(chan error, 1)
+	select {
+	case c.changes <- change{patches, done}:
+		return <-done
+	case <-c.stopped:
+		return errors.Join(errStopped, context.Canceled)
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// supervisor runs one task for each patient: her source, or the closing of her last epoch. It
+// belongs to the goroutine of [Collector.collect].
+type supervisor struct {
+	*Collector
+	group *errgroup.Group
+	tasks map[string]func() // by patient; each stops its task and waits for it
+}
+
+// errReplaced is the cause with which a task is stopped while the collector goes on.
+var errReplaced = errors.New("replaced")
+
+// supervise starts the sources and applies changes until ctx ends or the store fails.
+func (s *supervisor) supervise(ctx context.Context) error {
+	defer close(s.stopped)
+	for _, p := range s.patches {
+		if p.source == nil {
+			s.logWaiting(p)
+		} else {
+			s.startSource(ctx, p)
+		}
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case next := <-s.changes:
+			err := s.apply(ctx, next.patches)
+			if next.done <- err; err != nil {
+				return err
+			}
+		}
+	}
+}
+
+func (s *supervisor) logWaiting(p patch) {
+	s.log.Warn("patch waits: the policy does not give its patient to this gateway", "patch", p.ID)
+}
+
+func (s *supervisor) startSource(ctx context.Context, p patch) {
+	s.startTask(ctx, p.Patient, func(ctx context.Context) error { return s.runPatch(ctx, p) })
+}
+
+func (s *supervisor) startTask(ctx context.Context, patient string, task func(context.Context) error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	ended := make(chan struct{})
+	s.tasks[patient] = func() { cancel(errReplaced); <-ended }
+	s.group.Go(func() error {
+		defer close(ended)
+		defer cancel(nil)
+		err := task(ctx)
+		if errors.Is(err, context.Canceled) && errors.Is(context.Cause(ctx), errReplaced) {
+			return nil
+		}
+		return err
+	})
+}
+
+func (s *supervisor) stopTask(patient string) {
+	if stop := s.tasks[patient]; stop != nil {
+		stop()
+		delete(s.tasks, patient)
+	}
+}
+
+// apply stops what is outdated before it starts anything: a new source resumes from the state that
+// the old one stored, and may use a device that another patient had.
+func (s *supervisor) apply(ctx context.Context, configured *[]config.Patch) error {
+	next := s.plan(configured)
+	var stopped []patch
+	for _, p := range s.patches {
+		if p.source != nil && !slices.ContainsFunc(next, func(n plannedPatch) bool { return n.source != nil && n.Patient == p.Patient }) {
+			s.hub.remove(p.source)
+			s.stopTask(p.Patient)
+			s.log.Info("patch stopped", "patch", p.ID)
+			stopped = append(stopped, p)
+		}
+	}
+	if len(stopped) > 0 {
+		if err := s.Flush(); err != nil {
+			return err
+		}
+	}
+	for _, p := range stopped {
+		if !slices.ContainsFunc(next, func(n plannedPatch) bool { return n.assigned && n.Patient == p.Patient }) {
+			if err := s.retire(ctx, p.Patient); err != nil {
+				return err
+			}
+		}
+	}
+	s.install(ctx, next)
+	return nil
+}
+
+// plannedPatch is a patch after a change. It has a source if that one goes on running.
+type plannedPatch struct {
+	patch
+	assigned bool
+}
+
+func (s *supervisor) plan(configured *[]config.Patch) (next []plannedPatch) {
+	var wanted []config.Patch
+	for _, p := range s.patches {
+		wanted = append(wanted, p.Patch)
+	}
+	if configured != nil {
+		wanted = *configured
+	}
+	for _, p := range wanted {
+		n := plannedPatch{patch{Patch: p}, s.isAssigned(p.Patient)}
+		if i := slices.IndexFunc(s.patches, func(old patch) bool { return reflect.DeepEqual(old.Patch, p) }); i >= 0 && n.assigned {
+			n.source = s.patches[i].source
+		}
+		next = append(next, n)
+	}
+	return next
+}
+
+// install makes next the collector's patches, and starts the sources that are missing.
+func (s *supervisor) install(ctx context.Context, next []plannedPatch) {
+	var all, fresh []patch
+	build := s.sourceBuilder()
+	for _, n := range next {
+		switch {
+		case n.assigned && n.source == nil:
+			s.stopTask(n.Patient) // her last epoch stays open
+			n.source = resumedSource(build(n.Patch))
+			fresh = append(fresh, n.patch)
+		case !n.assigned && s.State(n.Patient) != Waiting:
+			s.logWaiting(n.patch)
+		}
+		all = append(all, n.patch)
+	}
+	s.publish(all, fresh)
+	for _, p := range fresh {
+		s.log.Info("patch started", "patch", p.ID)
+		s.startSource(ctx, p)
+		s.hub.add(p.source)
+	}
+}
+
+// resumedSource is a source that starts in a running gateway. One that cannot be built fails alone.
+func resumedSource(src source, err error) source {
+	if err != nil {
+		return brokenSource{err}
+	}
+	if s, ok := src.(*synthSource); ok {
+		s.keepsGap = true
+	}
+	return src
+}
+
+type brokenSource struct{ err error }
+
+// Run implements source.
+func (b brokenSource) Run(context.Context, []byte, func(store.PatientBatch) error) error {
+	return b.err
+}
+
+// publish sets the patches, and their states, in one step. Those in fresh are about to start.
+func (c *Collector) publish(all, fresh []patch) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	state := map[string]State{}
+	for _, p := range all {
+		if state[p.Patient] = c.state[p.Patient]; p.source == nil {
+			state[p.Patient] = Waiting
+		}
+	}
+	for _, p := range fresh {
+		state[p.Patient], c.behind[p.Patient] = Running, true
+	}
+	c.patches, c.state = all, state
+}
+
+// retire closes the last epoch of a patient whose source has stopped and has no successor. An
+// import that was interrupted closes nothing, so that it can be resumed.
+func (s *supervisor) retire(ctx context.Context, patient string) error {
+	s.mu.Lock()
+	until, live := s.until[patient], s.state[patient] == Running && !s.behind[patient]
+	s.mu.Unlock()
+	if live && until > 0 {
+		// The watermark bounds the time, because the clock may be wrong.
+		end := min(s.cfg.Clock.Now().UnixMicro(), until+2*Delay.Microseconds())
+		s.startTask(ctx, patient, func(ctx context.Context) error { return s.closeEpoch(ctx, patient, end) })
+	}
+	return s.complete(patient)
+}
+
+// closeEpoch closes the epoch that contains end, in Unix microseconds, when it is over or the
+// gateway stops. Until then a new source can still add to it.
+func (c *Collector) closeEpoch(ctx context.Context, patient string, end int64) error {
+	mark := closingMark(end)
+	select {
+	case <-time.After(time.Duration(mark-end) * time.Microsecond):
+	case <-ctx.Done():
+		if errors.Is(context.Cause(ctx), errReplaced) {
+			return nil
+		}
+	}
+	if err := c.cfg.Buffer.Add(store.Batch{patient: {Until: mark}}); err != nil {
+		return err
+	}
+	return c.Flush()
+}
