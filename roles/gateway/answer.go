@@ -41,7 +41,7 @@ func (g *Gateway) answer(ctx context.Context, t Task) error {
 		}
 	}
 	if err := g.Link.Claim(ctx); err != nil {
-		return fmt.Errorf("wait for the stream to %s: %w", g.home, err)
+		return fmt.Errorf("wait for the stream to %s: %w", g.homeOf(q), err)
 	}
 	g.step(q.ID).Debug("sending", "parts", len(a.Parts), "again", ok)
 	return g.send(ctx, q, a)

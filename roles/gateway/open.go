@@ -5,10 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"path/filepath"
 	"slices"
 
+	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
@@ -38,7 +38,7 @@ func Open(n *node.Node) (g *Gateway, err error) {
 			err = errors.Join(err, release())
 		}
 	}()
-	link, err := dialLink(n, follower.Checkpoint, func(t Task) { g.Take(t) }, func() wire.Import { return g.importProgress() }, func() string { return g.fault() })
+	link, err := dialLink(n, follower, func(t Task) { g.Take(t) }, func() wire.Import { return g.importProgress() }, func() string { return g.fault() })
 	if err != nil {
 		return nil, err
 	}
@@ -89,17 +89,13 @@ func synthetic(patches []config.Patch) (n uint32) {
 	return n
 }
 
-func dialLink(n *node.Node, checkpoint func() []byte, take func(Task), importing func() wire.Import, fault func() string) (*wire.Link, error) {
-	own, ok := n.Live().Gateway(n.Config.ID)
-	if !ok {
-		return nil, fmt.Errorf("gateway %s is not in the roster", n.Config.ID)
-	}
-	home, ok := n.Live().Server(own.Server)
-	if !ok {
-		return nil, fmt.Errorf("server %s of gateway %s is not in cluster.yaml", own.Server, own.ID)
+func dialLink(n *node.Node, ledger *chain.Follower, take func(Task), importing func() wire.Import, fault func() string) (*wire.Link, error) {
+	home, err := homeIn(n.Live(), n.Config.ID)
+	if err != nil {
+		return nil, err
 	}
 	return wire.DialLink(wire.LinkConfig{
-		Credentials: n.Credentials, Server: home.ID, Address: home.Address, Log: n.Log, Checkpoint: checkpoint,
+		Credentials: n.Credentials, Server: home.ID, Address: home.Address, Log: n.Log, Checkpoint: ledger.Checkpoint,
 		Rules: fsm.Version, Synthetic: synthetic(n.Config.Patches), Import: importing,
 		Machine: host.LegacyMachine(n.Config.DataDir), Hardware: host.Machine(n.Config.DataDir), Fault: fault, OnServerTime: n.Clock.Observe,
 		OnTask: func(t wire.Task) {
@@ -107,11 +103,8 @@ func dialLink(n *node.Node, checkpoint func() []byte, take func(Task), importing
 				take(Task{QueryID: [32]byte(t.QueryID), Ticket: t.Ticket, Deadline: t.Deadline})
 			}
 		},
-		Dial: func(ctx context.Context, address string) (net.Conn, error) {
-			if now, ok := n.Live().Server(home.ID); ok { // it may have moved since
-				address = now.Address
-			}
-			return new(net.Dialer).DialContext(ctx, "tcp", address)
+		AwaitMove: func(ctx context.Context, current wire.Home) (wire.Home, error) {
+			return awaitMove(ctx, n, ledger, current)
 		},
 	})
 }

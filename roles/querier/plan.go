@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -97,8 +96,8 @@ func (q *Querier) plan(ctx context.Context, ask Ask, coordinator string) (*plann
 	}
 	var key *fsm.Key
 	q.Ledger.View(func(s *fsm.State) { key, _ = s.CurrentKey() })
-	if key == nil {
-		return nil, unavailable("plan the query", errors.New("no collective key is active"), "statnet status")
+	if key == nil { // retired a moment ago: the next attempt waits for a key
+		return nil, &fsm.Refusal{Code: fsm.Stale, Text: "no collective key is active"}
 	}
 	if p.key, err = q.newKey(ask.Question.Statistic, key.Generation); err != nil {
 		return nil, err

@@ -1,0 +1,98 @@
+//go:build e2e
+
+package network
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/internal/cli"
+	"statnet/internal/provision"
+	"statnet/roles/querier"
+	"statnet/stat"
+	"statnet/test/testkit"
+)
+
+// TestAServerIsReplaced destroys s1, which deals two sub-keys and serves gw-1, and replaces it by s4
+// while every other node keeps running. With STATNET_FULL the cluster has proofs.
+func TestAServerIsReplaced(t *testing.T) {
+	t.Parallel()
+	opt := Options{Gateways: 2, Patients: 4}
+	if os.Getenv("STATNET_FULL") != "" {
+		opt.Proofs, opt.Timeout = testKeys(t), 3*time.Minute
+	}
+	n := Start(t, opt)
+	query := func(s stat.Statistic) *querier.Answer {
+		t.Helper()
+		q := n.Question(s, stat.RR)
+		q.WithBlobs, q.Reverify = true, true
+		a := ask(t, n, q)
+		check(t, n, a, "gw-1", "gw-2")
+		return a
+	}
+	before := query(stat.Mean)
+	n.Kill("s1")
+	if err := os.RemoveAll(n.Dir("s1")); err != nil {
+		t.Fatal(err)
+	}
+
+	s4, proposal := n.AddServer("s4"), n.File("s4.json")
+	must(t, n.On("op-1", "roster", "propose", "--out", proposal, "--replace-server", "old=s1,new=s4,address="+s4.Address+",record_key="+s4.RecordKey)...)
+	for i, approve := range [][]string{
+		n.On("op-1", "roster", "approve", proposal, "--yes", "--officer-key", filepath.Join(n.written.Dir, provision.OfficerKey)),
+		n.On("s2", "roster", "approve", proposal, "--yes"),
+		n.On("s3", "roster", "approve", proposal, "--yes"),
+	} {
+		if out := must(t, approve...); strings.Contains(out, "on the ledger") != (i == 2) {
+			t.Fatalf("approval %d of 3 printed %s", i+1, out)
+		}
+	}
+
+	// The key is retired, and s4 does not run yet.
+	a, err := n.Ask(t.Context(), n.Question(stat.Variance, stat.RR))
+	code(t, a, err, cli.Unavailable, "a server was replaced", "wait for server/s4")
+	reported := n.File("reported.tar")
+	must(t, n.On("dr-a", "report", fmt.Sprintf("%x", before.Query.ID), "--receipt", reported)...)
+
+	n.Run("s4")
+	testkit.Eventually(t, "gw-1 attaches to s4 and all nodes are healthy", func() bool {
+		out, err := statnet(t.Context(), n.On("op-1", "status")...)
+		return err == nil && strings.Contains(out, "server/s4") && !strings.Contains(out, "server/s1")
+	})
+	n.Kill("s3") // s4 must decrypt
+	after := query(stat.Variance)
+	if q := after.Query; q.KeyGeneration <= before.Query.KeyGeneration || q.Servers[0] != "server/s4" || after.Proven != before.Proven {
+		t.Errorf("key generation %d of servers %v, proven %t; want a new key with s4 first, proven %t", q.KeyGeneration, q.Servers, after.Proven, before.Proven)
+	}
+
+	export := n.File("ledger.tar")
+	must(t, n.On("op-1", "ledger", "export", export)...)
+	verify := [][]string{{reported}, {export}}
+	for i, a := range []*querier.Answer{before, after} {
+		args := []string{testkit.Write(t, n.File(fmt.Sprint(i, ".tar")), a.Receipt), "--reverify"}
+		if a.Proven {
+			args = append(args, "--keys", filepath.Dir(opt.Proofs.File))
+		}
+		verify = append(verify, args)
+	}
+	if out := must(t, n.On("op-1", "ledger", "log")...); !strings.Contains(out, "replaces server/s1") {
+		t.Errorf("ledger log printed %s", out)
+	}
+	n.Kill("v1", "v2", "v3", "v4") // files are verified offline
+	for _, args := range verify {
+		if out := must(t, append(n.On("dr-a", "ledger", "verify"), args...)...); !strings.HasSuffix(out, "OK\n") {
+			t.Errorf("ledger verify %v:\n%s", args, out)
+		}
+	}
+}
+
+// AddServer makes the files of a server that is to replace another, as AddGateway does.
+func (n *Net) AddServer(id string) Newcomer {
+	n.t.Helper()
+	c, _ := n.add(id, "server", testkit.Address(n.t))
+	return c
+}
