@@ -77,7 +77,7 @@ whether the patient is in an answer.`,
 					return err
 				}
 				if about {
-					asked, err := l.about(patient, from, count)
+					asked, err := l.about(cmd.Context(), patient, from, count)
 					if err != nil {
 						return err
 					}

@@ -1,12 +1,14 @@
 package ledger
 
 import (
+	"context"
 	"slices"
 	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/stat"
 )
 
 // Question is one that was about a patient.
@@ -18,28 +20,58 @@ type Question struct {
 }
 
 // about lists the questions about a patient from a record on, at most count.
-func (l *Ledger) about(id string, from uint64, count int) ([]Question, error) {
-	patient, known := record.PseudonymOf(l.node.Cluster.Name, id), false
-	l.View(func(s *fsm.State) { known = s.EverListed(patient) })
-	if !known {
-		return nil, cli.Usagef("statnet policy show lists the patients", "--patient %s: no policy of this cluster has ever named this patient", id)
+func (l *Ledger) about(ctx context.Context, id string, from uint64, count int) ([]Question, error) {
+	patient := record.PseudonymOf(l.node.Cluster.Name, id)
+	if err := l.checkKnown(id, patient); err != nil {
+		return nil, err
 	}
-	return pick(l, from, count, func(x Line, e record.Envelope) (q Question, is bool) {
-		if asked, ok := e.Payload.(*record.Query); ok {
+	courses, rows := map[record.Hash]course{}, 0
+	all, err := pick(l, from, count, func(x Line, e record.Envelope) (q Question, is bool) {
+		asked, ok := e.Payload.(*record.Query)
+		if ok {
 			l.View(func(s *fsm.State) { q, is = question(s, e.QueryID(), asked, patient) })
 		}
-		q.Line = x
-		return q, is
+		if !is {
+			return q, false
+		}
+		if asked.Statistic == string(stat.Course) {
+			courses[e.QueryID()] = course{rows, asked}
+		}
+		q.Line, rows = x, rows+1
+		return q, true
 	})
+	if err != nil {
+		return nil, err
+	}
+	return all, l.resolveCourses(ctx, all, courses, patient)
 }
 
-// question describes a question; is is false if it was not about the patient. The state forgets
-// those that nobody got an answer to, after 90 days.
+// checkKnown refuses a patient whom no policy has named, on a list or as a gateway's.
+func (l *Ledger) checkKnown(id string, patient record.Pseudonym) error {
+	var listed bool
+	var history fsm.History
+	l.View(func(s *fsm.State) { listed, history = s.EverListed(patient), s.History() })
+	if listed {
+		return nil
+	}
+	all, err := history.Holdings(l.Leaf, time.Time{})
+	if err != nil || len(all[id]) > 0 {
+		return err
+	}
+	return cli.Usagef("statnet policy show lists the patients", "--patient %s: no policy of this cluster has ever named this patient", id)
+}
+
+// question describes a question; is is false if it was not about the patient. After 90 days the
+// state forgets the queries without a TALLY: those without a result, and all courses, which
+// [Ledger.resolveCourses] then looks up.
 func question(s *fsm.State, id record.Hash, asked *record.Query, patient record.Pseudonym) (out Question, is bool) {
 	out = Question{Cohort: asked.Cohort, Asked: time.UnixMilli(int64(asked.NotAfter) - record.MaxAheadMS/2).UTC()}
 	q, patients := s.Look(id), []record.Pseudonym(nil)
 	if q == nil {
 		out.Within, patients = "no answer", s.PatientsOf(asked)
+		if asked.Statistic == string(stat.Course) {
+			out.Within = "perhaps: the ledger has no END" // a change of the roster or the rules closed it
+		}
 	} else {
 		out.Within, patients = within(q, patient), q.Patients
 		if q.Started {
@@ -54,6 +86,9 @@ func within(q *fsm.Query, patient record.Pseudonym) string {
 	switch {
 	case q.Phase != fsm.Closed:
 		return "still open"
+	case q.Course():
+		text, _ := withinCourse(q.Record, q.Outcome)
+		return text
 	case !q.Spent():
 		return "no answer: " + q.Outcome.String()
 	case !slices.Contains(q.In(), patient):

@@ -10,6 +10,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/node"
@@ -59,6 +60,7 @@ func ward(t *testing.T, post func(*fsmtest.Ledger)) (*verifier, *provision.Writt
 	}
 	s := wire.NewServer(creds, nil, func(string) bool { return true }, wire.WithErrors(node.WireError))
 	s.RegisterLedger(v)
+	s.RegisterBlobs(blobs{v.Verifiers}, record.MaxReplies)
 	wardtest.Serve(t, s, w.API)
 	return v, w.Written
 }
@@ -98,4 +100,11 @@ func printed[T any](t *testing.T, w *provision.Written, args ...string) (value T
 		t.Fatalf("%v: %v", args, err)
 	}
 	return value
+}
+
+// blobs serves those of the verifiers in memory.
+type blobs struct{ *fsmtest.Verifiers }
+
+func (b blobs) GetBlob(ctx context.Context, digest []byte) ([]byte, error) {
+	return b.Verifiers.GetBlob(ctx, digest, record.MaxReplies)
 }
