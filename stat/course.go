@@ -27,7 +27,9 @@ type PatientCourse struct {
 	EventTotals      []EventTotal `json:"event_totals"`
 	AnalysedSeconds  uint64       `json:"analysed_seconds"`  // of epochs whose ECG the gateway searched for events
 	VentricularBeats uint64       `json:"ventricular_beats"` // in those epochs
-	UnreadSeconds    uint64       `json:"unread_seconds"`    // of the window: no signal, or artefact
+	UnreadSeconds    uint64       `json:"unread_seconds"`    // of the window: no signal, artefact, or on another gateway
+
+	Elsewhere []Elsewhere `json:"elsewhere,omitempty"` // oldest first
 }
 
 // Pause is an interval of more than 3 s between two heartbeats.

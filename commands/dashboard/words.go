@@ -49,8 +49,11 @@ func sentences(parts ...string) (text string) {
 
 // Text follows Head: other events, what is known or read, and the time that was not read.
 func (p patient) Text() string {
+	if p.Finding.Moved {
+		return sentences("Gateway " + p.Gateway + " has the patient now, and nothing of this time")
+	}
 	if p.Missing != "" {
-		return sentences(p.missing().Title, p.missing().Text)
+		return sentences(p.missing().Title, p.missing().Text, p.Finding.Elsewhere)
 	}
 	out := slices.DeleteFunc(slices.Clone(p.Open.Also), func(s string) bool { return s == p.ending() })
 	for i, f := range p.Found {
@@ -68,9 +71,9 @@ func (p patient) Text() string {
 		}
 	}
 	if p.group() == lookFirst {
-		return sentences(append(out, p.Background(), p.Open.Doubt)...)
+		return sentences(append(out, p.Background(), p.Open.Doubt, p.Finding.Elsewhere)...)
 	}
-	return sentences(append(out, p.Background(), p.Finding.NotRead)...)
+	return sentences(append(out, p.Background(), p.Finding.Elsewhere, p.Finding.NotRead)...)
 }
 
 // status says how the doctor has read a finding, with her note; empty without a reading.

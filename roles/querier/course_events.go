@@ -69,6 +69,9 @@ func eventRows(o Output) (rows [][]string) {
 		if text := unlistedText(p.PatientCourse); text != "" {
 			rows = append(rows, []string{"  event", text})
 		}
+		if p.finding.Elsewhere != "" {
+			rows = append(rows, []string{"  earlier data", listElsewhere(p.PatientCourse, window)})
+		}
 		if p.UnreadSeconds > 0 {
 			rows = append(rows, []string{"  not read", strings.TrimPrefix(p.finding.NotRead, notReadLabel)})
 		}

@@ -33,6 +33,9 @@ func (q *Querier) courses(ctx context.Context, r *registered, receipt *bundle.Re
 	if err := receipt.AddCourse(report, r.key.course, sealed); err != nil {
 		return result, failed("courses", "query "+short(r.id), err)
 	}
+	if err := q.addElsewhere(report.Query, report.Courses); err != nil {
+		report.Warnings = append(report.Warnings, fmt.Sprintf("it is not known whether earlier data is on other gateways: %v", err))
+	}
 	result = courseResult(report.Courses)
 	var wrong []string
 	for _, c := range report.Courses {

@@ -74,7 +74,7 @@ func findingOfAll(all []stat.PatientCourse, window time.Duration) *page.Finding 
 	}
 	return &page.Finding{Look: len(found) > 0, Unjudged: len(found) == 0 && unclear.patients > 0,
 		Title: sentences(parts[0], advise("check %s first, then the patch", check), advise("look at the ECG of %s", look)),
-		Text:  sentences(append(parts[1:], notSoughtInAll(all), notADiagnosis)...)}
+		Text:  sentences(append(parts[1:], elsewhereInAll(all, window), notSoughtInAll(all), notADiagnosis)...)}
 }
 
 func advise(format string, patients []string) string {

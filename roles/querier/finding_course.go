@@ -36,10 +36,12 @@ type CourseFinding struct {
 	Advice    string   // empty if there is nothing to do
 	Doubt     string   // why nothing found would mean nothing; empty if it does
 	NotRead   string   // the time without signal or with artefact
+	Elsewhere string   // where earlier data is, if the window reaches back before a move
 	NotSought string   // what was not looked for
 
 	Pauses    uint64 // over 3 s, with the asystoles
 	Irregular bool   // Events has irregular rhythm
+	Moved     bool   // the course is empty because the patient was on other gateways; Headline says so
 }
 
 // Clock returns the function that writes the times of a window in the reader's time zone.
@@ -54,9 +56,9 @@ func Clock(window time.Duration) func(time.Time) string {
 // FindingOf returns the finding of one patient's course over a window of the given length.
 func FindingOf(c stat.PatientCourse, window time.Duration) CourseFinding {
 	if absentee(c) {
-		return findingOfAbsentee(c)
+		return findingOfAbsentee(c, window)
 	}
-	f := CourseFinding{Doubt: doubtOf(c, window), NotRead: notRead(c, window), NotSought: notSought(c),
+	f := CourseFinding{Doubt: doubtOf(c, window), NotRead: notRead(c, window), Elsewhere: describeElsewhere(c, window), NotSought: notSought(c),
 		Pauses: c.Total(event.Pause).Count + c.Total(event.Asystole).Count}
 	f.selectEvents(c)
 	f.Mean = unusualMean(c)
@@ -81,7 +83,7 @@ func FindingOf(c stat.PatientCourse, window time.Duration) CourseFinding {
 	}
 	f.Title = sentences(f.Headline, ending, f.Advice)
 	also := slices.DeleteFunc(slices.Clone(f.Also), func(s string) bool { return s == ending })
-	f.Text = sentences(append(also, doubt, f.NotRead, f.NotSought, notADiagnosis)...)
+	f.Text = sentences(append(also, doubt, f.Elsewhere, f.NotRead, f.NotSought, notADiagnosis)...)
 	return f
 }
 
@@ -112,12 +114,17 @@ func describeMean(e stat.Event) string {
 }
 
 // findingOfAbsentee says why nothing is known of a patient. A signal may have ended before the window began.
-func findingOfAbsentee(c stat.PatientCourse) CourseFinding {
-	f := CourseFinding{Headline: "Nothing is known of this time (" + whyMissing(c) + ")", Doubt: whyMissing(c)}
-	if strings.HasSuffix(c.Missing, bundle.MissingData) {
+func findingOfAbsentee(c stat.PatientCourse, window time.Duration) CourseFinding {
+	f := CourseFinding{Headline: "Nothing is known of this time (" + whyMissing(c) + ")", Doubt: whyMissing(c), Elsewhere: describeElsewhere(c, window)}
+	text := sentences(f.Elsewhere, notADiagnosis)
+	switch {
+	case !strings.HasSuffix(c.Missing, bundle.MissingData):
+	case f.Elsewhere != "" && window-timeElsewhere(c) <= signalEndsAfter: // her new gateway has had no time to record
+		f.Headline, f.Doubt, f.Moved, text = f.Elsewhere, "moved to "+c.Gateway, true, notADiagnosis
+	default:
 		f.Advice = checkPatient
 	}
-	f.Finding = page.Finding{Title: sentences(f.Headline, f.Advice), Text: notADiagnosis, Unjudged: true}
+	f.Finding = page.Finding{Title: sentences(f.Headline, f.Advice), Text: text, Unjudged: true}
 	return f
 }
 

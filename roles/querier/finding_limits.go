@@ -35,11 +35,17 @@ func doubtOf(c stat.PatientCourse, window time.Duration) string {
 	return r.doubt()
 }
 
-// notRead says how much of the window had no signal, and how much was artefact.
+// notRead says how much of the window was on other gateways, had no signal, or was artefact.
 func notRead(c stat.PatientCourse, window time.Duration) string {
 	artefact := min(c.Total(event.Artefact).Seconds, c.UnreadSeconds)
 	var parts []string
-	if lost := c.UnreadSeconds - artefact; lost > 0 {
+	lost := c.UnreadSeconds - artefact
+	for _, p := range c.Elsewhere {
+		if n := min(p.UnreadSeconds, lost); n > 0 {
+			parts, lost = append(parts, event.FormatDuration(seconds(n))+" on gateway "+p.Gateway), lost-n
+		}
+	}
+	if lost > 0 {
 		text := event.FormatDuration(seconds(lost)) + " without signal"
 		beganLate := func(e stat.Event) bool {
 			return e.Kind == event.SignalLost && e.BeganEarlier && !e.Ongoing && e.Duration() >= time.Minute
