@@ -3,6 +3,7 @@ package store
 import (
 	"errors"
 	"fmt"
+	"os"
 
 	bolt "go.etcd.io/bbolt"
 )
@@ -35,4 +36,17 @@ func (s *Store) Check() error {
 		}
 		return errors.Join(errs...)
 	})
+}
+
+// ErrReaders is what ZeroFirstPages returns while a read transaction is open.
+var ErrReaders = errReaders
+
+// ZeroFirstPages is the first step of zeroFreePages.
+func (s *Store) ZeroFirstPages() error {
+	file, err := os.OpenFile(s.path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	return s.zeroPages(file, 0, s.db.Info().PageSize)
 }
