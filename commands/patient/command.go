@@ -30,8 +30,9 @@ import (
 // Command is `statnet patient`.
 func Command() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "patient", Short: "Give patients what a gateway has of them, or delete it",
-		Long: "For whoever answers a patient's letter, on the machine of the patient's gateway. Who has asked about a patient: statnet ledger log --patient.",
+		Use: "patient", Short: "Admit, move, discharge and list patients; export or erase their data",
+		Long: "Run admit, move, discharge and list on the operator's machine, and export and erase on a gateway that holds or has held the patient.\n" +
+			"statnet ledger log --patient lists the queries about a patient.",
 	}
 	cmd.AddCommand(exportCommand(), eraseCommand())
 	return cmd

@@ -12,6 +12,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/clock"
+	"statnet/internal/nodeconfig"
 	"statnet/roles/gateway"
 )
 
@@ -92,11 +93,14 @@ func (e eraser) run(ctx context.Context, w whereabouts) (Erased, error) {
 	return out, err
 }
 
-func (e eraser) removePatches(context.Context) error {
-	if len(e.patches()) == 0 {
-		return nil
+func (e eraser) removePatches(ctx context.Context) error {
+	if len(e.patches()) > 0 {
+		if _, err := nodeconfig.RemovePatches(e.node.File, e.patient); err != nil {
+			return &cli.Error{Code: cli.Usage, What: "erase " + e.patient + ": remove the patient's patch from " + e.node.File, Cause: err.Error(), Err: err,
+				Next: "the same command with sudo"}
+		}
 	}
-	return &cli.Error{Code: cli.Refused, What: "erase " + e.patient + ": the patient's patch is still configured", Next: "take that line out of " + e.node.File}
+	return ctx.Err()
 }
 
 // eraseRecords waits for a running gateway, and says for what. Nothing moves on in a stopped one.

@@ -22,8 +22,8 @@ import (
 // running is a ward whose verifier runs. gw-1 has p-0001 to p-0003, and a patch of p-0002.
 func running(t *testing.T) *provision.Written {
 	t.Helper()
-	w := wardtest.Small(t, provision.Spec{Patients: 3, Adjust: func(_ *config.Cluster, nodes map[string]*config.Node) {
-		nodes["gateway/gw-1"].Patches = []config.Patch{{ID: "patch-2", Patient: "p-0002", Address: "c0:de:00:00:00:01", AddressType: "random", Profile: "statnet-patch"}}
+	w := wardtest.Small(t, provision.Spec{Gateways: 2, Patients: 6, Adjust: func(_ *config.Cluster, nodes map[string]*config.Node) {
+		nodes["gateway/gw-1"].Patches = []config.Patch{{ID: "patch-2", Patient: "p-0002", Source: config.Source{Kind: config.SourceSynth, Live: true}}}
 	}})
 	v, err := verifier.Open(wardtest.Open(t, w.Written, "v1"), w.API, w.Raft, verifier.WithHeartbeat(50*time.Millisecond))
 	if err != nil {
