@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"log/slog"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -93,6 +94,28 @@ func TestLeaderWithoutRoom(t *testing.T) {
 				t.Fatalf("nobody has room: Submit at %s = %v, want %v", id, err, ErrDiskLow)
 			}
 		}
+	}
+}
+
+// TestLoneLeaderWithoutRoomWarnsOnce: no other verifier can take leadership over, and every record
+// tries again.
+func TestLoneLeaderWithoutRoomWarnsOnce(t *testing.T) {
+	t.Parallel()
+	var full atomic.Bool
+	var logs testkit.Log
+	h := started(t, single, func(c *Config) {
+		c.Log = slog.New(slog.NewTextHandler(&logs, nil))
+		c.Limits.Free = func() (int64, error) { return map[bool]int64{false: 1 << 40}[full.Load()], nil }
+	})
+	n := h.node(h.leader())
+	full.Store(true)
+	for range 5 {
+		if err := n.roomForRecord(); !errors.Is(err, ErrDiskLow) {
+			t.Fatalf("roomForRecord = %v, want %v", err, ErrDiskLow)
+		}
+	}
+	if got := logs.Count("hand leadership on"); got != 1 {
+		t.Errorf("%d warnings, want 1", got)
 	}
 }
 

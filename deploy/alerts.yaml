@@ -1,10 +1,17 @@
 # Alert rules for Prometheus, over the figures that nodes serve at `metrics` in
 # node.yaml (loopback: scrape them through an agent on the same machine). Each
 # says what it means and what to do, as docs/operating.md does; tests hold both together.
+# The scrape job must be named statnet, and no two targets may have the same labels.
 # Check with: promtool check rules deploy/alerts.yaml
+#
+# A series disappears with its node or its agent, and any look-back window expires. So the rules
+# named statnet:*:seen record what has ever been scraped, by renewing their own last value. They
+# forget only if Prometheus does not evaluate them for a day.
 groups:
   - name: statnet-ledger
     rules:
+      - record: statnet:verifiers:seen
+        expr: group(statnet_raft_state or statnet_last_cosigned_age_seconds) or last_over_time(statnet:verifiers:seen[1d])
       - alert: StatnetDiverged
         expr: statnet_diverged == 1
         labels: {severity: critical}
@@ -14,11 +21,11 @@ groups:
       - alert: StatnetNotCosigned
         expr: >-
           statnet_last_cosigned_age_seconds > 900
-          or last_over_time(statnet_last_cosigned_age_seconds[1d]) and on() absent(statnet_last_cosigned_age_seconds)
+          or statnet:verifiers:seen and on() absent(statnet_last_cosigned_age_seconds)
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.node }}: no checkpoint has a quorum of signatures since 15 minutes; questions stop"
+          summary: '{{ or $labels.node "all verifiers" }}: no checkpoint has had a quorum of signatures for 15 minutes; queries stop'
           action: "statnet status names it; there sudo systemctl start statnet-verifier, or -server, -gateway, then sudo statnet doctor"
       - alert: StatnetVerifierMissing
         expr: statnet_quorum_missing == 1
@@ -30,24 +37,24 @@ groups:
       - alert: StatnetNoLeader
         expr: >-
           (sum(statnet_raft_state{state="Leader"}) or vector(0)) < 1
-          and on() count(last_over_time(statnet_raft_state[1d]))
+          and on() statnet:verifiers:seen
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "no verifier leads: records are not taken"
           action: "statnet status names it; there sudo systemctl start statnet-verifier, or -server, -gateway, then sudo statnet doctor"
       - alert: StatnetVerdictsDisagree
-        expr: increase(statnet_verdict_conflicts_total[1h]) > 0
+        expr: statnet_verdict_conflicts_total > 0 # until the verifier that counted it is restarted
         labels: {severity: critical}
         annotations:
           summary: "verifiers judged one item both valid and invalid: one of them lies or is broken"
           action: "use no number, keep the output and the evidence folder; statnet ledger evidence FILE names who signed what"
       - alert: StatnetClockSkew
-        expr: abs(statnet_clock_skew_seconds) > 30
+        expr: abs(statnet_clock_skew_seconds) > 30 or abs(statnet_clock_offset_seconds) > 30
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "the clock of verifier {{ $labels.verifier }} is {{ $value }} s off, as {{ $labels.node }} sees it"
+          summary: "the clock of {{ or $labels.verifier $labels.node }} is {{ $value }} s off, as {{ $labels.node }} sees it"
           action: "timedatectl on both machines"
       - alert: StatnetDiskLow
         expr: statnet_disk_free_bytes >= 0 and statnet_disk_free_bytes < 4294967296
@@ -59,13 +66,36 @@ groups:
 
   - name: statnet-nodes
     rules:
+      - record: statnet:target:seen
+        expr: group without () (up{job="statnet"}) or last_over_time(statnet:target:seen[1d])
+      - record: statnet:node:seen
+        expr: group without (version) (statnet_build_info{job="statnet"}) or last_over_time(statnet:node:seen[1d])
+      # The nodes that show no figures under any target, although the roster has them or is unknown.
+      - record: statnet:node:missing
+        expr: >-
+          (statnet:node:seen unless on (node) statnet_build_info)
+          and (
+            statnet:node:seen and on (node) label_replace(statnet_member, "node", "$1", "member", "(.*)")
+            or statnet:node:seen unless on () statnet_member
+          )
+      # A target that fails, or one that has disappeared, unless its node has moved or was removed.
       - alert: StatnetDown
-        expr: up{job="statnet"} == 0 unless on() absent(statnet_raft_state{state="Leader"} == 1) # StatnetNoLeader says more
+        expr: >-
+          up{job="statnet"} == 0
+          or (statnet:target:seen unless up{job="statnet"})
+            unless (statnet:target:seen and ignoring (node) statnet:node:seen unless ignoring (node) statnet:node:missing)
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} shows no figures"
           action: "statnet status names it; there sudo systemctl start statnet-verifier, or -server, -gateway, then sudo statnet doctor"
+      - alert: StatnetUnhealthy
+        expr: statnet_healthy == 0 or statnet_gateway_healthy == 0 or statnet_radio_up == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ or $labels.gateway $labels.node }} runs, but cannot record or cannot take part in queries"
+          action: "statnet status gives the cause and the remedy in the node's line"
       - alert: StatnetGatewayDetached
         expr: statnet_link_up == 0
         for: 15m
@@ -93,7 +123,9 @@ groups:
           summary: "{{ $labels.node }} takes nothing from patch {{ $labels.patch }}: its patient is missing from answers"
           action: "statnet status --patches says why; the others go on"
       - alert: StatnetGatewayNotCommitted
-        expr: statnet_committed_through_seconds > 0 and time() - statnet_committed_through_seconds > 3600
+        expr: >-
+          statnet_committed_through_seconds > 0 and time() - statnet_committed_through_seconds > 3600
+          or statnet_committed_through_seconds == 0 and statnet_committed_through_seconds offset 1h == 0
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -138,4 +170,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }}: node.yaml was found wrong on the last reload; the one before is in force"
-          action: "statnet config validate names the line"
+          action: "sudo statnet config validate names the line"

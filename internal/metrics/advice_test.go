@@ -37,6 +37,9 @@ func TestAlertsAndManualAgree(t *testing.T) {
 	}
 	for _, g := range file.Groups {
 		for _, r := range g.Rules {
+			if r.Alert == "" { // a recording rule
+				continue
+			}
 			if got := r.Annotations["action"]; got == "" || got != advice[r.Alert] {
 				t.Errorf("%s: %q, the manual says %q", r.Alert, got, advice[r.Alert])
 			}

@@ -29,14 +29,13 @@ func (g *Gateway) metrics() []metrics.Sample {
 	if !g.is(commits) {
 		return out
 	}
+	out = append(out, metrics.Sample{Name: "committed_through_seconds", Help: "end of the newest epoch that verifiers accepted, Unix time, 0 for none",
+		Value: float64(secondsThrough(committed))})
 	open, err := g.committer.undecided()
 	if err != nil {
 		return out
 	}
-	return append(out,
-		metrics.Sample{Name: "committed_through_seconds", Help: "end of the newest epoch that verifiers accepted, Unix time, 0 for none",
-			Value: float64(secondsThrough(committed))},
-		metrics.Sample{Name: "samples_open", Help: "epochs that are proven and not judged yet", Value: float64(len(open))})
+	return append(out, metrics.Sample{Name: "samples_open", Help: "epochs that are proven and not judged yet", Value: float64(len(open))})
 }
 
 // patchMetrics is how the patches are, and the radio if there are Bluetooth

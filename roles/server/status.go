@@ -26,7 +26,7 @@ func (s *Server) status(ctx context.Context) (wire.NodeStatus, error) {
 	}
 	// A released status command calls every attached gateway ok. It prints the fault in this
 	// server's line. A released querier needs no such help: verifiers tell it to update.
-	if wire.PeerFrom(ctx).Role == record.RoleOperator && wire.PeerRules(ctx) == 0 {
+	if wire.PeerFrom(ctx).Role != record.RoleQuerier && wire.PeerRules(ctx) == 0 {
 		st.Attached = slices.DeleteFunc(slices.Clone(st.Attached), func(gw string) bool { return st.Detail[wire.UnhealthyPrefix+gw] != "" })
 	}
 	var generation uint64

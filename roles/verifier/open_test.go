@@ -19,6 +19,7 @@ import (
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
+	"statnet/internal/metrics"
 	"statnet/internal/node"
 	"statnet/internal/provision"
 	"statnet/test/wardtest"
@@ -146,8 +147,11 @@ func (s served) shows(t *testing.T, index uint64, stored int) {
 	if st := must(s.c.Status(t.Context()))(t); st.Health != "ok" || st.RaftState != "Leader" || st.Detail["leader"] != "v1" || st.Detail["proof_system"] != record.ProofNone || st.LedgerSize <= index {
 		t.Errorf("status = %+v", st)
 	}
+	if !slices.ContainsFunc(s.metrics(), func(m metrics.Sample) bool { return m.Name == "member" && m.Of == "verifier/v1" }) {
+		t.Error("the figures do not list v1 as a member")
+	}
 	for _, m := range s.metrics() {
-		want, ok := map[string]float64{"open_queries": 0, "voters": 1, "diverged": 0, "restoring": 0, "blob_bytes": float64(stored),
+		want, ok := map[string]float64{"open_queries": 0, "healthy": 1, "voters": 1, "diverged": 0, "restoring": 0, "blob_bytes": float64(stored),
 			"raft_stateLeader": 1, "raft_stateFollower": 0, "quorum_missingv1": 0}[m.Name+m.Of]
 		if ok && m.Value != want || m.Name == "ledger_size" && m.Value <= float64(index) {
 			t.Errorf("%s %s = %v, want %v", m.Name, m.Of, m.Value, want)

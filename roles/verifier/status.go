@@ -133,9 +133,10 @@ func (v *Verifier) metrics() []metrics.Sample {
 	m := v.Ledger.Metrics()
 	var open int
 	var list []config.Verifier
+	var roster []config.Member
 	suspended := map[string]bool{}
 	v.Ledger.View(func(s *fsm.State) {
-		open, list = len(s.OpenQueries()), s.Cluster().Verifiers
+		open, list, roster = len(s.OpenQueries()), s.Cluster().Verifiers, s.Cluster().Members()
 		for _, g := range s.Cluster().Gateways {
 			_, out := s.Suspended(config.RoleGateway + "/" + g.ID)
 			suspended[g.ID] = out && !g.Removed
@@ -163,6 +164,11 @@ func (v *Verifier) metrics() []metrics.Sample {
 	}
 	for _, id := range slices.Sorted(maps.Keys(suspended)) {
 		out = append(out, metrics.Sample{Name: "gateway_suspended", Help: "1 if the gateway is not asked, because it contradicted itself", Label: "gateway", Of: id, Value: metrics.Bool(suspended[id])})
+	}
+	for _, member := range roster {
+		if member.Role != config.RoleQuerier { // which runs no service
+			out = append(out, metrics.Sample{Name: "member", Help: "1 for each node of the roster in force", Label: "member", Of: member.Path(), Value: 1})
+		}
 	}
 	for _, p := range list {
 		out = append(out, metrics.Sample{Name: "quorum_missing", Help: "1 if the verifier's signature is not under the newest checkpoint", Label: "verifier", Of: p.ID,

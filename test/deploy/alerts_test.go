@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -20,8 +21,8 @@ func TestAlertsWatchFiguresThatExist(t *testing.T) {
 		Groups []struct {
 			Name  string
 			Rules []struct {
-				Alert, Expr, For    string
-				Labels, Annotations map[string]string
+				Alert, Record, Expr, For string
+				Labels, Annotations      map[string]string
 			}
 		}
 	}
@@ -32,6 +33,14 @@ func TestAlertsWatchFiguresThatExist(t *testing.T) {
 	alerts := map[string]bool{}
 	for _, g := range file.Groups {
 		for _, r := range g.Rules {
+			for _, name := range regexp.MustCompile(`statnet_[a-z_]+`).FindAllString(r.Expr, -1) {
+				if !shown[strings.TrimPrefix(name, "statnet_")] {
+					t.Errorf("%s%s: no node shows %s", r.Alert, r.Record, name)
+				}
+			}
+			if r.Record != "" {
+				continue
+			}
 			if alerts[r.Alert] || !strings.HasPrefix(r.Alert, "Statnet") {
 				t.Errorf("%s: alert %q is there twice, or has no prefix", g.Name, r.Alert)
 			}
@@ -45,11 +54,6 @@ func TestAlertsWatchFiguresThatExist(t *testing.T) {
 			if strings.Count(r.Expr, "(") != strings.Count(r.Expr, ")") || r.Expr == "" {
 				t.Errorf("%s: expression %q", r.Alert, r.Expr)
 			}
-			for _, name := range regexp.MustCompile(`statnet_[a-z_]+`).FindAllString(r.Expr, -1) {
-				if !shown[strings.TrimPrefix(name, "statnet_")] {
-					t.Errorf("%s: no node shows %s", r.Alert, name)
-				}
-			}
 		}
 	}
 	if len(alerts) < 10 {
@@ -57,11 +61,22 @@ func TestAlertsWatchFiguresThatExist(t *testing.T) {
 	}
 }
 
+// TestAlertsFire runs the cases of testdata/alerts_test.yaml with Prometheus's own tool.
+func TestAlertsFire(t *testing.T) {
+	promtool, err := exec.LookPath("promtool")
+	if err != nil {
+		t.Skip("promtool is not installed: make alerts fetches it and runs these cases")
+	}
+	if out, err := exec.CommandContext(t.Context(), promtool, "test", "rules", "testdata/alerts_test.yaml").CombinedOutput(); err != nil {
+		t.Errorf("promtool: %v\n%s", err, out)
+	}
+}
+
 // figures lists the names of all figures, from the code that makes them.
 func figures(t *testing.T) map[string]bool {
 	t.Helper()
 	var files []string
-	for _, folder := range []string{"roles/*", "commands/issuer", "internal/node"} {
+	for _, folder := range []string{"roles/*", "commands/issuer", "internal/node", "internal/metrics"} {
 		found, err := filepath.Glob(folder + "/*.go")
 		if err != nil || len(found) == 0 {
 			t.Fatalf("%s: %d files, %v", folder, len(found), err)

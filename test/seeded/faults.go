@@ -24,6 +24,12 @@ var Faults = []Fault{
 	{"a wiped directory returns under the old identity", "chain",
 		"if string(data) != hex.EncodeToString(want[:])+\"\\n\" {", "if string(data) != hex.EncodeToString(want[:])+\"\\n\" && false {", "chain", "TestInstance"},
 
+	// A copied SD card.
+	{"a copy under the systemd unit passes for the original", "wire",
+		"return p.hardware != l.hardware", "return p.machine != l.machine", "wire", "TestPlaceAcrossBuilds"},
+	{"the machine's id depends on its directory alone", "internal/host",
+		"return hashMachine(dir, hardware().id)", "return LegacyMachine(dir)", "internal/host", "TestSpecsMachine"},
+
 	// What is signed is what was shown.
 	{"a new token leaves older ones valid", "commands/issuer",
 		"unusable == nil && tok.Identity.Path() == node {", "unusable == nil && tok.Identity.Path() == node && false {", "commands/issuer", "TestANewTokenVoidsOlderOnes"},
