@@ -23,7 +23,7 @@ import (
 func running(t *testing.T) *provision.Written {
 	t.Helper()
 	w := wardtest.Small(t, provision.Spec{Gateways: 2, Patients: 6, Adjust: func(_ *config.Cluster, nodes map[string]*config.Node) {
-		nodes["gateway/gw-1"].Patches = []config.Patch{{ID: "patch-2", Patient: "p-0002", Source: config.Source{Kind: config.SourceSynth, Live: true}}}
+		nodes["gateway/gw-1"].Patches = []config.Patch{{ID: "patch-2", Patient: "p-0002", Source: provision.Synthetic(config.Duration(time.Hour))(0, "p-0002")[0]}}
 	}})
 	v, err := verifier.Open(wardtest.Open(t, w.Written, "v1"), w.API, w.Raft, verifier.WithHeartbeat(50*time.Millisecond))
 	if err != nil {
