@@ -12,6 +12,18 @@ type Fault struct {
 
 // Faults is the list that make seeded goes through.
 var Faults = []Fault{
+	// Erasure.
+	{"an erasure leaves the patient's rows in free pages", "store",
+		"if bytes.Equal(page[:n], zeros[:n]) {", "if bytes.Equal(page[:n], zeros[:n]) || true {", "store", "TestAnInterruptedErasureIsFinished"},
+	{"free pages are zeroed under an open reader", "store",
+		"if s.readers.Load() > 0 {", "if false {", "store", "TestAnErasureWaitsForReaders"},
+	{"a patient whom the gateway holds is erased", "roles/gateway",
+		"return e, errStillHeld", "_ = errStillHeld", "roles/gateway", "TestAnErasureWaitsForWhatNeedsHerRecords"},
+	{"a commitment is stored after its patient's erasure", "roles/gateway",
+		"\tg.committer.discardUnsaved()\n", "", "roles/gateway", "TestAProofUnderWayIsNotStoredAfterAnErasure"},
+	{"a readmitted patient's erased commitments are not declared", "roles/gateway",
+		"if o.erasedHere(id, other) {", "if o.erasedHere(id, other) && false {", "roles/gateway", "TestAnErasedPatientIsReadmitted"},
+
 	// What is on disk.
 	{"signer.journal is not synced before a signature leaves", "chain/signer",
 		"\tif err == nil {\n\t\terr = s.file.Sync()\n\t}", "", "test/chaos", "TestNothingLeavesBeforeItIsOnDisk"},
