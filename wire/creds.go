@@ -6,6 +6,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"strings"
 
 	"google.golang.org/grpc/credentials"
 
@@ -36,11 +37,13 @@ func (c loggedCredentials) ClientHandshake(ctx context.Context, authority string
 	return out, info, err
 }
 
-// levelOf: that a verifier of this cluster answers in another's place is what everybody meets
-// who starts from cluster.yaml after a replacement.
+// levelOf: a node that starts from cluster.yaml after a replacement finds the successor of a verifier
+// or server at its address. That is refused, but is not worth a warning.
 func levelOf(err error) slog.Level {
 	if refused, ok := errors.AsType[*pki.RefusedError](err); ok && errors.Is(err, pki.ErrOther) {
-		if id, err := pki.ParseURI(refused.Peer); err == nil && id.Role == pki.RoleVerifier {
+		id, err := pki.ParseURI(refused.Peer)
+		sameRole := strings.Contains(refused.Detail, "/"+id.Role+"/") // Detail has the URI that was wanted
+		if err == nil && sameRole && (id.Role == pki.RoleVerifier || id.Role == pki.RoleServer) {
 			return slog.LevelDebug
 		}
 	}

@@ -155,12 +155,13 @@ type peeked struct {
 
 func (p *peeked) Read(b []byte) (int, error) { return p.r.Read(b) }
 
-// TestASuccessorIsNoWarning: every command first dials the verifiers of cluster.yaml, also
+// TestASuccessorIsNoWarning: every command first dials the nodes of cluster.yaml, also
 // one whose place another has taken. It is refused like anybody else.
 func TestASuccessorIsNoWarning(t *testing.T) {
 	me := credentialsOf(t, "querier/dr-a")
-	for there, warned := range map[string]bool{"verifier/v2": false, "server/s1": true} {
-		want, err := pki.ParsePath(me.Identity.Cluster, "verifier/v1")
+	for pair, warned := range map[[2]string]bool{{"verifier/v1", "verifier/v2"}: false, {"server/s2", "server/s1"}: false, {"verifier/v1", "server/s1"}: true} {
+		there := pair[1]
+		want, err := pki.ParsePath(me.Identity.Cluster, pair[0])
 		if err != nil {
 			t.Fatal(err)
 		}
