@@ -134,6 +134,20 @@ Newer rules of the ledger need no proposal: ` + rulesBegin + `.`,
 	return cmd
 }
 
+// repeatedString is a flag that was released as a string, and may now be given several times. An
+// empty value still means that the flag is absent.
+type repeatedString []string
+
+func (r *repeatedString) String() string { return strings.Join(*r, ",") }
+func (r *repeatedString) Type() string   { return "string" }
+
+func (r *repeatedString) Set(value string) error {
+	if value != "" {
+		*r = append(*r, value)
+	}
+	return nil
+}
+
 const fingerprintHelp = `After a preview, --yes on the same node refuses with exit code 5 if what was shown has changed since. --fingerprint
 does the same without a preview.`
 
@@ -168,7 +182,7 @@ A server that replaces a lost one is approved on the machine of each surviving s
 		},
 	}
 	cmd.Flags().BoolVar(&yes, "yes", false, "sign; without it the change is only shown")
-	cmd.Flags().StringArrayVar(&officerKeys, "officer-key", nil, "key of a data protection officer, who signs where a new gateway's patients are, or a server's replacement; repeat it for each officer")
+	cmd.Flags().Var((*repeatedString)(&officerKeys), "officer-key", "key of a data protection officer, who signs where a new gateway's patients are, or a server's replacement; repeat it for each officer")
 	cmd.Flags().StringVar(&fingerprint, "fingerprint", "", "refuse unless the request or proposal has this fingerprint, as enroll or propose printed it")
 	cmd.Flags().StringSliceVar(&doctors, "doctor", nil, "querier who treats a new gateway's patients and may name them; repeatable")
 	return cmd
