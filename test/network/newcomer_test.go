@@ -86,7 +86,7 @@ func (n *Net) add(id, role string, listen ...string) (c Newcomer, file string) {
 		c.CosignKey, c.Instance = hex.EncodeToString(keys.Cosign.Public()), hex.EncodeToString(keys.Instance[:])
 	}
 	if err := provision.WriteJoined(dir, provision.Joined{Identity: who, Certificate: certificate, Root: ca.RootPEM(),
-		Cluster: n.Cluster.Raw, Genesis: n.written.Genesis, Listen: c.Address, RaftListen: c.Raft}); err != nil {
+		Cluster: n.Cluster.Raw, Genesis: n.written.Genesis, Listen: c.Address, RaftListen: c.Raft, TestKeys: n.opt.Proofs.Insecure}); err != nil {
 		n.t.Fatal(err)
 	}
 	file = filepath.Join(dir, provision.NodeFile)

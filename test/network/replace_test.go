@@ -18,7 +18,8 @@ import (
 )
 
 // TestAServerIsReplaced destroys s1, which deals two sub-keys and serves gw-1, and replaces it by s4
-// while every other node keeps running. With STATNET_FULL the cluster has proofs.
+// while every other node keeps running. Then s4 restarts and a verifier rebuilds its ledger.
+// With STATNET_FULL the cluster has proofs.
 func TestAServerIsReplaced(t *testing.T) {
 	t.Parallel()
 	opt := Options{Gateways: 2, Patients: 4}
@@ -63,7 +64,12 @@ func TestAServerIsReplaced(t *testing.T) {
 		out, err := statnet(t.Context(), n.On("op-1", "status")...)
 		return err == nil && strings.Contains(out, "server/s4") && !strings.Contains(out, "server/s1")
 	})
-	n.Kill("s3") // s4 must decrypt
+	n.Kill("s4", "v4")
+	ledger := filepath.Join(n.Dir("v4"), "data", "ledger.db")
+	testkit.Write(t, ledger, testkit.Read(t, ledger)[:1<<13])
+	must(t, n.On("v4", "verifier", "repair")...)
+	n.Run("s4", "v4")
+	n.Kill("s3", "v1") // s4 must decrypt, and v4 must sign
 	after := query(stat.Variance)
 	if q := after.Query; q.KeyGeneration <= before.Query.KeyGeneration || q.Servers[0] != "server/s4" || after.Proven != before.Proven {
 		t.Errorf("key generation %d of servers %v, proven %t; want a new key with s4 first, proven %t", q.KeyGeneration, q.Servers, after.Proven, before.Proven)
