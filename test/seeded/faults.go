@@ -98,7 +98,7 @@ var Faults = []Fault{
 	{"a seed is taken from anyone with the dealer's certificate", "roles/server",
 		"d.signedBytes(sealed), signature) {", "d.signedBytes(sealed), signature) && false {", "roles/server", "TestASeedNeedsItsDealersRecordKey"},
 	{"retired seeds stay in the free pages of server.db", "roles/server",
-		"if err == nil && stale {", "if err == nil && false {", "roles/server", "TestSurvivorsEraseARetiredKey"},
+		"if err == nil && stale {", "if err == nil && false {", "roles/server", "TestAnInterruptedErasureIsCompleted"},
 
 	// Raft and what a bad leader can do.
 	{"no applied check: entries that were applied can be overwritten", "chain/raftstore",
