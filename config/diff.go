@@ -3,6 +3,7 @@ package config
 import (
 	"maps"
 	"slices"
+	"strings"
 )
 
 // Change is one key that two versions of a NODE.yaml have different values of.
@@ -28,11 +29,17 @@ func Diff(was, is *Node) []Change {
 		old, had := before[v.Key]
 		delete(before, v.Key)
 		if !had || old != v.Text {
-			out = append(out, Change{v.Key, old, v.Text, live[v.Key]})
+			out = append(out, Change{v.Key, old, v.Text, live[listOf(v.Key)]})
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(before)) { // gone
-		out = append(out, Change{key, before[key], "", live[key]})
+		out = append(out, Change{key, before[key], "", live[listOf(key)]})
 	}
 	return out
+}
+
+// listOf returns the key of the list that a key is in, or the key itself.
+func listOf(key string) string {
+	list, _, _ := strings.Cut(key, "[")
+	return list
 }

@@ -106,7 +106,7 @@ func TestNodeMustBeInTheCluster(t *testing.T) {
 		{"listed", Node{Role: RoleGateway, ID: "gw-1", Patches: []Patch{{Patient: "p-0001"}}}, ""},
 		{"unknown id", Node{Role: RoleGateway, ID: "gw-9"}, `has no gateway "gw-9"`},
 		{"id of another role", Node{Role: RoleServer, ID: "gw-1"}, `has no server "gw-1"`},
-		{"patient of another gateway", Node{Role: RoleGateway, ID: "gw-1", Patches: []Patch{{Patient: "p-0007"}}}, "patches[0].patient"},
+		{"the patch of another gateway's patient only waits", Node{Role: RoleGateway, ID: "gw-1", Patches: []Patch{{Patient: "p-0007"}}}, ""},
 	} {
 		err := tt.node.CheckMember(c)
 		if (err != nil) != (tt.want != "") || err != nil && !strings.Contains(err.Error(), tt.want) {

@@ -33,7 +33,7 @@ type Node struct {
 	KeepBeats     Duration   `yaml:"keep_beats" default:"30d" example:"30d" doc:"gateway: how long single heartbeats are kept, 8d to 3650d. No answer needs them after 8 days: it comes from sums, which stay"`
 	KeepStrips    Duration   `yaml:"keep_strips" default:"14d" example:"14d" doc:"gateway: how long it keeps 30 s of ECG of every five minutes, 1d to 90d; only of patients whose ECG the policy lets somebody see"`
 	Radio         Radio      `yaml:"radio" example:"{adapter: hci0}" doc:"gateway: the Bluetooth side, for patches with an address"`
-	Patches       []Patch    `yaml:"patches" example:"[{id: patch-1, patient: p-0001, source: {kind: synth, history: 1h, live: true}}]" doc:"gateway: where its patients' heartbeats come from"`
+	Patches       []Patch    `yaml:"patches" reload:"true" example:"[{id: patch-1, patient: p-0001, source: {kind: synth, history: 1h, live: true}}]" doc:"gateway: where its patients' heartbeats come from; statnet patch assign writes the entries"`
 
 	File string `yaml:"-"` // the file as named by the user; "" if there was none
 	Dir  string `yaml:"-"` // its directory, to which paths were relative

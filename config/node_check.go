@@ -131,25 +131,14 @@ func (s Source) checkFile(ps *Problems, at, example string) {
 }
 
 // CheckMember reports as Problems whether the node is what cluster.yaml says:
-// it must be in the roster under its role, and a gateway may hold only beats of
-// its own patients. For a node that joined later, c is the cluster in force, as
+// it must be in the roster under its role.
+// For a node that joined later, c is the cluster in force, as
 // the ledger has it, and not cluster.yaml.
 func (n *Node) CheckMember(c *Cluster) error {
 	if _, ok := c.RecordKey(n.Path()); !ok {
 		return Problems{{File: n.File, Key: "id", Message: fmt.Sprintf("cluster %s has no %s %q", c.Name, n.Role, n.ID)}}
 	}
-	var ps Problems
-	if g, ok := c.Gateway(n.ID); ok && n.Role == RoleGateway {
-		for i, p := range n.Patches {
-			if !slices.Contains(g.Patients, p.Patient) {
-				ps = append(ps, Problem{
-					File: n.File, Key: fmt.Sprintf("patches[%d].patient", i),
-					Message: fmt.Sprintf("cluster %s does not list patient %q with gateway %s", c.Name, p.Patient, n.ID),
-				})
-			}
-		}
-	}
-	return ps.err()
+	return nil
 }
 
 // manifestName is the file that a folder of proof keys is checked by.

@@ -113,6 +113,8 @@ func patchOf(x status.Patch, now time.Time) (v patchView, needs []need) {
 	switch {
 	case now.Sub(x.At) > status.Silence:
 		v.Worn, v.Icon = "unknown since "+dayOf(x.At, now), "none"
+	case x.Waits(): // after a move her new gateway records her, so the silence here is no alarm
+		v.Icon = "none"
 	case quiet > status.Silence:
 		v.Icon, v.Silent = "look", true
 		title := "No heartbeat of " + x.Patient + " yet."

@@ -68,7 +68,7 @@ func (d *Doctor) Examine(ctx context.Context) []Line {
 	if d.radioPatches() > 0 {
 		lines = append(lines, d.bluetooth(ctx)...)
 	}
-	return lines
+	return append(lines, d.waitingPatches(ctx)...)
 }
 
 func (d *Doctor) radioPatches() (n int) {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"statnet/commands/setup"
 	"statnet/config"
 	"statnet/ecg/ble"
 	"statnet/internal/cli"
@@ -21,19 +22,21 @@ import (
 type radio struct {
 	run  func(ble.Order) Runner                            // carries out an order
 	open func(ctx context.Context, n int) (adapter, error) // opens hciN through bluetoothd
+
+	unblock func(*config.Node) error // lifts the rfkill soft block of the adapter that a gateway needs
 }
 
 // Command is `statnet patch`.
 func Command() *cobra.Command {
-	return command(radio{open: openAdapter, run: func(o ble.Order) Runner { return &bluetooth.Child{Order: o} }})
+	return command(radio{open: openAdapter, unblock: setup.UnblockAdapter, run: func(o ble.Order) Runner { return &bluetooth.Child{Order: o} }})
 }
 
 func command(r radio) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "patch", Short: "Find, pair and try Bluetooth patches",
-		Long: "Finds, pairs and tries Bluetooth patches. A gateway with radio.stack: kernel keeps recording meanwhile. With raw HCI the adapter serves one program, so stop the gateway first.",
+		Use: "patch", Short: "Find, try and assign Bluetooth patches",
+		Long: "Finds, pairs and tries Bluetooth patches, and assigns them to patients. A gateway with radio.stack: kernel keeps recording meanwhile. With raw HCI the adapter serves one program, so stop the gateway before scan and test.",
 	}
-	cmd.AddCommand(listCommand(), scanCommand(r), pairCommand(r), testCommand(r))
+	cmd.AddCommand(listCommand(), scanCommand(r), pairCommand(r), testCommand(r), assignCommand(r), removeCommand())
 	return cmd
 }
 

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -8,6 +9,16 @@ import (
 
 	"statnet/config"
 )
+
+// UnblockAdapter is what the gateway's service does before it starts, for a gateway that gets its
+// first Bluetooth patch while it runs.
+func UnblockAdapter(n *config.Node) error {
+	adapter, err := unblockAdapter("/sys/class/bluetooth", n)
+	if err != nil {
+		return fmt.Errorf("unblock %s: %w", adapter, err)
+	}
+	return nil
+}
 
 // unblockAdapter lifts the rfkill soft block of the adapter that a gateway needs, and returns the
 // adapter's name if it did. class is /sys/class/bluetooth.

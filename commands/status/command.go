@@ -60,7 +60,7 @@ func Command() *cobra.Command {
 			if removed := node.Removed(n.Config.Path(), c.refused, n.Cluster.F()); removed != nil {
 				return removed
 			}
-			c.Lost = c.lost(cmd.Context(), n)
+			c.notePatches(cmd.Context(), n)
 			if err := cli.Print(cmd.OutOrStdout(), setup.Globals.Output, c, rows(c)); err != nil {
 				return err
 			}

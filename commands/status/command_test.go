@@ -121,7 +121,7 @@ func TestAMovedServerIsAskedWhereItIs(t *testing.T) {
 		wire.MemberPrefix + "verifier/v1": w.API.Addr().String(), wire.MemberPrefix + "server/s1": w.Raft.Addr().String()}}, true)
 	n := wardtest.Open(t, w.Written, "op-1")
 	c := Of(t.Context(), n)
-	c.lost(t.Context(), n)
+	c.notePatches(t.Context(), n)
 	if _, err := n.Dialer.Server("s1").Status(t.Context()); err != nil || !c.Healthy() {
 		t.Errorf("s1 is dialled where it was: %v; %+v", err, c.Nodes)
 	}

@@ -141,10 +141,20 @@ func (p *Patches) lost(cluster string) (out []string) {
 	return out
 }
 
-// lost is what the gateways of servers that answer have told this node of such patients: those
-// whom it may know. The keys are those of cluster.yaml, as nobody waits for the ledger here; servers
+// waiting lists the patches that record nothing because of the policy. It names no patient.
+func (p *Patches) waiting() (out []string) {
+	for _, x := range p.Patches {
+		if x.Waits() {
+			out = append(out, fmt.Sprintf("%s: %s: %s", x.Gateway, x.Patch, x.State))
+		}
+	}
+	return out
+}
+
+// notePatches sets Lost and Waiting from what the gateways of servers that answer have told this node
+// of the patients whom it may know. The keys are those of cluster.yaml, as nobody waits for the ledger here; servers
 // are where they are now.
-func (c *Cluster) lost(ctx context.Context, n *node.Node) []string {
+func (c *Cluster) notePatches(ctx context.Context, n *node.Node) {
 	src := Sources{keys: map[string][32]byte{}}
 	for _, s := range c.servers {
 		if slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Path == config.RoleServer+"/"+s.ID && n.Health != unreachable }) {
@@ -157,7 +167,7 @@ func (c *Cluster) lost(ctx context.Context, n *node.Node) []string {
 		}
 	}
 	p, _ := src.Patches(ctx, n) // statnet status --patches says what is wrong with it
-	return p.lost(n.Cluster.Name)
+	c.Lost, c.Waiting = p.lost(n.Cluster.Name), p.waiting()
 }
 
 func (p *Patches) rows(now time.Time) cli.Rows {
@@ -178,7 +188,7 @@ func (p *Patches) rows(now time.Time) cli.Rows {
 		last := "never"
 		if !x.LastBeat.IsZero() {
 			last = x.LastBeat.Format(time.RFC3339)
-			if quiet := now.Sub(x.LastBeat); quiet > Silence {
+			if quiet := now.Sub(x.LastBeat); quiet > Silence && !x.Waits() {
 				last += ", silent for " + ago(quiet)
 			}
 		}
@@ -186,6 +196,9 @@ func (p *Patches) rows(now time.Time) cli.Rows {
 	}
 	if len(p.Patches) == 0 {
 		r.Notes = append(r.Notes, "no gateway has told you about a patch: operators hear of all, others of patients whom a rule of the policy names to them")
+	}
+	if len(p.waiting()) > 0 {
+		r.Notes = append(r.Notes, "a waiting patch starts after statnet patient admit or move; if its patient has left, on its gateway: sudo statnet patch remove PATIENT")
 	}
 	for _, s := range p.Away {
 		r.Notes = append(r.Notes, s+" does not answer: patches of its gateways are missing")

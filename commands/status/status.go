@@ -61,6 +61,8 @@ type Cluster struct {
 	Nodes  []Node   `json:"nodes"`
 	Lost   []string `json:"patients_lost,omitempty"` // of whom nothing comes any more, and why; of those whom this node may know
 
+	Waiting []string `json:"patches_waiting,omitempty"` // whose patients the policy does not give to their gateways
+
 	manifest record.Hash     // of the keys of the proofs, as a verifier says
 	servers  []config.Server // where they are now
 	refused  int             // verifiers that let this node in no more
@@ -257,7 +259,7 @@ func rows(c *Cluster) cli.Rows {
 			r.Notes = append(r.Notes, note)
 		}
 	}
-	r.Notes = append(r.Notes, c.Lost...)
+	r.Notes = append(append(r.Notes, c.Lost...), c.Waiting...)
 	if c.Keys != "" {
 		r.Notes = append(r.Notes, "PROOFS: "+c.Keys)
 	}

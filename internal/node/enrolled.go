@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"strings"
 	"time"
 
 	"statnet/chain"
@@ -35,7 +34,7 @@ import (
 // every list of verifiers is approved by the one before.
 const (
 	// listedWait is for what is more likely a slip than a change on its way: a
-	// node that cluster.yaml lists, with another key or with a stranger's patient.
+	// node that cluster.yaml lists, with another key.
 	listedWait  = 10 * time.Second
 	userWait    = 10 * time.Second // for a command that somebody waits for
 	reportFirst = 3 * time.Second  // before the first line of a waiting process
@@ -66,11 +65,11 @@ func OpenEnrolled(ctx context.Context, cfg *config.Node, cluster *config.Cluster
 	if err != nil {
 		return nil, err
 	}
-	if n.Listed() == nil {
+	if err = n.Listed(); err == nil {
 		return n, nil
 	}
 	var missing *NotListedError
-	if err := n.listed(); errors.As(err, &missing) && cfg.Role == config.RoleServer && missing.Has != nil {
+	if errors.As(err, &missing) && cfg.Role == config.RoleServer && missing.Has != nil {
 		return nil, errors.Join(err, n.Close()) // no ROSTER changes a server's key: a replacement has a new id
 	}
 	if missing == nil || missing.Has != nil {
@@ -143,18 +142,7 @@ func (n *Node) missing(s *fsm.State) error {
 	case !bytes.Equal(key[:], n.Key.Public()):
 		return fmt.Errorf("the roster has another record key for %s, %x…", path, key[:8])
 	}
-	if n.Config.Role != config.RoleGateway {
-		return nil
-	}
-	err := n.Config.CheckMember(s.Cluster()) // its patients: a POLICY gives them
-	if err == nil {
-		return nil
-	}
-	var keys []string // not the problems' text: it names patients, and this is logged
-	for _, p := range config.AsProblems(err) {
-		keys = append(keys, p.Key)
-	}
-	return fmt.Errorf("neither cluster.yaml nor a POLICY lists the patient of %s with %s", strings.Join(keys, ", "), path)
+	return nil
 }
 
 func keyIn(lists []fsm.Roster, id string) (key [32]byte, ok bool) {

@@ -99,7 +99,7 @@ func TestTheRosterInForceCounts(t *testing.T) {
 	}
 }
 
-// TestWhatIsMissing: an operator learns what to change, and no log names a patient.
+// TestWhatIsMissing: an operator learns what to change.
 func TestWhatIsMissing(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	gateway, replaced := on(t, l, "gateway", "gw-9"), on(t, l, "gateway", "gw-2")
@@ -115,10 +115,7 @@ func TestWhatIsMissing(t *testing.T) {
 	says(replaced, "the roster has another record key for gateway/gw-2")
 	says(on(t, l, "gateway", "gw-8"), "no ROSTER names gateway/gw-8")
 	gateway.Config.Patches = []config.Patch{{ID: "patch-1", Patient: "p-0001"}}
-	says(gateway, "neither cluster.yaml nor a POLICY lists the patient of patches[0].patient with gateway/gw-9")
-	if err := gateway.missing(l.State); strings.Contains(err.Error(), "p-0001") {
-		t.Errorf("%v names a patient", err)
-	}
+	says(gateway, "") // the patch waits
 	says(verifier, "no ROSTER names verifier/v5")
 	v5 := fifth()
 	v5.RecordKey = [32]byte(verifier.Key.Public())

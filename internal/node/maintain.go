@@ -26,9 +26,11 @@ type maintenance struct {
 	work   sync.WaitGroup
 
 	renewal *renewal
-	setup   *nodeconfig.Setup // in force, nil without a command line; owned by reloadOn
-	collect func() []metrics.Sample
-	hide    func() // ends the listener for OpenMetrics; owned by reloadOn, then by close
+
+	reloading sync.Mutex
+	setup     *nodeconfig.Setup // in force, nil without a command line; guarded by reloading
+	collect   func() []metrics.Sample
+	hide      func() // ends the listener for OpenMetrics; guarded by reloading, then owned by close
 
 	reloaded atomic.Int64 // Unix seconds of the configuration in force
 	reloadOK atomic.Bool  // whether the newest node.yaml is the one in force
@@ -69,7 +71,7 @@ func (n *Node) reloadOn(ctx context.Context, hangup chan os.Signal) {
 	for {
 		select {
 		case <-hangup:
-			n.reload()
+			_ = n.Reload() // it logs its error
 		case <-ctx.Done():
 			return
 		}

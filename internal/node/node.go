@@ -9,6 +9,7 @@ package node
 
 import (
 	"bytes"
+	"context"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -36,6 +37,10 @@ import (
 
 // Node is an opened node. Its fields are read only.
 type Node struct {
+	// OnReload, if set before Maintain, checks a node.yaml that is read again, and returns the function
+	// that makes the role take it over.
+	OnReload func(next *config.Node) (apply func(context.Context) error, err error)
+
 	Config      *config.Node
 	Cluster     *config.Cluster
 	Genesis     []byte      // leaf 0
@@ -67,7 +72,7 @@ type Node struct {
 func Open(cfg *config.Node, cluster *config.Cluster, genesis []byte, log *slog.Logger) (*Node, error) {
 	n, err := open(cfg, cluster, genesis, log)
 	if err == nil {
-		err = n.listed()
+		err = n.Listed()
 	}
 	if err != nil {
 		return nil, err
@@ -110,13 +115,6 @@ func Check(cfg *config.Node, cluster *config.Cluster, genesis []byte) (*Node, er
 // Listed reports whether cluster.yaml lists the node as its NODE.yaml says;
 // otherwise the ledger must.
 func (n *Node) Listed() error {
-	if err := n.listed(); err != nil {
-		return err
-	}
-	return n.Config.CheckMember(n.Cluster)
-}
-
-func (n *Node) listed() error {
 	has, _ := n.Cluster.RecordKey(n.Config.Path())
 	if bytes.Equal(has, n.Key.Public()) {
 		return nil

@@ -97,8 +97,8 @@ func TestCheckIsForWhoeverJoinsLater(t *testing.T) {
 		t.Errorf("a check leaves a data directory: %v", err)
 	}
 	f.Node.Patches[0].Patient = "p-0002" // of gw-2
-	if err := n.Listed(); err == nil || !strings.Contains(err.Error(), "does not list patient") {
-		t.Errorf("another gateway's patient: %v", err)
+	if err := n.Listed(); err != nil {
+		t.Errorf("a patch of another gateway's patient, which only waits: %v", err)
 	}
 	f.Node.Keys.RecordKeyFile = read(t, w, "gw-2").Node.Keys.RecordKeyFile
 	if n, err = node.Check(f.Node, f.Cluster, f.Genesis); err != nil {

@@ -2,11 +2,14 @@ package node
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net"
 	"os"
 	"path/filepath"
+	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,11 +20,30 @@ import (
 	"statnet/internal/nodeconfig"
 )
 
-// reload reads node.yaml again. What a running process can take over, it does:
+// ReloadChangedPatches calls Reload if the patches in node.yaml are not those in force.
+func (n *Node) ReloadChangedPatches() {
+	c := n.maintenance
+	if c == nil || n.setup == nil {
+		return
+	}
+	c.reloading.Lock()
+	was := c.setup
+	c.reloading.Unlock()
+	if next, err := was.Again(); err == nil && !reflect.DeepEqual(was.Node.Patches, next.Node.Patches) {
+		_ = n.Reload() // it logs its error
+	}
+}
+
+// Reload reads node.yaml again. What a running process can take over, it does:
 // all of it or, if anything is wrong, nothing. Changes that need a restart are
 // named and left alone.
-func (n *Node) reload() {
+func (n *Node) Reload() error {
 	c := n.maintenance
+	if c == nil || n.setup == nil {
+		return errors.New("this node was not started from a file")
+	}
+	c.reloading.Lock()
+	defer c.reloading.Unlock()
 	next, err := c.setup.Again()
 	var changes []config.Change
 	if err == nil {
@@ -30,22 +52,26 @@ func (n *Node) reload() {
 	c.reloadOK.Store(err == nil)
 	if err != nil {
 		n.Log.Error("configuration not reloaded: the one before is in force", "file", n.Config.File, "err", reasonOf(err))
-		return
+		return errors.New(reasonOf(err))
 	}
 	c.reloaded.Store(time.Now().Unix())
 	var live, later []string
 	for _, ch := range changes {
 		text := fmt.Sprintf("%s: %s -> %s", ch.Key, cmp.Or(ch.Old, "none"), cmp.Or(ch.New, "none"))
+		if strings.HasPrefix(ch.Key, "patches[") { // the log names no patient
+			text = "patches"
+		}
 		if ch.Live {
 			live = append(live, text)
 		} else {
 			later = append(later, text)
 		}
 	}
-	n.Log.Info("configuration reloaded", "file", n.Config.File, "changed", strings.Join(live, "; "), "certificate_ends", n.Credentials.Expires().UTC().Format(time.RFC3339))
+	n.Log.Info("configuration reloaded", "file", n.Config.File, "changed", strings.Join(slices.Compact(live), "; "), "certificate_ends", n.Credentials.Expires().UTC().Format(time.RFC3339))
 	if len(later) > 0 {
 		n.Log.Warn("these changes take effect after a restart", "keys", strings.Join(later, "; "))
 	}
+	return nil
 }
 
 // take checks everything that can fail, then swaps.
@@ -59,8 +85,11 @@ func (n *Node) take(next *nodeconfig.Setup) ([]config.Change, error) {
 		return nil, fmt.Errorf("%s is that of %s, this process is %s", is.File, is.Path(), was.Path())
 	}
 	changes := config.Diff(was, is)
+	apply, err := n.prepareRole(is)
+	if err != nil {
+		return nil, err
+	}
 	var lis net.Listener
-	var err error
 	if is.Metrics != was.Metrics && is.Metrics != "" {
 		if lis, err = metrics.Listen(is.Metrics); err != nil {
 			return nil, err
@@ -72,7 +101,7 @@ func (n *Node) take(next *nodeconfig.Setup) ([]config.Change, error) {
 		}
 		return nil, err
 	}
-	// Nothing below fails.
+	// Nothing below fails, unless the process is ending.
 	c.setup.Level.Set(cli.ParseLevel(is.Log.Level))
 	c.renewal.target.Store(&is.Renew)
 	switch {
@@ -83,7 +112,14 @@ func (n *Node) take(next *nodeconfig.Setup) ([]config.Change, error) {
 	}
 	next.Level = c.setup.Level // of the log in use
 	c.setup = next
-	return changes, nil
+	return changes, apply(c.ctx)
+}
+
+func (n *Node) prepareRole(next *config.Node) (apply func(context.Context) error, err error) {
+	if n.OnReload == nil {
+		return func(context.Context) error { return nil }, nil
+	}
+	return n.OnReload(next)
 }
 
 // reloadCertificate takes what the files hold now, if it is another one than in

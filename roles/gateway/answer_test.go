@@ -3,8 +3,6 @@ package gateway
 import (
 	"context"
 	"errors"
-	"maps"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -247,24 +245,6 @@ func TestOnlyHeartbeatsMakeAParticipant(t *testing.T) {
 	}
 	if a, _, err := w.Store.Answer(w.id); err != nil || len(a.Spent) != 1 {
 		t.Errorf("%d patients' budgets are charged (%v), want 1", len(a.Spent), err)
-	}
-}
-
-// TestOwnPatients are those of cluster.yaml and those that a POLICY has given to the
-// gateway; a newcomer has the latter alone.
-func TestOwnPatients(t *testing.T) {
-	c := newWorld(t).ledger.l.Cluster
-	live := *c
-	live.Gateways = append(slices.Clone(c.Gateways), config.Gateway{ID: "gw-9", Server: "s1", Patients: []string{"p-0005"}})
-	live.Gateways[0].Patients = []string{"p-0002", "p-0003"}
-	for id, want := range map[string][]string{"gw-1": {"p-0001", "p-0002", "p-0003"}, "gw-9": {"p-0005"}} {
-		own := ownPatients(Config{ID: id, Cluster: c, Live: func() *config.Cluster { return &live }})
-		if got := slices.Sorted(maps.Values(own)); !slices.Equal(got, want) {
-			t.Errorf("%s has %v, want %v", id, got, want)
-		}
-		if got := own[record.PseudonymOf(c.Name, want[0])]; got != want[0] {
-			t.Errorf("the pseudonym of %s is %q's", want[0], got)
-		}
 	}
 }
 

@@ -3,7 +3,6 @@ package gateway
 import (
 	"errors"
 	"path/filepath"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -32,7 +31,7 @@ func Command() *cobra.Command {
 			}
 			defer n.Close()
 			cfg := n.Config
-			if err := dropPrivileges(cfg.Patches); err != nil {
+			if err := dropPrivileges(cfg.Radio); err != nil {
 				n.Log.Warn("capabilities are kept", "err", err)
 			}
 			g, err := Open(n)
@@ -50,7 +49,7 @@ func Command() *cobra.Command {
 			g.Ready = host.Complete
 			host.Serving()
 			if len(cfg.Patches) == 0 {
-				n.Log.Warn("no heartbeats are collected: patches in node.yaml is empty")
+				n.Log.Warn("no heartbeats are collected: patches in node.yaml is empty", "next", "sudo statnet patch assign PATIENT ADDRESS")
 			}
 			if made := synthetic(cfg.Patches); made > 0 {
 				n.Log.Warn("synthetic patients: their hearts are made up", "patches", made)
@@ -66,10 +65,10 @@ func Command() *cobra.Command {
 	}
 }
 
-// dropPrivileges leaves a gateway no capability that it could use itself. With
-// Bluetooth patches two are handed on to the child, which needs them once.
-func dropPrivileges(patches []config.Patch) error {
-	if slices.ContainsFunc(patches, config.Patch.Radio) {
+// dropPrivileges leaves a gateway no capability that it could use itself. With raw HCI
+// two stay to be handed on to the child, also before the first Bluetooth patch is assigned.
+func dropPrivileges(radio config.Radio) error {
+	if !radio.Kernel() && bluetooth.Held() != nil {
 		return bluetooth.DropPrivileges()
 	}
 	return host.DropCapabilities(nil, nil)

@@ -25,6 +25,9 @@ var errOldStore = errors.New("gateway.db is an old copy: the ledger has a later 
 type accepted struct {
 	at        time.Time           // when they said so; zero: they must be asked again
 	policy    uint64              // leaf of the POLICY that was in force then
+	deletions uint64              // the committer's count then
+	batch     uint64              // leaf of the newest BATCH then
+	handover  time.Time           // until then every BATCH outdates this; see handoverTime
 	last      uint64              // epoch of the newest SAMPLE
 	elsewhere map[string]fsm.Link // by patient: the newest commitment, if it is not in this store
 }
@@ -36,6 +39,10 @@ const (
 	// placeHolds is how soon another machine can have this one's place at the server, and
 	// this one have it again: see wire.Link.Claim.
 	placeHolds = time.Minute
+
+	// handoverTime is how long after a POLICY or a deletion a SAMPLE that was signed before it may
+	// still be accepted and move a patient's chain: that of her former gateway, or of her deleted rows.
+	handoverTime = 15 * time.Minute
 
 	// unknownLeaf stands for the BATCH of a commitment that this store has not: verifiers do not
 	// say which one it was.
@@ -56,19 +63,25 @@ func (c *committer) elsewhere(patient string) fsm.Link { return c.said().elsewhe
 // POLICY, which may have given this gateway a patient, and not longer ago than age. It waits
 // until enough of them answer: while some are away heartbeats are recorded all the same.
 func (c *committer) refresh(ctx context.Context, age time.Duration) error {
-	before, now := c.said(), accepted{elsewhere: map[string]fsm.Link{}}
-	c.g.Ledger.View(func(s *fsm.State) { now.policy = s.Policy().Leaf })
-	if !before.at.IsZero() && before.policy == now.policy && time.Since(before.at) < age {
+	before := c.said()
+	now := accepted{elsewhere: map[string]fsm.Link{}, deletions: c.deletions.Load(), handover: before.handover}
+	c.g.Ledger.View(func(s *fsm.State) { now.policy, now.batch = s.Policy().Leaf, s.LastBatch() })
+	switch {
+	case before.policy != now.policy || before.deletions != now.deletions:
+		now.handover = time.Now().Add(handoverTime)
+	case before.batch != now.batch && before.at.Before(before.handover):
+	case !before.at.IsZero() && time.Since(before.at) < age:
 		return nil
 	}
-	last, newest, err := c.ask(ctx)
+	patients := c.g.patients()
+	last, newest, err := c.ask(ctx, patients)
 	if err != nil {
 		return err
 	}
 	if last > before.last {
 		err = c.sameStore(int64(last))
 	}
-	for i, m := range c.patients {
+	for i, m := range patients {
 		if err == nil {
 			now.elsewhere[m.id], err = c.notHere(m, newest[i], last)
 		}
@@ -85,9 +98,9 @@ func (c *committer) refresh(ctx context.Context, age time.Duration) error {
 }
 
 // ask has verifiers say what they have accepted, however long that takes.
-func (c *committer) ask(ctx context.Context) (last uint64, newest []Committed, err error) {
+func (c *committer) ask(ctx context.Context, members []member) (last uint64, newest []Committed, err error) {
 	var patients [][]byte
-	for _, m := range c.patients {
+	for _, m := range members {
 		patients = append(patients, m.pseudonym[:])
 	}
 	for wait := time.Duration(0); ; {

@@ -52,13 +52,13 @@ func TestAnOldCopyIsRefused(t *testing.T) {
 	w := newCommitWorld(t)
 	w.open(t)
 	c := w.committer
-	if err := c.proveEpoch(t.Context(), firstEpoch, c.patients); err != nil {
+	if err := c.proveEpoch(t.Context(), firstEpoch, w.patients()); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.refresh(t.Context(), anyAge); err != nil {
 		t.Errorf("a store that is ahead of the ledger: %v", err)
 	}
-	w.foreign(c.patients[0], firstEpoch+1)
+	w.foreign(w.patients()[0], firstEpoch+1)
 	w.open(t)
 	if err := w.committer.refresh(t.Context(), anyAge); !errors.Is(err, errOldStore) {
 		t.Errorf("refresh = %v, want %v", err, errOldStore)
@@ -74,7 +74,7 @@ func TestAnotherCopyWasHere(t *testing.T) {
 		c := w.committer
 		w.accept(t, 1)
 		k := w.prove(t)
-		w.foreign(c.patients[0], uint64(k))
+		w.foreign(w.patients()[0], uint64(k))
 		time.Sleep(placeHolds)
 		if done, err := c.post(t.Context(), w.row(t, k)); err != nil || done {
 			t.Fatal(done, err)

@@ -74,8 +74,8 @@ func (c *committer) isIdleAfter(k int64) (bool, error) {
 	if _, waiting, err := c.next(); err != nil || len(waiting) > 0 {
 		return false, err
 	}
-	for _, m := range c.patients {
-		if c.g.collector.State(m.id) != intake.Running || !c.ownsNow(m) || c.givenUp(m.id) != nil {
+	for _, m := range c.g.patients() {
+		if c.g.collector.State(m.id) != intake.Running || c.givenUp(m.id) != nil {
 			continue
 		}
 		com, _, err := c.store.Newest(m.id, k+1)

@@ -15,7 +15,7 @@ type ownCommitments struct{ g *Gateway }
 // made of it. Of a patient whose newest commitment is not here only that one is known, and
 // those behind it: answers take none from before.
 func (o ownCommitments) Newest(p record.Pseudonym, epoch, leaf uint64) fsm.Link {
-	id, ok := o.g.own[p]
+	id, ok := o.g.own.find(p)
 	if !ok {
 		return fsm.Link{}
 	}

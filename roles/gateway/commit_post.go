@@ -81,6 +81,11 @@ func (c *committer) noted(k int64, batch uint64, err error) error {
 // seal puts the proofs on the verifiers and signs the SAMPLE. It is stored before anyone sees
 // it.
 func (c *committer) seal(ctx context.Context, r row) (leaf []byte, err error) {
+	deletions := c.deletions.Load()
+	waiting, err := c.undecided() // before refresh: what is not among these is in the verifiers' answer
+	if err != nil {
+		return nil, err
+	}
 	// Another machine with this gateway's identity may have committed while it had the place
 	// at the server: a second record about one epoch would be evidence.
 	if err := c.refresh(ctx, placeHolds); err != nil {
@@ -88,7 +93,7 @@ func (c *committer) seal(ctx context.Context, r row) (leaf []byte, err error) {
 	}
 	rec := &record.Sample{Epoch: uint64(r.epoch)}
 	c.g.Ledger.View(func(s *fsm.State) { rec.ProofSystem = s.ProofSystem() })
-	for _, m := range c.patients { // sorted by pseudonym, as the record is
+	for _, m := range c.g.patients() { // sorted by pseudonym, as the record is
 		if !slices.Contains(r.Patients, m.id) {
 			continue
 		}
@@ -97,7 +102,7 @@ func (c *committer) seal(ctx context.Context, r row) (leaf []byte, err error) {
 			return nil, err
 		}
 		rec.Patients = append(rec.Patients, record.Commitment{Patient: m.pseudonym, Commitment: com.Value, Proof: blobDigest(com.Proof), ProofSize: uint64(len(com.Proof))})
-		if anew {
+		if anew || com.Previous == 0 && signedBefore(waiting, r.epoch, m.id) {
 			rec.Anew = append(rec.Anew, m.pseudonym)
 		}
 		last, err := c.lastRecorded(m, com)
@@ -124,10 +129,26 @@ func (c *committer) seal(ctx context.Context, r row) (leaf []byte, err error) {
 	if rec.Previous, err = c.previous(r.epoch); err != nil {
 		return nil, err
 	}
+	if err := c.checkUnchanged(ctx, r, deletions); err != nil {
+		return nil, err
+	}
 	if leaf, err = record.Seal(c.g.origin, c.g.Signer, rec); err != nil {
 		return nil, err
 	}
 	return leaf, c.store.SealSample(r.epoch, leaf)
+}
+
+// checkUnchanged is the last step before a SAMPLE is signed, because a signed one that verifiers
+// refuse costs all its patients the epoch. It returns errMoved if rows were deleted meanwhile, or if
+// the newest POLICY takes a patient away: after an outage this copy of the ledger may be behind.
+func (c *committer) checkUnchanged(ctx context.Context, r row, deletions uint64) error {
+	if err := c.g.CatchUp(ctx); err != nil {
+		return err
+	}
+	if c.deletions.Load() != deletions || slices.ContainsFunc(r.Patients, func(id string) bool { return !c.g.isAssigned(id) }) {
+		return errMoved
+	}
+	return nil
 }
 
 // putProofs has verifiers keep the proofs that a SAMPLE names, as far as they can be read.
@@ -162,7 +183,7 @@ func (c *committer) continued(m member, k int64) (com store.Commitment, anew boo
 		return com, false, errMoved
 	}
 	other := int64(c.elsewhere(m.id).Epoch)
-	if err == nil && (!ok || !c.ownsNow(m) || com.Previous != before.Epoch || k <= other || before.Epoch != 0 && before.Epoch <= other) {
+	if err == nil && (!ok || com.Previous != before.Epoch || k <= other || before.Epoch != 0 && before.Epoch <= other) {
 		err = errMoved
 	}
 	return com, other != 0 && com.Previous == 0, err

@@ -59,10 +59,7 @@ func (c *committer) next() (k int64, ids []member, err error) {
 	if err != nil {
 		return 0, nil, err
 	}
-	for _, m := range c.patients {
-		if !c.ownsNow(m) {
-			continue
-		}
+	for _, m := range c.g.patients() {
 		e, ok, err := c.nextOf(m, newest)
 		switch {
 		case store.IsUnreadable(err):
@@ -77,19 +74,6 @@ func (c *committer) next() (k int64, ids []member, err error) {
 		}
 	}
 	return k, ids, nil
-}
-
-// ownsNow reports whether the policy in force gives the patient to this gateway. One
-// entry about somebody else's patient would cost the whole SAMPLE (rule P1).
-func (c *committer) ownsNow(m member) bool {
-	own, _ := c.g.Config.Live().Gateway(c.g.Config.ID)
-	owned := slices.Contains(own.Patients, m.id)
-	if c.moved[m.id] == owned {
-		c.moved[m.id] = !owned
-		c.log.Warn("a POLICY has changed whose patient this is: take the patch out of node.yaml, or put it back, and restart",
-			"patient", hex.EncodeToString(m.pseudonym[:]), "committed", owned)
-	}
-	return owned
 }
 
 // nextOf is the patient's first closed epoch that is not committed, behind the newest SAMPLE:
@@ -147,9 +131,12 @@ func (c *committer) nextRecorded(m member, k, newest int64) (_ int64, ok bool, e
 // complete reports whether no patient can still add to epoch k. A patch that is
 // silent for too long loses it.
 func (c *committer) complete(k int64) (bool, error) {
-	open, err := c.g.unclosed(c.patients, k)
+	open, err := c.g.unclosed(c.g.patients(), k)
 	if err != nil || c.g.Config.Clock.Now().Sub(endOf(k)) <= silentPatchWait {
 		return len(open) == 0, err
+	}
+	if slices.ContainsFunc(open, func(m member) bool { return c.g.collector.Importing(m.id) }) {
+		return false, nil // a history that was added to the running gateway is not silent
 	}
 	for _, m := range open {
 		c.log.Warn("epoch closed without a silent patch", "patient", hex.EncodeToString(m.pseudonym[:]), "epoch", k)
@@ -266,7 +253,7 @@ func (c *committer) untilNextEpoch() (time.Duration, error) {
 	if now.Sub(endOf(k-1)) > lateCloseWait {
 		return next, nil
 	}
-	open, err := c.g.unclosed(c.patients, k-1)
+	open, err := c.g.unclosed(c.g.patients(), k-1)
 	if len(open) > 0 {
 		next = min(next, epochPoll)
 	}

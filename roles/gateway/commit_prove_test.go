@@ -91,7 +91,7 @@ func TestTheAgeOfAnEpoch(t *testing.T) {
 		w := newCommitWorld(t)
 		w.open(t)
 		w.at(firstEpoch, tt.after)
-		if err := w.committer.proveEpoch(t.Context(), firstEpoch, w.committer.patients); err != nil {
+		if err := w.committer.proveEpoch(t.Context(), firstEpoch, w.patients()); err != nil {
 			t.Error(err)
 		}
 		if got := w.rec.proven(); got != tt.want || w.logs.Count(fmt.Sprintf("from_epoch=%d to_epoch=%d", firstEpoch, firstEpoch+2)) != 2-tt.want {
@@ -129,9 +129,12 @@ func TestAPatientWhoseProofFails(t *testing.T) {
 func TestNoProofLeavesForASampleThatIsTakenBack(t *testing.T) {
 	for name, change := range map[string]func(*world){
 		"another gateway has committed to her": func(w *world) {
-			w.ledger.l.Accept("gateway/gw-2", w.ledger.l.SampleOf("gateway/gw-2", firstEpoch, w.committer.patients[1].pseudonym))
+			w.ledger.l.Accept("gateway/gw-2", w.ledger.l.SampleOf("gateway/gw-2", firstEpoch, w.patients()[1].pseudonym))
 		},
-		"a POLICY has taken her away": func(w *world) { w.committer.patients = w.committer.patients[:1] },
+		"a POLICY has taken her away": func(w *world) {
+			w.Config.Live = w.inForce
+			w.ledger.l.Must("operator/op-1", w.ledger.l.Policy(policyOf("p-0001", "p-0002, p-0003, p-0004", "p-0001")))
+		},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newCommitWorld(t)
@@ -155,12 +158,12 @@ func TestTheCommitterEndsWithItsStore(t *testing.T) {
 	w := newCommitWorld(t)
 	w.open(t)
 	c := w.committer
-	if err := c.proveEpoch(t.Context(), firstEpoch, c.patients); err != nil {
+	if err := c.proveEpoch(t.Context(), firstEpoch, w.patients()); err != nil {
 		t.Fatal(err)
 	}
 	first := w.row(t, firstEpoch)
 	w.shut(t)
-	m, ctx := c.patients[0], t.Context()
+	m, ctx := w.patients()[0], t.Context()
 	for name, do := range map[string]func() error{
 		"start":                   func() error { return c.run(ctx) },
 		"go on":                   func() error { _, err := c.step(ctx); return err },

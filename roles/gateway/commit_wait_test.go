@@ -74,7 +74,7 @@ func TestASampleIsTakenBackWhileItsProofsTravel(t *testing.T) {
 				pass(time.Minute)
 				w.expectStatus(t, firstEpoch, "rejected", "accepted", "accepted")
 				for _, s := range w.samples()[1:] {
-					for i, m := range w.committer.patients { // sorted, as the record is
+					for i, m := range w.patients() { // sorted, as the record is
 						if c, ok, err := w.Store.Commitment(m.id, int64(s.Epoch)); err != nil || !ok || !bytes.Equal(c.Value, s.Patients[i].Commitment) {
 							t.Errorf("SAMPLE of epoch +%d names another commitment than the store (%t, %v)", s.Epoch-firstEpoch, ok, err)
 						}
@@ -125,7 +125,7 @@ func TestEpochsBeforeOneInProgress(t *testing.T) {
 	w.open(t)
 	c := w.committer
 	for _, k := range []int64{firstEpoch, firstEpoch + 1} {
-		if err := c.proveEpoch(t.Context(), k, c.patients); err != nil {
+		if err := c.proveEpoch(t.Context(), k, w.patients()); err != nil {
 			t.Fatal(err)
 		}
 	}

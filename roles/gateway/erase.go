@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
@@ -99,16 +98,6 @@ func (c *committer) discardUnsaved() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.rewind = true
-}
-
-// forgetPatient drops what the committer remembers of an erased patient. The verifiers are asked
-// again, because her newest commitment can no longer be opened here.
-func (c *committer) forgetPatient(id string) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	delete(c.lost, id)
-	delete(c.sampled, id)
-	c.ledger.at = time.Time{}
 }
 
 // erasedHere reports whether this gateway signed a commitment that its store can no longer open: the

@@ -128,7 +128,7 @@ func TestNewRefuses(t *testing.T) {
 		want   string
 	}{
 		"a gateway that is not in the cluster": {func(c *Config) { c.ID = "gw-9" }, "not in the roster"},
-		"a patient of another gateway":         {patches("p-0003"), "patch a: source: its patient is not listed"},
+		"a patient of another gateway":         {patches("p-0003"), ""}, // its patch waits
 		"two patches on one patient":           {patches("p-0001", "p-0001"), "patch b"},
 		"more patients than a SAMPLE holds":    {many(record.MaxSamples + 1), "201 patients, one SAMPLE holds at most 200"},
 		"as many as it holds":                  {many(record.MaxSamples), ""},
@@ -156,7 +156,7 @@ func withPatients(c *config.Cluster, n int) *config.Cluster {
 func TestReadyWhenTheLinkIsUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		w.collector = fakeCollector{collector: w.collector, states: map[string]intake.State{"p-0001": intake.Ended, "p-0002": intake.Failed}}
+		w.collector = fakeCollector{collector: w.collector, status: intake.Status{Patches: []intake.PatchStatus{{State: intake.Ended}, {State: intake.Failed}, {State: intake.Waiting}}}}
 		w.link.down.Store(true)
 		ready := 0
 		w.Ready = func() { ready++ }
@@ -171,7 +171,7 @@ func TestReadyWhenTheLinkIsUp(t *testing.T) {
 			t.Errorf("said %d times that it is ready, want once", ready)
 		}
 		for want := range 3 {
-			if got := w.logs.Count("running=0 ended=1 failed=1"); got != want {
+			if got := w.logs.Count("running=0 ended=1 failed=1 waiting=1"); got != want {
 				t.Errorf("%d lines about its health after %d times five minutes", got, want)
 			}
 			pass(5 * time.Minute)
@@ -207,10 +207,10 @@ func TestOpen(t *testing.T) {
 		t.Fatal(err)
 	}
 	patches := n.Config.Patches
-	n.Config.Patches = []config.Patch{{ID: "a", Patient: "p-9999", Source: config.Source{Kind: config.SourceSynth, RateHz: 250, Live: true}}}
+	n.Config.Patches = []config.Patch{{ID: "a", Patient: "p-9999", Source: config.Source{Kind: "usb"}}}
 	for range 2 { // the first one's files are free again
-		if _, err := Open(n); err == nil || !strings.Contains(err.Error(), "patch a: source: its patient is not listed") {
-			t.Errorf("with a stranger's patch: %v", err)
+		if _, err := Open(n); err == nil || !strings.Contains(err.Error(), "patch a: source: kind") {
+			t.Errorf("with a patch of no known kind: %v", err)
 		}
 	}
 	n.Config.Patches = patches

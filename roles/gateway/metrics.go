@@ -13,7 +13,7 @@ func (g *Gateway) metrics() []metrics.Sample {
 	var size, committed uint64
 	g.Ledger.View(func(l *fsm.State) {
 		size = l.Size()
-		for ps := range g.own {
+		for _, ps := range g.own.pseudonyms() {
 			committed = max(committed, l.Head(ps).Epoch)
 		}
 	})

@@ -72,7 +72,7 @@ func Open(n *node.Node) (g *Gateway, err error) {
 	if err != nil {
 		return nil, err
 	}
-	g.close, g.controlDir = release, n.Config.DataDir
+	g.close, g.node, n.OnReload = release, n, g.preparePatches
 	return g, nil
 }
 

@@ -42,6 +42,10 @@ type PatchState struct {
 	Encrypted *bool `json:"encrypted,omitempty"`
 }
 
+// Waits reports whether the patch records nothing because the policy does not give its patient to
+// the gateway.
+func (s PatchState) Waits() bool { return strings.HasPrefix(s.State, string(intake.Waiting)) }
+
 // tellPatches seals a report for each reader, now, every minute and after a change.
 func (g *Gateway) tellPatches(ctx context.Context) error {
 	tick := time.NewTicker(patchesLooked)
@@ -141,12 +145,14 @@ func (g *Gateway) sealPatches(all []PatchState, now time.Time) (map[string][]byt
 }
 
 func (g *Gateway) patchStates() (out []PatchState) {
-	own, _ := g.Config.Live().Gateway(g.Config.ID)
+	ids := slices.Clone(g.assignedIDs())
 	patches := map[string]intake.PatchStatus{}
 	for _, p := range g.collector.Status().Patches {
-		patches[p.Patient] = p
+		if patches[p.Patient] = p; !slices.Contains(ids, p.Patient) {
+			ids = append(ids, p.Patient)
+		}
 	}
-	for _, id := range own.Patients {
+	for _, id := range ids {
 		s := PatchState{Patient: id, State: "no patch"}
 		if p, ok := patches[id]; ok {
 			s.Patch, s.State = p.ID, p.Summary()
@@ -156,9 +162,9 @@ func (g *Gateway) patchStates() (out []PatchState) {
 			if p.Link != nil && p.Link.Up && !p.Link.Idle { // an idle patch's link may be up because of an event
 				s.Encrypted = &p.Link.Encrypted
 			}
-			s.MadeUp = slices.ContainsFunc(g.Config.Patches, func(c config.Patch) bool { return c.ID == p.ID && c.Source.Kind == config.SourceSynth })
+			s.MadeUp = p.Synthetic
 		}
-		if why := g.committer.givenUp(id); why != nil {
+		if why := g.committer.givenUp(id); why != nil && !s.Waits() {
 			s.State = LeftOut + why.Error()
 		}
 		if b, ok, err := g.Store.LastBeat(id); err == nil && ok {

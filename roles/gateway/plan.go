@@ -120,9 +120,10 @@ func (g *Gateway) plan(registered *fsm.Query) (*plan, error) {
 		return nil, &declined{record.DeclinedPolicy, err}
 	}
 	held, _ := registered.Held(g.path)
+	g.patients() // the POLICY that admitted one may be a moment old
 	var members []member
 	for _, ps := range allowed.Patients { // sorted, so the parts are
-		if id, ok := g.own[ps]; ok && slices.Contains(held, ps) && len(q.Spans(ps)) > 0 {
+		if id, ok := g.own.find(ps); ok && slices.Contains(held, ps) && len(q.Spans(ps)) > 0 {
 			members = append(members, member{id, ps})
 		}
 	}

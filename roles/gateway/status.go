@@ -35,7 +35,7 @@ func (g *Gateway) reportStatus(ctx context.Context) error {
 	if g.Ready != nil {
 		g.Ready()
 	}
-	g.Config.Log.Info("ready", "gateway", g.Config.ID, "patches", len(g.Config.Patches))
+	g.Config.Log.Info("ready", "gateway", g.Config.ID, "patches", len(g.collector.Status().Patches))
 	tick := time.NewTicker(statusEvery)
 	defer tick.Stop()
 	for {
@@ -50,12 +50,11 @@ func (g *Gateway) reportStatus(ctx context.Context) error {
 
 func (g *Gateway) logStatus() {
 	states := map[intake.State]int{}
-	own, _ := g.Config.Live().Gateway(g.Config.ID)
-	for _, id := range own.Patients {
-		states[g.collector.State(id)]++
+	for _, p := range g.collector.Status().Patches {
+		states[p.State]++
 	}
 	var size uint64
 	g.Ledger.View(func(s *fsm.State) { size = s.Size() })
 	g.Config.Log.Info("status", "link_up", g.Link.Attached(), "ledger_size", size,
-		"running", states[intake.Running], "ended", states[intake.Ended], "failed", states[intake.Failed])
+		"running", states[intake.Running], "ended", states[intake.Ended], "failed", states[intake.Failed], "waiting", states[intake.Waiting])
 }

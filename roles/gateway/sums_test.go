@@ -91,7 +91,7 @@ func TestAnAnswerHoldsWhatTheQuestionTakes(t *testing.T) {
 			for i, p := range patients {
 				var all stat.Totals
 				for _, e := range tt.epochs[i] {
-					sums, err := w.Store.Window(w.own[p], firstEpoch+e[0], firstEpoch+e[1])
+					sums, err := w.Store.Window(w.own.ids[p], firstEpoch+e[0], firstEpoch+e[1])
 					if err != nil {
 						t.Fatal(err)
 					}

@@ -106,6 +106,8 @@ var layers = []struct {
 	{"commands/doctor", append([]string{"commands/status", "roles/..."}, below...)},
 	// What has enrolled is put in its place as by install.
 	{"commands/issuer", append([]string{"commands/setup", "roles/..."}, below...)},
+	// Assigning a first Bluetooth patch unblocks the adapter, as the service does at its start.
+	{"commands/patch", append([]string{"commands/setup", "roles/..."}, below...)},
 	{"commands/...", append([]string{"roles/..."}, below...)},
 	{".", []string{"commands", "internal/cli"}},
 	{"deploy/notices", nil},

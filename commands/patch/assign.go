@@ -1,0 +1,185 @@
+package patch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"io/fs"
+	"os"
+	"slices"
+	"time"
+
+	"statnet/config"
+	"statnet/ecg/ble"
+	"statnet/internal/cli"
+	"statnet/internal/nodeconfig"
+	"statnet/roles/gateway"
+	"statnet/roles/gateway/control"
+)
+
+// assignment is one run of `patch assign`.
+//
+//	check ─▶ pair or scan ─▶ node.yaml, checked again under its lock ─▶ the gateway reloads ─▶ state
+type assignment struct {
+	settings
+	radio radio
+
+	patient string
+	address ble.Address
+	limit   time.Duration // of the pairing
+
+	profile, addressType                     string // "" to find out
+	unencrypted, legacy, reassign, synthetic bool
+
+	states []gateway.PatchState // before the change; nil if the gateway is stopped
+}
+
+func (a *assignment) run(ctx context.Context) (out Assigned, err error) {
+	stored, err := a.inspectGateway(ctx)
+	if err != nil {
+		return out, explainEdit(a.node, err)
+	}
+	if err := a.check(stored); err != nil {
+		return out, err
+	}
+	entry := a.syntheticEntry()
+	if !a.synthetic {
+		if entry, err = a.findDevice(ctx); err != nil {
+			return out, err
+		}
+	}
+	out = Assigned{Schema: "statnet.patch-assign.v1", Patient: a.patient, Gateway: a.node.ID, DeletesSynthetic: !a.synthetic && stored == gateway.SyntheticRecordings}
+	out.Changed, err = nodeconfig.EditPatches(a.node.File, func(patches []config.Patch) ([]config.Patch, error) {
+		return a.place(patches, entry, &out)
+	})
+	if err != nil {
+		return out, explainEdit(a.node, err)
+	}
+	return out, out.awaitState(ctx, a.node)
+}
+
+// inspectGateway reads the states of the patches, and returns what is stored of the patient. Only a
+// synthetic source needs to be sure of that, so only it opens the store of a stopped gateway.
+func (a *assignment) inspectGateway(ctx context.Context) (stored gateway.Recordings, err error) {
+	a.states, err = gateway.ReadPatches(ctx, a.node.DataDir)
+	stopped := errors.Is(err, control.ErrNotRunning)
+	if err != nil && !stopped {
+		return stored, err
+	}
+	if stopped && !a.synthetic {
+		if slices.ContainsFunc(a.node.Patches, func(p config.Patch) bool { return p.Patient == a.patient && p.Source.Kind == config.SourceSynth }) {
+			stored = gateway.SyntheticRecordings
+		}
+		return stored, nil
+	}
+	if stored, err = gateway.ReadRecordings(ctx, a.node.DataDir, a.patient); err != nil && a.synthetic {
+		return stored, fmt.Errorf("look at the recordings of %s: %w", a.patient, err)
+	}
+	return stored, nil
+}
+
+// check refuses what is known to fail before the radio is used, so that no needless bond is made.
+func (a *assignment) check(stored gateway.Recordings) error {
+	entry := a.syntheticEntry()
+	if a.synthetic && stored == gateway.RealRecordings {
+		return a.refuseSynthetic("this gateway has real recordings of her, which a synthetic source would delete")
+	}
+	if !a.synthetic { // type and profile are not known yet
+		entry = config.Patch{Patient: a.patient, Address: a.address.String(), AddressType: "public", Profile: a.profiles[0].ID}
+	}
+	text, err := os.ReadFile(a.node.File)
+	if err != nil {
+		return explainEdit(a.node, err)
+	}
+	n, err := config.ParseNode(a.node.File, text)
+	if err == nil {
+		n.Patches, err = a.place(n.Patches, entry, new(Assigned))
+	}
+	if err == nil {
+		_, err = config.WithPatches(a.node.File, text, n.Patches)
+	}
+	return explainEdit(a.node, err)
+}
+
+// syntheticEntry is a live source whose heart depends on the patient's id.
+func (a *assignment) syntheticEntry() config.Patch {
+	seed := fnv.New32a()
+	_, _ = seed.Write([]byte(a.patient))
+	return config.Patch{Patient: a.patient, Source: config.Source{Kind: config.SourceSynth, Live: true, Seed: uint64(seed.Sum32())}}
+}
+
+func (a *assignment) refuseSynthetic(cause string) error {
+	return &cli.Error{Code: cli.Refused, What: "assign a synthetic source to " + a.patient, Cause: cause, Next: "use another patient id for the trial"}
+}
+
+// place returns the patches with entry as the patient's only one, and notes in out what that changes.
+func (a *assignment) place(patches []config.Patch, entry config.Patch, out *Assigned) ([]config.Patch, error) {
+	entry.ID = unusedID(patches)
+	if i := indexOfAddress(patches, entry.Address); i >= 0 && patches[i].Patient != a.patient {
+		if err := a.checkRelease(patches[i]); err != nil {
+			return nil, err
+		}
+		out.TakenFrom = patches[i].Patient
+		patches = slices.Delete(patches, i, i+1)
+	}
+	i := slices.IndexFunc(patches, func(p config.Patch) bool { return p.Patient == a.patient })
+	if i < 0 {
+		out.describe(entry)
+		return append(patches, entry), nil
+	}
+	switch old := patches[i]; {
+	case a.synthetic && old.Source.Kind != config.SourceSynth:
+		return nil, a.refuseSynthetic("she has the real source " + old.ID + ", whose recordings a synthetic one would delete")
+	case a.synthetic && old.Source.Live:
+		entry = old
+	case indexOfAddress(patches, entry.Address) == i:
+		entry.Address = old.Address // as it is spelt
+	default:
+		out.Replaced = old.Address
+	}
+	entry.ID = patches[i].ID
+	patches[i] = entry
+	out.describe(entry)
+	return patches, nil
+}
+
+// checkRelease refuses to take a device from another patient, unless the operator says that she no
+// longer wears it or the running gateway says that she is not its patient.
+func (a *assignment) checkRelease(hers config.Patch) error {
+	if a.reassign || slices.ContainsFunc(a.states, func(s gateway.PatchState) bool { return s.Patient == hers.Patient && s.Waits() }) {
+		return nil
+	}
+	return &cli.Error{Code: cli.Refused, What: "assign " + hers.Address + " to " + a.patient + ": " + hers.Patient + " has this patch",
+		Cause: "while " + hers.Patient + " wears it, her heartbeats would be stored as those of " + a.patient,
+		Next:  "check the address with sudo statnet patch scan; if " + a.patient + " wears this patch now, repeat the command with --reassign"}
+}
+
+// indexOfAddress finds the patch with an address, however that is spelt. No patch has "".
+func indexOfAddress(patches []config.Patch, address string) int {
+	want, err := ble.ParseAddress(address)
+	return slices.IndexFunc(patches, func(p config.Patch) bool {
+		own, unreadable := ble.ParseAddress(p.Address)
+		return err == nil && unreadable == nil && own == want
+	})
+}
+
+// unusedID returns patch-N. Logs and metrics show the id, so it says nothing about the patient.
+func unusedID(patches []config.Patch) string {
+	for n := len(patches) + 1; ; n++ {
+		id := fmt.Sprintf("patch-%d", n)
+		if !slices.ContainsFunc(patches, func(p config.Patch) bool { return p.ID == id }) {
+			return id
+		}
+	}
+}
+
+func explainEdit(n *config.Node, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, fs.ErrPermission):
+		return &cli.Error{Code: cli.Usage, What: "change the patches of " + n.ID, Cause: err.Error(), Next: "the same command with sudo", Err: err}
+	}
+	return nodeconfig.Explain("change the patches of "+n.ID, n.File, err)
+}

@@ -1,0 +1,104 @@
+package patch
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/config"
+	"statnet/ecg/ble"
+	"statnet/ecg/ble/bluez"
+	"statnet/internal/cli"
+	"statnet/roles/gateway"
+)
+
+// assignScan is how long `patch assign` listens for a patch that it does not pair.
+const assignScan = 10 * time.Second
+
+// findDevice returns the entry of the Bluetooth patch, without an id. A device that node.yaml already
+// has may be connected to the gateway and not advertise, so its entry is used.
+func (a *assignment) findDevice(ctx context.Context) (entry config.Patch, err error) {
+	entry = config.Patch{Address: a.address.String()}
+	if i := indexOfAddress(a.node.Patches, entry.Address); i >= 0 {
+		entry = a.node.Patches[i]
+	}
+	entry.ID, entry.Patient = "", a.patient
+	entry.Profile, entry.AddressType = cmp.Or(a.profile, entry.Profile), cmp.Or(a.addressType, entry.AddressType)
+	if err := a.unblock(entry); err != nil {
+		return entry, explainEdit(a.node, err)
+	}
+	switch {
+	case a.unencrypted:
+		entry.Paired, entry.LegacyPairing = false, false
+		entry, err = a.scanDevice(ctx, entry)
+	case !entry.Paired:
+		entry, err = a.pairDevice(ctx, entry)
+	}
+	if err == nil && entry.Profile == "" {
+		err = a.needProfile("no profile recognises its name or its services")
+	}
+	return entry, err
+}
+
+// unblock lifts the adapter's rfkill block, as the service does when it starts with a Bluetooth patch.
+func (a *assignment) unblock(entry config.Patch) error {
+	n := *a.node
+	n.Patches = []config.Patch{entry}
+	return a.radio.unblock(&n)
+}
+
+func (a *assignment) needProfile(cause string) error {
+	return &cli.Error{Code: cli.Usage, What: "assign " + a.address.String() + ": its profile is not known", Cause: cause,
+		Next: "repeat the command with --profile; statnet patch list names the profiles"}
+}
+
+func (a *assignment) pairDevice(ctx context.Context, entry config.Patch) (config.Patch, error) {
+	p, err := a.radio.pairPatch(ctx, a.settings, a.address, a.limit, a.legacy)
+	if failure, ok := errors.AsType[*cli.Error](err); ok {
+		failure.Next = strings.ReplaceAll(failure.Next, "patch pair ", "patch assign "+a.patient+" ")
+		if entry.AddressType != "" {
+			failure.Next = "a patch that the gateway is connected to cannot be paired: sudo statnet patch remove PATIENT first; or " + failure.Next
+		}
+	}
+	entry.Address, entry.AddressType, entry.Profile = p.Address, p.Type, cmp.Or(entry.Profile, p.Profile)
+	entry.Paired, entry.LegacyPairing = true, p.Pairing == bluez.Legacy
+	return entry, err
+}
+
+// scanDevice fills in the profile and the type of the address, as far as they are missing. Raw HCI
+// scans only for the profile, because it takes the whole adapter.
+func (a *assignment) scanDevice(ctx context.Context, entry config.Patch) (config.Patch, error) {
+	mayBeRandom, kernel := a.address.CheckRandom() == nil, a.node.Radio.Kernel()
+	if entry.Profile != "" && (entry.AddressType != "" || !mayBeRandom || !kernel) {
+		entry.AddressType = cmp.Or(entry.AddressType, addressType(mayBeRandom))
+		return entry, nil
+	}
+	if !kernel && a.gatewayUsesRadio() {
+		return entry, a.needProfile("with raw HCI the running gateway has the adapter to itself, so the patch cannot be scanned")
+	}
+	stack := a.radio.selectStack(ctx, a.settings)
+	defer stack.close()
+	devices, err := Scan(ctx, a.radio.run(stack.order(ble.ModeScan)), assignScan, a.profiles)
+	if err != nil {
+		return entry, explain("patch assign", err)
+	}
+	i := slices.IndexFunc(devices, func(d Device) bool { return d.Address == a.address.String() })
+	if i < 0 {
+		return entry, &cli.Error{Code: cli.Unavailable, What: "assign " + a.address.String() + ": it is not in range", Cause: "most patches advertise only while they are worn",
+			Next: "put the patch on and try again, or give --profile and --address-type"}
+	}
+	if d := devices[i]; len(d.Profiles) > 0 {
+		entry.Profile = cmp.Or(entry.Profile, d.Profiles[0])
+	}
+	entry.AddressType = cmp.Or(entry.AddressType, devices[i].Type)
+	return entry, nil
+}
+
+func (a *assignment) gatewayUsesRadio() bool {
+	return slices.ContainsFunc(a.node.Patches, func(p config.Patch) bool {
+		return p.Radio() && slices.ContainsFunc(a.states, func(s gateway.PatchState) bool { return s.Patch == p.ID && !s.Waits() })
+	})
+}

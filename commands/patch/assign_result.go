@@ -1,0 +1,136 @@
+package patch
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/clock"
+	"statnet/internal/nodeconfig"
+	"statnet/roles/gateway"
+	"statnet/roles/gateway/control"
+)
+
+// How long `patch assign` waits for a link, and how often it looks.
+const (
+	linkWait = 20 * time.Second
+	linkPoll = 250 * time.Millisecond
+)
+
+// stateStopped is the state of a patch while no gateway runs.
+const stateStopped = "stopped: the gateway takes node.yaml over when it starts"
+
+// Assigned is the result of `patch assign`.
+type Assigned struct {
+	Schema    string `json:"schema"`
+	Patient   string `json:"patient"`
+	Gateway   string `json:"gateway"`
+	Patch     string `json:"patch"`
+	Address   string `json:"address,omitempty"`
+	Type      string `json:"address_type,omitempty"`
+	Profile   string `json:"profile,omitempty"`
+	Paired    bool   `json:"paired"`
+	Legacy    bool   `json:"legacy_pairing,omitempty"`
+	Synthetic bool   `json:"synthetic,omitempty"`
+
+	Changed          bool   `json:"changed"`              // node.yaml
+	Replaced         string `json:"replaced,omitempty"`   // the address that the patient had
+	TakenFrom        string `json:"taken_from,omitempty"` // the patient who had the address
+	DeletesSynthetic bool   `json:"deletes_synthetic_data,omitempty"`
+	State            string `json:"state"` // as in status --patches, or stateStopped
+}
+
+func (r *Assigned) describe(p config.Patch) {
+	r.Patch, r.Address, r.Type, r.Profile = p.ID, p.Address, p.AddressType, p.Profile
+	r.Paired, r.Legacy, r.Synthetic = p.Paired, p.LegacyPairing, !p.Radio()
+}
+
+// awaitState has the gateway take node.yaml over, and waits a while for a link that is down.
+func (r *Assigned) awaitState(ctx context.Context, n *config.Node) error {
+	states, running, err := reloadGateway(ctx, n)
+	r.State = stateStopped
+	for waited := time.Duration(0); running && err == nil; waited += linkPoll {
+		i := slices.IndexFunc(states, func(s gateway.PatchState) bool { return s.Patient == r.Patient && s.Patch == r.Patch })
+		if i < 0 {
+			return &cli.Error{Code: cli.Unavailable, What: "the gateway does not have " + r.Patch + " of " + n.File,
+				Cause: "it runs from another node.yaml, or another command has changed the entry", Next: "systemctl status statnet-gateway"}
+		}
+		if r.State = states[i].State; !strings.HasPrefix(r.State, "down: ") || waited >= linkWait {
+			break
+		}
+		if !clock.Sleep(ctx, linkPoll) {
+			return ctx.Err()
+		}
+		states, err = gateway.ReadPatches(ctx, n.DataDir)
+	}
+	return err
+}
+
+func reloadGateway(ctx context.Context, n *config.Node) (states []gateway.PatchState, running bool, err error) {
+	states, err = gateway.ReloadPatches(ctx, n.DataDir)
+	if errors.Is(err, control.ErrNotRunning) {
+		return nil, false, nil
+	}
+	if err != nil {
+		err = &cli.Error{Code: cli.Unavailable, What: n.File + " is written, but the running gateway has not taken it over", Cause: err.Error(),
+			Next: "correct the cause and repeat the command, or sudo systemctl restart statnet-gateway", Err: err}
+	}
+	return states, true, err
+}
+
+func (r *Assigned) rows() cli.Rows {
+	rows := cli.Rows{Head: []string{"PATIENT", "PATCH", "SOURCE", "LINK", "STATE"}}
+	source, link := r.Address+", "+r.Profile, "not encrypted"
+	switch {
+	case r.Synthetic:
+		source, link = "synthetic", "-"
+	case r.Legacy:
+		link = "encrypted, legacy pairing"
+	case r.Paired:
+		link = "encrypted"
+	}
+	rows.Add(r.Patient, r.Patch, source, link, r.State)
+	note := func(applies bool, text string) {
+		if applies {
+			rows.Notes = append(rows.Notes, text)
+		}
+	}
+	note(!r.Changed, "nothing to do: node.yaml has this entry already")
+	note(r.Replaced != "", r.Replaced+" is no longer used; the recording of "+r.Patient+" continues with the new patch")
+	note(r.TakenFrom != "", r.TakenFrom+" had this patch and has none now")
+	note(r.DeletesSynthetic, "the synthetic data of "+r.Patient+" is deleted when this patch starts")
+	note(gateway.PatchState{State: r.State}.Waits(), "it starts by itself after statnet patient admit "+r.Patient+" --gateway "+r.Gateway+" (or patient move) on the operator's machine")
+	note(strings.HasPrefix(r.State, "down: "), "the gateway keeps trying to connect; sudo statnet doctor shows the state")
+	return rows
+}
+
+// Removed is the result of `patch remove`.
+type Removed struct {
+	Schema  string `json:"schema"`
+	Patient string `json:"patient"`
+	Changed bool   `json:"changed"`         // node.yaml
+	Running bool   `json:"gateway_running"` // and has taken it over
+}
+
+func removePatch(ctx context.Context, n *config.Node, patient string) (r Removed, err error) {
+	r = Removed{Schema: "statnet.patch-remove.v1", Patient: patient}
+	if r.Changed, err = nodeconfig.RemovePatches(n.File, patient); err != nil {
+		return r, explainEdit(n, err)
+	}
+	_, r.Running, err = reloadGateway(ctx, n)
+	return r, err
+}
+
+func (r Removed) rows() cli.Rows {
+	rows := cli.Rows{Head: []string{"PATIENT", "PATCH"}}
+	if r.Changed {
+		rows.Add(r.Patient, "removed from node.yaml; her recordings stay")
+	} else {
+		rows.Add(r.Patient, "nothing to do: she has none on this gateway")
+	}
+	return rows
+}

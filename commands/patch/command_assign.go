@@ -1,0 +1,119 @@
+package patch
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"statnet/config"
+	"statnet/ecg/ble"
+	"statnet/internal/cli"
+	"statnet/internal/nodeconfig"
+	"statnet/roles/gateway/intake/bluetooth"
+)
+
+const assignHelp = "statnet patch assign --help"
+
+func assignCommand(r radio) *cobra.Command {
+	var a assignment
+	cmd := &cobra.Command{
+		Use: "assign PATIENT (ADDRESS | --synthetic)", Short: "Give a patient a patch, or swap it, while the others are recorded", Args: cobra.RangeArgs(1, 2),
+		Long: "Writes the patient's entry in this gateway's node.yaml, has the running gateway take it over, and prints the patch's state. " +
+			"With radio.stack: kernel it pairs as patch pair does, or keeps an existing bond, and the link is encrypted. " +
+			"A new address replaces the patient's patch and continues her recording. The patch waits until the policy gives the patient to this gateway. " +
+			"A real patch deletes the patient's synthetic data. The command needs root.",
+		Example: "  sudo statnet patch assign p-0010 c0:11:22:33:44:55",
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if a.settings, err = loadGateway(cmd.Flags()); err != nil {
+				return err
+			}
+			if a.limit, err = length(cmd.Flags()); err != nil {
+				return err
+			}
+			if err := a.readArguments(args); err != nil {
+				return err
+			}
+			a.radio = r
+			result, err := a.run(cmd.Context())
+			if err != nil {
+				return err
+			}
+			return cli.Print(cmd.OutOrStdout(), a.output, result, result.rows())
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&a.profile, "profile", "", "what kind of patch it is; patch list names them (default: the best that recognises it)")
+	f.StringVar(&a.addressType, "address-type", "", "public or random, for --unencrypted (default: as the patch advertises)")
+	f.BoolVar(&a.unencrypted, "unencrypted", false, "do not pair: anybody in radio range can read the signal and imitate the patch")
+	f.BoolVar(&a.legacy, "legacy", false, "accept legacy pairing, whose key an eavesdropper on the pairing can compute")
+	f.BoolVar(&a.reassign, "reassign", false, "take the patch from the patient who has it in node.yaml; she must no longer wear it")
+	f.BoolVar(&a.synthetic, "synthetic", false, "record a synthetic ECG in place of a patch, for a trial")
+	f.Duration("time", time.Minute, "how long to try to pair, 1s to 10m")
+	return cmd
+}
+
+func removeCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "remove PATIENT", Short: "Stop recording a patient and take her patch out of node.yaml",
+		Args: cli.Exactly[*cobra.Command](1, "PATIENT", "sudo statnet patch remove p-0010"),
+		Long: "Removes the patient's entry from this gateway's node.yaml and has the running gateway take that over. Her recordings and the patch's bond stay. The command needs root.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			s, err := loadGateway(cmd.Flags())
+			if err != nil {
+				return err
+			}
+			result, err := removePatch(cmd.Context(), s.node, args[0])
+			if err != nil {
+				return err
+			}
+			return cli.Print(cmd.OutOrStdout(), s.output, result, result.rows())
+		},
+	}
+}
+
+// loadGateway returns the settings of the gateway whose node.yaml is named, or is this machine's.
+func loadGateway(f *pflag.FlagSet) (settings, error) {
+	loaded, err := nodeconfig.Load(f, config.RoleGateway)
+	if err != nil {
+		return settings{}, err
+	}
+	n := loaded.Node
+	s := settings{node: n, output: loaded.Globals.Output, adapter: n.Radio.AdapterNumber(), stack: config.StackHCI}
+	if n.Radio.Kernel() {
+		s.stack = config.StackKernel
+	}
+	if s.profiles, err = bluetooth.Profiles(n.Radio.Profiles); err != nil {
+		return s, nodeconfig.Explain("read profiles", n.File, err)
+	}
+	return s, nil
+}
+
+// readArguments takes PATIENT and ADDRESS, and checks the flags against them.
+func (a *assignment) readArguments(args []string) (err error) {
+	a.patient = args[0]
+	_, known := bluetooth.Find(a.profiles, a.profile)
+	switch {
+	case a.synthetic && (len(args) > 1 || a.profile != "" || a.addressType != "" || a.unencrypted || a.legacy || a.reassign):
+		return cli.Usagef(assignHelp, "--synthetic: takes neither ADDRESS nor a flag for Bluetooth, e.g. statnet patch assign p-0010 --synthetic")
+	case a.synthetic:
+		return nil
+	case len(args) < 2:
+		return cli.Usagef("sudo statnet patch scan", "ADDRESS: required, e.g. statnet patch assign p-0010 c0:11:22:33:44:55")
+	case a.profile != "" && !known:
+		return cli.Usagef("statnet patch list", "--profile %s: must be one of %s", a.profile, bluetooth.Names(a.profiles))
+	case a.addressType != "" && a.addressType != "public" && a.addressType != "random":
+		return cli.Usagef(assignHelp, "--address-type %s: must be public or random, e.g. random", a.addressType)
+	case a.unencrypted && a.legacy:
+		return cli.Usagef(assignHelp, "--legacy: is a way to pair, and --unencrypted does not pair")
+	case !a.unencrypted && !a.node.Radio.Kernel():
+		return &cli.Error{Code: cli.Usage, What: "assign a patch to " + a.patient + ": its link would not be encrypted", Cause: "this gateway uses raw HCI, which cannot pair",
+			Next: "move the gateway to radio.stack: kernel, or repeat the command with --unencrypted"}
+	case !a.unencrypted && a.addressType != "":
+		return cli.Usagef(assignHelp, "--address-type: needs --unencrypted; the bond of a paired patch has the type")
+	}
+	if a.address, err = ble.ParseAddress(args[1]); err != nil {
+		return cli.Usagef("sudo statnet patch scan", "%v", err)
+	}
+	return nil
+}

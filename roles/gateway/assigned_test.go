@@ -1,0 +1,191 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/crypto/zk"
+	"statnet/roles/gateway/intake"
+)
+
+// The policies of these tests. p-0009 is the newcomer.
+var (
+	newcomerAbsent    = policyOf("p-0001, p-0002", "p-0003, p-0004", "p-0001, p-0002, p-0003, p-0004")
+	newcomerHere      = policyOf("p-0001, p-0002, p-0009", "p-0003, p-0004", "p-0001, p-0002, p-0003, p-0004, p-0009")
+	newcomerElsewhere = policyOf("p-0001, p-0002", "p-0003, p-0004, p-0009", "p-0001, p-0002, p-0003, p-0004, p-0009")
+)
+
+func (w *world) enact(policy string) {
+	w.ledger.change(func() { w.ledger.l.Must("operator/op-1", w.ledger.l.Policy(policy)) })
+}
+
+// chainChecker does what the test ledger leaves out: it holds each proof to the commitment that
+// verifiers would check it against.
+type chainChecker struct {
+	*world
+	from map[[32]byte][32]byte // by commitment: the one that its proof starts from
+}
+
+func checkChains(w *world) chainChecker {
+	c := chainChecker{w, map[[32]byte][32]byte{}}
+	w.rec.onEpoch = func(st zk.EpochStatement) error { c.from[st.ComNew] = st.ComOld; return nil }
+	return c
+}
+
+// commitValid has the next epoch of these patients committed, and wants every proof to be valid.
+func (c chainChecker) commitValid(t *testing.T, k int64, patients ...string) {
+	t.Helper()
+	c.beatIn(t, k, patients...)
+	tips := map[record.Pseudonym]fsm.Link{}
+	for _, m := range c.patients() {
+		tips[m.pseudonym] = c.ledger.tip(m.pseudonym)
+	}
+	before := len(c.samples())
+	for range 2 { // the first attempt may be taken back before it is signed
+		if len(c.samples()) == before {
+			c.commit(t)
+		}
+	}
+	s := c.expectSamples(t, before+1, "after a change")[before]
+	if s.Epoch != uint64(k) || len(s.Patients) != len(patients) {
+		t.Fatalf("a SAMPLE of epoch %+d with %d patients, want %v", int64(s.Epoch)-k, len(s.Patients), patients)
+	}
+	for _, x := range s.Patients {
+		tip, from := tips[x.Patient], c.from[[32]byte(x.Commitment)]
+		begins := tip.Epoch == 0 || s.BeginsAnew(x.Patient)
+		if begins != (from == zk.GenesisCommitment()) || !begins && tip.Commitment != (record.Hash{}) && from != tip.Commitment {
+			t.Fatalf("epoch %d: the proof of %x does not start where verifiers expect, so the whole SAMPLE is invalid", k-firstEpoch, x.Patient)
+		}
+	}
+}
+
+// expectValidAnswer wants an answer that verifiers take, about so many patients.
+func (w *world) expectValidAnswer(t *testing.T, when string, patients int) {
+	t.Helper()
+	w.ask(firstEpoch, func(q *record.Query) {
+		q.CohortHash = record.CohortDigest(w.ledger.l.State.PatientsOf(q))
+	})
+	if a, wrong := w.judged(t); wrong != nil || a.Patients() != patients {
+		t.Fatalf("%s: an answer about %d patients, judged %v, want %d\n%s", when, a.Patients(), wrong, patients, w.logs)
+	}
+}
+
+// TestAStayIsCommittedAndAnswered admits a patient to a gateway that is not restarted, moves her
+// away and back. Her former gateway's last SAMPLE is accepted only after her return.
+func TestAStayIsCommittedAndAnswered(t *testing.T) {
+	resting(t, func(t *testing.T, w *world) {
+		c, k, l := checkChains(w), int64(firstEpoch+3), w.ledger.l
+		w.accept(t, 3)
+		w.enact(newcomerHere)
+		c.commitValid(t, k, "p-0001", "p-0002", "p-0009")
+		w.vote(t, record.CodeValid)
+		w.expectValidAnswer(t, "admitted", 3)
+
+		w.enact(newcomerElsewhere)
+		c.commitValid(t, k+1, "p-0001", "p-0002")
+		w.vote(t, record.CodeValid)
+		w.expectValidAnswer(t, "moved", 2)
+
+		late := l.SampleOf("gateway/gw-2", uint64(k+1), record.PseudonymOf(l.Cluster.Name, "p-0009"))
+		late.Anew = []record.Pseudonym{late.Patients[0].Patient}
+		w.enact(newcomerHere)
+		if err := w.committer.refresh(t.Context(), anyAge); err != nil {
+			t.Fatal(err)
+		}
+		l.Accept("gateway/gw-2", late)
+		w.expectValidAnswer(t, "back, before her first epoch here", 2)
+		for i := range int64(2) {
+			c.commitValid(t, k+2+i, "p-0001", "p-0002", "p-0009")
+			w.vote(t, record.CodeValid)
+			w.expectValidAnswer(t, "back", 3)
+		}
+	})
+}
+
+// TestDeletedSyntheticDataCostsTheOthersNothing replaces a synthetic source by a real one while her
+// last SAMPLE is accepted, and while her first and only one still waits.
+func TestDeletedSyntheticDataCostsTheOthersNothing(t *testing.T) {
+	for _, waits := range []bool{false, true} {
+		resting(t, func(t *testing.T, w *world) {
+			c, k := checkChains(w), int64(firstEpoch+3)
+			w.accept(t, 3)
+			w.enact(newcomerHere)
+			c.commitValid(t, k, "p-0001", "p-0002", "p-0009")
+			if !waits {
+				w.vote(t, record.CodeValid)
+			}
+			if err := (forgettingStore{w.Store, w.Gateway}).Forget("p-0009"); err != nil {
+				t.Fatal(err)
+			}
+			w.expectValidAnswer(t, "after the deletion", 2)
+			c.commitValid(t, k+1, "p-0001", "p-0002", "p-0009")
+			w.vote(t, record.CodeValid)
+			w.expectValidAnswer(t, "with her real source", 3)
+		})
+	}
+}
+
+// TestNothingIsSignedUnderAnOutdatedPolicy: the POLICY that moves a patient reaches this copy of the
+// ledger only when the gateway catches up.
+func TestNothingIsSignedUnderAnOutdatedPolicy(t *testing.T) {
+	resting(t, func(t *testing.T, w *world) {
+		k := w.prove(t)
+		w.CatchUp = func(context.Context) error {
+			w.enact(policyOf("p-0001", "p-0002, p-0003, p-0004", "p-0001"))
+			return nil
+		}
+		if _, err := w.committer.seal(t.Context(), w.row(t, k)); !errors.Is(err, errMoved) {
+			t.Errorf("seal = %v, want %v", err, errMoved)
+		}
+	})
+}
+
+// TestAPatchOfAnotherGatewaysPatientWaits starts a gateway with such a patch, admits and discharges
+// its patient, and starts the gateway again. The other patient is recorded throughout.
+func TestAPatchOfAnotherGatewaysPatientWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		w.roster = w.inForce
+		cfg := w.config()
+		for _, id := range []string{"p-0001", "p-0009"} {
+			cfg.Patches = append(cfg.Patches, config.Patch{ID: "of-" + id, Patient: id, Source: config.Source{Kind: config.SourceSynth, RateHz: 100, Rhythm: "sinus", Live: true}})
+		}
+		start := func() (stop func() error) {
+			w.build(t, cfg, w.openStore(t))
+			return w.run(t)
+		}
+		expect := func(when string, recorded bool) {
+			t.Helper()
+			synctest.Wait()
+			from := w.Config.Clock.Machine()
+			pass(20 * time.Second)
+			if err := w.collector.Flush(); err != nil {
+				t.Fatal(err)
+			}
+			states := w.patchStates()
+			hers := states[slices.IndexFunc(states, func(s PatchState) bool { return s.Patient == "p-0009" })]
+			if hers.Waits() == recorded || hers.LastBeat.After(from) != recorded || states[0].State != string(intake.Running) || !states[0].LastBeat.After(from) {
+				t.Errorf("%s: %+v, want p-0001 recorded, and p-0009 %t", when, states, recorded)
+			}
+		}
+		stop := start()
+		expect("before the admission", false)
+		w.enact(newcomerHere)
+		expect("admitted", true)
+		w.enact(newcomerAbsent)
+		expect("discharged", false)
+		err := stop()
+		stop = start()
+		expect("after a restart", false)
+		if err := errors.Join(err, stop()); err != nil || w.logs.Count("patch waits") != 3 {
+			t.Errorf("Run = %v, and the log says %d times that the patch waits, want 3", err, w.logs.Count("patch waits"))
+		}
+	})
+}

@@ -1,0 +1,96 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"statnet/config"
+	"statnet/roles/gateway/control"
+	"statnet/roles/gateway/intake"
+	"statnet/store"
+)
+
+// The operations of the control socket that serve `statnet patch assign`, `patch remove` and `doctor`.
+const (
+	opPatches    = "patches"
+	opReload     = "reload"
+	opRecordings = "recordings"
+)
+
+// Recordings says what kind of data a gateway has stored of a patient.
+type Recordings string
+
+// The kinds of recordings. A source of one kind deletes what is stored of the other.
+const (
+	NoRecordings        Recordings = ""
+	SyntheticRecordings Recordings = "synthetic"
+	RealRecordings      Recordings = "real"
+)
+
+func (g *Gateway) handlePatches(s *control.Server) {
+	control.Handle(s, opPatches, func(context.Context, struct{}) ([]PatchState, error) { return g.patchStates(), nil })
+	control.Handle(s, opReload, func(context.Context, struct{}) ([]PatchState, error) {
+		if err := g.node.Reload(); err != nil {
+			return nil, err
+		}
+		return g.patchStates(), nil
+	})
+	control.Handle(s, opRecordings, func(_ context.Context, patient string) (Recordings, error) {
+		if err := g.collector.Flush(); err != nil {
+			return NoRecordings, err
+		}
+		return recordingsIn(g.Store, patient)
+	})
+}
+
+// preparePatches checks the patches of a node.yaml that is being reloaded, and returns the function
+// that takes them over.
+func (g *Gateway) preparePatches(next *config.Node) (apply func(context.Context) error, err error) {
+	apply = func(ctx context.Context) error { return g.collector.SetPatches(ctx, next.Patches) }
+	return apply, g.collector.Check(next.Patches)
+}
+
+// ReadPatches returns the state of the patches of the running gateway with this data_dir, or
+// [control.ErrNotRunning].
+func ReadPatches(ctx context.Context, dataDir string) ([]PatchState, error) {
+	return control.Call[[]PatchState](ctx, dataDir, opPatches, struct{}{})
+}
+
+// ReloadPatches is ReadPatches after the gateway has read node.yaml again, as on SIGHUP. The
+// sources that were removed have stopped by then, and their heartbeats are stored.
+func ReloadPatches(ctx context.Context, dataDir string) ([]PatchState, error) {
+	return control.Call[[]PatchState](ctx, dataDir, opReload, struct{}{})
+}
+
+// ReadRecordings returns what the gateway with this data_dir, running or stopped, has of a patient.
+func ReadRecordings(ctx context.Context, dataDir, patient string) (kind Recordings, err error) {
+	if kind, err = control.Call[Recordings](ctx, dataDir, opRecordings, patient); !errors.Is(err, control.ErrNotRunning) {
+		return kind, err
+	}
+	file := filepath.Join(dataDir, StoreFile)
+	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) { // opening would create it
+		return NoRecordings, nil
+	}
+	st, err := store.Open(file, store.Options{})
+	if err != nil {
+		return NoRecordings, err
+	}
+	kind, err = recordingsIn(st, patient)
+	return kind, errors.Join(err, st.Close())
+}
+
+func recordingsIn(st *store.Store, patient string) (Recordings, error) {
+	state, err := st.State(patient)
+	switch {
+	case err != nil && !errors.Is(err, store.ErrPatient):
+		return NoRecordings, err
+	case len(state) == 0:
+		return NoRecordings, nil
+	case intake.Synthetic(state):
+		return SyntheticRecordings, nil
+	}
+	return RealRecordings, nil
+}
