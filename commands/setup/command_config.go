@@ -108,6 +108,9 @@ func check(cmd *cobra.Command, path string, textOnly bool) (kind string, err err
 		return "", err
 	}
 	nodeconfig.WarnMDNS(cmd.ErrOrStderr(), append(s.Cluster.Addresses(), s.Node.Renew.Address)...)
+	if err := node.CheckServerEnrolled(s.Node, s.Cluster); err != nil {
+		return "", err
+	}
 	n, err := node.Check(s.Node, s.Cluster, s.Genesis)
 	if err == nil {
 		err = intake.Check(s.Node)

@@ -27,6 +27,9 @@ func fromFlags(ctx context.Context, flags *pflag.FlagSet, limit time.Duration, r
 	if err != nil {
 		return nil, nil, err
 	}
+	if err := CheckServerEnrolled(setup.Node, setup.Cluster); err != nil {
+		return nil, nil, err
+	}
 	n, err := OpenEnrolled(ctx, setup.Node, setup.Cluster, setup.Genesis, setup.Log(), limit)
 	if err != nil {
 		return nil, nil, nodeconfig.Explain("start "+setup.Node.Path(), setup.Node.File, err)

@@ -47,7 +47,8 @@ func (s *Server) keygen(ctx context.Context) error {
 			latest, _ = st.LatestKey()
 			next, free = st.NextKeyGeneration()
 			used = keysInUse(st)
-			proofs, member, retired = st.Proofs(), st.Known(s.path()), st.RetiredThrough()
+			proofs, retired = st.Proofs(), st.RetiredThrough()
+			_, member = st.RecordKey(s.path())
 		})
 		g.eraseRetired(retired)
 		if size > 0 && member { // a replacement takes no part in its predecessor's keys

@@ -59,6 +59,7 @@ func TestAServerIsReplaced(t *testing.T) {
 	reported := n.File("reported.tar")
 	must(t, n.On("dr-a", "report", fmt.Sprintf("%x", before.Query.ID), "--receipt", reported)...)
 
+	must(t, "config", "validate", n.Config("s4"))
 	n.Run("s4")
 	testkit.Eventually(t, "gw-1 attaches to s4 and all nodes are healthy", func() bool {
 		out, err := statnet(t.Context(), n.On("op-1", "status")...)
