@@ -148,6 +148,9 @@ func (c copier) tree(from, to string) error {
 		if c.skip != "" && same(path, c.skip) {
 			return fs.SkipDir
 		}
+		if d.Type()&fs.ModeSocket != 0 { // a gateway that was killed has left its control socket
+			return nil
+		}
 		at := filepath.Join(to, rel)
 		info, err := d.Info()
 		if err != nil {

@@ -306,7 +306,17 @@ var Faults = []Fault{
 	{"nothing is found in a day of which half an hour was recorded", "roles/querier",
 		"case known < time.Duration(enoughRecorded*float64(r.window)):", "case known < 0:", "roles/querier", "TestFinding"},
 	{"a patient whom a POLICY moved costs the others their epoch", "roles/gateway",
-		"owned := slices.Contains(own.Patients, m.id)", "owned := true || slices.Contains(own.Patients, m.id)", "roles/gateway", "TestAMovedPatientIsLeftOut"},
+		"return !c.g.isAssigned(id) })", "return false })", "roles/gateway", "TestNothingIsSignedUnderAnOutdatedPolicy"},
+	{"a gateway misses the last SAMPLE of a patient's former gateway", "roles/gateway",
+		"case before.batch != now.batch && before.at.Before(before.handover):", "case false:", "roles/gateway", "TestAStayIsCommittedAndAnswered"},
+	{"a chain whose rows were deleted is continued", "roles/gateway",
+		"com.Previous == 0 && signedBefore(", "false && signedBefore(", "roles/gateway", "TestDeletedSyntheticDataCostsTheOthersNothing"},
+	{"a gateway records a patient whom the policy does not give to it", "roles/gateway/intake",
+		"return c.cfg.Assigned == nil || c.cfg.Assigned(patient)", "return true", "roles/gateway/intake", "TestPatchesFollowPolicyAndConfiguration"},
+	{"a patch that another patient wears is assigned", "commands/patch",
+		"if a.reassign || slices.ContainsFunc(", "if true || slices.ContainsFunc(", "commands/patch", "TestAssign"},
+	{"a synthetic source deletes real recordings", "commands/patch",
+		"if a.synthetic && stored == gateway.RealRecordings {", "if false {", "commands/patch", "TestSyntheticNeverReplacesRealRecordings"},
 
 	// Proofs.
 	{"a verifier votes valid without looking at the proofs", "roles/verifier",
