@@ -100,7 +100,14 @@ func (e eraser) removePatches(ctx context.Context) error {
 				Next: "the same command with sudo"}
 		}
 	}
-	return ctx.Err()
+	if !e.gateway.running {
+		return nil
+	}
+	if _, err := gateway.ReloadPatches(ctx, e.node.DataDir); err != nil {
+		return &cli.Error{Code: cli.Unavailable, What: "erase " + e.patient + ": the gateway has not reloaded " + e.node.File, Cause: err.Error(), Err: err,
+			Next: "sudo statnet config validate, then the same command again"}
+	}
+	return nil
 }
 
 // eraseRecords waits for a running gateway, and says for what. Nothing moves on in a stopped one.

@@ -22,7 +22,10 @@ import (
 // running is a ward whose verifier runs. gw-1 has p-0001 to p-0003, and a patch of p-0002.
 func running(t *testing.T) *provision.Written {
 	t.Helper()
-	w := wardtest.Small(t, provision.Spec{Gateways: 2, Patients: 6, Adjust: func(_ *config.Cluster, nodes map[string]*config.Node) {
+	w := wardtest.Small(t, provision.Spec{Gateways: 2, Patients: 6, Adjust: func(c *config.Cluster, nodes map[string]*config.Node) {
+		rule := c.Policy[0] // a running gateway keeps only the strips that somebody may see
+		rule.Statistics, rule.Cohorts, rule.Patients, rule.MinCohort = []string{"course", config.ECG}, nil, []string{"p-0002"}, 1
+		c.Policy = append(c.Policy, rule)
 		nodes["gateway/gw-1"].Patches = []config.Patch{{ID: "patch-2", Patient: "p-0002", Source: provision.Synthetic(config.Duration(time.Hour))(0, "p-0002")[0]}}
 	}})
 	v, err := verifier.Open(wardtest.Open(t, w.Written, "v1"), w.API, w.Raft, verifier.WithHeartbeat(50*time.Millisecond))

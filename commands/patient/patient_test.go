@@ -24,7 +24,6 @@ import (
 const (
 	second = int64(1_000_000)
 	epoch0 = int64(5_984_640) // 2026-11-23 00:00 UTC
-	start  = epoch0 * 300 * second
 )
 
 // run is `statnet patient ARGS` on gw-1, in an empty folder.
@@ -60,7 +59,12 @@ func opened(t *testing.T, w *provision.Written) *store.Store {
 // recorded has patients whose hearts paused once, and ECG of it.
 func recorded(t *testing.T, w *provision.Written, patients ...string) {
 	t.Helper()
-	st := opened(t, w)
+	recordedIn(t, w, epoch0, patients...)
+}
+
+func recordedIn(t *testing.T, w *provision.Written, epoch0 int64, patients ...string) {
+	t.Helper()
+	st, start := opened(t, w), epoch0*300*second
 	packed := strip.Strip{From: start + second, RateMilliHz: 250_000, Microvolts: []int32{-120, 30, 1000}}.Encode()
 	b := store.PatientBatch{
 		Beats:    []ecg.Beat{{At: start + second, Flags: ecg.First}, {At: start + 2*second, RR: 1000}, {At: start + 6*second, RR: 4000, Flags: ecg.Range | ecg.Jump}},
