@@ -39,10 +39,14 @@ func GatewayTooNew(ledgerRules uint64) string {
 
 // currentHealth returns the gateway's health now.
 func (l *Link) currentHealth() *pb.Health {
-	if l.cfg.Fault == nil {
-		return &pb.Health{}
+	h := &pb.Health{}
+	if l.cfg.Fault != nil {
+		h.Fault = cleanText(l.cfg.Fault())
 	}
-	return &pb.Health{Fault: cleanText(l.cfg.Fault())}
+	if l.cfg.Synthetic != nil {
+		h.Synthetic = l.cfg.Synthetic()
+	}
+	return h
 }
 
 // reportHealth sends the gateway's health until the stream ends, unless the server takes no reports.
@@ -53,7 +57,7 @@ func (l *Link) reportHealth(ctx context.Context, s *session) {
 	tick := time.NewTicker(healthCheckEvery)
 	defer tick.Stop()
 	for sent, sentAt := s.health, time.Now(); ; {
-		if now := l.currentHealth(); now.GetFault() != sent.GetFault() || time.Since(sentAt) >= healthReportEvery {
+		if now := l.currentHealth(); now.GetFault() != sent.GetFault() || now.GetSynthetic() != sent.GetSynthetic() || time.Since(sentAt) >= healthReportEvery {
 			select {
 			case <-ctx.Done():
 				return
@@ -81,6 +85,9 @@ func (h *LinkHub) setHealth(l *link, m *pb.Health) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	l.fault = cleanText(m.GetFault())
+	if m != nil { // released gateways send no health
+		l.madeUp = m.GetSynthetic()
+	}
 }
 
 func (h *LinkHub) serverTime() *pb.ServerTime { return &pb.ServerTime{UnixMs: h.cfg.Now().UnixMilli()} }

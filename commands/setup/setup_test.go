@@ -113,7 +113,7 @@ func TestHeartsAreMadeUpOnlyWhenAsked(t *testing.T) {
 			t.Errorf("init %v, validated: %q, %v; want %q", tt.flags, says, err, tt.warning)
 		}
 		text, err := os.ReadFile(file)
-		if example := strings.Contains(string(text), "#     patient: p-0001\n"); err != nil || example != (tt.patches == 0) {
+		if example := strings.Contains(string(text), "patch assign PATIENT ADDRESS"); err != nil || example != (tt.patches == 0) {
 			t.Errorf("init %v: an example of a patch %v, %v", tt.flags, example, err)
 		}
 	}

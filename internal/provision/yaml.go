@@ -177,13 +177,7 @@ patches: # where each patient's heartbeats come from
   - {{line .}}
 {{- end}}
 {{- else if eq .Role "gateway"}}
-patches: [] # no heartbeats yet. In place of this line, one patch for each patient{{range $i, $p := .Patients}}{{if $i}},{{else}}:{{end}} {{text $p}}{{end}}
-# patches:
-#   - id: patch-1
-#     patient: {{if .Patients}}{{text (index .Patients 0)}}{{else}}p-0001{{end}}
-#     address: "c0:11:22:33:44:55" # "statnet patch scan" finds it and proposes these lines
-#     address_type: random
-#     profile: polar-pmd
+patches: [] # "statnet patch assign PATIENT ADDRESS" adds one for each patient{{range $i, $p := .Patients}}{{if $i}},{{else}}:{{end}} {{text $p}}{{end}}
 {{- end}}
 `))
 

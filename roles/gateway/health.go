@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 
 	"statnet/chain/fsm"
+	"statnet/roles/gateway/intake"
 	"statnet/wire"
 )
 
@@ -43,4 +44,14 @@ func (g *Gateway) fault() string {
 func (g *Gateway) healthy() bool {
 	_, importing := g.collector.ImportProgress()
 	return g.fault() == "" && g.Link.Attached() && !importing
+}
+
+// syntheticPatches counts the synthetic sources that do not wait.
+func (g *Gateway) syntheticPatches() (n uint32) {
+	for _, p := range g.collector.Status().Patches {
+		if p.Synthetic && p.State != intake.Waiting {
+			n++
+		}
+	}
+	return n
 }

@@ -38,7 +38,8 @@ func Open(n *node.Node) (g *Gateway, err error) {
 			err = errors.Join(err, release())
 		}
 	}()
-	link, err := dialLink(n, follower, func(t Task) { g.Take(t) }, func() wire.Import { return g.importProgress() }, func() string { return g.fault() })
+	link, err := dialLink(n, follower, func(t Task) { g.Take(t) }, func() wire.Import { return g.importProgress() }, func() string { return g.fault() },
+		func() uint32 { return g.syntheticPatches() })
 	if err != nil {
 		return nil, err
 	}
@@ -89,14 +90,14 @@ func synthetic(patches []config.Patch) (n uint32) {
 	return n
 }
 
-func dialLink(n *node.Node, ledger *chain.Follower, take func(Task), importing func() wire.Import, fault func() string) (*wire.Link, error) {
+func dialLink(n *node.Node, ledger *chain.Follower, take func(Task), importing func() wire.Import, fault func() string, synthetic func() uint32) (*wire.Link, error) {
 	home, err := homeIn(n.Live(), n.Config.ID)
 	if err != nil {
 		return nil, err
 	}
 	return wire.DialLink(wire.LinkConfig{
 		Credentials: n.Credentials, Server: home.ID, Address: home.Address, Log: n.Log, Checkpoint: ledger.Checkpoint,
-		Rules: fsm.Version, Synthetic: synthetic(n.Config.Patches), Import: importing,
+		Rules: fsm.Version, Synthetic: synthetic, Import: importing,
 		Machine: host.LegacyMachine(n.Config.DataDir), Hardware: host.Machine(n.Config.DataDir), Fault: fault, OnServerTime: n.Clock.Observe,
 		OnTask: func(t wire.Task) {
 			if len(t.QueryID) == 32 {

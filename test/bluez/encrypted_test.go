@@ -135,10 +135,15 @@ func (w *ward) startGateway(t *testing.T) {
 func needsPairing(s linkStatus) bool { return !s.Up && strings.Contains(s.State, "pair it again") }
 
 // pairBesideGateway pairs the second strap, which node.yaml already lists, while the first records.
+// Then it removes that strap and assigns it again.
 func (w *ward) pairBesideGateway(t *testing.T) {
 	second.awaitStatus(t, "needs pairing", needsPairing)
 	processes := gatewayProcesses()
 	w.scanAndPair(t, w.public)
+	second.awaitEncryptedBeats(t)
+	shell(t, "statnet patch remove "+second.patient())
+	got := statnet[map[string]any](t, "patch", "assign", second.patient(), w.public.public.String())
+	check(t, unless(got["patch"] == second.id() && got["paired"] == true && got["state"] == "connected", "patch assign printed %v, want a paired and connected %s", got, second.id()))
 	second.awaitEncryptedBeats(t)
 	first.awaitBeats(t).wantNoLoss(t)
 	check(t, unless(slices.Equal(gatewayProcesses(), processes), "the gateway's processes were %v and are %v", processes, gatewayProcesses()))
