@@ -37,6 +37,9 @@ func TestACourseSaysWhereEarlierDataIs(t *testing.T) {
 	if f := FindingOf(all[1], o.Window.length()); !strings.HasPrefix(f.Title, "Earlier data is on gateway gw-2 (until ") || f.Advice != "" {
 		t.Errorf("her finding: %q", f.Title)
 	}
+	if got, want := patientTable(o)[2][1], "nothing known, gw-1: no data; earlier data on gw-2"; got != want {
+		t.Errorf("her line in a terminal: %q, want %q", got, want)
+	}
 	if said := o.Finding.Title + o.Finding.Text; !strings.Contains(said, "earlier data of p-0004 on gateway gw-2") || strings.Contains(said, "then the patch") {
 		t.Errorf("the finding of both: %q", said)
 	}

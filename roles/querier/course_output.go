@@ -62,7 +62,11 @@ func patientTable(o Output) [][]string {
 
 // whyMissing says why nothing is known of a patient.
 func whyMissing(c stat.PatientCourse) string {
-	return c.Gateway + ": " + strings.ReplaceAll(c.Missing, "_", " ")
+	why := c.Gateway + ": " + strings.ReplaceAll(c.Missing, "_", " ")
+	if n := len(c.Elsewhere); n > 0 {
+		why += "; earlier data on " + c.Elsewhere[n-1].Gateway
+	}
+	return why
 }
 
 // hoursOfCourse are the five minutes of a patient by the hour.
