@@ -175,6 +175,10 @@ func TestPatchesTable(t *testing.T) {
 		strings.Count(lost, "\n") != 1 || strings.Contains(lost, "p-6") {
 		t.Errorf("lost are %q", lost)
 	}
+	p.add(&gateway.PatchReport{Gateway: "gw-4", At: now, Patches: []gateway.PatchState{{Patient: "p-7", Patch: "patch-7", State: "waiting: the policy"}}})
+	if got := strings.Join(p.waiting(), "\n"); got != "gw-4: patch-7: waiting: the policy" || !strings.Contains(p.rows(now).Notes[0], "patch remove") {
+		t.Errorf("waiting are %q, with the notes %q", got, p.rows(now).Notes)
+	}
 	if notes := (&Patches{}).rows(now).Notes; len(notes) != 1 || !strings.Contains(notes[0], "a rule of the policy names") {
 		t.Errorf("notes without a patch %q", notes)
 	}
