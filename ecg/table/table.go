@@ -17,16 +17,6 @@ import (
 	"time"
 )
 
-// Options say what a file does not.
-type Options struct {
-	Unit   string  // what its numbers are: ms or s for intervals, uV or mV for samples; "" to find out
-	RateHz float64 // samples a second; 0 to find out
-	Likely bool    // nobody can be asked: a doubtful file is read as it seems, see Facts.Doubt
-}
-
-// Units that Options takes.
-var Units = []string{"ms", "s", "uV", "mV"}
-
 // Table is a file whose columns are understood. It is read once, by Beats or by
 // Samples.
 type Table struct {
@@ -69,6 +59,8 @@ type Facts struct {
 	Guessed bool      // nothing but the numbers said what they are
 	Dated   bool      // a list of intervals says on which day it began
 	Start   time.Time // of an ECG whose header or times say so; zero otherwise
+
+	Warnings []string // what the user must hear about a file that was read
 }
 
 // Facts returns what is known so far.

@@ -1,0 +1,51 @@
+package table
+
+// Options declare what a file holds. Each overrules the file's own headers.
+type Options struct {
+	Content Content // "" to find out
+	Column  string  // a heading, or a number from 1; "" to find out
+	Unit    string  // one of Units; "" to find out
+	RateHz  float64 // samples a second; 0 to find out
+	Likely  bool    // nobody can be asked: a doubtful file is read as it seems, see Facts.Doubt
+}
+
+// Content is the meaning of a series of numbers.
+type Content string
+
+// The values of [Options.Content].
+const (
+	ECG   Content = "ecg"   // samples of an ECG
+	RR    Content = "rr"    // intervals between heartbeats
+	Beats Content = "beats" // times of heartbeats
+)
+
+// Contents lists the values of [Options.Content].
+var Contents = []Content{ECG, RR, Beats}
+
+// Units lists the values of [Options.Unit]: ms or s for intervals and times, uV or mV for samples.
+var Units = []string{"ms", "s", "uV", "mV"}
+
+// Doubt is the error for a file that can be read only after the user has declared what it holds.
+type Doubt struct {
+	Reason   string    // what was found, and why that is not certain
+	Columns  []Summary // the columns or signals of the file
+	Readings []Reading // the plausible readings, the likeliest first; there may be none
+	Err      error     // a sentinel such as ErrRate, or nil
+}
+
+func (d *Doubt) Error() string { return d.Reason }
+func (d *Doubt) Unwrap() error { return d.Err }
+
+// Summary describes a column or signal without repeating a row.
+type Summary struct {
+	Number  int    // from 1, as Options.Column takes it
+	Heading string // as in the file, so it must be escaped for a terminal; "" without one
+	Holds   string // e.g. "3,750 whole numbers from 412 to 1,873"
+}
+
+// Reading is one way to read a doubtful file.
+type Reading struct {
+	Meaning   string  // e.g. "RR intervals in milliseconds"
+	Options   Options // those that select it
+	NeedsRate bool    // the user must add the sampling rate
+}
