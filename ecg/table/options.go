@@ -6,6 +6,7 @@ type Options struct {
 	Column  string  // a heading, or a number from 1; "" to find out
 	Unit    string  // one of Units; "" to find out
 	RateHz  float64 // samples a second; 0 to find out
+	Signal  int     // above 0: which of the columns that may be an ECG, from 0
 	Likely  bool    // nobody can be asked: a doubtful file is read as it seems, see Facts.Doubt
 }
 
@@ -39,6 +40,7 @@ func (d *Doubt) Unwrap() error { return d.Err }
 // Summary describes a column or signal without repeating a row.
 type Summary struct {
 	Number  int    // from 1, as Options.Column takes it
+	Section int    // from 1 in a file with several sections, where Options.Column takes Number@Section; otherwise 0
 	Heading string // as in the file, so it must be escaped for a terminal; "" without one
 	Holds   string // e.g. "3,750 whole numbers from 412 to 1,873"
 }

@@ -218,6 +218,9 @@ func (r *reading) ecg(said unit, a above, rate float64) {
 // Sampling rates that the detector takes, in hertz.
 const minRate, maxRate = 100, 1000
 
+// The sampling rates that are read, in hertz.
+const MinRateHz, MaxRateHz = 100, 2048
+
 // ErrRate reports numbers that need a sampling rate which the file does not have.
 var ErrRate = errors.New("the samples of an ECG need their sampling rate")
 

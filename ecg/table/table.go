@@ -22,14 +22,7 @@ import (
 type Table struct {
 	lines
 	layout
-	numbers []float64 // of the last cell
-
-	rows   int // read so far
-	unused int // intervals left out
-	gaps   int // places where beats are missing
-	end    int // line where another section begins, 0 without
-
-	start time.Time // see Facts
+	cursor
 }
 
 // Read finds out what r holds.
@@ -60,12 +53,16 @@ type Facts struct {
 	Dated   bool      // a list of intervals says on which day it began
 	Start   time.Time // of an ECG whose header or times say so; zero otherwise
 
+	Used, Passed int    // numbers of the chosen series that were used, and that were passed over
+	Question     string // why the file, read to its end, needs the user's decision; "" if it does not
+
 	Warnings []string // what the user must hear about a file that was read
 }
 
 // Facts returns what is known so far.
 func (t *Table) Facts() Facts {
-	f := Facts{Says: t.says(), Why: strings.Join(t.why, ", "), Guessed: t.values.role == unknown, Dated: t.dated(), Start: t.start}
+	f := Facts{Says: t.says(), Why: strings.Join(t.why, ", "), Guessed: t.values.role == unknown, Dated: t.dated(), Start: t.start,
+		Used: t.used, Passed: t.unused, Warnings: t.warnings}
 	if u := t.values.unit; t.doubt != nil {
 		f.Doubt = t.doubt.Error()
 		if slices.Contains(Units, string(u)) {
@@ -105,49 +102,4 @@ func (t *Table) says() string {
 		}
 	}
 	return strings.Join(out, ", ")
-}
-
-// data yields the cells of each row of data, nil where something is missing: for a note
-// about a gap, and for a blank line among samples. It ends early with t.err.
-func (t *Table) data(yield func([][]byte) bool) {
-	var cells [][]byte
-	var b border
-	for line := range t.all {
-		switch cells = split(cells[:0], line, t.separator); {
-		case t.line < t.first:
-		case b.at(line) && t.line > t.first:
-			t.end = t.line
-			return
-		case !isNote(line) && !blank(cells):
-			t.rows++
-			if !yield(cells) {
-				return
-			}
-		case isGap(line) || !isNote(line) && !t.Intervals() && t.separator == 0 && !t.spaced:
-			if !yield(nil) {
-				return
-			}
-		}
-	}
-}
-
-// list reads the numbers that a row has in a column: NaN without any.
-func (t *Table) list(cells [][]byte, c *column) []float64 {
-	var ok bool
-	if t.numbers, ok = c.read(t.numbers[:0], cells); !ok {
-		t.refuse("column %d holds no number", c.places[0]+1)
-	}
-	if len(t.numbers) == 0 {
-		t.numbers = append(t.numbers, math.NaN())
-	}
-	return t.numbers
-}
-
-// value reads the number or the time that a row has in a column, NaN without one.
-func (t *Table) value(cells [][]byte, c *column) float64 {
-	all := t.list(cells, c)
-	if len(all) > 1 {
-		t.refuse("column %d holds no number", c.places[0]+1)
-	}
-	return all[0]
 }

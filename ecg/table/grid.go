@@ -1,0 +1,108 @@
+package table
+
+import (
+	"bytes"
+	"slices"
+)
+
+// firstRow is the first row of data: behind the last heading above three rows of
+// numbers. A title may be a number, and units may stand below a heading; but what
+// has a number there and fits no further is a fault to be named.
+func firstRow(rows [][][]byte, places []int) (first int, headed bool) {
+	fits := func(row [][]byte) bool {
+		there := slices.DeleteFunc(slices.Clone(places), func(p int) bool { return !has(row, p) })
+		return len(there) > 0 && !slices.ContainsFunc(there, func(p int) bool { return !numeric(row[p]) })
+	}
+	heading, run := -1, 0
+	for i := 0; i < len(rows) && run < 3; i++ {
+		if run++; !fits(rows[i]) {
+			run = 0
+			if slices.ContainsFunc(rows[i], isHeading) {
+				heading = i
+			}
+		}
+	}
+	for i := heading + 1; i < len(rows); i++ {
+		faulty := heading >= 0 && slices.ContainsFunc(rows[i], func(c []byte) bool { return numeric(c) && !isAbsent(c) })
+		if (fits(rows[i]) || faulty) && !isTitle(rows[i:]) {
+			return i, heading >= 0
+		}
+	}
+	return len(rows), false
+}
+
+// isTitle reports a lone number above rows that all have more: a patient's, or how many
+// samples follow.
+func isTitle(rows [][][]byte) bool {
+	lone := func(row [][]byte) bool {
+		return len(slices.DeleteFunc(slices.Clone(row), func(c []byte) bool { return len(c) == 0 })) < 2
+	}
+	return len(rows) > 3 && lone(rows[0]) && !slices.ContainsFunc(rows[1:], lone)
+}
+
+// separatorOf finds what stands between the cells of rows; at least those from
+// half on are data.
+func separatorOf(all [][]byte, half int) byte {
+	rows := all[half:]
+	for _, separator := range []byte{';', '\t', '|', ',', ' '} {
+		n := 0
+		for _, r := range rows {
+			if len(split(nil, r, separator)) > 1 {
+				n++
+			}
+		}
+		if 2*n > len(rows) && !(separator == ',' && !slices.ContainsFunc(all, twoHeadings) && decimalCommas(rows)) {
+			return separator
+		}
+	}
+	return 0
+}
+
+func isHeading(cell []byte) bool { r, _ := heading(cell); return r != unknown }
+
+// twoHeadings reports a line such as rr_ms,time_ms.
+func twoHeadings(line []byte) bool {
+	cells := split(nil, line, ',')
+	return len(cells) > 1 && isHeading(cells[0]) && isHeading(cells[1])
+}
+
+// decimalCommas tells one column of 0,812 from two of 1000,812: one of two is a
+// time, which rises; and of many decimals some begin with a 0.
+func decimalCommas(rows [][]byte) bool {
+	var columns [2]column
+	zeros := 0
+	for _, r := range rows {
+		cells := split(nil, r, ',')
+		for k, c := range cells {
+			v, ok := new(column).number(c)
+			if k > 1 || !ok || k == 1 && !(c[0] >= '0' && c[0] <= '9') || bytes.IndexByte(c, '.') >= 0 {
+				return false
+			}
+			if k == 1 && c[0] == '0' {
+				zeros++
+			}
+			columns[k].sample = append(columns[k].sample, v)
+		}
+	}
+	for _, c := range columns {
+		if c.rises() && c.sample[len(c.sample)-1] >= c.sample[0]+2 {
+			return false
+		}
+	}
+	return zeros > 0 || at(sorted(columns[0].sample), 0.99) < 10
+}
+
+// numericPlaces are the columns that hold numbers or times in at least half of their
+// cells.
+func numericPlaces(rows [][][]byte) (places []int) {
+	for p, width := 0, 1; p < width; p++ {
+		c := examine(rows, p)
+		if n := len(sorted(c.sample)); n > 0 && n >= c.words {
+			places = append(places, p)
+		}
+		for _, r := range rows {
+			width = max(width, len(r))
+		}
+	}
+	return places
+}
