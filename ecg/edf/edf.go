@@ -13,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"math"
 	"math/bits"
 	"strconv"
@@ -34,7 +35,12 @@ func Is(head []byte) bool { return bytes.HasPrefix(head, []byte("0       ")) || 
 func isBDF(head []byte) bool { return bytes.HasPrefix(head, []byte("\xffBIOSEMI")) }
 
 // Open reads the header of a file and looks at its length.
-func Open(path string) (*wfdb.Record, error) { return wfdb.InFile(path, readHeader) }
+func Open(path string) (*wfdb.Record, error) { return OpenIn(wfdb.Disk, path) }
+
+// OpenIn is like Open for one of files.
+func OpenIn(files fs.FS, path string) (*wfdb.Record, error) {
+	return wfdb.InFile(files, path, readHeader)
+}
 
 func readHeader(file *io.SectionReader) (h wfdb.Header, err error) {
 	b := make([]byte, fixed)

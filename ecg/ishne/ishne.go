@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"strings"
 	"time"
 
@@ -37,7 +38,12 @@ var leads = strings.Fields("? ECG X Y Z I II III aVR aVL aVF V1 V2 V3 V4 V5 V6 E
 func Is(head []byte) bool { return bytes.HasPrefix(head, []byte("ISHNE1.0")) }
 
 // Open reads the header of a file and looks at its length.
-func Open(path string) (*wfdb.Record, error) { return wfdb.InFile(path, readHeader) }
+func Open(path string) (*wfdb.Record, error) { return OpenIn(wfdb.Disk, path) }
+
+// OpenIn is like Open for one of files.
+func OpenIn(files fs.FS, path string) (*wfdb.Record, error) {
+	return wfdb.InFile(files, path, readHeader)
+}
 
 func readHeader(file *io.SectionReader) (h wfdb.Header, err error) {
 	b := make([]byte, header)

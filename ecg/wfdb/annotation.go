@@ -51,7 +51,7 @@ func (a Annotation) IsNormal() bool { return bytes.IndexByte([]byte{1, 2, 3, 11,
 
 // ReadAnnotations reads an annotation file.
 func ReadAnnotations(path string) ([]Annotation, error) {
-	return load("annotations", path, maxAnn, ParseAnnotations)
+	return load(Disk, "annotations", path, maxAnn, ParseAnnotations)
 }
 
 // ParseAnnotations reads the MIT format. Every refusal names the byte.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
@@ -39,7 +40,11 @@ type Header struct {
 }
 
 // ReadHeader reads a .hea file.
-func ReadHeader(path string) (Header, error) { return load("header", path, maxHeader, ParseHeader) }
+func ReadHeader(path string) (Header, error) { return readHeader(Disk, path) }
+
+func readHeader(files fs.FS, path string) (Header, error) {
+	return load(files, "header", path, maxHeader, ParseHeader)
+}
 
 // ParseHeader reads a header, in any encoding of text. Every refusal names the line.
 func ParseHeader(text []byte) (Header, error) {
@@ -176,8 +181,8 @@ func Find(path string) string {
 }
 
 // load parses a file of at most limit bytes; its errors say what it was read as.
-func load[T any](what, path string, limit int64, parse func([]byte) (T, error)) (out T, err error) {
-	f, err := os.Open(Find(path))
+func load[T any](files fs.FS, what, path string, limit int64, parse func([]byte) (T, error)) (out T, err error) {
+	f, err := files.Open(path)
 	if err != nil {
 		return out, fmt.Errorf("read %s: %w", what, err)
 	}

@@ -27,7 +27,7 @@ func (r *Record) describe() error {
 	if first < 0 {
 		return fmt.Errorf("record %s: nothing was recorded in any of its segments", r.Name)
 	}
-	h, err := ReadHeader(filepath.Join(r.dir, r.Segments[first].Name+".hea"))
+	h, err := readHeader(r.files, filepath.Join(r.dir, r.Segments[first].Name+".hea"))
 	r.Signals = h.Signals
 	return err
 }
@@ -47,7 +47,7 @@ func (r *Record) readSegment(s Segment, signal int, sink func(int32) error) erro
 	if s.Name == "~" || s.Samples == 0 {
 		return absent(s.Samples*int64(want.perFrame()), sink)
 	}
-	part, err := Open(filepath.Join(r.dir, s.Name))
+	part, err := OpenIn(r.files, filepath.Join(r.dir, s.Name))
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"math"
-	"os"
 	"path/filepath"
 	"slices"
 )
@@ -121,16 +120,17 @@ func (r *Record) readFile(signal int, sink func(int32) error) error {
 	if s.Format == noFormat {
 		return absent(samples, sink)
 	}
-	f, err := os.Open(Find(filepath.Join(r.dir, s.File)))
+	path := filepath.Join(r.dir, s.File)
+	f, err := r.files.Open(path)
 	if err != nil {
 		return fmt.Errorf("read signal: %w", err)
 	}
 	defer f.Close()
-	u, sum := r.unpacker(signal, f), int16(0)
+	u, sum := r.unpacker(signal, f.(io.ReaderAt)), int16(0)
 	for range samples {
 		v, err := u.next()
 		if err != nil {
-			return fmt.Errorf("read signal %s: %w", f.Name(), err)
+			return fmt.Errorf("read signal %s: %w", path, err)
 		}
 		sum += int16(v)
 		if v == u.missing {

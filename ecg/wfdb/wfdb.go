@@ -16,8 +16,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"math"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -28,6 +28,7 @@ import (
 // Record is a header with its signals, in files or in memory.
 type Record struct {
 	Header
+	files  fs.FS
 	dir    string
 	read   func(signal int, sink func(int32) error) error
 	sums   bool // the header's checksums count: it has a length
@@ -55,13 +56,16 @@ func HeaderPath(record string) string {
 
 // Open reads a record's header and looks at its files: path names the header, with
 // or without ".hea". The size of every signal file must be what the header announces.
-func Open(path string) (*Record, error) {
+func Open(path string) (*Record, error) { return OpenIn(Disk, path) }
+
+// OpenIn is like Open for a record among files.
+func OpenIn(files fs.FS, path string) (*Record, error) {
 	path = HeaderPath(path)
-	h, err := ReadHeader(path)
+	h, err := readHeader(files, path)
 	if err != nil {
 		return nil, err
 	}
-	r := &Record{Header: h, dir: filepath.Dir(path), sums: h.Samples > 0}
+	r := &Record{Header: h, files: files, dir: filepath.Dir(path), sums: h.Samples > 0}
 	if len(h.Segments) > 0 {
 		r.read = r.readSegments
 		return r, r.describe()
@@ -94,8 +98,8 @@ func (r *Record) measureAll() (bad error) {
 
 // InFile opens a file of another format: a header, which read understands, and behind it
 // all signals. The record is as long as the file, if that is cut off.
-func InFile(path string, read func(file *io.SectionReader) (Header, error)) (*Record, error) {
-	f, err := os.Open(path)
+func InFile(files fs.FS, path string, read func(file *io.SectionReader) (Header, error)) (*Record, error) {
+	f, err := files.Open(path)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +108,7 @@ func InFile(path string, read func(file *io.SectionReader) (Header, error)) (*Re
 	if err != nil {
 		return nil, err
 	}
-	h, err := read(io.NewSectionReader(f, 0, info.Size()))
+	h, err := read(io.NewSectionReader(f.(io.ReaderAt), 0, info.Size()))
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
@@ -112,7 +116,7 @@ func InFile(path string, read func(file *io.SectionReader) (Header, error)) (*Re
 	for i := range h.Signals {
 		h.Signals[i].File = info.Name()
 	}
-	r := &Record{Header: h, dir: filepath.Dir(path)}
+	r := &Record{Header: h, files: files, dir: filepath.Dir(path)}
 	r.Samples, r.read = 0, r.readFile
 	if err := r.measure(r.Signals); err != nil {
 		return nil, err
@@ -146,7 +150,7 @@ func (r *Record) measure(signals []Signal) error {
 		return errors.New(signals[0].Fault)
 	}
 	path := Find(filepath.Join(r.dir, signals[0].File))
-	info, err := os.Stat(path)
+	info, err := fs.Stat(r.files, path)
 	if err != nil {
 		return fmt.Errorf("read signal: %w", err)
 	}
