@@ -44,7 +44,9 @@ func (t *Table) Beats(startUs int64, sink func(ecg.Beat) error) error {
 		if err != nil {
 			return err
 		}
-		if !used && (t.clock != timesOnly || t.rows > 1) {
+		if used || t.clock == timesOnly {
+			t.used++
+		} else {
 			t.unused++
 		}
 	}

@@ -246,3 +246,6 @@ func (c *column) same(other *column) (n int) {
 	}
 	return n
 }
+
+// packed reports a column whose rows hold several numbers each.
+func (c *column) packed() bool { return len(c.rows) > 0 && !c.oneARow() }

@@ -14,6 +14,16 @@ const maxLost = 30 * microsPerDay
 // Samples delivers the samples of an ECG in microvolts; an error of sink ends it and
 // is returned.
 func (t *Table) Samples(sink func(int32) error) error {
+	return t.Runs(sink, func(n int64) (err error) {
+		for ; n > 0 && err == nil; n-- {
+			err = sink(Missing)
+		}
+		return err
+	})
+}
+
+// Runs is Samples with one call of gap for n missing samples.
+func (t *Table) Runs(sink func(int32) error, gap func(n int64) error) error {
 	p := pace{period: 1e9 / (t.rateHz * 1000), last: math.NaN()}
 	if t.times != nil {
 		p.grain = t.times.step() * t.times.scale / 1e3
@@ -40,7 +50,8 @@ func (t *Table) Samples(sink func(int32) error) error {
 		case math.IsNaN(uv):
 			absent++
 		case t.err == nil:
-			t.err = deliver(absent, uv, sink)
+			t.err = deliver(absent, uv, sink, gap)
+			t.used++
 			absent = 0
 		}
 	}
@@ -48,9 +59,9 @@ func (t *Table) Samples(sink func(int32) error) error {
 }
 
 // deliver passes a sample on, behind those that were not recorded.
-func deliver(absent int64, uv float64, sink func(int32) error) error {
-	for range absent {
-		if err := sink(Missing); err != nil {
+func deliver(absent int64, uv float64, sink func(int32) error, gap func(int64) error) error {
+	if absent > 0 {
+		if err := gap(absent); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,61 @@
+package table
+
+import (
+	"bytes"
+	"slices"
+	"unicode"
+)
+
+// maxPreamble is how many lines above the data are remembered.
+const maxPreamble = 32
+
+// preamble holds the last lines above the data, which a logger writes again when it restarts.
+type preamble [][]byte
+
+// add remembers a line, unless it could be a row or the title of another section.
+func (p *preamble) add(line []byte) {
+	if !bytes.ContainsFunc(line, unicode.IsLetter) || isNote(line) || numeric(line) || line[0] == '[' && line[len(line)-1] == ']' {
+		return
+	}
+	*p = append((*p)[max(len(*p)+1-maxPreamble, 0):], bytes.Clone(line))
+}
+
+func (p preamble) holds(line []byte) bool {
+	return slices.ContainsFunc(p, func(above []byte) bool { return bytes.Equal(above, line) })
+}
+
+// repeats finds repeated headings before the layout is known, so that they begin no section.
+type repeats struct {
+	above  preamble
+	inData bool
+	blank  bool // the line before
+}
+
+// masks reports whether the next line repeats one above the data; it then counts as blank.
+func (r *repeats) masks(line []byte) bool {
+	text, after := bytes.TrimLeft(line, " \t,;|\""), r.blank
+	switch r.blank = len(text) == 0; {
+	case r.blank || isNote(line):
+	case beginsNumber(text):
+		r.inData = true
+	case r.inData && r.above.holds(line):
+		r.blank = true
+		return true
+	case !r.inData:
+		r.above.add(line)
+	case after || line[0] == '[':
+		r.above, r.inData = nil, false
+		r.above.add(line)
+	}
+	return false
+}
+
+// beginsNumber reports text that begins with a digit, perhaps behind a sign or a decimal point.
+func beginsNumber(text []byte) bool {
+	if len(text) > 0 && !isDigit(text[0]) {
+		text = bytes.TrimPrefix(bytes.TrimLeft(text, "+-−"), []byte("."))
+	}
+	return len(text) > 0 && isDigit(text[0])
+}
+
+func isDigit(c byte) bool { return c >= '0' && c <= '9' }
