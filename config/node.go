@@ -104,17 +104,22 @@ const (
 	SourceRR    = "rr"
 )
 
+// Column names a column of a file by its heading or its number. YAML may write it as text or as a number.
+type Column string
+
 // Source is where a patch's signal comes from. Each key belongs to the kinds
 // that its description names and is refused with any other.
 type Source struct {
 	Kind    string    `yaml:"kind" required:"true" enum:"synth|wfdb|rr" example:"synth" doc:"synth: synthetic ECG; wfdb, rr: a file, replayed at once"`
-	RateHz  int       `yaml:"rate_hz" example:"250" doc:"synth: samples a second, 100 to 1000, by default 250; wfdb, rr: of an ECG in a text file without times"`
+	RateHz  int       `yaml:"rate_hz" example:"250" doc:"synth: samples a second, 100 to 1000, by default 250; wfdb, rr: the sampling rate, 100 to 2048, by default from the file's header or times"`
 	Rhythm  string    `yaml:"rhythm" example:"sinus" doc:"synth: sinus; ectopy, with up to 1 % of premature beats; vt, with a run of ventricular tachycardia after 7 min as well; af, pvc, brady, tachy, pause, sss; or a faulty lead: flat, rail, drop, off. Default: sinus"`
 	Seed    uint64    `yaml:"seed" example:"1" doc:"synth: selects the patient's resting rate, variability, waveforms and hours of sleep, in the gateway's time zone; equal seeds give equal patients. Default: 0"`
 	History Duration  `yaml:"history" example:"1h" doc:"synth: how much signal before the start of the process is generated, at once. Default: none"`
 	Live    bool      `yaml:"live" example:"true" doc:"synth: whether the patch goes on sending, in real time. Default: false"`
 	File    string    `yaml:"file" example:"ecg/100" doc:"wfdb, rr: a WFDB record without extension, or a text file with RR intervals or an ECG"`
-	Unit    string    `yaml:"unit" enum:"ms|s|uV|mV" example:"ms" doc:"wfdb, rr: what the numbers of a text file are. Default: found out"`
+	Content string    `yaml:"content" enum:"ecg|rr|beats" example:"rr" doc:"wfdb, rr: what the file holds: samples of an ECG, intervals, or times of heartbeats. Default: detected"`
+	Column  Column    `yaml:"column" example:"RR" doc:"wfdb, rr: the column or signal to read: its heading, or its number from 1. Default: detected"`
+	Unit    string    `yaml:"unit" enum:"ms|s|us|1/1024s|samples|uV|mV|V" example:"ms" doc:"wfdb, rr: the unit of the numbers; samples are counted at rate_hz. Default: detected"`
 	Signal  int       `yaml:"signal" example:"0" doc:"wfdb: index of the signal in the record. Default: 0"`
 	Start   time.Time `yaml:"start" example:"2026-11-20T00:00:00Z" doc:"wfdb, rr: when the file begins. Lists of intervals with dates need none. synth: when the history begins, in the past; a live patch then fills the time until now"`
 }

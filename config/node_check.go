@@ -93,6 +93,8 @@ func (s Source) check(ps *Problems, at string) {
 		{"seed", s.Seed != 0, []string{SourceSynth}},
 		{"history", s.History != 0, []string{SourceSynth}},
 		{"live", s.Live, []string{SourceSynth}},
+		{"content", s.Content != "", []string{SourceWFDB, SourceRR}},
+		{"column", s.Column != "", []string{SourceWFDB, SourceRR}},
 		{"unit", s.Unit != "", []string{SourceWFDB, SourceRR}},
 		{"file", s.File != "", []string{SourceWFDB, SourceRR}},
 		{"signal", s.Signal != 0, []string{SourceWFDB}},

@@ -44,7 +44,7 @@ func scalarText(n ast.Node, v reflect.Value) (string, bool) {
 	}
 	switch n := n.(type) {
 	case *ast.IntegerNode:
-		return n.Token.Value, textual(v.Type()) || v.CanInt() || v.CanUint()
+		return n.Token.Value, textual(v.Type()) || v.CanInt() || v.CanUint() || v.Type() == reflect.TypeFor[Column]()
 	case *ast.FloatNode:
 		return n.Token.Value, textual(v.Type())
 	case *ast.BoolNode:

@@ -20,6 +20,7 @@ type schema struct {
 	Title       string             `json:"title,omitempty"`
 	Description string             `json:"description,omitempty"`
 	Type        string             `json:"type,omitempty"`
+	AnyOf       []*schema          `json:"anyOf,omitempty"`
 	Const       any                `json:"const,omitempty"`
 	Enum        []string           `json:"enum,omitempty"`
 	Pattern     string             `json:"pattern,omitempty"`
@@ -55,6 +56,8 @@ func schemaOf(t reflect.Type) *schema {
 		return &schema{Type: "string", Pattern: `^([0-9]+(\.[0-9]+)?(ns|us|µs|ms|s|m|h|d|w))+$`}
 	case reflect.TypeFor[Size]():
 		return &schema{Type: "string", Pattern: `^(0|[1-9][0-9]*)(KiB|MiB|GiB|TiB)$`}
+	case reflect.TypeFor[Column]():
+		return &schema{AnyOf: []*schema{{Type: "string"}, {Type: "integer"}}}
 	case reflect.TypeFor[Hex]():
 		return &schema{Type: "string", Pattern: `^([0-9a-f]{2})+$`}
 	}

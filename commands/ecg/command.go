@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"statnet/ecg/score"
-	"statnet/ecg/table"
 	"statnet/internal/cli"
+	"statnet/internal/recording"
 	"statnet/stat"
 )
 
@@ -36,12 +36,11 @@ func detectCommand() *cobra.Command {
 			"  statnet ecg detect mitdb/100 mitdb/104 --samples-only --decimals 2 --out-dir det",
 		Args: atLeastOne,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.notes, o.forced = cmd.ErrOrStderr(), cmd.Flags().Changed("signal")
+			o.bind(cmd)
 			return detectAll(cmd.OutOrStdout(), args, o)
 		},
 	}
 	f := c.Flags()
-	f.IntVar(&o.signal, "signal", 0, "signal of the record; 0 is the first that is an ECG")
 	f.StringVar(&o.output, cli.FlagOutput, "", strings.Join(detectFormats, ", ")+" (default csv)")
 	f.BoolVar(&o.samples, "samples-only", false, "sample indices only, one a line, for `ecg score`")
 	f.IntVar(&o.decimals, "decimals", 0, "decimals of --samples-only, 0 to 3")
@@ -57,8 +56,14 @@ func tuningFlag(c *cobra.Command, tuning *string) {
 }
 
 func (o *source) flags(c *cobra.Command) {
-	c.Flags().Float64Var(&o.rateHz, "rate", 0, "sampling rate of an ECG in a text file without times, Hz")
-	c.Flags().StringVar(&o.unit, "unit", "", "what the numbers of a text file are: "+strings.Join(table.Units, ", ")+" (default: found out)")
+	recording.AddFlags(c.Flags(), &o.declared)
+	c.Flags().IntVar(&o.signal, "signal", 0, "signal of the record; 0 is the first that is an ECG")
+}
+
+// bind takes from the parsed command line what its flags do not hold.
+func (o *source) bind(c *cobra.Command) {
+	o.notes, o.forced = c.ErrOrStderr(), c.Flags().Changed("signal")
+	o.command = recording.Command{Path: c.CommandPath(), Flags: c.Flags(), SignalFlag: "signal"}
 }
 
 // atLeastOne is cobra's check with our message and exit code.
@@ -103,7 +108,8 @@ func hrvCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			o.output, o.notes, o.forced = g.Output, cmd.ErrOrStderr(), cmd.Flags().Changed("signal")
+			o.output = g.Output
+			o.bind(cmd)
 			if err := o.complete(); err != nil {
 				return err
 			}
@@ -115,7 +121,6 @@ func hrvCommand() *cobra.Command {
 	f.StringVar(&o.annotator, "annotator", "atr", "which labels of the record --from atr reads: the extension of their file, e.g. qrs")
 	f.StringVar(&o.beats, "beats", "", "nn (labelled normal), all, or clean (default: nn with --from atr, else clean)")
 	f.StringVar(&o.limits, "limits", "none", "keep intervals within LOW-HIGH ms, or none")
-	f.IntVar(&o.signal, "signal", 0, "signal of the record; 0 is the first that is an ECG")
 	f.Int32Var(&o.pauseMS, "pause-ms", stat.MinPause, "a longer interval is a pause")
 	o.source.flags(c)
 	tuningFlag(c, &o.tuning)
@@ -140,11 +145,11 @@ func eventsCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			o.output, o.notes, o.forced = g.Output, cmd.ErrOrStderr(), cmd.Flags().Changed("signal")
+			o.output = g.Output
+			o.bind(cmd)
 			return printEvents(cmd.OutOrStdout(), args[0], o)
 		},
 	}
-	c.Flags().IntVar(&o.signal, "signal", 0, "signal of the record; 0 is the first that is an ECG")
 	o.source.flags(c)
 	tuningFlag(c, &o.tuning)
 	return c
@@ -154,6 +159,9 @@ func eventsCommand() *cobra.Command {
 func (o *hrvOptions) complete() error {
 	if !slices.Contains([]string{"atr", "detect"}, o.from) {
 		return cli.Usagef("statnet ecg hrv --help", "--from %s: must be atr or detect, e.g. detect", o.from)
+	}
+	if o.from == "atr" && (o.declared.Content != "" || o.declared.Column != "") {
+		return cli.Usagef("statnet ecg hrv --help", "--from atr reads the record's labels, which have no columns: omit --content and --column")
 	}
 	if o.beats == "" {
 		o.beats = "clean"

@@ -74,7 +74,7 @@ func (o *detectOptions) detectIn(path string, t ecg.Tuning, put func(found) erro
 	}
 	if r.ECG == nil {
 		o.tell(path, r)
-		return nil, &cli.Error{Code: cli.Usage, What: path + " holds heartbeats and no ECG to find them in", Cause: "it was taken for " + r.Says, Next: "statnet ecg hrv " + path}
+		return nil, &cli.Error{Code: cli.Usage, What: path + " holds heartbeats and no ECG to find them in", Cause: "it was taken for " + r.Says, Next: "statnet ecg hrv " + cli.QuotePath(path)}
 	}
 	d, err := o.detect(path, r, t, put, nil)
 	if err == nil {

@@ -55,7 +55,7 @@ func (o source) analyseList(path string, r *file.Recording, a *analysis) (start 
 		return err
 	})
 	if err != nil {
-		return start, badInput(err, "correct the line, or take it out")
+		return start, o.explainList(path, err)
 	}
 	o.tell(path, r) // now its rows are counted
 	o.warn(path, f.misfit())

@@ -57,7 +57,7 @@ func hrv(w io.Writer, path string, o hrvOptions) error {
 		return err
 	}
 	if o.from == "detect" && o.beats == "nn" {
-		return cli.Usagef("statnet ecg hrv "+path+" --from detect --beats clean", "--beats nn: needs beat labels, which only --from atr has; e.g. clean")
+		return cli.Usagef("statnet ecg hrv "+cli.QuotePath(path)+" --from detect --beats clean", "--beats nn: needs beat labels, which only --from atr has; e.g. clean")
 	}
 	name, err := o.read(path, f)
 	if err != nil {
@@ -125,12 +125,12 @@ func (o *hrvOptions) read(path string, f *figures) (name string, err error) {
 			return "", err
 		}
 		if f.addEvents(a.finish().Events); f.unreliable != "" {
-			o.warn(path, fmt.Sprintf("the rate and the variability are unreliable (%s); see `statnet ecg events %s`", f.unreliable, path))
+			o.warn(path, fmt.Sprintf("the rate and the variability are unreliable (%s); see `statnet ecg events %s`", f.unreliable, cli.QuotePath(path)))
 		}
 		return r.Name, nil
 	}
 	if err := r.Beats(0, func(b ecg.Beat) error { return f.put(found{Beat: b}) }); err != nil {
-		return "", badInput(err, "correct the line, or take it out")
+		return "", o.explainList(path, err)
 	}
 	o.tell(path, r) // now its rows are counted
 	o.warn(path, f.misfit())
@@ -164,7 +164,7 @@ func (o *hrvOptions) annotated(path string, put func(found) error) (name string,
 	}
 	if !slices.ContainsFunc(ann, wfdb.Annotation.IsBeat) {
 		return "", &cli.Error{Code: cli.Usage, What: labels + " labels no heartbeats", Cause: "it labels rhythms or something else; " + otherLabels(path, o.annotator),
-			Next: "statnet ecg hrv " + path + " --from atr --annotator qrs"}
+			Next: "statnet ecg hrv " + cli.QuotePath(path) + " --from atr --annotator qrs"}
 	}
 	ref := score.NewReference(ann)
 	var clean ecg.Cleaner

@@ -4,10 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -19,57 +17,54 @@ import (
 	"statnet/ecg/table"
 	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
+	"statnet/internal/recording"
 )
 
 // source is how a recording is opened.
 type source struct {
-	rateHz float64
-	unit   string
-	signal int
-	forced bool      // signal 0 was asked for
-	notes  io.Writer // what files were taken for
+	declared table.Options
+	signal   int
+	forced   bool              // signal 0 was asked for
+	notes    io.Writer         // what files were taken for
+	command  recording.Command // as it was typed
 }
 
 // badInput is the error for a file that is not what it should be.
 func badInput(err error, next string) error {
-	cause := "it is damaged, or of a kind that is not supported"
-	if errors.Is(err, fs.ErrNotExist) {
-		cause = "the name is misspelt, or it lies in another folder"
-	}
-	return &cli.Error{Code: cli.Usage, What: err.Error(), Cause: cause, Next: next, Err: err}
+	return &cli.Error{Code: cli.Usage, What: err.Error(), Cause: recording.Cause(err), Next: next, Err: err}
 }
 
-// open opens a recording and says what it was taken for.
+// open opens a recording, or explains why it cannot be read.
 func (o source) open(path string) (*file.Recording, error) {
-	if o.rateHz != 0 && !(o.rateHz >= 100 && o.rateHz <= 1000) {
-		return nil, cli.Usagef("statnet ecg detect --help", "--rate %g: must be 100 to 1000 Hz, the recorder's own", o.rateHz)
+	if err := recording.CheckFlags(o.declared, o.command.Path+" --help"); err != nil {
+		return nil, err
 	}
-	if o.unit != "" && !slices.Contains(table.Units, o.unit) {
-		return nil, cli.Usagef("statnet ecg hrv --help", "--unit %s: must be one of %s", o.unit, strings.Join(table.Units, ", "))
-	}
-	r, err := file.Open(path, file.Options{Options: table.Options{Unit: o.unit, RateHz: o.rateHz}, Signal: o.signal, Forced: o.forced})
-	switch {
-	case errors.Is(err, table.ErrRate):
-		return nil, &cli.Error{Code: cli.Usage, What: err.Error(), Cause: "it has neither times nor a line that says so; if these are RR intervals or times, add --unit ms or --unit s",
-			Next: "look the rate up in the recorder's manual or program, and add it with --rate", Err: err}
-	case errors.Is(err, fs.ErrNotExist):
-		return nil, badInput(err, "ls "+filepath.Dir(path))
-	case err != nil:
-		return nil, badInput(err, "statnet ecg hrv --help")
+	r, err := file.Open(path, file.Options{Options: o.declared, Signal: o.signal, Forced: o.forced})
+	if err != nil {
+		return nil, o.command.Explain(path, o.declared, err)
 	}
 	return r, nil
 }
 
-// tell says what a file was taken for, and how to correct a wrong guess.
+// explainList is the error for a list of intervals that was opened, but not read to its end.
+func (o source) explainList(path string, err error) error {
+	if _, doubtful := errors.AsType[*table.Doubt](err); doubtful {
+		return o.command.Explain(path, o.declared, err)
+	}
+	return badInput(err, "correct the line, or take it out")
+}
+
+// tell says what a file was taken for and how to correct a wrong guess, and prints its warnings.
 func (o source) tell(path string, r *file.Recording) {
 	hint := ""
 	if why := r.Why; why != "" {
 		hint = ": " + why
 	}
-	if r.Guessed && o.unit == "" {
+	if r.Guessed && o.declared.Unit == "" && o.declared.Content == "" {
 		hint += "   (if that is wrong: --unit " + strings.Join(table.Units, ", ") + ")"
 	}
-	fmt.Fprintf(o.notes, "%s: %s%s\n", path, r.Says, hint)
+	fmt.Fprintln(o.notes, cli.Printable(path+": "+r.Says+hint))
+	o.warn(path, r.Warnings...)
 }
 
 // readTuning reads detector constants from a YAML file; what it does not name
@@ -132,7 +127,7 @@ func (d *detection) silence(path string) string {
 		return ""
 	}
 	return fmt.Sprintf("no heartbeat for %s from second %d; `statnet ecg events %s` tells pauses from lost signal",
-		event.FormatDuration(longest.Round(time.Second)), d.silentFrom/secondUs, path)
+		event.FormatDuration(longest.Round(time.Second)), d.silentFrom/secondUs, cli.QuotePath(path))
 }
 
 // detect runs the detector over a recording; times count from the first sample. It
@@ -205,7 +200,7 @@ func (o source) detect(path string, r *file.Recording, t ecg.Tuning, put func(fo
 func (o source) warn(path string, doubts ...string) {
 	for _, doubt := range doubts {
 		if doubt != "" {
-			fmt.Fprintf(o.notes, "warning: %s: %s\n", path, doubt)
+			fmt.Fprintln(o.notes, cli.Printable("warning: "+path+": "+doubt))
 		}
 	}
 }

@@ -66,6 +66,8 @@ type Error struct {
 	// Detail is printed above the three lines, if there is more to say: the
 	// list of wrong lines in a file.
 	Detail string
+	// After is printed below the three lines: the choices that Next refers to.
+	After []string
 	// Told says that somebody else has written the three lines already, as a
 	// program that was run and has failed: only the exit code is left to do.
 	Told bool

@@ -33,6 +33,9 @@ func Report(w io.Writer, err error) Code {
 	fmt.Fprintln(w, "error:", oneLine(cmp.Or(e.What, e.Code.String())))
 	fmt.Fprintln(w, "cause:", oneLine(cmp.Or(cause, e.Code.String())))
 	fmt.Fprintln(w, "next: ", oneLine(cmp.Or(e.Next, "statnet help exit-codes")))
+	for _, line := range e.After {
+		fmt.Fprintln(w, Printable(line))
+	}
 	return e.Code
 }
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"statnet/ecg/table"
 	"statnet/internal/cli"
+	"statnet/internal/recording"
 	"statnet/lab/cheat"
 	"statnet/lab/fleet"
 	"statnet/lab/radio"
@@ -61,6 +61,9 @@ seconds, and keeps them in the user's cache folder (statnet/proofs) or in $STATN
 			if err != nil {
 				return err
 			}
+			for _, warning := range f.warnings {
+				fmt.Fprintln(cmd.ErrOrStderr(), "warning:", cli.Printable(warning))
+			}
 			trial, err := cheater(f.cheat, &plan, f.proofs)
 			if err != nil {
 				return err
@@ -81,9 +84,8 @@ seconds, and keeps them in the user's cache folder (statnet/proofs) or in $STATN
 	}
 	fs := cmd.Flags()
 	fs.StringArrayVar(&f.records, "record", nil, "replay this WFDB record (without extension), or an ECG in a text file, as one patient; may be repeated")
-	fs.IntVar(&f.like.Signal, "record-signal", 0, "which signal of the records")
-	fs.IntVar(&f.like.RateHz, "rate", 0, "sampling rate of an ECG in a text file without times, Hz")
-	fs.StringVar(&f.like.Unit, "unit", "", "what the numbers of text files are: "+strings.Join(table.Units, ", ")+" (default: found out)")
+	fs.IntVar(&f.read.Signal, "record-signal", 0, "which signal of the records")
+	recording.AddFlags(fs, &f.read.Options)
 	fs.StringArrayVar(&f.rr, "rr", nil, "replay this list of RR intervals as one patient; may be repeated, one file goes to three gateways")
 	fs.StringVar(&f.history, "history", shortHistory, "length of the synthetic history and of the query's window, in whole 5-minute epochs; 1h if --proofs=false and not given")
 	fs.BoolVar(&f.radio, "radio", false, "Bluetooth patches in simulated air instead, through the real Bluetooth stack; takes 4 to 9 minutes")

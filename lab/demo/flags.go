@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"statnet/config"
+	"statnet/ecg/file"
 	"statnet/internal/cli"
 	"statnet/lab/radio"
 	"statnet/lab/radio/patch"
@@ -17,7 +18,7 @@ import (
 // flags is the command line as it was typed.
 type flags struct {
 	records, rr                    []string
-	like                           config.Source // how recordings are read
+	read                           file.Options // how recordings are read
 	stat, sig, history, keep, bins string
 	quantile, receipt, ptnt        string
 	report                         string
@@ -27,6 +28,8 @@ type flags struct {
 	kind, listen string
 
 	cheat string
+
+	warnings []string // about the recordings; set by plan
 }
 
 // A history costs 9 proofs for every five minutes.
@@ -39,6 +42,9 @@ const (
 func (f *flags) plan(set *pflag.FlagSet, now time.Time) (Plan, *Radio, error) {
 	if f.dashboard && (f.radio || f.cheat != "") {
 		return Plan{}, nil, usage("--dashboard: only without --radio and --cheat, which end with their question")
+	}
+	if len(f.records)+len(f.rr) == 0 && (f.read.Content != "" || f.read.Column != "") {
+		return Plan{}, nil, usage("--content and --column: only with --record or --rr")
 	}
 	if f.radio || set.Changed("radio-kind") || set.Changed("listen") {
 		radio, err := f.air(set)
@@ -59,9 +65,9 @@ func (f *flags) plan(set *pflag.FlagSet, now time.Time) (Plan, *Radio, error) {
 	case len(f.records) > 0 && len(f.rr) > 0:
 		err = usage("--record and --rr: give one of them")
 	case len(f.records) > 0:
-		plan, err = Replay("record", f.records, f.like, now)
+		plan, err = f.replay(set, "record", f.records, now)
 	case len(f.rr) > 0:
-		plan, err = Replay("rr", f.rr, f.like, now)
+		plan, err = f.replay(set, "rr", f.rr, now)
 	case f.dashboard:
 		plan = plan.toLookAt()
 	}
@@ -107,15 +113,15 @@ func (f *flags) query(set *pflag.FlagSet, globals cli.Globals) ([]string, error)
 	if f.ecg {
 		query = append(query, "--ecg")
 	}
-	for _, file := range [][2]string{{"--receipt", f.receipt}, {"--report", f.report}} {
-		if file[1] == "" {
+	for _, out := range [][2]string{{"--receipt", f.receipt}, {"--report", f.report}} {
+		if out[1] == "" {
 			continue
 		}
-		path, err := filepath.Abs(file[1])
+		path, err := filepath.Abs(out[1])
 		if err != nil {
 			return nil, err
 		}
-		query = append(query, file[0], path)
+		query = append(query, out[0], path)
 	}
 	return query, nil
 }

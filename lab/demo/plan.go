@@ -2,16 +2,19 @@ package demo
 
 import (
 	"fmt"
+	"math"
 	"path/filepath"
 	"time"
+
+	"github.com/spf13/pflag"
 
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/ecg"
 	"statnet/ecg/file"
-	"statnet/ecg/table"
 	"statnet/internal/cli"
 	"statnet/internal/provision"
+	"statnet/internal/recording"
 	"statnet/roles/querier"
 	"statnet/stat"
 )
@@ -71,10 +74,18 @@ func (p Plan) withWindow(length time.Duration, now time.Time) Plan {
 	return p
 }
 
-// Replay gives every file a patient; like is a source as each of them is read.
+// replay gives every file a patient; all are read with the same flags.
 // Files are dealt to up to three gateways in turn; a single list of intervals
 // goes to three gateways, so that there is a sum.
-func Replay(flag string, files []string, like config.Source, now time.Time) (Plan, error) {
+func (f *flags) replay(set *pflag.FlagSet, flag string, files []string, now time.Time) (Plan, error) {
+	o := f.read
+	if err := recording.CheckFlags(o.Options, "statnet demo --help"); err != nil {
+		return Plan{}, err
+	}
+	if o.RateHz != math.Trunc(o.RateHz) {
+		return Plan{}, usage("--rate %g: a gateway takes whole numbers only, e.g. %.0f", o.RateHz, o.RateHz)
+	}
+	command := recording.Command{Path: "statnet demo", Flags: set, SignalFlag: "record-signal", FileInFlag: true}
 	spec := figure()
 	longest := time.Duration(0)
 	var sources []config.Source
@@ -83,14 +94,13 @@ func Replay(flag string, files []string, like config.Source, now time.Time) (Pla
 		if err != nil {
 			return Plan{}, err
 		}
-		s := like
-		s.File = path
-		d, err := examine(&s)
+		s := config.Source{File: path, Content: string(o.Content), Column: config.Column(o.Column), Unit: o.Unit, RateHz: int(o.RateHz), Signal: o.Signal}
+		d, err := f.examine(&s)
 		if err != nil {
-			return Plan{}, cli.Usagef("statnet ecg hrv "+name, "--%s %s: %v", flag, name, err)
+			return Plan{}, command.Explain(name, o.Options, fmt.Errorf("--%s %s: %w", flag, name, err))
 		}
 		if d <= 0 {
-			return Plan{}, cli.Usagef("statnet ecg hrv "+name, "--%s %s: holds no heartbeats", flag, name)
+			return Plan{}, cli.Usagef("statnet ecg hrv "+cli.QuotePath(name), "--%s %s: holds no heartbeats", flag, name)
 		}
 		longest = max(longest, d)
 		sources = append(sources, s)
@@ -136,11 +146,16 @@ const grain = record.WindowGrain * time.Second
 func floor(t time.Time) time.Time { return t.UTC().Truncate(grain) }
 
 // examine names the kind of a source's file and says how much time it covers.
-func examine(s *config.Source) (time.Duration, error) {
-	r, err := file.Open(s.File, file.Options{Options: table.Options{Unit: s.Unit, RateHz: float64(s.RateHz)}, Signal: s.Signal})
+func (f *flags) examine(s *config.Source) (time.Duration, error) {
+	r, err := file.Open(s.File, f.read)
 	if err != nil {
 		return 0, err
 	}
+	defer func() { // a list's warnings are complete once it is read
+		for _, warning := range r.Warnings {
+			f.warnings = append(f.warnings, filepath.Base(s.File)+": "+warning)
+		}
+	}()
 	if r.ECG != nil {
 		s.Kind = config.SourceWFDB
 		return r.ECG.Length(r.Signal), nil

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"statnet/config"
+	"statnet/ecg/file"
 	"statnet/ecg/wfdb"
 	"statnet/internal/cli"
 	"statnet/lab/radio/patch"
@@ -105,7 +106,7 @@ func TestReplayedRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	set := pflag.NewFlagSet("", pflag.ContinueOnError)
-	f := flags{history: shortHistory, proofs: true, records: []string{filepath.Join(dir, "r")}, like: config.Source{Signal: 1}}
+	f := flags{history: shortHistory, proofs: true, records: []string{filepath.Join(dir, "r")}, read: file.Options{Signal: 1}}
 	p, air, err := f.plan(set, at(t, "12:33:00"))
 	if err != nil || air != nil {
 		t.Fatalf("plan = %v, %v", air, err)
@@ -125,7 +126,7 @@ func TestReplayedRecords(t *testing.T) {
 // TestFlagsAndTheirDefaults are what docs and scripts rely on.
 func TestFlagsAndTheirDefaults(t *testing.T) {
 	want := map[string]string{"record": "[]", "record-signal": "0", "rate": "0", "unit": "", "rr": "[]", "history": "30m", "radio": "false", "radio-kind": string(patch.Statnet), "listen": "1m",
-		"cheat": "", "proofs": "true", "stat": "variance", "signal": "rr", "quantile": "", "bins": "", "patient": "", "keep": "", "receipt": "", "report": "", "dashboard": "false", "ecg": "false"}
+		"cheat": "", "column": "", "content": "", "proofs": "true", "stat": "variance", "signal": "rr", "quantile": "", "bins": "", "patient": "", "keep": "", "receipt": "", "report": "", "dashboard": "false", "ecg": "false"}
 	got := map[string]string{}
 	Command().Flags().VisitAll(func(f *pflag.Flag) { got[f.Name] = f.DefValue })
 	if fmt.Sprint(got) != fmt.Sprint(want) {

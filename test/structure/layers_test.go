@@ -70,6 +70,7 @@ var layers = []struct {
 	{"wire/pb", nil},
 	{"wire", []string{"wire/pb", "crypto/pki", "config"}},
 
+	{"internal/recording", []string{"ecg/file", "ecg/table", "internal/cli"}},
 	{"internal/metrics", []string{"internal/cli"}}, // the program's version
 	{"internal/nodeconfig", []string{"config", "internal/cli", "internal/disk"}},
 	// fsm.Genesis is the one first record that a ledger accepts.

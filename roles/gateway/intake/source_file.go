@@ -35,7 +35,7 @@ type fileSource struct {
 
 // Run implements source.
 func (s *fileSource) Run(ctx context.Context, state []byte, put func(store.PatientBatch) error) error {
-	rec, err := file.Open(s.cfg.File, file.Options{Options: table.Options{Unit: s.cfg.Unit, RateHz: float64(s.cfg.RateHz), Likely: true}, Signal: s.cfg.Signal})
+	rec, err := file.Open(s.cfg.File, file.Options{Options: table.Options{Content: table.Content(s.cfg.Content), Column: string(s.cfg.Column), Unit: s.cfg.Unit, RateHz: float64(s.cfg.RateHz), Likely: true}, Signal: s.cfg.Signal})
 	if err != nil {
 		return fmt.Errorf("open recording: %w", err)
 	}
