@@ -231,7 +231,7 @@ func TestFilesThatCannotBeUsed(t *testing.T) {
 		{"detect " + filepath.Join(dir, "absent.csv") + " --rate 250", cli.Usage, "absent.csv.hea"},
 		{"detect " + samples + " --rate 250", cli.Usage, samples + ": no column of numbers"},
 		{"detect " + samples + " --rate 99", cli.Usage, "--rate 99"},
-		{"detect " + samples + " --rate 1001", cli.Usage, "--rate 1001"},
+		{"detect " + samples + " --rate 2049", cli.Usage, "--rate 2049"},
 		{"hrv " + base + " --plot " + under, cli.Usage, "--plot " + under},
 		{"hrv " + base + " --tuning " + under, cli.Usage, "read tuning"},
 		{"hrv " + base + " --signal 1", cli.Usage, "no signal 1"},
