@@ -19,10 +19,16 @@ type Sink struct {
 //
 //	count, count, ─gap─ count ──▶ Detector ▸ Cleaner ──▶ Sink
 //
+// Above 1,000 Hz the detector gets a decimated signal; see [DetectorRate]. Peaks and
+// gaps are still counted in samples of the source.
+//
 // Sample i lies round(i*10^9/rate) nanoseconds after the start. A patch whose
 // clock is estimated needs its own times and uses Detector and Cleaner itself.
 type Line struct {
 	det      *Detector
+	rate     int64      // of the source, thousandths of a hertz
+	factor   int64      // samples of the source for one of the detector
+	low      *decimator // nil if factor is 1
 	clean    Cleaner
 	startUs  int64
 	next     int64 // sample of the line that comes next
@@ -38,11 +44,15 @@ const maxLine = 1 << 39
 // NewLine returns a line whose first sample is taken at startUs, Unix
 // microseconds.
 func NewLine(cfg Config, startUs int64) (*Line, error) {
-	det, err := New(cfg)
-	if err != nil {
+	l := &Line{rate: cfg.RateMilliHz, factor: decimation(cfg.RateMilliHz), startUs: startUs, peaks: make([]Peak, 0, 2*listed)}
+	if l.factor > 1 {
+		l.low, cfg.RateMilliHz = newDecimator(l.factor), DetectorRate(l.rate)
+	}
+	var err error
+	if l.det, err = New(cfg); err != nil {
 		return nil, err
 	}
-	return &Line{det: det, startUs: startUs, peaks: make([]Peak, 0, 2*listed)}, nil
+	return l, nil
 }
 
 // Put takes the next sample, in counts.
@@ -50,11 +60,41 @@ func (l *Line) Put(count int32, s Sink) error {
 	if l.next >= maxLine {
 		return fmt.Errorf("take sample %d: a line has at most %d", l.next, int64(maxLine))
 	}
+	l.next++
+	if l.low != nil {
+		return l.decimate(count, s)
+	}
+	return l.detect(l.next-1, count, s)
+}
+
+// decimate passes a sample to the anti-aliasing filter, and the filter's output to the detector.
+func (l *Line) decimate(count int32, s Sink) error {
+	due := l.low.put(count)
+	if due < 0 {
+		return nil
+	}
+	return l.detect(l.segment+due, l.low.output(due, &l.det.cfg), s)
+}
+
+// drain passes on the samples that the anti-aliasing filter still holds, and resets it.
+func (l *Line) drain(s Sink) (err error) {
+	if l.low == nil || l.low.n == 0 {
+		return nil
+	}
+	last := l.low.at(l.low.n - 1)
+	for i := int64(0); i < l.low.delay() && err == nil; i++ {
+		err = l.decimate(last, s)
+	}
+	l.low.n = 0
+	return err
+}
+
+// detect passes the detector its next sample, which lies at sample i of the line.
+func (l *Line) detect(i int64, count int32, s Sink) error {
 	if s.Sample != nil {
-		s.Sample(l.labelUs(l.timeOf(l.next)), l.det.cfg.Microvolts(count))
+		s.Sample(l.labelUs(l.timeOf(i)), l.det.cfg.Microvolts(count))
 	}
 	l.peaks = l.det.Put(count, l.peaks[:0])
-	l.next++
 	if len(l.peaks) > 0 {
 		if err := l.deliver(s); err != nil {
 			return err
@@ -68,7 +108,7 @@ func (l *Line) Put(count int32, s Sink) error {
 
 // second reports the second that has just become complete, if it had a signal.
 func (l *Line) second(s Sink) error {
-	begin := l.segment + l.complete*l.det.f.second
+	begin := l.segment + l.complete*l.det.f.second*l.factor
 	var observed int64
 	l.complete, observed = l.det.Seconds()
 	if observed == l.observed {
@@ -101,8 +141,11 @@ func (l *Line) Gap(n int64, s Sink) error {
 // End finishes the segment: pending beats are delivered. Samples may follow
 // without a gap in time; they are a new segment.
 func (l *Line) End(s Sink) error {
+	err := l.drain(s)
 	l.peaks = l.det.End(l.peaks[:0])
-	err := l.deliver(s)
+	if err == nil {
+		err = l.deliver(s)
+	}
 	l.clean.Reset()
 	l.segment, l.complete, l.observed = l.next, 0, 0
 	return err
@@ -111,7 +154,7 @@ func (l *Line) End(s Sink) error {
 // deliver turns the found peaks into beats.
 func (l *Line) deliver(s Sink) error {
 	for _, p := range l.peaks {
-		p.Index += l.segment
+		p.Index, p.Frac = l.segment+p.Index*l.factor, p.Frac*int32(l.factor)
 		ns := PeakTime(p, l.timeOf)
 		b, err := l.clean.Put(p, ns, l.labelUs(ns))
 		if err != nil {
@@ -127,7 +170,7 @@ func (l *Line) deliver(s Sink) error {
 	return nil
 }
 
-func (l *Line) timeOf(i int64) int64 { return SampleTime(i, l.det.cfg.RateMilliHz) }
+func (l *Line) timeOf(i int64) int64 { return SampleTime(i, l.rate) }
 
 // SampleTime returns when sample i of a source with a constant rate is taken:
 // round(i*10^9/rate) nanoseconds after sample 0. That must be less than 2^63,

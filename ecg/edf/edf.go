@@ -16,6 +16,7 @@ import (
 	"io/fs"
 	"math"
 	"math/bits"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,9 +25,10 @@ import (
 )
 
 const (
-	fixed      = 256 // bytes of the header, and of each signal's part of it
-	maxSignals = 512
-	maxOnset   = 100 * 24 * 3600 // seconds after the start
+	fixed        = 256 // bytes of the header, and of each signal's part of it
+	maxSignals   = 512
+	maxPerRecord = 1 << 20         // samples of a signal in a data record
+	maxOnset     = 366 * 24 * 3600 // seconds after the start
 )
 
 // Is reports whether a file begins as EDF or BDF.
@@ -68,18 +70,46 @@ func readHeader(file *io.SectionReader) (h wfdb.Header, err error) {
 		return h, errors.New("its header is cut off")
 	}
 	for i := range n {
-		s, err := signal(func(from, width int) []byte { return rest[from*n+i*width:][:width] }, format)
-		if err != nil {
-			return h, fmt.Errorf("signal %d: %w", i, err)
-		}
+		s := signal(func(from, width int) []byte { return rest[from*n+i*width:][:width] }, format)
 		s.Offset = int64(fixed * (n + 1))
-		s.RateMilliHz = int64(math.Round(float64(s.PerFrame) * 1000 / seconds))
 		h.Signals = append(h.Signals, s)
 	}
+	if err := layOut(&h, file.Size()); err != nil {
+		return h, err
+	}
+	for i := range h.Signals {
+		h.Signals[i].RateMilliHz = int64(math.Round(float64(h.Signals[i].PerFrame) * 1000 / seconds))
+	}
 	if kind := text(b[192:236]); strings.HasPrefix(kind, "EDF+D") || strings.HasPrefix(kind, "BDF+D") {
-		h.Gaps, err = gaps(file, h, seconds) // its data records need not follow each other
+		err = findGaps(file, &h, seconds) // its data records need not follow each other
 	}
 	return h, err
+}
+
+// recordBytes is the size of these signals in a data record.
+func recordBytes(signals []wfdb.Signal) (n int64) {
+	for _, s := range signals {
+		n += int64(s.PerFrame * s.Format / 8)
+	}
+	return n
+}
+
+// layOut settles the place of each signal in a data record. If the header does not say how many
+// samples one signal has there, the size of the file must.
+func layOut(h *wfdb.Header, size int64) error {
+	unknown := func(s wfdb.Signal) bool { return s.PerFrame == 0 && !s.Empty }
+	if i := slices.IndexFunc(h.Signals, unknown); i >= 0 {
+		s := &h.Signals[i]
+		left, each := size-s.Offset-h.Samples*min(recordBytes(h.Signals), 1<<26), h.Samples*int64(s.Format/8)
+		if each == 0 || left < 0 || left%each != 0 || left/each > maxPerRecord || slices.ContainsFunc(h.Signals[i+1:], unknown) {
+			return fmt.Errorf("signal %d: its samples in a data record are none", i)
+		}
+		s.PerFrame, s.Empty = int(left/each), left == 0
+	}
+	if recordBytes(h.Signals) == 0 {
+		return errors.New("neither signal 0 nor any other has samples")
+	}
+	return nil
 }
 
 // startTime reads "dd.mm.yyhh.mm.ss". Years count from 1985, whose first day stands for an unknown date.
@@ -98,8 +128,8 @@ func startTime(field string) time.Time {
 
 // signal reads one signal's fields; field returns the one that begins so many bytes
 // after the first in a header of one signal.
-func signal(field func(from, width int) []byte, format int) (s wfdb.Signal, err error) {
-	s = wfdb.Signal{Name: text(field(0, 16)), Format: format, Units: unit(field(96, 8))}
+func signal(field func(from, width int) []byte, format int) wfdb.Signal {
+	s := wfdb.Signal{Name: text(field(0, 16)), Format: format, Units: unit(field(96, 8))}
 	read := func(from int, name string) float64 {
 		v := number(field(from, 8))
 		if math.IsNaN(v) {
@@ -109,25 +139,31 @@ func signal(field func(from, width int) []byte, format int) (s wfdb.Signal, err 
 	}
 	least, most := read(104, "physical minimum"), read(112, "physical maximum")
 	low, high := read(120, "digital minimum"), read(128, "digital maximum")
-	per := number(field(216, 8))
-	if !(per >= 1 && per <= 1<<20) {
-		return s, errors.New("its samples in a data record are none")
+	switch per := number(field(216, 8)); {
+	case per == 0:
+		s.Empty, s.Fault = true, "it has no samples"
+	case per >= 1 && per <= maxPerRecord:
+		s.PerFrame = int(per)
+	default:
+		s.Fault = "its samples in a data record are none"
 	}
-	s.PerFrame, s.Gain = int(per), 1
+	if s.Gain = 1; isAnnotations(s) {
+		s.Fault = "it holds annotations"
+	}
 	if !(low < high && low >= -1<<31 && high < 1<<31) {
 		s.Fault = cmp.Or(s.Fault, "its digital range is none")
 	}
 	perUnit := (high - low) / (most - least)
-	if s.Fault != "" || isAnnotations(s) || math.IsNaN(perUnit) || math.IsInf(perUnit, 0) || perUnit == 0 {
+	if s.Fault != "" || math.IsNaN(perUnit) || math.IsInf(perUnit, 0) || perUnit == 0 {
 		s.Units = "none" // no measurement
-		return s, nil
+		return s
 	}
 	s.Gain, s.Inverted = math.Abs(perUnit), perUnit < 0
 	s.Baseline = int32(max(min(math.Round(low-least*perUnit), math.MaxInt32), math.MinInt32))
 	if span := uint64(high - low + 1); span&(span-1) == 0 { // a converter's whole range
 		s.ADCRes, s.ADCZero = bits.Len64(span)-1, int32(low+(high-low+1)/2)
 	}
-	return s, nil
+	return s
 }
 
 func isAnnotations(s wfdb.Signal) bool { return strings.HasSuffix(s.Name, " Annotations") }
@@ -154,41 +190,45 @@ func number(field []byte) float64 {
 	return v
 }
 
-// gaps finds the data records, of so many seconds, that do not follow the one before. Each
-// says when it began, in the first annotation of its first signal of annotations.
-func gaps(f io.ReaderAt, h wfdb.Header, seconds float64) (gaps []wfdb.Gap, err error) {
-	at, record := int64(-1), int64(0) // bytes of a data record before that signal, and all
-	for _, s := range h.Signals {
-		if at < 0 && isAnnotations(s) {
-			at = record
-		}
-		record += int64(s.PerFrame * s.Format / 8)
+// findGaps finds the data records, of so many seconds, that do not follow the one before. Each
+// says when it began, in the first annotation of its first signal of annotations. Behind the
+// announced data records, the first that does not ends the recording.
+func findGaps(f *io.SectionReader, h *wfdb.Header, seconds float64) error {
+	notes := slices.IndexFunc(h.Signals, func(s wfdb.Signal) bool { return isAnnotations(s) && !s.Empty })
+	if notes < 0 {
+		return errors.New("its data records say nowhere when they began")
 	}
-	if at < 0 {
-		return nil, errors.New("its data records say nowhere when they began")
-	}
-	end := 0.0
-	b := make([]byte, 40)
-	for i := int64(0); h.Samples == 0 || i < h.Samples; i++ {
-		n, err := f.ReadAt(b, h.Signals[0].Offset+i*record+at)
-		if errors.Is(err, io.EOF) && n < 4 {
-			break
-		}
+	first, size, at := h.Signals[0].Offset, recordBytes(h.Signals), recordBytes(h.Signals[:notes])
+	end, b := 0.0, make([]byte, 40)
+	for i := range (f.Size() - first) / size {
+		n, err := f.ReadAt(b, first+i*size+at)
 		if err != nil && !errors.Is(err, io.EOF) {
-			return nil, err
+			return err
 		}
-		onset, _, ok := bytes.Cut(b[:n], []byte{0x14})
-		begin, err := strconv.ParseFloat(string(onset), 64)
-		if !ok || err != nil || !(math.Abs(begin) <= maxOnset) {
-			return nil, fmt.Errorf("data record %d does not say when it began", i)
+		begin, err := onset(b[:n])
+		if err == nil && i > 0 && begin < end-0.0005 {
+			err = errors.New("began before the one before had ended")
 		}
-		if i > 0 && begin < end-0.0005 {
-			return nil, fmt.Errorf("data record %d began before the one before had ended", i)
-		}
-		if i > 0 && begin-end > 0.0005 {
-			gaps = append(gaps, wfdb.Gap{Frame: i, Seconds: begin - end})
+		switch {
+		case err != nil && h.Samples > 0 && i >= h.Samples:
+			h.Intact = i
+			return nil
+		case err != nil:
+			return fmt.Errorf("data record %d %w", i, err)
+		case i > 0 && begin-end > 0.0005:
+			h.Gaps = append(h.Gaps, wfdb.Gap{Frame: i, Seconds: begin - end})
 		}
 		end = begin + seconds
 	}
-	return gaps, nil
+	return nil
+}
+
+// onset reads the seconds with which the annotations of a data record begin.
+func onset(annotations []byte) (float64, error) {
+	field, _, ok := bytes.Cut(annotations, []byte{0x14})
+	begin, err := strconv.ParseFloat(string(field), 64)
+	if !ok || err != nil || !(math.Abs(begin) <= maxOnset) {
+		return 0, errors.New("does not say when it began")
+	}
+	return begin, nil
 }

@@ -21,9 +21,7 @@ import (
 	"strings"
 
 	"statnet/ecg"
-	"statnet/ecg/edf"
 	"statnet/ecg/fit"
-	"statnet/ecg/ishne"
 	"statnet/ecg/table"
 	"statnet/ecg/wfdb"
 )
@@ -49,40 +47,23 @@ type Recording struct {
 // Open finds out what the file at path holds and reads it if it is an ECG. A WFDB
 // record goes by the name of any of its files, or by none of their extensions.
 func Open(path string, o Options) (*Recording, error) {
-	kind, open := "WFDB record", wfdb.Open
-	header := headerOf(path)
-	if head := headOf(path); header == "" && edf.Is(head) {
-		kind, open, header = "EDF file", edf.Open, path
-	} else if header == "" && ishne.Is(head) {
-		kind, open, header = "ISHNE file", ishne.Open, path
+	if r, isRecord, err := openRecord(path, o); isRecord {
+		return r, err
 	}
-	if header == "" {
-		return openText(path, o)
-	}
-	rec, err := open(header)
-	if err != nil {
-		return nil, err
-	}
-	rec.Measured(o.Unit)
-	r := &Recording{Name: rec.Name, ECG: rec, Facts: table.Facts{Start: rec.Start}}
-	if r.Signal, err = rec.Lead(o.Signal, o.Forced); err != nil {
-		return nil, err
-	}
-	r.Says = fmt.Sprintf("%s, signal %d (%s) of %d, %g Hz", kind, r.Signal, rec.Signals[r.Signal].Name, len(rec.Signals), float64(rec.Rate(r.Signal))/1000)
-	return r, nil
+	return openText(path, o)
 }
 
 // openText counts the samples of an ECG; they are read again whenever they are needed.
 func openText(path string, o Options) (*Recording, error) {
-	r := &Recording{Name: strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)), path: path, o: o}
+	r := &Recording{Name: wfdb.RecordName(path), path: path, o: o}
 	err := r.read(func(t *table.Table) error {
 		if t.Intervals() {
 			return nil
 		}
 		samples := int64(0)
-		err := t.Samples(func(int32) error { samples++; return nil })
-		r.ECG = wfdb.Microvolts(r.Name, t.RateMilliHz(), samples, func(sink func(int32) error) error {
-			return r.read(func(t *table.Table) error { return t.Samples(sink) })
+		err := t.Runs(func(int32) error { samples++; return nil }, func(n int64) error { samples += n; return nil })
+		r.ECG = wfdb.MicrovoltsWithGaps(r.Name, t.RateMilliHz(), samples, func(sample func(int32) error, gap func(int64) error) error {
+			return r.read(func(t *table.Table) error { return t.Runs(sample, gap) })
 		})
 		return err
 	})
@@ -140,15 +121,18 @@ func (r *Recording) read(use func(*table.Table) error) error {
 	case info.Size() > maxText:
 		return fmt.Errorf("%s is larger than %d GB", r.path, maxText>>30)
 	}
-	kind, in := "", bufio.NewReader(f)
+	kind, in, o := "", bufio.NewReader(f), r.o.Options
 	if head, _ := in.Peek(12); fit.Is(head) {
+		if o, err = fit.CheckOptions(o); err != nil {
+			return fmt.Errorf("read %s: %w", r.path, err)
+		}
 		list, err := fit.List(in)
 		if err != nil {
 			return fmt.Errorf("read %s: %w", r.path, err)
 		}
 		kind, in = "FIT file: ", bufio.NewReader(bytes.NewReader(list))
 	}
-	t, err := table.Read(in, r.o.Options)
+	t, err := table.Read(in, o)
 	if err == nil {
 		err = use(t)
 		r.Facts = t.Facts()

@@ -13,6 +13,9 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
+
+	"statnet/ecg/table"
 )
 
 // epoch is the start of FIT's clock, 31 December 1989, in Unix seconds.
@@ -32,6 +35,24 @@ const (
 
 // Is reports whether a file begins as FIT does.
 func Is(head []byte) bool { return len(head) >= 12 && string(head[8:12]) == ".FIT" }
+
+// CheckOptions refuses the options that contradict the format. It returns the others, for the
+// table that List writes.
+func CheckOptions(o table.Options) (table.Options, error) {
+	const holds = "a FIT file holds one series, RR intervals in milliseconds"
+	switch {
+	case o.Content != "" && o.Content != table.RR:
+		return o, fmt.Errorf("content %s does not apply: %s", o.Content, holds)
+	case o.Unit != "" && o.Unit != "ms":
+		return o, fmt.Errorf("unit %s does not apply: %s", o.Unit, holds)
+	case o.RateHz != 0:
+		return o, fmt.Errorf("a sampling rate of %g Hz does not apply: %s", o.RateHz, holds)
+	case !slices.Contains([]string{"", "1", "rr"}, strings.ToLower(o.Column)):
+		return o, fmt.Errorf("column %q does not apply: %s", o.Column, holds)
+	}
+	o.Column = ""
+	return o, nil
+}
 
 // List writes a file's intervals as the list that package table reads. Their times
 // are those of the records before them, in which the watch stored them.

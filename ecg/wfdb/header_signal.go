@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 // Signal is one signal line of a header.
@@ -14,6 +15,7 @@ type Signal struct {
 	File     string
 	Format   int   // 16, 212 and so on; see formats
 	PerFrame int   // samples in a frame; 0 means 1
+	Empty    bool  // it has no place in a frame, which only other formats allow
 	Offset   int64 // bytes before the first sample
 
 	RateMilliHz int64   // 0: that of the record's frames, times PerFrame
@@ -34,7 +36,7 @@ func (s Signal) perFrame() int { return max(s.PerFrame, 1) }
 
 // Millivolts is what a count means; a unit that is no voltage is taken for them.
 func (s Signal) Millivolts(count int32) float64 {
-	perMV := s.Gain * (1e6 / cmp.Or(nanovolts[s.Units], 1e6))
+	perMV := s.Gain * (1e6 / cmp.Or(nanovolts(s.Units), 1e6))
 	if s.Inverted {
 		perMV = -perMV
 	}
@@ -72,6 +74,7 @@ func (l *line) signal(before []Signal) Signal {
 	l.want(len(l.fields) >= 2, "want a signal line, FILE FORMAT, e.g. 100.dat 212")
 	l.want(!strings.ContainsAny(s.File, `/\:`) && s.File != "." && s.File != ".." && s.File != "-",
 		"signal file: its name has a folder in it, or is none; it must lie beside the header, under a plain name")
+	l.want(!strings.ContainsFunc(s.File, unicode.IsControl), "signal file: its name has control characters in it")
 	l.format(&s)
 	hasBaseline := l.gain(&s)
 	number := func(i int, name string, least, most int64) int64 {

@@ -6,21 +6,26 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-)
 
-// nanovolts in the units of an ECG; the format's own is the millivolt.
-var nanovolts = map[string]float64{"nV": 1, "uV": 1e3, "µV": 1e3, "mV": 1e6, "V": 1e9}
+	"statnet/ecg"
+)
 
 // others are first words, or their beginnings, in the names of signals that are
 // voltages and no ECG.
 var others = []string{"resp", "imp", "thor", "abd", "pleth", "ppg", "spo", "sao", "abp", "art", "bp", "cvp", "pap", "icp", "co2", "eeg", "emg", "eog", "acc", "temp", "flow", "air", "snore", "gsr", "eda", "marker", "event"}
 
-// isECG reports whether a signal's unit and name are those of an ECG, or at
-// least of nothing else.
-func (s Signal) isECG() bool {
+// IsLead reports whether the signal's label declares it an ECG.
+func (s Signal) IsLead() bool { return leads.MatchString(s.Name) && !s.IsOther() }
+
+// IsOther reports whether the signal's label declares it something else than an ECG.
+func (s Signal) IsOther() bool {
 	name := strings.ToLower(s.Name)
-	_, volts := nanovolts[s.Units]
-	return volts && s.Fault == "" && !slices.ContainsFunc(others, func(word string) bool { return strings.HasPrefix(name, word) })
+	return slices.ContainsFunc(others, func(word string) bool { return strings.HasPrefix(name, word) })
+}
+
+// HasECGRate reports whether heartbeats can be detected at a signal's sampling rate.
+func (r *Record) HasECGRate(signal int) bool {
+	return r.Rate(signal) >= ecg.MinRateHz*1000 && r.Rate(signal) <= ecg.MaxRateHz*1000
 }
 
 // leads are the usual names of an ECG's, beside those that say ECG.
@@ -29,7 +34,7 @@ var leads = regexp.MustCompile(`(?i)ecg|ekg|^(lead )?(ml)?(i|ii|iii|v[1-9]?)$|^a
 // Measured gives signals without a unit that of an ECG: the one given, or, if they are
 // called leads, that in which their range is one.
 func (r *Record) Measured(unit string) {
-	if nanovolts[unit] == 0 {
+	if nanovolts(unit) == 0 {
 		unit = ""
 	}
 	for i := range r.Signals {
@@ -47,28 +52,40 @@ func (r *Record) Measured(unit string) {
 	}
 }
 
+// Leads lists the signals that can be an ECG by unit, label and rate. Those whose label says so come first.
+func (r *Record) Leads() []int {
+	var labelled, unlabelled []int
+	for i, s := range r.Signals {
+		switch {
+		case s.Fault != "" || !s.IsVoltage() || s.IsOther() || !r.HasECGRate(i):
+		case s.IsLead():
+			labelled = append(labelled, i)
+		default:
+			unlabelled = append(unlabelled, i)
+		}
+	}
+	return append(labelled, unlabelled...)
+}
+
 // Lead is the signal to find heartbeats in: the one asked for, and instead of signal 0 the
-// first that is called a lead, or is at least a voltage and nothing else. Signal 0 can be
-// forced if it is a voltage at all.
+// first of Leads. Signal 0 can be forced if it is a voltage at all.
 func (r *Record) Lead(asked int, forced bool) (int, error) {
-	if asked != 0 || forced && r.has(0) == nil && nanovolts[r.Signals[0].Units] > 0 {
+	if asked != 0 || forced && r.has(0) == nil && r.Signals[0].IsVoltage() {
 		return asked, r.has(asked)
 	}
-	if i := slices.IndexFunc(r.Signals, func(s Signal) bool { return s.isECG() && leads.MatchString(s.Name) }); i >= 0 {
-		return i, nil
-	}
-	if i := slices.IndexFunc(r.Signals, Signal.isECG); i >= 0 {
-		return i, nil
+	if all := r.Leads(); len(all) > 0 {
+		return all[0], nil
 	}
 	if len(r.Signals) == 0 {
 		return 0, fmt.Errorf("record %s has no signals, only labels", r.Name)
 	}
 	var names []string
 	for i, s := range r.Signals {
+		name := Printable(s.Name)
 		if s.Fault != "" {
-			s.Name += fmt.Sprintf(" (signal %d: %s)", i, s.Fault)
+			name += fmt.Sprintf(" (signal %d: %s)", i, s.Fault)
 		}
-		names = append(names, s.Name)
+		names = append(names, name)
 	}
 	return 0, fmt.Errorf("record %s: none of its signals is an ECG: %s", r.Name, strings.Join(names, ", "))
 }

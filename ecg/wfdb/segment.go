@@ -1,6 +1,7 @@
 package wfdb
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"path/filepath"
@@ -33,35 +34,41 @@ func (r *Record) describe() error {
 }
 
 // readSegments delivers a signal from all segments, in the counts of the first.
-func (r *Record) readSegments(signal int, sink func(int32) error) error {
+func (r *Record) readSegments(signal int, to receiver) error {
 	for _, s := range r.Segments {
-		if err := r.readSegment(s, signal, sink); err != nil {
+		if err := r.readSegment(s, signal, to); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (r *Record) readSegment(s Segment, signal int, sink func(int32) error) error {
+func (r *Record) readSegment(s Segment, signal int, to receiver) error {
 	want := r.Signals[signal]
 	if s.Name == "~" || s.Samples == 0 {
-		return absent(s.Samples*int64(want.perFrame()), sink)
+		return to.absent(s.Samples * int64(want.perFrame()))
 	}
 	part, err := OpenIn(r.files, filepath.Join(r.dir, s.Name))
 	if err != nil {
 		return err
 	}
-	if len(part.Segments) > 0 || part.Samples != s.Samples || part.RateMilliHz != r.RateMilliHz {
+	if len(part.Segments) > 0 || cmp.Or(part.announced, part.Samples) != s.Samples || part.RateMilliHz != r.RateMilliHz {
 		return fmt.Errorf("record %s: segment %s has another length or rate than it says", r.Name, s.Name)
+	}
+	if part.Samples > s.Samples { // the next segment has its place
+		part.Samples, part.doubts = s.Samples, []string{"its file is longer than announced, and the rest is left out"}
 	}
 	at := signal // of segments that are all alike
 	if at >= len(part.Signals) || part.Signals[at].Name != want.Name {
 		at = slices.IndexFunc(part.Signals, func(s Signal) bool { return s.Name == want.Name })
 	}
-	if at < 0 {
-		err = absent(s.Samples*int64(want.perFrame()), sink)
-	} else {
-		err = part.Read(at, part.Signals[at].as(want, sink))
+	lacking := s.Samples
+	if at >= 0 {
+		lacking -= part.Samples
+		err = part.Scan(at, part.Signals[at].as(want, to.sample), to.gap)
+	}
+	if err == nil {
+		err = to.absent(lacking * int64(want.perFrame()))
 	}
 	for _, doubt := range part.doubts {
 		r.doubt("segment " + s.Name + ": " + doubt)
@@ -75,9 +82,6 @@ func (s Signal) as(want Signal, sink func(int32) error) func(int32) error {
 		return sink
 	}
 	return func(c int32) error {
-		if c != Missing {
-			c = max(saturate(int64(math.Round((float64(c)-float64(s.Baseline))*(want.Gain/s.Gain)))+int64(want.Baseline)), Missing+1)
-		}
-		return sink(c)
+		return sink(max(saturate(int64(math.Round((float64(c)-float64(s.Baseline))*(want.Gain/s.Gain)))+int64(want.Baseline)), Missing+1))
 	}
 }

@@ -46,7 +46,9 @@ func signed(v int32, bits int) int32 { return v << (32 - bits) >> (32 - bits) }
 // values counts the samples in a frame of these signals, which has one or several of each.
 func values(signals []Signal) (n int) {
 	for _, s := range signals {
-		n += s.perFrame()
+		if !s.Empty {
+			n += s.perFrame()
+		}
 	}
 	return n
 }
@@ -67,7 +69,7 @@ func countFrames(signals []Signal, size, announced int64) (int64, error) {
 	case announced > maxFile/frame:
 		return 0, fmt.Errorf("%d samples of %d signals are more than a file may hold", announced, len(signals))
 	case held < announced*frame || size > (announced*frame+inWord-1)/inWord*word:
-		return 0, fmt.Errorf("%d bytes do not hold %d samples of %d signals in format %d", size, announced, len(signals), signals[0].Format)
+		return 0, fmt.Errorf("%d bytes %w %d samples of %d signals in format %d", size, errLength, announced, len(signals), signals[0].Format)
 	}
 	return announced, nil
 }
@@ -114,11 +116,11 @@ func (u *unpacker) next() (int32, error) {
 }
 
 // readFile delivers a signal from its file, and compares its checksum.
-func (r *Record) readFile(signal int, sink func(int32) error) error {
+func (r *Record) readFile(signal int, to receiver) error {
 	s := r.Signals[signal]
 	samples := r.Samples * int64(s.perFrame())
 	if s.Format == noFormat {
-		return absent(samples, sink)
+		return to.absent(samples)
 	}
 	path := filepath.Join(r.dir, s.File)
 	f, err := r.files.Open(path)
@@ -127,38 +129,48 @@ func (r *Record) readFile(signal int, sink func(int32) error) error {
 	}
 	defer f.Close()
 	u, sum := r.unpacker(signal, f.(io.ReaderAt)), int16(0)
-	for range samples {
+	summed := r.announced * int64(s.perFrame()) // the checksum covers no more
+	for i := range samples {
 		v, err := u.next()
 		if err != nil {
 			return fmt.Errorf("read signal %s: %w", path, err)
 		}
-		sum += int16(v)
+		if i < summed {
+			sum += int16(v)
+		}
 		if v == u.missing {
 			v = Missing
 		}
-		if err := sink(v); err != nil {
+		if err := to.sample(v); err != nil {
 			return err
 		}
 	}
-	if r.sums && s.Checksum != 0 && sum != s.Checksum { // 0: never computed
-		r.doubt(fmt.Sprintf("the samples of signal %d have another checksum than in the header; perhaps the file is damaged", signal))
+	if r.sums && samples >= summed && s.Checksum != 0 && sum != s.Checksum { // 0: never computed
+		r.doubt(checksumDoubt(signal))
 	}
 	return nil
 }
 
+func checksumDoubt(signal int) string {
+	return fmt.Sprintf("the samples of signal %d have another checksum than in the header; perhaps the file is damaged", signal)
+}
+
 // withGaps puts the samples that were not recorded between those of a signal.
-func (r *Record) withGaps(signal int, sink func(int32) error) func(int32) error {
+func (r *Record) withGaps(signal int, to receiver) receiver {
+	if len(r.Gaps) == 0 {
+		return to
+	}
 	gaps, n, perFrame := r.Gaps, int64(0), int64(r.Signals[signal].perFrame())
-	return func(c int32) error {
+	return receiver{gap: to.gap, sample: func(c int32) error {
 		if len(gaps) > 0 && n == gaps[0].Frame*perFrame {
-			if err := absent(int64(math.Round(gaps[0].Seconds*float64(r.Rate(signal))/1000)), sink); err != nil {
+			if err := to.absent(int64(math.Round(gaps[0].Seconds * float64(r.Rate(signal)) / 1000))); err != nil {
 				return err
 			}
 			gaps = gaps[1:]
 		}
 		n++
-		return sink(c)
-	}
+		return to.sample(c)
+	}}
 }
 
 func (r *Record) doubt(text string) {
@@ -167,19 +179,17 @@ func (r *Record) doubt(text string) {
 	}
 }
 
-// maxAbsent bounds the samples that were not recorded: seven weeks at 1000 Hz. A
+// maxAbsent bounds the samples that were not recorded: a year at 2,048 Hz. A
 // header can announce any number of them.
-const maxAbsent = 1 << 32
+const maxAbsent = 1 << 36
 
 // absent delivers samples that were not recorded.
-func absent(n int64, sink func(int32) error) error {
+func (to receiver) absent(n int64) error {
 	if n > maxAbsent {
 		return fmt.Errorf("%d samples in a row were not recorded, more than %d", n, int64(maxAbsent))
 	}
-	for range n {
-		if err := sink(Missing); err != nil {
-			return err
-		}
+	if n == 0 {
+		return nil
 	}
-	return nil
+	return to.gap(n)
 }

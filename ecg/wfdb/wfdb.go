@@ -30,9 +30,11 @@ type Record struct {
 	Header
 	files  fs.FS
 	dir    string
-	read   func(signal int, sink func(int32) error) error
+	read   func(signal int, to receiver) error
 	sums   bool // the header's checksums count: it has a length
 	doubts []string
+
+	announced int64 // frames according to the header; 0 if it does not say
 
 	text, data []byte // of both files, if NewRecord built it
 }
@@ -41,6 +43,12 @@ type Record struct {
 type Gap struct {
 	Frame   int64 // the first one behind it
 	Seconds float64
+}
+
+// receiver takes the samples of a signal, and runs of n > 0 missing ones. A single sample may be Missing, too.
+type receiver struct {
+	sample func(int32) error
+	gap    func(n int64) error
 }
 
 // Missing is the count of a sample that was not recorded.
@@ -55,7 +63,7 @@ func HeaderPath(record string) string {
 }
 
 // Open reads a record's header and looks at its files: path names the header, with
-// or without ".hea". The size of every signal file must be what the header announces.
+// or without ".hea". Doubts reports a signal file that has another size than announced.
 func Open(path string) (*Record, error) { return OpenIn(Disk, path) }
 
 // OpenIn is like Open for a record among files.
@@ -65,13 +73,17 @@ func OpenIn(files fs.FS, path string) (*Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Record{Header: h, files: files, dir: filepath.Dir(path), sums: h.Samples > 0}
+	r := &Record{Header: h, files: files, dir: filepath.Dir(path), sums: h.Samples > 0, announced: h.Samples}
 	if len(h.Segments) > 0 {
 		r.read = r.readSegments
 		return r, r.describe()
 	}
 	r.read = r.readFile
-	return r, r.measureAll()
+	err = r.measureAll()
+	if errors.Is(err, errLength) {
+		return r, r.adoptLength(err)
+	}
+	return r, err
 }
 
 // measureAll marks the signals whose files are not as announced; it fails if no other is left.
@@ -97,7 +109,7 @@ func (r *Record) measureAll() (bad error) {
 }
 
 // InFile opens a file of another format: a header, which read understands, and behind it
-// all signals. The record is as long as the file, if that is cut off.
+// all signals. The record is as long as the file, whatever the header announces.
 func InFile(files fs.FS, path string, read func(file *io.SectionReader) (Header, error)) (*Record, error) {
 	f, err := files.Open(path)
 	if err != nil {
@@ -112,20 +124,20 @@ func InFile(files fs.FS, path string, read func(file *io.SectionReader) (Header,
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
-	h.Name = strings.TrimSuffix(info.Name(), filepath.Ext(path))
+	h.Name = RecordName(path)
 	for i := range h.Signals {
 		h.Signals[i].File = info.Name()
 	}
-	r := &Record{Header: h, files: files, dir: filepath.Dir(path)}
+	r := &Record{Header: h, files: files, dir: filepath.Dir(path), announced: h.Samples}
 	r.Samples, r.read = 0, r.readFile
 	if err := r.measure(r.Signals); err != nil {
 		return nil, err
 	}
-	if h.Samples > r.Samples {
-		r.doubt(fmt.Sprintf("the file is cut off: it holds %.0f %% of what its header announces", 100*float64(r.Samples)/float64(h.Samples)))
-	} else if h.Samples > 0 {
-		r.Samples = h.Samples
+	if h.Intact > 0 && h.Intact < r.Samples {
+		r.Samples = h.Intact
+		r.doubt("the end of the file is left out: it holds no valid data records")
 	}
+	r.noteLength()
 	return r, nil
 }
 
@@ -195,13 +207,50 @@ func (r *Record) has(signal int) error {
 	return nil
 }
 
-// Read delivers the samples of a signal, in counts; an error of sink ends it and is
-// returned. Doubts tells afterwards whether their checksum was right.
+// Read delivers the samples of a signal, in counts, with Missing for each absent one; an error of
+// sink ends it and is returned. Doubts tells afterwards whether their checksum was right.
 func (r *Record) Read(signal int, sink func(int32) error) error {
+	return r.Scan(signal, sink, func(n int64) error {
+		for range n {
+			if err := sink(Missing); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// Scan is like Read, but reports each run of missing samples by one call of gap, so a gap that the
+// file declares costs no time.
+func (r *Record) Scan(signal int, sample func(int32) error, gap func(n int64) error) error {
 	if err := r.has(signal); err != nil {
 		return err
 	}
-	return r.read(signal, r.withGaps(signal, sink))
+	missing := int64(0)
+	flush := func() error {
+		n := missing
+		missing = 0
+		return gap(n)
+	}
+	err := r.read(signal, r.withGaps(signal, receiver{
+		gap: func(n int64) error { missing += n; return nil },
+		sample: func(c int32) error {
+			if c == Missing {
+				missing++
+				return nil
+			}
+			if missing > 0 {
+				if err := flush(); err != nil {
+					return err
+				}
+			}
+			return sample(c)
+		},
+	}))
+	if err == nil && missing > 0 {
+		err = flush()
+	}
+	return err
 }
 
 // Doubts says what was wrong with what was read so far.
@@ -222,24 +271,28 @@ func (r *Record) Rate(signal int) int64 {
 	return cmp.Or(s.RateMilliHz, r.RateMilliHz*int64(s.perFrame()))
 }
 
-// Config returns the detector's configuration for a signal: counts are upright,
+// Config returns the configuration of an [ecg.Line] for a signal: counts are upright,
 // from 0 V on.
 func (r *Record) Config(signal int, t ecg.Tuning) (ecg.Config, error) {
 	if err := r.has(signal); err != nil {
 		return ecg.Config{}, err
 	}
 	s := r.Signals[signal]
-	unit, volts := nanovolts[s.Units]
-	if !volts {
+	rate := r.Rate(signal)
+	nv, _, ok := s.resolution()
+	switch {
+	case !s.IsVoltage():
 		return ecg.Config{}, fmt.Errorf("record %s: signal %d is no voltage, and so no ECG: its unit is %q", r.Name, signal, s.Units)
+	case !r.HasECGRate(signal):
+		return ecg.Config{}, fmt.Errorf("record %s: signal %d is sampled at %.7g Hz, and an ECG needs %d to %d Hz", r.Name, signal, float64(rate)/1000, ecg.MinRateHz, ecg.MaxRateHz)
+	case !ok:
+		return ecg.Config{}, fmt.Errorf("record %s: signal %d: gain %g per %s is outside what the detector takes", r.Name, signal, s.Gain, Printable(s.Units))
 	}
-	nv := math.Round(unit / math.Abs(s.Gain))
-	if !(nv >= 1 && nv <= 10_000_000) {
-		return ecg.Config{}, fmt.Errorf("record %s: signal %d: gain %g per %s is outside what the detector takes", r.Name, signal, s.Gain, s.Units)
-	}
-	c := ecg.Config{RateMilliHz: r.Rate(signal), NanovoltPerCount: int64(nv), Tuning: t}
+	c := ecg.Config{RateMilliHz: ecg.DetectorRate(rate), NanovoltPerCount: nv, Tuning: t}
 	c.RailLow, c.RailHigh = s.rails()
-	return c, c.Validate()
+	err := c.Validate()
+	c.RateMilliHz = rate
+	return c, err
 }
 
 // Beats runs the detector over one signal whose first sample was taken at
@@ -254,27 +307,11 @@ func (r *Record) Beats(signal int, startUs int64, t ecg.Tuning, sink ecg.Sink) e
 	if err != nil {
 		return fmt.Errorf("record %s: %w", r.Name, err)
 	}
-	missing, s := int64(0), r.Signals[signal]
-	gap := func() error { // a run of missing samples is one
-		n := missing
-		if missing = 0; n == 0 {
-			return nil
-		}
-		return line.Gap(n, sink)
-	}
-	err = r.Read(signal, func(c int32) error {
-		if c == Missing {
-			missing++
-			return nil
-		}
-		if err := gap(); err != nil {
-			return err
-		}
-		return line.Put(s.upright(int64(c)), sink)
-	})
-	if err == nil {
-		err = gap()
-	}
+	s := r.Signals[signal]
+	_, shift, _ := s.resolution()
+	err = r.Scan(signal,
+		func(c int32) error { return line.Put(s.upright(int64(c))>>shift, sink) },
+		func(n int64) error { return line.Gap(n, sink) })
 	if err == nil {
 		err = line.End(sink)
 	}

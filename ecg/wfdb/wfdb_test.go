@@ -244,9 +244,11 @@ func TestErrorsNameWhatWasRead(t *testing.T) {
 
 func TestDamagedRecordsAreRefused(t *testing.T) {
 	for name, damage := range map[string]func(dat, hea string){
-		"a byte missing": func(dat, _ string) { testkit.Edit(t, dat, func(b []byte) []byte { return b[:len(b)-1] }) },
-		"a byte more":    func(dat, _ string) { testkit.Edit(t, dat, func(b []byte) []byte { return append(b, 0) }) },
-		"no data":        func(dat, _ string) { os.Remove(dat) },
+		"an empty file": func(dat, _ string) { testkit.Write(t, dat, "") },
+		"longer, and other samples": func(dat, _ string) {
+			testkit.Edit(t, dat, func(b []byte) []byte { return append([]byte{1, 2, 3, 4}, b...) })
+		},
+		"no data": func(dat, _ string) { os.Remove(dat) },
 		"a huge announced length": func(_, hea string) {
 			testkit.Edit(t, hea, func(b []byte) []byte { return bytes.Replace(b, []byte(" 5\n"), []byte(" 200000000000\n"), 1) })
 		},

@@ -39,9 +39,9 @@ func NewRecord(h Header, counts [][]int32) (*Record, error) {
 	for _, c := range h.Comments {
 		r.text = fmt.Appendf(r.text, "#%s\n", c)
 	}
-	r.read = func(signal int, sink func(int32) error) error {
+	r.read = func(signal int, to receiver) error {
 		for _, c := range counts[signal] {
-			if err := sink(c); err != nil {
+			if err := to.sample(c); err != nil {
 				return err
 			}
 		}
@@ -70,6 +70,11 @@ func OneSignal(name string, rateMilliHz int64, countsPerMV float64, lead string)
 // Microvolts is a record of one signal in microvolts, so many samples that read
 // delivers each time it is called.
 func Microvolts(name string, rateMilliHz, samples int64, read func(sink func(int32) error) error) *Record {
+	return MicrovoltsWithGaps(name, rateMilliHz, samples, func(sample func(int32) error, _ func(int64) error) error { return read(sample) })
+}
+
+// MicrovoltsWithGaps is like Microvolts, but read may report n missing samples by one call of gap.
+func MicrovoltsWithGaps(name string, rateMilliHz, samples int64, read func(sample func(int32) error, gap func(n int64) error) error) *Record {
 	h := Header{Name: name, RateMilliHz: rateMilliHz, Samples: samples, Signals: []Signal{{Gain: 1, Units: "uV"}}}
-	return &Record{Header: h, read: func(_ int, sink func(int32) error) error { return read(sink) }}
+	return &Record{Header: h, read: func(_ int, to receiver) error { return read(to.sample, to.gap) }}
 }

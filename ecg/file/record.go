@@ -1,0 +1,118 @@
+package file
+
+import (
+	"fmt"
+	"math"
+
+	"statnet/ecg"
+	"statnet/ecg/edf"
+	"statnet/ecg/ishne"
+	"statnet/ecg/table"
+	"statnet/ecg/wfdb"
+)
+
+const kindISHNE = "ISHNE file"
+
+// readRecord reads the header of a WFDB record, or of an EDF or ISHNE file. kind is "" for any other file.
+func readRecord(path string) (rec *wfdb.Record, kind string, err error) {
+	switch header, head := headerOf(path), headOf(path); {
+	case header != "":
+		rec, err = wfdb.Open(header)
+		return rec, "WFDB record", err
+	case edf.Is(head):
+		rec, err = edf.Open(path)
+		return rec, "EDF file", err
+	case ishne.Is(head):
+		rec, err = ishne.Open(path)
+		return rec, kindISHNE, err
+	}
+	return nil, "", nil
+}
+
+// openRecord opens a file that has a header and signals, and chooses the signal to read. Facts.Guessed
+// is set if neither the file nor the user declares that signal an ECG.
+func openRecord(path string, o Options) (_ *Recording, isRecord bool, err error) {
+	rec, kind, err := readRecord(path)
+	if kind == "" || err != nil {
+		return nil, kind != "", err
+	}
+	if err := checkRecordOptions(o); err != nil {
+		return nil, true, fmt.Errorf("%s %s: %w", kind, rec.Name, err)
+	}
+	r := &Recording{Name: rec.Name, ECG: rec, Facts: table.Facts{Start: rec.Start}, path: path, o: o}
+	rec.Measured(o.Unit)
+	if r.Signal, err = r.chooseSignal(); err != nil {
+		return nil, true, err
+	}
+	r.overruleHeader()
+	if err := r.checkSignal(); err != nil {
+		return nil, true, err
+	}
+	s := rec.Signals[r.Signal]
+	r.Guessed = !s.IsLead() && kind != kindISHNE && o.Content != table.ECG
+	r.Says = fmt.Sprintf("%s, signal %d (%s) of %d, %g Hz", kind, r.Signal, wfdb.Printable(s.Name), len(rec.Signals), hertz(rec, r.Signal))
+	return r, true, nil
+}
+
+// OpenAsReleased returns the signal that released builds read from a WFDB record, or from an EDF or
+// ISHNE file, so that a gateway can recognise an import that they finished. The signal is not checked,
+// and no option overrules the header. The result is nil for any other file, and for a refused one.
+func OpenAsReleased(path string, o Options) *Recording {
+	rec, kind, err := readRecord(path)
+	if kind == "" || err != nil {
+		return nil
+	}
+	rec.AsReleased()
+	rec.Measured(o.Unit)
+	signal, err := rec.Lead(o.Signal, o.Forced)
+	if err != nil {
+		return nil
+	}
+	return &Recording{Name: rec.Name, ECG: rec, Signal: signal}
+}
+
+func hertz(rec *wfdb.Record, signal int) float64 { return float64(rec.Rate(signal)) / 1000 }
+
+// checkRecordOptions refuses the options that make no sense for sampled signals.
+func checkRecordOptions(o Options) error {
+	const holds = "the file holds sampled signals, not a list of heartbeats"
+	switch {
+	case o.Content != "" && o.Content != table.ECG:
+		return fmt.Errorf("content %s does not apply: %s", o.Content, holds)
+	case o.Unit != "" && !(wfdb.Signal{Units: o.Unit}).IsVoltage():
+		return fmt.Errorf("unit %s does not apply: %s; an ECG is in uV or mV", o.Unit, holds)
+	case o.RateHz != 0 && !(o.RateHz >= ecg.MinRateHz && o.RateHz <= ecg.MaxRateHz):
+		return fmt.Errorf("a rate of %g Hz does not apply: an ECG needs %d to %d Hz", o.RateHz, ecg.MinRateHz, ecg.MaxRateHz)
+	}
+	return nil
+}
+
+// overruleHeader gives the chosen signal the user's unit and rate, with a warning where the header has others.
+func (r *Recording) overruleHeader() {
+	s := &r.ECG.Signals[r.Signal]
+	if unit := r.o.Unit; unit != "" && !s.HasUnit(unit) {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("the given unit, %s, overrules the header, which says %q for signal %d", unit, s.Units, r.Signal))
+		s.Units = unit
+	}
+	if rate := int64(math.Round(r.o.RateHz * 1000)); rate != 0 && rate != r.ECG.Rate(r.Signal) {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("the given rate, %g Hz, overrules the header, which says %g Hz for signal %d", r.o.RateHz, hertz(r.ECG, r.Signal), r.Signal))
+		s.RateMilliHz = rate
+	}
+	if r.o.Content == table.ECG && s.IsOther() {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("the given content, ecg, overrules the header, which labels signal %d %s", r.Signal, wfdb.Printable(s.Name)))
+	}
+}
+
+// checkSignal returns a doubt if the detector cannot take the chosen signal's unit, gain or rate.
+func (r *Recording) checkSignal() error {
+	_, err := r.ECG.Config(r.Signal, ecg.DefaultTuning())
+	s := r.ECG.Signals[r.Signal]
+	switch {
+	case err == nil || s.Fault != "":
+		return err
+	case s.IsVoltage() && r.ECG.HasECGRate(r.Signal):
+		return r.signalDoubt(fmt.Sprintf("record %s: signal %d has a gain of %g counts per %s, which no ECG has; the unit is probably wrong",
+			r.Name, r.Signal, s.Gain, wfdb.Printable(s.Units)))
+	}
+	return r.signalDoubt(err.Error())
+}
