@@ -1,126 +1,184 @@
 package table
 
 import (
-	"cmp"
-	"encoding/json"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
 	"regexp"
-	"slices"
-	"strings"
 )
 
+// Limits of JSON, which is read whole.
 const (
-	maxJSON    = 1 << 28 // bytes of an export, which is read whole
+	maxJSON    = 1 << 28 // bytes
 	maxDepth   = 50
-	maxMessage = 16 // values that a strap or an app puts in one message
+	maxShapes  = 1 << 18
+	maxMembers = 256 // names in an object; of further members only the large ones count
+	minLarge   = 128 // bytes of such a member
 )
+
+// ErrLargeJSON reports JSON that may be valid but exceeds a limit.
+var ErrLargeJSON = fmt.Errorf("JSON of more than %d MB, %d levels or %d different names", maxJSON>>20, maxDepth, maxShapes)
+
+var errJSON = errors.New("its JSON is damaged or cut off")
 
 // beginsJSON tells an object or an array from a report that begins with "[Title]".
-var beginsJSON = regexp.MustCompile(`^\s*(\{\s*\S|\[\s*[-0-9{[])`)
+var beginsJSON = regexp.MustCompile(`^\s*(\{\s*\S|\[\s*[-0-9{[]|\[\s*(null|"[^"]*")\s*,)`)
 
-// fromJSON writes the export of a watch as a report with columns: an array is a section,
-// and what stands beside it comes above. Numbers stay as they are written.
-func fromJSON(r io.Reader) (io.Reader, error) {
-	d := json.NewDecoder(io.LimitReader(r, maxJSON))
-	d.UseNumber()
-	var all node
-	if err := all.array(d, "", 0, false); err != nil {
-		return nil, errors.New("its JSON is damaged, cut off or too large")
-	}
-	return strings.NewReader(strings.Join(all.sections, "")), nil
-}
+// IsJSON reports whether text that begins with head is JSON or JSON Lines.
+func IsJSON(head []byte) bool { return beginsJSON.Match(head) }
 
-// node is a value of JSON: the plain ones in it by their names, and its arrays as sections.
-type node struct {
-	names, cells, sections []string
-}
-
-// lines are its plain values, and then its sections.
-func (n *node) lines() (out []string) {
-	for i, name := range n.names {
-		out = append(out, name+": "+n.cells[i]+"\n")
-	}
-	return append(out, n.sections...)
-}
-
-var (
-	hump     = regexp.MustCompile(`([a-z])([A-Z])`)
-	duration = regexp.MustCompile(`^PT([0-9.]+)S$`)
-)
-
-// readNode reads the next value, which may be one of a row.
-func readNode(d *json.Decoder, name string, depth int, row bool) (n *node, err error) {
-	token, err := d.Token()
+// ConvertJSON rewrites JSON or JSON Lines as a report that [Read] understands: each array is a
+// section, and the plain values around it are comments below the title. Numbers stay as they
+// are written. Time and memory are proportional to the length of the input.
+func ConvertJSON(r io.Reader) ([]byte, error) {
+	text, err := Text(r)
 	if err != nil {
 		return nil, err
 	}
-	n = &node{}
-	switch {
+	var all bytes.Buffer
+	if _, err := all.ReadFrom(io.LimitReader(text, maxJSON+1)); err != nil {
+		return nil, err
+	}
+	if all.Len() > maxJSON {
+		return nil, ErrLargeJSON
+	}
+	d := &document{scanner: scanner{data: all.Bytes()}}
+	if d.surveyArray(&shape{}, nil, 0); d.err != nil {
+		return nil, d.err
+	}
+	return d.writeSections(), nil
+}
+
+func fromJSON(r io.Reader) (io.Reader, error) {
+	text, err := ConvertJSON(r)
+	return bytes.NewReader(text), err
+}
+
+// document is JSON whose structure is known. Its top level counts as an array without
+// brackets, so JSON Lines need no special treatment.
+type document struct {
+	scanner
+	shapes int
+	arrays []*shape // those that are an array somewhere, outer ones first
+	notes  map[*scope][]byte
+}
+
+// shape describes all values at one path, whatever their indices in arrays.
+type shape struct {
+	key     string // in its object; "" for an element
+	parent  *shape
+	members map[string]*shape
+	order   []*shape // the members, as they first appear
+	element *shape
+
+	plain   int    // values that are neither an object nor an array
+	numbers int    // those of them that begin like a number or a duration
+	spans   []span // the arrays that are not empty
+	longest int    // elements of an array
+
+	form   form
+	column int // in the section that is being written
+}
+
+// span is one array.
+type span struct {
+	from, length int32 // offset of its bracket, -1 for the top level; number of elements
+	scope        *scope
+}
+
+// scope is the element of an array, or the top-level value, in which another array lies.
+type scope struct {
+	from   int
+	parent *scope
+}
+
+func (d *document) newShape(key string, parent *shape) *shape {
+	if d.shapes++; d.shapes > maxShapes {
+		d.fail(ErrLargeJSON)
+	}
+	return &shape{key: key, parent: parent}
+}
+
+// survey adds the next value to its shape. in is the innermost scope.
+func (d *document) survey(s *shape, in *scope, depth int) {
+	switch c := d.peek(); {
 	case depth > maxDepth:
-		return nil, errors.New("nested too deep")
-	case token == json.Delim('['):
-		err = n.array(d, name, depth, row)
-	case token == json.Delim('{'):
-		for err == nil && d.More() {
-			var key json.Token
-			var member *node
-			if key, err = d.Token(); err == nil {
-				member, err = readNode(d, hump.ReplaceAllString(fmt.Sprint(key), "$1 $2"), depth+1, row)
-			}
-			if err == nil {
-				n.names, n.cells, n.sections = append(n.names, member.names...), append(n.cells, member.cells...), append(n.sections, member.sections...)
+		d.fail(ErrLargeJSON)
+	case c == '[':
+		d.surveyArray(s, in, depth)
+	case c == '{':
+		for more := d.enter(); more; more = d.next('}') {
+			if member := d.findMember(s, d.key(), depth); member != nil {
+				d.survey(member, in, depth+1)
 			}
 		}
 	default:
-		cell := strings.Join(strings.Fields(fmt.Sprint(token)), " ")
-		return &node{names: []string{name}, cells: []string{duration.ReplaceAllString(cell, "$1")}}, nil
-	}
-	if err == nil {
-		_, err = d.Token() // its end
-	}
-	return n, err
-}
-
-// array reads the values of an array as rows below their names. A few in a row are cells
-// of it.
-func (n *node) array(d *json.Decoder, name string, depth int, row bool) error {
-	var names, few []string
-	var rows strings.Builder
-	for d.More() {
-		x, err := readNode(d, "", depth+1, true)
-		if err != nil {
-			return err
-		}
-		if len(x.sections) > 0 {
-			n.sections = append(n.sections, x.lines()...)
-			continue
-		}
-		if names == nil {
-			names = x.names
-		}
-		cells := x.cells
-		if !slices.Equal(names, x.names) {
-			cells = make([]string, len(names))
-			for i, name := range x.names {
-				if at := slices.Index(names, name); at >= 0 {
-					cells[at] = x.cells[i]
-				}
+		if v := d.plain(); string(v) != "null" {
+			s.plain++
+			if len(v) > 0 && (v[0] >= '+' && v[0] <= '9' || v[0] == '[' || bytes.HasPrefix(v, []byte("PT"))) {
+				s.numbers++
 			}
 		}
-		if len(few) <= maxMessage {
-			few = append(few, cells...)
-		}
-		rows.WriteString(strings.Join(cells, "\t") + "\n")
 	}
-	head := strings.Join(names, "\t")
-	if row && head == "" && len(few) <= maxMessage {
-		if n.names, n.cells = []string{name}, []string{strings.Join(few, " ")}; name == "" {
-			n.names, n.cells = make([]string, len(few)), few
-		}
-	} else if rows.Len() > 0 {
-		n.sections = append([]string{"[" + name + ":]\n" + cmp.Or(head, name) + "\n" + rows.String()}, n.sections...)
+}
+
+// findMember returns the shape of an object's member, or skips the member and returns nil.
+func (d *document) findMember(s *shape, key []byte, depth int) *shape {
+	if member := s.members[string(key)]; member != nil {
+		return member
 	}
-	return nil
+	if from := d.at; len(s.order) >= maxMembers {
+		if d.skip(depth + 1); d.at-from < minLarge || d.err != nil {
+			return nil
+		}
+		d.at = from
+	}
+	if s.members == nil {
+		s.members = map[string]*shape{}
+	}
+	member := d.newShape(string(key), s)
+	s.members[member.key], s.order = member, append(s.order, member)
+	return member
+}
+
+func (d *document) surveyArray(s *shape, in *scope, depth int) {
+	if s.element == nil {
+		s.element, d.arrays = d.newShape("", s), append(d.arrays, s)
+	}
+	array := span{from: int32(d.at), scope: in}
+	if depth == 0 {
+		array.from = -1
+	}
+	for more := d.enterArray(array); more; more = d.nextElement(array) {
+		inner := in
+		if d.peek() == '{' {
+			inner = &scope{d.at, in}
+		}
+		d.survey(s.element, inner, depth+1)
+		array.length++
+	}
+	if array.length > 0 {
+		s.spans, s.longest = append(s.spans, array), max(s.longest, int(array.length))
+	}
+}
+
+// enterArray moves to the first element of an array and reports whether there is one.
+func (d *document) enterArray(array span) bool {
+	if d.at = max(int(array.from), 0); array.from < 0 {
+		return d.nextElement(array)
+	}
+	return d.enter()
+}
+
+// nextElement moves to the next element of an array and reports whether there is one.
+func (d *document) nextElement(array span) bool {
+	if array.from >= 0 {
+		return d.next(']')
+	}
+	if d.peek() == ',' {
+		d.at++
+		d.peek()
+	}
+	return d.at < len(d.data)
 }
