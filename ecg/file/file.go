@@ -6,6 +6,8 @@
 //	ISHNE ─────────────────▶ ecg/ishne ──┼▶ Recording: an ECG, or a list of intervals
 //	text with columns, JSON ▶ ecg/table ─┤
 //	FIT ───────────────────▶ ecg/fit ────┘
+//
+// Any of them may be packed with gzip or zip, and an xlsx workbook is read as text with columns.
 package file
 
 import (
@@ -15,7 +17,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -31,6 +32,8 @@ type Options struct {
 	table.Options
 	Signal int  // to find heartbeats in; 0 is the first that is an ECG
 	Forced bool // 0 is signal 0, if it is a voltage at all
+
+	files fs.FS // the disk or an archive; Open sets it
 }
 
 // Recording is what a file holds.
@@ -44,9 +47,8 @@ type Recording struct {
 	o    Options
 }
 
-// Open finds out what the file at path holds and reads it if it is an ECG. A WFDB
-// record goes by the name of any of its files, or by none of their extensions.
-func Open(path string, o Options) (*Recording, error) {
+// openPlain opens one of o.files that is in no container.
+func openPlain(path string, o Options) (*Recording, error) {
 	if r, isRecord, err := openRecord(path, o); isRecord {
 		return r, err
 	}
@@ -72,20 +74,20 @@ func openText(path string, o Options) (*Recording, error) {
 
 // headerOf is the header of the WFDB record that path belongs to, "" if it
 // belongs to none.
-func headerOf(path string) string {
-	if header := wfdb.HeaderPath(path); exists(header) {
+func headerOf(files fs.FS, path string) string {
+	if header := wfdb.HeaderPath(path); exists(files, header) {
 		return header
 	}
 	ext := filepath.Ext(path)
-	if header := wfdb.HeaderPath(strings.TrimSuffix(path, ext)); slices.Contains([]string{".dat", ".atr", ".qrs", ".mat"}, strings.ToLower(ext)) && exists(header) {
+	if header := wfdb.HeaderPath(strings.TrimSuffix(path, ext)); slices.Contains([]string{".dat", ".atr", ".qrs", ".mat"}, strings.ToLower(ext)) && exists(files, header) {
 		return header
 	}
 	return ""
 }
 
 // headOf is a file's first bytes.
-func headOf(path string) []byte {
-	f, err := os.Open(path)
+func headOf(files fs.FS, path string) []byte {
+	f, err := files.Open(path)
 	if err != nil {
 		return nil // and the next one who opens it says why
 	}
@@ -95,8 +97,8 @@ func headOf(path string) []byte {
 	return head[:n]
 }
 
-func exists(path string) bool {
-	_, err := os.Stat(path)
+func exists(files fs.FS, path string) bool {
+	_, err := fs.Stat(files, path)
 	return err == nil
 }
 
@@ -105,7 +107,7 @@ const maxText = 16 << 30
 
 // read reads the file as text, or as what can be written as text.
 func (r *Recording) read(use func(*table.Table) error) error {
-	f, err := os.Open(r.path)
+	f, err := r.o.files.Open(r.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w, nor is there %s.hea", err, r.path)
 	}

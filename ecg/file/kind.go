@@ -23,6 +23,8 @@ const (
 	unpackIt   = "unpack it and name the recording"
 )
 
+var errBinary = &Unsupported{"no text, but binary data of an unknown kind", exportData + ", or put its WFDB header (.hea) beside it"}
+
 // headSize is the number of bytes from which the kind of a file is determined.
 const headSize = 4096
 
@@ -80,7 +82,7 @@ func identifyBinary(head []byte) *Unsupported {
 		}
 	}
 	if bytes.IndexByte(decodeHead(head), 0) >= 0 {
-		return &Unsupported{"no text, but binary data of an unknown kind", exportData + ", or put its WFDB header (.hea) beside it"}
+		return errBinary
 	}
 	return nil
 }
@@ -94,14 +96,14 @@ func identifyOther(head []byte) *Unsupported {
 			return &m.Unsupported
 		}
 	}
-	controls := 0
-	for _, c := range text {
-		if c < '\t' || c > '\r' && c < ' ' {
-			controls++
+	odd, utf16 := 0, bytes.IndexByte(head, 0) >= 0
+	for _, c := range string(text) {
+		if c < '\t' || c > '\r' && c < ' ' || utf16 && c >= 0xd800 {
+			odd++
 		}
 	}
-	if controls > 2 && 20*controls > len(text) {
-		return identifyBinary([]byte{0})
+	if odd > 2 && 20*odd > len(text) {
+		return errBinary
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package file
 
 import (
 	"fmt"
+	"io/fs"
 	"math"
 
 	"statnet/ecg"
@@ -14,16 +15,16 @@ import (
 const kindISHNE = "ISHNE file"
 
 // readRecord reads the header of a WFDB record, or of an EDF or ISHNE file. kind is "" for any other file.
-func readRecord(path string) (rec *wfdb.Record, kind string, err error) {
-	switch header, head := headerOf(path), headOf(path); {
+func readRecord(files fs.FS, path string) (rec *wfdb.Record, kind string, err error) {
+	switch header, head := headerOf(files, path), headOf(files, path); {
 	case header != "":
-		rec, err = wfdb.Open(header)
+		rec, err = wfdb.OpenIn(files, header)
 		return rec, "WFDB record", err
 	case edf.Is(head):
-		rec, err = edf.Open(path)
+		rec, err = edf.OpenIn(files, path)
 		return rec, "EDF file", err
 	case ishne.Is(head):
-		rec, err = ishne.Open(path)
+		rec, err = ishne.OpenIn(files, path)
 		return rec, kindISHNE, err
 	}
 	return nil, "", nil
@@ -32,7 +33,7 @@ func readRecord(path string) (rec *wfdb.Record, kind string, err error) {
 // openRecord opens a file that has a header and signals, and chooses the signal to read. Facts.Guessed
 // is set if neither the file nor the user declares that signal an ECG.
 func openRecord(path string, o Options) (_ *Recording, isRecord bool, err error) {
-	rec, kind, err := readRecord(path)
+	rec, kind, err := readRecord(o.files, path)
 	if kind == "" || err != nil {
 		return nil, kind != "", err
 	}
@@ -58,7 +59,7 @@ func openRecord(path string, o Options) (_ *Recording, isRecord bool, err error)
 // ISHNE file, so that a gateway can recognise an import that they finished. The signal is not checked,
 // and no option overrules the header. The result is nil for any other file, and for a refused one.
 func OpenAsReleased(path string, o Options) *Recording {
-	rec, kind, err := readRecord(path)
+	rec, kind, err := readRecord(wfdb.Disk, path)
 	if kind == "" || err != nil {
 		return nil
 	}
