@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 )
 
 // above is what the lines above the data say about all of it.
@@ -15,6 +16,7 @@ type above struct {
 	rateHz   float64
 	unit     unit
 	perCount float64 // microvolts, if the numbers are those of a converter
+	ecg      bool    // a label calls them an ECG
 }
 
 // Rates are known by their value, in any language: "511,562 Hertz", "4 msec/sample",
@@ -22,16 +24,19 @@ type above struct {
 var (
 	hertz   = regexp.MustCompile(`(?i)([0-9]+(?:[.,][0-9]+)?)\s*(?:(k)?hz\b|hertz|sps\b|samples?\s*(?:/|per)\s*s)`)
 	period  = regexp.MustCompile(`(?i)([0-9]+(?:[.,][0-9]+)?)\s*([a-z]+)\s*(?:/|per)\s*sample|^\W*(?:(?:sampl\w* )?interval\W*)?([0-9]+(?:[.,][0-9]+)?)\s*([mun]?s\w*)\W*(?:$|[,;\t])`)
-	named   = regexp.MustCompile(`(?i)(?:rate|fr[eé][qc]\w*|\bfs)(?:[ _]?hz)?[\s"')\]]*(?:[\[(]hz[\])])?\s*[:=,;\t ]\s*"?([0-9]+(?:[.,][0-9]+)?)`)
+	named   = regexp.MustCompile(`(?i)(?:rate|fr[eé][qc]\w*|\bfs)(?:[ _]?hz)?[\s"')\]]*(?:[\[(]hz[\])])?\s*(?::=|[:=,;\t ])\s*"?([0-9]+(?:[.,][0-9]+)?)`)
 	scaling = regexp.MustCompile(`(?i)scaling factor\W+([1-9][0-9]*(?:\.[0-9]+)?)`)
 	// notSampled are rates of something else.
 	notSampled = regexp.MustCompile(`(?i)heart|hr\b|pul[sc]|resp|band|filt|notch|pass|cut|mains|interpol|refresh|baud`)
 )
 
-// about reads lines such as "Sample Rate,512 hertz" and "Unit: mV".
-func about(lines [][]byte) (a above) {
+// about adds to a what lines such as "Sample Rate,512 hertz", "Unit: mV" and "Label: ECG" declare.
+func about(a above, lines [][]byte) above {
 	text := strings.ReplaceAll(micro.Replace(string(bytes.Join(lines, []byte("\n")))), `, "`, "\n") // a member of JSON is a line
 	for line := range strings.SplitSeq(text, "\n") {
+		if !strings.ContainsFunc(line, unicode.IsLetter) {
+			continue
+		}
 		if hz, sure := rateIn(line); hz > 0 && (sure || a.rateHz == 0) {
 			a.rateHz = hz
 		}
@@ -45,6 +50,9 @@ func about(lines [][]byte) (a above) {
 		value, key := words([]byte(cells[len(cells)-1])), strings.ToLower(cells[0])
 		if len(value) != 1 || len(value[0]) < 2 && len(cells) == 1 {
 			continue
+		}
+		if len(cells) > 1 && hasWord(words([]byte(key)), "label labels signal channel sensor") {
+			a.ecg = hasWord(value, "ecg ekg")
 		}
 		if u := spellings[value[0]]; u.volts() || u != "" && (strings.Contains(key, "unit") || strings.Contains(key, "einheit")) {
 			a.unit = u

@@ -1,4 +1,155 @@
 package table
 
-// admits reports whether a row belongs to the chosen series.
-func (t *Table) admits([][]byte) bool { return true }
+import (
+	"bytes"
+	"fmt"
+	"slices"
+)
+
+// labels describes the columns beside a series that may say whose, or of what kind, each row is.
+type labels struct {
+	kindPlace int    // of the column that names the kind of each row
+	kindLabel []byte // marks the rows with intervals; nil if all rows count
+	tags      []tag
+	vacant    []int // columns that are headed like the series, but empty in the first rows
+}
+
+// tag is a column whose cells should be the same in all rows of one series.
+type tag struct {
+	place  int
+	person bool // its heading says that it names people
+}
+
+// maxLabels is how many different labels of a column are remembered.
+const maxLabels = 64
+
+// selectKind keeps the rows with intervals of a table that has a row for each event, such as
+// "InterBeatInterval,843" between "HeartRate,71". It returns the unit that the label names.
+func (l *labels) selectKind(rows [][][]byte, first int, places []int) ([][][]byte, unit) {
+	if first > 0 && slices.ContainsFunc(rows[first-1], func(c []byte) bool { r, _ := meaningOf(c); return r == isInterval || r == isECG }) {
+		return rows, ""
+	}
+	tried := map[string]bool{}
+	for _, row := range rows[first:] {
+		for p, cell := range row {
+			if len(cell) < 2 || cell[0] < 'A' || slices.Contains(places, p) || tried[string(cell)] || len(tried) == maxLabels {
+				continue
+			}
+			tried[string(cell)] = true
+			r, u := meaningOf(cell)
+			if r != isInterval || bytes.EqualFold(cell, []byte("NN")) { // NN is a class of interval, beside NV
+				continue
+			}
+			kept := slices.DeleteFunc(slices.Clone(rows[first:]), func(row [][]byte) bool { return !has(row, p) || !bytes.Equal(row[p], cell) })
+			if len(kept) >= 3 { // else it is a remark
+				l.kindPlace, l.kindLabel = p, cell
+				return append(slices.Clone(rows[:first]), kept...), u
+			}
+		}
+	}
+	return rows, ""
+}
+
+// findTags lists the columns that are watched for a second person or kind. Classes of
+// heartbeats, notes and dates change within one series.
+func (l *labels) findTags(headings [][]byte, row [][]byte, places []int) {
+	for p := range max(len(headings), len(row)) {
+		var parts []string
+		r := unknown
+		if p < len(headings) {
+			parts = words(camelCase.ReplaceAll(headings[p], []byte("$1 $2")))
+			r, _ = heading(headings[p])
+		}
+		switch text := has(row, p) && !slices.Contains(places, p); {
+		case l.kindLabel != nil && p == l.kindPlace:
+		case len(parts) > 0 && len(parts) <= 2 && hasWord(parts[:1], people) && (len(parts) == 1 || hasWord(parts[1:], "id no nr number name code")):
+			l.tags = append(l.tags, tag{p, true})
+		case r != unknown || hasWord(parts, "note notes comment annotation beat symbol flag quality status valid artefact artifact contact"):
+		case hasWord(parts, "id"), text && !bytes.EqualFold(row[p], []byte("N")) && row[p][0] >= 'A':
+			l.tags = append(l.tags, tag{p, false})
+		}
+	}
+}
+
+const people = "subject subj patient participant person user userid subjectid patientid pid name athlete proband sujet sujeto paciente"
+
+// tally counts what the rows read so far hold beside the series.
+type tally struct {
+	seen       []labelCount // for each tag
+	otherKinds int          // rows with another label
+	stray      int          // numbers in columns that the first rows did not have
+}
+
+type labelCount struct {
+	last     []byte
+	distinct map[string]bool
+	changes  int
+}
+
+func (c *labelCount) add(cell []byte) {
+	if bytes.Equal(cell, c.last) {
+		return
+	}
+	if c.distinct == nil {
+		c.distinct = map[string]bool{}
+	}
+	if c.last, c.changes = append(c.last[:0], cell...), c.changes+1; len(c.distinct) < maxLabels && !c.distinct[string(cell)] {
+		c.distinct[string(cell)] = true
+	}
+}
+
+// groups reports labels that divide the rows into groups, unlike a number for each row.
+func (c *labelCount) groups(rows int) bool {
+	n := len(c.distinct)
+	return n > 1 && (n < maxLabels && 3*n <= rows || 5*c.changes <= rows)
+}
+
+// admits reports whether a row belongs to the chosen series, and counts what stands beside it.
+func (t *Table) admits(cells [][]byte) bool {
+	if t.kindLabel != nil && !(has(cells, t.kindPlace) && bytes.Equal(cells[t.kindPlace], t.kindLabel)) {
+		t.tally.otherKinds++
+		return false
+	}
+	if t.tally.seen == nil {
+		t.tally.seen = make([]labelCount, len(t.tags))
+	}
+	for i, tag := range t.tags {
+		if has(cells, tag.place) {
+			t.tally.seen[i].add(cells[tag.place])
+		}
+	}
+	for p, cell := range cells {
+		if (p >= t.width || slices.Contains(t.vacant, p)) && len(cell) > 0 && !slices.Contains(t.values.places, p) && !slices.Contains(t.known, p) && numeric(cell) && !isAbsent(cell) {
+			t.tally.stray++
+		}
+	}
+	return true
+}
+
+// reportLabels adds to f what admits has counted. It repeats no label, which may be a name.
+func (t *Table) reportLabels(f *Facts) {
+	for i, seen := range t.tally.seen {
+		tag, n := t.tags[i], fmt.Sprint(len(seen.distinct))
+		if !seen.groups(t.rows) || slices.Contains(t.values.places, tag.place) {
+			continue
+		}
+		if len(seen.distinct) == maxLabels {
+			n += " or more"
+		}
+		switch {
+		case tag.person && !t.chosen:
+			f.Question = fmt.Sprintf("column %d names %s people, whose rows would be read as one recording; save each person's rows in a file of its own", tag.place+1, n)
+		case tag.person:
+			f.warn("column %d names %s people, and their rows are read as one recording", tag.place+1, n)
+		default:
+			f.warn("column %d holds %s different labels; if they name people or kinds of value, save the rows of each in a file of its own", tag.place+1, n)
+		}
+	}
+	if n := t.tally.otherKinds; n > 0 {
+		f.warn("column %d names several kinds of value: only the rows with intervals are read, and %s of other kinds left out", t.kindPlace+1, plural(n, "row"))
+	}
+	if n := t.tally.stray; n > 0 {
+		f.Passed += n
+		f.warn("%s left out, in columns that are empty in the first rows", plural(n, "number"))
+	}
+}

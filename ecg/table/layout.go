@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
-	"fmt"
-	"math"
 	"slices"
 	"strings"
 )
@@ -13,88 +11,113 @@ import (
 // layout is how a table is read.
 type layout struct {
 	separator byte
-	first     int  // number of the first line of data
-	width     int  // cells of a row
-	seen      int  // rows that were looked at
-	rank      int  // among the sections of a report
-	spaced    bool // blank lines stand between the rows
-	place     int  // of a report with several sections: a line of this one
-	title     int  // a line between heading and data that may be a row with a fault
+	first     int    // number of the first line of data
+	width     int    // cells of a row
+	known     []int  // places of the columns with numbers
+	spaced    bool   // blank lines stand between the rows
+	reversed  bool   // the newest row is the first
+	place     int    // of a report with several sections: a line of this one
+	title     int    // a line between heading and data that may be a row with a fault
+	chosen    bool   // the user has named the column or the section
+	elsewhere int    // rows of other sections that could be read as well
+	question  string // why the choice of this section needs the user
+	labels
 	reading
 }
 
-// explored is how many rows are looked at.
+// explored is how many rows of a section are looked at.
 const explored = 4096
 
-var errEmpty = errors.New("the file is empty")
+var (
+	errEmpty     = errors.New("the file is empty")
+	errNoNumbers = errors.New("no column of numbers in it")
+)
 
-// explore finds the layout of a file in its first lines. Of a report's sections the one
-// that is called RR counts, or else the longest.
-func explore(lines [][]byte, o Options) (best layout, err error) {
-	if o.Unit != "" && !slices.Contains(Units, o.Unit) {
-		return best, fmt.Errorf("unit %q: want one of %s", o.Unit, strings.Join(Units, ", "))
-	}
-	err = errEmpty
-	var b border
-	from, sections := 0, 0
-	for i := 0; i <= len(lines); i++ {
-		if i < len(lines) && !b.at(lines[i]) {
-			continue
-		}
-		l, bad := section(lines[:i], from, o)
-		if l.seen > 2 {
-			sections++
-		}
-		if from = i; l.rank > best.rank || errors.Is(err, errEmpty) {
-			best, err = l, bad
-		}
-	}
-	if sections > 1 {
-		best.place = best.first
-	}
-	return best, err
+// section is one table of a file, and the ways to read it.
+type section struct {
+	layout
+	number   int        // from 1, among the sections with numbers
+	caption  string     // its title in square brackets
+	length   int        // rows of data
+	early    int        // those of them in the first 64 KiB of the file
+	headings [][][]byte // the rows above the data
+	rows     [][][]byte // the first rows of data
+	above    above
+	columns  []*column
+
+	candidates, offers []reading
 }
 
-// section finds the layout of the lines from one on.
-func section(lines [][]byte, from int, o Options) (l layout, err error) {
+// readSection finds the columns in the first lines of a section. before is what the lines of
+// earlier sections have declared.
+func readSection(x *excerpt, before above, o Options) (*section, error) {
 	var texts [][]byte
 	var numbers []int
-	for i, line := range lines[from:] {
+	for i, line := range x.lines {
 		if len(bytes.Trim(line, " \t,;|\"")) > 0 && !isNote(line) && len(texts) < explored {
-			texts, numbers = append(texts, line), append(numbers, from+i+1)
+			texts, numbers = append(texts, line), append(numbers, x.from+i)
 		}
 	}
 	if len(texts) == 0 {
-		return l, errEmpty
+		return nil, errEmpty
 	}
-	l.separator = separatorOf(texts, len(texts)/2)
+	s := &section{}
+	s.separator = separatorOf(texts, len(texts)/2)
 	rows := make([][][]byte, len(texts))
 	for i, text := range texts {
-		rows[i] = split(nil, text, l.separator)
+		rows[i] = split(nil, text, s.separator)
 	}
 	places := numericPlaces(rows[len(rows)/2:])
 	first, headed := firstRow(rows, places)
 	if first == len(rows) {
-		return l, errors.New("no column of numbers in it")
+		return nil, errNoNumbers
 	}
-	l.first, l.width, l.seen = numbers[first], len(rows[first]), len(rows)-first
-	l.spaced = 2*(numbers[len(numbers)-1]-l.first) > 3*l.seen
+	s.first, s.width, s.known = numbers[first], len(rows[first]), places
+	s.length, s.early = x.rows-first, max(x.early-first, 0)
+	s.spaced = 2*(numbers[len(numbers)-1]-s.first) > 3*(len(rows)-first)
 	if first > 0 && len(rows[first-1]) > 1 && slices.ContainsFunc(rows[first-1], isHeading) {
-		l.width = len(rows[first-1])
+		s.width = len(rows[first-1])
 	}
-	if headed && !slices.ContainsFunc(rows[first-1], func(c []byte) bool { r, u := heading(c); return r != unknown || u != "" }) {
-		l.title = numbers[first-1]
+	if headed && !slices.ContainsFunc(rows[first-1], func(c []byte) bool { r, u := meaningOf(c); return r != unknown || u != "" }) {
+		s.title = numbers[first-1]
 	}
-	head := lines[:l.first-1]
-	columns := columnsOf(rows, first, places, openSignals(head))
-	l.rank = l.seen
-	if err = l.choose(columns, together(rows[first:], columns), about(head), o); err == nil {
-		l.rank += explored
-		if l.kind == asIntervals && l.values.role == isInterval {
-			l.rank += explored
+	if texts[0][0] == '[' {
+		s.caption = strings.Trim(string(texts[0]), "[]: ,;|\t")
+	}
+	head := x.lines[:s.first-x.from]
+	s.above = about(before, head)
+	s.findColumns(rows, first, places, openSignals(head), o)
+	if len(s.columns) == 0 {
+		return nil, errNoNumbers
+	}
+	return s, nil
+}
+
+// findColumns reads the columns of numbers and finds those with labels.
+func (s *section) findColumns(rows [][][]byte, first int, places []int, sensors map[int]float64, o Options) {
+	var labelled unit
+	if o.allows(asIntervals) {
+		rows, labelled = s.selectKind(rows, first, places)
+	}
+	s.columns, s.reversed = arrange(rows[first:], func() []*column { return columnsOf(rows, first, places, sensors) }, cmp.Or(o.RateHz, s.above.rateHz))
+	s.rows = rows[first:]
+	var headings [][]byte
+	if first > 0 && (len(places) == 1 || len(rows[first-1]) > 1) {
+		s.headings, headings = rows[:first], rows[first-1]
+	}
+	s.findTags(headings, rows[first], places)
+	for _, c := range s.columns {
+		if slices.Contains(s.tags, tag{c.places[0], true}) && len(s.columns) > 1 {
+			c.role = isOther
+		} else if s.kindLabel != nil && c.role == unknown && !c.rises() && unitOf(at(sorted(c.sample), 0.5), "", labelled) != "" {
+			c.role, c.unit = isInterval, labelled
 		}
 	}
-	return l, err
+	for p, cell := range headings {
+		if r, _ := meaningOf(cell); r == isInterval && !slices.Contains(places, p) {
+			s.vacant = append(s.vacant, p)
+		}
+	}
 }
 
 // columnsOf reads the columns and their headings; sensors are those of openSignals.
@@ -115,79 +138,4 @@ func columnsOf(rows [][][]byte, first int, places []int, sensors map[int]float64
 		}
 	}
 	return columns
-}
-
-// name takes a column's role and unit from its heading, and from the line above if that
-// has only units. Times as text are times, whatever they are called.
-func (c *column) name(above [][][]byte) {
-	width := 0
-	for i := len(above) - 1; i >= max(len(above)-2, 0) && (width == 0 || width == len(above[i]) && width > 1); i-- {
-		if width = len(above[i]); c.places[0] < width && c.layout == "" {
-			cell := above[i][c.places[0]]
-			r, u := heading(cell)
-			c.role, c.unit, c.stem = cmp.Or(c.role, r), cmp.Or(c.unit, u), strings.TrimRight(string(cell), "0123456789 _-")+c.stem
-		}
-	}
-}
-
-// together reads the columns as one that may hold the intervals of a message, or of a
-// line, in order; nil if they cannot. Two columns of the same are no such one.
-func together(rows [][][]byte, columns []*column) *column {
-	var first *column
-	var places []int
-	full := true // but for an end
-	for _, c := range columns {
-		if c.role != isInterval && (c.role != unknown || c.stem != "") || first != nil && c.stem != first.stem {
-			continue
-		}
-		if first = cmp.Or(first, c); first != c && 2*first.same(c) > len(rows) {
-			return nil
-		}
-		places = append(places, c.places[0])
-		gap := slices.IndexFunc(c.sample, math.IsNaN)
-		full = full && (gap < 0 || len(sorted(c.sample[gap:])) == 0)
-	}
-	// Two full columns without times are of two people, or of two days.
-	if len(places) < 2 || first.role == isInterval && len(places) == len(columns) && full {
-		return nil
-	}
-	c := examine(rows, places...)
-	c.role, c.unit, c.stem = first.role, first.unit, first.stem
-	return c
-}
-
-// choose takes the reading with the most points, and refuses the section by its cause if
-// nobody can read it so.
-func (l *layout) choose(columns []*column, row *column, a above, o Options) error {
-	var times *column
-	measured := 0 // columns that are neither times nor constant
-	for _, c := range columns {
-		if s := sorted(c.sample); c.role != isOther && !c.rises() && s[0] < s[len(s)-1] {
-			measured++
-		}
-		if times == nil && (c.role == isTime || c.role == unknown && len(columns) > 1 && c.rises() && !c.counts()) {
-			times = c
-		}
-	}
-	l.points = math.MinInt
-	try := func(k kind, c *column, bonus int) {
-		if r := score(k, *c, times, a, o, measured); r.points+bonus > l.points {
-			l.reading, l.points = r, r.points+bonus
-		}
-	}
-	for _, c := range columns {
-		for k := asIntervals; k <= asVoltages && c.role != isOther; k++ {
-			try(k, c, 0)
-		}
-	}
-	if row != nil {
-		try(asIntervals, row, fits/4)
-	}
-	if l.points < 0 && l.cause == nil {
-		return errors.New("no column of RR intervals or of an ECG in it")
-	}
-	if !o.Likely {
-		l.cause = cmp.Or(l.cause, l.doubt)
-	}
-	return l.cause
 }

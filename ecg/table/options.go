@@ -3,10 +3,10 @@ package table
 // Options declare what a file holds. Each overrules the file's own headers.
 type Options struct {
 	Content Content // "" to find out
-	Column  string  // a heading, or a number from 1; "" to find out
+	Column  string  // a heading; or a number from 1, as in "2", "2-4", "2+5" or "2@3" (of section 3); "" to find out
 	Unit    string  // one of Units; "" to find out
 	RateHz  float64 // samples a second; 0 to find out
-	Signal  int     // above 0: which of the columns that may be an ECG, from 0
+	Signal  int     // above 0: the ECG is in this of the columns that hold no times, counted from 0
 	Likely  bool    // nobody can be asked: a doubtful file is read as it seems, see Facts.Doubt
 }
 
@@ -23,8 +23,9 @@ const (
 // Contents lists the values of [Options.Content].
 var Contents = []Content{ECG, RR, Beats}
 
-// Units lists the values of [Options.Unit]: ms or s for intervals and times, uV or mV for samples.
-var Units = []string{"ms", "s", "uV", "mV"}
+// Units lists the values of [Options.Unit]: uV, mV or V for the samples of an ECG, and the
+// others for intervals and times.
+var Units = []string{"ms", "s", "uV", "mV", "V", "us", string(ticks), string(counts)}
 
 // Doubt is the error for a file that can be read only after the user has declared what it holds.
 type Doubt struct {
@@ -42,7 +43,7 @@ type Summary struct {
 	Number  int    // from 1, as Options.Column takes it
 	Section int    // from 1 in a file with several sections, where Options.Column takes Number@Section; otherwise 0
 	Heading string // as in the file, so it must be escaped for a terminal; "" without one
-	Holds   string // e.g. "3,750 whole numbers from 412 to 1,873"
+	Holds   string // e.g. "3750 rows of whole numbers, mostly from 412 to 1873"
 }
 
 // Reading is one way to read a doubtful file.

@@ -1,8 +1,13 @@
 package table
 
 import (
+	"cmp"
+	"errors"
+	"fmt"
 	"io"
-	"strconv"
+	"iter"
+	"slices"
+	"strings"
 )
 
 // Basis is what a reading rests on.
@@ -19,8 +24,9 @@ const (
 // on the whole file.
 type Candidate struct {
 	Reading
-	Basis  Basis
-	layout layout
+	Basis     Basis
+	Confirmed bool // the times beside the numbers agree with it
+	layout    layout
 }
 
 // Open reads the file that was explored, from its start, in this way.
@@ -35,30 +41,128 @@ func (c Candidate) Open(r io.Reader) (*Table, error) {
 // Survey lists the ways to read a file.
 type Survey struct {
 	Columns    []Summary
-	Candidates []Candidate // at least one; the declared ones come first
+	Candidates []Candidate // at least one, all of one section; the declared ones come first
+
+	offers []Reading // those that only the user may choose
 }
 
-// Explore lists the ways to read r. The error is a *Doubt if each needs the user's decision.
+// Explore lists the ways to read r, which it reads to its end. The error is a *Doubt if each
+// needs the user's decision.
 func Explore(r io.Reader, o Options) (*Survey, error) {
-	t, err := Read(r, o)
-	if err != nil {
+	t := &Table{}
+	if _, err := t.open(r); err != nil {
 		return nil, err
 	}
-	c := Candidate{Reading: Reading{Meaning: t.says(), Options: o}, layout: t.layout}
-	c.Options.Content, c.Options.Column = []Content{RR, Beats, ECG}[t.kind], strconv.Itoa(t.values.places[0]+1)
-	if o.Unit != "" || o.Content != "" {
-		c.Basis = ByUser
-	} else if t.values.role != unknown {
-		c.Basis = ByFile
+	s, err := survey(t.all, o)
+	if err != nil && t.err != nil {
+		return nil, t.err
 	}
-	return &Survey{Candidates: []Candidate{c}}, nil
+	return s, err // reading a candidate reports a faulty line
 }
 
-// Doubt returns the error that asks the user to choose a reading.
+func survey(lines iter.Seq[[]byte], o Options) (*Survey, error) {
+	if err := o.validate(); err != nil {
+		return nil, err
+	}
+	r := readReport(lines, o)
+	if len(r.sections) == 0 {
+		return nil, r.err
+	}
+	best := r.best()
+	r.compare(best)
+	s := &Survey{}
+	for _, x := range r.worthShowing(best) {
+		s.Columns = append(s.Columns, x.summarise(r.numberOf(x))...)
+		offers := x.offers
+		if x != best || o.Column != "" && !best.chosen {
+			offers = slices.Concat(x.candidates, offers)
+		}
+		for _, offer := range offers {
+			if offer.offered() {
+				s.offers = append(s.offers, offer.describe(r.numberOf(x), o))
+			}
+		}
+	}
+	if o.Column != "" && !best.chosen {
+		return nil, s.Doubt(fmt.Sprintf("there is no column %q with numbers", o.Column))
+	}
+	if len(best.candidates) == 0 {
+		return nil, s.refusal(best)
+	}
+	for i := range best.candidates {
+		s.Candidates = append(s.Candidates, r.candidate(best, i, o))
+	}
+	return s, nil
+}
+
+func (o Options) validate() error {
+	switch {
+	case o.Unit != "" && !slices.Contains(Units, o.Unit):
+		return fmt.Errorf("unit %q: want one of %s", o.Unit, strings.Join(Units, ", "))
+	case o.Content != "" && !slices.Contains(Contents, o.Content):
+		return fmt.Errorf("content %q: want ecg, rr or beats", o.Content)
+	case !slices.ContainsFunc([]kind{asIntervals, asTimes, asVoltages}, o.allows):
+		return fmt.Errorf("the unit %s does not apply to the content %s", o.Unit, o.Content)
+	case !(o.RateHz >= 0 && o.RateHz <= 1e6):
+		return fmt.Errorf("sampled at %.4g Hz: want %d to %d Hz", o.RateHz, minRate, maxRate)
+	}
+	return nil
+}
+
+// candidate returns a section's ith candidate with the warnings about what it leaves out.
+func (r *report) candidate(s *section, i int, o Options) Candidate {
+	c := Candidate{Reading: s.candidates[i].describe(r.numberOf(s), o), Confirmed: s.candidates[i].confirmed, layout: s.layout}
+	l := &c.layout
+	if l.reading = s.candidates[i]; o.declares() {
+		c.Basis = ByUser
+	} else if l.labelled {
+		c.Basis = ByFile
+	}
+	var others []int
+	for _, other := range slices.Concat(s.candidates, s.offers) {
+		if p := other.values.places[0]; other.labelled && other.fits && other.kind == l.kind && len(other.values.places) == 1 && !slices.Contains(l.values.places, p) && !slices.Contains(others, p) {
+			others = append(others, p)
+		}
+	}
+	if slices.Sort(others); len(others) > 0 && o.Signal == 0 {
+		l.remark("column %s is read; column %d%s could be chosen instead", spellPick(l.values.places, 0), others[0]+1, strings.Repeat(" or a later one", min(len(others)-1, 1)))
+	}
+	if r.unseen > 0 {
+		l.remark("the file has too many sections: %s not looked at", plural(r.unseen, "section"))
+	}
+	return c
+}
+
+// refusal explains why a section has no candidate.
+func (s *Survey) refusal(x *section) *Doubt {
+	err := errors.New("no column of RR intervals or of an ECG in it")
+	if len(x.offers) > 0 {
+		err = cmp.Or(x.offers[0].cause, x.offers[0].doubt, err)
+	}
+	d := s.Doubt(err.Error())
+	if d.Err = nil; errors.Is(err, ErrRate) {
+		d.Err = ErrRate
+	}
+	return d
+}
+
+// maxOffers bounds the readings of a Doubt.
+const maxOffers = 8
+
+// Doubt returns the error that asks the user to choose among the given candidates and the
+// readings that were no candidates.
 func (s *Survey) Doubt(reason string, fitting ...Candidate) *Doubt {
 	d := &Doubt{Reason: reason, Columns: s.Columns}
 	for _, c := range fitting {
 		d.Readings = append(d.Readings, c.Reading)
+	}
+	for _, offer := range s.offers {
+		if len(d.Readings) < maxOffers && !slices.Contains(d.Readings, offer) {
+			d.Readings = append(d.Readings, offer)
+		}
+	}
+	if len(d.Readings) > 0 && d.Readings[0].NeedsRate {
+		d.Err = ErrRate
 	}
 	return d
 }

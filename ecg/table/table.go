@@ -2,10 +2,11 @@
 // watches, Holter programs and spreadsheets save them: RR intervals, times of
 // beats, or the samples of an ECG.
 //
-//	bytes ──lines──▶ layout: separator, first row, columns and units ──▶ Beats or Samples
+//	bytes ──lines──▶ sections ──▶ columns ──▶ candidate readings ──Open──▶ Beats or Samples
 //
-// What a file holds is found in its first 64 KiB. Options overrule it. No error
-// repeats what a line says: it may be a name, a date of birth or a heartbeat.
+// [Explore] lists the readings that the first 64 KiB of each section allow, and says who
+// declared each. The caller checks them on the whole file. Options overrule the file's headers.
+// No error repeats what a line says: it may be a name, a date of birth or a heartbeat.
 package table
 
 import (
@@ -23,18 +24,22 @@ type Table struct {
 	lines
 	layout
 	cursor
+	tally tally
 }
 
-// Read finds out what r holds.
+// Read opens r with the first candidate that its first 64 KiB allow, unchecked. It is for text
+// whose layout is known; files from users go through [Explore].
 func Read(r io.Reader, o Options) (*Table, error) {
 	t := &Table{}
-	sample, err := t.open(r)
-	if err == nil {
-		t.layout, err = explore(sample, o)
-	}
+	head, err := t.open(r)
 	if err != nil {
 		return nil, err
 	}
+	s, err := survey(slices.Values(head), o)
+	if err != nil {
+		return nil, err
+	}
+	t.layout = s.Candidates[0].layout
 	return t, nil
 }
 
@@ -54,6 +59,7 @@ type Facts struct {
 	Start   time.Time // of an ECG whose header or times say so; zero otherwise
 
 	Used, Passed int    // numbers of the chosen series that were used, and that were passed over
+	Elsewhere    int    // rows of other sections that could be read as well
 	Question     string // why the file, read to its end, needs the user's decision; "" if it does not
 
 	Warnings []string // what the user must hear about a file that was read
@@ -61,29 +67,36 @@ type Facts struct {
 
 // Facts returns what is known so far.
 func (t *Table) Facts() Facts {
-	f := Facts{Says: t.says(), Why: strings.Join(t.why, ", "), Guessed: t.values.role == unknown, Dated: t.dated(), Start: t.start,
-		Used: t.used, Passed: t.unused, Warnings: t.warnings}
-	if u := t.values.unit; t.doubt != nil {
-		f.Doubt = t.doubt.Error()
+	f := Facts{
+		Says: t.says(), Why: strings.Join(t.why, ", "), Guessed: t.values.role == unknown && !t.labelled, Dated: t.dated(), Start: t.start,
+		Used: t.used, Passed: t.unused, Elsewhere: t.elsewhere, Warnings: slices.Concat(t.remarks, t.warnings),
+	}
+	if u := t.values.unit; t.likely != nil {
+		f.Doubt = t.likely.Error()
 		if slices.Contains(Units, string(u)) {
-			f.Doubt += fmt.Sprintf("; if they are %s, write unit: %s", u.name(), u)
+			f.Doubt += fmt.Sprintf("; if they are %s, write unit: %s", u.spelt(), u)
 		}
 	}
+	if f.Question = t.question; !t.chosen && t.elsewhere > 0 {
+		f.warn("only the section with line %d is read; other sections with %s could be read as well", t.first, plural(t.elsewhere, "row"))
+	}
+	t.reportLabels(&f)
 	return f
+}
+
+func (f *Facts) warn(format string, args ...any) {
+	f.Warnings = append(f.Warnings, fmt.Sprintf(format, args...))
 }
 
 // says describes what the file was taken for, and after reading how much of it
 // there was.
 func (t *Table) says() string {
-	var out []string
-	c := t.values
+	out, c := []string{t.meaning()}, t.values
 	switch t.kind {
 	case asVoltages:
-		out = append(out, "ECG in "+c.unit.name(), fmt.Sprintf("%.7g Hz", t.rateHz))
-	case asTimes:
-		out = append(out, "times of heartbeats in "+c.unit.name())
-	default:
-		out = append(out, "RR intervals in "+c.unit.name(), string(t.clock))
+		out = append(out, fmt.Sprintf("%.7g Hz", t.rateHz))
+	case asIntervals:
+		out = append(out, string(t.clock))
 	}
 	if n := len(c.places); n > 1 {
 		out = append(out, fmt.Sprintf("columns %d to %d", c.places[0]+1, c.places[n-1]+1))

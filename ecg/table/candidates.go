@@ -1,0 +1,192 @@
+package table
+
+import (
+	"cmp"
+	"math"
+	"slices"
+)
+
+// declares reports whether the user has said what kind of numbers the file holds.
+func (o Options) declares() bool { return o.Content != "" || o.Unit != "" }
+
+// allows reports whether the options leave a kind of numbers possible.
+func (o Options) allows(k kind) bool {
+	return (o.Content == "" || o.Content == k.content()) && (o.Unit == "" || unit(o.Unit).volts() == (k == asVoltages))
+}
+
+// list finds the readings of a section: the candidates, which may be accepted after a check,
+// and the others, which are only offered to the user.
+func (s *section) list(o Options) {
+	p := parsePick(o.Column)
+	picked := p.among(s)
+	s.chosen = len(picked) > 0 || p.entitles(s)
+	s.divide(s.readings(picked, len(p.ranges) > 0, o), o)
+	if o.Signal > 0 {
+		s.applySignal(o)
+	}
+	for i := range s.candidates {
+		if r := &s.candidates[i]; o.RateHz > 0 && r.rateHz == 0 {
+			r.remark("the sampling rate of %.6g Hz is not used, because the numbers are read as %s", o.RateHz, r.values.unit.spelt())
+		}
+	}
+}
+
+// applySignal takes the ECG from the column that Options.Signal counts, as in a record.
+func (s *section) applySignal(o Options) {
+	signals := slices.DeleteFunc(slices.Clone(s.columns), func(c *column) bool { return c.role == isTime || c.role == isPlace || c.rises() })
+	isECG := func(r reading) bool { return r.kind == asVoltages }
+	if o.Column == "" && o.Signal < len(signals) && slices.ContainsFunc(s.candidates, isECG) {
+		o.Content = ECG
+		s.divide(s.readings(signals[o.Signal:o.Signal+1], true, o), o)
+		return
+	}
+	for i := range s.candidates {
+		s.candidates[i].remark("signal %d is not used: column %d is read", o.Signal, s.candidates[i].column())
+	}
+}
+
+// readings returns every reading of the picked columns, or of all without any, in the order
+// of preference. If joined, several picked columns are one series.
+func (s *section) readings(picked []*column, joined bool, o Options) (all []reading) {
+	h := hints{Options: o, above: s.above, chosen: len(picked) > 0}
+	for _, c := range s.columns {
+		if v := sorted(c.sample); c.role != isOther && !c.rises() && v[0] < v[len(v)-1] {
+			h.measured = append(h.measured, c)
+		}
+		if h.times == nil && !slices.Contains(picked, c) && (c.role == isTime || c.role == unknown && len(s.columns) > 1 && c.rises() && !c.counts()) {
+			h.times = c
+		}
+	}
+	columns := s.columns
+	switch {
+	case len(picked) > 1 && joined:
+		columns = []*column{join(s.rows, picked)}
+	case h.chosen:
+		columns = picked
+	case o.allows(asIntervals):
+		if row := together(s.rows, columns); row != nil {
+			// Columns that together last longer than the times beside them are separate series.
+			all = slices.DeleteFunc(readAs(asIntervals, *row, h), func(r reading) bool { ratio, _ := r.coverage(); return ratio > 1.5 })
+		}
+	}
+	all = append(all, readColumns(columns, h, false)...)
+	if len(all) == 0 && (h.declares() || h.chosen) || h.chosen && h.declares() {
+		all = readColumns(columns, h, true)
+	}
+	slices.SortStableFunc(all, func(a, b reading) int { return slices.Compare(b.merits(h), a.merits(h)) })
+	return all
+}
+
+// readColumns reads each column as every kind that the options and its heading allow. With
+// overrule, headings exclude nothing.
+func readColumns(columns []*column, h hints, overrule bool) (all []reading) {
+	for _, c := range columns {
+		kinds := map[role][]kind{unknown: {asIntervals, asTimes, asVoltages}, isInterval: {asIntervals}, isECG: {asVoltages}, isTime: {asTimes}, isPeak: {asTimes}, isPlace: {asTimes}}[c.role]
+		if lone := len(h.measured) == 1 && h.measured[0] == c; c.layout == "" && (overrule || c.role == isPlace && lone) { // "samples" may head an ECG
+			kinds = []kind{asIntervals, asTimes, asVoltages}
+		}
+		for _, k := range kinds {
+			if h.allows(k) {
+				all = append(all, readAs(k, *c, h)...)
+			}
+		}
+	}
+	return slices.DeleteFunc(all, func(r reading) bool { return r.excluded })
+}
+
+// merits orders readings: the first element that differs decides, and then the order of the
+// columns. The order says which of several leads is read and what is offered first.
+func (r *reading) merits(h hints) []int {
+	ecg := r.kind == asVoltages
+	var out []int
+	for _, has := range []bool{
+		r.labelled,
+		r.fits && r.cause == nil,
+		r.confirmed && ecg,
+		r.confirmed,
+		ecg && slices.ContainsFunc(r.values.sample, func(v float64) bool { return v < 0 }),
+		ecg && h.long(&r.values),
+		!ecg && r.fits,
+		r.values.unit != ticks,
+		r.needsRate,
+	} {
+		if out = append(out, 0); has {
+			out[len(out)-1] = 1
+		}
+	}
+	return out
+}
+
+// divide separates the candidates from the readings that only the user may choose.
+func (s *section) divide(all []reading, o Options) {
+	s.candidates, s.offers = nil, nil
+	declared := slices.ContainsFunc(all, func(r reading) bool { return r.labelled })
+	for _, r := range all {
+		if o.Likely && !r.needsRate && len(s.candidates) == 0 {
+			r.likely, r.doubt = r.doubt, nil
+		}
+		var best *reading
+		if len(s.candidates) > 0 {
+			best = &s.candidates[0]
+		}
+		switch {
+		case !r.readable(), declared && !r.labelled && best == nil:
+		case !r.fits && (best != nil || !r.labelled && !o.declares()):
+		case best == nil, !best.displaces(&r, o):
+			s.candidates = append(s.candidates, r)
+			continue
+		}
+		s.offers = append(s.offers, r)
+	}
+}
+
+// displaces reports whether the first candidate leaves another reading only as an offer.
+func (r *reading) displaces(other *reading, o Options) bool {
+	switch {
+	case len(r.values.places) > 1 && r.kind == other.kind: // a part of the series
+		return true
+	case len(other.values.places) > 1 && r.kind == asIntervals:
+		return true
+	case r.kind == other.kind:
+		return r.labelled && !other.labelled || r.confirmed && !other.confirmed
+	}
+	// A long series with the user's sampling rate is not read in a way that ignores the rate.
+	return r.labelled || r.kind == asVoltages && o.RateHz > 0 && other.rateHz == 0 && !other.confirmed
+}
+
+// together reads the columns as one that may hold the intervals of a message, or of a
+// line, in order; nil if they cannot. Two columns of the same are no such one.
+func together(rows [][][]byte, columns []*column) *column {
+	var parts []*column
+	full := true // but for an end
+	for _, c := range columns {
+		if c.role != isInterval && (c.role != unknown || c.stem != "") || len(parts) > 0 && c.stem != parts[0].stem {
+			continue
+		}
+		if len(parts) > 0 && 2*parts[0].same(c) > len(rows) {
+			return nil
+		}
+		parts = append(parts, c)
+		gap := slices.IndexFunc(c.sample, math.IsNaN)
+		full = full && (gap < 0 || len(sorted(c.sample[gap:])) == 0)
+	}
+	// Two full columns without times are of two people, or of two days.
+	if len(parts) < 2 || parts[0].role == isInterval && len(parts) == len(columns) && full {
+		return nil
+	}
+	return join(rows, parts)
+}
+
+// join reads several columns as one series, row by row.
+func join(rows [][][]byte, parts []*column) *column {
+	var places []int
+	for _, c := range parts {
+		places = append(places, c.places...)
+	}
+	c := examine(rows, places...)
+	if len(sorted(c.sample)) == 0 {
+		return parts[0]
+	}
+	c.role, c.unit, c.stem = cmp.Or(c.role, parts[0].role), cmp.Or(c.unit, parts[0].unit), parts[0].stem
+	return c
+}

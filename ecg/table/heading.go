@@ -1,0 +1,79 @@
+package table
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var (
+	camelCase = regexp.MustCompile(`([a-z])([A-Z])`)
+	// moreIntervals are names of intervals that consist of several words or are plurals.
+	moreIntervals = regexp.MustCompile(`^(rrs|ibis|rris|inter ?beat ?intervals?)\b`)
+	// otherSignals are recorded beside an ECG, often in volts too.
+	otherSignals = regexp.MustCompile(`^(pleth\w*|ppg|bvp|abp|art|bp|cvp|pap|icp|resp|respiration|spo2|sao2|co2|eeg|emg|eog|eda|gsr|acc|accel\w*|gyro\w*|temp|temperature)\d*\b`)
+)
+
+// meaningOf returns what a heading or a label declares about a series.
+func meaningOf(cell []byte) (role, unit) {
+	r, u := heading(cell)
+	parts := words(camelCase.ReplaceAll(cell, []byte("$1 $2")))
+	text := strings.Join(parts, " ")
+	switch {
+	case moreIntervals.MatchString(text):
+		_, spaced := heading([]byte(text))
+		r, u = isInterval, cmp.Or(u, spaced)
+	case (r == unknown || r == isECG) && !u.seconds() && namesOtherSignal(parts):
+		r = isOther
+	}
+	switch {
+	case r == isOther || r == isECG || r == isTime:
+	case slices.ContainsFunc(parts, func(w string) bool { return w == "1024" || w == "1024s" || strings.HasPrefix(w, "1024th") }):
+		u = ticks
+	case r == isInterval && u == "" && hasWord(parts, "samples smp"):
+		u = counts
+	}
+	return r, u
+}
+
+func namesOtherSignal(parts []string) bool {
+	return otherSignals.MatchString(strings.Join(parts, " ")) && !hasWord(parts, "ecg ekg interval intervals")
+}
+
+// hasWord reports whether one of parts is in a list that spaces separate.
+func hasWord(parts []string, list string) bool {
+	return slices.ContainsFunc(strings.Fields(list), func(w string) bool { return slices.Contains(parts, w) })
+}
+
+// headingsOf returns the cells above the data in a column, the lowest first: its heading, and
+// the one above if that line is as wide.
+func headingsOf(above [][][]byte, place int) (cells [][]byte) {
+	width := 0
+	for i := len(above) - 1; i >= max(len(above)-2, 0) && (width == 0 || width == len(above[i]) && width > 1); i-- {
+		if width = len(above[i]); place < width {
+			cells = append(cells, above[i][place])
+		}
+	}
+	return cells
+}
+
+// name takes a column's role and unit from its headings. Times as text are times, whatever
+// they are called.
+func (c *column) name(above [][][]byte) {
+	if c.layout != "" {
+		return
+	}
+	for _, cell := range headingsOf(above, c.places[0]) {
+		r, u := meaningOf(cell)
+		switch hz, _ := rateIn(string(cell)); {
+		case hz > 0 && (r == isOther || r == isPlace): // "Sample rate: 128 Hz" is no heading
+			continue
+		case r == isInterval && c.role == isPlace && c.unit == "": // "RR" above "samples"
+			c.role, u = r, counts
+		case c.role == isECG && namesOtherSignal(words(cell)): // "PLETH" above "mV"
+			c.role = isOther
+		}
+		c.role, c.unit, c.stem = cmp.Or(c.role, r), cmp.Or(c.unit, u), strings.TrimRight(string(cell), "0123456789 _-")+c.stem
+	}
+}

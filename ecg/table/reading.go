@@ -1,0 +1,364 @@
+package table
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+)
+
+// kind is what numbers may be.
+type kind int
+
+const (
+	asIntervals kind = iota // between heartbeats
+	asTimes                 // of heartbeats, also as numbers of samples
+	asVoltages              // samples of an ECG
+)
+
+func (k kind) content() Content { return [...]Content{RR, Beats, ECG}[k] }
+
+// The sampling rates that are read, in hertz.
+const (
+	MinRateHz, MaxRateHz = 100, 2048
+	minRate, maxRate     = MinRateHz, MaxRateHz
+)
+
+// ErrRate reports numbers that need a sampling rate which the file does not have.
+var ErrRate = errors.New("the samples of an ECG need their sampling rate")
+
+const heartRates = "column %d: its numbers look like heart rates; the intervals between the beats are needed"
+
+// reading is one way to read a table.
+type reading struct {
+	kind   kind
+	values column
+	times  *column // beside them; nil without
+	clock  clock   // what the times of intervals mean
+	rateHz float64 // of an ECG, or of intervals and times that count samples
+
+	labelled  bool // the file says that the numbers are of this kind
+	fits      bool // the numbers lie in the range of this kind
+	confirmed bool // the times beside them agree
+	why       []string
+	remarks   []string // warnings for the user
+
+	excluded  bool  // the numbers cannot be of this kind
+	cause     error // why no option lets them be read so
+	doubt     error // why only the user can say that they are to be read so
+	likely    error // the doubt that Options.Likely has set aside
+	needsRate bool  // the doubt ends with a sampling rate
+}
+
+// hints are what is known of a section apart from the column in question.
+type hints struct {
+	Options
+	above    above
+	times    *column   // nil without
+	measured []*column // the columns that are neither times nor constant
+	chosen   bool      // the user has named the column
+}
+
+func (h hints) rate() float64 { return cmp.Or(h.RateHz, h.above.rateHz) }
+
+// long reports more numbers than a list of intervals below a sampling rate usually has.
+func (h hints) long(c *column) bool {
+	return h.rate() > 0 && float64(len(c.sample)) >= min(10*h.rate(), 1000)
+}
+
+func (r *reading) column() int { return r.values.places[0] + 1 }
+
+func (r *reading) readable() bool { return r.cause == nil && r.doubt == nil }
+
+// observe records a sign for the reading if it is there, and returns whether it is.
+func (r *reading) observe(there bool, why string) bool {
+	if there {
+		r.why = append(r.why, why)
+	}
+	return there
+}
+
+func (r *reading) refuse(format string, args ...any) {
+	r.cause = cmp.Or(r.cause, fmt.Errorf(format, args...))
+}
+
+func (r *reading) ask(format string, args ...any) {
+	r.doubt = cmp.Or(r.doubt, fmt.Errorf(format, args...))
+}
+
+func (r *reading) remark(format string, args ...any) {
+	r.remarks = append(slices.Clip(r.remarks), fmt.Sprintf(format, args...))
+}
+
+// readAs returns the ways to read a column as one kind of numbers: one, or two that
+// differ in their unit.
+func readAs(k kind, c column, h hints) []reading {
+	r := reading{kind: k, values: c, clock: noTimes}
+	if h.times != nil && !slices.Contains(c.places, h.times.places[0]) {
+		beside := *h.times
+		beside.sample = nil
+		for _, row := range c.rows {
+			beside.sample = append(beside.sample, h.times.sample[row])
+		}
+		r.times = &beside
+	}
+	r.labelled = c.role == [...]role{isInterval, isPeak, isECG}[k]
+	r.observe(r.labelled || k == asTimes && (c.role == isTime || c.role == isPlace), "its heading says so")
+	switch k {
+	case asIntervals:
+		return r.asIntervals(h)
+	case asTimes:
+		return r.asBeats(h)
+	}
+	r.asECG(h)
+	return []reading{r}
+}
+
+// asIntervals reads numbers as intervals between heartbeats.
+func (r reading) asIntervals(h hints) []reading {
+	c, wanted := &r.values, unit(h.Unit)
+	series, said := sorted(c.sample), cmp.Or(c.unit, h.above.unit)
+	rises := c.rises() && (len(series) >= 10 || c.isDate("s") || c.step()*in[unitOf(at(series, 0.5), wanted, said)] >= 0.2e9)
+	if rises && !r.labelled && !(h.Content == RR && (h.chosen || len(h.measured) == 0)) {
+		return nil // they are times
+	}
+	if cmp.Or(wanted, said) == counts {
+		return []reading{r.counted(series, h)}
+	}
+	timed := r
+	timed.measure(series, wanted, said, h)
+	if timed.compareWithTimes(h); wanted == "" && timed.values.unit == "ms" && timed.countsTicks(h) {
+		timed = r
+		timed.measure(series, ticks, "", h)
+		timed.compareWithTimes(h)
+		timed.remark("column %d counts 1/1024 s, not milliseconds: read as milliseconds, its intervals would be 2.4%% too long", r.column())
+	}
+	if wanted != "" || said.seconds() || h.rate() == 0 || h.rate() == 1000 && timed.fits || !whole(series) {
+		return []reading{timed}
+	}
+	return chooseUnit(timed, r.counted(series, h), h)
+}
+
+// chooseUnit decides between milliseconds and samples for whole numbers beside a sampling
+// rate. Milliseconds stay wherever they are those of a usual heart rate, because lists
+// often name the recorder's rate.
+func chooseUnit(timed, counted reading, h hints) []reading {
+	typical := at(sorted(timed.values.sample), 0.5)
+	seconds := typical / h.rate()
+	switch {
+	case !counted.fits || seconds < 0.25 || seconds > 2:
+	case timed.confirmed && timed.misfit() <= counted.misfit():
+	case counted.confirmed, h.RateHz > 0 && typical < 300:
+		return []reading{counted}
+	case typical < 300 && timed.labelled, h.RateHz > 0 && typical < 500 && seconds >= 0.5:
+		if !timed.fits && h.Content != "" {
+			return []reading{counted}
+		}
+		const either = "column %d: its intervals may be in milliseconds or in samples at %.6g Hz"
+		counted.ask(either, timed.column(), h.rate())
+		timed.ask(either, timed.column(), h.rate())
+		return []reading{counted, timed}
+	case h.RateHz > 0:
+		timed.remark("if the intervals count samples, declare the unit %s", counts)
+	}
+	return []reading{timed}
+}
+
+// counted reads intervals, or the steps between beats, as numbers of samples.
+func (r reading) counted(series []float64, h hints) reading {
+	r.why = slices.Clone(r.why)
+	r.values.unit, r.rateHz = counts, h.rate()
+	if r.rateHz == 0 {
+		typical := at(series, 0.5)
+		r.fits, r.needsRate = typical >= 0.2*minRate && typical <= 3*maxRate, true
+		r.ask("column %d: its numbers count samples: %w", r.column(), ErrRate)
+		return r
+	}
+	r.values.scale = 1e9 / r.rateHz
+	least := 0.9
+	if r.kind == asTimes {
+		least = 0.5
+	}
+	r.fits = r.observe(share(series, r.values.scale) >= least, fmt.Sprintf("their intervals are between 0.2 and 3 s at %.6g Hz", r.rateHz))
+	if r.kind == asIntervals {
+		r.requireVariation(series, h)
+		r.compareWithTimes(h)
+	}
+	return r
+}
+
+// asBeats reads numbers as times of heartbeats, or as the numbers of the samples with them.
+func (r reading) asBeats(h hints) []reading {
+	c, wanted := &r.values, unit(h.Unit)
+	r.clock, r.times = timesOnly, nil
+	steps, said := sorted(c.steps()), cmp.Or(c.unit, h.above.unit)
+	switch rises := len(steps) > 0 && steps[0] > 0; {
+	case !rises && h.Content == Beats:
+		r.refuse("column %d: its numbers do not rise, as the times of heartbeats do", r.column())
+		return []reading{r}
+	case !rises, h.Content != Beats && !h.chosen && (c.counts() || len(h.measured) > 0 && c.role != isPeak && c.role != isPlace):
+		return nil // they belong to the rows, or to what stands beside them
+	}
+	step := at(steps, 0.5)
+	mayCount := wanted == "" && said == "" && c.role != isTime && (c.role == isPeak || c.role == isPlace || whole(c.sample) && !c.isDate("ms"))
+	if c.layout == "" && (cmp.Or(wanted, said) == counts || mayCount && h.rate() > 0) {
+		counted := r.counted(steps, h)
+		if counted.fits || !mayCount {
+			return []reading{counted}
+		}
+		r.ask("column %d: its numbers are not those of the samples with heartbeats at %.6g Hz", r.column(), h.rate())
+	}
+	timed := r
+	timed.measure(steps, wanted, said, h)
+	if !mayCount || h.rate() > 0 || step < 0.2*minRate || step > 3000 {
+		return []reading{timed}
+	}
+	counted := r.counted(steps, h)
+	counted.doubt = fmt.Errorf("column %d: whole numbers that rise may count samples up to each heartbeat: %w", r.column(), ErrRate)
+	if c.role == isPlace || step < 200 {
+		return []reading{counted}
+	}
+	timed.doubt = counted.doubt
+	return []reading{counted, timed}
+}
+
+// measure finds the unit in which the intervals are those of a heart.
+func (r *reading) measure(series []float64, wanted, said unit, h hints) {
+	c, typical := &r.values, at(series, 0.5)
+	r.why = slices.Clone(r.why)
+	if c.unit = unitOf(typical, wanted, said); c.layout != "" {
+		if c.unit = "us"; wanted != "" {
+			r.remark("the unit %s is not used, because column %d holds times of day", wanted, r.column())
+		}
+	}
+	c.scale = c.unit.size()
+	switch {
+	case c.unit != "":
+		r.fits = r.observe(share(series, c.scale) >= 0.9, "their intervals are between 0.2 and 3 s")
+	case r.kind == asIntervals && typical >= 25 && typical < 200:
+		r.refuse(heartRates, r.column())
+	case c.role == isTime:
+		r.refuse("column %d holds times, but not those of heartbeats, and no column beside it RR intervals or an ECG", r.column())
+	default:
+		r.refuse("column %d: its numbers are no intervals between heartbeats in ms or s", r.column())
+	}
+	r.requireVariation(series, h)
+}
+
+// requireVariation asks about constant numbers, which may be a setting or a paced heart.
+func (r *reading) requireVariation(series []float64, h hints) {
+	if r.values.role != isInterval && !h.declares() && alike(series) {
+		r.ask("column %d: its numbers do not vary, as intervals between heartbeats do", r.column())
+	}
+}
+
+// compareWithTimes checks that intervals fill the times beside them.
+func (r *reading) compareWithTimes(h hints) {
+	if r.times == nil || r.values.unit == "" {
+		return
+	}
+	beside := *r.times
+	r.times = &beside
+	c, t := &r.values, r.times
+	t.measure(c)
+	r.clock = t.clockOf(c)
+	filled, steps := t.filledBy(c)
+	apart := time.Duration(t.step() * t.scale)
+	switch r.confirmed = r.observe(filled >= 0.5, "they fill the times beside them"); {
+	case r.confirmed:
+		r.fits = r.fits || filled == 1
+	case h.declares():
+	case alike(sorted(c.sample)):
+		r.doubt = fmt.Errorf("column %d: its numbers neither vary nor fill the times beside them, as intervals between heartbeats do", r.column())
+	case steps >= 5 && apart >= time.Minute:
+		r.refuse("column %d: one number in %s is no heartbeat, but an average", r.column(), apart.Round(time.Second/10))
+	case steps >= 5:
+		r.ask("column %d: one number in %s is perhaps an average, and no heartbeat", r.column(), apart.Round(time.Second/10))
+	}
+}
+
+// asECG reads numbers as the samples of an ECG.
+func (r *reading) asECG(h hints) {
+	c, known := &r.values, sorted(r.values.sample)
+	said := cmp.Or(unit(h.Unit), c.unit, h.above.unit)
+	if c.unit = said; !said.volts() {
+		c.unit = voltsOf(known)
+	}
+	if c.scale = in[c.unit]; h.Unit == "" && whole(known) && cmp.Or(c.perCount, h.above.perCount) > 0 {
+		c.unit, c.scale = "uV", cmp.Or(c.perCount, h.above.perCount)
+	}
+	negative := r.observe(known[0] < 0, "some are negative")
+	// A short list of intervals may stand below the header of the ECG that it was taken from.
+	if !r.labelled && (h.above.ecg || h.above.unit.volts()) && (negative || h.long(c)) && len(h.measured) == 1 {
+		r.labelled = r.observe(true, "the lines above them say so")
+	}
+	r.findRate(h)
+	r.fits = negative || r.rateHz > 0
+	expected := r.labelled || h.declares()
+	switch flat := known[0] == known[len(known)-1]; {
+	case !r.labelled && !h.chosen && (flat || c.rises()) && (len(h.measured) > 0 || !expected && !flat):
+		r.excluded = true
+	case r.rateHz == 0:
+		r.excluded, r.needsRate = !expected && !negative && len(known) < 2*minRate, true
+		r.ask("%w", ErrRate)
+	case !(r.rateHz >= minRate && r.rateHz <= maxRate):
+		r.refuse("sampled at %.4g Hz: want %d to %d Hz", r.rateHz, minRate, maxRate)
+	}
+}
+
+// findRate takes the rate of an ECG from the user, from its times or from the lines above it.
+func (r *reading) findRate(h hints) {
+	timed, other := 0.0, 0.0
+	if t := r.times; t != nil {
+		if timed = t.rate(); timed == 0 && r.labelled && t.unit.seconds() && t.even() && at(sorted(t.steps()), 0) > 0 {
+			other = 1e9 / (t.step() * in[t.unit]) // outside the rates that are read
+		}
+	}
+	r.rateHz = cmp.Or(h.RateHz, timed, h.above.rateHz, other)
+	if !r.observe(timed > 0, "the times beside them are those of samples") {
+		r.times = nil // they are those of messages
+		r.observe(r.rateHz > 0, "their sampling rate is known")
+		return
+	}
+	if r.confirmed = true; math.Abs(r.rateHz/timed-1) > 0.02 {
+		r.remark("the times in column %d are those of %.6g Hz, but the declared rate of %.6g Hz is used", r.times.places[0]+1, timed, r.rateHz)
+		r.times = nil
+	}
+}
+
+// share is that of intervals a heart makes, 0.2 to 3 s; or 0, which straps write for an
+// artefact.
+func share(intervals []float64, scale float64) float64 {
+	n := 0
+	for _, v := range intervals {
+		if v == 0 || v*scale >= 0.2e9 && v*scale <= 3e9 {
+			n++
+		}
+	}
+	return float64(n) / float64(len(intervals))
+}
+
+// unitOf is the unit in which a typical interval is one of a heart; "" if there
+// is none. The one asked for is right, and that of the file if it can be.
+func unitOf(typical float64, asked, said unit) unit {
+	for _, u := range []unit{said, "ms", "s", "us", "ns"} {
+		if ns := typical * u.size(); asked == "" && u.seconds() && ns >= 0.2e9 && ns <= 3e9 {
+			return u
+		}
+	}
+	return asked
+}
+
+// voltsOf is the unit of samples by how far they reach: whole numbers are
+// microvolts or counts, an ECG of 20 mV is none.
+func voltsOf(sorted []float64) unit {
+	switch reach := sorted[len(sorted)-1] - sorted[0]; {
+	case whole(sorted) || reach >= 20:
+		return "uV"
+	case reach >= 0.02:
+		return "mV"
+	}
+	return "V"
+}

@@ -1,0 +1,84 @@
+package table
+
+import (
+	"math"
+	"slices"
+)
+
+// Units of intervals that count the ticks of a device's clock.
+const (
+	ticks  unit = "1/1024s" // as Bluetooth and ANT+ straps send them
+	counts unit = "samples" // at the sampling rate
+)
+
+// size returns the nanoseconds or microvolts of a unit, and 0 if a rate decides them.
+func (u unit) size() float64 {
+	if u == ticks {
+		return 1e9 / 1024
+	}
+	return in[u]
+}
+
+// spelt returns the name of a unit in a sentence.
+func (u unit) spelt() string {
+	switch u {
+	case ticks:
+		return "1/1024 s"
+	case counts:
+		return "samples"
+	}
+	return u.name()
+}
+
+// countsTicks reports whether intervals that were read as milliseconds are 1.024 times as
+// long as the times beside them, or as the same intervals in another column.
+func (r *reading) countsTicks(h hints) bool {
+	if !whole(r.values.sample) {
+		return false
+	}
+	if ratio, margin := r.coverage(); r.confirmed && margin < 0.008 && math.Abs(ratio-1.024) < margin+0.002 {
+		return true
+	}
+	return slices.ContainsFunc(h.measured, func(other *column) bool {
+		n := 0
+		for i, v := range r.values.sample[:min(len(r.values.sample), len(other.sample))] {
+			if w := other.sample[i]; v > 0 && (math.Abs(v-1.024*w) <= 1.6 || math.Abs(v-1024*w) <= 1.6) {
+				n++
+			}
+		}
+		return 10*n > 9*len(sorted(r.values.sample))
+	})
+}
+
+// coverage returns the sum of the intervals divided by the time that passes beside them,
+// without gaps, and how far irregular times may have moved that ratio. Both are NaN without times.
+func (r *reading) coverage() (ratio, margin float64) {
+	if r.times == nil {
+		return math.NaN(), math.NaN()
+	}
+	var total, elapsed, sum, jitter float64
+	last, runs := math.NaN(), 1.0
+	for i, at := range r.times.sample {
+		if v := r.values.sample[i]; v == v {
+			sum += v * r.values.scale
+		}
+		if at != at || i+1 < len(r.times.sample) && r.times.sample[i+1] == at {
+			continue
+		}
+		if d := (at - last) * r.times.scale; math.Abs(d-sum) > late*1e3 {
+			runs++
+		} else if d == d {
+			total, elapsed, jitter = total+sum, elapsed+d, max(jitter, math.Abs(d-sum)-0.025*sum)
+		}
+		last, sum = at, 0
+	}
+	return total / elapsed, runs * jitter / elapsed
+}
+
+// misfit returns how far the intervals are from filling the times beside them exactly.
+func (r *reading) misfit() float64 {
+	if ratio, _ := r.coverage(); r.confirmed {
+		return math.Abs(math.Log(ratio))
+	}
+	return math.Inf(1)
+}
