@@ -58,6 +58,15 @@ func (c *Cluster) Gateway(id string) (*Gateway, bool) {
 	return find(c.Gateways, func(g *Gateway) bool { return g.ID == id })
 }
 
+// PatientsAt returns the patients of a gateway, and none if the cluster does not have it. A gateway
+// that enrolled later is absent from cluster.yaml and from the beginning of the ledger.
+func (c *Cluster) PatientsAt(gateway string) []string {
+	if g, ok := c.Gateway(gateway); ok {
+		return g.Patients
+	}
+	return nil
+}
+
 // Querier finds a querier by id.
 func (c *Cluster) Querier(id string) (*Querier, bool) {
 	return find(c.Queriers, func(q *Querier) bool { return q.ID == id })

@@ -162,8 +162,7 @@ func (c *checker) missing() map[record.Pseudonym]whereabouts {
 	for _, g := range q.NotAsked() {
 		held, _ := q.Held(g.Path)
 		if _, id, _ := record.SplitPath(g.Path); held == nil { // removed
-			gw, _ := c.state.Cluster().Gateway(id)
-			for _, p := range gw.Patients {
+			for _, p := range c.state.Cluster().PatientsAt(id) {
 				held = append(held, record.PseudonymOf(c.cluster.Name, p))
 			}
 		}

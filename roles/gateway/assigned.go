@@ -51,10 +51,7 @@ func (r *registry) pseudonyms() []record.Pseudonym {
 // assignedIDs returns the patients whom the policy in force gives to this gateway. Without a
 // connection that is the policy in its own copy of the ledger. One entry about somebody else's
 // patient would cost a whole SAMPLE (rule P1).
-func (g *Gateway) assignedIDs() []string {
-	own, _ := g.Config.Live().Gateway(g.Config.ID)
-	return own.Patients
-}
+func (g *Gateway) assignedIDs() []string { return g.Config.Live().PatientsAt(g.Config.ID) }
 
 func (g *Gateway) isAssigned(patient string) bool { return slices.Contains(g.assignedIDs(), patient) }
 

@@ -189,3 +189,15 @@ func TestAPatchOfAnotherGatewaysPatientWaits(t *testing.T) {
 		}
 	})
 }
+
+// TestAnEnrolledGatewayStarts: only the ledger has this gateway, and cluster.yaml does not.
+func TestAnEnrolledGatewayStarts(t *testing.T) {
+	w := newWorld(t, withCluster(func(c *config.Cluster) { c.Gateways = c.Gateways[1:] }),
+		func(w *world, cfg *Config, _ *record.Query) { cfg.Live = w.inForce })
+	if got, want := w.assignedIDs(), []string{"p-0001", "p-0002"}; !slices.Equal(got, want) {
+		t.Errorf("the gateway has the patients %v, want %v", got, want)
+	}
+	if a := w.answered(t); a.Patients() != 2 {
+		t.Errorf("the answer has %d patients, want 2", a.Patients())
+	}
+}
