@@ -1,0 +1,145 @@
+package plausible
+
+import (
+	"math"
+	"slices"
+)
+
+// A QRS complex is a deflection that is brief, stands out and recurs.
+const (
+	halfWidth = 0.050 // seconds before and after its peak by which a complex has largely returned
+	surround  = 0.150 // seconds on either side with which it is compared
+	minBrief  = 0.35  // its height over the range of its surroundings; a pulse wave returns more slowly
+	minAbove  = 5.0   // its height over the median curvature of the window; noise and sine waves stay below
+	minShare  = 0.08  // its height over the range of the window; a ripple on a larger wave stays below
+	minAlike  = 0.9   // correlation of two complexes of one heart
+	maxPause  = 3.2   // seconds without any deflection; artefacts come in bursts, heartbeats do not
+
+	minSeconds = 2 // a shorter series need not contain two heartbeats
+)
+
+// QRS looks for QRS complexes in a series of samples. It is not a beat detector: it only
+// establishes that the series is an ECG. One goroutine may use it.
+type QRS struct {
+	window window
+	tally  tally
+}
+
+// NewQRS returns a check for samples taken at a positive rate.
+func NewQRS(rateHz float64) *QRS { return &QRS{window: newWindow(rateHz)} }
+
+// Add takes the next sample, in any unit. The caller leaves out missing samples.
+func (q *QRS) Add(sample float64) {
+	if !q.Established() && q.window.add(sample) {
+		q.tally.add(len(q.window.complexes()) > 0)
+		q.window.empty()
+	}
+}
+
+// establishing is the number of consecutive windows with complexes that settles the check.
+const establishing = 3
+
+// Established reports that further samples cannot change the result, so the caller may stop.
+func (q *QRS) Established() bool { return q.tally.longest >= establishing }
+
+// TooShort reports that the samples so far last too briefly to be judged.
+func (q *QRS) TooShort() bool { return q.tally.windows == 0 && q.window.seconds() < minSeconds }
+
+// Found reports whether the samples so far contain QRS complexes.
+func (q *QRS) Found() bool {
+	t := q.tally
+	if len(q.window.complexes()) > 0 {
+		t.add(true)
+	}
+	return t.holds(establishing)
+}
+
+// deflection is a peak of either sign.
+type deflection struct {
+	at     int // bin
+	height float64
+}
+
+// complexes returns the largest group of similar deflections, or nil if they do not recur.
+func (w *window) complexes() (group []deflection) {
+	if w.seconds() < minSeconds {
+		return nil
+	}
+	x, reach := w.smooth(), w.span(surround)
+	all := w.deflections(x)
+	for _, a := range all {
+		similar := slices.DeleteFunc(slices.Clone(all), func(b deflection) bool {
+			return a.height > 2*b.height || b.height > 2*a.height ||
+				correlation(x[a.at-reach:a.at+reach+1], x[b.at-reach:b.at+reach+1]) < minAlike
+		})
+		if len(similar) > len(group) {
+			group = similar
+		}
+	}
+	if len(group) < 2 || float64(len(group)) < 0.3*min(w.seconds(), windowSeconds) || longestPause(all, len(x)) > w.span(maxPause) {
+		return nil
+	}
+	return group
+}
+
+// longestPause is the longest distance without a deflection in a window of n bins.
+func longestPause(all []deflection, n int) (longest int) {
+	last := 0
+	for _, d := range all {
+		longest, last = max(longest, d.at-last), d.at
+	}
+	return max(longest, n-last)
+}
+
+// deflections returns the peaks of x that are brief and stand out.
+func (w *window) deflections(x []float64) (out []deflection) {
+	k, reach := w.span(halfWidth), w.span(surround)
+	heights, curvature := make([]float64, len(x)), make([]float64, 0, len(x))
+	for i := k; i < len(x)-k; i++ {
+		before, after := x[i]-x[i-k], x[i]-x[i+k]
+		if before*after > 0 {
+			heights[i] = min(math.Abs(before), math.Abs(after))
+		}
+		if i%4 == 0 { // a sample is enough for the median
+			curvature = append(curvature, math.Abs(before+after)/2)
+		}
+	}
+	// Two quanta exclude the flicker of a converter's last bit.
+	floor := max(minAbove*median(curvature), minShare*extent(x), 2*w.quantum)
+	for i := reach; i < len(x)-reach; i++ {
+		h := heights[i]
+		if h >= floor && h > slices.Max(heights[i-reach:i]) && h >= slices.Max(heights[i:i+reach+1]) && h >= minBrief*extent(x[i-reach:i+reach+1]) {
+			out = append(out, deflection{i, h})
+		}
+	}
+	return out
+}
+
+func extent(x []float64) float64 { return slices.Max(x) - slices.Min(x) }
+
+// median sorts x and returns its median, or 0 if it is empty.
+func median(x []float64) float64 {
+	if len(x) == 0 {
+		return 0
+	}
+	slices.Sort(x)
+	return x[len(x)/2]
+}
+
+func mean(x []float64) (m float64) {
+	for _, v := range x {
+		m += v
+	}
+	return m / float64(len(x))
+}
+
+// correlation is Pearson's, of two series of one length that are not constant.
+func correlation(a, b []float64) float64 {
+	var ab, aa, bb float64
+	meanA, meanB := mean(a), mean(b)
+	for i := range a {
+		u, v := a[i]-meanA, b[i]-meanB
+		ab, aa, bb = ab+u*v, aa+u*u, bb+v*v
+	}
+	return ab / math.Sqrt(aa*bb)
+}
