@@ -21,7 +21,6 @@ import (
 	"slices"
 	"strings"
 
-	"statnet/ecg"
 	"statnet/ecg/fit"
 	"statnet/ecg/table"
 	"statnet/ecg/wfdb"
@@ -43,8 +42,9 @@ type Recording struct {
 	Signal int          // of the ECG
 
 	table.Facts
-	path string
-	o    Options
+	path    string
+	o       Options
+	reading table.Candidate // of a table
 }
 
 // openPlain opens one of o.files that is in no container.
@@ -53,23 +53,6 @@ func openPlain(path string, o Options) (*Recording, error) {
 		return r, err
 	}
 	return openText(path, o)
-}
-
-// openText counts the samples of an ECG; they are read again whenever they are needed.
-func openText(path string, o Options) (*Recording, error) {
-	r := &Recording{Name: wfdb.RecordName(path), path: path, o: o}
-	err := r.read(func(t *table.Table) error {
-		if t.Intervals() {
-			return nil
-		}
-		samples := int64(0)
-		err := t.Runs(func(int32) error { samples++; return nil }, func(n int64) error { samples += n; return nil })
-		r.ECG = wfdb.MicrovoltsWithGaps(r.Name, t.RateMilliHz(), samples, func(sample func(int32) error, gap func(int64) error) error {
-			return r.read(func(t *table.Table) error { return t.Runs(sample, gap) })
-		})
-		return err
-	})
-	return r, err
 }
 
 // headerOf is the header of the WFDB record that path belongs to, "" if it
@@ -105,48 +88,37 @@ func exists(files fs.FS, path string) bool {
 // maxText bounds files that are read as text: two months of ECG.
 const maxText = 16 << 30
 
-// read reads the file as text, or as what can be written as text.
-func (r *Recording) read(use func(*table.Table) error) error {
+// readText reads the file as text, or as what can be written as text; kind then names its format.
+func (r *Recording) readText(use func(io.Reader, table.Options) error) (kind string, err error) {
 	f, err := r.o.files.Open(r.path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%w, nor is there %s.hea", err, r.path)
+		return "", fmt.Errorf("%w, nor is there %s.hea", err, r.path)
 	}
 	if err != nil {
-		return err
+		return "", err
 	}
 	defer f.Close()
 	switch info, err := f.Stat(); {
 	case err != nil:
-		return err
+		return "", err
 	case info.IsDir():
-		return fmt.Errorf("%s is a folder: name a file in it", r.path)
+		return "", fmt.Errorf("%s is a folder: name a file in it", r.path)
 	case info.Size() > maxText:
-		return fmt.Errorf("%s is larger than %d GB", r.path, maxText>>30)
+		return "", fmt.Errorf("%s is larger than %d GB", r.path, maxText>>30)
 	}
-	kind, in, o := "", bufio.NewReader(f), r.o.Options
+	in, o := bufio.NewReader(f), r.o.Options
 	if head, _ := in.Peek(12); fit.Is(head) {
 		if o, err = fit.CheckOptions(o); err != nil {
-			return fmt.Errorf("read %s: %w", r.path, err)
+			return "", fmt.Errorf("read %s: %w", r.path, err)
 		}
 		list, err := fit.List(in)
 		if err != nil {
-			return fmt.Errorf("read %s: %w", r.path, err)
+			return "", fmt.Errorf("read %s: %w", r.path, err)
 		}
 		kind, in = "FIT file: ", bufio.NewReader(bytes.NewReader(list))
 	}
-	t, err := table.Read(in, o)
-	if err == nil {
-		err = use(t)
-		r.Facts = t.Facts()
-		r.Says = kind + r.Says
+	if err := use(in, o); err != nil {
+		return "", fmt.Errorf("read %s: %w", r.path, err)
 	}
-	if err != nil {
-		return fmt.Errorf("read %s: %w", r.path, err)
-	}
-	return nil
-}
-
-// Beats delivers those of a list of intervals: see table.Table.Beats.
-func (r *Recording) Beats(startUs int64, sink func(ecg.Beat) error) error {
-	return r.read(func(t *table.Table) error { return t.Beats(startUs, sink) })
+	return kind, nil
 }

@@ -1,0 +1,130 @@
+package file
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"statnet/ecg"
+	"statnet/ecg/plausible"
+	"statnet/ecg/table"
+)
+
+// verdict is the result of checking one reading of a file.
+type verdict struct {
+	problem string // what speaks against the reading, as a clause; "" if nothing does
+
+	facts       table.Facts
+	samples     int64 // of an ECG in a table, with the missing ones
+	rateMilliHz int64
+
+	short      bool // an ECG is too short to be judged
+	outOfRange bool // most intervals are impossible in the chosen unit
+}
+
+// fits reports whether the check confirms the reading. Every decision goes through it.
+func (v verdict) fits() bool { return v.problem == "" }
+
+// errSettled ends a pass whose verdict is known.
+var errSettled = errors.New("the verdict is known")
+
+// depth says how much of a file a check reads.
+type depth int
+
+const (
+	whole   depth = iota // everything, because the reading may be accepted
+	settled              // until the verdict is known, because the reading is only a rival
+)
+
+// rivalSamples bounds the search for QRS complexes in a table's other columns, each of
+// which costs a pass over the text: several minutes at the usual rates.
+const rivalSamples = 1 << 17
+
+// checkTable reads a table and judges it.
+func checkTable(t *table.Table, d depth) (v verdict, err error) {
+	if t.Intervals() {
+		v, err = checkIntervals(t, d)
+	} else {
+		v, err = checkSamples(t, d)
+	}
+	if errors.Is(err, errSettled) {
+		err = nil
+	}
+	v.facts = t.Facts()
+	if used, passed := v.facts.Used, v.facts.Passed; v.problem == "" && passed > maxPassed && 10*passed > used+passed {
+		v.problem = fmt.Sprintf("only %d of its %d values can be used", used, used+passed)
+	}
+	return v, err
+}
+
+// maxPassed is the number of unusable values that even the shortest series may have. A longer
+// one may have a tenth.
+const maxPassed = 2
+
+func checkIntervals(t *table.Table, d depth) (v verdict, err error) {
+	check := plausible.NewIntervals()
+	err = t.Beats(0, func(b ecg.Beat) error {
+		if check.Add(b.RR); d == settled && check.Refuted() {
+			return errSettled
+		}
+		return nil
+	})
+	if finding := check.Finding(); finding != plausible.None {
+		v.problem, v.outOfRange = "the intervals "+string(finding), finding == plausible.OutOfRange
+	}
+	return v, err
+}
+
+func checkSamples(t *table.Table, d depth) (verdict, error) {
+	qrs, present, missing := plausible.NewQRS(float64(t.RateMilliHz())/1000), int64(0), int64(0)
+	err := t.Runs(func(uv int32) error {
+		qrs.Add(float64(uv))
+		if present++; d == settled && (qrs.Established() || present > rivalSamples) {
+			return errSettled
+		}
+		return nil
+	}, func(n int64) error { missing += n; return nil })
+	v := judgeQRS(qrs)
+	v.samples, v.rateMilliHz = present+missing, t.RateMilliHz()
+	return v, err
+}
+
+// findQRS looks for QRS complexes in a signal of a record, until they are established.
+func (r *Recording) findQRS(signal int) (verdict, error) {
+	qrs := plausible.NewQRS(cmp.Or(r.o.RateHz, hertz(r.ECG, signal)))
+	err := r.ECG.Scan(signal, func(count int32) error {
+		if qrs.Add(float64(count)); qrs.Established() {
+			return errSettled
+		}
+		return nil
+	}, func(int64) error { return nil })
+	if errors.Is(err, errSettled) {
+		err = nil
+	}
+	return judgeQRS(qrs), err
+}
+
+func judgeQRS(qrs *plausible.QRS) verdict {
+	switch {
+	case qrs.Found():
+		return verdict{}
+	case qrs.TooShort():
+		return verdict{problem: "it is too short to show QRS complexes", short: true}
+	}
+	return verdict{problem: noQRS}
+}
+
+const (
+	noQRS = "it contains no recognisable QRS complexes"
+	// noQRSCauses follows noQRS in the warning about a declared ECG.
+	noQRSCauses = " (ventricular fibrillation, asystole, noise, a wrong sampling rate, or not an ECG), so any heartbeats found in it are unreliable"
+)
+
+// warning is what the user is told about a declared reading that does not fit.
+func (v verdict) warning(reading string) string {
+	text := fmt.Sprintf("read as declared (%s), but %s", reading, v.problem)
+	if v.problem == noQRS {
+		text += noQRSCauses
+	}
+	return text
+}

@@ -1,0 +1,147 @@
+package file
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"statnet/ecg/table"
+)
+
+// checked is a candidate reading of a table with its verdict.
+type checked struct {
+	table.Candidate
+	verdict
+}
+
+// checker checks one reading of a table.
+type checker func(table.Candidate, depth) (verdict, error)
+
+// chooseReading accepts one of a table's candidate readings, or returns a *table.Doubt. Only the
+// candidates with the strongest basis can be accepted. The warnings are in the result's facts.
+func chooseReading(s *table.Survey, o table.Options, check checker) (checked, error) {
+	first := checked{Candidate: s.Candidates[0]}
+	var err error
+	// A guess may fail on a row that another content explains: a negative sample is no interval.
+	if first.verdict, err = check(first.Candidate, whole); o.Likely || err != nil && first.Basis != table.Guessed {
+		return first, err
+	}
+	rivals := fittingRivals(s.Candidates, first, err != nil, check)
+	best := first
+	if err != nil || !first.fits() {
+		if len(rivals) == 0 || rivals[0].Basis < first.Basis {
+			if err != nil {
+				return first, err
+			}
+			return acceptUnconfirmed(s, o, first, rivals)
+		}
+		if best, err = replace(first, rivals[0], check); err != nil {
+			return best, err
+		}
+		if rivals = rivals[1:]; !best.fits() {
+			return acceptUnconfirmed(s, o, best, rivals)
+		}
+	}
+	return acceptConfirmed(s, best, rivals)
+}
+
+// maxRivals bounds the other readings that are checked once one fits.
+const maxRivals = 16
+
+// fittingRivals returns the other candidates that pass the check. If the first one has an
+// unreadable row, no other column of the same content may hide that error.
+func fittingRivals(all []table.Candidate, first checked, unreadable bool, check checker) (rivals []table.Candidate) {
+	found := !unreadable && first.fits()
+	for i, c := range all[1:] {
+		same := c.Options.Content == first.Options.Content
+		// The table's own warnings name the other declared columns.
+		if unreadable && same || found && (c.Basis < first.Basis || same && (i >= maxRivals || c.Basis != table.Guessed && !conflict(first.Candidate, c))) {
+			continue
+		}
+		if v, err := check(c, settled); err == nil && v.fits() {
+			rivals, found = append(rivals, c), true
+		}
+	}
+	return rivals
+}
+
+// replace checks a rival on the whole file, to be read in place of the first choice.
+func replace(first checked, rival table.Candidate, check checker) (best checked, err error) {
+	best.Candidate = rival
+	best.verdict, err = check(rival, whole)
+	if first.Options.Column != rival.Options.Column && !first.fits() {
+		best.warn("column %s is read, and not column %s: %s", rival.Options.Column, first.Options.Column, first.problem)
+	}
+	return best, err
+}
+
+// conflict reports two readings that differ in more than the lead or the person.
+func conflict(a, b table.Candidate) bool {
+	x, y := a.Options, b.Options
+	return x.Content != y.Content || x.Column == y.Column && (x.Unit != y.Unit || x.RateHz != y.RateHz)
+}
+
+// acceptConfirmed accepts a reading that fits, unless a conflicting one fits as well.
+func acceptConfirmed(s *table.Survey, best checked, rivals []table.Candidate) (checked, error) {
+	rivals = slices.DeleteFunc(rivals, func(c table.Candidate) bool { return c.Basis < best.Basis })
+	if i := slices.IndexFunc(rivals, func(c table.Candidate) bool { return conflict(best.Candidate, c) }); i >= 0 {
+		reason := fmt.Sprintf("two readings fit: %s, or %s", best.Meaning, rivals[i].Meaning)
+		if best.Basis != table.ByUser {
+			return best, s.Doubt(reason, slices.Insert(rivals, 0, best.Candidate)...)
+		}
+		best.warn("%s; the first is read", reason)
+	} else if len(rivals) > 0 && best.Basis == table.Guessed {
+		best.warn("column %s is read, but the same kind of data is also in column %s", best.Options.Column, columnsOf(rivals))
+	}
+	return best, best.question(s)
+}
+
+// acceptUnconfirmed handles a reading that fails the check. The user's declaration stands, and so
+// does a file's declaration of an ECG, since an ECG need not contain QRS complexes.
+func acceptUnconfirmed(s *table.Survey, o table.Options, c checked, rivals []table.Candidate) (checked, error) {
+	declared := c.Basis == table.ByUser || c.Basis == table.ByFile && c.Options.Content == table.ECG
+	if !declared || c.outOfRange && (o.Content == "" || o.Unit == "") {
+		reason := fmt.Sprintf("it could be read as %s, but %s", c.Meaning, c.problem)
+		d := s.Doubt(reason, append(rivals, c.Candidate)...)
+		if c.Options.Content != table.ECG && !c.outOfRange { // the ECG without a rate is likelier than the reading that failed
+			slices.SortStableFunc(d.Readings, func(a, b table.Reading) int { return cmp.Compare(rank(a, c), rank(b, c)) })
+		}
+		return c, d
+	}
+	if !c.short {
+		c.warn("%s", c.warning(c.Meaning))
+	}
+	if len(rivals) > 0 {
+		c.warn("another reading passes the check: %s", rivals[0].Meaning)
+	}
+	return c, c.question(s)
+}
+
+// rank sorts the reading that failed behind all others.
+func rank(r table.Reading, failed checked) int {
+	if r == failed.Reading {
+		return 1
+	}
+	return 0
+}
+
+// question returns the doubt that the table itself raised when it was read to its end.
+func (c *checked) question(s *table.Survey) error {
+	if c.facts.Question == "" {
+		return nil
+	}
+	return s.Doubt(c.facts.Question, c.Candidate)
+}
+
+func (c *checked) warn(format string, args ...any) {
+	c.facts.Warnings = append(slices.Clip(c.facts.Warnings), fmt.Sprintf(format, args...))
+}
+
+func columnsOf(candidates []table.Candidate) string {
+	var columns []string
+	for _, c := range candidates {
+		columns = append(columns, c.Options.Column)
+	}
+	return strings.Join(columns, ", ")
+}

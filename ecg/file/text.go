@@ -1,0 +1,62 @@
+package file
+
+import (
+	"fmt"
+	"io"
+
+	"statnet/ecg"
+	"statnet/ecg/table"
+	"statnet/ecg/wfdb"
+)
+
+// openText checks the candidate readings of a table and accepts one. The rows are read again
+// whenever they are needed.
+func openText(path string, o Options) (*Recording, error) {
+	r := &Recording{Name: wfdb.RecordName(path), path: path, o: o}
+	var survey *table.Survey
+	kind, err := r.readText(func(in io.Reader, o table.Options) (err error) {
+		survey, err = table.Explore(in, o)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	best, err := chooseReading(survey, o.Options, func(c table.Candidate, d depth) (v verdict, err error) {
+		err = r.readTable(c, func(t *table.Table) (err error) {
+			v, err = checkTable(t, d)
+			return err
+		})
+		return v, err
+	})
+	if _, doubt := err.(*table.Doubt); doubt { // the errors of readTable already name the file
+		err = fmt.Errorf("read %s: %w", path, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	r.reading, r.Facts = best.Candidate, best.facts
+	r.Says = kind + r.Says
+	if best.Options.Content == table.ECG {
+		r.ECG = wfdb.MicrovoltsWithGaps(r.Name, best.rateMilliHz, best.samples, func(sample func(int32) error, gap func(int64) error) error {
+			return r.readTable(r.reading, func(t *table.Table) error { return t.Runs(sample, gap) })
+		})
+	}
+	return r, nil
+}
+
+// readTable reads the file from its start in one way.
+func (r *Recording) readTable(c table.Candidate, use func(*table.Table) error) error {
+	_, err := r.readText(func(in io.Reader, _ table.Options) error {
+		t, err := c.Open(in)
+		if err != nil {
+			return err
+		}
+		return use(t)
+	})
+	return err
+}
+
+// Beats delivers those of a list of intervals: see table.Table.Beats.
+func (r *Recording) Beats(startUs int64, sink func(ecg.Beat) error) error {
+	return r.readTable(r.reading, func(t *table.Table) error { return t.Beats(startUs, sink) })
+}
