@@ -1,6 +1,151 @@
 package table
 
-// arrange reads the columns of rows in the order of time.
-func arrange(_ [][][]byte, read func() []*column, _ float64) (columns []*column, reversed bool) {
-	return read(), false
+import (
+	"math"
+	"slices"
+)
+
+// arrange returns the columns that read finds in rows. It reverses the rows if the newest
+// is first, and joins columns that hold packets of samples. rateHz is 0 unless it is declared.
+func arrange(rows [][][]byte, read func() []*column, rateHz float64) (columns []*column, reversed bool) {
+	if columns = read(); newestFirst(columns) {
+		slices.Reverse(rows)
+		columns, reversed = read(), true
+	}
+	for _, c := range columns {
+		if c.holdsGapFlags() {
+			c.role = isOther
+		}
+	}
+	return joinPackets(rows, columns, rateHz), reversed
+}
+
+// newestFirst reports times that fall. Without a heading, only dates or a long strict fall
+// show that a column holds times, and not a countdown or a slowing heart.
+func newestFirst(columns []*column) (falls bool) {
+	rises := slices.ContainsFunc(columns, func(c *column) bool { return c.rises() && !c.counts() })
+	for _, c := range columns {
+		steps, down, up := c.steps(), 0, 0
+		for _, d := range steps {
+			if d < 0 {
+				down++
+			} else if d > 0 {
+				up++
+			}
+		}
+		switch named := c.role == isTime || c.role == isPeak; {
+		case named && up > down:
+			return false
+		case named:
+			falls = falls || down > 1 && down >= 9*up
+		case c.role == unknown && !rises && up == 0 && down > 1:
+			falls = falls || c.isDate("s") || c.isDate("ms") || down == len(steps) && down >= 30 && slices.Min(steps) != -1
+		}
+	}
+	return falls
+}
+
+// joinPackets replaces neighbouring columns by one if each row holds consecutive samples in them.
+func joinPackets(rows [][][]byte, columns []*column, rateHz float64) (out []*column) {
+	var times *column
+	for rest := columns; len(rest) > 0; {
+		first, n := rest[0], 1
+		for first.mayHoldSamples() && n < len(rest) && rest[n].mayHoldSamples() && rest[n].stem == first.stem && rest[n].places[0] == first.places[0]+n {
+			n++
+		}
+		if times == nil && (first.role == isTime || first.rises() && !first.counts()) {
+			times = first
+		}
+		group := rest[:n]
+		if rest = rest[n:]; n < 2 || n*len(rows) < 200 || !roughnessOf(group).consecutive() && !fillsTimes(n, times, rateHz) {
+			out = append(out, group...)
+			continue
+		}
+		joined := *first
+		joined.places = nil
+		for _, c := range group {
+			joined.places = append(joined.places, c.places[0])
+		}
+		all := examine(rows, joined.places...)
+		joined.sample, joined.rows, joined.words = all.sample, all.rows, all.words
+		out = append(out, &joined)
+	}
+	return out
+}
+
+// mayHoldSamples reports a column with one number in a row that goes up and down.
+func (c *column) mayHoldSamples() bool {
+	steps := c.steps()
+	varies := len(steps) < 10 || slices.Min(steps) < 0
+	return (c.role == unknown || c.role == isECG || c.role == isPlace) && c.layout == "" && !c.packed() && varies && !(len(steps) > 3 && c.rises() && c.even())
+}
+
+// fillsTimes reports whether n samples at the declared rate last from a row's time to the next.
+func fillsTimes(n int, times *column, rateHz float64) bool {
+	if times == nil || slices.Contains(times.steps(), 0) {
+		return false
+	}
+	return slices.ContainsFunc([]unit{"s", "ms", "us", "ns"}, func(u unit) bool {
+		return (times.unit == "" || times.unit == u) && math.Abs(times.step()*in[u]*rateHz/1e9/float64(n)-1) < 0.02
+	})
+}
+
+// roughness holds the mean squared differences between the numbers of a grid. Neighbours in
+// time differ least, which tells packets of one lead from rows of several leads.
+type roughness struct {
+	along  float64 // from a number to the next in its row
+	around float64 // from the end of a row to the beginning of the next
+	down   float64 // from a number to the one below it
+}
+
+func roughnessOf(columns []*column) roughness {
+	var sums, counts [3]float64
+	add := func(kind int, a, b []float64) {
+		for i := range min(len(a), len(b)) {
+			if d := a[i] - b[i]; d == d {
+				sums[kind], counts[kind] = sums[kind]+d*d, counts[kind]+1
+			}
+		}
+	}
+	for i, c := range columns {
+		if add(2, c.sample, c.sample[1:]); i > 0 {
+			add(0, columns[i-1].sample, c.sample)
+		}
+	}
+	add(1, columns[len(columns)-1].sample, columns[0].sample[1:])
+	if counts[1] < 4 {
+		return roughness{}
+	}
+	return roughness{sums[0] / counts[0], sums[1] / counts[1], sums[2] / counts[2]}
+}
+
+// consecutive reports rows that continue each other.
+func (r roughness) consecutive() bool { return max(r.along, r.around) < 0.7*r.down }
+
+// simultaneous reports rows of several leads: they differ from each other, or they agree and
+// the next row does not continue them.
+func (r roughness) simultaneous() bool {
+	return r.down < 0.7*r.around || r.along < 0.5*r.around && r.around > 0.7*r.down
+}
+
+// holdsLeads reports cells with a few numbers each that belong to one instant.
+func (c *column) holdsLeads() bool {
+	const maxLeads, minRows = 16, 32
+	rows := c.rows[len(c.rows)-1] + 1
+	n := len(c.sample) / rows
+	if len(c.places) > 1 || n < 2 || n > maxLeads || rows < minRows {
+		return false
+	}
+	leads := make([]*column, n)
+	for i := range leads {
+		leads[i] = &column{sample: make([]float64, 0, rows)}
+	}
+	for i := 0; i+n <= len(c.sample); i++ {
+		if (i == 0 || c.rows[i-1] != c.rows[i]) && c.rows[i+n-1] == c.rows[i] && (i+n == len(c.rows) || c.rows[i+n] != c.rows[i]) {
+			for k, lead := range leads {
+				lead.sample = append(lead.sample, c.sample[i+k])
+			}
+		}
+	}
+	return 10*len(leads[0].sample) >= 9*rows && roughnessOf(leads).simultaneous()
 }

@@ -59,18 +59,21 @@ func (t *Table) intervals(p *placer, yield func(interval) bool) {
 	if t.clock == timesOnly {
 		times = &t.values
 	}
+	var held interval // one that the next row may flag
 	for cells := range t.data {
 		if cells == nil {
 			p.cut = true
 			continue
 		}
 		if len(cells) > t.width && !blank(cells[t.width:]) {
+			t.refuseHeading(cells)
 			t.refuse("more cells than in the lines before; perhaps a decimal comma between commas")
 		}
 		var at int64
 		if times != nil {
 			at = int64(t.time(cells, times))
 		}
+		p.cut, p.flag = p.cut || t.cut || t.timeline.jumped, t.flagged
 		for _, v := range t.list(cells, &t.values) {
 			ns := v * t.values.scale
 			if math.IsNaN(ns) || t.clock == timesOnly {
@@ -79,9 +82,31 @@ func (t *Table) intervals(p *placer, yield func(interval) bool) {
 			if ns < 0 || ns > 1e15 {
 				t.refuse("column %d holds no interval", t.values.places[0]+1)
 			}
-			if t.err != nil || !yield(p.place(interval{at: at, rr: int64(math.Round(ns))})) {
+			if t.err != nil {
+				return
+			}
+			x := p.place(interval{at: at, rr: int64(math.Round(ns))})
+			if t.clock == timesBegin && len(t.gapFlags) > 0 {
+				if x, held = held.before(x, t.flagged), x; p.rows == 1 {
+					continue
+				}
+				held.cut = held.cut && x.rr > 0
+			}
+			if !yield(x) {
 				return
 			}
 		}
 	}
+	if held != (interval{}) && t.err == nil {
+		yield(held)
+	}
+}
+
+// before returns x without its length if it ends at a flagged beat, with which next begins:
+// it then spans the gap.
+func (x interval) before(next interval, flagged bool) interval {
+	if flagged && next.at-next.rr/1000-x.at <= tolerance {
+		x.rr, x.cut = 0, true
+	}
+	return x
 }

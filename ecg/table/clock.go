@@ -3,7 +3,6 @@ package table
 import (
 	"math"
 	"slices"
-	"time"
 )
 
 // clock is what the times beside intervals mean, as the user is told.
@@ -104,12 +103,10 @@ func (c *column) rate() float64 {
 		times, rows = times[1:], rows[1:] // there were more before the first row
 	}
 	// Times are rounded, and some are missing: over a few rows, neither matters.
-	few := min(32, len(times)/16+1)
-	var periods []float64
-	for i := few; i < len(times); i++ {
-		periods = append(periods, (times[i]-times[i-few])/(rows[i]-rows[i-few]))
+	periods := periodsOf(times, rows, min(32, len(times)/16+1))
+	if single := periodsOf(times, rows, 1); len(c.sample) > len(c.rows) && exact(single) {
+		periods = single // those of packets, of which many may be missing
 	}
-	slices.Sort(periods)
 	typical, sum, n := at(periods, 0.5), 0.0, 0.0
 	for _, p := range periods {
 		if math.Abs(p-typical) < 0.03*typical {
@@ -138,6 +135,21 @@ func (c *column) rate() float64 {
 	return 0
 }
 
+// periodsOf returns the times from a sample to the next, each over a few times, sorted.
+func periodsOf(times, rows []float64, few int) (periods []float64) {
+	for i := few; i < len(times); i++ {
+		periods = append(periods, (times[i]-times[i-few])/(rows[i]-rows[i-few]))
+	}
+	slices.Sort(periods)
+	return periods
+}
+
+// exact reports sorted periods that are alike, except where whole packets are missing.
+func exact(periods []float64) bool {
+	typical := at(periods, 0.5)
+	return !slices.ContainsFunc(periods, func(p float64) bool { return math.Abs(p-typical) > 0.01*typical && p < 1.9*typical })
+}
+
 // even reports steps that are alike but for rounding, as those of samples.
 func (c *column) even() bool {
 	steps, grain := sorted(c.steps()), 0.0
@@ -161,14 +173,21 @@ func (t *Table) rebased(startUs int64) bool {
 func (t *Table) time(cells [][]byte, c *column) float64 {
 	us := math.Round(t.value(cells, c) * c.scale / 1e3)
 	if c.unit == "d" && c.isDate("d") { // local, as dates without a zone
-		us -= excelEpoch / 1e3
-		_, zone := time.UnixMicro(int64(us)).Zone()
-		us -= float64(zone) * 1e6
+		us = fromLocal(us - excelEpoch/1e3)
 	}
 	if math.IsNaN(us) {
 		t.refuse("column %d holds no time", c.places[0]+1)
-	} else if us < 0 || us > maxTime {
+		return 0
+	}
+	if math.Abs(us) > maxTime || us < 0 && c.isDate(c.unit) || t.timeline.shift > maxTime {
 		t.refuse("column %d holds a time outside the years 1970 to 2255", c.places[0]+1)
+		return 0
+	}
+	shift := t.timeline.shift
+	if us = t.timeline.follow(c, us); t.timeline.jumped {
+		t.warn("the clock changes by an hour at %s; if summer time begins or ends there, set TZ to the time zone of the recording, which needs dates in the file", t.where(t.line))
+	} else if t.timeline.shift-shift == microsPerHour {
+		t.warn("summer time ends at %s; the times of this recording may be an hour late", t.where(t.line))
 	}
 	return us
 }

@@ -20,6 +20,8 @@ type column struct {
 	scale    float64 // nanoseconds or microvolts of 1
 	perCount float64 // microvolts, if the numbers are those of a converter
 	grouped  bool    // 1,012 is a thousand and twelve
+	commas   bool    // commas stand between the numbers of a cell
+	setBack  bool    // its clock goes back by an hour in the first rows
 	layout   string  // times as text, in microseconds; "" for numbers
 	dated    bool    // they name a day
 
@@ -28,23 +30,55 @@ type column struct {
 	words  int       // cells that hold something else
 }
 
-// list appends the numbers of a cell: 825 ms, 825 879, or [825, 879].
+// list appends the numbers of a cell: 825 ms, 825 879, [825, 879], or 3,7,-10.
 func (c *column) list(out []float64, cell []byte) ([]float64, bool) {
-	if v, ok := c.number(cell); ok {
-		return append(out, v), true
+	if !c.commas {
+		if v, ok := c.number(cell); ok {
+			return append(out, v), true
+		}
 	}
-	parts := bytes.FieldsFunc(cell, func(x rune) bool { return strings.ContainsRune(" ;|[]", x) })
+	parts := bytes.FieldsFunc(cell, func(x rune) bool {
+		return x == ' ' || x == ';' || x == '|' || x == '[' || x == ']' || x == ',' && c.commas
+	})
+	known := false
 	for _, part := range parts {
 		if len(parts) == 2 && len(out) > 0 && spellings[strings.ToLower(string(part))] != "" {
-			break
+			return out, true
 		}
 		v, ok := c.number(bytes.TrimSuffix(part, []byte(",")))
-		if !ok || v != v {
+		if !ok || v != v && len(parts) < 3 && !c.commas {
 			return out, false
 		}
-		out = append(out, v)
+		out, known = append(out, v), known || v == v
 	}
-	return out, len(parts) > 0
+	return out, known || c.commas
+}
+
+var thousands = regexp.MustCompile(`^-?[1-9][0-9]{0,2}(,[0-9]{3}){1,5}(\.[0-9]+)?$`)
+
+// isCommaList reports a cell whose commas can only stand between numbers.
+func isCommaList(cell []byte) bool {
+	n, inner := bytes.Count(cell, []byte(",")), bytes.Trim(cell, "[] ")
+	if n == 0 || bytes.ContainsAny(inner, " ;|") || !beginsNumber(inner) {
+		return false
+	}
+	if cell[0] == '[' {
+		return n > 1 || !bytes.HasPrefix(inner, []byte("0,"))
+	}
+	return n > 1 && !thousands.Match(inner)
+}
+
+// commaLists reports a column in which many cells are such lists.
+func commaLists(rows [][][]byte, place int) bool {
+	cells, lists := 0, 0
+	for _, row := range rows {
+		if has(row, place) {
+			if cells++; isCommaList(row[place]) {
+				lists++
+			}
+		}
+	}
+	return 10*lists > cells
 }
 
 // number reads a number with a decimal point or comma, and groups of thousands; NaN
@@ -140,13 +174,14 @@ func has(row [][]byte, place int) bool { return place < len(row) && len(row[plac
 
 // numeric reports whether a cell holds numbers or a time.
 func numeric(cell []byte) bool {
-	_, ok := new(column).list(nil, cell)
+	_, ok := (&column{commas: isCommaList(cell)}).list(nil, cell)
 	return ok || layoutOf(cell) != ""
 }
 
 // examine reads the first cells at these places.
 func examine(rows [][][]byte, places ...int) *column {
-	c := &column{places: places, grouped: groups(rows, places[0])}
+	c := &column{places: places, grouped: groups(rows, places[0]), commas: commaLists(rows, places[0])}
+	var clock timeline
 	for i, row := range rows {
 		if p := places[0]; c.layout == "" && p < len(row) {
 			if c.layout = layoutOf(row[p]); c.layout != "" {
@@ -157,6 +192,10 @@ func examine(rows [][][]byte, places ...int) *column {
 		values, ok := c.read(c.sample, row)
 		if !ok {
 			values, c.words = c.sample, c.words+1
+		}
+		if c.layout != "" && len(values) > n {
+			values[n] = clock.follow(c, values[n])
+			c.setBack = clock.setBack
 		}
 		if c.sample = values; len(values) == n && len(places) == 1 {
 			c.sample = append(c.sample, math.NaN())

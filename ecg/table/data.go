@@ -1,7 +1,11 @@
 package table
 
 import (
+	"encoding/binary"
+	"fmt"
+	"iter"
 	"math"
+	"slices"
 	"time"
 )
 
@@ -15,35 +19,136 @@ type cursor struct {
 	gaps   int // places where beats are missing
 	end    int // line where another section begins, 0 without
 
+	cut      bool // the file says that something is missing before this row
+	flagged  bool // a column says so
+	gapFlags []gapFlag
+	timeline timeline
+
 	start time.Time // see Facts
 
 	warnings []string // see Facts
+	warned   []string // their formats
 }
 
-// data yields the cells of each row of data, nil where something is missing: for a note
-// about a gap, and for a blank line among samples. It ends early with t.err.
+// row is a line of data. Without cells it stands for something that is missing.
+type row struct {
+	text    []byte // valid until the next row
+	cells   [][]byte
+	line    int
+	restart bool // it is a repeated heading
+}
+
+// data yields the cells of each row of data in the order of time, nil where something is
+// missing: for a note about a gap, and for a blank line among samples. It sets t.cut and
+// t.flagged for each, and ends early with t.err.
 func (t *Table) data(yield func([][]byte) bool) {
+	rows := t.withoutSummary(t.inSection)
+	if t.reversed {
+		rows = t.backwards(rows)
+	}
+	restart, flagged := false, false
+	for r := range rows {
+		if r.restart {
+			restart, t.timeline.restart = true, true
+			continue
+		}
+		if r.cells != nil {
+			if !t.admits(r.cells) {
+				continue
+			}
+			before, after := readGapFlags(t.gapFlags, r.cells)
+			t.rows, t.flagged, t.cut = t.rows+1, flagged || before, flagged || before || restart
+			restart, flagged = false, after
+		}
+		read := t.line
+		t.line = r.line // a fault names the row, which may have been read earlier
+		if !yield(r.cells) || t.err != nil {
+			return
+		}
+		t.line, t.cut = read, false
+	}
+}
+
+// inSection yields the rows of the chosen section in the order of the file.
+func (t *Table) inSection(yield func(row) bool) {
 	var cells [][]byte
 	var b border
+	var above preamble
 	for line := range t.all {
+		r := row{line: t.line}
+		if t.line < t.first {
+			above.add(line)
+			continue
+		}
+		if t.line == t.first {
+			t.gapFlags = t.findGapFlags(above)
+		} else if r.restart = above.holds(line); r.restart {
+			line = nil
+		}
 		switch cells = split(cells[:0], line, t.separator); {
-		case t.line < t.first:
 		case b.at(line) && t.line > t.first:
 			t.end = t.line
 			return
 		case !isNote(line) && !blank(cells):
-			if !t.admits(cells) {
-				continue
-			}
-			t.rows++
-			if !yield(cells) {
+			r.text, r.cells = line, cells
+		case !r.restart && !isGap(line) && (isNote(line) || t.Intervals() || t.separator != 0 || t.spaced):
+			continue
+		}
+		if !yield(r) {
+			return
+		}
+	}
+}
+
+// maxBackwards bounds a table whose newest row is first, in bytes: it is held in memory.
+const maxBackwards = 64 << 20
+
+// backwards yields rows from the last to the first.
+func (t *Table) backwards(rows iter.Seq[row]) iter.Seq[row] {
+	const trailer = 7 // behind a row's text: its line, its length and whether it is a restart
+	return func(yield func(row) bool) {
+		var all []byte
+		size := 0
+		for r := range rows {
+			if size += len(r.text) + 1; size > maxBackwards || len(all) > 3*maxBackwards {
+				t.refuse("its times fall, and a table whose newest row is first is read up to %d MB only; sort it by time", maxBackwards>>20)
 				return
 			}
-		case isGap(line) || !isNote(line) && !t.Intervals() && t.separator == 0 && !t.spaced:
-			if !yield(nil) {
+			all = binary.LittleEndian.AppendUint32(append(all, r.text...), uint32(r.line))
+			if all = append(binary.LittleEndian.AppendUint16(all, uint16(len(r.text))), 0); r.restart {
+				all[len(all)-1] = 1
+			}
+		}
+		if t.times != nil && !t.values.packed() && slices.Contains(t.times.steps(), 0) {
+			t.warn("the newest row is first; rows that share a time were taken to be in that order, too")
+		}
+		var cells [][]byte
+		for len(all) > 0 && t.err == nil {
+			end := len(all) - trailer
+			r := row{line: int(binary.LittleEndian.Uint32(all[end:])), restart: all[end+6] == 1}
+			from := end - int(binary.LittleEndian.Uint16(all[end+4:]))
+			if from < end {
+				cells = split(cells[:0], all[from:end], t.separator)
+				r.cells = cells
+			}
+			if all = all[:from]; !yield(r) {
 				return
 			}
 		}
+	}
+}
+
+// warn notes what the user must hear, once for each kind.
+func (t *Table) warn(format string, args ...any) {
+	if !slices.Contains(t.warned, format) {
+		t.warned, t.warnings = append(t.warned, format), append(t.warnings, fmt.Sprintf(format, args...))
+	}
+}
+
+// refuseHeading refuses a row that is a heading; the first one was another.
+func (t *Table) refuseHeading(cells [][]byte) {
+	if !slices.ContainsFunc(cells, numeric) && slices.ContainsFunc(cells, isHeading) {
+		t.refuse("a heading whose columns differ from those above; save each part in a file of its own")
 	}
 }
 
@@ -51,6 +156,7 @@ func (t *Table) data(yield func([][]byte) bool) {
 func (t *Table) list(cells [][]byte, c *column) []float64 {
 	var ok bool
 	if t.numbers, ok = c.read(t.numbers[:0], cells); !ok {
+		t.refuseHeading(cells)
 		t.refuse("column %d holds no number", c.places[0]+1)
 	}
 	if len(t.numbers) == 0 {

@@ -53,7 +53,7 @@ type section struct {
 func readSection(x *excerpt, before above, o Options) (*section, error) {
 	var texts [][]byte
 	var numbers []int
-	for i, line := range x.lines {
+	for i, line := range aboveSummary(x.lines) {
 		if len(bytes.Trim(line, " \t,;|\"")) > 0 && !isNote(line) && len(texts) < explored {
 			texts, numbers = append(texts, line), append(numbers, x.from+i)
 		}

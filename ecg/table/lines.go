@@ -3,7 +3,6 @@ package table
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -23,8 +22,9 @@ const maxLine = 1 << 16
 type lines struct {
 	in      *bufio.Reader
 	lineEnd byte
-	line    int   // number of the last one
-	err     error // the first fault; no line follows it
+	line    int    // number of the last one
+	err     error  // the first fault; no line follows it
+	series  series // if one line holds all numbers; each is then read as a line
 }
 
 // open returns the first lines of r and leaves them to be read.
@@ -40,23 +40,42 @@ func (l *lines) open(r io.Reader) ([][]byte, error) {
 		}
 		l.in.Reset(text)
 	}
-	head, err := l.in.Peek(maxLine)
-	whole := errors.Is(err, io.EOF)
-	if err != nil && !whole {
+	head, whole, err := l.peek()
+	if err != nil {
 		return nil, err
 	}
-	if bytes.IndexByte(head, 0) >= 0 {
-		return nil, errors.New("this is no text")
-	}
 	l.lineEnd = endOf(head)
-	all := bytes.Split(head, []byte{l.lineEnd})
+	if l.series = findSeries(head, l.lineEnd, whole); l.series.line > 0 {
+		l.in, l.lineEnd = bufio.NewReaderSize(l.series.unfold(l.in, l.lineEnd), maxLine), '\n'
+		if head, whole, err = l.peek(); err != nil {
+			return nil, err
+		}
+	}
+	return firstLines(head, l.lineEnd, whole), nil
+}
+
+// peek returns the beginning of the text, and whether that is all of it.
+func (l *lines) peek() (head []byte, whole bool, err error) {
+	head, err = l.in.Peek(maxLine)
+	if whole = errors.Is(err, io.EOF); err != nil && !whole {
+		return nil, false, err
+	}
+	if bytes.IndexByte(head, 0) >= 0 {
+		return nil, false, errors.New("this is no text")
+	}
+	return head, whole, nil
+}
+
+// firstLines takes the beginning of a text apart.
+func firstLines(head []byte, lineEnd byte, whole bool) [][]byte {
+	all := bytes.Split(head, []byte{lineEnd})
 	if len(all) > 1 && !whole {
 		all = all[:len(all)-1] // cut off
 	}
 	for i := range all {
 		all[i] = bytes.Trim(all[i], " \r\n")
 	}
-	return all, nil
+	return all
 }
 
 // Text reads text as UTF-8 without a mark, if it is in that, in UTF-16 or in another
@@ -96,38 +115,42 @@ func (l *lines) all(yield func([]byte) bool) {
 
 // refuse notes a fault of the last line, unless there was one before.
 func (l *lines) refuse(format string, args ...any) {
-	l.err = cmp.Or(l.err, fmt.Errorf("line %d: %w", l.line, fmt.Errorf(format, args...)))
+	if l.err == nil {
+		l.err = fmt.Errorf("%s: %w", l.where(l.line), fmt.Errorf(format, args...))
+	}
 }
 
-// endOf finds what ends a line: that of old systems, or, in a list that has only one,
-// what stands between its numbers.
-func endOf(head []byte) byte {
-	text := bytes.TrimSpace(head)
-	for _, end := range []byte("\n\r") {
-		if bytes.IndexByte(text, end) >= 0 {
-			return end
-		}
+// where names a line as the user finds it in the file.
+func (l *lines) where(line int) string {
+	if n := line - bytes.Count(l.series.above, []byte("\n")); l.series.line > 0 && n > 0 {
+		return fmt.Sprintf("line %d, value %d", l.series.line, n)
 	}
-	for _, end := range []byte(";\t| ,") {
-		if bytes.Count(text, []byte{end}) > 2 && text[0] >= '0' && text[0] <= '9' {
-			return end
-		}
+	return fmt.Sprintf("line %d", line)
+}
+
+// endOf finds what ends a line: a line feed, or the carriage return of old systems.
+func endOf(head []byte) byte {
+	if text := bytes.TrimSpace(head); bytes.IndexByte(text, '\n') < 0 && bytes.IndexByte(text, '\r') >= 0 {
+		return '\r'
 	}
 	return '\n'
 }
 
 // split takes a line apart; separator 0 means one cell, ' ' any white space.
-// Quotes around a cell are taken off.
+// Quotes around a cell are taken off. A list in brackets behind the first cell is one cell.
 func split(cells [][]byte, line []byte, separator byte) [][]byte {
 	if separator == ' ' {
 		return append(cells, bytes.Fields(line)...)
 	}
-	for {
-		end, quoted := len(line), false
+	for first := true; ; first = false {
+		end, quoted, list := len(line), false, 0
+		if !first && separator == ',' && bytes.HasPrefix(bytes.TrimLeft(line, " "), []byte("[")) {
+			list = bytes.IndexByte(line, ']')
+		}
 		for i, c := range line {
 			if c == '"' {
 				quoted = !quoted
-			} else if c == separator && separator != 0 && !quoted {
+			} else if c == separator && separator != 0 && !quoted && i >= list {
 				end = i
 				break
 			}

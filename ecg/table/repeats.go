@@ -2,6 +2,7 @@ package table
 
 import (
 	"bytes"
+	"iter"
 	"slices"
 	"unicode"
 )
@@ -29,6 +30,21 @@ type repeats struct {
 	above  preamble
 	inData bool
 	blank  bool // the line before
+}
+
+// withoutRepeats yields lines with a blank one in the place of each repeated heading.
+func withoutRepeats(lines iter.Seq[[]byte]) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		var r repeats
+		for line := range lines {
+			if r.masks(line) {
+				line = nil
+			}
+			if !yield(line) {
+				return
+			}
+		}
+	}
 }
 
 // masks reports whether the next line repeats one above the data; it then counts as blank.

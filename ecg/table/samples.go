@@ -23,49 +23,97 @@ func (t *Table) Samples(sink func(int32) error) error {
 }
 
 // Runs is Samples with one call of gap for n missing samples.
-func (t *Table) Runs(sink func(int32) error, gap func(n int64) error) error {
-	p := pace{period: 1e9 / (t.rateHz * 1000), last: math.NaN()}
-	if t.times != nil {
-		p.grain = t.times.step() * t.times.scale / 1e3
-	}
-	absent := int64(0) // at the end of a file they are no samples
-	for cells := range t.data {
-		uv := t.value(cells, &t.values) * t.values.scale
-		if t.times != nil && has(cells, t.times.places[0]) { // else its time is that of the row above
-			at := t.time(cells, t.times)
-			if math.IsNaN(p.last) && t.dated() {
-				t.start = time.UnixMicro(int64(at))
-			}
-			absent += p.skipped(at)
-		} else if t.times != nil && math.IsNaN(p.last) {
-			t.unused++ // above the first time
-			continue
-		}
-		p.since++
-		switch {
-		case p.lost > maxLost:
-			t.refuse("more than 30 days without samples before it")
-		case math.Abs(uv) > 1e9:
-			t.refuse("column %d holds no ECG: more than 1000 V", t.values.places[0]+1)
-		case math.IsNaN(uv):
-			absent++
-		case t.err == nil:
-			t.err = deliver(absent, uv, sink, gap)
-			t.used++
-			absent = 0
-		}
+func (t *Table) Runs(sample func(int32) error, gap func(n int64) error) error {
+	out := &signal{t: t, sample: sample, gap: gap}
+	if t.inPackets() {
+		t.readPackets(out)
+	} else {
+		t.readSamples(out)
 	}
 	return t.err
 }
 
-// deliver passes a sample on, behind those that were not recorded.
-func deliver(absent int64, uv float64, sink func(int32) error, gap func(int64) error) error {
-	if absent > 0 {
-		if err := gap(absent); err != nil {
-			return err
+// readSamples delivers the samples of rows that hold one each.
+func (t *Table) readSamples(out *signal) {
+	p := pace{period: 1e9 / (t.rateHz * 1000), last: math.NaN()}
+	if t.times != nil {
+		p.grain = t.times.step() * t.times.scale / 1e3
+	}
+	cut := false // a run of flagged rows is one gap
+	for cells := range t.data {
+		v, n := t.value(cells, &t.values), 0.0
+		if t.times != nil && has(cells, t.times.places[0]) { // else its time is that of the row above
+			at := t.sampleTime(cells)
+			if at < p.last-1e6 {
+				t.warn("the time falls at %s; the samples were joined without a gap", t.where(t.line))
+			}
+			n = p.skipped(at)
+		} else if t.times != nil && math.IsNaN(p.last) {
+			t.unused++ // above the first time
+			continue
+		}
+		if n > 0 {
+			out.skip(n)
+		} else if t.cut && !cut {
+			out.skipUnknown()
+		}
+		p.since, cut = p.since+1, t.cut
+		out.put(v)
+	}
+}
+
+// sampleTime reads a row's time. The first one is the start of the ECG.
+func (t *Table) sampleTime(cells [][]byte) float64 {
+	first := !t.timeline.started
+	at := t.time(cells, t.times)
+	if first && t.dated() {
+		t.start = time.UnixMicro(int64(at))
+	}
+	return at
+}
+
+// signal passes samples and gaps on. A fault ends the table.
+type signal struct {
+	t      *Table
+	sample func(int32) error
+	gap    func(int64) error
+	absent int64   // samples since the last one; at the end of a file they are none
+	lost   float64 // samples without rows, in all
+}
+
+// put delivers a number of the table, behind the samples that were not recorded.
+func (s *signal) put(v float64) {
+	t := s.t
+	switch uv := v * t.values.scale; {
+	case math.Abs(uv) > 1e9:
+		t.refuse("column %d holds no ECG: more than 1000 V", t.values.places[0]+1)
+	case math.IsNaN(uv):
+		s.absent++
+	case t.err == nil:
+		if s.absent > 0 {
+			t.err, s.absent = s.gap(s.absent), 0
+		}
+		if t.used++; t.err == nil {
+			t.err = s.sample(int32(math.Round(uv)))
 		}
 	}
-	return sink(int32(math.Round(uv)))
+}
+
+// skip notes n samples that have no row.
+func (s *signal) skip(n float64) {
+	if s.lost += n; s.lost*1e6/s.t.rateHz > maxLost {
+		s.t.refuse("more than 30 days without samples before it")
+		return
+	}
+	s.absent += int64(n)
+	s.t.gaps++
+}
+
+// skipUnknown notes a gap whose length the file does not give, unless it precedes all samples.
+func (s *signal) skipUnknown() {
+	if s.t.used > 0 {
+		s.skip(math.Round(unknownGap * s.t.rateHz / 1e6))
+	}
 }
 
 // pace follows the times beside samples, in microseconds. Many rows may share one.
@@ -74,13 +122,12 @@ type pace struct {
 	grain  float64 // from a time to the next
 	last   float64 // time; NaN before the first
 	since  float64 // rows since the time changed
-	lost   float64 // time without rows, in all
 }
 
 // skipped counts the samples that have no row before one with this time.
-func (p *pace) skipped(at float64) (n int64) {
+func (p *pace) skipped(at float64) (n float64) {
 	if rows := math.Round((at-p.last)/p.period) - p.since; at-p.last > 1.5*max(p.period, p.grain) && rows >= 1 {
-		n, p.lost = int64(rows), p.lost+rows*p.period
+		n = rows
 	}
 	if at != p.last {
 		p.last, p.since = at, 0

@@ -17,32 +17,25 @@ type interval struct {
 type placer struct {
 	clock  clock
 	rebase bool // the list's own times count from its first beat
+	flag   bool // the row says so, and its interval may span the gap
 	cut    bool // a note said that beats are missing
 
 	rows   int
 	origin int64
 	last   int64 // as returned
-	before int64 // as read
-	days   int64 // since the first row, of times without dates
 	sum    int64 // of the intervals, microseconds
 }
 
-const microsPerDay = 24 * 3600 * 1_000_000
-
 func (p *placer) place(x interval) interval {
 	rr := (x.rr + 500) / 1000
+	p.rebase = p.rebase || p.rows == 0 && x.at < 0
 	if p.clock == timesBegin {
 		x.at += rr
 	}
 	if p.rebase {
-		if p.rows > 0 && x.at+p.days < p.before-microsPerDay/2 {
-			p.days += microsPerDay // past midnight
-		}
-		x.at += p.days
 		if p.rows == 0 {
 			p.origin = x.at - rr
 		}
-		p.before = x.at
 		x.at -= p.origin
 	}
 	if p.sum += rr; p.cut || rr == 0 {
@@ -60,8 +53,12 @@ func (p *placer) place(x interval) interval {
 		d := x.at - p.last - rr
 		x.cut = p.rows > 0 && (d > tolerance || d < -tolerance)
 	}
+	// The interval beside a flag counts only if the times show that it began after the gap.
+	if p.flag && p.rows > 0 && p.clock != timesBegin && !(p.clock == timesEnd && x.cut) {
+		x.rr = 0
+	}
 	x.cut = x.cut || p.cut
-	p.cut, p.rows, p.last = false, p.rows+1, x.at
+	p.cut, p.flag, p.rows, p.last = false, false, p.rows+1, x.at
 	return x
 }
 

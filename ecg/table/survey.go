@@ -64,7 +64,7 @@ func survey(lines iter.Seq[[]byte], o Options) (*Survey, error) {
 	if err := o.validate(); err != nil {
 		return nil, err
 	}
-	r := readReport(lines, o)
+	r := readReport(withoutRepeats(lines), o)
 	if len(r.sections) == 0 {
 		return nil, r.err
 	}

@@ -1,0 +1,98 @@
+package table
+
+import (
+	"math"
+	"strings"
+	"time"
+)
+
+// Spans of time, in microseconds.
+const (
+	microsPerMinute = 60 * 1_000_000
+	microsPerHour   = 60 * microsPerMinute
+	microsPerDay    = 24 * microsPerHour
+	// unknownGap stands for a gap whose length the file does not give. It is longer than an interval.
+	unknownGap = 5_000_000
+)
+
+// timeline makes the times of a column continue where the clock that wrote them does
+// not: at midnight, at a change of summer time, and when a logger restarts.
+type timeline struct {
+	restart bool // a repeated heading precedes the next time
+
+	jumped  bool // the last time is an hour off, and the local time zone does not explain it
+	setBack bool // the clock went back by an hour, and the times after it were moved
+
+	started     bool
+	last, shift float64 // microseconds
+}
+
+// follow places the next time of c, in microseconds.
+func (l *timeline) follow(c *column, us float64) float64 {
+	local, ofDay := c.isLocal(), c.isTimeOfDay()
+	twice := false
+	if local {
+		first, second := occurrences(us)
+		switch twice = first != second; {
+		case !l.started && c.setBack, l.started && first+l.shift > l.last-microsPerMinute:
+			us = first
+		case l.started:
+			us = second
+		}
+	}
+	if l.jumped = false; l.started && ofDay && us+l.shift < l.last-microsPerDay/2 {
+		l.shift += microsPerDay
+	}
+	switch step := us + l.shift - l.last; {
+	case !l.started:
+	case (local || ofDay) && withinAMinute(step+microsPerHour):
+		l.shift, l.setBack, l.jumped = l.shift+microsPerHour, true, !twice
+	case local || ofDay:
+		l.jumped = withinAMinute(step - microsPerHour)
+	case l.restart && step <= 0 && !c.isDate(c.unit):
+		l.shift += unknownGap - step
+	}
+	l.started, l.restart, l.last = true, false, us+l.shift
+	return l.last
+}
+
+// withinAMinute reports a step from a row to the next; a spreadsheet's days are rounded.
+func withinAMinute(us float64) bool { return us > -1000 && us < microsPerMinute }
+
+// isLocal reports dates without a time zone.
+func (c *column) isLocal() bool {
+	return c.dated && !strings.Contains(c.layout, "07") || c.layout == "" && c.unit == "d" && c.isDate("d")
+}
+
+// isTimeOfDay reports times that begin again at midnight.
+func (c *column) isTimeOfDay() bool {
+	return c.layout != "" && !c.dated || c.layout == "" && c.unit == "d" && !c.isDate("d")
+}
+
+// occurrences are the Unix times at which the local clock reads as it does at us. They
+// differ in the hour that is repeated when summer time ends.
+func occurrences(us float64) (first, second float64) {
+	t := time.UnixMicro(int64(us))
+	_, offset := t.Zone()
+	begin, end := t.ZoneBounds()
+	if !begin.IsZero() && t.Sub(begin) < 3*time.Hour {
+		if _, before := begin.Add(-time.Second).Zone(); t.Sub(begin).Seconds() < float64(before-offset) {
+			return us - float64(before-offset)*1e6, us
+		}
+	}
+	if !end.IsZero() && end.Sub(t) < 3*time.Hour {
+		if _, after := end.Zone(); offset > after && end.Sub(t).Seconds() <= float64(offset-after) {
+			return us, us + float64(offset-after)*1e6
+		}
+	}
+	return us, us
+}
+
+// fromLocal converts microseconds since 1970 on the local clock to Unix microseconds.
+func fromLocal(us float64) float64 {
+	if !(math.Abs(us) <= maxTime) {
+		return us
+	}
+	t := time.UnixMicro(int64(us)).UTC()
+	return float64(time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), time.Local).UnixMicro())
+}

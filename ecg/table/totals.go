@@ -1,0 +1,142 @@
+package table
+
+import (
+	"bytes"
+	"iter"
+	"math"
+	"slices"
+	"strings"
+)
+
+// maxSummary is how many rows a summary below the data may have.
+const maxSummary = 16
+
+// summaryWords begin the rows of a summary.
+var summaryWords = strings.Fields(`total totals sum mean average avg median min minimum max maximum count sd std stdev sdnn rmssd pnn
+	summe gesamt mittel mittelwert durchschnitt anzahl somme moyenne suma media promedio`)
+
+// summaryLabel is the word with which a row of a summary begins, "" for another line.
+func summaryLabel(line []byte) string {
+	line = bytes.TrimLeft(line, " \t,;|\"'")
+	n := 0
+	for n < len(line) && line[n]|0x20 >= 'a' && line[n]|0x20 <= 'z' {
+		n++
+	}
+	if n < 2 {
+		return ""
+	}
+	for _, word := range summaryWords {
+		if len(word) == n && bytes.EqualFold(line[:n], []byte(word)) {
+			return word
+		}
+	}
+	return ""
+}
+
+// aboveSummary returns the lines of a section without a summary below its data.
+func aboveSummary(lines [][]byte) [][]byte {
+	var labels []string
+	for i := len(lines) - 1; i >= 0; i-- {
+		if len(lines[i]) == 0 {
+			continue
+		}
+		label := summaryLabel(lines[i])
+		if slices.Contains(labels, label) {
+			break // the rows of data have labels
+		}
+		if label == "" && countNumbers(lines[i]) > 0 {
+			return lines[:i+1]
+		} else if label == "" {
+			break // no data stand above it
+		}
+		labels = append(labels, label)
+	}
+	return lines
+}
+
+// withoutSummary leaves out the rows of totals and means that end the data or precede a
+// repeated heading. Such a row is held back, and is data after all if data follow it.
+func (t *Table) withoutSummary(rows iter.Seq[row]) iter.Seq[row] {
+	return func(yield func(row) bool) {
+		var held []row
+		var sum intervalSum
+		begun, labelled := false, false // labelled: rows of data begin with such words
+		for r := range rows {
+			label := summaryLabel(r.text)
+			again := label != "" && slices.ContainsFunc(held, func(h row) bool { return bytes.Equal(h.cellOfLabel(), r.cellOfLabel()) })
+			switch {
+			case r.restart:
+				held, sum = t.leaveOut(held), intervalSum{}
+			case again || len(held) == maxSummary && r.cells != nil:
+			case r.cells == nil && len(held) > 0:
+				if len(held) < maxSummary {
+					held = append(held, r)
+				}
+				continue
+			case r.cells != nil && (label != "" && begun && !labelled || sum.matches(t, r.cells)):
+				r.text = bytes.Clone(r.text)
+				r.cells = split(nil, r.text, t.separator)
+				held = append(held, r)
+				continue
+			}
+			for _, h := range held {
+				if labelled = labelled || summaryLabel(h.text) != ""; !yield(h) {
+					return
+				}
+			}
+			if held, begun, labelled = held[:0], true, labelled || label != ""; !yield(r) {
+				return
+			}
+		}
+		t.leaveOut(held)
+	}
+}
+
+// cellOfLabel is a row's first cell that is not empty.
+func (r row) cellOfLabel() []byte {
+	if i := slices.IndexFunc(r.cells, func(c []byte) bool { return len(c) > 0 }); i >= 0 {
+		return r.cells[i]
+	}
+	return nil
+}
+
+// leaveOut reports the rows of a summary, and returns an empty list.
+func (t *Table) leaveOut(held []row) []row {
+	held = slices.DeleteFunc(held, func(r row) bool { return r.cells == nil })
+	if n := len(held); n == 1 {
+		t.warn("%s holds a total or a mean and was left out", t.where(held[0].line))
+	} else if n > 1 {
+		t.warn("%d rows from %s on hold totals or means and were left out", n, t.where(held[0].line))
+	}
+	return held[:0]
+}
+
+// intervalSum adds up intervals, to recognise their sum or their mean in a row without a label.
+type intervalSum struct {
+	n, ms    float64
+	fraction bool // an interval was no whole number of milliseconds
+	numbers  []float64
+}
+
+// matches reports whether a row holds the sum or the mean of the intervals so far; any other
+// it adds. A mean could be an interval, so it must lack a time or be the only fraction.
+func (s *intervalSum) matches(t *Table, cells [][]byte) bool {
+	if t.kind != asIntervals {
+		return false
+	}
+	s.numbers, _ = t.values.read(s.numbers[:0], cells)
+	for _, v := range s.numbers {
+		ms := v * t.values.scale / 1e6
+		fraction := math.Abs(ms-math.Round(ms)) > 1e-6
+		if len(s.numbers) == 1 && s.n >= 4 {
+			timeless, off := t.times != nil && !has(cells, t.times.places[0]), math.Abs(ms-s.ms/s.n)
+			if ms > 3000 && math.Abs(ms-s.ms) <= 0.5 || timeless && off <= 0.501 || fraction && !s.fraction && off <= 0.0501 {
+				return true
+			}
+		}
+		if ms == ms {
+			s.n, s.ms, s.fraction = s.n+1, s.ms+ms, s.fraction || fraction
+		}
+	}
+	return false
+}
