@@ -1,0 +1,108 @@
+package ecg
+
+import (
+	"encoding/json"
+	"errors"
+	"math"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+	_ "time/tzdata"
+
+	"statnet/internal/cli"
+	"statnet/test/ecgtest"
+)
+
+// sharedCase is the right outcome of `ecg hrv` for a file that was once misread or refused.
+type sharedCase struct {
+	args      string  // the file and flags
+	intervals int     // of a list, exactly
+	beats     int     // of an ECG; the detector may miss one at either end
+	meanMS    float64 // of the intervals
+	says      string  // a pattern that standard error or the refusal must match
+	refused   bool
+}
+
+var sharedCases = []sharedCase{
+	{args: "a_counts_above_zero.txt", refused: true, says: "--content ecg .*--rate HZ"},
+	{args: "a_counts_above_zero.txt --rate 250", beats: 17, meanMS: 855},
+	{args: "a_leads_as_headings.csv", refused: true, says: "--content ecg .*--rate HZ"},
+	{args: "a_leads_as_headings.csv --rate 250", beats: 17, meanMS: 855},
+	{args: "a_millivolts_above_zero.csv", refused: true, says: "--content ecg .*--rate HZ"},
+	{args: "a_millivolts_above_zero.csv --rate 250", beats: 17, meanMS: 855},
+	{args: "a_rate_and_label_in_comments.txt", beats: 17, meanMS: 855, says: "250 Hz"},
+	{args: "b_ecg_in_one_cell.csv", beats: 17, meanMS: 855, says: "300 Hz"},
+	{args: "b_ecg_in_packets.json --rate 125", beats: 18, meanMS: 855},
+	{args: "b_ecg_on_one_line.txt --rate 250", beats: 17, meanMS: 855},
+	{args: "b_heading_then_one_line.csv", intervals: 120, meanMS: 841.5},
+	{args: "c_rate_above_long_rr.txt", intervals: 1100, meanMS: 839.6},
+	{args: "c_rate_above_long_rr.txt --unit ms", intervals: 1100, meanMS: 839.6},
+	{args: "c_rr_behind_other_arrays.json", intervals: 60, meanMS: 844.1},
+	{args: "c_two_readings.json", beats: 14, meanMS: 860, says: "warning"},
+	{args: "d_1024hz.edf", beats: 14, meanMS: 860, says: "1024 Hz"},
+	{args: "d_2000hz.csv", beats: 9, meanMS: 851, says: "2000 Hz"},
+	{args: "e_1024ths_beside_ms.csv", intervals: 60, meanMS: 844.1, says: "column 4"},
+	{args: "e_events_of_two_kinds.csv", intervals: 60, meanMS: 844.1},
+	{args: "e_intervals_in_samples.csv --rate 250", intervals: 60, meanMS: 844.1},
+	{args: "e_pulse_wave_first.csv", beats: 23, meanMS: 856, says: "column 3"},
+	{args: "e_slow_channel_first.edf", beats: 17, meanMS: 855, says: "signal 1"},
+	{args: "e_two_people.csv", refused: true, says: "column 1"},
+	{args: "f_empty_annotations.edf", beats: 17, meanMS: 855},
+	{args: "f_more_records_than_said.edf", beats: 35, meanMS: 844},
+	{args: "f_small_mv.hea", beats: 17, meanMS: 855},
+	{args: "f_wrong_unit.edf --unit mV", beats: 17, meanMS: 855},
+	{args: "g_end_of_summer_time.csv", intervals: 60, meanMS: 844.1},
+	{args: "g_gap_flag.json", intervals: 52, meanMS: 846.6, says: "1 gap"},
+	{args: "g_heading_again.csv", intervals: 60, meanMS: 844.1, says: "1 gap"},
+	{args: "g_newest_first.csv", intervals: 60, meanMS: 844.1},
+	{args: "g_times_below_zero.csv", beats: 17, meanMS: 855, says: "250 Hz"},
+	{args: "h_rr.csv.gz", intervals: 60, meanMS: 844.1},
+	{args: "h_rr.xlsx", intervals: 60, meanMS: 844.1},
+	{args: "h_rr_in_xml.sml", refused: true, says: "XML"},
+}
+
+// TestSharedCases takes its expected figures from the series that the files were written from.
+func TestSharedCases(t *testing.T) {
+	dir := ecgtest.File(t, "..", "cases", "files")
+	berlin, err := time.LoadLocation("Europe/Berlin")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func(local *time.Location) { time.Local = local }(time.Local)
+	time.Local = berlin // one file spans the end of its summer time
+	for _, want := range sharedCases {
+		t.Run(want.args, func(t *testing.T) {
+			args := strings.Fields(want.args)
+			out, notes, err := execute(append([]string{"hrv", filepath.Join(dir, args[0]), "--output", "json"}, args[1:]...)...)
+			if (err != nil) != want.refused {
+				t.Fatalf("error = %v, want a refusal: %t; standard error: %s", err, want.refused, notes)
+			}
+			if refusal, ok := errors.AsType[*cli.Error](err); ok {
+				notes += refusal.What + "\n" + strings.Join(refusal.After, "\n")
+			} else {
+				want.checkFigures(t, out)
+			}
+			if notes = strings.ReplaceAll(notes, filepath.Join(dir, args[0]), ""); !regexp.MustCompile(want.says).MatchString(notes) {
+				t.Errorf("it says %q, want %q", notes, want.says)
+			}
+		})
+	}
+}
+
+func (want sharedCase) checkFigures(t *testing.T, out string) {
+	t.Helper()
+	var got hrvResult
+	if err := json.Unmarshal([]byte(out), &got); err != nil {
+		t.Fatal(err)
+	}
+	n, tolerance := int(got.Raw.N), 0.5
+	counted := got.From == "list" && n == want.intervals
+	if want.beats > 0 {
+		counted, tolerance = got.From == "detect" && got.Counts.Detected >= want.beats-1 && got.Counts.Detected <= want.beats, 5
+	}
+	if mean := float64(got.Raw.S1) / float64(n); !counted || !(math.Abs(mean-want.meanMS) <= tolerance) || got.Screening.Pauses != 0 {
+		t.Errorf("from %s: %d beats, %d intervals of %.1f ms, %d pauses; want %+v and no pause", got.From, got.Counts.Detected, n, mean, got.Screening.Pauses, want)
+	}
+}
