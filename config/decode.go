@@ -23,7 +23,7 @@ const maxNesting = 32
 func load[T interface{ WithDefaults() T }](file string, data []byte, check func(*T) Problems) (*T, *document, error) {
 	var v T
 	doc, problems := decode(file, data, &v)
-	if doc == nil {
+	if doc == nil || problems.full() {
 		return nil, nil, problems
 	}
 	v = v.WithDefaults()
@@ -67,6 +67,9 @@ func parse(data []byte) (body ast.Node, problem *Problem) {
 	}
 	tokens := lexer.Tokenize(string(data))
 	if problem := checkNesting(tokens); problem != nil {
+		return nil, problem
+	}
+	if problem := checkBounds(tokens); problem != nil {
 		return nil, problem
 	}
 	file, err := parser.Parse(tokens, 0, parser.AllowDuplicateMapKey())
@@ -162,6 +165,9 @@ func newDecoder(file string, data []byte) (*decoder, ast.Node) {
 }
 
 func (d *decoder) fail(key string, at place, example, format string, args ...any) {
+	if d.problems.full() {
+		return
+	}
 	p := Problem{Key: key, Message: fmt.Sprintf(format, args...), Example: example}
 	d.problems = append(d.problems, d.doc.point(p, at))
 }
@@ -181,6 +187,9 @@ func (d *decoder) structure(entries []*ast.MappingValueNode, at place, v reflect
 	fields := fieldsOf(v.Type())
 	first := map[string]place{}
 	for _, e := range entries {
+		if d.problems.full() {
+			return
+		}
 		name, keyAt := keyText(e.Key), placeOf(tokenOf(e.Key))
 		i := indexOf(fields, name)
 		earlier, again := first[name]
@@ -242,6 +251,10 @@ func (d *decoder) value(n ast.Node, keyAt place, v reflect.Value, path string, f
 func (d *decoder) list(seq *ast.SequenceNode, at place, v reflect.Value, path string, f field) {
 	v.Set(reflect.MakeSlice(v.Type(), len(seq.Values), len(seq.Values)))
 	for i, item := range seq.Values {
+		if d.problems.full() {
+			v.SetLen(i)
+			return
+		}
 		d.value(item, at, v.Index(i), fmt.Sprintf("%s[%d]", path, i), f)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/goccy/go-yaml/token"
 )
@@ -37,7 +38,7 @@ func (d *document) point(p Problem, at place) Problem {
 		return p
 	}
 	p.Line, p.Source = at.line, d.lines[at.line-1]
-	p.Col = min(max(at.col, 1), len([]rune(p.Source))+1)
+	p.Col = min(max(at.col, 1), utf8.RuneCountInString(p.Source)+1)
 	return p
 }
 
@@ -67,7 +68,10 @@ func (d *document) where(key string) string {
 func (d *document) with(decoding, validation Problems) error {
 	all := append(Problems(nil), decoding...)
 	for _, p := range validation {
-		if decoding.touches(p.Key) || (p.cross && len(decoding) > 0) {
+		if all.full() {
+			break
+		}
+		if (p.cross && len(decoding) > 0) || decoding.touches(p.Key) {
 			continue
 		}
 		all = append(all, d.point(p, d.locate(p.Key)))

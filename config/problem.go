@@ -33,16 +33,16 @@ type Problem struct {
 func (p Problem) Error() string {
 	var b strings.Builder
 	if p.File != "" {
-		b.WriteString(p.File)
+		b.WriteString(shorten(p.File))
 		if p.Line > 0 {
 			fmt.Fprintf(&b, ":%d:%d", p.Line, p.Col)
 		}
 		b.WriteString(": ")
 	}
 	if p.Key != "" {
-		b.WriteString(p.Key + ": ")
+		b.WriteString(shorten(p.Key) + ": ")
 	}
-	b.WriteString(p.Message)
+	b.WriteString(shorten(p.Message))
 	if p.Line > 0 {
 		line, col := excerpt(p.Source, p.Col)
 		fmt.Fprintf(&b, "\n    %s\n    %s^", line, strings.Repeat(" ", col-1))
@@ -51,6 +51,23 @@ func (p Problem) Error() string {
 		b.WriteString("\n    e.g. " + p.Example)
 	}
 	return b.String()
+}
+
+// maxMessage is how much of a message is shown, in characters: it may quote a value of any length.
+const maxMessage = 600
+
+// shorten leaves out the middle of a long text, and replaces what a terminal would obey by a question mark.
+func shorten(text string) string {
+	runes := []rune(text)
+	if len(runes) > maxMessage {
+		runes = slices.Concat(runes[:maxMessage/2], []rune("…"), runes[len(runes)-maxMessage/2:])
+	}
+	for i, r := range runes {
+		if !unicode.IsGraphic(r) {
+			runes[i] = '?'
+		}
+	}
+	return string(runes)
 }
 
 // maxExcerpt is how much of a long line is shown, in characters.
@@ -87,11 +104,32 @@ func excerpt(line string, col int) (string, int) {
 // Problems is everything wrong with a configuration, in the order of the file.
 type Problems []Problem
 
-// Error writes every problem, one after the other.
+const (
+	maxProblems = 100 // checking a file stops here
+	maxShown    = 20
+)
+
+func (ps Problems) full() bool { return len(ps) >= maxProblems }
+
+// Count says how many problems there are: "1 problem", "at least 100 problems".
+func (ps Problems) Count() string {
+	switch {
+	case len(ps) == 1:
+		return "1 problem"
+	case ps.full():
+		return fmt.Sprintf("at least %d problems", len(ps))
+	}
+	return fmt.Sprintf("%d problems", len(ps))
+}
+
+// Error writes the first problems, one after the other, and says if there are more.
 func (ps Problems) Error() string {
-	texts := make([]string, len(ps))
-	for i, p := range ps {
-		texts[i] = p.Error()
+	var texts []string
+	for _, p := range ps[:min(len(ps), maxShown)] {
+		texts = append(texts, p.Error())
+	}
+	if len(ps) > maxShown {
+		texts = append(texts, fmt.Sprintf("these are the first %d of %s", maxShown, ps.Count()))
 	}
 	return strings.Join(texts, "\n")
 }

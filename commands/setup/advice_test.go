@@ -9,6 +9,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/test/ecgtest"
 	"statnet/test/testkit"
 )
 
@@ -56,12 +57,7 @@ func TestValidateFindsTheNodesFile(t *testing.T) {
 }
 
 func TestValidateKnowsPolicyDocuments(t *testing.T) {
-	const policy = `version: 1
-cohorts:
-  - {id: all, patients: [p-0001, p-0002, p-0003]}
-policy:
-  - {querier: dr-a, statistics: [mean], signals: [rr], cohorts: [all], min_cohort: 3, purpose: clinical}
-`
+	policy := string(testkit.Read(t, ecgtest.File(t, "..", "cases", "files", "y_policy.yaml")))
 	file := filepath.Join(t.TempDir(), "y_policy.yaml")
 	for _, text := range []string{policy, policy + "gateways:\n  - {id: gw-1, server: s1, patients: [p-0001]}\n"} {
 		if out, _, err := run(t, "config", "validate", testkit.Write(t, file, text)); err != nil || !strings.Contains(out, "ok (policy document") {

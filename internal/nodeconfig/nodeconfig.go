@@ -167,13 +167,9 @@ func Explain(what, path string, err error) error {
 	}
 	next := "statnet config validate " + path
 	if problems := config.AsProblems(err); problems != nil {
-		count := "1 problem"
-		if len(problems) != 1 {
-			count = fmt.Sprintf("%d problems", len(problems))
-		}
 		return &cli.Error{
 			Code: cli.Usage, Err: err, Detail: problems.Error(), Next: next,
-			What: what + ": " + count, Cause: "the configuration is not one that statnet can run with",
+			What: what + ": " + problems.Count(), Cause: "the configuration is not one that statnet can run with",
 		}
 	}
 	if errors.Is(err, fs.ErrNotExist) {
