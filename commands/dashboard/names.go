@@ -1,22 +1,17 @@
 package dashboard
 
 import (
-	"bytes"
-	"cmp"
-	"encoding/csv"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
-	"time"
-	"unicode/utf8"
+	"unicode"
 
-	"golang.org/x/text/encoding/charmap"
-
-	"statnet/ecg/table"
+	"statnet/config"
 )
 
 // namesFile says who patients are. It lies in data_dir, is read for every page, and what it
@@ -50,134 +45,132 @@ func readNames(path string) (names, error) {
 	return parseNames(f)
 }
 
-// parseNames reads a table as spreadsheets save it. Errors repeat nothing of it but patients.
+// parseNames reads a table as spreadsheets save it. The error reports everything that was not used,
+// and quotes only titles and pseudonyms.
 func parseNames(r io.Reader) (names, error) {
 	text, err := plainText(r)
 	if err != nil {
 		return nil, err
 	}
-	rows, unread := cellsOf(text)
-	titles := slices.IndexFunc(rows, func(row []string) bool { return column(row, "patient") >= 0 })
-	if titles < 0 {
-		return nil, cmp.Or(unread, errors.New("it has no column patient; the first line is patient,name,born,place,known"))
+	rows, unread := splitTable(text)
+	if rows == nil {
+		return nil, unread
 	}
-	out, twice := names{}, []string{}
-	for _, row := range rows[titles+1:] {
-		cell := func(title string) string {
-			if i := column(rows[titles], title); i >= 0 && i < len(row) {
-				return row[i]
-			}
-			return ""
-		}
-		patient := strings.ToLower(cell("patient"))
-		p := person{Name: cell("name"), Born: cell("born"), Place: cell("place"), Known: cell("known")}
-		if old, known := out[patient]; known && old != p {
-			twice, p = append(twice, patient), person{} // whose name it is, nobody knows
-		}
-		if patient != "" {
-			out[patient] = p
+	list := namesList{names: names{}, faults: map[string][]string{}, uniform: isUniform(rows[1:])}
+	for i, row := range rows {
+		if h := parseHeader(row.cells); i == 0 || len(h.columns) > 1 && !list.header.hasPseudonym(row.cells) {
+			list.setHeader(h)
+		} else {
+			list.addRow(row)
 		}
 	}
-	if unread == nil && len(twice) > 0 {
-		return out, fmt.Errorf("%s stands in two lines that differ, and is shown without a name", strings.Join(slices.Compact(twice), ", "))
+	faults := list.describeFaults()
+	if unread != nil {
+		faults = append(faults, unread.Error())
 	}
-	return out, unread
+	if len(faults) > 0 {
+		return list.names, errors.New(strings.Join(faults, "; "))
+	}
+	return list.names, nil
 }
 
-// column finds a title; -1 if it is not there.
-func column(titles []string, title string) int {
-	return slices.IndexFunc(titles, func(t string) bool { return strings.EqualFold(t, title) })
+// These are the faults of a table. Each takes the list of places that have it.
+const (
+	faultTitle     = "these columns are not read: %s (the titles are patient, name, born, place and known, each once)"
+	faultUntitled  = "%s: cells without a title are not read"
+	faultShifted   = "%s: more cells than titles, so the patient is shown without a name (put a cell that contains the separator in quotation marks)"
+	faultMisplaced = "%s: the date of birth is in the wrong column, so the patient is shown without a name (put a cell that contains the separator in quotation marks)"
+	faultSurplus   = "%s: more cells than titles, so check that each is in its column"
+	faultPseudonym = "%s: no pseudonym, such as p-0001, in the column patient"
+	faultTwice     = "%s stands in two lines that differ, and is shown without a name"
+)
+
+// maxPlaces is how many places of one fault are named.
+const maxPlaces = 8
+
+// namesList collects the persons and the faults of a table, row by row.
+type namesList struct {
+	names   names
+	header  header
+	uniform bool                // all rows have the same length
+	faults  map[string][]string // places by fault, at most maxPlaces+1
 }
 
-// cellsOf splits a table, as far as it can be read. Blanks in a cell become one.
-func cellsOf(text string) (rows [][]string, err error) {
-	r := csv.NewReader(strings.NewReader(text))
-	r.Comma, r.FieldsPerRecord = separatorOf(text), -1
-	for {
-		row, err := r.Read()
-		if wrong, ok := errors.AsType[*csv.ParseError](err); ok { // its text would have no name in it, but says less
-			return rows, fmt.Errorf("line %d has a quotation mark that does not enclose a whole cell; what follows is not read", wrong.StartLine)
-		}
-		if err != nil { // a text has no other than its end
-			return rows, nil
-		}
-		for i := range row {
-			row[i] = strings.Join(strings.Fields(row[i]), " ")
-		}
-		rows = append(rows, row)
+func (l *namesList) report(fault, place string) {
+	if places := l.faults[fault]; len(places) <= maxPlaces && !slices.Contains(places, place) {
+		l.faults[fault] = append(places, place)
 	}
 }
 
-// plainText is a file in UTF-8, UTF-16 or Windows-1252, with the line ends of any system.
-func plainText(r io.Reader) (string, error) {
-	plain, err := table.Text(io.LimitReader(r, maxNames+1))
-	if err != nil {
-		return "", err
-	}
-	data, err := io.ReadAll(plain)
-	if err != nil {
-		return "", err
-	}
-	if len(data) > maxNames {
-		return "", fmt.Errorf("it is longer than %d MB", maxNames>>20)
-	}
-	if !utf8.Valid(data) {
-		if data, err = charmap.Windows1252.NewDecoder().Bytes(data); err != nil {
-			return "", err
+func (l *namesList) describeFaults() (out []string) {
+	for _, fault := range []string{faultShifted, faultMisplaced, faultSurplus, faultPseudonym, faultTwice, faultTitle, faultUntitled} {
+		if places := l.faults[fault]; len(places) > maxPlaces {
+			out = append(out, fmt.Sprintf(fault, strings.Join(places[:maxPlaces], ", ")+" and others"))
+		} else if len(places) > 0 {
+			out = append(out, fmt.Sprintf(fault, strings.Join(places, ", ")))
 		}
 	}
-	if bytes.IndexByte(data, 0) >= 0 {
-		return "", errors.New("it is no text: save it as CSV")
-	}
-	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(data)), nil
+	return out
 }
 
-// separatorOf is what stands most often in the line with the titles.
-func separatorOf(text string) rune {
-	titles := text
-	for line := range strings.Lines(text) {
-		if strings.Contains(strings.ToLower(line), "patient") {
-			titles = line
-			break
+// setHeader makes h the titles of the rows that follow.
+func (l *namesList) setHeader(h header) {
+	l.header = h
+	for i, title := range h.titles {
+		if title != "" && !h.reads(i) {
+			l.report(faultTitle, fmt.Sprintf("%.40q", title))
 		}
 	}
-	best := ','
-	for _, s := range ";\t" {
-		if strings.Count(titles, string(s)) > strings.Count(titles, string(best)) {
-			best = s
-		}
-	}
-	return best
 }
 
-// age is how old somebody is, if all ways to read the date of birth agree; else the date as
-// it stands there.
-func (p person) age(now time.Time) string {
-	ages := map[int]bool{}
-	for _, layout := range []string{"2006-1-2", "2006/1/2", "2.1.2006", "2. 1. 2006", "2/1/2006", "1/2/2006", "2-1-2006", "2 Jan 2006", "2.1.06", "2/1/06", "1/2/06"} {
-		born, err := time.Parse(layout, p.Born)
-		if err != nil {
-			continue
-		}
-		for _, b := range []time.Time{born, born.AddDate(-100, 0, 0)} {
-			years := now.Year() - b.Year()
-			if now.Month() < b.Month() || now.Month() == b.Month() && now.Day() < b.Day() {
-				years--
-			}
-			if years >= 0 && years < 120 && (b.Equal(born) || strings.HasSuffix(layout, "/06") || strings.HasSuffix(layout, ".06")) {
-				ages[years] = true
-			}
+func (l *namesList) addRow(row namesRow) {
+	h, line := l.header, "line "+strconv.Itoa(row.line)
+	patient, p := cleanPseudonym(h.cell(row.cells, "patient")), h.readPerson(row.cells)
+	switch long := len(row.cells) > len(h.titles); {
+	case patient == "" && p.Name == "" && p.Known == "": // an empty bed
+		return
+	case long && h.isShifted(row):
+		l.report(faultShifted, line)
+		p = person{}
+	case !config.ValidID(patient):
+		l.report(faultPseudonym, line)
+	case h.isShifted(row):
+		l.report(faultMisplaced, line)
+		p = person{}
+	case long && !h.isPadded(row, l.uniform):
+		l.report(faultSurplus, line)
+	}
+	for i, cell := range row.cells[:min(len(row.cells), len(h.titles))] {
+		if cell != "" && h.titles[i] == "" {
+			l.report(faultUntitled, "column "+strconv.Itoa(i+1))
 		}
 	}
-	switch {
-	case p.Born == "":
-		return ""
-	case len(ages) == 1:
-		for years := range ages {
-			return fmt.Sprintf("%d y", years)
-		}
+	if !config.ValidID(patient) {
+		return
 	}
-	return "born " + p.Born
+	if old, known := l.names[patient]; known && old != p {
+		l.report(faultTwice, patient)
+		p = person{} // nobody knows which line is right
+	}
+	l.names[patient] = p
+}
+
+// cleanPseudonym undoes what word processors do to a pseudonym: capitals, dashes and invisible characters.
+func cleanPseudonym(cell string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case unicode.Is(unicode.Cf, r):
+			return -1
+		case unicode.Is(unicode.Dash, r):
+			return '-'
+		}
+		return unicode.ToLower(r)
+	}, cell)
+}
+
+// listsAny reports whether the table has a row for one of the patients.
+func (n names) listsAny(patients []string) bool {
+	return slices.ContainsFunc(patients, func(id string) bool { _, ok := n[id]; return ok })
 }
 
 // knownAF lists the terms, in lower case, that declare atrial fibrillation as known. Free text is never

@@ -116,7 +116,8 @@ func TestAnyNameIsReadBack(t *testing.T) {
 
 // FuzzNames: no file makes it panic, and what it gives is text.
 func FuzzNames(f *testing.F) {
-	for _, seed := range []string{"patient,name\np-1,\"x\"\n", "sep=;\r\npatient;born\r\np-1;1.1.50", "\xff\xfep\x00", "patient\r\"", "patient,patient\n1,2"} {
+	for _, seed := range []string{"patient,name\np-1,\"x\"\n", "sep=;\r\npatient;born\r\np-1;1.1.50", "\xff\xfep\x00", "patient\r\"", "patient,patient\n1,2",
+		"Ward 3\nPatient;Nachname;Vorname;Geburtsdatum;Zimmer\np-1;A;B;23-Nov-41 00:00;11;\n", "patient,name,born,\np-1,A, B,15303,\n"} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {

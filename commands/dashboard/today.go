@@ -25,6 +25,7 @@ type todayPage struct {
 	Named  []row   // whom she may ask about, while there is no day
 	Hatch  template.HTML
 	ECG    bool   // the first group shows some
+	Names  string // what is wrong with names.csv, unless Day says it
 	Folder string // where names.csv is missing; else ""
 }
 
@@ -78,8 +79,14 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 		p.Last = &entries[i]
 	}
 	known, err := readNames(filepath.Join(s.desk.querier.Dir, namesFile))
-	if known == nil && err == nil {
+	switch {
+	case err != nil && p.Day == nil:
+		p.Names = namesFile + ": " + err.Error() + "."
+	case err != nil:
+	case known == nil:
 		p.Folder = s.desk.querier.Dir
+	case len(known) > 0 && len(patients) > 0 && !known.listsAny(patients):
+		p.Names = namesFile + ": the column patient has none of your patients' pseudonyms, such as " + patients[0] + "."
 	}
 	if p.Day == nil {
 		for _, id := range patients {
