@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"statnet/ecg/score"
@@ -40,7 +41,7 @@ func scoreDir(w, warn io.Writer, refDir, detDir string, o scoreOptions) error {
 		return badInput(err, help)
 	}
 	if len(missing) > 0 {
-		fmt.Fprintln(warn, "missing detections:", strings.Join(missing, " "))
+		fmt.Fprintln(warn, "missing detections:", cli.Printable(strings.Join(missing, " ")))
 		if !o.allowMissing || len(recs) == 0 {
 			return &cli.Error{Code: cli.Partial, What: fmt.Sprintf("no detections of %s in %s", cli.Count(len(missing), "record"), detDir),
 				Cause: "statnet ecg detect was not run on them", Next: "statnet ecg detect RECORD... --samples-only --out-dir " + detDir}
@@ -50,8 +51,12 @@ func scoreDir(w, warn io.Writer, refDir, detDir string, o scoreOptions) error {
 	if o.full {
 		view = "full"
 	}
-	fmt.Fprintf(w, "# %s vs %s  window %g ms  per-record view: %s\n", detDir, refDir, o.WindowMS, view)
-	if err := score.WriteTable(w, recs, o.full, o.quiet); err != nil {
+	fmt.Fprintf(w, "# %s vs %s  window %g ms  per-record view: %s\n", cli.Printable(detDir), cli.Printable(refDir), o.WindowMS, view)
+	shown := slices.Clone(recs)
+	for i := range shown {
+		shown[i].Name = cli.Printable(shown[i].Name)
+	}
+	if err := score.WriteTable(w, shown, o.full, o.quiet); err != nil {
 		return fmt.Errorf("write table: %w", err)
 	}
 	return o.export(recs)
@@ -70,7 +75,7 @@ func (o scoreOptions) export(recs []score.Record) error {
 	}
 	if o.csv != "" {
 		var buf bytes.Buffer
-		if err := score.WriteCSV(&buf, recs); err != nil {
+		if err := cli.WriteCSV(&buf, score.Sheet(recs)); err != nil {
 			return err
 		}
 		if err := os.WriteFile(o.csv, buf.Bytes(), 0o644); err != nil {

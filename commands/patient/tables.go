@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"statnet/internal/cli"
 )
 
 // utf8Mark tells spreadsheets what the bytes are; without it µ comes out wrong.
@@ -33,7 +35,7 @@ func (t *tables) add(name string, head []string, cells ...any) error {
 	t.rows++
 	out := make([]string, len(cells))
 	for i, c := range cells {
-		out[i] = fmt.Sprint(c)
+		out[i] = cli.CSVCell(fmt.Sprint(c))
 	}
 	return t.csv.Write(out)
 }

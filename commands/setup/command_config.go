@@ -48,7 +48,7 @@ checked by itself; policy propose also checks it against the roster.`,
 				return err
 			}
 			warnEnvironment(cmd)
-			fmt.Fprintf(cmd.OutOrStdout(), "%s: ok (%s)\n", path, kind)
+			fmt.Fprintf(cmd.OutOrStdout(), "%s: ok (%s)\n", cli.Printable(path), kind)
 			return nil
 		},
 	}

@@ -1,11 +1,9 @@
 package score
 
 import (
-	"bufio"
-	"fmt"
-	"io"
 	"math"
 	"strconv"
+	"strings"
 )
 
 // Report is the machine-readable form of a scoring.
@@ -50,25 +48,24 @@ func NewReport(recs []Record) Report {
 	return r
 }
 
-// WriteCSV writes both views of every record, six digits.
-func WriteCSV(w io.Writer, recs []Record) error {
-	out := bufio.NewWriter(w)
-	fmt.Fprintln(out, "record,view,beats,tp,fn,fp,se,ppv,f1,der,off_ms,jit_ms,rre_ms,rr95_ms,rr_rms_ms,rr_n")
+// Sheet returns the cells of a table with both views of every record, in six digits.
+func Sheet(recs []Record) [][]string {
+	rows := [][]string{strings.Split("record,view,beats,tp,fn,fp,se,ppv,f1,der,off_ms,jit_ms,rre_ms,rr95_ms,rr_rms_ms,rr_n", ",")}
 	for _, r := range recs {
 		for _, v := range []struct {
 			name string
 			view View
 		}{{"ec57", r.EC57}, {"full", r.Full}} {
 			s := v.view.Summary()
-			fmt.Fprintf(out, "%s,%s", r.Name, v.name)
+			row := []string{r.Name, v.name}
 			for _, x := range []Number{Number(s.Beats), Number(s.TP), Number(s.FN), Number(s.FP), s.Se, s.PPV, s.F1, s.DER,
 				s.Off, s.Jit, s.RRe, s.RR95, s.RRRms, Number(s.RRN)} {
-				fmt.Fprint(out, ",", general(float64(x)))
+				row = append(row, general(float64(x)))
 			}
-			fmt.Fprintln(out)
+			rows = append(rows, row)
 		}
 	}
-	return out.Flush()
+	return rows
 }
 
 // general prints like C's %.6g.

@@ -2,6 +2,7 @@ package score
 
 import (
 	"bytes"
+	"encoding/csv"
 	"errors"
 	"fmt"
 	"math"
@@ -150,7 +151,7 @@ func TestEqualsReferenceScript(t *testing.T) {
 		}
 		wantCSV := testkit.Read(t, csv)
 		got.Reset()
-		if err := WriteCSV(&got, recs); err != nil || got.String() != string(wantCSV) {
+		if err := csv.NewWriter(&got).WriteAll(Sheet(recs)); err != nil || got.String() != string(wantCSV) {
 			t.Errorf("CSV differs: %v, got\n%swant\n%s", err, got.String(), wantCSV)
 		}
 	}

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bytes"
-	"encoding/csv"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -54,10 +53,10 @@ func render(w *bytes.Buffer, f Format, value any, rows Rows, colour bool) error 
 	case YAML:
 		return encodeYAML(w, value)
 	case CSV:
-		return csv.NewWriter(w).WriteAll(rows.all())
+		return WriteCSV(w, rows.all())
 	default:
 		for _, line := range rows.Lead {
-			w.WriteString(line + "\n")
+			w.WriteString(printableLines(line) + "\n")
 		}
 		w.WriteString(renderTable(rows, colour))
 		return nil
@@ -65,10 +64,15 @@ func render(w *bytes.Buffer, f Format, value any, rows Rows, colour bool) error 
 }
 
 func encodeJSON(w io.Writer, value any) error {
-	enc := json.NewEncoder(w)
+	var buf bytes.Buffer
+	enc := json.NewEncoder(&buf)
 	enc.SetIndent("", "  ")
 	enc.SetEscapeHTML(false) // "<3" stays readable; this is not a web page
-	return enc.Encode(value)
+	if err := enc.Encode(value); err != nil {
+		return err
+	}
+	_, err := w.Write(escapeJSON(buf.Bytes()))
+	return err
 }
 
 // encodeYAML goes through JSON, so that both formats have the same names, the
@@ -78,7 +82,11 @@ func encodeYAML(w io.Writer, value any) error {
 	if err := encodeJSON(&buf, value); err != nil {
 		return err
 	}
-	text, err := yaml.JSONToYAML(buf.Bytes())
+	var tree any
+	if err := yaml.UnmarshalWithOptions(buf.Bytes(), &tree, yaml.UseOrderedMap()); err != nil {
+		return err
+	}
+	text, err := yaml.Marshal(quoteControls(tree))
 	if err != nil {
 		return err
 	}
@@ -99,7 +107,7 @@ func renderTable(rows Rows, colour bool) string {
 	var aligned, out strings.Builder
 	columns := tabwriter.NewWriter(&aligned, 0, 0, 2, ' ', 0)
 	for _, cells := range rows.all() {
-		fmt.Fprintln(columns, strings.Join(cells, "\t"))
+		fmt.Fprintln(columns, strings.Join(mapCells(cells, Printable), "\t"))
 	}
 	_ = columns.Flush() // a strings.Builder takes everything
 	width := 0
@@ -117,7 +125,7 @@ func renderTable(rows Rows, colour bool) string {
 		out.WriteString(line + "\n")
 	}
 	for _, n := range rows.Notes {
-		out.WriteString(n + "\n")
+		out.WriteString(printableLines(n) + "\n")
 	}
 	return out.String()
 }

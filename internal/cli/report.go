@@ -24,7 +24,7 @@ func Report(w io.Writer, err error) Code {
 		return e.Code
 	}
 	if e.Detail != "" {
-		fmt.Fprintln(w, strings.TrimRight(e.Detail, "\n"))
+		fmt.Fprintln(w, printableLines(strings.TrimRight(e.Detail, "\n")))
 	}
 	cause := e.Cause
 	if cause == "" && e.Err != nil {

@@ -2,13 +2,11 @@ package querier
 
 import (
 	"bytes"
-	"encoding/csv"
 	"errors"
 	"fmt"
 	"io"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"statnet/internal/cli"
@@ -82,26 +80,13 @@ func sheet(o Output, a *Answer) ([]byte, error) {
 func written(rows [][]string) ([]byte, error) {
 	for i, row := range rows {
 		rows[i] = make([]string, len(rows[0]))
-		for j, cell := range row {
-			rows[i][j] = plain(cell)
-		}
+		copy(rows[i], row)
 	}
 	var b bytes.Buffer
-	if err := csv.NewWriter(&b).WriteAll(rows); err != nil {
+	if err := cli.WriteCSV(&b, rows); err != nil {
 		return nil, fmt.Errorf("write sheet: %w", err)
 	}
 	return b.Bytes(), nil
-}
-
-// plain keeps a cell text: spreadsheets run what begins like a formula.
-func plain(cell string) string {
-	if cell == "" || !strings.ContainsRune("=+-@\t\r", rune(cell[0])) {
-		return cell
-	}
-	if _, err := strconv.ParseFloat(cell, 64); err == nil {
-		return cell
-	}
-	return "'" + cell
 }
 
 // writeDocument puts a document in its place. The answer stands on the terminal already,
@@ -114,6 +99,6 @@ func writeDocument(path string, data []byte, err error, warn io.Writer) {
 		err = writeFile(path, data)
 	}
 	if err != nil {
-		fmt.Fprintf(warn, "warning: --report %s: %v\n", path, err)
+		fmt.Fprintln(warn, cli.Printable(fmt.Sprintf("warning: --report %s: %v", path, err)))
 	}
 }

@@ -76,10 +76,8 @@ func TestNamesStayText(t *testing.T) {
 			t.Errorf("%s is %q in the bundle, %v", name, b.Entry[0].Resource.Name, err)
 		}
 	}
-	for cell, want := range map[string]string{"=1+1": "'=1+1", "@SUM(1)": "'@SUM(1)", "-0.5": "-0.5", "+x": "'+x", "": "", "a=b": "a=b"} {
-		if got := plain(cell); got != want {
-			t.Errorf("plain(%q) = %q, want %q", cell, got, want)
-		}
+	if got, err := written([][]string{{"=1+1", "-0.5"}, {"@SUM(1)"}}); err != nil || string(got) != "'=1+1,-0.5\n'@SUM(1),\n" {
+		t.Errorf("the sheet is %q, %v; want formulas as text", got, err)
 	}
 }
 

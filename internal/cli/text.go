@@ -1,0 +1,89 @@
+package cli
+
+import (
+	"encoding/csv"
+	"fmt"
+	"io"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/goccy/go-yaml"
+)
+
+var (
+	// controls matches what a terminal acts on, except the line feed.
+	controls = regexp.MustCompile(`[\x00-\x09\x0b-\x1f\x7f-\x{9f}\x{61c}\x{200e}\x{200f}\x{202a}-\x{202e}\x{2066}-\x{2069}]`)
+	// signedQuantity matches a dash for "none", and a signed number with its unit: -12 ms, +1m30s, -4%.
+	signedQuantity = regexp.MustCompile(`^[+-](\d+(\.\d+)?\pZ?(%|[a-zµ]{1,3}|/min)?)*$`)
+	// innerFormula matches where a spreadsheet that splits at semicolons would find a formula.
+	innerFormula = regexp.MustCompile(`;([=+@-])`)
+)
+
+// WriteCSV writes rows with every cell passed through [CSVCell].
+func WriteCSV(w io.Writer, rows [][]string) error {
+	out := csv.NewWriter(w)
+	for _, row := range rows {
+		if err := out.Write(mapCells(row, CSVCell)); err != nil {
+			return err
+		}
+	}
+	out.Flush()
+	return out.Error()
+}
+
+// CSVCell keeps a cell text. It puts an apostrophe before what a spreadsheet would run as a formula,
+// and escapes control characters. Numbers stay as they are.
+func CSVCell(cell string) string {
+	if _, err := strconv.ParseFloat(cell, 64); err == nil {
+		return cell
+	}
+	cell = innerFormula.ReplaceAllString(controls.ReplaceAllStringFunc(cell, Printable), ";'$1")
+	if start := strings.TrimLeftFunc(cell, unicode.IsSpace); start != "" && strings.ContainsRune("=+-@", rune(start[0])) && !signedQuantity.MatchString(cell) {
+		return "'" + cell
+	}
+	return cell
+}
+
+func mapCells(row []string, change func(string) string) []string {
+	out := make([]string, len(row))
+	for i, cell := range row {
+		out[i] = change(cell)
+	}
+	return out
+}
+
+// printableLines is [Printable] for a text that keeps its line feeds.
+func printableLines(text string) string {
+	return strings.Join(mapCells(strings.Split(text, "\n"), Printable), "\n")
+}
+
+// escapeJSON escapes the control characters that encoding/json leaves in strings. The value stays the same.
+func escapeJSON(text []byte) []byte {
+	return controls.ReplaceAllFunc(text, func(c []byte) []byte { return fmt.Appendf(nil, `\u%04x`, []rune(string(c))[0]) })
+}
+
+// quotedYAML is a string that is written in double quotes, where YAML has escape sequences.
+type quotedYAML string
+
+func (q quotedYAML) MarshalYAML() ([]byte, error) { return []byte(strconv.Quote(string(q))), nil }
+
+// quoteControls marks the strings of a decoded document that contain control characters.
+func quoteControls(value any) any {
+	switch v := value.(type) {
+	case string:
+		if controls.MatchString(v) {
+			return quotedYAML(v)
+		}
+	case []any:
+		for i := range v {
+			v[i] = quoteControls(v[i])
+		}
+	case yaml.MapSlice:
+		for i := range v {
+			v[i].Value = quoteControls(v[i].Value)
+		}
+	}
+	return value
+}

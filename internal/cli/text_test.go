@@ -1,0 +1,46 @@
+package cli
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/goccy/go-yaml"
+)
+
+func TestCSVCellsStayText(t *testing.T) {
+	for cell, want := range map[string]string{
+		"=1+1.csv": "'=1+1.csv", "@SUM(1)": "'@SUM(1)", "+x": "'+x", "-2+3": "'-2+3", "-1.csv": "'-1.csv", " =1": "' =1", "\n=1": "'\n=1",
+		"\t=1": `\t=1`, "a;=1": "a;'=1", "a\x1b[2J": `a\x1b[2J`,
+		"": "", "-": "-", "-0.5": "-0.5", "-1e-05": "-1e-05", "+12 ms": "+12 ms", "-1m30s": "-1m30s", "-4%": "-4%", "a=b": "a=b", "Zoë; Max": "Zoë; Max",
+	} {
+		if got := CSVCell(cell); got != want {
+			t.Errorf("CSVCell(%q) = %q, want %q", cell, got, want)
+		}
+	}
+}
+
+// TestNoFormatPassesControlCharacters, while JSON and YAML keep the value.
+func TestNoFormatPassesControlCharacters(t *testing.T) {
+	for _, control := range []string{"\x1b", "\r", "\a", "\u009b", "\u202e", "\x7f"} {
+		name := "=a" + control + "[2J"
+		rows := Rows{Lead: []string{name}, Head: []string{name}, Cells: [][]string{{name}}, Notes: []string{name}}
+		for _, format := range []Format{Table, CSV, JSON, YAML} {
+			var out strings.Builder
+			err := Print(&out, format, map[string][]string{"files": {name}}, rows)
+			if err != nil || strings.Contains(out.String(), control) || format == CSV && !strings.HasPrefix(out.String(), "'=a") {
+				t.Errorf("%s: %q, %v", format, out.String(), err)
+			}
+			var back map[string][]string
+			if decode := map[Format]func([]byte, any) error{JSON: json.Unmarshal, YAML: yaml.Unmarshal}[format]; decode != nil {
+				if err := decode([]byte(out.String()), &back); err != nil || len(back["files"]) != 1 || back["files"][0] != name {
+					t.Errorf("%s: %q is read as %q, %v", format, out.String(), back, err)
+				}
+			}
+		}
+		var out strings.Builder
+		if Report(&out, &Error{Code: Usage, Detail: name, What: name}); strings.Contains(out.String(), control) {
+			t.Errorf("error: %q", out.String())
+		}
+	}
+}
