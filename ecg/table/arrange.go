@@ -12,11 +12,6 @@ func arrange(rows [][][]byte, read func() []*column, rateHz float64) (columns []
 		slices.Reverse(rows)
 		columns, reversed = read(), true
 	}
-	for _, c := range columns {
-		if c.holdsGapFlags() {
-			c.role = isOther
-		}
-	}
 	return joinPackets(rows, columns, rateHz), reversed
 }
 
@@ -50,7 +45,7 @@ func joinPackets(rows [][][]byte, columns []*column, rateHz float64) (out []*col
 	var times *column
 	for rest := columns; len(rest) > 0; {
 		first, n := rest[0], 1
-		for first.mayHoldSamples() && n < len(rest) && rest[n].mayHoldSamples() && rest[n].stem == first.stem && rest[n].places[0] == first.places[0]+n {
+		for first.mayHoldSamples() && n < len(rest) && rest[n].mayHoldSamples() && rest[n].follows(first, n) {
 			n++
 		}
 		if times == nil && (first.role == isTime || first.rises() && !first.counts()) {
@@ -71,6 +66,11 @@ func joinPackets(rows [][][]byte, columns []*column, rateHz float64) (out []*col
 		out = append(out, &joined)
 	}
 	return out
+}
+
+// follows reports whether c stands n places behind first, under the same heading or under none.
+func (c *column) follows(first *column, n int) bool {
+	return c.places[0] == first.places[0]+n && (c.stem == first.stem || c.stem == "" && c.role == unknown)
 }
 
 // mayHoldSamples reports a column with one number in a row that goes up and down.

@@ -93,19 +93,9 @@ func (c *column) clockOf(rr *column) clock {
 // rate is that of samples with these times, 0 if they do not tell. Many samples may
 // share a time: all those of a second.
 func (c *column) rate() float64 {
-	var times, rows []float64 // where the time changes
-	for i, at := range c.sample {
-		if n := len(times); at == at && (n == 0 || at != times[n-1]) {
-			times, rows = append(times, at), append(rows, float64(i))
-		}
-	}
-	if len(rows) > 2 && rows[1] > rows[0]+1 {
-		times, rows = times[1:], rows[1:] // there were more before the first row
-	}
-	// Times are rounded, and some are missing: over a few rows, neither matters.
-	periods := periodsOf(times, rows, min(32, len(times)/16+1))
-	if single := periodsOf(times, rows, 1); len(c.sample) > len(c.rows) && exact(single) {
-		periods = single // those of packets, of which many may be missing
+	periods, steady := c.periods()
+	if !steady {
+		return 0
 	}
 	typical, sum, n := at(periods, 0.5), 0.0, 0.0
 	for _, p := range periods {
@@ -116,7 +106,7 @@ func (c *column) rate() float64 {
 	units := []unit{"s", "ms", "us", "ns", "d"}
 	if i := slices.IndexFunc(units, c.isDate); c.unit != "" {
 		units = []unit{c.unit}
-	} else if i >= 0 {
+	} else if i >= 0 && !(units[i] == "d" && whole(c.sample)) { // whole days are no times of samples
 		units = units[i : i+1]
 	} else if !c.even() {
 		units = units[:1] // or they are those of heartbeats
@@ -133,6 +123,29 @@ func (c *column) rate() float64 {
 		return hz
 	}
 	return 0
+}
+
+// periods returns the times from a sample to the next, sorted. They are not steady if they are
+// those at which packets arrived, and vary too much to give a rate.
+func (c *column) periods() (_ []float64, steady bool) {
+	var times, rows []float64 // where the time changes
+	for i, at := range c.sample {
+		if n := len(times); at == at && (n == 0 || at != times[n-1]) {
+			times, rows = append(times, at), append(rows, float64(i))
+		}
+	}
+	if len(rows) > 2 && rows[1] > rows[0]+1 {
+		times, rows = times[1:], rows[1:] // there were more before the first row
+	}
+	// Times are rounded, and some are missing: over a few rows, neither matters.
+	periods := periodsOf(times, rows, min(32, len(times)/16+1))
+	if len(c.sample) == len(c.rows) {
+		return periods, true
+	}
+	if single := periodsOf(times, rows, 1); exact(single) {
+		return single, true // many packets may be missing
+	}
+	return periods, at(periods, 0.6)-at(periods, 0.1) < 0.02*at(periods, 0.5)
 }
 
 // periodsOf returns the times from a sample to the next, each over a few times, sorted.

@@ -19,10 +19,10 @@ type cursor struct {
 	gaps   int // places where beats are missing
 	end    int // line where another section begins, 0 without
 
-	cut      bool // the file says that something is missing before this row
-	flagged  bool // a column says so
-	gapFlags []gapFlag
-	timeline timeline
+	cut       bool      // the file says that something is missing before this row
+	flagged   bool      // a column says so
+	lastFlags []float64 // of the row before, for each of gapFlags
+	timeline  timeline
 
 	start time.Time // see Facts
 
@@ -49,14 +49,15 @@ func (t *Table) data(yield func([][]byte) bool) {
 	restart, flagged := false, false
 	for r := range rows {
 		if r.restart {
-			restart, t.timeline.restart = true, true
+			t.warn("%s repeats the heading; the parts are read as one recording", t.where(r.line))
+			restart, t.timeline.restart = t.times == nil, true // times show whether there is a gap
 			continue
 		}
 		if r.cells != nil {
 			if !t.admits(r.cells) {
 				continue
 			}
-			before, after := readGapFlags(t.gapFlags, r.cells)
+			before, after := t.readGapFlags(r.cells)
 			t.rows, t.flagged, t.cut = t.rows+1, flagged || before, flagged || before || restart
 			restart, flagged = false, after
 		}
@@ -80,9 +81,7 @@ func (t *Table) inSection(yield func(row) bool) {
 			above.add(line)
 			continue
 		}
-		if t.line == t.first {
-			t.gapFlags = t.findGapFlags(above)
-		} else if r.restart = above.holds(line); r.restart {
+		if r.restart = t.line > t.first && above.holds(line); r.restart {
 			line = nil
 		}
 		switch cells = split(cells[:0], line, t.separator); {

@@ -9,9 +9,9 @@ import (
 
 // Headings of a column that flags gaps, without the blanks between their words.
 var (
-	gapWords = regexp.MustCompile(`gap|lücke|luecke|discontinu|dropout|missing|missed`)
-	notGap   = regexp.MustCompile(`no(gap|missing)|gapless|gapfree|without`)
-	gapAfter = regexp.MustCompile(`followedby|(gap|missing)(after|follows)|beforegap`)
+	gapWords = regexp.MustCompile(`gap|lücke|luecke|lacun|hueco|discontinu|interrup|unterbr|dropout|dropped|missing|missed|lost|newsegment`)
+	notGap   = regexp.MustCompile(`no(gap|missing)|gapless|gapfree|without|ohne|sans|unint|ununt`)
+	gapAfter = regexp.MustCompile(`followedby|(gap|missing)(after|follows)|beforegap|precedesgap|danach`)
 )
 
 // gapFlag is a column that says where beats or samples are missing.
@@ -25,37 +25,61 @@ func gapHeading(cell []byte) (is, after bool) {
 	return gapWords.MatchString(text) && !notGap.MatchString(text), gapAfter.MatchString(text)
 }
 
-// holdsGapFlags reports such a column of zeros and ones.
-func (c *column) holdsGapFlags() bool {
-	is, _ := gapHeading([]byte(c.stem))
-	return is && !slices.ContainsFunc(c.sample, func(v float64) bool { return v == v && v != 0 && v != 1 })
-}
-
-// findGapFlags looks for such columns in the heading, which a line of units may follow.
-func (t *Table) findGapFlags(above preamble) (flags []gapFlag) {
-	for _, line := range above[max(len(above)-2, 0):] {
-		cells := split(nil, line, t.separator)
-		for place, cell := range cells {
-			chosen := slices.Contains(t.values.places, place) || t.times != nil && t.times.places[0] == place
-			if is, after := gapHeading(cell); is && !chosen && len(cells) >= t.width {
-				flags = append(flags, gapFlag{place, after})
+// findGapFlags looks for such columns. One that is set in nearly all rows means something else,
+// such as the time since the row before.
+func (s *section) findGapFlags() {
+	for place := range s.width {
+		is, after := gapHeading(bytes.Join(headingsOf(s.headings, place), []byte(" ")))
+		if !is || len(s.columns) == 1 && s.columns[0].places[0] == place {
+			continue
+		}
+		set := 0
+		for _, row := range s.rows {
+			if has(row, place) && flagValue(row[place]) > 0 {
+				set++
 			}
 		}
+		i := slices.IndexFunc(s.columns, func(c *column) bool { return c.places[0] == place })
+		if 10*set > 9*len(s.rows) {
+			continue
+		} else if i >= 0 {
+			s.columns[i].role = isOther
+		}
+		s.gapFlags = append(s.gapFlags, gapFlag{place, after})
+		s.tags = slices.DeleteFunc(s.tags, func(t tag) bool { return t.place == place })
 	}
-	return flags
 }
 
 // readGapFlags reports whether a row says that something is missing before it, and after it.
-func readGapFlags(flags []gapFlag, cells [][]byte) (before, after bool) {
-	for _, f := range flags {
-		if has(cells, f.place) && isTrue(cells[f.place]) {
+// A number above 1 counts only where it changes, because it may be a running total.
+func (t *Table) readGapFlags(cells [][]byte) (before, after bool) {
+	if t.lastFlags == nil {
+		t.lastFlags = make([]float64, len(t.gapFlags))
+	}
+	for i, f := range t.gapFlags {
+		v := 0.0
+		if has(cells, f.place) && !slices.Contains(t.values.places, f.place) {
+			v = flagValue(cells[f.place])
+		}
+		if v == 1 || v > 0 && v != t.lastFlags[i] {
 			before, after = before || !f.after, after || f.after
 		}
+		t.lastFlags[i] = v
 	}
 	return before, after
 }
 
-func isTrue(cell []byte) bool {
-	return slices.ContainsFunc([]string{"1", "1.0", "true", "t", "yes", "y", "x", "gap", "ja", "wahr", "oui", "vrai", "sí", "verdadero"},
-		func(word string) bool { return bytes.EqualFold(cell, []byte(word)) })
+// trueWords set a flag, in the languages of common spreadsheets.
+var trueWords = strings.Fields("true t yes y x * gap ja j wahr waar oui vrai sí si sì sim verdadero vero verdadeiro")
+
+// flagValue returns the number in a cell, 1 for a word that sets a flag, and otherwise 0.
+func flagValue(cell []byte) float64 {
+	if beginsNumber(cell) {
+		if v, ok := new(column).number(cell); ok {
+			return v
+		}
+	} else if slices.ContainsFunc(trueWords, func(word string) bool { return bytes.EqualFold(cell, []byte(word)) }) {
+		return 1
+	}
+	return 0
 }

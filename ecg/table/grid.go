@@ -3,6 +3,7 @@ package table
 import (
 	"bytes"
 	"slices"
+	"strings"
 )
 
 // firstRow is the first row of data: behind the last heading above three rows of
@@ -52,10 +53,37 @@ func separatorOf(all [][]byte, half int) byte {
 			}
 		}
 		if 2*n > len(rows) && !(separator == ',' && !slices.ContainsFunc(all, twoHeadings) && decimalCommas(rows)) {
-			return separator
+			return outerSeparator(all, rows, separator)
 		}
 	}
 	return 0
+}
+
+// outerSeparator returns found, unless that stands only within lists of numbers, in the cells
+// of a table whose heading has another separator: "time,rr" above "1650,812|838".
+func outerSeparator(all, rows [][]byte, found byte) byte {
+	i := slices.IndexFunc(all, func(line []byte) bool { return bytes.IndexByte(line, found) >= 0 || beginsNumber(line) })
+	if i < 1 || found != ';' && found != '|' {
+		return found
+	}
+	outer := firstOf(all[i-1], "\t,", 1)
+	names := split(nil, all[i-1], outer)
+	if len(names) < 2 || !slices.ContainsFunc(names, isHeading) || slices.ContainsFunc(names, func(name []byte) bool {
+		return numeric(name) || spellings[strings.Join(words(name), "")] != ""
+	}) {
+		return found
+	}
+	fitting := 0
+	for _, row := range rows {
+		cells := split(nil, row, outer)
+		if len(cells) == len(names) && !slices.ContainsFunc(cells, func(c []byte) bool { return bytes.IndexByte(c, found) >= 0 && !numeric(c) }) {
+			fitting++
+		}
+	}
+	if 10*fitting < 9*len(rows) {
+		return found
+	}
+	return outer
 }
 
 func isHeading(cell []byte) bool { r, _ := heading(cell); return r != unknown }
@@ -63,7 +91,11 @@ func isHeading(cell []byte) bool { r, _ := heading(cell); return r != unknown }
 // twoHeadings reports a line such as rr_ms,time_ms.
 func twoHeadings(line []byte) bool {
 	cells := split(nil, line, ',')
-	return len(cells) > 1 && isHeading(cells[0]) && isHeading(cells[1])
+	if len(cells) < 2 || !isHeading(cells[0]) {
+		return false
+	}
+	flags, _ := gapHeading(cells[1])
+	return flags || isHeading(cells[1])
 }
 
 // decimalCommas tells one column of 0,812 from two of 1000,812: one of two is a

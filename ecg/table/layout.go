@@ -21,6 +21,7 @@ type layout struct {
 	chosen    bool   // the user has named the column or the section
 	elsewhere int    // rows of other sections that could be read as well
 	question  string // why the choice of this section needs the user
+	gapFlags  []gapFlag
 	labels
 	reading
 }
@@ -106,6 +107,7 @@ func (s *section) findColumns(rows [][][]byte, first int, places []int, sensors 
 		s.headings, headings = rows[:first], rows[first-1]
 	}
 	s.findTags(headings, rows[first], places)
+	s.findGapFlags()
 	for _, c := range s.columns {
 		if slices.Contains(s.tags, tag{c.places[0], true}) && len(s.columns) > 1 {
 			c.role = isOther

@@ -6,8 +6,7 @@ import (
 )
 
 // inPackets reports whether the rows of an ECG hold several samples each.
-func (t *Table) inPackets() bool {
-	c := &t.values
+func (c *column) inPackets() bool {
 	return len(c.places) > 1 || c.packed() && 2*len(c.sample) >= 3*(c.rows[len(c.rows)-1]+1)
 }
 
@@ -73,15 +72,18 @@ func (t *Table) packetPeriod() float64 {
 	if hz := times.rate(); hz > 0 {
 		return 1e6 / hz
 	}
-	units := []unit{"s", "ms", "us", "ns", "d"}
-	if i := slices.IndexFunc(units, times.isDate); i >= 0 && times.unit == "" {
-		times.unit = units[i]
+	periods, _ := times.periods()
+	scale, even := 1e3*period/at(periods, 0.4), exact(periods) // the scale at which no packet is missing
+	for _, u := range []unit{"s", "ms", "us", "ns", "d"} {
+		off := math.Abs(in[u]/scale - 1)
+		if times.unit == "" && (times.isDate(u) && !(u == "d" && whole(times.sample)) || off < 0.3 && !even) {
+			times.unit = u
+		}
 	}
 	if times.scale = in[times.unit]; times.scale == 0 { // ticks, or numbers of packets
-		rows := t.values.rows
-		times.scale = 1e3 * period * float64(len(rows)) / float64(rows[len(rows)-1]+1) / times.step()
+		times.scale = scale
 	}
-	if !(times.scale > 0) {
+	if !(times.scale > 0) || math.IsInf(times.scale, 0) {
 		t.times = nil
 	}
 	return period

@@ -291,7 +291,7 @@ func (r *reading) asECG(h hints) {
 	}
 	negative := r.observe(known[0] < 0, "some are negative")
 	// A short list of intervals may stand below the header of the ECG that it was taken from.
-	if !r.labelled && (h.above.ecg || h.above.unit.volts()) && (negative || h.long(c)) && len(h.measured) == 1 {
+	if !r.labelled && (h.above.ecg || h.above.unit.volts()) && (negative || h.long(c)) && !c.rises() && len(h.measured) == 1 {
 		r.labelled = r.observe(true, "the lines above them say so")
 	}
 	r.findRate(h)
@@ -318,7 +318,9 @@ func (r *reading) findRate(h hints) {
 	}
 	r.rateHz = cmp.Or(h.RateHz, timed, h.above.rateHz, other)
 	if !r.observe(timed > 0, "the times beside them are those of samples") {
-		r.times = nil // they are those of messages
+		if !r.values.inPackets() { // whose times show which of them are lost
+			r.times = nil // they are those of messages
+		}
 		r.observe(r.rateHz > 0, "their sampling rate is known")
 		return
 	}

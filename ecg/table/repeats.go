@@ -21,7 +21,9 @@ func (p *preamble) add(line []byte) {
 	*p = append((*p)[max(len(*p)+1-maxPreamble, 0):], bytes.Clone(line))
 }
 
+// holds reports a line that was remembered. Files that were joined keep their byte order marks.
 func (p preamble) holds(line []byte) bool {
+	line = bytes.TrimPrefix(line, []byte("\ufeff"))
 	return slices.ContainsFunc(p, func(above []byte) bool { return bytes.Equal(above, line) })
 }
 

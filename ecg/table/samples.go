@@ -25,7 +25,7 @@ func (t *Table) Samples(sink func(int32) error) error {
 // Runs is Samples with one call of gap for n missing samples.
 func (t *Table) Runs(sample func(int32) error, gap func(n int64) error) error {
 	out := &signal{t: t, sample: sample, gap: gap}
-	if t.inPackets() {
+	if t.values.inPackets() {
 		t.readPackets(out)
 	} else {
 		t.readSamples(out)
@@ -39,7 +39,7 @@ func (t *Table) readSamples(out *signal) {
 	if t.times != nil {
 		p.grain = t.times.step() * t.times.scale / 1e3
 	}
-	cut := false // a run of flagged rows is one gap
+	defer out.endFlags()
 	for cells := range t.data {
 		v, n := t.value(cells, &t.values), 0.0
 		if t.times != nil && has(cells, t.times.places[0]) { // else its time is that of the row above
@@ -52,12 +52,15 @@ func (t *Table) readSamples(out *signal) {
 			t.unused++ // above the first time
 			continue
 		}
-		if n > 0 {
+		if p.since++; t.flagged && n == 0 {
+			out.putFlagged(v)
+			continue
+		}
+		if out.endFlags(); n > 0 {
 			out.skip(n)
-		} else if t.cut && !cut {
+		} else if t.cut {
 			out.skipUnknown()
 		}
-		p.since, cut = p.since+1, t.cut
 		out.put(v)
 	}
 }
@@ -79,6 +82,28 @@ type signal struct {
 	gap    func(int64) error
 	absent int64   // samples since the last one; at the end of a file they are none
 	lost   float64 // samples without rows, in all
+
+	flagged int     // rows in a row that are flagged, although no time is missing
+	held    float64 // the number of the first of them
+}
+
+// putFlagged takes the number of a flagged row. One such row follows a gap; several are the
+// gap, and their numbers only fill it.
+func (s *signal) putFlagged(v float64) {
+	if s.flagged++; s.flagged == 1 {
+		s.held = v
+	}
+}
+
+// endFlags delivers the flagged rows.
+func (s *signal) endFlags() {
+	if s.flagged > 1 || s.flagged == 1 && math.IsNaN(s.held) {
+		s.skip(float64(s.flagged))
+	} else if s.flagged == 1 {
+		s.skipUnknown()
+		s.put(s.held)
+	}
+	s.flagged = 0
 }
 
 // put delivers a number of the table, behind the samples that were not recorded.

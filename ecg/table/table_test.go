@@ -407,6 +407,12 @@ func FuzzRead(f *testing.F) {
 	f.Add("10:31:02.5 0.812\n10:31:03.3 0.8\n# gap\n", 0.0)
 	f.Add("812 830 841 820 800", 0.0)
 	f.Add("4711\n81;N\n493;N\n937;N\n\n[Zones]\n182\n", 500.0)
+	f.Add("RR\n843,870,878,843,860\nTotal,4294\n", 0.0)
+	f.Add("fs,signal\n300,\"["+strings.Repeat("3,-7,", 9)+"1]\"\n", 0.0)
+	f.Add("t,ecg\n0,\"[1,-2,3,4]\"\n16,\"[5,6,-7,8]\"\n48,\"[1,2,3,4]\"\n", 250.0)
+	f.Add("time;rr\n02:59:59.2;800\n02:00:00.0;800\ntime;rr\n02:00:09.1;810\nMean;803\n", 0.0)
+	f.Add("t,rr,gap\n9.7,790,0\n1.6,810,1\n0.8,800,0\n-0.0,805,0\n", 0.0)
+	f.Add("s,mV,missing\n-0.004,0.1,0\n0,0,1\n0.004,0,1\n0.008,-0.2,0\n", 0.0)
 	f.Fuzz(func(t *testing.T, text string, hz float64) { readAll(t, text, Options{RateHz: hz}) })
 }
 

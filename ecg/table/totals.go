@@ -13,7 +13,7 @@ const maxSummary = 16
 
 // summaryWords begin the rows of a summary.
 var summaryWords = strings.Fields(`total totals sum mean average avg median min minimum max maximum count sd std stdev sdnn rmssd pnn
-	summe gesamt mittel mittelwert durchschnitt anzahl somme moyenne suma media promedio`)
+	summe gesamt mittel mittelwert durchschnitt anzahl somme moyenne suma media promedio totale somma totaal gemiddelde`)
 
 // summaryLabel is the word with which a row of a summary begins, "" for another line.
 func summaryLabel(line []byte) string {
@@ -67,20 +67,25 @@ func (t *Table) withoutSummary(rows iter.Seq[row]) iter.Seq[row] {
 			switch {
 			case r.restart:
 				held, sum = t.leaveOut(held), intervalSum{}
+			case label != "" && len(held) == 0 && !begun && t.labelsNumbers(r.cells): // above the data
+				t.leaveOut([]row{r})
+				continue
 			case again || len(held) == maxSummary && r.cells != nil:
 			case r.cells == nil && len(held) > 0:
 				if len(held) < maxSummary {
 					held = append(held, r)
 				}
 				continue
-			case r.cells != nil && (label != "" && begun && !labelled || sum.matches(t, r.cells)):
+			case r.cells != nil && (begun && (label != "" && !labelled || t.labelsNumbers(r.cells)) || sum.matches(t, r.cells)):
 				r.text = bytes.Clone(r.text)
 				r.cells = split(nil, r.text, t.separator)
 				held = append(held, r)
 				continue
 			}
 			for _, h := range held {
-				if labelled = labelled || summaryLabel(h.text) != ""; !yield(h) {
+				if summaryLabel(h.text) != "" && t.labelsNumbers(h.cells) { // a subtotal
+					t.leaveOut([]row{h})
+				} else if labelled = labelled || summaryLabel(h.text) != ""; !yield(h) {
 					return
 				}
 			}
@@ -90,6 +95,15 @@ func (t *Table) withoutSummary(rows iter.Seq[row]) iter.Seq[row] {
 		}
 		t.leaveOut(held)
 	}
+}
+
+// labelsNumbers reports a row with a word where the others begin with a time or an index, and
+// a number in the series. It recognises a summary in any language.
+func (t *Table) labelsNumbers(cells [][]byte) bool {
+	if !has(cells, 0) || cells[0][0] < 'A' || t.values.places[0] == 0 || !slices.Contains(t.known, 0) {
+		return false
+	}
+	return !numeric(cells[0]) && has(cells, t.values.places[0]) && numeric(cells[t.values.places[0]])
 }
 
 // cellOfLabel is a row's first cell that is not empty.

@@ -32,6 +32,7 @@ func (s series) unfold(in *bufio.Reader, lineEnd byte) io.Reader {
 
 func (u *unfolder) Read(p []byte) (int, error) {
 	for u.out.Len() == 0 && u.err == nil {
+		u.out.Reset()
 		text, err := u.in.ReadSlice(u.lineEnd)
 		long := errors.Is(err, bufio.ErrBufferFull)
 		if !long {
