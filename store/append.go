@@ -108,6 +108,11 @@ func (p patient) append(d PatientBatch, rep *Report) error {
 	if err != nil {
 		return err
 	}
+	if d.DiscardFrom > 0 {
+		if err := p.discard(max(d.DiscardFrom, closed*epochUs)); err != nil {
+			return err
+		}
+	}
 	if err := p.appendBeats(d.Beats, closed, rep); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -40,7 +41,7 @@ func NewBuffer(s Appender, every time.Duration) *Buffer {
 func (b *Buffer) Add(batch Batch) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.rows > 0 && b.rows+batch.rows() > maxPending {
+	if b.rows > 0 && (b.rows+batch.rows() > maxPending || batch.discards()) {
 		if _, err := b.flush(); err != nil {
 			return err
 		}
@@ -112,10 +113,21 @@ func (b Batch) rows() (n int) {
 	return n
 }
 
+// discards reports whether a batch deletes rows. Earlier batches must be stored before it.
+func (b Batch) discards() bool {
+	for _, d := range b {
+		if d.DiscardFrom != 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // merge adds a later batch.
 func (b Batch) merge(later Batch) {
 	for id, d := range later {
 		m := b[id]
+		m.DiscardFrom = cmp.Or(d.DiscardFrom, m.DiscardFrom)
 		m.Beats = append(m.Beats, d.Beats...)
 		m.Segments = append(m.Segments, d.Segments...)
 		m.Gaps = append(m.Gaps, d.Gaps...)

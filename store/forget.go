@@ -1,6 +1,10 @@
 package store
 
-import bolt "go.etcd.io/bbolt"
+import (
+	"errors"
+
+	bolt "go.etcd.io/bbolt"
+)
 
 // Forget deletes everything that was recorded of a patient, as it was not about her: a
 // made-up heart before the real one. Answers and budgets stay. Epochs that were
@@ -10,6 +14,21 @@ func (s *Store) Forget(id string) error {
 		return s.reset(tx, id, func() error { return tx.Bucket(bucketPatients).DeleteBucket([]byte(id)) })
 	})
 	return wrap(err, "forget a patient's recordings")
+}
+
+// discard deletes what was recorded from a time on, which must lie in an open epoch.
+func (p patient) discard(from int64) error {
+	before, _, err := p.around(from - 1)
+	if err == nil && before != nil && before.To > from {
+		err = p.table(kindSegments).put(timeKey(before.From), timeKey(from))
+	}
+	for _, k := range []kind{kindBeats, kindSegments, kindGaps} {
+		err = errors.Join(err, p.table(k).delete(timeKey(from), timeKey(maxAt)))
+	}
+	for _, k := range []kind{kindNotes, kindFound, kindStrips} {
+		err = errors.Join(err, p.table(k).delete(timeKey(from/epochUs), timeKey(maxEpoch)))
+	}
+	return err
 }
 
 // reset replaces the patient's bucket, which remove takes away, with an empty one.

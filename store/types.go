@@ -74,6 +74,10 @@ type PatientBatch struct {
 	// Until is the source's watermark, Unix microseconds: nothing before it will
 	// follow. Append closes the epochs that end at or before it. 0 closes none.
 	Until int64
+
+	// DiscardFrom, if not 0, is the time in Unix microseconds from which the rows of open epochs are
+	// deleted before the batch is stored: an interrupted import begins again. Closed epochs stay.
+	DiscardFrom int64
 }
 
 // Batch maps patients to what was delivered.
