@@ -44,7 +44,11 @@ func (d *Doctor) files() Line {
 		names = append(names, d.Node.Proofs.Manifest)
 	}
 	for _, p := range d.Node.Patches {
-		names = append(names, p.Source.File)
+		name := p.Source.File
+		if _, err := os.Stat(name + ".hea"); name != "" && err == nil { // a WFDB record is named without extension
+			name += ".hea"
+		}
+		names = append(names, name)
 	}
 	if why := d.unreadable(names); why != "" {
 		return Line{Fail, "files", why, "put the file there, or correct its name in " + d.Node.File}

@@ -4,10 +4,12 @@ import (
 	"context"
 
 	"statnet/config"
+	"statnet/internal/cli"
 	"statnet/roles/gateway"
 )
 
-// waitingPatches warns of the patches that the running gateway does not record because of the policy.
+// waitingPatches warns of the patches that the running gateway does not record because of the policy,
+// or because their file was not read.
 func (d *Doctor) waitingPatches(ctx context.Context) (lines []Line) {
 	if d.Node.Role != config.RoleGateway {
 		return nil
@@ -17,6 +19,9 @@ func (d *Doctor) waitingPatches(ctx context.Context) (lines []Line) {
 		if s.Waits() {
 			lines = append(lines, Line{Warn, "patch " + s.Patch, s.State,
 				"statnet patient list on the operator's machine shows where its patient is; if she has left: sudo statnet patch remove PATIENT"})
+		} else if s.SourceFailed() {
+			lines = append(lines, Line{Warn, "patch " + s.Patch, cli.Printable(s.State),
+				"correct the patch's source in " + d.Node.File + " and reload the gateway; after a change to the file alone, restart it"})
 		}
 	}
 	return lines

@@ -46,6 +46,12 @@ type PatchState struct {
 // the gateway.
 func (s PatchState) Waits() bool { return strings.HasPrefix(s.State, string(intake.Waiting)) }
 
+// SourceFailed reports whether the patch's file was not read. A Bluetooth patch is tried again and
+// has another state.
+func (s PatchState) SourceFailed() bool {
+	return strings.HasPrefix(s.State, string(intake.Failed)+": ")
+}
+
 // tellPatches seals a report for each reader, now, every minute and after a change.
 func (g *Gateway) tellPatches(ctx context.Context) error {
 	tick := time.NewTicker(patchesLooked)

@@ -3,15 +3,9 @@ package intake
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
-	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
-	"os"
-	"time"
 
 	"statnet/config"
 	"statnet/ecg"
@@ -33,28 +27,53 @@ type fileSource struct {
 	progress
 }
 
-// Run implements source.
+// optionsOf returns what node.yaml declares about a file.
+func optionsOf(s config.Source) file.Options {
+	return file.Options{Options: table.Options{Content: table.Content(s.Content), Column: string(s.Column), Unit: s.Unit, RateHz: float64(s.RateHz)}, Signal: s.Signal}
+}
+
+// Run implements source. A file in doubt fails before its first batch.
 func (s *fileSource) Run(ctx context.Context, state []byte, put func(store.PatientBatch) error) error {
-	rec, err := file.Open(s.cfg.File, file.Options{Options: table.Options{Content: table.Content(s.cfg.Content), Column: string(s.cfg.Column), Unit: s.cfg.Unit, RateHz: float64(s.cfg.RateHz), Likely: true}, Signal: s.cfg.Signal})
-	if err != nil {
-		return fmt.Errorf("open recording: %w", err)
-	}
-	if doubt := rec.Doubt; doubt != "" {
-		s.log.Warn("a file does not say what its numbers are", "file", s.cfg.File, "taken_for", rec.Says, "why", doubt)
-	}
 	im := importer{ctx: ctx, put: put, state: sourceState{Kind: s.cfg.Kind}}
+	var err error
+	if im.before, err = readState(s.cfg.Kind, state); err != nil {
+		return err
+	}
+	if isImported(ctx, s.cfg, im.before) {
+		s.logImported()
+		return nil
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	rec, err := file.Open(s.cfg.File, optionsOf(s.cfg))
+	if err != nil {
+		return withDeclarations(fmt.Errorf("open recording: %w", err), s.cfg)
+	}
 	run := s.intervals
 	if rec.ECG != nil {
 		run = s.samples
 	}
-	err = run(&im, rec, state)
-	if err == nil && !im.old {
-		s.log.Info("file read", "file", s.cfg.File, "as", rec.Says)
+	if err := run(&im, rec); err != nil {
+		return withDeclarations(err, s.cfg)
 	}
-	return err
+	if im.old {
+		s.logImported()
+		return nil
+	}
+	s.log.Info("file read", "file", s.cfg.File, "as", rec.Says)
+	for _, warning := range rec.Warnings {
+		s.log.Warn("file read with a warning", "file", s.cfg.File, "why", warning)
+	}
+	return nil
 }
 
-func (s *fileSource) samples(im *importer, r *file.Recording, state []byte) error {
+// logImported tells an operator who has changed a declaration why nothing happens.
+func (s *fileSource) logImported() {
+	s.log.Info("file was imported before; the stored heartbeats stay as they were read then", "file", s.cfg.File)
+}
+
+func (s *fileSource) samples(im *importer, r *file.Recording) error {
 	if s.cfg.Start.IsZero() {
 		return errNoStart
 	}
@@ -65,18 +84,12 @@ func (s *fileSource) samples(im *importer, r *file.Recording, state []byte) erro
 		return fmt.Errorf("read signal: %w", err)
 	}
 	im.state.Digest = digest
-	if done, err := im.known(state); done || err != nil {
-		return err
+	if im.old = im.before.Done && im.before.Digest == digest; im.old {
+		return nil
 	}
-	// An earlier build may have found another rate in a text. What it stored stays, because its epochs are closed.
-	if lasted := im.before.Until - startUs; im.before.Done && lasted > 0 {
-		digest, _, err = signalDigest(r, startUs, samples*microsPerSecond*1000/lasted)
-		if im.old = digest == im.before.Digest; im.old || err != nil {
-			return err
-		}
-	}
+	im.begin(startUs)
 	endUs := startUs + samples*microsPerSecond*1000/rate
-	im.pending.ecg = newAnalysis(rate, nil) // an interrupted import begins again, and finds the same
+	im.pending.ecg = newAnalysis(ecg.DetectorRate(rate), nil) // an interrupted import begins again, and finds the same
 	sink := im.pending.sink("missing")
 	sink.Beat = func(_ ecg.Peak, b ecg.Beat) error {
 		s.reached(startUs, b.At, endUs)
@@ -87,40 +100,18 @@ func (s *fileSource) samples(im *importer, r *file.Recording, state []byte) erro
 		return fmt.Errorf("find beats: %w", err)
 	}
 	for _, doubt := range rec.Doubts() {
-		s.log.Warn("a file may be damaged", "file", s.cfg.File, "why", doubt)
+		s.log.Warn("file read with a warning", "file", s.cfg.File, "why", doubt)
 	}
 	return im.finish(endUs)
-}
-
-// signalDigest identifies a signal by its samples, what they mean, their rate in mHz, and
-// the time it is placed at. Stores hold it: it never changes.
-func signalDigest(r *file.Recording, startUs, rate int64) (digest string, samples int64, err error) {
-	h, s := sha256.New(), r.ECG.Signals[r.Signal]
-	fmt.Fprintf(h, "wfdb %d %d {File:%s Format:%d Gain:%v Units:%s Baseline:%d ADCRes:%d ADCZero:%d Init:%d Checksum:%d HasSum:%t Name:%s}\n", startUs, rate,
-		s.File, s.Format, s.Gain, s.Units, s.Baseline, s.ADCRes, s.ADCZero, s.Init, s.Checksum, s.HasSum, s.Name)
-	var buffer []byte
-	err = r.ECG.Read(r.Signal, func(c int32) error {
-		samples++
-		if buffer = binary.LittleEndian.AppendUint32(buffer, uint32(c)); len(buffer) == 1<<12 {
-			h.Write(buffer)
-			buffer = buffer[:0]
-		}
-		return nil
-	})
-	h.Write(buffer)
-	return hex.EncodeToString(h.Sum(nil)), samples, err
 }
 
 // errNoStart reports a file that nobody can place in time.
 var errNoStart = errors.New("the file has no dates: say when it begins, e.g. start: 2026-11-20T00:00:00Z")
 
-func (s *fileSource) intervals(im *importer, r *file.Recording, state []byte) (err error) {
+func (s *fileSource) intervals(im *importer, r *file.Recording) (err error) {
 	im.state.Digest, err = fileDigest(s.cfg.File, s.cfg.Start)
 	if err != nil {
 		return fmt.Errorf("read RR list: %w", err)
-	}
-	if done, err := im.known(state); done || err != nil {
-		return err
 	}
 	var startUs, last int64
 	if !s.cfg.Start.IsZero() {
@@ -130,6 +121,9 @@ func (s *fileSource) intervals(im *importer, r *file.Recording, state []byte) (e
 	}
 	var stopped error // by put or ctx, as opposed to a fault of the list
 	err = r.Beats(startUs, func(b ecg.Beat) error {
+		if last == 0 {
+			im.begin(cmp.Or(startUs, b.At-int64(b.RR)*1000))
+		}
 		im.pending.interval(b)
 		last = b.At
 		stopped = im.full()
@@ -141,21 +135,6 @@ func (s *fileSource) intervals(im *importer, r *file.Recording, state []byte) (e
 	return im.finish(last + 1)
 }
 
-// fileDigest identifies a list by its bytes and the time it is placed at.
-func fileDigest(path string, start time.Time) (string, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	h := sha256.New()
-	fmt.Fprintf(h, "rr %v\n", start.UTC())
-	if _, err := io.Copy(h, f); err != nil {
-		return "", err
-	}
-	return hex.EncodeToString(h.Sum(nil)), nil
-}
-
 // importer delivers a finite source in batches and marks its end.
 type importer struct {
 	ctx     context.Context // of the Run that owns the importer
@@ -164,13 +143,24 @@ type importer struct {
 	pending batcher
 	before  sourceState // what the store has of this kind
 	old     bool        // the store has it already
+
+	discardFrom int64 // see store.PatientBatch; 0 after the first batch
 }
 
-// known reports whether exactly this import is complete in the store.
-func (im *importer) known(state []byte) (_ bool, err error) {
-	im.before, err = readState(im.state.Kind, state)
-	im.old = im.before.Done && im.before.Digest == im.state.Digest
-	return im.old, err
+// begin records the time at which the import begins. What an interrupted import left from then on
+// is discarded with the first batch: an earlier build or an earlier node.yaml may have read the
+// file otherwise, and two readings must not be mixed.
+func (im *importer) begin(us int64) {
+	if im.before.Digest != "" && !im.before.Done {
+		im.discardFrom = max(us, 1)
+	}
+}
+
+// deliver puts what is pending.
+func (im *importer) deliver(until int64, growing bool) error {
+	batch := im.pending.take(until, im.state, growing)
+	batch.DiscardFrom, im.discardFrom = im.discardFrom, 0
+	return im.put(batch)
 }
 
 // full puts a batch once enough beats wait. A batch that is not the last closes
@@ -182,12 +172,12 @@ func (im *importer) full() error {
 	if err := im.ctx.Err(); err != nil {
 		return err
 	}
-	return im.put(im.pending.take(0, im.state, true))
+	return im.deliver(0, true)
 }
 
 // finish puts the rest and closes every epoch through the one that holds endUs,
 // so that each beat lies in a closed epoch.
 func (im *importer) finish(endUs int64) error {
 	im.state.Done, im.state.Until = true, endUs
-	return im.put(im.pending.take(closingMark(endUs), im.state, false))
+	return im.deliver(closingMark(endUs), false)
 }

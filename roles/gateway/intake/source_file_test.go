@@ -149,7 +149,7 @@ func TestDigestOfARecord(t *testing.T) {
 	}
 	testkit.Write(t, filepath.Join(dir, "r.dat"), data)
 	testkit.Write(t, filepath.Join(dir, "r.hea"), "r 1 250 2500\nr.dat 16 200(3)/mV 12 0 -100\n")
-	src := config.Source{Kind: config.SourceWFDB, File: filepath.Join(dir, "r"), Start: time.Date(2026, 11, 20, 0, 0, 0, 0, time.UTC)}
+	src := config.Source{Kind: config.SourceWFDB, File: filepath.Join(dir, "r"), Content: "ecg", Start: time.Date(2026, 11, 20, 0, 0, 0, 0, time.UTC)}
 	const want = `{"kind":"wfdb","digest":"a0a65145eb6ce094854e73628488a66d119a1a5014713424e628d8ae678f4074","done":true,"until":1795132810000000}`
 	if got := batchesOf(t, replay(src), nil)[0].State; string(got) != want {
 		t.Errorf("state = %s\nwant    %s", got, want)
@@ -277,37 +277,6 @@ func TestBadListFailsThePatchOnly(t *testing.T) {
 		said := strings.ReplaceAll(err.Error(), file, "FILE")
 		if !strings.Contains(said, "line 3") || strings.Contains(said, "987") {
 			t.Errorf("%s: error %v, want the line and not its text", line, err)
-		}
-	}
-}
-
-// TestDoubtfulListIsRead as the first releases did, with a warning that says how to make
-// it certain; then there is none, and the heartbeats are the same.
-func TestDoubtfulListIsRead(t *testing.T) {
-	for name, line := range map[string]func(at, rr int) string{
-		"times in milliseconds": func(at, _ int) string { return fmt.Sprint(at) },
-		"one interval of ten":   func(at, rr int) string { return fmt.Sprintf("%d,%d", 10*at, rr) },
-		"a pacemaker":           func(int, int) string { return "1000" },
-	} {
-		var text, log strings.Builder
-		for i, at := 0, 0; i < 60; i++ {
-			rr := 800 + i*37%60
-			at += rr
-			text.WriteString(line(at, rr) + "\n")
-		}
-		path := testkit.Write(t, filepath.Join(t.TempDir(), "beats.csv"), text.String())
-		var got [2][]ecg.Beat
-		src := rrSourceOf(path)
-		for i := range got {
-			log.Reset()
-			got[i] = batchesOf(t, &fileSource{cfg: src, log: slog.New(slog.NewTextHandler(&log, nil))}, nil)[0].Beats
-			if len(got[i]) < 60 || strings.Contains(log.String(), "write unit: ms") != (i == 0) {
-				t.Errorf("%s with unit %q: %d beats, log %s", name, src.Unit, len(got[i]), &log)
-			}
-			src.Unit = "ms"
-		}
-		if !slices.Equal(got[0], got[1]) {
-			t.Errorf("%s: other heartbeats once the unit is said", name)
 		}
 	}
 }

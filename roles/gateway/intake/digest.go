@@ -1,0 +1,95 @@
+package intake
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"statnet/config"
+	"statnet/ecg/file"
+	"statnet/ecg/wfdb"
+)
+
+// isImported reports whether the stored state is that of a finished import of this file at this
+// start, however the build of that day read it. It checks nothing: the epochs of a finished import
+// are closed, and another reading could only store its heartbeats a second time.
+//
+// The digest of a list covers the file's bytes. That of an ECG covers the samples that were read,
+// so the file is read in each way that an earlier build may have chosen.
+func isImported(ctx context.Context, s config.Source, stored sourceState) bool {
+	if !stored.Done {
+		return false
+	}
+	if digest, err := fileDigest(s.File, s.Start); err == nil && digest == stored.Digest {
+		return true
+	}
+	startUs := s.Start.UnixMicro()
+	lastedUs := stored.Until - startUs
+	if s.Start.IsZero() || lastedUs < 0 {
+		return false
+	}
+	// The state has no rate, but the number of samples and their end give it.
+	rateOf := func(samples int64) int64 { return max(samples*microsPerSecond*1000/max(lastedUs, 1), 1) }
+	fits := func(samples int64) bool { return samples*microsPerSecond*1000/rateOf(samples) == lastedUs }
+	for r := range file.EarlierECGs(s.File, optionsOf(s), fits) {
+		digest, samples, err := signalDigest(r, startUs, r.ECG.Rate(r.Signal))
+		if err == nil && digest != stored.Digest && rateOf(samples) != r.ECG.Rate(r.Signal) && fits(samples) {
+			digest, _, err = signalDigest(r, startUs, rateOf(samples))
+		}
+		if err == nil && digest == stored.Digest {
+			return true
+		}
+		if ctx.Err() != nil {
+			break
+		}
+	}
+	return false
+}
+
+// signalDigest identifies a signal by its samples, what they mean, their rate in mHz, and
+// the time it is placed at. Stores hold it: it never changes.
+func signalDigest(r *file.Recording, startUs, rate int64) (digest string, samples int64, err error) {
+	h, s := sha256.New(), r.ECG.Signals[r.Signal]
+	fmt.Fprintf(h, "wfdb %d %d {File:%s Format:%d Gain:%v Units:%s Baseline:%d ADCRes:%d ADCZero:%d Init:%d Checksum:%d HasSum:%t Name:%s}\n", startUs, rate,
+		s.File, s.Format, s.Gain, s.Units, s.Baseline, s.ADCRes, s.ADCZero, s.Init, s.Checksum, s.HasSum, s.Name)
+	const block = 1 << 10 // samples
+	missing, buffer := int32(wfdb.Missing), []byte(nil)
+	gap := bytes.Repeat(binary.LittleEndian.AppendUint32(nil, uint32(missing)), block)
+	flush := func() { h.Write(buffer); buffer = buffer[:0] }
+	err = r.ECG.Scan(r.Signal, func(c int32) error {
+		samples++
+		if buffer = binary.LittleEndian.AppendUint32(buffer, uint32(c)); len(buffer) == 4*block {
+			flush()
+		}
+		return nil
+	}, func(n int64) error {
+		flush()
+		for samples += n; n > 0; n -= block {
+			h.Write(gap[:4*min(n, block)])
+		}
+		return nil
+	})
+	flush()
+	return hex.EncodeToString(h.Sum(nil)), samples, err
+}
+
+// fileDigest identifies a list by its bytes and the time it is placed at.
+func fileDigest(path string, start time.Time) (string, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	h := sha256.New()
+	fmt.Fprintf(h, "rr %v\n", start.UTC())
+	if _, err := io.Copy(h, f); err != nil {
+		return "", err
+	}
+	return hex.EncodeToString(h.Sum(nil)), nil
+}

@@ -1,0 +1,124 @@
+package intake
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/config"
+	"statnet/ecg/table"
+	"statnet/store"
+	"statnet/test/testkit"
+)
+
+var offeredLine = regexp.MustCompile(`source: \{.*?\}`)
+
+// offeredSources returns the sources that a node.yaml has after each line of the message is pasted into it.
+func offeredSources(t *testing.T, message string) (sources []config.Source) {
+	t.Helper()
+	for _, line := range offeredLine.FindAllString(message, -1) {
+		text := "version: 1\nrole: gateway\nid: gw-1\ncluster: c.yaml\ngenesis: g.cbor\ndata_dir: data\n" +
+			"keys: {root: r.pem, certificate: n.pem, tls_key_file: n.key, record_key_file: r.key}\n" +
+			"patches:\n  - id: patch-1\n    patient: p-0001\n    " + strings.Replace(line, "rate_hz: HZ", "rate_hz: 250", 1) + "\n"
+		node, err := config.ParseNode("node.yaml", []byte(text))
+		if err != nil {
+			t.Fatalf("%s: %v", line, err)
+		}
+		sources = append(sources, node.Patches[0].Source)
+	}
+	if len(sources) == 0 {
+		t.Fatalf("no line for node.yaml in %q", message)
+	}
+	return sources
+}
+
+// TestADoubtFailsOnePatch: the other patch records, and the state and the log have lines for
+// node.yaml that work.
+func TestADoubtFailsOnePatch(t *testing.T) {
+	counts := rowsOf(0, 5000, func(i int) string { return fmt.Sprint(spike(i) + 600) })
+	doubtful := rrSourceOf(testkit.Write(t, filepath.Join(t.TempDir(), "it's #1, a: b.txt"), counts))
+	var log strings.Builder
+	st := openStore(t)
+	c, err := New(Config{Store: st, Buffer: store.NewBuffer(st, time.Minute), Clock: testClock{}, Log: slog.New(slog.NewTextHandler(&log, nil)),
+		Patches: []config.Patch{{ID: "patch-1", Patient: patient, Source: rrSourceOf(rrFile(t, 100))}, {ID: "patch-2", Patient: "p-0002", Source: doubtful}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	stop := testkit.Go(t, c.Run)
+	<-c.CaughtUp()
+	if err := stop(); err != nil && !errors.Is(err, context.Canceled) {
+		t.Fatal(err)
+	}
+	states := c.Status().Patches
+	if n := window(t, st).N; states[0].State != Ended || states[1].State != Failed || n != 100 {
+		t.Fatalf("patches = %+v with %d intervals of the first; want ended with 100, and failed", states, n)
+	}
+	if _, found, _ := st.LastBeat("p-0002"); found {
+		t.Error("heartbeats of the doubtful file are stored")
+	}
+	if line := offeredLine.FindString(states[1].Summary()); !strings.Contains(log.String(), line) {
+		t.Errorf("the log lacks %s: %s", line, &log)
+	}
+	var beats []int
+	for _, src := range offeredSources(t, states[1].Summary()) {
+		if src.Kind != doubtful.Kind || src.File != doubtful.File || !src.Start.Equal(doubtful.Start) {
+			t.Errorf("the line changes kind, file or start: %+v", src)
+		}
+		beats = append(beats, len(batchesOf(t, replay(src), nil)[0].Beats))
+	}
+	if beats[0] < 24 || beats[0] > 25 {
+		t.Errorf("heartbeats of each offered reading = %v, want the 25 of the ECG first", beats)
+	}
+}
+
+// TestDoubtfulListsNeedADeclaration: released builds read these as they seemed.
+func TestDoubtfulListsNeedADeclaration(t *testing.T) {
+	for name, row := range map[string]func(i int) string{
+		"times in milliseconds": func(i int) string { return fmt.Sprint(800*(i+1) + i*37%60) },
+		"one interval of ten":   func(i int) string { return fmt.Sprintf("%d,%d", 8300*(i+1)+10*(i*37%60), 800+i*37%60) },
+		"a pacemaker":           func(int) string { return "1000" },
+	} {
+		src := rrSourceOf(testkit.Write(t, filepath.Join(t.TempDir(), "beats.csv"), rowsOf(0, 60, row)))
+		err := replay(src).Run(t.Context(), nil, func(store.PatientBatch) error { return errors.New("stored") })
+		if _, ok := errors.AsType[*table.Doubt](err); !ok {
+			t.Errorf("%s: error %v, want a doubt", name, err)
+			continue
+		}
+		src.Unit = "ms" // the line that released builds offered
+		want := batchesOf(t, replay(src), nil)[0].Beats
+		same := func(s config.Source) bool { return slices.Equal(batchesOf(t, replay(s), nil)[0].Beats, want) }
+		if len(want) < 60 || !slices.ContainsFunc(offeredSources(t, err.Error()), same) {
+			t.Errorf("%s: no offered line gives the %d heartbeats of the unit alone: %v", name, len(want), err)
+		}
+	}
+}
+
+// TestKindDoesNotDeclareTheContent: either kind reads either content.
+func TestKindDoesNotDeclareTheContent(t *testing.T) {
+	signal := testkit.Write(t, filepath.Join(t.TempDir(), "ecg.csv"), "ECG uV\n"+rowsOf(0, 5000, func(i int) string { return fmt.Sprint(spike(i)) }))
+	for _, src := range []config.Source{{File: rrFile(t, 100)}, {File: signal, RateHz: 250}} {
+		src.Kind, src.Start = config.SourceRR, listStart
+		want := batchesOf(t, replay(src), nil)[0].Beats
+		src.Kind = config.SourceWFDB
+		if got := batchesOf(t, replay(src), nil)[0].Beats; len(got) < 20 || !slices.Equal(got, want) {
+			t.Errorf("%s: %d heartbeats as wfdb, %d as rr", src.File, len(got), len(want))
+		}
+	}
+}
+
+func TestWarningsAboutAFileAreLogged(t *testing.T) {
+	var log strings.Builder
+	path := testkit.Write(t, filepath.Join(t.TempDir(), "ecg.csv"), "ECG uV\n"+rowsOf(0, 5000, func(i int) string { return fmt.Sprint(swell(i)) }))
+	src := config.Source{Kind: config.SourceWFDB, File: path, Start: listStart, RateHz: 250}
+	batchesOf(t, &fileSource{cfg: src, log: slog.New(slog.NewTextHandler(&log, nil))}, nil)
+	if !regexp.MustCompile(`level=WARN.*QRS`).MatchString(log.String()) {
+		t.Errorf("log = %s, want a warning that there are no QRS complexes", &log)
+	}
+}
