@@ -37,6 +37,7 @@ func detectCommand() *cobra.Command {
 		Args: atLeastOne,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.bind(cmd)
+			o.command.ListPath = "statnet ecg hrv"
 			return detectAll(cmd.OutOrStdout(), args, o)
 		},
 	}

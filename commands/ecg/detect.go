@@ -76,9 +76,11 @@ func (o *detectOptions) detectIn(path string, t ecg.Tuning, put func(found) erro
 		o.tell(path, r)
 		return nil, &cli.Error{Code: cli.Usage, What: path + " holds heartbeats and no ECG to find them in", Cause: "it was taken for " + r.Says, Next: "statnet ecg hrv " + cli.QuotePath(path)}
 	}
+	o.warned = new([]string)
 	d, err := o.detect(path, r, t, put, nil)
 	if err == nil {
 		o.warn(path, d.silence(path))
+		d.warnings = *o.warned
 	}
 	return d, err
 }
@@ -168,13 +170,14 @@ type recordValue struct {
 	RateHz   float64     `json:"rate_hz"`
 	Observed int         `json:"observed_s"`
 	Counts   tally       `json:"counts"`
+	Warnings []string    `json:"warnings,omitempty"`
 	Beats    []beatValue `json:"beats"`
 }
 
 func detectionValue(all []*detection) []recordValue {
 	var out []recordValue
 	for _, d := range all {
-		v := recordValue{Record: d.record.Name, RateHz: float64(d.record.Rate(d.signal)) / 1000, Observed: d.observed, Counts: d.counts, Beats: []beatValue{}}
+		v := recordValue{Record: d.record.Name, RateHz: float64(d.record.Rate(d.signal)) / 1000, Observed: d.observed, Counts: d.counts, Warnings: d.warnings, Beats: []beatValue{}}
 		for _, f := range d.beats {
 			b := beatValue{Sample: float64(f.place()) / 1024, TimeUs: f.At, Flags: f.Flags.String()}
 			if f.Flags&ecg.First == 0 {

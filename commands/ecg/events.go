@@ -26,6 +26,7 @@ func printEvents(w io.Writer, path string, o eventsOptions) error {
 	if err != nil {
 		return err
 	}
+	o.warned = new([]string)
 	a := newAnalysis()
 	a.keepBeats = o.output == cli.JSON || o.output == cli.YAML
 	start := r.Start
@@ -41,7 +42,9 @@ func printEvents(w io.Writer, path string, o eventsOptions) error {
 	if o.output == cli.CSV {
 		return cli.Print(w, o.output, nil, report.csv())
 	}
-	return cli.Print(w, o.output, report.value(), report.table())
+	value := report.value()
+	value.Warnings = *o.warned
+	return cli.Print(w, o.output, value, report.table())
 }
 
 // analyseList reads a list of intervals, whose times count from its first beat. It returns when

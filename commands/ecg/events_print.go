@@ -83,6 +83,7 @@ type eventsValue struct {
 	Totals       []totalValue `json:"totals"`
 	Ventricular  []float64    `json:"ventricular_beats_s"` // null if they were not looked for
 	NotLookedFor string       `json:"not_looked_for"`
+	Warnings     []string     `json:"warnings,omitempty"`
 	Note         string       `json:"note"`
 }
 

@@ -45,6 +45,7 @@ type hrvResult struct {
 	Rejected   *float64       `json:"rejected_share"`
 	Screening  screen.Counts  `json:"screening"`
 	Unreliable string         `json:"rate_unreliable,omitempty"` // the most urgent event that the intervals do not describe
+	Warnings   []string       `json:"warnings,omitempty"`
 	Disclaimer string         `json:"note"`
 }
 
@@ -59,12 +60,13 @@ func hrv(w io.Writer, path string, o hrvOptions) error {
 	if o.from == "detect" && o.beats == "nn" {
 		return cli.Usagef("statnet ecg hrv "+cli.QuotePath(path)+" --from detect --beats clean", "--beats nn: needs beat labels, which only --from atr has; e.g. clean")
 	}
+	o.warned = new([]string)
 	name, err := o.read(path, f)
 	if err != nil {
 		return err
 	}
 	res := hrvResult{
-		Record: name, From: o.from, Beats: o.beats, Limits: o.limits, Unreliable: f.unreliable, Disclaimer: disclaimer,
+		Record: name, From: o.from, Beats: o.beats, Limits: o.limits, Unreliable: f.unreliable, Warnings: *o.warned, Disclaimer: disclaimer,
 		Sums: f.chosen.Sums, Derived: f.chosen.Derive(), Raw: f.raw.Sums, Counts: f.counts, Screening: f.counter.Counts(),
 	}
 	res.Derived.MeanHR = f.observed.Derive().MeanHR // of all beats, as in every answer

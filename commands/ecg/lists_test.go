@@ -30,7 +30,7 @@ func TestListOfIntervals(t *testing.T) {
 	if err := json.Unmarshal([]byte(out), &got); err != nil || got.From != "list" || got.Sums.N != 4 || got.Sums.S1 != 3400 || got.Sums.M != 3 {
 		t.Errorf("hrv = %s, %v", out, err)
 	}
-	if want := file + ": RR intervals in seconds, no times, 4 rows: their intervals are between 0.2 and 3 s   (if that is wrong: --unit ms, s, uV, mV)\n"; notes != want {
+	if want := file + ": RR intervals in seconds, no times, 4 rows: their intervals are between 0.2 and 3 s   (if that is wrong: --unit, --content or --column)\n"; notes != want {
 		t.Errorf("standard error = %q, want %q", notes, want)
 	}
 	if _, err := run("detect", file); err == nil || !strings.Contains(err.Error(), "no ECG to find them in") {

@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/goccy/go-yaml"
@@ -27,6 +26,7 @@ type source struct {
 	forced   bool              // signal 0 was asked for
 	notes    io.Writer         // what files were taken for
 	command  recording.Command // as it was typed
+	warned   *[]string         // collects the warnings about one file for the result; nil if it has no field for them
 }
 
 // badInput is the error for a file that is not what it should be.
@@ -61,7 +61,7 @@ func (o source) tell(path string, r *file.Recording) {
 		hint = ": " + why
 	}
 	if r.Guessed && o.declared.Unit == "" && o.declared.Content == "" {
-		hint += "   (if that is wrong: --unit " + strings.Join(table.Units, ", ") + ")"
+		hint += "   (if that is wrong: --unit, --content or --column)"
 	}
 	fmt.Fprintln(o.notes, cli.Printable(path+": "+r.Says+hint))
 	o.warn(path, r.Warnings...)
@@ -103,6 +103,7 @@ type detection struct {
 	beats    []found // none if they were passed on at once
 	counts   tally
 	observed int // seconds with signal
+	warnings []string
 
 	ventricular int // beats; 0 without an analysis
 
@@ -196,11 +197,15 @@ func (o source) detect(path string, r *file.Recording, t ecg.Tuning, put func(fo
 	return d, err
 }
 
-// warn prints doubts; "" is none.
+// warn prints warnings and collects them. It skips empty ones.
 func (o source) warn(path string, doubts ...string) {
 	for _, doubt := range doubts {
-		if doubt != "" {
-			fmt.Fprintln(o.notes, cli.Printable("warning: "+path+": "+doubt))
+		if doubt == "" {
+			continue
+		}
+		fmt.Fprintln(o.notes, cli.Printable("warning: "+path+": "+doubt))
+		if o.warned != nil {
+			*o.warned = append(*o.warned, doubt)
 		}
 	}
 }

@@ -24,6 +24,7 @@ type Command struct {
 	Path       string         // e.g. "statnet ecg hrv"
 	Flags      *pflag.FlagSet // as parsed; nil for none
 	SignalFlag string         // the flag that --column replaces, e.g. "signal"
+	ListPath   string         // the command that reads a list of heartbeats, if this one reads only an ECG
 	FileInFlag bool           // the file is the value of a flag, not an argument
 }
 
@@ -97,6 +98,9 @@ func (c Command) listReadings(path string, given table.Options, readings []table
 
 // format returns the command line with the declarations o in place of those that were typed.
 func (c Command) format(path string, o table.Options) string {
+	if c.ListPath != "" && o.Content != "" && o.Content != table.ECG {
+		c.Path, c.Flags = c.ListPath, nil
+	}
 	words := []string{c.Path}
 	if !c.FileInFlag {
 		words = append(words, cli.QuotePath(path))

@@ -1,0 +1,80 @@
+package ecg
+
+import (
+	"encoding/json"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"statnet/internal/cli"
+)
+
+// spikes returns 20 s of a crude ECG at 250 Hz as positive counts, one row for each sample.
+func spikes(row func(count int) string) string {
+	var b strings.Builder
+	for i := range 5000 {
+		b.WriteString(row(max(1000-200*max(i%200-100, 100-i%200), 0)+i*37%23+540) + "\n")
+	}
+	return b.String()
+}
+
+// splitByShell returns the words that a POSIX shell makes of a command line.
+func splitByShell(t *testing.T, line string) []string {
+	t.Helper()
+	if _, err := exec.LookPath("sh"); err != nil {
+		t.Skip("no POSIX shell")
+	}
+	out, err := exec.CommandContext(t.Context(), "sh", "-c", `printf '%s\0' `+line).Output()
+	if err != nil {
+		t.Fatalf("%s: %v", line, err)
+	}
+	return strings.Split(strings.TrimSuffix(string(out), "\x00"), "\x00")
+}
+
+// TestEveryOfferedCommandWorks after it has passed through a shell, whatever the file is called.
+func TestEveryOfferedCommandWorks(t *testing.T) {
+	text := spikes(func(count int) string { return fmt.Sprint(count) })
+	for command, name := range map[string]string{"hrv": "Anna's  $HOME; *.txt", "events": "a\tb \"c\".txt", "detect": "März (1).txt"} {
+		_, err := run(command, written(t, name, text), "--output", "json")
+		var report strings.Builder
+		if code := cli.Report(&report, err); code != cli.Usage || !strings.Contains(report.String(), "columns found:\n  1") {
+			t.Fatalf("%s: exit code %d with %s; want a usage error that lists the columns", command, code, &report)
+		}
+		offered := 0
+		for line := range strings.Lines(report.String()) {
+			if _, rest, found := strings.Cut(line, " ecg "); found && strings.HasPrefix(line, "  statnet ") {
+				offered++
+				words := splitByShell(t, strings.Replace(strings.TrimSpace(rest), "--rate HZ", "--rate 250", 1))
+				if out, err := run(words...); err != nil || words[0] == command && !json.Valid([]byte(out)) {
+					t.Errorf("%s: %v, output %.40q; want it to work with the flags as typed", line, err, out)
+				}
+			}
+		}
+		if offered == 0 {
+			t.Errorf("%s offers no command: %s", command, &report)
+		}
+	}
+}
+
+// TestWarningsAreInTheResult as well as on standard error.
+func TestWarningsAreInTheResult(t *testing.T) {
+	flat := written(t, "flat.csv", "ECG uV\n"+spikes(func(count int) string { return fmt.Sprint(count%3 - 1) }))
+	for _, command := range []string{"hrv", "events", "detect"} {
+		out, notes, err := execute(command, flat, "--rate", "250", "--output", "json")
+		var got struct{ Warnings []string }
+		if err == nil {
+			err = json.Unmarshal([]byte(strings.Trim(out, "[]\n")), &got)
+		}
+		if err != nil || !slices.ContainsFunc(got.Warnings, func(w string) bool { return strings.Contains(w, "QRS") }) {
+			t.Fatalf("%s: warnings %q, %v; want one about QRS complexes", command, got.Warnings, err)
+		}
+		_, besideTable, _ := execute(command, flat, "--rate", "250", "--output", "table")
+		for _, w := range got.Warnings {
+			if line := "warning: " + flat + ": " + w + "\n"; !strings.Contains(notes, line) || !strings.Contains(besideTable, line) {
+				t.Errorf("%s: standard error lacks %q", command, line)
+			}
+		}
+	}
+}
