@@ -19,6 +19,7 @@ type verdict struct {
 	rateMilliHz int64
 
 	short      bool // an ECG is too short to be judged
+	refuted    bool // the problem outweighs a heading: the numbers are something else, or a quarter of them is unusable
 	outOfRange bool // most intervals are impossible in the chosen unit
 }
 
@@ -51,7 +52,8 @@ func checkTable(t *table.Table, d depth) (v verdict, err error) {
 		err = nil
 	}
 	v.facts = t.Facts()
-	if used, passed := v.facts.Used, v.facts.Passed; v.problem == "" && passed > maxPassed && 10*passed > used+passed {
+	if used, passed := v.facts.Used, v.facts.Passed; !v.refuted && passed > maxPassed && 10*passed > used+passed {
+		v.refuted, v.short = 4*passed > used+passed, false
 		v.problem = fmt.Sprintf("only %d of its %d values can be used", used, used+passed)
 	}
 	return v, err
@@ -71,6 +73,7 @@ func checkIntervals(t *table.Table, d depth) (v verdict, err error) {
 	})
 	if finding := check.Finding(); finding != plausible.None {
 		v.problem, v.outOfRange = "the intervals "+string(finding), finding == plausible.OutOfRange
+		v.refuted = v.outOfRange || finding == plausible.Complexes
 	}
 	return v, err
 }

@@ -31,7 +31,7 @@ func chooseReading(s *table.Survey, o table.Options, check checker) (checked, er
 	best := first
 	if err != nil || !first.fits() {
 		if len(rivals) == 0 || rivals[0].Basis < first.Basis {
-			if err != nil {
+			if err != nil && (first.fits() || first.short || first.Options.Content == table.ECG) {
 				return first, err
 			}
 			return acceptUnconfirmed(s, o, first, rivals)
@@ -56,7 +56,7 @@ func fittingRivals(all []table.Candidate, first checked, unreadable bool, check 
 	for i, c := range all[1:] {
 		same := c.Options.Content == first.Options.Content
 		// The table's own warnings name the other declared columns.
-		if unreadable && same || found && (c.Basis < first.Basis || same && (i >= maxRivals || c.Basis != table.Guessed && !conflict(first.Candidate, c))) {
+		if unreadable && same || found && (c.Basis < first.Basis || same && (i >= maxRivals || c.Labelled && !conflict(first.Candidate, c))) {
 			continue
 		}
 		if v, err := check(c, settled); err == nil && v.fits() {
@@ -76,10 +76,13 @@ func replace(first checked, rival table.Candidate, check checker) (best checked,
 	return best, err
 }
 
-// conflict reports two readings that differ in more than the lead or the person.
+// conflict reports two readings that cannot both describe one heart. Two leads of an ECG can.
 func conflict(a, b table.Candidate) bool {
 	x, y := a.Options, b.Options
-	return x.Content != y.Content || x.Column == y.Column && (x.Unit != y.Unit || x.RateHz != y.RateHz)
+	if x.Column != y.Column && x.Content == y.Content {
+		return x.Content != table.ECG && !a.Labelled
+	}
+	return x != y
 }
 
 // acceptConfirmed accepts a reading that fits, unless a conflicting one fits as well.
@@ -91,16 +94,16 @@ func acceptConfirmed(s *table.Survey, best checked, rivals []table.Candidate) (c
 			return best, s.Doubt(reason, slices.Insert(rivals, 0, best.Candidate)...)
 		}
 		best.warn("%s; the first is read", reason)
-	} else if len(rivals) > 0 && best.Basis == table.Guessed {
+	} else if len(rivals) > 0 && !best.Labelled {
 		best.warn("column %s is read, but the same kind of data is also in column %s", best.Options.Column, columnsOf(rivals))
 	}
 	return best, best.question(s)
 }
 
-// acceptUnconfirmed handles a reading that fails the check. The user's declaration stands, and so
-// does a file's declaration of an ECG, since an ECG need not contain QRS complexes.
+// acceptUnconfirmed handles a reading that fails the check. The user's declaration stands. So does
+// the file's, unless the numbers refute it.
 func acceptUnconfirmed(s *table.Survey, o table.Options, c checked, rivals []table.Candidate) (checked, error) {
-	declared := c.Basis == table.ByUser || c.Basis == table.ByFile && c.Options.Content == table.ECG
+	declared := c.Basis == table.ByUser || c.Basis == table.ByFile && !c.refuted
 	if !declared || c.outOfRange && (o.Content == "" || o.Unit == "") {
 		reason := fmt.Sprintf("it could be read as %s, but %s", c.Meaning, c.problem)
 		d := s.Doubt(reason, append(rivals, c.Candidate)...)

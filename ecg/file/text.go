@@ -15,6 +15,7 @@ func openText(path string, o Options) (*Recording, error) {
 	r := &Recording{Name: wfdb.RecordName(path), path: path, o: o}
 	var survey *table.Survey
 	kind, err := r.readText(func(in io.Reader, o table.Options) (err error) {
+		o.Signal = r.o.Signal
 		survey, err = table.Explore(in, o)
 		return err
 	})

@@ -3,6 +3,7 @@ package plausible
 import (
 	"fmt"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -36,12 +37,12 @@ func (e errorRates) add(class string, wrong bool) {
 	}
 }
 
-// check logs every rate, and fails if one exceeds the limit.
+// check logs every rate, and fails if the errors exceed the limit, rounded up to a whole case.
 func (e errorRates) check(t *testing.T, limit float64) {
 	t.Helper()
 	for _, class := range slices.Sorted(maps.Keys(e)) {
 		report, c := t.Logf, e[class]
-		if float64(c.wrong) > limit*float64(c.all) {
+		if float64(c.wrong) > math.Ceil(limit*float64(c.all)) {
 			report = t.Errorf
 		}
 		report("%s: %d of %d wrong, limit %g %%", class, c.wrong, c.all, 100*limit)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sync"
 )
 
 // declares reports whether the user has said what kind of numbers the file holds.
@@ -64,14 +65,15 @@ func (s *section) readings(picked []*column, joined bool, o Options) (all []read
 	case h.chosen:
 		columns = picked
 	case o.allows(asIntervals):
-		if row := together(s.rows, columns); row != nil {
-			// Columns that together last longer than the times beside them are separate series.
-			all = slices.DeleteFunc(readAs(asIntervals, *row, h), func(r reading) bool { ratio, _ := r.coverage(); return ratio > 1.5 })
-		}
+		all = readTogether(s.rows, columns, h)
 	}
 	all = append(all, readColumns(columns, h, false)...)
 	if len(all) == 0 && (h.declares() || h.chosen) || h.chosen && h.declares() {
 		all = readColumns(columns, h, true)
+	}
+	sampled := sync.OnceValue(func() bool { return holdSamples(h.measured) })
+	for i := range all {
+		all[i].questionIntervals(h, sampled)
 	}
 	slices.SortStableFunc(all, func(a, b reading) int { return slices.Compare(b.merits(h), a.merits(h)) })
 	return all
@@ -148,16 +150,32 @@ func (r *reading) displaces(other *reading, o Options) bool {
 	case len(other.values.places) > 1 && r.kind == asIntervals:
 		return true
 	case r.kind == other.kind:
-		return r.labelled && !other.labelled || r.confirmed && !other.confirmed
+		return r.labelled && !other.labelled || r.confirmed && !other.confirmed || r.repeats(other)
 	}
 	// A long series with the user's sampling rate is not read in a way that ignores the rate.
 	return r.labelled || r.kind == asVoltages && o.RateHz > 0 && other.rateHz == 0 && !other.confirmed
 }
 
-// together reads the columns as one that may hold the intervals of a message, or of a
-// line, in order; nil if they cannot. Two columns of the same are no such one.
-func together(rows [][][]byte, columns []*column) *column {
-	var parts []*column
+// readTogether reads several columns as one series of intervals, row by row.
+func readTogether(rows [][][]byte, columns []*column, h hints) []reading {
+	parts := together(rows, columns)
+	if parts == nil {
+		return nil
+	}
+	all := readAs(asIntervals, *join(rows, parts), h)
+	for i := range all {
+		if r := &all[i]; !r.labelled && separate(parts) {
+			r.ask("columns %s do not continue each other, as the parts of one series do", spellPick(r.values.places, 0))
+			r.fits = r.fits && !slices.ContainsFunc(parts, func(c *column) bool { return c.distinct() == 1 })
+		}
+	}
+	// Columns that together last longer than the times beside them are separate series.
+	return slices.DeleteFunc(all, func(r reading) bool { ratio, _ := r.coverage(); return ratio > 1.5 })
+}
+
+// together returns the columns that may hold the intervals of a message, or of a line, in
+// order; nil without any. Two columns of the same are no such ones.
+func together(rows [][][]byte, columns []*column) (parts []*column) {
 	full := true // but for an end
 	for _, c := range columns {
 		if c.role != isInterval && (c.role != unknown || c.stem != "") || len(parts) > 0 && c.stem != parts[0].stem {
@@ -174,7 +192,7 @@ func together(rows [][][]byte, columns []*column) *column {
 	if len(parts) < 2 || parts[0].role == isInterval && len(parts) == len(columns) && full {
 		return nil
 	}
-	return join(rows, parts)
+	return parts
 }
 
 // join reads several columns as one series, row by row.

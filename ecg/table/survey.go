@@ -25,6 +25,7 @@ const (
 type Candidate struct {
 	Reading
 	Basis     Basis
+	Labelled  bool // the file declares it, whatever the user does
 	Confirmed bool // the times beside the numbers agree with it
 	layout    layout
 }
@@ -111,7 +112,7 @@ func (o Options) validate() error {
 
 // candidate returns a section's ith candidate with the warnings about what it leaves out.
 func (r *report) candidate(s *section, i int, o Options) Candidate {
-	c := Candidate{Reading: s.candidates[i].describe(r.numberOf(s), o), Confirmed: s.candidates[i].confirmed, layout: s.layout}
+	c := Candidate{Reading: s.candidates[i].describe(r.numberOf(s), o), Labelled: s.candidates[i].labelled, Confirmed: s.candidates[i].confirmed, layout: s.layout}
 	l := &c.layout
 	if l.reading = s.candidates[i]; o.declares() {
 		c.Basis = ByUser
@@ -124,7 +125,7 @@ func (r *report) candidate(s *section, i int, o Options) Candidate {
 			others = append(others, p)
 		}
 	}
-	if slices.Sort(others); len(others) > 0 && o.Signal == 0 {
+	if slices.Sort(others); len(others) > 0 && o.Signal == 0 && i == 0 {
 		l.remark("column %s is read; column %d%s could be chosen instead", spellPick(l.values.places, 0), others[0]+1, strings.Repeat(" or a later one", min(len(others)-1, 1)))
 	}
 	if r.unseen > 0 {

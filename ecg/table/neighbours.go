@@ -1,0 +1,98 @@
+package table
+
+import (
+	"math"
+	"slices"
+
+	check "statnet/ecg/plausible"
+)
+
+// questionIntervals raises a doubt about intervals that their heading or the columns beside them
+// contradict. The check on the whole file cannot, because it sees one series.
+func (r *reading) questionIntervals(h hints, sampled func() bool) {
+	c := &r.values
+	switch guessed := !r.labelled && !r.confirmed; {
+	case r.kind != asIntervals || h.chosen || !r.fits:
+	case !h.declares() && namesStatistic(c.stem):
+		r.ask("column %d: its heading names a statistic of intervals, and not single intervals", r.column())
+	case guessed && c.stepsEvenly() && (!h.declares() || len(h.measured) > 0):
+		r.ask("column %d: its numbers change by equal steps, as a counter does", r.column())
+	case guessed && !h.declares() && len(h.measured) > 1 && sampled():
+		r.ask("column %d: its numbers lie in the range of intervals, but the table holds sampled signals", r.column())
+	}
+}
+
+// namesStatistic reports a heading such as "Mean RR" or "rr_avg".
+func namesStatistic(heading string) bool {
+	parts := words(camelCase.ReplaceAll([]byte(heading), []byte("$1 $2")))
+	return hasWord(parts, "mean avg average median std sd rms") || len(parts) > 1 && hasWord(parts[:1], "min max")
+}
+
+// stepsEvenly reports five numbers or more that rise or fall by one step.
+func (c *column) stepsEvenly() bool {
+	s := sorted(c.steps())
+	return len(s) >= 4 && s[0] != 0 && s[len(s)-1]-s[0] <= 1e-6*math.Abs(s[0])
+}
+
+// holdSamples reports columns that are not one row for each heartbeat: one has QRS complexes,
+// or several swing below zero, as the axes of an accelerometer do.
+func holdSamples(columns []*column) bool {
+	signed := 0
+	for _, c := range columns {
+		v := sorted(c.sample)
+		if len(v) < 2*minRate {
+			continue
+		}
+		if at(v, 0.1) < 0 {
+			signed++
+		}
+		intervals := check.NewIntervals()
+		for _, x := range c.sample {
+			if !math.IsNaN(x) {
+				intervals.Add(int32(1000 + 1000*(x/2-v[0]/2)/(v[len(v)-1]/2-v[0]/2))) // any unit, moved into the range of intervals
+			}
+		}
+		if signed > 1 || intervals.Finding() == check.Complexes {
+			return true
+		}
+	}
+	return false
+}
+
+// separate reports columns that do not continue each other: a number resembles the one below
+// it much more than the one beside it.
+func separate(parts []*column) bool {
+	if slices.ContainsFunc(parts, func(c *column) bool { return c.packed() || c.padded() }) {
+		return false
+	}
+	var beside, below float64
+	rows := 0
+	for ; !slices.ContainsFunc(parts, func(c *column) bool { return rows+1 >= len(c.sample) || math.IsNaN(c.sample[rows]+c.sample[rows+1]) }); rows++ {
+		for i, c := range parts {
+			beside += math.Abs(c.sample[rows] - parts[(i+1)%len(parts)].sample[rows+(i+1)/len(parts)])
+			below += math.Abs(c.sample[rows] - c.sample[rows+1])
+		}
+	}
+	limit := 4.0 // breathing may repeat from row to row of a wide table, and few rows agree by chance
+	if len(parts) <= 3 && rows >= 20 {
+		limit = 1.5
+	}
+	constant := slices.ContainsFunc(parts, func(c *column) bool { return c.distinct() == 1 })
+	return rows >= 3 && (beside > limit*below || constant)
+}
+
+// padded reports a column in which zeros fill the rows that have fewer intervals.
+func (c *column) padded() bool { return at(sorted(c.sample), 0.1) == 0 && c.distinct() > 10 }
+
+func (c *column) distinct() int { return len(slices.Compact(sorted(c.sample))) }
+
+// repeats reports whether another reading has the same intervals, in any unit.
+func (r *reading) repeats(other *reading) bool {
+	a, b, n := &r.values, &other.values, 0
+	for i, v := range a.sample[:min(len(a.sample), len(b.sample))] {
+		if math.Abs(v*a.scale-b.sample[i]*b.scale) <= 1.6e6 {
+			n++
+		}
+	}
+	return r.kind == asIntervals && a.places[0] != b.places[0] && 10*n > 9*len(sorted(a.sample))
+}
