@@ -17,7 +17,7 @@ copy_is_noticed() {
 	local gateway=$1 server=$2 spare=$3
 	inside "$gateway" tar -C / -c etc/statnet | inside "$spare" tar -C / -x
 	inside "$spare" systemctl start statnet-gateway
-	patience=60 await inside "$spare" journalctl --unit statnet-gateway --grep "another machine.*runs as gateway/$gateway"
+	await inside "$spare" journalctl --unit statnet-gateway --grep "another machine.*runs as gateway/$gateway"
 	await on admin "(sudo statnet status || true) | grep 'gateway/$gateway  *a second machine'"
 	inside "$spare" systemctl stop statnet-gateway
 	inside "$spare" rm -r /etc/statnet /var/lib/statnet

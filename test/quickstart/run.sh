@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # Types what the manual says, on machines with a real systemd (machines.sh): from the package to the
-# first answer, an update to the next package while questions are asked, lost disks, newcomers.
+# first result, a patient's stay (patient.sh), a doctor's rights (rights.sh), an update to the next package
+# while queries run, lost disks, a lost server (server.sh), new nodes.
 #   run.sh PACKAGE.deb NEXT.deb MANUAL.md
-# The hearts are made up. Needs root.
+# The patients are synthetic. Needs root. CI=true replaces most queries by dry runs;
+# STATNET_NIGHTLY=1 adds the checks that wait for the next five-minute epoch.
 set -euo pipefail
 trap "exit 130" INT TERM # which process 1 would ignore
 package=$(realpath "$1") next=$(realpath "$2") manual=$(realpath "$3")
@@ -13,7 +15,7 @@ if [ $$ != 1 ]; then # all that follows ends with process 1 of its namespace
 		[ "${CI:-}" != true ] || [ "$UID" != 0 ]
 		exit
 	fi
-	hash systemctl sudo ip pgrep 2> /dev/null || { apt-get update -qq && apt-get -o DPkg::Lock::Timeout=600 install -y -qq systemd sudo iproute2 procps > /dev/null; }
+	hash systemctl sudo ip pgrep jq 2> /dev/null || { apt-get update -qq && apt-get -o DPkg::Lock::Timeout=600 install -y -qq systemd sudo iproute2 procps jq > /dev/null; }
 	base=$(mktemp -d) cgroup=$(mktemp -d "$groups$(sed -n 's/^0:://p' /proc/self/cgroup)/statnet-XXXXXX")
 	trap 'rmdir "$base"; find "$cgroup" -depth -type d -delete' EXIT
 	base=$base cgroup=$cgroup unshare --mount --net --pid --fork --kill-child --mount-proc "$0" "$@"
@@ -23,6 +25,7 @@ fi
 
 nodes=(v1 v2 v3 v4 s1 s2 s3 gw-1 gw-2 gw-3)
 role() { case $1 in v*) echo verifier ;; s*) echo server ;; gw*) echo gateway ;; admin) echo issuer ;; esac }
+is_short() { [ "${CI:-}" = true ] && [ -z "${STATNET_NIGHTLY:-}" ]; }
 step() { echo "== $SECONDS s: $*"; }
 fail() {
 	echo "FAILED: $*"
@@ -39,10 +42,17 @@ await() {
 	done
 }
 
-# block SECTION N prints the Nth block of commands in a section of the manual, without comments.
+# refused CODE COMMAND… expects that exit code; what the command has printed is in $base/said.
+refused() {
+	local code=0
+	"${@:2}" > "$base/said" 2>&1 || code=$?
+	[ "$code" = "$1" ] || fail "exit code $code, want $1: ${*:2}"$'\n'"$(cat "$base/said")"
+}
+
+# block SECTION N prints the Nth block of commands under a heading of the manual, without comments.
 block() {
-	awk -v section="## $1" -v want="$2" '
-		/^## / { wanted = $0 == section }
+	awk -v section="$1" -v want="$2" '
+		sub(/^#+ /, "") { wanted = $0 == section }
 		wanted && /^    / { n += !inside; inside = 1; if (n == want) { found = 1; sub(/ +#.*/, ""); print substr($0, 5) } next }
 		{ inside = 0 }
 		END { exit !found }' "$manual"
@@ -75,6 +85,14 @@ answer_is_complete() { answered "$@" || fail "$(cat "$base/answer")"; }
 
 # shellcheck source=test/quickstart/machines.sh
 . "$(dirname "$0")/machines.sh"
+# shellcheck source=test/quickstart/guards.sh
+. "$(dirname "$0")/guards.sh"
+# shellcheck source=test/quickstart/patient.sh
+. "$(dirname "$0")/patient.sh"
+# shellcheck source=test/quickstart/rights.sh
+. "$(dirname "$0")/rights.sh"
+# shellcheck source=test/quickstart/server.sh
+. "$(dirname "$0")/server.sh"
 machines admin dr-a gw-4 "${nodes[@]}"
 
 step "the package"
@@ -120,11 +138,14 @@ for name in "${nodes[@]}"; do await takes_part "$name"; done
 await all_ok
 
 step "the first question"
-answer_is_complete
+answer_is_complete --receipt receipt.tar --with-blobs
 cat "$base/answer"
 
+follow_patient
+grant_and_revoke
+
 step "the next package, machine by machine, while questions are asked"
-version=$(dpkg-deb --field "$next" Version)
+version=$(dpkg-deb --field "$next" Version) update_began=$(utc)
 inside gw-2 sed -i /^radio:/d /etc/statnet/node.yaml # as released builds wrote it: raw HCI
 # updated NAME: its service runs the new program, and takes part.
 updated() { inside "$1" "/proc/$(pid_of "$1")/exe" version | grep "version  *$version" && { [ "$1" = admin ] || takes_part "$1"; }; }
@@ -143,12 +164,13 @@ for name in gw-1 v1 s1 v2 gw-2 s2 v3 s3 v4 gw-3 admin dr-a; do
 done
 touch "$base/updated"
 wait "$asking"
+check_notices_restart gw-1 p-0001 "$update_began"
 
 step "a gateway keeps raw HCI until it moves to the kernel stack"
 capabilities gw-1 0
 capabilities gw-2 3000
 inside gw-2 test -d /run/statnet-radio
-on gw-2 "echo 'radio: {stack: kernel}' | sudo tee --append /etc/statnet/node.yaml; $(block 'Bluetooth patches' 3 | grep statnet)"
+on gw-2 "echo 'radio: {stack: kernel}' | sudo tee --append /etc/statnet/node.yaml; $(block 'From raw HCI to the kernel stack' 1 | grep statnet)"
 capabilities gw-2 0
 inside gw-2 test ! -e /run/statnet-radio -a ! -e "$dropins"
 
@@ -167,6 +189,13 @@ done
 await inside s3 journalctl --unit statnet-server --grep 'collective key active.*generation=2'
 await all_ok
 if [ -n "${STATNET_NIGHTLY:-}" ]; then patience=900 pause=20 await answered; fi # the policy limits repeats
+
+replace_server
+
+step "the guards work under the units, and a copied card is noticed"
+probes_work admin "${nodes[@]}"
+copy_is_noticed gw-2 s2 gw-4
+await all_ok
 
 # newcomer N TEXT is the line with that text in the Nth block about newcomers.
 newcomer() { block 'Add and remove nodes' "$1" | grep "$2"; }
@@ -190,7 +219,7 @@ token=$(on admin "$(newcomer 1 token)")
 on gw-4 "$(newcomer 1 enroll | sed "s/TOKEN/$token/")"
 waits gw-4
 on admin "$(newcomer 1 approve)"
-await on dr-a "(statnet status || true) | grep 'gateway/gw-4.*attached_to'" # it has no heartbeats yet
+await on dr-a "(statnet status --output json || true) | jq --exit-status '.nodes[] | select(.node == \"gateway/gw-4\").detail.attached_to'" # it has no heartbeats yet
 on gw-4 "sudo statnet doctor" > "$base/said" 2>&1 || fail "$(cat "$base/said")"
 
 step "a node that cannot start leaves no half package behind"

@@ -1,0 +1,169 @@
+# A patient's stay, for run.sh: the manual's commands from admission to erasure. Meanwhile no service restarts, the
+# other patients of both gateways lose no heartbeat, and the treating doctor's results stay complete.
+# shellcheck shell=bash disable=SC2154
+
+patient=p-0006 # as the manual has it
+
+# request SECTION prints the first block of commands under a heading of residents.md.
+request() { manual=${manual%/*}/residents.md block "$1" 1; }
+
+# check_json FILE FILTER ends the run unless the jq filter is true of the file.
+check_json() { jq --exit-status "$2" "$1" > /dev/null || fail "not true: $2"$'\n'"$(cat "$1")"; }
+
+# query_json FLAG… runs the manual's query as dr-a, and writes its result to $base/result. On a busy machine a gateway
+# can be late with the proofs of an epoch. Only then is the query repeated, and never if disclosure control has trimmed it.
+query_json() {
+	local code end=$((SECONDS + 600))
+	while :; do
+		code=0
+		on dr-a "$(block 'Set up' 4 | grep query) --timeout 5m --quiet --output json $*" > "$base/result" || code=$?
+		[ $SECONDS -lt $end ] || return $code
+		jq --exit-status --raw-output 'select(.left_out == null) | (.verification // .).warnings[]? | select(test("behind|catching up"))' \
+			"$base/result" || return $code
+		sleep 20
+	done
+}
+
+untrimmed='.individual_level and .partial == null and .left_out == null'
+verified='.verification.status == "verified" and .providers.included == 3 and .patients >= 5 and .beats > 0'
+
+# check_windows JOB queries the last hour, day and week twice, and requires verified, untrimmed results. A query costs
+# six CPU-seconds, so the short form requires an untrimmed plan for each window, and queries only once, after the move.
+check_windows() {
+	local windows=(1h 24h 7d) window queries=() plans=()
+	if is_short; then
+		plans=("${windows[@]}")
+		if [ "$1" = move ]; then queries=(1h); fi
+	else
+		queries=("${windows[@]}" "${windows[@]}")
+	fi
+	for window in "${queries[@]}"; do
+		query_json --window "$window" || fail "after $1, --window $window ends with exit code $?: $(cat "$base/result")"
+		check_json "$base/result" "$untrimmed and $verified"
+	done
+	for window in "${plans[@]}"; do
+		query_json --window "$window" --dry-run || fail "after $1, the dry run of --window $window ends with exit code $?"
+		check_json "$base/result" "$untrimmed and .verdict == \"complete\""
+	done
+	step "after $1${queries[*]:+, verified and untrimmed: ${queries[*]}}${plans[*]:+, planned untrimmed: ${plans[*]}}"
+}
+
+# await_own_heartbeats waits, in the nightly form, until a verified result contains the patient's heartbeats
+# of an epoch that ends after this call. That takes up to nine minutes.
+await_own_heartbeats() {
+	[ -n "${STATNET_NIGHTLY:-}" ] || return 0
+	local from=$(((EPOCHSECONDS + 30) / 300 * 300))
+	patience=1200 pause=20 await has_own_heartbeats "$(date --utc --date "@$from" +%FT%TZ)"
+	step "a verified result has $(jq .beats "$base/result") heartbeats of $patient"
+	query_json --window 1h || fail "the query ends with exit code $?: $(cat "$base/result")"
+	check_json "$base/result" "$untrimmed and $verified and .patients == 6"
+}
+
+has_own_heartbeats() {
+	on dr-a "statnet query --stat mean --patient $patient --from $1 --timeout 5m --output json" > "$base/result" &&
+		jq --exit-status '.verification.status == "verified" and .beats > 0' "$base/result"
+}
+
+# utc prints the time as an export does.
+utc() { date --utc '+%F %T.%3N'; }
+
+# export_heartbeats GATEWAY PATIENT writes the rows of the patient's export to $base/heartbeats.
+export_heartbeats() {
+	on "$1" "trap 'sudo rm -rf $2' EXIT; $(request 'Export her data' | sed "s/$patient/$2/") > /dev/null
+		sudo sh -c 'tail --quiet --lines +2 $2/heartbeats/*.csv'" > "$base/heartbeats"
+}
+
+# records_after GATEWAY PATIENT TIME reports whether her export has a heartbeat after that time.
+records_after() { export_heartbeats "$1" "$2" && [[ $(tail -n 1 "$base/heartbeats") > $3 ]]; }
+
+# unbroken_since TIME reports whether $base/heartbeats begins before that time, and whether each later heartbeat
+# follows the row before it by its own RR interval. A synthetic source fills the time in which it was stopped, so
+# the absence of a gap would prove nothing; but the first heartbeat after a restart has no interval.
+unbroken_since() {
+	awk -F, -v since="$1" '
+		{ split($1, t, /[ :]/); ms = ((t[2] * 60 + t[3]) * 60 + t[4]) * 1000; gap = (ms - before + 86400000) % 86400000; before = ms }
+		$1 < since { next }
+		NR == 1 || $2 == "" || (gap - $2) ^ 2 > 4 { print "interrupted before " $0; broken = 1; exit }
+		{ n++ }
+		END { if (broken || !n) exit 1; print n " heartbeats, none lost" }' "$base/heartbeats"
+}
+
+# check_notices_restart GATEWAY PATIENT TIME shows that unbroken_since can fail: the gateway has restarted after that time.
+check_notices_restart() {
+	export_heartbeats "$1" "$2"
+	refused 1 unbroken_since "$3"
+	grep 'first after an interruption' "$base/said" || fail "the export of $2 does not show the restart: $(cat "$base/said")"
+}
+
+# check_gateway GATEWAY checks where `patient list` has the patient; "" is nowhere.
+check_gateway() {
+	on admin "$(block 'List the patients' 1 | grep 'patient list') --output json" > "$base/list"
+	check_json "$base/list" "[.. | objects | select(.patient == \"$patient\") | .gateway // \"\"] | join(\" \") == \"$1\""
+}
+
+# assign_strap GATEWAY gives her a synthetic source, because these machines have no Bluetooth adapter.
+assign_strap() { on "$1" "$(block 'Assign or swap a strap' 1 | grep assign | sed -E 's/(..:){5}..\b.*/--synthetic/')"; }
+
+pids() { for name in admin "${nodes[@]}"; do pid_of "$name"; done; }
+
+follow_patient() {
+	local began ended before gateway neighbour assigned moved last
+	began=$(utc) before=$(pids)
+
+	step "a patient is admitted"
+	refused 2 on admin "$(block 'Admit a patient' 1 | grep -v -- --yes)"
+	check_gateway ""
+	on admin "$(block 'Admit a patient' 1 | grep -- --yes)"
+	check_gateway gw-1
+	check_windows admit
+
+	step "she gets a strap"
+	assign_strap gw-1
+	check_windows assign
+	await records_after gw-1 $patient "$began"
+	assigned=$(utc)
+	await_own_heartbeats
+
+	step "she moves to another gateway"
+	on admin "$(block 'Move a patient' 1 | grep 'patient move')"
+	check_gateway gw-2
+	assign_strap gw-2
+	moved=$(utc)
+	await inside gw-1 journalctl --unit statnet-gateway --since "$assigned UTC" --grep 'patch waits'
+	check_windows move
+	await records_after gw-2 $patient "$moved"
+	await_own_heartbeats
+
+	step "her data and her access log are exported"
+	for gateway in gw-1 gw-2; do
+		on "$gateway" "$(request 'Export her data'); sudo mv $patient letter"
+	done
+	export_heartbeats gw-1 $patient
+	last=$(tail -n 1 "$base/heartbeats")
+	on admin "$(request 'Show who has queried her')" | tee "$base/said"
+	[ -z "${STATNET_NIGHTLY:-}" ] || grep -q 'dr-a,.*,yes,' "$base/said" || fail "her access log has no result with her data"
+	check_windows export
+
+	step "she is discharged"
+	on admin "$(block 'Discharge a patient' 1)"
+	check_gateway ""
+	check_windows discharge
+	export_heartbeats gw-1 $patient
+	[ "$(tail -n 1 "$base/heartbeats")" = "$last" ] || fail "gw-1 records $patient after her move"
+
+	step "her data is erased"
+	for gateway in gw-1 gw-2; do
+		on "$gateway" "$(request 'Erase her data')"
+		refused 2 on "$gateway" "$(request 'Export her data')"
+		refused 1 inside "$gateway" grep $patient /etc/statnet/node.yaml
+	done
+	check_windows erase
+
+	ended=$(utc)
+	[ "$(pids)" = "$before" ] || fail "a service has restarted"
+	for neighbour in gw-1/p-0001 gw-2/p-0003; do
+		await records_after "${neighbour%/*}" "${neighbour#*/}" "$ended"
+		unbroken_since "$began" > "$base/said" || fail "$neighbour: $(cat "$base/said")"
+		step "$neighbour, from admission to erasure and without a restart: $(cat "$base/said")"
+	done
+}
