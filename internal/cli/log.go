@@ -38,10 +38,26 @@ func NewLevelLogger(w io.Writer, at slog.Leveler, format string) *slog.Logger {
 	case format == "json":
 		return slog.New(slog.NewJSONHandler(w, &slog.HandlerOptions{Level: at}))
 	case IsTerminal(w):
-		return slog.New(tint.NewTextHandler(w, &tint.Options{Level: at, TimeFormat: time.TimeOnly, NoColor: !Colour(w)}))
+		return newTerminalLogger(w, at, Colour(w))
 	default:
 		return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: at}))
 	}
+}
+
+func newTerminalLogger(w io.Writer, at slog.Leveler, colour bool) *slog.Logger {
+	return slog.New(tint.NewTextHandler(w, &tint.Options{Level: at, TimeFormat: time.TimeOnly, NoColor: !colour, ReplaceAttr: escapeAttr}))
+}
+
+// escapeAttr keeps escape codes in a logged value from the terminal. In colour, tint passes them on,
+// and even turns the text \x1b into one, so that character is spelled \e.
+func escapeAttr(_ []string, a slog.Attr) slog.Attr {
+	if kind := a.Value.Kind(); kind == slog.KindString || kind == slog.KindAny {
+		text := a.Value.String()
+		if safe := strings.ReplaceAll(controls.ReplaceAllStringFunc(text, Printable), `\x1b`, `\e`); safe != text {
+			a.Value = slog.StringValue(safe)
+		}
+	}
+	return a
 }
 
 // Logger is the log on standard error for a command without NODE.yaml: level

@@ -2,6 +2,8 @@ package cli
 
 import (
 	"encoding/json"
+	"errors"
+	"log/slog"
 	"strings"
 	"testing"
 
@@ -42,5 +44,13 @@ func TestNoFormatPassesControlCharacters(t *testing.T) {
 		if Report(&out, &Error{Code: Usage, Detail: name, What: name}); strings.Contains(out.String(), control) {
 			t.Errorf("error: %q", out.String())
 		}
+	}
+}
+
+func TestTheColouredLogPassesNoEscapeCodes(t *testing.T) {
+	var out strings.Builder
+	newTerminalLogger(&out, slog.LevelInfo, true).With("file", "a\x1b[2J").Warn("b\x1b[2J", "err", errors.New("c \x1b[2J"), "label", `d \x1b[2J`)
+	if got := out.String(); strings.Contains(got, "\x1b[2J") || strings.Count(got, `\e[2J`) != 4 || !strings.Contains(got, "WRN") {
+		t.Errorf("got %q, want a warning with four escaped codes", got)
 	}
 }

@@ -137,7 +137,7 @@ func show(cmd *cobra.Command, globals cli.Globals, d *Demo, keep string) error {
 		line.Lock()
 		defer line.Unlock()
 		if !globals.Quiet {
-			fmt.Fprintf(cmd.ErrOrStderr(), "%5.1f s  %s\n", time.Since(start).Seconds(), fmt.Sprintf(format, args...))
+			fmt.Fprintf(cmd.ErrOrStderr(), "%5.1f s  %s\n", time.Since(start).Seconds(), cli.Printable(fmt.Sprintf(format, args...)))
 		}
 	}
 	if !globals.Quiet && cli.IsTerminal(d.Err) {
