@@ -4,11 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"time"
-
-	"github.com/goccy/go-yaml"
 
 	"statnet/ecg"
 	"statnet/ecg/event"
@@ -65,27 +61,6 @@ func (o source) tell(path string, r *file.Recording) {
 	}
 	fmt.Fprintln(o.notes, cli.Printable(path+": "+r.Says+hint))
 	o.warn(path, r.Warnings...)
-}
-
-// readTuning reads detector constants from a YAML file; what it does not name
-// keeps the papers' value. No file means the project's own set.
-func readTuning(path string) (ecg.Tuning, error) {
-	if path == "" {
-		return ecg.DefaultTuning(), nil
-	}
-	data, err := os.ReadFile(path)
-	if err != nil {
-		return ecg.Tuning{}, badInput(fmt.Errorf("read tuning: %w", err), "ls "+filepath.Dir(path))
-	}
-	var t ecg.Tuning
-	// Strict: an unknown or repeated key is an error with its line.
-	if err := yaml.UnmarshalWithOptions(data, &t, yaml.Strict()); err != nil {
-		return t, badInput(fmt.Errorf("read tuning %s: %w", path, err), "write e.g. `threshold_v: 48` on a line")
-	}
-	if err := t.Validate(); err != nil {
-		return t, badInput(fmt.Errorf("read tuning %s: %w", path, err), "correct "+path)
-	}
-	return t, nil
 }
 
 // found is one detected beat with its place in the record.

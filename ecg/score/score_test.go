@@ -132,8 +132,8 @@ func TestEqualsReferenceScript(t *testing.T) {
 		t.Fatalf("Dir = %v, missing %v, want 232 missing", err, missing)
 	}
 	for _, full := range []bool{false, true} {
-		csv := filepath.Join(t.TempDir(), "out.csv")
-		args := []string{script, refDir, detDir, "--allow-missing", "--csv", csv}
+		sheet := filepath.Join(t.TempDir(), "out.csv")
+		args := []string{script, refDir, detDir, "--allow-missing", "--csv", sheet}
 		if full {
 			args = append(args, "--full")
 		}
@@ -149,7 +149,7 @@ func TestEqualsReferenceScript(t *testing.T) {
 		if got.String() != string(want) {
 			t.Errorf("full %v: table differs, got\n%swant\n%s", full, got.String(), want)
 		}
-		wantCSV := testkit.Read(t, csv)
+		wantCSV := testkit.Read(t, sheet)
 		got.Reset()
 		if err := csv.NewWriter(&got).WriteAll(Sheet(recs)); err != nil || got.String() != string(wantCSV) {
 			t.Errorf("CSV differs: %v, got\n%swant\n%s", err, got.String(), wantCSV)
