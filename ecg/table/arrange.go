@@ -1,6 +1,8 @@
 package table
 
 import (
+	"bytes"
+	"fmt"
 	"math"
 	"slices"
 )
@@ -12,7 +14,37 @@ func arrange(rows [][][]byte, read func() []*column, rateHz float64) (columns []
 		slices.Reverse(rows)
 		columns, reversed = read(), true
 	}
-	return joinPackets(rows, columns, rateHz), reversed
+	columns = joinPackets(rows, columns, rateHz)
+	if slices.ContainsFunc(columns, (*column).holdsLists) {
+		for _, c := range columns {
+			if c.role == unknown && !c.packed() && !c.rises() {
+				c.role = isOther // it describes the list beside it
+			}
+		}
+	}
+	return columns, reversed
+}
+
+// holdsLists reports a column with many numbers in each row.
+func (c *column) holdsLists() bool { return len(c.rows) >= 8*(c.rows[len(c.rows)-1]+1) }
+
+// refuseTransposed refuses a few long rows that may each be a series: leads, people, or times
+// above values. Intervals without labels are one list, wrapped.
+func refuseTransposed(rows [][][]byte, columns []*column) error {
+	if len(rows) < 2 || len(rows) > 16 || len(columns) < 64 {
+		return nil
+	}
+	var top column
+	wrapped := len(rows[0][0]) == 0 || numeric(rows[0][0]) || bytes.Equal(rows[0][0], rows[1][0])
+	for _, c := range columns {
+		top.sample = append(top.sample, c.sample[0])
+		wrapped = wrapped && !slices.ContainsFunc(c.sample, func(v float64) bool { return v < 0 })
+	}
+	if wrapped && !top.rises() || columns[len(columns)-1].stem != "" {
+		return nil
+	}
+	return fmt.Errorf("it has %d lines of %d numbers: if each line is a series, save it as a column or in a file of its own; if they continue each other, choose the columns %d-%d",
+		len(rows), len(columns), columns[0].places[0]+1, columns[len(columns)-1].places[0]+1)
 }
 
 // newestFirst reports times that fall. Without a heading, only dates or a long strict fall
@@ -24,7 +56,7 @@ func newestFirst(columns []*column) (falls bool) {
 		for _, d := range steps {
 			if d < 0 {
 				down++
-			} else if d > 0 {
+			} else if d > 0 && !(c.isTimeOfDay() && d > microsPerDay/2) { // else back across midnight
 				up++
 			}
 		}
@@ -32,9 +64,9 @@ func newestFirst(columns []*column) (falls bool) {
 		case named && up > down:
 			return false
 		case named:
-			falls = falls || down > 1 && down >= 9*up
+			falls = falls || down > 1 && down >= 9*up || down > 0 && up == 0 && slices.ContainsFunc(columns, (*column).holdsLists)
 		case c.role == unknown && !rises && up == 0 && down > 1:
-			falls = falls || c.isDate("s") || c.isDate("ms") || down == len(steps) && down >= 30 && slices.Min(steps) != -1
+			falls = falls || c.isDate("s") || c.isDate("ms") || down == len(steps) && (down >= 30 || down >= 8 && len(columns) > 1) && slices.Min(steps) != -1
 		}
 	}
 	return falls

@@ -78,7 +78,32 @@ func commaLists(rows [][][]byte, place int) bool {
 			}
 		}
 	}
-	return 10*lists > cells
+	return 10*lists > cells || commaIntervals(rows, place)
+}
+
+// commaIntervals tells the intervals 843,870 from a decimal number or from thousands, whose
+// later digits take any value: here all are intervals, or all are close to the first.
+func commaIntervals(rows [][][]byte, place int) bool {
+	cells, plausible, near := 0, 0, 0
+	for _, row := range rows {
+		if !has(row, place) || bytes.IndexByte(row[place], ',') < 0 {
+			continue
+		}
+		least, most := math.MaxInt, 0
+		for part := range bytes.SplitSeq(row[place], []byte(",")) {
+			v, err := strconv.Atoi(string(part))
+			if err != nil || part[0] == '0' && len(part) > 1 {
+				return false
+			}
+			least, most = min(least, v), max(most, v)
+		}
+		if cells++; least >= 250 && most <= 3000 {
+			if plausible++; 10*least >= 7*most {
+				near++
+			}
+		}
+	}
+	return cells >= 10 && near == cells || cells >= 30 && 100*plausible >= 97*cells
 }
 
 // number reads a number with a decimal point or comma, and groups of thousands; NaN

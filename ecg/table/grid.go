@@ -104,6 +104,9 @@ func decimalCommas(rows [][]byte) bool {
 	var columns [2]column
 	zeros := 0
 	for _, r := range rows {
+		if bytes.Contains(r, []byte(`",`)) || bytes.Contains(r, []byte(`,"`)) {
+			return false
+		}
 		cells := split(nil, r, ',')
 		for k, c := range cells {
 			v, ok := new(column).number(c)

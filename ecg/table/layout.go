@@ -91,6 +91,9 @@ func readSection(x *excerpt, before above, o Options) (*section, error) {
 	if len(s.columns) == 0 {
 		return nil, errNoNumbers
 	}
+	if err := refuseTransposed(s.rows, s.columns); err != nil && o.Column == "" {
+		return nil, err
+	}
 	return s, nil
 }
 

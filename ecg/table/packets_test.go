@@ -81,6 +81,7 @@ func TestSamplesInRows(t *testing.T) {
 		"semicolons in cells":  {text: packets("time_ms,ecg\n", 16, ";", timed("%d,%s"))},
 		"times of arrival":     {text: packets("time;ecg\n", 16, " ", late), hz: 250},
 		"late and lost":        {text: packets("time;ecg\n", 16, " ", without(late)), hz: 250, want: gap(320, 352, 32)},
+		"times that jitter":    {text: packets("time_ms,ecg\n", 1, "", func(i int, v string) string { return fmt.Sprint(4*i+i/73%2*15, ",", v) }), hz: 250},
 		"negative times":       {text: packets("s,uV\n", 1, "", func(i int, v string) string { return fmt.Sprintf("%.3e,%s", float64(i-200)*0.004, v) })},
 		"a mean below":         {text: packets("time_ms,ecg\n", 1, "", timed("%d,%s")) + "Mean,3.5\nMax,860\n"},
 		"a repeated heading":   {text: packets("ECG\n", 1, "", again), hz: 250, want: gap(320, 320, 1250)},

@@ -76,6 +76,12 @@ func TestIntervalsOnOneLine(t *testing.T) {
 		"in a quoted cell":     {text: "id,rr\n7,\"" + commas + "\"\n"},
 		"in a cell with bars":  {text: "id,rr,hr\n7," + oneLine("|", bareInterval) + ",71\n"},
 		"in a cell of a table": {text: "id;rr\n7;" + commas + "\n"},
+		"numbered headings":    {text: oneLine(",", func(b beat) string { return fmt.Sprint("rr", b.i) }) + "\n" + commas},
+		"pairs in cells":       {text: "hr,rr\n71,\"" + strings.ReplaceAll(strings.TrimSpace(wrap(2, ",")), "\n", "\"\n71,\"") + "\"\n"},
+		"threes in cells":      {text: "hr;rr\n71;" + strings.ReplaceAll(strings.TrimSpace(wrap(3, ",")), "\n", "\n71;")},
+		"beside a type":        {text: "a;b\n1;" + strings.ReplaceAll(strings.TrimSpace(wrap(30, " ")), "\n", "\n1;")},
+		"decimals, no pairs":   {text: rows("hr;rr\n", func(b beat) string { return fmt.Sprintf("71;%d,%03d", b.rr, b.i%2*250) })},
+		"quoted cells":         {text: rows("\"rr\",\"status\"\n", func(b beat) string { return fmt.Sprintf(`"%d","0"`, b.rr) })},
 		"above a total":        {text: "RR\n" + commas + "\nTotal: 50700\n", warns: "left out"},
 	})
 }
@@ -179,6 +185,8 @@ func TestSummaryRows(t *testing.T) {
 		"above the data":     {text: rows("no,rr\nMean,845\n", withIndex), warns: warns},
 		"between the data":   {text: restarted("no,rr\n", "Mean,846\n", 0, withIndex), warns: warns},
 		"in German":          {text: classed + "Mittelwert;0,845\nSumme;50,7\n", warns: warns},
+		"a sign":             {text: classed + "Ø;0,845\n", warns: warns},
+		"a label behind":     {text: rows("rr,note\n", func(b beat) string { return bareInterval(b) + "," }) + "845,mean\n797,min\n", warns: warns},
 		"beside one column":  {text: bare + "Average,845\n", warns: warns},
 		"a bare sum":         {text: bare + fmt.Sprintln(sum), warns: warns},
 		"a bare mean":        {text: bare + fmt.Sprintf("%.4f\n", float64(sum)/60+0.001), warns: warns},
@@ -222,10 +230,11 @@ func TestFlaggedGaps(t *testing.T) {
 func TestRowsThatAreRefused(t *testing.T) {
 	long := strings.Repeat(oneLine(",", bareInterval)+",", 300)
 	for name, tt := range map[string]struct{ text, want string }{
-		"another heading":  {restarted("time,rr\n", "rr,time\n", 0, withUnixTime), "a heading whose columns differ"},
-		"a word in a line": {"RR\n" + oneLine(",", bareInterval) + ",x,800", "line 2, value 61"},
-		"two long lines":   {long + "\n" + long + "\n", "each series in a file of its own"},
-		"dates that fall":  {restarted("time,rr\n", "time,rr\n", -600_000, withUnixTime), "does not rise"},
+		"another heading":        {restarted("time,rr\n", "rr,time\n", 0, withUnixTime), "a heading whose columns differ"},
+		"a word in a line":       {"RR\n" + oneLine(",", bareInterval) + ",x,800", "line 2, value 61"},
+		"two long lines":         {long + "\n" + long + "\n", "each series in a file of its own"},
+		"a line for each person": {"Ann," + long[:400] + "\nBob," + long[:400], "2 lines of 100 numbers"},
+		"dates that fall":        {restarted("time,rr\n", "time,rr\n", -600_000, withUnixTime), "does not rise"},
 	} {
 		table, err := openFirst(tt.text, Options{})
 		if err == nil {

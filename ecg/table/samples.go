@@ -38,6 +38,9 @@ func (t *Table) readSamples(out *signal) {
 	p := pace{period: 1e9 / (t.rateHz * 1000), last: math.NaN()}
 	if t.times != nil {
 		p.grain = t.times.step() * t.times.scale / 1e3
+		if back := -at(sorted(t.times.steps()), 0.002) * t.times.scale / 1e3; back > 0 && back < maxJitter {
+			p.jitter = 4 * back
+		}
 	}
 	defer out.endFlags()
 	for cells := range t.data {
@@ -145,13 +148,14 @@ func (s *signal) skipUnknown() {
 type pace struct {
 	period float64 // from a sample to the next
 	grain  float64 // from a time to the next
+	jitter float64 // how far times may jump without a gap, if they also step back as those of packets do
 	last   float64 // time; NaN before the first
 	since  float64 // rows since the time changed
 }
 
 // skipped counts the samples that have no row before one with this time.
 func (p *pace) skipped(at float64) (n float64) {
-	if rows := math.Round((at-p.last)/p.period) - p.since; at-p.last > 1.5*max(p.period, p.grain) && rows >= 1 {
+	if rows := math.Round((at-p.last)/p.period) - p.since; at-p.last > 1.5*max(p.period, p.grain)+p.jitter && rows >= 1 {
 		n = rows
 	}
 	if at != p.last {

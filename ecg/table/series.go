@@ -149,7 +149,13 @@ func (s *series) inLine(line, above []byte) (label []byte, ok bool) {
 		r, _ := heading(name)
 		return r == isTime || r == isOther
 	})
-	return bytes.Trim(line[:from], ",;|\t :="), s.separator != 0 && !several && len(names) < countNumbers(line)
+	return bytes.Trim(line[:from], ",;|\t :="), s.separator != 0 && !several && (len(names) < countNumbers(line) || differInNumber(names))
+}
+
+// differInNumber reports many headings that differ only in a number, as rr1, rr2 and so on.
+func differInNumber(names [][]byte) bool {
+	stem := func(name []byte) string { return string(bytes.TrimRight(name, "0123456789")) }
+	return len(names) >= minSeries && !slices.ContainsFunc(names, func(name []byte) bool { return stem(name) != stem(names[0]) })
 }
 
 // labelEnd is where the numbers begin in "Lead 1: 3, 7" and in "RR,843,870".

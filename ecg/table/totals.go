@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // maxSummary is how many rows a summary below the data may have.
@@ -18,6 +19,11 @@ var summaryWords = strings.Fields(`total totals sum mean average avg median min 
 // summaryLabel is the word with which a row of a summary begins, "" for another line.
 func summaryLabel(line []byte) string {
 	line = bytes.TrimLeft(line, " \t,;|\"'")
+	if len(line) > 0 && line[0] >= utf8.RuneSelf {
+		if sign, _ := utf8.DecodeRune(line); strings.ContainsRune("Øø⌀∅Σ∑", sign) && len(bytes.FieldsFunc(line, isSeparator)[0]) == utf8.RuneLen(sign) {
+			return string(sign)
+		}
+	}
 	n := 0
 	for n < len(line) && line[n]|0x20 >= 'a' && line[n]|0x20 <= 'z' {
 		n++
@@ -63,6 +69,9 @@ func (t *Table) withoutSummary(rows iter.Seq[row]) iter.Seq[row] {
 		begun, labelled := false, false // labelled: rows of data begin with such words
 		for r := range rows {
 			label := summaryLabel(r.text)
+			if label == "" && len(r.cells) > 1 && t.times == nil && t.kind == asIntervals {
+				label = summaryLabel(r.cells[len(r.cells)-1]) // "842,mean"
+			}
 			again := label != "" && slices.ContainsFunc(held, func(h row) bool { return bytes.Equal(h.cellOfLabel(), r.cellOfLabel()) })
 			switch {
 			case r.restart:
