@@ -143,7 +143,7 @@ func TestDoubtIsSaid(t *testing.T) {
 		text, want string
 		flags      []string
 	}{
-		"several kinds":     {"time_ms;value\n" + kinds.String(), "do not follow the one before", nil},
+		"several kinds":     {"time_ms;value\n" + kinds.String(), "do not follow the one before", []string{"--unit", "ms"}},
 		"hours are missing": {"time_ms\trr_ms\n" + sparse.String(), "most heartbeats are missing", nil},
 		"a wrong rate":      {slow.String(), "a minute: perhaps its sampling rate is another", []string{"--rate", "300", "--unit", "uV"}},
 	} {

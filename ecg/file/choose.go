@@ -24,7 +24,7 @@ func chooseReading(s *table.Survey, o table.Options, check checker) (checked, er
 	first := checked{Candidate: s.Candidates[0]}
 	var err error
 	// A guess may fail on a row that another content explains: a negative sample is no interval.
-	if first.verdict, err = check(first.Candidate, whole); o.Likely || err != nil && first.Basis != table.Guessed {
+	if first.verdict, err = check(first.Candidate, whole); err != nil && first.Basis != table.Guessed {
 		return first, err
 	}
 	rivals := fittingRivals(s.Candidates, first, err != nil, check)

@@ -12,9 +12,6 @@ import (
 // signal is read with a warning, and a guessed one is a doubt. declared is true if the format or the
 // user says that the record holds an ECG.
 func (r *Recording) confirmSignal(declared bool) error {
-	if r.o.Likely {
-		return nil
-	}
 	v, err := r.findQRS(r.Signal)
 	if err != nil || v.fits() || v.short {
 		return err

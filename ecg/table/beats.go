@@ -47,7 +47,9 @@ func (t *Table) Beats(startUs int64, sink func(ecg.Beat) error) error {
 		if used || t.clock == timesOnly {
 			t.used++
 		} else {
-			t.unused++
+			if t.unused++; x.rr == 0 {
+				t.absent++
+			}
 		}
 	}
 	return t.err

@@ -124,9 +124,6 @@ func (s *section) divide(all []reading, o Options) {
 	s.candidates, s.offers = nil, nil
 	declared := slices.ContainsFunc(all, func(r reading) bool { return r.labelled })
 	for _, r := range all {
-		if o.Likely && !r.needsRate && len(s.candidates) == 0 {
-			r.likely, r.doubt = r.doubt, nil
-		}
 		var best *reading
 		if len(s.candidates) > 0 {
 			best = &s.candidates[0]

@@ -16,6 +16,7 @@ type cursor struct {
 	rows   int // read so far
 	used   int // numbers delivered
 	unused int // numbers passed over
+	absent int // those of them that are zero or empty, which marks a missing interval
 	gaps   int // places where beats are missing
 	end    int // line where another section begins, 0 without
 

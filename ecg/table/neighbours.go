@@ -15,7 +15,9 @@ func (r *reading) questionIntervals(h hints, sampled func() bool) {
 	case r.kind != asIntervals || h.chosen || !r.fits:
 	case !h.declares() && namesStatistic(c.stem):
 		r.ask("column %d: its heading names a statistic of intervals, and not single intervals", r.column())
-	case guessed && c.stepsEvenly() && (!h.declares() || len(h.measured) > 0):
+	case !r.labelled && len(h.measured) > 0 && len(c.steps()) >= 4 && c.rises():
+		r.ask("column %d: its numbers never fall, unlike those of another column", r.column())
+	case guessed && c.stepsEvenly() && !h.declares():
 		r.ask("column %d: its numbers change by equal steps, as a counter does", r.column())
 	case guessed && !h.declares() && len(h.measured) > 1 && sampled():
 		r.ask("column %d: its numbers lie in the range of intervals, but the table holds sampled signals", r.column())

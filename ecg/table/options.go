@@ -7,7 +7,6 @@ type Options struct {
 	Unit    string  // one of Units; "" to find out
 	RateHz  float64 // samples a second; 0 to find out
 	Signal  int     // above 0: the ECG is in this of the columns that hold no times, counted from 0
-	Likely  bool    // nobody can be asked: a doubtful file is read as it seems, see Facts.Doubt
 }
 
 // Content is the meaning of a series of numbers.

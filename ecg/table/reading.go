@@ -48,7 +48,6 @@ type reading struct {
 	excluded  bool  // the numbers cannot be of this kind
 	cause     error // why no option lets them be read so
 	doubt     error // why only the user can say that they are to be read so
-	likely    error // the doubt that Options.Likely has set aside
 	needsRate bool  // the doubt ends with a sampling rate
 }
 

@@ -53,13 +53,11 @@ func (t *Table) RateMilliHz() int64 { return int64(math.Round(t.rateHz * 1000)) 
 type Facts struct {
 	Says    string    // what it was taken for, and how much of it there was
 	Why     string    // what spoke for that; "" if its format does
-	Doubt   string    // why only Options.Likely let it be read, and what to write to make it certain
 	Guessed bool      // nothing but the numbers said what they are
 	Dated   bool      // a list of intervals says on which day it began
 	Start   time.Time // of an ECG whose header or times say so; zero otherwise
 
 	Used, Passed int    // numbers of the chosen series that were used, and that were passed over
-	Elsewhere    int    // rows of other sections that could be read as well
 	Question     string // why the file, read to its end, needs the user's decision; "" if it does not
 
 	Warnings []string // what the user must hear about a file that was read
@@ -69,13 +67,7 @@ type Facts struct {
 func (t *Table) Facts() Facts {
 	f := Facts{
 		Says: t.says(), Why: strings.Join(t.why, ", "), Guessed: t.values.role == unknown && !t.labelled, Dated: t.dated(), Start: t.start,
-		Used: t.used, Passed: t.unused, Elsewhere: t.elsewhere, Warnings: slices.Concat(t.remarks, t.warnings),
-	}
-	if u := t.values.unit; t.likely != nil {
-		f.Doubt = t.likely.Error()
-		if slices.Contains(Units, string(u)) {
-			f.Doubt += fmt.Sprintf("; if they are %s, write unit: %s", u.spelt(), u)
-		}
+		Used: t.used, Passed: t.unused - t.absent, Warnings: slices.Concat(t.remarks, t.warnings),
 	}
 	if f.Question = t.question; !t.chosen && t.elsewhere > 0 {
 		f.warn("only the section with line %d is read; other sections with %s could be read as well", t.first, plural(t.elsewhere, "row"))
