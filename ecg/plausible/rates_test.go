@@ -1,4 +1,4 @@
-package plausible
+package plausible_test
 
 import (
 	"fmt"
@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/ecg/plausible"
 	"statnet/ecg/wfdb"
 	"statnet/test/ecgtest"
 )
@@ -94,20 +95,20 @@ func TestLabelledIntervalsPass(t *testing.T) {
 	for _, path := range slices.Sorted(maps.Keys(lists)) {
 		list := lists[path]
 		joined = append(joined, list...)
-		if got := findingOf(list); got != None {
+		if got := findingOf(list); got != plausible.None {
 			t.Errorf("%s: the intervals %s", path, got)
 		}
 		for _, n := range []int{5, 20, 100, 300, 1000, 3000} {
 			for i := 0; i+n <= len(list); i += n {
 				got := findingOf(list[i : i+n])
-				rates.add(fmt.Sprintf("%4d intervals", n), got != None)
-				if got != None {
+				rates.add(fmt.Sprintf("%4d intervals", n), got != plausible.None)
+				if got != plausible.None {
 					t.Logf("%s, %d from %d: %s", filepath.Base(path), n, i, got)
 				}
 			}
 		}
 	}
-	if got := findingOf(joined); got != None {
+	if got := findingOf(joined); got != plausible.None {
 		t.Errorf("all %d intervals in one list %s", len(joined), got)
 	}
 	t.Logf("%d records, %d intervals", len(lists), len(joined))
@@ -119,7 +120,7 @@ func TestSyntheticIntervalsPass(t *testing.T) {
 	for name, heart := range hearts {
 		for _, n := range []int{2, 3, 5, 20, 100, 400, 2000, 10_000} {
 			for seed := range choose(3, 50) {
-				rates.add(name, findingOf(heart(seeded(seed), n)) != None)
+				rates.add(name, findingOf(heart(seeded(seed), n)) != plausible.None)
 			}
 		}
 	}
@@ -170,7 +171,7 @@ func TestRecordedECGsAreRecognised(t *testing.T) {
 		for _, seconds := range []int{5, 10, 60} {
 			excerpts(t, seconds, set.patterns, func(x []float64, rateHz float64) {
 				rates.add(fmt.Sprintf("%s, %2d s: no QRS complexes", set.name, seconds), !hasQRS(x, rateHz))
-				passes := findingOf(asIntervals(r, x)) == None
+				passes := findingOf(asIntervals(r, x)) == plausible.None
 				rates.add(fmt.Sprintf("%s, %2d s: pass as intervals", set.name, seconds), passes)
 				if full {
 					rates.add(fmt.Sprintf("%s, %4g Hz: pass as intervals", set.name, rateHz), passes)
@@ -199,12 +200,12 @@ func TestSyntheticWaveformsAreRecognised(t *testing.T) {
 		n := int(rateHz * between(r, 15, 40))
 		x := syntheticECG(t, seed, n, rateHz)
 		rates.add("ECG: no QRS complexes", !hasQRS(x, rateHz))
-		rates.add("ECG: passes as intervals", findingOf(asIntervals(r, x)) == None)
+		rates.add("ECG: passes as intervals", findingOf(asIntervals(r, x)) == plausible.None)
 		for name, waveform := range waveforms {
 			r := seeded(seed)
 			x := waveform(r, n, rateHz)
 			rates.add(name+": QRS complexes", hasQRS(x, rateHz))
-			rates.add(name+": passes as intervals", findingOf(asIntervals(r, x)) == None)
+			rates.add(name+": passes as intervals", findingOf(asIntervals(r, x)) == plausible.None)
 		}
 		for name, noise := range noises {
 			rates.add(name+": QRS complexes", hasQRS(noise(seeded(seed), n, rateHz), rateHz))

@@ -1,10 +1,11 @@
-package plausible
+package plausible_test
 
 import (
 	"math"
 	"math/rand/v2"
 	"testing"
 
+	"statnet/ecg/plausible"
 	"statnet/ecg/synth"
 )
 
@@ -156,12 +157,12 @@ func syntheticECG(t testing.TB, seed, n int, rateHz float64) []float64 {
 
 // asIntervals moves a waveform into the range of intervals, as a converter's offset does.
 func asIntervals(r *rand.Rand, x []float64) []float64 {
-	centre, gain, offset := mean(x), between(r, 200, 900)/max(extent(x), 1e-9), between(r, 900, 2100)
+	centre, gain, offset := plausible.Mean(x), between(r, 200, 900)/max(plausible.Extent(x), 1e-9), between(r, 900, 2100)
 	return series(len(x), func(i float64) float64 { return offset + gain*(x[int(i)]-centre) })
 }
 
-func findingOf(x []float64) Finding {
-	c := NewIntervals()
+func findingOf(x []float64) plausible.Finding {
+	c := plausible.NewIntervals()
 	for _, v := range x {
 		c.Add(int32(math.Round(v)))
 	}
@@ -169,7 +170,7 @@ func findingOf(x []float64) Finding {
 }
 
 func hasQRS(x []float64, rateHz float64) bool {
-	q := NewQRS(rateHz)
+	q := plausible.NewQRS(rateHz)
 	for _, v := range x {
 		q.Add(v)
 	}
