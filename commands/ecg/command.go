@@ -58,6 +58,7 @@ func tuningFlag(c *cobra.Command, tuning *string) {
 
 func (o *source) flags(c *cobra.Command) {
 	recording.AddFlags(c.Flags(), &o.declared)
+	c.Flags().Float64Var(&o.declared.RateHz, "rate", 0, recording.RateUsage)
 	c.Flags().IntVar(&o.signal, "signal", 0, "signal of the record; 0 is the first that is an ECG")
 }
 

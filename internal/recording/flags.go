@@ -21,12 +21,14 @@ const (
 	maxRateHz = 2048
 )
 
-// AddFlags registers the flags that fill o.
+// RateUsage describes --rate, which each command registers with its own type.
+const RateUsage = "the sampling rate, 100 to 2048 Hz (default: from the file's header or times)"
+
+// AddFlags registers the flags that fill o, except for --rate.
 func AddFlags(fs *pflag.FlagSet, o *table.Options) {
 	fs.StringVar((*string)(&o.Content), "content", "", "what the file holds: ecg (samples), rr (intervals) or beats (times of heartbeats) (default: detected)")
 	fs.StringVar(&o.Column, "column", "", "the column or signal to read: its heading, or its number from 1 (default: detected)")
 	fs.StringVar(&o.Unit, "unit", "", "the unit of the numbers: "+strings.Join(table.Units, ", ")+" (default: detected)")
-	fs.Float64Var(&o.RateHz, "rate", 0, "the sampling rate, 100 to 2048 Hz (default: from the file's header or times)")
 }
 
 // CheckFlags returns a usage error for a value that no file can have. Help is the command that

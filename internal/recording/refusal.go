@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -26,6 +27,7 @@ type Command struct {
 	SignalFlag string         // the flag that --column replaces, e.g. "signal"
 	ListPath   string         // the command that reads a list of heartbeats, if this one reads only an ECG
 	FileInFlag bool           // the file is the value of a flag, not an argument
+	WholeRate  bool           // --rate takes no fraction, so a fraction is the file's own and is not repeated
 }
 
 // Explain returns the error that a user sees if the file at path, opened with the given
@@ -39,6 +41,9 @@ func (c Command) Explain(path string, given table.Options, err error) error {
 		e.Next = "declare what the file holds with --content, --column, --unit and --rate; see " + e.Next
 		if len(doubt.Readings) > 0 {
 			e.Next = "run the command below that describes the file"
+			if errors.Is(err, table.ErrRate) {
+				e.Next += "; the recorder's manual or program gives the value of --rate"
+			}
 			e.After = append(e.After, c.listReadings(path, given, doubt.Readings)...)
 		}
 	case errors.Is(err, table.ErrRate):
@@ -106,7 +111,7 @@ func (c Command) format(path string, o table.Options) string {
 		words = append(words, cli.QuotePath(path))
 	}
 	declared := [][2]string{{"content", string(o.Content)}, {"column", o.Column}, {"unit", o.Unit}, {"rate", ""}}
-	if o.RateHz != 0 {
+	if o.RateHz != 0 && (!c.WholeRate || o.RateHz == math.Trunc(o.RateHz)) {
 		declared[3][1] = strconv.FormatFloat(o.RateHz, 'f', -1, 64)
 	}
 	if c.Flags != nil {

@@ -86,6 +86,7 @@ seconds, and keeps them in the user's cache folder (statnet/proofs) or in $STATN
 	fs.StringArrayVar(&f.records, "record", nil, "replay this WFDB record (without extension), or an ECG in a text file, as one patient; may be repeated")
 	fs.IntVar(&f.read.Signal, "record-signal", 0, "which signal of the records")
 	recording.AddFlags(fs, &f.read.Options)
+	fs.IntVar(&f.rateHz, "rate", 0, recording.RateUsage)
 	fs.StringArrayVar(&f.rr, "rr", nil, "replay this list of RR intervals as one patient; may be repeated, one file goes to three gateways")
 	fs.StringVar(&f.history, "history", shortHistory, "length of the synthetic history and of the query's window, in whole 5-minute epochs; 1h if --proofs=false and not given")
 	fs.BoolVar(&f.radio, "radio", false, "Bluetooth patches in simulated air instead, through the real Bluetooth stack; takes 4 to 9 minutes")

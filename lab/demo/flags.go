@@ -19,6 +19,7 @@ import (
 type flags struct {
 	records, rr                    []string
 	read                           file.Options // how recordings are read
+	rateHz                         int          // whole, as in node.yaml
 	stat, sig, history, keep, bins string
 	quantile, receipt, ptnt        string
 	report                         string

@@ -2,7 +2,6 @@ package demo
 
 import (
 	"fmt"
-	"math"
 	"path/filepath"
 	"time"
 
@@ -78,14 +77,12 @@ func (p Plan) withWindow(length time.Duration, now time.Time) Plan {
 // Files are dealt to up to three gateways in turn; a single list of intervals
 // goes to three gateways, so that there is a sum.
 func (f *flags) replay(set *pflag.FlagSet, flag string, files []string, now time.Time) (Plan, error) {
+	f.read.RateHz = float64(f.rateHz)
 	o := f.read
 	if err := recording.CheckFlags(o.Options, "statnet demo --help"); err != nil {
 		return Plan{}, err
 	}
-	if o.RateHz != math.Trunc(o.RateHz) {
-		return Plan{}, usage("--rate %g: a gateway takes whole numbers only, e.g. %.0f", o.RateHz, o.RateHz)
-	}
-	command := recording.Command{Path: "statnet demo", Flags: set, SignalFlag: "record-signal", FileInFlag: true}
+	command := recording.Command{Path: "statnet demo", Flags: set, SignalFlag: "record-signal", FileInFlag: true, WholeRate: true}
 	spec := figure()
 	longest := time.Duration(0)
 	var sources []config.Source
@@ -94,7 +91,7 @@ func (f *flags) replay(set *pflag.FlagSet, flag string, files []string, now time
 		if err != nil {
 			return Plan{}, err
 		}
-		s := config.Source{File: path, Content: string(o.Content), Column: config.Column(o.Column), Unit: o.Unit, RateHz: int(o.RateHz), Signal: o.Signal}
+		s := config.Source{File: path, Content: string(o.Content), Column: config.Column(o.Column), Unit: o.Unit, RateHz: f.rateHz, Signal: o.Signal}
 		d, err := f.examine(&s)
 		if err != nil {
 			return Plan{}, command.Explain(name, o.Options, fmt.Errorf("--%s %s: %w", flag, name, err))
