@@ -2,7 +2,6 @@ package table
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
 	"regexp"
@@ -19,8 +18,6 @@ const (
 
 // ErrLargeJSON reports JSON that may be valid but exceeds a limit.
 var ErrLargeJSON = fmt.Errorf("JSON of more than %d MB, %d levels or %d different names", maxJSON>>20, maxDepth, maxShapes)
-
-var errJSON = errors.New("its JSON is damaged or cut off")
 
 // beginsJSON tells an object or an array from a report that begins with "[Title]".
 var beginsJSON = regexp.MustCompile(`^\s*(\{\s*\S|\[\s*[-0-9{[]|\[\s*(null|"[^"]*")\s*,)`)
@@ -71,6 +68,7 @@ type shape struct {
 	members map[string]*shape
 	order   []*shape // the members, as they first appear
 	element *shape
+	partial bool // members whose keys are indices were skipped, so the others are an incomplete series
 
 	plain   int    // values that are neither an object nor an array
 	numbers int    // those of them that begin like a number or a duration
@@ -102,6 +100,7 @@ func (d *document) newShape(key string, parent *shape) *shape {
 
 // survey adds the next value to its shape. in is the innermost scope.
 func (d *document) survey(s *shape, in *scope, depth int) {
+	d.rewriteIndexed(depth)
 	switch c := d.peek(); {
 	case depth > maxDepth:
 		d.fail(ErrLargeJSON)
@@ -130,6 +129,7 @@ func (d *document) findMember(s *shape, key []byte, depth int) *shape {
 	}
 	if from := d.at; len(s.order) >= maxMembers {
 		if d.skip(depth + 1); d.at-from < minLarge || d.err != nil {
+			s.partial = s.partial || isIndex(key)
 			return nil
 		}
 		d.at = from

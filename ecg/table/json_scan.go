@@ -3,6 +3,8 @@ package table
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
+	"fmt"
 )
 
 // scanner reads the tokens of JSON without allocating; json.Decoder.Token takes twenty times as
@@ -18,6 +20,19 @@ func (s *scanner) fail(err error) {
 	if s.at = len(s.data); s.err == nil {
 		s.err = err
 	}
+}
+
+var errCutJSON = errors.New("its JSON is cut off")
+
+// failSyntax reports a fault at the current position, without quoting the file.
+func (s *scanner) failSyntax() {
+	if s.err != nil || s.at >= len(s.data) {
+		s.fail(errCutJSON) // an earlier fault stays
+		return
+	}
+	before := s.data[:s.at]
+	line, column := bytes.Count(before, []byte("\n"))+1, s.at-bytes.LastIndexByte(before, '\n')
+	s.fail(fmt.Errorf("it begins like JSON, but is not valid JSON at line %d, byte %d", line, column))
 }
 
 // peek skips white space and returns the next byte, or 0 at the end.
@@ -45,7 +60,7 @@ func (s *scanner) enter() bool {
 func (s *scanner) next(closing byte) bool {
 	c := s.peek()
 	if c != ',' && c != closing {
-		s.fail(errJSON)
+		s.failSyntax()
 		return false
 	}
 	s.at++
@@ -60,7 +75,7 @@ func (s *scanner) key() []byte {
 			return key
 		}
 	}
-	s.fail(errJSON)
+	s.failSyntax()
 	return nil
 }
 
@@ -77,7 +92,8 @@ func (s *scanner) plain() []byte {
 				return data[from+1 : to]
 			}
 		}
-		to = from
+		s.fail(errCutJSON)
+		return nil
 	}
 	for ; to < len(data); to++ {
 		if c := data[to]; !(c >= '0' && c <= '9' || c == '.' || c == '-' || c == '+' || c|0x20 >= 'a' && c|0x20 <= 'z') {
@@ -85,7 +101,7 @@ func (s *scanner) plain() []byte {
 		}
 	}
 	if s.at = to; to == from {
-		s.fail(errJSON)
+		s.failSyntax()
 	}
 	return data[from:to]
 }

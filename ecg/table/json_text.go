@@ -29,6 +29,8 @@ type jsonSection struct {
 	shape *shape
 	spans []span
 	rank  int
+
+	beside []jsonSection // arrays that are further columns
 }
 
 // writeSections writes the arrays that contain numbers, in the order of the file.
@@ -42,8 +44,12 @@ func (d *document) writeSections() (out []byte) {
 	all = all[:min(len(all), maxSections)]
 	slices.SortFunc(all, func(a, b jsonSection) int { return cmp.Compare(a.spans[0].from, b.spans[0].from) })
 	d.notes = map[*scope][]byte{}
-	for _, s := range all {
-		out = d.appendSection(out, s)
+	for _, s := range joinParallel(all) {
+		if len(s.beside) > 0 {
+			out = d.appendParallel(out, s)
+		} else {
+			out = d.appendSection(out, s)
+		}
 	}
 	if len(all) == 0 {
 		return []byte("no numbers\n")
@@ -101,7 +107,9 @@ func (s *shape) appendLeaves(out []*shape) []*shape {
 		out = s.element.appendLeaves(out)
 	}
 	for _, m := range s.order {
-		out = m.appendLeaves(out)
+		if !s.partial || !isIndex([]byte(m.key)) {
+			out = m.appendLeaves(out)
+		}
 	}
 	return out
 }
@@ -119,10 +127,10 @@ func (s *shape) listSections() (out []jsonSection) {
 		bonus = maxJSON
 	}
 	if s.form == asJoined {
-		return []jsonSection{{s, s.spans, bonus + len(s.spans)}}
+		return []jsonSection{{shape: s, spans: s.spans, rank: bonus + len(s.spans)}}
 	}
 	for i, array := range s.spans {
-		out = append(out, jsonSection{s, s.spans[i : i+1], bonus + int(array.length)})
+		out = append(out, jsonSection{shape: s, spans: s.spans[i : i+1], rank: bonus + int(array.length)})
 	}
 	return out
 }
