@@ -3,12 +3,12 @@ package edf
 import (
 	"bytes"
 	"fmt"
-	"io"
 	"math"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"statnet/ecg/wfdb"
 	"statnet/test/testkit"
@@ -181,20 +181,28 @@ func TestRefusedFiles(t *testing.T) {
 	}
 }
 
+// FuzzHeader: every readable signal of a file that is accepted delivers as many samples as the record says.
 func FuzzHeader(f *testing.F) {
 	day := channel{"EDF Annotations", "", [2]float64{-1, 1}, [2]int{-32768, 32767}, 8, nil, []string{"+0\x14\x14", "+0.03\x14\x14"}}
+	empty := channel{"EDF Annotations", "", [2]float64{-1, 1}, [2]int{-32768, 32767}, 0, nil, nil}
 	for _, version := range []string{edf, bdf} {
-		b := testkit.Read(f, write(f, version, "EDF+D", "0.01", 2, []channel{good, day}))
-		f.Add(b)
+		f.Add(testkit.Read(f, write(f, version, "EDF+D", "0.01", 2, []channel{good, day})))
+		f.Add(testkit.Read(f, write(f, version, "EDF+C", "0.01", 1, []channel{empty, good})))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		h, err := readHeader(io.NewSectionReader(bytes.NewReader(b), 0, int64(len(b))))
+		r, err := OpenIn(fstest.MapFS{"x.edf": {Data: b}}, "x.edf")
 		if err != nil {
 			return
 		}
-		for _, s := range h.Signals {
-			if s.PerFrame < 1 || !(s.Gain > 0) || s.RateMilliHz < 0 {
-				t.Errorf("signal %+v", s)
+		for i, s := range r.Signals {
+			if s.Fault != "" {
+				continue
+			}
+			got := int64(0)
+			err := r.Scan(i, func(int32) error { got++; return nil }, func(n int64) error { got += n; return nil })
+			want := r.Samples * int64(s.PerFrame)
+			if s.PerFrame < 1 || !(s.Gain > 0) || s.RateMilliHz < 0 || len(r.Gaps) == 0 && (err != nil || got != want) || err == nil && got < want {
+				t.Errorf("signal %+v: %d samples, %v, want %d", s, got, err, want)
 			}
 		}
 	})

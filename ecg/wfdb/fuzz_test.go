@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
+	"statnet/ecg"
 	"statnet/test/testkit"
 )
 
@@ -21,6 +23,30 @@ func FuzzHeader(f *testing.F) {
 		for _, s := range h.Signals {
 			if s.Gain == 0 || s.File == "" || strings.ContainsAny(s.File, `/\`) || s.perFrame() > maxPerFrame || h.RateMilliHz < 1 || h.Samples < 0 {
 				t.Errorf("signal %+v at %d mHz", s, h.RateMilliHz)
+			}
+		}
+	})
+}
+
+// FuzzRecord: a record that is accepted delivers as many samples as it says, whatever the length of
+// its signal file, and its text is safe for a terminal.
+func FuzzRecord(f *testing.F) {
+	f.Add("x 1 250 3\nx.dat 16 200/mv 16 0 1 6 0 II\n", []byte{1, 0, 2, 0, 3, 0, 4, 0})
+	f.Add("x 2 2048 9\nx.dat 212x2 200/uV 12 0 0 0 0 \x1b[2J\nx.dat 212 1/a.u.\n", []byte("012345678"))
+	f.Add("x/3 1 250\ny 4\n~ 900000\ny 4\n", []byte{1, 0, 2, 0, 3, 0})
+	f.Fuzz(func(t *testing.T, header string, data []byte) {
+		r, err := OpenIn(fstest.MapFS{"x.hea": {Data: []byte(header)}, "y.hea": {Data: []byte("y 1 250 4\nx.dat 16\n")}, "x.dat": {Data: data}}, "x")
+		if err != nil {
+			return
+		}
+		for i, s := range r.Signals {
+			got := int64(0)
+			err := r.Scan(i, func(int32) error { got++; return nil }, func(n int64) error { got += n; return nil })
+			if want := r.Samples * int64(s.perFrame()); err == nil && got != want {
+				t.Errorf("signal %+v: %d samples, want %d", s, got, want)
+			}
+			if err := r.Beats(i, 0, ecg.DefaultTuning(), ecg.Sink{}); err != nil && strings.Contains(err.Error(), "\x1b") {
+				t.Errorf("signal %d: %q", i, err)
 			}
 		}
 	})
