@@ -8,6 +8,12 @@
 //	FIT ───────────────────▶ ecg/fit ────┘
 //
 // Any of them may be packed with gzip or zip, and an xlsx workbook is read as text with columns.
+//
+// Archives and workbooks are read with the standard library: compress/gzip, archive/zip and
+// encoding/xml. A spreadsheet library is not used, because only the stored values of cells are
+// needed, and they must be read within this package's limits and without temporary files, which
+// would hold patients' data. The usual choice, excelize, would also add about 90,000 lines and five
+// modules to a binary that holds keys.
 package file
 
 import (

@@ -48,13 +48,11 @@ func Open(path string, o Options) (*Recording, error) {
 		o.files = u.files
 	}
 	r, err := openPlain(u.path, o)
-	if err != nil && u.otherwise != nil {
-		return nil, fmt.Errorf("read %s: %w", u.path, u.otherwise)
+	if err != nil {
+		return nil, u.explain(err)
 	}
-	if err == nil {
-		r.Says = u.says + r.Says
-	}
-	return r, err
+	r.Says, r.Warnings = u.says+r.Says, append(r.Warnings, u.warnings...)
+	return r, nil
 }
 
 // unpacker takes the containers off a recording, one by one.
@@ -65,7 +63,18 @@ type unpacker struct {
 	limit   int64  // unpacked bytes of each archive
 
 	says      string       // the containers, for Facts.Says
+	warnings  []string     // for Facts.Warnings
 	otherwise *Unsupported // the explanation if the file turns out to be unreadable
+	askable   bool         // a doubt with readings is a better explanation than otherwise
+}
+
+// explain returns the most helpful error for a file that was unpacked, but not read.
+func (u *unpacker) explain(err error) error {
+	doubt, doubtful := errors.AsType[*table.Doubt](err)
+	if u.otherwise == nil || u.askable && doubtful && len(doubt.Readings) > 0 {
+		return err
+	}
+	return fmt.Errorf("read %s: %w", u.path, u.otherwise)
 }
 
 func isGzip(head []byte) bool { return bytes.HasPrefix(head, []byte("\x1f\x8b")) }
@@ -90,6 +99,9 @@ func (u *unpacker) unpack() error {
 	}
 	if u.otherwise = identifyOther(head); u.otherwise != nil && u.size > anyRatio {
 		return u.otherwise
+	}
+	if u.otherwise != nil && u.otherwise != errBinary {
+		u.warnings = append(u.warnings, "this is "+u.otherwise.Kind+", but it is read as plain text: numbers on a line with a tag may be left out")
 	}
 	if !table.IsJSON(decodeHead(head)) {
 		return nil

@@ -51,6 +51,9 @@ func (w *workbook) readStrings(part string) error {
 // literals matches what is no placeholder in a number format: text, colours, locales.
 var literals = regexp.MustCompile(`"[^"]*"|[\\_*].|\[[^\]]{3,}\]`)
 
+// timeFormat matches the placeholders of a date or a time, among them seconds alone: "[ss].000".
+var timeFormat = regexp.MustCompile(`[ydh]|:s|^\[?ss?\]?(\.0+)?$`)
+
 // readStyles finds the styles that show a number as a date or a time, if there is such a part.
 func (w *workbook) readStyles(part string) error {
 	if part == "" {
@@ -62,7 +65,7 @@ func (w *workbook) readStyles(part string) error {
 		switch name := e.Name.Local; {
 		case name == "numFmt":
 			code := literals.ReplaceAllString(strings.ToLower(attribute(e, "formatCode")), "")
-			custom[id] = strings.ContainsAny(code, "ydh") || strings.Contains(code, ":s")
+			custom[id] = timeFormat.MatchString(code)
 		case name == "cellXfs":
 			inCells = true
 		case name == "xf" && inCells:
@@ -80,7 +83,7 @@ func (w *workbook) readStyles(part string) error {
 func (w *workbook) format(c *cell) (string, error) {
 	text := c.text()
 	switch {
-	case text == "" && c.formula && c.kind != "str":
+	case c.formula && (text == "" && c.kind != "str" || text == "0" && w.placeholders):
 		w.uncalculated = true
 		return "#VALUE!", nil
 	case text == "":

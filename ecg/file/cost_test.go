@@ -1,0 +1,85 @@
+package file
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/ecg"
+	"statnet/test/testkit"
+)
+
+const hundredDays = 100 * 24 * 3600 // seconds
+
+// encodeGaps returns files with twice 8 s of ECG at 250 Hz, whose second part begins after 100 days.
+func encodeGaps(t testing.TB) map[string]string {
+	counts := synthesiseECG(t, 250, 16)
+	var onsets []int32
+	for second := range 16 {
+		note := fmt.Sprintf("+%d\x14\x14%s", second%8+second/8*hundredDays, strings.Repeat("\x00", 16))
+		for i := range 8 {
+			onsets = append(onsets, int32(note[2*i])|int32(note[2*i+1])<<8)
+		}
+	}
+	return map[string]string{
+		"EDF+D": encodeEDF("EDF+D", 16, edfSignal{"EDF Annotations", "", 8, onsets}, edfSignal{"ECG", "uV", 250, counts}),
+		"WFDB": packZip("all.hea", fmt.Sprintf("all/3 1 250\na 2000\n~ %d\na 2000\n", int64(hundredDays-8)*250),
+			"a.hea", "a 1 250 2000\na.dat 16 1000/mV 16 0 0 0 0 II\n", "a.dat", encodeSamples(counts[:2000])),
+	}
+}
+
+// TestADeclaredGapIsOneCall: its cost does not depend on its length.
+func TestADeclaredGapIsOneCall(t *testing.T) {
+	for name, content := range encodeGaps(t) {
+		r, err := openContent(t, content, Options{})
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		var gaps []time.Duration
+		err = r.ECG.Beats(r.Signal, 0, ecg.DefaultTuning(), ecg.Sink{Gap: func(from, to int64) error {
+			gaps = append(gaps, time.Duration(to-from)*time.Microsecond)
+			return nil
+		}})
+		if want := (hundredDays - 8) * time.Second; err != nil || len(gaps) != 1 || gaps[0] != want {
+			t.Errorf("%s: gaps %v, %v, want one of %v", name, gaps, err, want)
+		}
+	}
+}
+
+// benchmarkFiles opens each file and finds its beats.
+func benchmarkFiles(b *testing.B, files map[string]string) {
+	for name, content := range files {
+		path := testkit.Write(b, filepath.Join(b.TempDir(), "recording"), content)
+		b.Run(name, func(b *testing.B) {
+			b.SetBytes(int64(len(content)))
+			for b.Loop() {
+				r, err := Open(path, Options{})
+				if err == nil && r.ECG != nil {
+					_, err = countBeats(r)
+				} else if err == nil {
+					_, err = readRR(r)
+				}
+				if err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}
+
+func BenchmarkGapOf100Days(b *testing.B) { benchmarkFiles(b, encodeGaps(b)) }
+
+func BenchmarkJSONOf19MB(b *testing.B) {
+	fill := func(items string) string { return strings.Repeat(items, 19_000_000/len(items))[1:] }
+	var samples strings.Builder
+	for _, count := range synthesiseECG(b, 250, 60) {
+		fmt.Fprint(&samples, ",", count)
+	}
+	benchmarkFiles(b, map[string]string{
+		"samples":             `{"samplingRate": 250, "unit": "uV", "ecg": [` + fill(samples.String()) + "]}",
+		"objects":             "[" + fill(formatRR(`,{"rr": %d, "contact": true, "device": "strap"}`)) + "]",
+		"behind other arrays": `{"laps": [` + fill(`,{"altitude": [{"avg": 674, "max": 704.5}], "cadence": 80}`) + `], "rr": [` + formatRR(",%d")[1:] + "]}",
+	})
+}
