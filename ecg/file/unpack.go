@@ -65,14 +65,17 @@ type unpacker struct {
 	says      string       // the containers, for Facts.Says
 	warnings  []string     // for Facts.Warnings
 	otherwise *Unsupported // the explanation if the file turns out to be unreadable
-	askable   bool         // a doubt with readings is a better explanation than otherwise
+	askable   bool         // otherwise adds to a doubt with readings, and does not replace it
 }
 
 // explain returns the most helpful error for a file that was unpacked, but not read.
 func (u *unpacker) explain(err error) error {
 	doubt, doubtful := errors.AsType[*table.Doubt](err)
-	if u.otherwise == nil || u.askable && doubtful && len(doubt.Readings) > 0 {
+	switch {
+	case u.otherwise == nil:
 		return err
+	case u.askable && doubtful && len(doubt.Readings) > 0:
+		return fmt.Errorf("%w; besides, %v", err, u.otherwise)
 	}
 	return fmt.Errorf("read %s: %w", u.path, u.otherwise)
 }

@@ -109,7 +109,7 @@ func TestPackedListsAreRead(t *testing.T) {
 		"zip, stored":       {packZipWith(zip.Store, "rr.csv", csv), "zip: "},
 		"zip from macOS":    {packZip("day/", "", "day/rr.csv", csv, "__MACOSX/day/._rr.csv", "\x00\x05\x16\x07", "day/.DS_Store", "Bud1"), "zip: "},
 		"zip from Windows":  {packZip(`day\RR.CSV`, csv, `day\desktop.ini`, "[x]", `day\Thumbs.db`, "1"), "zip: "},
-		"zip with papers":   {packZip("README.txt", "1\n2\n", "rr.csv", csv, "plot.png", "\x89PNG", "report.pdf", "%PDF-1.4"), "zip: "},
+		"zip with papers":   {packZip("README.txt", "1\n2\n", "rr.csv", csv, "notes.txt", "Recorded at rest, on day 2.\n", "plot.png", "\x89PNG", "report.pdf", "%PDF-1.4"), "zip: "},
 		"a name with ..":    {packZip("../../rr.csv", csv), "zip: "},
 		"gzip in zip":       {packZip("rr.csv.gz", packGzip(csv)), "zip: gzip: "},
 		"zip in gzip":       {packGzip(packZip("rr.csv", csv)), "gzip: zip: "},

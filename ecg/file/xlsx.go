@@ -27,7 +27,7 @@ type workbook struct {
 	left  int64 // bytes of XML that may still be read
 
 	shared       []string
-	times        []bool // by style: the number is a date or a time
+	styles       []display
 	from1904     bool
 	placeholders bool // the writer asks for a recalculation, so a stored 0 is no formula's value
 	uncalculated bool // a formula has no stored value

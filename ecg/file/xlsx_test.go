@@ -19,7 +19,7 @@ import (
 const workbookStyles = `<styleSheet><numFmts><numFmt numFmtId="164" formatCode="dd/mm/yyyy\ hh:mm:ss.000"/>` +
 	`<numFmt numFmtId="165" formatCode="[Red]0&quot; ms (day)&quot;"/><numFmt numFmtId="166" formatCode="[ss].000"/></numFmts>` +
 	`<cellStyleXfs><xf numFmtId="14"/></cellStyleXfs>` +
-	`<cellXfs><xf numFmtId="0"/><xf numFmtId="22"/><xf numFmtId="164"/><xf numFmtId="165"/><xf numFmtId="166"/></cellXfs></styleSheet>`
+	`<cellXfs><xf numFmtId="0"/><xf numFmtId="14"/><xf numFmtId="164"/><xf numFmtId="165"/><xf numFmtId="166"/></cellXfs></styleSheet>`
 
 // workbookParts returns pairs of name and content (ECMA-376, part 1, chapter 18): the index, the
 // styles, the shared strings, and the sheets, which are given by their rows.
@@ -93,9 +93,20 @@ func TestWorkbookDates(t *testing.T) {
 		}
 	}
 	w := workbook{root: "x", left: maxInMemory, files: folder{folderKey("x/s"): inMemory("x/s", []byte(workbookStyles))}}
-	if err, want := w.readStyles("s"), []bool{false, true, true, false, true}; err != nil || !slices.Equal(w.times, want) {
-		t.Errorf("styles of times: %v, %v, want %v", w.times, err, want)
+	if err, want := w.readStyles("s"), []display{asNumber, asDate, asTime, asNumber, asTime}; err != nil || !slices.Equal(w.styles, want) {
+		t.Errorf("styles: %v, %v, want %v", w.styles, err, want)
 	}
+}
+
+// TestWorkbookWithDateAndTimeApart: at midnight the date changes, and no day is missing.
+func TestWorkbookWithDateAndTimeApart(t *testing.T) {
+	const day = 86_400_000
+	rows, ms := `<row><c t="inlineStr"><is><t>Date</t></is></c><c t="s"><v>0</v></c><c t="s"><v>1</v></c></row>`, day-30_000
+	for _, rr := range restingRR {
+		ms += rr
+		rows += fmt.Sprintf(`<row><c s="1"><v>%d</v></c><c s="2"><v>%.15g</v></c><c><v>%d</v></c></row>`, 46093+ms/day, float64(ms%day)/day, rr)
+	}
+	wantRestingRR(t, "date and time", packWorkbook("", rows), Options{})
 }
 
 func TestWorkbooksAreRefusedWithTheirCause(t *testing.T) {
@@ -133,7 +144,7 @@ func packLargeWorkbook() string {
 	return b.String()
 }
 
-// TestAFormulaDoesNotHideADoubt: the user needs the question about the rate, not advice on a stray cell.
+// TestAFormulaDoesNotHideADoubt: the user needs the question about the rate, not only advice on a stray cell.
 func TestAFormulaDoesNotHideADoubt(t *testing.T) {
 	var rows strings.Builder
 	rows.WriteString(`<row><c t="inlineStr"><is><t>ECG (uV)</t></is></c></row>`)
@@ -141,7 +152,7 @@ func TestAFormulaDoesNotHideADoubt(t *testing.T) {
 		fmt.Fprintf(&rows, plainRR, count)
 	}
 	_, err := openContent(t, packWorkbook("", rows.String(), "<row><c><f>MAX(Sheet1!A:A)</f></c></row>"), Options{})
-	if !errors.Is(err, table.ErrRate) {
-		t.Errorf("got %v, want %v", err, table.ErrRate)
+	if !errors.Is(err, table.ErrRate) || !strings.Contains(err.Error(), errUncalculated.Kind) {
+		t.Errorf("got %v, want %v and a word on the formula", err, table.ErrRate)
 	}
 }

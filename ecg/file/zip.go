@@ -154,7 +154,7 @@ func findRecordings(entries []*member) (found []*member, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if isRecord(head) || isGzip(head) || isZip(head) || cmp.Or(identifyBinary(head), identifyOther(head)) == nil {
+		if isRecord(head) || isGzip(head) || isZip(head) || cmp.Or(identifyBinary(head), identifyOther(head)) == nil && (isHeader(m) || !isProse(head)) {
 			found = append(found, m)
 		} else {
 			others = append(others, m)
@@ -164,6 +164,17 @@ func findRecordings(entries []*member) (found []*member, err error) {
 		found = append(found, slices.MaxFunc(others, func(a, b *member) int { return cmp.Compare(a.size, b.size) }))
 	}
 	return found, nil
+}
+
+// isProse reports a short text in which fewer than a tenth of the characters are digits.
+func isProse(head []byte) bool {
+	text, digits := decodeHead(head), 0
+	for _, c := range text {
+		if c >= '0' && c <= '9' {
+			digits++
+		}
+	}
+	return len(head) < headSize && 10*digits < len(text)
 }
 
 func isHeader(m *member) bool { return strings.EqualFold(filepath.Ext(m.path), ".hea") }
