@@ -56,7 +56,7 @@ func TestATokenReachesTheIssuer(t *testing.T) {
 		t.Errorf("%+v waits", got)
 	}
 	text, err := os.ReadFile(filepath.Join(dir, "node.yaml"))
-	if err != nil || !strings.Contains(string(text), "one patch for each patient: p-0011, p-0012") {
+	if err != nil || !strings.Contains(string(text), "adds one for each patient: p-0011, p-0012") {
 		t.Errorf("node.yaml does not name the patients: %v\n%s", err, text)
 	}
 	// A signature is kept for the next who must sign, one for each signer.

@@ -94,6 +94,7 @@ func readAgain(t *testing.T, dir string, v *chain.Node, want answer) (patients [
 	if shown, err := os.ReadFile(filepath.Join(q.Dir, "queries", want.ID, "answer.json")); err == nil {
 		got, err := q.Shown(kept)
 		must(t, err)
+		shown = withCorrectedCodes(t, shown)
 		stored := decoded(t, shown)
 		if len(got.Courses) > 0 {
 			checkCorrectedCourse(t, got, shown)

@@ -23,6 +23,7 @@ var realClock = map[string]string{
 	"commands/doctor/doctor_test.go":   certificates,
 	"commands/issuer/command_test.go":  certificates,
 	"commands/issuer/handler_test.go":  certificates,
+	"commands/patient/running_test.go": "a gateway on real sockets; its one epoch is fixed once, an hour back",
 	"internal/node/join_test.go":       certificates,
 	"internal/node/maintain_test.go":   certificates,
 	"internal/provision/after_test.go": "raft on a real socket; the genesis record is written at the same time",
