@@ -82,12 +82,29 @@ func (c *column) clockOf(rr *column) clock {
 	}
 	ends, begins := off(0), off(1)
 	switch {
-	case !rr.oneARow() || min(ends, begins) > tolerance:
+	case !rr.oneARow() || min(ends, begins) > min(tolerance, 3*c.jitter()+rounding):
 		return timesCame
 	case begins < ends:
 		return timesBegin
 	}
 	return timesEnd
+}
+
+// rounding is the most by which rounded times of beats and their intervals differ, in microseconds.
+const rounding = 8000
+
+// jitter is the usual distance of the steps in time from their median, in microseconds. A strap
+// that reports once a second has steps that are closer to each other than to the intervals.
+func (c *column) jitter() float64 {
+	var steps []float64
+	for i := 1; i < len(c.sample); i++ {
+		steps = append(steps, (c.sample[i]-c.sample[i-1])*c.scale/1e3)
+	}
+	usual := at(sorted(steps), 0.5)
+	for i, step := range steps {
+		steps[i] = math.Abs(step - usual)
+	}
+	return at(sorted(steps), 0.49)
 }
 
 // rate is that of samples with these times, 0 if they do not tell. Many samples may

@@ -77,6 +77,7 @@ const (
 type arrivals struct {
 	queue []arrival
 	delay int64 // of the last one
+	shift int64 // by which the first interval would begin before time 0, and so be lost
 	last  int64
 }
 
@@ -109,11 +110,14 @@ func (a *arrivals) place() interval {
 		delay = min(delay, later.delay)
 	}
 	a.queue = a.queue[1:]
+	if a.last == 0 {
+		a.shift = max(-delay, 0)
+	}
 	x.cut = x.cut || a.last > 0 && delay > a.delay+late
 	if off := delay - a.delay; a.last == 0 || off > steady || off < -steady {
 		a.delay = delay
 	}
-	a.last = max(x.sum+a.delay, a.last+1)
+	a.last = max(x.sum+a.delay+a.shift, a.last+1)
 	x.at = a.last
 	return x.interval
 }
