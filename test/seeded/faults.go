@@ -24,6 +24,10 @@ var Faults = []Fault{
 	{"a readmitted patient's erased commitments are not declared", "roles/gateway",
 		"if o.erasedHere(id, other) {", "if o.erasedHere(id, other) && false {", "roles/gateway", "TestAnErasedPatientIsReadmitted"},
 
+	// File import.
+	{"a reading of a file is accepted without the check on the whole file", "ecg/file",
+		"func (v verdict) fits() bool { return v.problem == \"\" }", "func (v verdict) fits() bool { return true }", "ecg/file", "TestReadingIsRightOrRefused"},
+
 	// What is on disk.
 	{"signer.journal is not synced before a signature leaves", "chain/signer",
 		"\tif err == nil {\n\t\terr = s.file.Sync()\n\t}", "", "test/chaos", "TestNothingLeavesBeforeItIsOnDisk"},
