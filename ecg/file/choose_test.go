@@ -83,6 +83,7 @@ func TestReadingIsDeclaredOrConfirmed(t *testing.T) {
 		"a slow wave headed RR":        {rowsOf("RR\n", 600, slow), Options{}, []string{"read: RR", "warning: read as declared"}},
 		"a zero in every third row":    {rowsOf("", 90, func(i float64) float64 { return rr(i) * min(math.Mod(i+1, 3), 1) }), Options{}, []string{"read: RR"}},
 		"intervals beside an altitude": {rowsOf("a;b\n", 8, func(i float64) float64 { return 640 + math.Sqrt(i) }, rr), Options{}, []string{"doubt"}},
+		"an altitude before the times": {rowsOf("a;time;ecg\n", 1500, func(i float64) float64 { return 640 + math.Sqrt(i) }, seconds, lead), Options{}, []string{"read: ECG", "125 Hz"}},
 		"intervals that overlap":       {rowsOf("time;rr\n", 30, func(i float64) float64 { return 1 + 0.84*i }, func(i float64) float64 { return 840 + 900*math.Floor(math.Mod(i, 5)/4) }), Options{}, []string{"read: RR", "warning", "of its 30 values"}},
 		"two hearts":                   {rowsOf("", 60, rr, other), Options{}, []string{"doubt: two readings fit"}},
 		"two hearts with names":        {rowsOf("anna;bert\n", 60, rr, other), Options{}, []string{"doubt: two readings fit"}},

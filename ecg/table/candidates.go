@@ -54,7 +54,10 @@ func (s *section) readings(picked []*column, joined bool, o Options) (all []read
 		if v := sorted(c.sample); c.role != isOther && !c.rises() && v[0] < v[len(v)-1] {
 			h.measured = append(h.measured, c)
 		}
-		if h.times == nil && !slices.Contains(picked, c) && (c.role == isTime || c.role == unknown && len(s.columns) > 1 && c.rises() && !c.counts()) {
+		guessed := h.times == nil && c.role == unknown && len(s.columns) > 1 && c.rises() && !c.counts()
+		// A column headed as times replaces one that merely rises, unless it has fewer distinct times.
+		headed := c.role == isTime && (h.times == nil || h.times.role != isTime && c.distinct() >= h.times.distinct())
+		if (guessed || headed) && !slices.Contains(picked, c) {
 			h.times = c
 		}
 	}

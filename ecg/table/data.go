@@ -169,7 +169,7 @@ func (t *Table) list(cells [][]byte, c *column) []float64 {
 func (t *Table) value(cells [][]byte, c *column) float64 {
 	all := t.list(cells, c)
 	if len(all) > 1 {
-		t.refuse("column %d holds no number", c.places[0]+1)
+		t.refuse("column %d holds several numbers in a cell; save one in each row", c.places[0]+1)
 	}
 	return all[0]
 }
