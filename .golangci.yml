@@ -35,10 +35,10 @@ linters:
               desc: only commands/root.go and command*.go know cobra
         viper: # its traps are handled in one place
           list-mode: lax
-          files: ["!**/internal/nodeconfig/*.go", "!$test"]
+          files: ["!**/internal/node/nodeconfig/*.go", "!$test"]
           deny:
             - pkg: github.com/spf13/viper
-              desc: only internal/nodeconfig knows viper
+              desc: only internal/node/nodeconfig knows viper
         random: # keys and nonces
           list-mode: lax
           files: ["!$test"]

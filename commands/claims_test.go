@@ -33,7 +33,7 @@ func TestDescriptionsStateWhatIsReleased(t *testing.T) {
 	t.Chdir("..")
 	firstScreen, _, _ := strings.Cut(string(testkit.Read(t, "README.md")), "make demo")
 	texts := map[string]string{"statnet --help": help, "README.md before its first command": firstScreen}
-	for _, file := range []string{"main.go", "deploy/deb/nfpm.yaml", "docs/checking.md", "docs/residents.md", "commands/dashboard/ask.html"} {
+	for _, file := range []string{"main.go", "deploy/deb/nfpm.yaml", "docs/security.md", "docs/data-protection.md", "commands/dashboard/ask.html"} {
 		texts[file] = string(testkit.Read(t, file))
 	}
 	for name, text := range texts {

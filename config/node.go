@@ -129,7 +129,7 @@ func (n *Node) Path() string { return n.Role + "/" + n.ID }
 
 // ReadNode reads, decodes and validates NODE.yaml, makes its paths absolute and
 // checks the modes of its key files. It knows neither flags nor environment:
-// a running process uses internal/nodeconfig, which adds both.
+// a running process uses internal/node/nodeconfig, which adds both.
 func ReadNode(path string) (*Node, error) {
 	data, err := readFile(path)
 	if err != nil {

@@ -87,7 +87,7 @@ func TestRestoredAnywhere(t *testing.T) {
 	}
 }
 
-// leavesOf lists what a receipt of a question has, as chain/bundle does.
+// leavesOf lists what a receipt of a question has, as chain/receipt does.
 func leavesOf(q *fsm.Query, key *fsm.Key) []uint64 {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat([]uint64{0}, key.Leaves, q.Leaves, q.Cuts, q.Basis, q.Policies))))
 }

@@ -51,7 +51,7 @@ func EncodeStrict(v any) ([]byte, error) {
 // DecodeStrict reads deterministic CBOR of at most MaxLeaf bytes into v and
 // refuses every other encoding of the same value: long integers, doubled or
 // unsorted or unknown keys, floats, tags, null, wrong lengths, trailing bytes.
-// It is exported for the sequences that chain and chain/bundle keep.
+// It is exported for the sequences that chain and chain/receipt keep.
 func DecodeStrict(data []byte, v any) error {
 	if len(data) > MaxLeaf {
 		return fmt.Errorf("%w: %d bytes, limit %d", ErrTooLarge, len(data), MaxLeaf)

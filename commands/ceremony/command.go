@@ -21,9 +21,9 @@ import (
 	"statnet/crypto/zk"
 	"statnet/crypto/zk/ceremony"
 	"statnet/internal/cli"
-	"statnet/internal/contributor"
 	"statnet/internal/node"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/contributor"
+	"statnet/internal/node/nodeconfig"
 	"statnet/internal/provision"
 )
 

@@ -22,9 +22,9 @@ import (
 	"statnet/crypto/zk"
 	"statnet/crypto/zk/ceremony"
 	"statnet/internal/cli"
-	"statnet/internal/clock"
-	"statnet/internal/contributor"
 	"statnet/internal/node"
+	"statnet/internal/node/clock"
+	"statnet/internal/node/contributor"
 	"statnet/wire"
 )
 

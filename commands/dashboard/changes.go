@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/internal/chart"
 	"statnet/internal/page"
+	"statnet/internal/report/chart"
 	"statnet/roles/querier"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"statnet/internal/chart"
+	"statnet/internal/report/chart"
 	"statnet/roles/querier"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"statnet/internal/chart"
+	"statnet/internal/report/chart"
 	"statnet/roles/querier"
 	"statnet/stat"
 )

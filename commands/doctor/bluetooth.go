@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"statnet/ecg/ble"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway/intake/bluetooth"
 )
 

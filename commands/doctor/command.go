@@ -7,7 +7,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 )
 
 // Command is `statnet doctor`.

@@ -11,7 +11,7 @@ import (
 	"statnet/config"
 	"statnet/ecg/ble"
 	"statnet/ecg/ble/bluez"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway/intake/bluetooth"
 )
 

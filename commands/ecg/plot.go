@@ -7,8 +7,8 @@ import (
 
 	"statnet/ecg"
 	"statnet/ecg/wfdb"
-	"statnet/internal/chart"
 	"statnet/internal/cli"
+	"statnet/internal/report/chart"
 )
 
 // stripSeconds is how much signal a plot shows from the record's start.

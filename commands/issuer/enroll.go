@@ -17,7 +17,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/internal/node"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 	"statnet/internal/provision"
 	"statnet/wire"
 )

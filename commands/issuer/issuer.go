@@ -17,8 +17,8 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
-	"statnet/internal/metrics"
 	"statnet/internal/node"
+	"statnet/internal/node/metrics"
 	"statnet/wire"
 )
 

@@ -12,7 +12,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/internal/node"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 )
 
 // Command is `statnet ledger`.

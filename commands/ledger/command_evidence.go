@@ -13,8 +13,8 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node"
-	"statnet/internal/nodeconfig"
-	"statnet/internal/quorum"
+	"statnet/internal/node/nodeconfig"
+	"statnet/internal/node/quorum"
 )
 
 // says is what each kind of evidence shows.

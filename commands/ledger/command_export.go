@@ -16,7 +16,7 @@ import (
 	"statnet/chain/note"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 )
 
 func exportCommand() *cobra.Command {

@@ -2,7 +2,7 @@
 // asked, who answered, who checked it.
 //
 //	verifiers ─▶ chain.Follower (re-hashed, re-folded) ─▶ log, show, checkpoint, verify
-//	FILE ─▶ bundle.Verify, no network                  ─▶ verify FILE
+//	FILE ─▶ receipt.Verify, no network                  ─▶ verify FILE
 package ledger
 
 import (

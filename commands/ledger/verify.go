@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"statnet/chain/bundle"
 	"statnet/chain/note"
+	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
@@ -42,8 +42,8 @@ func readReceipt(path string) ([]byte, error) {
 }
 
 // verifyFile checks a receipt without a network.
-func verifyFile(data []byte, policy note.Policy) (*bundle.Report, error) {
-	report, err := bundle.Verify(bytes.NewReader(data), policy)
+func verifyFile(data []byte, policy note.Policy) (*receipt.Report, error) {
+	report, err := receipt.Verify(bytes.NewReader(data), policy)
 	if err != nil {
 		return nil, failed(err)
 	}
@@ -53,7 +53,7 @@ func verifyFile(data []byte, policy note.Policy) (*bundle.Report, error) {
 // failed names the check of a receipt that failed.
 func failed(err error) error {
 	what, cause := "receipt: archive", err.Error()
-	if f, ok := bundle.AsFailure(err); ok {
+	if f, ok := receipt.AsFailure(err); ok {
 		what, cause = f.Check+": "+f.Item, f.Err.Error()
 		if f.Check == "policy" {
 			cause += ": the receipt is of another cluster than --config or --policy names, or was altered"
@@ -65,8 +65,8 @@ func failed(err error) error {
 // reverify repeats what the verifiers did, with the ciphertexts and proofs in a
 // receipt: query --receipt FILE --with-blobs puts them there. The records in the
 // receipt say which keys of proofs it needs.
-func reverify(data []byte, report *bundle.Report, keys func(record.Hash) (*zk.Keys, error)) error {
-	receipt, err := bundle.Read(data)
+func reverify(data []byte, report *receipt.Report, keys func(record.Hash) (*zk.Keys, error)) error {
+	rcpt, err := receipt.Read(data)
 	if err != nil {
 		return err // cannot be: the report is of these bytes
 	}
@@ -75,7 +75,7 @@ func reverify(data []byte, report *bundle.Report, keys func(record.Hash) (*zk.Ke
 		return err
 	}
 	var missing error
-	err = receipt.Reverify(report, hctx, func(manifest record.Hash) (bundle.Checker, error) {
+	err = rcpt.Reverify(report, hctx, func(manifest record.Hash) (receipt.Checker, error) {
 		k, err := keys(manifest)
 		if missing = err; err != nil {
 			return nil, err
@@ -83,12 +83,12 @@ func reverify(data []byte, report *bundle.Report, keys func(record.Hash) (*zk.Ke
 		if k.Insecure() {
 			report.Warnings = append(report.Warnings, "PROOFS: INSECURE TEST KEYS: whoever made them can forge every proof")
 		}
-		return bundle.OnlyKeys(k)(manifest)
+		return receipt.OnlyKeys(k)(manifest)
 	})
 	if missing != nil {
 		return missing
 	}
-	if _, ok := bundle.AsFailure(err); ok {
+	if _, ok := receipt.AsFailure(err); ok {
 		return failed(err)
 	}
 	return err

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"statnet/chain/bundle"
 	"statnet/chain/note"
+	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/test/released"
@@ -69,7 +69,7 @@ func TestReceiptOfTheFirstRelease(t *testing.T) {
 	}
 
 	whole := func(change func(blob []byte)) []byte {
-		receipt, err := bundle.Read(data)
+		receipt, err := receipt.Read(data)
 		if err != nil {
 			t.Fatal(err)
 		}

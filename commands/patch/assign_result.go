@@ -9,8 +9,8 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/clock"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/clock"
+	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway"
 	"statnet/roles/gateway/control"
 )

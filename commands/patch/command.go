@@ -14,7 +14,7 @@ import (
 	"statnet/config"
 	"statnet/ecg/ble"
 	"statnet/internal/cli"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway/intake/bluetooth"
 )
 

@@ -13,7 +13,7 @@ import (
 	"statnet/ecg/strip"
 	"statnet/internal/cli"
 	"statnet/internal/node"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway"
 	"statnet/roles/gateway/control"
 	"statnet/store"

@@ -13,7 +13,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/quorum"
+	"statnet/internal/node/quorum"
 )
 
 // maxAttempts bounds how often an amendment is derived again because another policy came first.

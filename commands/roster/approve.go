@@ -14,7 +14,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
-	"statnet/internal/quorum"
+	"statnet/internal/node/quorum"
 )
 
 // submitTimeout bounds the wait for the ledger to take the record.

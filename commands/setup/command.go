@@ -2,7 +2,7 @@
 // config, version and the help topics. None of them runs a node.
 //
 //	init ──▶ internal/provision ──▶ DIR/*/node.yaml
-//	config validate|show|schema ──▶ config, internal/nodeconfig ──▶ what a node would make of its file
+//	config validate|show|schema ──▶ config, internal/node/nodeconfig ──▶ what a node would make of its file
 package setup
 
 import (

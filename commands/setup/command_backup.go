@@ -13,7 +13,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/disk"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 )
 
 // backupCommand writes what a node cannot do without: identity and configuration.

@@ -14,7 +14,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway/intake"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 )
 
 // installCommand puts a node's folder where its service and its user's commands look for it.

@@ -12,7 +12,7 @@ import (
 	"statnet/crypto/zk"
 	"statnet/internal/cli"
 	"statnet/internal/node"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 )
 
 // versionCommand prints what this binary is and, with --config, which proof keys the

@@ -13,7 +13,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 )
 
 // TestInstall: the node in its place is whole, its secret keys stay secret, a verifier

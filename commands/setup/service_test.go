@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"statnet/config"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 	"statnet/test/testkit"
 )
 

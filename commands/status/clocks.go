@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/clock"
+	"statnet/internal/node/clock"
 )
 
 // markWrongClocks marks the verifiers and servers whose clocks differ from the verifiers' median.

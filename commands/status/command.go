@@ -9,7 +9,7 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/internal/node"
-	"statnet/internal/proofkeys"
+	"statnet/internal/node/proofkeys"
 )
 
 // insecureKeys is said of keys of proofs that one machine has made.

@@ -8,7 +8,7 @@ import (
 
 	"statnet/chain"
 	"statnet/config"
-	"statnet/internal/clock"
+	"statnet/internal/node/clock"
 	"statnet/wire"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"statnet/chain/answers"
 	"statnet/chain/record"
-	"statnet/internal/clock"
 	"statnet/internal/fanout"
+	"statnet/internal/node/clock"
 	"statnet/wire"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 )
 
 // FromFlags loads what --config names and opens it, as one of the given roles;

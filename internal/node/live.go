@@ -7,7 +7,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/clock"
+	"statnet/internal/node/clock"
 	"statnet/wire"
 )
 

@@ -18,7 +18,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
-	"statnet/internal/clock"
+	"statnet/internal/node/clock"
 	"statnet/test/fsmtest"
 	"statnet/test/testkit"
 	"statnet/wire"

@@ -12,8 +12,8 @@ import (
 
 	"statnet/config"
 	"statnet/internal/host"
-	"statnet/internal/metrics"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/metrics"
+	"statnet/internal/node/nodeconfig"
 )
 
 // maintenance is what a long-running node does beside its role:

@@ -21,8 +21,8 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
-	"statnet/internal/clock"
-	"statnet/internal/metrics"
+	"statnet/internal/node/clock"
+	"statnet/internal/node/metrics"
 	"statnet/internal/provision"
 	"statnet/test/testkit"
 )

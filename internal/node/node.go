@@ -18,20 +18,20 @@ import (
 	"sync/atomic"
 
 	"statnet/chain"
-	"statnet/chain/bundle"
 	"statnet/chain/fsm"
 	"statnet/chain/note"
+	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/he"
 	"statnet/crypto/pki"
 	"statnet/crypto/zk"
-	"statnet/internal/clock"
 	"statnet/internal/disk"
 	"statnet/internal/host"
-	"statnet/internal/nodeconfig"
-	"statnet/internal/proofkeys"
-	"statnet/internal/quorum"
+	"statnet/internal/node/clock"
+	"statnet/internal/node/nodeconfig"
+	"statnet/internal/node/proofkeys"
+	"statnet/internal/node/quorum"
 	"statnet/wire"
 )
 
@@ -179,7 +179,7 @@ func (n *Node) openGenesis() error {
 	if err != nil {
 		return fmt.Errorf("%s is not the first record of this cluster's ledger: %w", n.Config.Genesis, err)
 	}
-	n.Policy = bundle.PolicyOf(n.Origin, g)
+	n.Policy = receipt.PolicyOf(n.Origin, g)
 	return nil
 }
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"statnet/chain/fsm"
-	"statnet/internal/quorum"
+	"statnet/internal/node/quorum"
 )
 
 // Plan returns one verifier's disclosure control plan for a query. The caller validates it, and

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"statnet/internal/quorum"
+	"statnet/internal/node/quorum"
 	"statnet/wire"
 )
 

@@ -16,8 +16,8 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
-	"statnet/internal/metrics"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/metrics"
+	"statnet/internal/node/nodeconfig"
 )
 
 // ReloadChangedPatches calls Reload if the patches in node.yaml are not those in force.

@@ -10,8 +10,8 @@ import (
 
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/internal/clock"
 	"statnet/internal/disk"
+	"statnet/internal/node/clock"
 )
 
 // RenewedFile is the certificate that a running node has renewed, in data_dir:

@@ -11,7 +11,7 @@ import (
 
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/quorum"
+	"statnet/internal/node/quorum"
 	"statnet/wire"
 )
 

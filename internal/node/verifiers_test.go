@@ -13,8 +13,8 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/internal/node"
+	"statnet/internal/node/quorum"
 	"statnet/internal/provision"
-	"statnet/internal/quorum"
 	"statnet/test/testkit"
 	"statnet/test/wardtest"
 	"statnet/wire"
@@ -92,7 +92,7 @@ var (
 )
 
 // TestWritesOverTheNetwork: a refusal keeps its code, and one verifier is not missed. What else
-// counts is decided, and tested, in internal/quorum.
+// counts is decided, and tested, in internal/node/quorum.
 func TestWritesOverTheNetwork(t *testing.T) {
 	t.Parallel()
 	item, conflict := itemsOf(t, 1)[0], &fsm.Refusal{Code: fsm.Conflict, Text: "another answer is here"}

@@ -3,7 +3,7 @@ package page
 import (
 	"html/template"
 
-	"statnet/internal/chart"
+	"statnet/internal/report/chart"
 )
 
 // Holter is one patient's part of a Holter report. The dashboard and the saved report show the

@@ -10,7 +10,7 @@ import (
 	"html/template"
 	"io"
 
-	"statnet/internal/chart"
+	"statnet/internal/report/chart"
 )
 
 // Report is an answer, or why there is none, in the order in which it is read. It is stored in

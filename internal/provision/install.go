@@ -11,7 +11,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/crypto/zk"
-	"statnet/internal/proofkeys"
+	"statnet/internal/node/proofkeys"
 )
 
 // ProofsDir is the folder of a node's directory that holds its proof keys.

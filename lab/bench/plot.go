@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"statnet/internal/chart"
+	"statnet/internal/report/chart"
 )
 
 // plot draws how time and processor time grow with the providers, as SVG.

@@ -11,8 +11,8 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/crypto/he"
-	"statnet/internal/clock"
 	"statnet/internal/node"
+	"statnet/internal/node/clock"
 	"statnet/roles/gateway/intake"
 	"statnet/store"
 )

@@ -10,7 +10,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/host"
 	"statnet/internal/node"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 	"statnet/roles/gateway/intake"
 	"statnet/roles/gateway/intake/bluetooth"
 )

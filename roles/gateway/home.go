@@ -8,7 +8,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/internal/node"
-	"statnet/internal/queries"
+	"statnet/internal/node/queries"
 	"statnet/wire"
 )
 

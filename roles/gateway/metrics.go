@@ -3,7 +3,7 @@ package gateway
 import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/metrics"
+	"statnet/internal/node/metrics"
 	"statnet/roles/gateway/intake"
 )
 

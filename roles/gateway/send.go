@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"statnet/chain/fsm"
-	"statnet/internal/quorum"
+	"statnet/internal/node/quorum"
 	"statnet/store"
 )
 

@@ -11,7 +11,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/crypto/zk"
-	"statnet/internal/clock"
+	"statnet/internal/node/clock"
 	"statnet/roles/gateway/intake"
 	"statnet/stat"
 	"statnet/store"

@@ -13,7 +13,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/ecg"
-	"statnet/internal/clock"
+	"statnet/internal/node/clock"
 	"statnet/roles/gateway/intake"
 	"statnet/store"
 	"statnet/test/fsmtest"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"statnet/chain/bundle"
+	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/crypto/zk"
 	"statnet/stat"
@@ -70,10 +70,10 @@ func TestAnswer(t *testing.T) {
 			if keys.checked != tt.checked || strings.Contains(string(said), tt.notSaid) {
 				t.Errorf("%d proofs checked, want %d; said %s", keys.checked, tt.checked, said)
 			}
-			if _, err := bundle.Verify(bytes.NewReader(a.Receipt), q.Policy); err != nil {
+			if _, err := receipt.Verify(bytes.NewReader(a.Receipt), q.Policy); err != nil {
 				t.Error(err)
 			}
-			receipt, err := bundle.Read(a.Receipt)
+			receipt, err := receipt.Read(a.Receipt)
 			if err != nil || len(receipt.Blobs) != tt.blobs {
 				t.Errorf("%d blobs in the receipt, want %d (%v)", len(receipt.Blobs), tt.blobs, err)
 			}

@@ -11,9 +11,9 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
-	"statnet/internal/clock"
 	"statnet/internal/node"
-	"statnet/internal/quorum"
+	"statnet/internal/node/clock"
+	"statnet/internal/node/quorum"
 	"statnet/stat"
 )
 

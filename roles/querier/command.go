@@ -11,7 +11,7 @@ import (
 
 	"statnet/chain/record"
 	"statnet/config"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 	"statnet/stat"
 )
 

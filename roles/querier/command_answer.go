@@ -14,7 +14,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/disk"
 	"statnet/internal/node"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 )
 
 // delivery is what `statnet query` and `statnet report` do alike with an answer,

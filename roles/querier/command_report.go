@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"statnet/internal/cli"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 	"statnet/stat"
 )
 

@@ -17,7 +17,7 @@ import (
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 	"statnet/internal/provision"
 	"statnet/stat"
 	"statnet/test/testkit"

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"statnet/chain/bundle"
-	"statnet/internal/chart"
+	"statnet/chain/receipt"
 	"statnet/internal/cli"
+	"statnet/internal/report/chart"
 	"statnet/stat"
 )
 
@@ -124,7 +124,7 @@ func courseLines(all []stat.PatientCourse, window time.Duration) cli.Rows {
 		f := FindingOf(c, window)
 		finding := f.Title + " " + f.Text
 		if len(c.FiveMinutes) == 0 {
-			r.Add(c.Patient, c.Gateway, "", "", "", "", "", "", "", cmp.Or(c.Missing, bundle.MissingData), "", "", "", finding, cli.IndividualLevel)
+			r.Add(c.Patient, c.Gateway, "", "", "", "", "", "", "", cmp.Or(c.Missing, receipt.MissingData), "", "", "", finding, cli.IndividualLevel)
 			continue
 		}
 		events := eventCells(c)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"statnet/internal/chart"
+	"statnet/internal/report/chart"
 	"statnet/stat"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"statnet/chain/bundle"
+	"statnet/chain/receipt"
 	"statnet/stat"
 )
 
@@ -25,12 +25,12 @@ func absentee(c stat.PatientCourse) bool { return c.Missing != "" }
 // courses fetches what gateways have sealed, opens it, and has each state compared with what
 // verifiers had accepted of it before the question. A patient of whom something does not fit has
 // no number; if no other is left, there is no answer.
-func (q *Querier) courses(ctx context.Context, r *registered, receipt *bundle.Receipt, report *bundle.Report) (result stat.Result, err error) {
+func (q *Querier) courses(ctx context.Context, r *registered, rcpt *receipt.Receipt, report *receipt.Report) (result stat.Result, err error) {
 	sealed, err := q.handedIn(ctx, report)
 	if err != nil {
 		return result, q.notFetched("fetch the sealed answers", report.Query, err)
 	}
-	if err := receipt.AddCourse(report, r.key.course, sealed); err != nil {
+	if err := rcpt.AddCourse(report, r.key.course, sealed); err != nil {
 		return result, failed("courses", "query "+short(r.id), err)
 	}
 	if err := q.addElsewhere(report.Query, report.Courses); err != nil {
@@ -39,7 +39,7 @@ func (q *Querier) courses(ctx context.Context, r *registered, receipt *bundle.Re
 	result = courseResult(report.Courses)
 	var wrong []string
 	for _, c := range report.Courses {
-		if c.Missing == bundle.MissingCheck {
+		if c.Missing == receipt.MissingCheck {
 			wrong = append(wrong, c.Patient+" by "+c.Gateway)
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"statnet/chain/bundle"
 	"statnet/chain/course"
+	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/config"
 	"statnet/crypto/zk"
@@ -168,7 +168,7 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 		if notes := strings.Join(a.Result.Notes, " "); !strings.Contains(notes, "--patient p-0006") {
 			t.Errorf("notes %q do not say who was left out", notes)
 		}
-		report, err := bundle.Verify(bytes.NewReader(a.Receipt), q.Policy)
+		report, err := receipt.Verify(bytes.NewReader(a.Receipt), q.Policy)
 		if err != nil || !reflect.DeepEqual(report.Courses, all) {
 			t.Errorf("the receipt shows %+v, %v", report, err)
 		}
@@ -192,7 +192,7 @@ func TestAChangedStateIsSeen(t *testing.T) {
 		t.Fatal(err)
 	}
 	all := coursesOf(a.Result)
-	if all[0].Missing != "" || all[1].Missing != bundle.MissingCheck || len(all[1].FiveMinutes) != 0 || !a.Partial() {
+	if all[0].Missing != "" || all[1].Missing != receipt.MissingCheck || len(all[1].FiveMinutes) != 0 || !a.Partial() {
 		t.Errorf("shown: %+v", all)
 	}
 	if w := strings.Join(q.output(a).Verification.Warnings, "; "); !strings.Contains(w, "p-0003") || !strings.Contains(w, "gw-2") {

@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
-	"statnet/chain/bundle"
 	"statnet/chain/fsm"
+	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/wire"
 )
@@ -71,7 +71,7 @@ func (q *Querier) replies(ctx context.Context, query *fsm.Query) ([]byte, error)
 
 // handedIn fetches the ciphertexts and proofs of the accepted answers, by digest. Of an older
 // question each is a blob of its own.
-func (q *Querier) handedIn(ctx context.Context, report *bundle.Report) (map[record.Hash][]byte, error) {
+func (q *Querier) handedIn(ctx context.Context, report *receipt.Report) (map[record.Hash][]byte, error) {
 	blobs := map[record.Hash][]byte{}
 	if len(report.HandedIn) == 0 {
 		return blobs, nil

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"statnet/internal/chart"
+	"statnet/internal/report/chart"
 	"statnet/stat"
 )
 

@@ -7,8 +7,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"statnet/internal/chart"
 	"statnet/internal/page"
+	"statnet/internal/report/chart"
 	"statnet/stat"
 )
 

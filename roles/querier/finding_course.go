@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"statnet/chain/bundle"
+	"statnet/chain/receipt"
 	"statnet/ecg/event"
 	"statnet/internal/page"
 	"statnet/stat"
@@ -118,7 +118,7 @@ func findingOfAbsentee(c stat.PatientCourse, window time.Duration) CourseFinding
 	f := CourseFinding{Headline: "Nothing is known of this time (" + whyMissing(c) + ")", Doubt: whyMissing(c), Elsewhere: describeElsewhere(c, window)}
 	text := sentences(f.Elsewhere, notADiagnosis)
 	switch {
-	case !strings.HasSuffix(c.Missing, bundle.MissingData):
+	case !strings.HasSuffix(c.Missing, receipt.MissingData):
 	case f.Elsewhere != "" && window-timeElsewhere(c) <= signalEndsAfter: // her new gateway has had no time to record
 		f.Headline, f.Doubt, f.Moved, text = f.Elsewhere, "moved to "+c.Gateway, true, notADiagnosis
 	default:

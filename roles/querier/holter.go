@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"statnet/ecg/event"
-	"statnet/internal/chart"
 	"statnet/internal/page"
+	"statnet/internal/report/chart"
 	"statnet/stat"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"statnet/ecg"
 	"statnet/ecg/event"
-	"statnet/internal/chart"
 	"statnet/internal/page"
+	"statnet/internal/report/chart"
 	"statnet/stat"
 )
 

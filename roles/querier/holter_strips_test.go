@@ -10,7 +10,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/synth"
 	"statnet/ecg/wfdb"
-	"statnet/internal/chart"
+	"statnet/internal/report/chart"
 	"statnet/roles/querier"
 	"statnet/stat"
 	"statnet/test/courses"

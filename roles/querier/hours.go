@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"statnet/internal/chart"
 	"statnet/internal/page"
+	"statnet/internal/report/chart"
 	"statnet/stat"
 )
 

@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"statnet/chain/bundle"
 	"statnet/chain/fsm"
 	"statnet/chain/keys"
+	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/crypto/he"
-	"statnet/internal/proofkeys"
+	"statnet/internal/node/proofkeys"
 	"statnet/stat"
 )
 
@@ -24,7 +24,7 @@ type Answer struct {
 	Window     Window
 	Ask        Ask
 	Result     stat.Result
-	Report     *bundle.Report
+	Report     *receipt.Report
 	Receipt    []byte                   // the archive that `statnet ledger verify` checks
 	Timing     map[string]time.Duration // by part: register, answer, open, total
 	Proven     bool                     // every number has proofs
@@ -50,12 +50,12 @@ func (q *Querier) open(ctx context.Context, r *registered, clock *stopwatch) (*A
 	if closed := q.query(r.id); closed != nil && !closed.Outcome.Opened() {
 		return nil, q.notOpened(ctx, closed)
 	}
-	receipt, err := q.receipt(ctx, r.id)
+	rcpt, err := q.receipt(ctx, r.id)
 	if err != nil {
 		return nil, err
 	}
-	report, err := bundle.Check(receipt, q.Policy)
-	if f, ok := bundle.AsFailure(err); ok {
+	report, err := receipt.Check(rcpt, q.Policy)
+	if f, ok := receipt.AsFailure(err); ok {
 		return nil, failed(f.Check, f.Item, f.Err)
 	}
 	if err != nil {
@@ -66,16 +66,16 @@ func (q *Querier) open(ctx context.Context, r *registered, clock *stopwatch) (*A
 	if query.ID != r.id {
 		return nil, failed("question", "query "+short(query.ID), errors.New("the receipt is of another question"))
 	}
-	if err := q.reverify(ctx, r.ask, receipt, report); err != nil {
+	if err := q.reverify(ctx, r.ask, rcpt, report); err != nil {
 		return nil, err
 	}
-	result, err := q.result(ctx, r, receipt, report)
+	result, err := q.result(ctx, r, rcpt, report)
 	if err != nil {
 		return nil, err
 	}
 	clock.lap("open")
 	if !r.ask.WithBlobs {
-		receipt.Trim(report)
+		rcpt.Trim(report)
 	}
 	late := q.backlogAt(ctx, query)
 	notAsked := q.notAsked(ctx, query)
@@ -94,13 +94,13 @@ func (q *Querier) open(ctx context.Context, r *registered, clock *stopwatch) (*A
 			report.Warnings = append(report.Warnings, fmt.Sprintf("keys of the proofs not read, and not known whether they are test keys: %v", err))
 		}
 	}
-	return a, q.seal(receipt, a)
+	return a, q.seal(rcpt, a)
 }
 
 // result opens the answer and computes what was asked for.
-func (q *Querier) result(ctx context.Context, r *registered, receipt *bundle.Receipt, report *bundle.Report) (result stat.Result, err error) {
+func (q *Querier) result(ctx context.Context, r *registered, rcpt *receipt.Receipt, report *receipt.Report) (result stat.Result, err error) {
 	if r.ask.Question.Statistic == stat.Course {
-		return q.courses(ctx, r, receipt, report)
+		return q.courses(ctx, r, rcpt, report)
 	}
 	sums, err := q.decrypt(ctx, r, report)
 	if err != nil {
@@ -121,13 +121,13 @@ func (q *Querier) result(ctx context.Context, r *registered, receipt *bundle.Rec
 
 // reverify fetches what the verifiers checked and checks it here, too, if the
 // asker wants that: sums, and proofs where the cluster has them.
-func (q *Querier) reverify(ctx context.Context, ask Ask, receipt *bundle.Receipt, report *bundle.Report) error {
+func (q *Querier) reverify(ctx context.Context, ask Ask, rcpt *receipt.Receipt, report *receipt.Report) error {
 	if !ask.Reverify && !ask.WithBlobs || ask.Question.Statistic == stat.Course {
 		return nil // the receipt of a course has all that there is
 	}
 	handed, err := q.handedIn(ctx, report)
 	if err == nil {
-		err = receipt.AddBlobs(report, func(d record.Hash) ([]byte, error) {
+		err = rcpt.AddBlobs(report, func(d record.Hash) ([]byte, error) {
 			if data := handed[d]; data != nil {
 				return data, nil
 			}
@@ -140,8 +140,8 @@ func (q *Querier) reverify(ctx context.Context, ask Ask, receipt *bundle.Receipt
 	if !ask.Reverify {
 		return nil
 	}
-	err = receipt.Reverify(report, q.HE, func(m record.Hash) (bundle.Checker, error) { return q.Proofs(ctx, m) })
-	if f, ok := bundle.AsFailure(err); ok {
+	err = rcpt.Reverify(report, q.HE, func(m record.Hash) (receipt.Checker, error) { return q.Proofs(ctx, m) })
+	if f, ok := receipt.AsFailure(err); ok {
 		return failed(f.Check, f.Item, f.Err)
 	}
 	return err
@@ -151,7 +151,7 @@ func (q *Querier) reverify(ctx context.Context, ask Ask, receipt *bundle.Receipt
 const maxBlob = 1 << 20
 
 // receipt collects the query's records from the followed ledger.
-func (q *Querier) receipt(ctx context.Context, id record.Hash) (*bundle.Receipt, error) {
+func (q *Querier) receipt(ctx context.Context, id record.Hash) (*receipt.Receipt, error) {
 	var query *fsm.Query
 	var key *fsm.Key
 	q.Ledger.View(func(s *fsm.State) {
@@ -168,11 +168,11 @@ func (q *Querier) receipt(ctx context.Context, id record.Hash) (*bundle.Receipt,
 	}
 	var basis []uint64
 	q.Ledger.View(func(s *fsm.State) { basis = s.Basis() })
-	receipt, err := bundle.Collect(query, key, replies, q.Cluster.Raw, q.Ledger.Checkpoint(), q.Policy, q.Ledger.Leaf, q.Ledger.Proof, basis...)
+	rcpt, err := receipt.Collect(query, key, replies, q.Cluster.Raw, q.Ledger.Checkpoint(), q.Policy, q.Ledger.Leaf, q.Ledger.Proof, basis...)
 	if err != nil {
 		return nil, failed("receipt", "query "+short(id), err)
 	}
-	return receipt, nil
+	return rcpt, nil
 }
 
 // older reports whether a leaf is of before rules 5. Nobody keeps a list of the answers to a
@@ -186,7 +186,7 @@ func older(s *fsm.State, leaf uint64) bool {
 // decrypt fetches the sum and the shares by their logged digests and opens
 // them. The sums must fit what the ledger says: as many gateways as were
 // accepted, no more patients than took part.
-func (q *Querier) decrypt(ctx context.Context, r *registered, report *bundle.Report) (stat.Sums, error) {
+func (q *Querier) decrypt(ctx context.Context, r *registered, report *receipt.Report) (stat.Sums, error) {
 	var none stat.Sums
 	query := report.Query
 	opening := keys.OpeningOf(query)
@@ -241,19 +241,19 @@ func (q *Querier) blob(ctx context.Context, query *fsm.Query, digest record.Hash
 
 // seal signs the receipt with the result in it, checks the archive once more as
 // any reader would, and keeps it.
-func (q *Querier) seal(receipt *bundle.Receipt, a *Answer) error {
+func (q *Querier) seal(rcpt *receipt.Receipt, a *Answer) error {
 	o := q.output(a)
 	o.Result = withoutECG(o.Result) // it is in what gateways have sealed, which the receipt has, too
 	result, err := marshal(o)
 	if err != nil {
 		return err
 	}
-	receipt.Result = result
-	if err := receipt.Sign(q.Origin, q.Signer); err != nil {
+	rcpt.Result = result
+	if err := rcpt.Sign(q.Origin, q.Signer); err != nil {
 		return fmt.Errorf("sign the receipt: %w", err)
 	}
 	var archive bytes.Buffer
-	if err := receipt.Write(&archive); err != nil {
+	if err := rcpt.Write(&archive); err != nil {
 		return fmt.Errorf("write the receipt: %w", err)
 	}
 	a.Receipt = archive.Bytes()

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"statnet/chain/bundle"
 	"statnet/chain/fsm"
 	"statnet/chain/note"
+	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/stat"
@@ -50,7 +50,7 @@ func answered(t *testing.T) (*Querier, *Answer) {
 	a := &Answer{
 		Query: query, Window: Window{from.Unix(), to.Unix()},
 		Ask: Ask{From: from.Add(-time.Minute), To: to.Add(time.Minute)},
-		Report: &bundle.Report{Query: query, FaultModel: "byzantine f=1", NotChecked: []string{"proofs: none"},
+		Report: &receipt.Report{Query: query, FaultModel: "byzantine f=1", NotChecked: []string{"proofs: none"},
 			Checkpoint: note.Signed{Checkpoint: note.Checkpoint{Origin: "ward.example/00", Size: size, Root: record.Hash{0xab}}}},
 		Timing: map[string]time.Duration{"register": 12 * time.Millisecond, "total": 1234 * time.Millisecond},
 	}
@@ -253,7 +253,7 @@ func TestSuspendedIsExcluded(t *testing.T) {
 	l.Must("verifier/v1", &record.Evidence{Kind: record.EvidenceTwoRecords, Accused: "gateway/gw-3", First: pair[0], Second: pair[1]})
 
 	query, _ := finished(l)
-	a := &Answer{Query: query, Report: &bundle.Report{}}
+	a := &Answer{Query: query, Report: &receipt.Report{}}
 	a.Query.Answers["gateway/gw-1"].Record.Synthetic = 2
 	q := &Querier{ID: "dr-a", Cluster: l.Cluster}
 	want := Providers{Asked: 3, Included: 2, Excluded: []Excluded{{"gw-3", "suspended"}}, Synthetic: 2}

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"statnet/internal/chart"
 	"statnet/internal/cli"
 	"statnet/internal/page"
+	"statnet/internal/report/chart"
 	"statnet/stat"
 )
 

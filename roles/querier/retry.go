@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"statnet/internal/clock"
+	"statnet/internal/node/clock"
 )
 
 // Pauses between two tries of the same.

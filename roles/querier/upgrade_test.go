@@ -10,8 +10,8 @@ import (
 	"testing/synctest"
 
 	"statnet/chain"
-	"statnet/chain/bundle"
 	"statnet/chain/fsm"
+	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
@@ -60,7 +60,7 @@ func TestOlderBuildsExplainWhatIsMissing(t *testing.T) {
 		}
 	}
 	for outcome, want := range map[record.Outcome]bool{record.OutcomePartial: true, record.OutcomeComplete: false} {
-		a := &Answer{Query: &fsm.Query{Outcome: outcome}, Report: &bundle.Report{}}
+		a := &Answer{Query: &fsm.Query{Outcome: outcome}, Report: &receipt.Report{}}
 		if q.nameOlderBuilds(t.Context(), a, nil); strings.Contains(fmt.Sprint(a.Report.Warnings), both) != want {
 			t.Errorf("%s: warnings %q, want the older builds named: %t", outcome, a.Report.Warnings, want)
 		}

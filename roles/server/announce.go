@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"statnet/chain/fsm"
-	"statnet/internal/queries"
+	"statnet/internal/node/queries"
 )
 
 // announceEvery is how often verifiers hear that this server can open a question, and how

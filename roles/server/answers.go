@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"statnet/chain/fsm"
-	"statnet/chain/judge"
 	"statnet/chain/record"
+	"statnet/chain/validate"
 	"statnet/wire"
 )
 
@@ -26,10 +26,10 @@ const (
 // that is not: whoever has got all of them has a sum of valid answers, whatever verifiers
 // approved. A single wrong one in an opened sum can cost the collective key.
 func (s *Server) checked(ctx context.Context, q *fsm.Query) (next func() ([]byte, error), stop func()) {
-	var batches [][]*judge.Answer
+	var batches [][]*validate.Answer
 	n := together // ciphertexts of the last batch
 	for _, gateway := range q.AcceptedGateways() {
-		a := &judge.Answer{Gateway: gateway, Record: q.Answers[gateway].Record}
+		a := &validate.Answer{Gateway: gateway, Record: q.Answers[gateway].Record}
 		if n += len(a.Record.Parts); n > together {
 			batches, n = append(batches, nil), len(a.Record.Parts)
 		}
@@ -39,8 +39,8 @@ func (s *Server) checked(ctx context.Context, q *fsm.Query) (next func() ([]byte
 	s.mu.Lock()
 	key := s.answerKeys[q.KeyGeneration]
 	s.mu.Unlock()
-	j := &judge.Judge{Origin: s.Origin, Query: q, HE: s.HE, Key: key, Verify: s.Checker.VerifyBatch}
-	batch, stop := ahead(ctx, batchesAhead, batches, func(ctx context.Context, some []*judge.Answer) ([][]byte, error) { return s.check(ctx, j, some) })
+	j := &validate.Judge{Origin: s.Origin, Query: q, HE: s.HE, Key: key, Verify: s.Checker.VerifyBatch}
+	batch, stop := ahead(ctx, batchesAhead, batches, func(ctx context.Context, some []*validate.Answer) ([][]byte, error) { return s.check(ctx, j, some) })
 	var ready [][]byte
 	return func() ([]byte, error) {
 		if len(ready) == 0 {
@@ -58,7 +58,7 @@ func (s *Server) checked(ctx context.Context, q *fsm.Query) (next func() ([]byte
 
 // check fetches some answers and returns their ciphertexts in order, if nothing is wrong with
 // any.
-func (s *Server) check(ctx context.Context, j *judge.Judge, some []*judge.Answer) (ciphertexts [][]byte, err error) {
+func (s *Server) check(ctx context.Context, j *validate.Judge, some []*validate.Answer) (ciphertexts [][]byte, err error) {
 	var ids [][]byte
 	for _, a := range some {
 		ids = append(ids, j.Query.Answers[a.Gateway].ID[:])
@@ -82,7 +82,7 @@ func (s *Server) check(ctx context.Context, j *judge.Judge, some []*judge.Answer
 		if faults[i] != nil {
 			return nil, fmt.Errorf("answer of %s, which the verifiers accepted: %w", a.Gateway, faults[i])
 		}
-		ciphertexts = append(ciphertexts, judge.Encoded(j.Query, a.Blobs)...)
+		ciphertexts = append(ciphertexts, validate.Encoded(j.Query, a.Blobs)...)
 	}
 	return ciphertexts, nil
 }

@@ -12,8 +12,8 @@ import (
 	"statnet/chain/record"
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
-	"statnet/internal/queries"
-	"statnet/internal/quorum"
+	"statnet/internal/node/queries"
+	"statnet/internal/node/quorum"
 )
 
 // spareOpenings is how many openings of a key generation are left when the next one

@@ -6,7 +6,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/config"
 	"statnet/crypto/he"
-	"statnet/internal/metrics"
+	"statnet/internal/node/metrics"
 )
 
 // metrics is what this server shows its operator's monitoring.

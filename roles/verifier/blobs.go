@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"statnet/chain/blob"
-	"statnet/chain/judge"
 	"statnet/chain/record"
+	"statnet/chain/validate"
 )
 
 // peerBlobTimeout bounds one attempt to fetch a blob from one peer.
@@ -63,7 +63,7 @@ func (v *Verifier) find(ctx context.Context, digest record.Hash, limit int64, ot
 	return nil, fmt.Errorf("blob %x is nowhere: %w", digest[:8], errors.Join(errs...))
 }
 
-// blob finds what has one size, and keeps it. Another size is a *judge.Fault of who names it.
+// blob finds what has one size, and keeps it. Another size is a *validate.Fault of who names it.
 func (v *Verifier) blob(ctx context.Context, digest record.Hash, size int64) ([]byte, error) {
 	data, err := v.own(digest)
 	if err != nil {
@@ -72,7 +72,7 @@ func (v *Verifier) blob(ctx context.Context, digest record.Hash, size int64) ([]
 		}
 	}
 	if err == nil && int64(len(data)) != size {
-		err = &judge.Fault{Code: record.CodeMalformed, Text: fmt.Sprintf("blob of %d bytes, want %d", len(data), size)}
+		err = &validate.Fault{Code: record.CodeMalformed, Text: fmt.Sprintf("blob of %d bytes, want %d", len(data), size)}
 	}
 	return data, err
 }

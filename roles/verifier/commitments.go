@@ -10,7 +10,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/chain/samples"
-	"statnet/internal/clock"
+	"statnet/internal/node/clock"
 	"statnet/wire"
 )
 

@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"statnet/chain/fsm"
-	"statnet/chain/judge"
 	"statnet/chain/record"
+	"statnet/chain/validate"
 	"statnet/crypto/he"
 )
 
@@ -151,7 +151,7 @@ func (b *inbox) add(sum *he.Sum, id record.Hash) error {
 	if err != nil {
 		return err
 	}
-	for _, data := range judge.Encoded(b.q, item.Blobs) {
+	for _, data := range validate.Encoded(b.q, item.Blobs) {
 		if err := sum.AddEncoded(data); err != nil {
 			return err
 		}

@@ -10,7 +10,7 @@ import (
 	"statnet/chain"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/clock"
+	"statnet/internal/node/clock"
 )
 
 // accuseStagger is the head start that each verifier gives the one before it in

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"statnet/chain/record"
-	"statnet/internal/clock"
+	"statnet/internal/node/clock"
 	"statnet/wire"
 )
 

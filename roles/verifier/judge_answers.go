@@ -6,8 +6,8 @@ import (
 
 	"statnet/chain/answers"
 	"statnet/chain/fsm"
-	"statnet/chain/judge"
 	"statnet/chain/record"
+	"statnet/chain/validate"
 )
 
 // judge finds out what is wrong with an answer. The error says that nothing is known, or is a
@@ -24,7 +24,7 @@ func (b *inbox) judge(ctx context.Context, gateway string, r *reply, item answer
 	if err != nil {
 		return err
 	}
-	faults, err := j.Check(ctx, []*judge.Answer{{Gateway: gateway, Record: r.record, Blobs: item.Blobs}})
+	faults, err := j.Check(ctx, []*validate.Answer{{Gateway: gateway, Record: r.record, Blobs: item.Blobs}})
 	if err != nil {
 		return err
 	}
@@ -57,8 +57,8 @@ func (v *Verifier) behind(q *fsm.Query) (yes bool) {
 }
 
 // judgeOf checks the bytes of answers to a question.
-func (v *Verifier) judgeOf(ctx context.Context, q *fsm.Query) (*judge.Judge, error) {
-	j := &judge.Judge{Origin: v.Origin, Query: q, HE: v.HE, Verify: v.prover.verify}
+func (v *Verifier) judgeOf(ctx context.Context, q *fsm.Query) (*validate.Judge, error) {
+	j := &validate.Judge{Origin: v.Origin, Query: q, HE: v.HE, Verify: v.prover.verify}
 	if !q.Proven() {
 		return j, nil
 	}

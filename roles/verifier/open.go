@@ -19,9 +19,9 @@ import (
 	"statnet/chain/samples"
 	"statnet/config"
 	"statnet/crypto/pki"
-	"statnet/internal/contributor"
 	"statnet/internal/disk"
 	"statnet/internal/node"
+	"statnet/internal/node/contributor"
 	"statnet/wire"
 )
 

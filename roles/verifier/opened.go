@@ -7,9 +7,9 @@ import (
 
 	"statnet/chain/answers"
 	"statnet/chain/fsm"
-	"statnet/chain/judge"
 	"statnet/chain/keys"
 	"statnet/chain/record"
+	"statnet/chain/validate"
 	"statnet/crypto/zk"
 )
 
@@ -136,7 +136,7 @@ func (b *inbox) keepShare(s share) bool {
 
 // judgeShare checks a share: its form, and with proofs that it opens exactly this sum. The
 // error means that nothing is known, or is a refusal of who brings it.
-func (b *inbox) judgeShare(ctx context.Context, q *fsm.Query, s share, blobs [][]byte) (*judge.Fault, error) {
+func (b *inbox) judgeShare(ctx context.Context, q *fsm.Query, s share, blobs [][]byte) (*validate.Fault, error) {
 	v := b.v
 	var manifest record.Hash // of the keys that prove shares; the zero hash if they have no proofs
 	v.Ledger.View(func(s *fsm.State) {
@@ -152,7 +152,7 @@ func (b *inbox) judgeShare(ctx context.Context, q *fsm.Query, s share, blobs [][
 		return nil, refusal(fsm.Malformed, "the share names no proof")
 	}
 	if err := v.HE.CheckShare(q.KeyGeneration, fsm.K, blobs[0]); err != nil {
-		return &judge.Fault{Code: record.CodeMalformed, Text: err.Error()}, nil
+		return &validate.Fault{Code: record.CodeMalformed, Text: err.Error()}, nil
 	}
 	if !proven {
 		return nil, nil
@@ -171,19 +171,19 @@ func (b *inbox) judgeShare(ctx context.Context, q *fsm.Query, s share, blobs [][
 	}
 	to, err := v.HE.ParseQuerierBlob(q.KeyGeneration, data)
 	if err != nil {
-		return &judge.Fault{Code: record.CodeInvalid, Text: "querier's key: " + err.Error()}, nil
+		return &validate.Fault{Code: record.CodeInvalid, Text: "querier's key: " + err.Error()}, nil
 	}
 	q.Answers = t.q.Answers
 	st, err := v.HE.ShareStatement(m.CRS, keys.OpeningOf(q), int(s.Server), m.Subs, t.sum, to, blobs[0])
 	if err != nil {
-		return &judge.Fault{Code: record.CodeInvalid, Text: err.Error()}, nil
+		return &validate.Fault{Code: record.CodeInvalid, Text: err.Error()}, nil
 	}
 	bad, err := v.prover.verify(ctx, manifest, []zk.Item{{Statement: keys.ShareStatement(v.Origin, st), Proof: blobs[1]}})
 	if err != nil {
 		return nil, err
 	}
 	if len(bad) > 0 {
-		return &judge.Fault{Code: record.CodeInvalid, Text: "key switch: proof does not verify"}, nil
+		return &validate.Fault{Code: record.CodeInvalid, Text: "key switch: proof does not verify"}, nil
 	}
 	return nil, nil
 }

@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"statnet/chain/fsm"
-	"statnet/chain/judge"
 	"statnet/chain/keys"
 	"statnet/chain/record"
+	"statnet/chain/validate"
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 )
@@ -43,7 +43,7 @@ func (v *Verifier) judgeRound(ctx context.Context) error {
 				return fmt.Errorf("check %d proofs: %w", len(items), err)
 			}
 			if len(bad) > 0 {
-				v.blame(e, &judge.Fault{Code: record.CodeInvalid, Text: "a proof does not verify"})
+				v.blame(e, &validate.Fault{Code: record.CodeInvalid, Text: "a proof does not verify"})
 			} else {
 				v.pool.judge(e, record.CodeValid, v.Now())
 			}
@@ -53,9 +53,9 @@ func (v *Verifier) judgeRound(ctx context.Context) error {
 	return eg.Wait()
 }
 
-// blame refuses an entry for a *judge.Fault. Any other error says that bytes are missing.
+// blame refuses an entry for a *validate.Fault. Any other error says that bytes are missing.
 func (v *Verifier) blame(e *entry, err error) {
-	fault := (*judge.Fault)(nil)
+	fault := (*validate.Fault)(nil)
 	if !errors.As(err, &fault) {
 		v.pool.miss(e, v.Now())
 		return
@@ -105,10 +105,10 @@ func (v *Verifier) keyItem(ctx context.Context, e *entry) ([]zk.Item, error) {
 		}
 		sub, err := v.HE.ParseContribution(crs, he.Set(set), data)
 		if err != nil {
-			return nil, &judge.Fault{Code: record.CodeInvalid, Text: err.Error()}
+			return nil, &validate.Fault{Code: record.CodeInvalid, Text: err.Error()}
 		}
 		if sub.Commit() != k.KeyCommits[set].Digest {
-			return nil, &judge.Fault{Code: record.CodeInvalid, Text: "is not as committed"}
+			return nil, &validate.Fault{Code: record.CodeInvalid, Text: "is not as committed"}
 		}
 		return []zk.Item{{Statement: keys.SubKeyStatement(v.HE, v.Origin, crs, sub), Proof: proof}}, nil
 	}

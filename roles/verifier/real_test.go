@@ -13,9 +13,9 @@ import (
 
 	"statnet/chain/answers"
 	"statnet/chain/fsm"
-	"statnet/chain/judge"
 	"statnet/chain/keys"
 	"statnet/chain/record"
+	"statnet/chain/validate"
 	"statnet/crypto/he"
 	"statnet/crypto/zk"
 	"statnet/stat"
@@ -209,7 +209,7 @@ func (b *realBench) answersJudged(q *fsm.Query, item answers.Item) {
 		{"with fewer patients", q, gw1, &fewer, item.Blobs[0]},
 	} {
 		j := must(b.judgeOf(b.t.Context(), tt.q))(b.t)
-		got := must(j.Check(b.t.Context(), []*judge.Answer{{Gateway: tt.gateway, Record: tt.a, Blobs: [][]byte{tt.ct, item.Blobs[1]}}}))(b.t)
+		got := must(j.Check(b.t.Context(), []*validate.Answer{{Gateway: tt.gateway, Record: tt.a, Blobs: [][]byte{tt.ct, item.Blobs[1]}}}))(b.t)
 		if got[0] == nil || got[0].Code != record.CodeInvalid {
 			b.t.Errorf("proof used %s: v1 says %v, want an invalid proof", tt.name, got[0])
 		}

@@ -16,7 +16,7 @@ import (
 	"statnet/chain/samples"
 	"statnet/config"
 	"statnet/internal/cli"
-	"statnet/internal/metrics"
+	"statnet/internal/node/metrics"
 	"statnet/wire"
 )
 

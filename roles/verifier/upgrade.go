@@ -10,8 +10,8 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
-	"statnet/internal/clock"
 	"statnet/internal/fanout"
+	"statnet/internal/node/clock"
 	"statnet/wire"
 )
 

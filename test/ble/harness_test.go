@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"statnet/ecg/ble"
-	"statnet/internal/clock"
+	"statnet/internal/node/clock"
 	"statnet/lab/radio"
 	"statnet/lab/radio/patch"
 	"statnet/lab/radio/shim"

@@ -15,7 +15,7 @@ import (
 
 	"statnet/commands"
 	"statnet/config"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 	"statnet/test/testkit"
 )
 

@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"statnet/config"
-	"statnet/internal/clock"
 	"statnet/internal/node"
+	"statnet/internal/node/clock"
 	"statnet/test/program"
 	"statnet/test/testkit"
 )

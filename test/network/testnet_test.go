@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"statnet/chain/bundle"
+	"statnet/chain/receipt"
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/roles/querier"
@@ -156,7 +156,7 @@ func onePatient(t *testing.T, n *Net) {
 	if got := a.Query.Asked; !slices.Equal(got, []string{"gateway/gw-1"}) {
 		t.Errorf("asked %v, want gw-1 alone", got)
 	}
-	if _, err := bundle.Verify(bytes.NewReader(a.Receipt), n.Opened("dr-a").Policy); err != nil {
+	if _, err := receipt.Verify(bytes.NewReader(a.Receipt), n.Opened("dr-a").Policy); err != nil {
 		t.Errorf("receipt: %v", err)
 	}
 }

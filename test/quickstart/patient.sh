@@ -4,8 +4,8 @@
 
 patient=p-0006 # as the manual has it
 
-# request SECTION prints the first block of commands under a heading of residents.md.
-request() { manual=${manual%/*}/residents.md block "$1" 1; }
+# request SECTION prints the first block of commands under a heading of data-protection.md.
+request() { manual=${manual%/*}/data-protection.md block "$1" 1; }
 
 # check_json FILE FILTER ends the run unless the jq filter is true of the file.
 check_json() { jq --exit-status "$2" "$1" > /dev/null || fail "not true: $2"$'\n'"$(cat "$1")"; }

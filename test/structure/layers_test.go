@@ -47,8 +47,8 @@ var layers = []struct {
 	// Files that must not change unnoticed; store and chain both keep some.
 	{"internal/disk", nil},
 	// How an answer looks; what is in it is for others.
-	{"internal/chart", nil},
-	{"internal/page", []string{"internal/chart"}},
+	{"internal/report/chart", nil},
+	{"internal/page", []string{"internal/report/chart"}},
 
 	// What a radio delivers is bytes and times; which bytes are heartbeats is for others.
 	{"ecg/ble", nil},
@@ -65,23 +65,23 @@ var layers = []struct {
 	{"chain/record", []string{"chain/merkle"}},
 	// What a gateway notes of an epoch, beside its sums.
 	{"chain/course", []string{"chain/record", "crypto/zk", "ecg/event", "ecg/strip", "stat"}},
-	{"chain/bundle", []string{"chain/...", "stat", "crypto/...", "config", "ecg/strip"}},
+	{"chain/receipt", []string{"chain/...", "stat", "crypto/...", "config", "ecg/strip"}},
 	{"chain/...", []string{"chain/...", "stat", "crypto/...", "config", "internal/disk", "internal/fanout"}},
 	{"wire/pb", nil},
 	{"wire", []string{"wire/pb", "crypto/pki", "config"}},
 
 	{"internal/recording", []string{"ecg/file", "ecg/table", "internal/cli"}},
-	{"internal/metrics", []string{"internal/cli"}}, // the program's version
-	{"internal/nodeconfig", []string{"config", "internal/cli", "internal/disk"}},
+	{"internal/node/metrics", []string{"internal/cli"}}, // the program's version
+	{"internal/node/nodeconfig", []string{"config", "internal/cli", "internal/disk"}},
 	// fsm.Genesis is the one first record that a ledger accepts.
-	{"internal/provision", []string{"config", "crypto/pki", "crypto/zk", "chain", "chain/record", "chain/fsm", "internal/proofkeys"}},
+	{"internal/provision", []string{"config", "crypto/pki", "crypto/zk", "chain", "chain/record", "chain/fsm", "internal/node/proofkeys"}},
 	// What every role asks of the ledger: its time, its open questions, to write to it.
-	{"internal/clock", []string{"chain/fsm", "internal/disk", "internal/host"}},
-	{"internal/queries", []string{"chain/fsm", "chain/record"}},
-	{"internal/quorum", []string{"chain/fsm", "wire", "internal/clock", "internal/fanout"}},
-	{"internal/proofkeys", []string{"chain/record", "crypto/zk", "internal/disk"}},
+	{"internal/node/clock", []string{"chain/fsm", "internal/disk", "internal/host"}},
+	{"internal/node/queries", []string{"chain/fsm", "chain/record"}},
+	{"internal/node/quorum", []string{"chain/fsm", "wire", "internal/node/clock", "internal/fanout"}},
+	{"internal/node/proofkeys", []string{"chain/record", "crypto/zk", "internal/disk"}},
 	// A node's part in a ceremony rests on an opened node.
-	{"internal/contributor", []string{"config", "crypto/zk/...", "chain/...", "wire", "internal/..."}},
+	{"internal/node/contributor", []string{"config", "crypto/zk/...", "chain/...", "wire", "internal/..."}},
 	// What a process opens before it is anything: identity, roster, connections.
 	{"internal/node", []string{"config", "crypto/...", "chain/...", "wire", "internal/..."}},
 
@@ -114,6 +114,7 @@ var layers = []struct {
 	{"deploy/notices", nil},
 	{"deploy/man", []string{"commands"}}, // writes the commands' manual pages
 	{"test/testkit", nil},                // so that tests of every package may import it
+	{"test/must", nil},
 	{"test/...", []string{"..."}},
 }
 
@@ -127,7 +128,7 @@ var keepers = []struct {
 	why        string
 }{
 	{"github.com/spf13/cobra", []string{"commands/root.go", "commands/usage.go", "deploy/man/*.go", "test/wardtest/command.go", "commands/*/command*.go", "lab/*/command*.go", "lab/*/*/command*.go", "roles/*/command*.go", "roles/*/*/*/command*.go"}, "commands are thin"},
-	{"github.com/spf13/viper", []string{"internal/nodeconfig/*.go"}, "its traps are handled in one place"},
+	{"github.com/spf13/viper", []string{"internal/node/nodeconfig/*.go"}, "its traps are handled in one place"},
 	{"github.com/goccy/go-yaml", []string{"config/*.go", "internal/cli/*.go", "internal/provision/*.go", "commands/ecg/*.go"}, "configuration is read in one place; `statnet ecg` reads a developer's tuning file, which is none"},
 	{"github.com/go-ble/ble/...", []string{"ecg/ble/radio/*.go", "lab/radio/patch/*.go"}, "any device in range can crash it: it runs in the radio child, and in simulated patches"},
 	{"github.com/godbus/dbus/...", []string{"ecg/ble/bluez/*.go", "test/bluez/*.go", "test/bluez/*/*.go"}, "one package talks to bluetoothd; the tests' strap is a client of its own"},

@@ -8,7 +8,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/internal/host"
 	"statnet/internal/node"
-	"statnet/internal/nodeconfig"
+	"statnet/internal/node/nodeconfig"
 	"statnet/lab/cheat"
 )
 

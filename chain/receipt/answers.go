@@ -1,0 +1,107 @@
+package receipt
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"statnet/chain/keys"
+	"statnet/chain/record"
+	"statnet/chain/validate"
+	"statnet/crypto/he"
+	"statnet/crypto/zk"
+)
+
+// takeReplies reads who answered: TALLY names a list by its digest, and every receipt holds it
+// as a blob.
+func (c *checker) takeReplies() error {
+	q := c.report.Query
+	digest := q.List()
+	if !q.Outcome.Opened() || digest == (record.Hash{}) || c.report.older {
+		return nil // nothing was opened: checkOpened says so; or the receipt has the ANSWERs
+	}
+	item := fmt.Sprintf("END (leaf %d)", q.CloseLeaf)
+	if t := q.Newest(); t != nil {
+		item = fmt.Sprintf("TALLY (leaf %d)", t.Leaf)
+	}
+	i := slices.IndexFunc(c.receipt.Blobs, func(b Blob) bool { return b.Digest == digest })
+	if i < 0 {
+		return fail("list of answers", item, "blob %x is not in the receipt", digest[:8])
+	}
+	list := c.receipt.Blobs[i]
+	if err := q.Take(list.Data); err != nil {
+		return &Failure{Check: "list of answers", Item: item, Err: err}
+	}
+	c.report.always = []Blob{list}
+	for _, path := range q.AcceptedGateways() {
+		c.report.HandedIn = append(c.report.HandedIn, q.Answers[path].ID[:])
+	}
+	return nil
+}
+
+// Trim drops the blobs that only Reverify needs.
+func (r *Receipt) Trim(report *Report) { r.Blobs = slices.Clone(report.always) }
+
+// answers adds the accepted ciphertexts again.
+func (v *reverifier) answers() error {
+	o := keys.OpeningOf(v.Query)
+	item := fmt.Sprintf("leaf %d", v.Query.Newest().Leaf)
+	sum, err := v.he.NewSum(o.Generation, o.K)
+	if err != nil {
+		return &Failure{Check: "sum", Item: item, Err: err}
+	}
+	for _, path := range v.Query.AcceptedGateways() {
+		if err := v.answer(sum, path); err != nil {
+			return err
+		}
+	}
+	if c0, c1 := sum.Hashes(); c0 != o.C0 || c1 != o.C1 {
+		return fail("sum", item, "is not the sum of the accepted ciphertexts")
+	}
+	v.sum = sum
+	return nil
+}
+
+// answer checks and adds those of one gateway. Their proofs are left to prove.
+func (v *reverifier) answer(sum *he.Sum, gateway string) error {
+	r := *v.Query.Answers[gateway].Record
+	for _, p := range r.AllPatients() {
+		if v.older {
+			r.Opened = append(r.Opened, v.opened[p])
+		}
+	}
+	name := "answer of " + gateway
+	part := func(i int) string { return fmt.Sprintf("%s, part %d", name, i) }
+	a := &validate.Answer{Gateway: gateway, Record: &r}
+	for i, p := range r.Parts {
+		data, err := v.blob(part(i), p.Ciphertext)
+		if err != nil {
+			return err
+		}
+		if a.Blobs = append(a.Blobs, data); !v.Query.Proven() {
+			continue
+		}
+		if data, err = v.blob("proof of the "+part(i), p.Proof); err != nil {
+			return err
+		}
+		a.Blobs = append(a.Blobs, data)
+	}
+	j := &validate.Judge{Origin: v.origin, Query: v.Query, HE: v.he, Key: v.ak}
+	j.Verify = func(_ context.Context, manifest record.Hash, items []zk.Item) ([]int, error) {
+		for i, item := range items {
+			v.items[manifest] = append(v.items[manifest], named{item, part(i)})
+		}
+		return nil, nil
+	}
+	faults, err := j.Check(context.Background(), []*validate.Answer{a})
+	if err == nil && faults[0] != nil {
+		err = faults[0]
+	}
+	for i := 0; err == nil && i < len(a.Ciphertexts); i++ {
+		err = sum.Add(a.Ciphertexts[i])
+	}
+	if err != nil {
+		return &Failure{Check: "sum", Item: name, Err: err}
+	}
+	return nil
+}

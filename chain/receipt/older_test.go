@@ -1,0 +1,92 @@
+package receipt_test
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"statnet/chain/note"
+	"statnet/chain/receipt"
+	"statnet/chain/record"
+	"statnet/crypto/he"
+	"statnet/crypto/zk"
+)
+
+// older reads a receipt of testdata/older. They were written when questions of rules 1 to 4
+// could still be asked: about one that servers opened twice, and with blobs about one whose
+// SAMPLEs are in the ledger and one that also rests on a BATCH.
+func older(t testing.TB, name string) (data []byte, policy note.Policy) {
+	t.Helper()
+	data = must(os.ReadFile(filepath.Join("testdata/older", name+".tar")))(t)
+	return data, must(note.ParsePolicy(must(receipt.Read(data))(t).Policy))(t)
+}
+
+// TestOlderReceipts: they show and prove what the build said that wrote them, but for its count
+// of the votes.
+func TestOlderReceipts(t *testing.T) {
+	hctx := must(he.New(he.Std4096()))(t)
+	for _, name := range []string{"rules-1", "rules-3", "rules-4"} {
+		data, policy := older(t, name)
+		rep, err := receipt.Verify(bytes.NewReader(data), policy)
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+			continue
+		}
+		keys := &checkerDouble{manifest: rep.Query.Proofs}
+		r := must(receipt.Read(data))(t)
+		for i := range r.Blobs {
+			less := *r
+			less.Blobs = slices.Delete(slices.Clone(r.Blobs), i, i+1)
+			if err := less.Reverify(must(receipt.Check(&less, policy))(t), hctx, receipt.OnlyKeys(keys)); checkOf(err) != "blobs" {
+				t.Errorf("%s without a blob of %d bytes: %v, want a missing blob", name, len(r.Blobs[i].Data), err)
+			}
+		}
+		if len(r.Blobs) > 0 {
+			if err := r.Reverify(rep, hctx, receipt.OnlyKeys(keys)); err != nil {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+		got := rep.Lines
+		for _, w := range rep.Warnings {
+			got = append(got, "WARNING: "+w)
+		}
+		for _, n := range rep.NotChecked {
+			got = append(got, "NOT CHECKED: "+n)
+		}
+		for _, item := range keys.items {
+			switch st := item.Statement.(type) {
+			case zk.AnswerStatement:
+				for i, p := range st.Pseudonyms {
+					got = append(got, fmt.Sprintf("proven: %s encrypts what patient %x had from %x to %x", st.Gateway, p[:4], st.Start[i][:4], st.End[i][:4]))
+				}
+			case zk.KeySwitchStatement:
+				got = append(got, fmt.Sprintf("proven: server %d opens %x", st.Server, st.Octx[:4]))
+			}
+		}
+		want := strings.TrimSpace(string(must(os.ReadFile(filepath.Join("testdata/older", name+".txt")))(t)))
+		if got := strings.Join(got, "\n"); got != want {
+			t.Errorf("%s: got\n%s\nwant\n%s", name, got, want)
+		}
+	}
+}
+
+// TestOlderReceiptsAreWhole: without a record one is refused, or says the same if that decided nothing:
+// votes, sums of servers and shares that others replaced, the rules that began, and what a patient had
+// before a new disk.
+func TestOlderReceiptsAreWhole(t *testing.T) {
+	spare := func(e record.Envelope) bool {
+		s, sample := e.Payload.(*record.Sample)
+		return sample && len(s.Anew) > 0 || slices.Contains([]record.Type{record.TypeCut, record.TypeVerdict, record.TypeAggregate, record.TypeKeySwitch, record.TypeRoster}, e.Type)
+	}
+	for _, name := range []string{"rules-1", "rules-3", "rules-4"} {
+		data, policy := older(t, name)
+		r := must(receipt.Read(data))(t)
+		r.Blobs = nil // a receipt may be without
+		sign(t, r, policy)
+		everyRecordCounts(t, r, policy, spare)
+	}
+}

@@ -1,0 +1,52 @@
+package receipt_test
+
+import (
+	"fmt"
+	"testing"
+
+	"statnet/chain/receipt"
+	"statnet/chain/record"
+	"statnet/test/fsmtest"
+)
+
+// TestReceiptsAcrossReplacedServers: a receipt verifies, down to its key and its sum, whether it was
+// collected before or after a later replacement.
+func TestReceiptsAcrossReplacedServers(t *testing.T) {
+	for _, proofs := range []bool{false, true} {
+		t.Run(fmt.Sprint("proofs ", proofs), func(t *testing.T) {
+			before := newReal(t, proofs)
+			reverify(t, before)
+			l := before.Ledger
+			l.ReplaceServer("server/s1", "server/s4")
+			world := fsmtest.NewReal(l)
+			key := must(world.HE.NewQuerierKey(2))(t)
+			ask := l.QueryRecord()
+			ask.QuerierKey = world.Put(key.Public().Blob())
+			id := l.Ask(ask)
+			size := world.Play(id, key.Public(), func(string) []uint16 { return []uint16{1} })
+			after := &provenFixture{ended(l, id, world.Blobs[l.Query(id).List()], size), world.HE, world.Blobs}
+			reverify(t, after)
+
+			l.ReplaceServer("server/s4", "server/s5")
+			size = l.Cut(20)
+			for server, f := range map[string]*provenFixture{"server/s1": before, "server/s4": after} {
+				f.receipt = must(f.collect(l.Note(size), l.LeafAt, f.prove, l.State.Basis()...))(t)
+				if got := reverify(t, f).Query.Servers[0]; got != server {
+					t.Errorf("the first server is %s, want %s", got, server)
+				}
+			}
+		})
+	}
+}
+
+func reverify(t *testing.T, f *provenFixture) *receipt.Report {
+	t.Helper()
+	rep := must(receipt.Check(f.receipt, f.policy))(t)
+	if err := f.receipt.AddBlobs(rep, func(d record.Hash) ([]byte, error) { return f.blobs[d], nil }); err != nil {
+		t.Fatal(err)
+	}
+	if err := f.receipt.Reverify(rep, f.he, receipt.OnlyKeys(&checkerDouble{manifest: f.State.Manifest()})); err != nil {
+		t.Fatal(err)
+	}
+	return rep
+}

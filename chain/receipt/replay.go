@@ -1,0 +1,130 @@
+package receipt
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+)
+
+// replay applies the ledger's rules to the records: signatures, signers' keys
+// and roles, policy, phases, and the approvals of TALLY and END.
+func (c *checker) replay() error {
+	c.state = fsm.NewReplay(c.cluster)
+	c.report.cluster, c.report.state = c.cluster, c.state
+	var id record.Hash
+	for i, e := range c.records {
+		index := c.receipt.Records[i].Index
+		if e.Type == record.TypeQuery {
+			if id != (record.Hash{}) {
+				return fail("record", itemName(index, e), "a second question")
+			}
+			id, c.report.older = e.QueryID(), c.state.Rules() < fsm.TallyRules
+			c.report.asker, _ = c.state.RecordKey(e.Signer) // Step refuses who has none
+		}
+		res, err := c.state.Step(index, e.Command())
+		if err != nil {
+			return &Failure{Check: checkName(err, e.Type), Item: itemName(index, e), Err: err}
+		}
+		if res.Duplicate {
+			return fail("record", itemName(index, e), "repeats leaf %d", res.Index)
+		}
+	}
+	q, ok := c.state.Query(id)
+	if !ok {
+		return fail("QUERY", "records.cbor", "missing")
+	}
+	key, _ := c.state.Key(q.KeyGeneration) // a QUERY without its key was refused above
+	c.report.Query, c.report.Key = q, key
+	for _, e := range c.records {
+		if c.report.older && (e.Type == record.TypeSample || e.Type == record.TypeBatch) {
+			c.report.logged = append(c.report.logged, e.Payload)
+		}
+	}
+	if err := c.takeReplies(); err != nil {
+		return err
+	}
+	c.replayLines()
+	return nil
+}
+
+// checkName is "signature" for whatever is wrong with a signature, else the
+// kind of record whose rule was broken.
+func checkName(err error, t record.Type) string {
+	if r, ok := fsm.AsRefusal(err); ok {
+		switch r.Code {
+		case fsm.BadSignature, fsm.UnknownSigner, fsm.WrongRole:
+			return "signature"
+		}
+	}
+	return t.String()
+}
+
+func (c *checker) replayLines() {
+	count := map[record.Type]int{}
+	for _, e := range c.records {
+		count[e.Type]++
+	}
+	q := c.report.Query
+	count[record.TypeAnswer] = len(q.Answers)
+	c.line("GENESIS: %s, %s", c.policy.Origin, c.report.FaultModel)
+	c.line("KEYGEN: key generation %d, %d records, active at leaf %d", c.report.Key.Generation, count[record.TypeKeyGen], c.report.Key.ActiveLeaf)
+	for _, t := range []record.Type{record.TypeSample, record.TypeBatch} {
+		if c.report.older && count[t] > 0 {
+			c.line("%s: %d, with what the answers open", t, count[t])
+		}
+	}
+	c.line("QUERY: %x by %s (leaf %d), allowed by the policy", q.ID[:8], q.Querier, q.Leaf)
+	var signed []string
+	for _, t := range []record.Type{record.TypeAnswer, record.TypeVerdict, record.TypeAggregate, record.TypeKeySwitch,
+		record.TypeResult, record.TypeClose, record.TypeTally, record.TypeEnd, record.TypeCut} {
+		if count[t] > 0 {
+			signed = append(signed, fmt.Sprintf("%d %s", count[t], t))
+		}
+	}
+	c.line("signatures: %s", strings.Join(signed, ", "))
+}
+
+// checkComplete refuses missing and foreign records: the receipt holds exactly
+// the leaves on which the query rests.
+func (c *checker) checkComplete() error {
+	q := c.report.Query
+	if q.Phase != fsm.Closed {
+		return fail("END", fmt.Sprintf("QUERY (leaf %d)", q.Leaf), "missing: the query is in %s", q.Phase)
+	}
+	want := append(leaves(q, c.report.Key), c.state.Basis()...)
+	for i, r := range c.receipt.Records {
+		if !slices.Contains(want, r.Index) && !c.spare(c.records[i].Type) {
+			return fail("record", itemName(r.Index, c.records[i]), "does not belong to the query")
+		}
+	}
+	return nil
+}
+
+// checkOpened refuses a receipt of a query that opened nothing: it shows no
+// number.
+func (c *checker) checkOpened() error {
+	q := c.report.Query
+	t := q.Newest()
+	if !q.Outcome.Opened() || t == nil && !q.Course() {
+		return fail("END", fmt.Sprintf("outcome %s (leaf %d)", q.Outcome, q.CloseLeaf), "nothing was opened")
+	}
+	for _, g := range q.NotAsked() {
+		c.warn("%s was %s: its patients are missing from the answer", g.Path, g.Reason)
+	}
+	slices.Sort(c.report.Warnings)
+	if q.Course() {
+		c.line("accepted list: %d of %d answers", len(q.AcceptedGateways()), len(q.Asked))
+		c.line("END: outcome %s (leaf %d)", q.Outcome, q.CloseLeaf)
+		return c.openCourses()
+	}
+	c.line("accepted list: %d of %d answers, sum and %d shares", len(q.AcceptedGateways()), len(q.Asked), len(t.Shares))
+	if c.report.older {
+		return c.checkOlder()
+	}
+	c.line("TALLY: %d participants, %d gateways excluded (leaf %d)", q.Participants(), len(q.Excluded()), t.Leaf)
+	c.line("END: outcome %s (leaf %d)", q.Outcome, q.CloseLeaf)
+	return nil
+}

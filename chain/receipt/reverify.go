@@ -1,0 +1,259 @@
+package receipt
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"statnet/chain/fsm"
+	"statnet/chain/keys"
+	"statnet/chain/record"
+	"statnet/crypto/he"
+	"statnet/crypto/zk"
+)
+
+// Checker checks proofs; *zk.Keys is one.
+type Checker interface {
+	// Manifest names the keys.
+	Manifest() [32]byte
+	// VerifyBatch returns the indices of the proofs that do not show their
+	// statements.
+	VerifyBatch(items []zk.Item) (bad []int, err error)
+}
+
+// Keys returns the proof keys of a manifest.
+type Keys func(manifest record.Hash) (Checker, error)
+
+// OnlyKeys are those of one network that has never had others; nil if there are none.
+func OnlyKeys(c Checker) Keys {
+	return func(manifest record.Hash) (Checker, error) {
+		if c == nil {
+			return nil, errors.New("none given")
+		}
+		if m := c.Manifest(); m != manifest {
+			return nil, fmt.Errorf("are of manifest %x, the ledger names %x", m[:8], manifest[:8])
+		}
+		return c, nil
+	}
+}
+
+// Needs lists the blobs that Reverify needs, ascending: the accepted
+// ciphertexts, the sub-keys, the opened shares, and with proofs the proofs of
+// all of them and the querier's key.
+func (r *Report) Needs() []record.Hash {
+	need := map[record.Hash]bool{}
+	for _, path := range r.Query.AcceptedGateways() {
+		for _, p := range r.Query.Answers[path].Record.Parts {
+			need[p.Ciphertext], need[p.Proof] = true, true
+		}
+	}
+	for _, s := range r.Query.Ending.Shares {
+		need[s.Share], need[s.Proof] = true, true
+	}
+	for _, k := range r.Key.Keys {
+		need[k.Digest] = true
+	}
+	for _, p := range r.Key.KeyProofs {
+		need[p.Proof] = true
+	}
+	if r.Key.Proven() {
+		need[r.Query.Record.QuerierKey] = true
+	}
+	for _, p := range r.logged {
+		if b, ok := p.(*record.Batch); ok {
+			need[b.Body.List] = true
+		}
+	}
+	delete(need, record.Hash{})
+	return slices.SortedFunc(maps.Keys(need), func(a, b record.Hash) int { return bytes.Compare(a[:], b[:]) })
+}
+
+// AddBlobs fetches what Reverify needs into the receipt, which is not yet
+// signed. Fetched bytes are believed for their digest only.
+func (r *Receipt) AddBlobs(report *Report, fetch func(digest record.Hash) ([]byte, error)) error {
+	r.Trim(report)
+	for _, d := range report.Needs() {
+		data, err := fetch(d)
+		if err != nil {
+			return fmt.Errorf("collect blob %x: %w", d[:8], err)
+		}
+		if he.DigestOf(data) != d {
+			return fmt.Errorf("collect blob %x: %w", d[:8], he.ErrDigest)
+		}
+		r.Blobs = append(r.Blobs, Blob{Digest: d, Data: data})
+	}
+	slices.SortFunc(r.Blobs, byDigest)
+	return nil
+}
+
+// Reverify repeats with the receipt's blobs what the verifiers did: it adds the
+// accepted ciphertexts again and, with proofs, checks the proof of every
+// sub-key, answer and share, each against a statement built from the records.
+// The report is the one that Check made of this receipt; lines are added to it.
+//
+// It does not check what the answers open: each commitment rests on the one before,
+// back to enrolment, and a receipt does not hold that history.
+func (r *Receipt) Reverify(report *Report, hctx *he.Context, keys Keys) error {
+	v := &reverifier{Report: report, he: hctx, blobs: r.blobs(), checkers: map[record.Hash]Checker{}, items: map[record.Hash][]named{}}
+	for _, manifest := range []record.Hash{report.Key.Proofs, report.Query.Proofs} {
+		if manifest == (record.Hash{}) || v.checkers[manifest] != nil {
+			continue
+		}
+		checker, err := keys(manifest)
+		if err != nil {
+			return &Failure{Check: "proofs", Item: "keys", Err: err}
+		}
+		v.checkers[manifest] = checker
+	}
+	for _, step := range []func() error{v.commitments, v.key, v.answers, v.shares} {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return v.prove()
+}
+
+// reverifier carries what one step finds to the next.
+type reverifier struct {
+	*Report
+	he    *he.Context
+	blobs map[record.Hash][]byte
+
+	made keys.Material
+	ak   keys.AnswerKey
+	sum  *he.Sum
+
+	opened map[record.Pseudonym]record.Opened // by the answers to an older question
+
+	checkers map[record.Hash]Checker // by manifest
+	items    map[record.Hash][]named // likewise
+}
+
+type named struct {
+	zk.Item
+	name string
+}
+
+func (v *reverifier) blob(what string, d record.Hash) ([]byte, error) {
+	data, ok := v.blobs[d]
+	if !ok {
+		return nil, fail("blobs", what, "blob %x is not in the receipt; write it with --with-blobs", d[:8])
+	}
+	return data, nil
+}
+
+// add takes a proof that keys of a manifest must check.
+func (v *reverifier) add(manifest record.Hash, name string, proof record.Hash, st zk.Statement) error {
+	data, err := v.blob("proof of the "+name, proof)
+	if err != nil {
+		return err
+	}
+	v.items[manifest] = append(v.items[manifest], named{zk.Item{Statement: st, Proof: data}, name})
+	return nil
+}
+
+// key builds the collective key again from what the dealers revealed.
+func (v *reverifier) key() error {
+	name := fmt.Sprintf("key generation %d", v.Key.Generation)
+	fetch := func(_ context.Context, d record.Hash, _ int64) ([]byte, error) { return v.blob(name, d) }
+	var err error
+	if v.made, err = keys.Read(context.Background(), v.he, v.cluster, v.Key, fetch); err == nil && v.Query.Proven() {
+		v.ak, err = keys.PrepareKey(v.made.Key)
+	}
+	if f, ok := AsFailure(err); ok {
+		return f
+	}
+	if err != nil {
+		return &Failure{Check: "KEYGEN", Item: name, Err: err}
+	}
+	for _, sub := range v.made.Subs {
+		p := v.Key.KeyProofs[uint16(sub.Set())]
+		if p == nil {
+			continue // no proofs: the state machine would have refused its absence
+		}
+		if err := v.add(v.Key.Proofs, fmt.Sprintf("key share of leaf %d", p.Leaf), p.Proof, keys.SubKeyStatement(v.he, v.origin, v.made.CRS, sub)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// shares checks the opened shares: canonical, and with proofs of the very sum.
+func (v *reverifier) shares() error {
+	var to *he.QuerierPublicKey
+	if v.Key.Proven() {
+		data, err := v.blob("querier's key", v.Query.Record.QuerierKey)
+		if err != nil {
+			return err
+		}
+		if to, err = v.he.ParseQuerierBlob(v.Query.KeyGeneration, data); err != nil {
+			return &Failure{Check: "QUERY", Item: "querier's key", Err: err}
+		}
+	}
+	for _, s := range v.Query.Ending.Shares {
+		if err := v.share(s, to); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (v *reverifier) share(s record.EndShare, to *he.QuerierPublicKey) error {
+	name := "share of " + v.Query.Servers[s.Server-1]
+	data, err := v.blob(name, s.Share)
+	if err != nil {
+		return err
+	}
+	if err := v.he.CheckShare(v.Query.KeyGeneration, fsm.K, data); err != nil {
+		return &Failure{Check: "KEYSWITCH", Item: name, Err: err}
+	}
+	if to == nil {
+		return nil
+	}
+	st, err := v.he.ShareStatement(v.made.CRS, keys.OpeningOf(v.Query), int(s.Server), v.made.Subs, v.sum, to, data)
+	if err != nil {
+		return &Failure{Check: "proofs", Item: name, Err: err}
+	}
+	return v.add(v.Key.Proofs, name, s.Proof, keys.ShareStatement(v.origin, st))
+}
+
+// prove checks all proofs at once and says in the report what is known now.
+func (v *reverifier) prove() error {
+	v.Lines = append(v.Lines, fmt.Sprintf("ok  sum: %d ciphertexts added again", v.sum.Count()))
+	v.NotChecked = slices.DeleteFunc(v.NotChecked, func(s string) bool { return s == sumsNotChecked })
+	proofs := 0
+	for manifest, items := range v.items {
+		var batch []zk.Item
+		for _, i := range items {
+			batch = append(batch, i.Item)
+		}
+		bad, err := v.checkers[manifest].VerifyBatch(batch)
+		if err != nil {
+			return &Failure{Check: "proofs", Item: fmt.Sprintf("%d proofs", len(items)), Err: err}
+		}
+		if len(bad) > 0 {
+			return fail("proofs", items[bad[0]].name, "proof does not verify")
+		}
+		proofs += len(items)
+	}
+	if proofs == 0 {
+		return nil
+	}
+	v.Lines = append(v.Lines, fmt.Sprintf("ok  proofs: %d of key, answers and shares verified again", proofs))
+	for i, s := range v.NotChecked {
+		if by, ok := strings.CutPrefix(s, proofsNotChecked); ok {
+			v.NotChecked[i] = "commitments: that those which the answers open follow from beats inside physiological bounds, and were accepted before the question; " + by
+		}
+	}
+	return nil
+}
+
+// What Reverify finds among the things that were not checked.
+const (
+	sumsNotChecked   = "sums: ciphertexts were not added here; the verifiers re-added them"
+	proofsNotChecked = "proofs: none was checked here; "
+)

@@ -1,0 +1,244 @@
+package validate_test
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"testing"
+
+	"statnet/chain/course"
+	"statnet/chain/fsm"
+	"statnet/chain/keys"
+	"statnet/chain/record"
+	"statnet/chain/validate"
+	"statnet/crypto/he"
+	"statnet/crypto/zk"
+	"statnet/stat"
+	"statnet/test/fsmtest"
+)
+
+// asking is a ledger with an open question, and a judge of the answers to it.
+func asking(t *testing.T, proofs bool) (*fsmtest.Ledger, *validate.Judge) {
+	t.Helper()
+	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: proofs})
+	if proofs {
+		l.Sample(l.LastEpoch()-1, l.LastEpoch())
+		l.Cut(1000)
+	}
+	q := l.Query(l.Ask(l.QueryRecord()))
+	return l, &validate.Judge{Origin: l.State.Origin(), Query: q, HE: fsmtest.NewHE(t), Key: keys.AnswerKey{ID: [32]byte{9}}}
+}
+
+// ciphertexts are n of a key generation, whose key nobody needs.
+func ciphertexts(t *testing.T, c *he.Context, generation uint64, n int) (all [][]byte) {
+	t.Helper()
+	key := fsmtest.NewKey(t, c, fsmtest.ClusterOf(t, fsmtest.Options{}), generation).Public
+	for range n {
+		all = append(all, fsmtest.Encrypted(t, c, key, 1).Bytes())
+	}
+	return all
+}
+
+// answered is a gateway's answer whose parts name the blobs.
+func answered(l *fsmtest.Ledger, q *fsm.Query, gateway string, blobs ...[]byte) *validate.Answer {
+	a := &validate.Answer{Gateway: gateway, Record: l.AnswerRecord(q.ID, gateway), Blobs: blobs}
+	own := a.Record.AllPatients()
+	a.Record.Parts = nil
+	each := 1
+	if q.Proven() {
+		each = 2
+	}
+	for i := 0; i < len(blobs); i += each {
+		p := record.Part{Ciphertext: sha256.Sum256(blobs[i]), Patients: own[:1]}
+		if own = own[1:]; i+each >= len(blobs) { // the last part has the rest
+			p.Patients = append(p.Patients[:1:1], own...)
+		}
+		if q.Proven() {
+			p.Proof, p.ProofSize = sha256.Sum256(blobs[i+1]), uint64(len(blobs[i+1]))
+		}
+		a.Record.Parts = append(a.Record.Parts, p)
+	}
+	return a
+}
+
+// expect checks one answer's fault, 0 for none, and that it has ciphertexts without one only.
+func expect(t *testing.T, q *fsm.Query, name string, a *validate.Answer, got *validate.Fault, want record.Code) {
+	t.Helper()
+	if (got == nil) != (want == 0) || got != nil && (got.Code != want || got.Error() == "") {
+		t.Errorf("%s: %v, want code %d", name, got, want)
+	}
+	parts := len(a.Record.Parts)
+	if want != 0 {
+		parts = 0
+	}
+	if len(a.Ciphertexts) != parts {
+		t.Errorf("%s: %d ciphertexts, want %d", name, len(a.Ciphertexts), parts)
+	}
+	for i, ct := range a.Ciphertexts {
+		if all := validate.Encoded(q, a.Blobs); ct.Digest() != a.Record.Parts[i].Ciphertext || len(all) != parts || !bytes.Equal(all[i], ct.Bytes()) {
+			t.Errorf("%s: ciphertext %d is another part's", name, i)
+		}
+	}
+}
+
+func TestCiphertexts(t *testing.T) {
+	l, j := asking(t, false)
+	cts := ciphertexts(t, j.HE, j.Query.KeyGeneration, 2)
+	other := ciphertexts(t, j.HE, j.Query.KeyGeneration+1, 1)[0]
+	flipped := bytes.Clone(cts[0])
+	flipped[len(flipped)/2] ^= 1
+	large := bytes.Clone(cts[0])
+	copy(large[len(large)-16:], bytes.Repeat([]byte{0xff}, 16)) // no residue
+	const gw = "gateway/gw-1"
+	with := func(blobs ...[]byte) *validate.Answer {
+		a := answered(l, j.Query, gw, cts...)
+		a.Blobs = blobs
+		return a
+	}
+	tests := []struct {
+		name string
+		a    *validate.Answer
+		want record.Code
+	}{
+		{"right", answered(l, j.Query, gw, cts...), 0},
+		{"declined", &validate.Answer{Gateway: gw, Record: &record.Answer{QueryID: j.Query.ID, Outcome: record.DeclinedNoData}}, 0},
+		{"no blobs", with(), record.CodeMalformed},
+		{"one of two", with(cts[0]), record.CodeMalformed},
+		{"one too many", with(cts[0], cts[1], cts[1]), record.CodeMalformed},
+		{"in another order", with(cts[1], cts[0]), record.CodeMalformed},
+		{"a bit changed on the way", with(cts[0], flipped), record.CodeMalformed},
+		{"cut off", answered(l, j.Query, gw, cts[0], cts[1][:len(cts[1])-1]), record.CodeMalformed},
+		{"no ciphertext", answered(l, j.Query, gw, large), record.CodeMalformed},
+		{"of another generation", answered(l, j.Query, gw, other), record.CodeMalformed},
+		{"right again", answered(l, j.Query, "gateway/gw-2", cts[1]), 0},
+	}
+	var all []*validate.Answer
+	for _, tt := range tests {
+		all = append(all, tt.a)
+	}
+	for range 2 { // judging again changes nothing
+		faults, err := j.Check(t.Context(), all)
+		if err != nil || len(faults) != len(all) {
+			t.Fatalf("%d faults, %v; want one place for each of %d answers", len(faults), err, len(all))
+		}
+		for i, tt := range tests {
+			expect(t, j.Query, tt.name, tt.a, faults[i], tt.want)
+		}
+	}
+}
+
+// TestCourses: what is sealed, and the commitments beside it, are those that the gateway has signed.
+func TestCourses(t *testing.T) {
+	l, j := asking(t, true)
+	fsmtest.Asking(j.Query.Record, stat.Course, 0)
+	sealed, commitments := make([]byte, course.SealedSize(j.Query.Record)), []byte("commitments")
+	for name, tt := range map[string]struct {
+		signed, came [][]byte
+		right        bool
+	}{
+		"right":             {[][]byte{sealed, commitments}, [][]byte{sealed, commitments}, true},
+		"a byte less":       {[][]byte{sealed[1:], commitments}, [][]byte{sealed[1:], commitments}, false},
+		"a byte changed":    {[][]byte{sealed, commitments}, [][]byte{append([]byte{1}, sealed[1:]...), commitments}, false},
+		"other commitments": {[][]byte{sealed, commitments}, [][]byte{sealed, []byte("others")}, false},
+	} {
+		a := answered(l, j.Query, "gateway/gw-1", tt.signed...)
+		a.Blobs = tt.came
+		if faults, err := j.Check(t.Context(), []*validate.Answer{a}); err != nil || (faults[0] == nil) != tt.right {
+			t.Errorf("%s: %v, %v", name, faults, err)
+		}
+	}
+}
+
+// TestTheSizeOfACourseFollowsTheRules of its query: gateways of rules 5 keep their sizes.
+func TestTheSizeOfACourseFollowsTheRules(t *testing.T) {
+	for rules, size := range map[int]func(epochs int) int{
+		fsm.TallyRules:    func(epochs int) int { return 1024 + 216*epochs + 1136 },
+		fsm.PresenceRules: func(epochs int) int { return 1024 + 358*epochs + 1136 },
+	} {
+		l := fsmtest.Keyed(t, fsmtest.Options{Rules: rules})
+		j := &validate.Judge{Origin: l.State.Origin(), Query: l.Query(l.Ask(l.QueryRecord()))}
+		q := fsmtest.Asking(j.Query.Record, stat.Course, 0)
+		for _, n := range []int{course.SealedSizeV1(q), course.SealedSize(q)} {
+			faults, err := j.Check(t.Context(), []*validate.Answer{answered(l, j.Query, "gateway/gw-1", make([]byte, n))})
+			if want := size(int((q.To - q.From) / record.WindowGrain)); err != nil || (faults[0] == nil) != (n == want) {
+				t.Errorf("rules %d, %d bytes: %v, %v; want only %d accepted", rules, n, faults, err, want)
+			}
+		}
+	}
+}
+
+// TestProofs: every part's proof is checked against a statement with the commitments of the
+// part's own patients, and what does not verify is a fault of the answer it belongs to.
+func TestProofs(t *testing.T) {
+	l, j := asking(t, true)
+	cts := ciphertexts(t, j.HE, j.Query.KeyGeneration, 5)
+	proof := func(s string) []byte { return []byte("proof " + s) }
+	two := answered(l, j.Query, "gateway/gw-1", cts[0], proof("1.0"), cts[1], proof("1.1"))
+	swapped := answered(l, j.Query, "gateway/gw-2", cts[2], proof("2.0"))
+	swapped.Blobs[1] = proof("1.0")
+	fine := answered(l, j.Query, "gateway/gw-3", cts[3], proof("3.0"))
+	few := answered(l, j.Query, "gateway/gw-2", cts[4], proof("4.0"))
+	few.Record.Opened = few.Record.Opened[:1]
+	unproven := answered(l, j.Query, "gateway/gw-2", cts[4], proof("5.0"))
+	unproven.Blobs = unproven.Blobs[:1]
+	all := []*validate.Answer{swapped, two, few, fine, unproven}
+
+	own := map[string][]record.Pseudonym{two.Gateway: l.Own(two.Gateway), fine.Gateway: l.Own(fine.Gateway)}
+	want := []struct {
+		gateway  string
+		part     uint16
+		patients []record.Pseudonym
+		ct       []byte
+		proof    string
+	}{
+		{two.Gateway, 0, own[two.Gateway][:1], cts[0], "proof 1.0"},
+		{two.Gateway, 1, own[two.Gateway][1:], cts[1], "proof 1.1"},
+		{fine.Gateway, 0, own[fine.Gateway], cts[3], "proof 3.0"},
+	}
+	var bad []int
+	var broken error
+	j.Verify = func(_ context.Context, manifest record.Hash, items []zk.Item) ([]int, error) {
+		if manifest != j.Query.Proofs || len(items) != len(want) {
+			t.Fatalf("%d proofs under the keys of %x, want %d under those of the question", len(items), manifest[:4], len(want))
+		}
+		for i, w := range want {
+			st := items[i].Statement.(zk.AnswerStatement)
+			if st.Gateway != w.gateway || st.Part != w.part || st.Ciphertext != sha256.Sum256(w.ct) || string(items[i].Proof) != w.proof || len(st.End) != len(w.patients) {
+				t.Errorf("proof %d: %q of %s, part %d, %d patients; want %+v", i, items[i].Proof, st.Gateway, st.Part, len(st.End), w)
+				continue
+			}
+			for k, p := range w.patients {
+				if st.Pseudonyms[k] != p || st.Start[k] == st.End[k] || st.End[k] != [32]byte(fsmtest.Commitment(p, l.LastEpoch())) {
+					t.Errorf("proof %d opens other commitments than those of its patient %d", i, k)
+				}
+			}
+		}
+		return bad, broken
+	}
+	for _, tt := range []struct {
+		name      string
+		bad       []int
+		two, fine record.Code
+	}{
+		{"all verify", nil, 0, 0},
+		{"a second part does not", []int{1}, record.CodeInvalid, 0},
+		{"both parts do not", []int{0, 1}, record.CodeInvalid, 0},
+		{"the last does not", []int{2}, 0, record.CodeInvalid},
+	} {
+		bad = tt.bad
+		faults, err := j.Check(t.Context(), all)
+		if err != nil {
+			t.Fatal(err)
+		}
+		expect(t, j.Query, tt.name+": another proof", swapped, faults[0], record.CodeMalformed)
+		expect(t, j.Query, tt.name+": two parts", two, faults[1], tt.two)
+		expect(t, j.Query, tt.name+": commitments of one of two", few, faults[2], record.CodeMalformed)
+		expect(t, j.Query, tt.name+": one part", fine, faults[3], tt.fine)
+		expect(t, j.Query, tt.name+": no proof", unproven, faults[4], record.CodeMalformed)
+	}
+	broken = errors.New("no keys")
+	if faults, err := j.Check(t.Context(), all); !errors.Is(err, broken) || faults != nil {
+		t.Errorf("%v, %v; want %v and nothing concluded", faults, err, broken)
+	}
+}
