@@ -1,0 +1,38 @@
+// Package must provides the three assertions that statnet's tests share.
+//
+// A failed assertion stops the test, so call them only from the test's own goroutine.
+package must
+
+import (
+	"errors"
+	"reflect"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// OK stops the test if err is not nil.
+func OK(t testing.TB, err error) {
+	if err != nil {
+		t.Helper() // only on failure, because benchmarks call OK in their loops
+		t.Fatal(err)
+	}
+}
+
+// Is stops the test unless err matches target according to [errors.Is].
+func Is(t testing.TB, err, target error) {
+	if !errors.Is(err, target) {
+		t.Helper()
+		t.Fatalf("got error %v, want %v", err, target)
+	}
+}
+
+// Equal stops the test with a diff unless got equals want. It compares unexported fields too,
+// and uses a type's Equal method if there is one.
+func Equal[T any](t testing.TB, got, want T, opts ...cmp.Option) {
+	all := cmp.Options{cmp.Exporter(func(reflect.Type) bool { return true }), cmp.Options(opts)}
+	if !cmp.Equal(want, got, all) {
+		t.Helper()
+		t.Fatalf("mismatch (-want +got):\n%s", cmp.Diff(want, got, all))
+	}
+}

@@ -1,0 +1,42 @@
+package must_test
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+
+	"statnet/test/must"
+)
+
+// recorder captures the message with which an assertion would stop a test.
+type recorder struct {
+	testing.TB
+	message string
+}
+
+func (r *recorder) Fatal(args ...any)                 { r.message = fmt.Sprint(args...) }
+func (r *recorder) Fatalf(format string, args ...any) { r.message = fmt.Sprintf(format, args...) }
+
+func TestAssertions(t *testing.T) {
+	type epoch struct{ beats []int }
+	for _, tt := range []struct {
+		name   string
+		assert func(testing.TB)
+		want   string // part of the failure message; empty if the assertion holds
+	}{
+		{"no error", func(t testing.TB) { must.OK(t, nil) }, ""},
+		{"an error", func(t testing.TB) { must.OK(t, io.EOF) }, "EOF"},
+		{"a wrapped target", func(t testing.TB) { must.Is(t, fmt.Errorf("read: %w", io.EOF), io.EOF) }, ""},
+		{"another error", func(t testing.TB) { must.Is(t, io.ErrShortWrite, io.EOF) }, "got error short write, want EOF"},
+		{"a missing error", func(t testing.TB) { must.Is(t, nil, io.EOF) }, "got error <nil>, want EOF"},
+		{"equal values", func(t testing.TB) { must.Equal(t, epoch{[]int{800}}, epoch{[]int{800}}) }, ""},
+		{"a different unexported field", func(t testing.TB) { must.Equal(t, epoch{[]int{800}}, epoch{[]int{812}}) }, "812"},
+	} {
+		r := &recorder{TB: t}
+		tt.assert(r)
+		if (r.message == "") != (tt.want == "") || !strings.Contains(r.message, tt.want) {
+			t.Errorf("%s: got message %q, want %q", tt.name, r.message, tt.want)
+		}
+	}
+}
