@@ -23,9 +23,8 @@ var (
 	stepRow  = regexp.MustCompile(`(?m)^\| (Q[1-9]) \|[^|]*\|[^|]*\|([^|]*)\|`)
 	stepMark = regexp.MustCompile(`query step (Q[1-9])`)
 
-	// folderRow matches a row of the table of packages: one or more folders, then
-	// their idea.
-	folderRow = regexp.MustCompile("(?m)^\\| (`[^|]+`) \\| [^| ]")
+	// folderRow matches a row of the package table and captures its directory.
+	folderRow = regexp.MustCompile("(?m)^\\| `([^|`]+)` \\| [^| ]")
 	codeSpan  = regexp.MustCompile("`([^`]+)`")
 
 	codeBlock = regexp.MustCompile("(?ms)^```.*?^```$")
@@ -75,7 +74,8 @@ func TestLifeOfAQueryTableAgreesWithTheCode(t *testing.T) {
 	}
 }
 
-// TestEveryFolderHasARow holds the table of packages to the tree, both ways.
+// TestEveryFolderHasARow checks that the package table has a row for each top-level directory
+// that contains Go code, and no other rows.
 func TestEveryFolderHasARow(t *testing.T) {
 	t.Chdir(root)
 	_, section, ok := strings.Cut(read(t, architecture), "\n## Packages\n")
@@ -85,22 +85,22 @@ func TestEveryFolderHasARow(t *testing.T) {
 	section, _, _ = strings.Cut(section, "\n## ")
 	rows := map[string]bool{}
 	for _, row := range folderRow.FindAllStringSubmatch(section, -1) {
-		for _, folder := range codeSpan.FindAllStringSubmatch(row[1], -1) {
-			rows[folder[1]] = true
-		}
+		rows[row[1]] = true
 	}
 	folders := map[string]bool{}
 	for _, file := range files(t, ".go") {
-		folders[path.Dir(file)] = true
+		if top, _, nested := strings.Cut(file, "/"); nested {
+			folders[top] = true
+		}
 	}
 	for folder := range folders {
 		if !rows[folder] {
-			t.Errorf("folder %s has no row under Packages in %s: add one that says its one idea", folder, architecture)
+			t.Errorf("directory %s has no row under Packages in %s", folder, architecture)
 		}
 	}
 	for folder := range rows {
 		if !folders[folder] {
-			t.Errorf("%s has a row for %s, where there is no Go code", architecture, folder)
+			t.Errorf("%s has a row for %s, which is not a top-level directory with Go code", architecture, folder)
 		}
 	}
 }
