@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"statnet/internal/cli"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -23,7 +24,7 @@ func run(t *testing.T, args ...string) (string, error) {
 	return out.String(), err
 }
 
-// TestWrongUse is exit code 2, and names what was wrong and what would work.
+// TestWrongUse checks that a usage error has exit code 2, names the mistake and suggests a fix.
 func TestWrongUse(t *testing.T) {
 	for _, tt := range []struct{ args, what, next string }{
 		{"versoin", "statnet versoin: no such command; did you mean version?", "statnet --help"},
@@ -56,7 +57,7 @@ func TestWrongUse(t *testing.T) {
 
 func TestHelp(t *testing.T) {
 	for args, want := range map[string]string{
-		"": "Available Commands", "config": "Available Commands", "help": "Available Commands",
+		"": "\nRun queries:\n", "config": "Available Commands", "help": "\nRun queries:\n",
 		"help version": "\nUsage:\n  statnet version [flags]\n", "help exit-codes": "  130  interrupted", "help version --help": "help", "help ledger log": "-h, --help",
 	} {
 		if out, err := run(t, strings.Fields(args)...); err != nil || !strings.Contains(out, want) {
@@ -65,7 +66,7 @@ func TestHelp(t *testing.T) {
 	}
 }
 
-// TestErrorsOfACommandStay: only what comes before it begins is the user's.
+// TestErrorsOfACommandStay checks that only errors before a command starts become usage errors.
 func TestErrorsOfACommandStay(t *testing.T) {
 	file := testkit.Write(t, filepath.Join(t.TempDir(), "file"), "")
 	if _, err := run(t, "ecg", "synth", "--seconds", "1", "--out", filepath.Join(file, "x")); cli.CodeOf(err) != cli.Unexpected {
@@ -86,7 +87,7 @@ func TestErrorsOfACommandStay(t *testing.T) {
 	}
 }
 
-// TestGlobalFlags: every command has them, and none decides anything unless given.
+// TestGlobalFlags checks that the global flags exist and have no effect unless they are given.
 func TestGlobalFlags(t *testing.T) {
 	f := Root().PersistentFlags()
 	for _, name := range []string{cli.FlagConfig, cli.FlagDataDir, cli.FlagLogLevel, cli.FlagOutput} {
@@ -97,4 +98,15 @@ func TestGlobalFlags(t *testing.T) {
 	if quiet, err := f.GetBool(cli.FlagQuiet); err != nil || quiet {
 		t.Errorf("--quiet = %t, %v, want false", quiet, err)
 	}
+}
+
+// TestEveryCommandHasAGroup keeps a new command from landing under "Additional Commands".
+func TestEveryCommandHasAGroup(t *testing.T) {
+	var ungrouped []string
+	for _, c := range Root().Commands() {
+		if c.IsAvailableCommand() && c.GroupID == "" {
+			ungrouped = append(ungrouped, c.Name())
+		}
+	}
+	must.Equal(t, ungrouped, []string{"version"})
 }

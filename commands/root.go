@@ -1,6 +1,5 @@
-// Package commands is the command line of statnet: what people type, a folder
-// each, named as it is typed. The roles bring their own commands, the laboratory
-// those of the demonstration.
+// Package commands assembles the command line of statnet. Each subdirectory implements the command
+// of the same name. The commands that run a node are in roles, and those for demonstrations in lab.
 package commands
 
 import (
@@ -71,10 +70,10 @@ statnet is not a medical device.`,
 	}
 	f := root.PersistentFlags()
 	f.String(cli.FlagConfig, "", "node.yaml of this process (default: $STATNET_CONFIG, else the first of ./node.yaml, ~/.config/statnet/node.yaml, /etc/statnet/node.yaml)")
-	f.String(cli.FlagDataDir, "", "directory for data, instead of node.yaml's data_dir")
-	f.String(cli.FlagLogLevel, "", "debug, info, warn or error, instead of node.yaml's log.level")
-	f.Bool(cli.FlagQuiet, false, "no progress on standard error")
-	f.String(cli.FlagOutput, "", "how data are printed: "+strings.Join(cli.Formats, ", ")+" (default table)")
+	f.String(cli.FlagDataDir, "", "data directory, overriding data_dir in node.yaml")
+	f.String(cli.FlagLogLevel, "", "debug, info, warn or error, overriding log.level in node.yaml")
+	f.Bool(cli.FlagQuiet, false, "do not print progress on standard error")
+	f.String(cli.FlagOutput, "", "output format: "+strings.Join(cli.Formats, ", ")+" (default table)")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return cli.Usagef(cmd.CommandPath()+" --help", "%s", flagMessage(cmd, err))
 	})
@@ -89,22 +88,23 @@ statnet is not a medical device.`,
 		gateway.Command(), server.Command(), verifier.Command(), querier.Command(), querier.ReportCommand(),
 		bluetooth.Command(), demo.Command(), bench.Command(), double.Command(),
 	)
+	assignGroups(root)
 	root.InitDefaultHelpCmd()
 	if c, _, err := root.Find([]string{"help"}); err == nil {
-		c.Run, c.RunE = nil, help
+		c.Run, c.RunE = nil, runHelp
 	}
 	return root
 }
 
-// prepare makes every command tell whether it was reached, so that errors
-// before that are known to be the user's, and every group refuse a command that
-// it does not have: cobra would print help and exit 0.
+// prepare adjusts the error handling of every command below root. It returns a flag that is set
+// once a command starts to run. It also makes parent commands reject an unknown subcommand, for
+// which cobra would print help and exit with 0.
 func prepare(root *cobra.Command) (started *bool) {
 	started = new(bool)
 	var visit func(*cobra.Command)
 	visit = func(c *cobra.Command) {
 		if c.HasSubCommands() && !c.Runnable() {
-			c.Args, c.RunE = cobra.ArbitraryArgs, group
+			c.Args, c.RunE = cobra.ArbitraryArgs, runParent
 		}
 		if inner := c.Args; inner != nil {
 			c.Args = func(cmd *cobra.Command, args []string) error { return argumentError(cmd, args, inner(cmd, args)) }

@@ -10,8 +10,8 @@ import (
 	"statnet/internal/cli"
 )
 
-// help is `statnet help TOPIC`. cobra's own succeeds for topics that do not exist.
-func help(cmd *cobra.Command, args []string) error {
+// runHelp implements `statnet help TOPIC`. Unlike cobra's version, it fails for an unknown topic.
+func runHelp(cmd *cobra.Command, args []string) error {
 	topic, rest, err := cmd.Root().Find(args)
 	if err != nil || len(rest) > 0 {
 		return cli.Usagef("statnet --help", "statnet help %s: no such topic, e.g. statnet help query", strings.Join(args, " "))
@@ -20,7 +20,8 @@ func help(cmd *cobra.Command, args []string) error {
 	return topic.Help()
 }
 
-// argumentError adds to wrong arguments what cobra leaves out: the usage.
+// argumentError turns cobra's error about wrong arguments into a usage error that shows the usage
+// line.
 func argumentError(cmd *cobra.Command, args []string, err error) error {
 	var known *cli.Error
 	if err == nil || errors.As(err, &known) {
@@ -33,14 +34,14 @@ func argumentError(cmd *cobra.Command, args []string, err error) error {
 	return cli.Usagef(cmd.CommandPath()+" --help", "%s: %s; usage: %s", cmd.CommandPath(), given, strings.TrimSuffix(cmd.UseLine(), " [flags]"))
 }
 
-// examples are values that would work, by the type of a flag.
+// examples describes valid values for each type of flag.
 var examples = map[string]string{
 	"int": "a whole number, e.g. 3", "uint": "a whole number, e.g. 3", "uint64": "a whole number from 0 on, e.g. 3",
 	"float64": "a number, e.g. 0.9", "bool": "true or false, e.g. true",
 }
 
-// flagMessage names a wrong flag, the value given and one that would
-// work. The parser's own text names functions of Go.
+// flagMessage describes an invalid flag: its name, the value given and a valid value. It replaces
+// pflag's message, which quotes Go functions.
 func flagMessage(cmd *cobra.Command, err error) string {
 	var value *pflag.InvalidValueError
 	var unknown *pflag.NotExistError
@@ -50,7 +51,7 @@ func flagMessage(cmd *cobra.Command, err error) string {
 		must, ok := examples[f.Value.Type()]
 		if !ok {
 			must = strings.TrimLeft(strings.TrimPrefix(errors.Unwrap(value).Error(), value.GetValue()), ": ")
-			if good := f.DefValue; good == "0s" { // nobody gives the flag for that
+			if good := f.DefValue; good == "0s" { // zero means "not set", so it is no useful example
 				must += ", e.g. 24h"
 			} else if good != "" {
 				must += ", e.g. " + good
@@ -70,8 +71,8 @@ func flagMessage(cmd *cobra.Command, err error) string {
 	return err.Error()
 }
 
-// group runs a command that only has subcommands.
-func group(cmd *cobra.Command, args []string) error {
+// runParent runs a command that only has subcommands. It prints help, or rejects an unknown subcommand.
+func runParent(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return cmd.Help()
 	}

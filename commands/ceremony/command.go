@@ -34,7 +34,7 @@ var circuits = sync.OnceValues(ceremony.Full)
 func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ceremony",
-		Short: "Make the proof keys of a network together, so that nobody can forge proofs",
+		Short: "Run the multi-party trusted setup for the proof keys",
 		Long: `Proofs need keys, and whoever knows the secret behind the keys can forge proofs.
 In a ceremony every server and every verifier adds a secret of its own and
 forgets it; a forger would need all of them.

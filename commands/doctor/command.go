@@ -13,7 +13,7 @@ import (
 // Command is `statnet doctor`.
 func Command() *cobra.Command {
 	return &cobra.Command{
-		Use: "doctor --config FILE", Short: "Check what a node needs from its machine", Args: cobra.NoArgs,
+		Use: "doctor --config FILE", Short: "Check that this machine meets a node's requirements", Args: cobra.NoArgs,
 		Long: "Checks configuration, files, certificate, clock, disk, who listens at its ports, whom the node can reach and, for Bluetooth patches, the radio; beside a running gateway also how each patch is, and why not. Each line is OK, WARN or FAIL and says what to do. Exit code 7 if one failed. It changes nothing and may run beside the node.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			setup, err := nodeconfig.Load(cmd.Flags())

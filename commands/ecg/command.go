@@ -22,7 +22,7 @@ import (
 
 // Command returns the `ecg` command.
 func Command() *cobra.Command {
-	c := &cobra.Command{Use: "ecg", Short: "Find heartbeats and arrhythmia in files, score detections, make test ECG"}
+	c := &cobra.Command{Use: "ecg", Short: "Analyse ECG files, score beat detection, generate test ECG"}
 	c.AddCommand(detectCommand(), scoreCommand(), hrvCommand(), eventsCommand(), synthCommand())
 	return c
 }
@@ -43,7 +43,7 @@ func detectCommand() *cobra.Command {
 	}
 	f := c.Flags()
 	f.StringVar(&o.output, cli.FlagOutput, "", strings.Join(detectFormats, ", ")+" (default csv)")
-	f.BoolVar(&o.samples, "samples-only", false, "sample indices only, one a line, for `ecg score`")
+	f.BoolVar(&o.samples, "samples-only", false, "sample indices only, one per line, as input for statnet ecg score")
 	f.IntVar(&o.decimals, "decimals", 0, "decimals of --samples-only, 0 to 3")
 	f.StringVar(&o.outDir, "out-dir", "", "write DIR/RECORD.txt (samples only), or DIR/RECORD.FORMAT with --output")
 	o.source.flags(c)

@@ -27,14 +27,14 @@ import (
 
 // Commands are `statnet issuer`, `statnet token` and `statnet enroll`.
 func Commands() []*cobra.Command {
-	token := &cobra.Command{Use: "token", Short: "Let new nodes in"}
+	token := &cobra.Command{Use: "token", Short: "Create enrolment tokens for new nodes"}
 	token.AddCommand(tokenCreate())
 	return []*cobra.Command{issuerCommand(), token, enrollCommand()}
 }
 
 func issuerCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "issuer --config FILE", Short: "Issue and renew certificates", Args: cobra.NoArgs,
+		Use: "issuer --config FILE", Short: "Run an issuer: issue and renew node certificates", Args: cobra.NoArgs,
 		Long: `Runs the online issuer of an operator's node until SIGTERM: new nodes with a token (statnet token create) get a
 certificate, nodes of the roster renew theirs. The root's key is not needed and stays offline. Whoever has the keys in
 issuer.dir can connect as any node of those roles, but can sign no record: delete ROLE.key for roles that shall not be
@@ -185,7 +185,7 @@ func enrollCommand() *cobra.Command {
 	var r Request
 	var again bool
 	cmd := &cobra.Command{
-		Use: "enroll TOKEN", Short: "Make this machine a node of a running cluster", Args: cobra.ExactArgs(1),
+		Use: "enroll TOKEN", Short: "Enrol this machine in a running cluster, using a token", Args: cobra.ExactArgs(1),
 		Long: `Makes keys, checks that the issuer stands under the root that TOKEN names before it sends anything, gets a certificate
 and the cluster's configuration, and asks the operators to let the node in: the command for that is printed, with
 a fingerprint that binds the approval to this machine's keys. With sudo,

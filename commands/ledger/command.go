@@ -17,7 +17,7 @@ import (
 
 // Command is `statnet ledger`.
 func Command() *cobra.Command {
-	cmd := &cobra.Command{Use: "ledger", Short: "Read and check the ledger of questions and answers"}
+	cmd := &cobra.Command{Use: "ledger", Short: "Inspect, verify and export the ledger"}
 	cmd.AddCommand(logCommand(), showCommand(), checkpointCommand(), verifyCommand(), exportCommand(), evidenceCommand())
 	return cmd
 }

@@ -33,7 +33,7 @@ func Command() *cobra.Command {
 
 func command(r radio) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "patch", Short: "Find, try and assign Bluetooth patches",
+		Use: "patch", Short: "Find, test, pair and assign Bluetooth ECG patches",
 		Long: "Finds, pairs and tries Bluetooth patches, and assigns them to patients. A gateway with radio.stack: kernel keeps recording meanwhile. With raw HCI the adapter serves one program, so stop the gateway before scan and test.",
 	}
 	cmd.AddCommand(listCommand(), scanCommand(r), pairCommand(r), testCommand(r), assignCommand(r), removeCommand())

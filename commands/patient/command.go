@@ -30,7 +30,7 @@ import (
 // Command is `statnet patient`.
 func Command() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "patient", Short: "Admit, move, discharge and list patients; export or erase their data",
+		Use: "patient", Short: "Admit, move, discharge or list patients; export or erase data",
 		Long: "Run admit, move, discharge and list on the operator's machine, and export and erase on a gateway that holds or has held the patient.\n" +
 			"statnet ledger log --patient lists the queries about a patient.",
 	}

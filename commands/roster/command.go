@@ -35,7 +35,7 @@ func with(cmd *cobra.Command, use func(*node.Node) (result, error), roles ...str
 }
 
 func rosterCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "roster", Short: "Show and change who takes part"}
+	cmd := &cobra.Command{Use: "roster", Short: "Show or change the members of the cluster"}
 	cmd.AddCommand(rosterShow(), rosterPropose(), rosterApprove())
 	return cmd
 }
@@ -220,7 +220,7 @@ or patients differ from cluster.yaml. It replaces the policy as a whole. The dat
 }
 
 func policyCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "policy", Short: "Change what may be asked"}
+	cmd := &cobra.Command{Use: "policy", Short: "Show or change the access policy"}
 	cmd.AddCommand(policyPropose(), policyApprove(), policyShow(), policyGrant(), policyRevoke())
 	return cmd
 }

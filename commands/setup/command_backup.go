@@ -19,7 +19,7 @@ import (
 // backupCommand writes what a node cannot do without: identity and configuration.
 func backupCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "backup FILE", Short: "Write a node's identity and configuration into an encrypted file",
+		Use: "backup FILE", Short: "Write a node's keys and configuration to an encrypted file",
 		Long: `Writes the folder of a node into one encrypted file, for the day on which its disk is lost: keys, certificate, node.yaml, cluster.yaml.
 Its data are not in it: an old copy of them would contradict the ledger. The passphrase is made here and shown once.
 The keys of paired patches are not in it either: they belong to one adapter, so a new Raspberry Pi pairs each patch again.
@@ -58,7 +58,7 @@ Once after the set-up is enough, and again after a change of node.yaml.`,
 // restoreCommand puts a backup in its place on a new disk.
 func restoreCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "restore FILE", Short: "Put a node from its backup in its place on this machine",
+		Use: "restore FILE", Short: "Restore a node from its backup on this machine",
 		Long: `Reads what backup wrote and puts the node where install would put it. The passphrase is read from standard input.
 The old disk must not run any more: a second machine with one identity is turned away.`,
 		Example: "  sudo statnet restore /media/usb/gw-1.age && sudo systemctl enable --now statnet-gateway",

@@ -21,7 +21,7 @@ import (
 // configCommand groups the commands about configuration files. Its help documents
 // every key, so `statnet help config` is the reference.
 func configCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "config", Short: "Check and explain configuration files", Long: keysText()}
+	cmd := &cobra.Command{Use: "config", Short: "Validate, show and apply configuration files", Long: keysText()}
 	cmd.AddCommand(validate(), show(), schema(), applyCommand(), unblockCommand())
 	return cmd
 }

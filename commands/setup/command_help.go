@@ -18,7 +18,7 @@ func exitCodes() *cobra.Command {
 	for _, c := range cli.Codes {
 		fmt.Fprintf(&b, "  %3d  %s\n", int(c), c)
 	}
-	return &cobra.Command{Use: "exit-codes", Short: "What the exit codes mean", Long: strings.TrimRight(b.String(), "\n")}
+	return &cobra.Command{Use: "exit-codes", Short: "Exit codes and their meanings", Long: strings.TrimRight(b.String(), "\n")}
 }
 
 // keysText documents every key from the structs that read them.

@@ -25,7 +25,7 @@ func initCommand() *cobra.Command {
 	var synthetic bool
 	cmd := &cobra.Command{
 		Use:   "init DIR",
-		Short: "Write a cluster: certificates, keys, cluster.yaml and one node.yaml per node",
+		Short: "Generate a new cluster's certificates, keys and configuration",
 		Long: `Writes into DIR, which must be absent or empty, everything that a cluster needs: a
 certificate authority, cluster.yaml (roster and policy), the ledger's first
 record, and one directory per node with its certificate, keys and node.yaml.

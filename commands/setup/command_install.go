@@ -14,7 +14,7 @@ import (
 // installCommand puts a node's folder where its service and its user's commands look for it.
 func installCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "install FOLDER", Short: "Put a node's folder in its place on this machine",
+		Use: "install FOLDER", Short: "Install a node's folder on this machine",
 		Long: `Copies a node's folder, as init or enroll wrote it, to where it is found from everywhere: as root to ` + nodeconfig.SystemDir + `, with
 data in ` + systemData + `, for the services; as anybody else to your own configuration folder, for commands such as query.
 One machine has one node there, and each user one more.`,

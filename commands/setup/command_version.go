@@ -20,7 +20,7 @@ import (
 func versionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
-		Short: "Print version, platform, parameter set and proof system; with --config, a node's proof keys",
+		Short: "Print the version, cryptographic parameters and proof keys",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			globals, err := cli.GlobalsFrom(cmd.Flags())

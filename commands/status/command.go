@@ -41,7 +41,7 @@ func Of(ctx context.Context, n *node.Node) *Cluster {
 func Command() *cobra.Command {
 	var named bool
 	cmd := &cobra.Command{
-		Use: "status", Short: "Show how every node of the cluster is", Args: cobra.NoArgs,
+		Use: "status", Short: "Show the health of every node, or of the patches", Args: cobra.NoArgs,
 		Long: "Asks every verifier and server how it is, and which gateways are attached. Exit code 7 if a node is not ok. With --patches: how the patches of the patients are whom you may know by name.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			n, setup, err := node.FromFlags(cmd.Context(), cmd.Flags())

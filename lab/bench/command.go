@@ -26,7 +26,7 @@ func Command() *cobra.Command {
 	f := &flags{}
 	cmd := &cobra.Command{
 		Use:   "bench",
-		Short: "How long a question takes with 10 to 1,000 providers, on this machine",
+		Short: "Measure query latency with 10 to 1,000 gateways",
 		Long: `Measures the question for the average heart rate with more and more data providers (gateways), each with 302,400 stored
 heartbeats: for every size a cluster of its own is written and started, with real TLS on loopback and a real ledger, the
 question is asked many times, and every answer is compared with the plain average.

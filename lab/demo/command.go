@@ -25,7 +25,7 @@ func Command() *cobra.Command {
 	f := &flags{}
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "The whole system on this machine, and one question",
+		Short: "Start a local cluster with synthetic patients and run a query",
 		Long: `Shows the whole system on this machine with no set-up: 9 patches, 3 gateways, 3 servers, 3 verifiers and 1 querier,
 each a process of its own, with real TLS on loopback, a real ledger, real encryption and real proofs. Then one question
 is asked, and everything is taken down again. Before that a second doctor, who may ask about groups only, asks two questions

@@ -19,7 +19,7 @@ import (
 func Command() *cobra.Command {
 	return &cobra.Command{
 		Use:   "gateway --config FILE",
-		Short: "Collect heartbeats; answer questions with encrypted sums",
+		Short: "Run a gateway: record ECG, answer queries with encrypted sums",
 		Long: "Runs one gateway until SIGTERM: it finds its patients' heartbeats, keeps them on its disk and answers what the policy allows.\n" +
 			"Named patients' trends and ECG can be released to their doctor if the policy grants it.",
 		Args: cobra.NoArgs,

@@ -14,7 +14,7 @@ import (
 func Command() *cobra.Command {
 	return &cobra.Command{
 		Use:   "server --config FILE",
-		Short: "Hold a part of the collective key; add and switch ciphertexts",
+		Short: "Run a server: hold key shares for threshold decryption",
 		Long:  "Runs one server until SIGTERM: it passes questions to its gateways, adds what verifiers accepted and makes key-switch shares.",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

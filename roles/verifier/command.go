@@ -17,7 +17,7 @@ import (
 func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verifier --config FILE",
-		Short: "Check every step and keep the ledger",
+		Short: "Run a verifier: verify proofs and replicate the ledger",
 		Long:  "Runs one verifier until SIGTERM: it orders, checks and co-signs every record of a query.",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
