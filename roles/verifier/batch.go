@@ -12,19 +12,18 @@ import (
 	"statnet/wire"
 )
 
-// When a BATCH is due. With all gateways alive there is one an epoch.
+// Timing of BATCHes. While all gateways are online there is one BATCH per epoch.
 const (
-	batchPace  = time.Second           // between two looks
+	batchPace  = time.Second           // between two rounds
 	batchRetry = 50 * time.Millisecond // after a proposal that failed; doubles up to batchPace
-	batchWait  = 90 * time.Second      // after an epoch's end, for gateways that are late
-	batchLeast = 10 * time.Second      // between the first judged SAMPLE and a BATCH without some gateway's
-	batchTurn  = 20 * time.Second      // head start of each verifier before the next: the first may leave a gateway out
-	keysTurn   = approveFor            // likewise for key shares: a key waits for them
-	approveFor = 5 * time.Second       // for all approvals
+	batchWait  = 90 * time.Second      // after an epoch's end, for late gateways
+	batchLeast = 10 * time.Second      // from the first validated SAMPLE to a BATCH that lacks a gateway
+	batchTurn  = 20 * time.Second      // between the verifiers' turns; the next steps in if one omits a gateway
+	keysTurn   = approveFor            // the same for key shares, which a key generation waits for
+	approveFor = 5 * time.Second       // to collect all approvals
 )
 
-// batchAll judges SAMPLEs and key shares, and accepts them together with the other verifiers,
-// until ctx ends.
+// runBatches validates SAMPLEs and key shares and proposes BATCHes until ctx is done.
 func (v *Verifier) batchAll(ctx context.Context) error {
 	tick := time.NewTicker(batchPace)
 	defer tick.Stop()
@@ -39,18 +38,19 @@ func (v *Verifier) batchAll(ctx context.Context) error {
 		}
 		if !v.batchRound(ctx) {
 			pause = batchRetry
-		} else if pause < batchPace { // the other verifiers may be about to finish judging
+		} else if pause < batchPace { // the other verifiers may be about to finish validating
 			again, pause = time.After(pause), 2*pause
 		}
 	}
 }
 
-// batchRound judges what waits and proposes what is due. It reports whether a proposal failed.
+// batchRound validates the pending entries and proposes the BATCHes that are due. It reports
+// whether a proposal failed.
 func (v *Verifier) batchRound(ctx context.Context) (failed bool) {
 	if err := v.judgeRound(ctx); err != nil && ctx.Err() == nil {
-		v.Log.Warn("SAMPLEs and key shares not judged", "err", err)
+		v.Log.Warn("cannot validate SAMPLEs and key shares", "err", err)
 	}
-	v.Ledger.View(v.pool.takeKeys) // others may have been faster
+	v.Ledger.View(v.pool.takeKeys) // another verifier may have logged a BATCH meanwhile
 	for _, take := range []func() list{v.pool.keyList, v.pool.list} {
 		if l := take(); l.empty() || !v.due(l) {
 			continue
@@ -81,7 +81,9 @@ func allCommitting(s *fsm.State, cond func(path string) bool) bool {
 	return true
 }
 
-// due reports whether it is time for a list, and this verifier's turn to post it.
+// batchDue reports whether a BATCH for l is due and it is this verifier's turn to propose it. A
+// BATCH is due once every gateway has reached the newest epoch in l, or batchWait after that
+// epoch's end. The order of turns rotates with the leaf index of the last BATCH.
 func (v *Verifier) due(l list) bool {
 	now, newest := v.Now(), uint64(0)
 	for _, epoch := range l.newest {
@@ -120,7 +122,8 @@ func (v *Verifier) currentList(take func() list) (l list, previous uint64) {
 	return l, previous
 }
 
-// propose collects the approvals of a quorum and posts the BATCH that follows the one at leaf previous.
+// proposeBatch collects a quorum of approvals and submits the BATCH that follows the one at leaf
+// previous.
 func (v *Verifier) propose(ctx context.Context, l list, previous uint64) error {
 	data, err := record.EncodeList(l.leaves)
 	if err != nil {
@@ -131,13 +134,13 @@ func (v *Verifier) propose(ctx context.Context, l list, previous uint64) error {
 	return v.agree(ctx, approveFor, body, func(a []record.Approval) record.Payload { return &record.Batch{Body: body, Approvals: a} })
 }
 
-// proposal is a list that other verifiers may ask for before it is accepted.
+// proposal is the encoded list of a proposed BATCH, which approvers fetch from this verifier.
 type proposal struct {
 	digest record.Hash
 	data   []byte
 }
 
-// listOf is a list by its digest, proposed or accepted, nil if it is not here.
+// findBatchList returns the proposed or accepted list with the given digest, or nil.
 func (v *Verifier) listOf(digest record.Hash) []byte {
 	if p := v.proposed.Load(); p != nil && p.digest == digest {
 		return p.data
@@ -145,17 +148,16 @@ func (v *Verifier) listOf(digest record.Hash) []byte {
 	return v.Index.List(digest)
 }
 
-// approveBatch holds the BATCH of another verifier to what this one has judged; nil if it may
-// be signed.
+// approveBatch returns nil if the BATCH that verifier by proposes matches this verifier's verdicts.
 func (v *Verifier) approveBatch(ctx context.Context, by string, body *record.BatchBody) error {
 	fresh := false
 	v.Ledger.View(func(s *fsm.State) {
 		if fresh = v.caughtUp(s) && s.LastBatch() == body.Previous; fresh {
-			v.pool.settle(s) // catchUp may not have come to it yet
+			v.pool.settle(s) // updateIndex may not have done so yet
 		}
 	})
 	if !fresh {
-		return wire.NewError(wire.CodeStale, "this verifier has another last BATCH")
+		return wire.NewError(wire.CodeStale, "the BATCH does not follow the newest one that this verifier has indexed")
 	}
 	list, err := v.find(ctx, body.List, record.MaxList, by)
 	if err != nil {
@@ -163,37 +165,38 @@ func (v *Verifier) approveBatch(ctx context.Context, by string, body *record.Bat
 	}
 	leaves, err := record.DecodeList(list)
 	if err != nil || uint64(len(leaves)) != body.Count {
-		return wire.NewError(wire.CodeMalformed, "list %x is not what the BATCH says", body.List[:8])
+		return wire.NewError(wire.CodeMalformed, "list %x does not hold the number of SAMPLEs that the BATCH states", body.List[:8])
 	}
 	if !v.pool.agrees(leaves, body) {
 		for _, leaf := range leaves { // the gateway may not have reached this verifier
 			_, _ = v.offer(leaf)
 		}
-		return wire.NewError(wire.CodePhase, "this verifier has not judged all of it, or otherwise")
+		return wire.NewError(wire.CodePhase, "this verifier has not validated every entry of the BATCH, or has a different verdict")
 	}
 	return nil
 }
 
-// list is what this verifier would have a BATCH say: of judged SAMPLEs, each behind its
-// predecessor, or of key shares.
+// batchList is the content of a BATCH that this verifier would propose: either validated SAMPLEs,
+// each after its predecessor, or validated key shares.
 type list struct {
 	leaves  [][]byte
 	refused []record.Refused
 	keys    []record.Judged
 	newest  map[string]uint64 // epoch, by gateway
-	since   time.Time         // when the first of them was judged
+	since   time.Time         // when the first entry was validated
 }
 
 func (l *list) empty() bool { return l.since.IsZero() }
 
-// has takes note of when an entry of the list was judged.
+// noteEntry lowers l.since to the time at which e was validated.
 func (l *list) has(e *entry) {
 	if l.since.IsZero() || e.judged.Before(l.since) {
 		l.since = e.judged
 	}
 }
 
-// list returns the judged SAMPLEs that one BATCH can decide. The others wait for the next BATCH.
+// sampleList returns the validated SAMPLEs that one BATCH can decide. The others wait for the next
+// BATCH.
 func (p *pool) list() (l list) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -212,6 +215,7 @@ func (p *pool) list() (l list) {
 	return l
 }
 
+// keyList returns the validated key shares in ledger order.
 func (p *pool) keyList() (l list) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -224,11 +228,12 @@ func (p *pool) keyList() (l list) {
 	return l
 }
 
-// agrees reports whether this verifier has judged a list as its BATCH says.
+// matchesBatch reports whether this verifier has reached the verdict of the BATCH on each of its
+// entries, and whether its SAMPLEs are a prefix of each gateway's queue.
 func (p *pool) agrees(leaves [][]byte, b *record.BatchBody) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	at := map[string]int{} // how many of each gateway's were seen
+	at := map[string]int{} // position in each gateway's queue
 	next := func(gateway string) *entry {
 		if own := p.by[gateway]; at[gateway] < len(own) {
 			at[gateway]++

@@ -18,9 +18,10 @@ import (
 // peerBlobTimeout bounds one attempt to fetch a blob from one peer.
 const peerBlobTimeout = 2 * time.Second
 
-// own is what this verifier has under a digest; blob.ErrNotFound for nothing.
+// localBlob returns the blob with the given digest from this verifier's stores, or
+// [blob.ErrNotFound].
 func (v *Verifier) own(digest record.Hash) ([]byte, error) {
-	if digest == sha256.Sum256(nil) { // as the list of a BATCH that accepts no SAMPLE
+	if digest == sha256.Sum256(nil) { // the list of a BATCH that accepts no SAMPLE is empty
 		return nil, nil
 	}
 	if data := v.pool.proofs.get(digest); data != nil {
@@ -32,7 +33,7 @@ func (v *Verifier) own(digest record.Hash) ([]byte, error) {
 	return v.Ledger.Blobs().Get(digest, blob.MaxBlob)
 }
 
-// keep stores a blob; proofs of SAMPLEs only for as long as somebody may ask for them.
+// storeBlob stores a blob. Epoch proofs go to memory and expire; see [epochProofs].
 func (v *Verifier) keep(digest record.Hash, data []byte) error {
 	if v.pool.proofs.put(digest, data, v.Now()) {
 		return nil
@@ -40,8 +41,8 @@ func (v *Verifier) keep(digest record.Hash, data []byte) error {
 	return v.Ledger.PutBlob(digest, data)
 }
 
-// find returns what is under a digest, at most limit bytes: this verifier's own, or what the
-// first of the others has.
+// findBlob returns the blob with the given digest from the local stores, or else from the first of
+// others that has it. It accepts at most limit bytes from a peer, and checks their digest.
 func (v *Verifier) find(ctx context.Context, digest record.Hash, limit int64, others ...string) ([]byte, error) {
 	data, err := v.own(digest)
 	if err == nil {
@@ -60,10 +61,11 @@ func (v *Verifier) find(ctx context.Context, digest record.Hash, limit int64, ot
 		}
 		errs = append(errs, fmt.Errorf("fetch from %s: %w", id, err))
 	}
-	return nil, fmt.Errorf("blob %x is nowhere: %w", digest[:8], errors.Join(errs...))
+	return nil, fmt.Errorf("find blob %x: %w", digest[:8], errors.Join(errs...))
 }
 
-// blob finds what has one size, and keeps it. Another size is a *validate.Fault of who names it.
+// fetchSizedBlob finds a blob that must have the given size, and stores it if it came from a peer.
+// A different size is a [*validate.Fault] of the node whose record names the blob.
 func (v *Verifier) blob(ctx context.Context, digest record.Hash, size int64) ([]byte, error) {
 	data, err := v.own(digest)
 	if err != nil {
@@ -77,10 +79,10 @@ func (v *Verifier) blob(ctx context.Context, digest record.Hash, size int64) ([]
 	return data, err
 }
 
-// epochProofs are the proofs of the last hour's SAMPLEs: in memory, as a file for each would
-// be written, synced and deleted for every patient every five minutes. A gateway sends again
-// what a restart has lost. They go by age alone: whoever names another's proof must not be
-// able to delete it.
+// epochProofs holds the proofs of the last hour's SAMPLEs in memory. On disk, a file would have to
+// be written, synced and deleted for every patient every five minutes. A gateway resends the proofs
+// that a restart loses. Proofs expire by age alone, so that a gateway cannot delete another's proof
+// by naming it.
 type epochProofs struct {
 	mu sync.Mutex
 	by map[record.Hash]epochProof // guarded by mu
@@ -92,11 +94,11 @@ type epochProof struct {
 }
 
 const (
-	maxEpochProofs = 1 << 17   // 50 MB; what comes then is stored as any blob
-	epochProofAge  = time.Hour // after which a gateway would have sent it again
+	maxEpochProofs = 1 << 17   // 50 MB; further proofs go to the blob store
+	epochProofAge  = time.Hour // by then a gateway would have resent the proof
 )
 
-// put reports whether it has taken the bytes.
+// put stores data and reports true if it has the size of an epoch proof, matches digest and fits.
 func (p *epochProofs) put(digest record.Hash, data []byte, now time.Time) bool {
 	if len(data) != record.EpochProofSize || sha256.Sum256(data) != digest {
 		return false
@@ -113,14 +115,14 @@ func (p *epochProofs) put(digest record.Hash, data []byte, now time.Time) bool {
 	return true
 }
 
-// get returns nil for a proof that is not here.
+// get returns the proof with the given digest, or nil.
 func (p *epochProofs) get(digest record.Hash) []byte {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.by[digest].data
 }
 
-// sweep drops old ones.
+// dropExpired removes the proofs that are older than epochProofAge.
 func (p *epochProofs) sweep(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -13,16 +13,16 @@ import (
 	"statnet/internal/node"
 )
 
-// Command is `statnet verifier`.
+// Command returns `statnet verifier`.
 func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "verifier --config FILE",
 		Short: "Run a verifier: verify proofs and replicate the ledger",
-		Long:  "Runs one verifier until SIGTERM: it orders, checks and co-signs every record of a query.",
+		Long:  "Runs one verifier until SIGTERM. Together with the other verifiers it validates answers and proofs,\norders the records of the ledger and cosigns its checkpoints.",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			err := run(cmd)
-			for errors.Is(err, chain.ErrBegins) { // the ledger goes on when its files are opened again
+			for errors.Is(err, chain.ErrBegins) { // an upgrade takes effect when the files are reopened
 				err = run(cmd)
 			}
 			return err
@@ -32,7 +32,7 @@ func Command() *cobra.Command {
 	return cmd
 }
 
-// run is one life of a verifier, from its files to the end of Run.
+// runOnce opens the verifier's files and runs it until [Verifier.Run] returns.
 func run(cmd *cobra.Command) error {
 	n, _, err := node.Start(cmd.Context(), cmd.Flags(), "verifier")
 	if err != nil {
@@ -49,9 +49,9 @@ func run(cmd *cobra.Command) error {
 		_ = api.Close()
 		return n.Explain(fmt.Errorf("raft_listen: %w", err))
 	}
-	// What may be listened on is open: nothing else takes a privilege.
+	// The ports are bound, and nothing else needs a capability.
 	if err := host.DropCapabilities(nil, nil); err != nil {
-		n.Log.Warn("capabilities are kept", "err", err)
+		n.Log.Warn("cannot drop capabilities", "err", err)
 	}
 	v, err := Open(n, api, raft)
 	if err != nil {
@@ -65,7 +65,7 @@ func run(cmd *cobra.Command) error {
 	n.Log.Info("verifier runs", "id", cfg.ID, "listen", cfg.Listen, "raft", cfg.RaftListen, "cluster", n.Cluster.Name)
 	err = v.Run(cmd.Context())
 	if errors.Is(err, chain.ErrBegins) {
-		n.Log.Info("rules of the ledger begin: the verifier opens its files again", "rules", fsm.Version)
+		n.Log.Info("ledger upgraded to a new protocol version; reopening the verifier's files", "rules", fsm.Version)
 	}
 	return err
 }

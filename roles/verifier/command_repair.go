@@ -14,17 +14,18 @@ import (
 	"statnet/internal/node"
 )
 
-// repairTimeout bounds a repair; a year of a ward is a few minutes.
+// repairTimeout bounds a repair. A year of one ward's ledger takes a few minutes.
 const repairTimeout = time.Hour
 
-// repairCommand is `statnet verifier repair`.
+// repairCommand returns `statnet verifier repair`.
 func repairCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "repair --config FILE", Short: "Mend a verifier's damaged files from its peers", Args: cobra.NoArgs,
-		Long: `Checks the data directory of a verifier that is stopped. A damaged ledger.db is built anew from the records of the
-other verifiers, each of them checked, and from raft.db; damaged ciphertexts and proofs are fetched again. What only
-this verifier knew, its votes (raft.db) and its signatures (signer.journal), is never repaired: such a verifier must be
-removed from the roster and return under a new id.`,
+		Use: "repair --config FILE", Short: "Repair a verifier's damaged files from its peers", Args: cobra.NoArgs,
+		Long: `Checks the data directory of a stopped verifier. A damaged ledger.db is rebuilt from raft.db and the records of the
+other verifiers, each of which is validated. Damaged ciphertexts and proofs are fetched again.
+
+The verifier's votes (raft.db) and signatures (signer.journal) exist nowhere else and cannot be repaired. If either
+file is damaged, remove the verifier from the roster and enrol it under a new id.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			n, setup, err := node.FromFlags(cmd.Context(), cmd.Flags(), "verifier")
 			if err != nil {
@@ -53,7 +54,7 @@ func repair(ctx context.Context, n *node.Node) (chain.Repaired, error) {
 	})
 }
 
-// explainRepair gives a repair that failed its three lines.
+// explainRepair adds the cause and the next step to the error of a failed repair.
 func explainRepair(n *node.Node, err error) error {
 	what := "repair " + n.Config.Path()
 	switch {
@@ -64,25 +65,25 @@ func explainRepair(n *node.Node, err error) error {
 		return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: two ledgers: " + n.Config.Path(), Cause: err.Error(), Err: err,
 			Next: "keep " + n.Config.DataDir + " as evidence and call the other operators"}
 	case errors.Is(err, chain.ErrNoPeer):
-		return &cli.Error{Code: cli.Unavailable, What: what + ": the other verifiers do not show enough", Cause: err.Error(), Err: err,
+		return &cli.Error{Code: cli.Unavailable, What: what + ": the other verifiers did not supply the missing data", Cause: err.Error(), Err: err,
 			Next: "statnet status, and run it again when they are up"}
 	case errors.Is(err, chain.ErrUnused):
 		return &cli.Error{Code: cli.Usage, What: what + ": no verifier has run there", Cause: err.Error(), Err: err,
 			Next: "check data_dir in " + n.Config.File + "; a verifier that lost its data may only come back under a new id"}
 	case errors.Is(err, disk.ErrLocked):
-		return &cli.Error{Code: cli.Usage, What: what + ": it is running", Cause: err.Error(), Err: err, Next: "stop it first, e.g. systemctl stop statnet-verifier"}
+		return &cli.Error{Code: cli.Usage, What: what + ": the verifier is running", Cause: err.Error(), Err: err, Next: "stop it first, e.g. systemctl stop statnet-verifier"}
 	}
 	return n.Explain(err)
 }
 
-// Repairs is what `statnet verifier repair` prints.
+// Repairs is the JSON output of `statnet verifier repair`.
 type Repairs struct {
 	Schema  string   `json:"schema"`           // "statnet.repair.v1"
-	Damage  string   `json:"damage,omitempty"` // of ledger.db
-	Leaves  uint64   `json:"leaves,omitempty"` // of the new ledger.db
+	Damage  string   `json:"damage,omitempty"` // what was wrong with ledger.db
+	Leaves  uint64   `json:"leaves,omitempty"` // size of the rebuilt ledger.db
 	Checked int      `json:"blobs_checked"`
 	Fetched int      `json:"blobs_fetched"`
-	Lost    []string `json:"blobs_lost,omitempty"` // damaged here and with no peer
+	Lost    []string `json:"blobs_lost,omitempty"` // damaged here and unavailable from every peer
 }
 
 func repairOutput(d chain.Repaired) Repairs {
@@ -93,7 +94,7 @@ func repairRows(d chain.Repaired) cli.Rows {
 	rows := cli.Rows{Head: []string{"file", "result"}}
 	ledger := "whole"
 	if d.Ledger != "" {
-		ledger = fmt.Sprintf("was damaged (%s); built anew with %d records, the old file is ledger.db.damaged", d.Ledger, d.Leaves)
+		ledger = fmt.Sprintf("was damaged (%s); rebuilt with %d records, the old file is ledger.db.damaged", d.Ledger, d.Leaves)
 	}
 	rows.Add("raft.db", "whole")
 	rows.Add("signer.journal", "whole")

@@ -14,12 +14,12 @@ import (
 	"statnet/wire"
 )
 
-// indexRetry is the pause before a list is looked for again.
+// indexRetry is the pause before another attempt to fetch a missing list.
 const indexRetry = 5 * time.Second
 
-// errBehind reports that this verifier lacks the list of a BATCH: it judges nothing that
-// rests on commitments.
-var errBehind = errors.New("the commitments of a BATCH are not here yet")
+// errBehind reports that this verifier lacks the list of a BATCH. Until it has the list, it
+// validates nothing that depends on commitments.
+var errBehind = errors.New("this verifier has not indexed the commitments of the newest BATCH yet")
 
 // caughtUp reports whether all accepted commitments are in the index.
 func (v *Verifier) caughtUp(s *fsm.State) bool {
@@ -27,7 +27,7 @@ func (v *Verifier) caughtUp(s *fsm.State) bool {
 	return ok && at == s.LastBatch()
 }
 
-// keepCommitments adds what each BATCH accepts to the index.
+// maintainIndex adds the commitments of each new BATCH to the index until ctx is done.
 func (v *Verifier) keepCommitments(ctx context.Context) error {
 	for {
 		if err := v.Ledger.Until(ctx, func(s *fsm.State) bool { return s.Proofs() && !v.caughtUp(s) }); err != nil {
@@ -47,6 +47,8 @@ func (v *Verifier) keepCommitments(ctx context.Context) error {
 	}
 }
 
+// updateIndex adds the BATCHes that the index lacks, fetching their lists from other verifiers
+// where necessary. A new index first imports the commitments logged under protocol versions 1 to 3.
 func (v *Verifier) catchUp(ctx context.Context) error {
 	at, begun := v.Index.At()
 	if !begun {
@@ -55,13 +57,13 @@ func (v *Verifier) catchUp(ctx context.Context) error {
 			err = v.Index.Begin(old)
 		}
 		if err != nil {
-			return fmt.Errorf("take over the commitments of before: %w", err)
+			return fmt.Errorf("import the commitments of protocol versions 1 to 3: %w", err)
 		}
 	}
 	var last uint64
 	v.Ledger.View(func(s *fsm.State) { last = s.LastBatch() })
 	read := samples.Reader{Leaf: v.Ledger.Leaf}
-	var leaves []uint64 // of BATCHes that are not in, the newest first
+	var leaves []uint64 // of the missing BATCHes, newest first
 	var bodies []record.BatchBody
 	for leaf := last; leaf != at && leaf != 0; {
 		body, err := read.Batch(leaf)
@@ -84,7 +86,8 @@ func (v *Verifier) catchUp(ctx context.Context) error {
 	return nil
 }
 
-// committedOf answers a gateway that asks what was accepted of its patients.
+// newestCommitments returns the epoch of a gateway's newest accepted SAMPLE and the newest accepted
+// commitment of each patient.
 func (v *Verifier) committedOf(gateway string, patients [][]byte) (last uint64, heads []wire.Committed, err error) {
 	v.Ledger.View(func(s *fsm.State) {
 		if !v.caughtUp(s) {

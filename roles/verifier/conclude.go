@@ -11,22 +11,22 @@ import (
 	"statnet/crypto/he"
 )
 
-// conclusion is what a verifier makes of a list of answers: a TALLY that may be opened, or
-// the reason why nothing is.
+// aggregate is what a verifier computes from a list of answers: the TALLY of a sum that may be
+// decrypted, or the reason why it may not.
 type conclusion struct {
 	list []byte
-	q    *fsm.Query // with these answers
-	sum  *he.Sum    // nil of a course
+	q    *fsm.Query // a copy of the query with the list applied
+	sum  *he.Sum    // nil for a patient trend, which has no sum
 	body record.TallyBody
-	why  record.Outcome // opened, or the reason why not
-	near record.Hash    // OutcomeTooClose: an earlier question, if it is one's fault
+	why  record.Outcome // complete or partial if the result may be released, otherwise the reason
+	near record.Hash    // for OutcomeTooClose, the earlier query that it overlaps, if any
 }
 
-// list says what is known here of every asked gateway.
+// buildList returns this verifier's list of answers, with one line per queried gateway.
 func (b *inbox) list() (list []byte, lines []record.Reply, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	seen := map[record.Hash]bool{} // ciphertexts: the second gateway with one has copied it
+	seen := map[record.Hash]bool{} // ciphertexts so far; a gateway that repeats one counts as the copier
 	for _, gateway := range b.q.Asked {
 		line := record.Reply{Gateway: gateway, Code: record.ExcludedMissing}
 		own := b.replies[gateway]
@@ -44,7 +44,8 @@ func (b *inbox) list() (list []byte, lines []record.Reply, err error) {
 	return list, lines, err
 }
 
-// code is what a list says of a gateway's one answer. b.mu is held.
+// classifyReply returns the code and the objections for the line of a gateway that has signed
+// exactly one answer. b.mu is held.
 func (b *inbox) code(r *reply, seen map[record.Hash]bool) (record.Code, [][]byte) {
 	against := b.objections(r.id)
 	switch {
@@ -60,7 +61,9 @@ func (b *inbox) code(r *reply, seen map[record.Hash]bool) (record.Code, [][]byte
 	return record.CodeValid, nil
 }
 
-// conclude adds the answers that a list has in its sum and decides whether that may be opened.
+// evaluateList sums the answers that a list includes and decides whether the result may be
+// released. The query must satisfy the policy with these participants, follow its
+// disclosure-control plan, and still be safe beside the results released since it was planned.
 func (b *inbox) conclude(ctx context.Context, list []byte, lines []record.Reply) (*conclusion, error) {
 	planned, err := b.asPlanned(ctx)
 	if err != nil {
@@ -90,8 +93,8 @@ func (b *inbox) conclude(ctx context.Context, list []byte, lines []record.Reply)
 	return c, nil
 }
 
-// added is the sum of the answers that a list has in it, after some 60 ms for 300. All of them
-// must be here and valid.
+// sumAnswers returns the homomorphic sum of the answers that a list includes, all of which must be
+// stored here and valid. It takes about 60 ms for 300 answers.
 func (b *inbox) added(list []byte, lines []record.Reply) (*conclusion, error) {
 	ids, err := b.accepted(lines)
 	if err != nil {
@@ -116,7 +119,8 @@ func (b *inbox) added(list []byte, lines []record.Reply) (*conclusion, error) {
 	return c, nil
 }
 
-// accepted lists the ids of the answers that a list has in its sum.
+// includedIDs returns the ids of the answers that a list includes. It fails unless each is valid
+// here, is its gateway's only answer and repeats no ciphertext.
 func (b *inbox) accepted(lines []record.Reply) (ids []record.Hash, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -128,24 +132,24 @@ func (b *inbox) accepted(lines []record.Reply) (ids []record.Hash, err error) {
 		id := record.Hash(sha256.Sum256(line.Answers[0]))
 		r := b.find(line.Gateway, id)
 		if r == nil || r.code != record.CodeValid || len(b.replies[line.Gateway]) != 1 || copied(r.record, seen) {
-			return nil, fmt.Errorf("answer of %s: not valid here, or not the only one", line.Gateway)
+			return nil, fmt.Errorf("the list includes an answer of %s that is missing, invalid or not unique on this verifier", line.Gateway)
 		}
 		ids = append(ids, id)
 	}
 	return ids, nil
 }
 
-// copied reports whether an answer has a ciphertext of one before it in the list, and takes
-// note of its own.
-func copied(a *record.Answer, seen map[record.Hash]bool) (yes bool) {
+// noteCiphertexts adds the ciphertexts of an answer to seen and reports whether any was already
+// there.
+func copied(a *record.Answer, seen map[record.Hash]bool) (duplicate bool) {
 	for _, d := range a.Ciphertexts() {
-		yes = yes || seen[d]
+		duplicate = duplicate || seen[d]
 		seen[d] = true
 	}
-	return yes
+	return duplicate
 }
 
-// add adds a stored answer, which is valid.
+// addAnswer adds the ciphertexts of a stored, valid answer to sum.
 func (b *inbox) add(sum *he.Sum, id record.Hash) error {
 	item, err := b.v.Answers.Get(b.q.ID, id)
 	if err != nil {
@@ -159,8 +163,8 @@ func (b *inbox) add(sum *he.Sum, id record.Hash) error {
 	return nil
 }
 
-// keepConclusion stores what others ask for by digest: the list, and of the sum what the
-// querier needs.
+// storeAggregate stores the blobs that other nodes fetch by digest: the list and, if the sum may be
+// decrypted, its component c0, which the querier needs.
 func (v *Verifier) keepConclusion(c *conclusion) error {
 	if err := v.Ledger.PutBlob(c.body.List, c.list); err != nil || !c.why.Opened() || c.sum == nil {
 		return err

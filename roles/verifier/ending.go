@@ -12,7 +12,7 @@ import (
 	"statnet/wire"
 )
 
-// tallySeen is when this verifier saw the newest TALLY.
+// tallySeen returns when this verifier first saw the query's newest TALLY.
 func (b *inbox) tallySeen(q *fsm.Query) time.Time {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -22,11 +22,11 @@ func (b *inbox) tallySeen(q *fsm.Query) time.Time {
 	return b.seen[len(q.Tallies)-1]
 }
 
-// end proposes the end of a question once all shares are in, or their time is over:
-// query step Q8.
+// tryEnd proposes the END of a query once all shares have arrived, one is invalid, or their
+// deadline has passed. While it waits it may reissue the TALLY. This is query step Q8.
 func (p *tallier) end(ctx context.Context, box *inbox, q *fsm.Query, log *slog.Logger) error {
 	box.readAgain(ctx)
-	reopen := box.tallySeen(q).Add(part(q, reopenAfter))
+	reissue := box.tallySeen(q).Add(part(q, reopenAfter))
 	since, _ := box.complete()
 	good, bad := box.sharesOf(q)
 	body := &record.EndBody{QueryID: q.ID, Tally: q.Newest().Leaf, Outcome: q.OpenedWith(q.Newest().Gateways)}
@@ -39,7 +39,7 @@ func (p *tallier) end(ctx context.Context, box *inbox, q *fsm.Query, log *slog.L
 		body.Outcome, since = record.OutcomeShareMissing, box.at(sharesEnd)
 	default:
 		p.look(ctx, box, q)
-		if len(q.Tallies) == 1 && !p.v.Now().Before(reopen) && p.turn(q, reopen) {
+		if len(q.Tallies) == 1 && !p.v.Now().Before(reissue) && p.turn(q, reissue) {
 			return p.reopen(ctx, box, q, log)
 		}
 		return nil
@@ -50,27 +50,29 @@ func (p *tallier) end(ctx context.Context, box *inbox, q *fsm.Query, log *slog.L
 	if err := p.post(ctx, q, body); err != nil {
 		return err
 	}
-	log.Info("question ended", "step", "Q8", "outcome", body.Outcome.String(), "participants", q.Participants())
+	log.Info("query ended", "step", "Q8", "outcome", body.Outcome.String(), "participants", q.Participants())
 	return nil
 }
 
-// reopen has others open the sum in the place of silent servers, if there are any: it is part
-// of query step Q7.
+// reissueTally proposes a second TALLY for the same sum, in which other servers replace the
+// unresponsive ones. It does nothing if the decryption set would not change. This is part of
+// query step Q7.
 func (p *tallier) reopen(ctx context.Context, box *inbox, q *fsm.Query, log *slog.Logger) error {
 	body := *q.Newest().TallyBody
 	body.Attempt, body.Servers = record.AttemptReissue, box.openers(q)
 	if slices.Equal(body.Servers, q.Newest().Servers) {
 		return nil
 	}
-	log.Warn("opening again without silent servers", "step", "Q7", "servers", fmt.Sprint(body.Servers))
+	log.Warn("retrying threshold decryption without the unresponsive servers", "step", "Q7", "servers", fmt.Sprint(body.Servers))
 	return p.open(ctx, q, body)
 }
 
-// approveReissue lets others open the same sum if this verifier has waited for the first ones
-// as well. Step compares the rest with the first TALLY.
+// approveReissue returns nil if this verifier too has waited long enough for the servers of the
+// first TALLY and agrees with the new decryption set. [fsm.State.Step] checks that the rest of the
+// record equals the first TALLY.
 func (b *inbox) approveReissue(ctx context.Context, by string, q *fsm.Query, t *record.TallyBody) error {
 	if len(q.Tallies) != 1 || b.v.Now().Before(b.tallySeen(q).Add(part(q, reopenAfter))) {
-		return wire.NewError(wire.CodePhase, "the servers of the first TALLY have time left, or there is none")
+		return wire.NewError(wire.CodePhase, "a second TALLY needs exactly one earlier TALLY whose servers have run out of time")
 	}
 	if b.checkOpeners(q, t.Servers) == nil {
 		return nil
@@ -79,8 +81,9 @@ func (b *inbox) approveReissue(ctx context.Context, by string, q *fsm.Query, t *
 	return b.checkOpeners(q, t.Servers)
 }
 
-// approveEnd holds another verifier's end of a question to what is known here; nil if it may
-// be signed.
+// approveEnd returns nil if this verifier can confirm the outcome in the END that verifier by
+// proposes: from the shares if the query has a TALLY, otherwise from the list of answers or, if the
+// END names none, from its own clock.
 func (v *Verifier) approveEnd(ctx context.Context, by string, b *record.EndBody) error {
 	q, box, err := v.await(ctx, b.QueryID, func(_ *fsm.State, q *fsm.Query) bool {
 		return b.Tally == 0 || q.Newest() != nil && q.Newest().Leaf >= b.Tally
@@ -96,16 +99,16 @@ func (v *Verifier) approveEnd(ctx context.Context, by string, b *record.EndBody)
 	case b.Tally != newest: // the proposer could keep the approval until a later TALLY
 		return wire.NewError(wire.CodeStale, "END names the TALLY of leaf %d, the newest here is leaf %d", b.Tally, newest)
 	case q.Newest() != nil:
-		if !box.agrees(q, b) { // what is missing here is there
+		if !box.agrees(q, b) { // the proposer may have shares that have not arrived here
 			box.gather(ctx)
 		}
 		if !box.agrees(q, b) {
-			return wire.NewError(wire.CodePhase, "this verifier has other shares, or waits for some")
+			return wire.NewError(wire.CodePhase, "the END does not match this verifier's shares, or their deadline has not passed")
 		}
 		return nil
 	case b.List == record.Hash{}:
 		if b.Outcome != record.OutcomeNoVerdicts || !box.passed(tallyEnd) {
-			return wire.NewError(wire.CodePhase, "the question has time left")
+			return wire.NewError(wire.CodePhase, "an END without a list of answers is valid only as a timeout, after the deadline")
 		}
 		return nil
 	}
@@ -114,12 +117,12 @@ func (v *Verifier) approveEnd(ctx context.Context, by string, b *record.EndBody)
 		return err
 	}
 	if c.why.Opened() && !q.Course() || c.why != b.Outcome || c.near != b.Near {
-		return wire.NewError(wire.CodePhase, "the answers end the question otherwise here: %s", c.why)
+		return wire.NewError(wire.CodePhase, "the END does not match the locally computed outcome: %s", c.why)
 	}
 	return v.keepConclusion(c)
 }
 
-// agrees reports whether the shares that are here give the end that was proposed.
+// supportsEnd reports whether the shares that this verifier has justify the proposed END.
 func (b *inbox) agrees(q *fsm.Query, e *record.EndBody) bool {
 	switch e.Outcome {
 	case record.OutcomeShareInvalid:

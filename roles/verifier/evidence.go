@@ -13,23 +13,23 @@ import (
 	"statnet/internal/node/clock"
 )
 
-// accuseStagger is the head start that each verifier gives the one before it in
-// the roster: one record against a node is enough.
+// evidenceStagger separates the verifiers' turns to file evidence, in roster order. One record
+// against a node is enough.
 const accuseStagger = 500 * time.Millisecond
 
-// maxFound bounds the evidence that waits to be filed.
+// maxQueuedEvidence bounds the evidence that waits to be filed.
 const maxFound = 64
 
-// accuse keeps and files what the ledger catches: two records under one idem
-// key, contradicting notes. It bypasses the queue, which a verifier could fill with
-// false objections to hide its fork.
+// fileLedgerEvidence files the equivocation that the ledger detects: two records under one
+// idempotency key, or conflicting checkpoints. It bypasses the queue, which a Byzantine verifier
+// could fill with false objections to hide its fork.
 func (v *Verifier) accuse(ctx context.Context) error {
 	for {
 		es, err := v.Ledger.NextEvidence(ctx)
 		if err != nil {
-			// A ledger that has halted serves reads; Run ends it.
+			// A halted ledger still serves reads, so this must not stop the verifier.
 			if ctx.Err() == nil {
-				v.Log.Debug("no more evidence is looked for", "err", err)
+				v.Log.Debug("stopped watching the ledger for evidence", "err", err)
 			}
 			return nil
 		}
@@ -39,7 +39,8 @@ func (v *Verifier) accuse(ctx context.Context) error {
 	}
 }
 
-// accusation queues evidence. A full queue drops it: the liar is known by then.
+// queueEvidence queues evidence for filing. If the queue is full it drops the evidence, since the
+// faulty node is known by then.
 func (v *Verifier) accusation(e *record.Evidence) {
 	select {
 	case v.found <- e:
@@ -48,7 +49,8 @@ func (v *Verifier) accusation(e *record.Evidence) {
 	}
 }
 
-// fileAll files evidence one by one, beside the work on queries.
+// fileQueuedEvidence files the queued evidence in the background, so that queries do not wait for
+// it.
 func (v *Verifier) fileAll(ctx context.Context) error {
 	for {
 		select {
@@ -60,13 +62,13 @@ func (v *Verifier) fileAll(ctx context.Context) error {
 	}
 }
 
-// file writes evidence into the data directory and onto the ledger, unless
-// another verifier was faster.
+// fileEvidence writes evidence to the data directory and submits it to the ledger, unless another
+// verifier was faster.
 func (v *Verifier) file(ctx context.Context, e *record.Evidence) {
 	log := v.Log.With("accused", e.Accused, "kind", e.Kind)
 	path, err := chain.WriteEvidence(filepath.Join(v.Dir, "evidence"), v.Origin, e)
 	if err != nil {
-		log.Error("evidence not kept", "err", err)
+		log.Error("cannot write the evidence file", "err", err)
 	}
 	log.Error("a node contradicts itself", "file", path)
 	place := slices.Index(v.roster(), v.ID)
@@ -78,7 +80,7 @@ func (v *Verifier) file(ctx context.Context, e *record.Evidence) {
 	}
 }
 
-// accuseOfTwo files two records of which there can be one, if both are signed.
+// reportEquivocation queues evidence of two conflicting records, if both carry a valid signature.
 func (v *Verifier) accuseOfTwo(a, b []byte) {
 	if bytes.Compare(a, b) > 0 {
 		a, b = b, a

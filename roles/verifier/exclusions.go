@@ -24,7 +24,7 @@ func (b *inbox) checkExclusions(ctx context.Context, proposer string, lines []re
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	seen := map[record.Hash]bool{} // ciphertexts of the lines so far, as in list
+	seen := map[record.Hash]bool{} // ciphertexts of the lines so far, as in buildList
 	for _, line := range lines {
 		if !b.confirmsLine(line, seen) {
 			return wire.NewError(wire.CodePhase, "the list excludes %s as %s, which this verifier cannot confirm", line.Gateway, line.Code)
@@ -38,7 +38,7 @@ func needsDeadline(line record.Reply) bool {
 	return line.Code == record.ExcludedMissing && len(line.Answers) == 0 || line.Code == record.CodeUnavailable && len(line.Answers) == 1
 }
 
-// fetchExcluded fetches and judges the excluded answers that have not arrived here, and records
+// fetchExcluded fetches and validates the excluded answers that have not arrived here, and records
 // the objections to them.
 func (b *inbox) fetchExcluded(ctx context.Context, proposer string, lines []record.Reply) {
 	var ids []record.Hash
@@ -51,7 +51,7 @@ func (b *inbox) fetchExcluded(ctx context.Context, proposer string, lines []reco
 	for _, line := range lines {
 		for _, leaf := range line.Objections {
 			if err := b.objected(leaf); err != nil {
-				b.v.Log.Debug("objection not taken", "verifier", proposer, "err", err)
+				b.v.Log.Debug("objection not accepted", "verifier", proposer, "err", err)
 			}
 		}
 	}
@@ -72,7 +72,7 @@ func (b *inbox) confirmsLine(line record.Reply, seen map[record.Hash]bool) bool 
 	r := b.find(line.Gateway, id)
 	valid := r != nil && r.code == record.CodeValid
 	switch {
-	case line.Code == record.CodeValid: // accepted checks it
+	case line.Code == record.CodeValid: // includedIDs checks it
 		if valid {
 			copied(r.record, seen)
 		}

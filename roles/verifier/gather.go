@@ -14,36 +14,38 @@ import (
 	"statnet/wire"
 )
 
-// Items are fetched some a call, and calls go side by side: they share checks of proofs.
+// Items are fetched in chunks, and concurrently so that their proofs are verified in shared
+// batches.
 const (
 	itemsAtOnce = 16
 	callsAtOnce = 16
 )
 
-// gather takes what the other verifiers have of the question and this one lacks.
+// fetchFromPeers fetches the items of the query that the other verifiers have and this one lacks.
 func (b *inbox) gather(ctx context.Context) {
 	for _, id := range b.v.others() {
 		b.gatherFrom(ctx, id)
 	}
 }
 
-// gatherFrom fetches the items of the query that one other verifier has and this one lacks.
+// fetchFromPeer fetches the items of the query that one other verifier has and this one lacks.
 func (b *inbox) gatherFrom(ctx context.Context, id string) {
 	wait, cancel := context.WithTimeout(ctx, headStart(b.q))
 	ids, err := b.v.Peers.Handed(wait, id, b.q.ID)
 	if cancel(); err != nil {
-		b.v.Log.Debug("answers not listed", "verifier", id, "err", err)
+		b.v.Log.Debug("cannot list a peer's answers", "verifier", id, "err", err)
 	}
 	b.fetch(ctx, ids, id)
 }
 
-// read finds a list, and fetches the answers in its sum that are not here.
+// fetchList returns the list of answers with the given digest, encoded and decoded. It also tries
+// to fetch the answers that the list includes and this verifier lacks.
 func (b *inbox) read(ctx context.Context, digest record.Hash, from ...string) (list []byte, lines []record.Reply, err error) {
 	if list, err = b.v.find(ctx, digest, record.MaxReplies, from...); err != nil {
 		return nil, nil, wire.NewError(wire.CodeNotFound, "%v", err)
 	}
 	if lines, err = record.DecodeReplies(list); err != nil {
-		return nil, nil, wire.NewError(wire.CodeMalformed, "list %x is none", digest[:8])
+		return nil, nil, wire.NewError(wire.CodeMalformed, "blob %x is not a list of answers", digest[:8])
 	}
 	var ids []record.Hash
 	for _, line := range lines {
@@ -55,8 +57,8 @@ func (b *inbox) read(ctx context.Context, digest record.Hash, from ...string) (l
 	return list, lines, nil
 }
 
-// fetch takes those items from other verifiers that are not here. That one is refused, or
-// nowhere, is no error: who needs it will see.
+// fetchItems fetches those of the given items that this verifier lacks. It only logs an item that
+// is refused or unavailable; a caller that needs the item will find it missing.
 func (b *inbox) fetch(ctx context.Context, ids []record.Hash, from ...string) {
 	for _, id := range from {
 		ids = b.unknown(ids)
@@ -66,13 +68,14 @@ func (b *inbox) fetch(ctx context.Context, ids []record.Hash, from ...string) {
 			calls.Go(func() error { return b.fetchSome(ctx, id, some) })
 		}
 		if err := calls.Wait(); err != nil {
-			b.v.Log.Debug("answers not fetched", "verifier", id, "err", err)
+			b.v.Log.Debug("cannot fetch a peer's answers", "verifier", id, "err", err)
 		}
 	}
 }
 
-// unknown keeps the ids of what is not here. Who cannot check answers asks for them once, to
-// object.
+// missingIDs filters ids in place and returns those worth fetching. A verifier that lacks
+// commitments cannot check answers, so it fetches each only once, after uncheckedFrom, in order to
+// object to it.
 func (b *inbox) unknown(ids []record.Hash) []record.Hash {
 	behind, early := b.v.behind(b.q), !b.passed(blindFrom)
 	b.mu.Lock()
@@ -82,23 +85,24 @@ func (b *inbox) unknown(ids []record.Hash) []record.Hash {
 	})
 }
 
-// fetchSome is one call, which ends when the other verifier is silent.
+// fetchChunk fetches items in one call, which it cancels if the peer stalls for a [headStart].
 func (b *inbox) fetchSome(ctx context.Context, from string, ids []record.Hash) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	silent := time.AfterFunc(headStart(b.q), cancel)
-	defer silent.Stop()
+	stalled := time.AfterFunc(headStart(b.q), cancel)
+	defer stalled.Stop()
 	return b.v.Peers.GetHanded(ctx, from, b.q.ID, ids, func(item wire.Item) error {
-		silent.Stop()
+		stalled.Stop()
 		if err := b.receive(ctx, answers.Item(item)); err != nil {
-			b.v.Log.Debug("item not taken", "verifier", from, "err", err)
+			b.v.Log.Debug("fetched item not accepted", "verifier", from, "err", err)
 		}
-		silent.Reset(headStart(b.q))
+		stalled.Reset(headStart(b.q))
 		return nil
 	})
 }
 
-// receive takes any item, from whoever has it: its signature says whose it is.
+// receiveItem dispatches an item by its record type. Any node may relay an item, because its
+// signature identifies the author.
 func (b *inbox) receive(ctx context.Context, item answers.Item) error {
 	e, err := record.Decode(item.Leaf)
 	if err != nil {
@@ -112,5 +116,5 @@ func (b *inbox) receive(ctx context.Context, item answers.Item) error {
 	case *record.Verdict:
 		return b.objected(item.Leaf)
 	}
-	return refusal(fsm.Malformed, e.Type.String()+" is not handed in")
+	return refusal(fsm.Malformed, e.Type.String()+" cannot be submitted as an item of a query")
 }

@@ -11,13 +11,13 @@ import (
 
 var _ wire.AnswerHandler = service{}
 
-// HandIn takes a gateway's answer or a server's share.
+// HandIn receives a gateway's answer or a server's key-switch share.
 func (s service) HandIn(ctx context.Context, item wire.Item) error {
 	return noRoom(s.v.handIn(ctx, wire.PeerFrom(ctx).Path(), answers.Item(item)))
 }
 
-// Handed lists what was handed in for a question, to a gateway its own answers; wire has
-// checked the id's length.
+// Handed returns the ids of the items submitted for a query. A gateway sees only its own answers.
+// Package wire has checked the id's length.
 func (s service) Handed(ctx context.Context, queryID []byte) (ids [][]byte, err error) {
 	if peer := wire.PeerFrom(ctx); peer.Role == record.RoleGateway {
 		return s.v.answersOf(ctx, record.Hash(queryID), peer.Path())
@@ -30,7 +30,8 @@ func (s service) Handed(ctx context.Context, queryID []byte) (ids [][]byte, err 
 	return ids, err
 }
 
-// GetHanded sends those of the items that are here.
+// GetHanded sends the requested items and skips those that are not stored here. A gateway receives
+// only items that it signed.
 func (s service) GetHanded(ctx context.Context, queryID []byte, ids [][]byte, send func(wire.Item) error) error {
 	peer := wire.PeerFrom(ctx)
 	s.v.asked(record.Hash(queryID), peer.Path())
@@ -57,9 +58,9 @@ func signerOf(leaf []byte) string {
 	return e.Signer
 }
 
-// answersOf lists the answers of a gateway to an open question.
-func (v *Verifier) answersOf(ctx context.Context, question record.Hash, gateway string) (ids [][]byte, err error) {
-	_, box, err := v.await(ctx, question, nil)
+// answersOf returns the ids of a gateway's answers to an open query.
+func (v *Verifier) answersOf(ctx context.Context, query record.Hash, gateway string) (ids [][]byte, err error) {
+	_, box, err := v.await(ctx, query, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -72,8 +73,8 @@ func (v *Verifier) answersOf(ctx context.Context, question record.Hash, gateway 
 }
 
 // Handed implements Peers.
-func (p peers) Handed(ctx context.Context, id string, question record.Hash) (ids []record.Hash, err error) {
-	all, err := p.n.Verifier(id).Handed(ctx, question[:])
+func (p peers) Handed(ctx context.Context, id string, query record.Hash) (ids []record.Hash, err error) {
+	all, err := p.n.Verifier(id).Handed(ctx, query[:])
 	for _, d := range all {
 		ids = append(ids, record.Hash(d))
 	}
@@ -81,10 +82,10 @@ func (p peers) Handed(ctx context.Context, id string, question record.Hash) (ids
 }
 
 // GetHanded implements Peers.
-func (p peers) GetHanded(ctx context.Context, id string, question record.Hash, ids []record.Hash, got func(wire.Item) error) error {
+func (p peers) GetHanded(ctx context.Context, id string, query record.Hash, ids []record.Hash, got func(wire.Item) error) error {
 	var all [][]byte
 	for _, d := range ids {
 		all = append(all, d[:])
 	}
-	return p.n.Verifier(id).GetHanded(ctx, question[:], all, got)
+	return p.n.Verifier(id).GetHanded(ctx, query[:], all, got)
 }

@@ -44,7 +44,7 @@ func (v *Verifier) loadList(ctx context.Context, digest record.Hash) error {
 	return v.planner.Load(list)
 }
 
-// keepHistory reads each released result into the planner. Every verifier thus has every list
+// maintainHistory reads each released result into the planner. Every verifier thus has every list
 // without waiting for a query, and replacing verifiers one after another loses none.
 func (v *Verifier) keepHistory(ctx context.Context) error {
 	var done uint64 // leaf of a TALLY
@@ -61,7 +61,7 @@ func (v *Verifier) keepHistory(ctx context.Context) error {
 			done = newest
 			continue
 		}
-		if ctx.Err() == nil && !errors.Is(err, disclosure.ErrBehind) { // keepCommitments reports that
+		if ctx.Err() == nil && !errors.Is(err, disclosure.ErrBehind) { // maintainIndex reports that
 			v.Log.Warn("the release history is incomplete, will try again", "err", err)
 		}
 		if !clock.Sleep(ctx, indexRetry) {

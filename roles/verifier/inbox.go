@@ -10,43 +10,43 @@ import (
 	"statnet/chain/record"
 )
 
-// inbox is what was handed in for one question: ANSWERs with their ciphertexts, KEYSWITCHes
-// with their shares, VERDICTs of who objects to an answer.
+// inbox holds the items submitted for one query: ANSWERs with their ciphertexts, KEYSWITCHes with
+// their shares, and the VERDICTs of verifiers that object to an answer.
 //
-//	HandIn ─▶ judge ─▶ store ─▶ take note ─▶ acknowledged
+//	submit ─▶ validate ─▶ store on disk ─▶ record in memory ─▶ acknowledge
 type inbox struct {
 	v     *Verifier
-	q     *fsm.Query // as it was when its time began; read only
-	start time.Time  // of its timeout; see startOf
+	q     *fsm.Query // the query as it was when it started; read only
+	start time.Time  // start of its timeout; see startOf
 
 	signing sync.Mutex    // held while this verifier objects to an answer; taken before mu
-	unread  []record.Hash // shares of an earlier run, to be judged again; its tallier owns it
+	unread  []record.Hash // shares stored before a restart, to be validated again; owned by the tallier
 
 	planning sync.Mutex
-	planned  *planCheck // see asPlanned; guarded by planning
+	planned  *planCheck // see checkPlan; guarded by planning
 
 	mu      sync.Mutex
-	changed chan struct{} // closed and replaced when something came in
-	last    time.Time     // when something came last
+	changed chan struct{} // closed and replaced when an item arrives
+	last    time.Time     // when the last item arrived
 
-	replies map[string][]*reply               // by gateway: what it has signed, one if it is honest
-	against map[record.Hash]map[string][]byte // by id of an ANSWER: VERDICTs of those who object, by verifier
+	replies map[string][]*reply               // by gateway; an honest one signs only one
+	against map[record.Hash]map[string][]byte // signed VERDICTs, by ANSWER id and verifier
 	seen    []time.Time                       // when this verifier saw each TALLY
 	shares  []share
-	ready   map[string]time.Time // servers that can open: when they last said so
+	ready   map[string]time.Time // when each server last showed that it can decrypt
 }
 
-// reply is a signed ANSWER, judged.
+// reply is a signed ANSWER with this verifier's verdict on it.
 type reply struct {
 	id     record.Hash
 	leaf   []byte
 	record *record.Answer
-	code   record.Code // CodeValid, what is wrong with it, or CodeUnavailable: it could not be checked here
-	text   string      // of code
-	early  bool        // acknowledged while gateways had time to answer: no list may leave it out without a reason
+	code   record.Code // CodeValid, the fault, or CodeUnavailable if it could not be checked here
+	text   string      // explains code
+	early  bool        // acknowledged before the gateways' deadline, so no list may call it missing
 }
 
-// refusal tells a gateway what is wrong with its answer; nil for nothing.
+// refusal returns the error that tells a gateway what is wrong with its answer, or nil.
 func (r *reply) refusal() error {
 	if r.code == record.CodeValid {
 		return nil
@@ -59,11 +59,13 @@ func newInbox(v *Verifier, q *fsm.Query) *inbox {
 		against: map[record.Hash]map[string][]byte{}, ready: map[string]time.Time{}}
 }
 
-// maxSigned is how many ANSWERs of one gateway are kept: two show what it is.
+// maxPerSigner is how many different ANSWERs of a gateway, or shares of a server for one TALLY, are
+// retained. Two are enough to prove equivocation.
 const maxSigned = 2
 
-// answer takes a gateway's ANSWER. The error is a refusal if the gateway is to blame, else it
-// may come again. An invalid one is stored, too: others want to see for themselves.
+// receiveAnswer validates and stores a gateway's ANSWER. The error is an [fsm.Refusal] if the
+// sender is at fault; after any other error it may try again. An invalid answer is stored too, so
+// that other verifiers can confirm its exclusion.
 func (b *inbox) answer(ctx context.Context, item answers.Item) error {
 	gateway, rec, err := b.q.ReadAnswer(item.Leaf)
 	if err != nil {
@@ -79,20 +81,20 @@ func (b *inbox) answer(ctx context.Context, item answers.Item) error {
 	if old == nil && signed == maxSigned {
 		return errTwo
 	}
-	// Who hands it in may go away: that says nothing about the answer.
-	unknown := b.judge(context.WithoutCancel(ctx), gateway, r, item)
-	if unknown != nil {
-		if _, refused := fsm.AsRefusal(unknown); refused || !b.passed(blindFrom) {
-			return unknown
+	// A sender that disconnects must not affect the verdict on the answer.
+	unchecked := b.judge(context.WithoutCancel(ctx), gateway, r, item)
+	if unchecked != nil {
+		if _, refused := fsm.AsRefusal(unchecked); refused || !b.passed(blindFrom) {
+			return unchecked
 		}
-		r.code, r.text = record.CodeUnavailable, unknown.Error()
+		r.code, r.text = record.CodeUnavailable, unchecked.Error()
 	}
 	if r.code != record.CodeValid {
 		if err := b.object(gateway, r.id, r.code); err != nil {
 			return err
 		}
 	}
-	if unknown == nil {
+	if unchecked == nil {
 		if err := b.v.Answers.Add(b.q.ID, item); err != nil {
 			return err
 		}
@@ -100,15 +102,15 @@ func (b *inbox) answer(ctx context.Context, item answers.Item) error {
 	if err := b.keep(gateway, r); err != nil {
 		return err
 	}
-	if unknown != nil {
-		return unknown
+	if unchecked != nil {
+		return unchecked
 	}
 	return r.refusal()
 }
 
-var errTwo = refusal(fsm.Conflict, "another ANSWER of the gateway is here")
+var errTwo = refusal(fsm.Conflict, "the gateway has already submitted a different ANSWER")
 
-// find is a judged ANSWER, or nil. b.mu is held.
+// findReply returns the gateway's ANSWER with the given id, or nil. b.mu is held.
 func (b *inbox) find(gateway string, id record.Hash) *reply {
 	for _, r := range b.replies[gateway] {
 		if r.id == id {
@@ -118,7 +120,8 @@ func (b *inbox) find(gateway string, id record.Hash) *reply {
 	return nil
 }
 
-// keep takes note of a judged answer. The error refuses a gateway that has signed two.
+// recordReply adds a validated answer to the inbox. If the gateway has signed two, it reports the
+// equivocation and returns errEquivocation.
 func (b *inbox) keep(gateway string, r *reply) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -142,22 +145,22 @@ func (b *inbox) keep(gateway string, r *reply) error {
 	return nil
 }
 
-// wake lets those go on who wait for something new. It must be new: verifiers give the first
-// one a head start from the last one on. b.mu is held.
+// notifyChange wakes the goroutines that wait for an item. It must not be called for a duplicate,
+// because the verifiers' turns are counted from the last arrival. b.mu is held.
 func (b *inbox) wake() {
 	b.last = b.v.Now()
 	close(b.changed)
 	b.changed = make(chan struct{})
 }
 
-// news is closed when something comes in.
+// nextChange returns a channel that is closed when the next item arrives.
 func (b *inbox) news() <-chan struct{} {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.changed
 }
 
-// complete reports whether every asked gateway has replied here, and since when.
+// progress returns when the last item arrived and whether every queried gateway has replied.
 func (b *inbox) complete() (since time.Time, all bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

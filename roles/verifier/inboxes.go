@@ -13,7 +13,8 @@ import (
 	"statnet/wire"
 )
 
-// inbox returns that of an open question; after a restart with what was handed in before.
+// inboxFor returns the inbox of an open query. A new inbox starts with the items that were stored
+// before a restart.
 func (v *Verifier) inbox(q *fsm.Query) (*inbox, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -28,15 +29,15 @@ func (v *Verifier) inbox(q *fsm.Query) (*inbox, error) {
 	return b, nil
 }
 
-// forget drops the inbox of a closed question; what was handed in stays.
+// dropInbox releases the inbox of a closed query. Its items stay on disk.
 func (v *Verifier) forget(id record.Hash) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	delete(v.inboxes, id)
 }
 
-// restore reads back what was judged on an earlier run: an answer is valid unless this
-// verifier has objected to it.
+// restoreItems loads the items stored before a restart. A stored answer is valid unless this
+// verifier's objection to it is stored too.
 func (b *inbox) restore() error {
 	ids, err := b.v.Answers.IDs(b.q.ID)
 	if err != nil {
@@ -46,7 +47,7 @@ func (b *inbox) restore() error {
 	for _, id := range ids {
 		item, err := b.v.Answers.Get(b.q.ID, id)
 		if errors.Is(err, answers.ErrNotFound) {
-			continue // others have it
+			continue // damaged here; other verifiers have a copy
 		}
 		if err != nil {
 			return err
@@ -58,30 +59,31 @@ func (b *inbox) restore() error {
 		}
 	}
 	for _, o := range own {
-		if r := b.find(o.gateway, o.id); r != nil { // after "unavailable" its later verdict is not on disk
+		if r := b.find(o.gateway, o.id); r != nil { // a verdict that followed CodeUnavailable is not on disk
 			r.code, r.text = o.code, o.code.String()
 		}
 	}
 	return nil
 }
 
-// recall takes note of a stored answer, or of a share that must be judged again.
+// restoreItem records a stored answer as valid, or queues a stored share for validation.
 func (b *inbox) recall(id record.Hash, leaf []byte) {
 	if e, err := record.Decode(leaf); err == nil && e.Type == record.TypeKeySwitch {
 		b.unread = append(b.unread, id)
 	}
 	gateway, a, err := b.q.ReadAnswer(leaf)
-	if err == nil && len(b.replies[gateway]) < maxSigned { // more may have come at once
+	if err == nil && len(b.replies[gateway]) < maxSigned { // concurrent submissions may have stored more
 		b.replies[gateway] = append(b.replies[gateway], &reply{id: id, leaf: leaf, record: a, code: record.CodeValid, early: true})
 		b.last = b.v.Now()
 	}
 }
 
-// handInWait is how long a call may wait for this verifier's ledger.
+// ledgerWait is how long a call may wait for this verifier's ledger to catch up.
 const handInWait = 3 * time.Second
 
-// await is openQuestion after a little wait for this verifier's ledger to say something of a question,
-// whose time has begun; nil: nothing more. Its caller looks whether it does.
+// awaitQuery is [Verifier.findOpenQuery] after waiting up to ledgerWait for the query to start and
+// to satisfy cond, which may be nil. A timeout is not an error, so the caller must check its
+// condition again.
 func (v *Verifier) await(ctx context.Context, id record.Hash, cond func(*fsm.State, *fsm.Query) bool) (*fsm.Query, *inbox, error) {
 	ctx, cancel := context.WithTimeout(ctx, handInWait)
 	defer cancel()
@@ -92,7 +94,8 @@ func (v *Verifier) await(ctx context.Context, id record.Hash, cond func(*fsm.Sta
 	return v.openQuestion(id)
 }
 
-// openQuestion finds an open question and its inbox.
+// findOpenQuery returns a query and its inbox, or a refusal unless the query has started and is
+// open.
 func (v *Verifier) openQuestion(id record.Hash) (*fsm.Query, *inbox, error) {
 	if err := v.updating(); err != nil {
 		return nil, nil, err
@@ -101,23 +104,24 @@ func (v *Verifier) openQuestion(id record.Hash) (*fsm.Query, *inbox, error) {
 	v.Ledger.View(func(s *fsm.State) { q, _ = s.Query(id) })
 	switch {
 	case q == nil || !q.Started:
-		return nil, nil, refusal(fsm.WrongPhase, "question is not on this verifier's ledger yet")
+		return nil, nil, refusal(fsm.WrongPhase, "query is not on this verifier's ledger yet")
 	case q.Phase == fsm.Closed:
-		return nil, nil, refusal(fsm.Late, "question is closed")
+		return nil, nil, refusal(fsm.Late, "query is closed")
 	}
 	box, err := v.inbox(q)
 	return q, box, err
 }
 
-// handIn takes an item from the node that signed it: query step Q5. What is here by way of
-// others is taken at any time: a quorum of verifiers may be faster than the node's calls.
+// submitItem receives an answer or share from the node that signed it: query step Q5. An item that
+// is already stored is never refused as late, because a quorum may have fetched it from each other
+// and moved on before the node's own call arrives.
 func (v *Verifier) handIn(ctx context.Context, peer string, item answers.Item) error {
 	e, err := record.Decode(item.Leaf)
 	if err != nil {
 		return refusal(fsm.Malformed, err.Error())
 	}
 	if e.Signer != peer {
-		return refusal(fsm.WrongRole, fmt.Sprintf("%s by %s, handed in by %s", e.Type, e.Signer, peer))
+		return refusal(fsm.WrongRole, fmt.Sprintf("%s is signed by %s but was submitted by %s", e.Type, e.Signer, peer))
 	}
 	q, box, err := v.await(ctx, e.QueryID(), nil)
 	if err == nil && e.Type == record.TypeAnswer {
@@ -131,32 +135,32 @@ func (v *Verifier) handIn(ctx context.Context, peer string, item answers.Item) e
 		return err
 	}
 	if e.Type == record.TypeAnswer && q.Newest() != nil && !stored {
-		return refusal(fsm.Late, "the answers are added up")
+		return refusal(fsm.Late, "the answers have already been aggregated")
 	}
 	return box.receive(ctx, item)
 }
 
-// asked takes note of who asks what was handed in for a question: a server that does can open
-// its sum.
-func (v *Verifier) asked(question record.Hash, peer string) {
-	if _, box, err := v.openQuestion(question); err == nil {
+// markReady records that peer has requested the items of a query. A server that does so is ready to
+// take part in threshold decryption.
+func (v *Verifier) asked(query record.Hash, peer string) {
+	if _, box, err := v.openQuestion(query); err == nil {
 		box.mu.Lock()
 		defer box.mu.Unlock()
 		box.ready[peer] = v.Now()
 	}
 }
 
-// sweepEvery is the pause between two looks for old answers.
+// sweepEvery is the interval at which expired items are deleted.
 const sweepEvery = time.Hour
 
-// sweepAnswers deletes what was handed in for questions that are long closed.
+// sweepAnswers periodically deletes the items of closed queries whose retention has expired.
 func (v *Verifier) sweepAnswers(ctx context.Context) error {
 	for {
 		if !clock.Sleep(ctx, sweepEvery) {
 			return ctx.Err()
 		}
 		if err := v.sweep(); err != nil {
-			v.Log.Warn("delete old answers", "err", err)
+			v.Log.Warn("cannot delete expired answers", "err", err)
 		}
 	}
 }
@@ -171,7 +175,7 @@ func (v *Verifier) sweep() error {
 			old = q == nil || closed && s.LedgerTime() > int64(q.Record.NotAfter+q.Record.TimeoutMS)+v.KeepAnswers.Milliseconds()
 		})
 		if closed {
-			v.forget(id) // somebody has handed in at its end
+			v.forget(id) // a submission may have recreated the inbox as the query closed
 		}
 		if old {
 			err = errors.Join(err, v.Answers.Delete(id))

@@ -10,13 +10,14 @@ import (
 	"statnet/chain/validate"
 )
 
-// judge finds out what is wrong with an answer. The error says that nothing is known, or is a
-// refusal of who brings it.
+// validateAnswer checks an answer and stores the verdict in r. An error means that there is no
+// verdict: either the check could not run, or the error is a refusal of the node that delivered the
+// item.
 func (b *inbox) judge(ctx context.Context, gateway string, r *reply, item answers.Item) error {
 	r.code = record.CodeValid
 	if r.record.Declined() {
 		if len(item.Blobs) > 0 {
-			return refusal(fsm.Malformed, "an ANSWER that declines has no ciphertexts")
+			return refusal(fsm.Malformed, "an ANSWER that declines must not have ciphertexts")
 		}
 		return nil
 	}
@@ -29,7 +30,7 @@ func (b *inbox) judge(ctx context.Context, gateway string, r *reply, item answer
 		return err
 	}
 	if fault := faults[0]; fault != nil {
-		if item.Check() != nil { // whoever brought it may have changed them
+		if item.Check() != nil { // the blobs are not those that the gateway signed, so a relay may be at fault
 			return refusal(fsm.Malformed, fault.Text)
 		}
 		r.code, r.text = fault.Code, fault.Text
@@ -40,7 +41,7 @@ func (b *inbox) judge(ctx context.Context, gateway string, r *reply, item answer
 		return err
 	}
 	if replayed {
-		r.code, r.text = record.CodeMalformed, "a ciphertext of an earlier answer"
+		r.code, r.text = record.CodeMalformed, "the answer replays a ciphertext of an earlier answer"
 		return nil
 	}
 	b.v.Ledger.View(func(s *fsm.State) { err = s.CheckAnswer(b.q, gateway, r.record) })
@@ -50,13 +51,13 @@ func (b *inbox) judge(ctx context.Context, gateway string, r *reply, item answer
 	return nil
 }
 
-// behind reports whether commitments are missing here that answers to a question may open.
+// lacksCommitments reports whether the index may lack commitments that answers to q open.
 func (v *Verifier) behind(q *fsm.Query) (yes bool) {
 	v.Ledger.View(func(s *fsm.State) { yes = q.Proven() && !v.caughtUp(s) })
 	return yes
 }
 
-// judgeOf checks the bytes of answers to a question.
+// validatorFor returns the validator for the ciphertexts and proofs of answers to q.
 func (v *Verifier) judgeOf(ctx context.Context, q *fsm.Query) (*validate.Judge, error) {
 	j := &validate.Judge{Origin: v.Origin, Query: q, HE: v.HE, Verify: v.prover.verify}
 	if !q.Proven() {

@@ -10,8 +10,9 @@ import (
 	"statnet/chain/record"
 )
 
-// object signs that this verifier does not find an answer valid, once. The signed VERDICT goes
-// with the answer to the other verifiers, and is on disk before anybody sees it.
+// signObjection signs a VERDICT that this verifier does not accept an answer, at most once per
+// answer. The VERDICT is on disk before any other node can see it, and other verifiers fetch it
+// with the answer.
 func (b *inbox) object(gateway string, id record.Hash, c record.Code) error {
 	b.signing.Lock()
 	defer b.signing.Unlock()
@@ -21,7 +22,7 @@ func (b *inbox) object(gateway string, id record.Hash, c record.Code) error {
 	if old != nil {
 		return nil
 	}
-	place, _ := slices.BinarySearch(b.q.Asked, gateway) // only asked ones come so far
+	place, _ := slices.BinarySearch(b.q.Asked, gateway) // ReadAnswer admits only queried gateways
 	leaf, err := record.Seal(b.v.Origin, b.v.Signer, record.Objection(b.q.ID, place, id, c, b.v.version()))
 	if err == nil {
 		err = b.v.Answers.Add(b.q.ID, answers.Item{Leaf: leaf})
@@ -43,7 +44,8 @@ type objection struct {
 	code    record.Code
 }
 
-// readObjection reads who objects to which answer.
+// readObjection decodes a VERDICT and verifies that a current verifier signed it against an answer
+// to this query.
 func (b *inbox) readObjection(leaf []byte) (o objection, err error) {
 	e, err := record.Decode(leaf)
 	if err != nil {
@@ -61,13 +63,13 @@ func (b *inbox) readObjection(leaf []byte) (o objection, err error) {
 		}
 	})
 	if !ok || rec.QueryID != b.q.ID || !known || rec.Items[0].First >= uint64(len(b.q.Asked)) {
-		return o, refusal(fsm.Malformed, "no objection of a verifier to an answer of this question")
+		return o, refusal(fsm.Malformed, "the record is not a verifier's objection to an answer to this query")
 	}
 	o.by, o.gateway = e.Signer, b.q.Asked[rec.Items[0].First]
 	return o, e.Verify(b.v.Origin, key[:])
 }
 
-// oppose takes note of an objection. b.mu is held.
+// recordObjection adds an objection to the inbox. b.mu is held.
 func (b *inbox) oppose(id record.Hash, by string, leaf []byte) {
 	if b.against[id] == nil {
 		b.against[id] = map[string][]byte{}
@@ -75,8 +77,9 @@ func (b *inbox) oppose(id record.Hash, by string, leaf []byte) {
 	b.against[id][by] = leaf
 }
 
-// objected takes another verifier's objection to an answer that is here. If that is valid it
-// is evidence, unless its verifier could not check it.
+// receiveObjection stores another verifier's objection to an answer in the inbox. An objection that
+// rejects an answer which is valid here is filed as evidence. One that only says that the answer
+// could not be checked is not.
 func (b *inbox) objected(leaf []byte) error {
 	o, err := b.readObjection(leaf)
 	if err != nil {
@@ -87,7 +90,7 @@ func (b *inbox) objected(leaf []byte) error {
 	known := b.against[o.id][o.by] != nil
 	b.mu.Unlock()
 	if r == nil || known {
-		return nil // it comes again with the answer
+		return nil // if the answer is missing, the objection is fetched again with it
 	}
 	if err := b.v.Answers.Add(b.q.ID, answers.Item{Leaf: leaf}); err != nil {
 		return err
@@ -102,7 +105,8 @@ func (b *inbox) objected(leaf []byte) error {
 	return nil
 }
 
-// objections lists the signed VERDICTs against an answer by verifier. b.mu is held.
+// sortedObjections returns the signed VERDICTs against an answer, ordered by verifier. b.mu is
+// held.
 func (b *inbox) objections(id record.Hash) (out [][]byte) {
 	for _, by := range slices.Sorted(maps.Keys(b.against[id])) {
 		out = append(out, b.against[id][by])
@@ -110,8 +114,9 @@ func (b *inbox) objections(id record.Hash) (out [][]byte) {
 	return out
 }
 
-// excused reports whether a list shows enough objections for a valid answer to be missing: one of
-// them is honest, and so many can keep a list with the answer from a quorum.
+// hasEnoughObjections reports whether shown holds enough valid objections to exclude an answer that
+// is valid here. It takes more than f, so that one is honest, and more than n-q, so that a list
+// which includes the answer could not reach a quorum.
 func (b *inbox) excused(id record.Hash, shown [][]byte) bool {
 	if len(shown) == 0 {
 		return false
@@ -127,8 +132,8 @@ func (b *inbox) excused(id record.Hash, shown [][]byte) bool {
 	return len(by) >= need
 }
 
-// version names the checks that this verifier makes, in what it signs about answers; "none"
-// says that no zero-knowledge proof is among them.
+// checksVersion returns the name under which VERDICTs and evidence record this verifier's checks.
+// "none" means that they include no zero-knowledge proof.
 func (v *Verifier) version() string {
 	version := "none/1"
 	v.Ledger.View(func(s *fsm.State) {

@@ -25,25 +25,24 @@ import (
 	"statnet/wire"
 )
 
-// Option changes what Open builds. Processes use none.
+// Option changes what [Open] builds. Only tests and attack demos use options.
 type Option func(*options)
 
 type options struct {
-	heartbeat time.Duration                           // of raft; 0 is its default
-	peers     func(wire.PeerHandler) wire.PeerHandler // what other verifiers reach
+	heartbeat time.Duration                           // Raft heartbeat; 0 selects the default
+	peers     func(wire.PeerHandler) wire.PeerHandler // wraps the handler that other verifiers call
 }
 
-// WithHeartbeat sets raft's heartbeat and election timeout: tests start faster.
+// WithHeartbeat sets the Raft heartbeat and election timeout, so that tests start faster.
 func WithHeartbeat(d time.Duration) Option { return func(o *options) { o.heartbeat = d } }
 
-// WithPeers puts something between this verifier and the others, who ask it for approvals.
+// WithPeers wraps the handler of calls from other verifiers, such as requests for approval.
 func WithPeers(wrap func(wire.PeerHandler) wire.PeerHandler) Option {
 	return func(o *options) { o.peers = wrap }
 }
 
-// Open makes a verifier out of its files and two listeners: api for all roles,
-// raft for the other verifiers. It takes the listeners over: they are closed
-// when Run returns, or when Open fails.
+// Open builds a verifier from its files and two listeners: api for all roles and raft for the other
+// verifiers. It takes ownership of the listeners, which are closed when Run returns or Open fails.
 func Open(n *node.Node, api, raft net.Listener, opts ...Option) (*Verifier, error) {
 	o := options{peers: func(h wire.PeerHandler) wire.PeerHandler { return h }}
 	for _, opt := range opts {
@@ -81,15 +80,15 @@ func open(n *node.Node, api, raft net.Listener, o options) (*Verifier, error) {
 	if err != nil {
 		return nil, errors.Join(err, ledger.Close())
 	}
-	ledger.View(func(s *fsm.State) { s.Keep(index) }) // nobody else has the ledger yet
-	handed, err := answers.Open(filepath.Join(n.Config.DataDir, "answers"), ledger.RoomForBlobs)
+	ledger.View(func(s *fsm.State) { s.Keep(index) }) // safe under the read lock: the ledger is not running yet
+	items, err := answers.Open(filepath.Join(n.Config.DataDir, "answers"), ledger.RoomForBlobs)
 	if err != nil {
 		return nil, errors.Join(err, index.Close(), ledger.Close())
 	}
-	ledger.Blobs().CountIn(handed.Used)
+	ledger.Blobs().CountIn(items.Used)
 	v := &Verifier{
 		ID: n.Config.ID, Cluster: n.Cluster, Origin: n.Origin, Signer: n.Key, Ledger: ledger,
-		Waits: ledger.Waits(), Peers: p, HE: n.HE, Proofs: n.Proofs, Index: index, Answers: handed, KeepAnswers: keepAnswers(n.Config), Now: n.Clock.Now, Log: n.Log, Dir: n.Config.DataDir,
+		Waits: ledger.Waits(), Peers: p, HE: n.HE, Proofs: n.Proofs, Index: index, Answers: items, KeepAnswers: keepAnswers(n.Config), Now: n.Clock.Now, Log: n.Log, Dir: n.Config.DataDir,
 		clockFault: n.Clock.Fault,
 	}
 	s := wire.NewServer(n.Credentials, n.Log, n.Known, wire.WithErrors(node.WireError), wire.WithCallers(v.noteCaller))
@@ -105,12 +104,12 @@ func open(n *node.Node, api, raft net.Listener, o options) (*Verifier, error) {
 	return v, nil
 }
 
-// openIndex opens what was accepted of gateways' commitments. It may know of BATCHes that the
-// ledger has no more since rules 5 began.
+// openIndex opens the index of accepted commitments. It recreates a damaged index, and rolls back
+// one that holds BATCHes which the ledger dropped in the upgrade to protocol version 5.
 func openIndex(file string, ledger Ledger, log *slog.Logger) (*samples.Index, error) {
 	index, err := samples.Open(file)
 	if damage := (*disk.DamageError)(nil); errors.As(err, &damage) {
-		log.Warn("commitments.db is damaged, and built anew from the ledger and the other verifiers", "err", err)
+		log.Warn("commitments.db is damaged; rebuilding it from the ledger and the other verifiers", "err", err)
 		return newIndex(file)
 	}
 	if err != nil {
@@ -119,10 +118,10 @@ func openIndex(file string, ledger Ledger, log *slog.Logger) (*samples.Index, er
 	var last uint64
 	ledger.View(func(s *fsm.State) { last = s.LastBatch() })
 	if at, ok := index.At(); ok && at > last {
-		log.Info("the ledger went on from fewer leaves: later commitments are forgotten", "batch", last, "was", at)
+		log.Info("the ledger was truncated by an upgrade; rolling back the commitment index", "batch", last, "was", at)
 		err = index.Back(last)
 	}
-	if at, ok := index.At(); ok && at == 0 && err == nil { // what it began with may be gone, too
+	if at, ok := index.At(); ok && at == 0 && err == nil { // the commitments from before the first BATCH may be gone too
 		if err = index.Close(); err == nil {
 			return newIndex(file)
 		}
@@ -140,18 +139,18 @@ func newIndex(file string) (*samples.Index, error) {
 	return samples.Open(file)
 }
 
-// keepAnswers is how long what was handed in is kept: as long as other blobs.
+// answerRetention returns how long submitted items are retained, which is as long as other blobs.
 func keepAnswers(c *config.Node) time.Duration {
 	return cmp.Or(c.KeepBlobs.Std(), chain.DefaultRetention)
 }
 
-// limits are those of NODE.yaml as the ledger takes them; zero is its default.
+// ledgerLimits converts the limits in NODE.yaml. A zero value selects the ledger's default.
 func limits(l config.Limits) chain.Limits {
 	return chain.Limits{BlobFree: l.BlobFree.Bytes(), RecordFree: l.RecordFree.Bytes(), Rate: l.RecordRate, Burst: l.RecordBurst}
 }
 
-// cosignKey loads the key that signs checkpoints, which must be the one that
-// the roster lists: signatures by another count for nobody.
+// loadCosignKey loads the key that signs checkpoints. It must be the key in the roster, because no
+// node would accept signatures by another.
 func cosignKey(n *node.Node) (ed25519.PrivateKey, error) {
 	key, err := loadKey(n.Config.Keys.CosignKeyFile)
 	if err != nil {
@@ -169,8 +168,8 @@ func cosignKey(n *node.Node) (ed25519.PrivateKey, error) {
 	return key, nil
 }
 
-// nextKeys loads the keys that roster changes put in the place of the first
-// one. The ledger decides from which size each counts.
+// loadNextCosignKeys loads the keys that replace the first one through roster changes. The ledger
+// determines the tree size from which each is valid.
 func nextKeys(n *node.Node) ([]ed25519.PrivateKey, error) {
 	var keys []ed25519.PrivateKey
 	for _, file := range n.Config.Keys.NextCosignKeyFiles {

@@ -13,16 +13,17 @@ import (
 	"statnet/crypto/zk"
 )
 
-// share is a server's part of an opening, judged.
+// share is a server's key-switch share for threshold decryption, with this verifier's verdict on
+// it.
 type share struct {
 	record.EndShare
-	tally uint64 // leaf
+	tally uint64 // leaf index of its TALLY
 	leaf  []byte
 	code  record.Code
 }
 
-// sharesOf lists the valid and the wrong shares of the newest TALLY, at most one of each a
-// server, in its order.
+// sharesOf returns the valid and the invalid shares for the newest TALLY, in the order of its
+// servers. Each result has at most one share per server.
 func (b *inbox) sharesOf(q *fsm.Query) (good, bad []record.EndShare) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -38,18 +39,20 @@ func (b *inbox) sharesOf(q *fsm.Query) (good, bad []record.EndShare) {
 	return good, bad
 }
 
-// has reports whether these shares of the newest TALLY are here, and all right or all wrong.
-func (b *inbox) has(q *fsm.Query, shares []record.EndShare, right bool) bool {
+// hasShares reports whether this verifier has all the given shares for the newest TALLY, and found
+// them all valid or, if valid is false, all invalid.
+func (b *inbox) has(q *fsm.Query, shares []record.EndShare, valid bool) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return !slices.ContainsFunc(shares, func(e record.EndShare) bool {
 		return !slices.ContainsFunc(b.shares, func(s share) bool {
-			return s.EndShare == e && s.tally == q.Newest().Leaf && (s.code == record.CodeValid) == right
+			return s.EndShare == e && s.tally == q.Newest().Leaf && (s.code == record.CodeValid) == valid
 		})
 	})
 }
 
-// readAgain judges the shares that came on an earlier run.
+// revalidateShares validates the shares stored before a restart. A share that cannot be checked yet
+// stays queued.
 func (b *inbox) readAgain(ctx context.Context) {
 	b.unread = slices.DeleteFunc(b.unread, func(id record.Hash) bool {
 		item, err := b.v.Answers.Get(b.q.ID, id)
@@ -61,8 +64,9 @@ func (b *inbox) readAgain(ctx context.Context) {
 	})
 }
 
-// takeShare judges a server's share of the newest TALLY, and keeps what the querier will ask
-// for.
+// receiveShare validates a server's share for the newest TALLY and stores its blobs, which the
+// querier will fetch. An invalid share is stored too, so that other verifiers can confirm the
+// fault.
 func (b *inbox) takeShare(ctx context.Context, e record.Envelope, ks *record.KeySwitch, item answers.Item) error {
 	q, _, err := b.v.await(ctx, b.q.ID, func(_ *fsm.State, q *fsm.Query) bool { return q.Newest() != nil && q.Newest().Leaf >= ks.Aggregate })
 	if err != nil {
@@ -73,7 +77,7 @@ func (b *inbox) takeShare(ctx context.Context, e record.Envelope, ks *record.Key
 	case t == nil || t.Leaf < ks.Aggregate:
 		return refusal(fsm.WrongPhase, "the TALLY of the share is not on this verifier's ledger yet")
 	case t.Leaf != ks.Aggregate || ks.Attempt != t.Attempt:
-		return refusal(fsm.Stale, "share of another TALLY than the newest")
+		return refusal(fsm.Stale, "the share is not for the query's newest TALLY")
 	}
 	var key [32]byte
 	b.v.Ledger.View(func(s *fsm.State) { key, _ = s.RecordKey(e.Signer) })
@@ -82,10 +86,10 @@ func (b *inbox) takeShare(ctx context.Context, e record.Envelope, ks *record.Key
 	}
 	s := share{EndShare: record.EndShare{Server: byte(slices.Index(q.Servers, e.Signer) + 1), Share: ks.Share, Proof: ks.Proof}, tally: t.Leaf, leaf: item.Leaf}
 	if !slices.Contains(t.Servers, s.Server) {
-		return refusal(fsm.WrongRole, e.Signer+" is not to open this sum")
+		return refusal(fsm.WrongRole, e.Signer+" is not in this TALLY's decryption set")
 	}
 	if item.Check() != nil {
-		return refusal(fsm.Malformed, "the bytes are not those that the server has signed")
+		return refusal(fsm.Malformed, "the blobs do not match the digests that the server signed")
 	}
 	fault, err := b.judgeShare(ctx, q, s, item.Blobs)
 	if err != nil {
@@ -103,7 +107,7 @@ func (b *inbox) takeShare(ctx context.Context, e record.Envelope, ks *record.Key
 		s.code = fault.Code
 	}
 	if !b.keepShare(s) {
-		return refusal(fsm.Conflict, "another share of the server is here")
+		return refusal(fsm.Conflict, "the server has already submitted a different share")
 	}
 	if fault != nil {
 		b.v.Log.Warn("share not accepted", "step", "Q8", "server", e.Signer, "reason", fault.Text)
@@ -112,7 +116,8 @@ func (b *inbox) takeShare(ctx context.Context, e record.Envelope, ks *record.Key
 	return nil
 }
 
-// keepShare takes note of a judged share; false for a server that has signed two others.
+// recordShare adds a validated share to the inbox and reports a server that equivocates. It returns
+// false if the server has already signed two other shares for the TALLY.
 func (b *inbox) keepShare(s share) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -134,11 +139,12 @@ func (b *inbox) keepShare(s share) bool {
 	return true
 }
 
-// judgeShare checks a share: its form, and with proofs that it opens exactly this sum. The
-// error means that nothing is known, or is a refusal of who brings it.
+// validateShare checks the encoding of a share and, if the key generation uses proofs, that the
+// share switches exactly the tallied sum to the querier's key. An error means that there is no
+// verdict: either the check could not run, or the error is a refusal of the sender.
 func (b *inbox) judgeShare(ctx context.Context, q *fsm.Query, s share, blobs [][]byte) (*validate.Fault, error) {
 	v := b.v
-	var manifest record.Hash // of the keys that prove shares; the zero hash if they have no proofs
+	var manifest record.Hash // of the verifying keys; zero if shares carry no proofs
 	v.Ledger.View(func(s *fsm.State) {
 		if k, ok := s.Key(q.KeyGeneration); ok {
 			manifest = k.Proofs
@@ -146,7 +152,7 @@ func (b *inbox) judgeShare(ctx context.Context, q *fsm.Query, s share, blobs [][
 	})
 	proven := manifest != record.Hash{}
 	if !proven && s.Proof != (record.Hash{}) { // no END could name it
-		return nil, refusal(fsm.Malformed, "the share names a proof, and the key has none")
+		return nil, refusal(fsm.Malformed, "the share names a proof, but its key generation uses none")
 	}
 	if proven && s.Proof == (record.Hash{}) {
 		return nil, refusal(fsm.Malformed, "the share names no proof")
@@ -188,7 +194,7 @@ func (b *inbox) judgeShare(ctx context.Context, q *fsm.Query, s share, blobs [][
 	return nil, nil
 }
 
-// opened is what the question's newest TALLY opens.
+// talliedAggregate recomputes the sum that the query's newest TALLY approved.
 func (b *inbox) opened(ctx context.Context, q *fsm.Query) (*conclusion, error) {
 	list, lines, err := b.read(ctx, q.Newest().List, b.v.others()...)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"statnet/wire"
 )
 
-// readyFor is how long a server counts as able to decrypt after it has asked for a query's answers.
+// readyFor is how long a server counts as able to decrypt after it has requested a query's answers.
 const readyFor = 5 * time.Second
 
 // standing is how likely a server is to deliver a valid share for a query. Lower is better.
@@ -80,12 +80,12 @@ func (b *inbox) standingOf(q *fsm.Query, c candidate) standing {
 		}
 	}
 	b.mu.Lock()
-	away := b.v.Now().Sub(b.ready[q.Servers[c.server-1]]) > readyFor
+	absent := b.v.Now().Sub(b.ready[q.Servers[c.server-1]]) > readyFor
 	b.mu.Unlock()
 	switch {
-	case away && named:
+	case absent && named:
 		return unresponsive
-	case away:
+	case absent:
 		return offline
 	case named:
 		return slow
@@ -97,7 +97,8 @@ func (b *inbox) standingOf(q *fsm.Query, c candidate) standing {
 	return suspect
 }
 
-// openers returns the servers that this verifier proposes for the query's next TALLY, ascending.
+// chooseDecryptionSet returns the servers that this verifier proposes for the query's next TALLY,
+// in ascending order.
 func (b *inbox) openers(q *fsm.Query) (servers []byte) {
 	all, need := b.candidates(q)
 	required := requiredOrder(q)
@@ -111,8 +112,8 @@ func (b *inbox) openers(q *fsm.Query) (servers []byte) {
 	return servers
 }
 
-// checkOpeners returns an error if a proposal for the query's next TALLY names a server although a
-// better one is left out.
+// checkDecryptionSet returns an error if a proposal for the query's next TALLY names a server and
+// passes over a better one.
 func (b *inbox) checkOpeners(q *fsm.Query, servers []byte) error {
 	all, _ := b.candidates(q)
 	required := requiredOrder(q)

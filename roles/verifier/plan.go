@@ -10,7 +10,8 @@ import (
 	"statnet/wire"
 )
 
-// Plan completes a question that a querier wants to ask, with what its answer must leave out.
+// Plan applies disclosure control to a draft query. It returns the query completed with what its
+// result must suppress.
 func (s service) Plan(ctx context.Context, query []byte) ([]byte, error) {
 	return s.v.plan(ctx, wire.PeerFrom(ctx).Path(), query)
 }
@@ -45,15 +46,16 @@ func (v *Verifier) plan(ctx context.Context, querier string, query []byte) ([]by
 	return planned.Marshal()
 }
 
-// firstAttempt returns the query that another one repeats, with its answers taken, or nil for the
-// zero hash. Its answers say which gateways were silent and, without proofs, who recorded when.
+// firstAttempt returns the query that a retry repeats, with its list of answers applied, or nil for
+// the zero hash. The answers show which gateways were unresponsive and, without proofs, when each
+// patient was recorded.
 func (v *Verifier) firstAttempt(ctx context.Context, id record.Hash) (q *fsm.Query, err error) {
 	if id == (record.Hash{}) {
 		return nil, nil
 	}
 	v.Ledger.View(func(s *fsm.State) { q, _ = s.Query(id) })
 	if q == nil || q.Outcome != record.OutcomeTooClose {
-		return nil, refusal(fsm.Malformed, "the question that this one repeats was not too close to another")
+		return nil, refusal(fsm.Malformed, "the query that this one repeats was not refused by disclosure control")
 	}
 	list, err := v.find(ctx, q.Ending.List, record.MaxReplies, v.others()...)
 	if err != nil {
@@ -68,7 +70,8 @@ type planCheck struct {
 	first *fsm.Query // see firstAttempt
 }
 
-// asPlanned checks the plan of the inbox's query. It does so once, best before answers arrive.
+// checkPlan checks the plan of the inbox's query and caches the verdict. The tallier calls it
+// early, so that the work is done before answers arrive.
 func (b *inbox) asPlanned(ctx context.Context) (*planCheck, error) {
 	b.planning.Lock()
 	defer b.planning.Unlock()

@@ -14,25 +14,26 @@ import (
 	"statnet/chain/samples"
 )
 
-// maxWaiting is how many SAMPLEs of one gateway may wait, those of a day: verifiers look for
-// the proofs of each again and again.
+// maxPending limits the undecided SAMPLEs of one gateway to a day's worth, because verifiers keep
+// polling for the proofs of each.
 const maxWaiting = 24 * 3600 / record.WindowGrain
 
-// How long missing proofs are not looked for again: a tenth of the time that they are missing.
+// A search for missing proofs is repeated after a tenth of the time for which they have been
+// missing, within these bounds.
 const (
 	missingSoon = time.Second
 	missingLate = 10 * time.Second
 )
 
-// pool holds the SAMPLEs that gateways have offered and the key shares of the ledger, until a
-// BATCH judges them. Of each gateway SAMPLEs are in the order of their epochs, each behind the
-// one that it names.
+// pool holds the SAMPLEs that gateways have submitted and the key shares in the ledger until a
+// BATCH accepts or refuses them. Each gateway has a queue in epoch order, in which every SAMPLE
+// directly follows the predecessor that it names.
 type pool struct {
 	index  *samples.Index
 	proofs epochProofs
 
-	// complete wakes batchAll when a new SAMPLE has come and every gateway has one waiting. Until
-	// then SAMPLEs are judged once in batchPace, many at a time, which is cheaper.
+	// complete wakes runBatches when a SAMPLE arrives and every gateway has one pending. Until then
+	// SAMPLEs are validated once per batchPace, because verifying many proofs together is cheaper.
 	complete chan struct{}
 
 	mu      sync.Mutex
@@ -41,23 +42,22 @@ type pool struct {
 	settled uint64              // leaf of the BATCH against which dropOvertaken last checked
 }
 
-// entry is a SAMPLE whose form is right, or a key share. Its code is 0 until its proofs are
-// judged.
+// entry is a well-formed SAMPLE or a key share. Its code is 0 until its proofs have been verified.
 type entry struct {
-	proofs record.Hash // manifest of the keys that check them
+	proofs record.Hash // manifest of the verifying keys
 	key    uint64      // leaf of a key share
 	sample *fsm.Sample // nil for a key share
-	leaf   []byte      // of a SAMPLE, signed
-	digest record.Hash // of leaf
+	leaf   []byte      // the signed SAMPLE
+	digest record.Hash // SHA-256 of leaf
 
 	// Guarded by the pool's mu.
 	code    record.Code
 	judged  time.Time
-	missing time.Time // since when its proofs are looked for
-	again   time.Time // when to look the next time
+	missing time.Time // when its proofs were first found missing
+	again   time.Time // when to look for them again
 }
 
-// String names it for logs.
+// String describes the entry for log messages.
 func (e *entry) String() string {
 	if e.sample == nil {
 		return fmt.Sprintf("key share of leaf %d", e.key)
@@ -67,7 +67,8 @@ func (e *entry) String() string {
 
 func refusal(c fsm.Code, text string) error { return &fsm.Refusal{Code: c, Text: text} }
 
-// offer takes a signed SAMPLE, and returns the leaf that accepted it once there is one.
+// submitSample adds a signed SAMPLE to the pool. It returns the leaf index of the BATCH that
+// accepted the SAMPLE, or 0 while it is pending, so a gateway polls by submitting it again.
 func (v *Verifier) offer(leaf []byte) (index uint64, err error) {
 	if err := v.updating(); err != nil {
 		return 0, err
@@ -86,24 +87,24 @@ func (v *Verifier) offer(leaf []byte) (index uint64, err error) {
 	return index, err
 }
 
-// offer is that of a verifier who has caught up. other is another SAMPLE of the epoch, if there
-// is one.
+// addSample implements [Verifier.submitSample] and requires an index that is up to date. If the
+// gateway has signed a different SAMPLE for the epoch, it is returned in other.
 func (p *pool) offer(s *fsm.State, leaf []byte, now time.Time) (index uint64, other []byte, err error) {
 	e, err := record.Decode(leaf)
 	rec, ok := e.Payload.(*record.Sample)
 	if err != nil || !ok {
-		return 0, nil, refusal(fsm.Malformed, "no SAMPLE")
+		return 0, nil, refusal(fsm.Malformed, "the record is not a SAMPLE")
 	}
 	digest := record.Hash(sha256.Sum256(leaf))
 	if at, old, ok := p.index.Accepted(e.Signer, rec.Epoch); ok {
 		if len(old) > 0 && !bytes.Equal(old, leaf) {
-			return 0, old, refusal(fsm.Conflict, "another SAMPLE of the epoch was accepted")
+			return 0, old, refusal(fsm.Conflict, "a different SAMPLE was already accepted for this epoch")
 		}
 		return at, nil, nil
 	}
 	last := p.index.Last(e.Signer)
 	if fell(s, e.Signer, rec.Epoch, last) || fell(s, e.Signer, rec.Previous, last) || rec.Epoch < last {
-		return 0, nil, refusal(fsm.Stale, "a BATCH refused the SAMPLE or the one before it, or accepted a later one")
+		return 0, nil, refusal(fsm.Stale, "a BATCH refused the SAMPLE or its predecessor, or accepted a later one")
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -115,14 +116,14 @@ func (p *pool) offer(s *fsm.State, leaf []byte, now time.Time) (index uint64, ot
 		if o.digest == digest {
 			return 0, nil, nil
 		}
-		return 0, o.leaf, refusal(fsm.Conflict, "another SAMPLE of the epoch is here")
+		return 0, o.leaf, refusal(fsm.Conflict, "a different SAMPLE is already pending for this epoch")
 	}
 	if len(own) > 0 {
 		last = own[len(own)-1].sample.Epoch
 	}
 	switch {
 	case rec.Previous > last || len(own) >= maxWaiting:
-		return 0, nil, refusal(fsm.WrongPhase, "the SAMPLE before it is not here, or too many wait")
+		return 0, nil, refusal(fsm.WrongPhase, "the SAMPLE's predecessor has not arrived, or the gateway has too many pending")
 	case rec.Previous < last:
 		return 0, nil, refusal(fsm.Stale, "SAMPLE does not follow the gateway's last one")
 	}
@@ -140,8 +141,8 @@ func (p *pool) offer(s *fsm.State, leaf []byte, now time.Time) (index uint64, ot
 	return 0, nil, nil
 }
 
-// tip is what a patient's next commitment must continue: one that waits, or the newest
-// accepted one.
+// chainTip returns the commitment that a patient's next one must continue: the newest in the
+// gateway's queue, or else the newest accepted one.
 func tip(s *fsm.State, own []*entry, ps record.Pseudonym) fsm.Link {
 	for _, o := range slices.Backward(own) {
 		for i, c := range o.sample.Record.Patients {
@@ -153,7 +154,7 @@ func tip(s *fsm.State, own []*entry, ps record.Pseudonym) fsm.Link {
 	return s.Head(ps)
 }
 
-// takeKeys looks which key shares wait.
+// refreshKeyShares makes the pool's key shares match those that are pending in the ledger.
 func (p *pool) takeKeys(s *fsm.State) {
 	generation, shares := s.PendingKeys()
 	k, _ := s.Key(generation)
@@ -168,9 +169,9 @@ func (p *pool) takeKeys(s *fsm.State) {
 	p.keys = all
 }
 
-// due lists what is to be judged now: key shares first, there are few and a key waits for
-// them; then new SAMPLEs; then those whose proofs were missing, the longest due before the
-// others: who withholds proofs holds up nobody else.
+// dueEntries returns the entries to validate now. Key shares come first, because they are few and a
+// key generation waits for them. New SAMPLEs follow, and then entries whose proofs were missing,
+// the most overdue first. A gateway that withholds proofs therefore delays no other gateway.
 func (p *pool) due(now time.Time) (out []*entry) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -183,7 +184,7 @@ func (p *pool) due(now time.Time) (out []*entry) {
 	return out
 }
 
-// miss notes that nobody has a proof of an entry yet.
+// deferEntry schedules another attempt for an entry with a proof that no verifier has yet.
 func (p *pool) miss(e *entry, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -193,7 +194,8 @@ func (p *pool) miss(e *entry, now time.Time) {
 	e.again = now.Add(min(max(missingSoon, now.Sub(e.missing)/10), missingLate))
 }
 
-// judge notes what is known of an entry. What rests on an invalid SAMPLE falls with it.
+// setVerdict records the result of validating an entry. The SAMPLEs that follow a rejected one in
+// its queue are rejected with it.
 func (p *pool) judge(e *entry, code record.Code, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -210,15 +212,15 @@ func (p *pool) judge(e *entry, code record.Code, now time.Time) {
 	}
 }
 
-// fell reports whether a BATCH has refused a gateway's SAMPLE of an epoch. last is that of its
-// newest accepted one.
+// wasRefused reports whether a BATCH has refused a gateway's SAMPLE for an epoch. last is the epoch
+// of the gateway's newest accepted SAMPLE.
 func fell(s *fsm.State, gateway string, epoch, last uint64) bool {
 	_, refused := s.RefusedSample(gateway, epoch)
 	return refused && epoch > last
 }
 
-// settle forgets what a BATCH has decided, and what was offered meanwhile behind a refused
-// SAMPLE: valid proofs that start from an invalid one show nothing.
+// dropDecided removes the SAMPLEs that a BATCH has decided. It also removes those queued behind a
+// refused one, because a valid proof that starts from an invalid commitment shows nothing.
 func (p *pool) settle(s *fsm.State) {
 	p.proofs.sweep(time.UnixMilli(s.LedgerTime()))
 	p.mu.Lock()
@@ -233,7 +235,7 @@ func (p *pool) settle(s *fsm.State) {
 	p.dropOvertaken()
 }
 
-// waiting counts the SAMPLEs that no BATCH has decided.
+// countPending returns the number of SAMPLEs that no BATCH has decided.
 func (p *pool) waiting() (n int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -41,18 +41,18 @@ func (c batchChains) add(s *fsm.Sample) bool {
 // Older epochs go first, so that the previous gateway of a moved patient is not overtaken by the
 // next one. p.mu is held.
 func (p *pool) countFitting() map[string]int {
-	var judged []*entry
+	var validated []*entry
 	for _, own := range p.by {
 		if i := slices.IndexFunc(own, func(o *entry) bool { return o.code == 0 }); i >= 0 {
 			own = own[:i]
 		}
-		judged = append(judged, own...)
+		validated = append(validated, own...)
 	}
-	slices.SortFunc(judged, func(a, b *entry) int {
+	slices.SortFunc(validated, func(a, b *entry) int {
 		return cmp.Or(cmp.Compare(a.sample.Epoch, b.sample.Epoch), strings.Compare(a.sample.Gateway, b.sample.Gateway))
 	})
 	count, chains, total := map[string]int{}, batchChains{}, 0
-	for _, o := range judged {
+	for _, o := range validated {
 		gateway := o.sample.Gateway
 		next := p.by[gateway][count[gateway]] == o
 		if next && total < record.MaxBatch && (o.code.Rejects() || chains.add(o.sample)) {
@@ -65,7 +65,7 @@ func (p *pool) countFitting() map[string]int {
 
 // dropOvertaken removes each SAMPLE that no longer continues the accepted chain of one of its
 // patients, and the SAMPLEs behind it: a BATCH has accepted another gateway's commitment since it
-// was checked. If its gateway offers it again, it is checked against that commitment. p.mu is held.
+// was checked. If its gateway submits it again, it is checked against that commitment. p.mu is held.
 func (p *pool) dropOvertaken() {
 	at, _ := p.index.At()
 	if at == p.settled {

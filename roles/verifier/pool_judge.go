@@ -16,14 +16,14 @@ import (
 	"statnet/crypto/zk"
 )
 
-// Pace of the work that no question asks for.
+// Limits on the background validation of the pool.
 const (
-	poolRound  = 128             // entries taken up at once
-	poolFetch  = 5 * time.Second // for the blobs of one round
-	poolAtOnce = 16              // entries whose blobs are fetched, and proofs checked, at once
+	poolRound  = 128             // entries per round
+	poolFetch  = 5 * time.Second // to fetch the blobs of one round
+	poolAtOnce = 16              // entries fetched and verified concurrently
 )
 
-// judgeRound judges what can be judged now.
+// validatePending verifies the proofs of up to poolRound due entries and records the verdicts.
 func (v *Verifier) judgeRound(ctx context.Context) error {
 	v.Ledger.View(v.pool.takeKeys)
 	due := v.pool.due(v.Now())
@@ -53,18 +53,20 @@ func (v *Verifier) judgeRound(ctx context.Context) error {
 	return eg.Wait()
 }
 
-// blame refuses an entry for a *validate.Fault. Any other error says that bytes are missing.
+// rejectOrDefer rejects an entry if err is a [*validate.Fault]. Any other error means that a blob
+// is missing, and the entry is tried again later.
 func (v *Verifier) blame(e *entry, err error) {
 	fault := (*validate.Fault)(nil)
 	if !errors.As(err, &fault) {
 		v.pool.miss(e, v.Now())
 		return
 	}
-	v.Log.Warn("not accepted", "record", e.String(), "code", fault.Code.String(), "reason", fault.Text)
+	v.Log.Warn("SAMPLE or key share rejected", "record", e.String(), "code", fault.Code.String(), "reason", fault.Text)
 	v.pool.judge(e, fault.Code, v.Now())
 }
 
-// itemsOf pairs the proofs of an entry with statements from the ledger alone.
+// proofItems fetches the proofs of an entry and pairs each with its statement, which this verifier
+// derives itself.
 func (v *Verifier) itemsOf(ctx context.Context, e *entry) (items []zk.Item, err error) {
 	if e.sample == nil {
 		return v.keyItem(ctx, e)
@@ -79,7 +81,8 @@ func (v *Verifier) itemsOf(ctx context.Context, e *entry) (items []zk.Item, err 
 	return items, nil
 }
 
-// keyItem holds a key share to its commitment, too.
+// keyShareItems is proofItems for a key share. It also checks the share against the commitment that
+// its server logged.
 func (v *Verifier) keyItem(ctx context.Context, e *entry) ([]zk.Item, error) {
 	var k *fsm.Key
 	v.Ledger.View(func(s *fsm.State) { k, _ = s.LatestKey() })
@@ -108,9 +111,9 @@ func (v *Verifier) keyItem(ctx context.Context, e *entry) ([]zk.Item, error) {
 			return nil, &validate.Fault{Code: record.CodeInvalid, Text: err.Error()}
 		}
 		if sub.Commit() != k.KeyCommits[set].Digest {
-			return nil, &validate.Fault{Code: record.CodeInvalid, Text: "is not as committed"}
+			return nil, &validate.Fault{Code: record.CodeInvalid, Text: "the key share does not match its commitment"}
 		}
 		return []zk.Item{{Statement: keys.SubKeyStatement(v.HE, v.Origin, crs, sub), Proof: proof}}, nil
 	}
-	return nil, fmt.Errorf("%s is not of the newest key", e)
+	return nil, fmt.Errorf("%s does not belong to the newest key generation", e)
 }

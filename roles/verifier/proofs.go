@@ -13,34 +13,34 @@ import (
 	"statnet/crypto/zk"
 )
 
-// Checker checks proofs; *proofkeys.Store is one.
+// Checker verifies zero-knowledge proofs. *proofkeys.Store implements it.
 type Checker interface {
-	// VerifyBatch returns the indices of the proofs that do not show their
-	// statements under the keys of a manifest, ascending. The error means that
-	// nothing was checked.
+	// VerifyBatch verifies items under the verifying keys of a manifest and returns the indices of
+	// the invalid proofs in ascending order. An error means that nothing was verified.
 	VerifyBatch(ctx context.Context, manifest record.Hash, items []zk.Item) (bad []int, err error)
 }
 
-// batchSize is how many proofs one worker takes at once: beyond 128 a batch
-// gains little, and an answer waits no longer than one batch for a worker.
+// batchSize is the most proofs that are verified together. Larger batches gain little, and an
+// answer waits at most one batch for a free core.
 const batchSize = 128
 
-// cores has a place for every batch that this process checks at once, however many
-// verifiers it holds: a batch keeps one core busy.
+// cores is a semaphore for the batches that this process verifies concurrently. It is shared by all
+// verifiers in the process, because each batch keeps one core busy.
 var cores = make(chan struct{}, runtime.GOMAXPROCS(0))
 
-// prover checks proofs for everybody at once: whoever finds a free core checks what waits, his
-// own and others', so that many answers share one product of pairings.
+// proofQueue verifies the proofs of concurrent callers in batches. The caller that obtains a core
+// verifies all queued proofs, including those of other callers, so that many answers share one
+// product of pairings.
 type prover struct {
 	checker Checker
-	slots   chan struct{} // one for every batch that may be checked at once
+	slots   chan struct{} // semaphore for concurrent batches
 
 	mu          sync.Mutex
 	waiting     map[record.Hash][]*check // by manifest; guarded by mu
 	generations map[uint64]*material     // by key generation; guarded by mu
 }
 
-// check is a proof on its way to an answer.
+// queuedProof is a proof that awaits verification.
 type check struct {
 	zk.Item
 	done chan struct{} // closed once bad and err are known
@@ -48,15 +48,15 @@ type check struct {
 	err  error
 }
 
-// material is what statements about a key generation rest on.
+// keyMaterial is the public material of a key generation that proof statements refer to.
 type material struct {
 	keys.Material
 	answer keys.AnswerKey
 }
 
-// verify returns the indices of the proofs that do not show their statements under the keys of
-// a manifest, ascending. The error means that some were not checked: nothing may be concluded
-// about any.
+// verify verifies items under the verifying keys of a manifest and returns the indices of the
+// invalid proofs in ascending order. An error means that some were not verified, and the caller
+// must then draw no conclusion about any of them.
 func (p *prover) verify(ctx context.Context, manifest record.Hash, items []zk.Item) (bad []int, err error) {
 	own := make([]*check, len(items))
 	for i, item := range items {
@@ -68,7 +68,7 @@ func (p *prover) verify(ctx context.Context, manifest record.Hash, items []zk.It
 	if len(own) > 0 {
 		select {
 		case p.slots <- struct{}{}:
-			p.work(context.WithoutCancel(ctx), manifest) // others wait for it, too
+			p.work(context.WithoutCancel(ctx), manifest) // other callers depend on the result too
 			<-p.slots
 		case <-own[len(own)-1].done:
 		case <-ctx.Done():
@@ -77,7 +77,7 @@ func (p *prover) verify(ctx context.Context, manifest record.Hash, items []zk.It
 	for i, c := range own {
 		select {
 		case <-c.done:
-		case <-ctx.Done(): // who comes next checks what is left
+		case <-ctx.Done(): // the next caller verifies what is left
 			return nil, ctx.Err()
 		}
 		if c.bad {
@@ -88,7 +88,7 @@ func (p *prover) verify(ctx context.Context, manifest record.Hash, items []zk.It
 	return bad, err
 }
 
-// work checks what waits under the keys of a manifest.
+// drainQueue verifies the proofs queued for a manifest until none is left.
 func (p *prover) work(ctx context.Context, manifest record.Hash) {
 	for {
 		p.mu.Lock()
@@ -116,7 +116,8 @@ func (p *prover) work(ctx context.Context, manifest record.Hash) {
 	}
 }
 
-// material returns what is known of a key generation; it fetches the sub-keys once.
+// loadKeyMaterial returns the material of a key generation. It fetches the sub-keys on first use
+// and caches the result.
 func (v *Verifier) material(ctx context.Context, generation uint64) (*material, error) {
 	v.prover.mu.Lock()
 	m := v.prover.generations[generation]

@@ -10,18 +10,18 @@ import (
 	"statnet/chain/record"
 )
 
-// listed are the ciphertexts of earlier answers, by list. Without proofs nothing else shows
-// that an answer was made for its question, and two sums with one ciphertext give away their
-// difference.
+// replayCache holds the ciphertext digests of earlier answers, by the digest of their list. Without
+// proofs nothing else binds an answer to its query, and two sums that share a ciphertext would
+// disclose their difference.
 type listed struct {
 	mu sync.Mutex
 	by map[record.Hash]map[record.Hash]bool
 }
 
-// replayed reports whether an answer to q has a ciphertext of an earlier one. Those in lists that
-// are too old to be kept are known to servers only, who open none twice.
-func (v *Verifier) replayed(ctx context.Context, q *fsm.Query, a *record.Answer) (yes bool, err error) {
-	if q.Proven() || q.Course() { // sealed for one question
+// isReplay reports whether an answer to q repeats a ciphertext of an earlier answer. It cannot see
+// lists whose retention has expired. The servers cover those: they decrypt no ciphertext twice.
+func (v *Verifier) replayed(ctx context.Context, q *fsm.Query, a *record.Answer) (replay bool, err error) {
+	if q.Proven() || q.Course() { // these answers are bound to their query
 		return false, nil
 	}
 	var lists []record.Hash
@@ -30,20 +30,20 @@ func (v *Verifier) replayed(ctx context.Context, q *fsm.Query, a *record.Answer)
 	})
 	v.listed.mu.Lock()
 	defer v.listed.mu.Unlock()
-	kept := map[record.Hash]map[record.Hash]bool{}
+	cached := map[record.Hash]map[record.Hash]bool{}
 	for _, digest := range lists {
-		if kept[digest] = v.listed.by[digest]; kept[digest] == nil {
-			if kept[digest], err = v.ciphertextsOf(ctx, digest); err != nil {
+		if cached[digest] = v.listed.by[digest]; cached[digest] == nil {
+			if cached[digest], err = v.ciphertextsOf(ctx, digest); err != nil {
 				return false, err
 			}
 		}
-		yes = yes || slices.ContainsFunc(a.Ciphertexts(), func(d record.Hash) bool { return kept[digest][d] })
+		replay = replay || slices.ContainsFunc(a.Ciphertexts(), func(d record.Hash) bool { return cached[digest][d] })
 	}
-	v.listed.by = kept
-	return yes, nil
+	v.listed.by = cached
+	return replay, nil
 }
 
-// ciphertextsOf reads a list, also of answers that were not in the sum.
+// ciphertextsOf returns the ciphertext digests of all answers in a list, including excluded ones.
 func (v *Verifier) ciphertextsOf(ctx context.Context, digest record.Hash) (map[record.Hash]bool, error) {
 	data, err := v.find(ctx, digest, record.MaxReplies, v.others()...)
 	if err != nil {

@@ -45,7 +45,7 @@ func (v *Verifier) health(st chain.Status) (health string, serving bool) {
 	return "ok", false
 }
 
-// status is what this verifier tells operators.
+// status returns this verifier's entry in `statnet status`.
 func (v *Verifier) status(ctx context.Context) (wire.NodeStatus, error) {
 	st := v.Ledger.Status()
 	health, serving := v.health(st)
@@ -75,8 +75,8 @@ func (v *Verifier) status(ctx context.Context) (wire.NodeStatus, error) {
 	return out, nil
 }
 
-// members adds who takes part now, for `statnet status`: cluster.yaml lists only those
-// who took part at first.
+// addMembers adds the current roster to detail, because cluster.yaml lists only the initial
+// members.
 func members(s *fsm.State, detail map[string]string) {
 	c := s.Cluster()
 	for _, m := range c.Members() {
@@ -96,8 +96,8 @@ func members(s *fsm.State, detail map[string]string) {
 	}
 }
 
-// committed adds a line for every gateway: the end of the newest epoch whose
-// SAMPLE a quorum accepted, of any of its patients.
+// addCommitted adds to detail, for every gateway, the end of the newest epoch with an accepted
+// commitment for any of its patients.
 func committed(s *fsm.State, cluster *config.Cluster, detail map[string]string) {
 	for _, g := range cluster.Gateways {
 		newest := uint64(0)
@@ -112,14 +112,14 @@ func committed(s *fsm.State, cluster *config.Cluster, detail map[string]string) 
 	}
 }
 
-// catchingUp adds a line for every gateway that is behind and comes nearer.
+// addCatchingUp adds to detail the pace of every gateway that is proving a backlog.
 func (v *Verifier) catchingUp(detail map[string]string) {
 	var batch uint64
 	v.Ledger.View(func(s *fsm.State) { batch = s.LastBatch() })
 	read := samples.Reader{Leaf: v.Ledger.Leaf, List: v.own}
 	all, err := read.CatchingUp(batch, v.Now())
 	if err != nil {
-		v.Log.Debug("not known which gateways are catching up", "err", err)
+		v.Log.Debug("cannot determine which gateways are catching up", "err", err)
 	}
 	for path, pace := range all {
 		if line, err := json.Marshal(pace); err == nil {
@@ -128,7 +128,7 @@ func (v *Verifier) catchingUp(detail map[string]string) {
 	}
 }
 
-// metrics is what this verifier shows its operator's monitoring.
+// metrics returns this verifier's Prometheus samples.
 func (v *Verifier) metrics() []metrics.Sample {
 	m := v.Ledger.Metrics()
 	var open int
@@ -144,15 +144,15 @@ func (v *Verifier) metrics() []metrics.Sample {
 	})
 	health, _ := v.health(m.Status)
 	out := []metrics.Sample{
-		{Name: "healthy", Help: "1 if this node finds nothing wrong with itself: else statnet status says what", Value: metrics.Bool(health == "ok" && !v.upgradeDue())},
+		{Name: "healthy", Help: "1 if this node is healthy; otherwise statnet status shows the reason", Value: metrics.Bool(health == "ok" && !v.upgradeDue())},
 		{Name: "ledger_size", Help: "records of the ledger that this node has checked", Value: float64(m.Size)},
 		{Name: "ledger_cosigned_size", Help: "records under the newest checkpoint that a quorum has signed", Value: float64(m.Cosigned)},
 		{Name: "ledger_signed_size", Help: "records under the newest checkpoint that this verifier has signed", Value: float64(m.Signed)},
-		{Name: "open_queries", Help: "questions that are not closed", Value: float64(open)},
+		{Name: "open_queries", Help: "queries that are not closed", Value: float64(open)},
 		{Name: "voters", Help: "verifiers in raft's configuration", Value: float64(m.Voters)},
 		{Name: "diverged", Help: "1 if this verifier's files contradict the cluster's: it signs nothing more", Value: metrics.Bool(m.Diverged != "")},
 		{Name: "restoring", Help: "1 while leaves are fetched for a snapshot", Value: metrics.Bool(m.Restoring)},
-		{Name: "verdict_conflicts_total", Help: "items that verifiers judged both valid and invalid, since the start", Counter: true, Value: float64(m.Conflicts)},
+		{Name: "verdict_conflicts_total", Help: "items on which verifiers gave conflicting verdicts, since the start", Counter: true, Value: float64(m.Conflicts)},
 		{Name: "blob_bytes", Help: "ciphertexts, shares and proofs stored", Value: float64(m.BlobBytes)},
 		{Name: "disk_free_bytes", Help: "free on the disk of data_dir, -1 if unknown", Value: float64(m.DiskFree)},
 	}
@@ -163,10 +163,10 @@ func (v *Verifier) metrics() []metrics.Sample {
 		out = append(out, metrics.Sample{Name: "raft_state", Help: "1 for the state that raft is in", Label: "state", Of: state, Value: metrics.Bool(m.Raft == state)})
 	}
 	for _, id := range slices.Sorted(maps.Keys(suspended)) {
-		out = append(out, metrics.Sample{Name: "gateway_suspended", Help: "1 if the gateway is not asked, because it contradicted itself", Label: "gateway", Of: id, Value: metrics.Bool(suspended[id])})
+		out = append(out, metrics.Sample{Name: "gateway_suspended", Help: "1 if the gateway is suspended from queries because it equivocated", Label: "gateway", Of: id, Value: metrics.Bool(suspended[id])})
 	}
 	for _, member := range roster {
-		if member.Role != config.RoleQuerier { // which runs no service
+		if member.Role != config.RoleQuerier { // a querier runs no service
 			out = append(out, metrics.Sample{Name: "member", Help: "1 for each node of the roster in force", Label: "member", Of: member.Path(), Value: 1})
 		}
 	}

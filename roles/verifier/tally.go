@@ -15,23 +15,24 @@ import (
 	"statnet/wire"
 )
 
-// follow does this verifier's part in every open question.
+// followQueries runs a [tallier] for every open query until ctx is done.
 func (v *Verifier) follow(ctx context.Context) error {
 	return queries.Follow(ctx, v.Ledger, v.Log, func(id record.Hash) queries.Worker { return &tallier{v: v, id: id} })
 }
 
-// tallier is this verifier's part in one question.
+// tallier drives one query on this verifier. When it is the verifier's turn, it proposes the TALLY
+// and later the END.
 type tallier struct {
 	v      *Verifier
 	id     record.Hash
-	failed bool      // others did not approve: they may know more
-	looked time.Time // when it last asked them for what they have
+	failed bool      // the last proposal failed, so peers may have items that are missing here
+	looked time.Time // when it last fetched items from its peers
 }
 
 // End implements queries.Worker.
 func (p *tallier) End(*fsm.Query) { p.v.forget(p.id) }
 
-// Step implements queries.Worker. It returns when the question is closed, or after an error.
+// Step implements queries.Worker. It returns when the query is closed or an error occurs.
 func (p *tallier) Step(ctx context.Context, q *fsm.Query, log *slog.Logger) error {
 	if !q.Started {
 		return nil
@@ -41,7 +42,7 @@ func (p *tallier) Step(ctx context.Context, q *fsm.Query, log *slog.Logger) erro
 		return err
 	}
 	if _, err := box.asPlanned(ctx); err != nil {
-		log.Debug("not known yet whether the question leaves out what it must", "err", err)
+		log.Debug("cannot check the query's disclosure-control plan yet", "err", err)
 	}
 	for {
 		var size, last uint64
@@ -52,28 +53,29 @@ func (p *tallier) Step(ctx context.Context, q *fsm.Query, log *slog.Logger) erro
 		if q == nil || q.Phase == fsm.Closed {
 			return nil
 		}
-		act, news := p.tally, box.news()
+		act, changed := p.tally, box.news()
 		if q.Newest() != nil {
 			act = p.end
 		}
 		if err := act(ctx, box, q, log); err != nil && !p.moved(last) {
 			return err
 		}
-		if err := p.v.grown(ctx, size, headStart(q)/2, news); err != nil {
+		if err := p.v.grown(ctx, size, headStart(q)/2, changed); err != nil {
 			return err
 		}
 	}
 }
 
-// grown is queries.Grown, which ends also when there is news.
-func (v *Verifier) grown(ctx context.Context, size uint64, idle time.Duration, news <-chan struct{}) error {
+// waitForProgress blocks until the ledger has more than size leaves, changed is closed or idle
+// elapses.
+func (v *Verifier) grown(ctx context.Context, size uint64, idle time.Duration, changed <-chan struct{}) error {
 	var watch sync.WaitGroup
-	defer watch.Wait() // or it might take news that are meant for the next call
+	defer watch.Wait() // the goroutine must not outlive this call
 	wait, cancel := context.WithCancel(ctx)
 	defer cancel()
 	watch.Go(func() {
 		select {
-		case <-news:
+		case <-changed:
 			cancel()
 		case <-wait.Done():
 		}
@@ -85,8 +87,8 @@ func (v *Verifier) grown(ctx context.Context, size uint64, idle time.Duration, n
 	return err
 }
 
-// moved reports whether another verifier was faster: the question is closed, or there is a TALLY
-// behind the last one, maybe of another question.
+// overtaken reports whether another verifier was faster: the query is closed, or the ledger has a
+// TALLY after the one at leaf last, possibly for another query.
 func (p *tallier) moved(last uint64) (yes bool) {
 	p.v.Ledger.View(func(s *fsm.State) {
 		q := s.Look(p.id)
@@ -95,14 +97,16 @@ func (p *tallier) moved(last uint64) (yes bool) {
 	return yes
 }
 
-// turn reports whether it is this verifier's turn to do what has been due since a time: the
-// first one's at once, each next one's if those before it are silent.
+// hasTurn reports whether this verifier may propose a step that has been due since the given time.
+// The first verifier in the query's order may do so at once, and each later one after another
+// [headStart], in case those before it are unresponsive.
 func (p *tallier) turn(q *fsm.Query, since time.Time) bool {
 	place := max(slices.Index(q.Turns(), p.v.Signer.Path()), 0)
 	return p.v.Now().Sub(since) >= time.Duration(place)*headStart(q)
 }
 
-// look takes what the other verifiers have if nothing has come for a while.
+// fetchIfIdle fetches items from the other verifiers if none has arrived recently. A gateway or
+// server submits to a quorum, which may not include this verifier.
 func (p *tallier) look(ctx context.Context, box *inbox, q *fsm.Query) {
 	since, _ := box.complete()
 	if p.looked.After(since) {
@@ -114,8 +118,8 @@ func (p *tallier) look(ctx context.Context, box *inbox, q *fsm.Query) {
 	}
 }
 
-// tally proposes the sum once all gateways have answered, or have had their time:
-// query step Q6.
+// tryTally proposes the aggregate once every gateway has answered or their deadline has passed. If
+// no proposal succeeds by tallyEnd, it proposes to end the query. This is query step Q6.
 func (p *tallier) tally(ctx context.Context, box *inbox, q *fsm.Query, log *slog.Logger) error {
 	if p.v.upgradeDue() {
 		return p.expire(ctx, box, q)
@@ -129,7 +133,7 @@ func (p *tallier) tally(ctx context.Context, box *inbox, q *fsm.Query, log *slog
 		return nil
 	}
 	if !all && !over {
-		p.look(ctx, box, q) // a gateway may have reached the others only
+		p.look(ctx, box, q)
 		return nil
 	}
 	if !all || p.failed {
@@ -137,7 +141,7 @@ func (p *tallier) tally(ctx context.Context, box *inbox, q *fsm.Query, log *slog
 	}
 	c, err := p.propose(ctx, box, q)
 	if p.failed = err != nil; !p.failed {
-		log.Info("answers added up", "step", "Q6", "gateways", c.body.Gateways, "asked", len(q.Asked), "outcome", c.why.String())
+		log.Info("answers aggregated", "step", "Q6", "gateways", c.body.Gateways, "asked", len(q.Asked), "outcome", c.why.String())
 		return nil
 	}
 	if !box.passed(tallyEnd) {
@@ -146,8 +150,9 @@ func (p *tallier) tally(ctx context.Context, box *inbox, q *fsm.Query, log *slog
 	return errors.Join(err, p.post(ctx, q, &record.EndBody{QueryID: q.ID, Outcome: record.OutcomeNoVerdicts}))
 }
 
-// propose has a quorum approve what this verifier makes of the answers, and posts it: a TALLY,
-// or an END with the list that shows why there is none.
+// proposeAggregate aggregates the answers and submits the result with a quorum's approvals. That is
+// a TALLY if there is a sum that may be decrypted. Otherwise it is an END that names the list of
+// answers, from which others can confirm the outcome.
 func (p *tallier) propose(ctx context.Context, box *inbox, q *fsm.Query) (*conclusion, error) {
 	list, lines, err := box.list()
 	if err != nil {
@@ -167,18 +172,19 @@ func (p *tallier) propose(ctx context.Context, box *inbox, q *fsm.Query) (*concl
 	return c, p.open(ctx, q, c.body)
 }
 
-// open has a quorum approve a TALLY, and posts it.
+// submitTally collects a quorum of approvals for a TALLY and submits it.
 func (p *tallier) open(ctx context.Context, q *fsm.Query, b record.TallyBody) error {
 	return p.v.agree(ctx, part(q, agreeFor), b, func(a []record.Approval) record.Payload { return &record.Tally{Body: b, Approvals: a} })
 }
 
-// post has a quorum approve the end of a question, and posts it.
+// submitEnd collects a quorum of approvals for an END and submits it.
 func (p *tallier) post(ctx context.Context, q *fsm.Query, b *record.EndBody) error {
 	return p.v.agree(ctx, part(q, agreeFor), *b, func(a []record.Approval) record.Payload { return &record.End{Body: *b, Approvals: a} })
 }
 
-// approveTally holds another verifier's sum to what was handed in here; nil if it may be
-// signed.
+// approveTally returns nil if this verifier may sign the TALLY that verifier by proposes. It
+// recomputes the sum from its own copies of the answers and applies disclosure control itself. A
+// second TALLY for a query is left to [inbox.approveReissue].
 func (v *Verifier) approveTally(ctx context.Context, by string, b *record.TallyBody) error {
 	q, box, err := v.await(ctx, b.QueryID, func(s *fsm.State, _ *fsm.Query) bool { return s.LastTally() >= b.Newest })
 	if err != nil {
@@ -188,7 +194,7 @@ func (v *Verifier) approveTally(ctx context.Context, by string, b *record.TallyB
 		return box.approveReissue(ctx, by, q, b)
 	}
 	if q.Newest() != nil {
-		return wire.NewError(wire.CodeLate, "the question has a TALLY")
+		return wire.NewError(wire.CodeLate, "the query already has a TALLY")
 	}
 	if err := box.checkOpeners(q, b.Servers); err != nil {
 		return err
@@ -198,14 +204,17 @@ func (v *Verifier) approveTally(ctx context.Context, by string, b *record.TallyB
 		return err
 	}
 	c.body.Servers = b.Servers
-	if !c.why.Opened() || !c.body.Same(*b) {
-		return wire.NewError(wire.CodePhase, "the answers give another sum here, or may not be opened: %s", c.why)
+	if !c.why.Opened() {
+		return wire.NewError(wire.CodePhase, "decryption not permitted: %s", c.why)
+	}
+	if !c.body.Same(*b) {
+		return wire.NewError(wire.CodePhase, "TALLY does not match the locally computed aggregate")
 	}
 	return v.keepConclusion(c)
 }
 
-// concludeOf makes up this verifier's own mind about another one's list. What it lacks it
-// fetches from there, what the list leaves out must be missing for a reason.
+// evaluateProposal computes this verifier's own aggregate for the list that verifier by proposes.
+// It fetches missing answers from the proposer, and fails unless it can confirm every exclusion.
 func (b *inbox) concludeOf(ctx context.Context, by string, digest record.Hash) (*conclusion, error) {
 	list, lines, err := b.read(ctx, digest, by)
 	if err != nil {

@@ -15,14 +15,15 @@ import (
 	"statnet/wire"
 )
 
-// From rules 5 on, newer rules begin with an ordinary ROSTER that every verifier in force has
-// approved. Until then the ledger goes on under the older rules, and the older build can take
-// over again. Package chain brings a ledger of rules 1 to 4 to rules 5 first.
+// From protocol version 5 on, an upgrade is an ordinary ROSTER that every current verifier has
+// approved. The code and the status call a protocol version "rules". Until that ROSTER is logged,
+// the ledger keeps the older version and the older build can take over again. Package chain first
+// upgrades a ledger of version 1 to 4 to version 5.
 //
 //	each updated verifier ─ROSTER of kind 2─▶ all others ─n approvals─▶ ledger
-//	                                            └─refusal, silence─▶ holdouts ─▶ status
+//	                                            └─refusal, timeout─▶ holdouts ─▶ status
 
-// upgradeRetry is the pause between two requests for approvals of newer rules.
+// upgradeRetry is the pause between two upgrade proposals.
 const upgradeRetry = 2 * time.Second
 
 // holdouts lists the verifiers, by id in roster order, that did not approve this build's rules.
@@ -82,7 +83,7 @@ func rulesRoster(s *fsm.State, rules uint64) record.RosterBody {
 }
 
 // collectRulesApprovals returns the valid approvals of body, including this verifier's. Unlike
-// [Verifier.approvals] it goes on after a refusal, because operators need every holdout named.
+// [Verifier.collectApprovals] it continues after a refusal, because operators need every holdout named.
 func (v *Verifier) collectRulesApprovals(ctx context.Context, body record.RosterBody, keys map[string][32]byte) ([]record.Approval, *holdouts, error) {
 	own, err := record.Approve(v.Origin, v.Signer, record.TypeRoster, body)
 	if err != nil {

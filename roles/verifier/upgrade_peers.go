@@ -16,7 +16,7 @@ import (
 // A released build cannot learn of an update by itself, but it prints a verifier's health and the
 // text of a refusal. So a verifier notes which callers run an older build and names them there.
 
-// updateThisMachine is what a querier of an older build hears once the ledger has newer rules.
+// updateThisMachine is what a querier of an older build is told once the ledger has newer rules.
 const updateThisMachine = chain.Updating + ": this machine runs an older build; install the newest statnet on it"
 
 // noteCaller remembers whether a server or gateway that calls runs an older build.

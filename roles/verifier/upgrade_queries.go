@@ -24,7 +24,7 @@ func (v *Verifier) checkRules(ctx context.Context, code string) error {
 	return nil
 }
 
-// checkSignable refuses the body of a record that judges a query's answers during an upgrade.
+// checkSignable refuses the body of a record that depends on a query's answers during an upgrade.
 // It applies to this verifier's own proposals and to those of others.
 func (v *Verifier) checkSignable(ctx context.Context, body any) error {
 	switch b := body.(type) {
@@ -38,7 +38,7 @@ func (v *Verifier) checkSignable(ctx context.Context, body any) error {
 	return nil
 }
 
-// expire ends a query without a TALLY once its deadline has passed.
+// expireQuery ends a query without a TALLY once its deadline has passed.
 func (p *tallier) expire(ctx context.Context, box *inbox, q *fsm.Query) error {
 	if !box.passed(tallyEnd) || !p.turn(q, box.at(tallyEnd)) {
 		return nil
