@@ -14,17 +14,17 @@ import (
 
 // Timing of BATCHes. While all gateways are online there is one BATCH per epoch.
 const (
-	batchPace  = time.Second           // between two rounds
-	batchRetry = 50 * time.Millisecond // after a proposal that failed; doubles up to batchPace
-	batchWait  = 90 * time.Second      // after an epoch's end, for late gateways
-	batchLeast = 10 * time.Second      // from the first validated SAMPLE to a BATCH that lacks a gateway
-	batchTurn  = 20 * time.Second      // between the verifiers' turns; the next steps in if one omits a gateway
-	keysTurn   = approveFor            // the same for key shares, which a key generation waits for
-	approveFor = 5 * time.Second       // to collect all approvals
+	batchPace      = time.Second           // between two rounds
+	batchRetry     = 50 * time.Millisecond // after a proposal that failed; doubles up to batchPace
+	batchWait      = 90 * time.Second      // after an epoch's end, for late gateways
+	batchMinDelay  = 10 * time.Second      // from the first validated SAMPLE to a BATCH that lacks a gateway
+	batchTurn      = 20 * time.Second      // between the verifiers' turns; the next steps in if one omits a gateway
+	keysTurn       = approveTimeout        // the same for key shares, which a key generation waits for
+	approveTimeout = 5 * time.Second       // to collect all approvals
 )
 
 // runBatches validates SAMPLEs and key shares and proposes BATCHes until ctx is done.
-func (v *Verifier) batchAll(ctx context.Context) error {
+func (v *Verifier) runBatches(ctx context.Context) error {
 	tick := time.NewTicker(batchPace)
 	defer tick.Stop()
 	var again <-chan time.Time
@@ -47,12 +47,12 @@ func (v *Verifier) batchAll(ctx context.Context) error {
 // batchRound validates the pending entries and proposes the BATCHes that are due. It reports
 // whether a proposal failed.
 func (v *Verifier) batchRound(ctx context.Context) (failed bool) {
-	if err := v.judgeRound(ctx); err != nil && ctx.Err() == nil {
+	if err := v.validatePending(ctx); err != nil && ctx.Err() == nil {
 		v.Log.Warn("cannot validate SAMPLEs and key shares", "err", err)
 	}
-	v.Ledger.View(v.pool.takeKeys) // another verifier may have logged a BATCH meanwhile
-	for _, take := range []func() list{v.pool.keyList, v.pool.list} {
-		if l := take(); l.empty() || !v.due(l) {
+	v.Ledger.View(v.pool.refreshKeyShares) // another verifier may have logged a BATCH meanwhile
+	for _, take := range []func() batchList{v.pool.keyList, v.pool.sampleList} {
+		if l := take(); l.empty() || !v.batchDue(l) {
 			continue
 		}
 		l, previous := v.currentList(take)
@@ -60,7 +60,7 @@ func (v *Verifier) batchRound(ctx context.Context) (failed bool) {
 			continue
 		}
 		log := v.Log.With("samples", len(l.leaves), "refused", len(l.refused), "keys", len(l.keys))
-		if err := v.propose(ctx, l, previous); err == nil {
+		if err := v.proposeBatch(ctx, l, previous); err == nil {
 			log.Info("SAMPLEs and key shares accepted")
 		} else if ctx.Err() == nil {
 			log.Info("SAMPLEs and key shares not accepted yet", "err", err)
@@ -84,7 +84,7 @@ func allCommitting(s *fsm.State, cond func(path string) bool) bool {
 // batchDue reports whether a BATCH for l is due and it is this verifier's turn to propose it. A
 // BATCH is due once every gateway has reached the newest epoch in l, or batchWait after that
 // epoch's end. The order of turns rotates with the leaf index of the last BATCH.
-func (v *Verifier) due(l list) bool {
+func (v *Verifier) batchDue(l batchList) bool {
 	now, newest := v.Now(), uint64(0)
 	for _, epoch := range l.newest {
 		newest = max(newest, epoch)
@@ -101,10 +101,10 @@ func (v *Verifier) due(l list) bool {
 	}
 	if !all {
 		end := time.Unix(int64(newest+1)*record.WindowGrain, 0)
-		if now.Before(end.Add(batchWait)) || waited < batchLeast {
+		if now.Before(end.Add(batchWait)) || waited < batchMinDelay {
 			return false
 		}
-		waited -= batchLeast
+		waited -= batchMinDelay
 	}
 	return waited >= time.Duration(turn)*batchTurn
 }
@@ -112,10 +112,10 @@ func (v *Verifier) due(l list) bool {
 // currentList takes a list from the pool as it stands after the BATCH at leaf previous, the newest.
 // The list is empty until the index has that BATCH: the pool may still hold SAMPLEs that it accepted,
 // and the proposer's own approval does not pass through [Verifier.approveBatch].
-func (v *Verifier) currentList(take func() list) (l list, previous uint64) {
+func (v *Verifier) currentList(take func() batchList) (l batchList, previous uint64) {
 	v.Ledger.View(func(s *fsm.State) {
 		if v.caughtUp(s) {
-			v.pool.settle(s)
+			v.pool.dropDecided(s)
 			l, previous = take(), s.LastBatch()
 		}
 	})
@@ -124,14 +124,14 @@ func (v *Verifier) currentList(take func() list) (l list, previous uint64) {
 
 // proposeBatch collects a quorum of approvals and submits the BATCH that follows the one at leaf
 // previous.
-func (v *Verifier) propose(ctx context.Context, l list, previous uint64) error {
+func (v *Verifier) proposeBatch(ctx context.Context, l batchList, previous uint64) error {
 	data, err := record.EncodeList(l.leaves)
 	if err != nil {
 		return err
 	}
 	body := record.BatchBody{List: sha256.Sum256(data), Count: uint64(len(l.leaves)), Refused: l.refused, Keys: l.keys, Previous: previous}
 	v.proposed.Store(&proposal{digest: body.List, data: data})
-	return v.agree(ctx, approveFor, body, func(a []record.Approval) record.Payload { return &record.Batch{Body: body, Approvals: a} })
+	return v.approveAndSubmit(ctx, approveTimeout, body, func(a []record.Approval) record.Payload { return &record.Batch{Body: body, Approvals: a} })
 }
 
 // proposal is the encoded list of a proposed BATCH, which approvers fetch from this verifier.
@@ -141,7 +141,7 @@ type proposal struct {
 }
 
 // findBatchList returns the proposed or accepted list with the given digest, or nil.
-func (v *Verifier) listOf(digest record.Hash) []byte {
+func (v *Verifier) findBatchList(digest record.Hash) []byte {
 	if p := v.proposed.Load(); p != nil && p.digest == digest {
 		return p.data
 	}
@@ -153,13 +153,13 @@ func (v *Verifier) approveBatch(ctx context.Context, by string, body *record.Bat
 	fresh := false
 	v.Ledger.View(func(s *fsm.State) {
 		if fresh = v.caughtUp(s) && s.LastBatch() == body.Previous; fresh {
-			v.pool.settle(s) // updateIndex may not have done so yet
+			v.pool.dropDecided(s) // updateIndex may not have done so yet
 		}
 	})
 	if !fresh {
 		return wire.NewError(wire.CodeStale, "the BATCH does not follow the newest one that this verifier has indexed")
 	}
-	list, err := v.find(ctx, body.List, record.MaxList, by)
+	list, err := v.findBlob(ctx, body.List, record.MaxList, by)
 	if err != nil {
 		return wire.NewError(wire.CodeNotFound, "%v", err)
 	}
@@ -167,9 +167,9 @@ func (v *Verifier) approveBatch(ctx context.Context, by string, body *record.Bat
 	if err != nil || uint64(len(leaves)) != body.Count {
 		return wire.NewError(wire.CodeMalformed, "list %x does not hold the number of SAMPLEs that the BATCH states", body.List[:8])
 	}
-	if !v.pool.agrees(leaves, body) {
+	if !v.pool.matchesBatch(leaves, body) {
 		for _, leaf := range leaves { // the gateway may not have reached this verifier
-			_, _ = v.offer(leaf)
+			_, _ = v.submitSample(leaf)
 		}
 		return wire.NewError(wire.CodePhase, "this verifier has not validated every entry of the BATCH, or has a different verdict")
 	}
@@ -178,7 +178,7 @@ func (v *Verifier) approveBatch(ctx context.Context, by string, body *record.Bat
 
 // batchList is the content of a BATCH that this verifier would propose: either validated SAMPLEs,
 // each after its predecessor, or validated key shares.
-type list struct {
+type batchList struct {
 	leaves  [][]byte
 	refused []record.Refused
 	keys    []record.Judged
@@ -186,25 +186,25 @@ type list struct {
 	since   time.Time         // when the first entry was validated
 }
 
-func (l *list) empty() bool { return l.since.IsZero() }
+func (l *batchList) empty() bool { return l.since.IsZero() }
 
 // noteEntry lowers l.since to the time at which e was validated.
-func (l *list) has(e *entry) {
-	if l.since.IsZero() || e.judged.Before(l.since) {
-		l.since = e.judged
+func (l *batchList) noteEntry(e *entry) {
+	if l.since.IsZero() || e.validatedAt.Before(l.since) {
+		l.since = e.validatedAt
 	}
 }
 
 // sampleList returns the validated SAMPLEs that one BATCH can decide. The others wait for the next
 // BATCH.
-func (p *pool) list() (l list) {
+func (p *pool) sampleList() (l batchList) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	l.newest = map[string]uint64{}
 	fitting := p.countFitting()
-	for _, gateway := range slices.Sorted(maps.Keys(p.by)) {
-		for _, o := range p.by[gateway][:fitting[gateway]] {
-			l.has(o)
+	for _, gateway := range slices.Sorted(maps.Keys(p.queues)) {
+		for _, o := range p.queues[gateway][:fitting[gateway]] {
+			l.noteEntry(o)
 			if l.newest[gateway] = o.sample.Epoch; o.code.Rejects() {
 				l.refused = append(l.refused, record.Refused{Gateway: gateway, Epoch: o.sample.Epoch, Code: o.code})
 			} else {
@@ -216,12 +216,12 @@ func (p *pool) list() (l list) {
 }
 
 // keyList returns the validated key shares in ledger order.
-func (p *pool) keyList() (l list) {
+func (p *pool) keyList() (l batchList) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, leaf := range slices.Sorted(maps.Keys(p.keys)) {
 		if e := p.keys[leaf]; e.code != 0 {
-			l.has(e)
+			l.noteEntry(e)
 			l.keys = append(l.keys, record.Judged{Leaf: leaf, Code: e.code})
 		}
 	}
@@ -230,12 +230,12 @@ func (p *pool) keyList() (l list) {
 
 // matchesBatch reports whether this verifier has reached the verdict of the BATCH on each of its
 // entries, and whether its SAMPLEs are a prefix of each gateway's queue.
-func (p *pool) agrees(leaves [][]byte, b *record.BatchBody) bool {
+func (p *pool) matchesBatch(leaves [][]byte, b *record.BatchBody) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	at := map[string]int{} // position in each gateway's queue
 	next := func(gateway string) *entry {
-		if own := p.by[gateway]; at[gateway] < len(own) {
+		if own := p.queues[gateway]; at[gateway] < len(own) {
 			at[gateway]++
 			return own[at[gateway]-1]
 		}

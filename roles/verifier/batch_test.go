@@ -19,19 +19,19 @@ func TestAcceptedSamplesAreNotProposedAgain(t *testing.T) {
 	last := b.l.LastEpoch()
 	first, second := b.signed(t, gw1, last-1, 0, false), b.signed(t, gw1, last, last-1, false)
 	for _, leaf := range [][]byte{first, second} {
-		if _, err := b.offer(leaf); err != nil {
+		if _, err := b.submitSample(leaf); err != nil {
 			t.Fatal(err)
 		}
 	}
 	b.round(t)
-	leaf, data := b.accept(t, list{leaves: [][]byte{first}})
-	if l, _ := b.currentList(b.pool.list); !l.empty() {
+	leaf, data := b.accept(t, batchList{leaves: [][]byte{first}})
+	if l, _ := b.currentList(b.pool.sampleList); !l.empty() {
 		t.Errorf("before the BATCH is indexed: %d SAMPLEs proposed, want none", len(l.leaves))
 	}
 	if err := b.Index.Add(leaf, 0, data); err != nil {
 		t.Fatal(err)
 	}
-	if l, previous := b.currentList(b.pool.list); previous != leaf || !slices.EqualFunc(l.leaves, [][]byte{second}, slices.Equal) {
+	if l, previous := b.currentList(b.pool.sampleList); previous != leaf || !slices.EqualFunc(l.leaves, [][]byte{second}, slices.Equal) {
 		t.Errorf("after it is indexed: %d SAMPLEs proposed behind leaf %d, want only the second, behind leaf %d", len(l.leaves), previous, leaf)
 	}
 }
@@ -44,16 +44,16 @@ func TestLastSampleIsJudgedAtOnce(t *testing.T) {
 		b := batchBench(t)
 		peers := &unconvinced{Peers: b.Peers}
 		b.Peers = peers
-		defer testkit.Go(t, b.batchAll)()
+		defer testkit.Go(t, b.runBatches)()
 		for _, tt := range []struct {
 			gateway string
 			judged  int
 		}{{gw1, 0}, {"gateway/gw-2", 2}} {
-			if _, err := b.offer(b.signed(t, tt.gateway, b.l.LastEpoch(), 0, false)); err != nil {
+			if _, err := b.submitSample(b.signed(t, tt.gateway, b.l.LastEpoch(), 0, false)); err != nil {
 				t.Fatal(err)
 			}
 			synctest.Wait()
-			if got := len(b.pool.list().leaves); got != tt.judged {
+			if got := len(b.pool.sampleList().leaves); got != tt.judged {
 				t.Errorf("after the SAMPLE of %s: %d judged, want %d", tt.gateway, got, tt.judged)
 			}
 		}

@@ -20,21 +20,21 @@ const peerBlobTimeout = 2 * time.Second
 
 // localBlob returns the blob with the given digest from this verifier's stores, or
 // [blob.ErrNotFound].
-func (v *Verifier) own(digest record.Hash) ([]byte, error) {
+func (v *Verifier) localBlob(digest record.Hash) ([]byte, error) {
 	if digest == sha256.Sum256(nil) { // the list of a BATCH that accepts no SAMPLE is empty
 		return nil, nil
 	}
 	if data := v.pool.proofs.get(digest); data != nil {
 		return data, nil
 	}
-	if list := v.listOf(digest); list != nil {
+	if list := v.findBatchList(digest); list != nil {
 		return list, nil
 	}
 	return v.Ledger.Blobs().Get(digest, blob.MaxBlob)
 }
 
 // storeBlob stores a blob. Epoch proofs go to memory and expire; see [epochProofs].
-func (v *Verifier) keep(digest record.Hash, data []byte) error {
+func (v *Verifier) storeBlob(digest record.Hash, data []byte) error {
 	if v.pool.proofs.put(digest, data, v.Now()) {
 		return nil
 	}
@@ -43,8 +43,8 @@ func (v *Verifier) keep(digest record.Hash, data []byte) error {
 
 // findBlob returns the blob with the given digest from the local stores, or else from the first of
 // others that has it. It accepts at most limit bytes from a peer, and checks their digest.
-func (v *Verifier) find(ctx context.Context, digest record.Hash, limit int64, others ...string) ([]byte, error) {
-	data, err := v.own(digest)
+func (v *Verifier) findBlob(ctx context.Context, digest record.Hash, limit int64, others ...string) ([]byte, error) {
+	data, err := v.localBlob(digest)
 	if err == nil {
 		return data, nil
 	}
@@ -66,11 +66,11 @@ func (v *Verifier) find(ctx context.Context, digest record.Hash, limit int64, ot
 
 // fetchSizedBlob finds a blob that must have the given size, and stores it if it came from a peer.
 // A different size is a [*validate.Fault] of the node whose record names the blob.
-func (v *Verifier) blob(ctx context.Context, digest record.Hash, size int64) ([]byte, error) {
-	data, err := v.own(digest)
+func (v *Verifier) fetchSizedBlob(ctx context.Context, digest record.Hash, size int64) ([]byte, error) {
+	data, err := v.localBlob(digest)
 	if err != nil {
-		if data, err = v.find(ctx, digest, size, v.others()...); err == nil {
-			err = v.keep(digest, data)
+		if data, err = v.findBlob(ctx, digest, size, v.peerIDs()...); err == nil {
+			err = v.storeBlob(digest, data)
 		}
 	}
 	if err == nil && int64(len(data)) != size {
@@ -89,8 +89,8 @@ type epochProofs struct {
 }
 
 type epochProof struct {
-	data []byte
-	came time.Time
+	data     []byte
+	received time.Time
 }
 
 const (
@@ -123,8 +123,8 @@ func (p *epochProofs) get(digest record.Hash) []byte {
 }
 
 // dropExpired removes the proofs that are older than epochProofAge.
-func (p *epochProofs) sweep(now time.Time) {
+func (p *epochProofs) dropExpired(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	maps.DeleteFunc(p.by, func(_ record.Hash, e epochProof) bool { return now.Sub(e.came) > epochProofAge })
+	maps.DeleteFunc(p.by, func(_ record.Hash, e epochProof) bool { return now.Sub(e.received) > epochProofAge })
 }

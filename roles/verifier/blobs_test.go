@@ -31,11 +31,11 @@ func TestEpochProofs(t *testing.T) {
 	if data, err := api.GetBlob(t.Context(), digest[:]); sha256.Sum256(data) != digest || err != nil {
 		t.Errorf("another verifier gets %d bytes, %v", len(data), err)
 	}
-	if _, err := b.offer(b.l.Seal(gw1, rec)); err != nil {
+	if _, err := b.submitSample(b.l.Seal(gw1, rec)); err != nil {
 		t.Fatal(err)
 	}
 	b.round(t)
-	l := b.pool.list()
+	l := b.pool.sampleList()
 	if len(l.leaves) != 1 {
 		t.Fatalf("%d SAMPLEs are judged valid, want the one", len(l.leaves))
 	}
@@ -43,11 +43,11 @@ func TestEpochProofs(t *testing.T) {
 	if err := b.Index.Add(leaf, 0, list); err != nil {
 		t.Fatal(err)
 	}
-	if b.pool.settle(b.l.State); len(b.pool.proofs.by) != len(rec.Patients) {
+	if b.pool.dropDecided(b.l.State); len(b.pool.proofs.by) != len(rec.Patients) {
 		t.Errorf("%d proofs after the BATCH, want all %d", len(b.pool.proofs.by), len(rec.Patients))
 	}
 	b.l.Cut(2 * uint64(epochProofAge.Milliseconds()))
-	if b.pool.settle(b.l.State); len(b.pool.proofs.by) != 0 {
+	if b.pool.dropDecided(b.l.State); len(b.pool.proofs.by) != 0 {
 		t.Errorf("%d proofs are still here two hours later", len(b.pool.proofs.by))
 	}
 }
@@ -70,10 +70,10 @@ func TestEpochProofsRefuse(t *testing.T) {
 	if p.put(sha256.Sum256(proof), proof, now) {
 		t.Error("taken beyond the limit")
 	}
-	if p.sweep(now.Add(epochProofAge)); len(p.by) != maxEpochProofs {
+	if p.dropExpired(now.Add(epochProofAge)); len(p.by) != maxEpochProofs {
 		t.Errorf("%d proofs left after an hour, want all", len(p.by))
 	}
-	if p.sweep(now.Add(epochProofAge + 1)); len(p.by) != 0 {
+	if p.dropExpired(now.Add(epochProofAge + 1)); len(p.by) != 0 {
 		t.Errorf("%d proofs are left for ever", len(p.by))
 	}
 }
@@ -98,7 +98,7 @@ func TestBlobsOfOthers(t *testing.T) {
 		if b.peer.has[digest] = tt.has; tt.has == nil {
 			delete(b.peer.has, digest)
 		}
-		got, err := b.blob(t.Context(), digest, tt.size)
+		got, err := b.fetchSizedBlob(t.Context(), digest, tt.size)
 		if tt.says == "" && (err != nil || !bytes.Equal(got, data)) || tt.says != "" && (err == nil || !strings.Contains(err.Error(), tt.says)) {
 			t.Errorf("%s: %q, %v; want %q", tt.name, got, err, tt.says)
 		}

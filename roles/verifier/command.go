@@ -21,9 +21,9 @@ func Command() *cobra.Command {
 		Long:  "Runs one verifier until SIGTERM. Together with the other verifiers it validates answers and proofs,\norders the records of the ledger and cosigns its checkpoints.",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			err := run(cmd)
+			err := runOnce(cmd)
 			for errors.Is(err, chain.ErrBegins) { // an upgrade takes effect when the files are reopened
-				err = run(cmd)
+				err = runOnce(cmd)
 			}
 			return err
 		},
@@ -33,7 +33,7 @@ func Command() *cobra.Command {
 }
 
 // runOnce opens the verifier's files and runs it until [Verifier.Run] returns.
-func run(cmd *cobra.Command) error {
+func runOnce(cmd *cobra.Command) error {
 	n, _, err := node.Start(cmd.Context(), cmd.Flags(), "verifier")
 	if err != nil {
 		return err
@@ -51,7 +51,7 @@ func run(cmd *cobra.Command) error {
 	}
 	// The ports are bound, and nothing else needs a capability.
 	if err := host.DropCapabilities(nil, nil); err != nil {
-		n.Log.Warn("cannot drop capabilities", "err", err)
+		n.Log.Warn("capabilities are kept", "err", err)
 	}
 	v, err := Open(n, api, raft)
 	if err != nil {

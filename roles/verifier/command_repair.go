@@ -44,7 +44,7 @@ file is damaged, remove the verifier from the roster and enrol it under a new id
 }
 
 func repair(ctx context.Context, n *node.Node) (chain.Repaired, error) {
-	cosign, err := cosignKey(n)
+	cosign, err := loadCosignKey(n)
 	if err != nil {
 		return chain.Repaired{}, err
 	}

@@ -28,12 +28,12 @@ func (v *Verifier) caughtUp(s *fsm.State) bool {
 }
 
 // maintainIndex adds the commitments of each new BATCH to the index until ctx is done.
-func (v *Verifier) keepCommitments(ctx context.Context) error {
+func (v *Verifier) maintainIndex(ctx context.Context) error {
 	for {
 		if err := v.Ledger.Until(ctx, func(s *fsm.State) bool { return s.Proofs() && !v.caughtUp(s) }); err != nil {
 			return err
 		}
-		err := v.catchUp(ctx)
+		err := v.updateIndex(ctx)
 		if err == nil {
 			continue
 		}
@@ -49,7 +49,7 @@ func (v *Verifier) keepCommitments(ctx context.Context) error {
 
 // updateIndex adds the BATCHes that the index lacks, fetching their lists from other verifiers
 // where necessary. A new index first imports the commitments logged under protocol versions 1 to 3.
-func (v *Verifier) catchUp(ctx context.Context) error {
+func (v *Verifier) updateIndex(ctx context.Context) error {
 	at, begun := v.Index.At()
 	if !begun {
 		old, err := samples.Logged(ctx, v.Cluster, v.Ledger.Leaf)
@@ -74,7 +74,7 @@ func (v *Verifier) catchUp(ctx context.Context) error {
 		leaf = body.Previous
 	}
 	for i, leaf := range slices.Backward(leaves) {
-		list, err := v.find(ctx, bodies[i].List, record.MaxList, v.others()...)
+		list, err := v.findBlob(ctx, bodies[i].List, record.MaxList, v.peerIDs()...)
 		if err == nil {
 			err = v.Index.Add(leaf, bodies[i].Previous, list)
 		}
@@ -82,13 +82,13 @@ func (v *Verifier) catchUp(ctx context.Context) error {
 			return fmt.Errorf("BATCH of leaf %d: %w", leaf, err)
 		}
 	}
-	v.Ledger.View(v.pool.settle)
+	v.Ledger.View(v.pool.dropDecided)
 	return nil
 }
 
 // newestCommitments returns the epoch of a gateway's newest accepted SAMPLE and the newest accepted
 // commitment of each patient.
-func (v *Verifier) committedOf(gateway string, patients [][]byte) (last uint64, heads []wire.Committed, err error) {
+func (v *Verifier) newestCommitments(gateway string, patients [][]byte) (last uint64, heads []wire.Committed, err error) {
 	v.Ledger.View(func(s *fsm.State) {
 		if !v.caughtUp(s) {
 			err = wire.NewError(wire.CodePhase, "%v", errBehind)

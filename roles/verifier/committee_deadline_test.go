@@ -33,11 +33,11 @@ func TestARestartForgetsNoObjection(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		id, m := c.ask(nil), c.members[0]
 		item := c.malformed(id, gw3)
-		_, box, err := m.on.Load().openQuestion(id)
+		_, box, err := m.on.Load().findOpenQuery(id)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := box.object(gw3, item.ID(), record.CodeUnavailable); err != nil {
+		if err := box.signObjection(gw3, item.ID(), record.CodeUnavailable); err != nil {
 			t.Fatal(err)
 		}
 		c.hand(item, 0)

@@ -69,7 +69,7 @@ func TestCommitteeOpensNothingTooClose(t *testing.T) {
 		sent[2] = c.declined(id, gw3, record.DeclinedNoData)
 		c.give(sent...)
 		lines := liar.lines(id)
-		x := must(liar.box(id).conclude(t.Context(), c.shown(liar, lines), lines))(t)
+		x := must(liar.box(id).evaluateList(t.Context(), c.shown(liar, lines), lines))(t)
 		x.body.Servers = []byte{2, 3}
 		c.refuse(liar, record.TypeTally, x.body)
 		x.body.C0, x.body.C1 = x.sum.Hashes()

@@ -26,7 +26,7 @@ func (c *committee) approveAll(proposer *member, kind record.Type, body any) {
 		if m == proposer {
 			continue
 		}
-		if _, err := m.on.Load().approve(c.t.Context(), proposer.id, kind, must(record.EncodeStrict(body))(c.t)); err != nil {
+		if _, err := m.on.Load().approveRecord(c.t.Context(), proposer.id, kind, must(record.EncodeStrict(body))(c.t)); err != nil {
 			c.t.Errorf("%s does not approve %s: %v", m.id, kind, err)
 		}
 	}
@@ -125,11 +125,11 @@ func TestCommitteeWithAProposerWhoseClockIsAhead(t *testing.T) {
 		id, sent := c.answered(nil)
 		c.mute(true)
 		c.give(sent[:2]...)
-		proposer, deadline := c.turn(id, 0), time.UnixMilli(int64(c.query(id).T0)).Add(part(c.query(id), answersEnd))
+		proposer, deadline := c.turn(id, 0), time.UnixMilli(int64(c.query(id).T0)).Add(timeoutPart(c.query(id), answersEnd))
 		body := c.lie(proposer, id, proposer.lines(id), sent[:2]...)
-		time.Sleep(deadline.Sub(c.now()) - handInWait - time.Millisecond)
+		time.Sleep(deadline.Sub(c.now()) - ledgerWait - time.Millisecond)
 		c.refuse(proposer, record.TypeTally, body)
-		time.Sleep(handInWait - 200*time.Millisecond)
+		time.Sleep(ledgerWait - 200*time.Millisecond)
 		c.approveAll(proposer, record.TypeTally, body)
 		if got := c.now(); !got.Equal(deadline) {
 			t.Errorf("approved %v after the deadline, want at the deadline", got.Sub(deadline))

@@ -35,7 +35,7 @@ func (c *committee) mute(all bool) {
 
 // box is a member's inbox of a question.
 func (m *member) box(id record.Hash) *inbox {
-	_, box, err := m.on.Load().openQuestion(id)
+	_, box, err := m.on.Load().findOpenQuery(id)
 	if err != nil {
 		m.c.t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func (m *member) box(id record.Hash) *inbox {
 
 // lines is what a member's list would say of the gateways.
 func (m *member) lines(id record.Hash) []record.Reply {
-	_, lines, err := m.box(id).list()
+	_, lines, err := m.box(id).buildList()
 	if err != nil {
 		m.c.t.Fatal(err)
 	}
@@ -95,9 +95,9 @@ func TestCommitteeWithOneThatApprovesEverything(t *testing.T) {
 		liar.approves(func(ctx context.Context, by string, k record.Type, body []byte) ([]byte, error) {
 			v := liar.on.Load()
 			if k == record.TypeTally {
-				return approved(ctx, v, by, k, body, func(context.Context, string, *record.TallyBody) error { return nil })
+				return checkAndSign(ctx, v, by, k, body, func(context.Context, string, *record.TallyBody) error { return nil })
 			}
-			return approved(ctx, v, by, k, body, func(context.Context, string, *record.EndBody) error { return nil })
+			return checkAndSign(ctx, v, by, k, body, func(context.Context, string, *record.EndBody) error { return nil })
 		})
 		c.hand(c.malformed(id, gw1))
 		c.give(sent[1:]...)
@@ -117,7 +117,7 @@ func TestCommitteeWithOneThatObjectsToEverything(t *testing.T) {
 			})
 			for i, item := range sent {
 				c.give(item)
-				if err := liar.box(id).object(c.query(id).Asked[i], item.ID(), record.CodeInvalid); err != nil {
+				if err := liar.box(id).signObjection(c.query(id).Asked[i], item.ID(), record.CodeInvalid); err != nil {
 					t.Fatal(err)
 				}
 			}

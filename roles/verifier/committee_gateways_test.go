@@ -155,7 +155,7 @@ func TestCommitteeBlamesNoGatewayForWhoBringsItsAnswer(t *testing.T) {
 		changed := answers.Item{Leaf: sent[1].Leaf, Blobs: [][]byte{sent[0].Blobs[0]}}
 		for _, m := range c.members {
 			for _, item := range []answers.Item{changed, {Leaf: sent[1].Leaf}} {
-				if _, refused := fsm.AsRefusal(m.box(id).receive(t.Context(), item)); !refused {
+				if _, refused := fsm.AsRefusal(m.box(id).receiveItem(t.Context(), item)); !refused {
 					t.Errorf("%s takes other bytes than were signed", m.id)
 				}
 			}
@@ -206,11 +206,11 @@ func TestCommitteeWaitsForNoLateAnswer(t *testing.T) {
 		first, last := c.turn(id, 0), c.turn(id, 3)
 		lines := first.lines(id)
 		time.Sleep(67 * time.Second)
-		if err := last.box(id).receive(t.Context(), sent[2]); err != nil {
+		if err := last.box(id).receiveItem(t.Context(), sent[2]); err != nil {
 			t.Fatal(err)
 		}
 		body := c.lie(first, id, lines, sent[:2]...)
-		if _, err := last.on.Load().approve(t.Context(), first.id, record.TypeTally, must(record.EncodeStrict(body))(t)); err != nil {
+		if _, err := last.on.Load().approveRecord(t.Context(), first.id, record.TypeTally, must(record.EncodeStrict(body))(t)); err != nil {
 			t.Errorf("a list without a late answer: %v", err)
 		}
 	})

@@ -16,7 +16,7 @@ import (
 func (c *committee) plan(m *member, q *record.Query) (*record.Query, error) {
 	c.t.Helper()
 	payload := must(record.Encode(q))(c.t)
-	data, err := m.on.Load().plan(c.t.Context(), "querier/dr-a", payload)
+	data, err := m.on.Load().planQuery(c.t.Context(), "querier/dr-a", payload)
 	if err != nil {
 		return nil, err
 	}

@@ -15,7 +15,7 @@ import (
 // upload gives all blobs of the bench to a quorum.
 func (c *committee) upload() {
 	for _, m := range c.members[:c.Cluster.Q()] {
-		must(0, c.blobs.Each(func(d blob.Digest) error { return m.on.Load().keep(d, must(c.blobs.Get(d, blob.MaxBlob))(c.t)) }))(c.t)
+		must(0, c.blobs.Each(func(d blob.Digest) error { return m.on.Load().storeBlob(d, must(c.blobs.Get(d, blob.MaxBlob))(c.t)) }))(c.t)
 	}
 }
 
@@ -85,7 +85,7 @@ func TestCommitteeRefusesASample(t *testing.T) {
 			c.upload()
 			for _, leaf := range leaves {
 				for _, m := range c.members {
-					if _, err := m.on.Load().offer(leaf); err != nil {
+					if _, err := m.on.Load().submitSample(leaf); err != nil {
 						t.Errorf("%s: %v", m.id, err)
 					}
 				}

@@ -165,13 +165,13 @@ func TestCommitteeTakesOnlyWhatServersHaveSigned(t *testing.T) {
 			"a proof that nobody checks":   proven,
 		} {
 			for _, m := range c.members {
-				if _, refused := fsm.AsRefusal(m.box(id).receive(t.Context(), item)); !refused {
+				if _, refused := fsm.AsRefusal(m.box(id).receiveItem(t.Context(), item)); !refused {
 					t.Errorf("%s takes a share with %s", m.id, name)
 				}
 			}
 		}
 		e := must(record.Decode(shares[0].Leaf))(t)
-		if _, refused := fsm.AsRefusal(c.members[0].on.Load().handIn(t.Context(), "server/s1", shares[0])); !refused {
+		if _, refused := fsm.AsRefusal(c.members[0].on.Load().submitItem(t.Context(), "server/s1", shares[0])); !refused {
 			t.Errorf("s1 hands in a share of %s", e.Signer)
 		}
 		for _, share := range shares {

@@ -96,17 +96,17 @@ func TestCommitteeObjectsOnce(t *testing.T) {
 		c.mute(true)
 		c.live.Change(func(l *fsmtest.Ledger) { l.Sample(l.LastEpoch() + 1) })
 		time.Sleep(85 * time.Second)
-		if _, refused := fsm.AsRefusal(m.box(id).receive(t.Context(), bad)); refused {
+		if _, refused := fsm.AsRefusal(m.box(id).receiveItem(t.Context(), bad)); refused {
 			t.Fatal("an answer that cannot be checked is refused")
 		}
-		first := m.box(id).objections(bad.ID())
+		first := m.box(id).sortedObjections(bad.ID())
 		c.behind.Store("")
 		time.Sleep(2 * indexRetry)
-		if _, refused := fsm.AsRefusal(m.box(id).receive(t.Context(), bad)); !refused {
+		if _, refused := fsm.AsRefusal(m.box(id).receiveItem(t.Context(), bad)); !refused {
 			t.Fatal("an answer without a right proof is not refused")
 		}
 		c.noTwoWords(id)
-		if now := m.box(id).objections(bad.ID()); len(first) != 1 || len(now) != 1 || !bytes.Equal(first[0], now[0]) {
+		if now := m.box(id).sortedObjections(bad.ID()); len(first) != 1 || len(now) != 1 || !bytes.Equal(first[0], now[0]) {
 			t.Errorf("%d objections, then %d; want the same one", len(first), len(now))
 		}
 	})

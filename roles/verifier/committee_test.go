@@ -208,7 +208,7 @@ func (l link) Blob(ctx context.Context, id string, digest []byte, _ int64) ([]by
 			return list, nil
 		}
 	}
-	return v.own(record.Hash(digest))
+	return v.localBlob(record.Hash(digest))
 }
 
 // Approve implements Peers.
@@ -228,7 +228,7 @@ func (l link) Approve(ctx context.Context, id string, t uint16, body []byte) ([]
 		return nil, errors.New("connection refused")
 	}
 	defer m.calls.Done()
-	signed, err := v.approve(ctx, l.from.id, record.Type(t), body)
+	signed, err := v.approveRecord(ctx, l.from.id, record.Type(t), body)
 	return signed, errors.Join(err, v.Ledger.(*memory).write())
 }
 

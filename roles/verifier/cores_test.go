@@ -25,12 +25,12 @@ func (c stuckChecker) VerifyBatch(context.Context, record.Hash, []zk.Item) ([]in
 func TestVerifiersShareTheCores(t *testing.T) {
 	first, second := newBench(t), newBench(t)
 	stuck := stuckChecker{make(chan struct{}), make(chan struct{})}
-	first.prover.checker = stuck
+	first.proofQueue.checker = stuck
 	items := []zk.Item{{Proof: zk.Proof{1}}}
 	var wg sync.WaitGroup
-	for range cap(first.prover.slots) {
+	for range cap(first.proofQueue.slots) {
 		wg.Go(func() {
-			if _, err := first.prover.verify(t.Context(), record.Hash{}, items); err != nil {
+			if _, err := first.proofQueue.verify(t.Context(), record.Hash{}, items); err != nil {
 				t.Error(err)
 			}
 		})
@@ -39,7 +39,7 @@ func TestVerifiersShareTheCores(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	for range 30 { // with a free place it would take that or leave, by chance
-		if _, err := second.prover.verify(ended, record.Hash{}, items); !errors.Is(err, context.Canceled) || second.calls > 0 {
+		if _, err := second.proofQueue.verify(ended, record.Hash{}, items); !errors.Is(err, context.Canceled) || second.calls > 0 {
 			t.Errorf("check while every core is busy = %v, want %v", err, context.Canceled)
 			break
 		}
@@ -59,7 +59,7 @@ func TestManyProofs(t *testing.T) {
 	for _, i := range want {
 		items[i].Proof = zk.Proof{'x'}
 	}
-	if got, err := b.prover.verify(t.Context(), record.Hash{}, items); err != nil || !slices.Equal(got, want) || b.calls != 3 {
+	if got, err := b.proofQueue.verify(t.Context(), record.Hash{}, items); err != nil || !slices.Equal(got, want) || b.calls != 3 {
 		t.Errorf("wrong are %v, %v, after %d checks; want %v after 3", got, err, b.calls, want)
 	}
 }

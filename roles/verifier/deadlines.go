@@ -9,19 +9,19 @@ import (
 // The schedule of a query, in thousandths of its timeout and by this verifier's clock. The ledger's
 // state machine does not depend on it.
 const (
-	answersEnd  = 550 // deadline for the gateways' answers
-	blindFrom   = 700 // a verifier also objects to answers that it could not check
-	pardonFrom  = 700 // a server whose share was once rejected may replace a slow one
-	tallyEnd    = 800 // a query that has no TALLY is ended
-	reopenAfter = 100 // time from the TALLY until unresponsive servers are replaced
-	sharesEnd   = 950 // a query that lacks a share is ended
-	agreeFor    = 250 // time to collect approvals, during which peers fetch and check items
-	turnShare   = 20  // see headStart
-	lookShare   = 5   // see fetchIfIdle
+	answersEnd    = 550 // deadline for the gateways' answers
+	uncheckedFrom = 700 // a verifier also objects to answers that it could not check
+	pardonFrom    = 700 // a server whose share was once rejected may replace a slow one
+	tallyEnd      = 800 // a query that has no TALLY is ended
+	reissueAfter  = 100 // time from the TALLY until unresponsive servers are replaced
+	sharesEnd     = 950 // a query that lacks a share is ended
+	approvalTime  = 250 // time to collect approvals, during which peers fetch and check items
+	turnTime      = 20  // see headStart
+	idleTime      = 5   // see fetchIfIdle
 )
 
 // timeoutPart returns the given thousandths of a query's timeout.
-func part(q *fsm.Query, permille uint64) time.Duration {
+func timeoutPart(q *fsm.Query, permille uint64) time.Duration {
 	return time.Duration(q.Record.TimeoutMS*permille/1000) * time.Millisecond
 }
 
@@ -30,7 +30,7 @@ func part(q *fsm.Query, permille uint64) time.Duration {
 // a Raft leader may post the CUT with old clock readings, to end the gateways' time at once. A
 // verifier that was not running then cannot tell, and trusts the ledger's time.
 func (v *Verifier) startOf(q *fsm.Query) time.Time {
-	logged, earliest := time.UnixMilli(int64(q.T0)), v.Now().Add(-handInWait)
+	logged, earliest := time.UnixMilli(int64(q.T0)), v.Now().Add(-ledgerWait)
 	if logged.Before(v.started) || logged.After(earliest) {
 		return logged
 	}
@@ -38,10 +38,10 @@ func (v *Verifier) startOf(q *fsm.Query) time.Time {
 }
 
 // deadline returns the time at which the given thousandths of the query's timeout have passed.
-func (b *inbox) at(permille uint64) time.Time { return b.start.Add(part(b.q, permille)) }
+func (b *inbox) deadline(permille uint64) time.Time { return b.start.Add(timeoutPart(b.q, permille)) }
 
-func (b *inbox) passed(permille uint64) bool { return !b.v.Now().Before(b.at(permille)) }
+func (b *inbox) passed(permille uint64) bool { return !b.v.Now().Before(b.deadline(permille)) }
 
 // headStart returns the time between two verifiers' turns, which is also how long a verifier waits
 // for an unresponsive peer.
-func headStart(q *fsm.Query) time.Duration { return min(part(q, turnShare), 2*time.Second) }
+func headStart(q *fsm.Query) time.Duration { return min(timeoutPart(q, turnTime), 2*time.Second) }

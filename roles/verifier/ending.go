@@ -16,18 +16,18 @@ import (
 func (b *inbox) tallySeen(q *fsm.Query) time.Time {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for len(b.seen) < len(q.Tallies) {
-		b.seen = append(b.seen, b.v.Now())
+	for len(b.tallyTimes) < len(q.Tallies) {
+		b.tallyTimes = append(b.tallyTimes, b.v.Now())
 	}
-	return b.seen[len(q.Tallies)-1]
+	return b.tallyTimes[len(q.Tallies)-1]
 }
 
 // tryEnd proposes the END of a query once all shares have arrived, one is invalid, or their
 // deadline has passed. While it waits it may reissue the TALLY. This is query step Q8.
-func (p *tallier) end(ctx context.Context, box *inbox, q *fsm.Query, log *slog.Logger) error {
-	box.readAgain(ctx)
-	reissue := box.tallySeen(q).Add(part(q, reopenAfter))
-	since, _ := box.complete()
+func (p *tallier) tryEnd(ctx context.Context, box *inbox, q *fsm.Query, log *slog.Logger) error {
+	box.revalidateShares(ctx)
+	reissue := box.tallySeen(q).Add(timeoutPart(q, reissueAfter))
+	since, _ := box.progress()
 	good, bad := box.sharesOf(q)
 	body := &record.EndBody{QueryID: q.ID, Tally: q.Newest().Leaf, Outcome: q.OpenedWith(q.Newest().Gateways)}
 	switch {
@@ -36,18 +36,18 @@ func (p *tallier) end(ctx context.Context, box *inbox, q *fsm.Query, log *slog.L
 	case len(good) == len(q.Newest().Servers):
 		body.Shares = good
 	case box.passed(sharesEnd):
-		body.Outcome, since = record.OutcomeShareMissing, box.at(sharesEnd)
+		body.Outcome, since = record.OutcomeShareMissing, box.deadline(sharesEnd)
 	default:
-		p.look(ctx, box, q)
-		if len(q.Tallies) == 1 && !p.v.Now().Before(reissue) && p.turn(q, reissue) {
-			return p.reopen(ctx, box, q, log)
+		p.fetchIfIdle(ctx, box, q)
+		if len(q.Tallies) == 1 && !p.v.Now().Before(reissue) && p.hasTurn(q, reissue) {
+			return p.reissueTally(ctx, box, q, log)
 		}
 		return nil
 	}
-	if !p.turn(q, since) {
+	if !p.hasTurn(q, since) {
 		return nil
 	}
-	if err := p.post(ctx, q, body); err != nil {
+	if err := p.submitEnd(ctx, q, body); err != nil {
 		return err
 	}
 	log.Info("query ended", "step", "Q8", "outcome", body.Outcome.String(), "participants", q.Participants())
@@ -57,35 +57,35 @@ func (p *tallier) end(ctx context.Context, box *inbox, q *fsm.Query, log *slog.L
 // reissueTally proposes a second TALLY for the same sum, in which other servers replace the
 // unresponsive ones. It does nothing if the decryption set would not change. This is part of
 // query step Q7.
-func (p *tallier) reopen(ctx context.Context, box *inbox, q *fsm.Query, log *slog.Logger) error {
+func (p *tallier) reissueTally(ctx context.Context, box *inbox, q *fsm.Query, log *slog.Logger) error {
 	body := *q.Newest().TallyBody
-	body.Attempt, body.Servers = record.AttemptReissue, box.openers(q)
+	body.Attempt, body.Servers = record.AttemptReissue, box.chooseDecryptionSet(q)
 	if slices.Equal(body.Servers, q.Newest().Servers) {
 		return nil
 	}
 	log.Warn("retrying threshold decryption without the unresponsive servers", "step", "Q7", "servers", fmt.Sprint(body.Servers))
-	return p.open(ctx, q, body)
+	return p.submitTally(ctx, q, body)
 }
 
 // approveReissue returns nil if this verifier too has waited long enough for the servers of the
 // first TALLY and agrees with the new decryption set. [fsm.State.Step] checks that the rest of the
 // record equals the first TALLY.
 func (b *inbox) approveReissue(ctx context.Context, by string, q *fsm.Query, t *record.TallyBody) error {
-	if len(q.Tallies) != 1 || b.v.Now().Before(b.tallySeen(q).Add(part(q, reopenAfter))) {
+	if len(q.Tallies) != 1 || b.v.Now().Before(b.tallySeen(q).Add(timeoutPart(q, reissueAfter))) {
 		return wire.NewError(wire.CodePhase, "a second TALLY needs exactly one earlier TALLY whose servers have run out of time")
 	}
-	if b.checkOpeners(q, t.Servers) == nil {
+	if b.checkDecryptionSet(q, t.Servers) == nil {
 		return nil
 	}
-	b.gatherFrom(ctx, by) // the proposer may have shares that have not arrived here
-	return b.checkOpeners(q, t.Servers)
+	b.fetchFromPeer(ctx, by) // the proposer may have shares that have not arrived here
+	return b.checkDecryptionSet(q, t.Servers)
 }
 
 // approveEnd returns nil if this verifier can confirm the outcome in the END that verifier by
 // proposes: from the shares if the query has a TALLY, otherwise from the list of answers or, if the
 // END names none, from its own clock.
 func (v *Verifier) approveEnd(ctx context.Context, by string, b *record.EndBody) error {
-	q, box, err := v.await(ctx, b.QueryID, func(_ *fsm.State, q *fsm.Query) bool {
+	q, box, err := v.awaitQuery(ctx, b.QueryID, func(_ *fsm.State, q *fsm.Query) bool {
 		return b.Tally == 0 || q.Newest() != nil && q.Newest().Leaf >= b.Tally
 	})
 	if err != nil {
@@ -99,10 +99,10 @@ func (v *Verifier) approveEnd(ctx context.Context, by string, b *record.EndBody)
 	case b.Tally != newest: // the proposer could keep the approval until a later TALLY
 		return wire.NewError(wire.CodeStale, "END names the TALLY of leaf %d, the newest here is leaf %d", b.Tally, newest)
 	case q.Newest() != nil:
-		if !box.agrees(q, b) { // the proposer may have shares that have not arrived here
-			box.gather(ctx)
+		if !box.supportsEnd(q, b) { // the proposer may have shares that have not arrived here
+			box.fetchFromPeers(ctx)
 		}
-		if !box.agrees(q, b) {
+		if !box.supportsEnd(q, b) {
 			return wire.NewError(wire.CodePhase, "the END does not match this verifier's shares, or their deadline has not passed")
 		}
 		return nil
@@ -112,24 +112,24 @@ func (v *Verifier) approveEnd(ctx context.Context, by string, b *record.EndBody)
 		}
 		return nil
 	}
-	c, err := box.concludeOf(ctx, by, b.List)
+	c, err := box.evaluateProposal(ctx, by, b.List)
 	if err != nil {
 		return err
 	}
-	if c.why.Opened() && !q.Course() || c.why != b.Outcome || c.near != b.Near {
-		return wire.NewError(wire.CodePhase, "the END does not match the locally computed outcome: %s", c.why)
+	if c.outcome.Opened() && !q.Course() || c.outcome != b.Outcome || c.near != b.Near {
+		return wire.NewError(wire.CodePhase, "the END does not match the locally computed outcome: %s", c.outcome)
 	}
-	return v.keepConclusion(c)
+	return v.storeAggregate(c)
 }
 
 // supportsEnd reports whether the shares that this verifier has justify the proposed END.
-func (b *inbox) agrees(q *fsm.Query, e *record.EndBody) bool {
+func (b *inbox) supportsEnd(q *fsm.Query, e *record.EndBody) bool {
 	switch e.Outcome {
 	case record.OutcomeShareInvalid:
-		return len(e.Shares) > 0 && b.has(q, e.Shares, false)
+		return len(e.Shares) > 0 && b.hasShares(q, e.Shares, false)
 	case record.OutcomeShareMissing:
 		good, _ := b.sharesOf(q)
 		return len(good) < len(q.Newest().Servers) && b.passed(sharesEnd)
 	}
-	return e.Outcome.Opened() && b.has(q, e.Shares, true)
+	return e.Outcome.Opened() && b.hasShares(q, e.Shares, true)
 }

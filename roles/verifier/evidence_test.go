@@ -23,25 +23,25 @@ func TestEvidenceIsFiledInTurn(t *testing.T) {
 	for _, tt := range []struct {
 		id   string
 		took time.Duration
-	}{{"v1", 0}, {"v3", 2 * accuseStagger}} {
+	}{{"v1", 0}, {"v3", 2 * evidenceStagger}} {
 		synctest.Test(t, func(t *testing.T) {
 			b := newBench(t)
 			b.Verifier.ID = tt.id
 			last := b.l.LastEpoch()
 			one, two := b.l.SampleRecord(gw1, last), b.l.SampleRecord(gw1, last)
 			two.Patients[0].Proof[0] ^= 1
-			for range maxFound + 3 {
-				b.accuseOfTwo(b.l.Seal(gw1, one), b.l.Seal(gw1, two))
+			for range maxQueuedEvidence + 3 {
+				b.reportEquivocation(b.l.Seal(gw1, one), b.l.Seal(gw1, two))
 			}
-			if len(b.found) != maxFound {
-				t.Errorf("%d accusations wait, want %d", len(b.found), maxFound)
+			if len(b.evidenceQueue) != maxQueuedEvidence {
+				t.Errorf("%d accusations wait, want %d", len(b.evidenceQueue), maxQueuedEvidence)
 			}
-			for len(b.found) > 1 {
-				<-b.found
+			for len(b.evidenceQueue) > 1 {
+				<-b.evidenceQueue
 			}
 			at := make(chan time.Time, 1)
 			b.ledger.write = func() error { at <- time.Now(); return nil }
-			start, stop := time.Now(), testkit.Go(t, b.fileAll)
+			start, stop := time.Now(), testkit.Go(t, b.fileQueuedEvidence)
 			if took := (<-at).Sub(start); took != tt.took {
 				t.Errorf("%s files evidence after %v, want %v", tt.id, took, tt.took)
 			}
@@ -69,8 +69,8 @@ func (l reportingLedger) NextEvidence(context.Context) ([]*record.Evidence, erro
 // TestAForkIsFiledWhileTheQueueIsFull of evidence that the same verifier has provoked.
 func TestAForkIsFiledWhileTheQueueIsFull(t *testing.T) {
 	b := newBench(t)
-	for range maxFound {
-		b.accusation(&record.Evidence{Kind: record.EvidenceVerdict, Accused: "verifier/v2"})
+	for range maxQueuedEvidence {
+		b.queueEvidence(&record.Evidence{Kind: record.EvidenceVerdict, Accused: "verifier/v2"})
 	}
 	var notes [][]byte
 	for root := range byte(2) {
@@ -82,7 +82,7 @@ func TestAForkIsFiledWhileTheQueueIsFull(t *testing.T) {
 	caught <- &record.Evidence{Kind: record.EvidenceTwoRoots, Accused: "verifier/v2", First: notes[0], Second: notes[1]}
 	close(caught)
 	b.Ledger = reportingLedger{b.ledger, caught}
-	if err := b.accuse(t.Context()); err != nil {
+	if err := b.fileLedgerEvidence(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if got := b.l.State.EvidenceLog(); len(got) != 1 || got[0].Kind != record.EvidenceTwoRoots {
@@ -105,7 +105,7 @@ func TestARecordThatCameTooLateIsNoFailure(t *testing.T) {
 		{chain.ErrUnavailable, true},
 	} {
 		b.ledger.write = func() error { return tt.said }
-		if err := b.submit(t.Context(), rec); (err != nil) != tt.fails || tt.fails && !errors.Is(err, tt.said) {
+		if err := b.submitRecord(t.Context(), rec); (err != nil) != tt.fails || tt.fails && !errors.Is(err, tt.said) {
 			t.Errorf("the ledger says %v: %v", tt.said, err)
 		}
 	}

@@ -18,7 +18,7 @@ func (b *inbox) checkExclusions(ctx context.Context, proposer string, lines []re
 	b.fetchExcluded(ctx, proposer, lines)
 	if slices.ContainsFunc(lines, needsDeadline) {
 		// The proposer's clock may be a little ahead, and a refusal would cost it a retry.
-		if left := b.at(answersEnd).Sub(b.v.Now()); left > 0 && left <= handInWait && !clock.Sleep(ctx, left) {
+		if left := b.deadline(answersEnd).Sub(b.v.Now()); left > 0 && left <= ledgerWait && !clock.Sleep(ctx, left) {
 			return ctx.Err()
 		}
 	}
@@ -47,10 +47,10 @@ func (b *inbox) fetchExcluded(ctx context.Context, proposer string, lines []reco
 			ids = append(ids, sha256.Sum256(line.Answers[0]))
 		}
 	}
-	b.fetch(ctx, ids, proposer)
+	b.fetchItems(ctx, ids, proposer)
 	for _, line := range lines {
 		for _, leaf := range line.Objections {
-			if err := b.objected(leaf); err != nil {
+			if err := b.receiveObjection(leaf); err != nil {
 				b.v.Log.Debug("objection not accepted", "verifier", proposer, "err", err)
 			}
 		}
@@ -61,30 +61,30 @@ func (b *inbox) fetchExcluded(ctx context.Context, proposer string, lines []reco
 // here. It adds the ciphertexts of a valid answer to seen. b.mu is held.
 func (b *inbox) confirmsLine(line record.Reply, seen map[record.Hash]bool) bool {
 	own := b.replies[line.Gateway]
-	timedOut := needsDeadline(line) && b.passed(answersEnd) && (len(own) != 1 || !own[0].early)
+	timedOut := needsDeadline(line) && b.passed(answersEnd) && (len(own) != 1 || !own[0].onTime)
 	switch len(line.Answers) {
 	case 0:
 		return timedOut
-	case maxSigned:
+	case maxPerSigner:
 		return line.Code == record.CodeMalformed
 	}
 	id := record.Hash(sha256.Sum256(line.Answers[0]))
-	r := b.find(line.Gateway, id)
+	r := b.findReply(line.Gateway, id)
 	valid := r != nil && r.code == record.CodeValid
 	switch {
 	case line.Code == record.CodeValid: // includedIDs checks it
 		if valid {
-			copied(r.record, seen)
+			noteCiphertexts(r.record, seen)
 		}
 		return true
 	case line.Code > record.ExcludedDeclined:
 		return true
 	case !line.Code.Rejects() && line.Code != record.CodeUnavailable:
 		return false
-	case timedOut, len(own) == maxSigned, b.excused(id, line.Objections):
+	case timedOut, len(own) == maxPerSigner, b.hasEnoughObjections(id, line.Objections):
 		return true
 	case valid:
-		return line.Code == record.CodeMalformed && copied(r.record, seen)
+		return line.Code == record.CodeMalformed && noteCiphertexts(r.record, seen)
 	}
 	// A verifier records CodeUnavailable only after the deadline, and has then objected itself.
 	return r != nil && (r.code == line.Code || r.code == record.CodeUnavailable)

@@ -13,7 +13,7 @@ var _ wire.AnswerHandler = service{}
 
 // HandIn receives a gateway's answer or a server's key-switch share.
 func (s service) HandIn(ctx context.Context, item wire.Item) error {
-	return noRoom(s.v.handIn(ctx, wire.PeerFrom(ctx).Path(), answers.Item(item)))
+	return mapDiskFull(s.v.submitItem(ctx, wire.PeerFrom(ctx).Path(), answers.Item(item)))
 }
 
 // Handed returns the ids of the items submitted for a query. A gateway sees only its own answers.
@@ -22,7 +22,7 @@ func (s service) Handed(ctx context.Context, queryID []byte) (ids [][]byte, err 
 	if peer := wire.PeerFrom(ctx); peer.Role == record.RoleGateway {
 		return s.v.answersOf(ctx, record.Hash(queryID), peer.Path())
 	}
-	s.v.asked(record.Hash(queryID), wire.PeerFrom(ctx).Path())
+	s.v.markReady(record.Hash(queryID), wire.PeerFrom(ctx).Path())
 	all, err := s.v.Answers.IDs(record.Hash(queryID))
 	for _, id := range all {
 		ids = append(ids, id[:])
@@ -34,7 +34,7 @@ func (s service) Handed(ctx context.Context, queryID []byte) (ids [][]byte, err 
 // only items that it signed.
 func (s service) GetHanded(ctx context.Context, queryID []byte, ids [][]byte, send func(wire.Item) error) error {
 	peer := wire.PeerFrom(ctx)
-	s.v.asked(record.Hash(queryID), peer.Path())
+	s.v.markReady(record.Hash(queryID), peer.Path())
 	for _, id := range ids {
 		item, err := s.v.Answers.Get(record.Hash(queryID), record.Hash(id))
 		if errors.Is(err, answers.ErrNotFound) || peer.Role == record.RoleGateway && signerOf(item.Leaf) != peer.Path() {
@@ -60,7 +60,7 @@ func signerOf(leaf []byte) string {
 
 // answersOf returns the ids of a gateway's answers to an open query.
 func (v *Verifier) answersOf(ctx context.Context, query record.Hash, gateway string) (ids [][]byte, err error) {
-	_, box, err := v.await(ctx, query, nil)
+	_, box, err := v.awaitQuery(ctx, query, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -32,7 +32,7 @@ func (v *Verifier) withHistory(ctx context.Context, f func(*fsm.State) error) er
 // loadList gives the planner a list of answers. If this verifier did not approve the list, it fetches
 // it from another one and stores it.
 func (v *Verifier) loadList(ctx context.Context, digest record.Hash) error {
-	list, err := v.find(ctx, digest, record.MaxReplies, v.others()...)
+	list, err := v.findBlob(ctx, digest, record.MaxReplies, v.peerIDs()...)
 	if err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func (v *Verifier) loadList(ctx context.Context, digest record.Hash) error {
 
 // maintainHistory reads each released result into the planner. Every verifier thus has every list
 // without waiting for a query, and replacing verifiers one after another loses none.
-func (v *Verifier) keepHistory(ctx context.Context) error {
+func (v *Verifier) maintainHistory(ctx context.Context) error {
 	var done uint64 // leaf of a TALLY
 	for {
 		var newest uint64

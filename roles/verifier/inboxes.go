@@ -15,14 +15,14 @@ import (
 
 // inboxFor returns the inbox of an open query. A new inbox starts with the items that were stored
 // before a restart.
-func (v *Verifier) inbox(q *fsm.Query) (*inbox, error) {
+func (v *Verifier) inboxFor(q *fsm.Query) (*inbox, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if b := v.inboxes[q.ID]; b != nil {
 		return b, nil
 	}
 	b := newInbox(v, q)
-	if err := b.restore(); err != nil {
+	if err := b.restoreItems(); err != nil {
 		return nil, err
 	}
 	v.inboxes[q.ID] = b
@@ -30,7 +30,7 @@ func (v *Verifier) inbox(q *fsm.Query) (*inbox, error) {
 }
 
 // dropInbox releases the inbox of a closed query. Its items stay on disk.
-func (v *Verifier) forget(id record.Hash) {
+func (v *Verifier) dropInbox(id record.Hash) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	delete(v.inboxes, id)
@@ -38,7 +38,7 @@ func (v *Verifier) forget(id record.Hash) {
 
 // restoreItems loads the items stored before a restart. A stored answer is valid unless this
 // verifier's objection to it is stored too.
-func (b *inbox) restore() error {
+func (b *inbox) restoreItems() error {
 	ids, err := b.v.Answers.IDs(b.q.ID)
 	if err != nil {
 		return err
@@ -53,13 +53,13 @@ func (b *inbox) restore() error {
 			return err
 		}
 		if o, err := b.readObjection(item.Leaf); err != nil {
-			b.recall(id, item.Leaf)
-		} else if b.oppose(o.id, o.by, item.Leaf); o.by == b.v.Signer.Path() {
+			b.restoreItem(id, item.Leaf)
+		} else if b.recordObjection(o.id, o.by, item.Leaf); o.by == b.v.Signer.Path() {
 			own = append(own, o)
 		}
 	}
 	for _, o := range own {
-		if r := b.find(o.gateway, o.id); r != nil { // a verdict that followed CodeUnavailable is not on disk
+		if r := b.findReply(o.gateway, o.id); r != nil { // a verdict that followed CodeUnavailable is not on disk
 			r.code, r.text = o.code, o.code.String()
 		}
 	}
@@ -67,37 +67,37 @@ func (b *inbox) restore() error {
 }
 
 // restoreItem records a stored answer as valid, or queues a stored share for validation.
-func (b *inbox) recall(id record.Hash, leaf []byte) {
+func (b *inbox) restoreItem(id record.Hash, leaf []byte) {
 	if e, err := record.Decode(leaf); err == nil && e.Type == record.TypeKeySwitch {
-		b.unread = append(b.unread, id)
+		b.uncheckedShares = append(b.uncheckedShares, id)
 	}
 	gateway, a, err := b.q.ReadAnswer(leaf)
-	if err == nil && len(b.replies[gateway]) < maxSigned { // concurrent submissions may have stored more
-		b.replies[gateway] = append(b.replies[gateway], &reply{id: id, leaf: leaf, record: a, code: record.CodeValid, early: true})
+	if err == nil && len(b.replies[gateway]) < maxPerSigner { // concurrent submissions may have stored more
+		b.replies[gateway] = append(b.replies[gateway], &reply{id: id, leaf: leaf, record: a, code: record.CodeValid, onTime: true})
 		b.last = b.v.Now()
 	}
 }
 
 // ledgerWait is how long a call may wait for this verifier's ledger to catch up.
-const handInWait = 3 * time.Second
+const ledgerWait = 3 * time.Second
 
 // awaitQuery is [Verifier.findOpenQuery] after waiting up to ledgerWait for the query to start and
 // to satisfy cond, which may be nil. A timeout is not an error, so the caller must check its
 // condition again.
-func (v *Verifier) await(ctx context.Context, id record.Hash, cond func(*fsm.State, *fsm.Query) bool) (*fsm.Query, *inbox, error) {
-	ctx, cancel := context.WithTimeout(ctx, handInWait)
+func (v *Verifier) awaitQuery(ctx context.Context, id record.Hash, cond func(*fsm.State, *fsm.Query) bool) (*fsm.Query, *inbox, error) {
+	ctx, cancel := context.WithTimeout(ctx, ledgerWait)
 	defer cancel()
 	_ = v.Ledger.Until(ctx, func(s *fsm.State) bool {
 		q := s.Look(id)
 		return q != nil && (q.Phase == fsm.Closed || q.Started && (cond == nil || cond(s, q)))
 	})
-	return v.openQuestion(id)
+	return v.findOpenQuery(id)
 }
 
 // findOpenQuery returns a query and its inbox, or a refusal unless the query has started and is
 // open.
-func (v *Verifier) openQuestion(id record.Hash) (*fsm.Query, *inbox, error) {
-	if err := v.updating(); err != nil {
+func (v *Verifier) findOpenQuery(id record.Hash) (*fsm.Query, *inbox, error) {
+	if err := v.checkActive(); err != nil {
 		return nil, nil, err
 	}
 	var q *fsm.Query
@@ -108,14 +108,14 @@ func (v *Verifier) openQuestion(id record.Hash) (*fsm.Query, *inbox, error) {
 	case q.Phase == fsm.Closed:
 		return nil, nil, refusal(fsm.Late, "query is closed")
 	}
-	box, err := v.inbox(q)
+	box, err := v.inboxFor(q)
 	return q, box, err
 }
 
 // submitItem receives an answer or share from the node that signed it: query step Q5. An item that
 // is already stored is never refused as late, because a quorum may have fetched it from each other
 // and moved on before the node's own call arrives.
-func (v *Verifier) handIn(ctx context.Context, peer string, item answers.Item) error {
+func (v *Verifier) submitItem(ctx context.Context, peer string, item answers.Item) error {
 	e, err := record.Decode(item.Leaf)
 	if err != nil {
 		return refusal(fsm.Malformed, err.Error())
@@ -123,7 +123,7 @@ func (v *Verifier) handIn(ctx context.Context, peer string, item answers.Item) e
 	if e.Signer != peer {
 		return refusal(fsm.WrongRole, fmt.Sprintf("%s is signed by %s but was submitted by %s", e.Type, e.Signer, peer))
 	}
-	q, box, err := v.await(ctx, e.QueryID(), nil)
+	q, box, err := v.awaitQuery(ctx, e.QueryID(), nil)
 	if err == nil && e.Type == record.TypeAnswer {
 		err = v.checkRules(ctx, wire.CodeUnavailable)
 	}
@@ -137,13 +137,13 @@ func (v *Verifier) handIn(ctx context.Context, peer string, item answers.Item) e
 	if e.Type == record.TypeAnswer && q.Newest() != nil && !stored {
 		return refusal(fsm.Late, "the answers have already been aggregated")
 	}
-	return box.receive(ctx, item)
+	return box.receiveItem(ctx, item)
 }
 
 // markReady records that peer has requested the items of a query. A server that does so is ready to
 // take part in threshold decryption.
-func (v *Verifier) asked(query record.Hash, peer string) {
-	if _, box, err := v.openQuestion(query); err == nil {
+func (v *Verifier) markReady(query record.Hash, peer string) {
+	if _, box, err := v.findOpenQuery(query); err == nil {
 		box.mu.Lock()
 		defer box.mu.Unlock()
 		box.ready[peer] = v.Now()
@@ -159,13 +159,13 @@ func (v *Verifier) sweepAnswers(ctx context.Context) error {
 		if !clock.Sleep(ctx, sweepEvery) {
 			return ctx.Err()
 		}
-		if err := v.sweep(); err != nil {
+		if err := v.deleteExpiredAnswers(); err != nil {
 			v.Log.Warn("cannot delete expired answers", "err", err)
 		}
 	}
 }
 
-func (v *Verifier) sweep() error {
+func (v *Verifier) deleteExpiredAnswers() error {
 	ids, err := v.Answers.Questions()
 	for _, id := range ids {
 		closed, old := false, false
@@ -175,7 +175,7 @@ func (v *Verifier) sweep() error {
 			old = q == nil || closed && s.LedgerTime() > int64(q.Record.NotAfter+q.Record.TimeoutMS)+v.KeepAnswers.Milliseconds()
 		})
 		if closed {
-			v.forget(id) // a submission may have recreated the inbox as the query closed
+			v.dropInbox(id) // a submission may have recreated the inbox as the query closed
 		}
 		if old {
 			err = errors.Join(err, v.Answers.Delete(id))

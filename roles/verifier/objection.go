@@ -13,7 +13,7 @@ import (
 // signObjection signs a VERDICT that this verifier does not accept an answer, at most once per
 // answer. The VERDICT is on disk before any other node can see it, and other verifiers fetch it
 // with the answer.
-func (b *inbox) object(gateway string, id record.Hash, c record.Code) error {
+func (b *inbox) signObjection(gateway string, id record.Hash, c record.Code) error {
 	b.signing.Lock()
 	defer b.signing.Unlock()
 	b.mu.Lock()
@@ -23,7 +23,7 @@ func (b *inbox) object(gateway string, id record.Hash, c record.Code) error {
 		return nil
 	}
 	place, _ := slices.BinarySearch(b.q.Asked, gateway) // ReadAnswer admits only queried gateways
-	leaf, err := record.Seal(b.v.Origin, b.v.Signer, record.Objection(b.q.ID, place, id, c, b.v.version()))
+	leaf, err := record.Seal(b.v.Origin, b.v.Signer, record.Objection(b.q.ID, place, id, c, b.v.checksVersion()))
 	if err == nil {
 		err = b.v.Answers.Add(b.q.ID, answers.Item{Leaf: leaf})
 	}
@@ -32,7 +32,7 @@ func (b *inbox) object(gateway string, id record.Hash, c record.Code) error {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.oppose(id, b.v.Signer.Path(), leaf)
+	b.recordObjection(id, b.v.Signer.Path(), leaf)
 	return nil
 }
 
@@ -70,7 +70,7 @@ func (b *inbox) readObjection(leaf []byte) (o objection, err error) {
 }
 
 // recordObjection adds an objection to the inbox. b.mu is held.
-func (b *inbox) oppose(id record.Hash, by string, leaf []byte) {
+func (b *inbox) recordObjection(id record.Hash, by string, leaf []byte) {
 	if b.against[id] == nil {
 		b.against[id] = map[string][]byte{}
 	}
@@ -80,13 +80,13 @@ func (b *inbox) oppose(id record.Hash, by string, leaf []byte) {
 // receiveObjection stores another verifier's objection to an answer in the inbox. An objection that
 // rejects an answer which is valid here is filed as evidence. One that only says that the answer
 // could not be checked is not.
-func (b *inbox) objected(leaf []byte) error {
+func (b *inbox) receiveObjection(leaf []byte) error {
 	o, err := b.readObjection(leaf)
 	if err != nil {
 		return err
 	}
 	b.mu.Lock()
-	r := b.find(o.gateway, o.id)
+	r := b.findReply(o.gateway, o.id)
 	known := b.against[o.id][o.by] != nil
 	b.mu.Unlock()
 	if r == nil || known {
@@ -97,17 +97,17 @@ func (b *inbox) objected(leaf []byte) error {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.oppose(o.id, o.by, leaf)
+	b.recordObjection(o.id, o.by, leaf)
 	if r.code == record.CodeValid && o.code.Rejects() {
-		b.v.accusation(&record.Evidence{Kind: record.EvidenceVerdict, Accused: o.by, First: leaf,
-			Second: fmt.Appendf(nil, "%s: the answer is valid here, %s there", b.v.version(), o.code)})
+		b.v.queueEvidence(&record.Evidence{Kind: record.EvidenceVerdict, Accused: o.by, First: leaf,
+			Second: fmt.Appendf(nil, "%s: the answer is valid here, %s there", b.v.checksVersion(), o.code)})
 	}
 	return nil
 }
 
 // sortedObjections returns the signed VERDICTs against an answer, ordered by verifier. b.mu is
 // held.
-func (b *inbox) objections(id record.Hash) (out [][]byte) {
+func (b *inbox) sortedObjections(id record.Hash) (out [][]byte) {
 	for _, by := range slices.Sorted(maps.Keys(b.against[id])) {
 		out = append(out, b.against[id][by])
 	}
@@ -117,7 +117,7 @@ func (b *inbox) objections(id record.Hash) (out [][]byte) {
 // hasEnoughObjections reports whether shown holds enough valid objections to exclude an answer that
 // is valid here. It takes more than f, so that one is honest, and more than n-q, so that a list
 // which includes the answer could not reach a quorum.
-func (b *inbox) excused(id record.Hash, shown [][]byte) bool {
+func (b *inbox) hasEnoughObjections(id record.Hash, shown [][]byte) bool {
 	if len(shown) == 0 {
 		return false
 	}
@@ -134,7 +134,7 @@ func (b *inbox) excused(id record.Hash, shown [][]byte) bool {
 
 // checksVersion returns the name under which VERDICTs and evidence record this verifier's checks.
 // "none" means that they include no zero-knowledge proof.
-func (v *Verifier) version() string {
+func (v *Verifier) checksVersion() string {
 	version := "none/1"
 	v.Ledger.View(func(s *fsm.State) {
 		if s.Proofs() {

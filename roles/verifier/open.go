@@ -48,19 +48,19 @@ func Open(n *node.Node, api, raft net.Listener, opts ...Option) (*Verifier, erro
 	for _, opt := range opts {
 		opt(&o)
 	}
-	v, err := open(n, api, raft, o)
+	v, err := openVerifier(n, api, raft, o)
 	if err != nil {
 		return nil, errors.Join(err, api.Close(), raft.Close())
 	}
 	return v, nil
 }
 
-func open(n *node.Node, api, raft net.Listener, o options) (*Verifier, error) {
-	cosign, err := cosignKey(n)
+func openVerifier(n *node.Node, api, raft net.Listener, o options) (*Verifier, error) {
+	cosign, err := loadCosignKey(n)
 	if err != nil {
 		return nil, err
 	}
-	more, err := nextKeys(n)
+	more, err := loadNextCosignKeys(n)
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +69,7 @@ func open(n *node.Node, api, raft net.Listener, o options) (*Verifier, error) {
 		Dir: n.Config.DataDir, ID: n.Config.ID, Genesis: n.Genesis, Cluster: n.Cluster,
 		RecordKey: n.Key, CosignKey: cosign, MoreCosignKeys: more, Peers: p, Now: time.Now, Log: n.Log, Heartbeat: o.heartbeat,
 		Join:     n.Entry(),
-		MaxBlobs: n.Config.BlobQuota.Bytes(), KeepBlobs: n.Config.KeepBlobs.Std(), Limits: limits(n.Config.Limits),
+		MaxBlobs: n.Config.BlobQuota.Bytes(), KeepBlobs: n.Config.KeepBlobs.Std(), Limits: ledgerLimits(n.Config.Limits),
 		Listener: wire.ListenRaft(raft, n.Credentials, n.Known), Dial: wire.DialRaft(n.Credentials, n.RaftID),
 	})
 	if err != nil {
@@ -88,7 +88,7 @@ func open(n *node.Node, api, raft net.Listener, o options) (*Verifier, error) {
 	ledger.Blobs().CountIn(items.Used)
 	v := &Verifier{
 		ID: n.Config.ID, Cluster: n.Cluster, Origin: n.Origin, Signer: n.Key, Ledger: ledger,
-		Waits: ledger.Waits(), Peers: p, HE: n.HE, Proofs: n.Proofs, Index: index, Answers: items, KeepAnswers: keepAnswers(n.Config), Now: n.Clock.Now, Log: n.Log, Dir: n.Config.DataDir,
+		Waits: ledger.Waits(), Peers: p, HE: n.HE, Proofs: n.Proofs, Index: index, Answers: items, KeepAnswers: answerRetention(n.Config), Now: n.Clock.Now, Log: n.Log, Dir: n.Config.DataDir,
 		clockFault: n.Clock.Fault,
 	}
 	s := wire.NewServer(n.Credentials, n.Log, n.Known, wire.WithErrors(node.WireError), wire.WithCallers(v.noteCaller))
@@ -110,7 +110,7 @@ func openIndex(file string, ledger Ledger, log *slog.Logger) (*samples.Index, er
 	index, err := samples.Open(file)
 	if damage := (*disk.DamageError)(nil); errors.As(err, &damage) {
 		log.Warn("commitments.db is damaged; rebuilding it from the ledger and the other verifiers", "err", err)
-		return newIndex(file)
+		return recreateIndex(file)
 	}
 	if err != nil {
 		return nil, err
@@ -123,7 +123,7 @@ func openIndex(file string, ledger Ledger, log *slog.Logger) (*samples.Index, er
 	}
 	if at, ok := index.At(); ok && at == 0 && err == nil { // the commitments from before the first BATCH may be gone too
 		if err = index.Close(); err == nil {
-			return newIndex(file)
+			return recreateIndex(file)
 		}
 	}
 	if err != nil {
@@ -132,7 +132,7 @@ func openIndex(file string, ledger Ledger, log *slog.Logger) (*samples.Index, er
 	return index, nil
 }
 
-func newIndex(file string) (*samples.Index, error) {
+func recreateIndex(file string) (*samples.Index, error) {
 	if err := os.Remove(file); err != nil {
 		return nil, err
 	}
@@ -140,18 +140,18 @@ func newIndex(file string) (*samples.Index, error) {
 }
 
 // answerRetention returns how long submitted items are retained, which is as long as other blobs.
-func keepAnswers(c *config.Node) time.Duration {
+func answerRetention(c *config.Node) time.Duration {
 	return cmp.Or(c.KeepBlobs.Std(), chain.DefaultRetention)
 }
 
 // ledgerLimits converts the limits in NODE.yaml. A zero value selects the ledger's default.
-func limits(l config.Limits) chain.Limits {
+func ledgerLimits(l config.Limits) chain.Limits {
 	return chain.Limits{BlobFree: l.BlobFree.Bytes(), RecordFree: l.RecordFree.Bytes(), Rate: l.RecordRate, Burst: l.RecordBurst}
 }
 
 // loadCosignKey loads the key that signs checkpoints. It must be the key in the roster, because no
 // node would accept signatures by another.
-func cosignKey(n *node.Node) (ed25519.PrivateKey, error) {
+func loadCosignKey(n *node.Node) (ed25519.PrivateKey, error) {
 	key, err := loadKey(n.Config.Keys.CosignKeyFile)
 	if err != nil {
 		return nil, err
@@ -170,7 +170,7 @@ func cosignKey(n *node.Node) (ed25519.PrivateKey, error) {
 
 // loadNextCosignKeys loads the keys that replace the first one through roster changes. The ledger
 // determines the tree size from which each is valid.
-func nextKeys(n *node.Node) ([]ed25519.PrivateKey, error) {
+func loadNextCosignKeys(n *node.Node) ([]ed25519.PrivateKey, error) {
 	var keys []ed25519.PrivateKey
 	for _, file := range n.Config.Keys.NextCosignKeyFiles {
 		key, err := loadKey(file)

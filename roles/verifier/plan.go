@@ -13,11 +13,11 @@ import (
 // Plan applies disclosure control to a draft query. It returns the query completed with what its
 // result must suppress.
 func (s service) Plan(ctx context.Context, query []byte) ([]byte, error) {
-	return s.v.plan(ctx, wire.PeerFrom(ctx).Path(), query)
+	return s.v.planQuery(ctx, wire.PeerFrom(ctx).Path(), query)
 }
 
-func (v *Verifier) plan(ctx context.Context, querier string, query []byte) ([]byte, error) {
-	if err := v.updating(); err != nil {
+func (v *Verifier) planQuery(ctx context.Context, querier string, query []byte) ([]byte, error) {
+	if err := v.checkActive(); err != nil {
 		return nil, err
 	}
 	if err := v.checkRules(ctx, wire.CodePhase); err != nil { // released queriers print the text of this code
@@ -57,7 +57,7 @@ func (v *Verifier) firstAttempt(ctx context.Context, id record.Hash) (q *fsm.Que
 	if q == nil || q.Outcome != record.OutcomeTooClose {
 		return nil, refusal(fsm.Malformed, "the query that this one repeats was not refused by disclosure control")
 	}
-	list, err := v.find(ctx, q.Ending.List, record.MaxReplies, v.others()...)
+	list, err := v.findBlob(ctx, q.Ending.List, record.MaxReplies, v.peerIDs()...)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ type planCheck struct {
 
 // checkPlan checks the plan of the inbox's query and caches the verdict. The tallier calls it
 // early, so that the work is done before answers arrive.
-func (b *inbox) asPlanned(ctx context.Context) (*planCheck, error) {
+func (b *inbox) checkPlan(ctx context.Context) (*planCheck, error) {
 	b.planning.Lock()
 	defer b.planning.Unlock()
 	if b.planned != nil {
@@ -82,7 +82,7 @@ func (b *inbox) asPlanned(ctx context.Context) (*planCheck, error) {
 	if err != nil {
 		return nil, err
 	}
-	if b.v.behind(b.q) {
+	if b.v.lacksCommitments(b.q) {
 		return nil, errBehind
 	}
 	check := &planCheck{first: first}

@@ -16,13 +16,13 @@ import (
 
 // maxPending limits the undecided SAMPLEs of one gateway to a day's worth, because verifiers keep
 // polling for the proofs of each.
-const maxWaiting = 24 * 3600 / record.WindowGrain
+const maxPending = 24 * 3600 / record.WindowGrain
 
 // A search for missing proofs is repeated after a tenth of the time for which they have been
 // missing, within these bounds.
 const (
-	missingSoon = time.Second
-	missingLate = 10 * time.Second
+	minProofRetry = time.Second
+	maxProofRetry = 10 * time.Second
 )
 
 // pool holds the SAMPLEs that gateways have submitted and the key shares in the ledger until a
@@ -37,7 +37,7 @@ type pool struct {
 	complete chan struct{}
 
 	mu      sync.Mutex
-	by      map[string][]*entry // SAMPLEs by gateway
+	queues  map[string][]*entry // SAMPLEs by gateway
 	keys    map[uint64]*entry   // key shares by leaf
 	settled uint64              // leaf of the BATCH against which dropOvertaken last checked
 }
@@ -51,10 +51,10 @@ type entry struct {
 	digest record.Hash // SHA-256 of leaf
 
 	// Guarded by the pool's mu.
-	code    record.Code
-	judged  time.Time
-	missing time.Time // when its proofs were first found missing
-	again   time.Time // when to look for them again
+	code         record.Code
+	validatedAt  time.Time
+	missingSince time.Time // when its proofs were first found missing
+	retryAt      time.Time // when to look for them again
 }
 
 // String describes the entry for log messages.
@@ -69,8 +69,8 @@ func refusal(c fsm.Code, text string) error { return &fsm.Refusal{Code: c, Text:
 
 // submitSample adds a signed SAMPLE to the pool. It returns the leaf index of the BATCH that
 // accepted the SAMPLE, or 0 while it is pending, so a gateway polls by submitting it again.
-func (v *Verifier) offer(leaf []byte) (index uint64, err error) {
-	if err := v.updating(); err != nil {
+func (v *Verifier) submitSample(leaf []byte) (index uint64, err error) {
+	if err := v.checkActive(); err != nil {
 		return 0, err
 	}
 	var other []byte
@@ -79,17 +79,17 @@ func (v *Verifier) offer(leaf []byte) (index uint64, err error) {
 			err = refusal(fsm.WrongPhase, errBehind.Error())
 			return
 		}
-		index, other, err = v.pool.offer(s, leaf, v.Now())
+		index, other, err = v.pool.addSample(s, leaf, v.Now())
 	})
 	if other != nil {
-		v.accuseOfTwo(other, leaf)
+		v.reportEquivocation(other, leaf)
 	}
 	return index, err
 }
 
 // addSample implements [Verifier.submitSample] and requires an index that is up to date. If the
 // gateway has signed a different SAMPLE for the epoch, it is returned in other.
-func (p *pool) offer(s *fsm.State, leaf []byte, now time.Time) (index uint64, other []byte, err error) {
+func (p *pool) addSample(s *fsm.State, leaf []byte, now time.Time) (index uint64, other []byte, err error) {
 	e, err := record.Decode(leaf)
 	rec, ok := e.Payload.(*record.Sample)
 	if err != nil || !ok {
@@ -103,12 +103,12 @@ func (p *pool) offer(s *fsm.State, leaf []byte, now time.Time) (index uint64, ot
 		return at, nil, nil
 	}
 	last := p.index.Last(e.Signer)
-	if fell(s, e.Signer, rec.Epoch, last) || fell(s, e.Signer, rec.Previous, last) || rec.Epoch < last {
+	if wasRefused(s, e.Signer, rec.Epoch, last) || wasRefused(s, e.Signer, rec.Previous, last) || rec.Epoch < last {
 		return 0, nil, refusal(fsm.Stale, "a BATCH refused the SAMPLE or its predecessor, or accepted a later one")
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	own := p.by[e.Signer]
+	own := p.queues[e.Signer]
 	for _, o := range own {
 		if o.sample.Epoch != rec.Epoch {
 			continue
@@ -122,17 +122,17 @@ func (p *pool) offer(s *fsm.State, leaf []byte, now time.Time) (index uint64, ot
 		last = own[len(own)-1].sample.Epoch
 	}
 	switch {
-	case rec.Previous > last || len(own) >= maxWaiting:
+	case rec.Previous > last || len(own) >= maxPending:
 		return 0, nil, refusal(fsm.WrongPhase, "the SAMPLE's predecessor has not arrived, or the gateway has too many pending")
 	case rec.Previous < last:
 		return 0, nil, refusal(fsm.Stale, "SAMPLE does not follow the gateway's last one")
 	}
-	x, err := s.CheckSample(leaf, uint64(now.UnixMilli()), func(ps record.Pseudonym) fsm.Link { return tip(s, own, ps) })
+	x, err := s.CheckSample(leaf, uint64(now.UnixMilli()), func(ps record.Pseudonym) fsm.Link { return chainTip(s, own, ps) })
 	if err != nil {
 		return 0, nil, err
 	}
-	p.by[e.Signer] = append(own, &entry{proofs: x.Proofs, sample: x, leaf: bytes.Clone(leaf), digest: digest})
-	if allCommitting(s, func(path string) bool { return len(p.by[path]) > 0 }) {
+	p.queues[e.Signer] = append(own, &entry{proofs: x.Proofs, sample: x, leaf: bytes.Clone(leaf), digest: digest})
+	if allCommitting(s, func(path string) bool { return len(p.queues[path]) > 0 }) {
 		select {
 		case p.complete <- struct{}{}:
 		default:
@@ -143,7 +143,7 @@ func (p *pool) offer(s *fsm.State, leaf []byte, now time.Time) (index uint64, ot
 
 // chainTip returns the commitment that a patient's next one must continue: the newest in the
 // gateway's queue, or else the newest accepted one.
-func tip(s *fsm.State, own []*entry, ps record.Pseudonym) fsm.Link {
+func chainTip(s *fsm.State, own []*entry, ps record.Pseudonym) fsm.Link {
 	for _, o := range slices.Backward(own) {
 		for i, c := range o.sample.Record.Patients {
 			if c.Patient == ps {
@@ -155,7 +155,7 @@ func tip(s *fsm.State, own []*entry, ps record.Pseudonym) fsm.Link {
 }
 
 // refreshKeyShares makes the pool's key shares match those that are pending in the ledger.
-func (p *pool) takeKeys(s *fsm.State) {
+func (p *pool) refreshKeyShares(s *fsm.State) {
 	generation, shares := s.PendingKeys()
 	k, _ := s.Key(generation)
 	p.mu.Lock()
@@ -172,40 +172,40 @@ func (p *pool) takeKeys(s *fsm.State) {
 // dueEntries returns the entries to validate now. Key shares come first, because they are few and a
 // key generation waits for them. New SAMPLEs follow, and then entries whose proofs were missing,
 // the most overdue first. A gateway that withholds proofs therefore delays no other gateway.
-func (p *pool) due(now time.Time) (out []*entry) {
+func (p *pool) dueEntries(now time.Time) (out []*entry) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	out = slices.Collect(maps.Values(p.keys))
-	for _, own := range p.by {
+	for _, own := range p.queues {
 		out = append(out, own...)
 	}
-	out = slices.DeleteFunc(out, func(e *entry) bool { return e.code != 0 || now.Before(e.again) })
-	slices.SortStableFunc(out, func(a, b *entry) int { return a.again.Compare(b.again) })
+	out = slices.DeleteFunc(out, func(e *entry) bool { return e.code != 0 || now.Before(e.retryAt) })
+	slices.SortStableFunc(out, func(a, b *entry) int { return a.retryAt.Compare(b.retryAt) })
 	return out
 }
 
 // deferEntry schedules another attempt for an entry with a proof that no verifier has yet.
-func (p *pool) miss(e *entry, now time.Time) {
+func (p *pool) deferEntry(e *entry, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if e.missing.IsZero() {
-		e.missing = now
+	if e.missingSince.IsZero() {
+		e.missingSince = now
 	}
-	e.again = now.Add(min(max(missingSoon, now.Sub(e.missing)/10), missingLate))
+	e.retryAt = now.Add(min(max(minProofRetry, now.Sub(e.missingSince)/10), maxProofRetry))
 }
 
 // setVerdict records the result of validating an entry. The SAMPLEs that follow a rejected one in
 // its queue are rejected with it.
-func (p *pool) judge(e *entry, code record.Code, now time.Time) {
+func (p *pool) setVerdict(e *entry, code record.Code, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if e.code, e.judged = code, now; e.sample == nil {
+	if e.code, e.validatedAt = code, now; e.sample == nil {
 		return
 	}
 	bad := record.Code(0)
-	for _, o := range p.by[e.sample.Gateway] {
+	for _, o := range p.queues[e.sample.Gateway] {
 		if bad != 0 && o.code != bad {
-			o.code, o.judged = bad, now
+			o.code, o.validatedAt = bad, now
 		} else if o.code.Rejects() {
 			bad = o.code
 		}
@@ -214,21 +214,21 @@ func (p *pool) judge(e *entry, code record.Code, now time.Time) {
 
 // wasRefused reports whether a BATCH has refused a gateway's SAMPLE for an epoch. last is the epoch
 // of the gateway's newest accepted SAMPLE.
-func fell(s *fsm.State, gateway string, epoch, last uint64) bool {
+func wasRefused(s *fsm.State, gateway string, epoch, last uint64) bool {
 	_, refused := s.RefusedSample(gateway, epoch)
 	return refused && epoch > last
 }
 
 // dropDecided removes the SAMPLEs that a BATCH has decided. It also removes those queued behind a
 // refused one, because a valid proof that starts from an invalid commitment shows nothing.
-func (p *pool) settle(s *fsm.State) {
-	p.proofs.sweep(time.UnixMilli(s.LedgerTime()))
+func (p *pool) dropDecided(s *fsm.State) {
+	p.proofs.dropExpired(time.UnixMilli(s.LedgerTime()))
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for gateway, own := range p.by {
+	for gateway, own := range p.queues {
 		last, refused := p.index.Last(gateway), false
-		p.by[gateway] = slices.DeleteFunc(own, func(o *entry) bool {
-			refused = refused || fell(s, gateway, o.sample.Epoch, last)
+		p.queues[gateway] = slices.DeleteFunc(own, func(o *entry) bool {
+			refused = refused || wasRefused(s, gateway, o.sample.Epoch, last)
 			return refused || o.sample.Epoch <= last
 		})
 	}
@@ -236,10 +236,10 @@ func (p *pool) settle(s *fsm.State) {
 }
 
 // countPending returns the number of SAMPLEs that no BATCH has decided.
-func (p *pool) waiting() (n int) {
+func (p *pool) countPending() (n int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, own := range p.by {
+	for _, own := range p.queues {
 		n += len(own)
 	}
 	return n

@@ -19,7 +19,7 @@ func TestBeatlessSamplesThatWaitTogether(t *testing.T) {
 	}{{1, 1, ""}, {2, 1, fsm.Malformed}, {2, 2, ""}} {
 		s := fsmtest.Beatless(b.l.SampleOf(gw1, first+tt.after, her), 0, tt.epochs)
 		s.Previous = s.Epoch - 1
-		if _, err := b.offer(b.l.Seal(gw1, s)); codeOf(err) != tt.want {
+		if _, err := b.submitSample(b.l.Seal(gw1, s)); codeOf(err) != tt.want {
 			t.Errorf("epoch +%d, beatless for %d: %v, want code %q", tt.after, tt.epochs, err, tt.want)
 		}
 	}

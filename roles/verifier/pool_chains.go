@@ -42,7 +42,7 @@ func (c batchChains) add(s *fsm.Sample) bool {
 // next one. p.mu is held.
 func (p *pool) countFitting() map[string]int {
 	var validated []*entry
-	for _, own := range p.by {
+	for _, own := range p.queues {
 		if i := slices.IndexFunc(own, func(o *entry) bool { return o.code == 0 }); i >= 0 {
 			own = own[:i]
 		}
@@ -54,7 +54,7 @@ func (p *pool) countFitting() map[string]int {
 	count, chains, total := map[string]int{}, batchChains{}, 0
 	for _, o := range validated {
 		gateway := o.sample.Gateway
-		next := p.by[gateway][count[gateway]] == o
+		next := p.queues[gateway][count[gateway]] == o
 		if next && total < record.MaxBatch && (o.code.Rejects() || chains.add(o.sample)) {
 			count[gateway]++
 			total++
@@ -72,10 +72,10 @@ func (p *pool) dropOvertaken() {
 		return
 	}
 	p.settled = at
-	for gateway, own := range p.by {
+	for gateway, own := range p.queues {
 		checked := map[record.Pseudonym]bool{}
 		if i := slices.IndexFunc(own, func(o *entry) bool { return !p.continuesChains(o.sample, checked) }); i >= 0 {
-			p.by[gateway] = slices.Delete(own, i, len(own))
+			p.queues[gateway] = slices.Delete(own, i, len(own))
 		}
 	}
 }

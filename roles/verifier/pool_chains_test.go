@@ -17,7 +17,7 @@ func (b *bench) offerOf(t *testing.T, gateway string, patient record.Pseudonym, 
 	}
 	s.Patients[0].Proof = b.put(t, b.proof(record.EpochProofSize, byte(epoch)))
 	leaf := b.l.Seal(gateway, s)
-	must(b.offer(leaf))(t)
+	must(b.submitSample(leaf))(t)
 	b.round(t)
 	return leaf
 }
@@ -25,7 +25,7 @@ func (b *bench) offerOf(t *testing.T, gateway string, patient record.Pseudonym, 
 // batchOf returns the next BATCH of these SAMPLEs, and its list.
 func (b *bench) batchOf(t *testing.T, leaves [][]byte) (record.BatchBody, []byte) {
 	t.Helper()
-	data := batchList(t, leaves...)
+	data := encodeSamples(t, leaves...)
 	return record.BatchBody{Previous: b.l.State.LastBatch(), List: sha256.Sum256(data), Count: uint64(len(leaves))}, data
 }
 
@@ -47,8 +47,8 @@ func (b *bench) logBatch(t *testing.T, leaves ...[]byte) {
 // nextBatch checks that the verifier proposes and approves exactly these SAMPLEs, and logs them.
 func (b *bench) nextBatch(t *testing.T, want ...[]byte) {
 	t.Helper()
-	b.pool.settle(b.l.State)
-	if got := b.pool.list().leaves; !slices.EqualFunc(got, want, slices.Equal) {
+	b.pool.dropDecided(b.l.State)
+	if got := b.pool.sampleList().leaves; !slices.EqualFunc(got, want, slices.Equal) {
 		t.Fatalf("the verifier proposes %d SAMPLEs, want %d others", len(got), len(want))
 	}
 	if !b.approvesList(t, want...) {
@@ -125,8 +125,8 @@ func TestAnOvertakenSampleIsNotApproved(t *testing.T) {
 			waiting := b.offerOf(t, gw2, patient, last-tt.age, 0, tt.reset)
 			b.moveToGateway1()
 			b.logBatch(t, b.offerOf(t, gw1, patient, last-2, 0, false))
-			if got := b.approvesList(t, waiting); got != tt.want || (len(b.pool.list().leaves) == 1) != tt.want {
-				t.Errorf("approved: %t, %d SAMPLEs proposed; want approved and proposed: %t", got, len(b.pool.list().leaves), tt.want)
+			if got := b.approvesList(t, waiting); got != tt.want || (len(b.pool.sampleList().leaves) == 1) != tt.want {
+				t.Errorf("approved: %t, %d SAMPLEs proposed; want approved and proposed: %t", got, len(b.pool.sampleList().leaves), tt.want)
 			}
 		})
 	}

@@ -35,8 +35,8 @@ func (b *bench) signed(t *testing.T, gateway string, epoch, previous uint64, bad
 	return b.l.Seal(gateway, s)
 }
 
-// batchList is the list that a BATCH of these SAMPLEs names.
-func batchList(t *testing.T, leaves ...[]byte) []byte {
+// encodeSamples is the list that a BATCH of these SAMPLEs names.
+func encodeSamples(t *testing.T, leaves ...[]byte) []byte {
 	t.Helper()
 	list, err := record.EncodeList(leaves)
 	if err != nil {
@@ -47,8 +47,8 @@ func batchList(t *testing.T, leaves ...[]byte) []byte {
 
 // accept has a quorum accept what v1 has judged. It returns the leaf and the list, which v1 has not
 // read yet.
-func (b *bench) accept(t *testing.T, l list) (leaf uint64, data []byte) {
-	data = batchList(t, l.leaves...)
+func (b *bench) accept(t *testing.T, l batchList) (leaf uint64, data []byte) {
+	data = encodeSamples(t, l.leaves...)
 	return b.l.Must("verifier/v2", b.l.BatchRecord(record.BatchBody{List: sha256.Sum256(data), Count: uint64(len(l.leaves)), Refused: l.refused})), data
 }
 
@@ -66,7 +66,7 @@ func TestPool(t *testing.T) {
 	a1, a2, a3 := b.signed(t, gw1, last-2, 0, false), b.signed(t, gw1, last-1, last-2, true), b.signed(t, gw1, last, last-1, false)
 	offer := func(leaf []byte, want fsm.Code) {
 		t.Helper()
-		if at, err := b.offer(leaf); at != 0 || codeOf(err) != want {
+		if at, err := b.submitSample(leaf); at != 0 || codeOf(err) != want {
 			t.Errorf("offered: leaf %d, %v; want %q", at, err, want)
 		}
 	}
@@ -77,7 +77,7 @@ func TestPool(t *testing.T) {
 	offer(a3, "")
 	offer(b.signed(t, gw1, last, last-1, true), fsm.Conflict)
 	select {
-	case e := <-b.found:
+	case e := <-b.evidenceQueue:
 		if e.Kind != record.EvidenceTwoRecords || e.Accused != gw1 || b.l.State.CheckEvidence(e) != nil {
 			t.Errorf("evidence of kind %d against %s", e.Kind, e.Accused)
 		}
@@ -87,12 +87,12 @@ func TestPool(t *testing.T) {
 	offer(b.signed(t, gw2, last, 0, false), "")
 
 	b.round(t)
-	l := b.pool.list()
+	l := b.pool.sampleList()
 	if len(l.leaves) != 2 || len(l.refused) != 2 || l.refused[0].Epoch != last-1 || l.refused[1].Epoch != last {
 		t.Fatalf("%d accepted, refused %v; want two, and the invalid one with what rests on it", len(l.leaves), l.refused)
 	}
 	agrees := func(leaves [][]byte, refused ...record.Refused) bool {
-		return b.pool.agrees(leaves, &record.BatchBody{Refused: refused})
+		return b.pool.matchesBatch(leaves, &record.BatchBody{Refused: refused})
 	}
 	if !agrees(l.leaves, l.refused...) {
 		t.Error("the verifier does not agree with itself")
@@ -100,26 +100,26 @@ func TestPool(t *testing.T) {
 	if agrees([][]byte{a1, a2}) || agrees([][]byte{a3}) || agrees(l.leaves, record.Refused{Gateway: gw2, Epoch: last, Code: record.CodeInvalid}) {
 		t.Error("it agrees with a list that it has judged otherwise")
 	}
-	if !b.due(l) && !b.due(list{newest: l.newest, since: b.clock.Add(-time.Minute)}) {
+	if !b.batchDue(l) && !b.batchDue(batchList{newest: l.newest, since: b.clock.Add(-time.Minute)}) {
 		t.Error("all gateways are in, and nothing is due")
 	}
 	leaf, list := b.accept(t, l)
-	if _, err := b.offer(a1); codeOf(err) != fsm.WrongPhase {
+	if _, err := b.submitSample(a1); codeOf(err) != fsm.WrongPhase {
 		t.Errorf("while the list is missing: %v, want %s", err, fsm.WrongPhase)
 	}
 	if err := b.Index.Add(leaf, 0, list); err != nil {
 		t.Fatal(err)
 	}
-	b.pool.settle(b.l.State)
-	if at, err := b.offer(a1); at != leaf || err != nil {
+	b.pool.dropDecided(b.l.State)
+	if at, err := b.submitSample(a1); at != leaf || err != nil {
 		t.Errorf("accepted: leaf %d, %v; want %d", at, err, leaf)
 	}
 	offer(a2, fsm.Stale)
 	b.l.Cut(300_000)
 	b.clock = time.UnixMilli(int64(b.l.NowMS))
 	offer(b.signed(t, gw1, last+1, 0, false), fsm.Stale) // it follows nothing, and one was accepted
-	if b.pool.waiting() != 0 {
-		t.Errorf("%d SAMPLEs still wait", b.pool.waiting())
+	if b.pool.countPending() != 0 {
+		t.Errorf("%d SAMPLEs still wait", b.pool.countPending())
 	}
 }
 
@@ -130,26 +130,26 @@ func TestWhatRestsOnARefusedSample(t *testing.T) {
 	last := b.l.LastEpoch()
 	offer := func(leaf []byte) fsm.Code {
 		t.Helper()
-		_, err := b.offer(leaf)
+		_, err := b.submitSample(leaf)
 		b.round(t)
 		return codeOf(err)
 	}
 	bad, behind := b.signed(t, gw1, last-1, 0, true), b.signed(t, gw1, last, last-1, false)
 	offer(bad)
-	l := b.pool.list()
-	if _, err := b.offer(behind); err != nil || len(l.refused) != 1 {
+	l := b.pool.sampleList()
+	if _, err := b.submitSample(behind); err != nil || len(l.refused) != 1 {
 		t.Fatalf("offered behind an invalid one: %v, refused %v", err, l.refused)
 	}
 	b.l.Refuse(l.refused...)
-	b.pool.settle(b.l.State)
+	b.pool.dropDecided(b.l.State)
 	if got := offer(behind); got != fsm.Stale {
 		t.Errorf("offered again: %q, want %s", got, fsm.Stale)
 	}
-	if l := b.pool.list(); len(l.leaves) != 0 {
+	if l := b.pool.sampleList(); len(l.leaves) != 0 {
 		t.Errorf("%d SAMPLEs are to be accepted", len(l.leaves))
 	}
-	if got := offer(b.signed(t, gw1, last, 0, false)); got != "" || len(b.pool.list().leaves) != 1 {
-		t.Errorf("the same epoch behind the last accepted one: %q, %d to be accepted", got, len(b.pool.list().leaves))
+	if got := offer(b.signed(t, gw1, last, 0, false)); got != "" || len(b.pool.sampleList().leaves) != 1 {
+		t.Errorf("the same epoch behind the last accepted one: %q, %d to be accepted", got, len(b.pool.sampleList().leaves))
 	}
 }
 
@@ -157,7 +157,7 @@ func TestWhatRestsOnARefusedSample(t *testing.T) {
 func TestApproval(t *testing.T) {
 	b := batchBench(t)
 	last := b.l.LastEpoch()
-	list := batchList(t, b.signed(t, gw1, last, 0, false))
+	list := encodeSamples(t, b.signed(t, gw1, last, 0, false))
 	body := record.BatchBody{List: sha256.Sum256(list), Count: 1}
 	approve := func(body record.BatchBody, list []byte) error {
 		t.Helper()
@@ -168,7 +168,7 @@ func TestApproval(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		data, err := b.approve(t.Context(), "v2", record.TypeBatch, enc)
+		data, err := b.approveRecord(t.Context(), "v2", record.TypeBatch, enc)
 		if err != nil {
 			return err
 		}
@@ -182,7 +182,7 @@ func TestApproval(t *testing.T) {
 		}
 		return nil
 	}
-	if approve(body, list) == nil || b.pool.waiting() != 1 {
+	if approve(body, list) == nil || b.pool.countPending() != 1 {
 		t.Error("a SAMPLE that it has not seen is approved, or not taken up from the list")
 	}
 	b.round(t)
@@ -206,7 +206,7 @@ func TestApprovalOfKeyShares(t *testing.T) {
 	first, last := b.l.State.Size()-uint64(len(b.key.Subs)), b.l.State.Size()-1
 	approve := func(keys ...record.Judged) error {
 		body := must(record.EncodeStrict(record.BatchBody{List: sha256.Sum256(nil), Keys: keys}))(t)
-		_, err := b.approve(t.Context(), "v2", record.TypeBatch, body)
+		_, err := b.approveRecord(t.Context(), "v2", record.TypeBatch, body)
 		return err
 	}
 	valid := record.Judged{Leaf: first, Code: record.CodeValid}
@@ -232,7 +232,7 @@ func TestLostCommitments(t *testing.T) {
 	l.Refuse(record.Refused{Gateway: gw2, Epoch: last - 2, Code: record.CodeInvalid}) // it has no list
 	l.Sample(last - 1)
 	b.Index = noIndex(t)
-	if err := b.catchUp(t.Context()); err == nil || b.caughtUp(l.State) {
+	if err := b.updateIndex(t.Context()); err == nil || b.caughtUp(l.State) {
 		t.Errorf("without a list: %v, caught up %t", err, b.caughtUp(l.State))
 	}
 	for _, leaf := range l.Leaves {
@@ -240,7 +240,7 @@ func TestLostCommitments(t *testing.T) {
 			b.peer.has[batch.Body.List] = l.Index.List(batch.Body.List)
 		}
 	}
-	if err := b.catchUp(t.Context()); err != nil || !b.caughtUp(l.State) {
+	if err := b.updateIndex(t.Context()); err != nil || !b.caughtUp(l.State) {
 		t.Fatalf("with all lists: %v, caught up %t", err, b.caughtUp(l.State))
 	}
 	for _, epoch := range []uint64{last - 2, last} {

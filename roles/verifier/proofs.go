@@ -31,17 +31,17 @@ var cores = make(chan struct{}, runtime.GOMAXPROCS(0))
 // proofQueue verifies the proofs of concurrent callers in batches. The caller that obtains a core
 // verifies all queued proofs, including those of other callers, so that many answers share one
 // product of pairings.
-type prover struct {
+type proofQueue struct {
 	checker Checker
 	slots   chan struct{} // semaphore for concurrent batches
 
 	mu          sync.Mutex
-	waiting     map[record.Hash][]*check // by manifest; guarded by mu
-	generations map[uint64]*material     // by key generation; guarded by mu
+	waiting     map[record.Hash][]*queuedProof // by manifest; guarded by mu
+	generations map[uint64]*keyMaterial        // by key generation; guarded by mu
 }
 
 // queuedProof is a proof that awaits verification.
-type check struct {
+type queuedProof struct {
 	zk.Item
 	done chan struct{} // closed once bad and err are known
 	bad  bool
@@ -49,7 +49,7 @@ type check struct {
 }
 
 // keyMaterial is the public material of a key generation that proof statements refer to.
-type material struct {
+type keyMaterial struct {
 	keys.Material
 	answer keys.AnswerKey
 }
@@ -57,10 +57,10 @@ type material struct {
 // verify verifies items under the verifying keys of a manifest and returns the indices of the
 // invalid proofs in ascending order. An error means that some were not verified, and the caller
 // must then draw no conclusion about any of them.
-func (p *prover) verify(ctx context.Context, manifest record.Hash, items []zk.Item) (bad []int, err error) {
-	own := make([]*check, len(items))
+func (p *proofQueue) verify(ctx context.Context, manifest record.Hash, items []zk.Item) (bad []int, err error) {
+	own := make([]*queuedProof, len(items))
 	for i, item := range items {
-		own[i] = &check{Item: item, done: make(chan struct{})}
+		own[i] = &queuedProof{Item: item, done: make(chan struct{})}
 	}
 	p.mu.Lock()
 	p.waiting[manifest] = append(p.waiting[manifest], own...)
@@ -68,7 +68,7 @@ func (p *prover) verify(ctx context.Context, manifest record.Hash, items []zk.It
 	if len(own) > 0 {
 		select {
 		case p.slots <- struct{}{}:
-			p.work(context.WithoutCancel(ctx), manifest) // other callers depend on the result too
+			p.drainQueue(context.WithoutCancel(ctx), manifest) // other callers depend on the result too
 			<-p.slots
 		case <-own[len(own)-1].done:
 		case <-ctx.Done():
@@ -89,7 +89,7 @@ func (p *prover) verify(ctx context.Context, manifest record.Hash, items []zk.It
 }
 
 // drainQueue verifies the proofs queued for a manifest until none is left.
-func (p *prover) work(ctx context.Context, manifest record.Hash) {
+func (p *proofQueue) drainQueue(ctx context.Context, manifest record.Hash) {
 	for {
 		p.mu.Lock()
 		all := p.waiting[manifest]
@@ -118,10 +118,10 @@ func (p *prover) work(ctx context.Context, manifest record.Hash) {
 
 // loadKeyMaterial returns the material of a key generation. It fetches the sub-keys on first use
 // and caches the result.
-func (v *Verifier) material(ctx context.Context, generation uint64) (*material, error) {
-	v.prover.mu.Lock()
-	m := v.prover.generations[generation]
-	v.prover.mu.Unlock()
+func (v *Verifier) loadKeyMaterial(ctx context.Context, generation uint64) (*keyMaterial, error) {
+	v.proofQueue.mu.Lock()
+	m := v.proofQueue.generations[generation]
+	v.proofQueue.mu.Unlock()
 	if m != nil {
 		return m, nil
 	}
@@ -130,7 +130,7 @@ func (v *Verifier) material(ctx context.Context, generation uint64) (*material, 
 	if k == nil {
 		return nil, fmt.Errorf("key generation %d is not in the ledger", generation)
 	}
-	made, err := keys.Read(ctx, v.HE, v.Cluster, k, v.blob)
+	made, err := keys.Read(ctx, v.HE, v.Cluster, k, v.fetchSizedBlob)
 	if err != nil {
 		return nil, err
 	}
@@ -138,9 +138,9 @@ func (v *Verifier) material(ctx context.Context, generation uint64) (*material, 
 	if err != nil {
 		return nil, err
 	}
-	m = &material{made, answer}
-	v.prover.mu.Lock()
-	defer v.prover.mu.Unlock()
-	v.prover.generations[generation] = m
+	m = &keyMaterial{made, answer}
+	v.proofQueue.mu.Lock()
+	defer v.proofQueue.mu.Unlock()
+	v.proofQueue.generations[generation] = m
 	return m, nil
 }

@@ -86,7 +86,7 @@ func (b *realBench) commit(epoch uint64) {
 		b.t.Errorf("v1 says %s about the SAMPLE of epoch %d, want valid", x.code, epoch)
 	}
 	b.l.Accept(gw1, s)
-	b.pool.settle(b.l.State)
+	b.pool.dropDecided(b.l.State)
 }
 
 // stateAt is a patient's state under a link.
@@ -141,7 +141,7 @@ func (r real) VerifyBatch(_ context.Context, _ record.Hash, items []zk.Item) ([]
 func newRealBench(t testing.TB, o fsmtest.Options, prove ...zk.Circuit) *realBench {
 	k := realKeys(t, prove...)
 	b := &realBench{bench: newBenchOf(t, o), t: t, zk: k, states: map[record.Pseudonym][]zk.State{}}
-	b.prover.checker = real{k}
+	b.proofQueue.checker = real{k}
 	return b
 }
 
@@ -168,12 +168,12 @@ func TestRealProofs(t *testing.T) {
 	ask.Cohort, ask.Pseudonyms, ask.MinCohort = "room-1", nil, 1
 	ask.CohortHash, ask.QuerierKey = record.CohortDigest(b.l.Cohort("room-1")), b.put(t, b.asker.Public().Blob())
 	id := b.l.Ask(ask)
-	_, box, err := b.openQuestion(id)
+	_, box, err := b.findOpenQuery(id)
 	if err != nil {
 		t.Fatal(err)
 	}
 	answer := b.answerOf(id, gw1)
-	if err := box.receive(t.Context(), answer); err != nil {
+	if err := box.receiveItem(t.Context(), answer); err != nil {
 		t.Fatalf("the answer: %v", err)
 	}
 	b.answersJudged(b.l.Query(id), answer)
@@ -208,7 +208,7 @@ func (b *realBench) answersJudged(q *fsm.Query, item answers.Item) {
 		{"with another ciphertext", q, gw1, &swapped, ct},
 		{"with fewer patients", q, gw1, &fewer, item.Blobs[0]},
 	} {
-		j := must(b.judgeOf(b.t.Context(), tt.q))(b.t)
+		j := must(b.validatorFor(b.t.Context(), tt.q))(b.t)
 		got := must(j.Check(b.t.Context(), []*validate.Answer{{Gateway: tt.gateway, Record: tt.a, Blobs: [][]byte{tt.ct, item.Blobs[1]}}}))(b.t)
 		if got[0] == nil || got[0].Code != record.CodeInvalid {
 			b.t.Errorf("proof used %s: v1 says %v, want an invalid proof", tt.name, got[0])
@@ -219,12 +219,12 @@ func (b *realBench) answersJudged(q *fsm.Query, item answers.Item) {
 // sharesJudged opens the sum and has both shares judged.
 func (b *realBench) sharesJudged(box *inbox, answer answers.Item) {
 	t := b.t
-	list, lines, err := box.list()
+	list, lines, err := box.buildList()
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := must(box.conclude(t.Context(), list, lines))(t)
-	if err := b.keepConclusion(c); err != nil {
+	c := must(box.evaluateList(t.Context(), list, lines))(t)
+	if err := b.storeAggregate(c); err != nil {
 		t.Fatal(err)
 	}
 	c.body.Servers = []byte{1, 2}
@@ -246,7 +246,7 @@ func (b *realBench) sharesJudged(box *inbox, answer answers.Item) {
 		{"share of s2 with the proof of s1", 2, shares[1].Data, shares[0].Proof, record.CodeInvalid},
 	} {
 		s := share{EndShare: record.EndShare{Server: tt.server, Share: he.DigestOf(tt.data), Proof: he.DigestOf(tt.proof)}}
-		got, err := box.judgeShare(t.Context(), b.l.Query(box.q.ID), s, [][]byte{tt.data, tt.proof})
+		got, err := box.validateShare(t.Context(), b.l.Query(box.q.ID), s, [][]byte{tt.data, tt.proof})
 		if err != nil || (got == nil) != (tt.want == 0) || got != nil && got.Code != tt.want {
 			t.Errorf("%s: v1 says %v, %v, want code %d", tt.name, got, err, tt.want)
 		}

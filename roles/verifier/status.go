@@ -52,13 +52,13 @@ func (v *Verifier) status(ctx context.Context) (wire.NodeStatus, error) {
 	detail := map[string]string{wire.RulesKnown: fmt.Sprint(fsm.Version), wire.RulesWait: st.Waits, "cosigned": fmt.Sprint(st.Cosigned), "leader": st.Leader, "proof_system": record.ProofNone}
 	v.Ledger.View(func(s *fsm.State) {
 		detail[wire.RulesActive] = fmt.Sprint(s.Rules())
-		members(s, detail)
+		addMembers(s, detail)
 		detail["open_queries"] = fmt.Sprint(len(s.OpenQueries()))
 		if s.Proofs() {
 			manifest := s.Manifest()
 			detail["proof_system"], detail[wire.ProofKeys] = s.ProofSystem(), hex.EncodeToString(manifest[:])
-			detail["samples_undecided"] = fmt.Sprint(v.pool.waiting())
-			committed(s, s.Cluster(), detail)
+			detail["samples_undecided"] = fmt.Sprint(v.pool.countPending())
+			addCommitted(s, s.Cluster(), detail)
 		}
 		detail["ledger_time"] = time.UnixMilli(s.LedgerTime()).UTC().Format(time.RFC3339)
 		if k, ok := s.CurrentKey(); ok {
@@ -66,7 +66,7 @@ func (v *Verifier) status(ctx context.Context) (wire.NodeStatus, error) {
 			detail["openings_left"] = fmt.Sprint(fsm.MaxOpenings - min(k.Reserved, fsm.MaxOpenings))
 		}
 	})
-	v.catchingUp(detail)
+	v.addCatchingUp(detail)
 	out := wire.NodeStatus{
 		Path: v.Signer.Path(), Role: record.RoleVerifier, Version: cli.Version(), Health: health,
 		LedgerSize: st.Size, Root: st.Root[:], RaftState: st.Raft, Detail: detail, ClockMS: time.Now().UnixMilli(), Serving: serving,
@@ -77,7 +77,7 @@ func (v *Verifier) status(ctx context.Context) (wire.NodeStatus, error) {
 
 // addMembers adds the current roster to detail, because cluster.yaml lists only the initial
 // members.
-func members(s *fsm.State, detail map[string]string) {
+func addMembers(s *fsm.State, detail map[string]string) {
 	c := s.Cluster()
 	for _, m := range c.Members() {
 		if m.Address != "" {
@@ -98,7 +98,7 @@ func members(s *fsm.State, detail map[string]string) {
 
 // addCommitted adds to detail, for every gateway, the end of the newest epoch with an accepted
 // commitment for any of its patients.
-func committed(s *fsm.State, cluster *config.Cluster, detail map[string]string) {
+func addCommitted(s *fsm.State, cluster *config.Cluster, detail map[string]string) {
 	for _, g := range cluster.Gateways {
 		newest := uint64(0)
 		for _, p := range g.Patients {
@@ -113,10 +113,10 @@ func committed(s *fsm.State, cluster *config.Cluster, detail map[string]string) 
 }
 
 // addCatchingUp adds to detail the pace of every gateway that is proving a backlog.
-func (v *Verifier) catchingUp(detail map[string]string) {
+func (v *Verifier) addCatchingUp(detail map[string]string) {
 	var batch uint64
 	v.Ledger.View(func(s *fsm.State) { batch = s.LastBatch() })
-	read := samples.Reader{Leaf: v.Ledger.Leaf, List: v.own}
+	read := samples.Reader{Leaf: v.Ledger.Leaf, List: v.localBlob}
 	all, err := read.CatchingUp(batch, v.Now())
 	if err != nil {
 		v.Log.Debug("cannot determine which gateways are catching up", "err", err)

@@ -16,32 +16,32 @@ import (
 )
 
 // followQueries runs a [tallier] for every open query until ctx is done.
-func (v *Verifier) follow(ctx context.Context) error {
+func (v *Verifier) followQueries(ctx context.Context) error {
 	return queries.Follow(ctx, v.Ledger, v.Log, func(id record.Hash) queries.Worker { return &tallier{v: v, id: id} })
 }
 
 // tallier drives one query on this verifier. When it is the verifier's turn, it proposes the TALLY
 // and later the END.
 type tallier struct {
-	v      *Verifier
-	id     record.Hash
-	failed bool      // the last proposal failed, so peers may have items that are missing here
-	looked time.Time // when it last fetched items from its peers
+	v         *Verifier
+	id        record.Hash
+	failed    bool      // the last proposal failed, so peers may have items that are missing here
+	lastFetch time.Time // when it last fetched items from its peers
 }
 
 // End implements queries.Worker.
-func (p *tallier) End(*fsm.Query) { p.v.forget(p.id) }
+func (p *tallier) End(*fsm.Query) { p.v.dropInbox(p.id) }
 
 // Step implements queries.Worker. It returns when the query is closed or an error occurs.
 func (p *tallier) Step(ctx context.Context, q *fsm.Query, log *slog.Logger) error {
 	if !q.Started {
 		return nil
 	}
-	box, err := p.v.inbox(q)
+	box, err := p.v.inboxFor(q)
 	if err != nil {
 		return err
 	}
-	if _, err := box.asPlanned(ctx); err != nil {
+	if _, err := box.checkPlan(ctx); err != nil {
 		log.Debug("cannot check the query's disclosure-control plan yet", "err", err)
 	}
 	for {
@@ -53,14 +53,14 @@ func (p *tallier) Step(ctx context.Context, q *fsm.Query, log *slog.Logger) erro
 		if q == nil || q.Phase == fsm.Closed {
 			return nil
 		}
-		act, changed := p.tally, box.news()
+		act, changed := p.tryTally, box.nextChange()
 		if q.Newest() != nil {
-			act = p.end
+			act = p.tryEnd
 		}
-		if err := act(ctx, box, q, log); err != nil && !p.moved(last) {
+		if err := act(ctx, box, q, log); err != nil && !p.overtaken(last) {
 			return err
 		}
-		if err := p.v.grown(ctx, size, headStart(q)/2, changed); err != nil {
+		if err := p.v.waitForProgress(ctx, size, headStart(q)/2, changed); err != nil {
 			return err
 		}
 	}
@@ -68,7 +68,7 @@ func (p *tallier) Step(ctx context.Context, q *fsm.Query, log *slog.Logger) erro
 
 // waitForProgress blocks until the ledger has more than size leaves, changed is closed or idle
 // elapses.
-func (v *Verifier) grown(ctx context.Context, size uint64, idle time.Duration, changed <-chan struct{}) error {
+func (v *Verifier) waitForProgress(ctx context.Context, size uint64, idle time.Duration, changed <-chan struct{}) error {
 	var watch sync.WaitGroup
 	defer watch.Wait() // the goroutine must not outlive this call
 	wait, cancel := context.WithCancel(ctx)
@@ -89,7 +89,7 @@ func (v *Verifier) grown(ctx context.Context, size uint64, idle time.Duration, c
 
 // overtaken reports whether another verifier was faster: the query is closed, or the ledger has a
 // TALLY after the one at leaf last, possibly for another query.
-func (p *tallier) moved(last uint64) (yes bool) {
+func (p *tallier) overtaken(last uint64) (yes bool) {
 	p.v.Ledger.View(func(s *fsm.State) {
 		q := s.Look(p.id)
 		yes = q == nil || q.Phase == fsm.Closed || s.LastTally() != last
@@ -100,93 +100,93 @@ func (p *tallier) moved(last uint64) (yes bool) {
 // hasTurn reports whether this verifier may propose a step that has been due since the given time.
 // The first verifier in the query's order may do so at once, and each later one after another
 // [headStart], in case those before it are unresponsive.
-func (p *tallier) turn(q *fsm.Query, since time.Time) bool {
+func (p *tallier) hasTurn(q *fsm.Query, since time.Time) bool {
 	place := max(slices.Index(q.Turns(), p.v.Signer.Path()), 0)
 	return p.v.Now().Sub(since) >= time.Duration(place)*headStart(q)
 }
 
 // fetchIfIdle fetches items from the other verifiers if none has arrived recently. A gateway or
 // server submits to a quorum, which may not include this verifier.
-func (p *tallier) look(ctx context.Context, box *inbox, q *fsm.Query) {
-	since, _ := box.complete()
-	if p.looked.After(since) {
-		since = p.looked
+func (p *tallier) fetchIfIdle(ctx context.Context, box *inbox, q *fsm.Query) {
+	since, _ := box.progress()
+	if p.lastFetch.After(since) {
+		since = p.lastFetch
 	}
-	if now := p.v.Now(); now.Sub(since) >= max(headStart(q)/2, part(q, lookShare)) {
-		p.looked = now
-		box.gather(ctx)
+	if now := p.v.Now(); now.Sub(since) >= max(headStart(q)/2, timeoutPart(q, idleTime)) {
+		p.lastFetch = now
+		box.fetchFromPeers(ctx)
 	}
 }
 
 // tryTally proposes the aggregate once every gateway has answered or their deadline has passed. If
 // no proposal succeeds by tallyEnd, it proposes to end the query. This is query step Q6.
-func (p *tallier) tally(ctx context.Context, box *inbox, q *fsm.Query, log *slog.Logger) error {
+func (p *tallier) tryTally(ctx context.Context, box *inbox, q *fsm.Query, log *slog.Logger) error {
 	if p.v.upgradeDue() {
-		return p.expire(ctx, box, q)
+		return p.expireQuery(ctx, box, q)
 	}
-	since, all := box.complete()
+	since, all := box.progress()
 	over := box.passed(answersEnd)
 	if over && !all {
-		since = box.at(answersEnd)
+		since = box.deadline(answersEnd)
 	}
-	if since.IsZero() || !p.turn(q, since) {
+	if since.IsZero() || !p.hasTurn(q, since) {
 		return nil
 	}
 	if !all && !over {
-		p.look(ctx, box, q)
+		p.fetchIfIdle(ctx, box, q)
 		return nil
 	}
 	if !all || p.failed {
-		box.gather(ctx)
+		box.fetchFromPeers(ctx)
 	}
-	c, err := p.propose(ctx, box, q)
+	c, err := p.proposeAggregate(ctx, box, q)
 	if p.failed = err != nil; !p.failed {
-		log.Info("answers aggregated", "step", "Q6", "gateways", c.body.Gateways, "asked", len(q.Asked), "outcome", c.why.String())
+		log.Info("answers aggregated", "step", "Q6", "gateways", c.body.Gateways, "asked", len(q.Asked), "outcome", c.outcome.String())
 		return nil
 	}
 	if !box.passed(tallyEnd) {
 		return fmt.Errorf("answers not accepted yet: %w", err)
 	}
-	return errors.Join(err, p.post(ctx, q, &record.EndBody{QueryID: q.ID, Outcome: record.OutcomeNoVerdicts}))
+	return errors.Join(err, p.submitEnd(ctx, q, &record.EndBody{QueryID: q.ID, Outcome: record.OutcomeNoVerdicts}))
 }
 
 // proposeAggregate aggregates the answers and submits the result with a quorum's approvals. That is
 // a TALLY if there is a sum that may be decrypted. Otherwise it is an END that names the list of
 // answers, from which others can confirm the outcome.
-func (p *tallier) propose(ctx context.Context, box *inbox, q *fsm.Query) (*conclusion, error) {
-	list, lines, err := box.list()
+func (p *tallier) proposeAggregate(ctx context.Context, box *inbox, q *fsm.Query) (*aggregate, error) {
+	list, lines, err := box.buildList()
 	if err != nil {
 		return nil, err
 	}
-	c, err := box.conclude(ctx, list, lines)
+	c, err := box.evaluateList(ctx, list, lines)
 	if err == nil {
-		err = p.v.keepConclusion(c)
+		err = p.v.storeAggregate(c)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if !c.why.Opened() || c.sum == nil {
-		return c, p.post(ctx, q, &record.EndBody{QueryID: q.ID, Outcome: c.why, List: c.body.List, Near: c.near})
+	if !c.outcome.Opened() || c.sum == nil {
+		return c, p.submitEnd(ctx, q, &record.EndBody{QueryID: q.ID, Outcome: c.outcome, List: c.body.List, Near: c.near})
 	}
-	c.body.Servers = box.openers(q)
-	return c, p.open(ctx, q, c.body)
+	c.body.Servers = box.chooseDecryptionSet(q)
+	return c, p.submitTally(ctx, q, c.body)
 }
 
 // submitTally collects a quorum of approvals for a TALLY and submits it.
-func (p *tallier) open(ctx context.Context, q *fsm.Query, b record.TallyBody) error {
-	return p.v.agree(ctx, part(q, agreeFor), b, func(a []record.Approval) record.Payload { return &record.Tally{Body: b, Approvals: a} })
+func (p *tallier) submitTally(ctx context.Context, q *fsm.Query, b record.TallyBody) error {
+	return p.v.approveAndSubmit(ctx, timeoutPart(q, approvalTime), b, func(a []record.Approval) record.Payload { return &record.Tally{Body: b, Approvals: a} })
 }
 
 // submitEnd collects a quorum of approvals for an END and submits it.
-func (p *tallier) post(ctx context.Context, q *fsm.Query, b *record.EndBody) error {
-	return p.v.agree(ctx, part(q, agreeFor), *b, func(a []record.Approval) record.Payload { return &record.End{Body: *b, Approvals: a} })
+func (p *tallier) submitEnd(ctx context.Context, q *fsm.Query, b *record.EndBody) error {
+	return p.v.approveAndSubmit(ctx, timeoutPart(q, approvalTime), *b, func(a []record.Approval) record.Payload { return &record.End{Body: *b, Approvals: a} })
 }
 
 // approveTally returns nil if this verifier may sign the TALLY that verifier by proposes. It
 // recomputes the sum from its own copies of the answers and applies disclosure control itself. A
 // second TALLY for a query is left to [inbox.approveReissue].
 func (v *Verifier) approveTally(ctx context.Context, by string, b *record.TallyBody) error {
-	q, box, err := v.await(ctx, b.QueryID, func(s *fsm.State, _ *fsm.Query) bool { return s.LastTally() >= b.Newest })
+	q, box, err := v.awaitQuery(ctx, b.QueryID, func(s *fsm.State, _ *fsm.Query) bool { return s.LastTally() >= b.Newest })
 	if err != nil {
 		return err
 	}
@@ -196,34 +196,34 @@ func (v *Verifier) approveTally(ctx context.Context, by string, b *record.TallyB
 	if q.Newest() != nil {
 		return wire.NewError(wire.CodeLate, "the query already has a TALLY")
 	}
-	if err := box.checkOpeners(q, b.Servers); err != nil {
+	if err := box.checkDecryptionSet(q, b.Servers); err != nil {
 		return err
 	}
-	c, err := box.concludeOf(ctx, by, b.List)
+	c, err := box.evaluateProposal(ctx, by, b.List)
 	if err != nil {
 		return err
 	}
 	c.body.Servers = b.Servers
-	if !c.why.Opened() {
-		return wire.NewError(wire.CodePhase, "decryption not permitted: %s", c.why)
+	if !c.outcome.Opened() {
+		return wire.NewError(wire.CodePhase, "decryption not permitted: %s", c.outcome)
 	}
 	if !c.body.Same(*b) {
 		return wire.NewError(wire.CodePhase, "TALLY does not match the locally computed aggregate")
 	}
-	return v.keepConclusion(c)
+	return v.storeAggregate(c)
 }
 
 // evaluateProposal computes this verifier's own aggregate for the list that verifier by proposes.
 // It fetches missing answers from the proposer, and fails unless it can confirm every exclusion.
-func (b *inbox) concludeOf(ctx context.Context, by string, digest record.Hash) (*conclusion, error) {
-	list, lines, err := b.read(ctx, digest, by)
+func (b *inbox) evaluateProposal(ctx context.Context, by string, digest record.Hash) (*aggregate, error) {
+	list, lines, err := b.fetchList(ctx, digest, by)
 	if err != nil {
 		return nil, err
 	}
 	if err := b.checkExclusions(ctx, by, lines); err != nil {
 		return nil, err
 	}
-	c, err := b.conclude(ctx, list, lines)
+	c, err := b.evaluateList(ctx, list, lines)
 	if err != nil {
 		return nil, wire.NewError(wire.CodePhase, "%v", err)
 	}

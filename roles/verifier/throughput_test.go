@@ -39,7 +39,7 @@ func BenchmarkAnswers(b *testing.B) {
 	}
 	r.l.Cut(1000)
 	id := r.l.Ask(r.l.QueryRecord())
-	_, box, err := r.openQuestion(id)
+	_, box, err := r.findOpenQuery(id)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -58,7 +58,7 @@ func BenchmarkAnswers(b *testing.B) {
 						gateway, rec, err := box.q.ReadAnswer(item.Leaf)
 						a := &reply{record: rec}
 						if err == nil {
-							err = box.judge(b.Context(), gateway, a, item)
+							err = box.validateAnswer(b.Context(), gateway, a, item)
 						}
 						if err != nil || a.code != record.CodeValid {
 							b.Errorf("answer of %s: %s %q, %v", gateway, a.code, a.text, err)

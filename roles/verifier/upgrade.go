@@ -28,8 +28,8 @@ const upgradeRetry = 2 * time.Second
 
 // holdouts lists the verifiers, by id in roster order, that did not approve this build's rules.
 type holdouts struct {
-	tooOld []string // their build does not know the rules
-	silent []string // they did not answer, or their ledger is not at the same ROSTER
+	tooOld       []string // their build does not know the rules
+	unresponsive []string // they did not answer, or their ledger is not at the same ROSTER
 }
 
 // upgradeDue reports whether the ledger has older rules than this build.
@@ -74,7 +74,7 @@ func (v *Verifier) proposeRules(ctx context.Context) (err error) {
 		return err
 	}
 	slices.SortFunc(approvals, func(a, b record.Approval) int { return strings.Compare(a.Path, b.Path) })
-	return v.submit(ctx, &record.Roster{Body: body, Approvals: approvals})
+	return v.submitRecord(ctx, &record.Roster{Body: body, Approvals: approvals})
 }
 
 // rulesRoster returns the body of the next ROSTER if it begins the given rules.
@@ -93,12 +93,12 @@ func (v *Verifier) collectRulesApprovals(ctx context.Context, body record.Roster
 	if err != nil {
 		return nil, nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, approveFor)
+	ctx, cancel := context.WithTimeout(ctx, approveTimeout)
 	defer cancel()
-	others := v.others()
+	others := v.peerIDs()
 	approvals, answers := []record.Approval{own}, map[string]error{}
 	for r := range fanout.Ask(ctx, len(others), func(ctx context.Context, i int) (record.Approval, error) {
-		return v.approvalOf(ctx, others[i], record.TypeRoster, encoded)
+		return v.requestApproval(ctx, others[i], record.TypeRoster, encoded)
 	}) {
 		if r.Err == nil {
 			_, r.Err = fsm.CheckApprovals(v.Origin, record.TypeRoster, body, []record.Approval{r.Value}, keys)
@@ -112,7 +112,7 @@ func (v *Verifier) collectRulesApprovals(ctx context.Context, body record.Roster
 		if err, answered := answers[id]; lacksRules(err) {
 			missing.tooOld = append(missing.tooOld, id)
 		} else if err != nil || !answered {
-			missing.silent = append(missing.silent, id)
+			missing.unresponsive = append(missing.unresponsive, id)
 		}
 	}
 	return approvals, missing, nil
@@ -165,8 +165,8 @@ func (h *holdouts) describe() (text string) {
 	if h != nil && len(h.tooOld) > 0 {
 		text += "; too old: " + strings.Join(h.tooOld, ", ")
 	}
-	if h != nil && len(h.silent) > 0 {
-		text += "; no answer: " + strings.Join(h.silent, ", ")
+	if h != nil && len(h.unresponsive) > 0 {
+		text += "; no answer: " + strings.Join(h.unresponsive, ", ")
 	}
 	return text
 }

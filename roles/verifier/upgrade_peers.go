@@ -72,7 +72,7 @@ func (v *Verifier) upgradeNotice() string {
 	}
 	slices.Sort(callers)
 	causes := appendCause(nil, slices.Concat(h.tooOld, callers), "runs an older build", "run an older build")
-	causes = appendCause(causes, h.silent, "does not answer", "do not answer")
+	causes = appendCause(causes, h.unresponsive, "does not answer", "do not answer")
 	if len(causes) == 0 {
 		return chain.Updating
 	}

@@ -39,9 +39,9 @@ func (v *Verifier) checkSignable(ctx context.Context, body any) error {
 }
 
 // expireQuery ends a query without a TALLY once its deadline has passed.
-func (p *tallier) expire(ctx context.Context, box *inbox, q *fsm.Query) error {
-	if !box.passed(tallyEnd) || !p.turn(q, box.at(tallyEnd)) {
+func (p *tallier) expireQuery(ctx context.Context, box *inbox, q *fsm.Query) error {
+	if !box.passed(tallyEnd) || !p.hasTurn(q, box.deadline(tallyEnd)) {
 		return nil
 	}
-	return p.post(ctx, q, &record.EndBody{QueryID: q.ID, Outcome: record.OutcomeNoVerdicts})
+	return p.submitEnd(ctx, q, &record.EndBody{QueryID: q.ID, Outcome: record.OutcomeNoVerdicts})
 }

@@ -57,7 +57,7 @@ func (x *mixed) approver(m *member) approver {
 			return nil, errors.New("connection refused")
 		}
 		defer m.calls.Done()
-		return v.approve(ctx, by, t, body)
+		return v.approveRecord(ctx, by, t, body)
 	}
 }
 
@@ -73,7 +73,7 @@ func (x *mixed) install(m *member, old bool) {
 // expectRules checks the ledger's rules after every verifier has proposed newer ones again.
 func (x *mixed) expectRules(want uint64) {
 	x.t.Helper()
-	time.Sleep(2 * (upgradeRetry + approveFor))
+	time.Sleep(2 * (upgradeRetry + approveTimeout))
 	x.live.View(func(s *fsm.State) {
 		if s.Rules() != want {
 			x.t.Fatalf("ledger rules = %d, want %d", s.Rules(), want)
@@ -207,7 +207,7 @@ func TestVerifiersApproveOnlyNewerRules(t *testing.T) {
 		"fewer verifiers":    {record.RosterBody{Seq: 1, Verifiers: b.l.VerifierList()[:3], F: new(uint64(0)), Q: new(uint64(2))}, wire.CodeStale},
 		"other proof keys":   {record.RosterBody{Seq: 1, Kind: record.RosterProofs, Manifest: []byte(strings.Repeat("k", 32))}, wire.CodeStale},
 	} {
-		_, err := b.approve(t.Context(), "v2", record.TypeRoster, must(record.EncodeStrict(tt.body))(t))
+		_, err := b.approveRecord(t.Context(), "v2", record.TypeRoster, must(record.EncodeStrict(tt.body))(t))
 		if wire.Code(err) != tt.code || (err == nil) != (tt.code == "") || lacksRules(err) != (tt.body.Rules > fsm.Version) {
 			t.Errorf("%s: %v, want code %q", name, err, tt.code)
 		}
@@ -221,10 +221,10 @@ func TestQueriesOfOlderBuildsEnd(t *testing.T) {
 		x.expectRules(fsm.TallyRules)
 		v1 := x.members[0].on.Load()
 		id, sent := x.answered(nil)
-		_, planErr := v1.plan(t.Context(), "querier/dr-a", must(record.Encode(x.query(id).Record))(t))
-		_, tallyErr := v1.approve(t.Context(), "v4", record.TypeTally, must(record.EncodeStrict(record.TallyBody{QueryID: id}))(t))
-		_, endErr := v1.approve(t.Context(), "v4", record.TypeEnd, must(record.EncodeStrict(record.EndBody{QueryID: id, List: record.Hash{1}}))(t))
-		_, ownErr := v1.approvals(t.Context(), record.TypeTally, record.TallyBody{QueryID: id}, time.Second)
+		_, planErr := v1.planQuery(t.Context(), "querier/dr-a", must(record.Encode(x.query(id).Record))(t))
+		_, tallyErr := v1.approveRecord(t.Context(), "v4", record.TypeTally, must(record.EncodeStrict(record.TallyBody{QueryID: id}))(t))
+		_, endErr := v1.approveRecord(t.Context(), "v4", record.TypeEnd, must(record.EncodeStrict(record.EndBody{QueryID: id, List: record.Hash{1}}))(t))
+		_, ownErr := v1.collectApprovals(t.Context(), record.TypeTally, record.TallyBody{QueryID: id}, time.Second)
 		for what, err := range map[string]error{"plan": planErr, "answer": x.hand(sent[0], 0)[0], "TALLY": tallyErr, "END with a list": endErr, "own TALLY": ownErr} {
 			if e, ok := err.(*wire.Error); !ok || e.Text != chain.Updating+": v4 runs an older build" {
 				t.Errorf("%s: %v, want a refusal that names v4", what, err)
@@ -300,7 +300,7 @@ func (x *mixed) commitEpoch() uint64 {
 	x.upload()
 	for _, leaf := range leaves {
 		for _, m := range x.members {
-			if _, err := m.on.Load().offer(leaf); err != nil {
+			if _, err := m.on.Load().submitSample(leaf); err != nil {
 				x.t.Fatalf("offer to %s: %v", m.id, err)
 			}
 		}

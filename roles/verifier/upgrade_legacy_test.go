@@ -30,9 +30,9 @@ func TestIndexAheadOfTheLedger(t *testing.T) {
 		err, leaf := x.Begin(nil), uint64(0)
 		if kept {
 			leaf = b.l.Accept(gw1, b.l.SampleRecord(gw1, last-1))
-			err = errors.Join(err, x.Add(leaf, 0, batchList(t, b.signed(t, gw1, last-1, 0, false))))
+			err = errors.Join(err, x.Add(leaf, 0, encodeSamples(t, b.signed(t, gw1, last-1, 0, false))))
 		}
-		if err = errors.Join(err, x.Add(leaf+1000, leaf, batchList(t, b.signed(t, gw1, last, last-1, false))), x.Close()); err != nil {
+		if err = errors.Join(err, x.Add(leaf+1000, leaf, encodeSamples(t, b.signed(t, gw1, last, last-1, false))), x.Close()); err != nil {
 			t.Fatal(err)
 		}
 		if x, err = openIndex(file, b.ledger, slog.New(slog.DiscardHandler)); err != nil {
@@ -64,7 +64,7 @@ func TestCommitmentsOfOlderRules(t *testing.T) {
 	cluster := must(config.ParseCluster("cluster.yaml", []byte(old.Cluster)))(t)
 	b := newBenchOn(t, fsmtest.Continue(t, cluster, old.Leaves))
 	b.Index = noIndex(t)
-	if err := b.catchUp(t.Context()); err != nil || !b.caughtUp(b.l.State) {
+	if err := b.updateIndex(t.Context()); err != nil || !b.caughtUp(b.l.State) {
 		t.Fatalf("caught up %t, %v", b.caughtUp(b.l.State), err)
 	}
 	for _, p := range append(b.l.Own(gw1), b.l.Own(gw2)...) {
@@ -79,14 +79,14 @@ func TestWaitingVerifierSignsNothing(t *testing.T) {
 	b := batchBench(t)
 	b.Waits, b.ledger.says.Updating = true, "v3 runs an older build"
 	for _, kind := range []record.Type{record.TypeBatch, record.TypeTally, record.TypeEnd} {
-		if _, err := b.approve(t.Context(), "v2", kind, nil); wire.Code(err) != wire.CodeUnavailable {
+		if _, err := b.approveRecord(t.Context(), "v2", kind, nil); wire.Code(err) != wire.CodeUnavailable {
 			t.Errorf("%s: %v, want %s", kind, err, wire.CodeUnavailable)
 		}
 	}
-	if _, _, err := b.openQuestion(record.Hash{1}); wire.Code(err) != wire.CodeUnavailable {
+	if _, _, err := b.findOpenQuery(record.Hash{1}); wire.Code(err) != wire.CodeUnavailable {
 		t.Errorf("an answer or a share: %v, want %s", err, wire.CodeUnavailable)
 	}
-	if _, err := b.offer(b.signed(t, gw1, b.l.LastEpoch(), 0, false)); wire.Code(err) != wire.CodeUnavailable {
+	if _, err := b.submitSample(b.signed(t, gw1, b.l.LastEpoch(), 0, false)); wire.Code(err) != wire.CodeUnavailable {
 		t.Errorf("a SAMPLE that it will have forgotten: %v, want %s", err, wire.CodeUnavailable)
 	}
 }

@@ -24,28 +24,28 @@ const (
 )
 
 // validatePending verifies the proofs of up to poolRound due entries and records the verdicts.
-func (v *Verifier) judgeRound(ctx context.Context) error {
-	v.Ledger.View(v.pool.takeKeys)
-	due := v.pool.due(v.Now())
+func (v *Verifier) validatePending(ctx context.Context) error {
+	v.Ledger.View(v.pool.refreshKeyShares)
+	due := v.pool.dueEntries(v.Now())
 	fetch, cancel := context.WithTimeout(ctx, poolFetch)
 	defer cancel()
 	var eg errgroup.Group
 	eg.SetLimit(poolAtOnce)
 	for _, e := range due[:min(len(due), poolRound)] {
 		eg.Go(func() error {
-			items, err := v.itemsOf(fetch, e)
+			items, err := v.proofItems(fetch, e)
 			if err != nil {
-				v.blame(e, err)
+				v.rejectOrDefer(e, err)
 				return nil
 			}
-			bad, err := v.prover.verify(ctx, e.proofs, items)
+			bad, err := v.proofQueue.verify(ctx, e.proofs, items)
 			if err != nil {
 				return fmt.Errorf("check %d proofs: %w", len(items), err)
 			}
 			if len(bad) > 0 {
-				v.blame(e, &validate.Fault{Code: record.CodeInvalid, Text: "a proof does not verify"})
+				v.rejectOrDefer(e, &validate.Fault{Code: record.CodeInvalid, Text: "a proof does not verify"})
 			} else {
-				v.pool.judge(e, record.CodeValid, v.Now())
+				v.pool.setVerdict(e, record.CodeValid, v.Now())
 			}
 			return nil
 		})
@@ -55,24 +55,24 @@ func (v *Verifier) judgeRound(ctx context.Context) error {
 
 // rejectOrDefer rejects an entry if err is a [*validate.Fault]. Any other error means that a blob
 // is missing, and the entry is tried again later.
-func (v *Verifier) blame(e *entry, err error) {
+func (v *Verifier) rejectOrDefer(e *entry, err error) {
 	fault := (*validate.Fault)(nil)
 	if !errors.As(err, &fault) {
-		v.pool.miss(e, v.Now())
+		v.pool.deferEntry(e, v.Now())
 		return
 	}
 	v.Log.Warn("SAMPLE or key share rejected", "record", e.String(), "code", fault.Code.String(), "reason", fault.Text)
-	v.pool.judge(e, fault.Code, v.Now())
+	v.pool.setVerdict(e, fault.Code, v.Now())
 }
 
 // proofItems fetches the proofs of an entry and pairs each with its statement, which this verifier
 // derives itself.
-func (v *Verifier) itemsOf(ctx context.Context, e *entry) (items []zk.Item, err error) {
+func (v *Verifier) proofItems(ctx context.Context, e *entry) (items []zk.Item, err error) {
 	if e.sample == nil {
-		return v.keyItem(ctx, e)
+		return v.keyShareItems(ctx, e)
 	}
 	for i, c := range e.sample.Record.Patients {
-		proof, err := v.blob(ctx, c.Proof, record.EpochProofSize)
+		proof, err := v.fetchSizedBlob(ctx, c.Proof, record.EpochProofSize)
 		if err != nil {
 			return nil, err
 		}
@@ -83,7 +83,7 @@ func (v *Verifier) itemsOf(ctx context.Context, e *entry) (items []zk.Item, err 
 
 // keyShareItems is proofItems for a key share. It also checks the share against the commitment that
 // its server logged.
-func (v *Verifier) keyItem(ctx context.Context, e *entry) ([]zk.Item, error) {
+func (v *Verifier) keyShareItems(ctx context.Context, e *entry) ([]zk.Item, error) {
 	var k *fsm.Key
 	v.Ledger.View(func(s *fsm.State) { k, _ = s.LatestKey() })
 	for set, share := range k.Keys {
@@ -98,11 +98,11 @@ func (v *Verifier) keyItem(ctx context.Context, e *entry) ([]zk.Item, error) {
 		if err != nil {
 			return nil, err
 		}
-		data, err := v.blob(ctx, share.Digest, int64(size))
+		data, err := v.fetchSizedBlob(ctx, share.Digest, int64(size))
 		if err != nil {
 			return nil, err
 		}
-		proof, err := v.blob(ctx, k.KeyProofs[set].Proof, record.ProofSize)
+		proof, err := v.fetchSizedBlob(ctx, k.KeyProofs[set].Proof, record.ProofSize)
 		if err != nil {
 			return nil, err
 		}

@@ -93,7 +93,7 @@ func (c *committee) hand(item answers.Item, to ...int) []error {
 	for i, m := range to {
 		all.Go(func() {
 			if v := c.members[m].on.Load(); v != nil {
-				said[i] = v.handIn(c.t.Context(), e.Signer, item)
+				said[i] = v.submitItem(c.t.Context(), e.Signer, item)
 			} else {
 				said[i] = errors.New("connection refused")
 			}
@@ -131,7 +131,7 @@ func (c *committee) serve(id record.Hash, servers ...int) {
 				}
 				for _, m := range c.members {
 					if v := m.on.Load(); v != nil {
-						v.asked(id, q.Servers[server-1])
+						v.markReady(id, q.Servers[server-1])
 					}
 				}
 				if t := q.Newest(); t != nil && t.Leaf != last && slices.Contains(t.Servers, byte(server)) {

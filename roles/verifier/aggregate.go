@@ -13,17 +13,17 @@ import (
 
 // aggregate is what a verifier computes from a list of answers: the TALLY of a sum that may be
 // decrypted, or the reason why it may not.
-type conclusion struct {
-	list []byte
-	q    *fsm.Query // a copy of the query with the list applied
-	sum  *he.Sum    // nil for a patient trend, which has no sum
-	body record.TallyBody
-	why  record.Outcome // complete or partial if the result may be released, otherwise the reason
-	near record.Hash    // for OutcomeTooClose, the earlier query that it overlaps, if any
+type aggregate struct {
+	list    []byte
+	q       *fsm.Query // a copy of the query with the list applied
+	sum     *he.Sum    // nil for a patient trend, which has no sum
+	body    record.TallyBody
+	outcome record.Outcome // complete or partial if the result may be released, otherwise the reason
+	near    record.Hash    // for OutcomeTooClose, the earlier query that it overlaps, if any
 }
 
 // buildList returns this verifier's list of answers, with one line per queried gateway.
-func (b *inbox) list() (list []byte, lines []record.Reply, err error) {
+func (b *inbox) buildList() (list []byte, lines []record.Reply, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	seen := map[record.Hash]bool{} // ciphertexts so far; a gateway that repeats one counts as the copier
@@ -34,7 +34,7 @@ func (b *inbox) list() (list []byte, lines []record.Reply, err error) {
 			line.Answers = append(line.Answers, r.leaf)
 		}
 		if len(own) == 1 {
-			line.Code, line.Objections = b.code(own[0], seen)
+			line.Code, line.Objections = b.classifyReply(own[0], seen)
 		} else if len(own) > 1 {
 			line.Code = record.CodeMalformed
 		}
@@ -46,16 +46,16 @@ func (b *inbox) list() (list []byte, lines []record.Reply, err error) {
 
 // classifyReply returns the code and the objections for the line of a gateway that has signed
 // exactly one answer. b.mu is held.
-func (b *inbox) code(r *reply, seen map[record.Hash]bool) (record.Code, [][]byte) {
-	against := b.objections(r.id)
+func (b *inbox) classifyReply(r *reply, seen map[record.Hash]bool) (record.Code, [][]byte) {
+	against := b.sortedObjections(r.id)
 	switch {
 	case r.record.Declined():
 		return record.ExcludedDeclined + record.Code(r.record.Outcome), nil
 	case r.code != record.CodeValid:
 		return r.code, against
-	case b.excused(r.id, against):
+	case b.hasEnoughObjections(r.id, against):
 		return record.CodeUnavailable, against // a quorum would not approve it
-	case copied(r.record, seen):
+	case noteCiphertexts(r.record, seen):
 		return record.CodeMalformed, nil
 	}
 	return record.CodeValid, nil
@@ -64,30 +64,30 @@ func (b *inbox) code(r *reply, seen map[record.Hash]bool) (record.Code, [][]byte
 // evaluateList sums the answers that a list includes and decides whether the result may be
 // released. The query must satisfy the policy with these participants, follow its
 // disclosure-control plan, and still be safe beside the results released since it was planned.
-func (b *inbox) conclude(ctx context.Context, list []byte, lines []record.Reply) (*conclusion, error) {
-	planned, err := b.asPlanned(ctx)
+func (b *inbox) evaluateList(ctx context.Context, list []byte, lines []record.Reply) (*aggregate, error) {
+	planned, err := b.checkPlan(ctx)
 	if err != nil {
 		return nil, err
 	}
-	c, err := b.added(list, lines)
+	c, err := b.sumAnswers(list, lines)
 	if err != nil {
 		return nil, err
 	}
 	err = b.v.withHistory(ctx, func(s *fsm.State) error {
 		c.body.Newest, c.body.Cells = s.LastTally(), s.CellPatients(c.q)
-		if c.why = c.q.OutcomeNow(); !c.why.Opened() {
+		if c.outcome = c.q.OutcomeNow(); !c.outcome.Opened() {
 			return nil
 		}
 		near, ok, err := b.v.planner.Stands(s, c.q, planned.first)
 		if !planned.ok || !ok {
-			c.why, c.near = record.OutcomeTooClose, near
+			c.outcome, c.near = record.OutcomeTooClose, near
 		}
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	if c.why.Opened() && c.sum != nil {
+	if c.outcome.Opened() && c.sum != nil {
 		c.body.C0, c.body.C1 = c.sum.Hashes()
 	}
 	return c, nil
@@ -95,8 +95,8 @@ func (b *inbox) conclude(ctx context.Context, list []byte, lines []record.Reply)
 
 // sumAnswers returns the homomorphic sum of the answers that a list includes, all of which must be
 // stored here and valid. It takes about 60 ms for 300 answers.
-func (b *inbox) added(list []byte, lines []record.Reply) (*conclusion, error) {
-	ids, err := b.accepted(lines)
+func (b *inbox) sumAnswers(list []byte, lines []record.Reply) (*aggregate, error) {
+	ids, err := b.includedIDs(lines)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ func (b *inbox) added(list []byte, lines []record.Reply) (*conclusion, error) {
 	if err := q.Take(list); err != nil {
 		return nil, err
 	}
-	c := &conclusion{list: list, q: &q, body: q.TallyBody(sha256.Sum256(list))}
+	c := &aggregate{list: list, q: &q, body: q.TallyBody(sha256.Sum256(list))}
 	if q.Course() {
 		return c, nil
 	}
@@ -112,7 +112,7 @@ func (b *inbox) added(list []byte, lines []record.Reply) (*conclusion, error) {
 		return nil, err
 	}
 	for _, id := range ids {
-		if err := b.add(c.sum, id); err != nil {
+		if err := b.addAnswer(c.sum, id); err != nil {
 			return nil, fmt.Errorf("add answer %x: %w", id[:8], err)
 		}
 	}
@@ -121,7 +121,7 @@ func (b *inbox) added(list []byte, lines []record.Reply) (*conclusion, error) {
 
 // includedIDs returns the ids of the answers that a list includes. It fails unless each is valid
 // here, is its gateway's only answer and repeats no ciphertext.
-func (b *inbox) accepted(lines []record.Reply) (ids []record.Hash, err error) {
+func (b *inbox) includedIDs(lines []record.Reply) (ids []record.Hash, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	seen := map[record.Hash]bool{}
@@ -130,8 +130,8 @@ func (b *inbox) accepted(lines []record.Reply) (ids []record.Hash, err error) {
 			continue
 		}
 		id := record.Hash(sha256.Sum256(line.Answers[0]))
-		r := b.find(line.Gateway, id)
-		if r == nil || r.code != record.CodeValid || len(b.replies[line.Gateway]) != 1 || copied(r.record, seen) {
+		r := b.findReply(line.Gateway, id)
+		if r == nil || r.code != record.CodeValid || len(b.replies[line.Gateway]) != 1 || noteCiphertexts(r.record, seen) {
 			return nil, fmt.Errorf("the list includes an answer of %s that is missing, invalid or not unique on this verifier", line.Gateway)
 		}
 		ids = append(ids, id)
@@ -141,7 +141,7 @@ func (b *inbox) accepted(lines []record.Reply) (ids []record.Hash, err error) {
 
 // noteCiphertexts adds the ciphertexts of an answer to seen and reports whether any was already
 // there.
-func copied(a *record.Answer, seen map[record.Hash]bool) (duplicate bool) {
+func noteCiphertexts(a *record.Answer, seen map[record.Hash]bool) (duplicate bool) {
 	for _, d := range a.Ciphertexts() {
 		duplicate = duplicate || seen[d]
 		seen[d] = true
@@ -150,7 +150,7 @@ func copied(a *record.Answer, seen map[record.Hash]bool) (duplicate bool) {
 }
 
 // addAnswer adds the ciphertexts of a stored, valid answer to sum.
-func (b *inbox) add(sum *he.Sum, id record.Hash) error {
+func (b *inbox) addAnswer(sum *he.Sum, id record.Hash) error {
 	item, err := b.v.Answers.Get(b.q.ID, id)
 	if err != nil {
 		return err
@@ -165,8 +165,8 @@ func (b *inbox) add(sum *he.Sum, id record.Hash) error {
 
 // storeAggregate stores the blobs that other nodes fetch by digest: the list and, if the sum may be
 // decrypted, its component c0, which the querier needs.
-func (v *Verifier) keepConclusion(c *conclusion) error {
-	if err := v.Ledger.PutBlob(c.body.List, c.list); err != nil || !c.why.Opened() || c.sum == nil {
+func (v *Verifier) storeAggregate(c *aggregate) error {
+	if err := v.Ledger.PutBlob(c.body.List, c.list); err != nil || !c.outcome.Opened() || c.sum == nil {
 		return err
 	}
 	c0 := c.sum.C0()

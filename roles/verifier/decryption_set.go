@@ -99,7 +99,7 @@ func (b *inbox) standingOf(q *fsm.Query, c candidate) standing {
 
 // chooseDecryptionSet returns the servers that this verifier proposes for the query's next TALLY,
 // in ascending order.
-func (b *inbox) openers(q *fsm.Query) (servers []byte) {
+func (b *inbox) chooseDecryptionSet(q *fsm.Query) (servers []byte) {
 	all, need := b.candidates(q)
 	required := requiredOrder(q)
 	slices.SortStableFunc(all, func(x, y candidate) int {
@@ -114,7 +114,7 @@ func (b *inbox) openers(q *fsm.Query) (servers []byte) {
 
 // checkDecryptionSet returns an error if a proposal for the query's next TALLY names a server and
 // passes over a better one.
-func (b *inbox) checkOpeners(q *fsm.Query, servers []byte) error {
+func (b *inbox) checkDecryptionSet(q *fsm.Query, servers []byte) error {
 	all, _ := b.candidates(q)
 	required := requiredOrder(q)
 	for _, named := range all {

@@ -13,7 +13,7 @@ import (
 // validateAnswer checks an answer and stores the verdict in r. An error means that there is no
 // verdict: either the check could not run, or the error is a refusal of the node that delivered the
 // item.
-func (b *inbox) judge(ctx context.Context, gateway string, r *reply, item answers.Item) error {
+func (b *inbox) validateAnswer(ctx context.Context, gateway string, r *reply, item answers.Item) error {
 	r.code = record.CodeValid
 	if r.record.Declined() {
 		if len(item.Blobs) > 0 {
@@ -21,7 +21,7 @@ func (b *inbox) judge(ctx context.Context, gateway string, r *reply, item answer
 		}
 		return nil
 	}
-	j, err := b.v.judgeOf(ctx, b.q)
+	j, err := b.v.validatorFor(ctx, b.q)
 	if err != nil {
 		return err
 	}
@@ -36,7 +36,7 @@ func (b *inbox) judge(ctx context.Context, gateway string, r *reply, item answer
 		r.code, r.text = fault.Code, fault.Text
 		return nil
 	}
-	replayed, err := b.v.replayed(ctx, b.q, r.record)
+	replayed, err := b.v.isReplay(ctx, b.q, r.record)
 	if err != nil {
 		return err
 	}
@@ -52,24 +52,24 @@ func (b *inbox) judge(ctx context.Context, gateway string, r *reply, item answer
 }
 
 // lacksCommitments reports whether the index may lack commitments that answers to q open.
-func (v *Verifier) behind(q *fsm.Query) (yes bool) {
+func (v *Verifier) lacksCommitments(q *fsm.Query) (yes bool) {
 	v.Ledger.View(func(s *fsm.State) { yes = q.Proven() && !v.caughtUp(s) })
 	return yes
 }
 
 // validatorFor returns the validator for the ciphertexts and proofs of answers to q.
-func (v *Verifier) judgeOf(ctx context.Context, q *fsm.Query) (*validate.Judge, error) {
-	j := &validate.Judge{Origin: v.Origin, Query: q, HE: v.HE, Verify: v.prover.verify}
+func (v *Verifier) validatorFor(ctx context.Context, q *fsm.Query) (*validate.Judge, error) {
+	j := &validate.Judge{Origin: v.Origin, Query: q, HE: v.HE, Verify: v.proofQueue.verify}
 	if !q.Proven() {
 		return j, nil
 	}
-	if v.behind(q) {
+	if v.lacksCommitments(q) {
 		return nil, errBehind
 	}
 	if q.Course() {
 		return j, nil
 	}
-	m, err := v.material(ctx, q.KeyGeneration)
+	m, err := v.loadKeyMaterial(ctx, q.KeyGeneration)
 	if err != nil {
 		return nil, fmt.Errorf("key of generation %d: %w", q.KeyGeneration, err)
 	}

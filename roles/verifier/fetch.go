@@ -22,26 +22,26 @@ const (
 )
 
 // fetchFromPeers fetches the items of the query that the other verifiers have and this one lacks.
-func (b *inbox) gather(ctx context.Context) {
-	for _, id := range b.v.others() {
-		b.gatherFrom(ctx, id)
+func (b *inbox) fetchFromPeers(ctx context.Context) {
+	for _, id := range b.v.peerIDs() {
+		b.fetchFromPeer(ctx, id)
 	}
 }
 
 // fetchFromPeer fetches the items of the query that one other verifier has and this one lacks.
-func (b *inbox) gatherFrom(ctx context.Context, id string) {
+func (b *inbox) fetchFromPeer(ctx context.Context, id string) {
 	wait, cancel := context.WithTimeout(ctx, headStart(b.q))
 	ids, err := b.v.Peers.Handed(wait, id, b.q.ID)
 	if cancel(); err != nil {
 		b.v.Log.Debug("cannot list a peer's answers", "verifier", id, "err", err)
 	}
-	b.fetch(ctx, ids, id)
+	b.fetchItems(ctx, ids, id)
 }
 
 // fetchList returns the list of answers with the given digest, encoded and decoded. It also tries
 // to fetch the answers that the list includes and this verifier lacks.
-func (b *inbox) read(ctx context.Context, digest record.Hash, from ...string) (list []byte, lines []record.Reply, err error) {
-	if list, err = b.v.find(ctx, digest, record.MaxReplies, from...); err != nil {
+func (b *inbox) fetchList(ctx context.Context, digest record.Hash, from ...string) (list []byte, lines []record.Reply, err error) {
+	if list, err = b.v.findBlob(ctx, digest, record.MaxReplies, from...); err != nil {
 		return nil, nil, wire.NewError(wire.CodeNotFound, "%v", err)
 	}
 	if lines, err = record.DecodeReplies(list); err != nil {
@@ -53,19 +53,19 @@ func (b *inbox) read(ctx context.Context, digest record.Hash, from ...string) (l
 			ids = append(ids, sha256.Sum256(line.Answers[0]))
 		}
 	}
-	b.fetch(ctx, ids, from...)
+	b.fetchItems(ctx, ids, from...)
 	return list, lines, nil
 }
 
 // fetchItems fetches those of the given items that this verifier lacks. It only logs an item that
 // is refused or unavailable; a caller that needs the item will find it missing.
-func (b *inbox) fetch(ctx context.Context, ids []record.Hash, from ...string) {
+func (b *inbox) fetchItems(ctx context.Context, ids []record.Hash, from ...string) {
 	for _, id := range from {
-		ids = b.unknown(ids)
+		ids = b.missingIDs(ids)
 		var calls errgroup.Group
 		calls.SetLimit(callsAtOnce)
 		for some := range slices.Chunk(ids, itemsAtOnce) {
-			calls.Go(func() error { return b.fetchSome(ctx, id, some) })
+			calls.Go(func() error { return b.fetchChunk(ctx, id, some) })
 		}
 		if err := calls.Wait(); err != nil {
 			b.v.Log.Debug("cannot fetch a peer's answers", "verifier", id, "err", err)
@@ -76,8 +76,8 @@ func (b *inbox) fetch(ctx context.Context, ids []record.Hash, from ...string) {
 // missingIDs filters ids in place and returns those worth fetching. A verifier that lacks
 // commitments cannot check answers, so it fetches each only once, after uncheckedFrom, in order to
 // object to it.
-func (b *inbox) unknown(ids []record.Hash) []record.Hash {
-	behind, early := b.v.behind(b.q), !b.passed(blindFrom)
+func (b *inbox) missingIDs(ids []record.Hash) []record.Hash {
+	behind, early := b.v.lacksCommitments(b.q), !b.passed(uncheckedFrom)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.DeleteFunc(ids, func(id record.Hash) bool {
@@ -86,14 +86,14 @@ func (b *inbox) unknown(ids []record.Hash) []record.Hash {
 }
 
 // fetchChunk fetches items in one call, which it cancels if the peer stalls for a [headStart].
-func (b *inbox) fetchSome(ctx context.Context, from string, ids []record.Hash) error {
+func (b *inbox) fetchChunk(ctx context.Context, from string, ids []record.Hash) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stalled := time.AfterFunc(headStart(b.q), cancel)
 	defer stalled.Stop()
 	return b.v.Peers.GetHanded(ctx, from, b.q.ID, ids, func(item wire.Item) error {
 		stalled.Stop()
-		if err := b.receive(ctx, answers.Item(item)); err != nil {
+		if err := b.receiveItem(ctx, answers.Item(item)); err != nil {
 			b.v.Log.Debug("fetched item not accepted", "verifier", from, "err", err)
 		}
 		stalled.Reset(headStart(b.q))
@@ -103,18 +103,18 @@ func (b *inbox) fetchSome(ctx context.Context, from string, ids []record.Hash) e
 
 // receiveItem dispatches an item by its record type. Any node may relay an item, because its
 // signature identifies the author.
-func (b *inbox) receive(ctx context.Context, item answers.Item) error {
+func (b *inbox) receiveItem(ctx context.Context, item answers.Item) error {
 	e, err := record.Decode(item.Leaf)
 	if err != nil {
 		return refusal(fsm.Malformed, err.Error())
 	}
 	switch p := e.Payload.(type) {
 	case *record.Answer:
-		return b.answer(ctx, item)
+		return b.receiveAnswer(ctx, item)
 	case *record.KeySwitch:
-		return b.takeShare(ctx, e, p, item)
+		return b.receiveShare(ctx, e, p, item)
 	case *record.Verdict:
-		return b.objected(item.Leaf)
+		return b.receiveObjection(item.Leaf)
 	}
 	return refusal(fsm.Malformed, e.Type.String()+" cannot be submitted as an item of a query")
 }

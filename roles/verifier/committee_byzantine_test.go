@@ -83,7 +83,7 @@ func TestCommitteeFilesAFalseObjection(t *testing.T) {
 		lines := liar.lines(id)
 		lines[1].Code, lines[1].Objections = record.CodeInvalid, c.objections(lines[1], "verifier/"+liar.id)
 		c.refuse(liar, record.TypeTally, c.lie(liar, id, lines, sent[0], sent[2]))
-		time.Sleep(4 * accuseStagger)
+		time.Sleep(4 * evidenceStagger)
 		var found []fsm.Evidence
 		c.live.View(func(s *fsm.State) { found = s.EvidenceLog() })
 		if len(found) != 1 || found[0].Accused != "verifier/"+liar.id || found[0].Kind != record.EvidenceVerdict {
@@ -161,7 +161,7 @@ func (c *committee) refuse(liar *member, kind record.Type, body any) {
 		if m == liar {
 			continue
 		}
-		if _, err := m.on.Load().approve(c.t.Context(), liar.id, kind, must(record.EncodeStrict(body))(c.t)); err == nil {
+		if _, err := m.on.Load().approveRecord(c.t.Context(), liar.id, kind, must(record.EncodeStrict(body))(c.t)); err == nil {
 			c.t.Errorf("%s approves %s", m.id, kind)
 		}
 	}

@@ -15,13 +15,13 @@ import (
 // show has v1 take a SAMPLE, behind those that wait.
 func (b *bench) show(t testing.TB, gateway string, s *record.Sample) *entry {
 	t.Helper()
-	if own := b.pool.by[gateway]; len(own) > 0 {
+	if own := b.pool.queues[gateway]; len(own) > 0 {
 		s.Previous = own[len(own)-1].sample.Epoch
 	}
-	if _, err := b.offer(b.l.Seal(gateway, s)); err != nil {
+	if _, err := b.submitSample(b.l.Seal(gateway, s)); err != nil {
 		t.Fatalf("SAMPLE of epoch %d by %s: %v", s.Epoch, gateway, err)
 	}
-	own := b.pool.by[gateway]
+	own := b.pool.queues[gateway]
 	return own[len(own)-1]
 }
 
@@ -45,7 +45,7 @@ func (b *bench) sample(t testing.TB, epoch uint64, edit func(proof []byte) []byt
 func (b *bench) round(t testing.TB) {
 	t.Helper()
 	b.clock = b.clock.Add(time.Second)
-	if err := b.judgeRound(t.Context()); err != nil {
+	if err := b.validatePending(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -157,13 +157,13 @@ func TestLateProof(t *testing.T) {
 	if l := b.pool.keyList(); b.pool.keys[leaf].code != 0 || len(l.keys) != len(b.key.Subs)-1 {
 		t.Fatalf("v1 says %s without a proof, and judges %d shares", b.pool.keys[leaf].code, len(l.keys))
 	}
-	b.clock = b.clock.Add(missingLate)
+	b.clock = b.clock.Add(maxProofRetry)
 	b.round(t)
-	if due := b.pool.due(b.clock.Add(missingLate / 2)); len(due) != 0 {
+	if due := b.pool.dueEntries(b.clock.Add(maxProofRetry / 2)); len(due) != 0 {
 		t.Errorf("after minutes without it %d proofs are looked for at once", len(due))
 	}
 	b.peer.has[he.DigestOf(late)] = late
-	b.clock = b.clock.Add(missingLate)
+	b.clock = b.clock.Add(maxProofRetry)
 	b.round(t)
 	if got := b.pool.keys[leaf].code; got != record.CodeValid {
 		t.Errorf("v1 says %s once a peer has it, want valid", got)
@@ -176,10 +176,10 @@ func TestNothingIsSaidWithoutChecking(t *testing.T) {
 	b.keygen(t, nil)
 	b.sample(t, b.l.LastEpoch(), nil)
 	b.down = true
-	if err := b.judgeRound(t.Context()); err == nil {
+	if err := b.validatePending(t.Context()); err == nil {
 		t.Error("no error")
 	}
-	if l, k := b.pool.list(), b.pool.keyList(); !l.empty() || !k.empty() {
+	if l, k := b.pool.sampleList(), b.pool.keyList(); !l.empty() || !k.empty() {
 		t.Errorf("%d SAMPLEs and %d key shares are judged, want none", len(l.leaves)+len(l.refused), len(k.keys))
 	}
 }
@@ -189,22 +189,22 @@ func TestNothingIsSaidWithoutChecking(t *testing.T) {
 func TestWithheldProofsHoldUpNobody(t *testing.T) {
 	b := newBenchOf(t, fsmtest.Options{Proofs: true, MinCohort: 1, Patients: 1})
 	last := b.l.LastEpoch()
-	for e := last - maxWaiting; e < last; e++ {
+	for e := last - maxPending; e < last; e++ {
 		b.show(t, gw2, b.l.SampleRecord(gw2, e))
 	}
 	more := b.l.SampleRecord(gw2, last)
 	more.Previous = last - 1
-	if _, err := b.offer(b.l.Seal(gw2, more)); codeOf(err) != fsm.WrongPhase { // a gateway tries again then
+	if _, err := b.submitSample(b.l.Seal(gw2, more)); codeOf(err) != fsm.WrongPhase { // a gateway tries again then
 		t.Errorf("one SAMPLE more: %v, want %s", err, fsm.WrongPhase)
 	}
 	for range 3 { // each was looked for at least once
 		b.round(t)
 	}
-	b.clock = b.clock.Add(missingLate) // and all are due again
+	b.clock = b.clock.Add(maxProofRetry) // and all are due again
 	x := b.sample(t, last, nil)
 	b.round(t)
 	if x.code != record.CodeValid {
-		t.Errorf("v1 says %s of an honest SAMPLE behind %d withheld ones, want valid", x.code, maxWaiting)
+		t.Errorf("v1 says %s of an honest SAMPLE behind %d withheld ones, want valid", x.code, maxPending)
 	}
 }
 
@@ -226,7 +226,7 @@ func TestMissingProofsTakeTurns(t *testing.T) {
 	}
 	b.put(t, late)
 	for range 2 {
-		b.clock = b.clock.Add(missingLate)
+		b.clock = b.clock.Add(maxProofRetry)
 		b.round(t)
 	}
 	if x.code != record.CodeValid {

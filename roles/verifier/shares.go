@@ -41,7 +41,7 @@ func (b *inbox) sharesOf(q *fsm.Query) (good, bad []record.EndShare) {
 
 // hasShares reports whether this verifier has all the given shares for the newest TALLY, and found
 // them all valid or, if valid is false, all invalid.
-func (b *inbox) has(q *fsm.Query, shares []record.EndShare, valid bool) bool {
+func (b *inbox) hasShares(q *fsm.Query, shares []record.EndShare, valid bool) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return !slices.ContainsFunc(shares, func(e record.EndShare) bool {
@@ -53,11 +53,11 @@ func (b *inbox) has(q *fsm.Query, shares []record.EndShare, valid bool) bool {
 
 // revalidateShares validates the shares stored before a restart. A share that cannot be checked yet
 // stays queued.
-func (b *inbox) readAgain(ctx context.Context) {
-	b.unread = slices.DeleteFunc(b.unread, func(id record.Hash) bool {
+func (b *inbox) revalidateShares(ctx context.Context) {
+	b.uncheckedShares = slices.DeleteFunc(b.uncheckedShares, func(id record.Hash) bool {
 		item, err := b.v.Answers.Get(b.q.ID, id)
 		if err == nil {
-			err = b.receive(ctx, item)
+			err = b.receiveItem(ctx, item)
 		}
 		_, refused := fsm.AsRefusal(err)
 		return err == nil || refused
@@ -67,8 +67,8 @@ func (b *inbox) readAgain(ctx context.Context) {
 // receiveShare validates a server's share for the newest TALLY and stores its blobs, which the
 // querier will fetch. An invalid share is stored too, so that other verifiers can confirm the
 // fault.
-func (b *inbox) takeShare(ctx context.Context, e record.Envelope, ks *record.KeySwitch, item answers.Item) error {
-	q, _, err := b.v.await(ctx, b.q.ID, func(_ *fsm.State, q *fsm.Query) bool { return q.Newest() != nil && q.Newest().Leaf >= ks.Aggregate })
+func (b *inbox) receiveShare(ctx context.Context, e record.Envelope, ks *record.KeySwitch, item answers.Item) error {
+	q, _, err := b.v.awaitQuery(ctx, b.q.ID, func(_ *fsm.State, q *fsm.Query) bool { return q.Newest() != nil && q.Newest().Leaf >= ks.Aggregate })
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (b *inbox) takeShare(ctx context.Context, e record.Envelope, ks *record.Key
 	if item.Check() != nil {
 		return refusal(fsm.Malformed, "the blobs do not match the digests that the server signed")
 	}
-	fault, err := b.judgeShare(ctx, q, s, item.Blobs)
+	fault, err := b.validateShare(ctx, q, s, item.Blobs)
 	if err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func (b *inbox) takeShare(ctx context.Context, e record.Envelope, ks *record.Key
 	if s.code = record.CodeValid; fault != nil {
 		s.code = fault.Code
 	}
-	if !b.keepShare(s) {
+	if !b.recordShare(s) {
 		return refusal(fsm.Conflict, "the server has already submitted a different share")
 	}
 	if fault != nil {
@@ -118,7 +118,7 @@ func (b *inbox) takeShare(ctx context.Context, e record.Envelope, ks *record.Key
 
 // recordShare adds a validated share to the inbox and reports a server that equivocates. It returns
 // false if the server has already signed two other shares for the TALLY.
-func (b *inbox) keepShare(s share) bool {
+func (b *inbox) recordShare(s share) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	own := 0
@@ -127,22 +127,22 @@ func (b *inbox) keepShare(s share) bool {
 			return true
 		}
 		if old.tally == s.tally && old.Server == s.Server {
-			b.v.accuseOfTwo(old.leaf, s.leaf)
+			b.v.reportEquivocation(old.leaf, s.leaf)
 			own++
 		}
 	}
-	if own == maxSigned {
+	if own == maxPerSigner {
 		return false
 	}
 	b.shares = append(b.shares, s)
-	b.wake()
+	b.notifyChange()
 	return true
 }
 
 // validateShare checks the encoding of a share and, if the key generation uses proofs, that the
 // share switches exactly the tallied sum to the querier's key. An error means that there is no
 // verdict: either the check could not run, or the error is a refusal of the sender.
-func (b *inbox) judgeShare(ctx context.Context, q *fsm.Query, s share, blobs [][]byte) (*validate.Fault, error) {
+func (b *inbox) validateShare(ctx context.Context, q *fsm.Query, s share, blobs [][]byte) (*validate.Fault, error) {
 	v := b.v
 	var manifest record.Hash // of the verifying keys; zero if shares carry no proofs
 	v.Ledger.View(func(s *fsm.State) {
@@ -163,15 +163,15 @@ func (b *inbox) judgeShare(ctx context.Context, q *fsm.Query, s share, blobs [][
 	if !proven {
 		return nil, nil
 	}
-	t, err := b.opened(ctx, q)
+	t, err := b.talliedAggregate(ctx, q)
 	if err != nil {
 		return nil, err
 	}
-	m, err := v.material(ctx, q.KeyGeneration)
+	m, err := v.loadKeyMaterial(ctx, q.KeyGeneration)
 	if err != nil {
 		return nil, err
 	}
-	data, err := v.blob(ctx, q.Record.QuerierKey, int64(v.HE.QuerierBlobSize()))
+	data, err := v.fetchSizedBlob(ctx, q.Record.QuerierKey, int64(v.HE.QuerierBlobSize()))
 	if err != nil {
 		return nil, err
 	}
@@ -184,7 +184,7 @@ func (b *inbox) judgeShare(ctx context.Context, q *fsm.Query, s share, blobs [][
 	if err != nil {
 		return &validate.Fault{Code: record.CodeInvalid, Text: err.Error()}, nil
 	}
-	bad, err := v.prover.verify(ctx, manifest, []zk.Item{{Statement: keys.ShareStatement(v.Origin, st), Proof: blobs[1]}})
+	bad, err := v.proofQueue.verify(ctx, manifest, []zk.Item{{Statement: keys.ShareStatement(v.Origin, st), Proof: blobs[1]}})
 	if err != nil {
 		return nil, err
 	}
@@ -195,10 +195,10 @@ func (b *inbox) judgeShare(ctx context.Context, q *fsm.Query, s share, blobs [][
 }
 
 // talliedAggregate recomputes the sum that the query's newest TALLY approved.
-func (b *inbox) opened(ctx context.Context, q *fsm.Query) (*conclusion, error) {
-	list, lines, err := b.read(ctx, q.Newest().List, b.v.others()...)
+func (b *inbox) talliedAggregate(ctx context.Context, q *fsm.Query) (*aggregate, error) {
+	list, lines, err := b.fetchList(ctx, q.Newest().List, b.v.peerIDs()...)
 	if err != nil {
 		return nil, err
 	}
-	return b.added(list, lines)
+	return b.sumAnswers(list, lines)
 }
