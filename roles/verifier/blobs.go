@@ -61,7 +61,7 @@ func (v *Verifier) findBlob(ctx context.Context, digest record.Hash, limit int64
 		}
 		errs = append(errs, fmt.Errorf("fetch from %s: %w", id, err))
 	}
-	return nil, fmt.Errorf("find blob %x: %w", digest[:8], errors.Join(errs...))
+	return nil, fmt.Errorf("blob %x is not available from any verifier: %w", digest[:8], errors.Join(errs...))
 }
 
 // fetchSizedBlob finds a blob that must have the given size, and stores it if it came from a peer.

@@ -89,7 +89,7 @@ func TestBlobsOfOthers(t *testing.T) {
 		size int64
 		says string // "" for the blob
 	}{
-		{"nobody has it", nil, 6, "nowhere"},
+		{"nobody has it", nil, 6, "not available from any verifier"},
 		{"a peer gives other bytes", []byte("a blow"), 6, "another digest"},
 		{"a peer has it", data, 6, ""},
 		{"it is here", nil, 6, ""},

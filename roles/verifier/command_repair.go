@@ -71,7 +71,7 @@ func explainRepair(n *node.Node, err error) error {
 		return &cli.Error{Code: cli.Usage, What: what + ": no verifier has run there", Cause: err.Error(), Err: err,
 			Next: "check data_dir in " + n.Config.File + "; a verifier that lost its data may only come back under a new id"}
 	case errors.Is(err, disk.ErrLocked):
-		return &cli.Error{Code: cli.Usage, What: what + ": the verifier is running", Cause: err.Error(), Err: err, Next: "stop it first, e.g. systemctl stop statnet-verifier"}
+		return &cli.Error{Code: cli.Usage, What: what + ": a verifier cannot be repaired while it is running", Cause: err.Error(), Err: err, Next: "stop it first, e.g. systemctl stop statnet-verifier"}
 	}
 	return n.Explain(err)
 }
@@ -94,7 +94,7 @@ func repairRows(d chain.Repaired) cli.Rows {
 	rows := cli.Rows{Head: []string{"file", "result"}}
 	ledger := "whole"
 	if d.Ledger != "" {
-		ledger = fmt.Sprintf("was damaged (%s); rebuilt with %d records, the old file is ledger.db.damaged", d.Ledger, d.Leaves)
+		ledger = fmt.Sprintf("was damaged (%s); built anew with %d records, the old file is ledger.db.damaged", d.Ledger, d.Leaves)
 	}
 	rows.Add("raft.db", "whole")
 	rows.Add("signer.journal", "whole")
