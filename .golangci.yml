@@ -95,7 +95,7 @@ linters:
       - path: commands/dashboard/
         text: G124 # the pages stay on this machine, without TLS: browsers would drop a Secure cookie
         linters: [gosec]
-      - path: internal/(chart|page)/
+      - path: internal/report/
         text: G203 # every text in the drawings is escaped; the style sheet is ours
         linters: [gosec]
       - path: test/released/

@@ -26,12 +26,13 @@ import (
 	"statnet/commands/issuer"
 	"statnet/commands/ledger"
 	"statnet/commands/patch"
+	"statnet/commands/query"
 	"statnet/commands/roster"
 	"statnet/commands/status"
 	"statnet/config"
 	"statnet/internal/cli"
+	"statnet/internal/report"
 	"statnet/lab/bench"
-	"statnet/roles/querier"
 	"statnet/roles/verifier"
 	"statnet/test/testkit"
 )
@@ -210,7 +211,7 @@ func commandLines(root *cobra.Command) (out []string) {
 // typeFields lists the fields of JSON output that has a type.
 func typeFields() (out []string) {
 	for name, v := range map[string]any{
-		"query": querier.Output{}, "query --dry-run": querier.Plan{}, "report": querier.Asked{}, "status": status.Cluster{}, "status --patches": status.Patches{},
+		"query": report.Output{}, "query --dry-run": query.Plan{}, "report": query.HistoryEntry{}, "status": status.Cluster{}, "status --patches": status.Patches{},
 		"ledger log": ledger.Line{}, "ledger show": ledger.Shown{}, "ledger checkpoint": ledger.Signed{},
 		"ledger verify": ledger.Checked{}, "ledger export": ledger.Exported{}, "ledger evidence": ledger.Proven{},
 		"roster show": roster.Roster{}, "roster approve": roster.Outcome{}, "enroll": issuer.Outcome{}, "verifier repair": verifier.Repairs{},

@@ -18,6 +18,7 @@ import (
 	"statnet/commands/ledger"
 	"statnet/commands/patch"
 	"statnet/commands/patient"
+	"statnet/commands/query"
 	"statnet/commands/roster"
 	"statnet/commands/setup"
 	"statnet/commands/status"
@@ -28,7 +29,6 @@ import (
 	"statnet/lab/radio"
 	"statnet/roles/gateway"
 	"statnet/roles/gateway/intake/bluetooth"
-	"statnet/roles/querier"
 	"statnet/roles/server"
 	"statnet/roles/verifier"
 )
@@ -85,7 +85,7 @@ statnet is not a medical device.`,
 	root.AddCommand(radio.Commands()...)
 	root.AddCommand(
 		ceremony.Command(), dashboard.Command(), doctor.Command(), ecg.Command(), ledger.Command(), patch.Command(), patients, status.Command(),
-		gateway.Command(), server.Command(), verifier.Command(), querier.Command(), querier.ReportCommand(),
+		gateway.Command(), server.Command(), verifier.Command(), query.Command(), query.ReportCommand(),
 		bluetooth.Command(), demo.Command(), bench.Command(), double.Command(),
 	)
 	assignGroups(root)

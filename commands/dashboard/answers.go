@@ -11,7 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"statnet/internal/page"
+	"statnet/internal/cli"
+	"statnet/internal/report"
 	"statnet/roles/querier"
 	"statnet/stat"
 )
@@ -86,9 +87,9 @@ func (e entry) figures(from, to int) string {
 }
 
 // Badge is that of the answer.
-func (e entry) Badge() page.Badge {
+func (e entry) Badge() report.Badge {
 	if !e.Readable() {
-		return page.Badge{}
+		return report.Badge{}
 	}
 	return e.Shown.Page.Badge
 }
@@ -102,7 +103,7 @@ func (d *desk) entries() ([]entry, error) {
 	tasks := d.now()
 	var out []entry
 	for _, k := range slices.DeleteFunc(kept, querier.Kept.Repeated) {
-		e := entry{Kept: k, ID: fmt.Sprintf("%x", k.ID), What: querier.NameOf(k.Question().Statistic, k.Question().Signal), Whom: whomOf(k.Record.Cohort, k.Patients), When: dayOf(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
+		e := entry{Kept: k, ID: fmt.Sprintf("%x", k.ID), What: report.NameOf(k.Question().Statistic, k.Question().Signal), Whom: whomOf(k.Record.Cohort, k.Patients), When: dayOf(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
 		if s := d.shown(k); s != nil {
 			e.Shown, e.Length = s, s.To.Sub(s.From)
 		} else if k.Record.Statistic == string(stat.Series) || slices.ContainsFunc(tasks, func(t task) bool { return t.ID == e.ID && t.State == running }) {
@@ -121,7 +122,7 @@ func (d *desk) entries() ([]entry, error) {
 func whomOf(cohort string, patients []string) string {
 	switch {
 	case len(patients) > 3:
-		return querier.Count(len(patients), "patient")
+		return cli.Count(len(patients), "patient")
 	case len(patients) > 0:
 		return strings.Join(patients, ", ")
 	case cohort == "":
@@ -145,7 +146,7 @@ func dayOf(t, now time.Time) string {
 }
 
 // Hours is the length of the window.
-func (e entry) Hours() string { return querier.ShortLength(e.Length) }
+func (e entry) Hours() string { return report.ShortLength(e.Length) }
 
 // Window is the time that the answer is about.
 func (e entry) Window() string {
@@ -256,7 +257,7 @@ func (s *server) file(w http.ResponseWriter, r *http.Request) {
 	case name == "report.html" && e.Readable():
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		d := day{entry: e}
-		if err := querier.WithPatients(d.Page(), d.Shown.Courses, d.From(), d.To()).Write(w); err != nil {
+		if err := report.WithPatients(d.Page(), d.Shown.Courses, d.From(), d.To()).Write(w); err != nil {
 			s.log.Warn("page not sent", "err", err)
 		}
 	case name == "report.csv" && e.Shown != nil && e.Shown.Sheet != nil:

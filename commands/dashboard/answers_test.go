@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"statnet/chain/record"
-	"statnet/internal/page"
+	"statnet/internal/report"
 	"statnet/roles/querier"
 	"statnet/stat"
 )
@@ -22,7 +22,7 @@ func TestListNamesQuestions(t *testing.T) {
 		{stat.Question{Statistic: stat.Summary, Signal: stat.HR}, "Distribution"},
 	} {
 		k := querier.Kept{Record: &record.Query{Statistic: string(tt.question.Statistic), Params: tt.question.Params()}}
-		if got := querier.NameOf(k.Question().Statistic, k.Question().Signal); got != tt.want {
+		if got := report.NameOf(k.Question().Statistic, k.Question().Signal); got != tt.want {
 			t.Errorf("%s of %s is called %q, want %q", tt.question.Statistic, tt.question.Signal, got, tt.want)
 		}
 	}
@@ -32,12 +32,12 @@ func TestListNamesQuestions(t *testing.T) {
 			if s != stat.Profile {
 				q.Cells = 0
 			}
-			if got := querier.NameOf(s, signal); q.Validate() == nil && got == string(s) {
+			if got := report.NameOf(s, signal); q.Validate() == nil && got == string(s) {
 				t.Errorf("%s of %s has no name that people read", s, signal)
 			}
 		}
 	}
-	e := entry{Shown: &querier.Shown{Page: &page.Report{Figures: []page.Figure{{Name: "SDNN", Value: "16", Unit: "ms", Note: "without 26 % of the beats"}}}}}
+	e := entry{Shown: &querier.Shown{Page: &report.Page{Figures: []report.Figure{{Name: "SDNN", Value: "16", Unit: "ms", Note: "without 26 % of the beats"}}}}}
 	if got, want := e.Answer(), "SDNN 16 ms (without 26 % of the beats)"; got != want {
 		t.Errorf("the list says %q, want %q", got, want)
 	}
@@ -45,13 +45,13 @@ func TestListNamesQuestions(t *testing.T) {
 
 // TestListSaysTheFinding where it matters more than the numbers.
 func TestListSaysTheFinding(t *testing.T) {
-	for finding, want := range map[*page.Finding]string{
+	for finding, want := range map[*report.Finding]string{
 		nil:                              "SDNN 16 ms",
 		{Title: "Nothing."}:              "SDNN 16 ms",
 		{Title: "A pause.", Look: true}:  "A pause.",
 		{Title: "Half.", Unjudged: true}: "Half.",
 	} {
-		e := entry{Shown: &querier.Shown{Page: &page.Report{Badge: page.Badge{Icon: page.OK}, Finding: finding, Figures: []page.Figure{{Name: "SDNN", Value: "16", Unit: "ms"}}}}}
+		e := entry{Shown: &querier.Shown{Page: &report.Page{Badge: report.Badge{Icon: report.IconOK}, Finding: finding, Figures: []report.Figure{{Name: "SDNN", Value: "16", Unit: "ms"}}}}}
 		if got := e.Answer(); got != want || e.Look() != (want == "A pause.") {
 			t.Errorf("%+v: the list says %q, look %t, want %q", finding, got, e.Look(), want)
 		}

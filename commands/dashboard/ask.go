@@ -14,7 +14,10 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/commands/query"
 	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/report"
 	"statnet/roles/querier"
 	"statnet/stat"
 )
@@ -73,9 +76,9 @@ func formOf(c *config.Cluster, id string) form {
 // cohortHint describes a cohort to a querier who is about to choose it.
 func cohortHint(c *config.Cluster, id string, cohort *config.Cohort) string {
 	if countUnnamed(c, id, cohort) == 0 {
-		return querier.Count(len(cohort.Patients), "patient") + ", all of whom you may name"
+		return cli.Count(len(cohort.Patients), "patient") + ", all of whom you may name"
 	}
-	return querier.Count(len(cohort.Patients), "patient") + "; nobody is singled out"
+	return cli.Count(len(cohort.Patients), "patient") + "; nobody is singled out"
 }
 
 // countUnnamed returns how many patients of a cohort no rule lets the querier name.
@@ -96,7 +99,7 @@ func careWith(c *config.Cluster, id, cohort string, least int) string {
 	if others == len(h.Patients) || others == 0 || others >= 2*least {
 		return ""
 	}
-	return fmt.Sprintf("You may ask about all but %s of %s by name. Do not subtract what you know of these from an answer that another doctor got: that would give the others away.", querier.Count(others, "patient"), cohort)
+	return fmt.Sprintf("You may ask about all but %s of %s by name. Do not subtract what you know of these from an answer that another doctor got: that would give the others away.", cli.Count(others, "patient"), cohort)
 }
 
 func has(list []choice, value string) bool {
@@ -118,7 +121,7 @@ func nameOf(cohort string) string {
 	if cohort == "all" {
 		return "All patients"
 	}
-	return querier.Capital(cohort)
+	return report.Capitalise(cohort)
 }
 
 // whatOf are the statistics that may be asked for, of intervals.
@@ -136,7 +139,7 @@ func whatOf(statistics []string) (out []choice) {
 		}
 	}
 	for i, c := range out {
-		out[i].Title = querier.NameOf(stat.Statistic(c.Value), stat.RR)
+		out[i].Title = report.NameOf(stat.Statistic(c.Value), stat.RR)
 		out[i].Says = out[i].Title
 	}
 	return out
@@ -206,8 +209,8 @@ func (s *server) askPage(w http.ResponseWriter, typed url.Values, wrong *querier
 }
 
 // typedForm reads what the page sent as the command line reads its flags.
-func typedForm(v url.Values) querier.Form {
-	f := querier.Form{Statistic: v.Get("what"), Signal: string(stat.RR), Window: v.Get("window")}
+func typedForm(v url.Values) query.Form {
+	f := query.Form{Statistic: v.Get("what"), Signal: string(stat.RR), Window: v.Get("window")}
 	kind, id, _ := strings.Cut(v.Get("whom"), " ")
 	if kind == "patient" {
 		f.Patient = id
@@ -228,7 +231,7 @@ func (s *server) ask(w http.ResponseWriter, r *http.Request) {
 		s.askPage(w, r.PostForm, whyOf(err), nil)
 		return
 	}
-	s.propose(w, r, querier.NameOf(question.Question.Statistic, stat.RR)+" of "+whomOf(f.Cohort, question.Patients), s.desk.querier.ByHour(question))
+	s.propose(w, r, report.NameOf(question.Question.Statistic, stat.RR)+" of "+whomOf(f.Cohort, question.Patients), s.desk.querier.ByHour(question))
 }
 
 // previewTimeout bounds the wait for what an answer would leave out.

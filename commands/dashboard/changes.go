@@ -9,9 +9,8 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/internal/page"
+	"statnet/internal/report"
 	"statnet/internal/report/chart"
-	"statnet/roles/querier"
 )
 
 // compared says of each answer how it differs from that about the time before.
@@ -42,7 +41,7 @@ func byWindow(entries []entry) (out []*entry) {
 // figure is the number by which answers are compared, the first one. An answer that could
 // not be judged has none, nor has one that is only a bound ("at least 9.0"). Kept answers, those
 // of every release, hold their figures as text.
-func (e entry) figure() (f page.Figure, x float64, ok bool) {
+func (e entry) figure() (f report.Figure, x float64, ok bool) {
 	if !e.Readable() || len(e.Shown.Page.Figures) == 0 || e.Shown.Page.Finding != nil && e.Shown.Page.Finding.Unjudged {
 		return f, 0, false
 	}
@@ -73,7 +72,7 @@ func change(before, after entry) (text string, moved bool) {
 	case shared >= after.Length:
 		text += "; the same hours"
 	case shared >= record.WindowGrain*time.Second:
-		text += "; " + querier.ShortLength(shared) + " in common"
+		text += "; " + report.ShortLength(shared) + " in common"
 	}
 	return text, x != y
 }

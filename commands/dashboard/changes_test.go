@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/internal/page"
+	"statnet/internal/report"
 	"statnet/roles/querier"
 )
 
 // at is an answer about the two hours before a time, asked then.
 func at(day time.Time, key, whom, rate string, weekly bool) entry {
 	return entry{key: key, Length: 2 * time.Hour, Kept: querier.Kept{Weekly: weekly, Record: &record.Query{NotAfter: uint64(day.Add(5 * time.Minute).UnixMilli())}},
-		Shown: &querier.Shown{From: day.Add(-2 * time.Hour), To: day, Page: &page.Report{Whom: whom, Badge: page.Badge{Icon: page.OK}, Figures: []page.Figure{{Name: "Mean heart rate", Value: rate, Unit: "/min"}}}}}
+		Shown: &querier.Shown{From: day.Add(-2 * time.Hour), To: day, Page: &report.Page{Whom: whom, Badge: report.Badge{Icon: report.IconOK}, Figures: []report.Figure{{Name: "Mean heart rate", Value: rate, Unit: "/min"}}}}}
 }
 
 // TestChange compares what can be compared.
@@ -41,13 +41,13 @@ func TestChange(t *testing.T) {
 	if got, _ := change(other, at(day, "", "p", "76", false)); got != "" {
 		t.Errorf("an answer without that figure: %q", got)
 	}
-	other.Shown.Page.Figures = append(other.Shown.Page.Figures, page.Figure{Name: "Mean heart rate", Value: "73", Unit: "/min"})
+	other.Shown.Page.Figures = append(other.Shown.Page.Figures, report.Figure{Name: "Mean heart rate", Value: "73", Unit: "/min"})
 	if got, _ := change(other, at(day, "", "p", "76", false)); got != "" {
 		t.Errorf("a figure that stood second: %q", got)
 	}
 	newer, older := at(day, "k", "p", "76", false), at(day.AddDate(0, 0, -1), "k", "p", "73", false)
 	unjudged := at(day, "k", "p", "40", false)
-	unjudged.Shown.Page.Finding = &page.Finding{Unjudged: true}
+	unjudged.Shown.Page.Finding = &report.Finding{Unjudged: true}
 	first, _ := change(unjudged, newer)
 	if then, _ := change(older, unjudged); first != "" || then != "" {
 		t.Errorf("an answer that could not be judged: %q, %q", first, then)

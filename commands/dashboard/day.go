@@ -8,7 +8,8 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/config"
-	"statnet/internal/page"
+	"statnet/internal/cli"
+	"statnet/internal/report"
 	"statnet/roles/querier"
 	"statnet/stat"
 )
@@ -49,9 +50,9 @@ func (d day) Home() string {
 }
 
 // Page is what is told of every answer.
-func (d day) Page() page.Report {
+func (d day) Page() report.Page {
 	if d.Shown.Page == nil {
-		return page.Report{}
+		return report.Page{}
 	}
 	return *d.Shown.Page
 }
@@ -68,7 +69,7 @@ func (d day) in(group int) (n int) {
 
 // Heading says what there is to do.
 func (d day) Heading() string {
-	look, dark, all := d.in(lookFirst), d.in(unjudged), querier.Count(len(d.Patients), "patient")
+	look, dark, all := d.in(lookFirst), d.in(unjudged), cli.Count(len(d.Patients), "patient")
 	switch {
 	case look > 0:
 		return fmt.Sprintf("%d of %s to look at", look, all)
@@ -132,14 +133,14 @@ func (d *desk) day(e entry) (day, error) {
 }
 
 // summaryOf is what the list of answers says of a course.
-func summaryOf(s querier.Shown) *page.Report {
+func summaryOf(s querier.Shown) *report.Page {
 	look := 0
 	for _, c := range s.Courses {
-		if c.Missing == "" && querier.FindingOf(c, s.To.Sub(s.From)).Look {
+		if c.Missing == "" && report.FindingOf(c, s.To.Sub(s.From)).Look {
 			look++
 		}
 	}
-	r := page.Report{Whom: querier.Count(len(s.Courses), "patient"), Figures: []page.Figure{{Name: "Patients with a finding", Value: fmt.Sprint(look), Unit: fmt.Sprintf("of %d", len(s.Courses))}}}
+	r := report.Page{Whom: cli.Count(len(s.Courses), "patient"), Figures: []report.Figure{{Name: "Patients with a finding", Value: fmt.Sprint(look), Unit: fmt.Sprintf("of %d", len(s.Courses))}}}
 	if s.Page != nil {
 		r.Badge, r.Partial, r.Handling = s.Page.Badge, s.Page.Partial, s.Page.Handling
 	}

@@ -17,7 +17,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/node"
-	"statnet/internal/page"
+	"statnet/internal/report"
 	"statnet/roles/querier"
 	"statnet/stat"
 )
@@ -233,7 +233,7 @@ func (d *desk) shown(k querier.Kept) *querier.Shown {
 		s.Page, s.Courses = summaryOf(s), nil
 	}
 	if p := s.Page; p != nil && !p.Stopped() { // the others may still get an answer
-		d.seen[k.ID] = &querier.Shown{From: s.From, To: s.To, Page: &page.Report{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures}}
+		d.seen[k.ID] = &querier.Shown{From: s.From, To: s.To, Page: &report.Page{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures}}
 	}
 	return &s
 }

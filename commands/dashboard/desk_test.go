@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"statnet/chain/record"
+	"statnet/commands/query"
 	"statnet/internal/cli"
 	"statnet/roles/querier"
 	"statnet/test/courses"
@@ -18,7 +19,7 @@ import (
 // TestNoCommandLine: what a page says of an error is nothing that can only be typed.
 func TestNoCommandLine(t *testing.T) {
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
-	ask := func(f querier.Form) error { _, err := f.Ask(now); return err }
+	ask := func(f query.Form) error { _, err := f.Ask(now); return err }
 	snap := func(from, to time.Duration) error {
 		_, err := querier.Snap(now.Add(from), now.Add(to), now)
 		return err
@@ -27,8 +28,8 @@ func TestNoCommandLine(t *testing.T) {
 		err               error
 		what, cause, next string
 	}{
-		{ask(querier.Form{}), "what: required, e.g. RR variance", "", ""},
-		{ask(querier.Form{Statistic: "mean", Signal: "rr", Window: "24h", From: "1h"}), "24h and from, to: give the one or the others", "", ""},
+		{ask(query.Form{}), "what: required, e.g. RR variance", "", ""},
+		{ask(query.Form{Statistic: "mean", Signal: "rr", Window: "24h", From: "1h"}), "24h and from, to: give the one or the others", "", ""},
 		{snap(time.Hour, 2*time.Hour), "lies in the future, e.g. 24h", "", ""},
 		{snap(-5*time.Minute, 0), "ended at least 3m ago, e.g. 1h", "", ""},
 		{snap(-500*24*time.Hour, 0), "499 days are too long, at most 455, e.g. 24h", "", instead[cli.Refused]},

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"statnet/internal/report"
 	"statnet/internal/report/chart"
-	"statnet/roles/querier"
 )
 
 // holterID begins the element ids of the report on a patient's page.
@@ -121,5 +121,5 @@ func (s *server) read(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	pane, _ := strconv.Atoi(r.PostFormValue("pane"))
-	http.Redirect(w, r, "/patients/"+url.PathEscape(who.Patient)+d.Of+"#"+querier.PaneID(holterID, max(pane, 1)), http.StatusSeeOther)
+	http.Redirect(w, r, "/patients/"+url.PathEscape(who.Patient)+d.Of+"#"+report.PaneID(holterID, max(pane, 1)), http.StatusSeeOther)
 }

@@ -7,16 +7,16 @@ import (
 	"time"
 
 	"statnet/ecg/event"
-	"statnet/roles/querier"
+	"statnet/internal/report"
 	"statnet/stat"
 )
 
 // patient is one of a doctor's, with what a course says and what she knows herself.
 type patient struct {
 	person
-	querier.Holter
-	Open  querier.CourseFinding // the finding of the course without the events that are known or read
-	Found []found               // most urgent first
+	report.Holter
+	Open  report.CourseFinding // the finding of the course without the events that are known or read
+	Found []found              // most urgent first
 }
 
 // found is the events of one kind that need a look.
@@ -46,7 +46,7 @@ func pinned(k event.Kind) bool {
 }
 
 func patientOf(c stat.PatientCourse, who person, read []reading, from, to time.Time) patient {
-	p := patient{person: who, Holter: querier.HolterOf(c, from, to)}
+	p := patient{person: who, Holter: report.HolterOf(c, from, to)}
 	events := slices.Clone(p.Finding.Events)
 	if p.Finding.Mean != nil {
 		events = append(events, *p.Finding.Mean)
@@ -71,7 +71,7 @@ func patientOf(c stat.PatientCourse, who person, read []reading, from, to time.T
 		f := p.found(t.Kind)
 		return f != nil && f.isSettled()
 	})
-	p.Open = querier.FindingOf(c, to.Sub(from))
+	p.Open = report.FindingOf(c, to.Sub(from))
 	return p
 }
 

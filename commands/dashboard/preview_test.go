@@ -18,6 +18,7 @@ import (
 	"statnet/chain/disclosure"
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/internal/report"
 	"statnet/roles/querier"
 	"statnet/test/fsmtest"
 	"statnet/test/testkit"
@@ -30,7 +31,7 @@ func TestProposal(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		typed := url.Values{"whom": {"cohort all"}, "window": {"other"}, "from": {`"><b>`}, "what": {"mean"}, "sure": {"yes"}}
 		w := httptest.NewRecorder()
-		s.askPage(w, typed, nil, &proposal{&querier.Forecast{Partial: &querier.Shortfall{Title: "Partial result: covers 16 h."}, LeftOut: &querier.LeftOut{Text: "Left out: 2 patients."}}, "/ask", typed, "1f3a"})
+		s.askPage(w, typed, nil, &proposal{&querier.Forecast{Partial: &report.Shortfall{Title: "Partial result: covers 16 h."}, LeftOut: &report.LeftOut{Text: "Left out: 2 patients."}}, "/ask", typed, "1f3a"})
 		for _, want := range []string{"<b>Partial result: covers 16 h.</b>", " Left out: 2 patients.", `action="/ask"`,
 			`name="sure" value="yes"`, `name="whom" value="cohort all"`, `name="from" value="&#34;&gt;&lt;b&gt;"`, `href="/answers/1f3a"`} {
 			if !strings.Contains(w.Body.String(), want) {

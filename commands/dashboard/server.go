@@ -20,9 +20,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"statnet/internal/cli"
 	"statnet/internal/node"
-	"statnet/internal/page"
-	"statnet/roles/querier"
+	"statnet/internal/report"
 )
 
 //go:embed *.html *.css dash.js
@@ -38,14 +38,14 @@ func icon(name string) template.HTML {
 	if own, ok := icons[name]; ok {
 		return own
 	}
-	return page.Icon(name)
+	return report.Icon(name)
 }
 
 var pages = template.Must(template.New("").Funcs(template.FuncMap{
 	"icon":       icon,
-	"count":      querier.Count,
-	"legend":     page.Legend,
-	"disclaimer": func() string { return page.Disclaimer },
+	"count":      cli.Count[int],
+	"legend":     report.Legend,
+	"disclaimer": func() string { return report.Disclaimer },
 	"pair":       func(name string, c choice) map[string]any { return map[string]any{"Name": name, "C": c} },
 }).ParseFS(files, "*.html"))
 
@@ -159,7 +159,7 @@ func (s *server) style(w http.ResponseWriter, _ *http.Request) {
 	patients, err2 := files.ReadFile("patients.css")
 	patient, err3 := files.ReadFile("patient.css")
 	if err = errors.Join(err, err2, err3); err == nil {
-		_, err = w.Write(slices.Concat([]byte(page.Report{}.Style()), own, patients, patient))
+		_, err = w.Write(slices.Concat([]byte(report.Page{}.Style()), own, patients, patient))
 	}
 	if err != nil {
 		s.log.Debug("style not sent", "err", err)

@@ -9,6 +9,9 @@ import (
 	"slices"
 	"time"
 
+	"statnet/commands/query"
+	"statnet/internal/cli"
+	"statnet/internal/report"
 	"statnet/internal/report/chart"
 	"statnet/roles/querier"
 	"statnet/stat"
@@ -90,7 +93,7 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 	}
 	if p.Day == nil {
 		for _, id := range patients {
-			p.Named = append(p.Named, row{patient: patient{person: known.of(id), Holter: querier.Holter{PatientCourse: stat.PatientCourse{Patient: id}, To: time.Now()}}})
+			p.Named = append(p.Named, row{patient: patient{person: known.of(id), Holter: report.Holter{PatientCourse: stat.PatientCourse{Patient: id}, To: time.Now()}}})
 		}
 	}
 	return p, true
@@ -168,12 +171,12 @@ const dayTimeout = 20 * time.Second
 func (s *server) askDay(w http.ResponseWriter, r *http.Request) {
 	cluster, _ := s.desk.roster()
 	patients := named(cluster, s.desk.querier.ID)
-	question, err := querier.Form{Statistic: string(stat.Mean), Signal: string(stat.RR), Window: "24h"}.Ask(time.Now().Truncate(time.Second))
+	question, err := query.Form{Statistic: string(stat.Mean), Signal: string(stat.RR), Window: "24h"}.Ask(time.Now().Truncate(time.Second))
 	if err != nil {
 		s.askPage(w, nil, whyOf(err), nil)
 		return
 	}
 	question.Question, question.Patients, question.Timeout = stat.Question{Statistic: stat.Course, Signal: stat.RR, ECG: mayECG(cluster, s.desk.querier.ID, patients)}, patients, dayTimeout
-	s.send(w, r, &task{Title: "the last 24 hours of " + querier.Count(len(patients), "patient"), Statistic: stat.Course,
+	s.send(w, r, &task{Title: "the last 24 hours of " + cli.Count(len(patients), "patient"), Statistic: stat.Course,
 		get: func(ctx context.Context) (*querier.Answer, error) { return s.desk.querier.Answer(ctx, question) }})
 }

@@ -10,8 +10,9 @@ import (
 
 	"statnet/commands/status"
 	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/report"
 	"statnet/roles/gateway"
-	"statnet/roles/querier"
 )
 
 // need is something that somebody should do.
@@ -64,7 +65,7 @@ func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage 
 			if n.Health == "ok" {
 				well[n.Role]++
 			} else {
-				p.Needs = append(p.Needs, need{querier.Capital(n.Role) + " " + id + ": " + n.Health + ".", "Questions are answered while enough others are well. Tell whoever runs that machine" + strings.TrimSuffix(": "+n.Remedy, ": ") + "."})
+				p.Needs = append(p.Needs, need{report.Capitalise(n.Role) + " " + id + ": " + n.Health + ".", "Questions are answered while enough others are well. Tell whoever runs that machine" + strings.TrimSuffix(": "+n.Remedy, ": ") + "."})
 			}
 			continue
 		}
@@ -96,7 +97,7 @@ func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage 
 		}
 	}
 	if servers, verifiers := well[config.RoleServer], well[config.RoleVerifier]; servers+verifiers+len(p.Gateways) == len(c.Nodes) {
-		p.Others = fmt.Sprintf("All %s and %s are well.", querier.Count(servers, "server"), querier.Count(verifiers, "verifier"))
+		p.Others = fmt.Sprintf("All %s and %s are well.", cli.Count(servers, "server"), cli.Count(verifiers, "verifier"))
 	}
 	return p
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"statnet/roles/querier"
+	"statnet/internal/report"
 	"statnet/stat"
 )
 
@@ -35,13 +35,13 @@ func (p patient) ending() string {
 	return ""
 }
 
-func (p patient) describe(e stat.Event) string { return e.Describe(querier.Clock(p.To.Sub(p.From))) }
+func (p patient) describe(e stat.Event) string { return e.Describe(report.Clock(p.To.Sub(p.From))) }
 
 // sentences joins the parts that are not empty, each with a full stop.
 func sentences(parts ...string) (text string) {
 	for _, part := range parts {
 		if part != "" {
-			text += " " + querier.Capital(strings.TrimSuffix(part, ".")) + "."
+			text += " " + report.Capitalise(strings.TrimSuffix(part, ".")) + "."
 		}
 	}
 	return strings.TrimSpace(text)

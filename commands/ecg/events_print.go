@@ -9,7 +9,7 @@ import (
 
 	"statnet/ecg/event"
 	"statnet/internal/cli"
-	"statnet/roles/querier"
+	"statnet/internal/report"
 	"statnet/stat"
 )
 
@@ -24,7 +24,7 @@ type eventsReport struct {
 	length      time.Duration
 	hasECG      bool
 	ventricular []int64
-	finding     querier.CourseFinding
+	finding     report.CourseFinding
 }
 
 func newEventsReport(record string, start time.Time, a *analysis) eventsReport {
@@ -34,7 +34,7 @@ func newEventsReport(record string, start time.Time, a *analysis) eventsReport {
 	}
 	unclocked := r.PatientCourse // the finding would write the onset of the signal in the reader's time zone
 	unclocked.Events = slices.DeleteFunc(slices.Clone(r.Events), func(e stat.Event) bool { return e.Kind == event.SignalLost })
-	r.ventricular, r.finding = a.ventricular, querier.FindingOf(unclocked, r.length)
+	r.ventricular, r.finding = a.ventricular, report.FindingOf(unclocked, r.length)
 	return r
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"statnet/internal/cli"
 	"statnet/internal/provision"
-	"statnet/roles/querier"
 )
 
 // How far the answer may be from the simulated hearts, as a part of them: their
@@ -54,7 +53,7 @@ func (a answer) mean() (ms float64, n int64, ok bool) {
 // ms on average.
 func (d *Demo) judge(a answer, want float64, n int64) error {
 	frames, broken := d.Radio.sent()
-	d.Progress("the simulated hearts: %d RR intervals, mean %.3f ms, in %d frames with %s", n, want, frames, querier.Count(broken, "interruption"))
+	d.Progress("the simulated hearts: %d RR intervals, mean %.3f ms, in %d frames with %s", n, want, frames, cli.Count(broken, "interruption"))
 	got, m, ok := a.mean()
 	if !ok {
 		d.Progress("this question opens no sum of RR intervals to compare; --stat mean does")

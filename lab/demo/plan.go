@@ -120,7 +120,7 @@ func (f *flags) replay(set *pflag.FlagSet, flag string, files []string, now time
 	}
 	spec.Sources = func(_ int, patient string) []config.Source { return []config.Source{of[patient]} }
 	return Plan{Spec: spec, Commitments: len(sources) * int(length/grain),
-		Says: querier.Count(len(sources), "recording") + " on " + querier.Count(gateways, "gateway")}.withWindow(length, now), nil
+		Says: cli.Count(len(sources), "recording") + " on " + cli.Count(gateways, "gateway")}.withWindow(length, now), nil
 }
 
 func figure() provision.Spec {

@@ -184,7 +184,7 @@ func (d *Demo) waitUntil(ctx context.Context, at time.Time) error {
 			case <-tick.C:
 			}
 			frames, broken := d.Radio.sent()
-			show(min(int(time.Since(began).Seconds()), total-1), total, fmt.Sprintf("%d frames, %s; seconds", frames, querier.Count(broken, "interruption")))
+			show(min(int(time.Since(began).Seconds()), total-1), total, fmt.Sprintf("%d frames, %s; seconds", frames, cli.Count(broken, "interruption")))
 		}
 	})
 }

@@ -16,7 +16,6 @@ import (
 	"statnet/crypto/zk"
 	"statnet/internal/cli"
 	"statnet/internal/provision"
-	"statnet/roles/querier"
 	"statnet/stat"
 	"statnet/store"
 )
@@ -128,7 +127,7 @@ func beside(want stat.Result, a map[string]json.RawMessage, patients, gateways i
 			return compared{wrong: true, says: fmt.Sprintf("WRONG: %s is %s, the stores of the gateways give %s", name, got.String(), exp.String())}, nil
 		}
 	}
-	return compared{says: fmt.Sprintf("right: it is what the files of %s give for %s, computed in the open", querier.Count(gateways, "gateway"), querier.Count(patients, "patient"))}, nil
+	return compared{says: fmt.Sprintf("right: it is what the files of %s give for %s, computed in the open", cli.Count(gateways, "gateway"), cli.Count(patients, "patient"))}, nil
 }
 
 // storedTotals reads what a gateway's file holds of the patients in its answer, in a window.

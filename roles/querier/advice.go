@@ -44,12 +44,12 @@ func (q *Querier) subjectFlag(ask Ask) string {
 	return "--cohort " + ask.Cohort
 }
 
-// refusedPlan explains the policy's refusal of a drafted query. If no rule of the querier allows
+// explainRefusedDraft explains the policy's refusal of a drafted query. If no rule of the querier allows
 // the query, the advice also says how to get one.
-func (q *Querier) refusedPlan(ask Ask, rec *record.Query, refusal error) error {
-	err := q.refused("plan the question", refusal)
+func (q *Querier) explainRefusedDraft(ask Ask, rec *record.Query, refusal error) error {
+	err := q.explainRefusal("plan the question", refusal)
 	ask.Cohort, ask.Purpose = rec.Cohort, ""
-	granted := slices.ContainsFunc(q.Cluster.Rules(q.ID), ask.fits) // for some purpose
+	granted := slices.ContainsFunc(q.Cluster.Rules(q.ID), ask.allowedBy) // for some purpose
 	if r, ok := refusalOf(refusal); ok && (r.Rule == "P1" || r.Rule == "P2") && !granted {
 		if e, ok := errors.AsType[*cli.Error](err); ok {
 			ask.Purpose = rec.Purpose
@@ -59,9 +59,9 @@ func (q *Querier) refusedPlan(ask Ask, rec *record.Query, refusal error) error {
 	return err
 }
 
-// notAdmitted refuses a patient whom the policy in force gives to no gateway.
-func (q *Querier) notAdmitted(patient string, rule config.Rule) error {
-	e := wrong("%s: not admitted, %s", Part{"patient", patient}, q.anyPatient(rule))
+// notAdmittedError refuses a patient whom the policy in force gives to no gateway.
+func (q *Querier) notAdmittedError(patient string, rule config.Rule) error {
+	e := UsageErrorf("%s: not admitted, %s", Arg{"patient", patient}, q.examplePatient(rule))
 	e.Cause = "the policy in force has no such patient"
 	if !config.ValidID(patient) {
 		patient = "PATIENT"

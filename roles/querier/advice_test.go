@@ -34,7 +34,7 @@ func TestADoctorWithoutRightsIsSentToThePolicy(t *testing.T) {
 		ask := tt.ask
 		ask.Question = stat.Question{Statistic: tt.statistic, Signal: stat.RR}
 		ask.From, ask.To, ask.Timeout = q.Now().Add(-2*time.Hour), q.Now().Add(-time.Hour), time.Minute
-		_, err := q.draft(ask, "server/s1")
+		_, err := q.newDraft(ask, "server/s1")
 		e, ok := errors.AsType[*cli.Error](err)
 		if !ok || e.Code != tt.code || !strings.HasSuffix(e.Next, tt.want) || strings.Contains(e.Error()+e.Next, "cluster.yaml") {
 			t.Errorf("%s: %#v, want exit code %d and advice that ends with %q", tt.name, err, tt.code, tt.want)

@@ -11,8 +11,10 @@ import (
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/crypto/zk"
+	"statnet/internal/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/queriertest"
 )
 
 // testKeys believe every proof.
@@ -54,7 +56,7 @@ func TestAnswer(t *testing.T) {
 			w.Blobs = world.Blobs
 			keys := &testKeys{manifest: l.State.Manifest()}
 			q.Proofs = func(context.Context, record.Hash) (ProofKeys, error) { return keys, nil }
-			w.onAsked = func(id record.Hash) { w.Change(func(l *fsmtest.Ledger) { w.play(world, id) }) }
+			w.OnQuery = func(id record.Hash) { w.Change(func(l *fsmtest.Ledger) { w.play(world, id) }) }
 			ask := lastHour(q)
 			ask.Reverify, ask.WithBlobs = tt.again.Reverify, tt.again.WithBlobs
 			a, err := q.Answer(t.Context(), ask)
@@ -62,7 +64,7 @@ func TestAnswer(t *testing.T) {
 				t.Fatal(err)
 			}
 			o := q.output(a)
-			if p, v := o.Providers, o.Verification; o.Patients.Count != 4 || p.Asked != 3 || p.Included != 2 || len(p.Excluded) != 1 || p.Excluded[0] != (Excluded{"gw-3", "no_answer"}) ||
+			if p, v := o.Providers, o.Verification; o.Patients.Count != 4 || p.Asked != 3 || p.Included != 2 || len(p.Excluded) != 1 || p.Excluded[0] != (report.Excluded{ID: "gw-3", Reason: "no_answer"}) ||
 				v.Status != tt.status || v.Answers != 2 || v.Reverified != tt.again.Reverify || !a.Partial() {
 				t.Errorf("%d patients, providers %+v, verification %+v", o.Patients.Count, p, v)
 			}
@@ -78,7 +80,7 @@ func TestAnswer(t *testing.T) {
 				t.Errorf("%d blobs in the receipt, want %d (%v)", len(receipt.Blobs), tt.blobs, err)
 			}
 			kept := theQuestion(t, q) // whoever had left reads the same with statnet report
-			q.Ledger = w.follower(t)
+			q.Ledger = w.Follower(t)
 			if later, err := q.Fetch(t.Context(), kept, tt.again); err != nil || !reflect.DeepEqual(later.Result, a.Result) {
 				t.Errorf("read again: %+v, %v", later, err)
 			}
@@ -91,22 +93,22 @@ func (w *ward) play(world *fsmtest.Real, id record.Hash) {
 	query := world.Query(id)
 	question, err := stat.ParseQuestion(query.Record.Statistic, query.Record.Params)
 	if err != nil {
-		w.l.T.Fatal(err)
+		w.L.T.Fatal(err)
 	}
 	to, err := world.HE.ParseQuerierBlob(1, w.Blobs[query.Record.QuerierKey])
 	if err != nil {
-		w.l.T.Fatal(err)
+		w.L.T.Fatal(err)
 	}
 	world.Play(id, to, func(gateway string) []uint16 {
 		if gateway == "gateway/gw-3" {
 			return nil
 		}
-		patients := []stat.Totals{anHour(800), anHour(820)}
+		patients := []stat.Totals{queriertest.OneHour(800), queriertest.OneHour(820)}
 		values, err := stat.EncodeProfile(patients, []stat.CellSums{stat.SumCell(patients)}, question.Selection())
 		if err != nil {
-			w.l.T.Fatal(err)
+			w.L.T.Fatal(err)
 		}
 		return values[:]
 	})
-	w.hold(w.Blobs[world.Query(id).Newest().List])
+	w.Hold(w.Blobs[world.Query(id).Newest().List])
 }

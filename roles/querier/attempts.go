@@ -33,14 +33,14 @@ func planKeyOf(rec *record.Query) planKey {
 	return planKey{rec.After, string(rec.Params), fmt.Sprint(rec.Without)}
 }
 
-// one runs a query about one window, in as many attempts as can help.
-func (q *Querier) one(ctx context.Context, ask Ask) (*Answer, error) {
+// runWindow runs a query about one window, in as many attempts as can help.
+func (q *Querier) runWindow(ctx context.Context, ask Ask) (*Answer, error) {
 	ask.attempts = &attempts{failed: map[planKey]error{}}
 	for round := 0; ; round++ {
 		ask.attempts.suspect = false
 		a, err := q.attemptAndRetry(ctx, ask)
 		code := cli.CodeOf(err)
-		if !ask.attempts.suspect || code != cli.Refused && !errors.Is(err, errNotOpened) || round >= q.Cluster.F() {
+		if !ask.attempts.suspect || code != cli.Refused && !errors.Is(err, errNoResult) || round >= q.Cluster.F() {
 			return a, err
 		}
 		q.Log.Debug("planning again with another verifier", "step", "Q1", "reason", err)
@@ -50,16 +50,16 @@ func (q *Querier) one(ctx context.Context, ask Ask) (*Answer, error) {
 
 // attemptAndRetry sends the query, and sends it again if its answers show what must be suppressed.
 func (q *Querier) attemptAndRetry(ctx context.Context, ask Ask) (*Answer, error) {
-	a, err := q.attempt(ctx, ask)
-	if again, ok := errors.AsType[*askAgain](err); ok {
+	a, err := q.runAttempt(ctx, ask)
+	if again, ok := errors.AsType[*retryError](err); ok {
 		ask.after = again.after
-		return q.attempt(ctx, ask)
+		return q.runAttempt(ctx, ask)
 	}
 	return a, err
 }
 
-// attempt registers one QUERY, waits for its END and decrypts the result.
-func (q *Querier) attempt(ctx context.Context, ask Ask) (*Answer, error) {
+// runAttempt registers one QUERY, waits for its END and decrypts the result.
+func (q *Querier) runAttempt(ctx context.Context, ask Ask) (*Answer, error) {
 	clock := newStopwatch(q.Now)
 	asked, err := q.register(ctx, ask)
 	if err != nil {
@@ -67,20 +67,20 @@ func (q *Querier) attempt(ctx context.Context, ask Ask) (*Answer, error) {
 	}
 	defer asked.key.destroy()
 	clock.lap("register")
-	if err := q.watch(ctx, asked, ask.Timeout+closeGrace); err != nil {
+	if err := q.waitForEnd(ctx, asked, ask.Timeout+closeGrace); err != nil {
 		return nil, err
 	}
 	clock.lap("answer")
-	a, err := q.open(ctx, asked, clock)
-	if errors.Is(err, errNotOpened) {
-		ask.attempts.noteFailure(asked.planned, q.query(asked.id).Outcome, err)
+	a, err := q.verifyAndDecrypt(ctx, asked, clock)
+	if errors.Is(err, errNoResult) {
+		ask.attempts.noteFailure(asked.draftQuery, q.lookUp(asked.id).Outcome, err)
 	}
 	return a, err
 }
 
 // noteFailure records an attempt that ended without a result. Verifiers end a query with a false
 // plan as too_close, unless the plan has left too little data to get that far.
-func (t *attempts) noteFailure(p *planned, outcome record.Outcome, err error) {
+func (t *attempts) noteFailure(p *draftQuery, outcome record.Outcome, err error) {
 	tooLittle := outcome == record.OutcomeCohortTooSmall || outcome == record.OutcomeNoAnswers
 	trimmed := len(p.record.Without) > 0 || p.ask.Question.Closed
 	t.failed[planKeyOf(p.record)] = err
@@ -100,13 +100,13 @@ func (q *Querier) linkAttempt(t *attempts, id record.Hash) error {
 	if t.last = id; before == (record.Hash{}) {
 		return nil
 	}
-	return q.keep(before, repeatedName, fmt.Appendf(nil, "%x", id))
+	return q.storeFile(before, repeatedName, fmt.Appendf(nil, "%x", id))
 }
 
 // lastAttempt returns the attempt that has replaced k in the end, or k itself.
 func (q *Querier) lastAttempt(k Kept) Kept {
 	for seen := (map[record.Hash]bool{k.ID: true}); k.Repeated() && !seen[k.repeatedAs]; seen[k.ID] = true {
-		next, err := q.load(k.repeatedAs)
+		next, err := q.loadQuery(k.repeatedAs)
 		if err != nil {
 			break // its directory was deleted
 		}

@@ -12,6 +12,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/queriertest"
 )
 
 // byzantinePlanner is a committee in which the first verifier, or every one, falsifies its plans.
@@ -25,7 +26,7 @@ type byzantinePlanner struct {
 func (v *byzantinePlanner) Plan(ctx context.Context, query []byte) ([]byte, error) {
 	v.calls++
 	data, err := v.ward.Plan(ctx, query)
-	if err != nil || v.planner%len(v.l.Verifiers) != 0 && !v.all {
+	if err != nil || v.Rotations%len(v.L.Verifiers) != 0 && !v.all {
 		return data, err
 	}
 	plan, err := disclosure.ParsePlanned(data)
@@ -56,8 +57,8 @@ func gapsOf(rec *record.Query, patients ...record.Pseudonym) (out []record.Gap) 
 // TestWhatAPlanMayChange: a valid plan takes one call; after an invalid one the next verifier plans.
 func TestWhatAPlanMayChange(t *testing.T) {
 	w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Statistics: "mean, variance, series"}))
-	w.followed(t, q)
-	patients := w.l.State.PatientsOf(w.l.QueryRecord())
+	w.CatchUp(t, q.Ledger)
+	patients := w.L.State.PatientsOf(w.L.QueryRecord())
 	for _, tt := range []struct {
 		name      string
 		statistic stat.Statistic
@@ -85,13 +86,13 @@ func TestWhatAPlanMayChange(t *testing.T) {
 			end := q.Now().Truncate(time.Hour)
 			ask := Ask{Question: stat.Question{Statistic: tt.statistic, Signal: stat.RR}, From: end.Add(-3 * time.Hour), To: end, Timeout: time.Minute}
 			v := &byzantinePlanner{ward: w, falsify: tt.falsify}
-			q.Verifiers, w.planner = v, 0
-			if _, err := q.plan(t.Context(), ask, q.anyServer()); err != nil || (v.calls == 1) != tt.valid || v.calls > 2 {
+			q.Verifiers, w.Rotations = v, 0
+			if _, err := q.planQuery(t.Context(), ask, q.anyServer()); err != nil || (v.calls == 1) != tt.valid || v.calls > 2 {
 				t.Errorf("got %d calls, error %v; want the first plan accepted: %t", v.calls, err, tt.valid)
 			}
 			if v.all = true; !tt.valid {
-				_, err := q.plan(t.Context(), ask, q.anyServer())
-				explained(t, err, cli.Unavailable, "no verifier returned a valid plan")
+				_, err := q.planQuery(t.Context(), ask, q.anyServer())
+				queriertest.CheckError(t, err, cli.Unavailable, "no verifier returned a valid plan")
 			}
 		})
 	}
@@ -123,7 +124,7 @@ func TestFalsePlansBlockNoQuery(t *testing.T) {
 						p.Query.Tally++
 					}
 				}}
-				w.onAsked = func(id record.Hash) {
+				w.OnQuery = func(id record.Hash) {
 					w.Change(func(l *fsmtest.Ledger) {
 						if len(l.Query(id).Record.Without) == 0 {
 							w.play(world, id)
@@ -131,7 +132,7 @@ func TestFalsePlansBlockNoQuery(t *testing.T) {
 						}
 						var answers map[string]*record.Answer
 						if tt.outcome == record.OutcomeTooClose {
-							answers = honest(l, id, l.Gateways...)
+							answers = queriertest.HonestAnswers(l, id, l.Gateways...)
 						}
 						w.ends(id, tt.outcome, record.Hash{}, l.RepliesOf(id, answers))
 					})
@@ -140,8 +141,8 @@ func TestFalsePlansBlockNoQuery(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if rec := a.Query.Record; len(rec.Without) != 0 || rec.After != (record.Hash{}) || len(w.taken) != tt.sent {
-					t.Errorf("got %d attempts, the last with gaps %v after %x; want %d, the last a first attempt without gaps", len(w.taken), rec.Without, rec.After, tt.sent)
+				if rec := a.Query.Record; len(rec.Without) != 0 || rec.After != (record.Hash{}) || len(w.Taken) != tt.sent {
+					t.Errorf("got %d attempts, the last with gaps %v after %x; want %d, the last a first attempt without gaps", len(w.Taken), rec.Without, rec.After, tt.sent)
 				}
 			})
 		})
@@ -154,14 +155,14 @@ func TestConfirmedPlanIsNotSentAgain(t *testing.T) {
 	w, q := newWard(t)
 	v := &byzantinePlanner{ward: w, falsify: func(*disclosure.Planned) {}}
 	q.Verifiers = v
-	w.onAsked = func(id record.Hash) {
+	w.OnQuery = func(id record.Hash) {
 		w.Change(func(l *fsmtest.Ledger) {
-			w.ends(id, record.OutcomeTooClose, record.Hash{}, l.RepliesOf(id, honest(l, id, l.Gateways...)))
+			w.ends(id, record.OutcomeTooClose, record.Hash{}, l.RepliesOf(id, queriertest.HonestAnswers(l, id, l.Gateways...)))
 		})
 	}
 	_, err := q.Answer(t.Context(), lastHour(q))
-	explained(t, err, cli.Refused, "too_close_to_earlier")
-	if got, want := []int{len(w.taken), v.calls, w.planner}, []int{2, 4, 1}; !slices.Equal(got, want) {
+	queriertest.CheckError(t, err, cli.Refused, "too_close_to_earlier")
+	if got, want := []int{len(w.Taken), v.calls, w.Rotations}, []int{2, 4, 1}; !slices.Equal(got, want) {
 		t.Errorf("attempts, plans and rotations = %v, want %v", got, want)
 	}
 }
@@ -172,13 +173,13 @@ func TestFirstAttemptLeadsToItsRetry(t *testing.T) {
 	world := fsmtest.NewReal(l)
 	w, q := wardOf(t, l)
 	w.Blobs = world.Blobs
-	w.onAsked = func(id record.Hash) {
+	w.OnQuery = func(id record.Hash) {
 		w.Change(func(l *fsmtest.Ledger) {
-			if len(w.taken) > 1 {
+			if len(w.Taken) > 1 {
 				w.play(world, id)
 				return
 			}
-			w.ends(id, record.OutcomeTooClose, record.Hash{}, l.RepliesOf(id, honest(l, id, l.Gateways...)))
+			w.ends(id, record.OutcomeTooClose, record.Hash{}, l.RepliesOf(id, queriertest.HonestAnswers(l, id, l.Gateways...)))
 		})
 	}
 	var stages []Stage
@@ -190,16 +191,16 @@ func TestFirstAttemptLeadsToItsRetry(t *testing.T) {
 	if slices.Index(stages, Closed) != len(stages)-1 || !slices.Contains(stages, Replanning) {
 		t.Errorf("stages = %v, want Replanning, and Closed only at the end", stages)
 	}
-	first, err := q.load(a.Query.Record.After)
-	if want := "repeated as " + short(a.Query.ID); err != nil || q.State(first) != want {
+	first, err := q.loadQuery(a.Query.Record.After)
+	if want := "repeated as " + shortID(a.Query.ID); err != nil || q.State(first) != want {
 		t.Fatalf("the first attempt is %q, %v; want %q", q.State(first), err, want)
 	}
-	q.Ledger = w.follower(t)
+	q.Ledger = w.Follower(t)
 	if again, err := q.Fetch(t.Context(), first, Ask{}); err != nil || again.Query.ID != a.Query.ID {
 		t.Errorf("report of the first attempt: %v, want the result of the retry", err)
 	}
 	first.repeatedAs = record.Hash{} // as if the querier had been interrupted
-	q.Ledger = w.follower(t)
+	q.Ledger = w.Follower(t)
 	_, err = q.Fetch(t.Context(), first, Ask{})
-	explained(t, err, cli.Refused, "next:  ask again: ")
+	queriertest.CheckError(t, err, cli.Refused, "next:  ask again: ")
 }

@@ -34,13 +34,13 @@ type committedPart struct {
 	seconds uint64 // at most so much of the window has commitments
 }
 
-// unfinishedBy returns the warnings about gateways that were catching up when a query was logged.
-func (q *Querier) unfinishedBy(ctx context.Context, query *fsm.Query) []string {
+// catchUpWarningsAt returns the warnings about gateways that were catching up when a query was logged.
+func (q *Querier) catchUpWarningsAt(ctx context.Context, query *fsm.Query) []string {
 	return q.backlogAt(ctx, query).catchingUp
 }
 
-// unfinished returns the warnings about gateways that are catching up; see [Querier.findBacklog].
-func (q *Querier) unfinished(ctx context.Context, asked []string, w Window, below uint64, now time.Time) []string {
+// catchUpWarnings returns the warnings about gateways that are catching up; see [Querier.findBacklog].
+func (q *Querier) catchUpWarnings(ctx context.Context, asked []string, w Window, below uint64, now time.Time) []string {
 	return q.findBacklog(ctx, asked, w, below, now, 0).catchingUp
 }
 
@@ -60,7 +60,7 @@ func (q *Querier) findBacklog(ctx context.Context, asked []string, w Window, bel
 	proven, before := false, false
 	q.Ledger.View(func(s *fsm.State) {
 		batch, proven = s.LastBatch(), s.Proofs() && uint64(w.From) >= s.ProofsFrom()
-		before = older(s, 0)
+		before = predatesTallies(s, 0)
 	})
 	switch {
 	case !proven, batch == 0 && before: // what they committed to before the network was updated goes on
@@ -76,7 +76,7 @@ func (q *Querier) findBacklog(ctx context.Context, asked []string, w Window, bel
 	if err == nil {
 		err = b.addCatchingUp(read, batch, asked, w, now)
 	}
-	if err == nil && now.Sub(second(uint64(w.To))) < maxLag {
+	if err == nil && now.Sub(unixTime(uint64(w.To))) < maxLag {
 		err = b.addLagging(read, batch, asked, w, now, maxLag)
 	}
 	if err != nil {
@@ -102,7 +102,7 @@ func (b *backlog) addCatchingUp(read samples.Reader, batch uint64, asked []strin
 	if err != nil {
 		return err
 	}
-	from, to := second(uint64(w.From)), second(uint64(w.To))
+	from, to := unixTime(uint64(w.From)), unixTime(uint64(w.To))
 	late := slices.DeleteFunc(slices.Clone(asked), func(path string) bool {
 		pace, ok := all[path]
 		return !ok || !pace.Through.Before(to)
@@ -132,7 +132,7 @@ func (b *backlog) addLagging(read samples.Reader, batch uint64, asked []string, 
 		}
 		b.committed[path] = committedPart{uint64(through.Unix()), uint64(w.To - w.From)}
 		b.lagging = append(b.lagging, fmt.Sprintf("%s has committed up to %s only: it is %s behind, or has recorded nothing since",
-			trimRole(path), through.Local().Format("15:04"), samples.Span(second(uint64(w.To)).Sub(through))))
+			trimRole(path), through.Local().Format("15:04"), samples.Span(unixTime(uint64(w.To)).Sub(through))))
 	}
 	return err
 }

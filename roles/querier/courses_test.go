@@ -17,18 +17,11 @@ import (
 	"statnet/config"
 	"statnet/crypto/zk"
 	"statnet/internal/cli"
+	"statnet/internal/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/queriertest"
 )
-
-const coursePolicy = `version: 1
-cohorts:
-  - {id: ward-a, patients: [p-0001, p-0003, p-0005]}
-policy:
-  - {querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical}
-  - {querier: dr-a, statistics: [course], signals: [rr], patients: [p-0006], min_cohort: 1, purpose: clinical}
-  - {querier: dr-a, statistics: [course], signals: [rr], patients: [p-0005, p-0001, p-0003, p-0004], min_cohort: 1, purpose: clinical}
-`
 
 // morning is a ward whose gateways commit to the hearts of their patients, and seal them to who
 // asks. Of p-0004 nothing is recorded.
@@ -43,7 +36,7 @@ func newMorning(t *testing.T, proofs bool) (*morning, *Querier) {
 	t.Helper()
 	l := fsmtest.New(t, fsmtest.Options{Proofs: proofs})
 	l.Keygen()
-	l.Must("operator/op-1", l.Policy(coursePolicy))
+	l.Must("operator/op-1", l.Policy(queriertest.CoursePolicy))
 	m := &morning{states: map[record.Pseudonym][]zk.State{}}
 	last := l.LastEpoch()
 	for i := 1; i <= 6; i++ {
@@ -66,7 +59,7 @@ func newMorning(t *testing.T, proofs bool) (*morning, *Querier) {
 	l.Cut(1000)
 	w, q := wardOf(t, l)
 	m.ward = w
-	w.onAsked = func(id record.Hash) { w.Change(func(*fsmtest.Ledger) { m.answer(t, id) }) }
+	w.OnQuery = func(id record.Hash) { w.Change(func(*fsmtest.Ledger) { m.answer(t, id) }) }
 	q.Proofs = func(context.Context, record.Hash) (ProofKeys, error) {
 		return &testKeys{manifest: l.State.Manifest()}, nil
 	}
@@ -93,13 +86,13 @@ func beating(first uint64, epochs int, ill bool) []zk.State {
 // answer has every gateway but the silent one seal what the question asks for.
 func (m *morning) answer(t *testing.T, id record.Hash) {
 	t.Helper()
-	query, answers := m.l.Query(id), map[string]*record.Answer{}
+	query, answers := m.L.Query(id), map[string]*record.Answer{}
 	rec := query.Record
 	for _, g := range query.Asked {
 		if g == m.silent {
 			continue
 		}
-		a := m.l.AnswerRecord(id, g)
+		a := m.L.AnswerRecord(id, g)
 		a.Parts = slices.DeleteFunc(a.Parts, func(p record.Part) bool { return m.states[p.Patients[0]] == nil })
 		for i, p := range a.Parts {
 			who := p.Patients[0]
@@ -132,14 +125,14 @@ func (m *morning) answer(t *testing.T, id record.Hash) {
 		}
 		answers[g] = a
 	}
-	list := m.l.RepliesOf(id, answers)
-	m.hold(list)
-	m.settle(id, list)
+	list := m.L.RepliesOf(id, answers)
+	m.Hold(list)
+	m.Settle(id, list)
 }
 
 func courseAsk(q *Querier, patients ...string) Ask {
 	ask := lastHour(q)
-	ask.Question, ask.Patients, ask.Timeout = stat.Question{Statistic: stat.Course, Signal: stat.RR}, patients, courseTimeout
+	ask.Question, ask.Patients, ask.Timeout = stat.Question{Statistic: stat.Course, Signal: stat.RR}, patients, 20*time.Second
 	return ask
 }
 
@@ -153,7 +146,7 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all := coursesOf(a.Result)
+		all := report.CoursesOf(a.Result)
 		var said []string
 		for _, c := range all {
 			said = append(said, fmt.Sprintf("%s %s %q %d", c.Patient, c.Gateway, c.Missing, len(c.FiveMinutes)))
@@ -168,15 +161,15 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 		if notes := strings.Join(a.Result.Notes, " "); !strings.Contains(notes, "--patient p-0006") {
 			t.Errorf("notes %q do not say who was left out", notes)
 		}
-		report, err := receipt.Verify(bytes.NewReader(a.Receipt), q.Policy)
-		if err != nil || !reflect.DeepEqual(report.Courses, all) {
-			t.Errorf("the receipt shows %+v, %v", report, err)
+		checked, err := receipt.Verify(bytes.NewReader(a.Receipt), q.Policy)
+		if err != nil || !reflect.DeepEqual(checked.Courses, all) {
+			t.Errorf("the receipt shows %+v, %v", checked, err)
 		}
 		kept := theQuestion(t, q)
 		if shown, err := q.Shown(kept); err != nil || !reflect.DeepEqual(shown.Courses, all) {
 			t.Errorf("kept for later: %+v, %v", shown.Courses, err)
 		}
-		q.Ledger = m.follower(t)
+		q.Ledger = m.Follower(t)
 		if later, err := q.Fetch(t.Context(), kept, Ask{}); err != nil || !reflect.DeepEqual(later.Result, a.Result) {
 			t.Errorf("read again: %+v, %v", later, err)
 		}
@@ -186,27 +179,27 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 // TestAChangedStateIsSeen: that patient has no number, and without another there is no answer.
 func TestAChangedStateIsSeen(t *testing.T) {
 	m, q := newMorning(t, true)
-	m.lies = []record.Pseudonym{record.PseudonymOf(m.l.Cluster.Name, "p-0003")}
+	m.lies = []record.Pseudonym{record.PseudonymOf(m.L.Cluster.Name, "p-0003")}
 	a, err := q.Answer(t.Context(), courseAsk(q, "p-0003", "p-0001"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := coursesOf(a.Result)
+	all := report.CoursesOf(a.Result)
 	if all[0].Missing != "" || all[1].Missing != receipt.MissingCheck || len(all[1].FiveMinutes) != 0 || !a.Partial() {
 		t.Errorf("shown: %+v", all)
 	}
 	if w := strings.Join(q.output(a).Verification.Warnings, "; "); !strings.Contains(w, "p-0003") || !strings.Contains(w, "gw-2") {
 		t.Errorf("warnings for the operator: %q", w)
 	}
-	q.Ledger = m.follower(t)
+	q.Ledger = m.Follower(t)
 	_, err = q.Answer(t.Context(), courseAsk(q, "p-0003"))
-	explained(t, err, cli.VerificationFailed, "VERIFICATION FAILED: course of p-0003 by gw-2", "other states than it had committed to")
+	queriertest.CheckError(t, err, cli.VerificationFailed, "VERIFICATION FAILED: course of p-0003 by gw-2", "other states than it had committed to")
 }
 
 // TestWhoseCourse: a question fits one rule, and each refusal says what would.
 func TestWhoseCourse(t *testing.T) {
 	m, q := newMorning(t, false)
-	m.followed(t, q)
+	m.CatchUp(t, q.Ledger)
 	for _, tt := range []struct {
 		name   string
 		change func(*Ask)
@@ -220,8 +213,8 @@ func TestWhoseCourse(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			ask := courseAsk(q)
 			tt.change(&ask)
-			_, err := q.draft(ask, "server/s1")
-			explained(t, err, cli.Refused, tt.words...)
+			_, err := q.newDraft(ask, "server/s1")
+			queriertest.CheckError(t, err, cli.Refused, tt.words...)
 		})
 	}
 }
@@ -229,11 +222,11 @@ func TestWhoseCourse(t *testing.T) {
 // TestNobodyIsNamed: the refusal says what to add to the policy.
 func TestNobodyIsNamed(t *testing.T) {
 	_, q := newWard(t)
-	_, err := q.named(courseAsk(q))
-	explained(t, err, cli.Refused, "no rule lets dr-a see the course of named patients", "policy grant dr-a --patient p-0001 --stat course --signal rr")
+	_, err := q.resolvePatients(courseAsk(q))
+	queriertest.CheckError(t, err, cli.Refused, "no rule lets dr-a see the course of named patients", "policy grant dr-a --patient p-0001 --stat course --signal rr")
 	q.Cluster.Policy = []config.Rule{{Querier: "dr-a", Statistics: []string{"mean"}, Signals: []string{"rr"}, Cohorts: []string{"ward-a"}}}
-	_, err = q.named(courseAsk(q))
-	explained(t, err, cli.Refused, "policy grant dr-a --patient PATIENT --stat course --signal rr")
+	_, err = q.resolvePatients(courseAsk(q))
+	queriertest.CheckError(t, err, cli.Refused, "policy grant dr-a --patient PATIENT --stat course --signal rr")
 }
 
 // TestCourseRefusalNamesTheMissingRight checks that the advised grant covers the course, for the
@@ -265,46 +258,14 @@ func TestCourseRefusalNamesTheMissingRight(t *testing.T) {
 			cluster.Policy, q.Cluster = tt.policy, &cluster
 			ask := courseAsk(q, tt.patients...)
 			ask.Question.ECG = true
-			_, err := q.named(ask)
-			explained(t, err, cli.Refused, "plan the question: refused by policy", tt.want)
+			_, err := q.resolvePatients(ask)
+			queriertest.CheckError(t, err, cli.Refused, "plan the question: refused by policy", tt.want)
 		})
 	}
 	_, q := newWard(t)
 	q.Cluster.Policy = []config.Rule{course}
 	ask := courseAsk(q)
 	ask.Purpose = "research"
-	_, err := q.named(ask)
-	explained(t, err, cli.Refused, "ask with --purpose clinical")
-}
-
-// TestDryRunStatesThatECGIsReleased checks the list of what the querier would learn.
-func TestDryRunStatesThatECGIsReleased(t *testing.T) {
-	for _, ecg := range []bool{false, true} {
-		var plan Plan
-		plan.ofCourse(&planned{record: &record.Query{}, ask: Ask{Question: stat.Question{Statistic: stat.Course, ECG: ecg}}})
-		if you := plan.Learns[len(plan.Learns)-1]; you.Party != "you" || strings.Contains(you.What, "ECG") != ecg {
-			t.Errorf("with ECG %t: got %+v", ecg, you)
-		}
-	}
-}
-
-// TestWhatACourseWouldTell: a dry run names the patients, and who is left to another question. Its
-// timeout is short, unless somebody says how long.
-func TestWhatACourseWouldTell(t *testing.T) {
-	_, q := newMorning(t, false)
-	var out bytes.Buffer
-	if err := dryRun(t.Context(), &out, q, courseAsk(q), cli.Table); err != nil {
-		t.Fatal(err)
-	}
-	for _, want := range []string{"p-0001 p-0003 p-0004 p-0005\n", "p-0006, whom another rule names", "for each patient, sealed to you", "nothing that they could open"} {
-		if !strings.Contains(out.String(), want) {
-			t.Errorf("no %q in %s", want, &out)
-		}
-	}
-	for waits, want := range map[bool]time.Duration{false: courseTimeout, true: usualTimeout} {
-		f := flags{stat: "course", signal: "rr", window: "24h", timeout: usualTimeout, waits: waits}
-		if ask, err := f.ask(q.Now()); err != nil || ask.Timeout != want {
-			t.Errorf("timeout %v, %v, want %v", ask.Timeout, err, want)
-		}
-	}
+	_, err := q.resolvePatients(ask)
+	queriertest.CheckError(t, err, cli.Refused, "ask with --purpose clinical")
 }

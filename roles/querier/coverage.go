@@ -8,42 +8,27 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/internal/report"
 )
-
-// Shortfall states the time that a partial result covers. It is computed from the signed QUERY and
-// the ledger. Time in which a patient recorded nothing is not missing for that reason.
-type Shortfall struct {
-	Title            string `json:"title"`
-	Text             string `json:"text,omitempty"`
-	RequestedSeconds uint64 `json:"requested_seconds"` // summed over the patients
-	CoveredSeconds   uint64 `json:"covered_seconds"`   // likewise
-}
-
-// String returns title and text; it is empty for nil, a result that is not partial.
-func (s *Shortfall) String() string {
-	if s == nil {
-		return ""
-	}
-	return strings.TrimSpace(s.Title + " " + s.Text)
-}
 
 // patientTime is how much of one patient's time a query requests and its result covers, in seconds.
 type patientTime struct {
 	requested, covered uint64
-	hull               record.Span // of the covered time
+	bounds             record.Span // of the covered time
 }
 
 func (t *patientTime) addCovered(s record.Span) {
 	if !s.Empty() {
-		t.addTime(patientTime{covered: s.To - s.From, hull: s})
+		t.addTime(patientTime{covered: s.To - s.From, bounds: s})
 	}
 }
 
 func (t *patientTime) addTime(o patientTime) {
 	if t.covered == 0 {
-		t.hull = o.hull
+		t.bounds = o.bounds
 	} else if o.covered > 0 {
-		t.hull = record.Span{From: min(t.hull.From, o.hull.From), To: max(t.hull.To, o.hull.To)}
+		t.bounds = record.Span{From: min(t.bounds.From, o.bounds.From), To: max(t.bounds.To, o.bounds.To)}
 	}
 	t.requested, t.covered = t.requested+o.requested, t.covered+o.covered
 }
@@ -101,8 +86,8 @@ func (q *Querier) measureResult(a *Answer, late backlog) timeCovered {
 			holders[p] = gateway
 		}
 	}
-	for _, c := range coursesOf(a.Result) {
-		if absentee(c) {
+	for _, c := range report.CoursesOf(a.Result) {
+		if report.IsMissing(c) {
 			holders[record.PseudonymOf(q.Cluster.Name, c.Patient)] = ""
 		}
 	}
@@ -133,21 +118,21 @@ func joinHours(answered []*Answer, empty, failed []record.Span) timeCovered {
 }
 
 // shortfall describes what is covered of a window, or returns nil if all requested time is.
-func (c timeCovered) shortfall(w Window, suppressed *LeftOut) *Shortfall {
-	s, all := &Shortfall{}, slices.Collect(maps.Values(c))
+func (c timeCovered) shortfall(w Window, suppressed *report.LeftOut) *report.Shortfall {
+	s, all := &report.Shortfall{}, slices.Collect(maps.Values(c))
 	for _, t := range all {
 		s.RequestedSeconds, s.CoveredSeconds = s.RequestedSeconds+t.requested, s.CoveredSeconds+t.covered
 	}
 	if s.CoveredSeconds == s.RequestedSeconds {
 		return nil
 	}
-	window, first := hoursAndMinutes(uint64(w.To-w.From)), all[0]
+	window, first := report.FormatSeconds(uint64(w.To-w.From)), all[0]
 	if first.covered == 0 || slices.ContainsFunc(all, func(t patientTime) bool { return t != first }) {
 		s.Title = "Partial result: covers " + describeGroups(all, window) + "."
 	} else {
-		s.Title = fmt.Sprintf("Partial result: covers %s of the %s requested.", hoursAndMinutes(first.covered), window)
-		if first.hull.To-first.hull.From == first.covered {
-			s.Text = "That is " + span(second(first.hull.From), second(first.hull.To)) + "."
+		s.Title = fmt.Sprintf("Partial result: covers %s of the %s requested.", report.FormatSeconds(first.covered), window)
+		if first.bounds.To-first.bounds.From == first.covered {
+			s.Text = "That is " + report.FormatWindow(unixTime(first.bounds.From), unixTime(first.bounds.To)) + "."
 		}
 	}
 	if suppressed != nil {
@@ -171,7 +156,7 @@ func describeGroups(all []patientTime, window string) string {
 		}
 	}
 	var parts []string
-	of := " of " + Count(len(all), "patient")
+	of := " of " + cli.Count(len(all), "patient")
 	add := func(n int, time string) {
 		if n > 0 {
 			parts, of = append(parts, fmt.Sprintf("%s for %d%s", time, n, of)), ""
@@ -179,9 +164,9 @@ func describeGroups(all []patientTime, window string) string {
 	}
 	add(whole, window)
 	if len(some) > 0 {
-		time := hoursAndMinutes(slices.Min(some))
+		time := report.FormatSeconds(slices.Min(some))
 		if slices.Max(some) > slices.Min(some) {
-			time += " to " + hoursAndMinutes(slices.Max(some))
+			time += " to " + report.FormatSeconds(slices.Max(some))
 		}
 		if whole == 0 {
 			time += " of " + window
@@ -190,16 +175,4 @@ func describeGroups(all []patientTime, window string) string {
 	}
 	add(none, "nothing")
 	return strings.Join(parts, ", ")
-}
-
-// hoursAndMinutes writes a duration without rounding, so that a missing epoch shows.
-func hoursAndMinutes(seconds uint64) string {
-	switch h, m := seconds/3600, seconds/60%60; {
-	case h == 0:
-		return fmt.Sprintf("%d min", m)
-	case m == 0:
-		return fmt.Sprintf("%d h", h)
-	default:
-		return fmt.Sprintf("%d h %d min", h, m)
-	}
 }

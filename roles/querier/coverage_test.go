@@ -10,14 +10,16 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
+	"statnet/test/queriertest"
 )
 
 // TestTimeCovered by a query about three hours of six patients on three gateways.
 func TestTimeCovered(t *testing.T) {
 	w, q := newWard(t)
-	w.followed(t, q)
+	w.CatchUp(t, q.Ledger)
 	const from, hour = (fsmtest.StartMS/1000/3600 - 3) * 3600, 3600 // 08:00
-	patients := w.l.State.PatientsOf(w.l.QueryRecord())
+	patients := w.L.State.PatientsOf(w.L.QueryRecord())
 	gaps := func(from, to uint64, of ...record.Pseudonym) (out []record.Gap) {
 		for _, p := range of {
 			out = append(out, record.Gap{Patient: p, From: from, To: to})
@@ -26,7 +28,7 @@ func TestTimeCovered(t *testing.T) {
 	}
 	allBehind := func(part committedPart) backlog {
 		b := backlog{committed: map[string]committedPart{}}
-		for _, g := range w.l.Gateways {
+		for _, g := range w.L.Gateways {
 			b.committed[g] = part
 		}
 		return b
@@ -53,12 +55,12 @@ func TestTimeCovered(t *testing.T) {
 			"Partial result: covers 3 h for 4 of 6 patients, 2 h to 2 h 50 min for 2.", hour + 600},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			rec := w.l.QueryRecord()
+			rec := w.L.QueryRecord()
 			rec.From, rec.To, rec.Without = from, from+3*hour, tt.without
 			if tt.cells != 0 {
 				rec.Statistic, rec.Params = string(stat.Profile), stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: tt.cells, Closed: true}.Params()
 			}
-			got := q.measureTime(rec, q.currentHolders(), w.l.Gateways[:tt.gateways], tt.late).shortfall(Window{from, from + 3*hour}, nil)
+			got := q.measureTime(rec, q.currentHolders(), w.L.Gateways[:tt.gateways], tt.late).shortfall(Window{from, from + 3*hour}, nil)
 			if got.String() != tt.want || got != nil && (got.RequestedSeconds != 18*hour || got.RequestedSeconds-got.CoveredSeconds != tt.missing) {
 				t.Errorf("got %#v, want %q with %d s missing", got, tt.want, tt.missing)
 			}
@@ -69,7 +71,7 @@ func TestTimeCovered(t *testing.T) {
 // TestTimeCoveredByASeries: an hour without heartbeats is covered, a failed one is not.
 func TestTimeCoveredByASeries(t *testing.T) {
 	hour := func(i uint64) record.Span { return record.Span{From: i * 3600, To: (i + 1) * 3600} }
-	answered := []*Answer{{time: timeCovered{{1}: {requested: 3600, covered: 3600, hull: hour(0)}}}}
+	answered := []*Answer{{time: timeCovered{{1}: {requested: 3600, covered: 3600, bounds: hour(0)}}}}
 	if got := joinHours(answered, []record.Span{hour(1)}, nil).shortfall(Window{0, 7200}, nil); got != nil {
 		t.Errorf("with an empty hour: %q, want a complete result", got)
 	}
@@ -89,7 +91,7 @@ func TestPartialResultSaysSoFirst(t *testing.T) {
 	} {
 		l := fsmtest.New(t, fsmtest.Options{Proofs: true})
 		world := fsmtest.NewReal(l)
-		nameAll(l)
+		queriertest.AllowNaming(l)
 		last := l.LastEpoch()
 		l.Sample(last-20, last-3)
 		l.SampleBy([]string{"gateway/gw-2"}, last-uint64(behind))
@@ -97,25 +99,31 @@ func TestPartialResultSaysSoFirst(t *testing.T) {
 		l.Cut(200_000)
 		w, q := wardOf(t, l)
 		w.Blobs = world.Blobs
-		w.holdBatches()
+		w.HoldBatches()
 		q.Proofs = func(context.Context, record.Hash) (ProofKeys, error) { return &testKeys{}, nil }
-		w.onAsked = func(id record.Hash) { w.Change(func(*fsmtest.Ledger) { w.play(world, id) }) }
+		w.OnQuery = func(id record.Hash) { w.Change(func(*fsmtest.Ledger) { w.play(world, id) }) }
 		ask := lastHour(q)
-		ask.From, ask.To = upToNow(time.Hour, q.Now())
+		ask.From, ask.To = WindowEndingNow(time.Hour, q.Now())
 		a, err := q.Answer(t.Context(), ask)
 		if err != nil {
 			t.Fatal(err)
 		}
-		o := q.output(a)
+		in := q.ReportInput(a)
+		o := in.Output
 		if table := printedAs(t, cli.Table, o); !strings.HasPrefix(table, want+"\n") || strings.Contains(table, "gw-2 has committed up to") != (behind > 0) {
 			t.Errorf("%d epochs behind: got\n%s\nwant the first line %q", behind, table, want)
 		}
-		page := document(t, q, "x.html", "", o, a)
-		if head, _, _ := strings.Cut(page, "</header>"); !strings.Contains(head, want) {
+		page, err := in.HTML()
+		must.OK(t, err)
+		sheet, err := in.CSV()
+		must.OK(t, err)
+		bundle, err := in.FHIR("")
+		must.OK(t, err)
+		if head, _, _ := strings.Cut(string(page), "</header>"); !strings.Contains(head, want) {
 			t.Errorf("%d epochs behind: the head of the page lacks %q", behind, want)
 		}
 		for name, got := range map[string]string{"json": printedAs(t, cli.JSON, o), "csv": printedAs(t, cli.CSV, o),
-			"sheet": document(t, q, "x.csv", "", o, a), "fhir": document(t, q, "x.json", "", o, a)} {
+			"sheet": string(sheet), "fhir": string(bundle)} {
 			if !strings.Contains(got, want) {
 				t.Errorf("%d epochs behind: %s lacks %q", behind, name, want)
 			}
@@ -133,8 +141,8 @@ func TestWhenALagIsReported(t *testing.T) {
 		l.SampleBy(l.Gateways[:1], l.LastEpoch())
 		l.Cut(20)
 		w, q := wardOf(t, l)
-		w.holdBatches()
-		w.followed(t, q)
+		w.HoldBatches()
+		w.CatchUp(t, q.Ledger)
 		to := int64(l.LastEpoch()+1) * record.WindowGrain
 		if b := q.findBacklog(t.Context(), l.Gateways, Window{to - 86400, to}, record.Always, q.Now(), longestLag); len(b.lagging) != want || len(b.committed) != want || len(b.catchingUp) != 0 {
 			t.Errorf("after %d minutes: %+v, want %d gateways behind", minutes, b, want)

@@ -9,6 +9,7 @@ import (
 	"statnet/config"
 	"statnet/internal/cli"
 	"statnet/internal/provision"
+	"statnet/test/queriertest"
 	"statnet/test/wardtest"
 	"statnet/wire"
 )
@@ -29,7 +30,7 @@ func TestRefusalsHaveAnExitCode(t *testing.T) {
 		{&fsm.Refusal{Code: fsm.Late, Text: string(fsm.Late) + ": too late"}, cli.Unavailable, "cause: too late\nnext:  statnet status"},
 		{errors.New("disk full"), cli.Unexpected, "ask: disk full"},
 	} {
-		explained(t, q.refused("ask", tt.err), tt.code, tt.says)
+		queriertest.CheckError(t, q.explainRefusal("ask", tt.err), tt.code, tt.says)
 	}
 }
 
@@ -42,8 +43,8 @@ func TestRulesInPlainWords(t *testing.T) {
 		"P99": {What: "ask: refused by policy", Cause: "P99: the sums could overflow"},
 	} {
 		var known *cli.Error
-		err := q.refused("ask", &fsm.Refusal{Code: fsm.PolicyRule, Rule: rule, Text: "the sums could overflow"})
-		if want.Next = q.allowed(); !errors.As(err, &known) || *WhyOf(known) != want {
+		err := q.explainRefusal("ask", &fsm.Refusal{Code: fsm.PolicyRule, Rule: rule, Text: "the sums could overflow"})
+		if want.Next = q.suggestAllowedQuery(); !errors.As(err, &known) || *WhyOf(known) != want {
 			t.Errorf("%s: %+v, want %+v", rule, WhyOf(known), want)
 		}
 	}
@@ -67,7 +68,7 @@ func TestAllowedQuestion(t *testing.T) {
 		{[]config.Rule{{Querier: "dr-b"}}, "ask an operator to run: statnet policy grant dr-a --cohort COHORT"},
 	} {
 		q := &Querier{ID: "dr-a", Cluster: &config.Cluster{Policy: tt.rules}}
-		if got := q.allowed(); got != tt.want {
+		if got := q.suggestAllowedQuery(); got != tt.want {
 			t.Errorf("allowed by %+v = %q, want %q", tt.rules, got, tt.want)
 		}
 	}
@@ -84,7 +85,7 @@ func TestRemovedQuerier(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	explained(t, q.unreachable(t.Context(), "register", errors.New("deadline")), cli.NotAuthorised, "your access was removed")
+	queriertest.CheckError(t, q.explainUnreachable(t.Context(), "register", errors.New("deadline")), cli.NotAuthorised, "your access was removed")
 	if err := q.Ledger.Close(); err != nil {
 		t.Error(err)
 	}

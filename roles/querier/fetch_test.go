@@ -9,6 +9,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/test/queriertest"
 	"statnet/test/testkit"
 )
 
@@ -44,17 +45,17 @@ func TestPaidAnswerIsFetchedAgain(t *testing.T) {
 				}
 				query := &fsm.Query{ID: record.Hash{7}, Record: &record.Query{NotAfter: uint64(time.Now().Add(maxAhead - tt.old).UnixMilli())}}
 				if tt.read {
-					if err := q.keep(query.ID, receiptName, nil); err != nil {
+					if err := q.storeFile(query.ID, receiptName, nil); err != nil {
 						t.Fatal(err)
 					}
 				}
 				began := time.Now()
-				data, err := q.fetch(t.Context(), query, record.Hash{}, 10)
+				data, err := q.fetchBlob(t.Context(), query, record.Hash{}, 10)
 				if took := time.Since(began); took < tt.took[0] || took > tt.took[1] {
 					t.Errorf("took %v, want %v", took, tt.took)
 				}
 				if tt.want != "" && err != nil {
-					explained(t, q.notFetched("fetch", query, err), cli.Unavailable, tt.want)
+					queriertest.CheckError(t, q.explainFetchError("fetch", query, err), cli.Unavailable, tt.want)
 				} else if tt.want != "" || err != nil || string(data) != "share" {
 					t.Errorf("fetched %q, %v, want the share", data, err)
 				}

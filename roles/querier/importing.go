@@ -6,6 +6,7 @@ import (
 
 	"statnet/chain/fsm"
 	"statnet/chain/record"
+	"statnet/internal/report"
 )
 
 // declinedImporting excludes a gateway that has yet to read, or to commit to, its history.
@@ -23,8 +24,8 @@ func anyImporting(query *fsm.Query) bool { return slices.ContainsFunc(query.Excl
 // attempt: declinedImporting if it said so, otherwise [record.ExcludedMissing].
 func (q *Querier) reasonInFirstAttempt(ctx context.Context, first *fsm.Query, gateway string) record.Code {
 	if len(first.Answers) == 0 {
-		if _, err := q.replies(ctx, first); err != nil { // the result is valid without the reason
-			q.Log.Debug("cannot read the answers to the first attempt", "query", short(first.ID), "err", err)
+		if _, err := q.fetchReplies(ctx, first); err != nil { // the result is valid without the reason
+			q.Log.Debug("cannot read the answers to the first attempt", "query", shortID(first.ID), "err", err)
 		}
 	}
 	if slices.Contains(first.Excluded(), record.Excluded{Path: gateway, Code: declinedImporting}) {
@@ -35,10 +36,10 @@ func (q *Querier) reasonInFirstAttempt(ctx context.Context, first *fsm.Query, ga
 
 // importWarnings names the gateways that are missing from a result because of their import, in
 // this query or in the attempt that it retries.
-func importWarnings(query *fsm.Query, notAsked []Excluded) (warnings []string) {
-	var all []Excluded
+func importWarnings(query *fsm.Query, notAsked []report.Excluded) (warnings []string) {
+	var all []report.Excluded
 	for _, e := range query.Excluded() {
-		all = append(all, Excluded{ID: trimRole(e.Path), Reason: e.Code.String()})
+		all = append(all, report.Excluded{ID: trimRole(e.Path), Reason: e.Code.String()})
 	}
 	for _, e := range append(all, notAsked...) {
 		if e.Reason == declinedImporting.String() {

@@ -6,15 +6,15 @@ import (
 	"statnet/stat"
 )
 
-// answerKey opens the answer to one question, and no other: a sum, or what gateways have sealed
+// resultKey opens the answer to one question, and no other: a sum, or what gateways have sealed
 // of a course.
-type answerKey struct {
+type resultKey struct {
 	sum    *he.QuerierKey
 	course *course.Key
 }
 
 // newKey draws the key of a question under a generation of the collective key.
-func (q *Querier) newKey(s stat.Statistic, generation uint64) (k answerKey, err error) {
+func (q *Querier) newKey(s stat.Statistic, generation uint64) (k resultKey, err error) {
 	if s == stat.Course {
 		k.course, err = course.NewKey()
 	} else {
@@ -24,7 +24,7 @@ func (q *Querier) newKey(s stat.Statistic, generation uint64) (k answerKey, err 
 }
 
 // restoreKey is the inverse of secret.
-func (q *Querier) restoreKey(s stat.Statistic, generation uint64, secret []byte) (k answerKey, err error) {
+func (q *Querier) restoreKey(s stat.Statistic, generation uint64, secret []byte) (k resultKey, err error) {
 	if s == stat.Course {
 		k.course, err = course.ParseKey(secret)
 	} else {
@@ -34,14 +34,14 @@ func (q *Querier) restoreKey(s stat.Statistic, generation uint64, secret []byte)
 }
 
 // public is the half that others need. QUERY names its SHA-256, and verifiers keep it.
-func (k answerKey) public() []byte {
+func (k resultKey) public() []byte {
 	if k.course != nil {
 		return k.course.Public()
 	}
 	return k.sum.Public().Blob()
 }
 
-func (k answerKey) secret() ([]byte, error) {
+func (k resultKey) secret() ([]byte, error) {
 	if k.course != nil {
 		return k.course.Bytes()
 	}
@@ -49,7 +49,7 @@ func (k answerKey) secret() ([]byte, error) {
 }
 
 // destroy clears what can be cleared.
-func (k answerKey) destroy() {
+func (k resultKey) destroy() {
 	if k.sum != nil {
 		k.sum.Destroy()
 	}

@@ -9,27 +9,27 @@ import (
 	"statnet/chain/record"
 )
 
-// omitted warns of patients whose gateway committed to recordings of theirs in the
+// omissionWarnings warns of patients whose gateway committed to recordings of theirs in the
 // window and answered without them. No check refuses that, as no
 // proof says who had to be there; the answer is right, about fewer patients. A
 // commitment hides whether there is a heartbeat in it, and without one the gateway
 // must leave the patient out: so the warning names both.
 //
 // An answer says so itself, and verifiers compare it with what they keep.
-func omitted(q *fsm.Query) (warnings []string) {
+func omissionWarnings(q *fsm.Query) (warnings []string) {
 	for _, path := range q.AcceptedGateways() {
-		a, missing := q.Answers[path].Record, missingOf(q, path)
-		warnings = append(warnings, absentees(trimRole(path), len(a.Anew), int(a.Omitted), missing...)...)
+		a, missing := q.Answers[path].Record, missingPatients(q, path)
+		warnings = append(warnings, describeOmissions(trimRole(path), len(a.Anew), int(a.Omitted), missing...)...)
 		if a.Omitted == 0 && len(missing) > 0 && len(q.Record.Pseudonyms) > 0 { // in a cohort some wear no patch
-			warnings = append(warnings, fmt.Sprintf("%s has no heartbeats in this window of %d of the patients asked for%s", trimRole(path), len(missing), named(len(missing), missing)))
+			warnings = append(warnings, fmt.Sprintf("%s has no heartbeats in this window of %d of the patients asked for%s", trimRole(path), len(missing), listPseudonyms(len(missing), missing)))
 		}
 	}
 	return warnings
 }
 
-// missingOf are the patients of an accepted answer's gateway whom the question wants in it and who
+// missingPatients are the patients of an accepted answer's gateway whom the question wants in it and who
 // are not. Every ANSWER names those who are.
-func missingOf(q *fsm.Query, gateway string) (out []record.Pseudonym) {
+func missingPatients(q *fsm.Query, gateway string) (out []record.Pseudonym) {
 	held, _ := q.Held(gateway)
 	in := q.Answers[gateway].Record.AllPatients()
 	for _, p := range held {
@@ -43,9 +43,9 @@ func missingOf(q *fsm.Query, gateway string) (out []record.Pseudonym) {
 // maxNamed is how many patients a warning lists who may not be meant.
 const maxNamed = 6
 
-// named lists n patients by pseudonym, or those among whom they are if these are few: others may
+// listPseudonyms lists n patients by pseudonym, or those among whom they are if these are few: others may
 // have had no patch.
-func named(n int, among []record.Pseudonym) string {
+func listPseudonyms(n int, among []record.Pseudonym) string {
 	var ids []string
 	for _, p := range among {
 		ids = append(ids, fmt.Sprintf("%x", p))
@@ -59,12 +59,12 @@ func named(n int, among []record.Pseudonym) string {
 	return " (" + strings.Join(ids, " ") + ")"
 }
 
-func absentees(gateway string, anew, omitted int, missing ...record.Pseudonym) (warnings []string) {
+func describeOmissions(gateway string, anew, omitted int, missing ...record.Pseudonym) (warnings []string) {
 	if anew > 0 {
 		warnings = append(warnings, fmt.Sprintf("%s began anew with %d of its patients, after a lost disk or a change of gateway or source: what was recorded of them before is missing", gateway, anew))
 	}
 	if omitted > 0 {
-		warnings = append(warnings, fmt.Sprintf("%s left out %d of its patients%s, whom it recorded in this window: they had no usable heartbeats, it cannot read them any more, or it withholds them", gateway, omitted, named(omitted, missing)))
+		warnings = append(warnings, fmt.Sprintf("%s left out %d of its patients%s, whom it recorded in this window: they had no usable heartbeats, it cannot read them any more, or it withholds them", gateway, omitted, listPseudonyms(omitted, missing)))
 	}
 	return warnings
 }

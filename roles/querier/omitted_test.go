@@ -19,8 +19,8 @@ import (
 func TestUnfinishedGateways(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Gateways: 2})
 	w, early := wardOf(t, l)
-	w.followed(t, early)
-	if got := early.unfinished(t.Context(), nil, Window{}, math.MaxUint64, w.now()); len(got) != 1 || !strings.HasPrefix(got[0], "no gateway has committed") {
+	w.CatchUp(t, early.Ledger)
+	if got := early.catchUpWarnings(t.Context(), nil, Window{}, math.MaxUint64, w.Now()); len(got) != 1 || !strings.HasPrefix(got[0], "no gateway has committed") {
 		t.Errorf("before the first BATCH: %q", got)
 	}
 	w, q := wardOf(t, l)
@@ -30,8 +30,8 @@ func TestUnfinishedGateways(t *testing.T) {
 		l.SampleBy([]string{"gateway/gw-1"}, first+k)
 		l.Cut(152_000)
 	}
-	w.holdBatches()
-	w.followed(t, q)
+	w.HoldBatches()
+	w.CatchUp(t, q.Ledger)
 	day := Window{To: int64(l.LastEpoch()) * record.WindowGrain}
 	day.From = day.To - 86400
 	both := []string{"gateway/gw-1", "gateway/gw-2"}
@@ -47,7 +47,7 @@ func TestUnfinishedGateways(t *testing.T) {
 		"another gateway":     {both[1:], day, math.MaxUint64, nil},
 		"before all that":     {both, day, 3, nil},
 	} {
-		got := q.unfinished(t.Context(), tt.asked, tt.window, tt.below, time.UnixMilli(l.State.LedgerTime()))
+		got := q.catchUpWarnings(t.Context(), tt.asked, tt.window, tt.below, time.UnixMilli(l.State.LedgerTime()))
 		if !slices.Equal(got, tt.want) {
 			t.Errorf("%s: %q, want %q", name, got, tt.want)
 		}
@@ -66,11 +66,11 @@ func TestAnHourYetToCome(t *testing.T) {
 		rec := l.QueryRecord()
 		rec.From = rec.To - 600
 		id := l.Ask(rec)
-		w.settle(id, declined(record.DeclinedNoData, l.Gateways...)(l, id))
-		w.holdBatches()
-		w.followed(t, q)
-		err := q.notOpened(t.Context(), l.Query(id))
-		if errors.Is(err, errNoData) != empty || !errors.Is(err, errNotOpened) || strings.Contains(fmt.Sprint(err), "catching up") == empty {
+		w.Settle(id, declined(record.DeclinedNoData, l.Gateways...)(l, id))
+		w.HoldBatches()
+		w.CatchUp(t, q.Ledger)
+		err := q.explainNoResult(t.Context(), l.Query(id))
+		if errors.Is(err, errNoData) != empty || !errors.Is(err, errNoResult) || strings.Contains(fmt.Sprint(err), "catching up") == empty {
 			t.Errorf("gw-1 is %d epochs behind: %v; want it taken for empty: %t", back, err, empty)
 		}
 	}
@@ -91,7 +91,7 @@ func TestWhoIsLeftOut(t *testing.T) {
 		{1, slices.Repeat([]record.Pseudonym{a}, 7), "gw-1 left out 1 of its patients, whom"},
 		{1, nil, "gw-1 left out 1 of its patients, whom"},
 	} {
-		if got := strings.Join(absentees("gw-1", 0, tt.omitted, tt.missing...), "\n"); !strings.HasPrefix(got, tt.want) || (got == "") != (tt.want == "") {
+		if got := strings.Join(describeOmissions("gw-1", 0, tt.omitted, tt.missing...), "\n"); !strings.HasPrefix(got, tt.want) || (got == "") != (tt.want == "") {
 			t.Errorf("%d of %d: %q, want %q", tt.omitted, len(tt.missing), got, tt.want)
 		}
 	}
@@ -103,8 +103,8 @@ func TestCommittedBeforeTheUpdate(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Rules: fsm.TallyRules - 1})
 	l.Must("verifier/v1", l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.TallyRules, Size: l.State.Size(), Root: make([]byte, 32)}))
 	w, q := wardOf(t, l)
-	w.followed(t, q)
-	if got := q.unfinished(t.Context(), nil, Window{}, math.MaxUint64, w.now()); len(got) != 0 || q.Ledger.Size() != l.State.Size() {
+	w.CatchUp(t, q.Ledger)
+	if got := q.catchUpWarnings(t.Context(), nil, Window{}, math.MaxUint64, w.Now()); len(got) != 0 || q.Ledger.Size() != l.State.Size() {
 		t.Errorf("with %d of %d leaves: %q, want no warning", q.Ledger.Size(), l.State.Size(), got)
 	}
 }

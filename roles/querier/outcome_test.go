@@ -12,6 +12,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/queriertest"
 )
 
 // TestEveryEndIsExplained: who asks learns who is to blame, that nothing was opened, and what to
@@ -20,7 +21,7 @@ func TestEveryEndIsExplained(t *testing.T) {
 	all := []string{"gateway/gw-1", "gateway/gw-2", "gateway/gw-3"}
 	nothing := func(*fsmtest.Ledger, record.Hash) []byte { return nil }
 	summed := func(l *fsmtest.Ledger, id record.Hash) []byte {
-		return l.Tally(id, honest(l, id, all[:2]...), record.Hash{1}, record.Hash{2})
+		return l.Tally(id, queriertest.HonestAnswers(l, id, all[:2]...), record.Hash{1}, record.Hash{2})
 	}
 	for _, tt := range []struct {
 		name    string
@@ -36,7 +37,7 @@ func TestEveryEndIsExplained(t *testing.T) {
 		{"gateways are importing", declined(record.DeclinedImporting, all...), record.OutcomeNoAnswers, cli.Unavailable, "The gateways are still importing their recordings",
 			[]string{"cause: gateways are still importing their history; gw-1: declined_importing", "next:  statnet status shows how far"}},
 		{"too few patients without those being imported", func(l *fsmtest.Ledger, id record.Hash) []byte {
-			answers := honest(l, id, all[0])
+			answers := queriertest.HonestAnswers(l, id, all[0])
 			answers[all[1]] = &record.Answer{QueryID: id, HomeServer: "server/s2", Outcome: record.DeclinedImporting}
 			return l.RepliesOf(id, answers)
 		}, record.OutcomeCohortTooSmall, cli.Refused, "Too few patients are in the answer: 2, and it needs 3",
@@ -56,10 +57,10 @@ func TestEveryEndIsExplained(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w, q := newWard(t)
-			id := w.l.Ask(w.l.QueryRecord())
-			w.ends(id, tt.outcome, record.Hash{}, tt.list(w.l, id))
-			err := q.notOpened(t.Context(), w.l.Query(id))
-			explained(t, err, tt.code, tt.words...)
+			id := w.L.Ask(w.L.QueryRecord())
+			w.ends(id, tt.outcome, record.Hash{}, tt.list(w.L, id))
+			err := q.explainNoResult(t.Context(), w.L.Query(id))
+			queriertest.CheckError(t, err, tt.code, tt.words...)
 			onPage(t, err, tt.page)
 		})
 	}
@@ -85,14 +86,6 @@ func onPage(t *testing.T, err error, want string) {
 	}
 }
 
-func honest(l *fsmtest.Ledger, id record.Hash, gateways ...string) map[string]*record.Answer {
-	answers := map[string]*record.Answer{}
-	for _, g := range gateways {
-		answers[g] = l.AnswerRecord(id, g)
-	}
-	return answers
-}
-
 // ends closes a question without a number. Verifiers keep its list, if there is one.
 func (w *ward) ends(id record.Hash, why record.Outcome, near record.Hash, list []byte) {
 	b := record.EndBody{QueryID: id, Outcome: why, Near: near}
@@ -100,13 +93,13 @@ func (w *ward) ends(id record.Hash, why record.Outcome, near record.Hash, list [
 		b.List = sha256.Sum256(list)
 		w.Blobs[b.List] = list
 	}
-	if t := w.l.Query(id).Newest(); t != nil {
+	if t := w.L.Query(id).Newest(); t != nil {
 		b.List, b.Tally = record.Hash{}, t.Leaf
 	}
 	if why == record.OutcomeShareInvalid {
-		b.Shares = w.l.EndRecord(id).Body.Shares[1:]
+		b.Shares = w.L.EndRecord(id).Body.Shares[1:]
 	}
-	w.l.EndAs(b)
+	w.L.EndAs(b)
 }
 
 // TestAskedBeforeTheUpdate: nobody goes on with a question of before, and who answered it is not
@@ -117,7 +110,7 @@ func TestAskedBeforeTheUpdate(t *testing.T) {
 	id := l.Ask(l.QueryRecord())
 	l.Must("verifier/v1", l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.TallyRules, Size: l.State.Size(), Root: make([]byte, 32)}))
 	w, q := wardOf(t, l)
-	w.followed(t, q)
+	w.CatchUp(t, q.Ledger)
 	query := *l.Query(id)
 	if query.Outcome != record.OutcomeRosterChanged {
 		t.Errorf("an open question ended as %s", query.Outcome)
@@ -129,8 +122,8 @@ func TestAskedBeforeTheUpdate(t *testing.T) {
 		record.OutcomeShareMissing: cli.Unavailable, record.OutcomeResultMissing: cli.Unavailable, record.OutcomeRosterChanged: cli.Unavailable,
 	} {
 		query.Outcome = outcome
-		err := q.notOpened(t.Context(), &query)
-		explained(t, err, code, " was asked before the network was updated", outcome.String(), "nothing was opened\n")
+		err := q.explainNoResult(t.Context(), &query)
+		queriertest.CheckError(t, err, code, " was asked before the network was updated", outcome.String(), "nothing was opened\n")
 		if code == cli.VerificationFailed {
 			onPage(t, err, checkFailed)
 		} else {
@@ -142,35 +135,35 @@ func TestAskedBeforeTheUpdate(t *testing.T) {
 // TestListThatIsGone: without the list nothing is claimed about anybody.
 func TestListThatIsGone(t *testing.T) {
 	w, q := newWard(t)
-	id := w.l.Ask(w.l.QueryRecord())
-	w.ends(id, record.OutcomeCohortTooSmall, record.Hash{}, w.l.RepliesOf(id, nil))
+	id := w.L.Ask(w.L.QueryRecord())
+	w.ends(id, record.OutcomeCohortTooSmall, record.Hash{}, w.L.RepliesOf(id, nil))
 	clear(w.Blobs)
-	w.l.Cut(10 * 24 * 3600_000)
-	explained(t, q.notOpened(t.Context(), w.l.Query(id)), cli.Unavailable, "fetch who answered", "verifiers delete this after 90 days")
+	w.L.Cut(10 * 24 * 3600_000)
+	queriertest.CheckError(t, q.explainNoResult(t.Context(), w.L.Query(id)), cli.Unavailable, "fetch who answered", "verifiers delete this after 90 days")
 }
 
 // TestTooCloseToAnEarlierQuestion: it is planned once more without the gateways that were silent. Both
 // questions' lists say who has to come back.
 func TestTooCloseToAnEarlierQuestion(t *testing.T) {
 	w, q := newWard(t)
-	first := w.complete()
-	w.onAsked = func(id record.Hash) {
+	first := w.Complete()
+	w.OnQuery = func(id record.Hash) {
 		w.Change(func(l *fsmtest.Ledger) {
-			w.ends(id, record.OutcomeTooClose, first, l.RepliesOf(id, honest(l, id, "gateway/gw-1", "gateway/gw-3")))
+			w.ends(id, record.OutcomeTooClose, first, l.RepliesOf(id, queriertest.HonestAnswers(l, id, "gateway/gw-1", "gateway/gw-3")))
 		})
 	}
-	ask, asked := lastHour(q), w.l.Query(first).Record
-	ask.From, ask.To = second(asked.From), second(asked.To)
-	w.l.Cut(300_000)
+	ask, asked := lastHour(q), w.L.Query(first).Record
+	ask.From, ask.To = unixTime(asked.From), unixTime(asked.To)
+	w.L.Cut(300_000)
 	_, err := q.Answer(t.Context(), ask)
-	if len(w.taken) != 1 {
-		t.Errorf("%d queries, want the plan of the retry to be refused", len(w.taken))
+	if len(w.Taken) != 1 {
+		t.Errorf("%d queries, want the plan of the retry to be refused", len(w.Taken))
 	}
-	explained(t, err, cli.Refused, "refused by disclosure control: overlaps query "+short(first), "gateway gw-2 is away now, and most of the data would have to be suppressed", "or again when gw-2 can answer")
-	err = q.notOpened(t.Context(), w.l.Query(theQuestion(t, q).ID))
-	explained(t, err, cli.Refused, "too_close_to_earlier: refused by disclosure control: overlaps query "+short(first),
+	queriertest.CheckError(t, err, cli.Refused, "refused by disclosure control: overlaps query "+shortID(first), "gateway gw-2 is away now, and most of the data would have to be suppressed", "or again when gw-2 can answer")
+	err = q.explainNoResult(t.Context(), w.L.Query(theQuestion(t, q).ID))
+	queriertest.CheckError(t, err, cli.Refused, "too_close_to_earlier: refused by disclosure control: overlaps query "+shortID(first),
 		"gateway gw-2 is away now, and the difference from your answer of Wed 18 Nov, 11:10 could identify a few patients; nothing was decrypted",
-		"next:  open that one: statnet report "+short(first)+", ask from Wed 18 Nov, 11:10 on, or again when gw-2 can answer")
+		"next:  open that one: statnet report "+shortID(first)+", ask from Wed 18 Nov, 11:10 on, or again when gw-2 can answer")
 	onPage(t, err, "Gateway gw-2 is away now, and the difference from your answer of Wed 18 Nov, 11:10 could identify a few patients")
 }
 
@@ -178,10 +171,10 @@ func TestTooCloseToAnEarlierQuestion(t *testing.T) {
 // which hours these are.
 func TestProfileComesAgainWithoutSmallCells(t *testing.T) {
 	w, q := wardOf(t, fsmtest.New(t, fsmtest.Options{Statistics: "mean, series"}))
-	w.l.Keygen()
-	w.onAsked = func(id record.Hash) {
+	w.L.Keygen()
+	w.OnQuery = func(id record.Hash) {
 		w.Change(func(l *fsmtest.Ledger) {
-			if len(w.taken) > 1 {
+			if len(w.Taken) > 1 {
 				w.ends(id, record.OutcomeNoAnswers, record.Hash{}, nil)
 				return
 			}
@@ -189,15 +182,15 @@ func TestProfileComesAgainWithoutSmallCells(t *testing.T) {
 			l.Worn = func(p record.Pseudonym, epoch uint64) bool {
 				return epoch < middle || epoch >= middle+12 || p == l.Own("gateway/gw-1")[0]
 			}
-			w.ends(id, record.OutcomeTooClose, record.Hash{}, l.RepliesOf(id, honest(l, id, l.Gateways...)))
+			w.ends(id, record.OutcomeTooClose, record.Hash{}, l.RepliesOf(id, queriertest.HonestAnswers(l, id, l.Gateways...)))
 		})
 	}
 	ask := lastHour(q)
 	ask.Question.Statistic, ask.From = stat.Profile, ask.To.Add(-3*time.Hour)
 	_, err := q.Answer(t.Context(), ask)
-	explained(t, err, cli.Unavailable, "no gateway answered within 66 s")
+	queriertest.CheckError(t, err, cli.Unavailable, "no gateway answered within 66 s")
 	var cells []uint32
-	for _, rec := range w.taken {
+	for _, rec := range w.Taken {
 		question, _ := stat.ParseQuestion(rec.Statistic, rec.Params)
 		cells = append(cells, question.Cells)
 	}

@@ -10,13 +10,14 @@ import (
 	"testing"
 	"time"
 
-	"statnet/chain/fsm"
 	"statnet/chain/note"
 	"statnet/chain/receipt"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/internal/report"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/queriertest"
 	"statnet/test/testkit"
 )
 
@@ -26,25 +27,12 @@ func golden[T string | []byte](t *testing.T, name string, got T) {
 	testkit.Golden(t, filepath.Join("testdata", name), got)
 }
 
-// finished is a question that these gateways answered, or all, from its beginning to its end.
-func finished(l *fsmtest.Ledger, gateways ...string) (q *fsm.Query, size uint64) {
-	l.T.Helper()
-	id := l.Ask(l.QueryRecord())
-	list := l.Replies(id, gateways...)
-	l.Settle(id, list)
-	size, q = l.Finish(id), l.Query(id)
-	if err := q.Take(list); err != nil {
-		l.T.Fatal(err)
-	}
-	return q, size
-}
-
 // answered is a closed question without gw-3, on a ledger in memory.
 func answered(t *testing.T) (*Querier, *Answer) {
 	t.Helper()
 	l := fsmtest.New(t, fsmtest.Options{})
 	l.Keygen()
-	query, size := finished(l, "gateway/gw-1", "gateway/gw-2")
+	query, size := queriertest.RunQuery(l, "gateway/gw-1", "gateway/gw-2")
 	q := &Querier{ID: "dr-a", Cluster: l.Cluster}
 	from, to := time.Unix(int64(query.Record.From), 0), time.Unix(int64(query.Record.To), 0)
 	a := &Answer{
@@ -61,72 +49,21 @@ func answered(t *testing.T) (*Querier, *Answer) {
 func answeredTo(t *testing.T, question stat.Question) (*Querier, *Answer) {
 	t.Helper()
 	q, a := answered(t)
-	var err error
-	if a.Result, err = stat.ComputeCohort(question, sums(t, question), 3); err != nil {
-		t.Fatal(err)
-	}
-	a.Ask.Question = question
+	a.Ask.Question, a.Result = question, queriertest.Result(t, question)
 	return q, a
 }
 
 // printedAs is an answer as the command prints it.
-func printedAs(t *testing.T, format cli.Format, o Output) string {
+func printedAs(t *testing.T, format cli.Format, o report.Output) string {
 	t.Helper()
 	var out strings.Builder
-	if err := cli.Print(&out, format, o, rows(o, format)); err != nil {
+	if err := cli.Print(&out, format, o, report.Rows(o, format)); err != nil {
 		t.Fatal(err)
 	}
 	return out.String()
 }
 
-// document is an answer as --report writes it into a file, with --subject.
-func document(t *testing.T, q *Querier, file, subject string, o Output, a *Answer) string {
-	t.Helper()
-	data, err := q.document(file, subject, o, a)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(data)
-}
-
-// sums are those of two gateways with two patients each, an hour at about 800 ms,
-// 16 ms more and less in turn.
-func sums(t *testing.T, q stat.Question) stat.Sums {
-	t.Helper()
-	coeffs := make([]uint32, stat.K)
-	for gateway := range 2 {
-		var patients []stat.Totals
-		for p := range 2 {
-			patients = append(patients, anHour(int32(800+20*gateway+10*p)))
-		}
-		part, err := stat.EncodeProfile(patients, []stat.CellSums{stat.SumCell(patients)}, q.Selection())
-		if err != nil {
-			t.Fatal(err)
-		}
-		for i, c := range part {
-			coeffs[i] += uint32(c)
-		}
-	}
-	s, err := stat.Decode(coeffs, q.Selection())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return s
-}
-
-func anHour(around int32) stat.Totals {
-	var one stat.Totals
-	var prev int32
-	for k := range int32(4400) {
-		rr := around - 16 + 32*(k%2)
-		one.Accept(rr, prev)
-		prev = rr
-	}
-	one.REJ, one.OBS = 12, 3550
-	return one
-}
-
-// TestOutput is the JSON that programs read, and the rows that people do.
+// TestOutput is the JSON that programs read.
 func TestOutput(t *testing.T) {
 	for _, question := range []stat.Question{
 		{Statistic: stat.Mean, Signal: stat.RR},
@@ -147,12 +84,11 @@ func TestOutput(t *testing.T) {
 				}
 			}
 			o := q.output(a)
-			data, err := marshal(o)
+			data, err := report.EncodeJSON(o)
 			if err != nil {
 				t.Fatal(err)
 			}
 			golden(t, string(question.Statistic)+".json", data)
-			golden(t, string(question.Statistic)+".txt", printedAs(t, cli.Table, o))
 			claims(t, data)
 		})
 	}
@@ -168,7 +104,7 @@ func claims(t *testing.T, data []byte) {
 		Verification struct{ Status, Proofs string }
 		Providers    struct {
 			Included, Asked int
-			Excluded        []Excluded
+			Excluded        []report.Excluded
 		}
 	}
 	if err := json.Unmarshal(data, &o); err != nil {
@@ -177,7 +113,7 @@ func claims(t *testing.T, data []byte) {
 	if o.Verification.Status != "checked" || o.Verification.Proofs != "none" {
 		t.Errorf("verification = %+v, want checked and none", o.Verification)
 	}
-	if p := o.Providers; p.Asked != 3 || p.Included != 2 || len(p.Excluded) != 1 || p.Excluded[0] != (Excluded{"gw-3", "no_answer"}) {
+	if p := o.Providers; p.Asked != 3 || p.Included != 2 || len(p.Excluded) != 1 || p.Excluded[0] != (report.Excluded{ID: "gw-3", Reason: "no_answer"}) {
 		t.Errorf("providers = %+v, want 2 of 3 without gw-3", p)
 	}
 }
@@ -195,7 +131,7 @@ func TestProofsAreNamed(t *testing.T) {
 	}{
 		{"proofs", false, false, "checked by the verifiers\n", "TEST KEYS", "", false},
 		{"checked here, too", false, true, "checked by the verifiers and here\n", "TEST KEYS", "", true},
-		{"test keys", true, false, InsecureKeys + ": whoever made them can forge every proof", "and here", InsecureKeys, false},
+		{"test keys", true, false, report.InsecureKeys + ": whoever made them can forge every proof", "and here", report.InsecureKeys, false},
 	} {
 		a.Insecure, a.Ask.Reverify = tt.insecure, tt.again
 		o := q.output(a)
@@ -234,7 +170,7 @@ func TestPatientsLeftOutAreNamed(t *testing.T) {
 	if err := query.Take(l.RepliesOf(id, map[string]*record.Answer{gw1: a, gw2: l.AnswerRecord(id, gw2), gw3: l.AnswerRecord(id, gw3)})); err != nil {
 		t.Fatal(err)
 	}
-	got := omitted(query)
+	got := omissionWarnings(query)
 	if len(got) != 2 || !strings.HasPrefix(got[0], "gw-1 left out 1 of its patients") || !strings.HasPrefix(got[1], "gw-3 began anew with 2 of its patients") {
 		t.Errorf("warnings = %q, want one about a patient of gw-1, and one about those of gw-3", got)
 	}
@@ -252,11 +188,11 @@ func TestSuspendedIsExcluded(t *testing.T) {
 	slices.SortFunc(pair, bytes.Compare)
 	l.Must("verifier/v1", &record.Evidence{Kind: record.EvidenceTwoRecords, Accused: "gateway/gw-3", First: pair[0], Second: pair[1]})
 
-	query, _ := finished(l)
+	query, _ := queriertest.RunQuery(l)
 	a := &Answer{Query: query, Report: &receipt.Report{}}
 	a.Query.Answers["gateway/gw-1"].Record.Synthetic = 2
 	q := &Querier{ID: "dr-a", Cluster: l.Cluster}
-	want := Providers{Asked: 3, Included: 2, Excluded: []Excluded{{"gw-3", "suspended"}}, Synthetic: 2}
+	want := report.Providers{Asked: 3, Included: 2, Excluded: []report.Excluded{{ID: "gw-3", Reason: "suspended"}}, Synthetic: 2}
 	if got := q.output(a).Providers; !reflect.DeepEqual(got, want) {
 		t.Errorf("providers %+v, want %+v", got, want)
 	}

@@ -10,10 +10,11 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/internal/report"
 	"statnet/stat"
 )
 
-func second(s uint64) time.Time { return time.Unix(int64(s), 0).UTC() } // record bounds it
+func unixTime(s uint64) time.Time { return time.Unix(int64(s), 0).UTC() } // record bounds it
 
 // refusedOverlap is how an error names a refusal by disclosure control.
 const refusedOverlap = "refused by disclosure control"
@@ -21,17 +22,17 @@ const refusedOverlap = "refused by disclosure control"
 // overlapError explains a refusal by disclosure control: rec overlaps earlier so much that
 // suppression would remove most of its data. first is the attempt that rec repeats, or nil.
 func (q *Querier) overlapError(ctx context.Context, op string, rec *record.Query, earlier, first *fsm.Query) error {
-	away := q.awaySince(ctx, earlier, first)
-	reason := missingNow(away) + "most of the data would have to be suppressed, because the difference from " + q.answerOf(earlier) + " could identify a few patients"
+	away := q.gatewaysLostSince(ctx, earlier, first)
+	reason := describeOffline(away) + "most of the data would have to be suppressed, because the difference from " + q.describeResultOf(earlier) + " could identify a few patients"
 	return q.explainOverlap(op, reason, rec, earlier, away)
 }
 
 // tooCloseError explains a query whose sum the verifiers would not have decrypted beside an earlier
 // result.
 func (q *Querier) tooCloseError(ctx context.Context, query, earlier *fsm.Query) error {
-	away := q.awaySince(ctx, earlier, query)
-	reason := missingNow(away) + "the difference from " + q.answerOf(earlier) + " could identify a few patients"
-	return q.explainOverlap(fmt.Sprintf("query %s: %s", short(query.ID), query.Outcome), reason, query.Record, earlier, away)
+	away := q.gatewaysLostSince(ctx, earlier, query)
+	reason := describeOffline(away) + "the difference from " + q.describeResultOf(earlier) + " could identify a few patients"
+	return q.explainOverlap(fmt.Sprintf("query %s: %s", shortID(query.ID), query.Outcome), reason, query.Record, earlier, away)
 }
 
 // explainOverlap builds the refusal, with what the querier can do instead: lift the restriction of
@@ -42,17 +43,17 @@ func (q *Querier) explainOverlap(op, reason string, rec *record.Query, earlier *
 	if earlier.Querier == q.Signer.Path() {
 		typed, clicked = "open that one: "+reportCommand(earlier.ID), "open that one under Answers"
 	}
-	ways := ", or ask from " + onDay(second(earlier.Record.To)) + " on"
+	ways := ", or ask from " + formatDayTime(unixTime(earlier.Record.To)) + " on"
 	if len(away) > 0 {
-		ways = ", ask from " + onDay(second(earlier.Record.To)) + " on, or again when " + strings.Join(away, " and ") + " can answer"
+		ways = ", ask from " + formatDayTime(unixTime(earlier.Record.To)) + " on, or again when " + strings.Join(away, " and ") + " can answer"
 	}
 	typed, clicked = typed+ways, clicked+ways
 	if advice, command := q.liftAdvice(rec); advice != "" {
 		typed, clicked = advice+": "+command, advice
 	}
-	return &cli.Error{Code: cli.Refused, What: op + ": " + refusedOverlap + ": overlaps query " + short(earlier.ID),
+	return &cli.Error{Code: cli.Refused, What: op + ": " + refusedOverlap + ": overlaps query " + shortID(earlier.ID),
 		Cause: reason + "; nothing was decrypted, and no budget was spent", Next: typed,
-		Err: &Plain{Text: Capital(reason), Next: clicked, error: errNotOpened}}
+		Err: &Plain{Text: report.Capitalise(reason), Next: clicked, error: errNoResult}}
 }
 
 // liftAdvice says how to lift the restriction that unproven results from before ledger rules 6 put
@@ -65,8 +66,8 @@ func (q *Querier) liftAdvice(rec *record.Query) (advice, command string) {
 		return "", ""
 	}
 	ask, grain := q.liftingQuery(rec)
-	from, to := second(window.From/grain*grain), second((window.To+grain-1)/grain*grain)
-	advice = "results from before the update restrict this window; to lift that, ask once about " + span(from, to) + ", with all gateways up"
+	from, to := unixTime(window.From/grain*grain), unixTime((window.To+grain-1)/grain*grain)
+	advice = "results from before the update restrict this window; to lift that, ask once about " + report.FormatWindow(from, to) + ", with all gateways up"
 	return advice, fmt.Sprintf("statnet query --stat %s --signal %s --cohort %s --purpose %s --from %s --to %s",
 		ask.Question.Statistic, ask.Question.Signal, ask.Cohort, ask.Purpose, from.Format(time.RFC3339), to.Format(time.RFC3339))
 }
@@ -79,22 +80,22 @@ func (q *Querier) liftingQuery(rec *record.Query) (ask Ask, grain uint64) {
 	for _, statistic := range slices.Concat([]stat.Statistic{stat.Mean}, stat.Statistics()) {
 		other := ask
 		other.Question = stat.Question{Statistic: statistic, Signal: ask.Question.Signal}
-		if i := slices.IndexFunc(rules, other.fits); i >= 0 && other.Question.Validate() == nil && statistic != series && statistic != stat.Course {
+		if i := slices.IndexFunc(rules, other.allowedBy); i >= 0 && other.Question.Validate() == nil && statistic != series && statistic != stat.Course {
 			return other, max(uint64(rules[i].Grain.Std()/time.Second), record.WindowGrain)
 		}
 	}
 	return ask, record.WindowGrain
 }
 
-// awaySince lists the gateways that an earlier answer has and a later one lacks, as far as
+// gatewaysLostSince lists the gateways that an earlier answer has and a later one lacks, as far as
 // verifiers can say who answered.
-func (q *Querier) awaySince(ctx context.Context, earlier, later *fsm.Query) (away []string) {
+func (q *Querier) gatewaysLostSince(ctx context.Context, earlier, later *fsm.Query) (away []string) {
 	if later == nil {
 		return nil
 	}
 	for _, query := range []*fsm.Query{earlier, later} {
-		if _, err := q.replies(ctx, query); err != nil {
-			q.Log.Debug("not known who answered a question", "query", short(query.ID), "err", err)
+		if _, err := q.fetchReplies(ctx, query); err != nil {
+			q.Log.Debug("not known who answered a question", "query", shortID(query.ID), "err", err)
 			return nil
 		}
 	}
@@ -107,7 +108,7 @@ func (q *Querier) awaySince(ctx context.Context, earlier, later *fsm.Query) (awa
 	return away
 }
 
-func missingNow(away []string) string {
+func describeOffline(away []string) string {
 	switch len(away) {
 	case 0:
 		return ""

@@ -8,20 +8,23 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/internal/report"
+	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/queriertest"
 )
 
 // refusalBeside is a verifier's refusal of a query that overlaps an earlier one.
 func refusalBeside(earlier record.Hash) error {
-	return &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P5", Text: "beside an earlier result " + fsm.OverlapPrefix + short(earlier) + "), little is left"}
+	return &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P5", Text: "beside an earlier result " + fsm.OverlapPrefix + shortID(earlier) + "), little is left"}
 }
 
 // TestOverlapIsExplained names the earlier query and what to do instead.
 func TestOverlapIsExplained(t *testing.T) {
 	w, q, first := answeredBefore(t)
-	err := q.notPlanned(t.Context(), w.l.Query(first).Record, refusalBeside(first))
+	err := q.explainPlanError(t.Context(), w.L.Query(first).Record, refusalBeside(first))
 	const reason = "ost of the data would have to be suppressed, because the difference from your answer of Wed 18 Nov, 11:10 could identify a few patients"
-	explained(t, err, cli.Refused, "error: plan the question: refused by disclosure control: overlaps query "+short(first)+"\n",
+	queriertest.CheckError(t, err, cli.Refused, "error: plan the question: refused by disclosure control: overlaps query "+shortID(first)+"\n",
 		"cause: m"+reason+"; nothing was decrypted", "next:  open that one: "+reportCommand(first)+", or ask from Wed 18 Nov, 11:10 on\n")
 	onPage(t, err, "M"+reason)
 }
@@ -40,39 +43,32 @@ func TestHowToLiftTheRestriction(t *testing.T) {
 	earlier, _ := l.Run(hoursAgo(4, 2))
 	l.Must(l.Verifiers[0], l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.Version}))
 	w, q := wardOf(t, l)
-	w.followed(t, q)
+	w.CatchUp(t, q.Ledger)
 
 	const command = "statnet query --stat mean --signal rr --cohort ward-a --purpose clinical --from 2026-11-18T02:10:00Z --to 2026-11-18T09:10:00Z"
 	const advice = "ask once about Wed 18 Nov 2026, 02:10 to 09:10 UTC, with all gateways up"
 	rec := hoursAgo(3, 0)
-	err := q.notPlanned(t.Context(), rec, refusalBeside(earlier))
-	explained(t, err, cli.Refused, advice+": "+command+"\n")
+	err := q.explainPlanError(t.Context(), rec, refusalBeside(earlier))
+	queriertest.CheckError(t, err, cli.Refused, advice+": "+command+"\n")
 	if next := WhyOf(err.(*cli.Error)).Next; !strings.HasSuffix(next, advice) {
 		t.Errorf("a page says %q, want the advice without a command", next)
 	}
 
 	rec.Without = gapsOf(rec, l.State.PatientsOf(rec)[0])
-	note := q.leftOut(rec, covered{100, 70, hexOf(earlier)}, false)
-	if table := printedAs(t, cli.Table, Output{LeftOut: note}); !strings.Contains(note.Text, advice) || !strings.HasSuffix(table, "\n"+command+"\n") {
+	note := q.describeSuppression(rec, plannedEpochs{100, 70, hexOf(earlier)}, false)
+	if table := printedAs(t, cli.Table, report.Output{LeftOut: note}); !strings.Contains(note.Text, advice) || !strings.HasSuffix(table, "\n"+command+"\n") {
 		t.Errorf("note %+v, printed as\n%s\nwant the advice, and the command on one line", note, table)
 	}
-	if note := q.leftOut(rec, covered{100, 70, ""}, true); note.Lift != "" {
+	if note := q.describeSuppression(rec, plannedEpochs{100, 70, ""}, true); note.Lift != "" {
 		t.Errorf("an individual-level result advises %q, although nothing restricts it", note.Lift)
 	}
 	if advice, _ := q.liftAdvice(hoursAgo(7, 4)); advice != "" {
 		t.Errorf("a window between the two results gets the advice %q", advice)
 	}
 
-	cmd := Command()
-	if err := cmd.ParseFlags(strings.Fields(command)[2:]); err != nil {
-		t.Fatal(err)
-	}
-	flag := func(name string) string { return cmd.Flag(name).Value.String() }
-	ask, err := Form{Statistic: flag("stat"), Signal: flag("signal"), Cohort: flag("cohort"), From: flag("from"), To: flag("to")}.Ask(q.Now().Truncate(time.Second))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if p, err := q.draft(ask, q.anyServer()); err != nil || p.record.Window() != hoursAgo(9, 2).Window() {
+	ask := Ask{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, Cohort: "ward-a", Purpose: "clinical", Timeout: 2 * time.Minute, // the command's flags
+		From: time.Date(2026, 11, 18, 2, 10, 0, 0, time.UTC), To: time.Date(2026, 11, 18, 9, 10, 0, 0, time.UTC)}
+	if p, err := q.newDraft(ask, q.anyServer()); err != nil || p.record.Window() != hoursAgo(9, 2).Window() {
 		t.Errorf("the command plans %+v, %v; want the window of both results", p, err)
 	}
 }

@@ -39,9 +39,9 @@ type Ask struct {
 	Reverify  bool // check sums and proofs here, too
 	WithBlobs bool // keep what that needs in the receipt
 
-	after    record.Hash // the question that this one repeats, see askAgain
-	others   []string    // patients whom she may name in another course only, see named
-	attempts *attempts   // set by [Querier.one]
+	after         record.Hash // the question that this one repeats, see askAgain
+	otherPatients []string    // patients whom she may name in another course only, see named
+	attempts      *attempts   // set by [Querier.runWindow]
 }
 
 // Window is the snapped window, Unix seconds, multiples of 300.
@@ -60,37 +60,37 @@ func Snap(from, to, now time.Time) (Window, error) {
 	span := from.Local().Format(day) + " to " + to.Local().Format(day)
 	switch {
 	case from.Unix() < 0:
-		return Window{}, wrong("window %s: starts before 1970, e.g. %s", span, Part{"window", "24h"})
+		return Window{}, UsageErrorf("window %s: starts before 1970, e.g. %s", span, Arg{"window", "24h"})
 	case from.After(now):
-		return Window{}, wrong("window %s: lies in the future, e.g. %s", span, Part{"window", "24h"})
+		return Window{}, UsageErrorf("window %s: lies in the future, e.g. %s", span, Arg{"window", "24h"})
 	case f >= t:
-		return Window{}, wrong("window %s: holds no whole 5-minute epoch that ended at least %v ago, e.g. %s", span, config.Duration(EpochDelay), Part{"window", "1h"})
+		return Window{}, UsageErrorf("window %s: holds no whole 5-minute epoch that ended at least %v ago, e.g. %s", span, config.Duration(EpochDelay), Arg{"window", "1h"})
 	case (t-f)/grain > stat.MaxEpochs:
-		long := wrong("window %s: %d days are too long, at most %d, e.g. %s", span, (t-f)/86400, stat.MaxEpochs/288, Part{"window", "24h"})
+		long := UsageErrorf("window %s: %d days are too long, at most %d, e.g. %s", span, (t-f)/86400, stat.MaxEpochs/288, Arg{"window", "24h"})
 		long.Code, long.Cause = cli.Refused, "the sums could overflow; nothing was asked"
 		return Window{}, long
 	}
 	return Window{f, t}, nil
 }
 
-// planned is a QUERY that is ready to be signed, and the key for its answer.
-type planned struct {
+// draftQuery is a QUERY that is ready to be signed, and the key for its answer.
+type draftQuery struct {
 	record  *record.Query
 	ask     Ask // with what can be asked besides, and of a course about whom
-	key     answerKey
+	key     resultKey
 	window  Window
 	plan    fsm.Plan
-	covered covered
+	covered plannedEpochs
 }
 
 // individualLevel reports whether the result will be individual-level data.
-func (p *planned) individualLevel() bool { return p.plan.Individual || p.record.Cohort == "" }
+func (p *draftQuery) individualLevel() bool { return p.plan.Individual || p.record.Cohort == "" }
 
-// plan makes the QUERY record of a question; it is query step Q1. Whether the
+// planQuery makes the QUERY record of a question; it is query step Q1. Whether the
 // policy allows it is found here, too, to tell the asker early; what counts is
 // what verifiers, servers and gateways find.
-func (q *Querier) plan(ctx context.Context, ask Ask, coordinator string) (*planned, error) {
-	p, err := q.draft(ask, coordinator)
+func (q *Querier) planQuery(ctx context.Context, ask Ask, coordinator string) (*draftQuery, error) {
+	p, err := q.newDraft(ask, coordinator)
 	if err != nil {
 		return nil, err
 	}
@@ -106,19 +106,19 @@ func (q *Querier) plan(ctx context.Context, ask Ask, coordinator string) (*plann
 	return p, q.fetchPlan(ctx, p)
 }
 
-// draft is plan without a key: all that can be said without the ledger.
-func (q *Querier) draft(ask Ask, coordinator string) (*planned, error) {
-	q.inForce()
+// newDraft is plan without a key: all that can be said without the ledger.
+func (q *Querier) newDraft(ask Ask, coordinator string) (*draftQuery, error) {
+	q.refreshPolicy()
 	window, err := Snap(ask.From, ask.To, q.Now())
 	if err != nil {
 		return nil, err
 	}
 	switch ask.Question.Statistic {
 	case stat.Profile:
-		window, err = wholeHours(window)
+		window, err = snapToHours(window)
 	case stat.Course:
-		if err = q.lately(window); err == nil {
-			ask, err = q.named(ask)
+		if err = q.checkCourseWindow(window); err == nil {
+			ask, err = q.resolvePatients(ask)
 		}
 	}
 	if err != nil {
@@ -133,33 +133,33 @@ func (q *Querier) draft(ask Ask, coordinator string) (*planned, error) {
 	if _, err := rand.Read(rec.Nonce[:]); err != nil {
 		return nil, err
 	}
-	rule, err := q.about(rec, ask)
+	rule, err := q.setSubject(rec, ask)
 	if err != nil {
 		return nil, err
 	}
-	if window, err = onGrain(window, rule.Grain); err != nil {
+	if window, err = snapToPolicyGrain(window, rule.Grain); err != nil {
 		return nil, err
 	}
-	if window, err = q.byHour(window); err != nil {
+	if window, err = q.snapToStoredGrain(window); err != nil {
 		return nil, err
 	}
 	rec.From, rec.To, rec.After = uint64(window.From), uint64(window.To), ask.after
 	q.Ledger.View(func(s *fsm.State) { rec.CohortHash = record.CohortDigest(s.PatientsOf(rec)) })
-	if err := q.enough(rec, ask); err != nil {
+	if err := q.checkMinCohort(rec, ask); err != nil {
 		return nil, err
 	}
-	if ask.Question, err = q.complete(rec, ask.Question); err != nil {
+	if ask.Question, err = q.completeQuestion(rec, ask.Question); err != nil {
 		return nil, err
 	}
-	allowed, err := q.allows(rec)
+	allowed, err := q.checkPolicy(rec)
 	if err != nil {
-		return nil, q.refusedPlan(ask, rec, err)
+		return nil, q.explainRefusedDraft(ask, rec, err)
 	}
-	return &planned{record: rec, ask: ask, window: window, plan: allowed}, nil
+	return &draftQuery{record: rec, ask: ask, window: window, plan: allowed}, nil
 }
 
-// allows is what the policy in force says to a question.
-func (q *Querier) allows(rec *record.Query) (plan fsm.Plan, err error) {
+// checkPolicy is what the policy in force says to a question.
+func (q *Querier) checkPolicy(rec *record.Query) (plan fsm.Plan, err error) {
 	q.Ledger.View(func(s *fsm.State) { plan, err = s.Allowed(q.Signer.Path(), rec) })
 	return plan, err
 }
@@ -167,29 +167,29 @@ func (q *Querier) allows(rec *record.Query) (plan fsm.Plan, err error) {
 // anyServer stands for the coordinator in a draft that is not sent.
 func (q *Querier) anyServer() string { return record.RoleServer + "/" + q.Cluster.Servers[0].ID }
 
-// about fills in whom the question is about, and the purpose. Where the asker does
+// setSubject fills in whom the question is about, and the purpose. Where the asker does
 // not say, the rule that allows the question does.
-func (q *Querier) about(rec *record.Query, ask Ask) (config.Rule, error) {
+func (q *Querier) setSubject(rec *record.Query, ask Ask) (config.Rule, error) {
 	rules := q.Cluster.Rules(q.ID)
 	if len(rules) == 0 {
 		return config.Rule{}, &cli.Error{Code: cli.NotAuthorised, What: "plan the question: " + q.ID + " may ask nothing",
 			Cause: "the policy in force has no rule for this querier", Next: q.adviseGrant(ask)}
 	}
-	rule := rules[max(slices.IndexFunc(rules, ask.fits), 0)] // if none fits, the question is refused later, with its reason
+	rule := rules[max(slices.IndexFunc(rules, ask.allowedBy), 0)] // if none fits, the question is refused later, with its reason
 	rec.Purpose = cmp.Or(ask.Purpose, rule.Purpose)
 	if len(ask.Patients) > 0 {
-		return rule, q.aboutPatients(rec, ask.Patients, rule)
+		return rule, q.setPatients(rec, ask.Patients, rule)
 	}
 	rec.Cohort = ask.Cohort
 	if rec.Cohort == "" && len(rule.Cohorts) > 0 {
 		rec.Cohort = rule.Cohorts[0]
 	}
-	return rule, q.aboutCohort(rec)
+	return rule, q.checkCohort(rec)
 }
 
-// fits reports whether a rule allows the question, as far as its asker has said
+// allowedBy reports whether a rule allows the question, as far as its asker has said
 // what he wants.
-func (a Ask) fits(r config.Rule) bool {
+func (a Ask) allowedBy(r config.Rule) bool {
 	whom := len(r.Cohorts) > 0
 	switch {
 	case len(a.Patients) > 0:
@@ -197,18 +197,18 @@ func (a Ask) fits(r config.Rule) bool {
 	case a.Cohort != "":
 		whom = slices.Contains(r.Cohorts, a.Cohort)
 	}
-	return whom && a.covered(r)
+	return whom && a.coveredBy(r)
 }
 
-// covered reports whether a rule allows the question about anybody.
-func (a Ask) covered(r config.Rule) bool {
+// coveredBy reports whether a rule allows the question about anybody.
+func (a Ask) coveredBy(r config.Rule) bool {
 	return (a.Purpose == "" || r.Purpose == a.Purpose) && fsm.Covers(r, a.Question) && slices.Contains(r.Signals, string(a.Question.Signal))
 }
 
-func (q *Querier) aboutPatients(rec *record.Query, patients []string, rule config.Rule) error {
+func (q *Querier) setPatients(rec *record.Query, patients []string, rule config.Rule) error {
 	for _, p := range patients {
 		if _, ok := q.Cluster.GatewayOf(p); !ok {
-			return q.notAdmitted(p, rule)
+			return q.notAdmittedError(p, rule)
 		}
 		rec.Pseudonyms = append(rec.Pseudonyms, record.PseudonymOf(q.Cluster.Name, p))
 	}
@@ -216,23 +216,23 @@ func (q *Querier) aboutPatients(rec *record.Query, patients []string, rule confi
 	return nil
 }
 
-func (q *Querier) aboutCohort(rec *record.Query) error {
+func (q *Querier) checkCohort(rec *record.Query) error {
 	if rec.Cohort == "" {
-		return cli.Usagef(q.allowed(), "--cohort: required, as the policy gives %s none for this question", q.ID)
+		return cli.Usagef(q.suggestAllowedQuery(), "--cohort: required, as the policy gives %s none for this question", q.ID)
 	}
 	if _, ok := q.Cluster.Cohort(rec.Cohort); !ok {
 		var all []string
 		for _, c := range q.Cluster.Cohorts {
 			all = append(all, c.ID)
 		}
-		return wrong("%s: not in the policy, which has: %s", Part{"cohort", rec.Cohort}, strings.Join(all, " "))
+		return UsageErrorf("%s: not in the policy, which has: %s", Arg{"cohort", rec.Cohort}, strings.Join(all, " "))
 	}
 	return nil
 }
 
-// inForce plans on the roster and the policy that the ledger has now, once they
+// refreshPolicy plans on the roster and the policy that the ledger has now, once they
 // are no longer those of cluster.yaml.
-func (q *Querier) inForce() {
+func (q *Querier) refreshPolicy() {
 	q.Ledger.View(func(s *fsm.State) {
 		if len(s.Basis()) > 0 {
 			q.Cluster, q.policyLeaf = s.Cluster(), s.Policy().Leaf
@@ -240,38 +240,38 @@ func (q *Querier) inForce() {
 	})
 }
 
-// byHour snaps the ends of a window inwards that lie so far back that gateways keep hours
+// snapToStoredGrain snaps the ends of a window inwards that lie so far back that gateways keep hours
 // only.
-func (q *Querier) byHour(w Window) (Window, error) {
+func (q *Querier) snapToStoredGrain(w Window) (Window, error) {
 	var from, to int64
 	q.Ledger.View(func(s *fsm.State) { from, to = int64(s.Grain(uint64(w.From))), int64(s.Grain(uint64(w.To))) })
 	w.From, w.To = (w.From+from-1)/from*from, w.To/to*to
 	if w.From >= w.To {
-		return w, wrong("window: holds no whole hour, and what is more than 90 days ago is kept by the hour")
+		return w, UsageErrorf("window: holds no whole hour, and what is more than 90 days ago is kept by the hour")
 	}
 	return w, nil
 }
 
-// onGrain snaps a window inwards to the policy's grain (rule P4).
-func onGrain(w Window, grain config.Duration) (Window, error) {
+// snapToPolicyGrain snaps a window inwards to the policy's grain (rule P4).
+func snapToPolicyGrain(w Window, grain config.Duration) (Window, error) {
 	g := max(int64(grain.Std()/time.Second), 1)
 	from, to := (w.From+g-1)/g*g, w.To/g*g
 	if from >= to {
-		return Window{}, wrong("window: holds no whole %s, and the policy lets you ask for multiples of that only, e.g. %s", grain, Part{"window", (2 * grain).String()})
+		return Window{}, UsageErrorf("window: holds no whole %s, and the policy lets you ask for multiples of that only, e.g. %s", grain, Arg{"window", (2 * grain).String()})
 	}
 	return Window{from, to}, nil
 }
 
-// anyPatient is an example of a patient that the rule names.
-func (q *Querier) anyPatient(rule config.Rule) string {
+// examplePatient is an example of a patient that the rule names.
+func (q *Querier) examplePatient(rule config.Rule) string {
 	if len(rule.Patients) == 0 {
 		return "and the policy lets " + q.ID + " ask about no single patient"
 	}
 	return "e.g. " + rule.Patients[0]
 }
 
-// enough refuses a --min-cohort that no answer can meet, before anyone is asked.
-func (q *Querier) enough(rec *record.Query, ask Ask) error {
+// checkMinCohort refuses a --min-cohort that no answer can meet, before anyone is asked.
+func (q *Querier) checkMinCohort(rec *record.Query, ask Ask) error {
 	n, whom := uint64(len(rec.Pseudonyms)), "the patients named are"
 	if c, ok := q.Cluster.Cohort(rec.Cohort); ok {
 		n, whom = uint64(len(c.Patients)), "cohort "+rec.Cohort+" has"
@@ -281,4 +281,11 @@ func (q *Querier) enough(rec *record.Query, ask Ask) error {
 	}
 	return &cli.Error{Code: cli.Refused, What: fmt.Sprintf("--min-cohort %d: %s %d, e.g. --min-cohort %d", ask.MinCohort, whom, n, n),
 		Cause: "an answer from so few patients is what --min-cohort refuses; nothing was asked", Next: "ask about a larger cohort, or a smaller --min-cohort"}
+}
+
+// WindowEndingNow is a window that ends now. The end that can be asked about lies a little back:
+// so does the start, and a window is as long as it says.
+func WindowEndingNow(length time.Duration, now time.Time) (from, to time.Time) {
+	to = now.Add(-EpochDelay).Truncate(record.WindowGrain * time.Second)
+	return to.Add(-length), to
 }

@@ -102,7 +102,7 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 	// The ledger begins at ten past the hour.
 	const start = fsmtest.StartMS / 1000
 	at := func(minute int64) int64 { return start + minute*60 }
-	w.l.NowMS += 180_000
+	w.L.NowMS += 180_000
 	for _, tt := range []struct {
 		name    string
 		ask     Ask // about the mean, if it does not say
@@ -138,7 +138,7 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 				ask.From = time.Unix(at(-120), 0)
 			}
 			ask.To, ask.Timeout = time.Unix(at(0), 0), time.Minute
-			p, err := q.draft(ask, "server/s2")
+			p, err := q.newDraft(ask, "server/s2")
 			if code := cli.CodeOf(err); code != tt.code || err != nil && !strings.Contains(err.Error(), tt.refusal) {
 				t.Fatalf("draft = %v (exit code %d), want %d and %q", err, code, tt.code, tt.refusal)
 			}
@@ -148,7 +148,7 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 			rec := p.record
 			var whom []record.Pseudonym
 			if tt.cohort != "" {
-				whom = w.l.Cohort(tt.cohort)
+				whom = w.L.Cohort(tt.cohort)
 			}
 			if tt.named != nil {
 				for _, id := range tt.named {
@@ -165,24 +165,24 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 			if p.window != tt.window || rec.From != uint64(tt.window.From) || rec.To != uint64(tt.window.To) {
 				t.Errorf("window = %v, in the record %d to %d, want %v", p.window, rec.From, rec.To, tt.window)
 			}
-			if rec.Coordinator != "server/s2" || rec.TimeoutMS != 60_000 || rec.MinCohort != max(1, ask.MinCohort) || rec.NotAfter != w.l.NowMS+5*60_000 {
+			if rec.Coordinator != "server/s2" || rec.TimeoutMS != 60_000 || rec.MinCohort != max(1, ask.MinCohort) || rec.NotAfter != w.L.NowMS+5*60_000 {
 				t.Errorf("record = %+v", rec)
 			}
 		})
 	}
 	// Two questions that are alike are two questions.
 	ask := Ask{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, From: time.Unix(at(-120), 0), To: time.Unix(at(0), 0)}
-	one, err1 := q.draft(ask, "server/s1")
-	two, err2 := q.draft(ask, "server/s1")
+	one, err1 := q.newDraft(ask, "server/s1")
+	two, err2 := q.newDraft(ask, "server/s1")
 	if err1 != nil || err2 != nil || one.record.Nonce == two.record.Nonce {
 		t.Errorf("the same nonce twice (%v, %v)", err1, err2)
 	}
 	q.ID = "dr-b"
-	if _, err := q.draft(ask, "server/s1"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "--cohort: required, as the policy gives dr-b none") {
+	if _, err := q.newDraft(ask, "server/s1"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "--cohort: required, as the policy gives dr-b none") {
 		t.Errorf("a querier with a single patient asks about none: %v", err)
 	}
 	q.ID = "dr-c"
-	if _, err := q.draft(ask, "server/s1"); cli.CodeOf(err) != cli.NotAuthorised || !strings.Contains(err.Error(), "dr-c may ask nothing") {
+	if _, err := q.newDraft(ask, "server/s1"); cli.CodeOf(err) != cli.NotAuthorised || !strings.Contains(err.Error(), "dr-c may ask nothing") {
 		t.Errorf("a querier without a rule: %v", err)
 	}
 }
@@ -192,7 +192,7 @@ func TestPlanFollowsTheLedger(t *testing.T) {
 	w, q := newWard(t)
 	ask := lastHour(q)
 	ask.Question.Statistic = stat.RMSSD
-	if _, err := q.draft(ask, "server/s1"); cli.CodeOf(err) != cli.Refused {
+	if _, err := q.newDraft(ask, "server/s1"); cli.CodeOf(err) != cli.Refused {
 		t.Errorf("before the POLICY: %v, want exit code 6", err)
 	}
 	var leaf uint64
@@ -205,13 +205,13 @@ policy:
 `))
 		l.Cut(20)
 	})
-	w.followed(t, q)
-	p, err := q.draft(ask, "server/s1")
+	w.CatchUp(t, q.Ledger)
+	p, err := q.newDraft(ask, "server/s1")
 	if err != nil || p.record.PolicyLeaf != leaf || p.record.Cohort != "ward-b" || len(p.plan.Patients) != 3 {
 		t.Errorf("after the POLICY of leaf %d: %+v, %v", leaf, p, err)
 	}
 	if ask.Question.Statistic = stat.Mean; err == nil {
-		if _, err := q.draft(ask, "server/s1"); cli.CodeOf(err) != cli.Refused {
+		if _, err := q.newDraft(ask, "server/s1"); cli.CodeOf(err) != cli.Refused {
 			t.Errorf("what only cluster.yaml allowed: %v, want exit code 6", err)
 		}
 	}

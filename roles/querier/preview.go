@@ -1,27 +1,32 @@
 package querier
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
+	"time"
 
 	"statnet/chain/fsm"
+	"statnet/chain/note"
 	"statnet/chain/record"
 	"statnet/internal/cli"
+	"statnet/internal/node"
+	"statnet/internal/report"
 	"statnet/stat"
 )
 
 // Forecast is the verdict that a query would get now, provided that its gateways and the servers
 // answer.
 type Forecast struct {
-	Unknown  string     // why the verdict cannot be known in advance; empty if it is known
-	Partial  *Shortfall // nil if the result would cover all requested time
-	LeftOut  *LeftOut   // nil if disclosure control would suppress nothing
+	Unknown  string            // why the verdict cannot be known in advance; empty if it is known
+	Partial  *report.Shortfall // nil if the result would cover all requested time
+	LeftOut  *report.LeftOut   // nil if disclosure control would suppress nothing
 	Warnings []string
 	cli.Marking
 
-	planned    *planned
-	incomplete bool // the query would exit with code 3
+	planned    *draftQuery
+	Incomplete bool // the query would exit with code 3
 }
 
 // Reasons why the verdict cannot be known in advance.
@@ -76,7 +81,7 @@ func (q *Querier) Preview(ctx context.Context, ask Ask) (*Forecast, error) {
 
 // previewByPolicy checks a query against this machine's copy of the policy only.
 func (q *Querier) previewByPolicy(ask Ask, unknown string) (*Forecast, error) {
-	p, err := q.draft(ask, q.anyServer())
+	p, err := q.newDraft(ask, q.anyServer())
 	if err != nil {
 		return &Forecast{Unknown: unknown}, err
 	}
@@ -87,17 +92,17 @@ func (q *Querier) previewByPolicy(ask Ask, unknown string) (*Forecast, error) {
 func (q *Querier) predictCoverage(ctx context.Context, f *Forecast, proven bool) {
 	p := f.planned
 	if id, err := parseID(p.covered.Near); err == nil && id != (record.Hash{}) {
-		_ = q.until(ctx, nearTimeout, func(s *fsm.State) bool { return s.Look(id) != nil }) // otherwise the text does not name it
+		_ = q.waitUntil(ctx, nearTimeout, func(s *fsm.State) bool { return s.Look(id) != nil }) // otherwise the text does not name it
 	}
 	var late backlog
 	if proven {
 		late = q.findBacklog(ctx, p.plan.Asked, p.window, math.MaxUint64, q.Now(), longestLag)
 	}
 	holders := q.currentHolders()
-	f.LeftOut = q.leftOut(p.record, p.covered, p.plan.Individual)
+	f.LeftOut = q.describeSuppression(p.record, p.covered, p.plan.Individual)
 	f.Partial = q.measureTime(p.record, holders, p.plan.Asked, late).shortfall(p.window, f.LeftOut)
 	f.Warnings = slices.Concat(late.catchingUp, late.lagging)
-	f.incomplete = len(late.catchingUp) > 0 || slices.ContainsFunc(p.plan.Patients, func(patient record.Pseudonym) bool {
+	f.Incomplete = len(late.catchingUp) > 0 || slices.ContainsFunc(p.plan.Patients, func(patient record.Pseudonym) bool {
 		gateway, held := holders[patient]
 		_, asked := slices.BinarySearch(p.plan.Asked, gateway)
 		return held && !asked
@@ -116,4 +121,90 @@ func (q *Querier) currentHolders() map[record.Pseudonym]string {
 		}
 	}
 	return holders
+}
+
+// DryRun is [Querier.Preview] for a process that does not follow the ledger yet: it first brings
+// the ledger copy up to date. If no verifier answers, or offline is set, it checks the query
+// against the local copy of the policy only.
+func (q *Querier) DryRun(ctx context.Context, ask Ask, offline bool) (*Forecast, error) {
+	if offline && ctx.Err() == nil {
+		return q.previewByPolicy(ask, unknownOffline)
+	}
+	f, err := q.syncAndPreview(ctx, ask)
+	if err == nil && f.Unknown != unknownOffline {
+		f.Warnings = append(f.Warnings, q.upgradeWarnings(ctx)...)
+	}
+	return f, err
+}
+
+// syncAndPreview brings the ledger copy up to date, if verifiers answer, and previews a query.
+func (q *Querier) syncAndPreview(ctx context.Context, ask Ask) (f *Forecast, err error) {
+	size, online := q.probeLedger(ctx)
+	if ctx.Err() != nil {
+		return nil, q.explainInterrupt(ctx.Err())
+	}
+	if !online {
+		return q.previewByPolicy(ask, unknownOffline)
+	}
+	_, err = q.withFollower(ctx, func(ctx context.Context) (_ *Answer, err error) {
+		ready := false
+		err = q.waitUntil(ctx, catchUpTimeout, func(s *fsm.State) bool {
+			_, keyed := s.CurrentKey()
+			ready = keyed && s.Rules() == fsm.Version
+			return s.Size() >= size
+		})
+		if err != nil || !ready {
+			f, err = q.previewByPolicy(ask, unknownLedger)
+			return nil, cmp.Or(ctx.Err(), err)
+		}
+		limited, cancel := context.WithTimeout(ctx, catchUpTimeout)
+		defer cancel()
+		f, err = q.Preview(limited, ask)
+		return nil, cmp.Or(ctx.Err(), err)
+	})
+	return f, err
+}
+
+// probeTimeout bounds the wait for verifiers' checkpoints. A dry run also works without a network.
+const probeTimeout = 3 * time.Second
+
+// probeLedger returns a ledger size that an honest verifier has reached, and whether any verifier
+// answers.
+func (q *Querier) probeLedger(ctx context.Context) (size uint64, online bool) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	var sizes []uint64
+	for _, text := range q.Verifiers.Checkpoints(ctx) {
+		if cp, err := note.Unsigned(text); err == nil {
+			sizes = append(sizes, cp.Size)
+		}
+	}
+	if len(sizes) == 0 {
+		return 0, false
+	}
+	return node.Honest(sizes, q.Cluster.F()), true
+}
+
+// Draft describes the query that a forecast is about.
+type Draft struct {
+	Record        *record.Query // unsigned, with the window snapped to the policy's grain
+	Question      stat.Question
+	Named         []string // the patients that the query names
+	OtherPatients []string // patients whose trend needs another query, because another rule names them
+	Gateways      []string // ids of the gateways that would be asked, sorted
+	Patients      int
+	MinCohort     uint64
+}
+
+// Draft returns the query that would be registered. Call it only on a forecast that was returned
+// without an error.
+func (f *Forecast) Draft() Draft {
+	p := f.planned
+	d := Draft{Record: p.record, Question: p.ask.Question, Named: p.ask.Patients, OtherPatients: p.ask.otherPatients,
+		Patients: len(p.plan.Patients), MinCohort: p.plan.Minimum}
+	for _, path := range p.plan.Asked {
+		d.Gateways = append(d.Gateways, trimRole(path))
+	}
+	slices.Sort(d.Gateways)
+	return d
 }

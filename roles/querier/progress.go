@@ -65,7 +65,7 @@ func progressOf(q *fsm.Query) Progress {
 	return p
 }
 
-func (q *Querier) report(p Progress) {
+func (q *Querier) notifyProgress(p Progress) {
 	if q.Progress != nil {
 		q.Progress(p)
 	}

@@ -18,6 +18,7 @@ import (
 	"statnet/config"
 	"statnet/crypto/pki"
 	"statnet/internal/cli"
+	"statnet/internal/report"
 	"statnet/test/released"
 	"statnet/test/testkit"
 )
@@ -25,7 +26,7 @@ import (
 // printed is what `statnet query --output json` said then.
 type printed struct {
 	ID     string `json:"query_id"`
-	Window OutputWindow
+	Window report.OutputWindow
 	Sums   json.RawMessage
 }
 
@@ -95,7 +96,7 @@ func TestNoNumberWithoutEveryCheck(t *testing.T) {
 		{"ciphertexts for the receipt are gone", Ask{WithBlobs: true}, gone(ciphertext), cli.Unavailable, "fetch what the verifiers checked"},
 		{"the share is gone", Ask{}, gone(share), cli.Unavailable, "fetch what was opened"},
 		{"the share is another one", Ask{}, func(w *ward, _ *Querier, _ *Kept) { w.Blobs[blob(w, share)][1000] ^= 1 }, cli.VerificationFailed, "VERIFICATION FAILED: shares"},
-		{"the key is gone", Ask{}, func(_ *ward, q *Querier, k *Kept) { _ = os.Remove(filepath.Join(q.dir(k.ID), keyName)) }, cli.Unexpected, "which nobody else has"},
+		{"the key is gone", Ask{}, func(_ *ward, q *Querier, k *Kept) { _ = os.Remove(filepath.Join(q.queryDir(k.ID), keyName)) }, cli.Unexpected, "which nobody else has"},
 		{"the key is of another question", Ask{}, func(_ *ward, _ *Querier, k *Kept) { k.Record.QuerierKey[0] ^= 1 }, cli.Unexpected, "is not the key that the question names"},
 		{"another cluster's verifiers", Ask{}, func(_ *ward, q *Querier, _ *Kept) { q.Policy.Quorum = 2 }, cli.VerificationFailed, "VERIFICATION FAILED: "},
 		{"never registered", Ask{}, func(_ *ward, _ *Querier, k *Kept) {

@@ -15,6 +15,7 @@ import (
 	"statnet/internal/cli"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/queriertest"
 )
 
 // lastHour is a question that the policy of fsmtest allows.
@@ -26,7 +27,7 @@ func lastHour(q *Querier) Ask {
 // tooFew lets one gateway of three answer and the others miss the deadline.
 func tooFew(w *ward) func(record.Hash) {
 	return func(id record.Hash) {
-		w.Change(func(l *fsmtest.Ledger) { w.settle(id, l.Replies(id, "gateway/gw-1")) })
+		w.Change(func(l *fsmtest.Ledger) { w.Settle(id, l.Replies(id, "gateway/gw-1")) })
 	}
 }
 
@@ -42,19 +43,19 @@ func TestQuestionIsAskedOnce(t *testing.T) {
 		words  string // of the error
 	}{
 		{"the first server coordinates", func(*ward, *Ask) {}, "s1", cli.Refused, "only 2 patients accepted, policy requires 3"},
-		{"the next one, if it is down", func(w *ward, _ *Ask) { w.down = []string{"s1"} }, "s2", cli.Refused, "only 2 patients accepted"},
-		{"a stale plan is made once more", func(w *ward, _ *Ask) { w.refuse = []error{stale} }, "s1", cli.Refused, "only 2 patients accepted"},
-		{"but not for ever", func(w *ward, _ *Ask) { w.refuse = slices.Repeat([]error{stale}, 1+planAgain) }, "", cli.Unavailable, "refused by the ledger"},
-		{"unknown to the ledger", func(w *ward, _ *Ask) { w.refuse = []error{&fsm.Refusal{Code: fsm.UnknownSigner}} }, "", cli.NotAuthorised, "not authorised"},
-		{"verifiers are silent", func(w *ward, _ *Ask) { w.refuse = []error{errors.New("deadline")} }, "", cli.Unavailable, "4 of 4 verifiers reachable"},
-		{"too few servers", func(w *ward, _ *Ask) { w.down = []string{"s1", "s3"} }, "", cli.Unavailable, "1 of 3 servers reachable, 2 must open"},
+		{"the next one, if it is down", func(w *ward, _ *Ask) { w.Down = []string{"s1"} }, "s2", cli.Refused, "only 2 patients accepted"},
+		{"a stale plan is made once more", func(w *ward, _ *Ask) { w.Refuse = []error{stale} }, "s1", cli.Refused, "only 2 patients accepted"},
+		{"but not for ever", func(w *ward, _ *Ask) { w.Refuse = slices.Repeat([]error{stale}, 1+maxReplans) }, "", cli.Unavailable, "refused by the ledger"},
+		{"unknown to the ledger", func(w *ward, _ *Ask) { w.Refuse = []error{&fsm.Refusal{Code: fsm.UnknownSigner}} }, "", cli.NotAuthorised, "not authorised"},
+		{"verifiers are silent", func(w *ward, _ *Ask) { w.Refuse = []error{errors.New("deadline")} }, "", cli.Unavailable, "4 of 4 verifiers reachable"},
+		{"too few servers", func(w *ward, _ *Ask) { w.Down = []string{"s1", "s3"} }, "", cli.Unavailable, "1 of 3 servers reachable, 2 must open"},
 		{"not allowed", func(_ *ward, a *Ask) { a.Question.Statistic = stat.RMSSD }, "", cli.Refused, "statnet query --stat mean --signal rr --window 24h --purpose clinical --cohort ward-a"},
 		{"more patients than there are", func(_ *ward, a *Ask) { a.MinCohort = 7 }, "", cli.Refused, "--min-cohort 7: cohort ward-a has 6"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w, q := newWard(t)
-				w.onAsked = tooFew(w)
+				w.OnQuery = tooFew(w)
 				ask := lastHour(q)
 				tt.change(w, &ask)
 				a, err := q.Answer(t.Context(), ask)
@@ -63,15 +64,15 @@ func TestQuestionIsAskedOnce(t *testing.T) {
 					t.Errorf("exit code %d, want %d; said %q, want %q in it", code, tt.code, said.String(), tt.words)
 				}
 				if tt.first == "" {
-					if len(w.taken) != 0 {
-						t.Errorf("%d questions on the ledger, want none", len(w.taken))
+					if len(w.Taken) != 0 {
+						t.Errorf("%d questions on the ledger, want none", len(w.Taken))
 					}
 					return
 				}
-				if len(w.taken) != 1 {
-					t.Fatalf("%d questions on the ledger, want 1", len(w.taken))
+				if len(w.Taken) != 1 {
+					t.Fatalf("%d questions on the ledger, want 1", len(w.Taken))
 				}
-				rec := w.taken[0]
+				rec := w.Taken[0]
 				if rec.Coordinator != "server/"+tt.first || rec.Cohort != "ward-a" || rec.Purpose != "clinical" || rec.To-rec.From > 3600 || rec.TimeoutMS != 120_000 {
 					t.Errorf("question = %+v", rec)
 				}
@@ -88,7 +89,7 @@ func TestQuestionIsAskedOnce(t *testing.T) {
 func TestQuestionIsKeptBeforeItIsSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, q := newWard(t)
-		w.refuse = []error{errors.New("deadline")}
+		w.Refuse = []error{errors.New("deadline")}
 		if _, err := q.Answer(t.Context(), lastHour(q)); err == nil {
 			t.Fatal("no error of a verifier that is silent")
 		}
@@ -100,11 +101,11 @@ func TestQuestionIsKeptBeforeItIsSent(t *testing.T) {
 				t.Errorf("%s: mode %v, %v, want 0600", f, info.Mode(), err)
 			}
 		}
-		if want := []string{askedName, keyName, questionName}; err != nil || !slices.Equal(names, want) {
+		if want := []string{requestName, keyName, queryName}; err != nil || !slices.Equal(names, want) {
 			t.Errorf("kept %v, %v, want %v", names, err, want)
 		}
 		kept, err := q.Kept()
-		if err != nil || len(kept) != 1 || !kept[0].To.Equal(w.now()) || q.State(kept[0]) != "not read" {
+		if err != nil || len(kept) != 1 || !kept[0].To.Equal(w.Now()) || q.State(kept[0]) != "not read" {
 			t.Errorf("kept = %+v, %v", kept, err)
 		}
 	})
@@ -121,9 +122,9 @@ func TestNobodyCanAnswerYet(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			w, q := wardOf(t, l)
 			a, err := q.Answer(t.Context(), lastHour(q))
-			explained(t, err, cli.Unavailable, why, "next:  statnet status")
-			if a != nil || len(w.taken) != 0 {
-				t.Errorf("answer %v, %d questions on the ledger, want none", a, len(w.taken))
+			queriertest.CheckError(t, err, cli.Unavailable, why, "next:  statnet status")
+			if a != nil || len(w.Taken) != 0 {
+				t.Errorf("answer %v, %d questions on the ledger, want none", a, len(w.Taken))
 			}
 		})
 	}

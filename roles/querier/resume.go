@@ -15,9 +15,9 @@ import (
 	"statnet/stat"
 )
 
-// catchUp is how long the own copy of the ledger may take to reach a question, or
+// catchUpTimeout is how long the own copy of the ledger may take to reach a question, or
 // its end, that others have had for long.
-const catchUp = 30 * time.Second
+const catchUpTimeout = 30 * time.Second
 
 // Fetch reads the answer to a question that was asked before, as Answer would
 // have: the same checks, the same errors. again says whether to repeat what the
@@ -25,55 +25,55 @@ const catchUp = 30 * time.Second
 func (q *Querier) Fetch(ctx context.Context, k Kept, again Ask) (*Answer, error) {
 	k = q.lastAttempt(k)
 	q.sent = k.ID
-	a, err := q.follow(ctx, func(ctx context.Context) (*Answer, error) { return q.resume(ctx, k, again) })
-	q.keepShown(Ask{Cohort: k.Record.Cohort, Patients: k.Patients, From: k.From, To: k.To}, a, err)
+	a, err := q.withFollower(ctx, func(ctx context.Context) (*Answer, error) { return q.resume(ctx, k, again) })
+	q.storeOutcome(Ask{Cohort: k.Record.Cohort, Patients: k.Patients, From: k.From, To: k.To}, a, err)
 	return a, err
 }
 
-// ask is the question as it was asked; it holds no more of it than was kept.
-func (k Kept) ask() (Ask, error) {
+// request is the question as it was asked; it holds no more of it than was kept.
+func (k Kept) request() (Ask, error) {
 	question, err := stat.ParseQuestion(k.Record.Statistic, k.Record.Params)
 	return Ask{Question: question, From: k.From, To: k.To, Cohort: k.Record.Cohort, Patients: k.Patients, Purpose: k.Record.Purpose,
-		MinCohort: k.Record.MinCohort, Timeout: time.Duration(k.Record.TimeoutMS) * time.Millisecond, others: k.others}, err
+		MinCohort: k.Record.MinCohort, Timeout: time.Duration(k.Record.TimeoutMS) * time.Millisecond, otherPatients: k.otherPatients}, err
 }
 
 // Again is the same question about a window of that length that ends now.
 func (k Kept) Again(length time.Duration, now time.Time) (Ask, error) {
-	ask, err := k.ask()
+	ask, err := k.request()
 	if err != nil {
 		return Ask{}, err
 	}
 	if len(k.Record.Pseudonyms) > len(k.Patients) {
-		return Ask{}, fmt.Errorf("query %s was asked with an older build, which did not keep whom it was about", short(k.ID))
+		return Ask{}, fmt.Errorf("query %s was asked with an older build, which did not keep whom it was about", shortID(k.ID))
 	}
-	ask.From, ask.To = upToNow(length, now)
+	ask.From, ask.To = WindowEndingNow(length, now)
 	return ask, nil
 }
 
 func (q *Querier) resume(ctx context.Context, k Kept, again Ask) (*Answer, error) {
 	clock := newStopwatch(q.Now)
-	if err := q.contact(ctx, 0); err != nil {
+	if err := q.waitForLedger(ctx, 0); err != nil {
 		return nil, err
 	}
-	query, err := q.onLedger(ctx, k)
+	query, err := q.waitForQuery(ctx, k)
 	if err != nil {
 		return nil, err
 	}
-	q.inForce()
-	r, err := q.restore(k, query.KeyGeneration, again)
+	q.refreshPolicy()
+	r, err := q.restoreQuery(k, query.KeyGeneration, again)
 	if err != nil {
 		return nil, err
 	}
 	defer r.key.destroy()
 	clock.lap("register")
 	left := askedAt(k.Record).Add(r.ask.Timeout + closeGrace).Sub(q.Now())
-	if err := q.watch(ctx, r, max(left, catchUp)); err != nil {
+	if err := q.waitForEnd(ctx, r, max(left, catchUpTimeout)); err != nil {
 		return nil, err
 	}
 	clock.lap("answer")
-	a, err := q.open(ctx, r, clock)
-	if first, ok := errors.AsType[*askAgain](err); ok && k.Record.After == (record.Hash{}) {
-		return nil, notRetried(first)
+	a, err := q.verifyAndDecrypt(ctx, r, clock)
+	if first, ok := errors.AsType[*retryError](err); ok && k.Record.After == (record.Hash{}) {
+		return nil, notRetriedError(first)
 	}
 	if err != nil || r.ask.Question.Statistic != series {
 		return a, err
@@ -82,11 +82,11 @@ func (q *Querier) resume(ctx context.Context, k Kept, again Ask) (*Answer, error
 	return a, err
 }
 
-// notRetried explains a first attempt that needs a retry, which [Querier.Fetch] does not send.
-func notRetried(first *askAgain) error {
+// notRetriedError explains a first attempt that needs a retry, which [Querier.Fetch] does not send.
+func notRetriedError(first *retryError) error {
 	const next = "ask again: disclosure control then suppresses what it must, or says what to ask instead"
 	e, _ := errors.AsType[*cli.Error](first)
-	return &cli.Error{Code: e.Code, What: e.What, Cause: e.Cause, Next: next, Err: &Plain{Text: WhyOf(e).What, error: errNotOpened}}
+	return &cli.Error{Code: e.Code, What: e.What, Cause: e.Cause, Next: next, Err: &Plain{Text: WhyOf(e).What, error: errNoResult}}
 }
 
 // State says what became of a question, as far as the own copy of
@@ -96,13 +96,13 @@ func (q *Querier) State(k Kept) string {
 		return "read"
 	}
 	if k.Repeated() {
-		return "repeated as " + short(k.repeatedAs)
+		return "repeated as " + shortID(k.repeatedAs)
 	}
 	state := "not read"
 	q.Ledger.View(func(s *fsm.State) {
 		query, ok := s.Query(k.ID)
 		switch {
-		case !ok && never(s, k):
+		case !ok && expired(s, k):
 			state = "no answer: not_registered"
 		case ok && query.Phase == fsm.Closed && !query.Outcome.Opened():
 			state = "no answer: " + query.Outcome.String()
@@ -111,37 +111,37 @@ func (q *Querier) State(k Kept) string {
 	return state
 }
 
-// never reports, of a question that is not on the ledger, that it cannot come any
+// expired reports, of a question that is not on the ledger, that it cannot come any
 // more: it was refused, or no verifier received it.
-func never(s *fsm.State, k Kept) bool { return s.LedgerTime() >= int64(k.Record.NotAfter) }
+func expired(s *fsm.State, k Kept) bool { return s.LedgerTime() >= int64(k.Record.NotAfter) }
 
-// onLedger waits until the own copy of the ledger has the question, or has passed
+// waitForQuery waits until the own copy of the ledger has the question, or has passed
 // the time at which it could still come.
-func (q *Querier) onLedger(ctx context.Context, k Kept) (*fsm.Query, error) {
+func (q *Querier) waitForQuery(ctx context.Context, k Kept) (*fsm.Query, error) {
 	var query *fsm.Query
-	err := q.until(ctx, catchUp, func(s *fsm.State) bool {
+	err := q.waitUntil(ctx, catchUpTimeout, func(s *fsm.State) bool {
 		query, _ = s.Query(k.ID)
-		return query != nil || never(s, k)
+		return query != nil || expired(s, k)
 	})
-	what := "query " + short(k.ID)
+	what := "query " + shortID(k.ID)
 	switch {
 	case query != nil:
 		return query, nil
 	case err == nil:
-		return nil, unavailable(what+" never reached the ledger", errors.New("nobody was asked, and no patient's budget was spent"), "ask again: statnet query --help")
+		return nil, unavailableError(what+" never reached the ledger", errors.New("nobody was asked, and no patient's budget was spent"), "ask again: statnet query --help")
 	case ctx.Err() != nil:
 		return nil, err
 	}
 	if up, _ := q.Verifiers.Reachable(ctx); up < q.Cluster.Q() {
-		return nil, q.unreachable(ctx, what, err)
+		return nil, q.explainUnreachable(ctx, what, err)
 	}
-	return nil, unavailable(what+" is not on the ledger", fmt.Errorf("verifiers may still take it until %s",
+	return nil, unavailableError(what+" is not on the ledger", fmt.Errorf("verifiers may still take it until %s",
 		time.UnixMilli(int64(k.Record.NotAfter)).UTC().Format(time.RFC3339)), reportCommand(k.ID))
 }
 
-// restore makes of a kept question what submit had.
-func (q *Querier) restore(k Kept, generation uint64, again Ask) (*registered, error) {
-	path := filepath.Join(q.dir(k.ID), keyName)
+// restoreQuery makes of a kept question what submit had.
+func (q *Querier) restoreQuery(k Kept, generation uint64, again Ask) (*registeredQuery, error) {
+	path := filepath.Join(q.queryDir(k.ID), keyName)
 	secret, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("read the key of the answer, which nobody else has: %w", err)
@@ -154,11 +154,11 @@ func (q *Querier) restore(k Kept, generation uint64, again Ask) (*registered, er
 		key.destroy()
 		return nil, fmt.Errorf("%s is damaged: it is not the key that the question names", path)
 	}
-	ask, err := k.ask()
+	ask, err := k.request()
 	if err != nil {
 		return nil, err
 	}
 	ask.Reverify, ask.WithBlobs = again.Reverify, again.WithBlobs
-	p := &planned{record: k.Record, ask: ask, key: key, window: Window{int64(k.Record.From), int64(k.Record.To)}, covered: k.covered}
-	return &registered{planned: p, id: k.ID}, nil
+	p := &draftQuery{record: k.Record, ask: ask, key: key, window: Window{int64(k.Record.From), int64(k.Record.To)}, covered: k.covered}
+	return &registeredQuery{draftQuery: p, id: k.ID}, nil
 }

@@ -12,25 +12,25 @@ import (
 	"statnet/stat"
 )
 
-// series asks one question per hour of the window, one after the other. Each is
+// runSeries asks one question per hour of the window, one after the other. Each is
 // registered, answered and opened by itself and costs an opening. An hour that
 // cannot be answered, has too few patients or no heartbeats is shown as such; a failed check
 // ends the series, and so does a question that may not be asked.
-func (q *Querier) series(ctx context.Context, ask Ask) (*Answer, error) {
+func (q *Querier) runSeries(ctx context.Context, ask Ask) (*Answer, error) {
 	window, err := Snap(ask.From, ask.To, q.Now())
 	if err != nil {
 		return nil, err
 	}
 	hours, err := stat.Hours(window.From, window.To)
 	if err != nil {
-		return nil, wrong("%s: %v", Part{"stat", "series"}, err)
+		return nil, UsageErrorf("%s: %v", Arg{"stat", "series"}, err)
 	}
-	return askHours(ask, window, hours, func(hour Ask) (*Answer, error) { return q.one(ctx, hour) })
+	return runHours(ask, window, hours, func(hour Ask) (*Answer, error) { return q.runWindow(ctx, hour) })
 }
 
-// askHours asks one question for each hour and joins the answers. One that is
+// runHours asks one question for each hour and joins the answers. One that is
 // missing, or lacks a provider, makes the whole answer partial.
-func askHours(ask Ask, window Window, hours []stat.Window, one func(Ask) (*Answer, error)) (*Answer, error) {
+func runHours(ask Ask, window Window, hours []stat.Window, one func(Ask) (*Answer, error)) (*Answer, error) {
 	var last *Answer
 	var lastErr error
 	results := make([]*stat.Result, len(hours))
@@ -50,7 +50,7 @@ func askHours(ask Ask, window Window, hours []stat.Window, one func(Ask) (*Answe
 			results[i], lastErr, empty = &nothing, err, append(empty, at)
 			continue
 		}
-		if errors.Is(err, errNotOpened) || cli.CodeOf(err) == cli.Unavailable {
+		if errors.Is(err, errNoResult) || cli.CodeOf(err) == cli.Unavailable {
 			lastErr, partial, lost = err, true, append(lost, at)
 			continue
 		}
@@ -65,13 +65,13 @@ func askHours(ask Ask, window Window, hours []stat.Window, one func(Ask) (*Answe
 	}
 	joined, err := stat.Join(hours, results)
 	if err != nil {
-		return nil, failed("series", "joined hours", err)
+		return nil, verificationError("series", "joined hours", err)
 	}
 	joined.Notes = append(joined.Notes, fmt.Sprintf(
 		"%d questions, one an hour; query, providers, checkpoint and time are those of the last one answered", len(hours)))
 	out := *last
 	out.Result, out.Window, out.Ask, out.Hours, out.partial, out.Proven = joined, window, ask, len(hours), partial, proven
 	out.individual = slices.ContainsFunc(answered, func(a *Answer) bool { return a.Query.Individual })
-	out.LeftOut, out.time = overHours(answered), joinHours(answered, empty, lost)
+	out.LeftOut, out.time = joinSuppression(answered), joinHours(answered, empty, lost)
 	return &out, nil
 }

@@ -15,10 +15,10 @@ import (
 func (q *Querier) serversChanged(ctx context.Context) bool {
 	tried := q.Cluster.Servers
 	size, online := q.probeLedger(ctx)
-	if !online || q.until(ctx, contactTimeout, func(s *fsm.State) bool { return s.Size() >= size }) != nil {
+	if !online || q.waitUntil(ctx, contactTimeout, func(s *fsm.State) bool { return s.Size() >= size }) != nil {
 		return false
 	}
-	q.inForce()
+	q.refreshPolicy()
 	return !slices.EqualFunc(tried, q.Cluster.Servers, func(a, b config.Server) bool { return a.ID == b.ID && a.Address == b.Address })
 }
 

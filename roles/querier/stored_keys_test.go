@@ -10,6 +10,6 @@ import (
 func TestStoredKeysStay(t *testing.T) {
 	testkit.StoredKeys(t, "testdata/stored-keys.txt", "json", map[string]reflect.Type{
 		"answer.json": reflect.TypeFor[Shown](),
-		"asked.json":  reflect.TypeFor[askedFor](),
+		"asked.json":  reflect.TypeFor[storedRequest](),
 	})
 }

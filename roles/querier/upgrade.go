@@ -22,8 +22,8 @@ func (q *Querier) olderBuilds(ctx context.Context) []string {
 	return q.OlderBuilds(ctx)
 }
 
-// tooOld names nodes that need an update.
-func tooOld(ids []string) string {
+// describeTooOld names nodes that need an update.
+func describeTooOld(ids []string) string {
 	return fmt.Sprintf("too old for ledger rules %d: %s", fsm.Version, node.ListIDs(ids))
 }
 
@@ -33,7 +33,7 @@ func (q *Querier) upgradeWarnings(ctx context.Context) []string {
 	if len(ids) == 0 {
 		return nil
 	}
-	return []string{tooOld(ids) + "; they take no part in queries until they are updated"}
+	return []string{describeTooOld(ids) + "; they take no part in queries until they are updated"}
 }
 
 // nameOlderBuilds adds the nodes that need an update to a partial result, or to the error of a
@@ -49,7 +49,7 @@ func (q *Querier) nameOlderBuilds(ctx context.Context, a *Answer, err error) {
 		return
 	}
 	e, ok := errors.AsType[*cli.Error](err)
-	if !ok || e.Code != cli.Unavailable && !errors.Is(err, errNotOpened) {
+	if !ok || e.Code != cli.Unavailable && !errors.Is(err, errNoResult) {
 		return
 	}
 	ids := q.olderBuilds(ctx)
@@ -61,7 +61,7 @@ func (q *Querier) nameOlderBuilds(ctx context.Context, a *Answer, err error) {
 	if len(ids) == 0 {
 		return
 	}
-	e.Cause += "; " + tooOld(ids)
+	e.Cause += "; " + describeTooOld(ids)
 	if plain, ok := errors.AsType[*Plain](err); ok && plain.Text != "" {
 		plain.Text += ". Not updated yet: " + node.ListIDs(ids)
 	}

@@ -15,6 +15,8 @@ import (
 	"statnet/chain/record"
 	"statnet/internal/cli"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
+	"statnet/test/queriertest"
 )
 
 func olderAre(ids ...string) func(context.Context) []string {
@@ -28,14 +30,15 @@ func TestNoQueryUnderOlderRules(t *testing.T) {
 		w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Rules: fsm.TallyRules}))
 		q.OlderBuilds = olderAre("v4", "gw-2")
 		_, err := q.Answer(t.Context(), lastHour(q))
-		explained(t, err, cli.Unavailable, chain.Updating, tooOld([]string{"v4", "gw-2"}), "names the machines to update")
-		var plan strings.Builder
-		q.Ledger = w.follower(t) // of another process
-		if err := dryRun(t.Context(), &plan, q, lastHour(q), cli.JSON); err != nil || !strings.Contains(plan.String(), tooOld([]string{"v4", "gw-2"})) {
-			t.Errorf("dry run = %v, want a warning that names v4 and gw-2\n%s", err, plan.String())
+		queriertest.CheckError(t, err, cli.Unavailable, chain.Updating, describeTooOld([]string{"v4", "gw-2"}), "names the machines to update")
+		q.Ledger = w.Follower(t) // of another process
+		f, err := q.DryRun(t.Context(), lastHour(q), false)
+		must.OK(t, err)
+		if !strings.Contains(strings.Join(f.Warnings, "\n"), describeTooOld([]string{"v4", "gw-2"})) {
+			t.Errorf("the dry run warns %q, want v4 and gw-2 named", f.Warnings)
 		}
-		if len(w.taken) != 0 {
-			t.Errorf("%d queries on the ledger, want none", len(w.taken))
+		if len(w.Taken) != 0 {
+			t.Errorf("%d queries on the ledger, want none", len(w.Taken))
 		}
 	})
 }
@@ -44,14 +47,14 @@ func TestNoQueryUnderOlderRules(t *testing.T) {
 func TestOlderBuildsExplainWhatIsMissing(t *testing.T) {
 	_, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{}))
 	q.OlderBuilds = olderAre("v1", "gw-1")
-	both, gateway := tooOld([]string{"v1", "gw-1"}), tooOld([]string{"gw-1"})
+	both, gateway := describeTooOld([]string{"v1", "gw-1"}), describeTooOld([]string{"gw-1"})
 	for _, tt := range []struct {
 		err         *cli.Error
 		cause, page string
 	}{
 		{&cli.Error{Code: cli.Unavailable, Cause: "too few servers"}, "too few servers; " + both, ""},
 		{&cli.Error{Code: cli.Unavailable, Cause: chain.Updating + ": v1 runs an older build"}, chain.Updating + ": v1 runs an older build; " + gateway, ""},
-		{&cli.Error{Code: cli.Refused, Cause: "2 patients", Err: &Plain{Text: "Too few", error: errNotOpened}}, "2 patients; " + both, "Too few. Not updated yet: v1, gw-1"},
+		{&cli.Error{Code: cli.Refused, Cause: "2 patients", Err: &Plain{Text: "Too few", error: errNoResult}}, "2 patients; " + both, "Too few. Not updated yet: v1, gw-1"},
 		{&cli.Error{Code: cli.Refused, Cause: "P1", Err: &Plain{Text: "Not allowed", error: errors.New("P1")}}, "P1", "Not allowed"},
 	} {
 		q.nameOlderBuilds(t.Context(), nil, fmt.Errorf("wrapped: %w", tt.err))

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"statnet/chain/record"
-	"statnet/internal/page"
+	"statnet/internal/report"
 	"statnet/roles/querier"
 	"statnet/stat"
 	"statnet/test/fsmtest"
@@ -106,10 +106,10 @@ func Keep(dir string, asked, to time.Time, patients []stat.PatientCourse) (strin
 		return "", err
 	}
 	id := fmt.Sprintf("%x", e.QueryID())
-	answer := querier.Shown{From: from, To: to, Courses: patients, Page: &page.Report{Title: "Heart rhythm, 24 hours",
-		Badge:    page.Badge{Icon: page.OK, Title: "Checked by 3 of 4 verifiers", Text: "Fixed before you asked."},
-		Warnings: []page.Message{{Title: "Synthetic patients: 10 of 10.", Text: "Their heartbeats are simulated."}},
-		Origin: []page.Line{{Name: "Asked", Text: "by dr-a, for treatment"},
+	answer := querier.Shown{From: from, To: to, Courses: patients, Page: &report.Page{Title: "Heart rhythm, 24 hours",
+		Badge:    report.Badge{Icon: report.IconOK, Title: "Checked by 3 of 4 verifiers", Text: "Fixed before you asked."},
+		Warnings: []report.Message{{Title: "Synthetic patients: 10 of 10.", Text: "Their heartbeats are simulated."}},
+		Origin: []report.Line{{Name: "Asked", Text: "by dr-a, for treatment"},
 			{Name: "Proofs", Text: "full: every epoch, answer, sub-key and share, checked by the verifiers"},
 			{Name: "Not proven", Text: "that the beats come from a heart, and that none was left out"},
 			{Name: "Question", Text: id, Code: true},

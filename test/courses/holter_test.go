@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"statnet/roles/querier"
+	"statnet/internal/report"
 )
 
 func TestEachCaseHasItsEventFirstWithAStrip(t *testing.T) {
 	want := []string{"Nothing found", "Irregular rhythm", "Tachycardia, 165/min", "Pause, 4.2 s", "Sustained wide-complex", "Suspected ventricular fibrillation",
 		"Asystole, 15 s", "Non-sustained VT", "No signal since", "The rhythm cannot be judged"}
 	for i, c := range Holter(time.Date(2026, 11, 18, 8, 0, 0, 0, time.UTC)) {
-		f := querier.FindingOf(c, 24*time.Hour)
+		f := report.FindingOf(c, 24*time.Hour)
 		if !strings.HasPrefix(f.Headline, want[i]) {
 			t.Errorf("%s: headline %q, want %q", Cases[i], f.Headline, want[i])
 		}

@@ -53,7 +53,7 @@ var matchedTexts = map[string][]string{
 	"commands/dashboard":   {"pauses", "irregular", "slow", "fast", "confirmed", "not so", "cannot tell"},
 	"commands/status":      {"a second machine", "suspended"},
 	"crypto/pki":           {"refuse "},
-	"internal/page":        {"ok", "look", "stop"},
+	"internal/report":      {"ok", "look", "stop"},
 	"roles/gateway":        {"in no answer: "},
 	"roles/gateway/intake": {"failed"},
 	"wire": {

@@ -48,7 +48,7 @@ var layers = []struct {
 	{"internal/disk", nil},
 	// How an answer looks; what is in it is for others.
 	{"internal/report/chart", nil},
-	{"internal/page", []string{"internal/report/chart"}},
+	{"internal/report", []string{"internal/report/chart", "internal/cli", "stat", "ecg", "ecg/event", "chain/receipt"}},
 
 	// What a radio delivers is bytes and times; which bytes are heartbeats is for others.
 	{"ecg/ble", nil},
@@ -103,7 +103,7 @@ var layers = []struct {
 	{"commands", []string{"commands/...", "lab/...", "roles/...", "internal/cli"}},
 	// A cluster's members are those of its ledger, which `status` asks for; and the pages
 	// about a ward show what `status` says.
-	{"commands/dashboard", append([]string{"commands/status", "roles/..."}, below...)},
+	{"commands/dashboard", append([]string{"commands/status", "commands/query", "roles/..."}, below...)},
 	{"commands/doctor", append([]string{"commands/status", "roles/..."}, below...)},
 	// What has enrolled is put in its place as by install.
 	{"commands/issuer", append([]string{"commands/setup", "roles/..."}, below...)},

@@ -1,0 +1,241 @@
+package query
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"statnet/config"
+	"statnet/internal/node/nodeconfig"
+	"statnet/roles/querier"
+	"statnet/stat"
+)
+
+// flags are those of `statnet query`.
+type flags struct {
+	stat, signal, window, from, to, cohort, purpose string
+	patients                                        []string
+	quantile                                        float64
+	bins                                            int
+	minCohort                                       uint64
+	timeout                                         time.Duration
+	timeoutSet                                      bool // its asker has said how long
+	ecg, dryRun, offline                            bool
+	delivery
+}
+
+// These are for questions whose asker does not say. For a course nothing is added and opened.
+const (
+	defaultTimeout = 2 * time.Minute
+	courseTimeout  = 20 * time.Second
+)
+
+// Command is `statnet query`.
+func Command() *cobra.Command {
+	f := &flags{timeout: defaultTimeout}
+	cmd := &cobra.Command{
+		Use:   "query --stat STATISTIC",
+		Short: "Ask one question and check the answer",
+		Long: `Asks one question about many hearts, checks every step of the answer, and only then opens and prints it.
+Exit code 0 is an answer, 3 an answer without some providers; with any other code no number is printed.`,
+		Example: `  statnet query --stat variance --window 24h
+  statnet query --stat mean --signal hr --window 72h --cohort ward-a --output json
+  statnet query --stat course --window 24h
+  statnet query --stat rmssd --patient p-0007 --from "yesterday 22:00" --to 6:00
+  statnet query --stat rmssd --patient p-0007 --from 2026-11-20T00:00:00Z --to 2026-11-21T00:00:00Z`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return run(cmd, f) },
+	}
+	fs := cmd.Flags()
+	fs.StringVar(&f.stat, "stat", "", "statistic: "+strings.Join(config.Statistics(), " "))
+	fs.StringVar(&f.signal, "signal", "rr", "rr (intervals, ms) or hr (heart rate, 1/min)")
+	fs.StringVar(&f.window, "window", "", "how far back from now, or which days, e.g. 24h, 7d, yesterday")
+	fs.StringVar(&f.from, "from", "", "start of the window: a day or time, yours unless it names a zone, or how long ago, e.g. \"yesterday 8:00\"")
+	fs.StringVar(&f.to, "to", "", "end of the window, exclusive, likewise; default: now")
+	fs.StringVar(&f.cohort, "cohort", "", "named group of patients; default: the first one that the policy gives you")
+	fs.StringArrayVar(&f.patients, "patient", nil, "one patient instead of a cohort; may be repeated. --stat course: default: all whom you may name")
+	fs.StringVar(&f.purpose, "purpose", "", "clinical or research; default: that of the policy")
+	fs.Float64Var(&f.quantile, "quantile", 0, "for --stat quantile: between 0 and 1, e.g. 0.9")
+	fs.BoolVar(&f.ecg, "ecg", false, "for --stat course: with strips of 30 s of each patient's ECG")
+	fs.IntVar(&f.bins, "bins", 0, "for --stat histogram: number of bins, 2 to 64")
+	fs.Uint64Var(&f.minCohort, "min-cohort", 0, "refuse an answer from fewer patients; the policy may demand more")
+	fs.Var((*config.Duration)(&f.timeout), "timeout", "how long the whole question may take, 10s to 24h; --stat course: 20s if you do not say")
+	f.delivery.addFlags(fs)
+	fs.BoolVar(&f.dryRun, "dry-run", false, "show the verdict that the query would get, who would be asked and what each would learn; registers nothing")
+	fs.BoolVar(&f.offline, "offline", false, "with --dry-run: check the policy only, and contact no verifier")
+	_ = fs.MarkHidden("offline") // for the demonstration, whose network does not run yet
+	return cmd
+}
+
+func run(cmd *cobra.Command, f *flags) error {
+	f.timeoutSet = cmd.Flags().Changed("timeout")
+	now := time.Now().Truncate(time.Second) // what people type has no finer parts
+	ask, err := f.parse(now)
+	if err != nil {
+		return err
+	}
+	f.delivery.ask = ask
+	return withQuerier(cmd, func(q *querier.Querier, setup *nodeconfig.Setup) error {
+		return f.deliver(cmd, q, setup, func(ctx context.Context) (*querier.Answer, error) {
+			if f.dryRun {
+				return nil, dryRun(ctx, cmd.OutOrStdout(), q, ask, f.offline, setup.Globals.Output)
+			}
+			return q.Answer(ctx, ask)
+		})
+	})
+}
+
+// parse turns the flags into a question. Every error names the flag, the value
+// and one that would work.
+func (f *flags) parse(now time.Time) (querier.Ask, error) {
+	var ask querier.Ask
+	f.stat, f.signal = parseStatistic(f.stat), strings.ToLower(f.signal)
+	if f.stat == "" {
+		return ask, querier.UsageErrorf("%s: required, e.g. %s", querier.Arg{"stat", ""}, querier.Arg{"stat", "variance"})
+	}
+	if !slices.Contains(config.Statistics(), f.stat) {
+		return ask, querier.UsageErrorf("%s: unknown, must be one of %s", querier.Arg{"stat", f.stat}, strings.Join(config.Statistics(), " "))
+	}
+	if what := f.checkParameters(); what != "" {
+		return ask, querier.UsageErrorf("%s", what)
+	}
+	if f.timeout < 10*time.Second || f.timeout > 24*time.Hour {
+		return ask, querier.UsageErrorf("%s: must lie between 10s and 24h, e.g. 2m", querier.Arg{"timeout", config.Duration(f.timeout).String()})
+	}
+	if f.stat == string(stat.Course) && f.cohort != "" {
+		return ask, querier.UsageErrorf("%s: a course is about named patients, e.g. %s; without either, about all whom you may name", querier.Arg{"cohort", f.cohort}, querier.Arg{"patient", "p-0001"})
+	}
+	if f.stat == string(stat.Course) && !f.timeoutSet {
+		f.timeout = courseTimeout
+	}
+	if len(f.patients) > 0 && f.cohort != "" {
+		return ask, querier.UsageErrorf("%s and %s: give one of them", querier.Arg{"patient", strings.Join(f.patients, " ")}, querier.Arg{"cohort", f.cohort})
+	}
+	ask = querier.Ask{
+		Question: stat.Question{Statistic: stat.Statistic(f.stat), Signal: stat.Signal(f.signal),
+			QuantilePPM: uint32(f.quantile*1e6 + 0.5), Bins: f.bins, ECG: f.ecg},
+		Cohort: f.cohort, Patients: f.patients, MinCohort: f.minCohort, Purpose: f.purpose, Timeout: f.timeout,
+		Reverify: f.reverify, WithBlobs: f.withBlobs,
+	}
+	typed := ask.Question
+	if typed.Statistic == stat.Profile {
+		typed.Cells = 1 // which ones is known when the window is
+	}
+	if err := typed.Validate(); err != nil {
+		return ask, querier.UsageErrorf("%s %s: %v, e.g. %s", querier.Arg{"stat", f.stat}, querier.Arg{"signal", f.signal}, err, querier.Arg{"signal", "rr"})
+	}
+	var err error
+	ask.From, ask.To, err = f.parseWindow(now)
+	return ask, err
+}
+
+// checkParameters checks what belongs to the statistic and returns what is wrong.
+// stat.Question.Validate has the last word; it does not know the flags' names.
+func (f *flags) checkParameters() string {
+	switch {
+	case f.signal != string(stat.RR) && f.signal != string(stat.HR):
+		return fmt.Sprintf("--signal %s: must be rr or hr, e.g. rr", f.signal)
+	case f.stat == string(stat.Quantile) && !(f.quantile >= 0.000001 && f.quantile <= 0.999999):
+		if f.quantile == 0 {
+			return "--quantile: required with --stat quantile, between 0 and 1, e.g. 0.9"
+		}
+		return fmt.Sprintf("--quantile %v: must lie between 0 and 1, e.g. 0.9", f.quantile)
+	case f.stat != string(stat.Quantile) && f.quantile != 0:
+		return fmt.Sprintf("--quantile %v: only with --stat quantile, this is --stat %s", f.quantile, f.stat)
+	case f.stat != string(stat.Course) && f.ecg:
+		return fmt.Sprintf("--ecg: only with --stat course, this is --stat %s", f.stat)
+	case f.stat != string(stat.Histogram) && f.bins != 0:
+		return fmt.Sprintf("--bins %d: only with --stat histogram, this is --stat %s", f.bins, f.stat)
+	case f.bins != 0 && (f.bins < 2 || f.bins > stat.NumBins):
+		return fmt.Sprintf("--bins %d: must lie between 2 and %d, e.g. 16", f.bins, stat.NumBins)
+	case f.delivery.checkFlags() != "":
+		return f.delivery.checkFlags()
+	case f.stat == string(stat.Series) && f.receipt != "":
+		return fmt.Sprintf("--receipt %s: a series has a receipt for every hour, kept in data_dir/queries; give it with one question, e.g. --stat mean", f.receipt)
+	case f.stat == string(stat.Course) && f.reverify:
+		return notReverified
+	case f.stat == string(stat.Course) && f.purpose == "research":
+		return "--purpose research: a course is about named patients, so for treatment only, e.g. --purpose clinical"
+	case f.purpose != "" && f.purpose != "clinical" && f.purpose != "research":
+		return fmt.Sprintf("--purpose %s: must be clinical or research, e.g. clinical", f.purpose)
+	}
+	return ""
+}
+
+// parseWindow reads the window; it never ends before it begins.
+func (f *flags) parseWindow(now time.Time) (from, to time.Time, err error) {
+	window, start, end := querier.Arg{"window", f.window}, querier.Arg{"from", f.from}, querier.Arg{"to", f.to}
+	switch {
+	case f.window != "" && (f.from != "" || f.to != ""):
+		return from, to, querier.UsageErrorf("%s and %s, %s: give the one or the others", window, querier.Arg{Name: "from"}, querier.Arg{Name: "to"})
+	case f.window != "":
+		return parseSpan(window, now)
+	case f.from == "":
+		return from, to, querier.UsageErrorf("%s: required, or %s and %s, e.g. %s", window, start, querier.Arg{Name: "to"}, querier.Arg{"window", "24h"})
+	case f.to == "", strings.EqualFold(strings.TrimSpace(f.to), "now"):
+		return parseSpan(start, now)
+	}
+	return parseRange(start, end, now)
+}
+
+// parseSpan is a window that is named as a whole, or from its start until now.
+func parseSpan(p querier.Arg, now time.Time) (from, to time.Time, err error) {
+	w, err := parseTime(p.Value, now)
+	if from, to = w.from, now; p.Name == "window" && w.to.Before(now) {
+		to = w.to
+	}
+	switch {
+	case err != nil:
+		err = querier.UsageErrorf("%s: %v", p, err)
+	case w.length:
+		from, to = querier.WindowEndingNow(now.Sub(from), now)
+	case p.Name == "window" && w.from.Equal(w.to):
+		err = querier.UsageErrorf("%s: is a time, not how long, e.g. %s", p, querier.Arg{"window", "yesterday"})
+	case !from.Before(to):
+		err = querier.UsageErrorf("%s: must be before now, e.g. %s", p, querier.Arg{p.Name, "yesterday"})
+	}
+	return from, to, err
+}
+
+func parseRange(start, end querier.Arg, now time.Time) (from, to time.Time, err error) {
+	first, err := parseTime(start.Value, now)
+	if err != nil {
+		return from, to, querier.UsageErrorf("%s: %v", start, err)
+	}
+	last, err := parseTime(end.Value, now)
+	if err != nil {
+		return from, to, querier.UsageErrorf("%s: %v", end, err)
+	}
+	from, to = first.from, last.from
+	if first == last && !first.length { // from Monday to Monday is all of it
+		to = last.to
+	}
+	dayBefore := to.AddDate(0, 0, -1)
+	switch {
+	case !from.Before(to) && last.clock && !from.After(now): // meant is the day after: what would work lies a day back
+		err = querier.UsageErrorf("%s: %s is still to come, e.g. %s %s", end, formatTime(to.AddDate(0, 0, 1), now),
+			querier.Arg{"from", formatTime(from.AddDate(0, 0, -1), now)}, querier.Arg{"to", formatTime(to, now)})
+	case !from.Before(to):
+		err = querier.UsageErrorf("%s: must be before %s, e.g. %s %s", start, end, querier.Arg{"from", "2h"}, querier.Arg{"to", "1h"})
+	case last.clock && first.from.Equal(first.to) && dayBefore.After(from): // Monday 8:00 to 12:00
+		const day = "Mon 2 Jan 15:04"
+		err = querier.UsageErrorf("%s: is %s or %s, e.g. %s", end, dayBefore.Format(day), to.Format(day), querier.Arg{"to", dayBefore.Format(day)})
+	}
+	return from, to, err
+}
+
+// formatTime is a time as people say it, and as whenTyped reads it.
+func formatTime(t, now time.Time) string {
+	for i, day := range []string{"yesterday", "today", "tomorrow"} {
+		if now.AddDate(0, 0, i-1).Format(time.DateOnly) == t.Format(time.DateOnly) {
+			return day + t.Format(" 15:04")
+		}
+	}
+	return t.Format("Mon 2 Jan 15:04")
+}
+
+const notReverified = "--reverify: of a course every state is opened and compared here already, and the proofs behind them are checked by the verifiers; leave it out"

@@ -1,0 +1,297 @@
+package query
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/node/nodeconfig"
+	"statnet/internal/provision"
+	"statnet/internal/report"
+	"statnet/roles/querier"
+	"statnet/stat"
+	"statnet/test/must"
+	"statnet/test/testkit"
+	"statnet/test/wardtest"
+)
+
+// asJSON runs a command that succeeds, and reads what it prints for programs.
+func asJSON[T any](t *testing.T, cmd *cobra.Command, args ...string) (value T) {
+	t.Helper()
+	out, _, err := wardtest.Type(t.Context(), cmd, append(args, "--output", "json")...)
+	if err := errors.Join(err, json.Unmarshal([]byte(out), &value)); err != nil {
+		t.Fatalf("%v: %v", args, err)
+	}
+	return value
+}
+
+// TestCommandsWithoutANetwork: what a plan or a list needs is on this machine.
+func TestCommandsWithoutANetwork(t *testing.T) {
+	testkit.At(t, time.Date(2026, 12, 22, 9, 0, 0, 0, time.UTC), func(t *testing.T) {
+		w := wardtest.Write(t, provision.Spec{Gateways: 2, Patients: 5, Servers: 1, Verifiers: 1, Addresses: wardtest.Addresses(t, 1, 1)})
+		file := filepath.Join(w.Dir, "dr-a", "node.yaml")
+		day := time.Now().AddDate(0, 0, -2).Format(time.DateOnly) // what is 90 days old is asked about by the hour
+		plan := func(args ...string) Plan {
+			return asJSON[Plan](t, Command(), append(args, "--config", file, "--dry-run", "--from", day+"T00:30:00Z", "--to", day+"T03:00:00Z")...)
+		}
+		p := plan("--stat", "variance")
+		if p.Questions != 1 || p.Patients != 5 || p.MinCohort != 3 || p.Cohort != provision.CohortAll || p.Purpose != "clinical" || p.Policy != "allowed" ||
+			!slices.Equal(p.Gateways, []string{"gw-1", "gw-2"}) || p.Ciphertext != 108_592 || p.Proof != 0 || p.To.Sub(p.From) != 150*time.Minute {
+			t.Errorf("plan = %+v", p)
+		}
+		if p := plan("--stat", "series"); p.Questions != 3 { // 0:30 to 1:00, 1:00 to 2:00, 2:00 to 3:00
+			t.Errorf("a series of %d questions, want 3", p.Questions)
+		}
+		if p := plan("--stat", "mean", "--patient", "p-0004"); p.Patients != 1 || p.Cohort != "" || !slices.Equal(p.Gateways, []string{"gw-2"}) {
+			t.Errorf("plan of one patient = %+v", p)
+		}
+		if _, _, err := wardtest.Type(t.Context(), Command(), "--config", filepath.Join(w.Dir, "s1", "node.yaml"), "--stat", "mean", "--window", "1h"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "role is server, must be querier") {
+			t.Errorf("a server asks: %v", err)
+		}
+
+		list := func() []HistoryEntry { return asJSON[[]HistoryEntry](t, ReportCommand(), "--config", file) }
+		if asked := list(); asked == nil || len(asked) != 0 { // [], not null
+			t.Errorf("questions before the first one: %v", asked)
+		}
+		dir := filepath.Join(w.Dir, "dr-a", "data")
+		now := time.Now().Truncate(time.Second)
+		old, fresh := storeQuery(t, dir, now.Add(-time.Hour)), storeQuery(t, dir, now)
+		asked := list()
+		if len(asked) != 2 || asked[0].QueryID != hexOf(fresh) || asked[1].QueryID != hexOf(old) {
+			t.Fatalf("list = %+v, want the newer question first", asked)
+		}
+		if a := asked[1]; !a.Asked.Equal(now.Add(-time.Hour)) || a.Statistic != "mean" || a.Signal != "rr" || a.Whom != "all" || a.State != "no answer: not_registered" || a.To.Sub(a.From) != 10*time.Minute {
+			t.Errorf("old question = %+v", a)
+		}
+		if asked[0].State != "not read" { // the ledger may still get it
+			t.Errorf("state of a question that was asked now = %q", asked[0].State)
+		}
+		if table, _, err := wardtest.Type(t.Context(), ReportCommand(), "--config", file); err != nil || !strings.Contains(table, hexOf(fresh)[:16]) || strings.Contains(table, hexOf(fresh)[:17]) {
+			t.Errorf("table = %s, %v", table, err)
+		}
+	})
+}
+
+// TestListNamesWhom: a question about named patients says how many they are.
+func TestListNamesWhom(t *testing.T) {
+	k := querier.Kept{Read: true, Record: &record.Query{Statistic: "mean", Params: stat.Question{Statistic: stat.Mean, Signal: stat.HR}.Params(), Pseudonyms: make([]record.Pseudonym, 2)}}
+	if a := historyEntry(&querier.Querier{}, k); a.Whom != "2 named" || a.Signal != "hr" || a.State != "read" {
+		t.Errorf("line = %+v", a)
+	}
+}
+
+// TestAnswerIsDelivered: an answer has cost budget, so it is printed whatever
+// becomes of its files; and where no answer is, nothing is printed or left.
+func TestAnswerIsDelivered(t *testing.T) {
+	complete := func(a *querier.Answer) { a.Query.Outcome = record.OutcomeComplete }
+	none := errors.New("no answer")
+	for _, tt := range []struct {
+		name     string
+		d        delivery // files are in a directory of their own
+		change   func(dir string, q *querier.Querier, a *querier.Answer) error
+		code     cli.Code
+		words    string // of the error
+		warning  string
+		printed  bool
+		files    []string
+		notAsked bool
+	}{
+		{"complete", delivery{}, func(_ string, _ *querier.Querier, a *querier.Answer) error { complete(a); return nil }, cli.OK, "", "", true, nil, false},
+		{"a gateway is missing", delivery{receipt: "r.tar", copy: "copy.json"}, nil, cli.Partial, "2 of 3 providers included; gw-3: no_answer", "", true, []string{"copy.json", "r.tar"}, false},
+		{"no answer", delivery{receipt: "r.tar", copy: "copy.json"}, func(string, *querier.Querier, *querier.Answer) error { return none }, cli.Unexpected, "no answer", "", false, nil, false},
+		{"the receipt's name is taken meanwhile", delivery{receipt: "r.tar"}, func(dir string, _ *querier.Querier, a *querier.Answer) error {
+			complete(a)
+			return os.Mkdir(filepath.Join(dir, "r.tar"), 0o700)
+		}, cli.OK, "", "r.tar: write ", true, []string{"r.tar"}, false},
+		{"no folder for the receipt", delivery{receipt: "absent/r.tar"}, nil, cli.Usage, "--receipt ", "", false, nil, true},
+		{"no folder for the copy", delivery{copy: "absent/copy.json"}, nil, cli.Unexpected, "write a copy of the answer", "", true, nil, false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			q, a := partialResult(t)
+			q.Dir = "data"
+			a.Receipt = []byte("archive")
+			dir := t.TempDir()
+			for _, path := range []*string{&tt.d.receipt, &tt.d.copy} {
+				if *path != "" {
+					*path = filepath.Join(dir, *path)
+				}
+			}
+			var out, said bytes.Buffer
+			cmd := &cobra.Command{}
+			cmd.SetOut(&out)
+			cmd.SetErr(&said)
+			cmd.SetContext(t.Context())
+			asked := false
+			setup := &nodeconfig.Setup{Node: &config.Node{File: "dr-a/node.yaml"}, Globals: cli.Globals{Output: cli.JSON}}
+			err := tt.d.deliver(cmd, q, setup, func(context.Context) (*querier.Answer, error) {
+				asked = true
+				if q.Progress != nil {
+					t.Error("progress is shown although standard error is not a terminal")
+				}
+				if tt.change != nil {
+					if err := tt.change(dir, q, a); err != nil {
+						return nil, err
+					}
+				}
+				return a, nil
+			})
+			if code := cli.CodeOf(err); code != tt.code || err != nil && !strings.Contains(err.Error(), tt.words) {
+				t.Errorf("deliver = %v (exit code %d), want %d and %q", err, code, tt.code, tt.words)
+			}
+			if asked == tt.notAsked {
+				t.Errorf("asked = %t", asked)
+			}
+			if (said.Len() > 0) != (tt.warning != "") || !strings.Contains(said.String(), tt.warning) {
+				t.Errorf("said %q, want %q", said.String(), tt.warning)
+			}
+			var files []string
+			entries, _ := os.ReadDir(dir)
+			for _, e := range entries {
+				files = append(files, e.Name())
+			}
+			if !slices.Equal(files, tt.files) {
+				t.Errorf("files = %v, want %v", files, tt.files)
+			}
+			if !tt.printed {
+				if out.Len() != 0 {
+					t.Errorf("printed %s, want nothing", &out)
+				}
+				return
+			}
+			var o struct {
+				Providers    report.Providers
+				Verification report.Verification
+			}
+			if err := json.Unmarshal(out.Bytes(), &o); err != nil {
+				t.Fatal(err)
+			}
+			receipt := tt.d.receipt
+			if tt.warning != "" {
+				receipt = q.ReceiptOf(a.Query.ID) // where one is kept in any case
+			}
+			if o.Providers.Included != 2 || o.Verification.Receipt != receipt {
+				t.Errorf("printed %d providers, receipt %s; want 2, %s", o.Providers.Included, o.Verification.Receipt, receipt)
+			}
+			if slices.Contains(files, "copy.json") {
+				archive, err1 := os.ReadFile(tt.d.receipt)
+				written, err2 := os.ReadFile(tt.d.copy)
+				if err1 != nil || err2 != nil || string(archive) != "archive" || !bytes.Equal(written, out.Bytes()) {
+					t.Errorf("receipt %q, %v; copy %s, %v, want what was printed", archive, err1, written, err2)
+				}
+				for file, want := range map[string]os.FileMode{tt.d.receipt: 0o644, tt.d.copy: 0o600} { // a receipt is for others
+					if info, err := os.Stat(file); err != nil || info.Mode().Perm() != want {
+						t.Errorf("%s: mode %v, %v, want %v", file, info.Mode(), err, want)
+					}
+				}
+			}
+		})
+	}
+}
+
+// closed is an output that takes nothing.
+type closed struct{}
+
+func (closed) Write([]byte) (int, error) { return 0, os.ErrClosed }
+
+// TestAnAnswerThatCannotBePrintedIsNoSuccess.
+func TestAnAnswerThatCannotBePrintedIsNoSuccess(t *testing.T) {
+	q, a := partialResult(t)
+	cmd := &cobra.Command{}
+	cmd.SetOut(closed{})
+	cmd.SetContext(t.Context())
+	setup := &nodeconfig.Setup{Node: &config.Node{}, Globals: cli.Globals{Output: cli.CSV}}
+	if err := (&delivery{}).deliver(cmd, q, setup, func(context.Context) (*querier.Answer, error) { return a, nil }); !errors.Is(err, os.ErrClosed) {
+		t.Errorf("deliver = %v, want %v", err, os.ErrClosed)
+	}
+}
+
+func TestListMarksIndividualLevelQueries(t *testing.T) {
+	for _, individual := range []bool{false, true} {
+		k := querier.Kept{Read: true, Individual: individual, Record: &record.Query{Cohort: "ward-a"}}
+		must.Equal(t, historyEntry(&querier.Querier{}, k).Marking, cli.Mark(individual))
+	}
+}
+
+func TestSubjectNeedsAValue(t *testing.T) {
+	for subject, want := range map[string]string{"12345": "", "urn:oid:1.2|": "--subject urn:oid:1.2|: has no value, e.g. 'urn:oid:1.2|12345'"} {
+		must.Equal(t, (&delivery{report: "x.json", subject: subject}).checkFlags(), want)
+	}
+}
+
+// TestReportFormatFollowsTheExtension checks each of the three documents by its first bytes.
+func TestReportFormatFollowsTheExtension(t *testing.T) {
+	q, a := partialResult(t)
+	for path, want := range map[string]string{"x.html": "<!doctype html>", "x.CSV": "name,value,unit,remark", "x.json": "{\n  \"resourcetype\": \"bundle\""} {
+		data, err := renderReport(path, "", q.ReportInput(a))
+		must.OK(t, err)
+		if !strings.HasPrefix(strings.ToLower(string(data)), want) {
+			t.Errorf("%s begins with %.40q, want %q", path, data, want)
+		}
+	}
+}
+
+// TestRefusedPage: after a failed check no digit can be taken for a result.
+func TestRefusedPage(t *testing.T) {
+	q, a := partialResult(t)
+	cause := &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: share of server/s2 rejected (leaf 41236)", Cause: "proof does not verify", Next: "statnet status"}
+	data := string(renderFailure("x.html", q.ID, a.Ask, cause))
+	if !strings.Contains(data, "No result: a check failed") || !strings.Contains(data, "leaf 41236") {
+		t.Fatalf("the page is %.200s", data)
+	}
+	body := data[strings.Index(data, "<body>"):]
+	body = regexp.MustCompile(`(?s)<section class="check ident".*?</section>`).ReplaceAllString(body, "")
+	body = regexp.MustCompile(`<[^>]*>`).ReplaceAllString(body, "")
+	if digit := regexp.MustCompile(`.{0,30}[0-9].{0,30}`).FindString(body); digit != "" {
+		t.Errorf("outside what names the failure stands %q", digit)
+	}
+	for _, file := range []string{"x.csv", "x.json"} {
+		if got := renderFailure(file, q.ID, a.Ask, cause); got != nil {
+			t.Errorf("%s about a failed check: %q", file, got)
+		}
+	}
+	if got := renderFailure("x.html", q.ID, a.Ask, errors.New("no network")); got != nil {
+		t.Error("a page about a question that nobody answered")
+	}
+}
+
+// TestProgressLine: nobody hears how many have answered before all are added up, and what
+// follows begins on a line of its own.
+func TestProgressLine(t *testing.T) {
+	var b bytes.Buffer
+	show, end := progressLine(&b)
+	line := func(want string) {
+		t.Helper()
+		if got := b.String()[strings.LastIndex(b.String(), "\033[K")+3:]; got != want {
+			t.Errorf("the line is %q, want %q", got, want)
+		}
+	}
+	show(querier.Progress{Stage: querier.Registered})
+	show(querier.Progress{Stage: querier.Answering, Asked: 3})
+	line("registered → asked 3")
+	show(querier.Progress{Stage: querier.Opening, Asked: 3, Added: 2})
+	line("registered → added up 2/3 → opening")
+	show(querier.Progress{Stage: querier.Closed, Asked: 3, Added: 2})
+	line("registered → added up 2/3 → opening → co-signed\n")
+	end() // there is no line to leave any more
+	show(querier.Progress{Stage: querier.Replanning, Asked: 3})
+	line("registered → asked 3 → applying disclosure control") // the retry overwrites this line
+	b.Reset()
+	show(querier.Progress{Stage: querier.Registered})
+	end()
+	if got, want := b.String(), "\r\033[Kregistered\n"; got != want {
+		t.Errorf("interrupted = %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,184 @@
+package query
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"statnet/chain/course"
+	"statnet/chain/record"
+	"statnet/crypto/he"
+	"statnet/internal/cli"
+	"statnet/internal/report"
+	"statnet/roles/querier"
+	"statnet/stat"
+)
+
+// Plan is the JSON form of --dry-run.
+type Plan struct {
+	Schema     string        `json:"schema"` // "statnet.plan.v1"
+	Statistic  string        `json:"stat"`
+	Signal     string        `json:"signal"`
+	From       time.Time     `json:"from"`
+	To         time.Time     `json:"to"`
+	Questions  int           `json:"questions"` // more than 1 for a series
+	Policy     string        `json:"policy"`    // "allowed"; a refusal is an error
+	Purpose    string        `json:"purpose"`
+	Cohort     string        `json:"cohort,omitempty"`
+	Patients   int           `json:"patients"`
+	MinCohort  uint64        `json:"min_cohort"`
+	Gateways   []string      `json:"gateways"`
+	Ciphertext int           `json:"ciphertext_bytes_each"`
+	Proof      int           `json:"proof_bytes_each"`
+	Learns     []PartyLearns `json:"learns"`
+
+	Verdict  string            `json:"verdict"` // "complete", "partial" or "unknown"; a refusal is an error
+	Unknown  string            `json:"unknown_because,omitempty"`
+	Partial  *report.Shortfall `json:"partial,omitempty"`
+	LeftOut  *report.LeftOut   `json:"left_out,omitempty"`
+	Warnings []string          `json:"warnings,omitempty"`
+	cli.Marking
+
+	Named  []string `json:"named,omitempty"`     // whom a course is about
+	Others []string `json:"not_asked,omitempty"` // whom another rule lets her name
+}
+
+// PartyLearns says what one party would see of the question.
+type PartyLearns struct {
+	Party string `json:"party"`
+	What  string `json:"what"`
+}
+
+// dryRun prints the plan of a query and its verdict, and returns the error that the query would
+// end with. It registers nothing, and asks servers only for their status.
+func dryRun(ctx context.Context, w io.Writer, q *querier.Querier, ask querier.Ask, offline bool, format cli.Format) error {
+	f, err := q.DryRun(ctx, ask, offline)
+	if err != nil {
+		return err
+	}
+	out, err := describePlan(q, f)
+	if err != nil {
+		return err
+	}
+	if err := cli.Print(w, format, out, planRows(out, format)); err != nil || !f.Incomplete {
+		return err
+	}
+	return &cli.Error{Code: cli.Partial, What: "the result would not be whole",
+		Cause: cmp.Or(strings.Join(f.Warnings, "; "), "a gateway is suspended or removed, or all its patients are suppressed"), Next: "statnet status"}
+}
+
+// describePlan returns the JSON form of a forecast.
+func describePlan(q *querier.Querier, f *querier.Forecast) (Plan, error) {
+	size, err := q.HE.Size(he.KindCiphertext, 0)
+	if err != nil {
+		return Plan{}, err
+	}
+	d := f.Draft()
+	from, to := int64(d.Record.From), int64(d.Record.To)
+	out := Plan{
+		Schema: "statnet.plan.v1", Statistic: string(d.Question.Statistic), Signal: string(d.Question.Signal),
+		From: time.Unix(from, 0).UTC(), To: time.Unix(to, 0).UTC(), Questions: 1,
+		Policy: "allowed", Purpose: d.Record.Purpose, Cohort: d.Record.Cohort,
+		Patients: d.Patients, MinCohort: d.MinCohort, Gateways: d.Gateways, Ciphertext: size,
+		Verdict: verdictOf(f), Unknown: f.Unknown, Partial: f.Partial, LeftOut: f.LeftOut, Warnings: f.Warnings, Marking: f.Marking,
+		Learns: []PartyLearns{
+			{"gateways", "the question; nothing about other gateways' patients"},
+			{"servers", "who asks what, which gateways answer, and whose patch recorded when; no single server can decrypt a value"},
+			{"verifiers", "who asks what, which gateways answer, and whose patch recorded when; no value"},
+			{"you", "the one result and the opened sums listed in it"},
+		},
+	}
+	if q.Cluster.Proofs.On() {
+		out.Proof = record.ProofSize
+	}
+	if d.Question.Statistic == stat.Course {
+		out.describeCourse(d)
+	}
+	if d.Question.Statistic == stat.Series {
+		hours, err := stat.Hours(from, to)
+		if err != nil {
+			return out, cli.Usagef("statnet query --help", "--stat series: %v", err)
+		}
+		out.Questions = len(hours)
+	}
+	return out, nil
+}
+
+// verdictOf returns the value of [Plan.Verdict].
+func verdictOf(f *querier.Forecast) string {
+	switch {
+	case f.Unknown != "":
+		return "unknown"
+	case f.Partial != nil || f.Incomplete:
+		return "partial"
+	}
+	return "complete"
+}
+
+// verdictText is the first line of a dry run.
+func (out *Plan) verdictText() string {
+	switch {
+	case out.Unknown != "":
+		return "Cannot know the verdict: " + out.Unknown + "."
+	case out.Partial != nil:
+		return out.Partial.String()
+	case out.Verdict == "partial":
+		return "The result would be partial."
+	}
+	return "The query would be answered in full if its gateways and the servers answer."
+}
+
+// describeCourse says what is different where nothing is added.
+func (out *Plan) describeCourse(d querier.Draft) {
+	out.Ciphertext, out.Proof, out.Named, out.Others = course.SealedSize(d.Record), 0, d.Named, d.OtherPatients
+	released := "every five minutes of these patients, and their sums since enrolment"
+	if d.Question.ECG {
+		released += "; also 30-second strips of their ECG"
+	}
+	out.Learns = []PartyLearns{
+		{"gateways", "the question; nothing about other gateways' patients"},
+		{"servers", "who asks about whom and when, and whose patch recorded when; nothing that they could open, even together"},
+		{"verifiers", "the same"},
+		{"you", released},
+	}
+}
+
+func planRows(p Plan, format cli.Format) cli.Rows {
+	r := cli.Rows{Head: []string{"what", "value"}}
+	r.Add("question", p.Statistic+" of "+p.Signal)
+	r.Add("window", p.From.Format(time.RFC3339)+" to "+p.To.Format(time.RFC3339))
+	r.Add("questions", p.Questions)
+	r.Add("policy", fmt.Sprintf("%s, %s", p.Policy, p.Purpose))
+	r.Add("patients", fmt.Sprintf("%s, %d, at least %d must take part", cmp.Or(p.Cohort, "named patients"), p.Patients, p.MinCohort))
+	if len(p.Named) > 0 {
+		r.Add("about", strings.Join(p.Named, " "))
+	}
+	if len(p.Others) > 0 {
+		r.Add("not about", strings.Join(p.Others, " ")+", whom another rule names")
+	}
+	r.Add("gateways", strings.Join(p.Gateways, " "))
+	proof := "no proof"
+	if p.Proof > 0 {
+		proof = fmt.Sprintf("%d bytes of proof for each 16 patients", p.Proof)
+	}
+	sends := fmt.Sprintf("%d bytes of ciphertext a question, %s", p.Ciphertext, proof)
+	if len(p.Named) > 0 {
+		sends = fmt.Sprintf("%d bytes for each patient, sealed to you", p.Ciphertext)
+	}
+	r.Add("each sends", sends)
+	for _, l := range p.Learns {
+		r.Add(l.Party+" learn", l.What)
+	}
+	if p.LeftOut != nil {
+		p.LeftOut.AddRows(&r, format)
+	}
+	for _, w := range p.Warnings {
+		r.Add("warning", w)
+	}
+	report.AddNotice(&r, format, "verdict", p.verdictText())
+	report.AddNotice(&r, format, "handling", p.Handling)
+	return r
+}

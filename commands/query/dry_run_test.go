@@ -1,0 +1,159 @@
+package query
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/roles/querier"
+	"statnet/stat"
+	"statnet/test/fsmtest"
+	"statnet/test/queriertest"
+)
+
+// TestDryRunGivesTheVerdict after an earlier result about the hour up to 11:10. The querier's copy
+// of the ledger is empty when the dry run begins.
+func TestDryRunGivesTheVerdict(t *testing.T) {
+	type setup struct {
+		*queriertest.Cluster
+		ask *querier.Ask
+	}
+	individual := func(s setup) { s.Change(queriertest.AllowNaming) }
+	for _, tt := range []struct {
+		name    string
+		proofs  bool
+		change  func(setup)
+		code    cli.Code
+		verdict string
+		first   string // line of the table; for a refusal, a part of the error
+	}{
+		{"the same window", true, func(setup) {}, cli.OK, "complete", "The query would be answered in full"},
+		{"a patient would be isolated", true, func(s setup) { s.ask.To = s.ask.To.Add(5 * time.Minute) }, cli.OK, "partial",
+			"Partial result: covers 1 h 5 min for 5 of 6 patients, 1 h for 1."},
+		{"only one patient recorded", true, func(s setup) { s.ask.From, s.ask.To = s.ask.To, s.ask.To.Add(5*time.Minute) }, cli.Refused, "", "fewer than 3 patients"},
+		{"an individual-level query is not trimmed", true, func(s setup) { individual(s); s.ask.To = s.ask.To.Add(5 * time.Minute) }, cli.OK, "complete", "The query would"},
+		{"asked too often", false, individual, cli.Refused, "", "P6"},
+		{"individual-level without proofs", false, func(s setup) { individual(s); s.ask.From = s.ask.From.Add(-time.Hour) }, cli.OK, "complete", "The query would"},
+		{"by name without proofs", false, func(s setup) { s.ask.Patients = []string{"p-0001"} }, cli.OK, "complete", "The query would"},
+		{"a cohort without proofs", false, func(setup) {}, cli.OK, "unknown", "Cannot know the verdict: without proofs"},
+		{"a series", true, func(s setup) { s.ask.Question.Statistic = stat.Series }, cli.OK, "unknown", "Cannot know the verdict: each hour"},
+		{"nothing is committed", true, func(s setup) { s.ask.From, s.ask.To = s.ask.From.Add(-9*time.Hour), s.ask.To.Add(-9*time.Hour) }, cli.OK, "unknown", "Cannot know the verdict: no heartbeats"},
+		{"no verifier answers", true, func(s setup) { s.Fail(errors.New("connection refused"), "Checkpoint") }, cli.OK, "unknown", "Cannot know the verdict: no verifier answers."},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			l := fsmtest.Keyed(t, fsmtest.Options{Proofs: tt.proofs, Statistics: "mean, series"})
+			w, q := newQuerier(t, l)
+			if tt.proofs {
+				l.Sample(l.LastEpoch()-1, l.LastEpoch())
+				l.Cut(20)
+			}
+			first := l.Query(w.Complete()).Record
+			l.Cut(300_000)
+			if tt.proofs { // one patient goes on recording
+				l.Accept("gateway/gw-1", l.SampleOf("gateway/gw-1", l.LastEpoch(), l.Own("gateway/gw-1")[0]))
+				l.Cut(20)
+			}
+			l.Cut(2 * 3600_000)
+			w.HoldBatches()
+			ask := lastHour(q)
+			ask.From, ask.To = unixTime(first.From), unixTime(first.To)
+			tt.change(setup{w, &ask})
+
+			var table, text strings.Builder
+			err := dryRun(t.Context(), &table, q, ask, false, cli.Table)
+			if len(w.Taken) != 0 {
+				t.Errorf("%d queries were registered", len(w.Taken))
+			}
+			q.Ledger = w.Follower(t)
+			if tt.code == cli.Refused {
+				queriertest.CheckError(t, err, tt.code, tt.first)
+				if _, asked := q.Answer(t.Context(), ask); cli.CodeOf(asked) != tt.code || fmt.Sprint(asked) != fmt.Sprint(err) || table.Len() > 0 {
+					t.Errorf("the query ends with %v, the dry run with %v and output %q", asked, err, &table)
+				}
+				return
+			}
+			if err != nil || !strings.HasPrefix(table.String(), tt.first) {
+				t.Errorf("got %v and\n%s\nwant it to begin with %q", err, &table, tt.first)
+			}
+			var plan Plan
+			if err := errors.Join(dryRun(t.Context(), &text, q, ask, false, cli.JSON), json.Unmarshal([]byte(text.String()), &plan)); err != nil || plan.Verdict != tt.verdict {
+				t.Errorf("verdict %q, %v; want %q", plan.Verdict, err, tt.verdict)
+			}
+			if marked := strings.Contains(tt.name, "individual-level") || len(ask.Patients) > 0; plan.IndividualLevel != marked || strings.Contains(table.String(), cli.IndividualLevel) != marked {
+				t.Errorf("got marking %+v, want individual-level: %t", plan.Marking, marked)
+			}
+		})
+	}
+}
+
+// TestOfflineDryRun ignores verifiers that would answer.
+func TestOfflineDryRun(t *testing.T) {
+	_, q := newQuerier(t, fsmtest.Keyed(t, fsmtest.Options{}))
+	const want = "no verifier answers"
+	var table strings.Builder
+	if err := dryRun(t.Context(), &table, q, lastHour(q), true, cli.Table); err != nil || !strings.Contains(table.String(), want) {
+		t.Errorf("got %v and\n%s\nwant %q", err, &table, want)
+	}
+}
+
+// TestDryRunWhileAGatewayCatchesUp exits with code 3, as the query would.
+func TestDryRunWhileAGatewayCatchesUp(t *testing.T) {
+	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true})
+	queriertest.AllowNaming(l)
+	l.SampleBy(l.Gateways[1:], l.LastEpoch()-1, l.LastEpoch())
+	l.SampleBy(l.Gateways[:1], l.LastEpoch()-8, l.LastEpoch()-7)
+	l.Cut(200_000)
+	w, q := newQuerier(t, l)
+	w.HoldBatches()
+	ask := lastHour(q)
+	ask.To = unixTime((l.LastEpoch() + 1) * record.WindowGrain)
+	ask.From = ask.To.Add(-time.Hour)
+	var table strings.Builder
+	queriertest.CheckError(t, dryRun(t.Context(), &table, q, ask, false, cli.Table), cli.Partial, "gw-1 has committed 10 min of the 1 h asked for, and is catching up")
+	if want := "Partial result: covers 1 h for 4 of 6 patients, 10 min for 2.\n"; !strings.HasPrefix(table.String(), want) {
+		t.Errorf("got\n%s\nwant it to begin with %q", &table, want)
+	}
+}
+
+// TestDryRunStatesThatECGIsReleased checks the list of what the querier would learn.
+func TestDryRunStatesThatECGIsReleased(t *testing.T) {
+	for _, ecg := range []bool{false, true} {
+		var plan Plan
+		plan.describeCourse(querier.Draft{Record: &record.Query{}, Question: stat.Question{Statistic: stat.Course, ECG: ecg}})
+		if you := plan.Learns[len(plan.Learns)-1]; you.Party != "you" || strings.Contains(you.What, "ECG") != ecg {
+			t.Errorf("with ECG %t: got %+v", ecg, you)
+		}
+	}
+}
+
+// TestWhatACourseWouldTell: a dry run names the patients, and who is left to another question. Its
+// timeout is short, unless somebody says how long.
+func TestWhatACourseWouldTell(t *testing.T) {
+	l := fsmtest.Keyed(t, fsmtest.Options{})
+	l.Must("operator/op-1", l.Policy(queriertest.CoursePolicy))
+	l.Cut(1000)
+	_, q := newQuerier(t, l)
+	course := lastHour(q)
+	course.Question.Statistic = stat.Course
+	var out bytes.Buffer
+	if err := dryRun(t.Context(), &out, q, course, false, cli.Table); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"p-0001 p-0003 p-0004 p-0005\n", "p-0006, whom another rule names", "for each patient, sealed to you", "nothing that they could open"} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("no %q in %s", want, &out)
+		}
+	}
+	for waits, want := range map[bool]time.Duration{false: courseTimeout, true: defaultTimeout} {
+		f := flags{stat: "course", signal: "rr", window: "24h", timeout: defaultTimeout, timeoutSet: waits}
+		if ask, err := f.parse(q.Now()); err != nil || ask.Timeout != want {
+			t.Errorf("timeout %v, %v, want %v", ask.Timeout, err, want)
+		}
+	}
+}

@@ -1,0 +1,99 @@
+package query
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"statnet/internal/cli"
+	"statnet/internal/disk"
+	"statnet/internal/report"
+	"statnet/roles/querier"
+)
+
+// checkWritable checks a path that a flag names, before anything is asked: one that cannot be written
+// costs no question.
+func checkWritable(flag, path, example string) error {
+	info, err := os.Stat(path)
+	switch {
+	case path == "" || err == nil && isDevice(info):
+		return nil
+	case err == nil && info.IsDir():
+		return cli.Usagef("statnet query --help", "%s %s: is a directory, must be a file, e.g. %s", flag, path, filepath.Join(path, example))
+	}
+	tmp, err := os.CreateTemp(filepath.Dir(path), ".statnet-*")
+	if err == nil {
+		return errors.Join(tmp.Close(), os.Remove(tmp.Name()))
+	}
+	var beneath *os.PathError
+	if errors.As(err, &beneath) {
+		err = beneath.Err // its path is that of the temporary file
+	}
+	return cli.Usagef("ls -ld "+filepath.Dir(path), "%s %s: cannot be written there (%v), e.g. %s", flag, path, err, example)
+}
+
+// isDevice reports whether a file is written directly, as /dev/stderr.
+func isDevice(info os.FileInfo) bool { return !info.Mode().IsRegular() && !info.IsDir() }
+
+// writeFile writes for others than this user, too. An older file stays until the new one is whole.
+func writeFile(path string, data []byte) error {
+	if info, err := os.Stat(path); err == nil && isDevice(info) {
+		return os.WriteFile(path, data, 0o644)
+	}
+	if err := disk.WriteFile(path, data); err != nil {
+		return err
+	}
+	if err := os.Chmod(path, 0o644); err != nil {
+		return fmt.Errorf("let others read: %w", err)
+	}
+	return nil
+}
+
+// Kinds of a document, by the end of its file's name.
+var reportExtensions = []string{".html", ".csv", ".json"}
+
+func extensionOf(path string) string { return strings.ToLower(filepath.Ext(path)) }
+
+// writeReport puts a document in its place. The answer stands on the terminal already,
+// so that a full disk costs a warning.
+func writeReport(path string, data []byte, err error, warn io.Writer) {
+	if data == nil && err == nil {
+		return
+	}
+	if err == nil {
+		err = writeFile(path, data)
+	}
+	if err != nil {
+		fmt.Fprintln(warn, cli.Printable(fmt.Sprintf("warning: --report %s: %v", path, err)))
+	}
+}
+
+// renderReport returns the document that the extension of path selects. subject is the value of
+// --subject.
+func renderReport(path, subject string, in report.Input) ([]byte, error) {
+	switch extensionOf(path) {
+	case ".csv":
+		return in.CSV()
+	case ".json":
+		return in.FHIR(subject)
+	}
+	return in.HTML()
+}
+
+// renderFailure returns the HTML page about a failed verification. It returns nil for any other
+// error, and for CSV and FHIR, which hold only numbers.
+func renderFailure(path, querierID string, ask querier.Ask, cause error) []byte {
+	var e *cli.Error
+	if extensionOf(path) != ".html" || !errors.As(cause, &e) || e.Code != cli.VerificationFailed {
+		return nil
+	}
+	var b bytes.Buffer
+	if err := report.FailurePage(querierID, ask.Cohort, ask.From, ask.To, e).Write(&b); err != nil {
+		return nil
+	}
+	return b.Bytes()
+}

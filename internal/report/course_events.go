@@ -1,0 +1,114 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/internal/cli"
+	"statnet/internal/report/chart"
+	"statnet/stat"
+)
+
+const (
+	// longGap is the duration from which lost signal or artefact has a place among the reported events.
+	longGap = 5 * time.Minute
+
+	// eventsPerPriority is how many events of one priority a terminal lists for a patient.
+	eventsPerPriority = 5
+)
+
+// reportedEvents returns a patient's events, most urgent first, without the short gaps and artefact
+// that only count as time not read.
+func reportedEvents(p patientFinding) []stat.Event {
+	beside := map[stat.Event]bool{}
+	for _, e := range p.finding.Events {
+		beside[e] = true
+		for _, lost := range []*stat.Event{p.SignalLostBefore(e), p.SignalLostAfter(e)} {
+			if lost != nil {
+				beside[*lost] = true
+			}
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(p.Events), func(e stat.Event) bool {
+		return e.Kind.Unread() && e.Duration() < longGap && !beside[e]
+	})
+}
+
+// byPriority splits events, ordered by urgency, into the groups of one priority.
+func byPriority(events []stat.Event) (groups [][]stat.Event) {
+	for i, e := range events {
+		if i == 0 || e.Priority() != events[i-1].Priority() {
+			groups = append(groups, nil)
+		}
+		groups[len(groups)-1] = append(groups[len(groups)-1], e)
+	}
+	return groups
+}
+
+// eventRows lists rates, ventricular beats and events of each patient of a course for a terminal.
+func eventRows(o Output) (rows [][]string) {
+	window := o.Window.Length()
+	clock := Clock(window)
+	for _, p := range findingsOf(CoursesOf(o.Result), window) {
+		if IsMissing(p.PatientCourse) {
+			continue
+		}
+		rows = append(rows, []string{p.Patient, describeRates(p.PatientCourse)}, []string{"  ventricular", describeVentricular(p.PatientCourse)})
+		for _, group := range byPriority(reportedEvents(p)) {
+			for _, e := range group[:min(len(group), eventsPerPriority)] {
+				rows = append(rows, []string{"  event", describeWithLoss(p.PatientCourse, e, clock)})
+			}
+			if more := len(group) - eventsPerPriority; more > 0 {
+				rows = append(rows, []string{"", fmt.Sprintf("and %d more, which --output json lists", more)})
+			}
+		}
+		if text := unlistedText(p.PatientCourse); text != "" {
+			rows = append(rows, []string{"  event", text})
+		}
+		if p.finding.Elsewhere != "" {
+			rows = append(rows, []string{"  earlier data", listElsewhere(p.PatientCourse, window)})
+		}
+		if p.UnreadSeconds > 0 {
+			rows = append(rows, []string{"  not read", strings.TrimPrefix(p.finding.NotRead, notReadLabel)})
+		}
+	}
+	return rows
+}
+
+// describeRates words the minimum, mean and maximum rate of a course.
+func describeRates(c stat.PatientCourse) string {
+	text := "no reliable heart rate"
+	switch mean := c.MeanRate(); {
+	case c.Slowest != nil && c.Fastest != nil:
+		text = fmt.Sprintf("minimum %s, mean %s, maximum %s/min (five-minute means)", rateText(c.Slowest.HeartRate), rateText(mean), rateText(c.Fastest.HeartRate))
+	case !mean.Absent():
+		text = "mean " + rateText(mean) + "/min"
+	}
+	unreliable := 0
+	for _, f := range c.FiveMinutes {
+		if f.RateUnreliable {
+			unreliable++
+		}
+	}
+	if unreliable > 0 {
+		text += "; left out as unreliable: " + FormatSeconds(uint64(unreliable)*stat.EpochSeconds)
+	}
+	return text
+}
+
+// describeVentricular words the count and the share of ventricular beats.
+func describeVentricular(c stat.PatientCourse) string {
+	if c.AnalysedSeconds == 0 {
+		return "not looked for"
+	}
+	text := cli.Count(int(c.VentricularBeats), "beat")
+	switch share, _ := c.VentricularShare(); {
+	case share >= 0.001:
+		text += ", " + chart.Grouped(100*share, 1) + " % of all beats"
+	case share > 0:
+		text += ", under 0.1 % of all beats"
+	}
+	return text + " in " + FormatSeconds(c.AnalysedSeconds) + " of analysed ECG"
+}

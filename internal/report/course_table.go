@@ -1,0 +1,103 @@
+package report
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"statnet/internal/report/chart"
+	"statnet/stat"
+)
+
+// verdict is a finding in one word.
+func (f CourseFinding) verdict() string {
+	switch {
+	case f.Look:
+		return "look"
+	case f.Unjudged:
+		return "unclear"
+	}
+	return "none"
+}
+
+func recordedText(c stat.PatientCourse) string {
+	return chart.Grouped(float64(c.RecordedSeconds)/3600, 1) + " h"
+}
+
+func rateText(d stat.Decimal) string {
+	rate, ok := d.Float()
+	return orAbsent(ok, chart.Grouped(rate, 0))
+}
+
+// extremeText is a heart rate and when it began.
+func extremeText(x *stat.Extreme, clock string) string {
+	if x == nil {
+		return absent
+	}
+	return rateText(x.HeartRate) + " " + x.From.Local().Format(clock)
+}
+
+// patientTable has a line for each patient of a course, the most urgent first; nil for other results.
+func patientTable(o Output) [][]string {
+	all, window := CoursesOf(o.Result), o.Window.Length()
+	if all == nil {
+		return nil
+	}
+	clock := "15:04"
+	if window > 24*time.Hour { // a line has 80 columns
+		clock = "Mon"
+	}
+	out := [][]string{{"patient", "finding", "/min", "slowest", "fastest", "episodes", "pauses", "recorded"}}
+	for _, p := range findingsOf(all, window) {
+		c, f := p.PatientCourse, p.finding
+		if IsMissing(c) {
+			out = append(out, []string{c.Patient, "nothing known, " + whyMissing(c)})
+			continue
+		}
+		out = append(out, []string{c.Patient, f.verdict(), rateText(c.MeanRate()), extremeText(c.Slowest, clock), extremeText(c.Fastest, clock),
+			strconv.Itoa(len(c.Episodes)), strconv.FormatUint(f.Pauses, 10), recordedText(c)})
+	}
+	return out
+}
+
+// whyMissing says why nothing is known of a patient.
+func whyMissing(c stat.PatientCourse) string {
+	why := c.Gateway + ": " + strings.ReplaceAll(c.Missing, "_", " ")
+	if n := len(c.Elsewhere); n > 0 {
+		why += "; earlier data on " + c.Elsewhere[n-1].Gateway
+	}
+	return why
+}
+
+// hoursOfCourse are the five minutes of a patient by the hour.
+func hoursOfCourse(c stat.PatientCourse, from, to time.Time) (out []hour) {
+	windows, err := stat.Hours(from.Unix(), to.Unix())
+	if err != nil {
+		return nil // it was asked about
+	}
+	five := c.FiveMinutes
+	for _, w := range windows {
+		h := hour{Hour: chart.Hour{From: localTime(w.From), Epochs: int(w.To-w.From) / stat.EpochSeconds}, to: localTime(w.To), noBeats: true}
+		beats, minutes := 0.0, 0.0
+		for ; len(five) > 0 && five[0].From.Unix() < w.To; five = five[1:] {
+			if rate, ok := five[0].HeartRate.Float(); ok && rate > 0 && !five[0].RateUnreliable {
+				beats, minutes = beats+float64(five[0].Beats), minutes+float64(five[0].Beats)/rate
+			}
+			h.Analysable += boolToInt(five[0].Analysable)
+			h.Irregular += boolToInt(five[0].Irregular)
+		}
+		if minutes > 0 {
+			h.Known, h.noBeats, h.Mean = true, false, beats/minutes
+			h.Low, h.High = h.Mean, h.Mean
+		}
+		out = append(out, h)
+	}
+	return out
+}
+
+func boolToInt(is bool) int {
+	if is {
+		return 1
+	}
+	return 0
+}

@@ -1,0 +1,119 @@
+package report
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/chain/receipt"
+	"statnet/internal/cli"
+	"statnet/stat"
+)
+
+// CSV is the page's numbers for a spreadsheet.
+func (in Input) CSV() ([]byte, error) {
+	o := in.Output
+	if all := CoursesOf(o.Result); all != nil {
+		return CourseCSV(all, o.Window.Length())
+	}
+	rows := [][]string{{"name", "value", "unit", "remark"},
+		{"question", in.title()},
+		{"from", o.Window.From.Local().Format("2006-01-02 15:04 MST")}, {"to", o.Window.To.Local().Format("2006-01-02 15:04 MST")}}
+	for _, f := range fieldsOf(o) {
+		remark := strings.TrimSpace(f.bound + " " + f.remark())
+		f.bound = ""
+		text, unit := f.text()
+		rows = append(rows, []string{f.title(), strings.ReplaceAll(text, "\u202f", ""), unit, remark})
+	}
+	rows = append(rows, []string{"Patients", o.Patients.String()}, []string{"Beats accepted", o.Beats.String()},
+		[]string{"Beats rejected", o.Coverage.RejectedBeats.String()}, []string{"Recorded time", recordedPercent(o.Coverage), "%"})
+	for _, m := range warningsOf(o) {
+		rows = append(rows, []string{m.Title, m.Text})
+	}
+	if f := o.Finding; f != nil {
+		rows = slices.Insert(rows, 4, []string{"finding", f.Title + " " + f.Text})
+	}
+	rows = append(rows, []string{"query", o.QueryID}, []string{"status", o.Verification.Status})
+	if o.Partial != nil {
+		rows = append(rows, []string{"partial", o.Partial.String()})
+	}
+	if o.IndividualLevel {
+		rows = append(rows, []string{"handling", o.Handling})
+	}
+	return encodeCSV(rows)
+}
+
+// encodeCSV is a table as CSV, whose rows are as long as its head.
+func encodeCSV(rows [][]string) ([]byte, error) {
+	for i, row := range rows {
+		rows[i] = make([]string, len(rows[0]))
+		copy(rows[i], row)
+	}
+	var b bytes.Buffer
+	if err := cli.WriteCSV(&b, rows); err != nil {
+		return nil, fmt.Errorf("write sheet: %w", err)
+	}
+	return b.Bytes(), nil
+}
+
+// courseLines is a course for a spreadsheet: a line for each five minutes, and one for each patient
+// of whom nothing is known. A patient's first line has the finding.
+func courseLines(all []stat.PatientCourse, window time.Duration) cli.Rows {
+	r := cli.Rows{Head: []string{"patient", "gateway", "from", "heart_rate", "beats", "observed_seconds", "analysable", "irregular", "pauses", "missing",
+		"ventricular_beats", "rate_unreliable", "events", "finding", "handling"}}
+	for _, c := range all {
+		f := FindingOf(c, window)
+		finding := f.Title + " " + f.Text
+		if len(c.FiveMinutes) == 0 {
+			r.Add(c.Patient, c.Gateway, "", "", "", "", "", "", "", cmp.Or(c.Missing, receipt.MissingData), "", "", "", finding, cli.IndividualLevel)
+			continue
+		}
+		events := eventCells(c)
+		for i, five := range c.FiveMinutes {
+			ventricular := ""
+			if five.ECGAnalysed {
+				ventricular = fmt.Sprint(five.VentricularBeats)
+			}
+			r.Add(c.Patient, c.Gateway, five.From.Format(time.RFC3339), five.HeartRate, five.Beats, five.ObservedSeconds, five.Analysable, five.Irregular,
+				five.Pauses, "", ventricular, five.RateUnreliable, strings.Join(events[i], "; "), finding, cli.IndividualLevel)
+			finding = ""
+		}
+	}
+	return r
+}
+
+// eventCells returns the events for each line of a course's spreadsheet. An event stands in the last
+// line that begins at or before its onset, or else in the first.
+func eventCells(c stat.PatientCourse) [][]string {
+	cells := make([][]string, len(c.FiveMinutes))
+	for _, e := range c.Events {
+		i, exact := slices.BinarySearchFunc(c.FiveMinutes, e.From, func(f stat.FiveMinutes, t time.Time) int { return f.From.Compare(t) })
+		if !exact {
+			i = max(i-1, 0)
+		}
+		text := fmt.Sprintf("%s %s/%s", e.Kind, e.From.Format(time.RFC3339Nano), e.To.Format(time.RFC3339Nano))
+		if e.HeartRate > 0 {
+			text += fmt.Sprintf(" heart_rate=%d", e.HeartRate)
+		}
+		if e.Untimed > 0 {
+			text += fmt.Sprintf(" untimed=%d", e.Untimed)
+		}
+		if e.Disturbed {
+			text += " disturbed"
+		}
+		if e.Ongoing {
+			text += " ongoing"
+		}
+		cells[i] = append(cells[i], text)
+	}
+	return cells
+}
+
+// CourseCSV returns the spreadsheet of a course.
+func CourseCSV(all []stat.PatientCourse, window time.Duration) ([]byte, error) {
+	lines := courseLines(all, window)
+	return encodeCSV(append([][]string{lines.Head}, lines.Cells...))
+}

@@ -1,0 +1,291 @@
+package report
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"statnet/internal/cli"
+)
+
+// An answer as a FHIR R4 bundle, for a patient's record: one Observation for each number,
+// and a DiagnosticReport that lists them. Names of patients are the cluster's pseudonyms.
+
+type fhirBundle struct {
+	Type      string    `json:"resourceType"`
+	ID        string    `json:"id"`
+	Meta      meta      `json:"meta,omitzero"`
+	Kind      string    `json:"type"`
+	Timestamp time.Time `json:"timestamp"`
+	Entries   []entry   `json:"entry"`
+}
+
+type entry struct {
+	URL      string   `json:"fullUrl"`
+	Resource resource `json:"resource"`
+}
+
+// resource has the fields of all that are written: Patient or Group, Observation, DiagnosticReport.
+// FHIR forbids empty ones.
+type resource struct {
+	Type       string       `json:"resourceType"`
+	Meta       meta         `json:"meta,omitzero"`
+	Identifier []identifier `json:"identifier,omitempty"`
+	Status     string       `json:"status,omitempty"`
+	Category   []concept    `json:"category,omitempty"`
+	Code       concept      `json:"code,omitzero"`
+	Subject    reference    `json:"subject,omitzero"`
+	Effective  period       `json:"effectivePeriod,omitzero"`
+	Issued     time.Time    `json:"issued,omitzero"`
+
+	Value     *fhirQuantity `json:"valueQuantity,omitempty"`
+	Text      string        `json:"valueString,omitempty"`
+	Sampled   *sampledData  `json:"valueSampledData,omitempty"`
+	Absent    *concept      `json:"dataAbsentReason,omitempty"` // in place of a value
+	Note      []annotation  `json:"note,omitempty"`
+	Component []component   `json:"component,omitempty"`
+
+	Result     []reference `json:"result,omitempty"`
+	Conclusion string      `json:"conclusion,omitempty"`
+
+	Kind     string `json:"type,omitempty"` // of a Group, as the rest
+	Actual   bool   `json:"actual,omitempty"`
+	Name     string `json:"name,omitempty"`
+	Quantity uint64 `json:"quantity,omitempty"`
+}
+
+type coding struct {
+	System  string `json:"system"`
+	Code    string `json:"code"`
+	Display string `json:"display,omitempty"`
+}
+
+type concept struct {
+	Coding []coding `json:"coding,omitempty"`
+	Text   string   `json:"text,omitempty"`
+}
+
+type reference struct {
+	Reference string `json:"reference"`
+	Display   string `json:"display,omitempty"`
+}
+
+type identifier struct {
+	System string `json:"system,omitempty"`
+	Value  string `json:"value"`
+}
+
+type period struct {
+	Start time.Time `json:"start"`
+	End   time.Time `json:"end"`
+}
+
+type fhirQuantity struct {
+	Value      json.Number `json:"value"`
+	Comparator string      `json:"comparator,omitempty"`
+	Unit       string      `json:"unit"`
+	System     string      `json:"system"`
+	Code       string      `json:"code"`
+}
+
+type component struct {
+	Code  concept       `json:"code"`
+	Value *fhirQuantity `json:"valueQuantity"`
+}
+
+type annotation struct {
+	Text string `json:"text"`
+}
+
+type meta struct {
+	Security []coding `json:"security,omitempty"`
+	Profile  []string `json:"profile,omitempty"`
+	Tag      []coding `json:"tag,omitempty"`
+}
+
+// fhirCodes has codes for those numbers that have one, in one unit of the JSON.
+var fhirCodes = map[string]struct {
+	code string
+	coding
+}{
+	"heart_rate": {"1/min", meanHeartRate},
+	"mean":       {"ms", coding{"http://loinc.org", "8637-1", "R-R interval by EKG"}},
+	"sdnn":       {"ms", coding{"http://loinc.org", "80404-7", "R-R interval.standard deviation (Heart rate variability)"}},
+}
+
+// ucum is how FHIR writes the units of the JSON.
+var ucum = map[string]string{"ms": "ms", "ms2": "ms2", "1/min": "/min", "1/min2": "/min2", "1": "1", "beats": "{beats}", "pauses": "{pauses}", "s": "s"}
+
+// comparators are those of numbers beyond which rejected beats may lie.
+var comparators = map[string]string{"at least": ">=", "at most": "<="}
+
+// bundler puts resources into a bundle, each with an address that only this answer has.
+type bundler struct {
+	fhirBundle
+	id   []byte
+	meta meta // security labels and tags of every resource
+}
+
+func (b *bundler) nextURL() string {
+	u := bytes.Clone(b.id[:16])
+	u[15] += byte(len(b.Entries))
+	u[14] += byte(len(b.Entries) >> 8)
+	u[13] += byte(len(b.Entries) >> 16)
+	u[6], u[8] = u[6]&0x0f|0x80, u[8]&0x3f|0x80
+	return fmt.Sprintf("urn:uuid:%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:])
+}
+
+func (b *bundler) add(r resource) string {
+	url := b.nextURL()
+	b.Entries = append(b.Entries, entry{url, b.mark(r)})
+	return url
+}
+
+// mark returns a resource with the labels of synthetic and of individual-level data.
+func (b *bundler) mark(r resource) resource {
+	r.Meta.Security, r.Meta.Tag = b.meta.Security, b.meta.Tag
+	if r.Type == "DiagnosticReport" && b.meta.Tag != nil {
+		r.Conclusion += " " + Capitalise(cli.IndividualLevel) + "."
+	}
+	return r
+}
+
+// FHIR writes an answer as a bundle. subject is what the patient's record knows its patient
+// by, "system|value" or a value; empty for the cluster's pseudonym alone.
+func (in Input) FHIR(subject string) ([]byte, error) {
+	o := in.Output
+	id, err := hex.DecodeString(o.QueryID)
+	if err != nil || len(id) < 16 {
+		return nil, fmt.Errorf("query id %.70s: no SHA-256", o.QueryID)
+	}
+	if subject != "" && len(in.Patients) != 1 {
+		return nil, fmt.Errorf("--subject %s: the answer is not about one patient", subject)
+	}
+	b := bundler{id: id, fhirBundle: fhirBundle{Type: "Bundle", Kind: "collection", Timestamp: time.Now().UTC().Truncate(time.Second)}}
+	report := resource{
+		Type: "DiagnosticReport", Identifier: []identifier{{"urn:statnet:query", o.QueryID}}, Status: "final",
+		Code: concept{Text: in.title()}, Effective: period{o.Window.From, o.Window.To},
+		Issued: b.Timestamp, Conclusion: notADiagnosis,
+	}
+	if f := o.Finding; f != nil {
+		report.Conclusion = f.Title + " " + f.Text
+	}
+	if s := o.Partial; s != nil {
+		report.Conclusion = s.Title + " " + report.Conclusion
+	}
+	if l := o.LeftOut; l != nil {
+		report.Conclusion += " " + l.Title() + " " + l.Text
+	}
+	if n := o.Providers.Synthetic; n > 0 {
+		b.meta.Security = []coding{{"http://terminology.hl7.org/CodeSystem/v3-ActReason", "HTEST", "test health data"}}
+		report.Conclusion = describeSynthetic(o) + " " + report.Conclusion
+	}
+	if o.IndividualLevel {
+		b.meta.Tag = []coding{{"urn:statnet:handling", "individual-level", o.Handling}}
+		b.Meta.Tag = b.meta.Tag
+	}
+	if all := CoursesOf(o.Result); all != nil {
+		for _, c := range all {
+			b.addCourse(c, in.patientResource(c.Patient, subject), report)
+		}
+	} else {
+		report.Subject = reference{Reference: b.add(in.subjectResource(subject))}
+		for _, made := range b.observations(fieldsOf(o), report) {
+			report.Result = append(report.Result, reference{Reference: b.add(made), Display: made.Code.Text})
+		}
+		b.add(report)
+	}
+	return b.encode()
+}
+
+// encode gives the bundle its id and returns its JSON.
+func (b *bundler) encode() ([]byte, error) {
+	b.ID = strings.TrimPrefix(b.nextURL(), "urn:uuid:")
+	text, err := json.MarshalIndent(b.fhirBundle, "", "  ")
+	return append(text, '\n'), err
+}
+
+// observations has one for each number that there is, and one for a whole histogram.
+func (b *bundler) observations(fields []field, of resource) (out []resource) {
+	histogram := resource{Code: concept{Text: "Distribution of heartbeats"}}
+	for _, f := range fields {
+		value := quantityOf(f)
+		if value == nil {
+			continue
+		}
+		if f.bin {
+			histogram.Component = append(histogram.Component, component{concept{Text: f.name}, value})
+			continue
+		}
+		made := resource{Code: concept{Text: f.title()}, Value: value}
+		if c, ok := fhirCodes[f.label]; ok && c.code == f.unit {
+			made.Code.Coding = []coding{c.coding}
+		}
+		if f.hour != nil {
+			made.Code.Text, made.Effective = f.name, period{f.hour.From.UTC(), f.hour.to.UTC()}
+		}
+		if text := f.remark(); text != "" {
+			made.Note = []annotation{{text}}
+		}
+		out = append(out, made)
+	}
+	if histogram.Component != nil {
+		out = append(out, histogram)
+	}
+	for i := range out {
+		b.completeObservation(&out[i], of)
+	}
+	return out
+}
+
+// completeObservation adds what all observations have. A heart rate of a patient is a vital sign.
+func (b *bundler) completeObservation(made *resource, of resource) {
+	made.Type, made.Status, made.Subject = "Observation", "final", of.Subject
+	if made.Effective.Start.IsZero() {
+		made.Effective = of.Effective
+	}
+	category := "procedure"
+	if b.isVitalSign(made) {
+		category = "vital-signs"
+		made.Code.Coding, made.Meta.Profile = []coding{loincHeartRate}, []string{heartRateProfile}
+	}
+	made.Category = []concept{{Coding: []coding{{System: "http://terminology.hl7.org/CodeSystem/observation-category", Code: category}}}}
+}
+
+// quantityOf is a number with its unit; nil if there is none.
+func quantityOf(f field) *fhirQuantity {
+	q := fhirQuantity{json.Number(f.exact), comparators[f.bound], ucum[f.unit], "http://unitsofmeasure.org", ucum[f.unit]}
+	if f.hiddenBelow > 0 {
+		q.Value, q.Comparator = json.Number(strconv.FormatUint(f.hiddenBelow, 10)), "<"
+	}
+	if q.Value == "" {
+		return nil
+	}
+	return &q
+}
+
+func (in Input) subjectResource(subject string) resource {
+	if len(in.Patients) == 1 {
+		return in.patientResource(in.Patients[0], subject)
+	}
+	name := cmp.Or(in.Cohort, strings.Join(in.Patients, " "))
+	return resource{Type: "Group", Identifier: []identifier{{"urn:statnet:" + in.Cluster + ":cohort", name}}, Kind: "person", Actual: true, Name: name, Quantity: in.Output.Patients.Count}
+}
+
+func (in Input) patientResource(id, subject string) resource {
+	out := resource{Type: "Patient", Identifier: []identifier{{"urn:statnet:" + in.Cluster + ":patient", id}}}
+	if subject != "" {
+		system, value, ok := strings.Cut(subject, "|")
+		if !ok {
+			system, value = "", subject
+		}
+		out.Identifier = slices.Insert(out.Identifier, 0, identifier{system, value})
+	}
+	return out
+}

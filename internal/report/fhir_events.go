@@ -1,0 +1,67 @@
+package report
+
+import (
+	"encoding/json"
+	"strconv"
+	"time"
+
+	"statnet/stat"
+)
+
+// eventSystem is the code system of the kinds of events, whose codes are those of the JSON.
+const eventSystem = "urn:statnet:event"
+
+// addFinding puts a patient's finding into the conclusion of a report, and adds an Observation for
+// each reported event and one for the ventricular beats.
+func (b *bundler) addFinding(c stat.PatientCourse, report *resource) {
+	window := report.Effective.End.Sub(report.Effective.Start)
+	f := FindingOf(c, window)
+	report.Conclusion = f.Title + " " + f.Text
+	if b.meta.Security != nil {
+		report.Conclusion = "This result includes synthetic patients. " + report.Conclusion
+	}
+	var all []resource
+	if c.AnalysedSeconds > 0 {
+		all = append(all, ventricularObservation(c))
+	}
+	for _, e := range reportedEvents(patientFinding{c, f}) {
+		all = append(all, eventObservation(e, describeWithLoss(c, e, Clock(window))))
+	}
+	for _, made := range all {
+		b.completeObservation(&made, *report)
+		report.Result = append(report.Result, reference{Reference: b.add(made), Display: made.Code.Text})
+	}
+}
+
+func ucumQuantity(value, unit string) *fhirQuantity {
+	return &fhirQuantity{Value: json.Number(value), Unit: unit, System: "http://unitsofmeasure.org", Code: unit}
+}
+
+func eventObservation(e stat.Event, words string) resource {
+	made := resource{Code: concept{Coding: []coding{{System: eventSystem, Code: e.Kind.String()}}, Text: e.Name()},
+		Effective: period{e.From, e.To}, Text: words}
+	if e.Source == stat.FromSums {
+		made.Note = []annotation{{"From five-minute sums."}}
+	}
+	if e.Untimed == 0 {
+		length := ucumQuantity(strconv.FormatFloat(e.Duration().Round(time.Millisecond).Seconds(), 'f', -1, 64), ucum["s"])
+		if e.Ongoing || e.BeganEarlier {
+			length.Comparator = comparators["at least"]
+		}
+		made.Component = append(made.Component, component{concept{Text: "Duration"}, length})
+	}
+	if e.HeartRate > 0 {
+		made.Component = append(made.Component, component{concept{Coding: []coding{meanHeartRate}, Text: "Mean heart rate"},
+			ucumQuantity(strconv.Itoa(e.HeartRate), ucum["1/min"])})
+	}
+	return made
+}
+
+func ventricularObservation(c stat.PatientCourse) resource {
+	made := resource{Code: concept{Text: "Ventricular beats"}, Value: ucumQuantity(strconv.FormatUint(c.VentricularBeats, 10), ucum["beats"]),
+		Note: []annotation{{describeVentricular(c)}}}
+	if share, ok := c.VentricularShare(); ok {
+		made.Component = []component{{concept{Text: "Share of all beats"}, ucumQuantity(strconv.FormatFloat(100*share, 'f', 3, 64), "%")}}
+	}
+	return made
+}

@@ -1,0 +1,18 @@
+package report
+
+import "slices"
+
+// HL7's validator applies the heart rate profile wherever LOINC 8867-4 appears. That profile
+// describes one patient's Quantity, so a cohort's rate, a series and an event's component have a
+// code of our own.
+var (
+	loincHeartRate = coding{"http://loinc.org", "8867-4", "Heart rate"}
+	meanHeartRate  = coding{"urn:statnet:measure", "mean_heart_rate", "Mean heart rate"}
+)
+
+const heartRateProfile = "http://hl7.org/fhir/StructureDefinition/heartrate"
+
+// isVitalSign reports whether an observation is the heart rate of one patient as a Quantity.
+func (b *bundler) isVitalSign(made *resource) bool {
+	return made.Value != nil && b.Entries[0].Resource.Type == "Patient" && slices.Equal(made.Code.Coding, []coding{meanHeartRate})
+}

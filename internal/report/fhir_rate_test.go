@@ -1,0 +1,81 @@
+package report
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"statnet/stat"
+	"statnet/test/must"
+)
+
+// checkHeartRates fails unless every LOINC 8867-4 in a bundle is the code of an Observation that
+// satisfies HL7's heart rate profile. It returns the number of such Observations.
+func checkHeartRates(t *testing.T, text string) (vitalSigns int) {
+	t.Helper()
+	var bundle fhirBundle
+	if err := json.Unmarshal([]byte(text), &bundle); err != nil {
+		t.Fatal(err)
+	}
+	types := map[string]string{}
+	for _, e := range bundle.Entries {
+		types[e.URL] = e.Resource.Type
+	}
+	for _, e := range bundle.Entries {
+		r := e.Resource
+		if len(r.Code.Coding) == 0 || r.Code.Coding[0].Code != "8867-4" {
+			continue
+		}
+		vitalSigns++
+		for requirement, met := range map[string]bool{
+			"the category vital-signs": len(r.Category) == 1 && r.Category[0].Coding[0].Code == "vital-signs",
+			"a Patient as subject":     types[r.Subject.Reference] == "Patient",
+			"an effective time":        !r.Effective.Start.IsZero() && !r.Effective.End.IsZero(),
+			"a Quantity in UCUM /min":  r.Value != nil && r.Value.System == "http://unitsofmeasure.org" && r.Value.Code == "/min" && r.Value.Unit != "",
+		} {
+			if !met {
+				t.Errorf("%q has LOINC 8867-4 without %s", r.Code.Text, requirement)
+			}
+		}
+	}
+	if all := strings.Count(text, `"8867-4"`); all != vitalSigns {
+		t.Errorf("LOINC 8867-4 appears %d times, but is the code of %d Observations", all, vitalSigns)
+	}
+	return vitalSigns
+}
+
+// TestOnePatientHasAVitalSign checks that the code stays where it belongs, in new bundles and in
+// those that older builds stored.
+func TestOnePatientHasAVitalSign(t *testing.T) {
+	in := inputOf(t, stat.Question{Statistic: stat.Mean, Signal: stat.RR})
+	cohort := bundleOf(t, in, "")
+	in.Patients = []string{"p-0001"}
+	patient := bundleOf(t, in, "")
+	keep(t, "patient", patient)
+	course := fourPatients(t)
+	event, err := json.MarshalIndent(fhirBundle{Entries: []entry{{Resource: eventObservation(stat.Event{HeartRate: 36}, "")}}}, "", "  ")
+	if err != nil {
+		t.Fatal(err)
+	}
+	asOlderBuild := strings.NewReplacer(`"urn:statnet:measure"`, `"http://loinc.org"`, `"mean_heart_rate"`, `"8867-4"`)
+	for name, tt := range map[string]struct {
+		bundle string
+		want   int
+	}{
+		"patient": {patient, 1}, "cohort": {cohort, 0}, "event": {string(event) + "\n", 0},
+		"course": {bundleOf(t, course, ""), 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := checkHeartRates(t, tt.bundle); got != tt.want {
+				t.Errorf("%d vital signs, want %d", got, tt.want)
+			}
+			old := asOlderBuild.Replace(tt.bundle)
+			if !strings.Contains(old, "8867-4") {
+				t.Fatalf("the bundle has no heart rate: %s", old)
+			}
+			recoded, err := RecodeHeartRates([]byte(old))
+			must.OK(t, err)
+			must.Equal(t, string(recoded), tt.bundle)
+		})
+	}
+}

@@ -1,0 +1,139 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/ecg/event"
+	"statnet/internal/cli"
+	"statnet/stat"
+)
+
+// patientFinding is the course of a patient with its finding.
+type patientFinding struct {
+	stat.PatientCourse
+	finding CourseFinding
+}
+
+// findingsOf returns the findings of patients, the most urgent first and absentees last.
+func findingsOf(all []stat.PatientCourse, window time.Duration) []patientFinding {
+	var known, absent []patientFinding
+	for _, c := range all {
+		if p := (patientFinding{c, FindingOf(c, window)}); IsMissing(c) {
+			absent = append(absent, p)
+		} else {
+			known = append(known, p)
+		}
+	}
+	slices.SortStableFunc(known, func(a, b patientFinding) int { return a.finding.Compare(b.finding) })
+	return append(known, absent...)
+}
+
+// FindingOfAll sums up the findings of a course's patients, the most urgent first. For one patient
+// it is that patient's finding.
+func FindingOfAll(all []stat.PatientCourse, window time.Duration) *Finding {
+	if len(all) == 1 {
+		f := FindingOf(all[0], window).Finding
+		return &f
+	}
+	var found, check, look []string
+	var unclear patientsByReason
+	var quiet []stat.PatientCourse
+	for _, p := range findingsOf(all, window) {
+		switch f := p.finding; {
+		case f.Look:
+			found = append(found, f.Headline+" ("+p.Patient+")")
+			if f.Ended != nil && *f.Ended != f.Events[0] {
+				found[len(found)-1] += ". " + f.Ended.Describe(Clock(window)) + " (" + p.Patient + ")"
+			}
+		case f.Unjudged:
+			unclear.add(p.Patient, f.Doubt)
+		default:
+			quiet = append(quiet, p.PatientCourse)
+		}
+		switch p.finding.Advice {
+		case checkPatient:
+			check = append(check, p.Patient)
+		case lookAtECG:
+			look = append(look, p.Patient)
+		}
+	}
+	if more := len(found) - maxNamed; more > 0 {
+		found = append(found[:maxNamed], "findings in "+cli.Count(more, "more patient"))
+	}
+	parts := slices.Clone(found)
+	if unclear.patients > 0 {
+		parts = append(parts, "nothing can be said of "+unclear.String())
+	}
+	parts = append(parts, nothingFoundIn(quiet, window)...)
+	if len(parts) == 0 {
+		return nil
+	}
+	return &Finding{Look: len(found) > 0, Unjudged: len(found) == 0 && unclear.patients > 0,
+		Title: joinSentences(parts[0], advise("check %s first, then the patch", check), advise("look at the ECG of %s", look)),
+		Text:  joinSentences(append(parts[1:], elsewhereInAll(all, window), describeNotAssessedInAll(all), notADiagnosis)...)}
+}
+
+func advise(format string, patients []string) string {
+	if len(patients) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(format, ListNames(patients))
+}
+
+// nothingFoundIn says in how many patients nothing was found, and how much of their time was not read.
+func nothingFoundIn(quiet []stat.PatientCourse, window time.Duration) []string {
+	if len(quiet) == 0 {
+		return nil
+	}
+	found := fmt.Sprintf("nothing found in %s in %s", cli.Count(len(quiet), "patient"), ShortLength(window))
+	worst := slices.MaxFunc(quiet, func(a, b stat.PatientCourse) int { return cmp.Compare(a.UnreadSeconds, b.UnreadSeconds) })
+	if worst.UnreadSeconds == 0 {
+		return []string{found, "all of that time was read"}
+	}
+	return []string{found, fmt.Sprintf("not read of that time: at most %s (%s)", event.FormatDuration(seconds(worst.UnreadSeconds)), worst.Patient)}
+}
+
+// describeNotAssessedInAll says what was not looked for, and in which patients five-minute means were all that was known.
+func describeNotAssessedInAll(all []stat.PatientCourse) string {
+	var bySums []string
+	for _, c := range all {
+		if slices.ContainsFunc(c.FiveMinutes, func(f stat.FiveMinutes) bool { return !f.ECGAnalysed && !f.HeartRate.Absent() }) {
+			bySums = append(bySums, c.Patient)
+		}
+	}
+	if bySums == nil {
+		return "not looked for: " + neverAssessed
+	}
+	return fmt.Sprintf("not looked for: %s; where only five-minute means are known (%s), %s", neverAssessed, ListNames(bySums), needsECG)
+}
+
+// patientsByReason are patients, each beside the reason why nothing is known of her.
+type patientsByReason struct {
+	patients int
+	reasons  []string
+	of       map[string][]string
+}
+
+func (b *patientsByReason) add(patient, reason string) {
+	if b.of == nil {
+		b.of = map[string][]string{}
+	}
+	if b.of[reason] == nil {
+		b.reasons = append(b.reasons, reason)
+	}
+	b.of[reason] = append(b.of[reason], patient)
+	b.patients++
+}
+
+// String names each reason once.
+func (b *patientsByReason) String() string {
+	var out []string
+	for _, reason := range b.reasons {
+		out = append(out, ListNames(b.of[reason])+" ("+reason+")")
+	}
+	return strings.Join(out, ", ")
+}

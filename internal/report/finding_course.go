@@ -1,0 +1,257 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/chain/receipt"
+	"statnet/ecg/event"
+	"statnet/stat"
+)
+
+const (
+	// signalEndsAfter is how long a signal must be missing at the window's end to be a finding. The
+	// newest epoch alone may be on its way to the ledger.
+	signalEndsAfter = stat.EpochSeconds * time.Second
+
+	checkPatient = "Check the patient first, then the patch"
+	lookAtECG    = "Look at the ECG"
+)
+
+// CourseFinding is the finding of one patient's course, for terminal, dashboard, CSV and FHIR. Title
+// and Text say all of it; the other fields are their parts, without a full stop.
+type CourseFinding struct {
+	Finding
+	Events []stat.Event // those that need a look, most urgent first
+	Ended  *stat.Event  // the one of Events with which the heartbeat or the signal ended for good; nil if neither did
+	Mean   *stat.Event  // the whole recording, if its mean rate is slow or fast and Events has none of that kind
+
+	Headline  string   // the first of Events in words, or why there is none
+	Also      []string // the worst event of each other priority in words, and how many more there are
+	Advice    string   // empty if there is nothing to do
+	Doubt     string   // why nothing found would mean nothing; empty if it does
+	NotRead   string   // the time without signal or with artefact
+	Elsewhere string   // where earlier data is, if the window reaches back before a move
+	NotSought string   // what was not looked for
+
+	Pauses    uint64 // over 3 s, with the asystoles
+	Irregular bool   // Events has irregular rhythm
+	Moved     bool   // the course is empty because the patient was on other gateways; Headline says so
+}
+
+// Clock returns the function that writes the times of a window in the reader's time zone.
+func Clock(window time.Duration) func(time.Time) string {
+	layout := "15:04"
+	if window > 25*time.Hour {
+		layout = "Mon 15:04"
+	}
+	return func(t time.Time) string { return t.Local().Format(layout) }
+}
+
+// FindingOf returns the finding of one patient's course over a window of the given length.
+func FindingOf(c stat.PatientCourse, window time.Duration) CourseFinding {
+	if IsMissing(c) {
+		return findingOfAbsentee(c, window)
+	}
+	f := CourseFinding{Doubt: limitationOf(c, window), NotRead: describeUnread(c, window), Elsewhere: describeElsewhere(c, window), NotSought: describeNotAssessed(c),
+		Pauses: c.Total(event.Pause).Count + c.Total(event.Asystole).Count}
+	f.selectEvents(c)
+	f.Mean = unusualMean(c)
+	manyMisfits := float64(c.RejectedBeats) > manyRejected*float64(c.Beats)
+	doubt, ending := f.Doubt, ""
+	switch {
+	case len(f.Events) > 0:
+		f.Look = true
+		ending = f.describeEvents(c, window)
+		if f.Mean != nil {
+			f.Also = append(f.Also, describeMean(*f.Mean))
+		}
+	case f.Mean != nil:
+		f.Headline, f.Look, f.Advice = describeMean(*f.Mean)+" in "+event.FormatDuration(timeRead(c, window)), true, lookAtECG
+	case doubt != "":
+		f.Headline, f.Unjudged, f.Look, doubt = "The rhythm cannot be judged: "+doubt, true, manyMisfits, ""
+		if manyMisfits {
+			f.Advice = lookAtECG
+		}
+	default:
+		f.Headline = "Nothing found in " + event.FormatDuration(timeRead(c, window))
+	}
+	f.Title = joinSentences(f.Headline, ending, f.Advice)
+	also := slices.DeleteFunc(slices.Clone(f.Also), func(s string) bool { return s == ending })
+	f.Text = joinSentences(append(also, doubt, f.Elsewhere, f.NotRead, f.NotSought, notADiagnosis)...)
+	return f
+}
+
+// unusualMean applies the bounds that every other statistic has for a mean rate: a whole day at
+// 115/min has no event, but needs a look.
+func unusualMean(c stat.PatientCourse) *stat.Event {
+	mean, ok := c.MeanRate().Float()
+	if !ok || len(c.FiveMinutes) == 0 {
+		return nil
+	}
+	last := c.FiveMinutes[len(c.FiveMinutes)-1]
+	e := stat.Event{Kind: event.Tachycardia, From: c.FiveMinutes[0].From, To: last.From.Add(stat.EpochSeconds * time.Second),
+		HeartRate: int(math.Round(mean)), Source: stat.FromSums}
+	if e.HeartRate < slowBelow {
+		e.Kind = event.Bradycardia
+	}
+	if e.HeartRate >= slowBelow && e.HeartRate <= fastAbove || c.Total(e.Kind).Count > 0 {
+		return nil
+	}
+	return &e
+}
+
+func describeMean(e stat.Event) string {
+	if e.Kind == event.Bradycardia {
+		return fmt.Sprintf("Slow mean heart rate, %d/min", e.HeartRate)
+	}
+	return fmt.Sprintf("Fast mean heart rate, %d/min", e.HeartRate)
+}
+
+// findingOfAbsentee says why nothing is known of a patient. A signal may have ended before the window began.
+func findingOfAbsentee(c stat.PatientCourse, window time.Duration) CourseFinding {
+	f := CourseFinding{Headline: "Nothing is known of this time (" + whyMissing(c) + ")", Doubt: whyMissing(c), Elsewhere: describeElsewhere(c, window)}
+	text := joinSentences(f.Elsewhere, notADiagnosis)
+	switch {
+	case !strings.HasSuffix(c.Missing, receipt.MissingData):
+	case f.Elsewhere != "" && window-timeElsewhere(c) <= signalEndsAfter: // her new gateway has had no time to record
+		f.Headline, f.Doubt, f.Moved, text = f.Elsewhere, "moved to "+c.Gateway, true, notADiagnosis
+	default:
+		f.Advice = checkPatient
+	}
+	f.Finding = Finding{Title: joinSentences(f.Headline, f.Advice), Text: text, Unjudged: true}
+	return f
+}
+
+// selectEvents takes the events that need a look. Gaps and artefact do not, unless the signal ends with them.
+func (f *CourseFinding) selectEvents(c stat.PatientCourse) {
+	ended := endOf(c)
+	for i, e := range c.Events {
+		if e.Kind.Unread() && &c.Events[i] != ended {
+			continue
+		}
+		f.Events = append(f.Events, e)
+		f.Irregular = f.Irregular || e.Kind == event.Irregular
+	}
+	f.Ended = ended
+}
+
+// endOf returns the asystole that no beat follows, or else the event with which the unread end of
+// the window begins; nil if the signal lasts.
+func endOf(c stat.PatientCourse) (first *stat.Event) {
+	var until time.Time
+	for i, e := range c.Events {
+		switch {
+		case !e.Ongoing:
+		case e.Kind == event.Asystole:
+			return &c.Events[i]
+		case e.Kind.Unread():
+			if first == nil || e.From.Before(first.From) {
+				first = &c.Events[i]
+			}
+			if e.To.After(until) {
+				until = e.To
+			}
+		}
+	}
+	afterUrgent := func(e stat.Event) bool { lost := c.SignalLostAfter(e); return lost != nil && lost.Ongoing }
+	if first == nil || until.Sub(first.From) <= signalEndsAfter && !slices.ContainsFunc(c.Events, afterUrgent) {
+		return nil
+	}
+	return first
+}
+
+// describeEvents words the worst event of each priority. It returns the words for the end of the
+// signal if that is not the headline.
+func (f *CourseFinding) describeEvents(c stat.PatientCourse, window time.Duration) (ending string) {
+	clock := Clock(window)
+	var said []string
+	rest := f.Events
+	if f.Ended != nil {
+		ending = f.Ended.Describe(clock)
+		rest = slices.DeleteFunc(slices.Clone(rest), func(e stat.Event) bool { return e == *f.Ended })
+	}
+	groups := byPriority(rest)
+	for i, group := range groups {
+		kind := group[0].Kind
+		unlisted := c.Total(kind).Unlisted // the least urgent events of a kind get no slot
+		if slices.ContainsFunc(groups[i+1:], func(later []stat.Event) bool { return later[0].Kind == kind }) {
+			unlisted = 0
+		}
+		said = append(said, describeGroup(c, group, unlisted, clock))
+	}
+	switch f.Advice = lookAtECG; {
+	case f.Ended == nil:
+	case f.Events[0] == *f.Ended:
+		said, ending, f.Advice = slices.Insert(said, 0, ending), "", checkPatient
+	default:
+		said, f.Advice = slices.Insert(said, 1, ending), checkPatient
+	}
+	f.Headline, f.Also = said[0], said[1:]
+	if text := unlistedText(c); text != "" {
+		f.Also = append(f.Also, text)
+	}
+	return ending
+}
+
+// describeWithLoss words an event and the gaps in the signal beside it. A signal that begins or ends
+// there has words of its own.
+func describeWithLoss(c stat.PatientCourse, e stat.Event, clock func(time.Time) string) string {
+	text := e.Describe(clock)
+	if lost := c.SignalLostBefore(e); lost != nil && !lost.BeganEarlier {
+		text += ", after " + event.FormatDuration(lost.Duration()) + " without signal"
+	}
+	if lost := c.SignalLostAfter(e); lost != nil && !lost.Ongoing {
+		text += ", then no signal for " + event.FormatDuration(lost.Duration())
+	}
+	return text
+}
+
+// describeGroup words the first of some events of one priority, and the number of the others, listed or not.
+func describeGroup(c stat.PatientCourse, group []stat.Event, unlisted uint64, clock func(time.Time) string) string {
+	text := describeWithLoss(c, group[0], clock)
+	more := unlisted
+	for _, e := range group[1:] {
+		more += max(e.Untimed, 1)
+	}
+	if more > 0 {
+		text += fmt.Sprintf(" (and %d more)", more)
+	}
+	return text
+}
+
+// unlistedText mentions the events for which their epoch's notes had no slot.
+func unlistedText(c stat.PatientCourse) string {
+	var kinds []string
+	for _, t := range c.EventTotals {
+		if t.Unlisted > 0 && !t.Kind.Unread() {
+			kinds = append(kinds, fmt.Sprintf("%s × %d", t.Kind.Title(), t.Unlisted))
+		}
+	}
+	if kinds == nil {
+		return ""
+	}
+	return "Counted but not listed: " + strings.Join(kinds, ", ")
+}
+
+// Compare orders the findings of patients: by their most urgent event, then those that cannot be
+// judged, then the rest. Of two with equally urgent events, one whose heartbeat or signal ended comes first.
+func (f CourseFinding) Compare(g CourseFinding) int {
+	if len(f.Events) > 0 && len(g.Events) > 0 {
+		if f.Events[0].Priority() == g.Events[0].Priority() && (f.Ended == nil) != (g.Ended == nil) {
+			if f.Ended != nil {
+				return -1
+			}
+			return 1
+		}
+		return stat.ByUrgency(f.Events[0], g.Events[0])
+	}
+	rank := func(x CourseFinding) int {
+		return slices.Index([]bool{len(x.Events) > 0, x.Look, x.Unjudged, true}, true)
+	}
+	return cmp.Compare(rank(f), rank(g))
+}

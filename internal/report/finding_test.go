@@ -1,0 +1,79 @@
+package report
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/stat"
+)
+
+// TestFinding: first what is most dangerous, and calm only where enough was judged.
+func TestFinding(t *testing.T) {
+	const day = 24 * time.Hour
+	raised, quiet := true, false
+	// A healthy day of one patient; each case changes it.
+	well := rhythmSummary{patients: 1, rate: 70, counted: true, pausesCounted: true, analysable: 288, recorded: day, window: day}
+	for name, tt := range map[string]struct {
+		change  func(r *rhythmSummary)
+		title   string
+		text    []string
+		look    bool
+		unknown bool
+	}{
+		"well": {func(*rhythmSummary) {}, "The sums of 24 h show no slow, fast or irregular rhythm and no pause over 3 s. They cannot rule out a dangerous rhythm.",
+			[]string{"asystole, long pauses, episodes", "not a medical device"}, false, false},
+		"pauses come first": {func(r *rhythmSummary) { r.pauses, r.rate, r.irregular, r.rejected = 30, 40, 100, 0.37 }, "30 pauses over 3 s; slow heart rate, 40/min; irregular rhythm, possible AF or many ectopic beats. Look at the ECG.",
+			[]string{"37 % of the beats", "(100 of 288 "}, true, false},
+		"one pause":                  {func(r *rhythmSummary) { r.pauses = 1 }, "1 pause over 3 s. Look at the ECG.", nil, true, false},
+		"slow":                       {func(r *rhythmSummary) { r.rate, r.irregular = 49.4, 288 }, "Slow heart rate, 49/min; irregular rhythm, possible AF or many ectopic beats. Look at the ECG.", nil, true, false},
+		"slow, not asked for rhythm": {func(r *rhythmSummary) { *r = rhythmSummary{patients: 1, rate: 22, recorded: day, window: day} }, "Slow heart rate, 22/min. Look at the ECG.", nil, true, false},
+		"at 50":                      {func(r *rhythmSummary) { r.rate = 50 }, "The sums of 24 h show no slow,", nil, false, false},
+		"at 100":                     {func(r *rhythmSummary) { r.rate = 100 }, "The sums of 24 h show no slow,", nil, false, false},
+		"fast":                       {func(r *rhythmSummary) { r.rate = 101 }, "Fast heart rate, 101/min. Look at the ECG.", nil, true, false},
+		"fast for a part of it":      {func(r *rhythmSummary) { r.fast, r.slow = 0.104, 0.03 }, "Under 50/min in at least 3 % of time, over 100/min in at least 10 % of time. Look at the ECG.", nil, true, false},
+		"slow all the time":          {func(r *rhythmSummary) { r.rate, r.slow = 22, 0.97 }, "Slow heart rate, 22/min. Look at the ECG.", nil, true, false},
+		"slow, and fast at times":    {func(r *rhythmSummary) { r.rate, r.slow, r.fast = 45, 0.8, 0.2 }, "Slow heart rate, 45/min; under 50/min in at least 80 % of time, over 100", nil, true, false},
+		"slow at night":              {func(r *rhythmSummary) { r.slow = 0.05 }, "The sums of 24 h show no irregular rhythm and no pause over 3 s. They cannot rule out a dangerous rhythm.", []string{"Under 50/min in at least 5 % of time."}, false, false},
+		"irregular":                  {func(r *rhythmSummary) { r.irregular, r.rejected = 3, 0.5 }, "Irregular rhythm, possible AF or many ectopic beats. Look at the ECG.", []string{"1.0 % of analysable time (3 of 288 "}, true, false},
+		"hardly irregular":           {func(r *rhythmSummary) { r.irregular = 2 }, "The sums of 24 h show hardly any irregular rhythm and no pause over 3 s. They cannot rule out a dangerous rhythm.", []string{"0.7 %"}, false, false},
+		"many beats rejected":        {func(r *rhythmSummary) { r.rejected = 0.23 }, "The rhythm cannot be judged: 23 % of the beats do not fit a regular rhythm.", nil, true, true},
+		"little recorded":            {func(r *rhythmSummary) { r.recorded, r.analysable = 29*time.Minute, 5 }, "The rhythm cannot be judged: recorded 29 min of 24 h.", nil, false, true},
+		"half recorded":              {func(r *rhythmSummary) { r.recorded, r.analysable = 12*time.Hour, 144 }, "The sums of 12 h show no slow, fast or irregular rhythm and no pause over 3 s. They cannot rule out a dangerous rhythm.", nil, false, false},
+		"little recorded, a pause":   {func(r *rhythmSummary) { r.recorded, r.analysable, r.pauses = 29*time.Minute, 5, 2 }, "2 pauses over 3 s. Look at the ECG.", []string{"Recorded 29 min of 24 h."}, true, false},
+		"counted for an hour only":   {func(r *rhythmSummary) { r.analysable = 12 }, "The rhythm cannot be judged: analysable in 1 h of 24 h.", nil, false, true},
+		"several patients": {func(r *rhythmSummary) { r.patients, r.analysable = 9, 9*288 }, "The sums of 24 h show no slow,",
+			[]string{"A sum of 9 patients does not say whose heart it is, and can hide one"}, false, false},
+		"no pauses counted":     {func(r *rhythmSummary) { r.pausesCounted = false }, "The sums of 24 h show no slow, fast or irregular rhythm. They cannot rule out a dangerous rhythm.", []string{"asystole, pauses, episodes"}, false, false},
+		"an older rule, raised": {func(r *rhythmSummary) { r.counted, r.flag = false, &stat.Flag{Raised: &raised} }, "Irregular rhythm, possible AF", nil, true, false},
+		"an older rule, quiet":  {func(r *rhythmSummary) { r.counted, r.pausesCounted, r.flag = false, false, &stat.Flag{Raised: &quiet} }, "The sums of 24 h show no slow, fast or irregular rhythm. They cannot rule out a dangerous rhythm.", nil, false, false},
+		"too few beats for it":  {func(r *rhythmSummary) { r.counted, r.flag = false, &stat.Flag{} }, "The rhythm cannot be judged: too few beats.", nil, false, true},
+	} {
+		r := well
+		tt.change(&r)
+		f := r.finding()
+		if f == nil || !strings.HasPrefix(f.Title, tt.title) || f.Look != tt.look || f.Unjudged != tt.unknown {
+			t.Errorf("%s: %+v, want %q, look %v, unjudged %v", name, f, tt.title, tt.look, tt.unknown)
+			continue
+		}
+		for _, text := range append(tt.text, "These sums cannot show ventricular rhythms") {
+			if !strings.Contains(f.Text, text) {
+				t.Errorf("%s: the text is %q, without %q", name, f.Text, text)
+			}
+		}
+	}
+	if f := (rhythmSummary{patients: 1, rate: 70, recorded: day, window: day}).finding(); f != nil {
+		t.Errorf("a question that looked for nothing finds %+v", f)
+	}
+}
+
+// TestRecordedLength: variability belongs to the time that was recorded.
+func TestRecordedLength(t *testing.T) {
+	for seconds, want := range map[uint64]time.Duration{0: 0, 1800: 30 * time.Minute, 83_000: 24 * time.Hour, 86_400: 24 * time.Hour} {
+		o := Output{Window: OutputWindow{From: time.Unix(0, 0), To: time.Unix(86_400, 0)}, Result: stat.Result{Patients: stat.Cell{Count: 2}},
+			Coverage: Coverage{ObservedSeconds: stat.Cell{Count: 2 * seconds}}}
+		if got := meanRecorded(o); got != want {
+			t.Errorf("%d s of each patient's day = %v, want %v", seconds, got, want)
+		}
+	}
+}

@@ -1,0 +1,218 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"statnet/ecg/event"
+	"statnet/internal/report/chart"
+	"statnet/stat"
+)
+
+// Holter presents one patient's course as a Holter report, for the dashboard and for --report.
+// Findings, their order and their wording come from [FindingOf].
+type Holter struct {
+	stat.PatientCourse
+	Finding  CourseFinding
+	From, To time.Time // of the window, in the reader's time zone
+
+	// Settled reports whether the reader already knows an event, which is then drawn in grey. It may be nil.
+	Settled func(stat.Event) bool
+
+	needsLook map[stat.Event]bool
+}
+
+// HolterOf returns the report of a course over the window [from, to).
+func HolterOf(c stat.PatientCourse, from, to time.Time) Holter {
+	h := Holter{PatientCourse: c, Finding: FindingOf(c, to.Sub(from)), From: from.Local(), To: to.Local(), needsLook: map[stat.Event]bool{}}
+	for _, e := range h.Finding.Events {
+		h.needsLook[e] = true
+	}
+	return h
+}
+
+// WithPatients returns the page of a course with a Holter report of each patient, the most urgent
+// first, in place of the numbers of all patients together. It returns other pages unchanged.
+func WithPatients(r Page, all []stat.PatientCourse, from, to time.Time) Page {
+	if len(all) == 0 {
+		return r
+	}
+	r.Finding, r.Figures, r.Table, r.Note = FindingOfAll(all, to.Sub(from)), nil, Table{}, ""
+	if r.Profile != nil {
+		r.Profile = &Profile{Table: r.Profile.Table} // the trend replaces the chart
+	}
+	for i, p := range findingsOf(all, to.Sub(from)) {
+		r.Patients = append(r.Patients, HolterOf(p.PatientCourse, from, to).Page(fmt.Sprintf("patient-%d", i+1)))
+	}
+	return r
+}
+
+// Page draws the report. Its element ids begin with id, which must be safe in a URL fragment.
+func (h Holter) Page(id string) HolterSection {
+	out := HolterSection{ID: id, Title: h.Patient, Finding: h.Finding.Finding, NoECG: "No ECG of this time was kept."}
+	if len(h.ECG) == 0 {
+		out.NoECG = "This result has no ECG of this patient."
+	}
+	if len(h.FiveMinutes) == 0 {
+		return out
+	}
+	panes := h.choosePanes(id)
+	var marks []chart.Mark
+	for _, p := range panes {
+		out.Panes, marks = append(out.Panes, h.drawPane(p)), append(marks, p.Mark)
+	}
+	out.Figures, out.Trend, out.Groups = h.figures(), h.Trend().Day(marks), h.groupEvents(panes)
+	return out
+}
+
+func (h Holter) clock(t time.Time) string { return Clock(h.To.Sub(h.From))(t) }
+
+// exactClock writes a time to the second.
+func (h Holter) exactClock(t time.Time) string { return h.clock(t) + t.Format(":05") }
+
+// isOpen reports whether an event needs a look and the reader does not know it yet.
+func (h Holter) isOpen(e stat.Event) bool {
+	return h.needsLook[e] && (h.Settled == nil || !h.Settled(e))
+}
+
+// Trend returns the reliable five-minute rates and all events, for charts.
+func (h Holter) Trend() chart.Course {
+	c := chart.Course{From: h.From, To: h.To, Label: "Heart rate and events. " + h.Finding.Headline}
+	for _, f := range h.FiveMinutes {
+		drawn := chart.FiveMinutes{From: f.From.Local()}
+		if f.ObservedSeconds >= stat.MinRhythmSeconds && !f.RateUnreliable {
+			drawn.Rate, _ = f.HeartRate.Float()
+		}
+		c.Five = append(c.Five, drawn)
+	}
+	for _, e := range h.Events {
+		c.Events = append(c.Events, h.chartEvent(e))
+	}
+	return c
+}
+
+func (h Holter) chartEvent(e stat.Event) chart.Event {
+	out := chart.Event{Span: chart.Span{From: e.From.Local(), To: e.To.Local()}, Lane: shortTitle(e.Kind), Label: shortTitle(e.Kind) + ", " + describeExtent(e),
+		Quiet: !h.isOpen(e), Technical: e.Kind.Unread()}
+	if e.Disturbed || e.Kind == event.Asystole { // their names say if an electrode may be the cause
+		out.Label = e.Name() + ", " + describeExtent(e)
+	}
+	if hasOwnRate(e) {
+		out.Rate = float64(e.HeartRate)
+	}
+	return out
+}
+
+// hasOwnRate reports whether an event has a rate that the five-minute means may not show.
+func hasOwnRate(e stat.Event) bool {
+	return e.HeartRate > 0 && e.Kind != event.Irregular && !e.Kind.Unread()
+}
+
+// shortTitle names a kind where there is little room.
+func shortTitle(k event.Kind) string {
+	if k == event.VentricularFibrillation {
+		return "Suspected VF"
+	}
+	return k.Title()
+}
+
+// describeExtent writes the duration and the rate of an event.
+func describeExtent(e stat.Event) string {
+	if e.Untimed > 0 {
+		return e.Name()
+	}
+	text := event.FormatDuration(e.Duration())
+	if e.Ongoing || e.BeganEarlier {
+		text = "at least " + text
+	}
+	if e.HeartRate > 0 {
+		text += fmt.Sprintf(" at %d/min", e.HeartRate)
+	}
+	return text
+}
+
+// RateRange returns the lowest and the highest rate, of five minutes or of an event, as the trend
+// draws them. ok is false if no five minutes have a reliable rate: events alone give no range.
+func (h Holter) RateRange() (lowest, highest Figure, ok bool) {
+	type rate struct {
+		value float64
+		note  string
+	}
+	var all []rate
+	for _, x := range []*stat.Extreme{h.Slowest, h.Fastest} {
+		if x != nil {
+			value, _ := x.HeartRate.Float()
+			all = append(all, rate{value, "5 min at " + h.clock(x.From)})
+		}
+	}
+	if len(all) == 0 {
+		return lowest, highest, false
+	}
+	for _, e := range h.Events {
+		if hasOwnRate(e) {
+			all = append(all, rate{float64(e.HeartRate), event.FormatDuration(e.Duration()) + " at " + h.clock(e.From)})
+		}
+	}
+	byValue := func(a, b rate) int { return cmp.Compare(a.value, b.value) }
+	figure := func(name string, r rate) Figure {
+		return Figure{Name: name, Value: chart.Grouped(r.value, 0), Unit: "/min", Note: r.note}
+	}
+	return figure("Minimum rate", slices.MinFunc(all, byValue)), figure("Maximum rate", slices.MaxFunc(all, byValue)), true
+}
+
+func (h Holter) figures() []Figure {
+	out := []Figure{{Name: "Heart rate", Value: absent, Note: "no reliable rate"}}
+	if lowest, highest, ok := h.RateRange(); ok {
+		out = []Figure{lowest, {Name: "Mean rate", Value: rateText(h.MeanRate()), Unit: "/min"}, highest}
+	}
+	window := h.To.Sub(h.From)
+	read := Figure{Name: "Time read", Value: event.FormatDuration(timeRead(h.PatientCourse, window)), Note: "of " + event.FormatDuration(window)}
+	return append(out, h.ventricularFigure(), h.pauseFigure(), h.burdenFigure(), read)
+}
+
+func (h Holter) ventricularFigure() Figure {
+	f := Figure{Name: "Ventricular beats", Value: absent, Note: "not looked for"}
+	if share, ok := h.VentricularShare(); ok {
+		f.Value, f.Note = chart.Grouped(float64(h.VentricularBeats), 0), percent(share)+" % of beats"
+	}
+	return f
+}
+
+func (h Holter) pauseFigure() Figure {
+	f := Figure{Name: "Pauses over 3 s", Value: chart.Grouped(float64(h.Finding.Pauses), 0), Look: h.Finding.Pauses > 0}
+	timed := func(e stat.Event) bool {
+		return (e.Kind == event.Asystole || e.Kind == event.Pause) && e.Untimed == 0 && !e.Disturbed
+	}
+	if i := slices.IndexFunc(h.Events, timed); i >= 0 { // the most urgent one is the longest
+		f.Note = "longest: " + describeExtent(h.Events[i])
+	}
+	return f
+}
+
+// burdenFigure returns the share of the analysable five minutes that were irregular.
+func (h Holter) burdenFigure() Figure {
+	analysable, irregular := 0, 0
+	for _, f := range h.FiveMinutes {
+		if f.Analysable && !f.RateUnreliable {
+			analysable, irregular = analysable+1, irregular+boolToInt(f.Irregular)
+		}
+	}
+	f := Figure{Name: "Possible AF burden", Value: absent, Note: "not analysable", Look: h.Finding.Irregular}
+	if analysable > 0 {
+		f.Value, f.Unit, f.Note = percent(float64(irregular)/float64(analysable)), "%", "of analysable time"
+	}
+	return f
+}
+
+// percent writes a share so that a small one does not read as none.
+func percent(share float64) string {
+	switch {
+	case share == 0 || share == 1:
+		return chart.Grouped(100*share, 0)
+	case share < 0.001:
+		return "<0.1"
+	}
+	return chart.Grouped(100*share, 1)
+}

@@ -1,0 +1,101 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/ecg/event"
+	"statnet/internal/cli"
+	"statnet/stat"
+)
+
+// A group shows its most urgent events and those with a strip; the rest is folded away.
+const (
+	maxListed  = 3
+	maxPrinted = 30 // of a group that needs a look
+)
+
+// groupEvents lists all events under their names, the most urgent first.
+func (h Holter) groupEvents(panes []pane) (out []EventGroup) {
+	var order []string
+	byName := map[string][]stat.Event{}
+	for _, e := range h.Events {
+		name := e.Name()
+		if e.Untimed > 0 {
+			name = e.Kind.Title()
+		}
+		if byName[name] == nil {
+			order = append(order, name)
+		}
+		byName[name] = append(byName[name], e)
+	}
+	for i, name := range order {
+		events := byName[name]
+		g := h.listEvents(events, panes)
+		g.Name, g.Summary = name, summarise(events)
+		lastOfKind := !slices.ContainsFunc(order[i+1:], func(other string) bool { return byName[other][0].Kind == events[0].Kind })
+		if n := h.Total(events[0].Kind).Unlisted; n > 0 && lastOfKind {
+			g.Summary = strings.TrimPrefix(fmt.Sprintf("%s; %d more counted but not listed", g.Summary, n), "; ")
+		}
+		out = append(out, g)
+	}
+	return out
+}
+
+// listEvents lists events of one name, which come most urgent first.
+func (h Holter) listEvents(events []stat.Event, panes []pane) EventGroup {
+	g := EventGroup{Look: slices.ContainsFunc(events, h.isOpen)}
+	if i := slices.IndexFunc(panes, func(p pane) bool { return slices.Contains(p.leads, events[0]) }); i >= 0 {
+		g.Target = panes[i].id
+	}
+	for i, e := range events {
+		switch line := h.eventLine(e, panes); {
+		case i < maxListed || line.Number > 0:
+			g.Listed = append(g.Listed, line)
+		case i < maxPrinted && h.needsLook[e]:
+			g.Printed = append(g.Printed, line)
+		}
+	}
+	if len(g.Listed) < len(events) {
+		for _, e := range slices.SortedStableFunc(slices.Values(events), byTime) {
+			g.All = append(g.All, h.eventLine(e, panes))
+		}
+	}
+	return g
+}
+
+func byTime(a, b stat.Event) int { return a.From.Compare(b.From) }
+
+func (h Holter) eventLine(e stat.Event, panes []pane) EventLine {
+	line := EventLine{When: h.exactClock(e.From), Text: describeExtent(e)}
+	if e.Untimed > 0 || e.Duration() >= stat.EpochSeconds*time.Second {
+		line.When = h.clock(e.From) + "–" + h.clock(e.To)
+	}
+	if strip := h.StripOf(e); strip != nil {
+		p := panes[slices.IndexFunc(panes, func(p pane) bool { return p.strip == strip })] // every strip has a pane
+		line.Number, line.Target = p.Number, p.id
+	}
+	return line
+}
+
+// summarise counts events and adds up their time. Shared time counts once. One event needs no summary.
+func summarise(events []stat.Event) string {
+	var n uint64
+	var total time.Duration
+	var until time.Time
+	for _, e := range slices.SortedStableFunc(slices.Values(events), byTime) {
+		n += max(e.Untimed, 1)
+		if e.To.After(until) {
+			total, until = total+min(e.Duration(), e.To.Sub(until)), e.To
+		}
+	}
+	switch {
+	case n == 1:
+		return ""
+	case events[0].Kind == event.Pause:
+		return cli.Count(int(n), "pause")
+	}
+	return cli.Count(int(n), "episode") + ", " + event.FormatDuration(total) + " in all"
+}

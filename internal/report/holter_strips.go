@@ -1,0 +1,232 @@
+package report
+
+import (
+	"fmt"
+	"html/template"
+	"math"
+	"slices"
+	"time"
+
+	"statnet/ecg"
+	"statnet/ecg/event"
+	"statnet/internal/report/chart"
+	"statnet/stat"
+)
+
+const (
+	nearWindow       = 2 * time.Hour // of the trend beside a strip
+	thumbnailSeconds = 8
+)
+
+// pane is a strip, or a finding that no strip shows.
+type pane struct {
+	chart.Mark
+	id          string
+	strip       *stat.ECG // nil if there is none
+	name, title string
+	look        bool
+	event       *stat.Event  // the finding that it is the strip of; may be nil
+	leads       []stat.Event // for each kind of finding that is shown here first, its most urgent event
+}
+
+// PaneID returns the element id of a numbered pane in the report that [Holter.Page] draws under id.
+func PaneID(id string, number int) string { return fmt.Sprintf("%s-ecg-%d", id, number) }
+
+// choosePanes returns a pane for every strip, and for every kind of finding that has none. The worst
+// event of each kind comes first, then the other events that need a look, then the remaining strips.
+func (h Holter) choosePanes(id string) (panes []pane) {
+	add := func(p pane) *pane {
+		i := slices.IndexFunc(panes, func(q pane) bool { return q.strip == p.strip })
+		if i < 0 || p.strip == nil {
+			i = len(panes)
+			p.Number, p.id = i+1, PaneID(id, i+1)
+			panes = append(panes, p)
+		}
+		return &panes[i]
+	}
+	seen := map[event.Kind]bool{}
+	for _, e := range h.Finding.Events {
+		if !seen[e.Kind] {
+			seen[e.Kind] = true
+			p := add(h.paneOfEvent(h.firstWithStrip(e)))
+			p.leads = append(p.leads, e)
+		}
+	}
+	for _, e := range h.Finding.Events {
+		if h.StripOf(e) != nil {
+			add(h.paneOfEvent(e))
+		}
+	}
+	for i := range h.ECG {
+		add(h.paneOfStrip(&h.ECG[i]))
+	}
+	return panes
+}
+
+// firstWithStrip returns the most urgent event of e's priority that has a strip, or e if none has one.
+func (h Holter) firstWithStrip(e stat.Event) stat.Event {
+	for _, other := range h.Finding.Events {
+		if other.Priority() == e.Priority() && h.StripOf(other) != nil {
+			return other
+		}
+	}
+	return e
+}
+
+func (h Holter) paneOfEvent(e stat.Event) pane {
+	p := pane{Mark: chart.Mark{At: e.From.Local()}, strip: h.StripOf(e), title: e.Describe(h.clock), look: h.isOpen(e), event: &e}
+	if p.strip != nil && p.strip.From.After(e.From) {
+		p.At = p.strip.From.Local()
+	}
+	p.name = shortTitle(e.Kind) + " " + h.clock(p.At)
+	return p
+}
+
+// paneOfStrip names a strip that is not the strip of a finding.
+func (h Holter) paneOfStrip(s *stat.ECG) pane {
+	p := pane{Mark: chart.Mark{At: s.From.Local(), Quiet: true}, strip: s, name: "ECG " + h.clock(s.From), title: "ECG at " + h.clock(s.From)}
+	during := func(e stat.Event) bool { return e.Untimed == 0 && e.From.Before(s.End()) && e.To.After(s.From) }
+	if i := slices.IndexFunc(h.Finding.Events, during); i >= 0 {
+		e := h.Finding.Events[i]
+		p.name, p.title = shortTitle(e.Kind)+" "+h.clock(s.From), p.title+", during: "+e.Describe(h.clock)
+	}
+	for _, x := range []struct {
+		name string
+		*stat.Extreme
+	}{{"Fastest", h.Fastest}, {"Slowest", h.Slowest}} {
+		if x.Extreme != nil && s.End().After(x.From) && s.From.Before(x.From.Add(stat.EpochSeconds*time.Second)) {
+			p.name = x.name + " " + h.clock(x.From)
+			p.title = fmt.Sprintf("%s five minutes, %s/min from %s", x.name, rateText(x.HeartRate), h.clock(x.From))
+		}
+	}
+	return p
+}
+
+func (h Holter) drawPane(p pane) Pane {
+	out := Pane{ID: p.id, Number: p.Number, Name: p.name, Title: p.title, Look: p.look}
+	if h.To.Sub(h.From) > nearWindow {
+		out.Near = h.trendNear(p.At).Part(p.Mark)
+	}
+	for _, e := range p.leads {
+		out.Kinds = append(out.Kinds, e.Kind.String())
+	}
+	if p.strip != nil && drawable(*p.strip) {
+		s := h.chartStrip(*p.strip, p.id+"-trace", p.title)
+		s = p.printedPart(s)
+		s.Beats = beatsOf(*p.strip, h.Events)
+		out.ECG, out.Gain = s.Trace()+s.Whole(), s.Gain()
+		out.Scale = s.From.Format("Mon 2 Jan 2006") + ", 25 mm/s"
+		if len(s.Beats) > 0 {
+			out.Scale += ", intervals in ms"
+		}
+	}
+	return out
+}
+
+// printedPart limits how much of the pane's strip is printed: all of a finding's first strip, up to
+// 15 s around the onset of another event, and one line of any other strip.
+func (p pane) printedPart(s chart.Strip) chart.Strip {
+	switch {
+	case len(p.leads) > 0:
+		return s
+	case p.event == nil:
+		return s.Excerpt(s.Seconds()/2, s.Seconds()/2)
+	}
+	onset := max(p.event.From.Sub(s.From).Seconds(), 0)
+	return s.Excerpt(onset-1, onset+min(p.event.Duration().Seconds()+1, 13))
+}
+
+// drawable reports whether a strip has samples, and a length that a page can hold.
+func drawable(s stat.ECG) bool {
+	return s.End().After(s.From) && s.End().Sub(s.From) <= 2*time.Minute
+}
+
+func (h Holter) chartStrip(s stat.ECG, id, title string) chart.Strip {
+	out := chart.Strip{ID: id, From: s.From.Local(), RateHz: s.RateHz, Microvolts: s.Microvolts, Label: "ECG from " + h.exactClock(s.From) + ": " + title}
+	for _, e := range h.Events {
+		if e.Untimed == 0 && e.To.After(s.From) && e.From.Before(s.End()) {
+			out.Events = append(out.Events, h.chartEvent(e))
+		}
+	}
+	return out
+}
+
+// Thumbnail draws a few seconds of an event's strip, with its onset if the strip has it. It is empty without a strip.
+func (h Holter) Thumbnail(e stat.Event, id string) template.HTML {
+	strip := h.StripOf(e)
+	if strip == nil || !drawable(*strip) {
+		return ""
+	}
+	s := h.chartStrip(*strip, id, e.Describe(h.clock))
+	s.Events = []chart.Event{h.chartEvent(e)}
+	length := float64(thumbnailSeconds)
+	if e.Kind == event.Pause {
+		length = max(length, e.Duration().Seconds()+3)
+	}
+	from := e.From.Sub(strip.From).Seconds() - max((length-e.Duration().Seconds())/2, 2)
+	from = min(max(from, 0), max(s.Seconds()-length, 0))
+	return s.Part(from, from+length).Small()
+}
+
+// trendNear returns the part of the trend around a time, from one quarter of an hour to another.
+func (h Holter) trendNear(at time.Time) chart.Course {
+	c := h.Trend()
+	from := at.Add(-nearWindow / 2).Truncate(15 * time.Minute).Local()
+	if last := h.To.Add(-nearWindow); from.After(last) {
+		from = last
+	}
+	if from.After(h.From) {
+		c.From = from
+	}
+	if to := c.From.Add(nearWindow); to.Before(h.To) {
+		c.To = to
+	}
+	c.Label = fmt.Sprintf("Heart rate from %s to %s", h.clock(c.From), h.clock(c.To))
+	return c
+}
+
+// beatTolerance is how far a heartbeat may be from where a gateway noted it, s.
+const beatTolerance = 0.1
+
+// beatsOf detects the heartbeats of a strip as gateways do, but from these seconds alone. It returns
+// none if the signal is poor or if it finds a beat within a pause, and leaves out the beats in
+// ventricular rhythms and unread time, where the detector is unreliable.
+func beatsOf(s stat.ECG, events []stat.Event) []chart.Beat {
+	beats := detectBeats(s)
+	for _, e := range events {
+		from, to := e.From.Sub(s.From).Seconds(), e.To.Sub(s.From).Seconds()
+		switch {
+		case e.Untimed > 0:
+		case e.Kind == event.Pause || e.Kind == event.Asystole:
+			if slices.ContainsFunc(beats, func(b chart.Beat) bool { return b.At > from+beatTolerance && b.At < to-beatTolerance }) {
+				return nil
+			}
+		case e.Kind == event.VentricularFibrillation || e.Kind == event.VentricularTachycardia || e.Kind.Unread():
+			beats = slices.DeleteFunc(beats, func(b chart.Beat) bool { return b.At > from+beatTolerance && b.At-float64(b.RR)/1000 < to })
+		}
+	}
+	return beats
+}
+
+// detectBeats runs the QRS detector over a strip. It returns nil if the signal is poor anywhere.
+func detectBeats(s stat.ECG) (out []chart.Beat) {
+	line, err := ecg.NewLine(ecg.Config{RateMilliHz: int64(math.Round(s.RateHz * 1000)), NanovoltPerCount: 1000, Tuning: ecg.DefaultTuning()}, 0)
+	if err != nil {
+		return nil
+	}
+	unsure := false
+	sink := ecg.Sink{Beat: func(_ ecg.Peak, b ecg.Beat) error {
+		unsure = unsure || b.Flags&ecg.Quality != 0
+		out = append(out, chart.Beat{At: float64(b.At) / 1e6, RR: int(b.RR)})
+		return nil
+	}}
+	for _, uv := range s.Microvolts {
+		if err := line.Put(uv, sink); err != nil {
+			return nil
+		}
+	}
+	if err := line.End(sink); err != nil || unsure {
+		return nil
+	}
+	return out
+}

@@ -1,0 +1,113 @@
+package report
+
+import (
+	"bytes"
+	"time"
+
+	"statnet/internal/cli"
+	"statnet/stat"
+)
+
+// InsecureKeys marks a result whose proofs rest on test keys.
+const InsecureKeys = "INSECURE TEST KEYS"
+
+// Schema names the JSON form of an answer; its fields never change meaning.
+const Schema = "statnet.query.v1"
+
+// Output is the JSON form of an answer (docs/reference/output.md).
+type Output struct {
+	Schema  string       `json:"schema"`
+	QueryID string       `json:"query_id"`
+	Window  OutputWindow `json:"window"`
+	Partial *Shortfall   `json:"partial,omitempty"` // the time covered, if some is missing
+	cli.Marking
+	Finding *OutputFinding `json:"finding,omitempty"` // the answer in one sentence, if it looked for anything
+	stat.Result
+	Providers    Providers        `json:"providers"`
+	Coverage     Coverage         `json:"coverage"`
+	LeftOut      *LeftOut         `json:"left_out,omitempty"` // so that nobody is given away
+	Verification Verification     `json:"verification"`
+	Timing       map[string]int64 `json:"timing_ms"`
+}
+
+// OutputFinding is page.Finding, whose names are those of kept answers, as programs read it.
+type OutputFinding struct {
+	Title    string `json:"title"`
+	Text     string `json:"text"`
+	Look     bool   `json:"look"`
+	Unjudged bool   `json:"unjudged,omitempty"`
+	Stop     bool   `json:"-"`
+}
+
+// OutputWindow is the window that was answered and the one that was asked for.
+type OutputWindow struct {
+	From      time.Time `json:"from"`
+	To        time.Time `json:"to"`
+	Requested struct {
+		From time.Time `json:"from"`
+		To   time.Time `json:"to"`
+	} `json:"requested"`
+}
+
+func (w OutputWindow) Length() time.Duration { return w.To.Sub(w.From) }
+
+// Providers says whose sums are in the answer.
+type Providers struct {
+	Asked    int        `json:"asked"` // gateways that hold patients of the cohort
+	Included int        `json:"included"`
+	Excluded []Excluded `json:"excluded"`
+
+	Synthetic uint64 `json:"synthetic_patients,omitempty"` // included, with a made-up heart
+}
+
+// Excluded is a gateway that holds patients of the cohort and is not in the sum.
+type Excluded struct {
+	ID     string `json:"id"`
+	Reason string `json:"reason"`
+}
+
+// Coverage says how much of the window was observed, as the gateways declare
+// it.
+type Coverage struct {
+	ExpectedSeconds uint64    `json:"expected_seconds"` // window times patients with data
+	ObservedSeconds stat.Cell `json:"observed_seconds"`
+	RejectedBeats   stat.Cell `json:"rejected_beats"`
+}
+
+// Verification says what was checked, and what was not.
+type Verification struct {
+	Status     string           `json:"status"`         // "verified", or without proofs "checked": everything but what they would show
+	Proofs     string           `json:"proofs"`         // "full" or "none"
+	Keys       string           `json:"keys,omitempty"` // InsecureKeys, if whoever made the keys can forge proofs
+	Reverified bool             `json:"reverified"`     // sums and proofs were checked here again, not only by the verifiers
+	Answers    int              `json:"answers"`
+	Verifiers  int              `json:"verifiers"`
+	Quorum     int              `json:"quorum"`
+	FaultModel string           `json:"fault_model"`
+	Checkpoint OutputCheckpoint `json:"checkpoint"`
+	Receipt    string           `json:"receipt,omitempty"` // path
+	NotChecked []string         `json:"not_checked"`
+	Warnings   []string         `json:"warnings,omitempty"`
+}
+
+// OutputCheckpoint names the co-signed state of the ledger.
+type OutputCheckpoint struct {
+	Origin string `json:"origin"`
+	Size   uint64 `json:"size"`
+	Root   string `json:"root"`
+}
+
+func EncodeJSON(o Output) ([]byte, error) {
+	var buf bytes.Buffer
+	err := cli.Print(&buf, cli.JSON, o, cli.Rows{})
+	return buf.Bytes(), err
+}
+
+// AddFinding derives o.Finding from the result, the window and the coverage, which must be set.
+func (o *Output) AddFinding() {
+	if all := CoursesOf(o.Result); all != nil {
+		o.Finding = (*OutputFinding)(FindingOfAll(all, o.Window.Length()))
+	} else {
+		o.Finding = (*OutputFinding)(rhythmOf(*o).finding())
+	}
+}

@@ -1,0 +1,64 @@
+package report
+
+import (
+	"html/template"
+
+	"statnet/internal/report/chart"
+)
+
+// HolterSection is one patient's part of a Holter report. The dashboard and the saved report show the
+// same one. It is never stored: it is drawn again from the stored course.
+type HolterSection struct {
+	ID      string // of its section; every id within it begins with this one
+	Title   string
+	Finding Finding
+	Figures []Figure
+	Trend   template.HTML // empty if nothing was recorded
+	Groups  []EventGroup  // most urgent first
+	Panes   []Pane        // most urgent first
+	NoECG   string        // why a pane has no strip
+}
+
+// EventGroup lists the events of one kind.
+type EventGroup struct {
+	Name, Summary string
+	Look          bool
+	Target        string      // id of the pane that shows the group first; may be empty
+	Listed        []EventLine // the most urgent ones, and those with a strip
+	All           []EventLine // by time; nil if Listed has all
+	Printed       []EventLine // those that paper has room for beside Listed
+}
+
+// Unprinted returns how many events of the group are not on paper.
+func (g EventGroup) Unprinted() int { return max(len(g.All)-len(g.Listed)-len(g.Printed), 0) }
+
+// EventLine is an event in a list.
+type EventLine struct {
+	When, Text string
+	Number     int    // of its strip; 0 if it has none
+	Target     string // id of that strip's pane
+}
+
+// Pane shows one strip, or only the trend around a finding that has no strip.
+type Pane struct {
+	ID     string
+	Number int
+	Name   string // short, for the list of panes
+	Title  string
+	Kinds  []string // of the findings that this pane shows first
+	Look   bool
+	ECG    template.HTML // at every gain; empty if there is no strip
+	Gain   int           // shown first, mm/mV
+	Scale  string        // start, length and paper speed of the strip
+	Near   template.HTML // the trend around it
+	Forms  template.HTML // the dashboard's forms for a reading
+}
+
+// Gains returns the gains that a reader can choose.
+func (Pane) Gains() []int { return chart.Gains }
+
+// HTML returns figures, trend, event list and strips, for a page that has [Page.Style] and [chart.Hatch].
+func (h HolterSection) HTML() (template.HTML, error) { return render("holter", h) }
+
+// Legend returns the legend of trends, with a description of their line.
+func Legend(line string) (template.HTML, error) { return render("legend", line) }

@@ -1,0 +1,46 @@
+// Package report presents the result of a query: it derives the clinical finding, and renders the
+// result for a terminal and as HTML, CSV and FHIR.
+//
+//	         ┌─▶ Rows         terminal, --output csv
+//	Input ───┼─▶ Page ─▶ HTML with a Holter report of each named patient
+//	(Output) ├─▶ CSV
+//	         └─▶ FHIR
+//
+// The package works on plain data that the querier has already verified. It contacts no node and
+// writes no file. Times are shown in the local time zone.
+package report
+
+import "bytes"
+
+// Input is a result together with the facts about its query that documents state.
+type Input struct {
+	Output    Output
+	Querier   string   // id of the querier, such as "dr-a"
+	Cluster   string   // name of the cluster
+	Purpose   string   // "clinical" or "research"
+	Cohort    string   // empty if the query names patients
+	Patients  []string // the named patients; empty for a cohort
+	Eligible  int      // number of patients that the query is about, with or without data
+	MinCohort uint64   // counts that describe fewer patients are suppressed
+}
+
+// title returns the heading of every document.
+func (in Input) title() string {
+	title := "Heart rhythm"
+	switch {
+	case len(in.Patients) > 0:
+	case in.Cohort == "all":
+		title += " of all patients"
+	default:
+		title += " of " + in.Cohort
+	}
+	return title + ", " + formatLength(in.Output.Window.Length())
+}
+
+// HTML returns the result as a self-contained HTML file.
+func (in Input) HTML() ([]byte, error) {
+	var b bytes.Buffer
+	o := in.Output
+	err := WithPatients(in.Page(), CoursesOf(o.Result), o.Window.From, o.Window.To).Write(&b)
+	return b.Bytes(), err
+}

@@ -1,0 +1,156 @@
+package querier
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/report"
+	"statnet/stat"
+)
+
+// resolvePatients completes a course with the patients whom it is about: without any, all whom one rule of
+// the policy lets its asker name. Of several rules it takes the one that names most, and the ask
+// remembers whom that leaves out.
+func (q *Querier) resolvePatients(ask Ask) (Ask, error) {
+	all := q.Cluster.Rules(q.ID)
+	rules := slices.DeleteFunc(slices.Clone(all), func(r config.Rule) bool {
+		return len(r.Patients) == 0 || !ask.coveredBy(r)
+	})
+	if len(all) > 0 && len(rules) == 0 {
+		return ask, q.noCourseRuleError(ask, all)
+	}
+	var known []string
+	for _, r := range rules {
+		known = append(known, r.Patients...)
+	}
+	known = unique(known)
+	if len(ask.Patients) == 0 && len(rules) > 0 {
+		most := slices.MaxFunc(rules, func(a, b config.Rule) int { return cmp.Compare(len(unique(a.Patients)), len(unique(b.Patients))) })
+		ask.Patients = most.Patients
+		ask.otherPatients = slices.DeleteFunc(known, func(p string) bool { return slices.Contains(most.Patients, p) })
+	}
+	ask.Patients = unique(ask.Patients)
+	if len(rules) == 0 || slices.ContainsFunc(rules, ask.allowedBy) {
+		return ask, nil
+	}
+	if i := slices.IndexFunc(all, ask.withoutECG().allowedBy); i >= 0 { // another rule grants the ECG, but not of these patients
+		return ask, q.noECGRuleError(ask, all[i])
+	}
+	return ask, q.noCommonRuleError(ask, rules, known)
+}
+
+// unique sorts names, each once.
+func unique(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+// noCourseRuleError refuses a course that no rule with named patients covers, and says what the policy lacks.
+func (q *Querier) noCourseRuleError(ask Ask, all []config.Rule) error {
+	next := q.adviseGrant(ask)
+	if rule, found := closestRule(ask, all); found {
+		if ask.withoutECG().coveredBy(rule) {
+			return q.noECGRuleError(ask, rule)
+		}
+		next = q.adviseOnRule(ask, rule)
+	}
+	return &cli.Error{Code: cli.Refused, What: "plan the question: refused by policy", Next: next,
+		Cause: "no rule lets " + q.ID + " see the course of named patients",
+		Err:   &Plain{Text: "The policy does not let you see the day of any patient", Next: "Whoever runs the network can have that changed", error: errNoResult}}
+}
+
+// noECGRuleError refuses a course with ECG that a rule would allow without it.
+func (q *Querier) noECGRuleError(ask Ask, r config.Rule) error {
+	return &cli.Error{Code: cli.Refused, What: "plan the question: refused by policy", Next: "ask without --ecg, or " + q.adviseOnRule(ask, r),
+		Cause: fmt.Sprintf("the rule that lets %s see the course of %s does not include their ECG", q.ID, report.ListNames(r.Patients)),
+		Err:   &Plain{Text: "The policy does not let you see the ECG of these patients", Next: "An operator can propose a change of the policy", error: errNoResult}}
+}
+
+// withoutECG returns the same query without ECG strips.
+func (a Ask) withoutECG() Ask {
+	a.Question.ECG = false
+	return a
+}
+
+// closestRule returns the rule with named patients that is closest to covering a course. It prefers
+// a rule that names the requested patients, and then one that lacks nothing but the ECG.
+func closestRule(ask Ask, all []config.Rule) (rule config.Rule, found bool) {
+	best := -1
+	for _, r := range all {
+		if len(r.Patients) == 0 {
+			continue
+		}
+		score := 0
+		if !slices.ContainsFunc(ask.Patients, func(p string) bool { return !slices.Contains(r.Patients, p) }) {
+			score += 2
+		}
+		if ask.withoutECG().coveredBy(r) {
+			score++
+		}
+		if score > best {
+			rule, best = r, score
+		}
+	}
+	return rule, best >= 0
+}
+
+// adviseOnRule says how a rule that does not cover a course would have to change.
+func (q *Querier) adviseOnRule(ask Ask, r config.Rule) string {
+	if ask.Purpose = ""; ask.coveredBy(r) {
+		return fmt.Sprintf("ask with --purpose %s, as the rule that names %s for %s requires", r.Purpose, report.ListNames(r.Patients), q.ID)
+	}
+	if len(ask.Patients) == 0 {
+		ask.Patients = r.Patients
+	}
+	return q.adviseGrant(ask)
+}
+
+// noCommonRuleError refuses patients of whom no rule names all.
+func (q *Querier) noCommonRuleError(ask Ask, rules []config.Rule, known []string) error {
+	strangers := slices.DeleteFunc(slices.Clone(ask.Patients), func(p string) bool { return slices.Contains(known, p) })
+	for _, p := range strangers {
+		if _, ok := q.Cluster.GatewayOf(p); !ok {
+			return q.notAdmittedError(p, rules[0])
+		}
+	}
+	e := &cli.Error{Code: cli.Refused, What: "plan the question: refused by policy"}
+	if len(strangers) > 0 {
+		what := "course"
+		if ask.Question.ECG {
+			what = "course with ECG"
+		}
+		e.Cause = fmt.Sprintf("no rule lets %s see the %s of %s", q.ID, what, report.ListNames(strangers))
+		e.Next = fmt.Sprintf("ask about %s, or %s", report.ListNames(known), q.adviseGrant(ask))
+	} else {
+		e.Cause = "no single rule names all of these patients, and a question must fit one"
+		e.Next = "ask about those of one rule: " + patientFlags(rules[0].Patients)
+	}
+	e.Err = &Plain{Text: plainRules["P2"], error: errNoResult}
+	return e
+}
+
+func patientFlags(patients []string) string {
+	return "--patient " + strings.Join(patients, " --patient ")
+}
+
+// checkCourseWindow refuses a course of more than a week, or of a time of which gateways keep hours only.
+func (q *Querier) checkCourseWindow(w Window) error {
+	const day = 86400
+	var grain uint64
+	q.Ledger.View(func(s *fsm.State) { grain = s.Grain(uint64(w.From)) })
+	epochs, cause := (w.To-w.From)/record.WindowGrain, ""
+	switch {
+	case epochs > stat.MaxCourse:
+		cause = fmt.Sprintf("it shows every five minutes of at most %d days, and these are %d", stat.MaxCourse/288, (w.To-w.From+day-1)/day)
+	case grain > record.WindowGrain:
+		cause = "it shows every five minutes, and what is more than 90 days ago is kept by the hour"
+	default:
+		return nil
+	}
+	e := UsageErrorf("%s: %s, e.g. %s", Arg{"stat", string(stat.Course)}, cause, Arg{"window", "24h"})
+	e.Code, e.Cause = cli.Refused, "nothing was asked"
+	return e
+}

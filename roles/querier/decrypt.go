@@ -1,0 +1,265 @@
+package querier
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/keys"
+	"statnet/chain/receipt"
+	"statnet/chain/record"
+	"statnet/crypto/he"
+	"statnet/internal/node/proofkeys"
+	"statnet/internal/report"
+	"statnet/stat"
+)
+
+// Answer is a checked and opened answer.
+type Answer struct {
+	Query      *fsm.Query
+	Window     Window
+	Ask        Ask
+	Result     stat.Result
+	Report     *receipt.Report
+	Receipt    []byte                   // the archive that `statnet ledger verify` checks
+	Timing     map[string]time.Duration // by part: register, answer, open, total
+	Proven     bool                     // every number has proofs
+	Insecure   bool                     // whose keys are test keys
+	Hours      int                      // questions that a series took; 0 for a single one
+	LeftOut    *report.LeftOut          // so that nobody is given away; nil for nothing
+	covered    plannedEpochs
+	time       timeCovered
+	individual bool              // an hour of a series is individual-level data
+	notAsked   []report.Excluded // gateways of which the question leaves out everybody
+	partial    bool              // time is missing: an hour of a series, or what a gateway has yet to commit to
+}
+
+// Partial reports that a provider, or an hour of a series, is missing.
+func (a *Answer) Partial() bool {
+	return a.partial || slices.ContainsFunc(report.CoursesOf(a.Result), report.IsMissing) || a.Query.Outcome == record.OutcomePartial || len(a.Query.NotAsked()) > 0
+}
+
+// verifyAndDecrypt builds the receipt, checks it as an auditor would, fetches and adds the
+// shares, and decrypts; it is query step Q8. No number exists before every
+// check has passed.
+func (q *Querier) verifyAndDecrypt(ctx context.Context, r *registeredQuery, clock *stopwatch) (*Answer, error) {
+	if closed := q.lookUp(r.id); closed != nil && !closed.Outcome.Opened() {
+		return nil, q.explainNoResult(ctx, closed)
+	}
+	rcpt, err := q.collectReceipt(ctx, r.id)
+	if err != nil {
+		return nil, err
+	}
+	checked, err := receipt.Check(rcpt, q.Policy)
+	if f, ok := receipt.AsFailure(err); ok {
+		return nil, verificationError(f.Check, f.Item, f.Err)
+	}
+	if err != nil {
+		return nil, verificationError("receipt", "query "+shortID(r.id), err)
+	}
+	// The records are authentic; are they the answer to what was asked?
+	query := checked.Query
+	if query.ID != r.id {
+		return nil, verificationError("question", "query "+shortID(query.ID), errors.New("the receipt is of another question"))
+	}
+	if err := q.reverify(ctx, r.ask, rcpt, checked); err != nil {
+		return nil, err
+	}
+	result, err := q.computeResult(ctx, r, rcpt, checked)
+	if err != nil {
+		return nil, err
+	}
+	clock.lap("open")
+	if !r.ask.WithBlobs {
+		rcpt.Trim(checked)
+	}
+	late := q.backlogAt(ctx, query)
+	notAsked := q.suppressedGateways(ctx, query)
+	checked.Warnings = slices.Concat(checked.Warnings, omissionWarnings(query), importWarnings(query, notAsked), late.catchingUp, late.lagging)
+	a := &Answer{Query: query, Window: r.window, Ask: r.ask, Result: result, Report: checked, Proven: query.Proven(), Timing: clock.stop(), partial: len(late.catchingUp) > 0,
+		LeftOut: q.describeSuppression(query.Record, r.covered, query.Individual), covered: r.covered, notAsked: notAsked}
+	a.time = q.measureResult(a, late)
+	if a.Proven {
+		keys, err := q.Proofs(ctx, query.Proofs)
+		switch {
+		case err == nil:
+			a.Insecure = keys.Insecure()
+		case errors.Is(err, proofkeys.ErrTestKeys):
+			a.Insecure = true
+		default: // the answer has cost the patients some of their budget
+			checked.Warnings = append(checked.Warnings, fmt.Sprintf("keys of the proofs not read, and not known whether they are test keys: %v", err))
+		}
+	}
+	return a, q.signAndStoreReceipt(rcpt, a)
+}
+
+// computeResult opens the answer and computes what was asked for.
+func (q *Querier) computeResult(ctx context.Context, r *registeredQuery, rcpt *receipt.Receipt, checked *receipt.Report) (result stat.Result, err error) {
+	if r.ask.Question.Statistic == stat.Course {
+		return q.openCourses(ctx, r, rcpt, checked)
+	}
+	sums, err := q.decrypt(ctx, r, checked)
+	if err != nil {
+		return result, err
+	}
+	query := checked.Query
+	if result, err = stat.ComputeCohort(r.ask.Question, sums, query.Minimum); err != nil {
+		return result, verificationError("sums", "the opened integers", err)
+	}
+	if n := query.Participants(); sums.Patients == 0 || sums.Patients > n {
+		result.Patients.Count = n // no beat was accepted of hearts so slow, or so ill; or some take two places
+	}
+	if note := describeClosedCells(r.ask.Question, r.window); note != "" {
+		result.Notes = append(result.Notes, note)
+	}
+	return result, result.Date(r.window.From, r.window.To, query.CellPatients(), query.Minimum)
+}
+
+// reverify fetches what the verifiers checked and checks it here, too, if the
+// asker wants that: sums, and proofs where the cluster has them.
+func (q *Querier) reverify(ctx context.Context, ask Ask, rcpt *receipt.Receipt, checked *receipt.Report) error {
+	if !ask.Reverify && !ask.WithBlobs || ask.Question.Statistic == stat.Course {
+		return nil // the receipt of a course has all that there is
+	}
+	handed, err := q.fetchAnswerBlobs(ctx, checked)
+	if err == nil {
+		err = rcpt.AddBlobs(checked, func(d record.Hash) ([]byte, error) {
+			if data := handed[d]; data != nil {
+				return data, nil
+			}
+			return q.fetchBlob(ctx, checked.Query, d, maxBlob)
+		})
+	}
+	if err != nil {
+		return q.explainFetchError("fetch what the verifiers checked", checked.Query, err)
+	}
+	if !ask.Reverify {
+		return nil
+	}
+	err = rcpt.Reverify(checked, q.HE, func(m record.Hash) (receipt.Checker, error) { return q.Proofs(ctx, m) })
+	if f, ok := receipt.AsFailure(err); ok {
+		return verificationError(f.Check, f.Item, f.Err)
+	}
+	return err
+}
+
+// maxBlob bounds any one of these in bytes; a ciphertext has 108,592.
+const maxBlob = 1 << 20
+
+// collectReceipt collects the query's records from the followed ledger.
+func (q *Querier) collectReceipt(ctx context.Context, id record.Hash) (*receipt.Receipt, error) {
+	var query *fsm.Query
+	var key *fsm.Key
+	q.Ledger.View(func(s *fsm.State) {
+		if query, _ = s.Query(id); query != nil {
+			key, _ = s.Key(query.KeyGeneration)
+		}
+	})
+	if query == nil || key == nil {
+		return nil, verificationError("receipt", "query "+shortID(id), errors.New("it is not on the co-signed ledger"))
+	}
+	replies, err := q.fetchReplies(ctx, query)
+	if err != nil {
+		return nil, err
+	}
+	var basis []uint64
+	q.Ledger.View(func(s *fsm.State) { basis = s.Basis() })
+	rcpt, err := receipt.Collect(query, key, replies, q.Cluster.Raw, q.Ledger.Checkpoint(), q.Policy, q.Ledger.Leaf, q.Ledger.Proof, basis...)
+	if err != nil {
+		return nil, verificationError("receipt", "query "+shortID(id), err)
+	}
+	return rcpt, nil
+}
+
+// predatesTallies reports whether a leaf is of before rules 5. Nobody keeps a list of the answers to a
+// question of then.
+func predatesTallies(s *fsm.State, leaf uint64) bool {
+	lists := s.Rosters()
+	i := slices.IndexFunc(lists, func(r fsm.Roster) bool { return r.Rules != 0 })
+	return s.Rules() < fsm.TallyRules || i >= 0 && leaf < lists[i].Leaf
+}
+
+// decrypt fetches the sum and the shares by their logged digests and opens
+// them. The sums must fit what the ledger says: as many gateways as were
+// accepted, no more patients than took part.
+func (q *Querier) decrypt(ctx context.Context, r *registeredQuery, checked *receipt.Report) (stat.Sums, error) {
+	var none stat.Sums
+	query := checked.Query
+	opening := keys.OpeningOf(query)
+	prefix, err := q.fetchHEBlob(ctx, query, opening.C0, he.KindPrefix, opening.K)
+	if err != nil {
+		return none, err
+	}
+	octx := q.HE.OpeningContext(opening)
+	var shares []he.Share
+	for _, s := range query.Ending.Shares {
+		data, err := q.fetchHEBlob(ctx, query, s.Share, he.KindShare, opening.K)
+		if err != nil {
+			return none, err
+		}
+		shares = append(shares, he.Share{Server: int(s.Server), Context: octx, Digest: s.Share, Data: data})
+	}
+	committee := he.Committee{N: len(q.Cluster.Servers), T: q.Cluster.Opening.Threshold}
+	coeffs, err := r.key.sum.Open(committee, opening, prefix, shares)
+	if err != nil {
+		return none, verificationError("shares", "query "+shortID(query.ID), err)
+	}
+	sums, err := stat.Decode(coeffs, r.ask.Question.Selection())
+	if err != nil {
+		return none, verificationError("sums", "the opened coefficients", err)
+	}
+	if accepted := uint64(len(query.AcceptedGateways())); sums.Providers != accepted {
+		return none, verificationError("providers", "coefficient 0", fmt.Errorf("the sum counts %d gateways, the ledger accepted %d", sums.Providers, accepted))
+	}
+	places := 0 // with proofs a patient may take more than one
+	for _, gateway := range query.AcceptedGateways() {
+		places += len(query.Answers[gateway].Record.AllPatients())
+	}
+	if sums.Patients > uint64(places) {
+		return none, verificationError("patients", "the sum", fmt.Errorf("the sum counts %d patients, the accepted answers name %d", sums.Patients, places))
+	}
+	return sums, nil
+}
+
+// fetchHEBlob fetches an object by digest. A verifier's wrong bytes are not used: the
+// digest is checked on the way.
+func (q *Querier) fetchHEBlob(ctx context.Context, query *fsm.Query, digest record.Hash, kind he.Kind, k int) ([]byte, error) {
+	size, err := q.HE.Size(kind, k)
+	if err != nil {
+		return nil, err
+	}
+	data, err := q.fetchBlob(ctx, query, digest, int64(size))
+	if err != nil {
+		return nil, q.explainFetchError("fetch what was opened", query, err)
+	}
+	return data, nil
+}
+
+// signAndStoreReceipt signs the receipt with the result in it, checks the archive once more as
+// any reader would, and keeps it.
+func (q *Querier) signAndStoreReceipt(rcpt *receipt.Receipt, a *Answer) error {
+	o := q.output(a)
+	o.Result = withoutECG(o.Result) // it is in what gateways have sealed, which the receipt has, too
+	result, err := report.EncodeJSON(o)
+	if err != nil {
+		return err
+	}
+	rcpt.Result = result
+	if err := rcpt.Sign(q.Origin, q.Signer); err != nil {
+		return fmt.Errorf("sign the receipt: %w", err)
+	}
+	var archive bytes.Buffer
+	if err := rcpt.Write(&archive); err != nil {
+		return fmt.Errorf("write the receipt: %w", err)
+	}
+	a.Receipt = archive.Bytes()
+	return q.storeFile(a.Query.ID, receiptName, a.Receipt)
+}
+
+// trimRole cuts "gateway/gw-1" to "gw-1".
+func trimRole(path string) string { return path[strings.Index(path, "/")+1:] }

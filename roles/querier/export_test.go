@@ -1,4 +1,0 @@
-package querier
-
-// BeatsOf is for tests that import test/courses, which imports this package.
-var BeatsOf = beatsOf

@@ -1,0 +1,202 @@
+package querier
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/test/fsmtest"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// TestKeep: whole or not at all, for its owner only, nothing left beside it.
+func TestKeep(t *testing.T) {
+	q := &Querier{Dir: t.TempDir()}
+	id := record.Hash{1}
+	for _, text := range []string{"first", "second"} {
+		if err := q.storeFile(id, "querier.key", []byte(text)); err != nil {
+			t.Fatal(err)
+		}
+		path := filepath.Join(q.queryDir(id), "querier.key")
+		info, err := os.Stat(path)
+		if err != nil || info.Mode() != 0o600 {
+			t.Errorf("mode = %v, %v, want 0600", info.Mode(), err)
+		}
+		if got, err := os.ReadFile(path); err != nil || string(got) != text {
+			t.Errorf("kept %q, %v, want %q", got, err, text)
+		}
+	}
+	if left, err := os.ReadDir(q.queryDir(id)); err != nil || len(left) != 1 {
+		t.Errorf("%d files, %v, want the key alone", len(left), err)
+	}
+}
+
+// keepOne keeps a question that was asked at a time.
+func keepOne(t *testing.T, q *Querier, asked time.Time) record.Hash {
+	t.Helper()
+	rec := &record.Query{Statistic: "mean", Params: []byte("v1 rr"), From: 300, To: 900, Cohort: "all", MinCohort: 1,
+		Purpose: "clinical", NotAfter: uint64(asked.Add(maxAhead).UnixMilli()), TimeoutMS: 60_000, Coordinator: "server/s1"}
+	leaf, err := record.Seal("ward/00", fsmtest.Signer("querier/dr-a"), rec)
+	if err != nil {
+		t.Fatal(err)
+	}
+	e, err := record.Decode(leaf)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := &registeredQuery{draftQuery: &draftQuery{record: rec, ask: Ask{From: time.Unix(299, 0), To: time.Unix(901, 0)}}, id: e.QueryID(), leaf: leaf}
+	if err := q.storeQuery(r, []byte("secret")); err != nil {
+		t.Fatal(err)
+	}
+	return r.id
+}
+
+// TestFind: the beginning of an id is enough as long as it means one question,
+// and every error shows one that would.
+func TestFind(t *testing.T) {
+	q := &Querier{Dir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
+	if _, err := q.Find("12"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "no question was asked from") {
+		t.Errorf("Find in an empty directory = %v", err)
+	}
+	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
+	byDigit := map[byte][]string{}
+	var newest string
+	for i := range 17 { // two of them begin alike
+		newest = hexOf(keepOne(t, q, now.Add(time.Duration(i)*time.Minute)))
+		byDigit[newest[0]] = append(byDigit[newest[0]], newest)
+	}
+	for digit, ids := range byDigit {
+		k, err := q.Find(string(digit))
+		switch {
+		case len(ids) == 1 && (err != nil || hexOf(k.ID) != ids[0]):
+			t.Errorf("Find(%c) = %x, %v, want %s", digit, k.ID, err, ids[0])
+		case len(ids) > 1 && (cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "questions begin so, give more digits, e.g. "+string(digit))):
+			t.Errorf("Find(%c) = %v, want an error that names %d", digit, err, len(ids))
+		}
+	}
+	k, err := q.Find(strings.ToUpper(newest))
+	if err != nil || !k.From.Equal(time.Unix(299, 0)) || !k.To.Equal(time.Unix(901, 0)) || k.Read || !askedAt(k.Record).Equal(now.Add(16*time.Minute)) {
+		t.Errorf("Find(all digits) = %+v, %v", k, err)
+	}
+	if _, err := q.Find("xyz"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "ID xyz: no question asked from here begins so, e.g. ") {
+		t.Errorf("Find(xyz) = %v", err)
+	}
+	// A damaged question is named where it is wanted, and hides no other one.
+	testkit.Write(t, filepath.Join(q.queryDir(k.ID), queryName), "?")
+	if _, err := q.Find(newest); err == nil || !strings.Contains(err.Error(), queryName) {
+		t.Errorf("Find of a damaged question = %v", err)
+	}
+	kept, err := q.Kept()
+	if err != nil || len(kept) != 16 || !askedAt(kept[0].Record).Equal(now.Add(15*time.Minute)) || !askedAt(kept[15].Record).Equal(now) {
+		t.Errorf("Kept = %d questions, %v; want 16, newest first", len(kept), err)
+	}
+}
+
+// theQuestion is the one that was asked.
+func theQuestion(t *testing.T, q *Querier) Kept {
+	t.Helper()
+	kept, err := q.Kept()
+	if err != nil || len(kept) != 1 {
+		t.Fatalf("%d questions kept, %v; want one", len(kept), err)
+	}
+	return kept[0]
+}
+
+func hexOf(id record.Hash) string { return fmt.Sprintf("%x", id) }
+
+// TestKeptFilesAreChecked: a directory without a question was left before anybody
+// was asked, one with another's question is damaged, and a question of an older
+// release has no record of what was asked for.
+func TestKeptFilesAreChecked(t *testing.T) {
+	q := &Querier{Dir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
+	if kept, err := q.Kept(); err != nil || len(kept) != 0 {
+		t.Errorf("before the first question: %v, %v", kept, err)
+	}
+	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
+	id := keepOne(t, q, now)
+	if err := errors.Join(
+		os.Remove(filepath.Join(q.queryDir(id), requestName)),
+		q.storeFile(id, receiptName, nil),
+		q.storeFile(record.Hash{1}, keyName, nil),
+		q.storeFile(record.Hash{2}, queryName, testkit.Read(t, q.queryDir(id), queryName)),
+		os.Mkdir(filepath.Join(q.Dir, "queries", "0123"), 0o700), // no id
+	); err != nil {
+		t.Fatal(err)
+	}
+	testkit.Write(t, filepath.Join(q.Dir, "queries", "notes"), "")
+	if _, err := q.loadQuery(record.Hash{2}); err == nil || !strings.Contains(err.Error(), "it is another record") {
+		t.Errorf("another question's record = %v", err)
+	}
+	kept, err := q.Kept()
+	if err != nil || len(kept) != 1 || kept[0].ID != id || !kept[0].Read || kept[0].From.Unix() != 300 || kept[0].To.Unix() != 900 {
+		t.Errorf("kept = %+v, %v; want one question that was read, of 300 s to 900 s", kept, err)
+	}
+}
+
+// TestNothingIsAskedThatCannotBeKept: without its key an answer is lost.
+func TestNothingIsAskedThatCannotBeKept(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, q := newWard(t)
+		q.Dir = filepath.Join(q.Dir, "file")
+		testkit.Write(t, q.Dir, "")
+		_, err := q.Answer(t.Context(), lastHour(q))
+		if err == nil || !strings.Contains(err.Error(), "keep querier.key of the query") || len(w.Taken) != 0 || len(w.Blobs) != 0 {
+			t.Errorf("Answer = %v; %d questions on the ledger", err, len(w.Taken))
+		}
+		if _, err := q.Kept(); err == nil {
+			t.Error("a directory that cannot be read is listed")
+		}
+	})
+}
+
+// TestShown: what became of a question is kept with that question, also if the next one is
+// refused before it has an id.
+func TestShown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, q := newWard(t)
+		w.OnQuery = tooFew(w)
+		if _, err := q.Answer(t.Context(), lastHour(q)); cli.CodeOf(err) != cli.Refused {
+			t.Fatal(err)
+		}
+		q.Ledger = w.Follower(t)
+		crowd := lastHour(q)
+		crowd.MinCohort = 1000
+		if _, err := q.Answer(t.Context(), crowd); cli.CodeOf(err) != cli.Refused {
+			t.Fatal(err)
+		}
+		kept := theQuestion(t, q)
+		s, err := q.Shown(kept)
+		if err != nil || s.Page != nil || s.Why == nil || s.Why.What != "Too few patients are in the answer: 2, and it needs 3" {
+			t.Errorf("shown %+v, %v", s, err)
+		}
+		if got, want := s.To.Sub(s.From), crowd.To.Sub(crowd.From); got != want {
+			t.Errorf("about %v, want %v", got, want)
+		}
+		again, err := kept.Again(s.To.Sub(s.From), q.Now())
+		if err != nil || again.To.Sub(again.From) != crowd.To.Sub(crowd.From) || again.Question != crowd.Question {
+			t.Errorf("asked again as %+v, %v", again, err)
+		}
+	})
+}
+
+// TestOlderStoredResultIsRepaired checks that reading applies the corrections of package report.
+func TestOlderStoredResultIsRepaired(t *testing.T) {
+	q, k := &Querier{Dir: t.TempDir()}, Kept{Record: &record.Query{Cohort: "ward-a"}}
+	must.OK(t, q.storeFile(k.ID, resultName, []byte(`{"page":{"Note":"What describes fewer than 1 patients is hidden."},
+		"fhir":{"entry":[{"resource":{"code":{"coding":[{"system":"http://loinc.org","code":"8867-4"}]}}}]}}`)))
+	s, err := q.Shown(k)
+	must.OK(t, err)
+	must.Equal(t, s.Page.Note, "")
+	if !strings.Contains(string(s.FHIR), "mean_heart_rate") {
+		t.Errorf("the bundle keeps LOINC 8867-4 for a cohort: %s", s.FHIR)
+	}
+}

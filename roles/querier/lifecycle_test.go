@@ -1,0 +1,177 @@
+package querier
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/stat"
+	"statnet/test/fsmtest"
+	"statnet/test/queriertest"
+)
+
+// TestWhatStopsAQuestion: after it was sent, its asker is told how to get the
+// answer.
+func TestWhatStopsAQuestion(t *testing.T) {
+	for _, tt := range []struct {
+		name   string
+		change func(w *ward, q *Querier)
+		code   cli.Code
+		words  []string
+	}{
+		{"nobody co-signs", func(w *ward, _ *Querier) { w.Size = w.LedgerSize() }, cli.Unavailable, []string{"fewer than 3 of 4 verifiers co-signed it", "next:  statnet report "}},
+		{"no end", func(*ward, *Querier) {}, cli.Unavailable, []string{"not closed within 2m15s", "next:  statnet report "}},
+		{"full disks", func(w *ward, _ *Querier) {
+			w.Refuse, w.Unhealthy = []error{errors.New("deadline")}, []string{"v3: disk nearly full", "v4: disk nearly full"}
+		}, cli.Unavailable, []string{"cause: 4 of 4 verifiers reachable, 3 must sign; v3: disk nearly full; v4: disk nearly full\n"}},
+		{"too few verifiers", func(w *ward, _ *Querier) { w.Refuse, w.Offline = []error{errors.New("deadline")}, 2 }, cli.Unavailable, []string{"cause: 2 of 4 verifiers reachable, 3 must sign\n"}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w, q := newWard(t)
+				tt.change(w, q)
+				a, err := q.Answer(t.Context(), lastHour(q))
+				queriertest.CheckError(t, err, tt.code, tt.words...)
+				if a != nil {
+					t.Errorf("answer %v, want none", a)
+				}
+			})
+		})
+	}
+}
+
+// TestLeftQuestionIsFetched: the asker leaves as soon as it is on the ledger, and fetches the
+// answer later.
+func TestLeftQuestionIsFetched(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, q := newWard(t)
+		ctx, leave := context.WithCancel(t.Context())
+		w.OnQuery = func(record.Hash) { leave() }
+		_, err := q.Answer(ctx, lastHour(q))
+		kept := theQuestion(t, q)
+		id := hexOf(kept.ID)[:16]
+		queriertest.CheckError(t, err, cli.Interrupted, "query "+id+" runs on", "next:  statnet report "+id+"\n")
+		if state := q.State(kept); state != "not read" {
+			t.Errorf("state = %q, want not read", state)
+		}
+		tooFew(w)(kept.ID)
+		q.Ledger = w.Follower(t)
+		a, err := q.Fetch(t.Context(), kept, Ask{})
+		queriertest.CheckError(t, err, cli.Refused, "only 2 patients accepted, policy requires 3")
+		if a != nil || len(w.Taken) != 1 {
+			t.Errorf("answer %v, %d questions, want one question", a, len(w.Taken))
+		}
+		if state, want := q.State(kept), "no answer: "+record.OutcomeCohortTooSmall.String(); state != want {
+			t.Errorf("state = %q, want %q", state, want)
+		}
+	})
+}
+
+// TestInterrupted: what was found out before the signal counts more.
+func TestInterrupted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, q := newWard(t)
+		ctx, leave := context.WithCancel(t.Context())
+		leave()
+		_, err := q.Answer(ctx, lastHour(q))
+		queriertest.CheckError(t, err, cli.Interrupted, "interrupted before anything was asked", "next:  run the command again")
+		for _, code := range []cli.Code{cli.VerificationFailed, cli.Refused, cli.NotAuthorised, cli.Usage} {
+			if got := cli.CodeOf(q.explainInterrupt(&cli.Error{Code: code})); got != code {
+				t.Errorf("exit code %d became %d", code, got)
+			}
+		}
+		if got := cli.CodeOf(q.explainInterrupt(&cli.Error{Code: cli.Unavailable})); got != cli.Interrupted {
+			t.Errorf("exit code 7 became %d, want %d", got, cli.Interrupted)
+		}
+	})
+}
+
+// TestQuestionThatMayStillCome: it was kept, but no verifier has it yet.
+func TestQuestionThatMayStillCome(t *testing.T) {
+	for _, tt := range []struct {
+		away int
+		want string
+	}{
+		{0, "verifiers may still take it until 2026-11-18T11:15:"},
+		{1, "verifiers may still take it until "},
+		{2, "2 of 4 verifiers reachable, 3 must sign"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w, q := newWard(t)
+			w.Offline = tt.away
+			k, err := q.loadQuery(keepOne(t, q, w.Now()))
+			if err != nil {
+				t.Fatal(err)
+			}
+			_, err = q.Fetch(t.Context(), k, Ask{})
+			queriertest.CheckError(t, err, cli.Unavailable, tt.want)
+		})
+	}
+}
+
+// TestAnotherLedgerIsReported: verifiers that show another ledger may refuse a
+// question for any reason, so theirs is not repeated. The evidence is kept.
+func TestAnotherLedgerIsReported(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, q := newWard(t)
+		other := fsmtest.New(t, fsmtest.Options{})
+		other.Cut(1)
+		other.Keygen()
+		w.ShownNote, w.Refuse = other.Note(w.LedgerSize()), []error{errors.New("deadline")}
+		_, err := q.Answer(t.Context(), lastHour(q))
+		queriertest.CheckError(t, err, cli.VerificationFailed, "VERIFICATION FAILED: two ledgers")
+		for _, name := range []string{"fork-1.note", "fork-2.note"} {
+			if _, err := os.Stat(filepath.Join(q.Dir, "evidence", name)); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+}
+
+// TestSeriesAsksEachHour: one question an hour, one after the other.
+func TestSeriesAsksEachHour(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, q := newWard(t)
+		w.Change(func(l *fsmtest.Ledger) {
+			l.Must("operator/op-1", l.Policy(`version: 1
+cohorts:
+  - {id: ward-a, patients: [p-0001, p-0003, p-0005]}
+policy:
+  - {querier: dr-a, statistics: [series], signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical}
+`))
+			l.Cut(20)
+		})
+		w.OnQuery = tooFew(w)
+		const nine = (fsmtest.StartMS/1000/3600 - 2) * 3600
+		ask := Ask{Question: stat.Question{Statistic: stat.Series, Signal: stat.RR}, From: time.Unix(nine, 0), To: time.Unix(nine+5400, 0), Timeout: time.Minute}
+		_, err := q.Answer(t.Context(), ask)
+		queriertest.CheckError(t, err, cli.Refused, "only 2 patients accepted, policy requires 3") // of six who lay there then
+		if len(w.Taken) != 2 || w.Taken[0].From != nine || w.Taken[0].To != nine+3600 || w.Taken[1].From != nine+3600 || w.Taken[1].To != nine+5400 {
+			t.Errorf("questions = %+v, want one for the hour and one for the half", w.Taken)
+		}
+		ask.From, ask.To = time.Unix(nine-32*24*3600, 0), time.Unix(nine, 0)
+		_, err = q.Answer(t.Context(), ask)
+		queriertest.CheckError(t, err, cli.Usage, "--stat series: ")
+	})
+}
+
+// TestWhenAQuestionCannotComeAnyMore: the ledger takes it until the time that it
+// names.
+func TestWhenAQuestionCannotComeAnyMore(t *testing.T) {
+	_, q := newWard(t)
+	var now int64
+	q.Ledger.View(func(s *fsm.State) { now = s.LedgerTime() })
+	for after, want := range map[int64]string{0: "no answer: not_registered", 1: "not read"} {
+		k := Kept{ID: record.Hash{1}, Record: &record.Query{NotAfter: uint64(now + after)}}
+		if got := q.State(k); got != want {
+			t.Errorf("%d ms before the end: %q, want %q", after, got, want)
+		}
+	}
+}

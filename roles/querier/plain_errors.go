@@ -1,0 +1,86 @@
+package querier
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/internal/cli"
+)
+
+// Plain is what a page says of an error, to people who look after patients: no code, and
+// no name of a rule. It lies beneath the error that operators read.
+type Plain struct {
+	Text string
+	Next string // in place of a command; "" if there is none
+	error
+}
+
+func (p *Plain) Unwrap() error { return p.error }
+
+// WhyOf is an error as a page shows it; Next may still be a command.
+func WhyOf(e *cli.Error) *Why {
+	var plain *Plain
+	if errors.As(e, &plain) && plain.Text != "" {
+		return &Why{What: plain.Text, Next: cmp.Or(plain.Next, e.Next)}
+	}
+	return &Why{e.What, e.Cause, e.Next}
+}
+
+const (
+	checkFailed   = "A check failed, so there is no number"
+	couldIdentify = "Together with earlier results, this one could identify a few patients"
+)
+
+// plainRules says which rule of the policy a question breaks.
+var plainRules = map[string]string{
+	"P0": "This is more than one question can be about",
+	"P1": "The policy does not let you ask this",
+	"P2": "The policy does not let you ask this about these patients",
+	"P3": "Too few patients would be in the answer",
+	"P4": "The policy gives answers about whole hours or days only, and this time begins or ends between them",
+	"P5": couldIdentify,
+	"P6": "You have asked the same too often",
+	"P8": "No more can be asked until the operators have made a new key",
+	"P9": "This is about a time of which nothing is proven",
+}
+
+// plainOutcomes says how a question ended that was not answered.
+var plainOutcomes = map[record.Outcome]string{
+	record.OutcomeTooClose:      couldIdentify,
+	record.OutcomeCellTooSmall:  "Some of the hours are about too few patients",
+	record.OutcomeNoVerdicts:    "Too few verifiers checked the answers in time",
+	record.OutcomeShareMissing:  "A server stopped before the answer was complete",
+	record.OutcomeRosterChanged: "The cluster changed while the question ran",
+}
+
+// plainReasons says why gateways did not answer, where all had the same reason.
+var plainReasons = map[record.Code]string{
+	record.ExcludedMissing: "No gateway answered in time",
+	record.ExcludedDeclined + record.Code(record.DeclinedNoData): "Nothing was recorded at that time",
+	declinedImporting: "The gateways are still importing their recordings",
+	record.ExcludedDeclined + record.Code(record.DeclinedBudget): "These patients were asked about too often today",
+	record.ExcludedDeclined + record.Code(record.DeclinedPolicy): "The gateways do not allow this question",
+}
+
+// describeOutcome says why a question has no answer.
+func describeOutcome(query *fsm.Query) string {
+	switch query.Outcome {
+	case record.OutcomeCohortTooSmall:
+		return fmt.Sprintf("Too few patients are in the answer: %d, and it needs %d", query.Participants(), query.Minimum)
+	case record.OutcomeNoAnswers:
+		reasons := map[string]bool{}
+		for _, e := range query.Excluded() {
+			reasons[plainReasons[e.Code]] = true
+		}
+		for reason := range reasons {
+			if len(reasons) == 1 && reason != "" {
+				return reason
+			}
+		}
+		return "No gateway could answer"
+	}
+	return plainOutcomes[query.Outcome]
+}

@@ -1,0 +1,96 @@
+package querier
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+
+	"statnet/chain/disclosure"
+	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/internal/report"
+	"statnet/stat"
+)
+
+// fetchPlan has a verifier plan what disclosure control suppresses, and writes that into the
+// draft. After an invalid plan it tries another verifier. Only verifiers can tell whether a valid
+// plan is also the right one: see [Querier.runWindow].
+func (q *Querier) fetchPlan(ctx context.Context, p *draftQuery) error {
+	if p.record.Cohort == "" {
+		return nil
+	}
+	payload, err := record.Encode(p.record)
+	if err != nil {
+		return err
+	}
+	var invalid error
+	for range q.Cluster.N() {
+		data, err := q.Verifiers.Plan(ctx, payload)
+		if err != nil {
+			return q.explainPlanError(ctx, p.record, err)
+		}
+		if invalid = q.applyPlan(p, data); invalid == nil {
+			return nil
+		}
+		q.Log.Warn("a verifier returned an invalid plan", "step", "Q1", "err", invalid)
+		q.Verifiers.RotatePlanner()
+	}
+	return unavailableError("plan the question: no verifier returned a valid plan", invalid, "statnet status")
+}
+
+// applyPlan validates a verifier's plan and applies it to the draft. A plan may add gaps, close
+// cells of a profile, drop the within-patient squares, and name the BATCH and TALLY that it is
+// based on. It may change nothing else. On error p is unchanged.
+func (q *Querier) applyPlan(p *draftQuery, data []byte) error {
+	plan, err := disclosure.ParsePlanned(data)
+	if err != nil {
+		return fmt.Errorf("decode plan: %w", err)
+	}
+	got, err := stat.ParseQuestion(p.record.Statistic, plan.Query.Params)
+	if err != nil {
+		return fmt.Errorf("decode plan: %w", err)
+	}
+	question := p.ask.Question
+	question.Closed = question.Cells&^got.Cells != 0
+	question.Cells &= got.Cells
+	question.Undivided = got.Undivided
+	rec := *p.record
+	rec.Params, rec.Without, rec.Batch, rec.Tally = question.Params(), plan.Query.Without, plan.Query.Batch, plan.Query.Tally
+	if !sameQuery(&rec, plan.Query) {
+		return fmt.Errorf("validate plan: it changes the query, %s %q, beyond what disclosure control may change", rec.Statistic, p.record.Params)
+	}
+	allowed, err := q.checkPolicy(&rec)
+	if err != nil {
+		return fmt.Errorf("validate plan: %v", err) // as text: the plan is at fault, not the query
+	}
+	if most := int64(len(allowed.Patients)) * int64((rec.To-rec.From)/record.WindowGrain); plan.Left < 0 || plan.Left > plan.Wanted || int64(plan.Wanted) > most {
+		return fmt.Errorf("validate plan: it keeps %d of %d epochs, and the window has %d", plan.Left, plan.Wanted, most)
+	}
+	p.record, p.ask.Question, p.plan = &rec, question, allowed
+	p.covered = plannedEpochs{plan.Wanted, plan.Left, fmt.Sprintf("%x", plan.Near)}
+	return nil
+}
+
+// sameQuery reports whether two queries have the same encoding.
+func sameQuery(a, b *record.Query) bool {
+	x, errA := record.Encode(a)
+	y, errB := record.Encode(b)
+	return errA == nil && errB == nil && bytes.Equal(x, y)
+}
+
+// explainPlanError explains why a verifier plans no answer.
+func (q *Querier) explainPlanError(ctx context.Context, rec *record.Query, err error) error {
+	const what = "plan the question"
+	r, ok := refusalOf(err)
+	if !ok {
+		return q.explainUnreachable(ctx, what, err)
+	}
+	if earlier := q.findOverlapped(ctx, r.Text); earlier != nil {
+		return q.overlapError(ctx, what, rec, earlier, q.lookUp(rec.After))
+	}
+	if r.Rule == "P3" { // it says why too few patients are left, in plain words
+		return &cli.Error{Code: cli.Refused, What: what + ": refused by policy", Cause: refusalReason(r), Next: q.suggestAllowedQuery(),
+			Err: &Plain{Text: report.Capitalise(r.Text), error: err}}
+	}
+	return q.explainRefusal(what, err)
+}

@@ -1,0 +1,64 @@
+package querier
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"statnet/chain/disclosure"
+	"statnet/chain/record"
+	"statnet/stat"
+	"statnet/test/fsmtest"
+)
+
+// replanning is a verifier that plans another question than it was given.
+type replanning struct {
+	*ward
+	as stat.Question
+}
+
+func (v replanning) Plan(ctx context.Context, query []byte) ([]byte, error) {
+	p, err := record.DecodePayload(record.TypeQuery, query)
+	if err != nil {
+		return nil, err
+	}
+	p.(*record.Query).Params = v.as.Params()
+	if query, err = record.Encode(p); err != nil {
+		return nil, err
+	}
+	return v.ward.Plan(ctx, query)
+}
+
+// TestAPlanChangesNoQuestion: one verifier plans, and the others compare its plan with their own of the
+// question that was signed. So it must not be the verifier who says what is signed.
+func TestAPlanChangesNoQuestion(t *testing.T) {
+	for name, tt := range map[string]struct{ asked, planned stat.Question }{
+		"another quantile": {
+			stat.Question{Statistic: stat.Quantile, Signal: stat.RR, QuantilePPM: 990_000},
+			stat.Question{Statistic: stat.Quantile, Signal: stat.RR, QuantilePPM: 500_000}},
+		"fewer bins": {
+			stat.Question{Statistic: stat.Histogram, Signal: stat.RR},
+			stat.Question{Statistic: stat.Histogram, Signal: stat.RR, Bins: 2}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Statistics: "quantile, histogram"}))
+			w.CatchUp(t, q.Ledger)
+			end := q.Now().Truncate(time.Hour)
+			ask := Ask{Question: tt.asked, From: end.Add(-3 * time.Hour), To: end, Timeout: time.Minute}
+			honest, err := q.planQuery(t.Context(), ask, q.anyServer())
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			q.Verifiers = replanning{w, tt.planned}
+			p, err := q.planQuery(t.Context(), ask, q.anyServer())
+			if err != nil || string(p.record.Params) == string(honest.record.Params) {
+				return
+			}
+			res, err := w.L.Post("querier/dr-a", p.record)
+			if err == nil && disclosure.NewPlanner(w.L.Index).AsPlanned(w.L.State, w.L.Query(res.Query), nil) {
+				t.Errorf("she asks %q and signs %q, which honest verifiers find as planned", honest.record.Params, p.record.Params)
+			}
+		})
+	}
+}

@@ -1,0 +1,71 @@
+package querier
+
+import (
+	"fmt"
+	"math/bits"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/stat"
+)
+
+// snapToHours moves a profile's window to whole hours, as long as was asked for: up to 24
+// of them one by one, then two or three at a time.
+func snapToHours(w Window) (Window, error) {
+	const hour = 3600
+	hours := max((w.To-w.From+hour/2)/hour, 1)
+	if hours > 3*stat.NumCells {
+		return w, UsageErrorf("%s: a window of %d hours, at most %d, e.g. %s", Arg{"stat", "profile"}, hours, 3*stat.NumCells, Arg{"window", "24h"})
+	}
+	step := (hours + stat.NumCells - 1) / stat.NumCells
+	to := w.To / hour * hour
+	return Window{to - hours/step*step*hour, to}, nil
+}
+
+// completeQuestion adds to a question what can be asked besides: the rhythm, where ledger and
+// policy allow it, and all cells of a profile. The plan closes those that it must.
+func (q *Querier) completeQuestion(rec *record.Query, question stat.Question) (stat.Question, error) {
+	question.Rhythm, question.Undivided = false, false // of an earlier question that comes again
+	if question.Statistic == stat.Profile {
+		cells, err := stat.Cells(int64(rec.From), int64(rec.To))
+		if err != nil {
+			return question, err
+		}
+		question.Cells, question.Closed = 1<<len(cells)-1, false
+	}
+	with := question
+	if with.Rhythm = true; with.Validate() == nil {
+		rec.Params = with.Params()
+		_, refused := q.checkPolicy(rec)
+		question.Rhythm = refused == nil
+	}
+	rec.Params = question.Params()
+	return question, nil
+}
+
+// describeClosedCells says in words which cells of a profile are not shown.
+func describeClosedCells(question stat.Question, w Window) (note string) {
+	cells, err := stat.Cells(w.From, w.To)
+	if err != nil || question.Statistic != stat.Profile {
+		return ""
+	}
+	if n := len(cells) - bits.OnesCount32(question.Cells); n > 0 {
+		return fmt.Sprintf("%d of %d cells of %d h are about too few patients and were not opened", n, len(cells), (cells[0].To-cells[0].From)/int64(time.Hour/time.Second))
+	}
+	return ""
+}
+
+// ByHour is the question about the course of a window that the ledger can answer now: a
+// profile, which is one question, or a series of one an hour.
+func (q *Querier) ByHour(ask Ask) Ask {
+	if ask.Question.Statistic != stat.Profile {
+		return ask
+	}
+	known := false
+	q.Ledger.View(func(s *fsm.State) { known = s.ProofSystem() != record.ProofGroth16 })
+	if !known || ask.To.Sub(ask.From) > 3*stat.NumCells*time.Hour {
+		ask.Question = stat.Question{Statistic: stat.Series, Signal: ask.Question.Signal}
+	}
+	return ask
+}

@@ -1,0 +1,97 @@
+package querier
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"statnet/chain/record"
+	"statnet/config"
+	"statnet/internal/cli"
+	"statnet/internal/provision"
+	"statnet/stat"
+	"statnet/test/fsmtest"
+	"statnet/test/must"
+	"statnet/test/wardtest"
+	"statnet/wire"
+)
+
+// comes is what each server does when it is asked whether it is there: it
+// answers after a while, or refuses the connection.
+type comes map[string]time.Duration
+
+func (c comes) Up(ctx context.Context, id string) error {
+	after, ok := c[id]
+	if !ok {
+		return errors.New("connection refused")
+	}
+	select {
+	case <-time.After(after):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// TestCoordinatorHasTimeToAnswer: a slow link or a busy machine is no reason to
+// refuse a question.
+func TestCoordinatorHasTimeToAnswer(t *testing.T) {
+	cluster := &config.Cluster{Opening: config.Opening{Threshold: 2},
+		Servers: []config.Server{{ID: "s1"}, {ID: "s2"}, {ID: "s3"}}}
+	for _, tt := range []struct {
+		name    string
+		servers comes
+		want    string // coordinator, or words of the error
+	}{
+		{"first connections take more than a second", comes{"s1": 1200 * time.Millisecond, "s2": 1300 * time.Millisecond, "s3": 1400 * time.Millisecond}, "server/s1"},
+		{"the first is down, the others are busy", comes{"s2": 4 * time.Second, "s3": 3 * time.Second}, "server/s2"},
+		{"one hangs", comes{"s1": time.Hour, "s2": 0, "s3": 0}, "server/s2"},
+		{"two are down", comes{"s3": 0}, "1 of 3 servers reachable, 2 must open; s1, s2 not: nothing was asked"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				q := &Querier{Cluster: cluster, ServerUp: tt.servers.Up, Log: slog.New(slog.DiscardHandler)}
+				got, err := q.chooseCoordinator(t.Context(), stat.Mean)
+				if err != nil {
+					got = err.Error()
+				}
+				if !strings.Contains(got, tt.want) || err != nil && cli.CodeOf(err) != cli.Unavailable {
+					t.Errorf("coordinator = %q, want %q", got, tt.want)
+				}
+			})
+		})
+	}
+}
+
+// TestServersAreReached: over the network, and one that is down is an error.
+func TestServersAreReached(t *testing.T) {
+	w := wardtest.Small(t, provision.Spec{})
+	s1, asker := wardtest.Open(t, w.Written, "s1"), New(wardtest.Open(t, w.Written, "dr-a"), nil)
+	api := wire.NewServer(s1.Credentials, s1.Log, s1.Known)
+	api.RegisterStatus(func(context.Context) (wire.NodeStatus, error) { return wire.NodeStatus{Path: "server/s1"}, nil })
+	stop := wardtest.Serve(t, api, w.Server)
+	if err := asker.ServerUp(t.Context(), "s1"); err != nil {
+		t.Error(err)
+	}
+	stop()
+	if asker.ServerUp(t.Context(), "s1") == nil {
+		t.Error("a server that has stopped is up")
+	}
+}
+
+func TestProgressFollowsTheLedger(t *testing.T) {
+	l := fsmtest.Keyed(t, fsmtest.Options{})
+	id := l.Ask(l.QueryRecord())
+	must.Equal(t, progressOf(l.Query(id)), Progress{Stage: Answering, QueryID: id, Asked: 3})
+	l.Must(l.Verifiers[0], l.TallyRecord(id, l.Gateways[:2]...))
+	must.Equal(t, progressOf(l.Query(id)), Progress{Stage: Opening, QueryID: id, Asked: 3, Added: 2})
+	l.Finish(id)
+	must.Equal(t, progressOf(l.Query(id)), Progress{Stage: Closed, QueryID: id, Asked: 3, Added: 2})
+	id = l.Ask(l.QueryRecord())
+	l.EndAs(record.EndBody{QueryID: id, Outcome: record.OutcomeTooClose})
+	must.Equal(t, progressOf(l.Query(id)), Progress{Stage: Replanning, QueryID: id, Asked: 3})
+}

@@ -1,0 +1,125 @@
+package querier
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/internal/report"
+)
+
+// plannedEpochs is how much of the time that was recorded an answer has, in epochs of five minutes of
+// one patient, as a verifier planned it. Near is the earlier question most like it.
+type plannedEpochs struct {
+	Recorded int    `json:"recorded,omitempty"`
+	Left     int    `json:"answered,omitempty"`
+	Near     string `json:"near,omitempty"` // hexadecimal
+}
+
+// describeSuppression describes what the plan of a query suppresses, or returns nil if it suppresses nothing.
+func (q *Querier) describeSuppression(rec *record.Query, a plannedEpochs, individual bool) *report.LeftOut {
+	if a.Left >= a.Recorded || len(rec.Without) == 0 && !(Kept{Record: rec}).Question().Closed {
+		return nil
+	}
+	var earlier *fsm.Query
+	if id, err := parseID(a.Near); err == nil {
+		earlier = q.lookUp(id)
+	}
+	who := map[record.Pseudonym]bool{}
+	hull := record.Span{From: rec.To, To: rec.From}
+	for _, g := range rec.Without {
+		who[g.Patient] = true
+		hull = record.Span{From: min(hull.From, g.From), To: max(hull.To, g.To)}
+	}
+	l := &report.LeftOut{Percent: 100 * a.Left / a.Recorded, Patients: len(who)}
+	what := "hours that would be about a few patients" // of a profile
+	if len(who) > 0 {
+		what = cli.Count(len(who), "patient")
+	}
+	if !hull.Empty() && hull != rec.Window() {
+		what += ", " + report.FormatWindow(unixTime(hull.From), unixTime(hull.To))
+	}
+	why := "Too few others were recorded then to hide them."
+	if earlier != nil && !individual {
+		l.Nearest, l.Own = fmt.Sprintf("%x", earlier.ID), earlier.Querier == q.Signer.Path()
+		why = fmt.Sprintf("Compared with %s, this result could otherwise identify a few patients.", q.describeResultOf(earlier))
+	}
+	l.Text = "Left out: " + what + ". " + why
+	if advice, command := q.liftAdvice(rec); advice != "" && !individual {
+		l.Text, l.Lift = l.Text+" "+report.Capitalise(advice)+".", command
+	}
+	return l
+}
+
+// joinSuppression is what the hours of a series leave out together, in the words of the one that lacks
+// most.
+func joinSuppression(hours []*Answer) *report.LeftOut {
+	var all plannedEpochs
+	var most *report.LeftOut
+	for _, a := range hours {
+		all.Recorded, all.Left = all.Recorded+a.covered.Recorded, all.Left+a.covered.Left
+		if a.LeftOut != nil && (most == nil || a.LeftOut.Percent < most.Percent) {
+			most = a.LeftOut
+		}
+	}
+	if most == nil {
+		return nil
+	}
+	out := *most
+	out.Percent = 100 * all.Left / all.Recorded
+	return &out
+}
+
+// describeResultOf names the answer to an earlier question as its reader knows it.
+func (q *Querier) describeResultOf(earlier *fsm.Query) string {
+	whose := "your answer"
+	if earlier.Querier != q.Signer.Path() {
+		whose = "the answer that " + trimRole(earlier.Querier) + " got"
+	}
+	return whose + " of " + formatDayTime(time.UnixMilli(int64(earlier.T0)))
+}
+
+func formatDayTime(t time.Time) string { return t.Local().Format("Mon 2 Jan, 15:04") }
+
+// suppressedGateways are the gateways of which the question leaves out everybody: those that were silent or
+// importing when it came before, and those without whom an earlier answer was.
+func (q *Querier) suppressedGateways(ctx context.Context, query *fsm.Query) (out []report.Excluded) {
+	first := q.lookUp(query.Record.After)
+	for _, path := range query.LeftOut() {
+		reason := "left_out"
+		if first != nil && slices.Contains(first.Asked, path) {
+			reason = q.reasonInFirstAttempt(ctx, first, path).String()
+		}
+		out = append(out, report.Excluded{ID: trimRole(path), Reason: reason})
+	}
+	return out
+}
+
+// nearTimeout is how long the own copy of the ledger may take to reach what a verifier speaks of.
+const nearTimeout = 5 * time.Second
+
+// findOverlapped finds the earlier question that a verifier names in its refusal; nil if it names none.
+func (q *Querier) findOverlapped(ctx context.Context, refusal string) (earlier *fsm.Query) {
+	_, id, _ := strings.Cut(refusal, fsm.OverlapPrefix)
+	id, _, named := strings.Cut(id, ")")
+	if !named {
+		return nil
+	}
+	err := q.waitUntil(ctx, nearTimeout, func(s *fsm.State) bool {
+		for _, told := range s.Told(0) {
+			if shortID(told.ID) == id {
+				earlier, _ = s.Query(told.ID)
+			}
+		}
+		return earlier != nil
+	})
+	if err != nil {
+		q.Log.Debug("not known which answer is in the way", "query", id, "err", err)
+	}
+	return earlier
+}

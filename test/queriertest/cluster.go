@@ -1,0 +1,232 @@
+// Package queriertest provides a cluster without a network for tests of a querier.
+package queriertest
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"statnet/chain"
+	"statnet/chain/disclosure"
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+	"statnet/internal/cli"
+	"statnet/test/fsmtest"
+	"statnet/test/testkit"
+	"statnet/wire"
+)
+
+// ward is a cluster without a network: verifiers that keep a ledger in memory, and
+// servers that only take note of what they are told.
+type Cluster struct {
+	*fsmtest.Verifiers
+	L         *fsmtest.Ledger
+	Refuse    []error              // what Submit says first, one after the other
+	Taken     []*record.Query      // questions that Submit took
+	Down      []string             // servers that do not answer
+	Offline   int                  // verifiers that do not answer
+	Unhealthy []string             // what is wrong with some that do
+	ShownNote []byte               // the checkpoint that verifiers show when asked for it; nil for their own
+	Rotations int                  // how often RotatePlanner was called
+	OnQuery   func(id record.Hash) // plays the other roles once a question is on the ledger
+}
+
+// New returns a cluster that serves l.
+func New(l *fsmtest.Ledger) *Cluster {
+	c := &Cluster{Verifiers: l.Serve(), L: l}
+	c.Take = c.take
+	return c
+}
+
+// AllowNaming lets dr-a query every patient of ward-a by name, which makes results about that
+// cohort individual-level data.
+func AllowNaming(l *fsmtest.Ledger) {
+	l.Must("operator/op-1", l.Policy(`version: 1
+cohorts:
+  - {id: ward-a, patients: [p-0001, p-0002, p-0003, p-0004, p-0005, p-0006]}
+policy:
+  - {querier: dr-a, statistics: [mean, series], signals: [rr], cohorts: [ward-a], patients: [p-0001, p-0002, p-0003, p-0004, p-0005, p-0006], min_cohort: 3, max_repeats: 1, purpose: clinical}
+`))
+	l.Cut(20)
+}
+
+// HonestAnswers returns the answers of honest gateways to a query, by gateway.
+func HonestAnswers(l *fsmtest.Ledger, id record.Hash, gateways ...string) map[string]*record.Answer {
+	answers := map[string]*record.Answer{}
+	for _, g := range gateways {
+		answers[g] = l.AnswerRecord(id, g)
+	}
+	return answers
+}
+
+// CheckError checks the exit code of an error and the three lines that it prints.
+func CheckError(t *testing.T, err error, code cli.Code, words ...string) {
+	t.Helper()
+	var said strings.Builder
+	if got := cli.Report(&said, err); got != code {
+		t.Errorf("exit code %d, want %d; said %q", got, code, said.String())
+	}
+	for _, w := range words {
+		if !strings.Contains(said.String(), w) {
+			t.Errorf("said %q, want %q in it", said.String(), w)
+		}
+	}
+}
+
+// Follower is the copy of the ledger that one process has.
+func (c *Cluster) Follower(t *testing.T) *chain.Follower {
+	t.Helper()
+	f, err := chain.NewFollower(chain.FollowerConfig{Genesis: c.L.Leaves[0], Cluster: c.L.Cluster, Sources: []chain.Source{c}, Log: slog.New(slog.DiscardHandler)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := f.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	return f
+}
+
+func (c *Cluster) Now() (now time.Time) {
+	c.Verifiers.View(func(*fsm.State) { now = time.UnixMilli(int64(c.L.NowMS)) })
+	return now
+}
+
+// Settle has honest verifiers keep the list of a question's answers, and decide.
+func (c *Cluster) Settle(id record.Hash, list []byte) {
+	c.Blobs[sha256.Sum256(list)] = list
+	c.L.Settle(id, list)
+	c.L.Cut(20)
+}
+
+// Complete has a question about the hour up to 11:10 that all gateways have answered.
+func (c *Cluster) Complete() record.Hash {
+	id := c.L.Ask(c.L.QueryRecord())
+	list := c.L.Tally(id, HonestAnswers(c.L, id, c.L.Gateways...), record.Hash{1}, record.Hash{2})
+	c.Blobs[sha256.Sum256(list)] = list
+	c.L.End(id)
+	return id
+}
+
+// HoldBatches has verifiers keep the lists that BATCHes name.
+func (c *Cluster) HoldBatches() {
+	for _, leaf := range c.L.Leaves {
+		if e, err := record.Decode(leaf); err == nil && e.Type == record.TypeBatch {
+			list := e.Payload.(*record.Batch).Body.List
+			c.Blobs[list] = c.L.Index.List(list)
+		}
+	}
+}
+
+// CatchUp lets a querier's copy of the ledger read all that there is.
+func (c *Cluster) CatchUp(t *testing.T, f *chain.Follower) {
+	t.Helper()
+	stop := testkit.Go(t, f.Run)
+	err := f.Until(t.Context(), func(s *fsm.State) bool { return s.Size() == c.LedgerSize() })
+	if ran := stop(); err != nil {
+		t.Fatal(err, ran)
+	}
+}
+
+func (c *Cluster) LedgerSize() (n uint64) {
+	c.Verifiers.View(func(s *fsm.State) { n = s.Size() })
+	return n
+}
+
+// take is what the verifiers do with a question.
+func (c *Cluster) take(leaf []byte) (_ uint64, err error) {
+	if len(c.Refuse) > 0 {
+		err, c.Refuse = c.Refuse[0], c.Refuse[1:]
+		return 0, err
+	}
+	res, err := c.Apply(leaf)
+	if err != nil {
+		return 0, err
+	}
+	c.Verifiers.View(func(*fsm.State) { c.Taken = append(c.Taken, c.L.Query(res.Query).Record) })
+	if c.OnQuery != nil {
+		c.OnQuery(res.Query)
+	}
+	return res.Index, nil
+}
+
+// Hold has verifiers keep the answers of a list as they were handed in: what those name is no
+// blob any more.
+func (c *Cluster) Hold(list []byte) {
+	all, err := record.DecodeReplies(list)
+	if err != nil {
+		c.L.T.Fatal(err)
+	}
+	for _, r := range all {
+		for _, leaf := range r.Answers {
+			e, _ := record.Decode(leaf)
+			item := wire.Item{Leaf: leaf}
+			for _, p := range e.Payload.(*record.Answer).Parts {
+				item.Blobs = append(item.Blobs, c.Blobs[p.Ciphertext], c.Blobs[p.Proof])
+				delete(c.Blobs, p.Ciphertext)
+				delete(c.Blobs, p.Proof)
+			}
+			c.Items[sha256.Sum256(leaf)] = item
+		}
+	}
+}
+
+func (c *Cluster) Plan(_ context.Context, query []byte) (plan []byte, err error) {
+	q, err := record.DecodePayload(record.TypeQuery, query)
+	if err != nil {
+		return nil, err
+	}
+	c.Verifiers.View(func(s *fsm.State) {
+		planner := disclosure.NewPlanner(c.L.Index)
+		for _, released := range s.Told(0) {
+			_ = planner.Load(c.Blobs[released.List()]) // Plan reports a list that it lacks
+		}
+		first, repeats := s.Query(q.(*record.Query).After)
+		if repeats {
+			if err = first.Take(c.Blobs[first.List()]); err != nil {
+				return
+			}
+		}
+		p, refused := planner.Plan(s, "querier/dr-a", q.(*record.Query), first)
+		if err = refused; err == nil {
+			plan, err = p.Marshal()
+		}
+	})
+	return plan, err
+}
+
+func (c *Cluster) RotatePlanner() { c.Rotations++ }
+
+func (c *Cluster) Reachable(context.Context) (int, []string) {
+	return len(c.L.Verifiers) - c.Offline, c.Unhealthy
+}
+
+func (c *Cluster) Checkpoints(ctx context.Context) [][]byte {
+	if c.ShownNote != nil {
+		return [][]byte{c.ShownNote}
+	}
+	return c.Verifiers.Checkpoints(ctx)
+}
+
+func (c *Cluster) ServerUp(_ context.Context, id string) error {
+	if slices.Contains(c.Down, id) {
+		return errors.New("connection refused")
+	}
+	return nil
+}
+
+// CoursePolicy lets dr-a query the trends of five patients, under two rules.
+const CoursePolicy = `version: 1
+cohorts:
+  - {id: ward-a, patients: [p-0001, p-0003, p-0005]}
+policy:
+  - {querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical}
+  - {querier: dr-a, statistics: [course], signals: [rr], patients: [p-0006], min_cohort: 1, purpose: clinical}
+  - {querier: dr-a, statistics: [course], signals: [rr], patients: [p-0005, p-0001, p-0003, p-0004], min_cohort: 1, purpose: clinical}
+`

@@ -1,0 +1,69 @@
+package queriertest
+
+import (
+	"testing"
+
+	"statnet/chain/fsm"
+	"statnet/stat"
+	"statnet/test/fsmtest"
+	"statnet/test/must"
+)
+
+// RunQuery runs a query to its END. The given gateways answer, or all if none is given.
+func RunQuery(l *fsmtest.Ledger, gateways ...string) (q *fsm.Query, size uint64) {
+	l.T.Helper()
+	id := l.Ask(l.QueryRecord())
+	list := l.Replies(id, gateways...)
+	l.Settle(id, list)
+	size, q = l.Finish(id), l.Query(id)
+	if err := q.Take(list); err != nil {
+		l.T.Fatal(err)
+	}
+	return q, size
+}
+
+// Result returns the result of a question about two gateways with two patients each. Each patient
+// has one hour of intervals near 800 ms.
+func Result(t *testing.T, q stat.Question) stat.Result {
+	t.Helper()
+	r, err := stat.ComputeCohort(q, Sums(t, q), 3)
+	must.OK(t, err)
+	return r
+}
+
+// Sums returns the decrypted sums from which [Result] is computed.
+func Sums(t *testing.T, q stat.Question) stat.Sums {
+	t.Helper()
+	coeffs := make([]uint32, stat.K)
+	for gateway := range 2 {
+		var patients []stat.Totals
+		for p := range 2 {
+			patients = append(patients, OneHour(int32(800+20*gateway+10*p)))
+		}
+		part, err := stat.EncodeProfile(patients, []stat.CellSums{stat.SumCell(patients)}, q.Selection())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, c := range part {
+			coeffs[i] += uint32(c)
+		}
+	}
+	s, err := stat.Decode(coeffs, q.Selection())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// OneHour returns the totals of an hour whose intervals alternate between 16 ms below and above a mean.
+func OneHour(around int32) stat.Totals {
+	var one stat.Totals
+	var prev int32
+	for k := range int32(4400) {
+		rr := around - 16 + 32*(k%2)
+		one.Accept(rr, prev)
+		prev = rr
+	}
+	one.REJ, one.OBS = 12, 3550
+	return one
+}
