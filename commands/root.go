@@ -33,8 +33,8 @@ import (
 	"statnet/roles/verifier"
 )
 
-// Run executes a command line, without the program's name, until it ends or ctx
-// is cancelled. Errors that come before a command begins are the user's.
+// Run executes the command line args, which exclude the program's name, until the command ends or
+// ctx is cancelled. An error that occurs before the command starts is a usage error.
 func Run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	root := Root()
 	root.SetArgs(args)
@@ -49,7 +49,7 @@ func Run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	return err
 }
 
-// Root is the command `statnet` with all its subcommands.
+// Root returns the command `statnet` with all its subcommands.
 func Root() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "statnet",

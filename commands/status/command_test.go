@@ -24,8 +24,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// TestCommand asks a verifier and a server over the wire: the answer is printed
-// in any case, and the exit code is 7 if a node is not ok.
+// TestCommand polls a verifier and a server over the network. The status is always printed, and the
+// exit code is 7 if a node is not ok.
 func TestCommand(t *testing.T) {
 	for _, tt := range []struct {
 		name     string
@@ -56,7 +56,8 @@ func TestCommand(t *testing.T) {
 	}
 }
 
-// TestRemovedNode hears what has happened to it, not that the others are down.
+// TestRemovedNode checks that a removed node learns of its removal, instead of seeing the others as
+// unreachable.
 func TestRemovedNode(t *testing.T) {
 	w := wardtest.Small(t, provision.Spec{})
 	serve(t, w, "v1", w.API, wire.NodeStatus{Health: "ok"}, false)
@@ -72,13 +73,14 @@ func TestCommandRefusesAnAbsentFile(t *testing.T) {
 	}
 }
 
-// run is `statnet status ARGS` on a node of a cluster.
+// run runs `statnet status ARGS` on a node of a cluster.
 func run(t *testing.T, w *provision.Written, id string, args ...string) (string, error) {
 	out, _, err := wardtest.Type(t.Context(), Command(), append(args, "--config", wardtest.File(w, id))...)
 	return out, err
 }
 
-// serve has a node say s of itself until the test ends; unless it knows who asks, it turns them away.
+// serve makes a node report the status s until the test ends. If knows is false, it refuses every
+// caller.
 func serve(t *testing.T, w wardtest.Ward, id string, l net.Listener, s wire.NodeStatus, knows bool) {
 	t.Helper()
 	n := wardtest.Open(t, w.Written, id)
@@ -88,8 +90,7 @@ func serve(t *testing.T, w wardtest.Ward, id string, l net.Listener, s wire.Node
 	wardtest.Serve(t, server, l)
 }
 
-// TestInForce: the members are those that a verifier names, and those of cluster.yaml
-// while nobody answers.
+// TestInForce checks that the members come from a verifier, or from cluster.yaml if none responds.
 func TestInForce(t *testing.T) {
 	w := wardtest.Small(t, provision.Spec{})
 	n := wardtest.Open(t, w.Written, "op-1")
@@ -112,7 +113,7 @@ func TestInForce(t *testing.T) {
 	}
 }
 
-// TestAMovedServerIsAskedWhereItIs, also about its gateways' patches.
+// TestAMovedServerIsAskedWhereItIs checks that the current address is also used for patch reports.
 func TestAMovedServerIsAskedWhereItIs(t *testing.T) {
 	w := wardtest.Small(t, provision.Spec{})
 	_ = w.Server.Close() // its address in cluster.yaml
@@ -121,14 +122,14 @@ func TestAMovedServerIsAskedWhereItIs(t *testing.T) {
 		wire.MemberPrefix + "verifier/v1": w.API.Addr().String(), wire.MemberPrefix + "server/s1": w.Raft.Addr().String()}}, true)
 	n := wardtest.Open(t, w.Written, "op-1")
 	c := Of(t.Context(), n)
-	c.notePatches(t.Context(), n)
+	c.addPatchWarnings(t.Context(), n)
 	if _, err := n.Dialer.Server("s1").Status(t.Context()); err != nil || !c.Healthy() {
 		t.Errorf("s1 is dialled where it was: %v; %+v", err, c.Nodes)
 	}
 }
 
-// TestPatchesTable: what is silent says so, and a gateway that is silent itself does not
-// pass for a patch that is well.
+// TestPatchesTable checks that stale heartbeats are flagged, and that the patches of an
+// unresponsive gateway do not appear healthy.
 func TestPatchesTable(t *testing.T) {
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
 	battery := 7
@@ -149,8 +150,8 @@ func TestPatchesTable(t *testing.T) {
 	p.add(&gateway.PatchReport{Gateway: "gw-2", At: now.Add(-72 * time.Hour), Patches: []gateway.PatchState{link(state("p-4", "connected", now.Add(-72*time.Hour)), &yes)}})
 	p.add(&gateway.PatchReport{Gateway: "gw-5", At: now, Patches: []gateway.PatchState{link(state("p-7", "running", now), &yes)}})
 	p.add(&gateway.PatchReport{Gateway: "gw-6", At: now, Patches: []gateway.PatchState{link(state("p-8", "connected", now), &no)}})
-	p.forget(map[string]bool{"gw-1": false, "gw-5": true})
-	rows := p.rows(now)
+	p.markOffline(map[string]bool{"gw-1": false, "gw-5": true})
+	rows := p.rows(cli.Table, now)
 	var lines []string
 	for _, c := range rows.Cells {
 		lines = append(lines, strings.Join(c, " | "))
@@ -170,16 +171,16 @@ func TestPatchesTable(t *testing.T) {
 		t.Errorf("notes %q", rows.Notes)
 	}
 	p.add(&gateway.PatchReport{Gateway: "gw-3", At: now, Patches: []gateway.PatchState{state("p-5", gateway.LeftOut+"store is damaged", now), state("p-6", "failed: no such file", now)}})
-	lost := strings.Join(p.lost("ward.example"), "\n")
+	lost := strings.Join(p.lostPatients("ward.example"), "\n")
 	if her := fmt.Sprintf("gw-3: patient %x: in no answer: store is damaged\n", record.PseudonymOf("ward.example", "p-5")); !strings.HasPrefix(lost, her) ||
 		strings.Count(lost, "\n") != 1 || strings.Contains(lost, "p-6") {
 		t.Errorf("lost are %q", lost)
 	}
 	p.add(&gateway.PatchReport{Gateway: "gw-4", At: now, Patches: []gateway.PatchState{{Patient: "p-7", Patch: "patch-7", State: "waiting: the policy"}}})
-	if got := strings.Join(p.waiting(), "\n"); got != "gw-4: patch-7: waiting: the policy" || !strings.Contains(p.rows(now).Notes[0], "patch remove") {
-		t.Errorf("waiting are %q, with the notes %q", got, p.rows(now).Notes)
+	if got := strings.Join(p.waitingPatches(), "\n"); got != "gw-4: patch-7: waiting: the policy" || !strings.Contains(p.rows(cli.Table, now).Notes[0], "patch remove") {
+		t.Errorf("waiting are %q, with the notes %q", got, p.rows(cli.Table, now).Notes)
 	}
-	if notes := (&Patches{}).rows(now).Notes; len(notes) != 1 || !strings.Contains(notes[0], "a rule of the policy names") {
+	if notes := (&Patches{}).rows(cli.Table, now).Notes; len(notes) != 1 || !strings.Contains(notes[0], "a rule of the policy names") {
 		t.Errorf("notes without a patch %q", notes)
 	}
 }

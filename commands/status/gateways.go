@@ -12,47 +12,49 @@ import (
 	"statnet/wire"
 )
 
-// sightings are what servers and verifiers say about gateways, which nobody can ask:
-// they listen nowhere.
-type sightings struct {
-	attached map[string]string // server, by gateway id
-	away     map[string]bool   // servers that did not answer
-	about    map[string]string // the rest, under the keys of those who say it: "committed gw-1"
-	read     uint64            // records that the verifier has read that says how gateways catch up
+// gatewayReports collects what servers and verifiers report about gateways. A gateway listens on no
+// port, so it cannot be asked directly.
+type gatewayReports struct {
+	attached       map[string]string // server id, by gateway id
+	unreachable    map[string]bool   // servers that did not respond
+	details        map[string]string // all other reports, by their detail key, such as "committed gw-1"
+	paceLedgerSize uint64            // ledger size of the verifier that supplied the catch-up reports
 }
 
-// committed begins what verifiers say of the heartbeats of a gateway.
+// committed is the prefix of the detail key under which verifiers report a gateway's last
+// commitment.
 const committed = wire.CommittedPrefix
 
-// aboutOthers begin what nodes say about others: it stands in those nodes' lines.
-var aboutOthers = []string{wire.MemberPrefix, wire.SuspendedPrefix, wire.RivalPrefix, wire.SyntheticPrefix, wire.ImportingPrefix, wire.UnhealthyPrefix, samples.PacePrefix, wire.RulesKnown + " ", committed}
+// peerPrefixes lists the prefixes of the detail keys that describe another node. Such details are
+// shown in that node's row.
+var peerPrefixes = []string{wire.MemberPrefix, wire.SuspendedPrefix, wire.RivalPrefix, wire.SyntheticPrefix, wire.ImportingPrefix, wire.UnhealthyPrefix, samples.PacePrefix, wire.RulesKnown + " ", committed}
 
-// take moves what a node says about others out of its detail. Of what a gateway has committed to
-// the latest word counts: a verifier may be behind, and this is for operators, who have `statnet
-// ledger verify` for certainty. How gateways catch up says the verifier that has read most.
-func (s *sightings) take(m config.Member, a answer) {
+// extract moves the reports about other nodes out of a's detail. For a gateway's last commitment
+// the latest time wins, because a verifier may lag. The reports are not verified; `statnet ledger
+// verify` gives certainty. Catch-up progress is taken from the verifier with the longest ledger.
+func (s *gatewayReports) extract(m config.Member, a response) {
 	if a.err != nil {
-		s.away[m.ID] = m.Role == config.RoleServer
+		s.unreachable[m.ID] = m.Role == config.RoleServer
 	}
 	for _, gw := range a.Attached {
 		s.attached[gw] = m.ID
 	}
-	newest := a.err == nil && a.Role == config.RoleVerifier && a.LedgerSize >= s.read
+	newest := a.err == nil && a.Role == config.RoleVerifier && a.LedgerSize >= s.paceLedgerSize
 	if newest {
-		s.read = a.LedgerSize
-		maps.DeleteFunc(s.about, func(key, _ string) bool { return strings.HasPrefix(key, samples.PacePrefix) })
+		s.paceLedgerSize = a.LedgerSize
+		maps.DeleteFunc(s.details, func(key, _ string) bool { return strings.HasPrefix(key, samples.PacePrefix) })
 	}
 	for key, value := range a.Detail {
-		if !slices.ContainsFunc(aboutOthers, func(prefix string) bool { return strings.HasPrefix(key, prefix) }) {
+		if !slices.ContainsFunc(peerPrefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) }) {
 			continue
 		}
 		delete(a.Detail, key)
-		have := s.about[key]
+		have := s.details[key]
 		later := have == "" || have == wire.NeverCommitted || value != wire.NeverCommitted && value > have
 		if strings.HasPrefix(key, committed) && !later || strings.HasPrefix(key, samples.PacePrefix) && !newest {
 			continue
 		}
-		s.about[key] = value
+		s.details[key] = value
 	}
 }
 
@@ -64,10 +66,10 @@ const (
 	unknownHealth   = "unknown: "
 )
 
-// attachedTo is the key of a gateway's detail that names its server.
+// attachedTo is the detail key that names a gateway's server.
 const attachedTo = "attached_to"
 
-// notCommitted is said of a gateway whose patients would be missing in an answer.
+// notCommitted is the health of a gateway whose patients would be missing from every result.
 const notCommitted = "no heartbeats committed yet"
 
 // importing begins the health of a gateway that is still reading files or generating a synthetic
@@ -80,28 +82,28 @@ const (
 // Importing reports whether the node is a gateway that is still importing its history.
 func (n Node) Importing() bool { return strings.HasPrefix(n.Health, importing) }
 
-func (s *sightings) gateway(g config.Gateway, suspended string) Node {
-	n := Node{Path: config.RoleGateway + "/" + g.ID, Role: config.RoleGateway, Health: "not attached to " + g.Server, Committed: s.about[committed+g.ID]}
+func (s *gatewayReports) gatewayStatus(g config.Gateway, suspended string) Node {
+	n := Node{Path: config.RoleGateway + "/" + g.ID, Role: config.RoleGateway, Health: "not attached to " + g.Server, Committed: s.details[committed+g.ID]}
 	if server, ok := s.attached[g.ID]; ok {
-		n.Health, n.Detail, n.Rules = "ok", map[string]string{attachedTo: server}, max(1, number(s.about[wire.RulesKnown+" "+g.ID]))
-		if made := s.about[wire.SyntheticPrefix+g.ID]; made != "" {
+		n.Health, n.Detail, n.Rules = "ok", map[string]string{attachedTo: server}, max(1, parseNumber(s.details[wire.RulesKnown+" "+g.ID]))
+		if made := s.details[wire.SyntheticPrefix+g.ID]; made != "" {
 			n.Detail["synthetic_patients"] = made
 		}
 		if n.Committed == wire.NeverCommitted {
 			n.Health = notCommitted
 		}
-		if percent := s.about[wire.ImportingPrefix+g.ID]; percent != "" {
+		if percent := s.details[wire.ImportingPrefix+g.ID]; percent != "" {
 			n.Health, n.Detail[importedPercent] = importing+", "+percent+" % done", percent
 		}
 		// An import ends by itself; a fault may need the operator.
-		n.Health = cmp.Or(s.about[wire.UnhealthyPrefix+g.ID], n.Health)
-		if pace := new(samples.Pace); json.Unmarshal([]byte(s.about[samples.PacePrefix+g.ID]), pace) == nil {
+		n.Health = cmp.Or(s.details[wire.UnhealthyPrefix+g.ID], n.Health)
+		if pace := new(samples.Pace); json.Unmarshal([]byte(s.details[samples.PacePrefix+g.ID]), pace) == nil {
 			n.CatchingUp = pace
 		}
-	} else if s.away[g.Server] {
-		n.Health = unknownHealth + g.Server + " is unreachable" // it dials only its server; only that one would know
+	} else if s.unreachable[g.Server] {
+		n.Health = unknownHealth + g.Server + " is unreachable" // a gateway dials only its own server, so no other node knows its state
 	}
-	if rival := s.about[wire.RivalPrefix+g.ID]; rival != "" {
+	if rival := s.details[wire.RivalPrefix+g.ID]; rival != "" {
 		n.Health = rivalHealth + ", at " + rival + ", has its identity and was turned away"
 	}
 	if suspended != "" {

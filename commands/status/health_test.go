@@ -18,24 +18,24 @@ func TestANodeThatCannotAnswerIsNotOK(t *testing.T) {
 		Verifiers: []config.Verifier{{ID: "v1"}, {ID: "v2"}, {ID: "v3"}, {ID: "v4"}}, Servers: []config.Server{{ID: "s1"}},
 		Gateways: []config.Gateway{{ID: "gw-1", Server: "s1"}},
 	}
-	reports := func(fault string) func(map[string]answer) {
-		return func(all map[string]answer) { all["server/s1"].Detail["unhealthy gw-1"] = fault }
+	reports := func(fault string) func(map[string]response) {
+		return func(all map[string]response) { all["server/s1"].Detail["unhealthy gw-1"] = fault }
 	}
-	shift := func(path string, d time.Duration) func(map[string]answer) {
-		return func(all map[string]answer) {
+	shift := func(path string, d time.Duration) func(map[string]response) {
+		return func(all map[string]response) {
 			a := all[path]
 			a.ClockMS += d.Milliseconds()
 			all[path] = a
 		}
 	}
-	released := func(all map[string]answer) {
+	released := func(all map[string]response) {
 		for path, a := range all {
 			a.ClockMS, a.Detail["rules"], a.Detail["rules_known"] = 0, "4", "4"
 			all[path] = a
 		}
 	}
 	for name, tt := range map[string]struct {
-		change               func(map[string]answer)
+		change               func(map[string]response)
 		path, health, remedy string
 	}{
 		"nothing":           {shift("server/s1", 30*time.Second), "", "", ""},
@@ -47,21 +47,21 @@ func TestANodeThatCannotAnswerIsNotOK(t *testing.T) {
 		"a fast verifier":   {shift("verifier/v2", 31*time.Second), "verifier/v2", "wrong clock: 31 s ahead", "of v2: sudo timedatectl"},
 		"a slow verifier":   {shift("verifier/v2", -5*time.Hour), "verifier/v2", "wrong clock: 5 h behind", "of v2: sudo timedatectl"},
 	} {
-		all, version := map[string]answer{}, fmt.Sprint(fsm.Version)
+		all, version := map[string]response{}, fmt.Sprint(fsm.Version)
 		for _, m := range c.Members() { // the operator's own clock is years off
 			if listens(m) {
-				all[m.Path()] = answer{received: time.Unix(1e9, 0), NodeStatus: wire.NodeStatus{Role: m.Role, Health: "ok", ClockMS: 18e11,
+				all[m.Path()] = response{received: time.Unix(1e9, 0), NodeStatus: wire.NodeStatus{Role: m.Role, Health: "ok", ClockMS: 18e11,
 					Attached: map[string][]string{"s1": {"gw-1"}}[m.ID], Detail: map[string]string{"rules": version, "rules_known": version, "rules_known gw-1": version}}}
 			}
 		}
 		tt.change(all)
-		got := summary(c, all)
+		got := summarise(c, all)
 		got.addRemedies()
 		if got.Healthy() != (tt.path == "") {
 			t.Errorf("%s: healthy = %t", name, got.Healthy())
 		}
 		for i, n := range got.Nodes {
-			line := strings.Join(rows(got).Cells[i], " ")
+			line := strings.Join(got.csvRows().Cells[i], " ")
 			switch {
 			case n.Path != tt.path && (n.Health != "ok" || n.Remedy != "" || strings.Contains(line, "unhealthy")):
 				t.Errorf("%s: line %q, want ok", name, line)

@@ -24,7 +24,7 @@ func TestImportingGatewayIsNotOK(t *testing.T) {
 		if tt.percent != "" {
 			server["importing gw-1"] = tt.percent
 		}
-		got := summary(c, map[string]answer{
+		got := summarise(c, map[string]response{
 			"verifier/v1": {NodeStatus: wire.NodeStatus{Role: "verifier", Health: "ok", Detail: map[string]string{"committed gw-1": tt.committed}}},
 			"server/s1":   {NodeStatus: wire.NodeStatus{Role: "server", Health: "ok", Attached: []string{"gw-1"}, Detail: server}},
 		})
@@ -32,8 +32,8 @@ func TestImportingGatewayIsNotOK(t *testing.T) {
 		if gateway.Health != tt.want || gateway.Detail["imported_percent"] != tt.percent {
 			t.Errorf("%s: health %q, detail %v; want %q and %q percent", name, gateway.Health, gateway.Detail, tt.want, tt.percent)
 		}
-		if waits := strings.HasPrefix(got.remedy(), "wait for the import of gw-1"); waits != (tt.percent != "") || got.Healthy() == waits {
-			t.Errorf("%s: healthy %t, remedy %q", name, got.Healthy(), got.remedy())
+		if waits := strings.HasPrefix(got.firstRemedy(), "wait for the import of gw-1"); waits != (tt.percent != "") || got.Healthy() == waits {
+			t.Errorf("%s: healthy %t, remedy %q", name, got.Healthy(), got.firstRemedy())
 		}
 	}
 }

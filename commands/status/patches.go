@@ -20,31 +20,31 @@ import (
 	"statnet/roles/gateway/intake"
 )
 
-// Patch is how one patient's patch was when its gateway last said so.
+// Patch is the state of one patient's patch as its gateway last reported it.
 type Patch struct {
 	gateway.PatchState
 	Gateway string    `json:"gateway"`
 	At      time.Time `json:"at"`
 }
 
-// Patches is the answer of `statnet status --patches`.
+// Patches is the output of `statnet status --patches`.
 type Patches struct {
 	Schema  string   `json:"schema"` // "statnet.patches.v1"
 	Patches []Patch  `json:"patches"`
-	Away    []string `json:"servers_away,omitempty"` // whose gateways are missing
+	Away    []string `json:"servers_away,omitempty"` // unreachable servers, whose gateways' patches are missing
 }
 
-// Silence is how long a heart may be unheard before the table says so: gateways write
-// heartbeats once a minute, and report once a minute.
+// Silence is how old a patient's last heartbeat or a gateway's last report may be before it is
+// flagged. Gateways store heartbeats once a minute and report once a minute.
 const Silence = 5 * time.Minute
 
-// Sources is whom to ask about patches, and whose word counts, as the ledger has it.
+// Sources lists the servers that relay patch reports and the keys that authenticate them.
 type Sources struct {
 	servers []config.Server
-	keys    map[string][32]byte // of gateways
+	keys    map[string][32]byte // record keys, by gateway id
 }
 
-// SourcesOf reads them off the ledger.
+// SourcesOf returns the sources according to the ledger.
 func SourcesOf(s *fsm.State) Sources {
 	src := Sources{servers: s.Cluster().Servers, keys: map[string][32]byte{}}
 	for _, g := range s.Cluster().Gateways {
@@ -55,7 +55,7 @@ func SourcesOf(s *fsm.State) Sources {
 	return src
 }
 
-func patches(ctx context.Context, n *node.Node) (*Patches, error) {
+func fetchPatches(ctx context.Context, n *node.Node) (*Patches, error) {
 	var src Sources
 	err := n.Read(ctx, func(f *chain.Follower) error {
 		f.View(func(s *fsm.State) { src = SourcesOf(s) })
@@ -67,16 +67,17 @@ func patches(ctx context.Context, n *node.Node) (*Patches, error) {
 	return src.Patches(ctx, n)
 }
 
-// Patches asks every server for what gateways have sealed for this node.
+// Patches fetches from every server the reports that gateways have encrypted for this node. The
+// result is never nil; the error lists the reports that could not be decrypted or authenticated.
 func (src Sources) Patches(ctx context.Context, n *node.Node) (*Patches, error) {
 	out := &Patches{Schema: "statnet.patches.v1", Patches: []Patch{}}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	var wrong error
-	down := map[string]bool{} // gateways whose report is here, but not they
+	down := map[string]bool{} // gateways that left a report but are no longer attached
 	for _, s := range src.servers {
 		wg.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, askTimeout)
+			ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 			defer cancel()
 			n.Dialer.SetAddress(config.RoleServer+"/"+s.ID, s.Address)
 			server := n.Dialer.Server(s.ID)
@@ -100,7 +101,7 @@ func (src Sources) Patches(ctx context.Context, n *node.Node) (*Patches, error) 
 		})
 	}
 	wg.Wait()
-	out.forget(down)
+	out.markOffline(down)
 	slices.Sort(out.Away)
 	slices.SortFunc(out.Patches, func(a, b Patch) int {
 		return cmp.Or(cmp.Compare(a.Patient, b.Patient), cmp.Compare(a.Gateway, b.Gateway))
@@ -108,7 +109,8 @@ func (src Sources) Patches(ctx context.Context, n *node.Node) (*Patches, error) 
 	return out, wrong
 }
 
-// add takes a report, unless a newer one of its gateway came by way of another server.
+// add stores a report unless another server relayed a newer one from the same gateway. It reports
+// whether r was stored.
 func (p *Patches) add(r *gateway.PatchReport) bool {
 	known := slices.IndexFunc(p.Patches, func(x Patch) bool { return x.Gateway == r.Gateway })
 	if known >= 0 && !r.At.After(p.Patches[known].At) {
@@ -121,8 +123,8 @@ func (p *Patches) add(r *gateway.PatchReport) bool {
 	return true
 }
 
-// forget takes back what gateways have said that are gone.
-func (p *Patches) forget(down map[string]bool) {
+// markOffline replaces the patch states of offline gateways with "unknown".
+func (p *Patches) markOffline(down map[string]bool) {
 	for i, x := range p.Patches {
 		if down[x.Gateway] {
 			p.Patches[i].State = "unknown: " + x.Gateway + " does not run, or does not reach its server"
@@ -131,8 +133,8 @@ func (p *Patches) forget(down map[string]bool) {
 	}
 }
 
-// lost lists the patients of whom nothing comes any more, by pseudonym, and why.
-func (p *Patches) lost(cluster string) (out []string) {
+// lostPatients lists, by pseudonym and with the cause, the patients whose data no longer arrives.
+func (p *Patches) lostPatients(cluster string) (out []string) {
 	for _, x := range p.Patches {
 		if strings.HasPrefix(x.State, gateway.LeftOut) || strings.HasPrefix(x.State, string(intake.Failed)) {
 			out = append(out, fmt.Sprintf("%s: patient %x: %s", x.Gateway, record.PseudonymOf(cluster, x.Patient), x.State))
@@ -141,8 +143,8 @@ func (p *Patches) lost(cluster string) (out []string) {
 	return out
 }
 
-// waiting lists the patches that record nothing because of the policy. It names no patient.
-func (p *Patches) waiting() (out []string) {
+// waitingPatches lists the patches that record nothing because of the policy. It names no patient.
+func (p *Patches) waitingPatches() (out []string) {
 	for _, x := range p.Patches {
 		if x.Waits() {
 			out = append(out, fmt.Sprintf("%s: %s: %s", x.Gateway, x.Patch, x.State))
@@ -151,10 +153,10 @@ func (p *Patches) waiting() (out []string) {
 	return out
 }
 
-// notePatches sets Lost and Waiting from what the gateways of servers that answer have told this node
-// of the patients whom it may know. The keys are those of cluster.yaml, as nobody waits for the ledger here; servers
-// are where they are now.
-func (c *Cluster) notePatches(ctx context.Context, n *node.Node) {
+// addPatchWarnings sets Lost and Waiting from the patch reports on the reachable servers, which
+// cover only the patients that this node may know. It takes the gateways' keys from cluster.yaml,
+// so that status does not have to wait for the ledger, but uses the servers' current addresses.
+func (c *Cluster) addPatchWarnings(ctx context.Context, n *node.Node) {
 	src := Sources{keys: map[string][32]byte{}}
 	for _, s := range c.servers {
 		if slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Path == config.RoleServer+"/"+s.ID && n.Health != unreachable }) {
@@ -166,19 +168,22 @@ func (c *Cluster) notePatches(ctx context.Context, n *node.Node) {
 			src.keys[g.ID] = [32]byte(g.RecordKey)
 		}
 	}
-	p, _ := src.Patches(ctx, n) // statnet status --patches says what is wrong with it
-	c.Lost, c.Waiting = p.lost(n.Cluster.Name), p.waiting()
+	p, _ := src.Patches(ctx, n) // statnet status --patches reports the error
+	c.Lost, c.Waiting = p.lostPatients(n.Cluster.Name), p.waitingPatches()
 }
 
-func (p *Patches) rows(now time.Time) cli.Rows {
+// rows returns one row per patch. The cells of the CSV keep their released wording.
+func (p *Patches) rows(f cli.Format, now time.Time) cli.Rows {
 	r := cli.Rows{Head: []string{"patient", "patch", "gateway", "state", "battery", "last heartbeat", "encrypted"}}
 	for _, x := range p.Patches {
 		state, battery, encrypted := x.State, "-", "-"
-		if x.MadeUp {
+		if x.MadeUp && f == cli.Table {
+			state += ", synthetic"
+		} else if x.MadeUp {
 			state += ", made up"
 		}
 		if age := now.Sub(x.At); age > Silence {
-			state = "unknown: nothing heard of " + x.Gateway + " for " + ago(age)
+			state = "unknown: nothing heard of " + x.Gateway + " for " + formatAge(age)
 		} else if x.Encrypted != nil {
 			encrypted = map[bool]string{true: "yes", false: "no"}[*x.Encrypted]
 		}
@@ -189,24 +194,24 @@ func (p *Patches) rows(now time.Time) cli.Rows {
 		if !x.LastBeat.IsZero() {
 			last = x.LastBeat.Format(time.RFC3339)
 			if quiet := now.Sub(x.LastBeat); quiet > Silence && !x.Waits() {
-				last += ", silent for " + ago(quiet)
+				last += ", silent for " + formatAge(quiet)
 			}
 		}
 		r.Add(x.Patient, cmp.Or(x.Patch, "-"), x.Gateway, state, battery, last, encrypted)
 	}
 	if len(p.Patches) == 0 {
-		r.Notes = append(r.Notes, "no gateway has told you about a patch: operators hear of all, others of patients whom a rule of the policy names to them")
+		r.Notes = append(r.Notes, "no patch reports: an operator sees all patches, a querier only those of patients that a rule of the policy names")
 	}
-	if len(p.waiting()) > 0 {
+	if len(p.waitingPatches()) > 0 {
 		r.Notes = append(r.Notes, "a waiting patch starts after statnet patient admit or move; if its patient has left, on its gateway: sudo statnet patch remove PATIENT")
 	}
 	for _, s := range p.Away {
-		r.Notes = append(r.Notes, s+" does not answer: patches of its gateways are missing")
+		r.Notes = append(r.Notes, s+" does not answer: the patches of its gateways are missing")
 	}
 	return r
 }
 
-func ago(d time.Duration) string {
+func formatAge(d time.Duration) string {
 	switch {
 	case d < 2*time.Hour:
 		return fmt.Sprintf("%d min", int(d.Minutes()))

@@ -21,9 +21,9 @@ func (c *Cluster) addRemedies() {
 	}
 }
 
-// remedy is what to type first: verifiers and servers before the gateways that
-// need them.
-func (c *Cluster) remedy() string {
+// firstRemedy returns the remedy of the first unhealthy node. Verifiers and servers come before the
+// gateways that depend on them.
+func (c *Cluster) firstRemedy() string {
 	i := slices.IndexFunc(c.Nodes, func(n Node) bool { return n.Health != "ok" })
 	if i < 0 {
 		return ""
@@ -38,19 +38,19 @@ func (c *Cluster) remedyFor(n Node) string {
 	is := func(prefix string) bool { return strings.HasPrefix(n.Health, prefix) }
 	switch {
 	case is(suspendedHealth):
-		return "docs/operating.md says how " + id + " comes back: What to do when"
+		return "docs/troubleshooting.md explains how to reinstate " + id
 	case is(rivalHealth):
-		return "end the second machine, or give it an identity of its own: statnet token create, then statnet enroll TOKEN"
+		return "stop the second machine, or give it an identity of its own: statnet token create, then statnet enroll TOKEN"
 	case n.Importing():
 		return "wait for the import of " + id + " to complete, then run statnet status again"
 	case is(notCommitted):
-		return "wait some minutes; if it stays so, see that node.yaml of " + id + " names its patches, and that they are worn"
+		return "wait a few minutes; if nothing changes, check that node.yaml of " + id + " names its patches, and that they are worn"
 	case is(chain.Updating), is(wire.HealthTooNew):
-		return "install the newest statnet on every machine; rules of the ledger begin by themselves then"
+		return "install the newest statnet on every machine; the ledger then upgrades automatically"
 	case is(wire.HealthTooOld), n.Health == unreachable && slices.Contains(c.TooOld, n.Path):
 		return "install the newest statnet on the machine of " + id + ", and start it again"
 	case is(chain.DiskNearlyFull):
-		return "make room on the machine of " + id + "; blob_quota and keep_blobs in its node.yaml"
+		return "free disk space on the machine of " + id + "; see blob_quota and keep_blobs in its node.yaml"
 	case is(chain.Restoring):
 		return "wait until " + id + " has copied the ledger, then run statnet status again"
 	case is(clock.HealthWrong):
@@ -61,12 +61,12 @@ func (c *Cluster) remedyFor(n Node) string {
 		return "start the verifiers; if they run, on the machine of " + id + ": sudo statnet doctor"
 	case is(unknownHealth):
 		return "start the server of " + id + ", then run statnet status again"
-	case n.Running() && c.beside != "":
+	case n.Running() && c.localDir != "":
 		return "read the log of " + id
 	case n.Running():
 		return fmt.Sprintf("on the machine of %s: journalctl -u statnet-%s", id, role)
-	case c.beside != "":
-		return fmt.Sprintf("statnet %s --config %s", role, filepath.Join(c.beside, id, "node.yaml"))
+	case c.localDir != "":
+		return fmt.Sprintf("statnet %s --config %s", role, filepath.Join(c.localDir, id, "node.yaml"))
 	}
 	start := fmt.Sprintf("on the machine of %s: sudo systemctl start statnet-%s; if it runs: journalctl -u statnet-%s", id, role, role)
 	if role == config.RoleServer && is(unreachable) {
@@ -75,5 +75,5 @@ func (c *Cluster) remedyFor(n Node) string {
 	return start
 }
 
-// Running reports whether the node is a gateway that holds its stream to its server.
+// Running reports whether the node is a gateway that is attached to its server.
 func (n Node) Running() bool { return n.Detail[attachedTo] != "" }

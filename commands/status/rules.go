@@ -9,9 +9,9 @@ import (
 	"statnet/wire"
 )
 
-// findOutdated sets Newest and TooOld, and marks the gateways whose build does not fit the ledger.
-// A server that cannot follow it exits, so for nodes that say nothing themselves the verifiers'
-// reports count.
+// findOutdated sets Newest and TooOld, and marks the gateways whose build does not match the
+// ledger's protocol version. A server that is too old exits, so the verifiers' reports stand in for
+// nodes that do not respond.
 func (c *Cluster) findOutdated(reports map[string]string) {
 	c.Newest = fsm.Version
 	for _, n := range c.Nodes {
@@ -32,11 +32,11 @@ func (c *Cluster) findOutdated(reports map[string]string) {
 	}
 }
 
-// outdatedNote names every node that is too old, where rulesNote only says what the verifiers
-// wait for.
+// outdatedNote names every node that is too old, for the case that protocolNote only says what the
+// verifiers are waiting for.
 func (c *Cluster) outdatedNote() string {
 	if c.Waits == "" || len(c.TooOld) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("too old for rules %d: %s", c.Newest, strings.Join(c.TooOld, ", "))
+	return fmt.Sprintf("too old for protocol version %d: %s", c.Newest, strings.Join(c.TooOld, ", "))
 }

@@ -4,19 +4,18 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
 	"statnet/chain/fsm"
 	"statnet/config"
-	"statnet/internal/cli"
+	"statnet/test/must"
 	"statnet/wire"
 )
 
-// TestAilingNamesWhatToStart: the message names every node that is not ok, and
-// what to start first.
+// TestAilingNamesWhatToStart checks that the error names every unhealthy node and the one to start
+// first.
 func TestAilingNamesWhatToStart(t *testing.T) {
 	c := &Cluster{Nodes: []Node{
 		{Path: "verifier/v1", Health: "ok"},
@@ -26,55 +25,55 @@ func TestAilingNamesWhatToStart(t *testing.T) {
 	if c.Healthy() {
 		t.Error("Healthy with a server away")
 	}
-	if got, want := c.ailing(), "server/s2 unreachable, gateway/gw-2 unknown: s2 is unreachable"; got != want {
+	if got, want := c.listUnhealthy(), "server/s2 unreachable, gateway/gw-2 unknown: s2 is unreachable"; got != want {
 		t.Errorf("ailing = %q, want %q", got, want)
 	}
-	if got, want := c.remedy(), "on the machine of s2: sudo systemctl start statnet-server"; !strings.Contains(got, want) {
+	if got, want := c.firstRemedy(), "on the machine of s2: sudo systemctl start statnet-server"; !strings.Contains(got, want) {
 		t.Errorf("remedy = %q, want %q in it", got, want)
 	}
 	c.Nodes[0].Health = "no leader"
-	if got, want := c.remedy(), "on the machine of v1: sudo systemctl start statnet-verifier"; !strings.Contains(got, want) || strings.Contains(got, "node.yaml") {
+	if got, want := c.firstRemedy(), "on the machine of v1: sudo systemctl start statnet-verifier"; !strings.Contains(got, want) || strings.Contains(got, "node.yaml") {
 		t.Errorf("remedy = %q, want %q in it", got, want)
 	}
-	c.beside = "ward"
-	if got, want := c.remedy(), "statnet verifier --config "+filepath.Join("ward", "v1", "node.yaml"); got != want {
+	c.localDir = "ward"
+	if got, want := c.firstRemedy(), "statnet verifier --config "+filepath.Join("ward", "v1", "node.yaml"); got != want {
 		t.Errorf("on one machine: remedy = %q, want %q", got, want)
 	}
 	all := &Cluster{Nodes: []Node{{Health: "ok"}}}
-	if !all.Healthy() || all.ailing() != "" || all.remedy() != "" {
-		t.Errorf("a whole cluster: %t, %q, %q", all.Healthy(), all.ailing(), all.remedy())
+	if !all.Healthy() || all.listUnhealthy() != "" || all.firstRemedy() != "" {
+		t.Errorf("a whole cluster: %t, %q, %q", all.Healthy(), all.listUnhealthy(), all.firstRemedy())
 	}
 }
 
-// TestCommittedIsTheNewestWord: verifiers that are behind say less, not wrong.
+// TestCommittedIsTheNewestWord checks that a lagging verifier does not hide a later commitment.
 func TestCommittedIsTheNewestWord(t *testing.T) {
-	got := sightings{about: map[string]string{}}
+	got := gatewayReports{details: map[string]string{}}
 	for _, detail := range []map[string]string{
 		{"committed gw-1": "never", "committed gw-2": "2026-11-22T10:00:00Z"},
 		{"committed gw-1": "2026-11-22T10:05:00Z", "committed gw-2": "never", "leader": "v1"},
 		{"committed gw-1": "2026-11-22T10:00:00Z"},
 	} {
-		got.take(config.Member{}, answer{NodeStatus: wire.NodeStatus{Detail: detail}})
+		got.extract(config.Member{}, response{NodeStatus: wire.NodeStatus{Detail: detail}})
 		if len(detail) > 1 {
 			t.Errorf("detail keeps %v", detail)
 		}
 	}
 	for id, want := range map[string]string{"gw-1": "2026-11-22T10:05:00Z", "gw-2": "2026-11-22T10:00:00Z"} {
-		if got := got.about[committed+id]; got != want {
+		if got := got.details[committed+id]; got != want {
 			t.Errorf("committed %s = %q, want %q", id, got, want)
 		}
 	}
 }
 
-// TestSummary: what a node says stands in its line; what nobody says of a
-// gateway is told apart from what its server denies.
+// TestSummary checks each node's row, and that a gateway of unknown state is distinguished from one
+// that its server reports as not attached.
 func TestSummary(t *testing.T) {
 	c := &config.Cluster{Name: "ward.example", Digest: [32]byte{0xab}, Proofs: config.Proofs{Manifest: make([]byte, 32)}, Gateways: []config.Gateway{
 		{ID: "gw-1", Server: "s1"}, {ID: "gw-2", Server: "s1"}, {ID: "gw-3", Server: "s2"}, {ID: "gw-4", Server: "s2"},
 	}}
 	c.Verifiers, c.Servers = []config.Verifier{{ID: "v1"}, {ID: "v2"}}, []config.Server{{ID: "s1"}, {ID: "s2"}}
-	away := answer{err: errors.New("connection refused")}
-	got := summary(c, map[string]answer{
+	away := response{err: errors.New("connection refused")}
+	got := summarise(c, map[string]response{
 		"verifier/v1": {NodeStatus: wire.NodeStatus{Health: "ok", Version: "v1.0", LedgerSize: 9, RaftState: "leader", Detail: map[string]string{"committed gw-1": "never", "leader": "v1", "rules": "1", "rules_known": fmt.Sprint(fsm.Version), "rules_wait": "later"}}},
 		"verifier/v2": away,
 		"server/s1":   {NodeStatus: wire.NodeStatus{Health: "disk is full", Attached: []string{"gw-1", "gw-4"}, Detail: map[string]string{"rules_known gw-1": fmt.Sprint(fsm.Version)}}}, // of the first release
@@ -90,31 +89,29 @@ func TestSummary(t *testing.T) {
 		{Path: "gateway/gw-3", Role: "gateway", Health: "unknown: s2 is unreachable"},
 		{Path: "gateway/gw-4", Role: "gateway", Health: "ok", Detail: map[string]string{"attached_to": "s1"}, Rules: 1},
 	}
-	if !reflect.DeepEqual(got.Nodes, want) {
-		t.Errorf("nodes:\n%+v, want\n%+v", got.Nodes, want)
-	}
+	must.Equal(t, got.Nodes, want)
 	if got.Proofs != "full" || !strings.HasPrefix(got.Digest, "ab00") {
 		t.Errorf("proofs %q, digest %s, want full and ab00…", got.Proofs, got.Digest)
 	}
 	if got.Rules != 1 || got.Newest != fsm.Version || got.Waits != "later" || !slices.Equal(got.TooOld, []string{"server/s1", "gateway/gw-4"}) {
 		t.Errorf("rules %d, newest %d, too old %v, they wait: %q; want 1, %d, s1 and gw-4, later", got.Rules, got.Newest, got.TooOld, got.Waits, fsm.Version)
 	}
-	if got := summary(&config.Cluster{}, nil); got.Proofs != "none" {
+	if got := summarise(&config.Cluster{}, nil); got.Proofs != "none" {
 		t.Errorf("proofs %q in a cluster without, want none", got.Proofs)
 	}
 }
 
-// says is the answer of a verifier that is well and has read so many records.
-func says(size uint64, detail map[string]string) answer {
-	return answer{NodeStatus: wire.NodeStatus{Role: "verifier", Health: "ok", LedgerSize: size, Detail: detail}}
+// says returns the response of a healthy verifier whose ledger has size leaves.
+func says(size uint64, detail map[string]string) response {
+	return response{NodeStatus: wire.NodeStatus{Role: "verifier", Health: "ok", LedgerSize: size, Detail: detail}}
 }
 
-// TestGatewaysThatCatchUp: the verifier that has read most says so. Their health is as ever
-// for programs, and what people read says more.
+// TestGatewaysThatCatchUp checks that progress comes from the verifier with the longest ledger, and
+// that it changes the displayed health but not the JSON.
 func TestGatewaysThatCatchUp(t *testing.T) {
 	c := &config.Cluster{Gateways: []config.Gateway{{ID: "gw-1", Server: "s1"}, {ID: "gw-2", Server: "s1"}, {ID: "gw-3", Server: "s1"}}}
 	c.Verifiers, c.Servers = []config.Verifier{{ID: "v1"}, {ID: "v2"}}, []config.Server{{ID: "s1"}}
-	got := summary(c, map[string]answer{
+	got := summarise(c, map[string]response{
 		"verifier/v1": says(9, map[string]string{"catching_up gw-1": `{"behind_seconds":28800,"left_seconds":27600}`, "catching_up gw-2": `{"behind_seconds":28800}`}),
 		"verifier/v2": says(8, map[string]string{"catching_up gw-3": `{"behind_seconds":28800}`}),
 		"server/s1":   {NodeStatus: wire.NodeStatus{Role: "server", Health: "ok", Attached: []string{"gw-1", "gw-2", "gw-3"}}},
@@ -123,21 +120,21 @@ func TestGatewaysThatCatchUp(t *testing.T) {
 		t.Errorf("nodes = %+v", got.Nodes)
 	}
 	for i, want := range []string{"catching up, 7 h 40 min left", "catching up, 8 h behind", "ok"} {
-		if row := rows(got).Cells[3+i]; row[1] != want {
+		if row := got.csvRows().Cells[3+i]; row[1] != want {
 			t.Errorf("%s is shown as %q, want %q", row[0], row[1], want)
 		}
 	}
 }
 
-// TestMembersInForce: who joined, left or was suspended since cluster.yaml was written
-// is shown as it is now, by the verifier that has read most.
+// TestMembersInForce checks that joins, removals and suspensions since cluster.yaml are shown as
+// the verifier with the longest ledger reports them.
 func TestMembersInForce(t *testing.T) {
 	c := &config.Cluster{
 		Verifiers: []config.Verifier{{ID: "v1", Address: "127.0.0.1:7101"}, {ID: "v2", Address: "127.0.0.1:7102"}},
 		Servers:   []config.Server{{ID: "s1", Address: "127.0.0.1:7000"}},
 		Gateways:  []config.Gateway{{ID: "gw-1", Server: "s1"}, {ID: "gw-2", Server: "s1"}, {ID: "gw-3", Server: "s1"}},
 	}
-	answers := map[string]answer{
+	answers := map[string]response{
 		"verifier/v1": says(9, map[string]string{
 			"member verifier/v1": "127.0.0.1:7101", "member verifier/v3": "127.0.0.1:7103", "member server/s1": "127.0.0.1:7001",
 			"member gateway/gw-1": "s1", "member gateway/gw-2": "s1", "member gateway/gw-4": "s1", "suspended gw-2": "leaf 812",
@@ -146,8 +143,8 @@ func TestMembersInForce(t *testing.T) {
 		"server/s1": {NodeStatus: wire.NodeStatus{Role: "server", Health: "ok", Attached: []string{"gw-1", "gw-2"},
 			Detail: map[string]string{"rival gw-1": "127.0.0.1:9", "synthetic gw-2": "3"}}},
 	}
-	answers["verifier/v3"] = answer{err: errors.New("connection refused")}
-	got := summary(c, answers)
+	answers["verifier/v3"] = response{err: errors.New("connection refused")}
+	got := summarise(c, answers)
 	if len(got.servers) != 1 || got.servers[0].Address != "127.0.0.1:7001" {
 		t.Errorf("servers are asked about patches at %v, want where they are now", got.servers)
 	}
@@ -167,46 +164,27 @@ func TestMembersInForce(t *testing.T) {
 	if !slices.Equal(lines, want) {
 		t.Errorf("nodes:\n%s\nwant\n%s", strings.Join(lines, "\n"), strings.Join(want, "\n"))
 	}
-	for health, want := range map[string]string{"suspended since leaf 812": "docs/operating.md", "a second machine": "end the second machine", "disk nearly full: 3 MiB free": "make room"} {
+	for health, want := range map[string]string{"suspended since leaf 812": "docs/troubleshooting.md", "a second machine": "stop the second machine", "disk nearly full: 3 MiB free": "free disk space"} {
 		one := &Cluster{Nodes: []Node{{Path: "gateway/gw-2", Health: health}}}
-		if got := one.remedy(); !strings.Contains(got, want) {
+		if got := one.firstRemedy(); !strings.Contains(got, want) {
 			t.Errorf("remedy for %q = %q, want %q in it", health, got, want)
 		}
 	}
 }
 
-// TestRulesNote says when newer rules can begin, and when the build before is out.
+// TestRulesNote checks the note about pending upgrades and impossible downgrades.
 func TestRulesNote(t *testing.T) {
 	for want, c := range map[string]*Cluster{
 		"": {Newest: 2},
-		"ledger rules 1; too old for rules 2: gateway/gw-1, server/s1":           {Rules: 1, Newest: 2, TooOld: []string{"gateway/gw-1", "server/s1"}},
-		"ledger rules 1; too old for rules 2: server/s1":                         {Rules: 1, Newest: 2, TooOld: []string{"server/s1"}},
-		"ledger rules 2: a build that does not know them cannot take over again": {Rules: 2, Newest: 2},
+		"ledger protocol version 1; too old for protocol version 2: gateway/gw-1, server/s1":      {Rules: 1, Newest: 2, TooOld: []string{"gateway/gw-1", "server/s1"}},
+		"ledger protocol version 1; too old for protocol version 2: server/s1":                    {Rules: 1, Newest: 2, TooOld: []string{"server/s1"}},
+		"ledger protocol version 2: builds that do not support it can no longer run this cluster": {Rules: 2, Newest: 2},
 		"rules 5 begin when 3 of 4 verifiers know them; too old: v3, v4": {
 			Rules: 4, Newest: 5, TooOld: []string{"verifier/v3", "verifier/v4"}, Waits: "rules 5 begin when 3 of 4 verifiers know them; too old: v3, v4"},
-		"ledger rules 4, every build knows 5: they begin by themselves in a moment": {Rules: 4, Newest: 5},
+		"ledger protocol version 4; every node supports 5, so the upgrade starts automatically": {Rules: 4, Newest: 5},
 	} {
-		if got := c.rulesNote(); got != want {
+		if got := c.protocolNote(); got != want {
 			t.Errorf("note = %q, want %q", got, want)
 		}
-	}
-}
-
-func TestRows(t *testing.T) {
-	c := &Cluster{Name: "ward.example", Digest: strings.Repeat("ab", 32), FaultModel: "byzantine", Proofs: "full", Keys: insecureKeys, Nodes: []Node{
-		{Path: "verifier/v1", Health: "ok", LedgerSize: 1, Raft: "leader", Detail: map[string]string{"b": "2", "a": "1", "empty": ""}},
-		{Path: "gateway/gw-1", Health: "ok", Committed: "never", Detail: map[string]string{"attached_to": "s1"}},
-	}}
-	want := cli.Rows{
-		Head:  []string{"node", "health", "ledger", "raft", "detail"},
-		Cells: [][]string{{"verifier/v1", "ok", "1", "leader", "a=1 b=2"}, {"gateway/gw-1", "ok", "", "", "attached_to=s1 committed=never"}},
-		Notes: []string{"cluster ward.example (cluster.yaml abababababababab…), ledger byzantine, proofs: full", "PROOFS: INSECURE TEST KEYS"},
-	}
-	if got := rows(c); !reflect.DeepEqual(got, want) {
-		t.Errorf("rows = %+v\nwant   %+v", got, want)
-	}
-	c.Keys = ""
-	if got := rows(c).Notes; len(got) != 1 {
-		t.Errorf("notes without test keys = %q, want one", got)
 	}
 }

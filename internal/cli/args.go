@@ -1,7 +1,7 @@
 package cli
 
-// Exactly checks that a command got n arguments, and offers a command line that
-// would work. Command is *cobra.Command.
+// Exactly returns a check that a command received n arguments. Its error shows good as an example
+// of a valid command line. Command is *cobra.Command.
 func Exactly[Command interface{ CommandPath() string }](n int, name, good string) func(Command, []string) error {
 	return func(cmd Command, args []string) error {
 		if len(args) == n {

@@ -61,7 +61,7 @@ func TestReportWritesThreeLines(t *testing.T) {
 		{"all given", &Error{Code: Unavailable, What: "query: no quorum", Cause: "2 of 4 verifiers did not answer", Next: "statnet status"},
 			"error: query: no quorum\ncause: 2 of 4 verifiers did not answer\nnext:  statnet status\n"},
 		{"nothing given", &Error{Code: Refused},
-			"error: refused by policy (cohort too small, window too often, budget spent)\ncause: refused by policy (cohort too small, window too often, budget spent)\nnext:  statnet help exit-codes\n"},
+			"error: refused by policy (cohort too small, window queried too often, budget spent)\ncause: refused by policy (cohort too small, window queried too often, budget spent)\nnext:  statnet help exit-codes\n"},
 		{"lines of a library", &Error{Code: Usage, What: "a\nb", Cause: "c\td", Next: "e"}, "error: a b\ncause: c d\nnext:  e\n"},
 		{"cause from beneath", &Error{Code: Usage, What: "read x", Err: fs.ErrNotExist, Next: "ls"}, "error: read x\ncause: file does not exist\nnext:  ls\n"},
 		{"detail above", &Error{Code: Usage, What: "a", Cause: "b", Next: "c", Detail: "f:1:1: x\n    y\n"}, "f:1:1: x\n    y\nerror: a\ncause: b\nnext:  c\n"},
@@ -223,7 +223,7 @@ func TestExactly(t *testing.T) {
 	}
 }
 
-// closed is an output whose reader is gone.
+// closed is a writer whose reader has gone.
 type closed struct{}
 
 func (closed) Write([]byte) (int, error) { return 0, fs.ErrClosed }
@@ -234,7 +234,7 @@ func TestPrintSaysThatNobodyReads(t *testing.T) {
 	}
 }
 
-// TestCommandsAreSilent unless something is wrong, or --log-level says otherwise.
+// TestCommandsAreSilent checks that a command logs only warnings unless --log-level is given.
 func TestCommandsAreSilent(t *testing.T) {
 	for level, want := range map[string]slog.Level{"": slog.LevelWarn, "debug": slog.LevelDebug, "error": slog.LevelError} {
 		log := Globals{LogLevel: level}.Logger()
@@ -263,7 +263,7 @@ func TestRowsWithoutAHead(t *testing.T) {
 	}
 }
 
-// TestFullDiskIsNoBug: who reads it makes room, and reports nothing.
+// TestFullDiskIsNoBug checks that a full disk is reported as such, not as an unexpected error.
 func TestFullDiskIsNoBug(t *testing.T) {
 	var b bytes.Buffer
 	full := &fs.PathError{Op: "write", Path: "data/ledger.db", Err: syscall.ENOSPC}

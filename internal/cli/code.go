@@ -1,11 +1,11 @@
-// Package cli is what every command of statnet has in common: exit codes,
-// errors of three lines, output formats, colours and logging.
+// Package cli provides what all commands share: exit codes, three-line errors, output formats,
+// colours and logging.
 //
 //	command ──result──▶ Printer ──table|json|yaml|csv──▶ standard output
 //	   │  └──logs─────▶ Logger  ──text|json───────────▶ standard error
 //	   └─────error────▶ Report  ──three lines─────────▶ standard error ──▶ exit code
 //
-// It knows nothing of what the commands do, and nothing of cobra.
+// It depends neither on the commands nor on cobra.
 package cli
 
 import (
@@ -19,7 +19,7 @@ import (
 // changes its meaning.
 type Code int
 
-// The exit codes. `statnet help exit-codes` prints this block.
+// The exit codes, which `statnet help exit-codes` lists.
 const (
 	OK                 Code = 0
 	Unexpected         Code = 1
@@ -32,22 +32,22 @@ const (
 	Interrupted        Code = 130
 )
 
-// Codes lists every exit code in the order of the numbers.
+// Codes lists every exit code in ascending order.
 var Codes = []Code{OK, Unexpected, Usage, Partial, NotAuthorised, VerificationFailed, Refused, Unavailable, Interrupted}
 
 var meanings = map[Code]string{
 	OK:                 "ok",
 	Unexpected:         "unexpected error",
 	Usage:              "usage or invalid configuration",
-	Partial:            "partial: a checked result, but providers or a part of their time are missing",
+	Partial:            "partial: the result is verified, but lacks gateways or part of the window",
 	NotAuthorised:      "not authorised or not enrolled",
 	VerificationFailed: "VERIFICATION FAILED: no result is shown",
-	Refused:            "refused by policy (cohort too small, window too often, budget spent)",
+	Refused:            "refused by policy (cohort too small, window queried too often, budget spent)",
 	Unavailable:        "unavailable (no quorum, deadline)",
 	Interrupted:        "interrupted",
 }
 
-// String is the meaning of the code in one line.
+// String returns the meaning of the code in one line.
 func (c Code) String() string {
 	if s, ok := meanings[c]; ok {
 		return s
@@ -55,26 +55,25 @@ func (c Code) String() string {
 	return fmt.Sprintf("exit code %d", int(c))
 }
 
-// Error is a failure as its reader needs it: what failed, the likely cause, and
-// the next command to try.
+// Error describes a failure to the user: what failed, the likely cause, and the next command to
+// try. [Report] prints it as three lines.
 type Error struct {
 	Code  Code
 	What  string // what failed: "query: no quorum of verifiers"
 	Cause string // the likely cause: "2 of 4 verifiers did not answer"
 	Next  string // what to type next: "statnet status"
 
-	// Detail is printed above the three lines, if there is more to say: the
-	// list of wrong lines in a file.
+	// Detail is printed above the three lines, for example the invalid lines of a file.
 	Detail string
 	// After is printed below the three lines: the choices that Next refers to.
 	After []string
-	// Told says that somebody else has written the three lines already, as a
-	// program that was run and has failed: only the exit code is left to do.
+	// Told is set if the error has been printed already, for example by a child process. [Report]
+	// then only returns the exit code.
 	Told bool
-	Err  error // what lies beneath, for errors.Is; may be nil
+	Err  error // the underlying error; may be nil
 }
 
-// Error is What and Cause in one line, for logs and for wrapping.
+// Error returns What and Cause in one line, for logs and for wrapping.
 func (e *Error) Error() string {
 	text := e.What
 	if e.Cause != "" {
@@ -86,12 +85,11 @@ func (e *Error) Error() string {
 	return text
 }
 
-// Unwrap returns what lies beneath.
+// Unwrap returns the underlying error.
 func (e *Error) Unwrap() error { return e.Err }
 
-// Usagef is an Error for a wrong flag, argument or file. Write the flag, the
-// value given, and one that would work: `--window -1h: must be positive, e.g.
-// 24h`.
+// Usagef returns an [Error] for an invalid flag, argument or file. The message should name the
+// flag, the value given and a valid value: `--window -1h: must be positive, e.g. 24h`.
 func Usagef(next, format string, args ...any) *Error {
 	return &Error{Code: Usage, What: fmt.Sprintf(format, args...), Cause: "the command line is not as the command expects it", Next: next}
 }
@@ -105,20 +103,20 @@ func CodeOf(err error) Code {
 	return explain(err).Code
 }
 
-// explain turns any error into the three lines.
+// explain returns the [Error] in err's chain, or builds one that describes err.
 func explain(err error) *Error {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e
 	}
 	if errors.Is(err, context.Canceled) {
-		return &Error{Code: Interrupted, What: "interrupted", Cause: "a signal asked the program to stop", Next: "run the command again"}
+		return &Error{Code: Interrupted, What: "interrupted", Cause: "the program received a signal to stop", Next: "run the command again"}
 	}
 	if diskFull(err) {
-		return &Error{Code: Unexpected, What: err.Error(), Cause: "the disk is full, or your share of it", Next: "make room (df -h shows where), then run it again"}
+		return &Error{Code: Unexpected, What: err.Error(), Cause: "the disk is full or your quota is exceeded", Next: "free disk space (df -h shows where), then run it again"}
 	}
 	return &Error{
 		Code: Unexpected, What: err.Error(),
-		Cause: "statnet did not expect this; it may be a bug, or a disk or network that failed",
+		Cause: "unexpected error; it may be a bug, or a disk or network failure",
 		Next:  "run it again with --log-level debug and keep the output",
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // Globals are the flags that every command has.
 type Globals struct {
-	Config   string // --config: NODE.yaml; "" if not given
+	Config   string // --config: path of node.yaml; "" if not given
 	DataDir  string // --data-dir; "" if not given
 	LogLevel string // --log-level: debug, info, warn, error; "" if not given
 	Quiet    bool   // --quiet: no progress, and only warnings in the log
@@ -28,8 +28,7 @@ const (
 	FlagOutput   = "output"
 )
 
-// Flags is the part of a flag set that this package reads; *pflag.FlagSet has
-// it.
+// Flags is the subset of *pflag.FlagSet that this package uses.
 type Flags interface {
 	GetString(name string) (string, error)
 	GetBool(name string) (bool, error)
@@ -49,10 +48,10 @@ func GlobalsFrom(f Flags) (Globals, error) {
 	return g, checkLevel(g.LogLevel)
 }
 
-// Format is how data are printed.
+// Format is an output format.
 type Format string
 
-// The formats.
+// The output formats.
 const (
 	Table Format = "table" // for people; the default
 	JSON  Format = "json"
@@ -60,10 +59,10 @@ const (
 	CSV   Format = "csv"
 )
 
-// Formats lists the words that --output takes.
+// Formats lists the valid values of --output.
 var Formats = []string{string(Table), string(JSON), string(YAML), string(CSV)}
 
-// ParseFormat reads the value of --output; "" is Table.
+// ParseFormat parses the value of --output. The empty string means [Table].
 func ParseFormat(s string) (Format, error) {
 	if s == "" {
 		return Table, nil
@@ -74,10 +73,10 @@ func ParseFormat(s string) (Format, error) {
 	return Format(s), nil
 }
 
-// IsTerminal reports whether w is a terminal that a person looks at.
+// IsTerminal reports whether w is a terminal.
 func IsTerminal(w io.Writer) bool {
 	f, ok := w.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd())) // descriptors are small on every system that we build for
+	return ok && term.IsTerminal(int(f.Fd())) // file descriptors fit in an int on every supported system
 }
 
 // Colour reports whether w should be coloured: a terminal, and neither NO_COLOR
@@ -86,8 +85,7 @@ func Colour(w io.Writer) bool {
 	return IsTerminal(w) && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
 }
 
-// Progress writes one line of progress to w unless quiet. It is for people:
-// a result never goes through here.
+// Progress writes one line of progress to w unless --quiet is set. It must not be used for results.
 func (g Globals) Progress(w io.Writer, format string, args ...any) {
 	if !g.Quiet {
 		fmt.Fprintf(w, format+"\n", args...)

@@ -11,7 +11,7 @@ import (
 	"github.com/lmittmann/tint"
 )
 
-// levels are the words that --log-level and NODE.yaml take.
+// levels maps the values of --log-level and log.level to their levels.
 var levels = map[string]slog.Level{"debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError}
 
 func checkLevel(s string) error {
@@ -21,8 +21,7 @@ func checkLevel(s string) error {
 	return nil
 }
 
-// ParseLevel is the level of a word that NODE.yaml takes; an unknown one counts
-// as info.
+// ParseLevel returns the level with this name, or info for an unknown name.
 func ParseLevel(level string) slog.Level {
 	if at, ok := levels[strings.ToLower(level)]; ok {
 		return at
@@ -30,9 +29,9 @@ func ParseLevel(level string) slog.Level {
 	return slog.LevelInfo
 }
 
-// NewLevelLogger returns the log of a process. On a terminal it is coloured and
-// short; otherwise format decides: "json", or key=value text. The level may change
-// while it is used: a *slog.LevelVar.
+// NewLevelLogger returns a logger that writes to w. It writes JSON if format is "json", short
+// coloured lines if w is a terminal, and key=value text otherwise. Pass a *slog.LevelVar to change
+// the level later.
 func NewLevelLogger(w io.Writer, at slog.Leveler, format string) *slog.Logger {
 	switch {
 	case format == "json":
@@ -60,9 +59,8 @@ func escapeAttr(_ []string, a slog.Attr) slog.Attr {
 	return a
 }
 
-// Logger is the log on standard error for a command without NODE.yaml: level
-// from --log-level, else warn, because such a command prints a result and its
-// reader wants nothing else.
+// Logger returns a logger on standard error for commands that have no node.yaml. The level defaults
+// to warn, so that the log does not bury the command's result.
 func (g Globals) Logger() *slog.Logger {
 	return NewLevelLogger(os.Stderr, ParseLevel(cmp.Or(g.LogLevel, "warn")), "text")
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/goccy/go-yaml"
 )
 
-// Rows is a result as a table: the same cells become `table` and `csv`.
+// Rows is a result in tabular form, for the formats [Table] and [CSV].
 type Rows struct {
 	Lead  []string // lines above the table; not part of csv
 	Head  []string
@@ -29,12 +29,10 @@ func (r *Rows) Add(cells ...any) {
 	r.Cells = append(r.Cells, row)
 }
 
-// Print writes one result in the format asked for. value is what json and yaml
-// encode, so its field names are an interface; rows is what people and
-// spreadsheets get.
+// Print writes a result in format f. JSON and YAML encode value, so its field names are a public
+// interface. Table and CSV use rows.
 //
-// The result is written at once or not at all: an encoding error leaves w
-// untouched.
+// An encoding error leaves w untouched.
 func Print(w io.Writer, f Format, value any, rows Rows) error {
 	var buf bytes.Buffer
 	if err := render(&buf, f, value, rows, Colour(w)); err != nil {
@@ -94,7 +92,7 @@ func encodeYAML(w io.Writer, value any) error {
 	return err
 }
 
-// all is the head, if there is one, and the cells.
+// all returns the header row, if any, followed by the cells.
 func (r *Rows) all() [][]string {
 	if len(r.Head) == 0 {
 		return r.Cells
@@ -102,14 +100,14 @@ func (r *Rows) all() [][]string {
 	return append([][]string{r.Head}, r.Cells...)
 }
 
-// renderTable aligns the columns and draws a line under their heads.
+// renderTable aligns the columns and underlines the header.
 func renderTable(rows Rows, colour bool) string {
 	var aligned, out strings.Builder
 	columns := tabwriter.NewWriter(&aligned, 0, 0, 2, ' ', 0)
 	for _, cells := range rows.all() {
 		fmt.Fprintln(columns, strings.Join(mapCells(cells, Printable), "\t"))
 	}
-	_ = columns.Flush() // a strings.Builder takes everything
+	_ = columns.Flush() // writing to a strings.Builder cannot fail
 	width := 0
 	for line := range strings.Lines(aligned.String()) {
 		width = max(width, utf8.RuneCountInString(strings.TrimRight(line, " \n")))

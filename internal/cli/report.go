@@ -39,7 +39,8 @@ func Report(w io.Writer, err error) Code {
 	return e.Code
 }
 
-// oneLine keeps the promise of three lines whatever a library put into an error.
+// oneLine collapses white space and escapes control characters, so that a library's message cannot
+// break the three-line format.
 func oneLine(s string) string { return Printable(strings.Join(strings.Fields(s), " ")) }
 
 // Printable returns s with every character that a terminal would act on or hide, such as an escape

@@ -33,8 +33,8 @@ func WriteCSV(w io.Writer, rows [][]string) error {
 	return out.Error()
 }
 
-// CSVCell keeps a cell text. It puts an apostrophe before what a spreadsheet would run as a formula,
-// and escapes control characters. Numbers stay as they are.
+// CSVCell guards a cell against formula injection. It puts an apostrophe before anything that a
+// spreadsheet would evaluate, and escapes control characters. Numbers are unchanged.
 func CSVCell(cell string) string {
 	if _, err := strconv.ParseFloat(cell, 64); err == nil {
 		return cell

@@ -22,7 +22,7 @@ func TestCSVCellsStayText(t *testing.T) {
 	}
 }
 
-// TestNoFormatPassesControlCharacters, while JSON and YAML keep the value.
+// TestNoFormatPassesControlCharacters also checks that JSON and YAML preserve the value.
 func TestNoFormatPassesControlCharacters(t *testing.T) {
 	for _, control := range []string{"\x1b", "\r", "\a", "\u009b", "\u202e", "\x7f"} {
 		name := "=a" + control + "[2J"

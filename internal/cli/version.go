@@ -7,8 +7,7 @@ import "runtime/debug"
 //	go build -ldflags "-X statnet/internal/cli.version=v0.1.0"
 var version string
 
-// Version names the program: the release, else the commit it was built from,
-// else "devel".
+// Version returns the release name, else "devel-" and the commit of the build, else "devel".
 func Version() string {
 	if version != "" {
 		return version

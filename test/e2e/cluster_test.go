@@ -63,7 +63,7 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 	})
 	t.Run("patches", func(t *testing.T) {
 		for _, reader := range []string{"op-1", "dr-a"} { // the policy of init names all patients to dr-a
-			if out, _ := succeeds(t, "status", "--patches", "--config", c.file(reader)); strings.Count(out, "running, made up") != 9 || !strings.Contains(out, "p-0009") {
+			if out, _ := succeeds(t, "status", "--patches", "--config", c.file(reader)); strings.Count(out, "running, synthetic") != 9 || !strings.Contains(out, "p-0009") {
 				t.Errorf("patches for %s, want 9 that run\n%s", reader, out)
 			}
 		}

@@ -1,0 +1,42 @@
+package status
+
+import (
+	"strings"
+	"testing"
+
+	"statnet/internal/cli"
+	"statnet/test/must"
+	"statnet/test/testkit"
+)
+
+// sampleCluster has a lagging verifier, an unreachable server and a detail from a newer build.
+func sampleCluster() *Cluster {
+	verifier := func(id, raft string, size uint64, left string) Node {
+		return Node{Path: "verifier/" + id, Role: "verifier", Health: "ok", LedgerSize: size, Raft: raft, Detail: map[string]string{
+			"leader": "v2", "cosigned": "40", "samples_undecided": "0", "ledger_time": "2026-12-22T12:01:07Z", "open_queries": "0",
+			"key_epoch": "1", "openings_left": left, "proof_system": "none",
+		}}
+	}
+	return &Cluster{Name: "ward.example", Digest: strings.Repeat("ab", 32), FaultModel: "byzantine", Proofs: "full", Keys: insecureKeys, Nodes: []Node{
+		verifier("v1", "Follower", 40, "254"),
+		verifier("v2", "Leader", 41, "253"),
+		{Path: "server/s1", Role: "server", Health: "ok", LedgerSize: 40, Detail: map[string]string{"key_epoch": "1", "openings_left_here": "253", "new": "2", "empty": ""}},
+		{Path: "server/s2", Role: "server", Health: unreachable, Remedy: "start it"},
+		{Path: "gateway/gw-1", Role: "gateway", Health: "ok", Committed: "2026-12-22T12:00:00Z", Detail: map[string]string{"attached_to": "s1", "synthetic_patients": "3"}},
+	}}
+}
+
+func TestPrint(t *testing.T) {
+	for format, file := range map[cli.Format]string{cli.Table: "status.txt", cli.CSV: "status.csv"} {
+		t.Run(string(format), func(t *testing.T) {
+			var out strings.Builder
+			must.OK(t, sampleCluster().print(&out, format))
+			testkit.Golden(t, "testdata/"+file, out.String())
+		})
+	}
+}
+
+func TestHealthyClusterWithRealKeysHasNoNotes(t *testing.T) {
+	c := &Cluster{Nodes: []Node{{Path: "verifier/v1", Health: "ok"}}}
+	must.Equal(t, c.notes(), nil)
+}
