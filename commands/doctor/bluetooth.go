@@ -14,29 +14,30 @@ import (
 	"statnet/roles/gateway/intake/bluetooth"
 )
 
-// bluetooth checks the radio without touching it: a gateway may be using it.
-func (d *Doctor) bluetooth(ctx context.Context) []Line {
-	lines := []Line{d.profiles(), d.adapter(), d.rfkill()}
+// checkBluetooth checks the radio without using it, because a running gateway may hold it.
+func (d *Doctor) checkBluetooth(ctx context.Context) []Line {
+	lines := []Line{d.checkProfiles(), d.checkAdapter(), d.checkRfkill()}
 	if d.system {
-		lines = append(lines, d.dropIn())
+		lines = append(lines, d.checkDropIn())
 	}
 	if d.Node.Radio.Kernel() {
-		lines = append(lines, d.kernelStack(ctx)...)
+		lines = append(lines, d.checkKernelStack(ctx)...)
 	} else {
-		lines = append(lines, d.capabilities(), d.bluetoothd())
+		lines = append(lines, d.checkCapabilities(), d.checkBluetoothd())
 	}
-	return append(lines, d.patches()...)
+	return append(lines, d.checkPatches()...)
 }
 
-// streams reports whether the running gateway has a link to a patch that it can use.
-func (d *Doctor) streams() bool {
-	r, ok, _ := bluetooth.ReadReport(d.Node.DataDir) // patches reports the error
+// isStreaming reports whether the running gateway has a usable link to a patch.
+func (d *Doctor) isStreaming() bool {
+	r, ok, _ := bluetooth.ReadReport(d.Node.DataDir) // checkPatches reports the error
 	return ok && d.now().Sub(r.At) <= 2*bluetooth.ReportEvery &&
 		slices.ContainsFunc(r.Patches, func(p bluetooth.PatchReport) bool { return p.Up && !p.Unusable })
 }
 
-// dropIn checks that the gateway's service has the drop-in for raw HCI exactly if it needs it.
-func (d *Doctor) dropIn() Line {
+// checkDropIn checks that the gateway's service has the drop-in for raw HCI if and only if it needs
+// it.
+func (d *Doctor) checkDropIn() Line {
 	const apply = "sudo statnet config apply && sudo systemctl restart statnet-gateway"
 	_, err := os.Stat(d.root + nodeconfig.RawHCIDropIn)
 	present, kernel := err == nil, d.Node.Radio.Kernel()
@@ -49,14 +50,15 @@ func (d *Doctor) dropIn() Line {
 		return Line{OK, "service", "has the drop-in for raw HCI", ""}
 	}
 	line := Line{Fail, "service", "lacks the drop-in that grants the capabilities for raw HCI", apply}
-	if d.streams() { // under a unit of the operator's own, or until its next start
+	if d.isStreaming() { // under the operator's own unit, or until the next restart
 		line.Level = Warn
 	}
 	return line
 }
 
-// patches is what the running gateway says of each; nothing if none runs.
-func (d *Doctor) patches() (lines []Line) {
+// checkPatches returns the state of each patch as the running gateway reports it, or nothing if
+// there is no report.
+func (d *Doctor) checkPatches() (lines []Line) {
 	r, ok, err := bluetooth.ReadReport(d.Node.DataDir)
 	if err != nil {
 		return []Line{{Warn, "patches", oneLine(err), "restart the gateway"}}
@@ -65,7 +67,7 @@ func (d *Doctor) patches() (lines []Line) {
 		return nil
 	}
 	if age := d.now().Sub(r.At); age > 2*bluetooth.ReportEvery {
-		return []Line{{Warn, "patches", "the gateway has said nothing since " + r.At.Format(time.RFC3339), "does it run? systemctl status statnet-gateway"}}
+		return []Line{{Warn, "patches", "the gateway has not reported since " + r.At.Format(time.RFC3339), "check that it is running: systemctl status statnet-gateway"}}
 	}
 	for _, p := range r.Patches {
 		line := Line{OK, "patch " + p.ID, p.State, ""}
@@ -87,7 +89,7 @@ func (d *Doctor) patches() (lines []Line) {
 	return lines
 }
 
-func (d *Doctor) profiles() Line {
+func (d *Doctor) checkProfiles() Line {
 	all, err := bluetooth.Profiles(d.Node.Radio.Profiles)
 	if err != nil {
 		return Line{Fail, "profiles", oneLine(err), "correct the file; statnet patch list"}
@@ -97,11 +99,11 @@ func (d *Doctor) profiles() Line {
 			return Line{Fail, "profiles", fmt.Sprintf("patch %s: profile %q is unknown", p.ID, p.Profile), "statnet patch list names the profiles"}
 		}
 	}
-	return Line{OK, "profiles", fmt.Sprintf("%d known, those of %d patches among them", len(all), d.radioPatches()), ""}
+	return Line{OK, "profiles", fmt.Sprintf("%d known, including those of %d patches", len(all), d.countRadioPatches()), ""}
 }
 
-// adapters lists hciN of this machine.
-func (d *Doctor) adapters() []string {
+// listAdapters returns the names (hciN) of this machine's adapters.
+func (d *Doctor) listAdapters() []string {
 	found, _ := filepath.Glob(d.root + "/sys/class/bluetooth/hci*")
 	var out []string
 	for _, f := range found {
@@ -112,14 +114,14 @@ func (d *Doctor) adapters() []string {
 	return out
 }
 
-func (d *Doctor) adapter() Line {
+func (d *Doctor) checkAdapter() Line {
 	if _, err := os.Stat(d.root + "/sys/class/bluetooth"); err != nil {
 		return Line{Fail, "adapter", "no Bluetooth in this kernel", "modprobe bluetooth; without hardware try statnet demo --radio"}
 	}
-	all, want := d.adapters(), d.Node.Radio.Adapter
+	all, want := d.listAdapters(), d.Node.Radio.Adapter
 	switch {
 	case len(all) == 0:
-		return Line{Fail, "adapter", "none", "plug one in; on a Raspberry Pi see that dtoverlay=disable-bt is not set"}
+		return Line{Fail, "adapter", "none", "plug one in; on a Raspberry Pi check that dtoverlay=disable-bt is not set"}
 	case want == "":
 		return Line{OK, "adapter", "found " + strings.Join(all, ", "), ""}
 	case slices.Contains(all, want):
@@ -128,25 +130,25 @@ func (d *Doctor) adapter() Line {
 	return Line{Fail, "adapter", fmt.Sprintf("no %s; found %s", want, strings.Join(all, ", ")), "radio.adapter: " + all[0]}
 }
 
-// rfkill reads the kernel's switches: state files "1" mean blocked.
-func (d *Doctor) rfkill() Line {
-	for _, name := range d.adapters() {
+// checkRfkill checks that no adapter is blocked. The kernel's state files contain "1" if one is.
+func (d *Doctor) checkRfkill() Line {
+	for _, name := range d.listAdapters() {
 		if want := d.Node.Radio.Adapter; want != "" && name != want {
 			continue
 		}
 		base := d.root + "/sys/class/bluetooth/" + name + "/rfkill*/"
-		if reads(base+"hard", "1") {
+		if anyFileContains(base+"hard", "1") {
 			return Line{Fail, "rfkill", name + " is switched off by hardware", "use the switch or key of the machine"}
 		}
-		if reads(base+"soft", "1") {
+		if anyFileContains(base+"soft", "1") {
 			return Line{Fail, "rfkill", name + " is switched off (soft-blocked)", "sudo rfkill unblock bluetooth"}
 		}
 	}
 	return Line{OK, "rfkill", "no adapter is switched off", ""}
 }
 
-// reads reports whether one of the kernel's files that a pattern names has this text.
-func reads(pattern, text string) bool {
+// anyFileContains reports whether a file that matches pattern consists of text.
+func anyFileContains(pattern, text string) bool {
 	files, _ := filepath.Glob(pattern)
 	return slices.ContainsFunc(files, func(f string) bool {
 		b, err := os.ReadFile(f)
@@ -154,18 +156,18 @@ func reads(pattern, text string) bool {
 	})
 }
 
-func (d *Doctor) capabilities() Line {
+func (d *Doctor) checkCapabilities() Line {
 	if bluetooth.Held() != nil {
 		return Line{OK, "capabilities", "this process has CAP_NET_ADMIN and CAP_NET_RAW; the gateway's own unit decides for the gateway", ""}
 	}
-	return Line{Warn, "capabilities", "this process has not both CAP_NET_ADMIN and CAP_NET_RAW; " + ble.CauseNotOpenable.String() + " without them",
+	return Line{Warn, "capabilities", "this process lacks CAP_NET_ADMIN or CAP_NET_RAW; " + ble.CauseNotOpenable.String() + " without them",
 		"fine if the gateway's service has the drop-in for raw HCI; else setcap cap_net_admin,cap_net_raw+ep on the binary"}
 }
 
-// bluetoothd looks for the daemon, which competes with raw HCI for the adapter.
-func (d *Doctor) bluetoothd() Line {
-	if reads(d.root+"/proc/[0-9]*/comm", "bluetoothd") {
-		if d.streams() {
+// checkBluetoothd looks for the daemon, which competes with raw HCI for the adapter.
+func (d *Doctor) checkBluetoothd() Line {
+	if anyFileContains(d.root+"/proc/[0-9]*/comm", "bluetoothd") {
+		if d.isStreaming() {
 			return Line{OK, "bluetoothd", "runs, but the gateway has its adapter: a patch streams", ""}
 		}
 		return Line{Fail, "bluetoothd", "runs and holds the adapter", "systemctl disable --now bluetooth, or share the adapter with radio.stack: kernel"}

@@ -10,30 +10,35 @@ import (
 	"statnet/internal/node/nodeconfig"
 )
 
-// Command is `statnet doctor`.
+// Command returns `statnet doctor`.
 func Command() *cobra.Command {
 	return &cobra.Command{
 		Use: "doctor --config FILE", Short: "Check that this machine meets a node's requirements", Args: cobra.NoArgs,
-		Long: "Checks configuration, files, certificate, clock, disk, who listens at its ports, whom the node can reach and, for Bluetooth patches, the radio; beside a running gateway also how each patch is, and why not. Each line is OK, WARN or FAIL and says what to do. Exit code 7 if one failed. It changes nothing and may run beside the node.",
+		Long: `Checks a node's configuration, files, certificate, clock, disk and ports, its
+connections to other nodes and, for Bluetooth patches, the radio. If the gateway
+is running, it also shows the state of each patch.
+
+Each check ends in OK, WARN or FAIL, with advice for the last two. The exit code
+is 7 if a check fails. doctor changes nothing and can run alongside the node.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			setup, err := nodeconfig.Load(cmd.Flags())
 			if err != nil {
-				return err // it names the line and what would work
+				return err // already names the line and a valid value
 			}
-			d := New(setup.Node, inForce(cmd, setup.Cluster))
-			d.joined = joined(setup.Node, setup.Cluster)
+			d := New(setup.Node, currentCluster(cmd, setup.Cluster))
+			d.joined = joinedLater(setup.Node, setup.Cluster)
 			lines := d.Examine(cmd.Context())
 			if err := cli.Print(cmd.OutOrStdout(), setup.Globals.Output, lines, rows(lines)); err != nil {
 				return err
 			}
-			return verdict(lines)
+			return failureError(lines)
 		},
 	}
 }
 
-// inForce is the cluster as its ledger has it now. Without a usable certificate, or
-// while nobody answers, cluster.yaml has to do.
-func inForce(cmd *cobra.Command, c *config.Cluster) *config.Cluster {
+// currentCluster returns the cluster with the members that the ledger names now. It falls back on
+// cluster.yaml if the node has no usable certificate or no verifier responds.
+func currentCluster(cmd *cobra.Command, c *config.Cluster) *config.Cluster {
 	n, _, err := node.FromFlags(cmd.Context(), cmd.Flags())
 	if err != nil {
 		return c

@@ -1,12 +1,12 @@
-// Package doctor checks what a node needs from its machine before anything else
-// can work, and says for each thing what to do.
+// Package doctor checks that a machine meets the requirements of its node, and gives advice for
+// each problem.
 //
-//	node.yaml ──▶ files · certificate · clock · disk · ports · who can be reached · Bluetooth ──▶ OK | WARN | FAIL, next step
+//	node.yaml ──▶ files · certificate · clock · disk · ports · connections · Bluetooth ──▶ OK | WARN | FAIL, next step
 //	running gateway ──radio.json in data_dir──▶ its patches ─────────────────────────────┘
 //
-// It changes nothing, proves nothing about the cluster (`statnet status` asks
-// that), and may run beside a running node. It asks verifiers who belongs to the
-// cluster now, then connects to each and hangs up.
+// It changes nothing and can run alongside the node. It does not check the health of the cluster,
+// as `statnet status` does: it asks the verifiers for the current members, and only tests that each
+// accepts a TCP connection.
 package doctor
 
 import (
@@ -20,7 +20,7 @@ import (
 	"statnet/internal/host"
 )
 
-// Level is how a check ended.
+// Level is the outcome of a check.
 type Level string
 
 // The levels.
@@ -30,12 +30,12 @@ const (
 	Fail Level = "FAIL"
 )
 
-// Line is one check.
+// Line is the result of one check.
 type Line struct {
 	Level Level  `json:"level"`
 	Check string `json:"check"`
 	Found string `json:"found"`
-	Next  string `json:"next,omitempty"` // what to do; "" when all is well
+	Next  string `json:"next,omitempty"` // advice; "" if Level is OK
 }
 
 // Doctor examines one node.
@@ -49,29 +49,29 @@ type Doctor struct {
 	root   string // where /proc and /sys are; "" outside tests
 	now    func() time.Time
 	dial   func(ctx context.Context, address string) error
-	synced func() (bool, error)                                     // by a time server
-	free   func(path string) (bytes uint64, percent int, err error) // room where path is
+	synced func() (bool, error)                                     // whether a time server sets the clock
+	free   func(path string) (bytes uint64, percent int, err error) // free space on the disk of path
 	bluez  func(ctx context.Context, number int) (adapter, error)   // as bluetoothd manages it
 }
 
-// New is a Doctor that asks this machine.
+// New returns a Doctor that examines this machine.
 func New(node *config.Node, cluster *config.Cluster) *Doctor {
-	return &Doctor{Node: node, Cluster: cluster, system: service(node.File), now: time.Now, dial: dialTCP, synced: host.ClockSynchronised, free: host.DiskFree,
+	return &Doctor{Node: node, Cluster: cluster, system: isSystemConfig(node.File), now: time.Now, dial: dialTCP, synced: host.ClockSynchronised, free: host.DiskFree,
 		bluez: openAdapter}
 }
 
 // Examine runs every check and returns the lines in a fixed order.
 func (d *Doctor) Examine(ctx context.Context) []Line {
-	lines := []Line{{OK, "configuration", d.Node.File + ", role " + d.Node.Role, ""}, d.keys(), d.files(), d.certificate(), d.clock(), d.disk()}
-	lines = slices.Concat(lines, d.journal(), d.hostNames(), d.ports(ctx))
-	lines = append(lines, d.reachable(ctx)...)
-	if d.radioPatches() > 0 {
-		lines = append(lines, d.bluetooth(ctx)...)
+	lines := []Line{{OK, "configuration", d.Node.File + ", role " + d.Node.Role, ""}, d.checkKeys(), d.checkFiles(), d.checkCertificate(), d.checkClock(), d.checkDisk()}
+	lines = slices.Concat(lines, d.checkJournal(), d.checkHostNames(), d.checkPorts(ctx))
+	lines = append(lines, d.checkConnections(ctx)...)
+	if d.countRadioPatches() > 0 {
+		lines = append(lines, d.checkBluetooth(ctx)...)
 	}
-	return append(lines, d.waitingPatches(ctx)...)
+	return append(lines, d.checkWaitingPatches(ctx)...)
 }
 
-func (d *Doctor) radioPatches() (n int) {
+func (d *Doctor) countRadioPatches() (n int) {
 	for _, p := range d.Node.Patches {
 		if p.Radio() {
 			n++
@@ -91,8 +91,8 @@ func rows(lines []Line) cli.Rows {
 	return r
 }
 
-// verdict is the error of a run with a FAIL, nil without.
-func verdict(lines []Line) error {
+// failureError returns an error if any check failed.
+func failureError(lines []Line) error {
 	bad := slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { return l.Level != Fail })
 	if len(bad) == 0 {
 		return nil

@@ -56,18 +56,18 @@ func TestBluetooth(t *testing.T) {
 		level   Level
 		want    string
 	}{
-		{"no Bluetooth", nil, "", (*Doctor).adapter, Fail, "no Bluetooth in this kernel"},
-		{"no adapter", []string{"sys/class/bluetooth/"}, "", (*Doctor).adapter, Fail, "none"},
-		{"a connection is no adapter", []string{"sys/class/bluetooth/hci0:64/"}, "", (*Doctor).adapter, Fail, "none"},
-		{"an adapter", []string{hci0}, "", (*Doctor).adapter, OK, "hci0"},
-		{"the adapter", []string{hci0}, "hci0", (*Doctor).adapter, OK, "hci0"},
-		{"another adapter", []string{hci0}, "hci1", (*Doctor).adapter, Fail, "no hci1; found hci0"},
-		{"on", []string{hci0 + "rfkill0/soft=0\n", hci0 + "rfkill0/hard=0\n"}, "", (*Doctor).rfkill, OK, ""},
-		{"soft", []string{hci0 + "rfkill0/soft=1\n", hci0 + "rfkill0/hard=0\n"}, "", (*Doctor).rfkill, Fail, "hci0 is switched off"},
-		{"hard", []string{hci0 + "rfkill0/soft=0\n", hci0 + "rfkill0/hard=1\n"}, "", (*Doctor).rfkill, Fail, "by hardware"},
-		{"another one is off", []string{hci0 + "rfkill0/soft=1\n", "sys/class/bluetooth/hci1/"}, "hci1", (*Doctor).rfkill, OK, ""},
-		{"daemon", []string{"proc/12/comm=bluetoothd\n"}, "", (*Doctor).bluetoothd, Fail, "holds the adapter"},
-		{"no daemon", []string{"proc/12/comm=bash\n"}, "", (*Doctor).bluetoothd, OK, ""},
+		{"no Bluetooth", nil, "", (*Doctor).checkAdapter, Fail, "no Bluetooth in this kernel"},
+		{"no adapter", []string{"sys/class/bluetooth/"}, "", (*Doctor).checkAdapter, Fail, "none"},
+		{"a connection is no adapter", []string{"sys/class/bluetooth/hci0:64/"}, "", (*Doctor).checkAdapter, Fail, "none"},
+		{"an adapter", []string{hci0}, "", (*Doctor).checkAdapter, OK, "hci0"},
+		{"the adapter", []string{hci0}, "hci0", (*Doctor).checkAdapter, OK, "hci0"},
+		{"another adapter", []string{hci0}, "hci1", (*Doctor).checkAdapter, Fail, "no hci1; found hci0"},
+		{"on", []string{hci0 + "rfkill0/soft=0\n", hci0 + "rfkill0/hard=0\n"}, "", (*Doctor).checkRfkill, OK, ""},
+		{"soft", []string{hci0 + "rfkill0/soft=1\n", hci0 + "rfkill0/hard=0\n"}, "", (*Doctor).checkRfkill, Fail, "hci0 is switched off"},
+		{"hard", []string{hci0 + "rfkill0/soft=0\n", hci0 + "rfkill0/hard=1\n"}, "", (*Doctor).checkRfkill, Fail, "by hardware"},
+		{"another one is off", []string{hci0 + "rfkill0/soft=1\n", "sys/class/bluetooth/hci1/"}, "hci1", (*Doctor).checkRfkill, OK, ""},
+		{"daemon", []string{"proc/12/comm=bluetoothd\n"}, "", (*Doctor).checkBluetoothd, Fail, "holds the adapter"},
+		{"no daemon", []string{"proc/12/comm=bash\n"}, "", (*Doctor).checkBluetoothd, OK, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			d := &Doctor{Node: &config.Node{Radio: config.Radio{Adapter: tt.adapter}}, root: machine(t, tt.files...)}
@@ -81,17 +81,17 @@ func TestBluetooth(t *testing.T) {
 
 func TestProfilesOfPatches(t *testing.T) {
 	d := &Doctor{Node: &config.Node{Patches: []config.Patch{{ID: "a", Address: "c0:00:00:00:00:01", Profile: "polar"}}}}
-	if got := d.profiles(); got.Level != Fail || !strings.Contains(got.Found, `patch a: profile "polar" is unknown`) {
+	if got := d.checkProfiles(); got.Level != Fail || !strings.Contains(got.Found, `patch a: profile "polar" is unknown`) {
 		t.Errorf("%+v", got)
 	}
 	d.Node.Patches[0].Profile = "polar-pmd"
-	if got := d.profiles(); got.Level != OK {
+	if got := d.checkProfiles(); got.Level != OK {
 		t.Errorf("%+v", got)
 	}
 }
 
-// TestReachable: a verifier is one of the quorum itself. What a node needs is a
-// failure, what the cluster survives a warning.
+// TestReachable checks that a verifier counts itself towards the quorum, that a missing required
+// node is a failure, and that a tolerable one is a warning.
 func TestReachable(t *testing.T) {
 	cluster, err := config.ReadCluster("../../deploy/cluster.yaml") // 3 of 4 verifiers are a quorum
 	if err != nil {
@@ -129,7 +129,7 @@ func TestReachable(t *testing.T) {
 				}
 				return nil
 			}}
-			lines := d.reachable(t.Context())
+			lines := d.checkConnections(t.Context())
 			if role == config.RoleVerifier { // raft is at the same machines
 				if len(lines) != 3 || lines[2].Check != "raft" || lines[2].Level != tt.verifiers {
 					t.Fatalf("%+v, want raft %s", lines, tt.verifiers)
@@ -148,7 +148,8 @@ func TestReachable(t *testing.T) {
 	}
 }
 
-// TestSilentNodesAreNamed with the reason, in a fixed order.
+// TestSilentNodesAreNamed checks that unreachable nodes are listed with the reason, in a fixed
+// order.
 func TestSilentNodesAreNamed(t *testing.T) {
 	errs := map[string]error{
 		"a:1": fmt.Errorf("dial: %w", os.NewSyscallError("connect", syscall.ECONNREFUSED)),
@@ -156,7 +157,7 @@ func TestSilentNodesAreNamed(t *testing.T) {
 		"a:3": errors.New("no such\n host"),
 	}
 	d := &Doctor{dial: func(_ context.Context, address string) error { return errs[address] }}
-	got := d.group(t.Context(), "servers", map[string]string{"s3": "a:3", "s1": "a:1", "s4": "a:4", "s2": "a:2"}, 1)
+	got := d.dialAll(t.Context(), "servers", map[string]string{"s3": "a:3", "s1": "a:1", "s4": "a:4", "s2": "a:2"}, 1)
 	want := "1 of 4 can be reached; not: s1 (a:1): connection refused, s2 (a:2): no answer within 3s, s3 (a:3): no such host"
 	if got.Level != Warn || got.Found != want || got.Next == "" {
 		t.Errorf("%+v, want a warning with %q", got, want)
@@ -172,7 +173,7 @@ func TestClockAndDisk(t *testing.T) {
 		want   Level
 	}{{true, nil, OK}, {false, nil, Warn}, {false, failed, Warn}} {
 		d := &Doctor{synced: func() (bool, error) { return tt.synced, tt.err }}
-		if got := d.clock(); got.Level != tt.want || (got.Next == "") != (tt.want == OK) || tt.err != nil && got.Found != "not known on this system" {
+		if got := d.checkClock(); got.Level != tt.want || (got.Next == "") != (tt.want == OK) || tt.err != nil && got.Found != "not known on this system" {
 			t.Errorf("clock set %t, %v: %+v, want %s", tt.synced, tt.err, got, tt.want)
 		}
 	}
@@ -193,7 +194,7 @@ func TestClockAndDisk(t *testing.T) {
 				}
 				return tt.free, 7, tt.err
 			}}
-			if got := d.disk(); got.Level != tt.want || !strings.Contains(got.Found, tt.found) || (got.Next == "") != (tt.want == OK) {
+			if got := d.checkDisk(); got.Level != tt.want || !strings.Contains(got.Found, tt.found) || (got.Next == "") != (tt.want == OK) {
 				t.Errorf("%d bytes free, %v: %+v, want %s with %q", tt.free, tt.err, got, tt.want, tt.found)
 			}
 		}
@@ -233,7 +234,7 @@ func TestCommand(t *testing.T) {
 	}
 }
 
-// checks names those that were made.
+// checks returns the names of the checks that were run.
 func checks(lines []Line) string {
 	var names []string
 	for _, l := range lines {
@@ -260,7 +261,7 @@ func TestCapabilities(t *testing.T) {
 	if host.Permitted(netAdmin) && host.Permitted(netRaw) {
 		want = OK
 	}
-	if got := new(Doctor).capabilities(); got.Level != want {
+	if got := new(Doctor).checkCapabilities(); got.Level != want {
 		t.Errorf("%+v, want %s", got, want)
 	}
 }
@@ -268,13 +269,13 @@ func TestCapabilities(t *testing.T) {
 func TestKeys(t *testing.T) {
 	file := filepath.Join(machine(t, "node.key=x"), "node.key")
 	d := &Doctor{Node: &config.Node{Keys: config.Keys{TLSKeyFile: file}}}
-	if got := d.keys(); got.Level != OK {
+	if got := d.checkKeys(); got.Level != OK {
 		t.Errorf("%+v, want OK", got)
 	}
 	if err := os.Chmod(file, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if got := d.keys(); got.Level != Fail || !strings.Contains(got.Found, "0644") {
+	if got := d.checkKeys(); got.Level != Fail || !strings.Contains(got.Found, "0644") {
 		t.Errorf("%+v, want FAIL for a key that others can read", got)
 	}
 }
@@ -292,10 +293,10 @@ func TestRows(t *testing.T) {
 }
 
 func TestVerdict(t *testing.T) {
-	if err := verdict([]Line{{OK, "a", "", ""}, {Warn, "b", "", "x"}}); err != nil {
+	if err := failureError([]Line{{OK, "a", "", ""}, {Warn, "b", "", "x"}}); err != nil {
 		t.Errorf("a warning is an error: %v", err)
 	}
-	err := verdict([]Line{{OK, "a", "", ""}, {Fail, "disk", "full", "make room"}, {Fail, "c", "", ""}})
+	err := failureError([]Line{{OK, "a", "", ""}, {Fail, "disk", "full", "make room"}, {Fail, "c", "", ""}})
 	var e *cli.Error
 	if !errors.As(err, &e) || e.Code != cli.Unavailable || e.What != "2 of 3 checks failed" || e.Cause != "disk: full" || e.Next != "make room" {
 		t.Errorf("verdict = %#v", err)
@@ -309,15 +310,15 @@ func TestCertificate(t *testing.T) {
 	end, second := 30*day, time.Second
 	for after, want := range map[time.Duration]Level{-second: Fail, 0: OK, end - 14*day: OK, end - 14*day + second: Warn, end - second: Warn, end: Fail} {
 		d := &Doctor{Node: &config.Node{Keys: config.Keys{Certificate: file}}, now: func() time.Time { return start.Add(after) }}
-		if got := d.certificate(); got.Level != want || (got.Next == "") != (want == OK) {
+		if got := d.checkCertificate(); got.Level != want || (got.Next == "") != (want == OK) {
 			t.Errorf("after %v: %+v, want %s", after, got, want)
 		}
 	}
-	// With an issuer, a short life is normal; what is not is that nobody renewed.
+	// With an issuer, a short lifetime is normal and only a missed renewal is a problem.
 	for after, want := range map[time.Duration]Level{0: OK, end - 5*day: OK, end - 5*day + second: Warn, end: Fail} {
 		d := &Doctor{Node: &config.Node{Keys: config.Keys{Certificate: file}, Renew: config.Renew{Issuer: "op-1", Address: "ca:1"}},
 			now: func() time.Time { return start.Add(after) }}
-		if got := d.certificate(); got.Level != want {
+		if got := d.checkCertificate(); got.Level != want {
 			t.Errorf("with an issuer, after %v: %+v, want %s", after, got, want)
 		}
 	}
@@ -326,7 +327,7 @@ func TestCertificate(t *testing.T) {
 		if text != "" {
 			_ = os.WriteFile(d.Node.Keys.Certificate, []byte(text), 0o600)
 		}
-		if got := d.certificate(); got.Level != Fail {
+		if got := d.checkCertificate(); got.Level != Fail {
 			t.Errorf("%s: %+v, want FAIL", name, got)
 		}
 	}
@@ -346,12 +347,12 @@ func certificate(t *testing.T, from, to time.Time) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
 }
 
-// TestPatchesOfARunningGateway: what only a person can mend fails; a gateway that
-// does not run says nothing.
+// TestPatchesOfARunningGateway checks that faults that need an operator fail, and that a stopped
+// gateway yields no lines.
 func TestPatchesOfARunningGateway(t *testing.T) {
 	now := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	d := &Doctor{Node: &config.Node{DataDir: t.TempDir()}, now: func() time.Time { return now }}
-	if got := d.patches(); len(got) != 0 {
+	if got := d.checkPatches(); len(got) != 0 {
 		t.Errorf("without a gateway: %+v, want nothing", got)
 	}
 	r := bluetooth.Report{At: now.Add(-time.Minute), Patches: []bluetooth.PatchReport{
@@ -360,27 +361,27 @@ func TestPatchesOfARunningGateway(t *testing.T) {
 	if err := r.Write(d.Node.DataDir); err != nil {
 		t.Fatal(err)
 	}
-	got := d.patches()
+	got := d.checkPatches()
 	for i, want := range []Level{OK, Warn, Fail} {
 		if len(got) != 3 || got[i].Level != want || !strings.HasPrefix(got[i].Found, r.Patches[i].State) || (want == OK) != (got[i].Next == "") {
 			t.Fatalf("%+v, want %s for patch %s", got, want, r.Patches[i].ID)
 		}
 	}
 	now = r.At.Add(10 * time.Minute) // two reports may be that far apart
-	if got := d.patches(); len(got) != 3 {
+	if got := d.checkPatches(); len(got) != 3 {
 		t.Errorf("after 10 minutes: %+v, want 3 patches", got)
 	}
 	now = now.Add(time.Second)
-	if got := d.patches(); len(got) != 1 || got[0].Level != Warn || !strings.Contains(got[0].Found, "2026-12-01T11:59:00Z") {
+	if got := d.checkPatches(); len(got) != 1 || got[0].Level != Warn || !strings.Contains(got[0].Found, "2026-12-01T11:59:00Z") {
 		t.Errorf("an old report: %+v, want one warning", got)
 	}
 	testkit.Write(t, filepath.Join(d.Node.DataDir, "radio.json"), "{")
-	if got := d.patches(); len(got) != 1 || got[0].Level != Warn || !strings.Contains(got[0].Found, "read radio report") {
+	if got := d.checkPatches(); len(got) != 1 || got[0].Level != Warn || !strings.Contains(got[0].Found, "read radio report") {
 		t.Errorf("a damaged report: %+v, want one warning", got)
 	}
 }
 
-// TestRadioIsExamined only where a patch has one.
+// TestRadioIsExamined checks that the radio is examined only if a patch uses it.
 func TestRadioIsExamined(t *testing.T) {
 	d := New(&config.Node{DataDir: t.TempDir()}, &config.Cluster{})
 	d.root = machine(t, "sys/class/bluetooth/hci0/")

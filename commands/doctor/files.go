@@ -17,14 +17,14 @@ import (
 // serviceUser runs the services; see deploy/systemd.
 const serviceUser = "statnet"
 
-// keys checks that secret keys are the node's alone, and that it can read them.
-func (d *Doctor) keys() Line {
+// checkKeys checks that the node, and no other user, can read its secret keys.
+func (d *Doctor) checkKeys() Line {
 	if err := d.Node.CheckKeyFiles(); err != nil {
 		return Line{Fail, "key files", oneLine(err), "chmod 600 the file, or restore it"}
 	}
 	k := d.Node.Keys
 	secrets := append([]string{k.TLSKeyFile, k.RecordKeyFile, k.CosignKeyFile}, k.NextCosignKeyFiles...)
-	if why := d.unreadable(secrets); why != "" {
+	if why := d.explainUnreadable(secrets); why != "" {
 		next := "run this as the node's user, or give it the files: chown"
 		if d.system {
 			next = "sudo chown -R " + serviceUser + ": " + d.Node.Dir + " " + d.Node.DataDir
@@ -32,13 +32,13 @@ func (d *Doctor) keys() Line {
 		return Line{Fail, "key files", why, next}
 	}
 	if runtime.GOOS == "windows" {
-		return Line{OK, "key files", "secret keys are there; who else may read them is not checked on Windows", ""}
+		return Line{OK, "key files", "secret keys exist; their permissions are not checked on Windows", ""}
 	}
 	return Line{OK, "key files", "secret keys are readable by their owner only", ""}
 }
 
-// files checks the others that node.yaml names.
-func (d *Doctor) files() Line {
+// checkFiles checks that the other files named in node.yaml are readable.
+func (d *Doctor) checkFiles() Line {
 	names := append([]string{d.Node.Keys.Root}, d.Node.Radio.Profiles...)
 	if _, err := os.Stat(d.Node.Proofs.Manifest); !d.joined || !errors.Is(err, fs.ErrNotExist) {
 		names = append(names, d.Node.Proofs.Manifest)
@@ -50,22 +50,23 @@ func (d *Doctor) files() Line {
 		}
 		names = append(names, name)
 	}
-	if why := d.unreadable(names); why != "" {
+	if why := d.explainUnreadable(names); why != "" {
 		return Line{Fail, "files", why, "put the file there, or correct its name in " + d.Node.File}
 	}
 	return Line{OK, "files", "all that node.yaml names can be read", ""}
 }
 
-// joined reports whether a node came later than cluster.yaml. It needs no copy of the keys of
-// the proofs: it fetches them.
-func joined(n *config.Node, first *config.Cluster) bool {
+// joinedLater reports whether a node joined after cluster.yaml was written. Such a node needs no
+// copy of the proof keys, because it fetches them.
+func joinedLater(n *config.Node, first *config.Cluster) bool {
 	listed, _ := first.RecordKey(n.Path())
 	key, err := pki.LoadRecordKey(n.Keys.RecordKeyFile, n.Path())
 	return err == nil && !bytes.Equal(listed, key.Public())
 }
 
-// unreadable says why a file cannot be read, by this process or by the service; "" if all can.
-func (d *Doctor) unreadable(names []string) string {
+// explainUnreadable says why this process or the service cannot read one of the files, or returns
+// "".
+func (d *Doctor) explainUnreadable(names []string) string {
 	for _, name := range names {
 		if name == "" {
 			continue
@@ -85,7 +86,7 @@ func (d *Doctor) unreadable(names []string) string {
 	return ""
 }
 
-// service reports whether a node.yaml is that of the machine's service.
-func service(file string) bool {
+// isSystemConfig reports whether file is the node.yaml of the machine's service.
+func isSystemConfig(file string) bool {
 	return runtime.GOOS == "linux" && strings.HasPrefix(file, nodeconfig.SystemDir+"/")
 }

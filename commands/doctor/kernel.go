@@ -15,7 +15,7 @@ import (
 	"statnet/ecg/ble/bluez"
 )
 
-// adapter is the part of [bluez.Adapter] that changes nothing.
+// adapter is the read-only subset of [bluez.Adapter].
 type adapter interface {
 	State(context.Context) (bluez.State, error)
 	Bonded(context.Context, ble.Address) (bool, error)
@@ -27,8 +27,8 @@ func openAdapter(ctx context.Context, number int) (adapter, error) {
 	return bluez.Open(ctx, number)
 }
 
-// kernelStack checks what a gateway with radio.stack: kernel needs from bluetoothd.
-func (d *Doctor) kernelStack(ctx context.Context) []Line {
+// checkKernelStack checks what a gateway with radio.stack: kernel needs from bluetoothd.
+func (d *Doctor) checkKernelStack(ctx context.Context) []Line {
 	a, err := d.bluez(ctx, d.Node.Radio.AdapterNumber())
 	if err != nil {
 		return []Line{explainDaemon(err)}
@@ -45,7 +45,7 @@ func (d *Doctor) kernelStack(ctx context.Context) []Line {
 	if state.Pairable {
 		pairable = Line{Warn, "pairable", "the adapter accepts new bonds", "close bluetoothctl and any desktop Bluetooth applet, then restart the gateway"}
 	}
-	lines := []Line{{OK, "bluetoothd", "runs", ""}, powered, pairable, d.supervisionTimeout()}
+	lines := []Line{{OK, "bluetoothd", "runs", ""}, powered, pairable, d.checkSupervisionTimeout()}
 	for _, p := range d.Node.Patches {
 		if p.Radio() {
 			lines = append(lines, checkBond(ctx, a, p))
@@ -108,8 +108,8 @@ const (
 	maxTimeout    = 3200 // bluetoothd ignores more
 )
 
-// supervisionTimeout checks after how long a silence the adapter ends a link.
-func (d *Doctor) supervisionTimeout() Line {
+// checkSupervisionTimeout checks how long the adapter keeps a link that carries no packets.
+func (d *Doctor) checkSupervisionTimeout() Line {
 	const check = "supervision timeout"
 	next := fmt.Sprintf("set ConnectionSupervisionTimeout=%d under [LE] in %s, then sudo systemctl restart bluetooth", wantedTimeout, bluezConfig)
 	text, err := os.ReadFile(d.root + bluezConfig)

@@ -59,7 +59,7 @@ func TestKernelStack(t *testing.T) {
 		tt.change(a, &p)
 		d := &Doctor{Node: &config.Node{DataDir: root, Radio: config.Radio{Stack: config.StackKernel}, Patches: []config.Patch{p, {ID: "file"}}},
 			root: root, system: true, bluez: func(context.Context, int) (adapter, error) { return a, a.openErr }}
-		lines := d.bluetooth(t.Context())
+		lines := d.checkBluetooth(t.Context())
 		if !slices.ContainsFunc(lines, func(l Line) bool {
 			return l.Check == tt.check && l.Level == tt.level && strings.Contains(l.Found+l.Next, tt.want)
 		}) {
@@ -87,7 +87,7 @@ func TestSupervisionTimeout(t *testing.T) {
 		"[BR]\n[LE]\r\n " + key + " = 0xc80\r\n": OK,
 	} {
 		d := &Doctor{root: machine(t, "etc/bluetooth/main.conf="+text)}
-		if got := d.supervisionTimeout(); got.Level != want {
+		if got := d.checkSupervisionTimeout(); got.Level != want {
 			t.Errorf("%q: %+v, want %s", text, got, want)
 		}
 	}
@@ -123,7 +123,7 @@ func TestBluetoothdBesideRawHCI(t *testing.T) {
 		{time.Minute, bluetooth.PatchReport{}, Fail},
 		{time.Hour, bluetooth.PatchReport{Up: true}, Fail},
 	} {
-		if got := reporting(t, tt.age, tt.patch, "proc/12/comm=bluetoothd\n").bluetoothd(); got.Level != tt.want {
+		if got := reporting(t, tt.age, tt.patch, "proc/12/comm=bluetoothd\n").checkBluetoothd(); got.Level != tt.want {
 			t.Errorf("%+v, reported %s ago: %+v, want %s", tt.patch, tt.age, got, tt.want)
 		}
 	}
@@ -142,7 +142,7 @@ func TestDropInMustMatchTheStack(t *testing.T) {
 	} {
 		d := reporting(t, 0, bluetooth.PatchReport{Up: tt.up}, tt.files...)
 		d.Node.Radio.Stack = tt.stack
-		if got := d.dropIn(); got.Level != tt.want || strings.Contains(got.Next, "config apply") == (tt.want == OK) {
+		if got := d.checkDropIn(); got.Level != tt.want || strings.Contains(got.Next, "config apply") == (tt.want == OK) {
 			t.Errorf("%+v: %+v", tt, got)
 		}
 	}
@@ -154,7 +154,7 @@ func TestPatchesSayWhetherTheyAreEncrypted(t *testing.T) {
 		"connected, not encrypted": {Up: true, State: "connected"},
 		"down: disconnected":       {Encrypted: true, State: "down: disconnected"},
 	} {
-		if got := reporting(t, 0, p).patches(); len(got) != 1 || got[0].Found != want {
+		if got := reporting(t, 0, p).checkPatches(); len(got) != 1 || got[0].Found != want {
 			t.Errorf("%+v, want %q", got, want)
 		}
 	}

@@ -21,17 +21,17 @@ import (
 )
 
 const (
-	soon      = 14 * 24 * time.Hour // before a certificate ends
-	diskLeast = 100 << 20           // bytes; below, the next flush may fail
-	diskGood  = 1 << 30
-	dialMost  = 3 * time.Second
+	expiryWarning = 14 * 24 * time.Hour // warn this long before a certificate expires
+	minFreeDisk   = 100 << 20           // bytes; with less, the next flush may fail
+	lowFreeDisk   = 1 << 30
+	dialTimeout   = 3 * time.Second
 )
 
 func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }
 
-func (d *Doctor) certificate() Line {
+func (d *Doctor) checkCertificate() Line {
 	const check = "certificate"
-	// The one that a start would use: a running node keeps renewed ones in data_dir.
+	// Check the certificate that the node would load. It stores renewed ones in data_dir.
 	file := pki.Newest(d.Node.Keys.Certificate, filepath.Join(d.Node.DataDir, node.RenewedFile))
 	data, err := os.ReadFile(file)
 	if err != nil {
@@ -49,33 +49,34 @@ func (d *Doctor) certificate() Line {
 	found := "valid until " + end.Format(time.RFC3339)
 	switch {
 	case now.Before(cert.NotBefore):
-		return Line{Fail, check, "begins only at " + cert.NotBefore.UTC().Format(time.RFC3339), "set this machine's clock: timedatectl"}
+		return Line{Fail, check, "not valid before " + cert.NotBefore.UTC().Format(time.RFC3339), "set this machine's clock: timedatectl"}
 	case !now.Before(end):
-		return Line{Fail, check, "ended at " + end.Format(time.RFC3339), "ask the operator for a token, then statnet enroll TOKEN --again --config " + d.Node.File}
+		return Line{Fail, check, "expired at " + end.Format(time.RFC3339), "ask the operator for a token, then statnet enroll TOKEN --again --config " + d.Node.File}
 	case d.Node.Renew.On():
-		// Renewed at two thirds of its life by the running node; a sixth is grace.
+		// A running node renews after two thirds of the lifetime. Another sixth is allowed as
+		// grace.
 		life := end.Sub(cert.NotBefore)
 		if end.Sub(now) < life/6 {
-			return Line{Warn, check, found + ", not renewed in time", "see the node's log for why; is the issuer at " + d.Node.Renew.Address + " up?"}
+			return Line{Warn, check, found + ", not renewed in time", "see the node's log; is the issuer at " + d.Node.Renew.Address + " up?"}
 		}
-	case end.Sub(now) < soon:
+	case end.Sub(now) < expiryWarning:
 		return Line{Warn, check, found, "ask the operator for a new one before then"}
 	}
 	return Line{OK, check, found, ""}
 }
 
-func (d *Doctor) clock() Line {
+func (d *Doctor) checkClock() Line {
 	synced, err := d.synced()
 	switch {
 	case err != nil:
-		return Line{Warn, "clock", oneLine(err), "see that a time service runs"}
+		return Line{Warn, "clock", oneLine(err), "check that a time service is running"}
 	case !synced:
-		return Line{Warn, "clock", "the kernel has had no answer from a time server", "timedatectl set-ntp true; beats of Bluetooth patches wait until the clock agrees with the ledger"}
+		return Line{Warn, "clock", "not synchronised with a time server", "timedatectl set-ntp true; beats of Bluetooth patches wait until the clock agrees with the ledger"}
 	}
 	return Line{OK, "clock", "synchronised", ""}
 }
 
-func (d *Doctor) disk() Line {
+func (d *Doctor) checkDisk() Line {
 	path := d.Node.DataDir
 	if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
 		path = d.Node.Dir
@@ -84,17 +85,17 @@ func (d *Doctor) disk() Line {
 	found := fmt.Sprintf("%d MiB free (%d %%) for %s", free>>20, percent, d.Node.DataDir)
 	switch {
 	case err != nil:
-		return Line{Warn, "disk", oneLine(err), "see that the disk of " + d.Node.DataDir + " has room"}
-	case free < diskLeast:
-		return Line{Fail, "disk", found, "make room, or move data_dir"}
-	case free < diskGood:
-		return Line{Warn, "disk", found, "make room"}
+		return Line{Warn, "disk", oneLine(err), "check that the disk of " + d.Node.DataDir + " has free space"}
+	case free < minFreeDisk:
+		return Line{Fail, "disk", found, "free disk space, or move data_dir"}
+	case free < lowFreeDisk:
+		return Line{Warn, "disk", found, "free disk space"}
 	}
 	return Line{OK, "disk", found, ""}
 }
 
 func dialTCP(ctx context.Context, address string) error {
-	ctx, cancel := context.WithTimeout(ctx, dialMost)
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	c, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
 	if err != nil {
@@ -103,9 +104,9 @@ func dialTCP(ctx context.Context, address string) error {
 	return c.Close()
 }
 
-// reachable dials whom this node needs: a gateway its home server and all
-// verifiers, everyone else all servers and verifiers, and a verifier the others at both ports.
-func (d *Doctor) reachable(ctx context.Context) []Line {
+// checkConnections dials the nodes that this node needs. A gateway needs its home server and the
+// verifiers. Other nodes need all servers and verifiers, and a verifier also its peers' Raft ports.
+func (d *Doctor) checkConnections(ctx context.Context) []Line {
 	servers, verifiers, raft, quorum := map[string]string{}, map[string]string{}, map[string]string{}, d.Cluster.Q()
 	own, isGateway := d.Cluster.Gateway(d.Node.ID)
 	isGateway = isGateway && d.Node.Role == config.RoleGateway
@@ -116,7 +117,7 @@ func (d *Doctor) reachable(ctx context.Context) []Line {
 	}
 	for _, v := range d.Cluster.Verifiers {
 		if d.Node.Role == config.RoleVerifier && d.Node.ID == v.ID {
-			quorum-- // it is one of them itself
+			quorum-- // this node counts towards the quorum
 			continue
 		}
 		verifiers[v.ID] = v.Address
@@ -128,27 +129,27 @@ func (d *Doctor) reachable(ctx context.Context) []Line {
 	if isGateway {
 		what = "home server"
 	}
-	lines := []Line{d.group(ctx, what, servers, len(servers)), d.group(ctx, "verifiers", verifiers, quorum)}
+	lines := []Line{d.dialAll(ctx, what, servers, len(servers)), d.dialAll(ctx, "verifiers", verifiers, quorum)}
 	if len(raft) > 0 {
-		lines = append(lines, d.group(ctx, "raft", raft, quorum))
+		lines = append(lines, d.dialAll(ctx, "raft", raft, quorum))
 	}
 	return lines
 }
 
-// reason is the kernel's word for why a connection was not made.
-func reason(err error) string {
+// dialFailure returns the short reason why a connection failed.
+func dialFailure(err error) string {
 	var no syscall.Errno
 	switch {
 	case errors.As(err, &no):
 		return no.Error()
 	case errors.Is(err, context.DeadlineExceeded):
-		return "no answer within " + dialMost.String()
+		return "no answer within " + dialTimeout.String()
 	}
 	return oneLine(err)
 }
 
-// group dials some nodes at once; need of them must answer.
-func (d *Doctor) group(ctx context.Context, what string, addresses map[string]string, need int) Line {
+// dialAll dials the addresses concurrently. The check fails if fewer than need accept.
+func (d *Doctor) dialAll(ctx context.Context, what string, addresses map[string]string, need int) Line {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	var silent []string
@@ -157,7 +158,7 @@ func (d *Doctor) group(ctx context.Context, what string, addresses map[string]st
 			if err := d.dial(ctx, address); err != nil {
 				mu.Lock()
 				defer mu.Unlock()
-				silent = append(silent, fmt.Sprintf("%s (%s): %s", id, address, reason(err)))
+				silent = append(silent, fmt.Sprintf("%s (%s): %s", id, address, dialFailure(err)))
 			}
 		})
 	}
@@ -167,7 +168,7 @@ func (d *Doctor) group(ctx context.Context, what string, addresses map[string]st
 	if len(silent) == 0 {
 		return Line{OK, what, found, ""}
 	}
-	line := Line{Warn, what, found + "; not: " + strings.Join(silent, ", "), "see that they run, and that the network and its firewall let this machine dial them"}
+	line := Line{Warn, what, found + "; unreachable: " + strings.Join(silent, ", "), "check that they are running, and that no firewall blocks this machine"}
 	if len(addresses)-len(silent) < need {
 		line.Level = Fail
 	}

@@ -9,20 +9,20 @@ import (
 	"statnet/crypto/pki"
 )
 
-// ports checks who listens where others expect this node.
-func (d *Doctor) ports(ctx context.Context) (lines []Line) {
+// checkPorts checks that this node, and no other process, listens on its configured ports.
+func (d *Doctor) checkPorts(ctx context.Context) (lines []Line) {
 	n := d.Node
 	for _, at := range []struct{ key, address string }{{"listen", n.Listen}, {"raft_listen", n.RaftListen}} {
 		if at.address == "" || n.Role != config.RoleVerifier && n.Role != config.RoleServer {
 			continue
 		}
-		address := here(at.address)
+		address := dialAddress(at.address)
 		_, port, _ := net.SplitHostPort(address)
-		switch who, err := whoListens(ctx, address); {
+		switch who, err := identifyListener(ctx, address); {
 		case err != nil:
-			lines = append(lines, Line{Warn, at.key, "nobody listens at " + address + ": " + reason(err), fmt.Sprintf("start the %s: sudo systemctl start statnet-%s", n.Role, n.Role)})
+			lines = append(lines, Line{Warn, at.key, "nothing listens at " + address + ": " + dialFailure(err), fmt.Sprintf("start the %s: sudo systemctl start statnet-%s", n.Role, n.Role)})
 		case who != n.Path():
-			lines = append(lines, Line{Fail, at.key, who + " listens at " + address, "end it (sudo ss -ltnp 'sport = :" + port + "' shows the process), or change " + at.key + " in " + n.File})
+			lines = append(lines, Line{Fail, at.key, who + " listens at " + address, "stop it (sudo ss -ltnp 'sport = :" + port + "' shows the process), or change " + at.key + " in " + n.File})
 		default:
 			lines = append(lines, Line{OK, at.key, "this node listens at " + address, ""})
 		}
@@ -30,8 +30,8 @@ func (d *Doctor) ports(ctx context.Context) (lines []Line) {
 	return lines
 }
 
-// here is how this machine reaches an address that it listens at.
-func here(address string) string {
+// dialAddress returns the address at which this machine reaches one of its own listeners.
+func dialAddress(address string) string {
 	host, port, err := net.SplitHostPort(address)
 	if ip := net.ParseIP(host); err == nil && (host == "" || ip != nil && ip.IsUnspecified()) {
 		return net.JoinHostPort("127.0.0.1", port)
@@ -39,10 +39,10 @@ func here(address string) string {
 	return address
 }
 
-// whoListens is the node whose certificate a listener shows. Nothing is sent to it, so nothing
-// rests on whether the certificate is genuine.
-func whoListens(ctx context.Context, address string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, dialMost)
+// identifyListener returns the node that a listener's certificate names. The certificate is not
+// verified, which is safe because nothing is sent.
+func identifyListener(ctx context.Context, address string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", address)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"statnet/wire"
 )
 
-// TestPorts: this node, another one, another program and nobody at a verifier's address.
+// TestPorts puts this node, another node, another program and nothing at a verifier's address.
 func TestPorts(t *testing.T) {
 	w := wardtest.Small(t, provision.Spec{})
 	n := wardtest.Open(t, w.Written, "v1")
@@ -30,44 +30,45 @@ func TestPorts(t *testing.T) {
 		{"verifier", "v1", own, OK, "this node listens", ""},
 		{"verifier", "v2", own, Fail, "verifier/v1 listens", "ss -ltnp"},
 		{"server", "s1", w.Server.Addr().String(), Fail, "another program listens", "ss -ltnp"},
-		{"verifier", "v1", w.Raft.Addr().String(), Warn, "nobody listens", "sudo systemctl start statnet-verifier"},
+		{"verifier", "v1", w.Raft.Addr().String(), Warn, "nothing listens", "sudo systemctl start statnet-verifier"},
 		{"verifier", "v1", strings.Replace(own, "127.0.0.1", "0.0.0.0", 1), OK, "this node listens", ""},
 	} {
-		got := New(&config.Node{Role: tt.role, ID: tt.id, Listen: tt.listen}, w.Cluster).ports(t.Context())
+		got := New(&config.Node{Role: tt.role, ID: tt.id, Listen: tt.listen}, w.Cluster).checkPorts(t.Context())
 		if len(got) != 1 || got[0].Level != tt.want || !strings.HasPrefix(got[0].Found, tt.found) || !strings.Contains(got[0].Next, tt.next) {
 			t.Errorf("%s/%s at %s: %+v, want %s, %q", tt.role, tt.id, tt.listen, got, tt.want, tt.found)
 		}
 	}
 }
 
-// TestFilesThatCannotBeRead are named, also if only the service cannot.
+// TestFilesThatCannotBeRead includes files that only the service cannot read.
 func TestFilesThatCannotBeRead(t *testing.T) {
 	dir := machine(t, "node.key=x", "ecg.csv=800")
 	d := &Doctor{Node: &config.Node{Dir: dir, Keys: config.Keys{TLSKeyFile: filepath.Join(dir, "node.key")},
 		Patches: []config.Patch{{Source: config.Source{File: filepath.Join(dir, "ecg.csv")}}}}}
-	if k, f := d.keys(), d.files(); k.Level != OK || f.Level != OK {
+	if k, f := d.checkKeys(), d.checkFiles(); k.Level != OK || f.Level != OK {
 		t.Errorf("%+v, %+v, want OK", k, f)
 	}
 	d.system = true // whose user is another one than this test's
-	if got := d.keys(); got.Level != Fail || !strings.Contains(got.Found, "cannot read it") || !strings.Contains(got.Next, "chown -R statnet: "+dir) {
+	if got := d.checkKeys(); got.Level != Fail || !strings.Contains(got.Found, "cannot read it") || !strings.Contains(got.Next, "chown -R statnet: "+dir) {
 		t.Errorf("%+v, want a failure", got)
 	}
 	if err := os.Remove(d.Node.Patches[0].Source.File); err != nil {
 		t.Fatal(err)
 	}
-	if got := d.files(); got.Level != Fail || !strings.Contains(got.Found, "ecg.csv") {
+	if got := d.checkFiles(); got.Level != Fail || !strings.Contains(got.Found, "ecg.csv") {
 		t.Errorf("%+v, want a failure that names the file", got)
 	}
 }
 
-// TestANewcomerNeedsNoCopyOfTheProofKeys, which it fetches; a node of cluster.yaml does not start without.
+// TestANewcomerNeedsNoCopyOfTheProofKeys: it fetches them, whereas a node of cluster.yaml needs
+// them to start.
 func TestANewcomerNeedsNoCopyOfTheProofKeys(t *testing.T) {
 	w := wardtest.Small(t, provision.Spec{})
 	n := wardtest.Open(t, w.Written, "dr-a").Config
 	n.Proofs.Manifest = filepath.Join(n.Dir, "proofs", "manifest.json")
 	for id, want := range map[string]Level{"dr-a": Fail, "dr-b": OK} {
 		n.ID = id
-		if got := (&Doctor{Node: n, joined: joined(n, w.Cluster)}).files(); got.Level != want {
+		if got := (&Doctor{Node: n, joined: joinedLater(n, w.Cluster)}).checkFiles(); got.Level != want {
 			t.Errorf("%s: %+v, want %s", id, got, want)
 		}
 	}

@@ -8,9 +8,9 @@ import (
 	"statnet/config"
 )
 
-// hostNames warns about names under .local that this node would dial. It returns no line if there
+// checkHostNames warns about names under .local that this node would dial. It returns no line if there
 // are none.
-func (d *Doctor) hostNames() []Line {
+func (d *Doctor) checkHostNames() []Line {
 	problem := config.MDNSProblem(append(d.Cluster.Addresses(), d.Node.Renew.Address)...)
 	if problem == "" {
 		return nil
@@ -18,10 +18,10 @@ func (d *Doctor) hostNames() []Line {
 	return []Line{{Warn, "host names", problem, config.MDNSAdvice}}
 }
 
-// journal warns if the service's log does not survive a reboot, as on Raspberry Pi OS. It returns no
+// checkJournal warns if the service's log does not survive a reboot, as on Raspberry Pi OS. It returns no
 // line otherwise. journald removes the machine's directory below /run once it writes to the disk, so
 // that directory shows the effect of all its settings.
-func (d *Doctor) journal() []Line {
+func (d *Doctor) checkJournal() []Line {
 	id, err := os.ReadFile(filepath.Join(d.root, "/etc/machine-id"))
 	machine := strings.TrimSpace(string(id))
 	if !d.system || err != nil || machine == "" {

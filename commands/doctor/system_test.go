@@ -10,11 +10,11 @@ import (
 
 func TestLocalNamesAreAWarning(t *testing.T) {
 	d := &Doctor{Node: &config.Node{}, Cluster: &config.Cluster{Servers: []config.Server{{Address: "s1.home.lan:7000"}}}}
-	if got := d.hostNames(); got != nil {
+	if got := d.checkHostNames(); got != nil {
 		t.Errorf("without such names: %+v", got)
 	}
 	d.Cluster.Verifiers, d.Node.Renew.Address = []config.Verifier{{Address: "10.0.0.1:7100", Raft: "v1.local:7200"}}, "admin.local:7301"
-	if got := d.hostNames(); len(got) != 1 || got[0].Level != Warn || !strings.HasPrefix(got[0].Found, "admin.local, v1.local: ") {
+	if got := d.checkHostNames(); len(got) != 1 || got[0].Level != Warn || !strings.HasPrefix(got[0].Found, "admin.local, v1.local: ") {
 		t.Errorf("%+v, want one warning that names both hosts", got)
 	}
 }
@@ -32,7 +32,7 @@ func TestAVolatileJournalIsAWarning(t *testing.T) {
 		{"no machine id", []string{"etc/machine-id=", "run/log/journal/"}, true, false},
 		{"no service", []string{id, "run/log/journal/0123/"}, false, false},
 	} {
-		got := (&Doctor{system: tt.service, root: machine(t, tt.files...)}).journal()
+		got := (&Doctor{system: tt.service, root: machine(t, tt.files...)}).checkJournal()
 		if warned := len(got) == 1 && got[0].Level == Warn; warned != tt.want {
 			t.Errorf("%s: %+v, want a warning: %t", tt.name, got, tt.want)
 		}

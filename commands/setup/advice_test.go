@@ -13,7 +13,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestInstallWithoutRootAdvisesWhatWorks: the services read /etc/statnet only.
+// TestInstallWithoutRootAdvisesWhatWorks checks the advice for a user's node, which the services
+// cannot find.
 func TestInstallWithoutRootAdvisesWhatWorks(t *testing.T) {
 	ward := write(t)
 	for id, command := range map[string]string{"gw-1": "gateway", "v1": "verifier", "s1": "server", "op-1": "issuer"} {

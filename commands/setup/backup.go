@@ -19,22 +19,23 @@ import (
 	"statnet/internal/node"
 )
 
-// A backup is a tar of a node's folder in age's format (age-encryption.org/v1), which
-// its own tool opens, too. The passphrase has 130 random bits, so guessing needs no
-// slowing down: with more of it a Raspberry Pi Zero would run out of memory.
+// A backup is a tar archive of a node's folder, encrypted in the age format
+// (age-encryption.org/v1), so the age tool can open it too. The passphrase has 130 random bits and
+// needs no key stretching. A higher scrypt work factor would exhaust the memory of a Raspberry Pi
+// Zero.
 const (
 	passphraseWork = 12 // 4 MiB
 	maxBackup      = 1 << 30
 )
 
-// newPassphrase is never chosen by a person: each backup has one of its own, so that
-// none opens two servers'.
+// newPassphrase returns a random passphrase. Every backup has its own, so that no passphrase
+// unlocks the backups of two servers.
 func newPassphrase() string {
-	return asShown(rand.Text()) // 26 characters of base32
+	return formatPassphrase(rand.Text()) // 26 characters of base32
 }
 
-// asShown writes a passphrase in lower-case groups of five, however it was typed.
-func asShown(text string) string {
+// formatPassphrase normalises a passphrase to lower-case groups of five characters.
+func formatPassphrase(text string) string {
 	var b strings.Builder
 	n := 0
 	for _, r := range strings.ToLower(text) {
@@ -50,8 +51,8 @@ func asShown(text string) string {
 	return b.String()
 }
 
-// writeBackup writes the folder of n, which must have all its files, without its data.
-// The certificate is the newest one.
+// writeBackup encrypts the folder of n, without the data directory, to w. The folder must contain
+// all files of the node. The certificate is replaced by its newest renewal.
 func writeBackup(w io.Writer, passphrase string, n *config.Node) error {
 	to, err := age.NewScryptRecipient(passphrase)
 	if err != nil {
@@ -67,7 +68,7 @@ func writeBackup(w io.Writer, passphrase string, n *config.Node) error {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && same(path, n.DataDir):
+		case d.IsDir() && sameFile(path, n.DataDir):
 			return fs.SkipDir
 		case d.IsDir():
 			return nil
@@ -77,7 +78,7 @@ func writeBackup(w io.Writer, passphrase string, n *config.Node) error {
 			return err
 		}
 		from := path
-		if same(path, n.Keys.Certificate) {
+		if sameFile(path, n.Keys.Certificate) {
 			renewed := filepath.Join(n.DataDir, node.RenewedFile)
 			if err := pki.Unread(renewed); err != nil {
 				return err
@@ -105,8 +106,8 @@ func addFile(to *tar.Writer, name, path string) error {
 	return err
 }
 
-// outside names a file of the node that lies elsewhere than in its folder.
-func outside(n *config.Node) string {
+// fileOutsideFolder returns a file of the node that is not in the node's folder, or "".
+func fileOutsideFolder(n *config.Node) string {
 	for _, file := range append([]string{n.Cluster, n.Genesis, n.Keys.Root, n.Keys.Certificate, n.Keys.TLSKeyFile, n.Keys.RecordKeyFile, n.Proofs.Manifest}, n.Radio.Profiles...) {
 		if rel, err := filepath.Rel(n.Dir, file); file != "" && (err != nil || !filepath.IsLocal(rel)) {
 			return file
@@ -115,11 +116,11 @@ func outside(n *config.Node) string {
 	return ""
 }
 
-var errPassphrase = errors.New("the passphrase is another one, or the file is damaged")
+var errPassphrase = errors.New("the passphrase is wrong, or the file is damaged")
 
 // readBackup unpacks a backup into an empty folder.
 func readBackup(r io.Reader, passphrase, dir string) error {
-	with, err := age.NewScryptIdentity(asShown(passphrase))
+	with, err := age.NewScryptIdentity(formatPassphrase(passphrase))
 	if err != nil {
 		return errPassphrase
 	}
@@ -156,23 +157,24 @@ func readBackup(r io.Reader, passphrase, dir string) error {
 	}
 }
 
-// lost says what a role loses with its disk.
-func lost(role string) string {
+// describeLoss says what a node of this role loses with its disk.
+func describeLoss(role string) string {
 	switch role {
 	case config.RoleGateway:
-		return "the heartbeats of this gateway are lost; answers about that time are without them. New ones are taken at once"
+		return "the heartbeats of this gateway are lost; results for that time will lack them. Recording resumes at once"
 	case config.RoleServer:
-		return "its part of the collective key is lost; the other servers open results until all of them have made the next key"
+		return "its share of the collective key is lost; the other servers decrypt results until the next key generation"
 	case config.RoleQuerier:
-		return "questions that were open cannot be read any more, and receipts are gone; both can be asked again"
+		return "the results of open queries can no longer be decrypted, and receipts are gone; run the queries again"
 	case config.RoleOperator:
-		return "tokens that were not used yet are void"
+		return "unused enrolment tokens are void"
 	}
 	return ""
 }
 
-// pairAgain returns a note for each paired patch. Its key is in /var/lib/bluetooth and in no backup.
-func pairAgain(n *config.Node) (notes string) {
+// pairingNotes returns a note for each paired patch. Its key is in /var/lib/bluetooth, which is not
+// backed up.
+func pairingNotes(n *config.Node) (notes string) {
 	for _, p := range n.Patches {
 		if p.Paired {
 			legacy := ""
@@ -185,13 +187,13 @@ func pairAgain(n *config.Node) (notes string) {
 	return notes
 }
 
-// irreplaceable refuses a verifier: what it has signed is in no backup, and without it
-// it could contradict itself.
-func irreplaceable(n *config.Node) error {
+// refuseVerifier returns an error if n is a verifier. A backup lacks the record of what the
+// verifier has signed, and without that record it could equivocate.
+func refuseVerifier(n *config.Node) error {
 	if n.Role != config.RoleVerifier {
 		return nil
 	}
-	return &cli.Error{Code: cli.Refused, What: "backup of " + n.Path() + ": a verifier has none",
-		Cause: "one that has forgotten what it signed could sign something else; when its disk is lost, a new verifier takes its place",
+	return &cli.Error{Code: cli.Refused, What: "backup of " + n.Path() + ": a verifier cannot be backed up",
+		Cause: "a restored verifier would not know what it has signed and could sign conflicting checkpoints; if its disk is lost, replace it with a new verifier",
 		Next:  "statnet token create --role verifier --id NEW, then roster propose --remove-verifier " + n.ID}
 }

@@ -32,7 +32,7 @@ func backedUp(t *testing.T, folder string) (file, passphrase string) {
 	return file, found[1]
 }
 
-// restored puts a backup on a new disk.
+// restored restores a backup to an empty target.
 func restored(t *testing.T, file, passphrase string) (*config.Node, target, error) {
 	t.Helper()
 	to := newDisk(t)
@@ -43,8 +43,8 @@ func restored(t *testing.T, file, passphrase string) (*config.Node, target, erro
 	return n, to, err
 }
 
-// TestBackup: what comes back is the node with its newest certificate and without its
-// data, and no backup opens with the passphrase of another.
+// TestBackup checks that the restored node has its newest certificate and no data, and that the
+// passphrase of one backup does not decrypt another.
 func TestBackup(t *testing.T) {
 	ward := write(t)
 	for _, id := range []string{"gw-1", "s1", "dr-a", "op-1"} {
@@ -63,17 +63,18 @@ func TestBackup(t *testing.T) {
 		if _, err := os.Stat(filepath.Join(to.data, "gateway.db")); err == nil {
 			t.Errorf("%s: its old data are back", id)
 		}
-		if lost(n.Role) == "" {
+		if describeLoss(n.Role) == "" {
 			t.Errorf("%s: nothing is said to be lost", id)
 		}
 		_, other := backedUp(t, folder)
-		if _, _, err := restored(t, file, other); cli.CodeOf(err) != cli.Usage || !strings.HasSuffix(err.Error(), "cannot be decrypted: the passphrase is another one, or the file is damaged") {
+		if _, _, err := restored(t, file, other); cli.CodeOf(err) != cli.Usage || !strings.HasSuffix(err.Error(), "cannot be decrypted: the passphrase is wrong, or the file is damaged") {
 			t.Errorf("%s: with another passphrase: %v", id, err)
 		}
 	}
 }
 
-// TestNoBackupWithoutTheNewestCertificate: the old one may end before the disk does.
+// TestNoBackupWithoutTheNewestCertificate: the old certificate may expire before the backup is
+// needed.
 func TestNoBackupWithoutTheNewestCertificate(t *testing.T) {
 	folder := filepath.Join(write(t), "gw-1")
 	renewed := hasRun(t, folder, "node.pem", "torn")
@@ -86,7 +87,7 @@ func TestNoBackupWithoutTheNewestCertificate(t *testing.T) {
 	}
 }
 
-// TestBackupHasTheRenewedCertificate, which lies among the data.
+// TestBackupHasTheRenewedCertificate checks the one file that is taken from the data directory.
 func TestBackupHasTheRenewedCertificate(t *testing.T) {
 	folder := filepath.Join(write(t), "gw-1")
 	chain := testkit.Read(t, folder, "node.pem")
@@ -102,17 +103,17 @@ func TestBackupHasTheRenewedCertificate(t *testing.T) {
 	}
 }
 
-// TestBackupsThatCannotBe: a verifier has none, a file is never written over, and a
-// damaged one is not half restored.
+// TestBackupsThatCannotBe checks that a verifier is refused, an existing file is not overwritten,
+// and a damaged backup is not partly restored.
 func TestBackupsThatCannotBe(t *testing.T) {
 	ward := write(t)
 	_, _, err := run(t, "backup", filepath.Join(t.TempDir(), "v1.age"), "--config", filepath.Join(ward, "v1", "node.yaml"))
-	if cli.CodeOf(err) != cli.Refused || !strings.Contains(err.Error(), "a verifier has none") {
+	if cli.CodeOf(err) != cli.Refused || !strings.Contains(err.Error(), "a verifier cannot be backed up") {
 		t.Errorf("backup of a verifier: %v", err)
 	}
 	folder := filepath.Join(ward, "gw-1")
 	file, passphrase := backedUp(t, folder)
-	refused(t, "is there already", "backup", file, "--config", filepath.Join(folder, "node.yaml"))
+	refused(t, "already exists", "backup", file, "--config", filepath.Join(folder, "node.yaml"))
 	whole := testkit.Read(t, file)
 	if bytes.Contains(whole, []byte("PRIVATE KEY")) {
 		t.Error("keys can be read in the file")
@@ -127,7 +128,7 @@ func TestBackupsThatCannotBe(t *testing.T) {
 	}
 }
 
-// TestABackupWithSudoIsNotRoots, or who has typed it could not copy it.
+// TestABackupWithSudoIsNotRoots checks that the invoking user owns the file and can copy it.
 func TestABackupWithSudoIsNotRoots(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can give files away")
@@ -151,7 +152,7 @@ func TestABackupWithSudoIsNotRoots(t *testing.T) {
 }
 
 func TestBackupNamesThePatchesToPairAgain(t *testing.T) {
-	got := pairAgain(&config.Node{Patches: []config.Patch{
+	got := pairingNotes(&config.Node{Patches: []config.Patch{
 		{ID: "a", Address: "c0:00:00:00:00:01"},
 		{ID: "b", Address: "c0:00:00:00:00:02", Paired: true},
 		{ID: "c", Address: "c0:00:00:00:00:03", Paired: true, LegacyPairing: true},

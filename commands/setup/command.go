@@ -1,15 +1,15 @@
-// Package setup has the commands that set a cluster up and explain it: init, install,
+// Package setup implements the commands that set up a cluster: init, install, backup, restore,
 // config, version and the help topics. None of them runs a node.
 //
 //	init ──▶ internal/provision ──▶ DIR/*/node.yaml
-//	config validate|show|schema ──▶ config, internal/node/nodeconfig ──▶ what a node would make of its file
+//	config validate|show|schema ──▶ config, internal/node/nodeconfig ──▶ a node's effective configuration
 package setup
 
 import (
 	"github.com/spf13/cobra"
 )
 
-// Commands lists every command of this package.
+// Commands returns every command of this package.
 func Commands() []*cobra.Command {
 	return []*cobra.Command{initCommand(), installCommand(), backupCommand(), restoreCommand(), configCommand(), versionCommand(), exitCodes()}
 }

@@ -16,14 +16,19 @@ import (
 	"statnet/internal/node/nodeconfig"
 )
 
-// backupCommand writes what a node cannot do without: identity and configuration.
+// backupCommand returns `statnet backup`, which saves a node's identity and configuration.
 func backupCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "backup FILE", Short: "Write a node's keys and configuration to an encrypted file",
-		Long: `Writes the folder of a node into one encrypted file, for the day on which its disk is lost: keys, certificate, node.yaml, cluster.yaml.
-Its data are not in it: an old copy of them would contradict the ledger. The passphrase is made here and shown once.
-The keys of paired patches are not in it either: they belong to one adapter, so a new Raspberry Pi pairs each patch again.
-Once after the set-up is enough, and again after a change of node.yaml.`,
+		Long: `Writes a node's keys, certificate, node.yaml and cluster.yaml to one encrypted
+file, from which the node can be restored after the loss of its disk. The
+passphrase is generated and shown once.
+
+The backup omits the node's data, because an old copy would contradict the ledger.
+It also omits the keys of paired patches, which belong to one adapter: a new
+Raspberry Pi pairs each patch again.
+
+Make a backup after setting up a node, and again after changing node.yaml.`,
 		Example: "  sudo statnet backup /media/usb/gw-1.age",
 		Args:    cli.Exactly[*cobra.Command](1, "FILE", "statnet backup gw-1.age"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -31,15 +36,15 @@ Once after the set-up is enough, and again after a change of node.yaml.`,
 			if err != nil {
 				return err
 			}
-			if err := irreplaceable(s.Node); err != nil {
+			if err := refuseVerifier(s.Node); err != nil {
 				return err
 			}
-			if file := outside(s.Node); file != "" {
-				return cli.Usagef("move it into "+s.Node.Dir+" and name it so in node.yaml", "backup %s: %s is not in the node's folder", s.Node.Path(), file)
+			if file := fileOutsideFolder(s.Node); file != "" {
+				return cli.Usagef("move it into "+s.Node.Dir+" and update its path in node.yaml", "backup %s: %s is not in the node's folder", s.Node.Path(), file)
 			}
 			file, err := os.OpenFile(args[0], os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 			if errors.Is(err, fs.ErrExist) {
-				return cli.Usagef("statnet backup another-name.age", "%s is there already", args[0])
+				return cli.Usagef("statnet backup another-name.age", "%s already exists", args[0])
 			}
 			if err != nil {
 				return err
@@ -48,23 +53,24 @@ Once after the set-up is enough, and again after a change of node.yaml.`,
 			if err := errors.Join(writeBackup(file, passphrase, s.Node), file.Sync(), file.Close(), disk.LikeFolder(args[0])); err != nil {
 				return errors.Join(err, os.Remove(args[0]))
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s has the identity of %s\npassphrase: %s\nWrite it down, and keep it apart from the file: it is stored nowhere.\n%s",
-				args[0], s.Node.Path(), passphrase, pairAgain(s.Node))
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s holds the identity of %s\npassphrase: %s\nWrite it down, and keep it apart from the file: it is stored nowhere.\n%s",
+				args[0], s.Node.Path(), passphrase, pairingNotes(s.Node))
 			return err
 		},
 	}
 }
 
-// restoreCommand puts a backup in its place on a new disk.
+// restoreCommand returns `statnet restore`, which installs a node from its backup.
 func restoreCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "restore FILE", Short: "Restore a node from its backup on this machine",
-		Long: `Reads what backup wrote and puts the node where install would put it. The passphrase is read from standard input.
-The old disk must not run any more: a second machine with one identity is turned away.`,
+		Long: `Decrypts a backup and installs the node as statnet install would. The passphrase is
+read from standard input. The old machine must be stopped: the cluster refuses a
+second machine with the same identity.`,
 		Example: "  sudo statnet restore /media/usb/gw-1.age && sudo systemctl enable --now statnet-gateway",
 		Args:    cli.Exactly[*cobra.Command](1, "FILE", "statnet restore gw-1.age"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			to, err := place()
+			to, err := defaultTarget()
 			if err != nil {
 				return err
 			}
@@ -75,7 +81,7 @@ The old disk must not run any more: a second machine with one identity is turned
 			if err := printInstalled(cmd, n, to); err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "note: %s\n%s", lost(n.Role), pairAgain(n))
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "note: %s\n%s", describeLoss(n.Role), pairingNotes(n))
 			return err
 		},
 	}

@@ -18,24 +18,24 @@ import (
 	"statnet/roles/gateway/intake"
 )
 
-// configCommand groups the commands about configuration files. Its help documents
-// every key, so `statnet help config` is the reference.
+// configCommand returns `statnet config`. Its help documents every key, so that `statnet help
+// config` serves as the reference.
 func configCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "config", Short: "Validate, show and apply configuration files", Long: keysText()}
-	cmd.AddCommand(validate(), show(), schema(), applyCommand(), unblockCommand())
+	cmd.AddCommand(validateCommand(), showCommand(), schemaCommand(), applyCommand(), unblockCommand())
 	return cmd
 }
 
-func validate() *cobra.Command {
+func validateCommand() *cobra.Command {
 	var textOnly bool
 	cmd := &cobra.Command{
 		Use:   "validate [FILE]",
-		Short: "Check a node.yaml, cluster.yaml, ward.yaml or policy document, and report every problem at once",
-		Long: `Checks a file as a node would at its start. For a node.yaml this includes the
-environment, the modes of its key files, and that certificate, keys, cluster.yaml
-and first ledger record belong together; --text-only checks nothing but the text.
+		Short: "Report every problem in a node.yaml, cluster.yaml, ward.yaml or policy document",
+		Long: `Checks a file as a node would when it starts. For a node.yaml this includes the
+environment, the permissions of the key files, and whether certificate, keys,
+cluster.yaml and genesis record match; --text-only checks only the file itself.
 Without FILE it checks the node.yaml that other commands use. A policy document is
-checked by itself; policy propose also checks it against the roster.`,
+checked on its own; policy propose also checks it against the roster.`,
 		Example: "  sudo statnet config validate\n  statnet config validate ward/gw-1/node.yaml\n  statnet config validate ward/cluster.yaml",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -43,7 +43,7 @@ checked by itself; policy propose also checks it against the roster.`,
 			if err != nil {
 				return err
 			}
-			kind, err := check(cmd, path, textOnly)
+			kind, err := validateFile(cmd, path, textOnly)
 			if err != nil {
 				return err
 			}
@@ -52,7 +52,7 @@ checked by itself; policy propose also checks it against the roster.`,
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&textOnly, "text-only", false, "check the text alone, not the files that it names")
+	cmd.Flags().BoolVar(&textOnly, "text-only", false, "check only this file, not the files that it refers to")
 	return cmd
 }
 
@@ -68,9 +68,9 @@ func fileArgument(cmd *cobra.Command, args []string) (string, error) {
 	return nodeconfig.FindFile(globals.Config)
 }
 
-// check validates a file of any kind and says which it was.
-func check(cmd *cobra.Command, path string, textOnly bool) (kind string, err error) {
-	text, err := textOf(path)
+// validateFile validates a file of any kind and returns a description of it.
+func validateFile(cmd *cobra.Command, path string, textOnly bool) (kind string, err error) {
+	text, err := readConfigText(path)
 	if err != nil {
 		return "", nodeconfig.Explain("read "+path, path, err)
 	}
@@ -118,19 +118,19 @@ func check(cmd *cobra.Command, path string, textOnly bool) (kind string, err err
 	if err != nil {
 		next := "statnet config show " + path + " --origin"
 		if errors.Is(err, node.ErrOtherCluster) {
-			next = "put the old cluster.yaml back; addresses are changed in ward.yaml before init --file, later with statnet roster propose --move"
+			next = "restore the original cluster.yaml; change addresses in ward.yaml before init --file, or later with statnet roster propose --move"
 		}
 		return "", &cli.Error{Code: cli.Usage, What: "check " + path + ": a node would not start with it", Cause: err.Error(), Err: err, Next: next}
 	}
 	if err := n.Listed(); err != nil {
-		return fmt.Sprintf("%s; it is not in cluster.yaml like this, so it runs once the ledger says so: %v", s.Node.Path(), err), nil
+		return fmt.Sprintf("%s; cluster.yaml does not list it with these keys, so it runs only once the ledger does: %v", s.Node.Path(), err), nil
 	}
-	warnHearts(cmd, s.Node)
+	warnAboutPatches(cmd, s.Node)
 	return s.Node.Path(), nil
 }
 
-// warnHearts speaks of a gateway that records nobody, or nobody real.
-func warnHearts(cmd *cobra.Command, n *config.Node) {
+// warnAboutPatches warns if a gateway has no patches, or has synthetic ones.
+func warnAboutPatches(cmd *cobra.Command, n *config.Node) {
 	var made []string
 	for _, p := range n.Patches {
 		if p.Source.Kind == config.SourceSynth {
@@ -141,12 +141,12 @@ func warnHearts(cmd *cobra.Command, n *config.Node) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: patches: none yet, so no heartbeats are collected")
 	}
 	if len(made) > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "warning: synthetic patients, whose hearts are made up: %s\n", strings.Join(made, " "))
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: these patients are synthetic: %s\n", strings.Join(made, " "))
 	}
 }
 
-// textOf reads a configuration file, whatever kind it is.
-func textOf(path string) ([]byte, error) {
+// readConfigText reads a configuration file of any kind.
+func readConfigText(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return nil, err
@@ -163,7 +163,7 @@ func textOf(path string) ([]byte, error) {
 // policyDocument is the kind of file that has no schema of its own.
 const policyDocument = "policy"
 
-// kindOf tells the kinds of file apart: only cluster.yaml and ward.yaml list verifiers and
+// kindOf infers the kind of a file from its keys. Only cluster.yaml and ward.yaml list verifiers and
 // servers, and only cluster.yaml has keys and digests. A policy document shares its other keys with
 // both of them, and none with node.yaml.
 func kindOf(text []byte) string {
@@ -191,18 +191,18 @@ func kindOf(text []byte) string {
 	return kind
 }
 
-// warnEnvironment points at variables that look as if they were meant for us.
+// warnEnvironment warns about STATNET_ variables that override no key.
 func warnEnvironment(cmd *cobra.Command) {
 	for _, name := range nodeconfig.UnknownEnv(os.Environ()) {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: environment variable %s overrides nothing; see statnet help config\n", name)
 	}
 }
 
-func show() *cobra.Command {
+func showCommand() *cobra.Command {
 	var origin bool
 	cmd := &cobra.Command{
 		Use:     "show [FILE]",
-		Short:   "Show what a node makes of its file, flags, environment and defaults",
+		Short:   "Show the effective configuration: file, flags, environment and defaults",
 		Example: "  statnet config show ward/gw-1/node.yaml --origin",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -214,7 +214,7 @@ func show() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			values, err := values(cmd, path)
+			values, err := effectiveValues(cmd, path)
 			if err != nil {
 				return nodeconfig.Explain("read "+path, path, err)
 			}
@@ -222,12 +222,12 @@ func show() *cobra.Command {
 			return printValues(cmd, globals, path, values, origin)
 		},
 	}
-	cmd.Flags().BoolVar(&origin, "origin", false, "say where each value came from: flag, environment, line of the file, or default")
+	cmd.Flags().BoolVar(&origin, "origin", false, "show the origin of each value: flag, environment, line of the file, or default")
 	return cmd
 }
 
-func values(cmd *cobra.Command, path string) ([]nodeconfig.Origin, error) {
-	text, err := textOf(path)
+func effectiveValues(cmd *cobra.Command, path string) ([]nodeconfig.Origin, error) {
+	text, err := readConfigText(path)
 	if err == nil && kindOf(text) == config.ClusterSchema {
 		return clusterValues(path)
 	}
@@ -271,7 +271,7 @@ func printValues(cmd *cobra.Command, globals cli.Globals, path string, values []
 	return cli.Print(cmd.OutOrStdout(), globals.Output, out, rows)
 }
 
-func schema() *cobra.Command {
+func schemaCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:       "schema [node|cluster|ward]",
 		Short:     "Print the JSON schema of node.yaml (default), cluster.yaml or ward.yaml, for editors",

@@ -10,31 +10,31 @@ import (
 	"statnet/internal/cli"
 )
 
-// exitCodes is the help topic `statnet help exit-codes`. A command without Run
-// is what cobra calls an additional help topic.
+// exitCodes returns the help topic `statnet help exit-codes`. Cobra treats a command without Run as
+// a help topic.
 func exitCodes() *cobra.Command {
 	var b strings.Builder
-	b.WriteString("The exit code says how a command ended. A number never changes its meaning.\nThe answer to a question is printed only with 0 and 3.\n\n")
+	b.WriteString("The exit code says how a command ended. A number never changes its meaning.\nA query prints its result only with exit code 0 or 3.\n\n")
 	for _, c := range cli.Codes {
 		fmt.Fprintf(&b, "  %3d  %s\n", int(c), c)
 	}
 	return &cobra.Command{Use: "exit-codes", Short: "Exit codes and their meanings", Long: strings.TrimRight(b.String(), "\n")}
 }
 
-// keysText documents every key from the structs that read them.
+// keysText returns the reference of all configuration keys, generated from the struct tags.
 func keysText() string {
 	var b strings.Builder
-	b.WriteString(`Three kinds of file, all strict: an unknown key, a wrong type, a duplicate or
-missing key is an error with its line and a value that would work.
+	b.WriteString(`All three kinds of file are parsed strictly. An unknown, duplicate or missing key
+or a wrong type is an error, reported with its line and a valid value.
 
-A value in node.yaml can be overridden: flag, then environment variable, then
-file, then default. The variable of data_dir is STATNET_DATA_DIR, that of
-log.level is STATNET_LOG_LEVEL; lists have none. Durations need a unit: 30s, 5m,
-36h, 7d, 2w. Sizes too: 512MiB, 16GiB.
+Values in node.yaml can be overridden. The order of precedence is flag, environment
+variable, file, default. The variable for data_dir is STATNET_DATA_DIR, and for
+log.level STATNET_LOG_LEVEL; lists have none. Durations need a unit (30s, 5m, 36h,
+7d, 2w), and so do sizes (512MiB, 16GiB).
 
-A running node reads node.yaml again on SIGHUP (systemctl reload). Keys marked
-SIGHUP take effect at once, for others it says that it must be restarted. A file
-with a mistake changes nothing; the log says what is wrong.
+A running node reloads node.yaml on SIGHUP (systemctl reload). Keys marked SIGHUP
+take effect at once; for other keys the node logs that it must be restarted. An
+invalid file changes nothing, and the log says what is wrong.
 
 node.yaml
 `)

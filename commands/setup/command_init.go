@@ -17,7 +17,7 @@ import (
 	"statnet/internal/provision"
 )
 
-// initCommand writes a deployable cluster into a directory.
+// initCommand returns `statnet init`, which writes a deployable cluster into a directory.
 func initCommand() *cobra.Command {
 	spec := provision.Spec{RadioStack: config.StackKernel}
 	history := config.Duration(time.Hour)
@@ -26,25 +26,26 @@ func initCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "init DIR",
 		Short: "Generate a new cluster's certificates, keys and configuration",
-		Long: `Writes into DIR, which must be absent or empty, everything that a cluster needs: a
-certificate authority, cluster.yaml (roster and policy), the ledger's first
-record, and one directory per node with its certificate, keys and node.yaml.
+		Long: `Writes a new cluster into DIR, which must be absent or empty: a certificate
+authority, cluster.yaml (roster and policy), the ledger's genesis record, and one
+directory per node with its certificate, keys and node.yaml.
 
-ward.yaml describes the whole cluster: hosts, patients and their patches, who may ask
-what. With --file it is read, without it the flags write one into DIR, to be changed
-and used for the next cluster.
+ward.yaml describes the whole cluster: hosts, patients, patches and access policy.
+--file reads one. Without --file, init builds one from the flags and writes it to
+DIR, as a template for the next cluster.
 
-The default policy lets the querier dr-a ask everything about the cohort "all"
-and about each of its patients by name.
-A gateway has no patches until its node.yaml names them. For a trial --synthetic gives
-every patient a made-up heart.
-Gateways get radio.stack: kernel, so their Bluetooth patches need bluetoothd. For raw
-HCI without bluetoothd, change it to hci, or run them with STATNET_RADIO_STACK=hci.
+The default policy lets the querier dr-a run every statistic on the cohort "all"
+and on each of its patients by name.
 
-A ledger that has lost its quorum for ever is followed by a new one: --after names
-the node.yaml of a stopped node of the old cluster, best the one with the longest
-ledger. Its last checkpoint is checked and written into the new ledger's first
-record. Nothing else is taken over: all keys are new, and no heartbeats move.`,
+A gateway has no patches until its node.yaml lists them. For a trial, --synthetic
+gives every patient a synthetic ECG. Gateways get radio.stack: kernel, so their
+Bluetooth patches need bluetoothd. For raw HCI without bluetoothd, change it to
+hci, or run them with STATNET_RADIO_STACK=hci.
+
+If a ledger has lost its quorum for good, start a successor with --after. Name the
+node.yaml of a stopped node of the old cluster, preferably the one with the longest
+ledger. Its last checkpoint is verified and written into the new genesis record.
+Nothing else carries over: all keys are new, and no heartbeats are moved.`,
 		Example: "  statnet init ward --gateways 3 --servers 3 --verifiers 4 --patients 9\n  statnet init trial --synthetic\n  statnet init -f ward.yaml ward\n  statnet server --config ward/s1/node.yaml",
 		Args:    cli.Exactly[*cobra.Command](1, "DIR", "statnet init ward"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -72,7 +73,7 @@ record. Nothing else is taken over: all keys are new, and no heartbeats move.`,
 					return err
 				}
 				if synthetic {
-					madeUp(ward, spec.Sources)
+					useSyntheticPatches(ward, spec.Sources)
 				}
 				spec.Ward = ward
 			}
@@ -80,29 +81,29 @@ record. Nothing else is taken over: all keys are new, and no heartbeats move.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVarP(&file, "file", "f", "", "ward.yaml that describes the cluster, instead of the flags about it")
+	f.StringVarP(&file, "file", "f", "", "ward.yaml that describes the cluster, instead of --gateways, --servers and so on")
 	f.IntVar(&spec.Gateways, "gateways", 3, "number of gateways")
 	f.IntVar(&spec.Servers, "servers", 3, "number of servers")
-	f.IntVar(&spec.Verifiers, "verifiers", 4, "number of verifiers: 4, 7, 10, ... survive 1, 2, 3, ... bad ones; 3 are safe, but one silent verifier stops queries")
-	f.IntVar(&spec.Patients, "patients", 9, "number of patients in all, dealt out over the gateways")
+	f.IntVar(&spec.Verifiers, "verifiers", 4, "number of verifiers: 4, 7, 10, ... tolerate 1, 2, 3, ... faulty ones; 3 are safe, but one offline verifier stops queries")
+	f.IntVar(&spec.Patients, "patients", 9, "total number of patients, distributed over the gateways")
 	f.StringVar(&spec.Name, "name", provision.DefaultName, "name of the cluster")
 	f.StringVar(&spec.Host, "host", "127.0.0.1", "host of every address")
-	f.IntVar(&spec.BasePort, "base-port", provision.DefaultBasePort, "ports: servers from +1, verifiers from +101, their raft from +201, the issuer +301 and +302")
+	f.IntVar(&spec.BasePort, "base-port", provision.DefaultBasePort, "base of the port numbers: servers from +1, verifiers from +101, Raft from +201, issuer +301 and +302")
 	f.StringVar(&spec.LogLevel, "node-log-level", "info", "log level written into each node.yaml")
-	f.BoolVar(&spec.Issuer, "issuer", false, "short certificates: 7 days, gateways 30; the issuer on the operator's machine, ports +301 and +302, must then always run. Not given, they are valid for a year and renewed after eight months. With =false nothing renews them")
-	f.StringVar(&after, "after", "", "node.yaml of a stopped node whose ledger this one follows")
-	f.BoolVar(&synthetic, "synthetic", false, "give every patient a made-up heart, for a trial; with --file in place of its patches")
-	f.Var(&history, "history", "as --synthetic, with that much signal before each gateway's start, e.g. 1h")
+	f.BoolVar(&spec.Issuer, "issuer", false, "issue short-lived certificates (7 days, gateways 30); the issuer on the operator's machine (ports +301 and +302) must then always run. By default certificates last a year and are renewed after eight months; --issuer=false disables renewal")
+	f.StringVar(&after, "after", "", "node.yaml of a stopped node whose ledger the new one succeeds")
+	f.BoolVar(&synthetic, "synthetic", false, "give every patient a synthetic ECG, for a trial; with --file, this replaces the file's patches")
+	f.Var(&history, "history", "like --synthetic, with this much history before each gateway's start, e.g. 1h")
 	return cmd
 }
 
-// ofTheWard are the flags that say what ward.yaml says.
-var ofTheWard = []string{"gateways", "servers", "verifiers", "patients", "name", "host", "base-port", "issuer"}
+// wardFlags lists the flags that conflict with --file, because ward.yaml sets the same values.
+var wardFlags = []string{"gateways", "servers", "verifiers", "patients", "name", "host", "base-port", "issuer"}
 
 func readWard(cmd *cobra.Command, file string) (*config.Ward, error) {
-	for _, flag := range ofTheWard {
+	for _, flag := range wardFlags {
 		if cmd.Flags().Changed(flag) {
-			return nil, cli.Usagef("statnet help config", "--%s and --file %s: the file says that, too; leave the flag out", flag, file)
+			return nil, cli.Usagef("statnet help config", "--%s and --file %s: the file sets this value too; omit the flag", flag, file)
 		}
 	}
 	ward, err := config.ReadWard(file)
@@ -112,8 +113,8 @@ func readWard(cmd *cobra.Command, file string) (*config.Ward, error) {
 	return ward, nil
 }
 
-// madeUp gives every patient of a ward a made-up heart in place of patches.
-func madeUp(w *config.Ward, sources func(gateway int, patient string) []config.Source) {
+// useSyntheticPatches replaces the patches of every patient of a ward with synthetic sources.
+func useSyntheticPatches(w *config.Ward, sources func(gateway int, patient string) []config.Source) {
 	for i, g := range w.Gateways {
 		patients := slices.Clone(g.Patients)
 		for _, p := range g.Patches {
@@ -152,7 +153,7 @@ func runInit(cmd *cobra.Command, dir string, spec provision.Spec) error {
 	return printInit(cmd, globals, written, spec.After)
 }
 
-// checkInit names the flag where provision could only name the number.
+// checkInit validates the flags, so that an error can name the flag, which provision does not know.
 func checkInit(s provision.Spec) error {
 	const next = "statnet init --help"
 	for _, n := range []struct {
@@ -184,7 +185,7 @@ func explainInit(dir string, err error) error {
 	if errors.As(err, &full) {
 		return &cli.Error{
 			Code: cli.Usage, Err: err, What: fmt.Sprintf("init %s: the directory is not empty", dir),
-			Cause: "a cluster is never written over another, because its keys could not be made again",
+			Cause: "init never overwrites a cluster, because its keys could not be recovered",
 			Next:  "statnet init " + filepath.Clean(dir) + "-2",
 		}
 	}
@@ -195,12 +196,11 @@ func explainInit(dir string, err error) error {
 	return fmt.Errorf("init: %w", err)
 }
 
-// year is how long certificates are valid by default: an issuer that is away for months
-// does no harm.
+// year is the default validity of certificates. It lets the issuer be offline for months.
 const year = 365 * 24 * time.Hour
 
-// validity says how long the certificates live, and what renews them.
-func validity(w *provision.Written) string {
+// describeValidity says how long the certificates are valid and what renews them.
+func describeValidity(w *provision.Written) string {
 	for _, n := range w.Of(config.RoleOperator) {
 		c, err := config.ReadNode(n.File)
 		if err != nil || !c.Issuer.On() {
@@ -227,7 +227,7 @@ func printInit(cmd *cobra.Command, globals cli.Globals, w *provision.Written, af
 		Name       string `json:"name"`
 		Digest     string `json:"cluster_sha256"`
 		FaultModel string `json:"fault_model"`
-		After      string `json:"after,omitempty"` // origin of the ledger that this one follows
+		After      string `json:"after,omitempty"` // origin of the preceding ledger
 		Nodes      []node `json:"nodes"`
 	}{"statnet.init.v1", w.Dir, w.Cluster.Name, fmt.Sprintf("%x", w.Cluster.Digest), w.Cluster.FaultModel(), "", nil}
 	rows := cli.Rows{Head: []string{"node", "config", "address"}}
@@ -240,9 +240,9 @@ func printInit(cmd *cobra.Command, globals cli.Globals, w *provision.Written, af
 		rows.Add(n.Path(), n.File, addresses[n.Path()])
 	}
 	rows.Notes = []string{
-		"", fmt.Sprintf("cluster %s, ledger %s, %d of %d servers open a result", w.Cluster.Name, w.Cluster.FaultModel(), w.Cluster.Opening.Threshold, len(w.Cluster.Servers)),
+		"", fmt.Sprintf("cluster %s, ledger %s, %d of %d servers needed to decrypt", w.Cluster.Name, w.Cluster.FaultModel(), w.Cluster.Opening.Threshold, len(w.Cluster.Servers)),
 		"keep " + filepath.Join(w.Dir, "ca", "root.key") + " away from every node",
-		validity(w),
+		describeValidity(w),
 	}
 	if after != nil {
 		out.After = after.Origin

@@ -11,17 +11,19 @@ import (
 	"statnet/internal/node/nodeconfig"
 )
 
-// installCommand puts a node's folder where its service and its user's commands look for it.
+// installCommand returns `statnet install`, which copies a node's folder to where services and
+// commands look for it.
 func installCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "install FOLDER", Short: "Install a node's folder on this machine",
-		Long: `Copies a node's folder, as init or enroll wrote it, to where it is found from everywhere: as root to ` + nodeconfig.SystemDir + `, with
-data in ` + systemData + `, for the services; as anybody else to your own configuration folder, for commands such as query.
-One machine has one node there, and each user one more.`,
+		Long: `Copies a node's folder, as written by init or enroll, to its default location.
+As root, that is ` + nodeconfig.SystemDir + ` with data in ` + systemData + `, where the services
+look. For any other user it is that user's configuration folder, where commands
+such as query look. A machine can hold one system node, and one more per user.`,
 		Example: "  sudo statnet install gw-1 && sudo systemctl enable --now statnet-gateway\n  statnet install dr-a && statnet query --stat variance --window 24h",
 		Args:    cli.Exactly[*cobra.Command](1, "FOLDER", "statnet install gw-1"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			to, err := place()
+			to, err := defaultTarget()
 			if err != nil {
 				return err
 			}

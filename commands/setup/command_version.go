@@ -15,8 +15,8 @@ import (
 	"statnet/internal/node/nodeconfig"
 )
 
-// versionCommand prints what this binary is and, with --config, which proof keys the
-// node was given: whoever made test keys can forge every proof, so that is said.
+// versionCommand returns `statnet version`. With --config it also shows the node's proof keys, and
+// flags test keys, whose creator can forge proofs.
 func versionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
@@ -37,7 +37,7 @@ func versionCommand() *cobra.Command {
 				Keys     string `json:"keys,omitempty"`
 			}{"statnet.version.v1", cli.Version(), runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH, config.ParamsID, zk.System, ""}
 			if globals.Config != "" {
-				if out.Keys, err = proofKeys(cmd.Flags()); err != nil {
+				if out.Keys, err = describeProofKeys(cmd.Flags()); err != nil {
 					return err
 				}
 			}
@@ -55,8 +55,8 @@ func versionCommand() *cobra.Command {
 	}
 }
 
-// proofKeys says which proof keys --config's node has.
-func proofKeys(flags *pflag.FlagSet) (string, error) {
+// describeProofKeys describes the proof keys of the node that --config names.
+func describeProofKeys(flags *pflag.FlagSet) (string, error) {
 	setup, err := nodeconfig.Load(flags)
 	if err != nil {
 		return "", err

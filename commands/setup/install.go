@@ -20,14 +20,14 @@ import (
 	"statnet/internal/node/nodeconfig"
 )
 
-// Places of a machine's node, as the services expect them.
+// The data directory and user that the systemd services expect.
 const (
 	systemData = "/var/lib/statnet"
 	systemUser = "statnet"
 )
 
-// place is where this user's node goes.
-func place() (target, error) {
+// defaultTarget returns where the current user's node is installed.
+func defaultTarget() (target, error) {
 	if os.Geteuid() == 0 {
 		return target{dir: nodeconfig.SystemDir, data: systemData, owner: systemUser, service: systemService()}, nil
 	}
@@ -35,10 +35,10 @@ func place() (target, error) {
 	return target{dir: dir, data: filepath.Join(dir, "data")}, err
 }
 
-// target is where a node goes.
+// target is the location and owner of an installed node.
 type target struct {
 	dir, data string
-	owner     string // system user; "" for whoever runs the command
+	owner     string // system user; "" for the current user
 
 	service *gatewayService // nil where the node does not run as a service
 }
@@ -56,29 +56,30 @@ func install(flags *pflag.FlagSet, folder string, to target) (*config.Node, erro
 		if err == nil {
 			who = there.Path()
 		}
-		return nil, cli.Usagef("move "+to.dir+" and "+to.data+" away first", "%s: %s is installed there already", to.dir, who)
+		return nil, cli.Usagef("move "+to.dir+" and "+to.data+" away first", "%s: %s is already installed there", to.dir, who)
 	}
-	if name, err := used(s.Node.DataDir); err != nil || name != "" {
+	if name, err := findStateFile(s.Node.DataDir); err != nil || name != "" {
 		return nil, errors.Join(err, cli.Usagef("move the folder instead, while the node is stopped",
-			"%s: the node has run there (%s), and what it remembers must not exist twice", folder, name))
+			"%s: the node has already run there (%s), and its state must not be duplicated", folder, name))
 	}
-	if there := instance(to.data); there != "" && there != instance(s.Node.DataDir) {
-		return nil, cli.Usagef("move "+to.data+" away, then statnet install "+folder, "%s: has the data of another verifier", to.data)
+	if there := readInstanceID(to.data); there != "" && there != readInstanceID(s.Node.DataDir) {
+		return nil, cli.Usagef("move "+to.data+" away, then statnet install "+folder, "%s: holds the data of another verifier", to.data)
 	}
-	uid, gid, err := ids(to.owner)
+	uid, gid, err := lookupUser(to.owner)
 	if err != nil {
 		return nil, err
 	}
-	// First, so that the copy names itself. Where nothing can be written, no node can run either.
+	// The marker is written first, so that the copy contains it too. A failure is harmless: no node
+	// can run in a folder that is not writable.
 	if mark := filepath.Join(folder, nodeconfig.InstalledFile); os.WriteFile(mark, []byte(to.dir), 0o644) == nil {
 		_ = disk.LikeFolder(mark)
 	}
 	c := copier{uid: uid, gid: gid}
-	if err := c.tree(s.Node.DataDir, to.data); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := c.copyTree(s.Node.DataDir, to.data); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	c.skip = s.Node.DataDir
-	if err := c.tree(folder, to.dir); err != nil {
+	if err := c.copyTree(folder, to.dir); err != nil {
 		return nil, err
 	}
 	file := filepath.Join(to.dir, "node.yaml")
@@ -89,9 +90,9 @@ func install(flags *pflag.FlagSet, folder string, to target) (*config.Node, erro
 	return s.Node, err
 }
 
-// used finds what a process has left in a data directory. A new verifier's has its
-// instance, which goes with it.
-func used(dir string) (name string, err error) {
+// findStateFile returns the name of a file that shows that a node has run in dir, or "". The
+// instance id of a new verifier does not count; it is copied along.
+func findStateFile(dir string) (name string, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
 		if filepath.Ext(e.Name()) == ".db" || e.Name() == "signer.journal" {
@@ -104,13 +105,14 @@ func used(dir string) (name string, err error) {
 	return "", err
 }
 
-// instance tells one verifier's data directory from another's; "" for that of no verifier.
-func instance(dir string) string {
+// readInstanceID returns the id that distinguishes a verifier's data directory, or "" if dir has
+// none.
+func readInstanceID(dir string) string {
 	text, _ := os.ReadFile(filepath.Join(dir, "instance-id"))
 	return string(text)
 }
 
-func ids(name string) (uid, gid int, err error) {
+func lookupUser(name string) (uid, gid int, err error) {
 	if name == "" {
 		return -1, -1, nil
 	}
@@ -124,13 +126,13 @@ func ids(name string) (uid, gid int, err error) {
 	return uid, gid, err
 }
 
-// copier copies folders with the modes of their files, to one owner.
+// copier copies directory trees, keeping file modes and setting one owner.
 type copier struct {
-	uid, gid int    // -1: as it comes
-	skip     string // a folder that is left out
+	uid, gid int    // -1 leaves the owner unchanged
+	skip     string // a directory that is not copied
 }
 
-func (c copier) tree(from, to string) error {
+func (c copier) copyTree(from, to string) error {
 	if _, err := os.Stat(from); err != nil {
 		return err
 	}
@@ -145,7 +147,7 @@ func (c copier) tree(from, to string) error {
 		if err != nil {
 			return err
 		}
-		if c.skip != "" && same(path, c.skip) {
+		if c.skip != "" && sameFile(path, c.skip) {
 			return fs.SkipDir
 		}
 		if d.Type()&fs.ModeSocket != 0 { // a gateway that was killed has left its control socket
@@ -160,7 +162,7 @@ func (c copier) tree(from, to string) error {
 			if err := os.MkdirAll(at, 0o700); err != nil {
 				return err
 			}
-			return c.own(at)
+			return c.setOwner(at)
 		}
 		data, err := os.ReadFile(path)
 		if err != nil {
@@ -169,18 +171,18 @@ func (c copier) tree(from, to string) error {
 		if err := os.WriteFile(at, data, info.Mode().Perm()); err != nil {
 			return err
 		}
-		return c.own(at)
+		return c.setOwner(at)
 	})
 }
 
-func (c copier) own(path string) error {
+func (c copier) setOwner(path string) error {
 	if c.uid < 0 {
 		return nil
 	}
 	return os.Chown(path, c.uid, c.gid)
 }
 
-func same(a, b string) bool {
+func sameFile(a, b string) bool {
 	x, errX := os.Stat(a)
 	y, errY := os.Stat(b)
 	return errX == nil && errY == nil && os.SameFile(x, y)
@@ -188,7 +190,7 @@ func same(a, b string) bool {
 
 var dataDirLine = regexp.MustCompile(`(?m)^data_dir:.*$`)
 
-// setDataDir writes the data directory into a node.yaml and leaves the rest as it is.
+// setDataDir sets data_dir in a node.yaml without changing the rest of the file.
 func setDataDir(file, dir string) error {
 	text, err := os.ReadFile(file)
 	if err != nil {

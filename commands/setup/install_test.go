@@ -16,8 +16,8 @@ import (
 	"statnet/internal/node/nodeconfig"
 )
 
-// TestInstall: the node in its place is whole, its secret keys stay secret, a verifier
-// keeps its instance, and no node is put over another or beside itself.
+// TestInstall checks that the installed node is complete, that its keys stay private, that a
+// verifier keeps its instance id, and that no node is overwritten or duplicated.
 func TestInstall(t *testing.T) {
 	ward := write(t)
 	to := newDisk(t)
@@ -38,7 +38,7 @@ func TestInstall(t *testing.T) {
 	if out, _, err := run(t, "config", "validate", filepath.Join(to.dir, "node.yaml")); err != nil {
 		t.Errorf("validate: %s, %v", out, err)
 	}
-	// Where it came from nothing starts, while it is in its place.
+	// The original folder must refuse to start while the node is installed.
 	from := filepath.Join(ward, "v1", "node.yaml")
 	for _, tt := range []struct{ file, says string }{{from, "is in " + to.dir}, {filepath.Join(to.dir, "node.yaml"), ""}, {filepath.Join(ward, "gw-1", "node.yaml"), ""}} {
 		if _, err := nodeconfig.LoadFile(tt.file, cmd.Flags(), config.RoleVerifier, config.RoleGateway); cli.CodeOf(err) != cli.Usage && tt.says != "" || err != nil && (tt.says == "" || !strings.Contains(err.Error(), tt.says)) {
@@ -54,21 +54,21 @@ func TestInstall(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(to.dir, "data")); err == nil {
 		t.Error("data are in two places")
 	}
-	if _, err := install(cmd.Flags(), filepath.Join(ward, "dr-a"), to); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "verifier/v1 is installed there already") {
+	if _, err := install(cmd.Flags(), filepath.Join(ward, "dr-a"), to); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "verifier/v1 is already installed there") {
 		t.Errorf("a second node: %v", err)
 	}
 	hasRun(t, filepath.Join(ward, "gw-1"), "gateway.db", "")
 	to.dir += "-2"
-	if _, err := install(cmd.Flags(), filepath.Join(write(t), "v1"), to); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "has the data of another verifier") {
+	if _, err := install(cmd.Flags(), filepath.Join(write(t), "v1"), to); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "holds the data of another verifier") {
 		t.Errorf("a verifier into what another has left: %v", err)
 	}
-	if _, err := install(cmd.Flags(), filepath.Join(ward, "gw-1"), to); err == nil || !strings.Contains(err.Error(), "must not exist twice") {
+	if _, err := install(cmd.Flags(), filepath.Join(ward, "gw-1"), to); err == nil || !strings.Contains(err.Error(), "must not be duplicated") {
 		t.Errorf("a gateway that has run: %v", err)
 	}
 }
 
-// TestSettle: the node that has enrolled is in one place only, and its service is started. One
-// that does not start can be started by hand.
+// TestSettle checks that an enrolled node exists in one place only and that its service is started.
+// If that fails, it can be started by hand.
 func TestSettle(t *testing.T) {
 	ward := write(t)
 	for id, want := range map[string]struct{ service, note string }{

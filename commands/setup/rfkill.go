@@ -10,8 +10,8 @@ import (
 	"statnet/config"
 )
 
-// UnblockAdapter is what the gateway's service does before it starts, for a gateway that gets its
-// first Bluetooth patch while it runs.
+// UnblockAdapter lifts the rfkill soft block, as the gateway's service does before it starts. It is
+// for a gateway that gets its first Bluetooth patch while it runs.
 func UnblockAdapter(n *config.Node) error {
 	adapter, err := unblockAdapter("/sys/class/bluetooth", n)
 	if err != nil {

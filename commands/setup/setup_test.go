@@ -87,8 +87,8 @@ func TestInit(t *testing.T) {
 	refused(t, "the directory is not empty", args...)
 }
 
-// TestHeartsAreMadeUpOnlyWhenAsked: a ward's gateway begins without patches, with an
-// example for its own patients, and the check of its file says so.
+// TestHeartsAreMadeUpOnlyWhenAsked checks that a gateway starts without patches, with an example
+// for its own patients, and that config validate warns about it.
 func TestHeartsAreMadeUpOnlyWhenAsked(t *testing.T) {
 	for _, tt := range []struct {
 		flags   []string
@@ -96,8 +96,8 @@ func TestHeartsAreMadeUpOnlyWhenAsked(t *testing.T) {
 		warning string
 	}{
 		{nil, 0, "patches: none yet"},
-		{[]string{"--synthetic"}, 2, "synthetic patients, whose hearts are made up: p-0001 p-0002"},
-		{[]string{"--history", "1h"}, 2, "made up"},
+		{[]string{"--synthetic"}, 2, "these patients are synthetic: p-0001 p-0002"},
+		{[]string{"--history", "1h"}, 2, "are synthetic"},
 	} {
 		dir := filepath.Join(t.TempDir(), "ward")
 		args := append([]string{"init", dir, "--gateways", "1", "--servers", "1", "--verifiers", "1", "--patients", "2"}, tt.flags...)
@@ -144,7 +144,7 @@ func TestKindOfAFile(t *testing.T) {
 		if err := os.Truncate(file, size); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := textOf(file); (err == nil) != good {
+		if _, err := readConfigText(file); (err == nil) != good {
 			t.Errorf("%d bytes: %v, want good: %t", size, err, good)
 		}
 	}
@@ -183,7 +183,7 @@ func TestInitOfAWard(t *testing.T) {
 	refused(t, "no such file", "init", filepath.Join(t.TempDir(), "x"), "-f", "absent.yaml")
 }
 
-// TestVersionOfAWrongNode: whose keys cannot be read is a wrong use.
+// TestVersionOfAWrongNode checks that unreadable keys are a usage error.
 func TestVersionOfAWrongNode(t *testing.T) {
 	ward := write(t)
 	refused(t, "absent.yaml", "version", "--config", "absent.yaml")
@@ -202,8 +202,8 @@ func TestKeysAreExplained(t *testing.T) {
 	}
 }
 
-// config imports nothing of ours, so it repeats a few constants. Here they are
-// held to their owners.
+// Package config imports no other package of statnet, so it repeats a few constants. This test
+// compares them with the originals.
 
 func TestParamsIDIsTheEncryptions(t *testing.T) {
 	ctx, err := he.New(he.Std4096())
