@@ -58,7 +58,7 @@ func TestAllAgree(t *testing.T) {
 // restoredTo says which raft entry a node's newest restore was of, "" without one.
 func (h *harness) restoredTo(id string) string {
 	h.t.Helper()
-	b, err := h.node(id).ledger.read(bucketState, "restored")
+	b, err := h.node(id).ledger.readValue(bucketState, "restored")
 	if err != nil {
 		h.t.Fatal(err)
 	}

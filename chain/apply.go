@@ -15,73 +15,78 @@ import (
 	"statnet/chain/record"
 )
 
-// machine is Node as raft sees it. Its methods run on raft's one FSM goroutine.
-type machine Node
+// raftFSM is a [Node] in its role as Raft's state machine. Its methods run on
+// Raft's single FSM goroutine.
+type raftFSM Node
 
-// applied is what ApplyBatch answers for a command.
-type applied struct {
+// applyResult is what ApplyBatch returns for one command.
+type applyResult struct {
 	index uint64
-	err   error // a *fsm.Refusal, or why the node stopped
+	err   error // a *fsm.Refusal, or the reason why the node halted
 }
 
-// ApplyBatch implements raft.BatchingFSM: one transaction, one fsync for all. A
-// command is acknowledged only after its leaf is on disk.
-func (m *machine) ApplyBatch(logs []*raft.Log) []any {
+// ApplyBatch implements [raft.BatchingFSM]. It applies the whole batch in one
+// transaction, with one fsync, and acknowledges a command only after its leaf
+// is on disk.
+func (m *raftFSM) ApplyBatch(logs []*raft.Log) []any {
 	n := (*Node)(m)
-	if n.waits {
-		return n.offerAll(logs)
+	if n.awaitsUpgrade {
+		return n.queueOffers(logs)
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	out := make([]any, len(logs))
 	if n.halted != nil {
-		return n.refuseAll(out, 0)
+		return n.failRemaining(out, 0)
 	}
-	var stop error // for good: ErrDiverged; until an update: fsm.ErrNewer
+	var stop error // ErrDiverged is permanent; fsm.ErrNewer lasts until the software is updated
 	done := 0
 	err := n.ledger.db.Update(func(tx *bolt.Tx) error {
-		done, stop = n.applyAll(tx, logs, out)
+		done, stop = n.applyEntries(tx, logs, out)
 		if stop != nil && !errors.Is(stop, ErrDiverged) && !errors.Is(stop, fsm.ErrNewer) {
 			return stop
 		}
-		return errors.Join(put(tx, bucketState, "signed", be64(n.lastSigned())), n.ledger.putHead(tx))
+		return errors.Join(putValue(tx, bucketState, "signed", be64(n.lastSigned())), n.ledger.putHead(tx))
 	})
 	if err != nil {
-		// State in memory is ahead of the disk: nothing may follow it.
+		// The state in memory is now ahead of the disk, so the node must not go
+		// on.
 		n.haltLocked(fmt.Errorf("write %s: %w", n.ledger.path, err))
-		return n.refuseAll(out, 0)
+		return n.failRemaining(out, 0)
 	}
 	if errors.Is(stop, ErrDiverged) {
-		if err := n.mark(stop); err != nil { // else raft brings the entry again
-			n.log.Error("keep evidence", "err", err)
+		if err := n.writeDivergedMark(stop); err != nil { // if this fails, Raft replays the entry at the next start
+			n.log.Error("write divergence mark", "err", err)
 		}
 	}
 	if stop != nil {
 		n.haltLocked(stop)
 	}
 	if done > 0 {
-		n.handed = logs[done-1].Index
-		n.store.Applied(n.handed) // not ledger.applied: after a restore raft may still need entries below it
+		n.raftApplied = logs[done-1].Index
+		n.store.Applied(n.raftApplied) // not ledger.applied: after a restore, Raft may still need earlier entries
 	}
 	n.changed.broadcast()
-	return n.refuseAll(out, done)
+	return n.failRemaining(out, done)
 }
 
-// applyAll applies logs until one of them contradicts what this node knows, needs
-// rules that it does not know, or cannot be written. It returns how many it did.
-func (n *Node) applyAll(tx *bolt.Tx, logs []*raft.Log, out []any) (done int, err error) {
+// applyEntries applies logs in order and returns how many it applied. It stops
+// at an entry that contradicts this node's ledger, needs a newer protocol
+// version, or cannot be written.
+func (n *Node) applyEntries(tx *bolt.Tx, logs []*raft.Log, out []any) (done int, err error) {
 	for i, l := range logs {
-		var a applied
+		var a applyResult
 		switch l.Type {
 		case raft.LogConfiguration:
 			c := raft.DecodeConfiguration(l.Data)
-			// One that is replayed was held against the lists of its own time.
-			if l.Index > n.ledger.applied && !n.sameVoters(c) {
+			// A replayed entry has already been checked against the rosters of
+			// its own time.
+			if l.Index > n.ledger.applied && !n.allowsVoters(c) {
 				return i, fmt.Errorf("%w: raft entry %d changes the voters without a ROSTER", ErrDiverged, l.Index)
 			}
-			n.voting = configured{l.Index, c.Servers}
+			n.voting = raftVoters{l.Index, c.Servers}
 		case raft.LogCommand:
-			if a, err = n.applyOne(tx, l); err != nil {
+			if a, err = n.applyCommand(tx, l); err != nil {
 				return i, err
 			}
 		}
@@ -90,35 +95,36 @@ func (n *Node) applyAll(tx *bolt.Tx, logs []*raft.Log, out []any) (done int, err
 	return len(logs), nil
 }
 
-func (n *Node) applyOne(tx *bolt.Tx, l *raft.Log) (a applied, err error) {
-	if l.Index <= n.ledger.applied { // raft brings it again after a start or a restore
-		return applied{err: ErrUnavailable}, nil
+func (n *Node) applyCommand(tx *bolt.Tx, l *raft.Log) (a applyResult, err error) {
+	if l.Index <= n.ledger.applied { // Raft replays entries after a start or a restore
+		return applyResult{err: ErrUnavailable}, nil
 	}
-	res, err := n.ledger.add(tx, l.Data)
+	res, err := n.ledger.applyCommand(tx, l.Data)
 	if errors.Is(err, fsm.ErrNewer) {
-		return a, err // raft has the entry, and brings it again after the update
+		return a, err // the entry stays in Raft's log and is replayed after the update
 	}
 	n.ledger.applied = l.Index
 	if r, refused := fsm.AsRefusal(err); refused {
-		if r.Code == fsm.Conflict { // then it has an idem key; a bad leader's may be of any length
+		if r.Code == fsm.Conflict { // a conflict implies an idempotency key; other commands of a Byzantine leader may be shorter
 			if old, ok := n.ledger.state.Leaf(record.Hash(l.Data[:32])); ok {
-				n.suspect(suspicion{leaf: bytes.Clone(l.Data[32:]), old: old})
+				n.queueSuspicion(suspicion{leaf: bytes.Clone(l.Data[32:]), old: old})
 			}
 		}
-		return applied{err: err}, nil
+		return applyResult{err: err}, nil
 	}
 	if err != nil {
 		return a, err
 	}
 	if !res.Duplicate {
-		n.observe(res)
+		n.observeLeaf(res)
 	}
-	return applied{index: res.Index}, nil
+	return applyResult{index: res.Index}, nil
 }
 
-// observe remembers what the cut and sign loops need to know of a new leaf.
-func (n *Node) observe(res fsm.Result) {
-	n.watch.leaf(res, n.cfg.Now())
+// observeLeaf updates the metrics, and tells cutLoop and signLoop what a new
+// leaf requires of them.
+func (n *Node) observeLeaf(res fsm.Result) {
+	n.leafMetrics.observe(res, n.cfg.Now())
 	if res.WantsCut {
 		n.wantsCut = true
 	}
@@ -128,16 +134,17 @@ func (n *Node) observe(res fsm.Result) {
 	}
 }
 
-// refuseAll fills the answers from done on, if the node has halted.
-func (n *Node) refuseAll(out []any, done int) []any {
+// failRemaining sets the results from index done onwards to the error that
+// halted the node.
+func (n *Node) failRemaining(out []any, done int) []any {
 	for i := done; i < len(out); i++ {
-		out[i] = applied{err: n.halted}
+		out[i] = applyResult{err: n.halted}
 	}
 	return out
 }
 
-// halt stops the node for good: no vote, no signature, no acknowledgement. The first
-// reason stays.
+// halt stops the node from voting, signing and acknowledging for the rest of
+// this run. Only the first reason is recorded.
 func (n *Node) halt(err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -152,26 +159,27 @@ func (n *Node) haltLocked(err error) {
 	}
 }
 
-// Apply implements raft.FSM; raft prefers ApplyBatch.
-func (m *machine) Apply(l *raft.Log) any { return m.ApplyBatch([]*raft.Log{l})[0] }
+// Apply implements [raft.FSM]. Raft normally calls ApplyBatch instead.
+func (m *raftFSM) Apply(l *raft.Log) any { return m.ApplyBatch([]*raft.Log{l})[0] }
 
-// Snapshot implements raft.FSM: a manifest, not the ledger.
-func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
+// Snapshot implements [raft.FSM]. It returns a manifest, not the ledger's
+// content.
+func (m *raftFSM) Snapshot() (raft.FSMSnapshot, error) {
 	n := (*Node)(m)
 	n.mu.RLock()
 	defer n.mu.RUnlock()
 	if n.halted != nil {
 		return nil, n.halted
 	}
-	if n.waits || n.handed < n.ledger.applied { // after a start, until raft has replayed its log
+	if n.awaitsUpgrade || n.raftApplied < n.ledger.applied { // the latter holds after a start, until Raft has replayed its log
 		return nil, raft.ErrNothingNewToSnapshot
 	}
 	return manifest{Applied: n.ledger.applied, Size: n.ledger.tree.Size(), Root: n.ledger.tree.Root(), Note: n.newest.Note}, nil
 }
 
-// Restore implements raft.FSM. The snapshot store has brought the own ledger to
-// the manifest already, so there is nothing to load.
-func (m *machine) Restore(r io.ReadCloser) error {
+// Restore implements [raft.FSM]. It loads nothing, because the snapshot store
+// accepts a manifest only once the local ledger has reached it.
+func (m *raftFSM) Restore(r io.ReadCloser) error {
 	n := (*Node)(m)
 	data, err := io.ReadAll(io.LimitReader(r, maxManifest+1))
 	if err = errors.Join(err, r.Close()); err != nil {
@@ -179,26 +187,27 @@ func (m *machine) Restore(r io.ReadCloser) error {
 	}
 	want, err := parseManifest(data)
 	if err == nil {
-		err = n.holds(want)
+		err = n.checkManifest(want)
 	}
 	if err != nil {
 		return fmt.Errorf("restore snapshot: %w", err)
 	}
 	n.mu.Lock()
-	n.handed = max(n.handed, want.Applied)
+	n.raftApplied = max(n.raftApplied, want.Applied)
 	n.mu.Unlock()
-	n.store.AllowReset(n.snapshots.end())
+	n.store.AllowReset(n.snapshots.lastIndex())
 	return nil
 }
 
-// manifest is a snapshot: where the ledger was, not what is in it. A peer could
-// feed anything into a snapshot with content.
+// manifest is a Raft snapshot. It identifies a ledger by size and root and
+// carries none of its content, because a Byzantine leader could put anything
+// into that content.
 type manifest struct {
 	_       struct{} `cbor:",toarray"`
-	Applied uint64   // raft index
+	Applied uint64   // Raft index
 	Size    uint64   // leaves
 	Root    merkle.Hash
-	Note    []byte // newest q-cosigned note, may be empty
+	Note    []byte // newest quorum-cosigned note; may be empty
 }
 
 // maxManifest bounds a manifest in bytes.
@@ -207,7 +216,7 @@ const maxManifest = 32 << 10
 // Persist implements raft.FSMSnapshot.
 func (m manifest) Persist(sink raft.SnapshotSink) error {
 	if s, ok := sink.(*checkedSink); ok {
-		s.own = true // raft copies what a leader sent without this method
+		s.own = true // Raft stores a leader's snapshot without calling Persist
 	}
 	data, err := record.EncodeStrict(m)
 	if err == nil {
@@ -224,12 +233,13 @@ func (manifest) Release() {}
 
 func (m manifest) checkpoint() note.Checkpoint { return note.Checkpoint{Size: m.Size, Root: m.Root} }
 
-// same reports whether two manifests describe the same ledger at the same entry.
-func (m manifest) same(o manifest) bool {
+// sameLedger reports whether m and o describe the same ledger at the same Raft
+// index.
+func (m manifest) sameLedger(o manifest) bool {
 	return m.Applied == o.Applied && m.Size == o.Size && m.Root == o.Root
 }
 
-// parseManifest reads what Persist writes; it checks form only.
+// parseManifest decodes what Persist writes. It checks the encoding only.
 func parseManifest(data []byte) (m manifest, err error) {
 	if len(data) > maxManifest {
 		return m, fmt.Errorf("manifest of %d bytes, at most %d", len(data), maxManifest)

@@ -13,8 +13,7 @@ import (
 	"statnet/config"
 )
 
-// Config is what a verifier's ledger needs. Everything is set before Open and
-// only read afterwards.
+// Config configures a verifier's [Node]. It must not be modified after [Open].
 type Config struct {
 	Dir     string          // data directory: raft.db, ledger.db, signer.journal, instance-id, blobs/
 	ID      string          // "v1", one of the cluster's verifiers
@@ -24,129 +23,139 @@ type Config struct {
 	RecordKey record.Signer      // signs CUT records and clock readings as "verifier/<ID>"
 	CosignKey ed25519.PrivateKey // signs checkpoints and nothing else
 
-	// MoreCosignKeys are those that ROSTER records have put, or will put, in the
-	// place of CosignKey, oldest first. Each keeps a journal of its own.
+	// MoreCosignKeys are the keys that replace CosignKey through past or future
+	// ROSTER records, oldest first. Each has its own signer journal.
 	MoreCosignKeys []ed25519.PrivateKey
 
-	// Join is the own entry in the ROSTER that let this verifier in; nil for one
-	// of GENESIS's. Such a node never begins a raft log: it is given one.
+	// Join is this verifier's entry in the ROSTER that admitted it, or nil if
+	// GENESIS lists it. Such a node receives its Raft log from the leader.
 	Join *record.GenesisVerifier
 
-	// Listener accepts raft connections of other verifiers, usually inside
-	// mutual TLS, whose handshake comes with the first read. Dial is the other end:
-	// addr is a verifier's raft address of GENESIS.
+	// Listener accepts Raft connections from other verifiers, usually with
+	// mutual TLS, whose handshake runs during the first read. Dial connects to
+	// another verifier's Raft address, as the roster lists it.
 	Listener net.Listener
 	Dial     func(ctx context.Context, addr string) (net.Conn, error)
 
 	Peers Peers            // the other verifiers' APIs
-	Now   func() time.Time // this machine's clock; nothing else reads one
+	Now   func() time.Time // this machine's clock; the package reads no other
 	Log   *slog.Logger     // default slog.Default
 
-	// Heartbeat is raft's heartbeat and election timeout, default 1 s. Tests
-	// use 500 ms; shorter ones lose leaders under the race detector.
+	// Heartbeat is Raft's heartbeat and election timeout, 1 s by default. Tests
+	// use 500 ms, because shorter timeouts lose leaders under the race
+	// detector.
 	Heartbeat time.Duration
 
 	// MaxBlobs bounds the blob store in bytes, default 16 GiB.
 	MaxBlobs int64
-	// KeepBlobs is how long blobs are kept behind the record that names them, in ledger time;
-	// default DefaultRetention. Leaves are kept for ever.
+	// KeepBlobs is how long a blob is retained after the newest record that
+	// refers to it, in ledger time. The default is [DefaultRetention]. Leaves
+	// are never deleted.
 	KeepBlobs time.Duration
 
-	Limits Limits // what is refused before the disk is full, or a signer floods
+	Limits Limits // free disk space and rate limits
 
 	tuning tuning // for tests
 }
 
-// Limits protect a verifier. The zero value means the defaults.
+// Limits protect a verifier from a full disk and from flooding. The zero value
+// selects the defaults.
 type Limits struct {
-	BlobFree   int64 // refuse blobs with less free on the disk, bytes; default 2 GiB
-	RecordFree int64 // refuse records with less free on the disk, bytes; default 1 GiB
-	Rate       int   // records a second of one signer, default 20; -1 is no limit
-	Burst      int   // records at once of one signer, default 100
+	BlobFree   int64 // free bytes below which blobs are refused; default 2 GiB
+	RecordFree int64 // free bytes below which records are refused; default 1 GiB
+	Rate       int   // records per second and signer; default 20, -1 for no limit
+	Burst      int   // records that one signer may send at once; default 100
 
 	// Free reports the bytes free on the data directory's disk; default statfs.
 	Free func() (int64, error)
 }
 
-// Peers reaches the other verifiers. Every method fails within its context, in any case
-// within seconds unless it says so, and may be called from several goroutines.
+// Peers calls the other verifiers. Its methods must be safe for concurrent use.
+// Each must return when its context ends, and within seconds in any case unless
+// its comment says otherwise.
 type Peers interface {
-	// Forward hands a leaf to verifier id, which must apply it as leader (see
-	// Node.Lead). A refusal by the rules must come back as *fsm.Refusal, ErrRate
-	// and ErrDiskLow as such; any other error means that the outcome is unknown.
+	// Forward sends a leaf to verifier id, which must apply it as leader (see
+	// [Node.Lead]). It must return the state machine's refusal as a
+	// *fsm.Refusal, and preserve ErrRate and ErrDiskLow. Any other error means
+	// that the outcome is unknown.
 	Forward(ctx context.Context, id string, leaf []byte) (uint64, error)
-	// PushNote hands a cosigned checkpoint to verifier id's AcceptNote.
+	// PushNote sends a cosigned checkpoint to [Node.AcceptNote] of verifier id.
 	PushNote(ctx context.Context, id string, note []byte) error
-	// ClaimTime asks verifier id for its Claim.
+	// ClaimTime returns a signed clock reading from [Node.Claim] of verifier
+	// id.
 	ClaimTime(ctx context.Context, id string, previousCut uint64) ([]byte, error)
-	// FetchLeaves asks verifier id for applied leaves from index on, at most
-	// max; fewer is normal.
+	// FetchLeaves returns at most max of verifier id's applied leaves, starting
+	// at index from. It may return fewer.
 	FetchLeaves(ctx context.Context, id string, from uint64, max int) ([][]byte, error)
-	// Root asks verifier id for the root of its first size leaves.
+	// Root returns the Merkle root of verifier id's first size leaves.
 	Root(ctx context.Context, id string, size uint64) ([]byte, error)
-	// Consistency asks verifier id to prove that the ledger of to leaves begins
-	// with from leaves.
+	// Consistency returns verifier id's consistency proof between the tree
+	// sizes from and to.
 	Consistency(ctx context.Context, id string, from, to uint64) ([][]byte, error)
-	// Approve asks verifier id to sign the body of a record of kind t, or what it answers
-	// one that is not complete: see Node.Approve. It may take a minute.
+	// Approve calls [Node.Approve] of verifier id with the body of a record of
+	// type t. It may take a minute.
 	Approve(ctx context.Context, id string, t uint16, body []byte) ([]byte, error)
-	// Checkpoint returns verifier id's newest q-cosigned note, for a repair.
+	// Checkpoint returns verifier id's newest quorum-cosigned note, for a
+	// repair.
 	Checkpoint(ctx context.Context, id string) ([]byte, error)
 	// Blob returns a blob of at most limit bytes, for a repair. It may take a minute.
 	Blob(ctx context.Context, id string, digest []byte, limit int64) ([]byte, error)
 }
 
-// Source is a verifier as a reader sees it. It is not trusted: a Follower
-// checks everything it says.
+// Source is a verifier that a [Follower] reads from. It is not trusted: the
+// Follower verifies everything it returns.
 type Source interface {
-	shower
-	// Checkpoint returns the newest q-cosigned note.
+	leafSource
+	// Checkpoint returns the newest quorum-cosigned note.
 	Checkpoint(ctx context.Context) ([]byte, error)
-	// Feed calls got with each such note that covers more leaves than the one before, first
-	// one of more than size, until got returns an error or ctx ends. The note is empty if the
-	// verifier is too old to send it.
+	// Feed calls got with each new quorum-cosigned note, starting with one that
+	// covers more than size leaves, until got returns an error or ctx ends.
+	// Verifiers of older builds send only the size, and note is then empty.
 	Feed(ctx context.Context, size uint64, got func(size uint64, note []byte) error) error
 }
 
-// Errors that callers branch on. Refusals by the ledger's rules are
-// *fsm.Refusal, as they are.
+// Errors that callers branch on. A record that the state machine rejects yields
+// a *fsm.Refusal instead.
 var (
-	// ErrUnavailable reports that the outcome of a Submit is unknown: the
-	// record may yet enter the ledger. Resend the same bytes; that is safe.
+	// ErrUnavailable reports that the outcome of [Node.Submit] is unknown: the
+	// record may yet enter the ledger. It is safe to resend the same bytes.
 	ErrUnavailable = errors.New("ledger unavailable, outcome unknown: resend the same bytes")
 	// ErrDiverged reports that this verifier's own files contradict the
 	// cluster's. It serves reads; it never votes or signs again.
 	ErrDiverged = errors.New("ledger diverged")
-	// ErrInstance reports a data directory that is not the one GENESIS names:
-	// its memory of votes and signatures is gone.
+	// ErrInstance reports a data directory other than the one the roster names.
+	// The record of this verifier's votes and signatures is lost.
 	ErrInstance = errors.New("instance-id differs from the roster's")
-	// ErrNotCosigned reports a leaf that no q-cosigned checkpoint covers yet.
+	// ErrNotCosigned reports a leaf that no quorum-cosigned checkpoint covers
+	// yet.
 	ErrNotCosigned = errors.New("not covered by a co-signed checkpoint yet")
 	// ErrNotFound reports a query or leaf that is not in this ledger.
 	ErrNotFound = errors.New("not in the ledger")
-	// ErrFork reports two q-cosigned checkpoints that contradict each other. It
-	// comes as a *ForkError.
+	// ErrFork reports two quorum-cosigned checkpoints that contradict each
+	// other. It is wrapped in a [*ForkError].
 	ErrFork = errors.New("two ledgers")
-	// ErrRules reports a leaf under a q-cosigned checkpoint that the rules
-	// refuse: a quorum accepted what it must not, or runs other rules.
+	// ErrRules reports that the state machine rejects a leaf under a
+	// quorum-cosigned checkpoint. Either the quorum accepted an invalid record,
+	// or it runs a different protocol.
 	ErrRules = errors.New("co-signed leaf breaks the rules")
 	// ErrTicket reports a ticket that must not be answered.
 	ErrTicket = errors.New("ticket refused")
 	// ErrDiskLow reports a record or blob that was refused because the disk is
 	// nearly full.
 	ErrDiskLow = errors.New("disk_low")
-	// ErrRate reports a signer that sends more records than its share.
+	// ErrRate reports a signer that exceeds its rate limit.
 	ErrRate = errors.New("rate")
 	// ErrStopped reports a call after the node or follower stopped.
 	ErrStopped = errors.New("ledger stopped")
 )
 
-// ForkError carries the transferable proof that a quorum signed two ledgers.
+// ForkError carries transferable proof that a quorum equivocated: it signed two
+// inconsistent ledgers.
 type ForkError struct {
-	First, Second []byte // notes, each q-cosigned
+	First, Second []byte // notes, each cosigned by a quorum
 
-	// proof shows that First's ledger has another root at the size of Second; nil
-	// where Second is not smaller.
+	// proof shows that First's ledger has a different root at Second's size. It
+	// is nil unless Second is the smaller one.
 	proof *record.ForkProof
 }
 

@@ -12,29 +12,30 @@ import (
 	"statnet/chain/signer"
 )
 
-// signJob is a checkpoint that a CUT asks for.
+// signJob is a checkpoint that is due to be signed because of a CUT.
 type signJob struct {
 	size uint64
 	root merkle.Hash
 }
 
-// maxSignJobs bounds the checkpoints that wait to be signed: after an outage only the
-// newest matter.
+// maxSignJobs bounds the backlog of checkpoints to sign. After an outage only
+// the newest ones matter.
 const maxSignJobs = 4
 
-// signLoop signs the checkpoints of new CUTs and adopts notes with q lines.
+// signLoop signs the checkpoints of new CUTs and adopts notes that have reached
+// a quorum.
 func (n *Node) signLoop(ctx context.Context) error {
 	for {
 		next := n.changed.next()
-		for _, job := range n.takeJobs() {
-			if err := n.sign(job); err != nil {
+		for _, job := range n.takeSignJobs() {
+			if err := n.signCheckpoint(job); err != nil {
 				return err
 			}
 		}
 		if err := n.adoptNewest(); err != nil {
 			return err
 		}
-		if err := n.compareLate(); err != nil {
+		if err := n.compareEarlyLines(); err != nil {
 			return err
 		}
 		if !wait(ctx, next, nil) {
@@ -43,7 +44,7 @@ func (n *Node) signLoop(ctx context.Context) error {
 	}
 }
 
-func (n *Node) takeJobs() []signJob {
+func (n *Node) takeSignJobs() []signJob {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	jobs := n.toSign
@@ -57,12 +58,14 @@ func (n *Node) takeJobs() []signJob {
 	return out
 }
 
-// unhanded reports whether size lies above a change of verifiers whose checkpoint at
-// From this node has not seen signed by both lists. Nobody signs there: so a quorum
-// above it contains an honest verifier that saw the old list sign. Caller holds mu.
-func (n *Node) unhanded(size uint64) bool {
-	lists := n.lists()
-	rules := lists[len(lists)-1].Rules // a quorum vouches for what came before them
+// awaitsHandover reports whether size lies beyond a roster change whose
+// handover checkpoint, at From, this node has not yet seen signed by both
+// rosters. Honest verifiers do not sign until then, so every later quorum
+// includes an honest verifier that saw the old roster sign. The caller must
+// hold mu.
+func (n *Node) awaitsHandover(size uint64) bool {
+	lists := n.rosters()
+	rules := lists[len(lists)-1].Rules // a quorum has vouched for the rosters of earlier versions
 	for i, r := range lists {
 		if i > 0 && lists[i-1].Rules == rules && r.From < size && n.newest.Size < r.From {
 			return true
@@ -71,17 +74,18 @@ func (n *Node) unhanded(size uint64) bool {
 	return false
 }
 
-// sign cosigns one checkpoint with every key of this node that counts at its
-// size, at the handover of its own key with both. Only a failing journal or a
-// contradiction is an error; both stop the node.
-func (n *Node) sign(job signJob) error {
+// signCheckpoint cosigns one checkpoint with each of this node's keys that is
+// valid at its size; during a key rotation there are two. It fails only if the
+// journal cannot be written or contradicts the checkpoint, and either failure
+// stops the node.
+func (n *Node) signCheckpoint(job signJob) error {
 	n.mu.Lock()
-	if n.halted != nil { // also for what was due before
+	if n.halted != nil { // a halted node does not sign its backlog either
 		n.mu.Unlock()
 		return nil
 	}
-	if n.unhanded(job.size) {
-		n.toSign = append(n.toSign, job) // again once the handover is adopted
+	if n.awaitsHandover(job.size) {
+		n.toSign = append(n.toSign, job) // retry after the handover checkpoint is adopted
 		n.mu.Unlock()
 		return nil
 	}
@@ -110,27 +114,27 @@ func (n *Node) signWith(s *signer.Signer, job signJob) error {
 			return fmt.Errorf("sign checkpoint: %w", err)
 		}
 	}
-	cp := note.Checkpoint{Origin: n.signs(), Size: job.size, Root: job.root}
+	cp := note.Checkpoint{Origin: n.checkpointOrigin(), Size: job.size, Root: job.root}
 	line, err := s.Sign(cp, proof, uint64(n.cfg.Now().Unix()))
 	if errors.Is(err, signer.ErrRefused) {
 		err = fmt.Errorf("%w: %w", ErrDiverged, err)
-		return errors.Join(err, n.diverge(err))
+		return errors.Join(err, n.haltDiverged(err))
 	}
 	if err != nil {
 		return err
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.hold(n.cfg.ID, held{cp, line, true})
-	n.mine = cp
+	n.holdLine(n.cfg.ID, heldLine{cp, line, true})
+	n.ownNewest = cp
 	n.changed.broadcast()
 	return nil
 }
 
-// adoptNewest adopts the largest held checkpoint that has q lines and equals the own
-// tree, and adds late lines to the newest.
+// adoptNewest adopts the largest held checkpoint that has a quorum and matches
+// the local tree. It also adds late cosignatures to the newest note.
 func (n *Node) adoptNewest() error {
-	for _, s := range n.candidates() {
+	for _, s := range n.completeNotes() {
 		root, err := n.ledger.root(s.Size)
 		if err != nil {
 			return err
@@ -138,16 +142,16 @@ func (n *Node) adoptNewest() error {
 		if root != s.Root {
 			return n.compareRoot(s)
 		}
-		if err := n.adopt(s); err != nil {
+		if err := n.adoptNote(s); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// candidates lists held checkpoints with q lines that this tree can be compared
-// with, not smaller than the newest.
-func (n *Node) candidates() []note.Signed {
+// completeNotes returns the held checkpoints that have a quorum, are no smaller
+// than the newest note, and are no larger than the local tree.
+func (n *Node) completeNotes() []note.Signed {
 	n.mu.RLock()
 	defer n.mu.RUnlock()
 	var out []note.Signed
@@ -162,7 +166,7 @@ func (n *Node) candidates() []note.Signed {
 			if h.cp == n.newest.Checkpoint {
 				known = len(n.newest.Lines)
 			}
-			if s := n.collect(h.cp); len(s.Lines) > known && n.policyAt(h.cp.Size).Complete(s) == nil {
+			if s := n.joinLines(h.cp); len(s.Lines) > known && n.policyAt(h.cp.Size).Complete(s) == nil {
 				out = append(out, s)
 			}
 		}
@@ -170,9 +174,10 @@ func (n *Node) candidates() []note.Signed {
 	return out
 }
 
-// adopt makes s the newest note, on disk first. More lines for the same
-// checkpoint stay in memory: the stored ones are enough.
-func (n *Node) adopt(s note.Signed) error {
+// adoptNote stores s and then makes it the newest note. Further cosignatures on
+// the same checkpoint stay in memory, because the stored ones already form a
+// quorum.
+func (n *Node) adoptNote(s note.Signed) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	switch {
@@ -184,7 +189,7 @@ func (n *Node) adopt(s note.Signed) error {
 		}
 		return nil
 	}
-	if err := n.ledger.write(bucketNote, "newest", s.Note); err != nil {
+	if err := n.ledger.writeValue(bucketNote, "newest", s.Note); err != nil {
 		return fmt.Errorf("write %s: %w", n.ledger.path, err)
 	}
 	n.newest = s
@@ -192,19 +197,21 @@ func (n *Node) adopt(s note.Signed) error {
 	return nil
 }
 
-// askToSign asks for the checkpoint of the newest CUT. Caller holds mu.
-func (n *Node) askToSign() {
+// queueLastCut queues the checkpoint of the newest CUT for signing. The caller
+// must hold mu.
+func (n *Node) queueLastCut() {
 	cut := n.ledger.state.LastCut()
 	if cut == 0 {
 		return
 	}
 	root, err := n.ledger.root(cut + 1)
 	if err != nil {
-		n.log.Error("root of the last CUT", "err", err)
+		n.log.Error("compute root at the last CUT", "err", err)
 		return
 	}
-	// A handover that is not complete yet is signed again: nothing above it can be.
-	for _, r := range n.lists() {
+	// Sign an incomplete handover again, because it blocks every later
+	// checkpoint.
+	for _, r := range n.rosters() {
 		if r.From == 0 || r.From > cut || n.newest.Size >= r.From {
 			continue
 		}

@@ -34,7 +34,7 @@ func TestCutClock(t *testing.T) {
 		{"another node's CUT resets all", cutClock{last: 4, cutAt: now - 500, wantedAt: now - 100, triedAt: now}, cutView{last: 5}, now + 300_000},
 	}
 	for _, tt := range tests {
-		if got := tt.clock.due(tt.view, now); got != tt.want {
+		if got := tt.clock.nextDue(tt.view, now); got != tt.want {
 			t.Errorf("%s: due at now%+d ms, want now%+d", tt.name, got-now, tt.want-now)
 		}
 	}
@@ -56,11 +56,11 @@ func TestClaim(t *testing.T) {
 	if err != nil || c.Verify(n.origin, last, []byte(n.genesis[0].Verifiers[0].RecordKey[:])) != nil {
 		t.Errorf("claim does not verify: %v", err)
 	}
-	first, err := n.sealedCut(t.Context(), last, clocksWait)
+	first, err := n.loadOrSealCut(t.Context(), last, clocksWait)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again, err := n.sealedCut(t.Context(), last, clocksWait); err != nil || string(again) != string(first) {
+	if again, err := n.loadOrSealCut(t.Context(), last, clocksWait); err != nil || string(again) != string(first) {
 		t.Errorf("second CUT after leaf %d differs from the first (%v)", last, err)
 	}
 	h.write("v1", 1) // brings another CUT within a second
@@ -182,7 +182,7 @@ func TestObserve(t *testing.T) {
 		{fsm.Result{Index: 8, Type: record.TypeCut, WantsCut: true}, true, 1},
 		{fsm.Result{Index: 9, Type: record.TypeCut}, false, 2},
 	} {
-		n.observe(tt.res)
+		n.observeLeaf(tt.res)
 		if n.wantsCut != tt.wants || len(n.toSign) != tt.jobs {
 			t.Errorf("after leaf %d: wants a CUT %t, %d to sign; want %t, %d", tt.res.Index, n.wantsCut, len(n.toSign), tt.wants, tt.jobs)
 		}

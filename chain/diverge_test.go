@@ -53,7 +53,7 @@ func reopened(t *testing.T) (*harness, *Node) {
 func TestAppliedOnce(t *testing.T) {
 	t.Parallel()
 	h, n := reopened(t)
-	m := (*machine)(n)
+	m := (*raftFSM)(n)
 	l := command(t, h.audit("gateway/gw-2", 1))
 	if err := n.applyNext(l); err != nil {
 		t.Fatal(err)
@@ -62,7 +62,7 @@ func TestAppliedOnce(t *testing.T) {
 	other := command(t, h.audit("gateway/gw-2", 2))
 	other.Index = l.Index
 	for _, again := range []*raft.Log{l, other} {
-		if a := m.Apply(again).(applied); !errors.Is(a.err, ErrUnavailable) || n.Status() != before {
+		if a := m.Apply(again).(applyResult); !errors.Is(a.err, ErrUnavailable) || n.Status() != before {
 			t.Errorf("entry %d again: %v, %+v; want ErrUnavailable, %+v", l.Index, a.err, n.Status(), before)
 		}
 	}
@@ -80,7 +80,7 @@ func TestHaltedNodeDoesNotSign(t *testing.T) {
 		if halted {
 			n.halt(errDown)
 		}
-		if err := n.sign(signJob{size: before.Size + 1, root: n.Status().Root}); err != nil {
+		if err := n.signCheckpoint(signJob{size: before.Size + 1, root: n.Status().Root}); err != nil {
 			t.Error(err)
 		}
 		if signed := n.Status().Signed > before.Signed; signed == halted {
@@ -110,7 +110,7 @@ func TestShortCommand(t *testing.T) {
 func TestVotersChange(t *testing.T) {
 	t.Parallel()
 	_, n := reopened(t)
-	m := (*machine)(n)
+	m := (*raftFSM)(n)
 	same := &raft.Log{Index: n.ledger.applied + 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(n.voters())}
 	m.Apply(same)
 	if s := n.Status(); s.Diverged != "" {
@@ -196,11 +196,11 @@ func sendManifest(m manifest, sink raft.SnapshotSink) error {
 func TestRefusedSnapshots(t *testing.T) {
 	t.Parallel()
 	_, n := reopened(t)
-	if _, err := (*machine)(n).Snapshot(); !errors.Is(err, raft.ErrNothingNewToSnapshot) {
+	if _, err := (*raftFSM)(n).Snapshot(); !errors.Is(err, raft.ErrNothingNewToSnapshot) {
 		t.Errorf("snapshot before raft has replayed its log: %v, want none", err)
 	}
-	n.handed = n.ledger.applied
-	snap, err := (*machine)(n).Snapshot()
+	n.raftApplied = n.ledger.applied
+	snap, err := (*raftFSM)(n).Snapshot()
 	if err != nil {
 		t.Fatal(err)
 	}

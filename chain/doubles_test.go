@@ -144,7 +144,7 @@ func (p served) Root(_ context.Context, id string, size uint64) ([]byte, error) 
 
 func (p served) Consistency(_ context.Context, _ string, from, to uint64) ([][]byte, error) {
 	proof, err := merkle.ProveConsistency(from, to, &p.l.Tree)
-	return bytesOf(proof), err
+	return hashesToBytes(proof), err
 }
 
 // nodeSource serves a node of a harness as wire's client would.

@@ -10,31 +10,33 @@ import (
 )
 
 const (
-	maxSuspects    = 16      // contradictions that wait to be shown
+	maxSuspects    = 16      // contradictions that wait to become evidence
 	maxEvidenceDoc = 1 << 20 // bytes of an evidence file
 	evidenceSchema = "statnet.evidence.v1"
 )
 
-// suspicion is a contradiction as it was seen; what shows it is put together
-// later, off raft's thread.
+// suspicion is an observed contradiction. The evidence for it is assembled
+// later, off Raft's goroutine.
 type suspicion struct {
-	leaf []byte // a refused record whose idem key the ledger has with other bytes
-	old  uint64 // the leaf that has it
+	leaf []byte // a refused record whose idempotency key the ledger holds with other bytes
+	old  uint64 // index of the leaf with that key
 
-	note note.Signed // or a note over another tree than the own one
+	note note.Signed // or else a note whose root differs from the local tree's
 }
 
-// suspect queues a contradiction. Caller holds mu.
-func (n *Node) suspect(s suspicion) {
+// queueSuspicion queues a contradiction for [Node.NextEvidence]. The caller
+// must hold mu.
+func (n *Node) queueSuspicion(s suspicion) {
 	if len(n.suspects) < maxSuspects {
 		n.suspects = append(n.suspects, s)
 	}
 }
 
-// NextEvidence waits for misbehaviour that this node can show to anyone: two
-// records under one idem key, or two notes of one key that contradict each
-// other. A note that contradicts only this node's tree is none yet; it is held
-// until its key has signed something larger.
+// NextEvidence blocks until this node has transferable evidence of
+// equivocation: two records under one idempotency key, or two contradictory
+// notes signed by one key. A note that contradicts only the local tree is not
+// evidence yet. It is held until its key has also signed a quorum's note of at
+// least that size.
 func (n *Node) NextEvidence(ctx context.Context) ([]*record.Evidence, error) {
 	var found []*record.Evidence
 	for {
@@ -49,7 +51,7 @@ func (n *Node) NextEvidence(ctx context.Context) ([]*record.Evidence, error) {
 			found = append(found, es...)
 			if !done {
 				n.mu.Lock()
-				n.suspect(s)
+				n.queueSuspicion(s)
 				n.mu.Unlock()
 			}
 		}
@@ -65,7 +67,8 @@ func (n *Node) NextEvidence(ctx context.Context) ([]*record.Evidence, error) {
 	}
 }
 
-// evidenceOf is what proves a suspicion; done is false while more may come.
+// evidenceOf returns the evidence for a suspicion. done is false if a later
+// note may still provide some.
 func (n *Node) evidenceOf(s suspicion, newest note.Signed) (es []*record.Evidence, done bool) {
 	if s.leaf != nil {
 		old, err := n.ledger.leaf(s.old)
@@ -76,38 +79,40 @@ func (n *Node) evidenceOf(s suspicion, newest note.Signed) (es []*record.Evidenc
 		if err != nil {
 			return nil, true
 		}
-		return []*record.Evidence{twoOf(record.EvidenceTwoRecords, e.Signer, old, s.leaf)}, true
+		return []*record.Evidence{equivocationEvidence(record.EvidenceTwoRecords, e.Signer, old, s.leaf)}, true
 	}
 	if newest.Size < s.note.Size {
 		return nil, false
 	}
 	n.mu.RLock()
-	keys := anyKey(n.signs(), n.lists())
+	keys := anyKeyPolicy(n.checkpointOrigin(), n.rosters())
 	n.mu.RUnlock()
-	es = forkOf(n.ledger, newest, s.note).Evidence(keys)
+	es = newForkError(n.ledger, newest, s.note).Evidence(keys)
 	return es, len(es) > 0
 }
 
-// twoOf is the evidence that somebody has signed two statements where one is allowed. It checks
-// no signature: State.CheckEvidence does.
-func twoOf(kind uint8, accused string, a, b []byte) *record.Evidence {
+// equivocationEvidence returns evidence that accused signed both a and b where
+// only one statement is allowed. It verifies no signature;
+// [fsm.State.CheckEvidence] does.
+func equivocationEvidence(kind uint8, accused string, a, b []byte) *record.Evidence {
 	if bytes.Compare(a, b) > 0 {
 		a, b = b, a
 	}
 	return &record.Evidence{Kind: kind, Accused: accused, First: a, Second: b}
 }
 
-// forkOf shows that second, of at most l's size, contradicts newest, which is l's.
-func forkOf(l *ledger, newest, second note.Signed) *ForkError {
+// newForkError returns the proof that second contradicts newest, which is a
+// note of l. second must not be larger than l.
+func newForkError(l *ledger, newest, second note.Signed) *ForkError {
 	e := &ForkError{First: newest.Note, Second: second.Note}
 	if second.Size < newest.Size {
-		e.proof, _ = forkProof(l, second.Size, newest.Size) // without it the notes are shown all the same
+		e.proof, _ = forkProof(l, second.Size, newest.Size) // the notes are reported even without the proof
 	}
 	return e
 }
 
-// forkProof shows the root of a ledger's first from leaves to a reader who has the
-// root of its first to leaves.
+// forkProof returns the root of l's first from leaves, with a consistency proof
+// for a reader that knows the root of the first to leaves.
 func forkProof(l *ledger, from, to uint64) (*record.ForkProof, error) {
 	root, err := l.root(from)
 	if err != nil {
@@ -120,9 +125,9 @@ func forkProof(l *ledger, from, to uint64) (*record.ForkProof, error) {
 	return &record.ForkProof{Root: root, Proof: recordHashes(proof)}, nil
 }
 
-// Evidence lists what a fork shows about single verifiers: those whose key
-// signed both notes. If First is the smaller one it takes a proof from Second's
-// ledger, which is not known here: the list is empty then.
+// Evidence returns evidence against each verifier whose key signed both notes.
+// It returns none if First is the smaller note, because the proof would have to
+// come from Second's ledger, which this node does not have.
 func (e *ForkError) Evidence(p note.Policy) []*record.Evidence {
 	a, errA := p.Open(e.First)
 	b, errB := p.Open(e.Second)
@@ -135,7 +140,7 @@ func (e *ForkError) Evidence(p note.Policy) []*record.Evidence {
 			if l.Key() != other.Key() {
 				continue
 			}
-			found := twoOf(record.EvidenceTwoRoots, "verifier/"+b.Signers[i], a.Note, b.Note)
+			found := equivocationEvidence(record.EvidenceTwoRoots, "verifier/"+b.Signers[i], a.Note, b.Note)
 			if a.Size != b.Size {
 				extra, err := record.EncodeStrict(*e.proof)
 				if err != nil {

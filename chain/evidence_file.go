@@ -14,31 +14,31 @@ import (
 	"statnet/internal/disk"
 )
 
-// EvidenceFile is evidence as it passes from hand to hand.
+// EvidenceFile is the JSON form in which operators exchange evidence.
 type EvidenceFile struct {
 	Schema  string `json:"schema"` // "statnet.evidence.v1"
 	Origin  string `json:"origin"` // of the ledger
 	Kind    uint8  `json:"kind"`
 	Accused string `json:"accused"`
-	Payload string `json:"payload"` // hexadecimal: the EVIDENCE record's payload, which is what counts
+	Payload string `json:"payload"` // the EVIDENCE record's payload in hexadecimal; authoritative
 }
 
-// WriteEvidence keeps evidence in a file of dir and returns its path. The same
-// evidence has the same name.
+// WriteEvidence writes e to a file in dir and returns its path. The same
+// evidence always gets the same file name.
 func WriteEvidence(dir, origin string, e *record.Evidence) (string, error) {
 	payload, err := record.Encode(e)
 	if err != nil {
-		return "", fmt.Errorf("keep evidence: %w", err)
+		return "", fmt.Errorf("write evidence: %w", err)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return "", fmt.Errorf("keep evidence: %w", err)
+		return "", fmt.Errorf("write evidence: %w", err)
 	}
 	if files, err := os.ReadDir(dir); err == nil && len(files) >= maxEvidence {
-		return "", fmt.Errorf("keep evidence: %s has %d files already", dir, len(files)) // a dishonest node can cause any number
+		return "", fmt.Errorf("write evidence: %s has %d files already", dir, len(files)) // a Byzantine node can produce any amount
 	}
 	data, err := json.MarshalIndent(EvidenceFile{evidenceSchema, origin, e.Kind, e.Accused, hex.EncodeToString(payload)}, "", "  ")
 	if err != nil {
-		return "", fmt.Errorf("keep evidence: %w", err)
+		return "", fmt.Errorf("write evidence: %w", err)
 	}
 	digest := sha256.Sum256(payload)
 	name := fmt.Sprintf("evidence-%d-%s-%x.json", e.Kind, strings.ReplaceAll(e.Accused, "/", "-"), digest[:6])
@@ -46,8 +46,8 @@ func WriteEvidence(dir, origin string, e *record.Evidence) (string, error) {
 	return path, disk.WriteFile(path, append(data, '\n'))
 }
 
-// ReadEvidence reads a file of WriteEvidence strictly. What it shows is
-// State.CheckEvidence's to say.
+// ReadEvidence strictly decodes a file written by [WriteEvidence]. It does not
+// verify the evidence; [fsm.State.CheckEvidence] does.
 func ReadEvidence(path string) (*record.Evidence, *EvidenceFile, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -64,7 +64,7 @@ func ReadEvidence(path string) (*record.Evidence, *EvidenceFile, error) {
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.DisallowUnknownFields()
 	if err := d.Decode(f); err != nil || f.Schema != evidenceSchema {
-		return nil, nil, fmt.Errorf("%s is no evidence file of statnet", path)
+		return nil, nil, fmt.Errorf("%s is not a statnet evidence file", path)
 	}
 	raw, err := hex.DecodeString(f.Payload)
 	if err != nil {
@@ -76,7 +76,7 @@ func ReadEvidence(path string) (*record.Evidence, *EvidenceFile, error) {
 	}
 	e, ok := p.(*record.Evidence)
 	if !ok || e.Kind != f.Kind || e.Accused != f.Accused {
-		return nil, nil, fmt.Errorf("%s says %d against %s, its payload says otherwise", path, f.Kind, f.Accused)
+		return nil, nil, fmt.Errorf("%s: kind %d and accused %s do not match the payload", path, f.Kind, f.Accused)
 	}
 	return e, f, nil
 }

@@ -34,7 +34,7 @@ func TestTwoNotesOfOneKey(t *testing.T) {
 		}
 		l.Cut(20)
 		n.ledger = folded(t, l)
-		if err := n.compareLate(); err != nil || len(n.suspects) != 1 {
+		if err := n.compareEarlyLines(); err != nil || len(n.suspects) != 1 {
 			t.Errorf("%v, %d suspicions; want one", err, len(n.suspects))
 		}
 		over, cancel := context.WithCancel(t.Context())
@@ -84,7 +84,7 @@ func evidenceFile(t testing.TB) (*fsmtest.Ledger, *record.Evidence, []byte) {
 	l, id := asking(t, 1)
 	a, b := l.AnswerRecord(id, "gateway/gw-1"), l.AnswerRecord(id, "gateway/gw-1")
 	b.LogRows++
-	e := twoOf(record.EvidenceTwoRecords, "gateway/gw-1", l.Seal("gateway/gw-1", a), l.Seal("gateway/gw-1", b))
+	e := equivocationEvidence(record.EvidenceTwoRecords, "gateway/gw-1", l.Seal("gateway/gw-1", a), l.Seal("gateway/gw-1", b))
 	path, err := WriteEvidence(t.TempDir(), l.State.Origin(), e)
 	if err != nil {
 		t.Fatal(err)
@@ -169,7 +169,7 @@ func TestEvidenceOfAFork(t *testing.T) {
 		{"the same ledger", a.Note(long), ""},
 	} {
 		var got string
-		for _, e := range forkOf(f.ledger, f.checkpoint(), f.verified(t, tt.note)).Evidence(f.Policy(long)) {
+		for _, e := range newForkError(f.ledger, f.checkpoint(), f.verified(t, tt.note)).Evidence(f.Policy(long)) {
 			got += fmt.Sprintf("%d %s, ", e.Kind, e.Accused)
 			if err := a.State.CheckEvidence(e); err != nil {
 				t.Errorf("%s: the evidence against %s does not hold: %v", tt.name, e.Accused, err)

@@ -12,74 +12,78 @@ import (
 	"statnet/chain/note"
 )
 
-// Pauses after a source failed or had nothing new to give, doubling.
+// Bounds of the exponential backoff after a source failed or delivered nothing
+// new.
 const (
 	sourcePause    = 100 * time.Millisecond
 	maxSourcePause = 5 * time.Second
 )
 
-// errFewer reports a source that announces leaves which it does not show.
-var errFewer = errors.New("the verifier announces more records than its checkpoint has")
+// errMissingLeaves reports a source that announces more leaves than it
+// delivers.
+var errMissingLeaves = errors.New("the verifier announces more records than its checkpoint has")
 
-// fatalError ends Run: no other source can help.
+// fatalError wraps an error that ends Run, because no other source can help.
 type fatalError struct{ error }
 
-// Unwrap gives the reason.
+// Unwrap returns the cause.
 func (e fatalError) Unwrap() error { return e.error }
 
-// source is a Source with its number, for the log and for counting those that show another ledger.
-type source struct {
+// numberedSource is a [Source] with a number, which identifies it in the log
+// and in [Follower.unproven].
+type numberedSource struct {
 	Source
 	number int
 }
 
-// Run follows the ledger until ctx is cancelled and returns nil. It watches all
-// sources at once and takes leaves from whichever has news, so that one silent or
-// lying verifier delays nobody. Errors: ErrFork, ErrRules, or a file that cannot
-// be written; waiting calls get them too.
+// Run follows the ledger until ctx is cancelled and then returns nil. It
+// watches all sources at once and takes leaves from whichever has new ones, so
+// an unresponsive or Byzantine verifier causes no delay. It fails with
+// [ErrFork], [ErrRules] or a write error, which calls that are waiting on the
+// Follower also receive.
 func (f *Follower) Run(ctx context.Context) error {
 	if len(f.cfg.Sources) == 0 {
 		return errors.New("follow ledger: no verifier to follow")
 	}
 	eg, work := errgroup.WithContext(ctx)
 	for i, s := range f.cfg.Sources {
-		eg.Go(func() error { return f.watch(work, source{s, i}) })
+		eg.Go(func() error { return f.watchSource(work, numberedSource{s, i}) })
 	}
 	if f.cfg.Later != nil {
-		eg.Go(func() error { return f.watchLater(work, eg) })
+		eg.Go(func() error { return f.watchRosterVerifiers(work, eg) })
 	}
 	err := eg.Wait()
 	if err == nil || ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 		f.stop(ErrStopped)
 		return nil
 	}
-	err = f.forked(fmt.Errorf("follow ledger: %w", err))
+	err = f.reportFork(fmt.Errorf("follow ledger: %w", err))
 	f.stop(err)
 	return err
 }
 
-// watchLater watches every verifier that cluster.yaml does not name and a ROSTER
-// does, as soon as this copy has the ROSTER: when all of cluster.yaml's are gone,
-// the later ones are all there is to follow.
-func (f *Follower) watchLater(ctx context.Context, eg *errgroup.Group) error {
+// watchRosterVerifiers starts watching each verifier that a ROSTER adds, as
+// soon as this copy has that ROSTER. Once all the verifiers in cluster.yaml
+// have been replaced, these are the only sources left.
+func (f *Follower) watchRosterVerifiers(ctx context.Context, eg *errgroup.Group) error {
 	known := map[string]string{} // id to API address
 	for _, v := range f.cfg.Cluster.Verifiers {
 		known[v.ID] = v.Address
 	}
 	for size, number := uint64(0), len(f.cfg.Sources); ; {
-		for _, v := range f.newestList().Verifiers {
+		for _, v := range f.newestRoster().Verifiers {
 			address, watched := known[v.ID]
 			if address == v.Address {
 				continue
 			}
 			known[v.ID] = v.Address
-			src := source{f.cfg.Later(v), number}
+			src := numberedSource{f.cfg.Later(v), number}
 			if watched {
-				continue // one source a verifier: two would count as two in disconnected
+				continue // one source per verifier: diagnoseMismatch would count it twice
 			}
 			number++
-			f.log.Info("a verifier of a ROSTER is followed", "verifier", v.ID, "address", v.Address, "source", src.number)
-			eg.Go(func() error { return f.watch(ctx, src) })
+			f.log.Info("following a verifier added by a ROSTER", "verifier", v.ID, "address", v.Address, "source", src.number)
+			eg.Go(func() error { return f.watchSource(ctx, src) })
 		}
 		if err := f.await(ctx, func() bool { return f.ledger.tree.Size() > size }); err != nil {
 			return nil // Run returns the reason
@@ -88,12 +92,13 @@ func (f *Follower) watchLater(ctx context.Context, eg *errgroup.Group) error {
 	}
 }
 
-// watch follows one source. Its errors are logged; only fatal ones end it.
-func (f *Follower) watch(ctx context.Context, src source) error {
+// watchSource follows one source until ctx ends or a fatal error occurs. It
+// logs other errors and retries.
+func (f *Follower) watchSource(ctx context.Context, src numberedSource) error {
 	pause := sourcePause
 	for ctx.Err() == nil {
 		before := f.checkpoint().Size
-		err := f.feed(ctx, src, before)
+		err := f.consumeFeed(ctx, src, before)
 		if fatal := (fatalError{}); errors.As(err, &fatal) {
 			return fatal.error
 		}
@@ -110,22 +115,24 @@ func (f *Follower) watch(ctx context.Context, src source) error {
 	return nil
 }
 
-// feed takes what a source announces, until it ends. Whatever that is, its note decides.
-func (f *Follower) feed(ctx context.Context, src source, size uint64) error {
+// consumeFeed fetches what a source announces until its feed ends. Only the
+// note is trusted, not the announced size.
+func (f *Follower) consumeFeed(ctx context.Context, src numberedSource, size uint64) error {
 	return src.Feed(ctx, size, func(size uint64, note []byte) error {
 		if err := f.catchUp(ctx, src, note); err != nil {
 			return err
 		}
-		if f.Size() < size { // watch pauses before it asks again
-			return errFewer
+		if f.Size() < size { // watchSource backs off before it asks again
+			return errMissingLeaves
 		}
 		return nil
 	})
 }
 
-// catchUp reads a source until this copy has what a note covers: data, or the newest one of a
-// verifier that is too old to send it.
-func (f *Follower) catchUp(ctx context.Context, src source, data []byte) (err error) {
+// catchUp reads from src until this copy has all the leaves under the note in
+// data. If data is empty, as from a verifier of an older build, it first asks
+// for the newest note.
+func (f *Follower) catchUp(ctx context.Context, src numberedSource, data []byte) (err error) {
 	if len(data) == 0 {
 		call, cancel := context.WithTimeout(ctx, peerCall)
 		defer cancel()
@@ -133,12 +140,12 @@ func (f *Follower) catchUp(ctx context.Context, src source, data []byte) (err er
 			return fmt.Errorf("get checkpoint: %w", err)
 		}
 	}
-	var ahead note.Signed // by a later list of verifiers
+	var ahead note.Signed // a note signed by a roster that this copy has not reached
 	for {
-		more, err := f.chunk(ctx, src, data, ahead)
+		more, err := f.fetchChunk(ctx, src, data, ahead)
 		if errors.Is(err, note.ErrQuorum) && ahead.Size == 0 {
 			more = true
-			ahead, err = f.bridge(ctx, src, data)
+			ahead, err = f.verifyAcrossRosters(ctx, src, data)
 		}
 		if err != nil || !more {
 			return err
@@ -146,9 +153,10 @@ func (f *Follower) catchUp(ctx context.Context, src source, data []byte) (err er
 	}
 }
 
-// chunk takes at most one call's worth of leaves from a source under its note. Only one source
-// at a time does, and briefly, so a slow one does not keep the others out.
-func (f *Follower) chunk(ctx context.Context, src source, data []byte, ahead note.Signed) (more bool, err error) {
+// fetchChunk fetches and stores at most one call's worth of leaves under the
+// note in data. Sources take turns chunk by chunk, so a slow one cannot lock
+// the others out.
+func (f *Follower) fetchChunk(ctx context.Context, src numberedSource, data []byte, ahead note.Signed) (more bool, err error) {
 	select {
 	case f.slot <- struct{}{}:
 		defer func() { <-f.slot }()
@@ -157,11 +165,11 @@ func (f *Follower) chunk(ctx context.Context, src source, data []byte, ahead not
 	}
 	if cp, err := note.Unsigned(data); err == nil && cp.Size <= f.checkpoint().Size {
 		if root, err := f.ledger.root(cp.Size); err == nil && root == cp.Root {
-			return false, nil // known from another source: its signatures add nothing
+			return false, nil // already known from another source
 		}
 	}
 	f.mu.RLock()
-	s, err := f.verify(data)
+	s, err := f.verifyNote(data)
 	tree := f.ledger.tree.Clone()
 	f.mu.RUnlock()
 	if errors.Is(err, note.ErrQuorum) && ahead.Size > tree.Size() {
@@ -171,37 +179,38 @@ func (f *Follower) chunk(ctx context.Context, src source, data []byte, ahead not
 		return false, err
 	}
 	if s.Size <= tree.Size() {
-		return false, f.compare(s, tree.Size())
+		return false, f.checkCoveredNote(s, tree.Size())
 	}
-	leaves, err := next(ctx, src, tree, s.Checkpoint)
+	leaves, err := fetchProvenLeaves(ctx, src, tree, s.Checkpoint)
 	if err != nil {
-		return false, f.disconnected(ctx, src, s, err)
+		return false, f.diagnoseMismatch(ctx, src, s, err)
 	}
-	if err := f.accept(leaves, s); err != nil {
+	if err := f.appendLeaves(leaves, s); err != nil {
 		return false, fatalError{err}
 	}
 	return f.checkpoint().Size < s.Size, nil
 }
 
-// compare checks a note that is not longer than the copy, and adopts it if it is
-// newer than the last: an earlier run may have stopped between leaves and note.
-func (f *Follower) compare(s note.Signed, size uint64) error {
-	if err := f.agrees(s); err != nil {
+// checkCoveredNote compares this copy with a note that is no larger than it. It
+// adopts the note if it is newer than the stored one, since an earlier run may
+// have stopped between storing the leaves and the note.
+func (f *Follower) checkCoveredNote(s note.Signed, size uint64) error {
+	if err := f.checkConsistent(s); err != nil {
 		return fatalError{err}
 	}
 	if s.Size == size && s.Size > f.checkpoint().Size {
-		if err := f.accept(nil, s); err != nil {
+		if err := f.appendLeaves(nil, s); err != nil {
 			return fatalError{err}
 		}
 	}
 	return nil
 }
 
-// disconnected decides what it means that a source showed a q-cosigned note and
-// leaves that do not lead to it. If the note does extend this copy, the leaves
-// were wrong. If f+1 sources cannot even show that, one of them is honest, and
-// there are two ledgers.
-func (f *Follower) disconnected(ctx context.Context, src source, s note.Signed, cause error) error {
+// diagnoseMismatch handles a source whose leaves do not lead to its
+// quorum-cosigned note. If the source can prove that the note extends this
+// copy, only its leaves were wrong. If f+1 sources cannot, at least one of them
+// is honest, and the ledger has forked.
+func (f *Follower) diagnoseMismatch(ctx context.Context, src numberedSource, s note.Signed, cause error) error {
 	if !errors.Is(cause, merkle.ErrProof) {
 		return cause
 	}
@@ -209,10 +218,10 @@ func (f *Follower) disconnected(ctx context.Context, src source, s note.Signed, 
 	f.mu.RLock()
 	size, root := f.ledger.tree.Size(), f.ledger.tree.Root()
 	f.mu.RUnlock()
-	if err := leads(ctx, src, size, root, s.Checkpoint); !errors.Is(err, merkle.ErrProof) {
+	if err := verifyPrefix(ctx, src, size, root, s.Checkpoint); !errors.Is(err, merkle.ErrProof) {
 		return cause
 	}
-	faulty := f.newestList().F
+	faulty := f.newestRoster().F
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.unproven[src.number] = s.Note

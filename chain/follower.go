@@ -17,43 +17,44 @@ import (
 	"statnet/internal/disk"
 )
 
-// FollowerConfig is what a reader of the ledger needs.
+// FollowerConfig configures a [Follower].
 type FollowerConfig struct {
 	Genesis []byte          // leaf 0, pinned
 	Cluster *config.Cluster // cluster.yaml; GENESIS carries its digest
-	Sources []Source        // verifiers of cluster.yaml; all are watched, any may deliver
-	// Later reaches a verifier that a ROSTER let in, or gave another address, which
-	// must count for its Source of before, too; nil: only Sources are watched. It
-	// must not wait.
+	Sources []Source        // the verifiers in cluster.yaml; all are watched
+	// Later returns the Source of a verifier that a ROSTER has added or moved.
+	// After a move, the verifier's existing Source must use the new address
+	// too. Later must not block. If it is nil, only Sources are watched.
 	Later func(record.GenesisVerifier) Source
-	// Forked is called with a *ForkError before Run or CheckTicket returns it, so that
-	// the evidence is kept. It may be called more than once, from several goroutines;
-	// may be nil.
+	// Forked, if not nil, is called with a [*ForkError] before Run or
+	// CheckTicket returns it, so that the caller can save the evidence. It may
+	// be called repeatedly and concurrently.
 	Forked func(error)
-	// Evidence is what this reader was shown about verifiers. Their signatures do
-	// not count under what it reads from now on; what it has read stays.
+	// Evidence holds evidence of equivocation that this reader was given. The
+	// accused keys do not count towards the quorum of any later checkpoint;
+	// leaves that were already read remain.
 	Evidence []*record.Evidence
-	File     string       // bbolt file of leaves and the last note; "" keeps nothing beyond the process
+	File     string       // bbolt file for the leaves and the newest note; "" for a temporary one
 	Log      *slog.Logger // default slog.Default
 }
 
-// Follower is a checked copy of the ledger: every leaf in it is under a
-// checkpoint that q verifiers cosigned and that extends all seen before. Servers,
-// gateways and queriers act on this copy only. Safe for concurrent use.
+// Follower is a verified copy of the ledger. Every leaf in it is covered by a
+// quorum-cosigned checkpoint that is consistent with all earlier ones. Servers,
+// gateways and queriers act only on this copy. It is safe for concurrent use.
 type Follower struct {
 	replica
 	cfg FollowerConfig
 	log *slog.Logger
 
-	slot     chan struct{}  // held by the one source that extends the copy
-	unproven map[int][]byte // by source: a q-cosigned note that it could not connect to this copy; guarded by mu
+	slot     chan struct{}  // held by the source that is extending the copy
+	unproven map[int][]byte // by source: a cosigned note not shown to extend this copy; guarded by mu
 }
 
-// NewFollower opens the file, checks it and folds what it holds. A file that
-// another process holds is disk.ErrLocked.
+// NewFollower opens and checks the file and replays its leaves. It returns
+// [disk.ErrLocked] if another process has the file open.
 func NewFollower(cfg FollowerConfig) (*Follower, error) { return newFollower(cfg, realState) }
 
-func newFollower(cfg FollowerConfig, fresh newState) (*Follower, error) {
+func newFollower(cfg FollowerConfig, fresh stateFactory) (*Follower, error) {
 	f := &Follower{cfg: cfg, log: cmp.Or(cfg.Log, slog.Default()), slot: make(chan struct{}, 1), unproven: map[int][]byte{}}
 	g, origin, err := genesisOf(cfg.Genesis)
 	if err != nil {
@@ -66,22 +67,23 @@ func newFollower(cfg FollowerConfig, fresh newState) (*Follower, error) {
 	if f.ledger, err = openLedger(cfg.File, disk.OpenAfterCut, cfg.Genesis, cfg.Cluster, fresh); err != nil {
 		return nil, fmt.Errorf("open ledger copy: %w", err)
 	}
-	f.ledger.state.Vouched("") // see accept
+	f.ledger.state.Vouched("") // see appendLeaves
 	if err := f.loadNote(); err != nil {
 		if errors.Is(err, ErrDiverged) {
-			err = disk.Damaged(f.ledger.path, "%v", err) // a copy is fetched again
+			err = disk.Damaged(f.ledger.path, "%v", err) // a damaged copy can be fetched again
 		}
 		return nil, errors.Join(fmt.Errorf("open ledger copy: %w", err), f.ledger.close())
 	}
-	f.exclude(cfg.Evidence)
+	f.excludeForkedKeys(cfg.Evidence)
 	return f, nil
 }
 
-// exclude leaves out keys that signed two ledgers: for notes larger than the last.
-func (f *Follower) exclude(shown []*record.Evidence) {
+// excludeForkedKeys stops counting the cosignatures of keys that signed two
+// ledgers, for all notes larger than the newest.
+func (f *Follower) excludeForkedKeys(shown []*record.Evidence) {
 	for _, e := range shown {
 		if f.ledger.state.CheckEvidence(e) != nil {
-			continue // of another ledger, or of a verifier that this copy does not know yet
+			continue // about another ledger, or a verifier that this copy does not know yet
 		}
 		if key := f.ledger.state.ForkedKey(e); key != ([32]byte{}) {
 			f.excluded = append(f.excluded, fsm.ExcludedKey{Key: key, Leaf: f.newest.Size})
@@ -90,42 +92,44 @@ func (f *Follower) exclude(shown []*record.Evidence) {
 	}
 }
 
-// forked passes err on.
-func (f *Follower) forked(err error) error {
+// reportFork calls the Forked callback if err is a fork, and returns err.
+func (f *Follower) reportFork(err error) error {
 	if f.cfg.Forked != nil && errors.Is(err, ErrFork) {
 		f.cfg.Forked(err)
 	}
 	return err
 }
 
-// Close releases the file, after Run has returned or without it.
+// Close releases the file. It must not be called while Run is running.
 func (f *Follower) Close() error {
 	f.stop(ErrStopped)
 	return f.ledger.close()
 }
 
-// accept stores leaves that are under a checkpoint, and the note if they reach its size, in one
-// transaction. Leaves before one that needs a newer build are kept.
-func (f *Follower) accept(leaves [][]byte, s note.Signed) error {
+// appendLeaves applies and stores leaves that the caller has proved to be under
+// s, in one transaction. It stores s too if the leaves reach its size. If a
+// leaf needs a newer build, the leaves before it are still stored.
+func (f *Follower) appendLeaves(leaves [][]byte, s note.Signed) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var newer error
-	covered := false // s is of these leaves
+	covered := false // the copy now ends at s
 	err := f.ledger.db.Update(func(tx *bolt.Tx) error {
-		if err := f.ledger.take(tx, leaves...); errors.Is(err, fsm.ErrNewer) {
+		if err := f.ledger.replayLeaves(tx, leaves...); errors.Is(err, fsm.ErrNewer) {
 			newer = err
 		} else if err != nil {
 			return err
 		}
 		if covered = f.ledger.tree.Size() == s.Size && f.policyAt(s.Size).Complete(s) == nil; covered {
-			if err := put(tx, bucketNote, "newest", s.Note); err != nil {
+			if err := putValue(tx, bucketNote, "newest", s.Note); err != nil {
 				return err
 			}
 		}
 		return f.ledger.putHead(tx)
 	})
 	if err != nil {
-		// The state in memory may be ahead of the file: nothing may follow it.
+		// The state in memory may be ahead of the file, so the Follower must
+		// not go on.
 		return fmt.Errorf("apply leaves: %w", err)
 	}
 	if covered {
@@ -136,24 +140,24 @@ func (f *Follower) accept(leaves [][]byte, s note.Signed) error {
 	return newer
 }
 
-// UntilSigned returns once the copy has size leaves and a checkpoint.
+// UntilSigned blocks until the copy has at least size leaves and a checkpoint.
 func (f *Follower) UntilSigned(ctx context.Context, size uint64) error {
 	return f.await(ctx, func() bool { return f.ledger.tree.Size() >= size && len(f.newest.Note) > 0 })
 }
 
-// Proof shows that leaf index is in the ledger of size leaves.
+// Proof returns the inclusion proof of leaf index in the tree of size leaves.
 func (f *Follower) Proof(index, size uint64) ([]record.Hash, error) {
 	if own := f.Size(); size > own {
-		return nil, fmt.Errorf("ledger copy of %d leaves, %d wanted: %w", own, size, ErrNotFound)
+		return nil, fmt.Errorf("ledger copy has %d leaves, want %d: %w", own, size, ErrNotFound)
 	}
 	hs, err := merkle.ProveInclusion(index, size, f.ledger)
 	return recordHashes(hs), err
 }
 
-// CheckNote compares the last checkpoint that another node has seen with this copy.
-// Nodes send theirs with a question, so two that were shown different ledgers find out
-// at their first contact. A contradiction is a *ForkError; the result is nil for no
-// note, and for one longer than this copy.
+// CheckNote compares another node's newest checkpoint with this copy. Nodes
+// send theirs along with a query, so two that were shown different ledgers
+// detect the split view at their first contact. It returns a [*ForkError] for a
+// contradiction, and nil if data is empty or the note is larger than this copy.
 func (f *Follower) CheckNote(data []byte) error {
 	if len(data) == 0 {
 		return nil
@@ -169,17 +173,18 @@ func (f *Follower) CheckNote(data []byte) error {
 	if err != nil {
 		return fmt.Errorf("check note: %w", err)
 	}
-	return f.agrees(s)
+	return f.checkConsistent(s)
 }
 
-// agrees compares a note with this copy, which is long enough. A contradiction is a *ForkError.
-func (f *Follower) agrees(s note.Signed) error {
+// checkConsistent returns a [*ForkError] if s contradicts this copy, which must
+// have at least s.Size leaves.
+func (f *Follower) checkConsistent(s note.Signed) error {
 	root, err := f.ledger.root(s.Size)
 	if err != nil {
 		return fmt.Errorf("check note: %w", err)
 	}
 	if root != s.Root {
-		return forkOf(f.ledger, f.checkpoint(), s)
+		return newForkError(f.ledger, f.checkpoint(), s)
 	}
 	return nil
 }

@@ -372,7 +372,7 @@ func TestStoredNote(t *testing.T) {
 		t.Errorf("take the note up: %v", err)
 	}
 	for name, note := range map[string][]byte{"another ledger's": other.Note(size), "of two verifiers": l.Note(size, l.Verifiers[:2]...), "cut short": l.Note(size)[:10]} {
-		editFile(t, file, func(tx *bolt.Tx) error { return put(tx, bucketNote, "newest", note) })
+		editFile(t, file, func(tx *bolt.Tx) error { return putValue(tx, bucketNote, "newest", note) })
 		if _, err := NewFollower(FollowerConfig{Genesis: l.Leaves[0], Cluster: l.Cluster, File: file}); damaged(err) == "" {
 			t.Errorf("a note %s: %v, want damage", name, err)
 		}
@@ -385,8 +385,8 @@ func TestFollowerAndABoaster(t *testing.T) {
 	l, _ := asking(t, 1)
 	src := &boasts{script: newScript(l)}
 	f := newTestFollower(t, l, "", src)
-	if err := f.feed(t.Context(), source{Source: src}, 0); !errors.Is(err, errFewer) || src.heard != 0 {
-		t.Errorf("%d such news were taken, then %v; want %v at the first", src.heard, err, errFewer)
+	if err := f.consumeFeed(t.Context(), numberedSource{Source: src}, 0); !errors.Is(err, errMissingLeaves) || src.heard != 0 {
+		t.Errorf("%d such news were taken, then %v; want %v at the first", src.heard, err, errMissingLeaves)
 	}
 	if f.Size() != l.State.Size() {
 		t.Errorf("%d leaves, want the %d that are there", f.Size(), l.State.Size())

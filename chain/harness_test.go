@@ -36,7 +36,7 @@ type harness struct {
 	keys    *fsmtest.Ledger // of the same GENESIS: it seals and approves for everybody
 	cluster *config.Cluster
 	genesis []byte
-	state   newState
+	state   stateFactory
 	log     *slog.Logger
 	ids     []string
 	acked   map[uint64]uint64 // leaf by day, of what write has sent
@@ -63,7 +63,7 @@ type member struct {
 
 const testHeartbeat = 500 * time.Millisecond
 
-func newHarness(t testing.TB, o fsmtest.Options, state newState) *harness {
+func newHarness(t testing.TB, o fsmtest.Options, state stateFactory) *harness {
 	t.Helper()
 	h := newHarnessIn(t, t.TempDir(), o, state)
 	for _, id := range h.ids {
@@ -82,7 +82,7 @@ func started(t testing.TB, o fsmtest.Options, edit func(*Config)) *harness {
 }
 
 // newHarnessIn uses directories that may have been used before.
-func newHarnessIn(t testing.TB, dir string, o fsmtest.Options, state newState) *harness {
+func newHarnessIn(t testing.TB, dir string, o fsmtest.Options, state stateFactory) *harness {
 	t.Helper()
 	l, start := fsmtest.New(t, o), time.Now()
 	h := &harness{t: t, dir: dir, keys: l, cluster: l.Cluster, genesis: l.Leaves[0], state: state, log: slog.New(slog.DiscardHandler),
@@ -150,7 +150,9 @@ func (h *harness) config(id string) Config {
 	h.t.Helper()
 	l := testkit.Listen(h.t)
 	var c Config
-	dial := func(ctx context.Context, addr string) (net.Conn, error) { return h.dial(ctx, addr, c.tuning.older) }
+	dial := func(ctx context.Context, addr string) (net.Conn, error) {
+		return h.dial(ctx, addr, c.tuning.legacyBuild)
+	}
 	c = Config{
 		Dir: h.path(id), ID: id, Genesis: h.genesis, Cluster: h.cluster,
 		RecordKey: fsmtest.Signer("verifier/" + id), CosignKey: fsmtest.CosignKey("verifier/" + id),
@@ -170,7 +172,7 @@ func (h *harness) config(id string) Config {
 		addr = c.Join.Raft
 	}
 	h.mu.Lock()
-	h.addrs[addr], h.older[addr] = l.Addr().String(), c.tuning.older
+	h.addrs[addr], h.older[addr] = l.Addr().String(), c.tuning.legacyBuild
 	h.mu.Unlock()
 	return c
 }
@@ -392,7 +394,7 @@ func (h *harness) checkAcked(ids ...string) {
 }
 
 // reader is a copy that follows some of the nodes.
-func (h *harness) reader(file string, build newState, ids ...string) *Follower {
+func (h *harness) reader(file string, build stateFactory, ids ...string) *Follower {
 	h.t.Helper()
 	cfg := FollowerConfig{Genesis: h.genesis, Cluster: h.cluster, File: file, Log: h.log}
 	for _, id := range ids {

@@ -14,8 +14,8 @@ import (
 // newline.
 const instanceFile = "instance-id"
 
-// WriteInstance marks an empty data directory as the one that the roster names.
-// It refuses a directory that has been used.
+// WriteInstance marks an empty data directory with the instance id that the
+// roster lists for it. It refuses a directory that has been used.
 func WriteInstance(dir string, id [16]byte) error {
 	for _, name := range []string{instanceFile, "ledger.db", "raft.db", "signer.journal"} {
 		if exists(filepath.Join(dir, name)) {

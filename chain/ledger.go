@@ -19,13 +19,13 @@ import (
 	"statnet/internal/disk"
 )
 
-// Buckets of ledger.db. Values of the last two carry a CRC32C; leaves and
-// hashes are checked by hashing.
+// Buckets of ledger.db. Values in the last two carry a CRC32C. Leaves and
+// hashes are checked against each other instead.
 const (
 	bucketLeaf  = "leaf"  // be64 index -> leaf
 	bucketHash  = "hash"  // be64 index -> leaf hash || every node it completed
-	bucketKey   = "key"   // idem key -> be64 index
-	bucketNote  = "note"  // "newest" -> q-cosigned note
+	bucketKey   = "key"   // idempotency key -> be64 index
+	bucketNote  = "note"  // "newest" -> quorum-cosigned note
 	bucketState = "state" // "head" -> be64 applied || be64 size || root, and others
 )
 
@@ -35,31 +35,34 @@ const (
 	maxEntryBytes = 1 << 20
 )
 
-// stepFunc is fsm.State.Step; tests replace it by one with simpler rules.
+// stepFunc is the type of [fsm.State.Step]. Tests substitute a simpler state
+// machine.
 type stepFunc func(s *fsm.State, index uint64, command []byte) (fsm.Result, error)
 
-type newState func(*config.Cluster) (*fsm.State, stepFunc)
+type stateFactory func(*config.Cluster) (*fsm.State, stepFunc)
 
 func realState(c *config.Cluster) (*fsm.State, stepFunc) { return fsm.New(c), (*fsm.State).Step }
 
-// ledger is leaves on disk, the tree over them and the state they fold to.
-// Readers of the database need no lock; the fields do, see the owners.
+// ledger holds the leaves on disk, the Merkle tree over them, and the state
+// that results from applying them. Reading the database needs no lock. The
+// other fields are guarded by the owner's lock.
 type ledger struct {
 	path string
-	temp string // folder of a private file; "" for others
+	temp string // directory of a temporary ledger, otherwise ""
 	db   *bolt.DB
 
-	state   *fsm.State
-	rules   stepFunc
-	time    atomic.Int64 // state.LedgerTime, for readers without a lock
-	tree    merkle.Frontier
-	applied uint64 // raft index; a Follower leaves it 0
-	keepAt  uint64 // size from which the state is stored again
+	state       *fsm.State
+	stepState   stepFunc
+	time        atomic.Int64 // state.LedgerTime, for readers without a lock
+	tree        merkle.Frontier
+	applied     uint64 // Raft index; always 0 in a Follower
+	saveStateAt uint64 // tree size at which the next state snapshot is due
 }
 
-// openLedger opens or creates the file with one of disk's functions, and folds the leaves
-// behind the state that was kept, all if there is none. path "" is a private temporary file.
-func openLedger(path string, open openBolt, genesis []byte, cluster *config.Cluster, fresh newState) (*ledger, error) {
+// openLedger opens or creates the file at path and replays the leaves after the
+// state snapshot, or all leaves if there is none. An empty path selects a
+// temporary file.
+func openLedger(path string, open openBolt, genesis []byte, cluster *config.Cluster, fresh stateFactory) (*ledger, error) {
 	temp := ""
 	if path == "" {
 		var err error
@@ -74,9 +77,9 @@ func openLedger(path string, open openBolt, genesis []byte, cluster *config.Clus
 	}
 	l := newLedger(db, path, cluster, fresh)
 	l.temp = temp
-	_ = removeTemp(temp) // the open file lives on without its name and goes with the process; on Windows close removes it
-	if err = disk.Guard(path, func() error { return l.load(cluster) }); err == nil {
-		err = l.begin(genesis)
+	_ = removeTemp(temp) // the open file outlives its name; on Windows this fails, and close removes it
+	if err = disk.Guard(path, func() error { return l.replayStored(cluster) }); err == nil {
+		err = l.ensureGenesis(genesis)
 	}
 	if err != nil {
 		return nil, errors.Join(err, l.close())
@@ -84,20 +87,21 @@ func openLedger(path string, open openBolt, genesis []byte, cluster *config.Clus
 	return l, nil
 }
 
-// removeTemp removes the folder of a private file; tests let it fail as Windows does.
+// removeTemp removes the directory of a temporary ledger. Tests make it fail as
+// it does on Windows.
 var removeTemp = os.RemoveAll
 
 func (l *ledger) close() error { return errors.Join(l.db.Close(), removeTemp(l.temp)) }
 
-// newLedger has folded nothing yet.
-func newLedger(db *bolt.DB, path string, cluster *config.Cluster, fresh newState) *ledger {
-	l := &ledger{path: path, db: db, keepAt: keepEvery}
-	l.state, l.rules = fresh(cluster)
+// newLedger returns a ledger over db that has not replayed any leaf yet.
+func newLedger(db *bolt.DB, path string, cluster *config.Cluster, fresh stateFactory) *ledger {
+	l := &ledger{path: path, db: db, saveStateAt: saveStateEvery}
+	l.state, l.stepState = fresh(cluster)
 	return l
 }
 
 func (l *ledger) step(index uint64, command []byte) (fsm.Result, error) {
-	res, err := l.rules(l.state, index, command)
+	res, err := l.stepState(l.state, index, command)
 	l.time.Store(l.state.LedgerTime())
 	return res, err
 }
@@ -108,11 +112,12 @@ func openLedgerFile(path string, open openBolt) (*bolt.DB, error) {
 	return open(path, bucketLeaf, bucketHash, bucketKey, bucketNote, bucketState)
 }
 
-// load folds what is stored and compares with the stored head. Of older leaves every read
-// checks the hash.
-func (l *ledger) load(cluster *config.Cluster) error {
+// replayStored replays the stored leaves after the state snapshot and compares
+// the result with the stored head. Earlier leaves are checked against their
+// hashes whenever they are read.
+func (l *ledger) replayStored(cluster *config.Cluster) error {
 	return l.db.View(func(tx *bolt.Tx) error {
-		l.restore(cluster)
+		l.loadState(cluster)
 		l.time.Store(l.state.LedgerTime())
 		hashes, keys := tx.Bucket([]byte(bucketHash)), tx.Bucket([]byte(bucketKey))
 		c := tx.Bucket([]byte(bucketLeaf)).Cursor()
@@ -122,28 +127,28 @@ func (l *ledger) load(cluster *config.Cluster) error {
 				return disk.Damaged(l.path, "leaf %d missing", index)
 			}
 			tree := l.tree.Clone()
-			if !bytes.Equal(hashes.Get(k), join(tree.Append(merkle.LeafHash(leaf)))) {
-				return disk.Damaged(l.path, "leaf %d: hash", index)
+			if !bytes.Equal(hashes.Get(k), joinHashes(tree.Append(merkle.LeafHash(leaf)))) {
+				return disk.Damaged(l.path, "leaf %d: hash mismatch", index)
 			}
-			err := l.take(nil, bytes.Clone(leaf))
+			err := l.replayLeaves(nil, bytes.Clone(leaf))
 			if errors.Is(err, ErrRules) {
 				return disk.Damaged(l.path, "%v", err)
 			}
 			if err != nil {
-				return err // it is whole, but perhaps not for this build
+				return err // the leaf is intact, but may need a newer build
 			}
 			if cmd, err := record.Command(leaf); err != nil || !bytes.Equal(keys.Get(cmd[:32]), k) {
-				return disk.Damaged(l.path, "leaf %d: idem key", index)
+				return disk.Damaged(l.path, "leaf %d: idempotency key mismatch", index)
 			}
 		}
 		return l.checkHead(tx)
 	})
 }
 
-// checkHead compares the fold with the head written last, so that a ledger that
-// lost its newest leaves is noticed.
+// checkHead compares the replayed tree with the head that was written last, to
+// detect a ledger that has lost its newest leaves.
 func (l *ledger) checkHead(tx *bolt.Tx) error {
-	head, err := l.get(tx, bucketState, "head")
+	head, err := l.getValue(tx, bucketState, "head")
 	if err != nil {
 		return err
 	}
@@ -151,7 +156,7 @@ func (l *ledger) checkHead(tx *bolt.Tx) error {
 		return nil
 	}
 	if len(head) != 48 {
-		return disk.Damaged(l.path, "head of %d bytes", len(head))
+		return disk.Damaged(l.path, "head has %d bytes, want 48", len(head))
 	}
 	root := l.tree.Root()
 	if size := binary.BigEndian.Uint64(head[8:]); size != l.tree.Size() || !bytes.Equal(head[16:], root[:]) {
@@ -161,8 +166,9 @@ func (l *ledger) checkHead(tx *bolt.Tx) error {
 	return nil
 }
 
-// begin writes GENESIS as leaf 0, or compares it.
-func (l *ledger) begin(genesis []byte) error {
+// ensureGenesis writes GENESIS as leaf 0 of an empty ledger, or checks that it
+// is leaf 0 already.
+func (l *ledger) ensureGenesis(genesis []byte) error {
 	if l.tree.Size() > 0 {
 		first, err := l.leaf(0)
 		if err == nil && !bytes.Equal(first, genesis) {
@@ -175,17 +181,18 @@ func (l *ledger) begin(genesis []byte) error {
 		return fmt.Errorf("read GENESIS: %w", err)
 	}
 	return l.db.Update(func(tx *bolt.Tx) error {
-		if _, err := l.add(tx, cmd); err != nil {
+		if _, err := l.applyCommand(tx, cmd); err != nil {
 			return fmt.Errorf("apply GENESIS: %w", err)
 		}
 		return l.putHead(tx)
 	})
 }
 
-// add steps the state and, if the command makes a leaf, stores it in tx unless that is nil. Errors
-// that are not refusals mean that state and disk may differ: the caller must
-// stop. The head is the caller's to write, once per transaction.
-func (l *ledger) add(tx *bolt.Tx, cmd []byte) (fsm.Result, error) {
+// applyCommand steps the state machine and, if the command becomes a leaf,
+// stores it in tx. A nil tx applies it in memory only. After any error other
+// than a refusal, state and disk may differ and the caller must stop. The
+// caller writes the head, once per transaction.
+func (l *ledger) applyCommand(tx *bolt.Tx, cmd []byte) (fsm.Result, error) {
 	res, err := l.step(l.tree.Size(), cmd)
 	if err != nil || res.Duplicate {
 		return res, err
@@ -197,29 +204,29 @@ func (l *ledger) add(tx *bolt.Tx, cmd []byte) (fsm.Result, error) {
 	return res, putLeaf(tx, &l.tree, cmd)
 }
 
-// take adds leaves of another's ledger, up to the first error. One that the rules refuse, or that
-// is here already, is ErrRules.
-func (l *ledger) take(tx *bolt.Tx, leaves ...[]byte) error {
+// replayLeaves applies leaves that are already part of a ledger, and stops at
+// the first error. A leaf that is refused or is a duplicate yields [ErrRules].
+func (l *ledger) replayLeaves(tx *bolt.Tx, leaves ...[]byte) error {
 	for _, leaf := range leaves {
 		index := l.tree.Size()
 		cmd, err := record.Command(leaf)
 		if err != nil {
 			return fmt.Errorf("leaf %d: %w: %w", index, ErrRules, err)
 		}
-		res, err := l.add(tx, cmd)
+		res, err := l.applyCommand(tx, cmd)
 		switch _, refused := fsm.AsRefusal(err); {
 		case refused:
 			return fmt.Errorf("leaf %d: %w: %w", index, ErrRules, err)
 		case err != nil:
 			return fmt.Errorf("leaf %d: %w", index, err)
 		case res.Duplicate:
-			return fmt.Errorf("leaf %d: %w: it is leaf %d again", index, ErrRules, res.Index)
+			return fmt.Errorf("leaf %d: %w: duplicate of leaf %d", index, ErrRules, res.Index)
 		}
 	}
 	return nil
 }
 
-// putLeaf stores a command's leaf as the next one of tree.
+// putLeaf stores the leaf in cmd and appends it to tree.
 func putLeaf(tx *bolt.Tx, tree *merkle.Frontier, cmd []byte) error {
 	k := be64(tree.Size())
 	leaf := tx.Bucket([]byte(bucketLeaf))
@@ -227,20 +234,20 @@ func putLeaf(tx *bolt.Tx, tree *merkle.Frontier, cmd []byte) error {
 	leaf.FillPercent, hash.FillPercent = 0.95, 0.95 // keys only grow
 	return errors.Join(
 		leaf.Put(k, cmd[32:]),
-		hash.Put(k, join(tree.Append(merkle.LeafHash(cmd[32:])))),
+		hash.Put(k, joinHashes(tree.Append(merkle.LeafHash(cmd[32:])))),
 		tx.Bucket([]byte(bucketKey)).Put(cmd[:32], k))
 }
 
 func (l *ledger) putHead(tx *bolt.Tx) error {
-	return errors.Join(putHead(tx, l.applied, &l.tree), l.keep(tx))
+	return errors.Join(putHead(tx, l.applied, &l.tree), l.saveState(tx))
 }
 
 func putHead(tx *bolt.Tx, applied uint64, tree *merkle.Frontier) error {
 	root := tree.Root()
-	return put(tx, bucketState, "head", slices.Concat(be64(applied), be64(tree.Size()), root[:]))
+	return putValue(tx, bucketState, "head", slices.Concat(be64(applied), be64(tree.Size()), root[:]))
 }
 
-// ReadHashes implements merkle.Reader.
+// ReadHashes implements [merkle.Reader].
 func (l *ledger) ReadHashes(indexes []int64) ([]merkle.Hash, error) {
 	out := make([]merkle.Hash, len(indexes))
 	err := l.db.View(func(tx *bolt.Tx) error {
@@ -258,7 +265,7 @@ func (l *ledger) ReadHashes(indexes []int64) ([]merkle.Hash, error) {
 	return out, err
 }
 
-// root is the root of the first size leaves.
+// root returns the Merkle root of the first size leaves.
 func (l *ledger) root(size uint64) (merkle.Hash, error) { return merkle.Root(size, l) }
 
 // leaf reads one leaf and checks its hash.
@@ -273,8 +280,8 @@ func (l *ledger) leaf(index uint64) ([]byte, error) {
 	return es[0], nil
 }
 
-// entries reads leaves from index on, within the limits of one call, and checks
-// each one's hash: what bbolt returns is not always what was written.
+// entries reads leaves starting at index from, within the limits of one call.
+// It checks each leaf's hash, because bbolt does not detect corrupt data.
 func (l *ledger) entries(from uint64, max int) ([][]byte, error) {
 	var out [][]byte
 	total := 0
@@ -287,7 +294,7 @@ func (l *ledger) entries(from uint64, max int) ([][]byte, error) {
 			}
 			h, stored := merkle.LeafHash(v), hashes.Get(k)
 			if len(stored) < merkle.HashSize || !bytes.Equal(stored[:merkle.HashSize], h[:]) {
-				return disk.Damaged(l.path, "leaf %x: hash", k)
+				return disk.Damaged(l.path, "leaf %x: hash mismatch", k)
 			}
 			out = append(out, bytes.Clone(v))
 		}
@@ -296,9 +303,9 @@ func (l *ledger) entries(from uint64, max int) ([][]byte, error) {
 	return out, err
 }
 
-// find returns the leaf index of a record that is already in the ledger, byte
-// for byte.
-func (l *ledger) find(cmd []byte) (index uint64, ok bool) {
+// findLeaf returns the index of the leaf that is byte for byte the record in
+// cmd.
+func (l *ledger) findLeaf(cmd []byte) (index uint64, ok bool) {
 	_ = l.db.View(func(tx *bolt.Tx) error {
 		k := tx.Bucket([]byte(bucketKey)).Get(cmd[:32])
 		if len(k) == 8 && bytes.Equal(tx.Bucket([]byte(bucketLeaf)).Get(k), cmd[32:]) {

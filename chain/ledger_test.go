@@ -72,13 +72,13 @@ func TestReadLedger(t *testing.T) {
 		t.Errorf("a hash that is not there: %v, want ErrRange", err)
 	}
 	cmd := command(t, src.Leaves[src.Query(id).Leaf]).Data
-	if index, ok := l.find(cmd); !ok || index != src.Query(id).Leaf {
+	if index, ok := l.findLeaf(cmd); !ok || index != src.Query(id).Leaf {
 		t.Errorf("a record that is in: %d, %v; want leaf %d", index, ok, src.Query(id).Leaf)
 	}
-	if _, ok := l.find(append(bytes.Clone(cmd), 0)); ok {
+	if _, ok := l.findLeaf(append(bytes.Clone(cmd), 0)); ok {
 		t.Error("other bytes under the same key were found")
 	}
-	if _, ok := l.find(make([]byte, 40)); ok {
+	if _, ok := l.findLeaf(make([]byte, 40)); ok {
 		t.Error("an unknown key was found")
 	}
 	err := l.db.Update(func(tx *bolt.Tx) error {
@@ -90,10 +90,10 @@ func TestReadLedger(t *testing.T) {
 	if _, err := l.leaf(2); damaged(err) == "" {
 		t.Errorf("an altered leaf: %v, want damage", err)
 	}
-	if _, err := l.read(bucketNote, "newest"); damaged(err) == "" {
+	if _, err := l.readValue(bucketNote, "newest"); damaged(err) == "" {
 		t.Errorf("a value too short for its checksum: %v, want damage", err)
 	}
-	if v, err := l.read(bucketNote, "none"); v != nil || err != nil {
+	if v, err := l.readValue(bucketNote, "none"); v != nil || err != nil {
 		t.Errorf("a value that was never written: %q, %v; want neither", v, err)
 	}
 }
@@ -171,7 +171,7 @@ func TestManifestSize(t *testing.T) {
 		{manifest{Applied: 5, Size: 4, Root: merkle.Hash{1}}, false},
 		{manifest{Applied: 5, Size: 3, Root: merkle.Hash{2}}, false},
 	} {
-		if got := a.same(tt.b); got != tt.want {
+		if got := a.sameLedger(tt.b); got != tt.want {
 			t.Errorf("%+v and %+v: same %v, want %v", a, tt.b, got, tt.want)
 		}
 	}
@@ -186,7 +186,7 @@ func TestKeptState(t *testing.T) {
 	l := ledgerAt(t, path, src)
 	for i, leaf := range src.Leaves[1:] {
 		if i == len(src.Leaves)/2 {
-			l.keepAt = 0
+			l.saveStateAt = 0
 		}
 		extend(t, l, leaf)
 	}
@@ -197,7 +197,7 @@ func TestKeptState(t *testing.T) {
 		return ledgerAt(t, path, src)
 	}
 	again := reopen(l)
-	if again.keepAt <= keepEvery {
+	if again.saveStateAt <= saveStateEvery {
 		t.Error("the kept state was not used")
 	}
 	if again.state.Digest() != src.State.Digest() || again.tree.Root() != src.Tree.Root() || again.time.Load() != src.State.LedgerTime() {

@@ -17,7 +17,7 @@ import (
 const (
 	defaultBlobFree   = 2 << 30 // bytes
 	defaultRecordFree = 1 << 30 // bytes
-	defaultRate       = 20      // records a second of one signer
+	defaultRate       = 20      // records per second and signer
 	defaultBurst      = 100
 )
 
@@ -32,9 +32,10 @@ func (l Limits) withDefaults(dir string) Limits {
 	return l
 }
 
-// roomFor refuses what comes from outside while the disk is nearly full. What
-// raft has decided is written until the disk refuses it: then the node halts.
-func (n *Node) roomFor(what string, need int64) error {
+// checkFreeSpace refuses new input if fewer than need bytes are free. Entries
+// that Raft has committed are not subject to it: they are written until a write
+// fails, which halts the node.
+func (n *Node) checkFreeSpace(what string, need int64) error {
 	free, err := n.cfg.Limits.Free()
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrDiskLow, err)
@@ -49,11 +50,12 @@ func (n *Node) roomFor(what string, need int64) error {
 // of released builds matches it, so it must not change.
 const DiskNearlyFull = "disk nearly full"
 
-// full says what this node refuses for want of disk space, "" if nothing.
-func (n *Node) full() string {
+// diskWarning describes what this node refuses for lack of disk space. It
+// returns "" if there is enough.
+func (n *Node) diskWarning() string {
 	l := n.cfg.Limits
 	free, err := l.Free()
-	if err != nil { // roomFor refuses everything then
+	if err != nil { // checkFreeSpace refuses everything in this case
 		return "cannot measure its free disk space, and refuses records: " + err.Error()
 	}
 	for _, kind := range []struct {
@@ -67,19 +69,20 @@ func (n *Node) full() string {
 	return ""
 }
 
-// yieldPause bounds how often a leader without room hands leadership on, for the
-// case that no verifier has room.
+// yieldPause limits how often a leader that is short of disk space transfers
+// leadership, in case all verifiers are.
 const yieldPause = 30 * time.Second
 
-// yieldWarnPause is the time between two warnings that no verifier took leadership over.
+// yieldWarnPause is the least time between two warnings about a failed
+// leadership transfer.
 const yieldWarnPause = time.Hour
 
-// roomForRecord refuses records while the disk is nearly full. A leader would
-// refuse everybody's, so it hands leadership on: the outcome is then unknown to
-// its caller, who tries again.
-func (n *Node) roomForRecord() error {
-	err := n.roomFor("record", n.cfg.Limits.RecordFree)
-	r := n.leading()
+// checkRoomForRecord refuses records while the disk is nearly full. A leader in
+// that state would block the whole cluster, so it transfers leadership and
+// returns [ErrUnavailable], which makes the caller retry.
+func (n *Node) checkRoomForRecord() error {
+	err := n.checkFreeSpace("record", n.cfg.Limits.RecordFree)
+	r := n.raftIfLeader()
 	if err == nil || r == nil {
 		return err
 	}
@@ -101,17 +104,17 @@ func (n *Node) roomForRecord() error {
 			level, n.yieldWarned = slog.LevelWarn, now
 		}
 		n.mu.Unlock()
-		n.log.Log(context.Background(), level, "hand leadership on", "reason", err, "err", transfer)
+		n.log.Log(context.Background(), level, "transfer leadership", "reason", err, "err", transfer)
 		return err
 	}
-	n.log.Warn("leadership handed on", "reason", err)
-	return fmt.Errorf("%w: leadership was handed on: %w", ErrUnavailable, errors.New(err.Error())) // not ErrDiskLow: that is final
+	n.log.Warn("leadership transferred", "reason", err)
+	return fmt.Errorf("%w: leadership was transferred: %w", ErrUnavailable, errors.New(err.Error())) // must not wrap ErrDiskLow, which Submit does not retry
 }
 
-// PutBlob stores a blob whose SHA-256 must be digest, for a role that will name
-// it in a record. A blob that no record names is deleted after eight days.
+// PutBlob stores a blob that a record will refer to. digest must be its
+// SHA-256. A blob that no record refers to is deleted after eight days.
 func (n *Node) PutBlob(digest blob.Digest, data []byte) error {
-	if err := n.roomFor("blob", n.cfg.Limits.BlobFree); err != nil {
+	if err := n.checkFreeSpace("blob", n.cfg.Limits.BlobFree); err != nil {
 		return err
 	}
 	if err := n.blobs.Put(digest, data); err != nil {
@@ -120,27 +123,27 @@ func (n *Node) PutBlob(digest blob.Digest, data []byte) error {
 	return n.blobs.Touch(digest, time.UnixMilli(n.LedgerTime()))
 }
 
-// RoomForBlobs refuses what is not a record while the disk is nearly full, or the quota of
-// blobs.
+// RoomForBlobs returns an error if the disk is nearly full, or if that many
+// more bytes would exceed the blob quota.
 func (n *Node) RoomForBlobs(bytes int64) error {
-	return errors.Join(n.roomFor("blob", n.cfg.Limits.BlobFree), n.blobs.Room(bytes))
+	return errors.Join(n.checkFreeSpace("blob", n.cfg.Limits.BlobFree), n.blobs.Room(bytes))
 }
 
-// rates is a token bucket for every signer. Only enrolled signers get this far,
-// so their number is bounded by the roster.
-type rates struct {
+// rateLimiter holds a token bucket for each signer. Only enrolled signers reach
+// it, so the roster bounds its size.
+type rateLimiter struct {
 	mu      sync.Mutex
-	buckets map[string]*bucket // by path
+	buckets map[string]*tokenBucket // by path
 }
 
-type bucket struct {
+type tokenBucket struct {
 	tokens float64
 	at     time.Time
 }
 
-// take spends one record of signer's share; false if there is none left. A clock
-// that is set back gives nothing.
-func (r *rates) take(signer string, now time.Time, l Limits) bool {
+// allow takes a token from signer's bucket and reports whether there was one.
+// Setting the clock back adds no tokens.
+func (r *rateLimiter) allow(signer string, now time.Time, l Limits) bool {
 	if l.Rate < 0 {
 		return true
 	}
@@ -149,9 +152,9 @@ func (r *rates) take(signer string, now time.Time, l Limits) bool {
 	b := r.buckets[signer]
 	if b == nil {
 		if r.buckets == nil {
-			r.buckets = map[string]*bucket{}
+			r.buckets = map[string]*tokenBucket{}
 		}
-		b = &bucket{tokens: float64(l.Burst), at: now}
+		b = &tokenBucket{tokens: float64(l.Burst), at: now}
 		r.buckets[signer] = b
 	}
 	if d := now.Sub(b.at); d > 0 {

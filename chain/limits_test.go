@@ -110,11 +110,11 @@ func TestLoneLeaderWithoutRoomWarnsOnce(t *testing.T) {
 	n := h.node(h.leader())
 	full.Store(true)
 	for range 5 {
-		if err := n.roomForRecord(); !errors.Is(err, ErrDiskLow) {
-			t.Fatalf("roomForRecord = %v, want %v", err, ErrDiskLow)
+		if err := n.checkRoomForRecord(); !errors.Is(err, ErrDiskLow) {
+			t.Fatalf("checkRoomForRecord = %v, want %v", err, ErrDiskLow)
 		}
 	}
-	if got := logs.Count("hand leadership on"); got != 1 {
+	if got := logs.Count("transfer leadership"); got != 1 {
 		t.Errorf("%d warnings, want 1", got)
 	}
 }
@@ -123,10 +123,10 @@ func TestRate(t *testing.T) {
 	t.Parallel()
 	l := Limits{}.withDefaults("")
 	now := time.Unix(1000, 0)
-	var r rates
+	var r rateLimiter
 	take := func(signer string, n int) (got int) {
 		for range n {
-			if r.take(signer, now, l) {
+			if r.allow(signer, now, l) {
 				got++
 			}
 		}

@@ -70,7 +70,7 @@ func (h *harness) signedItsOwn(n *Node) {
 	h.t.Helper()
 	const header, entry = 100, 116
 	var last uint64
-	for b := testkit.Read(h.t, n.journal("signer.journal"))[header:]; len(b) >= entry; b = b[entry:] {
+	for b := testkit.Read(h.t, n.journalFile("signer.journal"))[header:]; len(b) >= entry; b = b[entry:] {
 		size := binary.BigEndian.Uint64(b[4:])
 		if size <= last {
 			h.t.Errorf("%s signed size %d after size %d", n.cfg.ID, size, last)
@@ -200,7 +200,7 @@ func TestIntruder(t *testing.T) {
 				in.append("v3", term, 1, 1, 1)
 			}
 			for _, id := range h.ids {
-				if now := h.node(id).running().CurrentTerm(); now > 1000 {
+				if now := h.node(id).raftIfRunning().CurrentTerm(); now > 1000 {
 					t.Errorf("%s is in term %d", id, now)
 				}
 			}
@@ -230,7 +230,7 @@ func TestIntruder(t *testing.T) {
 	} {
 		n := h.node(victim)
 		was, signed := leavesOf(t, n), n.Status().Signed
-		tt.do(n, h.lastIndex(victim), n.running().CurrentTerm())
+		tt.do(n, h.lastIndex(victim), n.raftIfRunning().CurrentTerm())
 		begins(t, n, was)
 		if s := n.Status(); s.Diverged != "" || s.Halted != "" || s.Signed < signed {
 			t.Errorf("%s: status %+v; an intruder must not stop a node", tt.name, s)
@@ -264,7 +264,7 @@ func TestFalseCommit(t *testing.T) {
 	})
 	n := h.node(victim)
 	sealed, size, last := h.nextCut("v1", n), n.Size(), h.lastIndex(victim)
-	if !in.append(victim, n.running().CurrentTerm()+10, last, h.entry(victim, last).Term, last+2, command(t, h.audit("gateway/gw-2", 500, 9)), command(t, sealed)) {
+	if !in.append(victim, n.raftIfRunning().CurrentTerm()+10, last, h.entry(victim, last).Term, last+2, command(t, h.audit("gateway/gw-2", 500, 9)), command(t, sealed)) {
 		t.Fatal("the follower did not take the entries: this test would show nothing")
 	}
 	h.eventually("a signature of the follower over its own ledger", func() bool { return n.Status().Signed == size+2 })

@@ -9,36 +9,35 @@ import (
 	"statnet/chain/record"
 )
 
-// Metrics are the values an operator watches, read at one moment. Whoever
-// exports them names and labels them.
+// Metrics is a snapshot of the values that an operator monitors. The exporter
+// chooses their names and labels.
 type Metrics struct {
 	Status
-	CosignedAge time.Duration            // since the median time of the newest q-cosigned checkpoint; -1 without one
-	Voters      int                      // of raft's newest configuration here
-	DiskFree    int64                    // bytes on the data directory's disk, -1 if unknown
-	BlobBytes   int64                    // of stored blobs
-	Conflicts   uint64                   // items that got valid and invalid verdicts, since start
-	Missing     []string                 // verifiers in force without a line under the newest q-cosigned checkpoint
-	Clocks      map[string]time.Duration // by verifier: its last clock reading less this machine's time when it was applied
+	CosignedAge time.Duration            // age of the newest quorum-cosigned checkpoint's median time; -1 if there is none
+	Voters      int                      // servers in the newest Raft configuration
+	DiskFree    int64                    // free bytes on the data directory's disk; -1 if unknown
+	BlobBytes   int64                    // total size of the stored blobs
+	Conflicts   uint64                   // items with both valid and invalid verdicts, since the start
+	Missing     []string                 // active verifiers that have not cosigned the newest checkpoint
+	Clocks      map[string]time.Duration // by verifier: its last clock reading minus local time when the CUT was applied
 }
 
-// Metrics reports them. Every leaf has been hashed and folded by then: Open does
-// it before it returns, so nothing is ever signed before.
+// Metrics returns the node's current metrics.
 func (n *Node) Metrics() Metrics {
 	m := Metrics{Status: n.Status(), CosignedAge: -1, DiskFree: -1, BlobBytes: n.blobs.Used(), Clocks: map[string]time.Duration{}}
 	if free, err := n.cfg.Limits.Free(); err == nil {
 		m.DiskFree = free
 	}
-	if r := n.running(); r != nil {
+	if r := n.raftIfRunning(); r != nil {
 		if f := r.GetConfiguration(); f.Error() == nil {
 			m.Voters = len(f.Configuration().Servers)
 		}
 	}
-	list := n.inForce()
+	list := n.activeRoster()
 	n.mu.RLock()
 	defer n.mu.RUnlock()
-	m.Conflicts = n.watch.conflicts
-	for path, d := range n.watch.clocks {
+	m.Conflicts = n.leafMetrics.conflicts
+	for path, d := range n.leafMetrics.clocks {
 		m.Clocks[strings.TrimPrefix(path, record.RoleVerifier+"/")] = d
 	}
 	if n.newest.Size == 0 {
@@ -53,15 +52,15 @@ func (n *Node) Metrics() Metrics {
 	return m
 }
 
-// watched is what metrics count of the leaves as they are applied. Guarded by
-// Node.mu.
-type watched struct {
+// leafMetrics holds the metrics that are derived from leaves as they are
+// applied. It is guarded by Node.mu.
+type leafMetrics struct {
 	clocks    map[string]time.Duration // by path
 	conflicts uint64                   // since start
 }
 
-// leaf takes note of a new leaf.
-func (w *watched) leaf(res fsm.Result, now time.Time) {
+// observe updates the metrics for a new leaf.
+func (w *leafMetrics) observe(res fsm.Result, now time.Time) {
 	if res.Type != record.TypeCut && res.Type != record.TypeEvidence {
 		return
 	}

@@ -45,15 +45,15 @@ func TestMetrics(t *testing.T) {
 func TestWatched(t *testing.T) {
 	t.Parallel()
 	l := fsmtest.New(t, fsmtest.Options{})
-	var w watched
+	var w leafMetrics
 	for _, kind := range []uint8{record.EvidenceTwoRecords, record.EvidenceVerdict} {
-		w.leaf(fsm.Result{Type: record.TypeEvidence, Leaf: l.Seal("verifier/v1", &record.Evidence{Kind: kind, Accused: "verifier/v2", First: []byte{1}, Second: []byte{2}})}, time.Time{})
+		w.observe(fsm.Result{Type: record.TypeEvidence, Leaf: l.Seal("verifier/v1", &record.Evidence{Kind: kind, Accused: "verifier/v2", First: []byte{1}, Second: []byte{2}})}, time.Time{})
 	}
 	if w.conflicts != 1 {
 		t.Errorf("conflicts = %d, want 1", w.conflicts)
 	}
 	cut := l.Leaves[l.Cut(1000)]
-	w.leaf(fsm.Result{Type: record.TypeCut, Leaf: cut}, time.UnixMilli(int64(l.NowMS)).Add(3*time.Second))
+	w.observe(fsm.Result{Type: record.TypeCut, Leaf: cut}, time.UnixMilli(int64(l.NowMS)).Add(3*time.Second))
 	want := map[string]time.Duration{"verifier/v1": -3 * time.Second, "verifier/v2": -3 * time.Second, "verifier/v3": -3 * time.Second}
 	if !maps.Equal(w.clocks, want) {
 		t.Errorf("clocks %v, want %v", w.clocks, want)

@@ -19,62 +19,64 @@ import (
 	"statnet/chain/record"
 )
 
-// Node is a verifier's ledger. Its methods may be called from any goroutine,
-// before, during and after Run; without Run nothing is added or signed.
+// Node is a verifier's replica of the ledger. Its methods may be called from
+// any goroutine before, during and after Run, but leaves are added and signed
+// only during Run.
 type Node struct {
 	replica
-	cfg       Config
-	log       *slog.Logger
-	fresh     newState
-	anew      bool   // GENESIS names older rules than 5
-	waits     bool   // so does the ledger: see update.go
-	update    update // while it waits
-	store     *raftstore.Store
-	signers   []keySigner // the first cosigning key's first; none if diverged
-	blobs     *blob.Store
-	snapshots *snapshots
-	wanted    chan manifest // from raft's thread to restoreLoop
-	copying   atomic.Bool   // leaves are on their way, for Metrics
-	rates     rates
+	cfg             Config
+	log             *slog.Logger
+	newState        stateFactory
+	legacyGenesis   bool         // GENESIS has a protocol version before 5
+	awaitsUpgrade   bool         // the ledger still has one: see upgrade.go
+	upgrade         upgradeState // used only while awaitsUpgrade
+	store           *raftstore.Store
+	signers         []keySigner // one per cosigning key, oldest first; none if diverged
+	blobs           *blob.Store
+	snapshots       *snapshotStore
+	restoreRequests chan manifest // from Raft's goroutine to restoreLoop
+	copying         atomic.Bool   // leaves are being fetched; see Status.Restoring
+	rates           rateLimiter
 
 	closed sync.Once
 
-	cutMu sync.Mutex // held by the one attempt to post a CUT
+	cutMu sync.Mutex // held while a CUT is being posted
 
 	raft          atomic.Pointer[raft.Raft] // nil unless running
-	stopTransport func()                    // set before raft is
+	stopTransport func()                    // set before the raft field
 
 	// Guarded by mu.
-	watch       watched // for Metrics
-	handed      uint64  // newest raft entry that raft has applied in this run
-	voting      configured
-	wantsCut    bool      // a leaf after the last CUT asks for one soon
-	yielded     time.Time // when leadership was last handed on for lack of room
-	yieldWarned time.Time // when a failure of that was last logged as a warning
+	leafMetrics leafMetrics // for Metrics
+	raftApplied uint64      // newest entry that Raft has applied in this run
+	voting      raftVoters
+	wantsCut    bool      // a leaf after the last CUT needs another soon
+	yielded     time.Time // last leadership transfer for lack of disk space
+	yieldWarned time.Time // last warning that such a transfer failed
 	toSign      []signJob
-	lines       map[string][]held // by verifier id: its newest lines, see hold
-	mine        note.Checkpoint   // own newest signed one; Size 0 if none
-	suspects    []suspicion       // contradictions that were seen and not shown yet
-	outdated    map[string]bool   // verifiers that lack newest
+	lines       map[string][]heldLine // by verifier id: its newest cosignatures
+	ownNewest   note.Checkpoint       // newest checkpoint signed here; Size 0 if none
+	suspects    []suspicion           // contradictions that wait for NextEvidence
+	outdated    map[string]bool       // verifiers that lack the newest note
 }
 
-// Run votes, applies and signs until ctx is cancelled, then hands leadership on,
-// closes every file and returns nil. A diverged node serves reads until then;
-// any other stop is an error. Run is called once.
+// Run votes, applies and signs until ctx is cancelled. It then transfers
+// leadership, closes all files and returns nil. A diverged node serves reads
+// until ctx is cancelled; any other halt makes Run return an error. Run may be
+// called only once.
 //
-// ErrBegins says that rules 5 begin: the caller opens the node again.
+// After [ErrBegins] the caller must open the node again.
 func (n *Node) Run(ctx context.Context) error {
 	defer n.Close()
 	if err := n.haltedErr(); err != nil {
-		_ = n.cfg.Listener.Close() // peers see at once that nobody votes here
+		_ = n.cfg.Listener.Close() // so peers notice at once that this node does not vote
 		return n.serveReads(ctx, err)
 	}
 	if err := n.startRaft(); err != nil {
 		return err
 	}
 	loops := []func(context.Context) error{n.cutLoop, n.signLoop, n.restoreLoop, n.retainLoop, n.votersLoop, n.pushAll}
-	if n.waits {
-		loops = []func(context.Context) error{n.takeLoop, n.proposeLoop, n.knowLoop}
+	if n.awaitsUpgrade {
+		loops = []func(context.Context) error{n.offerLoop, n.proposeLoop, n.probeLoop}
 	}
 	eg, work := errgroup.WithContext(ctx)
 	for _, loop := range loops {
@@ -92,8 +94,9 @@ func (n *Node) Run(ctx context.Context) error {
 	return n.serveReads(ctx, err)
 }
 
-// serveReads keeps a diverged node's files open for readers; what it holds is
-// evidence. Other reasons end Run.
+// serveReads keeps a diverged node's files open for readers until ctx ends,
+// because they are evidence. It returns any other reason for halting as an
+// error.
 func (n *Node) serveReads(ctx context.Context, err error) error {
 	if !errors.Is(err, ErrDiverged) {
 		return fmt.Errorf("verifier %s: %w", n.cfg.ID, err)
@@ -102,7 +105,8 @@ func (n *Node) serveReads(ctx context.Context, err error) error {
 	return nil
 }
 
-// Close releases the files. Run does it; it is for a node that never ran.
+// Close releases the node's files. Run calls it, so it is needed only for a
+// node that never ran.
 func (n *Node) Close() (err error) {
 	n.closed.Do(func() {
 		n.stop(ErrStopped)
@@ -111,7 +115,7 @@ func (n *Node) Close() (err error) {
 	return err
 }
 
-// closeFiles closes those that are open.
+// closeFiles closes whichever files have been opened.
 func (n *Node) closeFiles() (err error) {
 	for _, s := range n.signers {
 		err = errors.Join(err, s.Close())
@@ -131,29 +135,29 @@ func (n *Node) haltedErr() error {
 	return n.halted
 }
 
-// Waits reports whether the ledger has older rules than this verifier takes part in: it
-// applies and signs nothing, see update.go.
-func (n *Node) Waits() bool { return n.waits }
+// Waits reports whether the node is waiting for its ledger's upgrade to
+// protocol version 5. Until then it applies and signs nothing.
+func (n *Node) Waits() bool { return n.awaitsUpgrade }
 
-// Blobs is this verifier's store of ciphertexts and proofs.
+// Blobs returns this verifier's store of ciphertexts and proofs.
 func (n *Node) Blobs() *blob.Store { return n.blobs }
 
-// Status is what a health page shows.
+// Status describes a node's progress and health.
 type Status struct {
 	Size     uint64      // leaves applied
-	Root     record.Hash // of these
-	Raft     string      // "Leader", "Follower", "Candidate", "Shutdown", or "Waiting", see Waits
-	Leader   string      // id, "" if none is known
-	Term     uint64      // raft's; it rises with each election
-	Cosigned uint64      // size of the newest q-cosigned checkpoint
+	Root     record.Hash // Merkle root of those leaves
+	Raft     string      // "Leader", "Follower", "Candidate", "Shutdown", or "Waiting" for the upgrade
+	Leader   string      // the leader's id, or "" if unknown
+	Term     uint64      // Raft term; it rises with each election
+	Cosigned uint64      // size of the newest quorum-cosigned checkpoint
 	Signed   uint64      // size of the newest checkpoint signed by this node
-	Halted   string      // why it stopped voting and signing, "" if it did not
-	Diverged string      // the same, if its files contradict the cluster's
-	Full     string      // what it refuses for want of disk space, "" for nothing
-	Waits    string      // what it waits for before it takes part, "" if it does
-	Updating string      // the same for who asks questions meanwhile
+	Halted   string      // why the node stopped voting and signing, or ""
+	Diverged string      // equal to Halted if its files contradict the cluster's
+	Full     string      // what it refuses for lack of disk space, or ""
+	Waits    string      // what the upgrade to protocol version 5 waits for, or ""
+	Updating string      // the same, as queriers are told
 
-	Restoring bool // leaves are fetched from other verifiers
+	Restoring bool // leaves are being fetched from other verifiers
 }
 
 // Restoring is the health of a verifier that fetches the leaves of a snapshot. The status command of
@@ -162,14 +166,14 @@ const Restoring = "copying the ledger from the other verifiers"
 
 // Status reports the node's state.
 func (n *Node) Status() Status {
-	s := Status{Raft: raft.Shutdown.String(), Signed: n.lastSigned(), Full: n.full(), Restoring: n.copying.Load()}
-	if r := n.running(); r != nil {
+	s := Status{Raft: raft.Shutdown.String(), Signed: n.lastSigned(), Full: n.diskWarning(), Restoring: n.copying.Load()}
+	if r := n.raftIfRunning(); r != nil {
 		_, id := r.LeaderWithID()
 		s.Raft, s.Leader, s.Term = r.State().String(), string(id), r.CurrentTerm()
 	}
-	if n.waits && s.Raft != raft.Shutdown.String() {
-		s.Raft, s.Leader = "Waiting", "" // whoever leads there leads no ledger
-		s.Waits, s.Updating = n.progress(), n.updating()
+	if n.awaitsUpgrade && s.Raft != raft.Shutdown.String() {
+		s.Raft, s.Leader = "Waiting", "" // this Raft only decides the upgrade, so the ledger has no leader
+		s.Waits, s.Updating = n.upgradeProgress(), n.updatingText()
 	}
 	n.mu.RLock()
 	defer n.mu.RUnlock()
@@ -190,8 +194,8 @@ func (n *Node) lastSigned() (size uint64) {
 	return size
 }
 
-// Wait returns once the newest q-cosigned note covers more than size leaves,
-// and its size.
+// Wait blocks until the newest quorum-cosigned note covers more than size
+// leaves, and returns the note's size.
 func (n *Node) Wait(ctx context.Context, size uint64) (uint64, error) {
 	var got uint64
 	err := n.await(ctx, func() bool {

@@ -40,8 +40,8 @@ func TestCluster(t *testing.T) {
 	h.start()
 	leader := h.leader()
 	follower := h.after(leader)
-	if n := h.node(leader); n.waits || exists(n.file(anewDir)) {
-		t.Errorf("a cluster that begins with rules 5 waits: %t, or keeps a second raft log", n.waits)
+	if n := h.node(leader); n.awaitsUpgrade || exists(n.file(upgradeDir)) {
+		t.Errorf("a cluster that begins with rules 5 waits: %t, or keeps a second raft log", n.awaitsUpgrade)
 	}
 	q := h.keygenAndAsk(follower)
 
@@ -55,7 +55,7 @@ func TestCluster(t *testing.T) {
 	t.Run("a refusal comes back as it is", func(t *testing.T) {
 		bad := bytes.Clone(q.leaf)
 		bad[len(bad)-1] ^= 1
-		before := h.node(leader).running().LastIndex()
+		before := h.node(leader).raftIfRunning().LastIndex()
 		if _, err := h.node(follower).Submit(context.Background(), bad); refusal(err) != fsm.BadSignature {
 			t.Errorf("submit of a forged leaf at a follower: %v, want bad_signature", err)
 		}
@@ -63,7 +63,7 @@ func TestCluster(t *testing.T) {
 		if _, err := h.node(leader).Submit(context.Background(), stranger); refusal(err) != fsm.UnknownSigner {
 			t.Errorf("submit by a stranger: %v, want unknown_signer", err)
 		}
-		for i := before + 1; i <= h.node(leader).running().LastIndex(); i++ {
+		for i := before + 1; i <= h.node(leader).raftIfRunning().LastIndex(); i++ {
 			var l raft.Log
 			if err := h.node(leader).store.GetLog(i, &l); err == nil && (bytes.HasSuffix(l.Data, bad) || bytes.HasSuffix(l.Data, stranger)) {
 				t.Error("a leaf that nobody enrolled signed is in raft's log")
@@ -214,7 +214,7 @@ func (h *harness) checkProofs(t *testing.T, id string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		hs, _ := hashesOf(c)
+		hs, _ := parseHashes(c)
 		if err := merkle.VerifyConsistency(i+1, s.Size, tree.Root(), s.Root, hs); err != nil {
 			t.Error(err)
 		}

@@ -21,10 +21,11 @@ import (
 
 const defaultMaxBlobs = 16 << 30 // bytes
 
-// Open checks every file of the data directory and starts from them. It refuses
-// a directory that GENESIS does not name (ErrInstance), and damage by the name of
-// the file (*disk.DamageError). A directory that contradicts itself opens as
-// diverged: it serves reads, and Run neither votes nor signs.
+// Open checks every file in the data directory and returns a node that starts
+// from them. It returns [ErrInstance] for a directory that the roster does not
+// name, and a [*disk.DamageError] for a damaged file. If the files contradict
+// each other, the node opens as diverged: it serves reads, but neither votes
+// nor signs.
 func Open(cfg Config) (*Node, error) {
 	if cfg.Listener == nil || cfg.Dial == nil {
 		return nil, errIncomplete
@@ -34,8 +35,8 @@ func Open(cfg Config) (*Node, error) {
 
 var errIncomplete = errors.New("open verifier: Cluster, Listener, Dial, Peers and Now are required")
 
-func open(cfg Config, fresh newState) (*Node, error) {
-	n := &Node{cfg: cfg, fresh: fresh, wanted: make(chan manifest), lines: map[string][]held{}, outdated: map[string]bool{}}
+func open(cfg Config, fresh stateFactory) (*Node, error) {
+	n := &Node{cfg: cfg, newState: fresh, restoreRequests: make(chan manifest), lines: map[string][]heldLine{}, outdated: map[string]bool{}}
 	n.log = cmp.Or(cfg.Log, slog.Default()).With("verifier", cfg.ID)
 	n.cfg.Heartbeat = cmp.Or(n.cfg.Heartbeat, defaultHeartbeat)
 	n.cfg.MaxBlobs = cmp.Or(n.cfg.MaxBlobs, defaultMaxBlobs)
@@ -55,15 +56,16 @@ func open(cfg Config, fresh newState) (*Node, error) {
 	return n, nil
 }
 
-// readGenesis takes the roster from leaf 0 and finds the own entry.
+// readGenesis loads the first roster from leaf 0, and returns this verifier's
+// entry after checking it against the configuration.
 func (n *Node) readGenesis() (self record.GenesisVerifier, err error) {
 	g, origin, err := genesisOf(n.cfg.Genesis)
 	if err != nil {
 		return self, err
 	}
 	n.origin, n.genesis = origin, fsm.FirstRoster(g)
-	n.anew = g.FSM < fsm.TallyRules && !n.cfg.tuning.older
-	n.waits = n.anew // the ledger may say that they have begun
+	n.legacyGenesis = g.FSM < fsm.TallyRules && !n.cfg.tuning.legacyBuild
+	n.awaitsUpgrade = n.legacyGenesis // until openLedger finds that the upgrade has happened
 	if n.cfg.Join != nil {
 		self = *n.cfg.Join
 	}
@@ -87,7 +89,8 @@ func (n *Node) readGenesis() (self record.GenesisVerifier, err error) {
 	return self, nil
 }
 
-// genesisOf decodes leaf 0. Its signature is checked when it is folded.
+// genesisOf decodes leaf 0 and returns it with the ledger's origin. Its
+// signature is verified later, when the leaf is applied.
 func genesisOf(leaf []byte) (*record.Genesis, string, error) {
 	e, err := record.Decode(leaf)
 	if err != nil {
@@ -100,8 +103,9 @@ func genesisOf(leaf []byte) (*record.Genesis, string, error) {
 	return g, record.Origin(g.Name, leaf), nil
 }
 
-// openFiles opens and compares the files of the data directory. A contradiction
-// between them is kept as divergence; such a node opens without a signer.
+// openFiles opens the files of the data directory and checks them against each
+// other. A contradiction is recorded as divergence, and the node then opens
+// without a signer.
 func (n *Node) openFiles(self record.GenesisVerifier) (err error) {
 	if err := checkInstance(n.cfg.Dir, self.Instance); err != nil {
 		return err
@@ -118,33 +122,33 @@ func (n *Node) openFiles(self record.GenesisVerifier) (err error) {
 	if n.blobs, err = blob.Open(n.file("blobs"), n.cfg.MaxBlobs); err != nil {
 		return err
 	}
-	if err := n.checkMemory(); err != nil {
+	if err := n.checkStoredState(); err != nil {
 		if !errors.Is(err, ErrDiverged) {
 			return err
 		}
-		return n.diverge(err)
+		return n.haltDiverged(err)
 	}
 	return n.openSigners(self)
 }
 
-// identity names the journal of the first cosigning key.
+// identity returns the identity in the journal of the first cosigning key.
 func (n *Node) identity(self record.GenesisVerifier) signer.Identity {
-	return signer.Identity{Origin: n.signs(), Cosigner: note.NewCosigner(n.signs(), self.ID, self.CosignKey[:]), Instance: self.Instance}
+	return signer.Identity{Origin: n.checkpointOrigin(), Cosigner: note.NewCosigner(n.checkpointOrigin(), self.ID, self.CosignKey[:]), Instance: self.Instance}
 }
 
-// openSigners opens a journal for each cosigning key and compares them with the ledger. That
-// of a later key, and those of rules 5, are made once: the ledger file remembers that they
-// were, so a lost one is noticed.
+// openSigners opens the journal of each cosigning key and checks it against the
+// ledger. Journals for rotated keys and for the upgraded ledger are created on
+// first use, with createOnce, so that a lost one is detected.
 func (n *Node) openSigners(self record.GenesisVerifier) error {
 	for i, key := range append([]ed25519.PrivateKey{n.cfg.CosignKey}, n.cfg.MoreCosignKeys...) {
 		id, name := n.identity(self), "signer.journal"
 		if i > 0 {
-			id.Cosigner = note.NewCosigner(n.signs(), self.ID, key.Public().(ed25519.PublicKey))
+			id.Cosigner = note.NewCosigner(n.checkpointOrigin(), self.ID, key.Public().(ed25519.PublicKey))
 			name = fmt.Sprintf("signer-%08x.journal", id.Cosigner.KeyID())
 		}
-		path := n.journal(name)
-		if i > 0 || n.signs() != n.origin {
-			if err := n.once(name, path, func(path string) error { return signer.Create(path, id) }); err != nil {
+		path := n.journalFile(name)
+		if i > 0 || n.checkpointOrigin() != n.origin {
+			if err := n.createOnce(name, path, func(path string) error { return signer.Create(path, id) }); err != nil {
 				return err
 			}
 		}
@@ -157,14 +161,15 @@ func (n *Node) openSigners(self record.GenesisVerifier) error {
 	if err := n.checkJournal(); err != nil {
 		return err
 	}
-	if !n.waits {
-		n.askToSign() // the process may have ended between applying a CUT and signing it
+	if !n.awaitsUpgrade {
+		n.queueLastCut() // the process may have ended between applying a CUT and signing it
 	}
 	return nil
 }
 
-// checkFiles creates the files on the first start and finds a lost one later:
-// ledger.db is created last, so where it is alone, votes or journal are lost.
+// checkFiles creates the files at the first start, and detects lost ones later.
+// ledger.db is created last, so if it exists without the others, votes or
+// signatures have been lost.
 func (n *Node) checkFiles(id signer.Identity) error {
 	if !exists(n.file("ledger.db")) {
 		if err := n.createFiles(id); err != nil {
@@ -173,14 +178,14 @@ func (n *Node) checkFiles(id signer.Identity) error {
 	}
 	for _, name := range []string{"raft.db", "signer.journal"} {
 		if !exists(n.file(name)) {
-			return disk.Damaged(n.file(name), "missing beside ledger.db; what was voted and signed is forgotten, set the node up anew under a new id")
+			return disk.Damaged(n.file(name), "missing beside ledger.db: the record of votes and signatures is lost; set the node up again under a new id")
 		}
 	}
 	return nil
 }
 
-// createFiles makes what must exist before the ledger does. A start that ended
-// early is continued here.
+// createFiles creates the files that must exist before ledger.db does. It
+// resumes an interrupted first start.
 func (n *Node) createFiles(id signer.Identity) error {
 	if !exists(n.file("signer.journal")) {
 		if err := signer.Create(n.file("signer.journal"), id); err != nil {

@@ -13,27 +13,30 @@ import (
 	"statnet/internal/fanout"
 )
 
-// peerCall bounds a question for which a peer may have much to do.
+// peerCall is the timeout of a call that may cost the peer much work.
 const peerCall = 10 * time.Second
 
-// peer is another verifier as a shower: what it has applied, co-signed or not.
+// peer is another verifier as a [leafSource]. It serves all its applied leaves,
+// cosigned or not.
 type peer struct {
 	n  *Node
 	id string
 }
 
-// Entries implements shower.
+// Entries implements [leafSource].
 func (p peer) Entries(ctx context.Context, from uint64, max int) ([][]byte, error) {
 	return p.n.cfg.Peers.FetchLeaves(ctx, p.id, from, max)
 }
 
-// Consistency implements shower.
+// Consistency implements [leafSource].
 func (p peer) Consistency(ctx context.Context, from, to uint64) ([][]byte, error) {
 	return p.n.cfg.Peers.Consistency(ctx, p.id, from, to)
 }
 
-// inTurn tries one after the other until one suffices, or nothing can any more.
-func inTurn[T any](ctx context.Context, all []T, try func(T) error) error {
+// tryInTurn calls try for each element until one call succeeds, a call reports
+// [ErrDiverged], or ctx ends. If all calls fail, it returns their joined
+// errors.
+func tryInTurn[T any](ctx context.Context, all []T, try func(T) error) error {
 	var errs []error
 	for _, one := range all {
 		err := try(one)
@@ -45,11 +48,12 @@ func inTurn[T any](ctx context.Context, all []T, try func(T) error) error {
 	return errors.Join(errs...)
 }
 
-// rootOf asks a peer for a root.
-func (n *Node) rootOf(ctx context.Context, id string, size uint64) (root merkle.Hash, err error) {
+// fetchRoot returns the root that verifier id reports for its first size
+// leaves.
+func (n *Node) fetchRoot(ctx context.Context, id string, size uint64) (root merkle.Hash, err error) {
 	b, err := n.cfg.Peers.Root(ctx, id, size)
 	if err == nil && len(b) != merkle.HashSize {
-		err = fmt.Errorf("%d bytes", len(b))
+		err = fmt.Errorf("got %d bytes, want %d", len(b), merkle.HashSize)
 	}
 	if err != nil {
 		return root, fmt.Errorf("get root of %d leaves of %s: %w", size, id, err)
@@ -57,16 +61,17 @@ func (n *Node) rootOf(ctx context.Context, id string, size uint64) (root merkle.
 	return merkle.Hash(b), nil
 }
 
-// others are the other verifiers, roster order.
-func (n *Node) others() []record.GenesisVerifier { return n.othersOf(n.newestList()) }
+// others returns the other verifiers of the newest roster, in its order.
+func (n *Node) others() []record.GenesisVerifier { return n.othersOf(n.newestRoster()) }
 
 func (n *Node) othersOf(list fsm.Roster) []record.GenesisVerifier {
 	return slices.DeleteFunc(slices.Clone(list.Verifiers), func(v record.GenesisVerifier) bool { return v.ID == n.cfg.ID })
 }
 
-// ask has verifiers answer at once, until take has accepted enough of the answers. The error says
-// why there were too few.
-func ask(ctx context.Context, who []record.GenesisVerifier, enough int, call func(ctx context.Context, id string) ([]byte, error), take func(record.GenesisVerifier, []byte) error) error {
+// askVerifiers calls the verifiers concurrently and passes each response to
+// take, until take has accepted enough of them. Otherwise it returns an error
+// that lists every failure.
+func askVerifiers(ctx context.Context, who []record.GenesisVerifier, enough int, call func(ctx context.Context, id string) ([]byte, error), take func(record.GenesisVerifier, []byte) error) error {
 	if enough <= 0 {
 		return nil
 	}

@@ -44,7 +44,7 @@ func TestClaims(t *testing.T) {
 		{"for another CUT", claim("verifier/v4", "verifier/v4", previous-1), false},
 	} {
 		n.cfg.Peers = told{says: map[string][]byte{"v3": v3, "v4": tt.v4}}
-		got, err := n.claims(t.Context(), previous, clocksWait)
+		got, err := n.collectClaims(t.Context(), previous, clocksWait)
 		if (err == nil) != tt.ok {
 			t.Errorf("clock of v4 %s: %v, want a quorum: %v", tt.name, err, tt.ok)
 		}
@@ -74,18 +74,18 @@ func TestAnswersOfPeers(t *testing.T) {
 		peer        told
 		root, leads bool // accepted
 	}{
-		{"good", told{says: v2(to[:]), consistency: bytesOf(proof)}, true, true},
+		{"good", told{says: v2(to[:]), consistency: hashesToBytes(proof)}, true, true},
 		{"half a hash", told{says: v2(to[:16]), consistency: [][]byte{proof[0][:16]}}, false, false},
 		{"nothing", told{says: v2([]byte{})}, false, false},
-		{"an error beside a good answer", told{says: v2(to[:]), consistency: bytesOf(proof), err: errDown}, false, false},
-		{"a proof of something else", told{says: v2(from[:]), consistency: bytesOf(proof[1:])}, true, false},
+		{"an error beside a good answer", told{says: v2(to[:]), consistency: hashesToBytes(proof), err: errDown}, false, false},
+		{"a proof of something else", told{says: v2(from[:]), consistency: hashesToBytes(proof[1:])}, true, false},
 	} {
 		n.cfg.Peers = tt.peer
-		root, err := n.rootOf(t.Context(), "v2", size)
+		root, err := n.fetchRoot(t.Context(), "v2", size)
 		if (err == nil) != tt.root || err == nil && root != merkle.Hash(tt.peer.says["v2"]) {
 			t.Errorf("%s: root %x, %v; want it taken: %v", tt.name, root[:4], err, tt.root)
 		}
-		if err := leads(t.Context(), peer{n, "v2"}, 2, from, note.Checkpoint{Size: size, Root: to}); (err == nil) != tt.leads {
+		if err := verifyPrefix(t.Context(), peer{n, "v2"}, 2, from, note.Checkpoint{Size: size, Root: to}); (err == nil) != tt.leads {
 			t.Errorf("%s: consistency %v, want it taken: %v", tt.name, err, tt.leads)
 		}
 	}

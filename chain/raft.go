@@ -14,7 +14,7 @@ import (
 	"statnet/chain/record"
 )
 
-// Settings of raft, each measured or chosen in DESIGN.md.
+// Raft settings. DESIGN.md gives the reasons for them.
 const (
 	defaultHeartbeat  = time.Second
 	maxAppendEntries  = 512
@@ -24,7 +24,7 @@ const (
 	raftPool          = 3
 	raftTimeout       = 10 * time.Second
 	retainSnapshots   = 2
-	maxPending        = 4096 // entries that a quorum has not confirmed
+	maxPending        = 4096 // entries that a quorum has not confirmed yet
 
 	// One request at a time to each follower. Raft's pipeline can stop for good when
 	// a follower refuses entries: heartbeats go on, entries do not, and Shutdown
@@ -32,14 +32,15 @@ const (
 	rpcsInFlight = 1
 )
 
-// tuning overrides some of them; zero values mean the constants above.
+// tuning lets tests override the settings above. A zero value selects the
+// constant.
 type tuning struct {
-	older     bool // play a build of before rules 5
-	trailing  uint64
-	threshold uint64
-	interval  time.Duration
-	pending   uint64
-	commit    time.Duration // Raft's CommitTimeout
+	legacyBuild bool // behave like a build from before protocol version 5
+	trailing    uint64
+	threshold   uint64
+	interval    time.Duration
+	pending     uint64
+	commit      time.Duration // Raft's CommitTimeout
 }
 
 func (t tuning) withDefaults() tuning {
@@ -55,7 +56,7 @@ func (n *Node) raftConfig() *raft.Config {
 	c.LocalID = raft.ServerID(n.cfg.ID)
 	c.HeartbeatTimeout = n.cfg.Heartbeat
 	c.ElectionTimeout = n.cfg.Heartbeat
-	c.LeaderLeaseTimeout = n.cfg.Heartbeat // not half of it: see DESIGN.md
+	c.LeaderLeaseTimeout = n.cfg.Heartbeat // a whole heartbeat, not half of one: see DESIGN.md
 	c.MaxAppendEntries = maxAppendEntries
 	t := n.cfg.tuning.withDefaults()
 	c.TrailingLogs = t.trailing
@@ -68,10 +69,11 @@ func (n *Node) raftConfig() *raft.Config {
 	return c
 }
 
-// startRaft joins the cluster. The caller ends that with stopRaft.
+// startRaft joins the cluster. The caller must call stopRaft after a successful
+// start.
 func (n *Node) startRaft() error {
-	layer := newStream(n.cfg.Listener, n.cfg.Dial)
-	trans := newTerms(newTransport(layer, n.log, n.cfg.Now), n.address(), n.term, n.log)
+	layer := newStreamLayer(n.cfg.Listener, n.cfg.Dial)
+	trans := newCheckedTransport(newTransport(layer, n.log, n.cfg.Now), n.address(), n.term, n.log)
 	n.stopTransport = func() {
 		trans.CloseStreams()
 		_ = trans.Close()
@@ -83,13 +85,13 @@ func (n *Node) startRaft() error {
 		return fmt.Errorf("bootstrap raft: %w", err)
 	}
 	founders := n.genesis[0].Verifiers // only the last one campaigns early: several would split the vote
-	campaigns := !n.waits && n.Size() == 1 && n.term() == 1 && founders[len(founders)-1].ID == n.cfg.ID
+	campaigns := !n.awaitsUpgrade && n.Size() == 1 && n.term() == 1 && founders[len(founders)-1].ID == n.cfg.ID
 	err := withoutPanic(func() error {
-		cached, err := raft.NewLogCache(maxAppendEntries, logs{n.store, &n.snapshots.newest})
+		cached, err := raft.NewLogCache(maxAppendEntries, logStore{n.store, &n.snapshots.newest})
 		if err != nil {
 			return err
 		}
-		r, err := raft.NewRaft(n.raftConfig(), (*machine)(n), cached, n.store, n.snapshots, snapshotSender{trans, n})
+		r, err := raft.NewRaft(n.raftConfig(), (*raftFSM)(n), cached, n.store, n.snapshots, snapshotSender{trans, n})
 		n.raft.Store(r)
 		if err == nil && campaigns {
 			err = campaignNow(r)
@@ -120,15 +122,15 @@ func newTransport(layer raft.StreamLayer, log *slog.Logger, now func() time.Time
 	})
 }
 
-// address is where the others reach this node's raft, as the newest roster that has it
-// says. What the listener says may be 0.0.0.0.
+// address returns this node's Raft address according to the newest roster that
+// lists it. The listener's own address is of no use, because it may be 0.0.0.0.
 func (n *Node) address() (at raft.ServerAddress) {
 	if n.cfg.Join != nil {
 		at = raft.ServerAddress(n.cfg.Join.Raft) // until the ledger has that ROSTER
 	}
 	n.mu.RLock()
 	defer n.mu.RUnlock()
-	for _, r := range n.lists() {
+	for _, r := range n.rosters() {
 		for _, s := range serversOf(r.Verifiers) {
 			if s.ID == raft.ServerID(n.cfg.ID) {
 				at = s.Address
@@ -138,31 +140,34 @@ func (n *Node) address() (at raft.ServerAddress) {
 	return at
 }
 
-// term is raft's, also while it starts.
+// term returns the current Raft term. It also works while Raft is starting.
 func (n *Node) term() uint64 {
-	if r := n.running(); r != nil {
+	if r := n.raftIfRunning(); r != nil {
 		return r.CurrentTerm()
 	}
 	t, _ := n.store.GetUint64([]byte("CurrentTerm")) // 0 at the first start
 	return t
 }
 
-// bootstrap writes the first entry of raft's log, its voters, unless this node has been given a
-// log or a snapshot, or will be: all who are in the list in force write the same. raft would
-// take a node for an old one that has a term and no entry, as after a start that was cut short.
+// bootstrap writes the first entry of Raft's log, the list of voters, unless
+// this node has a log or snapshot or is to receive one. Every verifier in the
+// active roster writes the same entry. Raft's own bootstrap is not used,
+// because it refuses a node that has a term but no entry, as after an
+// interrupted start.
 //
-// The entry's term is the number of lists so far: of two verifiers of a log that begins with
-// rules 5, the one that missed a change takes the entry of the other. Nothing changes the
-// ledger before raft runs.
+// The entry's term is the active roster's ordinal number. When a new log starts
+// with the upgrade to protocol version 5, a verifier that missed a roster
+// change therefore adopts the others' entry. Nothing changes the ledger before
+// Raft runs.
 func (n *Node) bootstrap() error {
 	last, err1 := n.store.LastIndex()
 	snaps, err2 := n.snapshots.List()
-	list := n.inForce()
+	list := n.activeRoster()
 	votes := slices.ContainsFunc(list.Verifiers, func(v record.GenesisVerifier) bool { return v.ID == n.cfg.ID })
-	if err := errors.Join(err1, err2); err != nil || last > 0 || len(snaps) > 0 || !votes || !n.waits && n.ledger.applied > 0 {
+	if err := errors.Join(err1, err2); err != nil || last > 0 || len(snaps) > 0 || !votes || !n.awaitsUpgrade && n.ledger.applied > 0 {
 		return err
 	}
-	term := uint64(1 + slices.IndexFunc(n.lists(), func(r fsm.Roster) bool { return r.From == list.From }))
+	term := uint64(1 + slices.IndexFunc(n.rosters(), func(r fsm.Roster) bool { return r.From == list.From }))
 	if n.term() > term {
 		return nil
 	}
@@ -170,8 +175,9 @@ func (n *Node) bootstrap() error {
 		Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(raft.Configuration{Servers: serversOf(list.Verifiers)})}))
 }
 
-// withoutPanic is for raft's start: it panics where it cannot store its term.
-// Later panics of its own goroutines end the process, after OnWriteError.
+// withoutPanic calls f and returns a panic as an error. Raft panics at its
+// start if it cannot store its term. Later panics on Raft's own goroutines end
+// the process, after the store's OnWriteError callback has run.
 func withoutPanic(f func() error) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -181,8 +187,8 @@ func withoutPanic(f func() error) (err error) {
 	return f()
 }
 
-// stopRaft hands leadership on, if there is anyone to take it, and waits until
-// raft's goroutines are gone.
+// stopRaft shuts Raft down and waits for its goroutines to exit. If handOver is
+// set, a leader first transfers leadership.
 func (n *Node) stopRaft(handOver bool) {
 	r := n.raft.Swap(nil)
 	if r == nil {
@@ -194,18 +200,19 @@ func (n *Node) stopRaft(handOver bool) {
 		}
 	}
 	stopped := r.Shutdown()
-	n.stopTransport() // first: a call to a silent peer would hold raft for its whole timeout
+	n.stopTransport() // first, or a call to an unresponsive peer would delay Raft by its whole timeout
 	if err := stopped.Error(); err != nil {
 		n.log.Warn("stop raft", "err", err)
 	}
 }
 
-// running is raft, nil before Run and after it.
-func (n *Node) running() *raft.Raft { return n.raft.Load() }
+// raftIfRunning returns the Raft instance, or nil before and after Run.
+func (n *Node) raftIfRunning() *raft.Raft { return n.raft.Load() }
 
-// leading is raft while this node leads, else nil.
-func (n *Node) leading() *raft.Raft {
-	if r := n.running(); r != nil && r.State() == raft.Leader {
+// raftIfLeader returns the Raft instance while this node is the leader, and
+// otherwise nil.
+func (n *Node) raftIfLeader() *raft.Raft {
+	if r := n.raftIfRunning(); r != nil && r.State() == raft.Leader {
 		return r
 	}
 	return nil

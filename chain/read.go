@@ -7,37 +7,38 @@ import (
 	"statnet/chain/record"
 )
 
-// Entries returns leaves from index on: at most max, 1,000 or 1 MiB, fewer at
-// the end. They are applied, not necessarily cosigned yet.
+// Entries returns applied leaves, which may not be cosigned yet, starting at
+// index from. It returns at most max leaves, and no more than 1,000 or 1 MiB.
 func (n *Node) Entries(from uint64, max int) ([][]byte, error) { return n.ledger.entries(from, max) }
 
-// Root is the root of the first size leaves.
+// Root returns the Merkle root of the first size leaves.
 func (n *Node) Root(size uint64) ([]byte, error) {
-	if err := n.reaches(size); err != nil {
+	if err := n.checkSize(size); err != nil {
 		return nil, err
 	}
 	root, err := n.ledger.root(size)
 	return root[:], err
 }
 
-// Consistency shows that the ledger of to leaves begins with from leaves.
+// Consistency returns the consistency proof between the tree sizes from and to.
 func (n *Node) Consistency(from, to uint64) ([][]byte, error) {
-	if err := n.reaches(to); err != nil {
+	if err := n.checkSize(to); err != nil {
 		return nil, err
 	}
 	p, err := merkle.ProveConsistency(from, to, n.ledger)
-	return bytesOf(p), err
+	return hashesToBytes(p), err
 }
 
-func (n *Node) reaches(size uint64) error {
+func (n *Node) checkSize(size uint64) error {
 	if own := n.Size(); size > own {
-		return fmt.Errorf("ledger of %d leaves, %d wanted: %w", own, size, ErrNotFound)
+		return fmt.Errorf("ledger has %d leaves, want %d: %w", own, size, ErrNotFound)
 	}
 	return nil
 }
 
-// Ticket proves a registered query to gateways and servers (query step Q2). It
-// is ErrNotCosigned until a checkpoint covers QUERY.
+// Ticket returns the encoded [Ticket] that proves to gateways and servers that
+// a query is registered (query step Q2). It returns [ErrNotCosigned] until a
+// checkpoint covers the QUERY.
 func (n *Node) Ticket(queryID record.Hash) ([]byte, error) {
 	n.mu.RLock()
 	q, ok := n.ledger.state.Query(queryID)
@@ -60,7 +61,7 @@ func (n *Node) Ticket(queryID record.Hash) ([]byte, error) {
 	return Ticket{Leaf: leaf, Index: q.Leaf, Proof: proof, Note: newest.Note}.Marshal()
 }
 
-// recordHashes is a proof as records have it.
+// recordHashes converts a proof to the hash type that records use.
 func recordHashes(hs []merkle.Hash) []record.Hash {
 	out := make([]record.Hash, len(hs))
 	for i := range hs {
@@ -69,7 +70,7 @@ func recordHashes(hs []merkle.Hash) []record.Hash {
 	return out
 }
 
-func bytesOf(hs []merkle.Hash) [][]byte {
+func hashesToBytes(hs []merkle.Hash) [][]byte {
 	out := make([][]byte, len(hs))
 	for i := range hs {
 		out[i] = hs[i][:]
@@ -77,8 +78,8 @@ func bytesOf(hs []merkle.Hash) [][]byte {
 	return out
 }
 
-// hashesOf is the inverse of bytesOf for what a peer sent.
-func hashesOf(bs [][]byte) ([]merkle.Hash, error) {
+// parseHashes is the inverse of hashesToBytes for untrusted input.
+func parseHashes(bs [][]byte) ([]merkle.Hash, error) {
 	out := make([]merkle.Hash, len(bs))
 	for i, b := range bs {
 		if len(b) != merkle.HashSize {

@@ -17,44 +17,47 @@ import (
 	"statnet/internal/disk"
 )
 
-// Repaired says what Repair found and did.
+// Repaired describes what [Repair] found and did.
 type Repaired struct {
-	Ledger  string   // what was wrong with ledger.db, "" if nothing
-	Leaves  uint64   // of the new ledger.db, if it was damaged
-	Checked int      // blobs whose digest was computed again
-	Fetched int      // blobs taken from peers
+	Ledger  string   // the damage to ledger.db, or ""
+	Leaves  uint64   // size of the rebuilt ledger, if it was damaged
+	Checked int      // blobs whose digest was verified
+	Fetched int      // blobs fetched from peers
 	Lost    []string // digests of blobs that were damaged here and that no peer has
 }
 
-// ErrIrreparable reports damage to what only this node knew: its votes and its
-// signatures. Without them it could vote or sign twice, so this id must not be used
-// again.
-var ErrIrreparable = errors.New("cannot be repaired: what this verifier voted and signed is known to nobody else")
+// ErrIrreparable reports damage to the record of this verifier's votes or
+// signatures, which no peer can restore. Without it the verifier could vote or
+// sign twice, so its id must not be used again.
+var ErrIrreparable = errors.New("cannot be repaired: no peer can restore this verifier's votes and signatures")
 
 // ErrUnused reports a data directory in which no verifier has run.
 var ErrUnused = errors.New("nothing to repair: no verifier has run here")
 
-// ErrNoPeer reports a repair for which the others did not show enough.
-var ErrNoPeer = errors.New("no other verifier shows what is needed")
+// ErrNoPeer reports that the other verifiers did not provide the data that a
+// repair needs.
+var ErrNoPeer = errors.New("no other verifier provides the required data")
 
-// Repair repairs the data directory of a verifier that is not running. ledger.db
-// is built anew: leaves from peers up to a checkpoint that a quorum signed, and
-// what raft.db says came when. Blobs are fetched from peers. raft.db, the journal
-// and instance-id are never touched; damage there is ErrIrreparable, and so is a
-// ledger that does not hold what the journal signed. The damaged file stays
-// beside the new one, under another name.
+// Repair repairs the data directory of a verifier that is not running. It
+// rebuilds a damaged ledger.db from peers' leaves, up to a quorum-cosigned
+// checkpoint and with the Raft indexes from raft.db, and keeps the old file as
+// ledger.db.damaged. It also fetches damaged and missing blobs.
+//
+// Repair never rebuilds raft.db, the signer journal or instance-id. It returns
+// [ErrIrreparable] if raft.db or the journal is damaged, or if the rebuilt
+// ledger lacks leaves that the journal has signed.
 func Repair(ctx context.Context, cfg Config) (Repaired, error) {
 	return repair(ctx, cfg, realState)
 }
 
-func repair(ctx context.Context, cfg Config, fresh newState) (done Repaired, err error) {
+func repair(ctx context.Context, cfg Config, fresh stateFactory) (done Repaired, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("repair verifier %s: %w", cfg.ID, err)
 		}
 	}()
-	r := &repairer{done: &done, n: &Node{cfg: cfg, log: cmp.Or(cfg.Log, slog.Default()), fresh: fresh}}
-	if err := r.judge(); err != nil {
+	r := &repairer{done: &done, n: &Node{cfg: cfg, log: cmp.Or(cfg.Log, slog.Default()), newState: fresh}}
+	if err := r.checkRepairable(); err != nil {
 		return done, err
 	}
 	n, err := open(cfg, fresh)
@@ -74,7 +77,7 @@ func repair(ctx context.Context, cfg Config, fresh newState) (done Repaired, err
 		return done, err
 	}
 	if err = n.haltedErr(); err == nil {
-		err = r.blobs(ctx, n)
+		err = r.repairBlobs(ctx, n)
 	}
 	return done, errors.Join(err, n.closeFiles())
 }
@@ -82,16 +85,16 @@ func repair(ctx context.Context, cfg Config, fresh newState) (done Repaired, err
 type repairer struct {
 	done *Repaired
 
-	n    *Node // roster, keys and paths; its files are opened one by one
+	n    *Node // provides the roster, keys and paths; its files are opened one by one
 	id   signer.Identity
-	last signer.Entry // of the journal
+	last signer.Entry // the journal's last entry
 
-	marked bool   // older builds leave the directory alone: see Node.mark
-	begins []byte // how rules 5 began, nil if they have not
+	marked       bool   // the directory is marked with errApproved
+	upgradePoint []byte // the encoded upgradePoint, or nil before the upgrade
 }
 
-// judge refuses what must not be repaired.
-func (r *repairer) judge() error {
+// checkRepairable refuses a data directory that is foreign, unused or diverged.
+func (r *repairer) checkRepairable() error {
 	self, err := r.n.readGenesis()
 	if err != nil {
 		return err
@@ -102,7 +105,7 @@ func (r *repairer) judge() error {
 	if !exists(r.n.file("ledger.db")) && !exists(r.n.file("raft.db")) && !exists(r.n.file("signer.journal")) {
 		return fmt.Errorf("%s: %w", r.n.cfg.Dir, ErrUnused)
 	}
-	if err := r.readBeginning(); err != nil {
+	if err := r.readUpgradeState(); err != nil {
 		return err
 	}
 	if exists(r.n.file(divergedFile)) && !r.marked {
@@ -112,11 +115,12 @@ func (r *repairer) judge() error {
 	return nil
 }
 
-// readBeginning finds out under which rules the verifier last was. One that still waits for
-// rules 5 is repaired as an older build would do it.
-func (r *repairer) readBeginning() error {
+// readUpgradeState determines whether the verifier has upgraded to protocol
+// version 5. One that still awaits the upgrade is repaired as an older build
+// would repair it.
+func (r *repairer) readUpgradeState() error {
 	n := r.n
-	if !n.anew {
+	if !n.legacyGenesis {
 		return nil
 	}
 	why, err := os.ReadFile(n.file(divergedFile))
@@ -130,20 +134,20 @@ func (r *repairer) readBeginning() error {
 			return err
 		}
 		if err == nil {
-			r.begins, err = s.Get(keyBeginning)
+			r.upgradePoint, err = s.Get(keyUpgradePoint)
 			err = errors.Join(err, s.Close())
 		}
 		if err != nil && !errors.Is(err, raftstore.ErrNotFound) {
 			return fmt.Errorf("%w: %w", ErrIrreparable, err)
 		}
 	}
-	n.waits, n.anew = false, r.begins != nil
+	n.awaitsUpgrade, n.legacyGenesis = false, r.upgradePoint != nil
 	return nil
 }
 
-// blobs computes every blob's digest again, and fetches what the ledger names
-// and retention keeps.
-func (r *repairer) blobs(ctx context.Context, n *Node) error {
+// repairBlobs verifies the digest of every stored blob, and fetches those that
+// are damaged, or missing although retention requires them.
+func (r *repairer) repairBlobs(ctx context.Context, n *Node) error {
 	damaged := map[blob.Digest]bool{}
 	err := n.blobs.Each(func(d blob.Digest) error {
 		r.done.Checked++
@@ -158,7 +162,7 @@ func (r *repairer) blobs(ctx context.Context, n *Node) error {
 		return err
 	}
 	wanted := maps.Clone(damaged)
-	if err := n.named(n.LedgerTime(), func(d blob.Digest) { wanted[d] = true }); err != nil {
+	if err := n.forEachRetainedBlob(n.LedgerTime(), func(d blob.Digest) { wanted[d] = true }); err != nil {
 		return err
 	}
 	for d := range wanted {

@@ -12,9 +12,9 @@ import (
 	"statnet/chain/record"
 )
 
-// build writes the leaves behind GENESIS up to the snapshot, and then those that raft.db
-// brings, so that each leaf's raft entry is known again.
-func (r *repairer) build(leaves *bolt.DB, base manifest, s note.Signed) error {
+// buildLedger writes the staged leaves up to the snapshot base, and then those
+// that have an entry in raft.db. This recovers the applied Raft index.
+func (r *repairer) buildLedger(leaves *bolt.DB, base manifest, s note.Signed) error {
 	l := r.n.ledger
 	l.applied = base.Applied
 	err := leaves.View(func(from *bolt.Tx) error {
@@ -23,15 +23,15 @@ func (r *repairer) build(leaves *bolt.DB, base manifest, s note.Signed) error {
 			if err := putLeaves(tx, &l.tree, b, base.Size); err != nil {
 				return err
 			}
-			if err := r.replay(tx, b); err != nil {
+			if err := r.replayRaftLog(tx, b); err != nil {
 				return err
 			}
-			errs := []error{put(tx, bucketState, "signed", be64(r.last.Size)), putHead(tx, l.applied, &l.tree), put(tx, bucketState, "restored", restoredTo(l.applied))}
+			errs := []error{putValue(tx, bucketState, "signed", be64(r.last.Size)), putHead(tx, l.applied, &l.tree), putValue(tx, bucketState, "restored", restoredTo(l.applied))}
 			if r.marked {
-				errs = append(errs, put(tx, bucketState, "diverged", []byte(errApproved.Error())))
+				errs = append(errs, putValue(tx, bucketState, "diverged", []byte(errApproved.Error())))
 			}
 			if s.Size <= l.tree.Size() {
-				errs = append(errs, put(tx, bucketNote, "newest", s.Note))
+				errs = append(errs, putValue(tx, bucketNote, "newest", s.Note))
 			}
 			return errors.Join(errs...)
 		})
@@ -40,13 +40,13 @@ func (r *repairer) build(leaves *bolt.DB, base manifest, s note.Signed) error {
 		return fmt.Errorf("build ledger: %w", err)
 	}
 	r.done.Leaves = l.tree.Size()
-	return r.agrees(base, s)
+	return r.checkRoots(base, s)
 }
 
-// replay applies the entries of raft.db that made leaves. One that made none was
-// refused, or was never decided: the difference does not matter below the next leaf,
-// and raft replays what lies above the last one.
-func (r *repairer) replay(tx *bolt.Tx, leaves *bolt.Bucket) error {
+// replayRaftLog appends the staged leaves that match entries in raft.db. An
+// entry without a leaf was refused or never committed. Before the last leaf the
+// difference does not matter, and Raft itself replays the entries after it.
+func (r *repairer) replayRaftLog(tx *bolt.Tx, leaves *bolt.Bucket) error {
 	l := r.n.ledger
 	last, err := r.n.store.LastIndex()
 	if err != nil {
@@ -54,7 +54,7 @@ func (r *repairer) replay(tx *bolt.Tx, leaves *bolt.Bucket) error {
 	}
 	// A snapshot may end with entries that are not commands, such as the barrier after a CUT. A node
 	// that received the snapshot from its leader does not have them.
-	for i := max(l.applied, r.n.snapshots.end()) + 1; i <= last; i++ {
+	for i := max(l.applied, r.n.snapshots.lastIndex()) + 1; i <= last; i++ {
 		var e raft.Log
 		if err := r.n.store.GetLog(i, &e); errors.Is(err, raft.ErrLogNotFound) {
 			break
@@ -64,8 +64,8 @@ func (r *repairer) replay(tx *bolt.Tx, leaves *bolt.Bucket) error {
 		if e.Type != raft.LogCommand || len(e.Data) < 32 {
 			continue
 		}
-		if cutOf(e.Data[32:], r.n.cfg.RecordKey.Path()) != nil { // a second one after the same leaf would be evidence
-			if err := put(tx, bucketState, "cut", e.Data[32:]); err != nil {
+		if cutOf(e.Data[32:], r.n.cfg.RecordKey.Path()) != nil { // signing a second CUT after the same leaf would be equivocation
+			if err := putValue(tx, bucketState, "cut", e.Data[32:]); err != nil {
 				return err
 			}
 		}
@@ -80,22 +80,23 @@ func (r *repairer) replay(tx *bolt.Tx, leaves *bolt.Bucket) error {
 	return nil
 }
 
-// agrees compares the new ledger with the journal, the snapshot and the note.
-func (r *repairer) agrees(base manifest, s note.Signed) error {
+// checkRoots checks the rebuilt ledger against the journal, the snapshot and
+// the note.
+func (r *repairer) checkRoots(base manifest, s note.Signed) error {
 	l := r.n.ledger
 	if l.tree.Size() < max(r.last.Size, base.Size) {
-		return fmt.Errorf("%w: raft.db brings %d leaves, %d were signed", ErrIrreparable, l.tree.Size(), r.last.Size)
+		return fmt.Errorf("%w: raft.db accounts for %d leaves, but %d were signed", ErrIrreparable, l.tree.Size(), r.last.Size)
 	}
 	for _, c := range []struct {
 		what string
 		size uint64
 		root record.Hash
-	}{{"own journal", r.last.Size, record.Hash(r.last.Root)}, {"own snapshot", base.Size, record.Hash(base.Root)}, {"quorum's note", s.Size, s.Root}} {
+	}{{"local journal", r.last.Size, record.Hash(r.last.Root)}, {"local snapshot", base.Size, record.Hash(base.Root)}, {"quorum's note", s.Size, s.Root}} {
 		if c.size == 0 || c.size > l.tree.Size() {
 			continue
 		}
 		if root, err := l.root(c.size); err != nil || record.Hash(root) != c.root {
-			return fmt.Errorf("%w: the others' ledger has another root at size %d than the %s", ErrDiverged, c.size, c.what)
+			return fmt.Errorf("%w: the peers' ledger has another root at size %d than the %s", ErrDiverged, c.size, c.what)
 		}
 	}
 	return nil

@@ -17,10 +17,10 @@ import (
 	"statnet/internal/disk"
 )
 
-// rebuild makes a new ledger.db. The old one is replaced in one step, at the end.
+// rebuild builds a new ledger.db and then replaces the old one atomically.
 func (r *repairer) rebuild(ctx context.Context) (err error) {
 	n := r.n
-	if r.last, err = signer.Read(n.journal("signer.journal"), r.id); err != nil {
+	if r.last, err = signer.Read(n.journalFile("signer.journal"), r.id); err != nil {
 		return fmt.Errorf("%w: %w", ErrIrreparable, err)
 	}
 	if n.store, err = raftstore.Open(n.raftFile()); err != nil {
@@ -30,18 +30,19 @@ func (r *repairer) rebuild(ctx context.Context) (err error) {
 	if err := n.openSnapshots(); err != nil {
 		return err
 	}
-	base, err := r.base()
+	base, err := r.baseManifest()
 	if err != nil {
 		return err
 	}
-	candidates, err := r.notes(ctx)
+	candidates, err := r.fetchNotes(ctx)
 	if err != nil {
 		return err
 	}
-	return inTurn(ctx, candidates, func(s note.Signed) error { return r.rebuildTo(ctx, base, s) })
+	return tryInTurn(ctx, candidates, func(s note.Signed) error { return r.rebuildTo(ctx, base, s) })
 }
 
-// rebuildTo builds the ledger up to what a peer says is co-signed.
+// rebuildTo rebuilds the ledger up to s, whose cosignatures are not verified
+// yet.
 func (r *repairer) rebuildTo(ctx context.Context, base manifest, s note.Signed) (err error) {
 	n := r.n
 	leaves, fresh := n.file("repair.db"), n.file("ledger.db.new")
@@ -49,24 +50,25 @@ func (r *repairer) rebuildTo(ctx context.Context, base manifest, s note.Signed) 
 	if err := clear(); err != nil {
 		return err
 	}
-	if n.ledger, err = openLedger(fresh, disk.OpenBolt, n.cfg.Genesis, n.cfg.Cluster, n.fresh); err != nil {
+	if n.ledger, err = openLedger(fresh, disk.OpenBolt, n.cfg.Genesis, n.cfg.Cluster, n.newState); err != nil {
 		return err
 	}
-	err = errors.Join(r.fill(ctx, leaves, base, s), n.ledger.close())
+	err = errors.Join(r.fillLedger(ctx, leaves, base, s), n.ledger.close())
 	if err == nil {
-		err = r.replace(fresh)
+		err = r.replaceLedgerFile(fresh)
 	}
 	return errors.Join(err, clear())
 }
 
-// fill copies the leaves into the new ledger. Whether a quorum has signed them shows once they,
-// and with them the lists of verifiers, are folded.
-func (r *repairer) fill(ctx context.Context, path string, base manifest, s note.Signed) error {
+// fillLedger fetches the leaves and writes them to the new ledger. It verifies
+// the cosignatures on s only after replaying the leaves, because they contain
+// the rosters.
+func (r *repairer) fillLedger(ctx context.Context, path string, base manifest, s note.Signed) error {
 	n, to := r.n, s.Checkpoint
 	if base.Size > s.Size {
 		to = base.checkpoint()
 	}
-	db, l, err := n.copyTo(ctx, path, 1, to)
+	db, l, err := n.stageLeaves(ctx, path, 1, to)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrNoPeer, err)
 	}
@@ -75,21 +77,22 @@ func (r *repairer) fill(ctx context.Context, path string, base manifest, s note.
 	if s, err = n.policyAt(s.Size).Verify(s.Note); err != nil {
 		return fmt.Errorf("%w: %w", ErrNoPeer, err)
 	}
-	return r.build(db, base, s)
+	return r.buildLedger(db, base, s)
 }
 
-// base is where raft's log begins: the newest own snapshot, which was checked
-// when it was taken, or GENESIS.
-func (r *repairer) base() (m manifest, err error) {
+// baseManifest returns the point from which Raft's log continues: the newest
+// local snapshot, which was checked when it was stored, or else the upgrade
+// point or GENESIS.
+func (r *repairer) baseManifest() (m manifest, err error) {
 	first, err1 := r.n.store.FirstIndex()
 	snaps, err2 := r.n.snapshots.List()
 	if err := errors.Join(err1, err2); err != nil {
 		return m, fmt.Errorf("read raft log: %w", err)
 	}
 	if len(snaps) == 0 {
-		if r.begins != nil {
-			var b beginning
-			err := record.DecodeStrict(r.begins, &b)
+		if r.upgradePoint != nil {
+			var b upgradePoint
+			err := record.DecodeStrict(r.upgradePoint, &b)
 			return manifest{Applied: b.Applied, Size: b.Size, Root: b.Root}, err
 		}
 		if first > 1 {
@@ -108,16 +111,16 @@ func (r *repairer) base() (m manifest, err error) {
 	return parseManifest(data)
 }
 
-// notes are the peers' newest checkpoints that cover what this node signed,
-// largest first. Their signatures are counted later, by the lists of verifiers
-// that the leaves hold.
-func (r *repairer) notes(ctx context.Context) (out []note.Signed, err error) {
+// fetchNotes returns those of the peers' newest checkpoints that cover all the
+// leaves this node has signed, largest first. Their quorums are verified later,
+// by fillLedger.
+func (r *repairer) fetchNotes(ctx context.Context) (out []note.Signed, err error) {
 	var errs []error
 	for _, v := range r.n.others() {
 		data, err := r.n.cfg.Peers.Checkpoint(ctx, v.ID)
 		var s note.Signed
 		if err == nil {
-			s, err = r.ownLine(data)
+			s, err = r.openOwnLine(data)
 		}
 		s.Note = data
 		switch {
@@ -126,7 +129,7 @@ func (r *repairer) notes(ctx context.Context) (out []note.Signed, err error) {
 		case s.Size > r.last.Size && len(s.Lines) > 0:
 			return nil, fmt.Errorf("%w: signer.journal ends at size %d, %s shows this verifier's signature of size %d", ErrIrreparable, r.last.Size, v.ID, s.Size)
 		case s.Size < max(r.last.Size, 1):
-			errs = append(errs, fmt.Errorf("checkpoint of %s: %d leaves", v.ID, s.Size))
+			errs = append(errs, fmt.Errorf("checkpoint of %s: %d leaves, want at least %d", v.ID, s.Size, max(r.last.Size, 1)))
 		case !slices.ContainsFunc(out, func(o note.Signed) bool { return o.Checkpoint == s.Checkpoint }):
 			out = append(out, s)
 		}
@@ -138,18 +141,20 @@ func (r *repairer) notes(ctx context.Context) (out []note.Signed, err error) {
 	return out, nil
 }
 
-// ownLine opens a note for this verifier's line. Under an origin that it does not sign, before
-// rules 5 or since, it has none that the journal must know.
-func (r *repairer) ownLine(data []byte) (note.Signed, error) {
-	own := note.Policy{Origin: r.n.signs(), Quorum: 1, Cosigners: []note.Cosigner{r.id.Cosigner}}
-	if origin := namedIn(data, r.n.origin); origin != own.Origin {
+// openOwnLine parses a note and verifies only this verifier's cosignature, if
+// it has one. A note from the other side of the upgrade has a different origin
+// and does not concern the current journal, so its cosignatures are ignored.
+func (r *repairer) openOwnLine(data []byte) (note.Signed, error) {
+	own := note.Policy{Origin: r.n.checkpointOrigin(), Quorum: 1, Cosigners: []note.Cosigner{r.id.Cosigner}}
+	if origin := noteOrigin(data, r.n.origin); origin != own.Origin {
 		own.Origin, own.Cosigners = origin, nil
 	}
 	return own.Open(data)
 }
 
-// replace puts the new file in the old one's place and keeps the old one.
-func (r *repairer) replace(fresh string) error {
+// replaceLedgerFile renames fresh to ledger.db and keeps the old file as
+// ledger.db.damaged.
+func (r *repairer) replaceLedgerFile(fresh string) error {
 	path := r.n.ledgerFile()
 	if exists(path) {
 		aside := path + ".damaged"

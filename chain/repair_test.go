@@ -111,16 +111,16 @@ func TestRepairAfterSnapshotThatEndsWithBarrier(t *testing.T) {
 	t.Parallel()
 	h := behind(t)
 	h.all("a snapshot that ends with a barrier", func(n *Node) bool {
-		_ = n.running().Snapshot().Error() // fails if nothing is new
+		_ = n.raftIfRunning().Snapshot().Error() // fails if nothing is new
 		var last raft.Log
 		s := n.Status()
-		return s.Cosigned == s.Size && n.snapshots.end() == n.running().LastIndex() &&
-			n.store.GetLog(n.snapshots.end(), &last) == nil && last.Type == raft.LogBarrier
+		return s.Cosigned == s.Size && n.snapshots.lastIndex() == n.raftIfRunning().LastIndex() &&
+			n.store.GetLog(n.snapshots.lastIndex(), &last) == nil && last.Type == raft.LogBarrier
 	})
 	h.edit = nil // v4 takes no snapshot of its own
 	h.start("v4")
 	h.checkAcked()
-	h.eventually("the leader's snapshot at v4", func() bool { return h.node("v4").snapshots.end() > 0 })
+	h.eventually("the leader's snapshot at v4", func() bool { return h.node("v4").snapshots.lastIndex() > 0 })
 	index := h.write("v1", 100)
 	h.eventually("a signature of v4", func() bool { return h.node("v4").Status().Signed > index })
 	h.stop("v4")

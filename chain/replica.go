@@ -14,38 +14,42 @@ import (
 	"statnet/internal/disk"
 )
 
-// replica is what a verifier's ledger and a reader's copy have in common: one goroutine
-// extends it, any number read it.
+// replica is the part that [Node] and [Follower] share: a ledger that one
+// goroutine extends and any number read.
 type replica struct {
 	origin   string
-	genesis  []fsm.Roster      // GENESIS's list of verifiers
-	excluded []fsm.ExcludedKey // by files; see FollowerConfig.Evidence
-	changed  signal            // after every batch, note and stop
+	genesis  []fsm.Roster      // the roster in GENESIS
+	excluded []fsm.ExcludedKey // see FollowerConfig.Evidence
+	changed  signal            // broadcast after every batch, note and halt
 
 	mu     sync.RWMutex
 	ledger *ledger     // its fields are guarded by mu; its database is not
-	newest note.Signed // q-cosigned and of these leaves; Size 0 if none
-	halted error       // why nothing comes any more
+	newest note.Signed // newest quorum-cosigned note of this ledger; Size 0 if none
+	halted error       // why the replica no longer advances
 }
 
-// View calls f with the state of all leaves; f must not keep it, nor call the replica.
+// View calls f with the current state under the read lock. f must not retain
+// the state or call the replica's methods.
 func (r *replica) View(f func(*fsm.State)) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	f(r.ledger.state)
 }
 
-// LedgerTime is State.LedgerTime without a lock: also for whoever is inside View.
+// LedgerTime returns [fsm.State.LedgerTime]. It takes no lock, so it may be
+// called from within View.
 func (r *replica) LedgerTime() int64 { return r.ledger.time.Load() }
 
-// Until returns once cond holds; it is asked again after every change. Nil means it held,
-// whatever came after. It must not call the replica: a second read lock waits for a writer
-// that waits for the first.
+// Until blocks until cond holds, and evaluates it under the read lock after
+// every change. A nil result means that cond held at some moment, even if it no
+// longer does. cond must not call the replica's methods: a second read lock
+// deadlocks if a writer is waiting.
 func (r *replica) Until(ctx context.Context, cond func(*fsm.State) bool) error {
 	return r.await(ctx, func() bool { return cond(r.ledger.state) })
 }
 
-// await asks cond under the read lock until it holds.
+// await blocks until cond, evaluated under the read lock, holds. It fails if
+// the replica halts or ctx ends first.
 func (r *replica) await(ctx context.Context, cond func() bool) error {
 	for {
 		next := r.changed.next()
@@ -57,7 +61,7 @@ func (r *replica) await(ctx context.Context, cond func() bool) error {
 			return nil
 		case halted != nil:
 			if errors.Is(halted, ErrStopped) && ctx.Err() != nil {
-				return ctx.Err() // both were: only that it was cancelled
+				return ctx.Err() // the cancellation caused the stop, so report that
 			}
 			return halted
 		}
@@ -67,7 +71,7 @@ func (r *replica) await(ctx context.Context, cond func() bool) error {
 	}
 }
 
-// stop makes those who wait return err. The first reason stays.
+// stop makes all waiters return err. Only the first reason is recorded.
 func (r *replica) stop(err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -75,7 +79,8 @@ func (r *replica) stop(err error) {
 	r.changed.broadcast()
 }
 
-// Checkpoint is the newest q-cosigned note, nil before the first.
+// Checkpoint returns the newest quorum-cosigned note, or nil if there is none
+// yet.
 func (r *replica) Checkpoint() []byte { return r.checkpoint().Note }
 
 func (r *replica) checkpoint() note.Signed {
@@ -84,7 +89,8 @@ func (r *replica) checkpoint() note.Signed {
 	return r.newest
 }
 
-// Size is the number of leaves, at least those of Checkpoint.
+// Size returns the number of leaves, which is at least the size of the newest
+// checkpoint.
 func (r *replica) Size() uint64 {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -94,9 +100,10 @@ func (r *replica) Size() uint64 {
 // Leaf returns one leaf.
 func (r *replica) Leaf(index uint64) ([]byte, error) { return r.ledger.leaf(index) }
 
-// lists are the lists of verifiers so far. GENESIS's stands in while the state has none:
-// benchmarks run without rules. Caller holds mu or is alone.
-func (r *replica) lists() []fsm.Roster {
+// rosters returns every set of verifiers so far, oldest first. It falls back to
+// the one in GENESIS if the state has none, as in benchmarks without the real
+// state machine. The caller must hold mu or have exclusive access.
+func (r *replica) rosters() []fsm.Roster {
 	if r.ledger != nil && r.ledger.state != nil {
 		if lists := r.ledger.state.Rosters(); len(lists) > 0 {
 			return fsm.Exclude(lists, r.excluded...)
@@ -105,19 +112,19 @@ func (r *replica) lists() []fsm.Roster {
 	return r.genesis
 }
 
-// newestList is the last list of verifiers, in force or not yet.
-func (r *replica) newestList() fsm.Roster {
+// newestRoster returns the last roster, which may not be active yet.
+func (r *replica) newestRoster() fsm.Roster {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	lists := r.lists()
+	lists := r.rosters()
 	return lists[len(lists)-1]
 }
 
-// inForce is the list of verifiers that counts for the next leaf.
-func (r *replica) inForce() (list fsm.Roster) {
+// activeRoster returns the roster that applies to the next leaf.
+func (r *replica) activeRoster() (list fsm.Roster) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	for i, l := range r.lists() {
+	for i, l := range r.rosters() {
 		if i == 0 || l.From <= r.ledger.tree.Size() {
 			list = l
 		}
@@ -125,26 +132,29 @@ func (r *replica) inForce() (list fsm.Roster) {
 	return list
 }
 
-// Policy says whose cosignatures make a checkpoint of size leaves, as far as the lists of
-// verifiers are known here.
+// Policy returns the cosignature policy for a checkpoint of size leaves,
+// according to the rosters that this replica knows.
 func (r *replica) Policy(size uint64) note.Policy {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return r.policyAt(size)
 }
 
-// policyAt is Policy for who holds mu or is alone.
-func (r *replica) policyAt(size uint64) note.Policy { return fsm.PolicyAt(r.origin, r.lists(), size) }
+// policyAt is Policy for a caller that holds mu or has exclusive access.
+func (r *replica) policyAt(size uint64) note.Policy { return fsm.PolicyAt(r.origin, r.rosters(), size) }
 
-// verify checks a note by these lists. Caller holds mu or is alone.
-func (r *replica) verify(data []byte) (note.Signed, error) {
-	cp, err := note.Unsigned(data) // its size alone says whose signatures count
+// verifyNote verifies that a quorum of the applicable roster cosigned the note
+// in data. The caller must hold mu or have exclusive access.
+func (r *replica) verifyNote(data []byte) (note.Signed, error) {
+	cp, err := note.Unsigned(data) // the note's size selects the roster
 	if err != nil {
 		return note.Signed{}, err
 	}
-	lists := r.lists()
-	if lists[len(lists)-1].Rules == 0 && namedIn(data, r.origin) != r.origin {
-		// Rules 5 have begun behind these leaves: the same quorum says so as of anything else.
+	lists := r.rosters()
+	if lists[len(lists)-1].Rules == 0 && noteOrigin(data, r.origin) != r.origin {
+		// The note is from after an upgrade to protocol version 5 that this
+		// replica has not reached. The same quorum applies, under the new
+		// origin.
 		lists = slices.Clone(lists)
 		for i := range lists {
 			lists[i].Rules = fsm.TallyRules
@@ -153,13 +163,14 @@ func (r *replica) verify(data []byte) (note.Signed, error) {
 	return fsm.PolicyAt(r.origin, lists, cp.Size).Verify(data)
 }
 
-// loadNote reads back the note that these leaves must stay consistent with.
+// loadNote loads the stored note and checks that the leaves are consistent with
+// it.
 func (r *replica) loadNote() error {
-	data, err := r.ledger.read(bucketNote, "newest")
+	data, err := r.ledger.readValue(bucketNote, "newest")
 	if err != nil || data == nil {
 		return err
 	}
-	s, err := r.verify(data)
+	s, err := r.verifyNote(data)
 	if err != nil {
 		return disk.Damaged(r.ledger.path, "stored note: %v", err)
 	}
@@ -170,7 +181,8 @@ func (r *replica) loadNote() error {
 	return nil
 }
 
-// wait returns with a change or a timer, either of which may be nil; false if ctx ends before.
+// wait blocks until change or timer fires, and returns false if ctx ends first.
+// Either channel may be nil.
 func wait(ctx context.Context, change <-chan struct{}, timer <-chan time.Time) bool {
 	select {
 	case <-change:
@@ -187,7 +199,7 @@ type signal struct {
 	ch chan struct{}
 }
 
-// next is closed by the first broadcast after this call.
+// next returns a channel that the next broadcast closes.
 func (s *signal) next() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -14,32 +14,41 @@ import (
 	"statnet/chain/record"
 )
 
-// A node that lacks raft entries its peers have compacted gets a snapshot, which
-// is a manifest: where the ledger is, not what is in it. Raft's thread only notes it;
-// restoreLoop brings the ledger there, and raft takes the snapshot when it is offered again.
+// A node that lacks Raft entries which its peers have compacted receives a
+// snapshot, and that is only a manifest. Raft's goroutine passes it to
+// restoreLoop and refuses it for now. restoreLoop fetches the leaves, and Raft
+// accepts the snapshot when the leader offers it again.
 //
-//	manifest ─▶ a quorum or f+1 peers say the same ─▶ copyTo, into restore.db ─▶ install, one transaction
+//	manifest ─▶ cosigned, or confirmed by f+1 peers ─▶ stageLeaves (restore.db) ─▶ installLeaves
 //
-// Nothing is added before install: commands that raft replays over a later state
-// could pass where they were refused. Nothing is ever rolled back.
+// The ledger does not change before installLeaves, which uses one transaction.
+// Otherwise Raft could replay a command over a later state and accept one that
+// the cluster refused. Nothing is ever rolled back.
 
-// restoreFile holds the leaves until then.
+// restoreFile is the staging file of a restore.
 const restoreFile = "restore.db"
 
 var (
-	// errFetching tells the leader to offer its snapshot again later.
+	// errFetching tells the leader to offer its snapshot again later. A leader
+	// of any release matches the text, to keep it out of its warnings, so it
+	// must not change.
 	errFetching = errors.New("fetching leaves from peers")
-	// errOtherLedger reports leaves, or peers, that do not lead to a manifest.
-	errOtherLedger = errors.New("leaves do not lead to the snapshot's root")
+	// errRootMismatch reports leaves or peers that contradict a manifest's
+	// root.
+	errRootMismatch = errors.New("leaves do not lead to the snapshot's root")
 )
 
-// restoreTo reports whether the own ledger holds what m describes, and has restoreLoop bring
-// it there if it does not. It runs on raft's thread, which has to vote: it does not wait. The
-// snapshot has no name yet, so a refusal leaves nothing behind, where an error of Restore would
-// leave raft at the snapshot's index.
-func (n *Node) restoreTo(m manifest) error {
-	if n.waits {
-		n.offer(offer{m: m})
+// requestRestore returns nil if the local ledger already contains the one that
+// m describes. If the ledger lags, it passes m to restoreLoop and returns
+// errFetching. It runs on Raft's goroutine, which also has to vote, so it never
+// blocks.
+//
+// It is called before the snapshot file is committed, so a refusal leaves no
+// trace. An error from Restore, in contrast, would leave Raft at the snapshot's
+// index.
+func (n *Node) requestRestore(m manifest) error {
+	if n.awaitsUpgrade {
+		n.queueOffer(upgradeOffer{m: m})
 		return errFetching
 	}
 	n.mu.RLock()
@@ -47,19 +56,20 @@ func (n *Node) restoreTo(m manifest) error {
 	n.mu.RUnlock()
 	switch {
 	case m.Applied <= applied && m.Size <= size:
-		return n.holds(m)
+		return n.checkManifest(m)
 	case m.Applied <= applied || m.Size < size:
 		return fmt.Errorf("snapshot has %d leaves at raft entry %d, this ledger %d at %d: one of them is wrong", m.Size, m.Applied, size, applied)
 	}
 	select {
-	case n.wanted <- m:
-	default: // an earlier one is under way
+	case n.restoreRequests <- m:
+	default: // an earlier restore is still running
 	}
 	return fmt.Errorf("restore %d leaves: %w", m.Size, errFetching)
 }
 
-// holds compares m with the own tree, which is long enough.
-func (n *Node) holds(m manifest) error {
+// checkManifest compares m with the local tree, which must have at least m.Size
+// leaves.
+func (n *Node) checkManifest(m manifest) error {
 	root, err := n.ledger.root(m.Size)
 	if err != nil {
 		return err
@@ -70,12 +80,13 @@ func (n *Node) holds(m manifest) error {
 	return nil
 }
 
-// restoreLoop goes to the manifests that raft was offered. A download may take minutes.
+// restoreLoop restores the manifests that Raft was offered, one at a time. Each
+// may take minutes.
 func (n *Node) restoreLoop(ctx context.Context) error {
 	for {
 		select {
-		case m := <-n.wanted:
-			if err := n.catchUp(ctx, m); err != nil && ctx.Err() == nil {
+		case m := <-n.restoreRequests:
+			if err := n.restoreSnapshot(ctx, m); err != nil && ctx.Err() == nil {
 				n.log.Warn("snapshot not restored yet", "size", m.Size, "err", err)
 			}
 		case <-ctx.Done():
@@ -84,23 +95,23 @@ func (n *Node) restoreLoop(ctx context.Context) error {
 	}
 }
 
-// catchUp brings the ledger to what m describes.
-func (n *Node) catchUp(ctx context.Context, m manifest) error {
-	if s, err := n.counted(m.Note); err != nil || s.Size != m.Size || s.Root != m.Root { // a quorum's word is enough
-		if err := n.agreed(ctx, m); err != nil {
+// restoreSnapshot brings the ledger up to the one that m describes.
+func (n *Node) restoreSnapshot(ctx context.Context, m manifest) error {
+	if s, err := n.verifySnapshotNote(m.Note); err != nil || s.Size != m.Size || s.Root != m.Root { // a cosigned manifest needs no confirmation
+		if err := n.confirmRoot(ctx, m); err != nil {
 			return err
 		}
 	}
 	path, own := n.file(restoreFile), n.Size()
-	db, l, err := n.copyTo(ctx, path, own, m.checkpoint())
+	db, l, err := n.stageLeaves(ctx, path, own, m.checkpoint())
 	if err == nil {
-		err = errors.Join(n.install(db, l, own, m), db.Close())
+		err = errors.Join(n.installLeaves(db, l, own, m), db.Close())
 	}
 	if errors.Is(err, merkle.ErrProof) {
-		err = errors.Join(err, n.compareOwn(ctx, own, m.Note))
+		err = errors.Join(err, n.checkOwnPrefix(ctx, own, m.Note))
 	}
 	if errors.Is(err, ErrRules) {
-		err = fmt.Errorf("%w: the others' ledger: %w", ErrDiverged, err)
+		err = fmt.Errorf("%w: the peers' ledger: %w", ErrDiverged, err)
 	}
 	if errors.Is(err, ErrDiverged) || errors.Is(err, fsm.ErrNewer) {
 		n.halt(err)
@@ -109,39 +120,39 @@ func (n *Node) catchUp(ctx context.Context, m manifest) error {
 		return err
 	}
 	n.log.Info("snapshot restored", "size", m.Size, "raft_index", m.Applied)
-	if s, err := n.counted(m.Note); err == nil && s.Size <= m.Size { // with the lists that came with the leaves
-		if err := errors.Join(n.compareRoot(s), n.adopt(s)); err != nil {
+	if s, err := n.verifySnapshotNote(m.Note); err == nil && s.Size <= m.Size { // again, with the rosters among the new leaves
+		if err := errors.Join(n.compareRoot(s), n.adoptNote(s)); err != nil {
 			return err
 		}
 	}
 	return os.Remove(path)
 }
 
-// counted checks a note that came with a snapshot.
-func (n *Node) counted(data []byte) (note.Signed, error) {
+// verifySnapshotNote is verifyNote for a caller that does not hold mu.
+func (n *Node) verifySnapshotNote(data []byte) (note.Signed, error) {
 	n.mu.RLock()
 	defer n.mu.RUnlock()
-	return n.verify(data)
+	return n.verifyNote(data)
 }
 
-// agreed asks all peers at once for the root of the manifest's size: f+1 must report the
-// manifest's, so that one of them is honest.
-func (n *Node) agreed(ctx context.Context, m manifest) error {
-	need, no := int(n.newestList().F)+1, 0
+// confirmRoot asks all peers for their root at the manifest's size. f+1 must
+// report the manifest's root, so that at least one of them is honest.
+func (n *Node) confirmRoot(ctx context.Context, m manifest) error {
+	need, no := int(n.newestRoster().F)+1, 0
 	var another merkle.Hash
-	err := ask(ctx, n.others(), need, func(ctx context.Context, id string) ([]byte, error) {
-		root, err := n.rootOf(ctx, id, m.Size)
+	err := askVerifiers(ctx, n.others(), need, func(ctx context.Context, id string) ([]byte, error) {
+		root, err := n.fetchRoot(ctx, id, m.Size)
 		return root[:], err
 	}, func(_ record.GenesisVerifier, root []byte) error {
 		if merkle.Hash(root) == m.Root {
 			return nil
 		}
 		no, another = no+1, merkle.Hash(root)
-		return errOtherLedger
+		return errRootMismatch
 	})
-	if err != nil && no >= need { // the leader's snapshot is false
-		n.keepEvidence(note.Signed{Checkpoint: m.checkpoint(), Note: m.Note}, another)
-		return fmt.Errorf("snapshot of %d leaves: %d verifiers report another root: %w", m.Size, no, errOtherLedger)
+	if err != nil && no >= need { // the leader's snapshot is forged
+		n.writeConflictingNote(note.Signed{Checkpoint: m.checkpoint(), Note: m.Note}, another)
+		return fmt.Errorf("snapshot of %d leaves: %d verifiers report another root: %w", m.Size, no, errRootMismatch)
 	}
 	if err != nil {
 		return fmt.Errorf("snapshot of %d leaves: %d verifiers must report its root: %v", m.Size, need, err)
@@ -149,11 +160,11 @@ func (n *Node) agreed(ctx context.Context, m manifest) error {
 	return nil
 }
 
-// compareOwn finds out whether the own leaves are the wrong ones: if a peer proves that the
-// ledger of a quorum's note begins with another root at the own size, a quorum contradicts this
-// node.
-func (n *Node) compareOwn(ctx context.Context, own uint64, newest []byte) error {
-	s, err := n.counted(newest)
+// checkOwnPrefix determines whether a restore failed because the local leaves
+// are wrong. If a peer proves that a quorum-cosigned ledger has a different
+// root at size own, this node halts as diverged.
+func (n *Node) checkOwnPrefix(ctx context.Context, own uint64, newest []byte) error {
+	s, err := n.verifySnapshotNote(newest)
 	if err != nil {
 		return err
 	}
@@ -165,20 +176,20 @@ func (n *Node) compareOwn(ctx context.Context, own uint64, newest []byte) error 
 		return err
 	}
 	for _, v := range n.others() {
-		root, err := n.rootOf(ctx, v.ID, own)
-		if err != nil || root == mine || leads(ctx, peer{n, v.ID}, own, root, s.Checkpoint) != nil {
-			continue // its root is not of the note's ledger
+		root, err := n.fetchRoot(ctx, v.ID, own)
+		if err != nil || root == mine || verifyPrefix(ctx, peer{n, v.ID}, own, root, s.Checkpoint) != nil {
+			continue // this peer proves no contradiction
 		}
 		err = fmt.Errorf("%w: a quorum signed %d leaves that do not begin with the %d of this ledger", ErrDiverged, s.Size, own)
-		n.keepEvidence(s, root)
-		return errors.Join(err, n.diverge(err))
+		n.writeConflictingNote(s, root)
+		return errors.Join(err, n.haltDiverged(err))
 	}
 	return nil
 }
 
-// install takes over what copyTo brought, behind the first own leaves, and sets the applied raft
-// index, in one transaction.
-func (n *Node) install(db *bolt.DB, folded *ledger, own uint64, m manifest) error {
+// installLeaves appends the staged leaves to the first own leaves and sets the
+// applied Raft index, in one transaction. It then adopts the replayed state.
+func (n *Node) installLeaves(db *bolt.DB, replayed *ledger, own uint64, m manifest) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	l := n.ledger
@@ -186,22 +197,22 @@ func (n *Node) install(db *bolt.DB, folded *ledger, own uint64, m manifest) erro
 		return n.halted
 	}
 	if l.tree.Size() != own || l.applied >= m.Applied {
-		return fmt.Errorf("raft went on meanwhile: %w", errFetching)
+		return fmt.Errorf("the ledger advanced during the restore: %w", errFetching)
 	}
 	tree := l.tree.Clone()
 	err := db.View(func(from *bolt.Tx) error {
 		return l.db.Update(func(tx *bolt.Tx) error {
 			return errors.Join(putLeaves(tx, &tree, from.Bucket([]byte(bucketLeaf)), m.Size),
-				put(tx, bucketState, "restored", restoredTo(m.Applied)), putHead(tx, m.Applied, &tree))
+				putValue(tx, bucketState, "restored", restoredTo(m.Applied)), putHead(tx, m.Applied, &tree))
 		})
 	})
 	if err != nil {
 		n.haltLocked(fmt.Errorf("restore %s: %w", l.path, err))
 		return n.halted
 	}
-	l.state, l.rules, l.keepAt, l.tree, l.applied = folded.state, folded.rules, folded.keepAt, tree, m.Applied
+	l.state, l.stepState, l.saveStateAt, l.tree, l.applied = replayed.state, replayed.stepState, replayed.saveStateAt, tree, m.Applied
 	l.time.Store(l.state.LedgerTime())
-	n.askToSign()
+	n.queueLastCut()
 	n.changed.broadcast()
 	return nil
 }

@@ -48,7 +48,7 @@ func TestLogThatNobodyConfirms(t *testing.T) {
 	leaf := h.audit("gateway/gw-1", 50)
 	cmd := command(t, leaf).Data
 	h.eventually("full log", func() bool {
-		_, err := h.node("v1").attempt(testkit.Within(t, 20*time.Millisecond), cmd, leaf)
+		_, err := h.node("v1").submitOnce(testkit.Within(t, 20*time.Millisecond), cmd, leaf)
 		return err != nil && strings.Contains(err.Error(), " entries wait for a quorum") // 8, and what an election added
 	})
 	h.start("v2")
@@ -99,13 +99,13 @@ func TestRestoreCutShort(t *testing.T) {
 		h := behind(t)
 		h.write("v1", 150)
 		h.checkAcked()
-		snap, err := (*machine)(h.node("v1")).Snapshot()
+		snap, err := (*raftFSM)(h.node("v1")).Snapshot()
 		if err != nil {
 			t.Fatal(err)
 		}
 		m := snap.(manifest)
 		h.with("v4", func(n *Node) { // and raft's log is as it was
-			err := n.catchUp(t.Context(), m)
+			err := n.restoreSnapshot(t.Context(), m)
 			if err == nil && named {
 				err = m.Persist(n.newSnapshot(t, m.Applied, h.entry("v1", m.Applied).Term, n.voters()))
 			}
@@ -159,7 +159,7 @@ func TestNewerSnapshotIsTaken(t *testing.T) {
 		case <-t.Context().Done():
 		}
 	}()
-	s := snapshotSender{&terms{NetworkTransport: ahead.NetworkTransport}, n}
+	s := snapshotSender{&checkedTransport{NetworkTransport: ahead.NetworkTransport}, n}
 	var resp raft.InstallSnapshotResponse
 	if err := s.InstallSnapshot("v2", "ahead", &raft.InstallSnapshotRequest{RPCHeader: ahead.header()}, &resp, bytes.NewReader(nil)); err == nil {
 		t.Error("an older snapshot was taken")

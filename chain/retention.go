@@ -11,57 +11,61 @@ import (
 )
 
 const (
-	// DefaultRetention is how long blobs are kept behind the record that names them.
+	// DefaultRetention is how long a blob is retained after the newest record
+	// that refers to it.
 	DefaultRetention = 90 * 24 * time.Hour
-	unnamedAge       = 8 * 24 * time.Hour // of a blob that no record names: its record may still come
+	unreferencedAge  = 8 * 24 * time.Hour // grace period of an unreferenced blob, whose record may still come
 	sweepEvery       = 24 * time.Hour     // of ledger time
 )
 
-// retainLoop deletes blobs whose time is over, a day of ledger time at a time.
+// retainLoop deletes expired blobs once per day of ledger time.
 func (n *Node) retainLoop(ctx context.Context) error {
 	var next int64 // ledger time, ms
 	for {
 		var now int64
 		if err := n.await(ctx, func() bool { now = n.ledger.state.LedgerTime(); return now >= next }); err != nil {
-			return nil // cancelled or halted, which others report
+			return nil // cancelled or halted; Run reports that
 		}
-		if err := n.sweep(now); err != nil {
+		if err := n.sweepBlobs(now); err != nil {
 			n.log.Warn("delete old blobs", "err", err)
 		}
 		next = now + sweepEvery.Milliseconds()
 	}
 }
 
-// sweep deletes the blobs that nobody needs at ledger time now, in ms: all verifiers the same.
-func (n *Node) sweep(now int64) error {
-	going := map[blob.Digest]bool{}
+// sweepBlobs deletes the blobs that have expired at ledger time now, in
+// milliseconds. Using ledger time makes all verifiers delete the same ones.
+func (n *Node) sweepBlobs(now int64) error {
+	expired := map[blob.Digest]bool{}
 	err := n.blobs.Each(func(d blob.Digest) error {
-		if now-n.blobs.Came(d).UnixMilli() >= unnamedAge.Milliseconds() {
-			going[d] = true
+		if now-n.blobs.Came(d).UnixMilli() >= unreferencedAge.Milliseconds() {
+			expired[d] = true
 		}
 		return nil
 	})
-	if err != nil || len(going) == 0 {
+	if err != nil || len(expired) == 0 {
 		return err
 	}
-	if err := n.named(now, func(d blob.Digest) { delete(going, d) }); err != nil {
+	if err := n.forEachRetainedBlob(now, func(d blob.Digest) { delete(expired, d) }); err != nil {
 		return err
 	}
-	for d := range going {
+	for d := range expired {
 		if err := n.blobs.Delete(d); err != nil {
 			return err
 		}
 	}
-	if len(going) > 0 {
-		n.log.Info("old blobs deleted", "blobs", len(going))
+	if len(expired) > 0 {
+		n.log.Info("old blobs deleted", "blobs", len(expired))
 	}
 	return nil
 }
 
-// named calls f with the blobs that the ledger needs at ledger time now: those of keys and the lists
-// of answers in the release history, which outlive any query, and those that a recent record names.
-// So no node can have one of the former deleted by naming it in a record of its own.
-func (n *Node) named(now int64, f func(blob.Digest)) error {
+// forEachRetainedBlob calls f with every blob that the ledger needs at ledger
+// time now. These are the blobs of collective keys and the answer lists in the
+// release history, which never expire, and the blobs that a recent record
+// refers to. A node therefore cannot get one of the former deleted by referring
+// to it in a record of its own.
+func (n *Node) forEachRetainedBlob(now int64, f func(blob.Digest)) error {
 	var first uint64
 	var keys []uint64
 	n.View(func(s *fsm.State) {
@@ -92,7 +96,7 @@ func (n *Node) named(now int64, f func(blob.Digest)) error {
 			return err
 		}
 	}
-	for first > 0 { // from CUT to CUT, to the newest one that is old enough
+	for first > 0 { // walk back to the newest CUT that is older than the retention period
 		c, err := n.cutAt(first)
 		if err != nil {
 			return err
@@ -116,7 +120,7 @@ func (n *Node) named(now int64, f func(blob.Digest)) error {
 	return nil
 }
 
-// cutAt reads a leaf that is a CUT.
+// cutAt returns the CUT at a leaf index. The leaf must be a CUT.
 func (n *Node) cutAt(index uint64) (*record.Cut, error) {
 	leaf, err := n.ledger.leaf(index)
 	if err != nil {
@@ -129,8 +133,9 @@ func (n *Node) cutAt(index uint64) (*record.Cut, error) {
 	return e.Payload.(*record.Cut), nil
 }
 
-// BlobsOf lists the blobs that a leaf names; none for a leaf that does not
-// decode. Digests of what is not stored as a blob are not among them.
+// BlobsOf returns the digests of the blobs that a leaf refers to, or nil if the
+// leaf does not decode. Digests of data that is not stored as a blob are
+// omitted.
 func BlobsOf(leaf []byte) (out []blob.Digest) {
 	e, err := record.Decode(leaf)
 	if err != nil {

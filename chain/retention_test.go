@@ -61,7 +61,7 @@ func TestOldBlobsGo(t *testing.T) {
 		}
 		l.Cut(begin + tt.at - l.NowMS)
 		n.ledger = folded(t, l)
-		if err := n.sweep(n.LedgerTime()); err != nil {
+		if err := n.sweepBlobs(n.LedgerTime()); err != nil {
 			t.Fatal(err)
 		}
 		var got []string
@@ -86,7 +86,7 @@ func TestListsOfTheReleaseHistoryStay(t *testing.T) {
 	n := stillWithFiles(t, l)
 	n.ledger = folded(t, l)
 	kept := map[blob.Digest]bool{}
-	if err := n.named(n.LedgerTime(), func(d blob.Digest) { kept[d] = true }); err != nil {
+	if err := n.forEachRetainedBlob(n.LedgerTime(), func(d blob.Digest) { kept[d] = true }); err != nil {
 		t.Fatal(err)
 	}
 	if audited, other := kept[l.Query(cohort).List()], kept[l.Query(byName).List()]; !audited || other {
@@ -106,7 +106,7 @@ func TestBlobsOfAFailedKeyGenerationGo(t *testing.T) {
 	n := stillWithFiles(t, l)
 	n.ledger = folded(t, l)
 	kept := map[blob.Digest]bool{}
-	if err := n.named(n.LedgerTime(), func(d blob.Digest) { kept[d] = true }); err != nil {
+	if err := n.forEachRetainedBlob(n.LedgerTime(), func(d blob.Digest) { kept[d] = true }); err != nil {
 		t.Fatal(err)
 	}
 	for generation, want := range map[int]bool{1: true, 2: false, 3: true} {
@@ -168,7 +168,7 @@ func TestLostBlobs(t *testing.T) {
 	lost := fmt.Sprintf("%x", sha256.Sum256([]byte("broken")))
 	testkit.Write(t, filepath.Join(n.file("blobs"), lost[:2], lost[2:]), "other!")
 	r := &repairer{done: new(Repaired)}
-	if err := r.blobs(t.Context(), n); err != nil {
+	if err := r.repairBlobs(t.Context(), n); err != nil {
 		t.Fatal(err)
 	}
 	if r.done.Checked != 2 || r.done.Fetched != 0 || !slices.Equal(r.done.Lost, []string{lost}) {

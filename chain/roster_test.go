@@ -59,7 +59,7 @@ func TestKeyHandover(t *testing.T) {
 		n.newest.Size, n.toSign = tt.cosigned, nil
 		clear(n.lines)
 		job := signJob{tt.size, rootAt(t, n.ledger, tt.size)}
-		if err := n.sign(job); err != nil {
+		if err := n.signCheckpoint(job); err != nil {
 			t.Fatal(err)
 		}
 		var got []uint32
@@ -76,10 +76,10 @@ func TestKeyHandover(t *testing.T) {
 	if got := n.lastSigned(); got != 4 {
 		t.Errorf("last signed size %d, want 4, that of the new key", got)
 	}
-	if err := n.sign(signJob{2, merkle.Hash{1}}); err != nil || len(n.lines["v1"]) != 1 {
+	if err := n.signCheckpoint(signJob{2, merkle.Hash{1}}); err != nil || len(n.lines["v1"]) != 1 {
 		t.Errorf("a checkpoint that was replayed: %v, %d lines, want it passed over", err, len(n.lines["v1"]))
 	}
-	if err := n.sign(signJob{5, merkle.Hash{1}}); !errors.Is(err, ErrDiverged) || !errors.Is(n.halted, ErrDiverged) || !exists(n.file(divergedFile)) {
+	if err := n.signCheckpoint(signJob{5, merkle.Hash{1}}); !errors.Is(err, ErrDiverged) || !errors.Is(n.halted, ErrDiverged) || !exists(n.file(divergedFile)) {
 		t.Errorf("a checkpoint that does not extend the last: %v, halted %v; want diverged, on disk too", err, n.halted)
 	}
 }

@@ -13,46 +13,46 @@ import (
 	"statnet/chain/raftstore"
 )
 
-// snapshots is raft's file store, which keeps only manifests that the own ledger
-// holds, after fetching what it lacked (see restore.go). The check stands before the
-// file gets its name: raft would start from a forged snapshot's index and voters after
-// a restart, even if Restore had refused it.
-type snapshots struct {
+// snapshotStore wraps Raft's file snapshot store. It keeps a manifest only once
+// the local ledger contains it (see restore.go). The check comes before the
+// file is committed, because after a restart Raft would take its index and
+// voters from a forged snapshot even if Restore had refused it.
+type snapshotStore struct {
 	raft.SnapshotStore
 	node   *Node
-	newest atomic.Pointer[entryID] // of the newest snapshot, nil without one
+	newest atomic.Pointer[entryID] // last entry of the newest snapshot, or nil
 }
 
 func (n *Node) openSnapshots() error {
-	files, err := raft.NewFileSnapshotStoreWithLogger(n.anewFile(""), retainSnapshots, raftLogger(n.log, n.cfg.Now))
+	files, err := raft.NewFileSnapshotStoreWithLogger(n.upgradedFile(""), retainSnapshots, raftLogger(n.log, n.cfg.Now))
 	if err != nil {
 		return fmt.Errorf("open snapshots: %w", err)
 	}
-	n.snapshots = &snapshots{SnapshotStore: files, node: n}
+	n.snapshots = &snapshotStore{SnapshotStore: files, node: n}
 	list, err := files.List()
 	if err == nil && len(list) > 0 {
 		n.snapshots.newest.Store(&entryID{list[0].Index, list[0].Term})
-		n.voting = configured{list[0].ConfigurationIndex, list[0].Configuration.Servers}
+		n.voting = raftVoters{list[0].ConfigurationIndex, list[0].Configuration.Servers}
 	}
 	return err
 }
 
 // Create implements raft.SnapshotStore.
-func (s *snapshots) Create(v raft.SnapshotVersion, index, term uint64, c raft.Configuration, ci uint64, t raft.Transport) (raft.SnapshotSink, error) {
+func (s *snapshotStore) Create(v raft.SnapshotVersion, index, term uint64, c raft.Configuration, ci uint64, t raft.Transport) (raft.SnapshotSink, error) {
 	sink, err := s.SnapshotStore.Create(v, index, term, c, ci, t)
 	if err != nil {
 		return nil, err
 	}
-	return &checkedSink{SnapshotSink: sink, node: s.node, index: index, term: term, voters: configured{ci, c.Servers}}, nil
+	return &checkedSink{SnapshotSink: sink, node: s.node, index: index, term: term, voters: raftVoters{ci, c.Servers}}, nil
 }
 
 // checkedSink holds a snapshot back until Close has checked it.
 type checkedSink struct {
 	raft.SnapshotSink
 	node   *Node
-	index  uint64 // raft index that raft takes it for
+	index  uint64 // Raft index that the snapshot claims
 	term   uint64 // of that entry
-	voters configured
+	voters raftVoters
 	own    bool // taken here, not sent by a leader
 	data   bytes.Buffer
 }
@@ -66,38 +66,39 @@ func (s *checkedSink) Write(p []byte) (int, error) {
 	return s.SnapshotSink.Write(p)
 }
 
-// guard is the raft entry that the snapshot must reach. An own one is taken while
-// batches go on: it need only be newer than the one before.
-func (s *checkedSink) guard() uint64 {
+// minIndex returns the lowest Raft index that the snapshot may have. A local
+// snapshot is taken while batches continue, so it only must not be older than
+// the previous one.
+func (s *checkedSink) minIndex() uint64 {
 	if !s.own {
 		return s.node.store.Guard()
 	}
-	return s.node.snapshots.end()
+	return s.node.snapshots.lastIndex()
 }
 
-// end is the last raft entry that the newest snapshot stands for.
-func (s *snapshots) end() uint64 {
+// lastIndex returns the last Raft index that the newest snapshot covers, or 0.
+func (s *snapshotStore) lastIndex() uint64 {
 	if e := s.newest.Load(); e != nil {
 		return e.index
 	}
 	return 0
 }
 
-// Close implements io.Closer: the snapshot exists only if it returns nil.
+// Close implements [io.Closer]. The snapshot is stored only if it returns nil.
 func (s *checkedSink) Close() error {
 	m, err := parseManifest(s.data.Bytes())
 	if err == nil && m.Applied > s.index {
 		err = fmt.Errorf("manifest is of raft entry %d, not %d", m.Applied, s.index)
 	}
-	if guard := s.guard(); err == nil && s.index < guard {
+	if guard := s.minIndex(); err == nil && s.index < guard {
 		err = fmt.Errorf("%w: it is of raft entry %d, not %d or later", errOlder, s.index, guard)
 	}
 	if err == nil {
-		err = s.node.restoreTo(m)
+		err = s.node.requestRestore(m)
 	}
-	if err == nil { // only now: the ROSTER may have come with the leaves
+	if err == nil { // only now, because the ROSTER may be among the restored leaves
 		s.node.mu.RLock()
-		if !s.node.sameVoters(raft.Configuration{Servers: s.voters.servers}) {
+		if !s.node.allowsVoters(raft.Configuration{Servers: s.voters.servers}) {
 			err = errors.New("it changes the voters without a ROSTER")
 		}
 		s.node.mu.RUnlock()
@@ -120,21 +121,22 @@ func (s *checkedSink) Close() error {
 	return nil
 }
 
-// entryID is the last raft entry that a snapshot stands for.
+// entryID identifies the last Raft entry that a snapshot covers.
 type entryID struct{ index, term uint64 }
 
-// logs is raft's log store, which knows the term of the newest snapshot's entry,
-// too. Raft looks for the entry before those it is sent in the log only: a
-// follower that has a snapshot and one entry after it would refuse that entry a
-// second time, and its leader go back for ever. The entry is never sent on: a
-// leader looks for the one before it first, which is missing.
-type logs struct {
+// logStore is Raft's log store, extended by a placeholder for the newest
+// snapshot's last entry. Raft looks for the predecessor of incoming entries
+// only in the log. Without the placeholder, a follower with a snapshot and one
+// later entry would refuse that entry if it were sent again, and its leader
+// would back up for ever. A leader never sends the placeholder, because it
+// first looks up the preceding entry, which is missing.
+type logStore struct {
 	*raftstore.Store
 	newest *atomic.Pointer[entryID]
 }
 
 // GetLog implements raft.LogStore.
-func (s logs) GetLog(index uint64, l *raft.Log) error {
+func (s logStore) GetLog(index uint64, l *raft.Log) error {
 	err := s.Store.GetLog(index, l)
 	if e := s.newest.Load(); errors.Is(err, raft.ErrLogNotFound) && e != nil && e.index == index && index > 1 {
 		*l = raft.Log{Index: e.index, Term: e.term, Type: raft.LogNoop}
@@ -148,21 +150,22 @@ func (s logs) GetLog(index uint64, l *raft.Log) error {
 // release matches the text, so it must not change.
 var errOlder = errors.New("older than what this node has applied")
 
-// snapshotSender is the transport by which a leader sends its snapshots. Raft sends
-// its newest snapshot until it takes a newer one, which on an idle ledger never
-// happens. A follower whose answer was lost, or that stopped between two batches, is
-// ahead of that snapshot and behind the leader's log: it needs a newer one.
+// snapshotSender is the transport through which a leader sends snapshots. It
+// takes a new snapshot when a follower refuses one as too old. That happens if
+// the follower's response was lost, or it stopped between two batches: it is
+// then ahead of the snapshot but behind the leader's log. Raft would resend the
+// same snapshot for as long as the ledger is idle.
 type snapshotSender struct {
-	*terms
+	*checkedTransport
 	node *Node
 }
 
 // InstallSnapshot implements raft.Transport.
 func (s snapshotSender) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	err := s.terms.InstallSnapshot(id, target, args, resp, data)
-	if err != nil && strings.Contains(err.Error(), errOlder.Error()) { // all that raft's transport keeps of an error
-		if r := s.node.running(); r != nil {
-			r.Snapshot() // raft takes none if nothing is new; nobody waits for it here
+	err := s.checkedTransport.InstallSnapshot(id, target, args, resp, data)
+	if err != nil && strings.Contains(err.Error(), errOlder.Error()) { // Raft's transport preserves only an error's text
+		if r := s.node.raftIfRunning(); r != nil {
+			r.Snapshot() // asynchronous, and a no-op if nothing is new
 		}
 	}
 	return err

@@ -37,7 +37,7 @@ func TestStopByItself(t *testing.T) {
 		"wait for a checkpoint": second(n.Wait(t.Context(), 1000)),
 		"wait for evidence":     second(n.NextEvidence(t.Context())),
 		"claim time":            second(n.Claim(t.Context(), 1)),
-		"snapshot":              second((*machine)(n).Snapshot()),
+		"snapshot":              second((*raftFSM)(n).Snapshot()),
 		"apply":                 n.applyNext(&raft.Log{}),
 	} {
 		if !errors.Is(err, errDown) {
@@ -64,7 +64,7 @@ func TestOverPool(t *testing.T) {
 		{"refused for another reason", 0, errDown, 1, errDown},
 	} {
 		calls := 0
-		err := overPool(func() error {
+		err := retryClosedConn(func() error {
 			if calls++; calls <= tt.closed {
 				return fmt.Errorf("read: %w", io.EOF)
 			}
@@ -99,7 +99,7 @@ func TestTermOfTheSnapshot(t *testing.T) {
 		newest := new(atomic.Pointer[entryID])
 		newest.Store(tt.newest)
 		var l raft.Log
-		err := logs{s, newest}.GetLog(tt.index, &l)
+		err := logStore{s, newest}.GetLog(tt.index, &l)
 		if l.Term != tt.term || errors.Is(err, raft.ErrLogNotFound) != (tt.term == 0) || err == nil && l.Index != tt.index {
 			t.Errorf("entry %d with snapshot %v: %+v, %v; want term %d", tt.index, tt.newest, l, err, tt.term)
 		}

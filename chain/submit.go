@@ -21,16 +21,17 @@ const (
 	maxRetryPause  = 200 * time.Millisecond // the pause doubles up to this
 )
 
-// Submit adds a leaf and returns its index, once a quorum has it on disk and
-// this node or the leader has applied it. The same bytes again return the same
-// index.
+// Submit appends a leaf and returns its index, once a quorum has it on disk and
+// this node or the leader has applied it. Submitting the same bytes again
+// returns the same index.
 //
-// A *fsm.Refusal is final. ErrRate and ErrDiskLow say that the
-// record is not in and may be sent again later. ErrUnavailable is not: the record may
-// yet enter, and the caller resends the same bytes. Until ctx ends, 2 s if it has
-// no deadline, Submit does that itself.
+// A [*fsm.Refusal] is final. [ErrRate] and [ErrDiskLow] mean that the record
+// was not appended and may be sent again later. [ErrUnavailable] means that it
+// may yet be appended, and the caller should resend the same bytes. Submit
+// itself retries in that case until ctx ends, or for 2 s if ctx has no
+// deadline.
 func (n *Node) Submit(ctx context.Context, leaf []byte) (uint64, error) {
-	if n.waits {
+	if n.awaitsUpgrade {
 		return 0, n.errUpdating()
 	}
 	if _, ok := ctx.Deadline(); !ok {
@@ -43,30 +44,31 @@ func (n *Node) Submit(ctx context.Context, leaf []byte) (uint64, error) {
 		return 0, err
 	}
 	for pause := retryPause; ; pause = min(2*pause, maxRetryPause) {
-		index, err := n.attempt(ctx, cmd, leaf)
+		index, err := n.submitOnce(ctx, cmd, leaf)
 		if !errors.Is(err, ErrUnavailable) || !wait(ctx, nil, time.After(pause)) {
 			return index, err
 		}
 	}
 }
 
-// attempt tries once: here if this node leads, else at the leader.
-func (n *Node) attempt(ctx context.Context, cmd, leaf []byte) (uint64, error) {
-	if index, ok := n.ledger.find(cmd); ok {
+// submitOnce makes one attempt: it applies the command if this node is the
+// leader, and otherwise forwards it.
+func (n *Node) submitOnce(ctx context.Context, cmd, leaf []byte) (uint64, error) {
+	if index, ok := n.ledger.findLeaf(cmd); ok {
 		return index, nil
 	}
 	if err := n.haltedErr(); err != nil {
 		return 0, err
 	}
-	if err := n.roomForRecord(); err != nil {
+	if err := n.checkRoomForRecord(); err != nil {
 		return 0, err
 	}
-	r := n.running()
+	r := n.raftIfRunning()
 	if r == nil {
 		return 0, fmt.Errorf("%w: raft is not running", ErrUnavailable)
 	}
 	if r.State() == raft.Leader {
-		return n.apply(ctx, r, cmd, leaf)
+		return n.applyAsLeader(ctx, r, cmd, leaf)
 	}
 	_, leader := r.LeaderWithID()
 	if leader == "" || string(leader) == n.cfg.ID {
@@ -79,8 +81,9 @@ func (n *Node) attempt(ctx context.Context, cmd, leaf []byte) (uint64, error) {
 	return index, err
 }
 
-// forward hands a leaf to the leader and waits only while raft names that leader: one
-// that was stopped or cut off would hold the call until its deadline.
+// forward sends a leaf to the leader. It gives up as soon as Raft names another
+// leader, because a stopped or partitioned one would hold the call until its
+// deadline.
 func (n *Node) forward(ctx context.Context, r *raft.Raft, leader raft.ServerID, leaf []byte) (uint64, error) {
 	var watch sync.WaitGroup
 	defer watch.Wait()
@@ -96,38 +99,40 @@ func (n *Node) forward(ctx context.Context, r *raft.Raft, leader raft.ServerID, 
 	return n.cfg.Peers.Forward(ctx, string(leader), leaf)
 }
 
-// Lead is Submit for a leaf that another verifier forwarded: it is applied here
-// as leader or not at all, so that two verifiers never forward it to each other.
+// Lead submits a leaf that another verifier has forwarded. Unlike [Node.Submit]
+// it fails if this node is not the leader, so two verifiers never forward a
+// leaf to each other in a loop.
 func (n *Node) Lead(ctx context.Context, leaf []byte) (uint64, error) {
 	cmd, err := commandOf(leaf)
 	if err != nil {
 		return 0, err
 	}
-	if index, ok := n.ledger.find(cmd); ok {
+	if index, ok := n.ledger.findLeaf(cmd); ok {
 		return index, nil
 	}
-	r := n.leading()
-	if r == nil || n.waits {
+	r := n.raftIfLeader()
+	if r == nil || n.awaitsUpgrade {
 		return 0, fmt.Errorf("%w: not the leader", ErrUnavailable)
 	}
-	return n.apply(ctx, r, cmd, leaf)
+	return n.applyAsLeader(ctx, r, cmd, leaf)
 }
 
-// apply puts a command through raft.
-func (n *Node) apply(ctx context.Context, r *raft.Raft, cmd, leaf []byte) (uint64, error) {
-	if err := n.admit(leaf); err != nil {
+// applyAsLeader checks a command, appends it to Raft's log and waits for the
+// result.
+func (n *Node) applyAsLeader(ctx context.Context, r *raft.Raft, cmd, leaf []byte) (uint64, error) {
+	if err := n.admitRecord(leaf); err != nil {
 		return 0, err
 	}
-	if err := n.roomForRecord(); err != nil {
+	if err := n.checkRoomForRecord(); err != nil {
 		return 0, err
 	}
-	if err := n.roomInLog(r); err != nil {
+	if err := n.checkPending(r); err != nil {
 		return 0, err
 	}
 	n.refreshTime(ctx, leaf)
 	future := r.Apply(cmd, enqueueTimeout)
 	done := make(chan error, 1)
-	go func() { done <- future.Error() }() // ends with raft: answer, lost leadership or shutdown
+	go func() { done <- future.Error() }() // returns when the entry is applied, leadership is lost, or Raft stops
 	select {
 	case err := <-done:
 		if err != nil {
@@ -136,16 +141,17 @@ func (n *Node) apply(ctx context.Context, r *raft.Raft, cmd, leaf []byte) (uint6
 	case <-ctx.Done():
 		return 0, fmt.Errorf("%w: %w", ErrUnavailable, ctx.Err())
 	}
-	a, ok := future.Response().(applied)
+	a, ok := future.Response().(applyResult)
 	if !ok {
 		return 0, fmt.Errorf("%w: no answer from the state machine", ErrUnavailable)
 	}
 	return a.index, a.err
 }
 
-// roomInLog bounds what a leader keeps for followers that answer but take nothing, as
-// while they wait for a snapshot: each attempt to send a record is one more entry.
-func (n *Node) roomInLog(r *raft.Raft) error {
+// checkPending bounds the uncommitted entries in the leader's log. Followers
+// that await a snapshot answer heartbeats but accept no entries, and meanwhile
+// every retry of a record would add another entry.
+func (n *Node) checkPending(r *raft.Raft) error {
 	committed, last := r.CommitIndex(), r.LastIndex()
 	if last < committed+n.cfg.tuning.withDefaults().pending {
 		return nil
@@ -153,9 +159,10 @@ func (n *Node) roomInLog(r *raft.Raft) error {
 	return fmt.Errorf("%w: %d entries wait for a quorum of verifiers", ErrUnavailable, last-committed)
 }
 
-// refreshTime posts a CUT before a QUERY if ledger time has stood still: the rules
-// compare a question's window and deadline with it, and an idle ledger's is up to
-// 300 s old. Without a quorum of clocks the rules decide by the old time.
+// refreshTime posts a CUT before a QUERY if ledger time is stale. The state
+// machine compares a query's window and deadline with ledger time, which on an
+// idle ledger is up to 300 s old. Without a quorum of clock readings, the old
+// time applies.
 func (n *Node) refreshTime(ctx context.Context, leaf []byte) {
 	e, err := record.Decode(leaf)
 	if err != nil || e.Type != record.TypeQuery {
@@ -172,9 +179,10 @@ func (n *Node) refreshTime(ctx context.Context, leaf []byte) {
 	}
 }
 
-// admit keeps records that nobody enrolled has signed out of raft's log, where
-// they would cost every verifier a write. Step checks again.
-func (n *Node) admit(leaf []byte) error {
+// admitRecord checks a record's signer, signature and rate limit before the
+// record enters Raft's log, where it would cost every verifier a write.
+// [fsm.State.Step] verifies the signature again.
+func (n *Node) admitRecord(leaf []byte) error {
 	e, err := record.Decode(leaf)
 	if err != nil {
 		return &fsm.Refusal{Code: fsm.Malformed, Text: err.Error()}
@@ -192,15 +200,15 @@ func (n *Node) admit(leaf []byte) error {
 	if err := e.Verify(origin, pub[:]); err != nil {
 		return &fsm.Refusal{Code: fsm.BadSignature, Text: err.Error()}
 	}
-	// Only now: a forgery must not spend its victim's share. Nobody but the
-	// leader itself posts CUTs here.
-	if e.Type != record.TypeCut && !n.rates.take(e.Signer, n.cfg.Now(), n.cfg.Limits) {
+	// The rate limit comes last, so that a forgery cannot spend its victim's
+	// tokens. CUTs are exempt, because only the leader itself posts them here.
+	if e.Type != record.TypeCut && !n.rates.allow(e.Signer, n.cfg.Now(), n.cfg.Limits) {
 		return fmt.Errorf("%w: more than %d records a second of %s", ErrRate, n.cfg.Limits.Rate, e.Signer)
 	}
 	return nil
 }
 
-// commandOf checks a leaf's form before anything is sent anywhere.
+// commandOf checks a leaf's size and encoding and returns its Raft command.
 func commandOf(leaf []byte) ([]byte, error) {
 	cmd, err := record.Command(leaf)
 	switch {

@@ -22,22 +22,23 @@ const (
 	MaxClockSkew = 10 * time.Minute
 )
 
-// Ticket proves that a question is registered: QUERY's leaf, its place, and a
-// q-cosigned checkpoint over it. Gateways and servers act on nothing less.
+// Ticket proves that a query is registered. It holds the QUERY leaf, an
+// inclusion proof and a quorum-cosigned checkpoint. Gateways and servers act on
+// a query only with a valid ticket.
 type Ticket struct {
 	_       struct{} `cbor:",toarray"`
 	Version uint64   // Marshal sets it
 	Leaf    []byte   // QUERY
 	Index   uint64   // of the leaf
 	Proof   []merkle.Hash
-	Note    []byte // q-cosigned, over more than Index leaves
+	Note    []byte // cosigned by a quorum; covers more than Index leaves
 }
 
 // Marshal encodes the ticket.
 func (t Ticket) Marshal() ([]byte, error) {
 	t.Version = ticketVersion
 	if t.Proof == nil {
-		t.Proof = []merkle.Hash{} // the one encoding of no proof
+		t.Proof = []merkle.Hash{} // the canonical encoding of an empty proof
 	}
 	data, err := record.EncodeStrict(t)
 	if err != nil {
@@ -49,7 +50,8 @@ func (t Ticket) Marshal() ([]byte, error) {
 	return data, nil
 }
 
-// ParseTicket reads what Marshal writes; it checks form only.
+// ParseTicket decodes what [Ticket.Marshal] writes. It checks the encoding
+// only.
 func ParseTicket(data []byte) (Ticket, error) {
 	var t Ticket
 	if len(data) > MaxTicket {
@@ -62,51 +64,58 @@ func ParseTicket(data []byte) (Ticket, error) {
 		return t, fmt.Errorf("%w: version %d, %d proof hashes", ErrTicket, t.Version, len(t.Proof))
 	}
 	if again, err := t.Marshal(); err != nil || !bytes.Equal(again, data) {
-		return t, fmt.Errorf("%w: other encoding", ErrTicket)
+		return t, fmt.Errorf("%w: non-canonical encoding", ErrTicket)
 	}
 	return t, nil
 }
 
-// CheckTicket returns the QUERY that a ticket proves, and its leaf. One that this copy of the
-// ledger does not hold yet needs the whole proof. It checks q cosignatures,
-// inclusion, an enrolled querier's signature, that now is before not_after + T and within 10
-// minutes of the cosigners, and that the note agrees with this copy; a copy that is behind is
-// waited for, within ctx. Every refusal is an ErrTicket, a contradiction a *ForkError, too.
+// CheckTicket returns the QUERY that a ticket proves, and its leaf index. It
+// checks that:
+//   - a quorum cosigned a checkpoint that includes the leaf and is consistent
+//     with this copy;
+//   - an enrolled querier signed the QUERY;
+//   - now is before the query's NotAfter plus its timeout, and within
+//     [MaxClockSkew] of the cosigners' median time.
 //
-// It does not check that the policy allows the question: State.Allowed does.
+// If this copy already holds the leaf, its own checkpoint serves as the proof.
+// If it lags, CheckTicket waits for it until ctx ends. Every refusal wraps
+// [ErrTicket], and a contradiction also wraps a [*ForkError].
+//
+// It does not check that the policy allows the query; [fsm.State.Allowed] does.
 func (f *Follower) CheckTicket(ctx context.Context, ticket []byte, now time.Time) (*record.Query, uint64, error) {
 	t, err := ParseTicket(ticket)
 	if err != nil {
 		return nil, 0, err
 	}
-	if q, err := f.held(t, now); err == nil {
+	if q, err := f.queryInCopy(t, now); err == nil {
 		return q, t.Index, nil
 	}
 	f.mu.RLock()
-	s, err := anyKey(namedIn(t.Note, f.origin), f.lists()).Open(t.Note)
+	s, err := anyKeyPolicy(noteOrigin(t.Note, f.origin), f.rosters()).Open(t.Note)
 	f.mu.RUnlock()
 	if err != nil {
 		return nil, 0, fmt.Errorf("%w: %w", ErrTicket, err)
 	}
-	// The lists of verifiers below its size say who must have signed the note.
+	// The rosters up to the note's size determine its quorum.
 	if err := f.await(ctx, func() bool { return f.ledger.tree.Size() >= s.Size }); err != nil {
 		return nil, 0, fmt.Errorf("check ticket: follow the ledger to %d leaves: %w", s.Size, err)
 	}
-	if q, err := f.held(t, now); err == nil {
+	if q, err := f.queryInCopy(t, now); err == nil {
 		return q, t.Index, nil
 	}
 	q, s, err := f.openTicket(t, now)
 	if err != nil {
 		return nil, 0, fmt.Errorf("%w: %w", ErrTicket, err)
 	}
-	if err = f.agrees(s); errors.Is(err, ErrFork) {
-		err = f.forked(fmt.Errorf("%w: %w", ErrTicket, err))
+	if err = f.checkConsistent(s); errors.Is(err, ErrFork) {
+		err = f.reportFork(fmt.Errorf("%w: %w", ErrTicket, err))
 	}
 	return q, t.Index, err
 }
 
-// held reads the question from this copy, which needs no other cosignatures than its own.
-func (f *Follower) held(t Ticket, now time.Time) (*record.Query, error) {
+// queryInCopy returns the ticket's query if this copy holds the same leaf under
+// its own checkpoint. The ticket's note and proof are then not needed.
+func (f *Follower) queryInCopy(t Ticket, now time.Time) (*record.Query, error) {
 	leaf, err := f.Leaf(t.Index)
 	if err != nil {
 		return nil, err
@@ -123,11 +132,12 @@ func (f *Follower) held(t Ticket, now time.Time) (*record.Query, error) {
 	return q, err
 }
 
-// openTicket checks a ticket by the roster of this copy, which is as long as its note.
+// openTicket verifies a ticket against the rosters of this copy, which must
+// have reached the size of the ticket's note.
 func (f *Follower) openTicket(t Ticket, now time.Time) (*record.Query, note.Signed, error) {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
-	s, err := f.verify(t.Note)
+	s, err := f.verifyNote(t.Note)
 	if err != nil {
 		return nil, s, err
 	}
@@ -141,8 +151,9 @@ func (f *Follower) openTicket(t Ticket, now time.Time) (*record.Query, note.Sign
 	return q, s, err
 }
 
-// queryOf reads QUERY and checks that an enrolled querier signed it. A leaf in
-// the ledger has passed Step, but the reader need not trust the verifiers for it.
+// queryOf decodes a QUERY and verifies that an enrolled querier signed it. The
+// verifiers have checked this already, but the reader need not trust them for
+// it.
 func queryOf(origin string, keyOf func(path string) ([32]byte, bool), leaf []byte) (*record.Query, error) {
 	e, err := record.Decode(leaf)
 	if err != nil {
@@ -154,7 +165,7 @@ func queryOf(origin string, keyOf func(path string) ([32]byte, bool), leaf []byt
 	}
 	role, _, err := record.SplitPath(e.Signer)
 	if err != nil || role != record.RoleQuerier {
-		return nil, fmt.Errorf("QUERY signed by %s", e.Signer)
+		return nil, fmt.Errorf("QUERY signed by %s, want a querier", e.Signer)
 	}
 	pub, ok := keyOf(e.Signer)
 	if !ok {
@@ -166,9 +177,10 @@ func queryOf(origin string, keyOf func(path string) ([32]byte, bool), leaf []byt
 	return q, nil
 }
 
-// checkTimes holds a query and its cosigners against the own clock.
+// checkTimes checks the query's deadline and the cosigners' median time against
+// the local clock.
 func checkTimes(q *record.Query, s note.Signed, now time.Time) error {
-	if end := time.UnixMilli(int64(q.NotAfter + q.TimeoutMS)); !now.Before(end) { // record bounds both
+	if end := time.UnixMilli(int64(q.NotAfter + q.TimeoutMS)); !now.Before(end) { // package record bounds both, so the sum cannot overflow
 		return fmt.Errorf("expired: ended at %s", end.UTC().Format(time.RFC3339))
 	}
 	skew := now.Sub(time.Unix(int64(s.MedianTime()), 0))

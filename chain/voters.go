@@ -12,9 +12,9 @@ import (
 	"statnet/chain/record"
 )
 
-// Raft's voters follow the newest list of verifiers. The leader changes one at a
-// time: who is new first learns the ledger without a vote, who leaves keeps its
-// vote until the new list has taken over.
+// Raft's voters follow the newest roster, and the leader changes one at a time.
+// A new verifier first catches up without a vote. A departing one keeps its
+// vote until the new roster has taken over.
 //
 //	ROSTER applied ─▶ AddNonvoter ─▶ caught up ─▶ AddVoter ─▶ checkpoint at From ─▶ RemoveServer
 const (
@@ -23,14 +23,14 @@ const (
 	votersBehind = 64                     // leaves that a node may lack and still become a voter
 )
 
-// configured is raft's configuration as applied here, and the entry that made it.
-// Raft's own GetConfiguration does not say which entry that was.
-type configured struct {
+// raftVoters is the applied Raft configuration with the index of its entry,
+// which Raft's GetConfiguration does not report.
+type raftVoters struct {
 	at      uint64
 	servers []raft.Server
 }
 
-// serversOf is a list of verifiers as raft's voters.
+// serversOf converts verifiers to Raft voters.
 func serversOf(list []record.GenesisVerifier) []raft.Server {
 	out := make([]raft.Server, 0, len(list))
 	for _, v := range list {
@@ -39,25 +39,26 @@ func serversOf(list []record.GenesisVerifier) []raft.Server {
 	return out
 }
 
-// mayVote reports whether the lists of verifiers allow a configuration, whatever
-// a leader says: it is one of the newest lists, or lies between two that follow
-// each other. lists is not empty.
-func mayVote(lists []fsm.Roster, c raft.Configuration) bool {
+// votersAllowed reports whether the rosters permit configuration c, regardless
+// of what a leader says. c must match one of the newest three rosters or lie
+// between two consecutive ones. lists must not be empty.
+func votersAllowed(lists []fsm.Roster, c raft.Configuration) bool {
 	recent := lists[max(0, len(lists)-3):]
 	for i := range recent {
-		if between(recent[max(0, i-1)], recent[i], c) {
+		if betweenRosters(recent[max(0, i-1)], recent[i], c) {
 			return true
 		}
 	}
 	return false
 }
 
-// between holds if every server is there once and in one of the lists, with its address, and
-// everybody who is in both has a vote.
-func between(old, new fsm.Roster, c raft.Configuration) bool {
+// betweenRosters reports whether c is a step from old to new. Every server in c
+// must appear once and match an entry of either roster, address included, and
+// every verifier in both rosters must be a voter.
+func betweenRosters(old, new fsm.Roster, c raft.Configuration) bool {
 	a, b := serversOf(old.Verifiers), serversOf(new.Verifiers)
 	for i, s := range c.Servers {
-		s.Suffrage = raft.Voter // a new one waits without a vote
+		s.Suffrage = raft.Voter // a new verifier starts without a vote
 		if !slices.Contains(a, s) && !slices.Contains(b, s) || indexOf(c.Servers, s.ID) != i {
 			return false
 		}
@@ -70,21 +71,23 @@ func between(old, new fsm.Roster, c raft.Configuration) bool {
 	return true
 }
 
-// indexOf is -1 for a server that is not among them.
+// indexOf returns the index of server id, or -1.
 func indexOf(servers []raft.Server, id raft.ServerID) int {
 	return slices.IndexFunc(servers, func(s raft.Server) bool { return s.ID == id })
 }
 
-// sameVoters is mayVote by the own ledger. Caller holds mu.
-func (n *Node) sameVoters(c raft.Configuration) bool { return mayVote(n.lists(), c) }
+// allowsVoters is votersAllowed for the rosters of the local ledger. The caller
+// must hold mu.
+func (n *Node) allowsVoters(c raft.Configuration) bool { return votersAllowed(n.rosters(), c) }
 
-// votersLoop makes raft's configuration the newest list's while this node leads.
+// votersLoop moves Raft's configuration towards the newest roster while this
+// node is the leader.
 func (n *Node) votersLoop(ctx context.Context) error {
 	for {
 		next := n.changed.next()
 		retry := (<-chan time.Time)(nil)
-		if r := n.leading(); r != nil {
-			more, err := n.reconcile(ctx, r)
+		if r := n.raftIfLeader(); r != nil {
+			more, err := n.reconcileVoters(ctx, r)
 			if err != nil {
 				n.log.Debug("change voters", "err", err)
 			}
@@ -98,21 +101,24 @@ func (n *Node) votersLoop(ctx context.Context) error {
 	}
 }
 
-// reconcile takes the leader's next step from raft's configuration to the newest list of
-// verifiers, if one is due; more says that steps are left.
-func (n *Node) reconcile(ctx context.Context, r *raft.Raft) (more bool, err error) {
+// reconcileVoters takes the next step from Raft's configuration towards the
+// newest roster, if one is due. more reports that it should be called again
+// soon.
+func (n *Node) reconcileVoters(ctx context.Context, r *raft.Raft) (more bool, err error) {
 	n.mu.RLock()
-	lists := n.lists()
+	lists := n.rosters()
 	cosigned, voting := n.newest.Size, n.voting
 	n.mu.RUnlock()
 	last := lists[len(lists)-1]
-	now, at := voting.servers, voting.at // a change counts for this configuration only
+	now, at := voting.servers, voting.at // Raft applies a change only to the configuration at this index
 	if at == 0 {
-		return true, nil // raft has just started
+		return true, nil // Raft has just started
 	}
 	for _, want := range serversOf(last.Verifiers) {
 		i := indexOf(now, want.ID)
-		// Raft takes an address once. Who leaves and had this one is gone: another answers there.
+		// Raft allows an address only once. If a successor has taken over a
+		// departing verifier's address, that verifier is gone and is removed
+		// first.
 		was := slices.IndexFunc(now, func(s raft.Server) bool { return s.ID != want.ID && s.Address == want.Address })
 		switch {
 		case was >= 0 && i < 0:
@@ -144,12 +150,12 @@ func (n *Node) logStep(what string, id raft.ServerID, f raft.IndexFuture) error 
 	if err := f.Error(); err != nil {
 		return fmt.Errorf("%s %s: %w", what, id, err)
 	}
-	n.log.Info("raft's voters change", "step", what, "verifier", string(id))
+	n.log.Info("raft voters changed", "step", what, "verifier", string(id))
 	return nil
 }
 
-// caughtUp asks a node for its root of nearly all leaves: the vote of one without the
-// leaves would only make the quorum harder to reach.
+// caughtUp reports whether verifier id has all but the newest votersBehind
+// leaves. A voter that lags further would only make the quorum harder to reach.
 func (n *Node) caughtUp(ctx context.Context, id string) bool {
 	size := n.Size()
 	size = max(1, size-min(size, votersBehind))
@@ -157,6 +163,6 @@ func (n *Node) caughtUp(ctx context.Context, id string) bool {
 	if err != nil {
 		return false
 	}
-	root, err := n.rootOf(ctx, id, size)
+	root, err := n.fetchRoot(ctx, id, size)
 	return err == nil && root == own
 }

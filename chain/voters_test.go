@@ -63,7 +63,7 @@ func TestMayVote(t *testing.T) {
 		{"a list long gone", four, conf("v1", "v2", "v3"), false},
 	}
 	for _, tt := range tests {
-		if got := mayVote(tt.lists, tt.c); got != tt.want {
+		if got := votersAllowed(tt.lists, tt.c); got != tt.want {
 			t.Errorf("%s: %t, want %t", tt.name, got, tt.want)
 		}
 	}
@@ -88,7 +88,7 @@ func (h *harness) join(old string, by record.GenesisVerifier, seq uint64) (index
 	h.ids = append(h.ids, by.ID)
 	h.start(by.ID)
 	h.eventually(by.ID+" votes, "+old+" is out", func() bool {
-		f := h.node(h.leader()).running().GetConfiguration()
+		f := h.node(h.leader()).raftIfRunning().GetConfiguration()
 		return f.Error() == nil && len(f.Configuration().Servers) == 4 && !hasServer(f.Configuration(), raft.ServerID(old), raft.Voter) &&
 			hasServer(f.Configuration(), raft.ServerID(by.ID), raft.Voter)
 	})
@@ -149,7 +149,7 @@ func (h *harness) staleStep() {
 		h.t.Errorf("configurations of raft entries %v, want one that changed the first", known)
 	}
 	for at := range known {
-		r := h.node(h.leader()).running()
+		r := h.node(h.leader()).raftIfRunning()
 		if err := r.AddNonvoter("v9", "host-v9", at-1, time.Second).Error(); err == nil || !strings.Contains(err.Error(), "configuration changed since") {
 			h.t.Errorf("a step for configuration %d when %d is in force: %v", at-1, at, err)
 		}

@@ -49,7 +49,7 @@ func BenchmarkYears(b *testing.B) {
 		}
 		l.Leaves = l.Leaves[1:]
 		// Each record is judged once, by the ledger that makes it.
-		led.state, led.rules = l.State, func(_ *fsm.State, index uint64, cmd []byte) (fsm.Result, error) {
+		led.state, led.stepState = l.State, func(_ *fsm.State, index uint64, cmd []byte) (fsm.Result, error) {
 			return fsm.Result{Index: index, Leaf: cmd[32:]}, nil
 		}
 		indexed := l.State.LastBatch()

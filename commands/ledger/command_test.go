@@ -326,7 +326,7 @@ func TestEvidence(t *testing.T) {
 		{"signed by somebody else", []string{evidenceFile(t, origin, twoRoots(origin, "verifier/v2"))}, cli.VerificationFailed, "against verifier/v1"},
 		{"of another ledger", []string{evidenceFile(t, "other", e)}, cli.Usage, "is about ledger"},
 		{"filed by a querier", []string{evidenceFile(t, origin, e), "--submit"}, cli.Usage, "only a verifier files evidence"},
-		{"not evidence", []string{filepath.Join(w.Dir, "cluster.yaml")}, cli.Usage, "is no evidence file"},
+		{"not evidence", []string{filepath.Join(w.Dir, "cluster.yaml")}, cli.Usage, "is not a statnet evidence file"},
 	} {
 		out, err := run(t, w, append([]string{"evidence"}, tt.args...)...)
 		if cli.CodeOf(err) != tt.code || err == nil && !strings.Contains(out, tt.want) || err != nil && !strings.Contains(err.Error(), tt.want) {

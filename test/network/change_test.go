@@ -112,7 +112,7 @@ func TestChangesOfALivingCluster(t *testing.T) {
 		}
 		fails(t, cli.Refused, "is leaf", "ledger", "evidence", files[0], "--submit", "--config", n.Config("v2"))
 		edit(t, files[0], `"accused": "gateway/gw-2"`, `"accused": "gateway/gw-3"`)
-		fails(t, cli.Usage, "its payload says otherwise", with("ledger", "evidence", files[0])...)
+		fails(t, cli.Usage, "do not match the payload", with("ledger", "evidence", files[0])...)
 		answered(t, n, 1)
 		// A ROSTER that names it lets it in again, with a new key only.
 		must(t, with("roster", "propose", "--remove", "gateway/gw-2", "--out", n.File("gw2.json"))...)

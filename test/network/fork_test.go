@@ -57,7 +57,7 @@ func TestForkedLedger(t *testing.T) {
 		}
 	}
 	edit(t, files[0], `"accused": "verifier/v`, `"accused": "verifier/w`)
-	fails(t, cli.Usage, "its payload says otherwise", "ledger", "evidence", files[0], "--config", n.Config("op-1"))
+	fails(t, cli.Usage, "do not match the payload", "ledger", "evidence", files[0], "--config", n.Config("op-1"))
 }
 
 // TestEarlyOpeningAndSecondLedger: s1 makes a share of one answer past its own

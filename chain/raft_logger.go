@@ -13,12 +13,12 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// raftLogPause is how long the same warning of raft is not repeated: while a peer is
-// down raft logs three a second.
+// raftLogPause is how long repeats of a Raft warning are suppressed. While a
+// peer is offline, Raft logs three a second.
 const raftLogPause = time.Minute
 
-// raftLogger sends raft's log lines to slog. They hold addresses, terms and
-// indexes, never a record.
+// raftLogger returns a logger that forwards Raft's messages to log. They
+// contain addresses, terms and indexes, never a record.
 func raftLogger(log *slog.Logger, now func() time.Time) hclog.Logger {
 	l := hclog.NewInterceptLogger(&hclog.LoggerOptions{Output: io.Discard, Level: hclog.Debug})
 	l.RegisterSink(&raftSink{log: log, now: now, warned: map[string]time.Time{}})
@@ -35,16 +35,17 @@ type raftSink struct {
 
 // Accept implements hclog.SinkAdapter.
 func (s *raftSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
-	l := slog.LevelDebug // what raft logs at Info, chain logs itself
+	l := slog.LevelDebug // this package logs the events that Raft reports at Info
 	if level >= hclog.Warn && s.mayWarn(msg, args) {
-		// Warn even for raft's Error: to raft a peer that is down is one.
+		// Raft's errors become warnings, because it counts an offline peer as
+		// an error.
 		l = slog.LevelWarn
 	}
 	s.log.Log(context.Background(), l, "raft: "+msg, slogArgs(args)...)
 }
 
-// slogArgs gives raft's errors the key "err", as everywhere else, and a lone last
-// key, which hclog allows, an empty value.
+// slogArgs converts hclog arguments for slog. It renames the key "error" to
+// "err", and adds an empty value after a trailing key.
 func slogArgs(args []any) []any {
 	out := slices.Clone(args)
 	if len(out)%2 == 1 {
@@ -74,8 +75,9 @@ func lacksNewest(msg string, args []any) bool {
 	return msg == "failed to get previous log" && previous > last
 }
 
-// mayWarn is false for messages of every clean stop, start and restore, and for the
-// same message about the same peer within raftLogPause.
+// mayWarn reports whether a message deserves the warning level. Messages of a
+// clean start, stop or restore do not, nor do repeats about the same peer
+// within raftLogPause.
 func (s *raftSink) mayWarn(msg string, args []any) bool {
 	if lacksNewest(msg, args) {
 		return false

@@ -16,9 +16,9 @@ import (
 )
 
 // lineOf is a verifier's line under any checkpoint.
-func lineOf(n *Node, id string, size uint64, root byte) held {
+func lineOf(n *Node, id string, size uint64, root byte) heldLine {
 	s := noteBy(n.origin, size, merkle.Hash{root}, id)
-	return held{cp: s.Checkpoint, line: s.Lines[0]}
+	return heldLine{cp: s.Checkpoint, line: s.Lines[0]}
 }
 
 // TestHold: of each verifier the lines of its six largest checkpoints are kept, so
@@ -26,13 +26,13 @@ func lineOf(n *Node, id string, size uint64, root byte) held {
 func TestHold(t *testing.T) {
 	t.Parallel()
 	n := still(t, fsmtest.New(t, fsmtest.Options{}))
-	n.hold("v2", lineOf(n, "v2", 4, 0))
+	n.holdLine("v2", lineOf(n, "v2", 4, 0))
 	for size := range uint64(20) {
-		n.hold("v3", lineOf(n, "v3", size, 0))
-		n.hold("v3", lineOf(n, "v3", size, 0)) // the same again
+		n.holdLine("v3", lineOf(n, "v3", size, 0))
+		n.holdLine("v3", lineOf(n, "v3", size, 0)) // the same again
 	}
-	n.hold("v3", lineOf(n, "v3", 14, 1)) // no larger than the smallest that is kept
-	n.hold("v3", lineOf(n, "v3", 13, 0))
+	n.holdLine("v3", lineOf(n, "v3", 14, 1)) // no larger than the smallest that is kept
+	n.holdLine("v3", lineOf(n, "v3", 13, 0))
 	var sizes []uint64
 	for _, h := range n.lines["v3"] {
 		if h.cp.Root != (merkle.Hash{}) {
@@ -44,8 +44,8 @@ func TestHold(t *testing.T) {
 	if want := []uint64{14, 15, 16, 17, 18, 19}; !slices.Equal(sizes, want) || len(n.lines["v2"]) != 1 {
 		t.Errorf("kept %v of v3 and %d of v2, want %v and 1", sizes, len(n.lines["v2"]), want)
 	}
-	n.hold("v2", lineOf(n, "v2", 19, 0))
-	if s := n.collect(lineOf(n, "v2", 19, 0).cp); !slices.Equal(s.Signers, []string{"v2", "v3"}) {
+	n.holdLine("v2", lineOf(n, "v2", 19, 0))
+	if s := n.joinLines(lineOf(n, "v2", 19, 0).cp); !slices.Equal(s.Signers, []string{"v2", "v3"}) {
 		t.Errorf("signers of size 19 = %v, want v2 and v3", s.Signers)
 	}
 }
@@ -56,8 +56,8 @@ func TestToPush(t *testing.T) {
 	t.Parallel()
 	n := still(t, fsmtest.New(t, fsmtest.Options{}))
 	none, five, six := note.Checkpoint{}, lineOf(n, "v1", 5, 0), lineOf(n, "v1", 6, 0)
-	n.hold("v1", five)
-	n.hold("v1", six)
+	n.holdLine("v1", five)
+	n.holdLine("v1", six)
 	newest := func(size uint64) note.Signed {
 		return note.Signed{Checkpoint: note.Checkpoint{Size: size}, Note: []byte("newest")}
 	}
@@ -79,9 +79,9 @@ func TestToPush(t *testing.T) {
 		{"a peer that lacks the note", six.cp, 6, five.cp, false, true, "newest", five.cp},
 		{"a peer that lacks what is not there", six.cp, 0, six.cp, false, true, "", six.cp},
 	} {
-		n.mine, n.newest = tt.mine, newest(tt.newest)
+		n.ownNewest, n.newest = tt.mine, newest(tt.newest)
 		n.outdated = map[string]bool{"v2": tt.outdated}
-		data, now := n.toPush("v2", tt.sent, tt.again)
+		data, now := n.noteToPush("v2", tt.sent, tt.again)
 		if !strings.HasPrefix(string(data), tt.want) || (data == nil) != (tt.want == "") || now != tt.now {
 			t.Errorf("%s: %q, sent up to %d; want %q, %d", tt.name, data, now.Size, tt.want, tt.now.Size)
 		}
@@ -104,13 +104,13 @@ func TestTakeJobs(t *testing.T) {
 		n.toSign = append(n.toSign, signJob{size: size + 1})
 	}
 	var sizes []uint64
-	for _, job := range n.takeJobs() {
+	for _, job := range n.takeSignJobs() {
 		sizes = append(sizes, job.size)
 	}
 	if want := []uint64{2, 6, 7, 8, 9}; !slices.Equal(sizes, want) {
 		t.Errorf("to sign: sizes %v, want %v", sizes, want)
 	}
-	if again := n.takeJobs(); again != nil {
+	if again := n.takeSignJobs(); again != nil {
 		t.Errorf("taken twice: %v", again)
 	}
 }
@@ -137,11 +137,11 @@ func TestAdopt(t *testing.T) {
 		{"a larger one", size, l.Verifiers[:3], 3, size, size, 3, true},
 	} {
 		next := n.changed.next()
-		if err := n.adopt(n.verified(t, l.Note(tt.size, tt.by...))); err != nil {
+		if err := n.adoptNote(n.verified(t, l.Note(tt.size, tt.by...))); err != nil {
 			t.Fatal(err)
 		}
 		woken := n.changed.next() != next
-		data, err := n.ledger.read(bucketNote, "newest")
+		data, err := n.ledger.readValue(bucketNote, "newest")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -161,13 +161,13 @@ func TestCandidates(t *testing.T) {
 	t.Parallel()
 	n := still(t, fsmtest.New(t, fsmtest.Options{})) // GENESIS and a CUT
 	for _, id := range []string{"v1", "v2", "v3"} {
-		n.hold(id, lineOf(n, id, 1, 0))
-		n.hold(id, lineOf(n, id, 2, 0))
-		n.hold(id, lineOf(n, id, 3, 0)) // more leaves than there are
+		n.holdLine(id, lineOf(n, id, 1, 0))
+		n.holdLine(id, lineOf(n, id, 2, 0))
+		n.holdLine(id, lineOf(n, id, 3, 0)) // more leaves than there are
 	}
-	n.hold("v1", lineOf(n, "v1", 2, 1)) // one signature under another root
+	n.holdLine("v1", lineOf(n, "v1", 2, 1)) // one signature under another root
 	sizes := func() (out []uint64) {
-		for _, s := range n.candidates() {
+		for _, s := range n.completeNotes() {
 			out = append(out, s.Size)
 		}
 		return out
@@ -175,11 +175,11 @@ func TestCandidates(t *testing.T) {
 	if got, want := sizes(), []uint64{1, 2}; !slices.Equal(got, want) {
 		t.Errorf("candidates of sizes %v, want %v", got, want)
 	}
-	n.newest = n.collect(lineOf(n, "v1", 2, 0).cp)
+	n.newest = n.joinLines(lineOf(n, "v1", 2, 0).cp)
 	if got := sizes(); got != nil {
 		t.Errorf("candidates of sizes %v beside the same note, want none", got)
 	}
-	n.hold("v4", lineOf(n, "v4", 2, 0))
+	n.holdLine("v4", lineOf(n, "v4", 2, 0))
 	if got, want := sizes(), []uint64{2}; !slices.Equal(got, want) {
 		t.Errorf("candidates of sizes %v after a fourth line, want %v", got, want)
 	}
@@ -191,7 +191,7 @@ func TestKeepEvidence(t *testing.T) {
 	t.Parallel()
 	n := still(t, fsmtest.New(t, fsmtest.Options{}))
 	for i := range byte(70) {
-		n.keepEvidence(noteBy(n.origin, 2, merkle.Hash{i + 1}, "v2"), merkle.Hash{0xff})
+		n.writeConflictingNote(noteBy(n.origin, 2, merkle.Hash{i + 1}, "v2"), merkle.Hash{0xff})
 	}
 	files, err := filepath.Glob(n.file("evidence/note-2-*.txt"))
 	if err != nil || len(files) != maxEvidence {

@@ -37,9 +37,9 @@ func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
 // reading is a stream whose connections are read as raft does it, each in its own
 // goroutine. connect makes one, and returns its far end.
-func reading(t *testing.T) (s *stream, connect func() net.Conn, stop func()) {
+func reading(t *testing.T) (s *streamLayer, connect func() net.Conn, stop func()) {
 	l := &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
-	s = newStream(l, nil)
+	s = newStreamLayer(l, nil)
 	connect = func() net.Conn {
 		near, far := net.Pipe()
 		l.conns <- near

@@ -26,43 +26,43 @@ func TestStoppedBetweenWrites(t *testing.T) {
 	u.install(u.ids...)
 	u.eventually("an offer at v1", func() bool {
 		n := u.node("v1")
-		n.update.mu.Lock()
-		defer n.update.mu.Unlock()
-		return len(n.update.offers) > 0
+		n.upgrade.mu.Lock()
+		defer n.upgrade.mu.Unlock()
+		return len(n.upgrade.offers) > 0
 	})
-	offer := u.node("v1").update.offers[0]
+	offer := u.node("v1").upgrade.offers[0]
 	u.stop("v1")
 	shown.Store(true)
 	u.waitNoMore(u.ids[1:]...) // until then they may be between two starts
 	dir := testkit.Copy(t, u.path("v1"))
 
 	var n *Node
-	var b beginning
+	var b upgradePoint
 	fold := func() error {
-		return n.leadingTo(t.Context(), offer.m, n.certain(), func(*ledger) error { return nil })
+		return n.withCandidateLedger(t.Context(), offer.m, n.cosignedSize(), func(*ledger) error { return nil })
 	}
 	writes := []struct {
 		name string
 		do   func() error
 	}{
 		{"leaves", fold},
-		{"leaves and ROSTER", func() error { return n.keepLast(offer) }},
-		{"half of the mark", func() error { return n.ledger.write(bucketState, "diverged", []byte(errApproved.Error())) }},
-		{"mark", func() error { return n.mark(errApproved) }},
+		{"leaves and ROSTER", func() error { return n.stageRoster(offer) }},
+		{"half of the mark", func() error { return n.ledger.writeValue(bucketState, "diverged", []byte(errApproved.Error())) }},
+		{"mark", func() error { return n.writeDivergedMark(errApproved) }},
 		{"beginning", func() error {
-			if err := n.take(t.Context(), offer); !errors.Is(err, ErrBegins) {
+			if err := n.acceptOffer(t.Context(), offer); !errors.Is(err, ErrBegins) {
 				return errors.Join(errors.New("it does not begin"), err)
 			}
-			data, err := n.store.Get(keyBeginning)
+			data, err := n.store.Get(keyUpgradePoint)
 			return cmp.Or(err, record.DecodeStrict(data, &b))
 		}},
-		{"second name of the ledger", func() error { return os.Link(n.file("ledger.db"), n.file(filepath.Join(anewDir, "ledger.db"))) }},
+		{"second name of the ledger", func() error { return os.Link(n.file("ledger.db"), n.file(filepath.Join(upgradeDir, "ledger.db"))) }},
 		{"ledger moved", func() error { return n.moveLedger() }},
-		{"ledger", func() error { return n.goOn(n.ledger, b) }}, // as Open does it, but for what follows
+		{"ledger", func() error { return n.rewriteLedger(n.ledger, b) }}, // as Open does it, but for what follows
 		{"journal", func() error {
-			n.waits = false
+			n.awaitsUpgrade = false
 			v := n.genesis[0].Verifiers[0]
-			return signer.Create(n.journal("signer.journal"), n.identity(v))
+			return signer.Create(n.journalFile("signer.journal"), n.identity(v))
 		}},
 	}
 	for last := range writes {
@@ -76,8 +76,8 @@ func TestStoppedBetweenWrites(t *testing.T) {
 			t.Fatalf("%s: %v", writes[last].name, err)
 		}
 		u.install("v1")
-		u.eventually("rules 5 at v1 after "+writes[last].name, func() bool { return !u.node("v1").waits })
-		if left, _ := filepath.Glob(u.path("v1") + "/" + anewDir + "/leaves-*"); len(left) > 0 {
+		u.eventually("rules 5 at v1 after "+writes[last].name, func() bool { return !u.node("v1").awaitsUpgrade })
+		if left, _ := filepath.Glob(u.path("v1") + "/" + upgradeDir + "/leaves-*"); len(left) > 0 {
 			t.Errorf("%s: %v are left over", writes[last].name, left)
 		}
 	}
@@ -94,7 +94,7 @@ func TestStoppedWhileApproving(t *testing.T) {
 	}
 	u.with("v1", func(n *Node) {
 		b := proposal(t, n)
-		_, err := n.approve(t.Context(), b)
+		_, err := n.approveUpgrade(t.Context(), b)
 		if err := errors.Join(err, n.store.Set(keyProposed, u.roster("verifier/v1", b, 3))); err != nil {
 			t.Fatal(err)
 		}
@@ -123,18 +123,18 @@ func TestApproverKeepsTheLeaves(t *testing.T) {
 	u.nodes["v2"] = &member{Node: n}
 	u.mu.Unlock()
 	v1 := u.openNew("v1")
-	if v1.certain() >= v1.signed() || v1.signed() >= b.Size {
-		t.Fatalf("%d leaves are co-signed, v1 has signed %d, v2 %d; want more each time", v1.certain(), v1.signed(), b.Size)
+	if v1.cosignedSize() >= v1.requiredSize() || v1.requiredSize() >= b.Size {
+		t.Fatalf("%d leaves are co-signed, v1 has signed %d, v2 %d; want more each time", v1.cosignedSize(), v1.requiredSize(), b.Size)
 	}
-	if _, err := v1.approve(t.Context(), b); err != nil {
+	if _, err := v1.approveUpgrade(t.Context(), b); err != nil {
 		t.Fatal(err)
 	}
 	u.mu.Lock()
 	delete(u.nodes, "v2")
 	u.mu.Unlock()
-	v1.update.next = nil // as after a restart
-	o := offer{manifest{Applied: 2, Size: b.Size, Root: record.Hash(b.Root)}, command(t, u.roster("verifier/v2", b, 3)).Data}
-	if err := v1.take(t.Context(), o); !errors.Is(err, ErrBegins) {
+	v1.upgrade.candidate = nil // as after a restart
+	o := upgradeOffer{manifest{Applied: 2, Size: b.Size, Root: record.Hash(b.Root)}, command(t, u.roster("verifier/v2", b, 3)).Data}
+	if err := v1.acceptOffer(t.Context(), o); !errors.Is(err, ErrBegins) {
 		t.Errorf("v1 alone: %v, want that it begins", err)
 	}
 }
@@ -147,7 +147,7 @@ func TestRepairUpdated(t *testing.T) {
 	u.install("v1", "v2", "v3")
 	u.begun("v1", "v2", "v3")
 	u.knows.Store("v4", true)
-	for _, ledger := range []string{"ledger.db", filepath.Join(anewDir, "ledger.db")} {
+	for _, ledger := range []string{"ledger.db", filepath.Join(upgradeDir, "ledger.db")} {
 		if err := errors.Join(u.end("v4"), os.Truncate(filepath.Join(u.path("v4"), ledger), 5000)); err != nil {
 			t.Fatal(err)
 		}
@@ -158,7 +158,7 @@ func TestRepairUpdated(t *testing.T) {
 		u.begun(u.ids...)
 	}
 	u.stop("v4")
-	if err := os.Truncate(filepath.Join(u.path("v4"), anewDir, "signer.journal"), 100); err != nil {
+	if err := os.Truncate(filepath.Join(u.path("v4"), upgradeDir, "signer.journal"), 100); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := u.repairIn(u.path("v4")); err == nil {

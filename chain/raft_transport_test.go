@@ -17,23 +17,23 @@ import (
 )
 
 // transportOn is raft's transport over a listener, until the test ends.
-func transportOn(t testing.TB, l net.Listener, dial func(context.Context, string) (net.Conn, error)) (*stream, *raft.NetworkTransport) {
-	layer := newStream(l, dial)
+func transportOn(t testing.TB, l net.Listener, dial func(context.Context, string) (net.Conn, error)) (*streamLayer, *raft.NetworkTransport) {
+	layer := newStreamLayer(l, dial)
 	tr := newTransport(layer, slog.New(slog.DiscardHandler), func() time.Time { return time.Time{} })
 	t.Cleanup(func() { tr.CloseStreams(); _ = tr.Close(); layer.closeAll() })
 	return layer, tr
 }
 
 // inTerm is the transport of a verifier that stays in one term.
-func inTerm(t *testing.T, term uint64) *terms {
+func inTerm(t *testing.T, term uint64) *checkedTransport {
 	_, inner := transportOn(t, testkit.Listen(t), dialTCP)
-	s := newTerms(inner, "host-v1", func() uint64 { return term }, slog.New(slog.DiscardHandler))
+	s := newCheckedTransport(inner, "host-v1", func() uint64 { return term }, slog.New(slog.DiscardHandler))
 	t.Cleanup(func() { _ = s.Close() })
 	return s
 }
 
 // askVote asks for a vote or a pre-vote in the own term.
-func (s *terms) askVote(target raft.ServerAddress, pre bool) error {
+func (s *checkedTransport) askVote(target raft.ServerAddress, pre bool) error {
 	if pre {
 		return s.RequestPreVote("v2", target, &raft.RequestPreVoteRequest{Term: s.current()}, new(raft.RequestPreVoteResponse))
 	}
@@ -63,7 +63,7 @@ func TestAbsurdAnswers(t *testing.T) {
 	for _, tt := range []struct {
 		term uint64
 		want error
-	}{{own + 1, nil}, {own + maxTermStep, nil}, {own + maxTermStep + 1, errAbsurdTerm}, {math.MaxUint64, errAbsurdTerm}, {0, nil}} {
+	}{{own + 1, nil}, {own + maxTermStep, nil}, {own + maxTermStep + 1, errTermTooHigh}, {math.MaxUint64, errTermTooHigh}, {0, nil}} {
 		for _, pre := range []bool{false, true} {
 			go func() { answerVotes(tt.term, <-liar.Consumer()) }()
 			if err := guarded.askVote(address, pre); !errors.Is(err, tt.want) {
@@ -147,12 +147,12 @@ func TestOneVoteATerm(t *testing.T) {
 	t.Parallel()
 	h, in := attacked(t, func(c *Config) { c.Listener = everywhere{c.Listener} })
 	for _, id := range h.ids {
-		if r := h.node(id).running().String(); !strings.Contains(r, string(in.address(id))) {
+		if r := h.node(id).raftIfRunning().String(); !strings.Contains(r, string(in.address(id))) {
 			t.Errorf("%s is %s to its raft, want the roster's address %s", id, r, in.address(id))
 		}
 	}
 	h.stop("v1", "v2", "v3") // alone, v4 begins no term
-	term := h.node(victim).running().CurrentTerm() + 5
+	term := h.node(victim).raftIfRunning().CurrentTerm() + 5
 	for _, c := range []struct {
 		id      string
 		granted bool
@@ -170,7 +170,7 @@ func TestOneVoteATerm(t *testing.T) {
 // some of it at every later start.
 func TestMalformedEntries(t *testing.T) {
 	t.Parallel()
-	s := &terms{current: func() uint64 { return 7 }, log: slog.New(slog.DiscardHandler)}
+	s := &checkedTransport{current: func() uint64 { return 7 }, log: slog.New(slog.DiscardHandler)}
 	voters := raft.EncodeConfiguration(raft.Configuration{Servers: []raft.Server{{ID: "v1", Address: "host-v1"}}})
 	for _, tt := range []struct {
 		name    string
@@ -191,7 +191,7 @@ func TestMalformedEntries(t *testing.T) {
 	} {
 		answer := make(chan raft.RPCResponse, 1)
 		rpc := raft.RPC{Command: &raft.AppendEntriesRequest{Term: 7, PrevLogEntry: 4, Entries: tt.entries}, RespChan: answer}
-		if got := s.refused(rpc); got != tt.refused {
+		if got := s.rejectInvalid(rpc); got != tt.refused {
 			t.Errorf("%s: refused %v, want %v", tt.name, got, tt.refused)
 		} else if got && (<-answer).Error == nil {
 			t.Errorf("%s: answered without an error", tt.name)
@@ -199,7 +199,7 @@ func TestMalformedEntries(t *testing.T) {
 	}
 	for name, data := range map[string][]byte{"junk": []byte("junk"), "none": nil, "voters": voters} {
 		rpc := raft.RPC{Command: &raft.InstallSnapshotRequest{Term: 7, SnapshotVersion: 1, Configuration: data}, RespChan: make(chan raft.RPCResponse, 1)}
-		if got, want := s.refused(rpc), name != "voters"; got != want {
+		if got, want := s.rejectInvalid(rpc), name != "voters"; got != want {
 			t.Errorf("snapshot with configuration %q: refused %v, want %v", name, got, want)
 		}
 	}

@@ -119,7 +119,7 @@ func TestOneSignedMore(t *testing.T) {
 			}
 			if n := u.node("v1"); !there {
 				c := cutOf(cut, "verifier/v1")
-				if again, err := n.sealedCut(t.Context(), c.Previous, clocksWait); err != nil || !bytes.Equal(again, cut) {
+				if again, err := n.loadOrSealCut(t.Context(), c.Previous, clocksWait); err != nil || !bytes.Equal(again, cut) {
 					t.Errorf("v1 would post another CUT after leaf %d than before: %v", c.Previous, err)
 				}
 			}

@@ -65,7 +65,7 @@ func ledgerAt(t testing.TB, path string, l *fsmtest.Ledger) *ledger {
 // extend stores leaves in one transaction, as a follower does.
 func extend(t testing.TB, l *ledger, leaves ...[]byte) {
 	t.Helper()
-	if err := l.db.Update(func(tx *bolt.Tx) error { return errors.Join(l.take(tx, leaves...), l.putHead(tx)) }); err != nil {
+	if err := l.db.Update(func(tx *bolt.Tx) error { return errors.Join(l.replayLeaves(tx, leaves...), l.putHead(tx)) }); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -107,7 +107,7 @@ func still(t *testing.T, l *fsmtest.Ledger) *Node {
 	}
 	now := func() time.Time { return time.UnixMilli(int64(l.NowMS)) }
 	cfg := Config{ID: "v1", Dir: t.TempDir(), Cluster: l.Cluster, RecordKey: fsmtest.Signer("verifier/v1"), Peers: told{}, Now: now, KeepBlobs: DefaultRetention}
-	return &Node{cfg: cfg, fresh: realState, log: slog.New(slog.DiscardHandler), lines: map[string][]held{}, outdated: map[string]bool{},
+	return &Node{cfg: cfg, newState: realState, log: slog.New(slog.DiscardHandler), lines: map[string][]heldLine{}, outdated: map[string]bool{},
 		replica: replica{origin: origin, genesis: fsm.FirstRoster(g), ledger: folded(t, l)}}
 }
 
@@ -169,7 +169,7 @@ func command(t testing.TB, leaf []byte) *raft.Log {
 // applyNext has the state machine take an entry as raft's next one.
 func (n *Node) applyNext(l *raft.Log) error {
 	l.Index = n.ledger.applied + 1
-	return (*machine)(n).Apply(l).(applied).err
+	return (*raftFSM)(n).Apply(l).(applyResult).err
 }
 
 // refusal is the code with which the rules refused, "" if err is something else.

@@ -18,7 +18,7 @@ import (
 // forkedBy is a verifier's signature under two roots of one size.
 func forkedBy(l *fsmtest.Ledger, id string) *record.Evidence {
 	sign := func(root byte) []byte { return noteBy(l.State.Origin(), 5, merkle.Hash{root}, id).Note }
-	return twoOf(record.EvidenceTwoRoots, "verifier/"+id, sign(1), sign(2))
+	return equivocationEvidence(record.EvidenceTwoRoots, "verifier/"+id, sign(1), sign(2))
 }
 
 // TestShownEvidence: a reader who has a file about v1 needs q others, for what it
@@ -72,7 +72,7 @@ func TestLaterVerifiers(t *testing.T) {
 	if len(asked) != 2 || asked[0].Address != five[1].Address || asked[1].Address != v5.Address {
 		t.Errorf("asked for %+v, want v2 and v5 once each", asked)
 	}
-	if log.Count("a verifier of a ROSTER is followed") != 1 || log.Count("verifier=v5 address="+v5.Address+" source=1") != 1 {
+	if log.Count("following a verifier added by a ROSTER") != 1 || log.Count("verifier=v5 address="+v5.Address+" source=1") != 1 {
 		t.Errorf("want v5 as the one source beside cluster.yaml's:\n%s", &log)
 	}
 }
@@ -107,7 +107,7 @@ func TestReaderFarBehind(t *testing.T) {
 		bad.Size, bad.Note, bad.Leaves = tt.size, tt.note, tt.entries
 		f := newTestFollower(t, l, "", bad)
 		data, _ := bad.Checkpoint(t.Context())
-		if _, err := f.bridge(t.Context(), bad, data); err == nil || tt.want != nil && !errors.Is(err, tt.want) {
+		if _, err := f.verifyAcrossRosters(t.Context(), bad, data); err == nil || tt.want != nil && !errors.Is(err, tt.want) {
 			t.Errorf("%s: %v, want an error (%v)", tt.name, err, tt.want)
 		}
 	}
@@ -125,7 +125,7 @@ func TestUnhanded(t *testing.T) {
 		want           bool
 	}{{5, 9, false}, {5, 10, false}, {5, 11, true}, {9, 11, true}, {10, 11, false}} {
 		n.newest.Size = tt.cosigned
-		if got := n.unhanded(tt.size); got != tt.want {
+		if got := n.awaitsHandover(tt.size); got != tt.want {
 			t.Errorf("size %d, cosigned %d: %v, want %v", tt.size, tt.cosigned, got, tt.want)
 		}
 	}

@@ -44,7 +44,7 @@ func TestNotesForARepair(t *testing.T) {
 		n.cfg.Peers = told{says: tt.notes}
 		r := &repairer{n: n, last: signer.Entry{Size: tt.last},
 			id: signer.Identity{Origin: n.origin, Cosigner: note.NewCosigner(n.origin, "v1", key)}}
-		got, err := r.notes(t.Context())
+		got, err := r.fetchNotes(t.Context())
 		if !errors.Is(err, tt.err) || len(got) != len(tt.want) || err != nil && strings.Contains(err.Error(), "nil") {
 			t.Errorf("%s: %d checkpoints, %v; want %v, %v", tt.name, len(got), err, tt.want, tt.err)
 			continue
@@ -83,7 +83,7 @@ func TestRepairAgrees(t *testing.T) {
 		{"another root in the note", signer.Entry{}, manifest{}, note.Checkpoint{Size: 1, Root: other}, ErrDiverged},
 	} {
 		r := &repairer{n: n, last: tt.last}
-		if err := r.agrees(tt.base, note.Signed{Checkpoint: tt.note}); !errors.Is(err, tt.want) || (err == nil) != (tt.want == nil) {
+		if err := r.checkRoots(tt.base, note.Signed{Checkpoint: tt.note}); !errors.Is(err, tt.want) || (err == nil) != (tt.want == nil) {
 			t.Errorf("%s: %v, want %v", tt.name, err, tt.want)
 		}
 	}
@@ -117,7 +117,7 @@ func TestBuild(t *testing.T) {
 		n.ledger = ledgerAt(t, n.file("ledger.db"), l)
 		r := &repairer{n: n, done: &Repaired{}, last: signer.Entry{Size: tt.signed, Root: root}}
 		s := note.Signed{Checkpoint: note.Checkpoint{Size: size, Root: root}, Note: l.Note(size)}
-		if err := errors.Join(r.build(db, manifest{}, s), n.ledger.close()); !errors.Is(err, tt.want) || (err == nil) != (tt.want == nil) {
+		if err := errors.Join(r.buildLedger(db, manifest{}, s), n.ledger.close()); !errors.Is(err, tt.want) || (err == nil) != (tt.want == nil) {
 			t.Errorf("%s: %v, want %v", tt.name, err, tt.want)
 		}
 		if tt.want != nil {
@@ -131,7 +131,7 @@ func TestBuild(t *testing.T) {
 			bucket, key string
 			want        []byte
 		}{{bucketState, "cut", sealed}, {bucketState, "signed", be64(size)}, {bucketState, "restored", restoredTo(size)}, {bucketNote, "newest", l.Note(size)}} {
-			if v, err := got.read(kept.bucket, kept.key); err != nil || !bytes.Equal(v, kept.want) {
+			if v, err := got.readValue(kept.bucket, kept.key); err != nil || !bytes.Equal(v, kept.want) {
 				t.Errorf("%s = %x, %v; want %x", kept.key, v, err, kept.want)
 			}
 		}
@@ -145,7 +145,7 @@ func TestReplaceKeepsTheDamagedFile(t *testing.T) {
 	r := &repairer{n: n}
 	for i, content := range []string{"first", "second", "third"} {
 		testkit.Write(t, n.file("new"), content)
-		if err := r.replace(n.file("new")); err != nil {
+		if err := r.replaceLedgerFile(n.file("new")); err != nil {
 			t.Fatal(err)
 		}
 		now, err := os.ReadFile(n.file("ledger.db"))
@@ -154,7 +154,7 @@ func TestReplaceKeepsTheDamagedFile(t *testing.T) {
 			t.Errorf("ledger.db is %q beside %q, %v; want %q beside %q", now, before, err, content, want)
 		}
 	}
-	if err := r.replace(n.file("none")); err == nil {
+	if err := r.replaceLedgerFile(n.file("none")); err == nil {
 		t.Error("replaced by a file that is not there")
 	}
 }
@@ -177,7 +177,7 @@ func TestAgreed(t *testing.T) {
 	} {
 		n := still(t, fsmtest.New(t, fsmtest.Options{}))
 		n.cfg.Peers = told{says: tt.roots}
-		if err := n.agreed(t.Context(), manifest{Size: 9, Root: merkle.Hash(yes)}); (err == nil) != tt.ok {
+		if err := n.confirmRoot(t.Context(), manifest{Size: 9, Root: merkle.Hash(yes)}); (err == nil) != tt.ok {
 			t.Errorf("%s: %v, want it taken: %v", tt.name, err, tt.ok)
 		}
 		if got := exists(n.file("evidence")); got != tt.evidence {

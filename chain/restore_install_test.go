@@ -26,13 +26,13 @@ func lacking(t *testing.T, l *fsmtest.Ledger, id record.Hash) (*Node, manifest) 
 	return n, manifest{Applied: 50, Size: size, Root: l.Tree.Root(), Note: l.Note(size)}
 }
 
-// copiedLeaves is a file of leaves from an index on, as copyTo leaves it.
+// copiedLeaves is a file of leaves from an index on, as stageLeaves leaves it.
 func copiedLeaves(t *testing.T, path string, from uint64, leaves [][]byte) *bolt.DB {
 	t.Helper()
 	db, err := disk.OpenBolt(path, bucketLeaf)
 	if err == nil {
 		t.Cleanup(func() { _ = db.Close() })
-		err = keepLeaves(db, from, leaves...)
+		err = putStagedLeaves(db, from, leaves...)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +64,7 @@ func TestRestored(t *testing.T) {
 		{name: "two leaves are here", left: func(rest [][]byte) [][]byte { return rest[:2] }},
 		{name: "all are here", left: all, edit: alone},
 		{name: "one is nowhere", left: func(rest [][]byte) [][]byte { return rest[:len(rest)-1] }, edit: alone, want: errDown},
-		{name: "leaves of another ledger are here", left: func([][]byte) [][]byte { return other.Leaves[len(other.Leaves)-3:] }, want: errOtherLedger},
+		{name: "leaves of another ledger are here", left: func([][]byte) [][]byte { return other.Leaves[len(other.Leaves)-3:] }, want: errRootMismatch},
 		{name: "no quorum has signed it", edit: func(_ *Node, _ *fsmtest.Ledger, _ record.Hash, m *manifest) { m.Note = nil }},
 		{name: "a leaf that the rules refuse", edit: func(_ *Node, l *fsmtest.Ledger, id record.Hash, m *manifest) {
 			smuggle(l, l.Seal("verifier/v1", &record.Close{QueryID: id, Participants: 99}))
@@ -82,15 +82,15 @@ func TestRestored(t *testing.T) {
 		if tt.edit != nil {
 			tt.edit(n, l, id, &m)
 		}
-		err := n.catchUp(t.Context(), m)
+		err := n.restoreSnapshot(t.Context(), m)
 		if !errors.Is(err, tt.want) || (err == nil) != (tt.want == nil) || (n.halted != nil) != tt.halt {
 			t.Errorf("%s: %v, halted %v; want %v, %t", tt.name, err, n.halted, tt.want, tt.halt)
 		}
 		if tt.want != nil && !unchanged(n, before) {
 			t.Errorf("%s: the ledger has %d leaves of entry %d, want %d of 7", tt.name, n.ledger.tree.Size(), n.ledger.applied, before)
 		}
-		if tt.want == errOtherLedger { // raft is offered it again
-			tt.want = n.catchUp(t.Context(), m)
+		if tt.want == errRootMismatch { // raft is offered it again
+			tt.want = n.restoreSnapshot(t.Context(), m)
 		}
 		if tt.want != nil {
 			continue
@@ -104,7 +104,7 @@ func TestRestored(t *testing.T) {
 		if len(n.toSign) != 1 || n.toSign[0] != (signJob{m.Size, m.Root}) {
 			t.Errorf("%s: to sign %v, want the checkpoint of the CUT", tt.name, n.toSign)
 		}
-		if b, err := n.ledger.read(bucketState, "restored"); err != nil || !bytes.Equal(b, restoredTo(50)) {
+		if b, err := n.ledger.readValue(bucketState, "restored"); err != nil || !bytes.Equal(b, restoredTo(50)) {
 			t.Errorf("%s: a restart reads that it was restored to %x, %v", tt.name, b, err)
 		}
 	}
@@ -129,7 +129,7 @@ func TestRestoreAmongLiars(t *testing.T) {
 		l, id := asking(t, 1)
 		n, m := lacking(t, l, id)
 		n.cfg.Peers, m.Note = served{l: l, lies: map[string]liar{"v2": lie}}, nil
-		if err := n.catchUp(t.Context(), m); err != nil || n.ledger.tree.Root() != m.Root || n.halted != nil {
+		if err := n.restoreSnapshot(t.Context(), m); err != nil || n.ledger.tree.Root() != m.Root || n.halted != nil {
 			t.Errorf("%s: %v, %d leaves, halted %v; want the %d of the others", name, err, n.ledger.tree.Size(), n.halted, m.Size)
 		}
 	}
@@ -159,11 +159,11 @@ func TestForgedSnapshots(t *testing.T) {
 	} {
 		m := good
 		tt.edit(&m)
-		if err := n.catchUp(t.Context(), m); err == nil || !unchanged(n, before) || n.halted != nil {
+		if err := n.restoreSnapshot(t.Context(), m); err == nil || !unchanged(n, before) || n.halted != nil {
 			t.Errorf("%s: %v, %d leaves, halted %v; want the %d of before", tt.name, err, n.ledger.tree.Size(), n.halted, before)
 		}
 	}
-	if err := n.catchUp(t.Context(), good); err != nil || n.ledger.tree.Root() != good.Root {
+	if err := n.restoreSnapshot(t.Context(), good); err != nil || n.ledger.tree.Root() != good.Root {
 		t.Errorf("the honest one: %v", err)
 	}
 }
@@ -178,7 +178,7 @@ func TestRestoreOverOtherLeaves(t *testing.T) {
 	n.ledger.applied = 7
 	_, m := lacking(t, l, id)
 	n.cfg.Peers = served{l: l}
-	err := n.catchUp(t.Context(), m)
+	err := n.restoreSnapshot(t.Context(), m)
 	if !errors.Is(err, ErrDiverged) || !errors.Is(n.halted, ErrDiverged) || !unchanged(n, own.State.Size()) || !exists(n.file(divergedFile)) {
 		t.Errorf("%v, halted %v, %d leaves; want diverged, on disk too, with the own %d", err, n.halted, n.ledger.tree.Size(), own.State.Size())
 	}
@@ -208,7 +208,7 @@ func TestRestoreTo(t *testing.T) {
 		{"more leaves of the same entry", 10, size + 1, root(size), false, false},
 		{"fewer leaves of a later entry", 11, size - 1, root(size - 1), false, false},
 	} {
-		err := n.restoreTo(manifest{Applied: tt.applied, Size: tt.size, Root: tt.root})
+		err := n.requestRestore(manifest{Applied: tt.applied, Size: tt.size, Root: tt.root})
 		if (err == nil) != tt.ok || errors.Is(err, ErrDiverged) != tt.diverged {
 			t.Errorf("%s: %v, want it held %v, diverged %v", tt.name, err, tt.ok, tt.diverged)
 		}

@@ -11,10 +11,11 @@ import (
 
 const (
 	pushTimeout = time.Second // of one PushNote
-	pushAgain   = time.Second // while the own newest checkpoint lacks its quorum
+	pushAgain   = time.Second // resend interval while this node's newest checkpoint lacks a quorum
 )
 
-// pushAll keeps a pushLoop for every other verifier of any list.
+// pushAll runs a pushLoop for each other verifier, including those that later
+// rosters add.
 func (n *Node) pushAll(ctx context.Context) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	started := map[string]bool{}
@@ -32,8 +33,9 @@ func (n *Node) pushAll(ctx context.Context) error {
 	}
 }
 
-// pushLoop sends this node's lines to one peer: each new one, the newest again
-// while it lacks its quorum, and the q-cosigned note to a peer that lacks it.
+// pushLoop sends this node's cosignatures to one peer, and resends the newest
+// until its checkpoint has a quorum. If the peer lacks the newest
+// quorum-cosigned note, it sends that too.
 func (n *Node) pushLoop(ctx context.Context, id string) error {
 	var sent note.Checkpoint
 	tick := time.NewTicker(pushAgain)
@@ -41,7 +43,7 @@ func (n *Node) pushLoop(ctx context.Context, id string) error {
 	again := false
 	for {
 		next := n.changed.next()
-		if data, cp := n.toPush(id, sent, again); data != nil {
+		if data, cp := n.noteToPush(id, sent, again); data != nil {
 			again = false
 			call, cancel := context.WithTimeout(ctx, pushTimeout)
 			err := n.cfg.Peers.PushNote(call, id, data)
@@ -50,7 +52,7 @@ func (n *Node) pushLoop(ctx context.Context, id string) error {
 				sent = cp
 			} else if ctx.Err() == nil {
 				n.log.Debug("push note", "peer", id, "size", cp.Size, "err", err)
-				next = nil // not before the next tick, or a dead peer costs a core
+				next = nil // wait for the next tick, or an offline peer would cause a busy loop
 			}
 		}
 		select {
@@ -63,16 +65,17 @@ func (n *Node) pushLoop(ctx context.Context, id string) error {
 	}
 }
 
-// toPush is what peer id should get now, nil if nothing.
-func (n *Node) toPush(id string, sent note.Checkpoint, again bool) ([]byte, note.Checkpoint) {
+// noteToPush returns the note to send to peer id now, or nil, and the
+// checkpoint to record as sent.
+func (n *Node) noteToPush(id string, sent note.Checkpoint, again bool) ([]byte, note.Checkpoint) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.outdated[id] && n.newest.Size > 0 {
 		delete(n.outdated, id)
 		return n.newest.Note, sent
 	}
-	if n.mine.Size == 0 || n.mine == sent && !(again && n.mine.Size > n.newest.Size) {
+	if n.ownNewest.Size == 0 || n.ownNewest == sent && !(again && n.ownNewest.Size > n.newest.Size) {
 		return nil, sent
 	}
-	return n.collect(n.mine).Note, n.mine
+	return n.joinLines(n.ownNewest).Note, n.ownNewest
 }

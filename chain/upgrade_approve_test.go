@@ -105,14 +105,14 @@ func TestNobodyApproves(t *testing.T) {
 	} {
 		b := good
 		edit(&b)
-		if _, err := n.approve(t.Context(), b); err == nil {
+		if _, err := n.approveUpgrade(t.Context(), b); err == nil {
 			t.Errorf("approved: %s", name)
 		}
 	}
 	if exists(n.file(divergedFile)) {
 		t.Error("the directory is marked, and nothing approved")
 	}
-	if _, err := n.approve(t.Context(), good); err != nil || !exists(n.file(divergedFile)) {
+	if _, err := n.approveUpgrade(t.Context(), good); err != nil || !exists(n.file(divergedFile)) {
 		t.Errorf("approve: %v, marked %t", err, exists(n.file(divergedFile)))
 	}
 }
@@ -129,11 +129,11 @@ func TestChangeOfVerifiersWaits(t *testing.T) {
 	n := u.openNew("v1")
 	b := proposal(t, n)
 	b.Seq = 2
-	if _, err := n.approve(t.Context(), b); err == nil || !strings.Contains(err.Error(), "is not in force yet") || exists(n.file(divergedFile)) {
+	if _, err := n.approveUpgrade(t.Context(), b); err == nil || !strings.Contains(err.Error(), "is not in force yet") || exists(n.file(divergedFile)) {
 		t.Errorf("approve while other verifiers are about to take over: %v", err)
 	}
-	if want := fmt.Sprintf("the verifiers of leaf %d", leaf); !strings.Contains(n.progress(), want) {
-		t.Errorf("it waits for %q, want %q in it", n.progress(), want)
+	if want := fmt.Sprintf("the verifiers of leaf %d", leaf); !strings.Contains(n.upgradeProgress(), want) {
+		t.Errorf("it waits for %q, want %q in it", n.upgradeProgress(), want)
 	}
 }
 
@@ -142,7 +142,7 @@ func TestFirstValidEntryCounts(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)
 	n := u.openNew("v1")
-	n.voting = configured{1, n.voters().Servers}
+	n.voting = raftVoters{1, n.voters().Servers}
 	entry := func(approvals int, edit func(*record.RosterBody), sealed func([]byte)) *raft.Log {
 		b := proposal(t, n)
 		edit(&b)
@@ -164,14 +164,14 @@ func TestFirstValidEntryCounts(t *testing.T) {
 	for i, l := range logs {
 		l.Index = uint64(2 + i)
 	}
-	(*machine)(n).ApplyBatch(logs)
-	if err := n.takeLoop(t.Context()); !errors.Is(err, ErrBegins) {
+	(*raftFSM)(n).ApplyBatch(logs)
+	if err := n.offerLoop(t.Context()); !errors.Is(err, ErrBegins) {
 		t.Fatal(err)
 	}
-	var b beginning
-	data, err := n.store.Get(keyBeginning)
-	if err = cmp.Or(err, record.DecodeStrict(data, &b)); err != nil || b.Applied != 8 || b.Size != n.signed()+1 {
-		t.Errorf("rules 5 begin with %d leaves at entry %d, %v; want %d at entry 8", b.Size, b.Applied, err, n.signed()+1)
+	var b upgradePoint
+	data, err := n.store.Get(keyUpgradePoint)
+	if err = cmp.Or(err, record.DecodeStrict(data, &b)); err != nil || b.Applied != 8 || b.Size != n.requiredSize()+1 {
+		t.Errorf("rules 5 begin with %d leaves at entry %d, %v; want %d at entry 8", b.Size, b.Applied, err, n.requiredSize()+1)
 	}
 }
 
@@ -182,17 +182,17 @@ func TestTooFewToBegin(t *testing.T) {
 	h := newHarness(t, fsmtest.Options{Verifiers: 5, Quorum: 4, Rules: fsm.BatchRules}, looseState)
 	h.start("v1", "v2", "v3")
 	h.eventually("a leader", func() bool {
-		return slices.ContainsFunc(h.running(), func(id string) bool { return h.node(id).leading() != nil })
+		return slices.ContainsFunc(h.running(), func(id string) bool { return h.node(id).raftIfLeader() != nil })
 	})
 	for _, id := range []string{"v1", "v2", "v3"} {
 		n := h.node(id)
 		want := "rules 5 begin when 4 of 5 verifiers know them; no answer: v4, v5"
 		h.eventually(want, func() bool { return n.Status().Waits == want })
-		body, err := n.signedLast()
+		body, err := n.lastSignedBody()
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := n.Approve(t.Context(), "v4", body); err == nil || !strings.Contains(err.Error(), "v4 does not lead") {
+		if _, err := n.Approve(t.Context(), "v4", body); err == nil || !strings.Contains(err.Error(), "v4 is not the leader") {
 			t.Errorf("%s approves for v4, while another leads: %v", id, err)
 		}
 		if s := n.Status(); s.Raft != "Waiting" || s.Leader != "" {

@@ -59,7 +59,7 @@ func TestBuildTooOld(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "ledger.db")
 	h.cosigned(h.acked[12] + 1)
 	for _, reader := range []struct {
-		build newState
+		build stateFactory
 		want  error
 	}{{olderBuild, fsm.ErrNewer}, {olderBuild, fsm.ErrNewer}, {looseState, nil}} {
 		f := h.reader(file, reader.build, "v1")

@@ -25,16 +25,16 @@ func TestWhatANodeRemembers(t *testing.T) {
 		check       func(*Node) error
 		want        func(error) bool
 	}{
-		{"no note", bucketState, "x", nil, (*Node).checkMemory, good},
-		{"a quorum's note", bucketNote, "newest", l.Note(size), (*Node).checkMemory, good},
-		{"a note of another history", bucketNote, "newest", other.Note(size), (*Node).checkMemory, diverged},
-		{"a note of two verifiers", bucketNote, "newest", l.Note(size, l.Verifiers[:2]...), (*Node).checkMemory, damage},
-		{"a contradiction found earlier", bucketState, "diverged", []byte("because"), (*Node).checkMemory, diverged},
+		{"no note", bucketState, "x", nil, (*Node).checkStoredState, good},
+		{"a quorum's note", bucketNote, "newest", l.Note(size), (*Node).checkStoredState, good},
+		{"a note of another history", bucketNote, "newest", other.Note(size), (*Node).checkStoredState, diverged},
+		{"a note of two verifiers", bucketNote, "newest", l.Note(size, l.Verifiers[:2]...), (*Node).checkStoredState, damage},
+		{"a contradiction found earlier", bucketState, "diverged", []byte("because"), (*Node).checkStoredState, diverged},
 		{"nothing signed", bucketState, "signed", be64(0), (*Node).checkJournal, good},
 		{"more signed than the journal says", bucketState, "signed", be64(1), (*Node).checkJournal, damage},
 	} {
 		n := stillWithFiles(t, l)
-		if err := n.ledger.write(tt.bucket, tt.key, tt.value); err != nil {
+		if err := n.ledger.writeValue(tt.bucket, tt.key, tt.value); err != nil {
 			t.Fatal(err)
 		}
 		if err := tt.check(n); !tt.want(err) {
@@ -64,7 +64,7 @@ func TestAskToSign(t *testing.T) {
 		want     []uint64
 	}{{0, []uint64{from, last}}, {from - 1, []uint64{from, last}}, {from, []uint64{last}}} {
 		n.newest.Size, n.toSign = tt.cosigned, nil
-		n.askToSign()
+		n.queueLastCut()
 		var got []uint64
 		for _, job := range n.toSign {
 			got = append(got, job.size)

@@ -60,15 +60,15 @@ func TestQuestionDuringUpdate(t *testing.T) {
 		h.stop(id)
 		h.with(id, func(n *Node) {
 			size := n.ledger.tree.Size()
-			n.ledger.keepAt = 0
+			n.ledger.saveStateAt = 0
 			extend(t, n.ledger) // keeps the state
 			for _, at := range []uint64{size, q.index} {
-				l, err := n.foldTo(at)
+				l, err := n.replayTo(at)
 				if err != nil {
 					t.Fatal(err)
 				}
-				if l.tree.Root() != rootAt(t, n.ledger, at) || (l.keepAt > keepEvery) != (at == size) {
-					t.Errorf("folded %d of %d leaves to another root, or the kept state was used: %t", at, size, l.keepAt > keepEvery)
+				if l.tree.Root() != rootAt(t, n.ledger, at) || (l.saveStateAt > saveStateEvery) != (at == size) {
+					t.Errorf("folded %d of %d leaves to another root, or the kept state was used: %t", at, size, l.saveStateAt > saveStateEvery)
 				}
 			}
 		})

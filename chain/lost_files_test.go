@@ -33,20 +33,20 @@ func TestLedgerFileGone(t *testing.T) {
 		{"Root", second(n.Root(size))},
 		{"Consistency", second(n.Consistency(1, size))},
 		{"Ticket", second(n.Ticket(id))},
-		{"adopt", n.adopt(note.Signed{Checkpoint: note.Checkpoint{Size: size + 1}})},
+		{"adopt", n.adoptNote(note.Signed{Checkpoint: note.Checkpoint{Size: size + 1}})},
 		{"compareRoot", n.compareRoot(older)},
-		{"holds", n.holds(manifest{Size: size - 1})},
-		{"checkMemory", n.checkMemory()},
+		{"holds", n.checkManifest(manifest{Size: size - 1})},
+		{"checkStoredState", n.checkStoredState()},
 		{"checkJournal", n.checkJournal()},
-		{"sealedCut", second(n.sealedCut(t.Context(), 1, time.Second))},
-		{"named", n.named(0, func(blob.Digest) {})},
+		{"loadOrSealCut", second(n.loadOrSealCut(t.Context(), 1, time.Second))},
+		{"named", n.forEachRetainedBlob(0, func(blob.Digest) {})},
 		{"forkProof", second(forkProof(n.ledger, 1, size))},
 		{"a copy's leaf", second(f.Leaf(1))},
 		{"a copy's proof", second(f.Proof(1, size))},
-		{"a copy's comparison of a note", f.compare(older, size)},
+		{"a copy's comparison of a note", f.checkCoveredNote(older, size)},
 		{"a copy's check of a note", f.CheckNote(l.Note(size - 1))},
 		{"a copy's stored note", f.loadNote()},
-		{"a copy's new leaves", f.accept([][]byte{l.Seal("gateway/gw-1", l.AnswerRecord(id, "gateway/gw-1"))}, s)},
+		{"a copy's new leaves", f.appendLeaves([][]byte{l.Seal("gateway/gw-1", l.AnswerRecord(id, "gateway/gw-1"))}, s)},
 		{"a copy's check of a ticket", func() error { _, _, err := f.CheckTicket(t.Context(), ticket, n.cfg.Now()); return err }()},
 	} {
 		if tt.err == nil {
@@ -56,7 +56,7 @@ func TestLedgerFileGone(t *testing.T) {
 	if es, done := n.evidenceOf(suspicion{leaf: l.Leaves[1], old: 1}, s); es != nil || !done {
 		t.Errorf("evidence without the leaf that it is about: %v, %v", es, done)
 	}
-	if err := n.diverge(ErrDiverged); err == nil || n.halted == nil {
+	if err := n.haltDiverged(ErrDiverged); err == nil || n.halted == nil {
 		t.Errorf("diverged, and could not write it down: %v, halted %v", err, n.halted)
 	}
 
@@ -87,7 +87,7 @@ func TestRaftFileGone(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := &repairer{n: n}
-	_, base := r.base()
+	_, base := r.baseManifest()
 	for name, err := range map[string]error{
 		"bootstrap": n.bootstrap(), "checkRaftLog": n.checkRaftLog(),
 		"base of a repair": base,

@@ -27,7 +27,7 @@ var (
 	beforeRules5 = fsmtest.Options{Rules: fsm.BatchRules}
 )
 
-func playOlder(c *Config) { c.tuning.older = true }
+func playOlder(c *Config) { c.tuning.legacyBuild = true }
 
 // newUpdating is a cluster of older builds that has worked, before its first start with the new one.
 func newUpdating(t *testing.T) *updating {
@@ -37,7 +37,7 @@ func newUpdating(t *testing.T) *updating {
 		h.start()
 		h.cosigned(h.writeDays("v1", 0, 6) + 1)
 	})}
-	u.edit = func(c *Config) { c.tuning.older = !u.hasNew(c.ID) }
+	u.edit = func(c *Config) { c.tuning.legacyBuild = !u.hasNew(c.ID) }
 	u.with("v1", func(n *Node) { u.signed = append(u.signed, n.newest) })
 	return u
 }
@@ -52,7 +52,7 @@ func (u *updating) openNew(id string) *Node {
 // proposal is how rules 5 would begin, as the first ROSTER, with all that n has signed.
 func proposal(t *testing.T, n *Node) (b record.RosterBody) {
 	t.Helper()
-	body, err := n.signedLast()
+	body, err := n.lastSignedBody()
 	if err = cmp.Or(err, record.DecodeStrict(body, &b)); err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +63,7 @@ func proposal(t *testing.T, n *Node) (b record.RosterBody) {
 // waitNoMore returns when these verifiers have rules 5.
 func (h *harness) waitNoMore(ids ...string) {
 	h.t.Helper()
-	h.all(fmt.Sprintf("rules 5 at %v", ids), func(n *Node) bool { return !n.waits }, ids...)
+	h.all(fmt.Sprintf("rules 5 at %v", ids), func(n *Node) bool { return !n.awaitsUpgrade }, ids...)
 }
 
 func (u *updating) hasNew(id string) bool {
@@ -134,11 +134,11 @@ func (u *updating) takes(id string, signs bool, entries ...func(*Node) []byte) u
 		l := command(u.t, make(n))
 		l.Index, l.Term = last+1+uint64(i), n.term()
 		err = cmp.Or(err, n.store.StoreLog(l))
-		(*machine)(n).ApplyBatch([]*raft.Log{l})
+		(*raftFSM)(n).ApplyBatch([]*raft.Log{l})
 	}
-	for _, job := range n.takeJobs() {
+	for _, job := range n.takeSignJobs() {
 		if signs {
-			err = cmp.Or(err, n.sign(job))
+			err = cmp.Or(err, n.signCheckpoint(job))
 		}
 	}
 	size := n.lastSigned()

@@ -15,21 +15,21 @@ import (
 )
 
 const (
-	maxHeld     = 6  // lines kept of one verifier: a dishonest one displaces only its own
+	maxHeld     = 6  // cosignatures held per verifier, so a Byzantine one displaces only its own
 	maxEvidence = 64 // files
 )
 
-// held is one verifier's line under a checkpoint that q have not signed yet, as
-// far as this node knows.
-type held struct {
+// heldLine is one verifier's cosignature on a checkpoint, held until the
+// checkpoint has a quorum.
+type heldLine struct {
 	cp       note.Checkpoint
 	line     note.Line
-	compared bool // with the own tree
+	compared bool // the checkpoint has been compared with the local tree
 }
 
-// hold remembers a verified line, at most maxHeld of one verifier: those of the
-// largest sizes. Caller holds mu.
-func (n *Node) hold(id string, h held) {
+// holdLine records a verified cosignature. Of each verifier, the maxHeld for
+// the largest checkpoints are retained. The caller must hold mu.
+func (n *Node) holdLine(id string, h heldLine) {
 	hs := n.lines[id]
 	smallest := 0
 	for i, old := range hs {
@@ -48,8 +48,9 @@ func (n *Node) hold(id string, h held) {
 	}
 }
 
-// collect joins the held lines of one checkpoint. Caller holds mu.
-func (n *Node) collect(cp note.Checkpoint) note.Signed {
+// joinLines returns the note made of all held cosignatures on cp. The caller
+// must hold mu.
+func (n *Node) joinLines(cp note.Checkpoint) note.Signed {
 	byKey := map[note.LineKey]note.Line{}
 	for _, hs := range n.lines {
 		for _, h := range hs {
@@ -61,15 +62,15 @@ func (n *Node) collect(cp note.Checkpoint) note.Signed {
 	return n.policyAt(cp.Size).Join(cp, byKey)
 }
 
-// AcceptNote takes another verifier's line or lines. They are believed only as
-// signatures: what they sign is compared with the own tree, now or when it has
-// grown that far.
+// AcceptNote verifies and holds the cosignatures in a note from another
+// verifier. The checkpoint itself is not trusted: it is compared with the local
+// tree, now or when the tree has reached its size.
 func (n *Node) AcceptNote(_ context.Context, data []byte) error {
-	if n.waits {
+	if n.awaitsUpgrade {
 		return fmt.Errorf("accept note: %w", n.errUpdating())
 	}
 	n.mu.RLock()
-	keys := anyKey(n.signs(), n.lists())
+	keys := anyKeyPolicy(n.checkpointOrigin(), n.rosters())
 	n.mu.RUnlock()
 	s, err := keys.Open(data)
 	if err != nil {
@@ -81,7 +82,7 @@ func (n *Node) AcceptNote(_ context.Context, data []byte) error {
 	n.mu.Lock()
 	size := n.ledger.tree.Size()
 	for i, id := range s.Signers {
-		n.hold(id, held{s.Checkpoint, s.Lines[i], s.Size <= size})
+		n.holdLine(id, heldLine{s.Checkpoint, s.Lines[i], s.Size <= size})
 	}
 	if s.Size <= n.newest.Size && n.policyAt(s.Size).Complete(s) != nil {
 		for _, id := range s.Signers {
@@ -96,9 +97,10 @@ func (n *Node) AcceptNote(_ context.Context, data []byte) error {
 	return nil
 }
 
-// compareLate compares lines with the own tree that came before it was long enough:
-// a wrong checkpoint must not pass because it was signed early.
-func (n *Node) compareLate() error {
+// compareEarlyLines compares the local tree with cosignatures that arrived
+// before the tree had reached their size. Otherwise a false checkpoint could
+// escape detection by being signed early.
+func (n *Node) compareEarlyLines() error {
 	var due []note.Signed
 	n.mu.Lock()
 	size := n.ledger.tree.Size()
@@ -120,46 +122,48 @@ func (n *Node) compareLate() error {
 	return nil
 }
 
-// compareRoot compares a note with the own tree, which is long enough.
+// compareRoot compares a note with the local tree, which must have at least
+// s.Size leaves. On a mismatch it saves evidence, and halts the node as
+// diverged if the note has a quorum.
 func (n *Node) compareRoot(s note.Signed) error {
 	root, err := n.ledger.root(s.Size)
 	if err != nil || root == s.Root {
 		return err
 	}
 	err = fmt.Errorf("%w: %v signed %d leaves with another root", ErrDiverged, s.Signers, s.Size)
-	n.keepEvidence(s, root)
+	n.writeConflictingNote(s, root)
 	n.mu.Lock()
-	n.suspect(suspicion{note: s})
+	n.queueSuspicion(suspicion{note: s})
 	n.mu.Unlock()
 	n.changed.broadcast()
 	if n.Policy(s.Size).Complete(s) == nil {
-		return errors.Join(err, n.diverge(err))
+		return errors.Join(err, n.haltDiverged(err))
 	}
 	n.log.Error("a verifier signs another ledger", "signers", s.Signers, "size", s.Size)
 	return fmt.Errorf("accept note: %v signed %d leaves with another root than this ledger's", s.Signers, s.Size)
 }
 
-// keepEvidence writes both sides of a contradiction where an operator finds
-// them.
-func (n *Node) keepEvidence(s note.Signed, own merkle.Hash) {
-	mine := note.Checkpoint{Origin: n.signs(), Size: s.Size, Root: own}
+// writeConflictingNote saves a note and the root that contradicts it in the
+// evidence directory, for the operator.
+func (n *Node) writeConflictingNote(s note.Signed, own merkle.Hash) {
+	mine := note.Checkpoint{Origin: n.checkpointOrigin(), Size: s.Size, Root: own}
 	dir := n.file("evidence")
 	err := os.MkdirAll(dir, 0o700)
 	if files, rerr := os.ReadDir(dir); rerr == nil && len(files) >= maxEvidence {
-		return // a dishonest verifier can cause any number
+		return // a Byzantine verifier can produce any amount
 	}
 	if err == nil {
 		text := fmt.Appendf(nil, "%s\nown tree:\n%s", s.Note, mine.Text())
 		err = disk.WriteFile(fmt.Sprintf("%s/note-%d-%x.txt", dir, s.Size, s.Root[:8]), text)
 	}
 	if err != nil {
-		n.log.Error("keep evidence", "err", err)
+		n.log.Error("write evidence", "err", err)
 	}
 }
 
-// anyKey is a policy of every key that has ever been a verifier's, for lines
-// that are held until their quorum is known.
-func anyKey(origin string, lists []fsm.Roster) note.Policy {
+// anyKeyPolicy returns a policy that accepts every key of every roster. It
+// verifies single cosignatures before it is known which quorum applies to them.
+func anyKeyPolicy(origin string, lists []fsm.Roster) note.Policy {
 	p := note.Policy{Origin: origin, Quorum: 1}
 	seen := map[note.LineKey]bool{}
 	for _, r := range lists {
@@ -180,9 +184,9 @@ type keySigner struct {
 	cosigner note.Cosigner
 }
 
-// namedIn is the origin that a note gives if checkpoints of this ledger may have it, else
-// the ledger's own.
-func namedIn(data []byte, origin string) string {
+// noteOrigin returns the origin that the note in data names, if checkpoints of
+// this ledger may use it. Otherwise it returns origin.
+func noteOrigin(data []byte, origin string) string {
 	if cp, err := note.Unsigned(data); err == nil && fsm.OfLedger(origin, cp.Origin) {
 		return cp.Origin
 	}

@@ -1,0 +1,51 @@
+package chain
+
+import (
+	"context"
+	"fmt"
+
+	"statnet/chain/fsm"
+	"statnet/chain/merkle"
+	"statnet/chain/note"
+)
+
+// maxLookahead bounds how many leaves are read ahead from one source.
+const maxLookahead = 1 << 20
+
+// verifyAcrossRosters verifies a note that was signed by a roster this copy
+// does not know yet. It reads the leaves up to the note, follows every roster
+// that a quorum of the previous one approved, and verifies the cosignatures
+// against the last. The leaves are only hashed; appendLeaves applies them
+// later, under the note verified here.
+//
+//	local copy ─ leaf ─ leaf ─ ROSTER (approved by q) ─ CUT ─ leaf … ─▶ root = the note's?
+//	rosters:     old ────────────────────────────────────▶ new          signed by q of new?
+func (f *Follower) verifyAcrossRosters(ctx context.Context, src leafSource, data []byte) (s note.Signed, err error) {
+	cp, err := note.Unsigned(data)
+	if err != nil {
+		return s, err
+	}
+	f.mu.RLock()
+	tree, lists := f.ledger.tree.Clone(), f.rosters()
+	f.mu.RUnlock()
+	if cp.Size <= tree.Size() || cp.Size-tree.Size() > maxLookahead || cp.Origin != noteOrigin(data, f.origin) {
+		return s, fmt.Errorf("note of %d leaves, this copy has %d: %w", cp.Size, tree.Size(), note.ErrQuorum)
+	}
+	for tree.Size() < cp.Size {
+		leaves, err := fetchLeaves(ctx, src, tree.Size(), cp.Size)
+		if err != nil {
+			return s, err
+		}
+		for _, leaf := range leaves {
+			lists = fsm.NextRosters(f.origin, lists, tree.Size(), leaf)
+			tree.Append(merkle.LeafHash(leaf))
+		}
+	}
+	if tree.Root() != cp.Root {
+		return s, fmt.Errorf("root of %d leaves: %w", cp.Size, merkle.ErrProof)
+	}
+	if s, err = fsm.PolicyAt(f.origin, lists, cp.Size).Verify(data); err == nil {
+		f.log.Info("verifiers changed", "size", s.Size, "signers", s.Signers)
+	}
+	return s, err
+}
