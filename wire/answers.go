@@ -13,23 +13,23 @@ import (
 	"statnet/wire/pb"
 )
 
-// Limits of what is handed in for a question.
+// Limits on the items that are submitted for a query.
 const (
-	MaxHanded = 10_000 // items of one Handed
-	MaxFetch  = 64     // items of one GetHanded
+	MaxHanded = 10_000 // ids in one Handed response
+	MaxFetch  = 64     // items in one GetHanded request
 
-	MaxItemBlob  = 1 << 20 // bytes; a ciphertext has 108,592, a course of 7 days with ECG 822,192
+	MaxItemBlob  = 1 << 20 // bytes; a ciphertext has 108,592, a 7-day trend with ECG 822,192
 	maxItemBlobs = 100     // of one item
 )
 
-// answerService moves items between an AnswerHandler and the wire.
+// answerService serves AnswerService from h.
 func answerService(h AnswerHandler) *grpc.ServiceDesc {
 	return service("AnswerService", []grpc.MethodDesc{
-		answerHanded.by(func(ctx context.Context, queryID []byte) ([]byte, error) {
+		answerHanded.serve(func(ctx context.Context, queryID []byte) ([]byte, error) {
 			ids, err := h.Handed(ctx, queryID)
 			return slices.Concat(ids[:min(len(ids), MaxHanded)]...), err
 		}),
-	}, answerHandIn.by(func(s *grpc.GenericServerStream[pb.ItemPart, pb.Empty]) error {
+	}, answerHandIn.serve(func(s *grpc.GenericServerStream[pb.ItemPart, pb.Empty]) error {
 		item, err := receiveItem(s)
 		if err != nil {
 			return err
@@ -38,19 +38,19 @@ func answerService(h AnswerHandler) *grpc.ServiceDesc {
 			return err
 		}
 		return s.SendAndClose(&pb.Empty{})
-	}), answerGetHanded.by(func(s *grpc.GenericServerStream[pb.GetHandedRequest, pb.ItemPart]) error {
+	}), answerGetHanded.serve(func(s *grpc.GenericServerStream[pb.GetHandedRequest, pb.ItemPart]) error {
 		r, err := s.Recv()
 		if err != nil {
 			return err
 		}
-		if err := cmp.Or(exactly("query id", r.GetQueryId(), queryIDSize), checkIDs(r.GetIds())); err != nil {
+		if err := cmp.Or(checkLen("query id", r.GetQueryId(), queryIDSize), checkIDs(r.GetIds())); err != nil {
 			return err
 		}
 		return h.GetHanded(s.Context(), r.GetQueryId(), r.GetIds(), func(item Item) error { return sendItem(s.Send, item) })
 	}))
 }
 
-// receiveItem takes one item, and requires that the stream ends there.
+// receiveItem reads one item and requires the stream to end after it.
 func receiveItem(s *grpc.GenericServerStream[pb.ItemPart, pb.Empty]) (item Item, err error) {
 	first, err := s.Recv()
 	if err != nil {
@@ -67,27 +67,27 @@ func receiveItem(s *grpc.GenericServerStream[pb.ItemPart, pb.Empty]) (item Item,
 	return item, nil
 }
 
-// checkHanded checks what Handed answers: ids, one behind the other.
+// checkHanded checks a Handed response, which is a concatenation of ids.
 func checkHanded(ids []byte) error {
 	if n := len(ids); n%digestSize != 0 || n > MaxHanded*digestSize {
-		return NewError(CodeBadAnswer, "%d bytes of ids", n)
+		return NewError(CodeBadAnswer, "id list has %d bytes, want at most %d ids of %d bytes", n, MaxHanded, digestSize)
 	}
 	return nil
 }
 
 func checkIDs(ids [][]byte) error {
-	if err := counted("ids", len(ids), MaxFetch); err != nil {
+	if err := checkCount("ids", len(ids), MaxFetch); err != nil {
 		return err
 	}
 	for _, id := range ids {
-		if err := exactly("id", id, digestSize); err != nil {
+		if err := checkLen("id", id, digestSize); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// sendItem sends an item in parts, its blobs without a copy.
+// sendItem sends an item in parts, without copying its blobs.
 func sendItem(send func(*pb.ItemPart) error, item Item) error {
 	err := send(&pb.ItemPart{Leaf: item.Leaf, Blobs: uint32(len(item.Blobs))})
 	for _, blob := range item.Blobs {
@@ -100,12 +100,13 @@ func sendItem(send func(*pb.ItemPart) error, item Item) error {
 	return err
 }
 
-// readItem takes the blobs that first announces. An io.EOF of next is returned as it is.
+// readItem reads the blobs that first announces. It returns an io.EOF from next
+// unchanged.
 func readItem(first *pb.ItemPart, next func() (*pb.ItemPart, error)) (item Item, err error) {
 	if len(first.GetBlob()) > 0 {
-		return item, NewError(CodeMalformed, "blob before a leaf")
+		return item, NewError(CodeMalformed, "got a blob, want a leaf")
 	}
-	if err := cmp.Or(between("leaf", first.GetLeaf(), MaxLeaf), counted("blobs", first.GetBlobs(), maxItemBlobs)); err != nil {
+	if err := cmp.Or(checkNonEmpty("leaf", first.GetLeaf(), MaxLeaf), checkCount("blobs", first.GetBlobs(), maxItemBlobs)); err != nil {
 		return item, err
 	}
 	item.Leaf = first.GetLeaf()
@@ -119,7 +120,8 @@ func readItem(first *pb.ItemPart, next func() (*pb.ItemPart, error)) (item Item,
 	return item, nil
 }
 
-// readItemBlob takes the parts of one blob. One shorter than partSize is the last.
+// readItemBlob reads the parts of one blob. A part shorter than partSize is the
+// last.
 func readItemBlob(next func() (*pb.ItemPart, error)) ([]byte, error) {
 	var parts [][]byte
 	for size, more := 0, true; more; {
@@ -128,18 +130,18 @@ func readItemBlob(next func() (*pb.ItemPart, error)) ([]byte, error) {
 			return nil, err
 		}
 		if len(part.GetLeaf()) > 0 || part.GetBlobs() > 0 {
-			return nil, NewError(CodeMalformed, "a leaf in place of a blob")
+			return nil, NewError(CodeMalformed, "got a leaf, want a blob")
 		}
 		parts, more = append(parts, part.GetBlob()), len(part.GetBlob()) >= partSize
 		if size += len(part.GetBlob()); size == 0 || size > MaxItemBlob {
-			return nil, between("blob", slices.Concat(parts...), MaxItemBlob)
+			return nil, checkNonEmpty("blob", slices.Concat(parts...), MaxItemBlob)
 		}
 	}
 	return slices.Concat(parts...), nil
 }
 
-// HandIn gives the verifier an item, which has it on disk then. Handing in the same again
-// is no error.
+// HandIn submits an item and returns once the verifier has it on disk. It is
+// idempotent.
 func (c *VerifierClient) HandIn(ctx context.Context, item Item) error {
 	return c.call(ctx, answerHandIn.method, func(ctx context.Context, conn *grpc.ClientConn) error {
 		stream, err := answerHandIn.open(ctx, conn)
@@ -149,21 +151,21 @@ func (c *VerifierClient) HandIn(ctx context.Context, item Item) error {
 		if err := sendItem(stream.Send, item); err != nil && !errors.Is(err, io.EOF) {
 			return err
 		}
-		_, err = stream.CloseAndRecv() // has the verifier's reason if it did not take all
+		_, err = stream.CloseAndRecv() // returns the verifier's error if it ended the stream early
 		return err
 	})
 }
 
-// Handed asks for the ids of what was handed in for a question. It also tells the verifier
-// that the caller is there.
+// Handed returns the ids of the items that were submitted for a query. The call
+// also tells the verifier that the caller is online.
 func (c *VerifierClient) Handed(ctx context.Context, queryID []byte) (ids [][]byte, err error) {
-	all, err := answerHanded.ask(ctx, c.node, queryID)
+	all, err := answerHanded.invoke(ctx, c.node, queryID)
 	return slices.Collect(slices.Chunk(all, digestSize)), err
 }
 
-// GetHanded calls got with those of the items that the verifier has, in any order, each
-// once. Their blobs are not compared with what the leaf says. An error of got ends it and
-// is returned.
+// GetHanded calls got once for each requested item that the verifier has, in
+// any order. It does not check the blobs against the digests in the leaf. If
+// got returns an error, GetHanded stops and returns it.
 func (c *VerifierClient) GetHanded(ctx context.Context, queryID []byte, ids [][]byte, got func(Item) error) error {
 	return c.call(ctx, answerGetHanded.method, func(ctx context.Context, conn *grpc.ClientConn) error {
 		if err := checkIDs(ids); err != nil {
@@ -177,7 +179,8 @@ func (c *VerifierClient) GetHanded(ctx context.Context, queryID []byte, ids [][]
 	})
 }
 
-// receiveItems calls got with each item of a stream, which has none but those of ids, once each.
+// receiveItems calls got with each item of a stream. It refuses an item that is
+// not in ids or is sent twice.
 func receiveItems(next func() (*pb.ItemPart, error), ids [][]byte, got func(Item) error) error {
 	wanted := make(map[[sha256.Size]byte]bool, len(ids))
 	for _, id := range ids {
@@ -200,11 +203,11 @@ func receiveItems(next func() (*pb.ItemPart, error), ids [][]byte, got func(Item
 		}
 		id := sha256.Sum256(item.Leaf)
 		if !wanted[id] {
-			return NewError(CodeBadAnswer, "item %x was not asked for, or comes twice", id[:8])
+			return NewError(CodeBadAnswer, "item %x was not requested, or was sent twice", id[:8])
 		}
 		delete(wanted, id)
 		if err := got(item); err != nil {
-			return stopped{err}
+			return callbackError{err}
 		}
 	}
 }

@@ -156,9 +156,9 @@ func TestTransfersAreBounded(t *testing.T) {
 	conn := connTo(t, dialAs(t, "gateway/gw-1", v), v.path)
 	end := holdOpen(t, conn, answerHandIn, maxTransfers, &pb.ItemPart{Leaf: []byte("slow"), Blobs: 1})
 	testkit.Eventually(t, "all transfers begin", func() bool {
-		v.moving.mu.Lock()
-		defer v.moving.mu.Unlock()
-		return slices.Equal(slices.Collect(maps.Values(v.moving.active)), []int{maxTransfers})
+		v.transfers.mu.Lock()
+		defer v.transfers.mu.Unlock()
+		return slices.Equal(slices.Collect(maps.Values(v.transfers.active)), []int{maxTransfers})
 	})
 	wantCode(t, "one more transfer", sendRaw(t, conn, answerHandIn, &pb.ItemPart{Leaf: []byte("x")}), CodeRate)
 	if err := dialAs(t, "gateway/gw-2", v).Verifier("v1").HandIn(t.Context(), itemOf("leaf", 5)); err != nil {
@@ -173,8 +173,8 @@ func TestHostileGetHanded(t *testing.T) {
 	var ids []byte
 	s := NewServer(credentialsOf(t, "verifier/v1"), nil, everyone)
 	s.grpc.RegisterService(service("AnswerService",
-		[]grpc.MethodDesc{answerHanded.by(func(context.Context, []byte) ([]byte, error) { return ids, nil })},
-		answerGetHanded.by(func(s *grpc.GenericServerStream[pb.GetHandedRequest, pb.ItemPart]) error {
+		[]grpc.MethodDesc{answerHanded.serve(func(context.Context, []byte) ([]byte, error) { return ids, nil })},
+		answerGetHanded.serve(func(s *grpc.GenericServerStream[pb.GetHandedRequest, pb.ItemPart]) error {
 			return sendAll(s.Send, sent)
 		})), nil)
 	c := dialAs(t, "server/s1", serve(t, "verifier/v1", s, testkit.Listen(t))).Verifier("v1")

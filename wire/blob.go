@@ -14,19 +14,19 @@ import (
 	"statnet/wire/pb"
 )
 
-// takeBlobs is a method that hands blobs of at most max bytes on, once they have the digest that
-// they were announced with.
-func takeBlobs(m stream[pb.PutRequest, pb.Empty], h BlobHandler, max int64) grpc.StreamDesc {
-	return m.by(func(s *grpc.GenericServerStream[pb.PutRequest, pb.Empty]) error {
+// putBlobMethod serves m by receiving a blob of at most max bytes, checking its
+// announced digest, and passing it to h.
+func putBlobMethod(m stream[pb.PutRequest, pb.Empty], h BlobHandler, max int64) grpc.StreamDesc {
+	return m.serve(func(s *grpc.GenericServerStream[pb.PutRequest, pb.Empty]) error {
 		first, err := s.Recv()
 		if err != nil {
 			return err
 		}
 		digest := first.GetDigest()
-		if err := exactly("digest", digest, digestSize); err != nil {
+		if err := checkLen("digest", digest, digestSize); err != nil {
 			return err
 		}
-		data, err := collect(first.GetTotal(), max, first.GetData(), func() ([]byte, error) {
+		data, err := assembleChunks(first.GetTotal(), max, first.GetData(), func() ([]byte, error) {
 			r, err := s.Recv()
 			if err == nil && (len(r.GetDigest()) != 0 || r.GetTotal() != 0) {
 				return nil, NewError(CodeMalformed, "blob announced twice")
@@ -46,21 +46,21 @@ func takeBlobs(m stream[pb.PutRequest, pb.Empty], h BlobHandler, max int64) grpc
 	})
 }
 
-// giveBlobs is a method that sends blobs in chunks.
-func giveBlobs(m stream[pb.Bytes, pb.GetResponse], h BlobHandler) grpc.StreamDesc {
-	return m.by(func(s *grpc.GenericServerStream[pb.Bytes, pb.GetResponse]) error {
+// getBlobMethod serves m by sending the requested blob in chunks.
+func getBlobMethod(m stream[pb.Bytes, pb.GetResponse], h BlobHandler) grpc.StreamDesc {
+	return m.serve(func(s *grpc.GenericServerStream[pb.Bytes, pb.GetResponse]) error {
 		r, err := s.Recv()
 		if err != nil {
 			return err
 		}
-		if err := exactly("digest", r.GetData(), digestSize); err != nil {
+		if err := checkLen("digest", r.GetData(), digestSize); err != nil {
 			return err
 		}
 		data, err := h.GetBlob(s.Context(), r.GetData())
 		if err != nil {
 			return err
 		}
-		total := uint64(len(data)) // with the first chunk
+		total := uint64(len(data)) // sent with the first chunk only
 		for chunk := range slices.Chunk(data, partSize) {
 			if err := s.Send(&pb.GetResponse{Total: total, Data: chunk}); err != nil {
 				return err
@@ -71,19 +71,19 @@ func giveBlobs(m stream[pb.Bytes, pb.GetResponse], h BlobHandler) grpc.StreamDes
 	})
 }
 
-// collect assembles total bytes out of first and what next returns, and
-// requires that the stream ends there.
+// assembleChunks joins first and the chunks from next into exactly total bytes,
+// and requires the stream to end there.
 //
-// Memory follows what has arrived, not what was announced: a peer that says
-// 64 MiB and sends nothing costs nothing.
-func collect(total uint64, max int64, first []byte, next func() ([]byte, error)) (all []byte, err error) {
+// It allocates for the bytes that have arrived, not for those announced, so a
+// peer that announces 64 MiB and sends nothing costs no memory.
+func assembleChunks(total uint64, max int64, first []byte, next func() ([]byte, error)) (all []byte, err error) {
 	if err := checkTotal(total, max); err != nil {
 		return nil, err
 	}
 	for data := first; err == nil; data, err = next() {
 		switch sent := uint64(len(all) + len(data)); {
 		case len(data) == 0:
-			return nil, NewError(CodeMalformed, "empty chunk") // an endless row of them would hold the call
+			return nil, NewError(CodeMalformed, "empty chunk") // an endless series of them would keep the call open
 		case len(data) > ChunkSize:
 			return nil, NewError(CodeTooLarge, "chunk has %d bytes, at most %d", len(data), ChunkSize)
 		case sent > total:
@@ -113,28 +113,26 @@ func checkTotal(total uint64, most int64) error {
 
 func checkDigest(digest, data []byte) error {
 	if sum := sha256.Sum256(data); !bytes.Equal(sum[:], digest) {
-		return NewError(CodeMalformed, "blob of %d bytes has SHA-256 %x, not %x", len(data), sum, digest)
+		return NewError(CodeMalformed, "blob of %d bytes has SHA-256 %x, want %x", len(data), sum, digest)
 	}
 	return nil
 }
 
-// PutBlob sends a blob; digest must be its SHA-256. Sending one that the
-// verifier has already is no error.
+// PutBlob uploads a blob, whose SHA-256 must be digest. It is idempotent.
 func (c *VerifierClient) PutBlob(ctx context.Context, digest, data []byte) error {
-	return c.put(ctx, blobPut, digest, data)
+	return c.putBlob(ctx, blobPut, digest, data)
 }
 
-// GetBlob fetches a blob of at most max bytes. What it returns has the SHA-256
-// digest; a verifier that announces more than max is refused before memory is
-// taken for it.
+// GetBlob downloads a blob of at most max bytes and verifies that its SHA-256
+// is digest. A larger blob is refused before memory is allocated for it.
 func (c *VerifierClient) GetBlob(ctx context.Context, digest []byte, max int64) ([]byte, error) {
-	return c.get(ctx, blobGet, digest, max)
+	return c.getBlob(ctx, blobGet, digest, max)
 }
 
-// put sends a blob to one of the methods that take some.
-func (n node) put(ctx context.Context, m stream[pb.PutRequest, pb.Empty], digest, data []byte) error {
+// putBlob uploads a blob through method m.
+func (n node) putBlob(ctx context.Context, m stream[pb.PutRequest, pb.Empty], digest, data []byte) error {
 	return n.call(ctx, m.method, func(ctx context.Context, conn *grpc.ClientConn) error {
-		if err := cmp.Or(exactly("digest", digest, digestSize), between("blob", data, MaxBlob), checkDigest(digest, data)); err != nil {
+		if err := cmp.Or(checkLen("digest", digest, digestSize), checkNonEmpty("blob", data, MaxBlob), checkDigest(digest, data)); err != nil {
 			return err
 		}
 		s, err := m.open(ctx, conn)
@@ -145,7 +143,7 @@ func (n node) put(ctx context.Context, m stream[pb.PutRequest, pb.Empty], digest
 		for chunk := range slices.Chunk(data, partSize) {
 			part.Data = chunk
 			if err := s.Send(part); err != nil {
-				break // CloseAndRecv has the server's reason
+				break // CloseAndRecv returns the server's error
 			}
 			part = &pb.PutRequest{}
 		}
@@ -154,8 +152,8 @@ func (n node) put(ctx context.Context, m stream[pb.PutRequest, pb.Empty], digest
 	})
 }
 
-// get fetches a blob from one of the methods that give some.
-func (n node) get(ctx context.Context, m stream[pb.Bytes, pb.GetResponse], digest []byte, max int64) (data []byte, err error) {
+// getBlob downloads a blob through method m.
+func (n node) getBlob(ctx context.Context, m stream[pb.Bytes, pb.GetResponse], digest []byte, max int64) (data []byte, err error) {
 	err = n.call(ctx, m.method, func(ctx context.Context, conn *grpc.ClientConn) error {
 		s, err := m.request(ctx, conn, &pb.Bytes{Data: digest})
 		if err != nil {
@@ -178,8 +176,8 @@ func receiveBlob(stream grpc.ServerStreamingClient[pb.GetResponse], digest []byt
 	if err != nil {
 		return nil, err
 	}
-	var lost error // of the call, not of what it brought
-	data, err := collect(first.GetTotal(), max, first.GetData(), func() ([]byte, error) {
+	var lost error // an error of the call itself, as opposed to bad content
+	data, err := assembleChunks(first.GetTotal(), max, first.GetData(), func() ([]byte, error) {
 		r, err := stream.Recv()
 		if err != nil && !errors.Is(err, io.EOF) {
 			lost = err

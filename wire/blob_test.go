@@ -113,7 +113,7 @@ func TestHostileGet(t *testing.T) {
 	var sent []*pb.GetResponse // in place of what was asked for
 	s := NewServer(credentialsOf(t, "verifier/v1"), nil, everyone)
 	s.grpc.RegisterService(service("BlobService", nil,
-		blobGet.by(func(s *grpc.GenericServerStream[pb.Bytes, pb.GetResponse]) error { return sendAll(s.Send, sent) })), nil)
+		blobGet.serve(func(s *grpc.GenericServerStream[pb.Bytes, pb.GetResponse]) error { return sendAll(s.Send, sent) })), nil)
 	v := serve(t, "verifier/v1", s, testkit.Listen(t))
 	c := dialAs(t, "server/s1", v).Verifier("v1")
 	digest, data := blobOf(1000)

@@ -63,7 +63,7 @@ func TestMethodsAreThoseOfTheProto(t *testing.T) {
 	}
 	served[enrolEnrol.name] = grpc.MethodInfo{} // on a listener of its own
 	takes := map[string]protoreflect.FullName{}
-	enrol := service("EnrolService", []grpc.MethodDesc{enrolEnrol.by(newcomer(nil))})
+	enrol := service("EnrolService", []grpc.MethodDesc{enrolEnrol.serve(enrolMethod(nil))})
 	for _, s := range append(services(&fakeNode{}), enrol) {
 		for _, m := range s.Methods {
 			_, _ = m.Handler(nil, t.Context(), func(v any) error {
@@ -221,10 +221,10 @@ func TestRequestLimits(t *testing.T) {
 		{"a root beyond int64", errorOf(p.Root(ctx, 1<<63)), CodeMalformed},
 		{"a short digest", errorOf(q.GetBlob(ctx, b(31), 1)), CodeMalformed},
 		{"a body too long", errorOf(p.Approve(ctx, 15, b(MaxLeaf+1))), CodeTooLarge},
-		{"a record type beyond 16 bits", errorOf(peerApproveBatch.ask(ctx, p.node, &pb.ApproveBatchRequest{Type: 1 << 16, Body: b(1)})), CodeMalformed},
+		{"a record type beyond 16 bits", errorOf(peerApproveBatch.invoke(ctx, p.node, &pb.ApproveBatchRequest{Type: 1 << 16, Body: b(1)})), CodeMalformed},
 		{"no seed", s.Deal(ctx, 1, 1, nil), CodeMalformed},
 		{"a seed too long", s.Deal(ctx, 1, 1, b(MaxSeed+1)), CodeTooLarge},
-		{"a set beyond 16 bits", errorOf(serverDeal.ask(ctx, s.node, &pb.DealRequest{Set: 1 << 16, Seed: b(1)})), CodeMalformed},
+		{"a set beyond 16 bits", errorOf(serverDeal.invoke(ctx, s.node, &pb.DealRequest{Set: 1 << 16, Seed: b(1)})), CodeMalformed},
 	} {
 		wantCode(t, tt.name, tt.err, tt.want)
 	}
@@ -369,7 +369,7 @@ func TestCallsHaveADeadline(t *testing.T) {
 	t.Parallel()
 	node := &fakeNode{submit: func(ctx context.Context, _ []byte) (uint64, error) { <-ctx.Done(); return 0, ctx.Err() }}
 	c := verifierOf(t, node, "querier/dr-a")
-	c.d.cfg.patience = 0.1
+	c.d.cfg.timeoutScale = 0.1
 	_, err := c.Submit(context.Background(), []byte("leaf"))
 	wantCode(t, "Submit to a verifier that does not answer", err, CodeDeadline)
 	if !errors.Is(err, context.DeadlineExceeded) {

@@ -15,23 +15,24 @@ const (
 	maxCeremonyFiles = 2048
 )
 
-// CeremonyFile is a file by its name in the ceremony's folder.
+// CeremonyFile identifies a file in the ceremony's directory.
 type CeremonyFile struct {
 	Name   string
 	Digest [32]byte
 }
 
-// Turn is how far a node is with what it was asked to do: Missing are digests of files
-// that it needs first; without that, and without a result, it is at work.
+// Turn is a node's progress with a ceremony request. Missing lists the digests
+// of files that the node needs first. If all fields are empty, the node is
+// still working and the caller should ask again.
 type Turn struct {
 	Missing    [][]byte
-	Transcript []byte // with its turn, if it had one
-	Manifest   []byte // of the keys, once all turns are done and it has replayed them
-	Approval   []byte // of Approve: a record.Approval
+	Transcript []byte // the transcript with the node's contribution, if one was due
+	Manifest   []byte // the keys' manifest, once the node has verified all contributions
+	Approval   []byte // the result of Approve: an encoded record.Approval
 }
 
-// CeremonyHandler is a node's part in making the keys of the proofs. Its blobs are the
-// files.
+// CeremonyHandler is a node's part in the trusted setup of the proving and
+// verifying keys. Its blobs are the ceremony's files.
 type CeremonyHandler interface {
 	BlobHandler
 	Turn(ctx context.Context, transcript []byte, files []CeremonyFile) (Turn, error)
@@ -40,62 +41,62 @@ type CeremonyHandler interface {
 
 func ceremonyService(h CeremonyHandler) *grpc.ServiceDesc {
 	return service("CeremonyService", []grpc.MethodDesc{
-		ceremonyTurn.by(func(ctx context.Context, r *pb.TurnRequest) (*pb.TurnResponse, error) {
-			t, err := h.Turn(ctx, r.GetTranscript(), filesOf(r.GetFiles()))
+		ceremonyTurn.serve(func(ctx context.Context, r *pb.TurnRequest) (*pb.TurnResponse, error) {
+			t, err := h.Turn(ctx, r.GetTranscript(), filesFromPB(r.GetFiles()))
 			return &pb.TurnResponse{Missing: t.Missing, Transcript: t.Transcript, Manifest: t.Manifest}, err
 		}),
-		ceremonyApprove.by(func(ctx context.Context, r *pb.ApproveRequest) (*pb.ApproveResponse, error) {
-			t, err := h.Approve(ctx, r.GetBody(), filesOf(r.GetFiles()))
+		ceremonyApprove.serve(func(ctx context.Context, r *pb.ApproveRequest) (*pb.ApproveResponse, error) {
+			t, err := h.Approve(ctx, r.GetBody(), filesFromPB(r.GetFiles()))
 			return &pb.ApproveResponse{Missing: t.Missing, Approval: t.Approval}, err
 		}),
-	}, takeBlobs(ceremonyPut, h, MaxBlob), giveBlobs(ceremonyGet, h))
+	}, putBlobMethod(ceremonyPut, h, MaxBlob), getBlobMethod(ceremonyGet, h))
 }
 
 func checkFiles(list []*pb.CeremonyFile) error {
-	if err := counted("files", len(list), maxCeremonyFiles); err != nil {
+	if err := checkCount("files", len(list), maxCeremonyFiles); err != nil {
 		return err
 	}
 	for _, f := range list {
-		if err := cmp.Or(exactly("digest", f.GetDigest(), digestSize), between("name", []byte(f.GetName()), maxText)); err != nil {
+		if err := cmp.Or(checkLen("digest", f.GetDigest(), digestSize), checkNonEmpty("name", []byte(f.GetName()), maxText)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// filesOf needs files that checkFiles has passed.
-func filesOf(list []*pb.CeremonyFile) (out []CeremonyFile) {
+// filesFromPB converts a list that has passed checkFiles.
+func filesFromPB(list []*pb.CeremonyFile) (out []CeremonyFile) {
 	for _, f := range list {
 		out = append(out, CeremonyFile{f.GetName(), [32]byte(f.GetDigest())})
 	}
 	return out
 }
 
-// CeremonyClient asks a server or verifier to take its part.
+// CeremonyClient calls a server or verifier during a trusted setup.
 type CeremonyClient struct{ node }
 
-// Ceremony returns the client of a server or verifier, by its path.
+// Ceremony returns a client for the server or verifier at path.
 func (d *Dialer) Ceremony(path string) *CeremonyClient { return &CeremonyClient{d.node(path)} }
 
 // Put sends a file; digest must be its SHA-256.
 func (c *CeremonyClient) Put(ctx context.Context, digest, data []byte) error {
-	return c.put(ctx, ceremonyPut, digest, data)
+	return c.putBlob(ctx, ceremonyPut, digest, data)
 }
 
 // Get fetches a file.
 func (c *CeremonyClient) Get(ctx context.Context, digest []byte) ([]byte, error) {
-	return c.get(ctx, ceremonyGet, digest, MaxBlob)
+	return c.getBlob(ctx, ceremonyGet, digest, MaxBlob)
 }
 
-// Turn has the node do what the transcript says is due.
+// Turn asks the node to perform the step that the transcript says is due.
 func (c *CeremonyClient) Turn(ctx context.Context, transcript []byte, files []CeremonyFile) (Turn, error) {
-	r, err := ceremonyTurn.ask(ctx, c.node, &pb.TurnRequest{Transcript: transcript, Files: filesToPB(files)})
+	r, err := ceremonyTurn.invoke(ctx, c.node, &pb.TurnRequest{Transcript: transcript, Files: filesToPB(files)})
 	return Turn{Missing: r.GetMissing(), Transcript: r.GetTranscript(), Manifest: r.GetManifest()}, err
 }
 
-// Approve asks for a signature under a ROSTER that starts keys.
+// Approve asks the node to sign the ROSTER that activates the new keys.
 func (c *CeremonyClient) Approve(ctx context.Context, body []byte, files []CeremonyFile) (Turn, error) {
-	r, err := ceremonyApprove.ask(ctx, c.node, &pb.ApproveRequest{Body: body, Files: filesToPB(files)})
+	r, err := ceremonyApprove.invoke(ctx, c.node, &pb.ApproveRequest{Body: body, Files: filesToPB(files)})
 	return Turn{Missing: r.GetMissing(), Approval: r.GetApproval()}, err
 }
 

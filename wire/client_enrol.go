@@ -14,30 +14,31 @@ import (
 	"statnet/wire/pb"
 )
 
-// IssuerClient asks one issuer. Errors are *Error.
+// IssuerClient calls one issuer. Its errors are of type [*Error].
 type IssuerClient struct{ node }
 
-// Issuer returns the client of the issuer that operator id runs, as Verifier
-// does.
+// Issuer returns a client for the issuer that operator id runs. See
+// [Dialer.Verifier].
 func (d *Dialer) Issuer(id string) *IssuerClient {
 	return &IssuerClient{d.node(pki.RoleOperator + "/" + id)}
 }
 
-// Renew returns a new certificate chain (PEM) for this node. Its caller checks
-// it.
+// Renew returns a new PEM certificate chain for this node. The caller must
+// verify it.
 func (c *IssuerClient) Renew(ctx context.Context, request []byte) (chain []byte, err error) {
-	return enrolRenew.ask(ctx, c.node, request)
+	return enrolRenew.invoke(ctx, c.node, request)
 }
 
-// Invite returns a token for a node.
+// Invite returns an enrolment token for the node that j describes.
 func (c *IssuerClient) Invite(ctx context.Context, j JoinRequest, life time.Duration) (token string, err error) {
-	text, err := enrolInvite.ask(ctx, c.node, &pb.InviteRequest{Join: j.Encode(), Seconds: uint64(life / time.Second)})
+	text, err := enrolInvite.invoke(ctx, c.node, &pb.InviteRequest{Join: j.Encode(), Seconds: uint64(life / time.Second)})
 	return string(text), err
 }
 
-// Waiting lists the nodes that have enrolled and are not let in yet.
+// Waiting returns the requests of nodes that have enrolled but are not in the
+// roster yet.
 func (c *IssuerClient) Waiting(ctx context.Context) (list []JoinRequest, err error) {
-	_, err = enrolWaiting.ask(ctx, c.node, none{}, func(texts [][]byte) error {
+	_, err = enrolWaiting.invoke(ctx, c.node, none{}, func(texts [][]byte) error {
 		for _, text := range texts {
 			j, err := ParseJoin(text)
 			if err != nil {
@@ -50,24 +51,25 @@ func (c *IssuerClient) Waiting(ctx context.Context) (list []JoinRequest, err err
 	return list, err
 }
 
-// Sign leaves this node's signature with a request, for the others who must sign it.
+// Sign deposits an approval of a node's request at the issuer, where the other
+// approvers find it.
 func (c *IssuerClient) Sign(ctx context.Context, node string, a Approval) error {
-	_, err := enrolSign.ask(ctx, c.node, JoinRequest{Node: node, Approvals: []Approval{a}}.Encode())
+	_, err := enrolSign.invoke(ctx, c.node, JoinRequest{Node: node, Approvals: []Approval{a}}.Encode())
 	return err
 }
 
-// Enrol uses a token: it compares the issuer's root with the token's before it
-// sends anything, proves the token on that connection, and checks that the
-// answer comes from who knows the token. The token is spent then, also when the
-// answer is lost.
+// Enrol redeems a token. It checks the issuer's root certificate against the
+// token before it sends anything, proves possession of the token on that
+// connection, and verifies that the responder knows the token too. The token is
+// spent even if the response is lost.
 //
-// It does not check that cluster, genesis and certificate fit together: who
-// opens a node does.
+// If join is not nil, it asks the operators to add the node to the roster.
 //
-// join is what the node says of itself, if it asks its operators to let it in.
+// Enrol does not check that cluster.yaml, GENESIS and the certificate belong
+// together. That is checked when the node is opened.
 func Enrol(ctx context.Context, t *pki.Token, request, recordKey []byte, join *JoinRequest, now func() time.Time) (Enrolled, error) {
 	op := "enrol " + t.Identity.Path() + " at " + t.Issuer
-	ctx, cancel := context.WithTimeout(ctx, enrolLimit)
+	ctx, cancel := context.WithTimeout(ctx, enrolTimeout)
 	defer cancel()
 	d := tls.Dialer{Config: pki.EnrolClientConfig(t, now)}
 	raw, err := d.DialContext(ctx, "tcp", t.Issuer)
@@ -80,7 +82,7 @@ func Enrol(ctx context.Context, t *pki.Token, request, recordKey []byte, join *J
 	if err != nil {
 		return Enrolled{}, err
 	}
-	conn, err := overConnection(raw)
+	conn, err := grpcOverConn(raw)
 	if err != nil {
 		return Enrolled{}, err
 	}
@@ -95,13 +97,13 @@ func Enrol(ctx context.Context, t *pki.Token, request, recordKey []byte, join *J
 		return Enrolled{}, fromStatus(op, err)
 	}
 	e := Enrolled{Certificate: r.GetCertificate(), Cluster: r.GetCluster(), Genesis: r.GetGenesis(), RenewAddress: r.GetRenewAddress(), Seal: r.GetSeal()}
-	if err := badAnswer(cmp.Or(between("certificate chain", e.Certificate, MaxChain), between("cluster.yaml", e.Cluster, MaxCluster),
-		between("genesis record", e.Genesis, MaxLeaf), atMost("address", []byte(e.RenewAddress), maxText))); err != nil {
+	if err := badAnswer(cmp.Or(checkNonEmpty("certificate chain", e.Certificate, MaxChain), checkNonEmpty("cluster.yaml", e.Cluster, MaxCluster),
+		checkNonEmpty("genesis record", e.Genesis, MaxLeaf), checkMaxLen("address", []byte(e.RenewAddress), maxText))); err != nil {
 		return Enrolled{}, fromStatus(op, err)
 	}
 	e.join, e.joinSeal = r.GetJoin(), r.GetJoinSeal()
 	if !t.CheckSeal(e.Seal, exporter, e.Parts()...) || len(e.join) != 0 && !t.CheckSeal(e.joinSeal, exporter, []byte(joinFiled), e.join) {
-		return Enrolled{}, fromStatus(op, NewError(CodeBadAnswer, "whoever answered does not know the token"))
+		return Enrolled{}, fromStatus(op, NewError(CodeBadAnswer, "the responder does not know the token"))
 	}
 	if len(e.join) != 0 {
 		j, err := ParseJoin(e.join)
@@ -117,13 +119,13 @@ func Enrol(ctx context.Context, t *pki.Token, request, recordKey []byte, join *J
 	return e, err
 }
 
-// overConnection runs gRPC over one connection that is open already, and over
-// no other: a proof made for it is worth nothing on the next.
-func overConnection(raw net.Conn) (*grpc.ClientConn, error) {
+// grpcOverConn returns a gRPC client that uses raw and never dials again,
+// because a token proof is bound to one connection.
+func grpcOverConn(raw net.Conn) (*grpc.ClientConn, error) {
 	once := make(chan net.Conn, 1)
 	once <- raw
 	return grpc.NewClient("passthrough:///"+raw.RemoteAddr().String(),
-		// The connection is TLS; what is switched off is a second layer of it.
+		// raw is already a TLS connection, so only a second layer is disabled.
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithContextDialer(func(context.Context, string) (net.Conn, error) {
 			select {

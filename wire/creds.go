@@ -32,17 +32,19 @@ func (c loggedCredentials) ServerHandshake(conn net.Conn) (net.Conn, credentials
 func (c loggedCredentials) ClientHandshake(ctx context.Context, authority string, conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	out, info, err := c.TransportCredentials.ClientHandshake(ctx, authority, conn)
 	if err != nil && ctx.Err() == nil {
-		c.log.Log(ctx, levelOf(err), "handshake", "remote", conn.RemoteAddr().String(), "err", cleanText(err.Error()))
+		c.log.Log(ctx, handshakeLogLevel(err), "handshake", "remote", conn.RemoteAddr().String(), "err", cleanText(err.Error()))
 	}
 	return out, info, err
 }
 
-// levelOf: a node that starts from cluster.yaml after a replacement finds the successor of a verifier
-// or server at its address. That is refused, but is not worth a warning.
-func levelOf(err error) slog.Level {
+// handshakeLogLevel returns the level at which a failed client handshake is
+// logged. A node that starts from cluster.yaml after a replacement finds the
+// successor of a verifier or server at the old address. That handshake fails,
+// but is expected and logged only at debug level.
+func handshakeLogLevel(err error) slog.Level {
 	if refused, ok := errors.AsType[*pki.RefusedError](err); ok && errors.Is(err, pki.ErrOther) {
 		id, err := pki.ParseURI(refused.Peer)
-		sameRole := strings.Contains(refused.Detail, "/"+id.Role+"/") // Detail has the URI that was wanted
+		sameRole := strings.Contains(refused.Detail, "/"+id.Role+"/") // Detail contains the expected URI
 		if err == nil && sameRole && (id.Role == pki.RoleVerifier || id.Role == pki.RoleServer) {
 			return slog.LevelDebug
 		}

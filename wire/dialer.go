@@ -19,24 +19,26 @@ import (
 	"statnet/crypto/pki"
 )
 
-// pings say how a broken connection is found: a ping after Time without traffic, and
-// Timeout for its answer. Zero takes 20 s and 5 s. gRPC raises a client's Time to at least
-// 10 s, a server's to at least 1 s.
-type pings struct{ Time, Timeout time.Duration }
+// keepaliveParams set how a broken connection is detected: a ping follows Time
+// without traffic, and must be answered within Timeout. Zero values select 20 s
+// and 5 s. gRPC raises a client's Time to at least 10 s, and a server's to at
+// least 1 s.
+type keepaliveParams struct{ Time, Timeout time.Duration }
 
-func (p pings) orUsual() pings {
-	return pings{cmp.Or(p.Time, 20*time.Second), cmp.Or(p.Timeout, 5*time.Second)}
+func (p keepaliveParams) withDefaults() keepaliveParams {
+	return keepaliveParams{cmp.Or(p.Time, 20*time.Second), cmp.Or(p.Timeout, 5*time.Second)}
 }
 
-// DialerConfig says who dials whom. Set before NewDialer, read only afterwards.
+// DialerConfig configures a [Dialer]. It must not be modified after
+// [NewDialer].
 type DialerConfig struct {
 	Credentials pki.Credentials
 	Addresses   map[string]string // path ("verifier/v1") -> host:port
 	Log         *slog.Logger      // nil discards
-	Rules       uint64            // newest ledger rules that this build knows: see PeerRules
+	Rules       uint64            // newest ledger protocol version of this build: see PeerRules
 
-	patience float64 // multiplies the limits of calls, for tests; 0 is 1
-	ping     pings
+	timeoutScale float64 // multiplies the timeouts of calls, for tests; 0 means 1
+	ping         keepaliveParams
 }
 
 // Dialer holds one connection per node, opened when it is first used and
@@ -50,28 +52,29 @@ type Dialer struct {
 	closed    bool                        // guarded by mu
 }
 
-// NewDialer connects to nothing yet.
+// NewDialer returns a Dialer that has no connections yet.
 func NewDialer(cfg DialerConfig) *Dialer {
-	cfg.patience = cmp.Or(cfg.patience, 1)
+	cfg.timeoutScale = cmp.Or(cfg.timeoutScale, 1)
 	cfg.Log = cmp.Or(cfg.Log, discard)
 	addresses := map[string]string{}
 	maps.Copy(addresses, cfg.Addresses)
 	return &Dialer{cfg: cfg, conns: map[string]*grpc.ClientConn{}, addresses: addresses}
 }
 
-// Verifier returns the client of a verifier by id, "v1". One that is not in
-// Addresses gives a client whose every call says so.
+// Verifier returns a client for the verifier with an id such as "v1". If the
+// Dialer has no address for it, every call fails with [CodeNotFound].
 func (d *Dialer) Verifier(id string) *VerifierClient {
 	return &VerifierClient{d.node(pki.RoleVerifier + "/" + id)}
 }
 
-// Server returns the client of a server by id, "s1", as Verifier does.
+// Server returns a client for the server with an id such as "s1". See
+// [Dialer.Verifier].
 func (d *Dialer) Server(id string) *ServerClient {
 	return &ServerClient{d.node(pki.RoleServer + "/" + id)}
 }
 
-// SetAddress says where a node is now: rosters change while a process runs. A
-// connection to another address is broken.
+// SetAddress updates a node's address after a roster change. It closes any
+// connection to the old address.
 func (d *Dialer) SetAddress(path, address string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -85,7 +88,7 @@ func (d *Dialer) SetAddress(path, address string) {
 	}
 }
 
-// Close breaks every connection; calls in progress end as unavailable.
+// Close closes every connection. Calls in progress fail as unavailable.
 func (d *Dialer) Close() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -132,9 +135,9 @@ func newClientConn(cfg DialerConfig, path, address string, dial func(context.Con
 		return nil, NewError(CodeNotFound, "%v", err)
 	}
 	creds := credentials.NewTLS(pki.ClientConfig(cfg.Credentials, pki.ProtocolGRPC, want))
-	ping := cfg.ping.orUsual()
-	// passthrough: the dialler resolves names, and no DNS record can hand us a
-	// service configuration.
+	ping := cfg.ping.withDefaults()
+	// With the passthrough scheme the dialler resolves names, so no DNS record
+	// can supply a service configuration.
 	conn, err := grpc.NewClient("passthrough:///"+address,
 		grpc.WithTransportCredentials(loggedCredentials{creds, cfg.Log.With("peer", path)}),
 		grpc.WithContextDialer(dial),
@@ -164,5 +167,5 @@ type node struct {
 
 func (d *Dialer) node(path string) node { return node{d, path} }
 
-// Path is the node this client talks to.
+// Path returns the path of the node that this client calls.
 func (n node) Path() string { return n.path }

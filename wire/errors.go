@@ -12,8 +12,9 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// Codes that every node understands, stable across versions: a role maps them
-// to exit codes. Those up to CodeRate come from the rules of the ledger.
+// Error codes that every node understands. They are stable across versions, and
+// roles map them to exit codes. Those up to CodeRate are refusals by the
+// ledger.
 const (
 	CodeMalformed     = "malformed"
 	CodeTooLarge      = "too_large"
@@ -31,23 +32,23 @@ const (
 	CodeNotFound      = "not_found"
 	CodeNotAllowed    = "not_allowed" // the peer's role may not call this method
 	CodeUnavailable   = "unavailable" // outcome unknown: send the same bytes again
-	CodeDeadline      = "deadline"    // outcome unknown, likewise
+	CodeDeadline      = "deadline"    // outcome unknown, as for CodeUnavailable
 	CodeInterrupted   = "interrupted"
 	CodeInternal      = "internal"
-	CodeBadAnswer     = "bad_answer" // found here: the peer's answer broke a limit or its digest
+	CodeBadAnswer     = "bad_answer" // set by the caller: the response violates a limit or its digest
 )
 
-// errorDomain marks an ErrorInfo as one of ours.
+// errorDomain marks a gRPC ErrorInfo as carrying a statnet code.
 const errorDomain = "statnet"
 
 // Error is an error that crosses the wire with its code.
 type Error struct {
-	Code string // one of the Code constants, or one of a role's own
-	Text string // for people; never about a patient
-	Op   string // at the caller: what was tried, on whom, e.g. "submit to verifier/v1"
+	Code string // one of the Code constants, or a role's own code
+	Text string // for people; never contains patient data
+	Op   string // set by the caller: operation and peer, such as "submit to verifier/v1"
 }
 
-// NewError makes an error for a handler to return.
+// NewError returns an error for a handler to send to its caller.
 func NewError(code, format string, args ...any) *Error {
 	return &Error{Code: code, Text: fmt.Sprintf(format, args...)}
 }
@@ -60,12 +61,13 @@ func (e *Error) Error() string {
 	return s
 }
 
-// Is makes errors.Is see through the wire for the two errors of context.
+// Is makes a remote cancellation or timeout match [context.Canceled] or
+// [context.DeadlineExceeded].
 func (e *Error) Is(target error) bool {
 	return target == context.Canceled && e.Code == CodeInterrupted || target == context.DeadlineExceeded && e.Code == CodeDeadline
 }
 
-// Code returns the code of an error from this package, "" of any other.
+// Code returns the code of the [*Error] in err's chain, or "" if there is none.
 func Code(err error) string {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Code
@@ -76,15 +78,16 @@ func Code(err error) string {
 // refusedCertificate ends the text of an error that [Refused] matches. It must not change.
 const refusedCertificate = "the node refused this node's certificate"
 
-// Refused reports whether the peer is there and lets this node in no more: its roster does not
-// list it.
+// Refused reports whether err shows that the peer is reachable but rejects this
+// node, because its roster does not list it.
 func Refused(err error) bool {
 	e, ok := errors.AsType[*Error](err)
 	return ok && (e.Code == CodeUnknownSigner || strings.HasSuffix(e.Text, refusedCertificate))
 }
 
-// GRPCStatus is how an Error leaves a handler: the code is in a detail. Of its own codes gRPC
-// acts on one, and sends the call again.
+// GRPCStatus converts the error for gRPC, with the code in a status detail.
+// Only CodeUnavailable maps to a gRPC code of its own, which makes the client
+// retry.
 func (e *Error) GRPCStatus() *status.Status {
 	code := codes.Internal
 	if e.Code == CodeUnavailable {
@@ -98,12 +101,13 @@ func (e *Error) GRPCStatus() *status.Status {
 	return with
 }
 
-// fromStatus turns what a call returned into an *Error that says what was tried.
+// fromStatus converts the error of a call into an [*Error] that names the
+// operation.
 func fromStatus(op string, err error) error {
 	if err == nil {
 		return nil
 	}
-	if e, ok := errors.AsType[*Error](err); ok { // already ours: found before anything was sent
+	if e, ok := errors.AsType[*Error](err); ok { // detected locally, not by gRPC
 		return &Error{Code: e.Code, Text: e.Text, Op: op}
 	}
 	st := status.Convert(contextStatus(err))
@@ -120,8 +124,8 @@ func fromStatus(op string, err error) error {
 	return out
 }
 
-// wrappings are what gRPC and its transport write around a cause. Users
-// need addresses and certificates, not the names of layers.
+// wrappings rewrite the text that gRPC and its transport put around a cause.
+// Users need to see addresses and certificates, not protocol layers.
 var wrappings = []struct{ from, to string }{
 	{"transport: Error while dialing: ", ""},
 	{"transport: authentication handshake failed: ", "TLS handshake: "},
@@ -132,10 +136,10 @@ var wrappings = []struct{ from, to string }{
 	{"context deadline exceeded", "no answer in time"},
 }
 
-// plainText is a text of gRPC's own without its layers: of
-// `rpc error: code = Unavailable desc = connection error: desc = "transport:
-// Error while dialing: dial tcp 127.0.0.1:1: connect: connection refused"` only
-// "dial tcp 127.0.0.1:1: connect: connection refused" is left.
+// plainText strips gRPC's layers from one of its messages. For example, it
+// reduces `rpc error: code = Unavailable desc = connection error: desc =
+// "transport: Error while dialing: dial tcp 127.0.0.1:1: connect: connection
+// refused"` to "dial tcp 127.0.0.1:1: connect: connection refused".
 func plainText(s string) string {
 	if i := strings.LastIndex(s, "desc = "); i >= 0 {
 		s = strings.Trim(s[i+len("desc = "):], `"\`)
@@ -146,8 +150,8 @@ func plainText(s string) string {
 	return s
 }
 
-// codeOf names a status that came without our detail: from gRPC itself, or
-// from a peer that is not statnet.
+// codeOf returns the code for a status without a statnet detail, which comes
+// from gRPC itself or from a peer that is not statnet.
 func codeOf(c codes.Code) string {
 	switch c {
 	case codes.Unavailable:
@@ -168,7 +172,8 @@ func codeOf(c codes.Code) string {
 	return CodeInternal
 }
 
-// contextStatus gives a bare context error its status; others pass.
+// contextStatus converts a plain context error to a gRPC status, and returns
+// other errors unchanged.
 func contextStatus(err error) error {
 	if _, ok := status.FromError(err); ok {
 		return err
@@ -179,7 +184,8 @@ func contextStatus(err error) error {
 	return err
 }
 
-// cleanText bounds a peer's text and strips what could forge a log line.
+// cleanText truncates a peer's text and replaces the characters that could
+// forge a log line.
 func cleanText(s string) string {
 	s = strings.ToValidUTF8(s[:min(len(s), maxText)], "?")
 	return strings.Map(func(r rune) rune {

@@ -237,7 +237,7 @@ func dialAs(t testing.TB, path string, servers ...*testServer) *Dialer {
 		addresses[s.path] = s.address
 	}
 	// Generous, so that a busy machine does not fail a test; deadlines have their own test.
-	d := NewDialer(DialerConfig{Credentials: credentialsOf(t, path), Addresses: addresses, patience: 20})
+	d := NewDialer(DialerConfig{Credentials: credentialsOf(t, path), Addresses: addresses, timeoutScale: 20})
 	t.Cleanup(func() {
 		if err := d.Close(); err != nil {
 			t.Errorf("Close = %v, want nil", err)
@@ -305,7 +305,7 @@ func sendRaw[M any](t *testing.T, conn *grpc.ClientConn, method stream[M, pb.Emp
 		_ = sendAll(s.Send, messages) // CloseAndRecv has the server's reason
 		_, err = s.CloseAndRecv()
 	}
-	return fromStatus(method.tried, err)
+	return fromStatus(method.op, err)
 }
 
 // holdOpen begins n calls with one message each, and sends no more until they are ended.

@@ -8,9 +8,9 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// healthService answers grpc.health.v1 for load balancers and supervisors: a
-// node serves while its own status says "ok" and it is not stopping. Which part
-// of it is asked for does not matter; there is one answer for all.
+// healthService implements grpc.health.v1 for load balancers and supervisors. A
+// node is SERVING unless it is stopping or reports a problem (but see
+// [NodeStatus.Serving]). The service name in a request is ignored.
 type healthService struct {
 	healthpb.UnimplementedHealthServer
 	server *Server
@@ -19,24 +19,24 @@ type healthService struct {
 
 // Check implements grpc.health.v1.Health.
 func (h *healthService) Check(ctx context.Context, _ *healthpb.HealthCheckRequest) (*healthpb.HealthCheckResponse, error) {
-	return &healthpb.HealthCheckResponse{Status: h.now(ctx)}, nil
+	return &healthpb.HealthCheckResponse{Status: h.servingStatus(ctx)}, nil
 }
 
-// List implements grpc.health.v1.Health: the node as a whole, under the empty
-// name.
+// List implements grpc.health.v1.Health. It lists only the whole node, under
+// the empty name.
 func (h *healthService) List(ctx context.Context, _ *healthpb.HealthListRequest) (*healthpb.HealthListResponse, error) {
-	return &healthpb.HealthListResponse{Statuses: map[string]*healthpb.HealthCheckResponse{"": {Status: h.now(ctx)}}}, nil
+	return &healthpb.HealthListResponse{Statuses: map[string]*healthpb.HealthCheckResponse{"": {Status: h.servingStatus(ctx)}}}, nil
 }
 
-// Watch implements grpc.health.v1.Health: the status now and at every change,
-// looked at once a second.
+// Watch implements grpc.health.v1.Health. It sends the current status and then
+// every change, polling once a second.
 func (h *healthService) Watch(_ *healthpb.HealthCheckRequest, out healthpb.Health_WatchServer) error {
 	ctx := out.Context()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	last := healthpb.HealthCheckResponse_UNKNOWN
 	for {
-		if s := h.now(ctx); s != last {
+		if s := h.servingStatus(ctx); s != last {
 			if err := out.Send(&healthpb.HealthCheckResponse{Status: s}); err != nil {
 				return err
 			}
@@ -50,7 +50,7 @@ func (h *healthService) Watch(_ *healthpb.HealthCheckRequest, out healthpb.Healt
 	}
 }
 
-func (h *healthService) now(ctx context.Context) healthpb.HealthCheckResponse_ServingStatus {
+func (h *healthService) servingStatus(ctx context.Context) healthpb.HealthCheckResponse_ServingStatus {
 	if h.server.base.Err() != nil {
 		return healthpb.HealthCheckResponse_NOT_SERVING
 	}

@@ -17,8 +17,9 @@ import (
 	"statnet/crypto/pki"
 )
 
-// unary admits, recovers and translates the error of a call with one answer.
-func (s *Server) unary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (resp any, err error) {
+// interceptUnary authorises a unary call, recovers from a panic in its handler,
+// and translates its error.
+func (s *Server) interceptUnary(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (resp any, err error) {
 	ctx, err = s.admit(ctx, info.FullMethod)
 	if err != nil {
 		return nil, err
@@ -26,23 +27,24 @@ func (s *Server) unary(ctx context.Context, req any, info *grpc.UnaryServerInfo,
 	ctx, cancel := s.untilStopped(ctx)
 	defer cancel()
 	defer func() {
-		if err = s.outcome(ctx, info.FullMethod, recover(), err); err != nil {
-			resp = nil // a half-filled answer must not travel beside an error
+		if err = s.translateError(ctx, info.FullMethod, recover(), err); err != nil {
+			resp = nil // never send a partial response with an error
 		}
 	}()
 	return handler(ctx, req)
 }
 
-// stream does the same for a call that streams.
-func (s *Server) stream(srv any, ss grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) (err error) {
+// interceptStream does the same for a streaming call, and limits concurrent
+// transfers.
+func (s *Server) interceptStream(srv any, ss grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) (err error) {
 	ctx, err := s.admit(ss.Context(), info.FullMethod)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := s.untilStopped(ctx)
 	defer cancel()
-	defer func() { err = s.outcome(ctx, info.FullMethod, recover(), err) }()
-	end, err := s.moving.begin(ctx, info.FullMethod)
+	defer func() { err = s.translateError(ctx, info.FullMethod, recover(), err) }()
+	end, err := s.transfers.acquire(ctx, info.FullMethod)
 	if err != nil {
 		return err
 	}
@@ -52,20 +54,21 @@ func (s *Server) stream(srv any, ss grpc.ServerStream, info *grpc.StreamServerIn
 
 type contextStream struct {
 	grpc.ServerStream
-	ctx context.Context // of one call, by gRPC's own interface
+	ctx context.Context // scoped to one call, as grpc.ServerStream requires
 }
 
 func (s *contextStream) Context() context.Context { return s.ctx }
 
-// untilStopped ends a handler's context when Serve stops.
+// untilStopped returns a context that is also cancelled when Serve stops.
 func (s *Server) untilStopped(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	release := context.AfterFunc(s.base, cancel)
 	return ctx, func() { release(); cancel() }
 }
 
-// admitMember says who calls and whether they may: default deny. The roster is asked
-// again at every call, since connections outlive a removal.
+// admitMember identifies the caller and authorises the call, denying by
+// default. It consults the roster at every call, because a connection can
+// outlive a node's removal.
 func (s *Server) admitMember(ctx context.Context, method string) (context.Context, error) {
 	id, err := peerIdentity(ctx)
 	if err != nil {
@@ -86,7 +89,8 @@ func (s *Server) admitMember(ctx context.Context, method string) (context.Contex
 	return ctx, nil
 }
 
-// peerIdentity reads the name in the certificate that the handshake checked.
+// peerIdentity returns the identity in the certificate that the handshake
+// verified.
 func peerIdentity(ctx context.Context) (pki.Identity, error) {
 	p, ok := peer.FromContext(ctx)
 	if !ok {
@@ -99,11 +103,12 @@ func peerIdentity(ctx context.Context) (pki.Identity, error) {
 	return pki.IdentityOf(info.State.PeerCertificates[0])
 }
 
-// outcome turns a handler's error, or its panic, into what the caller may see.
-func (s *Server) outcome(ctx context.Context, method string, panicked any, err error) error {
+// translateError converts a handler's error or panic into the error that the
+// caller may see.
+func (s *Server) translateError(ctx context.Context, method string, panicked any, err error) error {
 	log := s.log.With("peer", PeerFrom(ctx).Path(), "method", method)
 	if panicked != nil {
-		return contain(log, panicked)
+		return logPanic(log, panicked)
 	}
 	if err == nil {
 		return nil
@@ -120,7 +125,7 @@ func (s *Server) outcome(ctx context.Context, method string, panicked any, err e
 		return e
 	}
 	err = contextStatus(err)
-	if _, ok := status.FromError(err); ok { // gRPC's own, e.g. a message too long
+	if _, ok := status.FromError(err); ok { // from gRPC itself, such as an oversized message
 		return err
 	}
 	if errors.Is(err, io.EOF) {
@@ -130,12 +135,13 @@ func (s *Server) outcome(ctx context.Context, method string, panicked any, err e
 	return errInternal
 }
 
-// errInternal is all that a caller learns of an error that has no code.
+// errInternal is all that a caller learns about an error without a code.
 var errInternal = NewError(CodeInternal, "internal error, see the log of this node")
 
-// contain turns a panic into an error. It logs where, not what: the value may hold what a peer
-// sent. The text of a runtime error holds indexes and types only.
-func contain(log *slog.Logger, panicked any) error {
+// logPanic logs a panic and returns errInternal. It logs the stack but not the
+// value, which may contain a peer's data. The text of a runtime error is safe,
+// since it holds only indexes and types.
+func logPanic(log *slog.Logger, panicked any) error {
 	what := fmt.Sprintf("%T", panicked)
 	if re, ok := panicked.(runtime.Error); ok {
 		what = re.Error()

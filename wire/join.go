@@ -12,9 +12,10 @@ import (
 	"statnet/crypto/pki"
 )
 
-// JoinRequest is a node that asks to be let in: what its operator said when the token was
-// made, and then what the node says of itself. It travels as JSON, and an issuer keeps it so.
-// Nothing in it counts before operators, and for patients officers, have signed it.
+// JoinRequest is a node's request to be added to the roster. The operator who
+// creates the token supplies some fields, and the node the rest. It is sent and
+// stored as JSON. It has no effect until operators have approved it, and
+// officers too if it lists patients.
 type JoinRequest struct {
 	Node      string     `json:"node"` // "gateway/gw-4"
 	RecordKey config.Hex `json:"record_key,omitempty"`
@@ -24,19 +25,22 @@ type JoinRequest struct {
 	Replaces string `json:"replaces,omitempty"` // id of the gateway, verifier or server that leaves
 	Address  string `json:"address,omitempty"`  // of a verifier or server
 
-	// Of a verifier.
+	// Set only for a verifier.
 	Raft      string     `json:"raft,omitempty"`
 	CosignKey config.Hex `json:"cosign_key,omitempty"`
 	Instance  config.Hex `json:"instance,omitempty"`
 
-	// TestKeys: the cluster's proofs have test keys, and its nodes accept them.
+	// TestKeys reports that the cluster uses test keys for its proofs, and that
+	// its nodes accept them.
 	TestKeys bool `json:"test_keys,omitempty"`
 
-	// Approvals are signatures so far, under the change that the request becomes.
+	// Approvals are the signatures collected so far on the resulting roster
+	// change.
 	Approvals []Approval `json:"approvals,omitempty"`
 }
 
-// Approval is a signature under a change of the roster, as proposal files have it.
+// Approval is a signature on a roster change, in the form that proposal files
+// use.
 type Approval struct {
 	Path string     `json:"path"` // "operator/op-1", "verifier/v1", "officer/dpo-1"
 	Kid  config.Hex `json:"kid"`
@@ -44,19 +48,19 @@ type Approval struct {
 }
 
 const (
-	maxJoin    = 64 << 10 // bytes, with 200 patients
-	maxWaiting = 32       // in one answer
+	maxJoin    = 64 << 10 // bytes; enough for 200 patients
+	maxWaiting = 32       // requests in one response
 	maxSigners = 64
-	joinAsked  = "statnet/join/asked" // what a newcomer proves
-	joinFiled  = "statnet/join/filed" // what the issuer seals
+	joinAsked  = "statnet/join/asked" // label of the enrolling node's MAC
+	joinFiled  = "statnet/join/filed" // label of the issuer's MAC
 	joinPrint  = "statnet/join/fingerprint"
 )
 
-// Encode writes the request.
+// Encode returns the request as JSON.
 func (j JoinRequest) Encode() []byte {
 	b, err := json.Marshal(j)
 	if err != nil {
-		panic(err) // texts and bytes always marshal
+		panic(err) // strings and bytes always marshal
 	}
 	return b
 }
@@ -69,10 +73,11 @@ func (j JoinRequest) Fingerprint() string {
 	return fmt.Sprintf("%.8x-%x", []byte(j.RecordKey), digest[:12])
 }
 
-// ParseJoin reads what Encode writes, also that of a newer build, and checks the form of
-// every field. The ledger's rules decide whether the request fits the roster.
+// ParseJoin decodes what [JoinRequest.Encode] writes and checks the form of
+// every field. It ignores unknown fields from newer builds. The ledger's state
+// machine decides whether the request fits the roster.
 func ParseJoin(data []byte) (j JoinRequest, err error) {
-	if err := between("request to join", data, maxJoin); err != nil {
+	if err := checkNonEmpty("request to join", data, maxJoin); err != nil {
 		return j, err
 	}
 	if err := json.Unmarshal(data, &j); err != nil {
@@ -84,14 +89,14 @@ func ParseJoin(data []byte) (j JoinRequest, err error) {
 		size int
 	}{{"record key", j.RecordKey, recordKeySize}, {"cosign key", j.CosignKey, recordKeySize}, {"instance", j.Instance, 16}} {
 		if len(f.key) != 0 && len(f.key) != f.size {
-			return j, exactly(f.what, f.key, f.size)
+			return j, checkLen(f.what, f.key, f.size)
 		}
 	}
-	if err := counted("approvals", len(j.Approvals), maxSigners); err != nil {
+	if err := checkCount("approvals", len(j.Approvals), maxSigners); err != nil {
 		return j, err
 	}
 	for _, a := range j.Approvals {
-		if err := cmp.Or(exactly("key id", a.Kid, 8), exactly("signature", a.Sig, 64), atMost("path", []byte(a.Path), maxText)); err != nil {
+		if err := cmp.Or(checkLen("key id", a.Kid, 8), checkLen("signature", a.Sig, 64), checkMaxLen("path", []byte(a.Path), maxText)); err != nil {
 			return j, err
 		}
 	}
@@ -123,24 +128,27 @@ func (j JoinRequest) Check() error {
 	return nil
 }
 
-// proveJoin is the newcomer's proof for what it says of itself, on one connection.
+// proveJoin returns the MAC that binds a join request to the token and to one
+// connection.
 func proveJoin(t *pki.Token, exporter, join []byte) []byte {
 	return t.Seal(exporter, []byte(joinAsked), join)
 }
 
-// JoinAsked is what the newcomer says of itself; ok if it has proved the token for that.
+// JoinAsked returns the node's join request after verifying its MAC under t. ok
+// is false if there is no valid request.
 func (n Newcomer) JoinAsked(t *pki.Token) (j JoinRequest, ok bool, err error) {
-	if len(n.Join) == 0 { // of an older build
+	if len(n.Join) == 0 { // sent by an older build
 		return j, false, nil
 	}
 	if !t.CheckSeal(n.JoinProof, n.Exporter, []byte(joinAsked), n.Join) {
-		return j, false, NewError(CodeNotAllowed, "the proof is not that of the token, for what the node says of itself")
+		return j, false, NewError(CodeNotAllowed, "the join request's proof does not match the token")
 	}
 	j, err = ParseJoin(n.Join)
 	return j, err == nil, err
 }
 
-// File tells the newcomer what its operators are asked for.
+// File adds the request that was filed for the operators to the response, with
+// a MAC under t.
 func (e *Enrolled) File(t *pki.Token, exporter []byte, j JoinRequest) {
 	e.join = j.Encode()
 	e.joinSeal = t.Seal(exporter, []byte(joinFiled), e.join)

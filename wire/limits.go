@@ -6,70 +6,72 @@ import (
 	"statnet/wire/pb"
 )
 
-// exactly refuses an identifier of another length.
-func exactly(what string, b []byte, size int) error {
+// checkLen returns an error unless b has exactly size bytes.
+func checkLen(what string, b []byte, size int) error {
 	if len(b) != size {
 		return NewError(CodeMalformed, "%s has %d bytes, want %d", what, len(b), size)
 	}
 	return nil
 }
 
-// between refuses an object that is empty or longer than max.
-func between(what string, b []byte, max int) error {
+// checkNonEmpty returns an error if b is empty or longer than max.
+func checkNonEmpty(what string, b []byte, max int) error {
 	if len(b) == 0 {
 		return NewError(CodeMalformed, "%s is empty", what)
 	}
-	return atMost(what, b, max)
+	return checkMaxLen(what, b, max)
 }
 
-func atMost(what string, b []byte, max int) error {
+func checkMaxLen(what string, b []byte, max int) error {
 	if len(b) > max {
 		return NewError(CodeTooLarge, "%s has %d bytes, at most %d", what, len(b), max)
 	}
 	return nil
 }
 
-// counted refuses more than max of something, of which what is the plural.
-func counted[N int | uint32](what string, n, max N) error {
+// checkCount returns an error if n exceeds max. what names the counted things,
+// in the plural.
+func checkCount[N int | uint32](what string, n, max N) error {
 	if n > max {
 		return NewError(CodeTooLarge, "%d %s, at most %d", n, what, max)
 	}
 	return nil
 }
 
-// listAtMost refuses more than count objects, or one longer than max.
-func listAtMost(what string, list [][]byte, count, max int) error {
+// checkList returns an error if list has more than count elements, or one
+// longer than max.
+func checkList(what string, list [][]byte, count, max int) error {
 	if len(list) > count {
 		return NewError(CodeTooLarge, "%d times %s, at most %d", len(list), what, count)
 	}
 	for _, b := range list {
-		if err := atMost(what, b, max); err != nil {
+		if err := checkMaxLen(what, b, max); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// The same as checks of a method; see methods.go.
+// These return the checks above as functions, for the table in methods.go.
 
 func sized(what string, size int) func([]byte) error {
-	return func(b []byte) error { return exactly(what, b, size) }
+	return func(b []byte) error { return checkLen(what, b, size) }
 }
 
 func filled(what string, max int) func([]byte) error {
-	return func(b []byte) error { return between(what, b, max) }
+	return func(b []byte) error { return checkNonEmpty(what, b, max) }
 }
 
 func upTo(what string, max int) func([]byte) error {
-	return func(b []byte) error { return atMost(what, b, max) }
+	return func(b []byte) error { return checkMaxLen(what, b, max) }
 }
 
 func listed(what string, count, max int) func([][]byte) error {
-	return func(list [][]byte) error { return listAtMost(what, list, count, max) }
+	return func(list [][]byte) error { return checkList(what, list, count, max) }
 }
 
-// badAnswer marks what is wrong with a peer's answer, so that it is not
-// taken for the peer's refusal of our request.
+// badAnswer gives an error in a peer's response the code CodeBadAnswer, so that
+// it is not mistaken for the peer's refusal of the request.
 func badAnswer(err error) error {
 	if err == nil || Code(err) == CodeBadAnswer {
 		return err
@@ -77,16 +79,17 @@ func badAnswer(err error) error {
 	return NewError(CodeBadAnswer, "%v", err)
 }
 
-// entriesOf is how many leaves one answer may hold to who asks for max; 0 asks for the most.
-func entriesOf(max int) int {
+// clampEntries returns how many leaves a response may hold when the request
+// asks for max. 0 asks for MaxEntries.
+func clampEntries(max int) int {
 	if max < 1 || max > MaxEntries {
 		return MaxEntries
 	}
 	return max
 }
 
-// trimEntries cuts a list of leaves to what one answer may hold; the caller
-// asks again from where it ends. One leaf always passes.
+// trimEntries truncates leaves to the limits of one response, but never to
+// nothing. The client asks again for the rest.
 func trimEntries(leaves [][]byte, max int) [][]byte {
 	leaves = leaves[:min(len(leaves), max)]
 	total := 0
@@ -109,8 +112,8 @@ func statusToPB(s NodeStatus) *pb.StatusServiceGetResponse {
 // maxStatusItems bounds the lists of a status.
 const maxStatusItems = 4096
 
-// statusFromPB cleans every text: a status is printed on an operator's
-// terminal, and the node that wrote it may be hostile.
+// statusFromPB converts a status and sanitises every text in it, because it is
+// printed on an operator's terminal and the sender may be hostile.
 func statusFromPB(path string, r *pb.StatusServiceGetResponse) (NodeStatus, error) {
 	if r.GetPath() != path {
 		return NodeStatus{}, NewError(CodeBadAnswer, "status is about another node")
@@ -134,7 +137,7 @@ func statusFromPB(path string, r *pb.StatusServiceGetResponse) (NodeStatus, erro
 	return s, nil
 }
 
-// roleOf is the part of a path before the slash.
+// roleOf returns the part of a path before the slash.
 func roleOf(path string) string {
 	role, _, _ := strings.Cut(path, "/")
 	return role

@@ -8,9 +8,9 @@ import (
 	"statnet/wire/pb"
 )
 
-// A gateway listens nowhere, so it reports its health to its server: in Hello, after every change,
-// and once a minute. The server answers each report with its time, by which the gateway checks its
-// own clock.
+// A gateway has no listener, so it reports its health to its server: in Hello,
+// after every change, and once a minute. The server answers each report with
+// its time, against which the gateway checks its own clock.
 const (
 	healthCheckEvery  = time.Second
 	healthReportEvery = time.Minute
@@ -29,10 +29,12 @@ const (
 	HealthNoAdapter = "no Bluetooth adapter"
 )
 
-// GatewayTooOld is the health of a gateway whose build does not know the rules of the ledger.
+// GatewayTooOld is the health of a gateway whose build does not support the
+// ledger's protocol version.
 const GatewayTooOld = HealthTooOld + ": it records, but neither answers nor commits"
 
-// GatewayTooNew returns the health of a gateway whose build has newer rules than the ledger.
+// GatewayTooNew returns the health of a gateway whose build needs a newer
+// protocol version than the ledger has.
 func GatewayTooNew(ledgerRules uint64) string {
 	return fmt.Sprintf("%s, which has rules %d: it records, but answers no query", HealthTooNew, ledgerRules)
 }
@@ -73,8 +75,8 @@ func (l *Link) reportHealth(ctx context.Context, s *session) {
 	}
 }
 
-// takeServerTime passes a reading of the server's clock on to the gateway.
-func (l *Link) takeServerTime(m *pb.ServerTime) {
+// handleServerTime passes a reading of the server's clock on to the gateway.
+func (l *Link) handleServerTime(m *pb.ServerTime) {
 	if m.GetUnixMs() > 0 && l.cfg.OnServerTime != nil {
 		l.cfg.OnServerTime(time.UnixMilli(m.GetUnixMs()))
 	}
@@ -86,7 +88,7 @@ func (h *LinkHub) setHealth(l *link, m *pb.Health) {
 	defer h.mu.Unlock()
 	l.fault = cleanText(m.GetFault())
 	if m != nil { // released gateways send no health
-		l.madeUp = m.GetSynthetic()
+		l.synthetic = m.GetSynthetic()
 	}
 }
 

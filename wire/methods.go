@@ -15,31 +15,32 @@ import (
 	"statnet/wire/pb"
 )
 
-// How long a call may take whose caller set no earlier deadline.
+// Timeouts of calls, unless the caller sets an earlier deadline.
 const (
-	peerLimit   = time.Second     // what a verifier answers without waiting for others
-	submitLimit = 2 * time.Second // what may go on to another node
-	callLimit   = 5 * time.Second
-	blobLimit   = time.Minute // what moves blobs, or makes the other node fetch some
+	peerTimeout   = time.Second     // a verifier responds without waiting for others
+	submitTimeout = 2 * time.Second // the call may be forwarded to another node
+	callTimeout   = 5 * time.Second
+	blobTimeout   = time.Minute // the call transfers blobs, or makes the peer fetch some
 )
 
 const (
 	protoPackage = "statnet.v1." // of statnet.proto
 
-	once  = false // see method.again
-	again = true
+	noRetry = false // values of method.idempotent
+	retry   = true
 )
 
-// methods are those that a server admits, by full name: one that is not here is refused to
-// everyone. A test compares them with statnet.proto.
+// methods holds every method that a server admits, by full name. A method that
+// is not listed is refused to all callers. A test compares the table with
+// statnet.proto.
 var methods = map[string]*method{
 	healthpb.Health_Check_FullMethodName: {roles: pki.Roles},
 	healthpb.Health_List_FullMethodName:  {roles: pki.Roles},
 	healthpb.Health_Watch_FullMethodName: {roles: pki.Roles},
 }
 
-func admit(name string, roles []string, tried string, limit time.Duration, again bool) *method {
-	m := &method{"/" + protoPackage + name, roles, tried, limit, again}
+func declare(name string, roles []string, op string, timeout time.Duration, idempotent bool) *method {
+	m := &method{"/" + protoPackage + name, roles, op, timeout, idempotent}
 	methods[m.name] = m
 	return m
 }
@@ -50,85 +51,87 @@ var (
 	queriers  = []string{pki.RoleQuerier}
 	gateways  = []string{pki.RoleGateway}
 	operators = []string{pki.RoleOperator}
-	signers   = []string{pki.RoleOperator, pki.RoleVerifier, pki.RoleServer}                 // of changes of the roster
-	readers   = []string{pki.RoleVerifier, pki.RoleServer, pki.RoleQuerier, pki.RoleGateway} // of answers
+	signers   = []string{pki.RoleOperator, pki.RoleVerifier, pki.RoleServer}                 // may approve roster changes
+	readers   = []string{pki.RoleVerifier, pki.RoleServer, pki.RoleQuerier, pki.RoleGateway} // may read answers
 
 	up   = grpc.StreamDesc{ClientStreams: true}
 	down = grpc.StreamDesc{ServerStreams: true}
 	both = grpc.StreamDesc{ClientStreams: true, ServerStreams: true}
 )
 
-// The methods of verifiers: who may call each, what a caller has tried, for how long and whether
-// again; then what is wrong with a request, and with an answer.
+// The methods of verifiers. Each row gives the name, the roles that may call
+// it, the operation for error messages, the timeout, whether to retry, and the
+// checks of the request and the response.
 var (
-	ledgerSubmit         = call[[]byte, uint64]{admit("LedgerService/Submit", pki.Roles, "submit to", submitLimit, again), filled("leaf", MaxLeaf), nil}
-	ledgerGetCheckpoint  = call[none, []byte]{admit("LedgerService/GetCheckpoint", pki.Roles, "get checkpoint of", callLimit, again), nil, upTo("note", MaxNote)}
-	ledgerGetTicket      = call[[]byte, []byte]{admit("LedgerService/GetTicket", pki.Roles, "get ticket from", callLimit, again), sized("query id", queryIDSize), upTo("ticket", MaxTicket)}
-	ledgerGetEntries     = call[*pb.GetEntriesRequest, [][]byte]{admit("LedgerService/GetEntries", pki.Roles, "get entries of", callLimit, again), nil, nil}
-	ledgerGetConsistency = call[*pb.GetConsistencyRequest, [][]byte]{admit("LedgerService/GetConsistency", pki.Roles, "get consistency of", callLimit, again),
+	ledgerSubmit         = call[[]byte, uint64]{declare("LedgerService/Submit", pki.Roles, "submit to", submitTimeout, retry), filled("leaf", MaxLeaf), nil}
+	ledgerGetCheckpoint  = call[none, []byte]{declare("LedgerService/GetCheckpoint", pki.Roles, "get checkpoint of", callTimeout, retry), nil, upTo("note", MaxNote)}
+	ledgerGetTicket      = call[[]byte, []byte]{declare("LedgerService/GetTicket", pki.Roles, "get ticket from", callTimeout, retry), sized("query id", queryIDSize), upTo("ticket", MaxTicket)}
+	ledgerGetEntries     = call[*pb.GetEntriesRequest, [][]byte]{declare("LedgerService/GetEntries", pki.Roles, "get entries of", callTimeout, retry), nil, nil}
+	ledgerGetConsistency = call[*pb.GetConsistencyRequest, [][]byte]{declare("LedgerService/GetConsistency", pki.Roles, "get consistency of", callTimeout, retry),
 		checkSizes, listed("hash", maxHashes, digestSize)}
-	ledgerGetCommitted = call[[][]byte, *pb.GetCommittedResponse]{admit("LedgerService/GetCommitted", gateways, "get commitments of", callLimit, once), listed("patient", maxPatients, pseudonymSize), nil}
-	ledgerPlan         = call[[]byte, []byte]{admit("LedgerService/Plan", queriers, "plan a question with", callLimit, again), filled("question", MaxLeaf), filled("plan", MaxLeaf)}
-	ledgerWatch        = stream[pb.WatchRequest, pb.WatchResponse]{admit("LedgerService/Watch", pki.Roles, "follow", 0, once), down} // keepalive finds a dead connection
+	ledgerGetCommitted = call[[][]byte, *pb.GetCommittedResponse]{declare("LedgerService/GetCommitted", gateways, "get commitments of", callTimeout, noRetry), listed("patient", maxPatients, pseudonymSize), nil}
+	ledgerPlan         = call[[]byte, []byte]{declare("LedgerService/Plan", queriers, "plan query with", callTimeout, retry), filled("query", MaxLeaf), filled("plan", MaxLeaf)}
+	ledgerWatch        = stream[pb.WatchRequest, pb.WatchResponse]{declare("LedgerService/Watch", pki.Roles, "follow", 0, noRetry), down} // no timeout: keepalive detects a dead connection
 
-	// Verifiers fetch blobs and never put them.
-	blobPut = stream[pb.PutRequest, pb.Empty]{admit("BlobService/Put", []string{pki.RoleGateway, pki.RoleServer, pki.RoleQuerier}, "put blob to", blobLimit, once), up}
-	blobGet = stream[pb.Bytes, pb.GetResponse]{admit("BlobService/Get", pki.Roles, "get blob from", blobLimit, once), down}
+	// Verifiers download blobs from each other but never upload them.
+	blobPut = stream[pb.PutRequest, pb.Empty]{declare("BlobService/Put", []string{pki.RoleGateway, pki.RoleServer, pki.RoleQuerier}, "put blob to", blobTimeout, noRetry), up}
+	blobGet = stream[pb.Bytes, pb.GetResponse]{declare("BlobService/Get", pki.Roles, "get blob from", blobTimeout, noRetry), down}
 
-	answerHandIn    = stream[pb.ItemPart, pb.Empty]{admit("AnswerService/HandIn", []string{pki.RoleGateway, pki.RoleServer}, "hand in to", blobLimit, once), up}
-	answerHanded    = call[[]byte, []byte]{admit("AnswerService/Handed", readers, "list answers at", callLimit, again), sized("query id", queryIDSize), checkHanded}
-	answerGetHanded = stream[pb.GetHandedRequest, pb.ItemPart]{admit("AnswerService/GetHanded", readers, "get answers from", blobLimit, once), down}
+	answerHandIn    = stream[pb.ItemPart, pb.Empty]{declare("AnswerService/HandIn", []string{pki.RoleGateway, pki.RoleServer}, "submit item to", blobTimeout, noRetry), up}
+	answerHanded    = call[[]byte, []byte]{declare("AnswerService/Handed", readers, "list answers at", callTimeout, retry), sized("query id", queryIDSize), checkHanded}
+	answerGetHanded = stream[pb.GetHandedRequest, pb.ItemPart]{declare("AnswerService/GetHanded", readers, "get answers from", blobTimeout, noRetry), down}
 
-	peerForward         = call[[]byte, uint64]{admit("PeerService/Forward", verifiers, "forward to", submitLimit, again), filled("leaf", MaxLeaf), nil}
-	peerPushCosignature = call[[]byte, none]{admit("PeerService/PushCosignature", verifiers, "push cosignature to", peerLimit, again), filled("note", MaxNote), nil}
-	peerClaimTime       = call[uint64, []byte]{admit("PeerService/ClaimTime", verifiers, "ask time of", peerLimit, once), nil, upTo("claim", MaxClaim)} // valid for its moment only
-	peerGetRoot         = call[uint64, []byte]{admit("PeerService/GetRoot", verifiers, "get root of", callLimit, again), checkSize, sized("root", digestSize)}
-	peerApproveBatch    = call[*pb.ApproveBatchRequest, []byte]{admit("PeerService/ApproveBatch", verifiers, "ask for approval of", blobLimit, once),
+	peerForward         = call[[]byte, uint64]{declare("PeerService/Forward", verifiers, "forward to", submitTimeout, retry), filled("leaf", MaxLeaf), nil}
+	peerPushCosignature = call[[]byte, none]{declare("PeerService/PushCosignature", verifiers, "push cosignature to", peerTimeout, retry), filled("note", MaxNote), nil}
+	peerClaimTime       = call[uint64, []byte]{declare("PeerService/ClaimTime", verifiers, "ask time of", peerTimeout, noRetry), nil, upTo("claim", MaxClaim)} // a clock reading is valid only briefly
+	peerGetRoot         = call[uint64, []byte]{declare("PeerService/GetRoot", verifiers, "get root of", callTimeout, retry), checkSize, sized("root", digestSize)}
+	peerApproveBatch    = call[*pb.ApproveBatchRequest, []byte]{declare("PeerService/ApproveBatch", verifiers, "ask for approval of", blobTimeout, noRetry),
 		func(r *pb.ApproveBatchRequest) error {
-			return cmp.Or(between("body", r.GetBody(), MaxLeaf), checkUint16("record type", r.GetType()))
+			return cmp.Or(checkNonEmpty("body", r.GetBody(), MaxLeaf), checkUint16("record type", r.GetType()))
 		}, upTo("approval", MaxClaim)}
 )
 
-// Those of servers.
+// The methods of servers.
 var (
-	linkAttach = stream[pb.AttachRequest, pb.AttachResponse]{admit("GatewayLinkService/Attach", gateways, "attach to", 0, once), both}
-	serverDeal = call[*pb.DealRequest, none]{admit("ServerService/Deal", servers, "deal to", callLimit, once), // a second one is a fault at the receiver
+	linkAttach = stream[pb.AttachRequest, pb.AttachResponse]{declare("GatewayLinkService/Attach", gateways, "attach to", 0, noRetry), both}
+	serverDeal = call[*pb.DealRequest, none]{declare("ServerService/Deal", servers, "deal to", callTimeout, noRetry), // the receiver treats a second deal as a fault
 		func(r *pb.DealRequest) error {
-			return cmp.Or(checkUint16("sub-key set", r.GetSet()), between("seed", r.GetSeed(), MaxSeed))
+			return cmp.Or(checkUint16("sub-key set", r.GetSet()), checkNonEmpty("seed", r.GetSeed(), MaxSeed))
 		}, nil}
-	queryRun         = call[none, none]{admit("QueryService/Run", queriers, "run query at", callLimit, once), nil, nil}
-	statusGetPatches = call[[]byte, *pb.GetPatchesResponse]{admit("StatusService/GetPatches", []string{pki.RoleQuerier, pki.RoleOperator}, "get patches of", callLimit, again), upTo("gateway", maxText), nil}
+	queryRun         = call[none, none]{declare("QueryService/Run", queriers, "run query at", callTimeout, noRetry), nil, nil}
+	statusGetPatches = call[[]byte, *pb.GetPatchesResponse]{declare("StatusService/GetPatches", []string{pki.RoleQuerier, pki.RoleOperator}, "get patches of", callTimeout, retry), upTo("gateway", maxText), nil}
 )
 
-// Those of several roles, and of issuers.
+// The methods that several roles serve, and those of issuers.
 var (
-	statusGet = call[none, *pb.StatusServiceGetResponse]{admit("StatusService/Get", pki.Roles, "get status of", callLimit, again), nil, nil}
+	statusGet = call[none, *pb.StatusServiceGetResponse]{declare("StatusService/Get", pki.Roles, "get status of", callTimeout, retry), nil, nil}
 
-	// Between the nodes an operator's machine carries the files of a ceremony.
-	ceremonyPut  = stream[pb.PutRequest, pb.Empty]{admit("CeremonyService/Put", operators, "put file to", blobLimit, once), up}
-	ceremonyGet  = stream[pb.Bytes, pb.GetResponse]{admit("CeremonyService/Get", operators, "get file from", blobLimit, once), down}
-	ceremonyTurn = call[*pb.TurnRequest, *pb.TurnResponse]{admit("CeremonyService/Turn", operators, "ask for the turn of", callLimit, once),
+	// An operator's machine carries the files of a ceremony from node to node.
+	ceremonyPut  = stream[pb.PutRequest, pb.Empty]{declare("CeremonyService/Put", operators, "put file to", blobTimeout, noRetry), up}
+	ceremonyGet  = stream[pb.Bytes, pb.GetResponse]{declare("CeremonyService/Get", operators, "get file from", blobTimeout, noRetry), down}
+	ceremonyTurn = call[*pb.TurnRequest, *pb.TurnResponse]{declare("CeremonyService/Turn", operators, "ask for the turn of", callTimeout, noRetry),
 		func(r *pb.TurnRequest) error {
-			return cmp.Or(checkFiles(r.GetFiles()), between("transcript", r.GetTranscript(), maxTranscript))
+			return cmp.Or(checkFiles(r.GetFiles()), checkNonEmpty("transcript", r.GetTranscript(), maxTranscript))
 		},
 		func(r *pb.TurnResponse) error {
-			return cmp.Or(listAtMost("digest", r.GetMissing(), maxCeremonyFiles, digestSize), atMost("transcript", r.GetTranscript(), maxTranscript), atMost("manifest", r.GetManifest(), digestSize))
+			return cmp.Or(checkList("digest", r.GetMissing(), maxCeremonyFiles, digestSize), checkMaxLen("transcript", r.GetTranscript(), maxTranscript), checkMaxLen("manifest", r.GetManifest(), digestSize))
 		}}
-	ceremonyApprove = call[*pb.ApproveRequest, *pb.ApproveResponse]{admit("CeremonyService/Approve", operators, "ask for the approval of", blobLimit, once),
+	ceremonyApprove = call[*pb.ApproveRequest, *pb.ApproveResponse]{declare("CeremonyService/Approve", operators, "ask for the approval of", blobTimeout, noRetry),
 		func(r *pb.ApproveRequest) error {
-			return cmp.Or(checkFiles(r.GetFiles()), between("body", r.GetBody(), MaxLeaf))
+			return cmp.Or(checkFiles(r.GetFiles()), checkNonEmpty("body", r.GetBody(), MaxLeaf))
 		},
 		func(r *pb.ApproveResponse) error {
-			return cmp.Or(listAtMost("digest", r.GetMissing(), maxCeremonyFiles, digestSize), atMost("approval", r.GetApproval(), MaxLeaf))
+			return cmp.Or(checkList("digest", r.GetMissing(), maxCeremonyFiles, digestSize), checkMaxLen("approval", r.GetApproval(), MaxLeaf))
 		}}
 
-	// A node renews its own certificate and no other's. Enrol has a listener of
-	// its own, without certificates: on others no role may call it.
-	enrolEnrol   = call[*pb.EnrolRequest, *pb.EnrolResponse]{admit("EnrolService/Enrol", nil, "enrol at", enrolLimit, once), checkNewcomer, nil}
-	enrolRenew   = call[[]byte, []byte]{admit("EnrolService/Renew", pki.Roles, "renew certificate at", callLimit, again), filled("certificate request", MaxRequest), filled("certificate chain", MaxChain)}
-	enrolInvite  = call[*pb.InviteRequest, []byte]{admit("EnrolService/Invite", operators, "get a token from", callLimit, once), nil, filled("token", maxEnrolMessage)}
-	enrolWaiting = call[none, [][]byte]{admit("EnrolService/Waiting", signers, "list requests at", callLimit, again), nil, listed("request to join", maxWaiting, maxJoin)}
-	enrolSign    = call[[]byte, none]{admit("EnrolService/Sign", signers, "leave a signature at", callLimit, again), nil, nil}
+	// A node may renew only its own certificate. Enrol is served by a separate
+	// listener without client certificates; on all other listeners no role may
+	// call it.
+	enrolEnrol   = call[*pb.EnrolRequest, *pb.EnrolResponse]{declare("EnrolService/Enrol", nil, "enrol at", enrolTimeout, noRetry), checkNewcomer, nil}
+	enrolRenew   = call[[]byte, []byte]{declare("EnrolService/Renew", pki.Roles, "renew certificate at", callTimeout, retry), filled("certificate request", MaxRequest), filled("certificate chain", MaxChain)}
+	enrolInvite  = call[*pb.InviteRequest, []byte]{declare("EnrolService/Invite", operators, "get a token from", callTimeout, noRetry), nil, filled("token", maxEnrolMessage)}
+	enrolWaiting = call[none, [][]byte]{declare("EnrolService/Waiting", signers, "list requests at", callTimeout, retry), nil, listed("request to join", maxWaiting, maxJoin)}
+	enrolSign    = call[[]byte, none]{declare("EnrolService/Sign", signers, "leave a signature at", callTimeout, retry), nil, nil}
 )
 
 func checkSizes(r *pb.GetConsistencyRequest) error {
@@ -158,12 +161,13 @@ func mayCall(name, role string) bool {
 	return m != nil && slices.Contains(m.roles, role)
 }
 
-// serviceConfig makes gRPC itself send calls again: at most 4 attempts, 0.1 s to
-// 2 s apart, and only when the node was not reached or said UNAVAILABLE.
+// serviceConfig returns the gRPC configuration that retries idempotent methods.
+// There are at most 4 attempts, 0.1 s to 2 s apart, and only if the node was
+// not reached or returned UNAVAILABLE.
 func serviceConfig() string {
 	var names []map[string]string
 	for full, m := range methods {
-		if service, name, _ := strings.Cut(strings.TrimPrefix(full, "/"), "/"); m.again {
+		if service, name, _ := strings.Cut(strings.TrimPrefix(full, "/"), "/"); m.idempotent {
 			names = append(names, map[string]string{"service": service, "method": name})
 		}
 	}

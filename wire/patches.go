@@ -8,19 +8,21 @@ import (
 	"statnet/wire/pb"
 )
 
-// How patches are is for people who may know their patients by name:
+// The status of ECG patches identifies patients, so a gateway encrypts it to
+// each reader who may know them by name:
 //
 //	gateway ──Patches, sealed for each reader──▶ its server ──GetPatches──▶ that reader
 //
-// The server keeps the newest of each gateway in memory and cannot read it.
+// The server holds each gateway's newest report in memory and cannot read it.
 const (
 	maxReaders  = 64
-	maxPatches  = 512 << 10 // bytes of one gateway
-	patchesPage = 2 << 20   // bytes of one answer, unless one gateway has more
+	maxPatches  = 512 << 10 // bytes per gateway
+	patchesPage = 2 << 20   // bytes per response, unless a single gateway has more
 )
 
-// TellPatches hands the home server what is sealed for each reader, by path, in the
-// place of what it had: now, and whenever the stream is up again.
+// TellPatches replaces this gateway's patch report at its home server. sealed
+// maps each reader's path to the report encrypted for it. The report is sent
+// now and after every reconnect.
 func (l *Link) TellPatches(sealed map[string][]byte) error {
 	m := &pb.Patches{}
 	for _, reader := range slices.Sorted(maps.Keys(sealed)) {
@@ -34,20 +36,20 @@ func (l *Link) TellPatches(sealed map[string][]byte) error {
 	s := l.session
 	l.mu.Unlock()
 	if s != nil {
-		s.tell(m)
+		s.sendPatches(m)
 	}
 	return nil
 }
 
-// tell sends how patches are, unless there is nothing or the server would not take it:
-// builds before it end the stream then.
-func (s *session) tell(m *pb.Patches) {
+// sendPatches queues a patch report. It does nothing if m is nil or the server
+// is of an older build, which would end the stream.
+func (s *session) sendPatches(m *pb.Patches) {
 	if m == nil || !s.patches {
 		return
 	}
 	select {
 	case s.out <- &pb.AttachRequest{Message: &pb.AttachRequest_Patches{Patches: m}}:
-	case <-s.done: // with the next stream, then
+	case <-s.done: // the next session sends it
 	}
 }
 
@@ -65,8 +67,8 @@ func checkPatches(m *pb.Patches) error {
 	return nil
 }
 
-// keepPatches replaces what a gateway has said.
-func (h *LinkHub) keepPatches(gateway string, m *pb.Patches) error {
+// storePatches replaces a gateway's patch report.
+func (h *LinkHub) storePatches(gateway string, m *pb.Patches) error {
 	if err := checkPatches(m); err != nil {
 		return err
 	}
@@ -80,8 +82,8 @@ func (h *LinkHub) keepPatches(gateway string, m *pb.Patches) error {
 	return nil
 }
 
-// patchesFor is what gateways behind after, by id, have sealed for a reader: as much as
-// one answer holds.
+// patchesFor returns one page of the reports sealed for reader, from the
+// gateways whose id sorts after the given one.
 func (h *LinkHub) patchesFor(reader, after string) (out []*pb.GatewayPatches) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -99,11 +101,12 @@ func (h *LinkHub) patchesFor(reader, after string) (out []*pb.GatewayPatches) {
 	return out
 }
 
-// Patches returns what this server's gateways have sealed for the caller, by their id.
+// Patches returns the reports that this server's gateways have sealed for the
+// caller, by gateway id.
 func (c *ServerClient) Patches(ctx context.Context) (map[string][]byte, error) {
 	all, after := map[string][]byte{}, ""
 	for {
-		page, err := statusGetPatches.ask(ctx, c.node, []byte(after))
+		page, err := statusGetPatches.invoke(ctx, c.node, []byte(after))
 		if err != nil || len(page.GetGateways()) == 0 {
 			return all, err
 		}

@@ -55,7 +55,7 @@ func TestPatchesInPages(t *testing.T) {
 	const gateways = 12 // 6 MiB
 	for i := range gateways {
 		m := &pb.Patches{Sealed: []*pb.SealedPatches{{Reader: "operator/op-1", Data: make([]byte, maxPatches)}}}
-		if err := s.hub.keepPatches(fmt.Sprintf("gw-%02d", i), m); err != nil {
+		if err := s.hub.storePatches(fmt.Sprintf("gw-%02d", i), m); err != nil {
 			t.Fatal(err)
 		}
 	}

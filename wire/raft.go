@@ -9,19 +9,20 @@ import (
 	"statnet/crypto/pki"
 )
 
-// ListenRaft wraps lis into a listener of connections on which only verifiers
-// of the same cluster finish the handshake, each a *tls.Conn. Known is asked at
-// every handshake, and again while the connection is open: raft itself would go on
-// reading what a removed verifier sends.
+// ListenRaft wraps lis in TLS, so that only verifiers of this cluster complete
+// a handshake. known is consulted at every handshake and while a connection is
+// open, because Raft would otherwise keep reading from a removed verifier.
 //
-// The handshake has not happened when Accept returns: it comes with the first read,
-// for which package chain sets a limit, as for idle connections. Nor is
-// raft's own server id bound to the certificate: any verifier of the roster
-// may speak for any, which the ledger's signatures make harmless.
+// Accept returns a [*tls.Conn] whose handshake runs during the first read.
+// Package chain limits how long that may take, and how long a connection may be
+// idle.
+//
+// Raft's server id is not bound to the certificate, so any verifier in the
+// roster can impersonate another. The ledger's signatures make that harmless.
 func ListenRaft(lis net.Listener, creds pki.Credentials, known func(path string) bool) net.Listener {
 	open := &connections{}
 	config := pki.ServerConfig(creds, pki.ProtocolRaft, []string{pki.RoleVerifier}, known)
-	return raftListener{tls.NewListener(open.listener(lis), open.secure(config)), open.watch(known, discard)}
+	return raftListener{tls.NewListener(open.trackListener(lis), open.trackingTLSConfig(config)), open.startSweep(known, discard)}
 }
 
 type raftListener struct {
@@ -35,9 +36,9 @@ func (l raftListener) Close() error {
 	return l.Listener.Close()
 }
 
-// DialRaft returns what package chain dials with. idOf names the verifier
-// behind a raft address ("127.0.0.1:7201" -> "v1"): who answers there must be
-// that verifier.
+// DialRaft returns the dial function for package chain. idOf maps a Raft
+// address to its verifier ("127.0.0.1:7201" -> "v1"), and the peer must
+// authenticate as that verifier.
 func DialRaft(creds pki.Credentials, idOf func(address string) (string, bool)) func(ctx context.Context, address string) (net.Conn, error) {
 	return func(ctx context.Context, address string) (net.Conn, error) {
 		id, ok := idOf(address)

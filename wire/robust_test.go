@@ -24,7 +24,7 @@ import (
 // goodCall asks as an honest peer, who must not wait until silent ones are cut off.
 func goodCall(t *testing.T, d *Dialer, path string) {
 	t.Helper()
-	if _, err := (&ServerClient{d.node(path)}).Status(testkit.Within(t, handshakeLimit*4/5)); err != nil {
+	if _, err := (&ServerClient{d.node(path)}).Status(testkit.Within(t, handshakeTimeout*4/5)); err != nil {
 		t.Errorf("honest peer: %v, want an answer", err)
 	}
 }
@@ -63,7 +63,7 @@ func memory() int64 {
 // after 10 s, so the gateway's end takes longer.
 func TestBlackHole(t *testing.T) {
 	t.Parallel()
-	short := pings{Time: time.Second, Timeout: 500 * time.Millisecond}
+	short := keepaliveParams{Time: time.Second, Timeout: 500 * time.Millisecond}
 	s := startServer(t, "server/s1", &fakeNode{}, func(s *Server) { s.ping = short })
 	var swallowed atomic.Bool
 	g := startLink(t, "gw-1", s.address, staysAway, func(c *LinkConfig) {
@@ -85,7 +85,7 @@ func TestBlackHole(t *testing.T) {
 }
 
 func TestDefaultKeepalive(t *testing.T) {
-	if got, want := (pings{}).orUsual(), (pings{20 * time.Second, 5 * time.Second}); got != want {
+	if got, want := (keepaliveParams{}).withDefaults(), (keepaliveParams{20 * time.Second, 5 * time.Second}); got != want {
 		t.Errorf("default keepalive %v, want %v: a black hole must show within 26 s", got, want)
 	}
 }
@@ -106,7 +106,7 @@ func TestStopWithFiftyGateways(t *testing.T) {
 	begin := time.Now()
 	s.stop()
 	t.Logf("stopped after %v", time.Since(begin).Round(time.Millisecond))
-	if took := time.Since(begin); took >= graceLimit {
+	if took := time.Since(begin); took >= gracePeriod {
 		t.Errorf("stop took %v: calls were cut, want them ended", took)
 	}
 	if n := len(s.hub.Attached()); n != 0 {
@@ -133,7 +133,7 @@ func TestStopCutsWhatDoesNotEnd(t *testing.T) {
 	<-entered
 	begin := time.Now()
 	s.stop()
-	if took := time.Since(begin); took < 200*time.Millisecond || took >= graceLimit {
+	if took := time.Since(begin); took < 200*time.Millisecond || took >= gracePeriod {
 		t.Errorf("stop took %v, want the grace of 200 ms and little more", took)
 	}
 	wantCode(t, "the call", next(t, "the call", result), CodeUnavailable)

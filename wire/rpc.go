@@ -12,43 +12,43 @@ import (
 	"statnet/wire/pb"
 )
 
-// A method is declared once, in methods.go, for both ends:
+// Each method is declared once, in methods.go, for both client and server:
 //
-//	caller:  ledgerGetTicket.ask(ctx, node, id) ─▶ ticket
-//	handler: ledgerGetTicket.by(handler.Ticket)
+//	client:  ledgerGetTicket.invoke(ctx, node, id) ─▶ ticket
+//	server:  ledgerGetTicket.serve(handler.Ticket)
 
-// method is what both ends know of a method beside what it carries.
+// method describes an RPC apart from its message types.
 type method struct {
-	name  string        // "/statnet.v1.LedgerService/Submit"
-	roles []string      // who may call it
-	tried string        // what a caller says of a call that failed: "submit to"
-	limit time.Duration // of a call; 0: until its caller ends it
+	name    string        // "/statnet.v1.LedgerService/Submit"
+	roles   []string      // roles that may call it
+	op      string        // the operation in error messages, such as "submit to"
+	timeout time.Duration // of a call; 0 for none
 
-	// again: it may be sent again without harm, because it reads, or the same bytes sent
-	// twice have the effect of once.
-	again bool
+	// idempotent reports that the call may be retried, because it only reads or
+	// because sending the same bytes twice has no further effect.
+	idempotent bool
 }
 
-// call is a method with one request and one answer. In and Out are []byte, uint64, [][]byte,
-// none, or a message of wire/pb.
+// call is a unary method. In and Out are each []byte, uint64, [][]byte, none,
+// or a message of wire/pb.
 type call[In, Out any] struct {
 	*method
-	request func(In) error  // what is wrong with one, where it arrives; nil: nothing can be
-	answer  func(Out) error // the same
+	checkRequest  func(In) error  // run by the server; may be nil
+	checkResponse func(Out) error // run by the client; may be nil
 }
 
-// none is what a call carries that needs, or gives, nothing.
+// none is an empty request or response.
 type none = struct{}
 
-// ask makes the call. more are checks of the answer that depend on the request. Beside an error
-// the answer is zero.
-func (c call[In, Out]) ask(ctx context.Context, n node, in In, more ...func(Out) error) (Out, error) {
+// invoke calls the method on n. more are further checks of the response, which
+// may depend on the request. On an error it returns the zero Out.
+func (c call[In, Out]) invoke(ctx context.Context, n node, in In, more ...func(Out) error) (Out, error) {
 	var out Out
 	err := n.call(ctx, c.method, func(ctx context.Context, conn *grpc.ClientConn) (err error) {
 		if out, err = receive[Out](func(m any) error { return conn.Invoke(ctx, c.name, messageOf(in), m) }); err != nil {
 			return err
 		}
-		for _, check := range append([]func(Out) error{c.answer}, more...) {
+		for _, check := range append([]func(Out) error{c.checkResponse}, more...) {
 			if check != nil && err == nil {
 				err = check(out)
 			}
@@ -62,16 +62,17 @@ func (c call[In, Out]) ask(ctx context.Context, n node, in In, more ...func(Out)
 	return out, nil
 }
 
-// by is the method as a server has it, which hands good requests to f.
-func (c call[In, Out]) by(f func(context.Context, In) (Out, error)) grpc.MethodDesc {
+// serve returns the server's description of the method, which passes valid
+// requests to f.
+func (c call[In, Out]) serve(f func(context.Context, In) (Out, error)) grpc.MethodDesc {
 	return grpc.MethodDesc{MethodName: path.Base(c.name), Handler: func(_ any, ctx context.Context, decode func(any) error, intercept grpc.UnaryServerInterceptor) (any, error) {
 		in, err := receive[In](decode)
 		if err != nil {
 			return nil, err
 		}
 		return intercept(ctx, in, &grpc.UnaryServerInfo{FullMethod: c.name}, func(ctx context.Context, _ any) (any, error) {
-			if c.request != nil {
-				if err := c.request(in); err != nil {
+			if c.checkRequest != nil {
+				if err := c.checkRequest(in); err != nil {
 					return nil, err
 				}
 			}
@@ -81,7 +82,7 @@ func (c call[In, Out]) by(f func(context.Context, In) (Out, error)) grpc.MethodD
 	}}
 }
 
-// messageOf is the message that carries v.
+// messageOf wraps v in its protobuf message.
 func messageOf(v any) proto.Message {
 	switch v := v.(type) {
 	case []byte:
@@ -96,7 +97,7 @@ func messageOf(v any) proto.Message {
 	return &pb.Empty{}
 }
 
-// receive has the message decoded that carries a T.
+// receive decodes the protobuf message that wraps a T, and returns the T.
 func receive[T any](decode func(any) error) (v T, err error) {
 	switch p := any(&v).(type) {
 	case *[]byte:
@@ -121,22 +122,22 @@ func receive[T any](decode func(any) error) (v T, err error) {
 	return v, err
 }
 
-// stream is a method with several messages one way, or both.
+// stream is a method that streams in one or both directions.
 type stream[In, Out any] struct {
 	*method
-	way grpc.StreamDesc
+	desc grpc.StreamDesc
 }
 
-// open begins the call on a connection.
+// open starts the call on conn.
 func (s stream[In, Out]) open(ctx context.Context, conn *grpc.ClientConn, opts ...grpc.CallOption) (*grpc.GenericClientStream[In, Out], error) {
-	raw, err := conn.NewStream(ctx, &s.way, s.name, opts...)
+	raw, err := conn.NewStream(ctx, &s.desc, s.name, opts...)
 	if err != nil {
 		return nil, err
 	}
 	return &grpc.GenericClientStream[In, Out]{ClientStream: raw}, nil
 }
 
-// request begins a call that answers one message with several.
+// request starts a server-streaming call and sends its only request.
 func (s stream[In, Out]) request(ctx context.Context, conn *grpc.ClientConn, in *In) (*grpc.GenericClientStream[In, Out], error) {
 	out, err := s.open(ctx, conn)
 	if err == nil {
@@ -145,9 +146,9 @@ func (s stream[In, Out]) request(ctx context.Context, conn *grpc.ClientConn, in 
 	return out, err
 }
 
-// by is the method as a server has it.
-func (s stream[In, Out]) by(f func(*grpc.GenericServerStream[In, Out]) error) grpc.StreamDesc {
-	desc := s.way
+// serve returns the server's description of the method, with f as its handler.
+func (s stream[In, Out]) serve(f func(*grpc.GenericServerStream[In, Out]) error) grpc.StreamDesc {
+	desc := s.desc
 	desc.StreamName = path.Base(s.name)
 	desc.Handler = func(_ any, raw grpc.ServerStream) error {
 		return f(&grpc.GenericServerStream[In, Out]{ServerStream: raw})
@@ -155,31 +156,32 @@ func (s stream[In, Out]) by(f func(*grpc.GenericServerStream[In, Out]) error) gr
 	return desc
 }
 
-// service is one of statnet.proto.
+// service describes one of the services in statnet.proto.
 func service(name string, methods []grpc.MethodDesc, streams ...grpc.StreamDesc) *grpc.ServiceDesc {
 	return &grpc.ServiceDesc{ServiceName: protoPackage + name, Methods: methods, Streams: streams}
 }
 
-// call runs f against the node within the method's limit, and says what was tried when it
-// fails. What f began on the connection ends with it.
+// call runs f on the node's connection within the method's timeout, and adds
+// the operation to any error. Streams that f opens end when it returns.
 func (n node) call(ctx context.Context, m *method, f func(context.Context, *grpc.ClientConn) error) error {
-	op := m.tried + " " + n.path
+	op := m.op + " " + n.path
 	conn, err := n.d.conn(n.path)
 	if err != nil {
 		return fromStatus(op, err)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	if m.limit > 0 {
-		ctx, cancel = context.WithTimeout(ctx, time.Duration(float64(m.limit)*n.d.cfg.patience))
+	if m.timeout > 0 {
+		ctx, cancel = context.WithTimeout(ctx, time.Duration(float64(m.timeout)*n.d.cfg.timeoutScale))
 		defer cancel()
 	}
 	err = f(ctx, conn)
-	if own := (stopped{}); errors.As(err, &own) {
+	if own := (callbackError{}); errors.As(err, &own) {
 		return own.error
 	}
 	return fromStatus(op, err)
 }
 
-// stopped is an error of a caller's own function, which ends a call and is returned as it is.
-type stopped struct{ error }
+// callbackError wraps an error from the caller's own callback. It ends the call
+// and is returned unchanged.
+type callbackError struct{ error }

@@ -19,27 +19,27 @@ import (
 	"statnet/crypto/pki"
 )
 
-// graceLimit is how long a stopping server waits for calls to end by
-// themselves. GracefulStop alone never returns while a gateway holds a stream.
-const graceLimit = 10 * time.Second
+// gracePeriod is how long a stopping server waits for calls to finish.
+// GracefulStop alone would never return while a gateway holds a stream.
+const gracePeriod = 10 * time.Second
 
 // Server is one listener of a role. Register handlers, then Serve once.
 type Server struct {
 	log   *slog.Logger
 	known func(path string) bool
-	admit func(ctx context.Context, method string) (context.Context, error) // who calls, if they may
+	admit func(ctx context.Context, method string) (context.Context, error) // identifies and authorises the caller
 	grpc  *grpc.Server
 	hub   *LinkHub // nil unless registered; set before Serve
 	conns connections
 
-	moving transfers
+	transfers transfers
 
 	called func(context.Context) // see WithCallers; may be nil
 	errors func(error) *Error    // see WithErrors; may be nil
-	ping   pings                 // how silent peers are found
-	grace  time.Duration         // graceLimit, but for tests
+	ping   keepaliveParams       // detects unresponsive peers
+	grace  time.Duration         // gracePeriod, unless a test changes it
 
-	maxConns int // at once; 0: any number
+	maxConns int // concurrent connections; 0 for no limit
 
 	base context.Context    // ends when Serve stops; every handler's context ends with it
 	stop context.CancelFunc // ends base
@@ -48,23 +48,23 @@ type Server struct {
 // ServerOption changes a default of NewServer.
 type ServerOption func(*Server)
 
-// WithErrors lets a role name the errors of packages that do not know wire:
-// f returns nil for an error that shall reach the caller as "internal".
+// WithErrors lets a role assign codes to errors from packages that do not
+// import wire. If f returns nil, the error reaches the caller as "internal".
 func WithErrors(f func(error) *Error) ServerOption {
 	return func(s *Server) { s.errors = f }
 }
 
-// NewServer makes a server that lets in peers of the same cluster whose path
-// known accepts. known is asked at every connection and at every call, from
-// many goroutines.
+// NewServer returns a server that admits the peers of this cluster whose path
+// known accepts. known is called concurrently, for every connection and every
+// call.
 func NewServer(creds pki.Credentials, log *slog.Logger, known func(path string) bool, opts ...ServerOption) *Server {
 	s := &Server{known: known}
 	s.admit = s.admitMember
 	for _, opt := range opts {
 		opt(s)
 	}
-	k := s.ping.orUsual()
-	s.begin(log, s.conns.secure(pki.ServerConfig(creds, pki.ProtocolGRPC, pki.Roles, known)),
+	k := s.ping.withDefaults()
+	s.initGRPC(log, s.conns.trackingTLSConfig(pki.ServerConfig(creds, pki.ProtocolGRPC, pki.Roles, known)),
 		grpc.MaxRecvMsgSize(MaxMessage),
 		grpc.MaxSendMsgSize(MaxMessage),
 		grpc.MaxConcurrentStreams(maxStreams),
@@ -75,30 +75,30 @@ func NewServer(creds pki.Credentials, log *slog.Logger, known func(path string) 
 	return s
 }
 
-// begin makes what every listener has.
-func (s *Server) begin(log *slog.Logger, config *tls.Config, opts ...grpc.ServerOption) {
-	s.log, s.grace = cmp.Or(log, discard), cmp.Or(s.grace, graceLimit)
+// initGRPC creates the gRPC server with the options that all listeners share.
+func (s *Server) initGRPC(log *slog.Logger, config *tls.Config, opts ...grpc.ServerOption) {
+	s.log, s.grace = cmp.Or(log, discard), cmp.Or(s.grace, gracePeriod)
 	s.base, s.stop = context.WithCancel(context.Background())
 	s.grpc = grpc.NewServer(append(opts,
 		grpc.Creds(loggedCredentials{credentials.NewTLS(config), s.log}),
-		grpc.UnaryInterceptor(s.unary),
-		grpc.StreamInterceptor(s.stream),
+		grpc.UnaryInterceptor(s.interceptUnary),
+		grpc.StreamInterceptor(s.interceptStream),
 		grpc.MaxHeaderListSize(maxHeaders),
 		grpc.InitialWindowSize(window),
 		grpc.InitialConnWindowSize(connWindow),
-		grpc.ConnectionTimeout(handshakeLimit),
+		grpc.ConnectionTimeout(handshakeTimeout),
 	)...)
 }
 
-// RegisterLedger serves the log.
+// RegisterLedger serves the ledger.
 func (s *Server) RegisterLedger(h LedgerHandler) { s.grpc.RegisterService(ledgerService(h), nil) }
 
-// RegisterBlobs serves and takes blobs of at most max bytes each.
+// RegisterBlobs serves downloads, and uploads of at most max bytes each.
 func (s *Server) RegisterBlobs(h BlobHandler, max int64) {
-	s.grpc.RegisterService(service("BlobService", nil, takeBlobs(blobPut, h, max), giveBlobs(blobGet, h)), nil)
+	s.grpc.RegisterService(service("BlobService", nil, putBlobMethod(blobPut, h, max), getBlobMethod(blobGet, h)), nil)
 }
 
-// RegisterAnswers serves what is handed in for questions.
+// RegisterAnswers serves the items that are submitted for queries.
 func (s *Server) RegisterAnswers(h AnswerHandler) { s.grpc.RegisterService(answerService(h), nil) }
 
 // RegisterPeer serves other verifiers.
@@ -110,20 +110,20 @@ func (s *Server) RegisterServer(h ServerHandler) {
 	s.grpc.RegisterService(queryService(), nil)
 }
 
-// RegisterCeremony lets operators conduct a ceremony.
+// RegisterCeremony lets operators conduct a trusted setup.
 func (s *Server) RegisterCeremony(h CeremonyHandler) { s.grpc.RegisterService(ceremonyService(h), nil) }
 
-// RegisterIssuer serves nodes that renew, and operators who let others in.
+// RegisterIssuer serves certificate renewals, invitations and join requests.
 func (s *Server) RegisterIssuer(h IssuerHandler) { s.grpc.RegisterService(issuerService(h), nil) }
 
 // RegisterLink lets gateways attach to hub.
 func (s *Server) RegisterLink(hub *LinkHub) {
 	s.hub = hub
-	s.grpc.RegisterService(service("GatewayLinkService", nil, linkAttach.by(hub.attach)), nil)
+	s.grpc.RegisterService(service("GatewayLinkService", nil, linkAttach.serve(hub.attach)), nil)
 }
 
-// RegisterStatus says how the node is, to operators and, as grpc.health.v1, to
-// supervisors; on servers also how gateways' patches are, to their readers.
+// RegisterStatus serves the node's status, also as grpc.health.v1. On a server
+// it serves the gateways' patch reports too.
 func (s *Server) RegisterStatus(h StatusHandler) {
 	s.grpc.RegisterService(statusService(h, func() *LinkHub { return s.hub }), nil)
 	healthpb.RegisterHealthServer(s.grpc, &healthService{server: s, status: h})
@@ -139,8 +139,8 @@ func (s *Server) Serve(ctx context.Context, lis net.Listener) error {
 	if s.maxConns > 0 {
 		lis = netutil.LimitListener(lis, s.maxConns)
 	}
-	go func() { served <- s.grpc.Serve(s.conns.listener(lis)) }()
-	defer s.conns.watch(s.isKnown, s.log)()
+	go func() { served <- s.grpc.Serve(s.conns.trackListener(lis)) }()
+	defer s.conns.startSweep(s.isKnown, s.log)()
 	select {
 	case err := <-served:
 		s.shutdown()
@@ -168,21 +168,22 @@ func (s *Server) shutdown() {
 			s.hub.workers.Wait()
 		}
 	}()
-	if within(done, s.grace) {
+	if closedWithin(done, s.grace) {
 		return
 	}
-	s.log.Warn("cut calls that did not end", "after", s.grace)
+	s.log.Warn("abort calls that did not finish", "after", s.grace)
 	s.grpc.Stop()
 	// A handler that ignores its context keeps its goroutine; the process ends
 	// without waiting for it.
-	within(done, cutLimit)
+	closedWithin(done, stopTimeout)
 }
 
-// cutLimit is how long handlers have to notice that their connection is gone.
-const cutLimit = time.Second
+// stopTimeout is how long handlers have to notice that their connection is
+// closed.
+const stopTimeout = time.Second
 
-// within reports whether done was closed before limit passed.
-func within(done <-chan struct{}, limit time.Duration) bool {
+// closedWithin reports whether done is closed before limit has passed.
+func closedWithin(done <-chan struct{}, limit time.Duration) bool {
 	select {
 	case <-done:
 		return true

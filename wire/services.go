@@ -8,22 +8,23 @@ import (
 	"statnet/wire/pb"
 )
 
-// The services of statnet.proto over the handlers of a role.
+// The functions below build the services of statnet.proto from a role's
+// handlers.
 
 func ledgerService(h LedgerHandler) *grpc.ServiceDesc {
 	return service("LedgerService", []grpc.MethodDesc{
-		ledgerSubmit.by(h.Submit),
-		ledgerGetCheckpoint.by(func(ctx context.Context, _ none) ([]byte, error) { return h.Checkpoint(ctx) }),
-		ledgerGetTicket.by(h.Ticket),
-		ledgerGetEntries.by(func(_ context.Context, r *pb.GetEntriesRequest) ([][]byte, error) {
-			max := entriesOf(int(r.GetMax()))
+		ledgerSubmit.serve(h.Submit),
+		ledgerGetCheckpoint.serve(func(ctx context.Context, _ none) ([]byte, error) { return h.Checkpoint(ctx) }),
+		ledgerGetTicket.serve(h.Ticket),
+		ledgerGetEntries.serve(func(_ context.Context, r *pb.GetEntriesRequest) ([][]byte, error) {
+			max := clampEntries(int(r.GetMax()))
 			leaves, err := h.Entries(r.GetFrom(), max)
 			return trimEntries(leaves, max), err
 		}),
-		ledgerGetConsistency.by(func(_ context.Context, r *pb.GetConsistencyRequest) ([][]byte, error) {
+		ledgerGetConsistency.serve(func(_ context.Context, r *pb.GetConsistencyRequest) ([][]byte, error) {
 			return h.Consistency(r.GetFrom(), r.GetTo())
 		}),
-		ledgerGetCommitted.by(func(ctx context.Context, patients [][]byte) (*pb.GetCommittedResponse, error) {
+		ledgerGetCommitted.serve(func(ctx context.Context, patients [][]byte) (*pb.GetCommittedResponse, error) {
 			last, heads, err := h.Committed(ctx, patients)
 			out := &pb.GetCommittedResponse{Last: last}
 			for _, c := range heads {
@@ -31,12 +32,15 @@ func ledgerService(h LedgerHandler) *grpc.ServiceDesc {
 			}
 			return out, err
 		}),
-		ledgerPlan.by(h.Plan),
-	}, ledgerWatch.by(func(s *grpc.GenericServerStream[pb.WatchRequest, pb.WatchResponse]) error { return sendNews(h, s) }))
+		ledgerPlan.serve(h.Plan),
+	}, ledgerWatch.serve(func(s *grpc.GenericServerStream[pb.WatchRequest, pb.WatchResponse]) error {
+		return sendCheckpoints(h, s)
+	}))
 }
 
-// sendNews sends each checkpoint that covers more than the one before.
-func sendNews(h LedgerHandler, s grpc.BidiStreamingServer[pb.WatchRequest, pb.WatchResponse]) error {
+// sendCheckpoints serves Watch: it sends each new checkpoint until the call
+// ends.
+func sendCheckpoints(h LedgerHandler, s grpc.BidiStreamingServer[pb.WatchRequest, pb.WatchResponse]) error {
 	r, err := s.Recv()
 	if err != nil {
 		return err
@@ -70,11 +74,11 @@ func sendNews(h LedgerHandler, s grpc.BidiStreamingServer[pb.WatchRequest, pb.Wa
 
 func peerService(h PeerHandler) *grpc.ServiceDesc {
 	return service("PeerService", []grpc.MethodDesc{
-		peerForward.by(h.Lead),
-		peerPushCosignature.by(func(ctx context.Context, note []byte) (none, error) { return none{}, h.AcceptNote(ctx, note) }),
-		peerClaimTime.by(h.Claim),
-		peerGetRoot.by(func(_ context.Context, size uint64) ([]byte, error) { return h.Root(size) }),
-		peerApproveBatch.by(func(ctx context.Context, r *pb.ApproveBatchRequest) ([]byte, error) {
+		peerForward.serve(h.Lead),
+		peerPushCosignature.serve(func(ctx context.Context, note []byte) (none, error) { return none{}, h.AcceptNote(ctx, note) }),
+		peerClaimTime.serve(h.Claim),
+		peerGetRoot.serve(func(_ context.Context, size uint64) ([]byte, error) { return h.Root(size) }),
+		peerApproveBatch.serve(func(ctx context.Context, r *pb.ApproveBatchRequest) ([]byte, error) {
 			return h.Approve(ctx, uint16(r.GetType()), r.GetBody())
 		}),
 	})
@@ -82,30 +86,32 @@ func peerService(h PeerHandler) *grpc.ServiceDesc {
 
 func serverService(h ServerHandler) *grpc.ServiceDesc {
 	return service("ServerService", []grpc.MethodDesc{
-		serverDeal.by(func(ctx context.Context, r *pb.DealRequest) (none, error) {
+		serverDeal.serve(func(ctx context.Context, r *pb.DealRequest) (none, error) {
 			return none{}, h.Deal(ctx, r.GetEpoch(), uint16(r.GetSet()), r.GetSeed())
 		}),
 	})
 }
 
-// queryService tells queriers that know rules 4 of the ledger at most why their questions wait.
+// queryService tells queriers of protocol version 4 and earlier why their
+// queries are not served. Those builds show the text as it is.
 func queryService() *grpc.ServiceDesc {
 	return service("QueryService", []grpc.MethodDesc{
-		queryRun.by(func(context.Context, none) (none, error) {
+		queryRun.serve(func(context.Context, none) (none, error) {
 			return none{}, NewError(CodeStale, "the network is being updated: questions wait until the ledger has rules 5")
 		}),
 	})
 }
 
-// statusService says how the node is and, on servers, how the patches of hub's gateways are.
+// statusService serves the node's status and, on a server, the patch reports in
+// hub.
 func statusService(h StatusHandler, hub func() *LinkHub) *grpc.ServiceDesc {
 	return service("StatusService", []grpc.MethodDesc{
-		statusGet.by(func(ctx context.Context, _ none) (*pb.StatusServiceGetResponse, error) {
+		statusGet.serve(func(ctx context.Context, _ none) (*pb.StatusServiceGetResponse, error) {
 			s, err := h(ctx)
 			return statusToPB(s), err
 		}),
-		statusGetPatches.by(func(ctx context.Context, after []byte) (*pb.GetPatchesResponse, error) {
-			if hub() == nil { // a verifier
+		statusGetPatches.serve(func(ctx context.Context, after []byte) (*pb.GetPatchesResponse, error) {
+			if hub() == nil { // not a server
 				return &pb.GetPatchesResponse{}, nil
 			}
 			return &pb.GetPatchesResponse{Gateways: hub().patchesFor(PeerFrom(ctx).Path(), string(after))}, nil

@@ -6,19 +6,21 @@ import (
 	"sync"
 )
 
-// maxTransfers bounds how many blobs, or items, one peer may move at once: each holds
-// memory for as long as the peer likes to be slow.
+// maxTransfers bounds the concurrent blob or item transfers of one peer and
+// service. Each holds memory for as long as a slow peer keeps it open.
 const maxTransfers = 32
 
-// transfers counts what each peer is moving. Its zero value is ready.
+// transfers counts each peer's transfers in progress. The zero value is ready
+// to use.
 type transfers struct {
 	mu     sync.Mutex
 	active map[string]int // by peer path and service; guarded by mu
 }
 
-// begin counts a call in that may move some; end counts it out.
-func (t *transfers) begin(ctx context.Context, method string) (end func(), err error) {
-	if methods[method].limit != blobLimit {
+// acquire counts a call if its method transfers blobs, and refuses it above
+// maxTransfers. The caller must call end when the call finishes.
+func (t *transfers) acquire(ctx context.Context, method string) (end func(), err error) {
+	if methods[method].timeout != blobTimeout {
 		return func() {}, nil
 	}
 	peer := PeerFrom(ctx).Path() + path.Dir(method)

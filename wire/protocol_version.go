@@ -12,8 +12,9 @@ import (
 // builds parse it, so it must not change.
 const rulesAgent = "statnet-rules/"
 
-// PeerRules returns the newest ledger rules that the caller's build claims to know. It returns 0
-// outside a handler, and for builds before rules 6, which do not say.
+// PeerRules returns the newest ledger protocol version that the caller's build
+// claims to support. It returns 0 outside a handler, and for builds before
+// version 6, which do not send one.
 func PeerRules(ctx context.Context) uint64 {
 	for _, agent := range metadata.ValueFromIncomingContext(ctx, "user-agent") {
 		first, _, _ := strings.Cut(agent, " ") // gRPC appends its own version
