@@ -45,6 +45,7 @@ var matchedTexts = map[string][]string{
 	"chain": {
 		"this verifier has approved rules 5: install the newer statnet again",
 		"older than what this node has applied",
+		"fetching leaves from peers",
 		"the network is being updated",
 		"disk nearly full",
 	},
