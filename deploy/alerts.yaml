@@ -1,6 +1,6 @@
-# Alert rules for Prometheus, over the figures that nodes serve at `metrics` in
-# node.yaml (loopback: scrape them through an agent on the same machine). Each
-# says what it means and what to do, as docs/operating.md does; tests hold both together.
+# Prometheus alerting rules for the metrics that nodes serve at `metrics` in node.yaml.
+# That address is on loopback, so scrape it through an agent on the same machine.
+# Each alert's action quotes docs/troubleshooting.md, and a test checks that they agree.
 # The scrape job must be named statnet, and no two targets may have the same labels.
 # Check with: promtool check rules deploy/alerts.yaml
 #
@@ -16,8 +16,8 @@ groups:
         expr: statnet_diverged == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.node }}: this verifier's files contradict the cluster's; it signs nothing more"
-          action: "keep its data_dir with the evidence folder, and let a new verifier take its place"
+          summary: "{{ $labels.node }}: this verifier's files contradict the cluster's ledger, and it has stopped signing"
+          action: "Keep its data_dir, including the evidence folder, and enrol a new verifier in its place."
       - alert: StatnetNotCosigned
         expr: >-
           statnet_last_cosigned_age_seconds > 900
@@ -25,15 +25,15 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: '{{ or $labels.node "all verifiers" }}: no checkpoint has had a quorum of signatures for 15 minutes; queries stop'
-          action: "statnet status names it; there sudo systemctl start statnet-verifier, or -server, -gateway, then sudo statnet doctor"
+          summary: '{{ or $labels.node "all verifiers" }}: no checkpoint has had a quorum of cosignatures for 15 minutes; queries stop'
+          action: "Run statnet status to find the node. On its machine, run sudo systemctl start statnet-verifier (or statnet-server, statnet-gateway), and then sudo statnet doctor."
       - alert: StatnetVerifierMissing
         expr: statnet_quorum_missing == 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "verifier {{ $labels.verifier }} does not sign, as {{ $labels.node }} sees it"
-          action: "statnet status names it; there sudo systemctl start statnet-verifier, or -server, -gateway, then sudo statnet doctor"
+          summary: "verifier {{ $labels.verifier }} is not cosigning, according to {{ $labels.node }}"
+          action: "Run statnet status to find the node. On its machine, run sudo systemctl start statnet-verifier (or statnet-server, statnet-gateway), and then sudo statnet doctor."
       - alert: StatnetNoLeader
         expr: >-
           (sum(statnet_raft_state{state="Leader"}) or vector(0)) < 1
@@ -41,28 +41,28 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "no verifier leads: records are not taken"
-          action: "statnet status names it; there sudo systemctl start statnet-verifier, or -server, -gateway, then sudo statnet doctor"
+          summary: "the verifiers have no Raft leader, so the ledger accepts no records"
+          action: "Run statnet status to find the node. On its machine, run sudo systemctl start statnet-verifier (or statnet-server, statnet-gateway), and then sudo statnet doctor."
       - alert: StatnetVerdictsDisagree
         expr: statnet_verdict_conflicts_total > 0 # until the verifier that counted it is restarted
         labels: {severity: critical}
         annotations:
-          summary: "verifiers judged one item both valid and invalid: one of them lies or is broken"
-          action: "use no number, keep the output and the evidence folder; statnet ledger evidence FILE names who signed what"
+          summary: "verifiers found one item both valid and invalid: one of them is Byzantine or broken"
+          action: "Do not use the result. Keep the output and the evidence folder. statnet ledger evidence FILE shows who signed what."
       - alert: StatnetClockSkew
         expr: abs(statnet_clock_skew_seconds) > 30 or abs(statnet_clock_offset_seconds) > 30
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "the clock of {{ or $labels.verifier $labels.node }} is {{ $value }} s off, as {{ $labels.node }} sees it"
-          action: "timedatectl on both machines"
+          summary: "the clock of {{ or $labels.verifier $labels.node }} is {{ $value }} s off, according to {{ $labels.node }}"
+          action: "Run timedatectl on both machines, and check that they reach a time server."
       - alert: StatnetDiskLow
         expr: statnet_disk_free_bytes >= 0 and statnet_disk_free_bytes < 4294967296
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }}: less than 4 GiB free; below 2 GiB ciphertexts are refused, below 1 GiB records"
-          action: "make room, then start the node again if it has stopped; blob_quota and keep_blobs in node.yaml set bounds"
+          action: "Free some space, and restart the node if it has stopped. blob_quota and keep_blobs in node.yaml limit what a verifier stores."
 
   - name: statnet-nodes
     rules:
@@ -70,7 +70,7 @@ groups:
         expr: group without () (up{job="statnet"}) or last_over_time(statnet:target:seen[1d])
       - record: statnet:node:seen
         expr: group without (version) (statnet_build_info{job="statnet"}) or last_over_time(statnet:node:seen[1d])
-      # The nodes that show no figures under any target, although the roster has them or is unknown.
+      # The nodes that serve no metrics under any target, although the roster has them or is unknown.
       - record: statnet:node:missing
         expr: >-
           (statnet:node:seen unless on (node) statnet_build_info)
@@ -87,41 +87,41 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} shows no figures"
-          action: "statnet status names it; there sudo systemctl start statnet-verifier, or -server, -gateway, then sudo statnet doctor"
+          summary: "{{ $labels.instance }} serves no metrics"
+          action: "Run statnet status to find the node. On its machine, run sudo systemctl start statnet-verifier (or statnet-server, statnet-gateway), and then sudo statnet doctor."
       - alert: StatnetUnhealthy
         expr: statnet_healthy == 0 or statnet_gateway_healthy == 0 or statnet_radio_up == 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ or $labels.gateway $labels.node }} runs, but cannot record or cannot take part in queries"
-          action: "statnet status gives the cause and the remedy in the node's line"
+          action: "Run statnet status, which gives the cause and the remedy."
       - alert: StatnetGatewayDetached
         expr: statnet_link_up == 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "gateway {{ or $labels.gateway $labels.node }} holds no link: its patients are missing from answers"
-          action: "sudo statnet doctor on the gateway"
+          summary: "gateway {{ or $labels.gateway $labels.node }} is not attached to its server: results lack its patients"
+          action: "Run sudo statnet doctor on the gateway."
       - alert: StatnetGatewaySuspended
         expr: max by (gateway) (statnet_gateway_suspended) == 1
         labels: {severity: critical}
         annotations:
-          summary: "gateway {{ $labels.gateway }} has contradicted itself: its patients are missing from every answer"
-          action: "find out why: statnet ledger log lists the EVIDENCE. Then statnet roster propose --remove gateway/gw-2 --add gateway/gw-2=KEY, with its key from statnet roster show"
+          summary: "gateway {{ $labels.gateway }} has equivocated and is suspended: results lack its patients"
+          action: "Find the cause first: statnet ledger log lists the EVIDENCE record. To reinstate the gateway, run statnet roster propose --remove gateway/gw-2 --add gateway/gw-2=KEY, with its key from statnet roster show."
       - alert: StatnetSecondMachine
         expr: statnet_gateway_rival == 1
         labels: {severity: critical}
         annotations:
-          summary: "two machines run as gateway {{ $labels.gateway }}; the second one is turned away"
-          action: "end the second machine, or let it join as a gateway of its own: statnet token create"
+          summary: "two machines run as gateway {{ $labels.gateway }}; the second one is rejected"
+          action: "Stop the second machine, or enrol it as a gateway of its own with statnet token create."
       - alert: StatnetPatchFailed
         expr: statnet_patch_failed == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }} takes nothing from patch {{ $labels.patch }}: its patient is missing from answers"
-          action: "statnet status --patches says why; the others go on"
+          summary: "{{ $labels.node }} records nothing from patch {{ $labels.patch }}: results lack its patient"
+          action: "Run statnet status --patches, which gives the reason. The gateway's other patches keep recording."
       - alert: StatnetGatewayNotCommitted
         expr: >-
           statnet_committed_through_seconds > 0 and time() - statnet_committed_through_seconds > 3600
@@ -129,21 +129,21 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }} has committed no epoch for an hour; after 7 days they cannot be committed any more"
-          action: "wait; what is 7 days old is in no answer any more. If it does not go on, read journalctl -u statnet-gateway"
+          summary: "{{ $labels.node }} has committed no epoch for an hour; an epoch can be committed for 7 days only"
+          action: "Wait for the gateway to catch up. If it makes no progress, read journalctl -u statnet-gateway. Epochs that are still unproven after 7 days are lost to all results."
       - alert: StatnetOpeningsRunOut
         expr: statnet_openings_left < 32
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }}: {{ $value }} openings are left under the collective key"
-          action: "start all servers: they make the next key together. Replace one that is lost for good: statnet token create --role server --id NEW --replaces ID"
+          summary: "{{ $labels.node }}: the collective key has {{ $value }} decryptions left"
+          action: "Start all servers, so that they generate a new key. Replace a server that is lost for good with statnet token create --role server --id NEW --replaces ID."
       - alert: StatnetKeyPartMissing
         expr: statnet_key_epoch > 0 and statnet_key_part_held == 0
         for: 15m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.node }} has no part of the collective key in force: it cannot help to open a result"
-          action: "start all servers: they make the next key together. Replace one that is lost for good: statnet token create --role server --id NEW --replaces ID"
+          summary: "{{ $labels.node }} has no share of the collective key in force and cannot take part in decryption"
+          action: "Start all servers, so that they generate a new key. Replace a server that is lost for good with statnet token create --role server --id NEW --replaces ID."
 
   - name: statnet-identity
     rules:
@@ -152,22 +152,22 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }}: its certificate should have been renewed 6 hours ago"
-          action: "sudo systemctl start statnet-issuer. If the certificate has ended: statnet token create, then statnet enroll TOKEN --again"
+          action: "On the operator's machine, run sudo systemctl start statnet-issuer. If the certificate has expired, run statnet token create there, and then statnet enroll TOKEN --again on the node."
       - alert: StatnetCertificateEnds
         expr: statnet_certificate_expires_seconds - time() < 86400
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.node }}: its certificate ends within a day; everyone will refuse it then"
-          action: "sudo systemctl start statnet-issuer. If the certificate has ended: statnet token create, then statnet enroll TOKEN --again"
+          summary: "{{ $labels.node }}: its certificate expires within a day; all nodes will then refuse it"
+          action: "On the operator's machine, run sudo systemctl start statnet-issuer. If the certificate has expired, run statnet token create there, and then statnet enroll TOKEN --again on the node."
       - alert: StatnetIssuerEnds
         expr: statnet_issuer_expires_seconds - time() < 7776000
         labels: {severity: warning}
         annotations:
-          summary: "the issuer of {{ $labels.role }} certificates ends within 90 days"
-          action: "statnet issuer create --ca ward/ca on the operator's machine"
+          summary: "the issuer of {{ $labels.role }} certificates expires within 90 days"
+          action: "Run statnet issuer create --ca ward/ca on the operator's machine."
       - alert: StatnetConfigRefused
         expr: statnet_config_ok == 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }}: node.yaml was found wrong on the last reload; the one before is in force"
-          action: "sudo statnet config validate names the line"
+          summary: "{{ $labels.node }}: node.yaml was invalid at the last reload; the previous configuration is in force"
+          action: "Run sudo statnet config validate, which names the faulty line."

@@ -69,7 +69,7 @@ utc() { date --utc '+%F %T.%3N'; }
 
 # export_heartbeats GATEWAY PATIENT writes the rows of the patient's export to $base/heartbeats.
 export_heartbeats() {
-	on "$1" "trap 'sudo rm -rf $2' EXIT; $(request 'Export her data' | sed "s/$patient/$2/") > /dev/null
+	on "$1" "trap 'sudo rm -rf $2' EXIT; $(request "Export a patient's data" | sed "s/$patient/$2/") > /dev/null
 		sudo sh -c 'tail --quiet --lines +2 $2/heartbeats/*.csv'" > "$base/heartbeats"
 }
 
@@ -136,11 +136,11 @@ follow_patient() {
 
 	step "her data and her access log are exported"
 	for gateway in gw-1 gw-2; do
-		on "$gateway" "$(request 'Export her data'); sudo mv $patient letter"
+		on "$gateway" "$(request "Export a patient's data"); sudo mv $patient letter"
 	done
 	export_heartbeats gw-1 $patient
 	last=$(tail -n 1 "$base/heartbeats")
-	on admin "$(request 'Show who has queried her')" | tee "$base/said"
+	on admin "$(request 'Show who has queried a patient')" | tee "$base/said"
 	[ -z "${STATNET_NIGHTLY:-}" ] || grep -q 'dr-a,.*,yes,' "$base/said" || fail "her access log has no result with her data"
 	check_windows export
 
@@ -153,8 +153,8 @@ follow_patient() {
 
 	step "her data is erased"
 	for gateway in gw-1 gw-2; do
-		on "$gateway" "$(request 'Erase her data')"
-		refused 2 on "$gateway" "$(request 'Export her data')"
+		on "$gateway" "$(request "Erase a patient's data")"
+		refused 2 on "$gateway" "$(request "Export a patient's data")"
 		refused 1 inside "$gateway" grep $patient /etc/statnet/node.yaml
 	done
 	check_windows erase
