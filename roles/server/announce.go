@@ -11,14 +11,13 @@ import (
 	"statnet/internal/node/queries"
 )
 
-// announceEvery is how often verifiers hear that this server can open a question, and how
-// long one of them may take to listen.
+// announceEvery is the interval between two announcements for a query, and the timeout of each.
 const announceEvery = time.Second
 
-// announce tells the verifiers which open questions this server can open, at once and then
-// again and again: their TALLY names servers that were there lately, for query step Q7. That
-// goes on after a TALLY, which another one may follow. A verifier that hangs keeps nothing
-// else waiting.
+// announceReadiness tells the verifiers which open queries this server can decrypt, as soon as it
+// can and then periodically. A TALLY prefers servers that have announced themselves recently for
+// query step Q7. Announcements continue after a TALLY, because a second one may follow. A verifier
+// that hangs delays nothing else.
 func (s *Server) announce(ctx context.Context) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.SetLimit(queries.MaxOpen)
@@ -45,8 +44,8 @@ func (s *Server) announce(ctx context.Context) error {
 	}
 }
 
-// willOpen reports whether this server has what it needs to open a question, and its own
-// policy allows it.
+// canDecrypt reports whether this server has the keys to make its share for a query, and its own
+// copy of the policy allows the query.
 func (s *Server) willOpen(q *fsm.Query) bool {
 	if s.opener(q.KeyGeneration) == nil {
 		return false

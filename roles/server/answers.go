@@ -13,21 +13,24 @@ import (
 )
 
 const (
-	// together is how many ciphertexts are fetched and checked at once: their proofs share one
-	// product of pairings. An answer stays whole.
+	// batchCiphertexts is how many ciphertexts are fetched and validated together, so that their
+	// proofs share one product of pairings. An answer is never split between batches.
 	together = 32
 	// batchesAhead is how many such batches are on their way while one is added. With what is
 	// read out of it a batch has some 12 MB.
+	// batchesAhead is how many batches are prefetched while one is summed. A parsed batch takes
+	// about 12 MB.
 	batchesAhead = 2
 )
 
-// checked gives the ciphertexts of a list that q has taken, in the order of the sum: it is
-// query step Q7. It gives none before its whole batch was found valid, and nothing after one
-// that is not: whoever has got all of them has a sum of valid answers, whatever verifiers
-// approved. A single wrong one in an opened sum can cost the collective key.
+// validCiphertexts streams the ciphertexts of the list that was applied to q, in the order of the
+// sum, for query step Q7. It yields a ciphertext only after its whole batch has been validated, and
+// returns an error for a batch with an invalid answer. A caller that receives them all therefore
+// has a sum of valid answers, whatever the verifiers approved. This matters because decrypting a
+// sum with a single malformed ciphertext can leak the collective key.
 func (s *Server) checked(ctx context.Context, q *fsm.Query) (next func() ([]byte, error), stop func()) {
 	var batches [][]*validate.Answer
-	n := together // ciphertexts of the last batch
+	n := together // ciphertexts in the last batch
 	for _, gateway := range q.AcceptedGateways() {
 		a := &validate.Answer{Gateway: gateway, Record: q.Answers[gateway].Record}
 		if n += len(a.Record.Parts); n > together {
@@ -56,8 +59,8 @@ func (s *Server) checked(ctx context.Context, q *fsm.Query) (next func() ([]byte
 	}, stop
 }
 
-// check fetches some answers and returns their ciphertexts in order, if nothing is wrong with
-// any.
+// fetchAndValidate fetches a batch of answers and returns their ciphertexts in order. It fails if
+// any answer is invalid.
 func (s *Server) check(ctx context.Context, j *validate.Judge, some []*validate.Answer) (ciphertexts [][]byte, err error) {
 	var ids [][]byte
 	for _, a := range some {
@@ -87,9 +90,9 @@ func (s *Server) check(ctx context.Context, j *validate.Judge, some []*validate.
 	return ciphertexts, nil
 }
 
-// ahead gives what get returns for each of all, in their order, one at each call; at most n
-// are on their way. The caller calls next no more often than there are, and then stop, which
-// cancels those on their way and waits for them.
+// prefetch calls get for each element of all, with at most n calls in flight, and next returns the
+// results in order. The caller may call next at most len(all) times. It must then call stop, which
+// cancels the remaining calls and waits for them.
 func ahead[K, V any](ctx context.Context, n int, all []K, get func(context.Context, K) (V, error)) (next func() (V, error), stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var calls sync.WaitGroup
@@ -100,7 +103,7 @@ func ahead[K, V any](ctx context.Context, n int, all []K, get func(context.Conte
 	var coming []chan result
 	return func() (V, error) {
 		for len(all) > 0 && len(coming) < n {
-			of, c := all[0], make(chan result, 1) // the reader may be gone
+			of, c := all[0], make(chan result, 1) // buffered: the result may never be read
 			calls.Go(func() {
 				value, err := get(ctx, of)
 				c <- result{value, err}

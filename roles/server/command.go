@@ -10,12 +10,12 @@ import (
 	"statnet/internal/node"
 )
 
-// Command is `statnet server`.
+// Command returns `statnet server`.
 func Command() *cobra.Command {
 	return &cobra.Command{
 		Use:   "server --config FILE",
 		Short: "Run a server: hold key shares for threshold decryption",
-		Long:  "Runs one server until SIGTERM: it passes questions to its gateways, adds what verifiers accepted and makes key-switch shares.",
+		Long:  "Runs one server until SIGTERM. It holds a share of the collective key, passes queries on to its gateways\nand takes part in the threshold decryption of sums that the verifiers have approved.",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			n, _, err := node.Start(cmd.Context(), cmd.Flags(), "server")
@@ -33,7 +33,7 @@ func Command() *cobra.Command {
 			if err != nil {
 				return n.Explain(fmt.Errorf("listen: %w", err))
 			}
-			// What may be listened on is open: nothing else takes a privilege.
+			// The port is bound, and nothing else needs a capability.
 			if err := host.DropCapabilities(nil, nil); err != nil {
 				n.Log.Warn("capabilities are kept", "err", err)
 			}

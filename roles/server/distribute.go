@@ -13,28 +13,28 @@ import (
 	"statnet/wire"
 )
 
-// task is a question for gateways. Until when they may answer they know themselves: this
-// server does not wait for them.
+// newTask returns the task that asks a gateway to answer q. Gateways know their own deadline for
+// answering, and this server does not wait for them.
 func (s *Server) task(q *fsm.Query, ticket []byte) wire.Task {
 	return wire.Task{QueryID: q.ID[:], Ticket: ticket, Deadline: s.Now().Add(time.Duration(q.Record.TimeoutMS) * time.Millisecond)}
 }
 
-// learn passes a question of the ledger on, and gets the key that its answer is for: it is
-// query step Q3.
+// prepareQuery passes a logged query on to the gateways and fetches the querier's public key. This
+// is query step Q3.
 func (s *Server) learn(ctx context.Context, q *fsm.Query, log *slog.Logger) error {
 	if q.Phase == fsm.Open {
 		if err := s.passOn(ctx, q, log); err != nil {
 			return err
 		}
 	}
-	if q.Course() { // there is nothing to open
+	if q.Course() { // a patient trend needs no threshold decryption
 		return nil
 	}
 	return s.learnKey(ctx, q, log)
 }
 
-// passOn sends the task to the attached gateways that the question asks, once, with the ticket
-// that verifiers give. A gateway that attaches later gets it then: see tasksFor.
+// distributeQuery fetches and verifies the query's ticket and sends it, once, to the attached
+// gateways that the query addresses. A gateway that attaches later gets it from [Server.tasksFor].
 func (s *Server) passOn(ctx context.Context, q *fsm.Query, log *slog.Logger) error {
 	s.mu.Lock()
 	done := s.sent[q.ID] != nil
@@ -52,28 +52,28 @@ func (s *Server) passOn(ctx context.Context, q *fsm.Query, log *slog.Logger) err
 	s.mu.Lock()
 	s.sent[q.ID] = ticket
 	s.mu.Unlock()
-	told := 0
+	sent := 0
 	for _, gw := range s.Links.Attached() {
 		path := record.RoleGateway + "/" + gw
 		if _, home := q.Held(path); home != s.path() || !slices.Contains(q.Asked, path) {
 			continue
 		}
 		if err := s.Links.Send(gw, s.task(q, ticket)); err != nil {
-			log.Warn("gateway not told", "step", "Q3", "gateway", gw, "err", err)
+			log.Warn("cannot send the query to a gateway", "step", "Q3", "gateway", gw, "err", err)
 			continue
 		}
-		told++
+		sent++
 	}
-	log.Info("query handed out", "step", "Q3", "gateways", told)
+	log.Info("query sent to gateways", "step", "Q3", "gateways", sent)
 	return nil
 }
 
-// keyTimeout bounds one search for a querier's key: what else this server has to
-// do for the query waits for it.
+// keyTimeout bounds one attempt to fetch a querier's key, which blocks this server's other work on
+// the query.
 const keyTimeout = 4 * time.Second
 
-// learnKey gets the querier's public key, without which this server could not open. The
-// querier has left it with the verifiers, under the digest in the signed question.
+// fetchQuerierKey stores the querier's public key, the target of the key switch, in the vault. The
+// querier has uploaded it to the verifiers, and the signed query names its digest.
 func (s *Server) learnKey(ctx context.Context, q *fsm.Query, log *slog.Logger) error {
 	if _, err := s.Vault.QuerierKey(q.ID); !errors.Is(err, ErrNoKey) {
 		return err
@@ -96,7 +96,7 @@ func (s *Server) learnKey(ctx context.Context, q *fsm.Query, log *slog.Logger) e
 	}
 	log.Info("querier's key fetched", "step", "Q3")
 	select {
-	case s.able <- struct{}{}: // now it can
+	case s.able <- struct{}{}: // announce readiness at once
 	default:
 	}
 	return nil

@@ -13,13 +13,13 @@ import (
 	"statnet/stat"
 )
 
-// gate is this server's own judgement of an opening, made on its own copy of
-// the co-signed ledger. It implements he.Gate.
+// gate is this server's own check that a threshold decryption is permitted, based on its own copy
+// of the cosigned ledger. It implements [he.Gate].
 type gate struct{ s *Server }
 
-// Admit refuses an opening unless everything it rests on is on the co-signed
-// ledger. The policy is checked again, from this server's own cluster.yaml. That the answers
-// are valid is seen when they are added: see checked.
+// Admit refuses a decryption unless everything that it depends on is in the cosigned ledger. It
+// checks the policy again, from this server's own cluster.yaml. The answers themselves are
+// validated as they are summed; see [Server.validCiphertexts].
 func (g gate) Admit(_ context.Context, o he.Opening, octx he.Digest) error {
 	var q *fsm.Query
 	g.s.Ledger.View(func(st *fsm.State) { q, _ = st.Query(o.Query) })
@@ -29,10 +29,10 @@ func (g gate) Admit(_ context.Context, o he.Opening, octx he.Digest) error {
 	return g.judge(q, octx)
 }
 
-// judge is Admit for what the ledger says about the query.
+// checkQuery implements Admit for a query that is in the ledger.
 func (g gate) judge(q *fsm.Query, octx he.Digest) error {
 	if q.Phase != fsm.Switch {
-		return fmt.Errorf("query is in phase %s, shares are made of a sum that an open one's TALLY accepts", q.Phase)
+		return fmt.Errorf("create key-switch share: query is in phase %s, want %s", q.Phase, fsm.Switch)
 	}
 	plan, err := q.PlanFor(g.s.Cluster)
 	if err != nil {
@@ -51,15 +51,15 @@ func (g gate) judge(q *fsm.Query, octx he.Digest) error {
 		}
 	}
 	g.s.mu.Lock()
-	q.Answers = g.s.answers[q.ID] // Take held them to the list, which all TALLYs of a question share
+	q.Answers = g.s.answers[q.ID] // Take checked them against the list, which all TALLYs of a query share
 	g.s.mu.Unlock()
 	if g.s.HE.OpeningContext(keys.OpeningOf(q)) != octx {
-		return errors.New("opening is not the one that the ledger fixes")
+		return errors.New("the decryption context does not match the TALLY in the ledger")
 	}
 	return nil
 }
 
-// shareProver is what the Opener proves shares with; nil for a key without proofs.
+// shareProver returns the prover for key-switch shares under k, or nil if k uses no proofs.
 func (s *Server) shareProver(k *fsm.Key) he.ShareProver {
 	if !k.Proven() {
 		return nil
@@ -79,6 +79,7 @@ func (p shareProver) ProveShare(ctx context.Context, st he.ShareStatement, w *he
 	return p.prover.ProveKeySwitch(ctx, p.manifest, keys.ShareStatement(p.origin, st), zk.KeySwitchWitness{Sigma: w.Sigma, V: w.V})
 }
 
+// opener returns the holder of this server's key share for a generation, or nil if it has none.
 func (s *Server) opener(generation uint64) *he.Opener {
 	s.mu.Lock()
 	defer s.mu.Unlock()

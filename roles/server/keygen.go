@@ -16,19 +16,22 @@ import (
 	"statnet/internal/node/quorum"
 )
 
-// spareOpenings is how many openings of a key generation are left when the next one
-// is begun, so that questions go on without a pause.
+// spareOpenings is how many decryptions a key generation has left when the next one is started, so
+// that queries continue without a pause.
 const spareOpenings = 32
 
-// keygen takes this server's steps in making every collective key, for as
-// long as the server runs.
+// runKeygen takes part in every distributed key generation until ctx is done. The rounds are:
 //
-//	1 commit to a nonce · 2 nonce · 3 commit to sub-keys dealt (seeds to members)
-//	4 reveal sub-keys · 5 confirm each set it is a member of, or 6 complain
+//  1. Commit to a nonce.
+//  2. Reveal the nonce.
+//  3. Commit to each sub-key that this server deals.
+//  4. Send each seed to the members of its set, and reveal the public sub-key.
+//  5. Confirm the sub-key of each set that this server is a member of, or
+//  6. complain about it.
 //
-// A round's record is posted when the ledger shows all of the round before.
+// The server submits its record for a round once the previous round is complete in the ledger.
 func (s *Server) keygen(ctx context.Context) error {
-	if s.CatchUp != nil { // an old copy of the ledger hides that server.db is one
+	if s.CatchUp != nil { // a stale ledger would hide that server.db was rolled back
 		if err := s.CatchUp(ctx); err != nil {
 			return err
 		}
@@ -63,16 +66,17 @@ func (s *Server) keygen(ctx context.Context) error {
 	}
 }
 
-// generator is the owner goroutine's memory of running key generations.
+// generator holds the state of [Server.runKeygen]. Only that goroutine uses it.
 type generator struct {
 	s      *Server
-	since  map[uint64]time.Time // when all keys of one were seen revealed
-	lost   uint64               // newest generation whose part this server has lost
+	since  map[uint64]time.Time // by generation, when all sub-keys were first seen revealed
+	lost   uint64               // newest generation whose share this server has lost
 	erased uint64               // newest retired generation whose secrets were erased
 }
 
-// advance posts what is missing from this server, if anything. A key without proofs is
-// replaced once the cluster has some.
+// advance submits this server's next record, if one is due. It starts a new generation if there is
+// no usable key, the key is nearly used up, this server has lost its share, or the key has no
+// proofs although the cluster now uses them.
 func (g *generator) advance(ctx context.Context, latest *fsm.Key, next uint64, free, proofs bool) error {
 	switch {
 	case latest == nil || latest.Status == fsm.KeyAborted || latest.Status == fsm.KeyRetired:
@@ -88,7 +92,8 @@ func (g *generator) advance(ctx context.Context, latest *fsm.Key, next uint64, f
 	return nil
 }
 
-// step takes the first step of a running generation that is this server's and due.
+// continueGeneration performs this server's first outstanding round of a running generation, if the
+// previous round is complete.
 func (g *generator) step(ctx context.Context, k *fsm.Key) error {
 	s, n := g.s, len(g.s.Cluster.Servers)
 	if _, done := k.Commits[s.path()]; !done {
@@ -127,7 +132,7 @@ func (g *generator) step(ctx context.Context, k *fsm.Key) error {
 	return g.confirm(ctx, crs, k)
 }
 
-// commitNonce is round 1. The nonce is stored before anyone hears of it.
+// commitNonce is round 1. The nonce is on disk before its commitment is published.
 func (g *generator) commitNonce(ctx context.Context, generation uint64) error {
 	var fresh [32]byte
 	_, _ = rand.Read(fresh[:]) // never fails
@@ -178,8 +183,8 @@ func (g *generator) commitKey(ctx context.Context, crs he.CRS, set he.Set) error
 	return g.post(ctx, &record.KeyGen{Epoch: crs.Generation, Round: record.RoundKeyCommit, Set: uint16(set), Digest: c.Commit()})
 }
 
-// revealKey is round 4 for one set: the seed to the other members, then the
-// public sub-key to the verifiers and its digest to the ledger.
+// revealKey is round 4 for one set. It sends the seed to the other members, then the public sub-key
+// to the verifiers, and last its digest to the ledger.
 func (g *generator) revealKey(ctx context.Context, k *fsm.Key, crs he.CRS, set he.Set) error {
 	c, err := g.contribution(crs, set)
 	if err != nil {
@@ -207,8 +212,8 @@ func (g *generator) revealKey(ctx context.Context, k *fsm.Key, crs he.CRS, set h
 	return g.post(ctx, r)
 }
 
-// proveKey returns the proof that a sub-key is short: the stored one, or a
-// fresh one that is stored first, so that the record can be sent again.
+// proveKey returns the proof that a sub-key has small coefficients. A new proof is stored first, so
+// that a retry submits the same record.
 func (g *generator) proveKey(ctx context.Context, manifest record.Hash, crs he.CRS, set he.Set, c *he.Contribution) ([]byte, error) {
 	return g.s.Vault.once(bucketProof, setKey(crs.Generation, set), func() ([]byte, error) {
 		w := c.Witness()
@@ -220,8 +225,8 @@ func (g *generator) proveKey(ctx context.Context, manifest record.Hash, crs he.C
 	})
 }
 
-// post submits one step. That the ledger has it already, or has moved on, is
-// seen at the next look; it is no failure.
+// submitRound signs and submits a KEYGEN record. A refusal because the ledger has the record
+// already or has moved on is not an error: the next iteration of runKeygen sees the new state.
 func (g *generator) post(ctx context.Context, p *record.KeyGen) error {
 	g.s.Log.Info("key generation", "generation", p.Epoch, "round", p.Round, "set", he.Set(p.Set).String())
 	leaf, err := record.Seal(g.s.Origin, g.s.Signer, p)

@@ -12,8 +12,8 @@ import (
 	"statnet/crypto/he"
 )
 
-// keysInUse lists the key generations that something may be opened under: the current
-// one, also while the next is being made, and those of open queries.
+// keysInUse returns the key generations under which a sum may be decrypted: the current one, even
+// while the next is being generated, and those of open queries.
 func keysInUse(st *fsm.State) (used []*fsm.Key) {
 	if k, ok := st.CurrentKey(); ok {
 		used = append(used, k)
@@ -27,20 +27,20 @@ func keysInUse(st *fsm.State) (used []*fsm.Key) {
 	return used
 }
 
-// activateAll builds the openers that are missing: of a key that has just become
-// active, and after a restart of all in use. One that cannot be built keeps no
-// other waiting, and not the generation of the next key. A part that is lost, with the
-// disk, is never made again: this server begins the next key.
+// activateKeys builds the missing openers, for a key that has just become active or, after a
+// restart, for every key in use. A failure blocks neither the other keys nor the generation of the
+// next one. A share that was lost with the disk cannot be recovered, so the server then starts a
+// new key generation.
 func (g *generator) activateAll(ctx context.Context, used []*fsm.Key) {
 	for _, k := range used {
 		err := g.activate(ctx, k)
 		switch {
 		case err == nil || ctx.Err() != nil:
 		case !errors.Is(err, ErrNoKey):
-			g.s.Log.Error("own part of a key is not ready, will try again", "generation", k.Generation, "err", err)
+			g.s.Log.Error("cannot load this server's key share, will try again", "generation", k.Generation, "err", err)
 		case k.Generation > g.lost:
 			g.lost = k.Generation
-			g.s.Log.Warn("own part of a key is lost; the others open until all servers have made the next key", "generation", k.Generation, "err", err)
+			g.s.Log.Warn("this server's key share is lost; the other servers decrypt until the next key is generated", "generation", k.Generation, "err", err)
 		}
 	}
 }
@@ -71,8 +71,9 @@ func (g *generator) eraseRetired(through uint64) {
 	}
 }
 
-// remembers refuses an old copy of server.db: what it has forgotten to have opened, it
-// could open once more.
+// checkNoRollback returns an error that wraps [ErrNoKey] if server.db records fewer decryptions
+// than the ledger shows for this server. A restored copy has forgotten some, and could decrypt the
+// same ciphertexts a second time.
 func (s *Server) remembers(generation uint64) error {
 	var made int
 	s.Ledger.View(func(st *fsm.State) { made = st.SharesBy(s.path(), generation) })
@@ -83,7 +84,7 @@ func (s *Server) remembers(generation uint64) error {
 	return err
 }
 
-// activate builds this server's opener for an active generation.
+// activateKey builds this server's opener for an active key generation.
 func (g *generator) activate(ctx context.Context, k *fsm.Key) error {
 	s := g.s
 	if s.opener(k.Generation) != nil {
@@ -110,7 +111,7 @@ func (g *generator) activate(ctx context.Context, k *fsm.Key) error {
 	}
 	key, err := s.HE.NewServerKey(s.index, m.CRS, seeds, m.Subs)
 	if err != nil {
-		return fmt.Errorf("own part of key generation %d: %w", k.Generation, err)
+		return fmt.Errorf("build this server's share of key generation %d: %w", k.Generation, err)
 	}
 	opener, err := s.HE.NewOpener(key, gate{s}, s.Vault, s.shareProver(k))
 	if err != nil {
@@ -135,7 +136,7 @@ func (g *generator) activate(ctx context.Context, k *fsm.Key) error {
 	return nil
 }
 
-// fetch gets a blob from any verifier, in the form that package keys wants.
+// fetchBlob fetches a blob from any verifier. It has the signature that package keys expects.
 func (s *Server) fetch(ctx context.Context, digest record.Hash, limit int64) ([]byte, error) {
 	return s.Verifiers.GetBlob(ctx, digest[:], limit)
 }

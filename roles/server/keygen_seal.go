@@ -13,8 +13,8 @@ import (
 )
 
 // The operator certifies servers and can change their addresses, so TLS does not protect a seed from
-// the operator. Since rules 6 a seed is encrypted to the record key that the ledger has for its
-// recipient, and signed with the dealer's:
+// the operator. Since protocol version 6 a seed is encrypted to the recipient's record key in the
+// ledger, and signed with the dealer's:
 //
 //	signature (64 bytes) ‖ pki.Seal(recipient's key, seed)
 

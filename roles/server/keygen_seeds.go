@@ -18,7 +18,7 @@ import (
 // secrets.
 const complainAfter = 30 * time.Second
 
-// deal stores the seed and sends it to every other member of the set.
+// dealSeed stores the seed of a sub-key and sends it to every other member of the set.
 func (g *generator) deal(ctx context.Context, crs he.CRS, set he.Set, c *he.Contribution) error {
 	seed, err := g.s.HE.ExportSeed(c.Seed())
 	if err != nil {
@@ -56,12 +56,12 @@ func (g *generator) deal(ctx context.Context, crs he.CRS, set he.Set, c *he.Cont
 	return nil
 }
 
-// sealsSeeds reports whether seeds are sealed. Under older rules a member may run a build that
-// takes only bare ones.
+// sealsSeeds reports whether seeds are encrypted and signed. Under older protocol versions a member
+// may run a build that accepts only bare seeds.
 func sealsSeeds(st *fsm.State) bool { return st.Rules() >= fsm.PresenceRules }
 
-// Dealt takes a seed from the dealer of a set. It is checked when the dealer's
-// sub-key is on the ledger; the first seed of a set stays.
+// ReceiveSeed stores a seed from the dealer of a set. Only the first seed for a set is stored. It
+// is checked later, when the dealer's sub-key is in the ledger.
 func (s *Server) Dealt(from string, generation uint64, set uint16, seed []byte) error {
 	var latest uint64
 	var servers []config.Server
@@ -81,7 +81,7 @@ func (s *Server) Dealt(from string, generation uint64, set uint16, seed []byte) 
 	if generation < latest || generation > latest+1 {
 		return fmt.Errorf("seed of key generation %d, the ledger is at %d", generation, latest)
 	}
-	if sealed { // a dealer that is at other rules for a moment deals again
+	if sealed { // a dealer that briefly sees another protocol version will retry
 		var err error
 		if seed, err = (delivery{s.Origin, generation, a, servers[dealer-1], servers[s.index-1]}).unseal(s.Decrypt, seed); err != nil {
 			return fmt.Errorf("seed of set %v from server %q: %w", a, from, err)
@@ -94,8 +94,8 @@ func (s *Server) Dealt(from string, generation uint64, set uint16, seed []byte) 
 	return err
 }
 
-// confirm is rounds 5 and 6: this member recomputes the public sub-key of every
-// set it belongs to. The comparison is exact.
+// confirmSubKeys is rounds 5 and 6. For every set that this server belongs to, it recomputes the
+// public sub-key from the seed, and confirms it only if it matches exactly.
 func (g *generator) confirm(ctx context.Context, crs he.CRS, k *fsm.Key) error {
 	if g.since[k.Generation].IsZero() {
 		g.since[k.Generation] = g.s.Now()

@@ -9,7 +9,7 @@ import (
 	"statnet/internal/node/metrics"
 )
 
-// metrics is what this server shows its operator's monitoring.
+// metrics returns this server's Prometheus samples.
 func (s *Server) metrics() []metrics.Sample {
 	var size, rules, generation uint64
 	var open int
@@ -22,27 +22,27 @@ func (s *Server) metrics() []metrics.Sample {
 	})
 	health, _ := s.health()
 	out := []metrics.Sample{
-		{Name: "healthy", Help: "1 if this node finds nothing wrong with itself: else statnet status says what", Value: metrics.Bool(health == "ok")},
+		{Name: "healthy", Help: "1 if this node is healthy; otherwise statnet status shows the reason", Value: metrics.Bool(health == "ok")},
 		{Name: "ledger_size", Help: "records of the ledger that this node has checked", Value: float64(size)},
-		{Name: "open_queries", Help: "questions that are not closed", Value: float64(open)},
+		{Name: "open_queries", Help: "queries that are not closed", Value: float64(open)},
 		{Name: "key_epoch", Help: "key generation in force on the ledger, 0 for none", Value: float64(generation)},
-		{Name: "key_part_held", Help: "1 if this server holds its part of that key", Value: metrics.Bool(s.opener(generation) != nil)},
+		{Name: "key_part_held", Help: "1 if this server holds its share of that key", Value: metrics.Bool(s.opener(generation) != nil)},
 	}
 	if n, err := s.Vault.Openings(generation); err == nil {
-		out = append(out, metrics.Sample{Name: "openings_left", Help: "openings that this server will still take part in under that key", Value: float64(he.MaxOpenings - n)})
+		out = append(out, metrics.Sample{Name: "openings_left", Help: "threshold decryptions that this server will still take part in under that key", Value: float64(he.MaxOpenings - n)})
 	}
 	attached := s.Links.Attached()
 	for _, g := range gateways {
 		if g.Server == s.ID && !g.Removed {
 			out = append(out, metrics.Sample{Name: "link_up", Help: "1 if the gateway's stream is up", Label: "gateway", Of: g.ID,
 				Value: metrics.Bool(slices.Contains(attached, g.ID))},
-				metrics.Sample{Name: "gateway_rival", Help: "1 if a second machine wanted to run as the gateway lately", Label: "gateway", Of: g.ID,
+				metrics.Sample{Name: "gateway_rival", Help: "1 if a second machine recently tried to attach as the gateway", Label: "gateway", Of: g.ID,
 					Value: metrics.Bool(s.Links.Rival(g.ID) != "")})
 		}
 	}
 	for _, id := range attached {
 		g, ok := s.Links.Gateway(id)
-		out = append(out, metrics.Sample{Name: "gateway_healthy", Help: "1 if the attached gateway can record and answer: else statnet status says why not", Label: "gateway", Of: id,
+		out = append(out, metrics.Sample{Name: "gateway_healthy", Help: "1 if the attached gateway can record and answer; otherwise statnet status shows the reason", Label: "gateway", Of: id,
 			Value: metrics.Bool(ok && g.Fault == "" && !g.Import.Running && uint64(g.Rules) >= rules)})
 	}
 	return out

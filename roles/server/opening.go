@@ -15,8 +15,8 @@ import (
 	"statnet/wire"
 )
 
-// follow does this server's part in every open question. It has none while the ledger has
-// older rules than this build.
+// followQueries runs a [shareWorker] for every open query. It waits until the ledger has this
+// build's protocol version.
 func (s *Server) follow(ctx context.Context) error {
 	if err := s.Ledger.Until(ctx, func(st *fsm.State) bool { return st.Rules() == fsm.Version }); err != nil {
 		return err
@@ -24,25 +24,25 @@ func (s *Server) follow(ctx context.Context) error {
 	return queries.Follow(ctx, s.Ledger, s.Log, func(id record.Hash) queries.Worker { return &opening{s: s, id: id} })
 }
 
-// opening is this server's part in one question. Verifiers add the answers up, and the
-// servers that their TALLY names open the sum:
+// shareWorker drives one query on this server. The verifiers aggregate the answers, and the servers
+// that their TALLY names decrypt the sum jointly:
 //
-//	TALLY ─▶ list ─▶ answers ─check all, add─▶ share ─▶ verifiers
+//	TALLY ─▶ list ─▶ answers ─validate all, sum─▶ share ─▶ verifiers
 //
-// Nothing of it is posted on the ledger. One goroutine uses an opening.
+// The server writes none of this to the ledger. A shareWorker is used by a single goroutine.
 type opening struct {
 	s  *Server
 	id record.Hash
 
-	tally uint64        // leaf of the TALLY that the rest is about
-	share *wire.Item    // once it is made
+	tally uint64        // leaf index of the TALLY to which the fields below belong
+	share *wire.Item    // nil until it is made
 	due   time.Time     // when to try again
-	pause time.Duration // before the try after that
+	pause time.Duration // before the attempt after that
 }
 
-// firstPause is how long after a failed try, or after a share was handed in, there is
-// another try if the question is still open. Each pause is twice as long as the one before:
-// answers that are wrong stay so, and to fetch them all is work.
+// firstPause is the pause after the first attempt to submit a share. Attempts are repeated while
+// the query is open, even after a success. The pause doubles each time, because invalid answers
+// stay invalid and fetching them all is expensive.
 const firstPause = time.Second
 
 // Step implements queries.Worker.
@@ -70,7 +70,7 @@ func (o *opening) Step(ctx context.Context, q *fsm.Query, log *slog.Logger) erro
 	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()
 	if err := o.s.Verifiers.HandIn(ctx, q.Turns()[0], *o.share); err != nil {
-		return fmt.Errorf("hand in the share: %w", err)
+		return fmt.Errorf("submit key-switch share: %w", err)
 	}
 	return nil
 }
@@ -83,8 +83,8 @@ func (o *opening) End(*fsm.Query) {
 	delete(o.s.answers, o.id)
 }
 
-// open makes this server's share of the sum that the newest TALLY accepts, or finds the one
-// that it has made, and signs it: query step Q7.
+// makeShare returns this server's signed key-switch share for the sum that the newest TALLY
+// accepts. If it has made that share before, it returns the stored one. This is query step Q7.
 func (s *Server) open(ctx context.Context, q *fsm.Query, log *slog.Logger) (*wire.Item, error) {
 	opener, to, err := s.keysOf(q)
 	if err != nil {
@@ -118,11 +118,11 @@ func (s *Server) open(ctx context.Context, q *fsm.Query, log *slog.Logger) (*wir
 	return item, err
 }
 
-// keysOf returns this server's part of the question's key, and the key of who asks.
+// keysFor returns this server's share of the query's collective key, and the querier's public key.
 func (s *Server) keysOf(q *fsm.Query) (*he.Opener, *he.QuerierPublicKey, error) {
 	opener := s.opener(q.KeyGeneration)
 	if opener == nil {
-		return nil, nil, fmt.Errorf("no part of key generation %d", q.KeyGeneration)
+		return nil, nil, fmt.Errorf("this server holds no share of key generation %d", q.KeyGeneration)
 	}
 	data, err := s.Vault.QuerierKey(q.ID)
 	if err != nil {

@@ -1,13 +1,14 @@
-// Package server is the role that holds a part of the collective key: it
-// passes questions on to its gateways, checks and adds the answers that a quorum of
-// verifiers accepted, and switches the sum to the querier's key.
+// Package server implements the role that holds a share of the collective secret key. A server
+// takes part in distributed key generation, passes queries on to its gateways, and takes part in
+// threshold decryption: it validates and sums the answers that a TALLY accepts, and produces its
+// share of the key switch to the querier's key.
 //
 //	ledger ─▶ ticket, querier's key ─▶ tasks to gateways       (Q3)
-//	ledger ─▶ opening: TALLY, answers ─▶ share ─▶ verifiers    (Q7)
+//	ledger ─▶ TALLY, answers ─▶ share ─▶ verifiers             (Q7)
 //	ledger ─▶ keygen ─▶ KEYGEN records, seeds to other members
 //
-// A server believes the co-signed ledger and its own checks and arithmetic, and no
-// other server.
+// A server trusts only the cosigned ledger and its own checks and arithmetic. It trusts no other
+// server. In names, an "opening" is one threshold decryption.
 package server
 
 import (
@@ -32,7 +33,7 @@ import (
 	"statnet/wire"
 )
 
-// Ledger is this server's checked copy of the log; *chain.Follower is one.
+// Ledger is this server's verified copy of the log. [*chain.Follower] implements it.
 type Ledger interface {
 	Run(ctx context.Context) error
 	View(func(*fsm.State))
@@ -44,25 +45,25 @@ type Ledger interface {
 
 var _ Ledger = (*chain.Follower)(nil)
 
-// Verifiers are the verifiers as one: a record goes to any of them, a blob to a
-// quorum, and comes from any.
+// Verifiers is a client of the whole committee. It submits a record to any verifier, stores a blob
+// on a quorum, and fetches a blob from any verifier that has it.
 type Verifiers interface {
 	Submit(ctx context.Context, leaf []byte) (uint64, error)
 	PutBlob(ctx context.Context, digest, data []byte) error
 	GetBlob(ctx context.Context, digest []byte, limit int64) ([]byte, error)
 	Ticket(ctx context.Context, queryID []byte) ([]byte, error)
 
-	// HandIn gives a quorum a record that the ledger does not have, the verifier at path first
-	// before the others.
+	// HandIn submits an item, which stays off the ledger, to a quorum. It begins with the verifier
+	// whose path is first.
 	HandIn(ctx context.Context, first string, item wire.Item) error
-	// Announce tells all that this server can open the question.
+	// Announce tells every verifier that this server is ready to decrypt the query's result.
 	Announce(ctx context.Context, queryID []byte)
-	// Answers gets what gateways have handed in for a question: each of ids, the SHA-256 of
-	// their records, once and in any order.
+	// Answers fetches the gateways' answers whose records have the given SHA-256 ids. It calls got
+	// once for each, in any order.
 	Answers(ctx context.Context, queryID []byte, ids [][]byte, got func(wire.Item) error) error
 }
 
-// Servers reaches the other servers by id.
+// Servers makes calls to the other servers by id.
 type Servers interface {
 	Deal(ctx context.Context, id string, generation uint64, set uint16, seed []byte) error
 }
@@ -71,64 +72,66 @@ type Servers interface {
 type Links interface {
 	Attached() []string // gateway ids
 	Gateway(id string) (g wire.AttachedGateway, ok bool)
-	Rival(gateway string) string // address of a second machine that wants to be it; "" for none
+	Rival(gateway string) string // address of a second machine that claims this id, or ""
 	Send(gateway string, t wire.Task) error
 }
 
-// Prover shows with the keys of a manifest that this server's sub-keys are short and
-// its shares right; *proofkeys.Store is one.
+// Prover proves, with the proving keys of a manifest, that this server's sub-keys have small
+// coefficients and that its key-switch shares are correct. *proofkeys.Store implements it.
 type Prover interface {
 	ProveKeyShare(ctx context.Context, manifest record.Hash, st zk.KeyShareStatement, w zk.KeyShareWitness) (zk.Proof, error)
 	ProveKeySwitch(ctx context.Context, manifest record.Hash, st zk.KeySwitchStatement, w zk.KeySwitchWitness) (zk.Proof, error)
 }
 
-// Checker checks the proofs of answers with the keys of a manifest; *proofkeys.Store is one.
+// Checker verifies the proofs of answers with the verifying keys of a manifest. *proofkeys.Store
+// implements it.
 type Checker interface {
-	// VerifyBatch returns the indices of the proofs that do not show their statements. The
-	// error means that nothing was checked.
+	// VerifyBatch returns the indices of the invalid proofs. An error means that nothing was
+	// verified.
 	VerifyBatch(ctx context.Context, manifest record.Hash, items []zk.Item) (bad []int, err error)
 }
 
-// Server holds one part of the collective key. All exported fields are set
-// before Run and only read afterwards.
+// Server holds one share of the collective secret key. All exported fields must be set before
+// [Server.Run] and must not change afterwards.
 type Server struct {
 	ID        string          // "s1"
 	Dir       string          // data directory, for evidence
-	Cluster   *config.Cluster // cluster.yaml; the servers in force are the ledger's
-	Origin    string          // of the ledger
+	Cluster   *config.Cluster // cluster.yaml; the ledger has the current roster
+	Origin    string          // identifies the ledger in signatures
 	Signer    record.Signer
-	Decrypt   func(sealed []byte) ([]byte, error) // opens what is sealed to Signer's key
+	Decrypt   func(sealed []byte) ([]byte, error) // decrypts messages sealed to Signer's key
 	Ledger    Ledger
 	Verifiers Verifiers
 	Servers   Servers
 	Links     Links
-	Serve     func(ctx context.Context) error // answers gateways, queriers and other servers until ctx ends
+	Serve     func(ctx context.Context) error // serves the API until ctx is done
 	Vault     *Vault
 	HE        *he.Context
 	Prover    Prover
 	Checker   Checker
-	Now       func() time.Time // never before the ledger's: a slow clock must not miss this server's part
+	Now       func() time.Time // never earlier than the ledger's time, so that a slow clock misses no step
 	Log       *slog.Logger
 	Ready     func() // called once, when a key generation is active here; may be nil
-	// CatchUp waits until Ledger has what an honest verifier has now; nil: it has.
+	// CatchUp blocks until Ledger is as recent as an honest verifier's. If it is nil, Ledger is
+	// assumed to be up to date.
 	CatchUp func(ctx context.Context) error
 
 	clockFault func() string // see clock.Clock.Fault; may be nil
 
 	index   int // 1..n in roster order
 	ready   sync.Once
-	forked  chan error    // a gateway has seen another ledger; Run ends
-	release func() error  // what Open opened
-	able    chan struct{} // capacity 1: there may be one question more that this server can open
+	forked  chan error    // ends Run when a gateway has seen a fork
+	release func() error  // closes what Open opened
+	able    chan struct{} // capacity 1; wakes announceReadiness
 
 	mu         sync.Mutex
 	openers    map[uint64]*he.Opener                  // by key generation; guarded by mu
-	answerKeys map[uint64]keys.AnswerKey              // of key generations with proofs; guarded by mu
-	sent       map[record.Hash][]byte                 // tickets of open queries handed to the gateways; guarded by mu
-	answers    map[record.Hash]map[string]*fsm.Answer // that TALLYs accept, by question; guarded by mu
+	answerKeys map[uint64]keys.AnswerKey              // by key generation, if it uses proofs; guarded by mu
+	sent       map[record.Hash][]byte                 // of the open queries sent to the gateways; guarded by mu
+	answers    map[record.Hash]map[string]*fsm.Answer // answers that a TALLY accepts, by query and gateway; guarded by mu
 }
 
-// init derives what Run and the handlers need from the exported fields and the roster in force.
+// init derives what Run and the handlers need from the exported fields and the current roster.
 // Open calls it before anything is served.
 func (s *Server) init(roster *config.Cluster) error {
 	s.index = 1 + slices.IndexFunc(roster.Servers, func(c config.Server) bool { return c.ID == s.ID })
@@ -149,8 +152,8 @@ func (s *Server) init(roster *config.Cluster) error {
 	return nil
 }
 
-// Run serves until ctx is cancelled. It returns an error only if the server
-// cannot go on: an unavailable verifier or a failed query is not one.
+// Run serves until ctx is cancelled. It returns an error only if the server cannot continue, which
+// an unavailable verifier or a failed query does not cause.
 func (s *Server) Run(ctx context.Context) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.Go(func() error { return s.Ledger.Run(ctx) })
@@ -172,7 +175,7 @@ func (s *Server) Run(ctx context.Context) error {
 	return nil
 }
 
-// Close destroys the key parts and releases what Open opened; after Run has
+// Close destroys the key shares in memory and releases what [Open] opened. Call it after Run has
 // returned.
 func (s *Server) Close() error {
 	s.mu.Lock()
@@ -183,7 +186,7 @@ func (s *Server) Close() error {
 	return s.release()
 }
 
-// path is this server's node path.
+// path returns this server's node path, such as "server/s1".
 func (s *Server) path() string { return record.RoleServer + "/" + s.ID }
 
 // submitTimeout bounds one attempt to add a record to the ledger.

@@ -14,7 +14,7 @@ import (
 	"statnet/wire"
 )
 
-// status is what this server tells operators.
+// status returns this server's entry in `statnet status`.
 func (s *Server) status(ctx context.Context) (wire.NodeStatus, error) {
 	st := wire.NodeStatus{
 		Path: s.path(), Role: record.RoleServer, Version: cli.Version(), ClockMS: time.Now().UnixMilli(),
@@ -24,8 +24,9 @@ func (s *Server) status(ctx context.Context) (wire.NodeStatus, error) {
 	for _, gw := range st.Attached {
 		s.describeGateway(gw, st.Detail)
 	}
-	// A released status command calls every attached gateway ok. It prints the fault in this
-	// server's line. A released querier needs no such help: verifiers tell it to update.
+	// The status command of a released build shows every attached gateway as ok, so an unhealthy
+	// one is omitted for it. It prints the fault in this server's line. A released querier needs no
+	// such help, because the verifiers tell it to update.
 	if wire.PeerFrom(ctx).Role != record.RoleQuerier && wire.PeerRules(ctx) == 0 {
 		st.Attached = slices.DeleteFunc(slices.Clone(st.Attached), func(gw string) bool { return st.Detail[wire.UnhealthyPrefix+gw] != "" })
 	}
@@ -34,7 +35,7 @@ func (s *Server) status(ctx context.Context) (wire.NodeStatus, error) {
 		st.LedgerSize, generation = l.Size(), currentGeneration(l)
 		st.Detail[wire.RulesActive] = fmt.Sprint(l.Rules())
 	})
-	if n, err := s.Vault.Openings(generation); err == nil && s.opener(generation) != nil { // health has the error
+	if n, err := s.Vault.Openings(generation); err == nil && s.opener(generation) != nil { // health reports the error
 		st.Detail["key_epoch"] = fmt.Sprint(generation)
 		st.Detail["openings_left_here"] = fmt.Sprint(he.MaxOpenings - n)
 	}
@@ -96,7 +97,7 @@ func (s *Server) health() (health string, serving bool) {
 	return "ok", false
 }
 
-// currentGeneration returns the generation of the collective key in force, 0 for none.
+// currentGeneration returns the generation of the current collective key, or 0 if there is none.
 func currentGeneration(l *fsm.State) uint64 {
 	if k, ok := l.CurrentKey(); ok {
 		return k.Generation

@@ -29,15 +29,15 @@ const (
 	bucketCount   = "count"   // be64 generation -> be64 openings
 )
 
-// ErrNoKey reports that the vault does not hold what an opening needs.
+// ErrNoKey reports that the vault lacks a key or secret that was asked for.
 var ErrNoKey = errors.New("not in this server's vault")
 
-// Vault is a server's durable secrets and its memory of openings: server.db,
-// mode 0600 in a directory of mode 0700. Every method that writes returns after
-// fsync. It implements he.ShareLog. Safe for concurrent use.
+// Vault stores a server's secrets and its log of decryptions in server.db, which has mode 0600 in a
+// directory of mode 0700. Every method that writes returns after fsync. It implements [he.ShareLog]
+// and is safe for concurrent use.
 //
-// Whoever reads the file has this server's part of the key. Restoring an older
-// copy makes the server forget shares it has made: never do it.
+// Anyone who can read the file has this server's key share. Never restore an older copy: the server
+// would forget shares that it has made.
 type Vault struct {
 	path string
 
@@ -101,27 +101,27 @@ func (v *Vault) get(bucket string, key []byte) (value []byte, err error) {
 	return value, nil
 }
 
-// keep writes value unless the key is there, and returns what is there then: a
-// secret that was committed to is never replaced.
-func (v *Vault) keep(bucket string, key, value []byte) (kept []byte, err error) {
+// putIfAbsent writes value unless the key exists, and returns the stored value. A secret that the
+// server has committed to is therefore never replaced.
+func (v *Vault) keep(bucket string, key, value []byte) (stored []byte, err error) {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	err = v.db.Update(func(tx *bolt.Tx) error {
 		b := tx.Bucket([]byte(bucket))
 		if old := b.Get(key); old != nil {
-			kept = append([]byte{}, old...)
+			stored = append([]byte{}, old...)
 			return nil
 		}
-		kept = value
+		stored = value
 		return b.Put(key, value)
 	})
 	if err != nil {
 		return nil, fmt.Errorf("write %s: %w", bucket, err)
 	}
-	return kept, nil
+	return stored, nil
 }
 
-// once returns what is kept under a key; if there is nothing, what fresh makes is kept first.
+// getOrCreate returns the value under key. If there is none, it first stores the result of fresh.
 func (v *Vault) once(bucket string, key []byte, fresh func() ([]byte, error)) ([]byte, error) {
 	value, err := v.get(bucket, key)
 	if err != nil || value != nil {
@@ -142,13 +142,13 @@ func (v *Vault) Seed(generation uint64, set he.Set) ([]byte, error) {
 	return data, err
 }
 
-// PutQuerierKey keeps the public key of a query's asker.
+// PutQuerierKey stores the querier's public key for a query.
 func (v *Vault) PutQuerierKey(id record.Hash, key []byte) error {
 	_, err := v.keep(bucketQuerier, id[:], key)
 	return err
 }
 
-// QuerierKey returns what PutQuerierKey kept.
+// QuerierKey returns the key that [Vault.PutQuerierKey] stored, or [ErrNoKey].
 func (v *Vault) QuerierKey(id record.Hash) ([]byte, error) {
 	key, err := v.get(bucketQuerier, id[:])
 	if err == nil && key == nil {
@@ -191,8 +191,8 @@ func (v *Vault) Openings(generation uint64) (int, error) {
 	return int(min(binary.BigEndian.Uint64(b), he.MaxOpenings)), nil
 }
 
-// Store implements he.ShareLog: share, proof, ciphertexts and count in one
-// transaction.
+// Store implements he.ShareLog. It writes the share, its proof, the ciphertext digests and the
+// count in one transaction.
 func (v *Vault) Store(r he.ShareRecord) error {
 	opened, err := cbor.Marshal(r.Opened)
 	if err != nil {
