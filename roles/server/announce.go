@@ -18,14 +18,14 @@ const announceEvery = time.Second
 // can and then periodically. A TALLY prefers servers that have announced themselves recently for
 // query step Q7. Announcements continue after a TALLY, because a second one may follow. A verifier
 // that hangs delays nothing else.
-func (s *Server) announce(ctx context.Context) error {
+func (s *Server) announceReadiness(ctx context.Context) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.SetLimit(queries.MaxOpen)
 	for {
 		var open []*fsm.Query
 		s.Ledger.View(func(st *fsm.State) { open = st.OpenQueries() })
 		for _, q := range open {
-			if !s.willOpen(q) {
+			if !s.canDecrypt(q) {
 				continue
 			}
 			eg.TryGo(func() error {
@@ -38,7 +38,7 @@ func (s *Server) announce(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return errors.Join(ctx.Err(), eg.Wait())
-		case <-s.able:
+		case <-s.announceNow:
 		case <-time.After(announceEvery):
 		}
 	}
@@ -46,7 +46,7 @@ func (s *Server) announce(ctx context.Context) error {
 
 // canDecrypt reports whether this server has the keys to make its share for a query, and its own
 // copy of the policy allows the query.
-func (s *Server) willOpen(q *fsm.Query) bool {
+func (s *Server) canDecrypt(q *fsm.Query) bool {
 	if s.opener(q.KeyGeneration) == nil {
 		return false
 	}

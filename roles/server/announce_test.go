@@ -37,10 +37,10 @@ func TestVerifiersHearWhatAServerCanOpen(t *testing.T) {
 				v := w.shelf
 				w.Verifiers = hangs{v}
 				w.realKey(t)
-				_ = w.keygen(t.Context()) // one turn, in which it finds its part of the key
+				_ = w.runKeygen(t.Context()) // one turn, in which it finds its part of the key
 				w.Cluster = stricter(w.Cluster, tt.least)
 				id, _ := asked(t, w)
-				stop := testkit.Go(t, w.announce)
+				stop := testkit.Go(t, w.announceReadiness)
 				heard := func() (n int) {
 					synctest.Wait()
 					v.View(func(*fsm.State) { n = len(v.Announced) })
@@ -50,7 +50,7 @@ func TestVerifiersHearWhatAServerCanOpen(t *testing.T) {
 				if n := heard(); n != 0 {
 					t.Errorf("announced %d times without the querier's key", n)
 				}
-				if err := w.learn(t.Context(), w.ledger.Query(id), w.Log); err != nil {
+				if err := w.prepareQuery(t.Context(), w.ledger.Query(id), w.Log); err != nil {
 					t.Fatal(err)
 				}
 				if n := heard(); n != min(tt.heard, 1) {

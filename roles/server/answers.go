@@ -15,9 +15,7 @@ import (
 const (
 	// batchCiphertexts is how many ciphertexts are fetched and validated together, so that their
 	// proofs share one product of pairings. An answer is never split between batches.
-	together = 32
-	// batchesAhead is how many such batches are on their way while one is added. With what is
-	// read out of it a batch has some 12 MB.
+	batchCiphertexts = 32
 	// batchesAhead is how many batches are prefetched while one is summed. A parsed batch takes
 	// about 12 MB.
 	batchesAhead = 2
@@ -28,12 +26,12 @@ const (
 // returns an error for a batch with an invalid answer. A caller that receives them all therefore
 // has a sum of valid answers, whatever the verifiers approved. This matters because decrypting a
 // sum with a single malformed ciphertext can leak the collective key.
-func (s *Server) checked(ctx context.Context, q *fsm.Query) (next func() ([]byte, error), stop func()) {
+func (s *Server) validCiphertexts(ctx context.Context, q *fsm.Query) (next func() ([]byte, error), stop func()) {
 	var batches [][]*validate.Answer
-	n := together // ciphertexts in the last batch
+	n := batchCiphertexts // ciphertexts in the last batch
 	for _, gateway := range q.AcceptedGateways() {
 		a := &validate.Answer{Gateway: gateway, Record: q.Answers[gateway].Record}
-		if n += len(a.Record.Parts); n > together {
+		if n += len(a.Record.Parts); n > batchCiphertexts {
 			batches, n = append(batches, nil), len(a.Record.Parts)
 		}
 		last := len(batches) - 1
@@ -43,7 +41,9 @@ func (s *Server) checked(ctx context.Context, q *fsm.Query) (next func() ([]byte
 	key := s.answerKeys[q.KeyGeneration]
 	s.mu.Unlock()
 	j := &validate.Judge{Origin: s.Origin, Query: q, HE: s.HE, Key: key, Verify: s.Checker.VerifyBatch}
-	batch, stop := ahead(ctx, batchesAhead, batches, func(ctx context.Context, some []*validate.Answer) ([][]byte, error) { return s.check(ctx, j, some) })
+	batch, stop := prefetch(ctx, batchesAhead, batches, func(ctx context.Context, some []*validate.Answer) ([][]byte, error) {
+		return s.fetchAndValidate(ctx, j, some)
+	})
 	var ready [][]byte
 	return func() ([]byte, error) {
 		if len(ready) == 0 {
@@ -61,7 +61,7 @@ func (s *Server) checked(ctx context.Context, q *fsm.Query) (next func() ([]byte
 
 // fetchAndValidate fetches a batch of answers and returns their ciphertexts in order. It fails if
 // any answer is invalid.
-func (s *Server) check(ctx context.Context, j *validate.Judge, some []*validate.Answer) (ciphertexts [][]byte, err error) {
+func (s *Server) fetchAndValidate(ctx context.Context, j *validate.Judge, some []*validate.Answer) (ciphertexts [][]byte, err error) {
 	var ids [][]byte
 	for _, a := range some {
 		ids = append(ids, j.Query.Answers[a.Gateway].ID[:])
@@ -93,7 +93,7 @@ func (s *Server) check(ctx context.Context, j *validate.Judge, some []*validate.
 // prefetch calls get for each element of all, with at most n calls in flight, and next returns the
 // results in order. The caller may call next at most len(all) times. It must then call stop, which
 // cancels the remaining calls and waits for them.
-func ahead[K, V any](ctx context.Context, n int, all []K, get func(context.Context, K) (V, error)) (next func() (V, error), stop func()) {
+func prefetch[K, V any](ctx context.Context, n int, all []K, get func(context.Context, K) (V, error)) (next func() (V, error), stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var calls sync.WaitGroup
 	type result struct {

@@ -15,29 +15,29 @@ import (
 
 // newTask returns the task that asks a gateway to answer q. Gateways know their own deadline for
 // answering, and this server does not wait for them.
-func (s *Server) task(q *fsm.Query, ticket []byte) wire.Task {
+func (s *Server) newTask(q *fsm.Query, ticket []byte) wire.Task {
 	return wire.Task{QueryID: q.ID[:], Ticket: ticket, Deadline: s.Now().Add(time.Duration(q.Record.TimeoutMS) * time.Millisecond)}
 }
 
 // prepareQuery passes a logged query on to the gateways and fetches the querier's public key. This
 // is query step Q3.
-func (s *Server) learn(ctx context.Context, q *fsm.Query, log *slog.Logger) error {
+func (s *Server) prepareQuery(ctx context.Context, q *fsm.Query, log *slog.Logger) error {
 	if q.Phase == fsm.Open {
-		if err := s.passOn(ctx, q, log); err != nil {
+		if err := s.distributeQuery(ctx, q, log); err != nil {
 			return err
 		}
 	}
 	if q.Course() { // a patient trend needs no threshold decryption
 		return nil
 	}
-	return s.learnKey(ctx, q, log)
+	return s.fetchQuerierKey(ctx, q, log)
 }
 
 // distributeQuery fetches and verifies the query's ticket and sends it, once, to the attached
 // gateways that the query addresses. A gateway that attaches later gets it from [Server.tasksFor].
-func (s *Server) passOn(ctx context.Context, q *fsm.Query, log *slog.Logger) error {
+func (s *Server) distributeQuery(ctx context.Context, q *fsm.Query, log *slog.Logger) error {
 	s.mu.Lock()
-	done := s.sent[q.ID] != nil
+	done := s.tickets[q.ID] != nil
 	s.mu.Unlock()
 	if done {
 		return nil
@@ -50,7 +50,7 @@ func (s *Server) passOn(ctx context.Context, q *fsm.Query, log *slog.Logger) err
 		return fmt.Errorf("check ticket: %w", err)
 	}
 	s.mu.Lock()
-	s.sent[q.ID] = ticket
+	s.tickets[q.ID] = ticket
 	s.mu.Unlock()
 	sent := 0
 	for _, gw := range s.Links.Attached() {
@@ -58,7 +58,7 @@ func (s *Server) passOn(ctx context.Context, q *fsm.Query, log *slog.Logger) err
 		if _, home := q.Held(path); home != s.path() || !slices.Contains(q.Asked, path) {
 			continue
 		}
-		if err := s.Links.Send(gw, s.task(q, ticket)); err != nil {
+		if err := s.Links.Send(gw, s.newTask(q, ticket)); err != nil {
 			log.Warn("cannot send the query to a gateway", "step", "Q3", "gateway", gw, "err", err)
 			continue
 		}
@@ -74,7 +74,7 @@ const keyTimeout = 4 * time.Second
 
 // fetchQuerierKey stores the querier's public key, the target of the key switch, in the vault. The
 // querier has uploaded it to the verifiers, and the signed query names its digest.
-func (s *Server) learnKey(ctx context.Context, q *fsm.Query, log *slog.Logger) error {
+func (s *Server) fetchQuerierKey(ctx context.Context, q *fsm.Query, log *slog.Logger) error {
 	if _, err := s.Vault.QuerierKey(q.ID); !errors.Is(err, ErrNoKey) {
 		return err
 	}
@@ -96,7 +96,7 @@ func (s *Server) learnKey(ctx context.Context, q *fsm.Query, log *slog.Logger) e
 	}
 	log.Info("querier's key fetched", "step", "Q3")
 	select {
-	case s.able <- struct{}{}: // announce readiness at once
+	case s.announceNow <- struct{}{}: // announce readiness at once
 	default:
 	}
 	return nil

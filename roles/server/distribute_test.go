@@ -48,14 +48,14 @@ func TestAServerFindsQuestions(t *testing.T) {
 				w.shelf.Blobs[w.ledger.Query(id).Record.QuerierKey] = other.Public().Blob()
 			}
 			for range 2 { // gateways are told once
-				if err := w.learn(t.Context(), w.ledger.Query(id), w.Log); (err != nil) != tt.other {
+				if err := w.prepareQuery(t.Context(), w.ledger.Query(id), w.Log); (err != nil) != tt.other {
 					t.Errorf("learn = %v", err)
 				}
 			}
 			if got, err := w.Vault.QuerierKey(id); bytes.Equal(got, key.Public().Bytes()) == tt.other {
 				t.Errorf("has the querier's key: %v, %v; want %v", got != nil, err, !tt.other)
 			}
-			if tt.other == (len(w.able) == 1) {
+			if tt.other == (len(w.announceNow) == 1) {
 				t.Error("verifiers hear at once that this server can open the question, and only then")
 			}
 			want := []string{"gw-2"} // the others are at home elsewhere
@@ -74,7 +74,7 @@ func TestABrokenStreamKeepsNoOtherGatewayWaiting(t *testing.T) {
 	w := worldOf(t, fsmtest.Keyed(t, fsmtest.Options{Gateways: 4, Servers: 2}), "s1")
 	id, _ := asked(t, w)
 	w.broken = "gw-1"
-	if err := w.learn(t.Context(), w.ledger.Query(id), w.Log); err != nil || !slices.Equal(w.sent, []string{"gw-3"}) {
+	if err := w.prepareQuery(t.Context(), w.ledger.Query(id), w.Log); err != nil || !slices.Equal(w.sent, []string{"gw-3"}) {
 		t.Errorf("told %v, %v, want gw-3", w.sent, err)
 	}
 }
@@ -84,7 +84,7 @@ func TestATicketIsChecked(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{})
 	id, _ := asked(t, w)
 	w.ticket = errors.New("two signatures")
-	if err := w.learn(t.Context(), w.ledger.Query(id), w.Log); !errors.Is(err, w.ticket) || len(w.sent) > 0 {
+	if err := w.prepareQuery(t.Context(), w.ledger.Query(id), w.Log); !errors.Is(err, w.ticket) || len(w.sent) > 0 {
 		t.Errorf("learn = %v, gateways told: %v", err, w.sent)
 	}
 }

@@ -26,11 +26,11 @@ func (g gate) Admit(_ context.Context, o he.Opening, octx he.Digest) error {
 	if q == nil {
 		return errors.New("query is not on the co-signed ledger")
 	}
-	return g.judge(q, octx)
+	return g.checkQuery(q, octx)
 }
 
 // checkQuery implements Admit for a query that is in the ledger.
-func (g gate) judge(q *fsm.Query, octx he.Digest) error {
+func (g gate) checkQuery(q *fsm.Query, octx he.Digest) error {
 	if q.Phase != fsm.Switch {
 		return fmt.Errorf("create key-switch share: query is in phase %s, want %s", q.Phase, fsm.Switch)
 	}

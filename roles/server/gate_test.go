@@ -60,7 +60,7 @@ func TestGateRefuses(t *testing.T) {
 			again := *q.Newest().TallyBody
 			again.Attempt, again.Servers = record.AttemptReissue, []byte{1, 3}
 			q.Tallies = append(q.Tallies, &fsm.Tally{Leaf: q.Newest().Leaf + 1, TallyBody: &again})
-		}, "not the one that the ledger fixes"},
+		}, "does not match the TALLY in the ledger"},
 		{"cells with enough, with nobody, and one that stays closed", 5, cells(0b011, 5, 0, 1), ""},
 		{"a cell with too few", 5, cells(0b110, 5, 4, 5), "4 patients in cell 1 of the profile, own policy requires 5"},
 	} {
@@ -72,7 +72,7 @@ func TestGateRefuses(t *testing.T) {
 			if tt.change != nil {
 				tt.change(q)
 			}
-			err := gate{w.Server}.judge(q, w.HE.OpeningContext(opening))
+			err := gate{w.Server}.checkQuery(q, w.HE.OpeningContext(opening))
 			if got := err != nil; got != (tt.want != "") || got && !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("gate = %v, want %q", err, tt.want)
 			}

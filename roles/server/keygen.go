@@ -30,13 +30,13 @@ const spareOpenings = 32
 //  6. complain about it.
 //
 // The server submits its record for a round once the previous round is complete in the ledger.
-func (s *Server) keygen(ctx context.Context) error {
+func (s *Server) runKeygen(ctx context.Context) error {
 	if s.CatchUp != nil { // a stale ledger would hide that server.db was rolled back
 		if err := s.CatchUp(ctx); err != nil {
 			return err
 		}
 	}
-	g := &generator{s: s, since: map[uint64]time.Time{}}
+	g := &generator{s: s, revealedAt: map[uint64]time.Time{}}
 	for {
 		var size uint64
 		var latest *fsm.Key
@@ -55,7 +55,7 @@ func (s *Server) keygen(ctx context.Context) error {
 		})
 		g.eraseRetired(retired)
 		if size > 0 && member { // a replacement takes no part in its predecessor's keys
-			g.activateAll(ctx, used)
+			g.activateKeys(ctx, used)
 			if err := g.advance(ctx, latest, next, free, proofs); err != nil && ctx.Err() == nil {
 				s.Log.Warn("key generation waits", "err", err)
 			}
@@ -68,10 +68,10 @@ func (s *Server) keygen(ctx context.Context) error {
 
 // generator holds the state of [Server.runKeygen]. Only that goroutine uses it.
 type generator struct {
-	s      *Server
-	since  map[uint64]time.Time // by generation, when all sub-keys were first seen revealed
-	lost   uint64               // newest generation whose share this server has lost
-	erased uint64               // newest retired generation whose secrets were erased
+	s          *Server
+	revealedAt map[uint64]time.Time // by generation, when all sub-keys were first seen revealed
+	lost       uint64               // newest generation whose share this server has lost
+	erased     uint64               // newest retired generation whose secrets were erased
 }
 
 // advance submits this server's next record, if one is due. It starts a new generation if there is
@@ -84,7 +84,7 @@ func (g *generator) advance(ctx context.Context, latest *fsm.Key, next uint64, f
 	case latest.Status == fsm.KeyRunning && free:
 		return g.commitNonce(ctx, next)
 	case latest.Status == fsm.KeyRunning:
-		return g.step(ctx, latest)
+		return g.continueGeneration(ctx, latest)
 	}
 	if latest.Reserved+spareOpenings >= he.MaxOpenings || latest.Generation == g.lost || proofs && !latest.Proven() {
 		return g.commitNonce(ctx, next)
@@ -94,7 +94,7 @@ func (g *generator) advance(ctx context.Context, latest *fsm.Key, next uint64, f
 
 // continueGeneration performs this server's first outstanding round of a running generation, if the
 // previous round is complete.
-func (g *generator) step(ctx context.Context, k *fsm.Key) error {
+func (g *generator) continueGeneration(ctx context.Context, k *fsm.Key) error {
 	s, n := g.s, len(g.s.Cluster.Servers)
 	if _, done := k.Commits[s.path()]; !done {
 		return g.commitNonce(ctx, k.Generation)
@@ -129,19 +129,19 @@ func (g *generator) step(ctx context.Context, k *fsm.Key) error {
 	if len(k.Keys) < len(sets) {
 		return nil
 	}
-	return g.confirm(ctx, crs, k)
+	return g.confirmSubKeys(ctx, crs, k)
 }
 
 // commitNonce is round 1. The nonce is on disk before its commitment is published.
 func (g *generator) commitNonce(ctx context.Context, generation uint64) error {
 	var fresh [32]byte
 	_, _ = rand.Read(fresh[:]) // never fails
-	nonce, err := g.s.Vault.keep(bucketNonce, generationKey(generation), fresh[:])
+	nonce, err := g.s.Vault.putIfAbsent(bucketNonce, generationKey(generation), fresh[:])
 	if err != nil {
 		return err
 	}
 	digest := g.s.HE.NonceCommit(generation, g.s.index, [32]byte(nonce))
-	return g.post(ctx, &record.KeyGen{Epoch: generation, Round: record.RoundCommit, Digest: digest})
+	return g.submitRound(ctx, &record.KeyGen{Epoch: generation, Round: record.RoundCommit, Digest: digest})
 }
 
 // revealNonce is round 2.
@@ -153,13 +153,13 @@ func (g *generator) revealNonce(ctx context.Context, generation uint64) error {
 	if err != nil {
 		return err
 	}
-	return g.post(ctx, &record.KeyGen{Epoch: generation, Round: record.RoundNonce, Digest: record.Hash(nonce)})
+	return g.submitRound(ctx, &record.KeyGen{Epoch: generation, Round: record.RoundNonce, Digest: record.Hash(nonce)})
 }
 
 // contribution returns this dealer's sub-key of a set: the stored one, or a
 // fresh one that is stored first.
 func (g *generator) contribution(crs he.CRS, set he.Set) (*he.Contribution, error) {
-	stored, err := g.s.Vault.once(bucketDealer, setKey(crs.Generation, set), func() ([]byte, error) {
+	stored, err := g.s.Vault.getOrCreate(bucketDealer, setKey(crs.Generation, set), func() ([]byte, error) {
 		fresh, err := g.s.HE.Contribute(crs, set)
 		if err != nil {
 			return nil, err
@@ -180,7 +180,7 @@ func (g *generator) commitKey(ctx context.Context, crs he.CRS, set he.Set) error
 		return err
 	}
 	defer c.Destroy()
-	return g.post(ctx, &record.KeyGen{Epoch: crs.Generation, Round: record.RoundKeyCommit, Set: uint16(set), Digest: c.Commit()})
+	return g.submitRound(ctx, &record.KeyGen{Epoch: crs.Generation, Round: record.RoundKeyCommit, Set: uint16(set), Digest: c.Commit()})
 }
 
 // revealKey is round 4 for one set. It sends the seed to the other members, then the public sub-key
@@ -191,7 +191,7 @@ func (g *generator) revealKey(ctx context.Context, k *fsm.Key, crs he.CRS, set h
 		return err
 	}
 	defer c.Destroy()
-	if err := g.deal(ctx, crs, set, c); err != nil {
+	if err := g.dealSeed(ctx, crs, set, c); err != nil {
 		return err
 	}
 	data := c.Reveal().Bytes()
@@ -209,13 +209,13 @@ func (g *generator) revealKey(ctx context.Context, k *fsm.Key, crs he.CRS, set h
 			return fmt.Errorf("store the proof of sub-key of set %v: %w", set, err)
 		}
 	}
-	return g.post(ctx, r)
+	return g.submitRound(ctx, r)
 }
 
 // proveKey returns the proof that a sub-key has small coefficients. A new proof is stored first, so
 // that a retry submits the same record.
 func (g *generator) proveKey(ctx context.Context, manifest record.Hash, crs he.CRS, set he.Set, c *he.Contribution) ([]byte, error) {
-	return g.s.Vault.once(bucketProof, setKey(crs.Generation, set), func() ([]byte, error) {
+	return g.s.Vault.getOrCreate(bucketProof, setKey(crs.Generation, set), func() ([]byte, error) {
 		w := c.Witness()
 		proof, err := g.s.Prover.ProveKeyShare(ctx, manifest, keys.SubKeyStatement(g.s.HE, g.s.Origin, crs, c.Reveal()), zk.KeyShareWitness{S: w.S, E: w.E})
 		if err != nil {
@@ -227,7 +227,7 @@ func (g *generator) proveKey(ctx context.Context, manifest record.Hash, crs he.C
 
 // submitRound signs and submits a KEYGEN record. A refusal because the ledger has the record
 // already or has moved on is not an error: the next iteration of runKeygen sees the new state.
-func (g *generator) post(ctx context.Context, p *record.KeyGen) error {
+func (g *generator) submitRound(ctx context.Context, p *record.KeyGen) error {
 	g.s.Log.Info("key generation", "generation", p.Epoch, "round", p.Round, "set", he.Set(p.Set).String())
 	leaf, err := record.Seal(g.s.Origin, g.s.Signer, p)
 	if err != nil {

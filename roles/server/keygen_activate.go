@@ -31,9 +31,9 @@ func keysInUse(st *fsm.State) (used []*fsm.Key) {
 // restart, for every key in use. A failure blocks neither the other keys nor the generation of the
 // next one. A share that was lost with the disk cannot be recovered, so the server then starts a
 // new key generation.
-func (g *generator) activateAll(ctx context.Context, used []*fsm.Key) {
+func (g *generator) activateKeys(ctx context.Context, used []*fsm.Key) {
 	for _, k := range used {
-		err := g.activate(ctx, k)
+		err := g.activateKey(ctx, k)
 		switch {
 		case err == nil || ctx.Err() != nil:
 		case !errors.Is(err, ErrNoKey):
@@ -74,7 +74,7 @@ func (g *generator) eraseRetired(through uint64) {
 // checkNoRollback returns an error that wraps [ErrNoKey] if server.db records fewer decryptions
 // than the ledger shows for this server. A restored copy has forgotten some, and could decrypt the
 // same ciphertexts a second time.
-func (s *Server) remembers(generation uint64) error {
+func (s *Server) checkNoRollback(generation uint64) error {
 	var made int
 	s.Ledger.View(func(st *fsm.State) { made = st.SharesBy(s.path(), generation) })
 	known, err := s.Vault.Openings(generation)
@@ -85,15 +85,15 @@ func (s *Server) remembers(generation uint64) error {
 }
 
 // activateKey builds this server's opener for an active key generation.
-func (g *generator) activate(ctx context.Context, k *fsm.Key) error {
+func (g *generator) activateKey(ctx context.Context, k *fsm.Key) error {
 	s := g.s
 	if s.opener(k.Generation) != nil {
 		return nil
 	}
-	if err := s.remembers(k.Generation); err != nil {
+	if err := s.checkNoRollback(k.Generation); err != nil {
 		return err
 	}
-	m, err := keys.Read(ctx, s.HE, s.Cluster, k, s.fetch)
+	m, err := keys.Read(ctx, s.HE, s.Cluster, k, s.fetchBlob)
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func (g *generator) activate(ctx context.Context, k *fsm.Key) error {
 		if !set.Has(s.index) {
 			continue
 		}
-		seed, err := g.seed(m.CRS, set)
+		seed, err := g.loadSeed(m.CRS, set)
 		if err != nil {
 			return err
 		}
@@ -137,6 +137,6 @@ func (g *generator) activate(ctx context.Context, k *fsm.Key) error {
 }
 
 // fetchBlob fetches a blob from any verifier. It has the signature that package keys expects.
-func (s *Server) fetch(ctx context.Context, digest record.Hash, limit int64) ([]byte, error) {
+func (s *Server) fetchBlob(ctx context.Context, digest record.Hash, limit int64) ([]byte, error) {
 	return s.Verifiers.GetBlob(ctx, digest[:], limit)
 }

@@ -19,12 +19,12 @@ import (
 const complainAfter = 30 * time.Second
 
 // dealSeed stores the seed of a sub-key and sends it to every other member of the set.
-func (g *generator) deal(ctx context.Context, crs he.CRS, set he.Set, c *he.Contribution) error {
+func (g *generator) dealSeed(ctx context.Context, crs he.CRS, set he.Set, c *he.Contribution) error {
 	seed, err := g.s.HE.ExportSeed(c.Seed())
 	if err != nil {
 		return err
 	}
-	if _, err := g.s.Vault.keep(bucketSeed, setKey(crs.Generation, set), seed); err != nil {
+	if _, err := g.s.Vault.putIfAbsent(bucketSeed, setKey(crs.Generation, set), seed); err != nil {
 		return err
 	}
 	var k *fsm.Key
@@ -62,7 +62,7 @@ func sealsSeeds(st *fsm.State) bool { return st.Rules() >= fsm.PresenceRules }
 
 // ReceiveSeed stores a seed from the dealer of a set. Only the first seed for a set is stored. It
 // is checked later, when the dealer's sub-key is in the ledger.
-func (s *Server) Dealt(from string, generation uint64, set uint16, seed []byte) error {
+func (s *Server) ReceiveSeed(from string, generation uint64, set uint16, seed []byte) error {
 	var latest uint64
 	var servers []config.Server
 	var sealed bool
@@ -90,17 +90,17 @@ func (s *Server) Dealt(from string, generation uint64, set uint16, seed []byte) 
 	if size, err := s.HE.Size(he.KindSeed, 0); err != nil || len(seed) != size {
 		return fmt.Errorf("seed of set %v has %d bytes, want %d", a, len(seed), size)
 	}
-	_, err := s.Vault.keep(bucketSeed, setKey(generation, a), seed)
+	_, err := s.Vault.putIfAbsent(bucketSeed, setKey(generation, a), seed)
 	return err
 }
 
 // confirmSubKeys is rounds 5 and 6. For every set that this server belongs to, it recomputes the
 // public sub-key from the seed, and confirms it only if it matches exactly.
-func (g *generator) confirm(ctx context.Context, crs he.CRS, k *fsm.Key) error {
-	if g.since[k.Generation].IsZero() {
-		g.since[k.Generation] = g.s.Now()
+func (g *generator) confirmSubKeys(ctx context.Context, crs he.CRS, k *fsm.Key) error {
+	if g.revealedAt[k.Generation].IsZero() {
+		g.revealedAt[k.Generation] = g.s.Now()
 	}
-	subs, err := keys.SubKeys(ctx, g.s.HE, crs, k, g.s.fetch)
+	subs, err := keys.SubKeys(ctx, g.s.HE, crs, k, g.s.fetchBlob)
 	if err != nil {
 		return err
 	}
@@ -109,8 +109,8 @@ func (g *generator) confirm(ctx context.Context, crs he.CRS, k *fsm.Key) error {
 			continue
 		}
 		round := uint8(record.RoundConfirm)
-		seed, err := g.seed(crs, set)
-		if errors.Is(err, ErrNoKey) && g.s.Now().Sub(g.since[k.Generation]) < complainAfter {
+		seed, err := g.loadSeed(crs, set)
+		if errors.Is(err, ErrNoKey) && g.s.Now().Sub(g.revealedAt[k.Generation]) < complainAfter {
 			return err
 		}
 		if err == nil {
@@ -121,7 +121,7 @@ func (g *generator) confirm(ctx context.Context, crs he.CRS, k *fsm.Key) error {
 			g.s.Log.Error("complaint about a sub-key", "generation", k.Generation, "set", set.String(), "err", err)
 			round = record.RoundComplaint
 		}
-		if err := g.post(ctx, &record.KeyGen{
+		if err := g.submitRound(ctx, &record.KeyGen{
 			Epoch: k.Generation, Round: round, Set: uint16(set), Digest: k.Keys[uint16(set)].Digest,
 		}); err != nil {
 			return err
@@ -130,7 +130,7 @@ func (g *generator) confirm(ctx context.Context, crs he.CRS, k *fsm.Key) error {
 	return nil
 }
 
-func (g *generator) seed(crs he.CRS, set he.Set) (*he.Seed, error) {
+func (g *generator) loadSeed(crs he.CRS, set he.Set) (*he.Seed, error) {
 	data, err := g.s.Vault.Seed(crs.Generation, set)
 	if err != nil {
 		return nil, err

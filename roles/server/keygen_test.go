@@ -28,7 +28,7 @@ func (w *world) realKey(t *testing.T) uint64 {
 	for i, sub := range r.Key.Subs {
 		seed, err := r.HE.ExportSeed(r.Key.Seeds[i])
 		if err == nil && sub.Set().Has(w.index) {
-			_, err = w.Vault.keep(bucketSeed, setKey(generation, sub.Set()), seed)
+			_, err = w.Vault.putIfAbsent(bucketSeed, setKey(generation, sub.Set()), seed)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -80,8 +80,8 @@ func TestRestartDuringAKeyRotation(t *testing.T) {
 			var log bytes.Buffer
 			w.Log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 
-			_ = w.keygen(t.Context()) // one turn: this ledger does not grow
-			if said := strings.Contains(log.String(), "own part of a key is lost"); said != tt.lost || !tt.lost && log.Len() > 0 {
+			_ = w.runKeygen(t.Context()) // one turn: this ledger does not grow
+			if said := strings.Contains(log.String(), "key share is lost"); said != tt.lost || !tt.lost && log.Len() > 0 {
 				t.Errorf("the part is lost: %t, the log says %q", tt.lost, &log)
 			}
 			for _, generation := range []uint64{old, current.Generation} {
@@ -108,7 +108,7 @@ func TestNothingIsPostedWithoutTheVault(t *testing.T) {
 		t.Fatal(err)
 	}
 	const set = he.Set(0b110) // dealt by s2
-	g := &generator{s: w.Server, since: map[uint64]time.Time{}}
+	g := &generator{s: w.Server, revealedAt: map[uint64]time.Time{}}
 	// Another generation's nonce, and its seeds, are not in the vault.
 	if err := g.revealNonce(t.Context(), 9); !errors.Is(err, ErrNoKey) {
 		t.Errorf("a nonce that was never made: %v", err)
@@ -134,9 +134,9 @@ func TestNothingIsPostedWithoutTheVault(t *testing.T) {
 		{"reveal a nonce", func() error { return g.revealNonce(t.Context(), 2) }},
 		{"commit to a sub-key", func() error { return g.commitKey(t.Context(), crs, set) }},
 		{"reveal a sub-key", func() error { return g.revealKey(t.Context(), k, crs, set) }},
-		{"deal a seed", func() error { return g.deal(t.Context(), crs, set, c) }},
+		{"deal a seed", func() error { return g.dealSeed(t.Context(), crs, set, c) }},
 		{"prove a sub-key", func() error { _, err := g.proveKey(t.Context(), record.Hash{}, crs, set, c); return err }},
-		{"open", func() error { return g.activate(t.Context(), k) }},
+		{"open", func() error { return g.activateKey(t.Context(), k) }},
 		{"take a querier's key", func() error { return w.Vault.PutQuerierKey(record.Hash{1}, nil) }},
 		{"count openings", func() error { _, err := w.Vault.Openings(2); return err }},
 	} {

@@ -57,7 +57,7 @@ func TestAGatewayThatAttachesGetsItsTasks(t *testing.T) {
 	if n := len(w.tasksFor("gw-2", nil)); n != 0 {
 		t.Errorf("%d tasks before the server has a ticket", n)
 	}
-	if err := w.learn(t.Context(), w.ledger.Query(id), w.Log); err != nil {
+	if err := w.prepareQuery(t.Context(), w.ledger.Query(id), w.Log); err != nil {
 		t.Fatal(err)
 	}
 	tasks := w.tasksFor("gw-2", nil)

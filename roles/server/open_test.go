@@ -49,7 +49,7 @@ func TestStatus(t *testing.T) {
 			}
 			if tt.made > 1 {
 				w.realKey(t)
-				_ = w.keygen(t.Context())
+				_ = w.runKeygen(t.Context())
 				if err := w.Vault.Store(he.ShareRecord{Generation: 2, Share: []byte{1}}); err != nil {
 					t.Fatal(err)
 				}
@@ -119,7 +119,7 @@ func TestOpenedServerAnswers(t *testing.T) {
 	}
 	stop := testkit.Go(t, s.Serve)
 
-	peer := others{wardtest.Open(t, w, "s2")}
+	peer := peers{wardtest.Open(t, w, "s2")}
 	size, err := s.HE.Size(he.KindSeed, 0)
 	if err != nil {
 		t.Fatal(err)

@@ -17,11 +17,11 @@ import (
 
 // followQueries runs a [shareWorker] for every open query. It waits until the ledger has this
 // build's protocol version.
-func (s *Server) follow(ctx context.Context) error {
+func (s *Server) followQueries(ctx context.Context) error {
 	if err := s.Ledger.Until(ctx, func(st *fsm.State) bool { return st.Rules() == fsm.Version }); err != nil {
 		return err
 	}
-	return queries.Follow(ctx, s.Ledger, s.Log, func(id record.Hash) queries.Worker { return &opening{s: s, id: id} })
+	return queries.Follow(ctx, s.Ledger, s.Log, func(id record.Hash) queries.Worker { return &shareWorker{s: s, id: id} })
 }
 
 // shareWorker drives one query on this server. The verifiers aggregate the answers, and the servers
@@ -30,7 +30,7 @@ func (s *Server) follow(ctx context.Context) error {
 //	TALLY ─▶ list ─▶ answers ─validate all, sum─▶ share ─▶ verifiers
 //
 // The server writes none of this to the ledger. A shareWorker is used by a single goroutine.
-type opening struct {
+type shareWorker struct {
 	s  *Server
 	id record.Hash
 
@@ -46,8 +46,8 @@ type opening struct {
 const firstPause = time.Second
 
 // Step implements queries.Worker.
-func (o *opening) Step(ctx context.Context, q *fsm.Query, log *slog.Logger) error {
-	if err := o.s.learn(ctx, q, log); err != nil {
+func (o *shareWorker) Step(ctx context.Context, q *fsm.Query, log *slog.Logger) error {
+	if err := o.s.prepareQuery(ctx, q, log); err != nil {
 		return err
 	}
 	t := q.Newest()
@@ -63,7 +63,7 @@ func (o *opening) Step(ctx context.Context, q *fsm.Query, log *slog.Logger) erro
 	defer func() { o.due, o.pause = time.Now().Add(o.pause), 2*o.pause }()
 	if o.share == nil {
 		var err error
-		if o.share, err = o.s.open(ctx, q, log); err != nil {
+		if o.share, err = o.s.makeShare(ctx, q, log); err != nil {
 			return err
 		}
 	}
@@ -76,17 +76,17 @@ func (o *opening) Step(ctx context.Context, q *fsm.Query, log *slog.Logger) erro
 }
 
 // End implements queries.Worker.
-func (o *opening) End(*fsm.Query) {
+func (o *shareWorker) End(*fsm.Query) {
 	o.s.mu.Lock()
 	defer o.s.mu.Unlock()
-	delete(o.s.sent, o.id)
+	delete(o.s.tickets, o.id)
 	delete(o.s.answers, o.id)
 }
 
 // makeShare returns this server's signed key-switch share for the sum that the newest TALLY
 // accepts. If it has made that share before, it returns the stored one. This is query step Q7.
-func (s *Server) open(ctx context.Context, q *fsm.Query, log *slog.Logger) (*wire.Item, error) {
-	opener, to, err := s.keysOf(q)
+func (s *Server) makeShare(ctx context.Context, q *fsm.Query, log *slog.Logger) (*wire.Item, error) {
+	opener, to, err := s.keysFor(q)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +101,7 @@ func (s *Server) open(ctx context.Context, q *fsm.Query, log *slog.Logger) (*wir
 	s.mu.Lock()
 	s.answers[q.ID] = q.Answers // for the gate
 	s.mu.Unlock()
-	next, stop := s.checked(ctx, q)
+	next, stop := s.validCiphertexts(ctx, q)
 	defer stop()
 	share, err := opener.Share(ctx, keys.OpeningOf(q), to, next)
 	if err != nil {
@@ -119,7 +119,7 @@ func (s *Server) open(ctx context.Context, q *fsm.Query, log *slog.Logger) (*wir
 }
 
 // keysFor returns this server's share of the query's collective key, and the querier's public key.
-func (s *Server) keysOf(q *fsm.Query) (*he.Opener, *he.QuerierPublicKey, error) {
+func (s *Server) keysFor(q *fsm.Query) (*he.Opener, *he.QuerierPublicKey, error) {
 	opener := s.opener(q.KeyGeneration)
 	if opener == nil {
 		return nil, nil, fmt.Errorf("this server holds no share of key generation %d", q.KeyGeneration)

@@ -19,7 +19,7 @@ import (
 func TestServersOpenWhatATallyAccepts(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		t.Run(fmt.Sprintf("proofs: %t", proofs), func(t *testing.T) {
-			n := together + 3 // gateways, more than are checked together
+			n := batchCiphertexts + 3 // gateways, more than are checked together
 			q := newRoom(t, fsmtest.Options{Proofs: proofs, Gateways: n, Patients: 1}).ask(t)
 			all := q.parts()
 			if q.steps(t, all...); len(q.Handed) > 0 {
@@ -63,8 +63,8 @@ func TestAShareIsMadeOnce(t *testing.T) {
 		clear(q.Items) // nobody could make it again
 		s := worldOf(t, q.ledger, "s1")
 		s.Vault, s.Verifiers, s.Servers = old.Vault, q.Verifiers, old.Servers
-		_ = s.keygen(t.Context()) // one turn, in which it finds its part of the key
-		o := &opening{s: s.Server, id: q.id}
+		_ = s.runKeygen(t.Context()) // one turn, in which it finds its part of the key
+		o := &shareWorker{s: s.Server, id: q.id}
 		for _, at := range []struct {
 			after time.Duration // the last look
 			sent  int
@@ -82,8 +82,8 @@ func TestAShareIsMadeOnce(t *testing.T) {
 		if made, err := s.Vault.Openings(1); made != 1 || err != nil {
 			t.Errorf("%d shares made, %v, want 1", made, err)
 		}
-		s.Server.sent[q.id] = []byte("ticket")
-		if o.End(nil); len(s.answers)+len(s.Server.sent) != 0 {
+		s.Server.tickets[q.id] = []byte("ticket")
+		if o.End(nil); len(s.answers)+len(s.Server.tickets) != 0 {
 			t.Error("ticket or answers of a closed question are kept")
 		}
 	})
@@ -113,7 +113,7 @@ func TestBatchesComeInOrder(t *testing.T) {
 		for i := range n {
 			all = append(all, i)
 		}
-		next, stop := ahead(t.Context(), batchesAhead, all, func(_ context.Context, i int) (int, error) {
+		next, stop := prefetch(t.Context(), batchesAhead, all, func(_ context.Context, i int) (int, error) {
 			time.Sleep(150 * time.Millisecond) // fake clock
 			if i == n-1 {
 				return 0, errors.New("not here")

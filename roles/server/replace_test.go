@@ -60,11 +60,11 @@ func TestASeedNeedsItsDealersRecordKey(t *testing.T) {
 		"of another set":         sealed("server/s1", func(d *delivery) { d.set = 0b101 }),
 		"for another member":     sealed("server/s1", func(d *delivery) { d.to = servers[2] }),
 	} {
-		if err := w.Dealt("s1", 2, 0b011, message); !strings.Contains(fmt.Sprint(err), "not signed with the dealer's record key") {
+		if err := w.ReceiveSeed("s1", 2, 0b011, message); !strings.Contains(fmt.Sprint(err), "not signed with the dealer's record key") {
 			t.Errorf("%s: got %v, want the signature refused", name, err)
 		}
 	}
-	if err := w.Dealt("s1", 2, 0b011, sealed("server/s1", func(*delivery) {})); err != nil {
+	if err := w.ReceiveSeed("s1", 2, 0b011, sealed("server/s1", func(*delivery) {})); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := w.Vault.Seed(2, 0b011); err != nil || !bytes.Equal(got, seed) {
@@ -122,7 +122,7 @@ func TestSurvivorsEraseARetiredKey(t *testing.T) {
 // TestAnInterruptedErasureIsCompleted: the seed was deleted, but the file was not yet rewritten.
 func TestAnInterruptedErasureIsCompleted(t *testing.T) {
 	v, seed := newVault(t, t.TempDir()+"/data"), bytes.Repeat([]byte("seed"), 8)
-	_, err := v.keep(bucketSeed, setKey(1, 0b011), seed)
+	_, err := v.putIfAbsent(bucketSeed, setKey(1, 0b011), seed)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -118,16 +118,16 @@ type Server struct {
 
 	clockFault func() string // see clock.Clock.Fault; may be nil
 
-	index   int // 1..n in roster order
-	ready   sync.Once
-	forked  chan error    // ends Run when a gateway has seen a fork
-	release func() error  // closes what Open opened
-	able    chan struct{} // capacity 1; wakes announceReadiness
+	index       int // 1..n in roster order
+	ready       sync.Once
+	forked      chan error    // ends Run when a gateway has seen a fork
+	release     func() error  // closes what Open opened
+	announceNow chan struct{} // capacity 1; wakes announceReadiness
 
 	mu         sync.Mutex
 	openers    map[uint64]*he.Opener                  // by key generation; guarded by mu
 	answerKeys map[uint64]keys.AnswerKey              // by key generation, if it uses proofs; guarded by mu
-	sent       map[record.Hash][]byte                 // of the open queries sent to the gateways; guarded by mu
+	tickets    map[record.Hash][]byte                 // of the open queries sent to the gateways; guarded by mu
 	answers    map[record.Hash]map[string]*fsm.Answer // answers that a TALLY accepts, by query and gateway; guarded by mu
 }
 
@@ -145,9 +145,9 @@ func (s *Server) init(roster *config.Cluster) error {
 	defer s.mu.Unlock()
 	s.openers = map[uint64]*he.Opener{}
 	s.answerKeys = map[uint64]keys.AnswerKey{}
-	s.sent = map[record.Hash][]byte{}
+	s.tickets = map[record.Hash][]byte{}
 	s.answers = map[record.Hash]map[string]*fsm.Answer{}
-	s.able = make(chan struct{}, 1)
+	s.announceNow = make(chan struct{}, 1)
 	s.forked = make(chan error, 1)
 	return nil
 }
@@ -158,9 +158,9 @@ func (s *Server) Run(ctx context.Context) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.Go(func() error { return s.Ledger.Run(ctx) })
 	eg.Go(func() error { return s.Serve(ctx) })
-	eg.Go(func() error { return s.keygen(ctx) })
-	eg.Go(func() error { return s.follow(ctx) })
-	eg.Go(func() error { return s.announce(ctx) })
+	eg.Go(func() error { return s.runKeygen(ctx) })
+	eg.Go(func() error { return s.followQueries(ctx) })
+	eg.Go(func() error { return s.announceReadiness(ctx) })
 	eg.Go(func() error {
 		select {
 		case err := <-s.forked:

@@ -103,7 +103,7 @@ func (v *Vault) get(bucket string, key []byte) (value []byte, err error) {
 
 // putIfAbsent writes value unless the key exists, and returns the stored value. A secret that the
 // server has committed to is therefore never replaced.
-func (v *Vault) keep(bucket string, key, value []byte) (stored []byte, err error) {
+func (v *Vault) putIfAbsent(bucket string, key, value []byte) (stored []byte, err error) {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	err = v.db.Update(func(tx *bolt.Tx) error {
@@ -122,7 +122,7 @@ func (v *Vault) keep(bucket string, key, value []byte) (stored []byte, err error
 }
 
 // getOrCreate returns the value under key. If there is none, it first stores the result of fresh.
-func (v *Vault) once(bucket string, key []byte, fresh func() ([]byte, error)) ([]byte, error) {
+func (v *Vault) getOrCreate(bucket string, key []byte, fresh func() ([]byte, error)) ([]byte, error) {
 	value, err := v.get(bucket, key)
 	if err != nil || value != nil {
 		return value, err
@@ -130,7 +130,7 @@ func (v *Vault) once(bucket string, key []byte, fresh func() ([]byte, error)) ([
 	if value, err = fresh(); err != nil {
 		return nil, err
 	}
-	return v.keep(bucket, key, value)
+	return v.putIfAbsent(bucket, key, value)
 }
 
 // Seed returns the exported seed of a sub-key set, or [ErrNoKey].
@@ -144,7 +144,7 @@ func (v *Vault) Seed(generation uint64, set he.Set) ([]byte, error) {
 
 // PutQuerierKey stores the querier's public key for a query.
 func (v *Vault) PutQuerierKey(id record.Hash, key []byte) error {
-	_, err := v.keep(bucketQuerier, id[:], key)
+	_, err := v.putIfAbsent(bucketQuerier, id[:], key)
 	return err
 }
 

@@ -48,7 +48,7 @@ func TestVaultRefusesWhatOthersCanRead(t *testing.T) {
 func TestVaultKeepsTheFirst(t *testing.T) {
 	v := newVault(t, filepath.Join(t.TempDir(), "data"))
 	for _, value := range []string{"first", "second"} {
-		if kept, err := v.keep(bucketNonce, generationKey(1), []byte(value)); err != nil || string(kept) != "first" {
+		if kept, err := v.putIfAbsent(bucketNonce, generationKey(1), []byte(value)); err != nil || string(kept) != "first" {
 			t.Errorf("keep %s = %q, %v, want first", value, kept, err)
 		}
 	}
@@ -91,7 +91,7 @@ func TestADamagedVaultIsSaid(t *testing.T) {
 	if _, found, err := v.Last(he.Digest{1}); found || err != nil {
 		t.Errorf("a ciphertext that was never opened: %t, %v", found, err)
 	}
-	if _, err := v.keep(bucketOpened, make([]byte, 32), []byte{0xff}); err != nil {
+	if _, err := v.putIfAbsent(bucketOpened, make([]byte, 32), []byte{0xff}); err != nil {
 		t.Fatal(err)
 	}
 	if _, found, err := v.Last(he.Digest{}); found || err == nil {

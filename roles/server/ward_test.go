@@ -41,7 +41,7 @@ func (n neighbour) Deal(_ context.Context, id string, generation uint64, set uin
 		return nil
 	}
 	n.w.dealt = append(n.w.dealt, seed)
-	return n.find(id).Dealt(n.self, generation, set, seed)
+	return n.find(id).ReceiveSeed(n.self, generation, set, seed)
 }
 
 func newWard(t *testing.T, o fsmtest.Options) *ward {
@@ -62,7 +62,7 @@ func (w *ward) makeKey(t *testing.T, n int) {
 	t.Helper()
 	for range n {
 		for _, s := range w.servers {
-			_ = s.keygen(t.Context()) // one step: this ledger does not grow by itself
+			_ = s.runKeygen(t.Context()) // one step: this ledger does not grow by itself
 		}
 		if _, shares := w.ledger.State.PendingKeys(); len(shares) > 0 {
 			w.ledger.JudgeKeys(record.CodeValid)
@@ -110,7 +110,7 @@ func TestAMissingSeedIsComplainedAbout(t *testing.T) {
 	if k, _ := w.ledger.State.LatestKey(); k.Status != fsm.KeyRunning || len(k.Keys) != 3 {
 		t.Fatalf("key generation: status %d, %d sub-keys; want it to wait for confirmations", k.Status, len(k.Keys))
 	}
-	g := &generator{s: w.servers[1].Server, since: map[uint64]time.Time{}}
+	g := &generator{s: w.servers[1].Server, revealedAt: map[uint64]time.Time{}}
 	for _, after := range []struct {
 		ms   uint64
 		said bool
@@ -204,14 +204,14 @@ func TestDealt(t *testing.T) {
 		{"generation far ahead", "s1", 3, set12, size, "the ledger is at 1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			err := w.Dealt(tt.from, tt.generation, tt.set, make([]byte, tt.size))
+			err := w.ReceiveSeed(tt.from, tt.generation, tt.set, make([]byte, tt.size))
 			if got := err != nil; got != (tt.want != "") || got && !strings.Contains(err.Error(), tt.want) {
 				t.Errorf("Dealt = %v, want %q", err, tt.want)
 			}
 		})
 	}
 	other := bytes.Repeat([]byte{1}, size)
-	if err := w.Dealt("s1", 2, set12, other); err != nil {
+	if err := w.ReceiveSeed("s1", 2, set12, other); err != nil {
 		t.Fatal(err)
 	}
 	if kept, _ := w.Vault.get(bucketSeed, setKey(2, he.Set(set12))); bytes.Equal(kept, other) {

@@ -61,7 +61,7 @@ func newRoom(t *testing.T, o fsmtest.Options) *room {
 	}
 	s, r := w.servers[0], &room{ward: w}
 	var err error
-	if r.key, err = keys.Public(t.Context(), s.HE, s.Cluster, k, s.fetch); err != nil {
+	if r.key, err = keys.Public(t.Context(), s.HE, s.Cluster, k, s.fetchBlob); err != nil {
 		t.Fatal(err)
 	}
 	return r
@@ -98,7 +98,7 @@ func (r *room) ask(t testing.TB) *question {
 	q := &question{room: r}
 	q.id, q.asker = asked(t, r.servers[0])
 	for _, s := range r.servers {
-		if err := s.learn(t.Context(), r.ledger.Query(q.id), s.Log); err != nil {
+		if err := s.prepareQuery(t.Context(), r.ledger.Query(q.id), s.Log); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -183,21 +183,21 @@ func (q *question) open(t *testing.T) []uint32 {
 }
 
 // parts are what the servers do in the question, beginning now.
-func (q *question) parts() (all []*opening) {
+func (q *question) parts() (all []*shareWorker) {
 	for _, s := range q.servers {
-		all = append(all, &opening{s: s.Server, id: q.id})
+		all = append(all, &shareWorker{s: s.Server, id: q.id})
 	}
 	return all
 }
 
 // step lets one server look at the question.
-func (q *question) step(t *testing.T, o *opening) error {
+func (q *question) step(t *testing.T, o *shareWorker) error {
 	t.Helper()
 	return o.Step(t.Context(), q.ledger.Query(q.id), o.s.Log)
 }
 
 // steps is step for servers that must not fail.
-func (q *question) steps(t *testing.T, all ...*opening) {
+func (q *question) steps(t *testing.T, all ...*shareWorker) {
 	t.Helper()
 	for _, o := range all {
 		if err := q.step(t, o); err != nil {
