@@ -1,10 +1,9 @@
-// Package answers keeps what is handed in to verifiers about questions, beside the
-// ledger: signed answers and shares with their blobs.
+// Package answers stores the items that are submitted to a verifier for a query and stay off the
+// ledger: signed answers, key-switch shares and objections, with their blobs. Each query has one
+// append-only file, answers/<query id>.
 //
-//	Add: known? ▸ room ▸ append ▸ sync, one for all who wait     answers/<question>
-//	Get: read ▸ checksum ▸ item, or ErrNotFound
-//
-// It does not check what it is given: whoever adds an item has done so.
+// The store does not validate items, which the caller must do before it adds them. A checksum on
+// every item detects damage on disk.
 package answers
 
 import (
@@ -21,14 +20,14 @@ import (
 	"statnet/internal/disk"
 )
 
-// ErrNotFound reports an item that is not here, or is not what was written: a good copy can be
-// added again. Another verifier may have it.
+// ErrNotFound reports an item that is absent or damaged. Another verifier may have a good copy,
+// which can be added again.
 var ErrNotFound = errors.New("item not found")
 
-// maxOpen is of how many questions the files stay open.
+// maxOpen is how many files stay open between calls.
 const maxOpen = 64
 
-// Store is a directory with a file for every question. Safe for concurrent use.
+// Store is a directory with one file per query. It is safe for concurrent use.
 type Store struct {
 	dir  string
 	room func(bytes int64) error
@@ -38,7 +37,8 @@ type Store struct {
 	open map[record.Hash]*file
 }
 
-// Open uses dir, creating it. room is asked before bytes are written (free disk, quota).
+// Open opens the store in dir, which it creates if necessary. The store calls room before every
+// write, and an error from it, such as a full disk or quota, prevents the write.
 func Open(dir string, room func(bytes int64) error) (*Store, error) {
 	s := &Store{dir: dir, room: room, open: map[record.Hash]*file{}}
 	err := os.MkdirAll(dir, 0o700)
@@ -63,20 +63,20 @@ func Open(dir string, room func(bytes int64) error) (*Store, error) {
 	return s, nil
 }
 
-// Used is the size of all files, bytes.
+// Used returns the total size of the files in bytes.
 func (s *Store) Used() int64 { return s.used.Load() }
 
-// with calls do with the file of a question, which stays open meanwhile.
-func (s *Store) with(question record.Hash, do func(*file) error) error {
+// withFile calls do with the file of a query, which stays open until do returns.
+func (s *Store) with(query record.Hash, do func(*file) error) error {
 	s.mu.Lock()
-	f := s.open[question]
+	f := s.open[query]
 	if f == nil {
 		var err error
-		if f, err = openFile(s.path(question)); err != nil {
+		if f, err = openFile(s.path(query)); err != nil {
 			s.mu.Unlock()
 			return err
 		}
-		s.open[question] = f
+		s.open[query] = f
 	}
 	f.used++
 	s.mu.Unlock()
@@ -84,53 +84,54 @@ func (s *Store) with(question record.Hash, do func(*file) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if f.used--; f.used == 0 && len(s.open) > maxOpen {
-		delete(s.open, question)
+		delete(s.open, query)
 		return errors.Join(err, f.close())
 	}
 	return err
 }
 
-func (s *Store) path(question record.Hash) string {
-	return filepath.Join(s.dir, hex.EncodeToString(question[:]))
+func (s *Store) path(query record.Hash) string {
+	return filepath.Join(s.dir, hex.EncodeToString(query[:]))
 }
 
-// Add stores an item, unless it is known. When it returns nil the item survives a power cut.
-func (s *Store) Add(question record.Hash, item Item) error {
-	err := s.with(question, func(f *file) error {
+// Add stores an item unless it is already stored. If Add returns nil, the item survives a power
+// cut. Concurrent calls share one fsync.
+func (s *Store) Add(query record.Hash, item Item) error {
+	err := s.with(query, func(f *file) error {
 		grown, err := f.add(item, s.room)
 		s.used.Add(grown)
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("add to the answers to %x: %w", question[:8], err)
+		return fmt.Errorf("add to the answers to %x: %w", query[:8], err)
 	}
 	return nil
 }
 
-// Has reports whether an item is here.
-func (s *Store) Has(question, id record.Hash) (has bool) {
-	err := s.with(question, func(f *file) error { has = f.has(id); return nil })
+// Has reports whether an item is durably stored.
+func (s *Store) Has(query, id record.Hash) (has bool) {
+	err := s.with(query, func(f *file) error { has = f.has(id); return nil })
 	return err == nil && has
 }
 
-// Get reads an item and checks it.
-func (s *Store) Get(question, id record.Hash) (item Item, err error) {
-	err = s.with(question, func(f *file) error { item, err = f.get(id); return err })
+// Get returns an item after verifying its checksum and id, or [ErrNotFound].
+func (s *Store) Get(query, id record.Hash) (item Item, err error) {
+	err = s.with(query, func(f *file) error { item, err = f.get(id); return err })
 	if err != nil {
-		return Item{}, fmt.Errorf("get %x of the answers to %x: %w", id[:8], question[:8], err)
+		return Item{}, fmt.Errorf("get %x of the answers to %x: %w", id[:8], query[:8], err)
 	}
 	return item, nil
 }
 
-// IDs lists the items of a question in the order in which they came.
-func (s *Store) IDs(question record.Hash) (ids []record.Hash, err error) {
-	if err := s.with(question, func(f *file) error { ids = f.ids(); return nil }); err != nil {
+// IDs returns the ids of a query's items in the order in which they were added.
+func (s *Store) IDs(query record.Hash) (ids []record.Hash, err error) {
+	if err := s.with(query, func(f *file) error { ids = f.ids(); return nil }); err != nil {
 		return nil, fmt.Errorf("list answers: %w", err)
 	}
 	return ids, nil
 }
 
-// Questions lists those that have a file.
+// Queries returns the ids of the queries that have a file.
 func (s *Store) Questions() (out []record.Hash, err error) {
 	files, err := os.ReadDir(s.dir)
 	if err != nil {
@@ -144,18 +145,19 @@ func (s *Store) Questions() (out []record.Hash, err error) {
 	return out, nil
 }
 
-// Delete removes what is here of a question; nothing is no error. Nobody adds to it meanwhile.
-func (s *Store) Delete(question record.Hash) error {
+// Delete removes all items of a query, if it has any. The caller must not add to the query
+// concurrently.
+func (s *Store) Delete(query record.Hash) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var err error
-	if f := s.open[question]; f != nil {
+	if f := s.open[query]; f != nil {
 		err = f.close()
-		delete(s.open, question)
+		delete(s.open, query)
 	}
-	info, absent := os.Stat(s.path(question))
+	info, absent := os.Stat(s.path(query))
 	if absent == nil {
-		err = errors.Join(err, os.Remove(s.path(question)))
+		err = errors.Join(err, os.Remove(s.path(query)))
 		s.used.Add(-info.Size())
 	}
 	if err != nil {

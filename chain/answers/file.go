@@ -14,25 +14,26 @@ import (
 	"statnet/internal/disk"
 )
 
-// file has the items of one question, each behind its length (be32). A power cut may leave a
-// part of the last ones, which nobody was told of: the next one is written over it.
+// file holds the items of one query, each after its length (be32). A power cut may leave the last
+// items incomplete. They were never acknowledged, and the next item overwrites them.
 type file struct {
 	path string
-	used int // by calls; guarded by the store's mu
+	used int // calls in progress; guarded by the store's mu
 
 	mu     sync.Mutex
 	out    *os.File // nil until something is added
 	at     map[record.Hash]place
 	end    int64 // of the last item
-	synced int64 // what is before it survives a power cut
+	synced int64 // the bytes before this offset survive a power cut
 	size   int64 // of the file
 
-	syncing sync.Mutex // one for all who wait
+	syncing sync.Mutex // serialises fsyncs, so that waiting calls share one
 }
 
+// extent is the half-open range of an item's bytes in the file.
 type place struct{ from, to int64 }
 
-// openFile finds the items of a file; an absent one has none.
+// openFile indexes the items in a file and skips damaged ones. An absent file has no items.
 func openFile(path string) (*file, error) {
 	f := &file{path: path, at: map[record.Hash]place{}}
 	in, err := os.Open(path)
@@ -76,7 +77,7 @@ func readItem(in io.ReaderAt, p place) (Item, error) {
 	return parse(data)
 }
 
-// add returns by how much the file has grown.
+// add durably stores an item and returns by how many bytes the file has grown.
 func (f *file) add(item Item, room func(int64) error) (grown int64, err error) {
 	f.mu.Lock()
 	p, known := f.at[item.ID()]
@@ -90,7 +91,7 @@ func (f *file) add(item Item, room func(int64) error) (grown int64, err error) {
 	return grown, f.sync(p.to)
 }
 
-// write puts an item behind the last one. The caller holds mu.
+// write appends an item without syncing it. The caller holds mu.
 func (f *file) write(item Item, room func(int64) error) (p place, grown int64, err error) {
 	data := item.marshal()
 	if err := room(int64(len(data))); err != nil {
@@ -111,7 +112,7 @@ func (f *file) write(item Item, room func(int64) error) (p place, grown int64, e
 	return p, grown, nil
 }
 
-// sync returns when all before to survives a power cut: mostly by the work of another call.
+// sync makes the bytes before offset to durable. Often a concurrent call has already done so.
 func (f *file) sync(to int64) error {
 	f.syncing.Lock()
 	defer f.syncing.Unlock()
@@ -131,7 +132,7 @@ func (f *file) sync(to int64) error {
 		f.synced = end
 		return nil
 	}
-	for id, p := range f.at { // nobody knows what of them is there
+	for id, p := range f.at { // after a failed fsync the unsynced items may be lost
 		if p.to > f.synced {
 			delete(f.at, id)
 		}
@@ -159,7 +160,7 @@ func (f *file) ids() (out []record.Hash) {
 	return out
 }
 
-// get forgets an item that is not what was written, so that it can be added again.
+// get reads an item. It drops a damaged one from the index, so that it can be added again.
 func (f *file) get(id record.Hash) (Item, error) {
 	f.mu.Lock()
 	p, ok := f.at[id]

@@ -11,17 +11,17 @@ import (
 	"statnet/chain/record"
 )
 
-// Item is a signed record about a question with the blobs that it names, in its order.
+// Item is a signed record about a query, with the blobs that the record names, in the same order.
 type Item struct {
 	Leaf  []byte
 	Blobs [][]byte
 }
 
-// ID is the SHA-256 of Leaf.
+// ID returns the SHA-256 of Leaf.
 func (i Item) ID() record.Hash { return sha256.Sum256(i.Leaf) }
 
-// Check compares the blobs with what the record says: whoever passes an item on could give
-// others, and its signer would be blamed.
+// Check returns an error unless the blobs match the digests in the record. Without this check a
+// node that relays an item could replace its blobs, and the signer would be blamed.
 func (i Item) Check() error {
 	e, err := record.Decode(i.Leaf)
 	if err != nil {
@@ -38,15 +38,15 @@ func (i Item) Check() error {
 	}
 	want = slices.DeleteFunc(want, func(h record.Hash) bool { return h == record.Hash{} }) // no proof
 	if !slices.EqualFunc(i.Blobs, want, func(b []byte, h record.Hash) bool { return sha256.Sum256(b) == h }) {
-		return fmt.Errorf("%s of %s comes with other blobs", e.Type, e.Signer)
+		return fmt.Errorf("the blobs do not match the digests in the %s of %s", e.Type, e.Signer)
 	}
 	return nil
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// marshal gives be32 length of the rest || be32 crc32c of the rest || be32 length || bytes of the
-// leaf and of each blob.
+// marshal encodes an item as its length (be32), a CRC-32C (be32) of what follows, and then the leaf
+// and each blob, each after its own length (be32).
 func (i Item) marshal() []byte {
 	parts, size := append([][]byte{i.Leaf}, i.Blobs...), 8
 	for _, part := range parts {
@@ -61,9 +61,9 @@ func (i Item) marshal() []byte {
 	return data
 }
 
-var errDamaged = errors.New("not what was written")
+var errDamaged = errors.New("stored item is damaged")
 
-// parse reads what marshal has made, behind the first length; the item refers to it.
+// parseItem decodes the output of marshal without the leading length. The item aliases data.
 func parse(data []byte) (Item, error) {
 	if len(data) < 4 || binary.BigEndian.Uint32(data) != crc32.Checksum(data[4:], castagnoli) {
 		return Item{}, errDamaged

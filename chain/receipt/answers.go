@@ -12,13 +12,13 @@ import (
 	"statnet/crypto/zk"
 )
 
-// takeReplies reads who answered: TALLY names a list by its digest, and every receipt holds it
-// as a blob.
+// applyReplies applies the list of answers to the query. The TALLY or END names the list by its
+// digest, and every receipt holds it as a blob.
 func (c *checker) takeReplies() error {
 	q := c.report.Query
 	digest := q.List()
 	if !q.Outcome.Opened() || digest == (record.Hash{}) || c.report.older {
-		return nil // nothing was opened: checkOpened says so; or the receipt has the ANSWERs
+		return nil // checkReleased reports a query without a result; a legacy receipt holds its ANSWERs
 	}
 	item := fmt.Sprintf("END (leaf %d)", q.CloseLeaf)
 	if t := q.Newest(); t != nil {
@@ -42,7 +42,7 @@ func (c *checker) takeReplies() error {
 // Trim drops the blobs that only Reverify needs.
 func (r *Receipt) Trim(report *Report) { r.Blobs = slices.Clone(report.always) }
 
-// answers adds the accepted ciphertexts again.
+// checkSum recomputes the sum of the accepted ciphertexts and compares it with the ledger's.
 func (v *reverifier) answers() error {
 	o := keys.OpeningOf(v.Query)
 	item := fmt.Sprintf("leaf %d", v.Query.Newest().Leaf)
@@ -62,7 +62,8 @@ func (v *reverifier) answers() error {
 	return nil
 }
 
-// answer checks and adds those of one gateway. Their proofs are left to prove.
+// addAnswer validates one gateway's ciphertexts and adds them to sum. It queues their proofs for
+// verifyProofs.
 func (v *reverifier) answer(sum *he.Sum, gateway string) error {
 	r := *v.Query.Answers[gateway].Record
 	for _, p := range r.AllPatients() {

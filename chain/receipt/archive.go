@@ -24,7 +24,7 @@ const (
 	memberNote      = "checkpoint.note"
 	memberRecords   = "records.cbor"
 	memberResult    = "result.json"
-	memberBlobs     = "blobs/" // and the digest; any number of them, ascending
+	memberBlobs     = "blobs/" // followed by the digest; any number, ascending
 	memberSignature = "querier.sig"
 )
 
@@ -38,10 +38,10 @@ const (
 	maxRecords = 100_000
 	maxProof   = 128 // hashes
 	maxBlobs   = 10_000
-	tarBlock   = 512 // bytes; a header has one, data is filled up to whole ones
+	tarBlock   = 512 // bytes; a header takes one block, and data is padded to whole blocks
 )
 
-// ErrArchive reports bytes that are not the one archive of a receipt.
+// ErrArchive reports bytes that are not the canonical archive of a receipt.
 var ErrArchive = errors.New("not a receipt archive")
 
 type member struct {
@@ -49,9 +49,9 @@ type member struct {
 	data []byte
 }
 
-// Read takes an archive apart. It refuses other names, links, doubles, another
-// order, times, and anything else that Write would not write; nothing is
-// written to disk. It checks no signature: see Verify.
+// Read parses an archive in memory. It refuses anything that [Receipt.Write] would not write, such
+// as unknown names, links, duplicates, another order or timestamps. It checks no signature; see
+// [Verify].
 func Read(data []byte) (*Receipt, error) {
 	if len(data) > maxArchive {
 		return nil, archiveErr("%d bytes, limit %d", len(data), maxArchive)
@@ -74,7 +74,7 @@ func Read(data []byte) (*Receipt, error) {
 		}
 		at := slices.Index(memberOrder, name)
 		if at < next || h.Typeflag != tar.TypeReg || h.Size < 0 || h.Size > maxMember {
-			return nil, archiveErr("member %.80q: unknown, doubled, out of order, not a file or over %d bytes", h.Name, maxMember)
+			return nil, archiveErr("member %.80q: unknown, duplicated, out of order, not a file or over %d bytes", h.Name, maxMember)
 		}
 		if next = at + 1; name == memberBlobs {
 			next = at // there may be more of them
@@ -99,7 +99,8 @@ func Read(data []byte) (*Receipt, error) {
 	return r, nil
 }
 
-// writtenAgain refuses what Write would have written otherwise, and says where.
+// checkCanonical returns an error that names the first member in which data differs from what Write
+// produces.
 func (r *Receipt) writtenAgain(data []byte) error {
 	var again bytes.Buffer
 	if err := r.Write(&again); err != nil {
@@ -120,7 +121,7 @@ func (r *Receipt) writtenAgain(data []byte) error {
 			break
 		}
 	}
-	return archiveErr("%s: not the one encoding (ustar, mode 0644, no owner, no times, nothing behind it)", where)
+	return archiveErr("%s: not the canonical encoding (ustar, mode 0644, no owner, no times, no trailing data)", where)
 }
 
 func archiveErr(format string, args ...any) error {
@@ -155,14 +156,14 @@ func (r *Receipt) set(name string, b []byte) error {
 	return nil
 }
 
-// setBlob accepts a blob under its own digest, after those of smaller ones.
+// setBlob adds a blob, which must be named by its digest and follow those with smaller digests.
 func (r *Receipt) setBlob(digits string, b []byte) error {
 	d := record.Hash(sha256.Sum256(b))
 	if digits != hex.EncodeToString(d[:]) {
 		return archiveErr("%s%.64s: holds the blob %x", memberBlobs, digits, d[:8])
 	}
 	if n := len(r.Blobs); n == maxBlobs || n > 0 && bytes.Compare(r.Blobs[n-1].Digest[:], d[:]) >= 0 {
-		return archiveErr("%s%s: out of order, doubled, or more than %d", memberBlobs, digits, maxBlobs)
+		return archiveErr("%s%s: out of order, duplicated, or more than %d", memberBlobs, digits, maxBlobs)
 	}
 	r.Blobs = append(r.Blobs, Blob{Digest: d, Data: b})
 	return nil
@@ -183,8 +184,8 @@ func (r *Receipt) setRecords(b []byte) error {
 	return nil
 }
 
-// Verify checks an archive against a policy that the caller got elsewhere: a
-// file given by hand, or the genesis pinned in a state directory.
+// Verify checks an archive and the querier's signature. The policy must come from another source,
+// such as a file that the user supplies or the genesis pinned in a state directory.
 func Verify(rd io.Reader, policy note.Policy) (*Report, error) {
 	data, err := io.ReadAll(io.LimitReader(rd, maxArchive+1))
 	if err != nil {
@@ -210,7 +211,8 @@ func Verify(rd io.Reader, policy note.Policy) (*Report, error) {
 	return report, nil
 }
 
-// checkSignature wants the key with which the querier has signed the question.
+// checkSignature verifies the receipt's signature under the key with which the querier signed the
+// query.
 func (r *Receipt) checkSignature(report *Report, origin string) error {
 	if ed25519.Verify(report.asker[:], r.signedBytes(origin), r.Signature[:]) {
 		return nil

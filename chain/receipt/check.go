@@ -21,7 +21,7 @@ type checker struct {
 	policy  note.Policy
 	cluster *config.Cluster
 	state   *fsm.State
-	records []record.Envelope // beside receipt.Records
+	records []record.Envelope // decoded receipt.Records
 	report  Report
 }
 
@@ -33,10 +33,10 @@ func (c *checker) warn(format string, args ...any) {
 	c.report.Warnings = append(c.report.Warnings, fmt.Sprintf(format, args...))
 }
 
-// Check runs every check that needs no archive. The querier runs
-// it before it opens anything, Verify runs it on a file.
+// Check runs every check that needs no archive. The querier calls it before decrypting anything,
+// and [Verify] calls it for a file.
 //
-// It does not check that the ledger extends one the caller has seen, nor result.json.
+// It checks neither result.json nor that the ledger extends one that the caller has seen.
 func Check(r *Receipt, policy note.Policy) (*Report, error) {
 	c := &checker{receipt: r, policy: policy}
 	c.report.NotChecked = []string{"consistency with an earlier checkpoint: none given"}
@@ -55,7 +55,7 @@ func Check(r *Receipt, policy note.Policy) (*Report, error) {
 	return &c.report, nil
 }
 
-// withoutProofs is what a reader does not know who checks no proofs.
+// proofsCaveat returns what a reader cannot know without verifying the proofs.
 func (c *checker) withoutProofs() string {
 	switch {
 	case !c.state.Proofs():
@@ -105,7 +105,7 @@ func hashes(in []record.Hash) []merkle.Hash {
 	return out
 }
 
-// checkInclusion also decodes: what is not a record is not replayed.
+// checkInclusion decodes the records and verifies their order and inclusion proofs.
 func (c *checker) checkInclusion() error {
 	cp := c.report.Checkpoint
 	for i, r := range c.receipt.Records {
@@ -129,8 +129,8 @@ func itemName(index uint64, e record.Envelope) string {
 	return fmt.Sprintf("%s by %s (leaf %d)", e.Type, e.Signer, index)
 }
 
-// checkGenesis ties the policy and cluster.yaml to the ledger's own first record,
-// which lists has found to be the GENESIS of this origin.
+// checkGenesis ties the policy and cluster.yaml to the ledger's first record, which verifierRosters
+// has shown to be the GENESIS of this origin.
 func (c *checker) checkGenesis() error {
 	g := c.records[0].Payload.(*record.Genesis)
 	if want := PolicyOf(c.policy.Origin, g); !bytes.Equal(want.Text(), c.policy.Text()) {
@@ -148,8 +148,8 @@ func (c *checker) checkGenesis() error {
 	return nil
 }
 
-// PolicyOf is the policy that a GENESIS record implies for the ledger named origin: a
-// node that pins the genesis file counts the signatures of these verifiers.
+// PolicyOf returns the policy that a GENESIS record implies for the ledger named origin. A node
+// that pins the genesis file counts the signatures of these verifiers.
 func PolicyOf(origin string, g *record.Genesis) note.Policy {
 	return fsm.PolicyAt(origin, fsm.FirstRoster(g), 0)
 }

@@ -15,19 +15,21 @@ import (
 	"statnet/stat"
 )
 
-// The receipt of a course holds what gateways have sealed, and the one-time key that opens it: who
-// reads it learns what the querier did, and that no gateway could change it after she had asked.
+// The receipt of a patient trend (a course) holds the states that the gateways sealed, and the
+// one-time key that decrypts them. Its reader learns what the querier learnt, and can verify that
+// no gateway changed the states after the query was made.
 
 const (
-	// MissingData is why nothing is known of a patient whose gateway has answered.
+	// MissingData marks a patient for whom the gateway's answer has no data.
 	MissingData = "no_data"
-	// MissingCheck is why a patient is not shown whose states are not the accepted ones.
+	// MissingCheck marks a patient who is not shown because the states failed verification.
 	MissingCheck = "check_failed"
 
 	keyMissing = "the states of each patient: the receipt does not have the key that opens them"
 )
 
-// AddCourse puts what was handed in for a course into its receipt, and opens it: see Report.Courses.
+// AddCourse adds the sealed states of a patient trend and their key to the receipt, and decrypts
+// them into report.Courses.
 func (r *Receipt) AddCourse(report *Report, key *course.Key, sealed map[record.Hash][]byte) error {
 	secret, err := key.Bytes()
 	if err != nil {
@@ -50,8 +52,8 @@ func (r *Receipt) AddCourse(report *Report, key *course.Key, sealed map[record.H
 	return err
 }
 
-// openCourses opens every patient's states, if the receipt has the key, and compares them with the
-// commitments that verifiers had accepted.
+// decryptCourses decrypts every patient's states, if the receipt has the key, and compares them
+// with the commitments that the verifiers had accepted.
 func (c *checker) openCourses() error {
 	q, blobs := c.report.Query, c.receipt.blobs()
 	var key *course.Key
@@ -102,7 +104,7 @@ func (c *checker) warnOfOmittedPauses(patient string, opened course.Course) {
 	}
 }
 
-// openCourse opens that of one patient.
+// decryptCourse decrypts and verifies the states of one patient.
 func openCourse(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, a *record.Answer, gateway string, p record.Pseudonym) (c course.Course, err error) {
 	part := a.Parts[slices.IndexFunc(a.Parts, func(x record.Part) bool { return x.Patients[0] == p })]
 	sealed, ok := blobs[part.Ciphertext]
@@ -135,11 +137,11 @@ func openCourse(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, a *
 	return c, nil
 }
 
-// describe says in the doctor's terms what was opened of a patient.
+// describeCourse converts a patient's decrypted states and ECG strips to the clinical result.
 func describe(of stat.PatientCourse, c course.Course, q *record.Query) stat.PatientCourse {
 	of = c.Describe(of.Patient, of.Gateway, time.Unix(int64(q.From), 0), time.Unix(int64(q.To), 0))
 	for _, packed := range c.Strips {
-		if s, err := strip.Decode(packed); err == nil { // one that a later build packed is left out
+		if s, err := strip.Decode(packed); err == nil { // a strip in a later build's format is skipped
 			of.ECG = append(of.ECG, stat.ECG{From: time.UnixMicro(s.From).UTC(), RateHz: float64(s.RateMilliHz) / 1000, Microvolts: s.Microvolts})
 		}
 	}
@@ -147,10 +149,10 @@ func describe(of stat.PatientCourse, c course.Course, q *record.Query) stat.Pati
 	return of
 }
 
-// whereabouts say which gateway holds a patient and why nothing is known of her, if so.
+// whereabouts names a patient's gateway and, if the result has no data on the patient, the reason.
 type whereabouts struct{ gateway, why string }
 
-// missing finds every patient of the question.
+// locatePatients returns the whereabouts of every patient of the query.
 func (c *checker) missing() map[record.Pseudonym]whereabouts {
 	q, out := c.report.Query, map[record.Pseudonym]whereabouts{}
 	put := func(path, why string, patients []record.Pseudonym) {
@@ -161,7 +163,7 @@ func (c *checker) missing() map[record.Pseudonym]whereabouts {
 	}
 	for _, g := range q.NotAsked() {
 		held, _ := q.Held(g.Path)
-		if _, id, _ := record.SplitPath(g.Path); held == nil { // removed
+		if _, id, _ := record.SplitPath(g.Path); held == nil { // the gateway was removed
 			for _, p := range c.state.Cluster().PatientsAt(id) {
 				held = append(held, record.PseudonymOf(c.cluster.Name, p))
 			}
@@ -182,7 +184,8 @@ func (c *checker) missing() map[record.Pseudonym]whereabouts {
 	return out
 }
 
-// names are the patients' own, for their pseudonyms on the ledger.
+// patientIDs maps the pseudonyms in the ledger to patient ids, or to their hex form if the roster
+// has none.
 func (c *checker) names() map[record.Pseudonym]string {
 	out := map[record.Pseudonym]string{}
 	for _, p := range c.report.Query.Patients {

@@ -9,8 +9,8 @@ import (
 	"statnet/chain/record"
 )
 
-// replay applies the ledger's rules to the records: signatures, signers' keys
-// and roles, policy, phases, and the approvals of TALLY and END.
+// replayRecords runs the records through the ledger's state machine, which checks signatures, the
+// signers' keys and roles, the policy, the phases, and the approvals of TALLY and END.
 func (c *checker) replay() error {
 	c.state = fsm.NewReplay(c.cluster)
 	c.report.cluster, c.report.state = c.cluster, c.state
@@ -19,10 +19,10 @@ func (c *checker) replay() error {
 		index := c.receipt.Records[i].Index
 		if e.Type == record.TypeQuery {
 			if id != (record.Hash{}) {
-				return fail("record", itemName(index, e), "a second question")
+				return fail("record", itemName(index, e), "a second query")
 			}
 			id, c.report.older = e.QueryID(), c.state.Rules() < fsm.TallyRules
-			c.report.asker, _ = c.state.RecordKey(e.Signer) // Step refuses who has none
+			c.report.asker, _ = c.state.RecordKey(e.Signer) // Step refuses a signer without a key
 		}
 		res, err := c.state.Step(index, e.Command())
 		if err != nil {
@@ -50,8 +50,8 @@ func (c *checker) replay() error {
 	return nil
 }
 
-// checkName is "signature" for whatever is wrong with a signature, else the
-// kind of record whose rule was broken.
+// checkName names the failed check: "signature" for any fault of a signature or signer, and
+// otherwise the type of the refused record.
 func checkName(err error, t record.Type) string {
 	if r, ok := fsm.AsRefusal(err); ok {
 		switch r.Code {
@@ -87,8 +87,8 @@ func (c *checker) replayLines() {
 	c.line("signatures: %s", strings.Join(signed, ", "))
 }
 
-// checkComplete refuses missing and foreign records: the receipt holds exactly
-// the leaves on which the query rests.
+// checkComplete requires that the query is closed and that the receipt holds no record on which the
+// query does not depend.
 func (c *checker) checkComplete() error {
 	q := c.report.Query
 	if q.Phase != fsm.Closed {
@@ -103,8 +103,8 @@ func (c *checker) checkComplete() error {
 	return nil
 }
 
-// checkOpened refuses a receipt of a query that opened nothing: it shows no
-// number.
+// checkReleased refuses the receipt of a query that ended without a result, and otherwise reports
+// how the query ended.
 func (c *checker) checkOpened() error {
 	q := c.report.Query
 	t := q.Newest()

@@ -16,19 +16,19 @@ import (
 	"statnet/crypto/zk"
 )
 
-// Checker checks proofs; *zk.Keys is one.
+// Checker verifies zero-knowledge proofs. [*zk.Keys] implements it.
 type Checker interface {
-	// Manifest names the keys.
+	// Manifest returns the digest that identifies the keys.
 	Manifest() [32]byte
-	// VerifyBatch returns the indices of the proofs that do not show their
-	// statements.
+	// VerifyBatch returns the indices of the invalid proofs.
 	VerifyBatch(items []zk.Item) (bad []int, err error)
 }
 
-// Keys returns the proof keys of a manifest.
+// Keys returns the verifying keys of a manifest.
 type Keys func(manifest record.Hash) (Checker, error)
 
-// OnlyKeys are those of one network that has never had others; nil if there are none.
+// OnlyKeys returns the [Keys] of a network that has only ever had the keys of c. c may be nil if
+// there are none.
 func OnlyKeys(c Checker) Keys {
 	return func(manifest record.Hash) (Checker, error) {
 		if c == nil {
@@ -41,9 +41,9 @@ func OnlyKeys(c Checker) Keys {
 	}
 }
 
-// Needs lists the blobs that Reverify needs, ascending: the accepted
-// ciphertexts, the sub-keys, the opened shares, and with proofs the proofs of
-// all of them and the querier's key.
+// Needs returns the digests of the blobs that [Receipt.Reverify] needs, in ascending order: the
+// accepted ciphertexts, the sub-keys and the key-switch shares and, with proofs, the proof of each
+// and the querier's key.
 func (r *Report) Needs() []record.Hash {
 	need := map[record.Hash]bool{}
 	for _, path := range r.Query.AcceptedGateways() {
@@ -72,8 +72,8 @@ func (r *Report) Needs() []record.Hash {
 	return slices.SortedFunc(maps.Keys(need), func(a, b record.Hash) int { return bytes.Compare(a[:], b[:]) })
 }
 
-// AddBlobs fetches what Reverify needs into the receipt, which is not yet
-// signed. Fetched bytes are believed for their digest only.
+// AddBlobs adds the blobs that Reverify needs to a receipt that is not signed yet. It checks each
+// fetched blob against its digest.
 func (r *Receipt) AddBlobs(report *Report, fetch func(digest record.Hash) ([]byte, error)) error {
 	r.Trim(report)
 	for _, d := range report.Needs() {
@@ -90,13 +90,13 @@ func (r *Receipt) AddBlobs(report *Report, fetch func(digest record.Hash) ([]byt
 	return nil
 }
 
-// Reverify repeats with the receipt's blobs what the verifiers did: it adds the
-// accepted ciphertexts again and, with proofs, checks the proof of every
-// sub-key, answer and share, each against a statement built from the records.
-// The report is the one that Check made of this receipt; lines are added to it.
+// Reverify repeats the verifiers' work with the receipt's blobs. It recomputes the sum of the
+// accepted ciphertexts and, with proofs, verifies the proof of every sub-key, answer and share
+// against a statement built from the records. report must come from [Check] on this receipt, and
+// Reverify adds lines to it.
 //
-// It does not check what the answers open: each commitment rests on the one before,
-// back to enrolment, and a receipt does not hold that history.
+// It does not verify the commitments that the answers open. Each depends on its predecessor, back
+// to the patient's enrolment, and a receipt does not hold that history.
 func (r *Receipt) Reverify(report *Report, hctx *he.Context, keys Keys) error {
 	v := &reverifier{Report: report, he: hctx, blobs: r.blobs(), checkers: map[record.Hash]Checker{}, items: map[record.Hash][]named{}}
 	for _, manifest := range []record.Hash{report.Key.Proofs, report.Query.Proofs} {
@@ -127,10 +127,10 @@ type reverifier struct {
 	ak   keys.AnswerKey
 	sum  *he.Sum
 
-	opened map[record.Pseudonym]record.Opened // by the answers to an older question
+	opened map[record.Pseudonym]record.Opened // commitments that the answers to a legacy query open
 
 	checkers map[record.Hash]Checker // by manifest
-	items    map[record.Hash][]named // likewise
+	items    map[record.Hash][]named // proofs to verify, by manifest
 }
 
 type named struct {
@@ -146,7 +146,7 @@ func (v *reverifier) blob(what string, d record.Hash) ([]byte, error) {
 	return data, nil
 }
 
-// add takes a proof that keys of a manifest must check.
+// queueProof queues a proof for verification under the keys of a manifest.
 func (v *reverifier) add(manifest record.Hash, name string, proof record.Hash, st zk.Statement) error {
 	data, err := v.blob("proof of the "+name, proof)
 	if err != nil {
@@ -156,7 +156,8 @@ func (v *reverifier) add(manifest record.Hash, name string, proof record.Hash, s
 	return nil
 }
 
-// key builds the collective key again from what the dealers revealed.
+// rebuildKey recomputes the collective key from the sub-keys that the dealers revealed, and queues
+// their proofs.
 func (v *reverifier) key() error {
 	name := fmt.Sprintf("key generation %d", v.Key.Generation)
 	fetch := func(_ context.Context, d record.Hash, _ int64) ([]byte, error) { return v.blob(name, d) }
@@ -182,7 +183,8 @@ func (v *reverifier) key() error {
 	return nil
 }
 
-// shares checks the opened shares: canonical, and with proofs of the very sum.
+// checkShares checks the encoding of the key-switch shares, and queues the proofs that they belong
+// to the recomputed sum.
 func (v *reverifier) shares() error {
 	var to *he.QuerierPublicKey
 	if v.Key.Proven() {
@@ -221,7 +223,7 @@ func (v *reverifier) share(s record.EndShare, to *he.QuerierPublicKey) error {
 	return v.add(v.Key.Proofs, name, s.Proof, keys.ShareStatement(v.origin, st))
 }
 
-// prove checks all proofs at once and says in the report what is known now.
+// verifyProofs verifies the queued proofs in batches and updates the report.
 func (v *reverifier) prove() error {
 	v.Lines = append(v.Lines, fmt.Sprintf("ok  sum: %d ciphertexts added again", v.sum.Count()))
 	v.NotChecked = slices.DeleteFunc(v.NotChecked, func(s string) bool { return s == sumsNotChecked })
@@ -252,7 +254,7 @@ func (v *reverifier) prove() error {
 	return nil
 }
 
-// What Reverify finds among the things that were not checked.
+// Entries of Report.NotChecked that Reverify removes or replaces.
 const (
 	sumsNotChecked   = "sums: ciphertexts were not added here; the verifiers re-added them"
 	proofsNotChecked = "proofs: none was checked here; "

@@ -12,12 +12,12 @@ import (
 	"statnet/chain/record"
 )
 
-// members lists what the archive holds, without the signature.
+// members returns the members of the archive, without the signature.
 func (r *Receipt) members() []member {
 	ms := []member{{memberVersion, []byte(version)}, {memberCluster, r.Cluster}, {memberPolicy, r.Policy}, {memberNote, r.Note}}
 	seq, err := record.EncodeSequence(r.Records)
 	if err != nil {
-		panic("bundle: encode: " + err.Error()) // integers and bytes always can be
+		panic("receipt: encode records: " + err.Error()) // integers and bytes always encode
 	}
 	ms = append(ms, member{memberRecords, seq}, member{memberResult, r.Result})
 	for _, b := range r.Blobs {
@@ -26,8 +26,8 @@ func (r *Receipt) members() []member {
 	return ms
 }
 
-// signedBytes is the message of the querier's signature: every member with its
-// name and length.
+// signedBytes returns the message that the querier signs. It covers every member with its name and
+// length.
 func (r *Receipt) signedBytes(origin string) []byte {
 	h := sha256.New()
 	for _, m := range r.members() {
@@ -42,8 +42,8 @@ func (r *Receipt) signedBytes(origin string) []byte {
 	return h.Sum(b)
 }
 
-// Sign puts the querier's signature under the receipt. It is what ties
-// result.json to the records: the ledger holds no values.
+// Sign adds the querier's signature to the receipt. Only this signature ties result.json to the
+// records, because the ledger holds no values.
 func (r *Receipt) Sign(origin string, querier record.Signer) error {
 	sig, err := querier.Sign(r.signedBytes(origin))
 	if err != nil {
@@ -56,7 +56,7 @@ func (r *Receipt) Sign(origin string, querier record.Signer) error {
 	return nil
 }
 
-// Write writes the archive: ustar, fixed order, zero times.
+// Write writes the receipt as a ustar archive in its canonical form: fixed order and zero times.
 func (r *Receipt) Write(w io.Writer) error {
 	tw := tar.NewWriter(w)
 	for _, m := range append(r.members(), member{memberSignature, r.Signature[:]}) {

@@ -10,12 +10,11 @@ import (
 	"statnet/chain/record"
 )
 
-// A gateway that is new, or was away, commits to its past epoch by epoch, and meanwhile
-// answers only about the time that it has come to. How far it is, and how fast, is in the
-// BATCHes:
+// A gateway that is new or was offline proves its backlog epoch by epoch, and meanwhile its answers
+// cover only the proven epochs. The BATCHes show its progress and its speed:
 //
 //	12:00 BATCH        ◀─ 12:02 BATCH          now 12:02
-//	      gw-1: 03:10           gw-1: 03:40    ─▶ 8 h 22 min behind, 15 times as fast as time
+//	      gw-1: 03:10           gw-1: 03:40    ─▶ 8 h 22 min behind, 15 times as fast as real time
 
 // Reader reads the ledger, and the lists that its BATCHes name.
 type Reader struct {
@@ -23,27 +22,28 @@ type Reader struct {
 	List func(digest record.Hash) ([]byte, error)
 }
 
-// Pace is how a gateway catches up. In verifiers' status it is JSON, under PacePrefix and the
-// gateway's id.
+// Pace is the progress of a gateway that is proving a backlog. A verifier's status holds it as
+// JSON, under [PacePrefix] and the gateway's id.
 type Pace struct {
 	Through time.Time `json:"through"`                // end of the newest epoch that was accepted
-	Behind  int64     `json:"behind_seconds"`         // from then to now
-	Left    int64     `json:"left_seconds,omitempty"` // until it has caught up; 0 if nobody can tell yet
+	Behind  int64     `json:"behind_seconds"`         // seconds from Through to now
+	Left    int64     `json:"left_seconds,omitempty"` // estimated seconds until it has caught up; 0 if unknown
 }
 
-// PacePrefix begins the lines of a status that say which gateways are catching up.
+// PacePrefix begins the status keys of gateways that are catching up. Released builds match it.
 const PacePrefix = "catching_up "
 
 const (
 	epoch     = record.WindowGrain * time.Second
-	lateAfter = 3 * epoch   // as for a SAMPLE in the ledger
-	measured  = 2 * epoch   // the pace is that of so long
-	least     = time.Minute // or of so long: SAMPLEs come in lumps
-	maxBack   = 500         // BATCHes that are read for Committed
-	maxToCut  = 1000        // leaves between a BATCH and the CUT that says when it was
+	lateAfter = 3 * epoch   // a gateway that lags by more has a backlog
+	measured  = 2 * epoch   // the pace is measured over at most this long
+	least     = time.Minute // and at least this long, because SAMPLEs arrive in bursts
+	maxBack   = 500         // most BATCHes that Committed and Through read
+	maxToCut  = 1000        // most leaves between a BATCH and the CUT that dates it
 )
 
-// Before is the newest BATCH below a leaf, from the one at batch on back; 0 for none.
+// Before returns the leaf index of the newest BATCH below leaf, or 0 if there is none. It searches
+// backwards from the BATCH at leaf index batch.
 func (r Reader) Before(leaf, batch uint64) (uint64, error) {
 	for batch >= leaf && batch != 0 {
 		body, err := r.Batch(batch)
@@ -55,10 +55,10 @@ func (r Reader) Before(leaf, batch uint64) (uint64, error) {
 	return batch, nil
 }
 
-// CatchingUp lists the gateways that were catching up at the given time, by path, as the
-// BATCH at a leaf and those before it say. One that has committed to no epoch while a whole
-// one passed is not among them: its patches are silent, or it is. Neither is one whose newest
-// SAMPLE says that it is idle: its recordings have ended.
+// CatchingUp returns, by path, the gateways that were proving a backlog at the given time,
+// according to the BATCH at leaf and its predecessors. It omits a gateway that has committed to
+// nothing for a whole epoch, which is offline or receives nothing from its patches. It also omits
+// one whose newest SAMPLE says that it is idle, because its recordings have ended.
 func (r Reader) CatchingUp(leaf uint64, now time.Time) (map[string]Pace, error) {
 	type mark struct {
 		epoch uint64
@@ -104,8 +104,8 @@ func (r Reader) CatchingUp(leaf uint64, now time.Time) (map[string]Pace, error) 
 	return out, nil
 }
 
-// Committed is how much of a window, whole epochs, each of some gateways has committed to by the
-// BATCH at a leaf. What lies further back than maxBack BATCHes counts as committed.
+// Committed returns how much of a window, in whole epochs, each of the gateways had committed to by
+// the BATCH at leaf. Time further back than maxBack BATCHes counts as committed.
 func (r Reader) Committed(leaf uint64, gateways []string, from, to time.Time) (map[string]time.Duration, error) {
 	out, oldest := map[string]time.Duration{}, map[string]time.Time{}
 	open := slices.Clone(gateways)
@@ -141,7 +141,7 @@ func endOf(k uint64) time.Time { return time.Unix(int64(k+1)*record.WindowGrain,
 
 var errNoBatch = errors.New("not a BATCH")
 
-// Batch is the body of the BATCH at a leaf.
+// Batch returns the body of the BATCH at leaf.
 func (r Reader) Batch(leaf uint64) (body record.BatchBody, err error) {
 	e, err := r.decode(leaf)
 	if err != nil {
@@ -154,8 +154,9 @@ func (r Reader) Batch(leaf uint64) (body record.BatchBody, err error) {
 	return b.Body, nil
 }
 
-// timeOf is when a leaf was logged, as the CUT behind it says, mostly the next leaf; now if
-// there is none yet. The clock in the middle counts: most verifiers are honest.
+// timeOf returns when a leaf was logged according to the next CUT, which is usually the next leaf,
+// or now if there is none yet. It takes the median clock reading, because most verifiers are
+// honest.
 func (r Reader) timeOf(leaf uint64, now time.Time) time.Time {
 	for i := leaf + 1; i < leaf+maxToCut; i++ {
 		e, err := r.decode(i)
@@ -178,7 +179,7 @@ func (r Reader) decode(leaf uint64) (record.Envelope, error) {
 	return record.Decode(data)
 }
 
-// samples are what a BATCH accepted, by gateway, the oldest first.
+// readSamples returns the SAMPLEs that a BATCH accepted, by gateway and oldest first.
 func (r Reader) samples(body record.BatchBody) (map[string][]*record.Sample, error) {
 	out := map[string][]*record.Sample{}
 	if body.Count == 0 {
@@ -204,10 +205,10 @@ func (r Reader) samples(body record.BatchBody) (map[string][]*record.Sample, err
 	return out, nil
 }
 
-// String is for people: "catching up, 7 h 40 min left".
+// String returns a text such as "catching up, 7 h 40 min left".
 func (p Pace) String() string { return "catching up, " + p.Rest() }
 
-// Rest is how long it may take: "7 h 40 min left".
+// Rest returns the remaining time, such as "7 h 40 min left", or the lag if there is no estimate.
 func (p Pace) Rest() string {
 	if p.Left == 0 {
 		return Span(time.Duration(p.Behind)*time.Second) + " behind"
@@ -215,7 +216,7 @@ func (p Pace) Rest() string {
 	return Span(time.Duration(p.Left)*time.Second) + " left"
 }
 
-// Span writes a length of time as people say it.
+// Span formats a duration for people, in minutes, hours or days.
 func Span(d time.Duration) string {
 	minutes := int(max(d.Round(time.Minute)/time.Minute, 1))
 	switch hours := minutes / 60; {

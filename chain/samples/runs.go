@@ -10,13 +10,13 @@ import (
 	"statnet/internal/disk"
 )
 
-// run is a stretch of recorded epochs with commitments, of which a patient has a few a day. The file
-// keeps them beside the commitments, so that who counts epochs need not read all of these.
+// run is a range of consecutive recorded epochs with commitments. A patient has a few per day. The
+// index stores them so that disclosure control can count epochs without reading every commitment.
 type run struct {
 	from, to uint32 // epochs, half open
-	before   uint32 // how many she has before it; only older builds read it
-	begun    uint32 // first epoch of its part of her chain
-	first    uint64 // as in fsm.Link, of its part
+	before   uint32 // the patient's recorded epochs before it; only older builds read this
+	begun    uint32 // first epoch since the patient's chain was reset
+	first    uint64 // leaf of that reset, as in fsm.Link
 }
 
 const (
@@ -39,7 +39,7 @@ func readRun(tx *bolt.Tx, k, v []byte) (r run, err error) {
 	return run{from: u(k[len(k)-4:]), to: u(v), before: u(v[4:]), begun: u(v[8:]), first: binary.BigEndian.Uint64(v[12:])}, nil
 }
 
-// extend takes note of an epoch of a patient, behind all others of hers.
+// appendEpoch adds an epoch to a patient's runs. It must be later than all of the patient's others.
 func extend(tx *bolt.Tx, p record.Pseudonym, epoch uint32, first uint64) error {
 	next := run{from: epoch, to: epoch + 1, begun: epoch, first: first}
 	if k, v := seekBefore(tx.Bucket([]byte(bucketRun)).Cursor(), p[:], maxEpoch); bytes.HasPrefix(k, p[:]) {
@@ -59,7 +59,7 @@ func extend(tx *bolt.Tx, p record.Pseudonym, epoch uint32, first uint64) error {
 	return next.put(tx, p)
 }
 
-// countAgain makes the runs of all commitments.
+// rebuildRuns recomputes all runs from the commitments.
 func countAgain(tx *bolt.Tx) error {
 	err := tx.DeleteBucket([]byte(bucketRun))
 	if err == nil {
@@ -72,7 +72,7 @@ func countAgain(tx *bolt.Tx) error {
 }
 
 // countLink adds a row of the link bucket to its patient's runs. A beatless epoch is in no run,
-// so disclosure control does not take it for cover.
+// so disclosure control does not count it as recorded time.
 func countLink(tx *bolt.Tx, k, v []byte) error {
 	if len(k) != 16+4 || len(v) < linkSize {
 		return disk.Damaged(tx.DB().Path(), "commitment of %d bytes", len(v))
@@ -83,7 +83,7 @@ func countLink(tx *bolt.Tx, k, v []byte) error {
 	return extend(tx, record.Pseudonym(k), binary.BigEndian.Uint32(k[16:]), binary.BigEndian.Uint64(v[2:]))
 }
 
-// counted has a file that an older build wrote count its epochs.
+// ensureRuns builds the runs of a file that an older build wrote without them.
 func counted(tx *bolt.Tx) error {
 	if k, _ := tx.Bucket([]byte(bucketRun)).Cursor().First(); k != nil {
 		return nil
@@ -91,9 +91,9 @@ func counted(tx *bolt.Tx) error {
 	return countAgain(tx)
 }
 
-// Recorded returns the runs of a patient's recorded epochs that an answer about a window sums, if it opens
-// the commitments that were accepted below a leaf. known is the part of the window about which her
-// chain is conclusive: from its newest beginning to its newest commitment. All spans are in epochs.
+// Recorded returns the runs of a patient's recorded epochs that an answer about window sums, if it
+// opens the commitments that were accepted below leaf. known is the part of the window that the
+// patient's chain covers, from its last reset to its newest commitment. All spans are in epochs.
 func (x *Index) Recorded(p record.Pseudonym, window record.Span, leaf uint64) (runs []record.Span, known record.Span, err error) {
 	err = x.db.View(func(tx *bolt.Tx) error {
 		if known, err = conclusive(tx, p, window, leaf); err != nil || known.Empty() {
@@ -119,10 +119,11 @@ func (x *Index) Recorded(p record.Pseudonym, window record.Span, leaf uint64) (r
 	return runs, known, err
 }
 
-// conclusive cuts a window to the newest part of a patient's chain as it stood below a leaf.
+// coveredSpan cuts a window to the part of a patient's chain since its last reset, as the chain
+// stood below leaf.
 func conclusive(tx *bolt.Tx, p record.Pseudonym, window record.Span, leaf uint64) (record.Span, error) {
-	// The search starts at the first commitment behind the window. From her newest one it would
-	// pass every commitment that was accepted since the leaf.
+	// The search starts at the first commitment after the window. Starting from the newest one, it
+	// would pass every commitment that was accepted since leaf.
 	end := window.To
 	if k, _ := tx.Bucket([]byte(bucketLink)).Cursor().Seek(key(p[:], end)); bytes.HasPrefix(k, p[:]) {
 		end = uint64(binary.BigEndian.Uint32(k[len(p):])) + 1

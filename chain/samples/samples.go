@@ -1,11 +1,11 @@
-// Package samples keeps what BATCH records have accepted, on a verifier's disk: the
-// gateways' commitments by patient, and the signed SAMPLEs themselves.
+// Package samples is a verifier's on-disk index of what BATCH records have accepted: the gateways'
+// commitments by patient, and the signed SAMPLEs themselves.
 //
-//	rules 4 begin ─▶ Logged ─▶ Begin: what SAMPLEs in the ledger had committed to
-//	BATCH + list  ─▶ Add ─▶ Newest: which commitments must an answer open?
-//	                  └───▶ List:   the bytes that a BATCH names, for other verifiers and readers
+//	Logged ─▶ Begin:               the commitments of protocol versions 1 to 3
+//	BATCH + list ─▶ Add ─▶ Newest: the commitments that an answer must open
+//	                 └───▶ List:   the list that a BATCH names, for other nodes
 //
-// It grows by 0.6 kB a gateway and epoch. It is no secret, and can be built anew from the
+// The index grows by 0.6 kB per gateway and epoch. It holds no secret, and can be rebuilt from the
 // ledger and the lists of other verifiers.
 package samples
 
@@ -25,12 +25,12 @@ import (
 
 const (
 	bucketGateway = "gateway" // path                   → number (2), and back
-	bucketSample  = "sample"  // gateway (2) epoch (4)  → leaf (8) signed SAMPLE; none if the ledger has it
+	bucketSample  = "sample"  // gateway (2) epoch (4)  → leaf (8) signed SAMPLE, omitted if it is in the ledger
 	bucketLink    = "link"    // patient (16) epoch (4) → gateway (2) first (8); if it is beatless: for how long (1); if the ledger has the SAMPLE: leaf (8) decided (8) commitment (32)
 	bucketRun     = "run"     // patient (16) epoch (4) → the epochs from there on, see runs.go
 	bucketBatch   = "batch"   // leaf (8)               → its list: gateway (2) epoch (4), repeated
 	bucketList    = "list"    // SHA-256 of a list      → leaf (8) of its BATCH
-	bucketState   = "state"   // "at"                   → leaf (8) of the newest BATCH that is in
+	bucketState   = "state"   // "at"                   → leaf (8) of the newest indexed BATCH
 )
 
 const (
@@ -40,10 +40,10 @@ const (
 	itemSize     = 2 + 4
 )
 
-// ErrOrder reports a BATCH that does not follow the newest one that is in.
+// ErrOrder reports a BATCH that does not follow the newest indexed one.
 var ErrOrder = errors.New("another BATCH comes first")
 
-// Index is an open file. Safe for concurrent use.
+// Index is an open commitment index. It is safe for concurrent use.
 type Index struct {
 	db *bolt.DB
 }
@@ -63,7 +63,8 @@ func Open(path string) (*Index, error) {
 // Close releases the file.
 func (x *Index) Close() error { return x.db.Close() }
 
-// At is the leaf through which BATCHes are in; ok is false before Begin.
+// At returns the leaf index of the newest indexed BATCH, or 0 if there is none. ok is false until
+// [Index.Begin] has been called.
 func (x *Index) At() (leaf uint64, ok bool) {
 	_ = x.db.View(func(tx *bolt.Tx) error {
 		v := tx.Bucket([]byte(bucketState)).Get([]byte("at"))
@@ -75,7 +76,8 @@ func (x *Index) At() (leaf uint64, ok bool) {
 	return leaf, ok
 }
 
-// Begin takes over what Logged has found. The first BATCH follows leaf 0.
+// Begin initialises the index with the commitments that [Logged] has found. The first BATCH must
+// then be added with previous = 0.
 func (x *Index) Begin(old []Commitment) error {
 	return x.db.Update(func(tx *bolt.Tx) error {
 		for _, l := range old {
@@ -94,7 +96,8 @@ func (x *Index) Begin(old []Commitment) error {
 	})
 }
 
-// Add takes the list of the BATCH at leaf, which follows the one at previous.
+// Add indexes the list of the BATCH at leaf. It returns [ErrOrder] unless previous is the newest
+// indexed BATCH.
 func (x *Index) Add(leaf, previous uint64, list []byte) error {
 	leaves, err := record.DecodeList(list)
 	if err != nil {
@@ -117,8 +120,8 @@ func (x *Index) Add(leaf, previous uint64, list []byte) error {
 	})
 }
 
-// Back forgets the BATCHes behind a leaf: when rules 5 began, the ledger may have gone on from
-// fewer leaves. Those of before stay, as perhaps no other verifier has their lists.
+// RollBack removes the BATCHes after leaf, because the upgrade to protocol version 5 may have
+// truncated the ledger. Earlier BATCHes stay, since no other verifier may have their lists.
 func (x *Index) Back(leaf uint64) error {
 	return x.db.Update(func(tx *bolt.Tx) error {
 		var gone [][]byte
@@ -154,7 +157,7 @@ func (x *Index) Back(leaf uint64) error {
 	})
 }
 
-// forget deletes a SAMPLE and its commitments.
+// deleteSample deletes a SAMPLE and its commitments.
 func forget(tx *bolt.Tx, item []byte) error {
 	row := tx.Bucket([]byte(bucketSample)).Get(item)
 	if len(row) <= 8 {
@@ -170,6 +173,7 @@ func forget(tx *bolt.Tx, item []byte) error {
 	return errors.Join(err, tx.Bucket([]byte(bucketSample)).Delete(item))
 }
 
+// addSample indexes a SAMPLE that the BATCH at leaf accepted, and returns its key in bucketSample.
 func add(tx *bolt.Tx, leaf uint64, signed []byte) (item []byte, err error) {
 	e, err := record.Decode(signed)
 	if err != nil {
@@ -177,7 +181,7 @@ func add(tx *bolt.Tx, leaf uint64, signed []byte) (item []byte, err error) {
 	}
 	s, ok := e.Payload.(*record.Sample)
 	if !ok {
-		return nil, fmt.Errorf("is %s", e.Type)
+		return nil, fmt.Errorf("record is %s, want SAMPLE", e.Type)
 	}
 	g, err := number(tx, e.Signer)
 	if err != nil {
@@ -204,7 +208,8 @@ func add(tx *bolt.Tx, leaf uint64, signed []byte) (item []byte, err error) {
 	return item, put(tx, bucketSample, item, append(be64(leaf), signed...))
 }
 
-// number is a gateway's short name in this file.
+// gatewayNumber returns the two bytes that stand for a gateway in this file, and assigns them on
+// first use.
 func number(tx *bolt.Tx, gateway string) ([]byte, error) {
 	b := tx.Bucket([]byte(bucketGateway))
 	if g := b.Get([]byte(gateway)); g != nil {
@@ -222,19 +227,19 @@ var errTooMany = errors.New("more gateways than a ledger can have")
 
 func put(tx *bolt.Tx, bucket string, key, value []byte) error {
 	b := tx.Bucket([]byte(bucket))
-	b.FillPercent = 0.9 // most rows come behind those of their patient or gateway
+	b.FillPercent = 0.9 // most rows are appended to those of their patient or gateway
 	return b.Put(key, value)
 }
 
-// key puts the epochs of one patient or gateway beside each other, ascending.
+// epochKey returns a key that sorts the rows of one patient or gateway together, by epoch.
 func key(of []byte, epoch uint64) []byte {
-	return binary.BigEndian.AppendUint32(bytes.Clone(of), uint32(epoch)) // below 2^24: fsm
+	return binary.BigEndian.AppendUint32(bytes.Clone(of), uint32(epoch)) // package fsm keeps epochs below 2^24
 }
 
 func be64(v uint64) []byte { return binary.BigEndian.AppendUint64(nil, v) }
 
-// Newest implements fsm.Commitments. A file that cannot be read has none: then no answer
-// is found valid.
+// Newest implements [fsm.Commitments]. If the file cannot be read it finds no commitment, so that
+// no answer passes validation.
 func (x *Index) Newest(p record.Pseudonym, epoch, leaf uint64) (l fsm.Link) {
 	_ = x.db.View(func(tx *bolt.Tx) (err error) {
 		l, err = newest(tx, p, epoch, leaf)
@@ -251,8 +256,8 @@ func newest(tx *bolt.Tx, p record.Pseudonym, epoch, leaf uint64) (fsm.Link, erro
 	return link(tx, p, epoch, v)
 }
 
-// below finds the row of a patient's newest commitment of an epoch before another that was
-// accepted below a leaf; nil if there is none.
+// findRowBefore returns the row of a patient's newest commitment with an epoch less than before
+// that was accepted at a leaf index less than leaf. v is nil if there is none.
 func below(tx *bolt.Tx, p record.Pseudonym, before, leaf uint64) (epoch uint64, v []byte, err error) {
 	c := tx.Bucket([]byte(bucketLink)).Cursor()
 	k, v := seekBefore(c, p[:], before)
@@ -272,7 +277,7 @@ func below(tx *bolt.Tx, p record.Pseudonym, before, leaf uint64) (epoch uint64, 
 	return 0, nil, nil
 }
 
-// link reads a row of the link bucket, and what the SAMPLE says that it names.
+// readLink decodes a row of bucketLink and completes it from the SAMPLE to which the row refers.
 func link(tx *bolt.Tx, p record.Pseudonym, epoch uint64, v []byte) (l fsm.Link, err error) {
 	if len(v) != linkSize && len(v) != beatlessSize && len(v) != loggedSize {
 		return l, disk.Damaged(tx.DB().Path(), "commitment of %d bytes", len(v))
@@ -302,8 +307,8 @@ func link(tx *bolt.Tx, p record.Pseudonym, epoch uint64, v []byte) (l fsm.Link, 
 	return l, err
 }
 
-// seekBefore sets a cursor to the last row of a name, or of those that sort before it, below
-// an epoch.
+// seekBefore moves c to the last row before the given epoch of a patient or gateway. That row may
+// belong to another one, so the caller must check the key's prefix.
 func seekBefore(c *bolt.Cursor, of []byte, epoch uint64) (k, v []byte) {
 	if k, _ := c.Seek(key(of, epoch)); k == nil {
 		return c.Last()
@@ -311,7 +316,7 @@ func seekBefore(c *bolt.Cursor, of []byte, epoch uint64) (k, v []byte) {
 	return c.Prev()
 }
 
-// Last is the epoch of the gateway's newest accepted SAMPLE, 0 if it has none.
+// Last returns the epoch of the gateway's newest accepted SAMPLE, or 0 if it has none.
 func (x *Index) Last(gateway string) (epoch uint64) {
 	_ = x.db.View(func(tx *bolt.Tx) error {
 		g := tx.Bucket([]byte(bucketGateway)).Get([]byte(gateway))
@@ -326,8 +331,8 @@ func (x *Index) Last(gateway string) (epoch uint64) {
 	return epoch
 }
 
-// Accepted is the leaf that accepted a gateway's SAMPLE of an epoch, and the SAMPLE, which
-// is empty if it is in the ledger itself.
+// Accepted returns a gateway's signed SAMPLE for an epoch and the index of the leaf that accepted
+// it. signed is empty if the SAMPLE is itself in the ledger.
 func (x *Index) Accepted(gateway string, epoch uint64) (leaf uint64, signed []byte, ok bool) {
 	_ = x.db.View(func(tx *bolt.Tx) error {
 		g := tx.Bucket([]byte(bucketGateway)).Get([]byte(gateway))
@@ -342,7 +347,7 @@ func (x *Index) Accepted(gateway string, epoch uint64) (leaf uint64, signed []by
 	return leaf, signed, ok
 }
 
-// List is what a BATCH names by its digest, nil if it is not here.
+// List returns the list that an indexed BATCH names by the given digest, or nil.
 func (x *Index) List(digest record.Hash) (list []byte) {
 	_ = x.db.View(func(tx *bolt.Tx) (err error) {
 		leaf := tx.Bucket([]byte(bucketList)).Get(digest[:])

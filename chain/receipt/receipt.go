@@ -1,19 +1,16 @@
-// Package receipt writes and checks receipts: everything that shows, without a
-// network and years later, that a number came from an allowed question,
-// accepted answers and checked steps.
+// Package receipt writes and verifies receipts. A receipt is an archive that shows, offline and
+// years later, that a result came from a permitted query, accepted answers and verified steps.
 //
-//	ledger ─Collect─▶ Receipt ─Check─▶ Report ─(the querier opens)─▶ Write ─▶ FILE
-//	                                                        FILE ─Verify─▶ Report
+//	ledger ─Collect─▶ Receipt ─Check─▶ Report ─(the querier decrypts)─▶ Write ─▶ FILE
+//	FILE ─Verify─▶ Report
 //
-// Check repeats the ledger's own rules (chain/fsm) over the records of the
-// receipt, each of which must be included in a checkpoint that a quorum of the
-// given policy signed. So a receipt is accepted for what it holds, never for
-// where it came from.
+// [Check] replays the ledger's state machine (package fsm) over the records of the receipt. Each
+// record must be included in a checkpoint that a quorum of the given policy has signed. A receipt
+// is thus accepted for its content alone, whatever its source. The caller must supply the policy,
+// because the keys inside a receipt do not prove its origin.
 //
-// It does not see ciphertexts, shares or keys unless the receipt was written
-// with them: Report.NotChecked says so, and Reverify adds and proves everything
-// again. The keys inside a receipt prove no origin; the caller supplies the
-// policy.
+// Check sees no ciphertexts, shares or keys, and [Report.NotChecked] says so. If the receipt was
+// written with them, [Receipt.Reverify] recomputes the sum and verifies the proofs.
 package receipt
 
 import (
@@ -30,18 +27,18 @@ import (
 	"statnet/stat"
 )
 
-// Receipt is what the archive holds.
+// Receipt is the content of a receipt archive.
 type Receipt struct {
 	Cluster   []byte   // cluster.yaml, whose digest is in GENESIS: roster and policy
 	Policy    []byte   // tlog-policy text
 	Note      []byte   // checkpoint with exactly the cosignatures that count
 	Records   []Record // ascending by index
-	Blobs     []Blob   // ascending by digest: the list of answers, and what Reverify needs, if anything
-	Result    []byte   // result.json; empty before the querier has opened it
+	Blobs     []Blob   // ascending by digest: the list of answers, and optionally what Reverify needs
+	Result    []byte   // result.json; empty until the querier has decrypted it
 	Signature [64]byte // of the querier over all the above; see Sign
 }
 
-// Record is a leaf with its place in the ledger of Note.
+// Record is a leaf with its inclusion proof for the receipt's checkpoint.
 type Record struct {
 	_     struct{} `cbor:",toarray"`
 	Index uint64
@@ -58,7 +55,7 @@ type Blob struct {
 
 func byDigest(a, b Blob) int { return bytes.Compare(a.Digest[:], b.Digest[:]) }
 
-// blobs are the receipt's by their digests.
+// blobsByDigest returns the receipt's blobs as a map.
 func (r *Receipt) blobs() map[record.Hash][]byte {
 	all := map[record.Hash][]byte{}
 	for _, b := range r.Blobs {
@@ -67,8 +64,8 @@ func (r *Receipt) blobs() map[record.Hash][]byte {
 	return all
 }
 
-// Failure is a check that did not pass. The caller shows it as "VERIFICATION
-// FAILED: <check>: <item>" and no number.
+// Failure is a check that did not pass. The caller must show it as "VERIFICATION FAILED: <check>:
+// <item>" and must show no result.
 type Failure struct {
 	Check string // "signature", "inclusion", "CLOSE" …
 	Item  string // what it failed on: "ANSWER by gateway/gw-2 (leaf 17)"
@@ -94,41 +91,40 @@ func AsFailure(err error) (*Failure, bool) {
 	return f, ok
 }
 
-// Report is what a receipt that passed every check says.
+// Report describes a receipt that has passed every check.
 type Report struct {
 	Query      *fsm.Query // with answers, sum, shares, exclusions, outcome
-	Key        *fsm.Key   // the collective key under which it was asked
+	Key        *fsm.Key   // the collective key of the query
 	Checkpoint note.Signed
 	FaultModel string // "byzantine f=1, not live"
 
-	Lines      []string // one a check, in order
-	Warnings   []string // passed, but worth a look: clocks apart, gateways that were not asked
+	Lines      []string // one per check, in order
+	Warnings   []string // not failures: clock skew, gateways that were not queried
 	NotChecked []string // what this receipt cannot show
 
-	Courses []stat.PatientCourse // of a course, if the receipt has its key: by patient
+	Courses []stat.PatientCourse // patient trends, by patient, if the receipt has their key
 
-	HandedIn [][]byte // SHA-256 of the accepted ANSWERs, under which verifiers give them out with their blobs
+	HandedIn [][]byte // ids (SHA-256) of the accepted ANSWERs, by which verifiers serve them
 
-	always  []Blob           // that every receipt of the question holds
-	older   bool             // the question is of rules 1 to 4, see old.go
-	logged  []record.Payload // what its answers open: SAMPLEs and BATCHes, in their order
-	state   *fsm.State       // behind the last record
+	always  []Blob           // the blobs that every receipt of the query holds
+	older   bool             // the query has protocol version 1 to 4; see legacy.go
+	logged  []record.Payload // for such a query, the SAMPLEs and BATCHes that its answers open, in order
+	state   *fsm.State       // after the last record
 	cluster *config.Cluster
 	asker   [32]byte // the querier's record key at the QUERY
 	origin  string
 }
 
-// leaves lists the leaf indexes that a receipt of q needs, in no order: GENESIS,
-// ROSTERs and POLICY, the key generation it names, the query's records, and the CUTs
-// that moved it. What was committed to is not among them: see DESIGN.md of chain/fsm
-// for what a reader knows without it.
+// requiredLeaves returns the leaf indices that a receipt of q needs, in no order: GENESIS, ROSTERs
+// and POLICY, the key generation, the query's own records, and the CUTs that advanced it. The
+// commitments are not among them; chain/fsm/DESIGN.md says what a reader knows without them.
 func leaves(q *fsm.Query, key *fsm.Key) []uint64 {
 	return slices.Concat([]uint64{0}, key.Leaves, q.Leaves, q.Cuts, q.Basis, q.Policies)
 }
 
-// lists follows the ledger's lists of verifiers through a receipt's records:
-// GENESIS -> ROSTER, each approved by enough of the one before. It stops where a
-// record is missing; replay then says so.
+// verifierRosters derives the successive sets of verifiers from the receipt's GENESIS and ROSTERs,
+// each of which enough members of the previous set must have approved. It stops at a missing
+// record, which the replay then reports.
 func (r *Receipt) lists(origin string) ([]fsm.Roster, error) {
 	if len(r.Records) == 0 || r.Records[0].Index != 0 {
 		return nil, fail("GENESIS", "leaf 0", "missing")
@@ -148,7 +144,7 @@ func (r *Receipt) lists(origin string) ([]fsm.Roster, error) {
 	return out, nil
 }
 
-// verifyNote checks a note by the list of verifiers of its size.
+// verifyNote verifies a checkpoint against the verifiers that were in office at its size.
 func (r *Receipt) verifyNote(origin string, data []byte) (note.Signed, note.Policy, error) {
 	cp, err := note.Unsigned(data)
 	if err != nil {
@@ -163,11 +159,13 @@ func (r *Receipt) verifyNote(origin string, data []byte) (note.Signed, note.Poli
 	return s, p, err
 }
 
-// Collect gathers a receipt from a ledger that the caller follows. leaf returns
-// a leaf, prove its inclusion proof in the ledger of size leaves, those of the checkpoint
-// in signedNote. basis is the ledger's State.Basis: changes of verifiers after the
-// query say who signed the note. replies is the list that the question's TALLY names, nil
-// for an older one. Nothing is checked here: Check does.
+// Collect assembles a receipt from a ledger that the caller follows. It verifies only the
+// checkpoint's signatures and leaves the rest to [Check].
+//
+// leaf returns a leaf, and prove returns its inclusion proof in the tree of the given size, which
+// is that of signedNote. replies is the list of answers that the query's TALLY names, or nil under
+// protocol versions 1 to 4. basis is the ledger's [fsm.State.Basis], which is needed because
+// changes of verifiers after the query determine who may sign the checkpoint.
 func Collect(q *fsm.Query, key *fsm.Key, replies, cluster, signedNote []byte, policy note.Policy,
 	leaf func(index uint64) ([]byte, error), prove func(index, size uint64) ([]record.Hash, error), basis ...uint64) (*Receipt, error) {
 	cp, err := note.Unsigned(signedNote)

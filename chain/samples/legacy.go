@@ -9,33 +9,34 @@ import (
 	"statnet/config"
 )
 
-// Commitment is one of a patient that the ledger itself has.
+// Commitment is a patient's commitment from a SAMPLE that is itself in the ledger.
 type Commitment struct {
 	Patient record.Pseudonym
 	fsm.Link
 }
 
-// logged folds what rules 1 to 3 logged: SAMPLEs, and the votes of verifiers in VERDICTs.
+// legacyReplay replays what protocol versions 1 to 3 logged: SAMPLEs, and the verifiers' votes on
+// them in VERDICTs.
 //
-//	SAMPLE ─▶ undecided ─▶ q valid votes, and nothing of its patients before it is undecided ─▶ commitments
-//	              └──▶ f+1 votes against ─▶ it falls, with what rests on it
+//	SAMPLE ─▶ undecided ─▶ q valid votes, all earlier SAMPLEs of its patients decided ─▶ accepted
+//	              └──▶ f+1 votes against ─▶ rejected, with the SAMPLEs that continue it
 type logged struct {
 	undecided map[uint64]*posted            // by leaf
 	waiting   map[record.Pseudonym][]uint64 // undecided leaves, ascending
-	first     map[record.Pseudonym]uint64   // leaf at which the patient's commitments began anew last
+	first     map[record.Pseudonym]uint64   // leaf at which the patient's chain was last reset
 	out       []Commitment
 }
 
-// posted is a SAMPLE in the ledger.
+// loggedSample is a SAMPLE in the ledger, with the votes on it.
 type posted struct {
 	gateway string
 	*record.Sample
 	votes map[string]record.Code // by verifier
 }
 
-// Logged is what SAMPLEs in a ledger had committed to when rules 4 began, each patient's in
-// order. leaf reads a ledger that is under a checkpoint and has come to them: no leaf is
-// checked again.
+// Logged returns the commitments that a ledger had accepted when it was upgraded to protocol
+// version 4, each patient's in order. leaf must read a ledger that is covered by a checkpoint and
+// reaches that upgrade, because Logged does not validate the leaves again.
 func Logged(ctx context.Context, cluster *config.Cluster, leaf func(index uint64) ([]byte, error)) ([]Commitment, error) {
 	s := fsm.New(cluster)
 	s.Vouched("")
@@ -67,8 +68,8 @@ func Logged(ctx context.Context, cluster *config.Cluster, leaf func(index uint64
 	return l.out, ctx.Err()
 }
 
-// vote counts a verifier's votes and decides the SAMPLEs that they are about, and what has
-// waited for those.
+// countVotes records a verifier's votes. It decides the SAMPLEs that now have enough votes, and
+// then those that were waiting for them.
 func (l *logged) vote(verdict uint64, by string, v *record.Verdict, c *config.Cluster) {
 	var work []uint64
 	for _, code := range v.Codes() {
@@ -101,7 +102,7 @@ func (l *logged) vote(verdict uint64, by string, v *record.Verdict, c *config.Cl
 	}
 }
 
-// accept returns the SAMPLEs that come next.
+// accept records the commitments of a SAMPLE and returns the next undecided SAMPLE of each patient.
 func (l *logged) accept(leaf, verdict uint64, x *posted) (next []uint64) {
 	delete(l.undecided, leaf)
 	for _, c := range x.Patients {
@@ -115,8 +116,8 @@ func (l *logged) accept(leaf, verdict uint64, x *posted) (next []uint64) {
 	return next
 }
 
-// reject takes with a SAMPLE the next one of each of its patients, and so on, unless it begins
-// anew: its proofs start from a commitment that was not accepted.
+// reject drops a SAMPLE and, recursively, the next SAMPLE of each of its patients, whose proofs
+// start from a commitment that was not accepted. A SAMPLE that resets the patient's chain survives.
 func (l *logged) reject(leaf uint64) {
 	x := l.undecided[leaf]
 	delete(l.undecided, leaf)

@@ -1,10 +1,10 @@
-// Package validate says what is wrong with the bytes of answers: verifiers ask it before they
-// add them, servers before they open the sum, readers of a receipt years later.
+// Package validate checks the ciphertexts and proofs of answers. Verifiers use it before they sum
+// the answers, servers before they decrypt the sum, and the reader of a receipt at any later time.
 //
-//	signed ANSWER + ciphertexts, proofs ─Check─▶ ciphertexts to add, or a fault each
+//	signed ANSWER + ciphertexts, proofs ─Check─▶ ciphertexts to sum, or a fault per answer
 //
-// It does not check the ANSWER itself (fsm.Query.ReadAnswer does), nor whether the
-// commitments that it opens were accepted: verifiers know.
+// It does not check the ANSWER record itself, which [fsm.Query.ReadAnswer] does. Nor does it check
+// that the commitments which an answer opens were accepted, which only verifiers can do.
 package validate
 
 import (
@@ -20,16 +20,17 @@ import (
 	"statnet/crypto/zk"
 )
 
-// Answer is one gateway's, as it was handed in.
+// Answer is one gateway's answer as it was submitted.
 type Answer struct {
 	Gateway string // "gateway/gw-1"
 	Record  *record.Answer
-	Blobs   [][]byte // of each part the ciphertext and, in a question with proofs, its proof
+	Blobs   [][]byte // for each part its ciphertext and, if the query uses proofs, its proof
 
-	Ciphertexts []*he.Ciphertext // beside the parts, once Check has found nothing wrong
+	Ciphertexts []*he.Ciphertext // one per part; set by Check if the answer is valid
 }
 
-// Encoded picks the ciphertexts out of the blobs of an answer to q: with proofs one follows each.
+// Encoded returns the encoded ciphertexts among the blobs of an answer to q. If q uses proofs, the
+// blobs alternate between ciphertexts and proofs.
 func Encoded(q *fsm.Query, blobs [][]byte) (ciphertexts [][]byte) {
 	for i, data := range blobs {
 		if i%2 == 0 || !q.Proven() {
@@ -39,10 +40,10 @@ func Encoded(q *fsm.Query, blobs [][]byte) (ciphertexts [][]byte) {
 	return ciphertexts
 }
 
-// Fault is what is wrong with an answer.
+// Fault is a defect for which the signer of an answer, share or SAMPLE is responsible.
 type Fault struct {
 	Code record.Code // CodeMalformed or CodeInvalid
-	Text string      // names no patient
+	Text string      // never names a patient
 }
 
 // Error implements error.
@@ -52,30 +53,30 @@ func fault(c record.Code, format string, args ...any) *Fault {
 	return &Fault{c, fmt.Sprintf(format, args...)}
 }
 
-// Judge checks answers to one question.
+// Judge validates the answers to one query.
 type Judge struct {
-	Origin string // of the ledger
+	Origin string // identifies the ledger in proof statements
 	Query  *fsm.Query
 	HE     *he.Context
-	Key    keys.AnswerKey // of the question's key generation; for proofs only
-	// Verify returns the indices of the proofs that do not show their statements under the
-	// keys of a manifest. The error means that nothing was checked.
+	Key    keys.AnswerKey // of the query's key generation; needed only for proofs
+	// Verify verifies items under the verifying keys of a manifest and returns the indices of the
+	// invalid proofs. An error means that nothing was verified.
 	Verify func(ctx context.Context, manifest record.Hash, items []zk.Item) (bad []int, err error)
 }
 
-// Check returns, beside answers, what is wrong with each, nil for nothing. All proofs are
-// checked together. The error means that nothing may be concluded.
+// Check returns the fault of each answer, or nil for a valid one. It verifies all proofs in one
+// batch. After an error the caller must draw no conclusion about any answer.
 func (j *Judge) Check(ctx context.Context, all []*Answer) ([]*Fault, error) {
 	faults := make([]*Fault, len(all))
 	var items []zk.Item
-	var of []int // answer of each item
+	var answerOf []int // index in all, for each item
 	for i, a := range all {
 		var own []zk.Item
 		if own, faults[i] = j.read(a); faults[i] != nil {
 			continue
 		}
 		for range own {
-			of = append(of, i)
+			answerOf = append(answerOf, i)
 		}
 		items = append(items, own...)
 	}
@@ -87,28 +88,28 @@ func (j *Judge) Check(ctx context.Context, all []*Answer) ([]*Fault, error) {
 		return nil, fmt.Errorf("check %d proofs: %w", len(items), err)
 	}
 	for _, n := range bad {
-		faults[of[n]], all[of[n]].Ciphertexts = fault(record.CodeInvalid, "proof of the answer does not verify"), nil
+		faults[answerOf[n]], all[answerOf[n]].Ciphertexts = fault(record.CodeInvalid, "proof of the answer does not verify"), nil
 	}
 	return faults, nil
 }
 
-// read parses the ciphertexts of an answer and pairs each proof with its statement.
+// parseAnswer parses the ciphertexts of an answer and pairs each proof with its statement.
 func (j *Judge) read(a *Answer) (items []zk.Item, f *Fault) {
 	a.Ciphertexts = nil
-	each := 1
+	perPart := 1
 	if j.Query.Proven() {
-		each = 2
+		perPart = 2
 	}
-	if len(a.Blobs) != each*len(a.Record.Parts) {
+	if len(a.Blobs) != perPart*len(a.Record.Parts) {
 		return nil, fault(record.CodeMalformed, "%d blobs for %d parts", len(a.Blobs), len(a.Record.Parts))
 	}
 	if j.Query.Course() {
-		return nil, j.sealed(a, each)
+		return nil, j.sealed(a, perPart)
 	}
 	var cts []*he.Ciphertext
 	opened := a.Record.Opened
 	for i, part := range a.Record.Parts {
-		data := a.Blobs[each*i]
+		data := a.Blobs[perPart*i]
 		if sha256.Sum256(data) != part.Ciphertext {
 			return nil, fault(record.CodeMalformed, "part %d: ciphertext has another digest", i)
 		}
@@ -117,10 +118,10 @@ func (j *Judge) read(a *Answer) (items []zk.Item, f *Fault) {
 			return nil, fault(record.CodeMalformed, "part %d: %v", i, err)
 		}
 		cts = append(cts, ct)
-		if each == 1 {
+		if perPart == 1 {
 			continue
 		}
-		proof := a.Blobs[each*i+1]
+		proof := a.Blobs[perPart*i+1]
 		if sha256.Sum256(proof) != part.Proof {
 			return nil, fault(record.CodeMalformed, "part %d: proof has another digest", i)
 		}
@@ -135,18 +136,18 @@ func (j *Judge) read(a *Answer) (items []zk.Item, f *Fault) {
 	return items, nil
 }
 
-// sealed checks what can be seen of a course: what is sealed of each patient is as long as of every
-// other. What is in it only the querier can say.
-func (j *Judge) sealed(a *Answer, each int) *Fault {
+// checkSealed validates an answer for a patient trend, whose content only the querier can decrypt.
+// It checks the digests, and that every patient's sealed data has the same fixed size.
+func (j *Judge) sealed(a *Answer, perPart int) *Fault {
 	size := course.SealedSize(j.Query.Record)
 	if j.Query.Rules() < fsm.PresenceRules {
 		size = course.SealedSizeV1(j.Query.Record)
 	}
 	for i, part := range a.Record.Parts {
-		if data := a.Blobs[each*i]; len(data) != size || sha256.Sum256(data) != part.Ciphertext {
+		if data := a.Blobs[perPart*i]; len(data) != size || sha256.Sum256(data) != part.Ciphertext {
 			return fault(record.CodeMalformed, "part %d: %d bytes, want %d, or another digest", i, len(data), size)
 		}
-		if each > 1 && sha256.Sum256(a.Blobs[each*i+1]) != part.Proof {
+		if perPart > 1 && sha256.Sum256(a.Blobs[perPart*i+1]) != part.Proof {
 			return fault(record.CodeMalformed, "part %d: commitments have another digest", i)
 		}
 	}

@@ -7,11 +7,12 @@ import (
 	"statnet/chain/record"
 )
 
-// Questions of rules 1 to 4 have their answers in the ledger, and so has a receipt. With proofs
-// an ANSWER names the leaves that have what it opens: SAMPLEs, and since rules 4 BATCHes, whose
-// lists of SAMPLEs are blobs. Beside these a receipt may hold records that decide nothing today.
+// Under protocol versions 1 to 4 the answers are in the ledger, and therefore among the records of
+// a receipt. With proofs, an ANSWER names the leaves that hold the commitments which it opens:
+// SAMPLEs and, since version 4, BATCHes, whose lists of SAMPLEs are blobs. Such a receipt may also
+// hold records that no longer decide anything.
 
-// opens lists the leaves that an ANSWER in the ledger names.
+// openedLeaves returns the leaves that a logged ANSWER names, or nil for any other record.
 func opens(p record.Payload) (leaves []uint64) {
 	if a, ok := p.(*record.Answer); ok {
 		leaves, _ = record.Leaves(a.Samples) // checked when the record was decoded
@@ -19,14 +20,15 @@ func opens(p record.Payload) (leaves []uint64) {
 	return leaves
 }
 
-// spare reports whether the receipt of an older question may hold a record on which it does not
-// rest. Inclusion and the querier's signature guard it.
+// allowsExtra reports whether a legacy receipt may hold a record of type t on which its query does
+// not depend. The inclusion proof and the querier's signature still cover such a record.
 func (c *checker) spare(t record.Type) bool {
 	return c.report.older && slices.Contains([]record.Type{record.TypeVerdict, record.TypeCut, record.TypeSample, record.TypeBatch}, t)
 }
 
-// checkOlder wants what the answers open, compares who is missing, and says how the question
-// ended. Its CLOSE was compared with all that is in the sum when it was replayed.
+// checkLegacy requires the leaves that the answers open, compares the excluded gateways, and
+// reports how the query ended. The replay has already compared the CLOSE with the content of the
+// sum.
 func (c *checker) checkOlder() error {
 	q := c.report.Query
 	for _, path := range q.AcceptedGateways() {
@@ -40,7 +42,7 @@ func (c *checker) checkOlder() error {
 		switch p := e.Payload.(type) {
 		case *record.Result:
 			if !slices.Equal(p.Excluded, q.Excluded()) {
-				return fail("RESULT", itemName(c.receipt.Records[i].Index, e), "other gateways are excluded than the ANSWERs say")
+				return fail("RESULT", itemName(c.receipt.Records[i].Index, e), "the excluded gateways do not match the ANSWERs")
 			}
 			c.line("RESULT: %d participants, %d gateways excluded", q.Participants(), len(p.Excluded))
 		case *record.Close:
@@ -50,8 +52,8 @@ func (c *checker) checkOlder() error {
 	return nil
 }
 
-// commitments reads what the answers of an older question open: of each patient the newest
-// commitments before the window and before its end.
+// loadCommitments finds the commitments that the answers to a legacy query open: for each patient,
+// the newest before the start of the window and the newest before its end.
 func (v *reverifier) commitments() error {
 	v.opened = map[record.Pseudonym]record.Opened{}
 	for _, p := range v.logged {
@@ -77,14 +79,14 @@ func (v *reverifier) commitments() error {
 		}
 	}
 	for _, path := range v.Query.AcceptedGateways() {
-		for _, p := range v.Query.Answers[path].Record.Anew { // in a BATCH that may not be here
+		for _, p := range v.Query.Answers[path].Record.Anew { // the reset may be in a BATCH that the receipt lacks
 			v.opened[p] = record.Opened{End: v.opened[p].End}
 		}
 	}
 	return nil
 }
 
-// commit takes a SAMPLE; those of a patient come in the order of their epochs.
+// applySample applies a SAMPLE to v.opened. Each patient's SAMPLEs must come in epoch order.
 func (v *reverifier) commit(p record.Payload) {
 	s, ok := p.(*record.Sample)
 	if !ok {
