@@ -67,7 +67,7 @@ func Open(dir string, room func(bytes int64) error) (*Store, error) {
 func (s *Store) Used() int64 { return s.used.Load() }
 
 // withFile calls do with the file of a query, which stays open until do returns.
-func (s *Store) with(query record.Hash, do func(*file) error) error {
+func (s *Store) withFile(query record.Hash, do func(*file) error) error {
 	s.mu.Lock()
 	f := s.open[query]
 	if f == nil {
@@ -97,7 +97,7 @@ func (s *Store) path(query record.Hash) string {
 // Add stores an item unless it is already stored. If Add returns nil, the item survives a power
 // cut. Concurrent calls share one fsync.
 func (s *Store) Add(query record.Hash, item Item) error {
-	err := s.with(query, func(f *file) error {
+	err := s.withFile(query, func(f *file) error {
 		grown, err := f.add(item, s.room)
 		s.used.Add(grown)
 		return err
@@ -110,13 +110,13 @@ func (s *Store) Add(query record.Hash, item Item) error {
 
 // Has reports whether an item is durably stored.
 func (s *Store) Has(query, id record.Hash) (has bool) {
-	err := s.with(query, func(f *file) error { has = f.has(id); return nil })
+	err := s.withFile(query, func(f *file) error { has = f.has(id); return nil })
 	return err == nil && has
 }
 
 // Get returns an item after verifying its checksum and id, or [ErrNotFound].
 func (s *Store) Get(query, id record.Hash) (item Item, err error) {
-	err = s.with(query, func(f *file) error { item, err = f.get(id); return err })
+	err = s.withFile(query, func(f *file) error { item, err = f.get(id); return err })
 	if err != nil {
 		return Item{}, fmt.Errorf("get %x of the answers to %x: %w", id[:8], query[:8], err)
 	}
@@ -125,14 +125,14 @@ func (s *Store) Get(query, id record.Hash) (item Item, err error) {
 
 // IDs returns the ids of a query's items in the order in which they were added.
 func (s *Store) IDs(query record.Hash) (ids []record.Hash, err error) {
-	if err := s.with(query, func(f *file) error { ids = f.ids(); return nil }); err != nil {
+	if err := s.withFile(query, func(f *file) error { ids = f.ids(); return nil }); err != nil {
 		return nil, fmt.Errorf("list answers: %w", err)
 	}
 	return ids, nil
 }
 
 // Queries returns the ids of the queries that have a file.
-func (s *Store) Questions() (out []record.Hash, err error) {
+func (s *Store) Queries() (out []record.Hash, err error) {
 	files, err := os.ReadDir(s.dir)
 	if err != nil {
 		return nil, fmt.Errorf("list answers: %w", err)

@@ -22,7 +22,7 @@ type file struct {
 
 	mu     sync.Mutex
 	out    *os.File // nil until something is added
-	at     map[record.Hash]place
+	at     map[record.Hash]extent
 	end    int64 // of the last item
 	synced int64 // the bytes before this offset survive a power cut
 	size   int64 // of the file
@@ -31,11 +31,11 @@ type file struct {
 }
 
 // extent is the half-open range of an item's bytes in the file.
-type place struct{ from, to int64 }
+type extent struct{ from, to int64 }
 
 // openFile indexes the items in a file and skips damaged ones. An absent file has no items.
 func openFile(path string) (*file, error) {
-	f := &file{path: path, at: map[record.Hash]place{}}
+	f := &file{path: path, at: map[record.Hash]extent{}}
 	in, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return f, nil
@@ -53,7 +53,7 @@ func openFile(path string) (*file, error) {
 		if _, err := in.ReadAt(head, f.end); err != nil {
 			break
 		}
-		p := place{f.end + 4, f.end + 4 + int64(binary.BigEndian.Uint32(head))}
+		p := extent{f.end + 4, f.end + 4 + int64(binary.BigEndian.Uint32(head))}
 		if p.from == p.to || p.to > f.size {
 			break
 		}
@@ -69,12 +69,12 @@ func openFile(path string) (*file, error) {
 	return f, nil
 }
 
-func readItem(in io.ReaderAt, p place) (Item, error) {
+func readItem(in io.ReaderAt, p extent) (Item, error) {
 	data := make([]byte, p.to-p.from)
 	if _, err := in.ReadAt(data, p.from); err != nil {
 		return Item{}, err
 	}
-	return parse(data)
+	return parseItem(data)
 }
 
 // add durably stores an item and returns by how many bytes the file has grown.
@@ -92,7 +92,7 @@ func (f *file) add(item Item, room func(int64) error) (grown int64, err error) {
 }
 
 // write appends an item without syncing it. The caller holds mu.
-func (f *file) write(item Item, room func(int64) error) (p place, grown int64, err error) {
+func (f *file) write(item Item, room func(int64) error) (p extent, grown int64, err error) {
 	data := item.marshal()
 	if err := room(int64(len(data))); err != nil {
 		return p, 0, err
@@ -107,7 +107,7 @@ func (f *file) write(item Item, room func(int64) error) (p place, grown int64, e
 	if f.size += grown; err != nil {
 		return p, grown, err
 	}
-	p = place{f.end + 4, f.end + int64(len(data))}
+	p = extent{f.end + 4, f.end + int64(len(data))}
 	f.at[item.ID()], f.end = p, p.to
 	return p, grown, nil
 }

@@ -64,7 +64,7 @@ func (i Item) marshal() []byte {
 var errDamaged = errors.New("stored item is damaged")
 
 // parseItem decodes the output of marshal without the leading length. The item aliases data.
-func parse(data []byte) (Item, error) {
+func parseItem(data []byte) (Item, error) {
 	if len(data) < 4 || binary.BigEndian.Uint32(data) != crc32.Checksum(data[4:], castagnoli) {
 		return Item{}, errDamaged
 	}

@@ -14,10 +14,10 @@ import (
 
 // applyReplies applies the list of answers to the query. The TALLY or END names the list by its
 // digest, and every receipt holds it as a blob.
-func (c *checker) takeReplies() error {
+func (c *checker) applyReplies() error {
 	q := c.report.Query
 	digest := q.List()
-	if !q.Outcome.Opened() || digest == (record.Hash{}) || c.report.older {
+	if !q.Outcome.Opened() || digest == (record.Hash{}) || c.report.legacy {
 		return nil // checkReleased reports a query without a result; a legacy receipt holds its ANSWERs
 	}
 	item := fmt.Sprintf("END (leaf %d)", q.CloseLeaf)
@@ -32,7 +32,7 @@ func (c *checker) takeReplies() error {
 	if err := q.Take(list.Data); err != nil {
 		return &Failure{Check: "list of answers", Item: item, Err: err}
 	}
-	c.report.always = []Blob{list}
+	c.report.baseBlobs = []Blob{list}
 	for _, path := range q.AcceptedGateways() {
 		c.report.HandedIn = append(c.report.HandedIn, q.Answers[path].ID[:])
 	}
@@ -40,10 +40,10 @@ func (c *checker) takeReplies() error {
 }
 
 // Trim drops the blobs that only Reverify needs.
-func (r *Receipt) Trim(report *Report) { r.Blobs = slices.Clone(report.always) }
+func (r *Receipt) Trim(report *Report) { r.Blobs = slices.Clone(report.baseBlobs) }
 
 // checkSum recomputes the sum of the accepted ciphertexts and compares it with the ledger's.
-func (v *reverifier) answers() error {
+func (v *reverifier) checkSum() error {
 	o := keys.OpeningOf(v.Query)
 	item := fmt.Sprintf("leaf %d", v.Query.Newest().Leaf)
 	sum, err := v.he.NewSum(o.Generation, o.K)
@@ -51,7 +51,7 @@ func (v *reverifier) answers() error {
 		return &Failure{Check: "sum", Item: item, Err: err}
 	}
 	for _, path := range v.Query.AcceptedGateways() {
-		if err := v.answer(sum, path); err != nil {
+		if err := v.addAnswer(sum, path); err != nil {
 			return err
 		}
 	}
@@ -64,10 +64,10 @@ func (v *reverifier) answers() error {
 
 // addAnswer validates one gateway's ciphertexts and adds them to sum. It queues their proofs for
 // verifyProofs.
-func (v *reverifier) answer(sum *he.Sum, gateway string) error {
+func (v *reverifier) addAnswer(sum *he.Sum, gateway string) error {
 	r := *v.Query.Answers[gateway].Record
 	for _, p := range r.AllPatients() {
-		if v.older {
+		if v.legacy {
 			r.Opened = append(r.Opened, v.opened[p])
 		}
 	}
@@ -87,14 +87,14 @@ func (v *reverifier) answer(sum *he.Sum, gateway string) error {
 		}
 		a.Blobs = append(a.Blobs, data)
 	}
-	j := &validate.Judge{Origin: v.origin, Query: v.Query, HE: v.he, Key: v.ak}
-	j.Verify = func(_ context.Context, manifest record.Hash, items []zk.Item) ([]int, error) {
+	validator := &validate.Validator{Origin: v.origin, Query: v.Query, HE: v.he, Key: v.answerKey}
+	validator.Verify = func(_ context.Context, manifest record.Hash, items []zk.Item) ([]int, error) {
 		for i, item := range items {
-			v.items[manifest] = append(v.items[manifest], named{item, part(i)})
+			v.items[manifest] = append(v.items[manifest], namedProof{item, part(i)})
 		}
 		return nil, nil
 	}
-	faults, err := j.Check(context.Background(), []*validate.Answer{a})
+	faults, err := validator.Check(context.Background(), []*validate.Answer{a})
 	if err == nil && faults[0] != nil {
 		err = faults[0]
 	}

@@ -83,7 +83,7 @@ func Read(data []byte) (*Receipt, error) {
 		if err != nil {
 			return nil, archiveErr("member %s: %v", h.Name, err)
 		}
-		if err := r.set(h.Name, b); err != nil {
+		if err := r.setMember(h.Name, b); err != nil {
 			return nil, err
 		}
 		seen[name], last = true, "member "+h.Name
@@ -93,7 +93,7 @@ func Read(data []byte) (*Receipt, error) {
 			return nil, archiveErr("member %s: missing", name)
 		}
 	}
-	if err := r.writtenAgain(data); err != nil {
+	if err := r.checkCanonical(data); err != nil {
 		return nil, err
 	}
 	return r, nil
@@ -101,7 +101,7 @@ func Read(data []byte) (*Receipt, error) {
 
 // checkCanonical returns an error that names the first member in which data differs from what Write
 // produces.
-func (r *Receipt) writtenAgain(data []byte) error {
+func (r *Receipt) checkCanonical(data []byte) error {
 	var again bytes.Buffer
 	if err := r.Write(&again); err != nil {
 		return archiveErr("%v", err)
@@ -128,7 +128,7 @@ func archiveErr(format string, args ...any) error {
 	return &Failure{Check: "archive", Item: fmt.Sprintf(format, args...), Err: ErrArchive}
 }
 
-func (r *Receipt) set(name string, b []byte) error {
+func (r *Receipt) setMember(name string, b []byte) error {
 	if digits, ok := strings.CutPrefix(name, memberBlobs); ok {
 		return r.setBlob(digits, b)
 	}
@@ -214,7 +214,7 @@ func Verify(rd io.Reader, policy note.Policy) (*Report, error) {
 // checkSignature verifies the receipt's signature under the key with which the querier signed the
 // query.
 func (r *Receipt) checkSignature(report *Report, origin string) error {
-	if ed25519.Verify(report.asker[:], r.signedBytes(origin), r.Signature[:]) {
+	if ed25519.Verify(report.querierKey[:], r.signedBytes(origin), r.Signature[:]) {
 		return nil
 	}
 	return fail("signature", memberSignature, "not %s's over this receipt: a member was changed after it was written", report.Query.Querier)

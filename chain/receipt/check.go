@@ -25,7 +25,7 @@ type checker struct {
 	report  Report
 }
 
-func (c *checker) line(format string, args ...any) {
+func (c *checker) addLine(format string, args ...any) {
 	c.report.Lines = append(c.report.Lines, "ok  "+fmt.Sprintf(format, args...))
 }
 
@@ -42,21 +42,21 @@ func Check(r *Receipt, policy note.Policy) (*Report, error) {
 	c.report.NotChecked = []string{"consistency with an earlier checkpoint: none given"}
 	for _, check := range []func() error{
 		c.checkPolicy, c.checkCheckpoint, c.checkInclusion, c.checkGenesis,
-		c.replay, c.checkComplete, c.checkOpened,
+		c.replayRecords, c.checkComplete, c.checkReleased,
 	} {
 		if err := check(); err != nil {
 			return nil, err
 		}
 	}
 	c.report.origin = policy.Origin
-	if c.report.NotChecked = append(c.report.NotChecked, c.withoutProofs()); !c.report.Query.Course() {
+	if c.report.NotChecked = append(c.report.NotChecked, c.proofsCaveat()); !c.report.Query.Course() {
 		c.report.NotChecked = append(c.report.NotChecked, sumsNotChecked)
 	}
 	return &c.report, nil
 }
 
 // proofsCaveat returns what a reader cannot know without verifying the proofs.
-func (c *checker) withoutProofs() string {
+func (c *checker) proofsCaveat() string {
 	switch {
 	case !c.state.Proofs():
 		return "proofs (this cluster has none): that gateways encrypted their true sums, that key and shares were formed honestly"
@@ -70,7 +70,7 @@ func (c *checker) checkPolicy() error {
 	if !bytes.Equal(c.receipt.Policy, c.policy.Text()) {
 		return fail("policy", "policy.txt", "not the policy given")
 	}
-	c.line("policy: %s, %d of %d verifiers", c.policy.Origin, c.policy.Quorum, len(c.policy.Cosigners))
+	c.addLine("policy: %s, %d of %d verifiers", c.policy.Origin, c.policy.Quorum, len(c.policy.Cosigners))
 	return nil
 }
 
@@ -93,7 +93,7 @@ func (c *checker) checkCheckpoint() error {
 		c.warn("cosignatures are %d s apart", last-first)
 	}
 	c.report.Checkpoint = s
-	c.line("checkpoint: size %d, co-signed %d/%d", s.Size, len(s.Lines), len(by.Cosigners))
+	c.addLine("checkpoint: size %d, co-signed %d/%d", s.Size, len(s.Lines), len(by.Cosigners))
 	return nil
 }
 
@@ -121,7 +121,7 @@ func (c *checker) checkInclusion() error {
 		}
 		c.records = append(c.records, e)
 	}
-	c.line("inclusion: %d records in the ledger of size %d", len(c.records), cp.Size)
+	c.addLine("inclusion: %d records in the ledger of size %d", len(c.records), cp.Size)
 	return nil
 }
 

@@ -35,27 +35,27 @@ func (r *Receipt) AddCourse(report *Report, key *course.Key, sealed map[record.H
 	if err != nil {
 		return err
 	}
-	report.always = append(report.always, Blob{sha256.Sum256(secret), secret})
+	report.baseBlobs = append(report.baseBlobs, Blob{sha256.Sum256(secret), secret})
 	for _, gateway := range report.Query.AcceptedGateways() {
 		for _, part := range report.Query.Answers[gateway].Record.Parts {
 			if data, ok := sealed[part.Ciphertext]; ok {
-				report.always = append(report.always, Blob{part.Ciphertext, data})
+				report.baseBlobs = append(report.baseBlobs, Blob{part.Ciphertext, data})
 			}
 		}
 	}
-	slices.SortFunc(report.always, byDigest)
+	slices.SortFunc(report.baseBlobs, byDigest)
 	r.Trim(report)
 	report.NotChecked = slices.DeleteFunc(report.NotChecked, func(s string) bool { return s == keyMissing })
 	c := &checker{receipt: r, cluster: report.cluster, state: report.state, report: *report}
-	err = c.openCourses()
+	err = c.decryptCourses()
 	*report = c.report
 	return err
 }
 
 // decryptCourses decrypts every patient's states, if the receipt has the key, and compares them
 // with the commitments that the verifiers had accepted.
-func (c *checker) openCourses() error {
-	q, blobs := c.report.Query, c.receipt.blobs()
+func (c *checker) decryptCourses() error {
+	q, blobs := c.report.Query, c.receipt.blobsByDigest()
 	var key *course.Key
 	for _, b := range c.receipt.Blobs {
 		if k, err := course.ParseKey(b.Data); err == nil && sha256.Sum256(k.Public()) == q.Record.QuerierKey {
@@ -66,18 +66,18 @@ func (c *checker) openCourses() error {
 		c.report.NotChecked = append(c.report.NotChecked, keyMissing)
 		return nil
 	}
-	names, missing := c.names(), c.missing()
+	names, missing := c.patientIDs(), c.locatePatients()
 	c.report.Courses = nil
 	states := 0
 	for _, p := range q.Patients {
 		of := stat.PatientCourse{Patient: names[p], Gateway: missing[p].gateway, Missing: missing[p].why}
 		if answer := q.Answers[record.RoleGateway+"/"+of.Gateway]; of.Missing == "" {
-			opened, err := openCourse(q, key, blobs, answer.Record, of.Gateway, p)
+			opened, err := decryptCourse(q, key, blobs, answer.Record, of.Gateway, p)
 			if err != nil {
 				c.warn("%s: %v", of.Patient, err)
 				of.Missing = MissingCheck
 			} else {
-				of = describe(of, opened, q.Record)
+				of = describeCourse(of, opened, q.Record)
 				states += len(opened.Points) - 1
 				c.warnOfOmittedPauses(of.Patient, opened)
 			}
@@ -86,7 +86,7 @@ func (c *checker) openCourses() error {
 	}
 	slices.SortFunc(c.report.Courses, func(a, b stat.PatientCourse) int { return cmp.Compare(a.Patient, b.Patient) })
 	if q.Proven() {
-		c.line("states: %d, as committed to before the question", states)
+		c.addLine("states: %d, as committed to before the question", states)
 	}
 	return nil
 }
@@ -105,7 +105,7 @@ func (c *checker) warnOfOmittedPauses(patient string, opened course.Course) {
 }
 
 // decryptCourse decrypts and verifies the states of one patient.
-func openCourse(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, a *record.Answer, gateway string, p record.Pseudonym) (c course.Course, err error) {
+func decryptCourse(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, a *record.Answer, gateway string, p record.Pseudonym) (c course.Course, err error) {
 	part := a.Parts[slices.IndexFunc(a.Parts, func(x record.Part) bool { return x.Patients[0] == p })]
 	sealed, ok := blobs[part.Ciphertext]
 	if !ok {
@@ -138,7 +138,7 @@ func openCourse(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, a *
 }
 
 // describeCourse converts a patient's decrypted states and ECG strips to the clinical result.
-func describe(of stat.PatientCourse, c course.Course, q *record.Query) stat.PatientCourse {
+func describeCourse(of stat.PatientCourse, c course.Course, q *record.Query) stat.PatientCourse {
 	of = c.Describe(of.Patient, of.Gateway, time.Unix(int64(q.From), 0), time.Unix(int64(q.To), 0))
 	for _, packed := range c.Strips {
 		if s, err := strip.Decode(packed); err == nil { // a strip in a later build's format is skipped
@@ -153,7 +153,7 @@ func describe(of stat.PatientCourse, c course.Course, q *record.Query) stat.Pati
 type whereabouts struct{ gateway, why string }
 
 // locatePatients returns the whereabouts of every patient of the query.
-func (c *checker) missing() map[record.Pseudonym]whereabouts {
+func (c *checker) locatePatients() map[record.Pseudonym]whereabouts {
 	q, out := c.report.Query, map[record.Pseudonym]whereabouts{}
 	put := func(path, why string, patients []record.Pseudonym) {
 		_, id, _ := record.SplitPath(path)
@@ -186,7 +186,7 @@ func (c *checker) missing() map[record.Pseudonym]whereabouts {
 
 // patientIDs maps the pseudonyms in the ledger to patient ids, or to their hex form if the roster
 // has none.
-func (c *checker) names() map[record.Pseudonym]string {
+func (c *checker) patientIDs() map[record.Pseudonym]string {
 	out := map[record.Pseudonym]string{}
 	for _, p := range c.report.Query.Patients {
 		out[p] = hex.EncodeToString(p[:])

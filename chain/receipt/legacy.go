@@ -13,7 +13,7 @@ import (
 // hold records that no longer decide anything.
 
 // openedLeaves returns the leaves that a logged ANSWER names, or nil for any other record.
-func opens(p record.Payload) (leaves []uint64) {
+func openedLeaves(p record.Payload) (leaves []uint64) {
 	if a, ok := p.(*record.Answer); ok {
 		leaves, _ = record.Leaves(a.Samples) // checked when the record was decoded
 	}
@@ -22,17 +22,17 @@ func opens(p record.Payload) (leaves []uint64) {
 
 // allowsExtra reports whether a legacy receipt may hold a record of type t on which its query does
 // not depend. The inclusion proof and the querier's signature still cover such a record.
-func (c *checker) spare(t record.Type) bool {
-	return c.report.older && slices.Contains([]record.Type{record.TypeVerdict, record.TypeCut, record.TypeSample, record.TypeBatch}, t)
+func (c *checker) allowsExtra(t record.Type) bool {
+	return c.report.legacy && slices.Contains([]record.Type{record.TypeVerdict, record.TypeCut, record.TypeSample, record.TypeBatch}, t)
 }
 
 // checkLegacy requires the leaves that the answers open, compares the excluded gateways, and
 // reports how the query ended. The replay has already compared the CLOSE with the content of the
 // sum.
-func (c *checker) checkOlder() error {
+func (c *checker) checkLegacy() error {
 	q := c.report.Query
 	for _, path := range q.AcceptedGateways() {
-		for _, leaf := range opens(q.Answers[path].Record) {
+		for _, leaf := range openedLeaves(q.Answers[path].Record) {
 			if !slices.ContainsFunc(c.receipt.Records, func(r Record) bool { return r.Index == leaf }) {
 				return fail("record", fmt.Sprintf("leaf %d", leaf), "missing: the ANSWER by %s opens it", path)
 			}
@@ -44,9 +44,9 @@ func (c *checker) checkOlder() error {
 			if !slices.Equal(p.Excluded, q.Excluded()) {
 				return fail("RESULT", itemName(c.receipt.Records[i].Index, e), "the excluded gateways do not match the ANSWERs")
 			}
-			c.line("RESULT: %d participants, %d gateways excluded", q.Participants(), len(p.Excluded))
+			c.addLine("RESULT: %d participants, %d gateways excluded", q.Participants(), len(p.Excluded))
 		case *record.Close:
-			c.line("CLOSE: outcome %s, digest %x (leaf %d)", q.Outcome, p.Summary[:8], q.CloseLeaf)
+			c.addLine("CLOSE: outcome %s, digest %x (leaf %d)", q.Outcome, p.Summary[:8], q.CloseLeaf)
 		}
 	}
 	return nil
@@ -54,12 +54,12 @@ func (c *checker) checkOlder() error {
 
 // loadCommitments finds the commitments that the answers to a legacy query open: for each patient,
 // the newest before the start of the window and the newest before its end.
-func (v *reverifier) commitments() error {
+func (v *reverifier) loadCommitments() error {
 	v.opened = map[record.Pseudonym]record.Opened{}
 	for _, p := range v.logged {
 		b, ok := p.(*record.Batch)
 		if !ok {
-			v.commit(p)
+			v.applySample(p)
 			continue
 		}
 		data, err := v.blob("SAMPLEs of a BATCH", b.Body.List)
@@ -72,7 +72,7 @@ func (v *reverifier) commitments() error {
 			if e, err = record.Decode(leaf); err != nil {
 				break
 			}
-			v.commit(e.Payload)
+			v.applySample(e.Payload)
 		}
 		if err != nil {
 			return &Failure{Check: "BATCH", Item: fmt.Sprintf("list %x", b.Body.List[:8]), Err: err}
@@ -87,7 +87,7 @@ func (v *reverifier) commitments() error {
 }
 
 // applySample applies a SAMPLE to v.opened. Each patient's SAMPLEs must come in epoch order.
-func (v *reverifier) commit(p record.Payload) {
+func (v *reverifier) applySample(p record.Payload) {
 	s, ok := p.(*record.Sample)
 	if !ok {
 		return

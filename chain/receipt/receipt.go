@@ -56,7 +56,7 @@ type Blob struct {
 func byDigest(a, b Blob) int { return bytes.Compare(a.Digest[:], b.Digest[:]) }
 
 // blobsByDigest returns the receipt's blobs as a map.
-func (r *Receipt) blobs() map[record.Hash][]byte {
+func (r *Receipt) blobsByDigest() map[record.Hash][]byte {
 	all := map[record.Hash][]byte{}
 	for _, b := range r.Blobs {
 		all[b.Digest] = b.Data
@@ -106,26 +106,26 @@ type Report struct {
 
 	HandedIn [][]byte // ids (SHA-256) of the accepted ANSWERs, by which verifiers serve them
 
-	always  []Blob           // the blobs that every receipt of the query holds
-	older   bool             // the query has protocol version 1 to 4; see legacy.go
-	logged  []record.Payload // for such a query, the SAMPLEs and BATCHes that its answers open, in order
-	state   *fsm.State       // after the last record
-	cluster *config.Cluster
-	asker   [32]byte // the querier's record key at the QUERY
-	origin  string
+	baseBlobs  []Blob           // the blobs that every receipt of the query holds
+	legacy     bool             // the query has protocol version 1 to 4; see legacy.go
+	logged     []record.Payload // for such a query, the SAMPLEs and BATCHes that its answers open, in order
+	state      *fsm.State       // after the last record
+	cluster    *config.Cluster
+	querierKey [32]byte // the querier's record key at the QUERY
+	origin     string
 }
 
 // requiredLeaves returns the leaf indices that a receipt of q needs, in no order: GENESIS, ROSTERs
 // and POLICY, the key generation, the query's own records, and the CUTs that advanced it. The
 // commitments are not among them; chain/fsm/DESIGN.md says what a reader knows without them.
-func leaves(q *fsm.Query, key *fsm.Key) []uint64 {
+func requiredLeaves(q *fsm.Query, key *fsm.Key) []uint64 {
 	return slices.Concat([]uint64{0}, key.Leaves, q.Leaves, q.Cuts, q.Basis, q.Policies)
 }
 
 // verifierRosters derives the successive sets of verifiers from the receipt's GENESIS and ROSTERs,
 // each of which enough members of the previous set must have approved. It stops at a missing
 // record, which the replay then reports.
-func (r *Receipt) lists(origin string) ([]fsm.Roster, error) {
+func (r *Receipt) verifierRosters(origin string) ([]fsm.Roster, error) {
 	if len(r.Records) == 0 || r.Records[0].Index != 0 {
 		return nil, fail("GENESIS", "leaf 0", "missing")
 	}
@@ -150,7 +150,7 @@ func (r *Receipt) verifyNote(origin string, data []byte) (note.Signed, note.Poli
 	if err != nil {
 		return note.Signed{}, note.Policy{}, err
 	}
-	lists, err := r.lists(origin)
+	lists, err := r.verifierRosters(origin)
 	if err != nil {
 		return note.Signed{}, note.Policy{}, err
 	}
@@ -176,14 +176,14 @@ func Collect(q *fsm.Query, key *fsm.Key, replies, cluster, signedNote []byte, po
 	if replies != nil {
 		r.Blobs = []Blob{{Digest: sha256.Sum256(replies), Data: replies}}
 	}
-	all := leaves(q, key)
+	all := requiredLeaves(q, key)
 	for _, i := range q.Leaves {
 		l, err := leaf(i)
 		if err != nil {
 			return nil, fmt.Errorf("collect leaf %d: %w", i, err)
 		}
 		e, _ := record.Decode(l)
-		all = append(all, opens(e.Payload)...)
+		all = append(all, openedLeaves(e.Payload)...)
 	}
 	for _, i := range basis {
 		if i < cp.Size {

@@ -236,7 +236,7 @@ func TestRefusals(t *testing.T) {
 		{"another record for GENESIS", "GENESIS", func(r *receipt.Receipt) { r.Records[0].Leaf = r.Records[1].Leaf }},
 		{"no GENESIS", "GENESIS", func(r *receipt.Receipt) { r.Records = r.Records[1:] }},
 		{"GENESIS alone", "QUERY", func(r *receipt.Receipt) { r.Records = r.Records[:1] }},
-		{"a second question", "record", func(r *receipt.Receipt) { f.insert(t, r, foreignQuery) }},
+		{"a second query", "record", func(r *receipt.Receipt) { f.insert(t, r, foreignQuery) }},
 		{"a CUT too many", "record", func(r *receipt.Receipt) { f.insert(t, r, f.size-1) }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

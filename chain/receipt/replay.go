@@ -11,7 +11,7 @@ import (
 
 // replayRecords runs the records through the ledger's state machine, which checks signatures, the
 // signers' keys and roles, the policy, the phases, and the approvals of TALLY and END.
-func (c *checker) replay() error {
+func (c *checker) replayRecords() error {
 	c.state = fsm.NewReplay(c.cluster)
 	c.report.cluster, c.report.state = c.cluster, c.state
 	var id record.Hash
@@ -21,8 +21,8 @@ func (c *checker) replay() error {
 			if id != (record.Hash{}) {
 				return fail("record", itemName(index, e), "a second query")
 			}
-			id, c.report.older = e.QueryID(), c.state.Rules() < fsm.TallyRules
-			c.report.asker, _ = c.state.RecordKey(e.Signer) // Step refuses a signer without a key
+			id, c.report.legacy = e.QueryID(), c.state.Rules() < fsm.TallyRules
+			c.report.querierKey, _ = c.state.RecordKey(e.Signer) // Step refuses a signer without a key
 		}
 		res, err := c.state.Step(index, e.Command())
 		if err != nil {
@@ -39,11 +39,11 @@ func (c *checker) replay() error {
 	key, _ := c.state.Key(q.KeyGeneration) // a QUERY without its key was refused above
 	c.report.Query, c.report.Key = q, key
 	for _, e := range c.records {
-		if c.report.older && (e.Type == record.TypeSample || e.Type == record.TypeBatch) {
+		if c.report.legacy && (e.Type == record.TypeSample || e.Type == record.TypeBatch) {
 			c.report.logged = append(c.report.logged, e.Payload)
 		}
 	}
-	if err := c.takeReplies(); err != nil {
+	if err := c.applyReplies(); err != nil {
 		return err
 	}
 	c.replayLines()
@@ -69,14 +69,14 @@ func (c *checker) replayLines() {
 	}
 	q := c.report.Query
 	count[record.TypeAnswer] = len(q.Answers)
-	c.line("GENESIS: %s, %s", c.policy.Origin, c.report.FaultModel)
-	c.line("KEYGEN: key generation %d, %d records, active at leaf %d", c.report.Key.Generation, count[record.TypeKeyGen], c.report.Key.ActiveLeaf)
+	c.addLine("GENESIS: %s, %s", c.policy.Origin, c.report.FaultModel)
+	c.addLine("KEYGEN: key generation %d, %d records, active at leaf %d", c.report.Key.Generation, count[record.TypeKeyGen], c.report.Key.ActiveLeaf)
 	for _, t := range []record.Type{record.TypeSample, record.TypeBatch} {
-		if c.report.older && count[t] > 0 {
-			c.line("%s: %d, with what the answers open", t, count[t])
+		if c.report.legacy && count[t] > 0 {
+			c.addLine("%s: %d, with what the answers open", t, count[t])
 		}
 	}
-	c.line("QUERY: %x by %s (leaf %d), allowed by the policy", q.ID[:8], q.Querier, q.Leaf)
+	c.addLine("QUERY: %x by %s (leaf %d), allowed by the policy", q.ID[:8], q.Querier, q.Leaf)
 	var signed []string
 	for _, t := range []record.Type{record.TypeAnswer, record.TypeVerdict, record.TypeAggregate, record.TypeKeySwitch,
 		record.TypeResult, record.TypeClose, record.TypeTally, record.TypeEnd, record.TypeCut} {
@@ -84,7 +84,7 @@ func (c *checker) replayLines() {
 			signed = append(signed, fmt.Sprintf("%d %s", count[t], t))
 		}
 	}
-	c.line("signatures: %s", strings.Join(signed, ", "))
+	c.addLine("signatures: %s", strings.Join(signed, ", "))
 }
 
 // checkComplete requires that the query is closed and that the receipt holds no record on which the
@@ -94,9 +94,9 @@ func (c *checker) checkComplete() error {
 	if q.Phase != fsm.Closed {
 		return fail("END", fmt.Sprintf("QUERY (leaf %d)", q.Leaf), "missing: the query is in %s", q.Phase)
 	}
-	want := append(leaves(q, c.report.Key), c.state.Basis()...)
+	want := append(requiredLeaves(q, c.report.Key), c.state.Basis()...)
 	for i, r := range c.receipt.Records {
-		if !slices.Contains(want, r.Index) && !c.spare(c.records[i].Type) {
+		if !slices.Contains(want, r.Index) && !c.allowsExtra(c.records[i].Type) {
 			return fail("record", itemName(r.Index, c.records[i]), "does not belong to the query")
 		}
 	}
@@ -105,7 +105,7 @@ func (c *checker) checkComplete() error {
 
 // checkReleased refuses the receipt of a query that ended without a result, and otherwise reports
 // how the query ended.
-func (c *checker) checkOpened() error {
+func (c *checker) checkReleased() error {
 	q := c.report.Query
 	t := q.Newest()
 	if !q.Outcome.Opened() || t == nil && !q.Course() {
@@ -116,15 +116,15 @@ func (c *checker) checkOpened() error {
 	}
 	slices.Sort(c.report.Warnings)
 	if q.Course() {
-		c.line("accepted list: %d of %d answers", len(q.AcceptedGateways()), len(q.Asked))
-		c.line("END: outcome %s (leaf %d)", q.Outcome, q.CloseLeaf)
-		return c.openCourses()
+		c.addLine("accepted list: %d of %d answers", len(q.AcceptedGateways()), len(q.Asked))
+		c.addLine("END: outcome %s (leaf %d)", q.Outcome, q.CloseLeaf)
+		return c.decryptCourses()
 	}
-	c.line("accepted list: %d of %d answers, sum and %d shares", len(q.AcceptedGateways()), len(q.Asked), len(t.Shares))
-	if c.report.older {
-		return c.checkOlder()
+	c.addLine("accepted list: %d of %d answers, sum and %d shares", len(q.AcceptedGateways()), len(q.Asked), len(t.Shares))
+	if c.report.legacy {
+		return c.checkLegacy()
 	}
-	c.line("TALLY: %d participants, %d gateways excluded (leaf %d)", q.Participants(), len(q.Excluded()), t.Leaf)
-	c.line("END: outcome %s (leaf %d)", q.Outcome, q.CloseLeaf)
+	c.addLine("TALLY: %d participants, %d gateways excluded (leaf %d)", q.Participants(), len(q.Excluded()), t.Leaf)
+	c.addLine("END: outcome %s (leaf %d)", q.Outcome, q.CloseLeaf)
 	return nil
 }

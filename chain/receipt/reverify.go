@@ -98,7 +98,7 @@ func (r *Receipt) AddBlobs(report *Report, fetch func(digest record.Hash) ([]byt
 // It does not verify the commitments that the answers open. Each depends on its predecessor, back
 // to the patient's enrolment, and a receipt does not hold that history.
 func (r *Receipt) Reverify(report *Report, hctx *he.Context, keys Keys) error {
-	v := &reverifier{Report: report, he: hctx, blobs: r.blobs(), checkers: map[record.Hash]Checker{}, items: map[record.Hash][]named{}}
+	v := &reverifier{Report: report, he: hctx, blobs: r.blobsByDigest(), checkers: map[record.Hash]Checker{}, items: map[record.Hash][]namedProof{}}
 	for _, manifest := range []record.Hash{report.Key.Proofs, report.Query.Proofs} {
 		if manifest == (record.Hash{}) || v.checkers[manifest] != nil {
 			continue
@@ -109,12 +109,12 @@ func (r *Receipt) Reverify(report *Report, hctx *he.Context, keys Keys) error {
 		}
 		v.checkers[manifest] = checker
 	}
-	for _, step := range []func() error{v.commitments, v.key, v.answers, v.shares} {
+	for _, step := range []func() error{v.loadCommitments, v.rebuildKey, v.checkSum, v.checkShares} {
 		if err := step(); err != nil {
 			return err
 		}
 	}
-	return v.prove()
+	return v.verifyProofs()
 }
 
 // reverifier carries what one step finds to the next.
@@ -123,17 +123,17 @@ type reverifier struct {
 	he    *he.Context
 	blobs map[record.Hash][]byte
 
-	made keys.Material
-	ak   keys.AnswerKey
-	sum  *he.Sum
+	material  keys.Material
+	answerKey keys.AnswerKey
+	sum       *he.Sum
 
 	opened map[record.Pseudonym]record.Opened // commitments that the answers to a legacy query open
 
-	checkers map[record.Hash]Checker // by manifest
-	items    map[record.Hash][]named // proofs to verify, by manifest
+	checkers map[record.Hash]Checker      // by manifest
+	items    map[record.Hash][]namedProof // proofs to verify, by manifest
 }
 
-type named struct {
+type namedProof struct {
 	zk.Item
 	name string
 }
@@ -147,23 +147,23 @@ func (v *reverifier) blob(what string, d record.Hash) ([]byte, error) {
 }
 
 // queueProof queues a proof for verification under the keys of a manifest.
-func (v *reverifier) add(manifest record.Hash, name string, proof record.Hash, st zk.Statement) error {
+func (v *reverifier) queueProof(manifest record.Hash, name string, proof record.Hash, st zk.Statement) error {
 	data, err := v.blob("proof of the "+name, proof)
 	if err != nil {
 		return err
 	}
-	v.items[manifest] = append(v.items[manifest], named{zk.Item{Statement: st, Proof: data}, name})
+	v.items[manifest] = append(v.items[manifest], namedProof{zk.Item{Statement: st, Proof: data}, name})
 	return nil
 }
 
 // rebuildKey recomputes the collective key from the sub-keys that the dealers revealed, and queues
 // their proofs.
-func (v *reverifier) key() error {
+func (v *reverifier) rebuildKey() error {
 	name := fmt.Sprintf("key generation %d", v.Key.Generation)
 	fetch := func(_ context.Context, d record.Hash, _ int64) ([]byte, error) { return v.blob(name, d) }
 	var err error
-	if v.made, err = keys.Read(context.Background(), v.he, v.cluster, v.Key, fetch); err == nil && v.Query.Proven() {
-		v.ak, err = keys.PrepareKey(v.made.Key)
+	if v.material, err = keys.Read(context.Background(), v.he, v.cluster, v.Key, fetch); err == nil && v.Query.Proven() {
+		v.answerKey, err = keys.PrepareKey(v.material.Key)
 	}
 	if f, ok := AsFailure(err); ok {
 		return f
@@ -171,12 +171,12 @@ func (v *reverifier) key() error {
 	if err != nil {
 		return &Failure{Check: "KEYGEN", Item: name, Err: err}
 	}
-	for _, sub := range v.made.Subs {
+	for _, sub := range v.material.Subs {
 		p := v.Key.KeyProofs[uint16(sub.Set())]
 		if p == nil {
 			continue // no proofs: the state machine would have refused its absence
 		}
-		if err := v.add(v.Key.Proofs, fmt.Sprintf("key share of leaf %d", p.Leaf), p.Proof, keys.SubKeyStatement(v.he, v.origin, v.made.CRS, sub)); err != nil {
+		if err := v.queueProof(v.Key.Proofs, fmt.Sprintf("key share of leaf %d", p.Leaf), p.Proof, keys.SubKeyStatement(v.he, v.origin, v.material.CRS, sub)); err != nil {
 			return err
 		}
 	}
@@ -185,7 +185,7 @@ func (v *reverifier) key() error {
 
 // checkShares checks the encoding of the key-switch shares, and queues the proofs that they belong
 // to the recomputed sum.
-func (v *reverifier) shares() error {
+func (v *reverifier) checkShares() error {
 	var to *he.QuerierPublicKey
 	if v.Key.Proven() {
 		data, err := v.blob("querier's key", v.Query.Record.QuerierKey)
@@ -197,14 +197,14 @@ func (v *reverifier) shares() error {
 		}
 	}
 	for _, s := range v.Query.Ending.Shares {
-		if err := v.share(s, to); err != nil {
+		if err := v.checkShare(s, to); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (v *reverifier) share(s record.EndShare, to *he.QuerierPublicKey) error {
+func (v *reverifier) checkShare(s record.EndShare, to *he.QuerierPublicKey) error {
 	name := "share of " + v.Query.Servers[s.Server-1]
 	data, err := v.blob(name, s.Share)
 	if err != nil {
@@ -216,15 +216,15 @@ func (v *reverifier) share(s record.EndShare, to *he.QuerierPublicKey) error {
 	if to == nil {
 		return nil
 	}
-	st, err := v.he.ShareStatement(v.made.CRS, keys.OpeningOf(v.Query), int(s.Server), v.made.Subs, v.sum, to, data)
+	st, err := v.he.ShareStatement(v.material.CRS, keys.OpeningOf(v.Query), int(s.Server), v.material.Subs, v.sum, to, data)
 	if err != nil {
 		return &Failure{Check: "proofs", Item: name, Err: err}
 	}
-	return v.add(v.Key.Proofs, name, s.Proof, keys.ShareStatement(v.origin, st))
+	return v.queueProof(v.Key.Proofs, name, s.Proof, keys.ShareStatement(v.origin, st))
 }
 
 // verifyProofs verifies the queued proofs in batches and updates the report.
-func (v *reverifier) prove() error {
+func (v *reverifier) verifyProofs() error {
 	v.Lines = append(v.Lines, fmt.Sprintf("ok  sum: %d ciphertexts added again", v.sum.Count()))
 	v.NotChecked = slices.DeleteFunc(v.NotChecked, func(s string) bool { return s == sumsNotChecked })
 	proofs := 0

@@ -29,7 +29,7 @@ func TestBeatlessEpochsAreNotRecorded(t *testing.T) {
 		if got := l.Index.Newest(her, first+3, l.State.Size()); got.Epoch != first+2 || got.LastRecorded() != first {
 			t.Errorf("%s: got %+v, want the second beatless epoch", when, got)
 		}
-		if err := l.Index.Back(l.State.Size()); err != nil {
+		if err := l.Index.RollBack(l.State.Size()); err != nil {
 			t.Fatal(err)
 		}
 	}

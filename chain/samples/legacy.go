@@ -20,15 +20,15 @@ type Commitment struct {
 //
 //	SAMPLE ─▶ undecided ─▶ q valid votes, all earlier SAMPLEs of its patients decided ─▶ accepted
 //	              └──▶ f+1 votes against ─▶ rejected, with the SAMPLEs that continue it
-type logged struct {
-	undecided map[uint64]*posted            // by leaf
+type legacyReplay struct {
+	undecided map[uint64]*loggedSample      // by leaf
 	waiting   map[record.Pseudonym][]uint64 // undecided leaves, ascending
 	first     map[record.Pseudonym]uint64   // leaf at which the patient's chain was last reset
 	out       []Commitment
 }
 
 // loggedSample is a SAMPLE in the ledger, with the votes on it.
-type posted struct {
+type loggedSample struct {
 	gateway string
 	*record.Sample
 	votes map[string]record.Code // by verifier
@@ -40,7 +40,7 @@ type posted struct {
 func Logged(ctx context.Context, cluster *config.Cluster, leaf func(index uint64) ([]byte, error)) ([]Commitment, error) {
 	s := fsm.New(cluster)
 	s.Vouched("")
-	l := logged{undecided: map[uint64]*posted{}, waiting: map[record.Pseudonym][]uint64{}, first: map[record.Pseudonym]uint64{}}
+	l := legacyReplay{undecided: map[uint64]*loggedSample{}, waiting: map[record.Pseudonym][]uint64{}, first: map[record.Pseudonym]uint64{}}
 	for s.Rules() < fsm.BatchRules && ctx.Err() == nil {
 		data, err := leaf(s.Size())
 		if err != nil {
@@ -52,13 +52,13 @@ func Logged(ctx context.Context, cluster *config.Cluster, leaf func(index uint64
 		}
 		switch p := e.Payload.(type) {
 		case *record.Sample:
-			l.undecided[s.Size()] = &posted{e.Signer, p, map[string]record.Code{}}
+			l.undecided[s.Size()] = &loggedSample{e.Signer, p, map[string]record.Code{}}
 			for _, c := range p.Patients {
 				l.waiting[c.Patient] = append(l.waiting[c.Patient], s.Size())
 			}
 		case *record.Verdict:
 			if p.Phase == record.PhaseSetup {
-				l.vote(s.Size(), e.Signer, p, s.Cluster())
+				l.countVotes(s.Size(), e.Signer, p, s.Cluster())
 			}
 		}
 		if _, err := s.Step(s.Size(), e.Command()); err != nil {
@@ -70,7 +70,7 @@ func Logged(ctx context.Context, cluster *config.Cluster, leaf func(index uint64
 
 // countVotes records a verifier's votes. It decides the SAMPLEs that now have enough votes, and
 // then those that were waiting for them.
-func (l *logged) vote(verdict uint64, by string, v *record.Verdict, c *config.Cluster) {
+func (l *legacyReplay) countVotes(verdict uint64, by string, v *record.Verdict, c *config.Cluster) {
 	var work []uint64
 	for _, code := range v.Codes() {
 		if x := l.undecided[code.First]; x != nil {
@@ -103,7 +103,7 @@ func (l *logged) vote(verdict uint64, by string, v *record.Verdict, c *config.Cl
 }
 
 // accept records the commitments of a SAMPLE and returns the next undecided SAMPLE of each patient.
-func (l *logged) accept(leaf, verdict uint64, x *posted) (next []uint64) {
+func (l *legacyReplay) accept(leaf, verdict uint64, x *loggedSample) (next []uint64) {
 	delete(l.undecided, leaf)
 	for _, c := range x.Patients {
 		if x.BeginsAnew(c.Patient) {
@@ -118,7 +118,7 @@ func (l *logged) accept(leaf, verdict uint64, x *posted) (next []uint64) {
 
 // reject drops a SAMPLE and, recursively, the next SAMPLE of each of its patients, whose proofs
 // start from a commitment that was not accepted. A SAMPLE that resets the patient's chain survives.
-func (l *logged) reject(leaf uint64) {
+func (l *legacyReplay) reject(leaf uint64) {
 	x := l.undecided[leaf]
 	delete(l.undecided, leaf)
 	for _, c := range x.Patients {

@@ -34,12 +34,12 @@ type Pace struct {
 const PacePrefix = "catching_up "
 
 const (
-	epoch     = record.WindowGrain * time.Second
-	lateAfter = 3 * epoch   // a gateway that lags by more has a backlog
-	measured  = 2 * epoch   // the pace is measured over at most this long
-	least     = time.Minute // and at least this long, because SAMPLEs arrive in bursts
-	maxBack   = 500         // most BATCHes that Committed and Through read
-	maxToCut  = 1000        // most leaves between a BATCH and the CUT that dates it
+	epoch         = record.WindowGrain * time.Second
+	lateAfter     = 3 * epoch   // a gateway that lags by more has a backlog
+	paceWindow    = 2 * epoch   // the pace is measured over at most this long
+	minPaceWindow = time.Minute // and at least this long, because SAMPLEs arrive in bursts
+	maxBack       = 500         // most BATCHes that Committed and Through read
+	maxToCut      = 1000        // most leaves between a BATCH and the CUT that dates it
 )
 
 // Before returns the leaf index of the newest BATCH below leaf, or 0 if there is none. It searches
@@ -72,10 +72,10 @@ func (r Reader) CatchingUp(leaf uint64, now time.Time) (map[string]Pace, error) 
 			return nil, err
 		}
 		at := r.timeOf(leaf, now)
-		if now.Sub(at) > measured {
+		if now.Sub(at) > paceWindow {
 			break
 		}
-		all, err := r.samples(body)
+		all, err := r.readSamples(body)
 		if err != nil {
 			return nil, err
 		}
@@ -96,7 +96,7 @@ func (r Reader) CatchingUp(leaf uint64, now time.Time) (map[string]Pace, error) 
 		}
 		p := Pace{Through: endOf(l.epoch), Behind: int64(behind.Seconds())}
 		took := l.at.Sub(first[gateway].at)
-		if gained := time.Duration(l.epoch-first[gateway].epoch)*epoch - took; took >= least && gained > 0 {
+		if gained := time.Duration(l.epoch-first[gateway].epoch)*epoch - took; took >= minPaceWindow && gained > 0 {
 			p.Left = int64(behind.Seconds() * took.Seconds() / gained.Seconds())
 		}
 		out[gateway] = p
@@ -114,7 +114,7 @@ func (r Reader) Committed(leaf uint64, gateways []string, from, to time.Time) (m
 		if err != nil {
 			return nil, err
 		}
-		all, err := r.samples(body)
+		all, err := r.readSamples(body)
 		if err != nil {
 			return nil, err
 		}
@@ -180,7 +180,7 @@ func (r Reader) decode(leaf uint64) (record.Envelope, error) {
 }
 
 // readSamples returns the SAMPLEs that a BATCH accepted, by gateway and oldest first.
-func (r Reader) samples(body record.BatchBody) (map[string][]*record.Sample, error) {
+func (r Reader) readSamples(body record.BatchBody) (map[string][]*record.Sample, error) {
 	out := map[string][]*record.Sample{}
 	if body.Count == 0 {
 		return out, nil

@@ -28,7 +28,7 @@ func (r run) put(tx *bolt.Tx, p record.Pseudonym) error {
 	v := binary.BigEndian.AppendUint32(nil, r.to)
 	v = binary.BigEndian.AppendUint32(v, r.before)
 	v = binary.BigEndian.AppendUint32(v, r.begun)
-	return put(tx, bucketRun, key(p[:], uint64(r.from)), binary.BigEndian.AppendUint64(v, r.first))
+	return put(tx, bucketRun, epochKey(p[:], uint64(r.from)), binary.BigEndian.AppendUint64(v, r.first))
 }
 
 func readRun(tx *bolt.Tx, k, v []byte) (r run, err error) {
@@ -40,7 +40,7 @@ func readRun(tx *bolt.Tx, k, v []byte) (r run, err error) {
 }
 
 // appendEpoch adds an epoch to a patient's runs. It must be later than all of the patient's others.
-func extend(tx *bolt.Tx, p record.Pseudonym, epoch uint32, first uint64) error {
+func appendEpoch(tx *bolt.Tx, p record.Pseudonym, epoch uint32, first uint64) error {
 	next := run{from: epoch, to: epoch + 1, begun: epoch, first: first}
 	if k, v := seekBefore(tx.Bucket([]byte(bucketRun)).Cursor(), p[:], maxEpoch); bytes.HasPrefix(k, p[:]) {
 		last, err := readRun(tx, k, v)
@@ -60,7 +60,7 @@ func extend(tx *bolt.Tx, p record.Pseudonym, epoch uint32, first uint64) error {
 }
 
 // rebuildRuns recomputes all runs from the commitments.
-func countAgain(tx *bolt.Tx) error {
+func rebuildRuns(tx *bolt.Tx) error {
 	err := tx.DeleteBucket([]byte(bucketRun))
 	if err == nil {
 		_, err = tx.CreateBucket([]byte(bucketRun))
@@ -80,15 +80,15 @@ func countLink(tx *bolt.Tx, k, v []byte) error {
 	if len(v) == beatlessSize {
 		return nil
 	}
-	return extend(tx, record.Pseudonym(k), binary.BigEndian.Uint32(k[16:]), binary.BigEndian.Uint64(v[2:]))
+	return appendEpoch(tx, record.Pseudonym(k), binary.BigEndian.Uint32(k[16:]), binary.BigEndian.Uint64(v[2:]))
 }
 
 // ensureRuns builds the runs of a file that an older build wrote without them.
-func counted(tx *bolt.Tx) error {
+func ensureRuns(tx *bolt.Tx) error {
 	if k, _ := tx.Bucket([]byte(bucketRun)).Cursor().First(); k != nil {
 		return nil
 	}
-	return countAgain(tx)
+	return rebuildRuns(tx)
 }
 
 // Recorded returns the runs of a patient's recorded epochs that an answer about window sums, if it
@@ -96,7 +96,7 @@ func counted(tx *bolt.Tx) error {
 // patient's chain covers, from its last reset to its newest commitment. All spans are in epochs.
 func (x *Index) Recorded(p record.Pseudonym, window record.Span, leaf uint64) (runs []record.Span, known record.Span, err error) {
 	err = x.db.View(func(tx *bolt.Tx) error {
-		if known, err = conclusive(tx, p, window, leaf); err != nil || known.Empty() {
+		if known, err = coveredSpan(tx, p, window, leaf); err != nil || known.Empty() {
 			return err
 		}
 		c := tx.Bucket([]byte(bucketRun)).Cursor()
@@ -121,14 +121,14 @@ func (x *Index) Recorded(p record.Pseudonym, window record.Span, leaf uint64) (r
 
 // coveredSpan cuts a window to the part of a patient's chain since its last reset, as the chain
 // stood below leaf.
-func conclusive(tx *bolt.Tx, p record.Pseudonym, window record.Span, leaf uint64) (record.Span, error) {
+func coveredSpan(tx *bolt.Tx, p record.Pseudonym, window record.Span, leaf uint64) (record.Span, error) {
 	// The search starts at the first commitment after the window. Starting from the newest one, it
 	// would pass every commitment that was accepted since leaf.
 	end := window.To
-	if k, _ := tx.Bucket([]byte(bucketLink)).Cursor().Seek(key(p[:], end)); bytes.HasPrefix(k, p[:]) {
+	if k, _ := tx.Bucket([]byte(bucketLink)).Cursor().Seek(epochKey(p[:], end)); bytes.HasPrefix(k, p[:]) {
 		end = uint64(binary.BigEndian.Uint32(k[len(p):])) + 1
 	}
-	last, row, err := below(tx, p, end, leaf)
+	last, row, err := findRowBefore(tx, p, end, leaf)
 	if err != nil || row == nil {
 		return record.Span{}, err
 	}

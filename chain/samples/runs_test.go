@@ -81,7 +81,7 @@ func TestRecordedEpochs(t *testing.T) {
 	}
 	x = open(t, path)
 	check("of an older build", last)
-	if err := x.Back((first + 50) * 10); err != nil {
+	if err := x.RollBack((first + 50) * 10); err != nil {
 		t.Fatal(err)
 	}
 	check("with the newest forgotten", first+51)

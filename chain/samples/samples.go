@@ -54,7 +54,7 @@ func Open(path string) (*Index, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open commitments: %w", err)
 	}
-	if err := db.Update(counted); err != nil {
+	if err := db.Update(ensureRuns); err != nil {
 		return nil, errors.Join(fmt.Errorf("count commitments: %w", err), db.Close())
 	}
 	return &Index{db: db}, nil
@@ -81,18 +81,18 @@ func (x *Index) At() (leaf uint64, ok bool) {
 func (x *Index) Begin(old []Commitment) error {
 	return x.db.Update(func(tx *bolt.Tx) error {
 		for _, l := range old {
-			g, err := number(tx, l.By)
+			g, err := gatewayNumber(tx, l.By)
 			if err != nil {
 				return err
 			}
 			v := append(append(be64(l.Leaf), be64(l.Decided)...), l.Commitment[:]...)
-			err = errors.Join(put(tx, bucketLink, key(l.Patient[:], l.Epoch), append(append(g, be64(l.First)...), v...)),
-				put(tx, bucketSample, key(g, l.Epoch), be64(l.Leaf)))
+			err = errors.Join(put(tx, bucketLink, epochKey(l.Patient[:], l.Epoch), append(append(g, be64(l.First)...), v...)),
+				put(tx, bucketSample, epochKey(g, l.Epoch), be64(l.Leaf)))
 			if err != nil {
 				return err
 			}
 		}
-		return errors.Join(countAgain(tx), put(tx, bucketState, []byte("at"), be64(0)))
+		return errors.Join(rebuildRuns(tx), put(tx, bucketState, []byte("at"), be64(0)))
 	})
 }
 
@@ -109,7 +109,7 @@ func (x *Index) Add(leaf, previous uint64, list []byte) error {
 		}
 		var items []byte
 		for i, signed := range leaves {
-			item, err := add(tx, leaf, signed)
+			item, err := addSample(tx, leaf, signed)
 			if err != nil {
 				return fmt.Errorf("BATCH of leaf %d, SAMPLE %d: %w", leaf, i, err)
 			}
@@ -122,7 +122,7 @@ func (x *Index) Add(leaf, previous uint64, list []byte) error {
 
 // RollBack removes the BATCHes after leaf, because the upgrade to protocol version 5 may have
 // truncated the ledger. Earlier BATCHes stay, since no other verifier may have their lists.
-func (x *Index) Back(leaf uint64) error {
+func (x *Index) RollBack(leaf uint64) error {
 	return x.db.Update(func(tx *bolt.Tx) error {
 		var gone [][]byte
 		lists := tx.Bucket([]byte(bucketList))
@@ -142,7 +142,7 @@ func (x *Index) Back(leaf uint64) error {
 		k, items := c.Last()
 		for ; k != nil && binary.BigEndian.Uint64(k) > leaf; k, items = c.Last() {
 			for ; len(items) >= itemSize; items = items[itemSize:] {
-				if err := forget(tx, items[:itemSize]); err != nil {
+				if err := deleteSample(tx, items[:itemSize]); err != nil {
 					return err
 				}
 			}
@@ -153,12 +153,12 @@ func (x *Index) Back(leaf uint64) error {
 		if k == nil {
 			k = be64(0)
 		}
-		return errors.Join(countAgain(tx), put(tx, bucketState, []byte("at"), k))
+		return errors.Join(rebuildRuns(tx), put(tx, bucketState, []byte("at"), k))
 	})
 }
 
 // deleteSample deletes a SAMPLE and its commitments.
-func forget(tx *bolt.Tx, item []byte) error {
+func deleteSample(tx *bolt.Tx, item []byte) error {
 	row := tx.Bucket([]byte(bucketSample)).Get(item)
 	if len(row) <= 8 {
 		return disk.Damaged(tx.DB().Path(), "SAMPLE %x is missing", item)
@@ -168,13 +168,13 @@ func forget(tx *bolt.Tx, item []byte) error {
 		return err
 	}
 	for _, c := range e.Payload.(*record.Sample).Patients {
-		err = errors.Join(err, tx.Bucket([]byte(bucketLink)).Delete(key(c.Patient[:], uint64(binary.BigEndian.Uint32(item[2:])))))
+		err = errors.Join(err, tx.Bucket([]byte(bucketLink)).Delete(epochKey(c.Patient[:], uint64(binary.BigEndian.Uint32(item[2:])))))
 	}
 	return errors.Join(err, tx.Bucket([]byte(bucketSample)).Delete(item))
 }
 
 // addSample indexes a SAMPLE that the BATCH at leaf accepted, and returns its key in bucketSample.
-func add(tx *bolt.Tx, leaf uint64, signed []byte) (item []byte, err error) {
+func addSample(tx *bolt.Tx, leaf uint64, signed []byte) (item []byte, err error) {
 	e, err := record.Decode(signed)
 	if err != nil {
 		return nil, err
@@ -183,12 +183,12 @@ func add(tx *bolt.Tx, leaf uint64, signed []byte) (item []byte, err error) {
 	if !ok {
 		return nil, fmt.Errorf("record is %s, want SAMPLE", e.Type)
 	}
-	g, err := number(tx, e.Signer)
+	g, err := gatewayNumber(tx, e.Signer)
 	if err != nil {
 		return nil, err
 	}
 	for i, c := range s.Patients {
-		before, err := newest(tx, c.Patient, s.Epoch, leaf+1)
+		before, err := newestLink(tx, c.Patient, s.Epoch, leaf+1)
 		if err != nil {
 			return nil, err
 		}
@@ -196,7 +196,7 @@ func add(tx *bolt.Tx, leaf uint64, signed []byte) (item []byte, err error) {
 		if s.BeginsAnew(c.Patient) {
 			first = leaf
 		}
-		k, v := key(c.Patient[:], s.Epoch), append(bytes.Clone(g), be64(first)...)
+		k, v := epochKey(c.Patient[:], s.Epoch), append(bytes.Clone(g), be64(first)...)
 		if n := s.BeatlessAt(i); n != 0 {
 			v = append(v, n)
 		}
@@ -204,13 +204,13 @@ func add(tx *bolt.Tx, leaf uint64, signed []byte) (item []byte, err error) {
 			return nil, err
 		}
 	}
-	item = key(g, s.Epoch)
+	item = epochKey(g, s.Epoch)
 	return item, put(tx, bucketSample, item, append(be64(leaf), signed...))
 }
 
 // gatewayNumber returns the two bytes that stand for a gateway in this file, and assigns them on
 // first use.
-func number(tx *bolt.Tx, gateway string) ([]byte, error) {
+func gatewayNumber(tx *bolt.Tx, gateway string) ([]byte, error) {
 	b := tx.Bucket([]byte(bucketGateway))
 	if g := b.Get([]byte(gateway)); g != nil {
 		return bytes.Clone(g), nil
@@ -232,7 +232,7 @@ func put(tx *bolt.Tx, bucket string, key, value []byte) error {
 }
 
 // epochKey returns a key that sorts the rows of one patient or gateway together, by epoch.
-func key(of []byte, epoch uint64) []byte {
+func epochKey(of []byte, epoch uint64) []byte {
 	return binary.BigEndian.AppendUint32(bytes.Clone(of), uint32(epoch)) // package fsm keeps epochs below 2^24
 }
 
@@ -242,30 +242,30 @@ func be64(v uint64) []byte { return binary.BigEndian.AppendUint64(nil, v) }
 // no answer passes validation.
 func (x *Index) Newest(p record.Pseudonym, epoch, leaf uint64) (l fsm.Link) {
 	_ = x.db.View(func(tx *bolt.Tx) (err error) {
-		l, err = newest(tx, p, epoch, leaf)
+		l, err = newestLink(tx, p, epoch, leaf)
 		return err
 	})
 	return l
 }
 
-func newest(tx *bolt.Tx, p record.Pseudonym, epoch, leaf uint64) (fsm.Link, error) {
-	epoch, v, err := below(tx, p, epoch, leaf)
+func newestLink(tx *bolt.Tx, p record.Pseudonym, epoch, leaf uint64) (fsm.Link, error) {
+	epoch, v, err := findRowBefore(tx, p, epoch, leaf)
 	if err != nil || v == nil {
 		return fsm.Link{}, err
 	}
-	return link(tx, p, epoch, v)
+	return readLink(tx, p, epoch, v)
 }
 
 // findRowBefore returns the row of a patient's newest commitment with an epoch less than before
 // that was accepted at a leaf index less than leaf. v is nil if there is none.
-func below(tx *bolt.Tx, p record.Pseudonym, before, leaf uint64) (epoch uint64, v []byte, err error) {
+func findRowBefore(tx *bolt.Tx, p record.Pseudonym, before, leaf uint64) (epoch uint64, v []byte, err error) {
 	c := tx.Bucket([]byte(bucketLink)).Cursor()
 	k, v := seekBefore(c, p[:], before)
 	for ; bytes.HasPrefix(k, p[:]) && len(k) > 0; k, v = c.Prev() {
 		epoch = uint64(binary.BigEndian.Uint32(k[len(p):]))
 		decided := v[min(linkSize+8, len(v)):]
 		if len(v) == linkSize || len(v) == beatlessSize {
-			decided = tx.Bucket([]byte(bucketSample)).Get(key(v[:2], epoch))
+			decided = tx.Bucket([]byte(bucketSample)).Get(epochKey(v[:2], epoch))
 		}
 		if len(decided) < 8 {
 			return 0, nil, disk.Damaged(tx.DB().Path(), "commitment of epoch %d", epoch)
@@ -278,7 +278,7 @@ func below(tx *bolt.Tx, p record.Pseudonym, before, leaf uint64) (epoch uint64, 
 }
 
 // readLink decodes a row of bucketLink and completes it from the SAMPLE to which the row refers.
-func link(tx *bolt.Tx, p record.Pseudonym, epoch uint64, v []byte) (l fsm.Link, err error) {
+func readLink(tx *bolt.Tx, p record.Pseudonym, epoch uint64, v []byte) (l fsm.Link, err error) {
 	if len(v) != linkSize && len(v) != beatlessSize && len(v) != loggedSize {
 		return l, disk.Damaged(tx.DB().Path(), "commitment of %d bytes", len(v))
 	}
@@ -290,7 +290,7 @@ func link(tx *bolt.Tx, p record.Pseudonym, epoch uint64, v []byte) (l fsm.Link, 
 	if len(v) == beatlessSize {
 		l.Beatless = v[linkSize]
 	}
-	row := tx.Bucket([]byte(bucketSample)).Get(key(v[:2], epoch))
+	row := tx.Bucket([]byte(bucketSample)).Get(epochKey(v[:2], epoch))
 	if len(row) <= 8 {
 		return l, disk.Damaged(tx.DB().Path(), "SAMPLE of epoch %d is missing", epoch)
 	}
@@ -310,7 +310,7 @@ func link(tx *bolt.Tx, p record.Pseudonym, epoch uint64, v []byte) (l fsm.Link, 
 // seekBefore moves c to the last row before the given epoch of a patient or gateway. That row may
 // belong to another one, so the caller must check the key's prefix.
 func seekBefore(c *bolt.Cursor, of []byte, epoch uint64) (k, v []byte) {
-	if k, _ := c.Seek(key(of, epoch)); k == nil {
+	if k, _ := c.Seek(epochKey(of, epoch)); k == nil {
 		return c.Last()
 	}
 	return c.Prev()
@@ -339,7 +339,7 @@ func (x *Index) Accepted(gateway string, epoch uint64) (leaf uint64, signed []by
 		if g == nil {
 			return nil
 		}
-		if v := tx.Bucket([]byte(bucketSample)).Get(key(g, epoch)); len(v) >= 8 {
+		if v := tx.Bucket([]byte(bucketSample)).Get(epochKey(g, epoch)); len(v) >= 8 {
 			leaf, signed, ok = binary.BigEndian.Uint64(v), bytes.Clone(v[8:]), true
 		}
 		return nil

@@ -136,7 +136,7 @@ func TestBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, tt := range []struct{ to, at, newest uint64 }{{1020, 1020, last - 1}, {1005, 1000, last - 3}, {0, 0, last - 9}} {
-		if err := x.Back(tt.to); err != nil {
+		if err := x.RollBack(tt.to); err != nil {
 			t.Fatal(err)
 		}
 		at, ok := x.At()

@@ -12,7 +12,7 @@ func (r Reader) Through(leaf uint64, gateways []string, now time.Time, lookBack 
 		if err != nil {
 			return nil, err
 		}
-		all, err := r.samples(body)
+		all, err := r.readSamples(body)
 		if err != nil {
 			return nil, err
 		}

@@ -53,8 +53,8 @@ func fault(c record.Code, format string, args ...any) *Fault {
 	return &Fault{c, fmt.Sprintf(format, args...)}
 }
 
-// Judge validates the answers to one query.
-type Judge struct {
+// Validator validates the answers to one query.
+type Validator struct {
 	Origin string // identifies the ledger in proof statements
 	Query  *fsm.Query
 	HE     *he.Context
@@ -66,13 +66,13 @@ type Judge struct {
 
 // Check returns the fault of each answer, or nil for a valid one. It verifies all proofs in one
 // batch. After an error the caller must draw no conclusion about any answer.
-func (j *Judge) Check(ctx context.Context, all []*Answer) ([]*Fault, error) {
+func (v *Validator) Check(ctx context.Context, all []*Answer) ([]*Fault, error) {
 	faults := make([]*Fault, len(all))
 	var items []zk.Item
 	var answerOf []int // index in all, for each item
 	for i, a := range all {
 		var own []zk.Item
-		if own, faults[i] = j.read(a); faults[i] != nil {
+		if own, faults[i] = v.parseAnswer(a); faults[i] != nil {
 			continue
 		}
 		for range own {
@@ -83,7 +83,7 @@ func (j *Judge) Check(ctx context.Context, all []*Answer) ([]*Fault, error) {
 	if len(items) == 0 {
 		return faults, nil
 	}
-	bad, err := j.Verify(ctx, j.Query.Proofs, items)
+	bad, err := v.Verify(ctx, v.Query.Proofs, items)
 	if err != nil {
 		return nil, fmt.Errorf("check %d proofs: %w", len(items), err)
 	}
@@ -94,17 +94,17 @@ func (j *Judge) Check(ctx context.Context, all []*Answer) ([]*Fault, error) {
 }
 
 // parseAnswer parses the ciphertexts of an answer and pairs each proof with its statement.
-func (j *Judge) read(a *Answer) (items []zk.Item, f *Fault) {
+func (v *Validator) parseAnswer(a *Answer) (items []zk.Item, f *Fault) {
 	a.Ciphertexts = nil
 	perPart := 1
-	if j.Query.Proven() {
+	if v.Query.Proven() {
 		perPart = 2
 	}
 	if len(a.Blobs) != perPart*len(a.Record.Parts) {
 		return nil, fault(record.CodeMalformed, "%d blobs for %d parts", len(a.Blobs), len(a.Record.Parts))
 	}
-	if j.Query.Course() {
-		return nil, j.sealed(a, perPart)
+	if v.Query.Course() {
+		return nil, v.checkSealed(a, perPart)
 	}
 	var cts []*he.Ciphertext
 	opened := a.Record.Opened
@@ -113,7 +113,7 @@ func (j *Judge) read(a *Answer) (items []zk.Item, f *Fault) {
 		if sha256.Sum256(data) != part.Ciphertext {
 			return nil, fault(record.CodeMalformed, "part %d: ciphertext has another digest", i)
 		}
-		ct, err := j.HE.ParseCiphertext(j.Query.KeyGeneration, data)
+		ct, err := v.HE.ParseCiphertext(v.Query.KeyGeneration, data)
 		if err != nil {
 			return nil, fault(record.CodeMalformed, "part %d: %v", i, err)
 		}
@@ -126,7 +126,7 @@ func (j *Judge) read(a *Answer) (items []zk.Item, f *Fault) {
 			return nil, fault(record.CodeMalformed, "part %d: proof has another digest", i)
 		}
 		n := min(len(part.Patients), len(opened))
-		st, err := keys.AnswerStatement(j.Origin, j.Query, a.Gateway, i, part.Patients, opened[:n], j.Key, part.Ciphertext, ct)
+		st, err := keys.AnswerStatement(v.Origin, v.Query, a.Gateway, i, part.Patients, opened[:n], v.Key, part.Ciphertext, ct)
 		if err != nil {
 			return nil, fault(record.CodeMalformed, "part %d: %v", i, err)
 		}
@@ -138,10 +138,10 @@ func (j *Judge) read(a *Answer) (items []zk.Item, f *Fault) {
 
 // checkSealed validates an answer for a patient trend, whose content only the querier can decrypt.
 // It checks the digests, and that every patient's sealed data has the same fixed size.
-func (j *Judge) sealed(a *Answer, perPart int) *Fault {
-	size := course.SealedSize(j.Query.Record)
-	if j.Query.Rules() < fsm.PresenceRules {
-		size = course.SealedSizeV1(j.Query.Record)
+func (v *Validator) checkSealed(a *Answer, perPart int) *Fault {
+	size := course.SealedSize(v.Query.Record)
+	if v.Query.Rules() < fsm.PresenceRules {
+		size = course.SealedSizeV1(v.Query.Record)
 	}
 	for i, part := range a.Record.Parts {
 		if data := a.Blobs[perPart*i]; len(data) != size || sha256.Sum256(data) != part.Ciphertext {

@@ -19,7 +19,7 @@ import (
 )
 
 // asking is a ledger with an open question, and a judge of the answers to it.
-func asking(t *testing.T, proofs bool) (*fsmtest.Ledger, *validate.Judge) {
+func asking(t *testing.T, proofs bool) (*fsmtest.Ledger, *validate.Validator) {
 	t.Helper()
 	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: proofs})
 	if proofs {
@@ -27,7 +27,7 @@ func asking(t *testing.T, proofs bool) (*fsmtest.Ledger, *validate.Judge) {
 		l.Cut(1000)
 	}
 	q := l.Query(l.Ask(l.QueryRecord()))
-	return l, &validate.Judge{Origin: l.State.Origin(), Query: q, HE: fsmtest.NewHE(t), Key: keys.AnswerKey{ID: [32]byte{9}}}
+	return l, &validate.Validator{Origin: l.State.Origin(), Query: q, HE: fsmtest.NewHE(t), Key: keys.AnswerKey{ID: [32]byte{9}}}
 }
 
 // ciphertexts are n of a key generation, whose key nobody needs.
@@ -157,7 +157,7 @@ func TestTheSizeOfACourseFollowsTheRules(t *testing.T) {
 		fsm.PresenceRules: func(epochs int) int { return 1024 + 358*epochs + 1136 },
 	} {
 		l := fsmtest.Keyed(t, fsmtest.Options{Rules: rules})
-		j := &validate.Judge{Origin: l.State.Origin(), Query: l.Query(l.Ask(l.QueryRecord()))}
+		j := &validate.Validator{Origin: l.State.Origin(), Query: l.Query(l.Ask(l.QueryRecord()))}
 		q := fsmtest.Asking(j.Query.Record, stat.Course, 0)
 		for _, n := range []int{course.SealedSizeV1(q), course.SealedSize(q)} {
 			faults, err := j.Check(t.Context(), []*validate.Answer{answered(l, j.Query, "gateway/gw-1", make([]byte, n))})

@@ -40,9 +40,9 @@ func (s *Server) validCiphertexts(ctx context.Context, q *fsm.Query) (next func(
 	s.mu.Lock()
 	key := s.answerKeys[q.KeyGeneration]
 	s.mu.Unlock()
-	j := &validate.Judge{Origin: s.Origin, Query: q, HE: s.HE, Key: key, Verify: s.Checker.VerifyBatch}
+	validator := &validate.Validator{Origin: s.Origin, Query: q, HE: s.HE, Key: key, Verify: s.Checker.VerifyBatch}
 	batch, stop := prefetch(ctx, batchesAhead, batches, func(ctx context.Context, some []*validate.Answer) ([][]byte, error) {
-		return s.fetchAndValidate(ctx, j, some)
+		return s.fetchAndValidate(ctx, validator, some)
 	})
 	var ready [][]byte
 	return func() ([]byte, error) {
@@ -61,13 +61,13 @@ func (s *Server) validCiphertexts(ctx context.Context, q *fsm.Query) (next func(
 
 // fetchAndValidate fetches a batch of answers and returns their ciphertexts in order. It fails if
 // any answer is invalid.
-func (s *Server) fetchAndValidate(ctx context.Context, j *validate.Judge, some []*validate.Answer) (ciphertexts [][]byte, err error) {
+func (s *Server) fetchAndValidate(ctx context.Context, validator *validate.Validator, some []*validate.Answer) (ciphertexts [][]byte, err error) {
 	var ids [][]byte
 	for _, a := range some {
-		ids = append(ids, j.Query.Answers[a.Gateway].ID[:])
+		ids = append(ids, validator.Query.Answers[a.Gateway].ID[:])
 	}
 	blobs := map[record.Hash][][]byte{}
-	err = s.Verifiers.Answers(ctx, j.Query.ID[:], ids, func(item wire.Item) error {
+	err = s.Verifiers.Answers(ctx, validator.Query.ID[:], ids, func(item wire.Item) error {
 		blobs[sha256.Sum256(item.Leaf)] = item.Blobs
 		return nil
 	})
@@ -77,7 +77,7 @@ func (s *Server) fetchAndValidate(ctx context.Context, j *validate.Judge, some [
 	for i, a := range some {
 		a.Blobs = blobs[record.Hash(ids[i])]
 	}
-	faults, err := j.Check(ctx, some)
+	faults, err := validator.Check(ctx, some)
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +85,7 @@ func (s *Server) fetchAndValidate(ctx context.Context, j *validate.Judge, some [
 		if faults[i] != nil {
 			return nil, fmt.Errorf("answer of %s, which the verifiers accepted: %w", a.Gateway, faults[i])
 		}
-		ciphertexts = append(ciphertexts, validate.Encoded(j.Query, a.Blobs)...)
+		ciphertexts = append(ciphertexts, validate.Encoded(validator.Query, a.Blobs)...)
 	}
 	return ciphertexts, nil
 }

@@ -166,7 +166,7 @@ func (v *Verifier) sweepAnswers(ctx context.Context) error {
 }
 
 func (v *Verifier) deleteExpiredAnswers() error {
-	ids, err := v.Answers.Questions()
+	ids, err := v.Answers.Queries()
 	for _, id := range ids {
 		closed, old := false, false
 		v.Ledger.View(func(s *fsm.State) {

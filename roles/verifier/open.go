@@ -119,7 +119,7 @@ func openIndex(file string, ledger Ledger, log *slog.Logger) (*samples.Index, er
 	ledger.View(func(s *fsm.State) { last = s.LastBatch() })
 	if at, ok := index.At(); ok && at > last {
 		log.Info("the ledger was truncated by an upgrade; rolling back the commitment index", "batch", last, "was", at)
-		err = index.Back(last)
+		err = index.RollBack(last)
 	}
 	if at, ok := index.At(); ok && at == 0 && err == nil { // the commitments from before the first BATCH may be gone too
 		if err = index.Close(); err == nil {

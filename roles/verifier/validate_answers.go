@@ -21,11 +21,11 @@ func (b *inbox) validateAnswer(ctx context.Context, gateway string, r *reply, it
 		}
 		return nil
 	}
-	j, err := b.v.validatorFor(ctx, b.q)
+	validator, err := b.v.validatorFor(ctx, b.q)
 	if err != nil {
 		return err
 	}
-	faults, err := j.Check(ctx, []*validate.Answer{{Gateway: gateway, Record: r.record, Blobs: item.Blobs}})
+	faults, err := validator.Check(ctx, []*validate.Answer{{Gateway: gateway, Record: r.record, Blobs: item.Blobs}})
 	if err != nil {
 		return err
 	}
@@ -58,21 +58,21 @@ func (v *Verifier) lacksCommitments(q *fsm.Query) (yes bool) {
 }
 
 // validatorFor returns the validator for the ciphertexts and proofs of answers to q.
-func (v *Verifier) validatorFor(ctx context.Context, q *fsm.Query) (*validate.Judge, error) {
-	j := &validate.Judge{Origin: v.Origin, Query: q, HE: v.HE, Verify: v.proofQueue.verify}
+func (v *Verifier) validatorFor(ctx context.Context, q *fsm.Query) (*validate.Validator, error) {
+	validator := &validate.Validator{Origin: v.Origin, Query: q, HE: v.HE, Verify: v.proofQueue.verify}
 	if !q.Proven() {
-		return j, nil
+		return validator, nil
 	}
 	if v.lacksCommitments(q) {
 		return nil, errBehind
 	}
 	if q.Course() {
-		return j, nil
+		return validator, nil
 	}
 	m, err := v.loadKeyMaterial(ctx, q.KeyGeneration)
 	if err != nil {
 		return nil, fmt.Errorf("key of generation %d: %w", q.KeyGeneration, err)
 	}
-	j.Key = m.answer
-	return j, nil
+	validator.Key = m.answer
+	return validator, nil
 }
