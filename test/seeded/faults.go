@@ -268,7 +268,7 @@ var Faults = []Fault{
 	{"a receipt's records may be of any ledger", "chain/receipt",
 		"if err := merkle.VerifyInclusion(r.Index, cp.Size, cp.Root, merkle.LeafHash(r.Leaf), hashes(r.Proof)); err != nil {", "if err := merkle.VerifyInclusion(r.Index, cp.Size, cp.Root, merkle.LeafHash(r.Leaf), hashes(r.Proof)); err != nil && false {", "chain/receipt", "TestMutationsOfTheReceipt"},
 	{"a receipt's result may be changed afterwards", "chain/receipt",
-		"ed25519.Verify(report.asker[:], r.signedBytes(origin), r.Signature[:])", "(true || ed25519.Verify(report.asker[:], r.signedBytes(origin), r.Signature[:]))", "chain/receipt", "TestMutationsOfTheReceipt"},
+		"ed25519.Verify(report.querierKey[:], r.signedBytes(origin), r.Signature[:])", "(true || ed25519.Verify(report.querierKey[:], r.signedBytes(origin), r.Signature[:]))", "chain/receipt", "TestMutationsOfTheReceipt"},
 	{"a receipt's archive may be written in two ways", "chain/receipt",
 		"if bytes.Equal(again.Bytes(), data) {", "if true || bytes.Equal(again.Bytes(), data) {", "chain/receipt", "TestMutationsOfTheArchive"},
 
@@ -374,7 +374,7 @@ var Faults = []Fault{
 	{"notes of version 2 list other pauses than they commit to", "ecg/strip",
 		"if o.pausesDigest() != committed {", "if o.pausesDigest() != committed && false {", "ecg/strip", "TestVersion2ThatIsRefused"},
 	{"a course of rules 5 must have the size of rules 6", "chain/validate",
-		"if j.Query.Rules() < fsm.PresenceRules {", "if j.Query.Rules() < fsm.TallyRules {", "chain/validate", "TestTheSizeOfACourseFollowsTheRules"},
+		"if v.Query.Rules() < fsm.PresenceRules {", "if v.Query.Rules() < fsm.TallyRules {", "chain/validate", "TestTheSizeOfACourseFollowsTheRules"},
 	// The gateway's service and its bonds.
 	{"a gateway on the kernel stack gets the capabilities of raw HCI", "commands/setup",
 		"n.Role == config.RoleGateway && !n.Radio.Kernel()", "n.Role == config.RoleGateway", "commands/setup", "TestDropInFollowsTheStack"},
