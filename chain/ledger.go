@@ -253,7 +253,7 @@ func (l *ledger) ReadHashes(indexes []int64) ([]merkle.Hash, error) {
 	err := l.db.View(func(tx *bolt.Tx) error {
 		b := tx.Bucket([]byte(bucketHash))
 		for i, x := range indexes {
-			leaf, level := merkle.Stored(uint64(x))
+			leaf, level := merkle.SplitStoredIndex(uint64(x))
 			v := b.Get(be64(leaf))
 			if len(v) < (level+1)*merkle.HashSize {
 				return fmt.Errorf("stored hash %d: %w", x, merkle.ErrRange)

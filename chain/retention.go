@@ -38,7 +38,7 @@ func (n *Node) retainLoop(ctx context.Context) error {
 func (n *Node) sweepBlobs(now int64) error {
 	expired := map[blob.Digest]bool{}
 	err := n.blobs.Each(func(d blob.Digest) error {
-		if now-n.blobs.Came(d).UnixMilli() >= unreferencedAge.Milliseconds() {
+		if now-n.blobs.StoredAt(d).UnixMilli() >= unreferencedAge.Milliseconds() {
 			expired[d] = true
 		}
 		return nil

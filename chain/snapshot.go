@@ -71,7 +71,7 @@ func (s *checkedSink) Write(p []byte) (int, error) {
 // the previous one.
 func (s *checkedSink) minIndex() uint64 {
 	if !s.own {
-		return s.node.store.Guard()
+		return s.node.store.AppliedIndex()
 	}
 	return s.node.snapshots.lastIndex()
 }

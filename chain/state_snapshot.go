@@ -61,7 +61,7 @@ func (l *ledger) loadState(cluster *config.Cluster) {
 	if err != nil {
 		return
 	}
-	tree, err := merkle.At(s.Size(), l)
+	tree, err := merkle.LoadFrontier(s.Size(), l)
 	if err != nil || tree.Root() != merkle.Hash(b[:merkle.HashSize]) {
 		return
 	}

@@ -91,7 +91,7 @@ func (n *Node) rewriteLedger(l *ledger, b upgradePoint) error {
 		if len(first) != 8 {
 			return disk.Damaged(path, "no leaves")
 		}
-		tree, err := merkle.At(binary.BigEndian.Uint64(first), l)
+		tree, err := merkle.LoadFrontier(binary.BigEndian.Uint64(first), l)
 		if err != nil {
 			return err
 		}

@@ -1,11 +1,11 @@
-// Package blob stores ciphertexts and proofs under their SHA-256, one file each.
-// The ledger holds digests only; a blob that does not have its digest is never
-// returned.
+// Package blob is a content-addressed store for ciphertexts and proofs. Each
+// blob is one file, named by its SHA-256. The ledger holds only digests, and a
+// blob that does not match its digest is never returned.
 //
-//	Put: size ▸ quota ▸ SHA-256 ▸ temporary file ▸ fsync ▸ rename    blobs/ab/cdef…
+//	Put: size ▸ SHA-256 ▸ quota ▸ temporary file ▸ fsync ▸ rename to blobs/ab/cdef…
 //	Get: size ▸ read ▸ SHA-256 ▸ bytes, or ErrDamaged
 //
-// It does not check what is inside a blob, nor who may store one.
+// The package neither inspects a blob's content nor authorises its writer.
 package blob
 
 import (
@@ -35,12 +35,12 @@ var (
 	// ErrNotFound reports a digest that is not stored here; another verifier
 	// may have it.
 	ErrNotFound = errors.New("blob not found")
-	// ErrDamaged reports a file whose bytes no longer have their digest. It is
-	// put aside, so that the blob can be fetched from a peer and stored again.
+	// ErrDamaged reports a file that no longer matches its digest. The file is
+	// renamed, so that the blob can be fetched from a peer and stored again.
 	ErrDamaged = errors.New("blob damaged")
-	// ErrDigest reports offered bytes that do not have the digest they claim.
+	// ErrDigest reports data that does not match its claimed digest.
 	ErrDigest = errors.New("blob has another digest")
-	// ErrTooLarge reports a blob over the limit, of the store or the caller.
+	// ErrTooLarge reports a blob above the store's or the caller's size limit.
 	ErrTooLarge = errors.New("blob too large")
 	// ErrFull reports that the quota is used up.
 	ErrFull = errors.New("blob store full")
@@ -51,20 +51,20 @@ type Store struct {
 	dir   string
 	quota int64 // bytes
 
-	names [64]sync.Mutex // by first byte of the digest: one writer of a name at a time
+	writeLocks [64]sync.Mutex // by first byte of the digest; serialise the writers of a blob
 
-	beside func() int64 // see CountIn; nil: nothing
+	externalBytes func() int64 // see CountIn; may be nil
 
 	mu   sync.Mutex
 	used int64 // bytes of stored blobs and of writes under way; guarded by mu
 }
 
-// CountIn has the quota count bytes that are stored elsewhere, too. Call it before others use
-// the store.
-func (s *Store) CountIn(used func() int64) { s.beside = used }
+// CountIn makes the quota include the bytes that used reports, which are stored
+// elsewhere. It must be called before the store is shared.
+func (s *Store) CountIn(used func() int64) { s.externalBytes = used }
 
-// Open uses dir, creating it if absent, removes what a power cut left half
-// written and counts what is there. quota bounds the sum of sizes in bytes.
+// Open opens or creates the store in dir and removes files that a power cut
+// left incomplete. quota bounds the total size in bytes.
 func Open(dir string, quota int64) (*Store, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("open blob store: %w", err)
@@ -93,8 +93,8 @@ func Open(dir string, quota int64) (*Store, error) {
 	return s, nil
 }
 
-// Put stores data, whose SHA-256 must be want. When it returns, the blob
-// survives a power cut. Storing it again is free.
+// Put stores data, whose SHA-256 must be want. The blob is durable when Put
+// returns. Storing it again has no effect.
 func (s *Store) Put(want Digest, data []byte) error {
 	if len(data) > MaxBlob {
 		return fmt.Errorf("put blob of %d bytes, at most %d: %w", len(data), MaxBlob, ErrTooLarge)
@@ -151,14 +151,14 @@ func (s *Store) Get(d Digest, max int64) ([]byte, error) {
 		return nil, fmt.Errorf("get blob %x: %w", d[:8], err)
 	}
 	if sha256.Sum256(data) != d {
-		return nil, s.putAside(d, info.Size())
+		return nil, s.quarantine(d, info.Size())
 	}
 	return data, nil
 }
 
-// putAside renames a damaged file: it can still be examined, and a good copy can be
-// stored under its name.
-func (s *Store) putAside(d Digest, size int64) error {
+// quarantine renames a damaged file, so that it can be examined and a good copy
+// can take its name. It always returns [ErrDamaged].
+func (s *Store) quarantine(d Digest, size int64) error {
 	path := s.path(d)
 	if err := os.Rename(path, path+".damaged"); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%s: %w: %w", path, ErrDamaged, err)
@@ -166,7 +166,8 @@ func (s *Store) putAside(d Digest, size int64) error {
 	return fmt.Errorf("%s: %d bytes with another digest: %w", path, size, ErrDamaged)
 }
 
-// Has reports whether the blob is there, and its size; its bytes are not read.
+// Has reports whether the blob is stored, and its size. It does not verify the
+// content.
 func (s *Store) Has(d Digest) (size int64, ok bool) {
 	info, err := os.Stat(s.path(d))
 	if err != nil {
@@ -175,19 +176,20 @@ func (s *Store) Has(d Digest) (size int64, ok bool) {
 	return info.Size(), true
 }
 
-// Touch has a stored blob be as if it had come at this time.
+// Touch sets the time that [Store.StoredAt] reports for a blob.
 func (s *Store) Touch(d Digest, at time.Time) error { return os.Chtimes(s.path(d), at, at) }
 
-// Came is when a blob was put, or what Touch said; zero if it is not there.
-func (s *Store) Came(d Digest) (at time.Time) {
+// StoredAt returns when a blob was stored or last touched, or the zero time if
+// it is absent.
+func (s *Store) StoredAt(d Digest) (at time.Time) {
 	if info, err := os.Stat(s.path(d)); err == nil {
 		at = info.ModTime()
 	}
 	return at
 }
 
-// Each calls f with the digest of every stored blob, whose bytes it does not
-// check; files that are no blobs, those put aside among them, are passed over.
+// Each calls f with the digest of every stored blob, without verifying its
+// content. It skips other files, including quarantined ones.
 func (s *Store) Each(f func(Digest) error) error {
 	return filepath.WalkDir(s.dir, func(path string, e fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {
@@ -204,7 +206,7 @@ func (s *Store) Each(f func(Digest) error) error {
 	})
 }
 
-// Delete removes a blob; absent is not an error.
+// Delete removes a blob. It is not an error if the blob is absent.
 func (s *Store) Delete(d Digest) error {
 	defer s.lock(d)()
 	size, ok := s.Has(d)
@@ -221,7 +223,7 @@ func (s *Store) Delete(d Digest) error {
 	return disk.SyncDir(filepath.Dir(s.path(d)))
 }
 
-// Used is the sum of the sizes of stored blobs, bytes.
+// Used returns the total size of the stored blobs in bytes.
 func (s *Store) Used() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -230,7 +232,7 @@ func (s *Store) Used() int64 {
 
 // lock keeps other writers of the blob out until unlock is called.
 func (s *Store) lock(d Digest) (unlock func()) {
-	name := &s.names[d[0]%64]
+	name := &s.writeLocks[d[0]%64]
 	name.Lock()
 	return name.Unlock
 }
@@ -238,24 +240,25 @@ func (s *Store) lock(d Digest) (unlock func()) {
 func (s *Store) reserve(n int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := s.room(n); err != nil {
+	if err := s.checkQuotaLocked(n); err != nil {
 		return err
 	}
 	s.used += n
 	return nil
 }
 
-// Room refuses bytes that are to be stored elsewhere if the quota has no room for them.
+// Room returns [ErrFull] if n more bytes would exceed the quota. It reserves
+// nothing, and is for data that is stored elsewhere.
 func (s *Store) Room(n int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.room(n)
+	return s.checkQuotaLocked(n)
 }
 
-func (s *Store) room(n int64) error {
+func (s *Store) checkQuotaLocked(n int64) error {
 	used := s.used
-	if s.beside != nil {
-		used += s.beside()
+	if s.externalBytes != nil {
+		used += s.externalBytes()
 	}
 	if used+n > s.quota {
 		return fmt.Errorf("put %d bytes, %d of %d used: %w", n, used, s.quota, ErrFull)
@@ -269,7 +272,7 @@ func (s *Store) release(n int64) {
 	s.used -= n
 }
 
-// path is blobs/ab/cdef….
+// path returns the blob's file name, blobs/ab/cdef….
 func (s *Store) path(d Digest) string {
 	h := hex.EncodeToString(d[:])
 	return filepath.Join(s.dir, h[:2], h[2:])

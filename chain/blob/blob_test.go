@@ -77,14 +77,14 @@ func TestPutGet(t *testing.T) {
 		t.Errorf("has = %d, %v", size, ok)
 	}
 	at := time.UnixMilli(1_795_000_200_000)
-	if err := s.Touch(d, at); err != nil || !s.Came(d).Equal(at) {
-		t.Errorf("touched at %v: came at %v, %v", at, s.Came(d), err)
+	if err := s.Touch(d, at); err != nil || !s.StoredAt(d).Equal(at) {
+		t.Errorf("touched at %v: came at %v, %v", at, s.StoredAt(d), err)
 	}
 	if err := errors.Join(s.Delete(d), s.Delete(d)); err != nil {
 		t.Error(err)
 	}
-	if err := s.Touch(d, at); err == nil || !s.Came(d).IsZero() {
-		t.Errorf("touched, and not there: came at %v, %v", s.Came(d), err)
+	if err := s.Touch(d, at); err == nil || !s.StoredAt(d).IsZero() {
+		t.Errorf("touched, and not there: came at %v, %v", s.StoredAt(d), err)
 	}
 	if size, ok := s.Has(d); ok || size != 0 || s.Used() != 0 {
 		t.Errorf("after delete: has %v, %d bytes, used %d", ok, size, s.Used())

@@ -2,24 +2,26 @@ package merkle
 
 import "golang.org/x/mod/sumdb/tlog"
 
-// Stored says of a stored hash which leaf's Append returned it, and its place in
-// what was returned. Positions count all of them, from the first leaf's on.
-func Stored(position uint64) (leaf uint64, place int) {
+// SplitStoredIndex maps the position of a stored hash to the leaf whose
+// [Frontier.Append] returned it, and to its index in that result. Positions
+// number all stored hashes consecutively, from the first leaf on.
+func SplitStoredIndex(position uint64) (leaf uint64, place int) {
 	level, n := tlog.SplitStoredHashIndex(int64(position))
 	return (uint64(n)+1)<<level - 1, level
 }
 
 // Frontier is the right edge of a growing tree: the roots of its complete
-// subtrees, at most one per bit of the size. It is enough to append and to know
-// the root, in a kilobyte, whatever the ledger's size. The zero value is the
-// empty tree.
+// subtrees, at most one per bit of the size. That is enough to append leaves
+// and compute the root in about a kilobyte, whatever the tree's size. The zero
+// value is the empty tree.
 type Frontier struct {
 	size     uint64
-	subtrees []Hash // largest subtree first; one per one bit of size
+	subtrees []Hash // largest subtree first; one per set bit of size
 }
 
-// At is the frontier of the first size leaves, out of their stored hashes.
-func At(size uint64, r Reader) (Frontier, error) {
+// LoadFrontier returns the frontier of the first size leaves from their stored
+// hashes.
+func LoadFrontier(size uint64, r Reader) (Frontier, error) {
 	f := Frontier{size: size}
 	var at []int64
 	done := uint64(0) // leaves in the subtrees before
@@ -36,7 +38,7 @@ func At(size uint64, r Reader) (Frontier, error) {
 	return f, err
 }
 
-// Size is the number of leaves.
+// Size returns the number of leaves.
 func (f *Frontier) Size() uint64 { return f.size }
 
 // Append adds a leaf and returns the hashes to store: the leaf's, then every
@@ -55,7 +57,7 @@ func (f *Frontier) Append(leaf Hash) []Hash {
 	return stored
 }
 
-// Root is the root of the tree.
+// Root returns the root of the tree.
 func (f *Frontier) Root() Hash {
 	if f.size == 0 {
 		return Empty()
@@ -67,7 +69,8 @@ func (f *Frontier) Root() Hash {
 	return root
 }
 
-// Clone copies the frontier, so that a batch can be tried and thrown away.
+// Clone returns an independent copy, to which leaves can be appended
+// tentatively.
 func (f *Frontier) Clone() Frontier {
 	return Frontier{size: f.size, subtrees: append([]Hash(nil), f.subtrees...)}
 }

@@ -1,16 +1,16 @@
-// Package merkle proves that a record is in the ledger, and that a longer
-// ledger begins with a shorter one. It is the tree of RFC 6962 on top of
+// Package merkle creates and verifies the ledger's inclusion and consistency
+// proofs. It implements the Merkle tree of RFC 6962 on top of
 // golang.org/x/mod/sumdb/tlog.
 //
 //	leaf ──0x00──▶ leaf hash ─┐
-//	leaf ──0x00──▶ leaf hash ─┴─0x01──▶ node ─ … ─▶ root   (signed in a checkpoint)
+//	leaf ──0x00──▶ leaf hash ─┴─0x01──▶ node ─ … ─▶ root (signed in a checkpoint)
 //
-// The prefixes 0x00 and 0x01 keep leaves and nodes apart: without them a node's
-// two hashes could be presented as a record.
+// The prefixes 0x00 and 0x01 provide domain separation. Without them, a node's
+// two child hashes could be presented as a leaf.
 //
-// tlog counts in int64 and panics or misbehaves outside its range; every
-// function here takes uint64 and refuses such numbers first. Nothing here
-// checks who signed a root.
+// tlog uses int64 and panics or misbehaves outside its range, so the proof
+// functions here take uint64 and refuse such values first. The package does not
+// check who signed a root.
 package merkle
 
 import (
@@ -24,8 +24,8 @@ import (
 // Hash is a SHA-256 digest of a leaf, a node or a whole tree.
 type Hash = tlog.Hash
 
-// Reader reads stored hashes by their position (see Stored). The ledger's
-// database implements it.
+// Reader reads stored hashes by their position (see [SplitStoredIndex]). The
+// ledger's database implements it.
 type Reader = tlog.HashReader
 
 // HashSize is the length of a Hash in bytes.
@@ -38,20 +38,20 @@ const MaxSize = 1 << 40
 // maxProof is the longest proof a tree of MaxSize leaves can need.
 const maxProof = 2 * 41
 
-// ErrProof reports a proof that does not show what it claims.
+// ErrProof reports an invalid proof.
 var ErrProof = errors.New("merkle proof does not verify")
 
 // ErrRange reports an index or size that no tree can have.
 var ErrRange = errors.New("outside the tree")
 
-// LeafHash is SHA-256(0x00 || leaf).
+// LeafHash returns SHA-256(0x00 || leaf).
 func LeafHash(leaf []byte) Hash { return tlog.RecordHash(leaf) }
 
-// Empty is the root of a tree without leaves, SHA-256 of nothing. It is never
-// signed: nothing can be consistent or inconsistent with it.
+// Empty returns the root of the empty tree, the SHA-256 of no bytes. It is
+// never signed, because every tree is consistent with it.
 func Empty() Hash { return sha256.Sum256(nil) }
 
-// Root is the root of the first size leaves.
+// Root returns the root of the first size leaves.
 func Root(size uint64, r Reader) (Hash, error) {
 	if size > MaxSize {
 		return Hash{}, fmt.Errorf("root of %d leaves: %w", size, ErrRange)
@@ -66,7 +66,8 @@ func Root(size uint64, r Reader) (Hash, error) {
 	return h, nil
 }
 
-// ProveInclusion shows that leaf index is in the tree of size leaves.
+// ProveInclusion returns the inclusion proof of leaf index in the tree of size
+// leaves.
 func ProveInclusion(index, size uint64, r Reader) ([]Hash, error) {
 	if size > MaxSize || index >= size {
 		return nil, fmt.Errorf("prove leaf %d of %d: %w", index, size, ErrRange)
@@ -97,9 +98,9 @@ func VerifyInclusion(index, size uint64, root, leaf Hash, proof []Hash) error {
 	return nil
 }
 
-// ProveConsistency shows that the tree of to leaves begins with the tree of
-// from leaves. From 0 is refused: every tree begins with nothing, so such a
-// proof would say nothing.
+// ProveConsistency returns the proof that the tree of from leaves is a prefix
+// of the tree of to leaves. It refuses from = 0, for which a proof would be
+// vacuous.
 func ProveConsistency(from, to uint64, r Reader) ([]Hash, error) {
 	if from == 0 || from > to || to > MaxSize {
 		return nil, fmt.Errorf("prove %d extends %d leaves: %w", to, from, ErrRange)

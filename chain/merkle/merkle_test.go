@@ -41,7 +41,7 @@ func TestKnownRoot(t *testing.T) {
 func TestAt(t *testing.T) {
 	all := tree(130)
 	for size := range 130 {
-		f, err := merkle.At(uint64(size), all)
+		f, err := merkle.LoadFrontier(uint64(size), all)
 		grown := tree(size).Frontier
 		if err != nil || f.Size() != uint64(size) || f.Root() != grown.Root() {
 			t.Fatalf("size %d: root %x, %v; want %x", size, f.Root(), err, grown.Root())
@@ -53,7 +53,7 @@ func TestAt(t *testing.T) {
 			}
 		}
 	}
-	if _, err := merkle.At(131, all); err == nil {
+	if _, err := merkle.LoadFrontier(131, all); err == nil {
 		t.Error("a frontier of more leaves than there are")
 	}
 }
@@ -245,7 +245,7 @@ func TestStored(t *testing.T) {
 	position := uint64(0)
 	for i := range uint64(100) {
 		for place := range f.Append(merkle.LeafHash(nil)) {
-			if leaf, got := merkle.Stored(position); leaf != i || got != place {
+			if leaf, got := merkle.SplitStoredIndex(position); leaf != i || got != place {
 				t.Errorf("stored hash %d = leaf %d, place %d, want %d, %d", position, leaf, got, i, place)
 			}
 			position++

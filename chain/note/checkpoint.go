@@ -1,14 +1,14 @@
-// Package note is the text that verifiers sign: a checkpoint of the ledger, and
-// one timestamped cosignature line per verifier (C2SP tlog-checkpoint,
-// tlog-cosignature v1, tlog-proof, tlog-policy).
+// Package note implements the text that verifiers sign: a checkpoint of the
+// ledger, followed by one timestamped cosignature line per verifier. The
+// formats are C2SP tlog-checkpoint, tlog-cosignature v1, tlog-proof and
+// tlog-policy, so an auditor can check a ledger with independent tools.
 //
-//	Checkpoint{origin, size, root} ──Text──▶ three lines ──Cosign──▶ line "— name base64"
-//	                                                          │
-//	           Policy.Open (any line) ◀── note ◀── Join ◀─────┘
-//	           Policy.Verify (q lines) ──▶ Signed: what a reader may rely on
+//	Checkpoint{origin, size, root} ──Text──▶ three lines ──Cosign──▶ Line "— name base64"
+//	                                                                   │
+//	Policy.Open   (any number of lines) ◀── note ◀── Policy.Join ◀─────┘
+//	Policy.Verify (a quorum of lines) ──▶ Signed, which a reader may rely on
 //
-// The formats are public so that an auditor can check a ledger with other
-// people's programs. Nothing here reads a clock: times are given and returned.
+// The package never reads a clock. Times are arguments and results.
 package note
 
 import (
@@ -23,9 +23,9 @@ import (
 // MaxNote bounds a note in bytes, before it is parsed.
 const MaxNote = 16 << 10
 
-// Refusals. Callers branch on them.
+// Errors that callers branch on.
 var (
-	// ErrMalformed reports text that is not in the one form of its kind.
+	// ErrMalformed reports text that is not in its canonical encoding.
 	ErrMalformed = errors.New("malformed note")
 	// ErrOrigin reports a checkpoint of another ledger.
 	ErrOrigin = errors.New("checkpoint of another ledger")
@@ -36,21 +36,21 @@ var (
 	ErrQuorum = errors.New("not enough cosignatures")
 )
 
-// Checkpoint is a statement about a whole ledger: its first Size leaves have
-// this Root.
+// Checkpoint states that the first Size leaves of a ledger have the Merkle root
+// Root.
 type Checkpoint struct {
 	Origin string   // "ward.example/000102…", see record.Origin
 	Size   uint64   // leaves, at least 1
 	Root   [32]byte // RFC 6962 root
 }
 
-// Text is the signed text, three lines.
+// Text returns the three lines that are signed.
 func (c Checkpoint) Text() []byte {
 	return fmt.Appendf(nil, "%s\n%d\n%s\n", c.Origin, c.Size, base64.StdEncoding.EncodeToString(c.Root[:]))
 }
 
-// ParseCheckpoint reads exactly what Text writes: no extension lines, no empty
-// ledger. It does not check any signature.
+// ParseCheckpoint accepts exactly what [Checkpoint.Text] writes. It refuses
+// extension lines and a size of 0, and verifies no signature.
 func ParseCheckpoint(text []byte) (Checkpoint, error) {
 	lines := strings.Split(string(text), "\n")
 	if len(text) > MaxNote || len(lines) != 4 || lines[3] != "" {
@@ -69,7 +69,7 @@ func ParseCheckpoint(text []byte) (Checkpoint, error) {
 	}
 	c := Checkpoint{Origin: lines[0], Size: size, Root: [32]byte(root)}
 	if !bytes.Equal(c.Text(), text) { // leading zeros, a plus sign
-		return Checkpoint{}, fmt.Errorf("checkpoint: other encoding: %w", ErrMalformed)
+		return Checkpoint{}, fmt.Errorf("checkpoint: non-canonical encoding: %w", ErrMalformed)
 	}
 	return c, nil
 }

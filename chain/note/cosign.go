@@ -18,19 +18,19 @@ const algCosign = 0x04
 // sigBytes is timestamp(8) || Ed25519(64).
 const sigBytes = 8 + ed25519.SignatureSize
 
-// Cosigner is a verifier as a signer of checkpoints.
+// Cosigner is a verifier's name and public key for cosigning checkpoints.
 type Cosigner struct {
 	ID   string            // "v1"
 	Name string            // "<origin>/vn/v1"
 	Key  ed25519.PublicKey // signs checkpoints and nothing else
 }
 
-// NewCosigner names verifier id of the ledger called origin.
+// NewCosigner returns the Cosigner of verifier id in the ledger called origin.
 func NewCosigner(origin, id string, key ed25519.PublicKey) Cosigner {
 	return Cosigner{ID: id, Name: origin + "/vn/" + id, Key: key}
 }
 
-// KeyID is SHA-256(name || "\n" || 0x04 || key)[:4].
+// KeyID returns SHA-256(name || "\n" || 0x04 || key)[:4].
 func (c Cosigner) KeyID() uint32 {
 	h := sha256.New()
 	h.Write([]byte(c.Name))
@@ -39,13 +39,14 @@ func (c Cosigner) KeyID() uint32 {
 	return binary.BigEndian.Uint32(h.Sum(nil))
 }
 
-// VerifierKey is the C2SP verifier key, as `statnet ledger export` prints it.
+// VerifierKey returns the C2SP verifier key, as `statnet ledger export` prints
+// it.
 func (c Cosigner) VerifierKey() string {
 	return fmt.Sprintf("%s+%08x+%s", c.Name, c.KeyID(),
 		base64.StdEncoding.EncodeToString(append([]byte{algCosign}, c.Key...)))
 }
 
-// Line is one signature line of a note.
+// Line is one cosignature line of a note.
 type Line struct {
 	Name  string
 	KeyID uint32
@@ -53,22 +54,24 @@ type Line struct {
 	Sig   [64]byte
 }
 
-// LineKey names the key that made a line.
+// LineKey identifies the key that made a line.
 type LineKey struct {
 	Name  string
 	KeyID uint32
 }
 
-// Key names the key that the line claims.
+// Key returns the key that the line claims to be signed by.
 func (l Line) Key() LineKey { return LineKey{l.Name, l.KeyID} }
 
-// Message is what a cosigner signs for a checkpoint text at a time.
+// Message returns the bytes that a cosigner signs for a checkpoint text at a
+// Unix time.
 func Message(text []byte, unix uint64) []byte {
 	return append(fmt.Appendf(nil, "cosignature/v1\ntime %d\n", unix), text...)
 }
 
-// Cosign signs a checkpoint. It does not check that the ledger extends what the
-// key signed before: only chain/signer may call it with a real key.
+// Cosign signs a checkpoint. It does not check that the checkpoint extends
+// those the key has signed before, so only chain/signer may call it with a real
+// key.
 func Cosign(c Cosigner, key ed25519.PrivateKey, cp Checkpoint, unix uint64) Line {
 	l := Line{Name: c.Name, KeyID: c.KeyID(), Time: unix}
 	copy(l.Sig[:], ed25519.Sign(key, Message(cp.Text(), unix)))
@@ -80,7 +83,7 @@ func (l Line) verify(c Cosigner, text []byte) bool {
 	return len(c.Key) == ed25519.PublicKeySize && ed25519.Verify(c.Key, Message(text, l.Time), l.Sig[:])
 }
 
-// String is the line as it stands in a note, with its newline.
+// String returns the line as it appears in a note, including its newline.
 func (l Line) String() string {
 	raw := make([]byte, 0, 4+sigBytes)
 	raw = binary.BigEndian.AppendUint32(raw, l.KeyID)
@@ -107,7 +110,7 @@ func parseLine(s string) (Line, error) {
 	return l, nil
 }
 
-// Format puts a checkpoint and lines together into a note.
+// Format returns the note that consists of cp and lines.
 func Format(cp Checkpoint, lines []Line) []byte {
 	var b bytes.Buffer
 	b.Write(cp.Text())
@@ -118,8 +121,8 @@ func Format(cp Checkpoint, lines []Line) []byte {
 	return b.Bytes()
 }
 
-// split takes a note apart without checking a signature.
-func split(note []byte) (Checkpoint, []Line, error) {
+// splitNote parses a note without verifying any signature.
+func splitNote(note []byte) (Checkpoint, []Line, error) {
 	if len(note) > MaxNote || !utf8.Valid(note) {
 		return Checkpoint{}, nil, fmt.Errorf("note of %d bytes: %w", len(note), ErrMalformed)
 	}
@@ -142,14 +145,15 @@ func split(note []byte) (Checkpoint, []Line, error) {
 	return cp, lines, nil
 }
 
-// Unsigned reads the checkpoint of a note and checks no signature: the caller must
-// check it in another way.
+// Unsigned returns a note's checkpoint without verifying any signature. The
+// caller must authenticate it in another way.
 func Unsigned(note []byte) (Checkpoint, error) {
-	cp, _, err := split(note)
+	cp, _, err := splitNote(note)
 	return cp, err
 }
 
-// validName is the C2SP rule for key names and, here, for origins.
+// validName reports whether s is a valid C2SP key name. Origins follow the same
+// rule.
 func validName(s string) bool {
 	return s != "" && len(s) <= 255 && utf8.ValidString(s) && !strings.Contains(s, "+") &&
 		strings.IndexFunc(s, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) }) < 0

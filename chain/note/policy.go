@@ -13,30 +13,34 @@ import (
 // maxCosigners bounds a policy; ten is the largest roster foreseen.
 const maxCosigners = 64
 
-// Policy says whose signatures count for one ledger, and how many are needed.
+// Policy specifies whose cosignatures count for a ledger, and how many are
+// needed.
 type Policy struct {
 	Origin    string
 	Quorum    int // q, at least 1
 	Cosigners []Cosigner
 
-	// Excluded are the ids whose key signed two ledgers: it is not among Cosigners.
+	// Excluded lists the ids of verifiers whose key has signed two ledgers.
+	// They are not among Cosigners.
 	Excluded []string
 
-	// Handover is the list of verifiers that hands the ledger over with this
-	// very checkpoint, nil for every other one: its quorum must have signed, too.
+	// Handover is the policy of the outgoing roster if the checkpoint is the
+	// one at which the roster changes, and otherwise nil. Both rosters' quorums
+	// must sign that checkpoint.
 	Handover *Policy
 }
 
-// Signed is a note whose lines have been checked.
+// Signed is a note whose lines have been verified. It may not have a quorum.
 type Signed struct {
 	Checkpoint
-	Lines   []Line   // valid ones only, in the order of the policy, one a key
-	Signers []string // ids of the cosigners of Lines, for example "v1"; twice at the handover of its own key
+	Lines   []Line   // the valid lines, in the policy's order, one per key
+	Signers []string // the id for each line, such as "v1"; an id appears twice during its key rotation
 	Note    []byte   // the note with exactly these lines
 }
 
-// MedianTime is the median of the cosignature times, Unix seconds. With q valid
-// lines and at most f < q/2 wrong clocks it lies between two honest ones.
+// MedianTime returns the median of the cosignature times in Unix seconds. With
+// q valid lines and at most f < q/2 wrong clocks, it lies between two honest
+// times.
 func (s Signed) MedianTime() uint64 {
 	t := make([]uint64, 0, len(s.Lines))
 	for _, l := range s.Lines {
@@ -49,13 +53,14 @@ func (s Signed) MedianTime() uint64 {
 	return t[len(t)/2]
 }
 
-// Open checks a note's origin and every line that names a cosigner of the
-// policy. Lines of unknown names are dropped; a known name with a wrong
-// signature makes the whole note refused: the line is forged.
+// Open checks a note's origin and verifies every line of a cosigner in the
+// policy. It drops the lines of unknown keys. An invalid signature under a
+// known key is a forgery, and makes Open refuse the whole note.
 //
-// It accepts any number of valid lines, even none: see Verify.
+// It accepts any number of valid lines, even none. [Policy.Verify] requires a
+// quorum.
 func (p Policy) Open(note []byte) (Signed, error) {
-	cp, lines, err := split(note)
+	cp, lines, err := splitNote(note)
 	if err != nil {
 		return Signed{}, err
 	}
@@ -65,7 +70,7 @@ func (p Policy) Open(note []byte) (Signed, error) {
 	text := cp.Text()
 	byKey := make(map[LineKey]Line, len(p.Cosigners))
 	for _, l := range lines {
-		c, ok := p.find(l)
+		c, ok := p.findCosigner(l)
 		if !ok {
 			continue
 		}
@@ -79,10 +84,11 @@ func (p Policy) Open(note []byte) (Signed, error) {
 	return p.Join(cp, byKey), nil
 }
 
-// Verify is Open and a quorum: q different cosigners of the policy signed.
+// Verify is like [Policy.Open], but also requires a quorum of distinct
+// cosigners.
 //
-// It does not check that the checkpoint extends one seen before: callers must,
-// or they can be shown a second ledger.
+// It does not check that the checkpoint is consistent with earlier ones.
+// Callers must do so, or they can be shown a split view.
 func (p Policy) Verify(note []byte) (Signed, error) {
 	s, err := p.Open(note)
 	if err != nil {
@@ -91,25 +97,26 @@ func (p Policy) Verify(note []byte) (Signed, error) {
 	return s, p.Complete(s)
 }
 
-// Complete reports whether the lines of s, which were verified before, make a
-// quorum: ErrQuorum if they do not.
+// Complete returns [ErrQuorum] unless the lines of s, which must have been
+// verified, form a quorum.
 func (p Policy) Complete(s Signed) error {
 	for q := &p; q != nil; q = q.Handover {
 		have := 0
 		for _, c := range q.Cosigners {
-			if slices.ContainsFunc(s.Lines, c.signed) {
+			if slices.ContainsFunc(s.Lines, c.matches) {
 				have++
 			}
 		}
 		if q.Quorum < 1 || have < q.Quorum {
-			return fmt.Errorf("note of size %d: %d of %d signatures%s: %w", s.Size, have, q.Quorum, q.without(), ErrQuorum)
+			return fmt.Errorf("note of size %d: %d of %d signatures%s: %w", s.Size, have, q.Quorum, q.describeExcluded(), ErrQuorum)
 		}
 	}
 	return nil
 }
 
-// without says whose signatures do not count, and whether enough others are left.
-func (p Policy) without() string {
+// describeExcluded explains, for an error message, whose cosignatures do not
+// count and whether a quorum is still possible.
+func (p Policy) describeExcluded() string {
 	if len(p.Excluded) == 0 {
 		return ""
 	}
@@ -120,16 +127,17 @@ func (p Policy) without() string {
 	return text + ")"
 }
 
-// Counts reports whether lines of c count.
+// Counts reports whether c's cosignatures count under the policy.
 func (p Policy) Counts(c Cosigner) bool {
-	_, ok := p.find(Line{Name: c.Name, KeyID: c.KeyID()})
+	_, ok := p.findCosigner(Line{Name: c.Name, KeyID: c.KeyID()})
 	return ok
 }
 
-func (c Cosigner) signed(l Line) bool { return c.Name == l.Name && c.KeyID() == l.KeyID }
+func (c Cosigner) matches(l Line) bool { return c.Name == l.Name && c.KeyID() == l.KeyID }
 
-// all lists every cosigner whose line may stand in a note, each key once.
-func (p Policy) all() []Cosigner {
+// allCosigners returns the cosigners of the policy and of its handover, each
+// key once.
+func (p Policy) allCosigners() []Cosigner {
 	out := slices.Clone(p.Cosigners)
 	for q := p.Handover; q != nil; q = q.Handover {
 		for _, c := range q.Cosigners {
@@ -141,22 +149,22 @@ func (p Policy) all() []Cosigner {
 	return out
 }
 
-// find matches name and key id, so that a rotated key is not mistaken for a
-// forged line.
-func (p Policy) find(l Line) (Cosigner, bool) {
-	for _, c := range p.all() {
-		if c.signed(l) {
+// findCosigner returns the cosigner of a line. It matches both name and key id,
+// so that a rotated key is not mistaken for a forgery.
+func (p Policy) findCosigner(l Line) (Cosigner, bool) {
+	for _, c := range p.allCosigners() {
+		if c.matches(l) {
 			return c, true
 		}
 	}
 	return Cosigner{}, false
 }
 
-// Join puts lines that were verified before under one checkpoint. It checks
-// nothing: Open does.
+// Join assembles a note from cp and lines that the caller has verified. It
+// verifies nothing itself.
 func (p Policy) Join(cp Checkpoint, byKey map[LineKey]Line) Signed {
 	s := Signed{Checkpoint: cp}
-	for _, c := range p.all() {
+	for _, c := range p.allCosigners() {
 		if l, ok := byKey[LineKey{c.Name, c.KeyID()}]; ok {
 			s.Lines = append(s.Lines, l)
 			s.Signers = append(s.Signers, c.ID)
@@ -166,7 +174,7 @@ func (p Policy) Join(cp Checkpoint, byKey map[LineKey]Line) Signed {
 	return s
 }
 
-// Text is the policy in the C2SP tlog-policy format.
+// Text returns the policy in the C2SP tlog-policy format.
 func (p Policy) Text() []byte {
 	var b strings.Builder
 	fmt.Fprintf(&b, "# statnet-origin %s\n", p.Origin)
@@ -179,7 +187,8 @@ func (p Policy) Text() []byte {
 	return []byte(b.String())
 }
 
-// ParsePolicy reads exactly what Text writes, and what stands beside an exported proof.
+// ParsePolicy accepts exactly what [Policy.Text] writes, or the policy from
+// [Proof.Marshal].
 func ParsePolicy(text []byte) (Policy, error) {
 	if len(text) > MaxNote {
 		return Policy{}, fmt.Errorf("policy of %d bytes: %w", len(text), ErrMalformed)
@@ -195,7 +204,7 @@ func ParsePolicy(text []byte) (Policy, error) {
 	}
 	if own := string(p.Text()); own != string(text) {
 		if _, vkey, err := logKey(p.Origin); err != nil || own+"log "+vkey+"\n" != string(text) {
-			return Policy{}, fmt.Errorf("policy: other form: %w", ErrMalformed)
+			return Policy{}, fmt.Errorf("policy: non-canonical encoding: %w", ErrMalformed)
 		}
 	}
 	return p, nil
@@ -218,7 +227,7 @@ func (p *Policy) parseLine(f []string) error {
 		}
 		p.Quorum = q
 	}
-	return nil // whatever else stands there, the comparison with Text refuses
+	return nil // ParsePolicy refuses any other line when it compares the input with Text
 }
 
 func parseVerifierKey(id, vkey string) (Cosigner, error) {
@@ -236,7 +245,7 @@ func parseVerifierKey(id, vkey string) (Cosigner, error) {
 func (p *Policy) validate() error {
 	n := len(p.Cosigners)
 	if !validName(p.Origin) || n == 0 || n > maxCosigners || p.Quorum < 1 || p.Quorum > n {
-		return fmt.Errorf("policy of %q: %d of %d: %w", p.Origin, p.Quorum, n, ErrMalformed)
+		return fmt.Errorf("policy of %q: quorum %d of %d cosigners: %w", p.Origin, p.Quorum, n, ErrMalformed)
 	}
 	ids := slices.Clone(p.Cosigners)
 	slices.SortFunc(ids, func(a, b Cosigner) int { return cmp.Compare(a.ID, b.ID) })

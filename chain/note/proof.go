@@ -10,7 +10,8 @@ import (
 	sumdb "golang.org/x/mod/sumdb/note"
 )
 
-// Proof is a record's place in a co-signed ledger, for programs that are not ours.
+// Proof is an inclusion proof with its cosigned checkpoint, for export to
+// independent tools.
 type Proof struct {
 	Index  uint64
 	Hashes [][32]byte
@@ -18,10 +19,8 @@ type Proof struct {
 	Policy Policy // of that checkpoint
 }
 
-// Marshal writes the proof as C2SP tlog-proof, and the policy to check it by as C2SP
-// tlog-policy.
-//
-// Both want a key of "the log", see logKey.
+// Marshal encodes the proof as a C2SP tlog-proof, and the policy that verifies
+// it as a C2SP tlog-policy. Both formats require a log key: see logKey.
 func (p Proof) Marshal() (proof, policy []byte, err error) {
 	key, vkey, err := logKey(p.Signed.Origin)
 	if err != nil {
@@ -29,7 +28,7 @@ func (p Proof) Marshal() (proof, policy []byte, err error) {
 	}
 	log, err := sumdb.NewVerifier(vkey)
 	if err != nil {
-		return nil, nil, fmt.Errorf("key of the log: %w", err)
+		return nil, nil, fmt.Errorf("derive log key: %w", err)
 	}
 	proof = fmt.Appendf(nil, "c2sp.org/tlog-proof@v1\nindex %d\n", p.Index)
 	for _, h := range p.Hashes {
@@ -42,15 +41,16 @@ func (p Proof) Marshal() (proof, policy []byte, err error) {
 	return proof, fmt.Appendf(p.Policy.Text(), "log %s\n", vkey), nil
 }
 
-// logKey signs under the name of the origin. Verifiers are the log here and their quorum
-// decides, so this key is no secret: everybody can derive it from the origin. It makes
-// other C2SP verifiers check the origin.
+// logKey returns the key that signs as the log, under the origin's name. In
+// statnet the quorum of verifiers is the log's only authority, so this key is
+// not secret and is derived from the origin. Its purpose is to make other C2SP
+// tools check the origin.
 func logKey(origin string) (key ed25519.PrivateKey, vkey string, err error) {
 	seed := sha256.Sum256([]byte("statnet/v1/log\n" + origin))
 	key = ed25519.NewKeyFromSeed(seed[:])
 	vkey, err = sumdb.NewEd25519VerifierKey(origin, key.Public().(ed25519.PublicKey))
 	if err != nil {
-		err = fmt.Errorf("key of the log: %w", err)
+		err = fmt.Errorf("derive log key: %w", err)
 	}
 	return key, vkey, err
 }

@@ -1,12 +1,12 @@
-// Package raftstore keeps raft's log and votes in one bbolt file.
+// Package raftstore stores Raft's log and votes in one bbolt file.
 //
 //	raft.Log ──encode──▶ crc ‖ index ‖ term ‖ type ‖ time ‖ extensions ‖ data   (bucket log)
 //	term, vote ────────▶ crc ‖ value                                            (bucket stable)
 //
-// Every entry has a CRC32C, checked on every read and, for all entries, when the
-// file is opened. The checksum finds damage, not malice: a bad leader may
-// replace uncommitted and, against raft's rules, committed entries, but none that
-// chain says it has applied.
+// Every entry has a CRC32C, which is checked on every read and for all entries
+// when the file is opened. The checksum detects corruption, not tampering. A
+// Byzantine leader can replace uncommitted entries and, in violation of Raft,
+// committed ones, but none that [Store.Applied] has been told about.
 package raftstore
 
 import (
@@ -28,10 +28,11 @@ const entryHead = 33
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-var errCRC = errors.New("checksum")
+var errCRC = errors.New("checksum mismatch")
 
-// encodeEntry writes be32 crc32c(rest) || be64 index || be64 term || u8 type ||
-// be64 AppendedAt ns || be32 len || extensions || data. The zero time is 0.
+// encodeEntry returns be32 crc32c(rest) || be64 index || be64 term || u8 type
+// || be64 AppendedAt ns || be32 len || extensions || data. The zero time is
+// encoded as 0.
 func encodeEntry(l *raft.Log) ([]byte, error) {
 	if len(l.Data)+len(l.Extensions) > MaxEntry {
 		return nil, fmt.Errorf("encode raft entry %d: %d bytes, at most %d", l.Index, len(l.Data)+len(l.Extensions), MaxEntry)
@@ -52,27 +53,29 @@ func encodeEntry(l *raft.Log) ([]byte, error) {
 	return b, nil
 }
 
-// decodeEntry reads an entry that must be index; its bytes are copied.
+// decodeEntry decodes b into l and checks that it has the given index. l does
+// not alias b.
 func decodeEntry(index uint64, b []byte, l *raft.Log) error {
 	if len(b) < entryHead || len(b) > entryHead+MaxEntry {
-		return fmt.Errorf("%d bytes", len(b))
+		return fmt.Errorf("got %d bytes, want %d to %d", len(b), entryHead, entryHead+MaxEntry)
 	}
 	if binary.BigEndian.Uint32(b) != crc32.Checksum(b[4:], castagnoli) {
 		return errCRC
 	}
 	if got := binary.BigEndian.Uint64(b[4:]); got != index {
-		return fmt.Errorf("is entry %d", got)
+		return fmt.Errorf("has index %d, want %d", got, index)
 	}
 	ext := binary.BigEndian.Uint32(b[29:])
 	if uint64(ext) > uint64(len(b)-entryHead) {
-		return fmt.Errorf("extensions of %d bytes", ext)
+		return fmt.Errorf("extensions have %d bytes, at most %d", ext, len(b)-entryHead)
 	}
 	*l = raft.Log{
 		Index: index,
 		Term:  binary.BigEndian.Uint64(b[12:]),
 		Type:  raft.LogType(b[20]),
 	}
-	// Any time is read, before 1970 too: a leader's clock must not damage a file.
+	// Accept any time, even before 1970, so that a leader's clock cannot make
+	// the file unreadable.
 	if ns := int64(binary.BigEndian.Uint64(b[21:])); ns != 0 {
 		l.AppendedAt = time.Unix(0, ns).UTC()
 	}

@@ -19,7 +19,8 @@ var (
 	bucketStable = []byte("stable")
 )
 
-// ErrNotFound has exactly the text that raft compares with.
+// ErrNotFound reports an absent key. Raft matches its text, so it must not
+// change.
 var ErrNotFound = errors.New("not found")
 
 // Store implements raft.LogStore, raft.MonotonicLogStore and raft.StableStore.
@@ -28,17 +29,17 @@ type Store struct {
 	path string
 	db   *bolt.DB
 
-	failed  func(error)   // see OnWriteError
-	applied atomic.Uint64 // entries up to here may be compacted, never replaced
-	reset   atomic.Uint64 // a snapshot stands for entries up to here, see AllowReset
+	onWriteError func(error)   // see OnWriteError
+	applied      atomic.Uint64 // entries up to here may be compacted, never replaced
+	reset        atomic.Uint64 // a snapshot covers the entries up to here; see AllowReset
 }
 
-// ErrRewrite reports a leader that wants to replace entries which have been
-// applied. Raft itself would let it.
+// ErrRewrite reports an attempt to replace applied entries, which Raft itself
+// would allow a leader.
 var ErrRewrite = errors.New("refused to replace applied raft entries")
 
-// Applied tells the store that entries up to index have been applied. It only
-// grows: a smaller index, as raft's replay at start brings, changes nothing.
+// Applied protects the entries up to index from being replaced. The index never
+// decreases, so a smaller one, as from Raft's replay at a start, has no effect.
 func (s *Store) Applied(index uint64) {
 	for {
 		old := s.applied.Load()
@@ -48,41 +49,42 @@ func (s *Store) Applied(index uint64) {
 	}
 }
 
-// Guard is the entry up to which none may be replaced.
-func (s *Store) Guard() uint64 { return s.applied.Load() }
+// AppliedIndex returns the index up to which no entry may be replaced.
+func (s *Store) AppliedIndex() uint64 { return s.applied.Load() }
 
-// OnWriteError calls f, once or more, when the disk refused a write. Raft goes
-// on trying; a node whose memory cannot be written should not. Set it before raft
-// starts.
-func (s *Store) OnWriteError(f func(error)) { s.failed = f }
+// OnWriteError registers f to be called whenever a write to the disk fails.
+// Raft would keep retrying, but a node that cannot persist its log or votes
+// must halt. Call it before Raft starts.
+func (s *Store) OnWriteError(f func(error)) { s.onWriteError = f }
 
-// update runs f in a transaction and reports what the disk did to it.
+// update runs f in a transaction, and reports a failed commit to the
+// OnWriteError callback.
 func (s *Store) update(f func(*bolt.Tx) error) error {
-	var own error // refused by f, not by the disk
+	var own error // f's error, as opposed to the disk's
 	err := s.db.Update(func(tx *bolt.Tx) error {
 		own = f(tx)
 		return own
 	})
-	if err != nil && own == nil && s.failed != nil {
-		s.failed(fmt.Errorf("write %s: %w", s.path, err))
+	if err != nil && own == nil && s.onWriteError != nil {
+		s.onWriteError(fmt.Errorf("write %s: %w", s.path, err))
 	}
 	return err
 }
 
-// AllowReset lets raft delete the whole log, as it does after it has restored a
-// snapshot of entry index: until a later entry has been applied.
+// AllowReset lets Raft delete the whole log, as it does after restoring a
+// snapshot up to index. The permission ends when a later entry is applied.
 func (s *Store) AllowReset(index uint64) { s.reset.Store(index) }
 
-// Open opens or creates the file and checks every entry. Damage is a
-// *disk.DamageError: votes or acknowledged entries may be missing, so the node
-// must not go on with what is left.
+// Open opens or creates the file and checks every entry. It reports corruption
+// as a [*disk.DamageError]. Votes or acknowledged entries may then be missing,
+// so the node must not continue with what is left.
 func Open(path string) (*Store, error) {
 	db, err := disk.OpenBolt(path, string(bucketLog), string(bucketStable))
 	if err != nil {
 		return nil, err
 	}
 	s := &Store{path: path, db: db}
-	if err := disk.Guard(path, s.check); err != nil {
+	if err := disk.Guard(path, s.checkAll); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 	return s, nil
@@ -91,8 +93,8 @@ func Open(path string) (*Store, error) {
 // Close releases the file.
 func (s *Store) Close() error { return s.db.Close() }
 
-// check reads every entry, and that no index is missing between two.
-func (s *Store) check() error {
+// checkAll verifies every checksum, and that the log has no gaps.
+func (s *Store) checkAll() error {
 	return s.db.View(func(tx *bolt.Tx) error {
 		var next uint64
 		err := tx.Bucket(bucketLog).ForEach(func(k, v []byte) error {
@@ -111,7 +113,7 @@ func (s *Store) check() error {
 			return err
 		}
 		return tx.Bucket(bucketStable).ForEach(func(k, v []byte) error {
-			_, err := s.stable(k, v)
+			_, err := s.decodeStable(k, v)
 			return err
 		})
 	})
@@ -205,8 +207,8 @@ func (s *Store) DeleteRange(min, max uint64) error {
 	return nil
 }
 
-// IsMonotonic implements raft.MonotonicLogStore: gaps are damage here, so raft
-// must not use one to mark a restored snapshot.
+// IsMonotonic implements [raft.MonotonicLogStore]. This store treats a gap as
+// corruption, so Raft must not leave one after restoring a snapshot.
 func (s *Store) IsMonotonic() bool { return true }
 
 // Set implements raft.StableStore.
@@ -228,16 +230,17 @@ func (s *Store) Get(k []byte) (val []byte, err error) {
 		if v == nil {
 			return ErrNotFound
 		}
-		val, err = s.stable(k, v)
+		val, err = s.decodeStable(k, v)
 		return err
 	})
 	return val, err
 }
 
-// stable checks and copies a stored value.
-func (s *Store) stable(k, v []byte) ([]byte, error) {
+// decodeStable checks a stored value's checksum and returns a copy of the
+// value.
+func (s *Store) decodeStable(k, v []byte) ([]byte, error) {
 	if len(v) < 4 || binary.BigEndian.Uint32(v) != stableSum(k, v[4:]) {
-		return nil, disk.Damaged(s.path, "raft's %q: checksum", k)
+		return nil, disk.Damaged(s.path, "raft's %q: checksum mismatch", k)
 	}
 	return append([]byte(nil), v[4:]...), nil
 }
@@ -252,12 +255,13 @@ func (s *Store) GetUint64(k []byte) (uint64, error) {
 		return 0, err
 	}
 	if len(v) != 8 {
-		return 0, disk.Damaged(s.path, "raft's %q: %d bytes", k, len(v))
+		return 0, disk.Damaged(s.path, "raft's %q: %d bytes, want 8", k, len(v))
 	}
 	return binary.BigEndian.Uint64(v), nil
 }
 
-// stableSum covers the key too: a value under another key is damage.
+// stableSum returns the checksum of a value and its key, so that a value under
+// the wrong key is detected.
 func stableSum(k, val []byte) uint32 {
 	return crc32.Update(crc32.Checksum(k, castagnoli), castagnoli, val)
 }

@@ -174,8 +174,8 @@ func TestJoinedBySnapshot(t *testing.T) {
 func TestAppliedGrows(t *testing.T) {
 	s := open(t)
 	for _, tt := range [][2]uint64{{5, 5}, {3, 5}, {5, 5}, {6, 6}} {
-		if s.Applied(tt[0]); s.Guard() != tt[1] {
-			t.Errorf("guard %d after %d was applied, want %d", s.Guard(), tt[0], tt[1])
+		if s.Applied(tt[0]); s.AppliedIndex() != tt[1] {
+			t.Errorf("guard %d after %d was applied, want %d", s.AppliedIndex(), tt[0], tt[1])
 		}
 	}
 }

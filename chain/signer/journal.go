@@ -18,8 +18,9 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// header is magic || SHA-256(origin) || cosign key || instance id || be32 crc32c.
-func header(id Identity) []byte {
+// encodeHeader returns magic || SHA-256(origin) || cosign key || instance id ||
+// be32 crc32c.
+func encodeHeader(id Identity) []byte {
 	origin := sha256.Sum256([]byte(id.Origin))
 	b := append([]byte(magic), origin[:]...)
 	b = append(b, id.Cosigner.Key...)
@@ -27,7 +28,7 @@ func header(id Identity) []byte {
 	return binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 }
 
-// marshal is be32 crc32c(rest) || be64 size || root || be64 time || sig.
+// marshal returns be32 crc32c(rest) || be64 size || root || be64 time || sig.
 func (e Entry) marshal() []byte {
 	b := make([]byte, 4, entrySize)
 	b = binary.BigEndian.AppendUint64(b, e.Size)
@@ -38,8 +39,9 @@ func (e Entry) marshal() []byte {
 	return b
 }
 
-// unmarshal reads entrySize bytes.
-func unmarshal(b []byte) (e Entry, ok bool) {
+// unmarshalEntry decodes entrySize bytes. ok is false if the checksum does not
+// match.
+func unmarshalEntry(b []byte) (e Entry, ok bool) {
 	if len(b) != entrySize || binary.BigEndian.Uint32(b) != crc32.Checksum(b[4:], castagnoli) {
 		return Entry{}, false
 	}
@@ -50,50 +52,52 @@ func unmarshal(b []byte) (e Entry, ok bool) {
 	return e, true
 }
 
-// parsed is a journal that may be continued after it is cut to good bytes.
-type parsed struct {
-	last Entry
-	good int // bytes
+// parsedJournal describes a journal that can be continued once it is truncated
+// to validLen.
+type parsedJournal struct {
+	last     Entry
+	validLen int // bytes
 }
 
-// parse reads a journal. The only damage it forgives is a torn last write: a
-// tail shorter than an entry, or of nothing but zeros.
-func parse(path string, id Identity, data []byte) (parsed, error) {
-	want := header(id)
+// parseJournal decodes a journal. The only damage it tolerates is a torn last
+// write: a tail that is shorter than an entry, or all zeros.
+func parseJournal(path string, id Identity, data []byte) (parsedJournal, error) {
+	want := encodeHeader(id)
 	if len(data) < headerSize || crc32.Checksum(data[:headerSize-4], castagnoli) != binary.BigEndian.Uint32(data[headerSize-4:]) {
-		return parsed{}, disk.Damaged(path, "header")
+		return parsedJournal{}, disk.Damaged(path, "header: truncated, or checksum mismatch")
 	}
 	if string(data[:headerSize]) != string(want) {
-		return parsed{}, disk.Damaged(path, "journal of another ledger, key or data directory")
+		return parsedJournal{}, disk.Damaged(path, "journal of another ledger, key or data directory")
 	}
-	p := parsed{good: headerSize}
-	for len(data)-p.good >= entrySize {
-		e, ok := unmarshal(data[p.good : p.good+entrySize])
+	p := parsedJournal{validLen: headerSize}
+	for len(data)-p.validLen >= entrySize {
+		e, ok := unmarshalEntry(data[p.validLen : p.validLen+entrySize])
 		if !ok {
 			break
 		}
 		if e.Size <= p.last.Size {
-			return parsed{}, disk.Damaged(path, "entry at byte %d: size %d after %d", p.good, e.Size, p.last.Size)
+			return parsedJournal{}, disk.Damaged(path, "entry at byte %d: size %d after %d", p.validLen, e.Size, p.last.Size)
 		}
-		p.last, p.good = e, p.good+entrySize
+		p.last, p.validLen = e, p.validLen+entrySize
 	}
-	if tail := data[p.good:]; len(tail) >= entrySize && !zero(tail) {
-		return parsed{}, disk.Damaged(path, "entry at byte %d: checksum", p.good)
+	if tail := data[p.validLen:]; len(tail) >= entrySize && !allZero(tail) {
+		return parsedJournal{}, disk.Damaged(path, "entry at byte %d: checksum mismatch", p.validLen)
 	}
-	if p.last.Size > 0 && !authentic(id, p.last) {
-		return parsed{}, disk.Damaged(path, "last entry: signature")
+	if p.last.Size > 0 && !verifyEntry(id, p.last) {
+		return parsedJournal{}, disk.Damaged(path, "last entry: signature is invalid")
 	}
 	return p, nil
 }
 
-// authentic checks an entry's signature. Only the last one is checked: it alone
-// decides what may be signed next, and a year has 300,000 of them.
-func authentic(id Identity, e Entry) bool {
+// verifyEntry reports whether an entry's signature is valid. Only the last
+// entry is verified, because it alone determines what may be signed next, and a
+// year adds 300,000 entries.
+func verifyEntry(id Identity, e Entry) bool {
 	text := note.Checkpoint{Origin: id.Origin, Size: e.Size, Root: e.Root}.Text()
 	return ed25519.Verify(id.Cosigner.Key, note.Message(text, e.Time), e.Sig[:])
 }
 
-func zero(b []byte) bool {
+func allZero(b []byte) bool {
 	for _, x := range b {
 		if x != 0 {
 			return false

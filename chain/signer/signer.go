@@ -1,15 +1,16 @@
-// Package signer is a verifier's memory of what it has signed. A checkpoint's
-// signature leaves only after the journal says so on disk, and nothing is ever
-// signed that the last entry does not lead to.
+// Package signer cosigns checkpoints and keeps an honest verifier from
+// equivocating. It signs only a checkpoint that is consistent with the last one
+// in its journal, and releases a signature only after the journal has it on
+// disk.
 //
-//	Checkpoint + consistency proof ──▶ rules ──▶ cosign ──▶ journal, fsync ──▶ line
+//	checkpoint + consistency proof ──▶ verify ──▶ cosign ──▶ journal, fsync ──▶ note.Line
 //
-// So a verifier that is stopped, restarted, fed a forged raft log or restored
-// from last week's files cannot be made to sign two ledgers: at worst it stops
-// signing. The journal is append only and is not a database: bbolt opened a file
-// cut in half without complaint.
+// A verifier that is restarted, given a forged Raft log or restored with an old
+// ledger therefore cannot be made to sign two ledgers; at worst it stops
+// signing. The journal is a plain append-only file rather than a database,
+// because bbolt opens a truncated file without an error.
 //
-// The signer does not know what a ledger should contain, only that it grows.
+// The signer knows nothing about a ledger's content, only that it must grow.
 package signer
 
 import (
@@ -26,17 +27,18 @@ import (
 	"statnet/internal/disk"
 )
 
-// Refusals.
+// Errors that callers branch on.
 var (
-	// ErrRefused reports a checkpoint that contradicts what was signed before,
-	// or does not show that it extends it.
+	// ErrRefused reports a checkpoint that contradicts an earlier signature, or
+	// lacks a valid consistency proof.
 	ErrRefused = errors.New("signer refused")
 	// ErrBroken reports a signer whose journal could not be written; it signs
 	// nothing more.
 	ErrBroken = errors.New("signer stopped")
 )
 
-// Identity is what a journal belongs to; its header names it.
+// Identity is the ledger, key and data directory that a journal belongs to. The
+// journal's header records it.
 type Identity struct {
 	Origin   string
 	Cosigner note.Cosigner
@@ -51,7 +53,8 @@ type Entry struct {
 	Sig  [64]byte
 }
 
-// Signer signs checkpoints that grow. Safe for concurrent use.
+// Signer cosigns a sequence of consistent checkpoints. It is safe for
+// concurrent use.
 type Signer struct {
 	path string
 	id   Identity
@@ -71,17 +74,17 @@ func Create(path string, id Identity) error {
 	if err != nil {
 		return fmt.Errorf("create signer journal: %w", err)
 	}
-	_, err = f.Write(header(id))
+	_, err = f.Write(encodeHeader(id))
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return fmt.Errorf("create signer journal %s: %w", path, err)
 	}
 	return disk.SyncDir(filepath.Dir(path))
 }
 
-// Open reads the whole journal. rootAt gives the root of the ledger's first
-// size leaves from a ledger that has just been re-hashed; a torn last entry is
-// cut off only if the entry before it agrees with that ledger. Any other damage
-// is a *disk.DamageError: this identity never signs again.
+// Open reads the whole journal and checks its last entry against the ledger.
+// rootAt must return the root of the ledger's first size leaves. A torn last
+// write is truncated only if the entry before it matches the ledger. Any other
+// damage is a [*disk.DamageError], and this identity must never sign again.
 func Open(path string, id Identity, key ed25519.PrivateKey, rootAt func(size uint64) (merkle.Hash, error)) (*Signer, error) {
 	if !id.Cosigner.Key.Equal(key.Public()) {
 		return nil, fmt.Errorf("open signer journal %s: the key is not the roster's cosign key of %s", path, id.Cosigner.ID)
@@ -90,39 +93,39 @@ func Open(path string, id Identity, key ed25519.PrivateKey, rootAt func(size uin
 	if err != nil {
 		return nil, fmt.Errorf("open signer journal: %w", err)
 	}
-	j, err := parse(path, id, data)
+	j, err := parseJournal(path, id, data)
 	if err != nil {
 		return nil, err
 	}
-	if err := agrees(path, j.last, rootAt); err != nil {
+	if err := checkAgainstLedger(path, j.last, rootAt); err != nil {
 		return nil, err
 	}
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return nil, fmt.Errorf("open signer journal: %w", err)
 	}
-	if err := cut(f, j.good, len(data)); err != nil {
-		return nil, errors.Join(fmt.Errorf("cut torn tail of %s: %w", path, err), f.Close())
+	if err := truncateTail(f, j.validLen, len(data)); err != nil {
+		return nil, errors.Join(fmt.Errorf("truncate torn tail of %s: %w", path, err), f.Close())
 	}
 	s := &Signer{path: path, id: id, key: key, file: f}
 	s.last.Store(&j.last)
 	return s, nil
 }
 
-// Read parses a journal without a ledger beside it and returns the last entry;
-// damage is a *disk.DamageError. It does not check that any ledger agrees.
+// Read returns a journal's last entry without comparing it with a ledger. It
+// reports damage as a [*disk.DamageError].
 func Read(path string, id Identity) (Entry, error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
 		return Entry{}, fmt.Errorf("open signer journal: %w", err)
 	}
-	j, err := parse(path, id, data)
+	j, err := parseJournal(path, id, data)
 	return j.last, err
 }
 
-// agrees compares the last signature with the ledger. A ledger shorter than
-// what was signed has lost leaves; one with another root was replaced.
-func agrees(path string, last Entry, rootAt func(uint64) (merkle.Hash, error)) error {
+// checkAgainstLedger compares the last signed root with the ledger's. A shorter
+// ledger has lost leaves, and one with a different root has been replaced.
+func checkAgainstLedger(path string, last Entry, rootAt func(uint64) (merkle.Hash, error)) error {
 	if last.Size == 0 {
 		return nil
 	}
@@ -136,8 +139,8 @@ func agrees(path string, last Entry, rootAt func(uint64) (merkle.Hash, error)) e
 	return nil
 }
 
-// cut drops a torn tail and leaves the file offset at the end.
-func cut(f *os.File, good, size int) error {
+// truncateTail drops a torn tail and leaves the file offset at the end.
+func truncateTail(f *os.File, good, size int) error {
 	if good < size {
 		if err := f.Truncate(int64(good)); err != nil {
 			return err
@@ -150,15 +153,14 @@ func cut(f *os.File, good, size int) error {
 	return err
 }
 
-// Last is the last signed entry; Size 0 if there is none. It does not wait for a
-// signature that is being written.
+// Last returns the last signed entry, whose Size is 0 if there is none. It does
+// not wait for a signature that is being written.
 func (s *Signer) Last() Entry { return *s.last.Load() }
 
-// Sign returns this verifier's line for cp at the given Unix time. proof shows
-// that cp extends Last; it is not needed for the first signature. The same size
-// and root again return the stored signature with its old time.
-//
-// The line is returned only after it is on disk.
+// Sign returns this verifier's cosignature on cp at the given Unix time, after
+// it is on disk. proof is the consistency proof from [Signer.Last] to cp, and
+// is not needed for the first signature. Signing the last checkpoint again
+// returns the stored signature with its original time.
 func (s *Signer) Sign(cp note.Checkpoint, proof []merkle.Hash, unix uint64) (note.Line, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -170,7 +172,7 @@ func (s *Signer) Sign(cp note.Checkpoint, proof []merkle.Hash, unix uint64) (not
 	case cp.Origin != s.id.Origin:
 		return note.Line{}, fmt.Errorf("sign checkpoint of %q: %w: another ledger", cp.Origin, ErrRefused)
 	case cp.Size == 0:
-		return note.Line{}, fmt.Errorf("sign size 0: %w: it promises nothing", ErrRefused)
+		return note.Line{}, fmt.Errorf("sign size 0: %w: the ledger is empty", ErrRefused)
 	case cp.Size < last.Size:
 		return note.Line{}, fmt.Errorf("sign size %d: %w: size %d was signed", cp.Size, ErrRefused, last.Size)
 	case cp.Size == last.Size && cp.Root == last.Root:
@@ -184,17 +186,17 @@ func (s *Signer) Sign(cp note.Checkpoint, proof []merkle.Hash, unix uint64) (not
 	}
 	l := note.Cosign(s.id.Cosigner, s.key, cp, unix)
 	e := Entry{Size: cp.Size, Root: cp.Root, Time: unix, Sig: l.Sig}
-	if err := s.append(e); err != nil {
+	if err := s.appendEntry(e); err != nil {
 		return note.Line{}, err
 	}
 	s.last.Store(&e)
 	return l, nil
 }
 
-// append writes and syncs. After a failure the tail is unknown, and a second
-// fsync may report success for bytes that never reached the disk: so none is
-// tried.
-func (s *Signer) append(e Entry) error {
+// appendEntry writes and syncs an entry. A failure is permanent: the file's
+// tail is then unknown, and a second fsync may report success for bytes that
+// never reached the disk.
+func (s *Signer) appendEntry(e Entry) error {
 	_, err := s.file.Write(e.marshal())
 	if err == nil {
 		err = s.file.Sync()

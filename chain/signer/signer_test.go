@@ -307,7 +307,7 @@ func TestRead(t *testing.T) {
 	if e, err := Read(path, id); err != nil || e.Size != 9 || e.Time != 1795000001 {
 		t.Errorf("last entry %+v, %v; want size 9 at 1795000001", e, err)
 	}
-	testkit.Write(t, path, header(id)[:headerSize-1])
+	testkit.Write(t, path, encodeHeader(id)[:headerSize-1])
 	if _, err := Read(path, id); !damaged(err, path) {
 		t.Errorf("half a header: %v, want a damage error", err)
 	}
@@ -336,11 +336,11 @@ func TestTailThatStays(t *testing.T) {
 	}
 	defer f.Close()
 	id, _ := identity()
-	size := len(header(id))
-	if err := cut(f, size-1, size); err == nil {
+	size := len(encodeHeader(id))
+	if err := truncateTail(f, size-1, size); err == nil {
 		t.Error("a tail was cut off a file that is open for reading")
 	}
-	if err := cut(f, size, size); err != nil {
+	if err := truncateTail(f, size, size); err != nil {
 		t.Errorf("without a tail: %v", err)
 	}
 }
@@ -372,7 +372,7 @@ func TestMissingJournal(t *testing.T) {
 func FuzzJournal(f *testing.F) {
 	id, k := identity()
 	m := tree(20, "leaf-")
-	data := header(id)
+	data := encodeHeader(id)
 	f.Add(bytes.Clone(data))
 	l := note.Cosign(id.Cosigner, k, checkpoint(m, 7), 1795000000)
 	e := Entry{Size: 7, Root: checkpoint(m, 7).Root, Time: 1795000000, Sig: l.Sig}
@@ -380,12 +380,12 @@ func FuzzJournal(f *testing.F) {
 	f.Add(data)
 	f.Add(data[:150])
 	f.Fuzz(func(t *testing.T, data []byte) {
-		p, err := parse("journal", id, data)
+		p, err := parseJournal("journal", id, data)
 		if err != nil {
 			return
 		}
-		if p.good > len(data) || (p.good-headerSize)%entrySize != 0 {
-			t.Errorf("good = %d of %d bytes", p.good, len(data))
+		if p.validLen > len(data) || (p.validLen-headerSize)%entrySize != 0 {
+			t.Errorf("good = %d of %d bytes", p.validLen, len(data))
 		}
 		if p.last.Size != 0 && p.last != e {
 			t.Errorf("an entry nobody signed was accepted: %+v", p.last)

@@ -15,14 +15,15 @@ import (
 
 const (
 	rootYears = 10
-	// clockSlack is how far back a certificate's validity starts, for nodes
-	// whose clock is behind the one that issued it.
+	// clockSlack is how far a certificate is backdated, for nodes whose clock
+	// is behind the issuer's.
 	clockSlack = 10 * time.Minute
 )
 
-// CA is the root of one cluster together with one issuer per role. Only `init`
-// holds one; no running node does. The issuers that a cluster keeps online are
-// others, under the same root: see WriteIssuer.
+// CA is a cluster's root certificate authority, with one intermediate issuer
+// per role. Only `init` holds one; no running node does. The issuers that a
+// cluster keeps online are separate intermediates under the same root: see
+// [CA.WriteIssuer].
 type CA struct {
 	secret
 	cluster string
@@ -34,15 +35,16 @@ type CA struct {
 	issuers map[string]*issuer // by role, made on first use; guarded by mu
 }
 
-// issuer is an intermediate authority that may issue one role only. The key of
-// one that a CA makes for itself is never written: a later LoadCA makes a new one.
+// issuer is an intermediate authority that may issue certificates for one role
+// only. A CA never stores the keys of its own issuers, and creates new ones
+// after [LoadCA].
 type issuer struct {
 	cert *x509.Certificate
 	key  crypto.Signer
 }
 
-// NewCA makes a root for cluster, valid for 10 years from now. Certificates it
-// issues count from the same now.
+// NewCA creates a root for cluster that is valid for 10 years from now. The
+// certificates it issues are valid from the same time.
 func NewCA(cluster string, now time.Time) (*CA, error) {
 	if !clusterPattern.MatchString(cluster) {
 		return nil, fmt.Errorf("make authority: cluster name %q: lower-case letters, digits, dots and hyphens, e.g. ward.example", cluster)
@@ -53,7 +55,7 @@ func NewCA(cluster string, now time.Time) (*CA, error) {
 	}
 	t := caTemplate("statnet "+cluster+" root", now, now.AddDate(rootYears, 0, 0))
 	t.MaxPathLen = 1
-	cert, err := sign(t, t, key.Public(), key)
+	cert, err := signCertificate(t, t, key.Public(), key)
 	if err != nil {
 		return nil, fmt.Errorf("make authority of %s: %w", cluster, err)
 	}
@@ -92,10 +94,10 @@ func (ca *CA) WriteRoot(certFile, keyFile string) error {
 	return WriteCertificates(certFile, ca.RootPEM())
 }
 
-// RootPEM is the root's certificate as every node keeps it.
+// RootPEM returns the root certificate in PEM, as every node stores it.
 func (ca *CA) RootPEM() []byte { return encodeCertificates(ca.root.Raw) }
 
-// RootDigest is the hexadecimal SHA-256 of the root's DER bytes, as
+// RootDigest returns the hexadecimal SHA-256 of the root's DER bytes, as
 // cluster.yaml lists it under `roots`.
 func (ca *CA) RootDigest() string { return digest(ca.root) }
 
@@ -104,11 +106,11 @@ func digest(cert *x509.Certificate) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Issue signs a certificate for id over pub, valid for validity from the
-// authority's now, and returns it followed by its issuer, in PEM.
+// Issue returns a PEM certificate for id and pub, followed by its issuer's. It
+// is valid for validity from the time given to [NewCA] or [LoadCA].
 //
-// It does not check that the requester is id, nor that id was not issued
-// before: whoever holds the CA decides that.
+// The caller must check that the requester is id, and whether id has been
+// issued before.
 func (ca *CA) Issue(id Identity, pub crypto.PublicKey, validity time.Duration) ([]byte, error) {
 	if err := id.Validate(); err != nil {
 		return nil, fmt.Errorf("issue certificate: %w", err)
@@ -138,7 +140,7 @@ func (ca *CA) issuer(role string) (*issuer, error) {
 	return iss, nil
 }
 
-// leafTemplate is the certificate of a node, for its issuer to sign.
+// leafTemplate returns the template of a node's certificate.
 func leafTemplate(id Identity, now time.Time, validity time.Duration) *x509.Certificate {
 	return &x509.Certificate{
 		Subject:               pkix.Name{CommonName: id.Path()}, // for people; nothing reads it
@@ -153,7 +155,7 @@ func leafTemplate(id Identity, now time.Time, validity time.Duration) *x509.Cert
 
 // issue signs t and returns it followed by the issuer's own certificate.
 func (iss *issuer) issue(t *x509.Certificate, pub crypto.PublicKey) ([]byte, error) {
-	cert, err := sign(t, iss.cert, pub, iss.key)
+	cert, err := signCertificate(t, iss.cert, pub, iss.key)
 	if err != nil {
 		return nil, fmt.Errorf("issue certificate for %s: %w", t.Subject.CommonName, err)
 	}
@@ -171,7 +173,7 @@ func caTemplate(name string, now, until time.Time) *x509.Certificate {
 	}
 }
 
-func sign(t, parent *x509.Certificate, pub crypto.PublicKey, key crypto.Signer) (*x509.Certificate, error) {
+func signCertificate(t, parent *x509.Certificate, pub crypto.PublicKey, key crypto.Signer) (*x509.Certificate, error) {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
 		return nil, err

@@ -12,9 +12,10 @@ import (
 	"time"
 )
 
-// Credentials is what a node needs to connect: its name, certificate chain,
-// key and the roots it believes. Read-only after loading, but for the
-// certificate, which Replace changes in every copy; prints as "pki: secret".
+// Credentials holds what a node needs to connect: its identity, certificate
+// chain, key and trusted roots. It is read-only after loading, except that
+// [Credentials.Replace] changes the certificate in every copy. It prints as
+// "pki: secret".
 type Credentials struct {
 	secret
 	Identity    Identity
@@ -26,20 +27,21 @@ type Credentials struct {
 	Now func() time.Time
 
 	rootDigests []string
-	live        *atomic.Pointer[tls.Certificate] // in force, shared by every copy; nil: Certificate for ever
+	live        *atomic.Pointer[tls.Certificate] // the current certificate, shared by all copies; nil if it cannot be replaced
 }
 
-// LoadCredentials reads a node's certificate chain, its key and the root, and
-// checks that they belong together and are valid now: a node that everyone
-// will refuse should say so at its start.
+// LoadCredentials reads a node's certificate chain, key and root, and checks
+// that they belong together and are valid now. A node that all peers would
+// refuse thus fails at its start.
 //
-// It does not check that the root is the one cluster.yaml names; CheckRoots does.
+// It does not check that cluster.yaml names the root; [Credentials.CheckRoots]
+// does.
 func LoadCredentials(certFile, keyFile, rootFile string) (Credentials, error) {
 	return LoadCredentialsAt(certFile, keyFile, rootFile, nil)
 }
 
-// LoadCredentialsAt is LoadCredentials by another clock than time.Now, which
-// becomes that of the credentials.
+// LoadCredentialsAt is like [LoadCredentials], but uses now as the clock, also
+// for the returned credentials.
 func LoadCredentialsAt(certFile, keyFile, rootFile string, now func() time.Time) (Credentials, error) {
 	key, err := LoadKey(keyFile)
 	if err != nil {
@@ -67,7 +69,7 @@ func LoadCredentialsAt(certFile, keyFile, rootFile string, now func() time.Time)
 	return c.reloadable(), nil
 }
 
-// Key is the node's TLS key.
+// Key returns the node's TLS key.
 func (c Credentials) Key() crypto.Signer { return c.Certificate.PrivateKey.(crypto.Signer) }
 
 // CheckRoots refuses credentials whose root is not among the hexadecimal
@@ -81,10 +83,10 @@ func (c Credentials) CheckRoots(digests []string) error {
 	return nil
 }
 
-// Expires is when the node's certificate stops being valid.
+// Expires returns the end of the current certificate's validity.
 func (c Credentials) Expires() time.Time { return c.current().Leaf.NotAfter }
 
-// RootDigest is the SHA-256 of the first root, as a token carries it.
+// RootDigest returns the SHA-256 of the first root, as a token carries it.
 func (c Credentials) RootDigest() (sum [32]byte, err error) {
 	if len(c.rootDigests) == 0 {
 		return sum, errors.New("no root")
@@ -93,7 +95,7 @@ func (c Credentials) RootDigest() (sum [32]byte, err error) {
 	return sum, err
 }
 
-// Clock is the time by which validity is checked.
+// Clock returns the time against which validity is checked.
 func (c Credentials) Clock() time.Time {
 	if c.Now == nil {
 		return time.Now()

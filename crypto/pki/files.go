@@ -30,8 +30,8 @@ func readCertificates(file string) ([]*x509.Certificate, error) {
 	return certs, nil
 }
 
-// WriteCertificates writes PEM certificates to a new file that everyone may
-// read. An existing file is an error.
+// WriteCertificates writes PEM certificates to a new, world-readable file. It
+// fails if the file exists.
 func WriteCertificates(file string, pemBytes []byte) error {
 	if err := writeNew(file, pemBytes, 0o644); err != nil {
 		return fmt.Errorf("write certificate: %w", err)
@@ -65,7 +65,7 @@ func parseCertificates(data []byte) ([]*x509.Certificate, error) {
 		certs = append(certs, cert)
 	}
 	if len(certs) == 0 {
-		return nil, errors.New("no certificate in it")
+		return nil, errors.New("no certificate found")
 	}
 	return certs, nil
 }

@@ -19,11 +19,11 @@ const (
 	RoleOperator = "operator"
 )
 
-// Roles lists every role, in the order in which data pass them.
+// Roles lists every role, in the order of the data flow.
 var Roles = []string{RoleGateway, RoleServer, RoleVerifier, RoleQuerier, RoleOperator}
 
-// roleIssuer is the middle part of an issuer's name: it issues, and never
-// connects, so it is not one of Roles.
+// roleIssuer is the role part of an issuer's name. An issuer never connects, so
+// it is not among Roles.
 const roleIssuer = "issuer"
 
 var (
@@ -31,16 +31,16 @@ var (
 	clusterPattern = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{0,252}$`)
 )
 
-// Identity is the name of one node of one cluster. The zero value names nobody
-// and is refused everywhere.
+// Identity names one node of one cluster. The zero value is invalid and is
+// refused everywhere.
 type Identity struct {
 	Cluster string // e.g. "ward.example"
 	Role    string // one of Roles
 	ID      string // [a-z0-9][a-z0-9-]{0,62}, unique within its role
 }
 
-// Path is the name within the cluster, "gateway/gw-1", as records and rosters
-// write it; "" for the zero value.
+// Path returns the name within the cluster, such as "gateway/gw-1", as records
+// and rosters use it. It returns "" for the zero value.
 func (i Identity) Path() string {
 	if i == (Identity{}) {
 		return ""
@@ -48,15 +48,15 @@ func (i Identity) Path() string {
 	return i.Role + "/" + i.ID
 }
 
-// URI is the name as the certificate carries it.
+// URI returns the SPIFFE ID that the node's certificate carries.
 func (i Identity) URI() string { return "spiffe://" + i.Cluster + "/" + i.Path() }
 
-// uris is the same as package x509 takes it.
+// uris returns the URI in the form that package x509 takes.
 func (i Identity) uris() []*url.URL {
 	return []*url.URL{{Scheme: "spiffe", Host: i.Cluster, Path: "/" + i.Path()}}
 }
 
-// String is the path; the cluster is the same for everyone who talks.
+// String returns the path. It omits the cluster, which all peers share.
 func (i Identity) String() string { return i.Path() }
 
 // Validate checks the form of every part. It does not check that the node exists.
@@ -110,12 +110,12 @@ func parseName(uri string) (Identity, error) {
 	return i, i.validateNames()
 }
 
-// IdentityOf reads the name in a certificate, which must carry exactly one URI
-// and no other kind of name.
+// IdentityOf returns the identity in a certificate, which must carry exactly
+// one URI and no other subject alternative name.
 //
-// It does not check who signed the certificate: only the certificate of a
-// connection that passed ServerConfig or ClientConfig, or a chain built by the
-// caller, names anyone.
+// It does not verify the certificate. The result is authentic only if the
+// certificate comes from a connection that passed [ServerConfig] or
+// [ClientConfig], or from a chain that the caller has verified.
 func IdentityOf(cert *x509.Certificate) (Identity, error) {
 	u, err := soleURI(cert)
 	if err != nil {

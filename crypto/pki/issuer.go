@@ -18,7 +18,7 @@ const (
 	nodeValidity    = 7 * 24 * time.Hour
 )
 
-// Validity is how long a renewable certificate of a role is valid.
+// Validity returns the lifetime of a renewable certificate for role.
 func Validity(role string) time.Duration {
 	if role == RoleGateway {
 		return gatewayValidity
@@ -26,14 +26,14 @@ func Validity(role string) time.Duration {
 	return nodeValidity
 }
 
-// Issuer signs certificates of one role, online, without the root's key. It
+// Issuer signs certificates for one role, online and without the root's key. It
 // prints as "pki: secret".
 //
-// Whoever has its key can connect as any node of that role until the root is
-// changed; he cannot sign a record in anybody's name, which takes record keys.
+// An attacker with its key can connect as any node of that role until the root
+// is replaced, but cannot sign ledger records, which need record keys.
 type Issuer struct {
 	secret
-	Life time.Duration // of the certificates; 0: Validity of the role
+	Life time.Duration // lifetime of its certificates; 0 for the role's Validity
 
 	cluster, role string
 	iss           issuer
@@ -55,9 +55,9 @@ func (ca *CA) WriteIssuer(dir, role string) error {
 	return WriteCertificates(filepath.Join(dir, role+".pem"), encodeCertificates(iss.cert.Raw))
 }
 
-// LoadIssuer reads the issuer of role from dir and checks it against the root:
-// it is of this cluster, of this role, signed by the root, and valid now. An
-// absent key file is an error that is fs.ErrNotExist.
+// LoadIssuer reads the issuer of role from dir, and checks that it belongs to
+// this cluster and role, is signed by the root and is valid now. If the key
+// file is absent, the error wraps fs.ErrNotExist.
 func LoadIssuer(dir, role string, c Credentials) (*Issuer, error) {
 	if _, err := os.Stat(filepath.Join(dir, role+".key")); err != nil {
 		return nil, fmt.Errorf("read issuer of %s: %w", role, err)
@@ -89,14 +89,14 @@ func LoadIssuer(dir, role string, c Credentials) (*Issuer, error) {
 	return &Issuer{cluster: c.Identity.Cluster, role: role, iss: issuer{cert, key}}, nil
 }
 
-// Expires is when the issuer itself stops being valid.
+// Expires returns the end of the issuer's own validity.
 func (i *Issuer) Expires() time.Time { return i.iss.cert.NotAfter }
 
-// Issue signs a certificate for id over pub, valid from now for Life, or until the issuer
-// ends, and returns it followed by the issuer's own in PEM.
+// Issue returns a PEM certificate for id and pub, followed by the issuer's own.
+// It is valid from now for Life, or until the issuer expires.
 //
-// It does not check that the requester is id, nor that he has the key: see
-// CheckRequest.
+// The caller must check that the requester is id and holds the private key: see
+// [CheckRequest].
 func (i *Issuer) Issue(id Identity, pub crypto.PublicKey, now time.Time) ([]byte, error) {
 	switch err := id.Validate(); {
 	case err != nil:
@@ -126,7 +126,7 @@ func (ca *CA) newIssuer(role string) (*issuer, error) {
 	t := caTemplate("statnet "+ca.cluster+" issuer of "+role, ca.now, ca.root.NotAfter)
 	t.MaxPathLenZero = true
 	t.URIs = Identity{ca.cluster, roleIssuer, role}.uris()
-	cert, err := sign(t, ca.root, key.Public(), ca.key)
+	cert, err := signCertificate(t, ca.root, key.Public(), ca.key)
 	if err != nil {
 		return nil, fmt.Errorf("make issuer of %s: %w", role, err)
 	}

@@ -15,8 +15,8 @@ import (
 	"runtime"
 )
 
-// ModeError reports a key that others could read or replace. The key may
-// already be known to them, so it is refused, not repaired.
+// ModeError reports a key file that other users could read or replace. The key
+// may already be compromised, so the file is refused rather than repaired.
 type ModeError struct {
 	Path string      // the file, or the directory that holds it
 	Mode os.FileMode // its permission bits
@@ -57,15 +57,15 @@ func WriteKey(file string, key crypto.Signer) error {
 	return nil
 }
 
-// LoadKey reads a key written by WriteKey. A file that anyone but its owner
-// may read or write, or in a directory that others may write, is refused with
-// a *ModeError. A file directly in systemd's $CREDENTIALS_DIRECTORY may have
-// mode 0440. (Windows has no such bits; there the check is left out.)
+// LoadKey reads a key written by [WriteKey]. It returns a [*ModeError] if other
+// users may read or write the file, or write its directory. A file directly in
+// systemd's $CREDENTIALS_DIRECTORY may have mode 0440. Windows has no mode
+// bits, so the check is skipped there.
 func LoadKey(file string) (crypto.Signer, error) {
 	forbidden, want := os.FileMode(0o077), os.FileMode(0o600)
 	if dir := os.Getenv("CREDENTIALS_DIRECTORY"); dir != "" && filepath.Dir(file) == filepath.Clean(dir) {
-		// systemd grants the service by an access list, whose mask shows as
-		// the group's right to read; the directory is the service's alone.
+		// systemd grants access through an ACL, whose mask appears as group
+		// read permission. The directory is private to the service.
 		forbidden, want = 0o037, 0o440
 	}
 	if err := errors.Join(checkMode(filepath.Dir(file), 0o022, 0o700), checkMode(file, forbidden, want)); err != nil {
@@ -112,7 +112,8 @@ func sameKey(a, b crypto.PublicKey) bool {
 	return ok && k.Equal(b)
 }
 
-// isP256 reports whether a public key is of the one kind that TLS uses here.
+// isP256 reports whether pub is an ECDSA P-256 key, the only type that statnet
+// uses for TLS.
 func isP256(pub crypto.PublicKey) bool {
 	k, ok := pub.(*ecdsa.PublicKey)
 	return ok && k.Curve == elliptic.P256()

@@ -1,21 +1,21 @@
-// Package pki says who a process is: certificates for connections, Ed25519
-// keys for records, and the one check of a peer that every listener and every
-// dialer runs.
+// Package pki manages the identities of nodes. It provides X.509 certificates
+// for mutual TLS, Ed25519 keys for signing records, and the single peer
+// verification that every listener and dialler uses.
 //
-//	root (offline, in no process)
-//	  └─ issuer/<role>  one per role, may issue that role only; online where certificates are renewed
-//	       └─ spiffe://<cluster>/<role>/<id>   one URI name, one node
+//	root (offline)
+//	 └─ issuer/<role>      one per role, valid for that role only; online where certificates are renewed
+//	     └─ spiffe://<cluster>/<role>/<id>      one node, named by exactly one URI
 //
-//	dial ──TLS 1.3, both certificates──▶ chain ▸ name ▸ cluster ▸ role ▸ id known ▸ protocol agreed
+//	dial ──TLS 1.3, both certificates──▶ protocol agreed ▸ chain ▸ name ▸ cluster ▸ role ▸ id in the roster
 //
-// Names here are not DNS names, so the standard library's host name check does
-// not apply and is replaced, in verify.go and nowhere else. Times are UTC.
+// Node names are not DNS names, so verify.go replaces the standard library's
+// host name check. Times are UTC.
 //
-// A newcomer proves a token instead of a certificate; see token.go. A running
-// node's certificate is replaced under its open connections; see live.go.
+// A new node enrols with a [Token] instead of a certificate. A running node
+// renews its certificate without closing its connections: see
+// [Credentials.Replace].
 //
-// Not checked here: that a node behaves. A valid certificate makes a peer
-// accountable, not honest.
+// A valid certificate makes a peer accountable, not honest.
 package pki
 
 import (
@@ -27,12 +27,13 @@ import (
 // is refused: Go's TLS server would accept a client that offers none.
 const (
 	ProtocolGRPC = "h2"
-	// ProtocolRaft: verifiers that know rules 4 of the ledger at most speak statnet-raft/1.
-	// Theirs is another log, and nobody may be taken for a voter of both.
+	// ProtocolRaft differs from statnet-raft/1, which verifiers of ledger
+	// protocol version 4 and earlier speak. They have a separate Raft log, and
+	// no node may count as a voter in both.
 	ProtocolRaft = "statnet-raft/2"
 )
 
-// redacted is what every secret prints as, whatever verb or logger is used.
+// redacted is what every secret prints as, with any verb or logger.
 const redacted = "pki: secret"
 
 // secret is embedded in types that hold a private key. Format covers every

@@ -8,15 +8,14 @@ import (
 	"fmt"
 )
 
-// RecordKey is an Ed25519 key that signs records, or a verifier's heads of the
-// log, in the name of one node. It is safe for concurrent use and prints as
-// "pki: secret".
+// RecordKey is a node's Ed25519 key for signing records or, on a verifier,
+// checkpoints. It is safe for concurrent use and prints as "pki: secret".
 type RecordKey struct {
 	secret
 	path string
-	// A function, so that fmt, which cannot call methods of unexported fields,
-	// finds an address when a RecordKey sits inside another struct. It would
-	// follow a pointer: a test saw the key printed by %s.
+	// key is a function so that fmt prints only an address. fmt cannot call
+	// Format on a RecordKey in another struct's unexported field, and would
+	// follow a pointer to the key's bytes.
 	key func() ed25519.PrivateKey
 }
 
@@ -51,24 +50,24 @@ func LoadRecordKey(file, path string) (*RecordKey, error) {
 // WriteFile writes the key to a new file under the rules of WriteKey.
 func (k *RecordKey) WriteFile(file string) error { return WriteKey(file, k.key()) }
 
-// Path is the node in whose name the key signs.
+// Path returns the node in whose name the key signs.
 func (k *RecordKey) Path() string { return k.path }
 
-// Sign returns the Ed25519 signature of msg. Domain separation is the
-// caller's: a record, a claim and a checkpoint start with different words.
+// Sign returns the Ed25519 signature of msg. The caller provides domain
+// separation: records, clock readings and checkpoints have different prefixes.
 func (k *RecordKey) Sign(msg []byte) ([]byte, error) { return ed25519.Sign(k.key(), msg), nil }
 
-// Public is the key that checks Sign.
+// Public returns the public key.
 func (k *RecordKey) Public() ed25519.PublicKey { return k.key().Public().(ed25519.PublicKey) }
 
-// PublicHex is Public as cluster.yaml writes it.
+// PublicHex returns the public key in hexadecimal, as cluster.yaml lists it.
 func (k *RecordKey) PublicHex() string { return hex.EncodeToString(k.Public()) }
 
-// PrivateKey is the key itself, for the one signer that wants it: the journal
-// of a verifier's checkpoints. Never log, print or store it.
+// PrivateKey returns the raw key, for chain/signer, which cosigns checkpoints
+// with it. It must never be logged, printed or stored.
 func (k *RecordKey) PrivateKey() ed25519.PrivateKey { return k.key() }
 
-// KeyID is the first 8 bytes of the SHA-256 of the public key.
+// KeyID returns the first 8 bytes of the SHA-256 of the public key.
 func (k *RecordKey) KeyID() [8]byte {
 	sum := sha256.Sum256(k.Public())
 	return [8]byte(sum[:8])

@@ -23,8 +23,8 @@ var (
 	ErrOther         = errors.New("another node answered")
 )
 
-// RefusedError says who was refused and why. Peer is what the certificate
-// claims and may be false when Reason is about the chain.
+// RefusedError reports which peer was refused, and why. Peer is what the
+// certificate claims, and is not authentic if Reason concerns the chain.
 type RefusedError struct {
 	Peer   string // URI name as claimed; "" if there is none
 	Reason error  // one of the Err values of this package
@@ -39,13 +39,13 @@ func (e *RefusedError) Error() string {
 	return fmt.Sprintf("%s%s: %v: %s", RefusedPrefix, cmp.Or(e.Peer, "unnamed peer"), e.Reason, e.Detail)
 }
 
-// Unwrap gives the reason.
+// Unwrap returns the reason.
 func (e *RefusedError) Unwrap() error { return e.Reason }
 
 // maxClaimed bounds what an unknown peer can write into the log, in bytes.
 const maxClaimed = 200
 
-// claimedName is the URI a certificate carries, believed or not, for logs.
+// claimedName returns a certificate's unverified URI, truncated for logging.
 func claimedName(cert *x509.Certificate) string {
 	if len(cert.URIs) == 0 {
 		return ""

@@ -11,8 +11,8 @@ import (
 // MaxRequest bounds a certificate request, in bytes; ours has about 300.
 const MaxRequest = 2 << 10
 
-// Request is a certificate signing request (PKCS#10, DER) for id: it names the
-// node by its URI and shows that the requester has the key.
+// Request returns a certificate signing request (PKCS#10, DER) for id. It names
+// the node by its URI and proves possession of key.
 func Request(id Identity, key crypto.Signer) ([]byte, error) {
 	if err := id.Validate(); err != nil {
 		return nil, fmt.Errorf("make certificate request: %w", err)
@@ -24,10 +24,10 @@ func Request(id Identity, key crypto.Signer) ([]byte, error) {
 	return der, nil
 }
 
-// CheckRequest reads a request and returns its key, if it is signed by that
-// key, the key is of our kind, and it names exactly want. What else it asks
-// for (other names, extensions) is refused or ignored: the issuer writes the
-// certificate.
+// CheckRequest returns the public key of a certificate signing request. The
+// request must be signed by that key, which must be ECDSA P-256, and name
+// exactly want. Other names are refused, and extensions are ignored, because
+// the issuer determines the certificate's content.
 func CheckRequest(der []byte, want Identity) (crypto.PublicKey, error) {
 	if len(der) > MaxRequest {
 		return nil, fmt.Errorf("read certificate request: %d bytes, at most %d", len(der), MaxRequest)

@@ -14,8 +14,8 @@ import (
 // maxOpened bounds what Open returns.
 const maxOpened = 1 << 20
 
-// Seal encrypts data for the owner of a record key, in age's format. It does not say
-// who has sealed it.
+// Seal encrypts data to a record key in the age format. It does not
+// authenticate the sender.
 func Seal(to ed25519.PublicKey, data []byte) ([]byte, error) {
 	key, err := ssh.NewPublicKey(to)
 	if err != nil {

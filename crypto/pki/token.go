@@ -20,23 +20,24 @@ import (
 
 const (
 	tokenVersion = 1
-	tokenPrefix  = "statnet1-" // so that a reader, and a scanner for leaked secrets, knows what it is
+	tokenPrefix  = "statnet1-" // lets people and secret scanners recognise a token
 	maxToken     = 1 << 10     // characters
 	exporterName = "statnet/enrol/v1"
 	exporterSize = 32
 
-	// TokenValidity is how long a token can be used, once.
+	// TokenValidity is how long an unused token remains valid.
 	TokenValidity = time.Hour
 )
 
-// Token lets one node join: whoever has it may enrol under its name, once,
-// until it expires. It prints as "pki: secret"; Text is what is handed over.
+// Token is a single-use bearer credential that lets one node enrol under a
+// given name until it expires. It prints as "pki: secret"; [Token.Text] returns
+// the form that is given to the node.
 //
-// It carries the digest of the cluster's root, so the joiner knows whom to
-// believe before it says anything.
+// It pins the digest of the cluster's root, so the enrolling node can
+// authenticate the issuer before it sends anything.
 type Token struct {
 	secret
-	Identity Identity  // who will be enrolled
+	Identity Identity  // the node to be enrolled
 	Issuer   string    // host:port of the issuer's enrolment listener
 	Root     [32]byte  // SHA-256 of the root certificate
 	Expires  time.Time // to the second
@@ -81,7 +82,7 @@ var (
 	}.DecMode()
 )
 
-// Text is the token as it is typed: the secret is in it.
+// Text returns the token's text form, which contains the secret.
 func (t *Token) Text() string {
 	key := t.key()
 	b, err := tokenEncoder.Marshal(tokenWire{
@@ -89,13 +90,14 @@ func (t *Token) Text() string {
 		Root: t.Root[:], Secret: key[:], Expires: uint64(t.Expires.Unix()),
 	})
 	if err != nil {
-		panic(err) // texts and bytes always marshal
+		panic(err) // strings and bytes always marshal
 	}
 	return tokenPrefix + base64.RawURLEncoding.EncodeToString(b)
 }
 
-// ParseToken reads what Text writes and no other spelling of it. Its errors
-// never quote the text. It does not check the expiry: the issuer's clock counts.
+// ParseToken accepts exactly what [Token.Text] writes. Its errors never quote
+// the input. It does not check the expiry, which the issuer does by its own
+// clock.
 func ParseToken(text string) (*Token, error) {
 	rest, ok := strings.CutPrefix(text, tokenPrefix)
 	if !ok || len(text) > maxToken {
@@ -114,22 +116,23 @@ func ParseToken(text string) (*Token, error) {
 	}
 	again, err := tokenEncoder.Marshal(w)
 	if err != nil || !bytes.Equal(again, data) {
-		return nil, errors.New("read token: not in its one encoding")
+		return nil, errors.New("read token: non-canonical encoding")
 	}
 	id := Identity{Cluster: w.Cluster, Role: w.Role, ID: w.ID}
 	return newToken(id, w.Issuer, [32]byte(w.Root), [16]byte(w.Secret), time.Unix(int64(w.Expires), 0).UTC())
 }
 
-// Lookup names the token in the issuer's memory and on the wire: it shows
-// nothing of the secret.
+// Lookup returns the identifier by which the issuer finds the token. It is a
+// hash and does not reveal the secret.
 func (t *Token) Lookup() string {
 	key := t.key()
 	sum := sha256.Sum256(append([]byte("statnet/token/v1\x00"), key[:]...))
 	return hex.EncodeToString(sum[:16])
 }
 
-// Exporter is the value that only the two ends of one connection share; it ties
-// a proof to the connection on which it was made (RFC 8446 section 7.5).
+// Exporter returns the TLS exporter value of a connection (RFC 8446 section
+// 7.5). Only the two ends know it, so it serves as the channel binding of a
+// token proof.
 func Exporter(cs tls.ConnectionState) ([]byte, error) {
 	b, err := cs.ExportKeyingMaterial(exporterName, nil, exporterSize)
 	if err != nil {
@@ -138,19 +141,20 @@ func Exporter(cs tls.ConnectionState) ([]byte, error) {
 	return b, nil
 }
 
-// Proof shows, on one connection, that its maker has the token and wants it used
-// for exactly this certificate request and record key (32 bytes).
+// Proof returns the MAC that proves possession of the token. It is bound to one
+// certificate request, one 32-byte record key and one connection.
 func (t *Token) Proof(request, recordKey, exporter []byte) []byte {
 	return t.mac(request, recordKey, exporter)
 }
 
-// CheckProof reports whether proof is the one that Proof makes.
+// CheckProof reports whether proof is valid for these arguments.
 func (t *Token) CheckProof(proof, request, recordKey, exporter []byte) bool {
 	return len(recordKey) == 32 && len(exporter) == exporterSize && hmac.Equal(proof, t.mac(request, recordKey, exporter))
 }
 
-// Seal authenticates the issuer's answer: any node of the cluster has a
-// certificate under the root, but only the issuer knows the secret.
+// Seal returns the MAC that authenticates the issuer's response. A certificate
+// under the root would not suffice, because other nodes have one too, whereas
+// only the issuer knows the token's secret.
 func (t *Token) Seal(exporter []byte, parts ...[]byte) []byte {
 	all := [][]byte{[]byte("statnet/enrolled/v1\x00"), exporter}
 	for _, p := range parts {
@@ -159,7 +163,7 @@ func (t *Token) Seal(exporter []byte, parts ...[]byte) []byte {
 	return t.mac(all...)
 }
 
-// CheckSeal reports whether seal is the one that Seal makes.
+// CheckSeal reports whether seal is valid for these arguments.
 func (t *Token) CheckSeal(seal, exporter []byte, parts ...[]byte) bool {
 	return len(exporter) == exporterSize && hmac.Equal(seal, t.Seal(exporter, parts...))
 }

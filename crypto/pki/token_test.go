@@ -72,7 +72,7 @@ func TestTokensThatAreRefused(t *testing.T) {
 		{"of 2,000 letters", tokenPrefix + strings.Repeat("A", 2000), "at most 1024"},
 		{"with a letter that is none", good.Text()[:40] + "!" + good.Text()[41:], "cut or changed"},
 		{"with bytes behind it", tokenPrefix + base64.RawURLEncoding.EncodeToString(append(bytes.Clone(raw), 0)), "cut or changed"},
-		{"in another encoding", tokenPrefix + base64.RawURLEncoding.EncodeToString(loose), "one encoding"},
+		{"in another encoding", tokenPrefix + base64.RawURLEncoding.EncodeToString(loose), "non-canonical encoding"},
 		{"of another version", wire(func(w *tokenWire) { w.Version = 2 }), "version 2"},
 		{"with a short secret", wire(func(w *tokenWire) { w.Secret = w.Secret[:15] }), "wrong size"},
 		{"with a short root", wire(func(w *tokenWire) { w.Root = nil }), "wrong size"},

@@ -13,12 +13,13 @@ import (
 	"time"
 )
 
-// ServerConfig is the TLS configuration of a listener that speaks alpn and
-// lets in peers whose role is allowed and whose path known accepts. known is
-// asked at every handshake, so a removed node cannot return; nil lets nobody in.
+// ServerConfig returns the TLS configuration of a listener that speaks alpn. It
+// admits peers whose role is in allowed and whose path known accepts. known is
+// called at every handshake, so a removed node cannot reconnect; a nil known
+// admits no peer.
 //
-// It does not cut a connection that is already open, nor check what the peer
-// may call: wire does both.
+// It neither closes connections that are already open nor authorises calls.
+// Package wire does both.
 func ServerConfig(c Credentials, alpn string, allowed []string, known func(path string) bool) *tls.Config {
 	accept := func(id Identity) error {
 		if !slices.Contains(allowed, id.Role) {
@@ -43,7 +44,8 @@ func ServerConfig(c Credentials, alpn string, allowed []string, known func(path 
 	}
 }
 
-// ClientConfig is the TLS configuration for dialling exactly the node want.
+// ClientConfig returns the TLS configuration for dialling exactly the node
+// want.
 func ClientConfig(c Credentials, alpn string, want Identity) *tls.Config {
 	accept := func(id Identity) error {
 		if id != want {
@@ -58,8 +60,8 @@ func ClientConfig(c Credentials, alpn string, want Identity) *tls.Config {
 		},
 		NextProtos: []string{alpn},
 		Time:       c.Clock,
-		// Node names are not DNS names. VerifyConnection below does all that
-		// this switches off, and more.
+		// Node names are not DNS names. VerifyConnection replaces every check
+		// that this disables.
 		InsecureSkipVerify:     true,
 		SessionTicketsDisabled: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {
@@ -68,9 +70,10 @@ func ClientConfig(c Credentials, alpn string, want Identity) *tls.Config {
 	}
 }
 
-// EnrolServerConfig is the TLS configuration of the listener for newcomers, who
-// have no certificate yet: their token is checked instead, by whoever serves.
-// The root is shown too, so that they can compare its digest.
+// EnrolServerConfig returns the TLS configuration of the enrolment listener.
+// Its clients have no certificate yet, so the handler must check their token
+// instead. The server also sends the root certificate, which clients compare
+// with the digest in their token.
 func EnrolServerConfig(c Credentials, root []byte) (*tls.Config, error) {
 	certs, err := parseCertificates(root)
 	if err != nil {
@@ -91,11 +94,12 @@ func EnrolServerConfig(c Credentials, root []byte) (*tls.Config, error) {
 	}, nil
 }
 
-// EnrolClientConfig is the TLS configuration of a newcomer who has nothing but a
-// token: the peer must show the token's root and be an operator under it.
+// EnrolClientConfig returns the TLS configuration of a node that has only a
+// token. The peer must present the token's root and an operator's certificate
+// under it.
 //
-// It does not show that the peer knows the token's secret: CheckSeal of its
-// answer does.
+// That does not prove that the peer knows the token's secret. [Token.CheckSeal]
+// on its response does.
 func EnrolClientConfig(t *Token, now func() time.Time) *tls.Config {
 	accept := func(id Identity) error {
 		if id.Role != RoleOperator {
@@ -107,7 +111,7 @@ func EnrolClientConfig(t *Token, now func() time.Time) *tls.Config {
 		MinVersion:             tls.VersionTLS13,
 		NextProtos:             []string{ProtocolGRPC},
 		Time:                   now,
-		InsecureSkipVerify:     true, // VerifyConnection below does all that this switches off, and more
+		InsecureSkipVerify:     true, // VerifyConnection replaces every check that this disables
 		SessionTicketsDisabled: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			root, err := RootOf(cs, t.Root)
@@ -121,7 +125,7 @@ func EnrolClientConfig(t *Token, now func() time.Time) *tls.Config {
 	}
 }
 
-// verifyPeer is the whole check of a peer, the same on both sides.
+// verifyPeer performs all checks of a peer, for both clients and servers.
 func (c Credentials) verifyPeer(cs tls.ConnectionState, alpn string, usage x509.ExtKeyUsage, accept func(Identity) error) error {
 	if len(cs.PeerCertificates) == 0 {
 		return &RefusedError{"", ErrNoCertificate, "peer sent none"}
@@ -154,7 +158,8 @@ func (c Credentials) verifyChain(certs []*x509.Certificate, cluster string, usag
 	refuse := func(reason error, format string, args ...any) (Identity, error) {
 		return Identity{}, &RefusedError{claimedName(leaf), reason, fmt.Sprintf(format, args...)}
 	}
-	// The clock first: x509 calls both an early and a late certificate expired.
+	// Check the time first, because x509 reports a certificate that is not yet
+	// valid as expired.
 	now := c.Clock()
 	if now.Before(leaf.NotBefore) {
 		return refuse(ErrNotYetValid, "valid from %s, now %s", leaf.NotBefore.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
@@ -211,8 +216,8 @@ func (c Credentials) findIssuer(certs []*x509.Certificate, usage x509.ExtKeyUsag
 	return nil, fmt.Errorf("chain of %d certificates, want node, issuer, root", len(chains[0]))
 }
 
-// RootOf finds the certificate with a digest among those that a peer sent, and
-// returns it in PEM.
+// RootOf returns, in PEM, the certificate with the SHA-256 root among those
+// that the peer sent.
 func RootOf(cs tls.ConnectionState, root [32]byte) ([]byte, error) {
 	for _, cert := range cs.PeerCertificates {
 		if sha256.Sum256(cert.Raw) == root {
@@ -222,11 +227,12 @@ func RootOf(cs tls.ConnectionState, root [32]byte) ([]byte, error) {
 	return nil, fmt.Errorf("peer did not show the root %s", hex.EncodeToString(root[:]))
 }
 
-// Claimed is who a listener says that it is. Nothing is checked, so nothing may be sent to it.
+// Claimed returns the identity that a listener claims to have. It verifies
+// nothing, so no data may be sent over the connection.
 func Claimed(ctx context.Context, conn net.Conn) (Identity, error) {
 	c := tls.Client(conn, &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS13, NextProtos: []string{"h2"}}) //nolint:gosec // see above
 	if err := c.HandshakeContext(ctx); err != nil {
-		return Identity{}, fmt.Errorf("ask who listens: %w", err)
+		return Identity{}, fmt.Errorf("read the listener's identity: %w", err)
 	}
 	return IdentityOf(c.ConnectionState().PeerCertificates[0])
 }

@@ -147,8 +147,8 @@ func TestReload(t *testing.T) {
 		{"no YAML", "\t", "cause", chain, clusterText},
 		{"another node's file", strings.Replace(good, "id: gw-1", "id: gw-2", 1), "gw-2", chain, clusterText},
 		{"an address in use", strings.Replace(good, second, taken.Addr().String(), 1), "in use", chain, clusterText},
-		{"another node's certificate", good, "over another key", server, clusterText},
-		{"a certificate that is none", good, "no certificate in it", []byte("\n"), clusterText},
+		{"another node's certificate", good, "for another key", server, clusterText},
+		{"a certificate that is none", good, "no certificate found", []byte("\n"), clusterText},
 		{"another cluster.yaml", good, "is another file than at the start", chain, append(bytes.Clone(clusterText), "# a word\n"...)},
 	} {
 		put("node.yaml", []byte(tt.file))

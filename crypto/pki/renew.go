@@ -11,15 +11,15 @@ import (
 	"time"
 )
 
-// reloadable returns c with a certificate that Replace can change: connections
-// opened later use the new one, open ones go on.
+// reloadable returns c with a certificate that Replace can change. New
+// connections use the new certificate, and open ones are unaffected.
 func (c Credentials) reloadable() Credentials {
 	c.live = new(atomic.Pointer[tls.Certificate])
 	c.live.Store(new(c.Certificate))
 	return c
 }
 
-// current is the certificate in force.
+// current returns the certificate that is in use.
 func (c Credentials) current() *tls.Certificate {
 	if c.live == nil {
 		return &c.Certificate
@@ -27,9 +27,9 @@ func (c Credentials) current() *tls.Certificate {
 	return c.live.Load()
 }
 
-// Replace puts a renewed certificate chain (PEM, node first) in the place of
-// the one in force. It must be over the same key, for the same name, under the
-// same root and valid now; otherwise nothing changes.
+// Replace installs a renewed PEM certificate chain, leaf first. It must have
+// the same key, identity and root as the current one, and be valid now.
+// Otherwise Replace returns an error and changes nothing.
 func (c Credentials) Replace(chainPEM []byte) error {
 	if c.live == nil {
 		return errors.New("replace certificate: these credentials are fixed")
@@ -39,14 +39,14 @@ func (c Credentials) Replace(chainPEM []byte) error {
 		return fmt.Errorf("replace certificate: %w", err)
 	}
 	if !sameKey(chain[0].PublicKey, c.Key().Public()) {
-		return errors.New("replace certificate: it is over another key")
+		return errors.New("replace certificate: it is for another key")
 	}
 	id, err := c.verifyChain(chain, c.Identity.Cluster, x509.ExtKeyUsageAny)
 	if err != nil {
 		return fmt.Errorf("replace certificate: %w", err)
 	}
 	if id != c.Identity {
-		return fmt.Errorf("replace certificate: it is that of %s, this node is %s", id, c.Identity)
+		return fmt.Errorf("replace certificate: it is for %s, want %s", id, c.Identity)
 	}
 	c.live.Store(new(certificateOf(chain, c.Key())))
 	return nil
@@ -60,16 +60,17 @@ func certificateOf(chain []*x509.Certificate, key crypto.Signer) tls.Certificate
 	return out
 }
 
-// RenewAt is when two thirds of the certificate's validity are over: the last
-// third is the reserve for an issuer that cannot be reached.
+// RenewAt returns the time at which two thirds of the certificate's lifetime
+// have passed. The last third is a reserve in case the issuer is unreachable.
 func (c Credentials) RenewAt() time.Time {
 	leaf := c.current().Leaf
 	return leaf.NotBefore.Add(leaf.NotAfter.Sub(leaf.NotBefore) * 2 / 3)
 }
 
-// Newest picks the certificate file to start with: renewed, if it holds a
-// certificate that ends later than that of file, else file. Both may be broken
-// or absent; LoadCredentials says so of the one that is returned.
+// Newest returns the certificate file to start with. That is renewed if it is
+// readable and either file is not, or renewed has the same key and expires
+// later. Otherwise it is file. [LoadCredentials] reports any problem with the
+// result.
 func Newest(file, renewed string) string {
 	fresh, err := readCertificates(renewed)
 	if err != nil {
@@ -82,8 +83,9 @@ func Newest(file, renewed string) string {
 	return renewed
 }
 
-// Unread is why Newest passes over a renewed certificate that is there: it is damaged, or
-// belongs to another user. nil if there is none.
+// Unread returns the reason why [Newest] skips an existing renewed file, such
+// as corruption or another owner. It returns nil if the file is readable or
+// absent.
 func Unread(renewed string) error {
 	if _, err := readCertificates(renewed); !errors.Is(err, fs.ErrNotExist) {
 		return err
