@@ -38,7 +38,6 @@ contents:
   - {src: "docs/*.*", dst: /usr/share/doc/statnet/docs/, file_info: {mode: 0644}}
   - {src: "docs/img/*", dst: /usr/share/doc/statnet/docs/img/, file_info: {mode: 0644}}
   - {src: "docs/reference/*", dst: /usr/share/doc/statnet/docs/reference/, file_info: {mode: 0644}}
-  - {src: "docs/decisions/*", dst: /usr/share/doc/statnet/docs/decisions/, file_info: {mode: 0644}}
   - {src: README.md, dst: /usr/share/doc/statnet/README.md, file_info: {mode: 0644}}
   - {src: CHANGELOG.md, dst: /usr/share/doc/statnet/CHANGELOG.md, file_info: {mode: 0644}}
   - {src: "dist/changelog-${DIST_ARCH}.gz", dst: /usr/share/doc/statnet/changelog.gz, expand: true, file_info: {mode: 0644}}

@@ -6,5 +6,5 @@
 //
 // Pairing, key storage, address resolution, L2CAP and the straps' attribute server are those of
 // the kernel and of BlueZ. The tests supply the controllers and the straps' values.
-// docs/testing.md lists the scenarios and the limits.
+// CONTRIBUTING.md lists the scenarios and the limits.
 package bluez

@@ -11,5 +11,5 @@
 // partition.
 //
 // Short forms run with the other tests; STATNET_NIGHTLY=1 runs the long ones
-// (`make nightly`). docs/testing.md lists them with the figures they reached.
+// (`make nightly`). docs/performance.md lists them with their results.
 package chaos
