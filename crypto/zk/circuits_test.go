@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// figures are those of the full size; docs/figures-proofs.md has the table.
+// figures are those of the full size; docs/performance.md has the table.
 var figures = []struct {
 	c                   Circuit
 	constraints, most   int

@@ -17,5 +17,5 @@
 // bytes. It does not know the ledger: that a statement is the right one (the
 // head of the chain, the certified ciphertext, the current key) is for the
 // caller to look up, never to be taken from the prover. It does not prove that
-// beats come from a heart, nor that none was left out; DESIGN.md lists the rest.
+// beats come from a heart, nor that none was left out; docs/security.md lists the rest.
 package zk

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// BenchmarkFigures prints the figures of docs/figures-proofs.md.
+// BenchmarkFigures prints the circuit tables of docs/performance.md.
 // Each circuit is measured in processes of its own, so that the peak of
 // memory is its own, and beside R in each of them: what depends on the machine
 // cancels in the ratio. About a minute of CPU.
