@@ -14,29 +14,28 @@ import (
 const (
 	maxAnswerParts = 50 // the ledger's bound
 	maxCiphertext  = 1 << 20
-	maxPartProof   = 128 << 10 // a course has its commitments here: 72,612 bytes for 7 days
+	maxPartProof   = 128 << 10 // a patient trend stores its commitments here: 72,612 bytes for 7 days
 	maxLeaf        = 64 << 10
 	maxDay         = 1 << 31 // fits a key
-	answerRest     = 4 << 10 // more than a row mostly has beside ciphertexts, proofs and record
+	answerRest     = 4 << 10 // typical upper bound on a row's size beyond ciphertexts, proofs and record
 )
 
-// ErrNoAnswer reports a question that was never answered here.
-var ErrNoAnswer = errors.New("no answer is stored for this question")
+// ErrNoAnswer means that this gateway never answered the query.
+var ErrNoAnswer = errors.New("no answer is stored for this query")
 
-// SaveAnswer stores the answer and spends its budget in one synced transaction.
-// It must return before any byte of the answer is sent: a second encryption of
-// the same totals under the same question would be a new answer. Query step Q4.
+// SaveAnswer stores the answer and charges its budget in one synced transaction: query step Q4.
+// It must return before any byte of the answer is sent, because a second encryption of the same
+// totals for the same query would be a new answer.
 //
-// Saving the same answer again is no error and spends nothing. It fails with
-// ErrConflict if another answer is stored or the question is closed, and with
-// ErrBudget, storing nothing, if one patient's budget of the day does not
-// suffice.
+// Saving the same answer again succeeds and costs nothing. SaveAnswer returns [ErrConflict] if a
+// different answer is stored or the query is closed. It returns [ErrBudget], and stores nothing,
+// if any patient's daily budget is insufficient.
 func (s *Store) SaveAnswer(id [32]byte, a Answer) error {
-	body, err := encodeAnswer(a, questionOpen)
+	body, err := encodeAnswer(a, queryOpen)
 	if err != nil {
 		return fmt.Errorf("save answer %x: %w", id[:4], err)
 	}
-	err = s.write(need{forAnswers, int64(len(body))}, func(tx *bolt.Tx) error {
+	err = s.write(headroom{forAnswers, int64(len(body))}, func(tx *bolt.Tx) error {
 		rows := s.table(tx, kindAnswers)
 		switch stored, err := rows.get(id[:]); {
 		case err != nil || bytes.Equal(stored, body):
@@ -54,7 +53,7 @@ func (s *Store) SaveAnswer(id [32]byte, a Answer) error {
 	return wrap(err, "save answer %x", id[:4])
 }
 
-func encodeAnswer(a Answer, question byte) ([]byte, error) {
+func encodeAnswer(a Answer, status byte) ([]byte, error) {
 	if len(a.Parts) > maxAnswerParts || len(a.Leaf) > maxLeaf {
 		return nil, fmt.Errorf("%d parts, record of %d bytes: %w", len(a.Parts), len(a.Leaf), ErrBatch)
 	}
@@ -70,7 +69,7 @@ func encodeAnswer(a Answer, question byte) ([]byte, error) {
 			return nil, fmt.Errorf("budget of a patient id of %d bytes on day %d: %w", len(sp.Patient), sp.Day, ErrBatch)
 		}
 	}
-	body := bytes.NewBuffer([]byte{question})
+	body := bytes.NewBuffer([]byte{status})
 	body.Grow(size + len(a.Leaf) + answerRest) // ciphertexts are copied once
 	err := cbor.MarshalToBuffer(a, body)
 	return body.Bytes(), err
@@ -88,8 +87,8 @@ func (s *Store) spend(tx *bolt.Tx, sp Spending) error {
 	return s.setSpent(tx, sp.Patient, sp.Day, total)
 }
 
-// budgetKey is a patient's row of one day; day 0 is the one row of answers that
-// were made before days were counted.
+// budgetKey returns the key of a patient's budget for one day. Day 0 is the single row of builds
+// that had no daily budgets.
 func budgetKey(patient string, day int64) []byte {
 	if day == 0 {
 		return []byte(patient)
@@ -109,18 +108,18 @@ func (s *Store) setSpent(tx *bolt.Tx, patient string, day int64, v uint64) error
 	return s.table(tx, kindBudget).put(budgetKey(patient, day), binary.BigEndian.AppendUint64(nil, v))
 }
 
-// Answer returns the stored answer to the question; ok is false if there is
-// none. A retry sends it unchanged.
+// Answer returns the stored answer to a query, which a retry must send unchanged. ok is false if
+// there is none.
 func (s *Store) Answer(id [32]byte) (a Answer, ok bool, err error) {
 	err = s.view(func(tx *bolt.Tx) error {
-		a, _, ok, err = s.answer(tx, id[:])
+		a, _, ok, err = s.readAnswer(tx, id[:])
 		return err
 	})
 	return a, ok, wrap(err, "read answer %x", id[:4])
 }
 
-// answer reads an answer, and what has become of its question.
-func (s *Store) answer(tx *bolt.Tx, id []byte) (a Answer, question byte, ok bool, err error) {
+// readAnswer returns a stored answer and the status of its query.
+func (s *Store) readAnswer(tx *bolt.Tx, id []byte) (a Answer, status byte, ok bool, err error) {
 	body, err := s.table(tx, kindAnswers).get(id)
 	if body == nil {
 		return a, 0, false, err
@@ -131,27 +130,26 @@ func (s *Store) answer(tx *bolt.Tx, id []byte) (a Answer, question byte, ok bool
 	return a, body[0], true, nil
 }
 
-func (s *Store) putAnswer(tx *bolt.Tx, id []byte, a Answer, question byte) error {
-	body, err := encodeAnswer(a, question)
+func (s *Store) putAnswer(tx *bolt.Tx, id []byte, a Answer, status byte) error {
+	body, err := encodeAnswer(a, status)
 	if err != nil {
 		return err
 	}
 	return s.table(tx, kindAnswers).put(id, body)
 }
 
-// The first byte of an answer's row says what has become of its question.
+// The first byte of an answer's row is the status of its query.
 const (
-	questionOpen   = iota // as far as this gateway knows
-	closedUnopened        // nobody decrypted the answer: its budget was given back
-	closedOpened          // somebody may have
+	queryOpen      = iota // as far as this gateway knows
+	closedUnopened        // never decrypted, so its budget was refunded
+	closedOpened          // possibly decrypted
 )
 
-// OpenQuestions lists the answered questions for which CloseQuestion has not
-// been called.
-func (s *Store) OpenQuestions() (ids [][32]byte, err error) {
+// OpenQueries returns the answered queries for which [Store.CloseQuery] has not been called.
+func (s *Store) OpenQueries() (ids [][32]byte, err error) {
 	err = s.view(func(tx *bolt.Tx) error {
 		return s.table(tx, kindAnswers).each(nil, nil, func(id, body []byte) error {
-			if body[0] == questionOpen {
+			if body[0] == queryOpen {
 				ids = append(ids, [32]byte(id))
 			}
 			return nil
@@ -160,17 +158,16 @@ func (s *Store) OpenQuestions() (ids [][32]byte, err error) {
 	return ids, wrap(err, "list answers")
 }
 
-// CloseQuestion notes that the ledger has closed an answered question. opened
-// says that somebody may have decrypted the answer; if not, its budget is given
-// back. Ciphertexts and proofs are deleted, since they are never sent again; the
-// row and its ANSWER record stay, so that the question is never encrypted a second
-// time. Only the first call for a question has an effect.
-func (s *Store) CloseQuestion(id [32]byte, opened bool) error {
+// CloseQuery records that the ledger has closed an answered query. opened says whether the sum
+// may have been decrypted; if not, the budget is refunded. The ciphertexts and proofs are
+// deleted, since they are never sent again. The row and its ANSWER record remain, so that the
+// query is never answered twice. Only the first call for a query has an effect.
+func (s *Store) CloseQuery(id [32]byte, opened bool) error {
 	err := s.update(func(tx *bolt.Tx) error {
-		a, question, ok, err := s.answer(tx, id[:])
+		a, status, ok, err := s.readAnswer(tx, id[:])
 		a.Parts = nil
 		switch {
-		case err != nil || question != questionOpen:
+		case err != nil || status != queryOpen:
 			return err
 		case !ok:
 			return ErrNoAnswer
@@ -179,7 +176,7 @@ func (s *Store) CloseQuestion(id [32]byte, opened bool) error {
 		}
 		return errors.Join(s.refund(tx, a.Spent), s.putAnswer(tx, id[:], a, closedUnopened))
 	})
-	return wrap(err, "close question %x", id[:4])
+	return wrap(err, "close query %x", id[:4])
 }
 
 func (s *Store) refund(tx *bolt.Tx, spendings []Spending) error {

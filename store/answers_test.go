@@ -85,7 +85,7 @@ func TestClosingAQuestion(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := open(t)
 			id, other := [32]byte{1}, [32]byte{2}
-			if err := s.CloseQuestion(id, tt.opened); !errors.Is(err, store.ErrNoAnswer) {
+			if err := s.CloseQuery(id, tt.opened); !errors.Is(err, store.ErrNoAnswer) {
 				t.Errorf("close a question without an answer: %v, want ErrNoAnswer", err)
 			}
 			for _, id := range [][32]byte{id, other} {
@@ -93,18 +93,18 @@ func TestClosingAQuestion(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if ids, err := s.OpenQuestions(); err != nil || len(ids) != 2 {
+			if ids, err := s.OpenQueries(); err != nil || len(ids) != 2 {
 				t.Fatalf("open questions: %d, %v, want both", len(ids), err)
 			}
 			for _, opened := range []bool{tt.opened, false, true} { // the first counts
-				if err := s.CloseQuestion(id, opened); err != nil {
+				if err := s.CloseQuery(id, opened); err != nil {
 					t.Fatal(err)
 				}
 				if got := spent(t, s, "p-0001"); got != tt.want {
 					t.Errorf("spent = %d, want %d", got, tt.want)
 				}
 			}
-			if ids, err := s.OpenQuestions(); err != nil || len(ids) != 1 || ids[0] != other {
+			if ids, err := s.OpenQueries(); err != nil || len(ids) != 1 || ids[0] != other {
 				t.Errorf("open questions: %x, %v, want the other one", ids, err)
 			}
 			a, ok, err := s.Answer(id)

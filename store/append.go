@@ -18,19 +18,18 @@ const (
 	maxCause = 64
 )
 
-// Append stores a batch in one synced transaction and closes the epochs that
-// its watermarks have passed. Repeating a batch changes nothing: rows that are
-// there stay as they are (late beats are refused, and counted, again).
+// Append stores a batch in one synced transaction and closes the epochs that its watermarks have
+// passed. It is idempotent, except that late beats are refused and counted again.
 //
-// On an error nothing of the batch is stored; a patient whose rows are damaged is left out,
-// and named in the report. It does not check that flags and
-// intervals fit together; Totals take accepted intervals within limits only.
+// On error nothing is stored. A patient with damaged rows is skipped and named in the report.
+// Append does not check flags against intervals; the sums take only accepted intervals within
+// the limits.
 func (s *Store) Append(b Batch) (Report, error) {
 	if err := b.validate(); err != nil {
 		return Report{}, err
 	}
 	var rep Report
-	bad, err := s.updateOthers(need{forBeats, b.states()}, func(tx *bolt.Tx, bad []string) error {
+	bad, err := s.writeSkippingDamaged(headroom{forBeats, b.stateBytes()}, func(tx *bolt.Tx, bad []string) error {
 		rep = Report{}
 		for _, id := range slices.Sorted(maps.Keys(b)) {
 			if slices.Contains(bad, id) {
@@ -53,8 +52,8 @@ func (s *Store) Append(b Batch) (Report, error) {
 	return rep, nil
 }
 
-// states is how many bytes the states of a batch have.
-func (b Batch) states() (n int64) {
+// stateBytes returns the total size of the batch's source states.
+func (b Batch) stateBytes() (n int64) {
 	for _, d := range b {
 		n += int64(len(d.State))
 	}
@@ -71,7 +70,7 @@ func (b Batch) validate() error {
 	return nil
 }
 
-// validate says what is out of range. Errors carry no beat.
+// validate returns an error if a value is out of range. The error contains no heartbeat.
 func (d PatientBatch) validate() error {
 	span := func(from, to int64) bool { return from > 0 && to >= from && to < maxAt }
 	for _, beat := range d.Beats {
@@ -104,12 +103,12 @@ func (d PatientBatch) validate() error {
 }
 
 func (p patient) append(d PatientBatch, rep *Report) error {
-	closed, err := p.number(kindClosed)
+	closed, err := p.epochValue(kindClosed)
 	if err != nil {
 		return err
 	}
 	if d.DiscardFrom > 0 {
-		if err := p.discard(max(d.DiscardFrom, closed*epochUs)); err != nil {
+		if err := p.discardFrom(max(d.DiscardFrom, closed*epochUs)); err != nil {
 			return err
 		}
 	}
@@ -117,7 +116,7 @@ func (p patient) append(d PatientBatch, rep *Report) error {
 		return err
 	}
 	for _, seg := range d.Segments {
-		if err := p.observe(seg); err != nil {
+		if err := p.addSegment(seg); err != nil {
 			return err
 		}
 	}
@@ -132,8 +131,8 @@ func (p patient) append(d PatientBatch, rep *Report) error {
 			return err
 		}
 	}
-	// The last second that begins in an epoch ends up to a second after it: only
-	// then is it known to be whole.
+	// The last second that starts in an epoch ends up to a second after the epoch, and only then
+	// is it known to be complete.
 	return p.closeEpochs((d.Until - second) / epochUs)
 }
 
@@ -142,7 +141,7 @@ func (p patient) appendBeats(beats []ecg.Beat, closed int64, rep *Report) error 
 	for _, b := range beats {
 		key := timeKey(b.At)
 		switch {
-		case rows.has(key): // first, so that a repeated batch is not late
+		case rows.has(key): // checked first, so that a repeated batch does not count as late
 			rep.Duplicate++
 		case b.At/epochUs < closed:
 			rep.Late++
@@ -168,13 +167,12 @@ func (p patient) appendGaps(gaps []Gap) error {
 	return nil
 }
 
-// observe adds the parts of seg that are not observed yet, so that stored
-// segments never overlap and no second is counted twice. A part that begins
-// where a segment ends makes that one longer. Seconds of closed epochs are stored
-// but no longer counted: their sums are final.
-func (p patient) observe(seg Segment) error {
+// addSegment stores the parts of seg that are not yet observed, so that stored segments never
+// overlap and no second counts twice. A part that starts at the end of a segment extends it.
+// Seconds of closed epochs are stored but not counted, because those sums are final.
+func (p patient) addSegment(seg Segment) error {
 	for seg.From < seg.To {
-		before, next, err := p.around(seg.From)
+		before, next, err := p.segmentsAround(seg.From)
 		if err != nil {
 			return err
 		}
@@ -197,18 +195,18 @@ func (p patient) observe(seg Segment) error {
 	return nil
 }
 
-// around returns the last segment that begins at or before at, and the first
-// that begins after it.
-func (p patient) around(at int64) (before, next *Segment, err error) {
-	if next, err = segment(p.table(kindSegments).first(at + 1)); err != nil {
+// segmentsAround returns the last segment that starts at or before at, and the first that starts
+// after it.
+func (p patient) segmentsAround(at int64) (before, next *Segment, err error) {
+	if next, err = decodeSegment(p.table(kindSegments).first(at + 1)); err != nil {
 		return nil, nil, err
 	}
-	before, err = segment(p.table(kindSegments).last(at + 1))
+	before, err = decodeSegment(p.table(kindSegments).last(at + 1))
 	return before, next, err
 }
 
-// segment decodes what was read of the segments; nil for no row.
-func segment(key, body []byte, err error) (*Segment, error) {
+// decodeSegment decodes the result of reading a segment row. It returns nil if there was no row.
+func decodeSegment(key, body []byte, err error) (*Segment, error) {
 	if body == nil {
 		return nil, err
 	}

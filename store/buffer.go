@@ -13,14 +13,14 @@ import (
 // has about 10,000 a minute.
 const maxPending = 1 << 17
 
-// Appender is what a Buffer flushes into; *Store is one.
+// Appender receives the batches of a [Buffer]. It is implemented by [Store].
 type Appender interface {
 	Append(Batch) (Report, error)
 }
 
-// Buffer holds batches in memory and flushes them once an interval: one
-// transaction a minute spares a Raspberry Pi's SD card. Any goroutine may Add
-// and Flush, and waits while a batch is on its way to disk; one runs Run.
+// Buffer collects batches in memory and flushes them periodically, because one transaction a
+// minute spares a Raspberry Pi's SD card. Add and Flush are safe for concurrent use and block
+// during a flush. Only one goroutine may call Run.
 type Buffer struct {
 	to    Appender
 	every time.Duration
@@ -36,23 +36,22 @@ func NewBuffer(s Appender, every time.Duration) *Buffer {
 	return &Buffer{to: s, every: every, pending: Batch{}}
 }
 
-// Add takes a batch; the caller must not change it afterwards. A full buffer is
-// flushed first: then the error is the flush's.
+// Add buffers a batch, which the caller must not modify afterwards. It flushes first if the
+// buffer is full or the batch deletes rows, and returns any error from that flush.
 func (b *Buffer) Add(batch Batch) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.rows > 0 && (b.rows+batch.rows() > maxPending || batch.discards()) {
+	if b.rows > 0 && (b.rows+batch.rowCount() > maxPending || batch.discards()) {
 		if _, err := b.flush(); err != nil {
 			return err
 		}
 	}
 	b.pending.merge(batch)
-	b.rows += batch.rows()
+	b.rows += batch.rowCount()
 	return nil
 }
 
-// Flush stores what was added before, now. When it returns nil, all of it is on
-// disk. On an error the buffer keeps it for the next flush.
+// Flush writes all buffered batches to disk. On error they stay buffered for the next flush.
 func (b *Buffer) Flush() (Report, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -79,16 +78,15 @@ func (b *Buffer) flush() (Report, error) {
 	return rep, nil
 }
 
-// Total returns what all flushes so far did.
+// Total returns the combined report of all flushes so far.
 func (b *Buffer) Total() Report {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.total
 }
 
-// Run flushes every interval until ctx is cancelled, then once more, and
-// returns nil. It returns an error when a flush fails: a gateway that cannot
-// write must stop and say so rather than lose beats quietly.
+// Run flushes periodically until ctx is done, and then once more. It returns an error only if a
+// flush fails, because a gateway that cannot write must stop rather than lose beats silently.
 func (b *Buffer) Run(ctx context.Context) error {
 	tick := time.NewTicker(b.every)
 	defer tick.Stop()
@@ -105,8 +103,8 @@ func (b *Buffer) Run(ctx context.Context) error {
 	}
 }
 
-// rows counts what a batch holds.
-func (b Batch) rows() (n int) {
+// rowCount returns the number of rows in the batch.
+func (b Batch) rowCount() (n int) {
 	for _, d := range b {
 		n += 1 + len(d.Beats) + len(d.Segments) + len(d.Gaps) + len(d.Traces)
 	}

@@ -9,76 +9,75 @@ import (
 	"statnet/stat"
 )
 
-// Chain is where a patient's run of accepted intervals stands: all that the
-// next epoch needs of the ones before. The zero value is enrolment.
+// Chain is the end of a patient's sequence of accepted intervals. It is all that an epoch needs
+// from the earlier ones. The zero value is the state at enrolment.
 type Chain struct {
 	At int64 `cbor:"At"` // the last accepted beat, Unix microseconds; 0 for none
 	RR int32 `cbor:"RR"` // its interval, ms
 }
 
-// ms is the time at which the chain continues.
+// ms returns the time of the last accepted beat in Unix milliseconds.
 func (c Chain) ms() int64 { return c.At / 1000 }
 
-// Interval is one accepted beat of an epoch as a proof takes it: it ends
-// RR + Gap after the accepted one before it.
+// Interval is an accepted beat as an epoch proof takes it. The beat lies RR + Gap after the
+// previous accepted one.
 type Interval struct {
 	RR  uint16 // ms
-	Gap uint64 // ms; 0: the two are neighbours and make a pair
+	Gap uint64 // ms; 0 if the two intervals are adjacent and form a pair
 }
 
-// Epoch is what one closed epoch adds to a patient's sums, in the terms in which
-// it can be proven. The sums are those of Window: both come from one rule.
+// Epoch is one closed epoch's contribution to a patient's sums, in the form that a proof takes.
+// It agrees with [Store.Window], because one rule computes both.
 type Epoch struct {
 	Number    int64      // Unix seconds / 300
 	Intervals []Interval // at most stat.MaxEpochBeats
-	Delta     int        // ms from the end of the intervals to the last one's label; 0 without intervals
+	Delta     int        // ms from the end of the intervals to the last beat's timestamp; 0 without intervals
 	Observed  uint64     // whole seconds
-	Rejected  uint64     // declared: intervals that are in no sum
+	Rejected  uint64     // declared count of the intervals that are in no sum
 	Totals    stat.Totals
-	Pauses    []strip.Pause // those of Totals
+	Pauses    []strip.Pause // the pauses that Totals counts
 	End       Chain
 }
 
 const (
-	// pairTolerance is how far the time between two beats may differ from the
-	// interval of the later one if they are neighbours. Labels are wall-clock
-	// times and may be steered; a beat between them would add at least 200 ms.
+	// pairTolerance is how far the time between two adjacent beats may differ from the later
+	// one's RR interval. Timestamps are wall-clock times and may be slewed, whereas a missed
+	// beat would add at least 200 ms.
 	pairTolerance = 100_000 // us
 
-	// maxDrift is how far the sum of an epoch's intervals and gaps may be from
-	// their labels: each of 1,280 intervals is rounded by at most half a
-	// millisecond. A proof has room for no more.
+	// maxDrift is how far the sum of an epoch's intervals and gaps may deviate from their
+	// timestamps: each of 1,280 intervals is rounded by at most half a millisecond. The circuit
+	// allows no more.
 	maxDrift = 640 // ms
 
-	// startSlack is how long before its epoch the first beat of a chain may end,
-	// again for rounding: its label lies in the epoch, its interval continues
-	// that of a beat before.
+	// startSlack is how long before its epoch the first interval may end. This too is rounding:
+	// the beat's timestamp lies in the epoch, but its interval continues an earlier one.
 	startSlack = 8 // ms
 )
 
-// epochRun adds up one epoch, beat by beat. The circuit of an epoch proof has no
-// labels: it has a chain of intervals and gaps that starts at the last accepted
-// beat, stays inside the epoch and ends, but for rounding, at the last label.
+// epochBuilder accumulates one epoch, beat by beat. The epoch circuit sees no timestamps. It
+// sees a chain of intervals and gaps that starts at the last accepted beat, stays inside the
+// epoch and ends, up to rounding, at the last timestamp.
 //
-//	labels   ──┴──────┴───────────────┴───────┴──
+//	times    ──┴──────┴───────────────┴───────┴──
 //	chain    ──┤  RR  ├── gap ──┤ RR  │   RR  ├─▶ at
 //	           last           a pair: no gap between
 //
-// So what does not fit the chain must not be in the sums either: there is no
-// other rule in this package.
-type epochRun struct {
+// A beat that does not fit this chain must not enter the sums either, so the package computes
+// sums in no other way.
+type epochBuilder struct {
 	start int64 // of the epoch, ms
 	at    int64 // where the chain ends, ms
 	end   Chain
 	out   Epoch
 }
 
-func newEpochRun(k int64, after Chain) *epochRun {
-	return &epochRun{start: k * stat.EpochSeconds * 1000, at: after.ms(), end: after, out: Epoch{Number: k}}
+func newEpochBuilder(k int64, after Chain) *epochBuilder {
+	return &epochBuilder{start: k * stat.EpochSeconds * 1000, at: after.ms(), end: after, out: Epoch{Number: k}}
 }
 
-// add counts one row. prev is the row before it, accepted or not.
-func (r *epochRun) add(b, prev ecg.Beat) {
+// add accumulates beat b. prev is the preceding beat, whether accepted or not.
+func (r *epochBuilder) add(b, prev ecg.Beat) {
 	t := &r.out.Totals
 	if b.Flags&ecg.First != 0 {
 		return // no interval: neither accepted nor rejected
@@ -86,7 +85,7 @@ func (r *epochRun) add(b, prev ecg.Beat) {
 	gap, fits := int64(0), b.Flags.Accepted() && b.RR >= stat.MinRR && b.RR <= stat.MaxRR &&
 		t.N < stat.MaxEpochBeats && t.S1+uint64(b.RR) <= stat.MaxEpochRR
 	if fits {
-		gap, fits = r.gap(b, prev.At)
+		gap, fits = r.gapBefore(b, prev.At)
 	}
 	if !fits {
 		if t.REJ < stat.MaxEpochRejected {
@@ -108,17 +107,17 @@ func (r *epochRun) add(b, prev ecg.Beat) {
 	r.end = Chain{b.At, b.RR}
 }
 
-// gap returns what lies between the chain's end and b's interval, 0 if b
-// continues it; ok is false if the interval overlaps what is in the chain.
+// gapBefore returns the time between the end of the chain and b's interval, or 0 if b continues
+// the chain. ok is false if the interval overlaps the chain.
 //
-// A pair needs an accepted beat in the row before and no time missing between
-// the two: a beat that was lost or refused breaks it.
-func (r *epochRun) gap(b ecg.Beat, prevAt int64) (gap int64, ok bool) {
+// A pair requires that the preceding beat was accepted and that no time is missing between the
+// two, so a lost or rejected beat breaks it.
+func (r *epochBuilder) gapBefore(b ecg.Beat, prevAt int64) (gap int64, ok bool) {
 	at, rr := b.At/1000, int64(b.RR)
 	missing := at - rr - r.at
-	label := b.At - r.end.At - rr*1000
+	skew := b.At - r.end.At - rr*1000
 	first := len(r.out.Intervals) == 0
-	if r.end.RR != 0 && prevAt == r.end.At && within(label, pairTolerance) && within(missing, maxDrift) &&
+	if r.end.RR != 0 && prevAt == r.end.At && within(skew, pairTolerance) && within(missing, maxDrift) &&
 		(!first || r.at+rr+startSlack >= r.start) {
 		return 0, true
 	}
@@ -128,8 +127,8 @@ func (r *epochRun) gap(b ecg.Beat, prevAt int64) (gap int64, ok bool) {
 
 func within(x, limit int64) bool { return -limit <= x && x <= limit }
 
-// finish returns the epoch. observed is given by the caller.
-func (r *epochRun) finish(observed uint64) Epoch {
+// finish returns the epoch with the given number of observed seconds.
+func (r *epochBuilder) finish(observed uint64) Epoch {
 	e := r.out
 	if len(e.Intervals) > 0 {
 		e.Delta = int(r.end.ms() - r.at)
@@ -140,13 +139,13 @@ func (r *epochRun) finish(observed uint64) Epoch {
 	return e
 }
 
-// run adds up the rows of epoch k behind the given chain, without observed time.
-func (p patient) run(k int64, after Chain) (*epochRun, error) {
+// scanEpoch accumulates the beats of epoch k onto the given chain, without observed time.
+func (p patient) scanEpoch(k int64, after Chain) (*epochBuilder, error) {
 	prev, _, err := p.lastBeat(k * epochUs)
-	if err != nil { // it belongs to another epoch: only no pause may rest on it
+	if err != nil { // the damaged beat belongs to another epoch, so it only prevents a pause
 		prev = ecg.Beat{At: prev.At, Flags: ecg.Quality}
 	}
-	r := newEpochRun(k, after)
+	r := newEpochBuilder(k, after)
 	err = p.eachBeat(k*epochUs, (k+1)*epochUs, func(b ecg.Beat) error {
 		r.add(b, prev)
 		prev = b
@@ -155,15 +154,15 @@ func (p patient) run(k int64, after Chain) (*epochRun, error) {
 	return r, err
 }
 
-// NextEpoch returns the patient's first closed epoch from k on in which a beat was found in a
-// good signal, accepted or not: a patch that lies on a table has none, whatever it observes. ok is
-// false if there is none yet; then k is the first one that may be.
+// NextEpoch returns the patient's first closed epoch, at or after from, that has a beat in a
+// good signal, accepted or not. An unworn patch produces no such epoch, whatever time it
+// observes. If there is none yet, ok is false and k is the first epoch that may still qualify.
 func (s *Store) NextEpoch(id string, from int64) (k int64, ok bool, err error) {
-	err = s.of(id, func(p patient) error {
+	err = s.viewPatient(id, func(p patient) error {
 		k = max(from, 0)
 		c := p.table(kindSums).b.Cursor()
 		for key, _ := c.Seek(timeKey(k)); key != nil && !ok; key, _ = c.Next() {
-			if k = keyTime(key); p.worn(k) {
+			if k = keyTime(key); p.hasGoodBeat(k) {
 				ok = true
 			} else {
 				k++
@@ -174,36 +173,37 @@ func (s *Store) NextEpoch(id string, from int64) (k int64, ok bool, err error) {
 	return k, ok, err
 }
 
-// Beatless reports whether epoch k lacks a beat in a good signal, so that [Store.NextEpoch] passes it.
+// Beatless reports whether epoch k lacks a beat in a good signal, so that [Store.NextEpoch]
+// skips it.
 func (s *Store) Beatless(id string, k int64) (beatless bool, err error) {
-	err = s.of(id, func(p patient) error {
-		beatless = !p.worn(k)
+	err = s.viewPatient(id, func(p patient) error {
+		beatless = !p.hasGoodBeat(k)
 		return nil
 	})
 	return beatless, err
 }
 
-// worn reports whether an epoch has a beat in a good signal. One that cannot be read counts, too:
-// Epoch says what is wrong with it.
-func (p patient) worn(k int64) bool {
+// hasGoodBeat reports whether epoch k has a beat in a good signal. It also returns true for an
+// unreadable epoch, so that [Store.Epoch] gets to report the damage.
+func (p patient) hasGoodBeat(k int64) bool {
 	return nil != p.eachBeat(k*epochUs, (k+1)*epochUs, func(b ecg.Beat) error {
 		if b.Flags&(ecg.First|ecg.Quality) == 0 {
-			return errWorn
+			return errGoodBeat
 		}
 		return nil
 	})
 }
 
-var errWorn = errors.New("a beat in a good signal")
+var errGoodBeat = errors.New("a beat in a good signal")
 
-// Epoch returns what closed epoch k adds to sums that end in after: the chain of
-// the epoch that was committed last, the zero value for none. ok is false if the
-// epoch adds nothing or is not closed.
+// Epoch returns the contribution of closed epoch k to a chain that ends at after, which is the
+// end of the last committed epoch or the zero value. ok is false if the epoch adds nothing or is
+// not closed.
 //
-// Rows of a closed epoch do not change, so the answer never does. It fails with
-// ErrDamaged if the rows do not give what the prefix sums say.
+// The rows of a closed epoch never change, so neither does the result. Epoch returns
+// [ErrDamaged] if the beats disagree with the prefix sums.
 func (s *Store) Epoch(id string, k int64, after Chain) (e Epoch, ok bool, err error) {
-	err = s.of(id, func(p patient) error {
+	err = s.viewPatient(id, func(p patient) error {
 		e, ok, err = p.epoch(k, after)
 		return err
 	})
@@ -215,7 +215,7 @@ func (p patient) epoch(k int64, after Chain) (Epoch, bool, error) {
 	if body == nil {
 		return Epoch{}, false, err
 	}
-	end, err := p.sums(timeKey(k), body)
+	end, err := p.decodeSums(timeKey(k), body)
 	if err != nil {
 		return Epoch{}, false, err
 	}
@@ -227,12 +227,12 @@ func (p patient) epoch(k int64, after Chain) (Epoch, bool, error) {
 	if err != nil {
 		return Epoch{}, false, err
 	}
-	r, err := p.run(k, after)
+	r, err := p.scanEpoch(k, after)
 	if err != nil {
 		return Epoch{}, false, err
 	}
-	// Segments that were reported late are stored but do not count, so the
-	// observed time is the prefix sum's. Older builds kept no rhythm beside it.
+	// Segments reported late are stored but not counted, so the observed time comes from the
+	// prefix sum. The rhythm counters do not, because older builds stored none.
 	e := r.finish(added.OBS)
 	added.Analysable, added.Irregular, added.Pauses = e.Totals.Analysable, e.Totals.Irregular, e.Totals.Pauses
 	if after == start.chain && (e.Totals != added || e.End != end.chain) {

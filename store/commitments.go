@@ -7,7 +7,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// Bounds of what a commitment may hold; the ledger's are not wider.
+// Size limits of a commitment's fields. The ledger's limits are no wider.
 const (
 	maxProofState = 4 << 10
 	maxCommitment = 160
@@ -19,9 +19,9 @@ type Commitment struct {
 	_        struct{} `cbor:",toarray"`
 	Epoch    int64
 	Previous int64  // epoch of the commitment that it continues; 0 for enrolment
-	State    []byte // opaque, secret: sums since enrolment and what hides them
+	State    []byte // the secret opening, opaque here: sums since enrolment and blinding value
 	Value    []byte // the commitment itself
-	Proof    []byte // that Value follows from Previous's; nil once its SAMPLE was accepted
+	Proof    []byte // proves that Value follows from Previous; nil once its SAMPLE is accepted
 	End      Chain
 	Dead     bool // its SAMPLE, or one that it continues, was not accepted; written by earlier builds
 }
@@ -29,33 +29,33 @@ type Commitment struct {
 // Commitment returns the patient's commitment of epoch k; ok is false if there
 // is none.
 func (s *Store) Commitment(id string, k int64) (c Commitment, ok bool, err error) {
-	err = s.of(id, func(p patient) error {
+	err = s.viewPatient(id, func(p patient) error {
 		c, ok, err = p.commitment(k)
 		return err
 	})
 	return c, ok, wrap(err, "read commitment of epoch %d", k)
 }
 
-// Newest returns the patient's latest commitment before epoch k that was not given up: the one
-// that k's continues. ok is false if there is none.
+// Newest returns the patient's latest commitment before epoch k that has not been withdrawn,
+// which is the one that epoch k continues. ok is false if there is none.
 func (s *Store) Newest(id string, k int64) (c Commitment, ok bool, err error) {
-	c, _, ok, err = s.newest(id, k, func(sm Sample) bool { return sm.Status < SampleRejected })
+	c, _, ok, err = s.newestMatching(id, k, func(sm Sample) bool { return sm.Status < SampleRejected })
 	return c, ok, err
 }
 
 // NewestAccepted returns the patient's newest commitment of an epoch before epoch whose SAMPLE
 // was accepted by a leaf below leaf, and that leaf; ok is false if there is none.
 func (s *Store) NewestAccepted(id string, epoch int64, leaf uint64) (c Commitment, at uint64, ok bool, err error) {
-	return s.newest(id, epoch, func(sm Sample) bool { return sm.Status == SampleAccepted && sm.Index < leaf })
+	return s.newestMatching(id, epoch, func(sm Sample) bool { return sm.Status == SampleAccepted && sm.Index < leaf })
 }
 
-// newest returns the patient's newest commitment before epoch k that a wanted SAMPLE names,
-// and that one's BATCH.
-func (s *Store) newest(id string, k int64, wanted func(Sample) bool) (c Commitment, at uint64, ok bool, err error) {
+// newestMatching returns the patient's newest commitment before epoch k whose SAMPLE satisfies
+// wanted, and the leaf of the BATCH that accepted it.
+func (s *Store) newestMatching(id string, k int64, wanted func(Sample) bool) (c Commitment, at uint64, ok bool, err error) {
 	err = s.view(func(tx *bolt.Tx) error {
 		p := s.patient(tx, id)
 		if p.b == nil {
-			return nil // of whom nothing has come yet
+			return nil // no data yet
 		}
 		for ; ; k = c.Epoch {
 			found := false
@@ -83,7 +83,8 @@ func (p patient) commitment(k int64) (Commitment, bool, error) {
 	return p.decodeCommitment(timeKey(k), body, err)
 }
 
-// decodeCommitment decodes what was read of the commitments; ok is false for no row.
+// decodeCommitment decodes the result of reading a commitment row. ok is false if there was no
+// row.
 func (p patient) decodeCommitment(key, body []byte, unread error) (c Commitment, ok bool, err error) {
 	if body == nil {
 		return c, false, unread
@@ -94,11 +95,11 @@ func (p patient) decodeCommitment(key, body []byte, unread error) (c Commitment,
 	return c, true, nil
 }
 
-// DropCommitments deletes the patient's commitments through epoch k: the chain on the ledger
-// is another one, and begins anew behind k.
+// DropCommitments deletes the patient's commitments up to and including epoch through. It
+// prepares a reset, when the ledger holds a different chain up to that epoch.
 func (s *Store) DropCommitments(id string, through int64) error {
 	err := s.update(func(tx *bolt.Tx) error {
-		p, err := s.known(tx, id)
+		p, err := s.knownPatient(tx, id)
 		if err != nil {
 			return err
 		}
@@ -107,10 +108,10 @@ func (s *Store) DropCommitments(id string, through int64) error {
 	return wrap(err, "drop commitments through epoch %d", through)
 }
 
-// FirstCommitment is the epoch of the patient's oldest commitment that is not dead; ok is
-// false if there is none.
+// FirstCommitment returns the epoch of the patient's oldest commitment that is not marked Dead.
+// ok is false if there is none.
 func (s *Store) FirstCommitment(id string) (epoch int64, ok bool, err error) {
-	err = s.of(id, func(p patient) error {
+	err = s.viewPatient(id, func(p patient) error {
 		for k := int64(0); ; k = epoch + 1 {
 			c, found, err := p.decodeCommitment(p.table(kindCommits).first(k))
 			if epoch, ok = c.Epoch, found; !c.Dead {

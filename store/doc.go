@@ -1,5 +1,5 @@
-// Package store keeps a gateway's heartbeats on disk: one bbolt file per
-// gateway, one writer, one transaction a minute.
+// Package store is a gateway's database of heartbeats, prefix sums, commitments and answers.
+// Each gateway has one bbolt file, with one writer and one transaction of heartbeats a minute.
 //
 //	source ──Batch──▶ Buffer ──one flush a minute──▶ Append (one transaction, fsync)
 //	                  (memory)                          │ beats · observed segments · gaps · ECG strips · source state
@@ -8,19 +8,17 @@
 //	                                                    │
 //	                                                    ├──▶ Notes: its pauses, and the secret of its commitment
 //	                                                    ├──▶ Epoch: its intervals and gaps, for a proof ─▶ Commitment, Sample
-//	question [a,b) ──▶ Window = S_b−1 − S_a−1 ◀─────────┘ two look-ups, whatever the number of beats
+//	query    [a,b) ──▶ Window = S_b−1 − S_a−1 ◀─────────┘ two look-ups, whatever the number of beats
 //	                      └▶ answer: ciphertext and spent budget in one transaction, before it is sent
 //
-// A power cut loses at most what Buffer held and never part of a transaction.
-// Every row carries a CRC-32C over its place and its bytes, so a damaged or
-// displaced row is an error that names it (ErrDamaged), never a wrong number.
+// A power cut loses at most the contents of the [Buffer], and never part of a transaction. Every
+// row carries a CRC-32C over its location and its bytes, so a damaged or displaced row yields an
+// [ErrDamaged] that names it, never a wrong number.
 //
-// Units: beats and segments are in Unix microseconds, epochs in Unix seconds /
-// 300. Ranges are half open.
+// Beats and segments are in Unix microseconds, and epochs in Unix seconds / 300. Ranges are half
+// open.
 //
-// Commitments and proofs are bytes here: the store keeps them, in the order in
-// which they must not be lost, and does not know what they say.
-//
-// The store does not find beats, does not judge intervals (the flags do), does
-// not encrypt anything on disk, and does not know which question is allowed.
+// Commitments and proofs are opaque bytes here; the store only makes them durable in the
+// required order. It does not detect beats, classify intervals (their flags do that), encrypt
+// anything or enforce the policy.
 package store

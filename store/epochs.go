@@ -11,23 +11,22 @@ import (
 	"statnet/stat"
 )
 
-// sums is a row of the sums bucket: the prefix sum S_k and where its chain of
-// beats ends, which the next epoch's first pair needs.
+// sums is a row of the sums bucket: the prefix sum S_k and the end of its chain of beats, which
+// the next epoch's first pair needs.
 type sums struct {
 	totals stat.Totals
 	chain  Chain
 }
 
-// minus is what was added since an earlier row.
+// minus returns the totals added since an earlier row.
 func (s sums) minus(before sums) (stat.Totals, error) {
 	t, err := s.totals.Sub(before.totals)
 	return t, wrap(err, "%w", ErrDamaged)
 }
 
-// CloseEpochs closes every epoch of the patient below upTo: it computes their
-// prefix sums from the stored rows, and beats of those epochs that come later
-// are refused. Closing again, or less, changes nothing. The patient is enrolled
-// if it has no data.
+// CloseEpochs closes the patient's epochs below upTo. It computes their prefix sums from the
+// stored rows, and later beats for those epochs are refused. Closing an epoch again has no
+// effect. A patient without data is enrolled.
 func (s *Store) CloseEpochs(id string, upTo int64) error {
 	if upTo < 0 || upTo > maxEpoch {
 		return fmt.Errorf("close epochs below %d: must be 0..%d", upTo, maxEpoch)
@@ -43,7 +42,7 @@ func (s *Store) CloseEpochs(id string, upTo int64) error {
 }
 
 func (p patient) closeEpochs(upTo int64) error {
-	closed, err := p.number(kindClosed)
+	closed, err := p.epochValue(kindClosed)
 	if err != nil || upTo <= closed {
 		return err
 	}
@@ -52,7 +51,7 @@ func (p patient) closeEpochs(upTo int64) error {
 		return err
 	}
 	for k := closed; ; k++ {
-		// A gateway may have been off for a year: go from data to data.
+		// Skip epochs without data: a gateway may have been off for a year.
 		if k, err = p.nextWithData(k); err != nil {
 			return err
 		}
@@ -88,8 +87,8 @@ func (p patient) closeEpoch(state *sums, k int64) error {
 	return nil
 }
 
-// nextWithData returns the first epoch from k on with a beat, an observed
-// stretch or notes, -1 if there is none.
+// nextWithData returns the first epoch at or after k that has a beat, an observed segment or
+// notes, or -1 if there is none.
 func (p patient) nextWithData(k int64) (int64, error) {
 	found := int64(-1)
 	take := func(at int64) {
@@ -103,7 +102,7 @@ func (p patient) nextWithData(k int64) (int64, error) {
 	if key, _, _ := p.table(kindNotes).first(k); key != nil {
 		take(keyTime(key) * epochUs)
 	}
-	before, next, err := p.around(k * epochUs)
+	before, next, err := p.segmentsAround(k * epochUs)
 	if err != nil {
 		return 0, err
 	}
@@ -118,7 +117,7 @@ func (p patient) nextWithData(k int64) (int64, error) {
 
 // addEpoch adds the contribution of epoch k, and returns its pauses.
 func (p patient) addEpoch(state *sums, k int64) ([]strip.Pause, error) {
-	r, err := p.run(k, state.chain)
+	r, err := p.scanEpoch(k, state.chain)
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +140,7 @@ func (p patient) observedSeconds(start, end int64) (uint64, error) {
 		last := min(ceilSeconds(end-seg.From), (seg.To-seg.From)/second)
 		total += max(0, last-first)
 	}
-	seg, next, err := p.around(start)
+	seg, next, err := p.segmentsAround(start)
 	if err != nil {
 		return 0, err
 	}
@@ -150,7 +149,7 @@ func (p patient) observedSeconds(start, end int64) (uint64, error) {
 	}
 	for next != nil && next.From < end {
 		count(next)
-		if _, next, err = p.around(next.From); err != nil {
+		if _, next, err = p.segmentsAround(next.From); err != nil {
 			return 0, err
 		}
 	}
@@ -165,7 +164,7 @@ func ceilSeconds(us int64) int64 {
 	return (us + second - 1) / second
 }
 
-// counters are those of a row of sums and of one of the rhythm, in their order.
+// counters returns pointers to the fields of t in the order of a sums row and of a rhythm row.
 func counters(t *stat.Totals) (sums, rhythm []*uint64) {
 	sums = []*uint64{&t.N, &t.S1, &t.S2, &t.M, &t.D2, &t.NN50, &t.NIRR, &t.H1, &t.H2, &t.OBS, &t.REJ}
 	for k := range t.Bins {
@@ -195,8 +194,8 @@ func (p patient) putSums(k int64, s sums) error {
 	return errors.Join(p.table(kindSums).put(timeKey(k), row), p.table(kindRhythm).put(timeKey(k), encodeCounters(rhythm)))
 }
 
-// sums decodes a row of sums, and completes it by the rhythm that was counted through its epoch.
-func (p patient) sums(key, body []byte) (s sums, err error) {
+// decodeSums decodes a sums row and adds the rhythm counters as of its epoch.
+func (p patient) decodeSums(key, body []byte) (s sums, err error) {
 	own, rhythm := counters(&s.totals)
 	end := decodeCounters(own, body)
 	s.chain = Chain{At: keyTime(end), RR: int32(binary.BigEndian.Uint32(end[8:]))}

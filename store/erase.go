@@ -13,23 +13,25 @@ import (
 
 // An erasure shares the store with recording, so it consists of short transactions:
 //
-//	move her bucket to "erasing" ─▶ delete her budgets ─▶ delete her rows ─▶ zero free pages ─▶ remove the entry
+//	move the bucket to "erasing" ─▶ delete budgets ─▶ delete rows ─▶ zero free pages ─▶ remove the entry
 //
-// After the first one nothing of hers can be read. The entry in "erasing" lets a later call finish
-// what a crash has interrupted.
+// After the first one the patient's data can no longer be read. The entry in "erasing" lets a
+// later call finish an erasure that a crash interrupted.
 
-// The most that one transaction of an erasure deletes or reads.
+// Limits on the work in one transaction of an erasure.
 const (
 	eraseRows    = 16384
 	eraseBytes   = 2 << 20
 	eraseAnswers = 256
 )
 
-// Erase is Forget for a patient who has left, without a trace in the file: what answers cost her is
-// deleted too, and the free pages, in which bbolt leaves deleted rows, are overwritten. Her id
-// stays, in SAMPLEs and by itself. Other patients may be recorded meanwhile, but the caller must
-// see to it that nothing more is written of her. found reports whether anything was left to erase.
-// After an error, Erase or [Store.FinishErasures] completes the work.
+// Erase deletes a departed patient's data and leaves no trace of it in the file. Beyond what
+// [Store.Forget] does, it deletes the patient's budget charges and overwrites the free pages,
+// where bbolt leaves deleted rows. Only the id remains, in SAMPLEs and as a bucket name.
+//
+// Other patients may be recorded meanwhile, but the caller must ensure that nothing more is
+// written for this one. found reports whether there was anything to erase. After an error, Erase
+// or [Store.FinishErasures] completes the work.
 func (s *Store) Erase(ctx context.Context, id string) (found bool, err error) {
 	s.erasing.Lock()
 	defer s.erasing.Unlock()
@@ -43,7 +45,7 @@ func (s *Store) Erase(ctx context.Context, id string) (found bool, err error) {
 	return found, wrap(err, "erase a patient's recordings")
 }
 
-// FinishErasures completes the erasures that a crash or a cancelled command has left.
+// FinishErasures completes any erasure that a crash or a cancelled command interrupted.
 func (s *Store) FinishErasures(ctx context.Context) error {
 	s.erasing.Lock()
 	defer s.erasing.Unlock()
@@ -66,7 +68,7 @@ func (s *Store) beginErasure(tx *bolt.Tx, id string) (found bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	return found, s.reset(tx, id, func() error { return tx.Bucket(bucketPatients).MoveBucket([]byte(id), entry) })
+	return found, s.resetPatient(tx, id, func() error { return tx.Bucket(bucketPatients).MoveBucket([]byte(id), entry) })
 }
 
 // hasRecords reports whether the patient has a row or the state of a source.
@@ -98,7 +100,7 @@ func (s *Store) finishErasures(ctx context.Context) error {
 	for _, name := range entries {
 		id := string(name[:max(len(name)-9, 0)])
 		damaged = errors.Join(damaged, s.forgetSpending(ctx, id))
-		if err := s.repeat(ctx, func(tx *bolt.Tx) (bool, error) { return deleteSome(tx.Bucket(bucketErasing).Bucket(name)) }); err != nil {
+		if err := s.updateInSteps(ctx, func(tx *bolt.Tx) (bool, error) { return deleteSome(tx.Bucket(bucketErasing).Bucket(name)) }); err != nil {
 			return err
 		}
 	}
@@ -109,8 +111,8 @@ func (s *Store) finishErasures(ctx context.Context) error {
 	return s.update(func(tx *bolt.Tx) error { return tx.DeleteBucket(bucketErasing) })
 }
 
-// repeat runs step in one transaction after another, as long as it has more to do.
-func (s *Store) repeat(ctx context.Context, step func(*bolt.Tx) (more bool, err error)) (err error) {
+// updateInSteps runs step in successive transactions until it returns false.
+func (s *Store) updateInSteps(ctx context.Context, step func(*bolt.Tx) (more bool, err error)) (err error) {
 	for more := true; more && err == nil; {
 		if err = ctx.Err(); err == nil {
 			err = s.update(func(tx *bolt.Tx) (err error) {
@@ -144,11 +146,12 @@ func deleteSome(b *bolt.Bucket) (more bool, err error) {
 	return false, nil
 }
 
-// forgetSpending deletes the patient from all answers, and then her budgets: an answer that still
-// names her writes her budget again when it is refunded.
+// forgetSpending removes the patient from all answers and then deletes the patient's budgets.
+// The order matters, because refunding an answer that still names the patient would recreate a
+// budget row.
 func (s *Store) forgetSpending(ctx context.Context, id string) error {
 	var from []byte
-	return s.repeat(ctx, func(tx *bolt.Tx) (more bool, err error) {
+	return s.updateInSteps(ctx, func(tx *bolt.Tx) (more bool, err error) {
 		var queries [][]byte // a cursor does not survive changes
 		c := tx.Bucket(kindAnswers.name).Cursor()
 		key, _ := c.Seek(from)
@@ -164,17 +167,17 @@ func (s *Store) forgetSpending(ctx context.Context, id string) error {
 		if from != nil {
 			return true, nil
 		}
-		// Her keys are her id, and her id with 0 and a day.
+		// The patient's keys are the bare id, and the id followed by 0 and a day.
 		return false, s.table(tx, kindBudget).delete([]byte(id), append([]byte(id), 1))
 	})
 }
 
 func (s *Store) removeFromAnswer(tx *bolt.Tx, query []byte, id string) error {
-	hers := func(sp Spending) bool { return sp.Patient == id }
-	a, question, _, err := s.answer(tx, query)
-	if err != nil || !slices.ContainsFunc(a.Spent, hers) {
+	isPatient := func(sp Spending) bool { return sp.Patient == id }
+	a, status, _, err := s.readAnswer(tx, query)
+	if err != nil || !slices.ContainsFunc(a.Spent, isPatient) {
 		return err
 	}
-	a.Spent = slices.DeleteFunc(a.Spent, hers)
-	return s.putAnswer(tx, query, a, question)
+	a.Spent = slices.DeleteFunc(a.Spent, isPatient)
+	return s.putAnswer(tx, query, a, status)
 }

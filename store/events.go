@@ -7,8 +7,8 @@ import (
 	"statnet/ecg/strip"
 )
 
-// found is the row of an open epoch with all that the analysis found in it. It is complete, unlike
-// a summary, so that a source that is restarted within the epoch can add to it.
+// found is the row that holds all findings of an open epoch. Unlike a summary it is complete, so
+// that a source restarted within the epoch can add to it.
 type found struct {
 	Since            int64        `cbor:"Since"`
 	Events           []foundEvent `cbor:"Events"`
@@ -60,8 +60,8 @@ func (p patient) closeEvents(k int64) error {
 	return p.table(kindFound).delete(timeKey(k), timeKey(k+1))
 }
 
-// events returns the summary of closed epoch k; nil if its ECG was not analysed.
-func (p patient) events(k int64) (*event.Summary, error) {
+// readEvents returns the event summary of closed epoch k, or nil if its ECG was not analysed.
+func (p patient) readEvents(k int64) (*event.Summary, error) {
 	rows := p.table(kindEvents)
 	row, err := rows.get(timeKey(k))
 	if row == nil {

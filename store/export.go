@@ -9,9 +9,9 @@ import (
 	"statnet/stat"
 )
 
-// Beats and the functions below export a patient's records. They read in steps and call f between
-// the transactions, because bbolt cannot grow the file while one is open: a slow reader would stop
-// the recording. The first error of f ends the reading.
+// [Store.Beats] and the functions below export a patient's records. They read in steps and call
+// f between transactions, because bbolt cannot grow the file while one is open and a slow reader
+// would stop recording. They stop at the first error from f.
 
 // The size of one step.
 const (
@@ -22,10 +22,11 @@ const (
 // errStepFull ends a step that is not the last one.
 var errStepFull = errors.New("the step is full")
 
-// inSteps calls f for what read collects, and repeats that as long as read returns errStepFull.
-func inSteps[T any](s *Store, id string, f func(T) error, read func(p patient, step *[]T) error) error {
+// readInSteps calls f for each item that read collects, and repeats while read returns
+// errStepFull.
+func readInSteps[T any](s *Store, id string, f func(T) error, read func(p patient, step *[]T) error) error {
 	for step := []T(nil); ; step = step[:0] {
-		err := s.of(id, func(p patient) error { return read(p, &step) })
+		err := s.viewPatient(id, func(p patient) error { return read(p, &step) })
 		for _, x := range step {
 			if err := f(x); err != nil {
 				return err
@@ -40,7 +41,7 @@ func inSteps[T any](s *Store, id string, f func(T) error, read func(p patient, s
 // eachRow calls f for every decoded row of a kind, in order.
 func eachRow[T any](s *Store, id string, k kind, f func(T) error, decode func(p patient, key, body []byte) (T, error)) error {
 	var from []byte
-	return inSteps(s, id, f, func(p patient, step *[]T) error {
+	return readInSteps(s, id, f, func(p patient, step *[]T) error {
 		return p.table(k).each(from, nil, func(key, body []byte) error {
 			if len(*step) == stepRows {
 				from = slices.Clone(key)
@@ -55,26 +56,26 @@ func eachRow[T any](s *Store, id string, k kind, f func(T) error, decode func(p 
 	})
 }
 
-// EachBeat calls f for every beat that is kept.
+// EachBeat calls f for every stored beat.
 func (s *Store) EachBeat(id string, f func(ecg.Beat) error) error { return s.Beats(id, 0, maxAt, f) }
 
-// Sum is what the epochs [From, To) have added to a patient's sums.
+// Sum is the contribution of the epochs [From, To) to a patient's sums.
 type Sum struct {
 	From, To int64
 	Added    stat.Totals
 }
 
-// EachSum calls f for each stretch of epochs, in order: five minutes, or an hour of which Tidy has
-// left only the end.
+// EachSum calls f for each stored sum, in order. A sum covers one epoch, or up to an hour once
+// [Store.Tidy] has thinned it out.
 func (s *Store) EachSum(id string, f func(Sum) error) error {
 	var before sums
 	next := int64(0)
 	return eachRow(s, id, kindSums, f, func(p patient, key, body []byte) (Sum, error) {
-		thinned, err := p.number(kindThinned)
+		thinned, err := p.epochValue(kindThinned)
 		if err != nil {
 			return Sum{}, err
 		}
-		now, err := p.sums(key, body)
+		now, err := p.decodeSums(key, body)
 		if err != nil {
 			return Sum{}, err
 		}
@@ -103,7 +104,7 @@ func (s *Store) EachNote(id string, f func(EpochNotes) error) error {
 	})
 }
 
-// EachStrip calls f for every stretch of ECG that is kept.
+// EachStrip calls f for every stored ECG strip.
 func (s *Store) EachStrip(id string, f func(strip.Strip) error) error {
 	return eachRow(s, id, kindStrips, f, func(p patient, key, packed []byte) (strip.Strip, error) {
 		decoded, err := strip.Decode(packed)
@@ -114,14 +115,14 @@ func (s *Store) EachStrip(id string, f func(strip.Strip) error) error {
 	})
 }
 
-// EachGap calls f for every time in which the patient's signal was missing, as far as beats are kept.
+// EachGap calls f for every gap in the patient's signal. Gaps are retained as long as beats.
 func (s *Store) EachGap(id string, f func(Gap) error) error {
 	return eachRow(s, id, kindGaps, f, func(_ patient, key, cause []byte) (Gap, error) {
 		return Gap{keyTime(key[:8]), keyTime(key[8:]), string(cause)}, nil
 	})
 }
 
-// Gaps lists what [Store.EachGap] reads.
+// Gaps returns all gaps that [Store.EachGap] reads.
 func (s *Store) Gaps(id string) (out []Gap, err error) {
 	err = s.EachGap(id, func(g Gap) error { out = append(out, g); return nil })
 	return out, err

@@ -6,19 +6,19 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// Forget deletes everything that was recorded of a patient, as it was not about her: a
-// made-up heart before the real one. Answers and budgets stay. Epochs that were
-// committed stay closed: a gateway commits once to each.
+// Forget deletes all of a patient's recordings, as when a real source replaces a synthetic one.
+// Answers and budgets remain. Committed epochs stay closed, because a gateway commits to each
+// epoch only once.
 func (s *Store) Forget(id string) error {
 	err := s.update(func(tx *bolt.Tx) error {
-		return s.reset(tx, id, func() error { return tx.Bucket(bucketPatients).DeleteBucket([]byte(id)) })
+		return s.resetPatient(tx, id, func() error { return tx.Bucket(bucketPatients).DeleteBucket([]byte(id)) })
 	})
 	return wrap(err, "forget a patient's recordings")
 }
 
-// discard deletes what was recorded from a time on, which must lie in an open epoch.
-func (p patient) discard(from int64) error {
-	before, _, err := p.around(from - 1)
+// discardFrom deletes everything recorded at or after from, which must lie in an open epoch.
+func (p patient) discardFrom(from int64) error {
+	before, _, err := p.segmentsAround(from - 1)
 	if err == nil && before != nil && before.To > from {
 		err = p.table(kindSegments).put(timeKey(before.From), timeKey(from))
 	}
@@ -31,8 +31,9 @@ func (p patient) discard(from int64) error {
 	return err
 }
 
-// reset replaces the patient's bucket, which remove takes away, with an empty one.
-func (s *Store) reset(tx *bolt.Tx, id string, remove func() error) error {
+// resetPatient replaces the patient's bucket with an empty one. remove must delete or move the
+// old bucket.
+func (s *Store) resetPatient(tx *bolt.Tx, id string, remove func() error) error {
 	p := s.patient(tx, id)
 	if p.b == nil {
 		return nil

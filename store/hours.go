@@ -8,15 +8,15 @@ import (
 	"statnet/ecg"
 )
 
-// Beats of past hours are packed, an hour in one row: 4 bytes a beat where a row of its
-// own takes 38. Every packed hour lies before every beat that has its own row.
+// Old beats are packed into one row per hour, which takes 4 bytes a beat instead of 38. Every
+// packed hour precedes every beat that still has its own row.
 
 const hourUs = 3600 * second
 
 // eachBeat calls f for the beats in [from, to), Unix microseconds, in order.
 func (p patient) eachBeat(from, to int64, f func(ecg.Beat) error) error {
 	err := p.table(kindHours).each(timeKey(from/hourUs*hourUs), timeKey(to), func(key, body []byte) error {
-		beats, err := p.hour(key, body)
+		beats, err := p.decodeHour(key, body)
 		for _, b := range beats {
 			if err == nil && from <= b.At && b.At < to {
 				err = f(b)
@@ -30,7 +30,8 @@ func (p patient) eachBeat(from, to int64, f func(ecg.Beat) error) error {
 	return p.table(kindBeats).each(timeKey(from), timeKey(to), func(key, body []byte) error { return f(decodeBeat(key, body)) })
 }
 
-// lastBeat is the newest beat before a time; ok is false if there is none. A damaged one has its time.
+// lastBeat returns the newest beat before the given time. ok is false if there is none. If the
+// beat's row is damaged, b still carries its time.
 func (p patient) lastBeat(before int64) (b ecg.Beat, ok bool, err error) {
 	if key, body, err := p.table(kindBeats).last(before); err != nil {
 		return ecg.Beat{At: keyTime(key)}, false, err
@@ -42,7 +43,7 @@ func (p patient) lastBeat(before int64) (b ecg.Beat, ok bool, err error) {
 		if body == nil {
 			return b, false, err
 		}
-		beats, err := p.hour(key, body)
+		beats, err := p.decodeHour(key, body)
 		if err != nil {
 			return b, false, err
 		}
@@ -64,7 +65,7 @@ func decodeBeat(key, body []byte) ecg.Beat {
 	return ecg.Beat{At: keyTime(key), RR: int32(binary.BigEndian.Uint32(body)), Flags: ecg.Flags(binary.BigEndian.Uint16(body[4:]))}
 }
 
-// packHour writes the time of the first beat, and of each one what changes:
+// packHour encodes the time of the first beat, followed by these deltas for each beat:
 //
 //	2·(interval − the one before) + 1 if the flags changed   signed
 //	the flags, if they changed
@@ -87,8 +88,8 @@ func packHour(beats []ecg.Beat) []byte {
 	return out
 }
 
-// hour decodes a row of the hours bucket.
-func (p patient) hour(key, body []byte) ([]ecg.Beat, error) {
+// decodeHour decodes a row of the hours bucket.
+func (p patient) decodeHour(key, body []byte) ([]ecg.Beat, error) {
 	beats, ok := unpackHour(body)
 	if !ok {
 		return nil, p.table(kindHours).damaged(key, " cannot be unpacked")

@@ -210,7 +210,7 @@ func TestFullStore(t *testing.T) {
 			t.Fatal(err)
 		}
 		small("opening")
-		if err := s.CloseQuestion([32]byte{byte(i)}, true); err != nil {
+		if err := s.CloseQuery([32]byte{byte(i)}, true); err != nil {
 			t.Errorf("what makes room is refused: %v", err)
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"statnet/stat"
 )
 
-// Layout of the file, format version 2. Integers are big endian, so that keys
-// sort by time. Every value but those of meta ends in a CRC-32C.
+// Layout of the file, format version 2. Integers are big endian, so that keys sort by time.
+// Every value outside meta ends in a CRC-32C.
 //
 //	meta      format, cluster
 //	patients  <id>  beats     at us (8)             → rr (4) flags (2)
@@ -24,36 +24,37 @@ import (
 //	                found     epoch (8)             → CBOR: all events of an epoch that is still open
 //	                events    epoch (8)             → their summary; with it the notes are of version 2
 //	                strips    epoch (8)             → 30 s of ECG, packed
-//	                runs      epoch (8)             → the epoch (8) before which all are recorded from there on
+//	                runs      epoch (8)             → end (8) of the run of recorded epochs that starts there
 //	                state, closed (8), indexed (8); of earlier builds also late (8)
 //	samples   epoch (8)     → CBOR: status, patients, leaf, index
 //	answers   query id (32) → open or closed (1) CBOR
 //	budget    patient 0 day (4) → units (8); without 0 and day: before days were counted
 //	erasing   patient 0 number (8)  <id> → a patient's former bucket, until its erasure is complete
 //
-// Rhythm, notes, events, strips and runs have buckets of their own: builds that know none go on with the same
-// file. What they closed cannot be analysed, and has no notes. Its runs are added later.
+// Rhythm, notes, events, strips and runs have their own buckets, so that builds which predate
+// them can use the same file. Epochs closed by such a build are not analysable and have no
+// notes. Their runs are added later.
 var (
-	kindBeats    = kind{name: []byte("beats"), size: 6, place: ofTime}
-	kindHours    = kind{name: []byte("hours"), later: true, place: ofTime}
-	kindSegments = kind{name: []byte("segments"), size: 8, place: ofTime}
-	kindGaps     = kind{name: []byte("gaps"), place: ofTime}
-	kindSums     = kind{name: []byte("sums"), size: 8*(11+stat.NumBins) + 8 + 4, place: ofEpoch}
-	kindRhythm   = kind{name: []byte("rhythm"), size: 3 * 8, later: true, place: ofEpoch}
-	kindCommits  = kind{name: []byte("commits"), place: ofEpoch}
-	kindNotes    = kind{name: []byte("notes"), later: true, place: ofEpoch}
-	kindFound    = kind{name: []byte("found"), later: true, place: ofEpoch}
-	kindEvents   = kind{name: []byte("events"), later: true, place: ofEpoch}
-	kindStrips   = kind{name: []byte("strips"), later: true, place: ofEpoch}
-	kindRuns     = kind{name: []byte("runs"), size: 8, later: true, place: ofEpoch}
+	kindBeats    = kind{name: []byte("beats"), size: 6, locate: ofTime}
+	kindHours    = kind{name: []byte("hours"), optional: true, locate: ofTime}
+	kindSegments = kind{name: []byte("segments"), size: 8, locate: ofTime}
+	kindGaps     = kind{name: []byte("gaps"), locate: ofTime}
+	kindSums     = kind{name: []byte("sums"), size: 8*(11+stat.NumBins) + 8 + 4, locate: ofEpoch}
+	kindRhythm   = kind{name: []byte("rhythm"), size: 3 * 8, optional: true, locate: ofEpoch}
+	kindCommits  = kind{name: []byte("commits"), locate: ofEpoch}
+	kindNotes    = kind{name: []byte("notes"), optional: true, locate: ofEpoch}
+	kindFound    = kind{name: []byte("found"), optional: true, locate: ofEpoch}
+	kindEvents   = kind{name: []byte("events"), optional: true, locate: ofEpoch}
+	kindStrips   = kind{name: []byte("strips"), optional: true, locate: ofEpoch}
+	kindRuns     = kind{name: []byte("runs"), size: 8, optional: true, locate: ofEpoch}
 
 	kindState   = kind{name: []byte("state")}
 	kindClosed  = kind{name: []byte("closed"), size: 8}
 	kindThinned = kind{name: []byte("thinned"), size: 8} // the epoch below which rows are thinned out
 	kindIndexed = kind{name: []byte("indexed"), size: 8} // the epoch below which runs are complete
 
-	kindSamples = kind{name: []byte("samples"), place: ofEpoch}
-	kindAnswers = kind{name: []byte("answers"), place: func(id []byte) string { return fmt.Sprintf(" %x", id[:4]) }}
+	kindSamples = kind{name: []byte("samples"), locate: ofEpoch}
+	kindAnswers = kind{name: []byte("answers"), locate: func(id []byte) string { return fmt.Sprintf(" %x", id[:4]) }}
 	kindBudget  = kind{name: []byte("budget"), size: 8}
 
 	bucketMeta     = []byte("meta")
@@ -66,15 +67,15 @@ var (
 	keyCluster = []byte("cluster")
 )
 
-// kind is a kind of rows.
+// kind describes one kind of row.
 type kind struct {
-	name  []byte // of their bucket, or of a patient's single value
-	size  int    // of each without its checksum; 0: any
-	later bool   // earlier builds made no such bucket
+	name     []byte // the name of the bucket, or the key of a patient's single value
+	size     int    // bytes per row without the checksum; 0 for variable
+	optional bool   // the bucket may be missing, because earlier builds did not create it
 
-	// place names a row in an error. Errors end up in logs, so never by a patient or by the
-	// time of a heartbeat.
-	place func(key []byte) string
+	// locate describes a row's position for an error. Errors reach the logs, so the text never
+	// contains a patient or the time of a heartbeat.
+	locate func(key []byte) string
 }
 
 func ofEpoch(key []byte) string { return fmt.Sprintf(" of epoch %d", keyTime(key)) }
@@ -88,7 +89,7 @@ const (
 	maxPatientID = 64
 )
 
-// table is the rows of a kind that belong to no patient.
+// table returns the table of a kind that belongs to no patient.
 func (s *Store) table(tx *bolt.Tx, k kind) table {
 	return table{kind: k, path: s.path, b: tx.Bucket(k.name)}
 }
@@ -108,8 +109,8 @@ func (p patient) table(k kind) table {
 	return table{kind: k, path: p.s.path, patient: p.id, in: p.b, b: p.b.Bucket(k.name)}
 }
 
-// known returns the patient's bucket or ErrPatient.
-func (s *Store) known(tx *bolt.Tx, id string) (patient, error) {
+// knownPatient returns the patient's bucket or [ErrPatient].
+func (s *Store) knownPatient(tx *bolt.Tx, id string) (patient, error) {
 	p := s.patient(tx, id)
 	if p.b == nil {
 		return p, fmt.Errorf("read store %s: %w", s.path, ErrPatient)
@@ -117,10 +118,10 @@ func (s *Store) known(tx *bolt.Tx, id string) (patient, error) {
 	return p, nil
 }
 
-// of reads what is known of one patient; ErrPatient if nothing is.
-func (s *Store) of(id string, f func(patient) error) error {
+// viewPatient calls f in a read transaction. It returns [ErrPatient] for an unknown patient.
+func (s *Store) viewPatient(id string, f func(patient) error) error {
 	return s.view(func(tx *bolt.Tx) error {
-		p, err := s.known(tx, id)
+		p, err := s.knownPatient(tx, id)
 		if err != nil {
 			return err
 		}
@@ -128,7 +129,7 @@ func (s *Store) of(id string, f func(patient) error) error {
 	})
 }
 
-// enrol returns the patient's bucket, creating it.
+// enrol returns the patient's bucket, creating it if necessary.
 func (s *Store) enrol(tx *bolt.Tx, id string) (p patient, err error) {
 	if id == "" || len(id) > maxPatientID {
 		return p, fmt.Errorf("patient id of %d bytes, must be 1..%d: %w", len(id), maxPatientID, ErrBatch)
@@ -145,16 +146,16 @@ func (s *Store) enrol(tx *bolt.Tx, id string) (p patient, err error) {
 	return p, wrap(err, "enrol patient")
 }
 
-// value reads one of the patient's single values, nil if it was never set. It has no key: its
-// name is its place.
-func (p patient) value(k kind) ([]byte, error) { return p.table(k).open(nil, p.b.Get(k.name)) }
+// value returns one of the patient's single values, or nil if it was never set. The checksum
+// covers the value's name in place of a key.
+func (p patient) value(k kind) ([]byte, error) { return p.table(k).verifyRow(nil, p.b.Get(k.name)) }
 
 func (p patient) setValue(k kind, body []byte) error {
 	return wrap(p.b.Put(k.name, binary.BigEndian.AppendUint32(body, p.table(k).checksum(nil, body))), "write %s", k.name)
 }
 
-// number is the value that is an epoch, 0 if it was never set.
-func (p patient) number(k kind) (int64, error) {
+// epochValue returns a single value that holds an epoch, or 0 if it was never set.
+func (p patient) epochValue(k kind) (int64, error) {
 	body, err := p.value(k)
 	if body == nil {
 		return 0, err

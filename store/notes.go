@@ -9,20 +9,22 @@ import (
 	"statnet/ecg/strip"
 )
 
-// Notes returns what the commitment of epoch k must be made with, so that it fixes the notes, too.
-// ok is false if there are none: the epoch is open, an earlier build closed it, or it is too long ago.
-// They are of version 2 if the ECG was analysed; [strip.Opening.Version1] gives the other version.
+// Notes returns the notes of epoch k with their secret, from which the commitment's blinding
+// value is derived. ok is false if the epoch is open, was closed by an earlier build, or is past
+// retention. The notes have version 2 if the ECG was analysed; [strip.Opening.Version1] converts
+// them.
 func (s *Store) Notes(id string, k int64) (o strip.Opening, ok bool, err error) {
-	err = s.of(id, func(p patient) error {
+	err = s.viewPatient(id, func(p patient) error {
 		o, err = p.notes(k)
 		return err
 	})
 	return o, err == nil && o.R != [16]byte{}, wrap(err, "read notes of epoch %d", k)
 }
 
-// Strip returns the packed ECG of epoch k, as the notes name it by its digest; nil if none is kept.
+// Strip returns the packed ECG strip of epoch k, whose digest is in the notes, or nil if none is
+// stored.
 func (s *Store) Strip(id string, k int64) (packed []byte, err error) {
-	err = s.of(id, func(p patient) error {
+	err = s.viewPatient(id, func(p patient) error {
 		row, err := p.table(kindStrips).get(timeKey(k))
 		packed = bytes.Clone(row)
 		return err
@@ -34,7 +36,7 @@ func (p patient) notes(k int64) (o strip.Opening, err error) {
 	if o, err = p.notesRow(k); err != nil || o.R == [16]byte{} {
 		return o, err
 	}
-	o.Notes.Events, err = p.events(k)
+	o.Notes.Events, err = p.readEvents(k)
 	return o, err
 }
 
@@ -52,7 +54,8 @@ func (p patient) notesRow(k int64) (strip.Opening, error) {
 	return o, nil
 }
 
-// appendTraces keeps what the ECG left behind. Until the epoch is closed its notes have no secret.
+// appendTraces stores the results of ECG analysis. The notes get their secret only when the
+// epoch closes.
 func (p patient) appendTraces(traces []strip.Trace, closed int64) error {
 	for _, t := range traces {
 		if t.Epoch < closed {
@@ -65,7 +68,8 @@ func (p patient) appendTraces(traces []strip.Trace, closed int64) error {
 	return nil
 }
 
-// appendTrace adds a trace to what an earlier run of the source has left of the same epoch.
+// appendTrace merges a trace with any that an earlier run of the source stored for the same
+// epoch.
 func (p patient) appendTrace(t strip.Trace) error {
 	earlier := p.readFound(t.Epoch)
 	if o, err := p.notesRow(t.Epoch); err == nil { // a damaged row is replaced
@@ -80,8 +84,8 @@ func (p patient) appendTrace(t strip.Trace) error {
 	return p.table(kindStrips).put(key, slices.Clone(t.Strip))
 }
 
-// closeNotes notes the pauses that the sums of epoch k count, and what the ECG showed of them
-// and of events.
+// closeNotes finalises the notes of epoch k: the pauses that its sums count, what the ECG showed
+// during them, its events and a fresh secret.
 func (p patient) closeNotes(k int64, pauses []strip.Pause) error {
 	seen, err := p.notesRow(k)
 	if err != nil {

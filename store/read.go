@@ -10,13 +10,13 @@ import (
 	"statnet/stat"
 )
 
-// Window returns the patient's totals over the epochs [from, to): two look-ups,
-// whatever the number of beats. The part before enrolment counts as empty.
+// Window returns the patient's totals over the epochs [from, to) in two look-ups, regardless of
+// the number of beats. Time before enrolment counts as empty.
 //
-// It fails with ErrPatient for an unknown patient and with ErrNotClosed when
-// the window ends after ClosedThrough: its last epochs could still change.
+// It returns [ErrPatient] for an unknown patient, and [ErrNotClosed] if the window ends after
+// [Store.ClosedThrough], since its last epochs could still change.
 func (s *Store) Window(id string, from, to int64) (t stat.Totals, err error) {
-	err = s.of(id, func(p patient) error {
+	err = s.viewPatient(id, func(p patient) error {
 		t, err = p.window(from, to)
 		return err
 	})
@@ -27,7 +27,7 @@ func (p patient) window(from, to int64) (stat.Totals, error) {
 	if from < 0 || from >= to || to > maxEpoch {
 		return stat.Totals{}, fmt.Errorf("epochs must satisfy 0 <= from < to <= %d", maxEpoch)
 	}
-	closed, err := p.number(kindClosed)
+	closed, err := p.epochValue(kindClosed)
 	if err != nil {
 		return stat.Totals{}, err
 	}
@@ -52,14 +52,14 @@ func (p patient) sumsBefore(k int64) (sums, error) {
 	if key == nil || err != nil {
 		return sums{}, err
 	}
-	return p.sums(key, body)
+	return p.decodeSums(key, body)
 }
 
-// ClosedThrough returns the patient's first epoch that is not closed: all below
-// it are. It is 0 if none is.
+// ClosedThrough returns the patient's first open epoch, or 0 if no epoch is closed. All epochs
+// below it are closed.
 func (s *Store) ClosedThrough(id string) (k int64, err error) {
-	err = s.of(id, func(p patient) error {
-		k, err = p.number(kindClosed)
+	err = s.viewPatient(id, func(p patient) error {
+		k, err = p.epochValue(kindClosed)
 		return err
 	})
 	return k, err
@@ -78,7 +78,7 @@ func (s *Store) Patients() (ids []string, err error) {
 
 // LastBeat returns the patient's latest beat; ok is false if there is none.
 func (s *Store) LastBeat(id string) (b ecg.Beat, ok bool, err error) {
-	err = s.of(id, func(p patient) error {
+	err = s.viewPatient(id, func(p patient) error {
 		b, ok, err = p.lastBeat(maxAt)
 		return err
 	})
@@ -88,7 +88,7 @@ func (s *Store) LastBeat(id string) (b ecg.Beat, ok bool, err error) {
 // Beats calls f for each beat in [from, to), Unix microseconds, in order, and
 // stops at its first error. f runs outside any transaction.
 func (s *Store) Beats(id string, from, to int64, f func(ecg.Beat) error) error {
-	return inSteps(s, id, f, func(p patient, step *[]ecg.Beat) error {
+	return readInSteps(s, id, f, func(p patient, step *[]ecg.Beat) error {
 		return p.eachBeat(max(from, 0), max(to, 0), func(b ecg.Beat) error {
 			if len(*step) == stepBeats {
 				from = b.At
@@ -100,8 +100,8 @@ func (s *Store) Beats(id string, from, to int64, f func(ecg.Beat) error) error {
 	})
 }
 
-// State returns the source state committed with the patient's latest batch that
-// had one; nil if none had, or for an unknown patient.
+// State returns the source state that was last stored for the patient. It returns nil if there
+// is none or the patient is unknown.
 func (s *Store) State(id string) (state []byte, err error) {
 	err = s.view(func(tx *bolt.Tx) error {
 		p := s.patient(tx, id)

@@ -14,10 +14,10 @@ type Run struct{ From, To int64 }
 const indexStep = 2048
 
 // Recorded returns the runs of closed epochs in [from, to) in which the patient has a beat in a
-// good signal: the epochs that [Store.NextEpoch] has a gateway commit to. The result stays the same
-// after beats are deleted and sums are thinned out.
+// good signal. These are the epochs that [Store.NextEpoch] returns. The result does not change
+// when beats are deleted or sums are thinned out.
 func (s *Store) Recorded(id string, from, to int64) (runs []Run, err error) {
-	err = s.of(id, func(p patient) error {
+	err = s.viewPatient(id, func(p patient) error {
 		runs, err = p.recorded(from, to)
 		return err
 	})
@@ -27,7 +27,7 @@ func (s *Store) Recorded(id string, from, to int64) (runs []Run, err error) {
 // RecordedWindow is [Store.Window] without the observed seconds and rejected beats of epochs that are
 // not recorded. Of an hour that was thinned out it takes all or nothing.
 func (s *Store) RecordedWindow(id string, from, to int64) (t stat.Totals, err error) {
-	err = s.of(id, func(p patient) error {
+	err = s.viewPatient(id, func(p patient) error {
 		t, err = p.recordedWindow(from, to)
 		return err
 	})
@@ -64,12 +64,12 @@ func (p patient) recordedWindow(from, to int64) (sum stat.Totals, err error) {
 }
 
 func (p patient) recorded(from, to int64) (runs []Run, err error) {
-	indexed, err := p.number(kindIndexed)
+	indexed, err := p.epochValue(kindIndexed)
 	if err != nil {
 		return nil, err
 	}
 	rows := p.table(kindRuns)
-	first, _, _ := rows.last(from + 1) // each reports a damaged row
+	first, _, _ := rows.last(from + 1) // the call of each below reports a damaged row
 	err = rows.each(first, timeKey(to), func(key, body []byte) error {
 		runs = appendRun(runs, Run{max(keyTime(key), from), min(keyTime(body), to)})
 		return nil
@@ -84,7 +84,7 @@ func (p patient) recorded(from, to int64) (runs []Run, err error) {
 	return runs, nil
 }
 
-// appendRun adds r behind the ascending runs, joined to the last one if they touch.
+// appendRun appends r to the ascending runs, merging it with the last one if they touch.
 func appendRun(runs []Run, r Run) []Run {
 	switch n := len(runs); {
 	case r.From >= r.To:
@@ -115,11 +115,11 @@ func (p patient) scanRecorded(from, to int64, limit int) (runs []Run, next int64
 		}
 		var now sums
 		if err == nil {
-			now, err = p.sums(key, body)
+			now, err = p.decodeSums(key, body)
 		}
 		k := keyTime(key)
 		gained := err == nil && beforeErr == nil && (now.totals.N > before.totals.N || now.totals.Pauses > before.totals.Pauses)
-		if gained || p.worn(k) {
+		if gained || p.hasGoodBeat(k) {
 			runs = appendRun(runs, Run{k, k + 1})
 		}
 		before, beforeErr, next = now, err, k+1
@@ -129,8 +129,8 @@ func (p patient) scanRecorded(from, to int64, limit int) (runs []Run, next int64
 // indexRecorded adds closed epochs to the patient's runs, and reports whether more are left. It
 // also catches up with epochs that an older build has closed.
 func (p patient) indexRecorded() (more bool, err error) {
-	closed, closedErr := p.number(kindClosed)
-	indexed, err := p.number(kindIndexed)
+	closed, closedErr := p.epochValue(kindClosed)
+	indexed, err := p.epochValue(kindIndexed)
 	if err := errors.Join(closedErr, err); err != nil || indexed >= closed {
 		return false, err
 	}

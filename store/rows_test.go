@@ -41,7 +41,7 @@ var uses = []struct {
 	{"Sample", "samples", func(s *store.Store) error { _, _, err := s.Sample(epoch0); return err }},
 	{"Samples", "samples", func(s *store.Store) error { return s.Samples(0, func(int64, store.Sample) error { return nil }) }},
 	{"Answer", "answers", func(s *store.Store) error { _, _, err := s.Answer([32]byte{1}); return err }},
-	{"OpenQuestions", "answers", func(s *store.Store) error { _, err := s.OpenQuestions(); return err }},
+	{"OpenQueries", "answers", func(s *store.Store) error { _, err := s.OpenQueries(); return err }},
 	{"Spent", "budget", func(s *store.Store) error { _, err := s.Spent(patient, 0); return err }},
 
 	{"Append beats", "closed", func(s *store.Store) error {
@@ -62,7 +62,7 @@ var uses = []struct {
 	{"CutSamples", "samples", func(s *store.Store) error { return s.CutSamples(epoch0 + 1) }},
 	{"SaveAnswer again", "answers", func(s *store.Store) error { return s.SaveAnswer([32]byte{1}, smallAnswer) }},
 	{"SaveAnswer", "budget", func(s *store.Store) error { return s.SaveAnswer([32]byte{2}, smallAnswer) }},
-	{"CloseQuestion", "answers budget", func(s *store.Store) error { return s.CloseQuestion([32]byte{1}, false) }},
+	{"CloseQuery", "answers budget", func(s *store.Store) error { return s.CloseQuery([32]byte{1}, false) }},
 }
 
 // appendTo is Append for one patient alone, of whom the report says that she is left out.

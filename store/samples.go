@@ -18,7 +18,7 @@ const (
 	SampleSealed                       // the record is signed; it may have been sent
 	SampleTaken                        // likewise; written by earlier builds
 	SampleAccepted                     // a BATCH has accepted it
-	SampleRejected                     // verifiers refuse it, or one before it
+	SampleRejected                     // verifiers refused it or an earlier one
 	SampleRefused                      // likewise; written by earlier builds
 )
 
@@ -34,7 +34,7 @@ func (s SampleStatus) String() string {
 // Final reports whether the status can no longer change.
 func (s SampleStatus) Final() bool { return s >= SampleAccepted }
 
-// Sample is what this gateway says about one epoch: one record for all patients.
+// Sample is the gateway's SAMPLE for one epoch, a single record for all its patients.
 type Sample struct {
 	_        struct{} `cbor:",toarray"`
 	Status   SampleStatus
@@ -43,15 +43,15 @@ type Sample struct {
 	Index    uint64   // of the BATCH that accepted it
 }
 
-// ErrSample reports a step that a SAMPLE in its status cannot take.
-var ErrSample = errors.New("SAMPLE cannot take this step")
+// ErrSample means that a SAMPLE's status does not allow the requested transition.
+var ErrSample = errors.New("SAMPLE's status does not allow this step")
 
-// Commit stores what this gateway commits to at the end of epoch k, by patient, and its
-// SAMPLE in status SampleProven. It must return before anyone sees a commitment or a proof:
-// what a gateway has published it can open.
+// Commit stores the commitments of epoch k, keyed by patient, and creates its SAMPLE with status
+// [SampleProven]. It must return before any commitment or proof is sent, so that the gateway can
+// open everything it has published.
 //
-// An epoch behind which there is a SAMPLE, or that has had one, is ErrSample: each SAMPLE
-// names the one before, and a second one of an epoch would open its sums in two ways.
+// It returns [ErrSample] if epoch k or a later one already has a SAMPLE. Each SAMPLE names its
+// predecessor, and a second one for an epoch would allow two openings of its sums.
 func (s *Store) Commit(k int64, made map[string]Commitment) error {
 	for _, c := range made {
 		switch {
@@ -61,12 +61,12 @@ func (s *Store) Commit(k int64, made map[string]Commitment) error {
 			return fmt.Errorf("commit to epoch %d: state of %d, value of %d, proof of %d bytes: %w", k, len(c.State), len(c.Value), len(c.Proof), ErrBatch)
 		}
 	}
-	err := s.write(need{forAnswers, 0}, func(tx *bolt.Tx) error {
+	err := s.write(headroom{forAnswers, 0}, func(tx *bolt.Tx) error {
 		if later, _, _ := s.table(tx, kindSamples).first(k); later != nil || len(made) == 0 {
 			return ErrSample
 		}
 		for id, c := range made {
-			p, err := s.known(tx, id)
+			p, err := s.knownPatient(tx, id)
 			if err != nil {
 				return err
 			}
@@ -80,7 +80,7 @@ func (s *Store) Commit(k int64, made map[string]Commitment) error {
 }
 
 // SealSample stores the signed record of a proven SAMPLE. It must return before the record is
-// sent: another record of the same epoch would be evidence against this gateway.
+// sent, because a second record for the same epoch would be evidence of equivocation.
 func (s *Store) SealSample(k int64, leaf []byte) error {
 	if len(leaf) == 0 || len(leaf) > maxLeaf {
 		return fmt.Errorf("seal SAMPLE of epoch %d: record of %d bytes: %w", k, len(leaf), ErrBatch)
@@ -91,7 +91,7 @@ func (s *Store) SealSample(k int64, leaf []byte) error {
 			return err
 		}
 		if !ok || sm.Status != SampleProven {
-			return fmt.Errorf("it is %v: %w", sm.Status, ErrSample)
+			return fmt.Errorf("status is %v, want %v: %w", sm.Status, SampleProven, ErrSample)
 		}
 		sm.Status, sm.Leaf = SampleSealed, leaf
 		return s.table(tx, kindSamples).putCBOR(k, sm)
@@ -99,8 +99,8 @@ func (s *Store) SealSample(k int64, leaf []byte) error {
 	return wrap(err, "seal SAMPLE of epoch %d", k)
 }
 
-// AcceptSample notes the leaf of the BATCH that has accepted a sealed SAMPLE, and deletes its
-// proofs. What is decided stays.
+// AcceptSample records the leaf of the BATCH that accepted a sealed SAMPLE, and deletes its
+// proofs. It has no effect on a SAMPLE whose status is final.
 func (s *Store) AcceptSample(k int64, batch uint64) error {
 	err := s.update(func(tx *bolt.Tx) error {
 		sm, ok, err := s.sample(tx, k)
@@ -120,7 +120,7 @@ func (s *Store) AcceptSample(k int64, batch uint64) error {
 
 func (s *Store) dropProofs(tx *bolt.Tx, k int64, patients []string) error {
 	for _, id := range patients {
-		p, err := s.known(tx, id)
+		p, err := s.knownPatient(tx, id)
 		if err != nil {
 			return err
 		}
@@ -139,10 +139,10 @@ func (s *Store) dropProofs(tx *bolt.Tx, k int64, patients []string) error {
 	return nil
 }
 
-// CutSamples gives the SAMPLE of epoch k up, and all behind it up to the next accepted one:
-// each rests on the one before. Those that were signed are rejected, and their epochs in no
-// answer; nobody has seen the others, so their epochs can be committed to again. If that of
-// epoch k is decided, or gone, nothing changes.
+// CutSamples withdraws the SAMPLE of epoch k and all later ones up to the next accepted one,
+// since each builds on its predecessor. Signed SAMPLEs become rejected, and their epochs appear
+// in no answer. Unsigned ones were never published, so their epochs can be committed again. It
+// has no effect if the SAMPLE of epoch k is final or missing.
 func (s *Store) CutSamples(k int64) error {
 	err := s.update(func(tx *bolt.Tx) error {
 		if sm, ok, err := s.sample(tx, k); err != nil || !ok || sm.Status.Final() {
@@ -155,13 +155,13 @@ func (s *Store) CutSamples(k int64) error {
 			return true, s.cutSample(tx, e, sm)
 		})
 	})
-	return wrap(err, "give SAMPLEs from epoch %d on up", k)
+	return wrap(err, "withdraw SAMPLEs from epoch %d", k)
 }
 
-// cutSample gives up one SAMPLE and its commitments.
+// cutSample withdraws one SAMPLE and deletes its commitments.
 func (s *Store) cutSample(tx *bolt.Tx, k int64, sm Sample) error {
 	for _, id := range sm.Patients {
-		if p := s.patient(tx, id); p.b != nil { // else she was erased
+		if p := s.patient(tx, id); p.b != nil { // otherwise the patient was erased
 			if err := p.table(kindCommits).b.Delete(timeKey(k)); err != nil {
 				return err
 			}
@@ -211,7 +211,7 @@ func (s *Store) sample(tx *bolt.Tx, k int64) (Sample, bool, error) {
 	return decodeSample(rows, timeKey(k), body, err)
 }
 
-// decodeSample decodes what was read of the SAMPLEs; ok is false for no row.
+// decodeSample decodes the result of reading a SAMPLE row. ok is false if there was no row.
 func decodeSample(rows table, key, body []byte, unread error) (sm Sample, ok bool, err error) {
 	if body == nil {
 		return sm, false, unread
@@ -222,7 +222,7 @@ func decodeSample(rows table, key, body []byte, unread error) (sm Sample, ok boo
 	return sm, true, nil
 }
 
-// eachSample calls f for every SAMPLE from epoch k on, as long as it wants more. f may write.
+// eachSample calls f for every SAMPLE from epoch k on, until f returns false. f may write.
 func (s *Store) eachSample(tx *bolt.Tx, k int64, f func(k int64, sm Sample) (more bool, err error)) error {
 	for rows := s.table(tx, kindSamples); ; k++ {
 		key, body, err := rows.first(k)

@@ -36,7 +36,7 @@ func (s *Store) zeroFreePages(ctx context.Context) (err error) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		err := isDamage(disk.Guard(s.path, func() error { return s.zeroPages(file, first, pageSize) }))
+		err := markDamage(disk.Guard(s.path, func() error { return s.zeroPages(file, first, pageSize) }))
 		if errors.Is(err, errReaders) {
 			time.Sleep(scrubRetry)
 			continue
@@ -66,7 +66,7 @@ func (s *Store) zeroPages(file *os.File, first, pageSize int) error {
 	}
 	page, zeros := make([]byte, pageSize), make([]byte, pageSize)
 	for id := first; id < first+scrubPages; id++ {
-		info, err := tx.Page(id) // nil behind the last page, where an interrupted commit may have written
+		info, err := tx.Page(id) // nil beyond the last page, where an interrupted commit may have written
 		if err != nil {
 			return err
 		}

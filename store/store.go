@@ -28,11 +28,11 @@ type Store struct {
 	erasing sync.Mutex   // one erasure at a time
 }
 
-// Open opens or creates the store at path (mode 0600). It fails with disk.ErrLocked when
-// another process has it open, ErrDamaged when the file is not a whole store, ErrFormat and
-// ErrCluster when it is not this store.
+// Open opens or creates the store at path, with mode 0600. It returns [disk.ErrLocked] if
+// another process has it open, [ErrDamaged] if the file is corrupt, and [ErrFormat] or
+// [ErrCluster] if it has another format version or cluster.
 //
-// It does not read every row.
+// Open does not check every row.
 func Open(path string, opt Options) (*Store, error) {
 	s := &Store{path: path, max: opt.MaxSize}
 	if s.max == 0 && strconv.IntSize == 32 {
@@ -42,7 +42,7 @@ func Open(path string, opt Options) (*Store, error) {
 	// returned from survives a power cut.
 	db, err := s.openFile()
 	if err != nil {
-		return nil, fmt.Errorf("open store: %w", isDamage(err))
+		return nil, fmt.Errorf("open store: %w", markDamage(err))
 	}
 	s.db = db
 	if err := s.prepare(opt.Cluster); err != nil {
@@ -51,8 +51,8 @@ func Open(path string, opt Options) (*Store, error) {
 	return s, nil
 }
 
-// isDamage adds ErrDamaged to an error that names a damaged file.
-func isDamage(err error) error {
+// markDamage adds [ErrDamaged] to an error that reports a damaged file.
+func markDamage(err error) error {
 	if errors.As(err, new(*disk.DamageError)) {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
@@ -101,9 +101,9 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// updateOthers is update, again without the patients whose rows turn out to be damaged, whom
-// it returns: f passes over them.
-func (s *Store) updateOthers(n need, f func(tx *bolt.Tx, bad []string) error) (bad []string, err error) {
+// writeSkippingDamaged is like write, but retries each time a patient's rows turn out to be
+// damaged. f must skip the patients in bad, which are also returned.
+func (s *Store) writeSkippingDamaged(n headroom, f func(tx *bolt.Tx, bad []string) error) (bad []string, err error) {
 	for {
 		err = s.write(n, func(tx *bolt.Tx) error { return f(tx, bad) })
 		var u *Unreadable
@@ -114,14 +114,15 @@ func (s *Store) updateOthers(n need, f func(tx *bolt.Tx, bad []string) error) (b
 	}
 }
 
-// bbolt trusts its pages: overwritten ones fail its assertions, and a truncated file faults in
-// the memory map. It has rolled the transaction back by the time that disk.Guard returns.
+// view runs f in a read transaction. bbolt trusts its pages: overwritten ones fail its
+// assertions, and a truncated file faults in the memory map. [disk.Guard] turns both into
+// errors, after bbolt has rolled the transaction back.
 
 func (s *Store) view(f func(*bolt.Tx) error) error {
 	s.readers.Add(1)
 	defer s.readers.Add(-1)
-	return isDamage(disk.Guard(s.path, func() error { return s.db.View(f) }))
+	return markDamage(disk.Guard(s.path, func() error { return s.db.View(f) }))
 }
 
-// update is write for what notes, packs or deletes.
-func (s *Store) update(f func(*bolt.Tx) error) error { return s.write(need{forOthers, 0}, f) }
+// update is write with the smallest headroom, for bookkeeping, packing and deletion.
+func (s *Store) update(f func(*bolt.Tx) error) error { return s.write(headroom{forOthers, 0}, f) }

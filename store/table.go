@@ -10,24 +10,25 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// table is the rows of one kind in a transaction: the one way to read and write them. It adds and
-// checks checksums; what it returns is valid in the transaction.
+// table gives access to the rows of one kind within a transaction. All rows are read and written
+// through it, and it adds and verifies their checksums. Returned slices are valid only during
+// the transaction.
 type table struct {
 	kind
 	path    string       // of the store
-	patient string       // "" for rows that belong to none
-	in      *bolt.Bucket // the patient's
+	patient string       // "" for rows that belong to no patient
+	in      *bolt.Bucket // the patient's bucket
 	b       *bolt.Bucket
 }
 
-// empty reports a kind of which an earlier build has made no bucket. Any other bucket that is
-// missing is damage, which disk.Guard reports.
-func (t table) empty() bool { return t.b == nil && t.later }
+// empty reports whether the bucket is missing because an earlier build did not create it. Any
+// other missing bucket is damage, which [disk.Guard] reports.
+func (t table) empty() bool { return t.b == nil && t.optional }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// checksum binds a row's bytes to its place: a row copied to another patient,
-// bucket or time is as damaged as one with a flipped bit.
+// checksum binds a row's bytes to its location, so that a row copied to another patient, bucket
+// or time is detected like a flipped bit.
 func (t table) checksum(key, body []byte) uint32 {
 	c := crc32.Update(0, castagnoli, t.name)
 	c = crc32.Update(c, castagnoli, []byte{0, byte(len(t.patient))})
@@ -36,8 +37,8 @@ func (t table) checksum(key, body []byte) uint32 {
 	return crc32.Update(c, castagnoli, body)
 }
 
-// open checks a row and returns it without its checksum; nil for no row.
-func (t table) open(key, row []byte) ([]byte, error) {
+// verifyRow checks a row's checksum and size, and returns its body, or nil if there is no row.
+func (t table) verifyRow(key, row []byte) ([]byte, error) {
 	n := len(row) - crc32.Size
 	switch {
 	case row == nil && key == nil:
@@ -50,11 +51,11 @@ func (t table) open(key, row []byte) ([]byte, error) {
 	return row[:n], nil
 }
 
-// damaged reports a row that cannot be used; that of a patient is Unreadable.
+// damaged returns the error for an unusable row. For a patient's row it is an [Unreadable].
 func (t table) damaged(key []byte, problem string) error {
 	place := ""
-	if t.place != nil && len(key) >= 8 {
-		place = t.place(key)
+	if t.locate != nil && len(key) >= 8 {
+		place = t.locate(key)
 	}
 	err := fmt.Errorf("read store %s: %s row%s%s: %w", t.path, t.name, place, problem, ErrDamaged)
 	if t.patient != "" {
@@ -63,28 +64,29 @@ func (t table) damaged(key []byte, problem string) error {
 	return err
 }
 
-// has reports whether there is a row, damaged or not.
+// has reports whether a row exists, damaged or not.
 func (t table) has(key []byte) bool { return !t.empty() && t.b.Get(key) != nil }
 
-// get reads a row, nil if there is none.
+// get returns a row's body, or nil if there is none.
 func (t table) get(key []byte) ([]byte, error) {
 	if !t.has(key) {
 		return nil, nil
 	}
-	return t.open(key, t.b.Get(key))
+	return t.verifyRow(key, t.b.Get(key))
 }
 
-// first reads the oldest row from a time on, nil for none. A damaged one has its key, too.
+// first returns the oldest row at or after from, or nil. It returns the key even if the row is
+// damaged.
 func (t table) first(from int64) (key, body []byte, err error) {
 	if t.empty() {
 		return nil, nil, nil
 	}
 	key, row := t.b.Cursor().Seek(timeKey(from))
-	body, err = t.open(key, row)
+	body, err = t.verifyRow(key, row)
 	return key, body, err
 }
 
-// last is first for the newest row before a time.
+// last is like first, but returns the newest row before the given time.
 func (t table) last(before int64) (key, body []byte, err error) {
 	if t.empty() {
 		return nil, nil, nil
@@ -96,19 +98,19 @@ func (t table) last(before int64) (key, body []byte, err error) {
 	} else {
 		key, row = c.Prev()
 	}
-	body, err = t.open(key, row)
+	body, err = t.verifyRow(key, row)
 	return key, body, err
 }
 
-// each calls f for the rows with keys in [from, to), in order, and stops at its first error.
-// nil is no bound. f must not write to the table.
+// each calls f for the rows with keys in [from, to), in order, and stops at the first error. A
+// nil bound is open. f must not write to the table.
 func (t table) each(from, to []byte, f func(key, body []byte) error) error {
 	if t.empty() {
 		return nil
 	}
 	c := t.b.Cursor()
 	for key, row := c.Seek(from); key != nil && (to == nil || bytes.Compare(key, to) < 0); key, row = c.Next() {
-		body, err := t.open(key, row)
+		body, err := t.verifyRow(key, row)
 		if err == nil {
 			err = f(key, body)
 		}
@@ -119,7 +121,8 @@ func (t table) each(from, to []byte, f func(key, body []byte) error) error {
 	return nil
 }
 
-// put writes a row. A patient's arrive in time order, so pages are filled to 90 % instead of bbolt's 50.
+// put writes a row. A patient's rows arrive in time order, so their pages are filled to 90%
+// instead of bbolt's default of 50%.
 func (t table) put(key, body []byte) (err error) {
 	if t.in != nil {
 		if t.b, err = t.in.CreateBucketIfNotExists(t.name); err != nil {
@@ -139,7 +142,8 @@ func (t table) putCBOR(k int64, v any) error {
 	return t.put(timeKey(k), body)
 }
 
-// deleteWhile deletes the rows from a key on, damaged ones too, as long as gone says so.
+// deleteWhile deletes rows, including damaged ones, starting at from and for as long as gone
+// returns true.
 func (t table) deleteWhile(from []byte, gone func(key []byte) (bool, error)) error {
 	if t.empty() {
 		return nil

@@ -10,32 +10,33 @@ import (
 )
 
 const (
-	// packAfter is how long a beat keeps its own row: until no epoch can be committed any
-	// more, by this build or by one that knows no packed hours.
+	// packAfter is how long a beat keeps its own row. After that its epoch can no longer be
+	// committed, by this build or by one that predates packed hours.
 	packAfter = 8 * 24 * time.Hour
 
 	// MinKeep is the shortest time for which beats can be kept.
 	MinKeep = packAfter
 
-	// fineFor is how long notes, and sums and commitments of every epoch, are kept: a day longer
-	// than questions may name any. Of older hours the newest sums and commitment stay.
+	// fineFor is the retention period of notes and of per-epoch sums and commitments. It is a
+	// day longer than the period in which queries may name single epochs. For older hours only
+	// the last sums and commitment are kept.
 	fineFor = 91 * 24 * time.Hour
 
 	hourEpochs = hourUs / epochUs
 )
 
-// Keep says how long what no answer needs is kept.
+// Keep is the retention policy for data that no answer needs.
 type Keep struct {
-	Beats  time.Duration                      // MinKeep at least
-	Strips func(patient string) time.Duration // nil: none
-	Hours  bool                               // of what is too old for questions about single epochs keep whole hours
+	Beats  time.Duration                      // at least MinKeep
+	Strips func(patient string) time.Duration // nil keeps no strips
+	Hours  bool                               // thin out sums and commitments older than fineFor to one per hour
 }
 
-// Tidy takes away what no answer needs, a day of one patient at a time: beats are packed, then
-// deleted, sums and commitments thinned out. more says that another call has something to do. The
-// file does not shrink; its pages are used again.
+// Tidy applies the retention policy to one day of one patient. It packs and later deletes beats,
+// and thins out sums and commitments. more reports whether another call has work to do. The file
+// does not shrink, but its pages are reused.
 func (s *Store) Tidy(now time.Time, keep Keep) (more bool, err error) {
-	_, err = s.updateOthers(need{forOthers, 0}, func(tx *bolt.Tx, bad []string) error {
+	_, err = s.writeSkippingDamaged(headroom{forOthers, 0}, func(tx *bolt.Tx, bad []string) error {
 		more = false
 		err := tx.Bucket(bucketPatients).ForEachBucket(func(id []byte) (err error) {
 			if !more && !slices.Contains(bad, string(id)) {
@@ -51,7 +52,7 @@ func (s *Store) Tidy(now time.Time, keep Keep) (more bool, err error) {
 	return more, wrap(err, "tidy store")
 }
 
-// fineFrom is the first epoch of which sums and commitments are kept in any case.
+// fineFrom returns the first epoch whose sums and commitments are never thinned out at time now.
 func fineFrom(now time.Time) int64 { return now.Add(-fineFor).UnixMicro() / hourUs * hourEpochs }
 
 func (p patient) tidy(now time.Time, keep Keep) (more bool, err error) {
@@ -100,10 +101,10 @@ func (p patient) segmentEnd(key []byte) (int64, error) {
 	return keyTime(end), nil
 }
 
-// packBeats takes the rows of the oldest day away: those before drop for good, those before pack
-// into rows of hours.
+// packBeats removes the individual rows of the oldest day of beats. Beats before drop are
+// deleted, and the others before pack are moved into hourly rows.
 func (p patient) packBeats(pack, drop int64) (more bool, err error) {
-	closed, err := p.number(kindClosed)
+	closed, err := p.epochValue(kindClosed)
 	first, _, _ := p.table(kindBeats).first(0)
 	if err != nil || first == nil {
 		return false, err
@@ -124,9 +125,10 @@ func (p patient) packBeats(pack, drop int64) (more bool, err error) {
 	return more, p.table(kindBeats).delete(nil, timeKey(end))
 }
 
-// thin keeps, of a day, the newest sums and commitment of each hour, and the very first ones.
+// thin thins out one day. It keeps the last sums and commitment of each hour, and the patient's
+// very first ones.
 func (p patient) thin(before int64) (more bool, err error) {
-	done, err := p.number(kindThinned)
+	done, err := p.epochValue(kindThinned)
 	if err != nil || done >= before {
 		return false, err
 	}

@@ -16,20 +16,20 @@ var (
 	ErrPatient   = errors.New("no such patient in the store")
 	ErrNotClosed = errors.New("window ends after the last closed epoch")
 	ErrBatch     = errors.New("batch is not valid")
-	ErrConflict  = errors.New("a different answer is already stored for this question")
+	ErrConflict  = errors.New("a different answer is already stored for this query")
 	ErrBudget    = errors.New("patient's budget is spent")
 	ErrFull      = errors.New("store is full")
 )
 
-// wrap says what was tried; nil stays nil.
-func wrap(err error, tried string, args ...any) error {
+// wrap prefixes err with the operation that failed. It returns nil if err is nil.
+func wrap(err error, op string, args ...any) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf(tried+": %w", append(args, err)...)
+	return fmt.Errorf(op+": %w", append(args, err)...)
 }
 
-// Unreadable is ErrDamaged for one patient: the others can be read. Its text names nobody.
+// Unreadable is an [ErrDamaged] that affects only one patient's rows. Its text names no patient.
 type Unreadable struct {
 	Patient string
 	Err     error
@@ -38,16 +38,16 @@ type Unreadable struct {
 // Error implements error.
 func (u *Unreadable) Error() string { return u.Err.Error() }
 
-// Unwrap gives the damage.
+// Unwrap returns the underlying error.
 func (u *Unreadable) Unwrap() error { return u.Err }
 
-// IsUnreadable reports an error that is about one patient's rows alone.
+// IsUnreadable reports whether err is an [Unreadable].
 func IsUnreadable(err error) bool { return errors.As(err, new(*Unreadable)) }
 
-// Options say how to open a store. The zero value works for a test.
+// Options configure [Open]. The zero value suits tests.
 type Options struct {
-	Cluster string // ledger origin; a new store is bound to it, an old one must equal it; "" skips the check
-	MaxSize int64  // bytes that the file may have; default: none on 64 bits, 1 GiB on 32
+	Cluster string // ledger origin: a new store is bound to it and an existing one must match; "" skips the check
+	MaxSize int64  // size limit in bytes; by default none on 64-bit systems and 1 GiB on 32-bit ones
 }
 
 // Segment is a stretch of time in which the signal was observed without a gap,
@@ -83,20 +83,20 @@ type PatientBatch struct {
 // Batch maps patients to what was delivered.
 type Batch map[string]PatientBatch
 
-// Report counts what Append did with the beats of a batch.
+// Report counts the outcomes of [Store.Append] for the beats of a batch.
 type Report struct {
 	Stored    int // new rows
 	Duplicate int // a row with the same time was there; it was kept
 	Late      int // in a closed epoch: refused
 
-	Unreadable []string // patients whose rows are damaged: nothing of them was stored
+	Unreadable []string // patients who were skipped because their rows are damaged
 }
 
 // Part is one encrypted vector of an answer.
 type Part struct {
 	Ciphertext []byte   `cbor:"Ciphertext"`
 	Digest     [32]byte `cbor:"Digest"`
-	Proof      []byte   `cbor:"Proof,omitempty"` // that it holds the committed sums; none in a cluster without proofs
+	Proof      []byte   `cbor:"Proof,omitempty"` // proves that the ciphertext holds the committed sums; empty without proofs
 }
 
 // Spending is what an answer costs one patient's privacy budget of one day.
@@ -107,7 +107,7 @@ type Spending struct {
 	Limit   uint64 `cbor:"Limit"` // the patient's allowance of that day; 0 = no limit
 }
 
-// Answer is what a gateway sends for a question, exactly as it was first made.
+// Answer is a gateway's answer to a query, exactly as it was first created.
 type Answer struct {
 	Parts []Part     `cbor:"Parts"`
 	Leaf  []byte     `cbor:"Leaf"` // the sealed ANSWER record

@@ -17,40 +17,39 @@ import (
 	"statnet/store"
 )
 
-// answer does query step Q4 for one task: check, compute, encrypt, seal, store,
-// send. What was stored before is sent again as it is: a second encryption of
-// one answer would give away the difference, and another record under the same
-// key would be evidence against this gateway.
+// answer performs query step Q4 for one task: it checks the ticket, computes, encrypts, signs,
+// stores and submits the answer. A stored answer is resent unchanged, because two encryptions of
+// one answer would disclose their difference, and a second signed record would be evidence of
+// equivocation.
 func (g *Gateway) answer(ctx context.Context, t Task) error {
-	q, err := g.registered(ctx, t)
+	q, err := g.awaitQuery(ctx, t)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, g.remaining(q))
+	ctx, cancel := context.WithTimeout(ctx, g.timeLeft(q))
 	defer cancel()
 	a, ok, err := g.Store.Answer(t.QueryID)
 	if err != nil {
-		return fmt.Errorf("look for an earlier answer: %w", err)
+		return fmt.Errorf("read stored answer: %w", err)
 	}
 	switch {
 	case q.Phase == fsm.Closed:
-		return errors.New("question is closed: there is nobody to send an answer to")
+		return errors.New("submit answer: query is closed")
 	case !ok:
-		if a, err = g.make(ctx, q); err != nil {
+		if a, err = g.createAnswer(ctx, q); err != nil {
 			return err
 		}
 	}
 	if err := g.Link.Claim(ctx); err != nil {
 		return fmt.Errorf("wait for the stream to %s: %w", g.homeOf(q), err)
 	}
-	g.step(q.ID).Debug("sending", "parts", len(a.Parts), "again", ok)
+	g.queryLog(q.ID).Debug("sending", "parts", len(a.Parts), "again", ok)
 	return g.send(ctx, q, a)
 }
 
-// registered checks the ticket and waits until this gateway's own copy of the
-// ledger holds the question. What the server says counts for
-// nothing here.
-func (g *Gateway) registered(ctx context.Context, t Task) (*fsm.Query, error) {
+// awaitQuery verifies the task's ticket and returns the query once this gateway's own copy of
+// the ledger contains it. Nothing that the server says is trusted.
+func (g *Gateway) awaitQuery(ctx context.Context, t Task) (*fsm.Query, error) {
 	ctx, cancel := context.WithTimeout(ctx, g.ticketTimeout(t))
 	defer cancel()
 	rec, leaf, err := g.Ledger.CheckTicket(ctx, t.Ticket, g.Config.Clock.Now())
@@ -70,33 +69,32 @@ func (g *Gateway) registered(ctx context.Context, t Task) (*fsm.Query, error) {
 	case !answers:
 		return nil, errors.New(chain.Updating)
 	case q == nil:
-		return nil, fmt.Errorf("leaf %d is not question %x, which the task names", leaf, t.QueryID[:8])
+		return nil, fmt.Errorf("check ticket: leaf %d is not the task's query %x", leaf, t.QueryID[:8])
 	case q.Leaf != leaf || q.Record.Nonce != rec.Nonce:
-		return nil, fmt.Errorf("ticket is for another question than %x", t.QueryID[:8])
+		return nil, fmt.Errorf("check ticket: ticket is not for query %x", t.QueryID[:8])
 	}
 	return q, nil
 }
 
-// make prepares the answer, or the refusal, and stores it before anyone sees
-// it.
-func (g *Gateway) make(ctx context.Context, q *fsm.Query) (store.Answer, error) {
+// createAnswer builds the answer or refusal and stores it before it leaves the process.
+func (g *Gateway) createAnswer(ctx context.Context, q *fsm.Query) (store.Answer, error) {
 	if q.Phase != fsm.Open {
-		return store.Answer{}, fmt.Errorf("question is in %s: too late to answer", q.Phase)
+		return store.Answer{}, fmt.Errorf("too late to answer: query is in phase %s", q.Phase)
 	}
-	if err := g.signedElsewhere(ctx, q); err != nil {
+	if err := g.checkNotAnswered(ctx, q); err != nil {
 		return store.Answer{}, err
 	}
 	// Leave time to send what is computed.
-	work, cancel := context.WithTimeout(ctx, g.remaining(q)*3/4)
+	work, cancel := context.WithTimeout(ctx, g.timeLeft(q)*3/4)
 	defer cancel()
-	a, err := g.prepareAgain(work, q)
+	a, err := g.buildWithRetry(work, q)
 	if err != nil {
 		a, err = g.refuse(ctx, q, err)
 	}
 	if err != nil {
 		return store.Answer{}, err
 	}
-	return g.save(q, a)
+	return g.saveAnswer(q, a)
 }
 
 const (
@@ -104,19 +102,20 @@ const (
 	maxPause   = 2 * time.Second
 )
 
-// pause waits between two tries, longer each time, and reports whether ctx
-// still lives.
-func pause(ctx context.Context, d *time.Duration) bool {
+// backOff doubles *d within [firstPause, maxPause] and sleeps for that long. It returns false if
+// ctx is done.
+func backOff(ctx context.Context, d *time.Duration) bool {
 	*d = min(max(2**d, firstPause), maxPause)
 	return clock.Sleep(ctx, *d)
 }
 
-// save stores an answer, or a refusal if it would exceed a patient's budget.
-func (g *Gateway) save(q *fsm.Query, a store.Answer) (store.Answer, error) {
+// saveAnswer stores a and returns it. If a would exceed a patient's budget, it stores and
+// returns a refusal instead.
+func (g *Gateway) saveAnswer(q *fsm.Query, a store.Answer) (store.Answer, error) {
 	err := g.Store.SaveAnswer(q.ID, a)
 	if errors.Is(err, store.ErrBudget) {
-		g.step(q.ID).Warn("declined", "outcome", outcomeText(record.DeclinedBudget))
-		if a, err = g.refusal(q, record.DeclinedBudget); err == nil {
+		g.queryLog(q.ID).Warn("declined", "outcome", outcomeText(record.DeclinedBudget))
+		if a, err = g.signRefusal(q, record.DeclinedBudget); err == nil {
 			err = g.Store.SaveAnswer(q.ID, a)
 		}
 		return a, err
@@ -124,77 +123,79 @@ func (g *Gateway) save(q *fsm.Query, a store.Answer) (store.Answer, error) {
 	if err != nil {
 		return store.Answer{}, fmt.Errorf("store answer: %w", err)
 	}
-	g.watchQuestions(q.ID)
+	g.watchQueries(q.ID)
 	return a, nil
 }
 
-// prepareAgain repeats prepare, until ctx ends, after errors that another try may not meet: the
-// verifiers could not be reached for the key, or the key was replaced by a newer one meanwhile.
-func (g *Gateway) prepareAgain(ctx context.Context, q *fsm.Query) (store.Answer, error) {
+// buildWithRetry repeats buildAnswer after temporary errors until ctx is done. Such errors arise
+// when the key cannot be fetched from the verifiers, or a newer key has just replaced it.
+func (g *Gateway) buildWithRetry(ctx context.Context, q *fsm.Query) (store.Answer, error) {
 	var wait time.Duration
 	for {
-		a, err := g.prepare(ctx, q)
-		if !temporary(err) || !pause(ctx, &wait) {
+		a, err := g.buildAnswer(ctx, q)
+		if !isTemporary(err) || !backOff(ctx, &wait) {
 			return a, err
 		}
-		g.step(q.ID).Debug("trying again", "err", err)
+		g.queryLog(q.ID).Debug("trying again", "err", err)
 	}
 }
 
-func temporary(err error) bool { return errors.Is(err, node.ErrNoBlob) || errors.Is(err, he.ErrClosed) }
+func isTemporary(err error) bool {
+	return errors.Is(err, node.ErrNoBlob) || errors.Is(err, he.ErrClosed)
+}
 
-// prepare makes an answer. Policy and fit come first, so a refused question
-// reads no sum and makes no ciphertext. With proofs nothing that was not accepted before the
-// question can get into the answer.
+// buildAnswer computes and signs an answer. It checks the policy and the overflow bounds first,
+// so a declined query reads no sums and creates no ciphertext. A proven answer contains only
+// commitments that were accepted before the query.
 //
-//	question ─▶ plan ─▶ sums of each patient ─▶ parts: encrypted, proven ─▶ record, signed
+//	query    ─▶ plan ─▶ sums of each patient ─▶ parts: encrypted, proven ─▶ record, signed
 //	                 └▶ a course: committed states ─▶ sealed to the querier ─┘
-func (g *Gateway) prepare(ctx context.Context, q *fsm.Query) (a store.Answer, err error) {
-	p, err := g.plan(q)
+func (g *Gateway) buildAnswer(ctx context.Context, q *fsm.Query) (a store.Answer, err error) {
+	p, err := g.planAnswer(q)
 	if err != nil {
 		return a, err
 	}
-	make := g.encrypted
+	buildParts := g.encryptSums
 	if q.Course() {
-		make = g.sealed
+		buildParts = g.sealCourses
 	}
-	parts, all, unreadable, err := make(ctx, p)
+	parts, all, unreadable, err := buildParts(ctx, p)
 	if err != nil {
 		return a, err
 	}
 	rec := &record.Answer{QueryID: q.ID, Outcome: record.Answered, ProofSystem: q.ProofSystem(), HomeServer: g.homeOf(q)}
 	for part := range slices.Chunk(all, p.partSize) {
 		made := parts[len(rec.Parts)]
-		line := record.Part{Ciphertext: made.Digest, Patients: each(part, pseudonymOf)}
+		line := record.Part{Ciphertext: made.Digest, Patients: project(part, pseudonymOf)}
 		if q.Proven() {
 			line.Proof, line.ProofSize = blobDigest(made.Proof), uint64(len(made.Proof))
 		}
 		rec.Parts = append(rec.Parts, line)
 	}
 	a.Parts = parts
-	patients := slices.Compact(each(all, memberOf))
-	if rec.Synthetic, err = g.madeUp(patients); err != nil {
+	patients := slices.Compact(project(all, memberOf))
+	if rec.Synthetic, err = g.countSynthetic(patients); err != nil {
 		return a, err
 	}
-	if err := g.describe(rec, p, all, unreadable); err != nil {
+	if err := g.declarePatients(rec, p, all, unreadable); err != nil {
 		return store.Answer{}, err
 	}
-	a.Spent = g.spending(p, patients)
+	a.Spent = g.budgetCharges(p, patients)
 	if a.Leaf, err = record.Seal(g.origin, g.Signer, rec); err != nil {
 		return a, err
 	}
-	g.step(q.ID).Info("encrypted", "parts", len(a.Parts), "patients", len(patients), "epochs", p.to-p.from, "proven", q.Proven())
+	g.queryLog(q.ID).Info("encrypted", "parts", len(a.Parts), "patients", len(patients), "epochs", p.to-p.from, "proven", q.Proven())
 	return a, nil
 }
 
-// encrypted are the sums of those who take part, under the collective key: one ciphertext for each
-// partSize of all.
-func (g *Gateway) encrypted(ctx context.Context, p *plan) (parts []store.Part, all []place, unreadable uint64, err error) {
-	cipher, err := g.cipher(ctx, p.query)
+// encryptSums encrypts the participating patients' sums under the collective key, one ciphertext
+// for every p.partSize contributions. The other results are those of collectSums.
+func (g *Gateway) encryptSums(ctx context.Context, p *plan) (parts []store.Part, all []contribution, unreadable uint64, err error) {
+	cipher, err := g.cipherFor(ctx, p.query)
 	if err != nil {
 		return nil, nil, 0, err
 	}
-	if all, unreadable, err = g.sums(ctx, p); err != nil {
+	if all, unreadable, err = g.collectSums(ctx, p); err != nil {
 		return nil, nil, 0, err
 	}
 	for part := range slices.Chunk(all, p.partSize) {
@@ -207,11 +208,11 @@ func (g *Gateway) encrypted(ctx context.Context, p *plan) (parts []store.Part, a
 	return parts, all, unreadable, nil
 }
 
-// describe says in an ANSWER what verifiers must know of the patients in it, and of those who are
-// missing.
-func (g *Gateway) describe(rec *record.Answer, p *plan, all []place, unreadable uint64) error {
-	if p.query.Proven() { // verifiers know from the commitments who is in a cell
-		rec.Opened = fsm.Opened(each(all, boundOf))
+// declarePatients fills in the fields of an ANSWER that tell verifiers which data it includes
+// and how many patients it omits.
+func (g *Gateway) declarePatients(rec *record.Answer, p *plan, all []contribution, unreadable uint64) error {
+	if p.query.Proven() { // the commitments already tell verifiers which patients are in a cell
+		rec.Opened = fsm.Opened(project(all, boundOf))
 		g.Ledger.View(func(s *fsm.State) { rec.Omitted, rec.Anew = s.Missing(p.query, g.path, rec.AllPatients()) })
 		return nil
 	}
@@ -219,18 +220,18 @@ func (g *Gateway) describe(rec *record.Answer, p *plan, all []place, unreadable 
 	if !p.query.Declares() {
 		return nil
 	}
-	rec.Recorded = each(all, func(x place) record.Epochs { return record.EncodeEpochs(x.recorded) })
+	rec.Recorded = project(all, func(x contribution) record.Epochs { return record.EncodeEpochs(x.recorded) })
 	if size, limit := rec.DeclaredSize(), p.query.MaxDeclared(); size > limit {
 		return decline(record.DeclinedPolicy, "the recorded epochs of %d patients take %d bytes, limit %d: the window is too long", len(all), size, limit)
 	}
 	return nil
 }
 
-// madeUp counts the patients with a made-up heart.
-func (g *Gateway) madeUp(patients []member) (n uint64, err error) {
+// countSynthetic returns how many of the patients have a synthetic source.
+func (g *Gateway) countSynthetic(patients []member) (n uint64, err error) {
 	for _, m := range patients {
 		state, err := g.Store.State(m.id)
-		if err != nil && !store.IsUnreadable(err) { // her source is not known any more
+		if err != nil && !store.IsUnreadable(err) { // a damaged row no longer identifies the source
 			return 0, err
 		}
 		if intake.Synthetic(state) {
@@ -240,9 +241,9 @@ func (g *Gateway) madeUp(patients []member) (n uint64, err error) {
 	return n, nil
 }
 
-// cipher is the encryption under the key that the question names, as this
-// gateway's own copy of the ledger has it.
-func (g *Gateway) cipher(ctx context.Context, q *fsm.Query) (Cipher, error) {
+// cipherFor returns the Cipher for the key that q names. The key must be active in this
+// gateway's own copy of the ledger.
+func (g *Gateway) cipherFor(ctx context.Context, q *fsm.Query) (Cipher, error) {
 	var key *fsm.Key
 	g.Ledger.View(func(s *fsm.State) { key, _ = s.Key(q.KeyGeneration) })
 	if key == nil || key.Status != fsm.KeyActive || key.ActiveLeaf != q.Record.KeyLeaf {
@@ -255,8 +256,7 @@ func (g *Gateway) cipher(ctx context.Context, q *fsm.Query) (Cipher, error) {
 	return c, nil
 }
 
-// homeOf is the server that adds this gateway's answer to q, as the ledger had
-// it when q was registered.
+// homeOf returns the home server that the ledger gave this gateway when q was registered.
 func (g *Gateway) homeOf(q *fsm.Query) string {
 	if _, home := q.Held(g.path); home != "" {
 		return home

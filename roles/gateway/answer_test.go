@@ -136,7 +136,7 @@ func TestATicketAheadOfTheLedger(t *testing.T) {
 	}{
 		{"never comes", record.Hash{1}, time.Hour, "deadline exceeded", defaultTimeout},
 		{"is no question", record.Hash{1}, 20 * time.Second, "is not question 01", 20 * time.Second},
-		{"is another question's", record.Hash{}, time.Hour, "for another question", 0},
+		{"is another question's", record.Hash{}, time.Hour, "not for query", 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w, start := newWorld(t), time.Now()
@@ -146,7 +146,7 @@ func TestATicketAheadOfTheLedger(t *testing.T) {
 				task.QueryID = tt.id
 			}
 			time.AfterFunc(tt.next, func() { w.ledger.change(func() { w.ledger.l.Cut(1) }) })
-			_, err := w.registered(t.Context(), task)
+			_, err := w.awaitQuery(t.Context(), task)
 			if err == nil || !strings.Contains(err.Error(), tt.want) || time.Since(start) != tt.took {
 				t.Errorf("%s: after %v: %v, want %q after %v", tt.name, time.Since(start), err, tt.want, tt.took)
 			}
@@ -168,7 +168,7 @@ func TestKeyMustBeTheLedgers(t *testing.T) {
 		"is being generated": {running, 0},
 	} {
 		q.KeyGeneration, rec.KeyLeaf = key.generation, key.leaf
-		if _, err := w.cipher(t.Context(), q); err == nil {
+		if _, err := w.cipherFor(t.Context(), q); err == nil {
 			t.Errorf("%s: no error, want a refusal", name)
 		}
 	}
@@ -189,7 +189,7 @@ func TestTheStricterLimitCounts(t *testing.T) {
 		want uint64
 	}{{7, 7}, {5000, config.DefaultBudget}, {0, 1}} { // 0 would be no limit
 		w := newWorld(t, withCluster(func(c *config.Cluster) { c.Policy[0].Budget = tt.own }))
-		if p, err := w.plan(w.ledger.l.Query(w.id)); err != nil || p.budget != tt.want {
+		if p, err := w.planAnswer(w.ledger.l.Query(w.id)); err != nil || p.budget != tt.want {
 			t.Errorf("own budget %d: plan %+v, %v, want a budget of %d", tt.own, p, err, tt.want)
 		}
 	}

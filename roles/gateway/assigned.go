@@ -12,8 +12,9 @@ import (
 	"statnet/roles/gateway/intake"
 )
 
-// registry has the ids of all patients whom this gateway has held, or had a patch for, since its
-// start. A query that was registered before a move is still about her.
+// registry maps pseudonyms to the ids of all patients that this gateway has been assigned, or
+// had a patch for, since it started. Entries are never removed, because a query registered
+// before a patient moved still covers that patient.
 type registry struct {
 	mu  sync.Mutex
 	ids map[record.Pseudonym]string // guarded by mu
@@ -34,7 +35,7 @@ func (r *registry) add(cluster string, ids ...string) (members []member) {
 	return members
 }
 
-// find may be called within Ledger.View.
+// find returns the id behind a pseudonym. It is safe to call within Ledger.View.
 func (r *registry) find(p record.Pseudonym) (id string, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -48,17 +49,18 @@ func (r *registry) pseudonyms() []record.Pseudonym {
 	return slices.Collect(maps.Keys(r.ids))
 }
 
-// assignedIDs returns the patients whom the policy in force gives to this gateway. Without a
-// connection that is the policy in its own copy of the ledger. One entry about somebody else's
-// patient would cost a whole SAMPLE (rule P1).
+// assignedIDs returns the patients that the current policy assigns to this gateway. While the
+// gateway is offline, that is the policy in its own copy of the ledger. A single entry for
+// another gateway's patient invalidates a whole SAMPLE (policy rule P1).
 func (g *Gateway) assignedIDs() []string { return g.Config.Live().PatientsAt(g.Config.ID) }
 
 func (g *Gateway) isAssigned(patient string) bool { return slices.Contains(g.assignedIDs(), patient) }
 
-// patients is assignedIDs sorted by pseudonym. It registers those who are new.
+// patients returns the assigned patients sorted by pseudonym, and registers any new ones.
 func (g *Gateway) patients() []member { return g.own.add(g.Config.Cluster.Name, g.assignedIDs()...) }
 
-// startAssignedPatches returns when no patch of an assigned patient waits any more.
+// startAssignedPatches starts the waiting patches of assigned patients and returns once none is
+// waiting.
 func (g *Gateway) startAssignedPatches(ctx context.Context) error {
 	if !slices.ContainsFunc(g.assignedIDs(), func(id string) bool { return g.collector.State(id) == intake.Waiting }) {
 		return nil

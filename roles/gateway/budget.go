@@ -7,17 +7,15 @@ import (
 	"statnet/store"
 )
 
-// msPerDay is a UTC day in ledger time: it knows no leap seconds.
+// msPerDay is the length of a UTC day in ledger time, which has no leap seconds.
 const msPerDay = 86_400_000
 
-// spending is what an answer costs the budgets of these patients (policy
-// rule P7): one unit each, or one for each open cell of a profile, of the day on which the ledger says it is now. The
-// store counts it in the transaction that stores the answer, so a crash leaves
-// both or neither, and an answer that is sent again costs nothing.
+// budgetCharges returns what an answer costs each patient's daily budget (policy rule P7): one
+// unit, or one for each released cell of a profile. The store charges it in the transaction that
+// saves the answer, so a crash leaves both or neither, and resending is free.
 //
-// The day is the ledger's, not this machine's: a clock that is set forward must
-// not give a patient's budget back.
-func (g *Gateway) spending(p *plan, patients []member) []store.Spending {
+// The day comes from ledger time, so setting this machine's clock forward cannot renew a budget.
+func (g *Gateway) budgetCharges(p *plan, patients []member) []store.Spending {
 	var now int64
 	g.Ledger.View(func(s *fsm.State) { now = s.LedgerTime() })
 	out := make([]store.Spending, 0, len(patients))
@@ -27,19 +25,19 @@ func (g *Gateway) spending(p *plan, patients []member) []store.Spending {
 	return out
 }
 
-// closeQuestions gives budgets back: query step Q8. A question that was closed
-// without a single share told nobody anything. It also does so for what was closed
-// while this gateway was away.
-func (g *Gateway) closeQuestions(ctx context.Context) error {
-	ids, err := g.Store.OpenQuestions()
+// refundBudgets performs query step Q8 until ctx is done. It closes each answered query in the
+// store once the ledger has closed it, including queries closed while the gateway was offline. A
+// query that closed without any key-switch share disclosed nothing, so its budget is refunded.
+func (g *Gateway) refundBudgets(ctx context.Context) error {
+	ids, err := g.Store.OpenQueries()
 	if err != nil {
-		// Nothing is lost: a budget that is not given back refuses more, not less.
-		g.Config.Log.Error("budgets of closed questions", "err", err)
+		// This fails safe: a budget that is not refunded only causes more refusals.
+		g.Config.Log.Error("cannot list answered queries for budget refunds", "err", err)
 	}
-	g.watchQuestions(ids...)
+	g.watchQueries(ids...)
 	for {
 		var size uint64
-		opened := map[[32]byte]bool{} // of those closed: whether their sum may have been read
+		opened := map[[32]byte]bool{} // by closed query: whether its sum may have been decrypted
 		g.Ledger.View(func(s *fsm.State) {
 			size = s.Size()
 			for key := range g.answered.Range {
@@ -50,11 +48,11 @@ func (g *Gateway) closeQuestions(ctx context.Context) error {
 			}
 		})
 		for id, open := range opened {
-			if err := g.Store.CloseQuestion(id, open); err != nil {
-				g.step(id).Error("budget of a closed question", "err", err)
+			if err := g.Store.CloseQuery(id, open); err != nil {
+				g.queryLog(id).Error("cannot settle the budget of a closed query", "err", err)
 				continue
 			}
-			g.step(id).Debug("question closed", "opened", open)
+			g.queryLog(id).Debug("query closed", "opened", open)
 			g.answered.Delete(id)
 		}
 		if err := g.Ledger.Until(ctx, func(s *fsm.State) bool { return s.Size() > size }); err != nil {
@@ -63,8 +61,8 @@ func (g *Gateway) closeQuestions(ctx context.Context) error {
 	}
 }
 
-// watchQuestions has closeQuestions look for the end of these.
-func (g *Gateway) watchQuestions(ids ...[32]byte) {
+// watchQueries adds queries to those that refundBudgets watches.
+func (g *Gateway) watchQueries(ids ...[32]byte) {
 	for _, id := range ids {
 		g.answered.Store(id, nil)
 	}

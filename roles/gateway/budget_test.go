@@ -88,7 +88,7 @@ func TestBudgetComesBack(t *testing.T) {
 				}
 				stop := func() error { return nil }
 				if !tt.restarted {
-					stop = testkit.Go(t, w.closeQuestions)
+					stop = testkit.Go(t, w.refundBudgets)
 					synctest.Wait()
 				}
 				w.ledger.change(func() {
@@ -102,7 +102,7 @@ func TestBudgetComesBack(t *testing.T) {
 				})
 				if tt.restarted {
 					w.build(t, w.Config, w.Store)
-					stop = testkit.Go(t, w.closeQuestions)
+					stop = testkit.Go(t, w.refundBudgets)
 				}
 				synctest.Wait()
 				if _ = stop(); w.spent(t)[0] != tt.want {
@@ -125,7 +125,7 @@ func TestTheLedgersDayIsCharged(t *testing.T) {
 	w := newWorld(t)
 	for _, day := range []int64{20775, 20776} { // of StartMS, and the next one
 		want := []store.Spending{{Patient: "p-0001", Day: day, Units: 1, Limit: 3}, {Patient: "p-0002", Day: day, Units: 1, Limit: 3}}
-		if got := w.spending(&plan{budget: 3, cost: 1}, []member{{id: "p-0001"}, {id: "p-0002"}}); !slices.Equal(got, want) {
+		if got := w.budgetCharges(&plan{budget: 3, cost: 1}, []member{{id: "p-0001"}, {id: "p-0002"}}); !slices.Equal(got, want) {
 			t.Errorf("spending = %+v, want %+v", got, want)
 		}
 		w.ledger.l.Cut(msPerDay)

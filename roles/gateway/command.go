@@ -15,12 +15,12 @@ import (
 	"statnet/roles/gateway/intake/bluetooth"
 )
 
-// Command is `statnet gateway`.
+// Command returns the `statnet gateway` command.
 func Command() *cobra.Command {
 	return &cobra.Command{
 		Use:   "gateway --config FILE",
 		Short: "Run a gateway: record ECG, answer queries with encrypted sums",
-		Long: "Runs one gateway until SIGTERM: it finds its patients' heartbeats, keeps them on its disk and answers what the policy allows.\n" +
+		Long: "Runs a gateway until SIGTERM. It detects its patients' heartbeats, stores them on disk and answers the queries that the policy allows.\n" +
 			"Named patients' trends and ECG can be released to their doctor if the policy grants it.",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
@@ -51,22 +51,22 @@ func Command() *cobra.Command {
 			if len(cfg.Patches) == 0 {
 				n.Log.Warn("no heartbeats are collected: patches in node.yaml is empty", "next", "sudo statnet patch assign PATIENT ADDRESS")
 			}
-			if made := synthetic(cfg.Patches); made > 0 {
-				n.Log.Warn("synthetic patients: their hearts are made up", "patches", made)
+			if count := countSyntheticPatches(cfg.Patches); count > 0 {
+				n.Log.Warn("synthetic patients: their heartbeats are generated, not recorded", "patches", count)
 			}
 			n.Log.Info("gateway runs", "id", cfg.ID, "patches", len(cfg.Patches), "cluster", n.Cluster.Name)
 			if err = g.Run(cmd.Context()); errors.Is(err, errOldStore) {
 				file := filepath.Join(cfg.DataDir, StoreFile)
 				return &cli.Error{Code: cli.Usage, What: "start gateway " + cfg.ID + ": " + file + " is an old copy", Cause: err.Error(), Err: err,
-					Next: "mv " + file + " " + file + ".old, and start again: the gateway goes on from now with an empty one"}
+					Next: "mv " + file + " " + file + ".old, and start again: the gateway continues from now with an empty store"}
 			}
 			return err
 		},
 	}
 }
 
-// dropPrivileges leaves a gateway no capability that it could use itself. With raw HCI
-// two stay to be handed on to the child, also before the first Bluetooth patch is assigned.
+// dropPrivileges drops every capability that the gateway itself could use. With raw HCI it
+// retains two for the radio child to inherit, even before the first Bluetooth patch is assigned.
 func dropPrivileges(radio config.Radio) error {
 	if !radio.Kernel() && bluetooth.Held() != nil {
 		return bluetooth.DropPrivileges()

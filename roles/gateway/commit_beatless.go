@@ -21,7 +21,8 @@ import (
 // Asystole, ventricular fibrillation, a loose electrode and a patch out of range therefore differ
 // in the notes alone, and take the same path through the committer and the prover.
 
-// readEpoch returns what epoch k adds to sums that end in after: nothing if it is beatless.
+// readEpoch returns the contribution of epoch k to a chain that ends at after. The contribution
+// of a beatless epoch is empty.
 func (c *committer) readEpoch(m member, k int64, after store.Chain) (e store.Epoch, ok bool, err error) {
 	if beatless, err := c.store.Beatless(m.id, k); err != nil || beatless {
 		return store.Epoch{Number: k, End: after}, err == nil, err
@@ -32,7 +33,7 @@ func (c *committer) readEpoch(m member, k int64, after store.Chain) (e store.Epo
 // beatlessThrough returns the last epoch that may follow a patient's newest commitment without
 // beats, or 0 if none may.
 func (c *committer) beatlessThrough(m member, newest store.Commitment) (int64, error) {
-	if !c.g.is(hasBeatlessRules) || newest.Epoch <= int64(c.elsewhere(m.id).Epoch) {
+	if !c.g.ledgerSatisfies(hasBeatlessRules) || newest.Epoch <= int64(c.foreignHead(m.id).Epoch) {
 		return 0, nil
 	}
 	last, err := c.lastRecorded(m, newest)
@@ -41,9 +42,10 @@ func (c *committer) beatlessThrough(m member, newest store.Commitment) (int64, e
 
 func hasBeatlessRules(s *fsm.State) bool { return s.Rules() >= fsm.PresenceRules }
 
-// lastRecorded returns the epoch of the newest commitment, up to com, that added to the sums. The
-// flag of a SAMPLE follows from it, and so from the committed states themselves. It stops at a
-// commitment that cannot be read, which [committer.continued] and [committer.newest] report.
+// lastRecorded returns the epoch of the newest commitment, up to com, that changed the sums. A
+// SAMPLE's beatless flag is derived from it, and thus from the committed states alone. The
+// search stops at an unreadable commitment, which [committer.checkContinuity] and
+// [committer.predecessor] report.
 func (c *committer) lastRecorded(m member, com store.Commitment) (int64, error) {
 	for com.Previous != 0 {
 		before, ok, err := c.store.Commitment(m.id, com.Previous)
@@ -68,14 +70,14 @@ func haveEqualSums(a, b store.Commitment) bool {
 // epoch is proven or closed, and no running patch is within its hour.
 func (c *committer) isIdleAfter(k int64) (bool, error) {
 	newest, err := c.store.LastSample()
-	if err != nil || newest > k || !c.g.is(hasBeatlessRules) {
+	if err != nil || newest > k || !c.g.ledgerSatisfies(hasBeatlessRules) {
 		return false, err
 	}
-	if _, waiting, err := c.next(); err != nil || len(waiting) > 0 {
+	if _, waiting, err := c.nextEpoch(); err != nil || len(waiting) > 0 {
 		return false, err
 	}
 	for _, m := range c.g.patients() {
-		if c.g.collector.State(m.id) != intake.Running || c.givenUp(m.id) != nil {
+		if c.g.collector.State(m.id) != intake.Running || c.abandonCause(m.id) != nil {
 			continue
 		}
 		com, _, err := c.store.Newest(m.id, k+1)
@@ -92,7 +94,7 @@ func (c *committer) isIdleAfter(k int64) (bool, error) {
 // notedEpochs returns the closed epochs of a window that a gateway with proofs would commit to: the
 // recorded ones, and those of the hour after each.
 func (g *Gateway) notedEpochs(p *plan, m member) (map[int64]bool, error) {
-	closed, err := g.closed(m.id)
+	closed, err := g.closedThrough(m.id)
 	if err != nil || closed <= p.from {
 		return nil, err
 	}

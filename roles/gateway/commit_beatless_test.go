@@ -60,7 +60,7 @@ func arrested(t *testing.T, o fsmtest.Options, cause string, recorded, beatless 
 func (w *world) commitAll(t *testing.T) {
 	t.Helper()
 	for {
-		_, due, err := w.committer.next()
+		_, due, err := w.committer.nextEpoch()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -185,7 +185,7 @@ func TestWhereTheHourEnds(t *testing.T) {
 				if w.atRest(t); tt.before != nil {
 					tt.before(t, w)
 				}
-				if err := w.committer.takeIn(t.Context()); err != nil {
+				if err := w.committer.syncDecisions(t.Context()); err != nil {
 					t.Fatal(err)
 				}
 				w.commitAll(t)

@@ -12,19 +12,19 @@ import (
 	"statnet/store"
 )
 
-// Prover makes the proofs of a gateway with the keys of a manifest; *proofkeys.Store is
-// the real one. Both calls take seconds on a small machine and every core.
+// Prover creates a gateway's proofs with the proving keys of a manifest. It is implemented by
+// *proofkeys.Store. On a small machine both methods occupy every core for seconds.
 type Prover interface {
 	ProveEpoch(ctx context.Context, manifest record.Hash, st zk.EpochStatement, w zk.EpochWitness) (zk.Proof, error)
 	ProveAnswer(ctx context.Context, manifest record.Hash, st zk.AnswerStatement, w zk.AnswerWitness) (zk.Proof, error)
 }
 
-// errChainLost reports a patient whose chain on the ledger continues beyond what
+// errChainLost means that a patient's chain on the ledger continues beyond the commitments that
 // this store can open.
 var errChainLost = errors.New("the ledger has a later commitment than this store can open")
 
-// epochInput puts what a closed epoch adds into the terms of its proof. rho is
-// what hides the new state.
+// epochInput converts a closed epoch into the input of its proof. rho is the blinding value of
+// the new commitment.
 func epochInput(e store.Epoch, system string, rho [20]byte) zk.EpochInput {
 	in := zk.EpochInput{Epoch: uint32(e.Number), Delta: int16(e.Delta), Observed: uint16(e.Observed), Rejected: uint16(e.Rejected), Rho: rho}
 	for _, i := range e.Intervals {
@@ -36,10 +36,10 @@ func epochInput(e store.Epoch, system string, rho [20]byte) zk.EpochInput {
 	return in
 }
 
-// commitEpoch makes one patient's commitment of epoch k. ok is false if the store has no
-// sums of it.
+// commitEpoch creates and proves one patient's commitment for epoch k. ok is false if the store
+// has no sums for that epoch.
 func (c *committer) commitEpoch(ctx context.Context, m member, k int64) (com store.Commitment, ok bool, err error) {
-	before, old, err := c.newest(m, k)
+	before, old, err := c.predecessor(m, k)
 	if store.IsUnreadable(err) {
 		err = fmt.Errorf("%w: %w", errChainLost, err)
 	}
@@ -71,10 +71,10 @@ func (c *committer) commitEpoch(ctx context.Context, m member, k int64) (com sto
 		Value: st.ComNew[:], Proof: proof, End: epoch.End}, true, nil
 }
 
-// newest is the commitment that the patient's of epoch k continues, with its state: the zero
-// values at enrolment, and if the ledger has a later one than this store can open.
-func (c *committer) newest(m member, k int64) (com store.Commitment, state zk.State, err error) {
-	other := c.elsewhere(m.id)
+// predecessor returns the commitment that epoch k continues, with its state. Both are zero at
+// enrolment and when the chain is reset; before a reset it deletes the superseded commitments.
+func (c *committer) predecessor(m member, k int64) (com store.Commitment, state zk.State, err error) {
+	other := c.foreignHead(m.id)
 	if other.Epoch != 0 {
 		if err := c.store.DropCommitments(m.id, int64(other.Epoch)); err != nil {
 			return com, state, err
@@ -84,13 +84,13 @@ func (c *committer) newest(m member, k int64) (com store.Commitment, state zk.St
 	if err == nil && ok {
 		state, err = openState(com)
 	} else if err == nil && other.Epoch != 0 {
-		c.log.Warn("patient begins anew: her earlier commitments cannot be opened here, and are in no answer",
+		c.log.Warn("commitment chain reset: the patient's earlier commitments cannot be opened here and are in no answer",
 			"patient", hex.EncodeToString(m.pseudonym[:]), "after_epoch", other.Epoch)
 	}
 	return com, state, err
 }
 
-// openState reads a stored state and checks that it is what was committed to.
+// openState parses a stored state and checks it against its commitment.
 func openState(c store.Commitment) (zk.State, error) {
 	s, err := zk.ParseState(c.State)
 	if err != nil {

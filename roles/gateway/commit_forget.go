@@ -6,11 +6,12 @@ import (
 	"statnet/store"
 )
 
-// A patient's rows can be deleted while the committer runs: by an erasure, or when a real source
-// replaces a synthetic one. Her next commitment must then begin a new chain. If it claimed to
-// continue the old one, its proof would fail and cost every patient the epoch.
+// A patient's rows can be deleted while the committer runs, by an erasure or when a real source
+// replaces a synthetic one. The patient's next commitment must then reset the chain. If it
+// claimed to continue the old chain, its proof would fail and every patient would lose the
+// epoch.
 
-// forgettingStore is the store as the collector sees it.
+// forgettingStore is the collector's view of the store. It notifies the committer of deletions.
 type forgettingStore struct {
 	*store.Store
 	g *Gateway
@@ -23,9 +24,9 @@ func (s forgettingStore) Forget(patient string) error {
 	return s.Store.Forget(patient)
 }
 
-// forgetPatient drops what the committer remembers of a patient whose rows are deleted, and the
-// epoch that is being proven. The verifiers are asked again, because her newest commitment can no
-// longer be opened here.
+// forgetPatient clears the committer's state for a patient whose rows are deleted, and discards
+// the epoch that is being proven. It also forces a refresh, because the patient's newest
+// commitment can no longer be opened here.
 func (c *committer) forgetPatient(id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -7,17 +7,18 @@ import (
 	"statnet/store"
 )
 
-// rho hides what is committed to, and fixes the notes of the epoch. They were stored before, so a
-// gateway that is stopped here commits to the same again. An epoch whose notes are missing, as an
-// earlier build closed it, or damaged, is committed to all the same.
+// rho returns the blinding value for a patient's commitment of epoch k. It is a hash of the
+// epoch's notes, so the commitment binds them too. The notes are already stored, so a restarted
+// gateway derives the same value. If they are damaged, or missing because an earlier build
+// closed the epoch, rho is random.
 //
-// The version of the notes is chosen here and not when the epoch closes, because only the committer
-// is sure to have heard from the ledger. Before rules 6 the gateway may still be rolled back to a
-// build that can open version 1 only.
+// The version of the notes is chosen here rather than when the epoch closes, because only the
+// committer is sure to have read the ledger. Before protocol version 6 the gateway may still be
+// rolled back to a build that can open only version 1.
 func (c *committer) rho(m member, k int64) (rho [20]byte, err error) {
 	notes, ok, err := c.store.Notes(m.id, k)
 	if ok {
-		if !c.g.is(func(s *fsm.State) bool { return s.Rules() >= fsm.PresenceRules }) {
+		if !c.g.ledgerSatisfies(func(s *fsm.State) bool { return s.Rules() >= fsm.PresenceRules }) {
 			notes = notes.Version1()
 		}
 		return notes.Rho(), nil

@@ -28,7 +28,7 @@ func TestQuestionsWhileCatchingUp(t *testing.T) {
 			if wrong != nil || a.Outcome != record.Answered || a.Patients() != 2 {
 				t.Errorf("question %d, behind epoch %d: outcome %d of %d patients, judged %v", i, k-firstEpoch, a.Outcome, a.Patients(), wrong)
 			}
-			if err := w.committer.takeIn(t.Context()); err != nil { // as it would have later
+			if err := w.committer.syncDecisions(t.Context()); err != nil { // as it would have later
 				t.Fatal(err)
 			}
 		}
@@ -113,7 +113,7 @@ func TestOthersGoOnWhenAPatientIsErased(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		l := w.ledger.l
 		w.accept(t, 2)
-		if err := w.committer.takeIn(t.Context()); err != nil {
+		if err := w.committer.syncDecisions(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		rest := strings.ReplaceAll(strings.Join(l.Cluster.Cohorts[0].Patients, ", "), "p-0002, ", "")

@@ -14,42 +14,43 @@ import (
 	"statnet/store"
 )
 
-// proofUploads is how many proofs are on their way to the verifiers at once.
+// proofUploads is the number of concurrent proof uploads.
 const proofUploads = 4
 
-// errMoved reports a SAMPLE that does not continue the ledger's chain.
-var errMoved = errors.New("the ledger's chain is elsewhere")
+// errMoved means that a SAMPLE no longer continues the chain on the ledger.
+var errMoved = errors.New("SAMPLE does not continue the chain on the ledger")
 
-// post signs a SAMPLE, if it is not yet, and has a quorum of verifiers take it with its proofs.
-// done is false if too few of them are there.
+// post signs r if necessary and submits it with its proofs to a quorum of verifiers. done is
+// false if the attempt must be repeated later, usually because too few verifiers are reachable.
 func (c *committer) post(ctx context.Context, r row) (done bool, err error) {
 	try, cancel := context.WithTimeout(ctx, postTime)
 	defer cancel()
-	batch, err := c.show(try, r)
+	batch, err := c.offerSample(try, r)
 	switch {
-	case try.Err() != nil: // not the error of a verifier that was away at that moment
+	case try.Err() != nil: // err may come from a verifier that was only briefly offline
 		return false, ctx.Err()
 	case errors.Is(err, errOldStore):
-		return false, nil // refresh says so until somebody does something about it
+		return false, nil // refresh keeps reporting it until the operator intervenes
 	case errors.Is(err, errMoved):
-		c.log.Warn("epoch is committed anew: whose patients are in it, or what it continues, has changed", "epoch", r.epoch)
-		return true, c.cut(r.epoch)
+		c.log.Warn("epoch will be proven again: its patients or their previous commitments have changed", "epoch", r.epoch)
+		return true, c.withdrawFrom(r.epoch)
 	case errors.Is(err, store.ErrSample):
-		return true, nil // taken back while its proofs travelled: look again
+		return true, nil // withdrawn during the upload of its proofs
 	case err == nil:
-		c.shown = time.Now()
+		c.lastOffer = time.Now()
 		c.posted.Store(r.epoch)
-		if r.epoch > c.told {
-			c.told = r.epoch
+		if r.epoch > c.logged {
+			c.logged = r.epoch
 			c.log.Info("epoch committed", "epoch", r.epoch, "patients", len(r.Patients), "leaf", batch)
 		}
 	}
-	return true, c.noted(r.epoch, batch, err)
+	return true, c.storeDecision(r.epoch, batch, err)
 }
 
-// show returns the BATCH that has accepted a SAMPLE, 0 for none yet. Ledger time may be behind, or
-// too many SAMPLEs may wait for a BATCH: both are over after a while.
-func (c *committer) show(ctx context.Context, r row) (batch uint64, err error) {
+// offerSample offers r to the verifiers and returns the leaf of the BATCH that accepted it, or 0
+// if it is pending. It retries while ledger time is behind or too many SAMPLEs are pending,
+// since both conditions pass.
+func (c *committer) offerSample(ctx context.Context, r row) (batch uint64, err error) {
 	if err := c.g.Link.Claim(ctx); err != nil {
 		return 0, err
 	}
@@ -64,13 +65,14 @@ func (c *committer) show(ctx context.Context, r row) (batch uint64, err error) {
 	return c.g.writes.OfferUntil(ctx, r.Leaf)
 }
 
-// noted stores what verifiers say of a SAMPLE: the BATCH that accepted it, 0 for none yet, or
-// that they refuse it. Who posts and who answers may both hear of it.
-func (c *committer) noted(k int64, batch uint64, err error) error {
+// storeDecision stores the verifiers' response to the SAMPLE of epoch k: the accepting BATCH (0
+// while pending), or a refusal in err. Both the commit loop and a query may call it for the same
+// SAMPLE.
+func (c *committer) storeDecision(k int64, batch uint64, err error) error {
 	var refused *fsm.Refusal
 	if errors.As(err, &refused) {
 		c.log.Error("SAMPLE refused: its epoch is in no answer", "epoch", k, "err", err)
-		return c.cut(k)
+		return c.withdrawFrom(k)
 	}
 	if err != nil || batch == 0 {
 		return err
@@ -78,17 +80,16 @@ func (c *committer) noted(k int64, batch uint64, err error) error {
 	return c.store.AcceptSample(k, batch)
 }
 
-// seal puts the proofs on the verifiers and signs the SAMPLE. It is stored before anyone sees
-// it.
+// seal uploads the proofs, signs the SAMPLE and stores it before it leaves the process.
 func (c *committer) seal(ctx context.Context, r row) (leaf []byte, err error) {
 	deletions := c.deletions.Load()
-	waiting, err := c.undecided() // before refresh: what is not among these is in the verifiers' answer
+	waiting, err := c.undecided() // before refresh, so that the verifiers' report covers all other SAMPLEs
 	if err != nil {
 		return nil, err
 	}
-	// Another machine with this gateway's identity may have committed while it had the place
-	// at the server: a second record about one epoch would be evidence.
-	if err := c.refresh(ctx, placeHolds); err != nil {
+	// Another machine with this gateway's identity may have committed while it held the link to
+	// the server. A second record for one epoch would be evidence of equivocation.
+	if err := c.refresh(ctx, claimLifetime); err != nil {
 		return nil, err
 	}
 	rec := &record.Sample{Epoch: uint64(r.epoch)}
@@ -97,12 +98,12 @@ func (c *committer) seal(ctx context.Context, r row) (leaf []byte, err error) {
 		if !slices.Contains(r.Patients, m.id) {
 			continue
 		}
-		com, anew, err := c.continued(m, r.epoch)
+		com, reset, err := c.checkContinuity(m, r.epoch)
 		if err != nil {
 			return nil, err
 		}
 		rec.Patients = append(rec.Patients, record.Commitment{Patient: m.pseudonym, Commitment: com.Value, Proof: blobDigest(com.Proof), ProofSize: uint64(len(com.Proof))})
-		if anew || com.Previous == 0 && signedBefore(waiting, r.epoch, m.id) {
+		if reset || com.Previous == 0 && signedBefore(waiting, r.epoch, m.id) {
 			rec.Anew = append(rec.Anew, m.pseudonym)
 		}
 		last, err := c.lastRecorded(m, com)
@@ -111,7 +112,7 @@ func (c *committer) seal(ctx context.Context, r row) (leaf []byte, err error) {
 		}
 		rec.Beatless = append(rec.Beatless, uint8(r.epoch-last))
 	}
-	if len(rec.Patients) != len(r.Patients) { // a POLICY has taken one away
+	if len(rec.Patients) != len(r.Patients) { // a POLICY has removed a patient
 		return nil, errMoved
 	}
 	if slices.Max(rec.Beatless) == 0 {
@@ -123,10 +124,10 @@ func (c *committer) seal(ctx context.Context, r row) (leaf []byte, err error) {
 	if err := c.putProofs(ctx, r); err != nil {
 		return nil, err
 	}
-	if err := c.takeIn(ctx); err != nil { // the SAMPLE before it may have been refused meanwhile
+	if err := c.syncDecisions(ctx); err != nil { // the SAMPLE before it may have been refused meanwhile
 		return nil, err
 	}
-	if rec.Previous, err = c.previous(r.epoch); err != nil {
+	if rec.Previous, err = c.previousSample(r.epoch); err != nil {
 		return nil, err
 	}
 	if err := c.checkUnchanged(ctx, r, deletions); err != nil {
@@ -138,9 +139,10 @@ func (c *committer) seal(ctx context.Context, r row) (leaf []byte, err error) {
 	return leaf, c.store.SealSample(r.epoch, leaf)
 }
 
-// checkUnchanged is the last step before a SAMPLE is signed, because a signed one that verifiers
-// refuse costs all its patients the epoch. It returns errMoved if rows were deleted meanwhile, or if
-// the newest POLICY takes a patient away: after an outage this copy of the ledger may be behind.
+// checkUnchanged is the last step before signing, because a refused SAMPLE costs all its
+// patients the epoch. It returns errMoved if rows were deleted meanwhile or the newest POLICY
+// removes a patient. It catches up first, since this copy of the ledger may be behind after an
+// outage.
 func (c *committer) checkUnchanged(ctx context.Context, r row, deletions uint64) error {
 	if err := c.g.CatchUp(ctx); err != nil {
 		return err
@@ -151,14 +153,14 @@ func (c *committer) checkUnchanged(ctx context.Context, r row, deletions uint64)
 	return nil
 }
 
-// putProofs has verifiers keep the proofs that a SAMPLE names, as far as they can be read.
+// putProofs uploads the readable proofs of r to the verifiers.
 func (c *committer) putProofs(ctx context.Context, r row) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.SetLimit(proofUploads)
 	for _, id := range r.Patients {
 		eg.Go(func() error {
 			com, _, err := c.store.Commitment(id, r.epoch)
-			if store.IsUnreadable(err) || err == nil && com.Proof == nil { // taken back or accepted meanwhile
+			if store.IsUnreadable(err) || err == nil && com.Proof == nil { // withdrawn or accepted meanwhile
 				return nil
 			}
 			if err != nil {
@@ -174,24 +176,24 @@ func (c *committer) putProofs(ctx context.Context, r row) error {
 	return nil
 }
 
-// continued is a patient's commitment of epoch k, if it starts where the ledger's chain ends;
-// errMoved if not. anew says that her chain begins again with it.
-func (c *committer) continued(m member, k int64) (com store.Commitment, anew bool, err error) {
+// checkContinuity returns the patient's commitment of epoch k, or errMoved unless it starts
+// where the chain on the ledger ends. reset reports whether the commitment resets the chain.
+func (c *committer) checkContinuity(m member, k int64) (com store.Commitment, reset bool, err error) {
 	com, ok, err := c.store.Commitment(m.id, k)
 	before, _, unread := c.store.Newest(m.id, k)
 	if err = errors.Join(err, unread); store.IsUnreadable(err) {
 		return com, false, errMoved
 	}
-	other := int64(c.elsewhere(m.id).Epoch)
+	other := int64(c.foreignHead(m.id).Epoch)
 	if err == nil && (!ok || com.Previous != before.Epoch || k <= other || before.Epoch != 0 && before.Epoch <= other) {
 		err = errMoved
 	}
 	return com, other != 0 && com.Previous == 0, err
 }
 
-// previous is the epoch of the SAMPLE that one of epoch k follows, 0 for none.
-func (c *committer) previous(k int64) (uint64, error) {
-	newest := int64(c.said().last)
+// previousSample returns the epoch of the SAMPLE that precedes epoch k, or 0 if there is none.
+func (c *committer) previousSample(k int64) (uint64, error) {
+	newest := int64(c.lastReport().last)
 	err := c.store.Samples(newest, func(e int64, sm store.Sample) error {
 		if e < k && sm.Status != store.SampleProven && sm.Status < store.SampleRejected {
 			newest = e
@@ -201,17 +203,18 @@ func (c *committer) previous(k int64) (uint64, error) {
 	return uint64(newest), err
 }
 
-// judge notes what the newest BATCH has decided. If none comes for a while, everything that waits
-// is posted again: verifiers have it in memory, and may have been restarted.
-func (c *committer) judge(ctx context.Context) error {
-	if c.newestBatch() > c.taken.Load() {
+// followBatches stores the decisions of the newest BATCH. If none arrives for a while, it marks
+// all pending SAMPLEs for posting again, because verifiers hold them only in memory and may have
+// restarted.
+func (c *committer) followBatches(ctx context.Context) error {
+	if c.newestBatch() > c.syncedBatch.Load() {
 		try, cancel := context.WithTimeout(ctx, batchTime)
 		defer cancel()
-		if err := c.takeIn(try); err != nil && try.Err() == nil {
+		if err := c.syncDecisions(try); err != nil && try.Err() == nil {
 			return err
 		}
-		c.shown = time.Now()
-	} else if time.Since(c.shown) >= reoffer {
+		c.lastOffer = time.Now()
+	} else if time.Since(c.lastOffer) >= reoffer {
 		c.posted.Store(0)
 	}
 	return ctx.Err()
@@ -222,28 +225,29 @@ func (c *committer) newestBatch() (leaf uint64) {
 	return leaf
 }
 
-// takeIn returns once this store has what was accepted through the newest BATCH in its copy
-// of the ledger, which does not say that itself: verifiers do. A question takes what was
-// accepted before it, and verifiers judge by that.
-func (c *committer) takeIn(ctx context.Context) error {
+// syncDecisions blocks until the store reflects every decision through the newest BATCH in this
+// copy of the ledger. A BATCH does not list the SAMPLEs it accepts, so the verifiers are asked.
+// An answer must use exactly the commitments accepted before its query.
+func (c *committer) syncDecisions(ctx context.Context) error {
 	at := c.newestBatch()
-	for wait := time.Duration(0); c.taken.Load() < at; {
-		sure, err := c.askSamples(ctx)
+	for wait := time.Duration(0); c.syncedBatch.Load() < at; {
+		sure, err := c.pollSamples(ctx)
 		switch {
 		case err != nil:
 			return err
 		case sure:
-			c.taken.Store(at)
-		case !pause(ctx, &wait):
-			return fmt.Errorf("too few verifiers say what the BATCH of leaf %d has accepted: %w", at, ctx.Err())
+			c.syncedBatch.Store(at)
+		case !backOff(ctx, &wait):
+			return fmt.Errorf("fetch decisions of the BATCH at leaf %d: too few verifiers replied: %w", at, ctx.Err())
 		}
 	}
 	return nil
 }
 
-// askSamples shows verifiers those that are signed and not decided here, the oldest first, until
-// one waits for a BATCH: those behind it do so, too. sure is false if too few verifiers say so.
-func (c *committer) askSamples(ctx context.Context) (sure bool, err error) {
+// pollSamples offers the signed, undecided SAMPLEs to the verifiers, oldest first, and stores
+// the decisions. It stops at the first pending one, since all later ones are pending too. sure
+// is false if too few verifiers confirm that, or if a SAMPLE was refused.
+func (c *committer) pollSamples(ctx context.Context) (sure bool, err error) {
 	waiting, err := c.undecided()
 	if err != nil {
 		return false, err
@@ -252,7 +256,7 @@ func (c *committer) askSamples(ctx context.Context) (sure bool, err error) {
 		if r.Status == store.SampleProven {
 			continue
 		}
-		if r.epoch > c.posted.Load() { // it may not have left yet
+		if r.epoch > c.posted.Load() { // it may not have been sent yet
 			if err := c.g.Link.Claim(ctx); err != nil {
 				return false, err
 			}
@@ -261,8 +265,8 @@ func (c *committer) askSamples(ctx context.Context) (sure bool, err error) {
 		if refused == nil && batch == 0 {
 			return sure, nil
 		}
-		if err := c.noted(r.epoch, batch, refused); err != nil || refused != nil {
-			return false, err // what is behind a refused one has fallen with it: look again
+		if err := c.storeDecision(r.epoch, batch, refused); err != nil || refused != nil {
+			return false, err // a refusal also withdraws the later SAMPLEs, so the caller must retry
 		}
 	}
 	return true, nil

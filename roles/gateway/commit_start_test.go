@@ -56,7 +56,7 @@ func TestProofsStartLater(t *testing.T) {
 		if len(all) != 1 || all[0].Epoch != uint64(k) || len(all[0].Patients) != 2 || len(all[0].Anew) != 0 {
 			t.Fatalf("%d SAMPLEs, want one, of the first epoch with proofs and both patients", len(all))
 		}
-		if w.expectStatus(t, k, "accepted"); tries != 2 || w.logs.Count("no keys for proofs yet") != 1 {
+		if w.expectStatus(t, k, "accepted"); tries != 2 || w.logs.Count("cannot load the proving keys yet") != 1 {
 			t.Errorf("%d tries to get the keys, want 2, and the first in the log", tries)
 		}
 	})
@@ -71,7 +71,7 @@ func TestStartWhileVerifiersAreUpdated(t *testing.T) {
 		w.tweak = func(g *Gateway) {
 			g.Committed = func(ctx context.Context, patients [][]byte) (uint64, []Committed, error) {
 				if !back.Load() {
-					return 0, nil, errors.New("2 of 3 verifiers say what was accepted, 3 must")
+					return 0, nil, errors.New("2 of 3 verifiers replied, want 3")
 				}
 				return w.committed(ctx, patients)
 			}

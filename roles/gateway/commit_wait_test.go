@@ -129,17 +129,17 @@ func TestEpochsBeforeOneInProgress(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	third, whose, err := c.next()
+	third, whose, err := c.nextEpoch()
 	if err != nil || third != firstEpoch+2 {
 		t.Fatalf("next is epoch %d, %v; want the third", third-firstEpoch, err)
 	}
-	if err := c.cut(firstEpoch); err != nil {
+	if err := c.withdrawFrom(firstEpoch); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.proveEpoch(t.Context(), third, whose); err != nil {
 		t.Fatal(err)
 	}
-	if k, ids, err := c.next(); err != nil || k != firstEpoch || len(ids) != 2 {
+	if k, ids, err := c.nextEpoch(); err != nil || k != firstEpoch || len(ids) != 2 {
 		t.Errorf("next is epoch %d of %d patients, %v; want the first, of both", k-firstEpoch, len(ids), err)
 	}
 }

@@ -225,10 +225,10 @@ func (w *world) row(t *testing.T, k int64) row {
 // prove commits to the next epoch. Nobody sees it yet.
 func (w *world) prove(t *testing.T) (k int64) {
 	t.Helper()
-	if _, err := w.committer.useKeys(t.Context()); err != nil {
+	if _, err := w.committer.loadProvingKeys(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	k, ids, err := w.committer.next()
+	k, ids, err := w.committer.nextEpoch()
 	if err == nil && len(ids) > 0 {
 		err = w.committer.proveEpoch(t.Context(), k, ids)
 	}

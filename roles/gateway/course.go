@@ -11,27 +11,27 @@ import (
 	"statnet/store"
 )
 
-// sealed are the states of each patient in the window, for the querier alone: nobody adds them, so
-// there is one part for each.
-func (g *Gateway) sealed(ctx context.Context, p *plan) (parts []store.Part, all []place, unreadable uint64, err error) {
+// sealCourses encrypts each patient's states in the window to the querier. Patient trends are
+// not aggregated, so there is one part per patient. The other results are those of collectSums.
+func (g *Gateway) sealCourses(ctx context.Context, p *plan) (parts []store.Part, all []contribution, unreadable uint64, err error) {
 	key, err := g.Fetch(ctx, p.query.Record.QuerierKey, course.PublicSize)
 	if err != nil {
 		return nil, nil, 0, err
 	}
-	if all, unreadable, err = g.sums(ctx, p); err != nil {
+	if all, unreadable, err = g.collectSums(ctx, p); err != nil {
 		return nil, nil, 0, err
 	}
 	for _, x := range all {
-		part, err := g.sealedOf(p, x, key)
+		part, err := g.sealCourse(p, x, key)
 		if err != nil {
-			return nil, nil, 0, x.fault(err)
+			return nil, nil, 0, x.wrapError(err)
 		}
 		parts = append(parts, part)
 	}
 	return parts, all, unreadable, nil
 }
 
-func (g *Gateway) sealedOf(p *plan, x place, key []byte) (part store.Part, err error) {
+func (g *Gateway) sealCourse(p *plan, x contribution, key []byte) (part store.Part, err error) {
 	var c course.Course
 	if p.query.Proven() {
 		c.Points, err = g.committedPoints(p, x)
@@ -40,7 +40,7 @@ func (g *Gateway) sealedOf(p *plan, x place, key []byte) (part store.Part, err e
 		c.Points, err = g.closedPoints(p, x.member)
 	}
 	if err == nil && p.question.ECG {
-		c.Strips, err = g.strips(x.member, c.Telling(endOf(p.from-1), endOf(p.to-1)))
+		c.Strips, err = g.readStrips(x.member, c.Telling(endOf(p.from-1), endOf(p.to-1)))
 	}
 	if err != nil {
 		return part, err
@@ -54,8 +54,9 @@ func (g *Gateway) sealedOf(p *plan, x place, key []byte) (part store.Part, err e
 	return part, err
 }
 
-// committedPoints are a patient's states at the beginning of the window and after each epoch in it.
-func (g *Gateway) committedPoints(p *plan, x place) (points []course.Point, err error) {
+// committedPoints returns a patient's states at the start of the window and after each committed
+// epoch in it.
+func (g *Gateway) committedPoints(p *plan, x contribution) (points []course.Point, err error) {
 	var links []fsm.Link
 	g.Ledger.View(func(s *fsm.State) { links = s.Links(p.query, x.pseudonym) })
 	for i, l := range links {
@@ -64,7 +65,7 @@ func (g *Gateway) committedPoints(p *plan, x place) (points []course.Point, err 
 			return nil, err
 		}
 		if i > 0 {
-			if point.Notes, err = g.notes(x.member, point.Epoch); err != nil {
+			if point.Notes, err = g.readNotes(x.member, point.Epoch); err != nil {
 				return nil, err
 			}
 		}
@@ -74,8 +75,8 @@ func (g *Gateway) committedPoints(p *plan, x place) (points []course.Point, err 
 	return points, nil
 }
 
-// committedNotes returns the version of the notes that rho stands for: version 1 for an epoch that
-// was committed before rules 6, and none if a build without notes committed it.
+// committedNotes returns the version of the notes that rho commits to: version 1 for an epoch
+// committed before protocol version 6, and none if a build without notes committed it.
 func committedNotes(o strip.Opening, rho [20]byte) strip.Opening {
 	for _, version := range []strip.Opening{o, o.Version1()} {
 		if version.Rho() == rho {
@@ -85,9 +86,10 @@ func committedNotes(o strip.Opening, rho [20]byte) strip.Opening {
 	return strip.Opening{}
 }
 
-// closedPoints are the same without commitments. They count from the beginning of the window on.
+// closedPoints is committedPoints for an unproven query. Its sums count from the start of the
+// window.
 func (g *Gateway) closedPoints(p *plan, m member) ([]course.Point, error) {
-	closed, err := g.closed(m.id)
+	closed, err := g.closedThrough(m.id)
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +109,7 @@ func (g *Gateway) closedPoints(p *plan, m member) ([]course.Point, error) {
 		sum.Add(t)
 		point := course.Point{State: course.StateOf(uint32(k), sum)}
 		if noted[k] {
-			if point.Notes, err = g.notes(m, point.Epoch); err != nil {
+			if point.Notes, err = g.readNotes(m, point.Epoch); err != nil {
 				return nil, err
 			}
 		}
@@ -116,8 +118,9 @@ func (g *Gateway) closedPoints(p *plan, m member) ([]course.Point, error) {
 	return points, nil
 }
 
-// notes are those of an epoch. Damaged ones are none: the sums stand without them.
-func (g *Gateway) notes(m member, epoch uint32) (strip.Opening, error) {
+// readNotes returns the notes of an epoch. Damaged notes count as absent, since the sums are
+// valid without them.
+func (g *Gateway) readNotes(m member, epoch uint32) (strip.Opening, error) {
 	o, _, err := g.Store.Notes(m.id, int64(epoch))
 	if store.IsUnreadable(err) {
 		return strip.Opening{}, nil
@@ -125,8 +128,9 @@ func (g *Gateway) notes(m member, epoch uint32) (strip.Opening, error) {
 	return o, err
 }
 
-// strips are the ECG of the first of the given epochs that still have some.
-func (g *Gateway) strips(m member, epochs []int64) (strips [][]byte, err error) {
+// readStrips returns the stored ECG strips of the given epochs, in order and at most
+// [course.MaxStrips].
+func (g *Gateway) readStrips(m member, epochs []int64) (strips [][]byte, err error) {
 	for _, epoch := range epochs {
 		packed, err := g.Store.Strip(m.id, epoch)
 		if err != nil && !store.IsUnreadable(err) {

@@ -54,7 +54,7 @@ func TestWhatIsLeftOfAPhase(t *testing.T) {
 					w.Config.Clock.Ledger()
 				}
 				time.Sleep(tt.after) // fake clock
-				if got := w.remaining(w.ledger.l.Query(w.id)); got != tt.want {
+				if got := w.timeLeft(w.ledger.l.Query(w.id)); got != tt.want {
 					t.Errorf("remaining = %v, want %v", got, tt.want)
 				}
 			})
@@ -77,7 +77,7 @@ func TestTimeBesidesThePhase(t *testing.T) {
 		{"not started, a timeout of a week", fsm.Open, 7 * 24 * hour, 13*time.Hour + 12*time.Minute},
 		{"over", fsm.Switch, hour, resendTime},
 	} {
-		if got := w.remaining(&fsm.Query{Phase: tt.phase, Record: &record.Query{TimeoutMS: tt.timeout}}); got != tt.want {
+		if got := w.timeLeft(&fsm.Query{Phase: tt.phase, Record: &record.Query{TimeoutMS: tt.timeout}}); got != tt.want {
 			t.Errorf("%s: remaining = %v, want %v", tt.name, got, tt.want)
 		}
 	}

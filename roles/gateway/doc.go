@@ -1,17 +1,17 @@
-// Package gateway is the data provider: it keeps its patients' heartbeats on its
-// own disk, commits to their sums every five minutes, and answers questions with
+// Package gateway implements the node that holds patient data. It stores its patients'
+// heartbeats on its own disk, commits to their sums every five minutes, and answers queries with
 // encrypted sums.
 //
-//	patches ──intake──▶ store (bbolt) ──▶ commit: prove ▸ post SAMPLE ▸ judge
+//	patches ──intake──▶ store (bbolt) ──▶ commit: prove ▸ post SAMPLE ▸ BATCH
 //	                       │ S_to − S_from
 //	home server ──Task{ticket}──▶ ticket ▸ ledger ▸ own policy ──┐
 //	                                                             ▼
-//	q verifiers ◀─hand in─ save ◀─ seal ANSWER ◀─ prove ◀─ encrypt
+//	q verifiers ◀─submit── save ◀─ seal ANSWER ◀─ prove ◀─ encrypt
 //
-// What leaves this process is ciphertexts, commitments, proofs, their digests,
-// signed records, and the pseudonyms of patients. Log lines, errors and status
-// carry counts and pseudonyms, never a heartbeat, a key or a patient id.
+// Other nodes receive only ciphertexts, commitments, proofs, their digests, signed records and
+// patient pseudonyms. Logs, errors and status contain counts and pseudonyms, never a heartbeat,
+// a key or a patient id.
 //
-// The package does not find R peaks (ecg), does not know how sums are laid out
-// (stat), and hears no patch (intake).
+// R-peak detection is in package ecg, the layout of sums in stat, and the reception of patches
+// in intake.
 package gateway

@@ -15,11 +15,11 @@ import (
 
 // Erasure is the result of one attempt to erase a patient.
 type Erasure struct {
-	Pending string // what must be over first; empty if the patient is erased
+	Pending string // what the erasure is waiting for; empty if the patient is erased
 	Found   bool   // the store had records of the patient
 }
 
-// What an erasure may have to wait for.
+// Values of [Erasure.Pending].
 const (
 	pendingLedger = "the ledger cannot be read"
 	pendingPatch  = "the patient's patch is still being recorded"
@@ -31,8 +31,9 @@ const (
 
 var errStillHeld = errors.New("the policy still gives the patient to this gateway")
 
-// erasePatient erases a patient while the others are recorded. It first makes sure that no part of
-// the gateway can write anything of hers afterwards: her source, the buffer, the committer, an answer.
+// erasePatient erases a patient while recording continues for the others. It first ensures that
+// the source, the buffer, the committer and open queries can write no more of the patient's
+// data.
 func (g *Gateway) erasePatient(ctx context.Context, id string) (e Erasure, err error) {
 	if err := g.catchUpBriefly(ctx); err != nil {
 		return Erasure{Pending: pendingLedger + ": " + err.Error()}, nil
@@ -55,7 +56,7 @@ func (g *Gateway) erasePatient(ctx context.Context, id string) (e Erasure, err e
 	return e, nil
 }
 
-// pendingWork returns what still needs the records of a patient who has left, or "".
+// pendingWork describes the work that still needs a departed patient's records, or returns "".
 func (g *Gateway) pendingWork(m member) (string, error) {
 	if g.collector.State(m.id) == intake.Running {
 		return pendingPatch, nil
@@ -70,7 +71,7 @@ func (g *Gateway) pendingWork(m member) (string, error) {
 	}
 	for _, id := range g.openQueriesAbout(m) {
 		if _, answered, err := g.Store.Answer(id); err != nil {
-			return "", fmt.Errorf("look for the answer to an open query: %w", err)
+			return "", fmt.Errorf("read the stored answer to an open query: %w", err)
 		} else if !answered {
 			return pendingQuery, nil
 		}
@@ -78,8 +79,8 @@ func (g *Gateway) pendingWork(m member) (string, error) {
 	return "", nil
 }
 
-// openQueriesAbout lists the queries that were registered while this gateway held the patient, and
-// that still take answers.
+// openQueriesAbout returns the queries about the patient that were registered while this gateway
+// held the patient and that still accept answers.
 func (g *Gateway) openQueriesAbout(m member) (ids []record.Hash) {
 	g.Ledger.View(func(s *fsm.State) {
 		for _, q := range s.OpenQueries() {
@@ -92,8 +93,8 @@ func (g *Gateway) openQueriesAbout(m member) (ids []record.Hash) {
 	return ids
 }
 
-// discardUnsaved keeps the epoch that is being proven from being stored, because its patients may
-// have been chosen under an earlier policy. The committer proves it again.
+// discardUnsaved prevents the epoch that is being proven from being stored, because its patients
+// may have been chosen under an earlier policy. The committer proves it again.
 func (c *committer) discardUnsaved() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -31,7 +31,7 @@ func (w *world) expectErasure(t *testing.T, pending string) {
 
 func (w *world) takeBatch(t *testing.T) {
 	t.Helper()
-	if err := w.committer.takeIn(t.Context()); err != nil {
+	if err := w.committer.syncDecisions(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -64,7 +64,7 @@ func TestAProofUnderWayIsNotStoredAfterAnErasure(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		w.accept(t, 1)
 		w.takeBatch(t)
-		k, members, err := w.committer.next()
+		k, members, err := w.committer.nextEpoch()
 		if err != nil || len(members) != 2 {
 			t.Fatal(members, err)
 		}
@@ -76,7 +76,7 @@ func TestAProofUnderWayIsNotStoredAfterAnErasure(t *testing.T) {
 		}
 		w.placeSecond(false)
 		w.expectErasure(t, "")
-		if err := w.committer.save(k, made); err != nil {
+		if err := w.committer.saveCommitments(k, made); err != nil {
 			t.Fatal(err)
 		}
 		if _, there, err := w.Store.Commitment("p-0002", k); there || err != nil {

@@ -197,7 +197,7 @@ func TestOpen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if g.Link.Attached() || len(g.roster().Verifiers) != 1 || g.is(commits) || g.home != "server/s1" {
+	if g.Link.Attached() || len(g.roster().Verifiers) != 1 || g.ledgerSatisfies(commitsEnabled) || g.home != "server/s1" {
 		t.Errorf("link %t, %d verifiers, home %s; want no connection, 1, s1", g.Link.Attached(), len(g.roster().Verifiers), g.home)
 	}
 	if _, err := Open(n); !errors.Is(err, disk.ErrLocked) {

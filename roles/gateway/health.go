@@ -8,9 +8,9 @@ import (
 	"statnet/wire"
 )
 
-// setbacks are the failures that a gateway's goroutines note for its health.
-type setbacks struct {
-	tooOld          atomic.Bool // the ledger has rules that this build does not know
+// failures holds the conditions that the gateway's goroutines report to [Gateway.fault].
+type failures struct {
+	tooOld          atomic.Bool // the ledger's protocol version is newer than this build
 	noCollectiveKey atomic.Bool // the last attempt to load it failed
 	noProvingKeys   atomic.Bool // likewise
 }
@@ -22,7 +22,7 @@ func (g *Gateway) fault() string {
 	g.Ledger.View(func(s *fsm.State) { size, rules = s.Size(), s.Rules() })
 	clockFault, radio := g.Config.Clock.Fault(), g.collector.Status().Radio
 	switch {
-	case g.setbacks.tooOld.Load():
+	case g.failures.tooOld.Load():
 		return wire.GatewayTooOld
 	case size == 0:
 		return wire.HealthNoLedger
@@ -32,9 +32,9 @@ func (g *Gateway) fault() string {
 		return wire.HealthNoAdapter + ": its patches record nothing; the radio is " + radio.State
 	case rules < fsm.Version:
 		return wire.GatewayTooNew(rules)
-	case g.setbacks.noCollectiveKey.Load():
+	case g.failures.noCollectiveKey.Load():
 		return "cannot load the collective key: it answers no query"
-	case g.setbacks.noProvingKeys.Load():
+	case g.failures.noProvingKeys.Load():
 		return "cannot load the proving keys: it records, but neither answers nor commits"
 	}
 	return ""

@@ -30,9 +30,9 @@ func TestFault(t *testing.T) {
 		"a fast clock":      {shift(5 * time.Hour), "wrong clock: 5 h ahead of the cluster"},
 		"an adapter":        {radio(intake.RadioStatus{Up: true, State: "up"}), ""},
 		"no adapter":        {radio(intake.RadioStatus{State: "down: no such device"}), "no Bluetooth adapter: its patches record nothing; the radio is down: no such device"},
-		"too old":           {func(w *world) { w.setbacks.tooOld.Store(true) }, "too old for the ledger"},
-		"no collective key": {func(w *world) { w.setbacks.noCollectiveKey.Store(true) }, "cannot load the collective key"},
-		"no proving keys":   {func(w *world) { w.setbacks.noProvingKeys.Store(true) }, "cannot load the proving keys"},
+		"too old":           {func(w *world) { w.failures.tooOld.Store(true) }, "too old for the ledger"},
+		"no collective key": {func(w *world) { w.failures.noCollectiveKey.Store(true) }, "cannot load the collective key"},
+		"no proving keys":   {func(w *world) { w.failures.noProvingKeys.Store(true) }, "cannot load the proving keys"},
 	} {
 		w := newWorld(t)
 		shift(0)(w)

@@ -25,8 +25,8 @@ func homeIn(c *config.Cluster, gateway string) (wire.Home, error) {
 	return wire.Home{ID: home.ID, Address: home.Address}, nil
 }
 
-// awaitMove waits until the ledger gives the gateway another home than current: its server has moved
-// or was replaced, or a policy names another one.
+// awaitMove blocks until the ledger gives the gateway a home other than current, and returns it.
+// That happens when its server moves or is replaced, or a policy names another server.
 func awaitMove(ctx context.Context, n *node.Node, ledger queries.Ledger, current wire.Home) (wire.Home, error) {
 	for {
 		var size uint64

@@ -8,7 +8,7 @@ import (
 	"statnet/wire"
 )
 
-// importProgress is what the home server shows of this gateway's import in its status.
+// importProgress returns the import progress that the home server shows in its status.
 func (g *Gateway) importProgress() wire.Import {
 	percent, running := g.collector.ImportProgress()
 	return wire.Import{Running: running, Percent: uint32(percent)}
@@ -24,18 +24,18 @@ func (g *Gateway) noDataOutcome(q *fsm.Query, patients []member) record.AnswerOu
 	return record.DeclinedNoData
 }
 
-// awaitsCommitment reports whether the patient has heartbeats in the window of a proven query while
-// the gateway is still committing to its past.
+// awaitsCommitment reports whether the patient has heartbeats in the window of a proven query
+// while the gateway is still committing its backlog.
 func (g *Gateway) awaitsCommitment(q *fsm.Query, m member) bool {
-	if !q.Proven() || g.committer.pastIsDone() {
+	if !q.Proven() || g.committer.backlogDone() {
 		return false
 	}
 	stored, err := g.closedSums(m, fsm.Bound{Span: q.Record.Window()})
 	return err == nil && hasBeats(stored)
 }
 
-// pastIsDone reports whether everything that was stored at the start has been committed and judged.
-func (c *committer) pastIsDone() bool {
+// backlogDone reports whether every epoch stored at start-up has been committed and decided.
+func (c *committer) backlogDone() bool {
 	select {
 	case <-c.done:
 		return true

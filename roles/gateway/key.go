@@ -12,56 +12,55 @@ import (
 	"statnet/crypto/he"
 )
 
-// Cipher encrypts vectors of small integers under one collective key. Every
-// call gives a fresh ciphertext, with what a proof of it needs. The caller destroys the witness.
+// Cipher encrypts vectors of small integers under one collective key. Every call returns a fresh
+// ciphertext with the witness for its proof. The caller must destroy the witness.
 type Cipher interface {
 	EncryptProvable(values []uint16) (*Provable, error)
 }
 
-// Provable is a ciphertext that nobody has seen yet, with the randomness that
-// made it.
+// Provable is an unpublished ciphertext together with its encryption randomness.
 type Provable struct {
 	Bytes      []byte
-	Ciphertext *he.Ciphertext // the same
+	Ciphertext *he.Ciphertext // Bytes in decoded form
 	Key        keys.AnswerKey // the collective key, prepared for proofs
 	Witness    *he.Witness
 }
 
-// Destroy clears a ciphertext that shall not leave, and its witness.
+// Destroy zeroes a ciphertext that must not be published, and its witness.
 func (p *Provable) Destroy() {
 	clear(p.Bytes)
 	p.Ciphertext.Destroy()
 	p.Witness.Destroy()
 }
 
-// Keys makes the Cipher of a key generation.
+// Keys provides the [Cipher] of each key generation.
 type Keys interface {
 	Cipher(ctx context.Context, k *fsm.Key) (Cipher, error)
 	Close()
 }
 
-// keyring builds collective keys from the ledger's records and the verifiers'
-// blobs, and keeps the newest one ready with a pool of encryptions of zero.
+// keyring builds collective public keys from ledger records and verifiers' blobs. It caches the
+// newest key with a pool of precomputed encryptions of zero.
 type keyring struct {
 	he      *he.Context
 	cluster *config.Cluster
 	fetch   keys.Fetch
 
-	free       chan struct{} // holds one token; who has it may use what follows
+	free       chan struct{} // a cancellable lock: its one token guards the fields below
 	generation uint64        // of current
 	current    *cipher
 }
 
-// NewKeys returns the real Keys of a cluster; fetch asks the verifiers.
+// NewKeys returns the [Keys] of a cluster. fetch retrieves blobs from the verifiers.
 func NewKeys(hctx *he.Context, cluster *config.Cluster, fetch keys.Fetch) Keys {
 	r := &keyring{he: hctx, cluster: cluster, fetch: fetch, free: make(chan struct{}, 1)}
 	r.free <- struct{}{}
 	return r
 }
 
-// Cipher returns the encryption under k's key. The pool belongs
-// to the newest generation; a question that still names an older one is encrypted
-// without. Only one key is built at a time, and nobody waits beyond ctx for it.
+// Cipher returns the cipher for k. Only the newest generation has a pool; a query that names an
+// older one is encrypted without. Keys are built one at a time, and waiting for another build
+// ends with ctx.
 func (r *keyring) Cipher(ctx context.Context, k *fsm.Key) (Cipher, error) {
 	select {
 	case <-r.free:
@@ -85,8 +84,8 @@ func (r *keyring) Cipher(ctx context.Context, k *fsm.Key) (Cipher, error) {
 		return nil, err
 	}
 	if r.current != nil {
-		// A question that holds the old one now asks again; encryptions made
-		// ahead under a retired key must not stay in memory.
+		// Encryptions precomputed under a retired key must not stay in memory. A query that
+		// still holds the old cipher retries.
 		r.current.e.Close()
 	}
 	c := newCipher(e, pk)
@@ -106,7 +105,7 @@ func (r *keyring) Close() {
 
 type cipher struct {
 	e     *he.Encryptor
-	proof func() (keys.AnswerKey, error) // once a key, and only when a proof is made
+	proof func() (keys.AnswerKey, error) // computed once per key, on first use
 }
 
 func newCipher(e *he.Encryptor, pk *he.PublicKey) cipher {
@@ -126,8 +125,8 @@ func (c cipher) EncryptProvable(values []uint16) (*Provable, error) {
 	return &Provable{Bytes: ct.Bytes(), Ciphertext: ct, Key: key, Witness: w}, nil
 }
 
-// prepareKeys prepares each new key as soon as the ledger has it, so that a question
-// finds encryptions of zero made ahead.
+// prepareKeys builds each new key as soon as the ledger has it, so that queries find precomputed
+// encryptions of zero.
 func (g *Gateway) prepareKeys(ctx context.Context) error {
 	defer g.Keys.Close()
 	for have, wait := uint64(0), time.Duration(0); ; {
@@ -141,11 +140,11 @@ func (g *Gateway) prepareKeys(ctx context.Context) error {
 			return err
 		}
 		_, err = g.Keys.Cipher(ctx, k)
-		g.setbacks.noCollectiveKey.Store(err != nil)
+		g.failures.noCollectiveKey.Store(err != nil)
 		if err == nil {
 			have, wait = k.Generation, 0
 			g.Config.Log.Info("collective key ready", "key_epoch", k.Generation)
-		} else if !pause(ctx, &wait) {
+		} else if !backOff(ctx, &wait) {
 			return ctx.Err()
 		} else {
 			g.Config.Log.Warn("collective key not ready", "key_epoch", k.Generation, "err", err)

@@ -7,8 +7,7 @@ import (
 	"statnet/roles/gateway/intake"
 )
 
-// metrics is what this gateway shows its operator's monitoring. No figure is
-// about one patient.
+// metrics returns the gateway's monitoring metrics. None describes an individual patient.
 func (g *Gateway) metrics() []metrics.Sample {
 	var size, committed uint64
 	g.Ledger.View(func(l *fsm.State) {
@@ -26,7 +25,7 @@ func (g *Gateway) metrics() []metrics.Sample {
 		{Name: "beats_late_total", Help: "heartbeats refused because their epoch was closed", Counter: true, Value: float64(rows.Late)},
 	}
 	out = append(out, patchMetrics(g.collector.Status())...)
-	if !g.is(commits) {
+	if !g.ledgerSatisfies(commitsEnabled) {
 		return out
 	}
 	out = append(out, metrics.Sample{Name: "committed_through_seconds", Help: "end of the newest epoch that verifiers accepted, Unix time, 0 for none",
@@ -35,14 +34,14 @@ func (g *Gateway) metrics() []metrics.Sample {
 	if err != nil {
 		return out
 	}
-	return append(out, metrics.Sample{Name: "samples_open", Help: "epochs that are proven and not judged yet", Value: float64(len(open))})
+	return append(out, metrics.Sample{Name: "samples_open", Help: "epochs that are proven but not yet accepted or rejected", Value: float64(len(open))})
 }
 
-// patchMetrics is how the patches are, and the radio if there are Bluetooth
-// patches. Patches go by their ids in node.yaml, which name no patient.
+// patchMetrics returns the metrics of the patches and, if any uses Bluetooth, of the radio.
+// Patches are labelled with their ids in node.yaml, which name no patient.
 func patchMetrics(s intake.Status) (out []metrics.Sample) {
 	for _, p := range s.Patches {
-		out = append(out, metrics.Sample{Name: "patch_failed", Help: "1 if nothing is taken from the patch: the log says why",
+		out = append(out, metrics.Sample{Name: "patch_failed", Help: "1 if the patch's source has failed: the log says why",
 			Value: metrics.Bool(p.State == intake.Failed), Label: "patch", Of: p.ID})
 	}
 	if s.Radio != nil {
@@ -63,19 +62,19 @@ func linkMetrics(patch string, l intake.LinkStatus) (out []metrics.Sample) {
 		out = append(out, metrics.Sample{Name: name, Help: help, Counter: counter, Value: value, Label: "patch", Of: patch})
 	}
 	add("patch_up", "1 if the patch is connected", false, metrics.Bool(l.Up))
-	add("patch_left_out", "1 if the patch is left out because it comes before every crash of the radio", false, metrics.Bool(l.Excluded))
+	add("patch_left_out", "1 if the patch is quarantined because it preceded every crash of the radio", false, metrics.Bool(l.Excluded))
 	add("patch_links_total", "connections of the patch", true, float64(l.Links))
 	add("patch_frames_total", "frames of the patch that were used", true, float64(l.Counts.Frames))
 	add("patch_frames_lost_total", "frames of the patch that are known to be lost", true, float64(l.Counts.Lost))
 	add("patch_frames_unreadable_total", "frames of the patch that its profile cannot read", true, float64(l.Unreadable))
 	add("patch_gaps_total", "stretches of time that the patch missed", true, float64(l.Gaps))
 	if l.Battery >= 0 {
-		add("patch_battery_percent", "battery of the patch as it last said", false, float64(l.Battery))
+		add("patch_battery_percent", "battery charge that the patch last reported", false, float64(l.Battery))
 	}
 	return out
 }
 
-// secondsThrough is the Unix time at which epoch k ends, 0 for no epoch.
+// secondsThrough returns the Unix time at which epoch k ends, or 0 if k is 0.
 func secondsThrough(k uint64) uint64 {
 	if k == 0 {
 		return 0

@@ -18,11 +18,11 @@ import (
 	"statnet/wire"
 )
 
-// StoreFile is where a gateway keeps everything, below its data directory.
+// StoreFile is the name of the gateway's store in its data directory.
 const StoreFile = "gateway.db"
 
-// Open makes the gateway of an opened node: its store, its copy of the ledger,
-// its link. It connects to nothing before Run. Close releases the files.
+// Open creates the gateway of an opened node, with its store, its copy of the ledger and its
+// link. It makes no connection before Run. Close releases the files.
 func Open(n *node.Node) (g *Gateway, err error) {
 	st, err := store.Open(filepath.Join(n.Config.DataDir, StoreFile), store.Options{Cluster: n.Origin})
 	if err != nil {
@@ -59,7 +59,7 @@ func Open(n *node.Node) (g *Gateway, err error) {
 	}
 	parts.Leaf = follower.Leaf
 	parts.Committed = func(ctx context.Context, patients [][]byte) (uint64, []Committed, error) {
-		return committed(ctx, n, patients)
+		return fetchCommitted(ctx, n, patients)
 	}
 	parts.Handed = func(ctx context.Context, id [32]byte) ([][]byte, error) { return n.Verifiers.Signed(ctx, id[:]) }
 	parts.HandIn = func(ctx context.Context, first string, leaf []byte, blobs [][]byte) error {
@@ -77,11 +77,11 @@ func Open(n *node.Node) (g *Gateway, err error) {
 	return g, nil
 }
 
-// Close releases what Open opened; after Run has returned.
+// Close releases the files that [Open] opened. Call it after Run has returned.
 func (g *Gateway) Close() error { return g.close() }
 
-// synthetic counts the patches that play a made-up heart.
-func synthetic(patches []config.Patch) (n uint32) {
+// countSyntheticPatches returns how many patches have a synthetic source.
+func countSyntheticPatches(patches []config.Patch) (n uint32) {
 	for _, p := range patches {
 		if p.Source.Kind == config.SourceSynth {
 			n++
@@ -110,12 +110,12 @@ func dialLink(n *node.Node, ledger *chain.Follower, take func(Task), importing f
 	})
 }
 
-// Committed is what verifiers say of patients; see Parts.
+// Committed is a patient's newest commitment as the verifiers report it; see [Parts.Committed].
 type Committed = wire.Committed
 
-// committed asks every verifier, and believes that much has been accepted which f+1 of a
-// quorum say, or more: one of them is honest.
-func committed(ctx context.Context, n *node.Node, patients [][]byte) (last uint64, newest []Committed, err error) {
+// fetchCommitted implements [Parts.Committed]. It needs replies from a quorum and takes the
+// (f+1)th highest epoch, so at least one honest verifier has accepted that epoch or a later one.
+func fetchCommitted(ctx context.Context, n *node.Node, patients [][]byte) (last uint64, newest []Committed, err error) {
 	type answer struct {
 		last   uint64
 		newest []Committed
@@ -132,7 +132,7 @@ func committed(ctx context.Context, n *node.Node, patients [][]byte) (last uint6
 	}
 	live := n.Live()
 	if len(all) < live.Q() {
-		return 0, nil, fmt.Errorf("%d of %d verifiers say what was accepted, %d must: %w", len(all), live.N(), live.Q(), errors.Join(errs...))
+		return 0, nil, fmt.Errorf("fetch accepted commitments: %d of %d verifiers replied, want %d: %w", len(all), live.N(), live.Q(), errors.Join(errs...))
 	}
 	slices.SortFunc(all, func(a, b answer) int { return cmp.Compare(b.last, a.last) })
 	last = all[live.F()].last

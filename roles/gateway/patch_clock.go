@@ -2,9 +2,9 @@ package gateway
 
 import "time"
 
-// patchClock is the clock of this gateway's patches: heartbeats bear the machine's
-// time. Whether that can be right is asked of the ledger, too, while the link to
-// the home server is up: only then is the copy of the ledger fresh.
+// patchClock timestamps heartbeats with the machine's time. It also checks that time against the
+// ledger, but only while the link to the home server is up, because otherwise the copy of the
+// ledger may be stale.
 type patchClock struct{ g *Gateway }
 
 // Now implements intake.Clock.

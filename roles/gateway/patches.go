@@ -15,21 +15,21 @@ import (
 	"statnet/roles/gateway/intake"
 )
 
-// Readers hear how the patches are once a minute, and soon after a change.
+// Patch reports are sent once a minute and soon after a change.
 const (
-	patchesEvery  = time.Minute
-	patchesLooked = 5 * time.Second
+	patchesEvery = time.Minute
+	patchesPoll  = 5 * time.Second
 )
 
-// PatchReport is how the patches of one gateway are, for somebody who may know their
-// patients by name: every operator, and the queriers of rules that name patients.
+// PatchReport is the state of one gateway's patches. It goes only to readers who may know the
+// patients by name: every operator, and the queriers whose policy rules name patients.
 type PatchReport struct {
 	Gateway string       `json:"gateway"`
 	At      time.Time    `json:"at"`
 	Patches []PatchState `json:"patches"`
 }
 
-// PatchState is how one patient's patch is.
+// PatchState is the state of one patient's patch.
 type PatchState struct {
 	Patient  string    `json:"patient"`
 	Patch    string    `json:"patch,omitempty"`
@@ -52,24 +52,24 @@ func (s PatchState) SourceFailed() bool {
 	return strings.HasPrefix(s.State, string(intake.Failed)+": ")
 }
 
-// tellPatches seals a report for each reader, now, every minute and after a change.
-func (g *Gateway) tellPatches(ctx context.Context) error {
-	tick := time.NewTicker(patchesLooked)
+// reportPatches sends each reader a sealed report at start-up, every minute and after a change.
+func (g *Gateway) reportPatches(ctx context.Context) error {
+	tick := time.NewTicker(patchesPoll)
 	defer tick.Stop()
-	var told time.Time
-	var said string
+	var sentAt time.Time
+	var sentKey string
 	for {
 		now := g.Config.Clock.Now()
 		states := g.patchStates()
-		if says := gist(states); says != said || now.Sub(told) >= patchesEvery {
+		if key := changeKey(states); key != sentKey || now.Sub(sentAt) >= patchesEvery {
 			sealed, err := g.sealPatches(states, now)
 			if err == nil && len(sealed) > 0 {
 				err = g.Link.TellPatches(sealed)
 			}
 			if err != nil {
-				g.Config.Log.Warn("nobody is told how the patches are", "err", err)
+				g.Config.Log.Warn("cannot send the patch report", "err", err)
 			}
-			told, said = now, says
+			sentAt, sentKey = now, key
 		}
 		select {
 		case <-ctx.Done():
@@ -79,12 +79,13 @@ func (g *Gateway) tellPatches(ctx context.Context) error {
 	}
 }
 
-// LeftOut begins the state of a patient whom this gateway cannot commit any more. The status
-// command of released builds matches it, so it must not change.
+// LeftOut is the prefix of the state of a patient whom this gateway can no longer commit. The
+// status command of released builds matches it, so it must not change.
 const LeftOut = "in no answer: "
 
-// gist is what readers should hear soon: anything but that another heartbeat came.
-func gist(states []PatchState) string {
+// changeKey returns a string that changes whenever readers should get a report early. Further
+// heartbeats do not change it.
+func changeKey(states []PatchState) string {
 	var b strings.Builder
 	for _, s := range states {
 		fmt.Fprintln(&b, s.Patient, s.Patch, s.State, s.Battery != nil && *s.Battery < LowBattery, s.LastBeat.IsZero(), s.Encrypted != nil && *s.Encrypted)
@@ -92,16 +93,16 @@ func gist(states []PatchState) string {
 	return b.String()
 }
 
-// LowBattery is the charge in percent below which somebody should act today.
+// LowBattery is the charge in percent below which a battery needs attention the same day.
 const LowBattery = 15
 
-// reader is somebody who may know some of the patients.
+// reader is a recipient of patch reports, with the patients it may see.
 type reader struct {
 	key      config.Hex
 	patients func(id string) bool
 }
 
-// readers are by path. The roster and the policy are those of the ledger.
+// readers returns the recipients of patch reports under the current roster and policy, by path.
 func readers(live *config.Cluster) map[string]reader {
 	out := map[string]reader{}
 	for _, o := range live.Operators {
@@ -144,7 +145,7 @@ func (g *Gateway) sealPatches(all []PatchState, now time.Time) (map[string][]byt
 			return nil, err
 		}
 		if sealed[path], err = pki.Seal(ed25519.PublicKey(r.key), append(signature, text...)); err != nil {
-			return nil, fmt.Errorf("for %s: %w", path, err)
+			return nil, fmt.Errorf("seal report for %s: %w", path, err)
 		}
 	}
 	return sealed, nil
@@ -170,7 +171,7 @@ func (g *Gateway) patchStates() (out []PatchState) {
 			}
 			s.MadeUp = p.Synthetic
 		}
-		if why := g.committer.givenUp(id); why != nil && !s.Waits() {
+		if why := g.committer.abandonCause(id); why != nil && !s.Waits() {
 			s.State = LeftOut + why.Error()
 		}
 		if b, ok, err := g.Store.LastBeat(id); err == nil && ok {
@@ -181,15 +182,17 @@ func (g *Gateway) patchStates() (out []PatchState) {
 	return out
 }
 
-// patchesMessage is what a gateway signs: for this ledger and this reader only.
+// patchesMessage returns the bytes that a gateway signs. They bind the report to one ledger and
+// one reader.
 func patchesMessage(origin, reader string, text []byte) []byte {
 	return append([]byte("statnet patches v1\n"+origin+"\n"+reader+"\n"), text...)
 }
 
-// ErrPatchReport reports one that its gateway has not written for this reader.
+// ErrPatchReport means that a report was not signed by that gateway for this reader.
 var ErrPatchReport = errors.New("not a report of that gateway for this reader")
 
-// OpenPatches reads what a gateway has sealed for the owner of key.
+// OpenPatches decrypts a report with key and verifies its signature against from, the gateway's
+// public key.
 func OpenPatches(sealed []byte, key *pki.RecordKey, origin, gateway string, from [32]byte) (*PatchReport, error) {
 	data, err := key.Open(sealed)
 	if err != nil {

@@ -92,11 +92,11 @@ func TestGist(t *testing.T) {
 	state := PatchState{Patient: "p-0001", Patch: "patch-1", State: "connected", Battery: &high, LastBeat: time.Unix(100, 0)}
 	same, first, off, empty := state, state, state, state
 	same.LastBeat, first.LastBeat, off.State, empty.Battery = time.Unix(200, 0), time.Time{}, "down: out of range", &low
-	if gist([]PatchState{same}) != gist([]PatchState{state}) {
+	if changeKey([]PatchState{same}) != changeKey([]PatchState{state}) {
 		t.Error("another heartbeat is told at once")
 	}
 	for name, changed := range map[string]PatchState{"a first heartbeat": first, "a patch that is off": off, "a low battery": empty} {
-		if gist([]PatchState{changed}) == gist([]PatchState{state}) {
+		if changeKey([]PatchState{changed}) == changeKey([]PatchState{state}) {
 			t.Errorf("%s is not told at once", name)
 		}
 	}

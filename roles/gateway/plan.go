@@ -13,8 +13,8 @@ import (
 	"statnet/store"
 )
 
-// declined is a question that this gateway will not answer. The outcome goes
-// on the ledger; the reason stays in this gateway's log.
+// declined is the error for a query that this gateway will not answer. The outcome is signed and
+// submitted; the reason stays in the gateway's log.
 type declined struct {
 	outcome record.AnswerOutcome
 	reason  error // names patients by pseudonym only
@@ -23,14 +23,14 @@ type declined struct {
 // Error implements error.
 func (d *declined) Error() string { return outcomeText(d.outcome) + ": " + d.reason.Error() }
 
-// Unwrap gives the reason.
+// Unwrap returns the reason.
 func (d *declined) Unwrap() error { return d.reason }
 
 func decline(o record.AnswerOutcome, format string, args ...any) error {
 	return &declined{o, fmt.Errorf(format, args...)}
 }
 
-// outcomeText is an outcome for the log.
+// outcomeText describes an outcome for the log.
 func outcomeText(o record.AnswerOutcome) string {
 	switch o {
 	case record.DeclinedPolicy:
@@ -48,60 +48,60 @@ func outcomeText(o record.AnswerOutcome) string {
 	}
 }
 
-// refuse makes the refusal that follows from an error, or returns the error if none
-// may: a refusal stands for ever.
+// refuse returns the signed refusal that corresponds to cause. Because a refusal is final, it
+// returns an error instead if ctx is done or the query does not concern this gateway.
 func (g *Gateway) refuse(ctx context.Context, q *fsm.Query, cause error) (store.Answer, error) {
 	var d *declined
 	switch {
-	case ctx.Err() != nil: // the process stops, or the phase is over
+	case ctx.Err() != nil: // the process is stopping, or the phase is over
 		return store.Answer{}, fmt.Errorf("prepare answer: %w", cause)
 	case errors.Is(cause, errNotAsked):
 		return store.Answer{}, cause
 	case errors.As(cause, &d):
-		g.step(q.ID).Warn("declined", "outcome", outcomeText(d.outcome), "reason", d.reason)
-		return g.refusal(q, d.outcome)
+		g.queryLog(q.ID).Warn("declined", "outcome", outcomeText(d.outcome), "reason", d.reason)
+		return g.signRefusal(q, d.outcome)
 	}
-	g.step(q.ID).Error("declined", "outcome", outcomeText(record.DeclinedInternal), "reason", cause)
-	return g.refusal(q, record.DeclinedInternal)
+	g.queryLog(q.ID).Error("declined", "outcome", outcomeText(record.DeclinedInternal), "reason", cause)
+	return g.signRefusal(q, record.DeclinedInternal)
 }
 
-// refusal is the signed record of a decline. It carries a code and no patient.
-func (g *Gateway) refusal(q *fsm.Query, o record.AnswerOutcome) (store.Answer, error) {
+// signRefusal signs an ANSWER that declines q. It contains an outcome code and names no patient.
+func (g *Gateway) signRefusal(q *fsm.Query, o record.AnswerOutcome) (store.Answer, error) {
 	leaf, err := record.Seal(g.origin, g.Signer, &record.Answer{QueryID: q.ID, Outcome: o, HomeServer: g.homeOf(q)})
 	return store.Answer{Leaf: leaf}, err
 }
 
-// errNotAsked reports a question about none of this gateway's patients. The
-// ledger takes no ANSWER for it, not even a refusal.
-var errNotAsked = errors.New("question is not about patients of this gateway")
+// errNotAsked means that a query covers none of this gateway's patients. Verifiers accept no
+// ANSWER for it, not even a refusal.
+var errNotAsked = errors.New("query covers no patient of this gateway")
 
-// member is a patient of this gateway whom a question is about.
+// member identifies one of this gateway's patients.
 type member struct {
 	id        string // as in cluster.yaml; never leaves the process
 	pseudonym record.Pseudonym
 }
 
-// fault says whose data an error is about: the store's errors name nobody.
-func (m member) fault(err error) error { return fmt.Errorf("patient %x: %w", m.pseudonym, err) }
+// wrapError adds the patient's pseudonym to err, because the store's errors name no patient.
+func (m member) wrapError(err error) error { return fmt.Errorf("patient %x: %w", m.pseudonym, err) }
 
-// plan is an allowed question as this gateway answers it.
+// plan is a permitted query with the parameters of this gateway's answer.
 type plan struct {
 	query    *fsm.Query
 	question stat.Question
 	from, to int64    // epochs, half open
-	members  []member // by pseudonym, and so are the parts of an answer
-	partSize int      // places in one part, at most
-	budget   uint64   // answers a day about one patient
-	cost     uint64   // what this one counts as
+	members  []member // sorted by pseudonym, as are the parts of an answer
+	partSize int      // maximum number of contributions in one part
+	budget   uint64   // each patient's daily budget
+	cost     uint64   // budget units that this answer costs
 }
 
-// plan checks policy, fit and window, by this gateway's own copy of cluster.yaml, so that
-// no quorum of verifiers can widen what its operator agreed to. It touches no data, so a
-// refused question costs and reveals nothing.
+// planAnswer checks the policy, the overflow bounds and the window against this gateway's own
+// cluster.yaml, so that no quorum of verifiers can widen what its operator agreed to. It reads
+// no patient data, so a declined query costs and reveals nothing.
 //
-// It does not check the ticket, the signature, the phase or whether the window is
-// over: the ledger has.
-func (g *Gateway) plan(registered *fsm.Query) (*plan, error) {
+// The ticket, the signature, the phase and the end of the window are checked by the ledger, not
+// here.
+func (g *Gateway) planAnswer(registered *fsm.Query) (*plan, error) {
 	q := registered.Record
 	// PlanFor also refuses sums that could wrap (stat.CheckFit over every
 	// gateway's parts), before anything is computed or encrypted.
@@ -113,16 +113,16 @@ func (g *Gateway) plan(registered *fsm.Query) (*plan, error) {
 		return nil, errNotAsked
 	}
 	if !bytes.Equal(q.ParamsID[:], g.Config.Cluster.Params) {
-		return nil, decline(record.DeclinedPolicy, "question uses parameter set %x, this cluster %s", q.ParamsID[:8], g.Config.Cluster.Params)
+		return nil, decline(record.DeclinedPolicy, "query uses parameter set %x, want this cluster's %s", q.ParamsID[:8], g.Config.Cluster.Params)
 	}
 	question, err := stat.ParseQuestion(q.Statistic, q.Params)
 	if err != nil {
 		return nil, &declined{record.DeclinedPolicy, err}
 	}
 	held, _ := registered.Held(g.path)
-	g.patients() // the POLICY that admitted one may be a moment old
+	g.patients() // register any patient that a recent POLICY has admitted
 	var members []member
-	for _, ps := range allowed.Patients { // sorted, so the parts are
+	for _, ps := range allowed.Patients { // sorted, which keeps the parts sorted
 		if id, ok := g.own.find(ps); ok && slices.Contains(held, ps) && len(q.Spans(ps)) > 0 {
 			members = append(members, member{id, ps})
 		}

@@ -12,23 +12,23 @@ import (
 	"statnet/store"
 )
 
-// maxEncryptions bounds the encryptions of one part: a ciphertext that cannot be
-// proven has a chance of 2e-13, so a second one in a row is a broken generator.
+// maxEncryptions bounds the attempts to encrypt one part. A ciphertext is unprovable with
+// probability 2e-13, so repeated failures indicate a broken random generator.
 const maxEncryptions = 3
 
-// makePart encrypts the sums of one part, and proves them if the question is proven. A
-// ciphertext that cannot be proven is destroyed unseen, and another one made: published, it
-// would say something about its randomness.
-func (g *Gateway) makePart(ctx context.Context, p *plan, c Cipher, i int, part []place) (store.Part, error) {
+// makePart encrypts the sums of part i and, for a proven query, proves the ciphertext. An
+// unprovable ciphertext is destroyed and replaced, because publishing it would leak information
+// about its randomness.
+func (g *Gateway) makePart(ctx context.Context, p *plan, c Cipher, i int, part []contribution) (store.Part, error) {
 	sel := p.question.Selection()
 	if i > 0 {
 		sel = sel.LaterPart() // only the first part counts this gateway
 	}
 	var cells []stat.CellSums
 	for i := range part[0].cells {
-		cells = append(cells, stat.SumCell(each(part, func(x place) stat.Totals { return x.cells[i] })))
+		cells = append(cells, stat.SumCell(project(part, func(x contribution) stat.Totals { return x.cells[i] })))
 	}
-	m, err := stat.EncodeProfile(each(part, func(x place) stat.Totals { return x.window }), cells, sel)
+	m, err := stat.EncodeProfile(project(part, func(x contribution) stat.Totals { return x.window }), cells, sel)
 	if err != nil {
 		return store.Part{}, err
 	}
@@ -44,7 +44,8 @@ func (g *Gateway) makePart(ctx context.Context, p *plan, c Cipher, i int, part [
 		}
 		if err == nil {
 			e.Witness.Destroy()
-			// Read only now: the doubles of lab/cheat lie with a ciphertext that fits their proof.
+			// e.Bytes is read only after proving, because the provers of lab/cheat substitute a
+			// ciphertext that matches their proof.
 			return store.Part{Ciphertext: e.Bytes, Digest: blobDigest(e.Bytes), Proof: proof}, nil
 		}
 		e.Destroy()
@@ -54,19 +55,19 @@ func (g *Gateway) makePart(ctx context.Context, p *plan, c Cipher, i int, part [
 	}
 }
 
-func (g *Gateway) proveAnswer(ctx context.Context, q *fsm.Query, i int, part []place, cells []stat.CellSums, e *Provable) (zk.Proof, error) {
+func (g *Gateway) proveAnswer(ctx context.Context, q *fsm.Query, i int, part []contribution, cells []stat.CellSums, e *Provable) (zk.Proof, error) {
 	w := zk.AnswerWitness{U: e.Witness.U, E0: e.Witness.E0, E1: e.Witness.E1, M: e.Witness.M}
 	for _, c := range cells {
 		w.Cells = append(w.Cells, zk.CellSums(c))
 	}
 	for _, x := range part {
-		start, end, err := g.states(x.member, x.Bound)
+		start, end, err := g.boundStates(x.member, x.Bound)
 		if err != nil {
 			return nil, err
 		}
 		w.Start, w.End = append(w.Start, start), append(w.End, end)
 	}
-	st, err := keys.AnswerStatement(g.origin, q, g.path, i, each(part, pseudonymOf), fsm.Opened(each(part, boundOf)), e.Key, blobDigest(e.Bytes), e.Ciphertext)
+	st, err := keys.AnswerStatement(g.origin, q, g.path, i, project(part, pseudonymOf), fsm.Opened(project(part, boundOf)), e.Key, blobDigest(e.Bytes), e.Ciphertext)
 	if err != nil {
 		return nil, err
 	}

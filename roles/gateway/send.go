@@ -10,8 +10,8 @@ import (
 	"statnet/store"
 )
 
-// send gives verifiers a stored answer with its ciphertexts and proofs: query step Q4. The one
-// that adds up has it first. Everything here may be repeated.
+// send submits a stored answer with its ciphertexts and proofs to the verifiers, starting with
+// the one that aggregates: query step Q4. It is idempotent.
 func (g *Gateway) send(ctx context.Context, q *fsm.Query, a store.Answer) error {
 	var blobs [][]byte
 	for _, p := range a.Parts {
@@ -24,25 +24,26 @@ func (g *Gateway) send(ctx context.Context, q *fsm.Query, a store.Answer) error 
 		err = fmt.Errorf("%w: %w", errOtherMachine, err)
 	}
 	if err != nil {
-		return fmt.Errorf("hand in answer: %w", err)
+		return fmt.Errorf("submit answer: %w", err)
 	}
-	g.step(q.ID).Info("answer handed in", "blobs", len(blobs))
+	g.queryLog(q.ID).Info("answer submitted", "blobs", len(blobs))
 	return nil
 }
 
-// errOtherMachine reports what another machine with this gateway's keys has signed.
+// errOtherMachine means that another machine has signed a record with this gateway's keys.
 var errOtherMachine = errors.New("another machine runs, or ran, with the same identity")
 
-// signedElsewhere reports an answer that verifiers have of this gateway and its store does
-// not, as after it was restored from a backup: a second one would be evidence against it.
-func (g *Gateway) signedElsewhere(ctx context.Context, q *fsm.Query) error {
+// checkNotAnswered returns errOtherMachine if the verifiers hold an answer from this gateway
+// that its store lacks, as after a restore from backup. A second answer would be evidence of
+// equivocation.
+func (g *Gateway) checkNotAnswered(ctx context.Context, q *fsm.Query) error {
 	leaves, err := g.Handed(ctx, q.ID)
 	if err != nil {
 		return fmt.Errorf("ask verifiers for an earlier answer: %w", err)
 	}
 	for _, leaf := range leaves {
-		if gateway, _, _ := q.ReadAnswer(leaf); gateway == g.path { // signed, whatever else is wrong with it
-			return fmt.Errorf("verifiers have an answer of %s that this store has not: %w", gateway, errOtherMachine)
+		if gateway, _, _ := q.ReadAnswer(leaf); gateway == g.path { // the signature counts even if the answer is invalid
+			return fmt.Errorf("verifiers hold an answer from %s that this store lacks: %w", gateway, errOtherMachine)
 		}
 	}
 	return nil

@@ -12,24 +12,23 @@ import (
 )
 
 const (
-	maxTasks = 8  // questions answered at once; more wait in the link
-	maxQueue = 32 // questions received and not yet begun
+	maxTasks = 8  // queries answered concurrently
+	maxQueue = 32 // queries received but not yet started
 
-	// defaultTimeout is for the ticket of a task whose server names no deadline,
-	// or one that is over by this machine's clock: the answer phase of a question
-	// with the default timeout.
+	// defaultTimeout is the least time allowed for verifying a ticket. It applies if the server
+	// names no deadline, or one that has passed by this machine's clock, and equals the answer
+	// phase of a query with the default timeout.
 	defaultTimeout = 66 * time.Second
 
-	// maxTimeout bounds what a server may ask for: the answer phase of the
-	// longest timeout.
+	// maxTimeout caps the deadline that a server can request. It is the answer phase of the
+	// longest query timeout.
 	maxTimeout = 24 * time.Hour * 55 / 100
 
-	// resendTime is for sending again what is already stored, after the phase.
+	// resendTime is the time allowed for resending a stored answer after the answer phase.
 	resendTime = 10 * time.Second
 )
 
-// serve takes tasks from the link, a bounded number at a time, and does query
-// step Q4 for each.
+// serve runs the link and performs query step Q4 for its tasks, at most maxTasks at a time.
 func (g *Gateway) serve(ctx context.Context) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.Go(func() error { return g.Link.Run(ctx) })
@@ -40,7 +39,7 @@ func (g *Gateway) serve(ctx context.Context) error {
 				case <-ctx.Done():
 					return ctx.Err()
 				case t := <-g.tasks:
-					g.handle(ctx, t)
+					g.handleTask(ctx, t)
 				}
 			}
 		})
@@ -48,26 +47,26 @@ func (g *Gateway) serve(ctx context.Context) error {
 	return eg.Wait()
 }
 
-// Take puts a task into the queue. It does not wait.
+// Take queues a task without blocking. It drops the task if the queue is full.
 func (g *Gateway) Take(t Task) {
 	select {
 	case g.tasks <- t:
-	default: // it comes again when the link is dialled again
-		g.step(t.QueryID).Warn("question dropped: too many are waiting", "waiting", maxQueue)
+	default: // the server delivers it again after a reconnect
+		g.queryLog(t.QueryID).Warn("query dropped: too many are waiting", "waiting", maxQueue)
 	}
 }
 
-// handle answers one task and reports how it went; it cannot fail the gateway.
-func (g *Gateway) handle(ctx context.Context, t Task) {
+// handleTask answers one task and logs the outcome. A failure does not stop the gateway.
+func (g *Gateway) handleTask(ctx context.Context, t Task) {
 	if _, busy := g.busy.LoadOrStore(t.QueryID, nil); busy {
 		return
 	}
 	defer g.busy.Delete(t.QueryID)
-	log := g.step(t.QueryID)
+	log := g.queryLog(t.QueryID)
 	start := time.Now()
 	if err := g.answer(ctx, t); err != nil {
 		if ctx.Err() != nil {
-			return // the process stops; the task comes again
+			return // the process is stopping; the task will be delivered again
 		}
 		log.Error("not answered", "err", err)
 		return
@@ -75,25 +74,25 @@ func (g *Gateway) handle(ctx context.Context, t Task) {
 	log.Info("done", "ms", time.Since(start).Milliseconds())
 }
 
-// step is the log of one question's answer.
-func (g *Gateway) step(id [32]byte) *slog.Logger {
+// queryLog returns the logger for one query.
+func (g *Gateway) queryLog(id [32]byte) *slog.Logger {
 	return g.Config.Log.With("query", fmt.Sprintf("%x", id[:8]), "step", "Q4")
 }
 
-// ticketTimeout is how long the ticket of a task may occupy this gateway, whatever
-// its server says.
+// ticketTimeout returns the time allowed for verifying a task's ticket: the server's deadline,
+// clamped to [defaultTimeout, maxTimeout].
 func (g *Gateway) ticketTimeout(t Task) time.Duration {
 	return min(max(t.Deadline.Sub(g.Config.Clock.Now()), defaultTimeout), maxTimeout)
 }
 
-// remaining is the time left to answer q, by the ledger's time: verifiers take an answer for
-// 55 % of the timeout.
-func (g *Gateway) remaining(q *fsm.Query) time.Duration {
+// timeLeft returns the ledger time left to answer q. Verifiers accept answers during the first
+// 55% of the query's timeout.
+func (g *Gateway) timeLeft(q *fsm.Query) time.Duration {
 	if q.Phase != fsm.Open {
 		return resendTime
 	}
 	all := min(time.Duration(q.Record.TimeoutMS)*time.Millisecond*55/100, maxTimeout)
-	if !q.Started { // no CUT since
+	if !q.Started { // no CUT since the query
 		return all
 	}
 	if left := g.Config.Clock.Left(time.UnixMilli(int64(q.T0)).Add(all)); left > 0 {

@@ -45,7 +45,7 @@ func TestABusyGateway(t *testing.T) {
 			if n := tickets.asked.Load(); n != 8 {
 				t.Errorf("%d questions at once, want 8", n)
 			}
-			if n := w.logs.Count("question dropped"); n != 3 {
+			if n := w.logs.Count("query dropped"); n != 3 {
 				t.Errorf("%d questions dropped, want 3", n)
 			}
 			failed := 0

@@ -8,16 +8,17 @@ import (
 	"statnet/roles/gateway/intake"
 )
 
-// statusEvery is the time between two lines about the gateway's health.
+// statusEvery is the interval between status lines in the log.
 const statusEvery = 5 * time.Minute
 
-// reportStatus logs when the gateway is ready, then now and then how it is.
+// reportStatus waits until the gateway is ready, calls Ready, and then logs the status
+// periodically.
 func (g *Gateway) reportStatus(ctx context.Context) error {
 	if err := g.Ledger.Until(ctx, func(s *fsm.State) bool { return s.Size() > 0 }); err != nil {
 		return err
 	}
 	past := []<-chan struct{}{g.collector.CaughtUp()}
-	if g.is(commits) {
+	if g.ledgerSatisfies(commitsEnabled) {
 		past = append(past, g.committer.done)
 	}
 	for _, done := range past {
@@ -28,7 +29,7 @@ func (g *Gateway) reportStatus(ctx context.Context) error {
 		}
 	}
 	for wait := time.Duration(0); !g.Link.Attached(); {
-		if !pause(ctx, &wait) {
+		if !backOff(ctx, &wait) {
 			return ctx.Err()
 		}
 	}

@@ -17,25 +17,25 @@ import (
 	"statnet/store"
 )
 
-// closedPoll is how often a live patch is asked whether its window is closed.
+// closedPoll is the polling interval while a live patch has not closed the query's window.
 const closedPoll = time.Second
 
-// place is what one place of an answer adds to it. With proofs a patient has one for each
-// span of her time that the question takes, else one for all.
-type place struct {
+// contribution is one patient's input to an answer. In a proven answer a patient has one for
+// each span of time that the query covers; otherwise one contribution covers all spans.
+type contribution struct {
 	member
-	fsm.Bound // its span; with proofs also what is opened
+	fsm.Bound // the span and, with proofs, the commitments that are opened
 	window    stat.Totals
-	cells     []stat.Totals // of a profile, one each
+	cells     []stat.Totals // one per cell of a profile
 	recorded  []record.Span // the time with heartbeats, if the answer declares it
 }
 
-func memberOf(x place) member              { return x.member }
-func pseudonymOf(x place) record.Pseudonym { return x.pseudonym }
-func boundOf(x place) fsm.Bound            { return x.Bound }
+func memberOf(x contribution) member              { return x.member }
+func pseudonymOf(x contribution) record.Pseudonym { return x.pseudonym }
+func boundOf(x contribution) fsm.Bound            { return x.Bound }
 
-// each lists one thing of every place.
-func each[T any](all []place, of func(place) T) []T {
+// project returns one attribute of every contribution.
+func project[T any](all []contribution, of func(contribution) T) []T {
 	out := make([]T, len(all))
 	for i, x := range all {
 		out[i] = of(x)
@@ -43,33 +43,33 @@ func each[T any](all []place, of func(place) T) []T {
 	return out
 }
 
-// hasBeats reports whether a patient takes part in an answer. One without a
-// heartbeat adds nothing to it, but would count towards the minimum cohort: nine
-// patches on a table would open the sum of the tenth, which is worn. Nothing but
-// rejected beats is noise, also for the irregularity of a window; but a heart with
-// a beat every four seconds has pauses only, between beats in a good signal.
+// hasBeats reports whether sums qualify a patient for an answer. A patient without heartbeats
+// adds nothing but would count towards the minimum cohort: nine unworn patches would expose the
+// sums of the tenth. Rejected beats alone are noise, even for the irregularity of a window.
+// Pauses do qualify, because a heart that beats every four seconds in a good signal produces
+// nothing else.
 func hasBeats(t stat.Totals) bool { return t.N > 0 || t.Pauses > 0 }
 
-// sums reads the sums of those who take part in the answer, all of a patient or nothing.
-// unreadable counts those who do not because their rows are damaged, or because their
-// states are not here: a POLICY may have moved one from another gateway.
-func (g *Gateway) sums(ctx context.Context, p *plan) (in []place, unreadable uint64, err error) {
+// collectSums returns the contributions to an answer. Each patient is included completely or not
+// at all. unreadable counts the patients omitted because their rows are damaged or their states
+// are not in this store, as after a move from another gateway.
+func (g *Gateway) collectSums(ctx context.Context, p *plan) (in []contribution, unreadable uint64, err error) {
 	if p.query.Proven() {
-		g.settle(ctx, p.query)
+		g.syncCommitments(ctx, p.query)
 	} else if err := g.awaitClosed(ctx, p); err != nil {
 		return nil, 0, err
 	}
 	var lost error
 	for _, m := range p.members {
-		hers, err := g.places(p, m)
+		own, err := g.contributionsOf(p, m)
 		switch {
 		case store.IsUnreadable(err) || errors.Is(err, errChainLost):
-			g.step(p.query.ID).Warn("patient left out", "patient", hex.EncodeToString(m.pseudonym[:]), "err", err)
-			unreadable, lost = unreadable+1, m.fault(err)
+			g.queryLog(p.query.ID).Warn("patient omitted from the answer", "patient", hex.EncodeToString(m.pseudonym[:]), "err", err)
+			unreadable, lost = unreadable+1, m.wrapError(err)
 		case err != nil:
-			return nil, 0, &declined{record.DeclinedInternal, m.fault(err)}
+			return nil, 0, &declined{record.DeclinedInternal, m.wrapError(err)}
 		}
-		in = append(in, hers...)
+		in = append(in, own...)
 	}
 	switch {
 	case len(in) > 0:
@@ -81,12 +81,13 @@ func (g *Gateway) sums(ctx context.Context, p *plan) (in []place, unreadable uin
 	}
 }
 
-// places are those of one patient, none if she has no heartbeats in them. A course also takes her if
-// it has only notes to show, whatever they say: other nodes see who is in an answer.
-func (g *Gateway) places(p *plan, m member) (out []place, err error) {
+// contributionsOf returns one patient's contributions, or none if they contain no heartbeats. A
+// patient trend also includes a patient who has only notes, regardless of their content, because
+// other nodes can see which patients an answer includes.
+func (g *Gateway) contributionsOf(p *plan, m member) (out []contribution, err error) {
 	var all stat.Totals
-	for _, b := range g.bounds(p.query, m) {
-		x, err := g.read(p.query, m, b)
+	for _, b := range g.boundsOf(p.query, m) {
+		x, err := g.readSpan(p.query, m, b)
 		if err != nil {
 			return nil, err
 		}
@@ -112,12 +113,12 @@ func (g *Gateway) places(p *plan, m member) (out []place, err error) {
 	return out, nil
 }
 
-// read gives the sums of one span.
-func (g *Gateway) read(q *fsm.Query, m member, b fsm.Bound) (x place, err error) {
-	x = place{member: m, Bound: b}
+// readSpan returns a patient's contribution for one span.
+func (g *Gateway) readSpan(q *fsm.Query, m member, b fsm.Bound) (x contribution, err error) {
+	x = contribution{member: m, Bound: b}
 	sums := g.committedSums
 	if !q.Proven() {
-		// Epochs may close during the reads below, which must all be about the same ones.
+		// More epochs may close during the reads below, which must all cover the same epochs.
 		if b.Span, err = g.closedPart(m, b.Span); err != nil {
 			return x, err
 		}
@@ -144,9 +145,9 @@ func (g *Gateway) read(q *fsm.Query, m member, b fsm.Bound) (x place, err error)
 	return x, err
 }
 
-// bounds are the spans of a patient's time that the question takes. With proofs they are those
-// in which something was accepted before it that this store can open.
-func (g *Gateway) bounds(q *fsm.Query, m member) (out []fsm.Bound) {
+// boundsOf returns the spans of a patient's time that q covers. For a proven query these are the
+// spans with commitments that were accepted before q and that this store can open.
+func (g *Gateway) boundsOf(q *fsm.Query, m member) (out []fsm.Bound) {
 	if !q.Proven() {
 		for _, span := range q.Record.Spans(m.pseudonym) {
 			out = append(out, fsm.Bound{Patient: m.pseudonym, Span: span})
@@ -154,37 +155,37 @@ func (g *Gateway) bounds(q *fsm.Query, m member) (out []fsm.Bound) {
 		return out
 	}
 	g.Ledger.View(func(s *fsm.State) { out = s.Places(q, []record.Pseudonym{m.pseudonym}) })
-	if len(out) > 0 && out[len(out)-1].End.Epoch <= g.committer.elsewhere(m.id).Epoch {
+	if len(out) > 0 && out[len(out)-1].End.Epoch <= g.committer.foreignHead(m.id).Epoch {
 		return nil
 	}
 	return out
 }
 
-// committedSums are a patient's by the states that were committed to, wherever the store stands
-// by now.
+// committedSums returns the difference between the committed states at the two ends of b. It
+// does not depend on anything recorded since.
 func (g *Gateway) committedSums(m member, b fsm.Bound) (t stat.Totals, err error) {
-	start, end, err := g.states(m, b)
+	start, end, err := g.boundStates(m, b)
 	if err != nil {
 		return t, err
 	}
 	return course.Totals(end).Sub(course.Totals(start))
 }
 
-// states are what a proof opens of a patient.
-func (g *Gateway) states(m member, b fsm.Bound) (start, end zk.State, err error) {
+// boundStates returns the two states of a patient that an answer proof opens.
+func (g *Gateway) boundStates(m member, b fsm.Bound) (start, end zk.State, err error) {
 	if start, err = g.stateAt(m, b.Start); err == nil {
 		end, err = g.stateAt(m, b.End)
 	}
 	return start, end, err
 }
 
-// stateAt is the state under a commitment of the ledger.
+// stateAt returns the opening of a commitment on the ledger.
 func (g *Gateway) stateAt(m member, l fsm.Link) (state zk.State, err error) {
 	if l.Leaf == 0 {
 		return state, nil // enrolment
 	}
 	c, ok, err := g.Store.Commitment(m.id, int64(l.Epoch))
-	if errors.Is(err, store.ErrPatient) { // of whom nothing has come yet
+	if errors.Is(err, store.ErrPatient) { // no data yet
 		err = nil
 	}
 	if err == nil && (!ok || record.Hash(c.Value) != l.Commitment) {
@@ -199,20 +200,20 @@ func (g *Gateway) stateAt(m member, l fsm.Link) (state zk.State, err error) {
 	return state, err
 }
 
-// settle has this store know what verifiers know before q is answered: they judge the answer
-// by the newest commitments. If too few of them can say, the answer takes what is here.
-func (g *Gateway) settle(ctx context.Context, q *fsm.Query) {
-	ctx, cancel := context.WithTimeout(ctx, g.remaining(q)/4)
+// syncCommitments brings the store up to date with the verifiers, who verify the answer against
+// the newest commitments. If too few of them reply, the answer uses the stored ones.
+func (g *Gateway) syncCommitments(ctx context.Context, q *fsm.Query) {
+	ctx, cancel := context.WithTimeout(ctx, g.timeLeft(q)/4)
 	defer cancel()
-	if err := errors.Join(g.committer.takeIn(ctx), g.committer.refresh(ctx, anyAge)); err != nil {
-		g.step(q.ID).Warn("the newest commitments may be missing", "err", err)
+	if err := errors.Join(g.committer.syncDecisions(ctx), g.committer.refresh(ctx, anyAge)); err != nil {
+		g.queryLog(q.ID).Warn("the newest commitments may be missing", "err", err)
 	}
 }
 
-// closedPart cuts a span to a patient's closed epochs. Those behind the end of a patch that has
-// ended hold nothing, and neither do those of a patient without data.
+// closedPart truncates span to the patient's closed epochs. The rest holds no data: either the
+// patch has ended or the patient has no recording.
 func (g *Gateway) closedPart(m member, span record.Span) (record.Span, error) {
-	closed, err := g.closed(m.id)
+	closed, err := g.closedThrough(m.id)
 	span.To = max(span.From, min(span.To, uint64(closed)*stat.EpochSeconds))
 	return span, err
 }
@@ -229,8 +230,9 @@ func (g *Gateway) closedSums(m member, b fsm.Bound) (t stat.Totals, err error) {
 	return t, nil
 }
 
-// recordedSums returns a patient's sums over the closed epochs that an answer declares. Disclosure
-// control does not see the others, whose observed seconds would tell asystole from a lost signal.
+// recordedSums returns a patient's sums over the closed epochs that an answer declares.
+// Disclosure control does not see the other epochs, whose observed seconds would distinguish
+// asystole from a lost signal.
 func (g *Gateway) recordedSums(m member, b fsm.Bound) (stat.Totals, error) {
 	if b.Span.Empty() {
 		return stat.Totals{}, nil
@@ -238,10 +240,10 @@ func (g *Gateway) recordedSums(m member, b fsm.Bound) (stat.Totals, error) {
 	return g.Store.RecordedWindow(m.id, int64(b.Span.From/stat.EpochSeconds), int64(b.Span.To/stat.EpochSeconds))
 }
 
-// awaitClosed returns once every patient's window is closed: no beat can still enter
-// it. Patches that have ended, or failed, deliver nothing more.
+// awaitClosed blocks until no beat can still enter any patient's window. It does not wait for
+// patches that have ended or failed.
 func (g *Gateway) awaitClosed(ctx context.Context, p *plan) error {
-	for wait := time.Duration(0); ; wait = closedPoll { // at first the beats may be here, in the buffer
+	for wait := time.Duration(0); ; wait = closedPoll { // no wait at first: the beats may be in the buffer
 		open, err := g.unclosed(p.members, p.to-1)
 		if err != nil || len(open) == 0 {
 			return err
@@ -255,10 +257,10 @@ func (g *Gateway) awaitClosed(ctx context.Context, p *plan) error {
 	}
 }
 
-// unclosed are those whose running patch may still add to epoch k.
+// unclosed returns the patients whose running patch may still add to epoch k.
 func (g *Gateway) unclosed(members []member, k int64) (open []member, err error) {
 	for _, m := range members {
-		closed, err := g.closed(m.id)
+		closed, err := g.closedThrough(m.id)
 		if err != nil {
 			return nil, err
 		}
@@ -269,17 +271,17 @@ func (g *Gateway) unclosed(members []member, k int64) (open []member, err error)
 	return open, nil
 }
 
-// closedForGood is beyond every epoch: the patient's rows are damaged, and nothing more of her
-// can be stored.
+// closedForGood lies beyond every epoch. It marks a patient whose rows are damaged, and for whom
+// nothing more can be stored.
 const closedForGood = 1 << 24
 
-func (g *Gateway) closed(patient string) (int64, error) {
+func (g *Gateway) closedThrough(patient string) (int64, error) {
 	closed, err := g.Store.ClosedThrough(patient)
 	if errors.Is(err, store.ErrPatient) {
-		return 0, nil // enrolled, but nothing has come yet
+		return 0, nil // enrolled, but no data yet
 	}
 	if store.IsUnreadable(err) {
-		return closedForGood, nil // nobody waits for her
+		return closedForGood, nil // so that no caller waits for this patient
 	}
 	if err != nil {
 		return 0, fmt.Errorf("read closed epochs: %w", err)

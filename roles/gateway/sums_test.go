@@ -181,7 +181,7 @@ func TestOnlyAcceptedSamplesCount(t *testing.T) {
 		w.commit(t)
 		w.ask(firstEpoch)
 		w.vote(t, record.CodeValid) // after the question
-		w.committer.finishPast()
+		w.committer.markBacklogDone()
 		if a := w.answered(t); a.Outcome != record.DeclinedNoData || len(w.rec.answers) != 0 {
 			t.Errorf("answer = %+v after %d proofs, want declined: no data", a, len(w.rec.answers))
 		}
@@ -244,13 +244,13 @@ func TestWindow(t *testing.T) {
 		{"nobody", "p-0009", 0, 3, stat.Totals{}},
 	} {
 		span := record.Span{From: (firstEpoch + tt.from) * 300, To: (firstEpoch + tt.to) * 300}
-		got, err := w.read(w.ledger.l.Query(w.id), member{id: tt.patient}, fsm.Bound{Span: span})
+		got, err := w.readSpan(w.ledger.l.Query(w.id), member{id: tt.patient}, fsm.Bound{Span: span})
 		if err != nil || got.window != tt.want || len(got.recorded) != min(int(tt.want.N), 1) {
 			t.Errorf("%s: %+v in %v, %v, want %+v", tt.name, got.window, got.recorded, err, tt.want)
 		}
 	}
 	w.shut(t)
-	p, err := w.plan(w.ledger.l.Query(w.id))
+	p, err := w.planAnswer(w.ledger.l.Query(w.id))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -53,7 +53,7 @@ func TestAPatientWhoCannotBeRead(t *testing.T) {
 		t.Run(kinds, func(t *testing.T) {
 			resting(t, func(t *testing.T, w *world) {
 				w.accept(t, 1)
-				if err := w.committer.takeIn(t.Context()); err != nil {
+				if err := w.committer.syncDecisions(t.Context()); err != nil {
 					t.Fatal(err)
 				}
 				w.commit(t)

@@ -6,7 +6,7 @@ import (
 	"statnet/roles/gateway/control"
 )
 
-// controlServer has every operation that local commands can ask of a running gateway.
+// controlServer returns a server with every operation that local commands can request.
 func (g *Gateway) controlServer() *control.Server {
 	s := new(control.Server)
 	g.handleRecords(s)
@@ -14,8 +14,8 @@ func (g *Gateway) controlServer() *control.Server {
 	return s
 }
 
-// serveControl serves the control socket of a gateway that Open made. A gateway that cannot
-// serve it goes on recording.
+// serveControl serves the control socket of a gateway created by [Open]. A failure is only
+// logged, so that recording continues.
 func (g *Gateway) serveControl(ctx context.Context) error {
 	if g.node == nil {
 		return nil

@@ -8,12 +8,12 @@ import (
 	"statnet/store"
 )
 
-// tidyEvery is how often what is old is packed or deleted.
+// tidyEvery is the interval at which old data is packed or deleted.
 const tidyEvery = time.Hour
 
-// tidy keeps gateway.db from growing for ever. What is old is said by the ledger's time:
-// a machine's clock may be years ahead.
-func (g *Gateway) tidy(ctx context.Context) error {
+// enforceRetention periodically packs and deletes old data, so that gateway.db stays bounded. It
+// measures age in ledger time, because the machine's clock may be years ahead.
+func (g *Gateway) enforceRetention(ctx context.Context) error {
 	keep := store.Keep{Beats: g.Config.KeepBeats, Strips: func(patient string) time.Duration {
 		if g.showsECG(patient) {
 			return g.Config.KeepStrips
@@ -28,7 +28,7 @@ func (g *Gateway) tidy(ctx context.Context) error {
 		}
 		var now time.Time
 		g.Ledger.View(func(s *fsm.State) { now = time.UnixMilli(s.LedgerTime()) })
-		keep.Hours = g.is(takesPart)
+		keep.Hours = g.ledgerSatisfies(maySign)
 		for more := true; more && ctx.Err() == nil; {
 			var err error
 			if more, err = g.Store.Tidy(now, keep); err != nil {

@@ -20,10 +20,10 @@ const (
 	opRecordings = "recordings"
 )
 
-// Recordings says what kind of data a gateway has stored of a patient.
+// Recordings is the kind of data that a gateway has stored for a patient.
 type Recordings string
 
-// The kinds of recordings. A source of one kind deletes what is stored of the other.
+// The kinds of recordings. A source of one kind deletes stored data of the other kind.
 const (
 	NoRecordings        Recordings = ""
 	SyntheticRecordings Recordings = "synthetic"
@@ -46,8 +46,8 @@ func (g *Gateway) handlePatches(s *control.Server) {
 	})
 }
 
-// preparePatches checks the patches of a node.yaml that is being reloaded, and returns the function
-// that takes them over.
+// preparePatches validates the patches of a reloaded node.yaml and returns a function that
+// applies them.
 func (g *Gateway) preparePatches(next *config.Node) (apply func(context.Context) error, err error) {
 	apply = func(ctx context.Context) error { return g.collector.SetPatches(ctx, next.Patches) }
 	return apply, g.collector.Check(next.Patches)
@@ -65,7 +65,8 @@ func ReloadPatches(ctx context.Context, dataDir string) ([]PatchState, error) {
 	return control.Call[[]PatchState](ctx, dataDir, opReload, struct{}{})
 }
 
-// ReadRecordings returns what the gateway with this data_dir, running or stopped, has of a patient.
+// ReadRecordings returns the kind of data stored for a patient in dataDir, whether or not the
+// gateway is running.
 func ReadRecordings(ctx context.Context, dataDir, patient string) (kind Recordings, err error) {
 	if kind, err = control.Call[Recordings](ctx, dataDir, opRecordings, patient); !errors.Is(err, control.ErrNotRunning) {
 		return kind, err

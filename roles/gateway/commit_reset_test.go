@@ -75,7 +75,7 @@ func TestAnotherCopyWasHere(t *testing.T) {
 		w.accept(t, 1)
 		k := w.prove(t)
 		w.foreign(w.patients()[0], uint64(k))
-		time.Sleep(placeHolds)
+		time.Sleep(claimLifetime)
 		if done, err := c.post(t.Context(), w.row(t, k)); err != nil || done {
 			t.Fatal(done, err)
 		}

@@ -29,7 +29,7 @@ const (
 // catchUpTime bounds how long a local command waits for the newest leaves of the ledger.
 const catchUpTime = 5 * time.Second
 
-// PatientInfo is what a gateway knows about a patient's records.
+// PatientInfo describes a patient's records at a gateway.
 type PatientInfo struct {
 	Stored   []string      // all patients of this gateway's store
 	Holdings []fsm.Holding // every period in which a gateway held the patient
@@ -51,7 +51,8 @@ func (g *Gateway) handleRecords(s *control.Server) {
 	handleRows(s, opStrips, g.Store.EachStrip)
 }
 
-// describePatient first stores the buffered heartbeats, so that an export that follows has them.
+// describePatient returns a patient's [PatientInfo]. It flushes the buffer first, so that a
+// following export includes the newest heartbeats.
 func (g *Gateway) describePatient(ctx context.Context, id string) (info PatientInfo, err error) {
 	if err := g.collector.Flush(); err != nil {
 		return info, err

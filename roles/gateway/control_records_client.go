@@ -29,8 +29,8 @@ func (r Records) Describe(id string) (PatientInfo, error) {
 	return control.Call[PatientInfo](r.ctx, r.dir, opPatient, id)
 }
 
-// Erase erases a patient whom the policy no longer gives to the gateway, unless the result says what
-// must be over first.
+// Erase erases a patient whom the policy no longer assigns to the gateway, unless the result
+// reports pending work.
 func (r Records) Erase(id string) (Erasure, error) {
 	return control.Call[Erasure](r.ctx, r.dir, opErase, id)
 }

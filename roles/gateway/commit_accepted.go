@@ -8,21 +8,21 @@ import (
 	"statnet/store"
 )
 
-// ownCommitments are those of this gateway's patients that were accepted.
+// ownCommitments gives the state machine access to this gateway's accepted commitments.
 type ownCommitments struct{ g *Gateway }
 
-// Newest implements fsm.Commitments. What cannot be read is not there: then no answer is
-// made of it. Of a patient whose newest commitment is not here only that one is known, and
-// those behind it: answers take none from before.
+// Newest implements [fsm.Commitments]. A commitment that cannot be read counts as absent, so no
+// answer uses it. For a patient with a foreign head, only that head and later commitments are
+// known; answers use none before it.
 func (o ownCommitments) Newest(p record.Pseudonym, epoch, leaf uint64) fsm.Link {
 	id, ok := o.g.own.find(p)
 	if !ok {
 		return fsm.Link{}
 	}
 	c, at, ok, err := o.g.Store.NewestAccepted(id, int64(min(epoch, 1<<40)), leaf)
-	if other := o.g.committer.elsewhere(id); other.Epoch != 0 && (!ok || uint64(c.Epoch) <= other.Epoch) {
-		if o.erasedHere(id, other) { // verifiers count her as omitted until her new chain begins
-			return o.inSamples(id, p, epoch, leaf)
+	if other := o.g.committer.foreignHead(id); other.Epoch != 0 && (!ok || uint64(c.Epoch) <= other.Epoch) {
+		if o.erasedHere(id, other) { // verifiers count the patient as omitted until the new chain begins
+			return o.newestInSamples(id, p, epoch, leaf)
 		}
 		if other.Epoch < epoch {
 			return other
@@ -32,33 +32,33 @@ func (o ownCommitments) Newest(p record.Pseudonym, epoch, leaf uint64) fsm.Link 
 	l := fsm.Link{Epoch: uint64(c.Epoch), Leaf: at, Decided: at, By: o.g.path}
 	if err == nil && ok {
 		l.Commitment = record.Hash(c.Value)
-		l.First, err = o.beganAnew(id, p)
+		l.First, err = o.resetLeaf(id, p)
 	}
 	if err == nil && ok {
 		l.Beatless, err = o.beatlessIn(c.Epoch, p)
 	}
 	switch {
 	case store.IsUnreadable(err):
-		return o.inSamples(id, p, epoch, leaf)
+		return o.newestInSamples(id, p, epoch, leaf)
 	case err != nil || !ok:
 		return fsm.Link{}
 	}
 	return l
 }
 
-// sampled is what the SAMPLEs say of a patient that a BATCH had accepted.
+// sampled caches one patient's links as read from the accepted SAMPLEs, as of one BATCH.
 type sampled struct {
 	batch uint64
 	links []fsm.Link
 }
 
-// inSamples is Newest of a patient whose own rows are damaged or erased. Nothing of her can be opened,
-// and answers must say that she is missing where something is committed.
-func (o ownCommitments) inSamples(id string, p record.Pseudonym, epoch, leaf uint64) fsm.Link {
+// newestInSamples is Newest for a patient whose own rows are damaged or erased. None of these
+// commitments can be opened, but answers must declare the patient omitted wherever one exists.
+func (o ownCommitments) newestInSamples(id string, p record.Pseudonym, epoch, leaf uint64) fsm.Link {
 	c := o.g.committer
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if batch := c.taken.Load(); c.sampled[id].batch != batch || c.sampled[id].links == nil {
+	if batch := c.syncedBatch.Load(); c.sampled[id].batch != batch || c.sampled[id].links == nil {
 		c.sampled[id] = sampled{batch, o.readSamples(id, p)}
 	}
 	for _, l := range slices.Backward(c.sampled[id].links) {
@@ -85,13 +85,13 @@ func (o ownCommitments) readSamples(id string, p record.Pseudonym) (links []fsm.
 			}
 		}
 		return nil
-	}) // what cannot be read is not there
+	}) // unreadable SAMPLEs count as absent
 	return links
 }
 
-// beganAnew is the BATCH with which her commitments here begin, if the ledger had earlier ones,
-// else 0.
-func (o ownCommitments) beganAnew(id string, p record.Pseudonym) (uint64, error) {
+// resetLeaf returns the leaf of the BATCH that accepted the patient's first commitment in this
+// store if that commitment reset the chain, and otherwise 0.
+func (o ownCommitments) resetLeaf(id string, p record.Pseudonym) (uint64, error) {
 	first, ok, err := o.g.Store.FirstCommitment(id)
 	if err != nil || !ok {
 		return 0, err
@@ -103,7 +103,8 @@ func (o ownCommitments) beganAnew(id string, p record.Pseudonym) (uint64, error)
 	return 0, err
 }
 
-// beatlessIn returns what the SAMPLE of epoch k says of a patient; see [record.Sample.Beatless].
+// beatlessIn returns the patient's beatless count in the SAMPLE of epoch k; see
+// [record.Sample.Beatless].
 func (o ownCommitments) beatlessIn(k int64, p record.Pseudonym) (uint8, error) {
 	sm, _, err := o.g.Store.Sample(k)
 	if s := recordOf(sm); s != nil {
@@ -114,7 +115,7 @@ func (o ownCommitments) beatlessIn(k int64, p record.Pseudonym) (uint8, error) {
 	return 0, err
 }
 
-// recordOf is what a signed SAMPLE says, nil if it cannot be read.
+// recordOf decodes the signed record of sm. It returns nil if there is none or it is unreadable.
 func recordOf(sm store.Sample) *record.Sample {
 	e, err := record.Decode(sm.Leaf)
 	if s, ok := e.Payload.(*record.Sample); err == nil && ok {
