@@ -8,11 +8,11 @@ import (
 	"statnet/ecg/strip"
 )
 
-// analysis searches the ECG of one run of a source for events, and keeps the strips that show them.
-// It belongs to the source's goroutine.
+// analysis detects events in the ECG of one run of a source and keeps the strips that show them.
+// Only the source's goroutine may use it.
 //
 //	samples, beats ─┬─▶ rhythm.Analyzer ──events──┐
-//	                └─▶ strip.Tape ◀──────────────┘ ──▶ a trace an epoch
+//	                └─▶ strip.Tape ◀──────────────┘ ──▶ one trace per epoch
 type analysis struct {
 	analyzer *rhythm.Analyzer
 	tape     *strip.Tape
@@ -21,13 +21,13 @@ type analysis struct {
 	saved    *json.RawMessage // the analyzer's state after the last trace, for sourceState.Resume
 }
 
-// savedAnalysis is what an analysis keeps across restarts.
+// savedAnalysis is the part of an analysis that survives restarts.
 type savedAnalysis struct {
 	DominantBeat []byte `json:"dominant_beat"`
 }
 
-// newAnalysis continues from a saved state. With nil, or with what an earlier build has stored under
-// the same key, it learns the patient's dominant beat again.
+// newAnalysis resumes from a saved state. If saved is nil, or holds an earlier build's data
+// under the same key, the analysis learns the patient's dominant beat again.
 func newAnalysis(rateMilliHz int64, saved *json.RawMessage) *analysis {
 	var s savedAnalysis
 	if saved != nil && json.Unmarshal(*saved, &s) != nil {
@@ -56,7 +56,7 @@ func (a *analysis) markGap() {
 	a.tape.Break()
 }
 
-// takeTraces returns the traces of the epochs that ended until then.
+// takeTraces returns the traces of the epochs that have ended by until.
 func (a *analysis) takeTraces(until int64) []strip.Trace {
 	traces := a.tape.Take(max(until, a.end))
 	if len(traces) > 0 {

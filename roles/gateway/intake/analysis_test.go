@@ -74,7 +74,7 @@ func TestTheDominantBeatSurvivesARestart(t *testing.T) {
 	s := radioOf(t, "statnet-patch")
 	r := receive(t, s, sourceState{}, newHeart(t).until(1500)...)
 	r.line.Break("stop")
-	r.pending.stop()
+	r.pending.finishAnalysis()
 	var got store.PatientBatch
 	if err := r.flush(func(b store.PatientBatch) error { got = b; return nil }); err != nil {
 		t.Fatal(err)
@@ -120,7 +120,7 @@ func BenchmarkEpoch(b *testing.B) {
 				b.Fatal(err)
 			}
 		}
-		pending.take(0, sourceState{}, false)
+		pending.takeBatch(0, sourceState{}, false)
 	}
 	b.ReportMetric(float64(liveHeap()-before)/1000, "kB-held")
 	runtime.KeepAlive([]any{counts, line, sink})

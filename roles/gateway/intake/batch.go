@@ -9,13 +9,13 @@ const (
 	microsPerSecond = 1_000_000
 	microsPerEpoch  = 300 * microsPerSecond
 
-	// tolerance is how far, in microseconds, a second's start may lie from the end
-	// of the one before and still continue it: starts are rounded singly.
+	// tolerance is how far, in microseconds, a second may start from the end of the previous one
+	// and still continue it. Start times are rounded individually.
 	tolerance = microsPerSecond / 2
 )
 
-// batcher collects what a source delivered since its last batch. It belongs to
-// one source's goroutine.
+// batcher accumulates a source's output since its last batch. Only the source's goroutine may
+// use it.
 type batcher struct {
 	beats    []ecg.Beat
 	segments []store.Segment
@@ -23,27 +23,27 @@ type batcher struct {
 	ecg      *analysis // nil for a source without ECG
 }
 
-// sink feeds b and its analysis from a detector. cause names the gaps.
+// sink returns a detector sink that feeds b and its analysis. Gaps are labelled with cause.
 func (b *batcher) sink(cause string) ecg.Sink {
 	return ecg.Sink{
 		Sample: b.ecg.putSample,
-		Beat:   func(_ ecg.Peak, beat ecg.Beat) error { b.beat(beat); return nil },
-		Second: func(startUs int64) error { b.second(startUs); return nil },
-		Gap:    func(from, to int64) error { b.ecg.markGap(); b.gap(from, to, cause); return nil },
+		Beat:   func(_ ecg.Peak, beat ecg.Beat) error { b.addBeat(beat); return nil },
+		Second: func(startUs int64) error { b.addSecond(startUs); return nil },
+		Gap:    func(from, to int64) error { b.ecg.markGap(); b.addGap(from, to, cause); return nil },
 	}
 }
 
-func (b *batcher) beat(beat ecg.Beat) {
+func (b *batcher) addBeat(beat ecg.Beat) {
 	b.beats = append(b.beats, beat)
 	if b.ecg != nil {
 		b.ecg.putBeat(beat)
 	}
 }
 
-// second notes that the signal was observed for the second that begins at
-// startUs. Whole seconds are counted from a segment's start, so a segment grows
-// by exactly one each time, whatever the rounding of startUs.
-func (b *batcher) second(startUs int64) {
+// addSecond records one observed second that starts at startUs. The store counts whole seconds
+// from a segment's start, so the segment grows by exactly one second regardless of how startUs
+// was rounded.
+func (b *batcher) addSecond(startUs int64) {
 	if n := len(b.segments); n > 0 {
 		last := &b.segments[n-1]
 		if d := startUs - last.To; d > -tolerance && d < tolerance {
@@ -54,9 +54,9 @@ func (b *batcher) second(startUs int64) {
 	b.segments = append(b.segments, store.Segment{From: startUs, To: startUs + microsPerSecond})
 }
 
-// observed notes signal between exact times. Unlike second it does not count: the
-// rate of a Bluetooth patch is not quite its nominal one.
-func (b *batcher) observed(from, to int64) {
+// addObserved records signal between two exact times. Unlike addSecond it does not count
+// seconds, because a Bluetooth patch's sampling rate differs slightly from its nominal one.
+func (b *batcher) addObserved(from, to int64) {
 	if from = max(from, 1); to <= from {
 		return
 	}
@@ -69,10 +69,10 @@ func (b *batcher) observed(from, to int64) {
 	b.segments = append(b.segments, store.Segment{From: from, To: to})
 }
 
-// interval notes a beat of an RR list. A list has no signal of its own: what it
-// observed is the time that its intervals cover.
-func (b *batcher) interval(beat ecg.Beat) {
-	b.beat(beat)
+// addInterval records a beat from an RR list. A list has no signal, so its observed time is the
+// time that its intervals cover.
+func (b *batcher) addInterval(beat ecg.Beat) {
+	b.addBeat(beat)
 	n := len(b.segments)
 	if n == 0 || beat.Flags&ecg.First != 0 {
 		b.segments = append(b.segments, store.Segment{From: max(beat.At-int64(beat.RR)*1000, 1), To: beat.At})
@@ -81,23 +81,23 @@ func (b *batcher) interval(beat ecg.Beat) {
 	b.segments[n-1].To = beat.At
 }
 
-func (b *batcher) gap(from, to int64, cause string) {
+func (b *batcher) addGap(from, to int64, cause string) {
 	if from < to {
 		b.gaps = append(b.gaps, store.Gap{From: from, To: to, Cause: cause})
 	}
 }
 
-// stop ends the analysis of a run that is stopped, so that the next batch has what it found.
-func (b *batcher) stop() {
+// finishAnalysis ends the analysis of a stopped run, so that the next batch contains its
+// findings.
+func (b *batcher) finishAnalysis() {
 	if b.ecg != nil {
 		b.ecg.finish()
 	}
 }
 
-// take empties b into a batch. until is the source's watermark and state what
-// it resumes from. A segment that may still grow stays, so that its later
-// report begins where this one did.
-func (b *batcher) take(until int64, state sourceState, growing bool) store.PatientBatch {
+// takeBatch empties b into a batch with the watermark until and the given resume state. If
+// growing is set, the last segment is retained, so that its next report has the same start.
+func (b *batcher) takeBatch(until int64, state sourceState, growing bool) store.PatientBatch {
 	out := store.PatientBatch{Beats: b.beats, Segments: b.segments, Gaps: b.gaps, Until: until}
 	if b.ecg != nil {
 		out.Traces = b.ecg.takeTraces(until)

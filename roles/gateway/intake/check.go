@@ -7,12 +7,12 @@ import (
 	"statnet/config"
 )
 
-// Check reports everything for which New would refuse the patches of a node.yaml, and files
-// that are missing.
+// Check returns every error for which [New] would refuse the patches of n, and an error for each
+// missing file.
 func Check(n *config.Node) error {
 	_, err := New(Config{Patches: n.Patches, Radio: n.Radio, Log: slog.New(slog.DiscardHandler)})
 	for _, p := range n.Patches {
-		err = errors.Join(err, missing(p))
+		err = errors.Join(err, checkFileExists(p))
 	}
 	return err
 }

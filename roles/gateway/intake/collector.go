@@ -16,20 +16,19 @@ import (
 	"statnet/store"
 )
 
-// Clock is what collecting needs to know of its gateway: the time, and whether
-// it can be right.
+// Clock provides the time and reports whether it can be trusted.
 type Clock interface {
 	Now() time.Time
 	Trusted() bool
 }
 
-// Store returns what a patch's source resumes from; *store.Store is the real one.
+// Store holds the states from which sources resume. It is implemented by [store.Store].
 type Store interface {
 	State(patient string) ([]byte, error)
-	Forget(patient string) error // everything that was recorded
+	Forget(patient string) error // deletes all of the patient's recordings
 }
 
-// Buffer holds batches until the next flush; *store.Buffer is the real one.
+// Buffer holds batches until the next flush. It is implemented by [store.Buffer].
 type Buffer interface {
 	Add(store.Batch) error
 	Flush() (store.Report, error)
@@ -37,21 +36,21 @@ type Buffer interface {
 	Run(ctx context.Context) error
 }
 
-// Config is what a Collector is made of. It is only read after New.
+// Config configures a [Collector]. It must not be modified after [New].
 type Config struct {
-	Patches []config.Patch // at the start, one a patient
+	Patches []config.Patch // the initial patches, one per patient
 	Radio   config.Radio   // for Bluetooth patches
-	Dir     string         // where `statnet doctor` looks for the report on Bluetooth; "" for none
+	Dir     string         // directory of the Bluetooth report for `statnet doctor`; "" for none
 	Store   Store
 	Buffer  Buffer
 	Clock   Clock
 	Log     *slog.Logger
 
-	KeepsECG func(patient string) bool // whether strips of her ECG are kept now; nil: of nobody. Any source asks
-	Assigned func(patient string) bool // whether the policy gives her to this gateway now; nil: everybody
+	KeepsECG func(patient string) bool // whether to store the patient's ECG strips now; nil for never; called concurrently
+	Assigned func(patient string) bool // whether the policy assigns the patient to this gateway now; nil for always
 }
 
-// Collector runs the source of every patch and has their heartbeats stored.
+// Collector runs the source of every patch and writes the heartbeats to the store.
 type Collector struct {
 	cfg Config
 	log *slog.Logger
@@ -59,13 +58,13 @@ type Collector struct {
 
 	caughtUp chan struct{} // closed when every import and history is stored
 	changes  chan change
-	stopped  chan struct{} // closed when Run takes no more changes
+	stopped  chan struct{} // closed when Run accepts no more changes
 
 	mu      sync.Mutex
 	patches []patch           // guarded by mu; only Run's supervisor replaces it
-	until   map[string]int64  // by patient, the watermark of her newest batch; guarded by mu
+	until   map[string]int64  // by patient: the watermark of the newest batch; guarded by mu
 	state   map[string]State  // by patient; guarded by mu
-	why     map[string]string // by patient, why its source failed; guarded by mu
+	failure map[string]string // by patient: why the source failed; guarded by mu
 	behind  map[string]bool   // patients whose import or history is not complete; guarded by mu
 	late    int               // late heartbeats that the log has reported; guarded by mu
 }
@@ -75,12 +74,12 @@ type patch struct {
 	source source // nil while the patch waits
 }
 
-// New builds the source of every patch. It starts nothing, and reports everything
-// that is wrong with the configuration at once.
+// New builds the source of every patch without starting any. It reports all configuration errors
+// at once.
 func New(cfg Config) (*Collector, error) {
 	c := &Collector{cfg: cfg, log: cfg.Log, hub: newHub(cfg.Radio.AdapterNumber(), cfg.Dir, cfg.Log),
 		caughtUp: make(chan struct{}), changes: make(chan change), stopped: make(chan struct{}),
-		state: map[string]State{}, why: map[string]string{}, behind: map[string]bool{}, until: map[string]int64{}}
+		state: map[string]State{}, failure: map[string]string{}, behind: map[string]bool{}, until: map[string]int64{}}
 	c.hub.kernel = cfg.Radio.Kernel()
 	all, err := c.buildPatches(cfg.Patches)
 	if err != nil {
@@ -101,7 +100,7 @@ func New(cfg Config) (*Collector, error) {
 	return c, nil
 }
 
-// Check reports everything for which this collector cannot take the patches over.
+// Check returns every error that would prevent this collector from using the patches.
 func (c *Collector) Check(patches []config.Patch) error {
 	_, err := c.buildPatches(patches)
 	return err
@@ -112,8 +111,8 @@ func (c *Collector) buildPatches(patches []config.Patch) (all []patch, err error
 	build, seen := c.sourceBuilder(), map[string]bool{}
 	for _, p := range patches {
 		if seen[p.Patient] {
-			// Two sources would count one heart twice, and neither could be
-			// resumed: a patient has one state.
+			// Two sources would count the same heartbeats twice, and neither could resume,
+			// because the store has one source state per patient.
 			errs = append(errs, &SourceError{Patch: p.ID, Reason: "its patient already has a patch; one patch a patient"})
 			continue
 		}
@@ -148,8 +147,8 @@ func (c *Collector) isAssigned(patient string) bool {
 	return c.cfg.Assigned == nil || c.cfg.Assigned(patient)
 }
 
-// Run collects until ctx is cancelled, then flushes. A patch that fails is
-// reported and left out; an error means that the store failed.
+// Run records heartbeats until ctx is done and then flushes. A failing patch is logged and does
+// not affect the others. Any error other than that of ctx means that the store failed.
 func (c *Collector) Run(ctx context.Context) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.Go(func() error { return c.collect(ctx) })
@@ -173,10 +172,10 @@ func (c *Collector) collect(ctx context.Context) error {
 	return err
 }
 
-// CaughtUp is closed when every import and history is stored.
+// CaughtUp returns a channel that is closed once every initial import and history is stored.
 func (c *Collector) CaughtUp() <-chan struct{} { return c.caughtUp }
 
-// Flush stores the heartbeats that wait in the buffer.
+// Flush writes the buffered heartbeats to the store.
 func (c *Collector) Flush() error {
 	r, err := c.cfg.Buffer.Flush()
 	if err != nil {
@@ -193,7 +192,7 @@ func (c *Collector) Flush() error {
 	return nil
 }
 
-// State tells where the source of a patient's patch stands; "" without a patch.
+// State returns the state of a patient's source, or "" if the patient has no patch.
 func (c *Collector) State(patient string) State {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -16,11 +16,12 @@ import (
 	"statnet/ecg/wfdb"
 )
 
-// isImported reports whether the stored state is that of a finished import of this file at this
-// start, however the build of that day read it. It checks nothing: the epochs of a finished import
-// are closed, and another reading could only store its heartbeats a second time.
+// isImported reports whether stored is the state of a finished import of this file with this
+// start, however the importing build interpreted the file. It does not validate the file: the
+// epochs of a finished import are closed, and another interpretation could only store its
+// heartbeats twice.
 //
-// The digest of a list covers the file's bytes. That of an ECG covers the samples that were read,
+// The digest of an RR list covers the file's bytes. That of an ECG covers the decoded samples,
 // so the file is read in each way that an earlier build may have chosen.
 func isImported(ctx context.Context, s config.Source, stored sourceState) bool {
 	if !stored.Done {
@@ -34,7 +35,7 @@ func isImported(ctx context.Context, s config.Source, stored sourceState) bool {
 	if s.Start.IsZero() || lastedUs < 0 {
 		return false
 	}
-	// The state has no rate, but the number of samples and their end give it.
+	// The state has no sampling rate, but the sample count and the end time determine it.
 	rateOf := func(samples int64) int64 { return max(samples*microsPerSecond*1000/max(lastedUs, 1), 1) }
 	fits := func(samples int64) bool { return samples*microsPerSecond*1000/rateOf(samples) == lastedUs }
 	for r := range file.EarlierECGs(s.File, optionsOf(s), fits) {
@@ -52,8 +53,8 @@ func isImported(ctx context.Context, s config.Source, stored sourceState) bool {
 	return false
 }
 
-// signalDigest identifies a signal by its samples, what they mean, their rate in mHz, and
-// the time it is placed at. Stores hold it: it never changes.
+// signalDigest hashes a signal's samples, their format, their rate in mHz and the start time.
+// The digest is stored, so its computation must never change.
 func signalDigest(r *file.Recording, startUs, rate int64) (digest string, samples int64, err error) {
 	h, s := sha256.New(), r.ECG.Signals[r.Signal]
 	fmt.Fprintf(h, "wfdb %d %d {File:%s Format:%d Gain:%v Units:%s Baseline:%d ADCRes:%d ADCZero:%d Init:%d Checksum:%d HasSum:%t Name:%s}\n", startUs, rate,
@@ -79,7 +80,7 @@ func signalDigest(r *file.Recording, startUs, rate int64) (digest string, sample
 	return hex.EncodeToString(h.Sum(nil)), samples, err
 }
 
-// fileDigest identifies a list by its bytes and the time it is placed at.
+// fileDigest hashes an RR list's bytes and its start time.
 func fileDigest(path string, start time.Time) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {

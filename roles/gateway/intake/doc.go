@@ -1,15 +1,17 @@
-// Package intake brings heartbeats from the patches to the gateway's store.
+// Package intake receives heartbeats from patches, files and synthetic sources, and writes them
+// to the gateway's store.
 //
 //	record, list, synthetic ECG ──source──┐
 //	statnet radio ──hub──▶ reception ─────┴─batches──▶ Collector ──▶ store.Buffer ──▶ store (bbolt)
 //
-// The last six minutes of ECG are in memory. What is left of them, ecg/strip says.
+// The last six minutes of ECG are held in memory. Package ecg/strip decides which parts are
+// stored.
 //
-// Each patch has one source, which runs in its own goroutine and resumes from the
-// state that was stored with its last batch. Sources start and stop with node.yaml and the
-// policy, each without disturbing the others (reassign.go). Log lines and status name a patch by
-// its id in node.yaml, never a patient, and carry no heartbeat.
+// Each patch has one source, which runs in its own goroutine and resumes from the state stored
+// with its last batch. Sources start and stop independently as node.yaml and the policy change
+// (reassign.go). Logs and status identify a patch by its id in node.yaml, never by patient, and
+// contain no heartbeat.
 //
-// R peaks are found by package ecg, Bluetooth frames are read by ecg/ble, and
-// the process that owns the adapter is started by package bluetooth.
+// Package ecg detects R peaks, ecg/ble decodes Bluetooth frames, and package bluetooth starts
+// the process that owns the adapter.
 package intake

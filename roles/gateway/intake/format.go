@@ -37,9 +37,9 @@ func (r *reception) matchFormat(f ble.Frame, put func(store.PatientBatch) error)
 	return next, nil
 }
 
-// finish ends the segment and the analysis, and puts the last batch.
+// finish ends the segment and the analysis, and delivers the last batch.
 func (r *reception) finish(cause string, put func(store.PatientBatch) error) error {
 	r.line.Break(cause)
-	r.pending.stop()
+	r.pending.finishAnalysis()
 	return r.flush(put)
 }

@@ -6,18 +6,18 @@ import (
 	"statnet/ecg/ble"
 )
 
-// handle takes one frame. An error ends the source.
-func (r *reception) handle(f ble.Frame) error {
+// handleFrame processes one frame. An error ends the source.
+func (r *reception) handleFrame(f ble.Frame) error {
 	switch f.Kind {
 	case ble.KindData:
-		r.data(f)
+		r.handleData(f)
 	case ble.KindUp:
 		r.line.Break("reconnected")
 		r.unreadable, r.dropped = 0, false
 		r.noteLink(true)
-		r.source.note(func(st *LinkStatus) {
+		r.source.updateStatus(func(st *LinkStatus) {
 			st.Up = true
-			if !st.Unusable { // it has to show first that it can be used now
+			if !st.Unusable { // an unusable patch keeps its cause until it delivers a usable frame
 				st.Cause = ""
 			}
 			st.Links++
@@ -30,8 +30,8 @@ func (r *reception) handle(f ble.Frame) error {
 		r.line.Break(f.Cause.String())
 		r.noteLink(false)
 		if !r.dropped {
-			r.source.note(func(st *LinkStatus) {
-				st.Up, st.Unusable, st.Cause = false, unusable(f.Cause), describeCause(f.Cause, f.Text)
+			r.source.updateStatus(func(st *LinkStatus) {
+				st.Up, st.Unusable, st.Cause = false, isUnusable(f.Cause), describeCause(f.Cause, f.Text)
 			})
 		}
 		r.source.log.Info("patch disconnected", "cause", f.Cause, "text", f.Text)
@@ -44,9 +44,9 @@ func (r *reception) handle(f ble.Frame) error {
 	return r.broken
 }
 
-// unusable reports a cause that lies in the patch or its profile: dialling again
+// isUnusable reports whether the cause lies in the patch or its profile, so that reconnecting
 // does not help.
-func unusable(c ble.Cause) bool {
+func isUnusable(c ble.Cause) bool {
 	return c == ble.CauseStart || c == ble.CauseMTU || c == ble.CauseCharacteristic || c == ble.CausePairing || c == ble.CauseKey
 }
 
@@ -57,23 +57,23 @@ func describeCause(c ble.Cause, text string) string {
 	return c.String() + ": " + text
 }
 
-func (r *reception) data(f ble.Frame) {
+func (r *reception) handleData(f ble.Frame) {
 	switch {
 	case f.Stream == ble.StreamBattery:
 		if percent, err := ble.DecodeBattery(f.Value); err == nil {
-			r.source.note(func(st *LinkStatus) { st.Battery = int(percent) })
+			r.source.updateStatus(func(st *LinkStatus) { st.Battery = int(percent) })
 		}
 		return
 	case f.Stream == ble.StreamHeartRate && r.pulse == nil:
-		return // beside an ECG it only shows that the patch is there
+		return // alongside an ECG it only shows that the patch is present
 	case !r.source.clock.Trusted():
-		// The stored times of a clock that is not set would stay wrong.
+		// Timestamps from an unset clock would stay wrong in the store.
 		r.line.Break("system clock not set")
 		return
 	}
 	if err := r.decode(f); err == nil {
 		r.unreadable = 0
-	} else if !errors.Is(err, ble.ErrSkip) { // of another kind
+	} else if !errors.Is(err, ble.ErrSkip) { // ErrSkip is a valid frame of another kind
 		r.countUnreadable()
 	}
 }
@@ -93,14 +93,14 @@ func (r *reception) decode(f ble.Frame) error {
 	return nil
 }
 
-// countUnreadable has the link dropped after maxUnreadable frames in a row.
+// countUnreadable counts a malformed frame and drops the link after maxUnreadable in a row.
 func (r *reception) countUnreadable() {
-	r.source.note(func(st *LinkStatus) { st.Unreadable++ })
+	r.source.updateStatus(func(st *LinkStatus) { st.Unreadable++ })
 	if r.unreadable++; r.unreadable < maxUnreadable || r.dropped {
 		return
 	}
 	r.dropped = true
-	r.source.note(func(st *LinkStatus) {
+	r.source.updateStatus(func(st *LinkStatus) {
 		st.Unusable, st.Cause = true, "dropped: 20 frames in a row could not be read; is the profile right?"
 	})
 	r.source.log.Warn("patch dropped: its frames cannot be read; is the profile right?", "profile", r.source.profile.ID, "frames", r.unreadable)

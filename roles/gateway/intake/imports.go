@@ -2,11 +2,11 @@ package intake
 
 import "sync/atomic"
 
-// progress is the share of its past that a source has delivered. The zero value is 0 %.
+// progress is the percentage of its history that a source has delivered.
 type progress struct{ percent atomic.Int64 }
 
-// reached records that the source has come to time at on its way through [from, to).
-func (p *progress) reached(from, at, to int64) {
+// setPosition records that the source has reached time at within [from, to).
+func (p *progress) setPosition(from, at, to int64) {
 	if from < at && from < to {
 		p.percent.Store(min(100*(at-from)/(to-from), 100))
 	}
@@ -14,8 +14,8 @@ func (p *progress) reached(from, at, to int64) {
 
 func (p *progress) percentDone() int { return int(p.percent.Load()) }
 
-// historySource is a source that begins with a past: a file or a synthetic history. A Bluetooth
-// patch has none, so it never counts as importing, however long it is silent.
+// historySource is a source that starts with past data: a file or a synthetic history. A
+// Bluetooth patch is not one, so it never counts as importing, however long it is unresponsive.
 type historySource interface{ percentDone() int }
 
 // Importing reports whether the patient's file or synthetic history is not completely read yet.

@@ -12,12 +12,12 @@ import (
 	"statnet/store"
 )
 
-// restartAfter is the pause after the source of a Bluetooth patch failed.
+// restartAfter is the delay before a failed Bluetooth source is restarted.
 const restartAfter = time.Minute
 
-// runPatch ends with an error only if the store failed. The source of a Bluetooth
-// patch that failed is restarted every minute, from what is stored; a file that
-// failed would fail again.
+// runPatch runs a patch's source, and returns an error only if the store fails or ctx is done. A
+// failed Bluetooth source is restarted every minute from its stored state. A failed file is not,
+// since it would fail again.
 func (c *Collector) runPatch(ctx context.Context, p patch) error {
 	for last := ""; ; {
 		failed, err := c.runSource(ctx, p)
@@ -26,15 +26,15 @@ func (c *Collector) runPatch(ctx context.Context, p patch) error {
 		}
 		level := slog.LevelError
 		if failed.Error() == last {
-			level = slog.LevelDebug // once is enough
+			level = slog.LevelDebug // log a repeated error only once
 		}
 		last = failed.Error()
 		c.log.Log(ctx, level, "patch failed", "patch", p.ID, "kind", p.Source.Kind, "err", failed)
 		c.setState(p.Patient, Failed)
 		c.mu.Lock()
-		c.why[p.Patient] = last
+		c.failure[p.Patient] = last
 		c.mu.Unlock()
-		if err := c.complete(p.Patient); err != nil || !p.Radio() {
+		if err := c.markCaughtUp(p.Patient); err != nil || !p.Radio() {
 			return err
 		}
 		select {
@@ -48,8 +48,8 @@ func (c *Collector) runPatch(ctx context.Context, p patch) error {
 	}
 }
 
-// runSource runs a patch's source once. failed says why it cannot go on; err is
-// the store's, or that of ctx.
+// runSource runs a patch's source once. failed is the source's own error, and err is that of the
+// store or of ctx.
 func (c *Collector) runSource(ctx context.Context, p patch) (failed, err error) {
 	state, err := c.cfg.Store.State(p.Patient)
 	if store.IsUnreadable(err) {
@@ -58,16 +58,16 @@ func (c *Collector) runSource(ctx context.Context, p patch) (failed, err error) 
 	if err != nil && !errors.Is(err, store.ErrPatient) {
 		return nil, fmt.Errorf("resume patch %s: %w", p.ID, err)
 	}
-	if state, err = c.cleanStart(p, state); err != nil {
+	if state, err = c.forgetIfKindChanged(p, state); err != nil {
 		return nil, fmt.Errorf("patch %s: %w", p.ID, err)
 	}
 	var broken error
 	start := c.cfg.Clock.Now()
 	err = p.source.Run(ctx, state, func(b store.PatientBatch) error {
-		if err := errors.Join(checkTimes(b), c.readable(p.Patient)); err != nil {
+		if err := errors.Join(checkTimes(b), c.checkReadable(p.Patient)); err != nil {
 			return err
 		}
-		broken = c.add(p, b, start)
+		broken = c.addBatch(p, b, start)
 		return broken
 	})
 	switch {
@@ -78,37 +78,38 @@ func (c *Collector) runSource(ctx context.Context, p patch) (failed, err error) 
 	case err != nil:
 		return err, nil
 	}
-	// A source that ended is a bulk import: it is stored now, not in a minute.
+	// A source that ends is a bulk import, so store it now rather than at the next flush.
 	if err := c.Flush(); err != nil {
 		return nil, err
 	}
 	c.setState(p.Patient, Ended)
 	c.log.Info("patch complete", "patch", p.ID, "kind", p.Source.Kind)
-	return nil, c.complete(p.Patient)
+	return nil, c.markCaughtUp(p.Patient)
 }
 
-// readable reports a patient of whom nothing can be stored any more. The last flush says so,
-// and her patch fails with the next batch.
-func (c *Collector) readable(patient string) error {
+// checkReadable returns an error if a flush has found the patient's rows damaged, so that the
+// patch fails with its next batch.
+func (c *Collector) checkReadable(patient string) error {
 	if slices.Contains(c.cfg.Buffer.Total().Unreadable, patient) {
 		return errors.New("her rows in gateway.db are damaged: nothing of her is stored")
 	}
 	return nil
 }
 
-// cleanStart forgets a made-up heart before a real one comes, and the other way round:
-// an answer must not mix them. Between real sources a patient keeps her history.
-func (c *Collector) cleanStart(p patch, state []byte) ([]byte, error) {
+// forgetIfKindChanged deletes a patient's synthetic data before a real source starts, and the
+// reverse, because an answer must not mix the two. The history is kept when one real source
+// replaces another. It returns the state to resume from.
+func (c *Collector) forgetIfKindChanged(p patch, state []byte) ([]byte, error) {
 	before := kindOf(state)
 	if before == "" || Synthetic(state) == (p.Source.Kind == config.SourceSynth) {
 		return state, nil
 	}
-	c.log.Warn("patch begins a new history: what the source before it recorded is deleted", "patch", p.ID, "before", before)
+	c.log.Warn("patch begins a new history: the previous source's recordings are deleted", "patch", p.ID, "before", before)
 	return nil, c.cfg.Store.Forget(p.Patient)
 }
 
-// add buffers a batch of a source that was started at the given time.
-func (c *Collector) add(p patch, b store.PatientBatch, start time.Time) error {
+// addBatch buffers a batch from a source that was started at the given time.
+func (c *Collector) addBatch(p patch, b store.PatientBatch, start time.Time) error {
 	if c.cfg.KeepsECG == nil || !c.cfg.KeepsECG(p.Patient) {
 		for i := range b.Traces {
 			b.Traces[i].Strip, b.Traces[i].Notes.Strip = nil, [32]byte{}
@@ -124,17 +125,17 @@ func (c *Collector) add(p patch, b store.PatientBatch, start time.Time) error {
 		c.setState(p.Patient, Running)
 		c.log.Info("patch runs again", "patch", p.ID)
 	}
-	// The history is complete when the batches reach the start, or the present: a
-	// clock that was ahead at the start may have been set right since.
+	// The history is complete when the batches reach the start or the present. The present
+	// matters if the clock was ahead at the start and has been corrected since.
 	if now := c.cfg.Clock.Now(); b.Until+2*Delay.Microseconds() >= min(start.UnixMicro(), now.UnixMicro()) {
-		return c.complete(p.Patient)
+		return c.markCaughtUp(p.Patient)
 	}
 	return nil
 }
 
-// complete notes that a patch has delivered its import or history. The last one
-// flushes and closes caughtUp.
-func (c *Collector) complete(patient string) error {
+// markCaughtUp records that a patch has delivered its import or history. After the last such
+// patch it flushes and closes caughtUp.
+func (c *Collector) markCaughtUp(patient string) error {
 	c.mu.Lock()
 	last := c.behind[patient] && len(c.behind) == 1
 	delete(c.behind, patient)
@@ -146,7 +147,7 @@ func (c *Collector) complete(patient string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	select {
-	case <-c.caughtUp: // by the patches of the start
+	case <-c.caughtUp: // already closed for the initial patches
 	default:
 		close(c.caughtUp)
 	}
@@ -156,8 +157,8 @@ func (c *Collector) complete(patient string) error {
 // endOfTime is the end of the ledger's epochs, in the year 2129.
 const endOfTime = int64(microsPerEpoch) << 24
 
-// checkTimes refuses what the store cannot hold, while it is still known which
-// patch it came from. Beats of a batch rise.
+// checkTimes rejects times that the store cannot hold, while the error can still be attributed
+// to one patch. It relies on the beats being in ascending order.
 func checkTimes(b store.PatientBatch) error {
 	n := len(b.Beats)
 	if n > 0 && (b.Beats[0].At <= 0 || b.Beats[n-1].At >= endOfTime) || b.Until >= endOfTime {

@@ -17,28 +17,28 @@ import (
 const (
 	firstRetry = 200 * time.Millisecond
 	maxRetry   = 10 * time.Second
-	retryReset = 30 * time.Second // with data: the next failure is a first one
+	retryReset = 30 * time.Second // a child that delivered data and ran this long resets the backoff
 )
 
-// radio delivers the frames of all patches: *bluetooth.Child, or a double of it in
-// tests.
+// radio delivers the frames of all patches. It is implemented by [bluetooth.Child].
 type radio interface {
-	// Run delivers until ctx is cancelled (nil) or the radio ends, with the
-	// reason. It must not wait for the reader of out.
+	// Run delivers frames until ctx is done, and then returns nil. If the radio ends first, it
+	// returns the reason. It must not block on out.
 	Run(ctx context.Context, out chan<- ble.Frame) error
-	// Drop asks for the link of one patch to be dropped and made anew.
+	// Drop disconnects one patch and reconnects it.
 	Drop(patch uint16)
-	// Sleep asks for one patch to be disconnected for as long as its order says.
+	// Sleep disconnects one patch for the time given in its order.
 	Sleep(patch uint16)
-	// Update replaces the patches of a radio that has said hello. The others keep their links.
+	// Update replaces the patches of a radio that has sent its hello. Unchanged patches keep
+	// their links.
 	Update(ble.Order)
 }
 
-// hub keeps the radio running and gives each patch its frames.
+// hub keeps the radio running and routes frames to their patches.
 //
 //	radio ──queue──▶ hub ──inbox──▶ radioSource of patch 0, 1, 2 ...
 //	  ▲               │
-//	  └── restarted after 0.2 s, 0.4 s ... 10 s; a patch that crashes it is left out
+//	  └── restarted after 0.2 s, 0.4 s ... 10 s; a patch that crashes it is quarantined
 type hub struct {
 	adapter  int
 	kernel   bool // radio.stack is kernel
@@ -52,9 +52,9 @@ type hub struct {
 	mu      sync.Mutex
 	patches []*radioSource // replaced, never changed in place; guarded by mu
 	next    uint16         // index of the next patch; guarded by mu
-	lastEnd string         // how the child ended last; guarded by mu
-	starts  int            // of children; guarded by mu
-	up      bool           // a child is there and has said hello; guarded by mu
+	lastEnd string         // how the last child ended; guarded by mu
+	starts  int            // number of children started; guarded by mu
+	up      bool           // a child is running and has sent its hello; guarded by mu
 }
 
 func newHub(adapter int, dir string, log *slog.Logger) *hub {
@@ -68,7 +68,7 @@ func (h *hub) run(ctx context.Context) {
 	q, wait := newQuarantine(), firstRetry
 	for h.awaitPatch(ctx) {
 		began := time.Now()
-		order, patches := h.order(q, began)
+		order, patches := h.nextOrder(q, began)
 		hadData, err := h.runChild(ctx, order)
 		if ctx.Err() != nil {
 			return
@@ -77,12 +77,12 @@ func (h *hub) run(ctx context.Context) {
 			continue
 		}
 		h.childEnded(err)
-		h.report()
+		h.writeReport()
 		if crashed(err) {
-			p, ok := q.crash(time.Now(), patches, time.Since(began))
+			p, ok := q.recordCrash(time.Now(), patches, time.Since(began))
 			if s := h.find(uint16(p)); ok && s != nil {
 				h.log.Error("patch left out for a while: it comes before every crash of the radio", "patch", s.patch, "minutes", quarantineTime.Minutes())
-				s.note(func(st *LinkStatus) { st.Excluded = true })
+				s.updateStatus(func(st *LinkStatus) { st.Excluded = true })
 			}
 		}
 		if hadData && time.Since(began) > retryReset {
@@ -98,16 +98,17 @@ func (h *hub) run(ctx context.Context) {
 	}
 }
 
-// order says whom the next child serves, and in which order it begins to.
-func (h *hub) order(q *quarantine, now time.Time) (o ble.Order, patches []int) {
+// nextOrder returns the order for the next child, and its patches in the sequence in which it
+// connects them.
+func (h *hub) nextOrder(q *quarantine, now time.Time) (o ble.Order, patches []int) {
 	var all []int
 	for _, s := range h.sources() {
 		all = append(all, int(s.index))
 	}
-	o, patches = h.emptyOrder(), q.next(now, all)
+	o, patches = h.emptyOrder(), q.nextPatches(now, all)
 	for i, patch := range patches {
 		if s := h.find(uint16(patch)); s != nil {
-			s.note(func(st *LinkStatus) { st.Excluded = false })
+			s.updateStatus(func(st *LinkStatus) { st.Excluded = false })
 			o.Patches = append(o.Patches, s.order(q.delay(i)))
 		}
 	}
@@ -127,7 +128,7 @@ func (s *radioSource) order(delay time.Duration) ble.OrderPatch {
 
 var errAllExcluded = errors.New("every patch is left out for a while")
 
-// runChild runs one child. hadData reports that a patch delivered data.
+// runChild runs one child until it ends. hadData reports whether any patch delivered data.
 func (h *hub) runChild(ctx context.Context, order ble.Order) (hadData bool, err error) {
 	if len(order.Patches) == 0 {
 		return false, errAllExcluded
@@ -160,33 +161,34 @@ func (h *hub) runChild(ctx context.Context, order ble.Order) (hadData bool, err 
 			if hadData = hadData || f.Kind == ble.KindData; f.Kind == ble.KindHello {
 				changed = h.changed
 			}
-			h.handle(ctx, f)
+			h.routeFrame(ctx, f)
 		}
 	}
 }
 
-func (h *hub) handle(ctx context.Context, f ble.Frame) {
+func (h *hub) routeFrame(ctx context.Context, f ble.Frame) {
 	switch f.Kind {
 	case ble.KindHello:
 		h.mu.Lock()
 		h.up = true
 		h.mu.Unlock()
 	case ble.KindHeartbeat: // of the process, not of a patient
-		h.report()
+		h.writeReport()
 	default:
-		if s := h.find(f.Patch); s != nil { // frames of a removed patch are nobody's
+		if s := h.find(f.Patch); s != nil { // frames of a removed patch are discarded
 			s.deliver(ctx, f)
 		}
 	}
 }
 
-// crashed reports an end that a patch may have caused.
+// crashed reports whether the child ended without stating a cause, in which case a patch may
+// have crashed it.
 func crashed(err error) bool {
 	var end *bluetooth.EndError
 	return errors.As(err, &end) && end.Cause == 0
 }
 
-// childEnded notes the end of a child and gives every patch its gap.
+// childEnded records the end of a child and starts a gap for every patch.
 func (h *hub) childEnded(err error) {
 	cause, text := ble.CauseAdapterGone, "ended"
 	var end *bluetooth.EndError
@@ -202,7 +204,7 @@ func (h *hub) childEnded(err error) {
 	h.mu.Unlock()
 	level := slog.LevelWarn
 	if again {
-		level = slog.LevelDebug // an adapter that is missing for a week is one line
+		level = slog.LevelDebug // an adapter that is missing for a week logs one line
 	}
 	attrs := []any{"err", text}
 	if cause == ble.CauseNotOpenable { // it stays so until the operator acts
@@ -218,14 +220,14 @@ func (h *hub) childEnded(err error) {
 	}
 }
 
-// drop has the link of a patch dropped.
+// drop asks the running child to drop a patch's link.
 func (h *hub) drop(patch uint16) {
 	if child := h.running.Load(); child != nil {
 		(*child).Drop(patch)
 	}
 }
 
-// letSleep has a patch disconnected so that it can fall asleep.
+// letSleep asks the running child to disconnect a patch so that it can sleep.
 func (h *hub) letSleep(patch uint16) {
 	if child := h.running.Load(); child != nil {
 		(*child).Sleep(patch)

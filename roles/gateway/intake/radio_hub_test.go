@@ -113,7 +113,7 @@ func TestOneBadPatchIsLeftOut(t *testing.T) {
 			if slices.Contains(served, bad) || len(served) != 2 {
 				t.Errorf("bad patch %d: the last run serves %v", bad, served)
 			}
-			if got := h.patches[bad].link(); !got.Excluded || !strings.Contains(got.summary(), "left out") {
+			if got := h.patches[bad].linkStatus(); !got.Excluded || !strings.Contains(got.summary(), "left out") {
 				t.Errorf("status of the bad patch = %+v", got)
 			}
 		})
@@ -158,7 +158,7 @@ func TestHowAChildEnded(t *testing.T) {
 	} {
 		c, logs := collectorOf(t, newMemory(), statnetPatches(1)...)
 		c.hub.childEnded(tt.end)
-		if got := c.hub.patches[0].link(); !strings.HasPrefix(got.Cause, tt.cause) {
+		if got := c.hub.patches[0].linkStatus(); !strings.HasPrefix(got.Cause, tt.cause) {
 			t.Errorf("%v: cause %q, want %q", tt.end, got.Cause, tt.cause)
 		}
 		if n := strings.Count(logs.String(), "radio child crashed"); n != tt.crashes {
@@ -227,7 +227,7 @@ func TestEveryPatchLeftOut(t *testing.T) {
 	h.start = func(ble.Order) radio { t.Error("a child without patches"); return nil }
 	q := newQuarantine()
 	q.excluded[0] = time.Unix(100, 0)
-	order, patches := h.order(q, time.Unix(99, 0))
+	order, patches := h.nextOrder(q, time.Unix(99, 0))
 	if _, err := h.runChild(t.Context(), order); !errors.Is(err, errAllExcluded) || len(patches) != 0 {
 		t.Errorf("runChild = %v with patches %v", err, patches)
 	}
@@ -254,7 +254,7 @@ func TestAPatchThatIsBehind(t *testing.T) {
 			if took := time.Since(start); took != tt.took {
 				t.Errorf("a patch that %s takes %v, want %v", tt.name, took, tt.took)
 			}
-			if got := s.link(); got.Up || got.Cause != "adapter gone: unplugged" {
+			if got := s.linkStatus(); got.Up || got.Cause != "adapter gone: unplugged" {
 				t.Errorf("status = %+v", got)
 			}
 			ctx := testkit.Within(t, time.Minute)

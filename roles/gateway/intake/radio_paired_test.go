@@ -19,7 +19,7 @@ func TestOnlyAPairedLinkIsEncrypted(t *testing.T) {
 		t.Fatal(err)
 	}
 	h := c.hub
-	order, _ := h.order(newQuarantine(), time.Time{})
+	order, _ := h.nextOrder(newQuarantine(), time.Time{})
 	if err := order.Validate(); err != nil || !order.Kernel || !order.Patches[0].Paired || order.Patches[1].Paired {
 		t.Errorf("order = %+v, %v, want the kernel stack and only the first patch paired", order, err)
 	}
@@ -28,13 +28,13 @@ func TestOnlyAPairedLinkIsEncrypted(t *testing.T) {
 	}
 	for _, up := range []bool{true, false} {
 		for i, s := range h.patches {
-			s.note(func(st *LinkStatus) { st.Up = up })
-			if got, want := s.link().Encrypted, up && i == 0; got != want {
+			s.updateStatus(func(st *LinkStatus) { st.Up = up })
+			if got, want := s.linkStatus().Encrypted, up && i == 0; got != want {
 				t.Errorf("patch %s, up %t: encrypted = %t, want %t", s.patch, up, got, want)
 			}
 		}
 	}
-	if !unusable(ble.CauseKey) {
+	if !isUnusable(ble.CauseKey) {
 		t.Error("a lost key is not reported as needing an operator")
 	}
 }

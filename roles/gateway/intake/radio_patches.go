@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// add has the hub serve a source, if it is a Bluetooth patch.
+// add registers src with the hub if it is a Bluetooth source.
 func (h *hub) add(src source) {
 	if s, ok := src.(*radioSource); ok {
 		h.changePatches(func() { h.patches = append(slices.Clone(h.patches), s) })
@@ -31,8 +31,8 @@ func (h *hub) changePatches(change func()) {
 	}
 }
 
-// newIndex returns an index that no patch has, and that none had in the last 65,000 changes. So
-// frames that a device sent for one patient cannot reach the next one who wears it.
+// newIndex returns an index that no patch has, or had within the last 65,000 changes. Frames
+// that a device sent for one patient therefore cannot reach its next wearer.
 func (h *hub) newIndex() uint16 {
 	for {
 		h.mu.Lock()
@@ -83,11 +83,11 @@ func (h *hub) awaitPatch(ctx context.Context) bool {
 	return true
 }
 
-// updateChild tells a running child the present patches. It returns false if none is left for it.
+// updateChild sends the current patches to a running child. It returns false if there are none.
 func (h *hub) updateChild(child radio) bool {
 	order := h.emptyOrder()
 	for _, s := range h.sources() {
-		if !s.link().Excluded {
+		if !s.linkStatus().Excluded {
 			order.Patches = append(order.Patches, s.order(0))
 		}
 	}

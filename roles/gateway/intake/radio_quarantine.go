@@ -7,18 +7,18 @@ import (
 
 const (
 	maxCrashes     = 3                // within crashWindow; from then on patches are added one by one
-	crashWindow    = 60 * time.Second // also: so long without a crash, and all start together again
+	crashWindow    = 60 * time.Second // also the crash-free time after which all patches start together again
 	addEvery       = 5 * time.Second
 	maxSuspicions  = 2 // crashes shortly after the same patch was added
 	quarantineTime = 10 * time.Minute
 )
 
-// quarantine finds the patch that crashes the radio. Once crashes come often,
-// patches are added one by one, in an order that rotates, and the one that was
-// added last before a crash is suspected; twice, and it is left out for a while.
+// quarantine identifies a patch that crashes the radio. Once crashes are frequent, patches are
+// connected one by one in a rotating order, and the last one connected before a crash is
+// suspected. A patch that is suspected twice is excluded for quarantineTime.
 //
-// It does not prove anything: a patch that crashes the radio only now and then
-// keeps everybody's gaps short, but is not found.
+// This is a heuristic. A patch that crashes the radio only occasionally causes short gaps for
+// all patches, but is not identified.
 type quarantine struct {
 	crashes    []time.Time // within the window
 	oneByOne   bool
@@ -31,8 +31,8 @@ func newQuarantine() *quarantine {
 	return &quarantine{suspicions: map[int]int{}, excluded: map[int]time.Time{}}
 }
 
-// next returns those of all patches that are in the next run, in the order in which they begin.
-func (q *quarantine) next(now time.Time, all []int) (patches []int) {
+// nextPatches returns the patches for the next run, in the order in which they are connected.
+func (q *quarantine) nextPatches(now time.Time, all []int) (patches []int) {
 	for _, p := range all {
 		if until, ok := q.excluded[p]; ok && now.Before(until) {
 			continue
@@ -48,7 +48,7 @@ func (q *quarantine) next(now time.Time, all []int) (patches []int) {
 	return patches
 }
 
-// delay is how long after the start the i-th patch of a run is dialled.
+// delay returns how long after the start of a run its i-th patch is connected.
 func (q *quarantine) delay(i int) time.Duration {
 	if !q.oneByOne {
 		return 0
@@ -56,9 +56,9 @@ func (q *quarantine) delay(i int) time.Duration {
 	return time.Duration(i) * addEvery
 }
 
-// crash notes that a run of these patches crashed after so long. It returns the
-// patch to leave out from now on, if that is clear.
-func (q *quarantine) crash(now time.Time, patches []int, after time.Duration) (patch int, ok bool) {
+// recordCrash records that a run with these patches crashed after the given time. If that
+// identifies a patch to exclude, it returns the patch and true.
+func (q *quarantine) recordCrash(now time.Time, patches []int, after time.Duration) (patch int, ok bool) {
 	q.crashes = append(slices.DeleteFunc(q.crashes, func(t time.Time) bool { return now.Sub(t) > crashWindow }), now)
 	if !q.oneByOne {
 		q.oneByOne = len(q.crashes) >= maxCrashes
@@ -66,7 +66,7 @@ func (q *quarantine) crash(now time.Time, patches []int, after time.Duration) (p
 	}
 	allAdded := time.Duration(len(patches)) * addEvery
 	if after > allAdded+crashWindow {
-		q.oneByOne, q.suspicions = false, map[int]int{} // it ran well for long: begin anew
+		q.oneByOne, q.suspicions = false, map[int]int{} // the run was stable, so start afresh
 		return 0, false
 	}
 	p := patches[min(int(after/addEvery), len(patches)-1)]

@@ -12,14 +12,14 @@ func TestQuarantine(t *testing.T) {
 	q, now := newQuarantine(), time.Unix(0, 0)
 	next := func(want ...int) {
 		t.Helper()
-		if got := q.next(now, []int{0, 1, 2}); !slices.Equal(got, want) {
+		if got := q.nextPatches(now, []int{0, 1, 2}); !slices.Equal(got, want) {
 			t.Fatalf("at %v: patches %v, want %v", now.Sub(time.Unix(0, 0)), got, want)
 		}
 	}
 	crash := func(patches []int, after time.Duration, want int) {
 		t.Helper()
 		now = now.Add(after)
-		if got, out := q.crash(now, patches, after); out != (want >= 0) || out && got != want {
+		if got, out := q.recordCrash(now, patches, after); out != (want >= 0) || out && got != want {
 			t.Fatalf("crash after %v of %v: leaves out %d (%t), want %d", after, patches, got, out, want)
 		}
 	}
@@ -59,14 +59,14 @@ func TestQuarantine(t *testing.T) {
 func TestTheOnlyPatchIsLeftOut(t *testing.T) {
 	q, now := newQuarantine(), time.Unix(0, 0)
 	for i := range 5 {
-		if got := q.next(now, []int{0}); len(got) != 1 {
+		if got := q.nextPatches(now, []int{0}); len(got) != 1 {
 			t.Fatalf("run %d serves %v", i, got)
 		}
-		if _, out := q.crash(now, []int{0}, time.Second); out != (i == 4) {
+		if _, out := q.recordCrash(now, []int{0}, time.Second); out != (i == 4) {
 			t.Fatalf("left out after %d crashes: %t", i+1, out)
 		}
 	}
-	if got := q.next(now, []int{0}); len(got) != 0 || q.oneByOne {
+	if got := q.nextPatches(now, []int{0}); len(got) != 0 || q.oneByOne {
 		t.Errorf("patches %v, one by one %t, want none", got, q.oneByOne)
 	}
 }

@@ -7,19 +7,19 @@ import (
 	"statnet/roles/gateway/intake/bluetooth"
 )
 
-// reportCheck is how often a change of the Bluetooth side is looked for.
+// reportCheck is the minimum interval between checks for changes to report.
 const reportCheck = 5 * time.Second
 
-// reporter keeps the report for `statnet doctor` up to date. It belongs to the
-// hub's goroutine.
+// reporter keeps the report for `statnet doctor` up to date. Only the hub's goroutine may use
+// it.
 type reporter struct {
 	dir     string // "" for no report
 	checked time.Time
 	last    bluetooth.Report
-	failed  bool // the last write
+	failed  bool // the last write failed
 }
 
-// remove deletes the report, when no radio runs any more.
+// remove deletes the report once no radio is running.
 func (r *reporter) remove() {
 	if r.dir != "" {
 		bluetooth.RemoveReport(r.dir)
@@ -27,9 +27,8 @@ func (r *reporter) remove() {
 	*r = reporter{dir: r.dir}
 }
 
-// report writes the report when something has changed: an SD card bears only so
-// many writes.
-func (h *hub) report() {
+// writeReport writes the report only if it has changed or is due, to spare the SD card.
+func (h *hub) writeReport() {
 	r := &h.reporter
 	if r.dir == "" || time.Since(r.checked) < reportCheck {
 		return
@@ -37,7 +36,7 @@ func (h *hub) report() {
 	r.checked = time.Now()
 	report := bluetooth.Report{At: time.Now().UTC(), Radio: h.status().State}
 	for _, p := range h.sources() {
-		st := p.link()
+		st := p.linkStatus()
 		report.Patches = append(report.Patches, bluetooth.PatchReport{ID: p.patch, Up: st.Up && st.Failed == "",
 			Encrypted: st.Encrypted, Unusable: st.Unusable || st.Failed != "", State: st.summary()})
 	}

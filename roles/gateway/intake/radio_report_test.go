@@ -79,7 +79,7 @@ func TestReportsAreWritten(t *testing.T) {
 		c, logs := collectorOf(t, newMemory(), statnetPatches(1)...)
 		h, dir := c.hub, t.TempDir()
 		h.reporter.dir = dir
-		h.report()
+		h.writeReport()
 		for i, tt := range []struct {
 			after   time.Duration
 			up      bool
@@ -93,8 +93,8 @@ func TestReportsAreWritten(t *testing.T) {
 			{reportCheck, false, true},
 		} {
 			time.Sleep(tt.after) // fake clock
-			h.patches[0].note(func(st *LinkStatus) { st.Up = tt.up })
-			h.report()
+			h.patches[0].updateStatus(func(st *LinkStatus) { st.Up = tt.up })
+			h.writeReport()
 			r, ok, err := bluetooth.ReadReport(dir)
 			if err != nil || !ok || r.At.Equal(time.Now()) != tt.written {
 				t.Errorf("step %d: report of %v, %t, %v at %v, want a new one: %t", i, r.At, ok, err, time.Now(), tt.written)
@@ -106,7 +106,7 @@ func TestReportsAreWritten(t *testing.T) {
 		}{{dir + "/none", 1}, {dir + "/none", 1}, {dir, 1}, {dir + "/none", 2}} {
 			time.Sleep(bluetooth.ReportEvery)
 			h.reporter.dir = tt.dir
-			h.report()
+			h.writeReport()
 			if n := strings.Count(logs.String(), "statnet doctor cannot show the patches"); n != tt.lines {
 				t.Errorf("write %d: said %d times, want %d", i, n, tt.lines)
 			}

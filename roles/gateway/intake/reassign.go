@@ -13,13 +13,13 @@ import (
 	"statnet/store"
 )
 
-// A patch records while it is in node.yaml and the policy gives its patient to this gateway. A
-// change starts and stops only the sources that it concerns:
+// A patch records while it is listed in node.yaml and the policy assigns its patient to this
+// gateway. A change starts and stops only the affected sources:
 //
-//	waiting ──the policy gives her──▶ running ──moved, discharged, removed──▶ her last epoch is closed
+//	waiting ──assigned by a policy──▶ running ──moved, discharged, removed──▶ the last epoch is closed
 //	                                     └──another strap──▶ running, from the stored state
 
-// errStopped reports a change that came after the end of Run.
+// errStopped means that a change was requested after Run had ended.
 var errStopped = errors.New("the gateway is stopping")
 
 // change asks Run to bring the sources in line with the configuration and the policy.
@@ -50,15 +50,15 @@ func (c *Collector) request(ctx context.Context, patches *[]config.Patch) error 
 	}
 }
 
-// supervisor runs one task for each patient: her source, or the closing of her last epoch. It
-// belongs to the goroutine of [Collector.collect].
+// supervisor runs one task per patient, which is either the source or the closing of the last
+// epoch. After the start only the goroutine of supervise uses it.
 type supervisor struct {
 	*Collector
 	group *errgroup.Group
 	tasks map[string]func() // by patient; each stops its task and waits for it
 }
 
-// errReplaced is the cause with which a task is stopped while the collector goes on.
+// errReplaced is the cause with which a task is cancelled while the collector keeps running.
 var errReplaced = errors.New("replaced")
 
 // supervise starts the sources and applies changes until ctx ends or the store fails.
@@ -76,7 +76,7 @@ func (s *supervisor) supervise(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case next := <-s.changes:
-			err := s.apply(ctx, next.patches)
+			err := s.applyChange(ctx, next.patches)
 			if next.done <- err; err != nil {
 				return err
 			}
@@ -114,10 +114,10 @@ func (s *supervisor) stopTask(patient string) {
 	}
 }
 
-// apply stops what is outdated before it starts anything: a new source resumes from the state that
-// the old one stored, and may use a device that another patient had.
-func (s *supervisor) apply(ctx context.Context, configured *[]config.Patch) error {
-	next := s.plan(configured)
+// applyChange stops outdated sources before it starts any. A new source resumes from the state
+// that the old one stored, and may use a device that another patient had.
+func (s *supervisor) applyChange(ctx context.Context, configured *[]config.Patch) error {
+	next := s.planPatches(configured)
 	var stopped []patch
 	for _, p := range s.patches {
 		if p.source != nil && !slices.ContainsFunc(next, func(n plannedPatch) bool { return n.source != nil && n.Patient == p.Patient }) {
@@ -134,22 +134,22 @@ func (s *supervisor) apply(ctx context.Context, configured *[]config.Patch) erro
 	}
 	for _, p := range stopped {
 		if !slices.ContainsFunc(next, func(n plannedPatch) bool { return n.assigned && n.Patient == p.Patient }) {
-			if err := s.retire(ctx, p.Patient); err != nil {
+			if err := s.retirePatient(ctx, p.Patient); err != nil {
 				return err
 			}
 		}
 	}
-	s.install(ctx, next)
+	s.installPatches(ctx, next)
 	return nil
 }
 
-// plannedPatch is a patch after a change. It has a source if that one goes on running.
+// plannedPatch is a patch after a change. Its source is set only if that keeps running.
 type plannedPatch struct {
 	patch
 	assigned bool
 }
 
-func (s *supervisor) plan(configured *[]config.Patch) (next []plannedPatch) {
+func (s *supervisor) planPatches(configured *[]config.Patch) (next []plannedPatch) {
 	var wanted []config.Patch
 	for _, p := range s.patches {
 		wanted = append(wanted, p.Patch)
@@ -167,14 +167,14 @@ func (s *supervisor) plan(configured *[]config.Patch) (next []plannedPatch) {
 	return next
 }
 
-// install makes next the collector's patches, and starts the sources that are missing.
-func (s *supervisor) install(ctx context.Context, next []plannedPatch) {
+// installPatches makes next the collector's patches and starts the missing sources.
+func (s *supervisor) installPatches(ctx context.Context, next []plannedPatch) {
 	var all, fresh []patch
 	build := s.sourceBuilder()
 	for _, n := range next {
 		switch {
 		case n.assigned && n.source == nil:
-			s.stopTask(n.Patient) // her last epoch stays open
+			s.stopTask(n.Patient) // the patient's last epoch stays open
 			n.source = resumedSource(build(n.Patch))
 			fresh = append(fresh, n.patch)
 		case !n.assigned && s.State(n.Patient) != Waiting:
@@ -190,7 +190,8 @@ func (s *supervisor) install(ctx context.Context, next []plannedPatch) {
 	}
 }
 
-// resumedSource is a source that starts in a running gateway. One that cannot be built fails alone.
+// resumedSource adapts a source for starting in a running gateway. A build error becomes a
+// source that fails, so that it affects no other patch.
 func resumedSource(src source, err error) source {
 	if err != nil {
 		return brokenSource{err}
@@ -208,7 +209,7 @@ func (b brokenSource) Run(context.Context, []byte, func(store.PatientBatch) erro
 	return b.err
 }
 
-// publish sets the patches, and their states, in one step. Those in fresh are about to start.
+// publish atomically sets the patches and their states. Those in fresh are about to start.
 func (c *Collector) publish(all, fresh []patch) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -224,9 +225,9 @@ func (c *Collector) publish(all, fresh []patch) {
 	c.patches, c.state = all, state
 }
 
-// retire closes the last epoch of a patient whose source has stopped and has no successor. An
-// import that was interrupted closes nothing, so that it can be resumed.
-func (s *supervisor) retire(ctx context.Context, patient string) error {
+// retirePatient closes the last epoch of a patient whose source has stopped without a successor.
+// It closes nothing after an interrupted import, so that the import can be resumed.
+func (s *supervisor) retirePatient(ctx context.Context, patient string) error {
 	s.mu.Lock()
 	until, live := s.until[patient], s.state[patient] == Running && !s.behind[patient]
 	s.mu.Unlock()
@@ -235,7 +236,7 @@ func (s *supervisor) retire(ctx context.Context, patient string) error {
 		end := min(s.cfg.Clock.Now().UnixMicro(), until+2*Delay.Microseconds())
 		s.startTask(ctx, patient, func(ctx context.Context) error { return s.closeEpoch(ctx, patient, end) })
 	}
-	return s.complete(patient)
+	return s.markCaughtUp(patient)
 }
 
 // closeEpoch closes the epoch that contains end, in Unix microseconds, when it is over or the

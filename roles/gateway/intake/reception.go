@@ -10,18 +10,18 @@ import (
 )
 
 const (
-	// frameDelay is how much later than its samples a frame may come and be used.
+	// frameDelay is the longest delay after its samples with which a frame is still used.
 	frameDelay = 3 * time.Second
 
 	// maxUnreadable is how many frames in a row may be malformed before the link
 	// is dropped.
 	maxUnreadable = 20
 
-	// causeNoSignal is the gap of a patch that sends, but no ECG: a lead is off.
+	// causeNoSignal labels the gap of a patch that sends frames without ECG, as with a lead off.
 	causeNoSignal = "no signal"
 )
 
-// radioState is what a Bluetooth patch commits with its beats.
+// radioState is the state that a Bluetooth source stores with its beats.
 type radioState struct {
 	Device string     `json:"device"` // address and profile
 	Line   ble.Resume `json:"line"`
@@ -35,23 +35,23 @@ type line interface {
 	Break(cause string) // ends the segment
 }
 
-// reception turns the frames of one run of a Bluetooth patch's source into
-// batches. One goroutine owns it.
+// reception turns the frames of one run of a Bluetooth source into batches. Only one goroutine
+// may use it.
 type reception struct {
 	source  *radioSource
 	profile ble.Profile // the source's, or its fallback
 	sleep   sleepTimer
 	pending batcher
 	clean   ecg.Cleaner
-	line    line // of its kind
+	line    line // timeline or pulse, by the profile's kind
 
 	timeline *ble.Timeline // kind samples
 	lead     ecg.Config
 	detector *ecg.Detector
-	taken    int64 // samples of the segment
+	taken    int64 // samples in the current segment
 	peaks    []ecg.Peak
-	seconds  int64 // of the segment that are complete
-	observed int64 // of these
+	seconds  int64 // complete seconds in the current segment
+	observed int64 // those of them with a signal
 	decoded  ble.Decoded
 
 	pulse    *ble.Pulse // kind heart-rate
@@ -60,16 +60,16 @@ type reception struct {
 	formatKnown bool  // the link has delivered its first frame
 	fallback    bool  // profile is the fallback
 	open        bool  // a segment is open
-	unreadable  int   // frames in a row
-	dropped     bool  // the end of the link has been asked for
-	lastBeat    int64 // its time
+	unreadable  int   // consecutive malformed frames
+	dropped     bool  // a drop of the link has been requested
+	lastBeat    int64 // time of the last beat
 	watermark   int64 // of the last batch
 	gapEnd      int64 // of the last gap
-	broken      error // our own bug, or a time that cannot be
+	broken      error // an internal error or an impossible time; it ends the source
 }
 
-// newReception starts where the committed state ends. Of another device's state it
-// takes only the time up to which there are beats.
+// newReception resumes from the stored state. If that belongs to another device, only the time
+// of its last beat is used.
 func (s *radioSource) newReception(st sourceState) (*reception, error) {
 	return s.newReceptionAs(s.profile, st)
 }
@@ -85,7 +85,7 @@ func (s *radioSource) newReceptionAs(profile ble.Profile, st sourceState) (*rece
 	}
 	r.lastBeat = from.End
 	if profile.Kind == ble.HeartRate {
-		r.pulse = ble.NewPulse(&r.profile, from, ble.PulseOut{Beat: r.pulseBeat, End: r.pulseEnd, Gap: r.pending.gap})
+		r.pulse = ble.NewPulse(&r.profile, from, ble.PulseOut{Beat: r.onPulseBeat, End: r.onPulseEnd, Gap: r.pending.addGap})
 		r.line = r.pulse
 		return r, nil
 	}
@@ -94,38 +94,38 @@ func (s *radioSource) newReceptionAs(profile ble.Profile, st sourceState) (*rece
 	r.detector, err = ecg.New(r.lead)
 	r.pending.ecg = newAnalysis(r.lead.RateMilliHz, st.Resume)
 	r.peaks = make([]ecg.Peak, 0, 64)
-	r.timeline = ble.NewTimeline(&r.profile, from, ble.Out{Samples: r.samples, End: r.samplesEnd, Gap: r.pending.gap})
+	r.timeline = ble.NewTimeline(&r.profile, from, ble.Out{Samples: r.onSamples, End: r.onSamplesEnd, Gap: r.pending.addGap})
 	r.line = r.timeline
 	return r, err
 }
 
 func (s *radioSource) device() string { return s.address.String() + " " + s.profile.ID }
 
-// flush puts what came since the last batch.
+// flush delivers everything received since the last batch.
 func (r *reception) flush(put func(store.PatientBatch) error) error {
 	if r.broken != nil {
 		return r.broken
 	}
-	s := sourceState{Kind: sourceRadio, Until: r.until(), Radio: &radioState{Device: r.source.device(), Line: r.line.State()}}
-	missing := r.newGaps()
-	r.source.note(func(st *LinkStatus) {
+	s := sourceState{Kind: sourceRadio, Until: r.advanceWatermark(), Radio: &radioState{Device: r.source.device(), Line: r.line.State()}}
+	missing := r.countNewGaps()
+	r.source.updateStatus(func(st *LinkStatus) {
 		if st.Unusable && r.line.Counts().Frames > st.Counts.Frames {
 			st.Unusable, st.Cause = false, ""
 		}
 		st.Counts, st.Gaps = r.line.Counts(), st.Gaps+missing
 	})
-	batch := r.pending.take(max(s.Until, 0), s, true)
+	batch := r.pending.takeBatch(max(s.Until, 0), s, true)
 	r.letSleep(batch.Beats, batch.Traces)
 	err := put(batch)
 	if err == nil {
-		r.source.note(func(st *LinkStatus) { st.Failed = "" })
+		r.source.updateStatus(func(st *LinkStatus) { st.Failed = "" })
 	}
 	return err
 }
 
-// newGaps counts the stretches of time that this batch lacks. A lead that is off
-// gives a gap each second: they are one.
-func (r *reception) newGaps() (n uint64) {
+// countNewGaps counts the gaps that start in this batch. A detached lead yields one gap every
+// second, so adjacent gaps count as one.
+func (r *reception) countNewGaps() (n uint64) {
 	for _, g := range r.pending.gaps {
 		if g.From > r.gapEnd+tolerance || r.gapEnd == 0 {
 			n++
@@ -135,9 +135,10 @@ func (r *reception) newGaps() (n uint64) {
 	return n
 }
 
-// until is the watermark: nothing before it will follow. While the patch is
-// away that is the present, less what a frame may be late.
-func (r *reception) until() int64 {
+// advanceWatermark updates and returns the time before which no more data will follow. While the
+// patch is disconnected, that is the present minus the longest delay of a frame and the
+// detector.
+func (r *reception) advanceWatermark() int64 {
 	if !r.source.clock.Trusted() {
 		return r.watermark
 	}
@@ -149,8 +150,9 @@ func (r *reception) until() int64 {
 	return r.watermark
 }
 
-// beat takes one beat: dev is its time on the device's time line, at that on ours.
-func (r *reception) beat(p ecg.Peak, dev, at int64) {
+// addBeat records one beat. dev is its time on the device's timeline, and at its time on the
+// gateway's.
+func (r *reception) addBeat(p ecg.Peak, dev, at int64) {
 	at = max(at, r.lastBeat+1)
 	b, err := r.clean.Put(p, dev, at)
 	if err != nil {
@@ -158,76 +160,76 @@ func (r *reception) beat(p ecg.Peak, dev, at int64) {
 		return
 	}
 	r.lastBeat = at
-	r.pending.beat(b)
+	r.pending.addBeat(b)
 }
 
-// samples feeds the detector and names its peaks while their times are known.
-func (r *reception) samples(counts []int32) {
+// onSamples feeds the detector and timestamps its peaks while the timeline still covers them.
+func (r *reception) onSamples(counts []int32) {
 	r.open = true
 	for _, c := range counts {
 		r.pending.ecg.putSample(r.timeOf(r.taken), r.lead.Microvolts(c))
 		r.taken++
 		r.peaks = r.detector.Put(c, r.peaks[:0])
 		r.deliverPeaks()
-		r.second()
+		r.closeSecond()
 	}
 }
 
 func (r *reception) deliverPeaks() {
 	for _, p := range r.peaks {
 		dev := ecg.PeakTime(p, r.timeline.TimeOf)
-		r.beat(p, dev, r.timeline.Label(dev))
+		r.addBeat(p, dev, r.timeline.Label(dev))
 	}
 }
 
-// second notes whether the second that has just become complete had a signal.
-func (r *reception) second() {
+// closeSecond records whether the second that has just been completed had a signal.
+func (r *reception) closeSecond() {
 	complete, observed := r.detector.Seconds()
 	if complete == r.seconds {
 		return
 	}
 	rate := int64(r.profile.RateHz)
-	r.interval(r.timeOf(r.seconds*rate), r.timeOf(complete*rate), observed > r.observed)
+	r.addSpan(r.timeOf(r.seconds*rate), r.timeOf(complete*rate), observed > r.observed)
 	r.seconds, r.observed = complete, observed
 }
 
-func (r *reception) interval(from, to int64, signal bool) {
+func (r *reception) addSpan(from, to int64, signal bool) {
 	if signal {
-		r.pending.observed(from, to)
+		r.pending.addObserved(from, to)
 	} else {
-		r.pending.gap(from, to, causeNoSignal)
+		r.pending.addGap(from, to, causeNoSignal)
 	}
 }
 
-// timeOf is the time of a sample of the segment.
+// timeOf returns the time of a sample of the current segment.
 func (r *reception) timeOf(sample int64) int64 { return r.timeline.Label(r.timeline.TimeOf(sample)) }
 
-// samplesEnd finishes a segment: pending beats are delivered, the started second
-// is observed as the one before it was.
-func (r *reception) samplesEnd() {
+// onSamplesEnd finishes a segment. It delivers the pending beats, and counts the incomplete last
+// second as observed if the previous one was.
+func (r *reception) onSamplesEnd() {
 	from := r.timeOf(r.seconds * int64(r.profile.RateHz))
 	signal := r.detector.HasSignal() || r.seconds == 0
 	to := r.timeline.Now()
 	r.peaks = r.detector.End(r.peaks[:0])
 	r.deliverPeaks()
-	r.interval(from, to, signal)
+	r.addSpan(from, to, signal)
 	r.clean.Reset()
 	r.pending.ecg.markGap()
 	r.taken, r.seconds, r.observed, r.open = 0, 0, 0, false
 }
 
-func (r *reception) pulseBeat(dev int64, first bool) {
+func (r *reception) onPulseBeat(dev int64, first bool) {
 	p := ecg.Peak{}
 	if first {
 		p.Flags, r.open = ecg.First, true
 	}
 	before := r.lastBeat
-	if r.beat(p, dev, r.pulse.Label(dev)); !first {
-		r.pending.observed(before, r.lastBeat)
+	if r.addBeat(p, dev, r.pulse.Label(dev)); !first {
+		r.pending.addObserved(before, r.lastBeat)
 	}
 }
 
-func (r *reception) pulseEnd() {
+func (r *reception) onPulseEnd() {
 	r.clean.Reset()
 	r.open = false
 }

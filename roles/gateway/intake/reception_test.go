@@ -90,7 +90,7 @@ func receive(t *testing.T, s *radioSource, state sourceState, frames ...ble.Fram
 		t.Fatal(err)
 	}
 	for _, f := range frames {
-		if err := r.handle(f); err != nil {
+		if err := r.handleFrame(f); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -102,7 +102,7 @@ func listen(t *testing.T, s *radioSource, state sourceState, frames []ble.Frame)
 	t.Helper()
 	r := receive(t, s, state, frames...)
 	r.line.Break("end of test")
-	return r.pending.take(0, sourceState{}, false), r
+	return r.pending.takeBatch(0, sourceState{}, false), r
 }
 
 // flushed is listen with the flush that brings the patch's status up to date.
@@ -279,7 +279,7 @@ func TestALeadThatIsOff(t *testing.T) {
 		if want := 0.064 * float64(frames); observed+gaps < want-0.01 || observed+gaps > want+0.01 {
 			t.Errorf("%s: observed %.3f s and gaps of %.3f s, want %.3f in all", name, observed, gaps, want)
 		}
-		if n := s.link().Gaps; n != 1 {
+		if n := s.linkStatus().Gaps; n != 1 {
 			t.Errorf("%s: the status has %d gaps, want 1", name, n)
 		}
 	}
@@ -305,7 +305,7 @@ func TestOtherNotifications(t *testing.T) {
 		drops := dropsOf(s)
 		tt.frame.Kind = ble.KindData
 		receive(t, s, sourceState{}, slices.Repeat([]ble.Frame{tt.frame}, 25)...)
-		got := s.link()
+		got := s.linkStatus()
 		if got.Battery != tt.want.Battery || got.Unreadable != tt.want.Unreadable {
 			t.Errorf("%s, %v % x: status %+v, want %+v", tt.profile, tt.frame.Stream, tt.frame.Value, got, tt.want)
 		}
@@ -365,7 +365,7 @@ func TestUnreadableFramesDropTheLink(t *testing.T) {
 	drops, r := dropsOf(s), receive(t, s, sourceState{})
 	send := func(n int, value []byte) int {
 		for range n {
-			_ = r.handle(ble.Frame{Kind: ble.KindData, Value: value})
+			_ = r.handleFrame(ble.Frame{Kind: ble.KindData, Value: value})
 		}
 		return drops()
 	}
@@ -390,8 +390,8 @@ func TestNothingIsStoredBeforeTheClockIsTrusted(t *testing.T) {
 	s := radioOf(t, "statnet-patch")
 	s.clock = testClock{unknown: true}
 	got, r := listen(t, s, sourceState{}, newHeart(t).until(600))
-	if len(got.Beats) != 0 || len(got.Segments) != 0 || r.until() != 0 {
-		t.Errorf("%d beats, %d segments, watermark %d with a clock that is not set", len(got.Beats), len(got.Segments), r.until())
+	if len(got.Beats) != 0 || len(got.Segments) != 0 || r.advanceWatermark() != 0 {
+		t.Errorf("%d beats, %d segments, watermark %d with a clock that is not set", len(got.Beats), len(got.Segments), r.advanceWatermark())
 	}
 }
 
@@ -399,10 +399,10 @@ func TestNothingIsStoredBeforeTheClockIsTrusted(t *testing.T) {
 // missing from a batch that says that its time is complete.
 func TestABrokenReceptionStoresNothing(t *testing.T) {
 	r := receive(t, radioOf(t, "statnet-patch"), sourceState{})
-	if r.beat(ecg.Peak{}, 5e9, 5e6); r.broken != nil {
+	if r.addBeat(ecg.Peak{}, 5e9, 5e6); r.broken != nil {
 		t.Fatal(r.broken)
 	}
-	if r.beat(ecg.Peak{}, 4e9, 6e6); r.broken == nil || !strings.Contains(r.broken.Error(), "beat of patch a") {
+	if r.addBeat(ecg.Peak{}, 4e9, 6e6); r.broken == nil || !strings.Contains(r.broken.Error(), "beat of patch a") {
 		t.Fatalf("a beat before the last one: %v", r.broken)
 	}
 	err := r.flush(func(store.PatientBatch) error { t.Error("a batch was put"); return nil })
@@ -420,11 +420,11 @@ func TestWatermark(t *testing.T) {
 		s := radioOf(t, profile)
 		s.clock = testClock{now: func() time.Time { return now }}
 		r := receive(t, s, sourceState{}, frame)
-		if got := time.UnixMicro(r.until()); got.After(radioStart) {
+		if got := time.UnixMicro(r.advanceWatermark()); got.After(radioStart) {
 			t.Errorf("%s: watermark %v while the patch sends, want one before its frames of %v", profile, got, radioStart)
 		}
 		r.line.Break("link down")
-		if got, want := time.UnixMicro(r.until()), now.Add(-18*time.Second); !got.Equal(want) {
+		if got, want := time.UnixMicro(r.advanceWatermark()), now.Add(-18*time.Second); !got.Equal(want) {
 			t.Errorf("%s: watermark %v once the patch is away, want %v", profile, got, want)
 		}
 	}

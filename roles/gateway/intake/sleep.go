@@ -44,7 +44,7 @@ func newSleepTimer(now time.Time) sleepTimer {
 
 func epochAt(t time.Time) int64 { return t.UnixMicro() / microsPerEpoch }
 
-// observe takes the beats and traces of a batch.
+// observe updates the timer with the beats and traces of a batch.
 func (s *sleepTimer) observe(beats []ecg.Beat, traces []strip.Trace) {
 	for _, b := range beats {
 		if b.Flags&(ecg.First|ecg.Quality) == 0 { // the store's rule for a recorded epoch
@@ -86,7 +86,7 @@ func (r *reception) letSleep(beats []ecg.Beat, traces []strip.Trace) {
 		s.log.Info("patch is disconnected so that it can sleep: no heartbeat for over an hour")
 		s.hub.letSleep(s.index)
 	}
-	s.note(func(st *LinkStatus) { st.Idle = r.sleep.idle })
+	s.updateStatus(func(st *LinkStatus) { st.Idle = r.sleep.idle })
 }
 
 // noteLink tells the sleep timer that the link has come up or gone down.

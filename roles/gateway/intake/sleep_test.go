@@ -90,14 +90,14 @@ func (s *strap) play(d time.Duration, signal func() int32, advertises bool) {
 		if err := s.r.flush(s.put); err != nil {
 			s.t.Fatal(err)
 		}
-		if state := s.r.source.link().summary(); len(s.states) == 0 || state != s.states[len(s.states)-1].state {
+		if state := s.r.source.linkStatus().summary(); len(s.states) == 0 || state != s.states[len(s.states)-1].state {
 			s.states = append(s.states, stateChange{time.Since(s.boot), state})
 		}
 	}
 }
 
 func (s *strap) handle(f ble.Frame) {
-	if err := s.r.handle(f); err != nil {
+	if err := s.r.handleFrame(f); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -206,8 +206,8 @@ func TestStrapStaysConnected(t *testing.T) {
 			s.play(time.Second, s.flat, true)
 			s.r.source.clock, s.r.profile.Sleep = testClock{now: func() time.Time { return time.Now().Add(tt.step) }, unknown: tt.unset}, tt.sleep
 			time.Sleep(tt.passed)
-			if s.play(time.Second, s.flat, true); len(s.sleeps) != 0 || s.r.source.link().Idle {
-				t.Errorf("%s: disconnected at %v, state %q", tt.name, s.sleeps, s.r.source.link().summary())
+			if s.play(time.Second, s.flat, true); len(s.sleeps) != 0 || s.r.source.linkStatus().Idle {
+				t.Errorf("%s: disconnected at %v, state %q", tt.name, s.sleeps, s.r.source.linkStatus().summary())
 			}
 		})
 	}

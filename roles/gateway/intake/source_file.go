@@ -18,21 +18,21 @@ import (
 // the same beats in every run, so a repeated import repeats whole batches.
 const bulkBeats = 1 << 16
 
-// fileSource replays a file at once, whatever it holds: the beats of an ECG are
-// exactly those of `statnet ecg detect` of the same signal, and intervals, which
-// never saw the detector, are judged by the same rules.
+// fileSource imports a whole file at once. For an ECG the beats are exactly those that `statnet
+// ecg detect` finds in the same signal. RR intervals bypass the detector, but are classified by
+// the same rules.
 type fileSource struct {
 	cfg config.Source
 	log *slog.Logger
 	progress
 }
 
-// optionsOf returns what node.yaml declares about a file.
+// optionsOf returns the file options that node.yaml declares.
 func optionsOf(s config.Source) file.Options {
 	return file.Options{Options: table.Options{Content: table.Content(s.Content), Column: string(s.Column), Unit: s.Unit, RateHz: float64(s.RateHz)}, Signal: s.Signal}
 }
 
-// Run implements source. A file in doubt fails before its first batch.
+// Run implements source. An ambiguous file fails before its first batch.
 func (s *fileSource) Run(ctx context.Context, state []byte, put func(store.PatientBatch) error) error {
 	im := importer{ctx: ctx, put: put, state: sourceState{Kind: s.cfg.Kind}}
 	var err error
@@ -50,14 +50,14 @@ func (s *fileSource) Run(ctx context.Context, state []byte, put func(store.Patie
 	if err != nil {
 		return withDeclarations(fmt.Errorf("open recording: %w", err), s.cfg)
 	}
-	run := s.intervals
+	run := s.importRR
 	if rec.ECG != nil {
-		run = s.samples
+		run = s.importECG
 	}
 	if err := run(&im, rec); err != nil {
 		return withDeclarations(err, s.cfg)
 	}
-	if im.old {
+	if im.imported {
 		s.logImported()
 		return nil
 	}
@@ -73,7 +73,7 @@ func (s *fileSource) logImported() {
 	s.log.Info("file was imported before; the stored heartbeats stay as they were read then", "file", s.cfg.File)
 }
 
-func (s *fileSource) samples(im *importer, r *file.Recording) error {
+func (s *fileSource) importECG(im *importer, r *file.Recording) error {
 	if s.cfg.Start.IsZero() {
 		return errNoStart
 	}
@@ -84,17 +84,17 @@ func (s *fileSource) samples(im *importer, r *file.Recording) error {
 		return fmt.Errorf("read signal: %w", err)
 	}
 	im.state.Digest = digest
-	if im.old = im.before.Done && im.before.Digest == digest; im.old {
+	if im.imported = im.before.Done && im.before.Digest == digest; im.imported {
 		return nil
 	}
 	im.begin(startUs)
 	endUs := startUs + samples*microsPerSecond*1000/rate
-	im.pending.ecg = newAnalysis(ecg.DetectorRate(rate), nil) // an interrupted import begins again, and finds the same
+	im.pending.ecg = newAnalysis(ecg.DetectorRate(rate), nil) // an interrupted import restarts and finds the same events
 	sink := im.pending.sink("missing")
 	sink.Beat = func(_ ecg.Peak, b ecg.Beat) error {
-		s.reached(startUs, b.At, endUs)
-		im.pending.beat(b)
-		return im.full()
+		s.setPosition(startUs, b.At, endUs)
+		im.pending.addBeat(b)
+		return im.deliverIfFull()
 	}
 	if err := rec.Beats(r.Signal, startUs, ecg.DefaultTuning(), sink); err != nil {
 		return fmt.Errorf("find beats: %w", err)
@@ -105,10 +105,10 @@ func (s *fileSource) samples(im *importer, r *file.Recording) error {
 	return im.finish(endUs)
 }
 
-// errNoStart reports a file that nobody can place in time.
+// errNoStart means that neither the file nor node.yaml gives a start time.
 var errNoStart = errors.New("the file has no dates: say when it begins, e.g. start: 2026-11-20T00:00:00Z")
 
-func (s *fileSource) intervals(im *importer, r *file.Recording) (err error) {
+func (s *fileSource) importRR(im *importer, r *file.Recording) (err error) {
 	im.state.Digest, err = fileDigest(s.cfg.File, s.cfg.Start)
 	if err != nil {
 		return fmt.Errorf("read RR list: %w", err)
@@ -124,9 +124,9 @@ func (s *fileSource) intervals(im *importer, r *file.Recording) (err error) {
 		if last == 0 {
 			im.begin(cmp.Or(startUs, b.At-int64(b.RR)*1000))
 		}
-		im.pending.interval(b)
+		im.pending.addInterval(b)
 		last = b.At
-		stopped = im.full()
+		stopped = im.deliverIfFull()
 		return stopped
 	})
 	if err := cmp.Or(stopped, err); err != nil {
@@ -137,35 +137,35 @@ func (s *fileSource) intervals(im *importer, r *file.Recording) (err error) {
 
 // importer delivers a finite source in batches and marks its end.
 type importer struct {
-	ctx     context.Context // of the Run that owns the importer
-	put     func(store.PatientBatch) error
-	state   sourceState
-	pending batcher
-	before  sourceState // what the store has of this kind
-	old     bool        // the store has it already
+	ctx      context.Context // of the Run that owns the importer
+	put      func(store.PatientBatch) error
+	state    sourceState
+	pending  batcher
+	before   sourceState // the stored state of this kind of source
+	imported bool        // the file has already been imported
 
 	discardFrom int64 // see store.PatientBatch; 0 after the first batch
 }
 
-// begin records the time at which the import begins. What an interrupted import left from then on
-// is discarded with the first batch: an earlier build or an earlier node.yaml may have read the
-// file otherwise, and two readings must not be mixed.
+// begin records the start time of the import. The first batch discards whatever an interrupted
+// import stored from that time on, because an earlier build or node.yaml may have interpreted
+// the file differently, and two interpretations must not be mixed.
 func (im *importer) begin(us int64) {
 	if im.before.Digest != "" && !im.before.Done {
 		im.discardFrom = max(us, 1)
 	}
 }
 
-// deliver puts what is pending.
+// deliver passes the pending data to put.
 func (im *importer) deliver(until int64, growing bool) error {
-	batch := im.pending.take(until, im.state, growing)
+	batch := im.pending.takeBatch(until, im.state, growing)
 	batch.DiscardFrom, im.discardFrom = im.discardFrom, 0
 	return im.put(batch)
 }
 
-// full puts a batch once enough beats wait. A batch that is not the last closes
-// no epoch: beats of one epoch may lie on both sides of its border.
-func (im *importer) full() error {
+// deliverIfFull delivers a batch once enough beats are pending. Only the last batch closes
+// epochs, because the beats of one epoch may span two batches.
+func (im *importer) deliverIfFull() error {
 	if len(im.pending.beats) < bulkBeats {
 		return nil
 	}
@@ -175,8 +175,8 @@ func (im *importer) full() error {
 	return im.deliver(0, true)
 }
 
-// finish puts the rest and closes every epoch through the one that holds endUs,
-// so that each beat lies in a closed epoch.
+// finish delivers the remaining data and closes every epoch through the one that contains endUs,
+// so that all beats lie in closed epochs.
 func (im *importer) finish(endUs int64) error {
 	im.state.Done, im.state.Until = true, endUs
 	return im.deliver(closingMark(endUs), false)

@@ -24,7 +24,7 @@ const (
 // radioSource is one Bluetooth patch: the hub puts its frames into inbox, and Run
 // turns them into beats, observed time and gaps.
 //
-//	inbox ▸ Decode ▸ Timeline ▸ Detector ▸ Cleaner ▸ batcher ──a batch a second──▶ put
+//	inbox ▸ Decode ▸ Timeline ▸ Detector ▸ Cleaner ▸ batcher ──one batch per second──▶ put
 //	      ▸ DecodeHeartRate ▸ Pulse ───────▸ Cleaner ▸ batcher
 type radioSource struct {
 	patch   string // id in node.yaml
@@ -40,7 +40,7 @@ type radioSource struct {
 
 	mu      sync.Mutex
 	status  LinkStatus    // guarded by mu
-	stopped chan struct{} // closed while nobody reads the inbox; guarded by mu
+	stopped chan struct{} // closed while the inbox has no reader; guarded by mu
 }
 
 // newSource builds the source of a Bluetooth patch. The hub serves it after [hub.add].
@@ -76,7 +76,7 @@ func newRadioSource(p config.Patch, profiles []ble.Profile) (*radioSource, error
 func (s *radioSource) Run(ctx context.Context, state []byte, put func(store.PatientBatch) error) error {
 	s.openInbox()
 	err := s.receive(ctx, state, put)
-	s.note(func(st *LinkStatus) { st.Failed = err.Error() })
+	s.updateStatus(func(st *LinkStatus) { st.Failed = err.Error() })
 	s.closeInbox()
 	return err
 }
@@ -100,7 +100,7 @@ func (s *radioSource) receive(ctx context.Context, state []byte, put func(store.
 			if r, err = r.matchFormat(f, put); err != nil {
 				return err
 			}
-			if err := r.handle(f); err != nil {
+			if err := r.handleFrame(f); err != nil {
 				return err
 			}
 		case <-tick.C:
@@ -111,8 +111,8 @@ func (s *radioSource) receive(ctx context.Context, state []byte, put func(store.
 	}
 }
 
-// link is how the patch is now.
-func (s *radioSource) link() LinkStatus {
+// linkStatus returns the current status of the patch's link.
+func (s *radioSource) linkStatus() LinkStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	st := s.status
@@ -120,15 +120,15 @@ func (s *radioSource) link() LinkStatus {
 	return st
 }
 
-func (s *radioSource) note(change func(*LinkStatus)) {
+func (s *radioSource) updateStatus(change func(*LinkStatus)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	change(&s.status)
 }
 
-// deliver gives the patch a frame. It waits for a patch whose beats are being
-// written; the common queue holds the others' frames meanwhile. A patch whose
-// source has stopped gets none: waiting for it would stop all others.
+// deliver puts a frame into the patch's inbox. It blocks while the patch's beats are being
+// written, and the common queue holds the other frames meanwhile. If the source has stopped, the
+// frame is discarded, because blocking would stall all patches.
 func (s *radioSource) deliver(ctx context.Context, f ble.Frame) {
 	select {
 	case s.inbox <- f:
@@ -137,25 +137,25 @@ func (s *radioSource) deliver(ctx context.Context, f ble.Frame) {
 	}
 }
 
-// interrupt ends the patch's segment: the child is gone.
+// interrupt ends the patch's segment after the child has ended.
 func (s *radioSource) interrupt(cause ble.Cause, text string) {
-	s.note(func(st *LinkStatus) { st.Up, st.Unusable, st.Cause = false, false, cause.String()+": "+text })
+	s.updateStatus(func(st *LinkStatus) { st.Up, st.Unusable, st.Cause = false, false, cause.String()+": "+text })
 	select {
 	case s.inbox <- ble.Frame{Kind: ble.KindExit, Cause: cause}:
 	case <-s.hasStopped():
-	case <-time.After(time.Second): // a patch so far behind sees the gap in its frames
+	case <-time.After(time.Second): // a source that is this far behind detects the gap from its frames
 	}
 }
 
-// hasStopped is closed while nobody reads the inbox.
+// hasStopped returns a channel that is closed while the inbox has no reader.
 func (s *radioSource) hasStopped() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.stopped
 }
 
-// openInbox accepts frames again after closeInbox. What was left in the inbox
-// belongs to the last run and is dropped.
+// openInbox accepts frames again after closeInbox. It discards frames left from the previous
+// run.
 func (s *radioSource) openInbox() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -5,7 +5,7 @@ import (
 	"statnet/ecg/ble"
 )
 
-// State is where the source of a patch stands.
+// State is the state of a patch's source.
 type State string
 
 // The states of a source.
@@ -16,25 +16,25 @@ const (
 	Waiting State = "waiting" // the policy does not give its patient to this gateway
 )
 
-// Status is how the patches are, for operators. Patches go by their ids in
+// Status is the state of all patches, for operators. Patches are identified by their ids in
 // node.yaml, which name no patient.
 type Status struct {
 	Patches []PatchStatus
 	Radio   *RadioStatus // nil without Bluetooth patches
 }
 
-// PatchStatus is how one patch is.
+// PatchStatus is the status of one patch.
 type PatchStatus struct {
 	ID        string
 	Patient   string
 	State     State
 	Synthetic bool
-	Why       string      // it failed
-	Link      *LinkStatus // nil unless it is a Bluetooth patch that does not wait
+	Why       string      // the cause, if the source failed
+	Link      *LinkStatus // nil unless this is a Bluetooth patch that is not waiting
 }
 
-// Summary is whether heartbeats come from it, and why not. The status command of released builds
-// recognises a failed patch by the prefix [Failed].
+// Summary describes whether the patch delivers heartbeats and, if not, why. The status command
+// of released builds recognises a failed patch by the prefix [Failed].
 func (s PatchStatus) Summary() string {
 	switch {
 	case s.Link != nil:
@@ -47,30 +47,30 @@ func (s PatchStatus) Summary() string {
 	return string(s.State)
 }
 
-// RadioStatus is how the process is that holds the Bluetooth adapter.
+// RadioStatus is the status of the process that holds the Bluetooth adapter.
 type RadioStatus struct {
 	Up     bool
 	State  string // "up", "starting", or "down" with the cause
 	Starts int    // since the start of this process
 }
 
-// LinkStatus is how a Bluetooth patch is.
+// LinkStatus is the status of a Bluetooth patch.
 type LinkStatus struct {
 	Up         bool
 	Encrypted  bool   // it is up, and encrypted with the key of its bond
 	Cause      string // why it is down
 	Battery    int    // percent; -1 unknown
-	Excluded   bool   // for a while: it comes before every crash of the radio
+	Excluded   bool   // quarantined, because it preceded every crash of the radio
 	Idle       bool   // no heartbeat for over an hour: it may be disconnected. Reports to other nodes must not show Up then
-	Unusable   bool   // it cannot be used as its profile says
+	Unusable   bool   // the device does not behave as its profile says
 	Failed     string // why its source ended; "" while it runs
 	Unreadable uint64
-	Links      uint64 // times that a link came up
-	Gaps       uint64 // stretches of time that are missing, lost leads included
+	Links      uint64 // number of connections
+	Gaps       uint64 // number of gaps, including those from a detached lead
 	Counts     ble.Counts
 }
 
-// Status reads the current state.
+// Status returns the current status of the patches and the radio.
 func (c *Collector) Status() Status {
 	var s Status
 	if len(c.hub.sources()) > 0 {
@@ -80,9 +80,9 @@ func (c *Collector) Status() Status {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, p := range c.patches {
-		st := PatchStatus{ID: p.ID, Patient: p.Patient, State: c.state[p.Patient], Why: c.why[p.Patient], Synthetic: p.Source.Kind == config.SourceSynth}
+		st := PatchStatus{ID: p.ID, Patient: p.Patient, State: c.state[p.Patient], Why: c.failure[p.Patient], Synthetic: p.Source.Kind == config.SourceSynth}
 		if radio, ok := p.source.(*radioSource); ok {
-			link := radio.link()
+			link := radio.linkStatus()
 			st.Link = &link
 		}
 		s.Patches = append(s.Patches, st)
@@ -90,7 +90,7 @@ func (c *Collector) Status() Status {
 	return s
 }
 
-// summary is whether the patch is there, and why not.
+// summary describes whether the patch is connected and, if not, why.
 func (s LinkStatus) summary() string {
 	switch {
 	case s.Failed != "":

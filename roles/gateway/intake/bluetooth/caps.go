@@ -8,11 +8,11 @@ import (
 	"statnet/internal/host"
 )
 
-// wanted are the capabilities that the child needs to take an adapter.
+// wanted lists the capabilities that the child needs to open an adapter.
 var wanted = []uintptr{unix.CAP_NET_ADMIN, unix.CAP_NET_RAW}
 
-// Held returns which of the wanted capabilities this process may hand on: all
-// of them or none.
+// Held returns the wanted capabilities if this process can pass on all of them, and otherwise
+// nil.
 func Held() []uintptr {
 	for _, c := range wanted {
 		if !host.Permitted(c) {
@@ -22,8 +22,8 @@ func Held() []uintptr {
 	return wanted
 }
 
-// DropPrivileges takes every capability from all threads of this process, but
-// what the child needs stays permitted: it can be handed on and not be used.
+// DropPrivileges drops every capability from all threads of this process. Those that the child
+// needs remain permitted, so that they can be passed on but not used.
 //
-// It fails in a program that was built with cgo; see host.DropCapabilities.
+// It fails in a program built with cgo; see [host.DropCapabilities].
 func DropPrivileges() error { return host.DropCapabilities(nil, Held()) }

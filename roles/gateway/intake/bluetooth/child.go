@@ -19,14 +19,14 @@ import (
 )
 
 const (
-	frameTimeout = 3 * time.Second // without a frame: the child hangs
+	frameTimeout = 3 * time.Second // a child that sends no frame for this long is hung
 	stopTimeout  = 2 * time.Second // for an orderly stop
-	maxTail      = 64 << 10        // of what a crashed child wrote, bytes
-	maxStderr    = 1 << 20         // of standard error before it is emptied
+	maxTail      = 64 << 10        // bytes of a crashed child's standard error that are reported
+	maxStderr    = 1 << 20         // bytes of standard error at which it is truncated
 )
 
-// Queue is how many frames may wait for their reader: half an hour of one H10,
-// or a minute of three patches and a very slow SD card.
+// Queue is the capacity of the frame queue: half an hour of one H10, or a minute of three
+// patches and a very slow SD card.
 const Queue = 65_536
 
 // Child is one run of the radio child. Set Order before Run.
@@ -38,15 +38,15 @@ type Child struct {
 	mu    sync.Mutex
 	stdin *os.File // guarded by mu; nil when there is no child
 
-	added sync.Map // of the indices that updates have named
+	added sync.Map // patch indices that updates have named
 }
 
-// EndError says how a child ended that was not told to.
+// EndError describes how a child ended unexpectedly.
 type EndError struct {
-	Cause ble.Cause // what it said itself; 0 if it did not
+	Cause ble.Cause // the cause that the child reported; 0 if none
 	Text  string
 	State string // of the process, e.g. "exit status 2"
-	Tail  string // the end of its standard error; only of a crash
+	Tail  string // the end of its standard error, after a crash only
 	Err   error  // why the parent killed it; nil if it did not
 }
 
@@ -61,16 +61,16 @@ func (e *EndError) Error() string {
 	return "radio child ended: " + e.State
 }
 
-// Unwrap returns the reason of a kill.
+// Unwrap returns the reason why the child was killed.
 func (e *EndError) Unwrap() error { return e.Err }
 
-// ErrSilent reports a child that sent nothing for three seconds.
+// ErrSilent means that the child sent nothing for three seconds.
 var ErrSilent = errors.New("no frame for 3 s")
 
-// Run starts the child and delivers its frames to out, whose buffer is the
-// queue: it never waits for a reader, but drops frames and says so with an
-// overflow frame. It returns when the child has ended: nil after ctx was
-// cancelled, *EndError otherwise. It uses the calling goroutine and no other.
+// Run starts the child and delivers its frames to out, whose buffer is the queue. It never
+// blocks on out; it drops frames instead and reports them with an overflow frame. Run returns
+// once the child has ended, with nil if ctx is done and an [*EndError] otherwise. It reads the
+// frames in the calling goroutine.
 func (c *Child) Run(ctx context.Context, out chan<- ble.Frame) error {
 	p, err := c.start()
 	if err != nil {
@@ -102,15 +102,15 @@ func (c *Child) Run(ctx context.Context, out chan<- ble.Frame) error {
 	return end
 }
 
-// Drop tells the child to drop the link of a patch. Without a child it does
-// nothing: links are dropped then, too.
+// Drop tells the child to drop a patch's link. Without a child it does nothing, since all links
+// are already down.
 func (c *Child) Drop(patch uint16) { c.send(ble.Drop{Patch: patch}) }
 
 // Sleep tells the child to disconnect a patch and leave it alone for its SleepMS.
 func (c *Child) Sleep(patch uint16) { c.send(ble.Drop{Patch: patch, Sleep: true}) }
 
-// Update replaces the patches of a child that has said hello; see [ble.Message]. If the child cannot
-// be told, it is ended, and Run returns.
+// Update replaces the patches of a child that has sent its hello; see [ble.Message]. If the
+// message cannot be sent, the child is stopped and Run returns.
 func (c *Child) Update(o ble.Order) {
 	for _, p := range o.Patches {
 		c.added.Store(p.Index, true)
@@ -149,7 +149,7 @@ func (c *Child) setStdin(f *os.File) {
 type process struct {
 	cmd    *exec.Cmd
 	frames *os.File
-	stderr *os.File  // a file in memory: no goroutine has to read it
+	stderr *os.File  // an in-memory file, so that no goroutine has to drain it
 	added  *sync.Map // see Child; nil for none
 }
 
@@ -185,7 +185,7 @@ func (c *Child) start() (p *process, err error) {
 		return p, err
 	}
 	childEnds = append(childEnds, frames)
-	if p.stderr, err = memory(); err != nil {
+	if p.stderr, err = newMemoryFile(); err != nil {
 		return p, err
 	}
 	p.cmd = c.command(order, frames, p.stderr)
@@ -217,8 +217,8 @@ func (c *Child) command(stdin, frames, stderr *os.File) *exec.Cmd {
 	return cmd
 }
 
-// memory is a file in memory that is only ever appended to.
-func memory() (*os.File, error) {
+// newMemoryFile returns an append-only file in memory.
+func newMemoryFile() (*os.File, error) {
 	fd, err := unix.MemfdCreate("radio-stderr", unix.MFD_CLOEXEC)
 	if err != nil {
 		return nil, fmt.Errorf("memory for standard error: %w", err)
@@ -230,7 +230,8 @@ func memory() (*os.File, error) {
 	return os.NewFile(uintptr(fd), "radio-stderr"), nil
 }
 
-// read delivers frames until the child ends (nil) or must be killed.
+// read delivers frames. It returns nil when the child ends, and an error if the child must be
+// killed.
 func (p *process) read(ctx context.Context, order ble.Order, out chan<- ble.Frame, end *EndError) error {
 	known := map[uint16]bool{}
 	for _, patch := range order.Patches {
@@ -257,7 +258,7 @@ func (p *process) read(ctx context.Context, order ble.Order, out chan<- ble.Fram
 		case f.Kind == ble.KindHello && !first, ofPatch(f.Kind) && !known[f.Patch] && !p.wasAdded(f.Patch), f.Kind == ble.KindSeen && order.Mode != ble.ModeScan:
 			return fmt.Errorf("%v frame for patch %d: %w", f.Kind, f.Patch, ble.ErrFrame)
 		case f.Kind == ble.KindHeartbeat:
-			p.prune()
+			p.truncateStderr()
 		}
 		q.push(f)
 	}
@@ -267,7 +268,7 @@ func ofPatch(k ble.FrameKind) bool {
 	return k == ble.KindData || k == ble.KindUp || k == ble.KindDown || k == ble.KindOverflow
 }
 
-// queue drops what does not fit, by patch.
+// queue forwards frames without blocking and counts the dropped ones per patch.
 type queue struct {
 	out  chan<- ble.Frame
 	lost map[uint16]uint32
@@ -275,19 +276,19 @@ type queue struct {
 
 func (q *queue) push(f ble.Frame) {
 	if !ofPatch(f.Kind) {
-		q.fits(f) // a heartbeat more or less
+		q.tryPush(f) // losing a process heartbeat is harmless
 		return
 	}
-	if n := q.lost[f.Patch]; n > 0 && q.fits(ble.Frame{Kind: ble.KindOverflow, Patch: f.Patch, At: f.At, Lost: n}) {
+	if n := q.lost[f.Patch]; n > 0 && q.tryPush(ble.Frame{Kind: ble.KindOverflow, Patch: f.Patch, At: f.At, Lost: n}) {
 		delete(q.lost, f.Patch)
 	}
-	if q.lost[f.Patch] > 0 || !q.fits(f) {
+	if q.lost[f.Patch] > 0 || !q.tryPush(f) {
 		q.lost[f.Patch]++
 	}
 }
 
-// fits queues a frame if there is room.
-func (q *queue) fits(f ble.Frame) bool {
+// tryPush queues f and reports whether there was room.
+func (q *queue) tryPush(f ble.Frame) bool {
 	select {
 	case q.out <- f:
 		return true
@@ -296,8 +297,8 @@ func (q *queue) fits(f ble.Frame) bool {
 	}
 }
 
-// prune empties the standard error of a child that runs for months before it fills memory.
-func (p *process) prune() {
+// truncateStderr keeps the standard error of a long-running child from filling memory.
+func (p *process) truncateStderr() {
 	if info, err := p.stderr.Stat(); err == nil && info.Size() > maxStderr {
 		_ = p.stderr.Truncate(0)
 	}
@@ -313,8 +314,7 @@ func (p *process) tail() string {
 	return string(b[:n])
 }
 
-// wait returns when the process is gone; one that closed its pipe and does not
-// go is killed.
+// wait blocks until the process has exited, and kills it after stopTimeout.
 func (p *process) wait() error {
 	kill := time.AfterFunc(stopTimeout, func() { _ = p.cmd.Process.Kill() })
 	defer kill.Stop()

@@ -11,12 +11,12 @@ import (
 	"statnet/internal/cli"
 )
 
-// frames is the descriptor that frames go to. Standard output is the library's,
-// which logs there.
+// frames is the descriptor to which the child writes frames. Standard output is left to the
+// Bluetooth library, which logs there.
 const frames = 3
 
-// Command is the hidden `statnet radio`, the process in which a gateway lets the
-// Bluetooth library run:
+// Command returns the hidden `statnet radio` command, the child process in which a gateway runs
+// the Bluetooth library:
 //
 //	gateway ──order──▶ stdin │ statnet radio │ fd 3 ──frames──▶ gateway
 func Command() *cobra.Command {
@@ -31,7 +31,7 @@ func Command() *cobra.Command {
 
 func runRadio(ctx context.Context, out *os.File) error {
 	if info, err := out.Stat(); err != nil || info.Mode()&(os.ModeNamedPipe|os.ModeSocket) == 0 {
-		return cli.Usagef("statnet gateway --help", "statnet radio: descriptor %d is no pipe: a gateway starts this command", frames)
+		return cli.Usagef("statnet gateway --help", "statnet radio: descriptor %d is not a pipe: a gateway starts this command", frames)
 	}
 	err := radio.Run(ctx, os.Stdin, out)
 	var exit *radio.ExitError

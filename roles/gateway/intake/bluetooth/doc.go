@@ -1,10 +1,10 @@
-// Package bluetooth is the parent's end of the radio child: the process in
-// which the Bluetooth library runs, because any device in range can crash it.
+// Package bluetooth is the parent's side of the radio child. The Bluetooth library runs in that
+// separate process because any device in range can crash it.
 //
 //	Child.Run ──order, drops──▶ stdin │ statnet radio │ fd 3 ──frames──▶ reader ──queue──▶ out
-//	     │ 3 s without a frame, or bytes that are no frame: killed          └─ full: overflow
+//	     │ 3 s without a frame, or malformed frame bytes  : killed          └─ full: overflow
 //
-// It also reads the profiles of patches. It decides nothing about patches or
-// times: package ecg/ble and the gateway do. A child is started once; whoever
-// wants another one calls Run again.
+// The package also reads patch profiles. Decisions about patches and timestamps are left to
+// package ecg/ble and the gateway. [Child.Run] starts one child, and the caller calls it again
+// to restart.
 package bluetooth

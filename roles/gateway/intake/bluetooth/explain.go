@@ -8,9 +8,8 @@ import (
 	"statnet/ecg/ble"
 )
 
-// Explain says in words for an operator why the radio did not run, and what to
-// do. The child names the errors of the kernel in its text; go-ble's own types
-// do not survive its layers.
+// Explain returns, for an operator, why the radio did not run and what to do next. It matches
+// the kernel's error names in the child's text, because go-ble does not preserve error types.
 func Explain(err error) (cause, next string) {
 	var end *EndError
 	if !errors.As(err, &end) {

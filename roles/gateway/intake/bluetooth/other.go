@@ -9,7 +9,7 @@ import (
 	"statnet/ecg/ble"
 )
 
-// Queue is how many frames may wait for their reader.
+// Queue is the capacity of the frame queue.
 const Queue = 65_536
 
 // Child is one run of the radio child; only Linux has it.
@@ -29,7 +29,7 @@ type EndError struct {
 // Error implements error.
 func (e *EndError) Error() string { return e.Text }
 
-// Run refuses.
+// Run always fails.
 func (c *Child) Run(context.Context, chan<- ble.Frame) error {
 	return &EndError{Cause: ble.CauseNotOpenable, Text: "Bluetooth needs Linux"}
 }
@@ -43,8 +43,8 @@ func (c *Child) Update(ble.Order) {}
 // Sleep does nothing.
 func (c *Child) Sleep(uint16) {}
 
-// Held returns nothing.
+// Held returns nil.
 func Held() []uintptr { return nil }
 
-// DropPrivileges refuses.
+// DropPrivileges always fails.
 func DropPrivileges() error { return errors.New("capabilities need Linux") }

@@ -15,8 +15,8 @@ import (
 // maxProfiles bounds a file of profiles, in bytes.
 const maxProfiles = 256 << 10
 
-// Profiles reads the built-in profiles and those of the files. Everything wrong
-// with a file is reported at once, by line and key; a name that is taken, too.
+// Profiles returns the built-in profiles and those in the files. It reports all errors in a file
+// at once, by line and key, including duplicate names.
 func Profiles(files []string) ([]ble.Profile, error) {
 	all, err := parseProfiles("built-in", ble.Builtin, nil)
 	if err != nil {
@@ -78,7 +78,7 @@ func Find(all []ble.Profile, id string) (ble.Profile, bool) {
 	return ble.Profile{}, false
 }
 
-// Names lists the profiles for a message.
+// Names returns the profiles' ids as a comma-separated list.
 func Names(all []ble.Profile) string {
 	var ids []string
 	for _, p := range all {

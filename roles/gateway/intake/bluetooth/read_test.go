@@ -36,7 +36,7 @@ func heard(t *testing.T, o ble.Order, frames ...ble.Frame) (kinds []ble.FrameKin
 		t.Fatal(err)
 	}
 	w.Close()
-	stderr, err := memory()
+	stderr, err := newMemoryFile()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +90,7 @@ func TestWhatAChildMaySay(t *testing.T) {
 
 // TestStandardError of a child: its end is kept, and months of it do not fill memory.
 func TestStandardError(t *testing.T) {
-	f, err := memory()
+	f, err := newMemoryFile()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,11 +109,11 @@ func TestStandardError(t *testing.T) {
 		t.Errorf("tail = %q, want all", got)
 	}
 	write(strings.Repeat("a", maxStderr-10) + "panic")
-	if p.prune(); !strings.HasSuffix(p.tail(), "aapanic") || len(p.tail()) != maxTail {
+	if p.truncateStderr(); !strings.HasSuffix(p.tail(), "aapanic") || len(p.tail()) != maxTail {
 		t.Errorf("tail of %d bytes, want the last %d", len(p.tail()), maxTail)
 	}
 	write("!") // one more than is kept
-	p.prune()
+	p.truncateStderr()
 	if write("again"); p.tail() != "again" {
 		t.Errorf("tail = %.20q, want what came since", p.tail())
 	}

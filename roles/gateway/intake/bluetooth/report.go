@@ -13,29 +13,29 @@ import (
 // reportFile is in the gateway's data_dir.
 const reportFile = "radio.json"
 
-// ReportEvery is the longest time between two reports of a gateway that runs.
+// ReportEvery is the longest interval between two reports of a running gateway.
 const ReportEvery = 5 * time.Minute
 
-// Report is how the Bluetooth side of a running gateway is. A gateway listens to
-// nobody, so it leaves this for `statnet doctor` on the same machine. Patches go
-// by their ids in node.yaml; nothing here is about a patient.
+// Report is the Bluetooth status of a running gateway. A gateway serves no status over the
+// network, so it writes this file for `statnet doctor` on the same machine. Patches are
+// identified by their ids in node.yaml, and nothing here names a patient.
 type Report struct {
 	At      time.Time     `json:"at"`
 	Radio   string        `json:"radio"`
 	Patches []PatchReport `json:"patches"`
 }
 
-// PatchReport is how one patch is.
+// PatchReport is the status of one patch.
 type PatchReport struct {
 	ID        string `json:"id"`
 	Up        bool   `json:"up"`
 	Encrypted bool   `json:"encrypted"`
-	Unusable  bool   `json:"unusable"` // stays so until somebody acts
+	Unusable  bool   `json:"unusable"` // persists until an operator intervenes
 	State     string `json:"state"`    // in words, with the cause
 }
 
-// Write replaces the report in dir. It is not synced: a report does not outlive
-// the process it is about.
+// Write replaces the report in dir. It does not sync, because a report is meaningful only while
+// its process runs.
 func (r Report) Write(dir string) error {
 	b, err := json.Marshal(r)
 	if err != nil {
@@ -66,5 +66,5 @@ func ReadReport(dir string) (r Report, ok bool, err error) {
 	return r, true, nil
 }
 
-// RemoveReport is for a gateway that stops.
+// RemoveReport deletes the report in dir. A gateway calls it when it stops.
 func RemoveReport(dir string) { _ = os.Remove(filepath.Join(dir, reportFile)) }

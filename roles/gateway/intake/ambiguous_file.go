@@ -17,8 +17,8 @@ import (
 // maxOffered bounds the readings and the columns in a patch's state, which is sent every minute.
 const maxOffered = 4
 
-// withDeclarations adds to a [table.Doubt] the lines for node.yaml that settle it. It returns any
-// other error as it is.
+// withDeclarations extends a [table.Doubt] with the lines for node.yaml that resolve it. It
+// returns any other error unchanged.
 func withDeclarations(err error, s config.Source) error {
 	doubt, ok := errors.AsType[*table.Doubt](err)
 	if !ok {
