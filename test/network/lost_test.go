@@ -47,7 +47,7 @@ func TestNodesLostOnTheWay(t *testing.T) {
 				n.Kill(tt.lost...)
 			}()
 			q := n.ByName(stat.Variance, stat.RR)
-			handedIn := func() int { return strings.Count(n.Logs("gw-1"), "answer handed in") }
+			handedIn := func() int { return strings.Count(n.Logs("gw-1"), "answer submitted") }
 			seen, before := false, handedIn()
 			a, err := n.AskAs(t.Context(), "dr-a", q, func(q *querier.Querier) {
 				q.Progress = func(p querier.Progress) {

@@ -2,7 +2,7 @@
 // separate process because any device in range can crash it.
 //
 //	Child.Run ──order, drops──▶ stdin │ statnet radio │ fd 3 ──frames──▶ reader ──queue──▶ out
-//	     │ 3 s without a frame, or malformed frame bytes  : killed          └─ full: overflow
+//	     │ 3 s without a frame, or a malformed frame: killed                └─ full: overflow
 //
 // The package also reads patch profiles. Decisions about patches and timestamps are left to
 // package ecg/ble and the gateway. [Child.Run] starts one child, and the caller calls it again

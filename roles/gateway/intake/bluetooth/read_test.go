@@ -162,7 +162,7 @@ func TestOnlyAGatewayStartsTheRadio(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer null.Close()
-	if err := runRadio(t.Context(), null); err == nil || !strings.Contains(err.Error(), "descriptor 3 is no pipe") {
+	if err := runRadio(t.Context(), null); err == nil || !strings.Contains(err.Error(), "descriptor 3 is not a pipe") {
 		t.Errorf("without a pipe: %v", err)
 	}
 	r, w, err := os.Pipe()
