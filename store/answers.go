@@ -23,7 +23,7 @@ const (
 // ErrNoAnswer means that this gateway never answered the query.
 var ErrNoAnswer = errors.New("no answer is stored for this query")
 
-// SaveAnswer stores the answer and charges its budget in one synced transaction: query step Q4.
+// SaveAnswer stores the answer and charges its budget in one synced transaction. Query step Q4.
 // It must return before any byte of the answer is sent, because a second encryption of the same
 // totals for the same query would be a new answer.
 //

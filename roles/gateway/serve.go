@@ -28,7 +28,7 @@ const (
 	resendTime = 10 * time.Second
 )
 
-// serve runs the link and performs query step Q4 for its tasks, at most maxTasks at a time.
+// serve runs the link and answers its tasks (step Q4), at most maxTasks at a time.
 func (g *Gateway) serve(ctx context.Context) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.Go(func() error { return g.Link.Run(ctx) })
