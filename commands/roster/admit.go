@@ -156,7 +156,7 @@ func (a *admission) join(ctx context.Context) (*Outcome, error) {
 		return nil, cli.Usagef("the same command without --officer-key", "--officer-key: officers sign on an operator's machine, not on that of %s", a.signer.Path())
 	}
 	var added []Approval
-	out, err := a.approveWith(ctx, a.ledger, b, list, "", a.officerKeys, func(signed []Approval) error {
+	out, err := a.approve(ctx, a.ledger, b, list, "", a.officerKeys, func(signed []Approval) error {
 		added = slices.DeleteFunc(signed, func(x Approval) bool { return hasSigned(list, x.Path) })
 		return nil
 	})

@@ -131,7 +131,7 @@ func approveFile(ctx context.Context, l *ledger, file string, by review, officer
 		return nil, cli.Usagef("propose it anew", "%s: %v", file, err)
 	}
 	return by.guard(fileSubject(file), p.fingerprint(), func() (*Outcome, error) {
-		return by.approveWith(ctx, l, b, list, file, officerKeys, func(signed []Approval) error {
+		return by.approve(ctx, l, b, list, file, officerKeys, func(signed []Approval) error {
 			p.Approvals = signed
 			return p.write(file)
 		})
@@ -146,14 +146,9 @@ type consent struct {
 }
 
 // approve shows what a body would change, adds a signature to its list if the signer has said
-// yes, hands the list to keep, and submits the record once enough have signed.
-func (by consent) approve(ctx context.Context, l *ledger, b body, list []record.Approval, file string, keep func([]Approval) error) (*Outcome, error) {
-	return by.approveWith(ctx, l, b, list, file, nil, keep)
-}
-
-// approveWith is approve, and also signs a server's replacement with the officers' keys in the
-// files officerKeys.
-func (by consent) approveWith(ctx context.Context, l *ledger, b body, list []record.Approval, file string, officerKeys []string, keep func([]Approval) error) (*Outcome, error) {
+// yes, hands the list to keep, and submits the record once enough have signed. It also signs a
+// server's replacement with the officers' keys in the files officerKeys.
+func (by consent) approve(ctx context.Context, l *ledger, b body, list []record.Approval, file string, officerKeys []string, keep func([]Approval) error) (*Outcome, error) {
 	out := b.outcome(file)
 	if b.kind() == Rules {
 		out.Changes = b.changes(nil)
