@@ -94,7 +94,7 @@ func longestPause(all []deflection, n int) (longest int) {
 // deflections returns the peaks of x that are brief and stand out.
 func (w *window) deflections(x []float64) (out []deflection) {
 	k, reach := w.span(halfWidth), w.span(surround)
-	heights, curvature := make([]float64, len(x)), make([]float64, 0, len(x))
+	heights, curvature := zeroed(&w.heights, len(x)), zeroed(&w.curvature, len(x)/4+1)[:0]
 	for i := k; i < len(x)-k; i++ {
 		before, after := x[i]-x[i-k], x[i]-x[i+k]
 		if before*after > 0 {

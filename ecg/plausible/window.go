@@ -1,6 +1,9 @@
 package plausible
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // A window is ten seconds of a series at about 125 values a second. That rate resolves a QRS
 // complex, and ten seconds hold three of them at 20 beats a minute.
@@ -20,6 +23,8 @@ type window struct {
 	last    float64
 	started bool
 	quantum float64 // the smallest step other than 0 so far
+
+	smoothed, heights, curvature []float64 // buffers that every window of a series reuses
 }
 
 // bin summarises consecutive values.
@@ -57,10 +62,11 @@ func (w *window) seconds() float64 { return float64(len(w.bins)) / w.rateHz }
 // span is the number of bins in a time, at least one.
 func (w *window) span(seconds float64) int { return max(int(math.Round(seconds*w.rateHz)), 1) }
 
-// smooth returns the moving average over 20 ms, which removes mains hum.
+// smooth returns the moving average over 20 ms, which removes mains hum. The result is valid
+// until the next call.
 func (w *window) smooth() []float64 {
 	n := w.span(0.020)
-	out := make([]float64, max(len(w.bins)-n+1, 0))
+	out := zeroed(&w.smoothed, max(len(w.bins)-n+1, 0))
 	for i := range out {
 		for _, b := range w.bins[i : i+n] {
 			out[i] += b.mean
@@ -68,6 +74,13 @@ func (w *window) smooth() []float64 {
 		out[i] /= float64(n)
 	}
 	return out
+}
+
+// zeroed returns n zeros in the buffer, which it grows if necessary.
+func zeroed(buffer *[]float64, n int) []float64 {
+	*buffer = slices.Grow((*buffer)[:0], n)[:n]
+	clear(*buffer)
+	return *buffer
 }
 
 // tally counts the windows of a series that have a property.
