@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 
 	"statnet/ecg"
 	"statnet/ecg/plausible"
@@ -19,6 +20,7 @@ type verdict struct {
 	rateMilliHz int64
 
 	short      bool // an ECG is too short to be judged
+	flat       bool // all samples of an ECG are equal
 	refuted    bool // the problem outweighs a heading: the numbers are something else, or a quarter of them is unusable
 	outOfRange bool // most intervals are impossible in the chosen unit
 }
@@ -80,15 +82,17 @@ func checkIntervals(t *table.Table, d depth) (v verdict, err error) {
 
 func checkSamples(t *table.Table, d depth) (verdict, error) {
 	qrs, present, missing := plausible.NewQRS(float64(t.RateMilliHz())/1000), int64(0), int64(0)
+	least, most := int32(math.MaxInt32), int32(math.MinInt32)
 	err := t.Runs(func(uv int32) error {
 		qrs.Add(float64(uv))
+		least, most = min(least, uv), max(most, uv)
 		if present++; d == settled && (qrs.Established() || present > rivalSamples) {
 			return errSettled
 		}
 		return nil
 	}, func(n int64) error { missing += n; return nil })
 	v := judgeQRS(qrs)
-	v.samples, v.rateMilliHz = present+missing, t.RateMilliHz()
+	v.samples, v.rateMilliHz, v.flat = present+missing, t.RateMilliHz(), least == most
 	return v, err
 }
 

@@ -101,9 +101,10 @@ func acceptConfirmed(s *table.Survey, best checked, rivals []table.Candidate) (c
 }
 
 // acceptUnconfirmed handles a reading that fails the check. The user's declaration stands. So does
-// the file's, unless the numbers refute it.
+// the file's, unless the numbers refute it. A lone flat line needs only a sampling rate, because it
+// cannot be another signal that is mistaken for an ECG.
 func acceptUnconfirmed(s *table.Survey, o table.Options, c checked, rivals []table.Candidate) (checked, error) {
-	declared := c.Basis == table.ByUser || c.Basis == table.ByFile && !c.refuted
+	declared := c.Basis == table.ByUser || c.Basis == table.ByFile && !c.refuted || c.flat && o.RateHz > 0 && len(s.Columns) == 1
 	if !declared || c.outOfRange && (o.Content == "" || o.Unit == "") {
 		reason := fmt.Sprintf("it could be read as %s, but %s", c.Meaning, c.problem)
 		d := s.Doubt(reason, append(rivals, c.Candidate)...)

@@ -53,11 +53,12 @@ func TestReadingIsDeclaredOrConfirmed(t *testing.T) {
 		counts  = func(f func(float64) float64) func(float64) float64 {
 			return func(i float64) float64 { return math.Round(512 + 200*f(i)) }
 		}
-		rr      = func(i float64) float64 { return math.Round(840 + 25*math.Sin(1.3*i) + 9*math.Sin(i*i)) }
-		other   = func(i float64) float64 { return rr(i+500) - 230 }
-		counter = func(i float64) float64 { return 700 + i }
-		zero    = func(float64) float64 { return 0 }
-		slow    = func(i float64) float64 { return math.Round(840 + 80*math.Sin(i/10)) }
+		rr       = func(i float64) float64 { return math.Round(840 + 25*math.Sin(1.3*i) + 9*math.Sin(i*i)) }
+		other    = func(i float64) float64 { return rr(i+500) - 230 }
+		counter  = func(i float64) float64 { return 700 + i }
+		zero     = func(float64) float64 { return 0 }
+		bigeminy = func(i float64) float64 { return rr(i) + 800*math.Mod(i, 2) }
+		slow     = func(i float64) float64 { return math.Round(840 + 80*math.Sin(i/10)) }
 	)
 	declare := func(o table.Options) Options { return Options{Options: o} }
 	for name, c := range map[string]struct {
@@ -93,6 +94,9 @@ func TestReadingIsDeclaredOrConfirmed(t *testing.T) {
 		"two intervals in each row":    {rowsOf("", 60, func(i float64) float64 { return rr(2 * i) }, func(i float64) float64 { return rr(2*i + 1) }), Options{}, []string{"read: RR", "columns 1 to 2"}},
 		"intervals beside a flag":      {rowsOf("", 30, zero, rr), Options{}, []string{"read: RR", "column 2"}},
 		"intervals beside a counter":   {rowsOf("a;b\n", 8, counter, rr), Options{}, []string{"read: RR", "column 2"}},
+		"bigeminy beside an altitude":  {rowsOf("", 8, func(i float64) float64 { return 640 + math.Sqrt(i) }, bigeminy), Options{}, []string{"doubt"}},
+		"a flag, a comma, intervals":   {"a,b\n1,996\n1,1004\n1,989\n1,1012\n1,1001\n1,993\n1,1008\n1,997\n", Options{}, []string{"doubt", "milliseconds, column 2"}},
+		"a flat line with its rate":    {rowsOf("", 2500, zero), declare(table.Options{RateHz: 250}), []string{"read: ECG", "warning", "asystole"}},
 		"mean intervals":               {rowsOf("Mean_RR\n", 14, rr), Options{}, []string{"doubt", "statistic"}},
 	} {
 		got := chosenAs(t, c.text, c.o)

@@ -214,9 +214,7 @@ func (s *specimen) addTimes(n, decimals int, at func(i int) float64) {
 		c.cells = append(c.cells, cell)
 	}
 	s.insert(c, "czas", s.IntN(4) > 0)
-	// Unnamed times that repeat do not show that they fall: a slowing heart rate looks the same.
-	ordered := s.headings == "true" || !slices.Contains(s.choices, "sent once a second")
-	if s.uv == nil && ordered && s.maybe("newest first", 8) {
+	if s.uv == nil && s.maybe("newest first", 8) {
 		for _, c := range s.columns {
 			slices.Reverse(c.cells)
 		}

@@ -18,6 +18,10 @@ import (
 // all that is needed. Without a bound, a reader that refuses everything would pass.
 const maxRefused = 0.12
 
+// rareLayouts are the seeds of layouts that are easily misread: unnamed times that fall, a flag
+// before a comma, and an altitude or a heart rate beside a few intervals.
+var rareLayouts = []uint64{1563, 1565, 1587, 2081, 2206, 3772}
+
 // TestReadingIsRightOrRefused writes a known series in random layouts. No file may give
 // a wrong result, and the user must be able to get the right one from a refused file.
 func TestReadingIsRightOrRefused(t *testing.T) {
@@ -25,8 +29,12 @@ func TestReadingIsRightOrRefused(t *testing.T) {
 	if os.Getenv("STATNET_FULL") != "" {
 		rounds = 1000
 	}
-	dir, refused, complete, needless := t.TempDir(), 0, 0, 0
+	seeds := slices.Clone(rareLayouts)
 	for seed := range rounds {
+		seeds = append(seeds, seed)
+	}
+	dir, refused, complete, needless := t.TempDir(), 0, 0, 0
+	for _, seed := range seeds {
 		s := newSpecimen(seed)
 		path := filepath.Join(dir, s.name)
 		testkit.Write(t, path, s.data)
@@ -44,7 +52,7 @@ func TestReadingIsRightOrRefused(t *testing.T) {
 		}
 	}
 	share := float64(needless) / float64(complete)
-	t.Logf("%d of %d files refused (%.1f %%); %d of the %d that lack no sampling rate (%.1f %%)", refused, rounds, 100*float64(refused)/float64(rounds), needless, complete, 100*share)
+	t.Logf("%d of %d files refused (%.1f %%); %d of the %d that lack no sampling rate (%.1f %%)", refused, len(seeds), 100*float64(refused)/float64(len(seeds)), needless, complete, 100*share)
 	if share > maxRefused {
 		t.Errorf("%.1f %% of the complete files were refused, want at most %.0f %%", 100*share, 100*maxRefused)
 	}

@@ -47,31 +47,6 @@ func refuseTransposed(rows [][][]byte, columns []*column) error {
 		len(rows), len(columns), columns[0].places[0]+1, columns[len(columns)-1].places[0]+1)
 }
 
-// newestFirst reports times that fall. Without a heading, only dates or a long strict fall
-// show that a column holds times, and not a countdown or a slowing heart.
-func newestFirst(columns []*column) (falls bool) {
-	rises := slices.ContainsFunc(columns, func(c *column) bool { return c.rises() && !c.counts() })
-	for _, c := range columns {
-		steps, down, up := c.steps(), 0, 0
-		for _, d := range steps {
-			if d < 0 {
-				down++
-			} else if d > 0 && !(c.isTimeOfDay() && d > microsPerDay/2) { // else back across midnight
-				up++
-			}
-		}
-		switch named := c.role == isTime || c.role == isPeak; {
-		case named && up > down:
-			return false
-		case named:
-			falls = falls || down > 1 && down >= 9*up || down > 0 && up == 0 && slices.ContainsFunc(columns, (*column).holdsLists)
-		case c.role == unknown && !rises && up == 0 && down > 1:
-			falls = falls || c.isDate("s") || c.isDate("ms") || down == len(steps) && (down >= 30 || down >= 8 && len(columns) > 1) && slices.Min(steps) != -1
-		}
-	}
-	return falls
-}
-
 // joinPackets replaces neighbouring columns by one if each row holds consecutive samples in them.
 func joinPackets(rows [][][]byte, columns []*column, rateHz float64) (out []*column) {
 	var times *column

@@ -124,6 +124,11 @@ func decimalCommas(rows [][]byte) bool {
 			return false
 		}
 	}
+	// Decimal places do not cluster around 1000, as the milliseconds in 1,996 and 1,1004 do.
+	second := sorted(columns[1].sample)
+	if n := len(second); zeros == 0 && n >= 4 && second[0] < 1000 && second[n-1] >= 1000 && second[n-1] < 2.5*second[0] {
+		return false
+	}
 	return zeros > 0 || at(sorted(columns[0].sample), 0.99) < 10
 }
 

@@ -80,7 +80,27 @@ func separate(parts []*column) bool {
 		limit = 1.5
 	}
 	constant := slices.ContainsFunc(parts, func(c *column) bool { return c.distinct() == 1 })
-	return rows >= 3 && (beside > limit*below || constant)
+	// A column that only moves in one direction, such as an altitude, is a quantity of its own.
+	drifts := rows >= 6 && len(parts) <= 3 && slices.ContainsFunc(parts, (*column).isMonotonic) && beside > below
+	return rows >= 3 && (beside > limit*below || constant || drifts || differInScale(parts))
+}
+
+// differInScale reports columns whose typical values are too far apart to be intervals of one
+// heart, such as heart rates beside milliseconds. Zeros only fill rows.
+func differInScale(columns []*column) bool {
+	least, most := math.Inf(1), 0.0
+	for _, c := range columns {
+		if typical := at(sorted(c.sample), 0.5); typical > 0 {
+			least, most = min(least, typical), max(most, typical)
+		}
+	}
+	return most > 5*least
+}
+
+// isMonotonic reports numbers that never rise or never fall.
+func (c *column) isMonotonic() bool {
+	s := sorted(c.steps())
+	return len(s) > 0 && (s[0] >= 0 || s[len(s)-1] <= 0)
 }
 
 // padded reports a column in which zeros fill the rows that have fewer intervals.

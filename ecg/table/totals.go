@@ -109,7 +109,7 @@ func (t *Table) withoutSummary(rows iter.Seq[row]) iter.Seq[row] {
 // labelsNumbers reports a row with a word where the others begin with a time or an index, and
 // a number in the series. It recognises a summary in any language.
 func (t *Table) labelsNumbers(cells [][]byte) bool {
-	if !has(cells, 0) || cells[0][0] < 'A' || t.values.places[0] == 0 || !slices.Contains(t.known, 0) {
+	if !has(cells, 0) || len(cells[0]) < 2 || cells[0][0] < 'A' || t.values.places[0] == 0 || !slices.Contains(t.known, 0) {
 		return false
 	}
 	return !numeric(cells[0]) && has(cells, t.values.places[0]) && numeric(cells[t.values.places[0]])
