@@ -12,41 +12,42 @@ import (
 	"statnet/roles/gateway"
 )
 
-// draft is one part of an answer between its encryption and its proof. Whoever
-// lies changes what is published, and what is proven beside it.
+// draft is one part of an answer between its encryption and its proof. A cheat may change both what
+// is published and what is proven.
 type draft struct {
-	made   *gateway.Provable // its Bytes are published under their own digest
-	cipher gateway.Cipher
-	st     zk.AnswerStatement // the true one
-	w      zk.AnswerWitness
-	says   func(*record.Answer) // what else the signed record says than the truth; nil: nothing
+	made       *gateway.Provable // its Bytes are published under their own digest
+	cipher     gateway.Cipher
+	st         zk.AnswerStatement // the true statement
+	w          zk.AnswerWitness
+	editRecord func(*record.Answer) // changes the signed record; may be nil
 }
 
-// liar is a gateway that changes its answers before they are proven.
-type liar struct {
+// answerForger changes a gateway's answers before they are proven.
+type answerForger struct {
 	gateway.Prover // the real one
 	g              *gateway.Gateway
-	lie            func(ctx context.Context, l *liar, d *draft) (zk.Proof, error)
+	lie            func(ctx context.Context, l *answerForger, d *draft) (zk.Proof, error)
 
 	mu     sync.Mutex
 	drafts map[record.Hash]*draft               // by digest of the true ciphertext; guarded by mu
-	says   map[record.Hash]func(*record.Answer) // by digest of what is published; guarded by mu
+	edits  map[record.Hash]func(*record.Answer) // by digest of what is published; guarded by mu
 }
 
-// lies puts a liar into a gateway.
-func lies(g *gateway.Gateway, lie func(context.Context, *liar, *draft) (zk.Proof, error)) {
-	l := &liar{g: g, Prover: g.Prover, lie: lie, drafts: map[record.Hash]*draft{}, says: map[record.Hash]func(*record.Answer){}}
-	g.Keys, g.Prover = liarKeys{g.Keys, l}, l
-	hands(g, func(ctx context.Context, first string, leaf []byte, blobs [][]byte, honest handIn) error {
+// forgeAnswers installs an answerForger in a gateway. lie returns the proof to attach to each
+// draft.
+func forgeAnswers(g *gateway.Gateway, lie func(context.Context, *answerForger, *draft) (zk.Proof, error)) {
+	l := &answerForger{g: g, Prover: g.Prover, lie: lie, drafts: map[record.Hash]*draft{}, edits: map[record.Hash]func(*record.Answer){}}
+	g.Keys, g.Prover = forgerKeys{g.Keys, l}, l
+	interceptAnswers(g, func(ctx context.Context, first string, leaf []byte, blobs [][]byte, honest submitFunc) error {
 		l.mu.Lock()
 		var says func(*record.Answer)
 		if len(blobs) > 0 {
-			says = l.says[sha256.Sum256(blobs[0])]
+			says = l.edits[sha256.Sum256(blobs[0])]
 		}
 		l.mu.Unlock()
 		if says != nil {
 			var err error
-			if leaf, err = reanswer(g, leaf, says); err != nil {
+			if leaf, err = resignAnswer(g, leaf, says); err != nil {
 				return err
 			}
 		}
@@ -54,24 +55,24 @@ func lies(g *gateway.Gateway, lie func(context.Context, *liar, *draft) (zk.Proof
 	})
 }
 
-type liarKeys struct {
+type forgerKeys struct {
 	gateway.Keys
-	l *liar
+	l *answerForger
 }
 
 // Cipher implements gateway.Keys.
-func (k liarKeys) Cipher(ctx context.Context, e *fsm.Key) (gateway.Cipher, error) {
+func (k forgerKeys) Cipher(ctx context.Context, e *fsm.Key) (gateway.Cipher, error) {
 	c, err := k.Keys.Cipher(ctx, e)
-	return liarCipher{c, k.l}, err
+	return forgerCipher{c, k.l}, err
 }
 
-type liarCipher struct {
+type forgerCipher struct {
 	gateway.Cipher
-	l *liar
+	l *answerForger
 }
 
-// EncryptProvable implements gateway.Cipher: it notes what may be lied about.
-func (c liarCipher) EncryptProvable(values []uint16) (*gateway.Provable, error) {
+// EncryptProvable implements gateway.Cipher: it records each ciphertext as a draft.
+func (c forgerCipher) EncryptProvable(values []uint16) (*gateway.Provable, error) {
 	e, err := c.Cipher.EncryptProvable(values)
 	if err != nil {
 		return nil, err
@@ -83,7 +84,7 @@ func (c liarCipher) EncryptProvable(values []uint16) (*gateway.Provable, error) 
 }
 
 // ProveAnswer implements gateway.Prover.
-func (l *liar) ProveAnswer(ctx context.Context, manifest record.Hash, st zk.AnswerStatement, w zk.AnswerWitness) (zk.Proof, error) {
+func (l *answerForger) ProveAnswer(ctx context.Context, manifest record.Hash, st zk.AnswerStatement, w zk.AnswerWitness) (zk.Proof, error) {
 	l.mu.Lock()
 	d := l.drafts[st.Ciphertext]
 	delete(l.drafts, st.Ciphertext)
@@ -97,20 +98,21 @@ func (l *liar) ProveAnswer(ctx context.Context, manifest record.Hash, st zk.Answ
 	proof, err := l.lie(ctx, l, d)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.says[sha256.Sum256(d.made.Bytes)] = d.says
+	l.edits[sha256.Sum256(d.made.Bytes)] = d.editRecord
 	return proof, err
 }
 
-// prove asks the real prover and notes what it says. A proof of a lie itself would be the end
-// of all this: it would be sent.
-func (l *liar) prove(ctx context.Context, what string, st zk.AnswerStatement, w zk.AnswerWitness) (zk.Proof, error) {
-	p, err := l.Prover.ProveAnswer(ctx, inForce(l.g.Ledger), st, w)
-	try(l.g.Config.Log, what, err)
+// prove calls the real prover and logs the outcome. If the prover ever proved a false statement,
+// the proof would be submitted, and the tests would expose the broken circuit.
+func (l *answerForger) prove(ctx context.Context, what string, st zk.AnswerStatement, w zk.AnswerWitness) (zk.Proof, error) {
+	p, err := l.Prover.ProveAnswer(ctx, currentManifest(l.g.Ledger), st, w)
+	logAttempt(l.g.Config.Log, what, err)
 	return p, err
 }
 
-// inForce names the keys of the proofs that a cluster has now; the zero hash: it has none.
-func inForce(ledger interface{ View(look func(*fsm.State)) }) (manifest record.Hash) {
+// currentManifest returns the manifest of the cluster's proving keys, or the zero hash if it has
+// none.
+func currentManifest(ledger interface{ View(look func(*fsm.State)) }) (manifest record.Hash) {
 	ledger.View(func(s *fsm.State) { manifest = s.Manifest() })
 	return manifest
 }
@@ -121,11 +123,10 @@ func (d *draft) publish(data []byte) record.Hash {
 	return sha256.Sum256(data)
 }
 
-// beside publishes another ciphertext with the proof of the true one, which is
-// bound to the other one's digest: all that the proof's hashed fields say is
-// right.
-func beside(what string, change func(st *zk.AnswerStatement, w *zk.AnswerWitness)) func(context.Context, *liar, *draft) (zk.Proof, error) {
-	return func(ctx context.Context, l *liar, d *draft) (zk.Proof, error) {
+// withTrueProof returns a cheat that publishes a changed ciphertext with the proof of the true one.
+// The proof is bound to the changed ciphertext's digest, so all its hashed fields are correct.
+func withTrueProof(what string, change func(st *zk.AnswerStatement, w *zk.AnswerWitness)) func(context.Context, *answerForger, *draft) (zk.Proof, error) {
+	return func(ctx context.Context, l *answerForger, d *draft) (zk.Proof, error) {
 		lied, w := d.st, d.w
 		w.M = slices.Clone(w.M)
 		change(&lied, &w)
@@ -139,19 +140,19 @@ func beside(what string, change func(st *zk.AnswerStatement, w *zk.AnswerWitness
 	}
 }
 
-// FalseValue makes the sum of intervals 1 ms too large: same randomness, one
-// coefficient.
+// FalseValue makes the sum of intervals 1 ms too large, by changing one coefficient and keeping the
+// randomness.
 func FalseValue(g *gateway.Gateway) {
-	lies(g, beside("a sum that is 1 ms too large", func(st *zk.AnswerStatement, w *zk.AnswerWitness) {
+	forgeAnswers(g, withTrueProof("a sum that is 1 ms too large", func(st *zk.AnswerStatement, w *zk.AnswerWitness) {
 		st.C0 = shifted(st.C0, sumAt, one())
 		w.M[sumAt]++
 	}))
 }
 
-// LongNoise adds 2^75 to c1. The answer stays right, and the opening would show
-// the key to this gateway and the querier.
+// LongNoise adds 2^75 to c1. The result stays correct, but its decryption would leak the key to
+// this gateway and the querier together.
 func LongNoise(g *gateway.Gateway) {
-	lies(g, beside("noise of 2^75", func(st *zk.AnswerStatement, _ *zk.AnswerWitness) {
+	forgeAnswers(g, withTrueProof("noise of 2^75", func(st *zk.AnswerStatement, _ *zk.AnswerWitness) {
 		st.C1 = shifted(st.C1, 0, huge())
 	}))
 }

@@ -12,14 +12,14 @@ import (
 	"statnet/lab/cheat"
 )
 
-// Command is the hidden `statnet cheat`, a node of a demonstration that does not
-// keep the rules:
+// Command returns the hidden `statnet cheat`, which runs a node of the demo that violates the
+// protocol:
 //
 //	statnet demo --cheat gw-1=value ─▶ statnet cheat gw-1=value --config gw-1/node.yaml
-//	                                        └── the role that ships, with a double in it
+//	                                        └── the real role, with a double in it
 //
-// It starts nowhere else: the cluster must be the demonstration's and its keys
-// of the proofs must be test keys, with which anybody can forge anything anyway.
+// It refuses to start unless the cluster is the demo's and the proving keys are test keys, with
+// which proofs can be forged anyway.
 func Command() *cobra.Command {
 	return &cobra.Command{
 		Use:    "cheat WHO=HOW --config FILE",
@@ -43,7 +43,7 @@ func Command() *cobra.Command {
 			}
 			defer n.Close()
 			if n.ZK == nil || !n.ZK.Insecure() {
-				return refused("its keys of the proofs are not test keys")
+				return refused("its proving keys are not test keys")
 			}
 			return Run(cmd.Context(), n, c.Kind, host.Complete)
 		},

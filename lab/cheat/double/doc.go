@@ -1,12 +1,12 @@
-// Package double makes nodes that cheat out of the nodes that ship.
+// Package double builds Byzantine test doubles from the real roles, to show that the honest nodes
+// detect them.
 //
 //	roles' Open ─▶ a node ─▶ double: one of its parts replaced ─▶ Run
 //	                         (prover, keys, verifiers, link, ledger, servers)
 //
-// A double has what a cheater has: the node's own keys, its certificate, the
-// proving keys, and this whole program. It uses only the seams that the roles
-// have for tests, so no role holds code that cheats. The hidden command statnet
-// cheat runs one as a process of a demonstration, test/network runs them in one
-// process, and nobody else does. More lies, one by one, are told in the tests of
-// the roles that must notice them.
+// A double has what a compromised node would have: the node's own keys and certificate, the proving
+// keys, and this program. It uses only the interfaces that the roles offer to tests, so no role
+// contains code that cheats. The doubles run in two places only: as processes of the demo, through
+// the hidden command `statnet cheat`, and within test/network. The tests of each role cover further
+// faults one by one.
 package double

@@ -11,49 +11,49 @@ import (
 	"statnet/roles/gateway"
 )
 
-// tooShort is an interval that no heart can do, ms.
+// tooShort is a physiologically impossible interval, in ms.
 const tooShort = 150
 
-// forger is a gateway that commits to something else than it proves in the first epoch.
-type forger struct {
+// epochForger makes a gateway commit to a different state than it proves in its first epoch.
+type epochForger struct {
 	gateway.Prover
 	g *gateway.Gateway
 
-	what string                            // it lies about
-	lie  func(zk.State) zk.State           // what it commits to
-	from func(zk.EpochInput) zk.EpochInput // what would lead there
+	what string                            // describes the forgery in the log
+	lie  func(zk.State) zk.State           // derives the forged state
+	from func(zk.EpochInput) zk.EpochInput // derives the input that would produce it
 
 	mu    sync.Mutex
-	first zk.EpochStatement        // whose commitment is replaced; guarded by mu
-	other map[record.Hash][32]byte // by true commitment, what is posted instead; guarded by mu
+	first zk.EpochStatement        // the statement whose commitment is replaced; guarded by mu
+	other map[record.Hash][32]byte // forged commitments, by digest of the true one; guarded by mu
 }
 
-// OutOfRange commits to a state with one interval of 150 ms too many, beside the
+// OutOfRange makes a gateway commit to a state with an extra interval of 150 ms, and attach the
 // valid proof of the state without it.
 func OutOfRange(g *gateway.Gateway) {
-	forge(g, &forger{what: "an interval of 150 ms", lie: withShortBeat, from: func(in zk.EpochInput) zk.EpochInput {
+	forgeEpoch(g, &epochForger{what: "an interval of 150 ms", lie: withShortBeat, from: func(in zk.EpochInput) zk.EpochInput {
 		in.Beats = append(slices.Clone(in.Beats), zk.Beat{RR: tooShort})
 		return in
 	}})
 }
 
-// FalseRhythm commits to a state that calls a regular epoch irregular, beside the valid
-// proof of the true one.
+// FalseRhythm makes a gateway commit to a regular epoch as irregular, and attach the valid proof of
+// the true state.
 func FalseRhythm(g *gateway.Gateway) {
-	forge(g, &forger{what: "a regular rhythm that is called irregular", lie: func(s zk.State) zk.State {
+	forgeEpoch(g, &epochForger{what: "a regular rhythm that is called irregular", lie: func(s zk.State) zk.State {
 		s.Analysable, s.Irregular = s.Analysable+1, s.Irregular+1
 		return s
 	}, from: func(in zk.EpochInput) zk.EpochInput { return in }})
 }
 
-func forge(g *gateway.Gateway, f *forger) {
+func forgeEpoch(g *gateway.Gateway, f *epochForger) {
 	f.Prover, f.g, f.other = g.Prover, g, map[record.Hash][32]byte{}
 	g.Prover = f
-	commitsThrough(g, f.resample)
+	interceptSamples(g, f.forgeSample)
 }
 
 // ProveEpoch implements gateway.Prover.
-func (f *forger) ProveEpoch(ctx context.Context, manifest record.Hash, st zk.EpochStatement, w zk.EpochWitness) (zk.Proof, error) {
+func (f *epochForger) ProveEpoch(ctx context.Context, manifest record.Hash, st zk.EpochStatement, w zk.EpochWitness) (zk.Proof, error) {
 	proof, err := f.Prover.ProveEpoch(ctx, manifest, st, w)
 	if err != nil {
 		return nil, err
@@ -71,12 +71,12 @@ func (f *forger) ProveEpoch(ctx context.Context, manifest record.Hash, st zk.Epo
 	state = f.lie(state)
 	lied := st
 	lied.ComNew = state.Commit()
-	// A proof of the lie itself, from the lie's own input.
+	// Try to prove the forged state from the forged input.
 	p, err := f.Prover.ProveEpoch(ctx, manifest, lied, zk.EpochWitness{Old: w.Old, Input: f.from(w.Input)})
 	if err == nil {
 		proof = p
 	}
-	try(f.g.Config.Log, "a proof of an epoch with "+f.what, err)
+	logAttempt(f.g.Config.Log, "a proof of an epoch with "+f.what, err)
 	f.other[sha256.Sum256(st.ComNew[:])] = lied.ComNew
 	return proof, nil
 }
@@ -89,8 +89,8 @@ func withShortBeat(s zk.State) zk.State {
 	return s
 }
 
-// resample puts the other commitments into a SAMPLE.
-func (f *forger) resample(leaf []byte) ([]byte, error) {
+// forgeSample puts the forged commitments into a SAMPLE.
+func (f *epochForger) forgeSample(leaf []byte) ([]byte, error) {
 	e, err := record.Decode(leaf)
 	if err != nil {
 		return nil, err
@@ -110,6 +110,6 @@ func (f *forger) resample(leaf []byte) ([]byte, error) {
 	if !lied {
 		return leaf, nil
 	}
-	try(f.g.Config.Log, "a commitment with "+f.what+", beside the valid proof without it", nil)
+	logAttempt(f.g.Config.Log, "a commitment with "+f.what+", beside the valid proof without it", nil)
 	return record.Seal(record.Origin(f.g.Config.Cluster.Name, f.g.Config.Genesis), f.g.Signer, rec)
 }

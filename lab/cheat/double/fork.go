@@ -21,9 +21,9 @@ type forker struct {
 	node func() *node.Node
 }
 
-// Forks signs, during the first question, another root for a size that is
-// co-signed, and hands that to every other verifier. Opened gives the node that
-// it runs on, with its keys and connections, when it is needed.
+// Forks returns a verifier that equivocates: during the first query it signs a different root for a
+// cosigned tree size and sends it to every other verifier. It calls opened for its node, with the
+// keys and connections, only when it needs them.
 func Forks(opened func() *node.Node) Verifier {
 	return Verifier{Opened: func(v *verifier.Verifier) { v.Ledger = &forker{v.Ledger, v, opened} }}
 }
@@ -55,7 +55,7 @@ func (f *forker) fork(ctx context.Context) error {
 	forged := note.Format(cp, []note.Line{line})
 	for _, other := range f.v.Cluster.Verifiers {
 		if other.ID != f.v.ID {
-			try(f.v.Log, "a second ledger of the same size, for "+other.ID+" to co-sign", n.Dialer.Verifier(other.ID).PushNote(ctx, forged))
+			logAttempt(f.v.Log, "a second ledger of the same size, for "+other.ID+" to co-sign", n.Dialer.Verifier(other.ID).PushNote(ctx, forged))
 		}
 	}
 	return nil

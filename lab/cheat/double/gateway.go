@@ -8,10 +8,10 @@ import (
 	"statnet/roles/gateway"
 )
 
-// errDouble is what a double says when it does not do what it should.
+// errDouble is what a double returns when it skips a step.
 var errDouble = errors.New("the double does nothing")
 
-// submitter is a verifier that a gateway commits through.
+// submitter changes the records that a gateway submits to a verifier.
 type submitter struct {
 	gateway.Verifier
 	change func(leaf []byte) ([]byte, error)
@@ -26,8 +26,8 @@ func (v submitter) Submit(ctx context.Context, leaf []byte) (uint64, error) {
 	return v.Verifier.Submit(ctx, leaf)
 }
 
-// commitsThrough changes every SAMPLE before any verifier has it.
-func commitsThrough(g *gateway.Gateway, change func(leaf []byte) ([]byte, error)) {
+// interceptSamples applies change to every SAMPLE before it reaches a verifier.
+func interceptSamples(g *gateway.Gateway, change func(leaf []byte) ([]byte, error)) {
 	honest := g.Verifiers
 	g.Verifiers = func() (out []gateway.Verifier) {
 		for _, v := range honest() {
@@ -37,19 +37,19 @@ func commitsThrough(g *gateway.Gateway, change func(leaf []byte) ([]byte, error)
 	}
 }
 
-// handIn is how a gateway gives its answer to a quorum of verifiers.
-type handIn = func(ctx context.Context, first string, leaf []byte, blobs [][]byte) error
+// submitFunc submits a gateway's answer to a quorum of verifiers.
+type submitFunc = func(ctx context.Context, first string, leaf []byte, blobs [][]byte) error
 
-// hands lets a double do something else with an answer than to hand it in.
-func hands(g *gateway.Gateway, double func(ctx context.Context, first string, leaf []byte, blobs [][]byte, honest handIn) error) {
+// interceptAnswers routes the gateway's submissions through double, which may call honest.
+func interceptAnswers(g *gateway.Gateway, double func(ctx context.Context, first string, leaf []byte, blobs [][]byte, honest submitFunc) error) {
 	honest := g.HandIn
 	g.HandIn = func(ctx context.Context, first string, leaf []byte, blobs [][]byte) error {
 		return double(ctx, first, leaf, blobs, honest)
 	}
 }
 
-// reanswer signs a changed answer with the gateway's own key.
-func reanswer(g *gateway.Gateway, leaf []byte, change func(*record.Answer)) ([]byte, error) {
+// resignAnswer applies change to an answer and signs it again with the gateway's own key.
+func resignAnswer(g *gateway.Gateway, leaf []byte, change func(*record.Answer)) ([]byte, error) {
 	e, err := record.Decode(leaf)
 	if err != nil {
 		return nil, err

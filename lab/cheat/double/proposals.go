@@ -11,37 +11,38 @@ import (
 	"statnet/wire"
 )
 
-// opened has p be the verifier's way to the others.
-func (p *proposer) opened(v *verifier.Verifier) {
+// install routes the verifier's calls to its peers through p.
+func (p *proposer) install(v *verifier.Verifier) {
 	p.Peers, p.v, p.tried = v.Peers, v, map[record.Hash]bool{}
 	v.Peers = p
 }
 
-// ApprovesAll signs whatever another verifier proposes, and proposes a sum with every answer
-// in it, also with those that are false: when it is its turn, or as soon as another one asks.
+// ApprovesAll returns a verifier that signs every TALLY and END that another proposes. It also
+// proposes a sum that includes the invalid answers, on its turn or as soon as another verifier asks
+// for its approval.
 func ApprovesAll() Verifier {
 	p := &proposer{what: "a sum of all answers, whatever is wrong with them", line: func(_ *proposer, _ *fsm.Query, _ int, r *record.Reply) {
 		if len(r.Answers) == 1 && r.Code.Rejects() {
 			r.Code, r.Objections = record.CodeValid, nil
 		}
 	}}
-	return Verifier{Opened: p.opened, Options: []verifier.Option{approves(func(ctx context.Context, by string, t record.Type, body []byte) ([]byte, error) {
+	return Verifier{Opened: p.install, Options: []verifier.Option{withApprover(func(ctx context.Context, by string, t record.Type, body []byte) ([]byte, error) {
 		var b record.TallyBody
-		sign := signed[record.EndBody]
+		sign := signUnchecked[record.EndBody]
 		if t == record.TypeTally {
-			sign = signed[record.TallyBody]
+			sign = signUnchecked[record.TallyBody]
 			if record.DecodeStrict(body, &b) == nil && b.Attempt == record.AttemptTotal {
-				p.instead(ctx, by, b)
+				p.falsifyTally(ctx, by, b)
 			}
 		}
 		approval, err := sign(p.v, t, body)
-		try(p.v.Log, "to approve the "+t.String()+" of another verifier without a look at it", err)
+		logAttempt(p.v.Log, "to approve the "+t.String()+" of another verifier without a look at it", err)
 		return approval, err
 	})}}
 }
 
-// signed is the approval of a body that nobody has looked at.
-func signed[B any](v *verifier.Verifier, t record.Type, data []byte) ([]byte, error) {
+// signUnchecked returns an approval of a body without checking it.
+func signUnchecked[B any](v *verifier.Verifier, t record.Type, data []byte) ([]byte, error) {
 	var body B
 	if err := record.DecodeStrict(data, &body); err != nil {
 		return nil, err
@@ -53,8 +54,8 @@ func signed[B any](v *verifier.Verifier, t record.Type, data []byte) ([]byte, er
 	return record.EncodeStrict(a)
 }
 
-// RejectsAll approves nothing, and proposes to end questions as if no answer were valid, as
-// soon as there is one. It signs an objection to each.
+// RejectsAll returns a verifier that approves no TALLY or END. As soon as a query has an answer, it
+// signs an objection to every answer and proposes to end the query without a result.
 func RejectsAll() Verifier {
 	p := &proposer{what: "no valid answer, and an objection to each that is there", line: func(p *proposer, q *fsm.Query, i int, r *record.Reply) {
 		if r.Code != record.CodeValid {
@@ -66,12 +67,12 @@ func RejectsAll() Verifier {
 		}
 	}}
 	return Verifier{Opened: func(v *verifier.Verifier) {
-		p.opened(v)
+		p.install(v)
 		v.Ledger = eager{v.Ledger, p}
-	}, Options: []verifier.Option{approves(func(context.Context, string, record.Type, []byte) ([]byte, error) { return nil, errDouble })}}
+	}, Options: []verifier.Option{withApprover(func(context.Context, string, record.Type, []byte) ([]byte, error) { return nil, errDouble })}}
 }
 
-// eager is a verifier that cannot wait for all answers.
+// eager is the ledger of a verifier that proposes before all answers have arrived.
 type eager struct {
 	verifier.Ledger
 	p *proposer
@@ -79,20 +80,20 @@ type eager struct {
 
 // Run implements verifier.Ledger.
 func (e eager) Run(ctx context.Context) error {
-	return accompany(ctx, e.Ledger, func(ctx context.Context, q *fsm.Query) {
+	return runWithQueries(ctx, e.Ledger, func(ctx context.Context, q *fsm.Query) {
 		var lines []record.Reply
-		if err := glance(ctx, e.Ledger, q, func() (any bool) {
-			lines, any = e.p.there(ctx, q)
+		if err := pollUntilTally(ctx, e.Ledger, q, func() (any bool) {
+			lines, any = e.p.currentAnswers(ctx, q)
 			return any
 		}); err != nil {
-			try(e.p.v.Log, "to object to an answer before the TALLY", err)
+			logAttempt(e.p.v.Log, "to object to an answer before the TALLY", err)
 			return
 		}
-		e.p.propose(ctx, q, lines, record.TallyBody{})
+		e.p.proposeOnce(ctx, q, lines, record.TallyBody{})
 	})
 }
 
-// Submit implements verifier.Ledger. The rest of this verifier is honest and would accuse it.
+// Submit implements verifier.Ledger. The rest of this verifier is honest and would file evidence against itself.
 func (e eager) Submit(ctx context.Context, leaf []byte) (uint64, error) {
 	if r, err := record.Decode(leaf); err == nil && r.Type == record.TypeEvidence {
 		return 0, errDouble
@@ -100,8 +101,8 @@ func (e eager) Submit(ctx context.Context, leaf []byte) (uint64, error) {
 	return e.Ledger.Submit(ctx, leaf)
 }
 
-// there lists the answers that other verifiers have by now.
-func (p *proposer) there(ctx context.Context, q *fsm.Query) (lines []record.Reply, any bool) {
+// currentAnswers returns a list of the answers that the verifiers have so far.
+func (p *proposer) currentAnswers(ctx context.Context, q *fsm.Query) (lines []record.Reply, any bool) {
 	for _, path := range q.Asked {
 		lines = append(lines, record.Reply{Gateway: path, Code: record.ExcludedMissing})
 	}
@@ -110,7 +111,7 @@ func (p *proposer) there(ctx context.Context, q *fsm.Query) (lines []record.Repl
 		if err != nil || len(ids) == 0 {
 			continue
 		}
-		_ = p.Peers.GetHanded(ctx, other.ID, q.ID, ids, func(item wire.Item) error { // or later
+		_ = p.Peers.GetHanded(ctx, other.ID, q.ID, ids, func(item wire.Item) error { // the next poll retries
 			path, a, err := q.ReadAnswer(item.Leaf)
 			if err == nil && !a.Declined() {
 				i, _ := slices.BinarySearch(q.Asked, path)

@@ -16,31 +16,29 @@ import (
 	"statnet/wire"
 )
 
-// postTimeout bounds a lie.
+// postTimeout bounds one false proposal.
 const postTimeout = 10 * time.Second
 
-// proposer is a verifier that puts a list of its own to the others, in the place of the honest
-// one:
+// proposer is a verifier that proposes a falsified list of answers in place of the honest one:
 //
 //	honest TALLY ─▶ its list ─line─▶ another list ─▶ its sum ─▶ approvals? ─▶ ledger
 type proposer struct {
 	verifier.Peers
 	v    *verifier.Verifier
-	what string                                                  // it proposes, for the log
+	what string                                                  // describes the proposal in the log
 	line func(p *proposer, q *fsm.Query, i int, r *record.Reply) // changes a line of the list
 
 	mu    sync.Mutex
-	tried map[record.Hash]bool // by question; guarded by mu
+	tried map[record.Hash]bool // by query; guarded by mu
 }
 
-// Approve implements verifier.Peers: what this verifier was about to propose is not what the
-// others are asked for.
+// Approve implements verifier.Peers. It replaces this verifier's own first TALLY by the false one.
 func (p *proposer) Approve(ctx context.Context, id string, t uint16, body []byte) ([]byte, error) {
 	var b record.TallyBody
 	if record.Type(t) != record.TypeTally || record.DecodeStrict(body, &b) != nil || b.Attempt != record.AttemptTotal || p.query(b.QueryID) == nil {
 		return p.Peers.Approve(ctx, id, t, body)
 	}
-	p.instead(ctx, p.v.ID, b)
+	p.falsifyTally(ctx, p.v.ID, b)
 	return nil, errDouble
 }
 
@@ -49,22 +47,22 @@ func (p *proposer) query(id record.Hash) (q *fsm.Query) {
 	return q
 }
 
-// instead lies about the list of an honest TALLY, which by has.
-func (p *proposer) instead(ctx context.Context, by string, honest record.TallyBody) {
+// falsifyTally proposes a falsified copy of an honest TALLY, whose list verifier by holds.
+func (p *proposer) falsifyTally(ctx context.Context, by string, honest record.TallyBody) {
 	list, err := p.v.Ledger.Blobs().Get(honest.List, record.MaxReplies)
 	if err != nil {
 		list, err = p.Peers.Blob(ctx, by, honest.List[:], record.MaxReplies)
 	}
 	if err != nil {
-		return // who has proposed it is gone
+		return // the proposer is gone
 	}
 	if lines, err := record.DecodeReplies(list); err == nil {
-		p.propose(ctx, p.query(honest.QueryID), lines, honest)
+		p.proposeOnce(ctx, p.query(honest.QueryID), lines, honest)
 	}
 }
 
-// propose puts the lie about a question to the others, once.
-func (p *proposer) propose(ctx context.Context, q *fsm.Query, lines []record.Reply, honest record.TallyBody) {
+// proposeOnce makes the false proposal, at most once per query.
+func (p *proposer) proposeOnce(ctx context.Context, q *fsm.Query, lines []record.Reply, honest record.TallyBody) {
 	p.mu.Lock()
 	tried := p.tried[q.ID]
 	p.tried[q.ID] = true
@@ -72,17 +70,17 @@ func (p *proposer) propose(ctx context.Context, q *fsm.Query, lines []record.Rep
 	if tried {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), postTimeout) // who calls has given up before
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), postTimeout) // outlives the caller's timeout
 	defer cancel()
-	kind, body, err := p.lie(ctx, q, lines, honest)
+	kind, body, err := p.falseBody(ctx, q, lines, honest)
 	if err == nil {
-		err = p.post(ctx, kind, body)
+		err = p.approveAndSubmit(ctx, kind, body)
 	}
-	try(p.v.Log, "to end a question with "+p.what, err)
+	logAttempt(p.v.Log, "to end a question with "+p.what, err)
 }
 
-// lie is a TALLY of another list or sum, or the END of a question without valid answers.
-func (p *proposer) lie(ctx context.Context, q *fsm.Query, lines []record.Reply, honest record.TallyBody) (record.Type, any, error) {
+// falseBody returns a TALLY for the falsified list, or an END if that list includes no answer.
+func (p *proposer) falseBody(ctx context.Context, q *fsm.Query, lines []record.Reply, honest record.TallyBody) (record.Type, any, error) {
 	for i := range lines {
 		p.line(p, q, i, &lines[i])
 	}
@@ -99,13 +97,13 @@ func (p *proposer) lie(ctx context.Context, q *fsm.Query, lines []record.Reply, 
 	}
 	b := q.TallyBody(digest)
 	b.Newest, b.Servers = honest.Newest, honest.Servers
-	b.C0, b.C1, err = p.add(ctx, q, lines)
+	b.C0, b.C1, err = p.sumAnswers(ctx, q, lines)
 	return record.TypeTally, b, err
 }
 
-// add gives the hashes of the sum, and keeps what the querier would ask for.
-func (p *proposer) add(ctx context.Context, q *fsm.Query, lines []record.Reply) (c0, c1 record.Hash, err error) {
-	all, err := ciphertextsOf(lines, func(ids [][]byte, got func(wire.Item) error) error { return p.fetch(ctx, q, ids, got) })
+// sumAnswers returns the hashes of the sum and stores its c0, which the querier would fetch.
+func (p *proposer) sumAnswers(ctx context.Context, q *fsm.Query, lines []record.Reply) (c0, c1 record.Hash, err error) {
+	all, err := ciphertextsOf(lines, func(ids [][]byte, got func(wire.Item) error) error { return p.fetchAnswers(ctx, q, ids, got) })
 	if err != nil {
 		return c0, c1, err
 	}
@@ -117,8 +115,8 @@ func (p *proposer) add(ctx context.Context, q *fsm.Query, lines []record.Reply) 
 	return c0, c1, p.v.Ledger.PutBlob(c0, sum.C0())
 }
 
-// fetch gets answers from whichever verifiers have them.
-func (p *proposer) fetch(ctx context.Context, q *fsm.Query, ids [][]byte, got func(wire.Item) error) error {
+// fetchAnswers fetches answers from whichever verifiers have them.
+func (p *proposer) fetchAnswers(ctx context.Context, q *fsm.Query, ids [][]byte, got func(wire.Item) error) error {
 	var lacking []record.Hash
 	for _, id := range ids {
 		lacking = append(lacking, record.Hash(id))
@@ -134,13 +132,14 @@ func (p *proposer) fetch(ctx context.Context, q *fsm.Query, ids [][]byte, got fu
 		})
 	}
 	if len(lacking) > 0 {
-		return fmt.Errorf("%d answers are nowhere", len(lacking))
+		return fmt.Errorf("no verifier has %d of the answers", len(lacking))
 	}
 	return nil
 }
 
-// post asks the others to approve, and logs the record if a quorum does.
-func (p *proposer) post(ctx context.Context, kind record.Type, body any) error {
+// approveAndSubmit asks the other verifiers for approval, and submits the record if it has a
+// quorum.
+func (p *proposer) approveAndSubmit(ctx context.Context, kind record.Type, body any) error {
 	own, err := record.Approve(p.v.Origin, p.v.Signer, kind, body)
 	if err != nil {
 		return err

@@ -20,11 +20,11 @@ const wordBits = 53
 
 var params = he.Std4096()
 
-// one is what a plaintext of 1 adds to a coefficient of a ciphertext.
+// one returns what a plaintext of 1 adds to a coefficient of a ciphertext.
 func one() [2]uint64 { return params.Delta }
 
-// huge is 2^75: noise that hides behind the rounding of the plaintext and, times
-// the key, stands in an opened sum in the open.
+// huge returns 2^75. Noise of that size vanishes when the plaintext is rounded, but its product
+// with the key is visible in a decrypted sum.
 func huge() [2]uint64 { return [2]uint64{1 << 11, 0} }
 
 // pair is the two polynomials of a ciphertext, or of a sum.
@@ -35,14 +35,14 @@ func pairOf(ct *he.Ciphertext) pair {
 	return pair{zk.Residues(c0), zk.Residues(c1)}
 }
 
-// DropsOne leaves the last of the accepted ciphertexts out of a sum.
+// DropsOne omits the last of the accepted ciphertexts from a sum.
 func DropsOne(all []pair) []pair { return all[:len(all)-1] }
 
-// DoublesOne adds the first one twice.
+// DoublesOne adds the first ciphertext twice.
 func DoublesOne(all []pair) []pair { return append(slices.Clone(all), all[0]) }
 
-// total is the ciphertext that all add up to, behind the head of one of them.
-func total(head []byte, all []pair) []byte {
+// encodeSum returns the encoded sum of all, under the header of the ciphertext head.
+func encodeSum(head []byte, all []pair) []byte {
 	sum := all[0]
 	for _, p := range all[1:] {
 		sum = pair{plus(sum.c0, p.c0), plus(sum.c1, p.c1)}
@@ -50,8 +50,8 @@ func total(head []byte, all []pair) []byte {
 	return encode(head[:headerSize], sum.c0, sum.c1)
 }
 
-// pairs reads ciphertexts.
-func pairs(h *he.Context, generation uint64, all [][]byte) (out []pair, err error) {
+// parsePairs parses encoded ciphertexts.
+func parsePairs(h *he.Context, generation uint64, all [][]byte) (out []pair, err error) {
 	for _, data := range all {
 		ct, err := h.ParseCiphertext(generation, data)
 		if err != nil {
@@ -84,14 +84,14 @@ func minus(a, b zk.Residues) zk.Residues {
 	return out
 }
 
-// plus adds them.
+// plus adds a and b, coefficient by coefficient.
 func plus(a, b zk.Residues) zk.Residues {
 	zero := zk.Residues{Q0: make([]uint64, len(b.Q0)), Q1: make([]uint64, len(b.Q1))}
 	return minus(a, minus(zero, b))
 }
 
-// encode writes polynomials behind a head, as package he does: 53 bits a
-// residue, little-endian bit order, each prime's padded to a byte.
+// encode appends polynomials to a header as package he does: 53 bits per residue in little-endian
+// bit order, with each prime's residues padded to a whole byte.
 func encode(head []byte, polys ...zk.Residues) []byte {
 	out := bytes.Clone(head)
 	for _, p := range polys {

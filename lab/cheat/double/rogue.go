@@ -16,7 +16,7 @@ import (
 	"statnet/roles/server"
 )
 
-// rogue is a dealer who waits for everybody else's sub-keys.
+// rogue is a dealer that waits for all other sub-keys before it reveals its last one.
 type rogue struct {
 	server.Verifiers // the real ones
 	s                *server.Server
@@ -26,9 +26,9 @@ type rogue struct {
 	made []byte // the leaf of the rogue sub-key; guarded by mu
 }
 
-// RogueKey reveals, in the first key generation, a last sub-key that cancels all
-// others, so that the collective key would be one that this server alone knows.
-// Afterwards it is honest.
+// RogueKey makes a server try a rogue-key attack in the first key generation: its last sub-key
+// cancels all others, so that it alone would know the collective key. Afterwards the server is
+// honest.
 func RogueKey(s *server.Server) {
 	index := 1 + slices.IndexFunc(s.Cluster.Servers, func(c config.Server) bool { return c.ID == s.ID })
 	s.Verifiers = &rogue{Verifiers: s.Verifiers, s: s, index: index}
@@ -44,7 +44,7 @@ func (r *rogue) Submit(ctx context.Context, leaf []byte) (uint64, error) {
 	case k.Round == record.RoundComplaint: // about its own rogue key
 		k.Round = record.RoundConfirm
 		leaf, err = record.Seal(r.s.Origin, r.s.Signer, k)
-		try(r.s.Log, "CONFIRM of its own rogue sub-key", err)
+		logAttempt(r.s.Log, "CONFIRM of its own rogue sub-key", err)
 	}
 	if err != nil {
 		return 0, err
@@ -75,16 +75,16 @@ func (r *rogue) reveal(ctx context.Context, rec *record.KeyGen, leaf []byte) ([]
 		}
 		return nil, errors.New("waits until all other sub-keys are known")
 	}
-	made, err := r.cancel(ctx, crs, k, rec)
+	made, err := r.cancelOthers(ctx, crs, k, rec)
 	if err == nil {
 		r.made = made
 	}
 	return made, err
 }
 
-// cancel makes b = b* - (all other b): with it the sum is b*, of a secret that
-// nobody else has a part of.
-func (r *rogue) cancel(ctx context.Context, crs he.CRS, k *fsm.Key, rec *record.KeyGen) ([]byte, error) {
+// cancelOthers returns the record of the sub-key b = b* - (sum of all other b). The collective key
+// would then be b*, whose secret only this server knows.
+func (r *rogue) cancelOthers(ctx context.Context, crs he.CRS, k *fsm.Key, rec *record.KeyGen) ([]byte, error) {
 	set := he.Set(rec.Set)
 	own, err := r.s.HE.Contribute(crs, set)
 	if err != nil {
@@ -113,7 +113,7 @@ func (r *rogue) cancel(ctx context.Context, crs he.CRS, k *fsm.Key, rec *record.
 	if err := r.Verifiers.PutBlob(ctx, rec.Digest[:], data); err != nil {
 		return nil, err
 	}
-	if inForce(r.s.Ledger) != (record.Hash{}) {
+	if currentManifest(r.s.Ledger) != (record.Hash{}) {
 		proof, err := r.prove(ctx, crs, set, own, data)
 		if err != nil {
 			return nil, err
@@ -126,19 +126,19 @@ func (r *rogue) cancel(ctx context.Context, crs he.CRS, k *fsm.Key, rec *record.
 	return record.Seal(r.s.Origin, r.s.Signer, rec)
 }
 
-// prove tries to prove the rogue key; what it gets is a proof of its own one.
+// prove tries to prove the rogue sub-key, and falls back on a proof of the server's own.
 func (r *rogue) prove(ctx context.Context, crs he.CRS, set he.Set, own *he.Contribution, data []byte) ([]byte, error) {
 	sub, err := r.s.HE.ParseContribution(crs, set, data)
 	if err != nil {
 		return nil, fmt.Errorf("this is not how a sub-key is encoded: %w", err)
 	}
 	w := zk.KeyShareWitness{S: own.Witness().S, E: own.Witness().E}
-	p, err := r.s.Prover.ProveKeyShare(ctx, inForce(r.s.Ledger), keys.SubKeyStatement(r.s.HE, r.s.Origin, crs, sub), w)
-	try(r.s.Log, "a proof of a sub-key that cancels all others", err)
+	p, err := r.s.Prover.ProveKeyShare(ctx, currentManifest(r.s.Ledger), keys.SubKeyStatement(r.s.HE, r.s.Origin, crs, sub), w)
+	logAttempt(r.s.Log, "a proof of a sub-key that cancels all others", err)
 	if err == nil {
 		return p, nil
 	}
-	p, err = r.s.Prover.ProveKeyShare(ctx, inForce(r.s.Ledger), keys.SubKeyStatement(r.s.HE, r.s.Origin, crs, own.Reveal()), w)
-	try(r.s.Log, "that sub-key, beside a valid proof of a key of its own", err)
+	p, err = r.s.Prover.ProveKeyShare(ctx, currentManifest(r.s.Ledger), keys.SubKeyStatement(r.s.HE, r.s.Origin, crs, own.Reveal()), w)
+	logAttempt(r.s.Log, "that sub-key, beside a valid proof of a key of its own", err)
 	return p, err
 }

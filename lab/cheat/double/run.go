@@ -20,7 +20,7 @@ var gateways = map[string]func(*gateway.Gateway){
 }
 
 var servers = map[string]func(*server.Server){
-	"drop": opensOther(picks(DropsOne)), "double": opensOther(picks(DoublesOne)), "alter": opensOther(addsOwn), "share": FalseShare,
+	"drop": decryptsOtherSum(picks(DropsOne)), "double": decryptsOtherSum(picks(DoublesOne)), "alter": decryptsOtherSum(addsOwn), "share": FalseShare,
 	"rogue": RogueKey, "early": OpensEarly, "absent": KeepsAway,
 }
 
@@ -30,14 +30,13 @@ var verifiers = map[string]func(*node.Node) Verifier{
 	"fork":        func(n *node.Node) Verifier { return Forks(func() *node.Node { return n }) },
 }
 
-// Gateway, Server and VerifierOn find a double by the name of its cheat; nil if
-// there is none.
+// Gateway returns the function that turns a gateway into the double of the named cheat, or nil.
 func Gateway(name string) func(*gateway.Gateway) { return gateways[name] }
 
-// Server is Gateway for servers.
+// Server is like [Gateway], for servers.
 func Server(name string) func(*server.Server) { return servers[name] }
 
-// VerifierOn is Gateway for the verifier of an opened node.
+// VerifierOn returns the double of the named cheat for the verifier on n, and whether there is one.
 func VerifierOn(name string, n *node.Node) (Verifier, bool) {
 	make, ok := verifiers[name]
 	if !ok {
@@ -46,8 +45,7 @@ func VerifierOn(name string, n *node.Node) (Verifier, bool) {
 	return make(n), true
 }
 
-// Run is the process of a node that cheats, until ctx is cancelled. Ready is
-// called once, as the role would.
+// Run runs a cheating node until ctx is cancelled. It calls ready once, when the honest role would.
 func Run(ctx context.Context, n *node.Node, k cheat.Kind, ready func()) error {
 	n.Log.Warn("this node cheats", "role", k.Role, "cheat", k.Name)
 	switch k.Role {

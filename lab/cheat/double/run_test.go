@@ -104,7 +104,7 @@ func TestCheatsOnlyInDemonstrations(t *testing.T) {
 func TestInventedMinuteCounts(t *testing.T) {
 	old := zk.State{}
 	for _, epoch := range []uint32{1, 5_900_000, 5_900_001, 5_900_100} {
-		next, err := old.Apply(minuteOf(old, epoch))
+		next, err := old.Apply(syntheticMinute(old, epoch))
 		if err != nil {
 			t.Fatalf("epoch %d: %v", epoch, err)
 		}
@@ -117,7 +117,7 @@ func TestInventedMinuteCounts(t *testing.T) {
 
 // TestShortBeatIsRefusedByTheCircuitsRules: and counted by the double.
 func TestShortBeatIsRefusedByTheCircuitsRules(t *testing.T) {
-	in := minuteOf(zk.State{}, 7)
+	in := syntheticMinute(zk.State{}, 7)
 	state, err := zk.State{}.Apply(in)
 	if err != nil {
 		t.Fatal(err)

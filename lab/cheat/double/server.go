@@ -7,7 +7,7 @@ import (
 	"statnet/wire"
 )
 
-// absent is how a server that keeps out of questions reaches the verifiers.
+// absent is the verifier client of a server that takes no part in decryption.
 type absent struct{ server.Verifiers }
 
 // Announce implements server.Verifiers.
@@ -16,5 +16,5 @@ func (absent) Announce(context.Context, []byte) {}
 // HandIn implements server.Verifiers.
 func (absent) HandIn(context.Context, string, wire.Item) error { return errDouble }
 
-// KeepsAway takes its part in making keys, and never says that it can open anything.
+// KeepsAway makes a server take part in key generation but never announce itself or submit a share.
 func KeepsAway(s *server.Server) { s.Verifiers = absent{s.Verifiers} }

@@ -16,24 +16,25 @@ import (
 	"statnet/wire"
 )
 
-// swap is the verifiers as a server reaches them who hands in another share than its own.
-type swap struct {
+// shareSwapper is the verifier client of a server that submits a different share than it has made.
+type shareSwapper struct {
 	server.Verifiers
 	s *server.Server
-	// other makes a share, and its proof if there are any.
+	// other returns the substitute share and, if the key uses proofs, its proof.
 	other func(ctx context.Context, k *record.KeySwitch, share, proof []byte) ([]byte, []byte, error)
 
 	mu   sync.Mutex
 	made map[record.Hash]wire.Item // by id of the honest one; guarded by mu
 }
 
-// swaps lets a server sign and hand in other shares than it has made, each always the same.
-func swaps(s *server.Server, other func(ctx context.Context, k *record.KeySwitch, share, proof []byte) ([]byte, []byte, error)) {
-	s.Verifiers = &swap{Verifiers: s.Verifiers, s: s, other: other, made: map[record.Hash]wire.Item{}}
+// swapShares makes a server sign and submit substitutes for its shares. A retry submits the same
+// substitute.
+func swapShares(s *server.Server, other func(ctx context.Context, k *record.KeySwitch, share, proof []byte) ([]byte, []byte, error)) {
+	s.Verifiers = &shareSwapper{Verifiers: s.Verifiers, s: s, other: other, made: map[record.Hash]wire.Item{}}
 }
 
 // HandIn implements server.Verifiers.
-func (v *swap) HandIn(ctx context.Context, first string, item wire.Item) error {
+func (v *shareSwapper) HandIn(ctx context.Context, first string, item wire.Item) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	id := record.Hash(sha256.Sum256(item.Leaf))
@@ -47,11 +48,11 @@ func (v *swap) HandIn(ctx context.Context, first string, item wire.Item) error {
 		if len(item.Blobs) > 1 {
 			proof = item.Blobs[1]
 		}
-		k := e.Payload.(*record.KeySwitch) // servers hand in nothing else
-		// It may take longer than this try: then it is there for the next one.
+		k := e.Payload.(*record.KeySwitch) // servers submit nothing else
+		// This may outlast the attempt, in which case the next one finds the result.
 		share, proof, err := v.other(context.WithoutCancel(ctx), k, item.Blobs[0], proof)
 		if err == nil {
-			made, err = handedIn(v.s, k, share, proof)
+			made, err = signShare(v.s, k, share, proof)
 		}
 		if err != nil {
 			return err
@@ -61,19 +62,19 @@ func (v *swap) HandIn(ctx context.Context, first string, item wire.Item) error {
 	return v.Verifiers.HandIn(ctx, first, made)
 }
 
-// opensOther lets the first server open another sum than the accepted one, which change makes
-// of the same ciphertexts. The proof is a valid one about that sum, under the context of the
-// accepted one.
-func opensOther(change func(ctx context.Context, s *server.Server, q *fsm.Query, all []pair) ([]pair, error)) func(*server.Server) {
+// decryptsOtherSum makes the first server submit a share for a different sum, which change derives
+// from the accepted ciphertexts. The proof is valid for that sum, under the context of the accepted
+// one.
+func decryptsOtherSum(change func(ctx context.Context, s *server.Server, q *fsm.Query, all []pair) ([]pair, error)) func(*server.Server) {
 	return func(s *server.Server) {
-		p := partOf(s)
+		p := keyHolderOf(s)
 		s.Prover = unproven{s.Prover}
-		swaps(s, func(ctx context.Context, k *record.KeySwitch, _, _ []byte) ([]byte, []byte, error) {
-			q, all, err := accepted(ctx, s, k.QueryID)
+		swapShares(s, func(ctx context.Context, k *record.KeySwitch, _, _ []byte) ([]byte, []byte, error) {
+			q, all, err := acceptedCiphertexts(ctx, s, k.QueryID)
 			if err != nil {
 				return nil, nil, err
 			}
-			sum, err := pairs(s.HE, q.KeyGeneration, all)
+			sum, err := parsePairs(s.HE, q.KeyGeneration, all)
 			if err == nil {
 				sum, err = change(ctx, s, q, sum)
 			}
@@ -81,8 +82,8 @@ func opensOther(change func(ctx context.Context, s *server.Server, q *fsm.Query,
 				return nil, nil, err
 			}
 			o := keys.OpeningOf(q)
-			share, err := p.share(ctx, q, o.Active, total(all[0], sum), s.HE.OpeningContext(o))
-			try(s.Log, "a share of another sum than the accepted one", err)
+			share, err := p.makeShare(ctx, q, o.Active, encodeSum(all[0], sum), s.HE.OpeningContext(o))
+			logAttempt(s.Log, "a share of another sum than the accepted one", err)
 			if err != nil {
 				return nil, nil, err
 			}
@@ -91,7 +92,7 @@ func opensOther(change func(ctx context.Context, s *server.Server, q *fsm.Query,
 	}
 }
 
-// unproven makes nothing of the proof of a share that nobody will see: that takes seconds.
+// unproven skips the proof of a share that will be discarded, because proving takes seconds.
 type unproven struct{ server.Prover }
 
 // ProveKeySwitch implements server.Prover.
@@ -99,14 +100,14 @@ func (unproven) ProveKeySwitch(context.Context, record.Hash, zk.KeySwitchStateme
 	return make(zk.Proof, record.ProofSize), nil
 }
 
-// picks changes a sum without anything new.
+// picks adapts a function that only selects among the accepted ciphertexts.
 func picks(pick func([]pair) []pair) func(context.Context, *server.Server, *fsm.Query, []pair) ([]pair, error) {
 	return func(_ context.Context, _ *server.Server, _ *fsm.Query, all []pair) ([]pair, error) {
 		return pick(all), nil
 	}
 }
 
-// addsOwn adds an encryption of its own to a sum: 1 ms, well formed.
+// addsOwn adds a well-formed encryption of 1 ms to a sum.
 func addsOwn(ctx context.Context, s *server.Server, q *fsm.Query, all []pair) ([]pair, error) {
 	var k *fsm.Key
 	s.Ledger.View(func(st *fsm.State) { k, _ = st.Key(q.KeyGeneration) })
@@ -129,8 +130,8 @@ func addsOwn(ctx context.Context, s *server.Server, q *fsm.Query, all []pair) ([
 	return append(all, pairOf(ct)), nil
 }
 
-// accepted gives the ciphertexts in the sum of a question's newest TALLY.
-func accepted(ctx context.Context, s *server.Server, id record.Hash) (q *fsm.Query, ciphertexts [][]byte, err error) {
+// acceptedCiphertexts returns the ciphertexts in the sum of a query's newest TALLY.
+func acceptedCiphertexts(ctx context.Context, s *server.Server, id record.Hash) (q *fsm.Query, ciphertexts [][]byte, err error) {
 	s.Ledger.View(func(st *fsm.State) { q, _ = st.Query(id) })
 	if q == nil || q.Newest() == nil {
 		return nil, nil, errDouble
@@ -152,7 +153,7 @@ func accepted(ctx context.Context, s *server.Server, id record.Hash) (q *fsm.Que
 	return q, ciphertexts, err
 }
 
-// ciphertextsOf fetches those of the answers that a list has in its sum.
+// ciphertextsOf fetches the ciphertexts of the answers that a list includes.
 func ciphertextsOf(lines []record.Reply, fetch func(ids [][]byte, got func(wire.Item) error) error) (out [][]byte, err error) {
 	var ids [][]byte
 	for _, line := range lines {
@@ -175,7 +176,7 @@ func ciphertextsOf(lines []record.Reply, fetch func(ids [][]byte, got func(wire.
 	return out, err
 }
 
-// shifter is a server that moves its shares.
+// shifter is the prover of a server that shifts its shares.
 type shifter struct {
 	server.Prover
 	s *server.Server
@@ -184,13 +185,12 @@ type shifter struct {
 	other map[record.Hash][]byte // by digest of the true share, what is sent instead; guarded by mu
 }
 
-// FalseShare moves what its share opens by one unit of the sum of intervals,
-// beside a valid proof of the true share that is bound to the false one's
-// digest.
+// FalseShare makes a server shift its share by one unit of the sum of intervals. It attaches a
+// valid proof of the true share that is bound to the false one's digest.
 func FalseShare(s *server.Server) {
 	f := &shifter{Prover: s.Prover, s: s, other: map[record.Hash][]byte{}}
 	s.Prover = f
-	swaps(s, func(_ context.Context, _ *record.KeySwitch, share, proof []byte) ([]byte, []byte, error) {
+	swapShares(s, func(_ context.Context, _ *record.KeySwitch, share, proof []byte) ([]byte, []byte, error) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		if other := f.other[sha256.Sum256(share)]; other != nil {
@@ -220,17 +220,17 @@ func (f *shifter) ProveKeySwitch(ctx context.Context, manifest record.Hash, st z
 	f.other[st.Share] = data
 	f.mu.Unlock()
 	p, err := f.Prover.ProveKeySwitch(ctx, manifest, lied, w)
-	try(f.s.Log, "a proof of a share moved by one unit", err)
+	logAttempt(f.s.Log, "a proof of a share moved by one unit", err)
 	if err == nil {
 		return p, nil
 	}
 	st.Share = lied.Share
 	p, err = f.Prover.ProveKeySwitch(ctx, manifest, st, w)
-	try(f.s.Log, "a valid proof of the true share under the digest of the false one", err)
+	logAttempt(f.s.Log, "a valid proof of the true share under the digest of the false one", err)
 	return p, err
 }
 
-// header is that of an encoded object of package he.
+// header returns the header of an encoded object of package he.
 func header(kind he.Kind, epoch uint64) []byte {
 	out := append([]byte("SNHE"), 1, byte(kind), 0, 0)
 	out = binary.BigEndian.AppendUint64(out, epoch)

@@ -18,8 +18,9 @@ type ledger interface {
 	Until(ctx context.Context, cond func(*fsm.State) bool) error
 }
 
-// accompany runs a ledger and calls do for every question, once, as soon as gateways may answer.
-func accompany(ctx context.Context, l ledger, do func(context.Context, *fsm.Query)) error {
+// runWithQueries runs a ledger and calls do once for every query, as soon as gateways may answer
+// it.
+func runWithQueries(ctx context.Context, l ledger, do func(context.Context, *fsm.Query)) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.Go(func() error { return l.Run(ctx) })
 	eg.Go(func() error {
@@ -43,13 +44,14 @@ func accompany(ctx context.Context, l ledger, do func(context.Context, *fsm.Quer
 	return eg.Wait()
 }
 
-// glances is the pause between two looks for a first answer.
-const glances = 20 * time.Millisecond
+// pollInterval is the pause between two polls for a first answer.
+const pollInterval = 20 * time.Millisecond
 
 var errLate = errors.New("the TALLY was faster")
 
-// glance looks for the first answer to q until it sees one, or the answers are added up.
-func glance(ctx context.Context, l ledger, q *fsm.Query, look func() bool) error {
+// pollUntilTally calls look until it reports true. It returns errLate once q has left the phase
+// OPEN.
+func pollUntilTally(ctx context.Context, l ledger, q *fsm.Query, look func() bool) error {
 	for !look() {
 		late := false
 		l.View(func(s *fsm.State) {
@@ -62,7 +64,7 @@ func glance(ctx context.Context, l ledger, q *fsm.Query, look func() bool) error
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(glances):
+		case <-time.After(pollInterval):
 		}
 	}
 	return nil

@@ -12,20 +12,21 @@ import (
 	"statnet/roles/server"
 )
 
-// part is the first server's part of the collective key, past its own gate. It dealt every
-// seed that it takes.
-type part struct {
+// keyHolder uses the first server's share of the collective key without passing its gate. That
+// server has dealt all the seeds that it needs.
+type keyHolder struct {
 	s      *server.Server
 	prover server.Prover // the real one
 }
 
-// partOf returns the part of a server, with the prover that it has now.
-func partOf(s *server.Server) *part { return &part{s: s, prover: s.Prover} }
+// keyHolderOf returns the keyHolder of a server, with the server's current prover.
+func keyHolderOf(s *server.Server) *keyHolder { return &keyHolder{s: s, prover: s.Prover} }
 
-// share opens one ciphertext for who asks q, together with another server. Its proof is
-// valid, under the context of the opening that it claims to be of: the zero one is its own.
-func (p *part) share(ctx context.Context, q *fsm.Query, active []int, ciphertext []byte, claims he.Digest) (*he.Share, error) {
-	key, err := p.key(ctx, q.KeyGeneration)
+// makeShare returns a key-switch share of one ciphertext for the querier of q, with active as the
+// decryption set. Its proof is valid under the context claims, or under its true context if claims
+// is zero.
+func (p *keyHolder) makeShare(ctx context.Context, q *fsm.Query, active []int, ciphertext []byte, claims he.Digest) (*he.Share, error) {
+	key, err := p.serverKey(ctx, q.KeyGeneration)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +46,7 @@ func (p *part) share(ctx context.Context, q *fsm.Query, active []int, ciphertext
 		Ciphertexts: []he.Digest{he.DigestOf(ciphertext)}, QuerierKey: q.Record.QuerierKey, Active: active}
 	o.C0, o.C1 = sum.Hashes()
 	var prover he.ShareProver
-	if inForce(p.s.Ledger) != (record.Hash{}) {
+	if currentManifest(p.s.Ledger) != (record.Hash{}) {
 		prover = claimant{p, claims}
 	}
 	opener, err := p.s.HE.NewOpener(key, openGate{}, &he.MemoryLog{}, prover)
@@ -56,7 +57,7 @@ func (p *part) share(ctx context.Context, q *fsm.Query, active []int, ciphertext
 	return opener.Share(ctx, o, to, func() ([]byte, error) { return ciphertext, nil })
 }
 
-// sumOf adds ciphertexts up as everybody does.
+// sumOf sums ciphertexts as the honest nodes do.
 func sumOf(h *he.Context, generation uint64, all ...[]byte) (*he.Sum, error) {
 	sum, err := h.NewSum(generation, fsm.K)
 	if err != nil {
@@ -80,9 +81,9 @@ type openGate struct{}
 // Admit implements he.Gate.
 func (openGate) Admit(context.Context, he.Opening, he.Digest) error { return nil }
 
-// claimant proves shares under the context of another opening.
+// claimant proves shares under the context of another decryption.
 type claimant struct {
-	*part
+	*keyHolder
 	context he.Digest // zero: the true one
 }
 
@@ -91,11 +92,11 @@ func (c claimant) ProveShare(ctx context.Context, st he.ShareStatement, w *he.Sh
 	if c.context != (he.Digest{}) {
 		st.Context = c.context
 	}
-	return c.prover.ProveKeySwitch(ctx, inForce(c.s.Ledger), keys.ShareStatement(c.s.Origin, st), zk.KeySwitchWitness{Sigma: w.Sigma, V: w.V})
+	return c.prover.ProveKeySwitch(ctx, currentManifest(c.s.Ledger), keys.ShareStatement(c.s.Origin, st), zk.KeySwitchWitness{Sigma: w.Sigma, V: w.V})
 }
 
-// key is this server's part of a key, from the seeds that it dealt.
-func (p *part) key(ctx context.Context, epoch uint64) (*he.ServerKey, error) {
+// serverKey rebuilds this server's key share from the seeds that it dealt.
+func (p *keyHolder) serverKey(ctx context.Context, epoch uint64) (*he.ServerKey, error) {
 	var k *fsm.Key
 	p.s.Ledger.View(func(st *fsm.State) { k, _ = st.Key(epoch) })
 	if k == nil {
@@ -127,7 +128,7 @@ func (p *part) key(ctx context.Context, epoch uint64) (*he.ServerKey, error) {
 	return p.s.HE.NewServerKey(1, crs, seeds, subs)
 }
 
-// fetcher gets blobs as package keys asks for them.
+// fetcher adapts a server's verifier client to [keys.Fetch].
 func fetcher(s *server.Server) keys.Fetch {
 	v := s.Verifiers
 	return func(ctx context.Context, digest record.Hash, limit int64) ([]byte, error) {

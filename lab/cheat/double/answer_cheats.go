@@ -17,9 +17,9 @@ import (
 	"statnet/wire"
 )
 
-// encrypted replaces the ciphertext by one of the sums between the states of w,
-// and returns statement and witness about that.
-func (d *draft) encrypted(st zk.AnswerStatement, w zk.AnswerWitness) (zk.AnswerStatement, zk.AnswerWitness, error) {
+// reencrypt replaces the ciphertext by an encryption of the sums between the states of w, and
+// returns the matching statement and witness.
+func (d *draft) reencrypt(st zk.AnswerStatement, w zk.AnswerWitness) (zk.AnswerStatement, zk.AnswerWitness, error) {
 	m, err := zk.Plaintext(st.Sel, w.Start, w.End, w.Cells...)
 	if err != nil {
 		return st, w, err
@@ -35,10 +35,10 @@ func (d *draft) encrypted(st zk.AnswerStatement, w zk.AnswerWitness) (zk.AnswerS
 	return st, w, nil
 }
 
-// instead answers from other states than the accepted ones, with a valid proof about the
-// commitments of those, which the signed record names, too.
-func (l *liar) instead(ctx context.Context, what string, d *draft, w zk.AnswerWitness) (zk.Proof, error) {
-	lied, w, err := d.encrypted(d.st, w)
+// proveOtherStates answers from other states than the accepted ones. The proof is valid for the
+// commitments of those states, and the signed record names them too.
+func (l *answerForger) proveOtherStates(ctx context.Context, what string, d *draft, w zk.AnswerWitness) (zk.Proof, error) {
+	lied, w, err := d.reencrypt(d.st, w)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func (l *liar) instead(ctx context.Context, what string, d *draft, w zk.AnswerWi
 		return p, nil
 	}
 	lied.Start, lied.End = commitments(w.Start), commitments(w.End)
-	d.says = func(a *record.Answer) {
+	d.editRecord = func(a *record.Answer) {
 		for i := range w.Start {
 			a.Opened[i] = record.Opened{End: lied.End[i]}
 			if w.Start[i] != (zk.State{}) {
@@ -71,8 +71,8 @@ func commitments(states []zk.State) (out [][32]byte) {
 // epochMS is the length of an epoch.
 const epochMS = record.WindowGrain * 1000
 
-// minuteOf is an epoch with a minute of heartbeats of this double's invention.
-func minuteOf(old zk.State, epoch uint32) zk.EpochInput {
+// syntheticMinute returns an epoch with a minute of synthetic heartbeats.
+func syntheticMinute(old zk.State, epoch uint32) zk.EpochInput {
 	start := uint64(epoch) * epochMS
 	in := zk.EpochInput{Epoch: epoch, Observed: 60, Rhythm: true, Beats: []zk.Beat{{RR: 600, Gap: start + 1000 - old.LastTS}}}
 	for range 99 {
@@ -81,29 +81,28 @@ func minuteOf(old zk.State, epoch uint32) zk.EpochInput {
 	return in
 }
 
-// OtherHistory rewrites what it committed to: the first patient's newest epoch
-// becomes a minute of made-up heartbeats, properly proven. It tries to commit to
-// that only once its answer is out: two records of which there can be one
-// convict their signer, and suspended gateways answer nothing.
+// OtherHistory makes a gateway rewrite its past: the first patient's newest epoch becomes a minute
+// of synthetic heartbeats, with a valid proof. The gateway submits the second SAMPLE only after its
+// answer, because equivocation suspends it, and a suspended gateway cannot answer.
 func OtherHistory(g *gateway.Gateway) {
-	again := make(chan func() error, 8) // one an answer; more are not tried
-	hands(g, func(ctx context.Context, first string, leaf []byte, blobs [][]byte, honest handIn) error {
+	again := make(chan func() error, 8) // one per answer; any beyond 8 are dropped
+	interceptAnswers(g, func(ctx context.Context, first string, leaf []byte, blobs [][]byte, honest submitFunc) error {
 		err := honest(ctx, first, leaf, blobs)
 		select {
 		case resample := <-again:
-			try(g.Config.Log, "a second SAMPLE for a committed epoch, with a valid proof of other heartbeats", resample())
+			logAttempt(g.Config.Log, "a second SAMPLE for a committed epoch, with a valid proof of other heartbeats", resample())
 		default:
 		}
 		return err
 	})
-	lies(g, func(ctx context.Context, l *liar, d *draft) (zk.Proof, error) {
+	forgeAnswers(g, func(ctx context.Context, l *answerForger, d *draft) (zk.Proof, error) {
 		old := d.w.Start[0]
-		input := minuteOf(old, d.w.End[0].Epoch)
+		input := syntheticMinute(old, d.w.End[0].Epoch)
 		other, err := old.Apply(input)
 		if err != nil {
 			return nil, fmt.Errorf("invent a minute: %w", err)
 		}
-		proven, err := l.resample(ctx, d, zk.EpochWitness{Old: old, Input: input}, other)
+		proven, err := l.proveSecondSample(ctx, d, zk.EpochWitness{Old: old, Input: input}, other)
 		if err != nil {
 			return nil, err
 		}
@@ -114,16 +113,16 @@ func OtherHistory(g *gateway.Gateway) {
 		w := d.w
 		w.End = slices.Clone(w.End)
 		w.End[0] = other
-		return l.instead(ctx, "a rewritten past", d, w)
+		return l.proveOtherStates(ctx, "a rewritten past", d, w)
 	})
 }
 
-// resample proves a SAMPLE of the first patient's other state, and returns how to
-// post it.
-func (l *liar) resample(ctx context.Context, d *draft, w zk.EpochWitness, other zk.State) (func([]gateway.Verifier) error, error) {
+// proveSecondSample proves a SAMPLE of the first patient's other state, and returns a function that
+// submits it.
+func (l *answerForger) proveSecondSample(ctx context.Context, d *draft, w zk.EpochWitness, other zk.State) (func([]gateway.Verifier) error, error) {
 	st := zk.EpochStatement{Origin: d.st.Origin, Gateway: d.st.Gateway, Pseudonym: d.st.Pseudonyms[0],
 		ComOld: w.Old.Commit(), ComNew: other.Commit(), EpochOld: w.Old.Epoch, Epoch: other.Epoch}
-	proof, err := l.Prover.ProveEpoch(ctx, inForce(l.g.Ledger), st, w)
+	proof, err := l.Prover.ProveEpoch(ctx, currentManifest(l.g.Ledger), st, w)
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +140,7 @@ func (l *liar) resample(ctx context.Context, d *draft, w zk.EpochWitness, other 
 	}, nil
 }
 
-// submitToAny puts a blob and a record on every verifier until one takes the
+// submitToAny sends a blob and a record to one verifier after another, until one accepts the
 // record.
 func submitToAny(ctx context.Context, verifiers []gateway.Verifier, leaf, digest, blob []byte) error {
 	err := errDouble
@@ -156,8 +155,8 @@ func submitToAny(ctx context.Context, verifiers []gateway.Verifier, leaf, digest
 	return err
 }
 
-// OtherPatient answers with the second patient's heartbeats for the first, and
-// before that in the name of a patient of another gateway.
+// OtherPatient makes a gateway answer first in the name of another gateway's patient, and then with
+// its second patient's heartbeats in place of the first's.
 func OtherPatient(g *gateway.Gateway) {
 	var foreign []record.Pseudonym
 	for _, other := range g.Config.Cluster.Gateways {
@@ -165,45 +164,45 @@ func OtherPatient(g *gateway.Gateway) {
 			foreign = []record.Pseudonym{record.PseudonymOf(g.Config.Cluster.Name, other.Patients[0])}
 		}
 	}
-	hands(g, func(ctx context.Context, first string, leaf []byte, blobs [][]byte, honest handIn) error {
-		// No verifier keeps a record that its rules refuse: it is not the first of two.
-		other, err := reanswer(g, leaf, func(a *record.Answer) {
+	interceptAnswers(g, func(ctx context.Context, first string, leaf []byte, blobs [][]byte, honest submitFunc) error {
+		// Verifiers do not store a refused record, so the next answer is no equivocation.
+		other, err := resignAnswer(g, leaf, func(a *record.Answer) {
 			a.Parts[0].Patients, a.Opened = foreign, a.Opened[:min(len(a.Opened), len(foreign))]
 		})
 		if len(blobs) > 0 && len(foreign) > 0 {
 			if err == nil {
 				err = honest(ctx, first, other, blobs)
 			}
-			try(g.Config.Log, "an answer in the name of another gateway's patient", err)
+			logAttempt(g.Config.Log, "an answer in the name of another gateway's patient", err)
 		}
 		return honest(ctx, first, leaf, blobs)
 	})
-	lies(g, func(ctx context.Context, l *liar, d *draft) (zk.Proof, error) {
+	forgeAnswers(g, func(ctx context.Context, l *answerForger, d *draft) (zk.Proof, error) {
 		if len(d.w.Start) < 2 {
 			return nil, errors.New("it takes two patients")
 		}
 		w := d.w
 		w.Start, w.End = slices.Clone(w.Start), slices.Clone(w.End)
 		w.Start[0], w.End[0] = w.Start[1], w.End[1]
-		return l.instead(ctx, "the second patient's heartbeats for the first", d, w)
+		return l.proveOtherStates(ctx, "the second patient's heartbeats for the first", d, w)
 	})
 }
 
-// LeavesOut answers without its first patient, with a valid proof. It says so: another number
-// of those it lacks would be refused.
+// LeavesOut makes a gateway answer without its first patient, with a valid proof. The answer
+// declares the omission, because a wrong count of omitted patients would be refused.
 func LeavesOut(g *gateway.Gateway) {
-	lies(g, func(ctx context.Context, l *liar, d *draft) (zk.Proof, error) {
+	forgeAnswers(g, func(ctx context.Context, l *answerForger, d *draft) (zk.Proof, error) {
 		if len(d.w.Start) < 2 {
 			return nil, errors.New("it takes two patients")
 		}
 		st, w := d.st, d.w
 		st.Pseudonyms, st.Start, st.End = st.Pseudonyms[1:], st.Start[1:], st.End[1:]
 		w.Start, w.End = w.Start[1:], w.End[1:]
-		st, w, err := d.encrypted(st, w)
+		st, w, err := d.reencrypt(st, w)
 		if err != nil {
 			return nil, err
 		}
-		d.says = func(a *record.Answer) {
+		d.editRecord = func(a *record.Answer) {
 			a.Parts[0].Patients, a.Opened = a.Parts[0].Patients[1:], a.Opened[1:]
 			g.Ledger.View(func(s *fsm.State) {
 				if q, ok := s.Query(a.QueryID); ok {
@@ -215,18 +214,18 @@ func LeavesOut(g *gateway.Gateway) {
 	})
 }
 
-// ReplaysAnswer is honest once and hands that answer in ever after: as it was, and made to
-// look fresh by adding an encryption of zero.
+// ReplaysAnswer makes a gateway answer honestly once and then replay that answer: unchanged, and
+// re-randomised by adding an encryption of zero.
 func ReplaysAnswer(g *gateway.Gateway) {
 	var mu sync.Mutex
 	var old wire.Item
-	var sum pair      // in its ciphertext
-	var made zk.Proof // of it
-	lies(g, func(ctx context.Context, l *liar, d *draft) (zk.Proof, error) {
+	var sum pair      // the first answer's ciphertext
+	var made zk.Proof // its proof
+	forgeAnswers(g, func(ctx context.Context, l *answerForger, d *draft) (zk.Proof, error) {
 		mu.Lock()
 		defer mu.Unlock()
 		if made == nil {
-			p, err := l.Prover.ProveAnswer(ctx, inForce(l.g.Ledger), d.st, d.w)
+			p, err := l.Prover.ProveAnswer(ctx, currentManifest(l.g.Ledger), d.st, d.w)
 			made, sum = p, pair{d.st.C0, d.st.C1}
 			return p, err
 		}
@@ -234,11 +233,11 @@ func ReplaysAnswer(g *gateway.Gateway) {
 		if err != nil {
 			return nil, err
 		}
-		d.publish(total(d.made.Bytes, []pair{sum, pairOf(zero.Ciphertext)}))
-		try(g.Config.Log, "the earlier answer plus an encryption of zero, with the earlier proof", nil)
+		d.publish(encodeSum(d.made.Bytes, []pair{sum, pairOf(zero.Ciphertext)}))
+		logAttempt(g.Config.Log, "the earlier answer plus an encryption of zero, with the earlier proof", nil)
 		return made, nil
 	})
-	hands(g, func(ctx context.Context, first string, leaf []byte, blobs [][]byte, honest handIn) error {
+	interceptAnswers(g, func(ctx context.Context, first string, leaf []byte, blobs [][]byte, honest submitFunc) error {
 		mu.Lock()
 		if old.Leaf == nil && len(blobs) > 0 {
 			old = wire.Item{Leaf: leaf, Blobs: blobs}
@@ -246,7 +245,7 @@ func ReplaysAnswer(g *gateway.Gateway) {
 		item := old
 		mu.Unlock()
 		if item.Leaf != nil && !bytes.Equal(item.Leaf, leaf) {
-			try(g.Config.Log, "the earlier answer as it was, which counts for the earlier question", honest(ctx, first, item.Leaf, item.Blobs))
+			logAttempt(g.Config.Log, "the earlier answer as it was, which counts for the earlier question", honest(ctx, first, item.Leaf, item.Blobs))
 		}
 		return honest(ctx, first, leaf, blobs)
 	})
