@@ -94,7 +94,7 @@ func repairRows(d chain.Repaired) cli.Rows {
 	rows := cli.Rows{Head: []string{"file", "result"}}
 	ledger := "whole"
 	if d.Ledger != "" {
-		ledger = fmt.Sprintf("was damaged (%s); built anew with %d records, the old file is ledger.db.damaged", d.Ledger, d.Leaves)
+		ledger = fmt.Sprintf("was damaged (%s); rebuilt with %d records, the old file is ledger.db.damaged", d.Ledger, d.Leaves)
 	}
 	rows.Add("raft.db", "whole")
 	rows.Add("signer.journal", "whole")

@@ -128,7 +128,7 @@ func TestRepair(t *testing.T) {
 	if _, errs, code := run(t, "verifier", "--config", c.file("v4")); code != 1 || !strings.Contains(errs, "ledger.db") || !strings.Contains(errs, "next:  statnet verifier repair --config") {
 		t.Errorf("start with a damaged ledger = %d, want 1 and the repair\n%s", code, errs)
 	}
-	if out, _ := succeeds(t, "verifier", "repair", "--config", c.file("v4")); !strings.Contains(out, "built anew") {
+	if out, _ := succeeds(t, "verifier", "repair", "--config", c.file("v4")); !strings.Contains(out, "rebuilt with") {
 		t.Fatalf("repair printed\n%s", out)
 	}
 	c.start("v4")
