@@ -9,12 +9,13 @@ import (
 	"statnet/chain/record"
 )
 
-// The adversary knows no rule: it solves the equations that the opened sums are.
+// The adversary of these tests is independent of the dominance rule. It treats the released sums as
+// linear equations and solves them.
 
-// column is what all heartbeats have in common that lie in the same sums.
+// column is one unknown of the equations: the epochs that lie in exactly the same sums.
 type column struct {
 	in   []int                    // sums
-	time map[record.Pseudonym]int // epochs that she does not know
+	time map[record.Pseudonym]int // epochs that the adversary does not know by name
 }
 
 func (c *column) key() string {
@@ -50,8 +51,8 @@ func columns(w *world, sums []Sum, knows func(record.Pseudonym) uint64) []*colum
 	return sorted(all)
 }
 
-// columnsOfSquares are those of squares about each patient's own mean: of different heartbeats
-// of one patient they are unknowns of their own.
+// columnsOfSquares returns the unknowns for within-patient sums of squares. Each distinct selection
+// of a patient's epochs is an unknown of its own.
 func columnsOfSquares(w *world, sums []Sum, knows func(record.Pseudonym) uint64) []*column {
 	all := map[string]*column{}
 	for _, p := range w.all() {
@@ -113,8 +114,9 @@ func eliminate(rows [][]uint64, from, to int) (rank int) {
 	return rank
 }
 
-// given lists sets of fewer than k patients about whom a linear combination of the sums is.
-func given(cols []*column, sums, k int) (found []record.Pseudonym) {
+// isolatedSets returns the patients in all sets of fewer than k that a linear combination of the
+// sums isolates.
+func isolatedSets(cols []*column, sums, k int) (found []record.Pseudonym) {
 	slices.SortStableFunc(cols, func(a, b *column) int { return min(len(b.time), k) - min(len(a.time), k) })
 	big := 0
 	for big < len(cols) && len(cols[big].time) >= k {
@@ -129,15 +131,15 @@ func given(cols []*column, sums, k int) (found []record.Pseudonym) {
 			rows[i][j] = 1
 		}
 	}
-	rows = rows[eliminate(rows, 0, big):] // what is left is about columns of few patients only
+	rows = rows[eliminate(rows, 0, big):] // the remaining rows involve only columns with few patients
 	rows = rows[:eliminate(rows, big, len(cols))]
 	few := cols[big:]
-	for _, set := range sets(few, k) {
-		// A combination is about this set if it is zero in all other columns.
+	for _, set := range candidateSets(few, k) {
+		// A combination isolates this set if it is zero in all other columns.
 		part := make([][]uint64, len(rows))
 		for i, r := range rows {
 			for j, c := range few {
-				if !slices.ContainsFunc(patients(c.time), func(p record.Pseudonym) bool { return !slices.Contains(set, p) }) {
+				if !slices.ContainsFunc(sortedPatients(c.time), func(p record.Pseudonym) bool { return !slices.Contains(set, p) }) {
 					continue
 				}
 				part[i] = append(part[i], r[big+j])
@@ -150,8 +152,8 @@ func given(cols []*column, sums, k int) (found []record.Pseudonym) {
 	return record.SortPseudonyms(found)
 }
 
-// sets are the unions of columns about fewer than k patients, as a combination is.
-func sets(cols []*column, k int) (all [][]record.Pseudonym) {
+// candidateSets returns the unions of the columns' patients that have fewer than k members.
+func candidateSets(cols []*column, k int) (all [][]record.Pseudonym) {
 	seen := map[string]bool{}
 	add := func(ps []record.Pseudonym) {
 		if name := string(slices.Concat(bytesOf(ps)...)); len(ps) < k && !seen[name] {
@@ -161,9 +163,9 @@ func sets(cols []*column, k int) (all [][]record.Pseudonym) {
 	}
 	for _, c := range cols {
 		for _, set := range slices.Clone(all) {
-			add(record.SortPseudonyms(append(slices.Clone(set), patients(c.time)...)))
+			add(record.SortPseudonyms(append(slices.Clone(set), sortedPatients(c.time)...)))
 		}
-		add(patients(c.time))
+		add(sortedPatients(c.time))
 	}
 	return all
 }
@@ -175,8 +177,9 @@ func bytesOf(ps []record.Pseudonym) (out [][]byte) {
 	return out
 }
 
-// nearly reports whether k-1 patients own nearly all of an answer, or of the difference of two.
-func nearly(cols []*column, sums, k int) bool {
+// nearlyIsolates reports whether k-1 patients hold nearly all of a result, or of the difference of
+// two.
+func nearlyIsolates(cols []*column, sums, k int) bool {
 	for i := range sums {
 		for j := range i + 1 {
 			time, meet := map[record.Pseudonym]int{}, i == j
@@ -189,7 +192,7 @@ func nearly(cols []*column, sums, k int) bool {
 					time[p] += n
 				}
 			}
-			if meet && few(time, k) {
+			if meet && dominated(time, k) {
 				return true
 			}
 		}

@@ -9,7 +9,8 @@ import (
 	"statnet/stat"
 )
 
-// audit holds one cohort query against the release history. Its Planner is locked while it is in use.
+// audit checks one cohort query against the release history. Its [Planner] is locked while it is in
+// use.
 type audit struct {
 	state *fsm.State
 	query *fsm.Query
@@ -21,7 +22,8 @@ type audit struct {
 	readers []Reader // nil for an individual-level query; the last one is the querier
 }
 
-// newAudit prepares the audit of q against the TALLYs below a leaf. For attempts see presenceOf.
+// newAudit prepares the audit of q against the TALLYs below a leaf index. For attempts see
+// [Planner.presenceOf].
 func (x *Planner) newAudit(s *fsm.State, q *fsm.Query, leaf uint64, attempts ...*fsm.Query) (a *audit, err error) {
 	a = &audit{state: s, query: q}
 	if a.presence, err = x.presenceOf(s, q, attempts...); err != nil || !q.Audited() {
@@ -38,7 +40,7 @@ func (x *Planner) newAudit(s *fsm.State, q *fsm.Query, leaf uint64, attempts ...
 	return a, nil
 }
 
-// audiences returns those of the query in a history, which may be nil.
+// audiences returns the query's audiences in a history. A nil history has none.
 func (a *audit) audiences(h *History) []Audience {
 	if h == nil {
 		return nil
@@ -50,31 +52,31 @@ func (a *audit) audiences(h *History) []Audience {
 	return to
 }
 
-// plan returns a copy of the query with its gaps, closed cells and squares decided. silent holds the
-// patients whose gateways did not answer the first attempt.
-func (a *audit) plan(silent map[record.Pseudonym]bool) *Planned {
+// plan returns a copy of the query with its gaps, its closed cells and the release of its squares
+// decided. unresponsive holds the patients whose gateways did not answer the first attempt.
+func (a *audit) plan(unresponsive map[record.Pseudonym]bool) *Planned {
 	q := *a.query.Record
 	unheld := setOf(a.state.Unheld(a.query.Patients))
-	all, want := a.cohortTime(unheld), Sum{}
-	p := &Planned{Query: &q, others: a.fewOthers(unheld)}
+	all, want := a.cohortEpochs(unheld), Sum{}
+	p := &Planned{Query: &q, isolated: a.countIsolated(unheld)}
 	for patient, spans := range all {
-		if p.others == 0 && !silent[patient] {
+		if p.isolated == 0 && !unresponsive[patient] {
 			want[patient] = spans
 		}
 	}
-	question, _ := stat.ParseQuestion(q.Statistic, q.Params) // the ledger's rules have accepted it
+	question, _ := stat.ParseQuestion(q.Statistic, q.Params) // the state machine has validated it
 	if question.Statistic == stat.Profile {
 		a.closeCells(p, &question, all, want)
 	} else {
-		p.Wanted, p.asked, p.there = all.Epochs(), want.Epochs(), len(want)
+		p.Wanted, p.availableEpochs, p.availablePatients = all.Epochs(), want.Epochs(), len(want)
 		want = a.releasable(want)
-		p.Left, p.patients = want.Epochs(), len(want)
+		p.Left, p.retainedPatients = want.Epochs(), len(want)
 	}
-	q.Without = a.gaps(want, silent, unheld)
-	question.Undivided = question.Undivided || showsSquares(&q) && !a.mayShowSquares(&q, want)
+	q.Without = a.gaps(want, unresponsive, unheld)
+	question.Undivided = question.Undivided || releasesSquares(&q) && !a.mayReleaseSquares(&q, want)
 	q.Params = question.Params()
 	if p.Left < p.Wanted && a.query.Audited() {
-		p.Near = nearest(a.state, &q, all)
+		p.Near = nearestReleased(a.state, &q, all)
 	}
 	return p
 }
@@ -87,9 +89,9 @@ func setOf(patients []record.Pseudonym) map[record.Pseudonym]bool {
 	return out
 }
 
-// cohortTime returns the epochs that an answer may contain of each patient while she belonged to the
-// cohort.
-func (a *audit) cohortTime(unheld map[record.Pseudonym]bool) Sum {
+// cohortEpochs returns the epochs that an answer may contain, limited for each patient to the
+// periods of membership in the cohort.
+func (a *audit) cohortEpochs(unheld map[record.Pseudonym]bool) Sum {
 	all := Sum{}
 	for _, stay := range a.state.Stays(a.query.Record.Cohort, a.query.Record.Window()) {
 		if p := stay.Patient; !unheld[p] {
@@ -99,16 +101,17 @@ func (a *audit) cohortTime(unheld map[record.Pseudonym]bool) Sum {
 	return a.dropPartialHours(all)
 }
 
-// fewOthers returns the number of patients whom the querier may not query by name if that is 1 to
-// k-1, and 0 otherwise. She could subtract all the others, so nothing about the cohort is released.
-func (a *audit) fewOthers(unheld map[record.Pseudonym]bool) int {
+// countIsolated returns the number of patients that the querier may not query by name if the cohort
+// has fewer than k of them, and 0 otherwise. The querier could subtract all other patients, so
+// nothing about such a cohort is released.
+func (a *audit) countIsolated(unheld map[record.Pseudonym]bool) int {
 	if a.readers == nil {
 		return 0
 	}
-	her := a.readers[len(a.readers)-1]
+	querier := a.readers[len(a.readers)-1]
 	held := slices.DeleteFunc(slices.Clone(a.query.Patients), func(p record.Pseudonym) bool { return unheld[p] })
-	if her.others(a.query.Patients) < her.K {
-		return her.others(held)
+	if querier.countUnknown(a.query.Patients) < querier.K {
+		return querier.countUnknown(held)
 	}
 	return 0
 }
@@ -123,7 +126,8 @@ func (a *audit) releasable(want Sum) Sum {
 	}
 }
 
-// closeCells leaves those cells of a profile open that may be released whole, and counts their time.
+// closeCells closes the cells of a profile that may not be released whole, and fills in the counts
+// of p.
 func (a *audit) closeCells(p *Planned, question *stat.Question, all, want Sum) {
 	var sums []Sum
 	for _, w := range windowsOf(p.Query) {
@@ -134,43 +138,45 @@ func (a *audit) closeCells(p *Planned, question *stat.Question, all, want Sum) {
 	for i, whole := range a.releasableWhole(sums) {
 		cell := uint32(1) << bits.TrailingZeros32(remaining)
 		remaining &^= cell
-		if p.there = max(p.there, len(sums[i])); len(sums[i]) >= int(a.query.Minimum) {
-			p.asked += sums[i].Epochs() // the policy closes the other cells, whatever was released
+		if p.availablePatients = max(p.availablePatients, len(sums[i])); len(sums[i]) >= int(a.query.Minimum) {
+			p.availableEpochs += sums[i].Epochs() // the policy closes the other cells, regardless of earlier results
 		}
 		if !whole {
 			question.Cells &^= cell
 			continue
 		}
-		p.patients, p.Left = max(p.patients, len(sums[i])), p.Left+sums[i].Epochs()
+		p.retainedPatients, p.Left = max(p.retainedPatients, len(sums[i])), p.Left+sums[i].Epochs()
 	}
-	cells, _ := stat.Cells(int64(p.Query.From), int64(p.Query.To)) // the ledger's rules have accepted it
+	cells, _ := stat.Cells(int64(p.Query.From), int64(p.Query.To)) // the state machine has validated it
 	question.Closed = question.Cells != 1<<len(cells)-1
 }
 
-// releasableWhole reports for each sum whether it may be released as it is, after those before it.
-// A sum must be empty or have the query's minimum of patients.
+// releasableWhole reports for each sum whether it may be released without suppression, given that
+// the releasable sums before it are released too. A sum must be empty or have the query's minimum
+// number of patients.
 func (a *audit) releasableWhole(sums []Sum) []bool {
 	h, out := a.history, make([]bool, len(sums))
-	onTrial := h != nil && len(sums) > 1
-	if onTrial {
+	tentative := h != nil && len(sums) > 1
+	if tentative {
 		h = h.clone(a.query.Querier)
 	}
 	for i, sum := range sums {
 		out[i] = len(sum) == 0 || len(sum) >= int(a.query.Minimum) && Plan(sum, a.audiences(h)).Epochs() == sum.Epochs()
-		if out[i] && onTrial {
+		if out[i] && tentative {
 			h.Tell(a.query.Querier, sum, false)
 		}
 	}
 	return out
 }
 
-// mayShowSquares reports whether the result of q, with the content s, may show the squares about each
-// patient's own mean. A patient with a gap would have two means, one on either side of it.
-func (a *audit) mayShowSquares(q *record.Query, s Sum) bool {
+// mayReleaseSquares reports whether the result of q, with the content s, may include the
+// within-patient sums of squares. A patient with a gap rules that out, because there would be two
+// means, one on either side of the gap.
+func (a *audit) mayReleaseSquares(q *record.Query, s Sum) bool {
 	for p, runs := range s {
 		if len(overlapping(spansOf(q, p), Span{runs[0].From, runs[len(runs)-1].To})) > 1 {
 			return false
 		}
 	}
-	return a.history == nil || !a.history.overlapsBlindSquares(s) && MayShow(s, a.audiences(a.history))
+	return a.history == nil || !a.history.overlapsBlindSquares(s) && MayReleaseSquares(s, a.audiences(a.history))
 }

@@ -45,7 +45,7 @@ func BenchmarkLongHistory(b *testing.B) {
 		}
 	}
 	c.Worn = func(p record.Pseudonym, e uint64) bool { return worn[p][e-begin] }
-	var daily tally
+	var daily outcomes
 	for range days {
 		c.Cut(oneDay)
 		c.count(&daily, doctor, c.want(24, 0, variance()), c.Gateways...)

@@ -6,16 +6,17 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
-// TestOneQueryLiftsTheRestriction follows a cohort-only querier after the update to rules 6. A day
+// TestOneQueryLiftsTheRestriction follows a cohort-only querier after the upgrade to version 6. A day
 // that was released without proofs cannot be divided until a new result has contained all of it.
 func TestOneQueryLiftsTheRestriction(t *testing.T) {
 	for _, lift := range []bool{false, true} {
 		w := newWard(t, fsmtest.Options{Gateways: 3, Patients: 3, Rules: 5}, "", 1)
 		w.record(24)
 		old := w.releaseBlind(w.want(24, 0, variance()))
-		x := tally{released: sumsOf(old.Record, old.In())}
+		x := outcomes{released: sumsOf(old.Record, old.In())}
 		w.upgrade()
 		w.record(1)
 		window, restricts := w.State.BlindWindow(w.want(24, 0, mean()))
@@ -40,7 +41,7 @@ func TestOneQueryLiftsTheRestriction(t *testing.T) {
 	}
 }
 
-// TestABlindResultIsTakenWhole checks second queries beside an unproven result of rules 5 about the
+// TestABlindResultIsTakenWhole checks second queries beside an unproven result of version 5 about the
 // hours 3 and 2 before now.
 func TestABlindResultIsTakenWhole(t *testing.T) {
 	usual := []int{5, 4, 3, 2, 1}
@@ -63,7 +64,7 @@ func TestABlindResultIsTakenWhole(t *testing.T) {
 			if err != nil || !q.Outcome.Opened() {
 				t.Fatalf("got %v, %v; want a result", q, err)
 			}
-			if got := c.lacks(q); got != tt.suppressed {
+			if got := c.suppressedEpochs(q); got != tt.suppressed {
 				t.Errorf("%d epochs are suppressed, want %d", got, tt.suppressed)
 			}
 		})
@@ -78,14 +79,16 @@ func TestNoSquaresBesideBlindSquares(t *testing.T) {
 		c.releaseBlind(c.want(3, 1, first))
 		c.upgrade()
 		q, err := c.ask(doctor, c.want(4, 0, variance()), c.Gateways...)
-		if err != nil || !q.Outcome.Opened() || showsSquares(q.Record) == wantUndivided {
-			t.Errorf("after a blind %s: got %v, %v; want a result that is undivided: %t", first.Statistic, q, err, wantUndivided)
+		must.OK(t, err)
+		must.Equal(t, q.Outcome.Opened(), true)
+		if got := releasesSquares(q.Record); got == wantUndivided {
+			t.Errorf("after a blind %s: releases squares: %t, want %t", first.Statistic, got, !wantUndivided)
 		}
 	}
 }
 
-// TestOneHistoryWithAndWithoutProofs checks that beginning proofs suppresses just what a cluster would
-// that always had them, or never: the last hour of one patient.
+// TestOneHistoryWithAndWithoutProofs checks that a cluster that starts proofs later suppresses the
+// same data as one that always or never had them: the last hour of one patient.
 func TestOneHistoryWithAndWithoutProofs(t *testing.T) {
 	for _, rules := range []int{5, 6} {
 		c := newCluster(t, fsmtest.Options{Gateways: 3, Patients: 2, Rules: rules})
@@ -107,8 +110,11 @@ func TestOneHistoryWithAndWithoutProofs(t *testing.T) {
 		c.wear(others, others, others, hers, others, others)
 		c.Sample(c.NowMS / 3600_000 * hour) // so that the chains are conclusive about the window
 		q, err := c.ask(doctor, c.want(4, 0, mean()), c.Gateways...)
-		if err != nil || !q.Proven() || !q.Outcome.Opened() || c.lacks(q) != 1 {
-			t.Errorf("first result under rules %d: got %v, %v; want a proven result without one epoch", rules, q, err)
+		must.OK(t, err)
+		must.Equal(t, q.Proven(), true)
+		must.Equal(t, q.Outcome.Opened(), true)
+		if got := c.suppressedEpochs(q); got != 1 {
+			t.Errorf("first result under version %d: %d epochs suppressed, want 1", rules, got)
 		}
 	}
 }

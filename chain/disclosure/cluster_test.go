@@ -32,14 +32,14 @@ func newCluster(t testing.TB, o fsmtest.Options) *cluster {
 	return c
 }
 
-// policy has the first patients lie in ward-a, and the doctor name some.
+// policy puts the first patients into ward-a and lets the doctor query some of them by name.
 func (c *cluster) policy(patients int, named string) {
 	c.T.Helper()
-	c.wardOf([]string{everybody(patients)}, named)
+	c.wardOf([]string{patientList(patients)}, named)
 }
 
-// everybody lists the ids of the first patients for a policy.
-func everybody(patients int) string {
+// patientList returns the ids of the first patients, for a policy document.
+func patientList(patients int) string {
 	var ids []string
 	for i := range patients {
 		ids = append(ids, fmt.Sprintf("p-%04d", i+1))
@@ -56,7 +56,7 @@ policy: [{querier: dr-a, statistics: [mean, variance, series], patients: [%s], %
 `, strings.Join(patients, ", "), named, rule, rule)))
 }
 
-// want is a question about ward-a in some hours before now.
+// want returns a query about ward-a for some hours before now.
 func (c *cluster) want(from, to int, q stat.Question) *record.Query {
 	r := c.QueryRecord()
 	now := c.NowMS / 1000 / 3600 * 3600
@@ -81,7 +81,7 @@ func inBothModes(t *testing.T, name string, f func(t *testing.T, proofs bool)) {
 	}
 }
 
-// upgrade begins the newest rules.
+// upgrade moves the ledger to the newest protocol version.
 func (c *cluster) upgrade() {
 	if c.State.Rules() < fsm.Version {
 		c.Must(c.Verifiers[0], c.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.Version}))
@@ -182,7 +182,7 @@ func (c *cluster) answer(q, first *fsm.Query, gateways ...string) *fsm.Query {
 	return c.Query(q.ID)
 }
 
-// releaseBlind logs a result without asking the planner, as a build of rules 5 may have.
+// releaseBlind logs a result without asking the planner, as a build of version 5 may have.
 func (c *cluster) releaseBlind(q *record.Query) *fsm.Query {
 	c.T.Helper()
 	id, _ := c.Run(q)
@@ -193,7 +193,7 @@ func (c *cluster) releaseBlind(q *record.Query) *fsm.Query {
 	return nil
 }
 
-// wear has each patient record one epoch in each of her hours before now.
+// wear makes each patient record one epoch in each of the given hours before now.
 func (c *cluster) wear(hours ...[]int) {
 	c.T.Helper()
 	now := c.NowMS / 1000 / 3600 * 12
@@ -231,8 +231,8 @@ func (c *cluster) wear(hours ...[]int) {
 	c.Cut(1000)
 }
 
-// lacks counts the epochs that an answer leaves out.
-func (c *cluster) lacks(q *fsm.Query) (n int) {
+// suppressedEpochs counts the recorded epochs that a result suppresses.
+func (c *cluster) suppressedEpochs(q *fsm.Query) (n int) {
 	for _, g := range q.Record.Without {
 		for e := g.From / 300; e < g.To/300; e++ {
 			if c.Worn(g.Patient, e) {

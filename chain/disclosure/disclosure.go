@@ -1,16 +1,38 @@
-// Package disclosure audits cohort queries to prevent differencing attacks: no linear combination
-// of released sums may isolate fewer than k patients.
+// Package disclosure audits cohort queries to prevent differencing attacks. A querier who learns
+// the sum over a ward, and then the same sum without one patient or one hour, could subtract the
+// two. The package suppresses data from each new query so that no linear combination of released
+// sums isolates fewer than k patients, where k is the minimum cohort size that the policy sets.
+//
+// # Model
+//
+// An epoch is five minutes, and it is recorded for a patient if it has a heartbeat in a good
+// signal. The package never sees heartbeats or results. It describes a result as a [Sum]: the
+// recorded epochs of each patient that were added up. It learns these from the gateways'
+// commitments or, without proofs, from declarations in their answers.
+//
+// Epochs that lie in exactly the same released sums form a group; see [Groups]. A linear
+// combination of the sums weights all epochs of a group with one factor, so a group is the smallest
+// unit that differencing can isolate.
+//
+// A set of epochs is dominated if its k-1 largest contributors hold more than 1 - 1/(4k) of it. For
+// k = 3, two patients may hold at most 11/12 of the epochs. Any set with 1 to k-1 patients is
+// dominated. The aim of the package is that no group is ever dominated.
+//
+// An [Audience] is one potential attacker: the results that it has seen, its k, and the patients
+// whose data it may query by name and can therefore subtract.
+//
+// # Use
 //
 //	requested sum ─▶ Plan ─▶ the part that may be released; the rest is suppressed
 //	                  ▲
 //	        Groups ───┘ the sums released to each audience so far
 //
-// Recorded epochs that lie in exactly the same released sums form a group, and every linear
-// combination of the sums weights a group with one factor. It therefore suffices that a new sum
-// takes each group whole, or splits it into two parts that both pass the dominance rule.
+// [Plan] is the algorithm, and its comment states what it guarantees and what it does not.
+// [Planner] applies it to a ledger: one verifier completes a query with [Planner.Plan], and before
+// the sum is decrypted every approving verifier checks [Planner.AsPlanned] and [Planner.Stands].
 //
-// The package sees only in which epochs of five minutes a patient has heartbeats. It learns that
-// from commitments or, without proofs, from the gateways' answers.
+// Queries that name their patients are not audited. Neither are individual-level queries, whose
+// querier could query every patient of the cohort by name. Their results enter no history.
 package disclosure
 
 import (
@@ -20,16 +42,17 @@ import (
 	"statnet/chain/record"
 )
 
-// patients returns the keys of a map in the same order on every machine.
-func patients[V any](of map[record.Pseudonym]V) []record.Pseudonym {
+// sortedPatients returns the keys of a map in the same order on every machine.
+func sortedPatients[V any](of map[record.Pseudonym]V) []record.Pseudonym {
 	return record.SortPseudonyms(slices.Collect(maps.Keys(of)))
 }
 
-// few applies the dominance rule: it reports whether the k-1 patients with the most epochs hold
-// more than 1 - 1/(4k) of them. That is always so for 1 to k-1 patients.
-func few(time map[record.Pseudonym]int, k int) bool {
-	all, each := 0, make([]int, 0, len(time))
-	for _, n := range time {
+// dominated applies the dominance rule to the number of epochs of each patient: it reports whether
+// the k-1 largest contributors hold more than 1 - 1/(4k) of them. The result is always true for 1
+// to k-1 patients, and false for none.
+func dominated(epochs map[record.Pseudonym]int, k int) bool {
+	all, each := 0, make([]int, 0, len(epochs))
+	for _, n := range epochs {
 		all, each = all+n, append(each, n)
 	}
 	slices.Sort(each)

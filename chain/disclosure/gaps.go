@@ -7,11 +7,11 @@ import (
 
 const hour = 3600 / record.WindowGrain // epochs
 
-// hourlyBefore returns the epoch before which gateways keep sums by the hour only.
+// hourlyBefore returns the epoch before which gateways store only hourly sums.
 func (a *audit) hourlyBefore() uint64 { return fsm.HourlyBefore(a.query.Record) / record.WindowGrain }
 
-// dropPartialHours removes the hours of which a sum has only a part of a patient's epochs, where
-// gateways keep sums by the hour.
+// dropPartialHours removes every hour of which s has only some of a patient's epochs, in the period
+// for which gateways store only hourly sums.
 func (a *audit) dropPartialHours(s Sum) Sum {
 	old := Span{epochsOf(a.query.Record.Window()).From, a.hourlyBefore()}
 	if old.empty() {
@@ -28,16 +28,16 @@ func (a *audit) dropPartialHours(s Sum) Sum {
 	return out
 }
 
-// gaps returns what the query must exclude so that its answers contain only the sum s, which has no
-// partial hours. Patients whom no gateway holds need no gap.
-func (a *audit) gaps(s Sum, silent, unheld map[record.Pseudonym]bool) (out []record.Gap) {
+// gaps returns the gaps that restrict the query's answers to the sum s, which must have no partial
+// hours. A patient that no gateway holds needs no gap.
+func (a *audit) gaps(s Sum, unresponsive, unheld map[record.Pseudonym]bool) (out []record.Gap) {
 	window := epochsOf(a.query.Record.Window())
 	for _, p := range a.query.Patients {
 		if unheld[p] {
 			continue
 		}
 		for _, gap := range minus([]Span{window}, s[p]) {
-			if gap = a.shrinkToHours(gap, window); silent[p] || len(overlapping(a.possible[p], gap)) > 0 {
+			if gap = a.shrinkToHours(gap, window); unresponsive[p] || len(overlapping(a.possible[p], gap)) > 0 {
 				out = append(out, record.Gap{Patient: p, From: gap.From * record.WindowGrain, To: gap.To * record.WindowGrain})
 			}
 		}
@@ -45,7 +45,8 @@ func (a *audit) gaps(s Sum, silent, unheld map[record.Pseudonym]bool) (out []rec
 	return out
 }
 
-// shrinkToHours moves the old edges of a gap inwards to the hour, unless they are the window's.
+// shrinkToHours moves the edges of a gap inwards to a full hour where gateways store only hourly
+// sums. An edge that is also the window's stays.
 func (a *audit) shrinkToHours(gap, window Span) Span {
 	old := a.hourlyBefore()
 	if gap.From < old && gap.From != window.From {

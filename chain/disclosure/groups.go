@@ -10,40 +10,45 @@ import (
 	"statnet/chain/record"
 )
 
-// Groups partitions the epochs of released sums by the sums that contain them.
+// Groups partitions the epochs of released sums: two epochs are in the same group if exactly the
+// same sums contain them. A group can span many patients and need not be contiguous in time.
+//
+// A group is blind if it comes from a result whose recorded epochs are unknown, which is a result
+// without proofs from before ledger protocol version 6. Its spans are the time that was queried,
+// and may include epochs without heartbeats.
 type Groups struct {
-	parts map[record.Pseudonym][]part         // ascending and apart
-	time  map[uint64]map[record.Pseudonym]int // by group: the number of epochs of each patient
-	blind map[uint64]bool                     // groups that may have epochs without heartbeats
-	last  uint64                              // newest group
+	parts  map[record.Pseudonym][]part         // ascending and disjoint
+	epochs map[uint64]map[record.Pseudonym]int // by group: the number of epochs of each patient
+	blind  map[uint64]bool                     // groups that may have epochs without heartbeats
+	last   uint64                              // number of the newest group
 }
 
-// part is a stretch of one patient's time that lies in one group.
+// part is an interval of one patient's epochs that lies in one group.
 type part struct {
 	Span
 	group uint64 // unreleased, or the number of a group
 }
 
-// unreleased stands for the epochs that no sum contains.
+// unreleased is the group number of the epochs that no released sum contains.
 const unreleased = 0
 
 // NewGroups returns the partition before any sum is released.
 func NewGroups() *Groups {
-	return &Groups{parts: map[record.Pseudonym][]part{}, time: map[uint64]map[record.Pseudonym]int{}, blind: map[uint64]bool{}}
+	return &Groups{parts: map[record.Pseudonym][]part{}, epochs: map[uint64]map[record.Pseudonym]int{}, blind: map[uint64]bool{}}
 }
 
 func (g *Groups) clone() *Groups {
-	out := &Groups{parts: maps.Clone(g.parts), time: maps.Clone(g.time), blind: maps.Clone(g.blind), last: g.last}
+	out := &Groups{parts: maps.Clone(g.parts), epochs: maps.Clone(g.epochs), blind: maps.Clone(g.blind), last: g.last}
 	for p, own := range g.parts {
 		out.parts[p] = slices.Clone(own)
 	}
-	for group, time := range g.time {
-		out.time[group] = maps.Clone(time)
+	for group, time := range g.epochs {
+		out.epochs[group] = maps.Clone(time)
 	}
 	return out
 }
 
-// split yields a patient's spans, divided by the groups in them.
+// split yields a patient's spans, cut at the boundaries between groups.
 func (g *Groups) split(p record.Pseudonym, spans []Span) iter.Seq[part] {
 	return func(yield func(part) bool) {
 		own := g.parts[p]
@@ -57,7 +62,7 @@ func (g *Groups) split(p record.Pseudonym, spans []Span) iter.Seq[part] {
 				}
 				next := part{s, unreleased}
 				if len(own) > 0 && own[0].From <= s.From {
-					next = part{own[0].cut(s), own[0].group}
+					next = part{own[0].intersect(s), own[0].group}
 				} else if len(own) > 0 {
 					next.To = min(s.To, own[0].From)
 				}
@@ -75,13 +80,13 @@ func firstAfter(parts []part, epoch uint64) int {
 	return sort.Search(len(parts), func(i int) bool { return parts[i].To > epoch })
 }
 
-// Add records a released sum, which divides each group that it contains a part of.
+// Add records a released sum. It splits every group that the sum contains only in part.
 func (g *Groups) Add(s Sum) { g.add(s, false) }
 
 // add is Add for a sum whose spans may be blind. The part of a blind group that a sum with known
 // epochs contains is no longer blind.
 func (g *Groups) add(s Sum, blind bool) {
-	inside := map[uint64]uint64{} // what each group becomes inside of the sum
+	inside := map[uint64]uint64{} // for each old group, the number of its part inside the sum
 	for p, spans := range s {
 		taken := slices.Collect(g.split(p, spans))
 		for i, x := range taken {
@@ -92,34 +97,34 @@ func (g *Groups) add(s Sum, blind bool) {
 				}
 			}
 			taken[i].group = inside[x.group]
-			g.count(p, x.group, -x.length())
-			g.count(p, taken[i].group, x.length())
+			g.adjustCount(p, x.group, -x.length())
+			g.adjustCount(p, taken[i].group, x.length())
 		}
-		g.replace(p, spans, taken)
+		g.replaceParts(p, spans, taken)
 	}
 }
 
-// count changes the number of a patient's epochs in a group.
-func (g *Groups) count(p record.Pseudonym, group uint64, by int) {
+// adjustCount changes the number of a patient's epochs in a group.
+func (g *Groups) adjustCount(p record.Pseudonym, group uint64, by int) {
 	if group == unreleased {
 		return
 	}
-	time := g.time[group]
+	time := g.epochs[group]
 	if time == nil {
 		time = map[record.Pseudonym]int{}
-		g.time[group] = time
+		g.epochs[group] = time
 	}
 	if time[p] += by; time[p] == 0 {
 		delete(time, p)
 	}
 	if len(time) == 0 {
-		delete(g.time, group)
+		delete(g.epochs, group)
 		delete(g.blind, group)
 	}
 }
 
-// replace puts new parts in the place of some spans of a patient.
-func (g *Groups) replace(p record.Pseudonym, spans []Span, parts []part) {
+// replaceParts overwrites some spans of a patient with new parts that cover the same epochs.
+func (g *Groups) replaceParts(p record.Pseudonym, spans []Span, parts []part) {
 	own := g.parts[p]
 	from := firstAfter(own, spans[0].From)
 	to := from

@@ -9,8 +9,8 @@ import (
 	"statnet/chain/record"
 )
 
-// presence is what verifiers know about the recorded epochs of a query's patients in its window.
-// It is the only place in which queries with and without proofs differ.
+// presence holds the verifiers' knowledge of the recorded epochs of a query's patients in its
+// window. It is the only place in which the audits of queries with and without proofs differ.
 type presence struct {
 	known    bool // false before any gateway has declared its epochs
 	recorded Sum  // epochs with heartbeats
@@ -19,7 +19,7 @@ type presence struct {
 }
 
 // presenceOf reads the commitments that were accepted before q or, without proofs, the declarations
-// of the attempts whose answers have been taken. An attempt may be nil.
+// in the loaded answers of the given attempts. An attempt may be nil.
 func (x *Planner) presenceOf(s *fsm.State, q *fsm.Query, attempts ...*fsm.Query) (presence, error) {
 	out := presence{recorded: Sum{}, idle: Sum{}, possible: Sum{}}
 	window := epochsOf(q.Record.Window())
@@ -28,7 +28,7 @@ func (x *Planner) presenceOf(s *fsm.State, q *fsm.Query, attempts ...*fsm.Query)
 			return out, ErrBehind
 		}
 		for _, p := range q.Patients {
-			runs, conclusive, err := x.committed(p, window, q.Leaf)
+			runs, conclusive, err := x.committedSpans(p, window, q.Leaf)
 			if err != nil {
 				return out, err
 			}
@@ -43,15 +43,16 @@ func (x *Planner) presenceOf(s *fsm.State, q *fsm.Query, attempts ...*fsm.Query)
 	}
 	for _, attempt := range attempts {
 		if attempt != nil && attempt.Declares() {
-			out.learnFrom(attempt)
+			out.addDeclarations(attempt)
 		}
 	}
 	return out, nil
 }
 
-// learnFrom adds the declarations in the answers to a query. A patient who is in none of them
-// contributes nothing, but she may have heartbeats that her gateway did not deliver.
-func (k *presence) learnFrom(answered *fsm.Query) {
+// addDeclarations adds the declarations in the answers to a query. A patient without a declaration
+// contributes nothing, but does not count as idle: the gateway may have heartbeats that it did not
+// deliver.
+func (k *presence) addDeclarations(answered *fsm.Query) {
 	k.known = true
 	declared := sumOf(answered.Declared())
 	for _, p := range answered.Patients {
@@ -65,17 +66,18 @@ func (k *presence) learnFrom(answered *fsm.Query) {
 }
 
 // ErrBehind reports that the index lacks commitments that were accepted before a query.
-var ErrBehind = errors.New("the commitments of a BATCH are not here yet")
+var ErrBehind = errors.New("the commitments of a BATCH have not been fetched yet")
 
-// hasCommitments reports whether the index has every BATCH before q. A query of rules 4 or older
-// does not name its BATCH.
+// hasCommitments reports whether the index has every BATCH before q. A query from before ledger
+// protocol version 5 does not name its BATCH.
 func (x *Planner) hasCommitments(s *fsm.State, q *fsm.Query) bool {
 	at, begun := x.commitments.At()
 	return begun && at >= cmp.Or(q.Record.Batch, s.LastBatch())
 }
 
-// committed returns the runs of a patient's commitments in a window; see samples.Index.Recorded.
-func (x *Planner) committed(p record.Pseudonym, window Span, leaf uint64) (runs []Span, conclusive Span, err error) {
+// committedSpans returns the runs of a patient's commitments in a window; see
+// samples.Index.Recorded.
+func (x *Planner) committedSpans(p record.Pseudonym, window Span, leaf uint64) (runs []Span, conclusive Span, err error) {
 	all, known, err := x.commitments.Recorded(p, record.Span(window), leaf)
 	if err != nil {
 		return nil, Span{}, fmt.Errorf("read the committed epochs of a patient: %w", err)
@@ -87,7 +89,8 @@ func (x *Planner) committed(p record.Pseudonym, window Span, leaf uint64) (runs 
 	return runs, Span(known), nil
 }
 
-// spansOf returns the epochs that a query takes of a patient: its window without her gaps.
+// spansOf returns the epochs that a query covers for a patient: the window minus that patient's
+// gaps.
 func spansOf(q *record.Query, p record.Pseudonym) (out []Span) {
 	for _, s := range q.Spans(p) {
 		out = append(out, epochsOf(s))
@@ -95,8 +98,8 @@ func spansOf(q *record.Query, p record.Pseudonym) (out []Span) {
 	return out
 }
 
-// windowsOf returns the windows of which a result shows one sum each: a profile has one for each
-// open cell.
+// windowsOf returns one window for each sum that the result of q releases. A profile has one for
+// each open cell, and any other query has its own window.
 func windowsOf(q *record.Query) (out []Span) {
 	for _, w := range fsm.Windows(q) {
 		out = append(out, epochsOf(w))
@@ -104,7 +107,7 @@ func windowsOf(q *record.Query) (out []Span) {
 	return out
 }
 
-// sumOf decodes declarations.
+// sumOf decodes declared epochs into a [Sum].
 func sumOf(declared map[record.Pseudonym]record.Epochs) Sum {
 	out := make(Sum, len(declared))
 	for p, epochs := range declared {

@@ -10,7 +10,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// hospital is a ward of six beds and what is recorded there, one epoch an hour.
+// hospital simulates a ward of six beds, in which patients record one epoch an hour.
 type hospital struct {
 	*cluster
 	*world
@@ -58,7 +58,7 @@ func (h *hospital) patient(i int) record.Pseudonym {
 	return record.PseudonymOf(h.Cluster.Name, fmt.Sprintf("p-%04d", i+1))
 }
 
-// admit gives a bed to somebody else.
+// admit gives a bed to a new patient.
 func (h *hospital) admit() {
 	bed := h.r.IntN(len(h.beds))
 	h.beds[bed], h.waiting = h.waiting[0], append(h.waiting[1:], h.beds[bed])
@@ -66,7 +66,7 @@ func (h *hospital) admit() {
 	for _, i := range h.beds {
 		ward = append(ward, fmt.Sprintf("p-%04d", i+1))
 	}
-	h.wardOf(ward, everybody(len(h.worn)))
+	h.wardOf(ward, patientList(len(h.worn)))
 }
 
 // TestQuarter runs the queries of a quarter of a year, while patients come and go and gateways fail.
@@ -91,7 +91,7 @@ func quarter(t *testing.T, proofs bool) {
 	h.Worn = func(p record.Pseudonym, e uint64) bool {
 		return e >= h.begin && e%12 == 0 && h.worn[number[p]][(e-h.begin)/12]
 	}
-	var cohortOnly, treating tally
+	var cohortOnly, treating outcomes
 	for day := range days {
 		for i := range h.worn {
 			h.worn[i] = append(h.worn[i], make([]bool, 24)...)
@@ -116,7 +116,7 @@ func quarter(t *testing.T, proofs bool) {
 			h.count(&treating, doctor, want, gateways...)
 		}
 	}
-	isolated, unguarded := len(h.givenAway(cohortOnly.released)), len(h.givenAway(cohortOnly.untrimmed))
+	isolated, unguarded := len(h.isolatedPatients(cohortOnly.released)), len(h.isolatedPatients(cohortOnly.untrimmed))
 	t.Logf("treating doctor: %v", &treating)
 	t.Logf("cohort only: %v; %d patients isolated, %d without the rule", &cohortOnly, isolated, unguarded)
 	treating.wantWhole(t)
@@ -126,8 +126,8 @@ func quarter(t *testing.T, proofs bool) {
 	}
 }
 
-// givenAway is what an adversary finds who knows no rule.
-func (h *hospital) givenAway(sums []Sum) []record.Pseudonym {
+// isolatedPatients runs the differencing adversary on a set of sums.
+func (h *hospital) isolatedPatients(sums []Sum) []record.Pseudonym {
 	var hourly []Sum
 	for _, s := range sums {
 		out := Sum{}
@@ -138,5 +138,5 @@ func (h *hospital) givenAway(sums []Sum) []record.Pseudonym {
 		}
 		hourly = append(hourly, out)
 	}
-	return given(columns(newWorld(h.worn), hourly, nobody), len(hourly), k)
+	return isolatedSets(columns(newWorld(h.worn), hourly, knowsNoPatient), len(hourly), k)
 }

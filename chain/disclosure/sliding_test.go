@@ -10,6 +10,7 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
 // ward is a cluster whose patches come and go in any epoch.
@@ -63,12 +64,12 @@ func (w *ward) record(hours int) {
 }
 
 // put runs a query about some hours before now, which all gateways answer.
-func (w *ward) put(x *tally, by string, from, to int, question stat.Question) *fsm.Query {
+func (w *ward) put(x *outcomes, by string, from, to int, question stat.Question) *fsm.Query {
 	w.T.Helper()
 	return w.count(x, by, w.want(from, to, question), w.Gateways...)
 }
 
-// isolated counts the patients whom the differencing adversary finds in some sums, if she knows the
+// isolated counts the patients whom the differencing adversary finds in some sums, if it knows the
 // first patients by name.
 func (w *ward) isolated(sums []Sum, named int) int {
 	var shifted []Sum
@@ -87,7 +88,7 @@ func (w *ward) isolated(sums []Sum, named int) int {
 		}
 		return 0
 	}
-	return len(given(columns(newWorld(w.worn), shifted, knows), len(shifted), k))
+	return len(isolatedSets(columns(newWorld(w.worn), shifted, knows), len(shifted), k))
 }
 
 // TestEveryHourForThreeDays has a treating doctor and a cohort-only querier send what a newcomer tries
@@ -98,8 +99,8 @@ func TestEveryHourForThreeDays(t *testing.T) {
 		size := o.Gateways * o.Patients
 		inBothModes(t, fmt.Sprint(size, " patients"), func(t *testing.T, proofs bool) {
 			o.Proofs = proofs
-			w := newWard(t, o, everybody(size), 1)
-			var cohortOnly, treating tally
+			w := newWard(t, o, patientList(size), 1)
+			var cohortOnly, treating outcomes
 			both := func(from, to int, question stat.Question) {
 				w.put(&treating, doctor, from, to, question)
 				w.put(&cohortOnly, colleague, from, to, question)
@@ -139,7 +140,7 @@ func TestDifferencingWithoutProofs(t *testing.T) {
 			w := newWard(t, fsmtest.Options{Gateways: 5, Patients: 1, Rules: rules}, "", seed)
 			w.off = 24
 			w.record(12)
-			var x tally
+			var x outcomes
 			for _, q := range []*record.Query{w.want(12, 9, mean()), w.want(7, 5, mean())} {
 				if rules == fsm.Version {
 					w.count(&x, doctor, q, w.Gateways...)
@@ -177,24 +178,26 @@ func TestDifferencingWithoutProofs(t *testing.T) {
 func TestNewcomersAreHidden(t *testing.T) {
 	inBothModes(t, "", func(t *testing.T, proofs bool) {
 		w := newWard(t, fsmtest.Options{Proofs: proofs, Gateways: 3, Patients: 3}, "", 2)
-		w.policy(6, everybody(6))
+		w.policy(6, patientList(6))
 		w.record(26)
-		var x tally
+		var x outcomes
 		if q := w.put(&x, doctor, 24, 0, variance()); q == nil || !q.Individual {
 			t.Fatalf("her own six patients: %v, want an individual-level result", &x)
 		}
-		w.policy(7, everybody(6))
+		w.policy(7, patientList(6))
 		w.record(1)
 		if _, err := w.ask(doctor, w.want(24, 0, variance()), w.Gateways...); ruleOf(err) != "P3" {
 			t.Errorf("one newcomer: got %v, want refusal P3", err)
 		}
-		w.policy(9, everybody(6))
+		w.policy(9, patientList(6))
 		for range 24 {
 			w.record(1)
 			w.put(&x, doctor, 24, 0, variance())
 		}
-		if isolated, unguarded := w.isolated(x.released, 6), w.isolated(x.untrimmed, 6); isolated > 0 || unguarded == 0 || x.refused > 0 {
-			t.Errorf("%v; she isolates %d newcomers, %d without the rule", &x, isolated, unguarded)
+		must.Equal(t, x.refused, 0)
+		must.Equal(t, w.isolated(x.released, 6), 0)
+		if w.isolated(x.untrimmed, 6) == 0 {
+			t.Errorf("test is too weak: no newcomer is isolated even without disclosure control; %v", &x)
 		}
 	})
 }

@@ -8,13 +8,15 @@ import (
 	"statnet/chain/record"
 )
 
-// Squares records the results that showed the squares about each patient's own mean. These do not
-// add up over time: that of a day less those of its halves is about the patients who have heartbeats
-// in both. So in each such result at least k patients must have a selection of epochs that no other
-// result has, and then no combination does without them.
+// Squares records the results that included within-patient sums of squares, which are taken about
+// each patient's own mean. These are not additive over time, so [Groups] does not cover them: the
+// value for a day minus those for its halves depends only on the patients with heartbeats in both.
+//
+// The rule for them is that each such result has at least k patients with a selection of epochs
+// that no other such result has. Those k terms cancel in no linear combination.
 type Squares struct {
-	shown   [][]selection
-	holders map[selection][]int // the indexes in shown that have it
+	released [][]selection
+	holders  map[selection][]int // for each selection, the indexes in released that contain it
 }
 
 // selection identifies the epochs of one patient in a sum.
@@ -23,17 +25,17 @@ type selection struct {
 	epochs  string
 }
 
-// NewSquares returns the record before any result.
+// NewSquares returns an empty record.
 func NewSquares() *Squares { return &Squares{holders: map[selection][]int{}} }
 
 func (x *Squares) clone() *Squares {
-	return &Squares{shown: slices.Clip(x.shown), holders: maps.Clone(x.holders)}
+	return &Squares{released: slices.Clip(x.released), holders: maps.Clone(x.holders)}
 }
 
 // selectionsOf returns one selection for each patient of a sum, sorted by patient.
 func selectionsOf(s Sum) (out []selection) {
 	var name []byte
-	for _, p := range patients(s) {
+	for _, p := range sortedPatients(s) {
 		at := uint64(0)
 		name = name[:0]
 		for _, x := range s[p] {
@@ -45,32 +47,34 @@ func selectionsOf(s Sum) (out []selection) {
 	return out
 }
 
-// has reports whether a result with just these selections was shown. An empty one shows nothing.
-func (x *Squares) has(s []selection) bool {
-	return len(s) == 0 || slices.ContainsFunc(x.holders[s[0]], func(i int) bool { return slices.Equal(x.shown[i], s) })
+// contains reports whether a result with exactly these selections was released. An empty result
+// reveals nothing and counts as released.
+func (x *Squares) contains(s []selection) bool {
+	return len(s) == 0 || slices.ContainsFunc(x.holders[s[0]], func(i int) bool { return slices.Equal(x.released[i], s) })
 }
 
-// Add records a result that showed its squares.
+// Add records a result that included its squares.
 func (x *Squares) Add(s Sum) {
 	selections := selectionsOf(s)
-	if x.has(selections) {
+	if x.contains(selections) {
 		return
 	}
 	for _, one := range selections {
-		x.holders[one] = append(slices.Clip(x.holders[one]), len(x.shown)) // clones share the arrays
+		x.holders[one] = append(slices.Clip(x.holders[one]), len(x.released)) // clones share the arrays
 	}
-	x.shown = append(x.shown, selections)
+	x.released = append(x.released, selections)
 }
 
-// MayShow reports whether the result of a sum may also show its squares to all audiences.
-func MayShow(s Sum, to []Audience) bool {
+// MayReleaseSquares reports whether the result of a sum may include its within-patient sums of
+// squares for all audiences; see [Squares] for the rule.
+func MayReleaseSquares(s Sum, to []Audience) bool {
 	selections := selectionsOf(s)
-	return !slices.ContainsFunc(to, func(a Audience) bool { return !a.maySee(selections) })
+	return !slices.ContainsFunc(to, func(a Audience) bool { return !a.maySeeSquares(selections) })
 }
 
-func (a Audience) maySee(next []selection) bool {
-	x := a.Seen
-	if x.has(next) {
+func (a Audience) maySeeSquares(next []selection) bool {
+	x := a.Squares
+	if x.contains(next) {
 		return true
 	}
 	if unique, unknown := a.countHeldBy(next, 0); unknown > 0 && unique < a.K {
@@ -78,27 +82,27 @@ func (a Audience) maySee(next []selection) bool {
 	}
 	lost := map[int]int{} // by earlier result: its unique selections that the new one repeats
 	for _, one := range next {
-		if holders := x.holders[one]; len(holders) == 1 && a.Knows(one.patient) == 0 {
+		if holders := x.holders[one]; len(holders) == 1 && a.KnownBefore(one.patient) == 0 {
 			lost[holders[0]]++
 		}
 	}
 	for i, n := range lost {
-		// A result has fewer than K already only if rights have changed since it was shown.
-		if unique, _ := a.countHeldBy(x.shown[i], 1); unique >= a.K && unique-n < a.K {
+		// A result has fewer than K already only if rights have changed since its release.
+		if unique, _ := a.countHeldBy(x.released[i], 1); unique >= a.K && unique-n < a.K {
 			return false
 		}
 	}
 	return true
 }
 
-// countHeldBy counts the selections of patients whom the audience does not know by name, and those
-// of them that exactly so many shown results have.
+// countHeldBy considers the selections of patients that the audience does not know by name. It
+// returns how many of them occur in exactly the given number of released results, and their total.
 func (a Audience) countHeldBy(selections []selection, results int) (held, unknown int) {
 	for _, one := range selections {
-		if a.Knows(one.patient) > 0 {
+		if a.KnownBefore(one.patient) > 0 {
 			continue
 		}
-		if unknown++; len(a.Seen.holders[one]) == results {
+		if unknown++; len(a.Squares.holders[one]) == results {
 			held++
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"statnet/chain/record"
 )
 
-// Span is a stretch of epochs, half open.
+// Span is a half-open interval of epochs.
 type Span struct{ From, To uint64 }
 
 // epochsOf converts a span of Unix seconds.
@@ -18,7 +18,7 @@ func epochsOf(s record.Span) Span {
 
 func (s Span) empty() bool { return s.From >= s.To }
 
-func (s Span) cut(o Span) Span { return Span{max(s.From, o.From), min(s.To, o.To)} }
+func (s Span) intersect(o Span) Span { return Span{max(s.From, o.From), min(s.To, o.To)} }
 
 // length returns the number of epochs. No window has more than an int can count.
 func (s Span) length() int {
@@ -28,8 +28,8 @@ func (s Span) length() int {
 	return int(s.To - s.From)
 }
 
-// Sum is the content of an encrypted total: the epochs in which each of its patients has
-// heartbeats. A patient's spans are ascending and do not touch, and she has at least one.
+// Sum describes the content of an encrypted total: the recorded epochs of each patient in it. Every
+// patient has at least one span, and the spans are ascending and do not touch.
 type Sum map[record.Pseudonym][]Span
 
 // Add appends a span that begins no earlier than the patient's other spans.
@@ -48,7 +48,7 @@ func (s Sum) set(p record.Pseudonym, spans []Span) {
 	s[p] = spans
 }
 
-// Epochs returns the number of epochs of all patients.
+// Epochs returns the number of epochs, summed over all patients.
 func (s Sum) Epochs() (n int) {
 	for _, spans := range s {
 		for _, x := range spans {
@@ -89,8 +89,8 @@ func overlapping(spans []Span, w Span) []Span {
 func clip(spans []Span, w Span) []Span {
 	out := slices.Clone(overlapping(spans, w))
 	if n := len(out); n > 0 {
-		out[0] = out[0].cut(w)
-		out[n-1] = out[n-1].cut(w)
+		out[0] = out[0].intersect(w)
+		out[n-1] = out[n-1].intersect(w)
 	}
 	return out
 }

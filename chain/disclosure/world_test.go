@@ -8,7 +8,7 @@ import (
 	"statnet/chain/record"
 )
 
-// world is some hours in which patients wear patches, or not.
+// world records in which epochs each patient wears a patch.
 type world struct {
 	worn [][]bool // by patient and epoch
 }
@@ -17,7 +17,7 @@ func patient(i int) record.Pseudonym { return record.Pseudonym{byte(i >> 8), byt
 
 func newWorld(worn [][]bool) *world { return &world{worn: worn} }
 
-// always is a world whose patients wear their patch all the time.
+// always returns a world whose patients wear their patches all the time.
 func always(patients, epochs int) *world {
 	worn := make([][]bool, patients)
 	for i := range worn {
@@ -29,7 +29,7 @@ func always(patients, epochs int) *world {
 	return newWorld(worn)
 }
 
-// random is a world in which patches come and go.
+// random returns a world in which patches go on and off at random.
 func random(r *rand.Rand, patients, epochs int) *world {
 	worn := make([][]bool, patients)
 	for i := range worn {
@@ -51,23 +51,23 @@ func (w *world) all() (out []record.Pseudonym) {
 	return out
 }
 
-// sum is everything that some patients have in a window.
+// sum returns the recorded epochs of some patients in a window.
 func (w *world) sum(x Span, of ...record.Pseudonym) Sum {
 	out := Sum{}
 	for _, p := range of {
 		for e, on := range w.worn[int(p[0])<<8|int(p[1])] {
 			if on {
-				out.Add(p, Span{uint64(e), uint64(e) + 1}.cut(x))
+				out.Add(p, Span{uint64(e), uint64(e) + 1}.intersect(x))
 			}
 		}
 	}
 	return out
 }
 
-// curious are sums that somebody wants who asks whatever comes to mind: about a ward of 5 or a
-// home of 8, also hour by hour, while gateways of two patients come and go.
-func curious(r *rand.Rand, w *world, epochs, questions, k int) (out []Sum) {
-	for range questions {
+// randomQueries returns the sums of random queries about a ward of 5 or a home of 8. Some are hour
+// by hour, and patients drop out at random as if their gateways were offline.
+func randomQueries(r *rand.Rand, w *world, epochs, queries, k int) (out []Sum) {
+	for range queries {
 		from := r.IntN(epochs)
 		x := Span{uint64(from), uint64(from + 1 + r.IntN(epochs-from))}
 		var there []record.Pseudonym
@@ -92,17 +92,18 @@ func curious(r *rand.Rand, w *world, epochs, questions, k int) (out []Sum) {
 	return out
 }
 
-func nobody(record.Pseudonym) uint64 { return 0 }
+func knowsNoPatient(record.Pseudonym) uint64 { return 0 }
 
-// mostOf is Plan, and whether it leaves at least half: less is refused.
-func mostOf(want Sum, to []Audience) (Sum, bool) {
+// planOrRefuse calls [Plan] and reports whether at least half of the epochs remain. [Planner]
+// refuses a query otherwise.
+func planOrRefuse(want Sum, to []Audience) (Sum, bool) {
 	get := Plan(want, to)
 	return get, get.Epochs() > 0 && 2*get.Epochs() >= want.Epochs()
 }
 
-// listener is an audience that has heard nothing yet.
-func listener(k int, knows func(record.Pseudonym) uint64) Audience {
-	return Audience{Heard: NewGroups(), Seen: NewSquares(), K: k, Knows: knows}
+// newAudience returns an audience that has seen no results.
+func newAudience(k int, knows func(record.Pseudonym) uint64) Audience {
+	return Audience{Groups: NewGroups(), Squares: NewSquares(), K: k, KnownBefore: knows}
 }
 
 func same(a, b Sum) bool { return maps.EqualFunc(a, b, slices.Equal) }

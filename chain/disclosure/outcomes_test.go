@@ -9,22 +9,22 @@ import (
 	"statnet/chain/record"
 )
 
-// tally counts what became of one querier's queries. Its sums come from the ledger's records, not
+// outcomes counts how one querier's queries ended. Its sums come from the ledger's records, not
 // from the planner, and include time without heartbeats.
-type tally struct {
+type outcomes struct {
 	queries, refused, trimmed int
 	recorded, suppressed      int   // epochs that the gateways which answered have
 	released, untrimmed       []Sum // of audited results, and as they would be without suppression
 }
 
-func (x *tally) String() string {
+func (x *outcomes) String() string {
 	return fmt.Sprintf("%d queries, %d refused, %d trimmed, %.2f %% of the recorded time suppressed",
 		x.queries, x.refused, x.trimmed, 100*float64(x.suppressed)/float64(max(x.recorded, 1)))
 }
 
-// count runs a query and adds it to a tally, unless fewer patients than the policy's minimum have
+// count runs a query and adds it to the outcomes, unless fewer patients than the policy's minimum have
 // recorded. It returns the query if its result was released.
-func (c *cluster) count(x *tally, by string, want *record.Query, gateways ...string) *fsm.Query {
+func (c *cluster) count(x *outcomes, by string, want *record.Query, gateways ...string) *fsm.Query {
 	c.T.Helper()
 	if key, _ := c.State.CurrentKey(); key.Reserved >= fsm.MaxOpenings {
 		c.Keygen()
@@ -93,14 +93,14 @@ func sumsOf(q *record.Query, in []record.Pseudonym) (out []Sum) {
 	return out
 }
 
-func (x *tally) wantWhole(t *testing.T) {
+func (x *outcomes) wantWhole(t *testing.T) {
 	t.Helper()
 	if x.queries == 0 || x.refused+x.trimmed+len(x.released) > 0 {
 		t.Errorf("treating doctor: %v, %d sums audited; want all results whole and none audited", x, len(x.released))
 	}
 }
 
-func (x *tally) wantMostlyAnswered(t *testing.T) {
+func (x *outcomes) wantMostlyAnswered(t *testing.T) {
 	t.Helper()
 	if 50*x.refused > x.queries || 20*x.suppressed > x.recorded {
 		t.Errorf("cohort-only querier: %v; want at most 2 %% refused and 5 %% suppressed", x)

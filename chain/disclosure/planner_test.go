@@ -9,10 +9,11 @@ import (
 	"statnet/chain/record"
 	"statnet/stat"
 	"statnet/test/fsmtest"
+	"statnet/test/must"
 )
 
-// TestTwoAnswersGiveNobodyAway: of six patients at three gateways the difference of two answers
-// would be about one or two. These are left out, or nothing is opened.
+// TestTwoAnswersGiveNobodyAway runs pairs of queries about six patients whose difference would
+// isolate one or two. These patients must be suppressed, or the second query refused.
 func TestTwoAnswersGiveNobodyAway(t *testing.T) {
 	const gw1, gw2, gw3 = "gateway/gw-1", "gateway/gw-2", "gateway/gw-3"
 	all := []string{gw1, gw2, gw3}
@@ -38,7 +39,7 @@ func TestTwoAnswersGiveNobodyAway(t *testing.T) {
 		{"everybody an hour more", same(3, 2, 1), asked{3, 1, mean(), all, 0, ""}, asked{3, 0, mean(), all, 0, ""}},
 		{"an hour on", same(4, 3, 2, 1), asked{4, 1, mean(), all, 0, ""}, asked{3, 0, mean(), all, 0, ""}},
 		{"the same again", same(2, 1), asked{2, 0, mean(), all, 0, ""}, asked{2, 0, mean(), all, 0, ""}},
-		{"a gateway is away", same(2, 1), asked{2, 0, mean(), all, 0, ""}, asked{2, 0, mean(), all[:2], 6, ""}}, // three are left, and three were told before
+		{"a gateway is away", same(2, 1), asked{2, 0, mean(), all, 0, ""}, asked{2, 0, mean(), all[:2], 6, ""}}, // three are left, and three were released before
 		{"a gateway is back", same(2, 1), asked{2, 0, mean(), all[:2], 0, ""}, asked{2, 0, mean(), all, 4, ""}},
 		{"two patients recorded", [][]int{{1}, {1}}, asked{2, 0, mean(), all, 0, "P3"}, asked{1, 0, mean(), all, 0, "P3"}},
 	} {
@@ -52,16 +53,16 @@ func TestTwoAnswersGiveNobodyAway(t *testing.T) {
 				case x.rule == "P3" && !proofs && err == nil && q.Outcome == record.OutcomeCohortTooSmall: // only the answers show it
 				case refused != (x.rule != "") || refused && r.Rule != x.rule:
 					t.Errorf("question %d: %v, want refused by %q", i, err, x.rule)
-				case !refused && (!q.Outcome.Opened() || c.lacks(q) != x.lacks):
-					t.Errorf("question %d: %s, lacks %d epochs, want %d", i, q.Outcome, c.lacks(q), x.lacks)
+				case !refused && (!q.Outcome.Opened() || c.suppressedEpochs(q) != x.lacks):
+					t.Errorf("question %d: %s, lacks %d epochs, want %d", i, q.Outcome, c.suppressedEpochs(q), x.lacks)
 				}
 			}
 		})
 	}
 }
 
-// TestOnlyThePlan: a question that leaves out somebody else, or nobody, is not as planned; nor may
-// it open squares or cells that give somebody away.
+// TestOnlyThePlan checks that verifiers reject a query whose gaps, squares or cells differ from the
+// plan.
 func TestOnlyThePlan(t *testing.T) {
 	c := newCluster(t, fsmtest.Options{Proofs: true, Gateways: 3, Patients: 2})
 	c.wear([]int{3, 2}, []int{3, 2}, []int{3, 2}, []int{3, 2, 1}, []int{3, 2}, []int{3, 2})
@@ -87,8 +88,12 @@ func TestOnlyThePlan(t *testing.T) {
 		}, false},
 	} {
 		p, err := c.planner.Plan(c.State, doctor, c.want(3, 0, mean()), nil)
-		if err != nil || len(p.Query.Without) != 1 || p.Wanted != 13 || p.Left != 12 || p.Near == (record.Hash{}) {
-			t.Fatalf("%+v, %v", p, err)
+		must.OK(t, err)
+		must.Equal(t, len(p.Query.Without), 1)
+		must.Equal(t, p.Wanted, 13)
+		must.Equal(t, p.Left, 12)
+		if p.Near == (record.Hash{}) {
+			t.Fatal("the plan names no earlier query")
 		}
 		tt.change(p.Query)
 		res, err := c.Post(doctor, p.Query)
@@ -101,7 +106,7 @@ func TestOnlyThePlan(t *testing.T) {
 		c.Cut(20)
 		c.Finish(res.Query)
 	}
-	for cells, want := range map[uint32]string{0b111: "v1 rr closed=1 cells=3", 0b001: "v1 rr closed=1 cells=1"} { // also what nobody wants
+	for cells, want := range map[uint32]string{0b111: "v1 rr closed=1 cells=3", 0b001: "v1 rr closed=1 cells=1"} { // including cells that were not requested
 		p, err := c.planner.Plan(c.State, doctor, c.want(3, 0, profile(cells)), nil)
 		if err != nil || string(p.Query.Params) != want {
 			t.Errorf("a profile over the hour of one patient: %s, %v; want %s: the hour is closed, and with it the totals of the window", p.Query.Params, err, want)
@@ -115,8 +120,8 @@ func TestOnlyThePlan(t *testing.T) {
 	}
 }
 
-// TestWhoMayNameSome patients of a ward is told nothing about few others; who may name nobody hears
-// the same as ever.
+// TestWhoMayNameSome checks that a querier who may query most of a ward by name gets no result
+// about the few others, and that a cohort-only querier is unaffected.
 func TestWhoMayNameSome(t *testing.T) {
 	for _, tt := range []struct {
 		named string
@@ -129,7 +134,7 @@ func TestWhoMayNameSome(t *testing.T) {
 		if r, refused := fsm.AsRefusal(err); refused != (tt.rule != "") || refused && r.Rule != tt.rule {
 			t.Errorf("who names %q: %v, want refused by %q", tt.named, err, tt.rule)
 		}
-		if q, err := c.ask(colleague, c.want(1, 0, mean()), c.Gateways...); err != nil || c.lacks(q) != 0 {
+		if q, err := c.ask(colleague, c.want(1, 0, mean()), c.Gateways...); err != nil || c.suppressedEpochs(q) != 0 {
 			t.Errorf("her colleague: %v", err)
 		}
 	}
@@ -160,7 +165,7 @@ func TestConcurrentQueries(t *testing.T) {
 // with gaps of her own, also not while the policy changes.
 func TestIndividualLevelGapsAreThePlan(t *testing.T) {
 	c := newCluster(t, fsmtest.Options{Gateways: 3, Patients: 2})
-	c.policy(6, everybody(6))
+	c.policy(6, patientList(6))
 	honest, cut := c.want(2, 0, mean()), c.want(2, 0, mean())
 	cut.Without = []record.Gap{{Patient: c.State.PatientsOf(cut)[0], From: cut.From, To: cut.From + 300}}
 	ids := []record.Hash{c.Ask(honest), c.Ask(cut)}
@@ -168,7 +173,7 @@ func TestIndividualLevelGapsAreThePlan(t *testing.T) {
 		if honestOK, cutOK := c.asPlanned(c.Query(ids[0]), nil), c.asPlanned(c.Query(ids[1]), nil); !honestOK || cutOK {
 			t.Errorf("%s: as planned without gaps %t, with a gap %t; want true, false", when, honestOK, cutOK)
 		}
-		c.policy(6, everybody(6))
+		c.policy(6, patientList(6))
 	}
 }
 
@@ -182,11 +187,11 @@ func TestADischargedPatientIsNotSuppressed(t *testing.T) {
 gateways: [{id: gw-3, server: s3, patients: [p-0005]}]
 cohorts: [{id: ward-a, patients: [%s]}]
 policy: [{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], patients: [%[1]s], min_cohort: 3, purpose: clinical}]
-`, everybody(5))))
+`, patientList(5))))
 		p, err := c.plan(doctor, c.want(2, 0, mean()), nil)
-		if err != nil || p.Left != p.Wanted || len(p.Query.Without) > 0 {
-			t.Errorf("got %+v, %v; want a plan that suppresses nothing", p, err)
-		}
+		must.OK(t, err)
+		must.Equal(t, p.Left, p.Wanted)
+		must.Equal(t, len(p.Query.Without), 0)
 	})
 }
 
@@ -208,14 +213,14 @@ func TestOldSuppressionIsByTheHour(t *testing.T) {
 				}
 			}
 		}
-		var x tally
+		var x outcomes
 		all, first := w.want(4, 0, mean()), w.want(4, 0, mean())
 		first.To -= 6 * record.WindowGrain
 		w.count(&x, doctor, first, w.Gateways...)
 		w.Cut(100 * oneDay)
 		w.count(&x, doctor, all, w.Gateways...) // the ledger refuses gaps that are not on the hour
-		if isolated := w.isolated(x.released, 0); x.refused > 0 || x.trimmed != 1 || isolated > 0 {
-			t.Errorf("%v, %d patients isolated; want the second result trimmed and none", &x, isolated)
-		}
+		must.Equal(t, x.refused, 0)
+		must.Equal(t, x.trimmed, 1)
+		must.Equal(t, w.isolated(x.released, 0), 0)
 	})
 }

@@ -13,22 +13,24 @@ import (
 	"statnet/stat"
 )
 
-// Planner keeps the release history of a ledger and audits queries against it. It is safe for
-// concurrent use, but the state that a method is given must not change during the call.
+// Planner maintains the release history of a ledger and audits queries against it. It is safe for
+// concurrent use, but the state passed to a method must not change during the call.
 //
-//	TALLYs ────────────────────▶ which sums were released ─┬─▶ Plan:   what a query must suppress
-//	BATCHes, lists of answers ─▶ the epochs in each sum ───┘   Stands: whether its sum may be decrypted
+//	TALLYs ────────────────────▶ which sums were released ─┬─▶ the gaps of a new query
+//	BATCHes, lists of answers ─▶ the epochs in each sum ───┘   whether its sum may be decrypted
 //
-// Its errors are a [*MissingLists] until [Planner.Load] has been given the lists that it needs.
+// Without proofs, the epochs of a released sum are in the list of answers that its TALLY names. A
+// method that lacks such a list returns a [*MissingLists]; the caller passes the lists to
+// [Planner.Load] and calls the method again.
 type Planner struct {
 	commitments *samples.Index
 
 	mu sync.Mutex
-	// settled has the results up to the TALLY at leaf last. It never passes an open query, which
-	// is audited against the history as it stood at its own leaf.
+	// settled holds the results up to the TALLY at leaf last. It never advances past an open query,
+	// because that is audited against the history as it stood at its own leaf.
 	settled  *History
 	last     uint64
-	declared map[record.Hash]Sum // of the results that are not settled, by the digest of their list
+	declared map[record.Hash]Sum // content of unsettled results, by the digest of their list
 }
 
 // MissingLists reports lists of answers, by digest, that the release history needs.
@@ -50,7 +52,7 @@ func NewPlanner(commitments *samples.Index) *Planner {
 	return &Planner{commitments: commitments, settled: NewHistory(), declared: map[record.Hash]Sum{}}
 }
 
-// Load takes a list of answers that a [MissingLists] named.
+// Load supplies a list of answers that a [MissingLists] named.
 func (x *Planner) Load(list []byte) error {
 	declared, err := fsm.DeclaredIn(list)
 	if err != nil {
@@ -63,8 +65,8 @@ func (x *Planner) Load(list []byte) error {
 	return nil
 }
 
-// Update reads the results that were released since the last call. Plan and Stands do that, too;
-// calling it early keeps the work out of the next query.
+// Update reads the results that were released since the last call. The methods that audit a query
+// do so too; calling Update early keeps the work out of the next query.
 func (x *Planner) Update(s *fsm.State) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -72,8 +74,8 @@ func (x *Planner) Update(s *fsm.State) error {
 	return err
 }
 
-// settle advances the settled history as far as open queries allow, and returns the results with a
-// TALLY below leaf that are not in it. x.mu is held.
+// settle advances the settled history as far as open queries allow, and returns the remaining
+// results with a TALLY below leaf. The caller holds x.mu.
 func (x *Planner) settle(s *fsm.State, leaf uint64) (rest []*fsm.Query, err error) {
 	if x.last >= max(leaf, 1) {
 		return nil, errSettled
@@ -93,7 +95,7 @@ func (x *Planner) settle(s *fsm.State, leaf uint64) (rest []*fsm.Query, err erro
 		case tally > oldestOpen || missing != nil:
 			rest = append(rest, q)
 		default:
-			if err := x.release(s, x.settled, q); err != nil {
+			if err := x.addToHistory(s, x.settled, q); err != nil {
 				return nil, err
 			}
 			x.last = tally
@@ -106,8 +108,8 @@ func (x *Planner) settle(s *fsm.State, leaf uint64) (rest []*fsm.Query, err erro
 	return rest, nil
 }
 
-// historyBelow returns the history of the TALLYs below a leaf, as far as it concerns a querier.
-// x.mu is held, also while the history is in use.
+// historyBelow returns the history of the TALLYs below a leaf index, as far as it concerns a
+// querier. The caller holds x.mu for as long as it uses the history.
 func (x *Planner) historyBelow(s *fsm.State, leaf uint64, querier string) (*History, error) {
 	rest, err := x.settle(s, leaf)
 	if err != nil || len(rest) == 0 {
@@ -115,15 +117,15 @@ func (x *Planner) historyBelow(s *fsm.State, leaf uint64, querier string) (*Hist
 	}
 	h := x.settled.clone(querier)
 	for _, q := range rest {
-		if err := x.release(s, h, q); err != nil {
+		if err := x.addToHistory(s, h, q); err != nil {
 			return nil, err
 		}
 	}
 	return h, nil
 }
 
-// release adds the result of a query to a history.
-func (x *Planner) release(s *fsm.State, h *History, q *fsm.Query) error {
+// addToHistory adds the result of a query to a history.
+func (x *Planner) addToHistory(s *fsm.State, h *History, q *fsm.Query) error {
 	if q.Proven() && !x.hasCommitments(s, q) {
 		return ErrBehind
 	}
@@ -132,17 +134,17 @@ func (x *Planner) release(s *fsm.State, h *History, q *fsm.Query) error {
 		return err
 	}
 	if q.Blind() {
-		h.tellBlind(q.Querier, blindResult{taken: all, squares: showsSquares(q.Record)}, windowsOf(q.Record))
+		h.addBlindResult(q.Querier, blindResult{covered: all, squares: releasesSquares(q.Record)}, windowsOf(q.Record))
 		return nil
 	}
 	for _, w := range windowsOf(q.Record) {
-		h.Tell(q.Querier, all.within(w), showsSquares(q.Record))
+		h.Tell(q.Querier, all.within(w), releasesSquares(q.Record))
 	}
 	return nil
 }
 
-// contentOf returns the epochs that the answers to a query sum up: those that they declare, or have
-// commitments to. For a blind query it returns all of the time that the query takes.
+// contentOf returns the epochs in the sum of a query: those that its answers declare, or those with
+// commitments. For a blind query it returns all the time that the query covers.
 func (x *Planner) contentOf(q *fsm.Query, declared Sum) (Sum, error) {
 	if q.Declares() {
 		return declared, nil
@@ -153,7 +155,7 @@ func (x *Planner) contentOf(q *fsm.Query, declared Sum) (Sum, error) {
 			runs := []Span{span}
 			if q.Proven() {
 				var err error
-				if runs, _, err = x.committed(p, span, q.Leaf); err != nil {
+				if runs, _, err = x.committedSpans(p, span, q.Leaf); err != nil {
 					return nil, err
 				}
 			}
@@ -163,16 +165,17 @@ func (x *Planner) contentOf(q *fsm.Query, declared Sum) (Sum, error) {
 	return all, nil
 }
 
-// showsSquares reports whether a result shows the squares about each patient's own mean.
-func showsSquares(q *record.Query) bool {
+// releasesSquares reports whether the result of q includes the within-patient sums of squares,
+// which are taken about each patient's own mean.
+func releasesSquares(q *record.Query) bool {
 	question, err := stat.ParseQuestion(q.Statistic, q.Params)
 	return err == nil && question.Divides() && !question.Undivided
 }
 
-// readersOf returns the queriers who may learn a result about some patients. The last one is the
-// querier herself, whose rule wants at least so many patients.
-func readersOf(s *fsm.State, by string, least uint64, patients []record.Pseudonym) []Reader {
-	her := Reader{Name: by, Knows: func(record.Pseudonym) uint64 { return 0 }}
+// readersOf returns the queriers that may learn a result about some patients. The last one is the
+// querier by, whose policy rule requires a cohort of minCohort patients.
+func readersOf(s *fsm.State, by string, minCohort uint64, patients []record.Pseudonym) []Reader {
+	querier := Reader{Name: by, Knows: func(record.Pseudonym) uint64 { return 0 }}
 	var out []Reader
 	for _, r := range s.Readers(patients) {
 		x := Reader{Name: r.Path, K: int(r.Least), Cohorts: r.Cohorts, Knows: func(p record.Pseudonym) uint64 {
@@ -182,26 +185,27 @@ func readersOf(s *fsm.State, by string, least uint64, patients []record.Pseudony
 			return record.Always
 		}}
 		if r.Path == by {
-			her = x
+			querier = x
 			continue
 		}
 		out = append(out, x)
 	}
-	her.K = int(least)
-	return append(out, her)
+	querier.K = int(minCohort)
+	return append(out, querier)
 }
 
-// nearest returns the released query whose window is most like that of q, for an END and for the
-// querier's message. It returns the zero hash if none overlaps q in time and in one of the patients.
-func nearest(s *fsm.State, q *record.Query, patients Sum) (id record.Hash) {
+// nearestReleased returns the released query whose window is closest to that of q, for an END and
+// for the querier's message. It returns the zero hash if none overlaps q in time and shares a
+// patient with it.
+func nearestReleased(s *fsm.State, q *record.Query, patients Sum) (id record.Hash) {
 	best := uint64(record.Always)
-	apart := func(a, b uint64) uint64 { return max(a, b) - min(a, b) }
+	distance := func(a, b uint64) uint64 { return max(a, b) - min(a, b) }
 	for _, old := range s.Told(0) {
 		r := old.Record
 		if r.Window().Cut(q.Window()).Empty() || !slices.ContainsFunc(old.In(), func(p record.Pseudonym) bool { return patients[p] != nil }) {
 			continue
 		}
-		if d := apart(r.From, q.From) + apart(r.To, q.To); d <= best { // the newest of them
+		if d := distance(r.From, q.From) + distance(r.To, q.To); d <= best { // the newest wins a tie
 			id, best = old.ID, d
 		}
 	}

@@ -1,0 +1,173 @@
+package disclosure
+
+import (
+	"fmt"
+	"slices"
+
+	"statnet/chain/fsm"
+	"statnet/chain/record"
+)
+
+// Planned is a query completed with the gaps that disclosure control requires.
+type Planned struct {
+	Query *record.Query
+	// Wanted counts the recorded epochs of all patients, and Left those that remain in the result.
+	// Without proofs all epochs count as recorded until a first attempt has declared them.
+	Wanted, Left int
+	Near         record.Hash // if anything is suppressed: the released query closest to this one
+
+	isolated          int // patients that the querier may not query by name, if they are 1 to k-1
+	retainedPatients  int // patients in the result
+	availablePatients int // patients with heartbeats whose gateways respond
+	availableEpochs   int // recorded epochs of those patients
+}
+
+// Marshal returns the encoding in which a verifier sends the plan to the querier.
+func (p *Planned) Marshal() ([]byte, error) {
+	query, err := record.Encode(p.Query)
+	if err != nil {
+		return nil, err
+	}
+	return record.EncodeStrict(plannedWire{Query: query, Wanted: uint64(p.Wanted), Left: uint64(p.Left), Near: p.Near})
+}
+
+type plannedWire struct {
+	_            struct{} `cbor:",toarray"`
+	Query        []byte
+	Wanted, Left uint64
+	Near         record.Hash
+}
+
+// ParsePlanned is the inverse of [Planned.Marshal]. The content comes from a single verifier, so
+// the caller must validate it.
+func ParsePlanned(data []byte) (*Planned, error) {
+	var p plannedWire
+	if err := record.DecodeStrict(data, &p); err != nil {
+		return nil, err
+	}
+	q, err := record.DecodePayload(record.TypeQuery, p.Query)
+	if err != nil {
+		return nil, err
+	}
+	return &Planned{Query: q.(*record.Query), Wanted: int(p.Wanted), Left: int(p.Left), Near: p.Near}, nil
+}
+
+// Plan completes a query that the querier by is about to register. It fills in the cohort digest,
+// the gaps, closed cells and squares that [Plan] requires, and the BATCH and TALLY on which they
+// depend. first is the attempt that the query repeats, with its answers loaded, or nil. Without
+// proofs nothing is known about recorded epochs before a first attempt, so only a second one is
+// trimmed.
+//
+// Plan returns an [fsm.Refusal] if the policy forbids the query, if fewer than the minimum number
+// of patients would remain, or if more than half of the available epochs would be suppressed. The
+// plan may be non-nil even then, to explain the refusal.
+func (x *Planner) Plan(s *fsm.State, by string, want *record.Query, first *fsm.Query) (*Planned, error) {
+	q := *want
+	q.Without, q.Batch, q.Tally, q.CohortHash = nil, 0, 0, record.CohortDigest(s.PatientsOf(&q))
+	rules, err := s.Allowed(by, &q)
+	if err != nil || q.Cohort == "" {
+		return &Planned{Query: &q}, err
+	}
+	key, ok := s.CurrentKey()
+	if !ok {
+		return nil, &fsm.Refusal{Code: fsm.Stale, Text: "QUERY: no collective key is active yet"}
+	}
+	q.Batch, q.Tally = s.LastBatch(), s.LastTally()
+	draft := &fsm.Query{Leaf: s.Size(), Querier: by, Record: &q, Proofs: key.Proofs,
+		Patients: rules.Patients, Minimum: rules.Minimum, Apart: rules.Apart, Individual: rules.Individual}
+	p, err := x.plan(s, draft, first)
+	if err != nil {
+		return nil, err
+	}
+	if err := p.checkRemainingData(int(rules.Minimum)); err != nil || len(p.Query.Without) == 0 && string(p.Query.Params) == string(q.Params) {
+		return p, err
+	}
+	_, err = s.Allowed(by, p.Query) // gaps leave fewer patients and more spans, so check the limits again
+	return p, err
+}
+
+// plan plans q on the ledger as it stood at q's leaf.
+func (x *Planner) plan(s *fsm.State, q, first *fsm.Query) (*Planned, error) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	a, err := x.newAudit(s, q, q.Leaf, first)
+	if err != nil {
+		return nil, err
+	}
+	return a.plan(unresponsivePatients(first)), nil
+}
+
+// unresponsivePatients returns the patients whose gateways were asked in an attempt and are not in
+// its sum.
+func unresponsivePatients(attempt *fsm.Query) map[record.Pseudonym]bool {
+	if attempt == nil {
+		return nil
+	}
+	var patients []record.Pseudonym
+	for _, gateway := range attempt.Excluded() {
+		held, _ := attempt.Held(gateway.Path)
+		patients = append(patients, held...)
+	}
+	return setOf(patients)
+}
+
+// checkRemainingData refuses a query that would retain too few patients or too few epochs.
+func (p *Planned) checkRemainingData(minimum int) error {
+	tooLittle := p.retainedPatients < minimum || 2*p.Left < p.availableEpochs
+	switch {
+	case p.isolated > 0:
+		return &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P3", Text: fmt.Sprintf("the result would isolate the %d patients that the querier may not query by name: query the others by name", p.isolated)}
+	case p.availablePatients == 0: // let the gateways report that there is no data
+		return nil
+	case p.availablePatients < minimum || tooLittle && p.Near == record.Hash{}:
+		return &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P3", Text: fmt.Sprintf("fewer than %d patients recorded enough in this window", minimum)}
+	case tooLittle:
+		return &fsm.Refusal{Code: fsm.PolicyRule, Rule: "P5", Text: fmt.Sprintf("beside an earlier result %s%x), disclosure control would suppress most of the data", fsm.OverlapPrefix, p.Near[:8])}
+	}
+	return nil
+}
+
+// AsPlanned reports whether a registered query suppresses exactly what its plan requires, so that
+// neither the querier nor the planning verifier has chosen the gaps. For first see [Planner.Plan].
+// It reports false for a plan that it cannot compute, so for an audited query [Planner.Update] must
+// have succeeded on the same state.
+//
+// After a change of the policy the plan of an audited query cannot be recomputed, and only
+// [Planner.Stands] checks it. An individual-level query has no such second check, so its gaps must
+// then equal those under the new policy.
+func (x *Planner) AsPlanned(s *fsm.State, q, first *fsm.Query) bool {
+	if q.Record.Cohort == "" || q.Audited() && q.Record.PolicyLeaf != s.Policy().Leaf {
+		return true
+	}
+	p, err := x.plan(s, q, first)
+	return err == nil && slices.Equal(p.Query.Without, q.Record.Without) && string(p.Query.Params) == string(q.Record.Params)
+}
+
+// Stands reports whether the sum of q's loaded answers may be decrypted, given all results released
+// by now: [Plan] must suppress nothing of it. This can fail for a correctly planned query if a
+// gateway did not answer or another result was released in the meantime. near is then the released
+// query that is closest to q. For first see [Planner.Plan].
+func (x *Planner) Stands(s *fsm.State, q, first *fsm.Query) (near record.Hash, ok bool, err error) {
+	if q.Record.Cohort == "" || q.Individual && !q.Profile() { // the cells of a profile still need their minimum
+		return near, true, nil
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	a, err := x.newAudit(s, q, s.Size(), first, q)
+	if err != nil {
+		return near, false, err
+	}
+	all, err := x.contentOf(q, sumOf(q.Declared()))
+	if err != nil {
+		return near, false, err
+	}
+	var sums []Sum
+	for _, w := range windowsOf(q.Record) {
+		sums = append(sums, all.within(w))
+	}
+	ok = !slices.Contains(a.releasableWhole(sums), false) && (!releasesSquares(q.Record) || a.mayReleaseSquares(q.Record, all))
+	if !ok && q.Audited() {
+		near = nearestReleased(s, q.Record, all)
+	}
+	return near, ok, nil
+}
