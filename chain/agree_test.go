@@ -14,17 +14,18 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestAllAgree: random batches of good, repeated, conflicting and refused
-// records, restarts and restores from snapshots in between. Every node has the
-// same state, and it is the fold of the leaves by the rules of the real ledger.
+// TestAllAgree submits random batches of valid, repeated, conflicting and
+// refused records, with restarts and snapshot restores in between. Every node
+// must end with the state that a replay of the leaves gives.
 func TestAllAgree(t *testing.T) {
 	t.Parallel()
 	rounds := 4
 	if os.Getenv("STATNET_NIGHTLY") != "" {
 		rounds = 60
 	}
-	// Four: while one is stopped, another that has fallen behind needs two to confirm its snapshot.
-	// There must be many different cheap records: AUDITs of a week by many gateways.
+	// Four verifiers, because while one is stopped, one that lags needs two to
+	// confirm its snapshot. A week of AUDITs from many gateways supplies enough
+	// distinct cheap records.
 	h := newHarness(t, fsmtest.Options{Gateways: 100 + 5*rounds, Patients: 1}, realState)
 	h.edit = eager // restores are frequent
 	h.start()
@@ -55,7 +56,7 @@ func TestAllAgree(t *testing.T) {
 	}
 }
 
-// restoredTo says which raft entry a node's newest restore was of, "" without one.
+// restoredTo returns the Raft index of a node's newest restore, or "".
 func (h *harness) restoredTo(id string) string {
 	h.t.Helper()
 	b, err := h.node(id).ledger.readValue(bucketState, "restored")
@@ -87,8 +88,8 @@ func (x *mixed) batch(n int) {
 	wg.Wait()
 }
 
-// leaf draws a record: of a good day, one that was sent before, one of a day to
-// come, one that contradicts another, one that the phase does not allow.
+// leaf draws a random record: valid, repeated, dated in the future,
+// conflicting, or not allowed in the current phase.
 func (x *mixed) leaf() []byte {
 	const today = fsmtest.StartMS / 86_400_000
 	day := today - x.rng.Uint64N(8)
@@ -138,7 +139,8 @@ func (x *mixed) send(id string, leaf []byte) {
 	}
 }
 
-// sameFold waits until all nodes have one state, and folds the leaves again.
+// sameFold waits until all nodes have the same state, and compares it with a
+// replay of the leaves.
 func (h *harness) sameFold() {
 	h.t.Helper()
 	type view struct {

@@ -13,17 +13,18 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// BenchmarkSubmit is the ledger's throughput: three verifiers on loopback, fsync
-// on, CUTs signed, clients at the leader, records of about 1 KB. Reported are
-// entries/s and the latency's p50 and p99 in ms.
+// BenchmarkSubmit measures throughput with three verifiers on loopback, fsync
+// on, CUTs signed, clients at the leader and records of about 1 KB. It reports
+// entries/s and the p50 and p99 latency in ms.
 func BenchmarkSubmit(b *testing.B) {
 	for _, clients := range []int{1, 64, 256} {
 		b.Run(fmt.Sprintf("clients=%d", clients), func(b *testing.B) { benchSubmit(b, clients) })
 	}
 }
 
-// BenchmarkFailover stops leaders without a farewell and takes the time to the
-// next acknowledgement: the median and the longest of five or more, in s.
+// BenchmarkFailover stops leaders without a leadership transfer and measures
+// the time to the next acknowledgement. It reports the median and maximum of
+// five or more, in seconds.
 func BenchmarkFailover(b *testing.B) {
 	for _, heartbeat := range []time.Duration{time.Second, 300 * time.Millisecond, 150 * time.Millisecond} {
 		b.Run("heartbeat="+heartbeat.String(), func(b *testing.B) { benchFailover(b, heartbeat) })

@@ -15,15 +15,15 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// lineOf is a verifier's line under any checkpoint.
+// lineOf returns a verifier's cosignature on an arbitrary checkpoint.
 func lineOf(n *Node, id string, size uint64, root byte) heldLine {
 	s := noteBy(n.origin, size, merkle.Hash{root}, id)
 	return heldLine{cp: s.Checkpoint, line: s.Lines[0]}
 }
 
-// TestHold: of each verifier the lines of its six largest checkpoints are kept, so
-// that a dishonest one displaces only its own.
-func TestHold(t *testing.T) {
+// TestHoldLine checks that each verifier's cosignatures on its six largest
+// checkpoints are held, so that a Byzantine one displaces only its own.
+func TestHoldLine(t *testing.T) {
 	t.Parallel()
 	n := still(t, fsmtest.New(t, fsmtest.Options{}))
 	n.holdLine("v2", lineOf(n, "v2", 4, 0))
@@ -50,9 +50,10 @@ func TestHold(t *testing.T) {
 	}
 }
 
-// TestToPush: a peer gets each new line once, the newest again while it lacks its
-// quorum, and the q-cosigned note if it has shown that it does not know it.
-func TestToPush(t *testing.T) {
+// TestNoteToPush checks that a peer gets each new cosignature once, the newest
+// again while it lacks a quorum, and the quorum-cosigned note if it is known to
+// lack it.
+func TestNoteToPush(t *testing.T) {
 	t.Parallel()
 	n := still(t, fsmtest.New(t, fsmtest.Options{}))
 	none, five, six := note.Checkpoint{}, lineOf(n, "v1", 5, 0), lineOf(n, "v1", 6, 0)
@@ -91,9 +92,9 @@ func TestToPush(t *testing.T) {
 	}
 }
 
-// TestTakeJobs: after an outage the newest checkpoints are signed, and those that
-// hand the ledger over to other verifiers.
-func TestTakeJobs(t *testing.T) {
+// TestTakeSignJobs checks that after an outage the newest checkpoints and all
+// handover checkpoints are signed.
+func TestTakeSignJobs(t *testing.T) {
 	t.Parallel()
 	n := still(t, fsmtest.New(t, fsmtest.Options{}))
 	second := n.genesis[0]
@@ -115,8 +116,9 @@ func TestTakeJobs(t *testing.T) {
 	}
 }
 
-// TestAdopt: the newest note only grows, in leaves or in lines, and the file has it.
-func TestAdopt(t *testing.T) {
+// TestAdoptNote checks that the newest note only grows, in size or in cosignatures,
+// and is stored.
+func TestAdoptNote(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)
 	n := still(t, l)
@@ -155,9 +157,9 @@ func TestAdopt(t *testing.T) {
 	}
 }
 
-// TestCandidates: held lines count once they make a quorum over leaves that are
-// here, and add something to the newest note.
-func TestCandidates(t *testing.T) {
+// TestCompleteNotes checks that held cosignatures count once they form a quorum
+// over local leaves and add to the newest note.
+func TestCompleteNotes(t *testing.T) {
 	t.Parallel()
 	n := still(t, fsmtest.New(t, fsmtest.Options{})) // GENESIS and a CUT
 	for _, id := range []string{"v1", "v2", "v3"} {
@@ -185,9 +187,9 @@ func TestCandidates(t *testing.T) {
 	}
 }
 
-// TestKeepEvidence: both sides are kept where an operator finds them, in no more
-// than 64 files.
-func TestKeepEvidence(t *testing.T) {
+// TestWriteConflictingNote checks that both sides of a contradiction are saved for the
+// operator, in at most 64 files.
+func TestWriteConflictingNote(t *testing.T) {
 	t.Parallel()
 	n := still(t, fsmtest.New(t, fsmtest.Options{}))
 	for i := range byte(70) {

@@ -40,8 +40,9 @@ func TestCutClock(t *testing.T) {
 	}
 }
 
-// TestClaim: a clock reading is given for the newest CUT only, and a node makes one CUT after
-// it: a second one, with other claims, would be evidence against it.
+// TestClaim checks that a clock reading is given only for the newest CUT, and
+// that a node signs only one CUT after it. A second one with other claims would
+// be evidence of equivocation.
 func TestClaim(t *testing.T) {
 	t.Parallel()
 	h := started(t, fsmtest.Options{}, nil)
@@ -78,7 +79,7 @@ func TestClaim(t *testing.T) {
 	}
 }
 
-// slowClocks answers for a clock as a busy machine does.
+// slowClocks delays clock readings as a busy machine does.
 type slowClocks struct {
 	Peers
 	by time.Duration
@@ -165,8 +166,8 @@ func TestNoBarrierUnderOlderRules(t *testing.T) {
 	}
 }
 
-// TestObserve: a record that moves a query wants a CUT, the CUT that settles it ends
-// that, and every CUT is signed.
+// TestObserve checks that a record that advances a query requests a CUT, that
+// the CUT clears the request, and that every CUT is queued for signing.
 func TestObserve(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)
@@ -192,9 +193,9 @@ func TestObserve(t *testing.T) {
 	}
 }
 
-// TestWrongClocks: with one clock wrong by an hour or a year, in either
-// direction, and lying about it, ledger time stays between honest clocks, at the
-// leader and at a follower, and never goes back.
+// TestWrongClocks sets one verifier's clock wrong by an hour or a year, in
+// either direction. Ledger time must stay between the honest clocks and never
+// go back, at the leader and at a follower.
 func TestWrongClocks(t *testing.T) {
 	t.Parallel()
 	const year = 365 * 24 * time.Hour

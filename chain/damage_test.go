@@ -15,8 +15,8 @@ import (
 
 var alone played
 
-// used is a stopped cluster of one verifier that has worked: leaves, CUTs, a
-// journal and a stored note.
+// used returns a stopped cluster of one verifier with leaves, CUTs, a journal
+// and a stored note.
 func used(t *testing.T) *harness {
 	t.Helper()
 	return alone.harness(t, single, func(h *harness) {

@@ -19,8 +19,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestShortRaftLog: a log that lost entries which were applied is noticed before raft starts
-// from it, and the second start finds the mark of the first.
+// TestShortRaftLog checks that a log that lost applied entries is detected
+// before Raft starts, and that the next start finds the divergence mark.
 func TestShortRaftLog(t *testing.T) {
 	t.Parallel()
 	h := used(t)
@@ -48,8 +48,8 @@ func reopened(t *testing.T) (*harness, *Node) {
 	return h, h.open("v1")
 }
 
-// TestAppliedOnce: an entry that raft brings again changes nothing, and is no answer to who
-// waits for one.
+// TestAppliedOnce checks that an entry that Raft replays changes nothing and is
+// not acknowledged.
 func TestAppliedOnce(t *testing.T) {
 	t.Parallel()
 	h, n := reopened(t)
@@ -68,7 +68,8 @@ func TestAppliedOnce(t *testing.T) {
 	}
 }
 
-// TestHaltedNodeDoesNotSign: also not what it was to sign when it stopped.
+// TestHaltedNodeDoesNotSign covers checkpoints that were already queued when
+// the node halted.
 func TestHaltedNodeDoesNotSign(t *testing.T) {
 	t.Parallel()
 	h, n := reopened(t)
@@ -89,8 +90,9 @@ func TestHaltedNodeDoesNotSign(t *testing.T) {
 	}
 }
 
-// TestShortCommand: what a bad leader commits reaches the state machine as it is,
-// also after each restart. It must be refused, whatever its length.
+// TestShortCommand checks that a malformed command of any length is refused. A
+// Byzantine leader can commit one, and it reaches the state machine again after
+// every restart.
 func TestShortCommand(t *testing.T) {
 	t.Parallel()
 	_, n := reopened(t)
@@ -105,8 +107,8 @@ func TestShortCommand(t *testing.T) {
 	}
 }
 
-// TestVotersChange: until ROSTER records exist, a leader that changes the voters
-// is not followed.
+// TestVotersChange checks that a node does not follow a leader that changes the
+// voters without a ROSTER.
 func TestVotersChange(t *testing.T) {
 	t.Parallel()
 	_, n := reopened(t)
@@ -144,7 +146,8 @@ func TestContradictingQuorum(t *testing.T) {
 	if err := n.AcceptNote(ctx, []byte("garbage")); !errors.Is(err, note.ErrMalformed) {
 		t.Errorf("garbage: %v, want ErrMalformed", err)
 	}
-	// Lines that arrive one by one, for a size still to come.
+	// Cosignatures that arrive one by one, for a size that the node has not
+	// reached.
 	for _, id := range []string{"v1", "v2", "v3"} {
 		if err := n.AcceptNote(ctx, forged(5, id)); err != nil {
 			t.Fatal(err)
@@ -173,7 +176,7 @@ func TestContradictingQuorum(t *testing.T) {
 	}
 }
 
-// newSnapshot begins one that ends with raft's entry index of a term.
+// newSnapshot starts a snapshot that ends with the given Raft index and term.
 func (n *Node) newSnapshot(t *testing.T, index, term uint64, voters raft.Configuration) raft.SnapshotSink {
 	t.Helper()
 	_, trans := raft.NewInmemTransport("")

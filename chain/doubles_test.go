@@ -18,7 +18,7 @@ type peers struct {
 	from string // who asks
 }
 
-// liar is what a dishonest verifier tells its peers.
+// liar defines the false responses of a Byzantine verifier.
 type liar struct {
 	hides   func(asker string) bool // it shows no leaves to these
 	approve func(body []byte, honest func() ([]byte, error)) ([]byte, error)
@@ -26,7 +26,7 @@ type liar struct {
 	root    func(good []byte) []byte
 }
 
-// at asks a node, if it runs.
+// at calls a node if it is running.
 func at[T any](h *harness, id string, ask func(*Node) (T, error)) (none T, err error) {
 	if n := h.node(id); n != nil {
 		return ask(n)
@@ -34,7 +34,8 @@ func at[T any](h *harness, id string, ask func(*Node) (T, error)) (none T, err e
 	return none, errDown
 }
 
-// instead is what a liar makes of a good answer, if he lies about such.
+// instead returns what a liar substitutes for a correct response, if it
+// falsifies that kind.
 func instead[T any](lie func(T) T, good T, err error) (T, error) {
 	if lie == nil || err != nil {
 		return good, err
@@ -90,8 +91,8 @@ func (p peers) Blob(_ context.Context, id string, digest []byte, limit int64) ([
 	return at(p.h, id, func(n *Node) ([]byte, error) { return n.Blobs().Get(blob.Digest(digest), limit) })
 }
 
-// told are peers that answer what a test says, whether clock, root or checkpoint is asked for.
-// They have no leaves and no blobs.
+// told is a set of peers that give a fixed response to requests for a clock
+// reading, root or checkpoint. They have no leaves or blobs.
 type told struct {
 	Peers
 	says        map[string][]byte // by id; the others are down
@@ -126,7 +127,8 @@ func (told) FetchLeaves(context.Context, string, uint64, int) ([][]byte, error) 
 
 func (told) Blob(context.Context, string, []byte, int64) ([]byte, error) { return nil, errDown }
 
-// served are peers that serve a test ledger, three leaves at a time, but for those that lie.
+// served is a set of peers that serve a test ledger three leaves at a time,
+// except for the Byzantine ones.
 type served struct {
 	told
 	l    *fsmtest.Ledger
@@ -165,7 +167,7 @@ func (s nodeSource) Consistency(_ context.Context, from, to uint64) ([][]byte, e
 	return s.h.node(s.id).Consistency(from, to)
 }
 
-// Feed is an older verifier's, which shows no notes.
+// Feed behaves like an older verifier's, which sends no notes.
 func (s nodeSource) Feed(ctx context.Context, size uint64, got func(size uint64, note []byte) error) (err error) {
 	for err == nil {
 		if size, err = s.h.node(s.id).Wait(ctx, size); err == nil {

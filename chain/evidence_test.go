@@ -17,9 +17,9 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestTwoNotesOfOneKey: a verifier's line under another tree, and later one under
-// the ledger's own, are evidence of kind 2: a node holds the first until it has
-// the second.
+// TestTwoNotesOfOneKey checks that a verifier's cosignatures on another tree
+// and, later, on the local one form evidence of kind 2. The node holds the
+// first until it has the second.
 func TestTwoNotesOfOneKey(t *testing.T) {
 	t.Parallel()
 	for _, late := range []bool{false, true} { // of a size still to come
@@ -50,7 +50,8 @@ func TestTwoNotesOfOneKey(t *testing.T) {
 	}
 }
 
-// TestEvidenceOf: which note of the ledger shows that a verifier signed a forged one.
+// TestEvidenceOf checks which of the ledger's notes prove that a verifier
+// signed a forged one.
 func TestEvidenceOf(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)
@@ -78,7 +79,8 @@ func TestEvidenceOf(t *testing.T) {
 	}
 }
 
-// evidenceFile is a file that shows two records of gw-1 for one.
+// evidenceFile returns a file with evidence that gw-1 signed two records under
+// one key.
 func evidenceFile(t testing.TB) (*fsmtest.Ledger, *record.Evidence, []byte) {
 	t.Helper()
 	l, id := asking(t, 1)
@@ -92,8 +94,8 @@ func evidenceFile(t testing.TB) (*fsmtest.Ledger, *record.Evidence, []byte) {
 	return l, e, testkit.Read(t, path)
 }
 
-// FuzzEvidence: a file from anybody never breaks a reader, and what it accepts
-// says the same outside and inside.
+// FuzzEvidence checks that no input breaks the reader, and that an accepted
+// file's fields match its payload.
 func FuzzEvidence(f *testing.F) {
 	l, e, good := evidenceFile(f)
 	f.Add(good)
@@ -116,8 +118,8 @@ func FuzzEvidence(f *testing.F) {
 	})
 }
 
-// TestWriteEvidence: the same evidence is one file, and there are no more than 64: a
-// dishonest node can cause any number.
+// TestWriteEvidence checks that the same evidence gives one file, and that
+// there are at most 64 files.
 func TestWriteEvidence(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "evidence")
@@ -147,8 +149,8 @@ func TestWriteEvidence(t *testing.T) {
 	}
 }
 
-// TestEvidenceOfAFork: two notes accuse those whose key signed both. Where the second
-// is smaller it takes the proof that the reader's copy has.
+// TestEvidenceOfAFork checks that two notes accuse every key that signed both.
+// If the second is smaller, the proof comes from the reader's copy.
 func TestEvidenceOfAFork(t *testing.T) {
 	t.Parallel()
 	a, _ := asking(t, 1)
@@ -189,7 +191,8 @@ func TestEvidenceOfAFork(t *testing.T) {
 	}
 }
 
-// TestReadEvidenceRefuses: what is not exactly such a file.
+// TestReadEvidenceRefuses covers files that are not exactly in the evidence
+// format.
 func TestReadEvidenceRefuses(t *testing.T) {
 	t.Parallel()
 	_, _, data := evidenceFile(t)

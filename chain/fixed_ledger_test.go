@@ -20,8 +20,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// asking is a test ledger with a key and one open question. Ledgers of other
-// nonces fork from it there.
+// asking returns a test ledger with a key and one open query. Ledgers with
+// different nonces fork at that query.
 func asking(t testing.TB, nonce byte) (*fsmtest.Ledger, record.Hash) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	l.Keygen()
@@ -30,7 +30,8 @@ func asking(t testing.TB, nonce byte) (*fsmtest.Ledger, record.Hash) {
 	return l, l.Ask(q)
 }
 
-// tallied is asking, then the TALLY and its CUT. All of them are of one size.
+// tallied extends asking by the TALLY and its CUT. The size is the same for
+// every nonce.
 func tallied(t testing.TB, nonce byte) *fsmtest.Ledger {
 	l, id := asking(t, nonce)
 	l.Settle(id, l.Replies(id))
@@ -38,20 +39,21 @@ func tallied(t testing.TB, nonce byte) *fsmtest.Ledger {
 	return l
 }
 
-// changeVerifiers posts the ROSTER of another list, of which one may be faulty, and the CUT with
-// which it takes over. It returns the size of that checkpoint.
+// changeVerifiers posts a ROSTER with new verifiers and f = 1, and the CUT at
+// which they take over. It returns the size of that checkpoint.
 func changeVerifiers(l *fsmtest.Ledger, quorum uint64, list []record.GenesisVerifier) (from uint64) {
 	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterVerifiers, Verifiers: list, F: new(uint64(1)), Q: &quorum, Force: true}))
 	return l.Cut(1000) + 1
 }
 
-// smuggle puts a leaf into a test ledger past its rules.
+// smuggle appends a leaf to a test ledger without validating it.
 func smuggle(l *fsmtest.Ledger, leaf []byte) {
 	l.Leaves = append(l.Leaves, leaf)
 	l.Tree.Append(merkle.LeafHash(leaf))
 }
 
-// ledgerAt opens a ledger file of l's GENESIS until the test ends; "" is a private one.
+// ledgerAt opens a ledger file with l's GENESIS until the test ends. An empty
+// path selects a temporary file.
 func ledgerAt(t testing.TB, path string, l *fsmtest.Ledger) *ledger {
 	t.Helper()
 	out, err := openLedger(path, disk.OpenBolt, l.Leaves[0], l.Cluster, realState)
@@ -70,7 +72,7 @@ func extend(t testing.TB, l *ledger, leaves ...[]byte) {
 	}
 }
 
-// folded is a ledger file with the leaves of a test ledger.
+// folded returns a ledger file with the leaves of a test ledger.
 func folded(t *testing.T, l *fsmtest.Ledger) *ledger {
 	t.Helper()
 	out := ledgerAt(t, "", l)
@@ -78,7 +80,7 @@ func folded(t *testing.T, l *fsmtest.Ledger) *ledger {
 	return out
 }
 
-// editFile changes a bbolt file that nobody has open.
+// editFile changes a bbolt file that is not open.
 func editFile(t *testing.T, path string, edit func(*bolt.Tx) error) {
 	t.Helper()
 	db, err := disk.OpenBolt(path)
@@ -90,7 +92,7 @@ func editFile(t *testing.T, path string, edit func(*bolt.Tx) error) {
 	}
 }
 
-// damaged is the file that err says is damaged, "" for any other error.
+// damaged returns the file that err reports as damaged, or "".
 func damaged(err error) string {
 	if d, ok := errors.AsType[*disk.DamageError](err); ok {
 		return d.File
@@ -98,7 +100,8 @@ func damaged(err error) string {
 	return ""
 }
 
-// still is v1 with the leaves of a test ledger, without raft and signer. Its peers are down.
+// still returns v1 with the leaves of a test ledger, without Raft or a signer.
+// Its peers are offline.
 func still(t *testing.T, l *fsmtest.Ledger) *Node {
 	t.Helper()
 	g, origin, err := genesisOf(l.Leaves[0])
@@ -111,7 +114,8 @@ func still(t *testing.T, l *fsmtest.Ledger) *Node {
 		replica: replica{origin: origin, genesis: fsm.FirstRoster(g), ledger: folded(t, l)}}
 }
 
-// stillWithFiles is still with raft's log, snapshots and blobs, all empty.
+// stillWithFiles is like still, but adds an empty Raft log, snapshot store and
+// blob store.
 func stillWithFiles(t *testing.T, l *fsmtest.Ledger) *Node {
 	t.Helper()
 	n := still(t, l)
@@ -145,7 +149,8 @@ func (r *replica) verified(t testing.TB, data []byte) note.Signed {
 	return s
 }
 
-// noteBy is the lines of some verifiers under any checkpoint.
+// noteBy returns a note on an arbitrary checkpoint, cosigned by the given
+// verifiers.
 func noteBy(origin string, size uint64, root merkle.Hash, ids ...string) note.Signed {
 	s := note.Signed{Checkpoint: note.Checkpoint{Origin: origin, Size: size, Root: root}, Signers: ids}
 	for _, id := range ids {
@@ -166,13 +171,13 @@ func command(t testing.TB, leaf []byte) *raft.Log {
 	return &raft.Log{Type: raft.LogCommand, Data: cmd}
 }
 
-// applyNext has the state machine take an entry as raft's next one.
+// applyNext applies l as Raft's next entry.
 func (n *Node) applyNext(l *raft.Log) error {
 	l.Index = n.ledger.applied + 1
 	return (*raftFSM)(n).Apply(l).(applyResult).err
 }
 
-// refusal is the code with which the rules refused, "" if err is something else.
+// refusal returns the state machine's refusal code in err, or "".
 func refusal(err error) fsm.Code {
 	if r, ok := fsm.AsRefusal(err); ok {
 		return r.Code
@@ -180,5 +185,5 @@ func refusal(err error) fsm.Code {
 	return ""
 }
 
-// second is the error of a call, for tables of calls.
+// second returns the error of a call, for use in tables.
 func second(_ any, err error) error { return err }

@@ -15,14 +15,14 @@ import (
 	"statnet/test/testkit"
 )
 
-// forkedBy is a verifier's signature under two roots of one size.
+// forkedBy returns evidence that a verifier signed two roots of one size.
 func forkedBy(l *fsmtest.Ledger, id string) *record.Evidence {
 	sign := func(root byte) []byte { return noteBy(l.State.Origin(), 5, merkle.Hash{root}, id).Note }
 	return equivocationEvidence(record.EvidenceTwoRoots, "verifier/"+id, sign(1), sign(2))
 }
 
-// TestShownEvidence: a reader who has a file about v1 needs q others, for what it
-// reads from then on; its copy from before stays good.
+// TestShownEvidence checks that a reader with evidence against v1 needs q other
+// cosignatures from then on, and that its existing copy stays valid.
 func TestShownEvidence(t *testing.T) {
 	l, id := asking(t, 1)
 	before := l.State.Size()
@@ -47,9 +47,9 @@ func TestShownEvidence(t *testing.T) {
 	}
 }
 
-// TestLaterVerifiers: a verifier that a ROSTER names is followed as soon as the
-// ROSTER is read, and still when none of cluster.yaml's answers any more. One that only
-// moved is dialled elsewhere, and counts once.
+// TestLaterVerifiers checks that a verifier is followed as soon as its ROSTER
+// is read, even after all those in cluster.yaml have stopped responding. One
+// that has only moved is dialled at its new address and counts once.
 func TestLaterVerifiers(t *testing.T) {
 	l, _ := asking(t, 1)
 	v5 := newcomer(5)
@@ -77,8 +77,8 @@ func TestLaterVerifiers(t *testing.T) {
 	}
 }
 
-// TestReaderFarBehind: a note of verifiers whom the copy does not know yet counts
-// once the leaves up to it show that a quorum let them in.
+// TestReaderFarBehind checks that a note from unknown verifiers counts once the
+// leaves up to it show that a quorum admitted them.
 func TestReaderFarBehind(t *testing.T) {
 	l, _ := asking(t, 1)
 	old := l.VerifierList()
@@ -116,9 +116,9 @@ func TestReaderFarBehind(t *testing.T) {
 	}
 }
 
-// TestUnhanded: nobody signs above a change of verifiers before the checkpoint at
-// From has its signatures.
-func TestUnhanded(t *testing.T) {
+// TestAwaitsHandover checks that no verifier signs beyond a roster change until the
+// checkpoint at From has both quorums.
+func TestAwaitsHandover(t *testing.T) {
 	n := &Node{replica: replica{genesis: []fsm.Roster{{}, {From: 10}}}}
 	for _, tt := range []struct {
 		cosigned, size uint64

@@ -21,7 +21,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// script is a source that shows a test ledger as it was when the script was made, honestly or not.
+// script is an honest or Byzantine source that serves a test ledger as it was
+// when the script was created.
 type script struct {
 	*fsmtest.Verifiers
 	silent bool // waits for ever
@@ -36,7 +37,7 @@ func newScript(l *fsmtest.Ledger) *script {
 // grow makes the ledger's present size the checkpoint.
 func (s *script) grow() { s.Change(func(l *fsmtest.Ledger) { s.Size = l.State.Size() }) }
 
-// boasts is a script whose news announce more than there is, again and again.
+// boasts is a script whose feed keeps announcing more leaves than it has.
 type boasts struct {
 	*script
 	heard int
@@ -53,13 +54,14 @@ func (s *boasts) Feed(ctx context.Context, size uint64, got func(size uint64, no
 	return nil
 }
 
-// newTestFollower opens a copy until the test ends, or somebody closes it.
+// newTestFollower opens a copy that is closed when the test ends, if not
+// before.
 func newTestFollower(t testing.TB, l *fsmtest.Ledger, file string, sources ...Source) *Follower {
 	t.Helper()
 	return openWith(t, l, FollowerConfig{File: file}, sources...)
 }
 
-// openWith is the same with more of its configuration.
+// openWith is like newTestFollower, with more configuration.
 func openWith(t testing.TB, l *fsmtest.Ledger, cfg FollowerConfig, sources ...Source) *Follower {
 	t.Helper()
 	cfg.Genesis, cfg.Cluster, cfg.Sources, cfg.Log = l.Leaves[0], l.Cluster, sources, cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
@@ -159,9 +161,10 @@ func toHashes(p []record.Hash) (out []merkle.Hash) {
 	return out
 }
 
-// TestBadSources: a verifier that cheats, shows an old checkpoint or withholds leaves moves nothing
-// alone, makes nothing undone, and is no fork. First in the list, beside an honest one, it harms
-// nothing: the copy is right, and complete.
+// TestBadSources checks that a source that forges leaves, withholds them or
+// shows an old checkpoint can neither advance nor roll back the copy, and is
+// not reported as a fork. Listed before an honest source, it does not keep the
+// copy from being correct and complete.
 func TestBadSources(t *testing.T) {
 	l, id := asking(t, 1)
 	seen := l.State.Size()
@@ -255,7 +258,7 @@ func TestFork(t *testing.T) {
 	}
 }
 
-// always announces news whatever the reader has.
+// always announces new leaves, whatever the reader has.
 type always struct{ *script }
 
 // Feed implements Source.
@@ -268,7 +271,8 @@ func (a *always) Feed(ctx context.Context, _ uint64, got func(size uint64, note 
 	return got(a.Size, note)
 }
 
-// TestRules: a quorum that cosigns a leaf which the rules refuse is not obeyed.
+// TestRules checks that a follower rejects an invalid leaf even if a quorum has
+// cosigned it.
 func TestRules(t *testing.T) {
 	for name, leaf := range map[string]func(l *fsmtest.Ledger, id record.Hash) []byte{
 		"a forged CLOSE": func(l *fsmtest.Ledger, id record.Hash) []byte {
@@ -309,8 +313,8 @@ func TestFollowerFiles(t *testing.T) {
 	}
 }
 
-// TestReadsOfACopy: a copy proves what it holds and no more, and says when it has a
-// checkpoint.
+// TestReadsOfACopy checks that a copy proves only the leaves it holds, and
+// reports when it has a checkpoint.
 func TestReadsOfACopy(t *testing.T) {
 	l, _ := asking(t, 1)
 	f := newTestFollower(t, l, "", newScript(l))
@@ -356,8 +360,9 @@ func TestReadsOfACopy(t *testing.T) {
 	}
 }
 
-// TestStoredNote: a copy that stopped between its leaves and their note takes the
-// note up, and one whose note is of other leaves is damaged.
+// TestStoredNote checks that a copy that stopped between storing leaves and
+// their note adopts the note, and that one whose note contradicts its leaves is
+// damaged.
 func TestStoredNote(t *testing.T) {
 	l, _ := asking(t, 1)
 	other, _ := asking(t, 2)
@@ -379,8 +384,8 @@ func TestStoredNote(t *testing.T) {
 	}
 }
 
-// TestFollowerAndABoaster: news that show less than they announce end the stream, so that a
-// verifier cannot keep a gateway busy with them.
+// TestFollowerAndABoaster checks that a feed that delivers less than it
+// announces is ended, so that a verifier cannot keep a gateway busy.
 func TestFollowerAndABoaster(t *testing.T) {
 	l, _ := asking(t, 1)
 	src := &boasts{script: newScript(l)}

@@ -72,7 +72,8 @@ func newHarness(t testing.TB, o fsmtest.Options, state stateFactory) *harness {
 	return h
 }
 
-// started is a cluster that runs, with the loose state and what edit makes of each Config.
+// started returns a running cluster with looseState, after applying edit to
+// each Config.
 func started(t testing.TB, o fsmtest.Options, edit func(*Config)) *harness {
 	t.Helper()
 	h := newHarness(t, o, looseState)
@@ -98,14 +99,15 @@ func newHarnessIn(t testing.TB, dir string, o fsmtest.Options, state stateFactor
 	return h
 }
 
-// played keeps the files of a cluster that has worked and was stopped: made once for all tests.
+// played holds the files of a cluster that has run and stopped. It is created
+// once for all tests.
 type played struct {
 	once  sync.Once
 	files fstest.MapFS
 	acked map[uint64]uint64
 }
 
-// harness is such a cluster before its next start, an hour later.
+// harness returns such a cluster before its next start, an hour later.
 func (p *played) harness(t *testing.T, o fsmtest.Options, work func(*harness)) *harness {
 	t.Helper()
 	p.once.Do(func() {
@@ -177,7 +179,7 @@ func (h *harness) config(id string) Config {
 	return c
 }
 
-// dial stands for TLS, which ends a connection of the other protocol of raft.
+// dial stands in for TLS, which refuses a peer with the other Raft protocol.
 func (h *harness) dial(ctx context.Context, addr string, older bool) (net.Conn, error) {
 	h.mu.Lock()
 	real, ok := h.addrs[addr], h.older[addr] == older
@@ -213,7 +215,7 @@ func (h *harness) open(id string) *Node {
 	return n
 }
 
-// with opens a node for f alone.
+// with opens a node for the duration of f.
 func (h *harness) with(id string, f func(*Node)) {
 	h.t.Helper()
 	n := h.open(id)
@@ -257,7 +259,7 @@ func (h *harness) start(ids ...string) {
 	}
 }
 
-// end ends a node and returns what Run did.
+// end stops a node and returns Run's error.
 func (h *harness) end(id string) error {
 	h.t.Helper()
 	h.mu.Lock()
@@ -272,7 +274,7 @@ func (h *harness) end(id string) error {
 	return m.err
 }
 
-// stop ends nodes that must end well.
+// stop stops nodes and requires that they exit without an error.
 func (h *harness) stop(ids ...string) {
 	h.t.Helper()
 	for _, id := range ids {
@@ -310,7 +312,7 @@ func (h *harness) leader() (leader string) {
 	return leader
 }
 
-// after is the next verifier, in a circle.
+// after returns the next verifier, wrapping around.
 func (h *harness) after(id string) string { return h.ids[(slices.Index(h.ids, id)+1)%len(h.ids)] }
 
 // eventually polls a condition; tests of raft have no clock of their own.
@@ -336,7 +338,7 @@ func (h *harness) audit(path string, day uint64, fill ...byte) []byte {
 	return h.keys.Seal(path, a)
 }
 
-// roster is a ROSTER that the first verifiers have approved, sealed by anybody.
+// roster returns a signed ROSTER that the first verifiers have approved.
 func (h *harness) roster(by string, body record.RosterBody, approvals int) []byte {
 	h.t.Helper()
 	return h.keys.Seal(by, &record.Roster{Body: body, Approvals: h.keys.Approve(record.TypeRoster, body, h.keys.Verifiers[:approvals]...)})
@@ -349,7 +351,7 @@ func (h *harness) write(id string, day uint64) uint64 {
 	return h.acked[day]
 }
 
-// writeDays is write of the days before to; it returns the last leaf.
+// writeDays calls write for the days before to, and returns the last leaf.
 func (h *harness) writeDays(id string, from, to uint64) (last uint64) {
 	h.t.Helper()
 	for day := from; day < to; day++ {
@@ -368,7 +370,8 @@ func (h *harness) submit(id string, leaf []byte) uint64 {
 	return index
 }
 
-// cosigned waits until these nodes, or all that run, have a q-cosigned checkpoint over size.
+// cosigned waits until these nodes, or all running ones, have a quorum-cosigned
+// checkpoint over size.
 func (h *harness) cosigned(size uint64, ids ...string) {
 	h.t.Helper()
 	h.all(fmt.Sprintf("checkpoint over %d leaves", size), func(n *Node) bool { return n.Status().Cosigned >= size }, ids...)
@@ -432,8 +435,9 @@ func (n *Node) voters() raft.Configuration {
 	return raft.Configuration{Servers: serversOf(n.genesis[0].Verifiers)}
 }
 
-// looseState is the real state machine, plus AUDIT and EVIDENCE records of anyone:
-// they are small, independent of each other and need no key generation.
+// looseState is the real state machine, except that it accepts AUDIT and
+// EVIDENCE records from any signer. They are small and independent, and need no
+// key generation.
 func looseState(cluster *config.Cluster) (*fsm.State, stepFunc) {
 	seen := map[record.Hash]uint64{}
 	hash := map[record.Hash]record.Hash{}

@@ -26,8 +26,8 @@ func (late) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.Appen
 	return nil, raft.ErrPipelineReplicationNotSupported
 }
 
-// TestLateAnswers: followers that answer late, but sooner than they would elect
-// another leader, do not cost the leader its place.
+// TestLateAnswers checks that a leader keeps its place if followers respond
+// late but within the election timeout.
 func TestLateAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const heartbeat = time.Second

@@ -16,8 +16,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestEntriesOfOneCall: an answer has at most 1,000 leaves and 1 MiB, but always one
-// leaf, or a reader would ask for it for ever.
+// TestEntriesOfOneCall checks that a response has at most 1,000 leaves and 1
+// MiB, but at least one leaf, without which a reader would ask for ever.
 func TestEntriesOfOneCall(t *testing.T) {
 	t.Parallel()
 	src := fsmtest.New(t, fsmtest.Options{})
@@ -59,7 +59,7 @@ func TestEntriesOfOneCall(t *testing.T) {
 	}
 }
 
-// TestReadLedger: what is in, what is not, and what was changed under it.
+// TestReadLedger reads present, absent and corrupted data.
 func TestReadLedger(t *testing.T) {
 	t.Parallel()
 	src, id := asking(t, 1)
@@ -98,8 +98,8 @@ func TestReadLedger(t *testing.T) {
 	}
 }
 
-// TestLedgerOfAnother: a file belongs to one GENESIS, and what is no GENESIS begins
-// none.
+// TestLedgerOfAnother checks that a file belongs to one GENESIS, and that no
+// other record can start a ledger.
 func TestLedgerOfAnother(t *testing.T) {
 	t.Parallel()
 	one, other := fsmtest.New(t, fsmtest.Options{}), fsmtest.New(t, fsmtest.Options{Gateways: 2})
@@ -177,9 +177,9 @@ func TestManifestSize(t *testing.T) {
 	}
 }
 
-// TestKeptState: a start folds what came after the kept state, and everything if it
-// cannot be used.
-func TestKeptState(t *testing.T) {
+// TestStateSnapshot checks that a start replays the leaves after the state
+// snapshot, or all leaves if the snapshot is unusable.
+func TestStateSnapshot(t *testing.T) {
 	t.Parallel()
 	src, _ := asking(t, 3)
 	path := filepath.Join(t.TempDir(), "ledger.db")

@@ -17,8 +17,8 @@ import (
 
 var single = fsmtest.Options{Verifiers: 1, Faulty: 0, Quorum: 1, CrashOnly: true}
 
-// TestDiskLow: below the marks blobs, then records are refused, and a CUT still
-// passes: the ledger must be able to say what time it is.
+// TestDiskLow checks that blobs and then records are refused as the disk fills,
+// while a CUT still passes so that ledger time advances.
 func TestDiskLow(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, single, looseState)
@@ -60,8 +60,8 @@ func TestDiskLow(t *testing.T) {
 	}
 }
 
-// TestLeaderWithoutRoom: a leader whose disk is nearly full would refuse
-// everybody's records. It hands leadership on, once, and others serve.
+// TestLeaderWithoutRoom checks that a leader whose disk is nearly full
+// transfers leadership once, rather than refusing all records.
 func TestLeaderWithoutRoom(t *testing.T) {
 	t.Parallel()
 	var full sync.Map // id -> true
@@ -156,8 +156,8 @@ func TestRate(t *testing.T) {
 	}
 }
 
-// TestRateOfASigner: who floods is refused, others and the CUTs are not, and a
-// forged flood costs its victim nothing.
+// TestRateOfASigner checks that a flooding signer is refused, that other
+// signers and CUTs are not, and that a forged flood costs its victim nothing.
 func TestRateOfASigner(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, fsmtest.Options{}, looseState)

@@ -8,8 +8,9 @@ import (
 	"statnet/chain/note"
 )
 
-// TestLedgerFileGone: whoever needs ledger.db and cannot read or write it hears so, and
-// a node that could not write what raft has decided stops.
+// TestLedgerFileGone checks that every operation that cannot read or write
+// ledger.db reports it, and that a node halts if it cannot write a committed
+// entry.
 func TestLedgerFileGone(t *testing.T) {
 	t.Parallel()
 	l, id := asking(t, 1)
@@ -69,7 +70,7 @@ func TestLedgerFileGone(t *testing.T) {
 	}
 }
 
-// TestRaftFileGone is the same about raft.db.
+// TestRaftFileGone does the same for raft.db.
 func TestRaftFileGone(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)

@@ -17,8 +17,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// intruder speaks raft to the others with the identity of one verifier. TLS lets
-// it in: it is one of them. (Who else may connect: wire.TestRaftPort.)
+// intruder speaks Raft to the others with one verifier's identity, so TLS would
+// admit it. Package wire tests who else may connect.
 type intruder struct {
 	*raft.NetworkTransport
 	h  *harness
@@ -44,7 +44,7 @@ func (i *intruder) address(id string) raft.ServerAddress {
 	return raft.ServerAddress(v.Raft)
 }
 
-// append sends entries behind prev, as the leader of term.
+// append sends entries after prev, as the leader of term.
 func (i *intruder) append(victim string, term, prev, prevTerm, commit uint64, entries ...*raft.Log) bool {
 	i.h.t.Helper()
 	for n, e := range entries {
@@ -65,7 +65,8 @@ func (i *intruder) install(term, index uint64, data []byte) bool {
 	return err == nil && resp.Success
 }
 
-// signedItsOwn holds a node's journal against its ledger: sizes grow, and the roots are its own.
+// signedItsOwn checks a node's journal against its ledger: sizes must grow and
+// roots must match.
 func (h *harness) signedItsOwn(n *Node) {
 	h.t.Helper()
 	const header, entry = 100, 116
@@ -82,9 +83,9 @@ func (h *harness) signedItsOwn(n *Node) {
 	}
 }
 
-// noDoubleSign holds whatever was done to the nodes, which all run: no key signed two roots of
-// one size or went back, every node's signatures are of its own ledger,
-// and no checkpoint that a node shows contradicts another's.
+// noDoubleSign checks the invariants that must survive any attack, on running
+// nodes: no key signed two roots of one size or went back, every node signed
+// only its own ledger, and no two nodes serve contradictory checkpoints.
 func (h *harness) noDoubleSign() {
 	h.t.Helper()
 	heads := map[uint64]note.Signed{}
@@ -110,7 +111,8 @@ func (h *harness) noDoubleSign() {
 
 const victim = "v4"
 
-// attacked is a cluster with some leaves, and the intruder that is v1 to it.
+// attacked returns a cluster with some leaves, and an intruder that
+// impersonates v1.
 func attacked(t *testing.T, edit func(*Config)) (*harness, *intruder) {
 	t.Helper()
 	h := started(t, fsmtest.Options{}, edit)
@@ -120,7 +122,7 @@ func attacked(t *testing.T, edit func(*Config)) (*harness, *intruder) {
 	return h, newIntruder(h, "v1")
 }
 
-// leavesOf is everything a node has.
+// leavesOf returns all of a node's leaves.
 func leavesOf(t *testing.T, n *Node) [][]byte {
 	t.Helper()
 	leaves, err := n.Entries(0, 1000)
@@ -145,9 +147,9 @@ func begins(t *testing.T, n *Node, was [][]byte) {
 	}
 }
 
-// TestIntruder does with the raft connection of one verifier what raft's own
-// checks allow. No applied leaf changes, nobody signs twice, and the cluster
-// goes on.
+// TestIntruder uses one verifier's Raft connection for every attack that Raft's
+// own checks allow. No applied leaf may change, no node may equivocate, and the
+// cluster must continue.
 func TestIntruder(t *testing.T) {
 	t.Parallel()
 	h, in := attacked(t, nil)
@@ -248,13 +250,14 @@ func TestIntruder(t *testing.T) {
 	h.cosigned(h.acked[100])
 }
 
-// TestFalseCommit: an intruder lets one follower apply a record that is in
-// nobody else's ledger, and a CUT with honest clocks over it, which the follower
-// signs. The others go on without it; it never signs theirs, so it has not
-// signed two; and what it signed has too few lines for any reader.
+// TestFalseCommit has an intruder make one follower apply a record that no
+// other ledger has, followed by a CUT with honest clock readings, which the
+// follower signs. The others continue without it. It never signs their ledger,
+// so it does not equivocate, and its own checkpoint never gets a quorum.
 //
-// The follower is kept from calling others: its raft log is the longest now, so
-// it would be elected, and the records would simply be everybody's.
+// The follower is kept from calling the others. Its Raft log is now the
+// longest, so it would be elected and the records would become part of every
+// ledger.
 func TestFalseCommit(t *testing.T) {
 	t.Parallel()
 	h, in := attacked(t, func(c *Config) {
@@ -284,7 +287,8 @@ func TestFalseCommit(t *testing.T) {
 	h.noDoubleSign()
 }
 
-// nextCut is the CUT that a verifier would post behind n's leaves, with the clocks of the first three.
+// nextCut returns the CUT that a verifier would post after n's leaves, with the
+// clock readings of the first three verifiers.
 func (h *harness) nextCut(id string, n *Node) []byte {
 	h.t.Helper()
 	c := &record.Cut{Previous: n.cutView().last}
@@ -298,10 +302,10 @@ func (h *harness) nextCut(id string, n *Node) []byte {
 	return h.keys.Seal("verifier/"+id, c)
 }
 
-// TestTwoForksToTwoReaders: more than f verifiers lie and show each of two
-// readers a ledger of its own, with a quorum under it. Neither can know, until
-// one hears what the other has seen: then both stop, and the liars are named by
-// evidence that the rules themselves accept.
+// TestTwoForksToTwoReaders has more than f verifiers equivocate and show two
+// readers different ledgers, each with a quorum. Neither reader can tell until
+// it sees the other's checkpoint. Then both stop, with evidence against the
+// signers that the state machine accepts.
 func TestTwoForksToTwoReaders(t *testing.T) {
 	t.Parallel()
 	a, b := tallied(t, 1), tallied(t, 2)

@@ -41,8 +41,9 @@ func TestMetrics(t *testing.T) {
 	}
 }
 
-// TestWatched: conflicts come with EVIDENCE, the verifiers' clocks with CUTs.
-func TestWatched(t *testing.T) {
+// TestLeafMetrics checks that EVIDENCE records count conflicts and that CUTs update
+// the verifiers' clocks.
+func TestLeafMetrics(t *testing.T) {
 	t.Parallel()
 	l := fsmtest.New(t, fsmtest.Options{})
 	var w leafMetrics

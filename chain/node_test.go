@@ -27,13 +27,13 @@ func TestMain(m *testing.M) {
 	if f := flag.Lookup("test.parallel"); !fuzzing && f.Value.String() == strconv.Itoa(runtime.GOMAXPROCS(0)) {
 		_ = f.Value.Set("8") // these tests wait for elections, they do not compute
 	}
-	// Raft that is shut down between committing and applying never answers who
-	// waits for an entry; the goroutine ends with the process.
+	// If Raft is shut down between committing and applying an entry, it never
+	// completes the entry's future, and the waiting goroutine leaks.
 	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"))
 }
 
-// TestCluster takes a question's first steps over four verifiers with the real
-// rules: key generation, QUERY, checkpoint, ticket.
+// TestCluster takes a query's first steps over four verifiers with the real
+// state machine: key generation, QUERY, checkpoint and ticket.
 func TestCluster(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, fsmtest.Options{}, realState)
@@ -119,7 +119,7 @@ func (h *harness) keygen(id string) *fsmtest.Ledger {
 	return l
 }
 
-// keygenAndAsk generates a key and registers a question, all submitted at id.
+// keygenAndAsk generates a key and registers a query, all submitted at id.
 func (h *harness) keygenAndAsk(id string) asked {
 	h.t.Helper()
 	q := h.keygen(id).QueryRecord()
@@ -148,8 +148,9 @@ func (h *harness) ask(id string, q record.Query) asked {
 	return asked{id: e.QueryID(), record: q, leaf: leaf, index: h.submit(id, leaf)}
 }
 
-// oneIdemKey: the same bytes are the same leaf everywhere, other bytes are refused and every
-// verifier can show who made them, and nobody can take another's key.
+// oneIdemKey checks that the same bytes give the same leaf at every verifier,
+// that other bytes under that key are refused with evidence, and that no signer
+// can use another's key.
 func (h *harness) oneIdemKey(t *testing.T) {
 	const day = fsmtest.StartMS / 86_400_000
 	first, second := h.audit("gateway/gw-1", day, 1), h.audit("gateway/gw-1", day, 2)
@@ -189,7 +190,7 @@ func (h *harness) oneIdemKey(t *testing.T) {
 	}
 }
 
-// askAfterIdleness wants a CUT before a question to a ledger that has slept.
+// askAfterIdleness checks that a CUT precedes a query on an idle ledger.
 func (h *harness) askAfterIdleness(t *testing.T, first asked) {
 	h.ahead.Store(100_000) // less than the idle interval
 	index := h.ask("v2", first.record).index

@@ -57,7 +57,8 @@ func TestClaims(t *testing.T) {
 	}
 }
 
-// TestAnswersOfPeers: what a peer says about roots is a hash or an error.
+// TestAnswersOfPeers checks that a peer's root is either a whole hash or an
+// error.
 func TestAnswersOfPeers(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)
@@ -123,8 +124,8 @@ func TestReadsOfANode(t *testing.T) {
 	}
 }
 
-// TestLeadElsewhere: a forwarded leaf is taken by the leader or not at all, unless it
-// is in already.
+// TestLeadElsewhere checks that only the leader accepts a forwarded leaf,
+// unless the leaf is already in the ledger.
 func TestLeadElsewhere(t *testing.T) {
 	t.Parallel()
 	l, id := asking(t, 1)

@@ -100,8 +100,8 @@ func (e *election) restart(i, branch int) error {
 	return nil
 }
 
-// ask wants an honest verifier's line for a size of a branch, with a consistency
-// proof from what it signed last, as far as that branch can prove it.
+// ask requests an honest verifier's cosignature for a size of a branch, with
+// the best consistency proof from its last signature that the branch offers.
 func (e *election) ask(i, branch int, size uint64) {
 	if e.honest[i] == nil {
 		return
@@ -162,8 +162,9 @@ type event struct {
 	Restart          bool
 }
 
-// schedule asks honest verifiers only; the others sign without being asked. Few
-// sizes make it likely that lines meet: one below the fork, two above.
+// schedule returns requests to honest verifiers only, since the others sign
+// everything. It uses one size below the fork and two above, so that
+// cosignatures often coincide.
 func schedule(n, f int) *rapid.Generator[[]event] {
 	return rapid.SliceOfN(rapid.Custom(func(r *rapid.T) event {
 		return event{rapid.IntRange(f, n-1).Draw(r, "verifier"), rapid.IntRange(0, 1).Draw(r, "branch"),
@@ -204,9 +205,9 @@ func quorums(allowed bool) (out [][3]int) {
 	return out
 }
 
-// TestNoTwoAcceptedHeads: with 2q > n+f no adversary that owns f verifiers and
-// decides what the honest ones are shown, in which order and when they restart,
-// gets two contradicting checkpoints accepted.
+// TestNoTwoAcceptedHeads checks that with 2q > n+f no two contradictory
+// checkpoints are accepted. The adversary controls f verifiers, what the honest
+// ones are shown and in which order, and when they restart.
 func TestNoTwoAcceptedHeads(t *testing.T) {
 	t.Parallel()
 	allowed := quorums(true)
@@ -225,8 +226,9 @@ func TestNoTwoAcceptedHeads(t *testing.T) {
 	})
 }
 
-// TestForbiddenQuorumsFork: the worst schedule makes a fork in every n, f, q that the rule
-// forbids: so the rule is not stricter than it must be, and the property test can fail.
+// TestForbiddenQuorumsFork checks that the worst schedule forks every n, f, q
+// that the rule forbids. So the rule is no stricter than necessary, and the
+// property test above can fail.
 func TestForbiddenQuorumsFork(t *testing.T) {
 	t.Parallel()
 	for _, nfq := range quorums(false) {

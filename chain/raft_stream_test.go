@@ -35,8 +35,8 @@ func (p *pipes) Close() error { p.once.Do(func() { close(p.closed) }); return ni
 // Addr implements net.Listener.
 func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
-// reading is a stream whose connections are read as raft does it, each in its own
-// goroutine. connect makes one, and returns its far end.
+// reading returns a stream layer whose connections are each read on their own
+// goroutine, as Raft does. connect opens one and returns its far end.
 func reading(t *testing.T) (s *streamLayer, connect func() net.Conn, stop func()) {
 	l := &pipes{conns: make(chan net.Conn), closed: make(chan struct{})}
 	s = newStreamLayer(l, nil)
@@ -52,8 +52,8 @@ func reading(t *testing.T) (s *streamLayer, connect func() net.Conn, stop func()
 	}
 }
 
-// TestSilentPeer: a peer that says nothing does not keep the next one out, and is gone
-// after 5 s.
+// TestSilentPeer checks that a peer that sends nothing does not block the next
+// one, and is disconnected after 5 s.
 func TestSilentPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, connect, stop := reading(t)
@@ -75,7 +75,8 @@ func TestSilentPeer(t *testing.T) {
 	})
 }
 
-// TestIdle: half a frame holds nothing for ever, and a talking peer stays.
+// TestIdle checks that a connection with a partial frame times out, and an
+// active one does not.
 func TestIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, connect, stop := reading(t)

@@ -32,7 +32,7 @@ func inTerm(t *testing.T, term uint64) *checkedTransport {
 	return s
 }
 
-// askVote asks for a vote or a pre-vote in the own term.
+// askVote requests a vote or pre-vote in the transport's term.
 func (s *checkedTransport) askVote(target raft.ServerAddress, pre bool) error {
 	if pre {
 		return s.RequestPreVote("v2", target, &raft.RequestPreVoteRequest{Term: s.current()}, new(raft.RequestPreVoteResponse))
@@ -51,7 +51,7 @@ func answerVotes(term uint64, rpcs ...raft.RPC) {
 	}
 }
 
-// TestAbsurdAnswers: raft takes a term over from the answer to a vote, too.
+// TestAbsurdAnswers covers vote responses, from which Raft also adopts a term.
 func TestAbsurdAnswers(t *testing.T) {
 	t.Parallel()
 	const own = 7
@@ -108,8 +108,9 @@ func TestVotesOverClosedConnections(t *testing.T) {
 	}
 }
 
-// TestHeartbeatAtTheEnd: a heartbeat may bring a term, and raft panics where it cannot store one. So
-// the transport, behind which the files are closed, does not end while one is handled.
+// TestHeartbeatAtTheEnd checks that the transport does not close while a
+// heartbeat is being handled. The heartbeat may carry a new term, the files are
+// closed after the transport, and Raft panics if it cannot store a term.
 func TestHeartbeatAtTheEnd(t *testing.T) {
 	t.Parallel()
 	s := inTerm(t, 7)
@@ -166,8 +167,8 @@ func TestOneVoteATerm(t *testing.T) {
 	}
 }
 
-// TestMalformedEntries: raft stores what its leader sends and panics over it then,
-// some of it at every later start.
+// TestMalformedEntries covers entries that Raft would store and then panic on,
+// some of them at every later start.
 func TestMalformedEntries(t *testing.T) {
 	t.Parallel()
 	s := &checkedTransport{current: func() uint64 { return 7 }, log: slog.New(slog.DiscardHandler)}

@@ -18,8 +18,9 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestNotesForARepair: of the peers' checkpoints those count that cover what this node
-// signed, and none may show a signature that its journal has forgotten.
+// TestNotesForARepair checks that only peers' checkpoints that cover what this
+// node signed count, and that none may carry a signature that its journal has
+// lost.
 func TestNotesForARepair(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)
@@ -57,9 +58,9 @@ func TestNotesForARepair(t *testing.T) {
 	}
 }
 
-// TestRepairAgrees: a ledger made of the others' leaves must hold what this node signed,
-// what its snapshot says, and what the quorum signed.
-func TestRepairAgrees(t *testing.T) {
+// TestRepairChecksRoots checks that a ledger rebuilt from peers' leaves must match
+// the journal, the snapshot and the quorum's note.
+func TestRepairChecksRoots(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)
 	n := still(t, l)
@@ -89,9 +90,9 @@ func TestRepairAgrees(t *testing.T) {
 	}
 }
 
-// TestBuild makes a ledger of the others' leaves and of raft.db: which entry made which
-// leaf is known again, and so is the last CUT that this node sealed.
-func TestBuild(t *testing.T) {
+// TestBuildLedger checks that rebuilding from peers' leaves and raft.db recovers each
+// leaf's Raft index and the last CUT that this node signed.
+func TestBuildLedger(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)
 	size := l.State.Size()
@@ -138,7 +139,8 @@ func TestBuild(t *testing.T) {
 	}
 }
 
-// TestReplaceKeepsTheDamagedFile, the last one of them.
+// TestReplaceKeepsTheDamagedFile checks that the most recent damaged file is
+// kept.
 func TestReplaceKeepsTheDamagedFile(t *testing.T) {
 	t.Parallel()
 	n := &Node{cfg: Config{Dir: t.TempDir()}}
@@ -159,9 +161,9 @@ func TestReplaceKeepsTheDamagedFile(t *testing.T) {
 	}
 }
 
-// TestAgreed: what no quorum has signed yet needs the word of f+1 peers, and f+1 who say
-// otherwise refuse it.
-func TestAgreed(t *testing.T) {
+// TestConfirmRoot checks that a manifest without a quorum needs confirmation from
+// f+1 peers, and is refused if f+1 contradict it.
+func TestConfirmRoot(t *testing.T) {
 	t.Parallel()
 	yes, no := bytes.Repeat([]byte{1}, 32), bytes.Repeat([]byte{2}, 32)
 	for _, tt := range []struct {

@@ -28,8 +28,8 @@ func (h *harness) repairIn(dir string) (Repaired, error) {
 	return repair(context.Background(), cfg, h.state)
 }
 
-// worked is a cluster of four with v4 stopped after it did its part; all of them
-// have the blob that a KEYGEN record names.
+// worked returns a cluster of four in which v4 has taken part and then stopped.
+// All nodes have the blob of a KEYGEN record.
 func worked(t *testing.T, edit func(*Config)) (h *harness, digest blob.Digest) {
 	t.Helper()
 	h = started(t, fsmtest.Options{}, edit)
@@ -49,7 +49,7 @@ func worked(t *testing.T, edit func(*Config)) (h *harness, digest blob.Digest) {
 	return h, digest
 }
 
-// corrupt is what a bad disk or hand does to a file.
+// corrupt damages a file as a bad disk or an operator might.
 var corrupt = []struct {
 	name string
 	do   func([]byte) []byte
@@ -75,8 +75,9 @@ var corrupt = []struct {
 	{"missing", nil},
 }
 
-// TestCorruption is the matrix of files and damages. What only this node knew is
-// refused by name; the rest is found, and repaired from the peers to what it was.
+// TestCorruption applies every kind of damage to every file. Damage to a node's
+// own votes or signatures is refused with the file's name. All other damage is
+// detected and repaired from the peers.
 func TestCorruption(t *testing.T) {
 	t.Parallel()
 	for _, setup := range []struct {
@@ -173,8 +174,8 @@ func (h *harness) harmAndRepair(file, name string, harm func([]byte) []byte, wan
 	}
 }
 
-// repairedGoesOn: after a repair the node votes, signs and does not contradict itself; and it
-// stays whole over restarts.
+// repairedGoesOn checks that a repaired node votes and signs without
+// contradicting itself, and stays intact across restarts.
 func (h *harness) repairedGoesOn() {
 	t := h.t
 	t.Helper()
@@ -197,7 +198,7 @@ func (h *harness) repairedGoesOn() {
 	}
 }
 
-// repairRefuses what must not be mended.
+// repairRefuses checks the damage that must not be repaired.
 func (h *harness) repairRefuses() {
 	t := h.t
 	t.Helper()

@@ -14,7 +14,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// lacking is a node with the present leaves of l, whose peers have more, and the snapshot of these.
+// lacking returns a node with l's current leaves, whose peers have more, and a
+// snapshot of the peers' ledger.
 func lacking(t *testing.T, l *fsmtest.Ledger, id record.Hash) (*Node, manifest) {
 	t.Helper()
 	n := still(t, l)
@@ -45,8 +46,8 @@ func unchanged(n *Node, size uint64) bool {
 	return n.ledger.tree.Size() == size && n.ledger.applied == 7
 }
 
-// TestRestored: leaves for a snapshot are taken all or not at all. A download takes up what an
-// earlier one left, and throws it away where it leads elsewhere.
+// TestRestored checks that a snapshot's leaves are installed atomically. A
+// download resumes an earlier one, and discards it if it leads to another root.
 func TestRestored(t *testing.T) {
 	t.Parallel()
 	other, otherID := asking(t, 2)
@@ -168,8 +169,8 @@ func TestForgedSnapshots(t *testing.T) {
 	}
 }
 
-// TestRestoreOverOtherLeaves: the own leaves are not the beginning of what a quorum signed. The
-// node stops with evidence, and keeps what it has.
+// TestRestoreOverOtherLeaves checks that a node whose leaves are not a prefix
+// of a quorum's ledger halts with evidence and keeps its leaves.
 func TestRestoreOverOtherLeaves(t *testing.T) {
 	t.Parallel()
 	own, _ := asking(t, 1)
@@ -187,9 +188,10 @@ func TestRestoreOverOtherLeaves(t *testing.T) {
 	}
 }
 
-// TestRestoreTo: a snapshot of what is here needs no leaves, and one that says less
-// of one thing and more of another is wrong.
-func TestRestoreTo(t *testing.T) {
+// TestRequestRestore checks that a snapshot of the local ledger needs no leaves, and
+// that one that is ahead in size but behind in Raft index, or the reverse, is
+// refused.
+func TestRequestRestore(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)
 	n := still(t, l)

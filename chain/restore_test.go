@@ -14,8 +14,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// eager makes raft take snapshots all the time and keep hardly any entry, so
-// that a node which was away for a moment needs one.
+// eager makes Raft take snapshots constantly and keep few entries, so that a
+// node needs a snapshot after even a brief outage.
 func eager(c *Config) { c.tuning = tuning{trailing: 2, threshold: 8, interval: 20 * time.Millisecond} }
 
 // behind is a cluster whose node v4 stopped early and lacks entries that all
@@ -33,9 +33,9 @@ func behind(t *testing.T) *harness {
 	return h
 }
 
-// TestLogThatNobodyConfirms: a leader whose only follower waits for a snapshot, which a
-// stopped one would have to confirm, does not fill its log with what is sent again, and
-// goes on when that one is back.
+// TestLogThatNobodyConfirms gives a leader one follower, which waits for a
+// snapshot that only a stopped node could confirm. The leader must not fill its
+// log with retries, and must continue when that node returns.
 func TestLogThatNobodyConfirms(t *testing.T) {
 	t.Parallel()
 	h := started(t, fsmtest.Options{Verifiers: 3, Quorum: 3}, func(c *Config) { eager(c); c.tuning.pending = 8 })
@@ -65,8 +65,9 @@ func (h *harness) compacted(index uint64) {
 	})
 }
 
-// TestRestore: a node behind the others' raft logs gets its leaves from them, though one lies and
-// restore.db is damaged, signs again, and a restart finds nothing to complain about.
+// TestRestore checks that a node behind its peers' Raft logs fetches their
+// leaves, although one peer is Byzantine and restore.db is damaged. It must
+// then sign again and restart cleanly.
 func TestRestore(t *testing.T) {
 	t.Parallel()
 	h := behind(t)
@@ -91,8 +92,9 @@ func TestRestore(t *testing.T) {
 	}
 }
 
-// TestRestoreCutShort: a crash after the ledger was written, before and after
-// the snapshot has its name. The leader's newest snapshot is an older one.
+// TestRestoreCutShort crashes a node after the ledger was written, both before
+// and after the snapshot file is committed. The leader's newest snapshot is an
+// older one.
 func TestRestoreCutShort(t *testing.T) {
 	t.Parallel()
 	for _, named := range []bool{false, true} {
@@ -123,7 +125,7 @@ func TestRestoreCutShort(t *testing.T) {
 	}
 }
 
-// FuzzManifest: a snapshot comes from whoever leads, or says so.
+// FuzzManifest covers snapshots, which any node that claims to lead can send.
 func FuzzManifest(f *testing.F) {
 	good, err := record.EncodeStrict(manifest{Applied: 7, Size: 5, Root: merkle.Empty(), Note: []byte("note")})
 	if err != nil {

@@ -14,9 +14,9 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestOldBlobsGo: those of a question 90 days behind the record that names them, those that no
-// record names after eight days, those of a key never. One that a younger record names stays,
-// too.
+// TestOldBlobsGo checks that a query's blobs expire 90 days after their record,
+// unreferenced blobs after eight days, and a key's blobs never. A newer
+// reference keeps a blob alive.
 func TestOldBlobsGo(t *testing.T) {
 	t.Parallel()
 	const day = 24 * 3600_000
@@ -94,7 +94,8 @@ func TestListsOfTheReleaseHistoryStay(t *testing.T) {
 	}
 }
 
-// TestBlobsOfAFailedKeyGenerationGo, while those of the keys before and after it stay.
+// TestBlobsOfAFailedKeyGenerationGo also checks that the blobs of the keys
+// before and after it stay.
 func TestBlobsOfAFailedKeyGenerationGo(t *testing.T) {
 	t.Parallel()
 	l := fsmtest.Keyed(t, fsmtest.Options{})
@@ -116,8 +117,8 @@ func TestBlobsOfAFailedKeyGenerationGo(t *testing.T) {
 	}
 }
 
-// TestBlobsOf: every record names the blobs that it rests on, and no digest of
-// anything else.
+// TestBlobsOf checks that every record type yields its blobs and no other
+// digests.
 func TestBlobsOf(t *testing.T) {
 	t.Parallel()
 	a, b, c := record.Hash{1}, record.Hash{2}, record.Hash{3}
@@ -141,7 +142,7 @@ func TestBlobsOf(t *testing.T) {
 		{"server/s1", &record.KeyGen{Epoch: 1, Round: record.RoundKey, Set: 3, Digest: a, Proof: b, ProofSize: 1}, []blob.Digest{a, b}},
 		{"server/s1", &record.KeyGen{Epoch: 1, Round: record.RoundKeyCommit, Set: 3, Digest: a}, nil},
 		{"gateway/gw-1", &record.Audit{Day: 1, Digest: a}, nil},
-		// Of older ledgers.
+		// Records of older ledgers.
 		{"gateway/gw-1", answer, []blob.Digest{a, b, c}},
 		{"server/s1", &record.Aggregate{QueryID: id, Attempt: record.AttemptTotal, Answers: []record.Run{{First: 1, Count: 1}}, C0: a, C1: b, Active: []byte{1, 2}, K: fsm.K}, []blob.Digest{a, b}},
 		{"server/s1", &record.KeySwitch{QueryID: id, Attempt: 1, Aggregate: 3, Share: a, ShareSize: 5, Proof: b, ProofSize: 1}, []blob.Digest{a, b}},
@@ -156,7 +157,8 @@ func TestBlobsOf(t *testing.T) {
 	}
 }
 
-// TestLostBlobs: a repair names the damaged blobs that nobody has any more.
+// TestLostBlobs checks that a repair reports the damaged blobs that no peer
+// has.
 func TestLostBlobs(t *testing.T) {
 	t.Parallel()
 	n := stillWithFiles(t, fsmtest.New(t, fsmtest.Options{}))

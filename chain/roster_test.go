@@ -16,9 +16,9 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestKeyHandover: where a ROSTER replaces a verifier's key, the old one signs up to
-// the change, both sign the change, and the new one signs from there on, once the
-// change itself is co-signed.
+// TestKeyHandover rotates a verifier's key by a ROSTER. The old key signs up to
+// the change, both sign the handover checkpoint, and the new key signs later
+// ones once the handover is cosigned.
 func TestKeyHandover(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)

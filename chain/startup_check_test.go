@@ -8,8 +8,8 @@ import (
 	"statnet/chain/merkle"
 )
 
-// TestWhatANodeRemembers: a start compares the ledger's file with what a quorum signed,
-// and with what this node has.
+// TestWhatANodeRemembers checks that a start compares ledger.db with what a
+// quorum signed and with what this node signed.
 func TestWhatANodeRemembers(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)
@@ -50,9 +50,9 @@ func TestWhatANodeRemembers(t *testing.T) {
 	}
 }
 
-// TestAskToSign: after a start the newest CUT is signed, and a change of verifiers that
-// is not co-signed yet before it.
-func TestAskToSign(t *testing.T) {
+// TestQueueLastCut checks that a start queues the newest CUT for signing, after
+// any handover that is not cosigned yet.
+func TestQueueLastCut(t *testing.T) {
 	t.Parallel()
 	l, _ := asking(t, 1)
 	list := l.VerifierList()

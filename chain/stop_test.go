@@ -14,8 +14,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestStopByItself: a node that cannot go on says why, to Run's caller and to all who
-// wait, and takes nothing more.
+// TestStopByItself checks that a node that halts reports why, to Run's caller
+// and to all waiters, and accepts nothing more.
 func TestStopByItself(t *testing.T) {
 	t.Parallel()
 	h := started(t, single, nil)
@@ -46,9 +46,9 @@ func TestStopByItself(t *testing.T) {
 	}
 }
 
-// TestOverPool: a call over a connection that the other side has closed is made
-// again, as often as raft may have kept such connections and once more.
-func TestOverPool(t *testing.T) {
+// TestRetryClosedConn checks that a call on a connection that the peer has closed is
+// retried once for each connection that Raft may have pooled.
+func TestRetryClosedConn(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name   string
@@ -76,8 +76,8 @@ func TestOverPool(t *testing.T) {
 	}
 }
 
-// TestTermOfTheSnapshot: raft finds the entry that its newest snapshot ends with, and
-// no other that is gone.
+// TestTermOfTheSnapshot checks that Raft finds the last entry of its newest
+// snapshot, but no other compacted entry.
 func TestTermOfTheSnapshot(t *testing.T) {
 	t.Parallel()
 	s, err := raftstore.Open(t.TempDir() + "/raft.db")
@@ -106,7 +106,7 @@ func TestTermOfTheSnapshot(t *testing.T) {
 	}
 }
 
-// TestDefaults: what Config leaves out.
+// TestDefaults checks the defaults of Config.
 func TestDefaults(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, fsmtest.Options{}, realState)
@@ -131,8 +131,8 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
-// TestBootstrapCutShort: a first start that ended between raft's term and its
-// first log entry is taken up again. Found by TestInjectedErrors.
+// TestBootstrapCutShort checks that a first start that was interrupted between
+// writing Raft's term and its first entry is resumed.
 func TestBootstrapCutShort(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, single, looseState)
@@ -145,8 +145,8 @@ func TestBootstrapCutShort(t *testing.T) {
 	h.write("v1", 1)
 }
 
-// TestBootstrapWithoutSnapshots: where the snapshots cannot be listed, nobody knows
-// whether the log is new, and none is begun.
+// TestBootstrapWithoutSnapshots checks that no log is started if the snapshots
+// cannot be listed, since the log may not be new.
 func TestBootstrapWithoutSnapshots(t *testing.T) {
 	t.Parallel()
 	n := stillWithFiles(t, fsmtest.New(t, fsmtest.Options{}))

@@ -79,7 +79,7 @@ func TestCheckTicket(t *testing.T) {
 		if q, _, err := f.openTicket(tt.ticket, tt.now); (err == nil) != tt.ok || tt.ok && q.Cohort != "ward-a" {
 			t.Errorf("%s: %v, want it good: %t", tt.name, err, tt.ok)
 		}
-		// A question that the copy holds needs no other proof.
+		// A query that the copy holds needs no other proof.
 		held := tt.ticket.Index == leaf && bytes.Equal(tt.ticket.Leaf, good.Leaf) && tt.now.Equal(now)
 		q, index, err := f.CheckTicket(t.Context(), marshalled(t, tt.ticket), tt.now)
 		if (tt.ok || held) && (err != nil || index != leaf || q.Cohort != "ward-a") {
@@ -98,8 +98,8 @@ func TestCheckTicket(t *testing.T) {
 	}
 }
 
-// TestTicketForm: a ticket has one encoding and bounds, which are looked at before
-// anything else is.
+// TestTicketForm checks that a ticket's size limits and canonical encoding are
+// checked first.
 func TestTicketForm(t *testing.T) {
 	encode := func(version uint64, leaf int, proof ...[]byte) []byte {
 		data, err := record.EncodeStrict([]any{version, make([]byte, leaf), 0, append([][]byte{}, proof...), []byte(nil)})
@@ -130,7 +130,8 @@ func TestTicketForm(t *testing.T) {
 	}
 }
 
-// TestQueryOf: a quorum's word does not stand in for the querier's.
+// TestQueryOf checks that a quorum's cosignatures do not replace the querier's
+// signature.
 func TestQueryOf(t *testing.T) {
 	l, id := asking(t, 1)
 	good := l.Leaves[l.Query(id).Leaf]
@@ -156,8 +157,8 @@ func TestQueryOf(t *testing.T) {
 	}
 }
 
-// TestFollowerTicket adds what a ticket cannot say of itself: that its note
-// belongs to the ledger this node has seen.
+// TestFollowerTicket checks that a ticket's note must be consistent with the
+// ledger that this node has seen.
 func TestFollowerTicket(t *testing.T) {
 	a, id := asking(t, 1)
 	b, idB := asking(t, 2)

@@ -16,7 +16,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestUpdateAmongLiars: v4 claims more than it shows, or shows it to some.
+// TestUpdateAmongLiars has v4 claim more leaves than it serves, or serve them
+// to only some peers.
 func TestUpdateAmongLiars(t *testing.T) {
 	t.Parallel()
 	more := func(body []byte, honest func() ([]byte, error)) ([]byte, error) {
@@ -62,8 +63,8 @@ func TestUpdateAmongLiars(t *testing.T) {
 	}
 }
 
-// TestBadApproval: v4 answers faster than anybody with a signature that is none. It does not count
-// as one of those that are enough. v4 is cut off from raft, so that it never leads.
+// TestBadApproval has v4 respond first, with an invalid signature, which must
+// not count towards the quorum. v4 is cut off from Raft so that it never leads.
 func TestBadApproval(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)
@@ -89,7 +90,8 @@ func TestBadApproval(t *testing.T) {
 	u.begun("v1", "v2", "v3")
 }
 
-// TestNobodyApproves what no honest leader proposes, nor while a change of verifiers waits.
+// TestNobodyApproves checks that no verifier approves a proposal that no honest
+// leader makes, nor any while a roster change is pending.
 func TestNobodyApproves(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)
@@ -117,7 +119,8 @@ func TestNobodyApproves(t *testing.T) {
 	}
 }
 
-// TestChangeOfVerifiersWaits: the older builds must end it first.
+// TestChangeOfVerifiersWaits checks that the older builds must complete a
+// pending roster change first.
 func TestChangeOfVerifiersWaits(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)
@@ -137,7 +140,8 @@ func TestChangeOfVerifiersWaits(t *testing.T) {
 	}
 }
 
-// TestFirstValidEntryCounts: a liar that leads raft may put anything before and behind it.
+// TestFirstValidEntryCounts has a Byzantine Raft leader put other entries
+// before and after the valid one.
 func TestFirstValidEntryCounts(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)
@@ -175,8 +179,8 @@ func TestFirstValidEntryCounts(t *testing.T) {
 	}
 }
 
-// TestTooFewToBegin: three of five elect a leader of their raft, but four must agree. Nobody
-// approves for another one than that leader.
+// TestTooFewToBegin has three of five verifiers elect a leader, although four
+// must approve. Only that leader's requests are approved.
 func TestTooFewToBegin(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, fsmtest.Options{Verifiers: 5, Quorum: 4, Rules: fsm.BatchRules}, looseState)

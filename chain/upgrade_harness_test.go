@@ -15,7 +15,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// updating is a cluster of which some verifiers know rules 5. What write sends must stay.
+// updating is a cluster in which some verifiers support protocol version 5.
+// Records sent with write must survive the upgrade.
 type updating struct {
 	*harness
 	knows  sync.Map      // by id: whether it runs the new build
@@ -29,7 +30,8 @@ var (
 
 func playOlder(c *Config) { c.tuning.legacyBuild = true }
 
-// newUpdating is a cluster of older builds that has worked, before its first start with the new one.
+// newUpdating returns a cluster that has run older builds, before its first
+// start with the new one.
 func newUpdating(t *testing.T) *updating {
 	t.Helper()
 	u := &updating{harness: older.harness(t, beforeRules5, func(h *harness) {
@@ -49,7 +51,8 @@ func (u *updating) openNew(id string) *Node {
 	return u.open(id)
 }
 
-// proposal is how rules 5 would begin, as the first ROSTER, with all that n has signed.
+// proposal returns the body of an upgrade, as the first ROSTER, that keeps all
+// that n has signed.
 func proposal(t *testing.T, n *Node) (b record.RosterBody) {
 	t.Helper()
 	body, err := n.lastSignedBody()
@@ -60,7 +63,7 @@ func proposal(t *testing.T, n *Node) (b record.RosterBody) {
 	return b
 }
 
-// waitNoMore returns when these verifiers have rules 5.
+// waitNoMore blocks until these verifiers have upgraded.
 func (h *harness) waitNoMore(ids ...string) {
 	h.t.Helper()
 	h.all(fmt.Sprintf("rules 5 at %v", ids), func(n *Node) bool { return !n.awaitsUpgrade }, ids...)
@@ -81,7 +84,8 @@ func (u *updating) install(ids ...string) {
 	}
 }
 
-// begun waits until verifiers have rules 5, writes, and checks everything that must hold.
+// begun waits until verifiers have upgraded, writes a record, and checks all
+// invariants.
 func (u *updating) begun(ids ...string) {
 	u.t.Helper()
 	u.waitNoMore(ids...)
@@ -103,8 +107,8 @@ func (u *updating) begun(ids ...string) {
 	}
 }
 
-// cutBy is an entry for alone: the CUT that a verifier would post behind the leaves of the first
-// who takes it, and the same one for the others.
+// cutBy returns an entry for alone: the CUT that a verifier would post after
+// the leaves of the first node to apply it. The other nodes get the same CUT.
 func (u *updating) cutBy(id string) func(*Node) []byte {
 	var cut []byte
 	return func(n *Node) []byte {
@@ -115,14 +119,15 @@ func (u *updating) cutBy(id string) func(*Node) []byte {
 	}
 }
 
-// alone has a stopped verifier of the older build take more entries of its raft log, and sign
-// if one is a CUT, as if the others had stopped before. It returns how many leaves it signed.
+// alone makes a stopped verifier of the older build apply further Raft entries
+// and sign any CUT, as if the others had stopped first. It returns the size
+// that it signed.
 func (u *updating) alone(id string, entries ...func(*Node) []byte) uint64 {
 	u.t.Helper()
 	return u.takes(id, true, entries...)
 }
 
-// takes is alone for a verifier that may stop before it signs.
+// takes is like alone, but the verifier may stop before it signs.
 func (u *updating) takes(id string, signs bool, entries ...func(*Node) []byte) uint64 {
 	u.t.Helper()
 	knows := u.hasNew(id)

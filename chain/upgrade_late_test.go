@@ -8,7 +8,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// leaveBehind has v2, v3 and v4 take and sign what v1 has not heard of.
+// leaveBehind makes v2, v3 and v4 apply and sign entries that v1 lacks.
 func (u *updating) leaveBehind() {
 	u.t.Helper()
 	cut := u.cutBy("v2")
@@ -17,8 +17,9 @@ func (u *updating) leaveBehind() {
 	}
 }
 
-// TestLateVerifier comes when the others have begun, and gets a snapshot. What older builds' raft
-// refused does not matter, nor does a log of it that nobody can read.
+// TestLateVerifier starts a verifier after the others have upgraded, so that it
+// gets a snapshot. Entries that the older builds' Raft refused do not matter,
+// nor does an unreadable old log.
 func TestLateVerifier(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)
@@ -66,8 +67,9 @@ func TestReplacedBefore(t *testing.T) {
 	u.begun("v1", "v2", "v3", "v5")
 }
 
-// TestLeaderWithoutLeaves: v1 leads, as its clock is the fastest, and nobody shows it what the
-// others have signed. It hands on.
+// TestLeaderWithoutLeaves makes v1 the leader by giving it the fastest clock,
+// and withholds the leaves that the others have signed. It must transfer
+// leadership.
 func TestLeaderWithoutLeaves(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)

@@ -11,8 +11,8 @@ import (
 	"statnet/chain/record"
 )
 
-// TestReadersGoOver: a reader that knows rules 5 follows from older checkpoints to theirs, also
-// from its file, and whether a verifier that has begun or one that is late tells it.
+// TestReadersGoOver checks that an updated reader follows the ledger across the
+// upgrade, also from its file, and from both an upgraded and a late verifier.
 func TestReadersGoOver(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)
@@ -45,9 +45,9 @@ func TestReadersGoOver(t *testing.T) {
 	}
 }
 
-// TestQuestionDuringUpdate: with the real rules, a question that was open ends, another one is
-// asked under rules 5, and a reader takes its ticket. States are folded with and without the
-// one that was kept.
+// TestQuestionDuringUpdate uses the real state machine. An open query ends at
+// the upgrade, another is registered under version 5, and a reader accepts its
+// ticket. The ledger is replayed with and without the state snapshot.
 func TestQuestionDuringUpdate(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, beforeRules5, realState)

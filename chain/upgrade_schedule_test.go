@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// TestUpdateSchedules stops verifiers and starts them again, with either build, in any order,
-// while records come. Then three that are chosen by lot stay, with the new build, must begin
-// rules 5 with all that was co-signed, and the fourth must follow. STATNET_UPDATE_SCHEDULES
-// sets the number of schedules, default 2.
+// TestUpdateSchedules stops and restarts verifiers in random order, with either
+// build, while records arrive. Then three random ones stay up with the new
+// build. They must upgrade with every cosigned leaf, and the fourth must
+// follow. STATNET_UPDATE_SCHEDULES sets the number of schedules, 2 by default.
 func TestUpdateSchedules(t *testing.T) {
 	t.Parallel()
 	schedules, err := strconv.Atoi(cmp.Or(os.Getenv("STATNET_UPDATE_SCHEDULES"), "2"))

@@ -13,8 +13,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestStoppedBetweenWrites: v1 has everything in raft's log, and is stopped after each write
-// that leads to rules 5.
+// TestStoppedBetweenWrites stops v1, whose Raft log has the upgrade, after each
+// of the writes that apply it.
 func TestStoppedBetweenWrites(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)
@@ -106,8 +106,9 @@ func TestStoppedWhileApproving(t *testing.T) {
 	u.begun(u.ids...)
 }
 
-// TestApproverKeepsTheLeaves: whoever has approved a ledger needs nobody to go on from it. v1 has
-// signed more than is co-signed, and less than the others.
+// TestApproverKeepsTheLeaves checks that a verifier that has approved a ledger
+// can upgrade to it without any peer. v1 has signed more than is cosigned, but
+// less than the others.
 func TestApproverKeepsTheLeaves(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)
@@ -139,8 +140,8 @@ func TestApproverKeepsTheLeaves(t *testing.T) {
 	}
 }
 
-// TestRepairUpdated: ledger.db is built anew in a directory that rules 5 have begun in, and in
-// one that still waits for them while the others have begun.
+// TestRepairUpdated rebuilds ledger.db in an upgraded directory, and in one
+// that still awaits the upgrade after the others have completed it.
 func TestRepairUpdated(t *testing.T) {
 	t.Parallel()
 	u := newUpdating(t)

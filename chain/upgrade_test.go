@@ -52,8 +52,9 @@ func TestUpdate(t *testing.T) {
 	}
 }
 
-// oldBuildAgain: on a marked directory it says which build is needed, and neither votes nor signs,
-// as often as it starts. The new build goes on afterwards.
+// oldBuildAgain checks that an older build on a marked directory names the
+// build that is needed and neither votes nor signs, at every start. The new
+// build then continues.
 func (u *updating) oldBuildAgain() {
 	u.t.Helper()
 	for range 2 {
@@ -90,8 +91,10 @@ func permutations(ids []string) iter.Seq[[]string] {
 	}
 }
 
-// TestOneSignedMore: v1 signed a CUT that v2 and v3 have taken, and not signed yet. With v1 the ledger
-// keeps it. Without v1 the others drop it and go on; v1 drops it when it comes, and posts none other.
+// TestOneSignedMore has v1 sign a CUT that v2 and v3 have applied but not
+// signed. If v1 takes part in the upgrade, the ledger keeps the CUT. Otherwise
+// the others drop it; v1 drops it too when it returns, and does not post a
+// different one.
 func TestOneSignedMore(t *testing.T) {
 	t.Parallel()
 	for _, there := range []bool{true, false} {

@@ -12,7 +12,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// olderBuild is one to which the AUDIT of day 10 is a record of newer rules.
+// olderBuild simulates a build for which the AUDIT of day 10 needs a newer
+// protocol version.
 func olderBuild(c *config.Cluster) (*fsm.State, stepFunc) {
 	s, step := looseState(c)
 	return s, func(s *fsm.State, index uint64, cmd []byte) (fsm.Result, error) {
@@ -27,8 +28,9 @@ func olderBuild(c *config.Cluster) (*fsm.State, stepFunc) {
 	}
 }
 
-// TestBuildTooOld: a verifier and a reader that do not know the new rules stop at them,
-// with everything before, contradict nobody, and go on after their update.
+// TestBuildTooOld checks that a verifier and a reader halt at a leaf of a newer
+// protocol version, keep all earlier leaves, do not diverge, and continue after
+// their update.
 func TestBuildTooOld(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, fsmtest.Options{}, looseState)

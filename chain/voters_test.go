@@ -15,7 +15,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-func TestMayVote(t *testing.T) {
+func TestVotersAllowed(t *testing.T) {
 	t.Parallel()
 	list := func(from uint64, ids ...string) fsm.Roster {
 		r := fsm.Roster{From: from}
@@ -121,8 +121,9 @@ func TestNewVerifier(t *testing.T) {
 	h.staleStep()
 }
 
-// TestNewVerifierAtAnAddressThatWasAnothers: the machine is the same, its disk is new. Raft takes
-// an address once, so who is gone leaves before the new one comes.
+// TestNewVerifierAtAnAddressThatWasAnothers replaces a verifier on the same
+// machine with a new disk. Raft allows an address only once, so the old
+// verifier is removed before the new one is added.
 func TestNewVerifierAtAnAddressThatWasAnothers(t *testing.T) {
 	t.Parallel()
 	h := newHarness(t, fsmtest.Options{}, looseState)
@@ -135,9 +136,9 @@ func TestNewVerifierAtAnAddressThatWasAnothers(t *testing.T) {
 	h.join("v4", fresh, 1)
 }
 
-// staleStep: a change of voters that was planned for an earlier configuration does not
-// count, and every node knows which one is in force, whether it has seen raft's entry or
-// a snapshot.
+// staleStep checks that a change of voters that was planned for an earlier
+// configuration fails, and that every node knows the current one, from Raft's
+// entry or from a snapshot.
 func (h *harness) staleStep() {
 	h.t.Helper()
 	known := map[uint64]bool{}

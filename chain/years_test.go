@@ -17,7 +17,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// everyEpoch is a heart that was recorded and committed to without a break.
+// everyEpoch simulates a patient with a commitment for every epoch.
 type everyEpoch struct{}
 
 // Newest implements fsm.Commitments.
@@ -25,9 +25,9 @@ func (everyEpoch) Newest(_ record.Pseudonym, epoch, _ uint64) fsm.Link {
 	return fsm.Link{Epoch: epoch - 1, Leaf: epoch%100 + 1, Commitment: fsmtest.Digest(epoch)}
 }
 
-// BenchmarkYears makes the ledger of a ward that asks twice a day, by a moved clock:
-// $STATNET_YEARS, else a month. It reports what a node needs then, and how long its start
-// and a newcomer's take.
+// BenchmarkYears builds the ledger of a ward that queries twice a day, on a
+// simulated clock, for $STATNET_YEARS or else a month. It reports a node's
+// resource use, and how long an existing and a new node take to start.
 func BenchmarkYears(b *testing.B) {
 	days := 30
 	if years, err := strconv.ParseFloat(os.Getenv("STATNET_YEARS"), 64); err == nil {
@@ -48,7 +48,7 @@ func BenchmarkYears(b *testing.B) {
 			b.Fatal(err)
 		}
 		l.Leaves = l.Leaves[1:]
-		// Each record is judged once, by the ledger that makes it.
+		// Each record is validated once, by the ledger that creates it.
 		led.state, led.stepState = l.State, func(_ *fsm.State, index uint64, cmd []byte) (fsm.Result, error) {
 			return fsm.Result{Index: index, Leaf: cmd[32:]}, nil
 		}

@@ -7,12 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"testing"
 
 	"google.golang.org/grpc"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire/pb"
 )
@@ -64,7 +64,7 @@ func itemOf(leaf string, sizes ...int) Item {
 	return item
 }
 
-// TestItems: what is handed in comes out again, to whoever asks for it by id.
+// TestItems checks that submitted items can be fetched by id.
 func TestItems(t *testing.T) {
 	v := startServer(t, "verifier/v1", &fakeNode{})
 	gateway, server := dialAs(t, "gateway/gw-1", v).Verifier("v1"), dialAs(t, "server/s1", v).Verifier("v1")
@@ -87,9 +87,8 @@ func TestItems(t *testing.T) {
 	var got []Item
 	take := func(item Item) error { got = append(got, item); return nil }
 	unknown := bytes.Repeat([]byte{7}, 32)
-	if err := server.GetHanded(ctx, query, append(ids[1:], unknown), take); err != nil || !reflect.DeepEqual(got, all[1:]) {
-		t.Errorf("GetHanded gives %d items, %v, want all but the first", len(got), err)
-	}
+	must.OK(t, server.GetHanded(ctx, query, append(ids[1:], unknown), take))
+	must.Equal(t, got, all[1:])
 	enough := errors.New("enough")
 	if err := server.GetHanded(ctx, query, ids, func(Item) error { return enough }); err != enough {
 		t.Errorf("GetHanded = %v, want the receiver's %v", err, enough)
@@ -109,8 +108,8 @@ func TestHandedIsBounded(t *testing.T) {
 	}
 }
 
-// hostileItems are what a peer may send in place of an item, in either direction, and the
-// code of a verifier's refusal.
+// hostileItems lists malformed items that a peer may send in either direction,
+// with the code of a verifier's refusal.
 var hostileItems = []struct {
 	name string
 	send []*pb.ItemPart

@@ -24,8 +24,8 @@ var rolePaths = map[string]string{
 	"g": "gateway/gw-1", "s": "server/s2", "v": "verifier/v2", "q": "querier/dr-a", "o": "operator/op-1",
 }
 
-// methodTable says who may call what, written down a second time: a change of
-// the table in methods.go must be made here as well, on purpose.
+// methodTable repeats which roles may call each method, so that a change in
+// methods.go must be confirmed here.
 var methodTable = map[string]string{
 	"LedgerService/Submit": "gsvqo", "LedgerService/GetCheckpoint": "gsvqo", "LedgerService/GetTicket": "gsvqo",
 	"LedgerService/GetEntries": "gsvqo", "LedgerService/GetConsistency": "gsvqo",
@@ -135,7 +135,7 @@ func TestUnlistedMethodIsRefused(t *testing.T) {
 	}
 }
 
-// TestOlderBuildsHearWhatIsGone: methods that no node of this build calls.
+// TestOlderBuildsHearWhatIsGone covers methods that only older builds call.
 func TestOlderBuildsHearWhatIsGone(t *testing.T) {
 	s := startServer(t, "server/s1", &fakeNode{})
 	conn := connTo(t, dialAs(t, "server/s2", s), s.path)
@@ -230,7 +230,7 @@ func TestRequestLimits(t *testing.T) {
 	}
 }
 
-// TestEveryMethodBoundsItsBytes, and refuses to have none.
+// TestEveryMethodBoundsItsBytes also checks that empty values are refused.
 func TestEveryMethodBoundsItsBytes(t *testing.T) {
 	for _, s := range services(&fakeNode{}) {
 		for _, m := range s.Methods {
@@ -415,7 +415,8 @@ func TestPeerTextCannotForgeALine(t *testing.T) {
 	}
 }
 
-// TestFeedThatStandsStill: news that cover no more than the ones before are refused.
+// TestFeedThatStandsStill checks that a checkpoint no larger than the previous
+// one is refused.
 func TestFeedThatStandsStill(t *testing.T) {
 	node := &fakeNode{wait: func(context.Context, uint64) (uint64, error) { return 3, nil }}
 	c := verifierOf(t, node, "querier/dr-a")

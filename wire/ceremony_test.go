@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// Turn implements CeremonyHandler: it misses the files that were not put.
+// Turn implements CeremonyHandler. It reports the files that were not uploaded
+// as missing.
 func (n *fakeNode) Turn(ctx context.Context, transcript []byte, files []CeremonyFile) (t Turn, err error) {
 	for _, f := range files {
 		if _, err := n.GetBlob(ctx, f.Digest[:]); err != nil {
@@ -26,7 +27,8 @@ func (n *fakeNode) Approve(_ context.Context, body []byte, _ []CeremonyFile) (Tu
 	return Turn{Approval: append([]byte("signed "), body...)}, nil
 }
 
-// TestCeremony: an operator carries files to a node, and what it made back.
+// TestCeremony checks that an operator can upload files to a node and download
+// its results.
 func TestCeremony(t *testing.T) {
 	node := &fakeNode{}
 	s := startServer(t, "server/s1", node)

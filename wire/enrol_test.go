@@ -112,7 +112,7 @@ func TestChangedAnswersAreRefused(t *testing.T) {
 	}
 }
 
-// A man in the middle cannot use a proof on his own connection.
+// A man in the middle cannot reuse a proof on another connection.
 func TestProofIsWorthNothingOnAnotherConnection(t *testing.T) {
 	f := startIssuer(t, nil)
 	if _, err := Enrol(t.Context(), f.token, []byte("request"), someKey, nil, time.Now); err != nil {
@@ -167,7 +167,8 @@ func TestEnrolLimits(t *testing.T) {
 	}
 }
 
-// Whoever has no certificate gets one method, whoever has one gets it nowhere else.
+// A client without a certificate can call only Enrol, and no other listener
+// serves Enrol.
 func TestListenerForNewcomersServesNothingElse(t *testing.T) {
 	f := startIssuer(t, nil)
 	conn := rawConn(t, f.token)
@@ -188,7 +189,7 @@ func TestListenerForNewcomersServesNothingElse(t *testing.T) {
 func TestEnrolEndsWithoutAnIssuer(t *testing.T) {
 	_, err := Enrol(t.Context(), tokenAt(t, testkit.Address(t)), []byte("request"), someKey, nil, time.Now)
 	wantCode(t, "no listener", err, CodeUnavailable)
-	// One that takes the connection and says nothing.
+	// An issuer that accepts the connection and never responds.
 	silent := testkit.Listen(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	time.AfterFunc(50*time.Millisecond, cancel)
@@ -211,7 +212,8 @@ func TestRenewReachesTheHandler(t *testing.T) {
 	wantCode(t, "a long request", err, CodeTooLarge)
 }
 
-// TestOperatorsInvite: what they say of a node arrives whole, and the list comes back.
+// TestOperatorsInvite checks that an invitation arrives intact and that waiting
+// requests are listed.
 func TestOperatorsInvite(t *testing.T) {
 	op := startServer(t, "operator/op-1", &fakeNode{})
 	issuer := dialAs(t, "operator/op-2", op).Issuer("op-1")
@@ -257,7 +259,8 @@ func TestJoinRequestsAreWellFormed(t *testing.T) {
 	}
 }
 
-// TestWhatANodeSaysOfItselfIsProved: by the token, on this connection, like its key.
+// TestWhatANodeSaysOfItselfIsProved checks that a join request is bound to the
+// token and the connection, like the node's key.
 func TestWhatANodeSaysOfItselfIsProved(t *testing.T) {
 	f := startIssuer(t, nil)
 	asks := JoinRequest{Node: "verifier/v9", Address: "v9.example:7100"}
@@ -277,7 +280,8 @@ func TestWhatANodeSaysOfItselfIsProved(t *testing.T) {
 			t.Errorf("changed: %t, %v", ok, err)
 		}
 	}
-	// The issuer's answer is sealed, too: nobody between them lists other patients.
+	// The issuer's response is authenticated too, so an intermediary cannot
+	// change the patients.
 	for name, change := range map[string]func(*Enrolled){"whole": func(*Enrolled) {}, "changed": func(e *Enrolled) { e.join[9] ^= 1 }, "the node's own proof": func(e *Enrolled) { e.join, e.joinSeal = n.Join, n.JoinProof }} {
 		f.answer = func(e *Enrolled) {
 			e.File(f.token, f.seen[len(f.seen)-1].Exporter, JoinRequest{Node: "gateway/gw-9", Patients: []string{"p-1"}})

@@ -295,10 +295,11 @@ func (h *hole) Close() error {
 	return h.Conn.Close()
 }
 
-// errorOf is the error of a call whose answer does not matter.
+// errorOf returns the error of a call and discards its result.
 func errorOf[T any](_ T, err error) error { return err }
 
-// sendRaw sends messages that a client would not, and returns the server's word.
+// sendRaw sends messages that a client would not, and returns the server's
+// error.
 func sendRaw[M any](t *testing.T, conn *grpc.ClientConn, method stream[M, pb.Empty], messages ...*M) error {
 	s, err := method.open(t.Context(), conn)
 	if err == nil {
@@ -324,7 +325,7 @@ func holdOpen[M any](t *testing.T, conn *grpc.ClientConn, method stream[M, pb.Em
 	return end
 }
 
-// waitsForEver is a node's wait that tells when it has begun.
+// waitsForEver is a Wait handler that blocks and signals when it has started.
 func waitsForEver(begun chan<- struct{}) func(context.Context, uint64) (uint64, error) {
 	return func(ctx context.Context, _ uint64) (uint64, error) {
 		begun <- struct{}{}

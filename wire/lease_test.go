@@ -11,14 +11,14 @@ import (
 	"statnet/test/testkit"
 )
 
-// on makes a link that of a machine.
+// on sets a link's machine id.
 func on(machine string) func(*LinkConfig) {
 	return func(c *LinkConfig) { c.Machine = []byte(machine) }
 }
 
-// TestSecondMachineIsTurnedAway: a copied SD card gets no questions and may not sign,
-// and the first machine goes on. Only when that has been away for a while may
-// another take its place.
+// TestSecondMachineIsTurnedAway checks that a machine with a copied SD card
+// gets no queries and may not sign, while the first machine continues. Another
+// machine gets the lease only after the first has been offline for a while.
 func TestSecondMachineIsTurnedAway(t *testing.T) {
 	s := newTestServer(t, "server/s1", &fakeNode{})
 	hub := s.hub

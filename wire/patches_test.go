@@ -10,8 +10,8 @@ import (
 	"statnet/wire/pb"
 )
 
-// TestPatchesReachTheirReaders: the newest of each gateway, to whom it is sealed for,
-// also after the gateway has left.
+// TestPatchesReachTheirReaders checks that each gateway's newest report reaches
+// the reader it is sealed for, even after the gateway has detached.
 func TestPatchesReachTheirReaders(t *testing.T) {
 	s := startServer(t, "server/s1", &fakeNode{})
 	gw1, gw2 := startLink(t, "gw-1", s.address), startLink(t, "gw-2", s.address)
@@ -64,8 +64,8 @@ func TestPatchesInPages(t *testing.T) {
 	}
 }
 
-// TestPatchesAreBounded at both ends, and an older server is left alone: it would end
-// the stream.
+// TestPatchesAreBounded checks the limits at both ends, and that no report goes
+// to an older server, which would end the stream.
 func TestPatchesAreBounded(t *testing.T) {
 	many := map[string][]byte{}
 	for i := range maxReaders + 1 {

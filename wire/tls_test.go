@@ -24,7 +24,8 @@ type lines chan string
 // Write implements io.Writer.
 func (l lines) Write(p []byte) (int, error) { l <- string(p); return len(p), nil }
 
-// listeners are the three that a node may open, each with why it refused whom.
+// listeners returns the three listeners that a node may open, each with its log
+// of refusals.
 func listeners(t *testing.T, known func(string) bool) map[string]listener {
 	t.Helper()
 	grpcLog, issuerLog := make(lines, 100), make(lines, 100)
@@ -67,8 +68,8 @@ func (l listener) greet(config *tls.Config) error {
 	return err
 }
 
-// TestTLSOnEveryListener: who is refused, and why, is decided by crypto/pki, and each listener
-// asks it.
+// TestTLSOnEveryListener checks that each listener applies the peer
+// verification of crypto/pki.
 func TestTLSOnEveryListener(t *testing.T) {
 	all := listeners(t, func(path string) bool { return path != "verifier/v9" })
 	other, err := pki.NewCA(testCluster, time.Now())
@@ -116,8 +117,9 @@ func TestTLSOnEveryListener(t *testing.T) {
 	}
 }
 
-// TestRefusedPeerReadsWhy although it goes on sending: statnet status tells a removed node what has
-// happened to it, and not that everybody else is down.
+// TestRefusedPeerReadsWhy checks that a refused peer gets the reason even if it
+// keeps sending. statnet status needs it to tell a removed node from an outage
+// of all others.
 func TestRefusedPeerReadsWhy(t *testing.T) {
 	all := listeners(t, func(path string) bool { return path != "verifier/v9" })
 	for _, where := range []string{"gRPC", "raft"} {
@@ -155,8 +157,9 @@ type peeked struct {
 
 func (p *peeked) Read(b []byte) (int, error) { return p.r.Read(b) }
 
-// TestASuccessorIsNoWarning: every command first dials the nodes of cluster.yaml, also
-// one whose place another has taken. It is refused like anybody else.
+// TestASuccessorIsNoWarning covers a node in cluster.yaml that has been
+// replaced, which every command still dials first. The handshake with its
+// successor is refused as usual.
 func TestASuccessorIsNoWarning(t *testing.T) {
 	me := credentialsOf(t, "querier/dr-a")
 	for pair, warned := range map[[2]string]bool{{"verifier/v1", "verifier/v2"}: false, {"server/s2", "server/s1"}: false, {"verifier/v1", "server/s1"}: true} {
@@ -177,7 +180,8 @@ func TestASuccessorIsNoWarning(t *testing.T) {
 	}
 }
 
-// TestClosedConnectionsAreForgotten, or a listener would keep every one it ever had.
+// TestClosedConnectionsAreForgotten checks that a listener does not leak closed
+// connections.
 func TestClosedConnectionsAreForgotten(t *testing.T) {
 	c := &connections{}
 	here, there := net.Pipe()

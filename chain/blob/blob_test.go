@@ -134,8 +134,8 @@ func TestMaxBlob(t *testing.T) {
 	}
 }
 
-// Whatever a digest begins with, its blob is stored, listed and deleted, in
-// directories that nobody else may read.
+// A blob is stored, listed and deleted whatever its digest begins with, in
+// directories that only the owner can read.
 func TestAnyDigest(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "blobs")
 	s := open(t, dir, 1000)

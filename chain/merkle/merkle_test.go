@@ -37,8 +37,9 @@ func TestKnownRoot(t *testing.T) {
 	}
 }
 
-// TestAt: a frontier out of stored hashes is the one that grew.
-func TestAt(t *testing.T) {
+// TestLoadFrontier checks that a frontier loaded from stored hashes equals the one built
+// by appending.
+func TestLoadFrontier(t *testing.T) {
 	all := tree(130)
 	for size := range 130 {
 		f, err := merkle.LoadFrontier(uint64(size), all)
@@ -58,8 +59,8 @@ func TestAt(t *testing.T) {
 	}
 }
 
-// A test with the domain separation removed has been seen to pass elsewhere;
-// this one compares with the RFC's own bytes.
+// A round-trip test would pass without domain separation, so this one compares
+// with the bytes in the RFC.
 func TestDomainSeparation(t *testing.T) {
 	if got, want := merkle.LeafHash([]byte("x")), sha256.Sum256([]byte("\x00x")); got != want {
 		t.Errorf("leaf hash = %x, want %x", got, want)

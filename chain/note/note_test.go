@@ -127,8 +127,9 @@ func TestQuorum(t *testing.T) {
 	}
 }
 
-// TestHandover: the checkpoint at which one list of verifiers hands over to the next
-// needs a quorum of both. v2 has a new key in the new list, and may sign with both.
+// TestHandover checks that the checkpoint at a roster change needs a quorum of
+// both rosters. v2 has a new key in the new roster, and may sign with both
+// keys.
 func TestHandover(t *testing.T) {
 	cp := checkpoint()
 	renewed := fsmtest.CosignKey("v2's second key")
@@ -155,8 +156,8 @@ func TestHandover(t *testing.T) {
 	}
 }
 
-// TestExcludedIsNamed: who reads that signatures are missing learns whose do not
-// count, and whether the others can make a quorum at all.
+// TestExcludedIsNamed checks that a quorum error names the excluded verifiers,
+// and says whether the others can still form a quorum.
 func TestExcludedIsNamed(t *testing.T) {
 	const excluded, stuck = "v4 signed two ledgers and does not count", "nothing on this ledger can be co-signed any more"
 	for _, tt := range []struct {
@@ -248,7 +249,8 @@ func TestParseCheckpoint(t *testing.T) {
 	}
 }
 
-// TestUnsigned reads what a note says of itself, whoever signed it.
+// TestUnsigned checks that a note's checkpoint is parsed regardless of its
+// signers.
 func TestUnsigned(t *testing.T) {
 	if got, err := note.Unsigned(signed(checkpoint(), "v1")); err != nil || got != checkpoint() {
 		t.Errorf("checkpoint %v, %v", got, err)

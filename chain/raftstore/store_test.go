@@ -114,8 +114,8 @@ func TestStableStore(t *testing.T) {
 	}
 }
 
-// TestAppliedCannotBeReplaced is the measured attack: a leader with a higher
-// term makes an honest follower delete what it has applied.
+// TestAppliedCannotBeReplaced reproduces the attack in which a leader with a
+// higher term makes an honest follower delete applied entries.
 func TestAppliedCannotBeReplaced(t *testing.T) {
 	s := open(t, entries(1, 51)...)
 	s.Applied(47)
@@ -153,8 +153,8 @@ func TestAppliedCannotBeReplaced(t *testing.T) {
 	}
 }
 
-// TestJoinedBySnapshot: an empty log has nothing that raft would delete after the
-// snapshot, so what it is allowed then must end by itself.
+// TestJoinedBySnapshot checks that AllowReset expires by itself, because Raft
+// deletes nothing from an empty log after a snapshot.
 func TestJoinedBySnapshot(t *testing.T) {
 	s := open(t)
 	s.Applied(20000)
@@ -311,7 +311,8 @@ func FuzzEntry(f *testing.F) {
 	})
 }
 
-// TestClosedStore: raft hears of it, and takes no call for an empty log.
+// TestClosedStore checks that a closed store returns errors and does not look
+// like an empty log.
 func TestClosedStore(t *testing.T) {
 	s := open(t)
 	if err := errors.Join(s.StoreLogs(entries(1, 3)), s.SetUint64([]byte("term"), 2), s.Close()); err != nil {

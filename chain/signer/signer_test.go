@@ -103,7 +103,7 @@ func openBytes(t *testing.T, path string, data []byte) (*Signer, error) {
 	return Open(testkit.Write(t, path, data), id, k, roots(tree(20, "leaf-")))
 }
 
-// damaged reports whether err says that this file is.
+// damaged reports whether err reports path as damaged.
 func damaged(err error, path string) bool {
 	d, ok := errors.AsType[*disk.DamageError](err)
 	return ok && d.File == path
@@ -279,8 +279,8 @@ func TestForeignJournal(t *testing.T) {
 	}
 }
 
-// TestForgedEntry: whoever can write the file can make a checksum, but not a signature; and a
-// journal in which a size comes again, or a smaller one, was put together by somebody.
+// TestForgedEntry checks that an entry with a valid checksum but an invalid
+// signature is refused, as is a journal whose sizes do not increase.
 func TestForgedEntry(t *testing.T) {
 	id, k := identity()
 	m := tree(20, "leaf-")
@@ -328,7 +328,8 @@ func TestBrokenDisk(t *testing.T) {
 	}
 }
 
-// TestTailThatStays: nothing is written behind a torn tail that could not be cut.
+// TestTailThatStays checks that nothing is written after a torn tail that could
+// not be truncated.
 func TestTailThatStays(t *testing.T) {
 	f, err := os.Open(create(t)) // for reading only
 	if err != nil {
@@ -345,7 +346,8 @@ func TestTailThatStays(t *testing.T) {
 	}
 }
 
-// TestClosed: a closed signer gives no line, not even one that it has signed.
+// TestClosed checks that a closed signer returns no cosignature, not even a
+// stored one.
 func TestClosed(t *testing.T) {
 	m := tree(7, "leaf-")
 	s, _ := signed(t, m, 7)

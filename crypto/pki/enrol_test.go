@@ -60,7 +60,7 @@ func requestOf(t testing.TB, id Identity, key crypto.Signer) []byte {
 	return der
 }
 
-// Who listens for newcomers, and who else may stand there.
+// The enrolling node accepts only the right kind of listener.
 func TestNewcomerChecksTheIssuer(t *testing.T) {
 	ca, evil := newTestCA(t, cluster), newTestCA(t, cluster)
 	tok, clock := testToken(t, ca, gw1), func() time.Time { return now }
@@ -88,7 +88,7 @@ func TestNewcomerChecksTheIssuer(t *testing.T) {
 			wantRefusal(t, got, tt.want, "")
 		})
 	}
-	// The other way round: the listener takes anyone who speaks our protocol.
+	// Conversely, the listener accepts any client that speaks the protocol.
 	client := EnrolClientConfig(tok, clock)
 	client.NextProtos = nil
 	got, _ := shake(t, enrolConfig(t, good(t, ca, op1), ca), client)
@@ -99,7 +99,8 @@ func TestNewcomerChecksTheIssuer(t *testing.T) {
 	wantRefusal(t, got, nil, "unsupported versions")
 }
 
-// enrolConfig is the listener for newcomers of a node that shows a root.
+// enrolConfig returns the configuration of an enrolment listener that presents
+// a root.
 func enrolConfig(t *testing.T, c Credentials, root *CA) *tls.Config {
 	t.Helper()
 	cfg, err := EnrolServerConfig(c, root.RootPEM())

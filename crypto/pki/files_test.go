@@ -17,7 +17,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestAbsentFilesAreNamed: whoever misses a file says which.
+// TestAbsentFilesAreNamed checks that the error for a missing file names it.
 func TestAbsentFilesAreNamed(t *testing.T) {
 	ca := newTestCA(t, cluster)
 	cert, key, root := provision(t, ca, s1, now)

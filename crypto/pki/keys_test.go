@@ -284,7 +284,8 @@ func TestIssueRefuses(t *testing.T) {
 	}
 }
 
-// TestNoKeyWhereOthersWrite: who may write the directory could replace the key.
+// TestNoKeyWhereOthersWrite checks that a directory that others may write is
+// refused, because they could replace the key.
 func TestNoKeyWhereOthersWrite(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("no permission bits on Windows")

@@ -263,7 +263,7 @@ func TestDialerRefusesAnotherNode(t *testing.T) {
 	}
 }
 
-// A removed node must not slip in by resuming a session of before.
+// A removed node must not get in by resuming an earlier session.
 func TestNoSessionIsResumed(t *testing.T) {
 	ca := newTestCA(t, cluster)
 	asked := 0
