@@ -46,7 +46,7 @@ func add(t *testing.T, s *answers.Store, question record.Hash, items ...answers.
 	}
 }
 
-// holds checks that a question has exactly want.
+// holds checks that a query has exactly the items in want.
 func holds(t *testing.T, s *answers.Store, question record.Hash, want ...answers.Item) {
 	t.Helper()
 	for _, it := range want {
@@ -119,8 +119,8 @@ func TestRoom(t *testing.T) {
 	holds(t, s, q, items[0])
 }
 
-// TestDamageOfAnyByte: nothing is ever given that was not added, a good copy is taken again, and
-// the items beside it stay.
+// TestDamageOfAnyByte checks that a damaged item is never returned, that a good copy can be added
+// again, and that the neighbouring items survive.
 func TestDamageOfAnyByte(t *testing.T) {
 	dir, q := t.TempDir(), record.Hash{}
 	s := open(t, dir, nil)
@@ -155,7 +155,8 @@ func TestDamageOfAnyByte(t *testing.T) {
 	}
 }
 
-// TestTogether is for the race detector, too: everyone adds all, in an order of his own.
+// TestTogether has every goroutine add all items in its own order. It is also meant for the race
+// detector.
 func TestTogether(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir, nil)
@@ -185,7 +186,7 @@ func TestTogether(t *testing.T) {
 	}
 }
 
-// BenchmarkAdd stores answers of 109 kB, which is a ciphertext, as of many gateways at once.
+// BenchmarkAdd stores answers of 109 kB, the size of a ciphertext, from many gateways at once.
 func BenchmarkAdd(b *testing.B) {
 	s := open(b, b.TempDir(), nil)
 	var n atomic.Int64

@@ -49,7 +49,8 @@ func courseOf(t *testing.T, sums stat.Totals, edits ...func(*strip.Opening)) (*f
 	return ended(l, id, list, l.Cut(20)+1), key, map[record.Hash][]byte{a.Parts[0].Ciphertext: sealed}
 }
 
-// TestAReceiptOpensACourse: whoever reads it sees what the querier saw.
+// TestAReceiptOpensACourse checks that the reader of a receipt sees the same patient trend as the
+// querier.
 func TestAReceiptOpensACourse(t *testing.T) {
 	f, key, sealed := courseOf(t, stat.Totals{N: 400, S1: 300_000, OBS: 300, M: 390, Analysable: 1, Irregular: 1, Pauses: 2})
 	report, err := receipt.Check(f.receipt, f.policy)
@@ -75,7 +76,8 @@ func TestAReceiptOpensACourse(t *testing.T) {
 	}
 }
 
-// TestPausesOfVersion2 are listed as those of version 1 are, and a list that is omitted gives a warning.
+// TestPausesOfVersion2 checks that they are listed like those of version 1, and that an omitted
+// list gives a warning.
 func TestPausesOfVersion2(t *testing.T) {
 	for _, omitted := range []bool{false, true} {
 		f, key, sealed := courseOf(t, stat.Totals{N: 400, S1: 300_000, OBS: 300, Pauses: 1}, func(o *strip.Opening) {
@@ -97,7 +99,7 @@ func TestPausesOfVersion2(t *testing.T) {
 	}
 }
 
-// TestACourseThatIsNotHere: what is missing or damaged gives no number, and says why.
+// TestACourseThatIsNotHere checks that missing or damaged states give a reason and no result.
 func TestACourseThatIsNotHere(t *testing.T) {
 	f, key, _ := courseOf(t, stat.Totals{N: 1})
 	report, err := receipt.Check(f.receipt, f.policy)

@@ -16,17 +16,17 @@ import (
 	"statnet/crypto/zk"
 )
 
-// older reads a receipt of testdata/older. They were written when questions of rules 1 to 4
-// could still be asked: about one that servers opened twice, and with blobs about one whose
-// SAMPLEs are in the ledger and one that also rests on a BATCH.
+// older reads a receipt from testdata/older, written under protocol versions 1 to 4. One is of a
+// query that servers decrypted twice. Two have blobs: one with SAMPLEs in the ledger, and one that
+// also depends on a BATCH.
 func older(t testing.TB, name string) (data []byte, policy note.Policy) {
 	t.Helper()
 	data = must(os.ReadFile(filepath.Join("testdata/older", name+".tar")))(t)
 	return data, must(note.ParsePolicy(must(receipt.Read(data))(t).Policy))(t)
 }
 
-// TestOlderReceipts: they show and prove what the build said that wrote them, but for its count
-// of the votes.
+// TestOlderReceipts checks that the reports match those of the build that wrote the receipts,
+// except for its count of votes.
 func TestOlderReceipts(t *testing.T) {
 	hctx := must(he.New(he.Std4096()))(t)
 	for _, name := range []string{"rules-1", "rules-3", "rules-4"} {
@@ -74,9 +74,9 @@ func TestOlderReceipts(t *testing.T) {
 	}
 }
 
-// TestOlderReceiptsAreWhole: without a record one is refused, or says the same if that decided nothing:
-// votes, sums of servers and shares that others replaced, the rules that began, and what a patient had
-// before a new disk.
+// TestOlderReceiptsAreWhole removes one record at a time. The receipt must be refused, or give the
+// same report if the record decided nothing: votes, servers' sums and shares that others replaced,
+// upgrades, and a patient's commitments from before a new disk.
 func TestOlderReceiptsAreWhole(t *testing.T) {
 	spare := func(e record.Envelope) bool {
 		s, sample := e.Payload.(*record.Sample)

@@ -20,8 +20,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// At its limits an archive is read, beyond them it is refused before anybody
-// spends memory on it.
+// An archive at its limits is read, and one beyond them is refused before memory is allocated for
+// it.
 func TestLimitsOfTheArchive(t *testing.T) {
 	records := func(n int, r receipt.Record) *receipt.Receipt {
 		return &receipt.Receipt{Records: slices.Repeat([]receipt.Record{r}, n)}
@@ -53,7 +53,7 @@ func TestLimitsOfTheArchive(t *testing.T) {
 	}
 }
 
-// The sizes of the whole and of a member are looked at before the bytes are.
+// The sizes of the archive and of each member are checked before their bytes are read.
 func TestSizesOfTheArchive(t *testing.T) {
 	member := func(size int64) []byte {
 		var b bytes.Buffer

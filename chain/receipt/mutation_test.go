@@ -76,7 +76,7 @@ func oneMore(blobs []receipt.Blob, data []byte) []receipt.Blob {
 	return out
 }
 
-// TestMutationsOfTheArchive: what tar can be made to say.
+// TestMutationsOfTheArchive tries the variations that the tar format allows.
 func TestMutationsOfTheArchive(t *testing.T) {
 	f := full(t)
 	good := archive(t, f.receipt)
@@ -138,8 +138,8 @@ func TestMutationsOfTheArchive(t *testing.T) {
 	named(t, f, "something behind the archive", append(slices.Clone(good), "hello"...), "archive: ", "the end")
 }
 
-// named wants an archive refused, with a reason that begins with a check's name
-// and holds the item's.
+// named requires that an archive is refused with a reason that begins with a check's name and
+// contains the item's.
 func named(t *testing.T, f *fixture, what string, archive []byte, check, item string) {
 	t.Helper()
 	_, err := receipt.Verify(bytes.NewReader(archive), f.policy)
@@ -164,7 +164,7 @@ type leafField struct {
 	edit func(*envelope)
 }
 
-// leafFields are the ways in which a leaf can be another.
+// leafFields lists the mutations of a leaf.
 var leafFields = []leafField{
 	{"version", func(e *envelope) { e.Version++ }},
 	{"type", func(e *envelope) { e.Type++ }},

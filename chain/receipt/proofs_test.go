@@ -16,8 +16,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// provenFixture is a receipt whose keys, ciphertexts and shares are real. Its
-// proofs, if the cluster has any, are made up.
+// provenFixture is a receipt with real keys, ciphertexts and shares. Its proofs, if the cluster has
+// any, are fake.
 type provenFixture struct {
 	*fixture
 	he    *he.Context
@@ -49,7 +49,7 @@ func must[T any](v T, err error) func(t testing.TB) T {
 	}
 }
 
-// checkerDouble believes proofs that begin with 'p', but for one.
+// checkerDouble accepts the proofs that begin with 'p', except for one.
 type checkerDouble struct {
 	manifest [32]byte
 	not      record.Hash // digest of a proof that does not verify
@@ -71,8 +71,8 @@ func (c *checkerDouble) VerifyBatch(items []zk.Item) (bad []int, err error) {
 	return bad, c.err
 }
 
-// Where the cluster has no proofs, Reverify adds the ciphertexts again and needs
-// no keys of proofs; what proofs would show stays unchecked.
+// In a cluster without proofs, Reverify recomputes the sum and needs no verifying keys. What proofs
+// would show stays unchecked.
 func TestReverifyWithoutProofs(t *testing.T) {
 	f := newReal(t, false)
 	rep := must(receipt.Check(f.receipt, f.policy))(t)
@@ -184,8 +184,8 @@ func (f *provenFixture) reverifyRefusals(t *testing.T, good *receipt.Receipt, ke
 	}
 }
 
-// TestReceiptWithKeyProofs: of the BATCHes a receipt holds the one that accepted the key, which
-// nobody can take out. Nobody needs its list.
+// TestReceiptWithKeyProofs checks that a receipt holds the BATCH that accepted the key, that this
+// cannot be removed, and that its list is not needed.
 func TestReceiptWithKeyProofs(t *testing.T) {
 	f := newReal(t, true)
 	batches := map[uint64]bool{} // by leaf: in the receipt

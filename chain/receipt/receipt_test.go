@@ -15,8 +15,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// fixture is a ledger with another question in between and a declining gateway, and the
-// receipt of the second question.
+// fixture is a ledger with two interleaved queries and a declining gateway, and the receipt of the
+// second query.
 type fixture struct {
 	*fsmtest.Ledger
 	id      record.Hash
@@ -43,14 +43,15 @@ func newFixture(t testing.TB) *fixture {
 	return opened(l, id, answers)
 }
 
-// opened takes a question from its answers to its receipt.
+// opened runs a query from its answers to its receipt.
 func opened(l *fsmtest.Ledger, id record.Hash, answers map[string]*record.Answer) *fixture {
 	l.T.Helper()
 	list := l.Tally(id, answers, fsmtest.Digest("c0"), fsmtest.Digest("c1"))
 	return ended(l, id, list, l.End(id))
 }
 
-// ended has the receipt of a question with this list of answers, under the checkpoint of size leaves.
+// ended returns the receipt of a query with this list of answers, under the checkpoint of size
+// leaves.
 func ended(l *fsmtest.Ledger, id record.Hash, list []byte, size uint64) *fixture {
 	l.T.Helper()
 	genesis := must(record.Decode(l.Leaves[0]))(l.T).Payload.(*record.Genesis)
@@ -196,8 +197,8 @@ func says(t *testing.T, r *receipt.Receipt, policy note.Policy) (string, error) 
 	return fmt.Sprint(q.ID, q.AcceptedCiphertexts(), q.Participants(), q.Excluded(), q.Outcome, q.Ending.Shares, rep.Key.Keys), nil
 }
 
-// everyRecordCounts: no record may go missing, even if the querier signs again, but what is spare and
-// changes nothing, as a CUT that only told the time.
+// everyRecordCounts checks that no record can be removed, even if the querier signs again, unless
+// it changes nothing, like a CUT that only recorded the time.
 func everyRecordCounts(t *testing.T, good *receipt.Receipt, policy note.Policy, spare func(record.Envelope) bool) {
 	t.Helper()
 	want := must(says(t, good, policy))(t)
@@ -212,7 +213,7 @@ func everyRecordCounts(t *testing.T, good *receipt.Receipt, policy note.Policy, 
 	}
 }
 
-// TestRefusals are those that no single change of a field brings: see mutation_test.go.
+// TestRefusals covers the refusals that no mutation of a single field causes; see mutation_test.go.
 func TestRefusals(t *testing.T) {
 	f := newFixture(t)
 	other := fsmtest.New(t, fsmtest.Options{Gateways: 2})
@@ -296,7 +297,7 @@ func (f *fixture) insert(t *testing.T, r *receipt.Receipt, index uint64) {
 	r.Records = slices.Insert(r.Records, i, receipt.Record{Index: index, Leaf: f.Leaves[index], Proof: p})
 }
 
-// A query that was closed without opening anything has no receipt.
+// A query that ended without a result has no receipt.
 func TestNothingOpened(t *testing.T) {
 	for _, o := range []record.Outcome{record.OutcomeNoAnswers, record.OutcomeShareMissing} {
 		l := fsmtest.Keyed(t, fsmtest.Options{})

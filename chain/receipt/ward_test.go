@@ -10,7 +10,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestReceiptOfAWardThatChanged: it holds the earlier POLICYs that say who lay there in the window.
+// TestReceiptOfAWardThatChanged checks that a receipt holds the earlier POLICYs that determine the
+// cohort during the window.
 func TestReceiptOfAWardThatChanged(t *testing.T) {
 	l := fsmtest.Keyed(t, fsmtest.Options{})
 	for _, ward := range []string{"p-0001, p-0002, p-0003, p-0004", "p-0002, p-0003, p-0004, p-0005", "p-0003, p-0004, p-0005, p-0006"} {
@@ -29,8 +30,8 @@ func TestReceiptOfAWardThatChanged(t *testing.T) {
 	everyRecordCounts(t, f.receipt, f.policy, onlyCuts)
 }
 
-// TestReceiptOfADoctorWhoCameLater: the key that signed the question signs the receipt, whatever
-// GENESIS says of her.
+// TestReceiptOfADoctorWhoCameLater checks that the receipt is verified under the key that signed
+// the query, whatever GENESIS says about the querier.
 func TestReceiptOfADoctorWhoCameLater(t *testing.T) {
 	for _, path := range []string{"querier/dr-c", "querier/dr-a"} { // a newcomer, and one with a new key
 		l := fsmtest.Keyed(t, fsmtest.Options{})

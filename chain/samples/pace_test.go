@@ -23,8 +23,8 @@ func reader(l *fsmtest.Ledger) samples.Reader {
 	}
 }
 
-// TestCatchingUp: gw-1 begins 9 h back and commits to six epochs a minute; gw-2 is where
-// time is.
+// TestCatchingUp has gw-1 start 9 h behind and commit to six epochs per minute, while gw-2 is up to
+// date.
 func TestCatchingUp(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Gateways: 2})
 	const gw1, gw2 = "gateway/gw-1", "gateway/gw-2"
@@ -68,7 +68,7 @@ func TestCatchingUp(t *testing.T) {
 	}
 }
 
-// TestTooShortToMeasure: two BATCHes within a minute say how far behind a gateway is, no more.
+// TestTooShortToMeasure checks that two BATCHes within a minute give a lag but no estimate.
 func TestTooShortToMeasure(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Gateways: 2})
 	for _, back := range []uint64{96, 90} {
@@ -81,8 +81,7 @@ func TestTooShortToMeasure(t *testing.T) {
 	}
 }
 
-// TestCommitted: how much of a window is in the BATCHes, with the epochs that nobody recorded
-// left out.
+// TestCommitted checks how much of a window the BATCHes cover. Unrecorded epochs do not count.
 func TestCommitted(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Gateways: 2})
 	last := l.LastEpoch()

@@ -34,7 +34,7 @@ func before(l *fsmtest.Ledger, epochs ...uint64) (out []samples.Commitment) {
 	return out
 }
 
-// open is the index in a file, until the test ends or somebody closes it.
+// open opens the index in a file and closes it when the test ends.
 func open(t testing.TB, path string) *samples.Index {
 	t.Helper()
 	x, err := samples.Open(path)
@@ -45,7 +45,7 @@ func open(t testing.TB, path string) *samples.Index {
 	return x
 }
 
-// begun is a new index that has taken older commitments over, and its file.
+// begun returns a new index that has imported legacy commitments, and its file.
 func begun(t testing.TB, old []samples.Commitment) (*samples.Index, string) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "commitments.db")
@@ -76,8 +76,8 @@ func epochOf(l *fsmtest.Ledger, epoch uint64, anew ...record.Pseudonym) []byte {
 	return listOf(l.T, l.Seal(gw1, s))
 }
 
-// TestIndex: what was accepted is found by patient and epoch, as of any leaf, across a
-// restart and across the moment at which rules 4 began.
+// TestIndex checks that accepted commitments are found by patient and epoch as of any leaf, across
+// a restart and across the upgrade to protocol version 4.
 func TestIndex(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
 	last := l.LastEpoch()
@@ -124,8 +124,8 @@ func TestIndex(t *testing.T) {
 	}
 }
 
-// TestBack: BATCHes that the ledger has lost are forgotten as if they had never been, and can
-// come again at another leaf. What SAMPLEs in the ledger had committed to stays.
+// TestBack checks that RollBack removes BATCHes without trace, so that they can be added again at
+// another leaf, and keeps the commitments from logged SAMPLEs.
 func TestBack(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
 	last := l.LastEpoch()
@@ -153,9 +153,9 @@ func TestBack(t *testing.T) {
 	}
 }
 
-// TestLogged: ledgers of older rules give the commitments that the builds of their time found
-// in them. Verifiers disagree there about SAMPLEs that rest on each other, patients begin anew
-// and move, and the quorum grows.
+// TestLogged checks that legacy ledgers give the same commitments as the builds of their time
+// found. In those ledgers verifiers disagree about dependent SAMPLEs, patients move and have their
+// chains reset, and the quorum grows.
 func TestLogged(t *testing.T) {
 	for _, file := range []string{"testdata/rules1.json.gz", "testdata/rules3.json.gz"} {
 		var old struct {

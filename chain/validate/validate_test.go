@@ -18,7 +18,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// asking is a ledger with an open question, and a judge of the answers to it.
+// asking returns a ledger with an open query, and a validator for its answers.
 func asking(t *testing.T, proofs bool) (*fsmtest.Ledger, *validate.Validator) {
 	t.Helper()
 	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: proofs})
@@ -30,7 +30,7 @@ func asking(t *testing.T, proofs bool) (*fsmtest.Ledger, *validate.Validator) {
 	return l, &validate.Validator{Origin: l.State.Origin(), Query: q, HE: fsmtest.NewHE(t), Key: keys.AnswerKey{ID: [32]byte{9}}}
 }
 
-// ciphertexts are n of a key generation, whose key nobody needs.
+// ciphertexts returns n ciphertexts of a key generation, under a throwaway key.
 func ciphertexts(t *testing.T, c *he.Context, generation uint64, n int) (all [][]byte) {
 	t.Helper()
 	key := fsmtest.NewKey(t, c, fsmtest.ClusterOf(t, fsmtest.Options{}), generation).Public
@@ -62,7 +62,8 @@ func answered(l *fsmtest.Ledger, q *fsm.Query, gateway string, blobs ...[]byte) 
 	return a
 }
 
-// expect checks one answer's fault, 0 for none, and that it has ciphertexts without one only.
+// expect checks one answer's fault code, 0 for none, and that only a valid answer gets its
+// ciphertexts.
 func expect(t *testing.T, q *fsm.Query, name string, a *validate.Answer, got *validate.Fault, want record.Code) {
 	t.Helper()
 	if (got == nil) != (want == 0) || got != nil && (got.Code != want || got.Error() == "") {
@@ -128,7 +129,8 @@ func TestCiphertexts(t *testing.T) {
 	}
 }
 
-// TestCourses: what is sealed, and the commitments beside it, are those that the gateway has signed.
+// TestCourses checks that the sealed data and its commitments must be those that the gateway
+// signed.
 func TestCourses(t *testing.T) {
 	l, j := asking(t, true)
 	fsmtest.Asking(j.Query.Record, stat.Course, 0)
@@ -150,7 +152,8 @@ func TestCourses(t *testing.T) {
 	}
 }
 
-// TestTheSizeOfACourseFollowsTheRules of its query: gateways of rules 5 keep their sizes.
+// TestTheSizeOfACourseFollowsTheRules checks that queries of protocol version 5 keep that version's
+// sizes.
 func TestTheSizeOfACourseFollowsTheRules(t *testing.T) {
 	for rules, size := range map[int]func(epochs int) int{
 		fsm.TallyRules:    func(epochs int) int { return 1024 + 216*epochs + 1136 },

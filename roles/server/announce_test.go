@@ -12,7 +12,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// hangs are verifiers of which one never answers.
+// hangs is a verifier client whose announcements block, as if one verifier never answered.
 type hangs struct{ *fsmtest.Verifiers }
 
 // Announce implements Verifiers.
@@ -21,7 +21,8 @@ func (h hangs) Announce(ctx context.Context, queryID []byte) {
 	<-ctx.Done()
 }
 
-// TestVerifiersHearWhatAServerCanOpen as soon as it can, and once a second.
+// TestVerifiersHearWhatAServerCanOpen checks that a server announces its readiness at once and then
+// every second.
 func TestVerifiersHearWhatAServerCanOpen(t *testing.T) {
 	for _, tt := range []struct {
 		name  string

@@ -11,7 +11,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// asked registers a question, whose asker leaves her key with the verifiers.
+// asked registers a query and stores the querier's key on the verifiers.
 func asked(t testing.TB, w *world) (id record.Hash, asker *he.QuerierKey) {
 	t.Helper()
 	current, _ := w.ledger.State.CurrentKey()
@@ -25,8 +25,8 @@ func asked(t testing.TB, w *world) (id record.Hash, asker *he.QuerierKey) {
 	return w.ledger.Ask(rec), asker
 }
 
-// TestAServerFindsQuestions on the ledger, in whatever phase it comes up, and ticket and key with
-// the verifiers.
+// TestAServerFindsQuestions checks that a server that starts in any phase of a query finds it in
+// the ledger, and fetches its ticket and key from the verifiers.
 func TestAServerFindsQuestions(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
@@ -79,7 +79,7 @@ func TestABrokenStreamKeepsNoOtherGatewayWaiting(t *testing.T) {
 	}
 }
 
-// TestATicketIsChecked before gateways get it.
+// TestATicketIsChecked checks that a server verifies a ticket before it sends it to gateways.
 func TestATicketIsChecked(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{})
 	id, _ := asked(t, w)

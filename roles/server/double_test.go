@@ -28,7 +28,7 @@ type world struct {
 	sent []string // gateways that got a task; guarded by told while Run runs
 }
 
-// newWorld is s2 with a collective key that nobody has.
+// newWorld returns s2 with a collective key of which no server holds a share.
 func newWorld(t *testing.T, o fsmtest.Options) *world {
 	t.Helper()
 	return worldOf(t, fsmtest.Keyed(t, o), "s2")
@@ -113,14 +113,14 @@ func (w *world) Send(gateway string, _ wire.Task) error {
 	return nil
 }
 
-// idle are verifiers that note a record, and leave the ledger as it is.
+// idle is a verifier client that records submissions and leaves the ledger unchanged.
 func idle(l *fsmtest.Ledger) *fsmtest.Verifiers {
 	v := l.Serve()
 	v.Take = func([]byte) (uint64, error) { return 0, nil }
 	return v
 }
 
-// posted are the steps of a key generation that verifiers got.
+// posted returns the KEYGEN records that the verifiers received.
 func posted(v *fsmtest.Verifiers) (steps []*record.KeyGen) {
 	for _, leaf := range v.Submitted {
 		e, _ := record.Decode(leaf)

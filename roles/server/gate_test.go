@@ -23,8 +23,8 @@ func stricter(c *config.Cluster, least int) *config.Cluster {
 	return &own
 }
 
-// tallied is a question whose TALLY accepts the answers of some gateways, or of all, and its
-// opening. The server has read their list.
+// tallied returns a query whose TALLY accepts the answers of the given gateways, or of all, and its
+// opening. The server has read the list of answers.
 func (w *world) tallied(gateways ...string) (record.Hash, he.Opening) {
 	id := w.ledger.Ask(w.ledger.QueryRecord())
 	w.ledger.Must("verifier/v1", w.ledger.TallyRecord(id, gateways...))
@@ -80,7 +80,8 @@ func TestGateRefuses(t *testing.T) {
 	}
 }
 
-// TestGateCountsWhoAnswered: enough patients were asked, and one gateway was silent.
+// TestGateCountsWhoAnswered covers a query whose cohort is large enough until one gateway fails to
+// answer.
 func TestGateCountsWhoAnswered(t *testing.T) {
 	for least, want := range map[int]string{4: "<nil>", 5: "4 patients accepted, own policy requires 5"} {
 		w := newWorld(t, fsmtest.Options{})
@@ -92,7 +93,8 @@ func TestGateCountsWhoAnswered(t *testing.T) {
 	}
 }
 
-// TestGateAdmitsTheOpeningOfTheLedger and no other, down to who opens.
+// TestGateAdmitsTheOpeningOfTheLedger checks that the gate admits only the decryption that the
+// ledger specifies, including its set of servers.
 func TestGateAdmitsTheOpeningOfTheLedger(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{})
 	_, right := w.tallied()

@@ -37,9 +37,8 @@ func (w *world) realKey(t *testing.T) uint64 {
 	return generation
 }
 
-// TestRestartDuringAKeyRotation: a server that starts with nothing in memory can
-// open under every key in use, whatever became of the newest one, and takes its
-// step in making that.
+// TestRestartDuringAKeyRotation checks that a restarted server can decrypt under every key in use,
+// whatever the state of the newest generation, and continues that generation.
 func TestRestartDuringAKeyRotation(t *testing.T) {
 	begin := func(w *world) { w.ledger.MustAll(w.ledger.KeygenRound(3, record.RoundCommit)[:1]) }
 	empty := func(w *world) { w.Vault = newVault(t, t.TempDir()+"/new") }
@@ -96,8 +95,8 @@ func TestRestartDuringAKeyRotation(t *testing.T) {
 	}
 }
 
-// TestNothingIsPostedWithoutTheVault: what a record commits to must be on this
-// server's disk before anybody hears of it.
+// TestNothingIsPostedWithoutTheVault checks that a secret is on disk before the record that commits
+// to it is submitted.
 func TestNothingIsPostedWithoutTheVault(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{})
 	v, prover := w.shelf, &proves{}

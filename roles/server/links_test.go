@@ -13,9 +13,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestAGatewayFromAnotherLedgerStopsTheServer: a gateway that attaches with a
-// checkpoint which contradicts this server's gets no task; the evidence is kept
-// and the server ends.
+// TestAGatewayFromAnotherLedgerStopsTheServer attaches a gateway with a conflicting checkpoint. The
+// gateway gets no task, and the server saves the evidence and stops.
 func TestAGatewayFromAnotherLedgerStopsTheServer(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{})
 	w.fork = &chain.ForkError{First: []byte("one"), Second: []byte("other")}
@@ -39,8 +38,8 @@ func TestAGatewayFromAnotherLedgerStopsTheServer(t *testing.T) {
 	}
 }
 
-// TestABadCheckpointOfAGatewayChangesNothing: it may come from a verifier that
-// lied to the gateway; the gateway's own checks say so there.
+// TestABadCheckpointOfAGatewayChangesNothing covers an invalid checkpoint, which a Byzantine
+// verifier may have given to the gateway. The gateway's own checks report it.
 func TestABadCheckpointOfAGatewayChangesNothing(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{})
 	w.fork = errors.New("no such signature")
@@ -50,7 +49,8 @@ func TestABadCheckpointOfAGatewayChangesNothing(t *testing.T) {
 	}
 }
 
-// TestAGatewayThatAttachesGetsItsTasks: the questions that ask it, until their TALLY.
+// TestAGatewayThatAttachesGetsItsTasks checks that a gateway gets the queries that address it,
+// until their TALLY.
 func TestAGatewayThatAttachesGetsItsTasks(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{})
 	id, _ := asked(t, w)

@@ -93,8 +93,8 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-// TestMetricsOfAQuietGateway: its stream is down, as another machine wants to be it, and a
-// question is open.
+// TestMetricsOfAQuietGateway covers a gateway whose stream is down because a second machine claims
+// its id, while a query is open.
 func TestMetricsOfAQuietGateway(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{Gateways: 4, Servers: 2}) // has gw-2 and gw-4, of which gw-4 is not attached
 	asked(t, w)
@@ -106,8 +106,8 @@ func TestMetricsOfAQuietGateway(t *testing.T) {
 	}
 }
 
-// TestOpenedServerAnswers over the network: what it refuses reaches the peer with
-// its reason, and who deals a seed is who the certificate says.
+// TestOpenedServerAnswers checks over the network that a refusal reaches the peer with its reason,
+// and that a dealer is identified by its certificate.
 func TestOpenedServerAnswers(t *testing.T) {
 	lis := testkit.Listen(t)
 	w := wardtest.Write(t, provision.Spec{Gateways: 1, Patients: 1, Servers: 2, Verifiers: 1, // none but s1 runs

@@ -25,8 +25,8 @@ func (q *question) relist(b *record.TallyBody, change func(all []record.Reply)) 
 	q.Blobs[b.List] = list
 }
 
-// TestAQuorumOfLiarsGetsNoShare: a server checks everything that verifiers accept, before it
-// makes a share and not after.
+// TestAQuorumOfLiarsGetsNoShare checks that a server validates everything that the verifiers have
+// accepted before it makes a share.
 func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 	type lie struct {
 		name   string
@@ -110,12 +110,13 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 	}
 }
 
-// leaveOut has the second gateway be silent.
+// leaveOut omits the second gateway's answer.
 func leaveOut(all []record.Reply) {
 	all[1] = record.Reply{Gateway: all[1].Gateway, Code: record.ExcludedMissing}
 }
 
-// refused wants the servers that should open to say why they do not, and no share anywhere.
+// refused requires that the servers in the decryption set refuse with the given reason, and that no
+// share exists.
 func (q *question) refused(t *testing.T, want string) {
 	t.Helper()
 	q.Handed = nil
@@ -136,8 +137,8 @@ func (q *question) refused(t *testing.T, want string) {
 	}
 }
 
-// TestNoShareBelowTheOwnMinimum: no quorum can have a server open the answer of fewer patients
-// than its own cluster.yaml allows.
+// TestNoShareBelowTheOwnMinimum checks that no quorum can make a server decrypt a sum of fewer
+// patients than its own cluster.yaml allows.
 func TestNoShareBelowTheOwnMinimum(t *testing.T) {
 	q := newRoom(t, fsmtest.Options{}).ask(t)
 	for _, s := range q.servers {

@@ -14,8 +14,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestServersOpenWhatATallyAccepts: those that it names, each once, and whoever asked reads
-// the sum of all answers.
+// TestServersOpenWhatATallyAccepts checks that each server that the TALLY names makes one share,
+// and that the querier decrypts the sum of all answers.
 func TestServersOpenWhatATallyAccepts(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		t.Run(fmt.Sprintf("proofs: %t", proofs), func(t *testing.T) {
@@ -47,8 +47,8 @@ func TestServersOpenWhatATallyAccepts(t *testing.T) {
 	}
 }
 
-// TestAShareIsMadeOnce: a server that stops before it has handed its share in finds it again,
-// and hands it in for as long as the question is open.
+// TestAShareIsMadeOnce checks that a server that stops before submitting its share finds it after a
+// restart, and submits it for as long as the query is open.
 func TestAShareIsMadeOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := newRoom(t, fsmtest.Options{Proofs: true}).ask(t)
@@ -89,8 +89,8 @@ func TestAShareIsMadeOnce(t *testing.T) {
 	})
 }
 
-// TestAnotherTallyHasOthersOpen when a server is silent: who has sent a share makes another,
-// and the silent one, when it is back, makes none.
+// TestAnotherTallyHasOthersOpen replaces an unresponsive server. The server that has sent a share
+// makes another, and the replaced one makes none when it returns.
 func TestAnotherTallyHasOthersOpen(t *testing.T) {
 	q := newRoom(t, fsmtest.Options{}).ask(t)
 	q.tally(t, nil, 1, 2)
@@ -105,7 +105,8 @@ func TestAnotherTallyHasOthersOpen(t *testing.T) {
 	}
 }
 
-// TestBatchesComeInOrder while the next are on their way, over a long line. The last is missing.
+// TestBatchesComeInOrder checks that prefetched batches arrive in order over a slow link. The last
+// one is missing.
 func TestBatchesComeInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const n = 10

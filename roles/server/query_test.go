@@ -17,7 +17,7 @@ import (
 	"statnet/wire"
 )
 
-// binds believes a proof of an answer that was made for its statement.
+// binds accepts a fake answer proof only for the statement for which it was made.
 type binds struct{}
 
 // VerifyBatch implements Checker.
@@ -31,7 +31,7 @@ func (binds) VerifyBatch(_ context.Context, _ record.Hash, items []zk.Item) (bad
 	return bad, nil
 }
 
-// answerProof is what binds believes.
+// answerProof returns the fake proof that binds accepts.
 func answerProof(id record.Hash, gateway string, key, ciphertext [32]byte) zk.Proof {
 	digest := sha256.Sum256(fmt.Appendf(nil, "%x %s %x %x", id, gateway, key, ciphertext))
 	return append(digest[:], make([]byte, record.ProofSize-len(digest))...)
@@ -67,8 +67,8 @@ func newRoom(t *testing.T, o fsmtest.Options) *room {
 	return r
 }
 
-// question is one that the gateways of a room have answered, and what a quorum of verifiers,
-// who may lie, will accept.
+// question is a query that the gateways of a room have answered, with what a possibly Byzantine
+// quorum of verifiers will accept.
 type question struct {
 	*room
 	id      record.Hash
@@ -76,14 +76,14 @@ type question struct {
 	answers []*answer // of the gateways that were asked
 }
 
-// answer is a gateway's, before it is signed.
+// answer is a gateway's answer before it is signed.
 type answer struct {
 	gateway string
 	record  *record.Answer
 	blobs   [][]byte // nil: it is silent
 }
 
-// name has the record name the blobs.
+// name puts the digests of the blobs into the record.
 func (a *answer) name() {
 	part := &a.record.Parts[0]
 	part.Ciphertext = he.DigestOf(a.blobs[0])
@@ -92,7 +92,7 @@ func (a *answer) name() {
 	}
 }
 
-// ask registers a question, which all servers hear of, and has gateway i answer 1, i.
+// ask registers a query, lets all servers see it, and has gateway i answer (1, i).
 func (r *room) ask(t testing.TB) *question {
 	t.Helper()
 	q := &question{room: r}
@@ -114,8 +114,8 @@ func (r *room) ask(t testing.TB) *question {
 	return q
 }
 
-// tally has verifiers keep the answers and accept their sum, to be opened by servers; change
-// may have them lie.
+// tally stores the answers on the verifiers and logs a TALLY that names servers. change may falsify
+// it.
 func (q *question) tally(t *testing.T, change func(*question, *record.TallyBody), servers ...byte) {
 	t.Helper()
 	hctx := q.servers[0].HE
@@ -155,7 +155,7 @@ func (q *question) accept(t *testing.T, b record.TallyBody) {
 	q.ledger.Cut(20)
 }
 
-// open is what the querier reads out of the shares of the newest TALLY that were handed in.
+// open returns what the querier decrypts from the submitted shares for the newest TALLY.
 func (q *question) open(t *testing.T) []uint32 {
 	t.Helper()
 	state := q.ledger.Taken(q.id, q.Blobs[q.ledger.Query(q.id).List()])
@@ -182,7 +182,7 @@ func (q *question) open(t *testing.T) []uint32 {
 	return got
 }
 
-// parts are what the servers do in the question, beginning now.
+// parts returns fresh workers for the query, one per server.
 func (q *question) parts() (all []*shareWorker) {
 	for _, s := range q.servers {
 		all = append(all, &shareWorker{s: s.Server, id: q.id})
@@ -190,7 +190,7 @@ func (q *question) parts() (all []*shareWorker) {
 	return all
 }
 
-// step lets one server look at the question.
+// step runs one step of one server's worker.
 func (q *question) step(t *testing.T, o *shareWorker) error {
 	t.Helper()
 	return o.Step(t.Context(), q.ledger.Query(q.id), o.s.Log)

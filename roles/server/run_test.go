@@ -35,8 +35,8 @@ func (w *world) gateways() []string {
 	return slices.Clone(w.sent)
 }
 
-// TestRun: a server that nobody tells anything does its part in a question, and
-// runs until it is stopped, or until a gateway has seen another ledger.
+// TestRun checks that a server finds a query and takes part unprompted, and that it runs until it
+// is stopped or a gateway presents a fork.
 func TestRun(t *testing.T) {
 	forked := errors.New("two ledgers")
 	for _, tt := range []struct {
@@ -80,7 +80,7 @@ func TestRun(t *testing.T) {
 	}
 }
 
-// TestCloseReleasesEverything, whatever fails on the way.
+// TestCloseReleasesEverything covers failures on the way.
 func TestCloseReleasesEverything(t *testing.T) {
 	q := newRoom(t, fsmtest.Options{}).ask(t)
 	q.tally(t, nil, 1, 2)

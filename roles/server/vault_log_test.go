@@ -9,8 +9,8 @@ import (
 	"statnet/crypto/he"
 )
 
-// TestVaultIsAShareLog opens the vault anew after every change, so that what it keeps in
-// memory only is found out.
+// TestVaultIsAShareLog reopens the vault after every change, to expose state that is held only in
+// memory.
 func TestVaultIsAShareLog(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	rec := func(octx byte, generation uint64, attempt uint32, cts ...he.Digest) he.ShareRecord {

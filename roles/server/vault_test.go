@@ -43,8 +43,8 @@ func TestVaultRefusesWhatOthersCanRead(t *testing.T) {
 	}
 }
 
-// TestVaultKeepsTheFirst: a secret that was committed to, and the key of a
-// question, are never replaced.
+// TestVaultKeepsTheFirst checks that neither a committed secret nor a querier's key is ever
+// replaced.
 func TestVaultKeepsTheFirst(t *testing.T) {
 	v := newVault(t, filepath.Join(t.TempDir(), "data"))
 	for _, value := range []string{"first", "second"} {
@@ -84,7 +84,8 @@ func TestVaultCountsNoFurtherThanItsLimit(t *testing.T) {
 	}
 }
 
-// TestADamagedVaultIsSaid, and no directory is one that cannot be made.
+// TestADamagedVaultIsSaid checks the errors for a damaged file and for a directory that cannot be
+// created.
 func TestADamagedVaultIsSaid(t *testing.T) {
 	dir := t.TempDir()
 	v := newVault(t, filepath.Join(dir, "data"))

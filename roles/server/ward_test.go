@@ -86,7 +86,8 @@ func (p *proves) ProveKeySwitch(_ context.Context, _ record.Hash, st zk.KeySwitc
 	return bytes.Repeat([]byte{0xff}, record.ProofSize), nil
 }
 
-// TestNoSubKeyThatNoVerifierHas is named on the ledger.
+// TestNoSubKeyThatNoVerifierHas checks that a sub-key is not logged unless the verifiers have
+// stored it.
 func TestNoSubKeyThatNoVerifierHas(t *testing.T) {
 	w := newWard(t, fsmtest.Options{})
 	w.Fail(errors.New("disk full"), "PutBlob")
@@ -101,8 +102,8 @@ func TestNoSubKeyThatNoVerifierHas(t *testing.T) {
 	}
 }
 
-// TestAMissingSeedIsComplainedAbout, but only after half a minute: it may be on its
-// way.
+// TestAMissingSeedIsComplainedAbout checks that a member complains, but only after half a minute,
+// because the seed may still be on its way.
 func TestAMissingSeedIsComplainedAbout(t *testing.T) {
 	w := newWard(t, fsmtest.Options{})
 	w.mute = "s1" // dealer of the sets {1,2} and {1,3}
@@ -177,7 +178,7 @@ func TestTheNextKeyIsMadeInTime(t *testing.T) {
 	}
 }
 
-// TestDealt: a seed comes from the dealer of a set to its members, once.
+// TestDealt checks that a seed is accepted only from the dealer of a set, by its members, and once.
 func TestDealt(t *testing.T) {
 	w := newWorld(t, fsmtest.Options{Rules: 5}) // server s2, key generation 1; seeds are not sealed
 	size, err := w.HE.Size(he.KindSeed, 0)

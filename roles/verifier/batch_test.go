@@ -12,8 +12,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestAcceptedSamplesAreNotProposedAgain follows the time between a BATCH and the moment at which
-// the pool forgets its SAMPLEs. With a quorum of one, no other verifier would refuse them.
+// TestAcceptedSamplesAreNotProposedAgain covers the time between a BATCH and the removal of its
+// SAMPLEs from the pool. With a quorum of one, no other verifier would refuse them.
 func TestAcceptedSamplesAreNotProposedAgain(t *testing.T) {
 	b := batchBench(t)
 	last := b.l.LastEpoch()
@@ -36,9 +36,8 @@ func TestAcceptedSamplesAreNotProposedAgain(t *testing.T) {
 	}
 }
 
-// TestLastSampleIsJudgedAtOnce: the SAMPLE that a BATCH waited for does not wait for the next round,
-// and the ones before it start no round of their own. A proposal that fails is repeated soon, then
-// once a round.
+// TestLastSampleIsJudgedAtOnce checks that the last SAMPLE of a BATCH starts a round at once and
+// that the earlier ones do not. A failed proposal is repeated soon, and then once per round.
 func TestLastSampleIsJudgedAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := batchBench(t)
@@ -69,10 +68,10 @@ func TestLastSampleIsJudgedAtOnce(t *testing.T) {
 	})
 }
 
-// unconvinced are verifiers that approve nothing.
+// unconvinced is a set of peers that approve nothing.
 type unconvinced struct {
 	Peers
-	asked atomic.Int64 // how often v2 was
+	asked atomic.Int64 // how often v2 was asked
 }
 
 // Approve implements Peers.

@@ -37,8 +37,7 @@ func must[T any](v T, err error) func(t testing.TB) T {
 	}
 }
 
-// checkerDouble believes every proof that does not begin with 'x', and keeps what it was
-// asked.
+// checkerDouble accepts every proof that does not begin with 'x', and records its calls.
 type checkerDouble struct {
 	mu    sync.Mutex
 	items []zk.Item
@@ -63,8 +62,8 @@ func (c *checkerDouble) VerifyBatch(_ context.Context, _ record.Hash, items []zk
 	return bad, nil
 }
 
-// bench is verifier v1 in front of a ledger in memory, and a collective key whose parts are
-// real. Proofs are made up, unless a test brings real ones.
+// bench is verifier v1 on an in-memory ledger, with a real collective key. Proofs are fake unless a
+// test supplies real ones.
 type bench struct {
 	*Verifier
 	*checkerDouble
@@ -107,7 +106,7 @@ func newBenchOn(t testing.TB, l *fsmtest.Ledger) *bench {
 	return b
 }
 
-// noIndex is the file of a verifier that has no commitments yet.
+// noIndex returns an index without commitments.
 func noIndex(t testing.TB) *samples.Index {
 	t.Helper()
 	index := must(samples.Open(filepath.Join(t.TempDir(), "commitments.db")))(t)
@@ -115,7 +114,7 @@ func noIndex(t testing.TB) *samples.Index {
 	return index
 }
 
-// colleague is each of the other verifiers.
+// colleague stands in for all other verifiers.
 type colleague struct {
 	Peers
 	has map[record.Hash][]byte // what it gives, whatever it is
@@ -129,8 +128,7 @@ func (c colleague) Blob(_ context.Context, _ string, digest []byte, _ int64) ([]
 	return nil, errors.New("not here")
 }
 
-// keygen posts rounds 1 to 4 with what the bench's servers would say; change may
-// alter a set's key bytes and its proof.
+// keygen logs rounds 1 to 4 for the bench's servers. change may alter a set's key bytes and proof.
 func (b *bench) keygen(t testing.TB, change func(set he.Set, key, proof []byte) (k, p []byte)) {
 	t.Helper()
 	generation, _ := b.l.State.NextKeyGeneration()
@@ -144,7 +142,7 @@ func (b *bench) keygen(t testing.TB, change func(set he.Set, key, proof []byte) 
 	})
 }
 
-// proof is made up; mark distinguishes it, 'x' makes it invalid.
+// proof returns a fake proof that mark distinguishes from others. The mark 'x' makes it invalid.
 func (b *bench) proof(size int, mark ...byte) []byte {
 	return append(bytes.Clone(mark), make([]byte, size-len(mark))...)
 }

@@ -11,8 +11,8 @@ import (
 	"statnet/chain/record"
 )
 
-// TestEpochProofs: the proofs of SAMPLEs are not written to disk, and go an hour later, not
-// with the BATCH that decides who named them.
+// TestEpochProofs checks that the proofs of SAMPLEs stay off the disk and expire after an hour, not
+// with the BATCH that decides a SAMPLE which names them.
 func TestEpochProofs(t *testing.T) {
 	b := batchBench(t)
 	api, epoch := service{v: b.Verifier}, b.l.LastEpoch()
@@ -52,7 +52,8 @@ func TestEpochProofs(t *testing.T) {
 	}
 }
 
-// TestEpochProofsRefuse: what they do not take is stored, or refused, as any blob.
+// TestEpochProofsRefuse checks that data which the proof cache declines is treated like any other
+// blob.
 func TestEpochProofsRefuse(t *testing.T) {
 	proof := bytes.Repeat([]byte{1}, record.EpochProofSize)
 	var p epochProofs
@@ -78,7 +79,7 @@ func TestEpochProofsRefuse(t *testing.T) {
 	}
 }
 
-// TestBlobsOfOthers are checked, and kept.
+// TestBlobsOfOthers checks that blobs from peers are verified and stored.
 func TestBlobsOfOthers(t *testing.T) {
 	b := newBench(t)
 	data := []byte("a blob")

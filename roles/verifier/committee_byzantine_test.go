@@ -11,8 +11,9 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestCommitteeWithAProposerThatLies: nobody approves a list without an answer that came in
-// time, nor a sum that is not of the list, and the next verifier proposes what is right.
+// TestCommitteeWithAProposerThatLies checks that honest verifiers approve neither a list that lacks
+// a timely answer nor a sum that does not match its list, and that the next verifier then proposes
+// the correct TALLY.
 func TestCommitteeWithAProposerThatLies(t *testing.T) {
 	all, two := []int{0, 1, 2}, []int{0, 2}
 	for _, tt := range []struct {
@@ -74,7 +75,8 @@ func TestCommitteeWithAProposerThatLies(t *testing.T) {
 	}
 }
 
-// TestCommitteeFilesAFalseObjection: who shows a signed one to a valid answer is accused.
+// TestCommitteeFilesAFalseObjection checks that a signed objection to a valid answer becomes
+// evidence.
 func TestCommitteeFilesAFalseObjection(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		id, sent := c.answered(nil)
@@ -92,7 +94,7 @@ func TestCommitteeFilesAFalseObjection(t *testing.T) {
 	})
 }
 
-// shown is a list that a liar keeps for those who ask for it.
+// shown stores a list on a Byzantine verifier, from which the others can fetch it.
 func (c *committee) shown(liar *member, lines []record.Reply) []byte {
 	list := must(record.EncodeSequence(lines))(c.t) // record.EncodeReplies may refuse it
 	if err := liar.on.Load().Ledger.PutBlob(sha256.Sum256(list), list); err != nil {
@@ -101,7 +103,7 @@ func (c *committee) shown(liar *member, lines []record.Reply) []byte {
 	return list
 }
 
-// lie is a TALLY of a list, which its proposer shows, with the sum of any answers.
+// lie returns a TALLY of the given list with the sum of arbitrary answers.
 func (c *committee) lie(liar *member, id record.Hash, lines []record.Reply, added ...answers.Item) record.TallyBody {
 	c.t.Helper()
 	q, list := c.query(id), c.shown(liar, lines)
@@ -114,7 +116,7 @@ func (c *committee) lie(liar *member, id record.Hash, lines []record.Reply, adde
 	return b
 }
 
-// TestCommitteeAddsNoInvalidAnswer, even if the proposer calls it valid.
+// TestCommitteeAddsNoInvalidAnswer covers a proposer that calls an invalid answer valid.
 func TestCommitteeAddsNoInvalidAnswer(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
@@ -154,7 +156,7 @@ func (c *committee) objections(l record.Reply, by ...string) (out [][]byte) {
 	return out
 }
 
-// refuse checks that no honest verifier signs what a liar proposes.
+// refuse checks that no honest verifier signs a Byzantine proposal.
 func (c *committee) refuse(liar *member, kind record.Type, body any) {
 	c.t.Helper()
 	for _, m := range c.members {

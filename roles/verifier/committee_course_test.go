@@ -14,7 +14,8 @@ import (
 	"statnet/wire"
 )
 
-// course is a gateway's answer to one; edit may change it. What is sealed nobody here can read.
+// course returns a gateway's answer for a patient trend, which edit may change. Verifiers cannot
+// read the sealed data.
 func (c *committee) course(id record.Hash, gateway string, edit func(*answers.Item, *record.Answer)) (item answers.Item) {
 	c.live.Change(func(l *fsmtest.Ledger) {
 		a, q := l.AnswerRecord(id, gateway), l.Query(id)
@@ -32,8 +33,9 @@ func (c *committee) course(id record.Hash, gateway string, edit func(*answers.It
 	return item
 }
 
-// TestCommitteeAnswersACourse: as soon as the gateways have, without a sum and without servers. A
-// gateway that opens other states than those that were accepted is not in it.
+// TestCommitteeAnswersACourse checks that a patient trend ends as soon as the gateways have
+// answered, without a sum or servers. A gateway that opens other states than the accepted ones is
+// excluded.
 func TestCommitteeAnswersACourse(t *testing.T) {
 	lie := func(item *answers.Item, a *record.Answer) {
 		item.Blobs[1] = item.Blobs[1][:len(item.Blobs[1])-36]
@@ -62,7 +64,7 @@ func TestCommitteeAnswersACourse(t *testing.T) {
 	}
 }
 
-// TestTheLongestCourseCanBeHandedIn: 7 days with ECG.
+// TestTheLongestCourseCanBeHandedIn submits a trend of 7 days with ECG.
 func TestTheLongestCourseCanBeHandedIn(t *testing.T) {
 	q := &record.Query{To: stat.MaxCourse * record.WindowGrain, Statistic: string(stat.Course),
 		Params: stat.Question{Statistic: stat.Course, Signal: stat.RR, ECG: true}.Params()}

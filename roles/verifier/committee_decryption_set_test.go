@@ -64,8 +64,8 @@ func reissue(q *fsm.Query, servers ...byte) record.TallyBody {
 	return body
 }
 
-// TestCommitteeRemembersAnInvalidShare in every later query, at no cost in time, and after all
-// verifiers have restarted.
+// TestCommitteeRemembersAnInvalidShare checks that later queries avoid the server without delay,
+// even after all verifiers have restarted.
 func TestCommitteeRemembersAnInvalidShare(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		c.rejectServer2()
@@ -80,8 +80,8 @@ func TestCommitteeRemembersAnInvalidShare(t *testing.T) {
 	})
 }
 
-// TestCommitteeLetsNoProposerChooseARejectedServer, neither in the first TALLY, before any server has
-// announced itself, nor in the second, in the place of a slow one.
+// TestCommitteeLetsNoProposerChooseARejectedServer covers the first TALLY, before any server has
+// announced itself, and the second, which replaces a slow server.
 func TestCommitteeLetsNoProposerChooseARejectedServer(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		c.rejectServer2()
@@ -108,8 +108,8 @@ func TestCommitteeLetsNoProposerChooseARejectedServer(t *testing.T) {
 	})
 }
 
-// TestCommitteeFallsBackOnARejectedServer that has been repaired, if another one fails. Its valid
-// share restores it.
+// TestCommitteeFallsBackOnARejectedServer checks that a repaired server is used when another one
+// fails, and that a valid share restores its standing.
 func TestCommitteeFallsBackOnARejectedServer(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
@@ -144,7 +144,8 @@ func TestCommitteeDoesWithoutServersThatWithholdShares(t *testing.T) {
 	})
 }
 
-// TestCommitteeLetsNoProposerWasteTheSecondTally on a server that is down: there is no third.
+// TestCommitteeLetsNoProposerWasteTheSecondTally checks that the second and last TALLY cannot name
+// an offline server.
 func TestCommitteeLetsNoProposerWasteTheSecondTally(t *testing.T) {
 	inCommittee(t, fsmtest.Options{Servers: 5, Threshold: 3}, func(t *testing.T, c *committee) {
 		take := c.hold()

@@ -10,8 +10,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestCommitteeApprovesNoFalseEnd: no verifier that lies can end a question before it is over,
-// nor with another outcome.
+// TestCommitteeApprovesNoFalseEnd checks that a Byzantine verifier can end a query neither early
+// nor with a false outcome.
 func TestCommitteeApprovesNoFalseEnd(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		take := c.hold()
@@ -60,7 +60,8 @@ func TestCommitteeApprovesNoFalseEnd(t *testing.T) {
 	})
 }
 
-// TestCommitteeOpensNothingTooClose: the ledger's rules leave that to verifiers.
+// TestCommitteeOpensNothingTooClose checks that verifiers enforce disclosure control, which the
+// state machine leaves to them.
 func TestCommitteeOpensNothingTooClose(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		c.ended()
@@ -78,8 +79,8 @@ func TestCommitteeOpensNothingTooClose(t *testing.T) {
 	})
 }
 
-// TestCommitteeAnswers: with everybody honest a question is answered as soon as all gateways
-// have.
+// TestCommitteeAnswers checks that with only honest nodes a query ends as soon as all gateways have
+// answered.
 func TestCommitteeAnswers(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		id, sent := c.answered(nil)
@@ -91,7 +92,7 @@ func TestCommitteeAnswers(t *testing.T) {
 	})
 }
 
-// TestCommitteeWithTwoQuestionsAtOnce: each TALLY names the newest one before it.
+// TestCommitteeWithTwoQuestionsAtOnce checks that each TALLY names the newest one before it.
 func TestCommitteeWithTwoQuestionsAtOnce(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		var ids []record.Hash

@@ -66,7 +66,8 @@ func TestCommitteeChecksEveryExclusion(t *testing.T) {
 	}
 }
 
-// TestCommitteeApprovesNoFalseReason for excluding a gateway that is rightly not in the sum.
+// TestCommitteeApprovesNoFalseReason gives a false reason for an exclusion that is itself
+// justified.
 func TestCommitteeApprovesNoFalseReason(t *testing.T) {
 	for name, answer := range map[string]func(*committee, record.Hash) answers.Item{
 		"malformed": func(c *committee, id record.Hash) answers.Item { return c.malformed(id, gw3) },
@@ -92,8 +93,8 @@ func TestCommitteeApprovesNoFalseReason(t *testing.T) {
 	}
 }
 
-// TestCommitteeWaitsForNoGatewayThatHasAnswered, even if the answer that excludes it has reached
-// the proposer alone.
+// TestCommitteeWaitsForNoGatewayThatHasAnswered covers an excluded answer that has reached only the
+// proposer.
 func TestCommitteeWaitsForNoGatewayThatHasAnswered(t *testing.T) {
 	type items = []answers.Item
 	for name, answer := range map[string]func(*committee, record.Hash, items) items{

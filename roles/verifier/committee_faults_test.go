@@ -13,27 +13,27 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// turn is the member at a place of a question's Turns.
+// turn returns the member at a position in a query's Turns.
 func (c *committee) turn(id record.Hash, place int) *member {
 	path := c.query(id).Turns()[place]
 	return c.members[slices.IndexFunc(c.members, func(m *member) bool { return "verifier/"+m.id == path })]
 }
 
-// muted is turn, and that member proposes nothing by itself.
+// muted is like turn, and stops that member from proposing.
 func (c *committee) muted(id record.Hash, place int) *member {
 	m := c.turn(id, place)
 	m.mute.Store(true)
 	return m
 }
 
-// mute has nobody propose anything, or everybody again.
+// mute stops or resumes the proposals of all members.
 func (c *committee) mute(all bool) {
 	for _, m := range c.members {
 		m.mute.Store(all)
 	}
 }
 
-// box is a member's inbox of a question.
+// box returns a member's inbox for a query.
 func (m *member) box(id record.Hash) *inbox {
 	_, box, err := m.on.Load().findOpenQuery(id)
 	if err != nil {
@@ -42,7 +42,7 @@ func (m *member) box(id record.Hash) *inbox {
 	return box
 }
 
-// lines is what a member's list would say of the gateways.
+// lines returns a member's list of answers.
 func (m *member) lines(id record.Hash) []record.Reply {
 	_, lines, err := m.box(id).buildList()
 	if err != nil {
@@ -51,7 +51,7 @@ func (m *member) lines(id record.Hash) []record.Reply {
 	return lines
 }
 
-// answered asks and has every gateway answer all verifiers that can be reached.
+// answered registers a query and submits every gateway's answer to all reachable verifiers.
 func (c *committee) answered(edit func(*record.Query)) (id record.Hash, sent []answers.Item) {
 	c.t.Helper()
 	id = c.ask(edit)
@@ -61,8 +61,8 @@ func (c *committee) answered(edit func(*record.Query)) (id record.Hash, sent []a
 	return id, sent
 }
 
-// TestCommitteeWithASilentVerifier: one verifier is not missed, wherever it stands, whether it
-// is down or hangs.
+// TestCommitteeWithASilentVerifier checks that a query succeeds while one verifier is down or
+// hangs, whatever its turn.
 func TestCommitteeWithASilentVerifier(t *testing.T) {
 	for place := range 4 {
 		for _, hangs := range []bool{false, true} {
@@ -87,7 +87,7 @@ func TestCommitteeWithASilentVerifier(t *testing.T) {
 	}
 }
 
-// TestCommitteeWithOneThatApprovesEverything: an invalid answer stays out all the same.
+// TestCommitteeWithOneThatApprovesEverything checks that an invalid answer is still excluded.
 func TestCommitteeWithOneThatApprovesEverything(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		id, sent := c.answered(nil)
@@ -105,8 +105,8 @@ func TestCommitteeWithOneThatApprovesEverything(t *testing.T) {
 	})
 }
 
-// TestCommitteeWithOneThatObjectsToEverything: the answers count, and its signed word is
-// evidence against it.
+// TestCommitteeWithOneThatObjectsToEverything checks that the answers still count, and that the
+// objections become evidence against their signer.
 func TestCommitteeWithOneThatObjectsToEverything(t *testing.T) {
 	for place := range 4 {
 		runCommittee(t, fmt.Sprint("place ", place), fsmtest.Options{}, func(t *testing.T, c *committee) {
@@ -130,7 +130,7 @@ func TestCommitteeWithOneThatObjectsToEverything(t *testing.T) {
 	}
 }
 
-// accuses wants EVIDENCE against these alone, after a while.
+// accuses waits and then requires EVIDENCE against exactly these nodes.
 func (c *committee) accuses(want ...string) {
 	c.t.Helper()
 	time.Sleep(time.Minute)

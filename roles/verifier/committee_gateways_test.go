@@ -13,7 +13,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// excludes wants a question's list to have all gateways in the sum but one, and returns why not that.
+// excludes requires that a query's list excludes exactly one gateway, and returns the reason.
 func (c *committee) excludes(id record.Hash, gateway string) record.Code {
 	c.t.Helper()
 	got := c.taken(id).Excluded()
@@ -23,8 +23,8 @@ func (c *committee) excludes(id record.Hash, gateway string) record.Code {
 	return got[0].Code
 }
 
-// TestCommitteeHearsOfAnswersByOthers: an answer counts that reached only some verifiers, also
-// if that was one, and without waiting for the end of the gateways' time.
+// TestCommitteeHearsOfAnswersByOthers checks that an answer counts even if it reached only one
+// verifier, and without waiting for the gateways' deadline.
 func TestCommitteeHearsOfAnswersByOthers(t *testing.T) {
 	for _, tt := range []struct {
 		name string
@@ -46,7 +46,8 @@ func TestCommitteeHearsOfAnswersByOthers(t *testing.T) {
 	}
 }
 
-// TestCommitteeWithALateGateway: it is left out at 55 % of the time, and told so.
+// TestCommitteeWithALateGateway checks that a gateway is excluded at 55 % of the timeout, and that
+// its late answer is refused.
 func TestCommitteeWithALateGateway(t *testing.T) {
 	inCommittee(t, fsmtest.Options{MinCohort: 1}, func(t *testing.T, c *committee) {
 		id, sent := c.answered(nil)
@@ -67,8 +68,8 @@ func TestCommitteeWithALateGateway(t *testing.T) {
 	})
 }
 
-// TestCommitteeWithABadAnswer: it is not in the sum, and nobody waits for another one. With proofs
-// an answer must open the commitments that were accepted, and show that it does.
+// TestCommitteeWithABadAnswer checks that an invalid answer is excluded without waiting for
+// another. With proofs, an answer must prove that it opens the accepted commitments.
 func TestCommitteeWithABadAnswer(t *testing.T) {
 	type items = []answers.Item
 	for _, tt := range []struct {
@@ -115,7 +116,7 @@ func TestCommitteeWithABadAnswer(t *testing.T) {
 	}
 }
 
-// ended has a question answered to its end, and returns its answers.
+// ended runs a query to its end and returns its answers.
 func (c *committee) ended() []answers.Item {
 	c.t.Helper()
 	id, sent := c.answered(nil)
@@ -125,7 +126,8 @@ func (c *committee) ended() []answers.Item {
 	return sent
 }
 
-// TestCommitteeWithAGatewayOfTwoAnswers: neither counts, both are shown, and it is suspended.
+// TestCommitteeWithAGatewayOfTwoAnswers checks that neither answer of an equivocating gateway
+// counts, that the list shows both, and that the gateway is suspended.
 func TestCommitteeWithAGatewayOfTwoAnswers(t *testing.T) {
 	for _, tt := range []struct {
 		name string
@@ -147,8 +149,8 @@ func TestCommitteeWithAGatewayOfTwoAnswers(t *testing.T) {
 	}
 }
 
-// TestCommitteeBlamesNoGatewayForWhoBringsItsAnswer: other bytes than it has signed are
-// refused, and the right ones taken afterwards.
+// TestCommitteeBlamesNoGatewayForWhoBringsItsAnswer checks that an answer relayed with altered
+// blobs is refused, and that the genuine one is accepted afterwards.
 func TestCommitteeBlamesNoGatewayForWhoBringsItsAnswer(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		id, sent := c.answered(nil)
@@ -165,14 +167,14 @@ func TestCommitteeBlamesNoGatewayForWhoBringsItsAnswer(t *testing.T) {
 	})
 }
 
-// TestCommitteeWithOneThatLacksCommitments: it can check no answer, and is not missed. If two
-// do, their objections end the question, from 70 % of its time on.
+// TestCommitteeWithOneThatLacksCommitments checks that a query succeeds without one verifier that
+// cannot check answers. If two cannot, their objections end the query from 70 % of its timeout on.
 func TestCommitteeWithOneThatLacksCommitments(t *testing.T) {
 	for place := range 4 {
 		for _, two := range []bool{false, true}[:2-min(place, 1)] {
 			runCommittee(t, fmt.Sprintf("place %d, two %t", place, two), fsmtest.Options{Proofs: true}, func(t *testing.T, c *committee) {
 				id, sent := c.answered(nil)
-				synctest.Wait() // who cannot tell whether the question is as planned approves no list at all
+				synctest.Wait() // a verifier that cannot check the plan approves no list at all
 				if c.behind.Store(c.turn(id, place).id); two {
 					c.behind.Store(c.turn(id, place).id + c.turn(id, (place+1)%4).id)
 				}
@@ -196,8 +198,8 @@ func TestCommitteeWithOneThatLacksCommitments(t *testing.T) {
 	}
 }
 
-// TestCommitteeWaitsForNoLateAnswer: one that came behind 55 % of the time may be in the list or
-// not, or trickling ones could put off the sum for ever.
+// TestCommitteeWaitsForNoLateAnswer checks that a list may include or omit an answer that arrived
+// after 55 % of the timeout. Otherwise a trickle of late answers could delay the sum indefinitely.
 func TestCommitteeWaitsForNoLateAnswer(t *testing.T) {
 	inCommittee(t, fsmtest.Options{MinCohort: 1}, func(t *testing.T, c *committee) {
 		id, sent := c.answered(nil)

@@ -14,7 +14,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// life is a process of a member, from a start to a stop.
+// life is one run of a member, from a start to a stop.
 type life struct {
 	m     *member
 	ended atomic.Bool
@@ -22,8 +22,8 @@ type life struct {
 
 var errKilled = errors.New("killed")
 
-// write is called before and after what a member writes and signs. If it is to be killed
-// there, nothing that comes later happens, until it has started again.
+// write is called before and after each write and signature of a member. If the member is to be
+// killed there, it does nothing more until it is restarted.
 func (l *life) write() error {
 	if l.ended.Load() {
 		return errKilled
@@ -41,7 +41,7 @@ func (l *life) write() error {
 	return errKilled
 }
 
-// memory is a test ledger as one verifier has it.
+// memory is one verifier's view of a test ledger.
 type memory struct {
 	*fsmtest.Live
 	blobs *blob.Store
@@ -51,7 +51,7 @@ type memory struct {
 	old   atomic.Pointer[fsm.State] // nil: it is not behind
 }
 
-// fall has it stay behind until catchUp.
+// fall freezes the view until catchUp is called.
 func (s *memory) fall() { s.Change(func(l *fsmtest.Ledger) { s.old.Store(l.Restored()) }) }
 
 func (s *memory) catchUp() { s.Change(func(*fsmtest.Ledger) { s.old.Store(nil) }) }

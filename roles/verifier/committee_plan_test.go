@@ -12,7 +12,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// plan has a member complete a question.
+// plan has a member plan a query.
 func (c *committee) plan(m *member, q *record.Query) (*record.Query, error) {
 	c.t.Helper()
 	payload := must(record.Encode(q))(c.t)
@@ -23,8 +23,9 @@ func (c *committee) plan(m *member, q *record.Query) (*record.Query, error) {
 	return must(disclosure.ParsePlanned(data))(c.t).Query, nil
 }
 
-// TestCommitteeOpensOnlyThePlan: a question that leaves out whom its asker likes, or a verifier who
-// planned it, ends without an answer, whatever gateways say and that verifier proposes.
+// TestCommitteeOpensOnlyThePlan checks that a query ends without a result if its querier or the
+// planning verifier chose which patients it suppresses, whatever the gateways answer and that
+// verifier proposes.
 func TestCommitteeOpensOnlyThePlan(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		inCommittee(t, fsmtest.Options{Proofs: proofs}, func(t *testing.T, c *committee) {
@@ -38,7 +39,7 @@ func TestCommitteeOpensOnlyThePlan(t *testing.T) {
 	}
 }
 
-// whole hands in all answers and is the TALLY of them, whether they may be opened or not.
+// whole submits all answers and returns their TALLY, whether or not it may be decrypted.
 func (c *committee) whole(proposer *member, id record.Hash, sent []answers.Item) record.TallyBody {
 	c.t.Helper()
 	c.give(sent...)
@@ -47,8 +48,8 @@ func (c *committee) whole(proposer *member, id record.Hash, sent []answers.Item)
 	return body
 }
 
-// TestCommitteeWithTwoDoctorsAtOnce: both questions were planned before either has an answer. The
-// second answer is compared with the first, also if its sum was proposed before that.
+// TestCommitteeWithTwoDoctorsAtOnce plans two queries before either has a result. The second result
+// is audited against the first, even if its sum was proposed earlier.
 func TestCommitteeWithTwoDoctorsAtOnce(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		half := c.l.QueryRecord().From + 1800 // before it only one patient has recorded
@@ -71,8 +72,8 @@ func TestCommitteeWithTwoDoctorsAtOnce(t *testing.T) {
 	})
 }
 
-// TestCommitteePlansWithoutSilentGateways: what was too close, as a gateway was away, comes again
-// without its patients, and nobody waits for it.
+// TestCommitteePlansWithoutSilentGateways retries a query that disclosure control refused because a
+// gateway was offline. The retry suppresses that gateway's patients and does not wait for it.
 func TestCommitteePlansWithoutSilentGateways(t *testing.T) {
 	inCommittee(t, fsmtest.Options{Proofs: true, Gateways: 4}, func(t *testing.T, c *committee) {
 		c.ended()
@@ -95,7 +96,7 @@ func TestCommitteePlansWithoutSilentGateways(t *testing.T) {
 		}
 		id, sent := c.answered(func(q *record.Query) { q.After, q.Without = planned.After, planned.Without })
 		asked := c.query(id).Asked
-		if slices.Contains(asked, gw4) || len(planned.Without) != 3 { // its two, and one to whom they would be few
+		if slices.Contains(asked, gw4) || len(planned.Without) != 3 { // its two, and a third so that the difference covers enough patients
 			t.Errorf("without %d patients, asked: %v", len(planned.Without), asked)
 		}
 		c.give(sent...)

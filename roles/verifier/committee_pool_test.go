@@ -19,8 +19,8 @@ func (c *committee) upload() {
 	}
 }
 
-// TestCommitteeJudgesAKey: verifiers accept its shares at once, or end it for a wrong one. The
-// first one's turn passes if it is silent.
+// TestCommitteeJudgesAKey checks that verifiers accept valid key shares at once and abort the key
+// generation for an invalid one, even if the first verifier is unresponsive.
 func TestCommitteeJudgesAKey(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
@@ -69,7 +69,8 @@ func TestCommitteeJudgesAKey(t *testing.T) {
 	}
 }
 
-// TestCommitteeRefusesASample with an invalid proof, also if no other gateway has sent one.
+// TestCommitteeRefusesASample checks that a SAMPLE with an invalid proof is refused, even if no
+// other gateway has sent one.
 func TestCommitteeRefusesASample(t *testing.T) {
 	for _, others := range []int{0, 2} {
 		inCommittee(t, fsmtest.Options{Proofs: true}, func(t *testing.T, c *committee) {

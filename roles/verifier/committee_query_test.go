@@ -16,7 +16,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// ask registers a question; edit may change it.
+// ask registers a query, which edit may change.
 func (c *committee) ask(edit func(*record.Query)) (id record.Hash) {
 	c.t.Helper()
 	c.live.Change(func(l *fsmtest.Ledger) {
@@ -37,7 +37,7 @@ func (c *committee) answer(id record.Hash, gateway string, m uint16) answers.Ite
 	return c.answerWith(id, gateway, c.ciphertext(c.t, m), nil)
 }
 
-// declined is an answer without one.
+// declined returns an answer that declines, and so has no ciphertext.
 func (c *committee) declined(id record.Hash, gateway string, why record.AnswerOutcome) (item answers.Item) {
 	c.live.Change(func(l *fsmtest.Ledger) {
 		item.Leaf = l.Seal(gateway, &record.Answer{QueryID: id, Outcome: why, HomeServer: l.AnswerRecord(id, gateway).HomeServer})
@@ -45,7 +45,7 @@ func (c *committee) declined(id record.Hash, gateway string, why record.AnswerOu
 	return item
 }
 
-// malformed is an answer whose ciphertext is none.
+// malformed returns an answer whose ciphertext does not parse.
 func (c *committee) malformed(id record.Hash, gateway string) answers.Item {
 	bad := c.ciphertext(c.t, 1)
 	copy(bad[len(bad)/2:], bytes.Repeat([]byte{0xff}, 16))
@@ -80,7 +80,7 @@ func (c *committee) answerWith(id record.Hash, gateway string, ct []byte, edit f
 	return item
 }
 
-// hand gives an item to members, or to all, and returns what each says.
+// hand submits an item to the given members, or to all, and returns their errors.
 func (c *committee) hand(item answers.Item, to ...int) []error {
 	if to == nil {
 		for i := range c.members {
@@ -103,7 +103,7 @@ func (c *committee) hand(item answers.Item, to ...int) []error {
 	return said
 }
 
-// give hands items to all, and nobody may refuse.
+// give submits items to all members and fails on a refusal.
 func (c *committee) give(items ...answers.Item) {
 	c.t.Helper()
 	for _, item := range items {
@@ -111,7 +111,7 @@ func (c *committee) give(items ...answers.Item) {
 	}
 }
 
-// giveTo is hand when nobody may refuse.
+// giveTo is like hand, but fails on a refusal.
 func (c *committee) giveTo(item answers.Item, to ...int) {
 	c.t.Helper()
 	if err := errors.Join(c.hand(item, to...)...); err != nil {
@@ -119,8 +119,8 @@ func (c *committee) giveTo(item answers.Item, to ...int) {
 	}
 }
 
-// serve has servers open a question until it is closed, as they do: they ask the verifiers
-// every second what is there.
+// serve simulates servers until the query is closed. Like real ones, they poll the verifiers every
+// second.
 func (c *committee) serve(id record.Hash, servers ...int) {
 	for _, server := range servers {
 		c.open.Go(func() {
@@ -147,7 +147,7 @@ func (c *committee) serve(id record.Hash, servers ...int) {
 	}
 }
 
-// share is a server's part of the newest TALLY.
+// share returns a server's key-switch share for the newest TALLY.
 func (c *committee) share(id record.Hash, server int) answers.Item {
 	q := c.taken(id)
 	var cts [][]byte
@@ -168,7 +168,7 @@ func (c *committee) ProveShare(_ context.Context, st he.ShareStatement, _ *he.Sh
 	return c.proof(record.ProofSize, 'p', byte(st.Server)), nil
 }
 
-// hold keeps shares instead of handing them in, until take is called.
+// hold withholds shares until take is called.
 func (c *committee) hold() (take func() []answers.Item) {
 	var mu sync.Mutex
 	var held []answers.Item
@@ -200,7 +200,7 @@ func (c *committee) query(id record.Hash) (q *fsm.Query) {
 	return q
 }
 
-// taken is a question with the answers of the list that its TALLY or END names.
+// taken returns a query with the list that its TALLY or END names applied.
 func (c *committee) taken(id record.Hash) *fsm.Query {
 	q := c.query(id)
 	digest := q.List()
@@ -225,7 +225,7 @@ func within(d time.Duration) delay { return delay{0, d} }
 
 var atOnce, anyTime = within(0), within(10 * time.Minute)
 
-// until waits for a phase of a question.
+// until waits for a phase of a query.
 func (c *committee) until(id record.Hash, d delay, phase fsm.Phase) *fsm.Query {
 	c.t.Helper()
 	ctx := testkit.Within(c.t, anyTime.most)
@@ -237,7 +237,7 @@ func (c *committee) until(id record.Hash, d delay, phase fsm.Phase) *fsm.Query {
 	return c.query(id)
 }
 
-// ends waits for the end of a question.
+// ends waits for the end of a query.
 func (c *committee) ends(id record.Hash, d delay, want record.Outcome) *fsm.Query {
 	c.t.Helper()
 	q := c.until(id, d, fsm.Closed)
@@ -247,7 +247,7 @@ func (c *committee) ends(id record.Hash, d delay, want record.Outcome) *fsm.Quer
 	return q
 }
 
-// adds waits for the TALLY of a question, which must have the sum of these answers.
+// adds waits for the TALLY of a query, which must hold the sum of these answers.
 func (c *committee) adds(id record.Hash, d delay, items ...answers.Item) *fsm.Query {
 	c.t.Helper()
 	q := c.until(id, d, fsm.Switch)

@@ -9,8 +9,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestCommitteeEndsWithAReason as soon as all gateways have answered, not when the time for a
-// sum is over.
+// TestCommitteeEndsWithAReason checks that a query without a result ends as soon as all gateways
+// have answered, and not only at the deadline for a TALLY.
 func TestCommitteeEndsWithAReason(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
@@ -46,8 +46,8 @@ func TestCommitteeEndsWithAReason(t *testing.T) {
 	}
 }
 
-// TestCommitteeIsolatesNobody: an answer that would give a few patients away beside an earlier
-// one is not opened.
+// TestCommitteeIsolatesNobody checks that a sum is not decrypted if its difference from an earlier
+// result would disclose a few patients.
 func TestCommitteeIsolatesNobody(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		c.ended()

@@ -14,7 +14,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// tallied asks, has all gateways answer, and returns when the ledger has the TALLY.
+// tallied registers a query, submits all answers and waits for the TALLY.
 func (c *committee) tallied(servers ...int) (id record.Hash, q *fsm.Query) {
 	c.t.Helper()
 	id, sent := c.answered(nil)
@@ -24,15 +24,15 @@ func (c *committee) tallied(servers ...int) (id record.Hash, q *fsm.Query) {
 	return id, c.adds(id, anyTime, sent...)
 }
 
-// TestCommitteeReplacesASilentServer: after a tenth of the question's time others open, and who
-// has sent a share stays.
+// TestCommitteeReplacesASilentServer checks that an unresponsive server is replaced after a tenth
+// of the timeout, and that a server which has sent its share stays in the decryption set.
 func TestCommitteeReplacesASilentServer(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		for silent := 1; silent <= 3; silent++ {
 			runCommittee(t, fmt.Sprintf("server %d, proofs %t", silent, proofs), fsmtest.Options{Proofs: proofs}, func(t *testing.T, c *committee) {
 				c.deliver = func(server int, share answers.Item) {
 					if server != silent {
-						c.hand(share) // the question may be over
+						c.hand(share) // the query may be over
 					}
 				}
 				id, first := c.tallied(1, 2, 3)
@@ -51,7 +51,7 @@ func TestCommitteeReplacesASilentServer(t *testing.T) {
 	}
 }
 
-// TestCommitteeWaitsForASlowServer if no other one can open.
+// TestCommitteeWaitsForASlowServer covers the case in which no other server can replace it.
 func TestCommitteeWaitsForASlowServer(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		c.deliver = func(server int, share answers.Item) {
@@ -59,7 +59,7 @@ func TestCommitteeWaitsForASlowServer(t *testing.T) {
 				if server == 3 {
 					time.Sleep(30 * time.Second)
 				}
-				c.hand(share) // the question may be over
+				c.hand(share) // the query may be over
 			})
 		}
 		id, _ := c.tallied(2, 3)
@@ -69,7 +69,7 @@ func TestCommitteeWaitsForASlowServer(t *testing.T) {
 	})
 }
 
-// TestCommitteeWithAWrongShare: the question ends, and says so.
+// TestCommitteeWithAWrongShare checks that an invalid share ends the query with that outcome.
 func TestCommitteeWithAWrongShare(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
@@ -84,7 +84,7 @@ func TestCommitteeWithAWrongShare(t *testing.T) {
 		runCommittee(t, tt.name, fsmtest.Options{Proofs: tt.proofs}, func(t *testing.T, c *committee) {
 			c.deliver = func(server int, share answers.Item) {
 				if server != 2 {
-					c.hand(share) // the question may be over
+					c.hand(share) // the query may be over
 					return
 				}
 				blobs := append(share.Blobs, nil)
@@ -105,8 +105,8 @@ func TestCommitteeWithAWrongShare(t *testing.T) {
 	}
 }
 
-// TestCommitteeWithoutShares: the question ends at 95 % of its time. The answer counts as
-// known all the same, as servers may have given shares to the querier.
+// TestCommitteeWithoutShares checks that the query ends at 95 % of its timeout. Its result still
+// counts as released, because servers may have given shares to the querier.
 func TestCommitteeWithoutShares(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		c.deliver = func(int, answers.Item) {}
@@ -120,8 +120,8 @@ func TestCommitteeWithoutShares(t *testing.T) {
 	})
 }
 
-// TestCommitteeWithALedgerThatIsBehind: a share is taken once the TALLY is there, and the server
-// told to come again if that takes long.
+// TestCommitteeWithALedgerThatIsBehind checks that a verifier holds a share until its ledger has
+// the TALLY, and tells the server to retry if that takes long.
 func TestCommitteeWithALedgerThatIsBehind(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		id, sent := c.answered(nil)
@@ -140,8 +140,8 @@ func TestCommitteeWithALedgerThatIsBehind(t *testing.T) {
 	})
 }
 
-// TestCommitteeTakesOnlyWhatServersHaveSigned for the newest TALLY, and blames none for what
-// others bring in its name.
+// TestCommitteeTakesOnlyWhatServersHaveSigned checks that a share must be signed for the newest
+// TALLY, and that no server is blamed for what others submit in its name.
 func TestCommitteeTakesOnlyWhatServersHaveSigned(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		take := c.hold()

@@ -12,7 +12,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// insist hands an item in until a quorum has it or refuses it, as nodes do.
+// insist submits an item, as real nodes do, until a quorum has accepted or refused it.
 func (c *committee) insist(item answers.Item) {
 	for done := 0; c.t.Context().Err() == nil; time.Sleep(500 * time.Millisecond) {
 		done = 0
@@ -27,9 +27,9 @@ func (c *committee) insist(item answers.Item) {
 	}
 }
 
-// TestCommitteeAfterAStop kills a verifier at each of its writes and signatures. It goes on from
-// its files: without it there is no quorum, as another one is down. It never signs two
-// statements of which there can be one.
+// TestCommitteeAfterAStop kills a verifier at each of its writes and signatures. Another one is
+// down, so the quorum needs it to resume from its files. It must never sign two conflicting
+// statements.
 func TestCommitteeAfterAStop(t *testing.T) {
 	for place := range 2 {
 		for at := int64(1); ; at++ {
@@ -59,8 +59,7 @@ func TestCommitteeAfterAStop(t *testing.T) {
 	}
 }
 
-// TestCommitteeAfterAPowerCut: what gateways and servers have handed in is enough, nobody has to
-// come again.
+// TestCommitteeAfterAPowerCut checks that no gateway or server has to submit an item again.
 func TestCommitteeAfterAPowerCut(t *testing.T) {
 	inCommittee(t, fsmtest.Options{}, func(t *testing.T, c *committee) {
 		cut := func(give ...answers.Item) {
@@ -86,8 +85,8 @@ func TestCommitteeAfterAPowerCut(t *testing.T) {
 	})
 }
 
-// TestCommitteeObjectsOnce: who has objected because it could not check an answer signs nothing
-// else about it when it finds out more.
+// TestCommitteeObjectsOnce checks that a verifier which objected because it could not check an
+// answer signs no second VERDICT once it can.
 func TestCommitteeObjectsOnce(t *testing.T) {
 	inCommittee(t, fsmtest.Options{Proofs: true}, func(t *testing.T, c *committee) {
 		id := c.ask(nil)
@@ -112,7 +111,7 @@ func TestCommitteeObjectsOnce(t *testing.T) {
 	})
 }
 
-// noTwoWords compares the VERDICTs of all verifiers wherever they are.
+// noTwoWords checks that no verifier has signed two VERDICTs on one answer, in any member's store.
 func (c *committee) noTwoWords(id record.Hash) {
 	said := map[record.Hash][]byte{}
 	for _, m := range c.members {

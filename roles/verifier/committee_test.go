@@ -21,8 +21,8 @@ import (
 	"statnet/wire"
 )
 
-// committee is all verifiers of a cluster in one process and one bubble of testing/synctest, on
-// one ledger, each with files of its own. Ciphertexts and shares are real.
+// committee runs all verifiers of a cluster in one testing/synctest bubble. They share one ledger
+// and have their own files. Ciphertexts and shares are real.
 type committee struct {
 	*bench // its keys, also without proofs
 
@@ -75,7 +75,8 @@ func runCommittee(t *testing.T, name string, o fsmtest.Options, test func(*testi
 	t.Run(name, func(t *testing.T) { inCommittee(t, o, test) })
 }
 
-// newCommittee has a key, somebody who asks, and all verifiers running. prepare runs before they start.
+// newCommittee returns a committee with a key, a querier and all verifiers running. prepare runs
+// before they start.
 func newCommittee(t *testing.T, o fsmtest.Options, prepare ...func(*committee)) *committee {
 	t.Helper()
 	c := &committee{t: t, bench: newBenchOf(t, o)}
@@ -148,7 +149,7 @@ func (m *member) serve(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// halt stops the verifier; what it has not written is lost.
+// halt stops the verifier, which loses everything that it has not written.
 func (m *member) halt() {
 	m.mu.Lock()
 	was := m.on.Swap(nil)
@@ -163,7 +164,7 @@ func (m *member) halt() {
 	m.calls.Wait()
 }
 
-// answers reports whether v still runs: then the caller tells calls when it is done.
+// answers reports whether v is still running. If so, the caller must mark calls as done.
 func (m *member) answers(v *Verifier) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

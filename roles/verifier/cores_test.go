@@ -11,7 +11,7 @@ import (
 	"statnet/crypto/zk"
 )
 
-// stuckChecker checks until it is let go.
+// stuckChecker blocks until it is released.
 type stuckChecker struct{ entered, leave chan struct{} }
 
 // VerifyBatch implements Checker.
@@ -48,7 +48,7 @@ func TestVerifiersShareTheCores(t *testing.T) {
 	wg.Wait()
 }
 
-// TestManyProofs are checked in parts, and each part says which of its own are wrong.
+// TestManyProofs checks that invalid proofs are identified correctly across batches.
 func TestManyProofs(t *testing.T) {
 	b := newBench(t)
 	items := make([]zk.Item, 2*batchSize+3)

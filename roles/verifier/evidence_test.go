@@ -17,8 +17,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestEvidenceIsFiledInTurn: each verifier gives those before it in the roster time,
-// and a liar fills no memory.
+// TestEvidenceIsFiledInTurn checks that each verifier waits for those before it in the roster, and
+// that a Byzantine node cannot grow the queue without bound.
 func TestEvidenceIsFiledInTurn(t *testing.T) {
 	for _, tt := range []struct {
 		id   string
@@ -66,7 +66,7 @@ func (l reportingLedger) NextEvidence(context.Context) ([]*record.Evidence, erro
 	return nil, chain.ErrUnavailable
 }
 
-// TestAForkIsFiledWhileTheQueueIsFull of evidence that the same verifier has provoked.
+// TestAForkIsFiledWhileTheQueueIsFull covers a verifier that fills the queue to hide its own fork.
 func TestAForkIsFiledWhileTheQueueIsFull(t *testing.T) {
 	b := newBench(t)
 	for range maxQueuedEvidence {
@@ -90,8 +90,8 @@ func TestAForkIsFiledWhileTheQueueIsFull(t *testing.T) {
 	}
 }
 
-// TestARecordThatCameTooLateIsNoFailure: another verifier was faster, or the phase
-// has ended.
+// TestARecordThatCameTooLateIsNoFailure covers a record that is refused because another verifier
+// was faster or the phase has ended.
 func TestARecordThatCameTooLateIsNoFailure(t *testing.T) {
 	b := newBench(t)
 	rec := &record.End{Body: record.EndBody{QueryID: record.Hash{1}, Outcome: record.OutcomeNoVerdicts}}

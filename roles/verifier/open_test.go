@@ -34,8 +34,7 @@ type served struct {
 	p peers                // another verifier's
 }
 
-// TestAVerifierServesItsLedger to other roles and to other verifiers, each method
-// over the network.
+// TestAVerifierServesItsLedger calls each method over the network, as other roles and verifiers do.
 func TestAVerifierServesItsLedger(t *testing.T) {
 	w := wardtest.Small(t, provision.Spec{})
 	n := wardtest.Open(t, w.Written, "v1")
@@ -114,7 +113,7 @@ func (s served) keeps(t *testing.T, data []byte) {
 	}
 }
 
-// convicts lets a server commit to two nonces: the first is taken, the second is
+// convicts lets a server commit to two nonces, of which the first is logged and the second becomes
 // evidence. It returns the leaf of the first.
 func (s served) convicts(t *testing.T, server *pki.RecordKey) uint64 {
 	ctx := t.Context()
@@ -166,8 +165,8 @@ func hashes(proof [][]byte) (out []merkle.Hash) {
 	return out
 }
 
-// TestOpenNeedsTheListedKey: signatures by another count for nobody. Whoever
-// called has no listener left to close.
+// TestOpenNeedsTheListedKey checks that Open refuses a cosign key that is not in the roster, and
+// closes the listeners.
 func TestOpenNeedsTheListedKey(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
@@ -196,7 +195,7 @@ func TestOpenNeedsTheListedKey(t *testing.T) {
 	}
 }
 
-// TestCommandNeedsItsAddresses: whichever is in use, the other one is free again.
+// TestCommandNeedsItsAddresses checks that if one address is in use, the other is released.
 func TestCommandNeedsItsAddresses(t *testing.T) {
 	w := wardtest.Small(t, provision.Spec{})
 	start := func(args ...string) error {
@@ -224,7 +223,7 @@ func TestCommandNeedsItsAddresses(t *testing.T) {
 	}
 }
 
-// TestRepairIsExplained: what an operator may do, and what must be kept.
+// TestRepairIsExplained checks the advice that each failure of a repair gives to the operator.
 func TestRepairIsExplained(t *testing.T) {
 	n := &node.Node{Config: &config.Node{Role: "verifier", ID: "v1", DataDir: "data", File: "node.yaml"}}
 	for _, tt := range []struct {

@@ -7,7 +7,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestBeatlessSamplesThatWaitTogether count from the recorded epoch, although no BATCH has accepted it.
+// TestBeatlessSamplesThatWaitTogether checks that pending beatless SAMPLEs count from the last
+// recorded epoch, although no BATCH has accepted it yet.
 func TestBeatlessSamplesThatWaitTogether(t *testing.T) {
 	b := batchBench(t)
 	first, her := b.l.LastEpoch()-5, b.l.Own(gw1)[0]

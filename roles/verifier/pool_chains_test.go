@@ -8,7 +8,7 @@ import (
 	"statnet/chain/record"
 )
 
-// offerOf has the verifier take and judge a SAMPLE about one patient.
+// offerOf submits and validates a SAMPLE about one patient.
 func (b *bench) offerOf(t *testing.T, gateway string, patient record.Pseudonym, epoch, previous uint64, reset bool) []byte {
 	t.Helper()
 	s := b.l.SampleOf(gateway, epoch, patient)

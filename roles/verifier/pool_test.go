@@ -20,7 +20,8 @@ func batchBench(t *testing.T) *bench {
 	return b
 }
 
-// signed is a SAMPLE behind another epoch, whose proofs v1 has; bad ones begin with x.
+// signed returns a SAMPLE that follows another epoch and whose proofs v1 has. Invalid proofs begin
+// with x.
 func (b *bench) signed(t *testing.T, gateway string, epoch, previous uint64, bad bool) []byte {
 	t.Helper()
 	s := b.l.SampleRecord(gateway, epoch)
@@ -45,8 +46,8 @@ func encodeSamples(t *testing.T, leaves ...[]byte) []byte {
 	return list
 }
 
-// accept has a quorum accept what v1 has judged. It returns the leaf and the list, which v1 has not
-// read yet.
+// accept logs a BATCH of what v1 has validated. It returns the leaf and the list, which v1 has not
+// indexed yet.
 func (b *bench) accept(t *testing.T, l batchList) (leaf uint64, data []byte) {
 	data = encodeSamples(t, l.leaves...)
 	return b.l.Must("verifier/v2", b.l.BatchRecord(record.BatchBody{List: sha256.Sum256(data), Count: uint64(len(l.leaves)), Refused: l.refused})), data
@@ -59,7 +60,8 @@ func codeOf(err error) fsm.Code {
 	return ""
 }
 
-// TestPool: SAMPLEs wait in the order of their chain, are judged, and leave with a BATCH.
+// TestPool checks that SAMPLEs queue in chain order, are validated, and leave the pool with a
+// BATCH.
 func TestPool(t *testing.T) {
 	b := batchBench(t)
 	last := b.l.LastEpoch()
@@ -123,8 +125,8 @@ func TestPool(t *testing.T) {
 	}
 }
 
-// TestWhatRestsOnARefusedSample: it was offered while the others approved of the BATCH that
-// refuses the one before. Its own proofs are valid, and start from what nobody has proven.
+// TestWhatRestsOnARefusedSample submits a SAMPLE while the others approve the BATCH that refuses
+// its predecessor. Its proofs are valid, but start from an unproven commitment.
 func TestWhatRestsOnARefusedSample(t *testing.T) {
 	b := batchBench(t)
 	last := b.l.LastEpoch()
@@ -153,7 +155,8 @@ func TestWhatRestsOnARefusedSample(t *testing.T) {
 	}
 }
 
-// TestApproval: only what this verifier has judged, behind the BATCH that it knows.
+// TestApproval checks that a verifier approves only SAMPLEs that it has validated, and only after
+// the newest BATCH that it knows.
 func TestApproval(t *testing.T) {
 	b := batchBench(t)
 	last := b.l.LastEpoch()
@@ -199,7 +202,8 @@ func TestApproval(t *testing.T) {
 	}
 }
 
-// TestApprovalOfKeyShares: only of what this verifier has judged, and likewise.
+// TestApprovalOfKeyShares checks that a verifier approves only verdicts on key shares that match
+// its own.
 func TestApprovalOfKeyShares(t *testing.T) {
 	b := newBench(t)
 	b.keygen(t, nil)
@@ -224,7 +228,7 @@ func TestApprovalOfKeyShares(t *testing.T) {
 	}
 }
 
-// TestLostCommitments are built anew from the other verifiers' lists.
+// TestLostCommitments checks that a lost index is rebuilt from the other verifiers' lists.
 func TestLostCommitments(t *testing.T) {
 	b := batchBench(t)
 	l, last := b.l, b.l.LastEpoch()

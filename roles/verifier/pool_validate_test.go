@@ -12,7 +12,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// show has v1 take a SAMPLE, behind those that wait.
+// show submits a SAMPLE to v1, after those that are pending.
 func (b *bench) show(t testing.TB, gateway string, s *record.Sample) *entry {
 	t.Helper()
 	if own := b.pool.queues[gateway]; len(own) > 0 {
@@ -41,7 +41,7 @@ func (b *bench) sample(t testing.TB, epoch uint64, edit func(proof []byte) []byt
 	return b.show(t, gw1, s)
 }
 
-// round judges what is due, a second after the round before.
+// round validates the due entries, a second after the previous round.
 func (b *bench) round(t testing.TB) {
 	t.Helper()
 	b.clock = b.clock.Add(time.Second)
@@ -75,8 +75,8 @@ func TestSamplesAreJudged(t *testing.T) {
 	}
 }
 
-// What a proof must start from is what v1 knows of the patient, also while no BATCH has
-// accepted it.
+// A proof must start from the patient's newest commitment that v1 knows, even if no BATCH has
+// accepted it yet.
 func TestEpochStatements(t *testing.T) {
 	b := newBench(t)
 	epoch := b.l.LastEpoch()
@@ -142,7 +142,7 @@ func TestKeySharesAreJudged(t *testing.T) {
 	}
 }
 
-// A proof that is nowhere is looked for until somebody has it.
+// A missing proof is searched for until a verifier has it.
 func TestLateProof(t *testing.T) {
 	b := newBench(t)
 	var late []byte
@@ -170,7 +170,7 @@ func TestLateProof(t *testing.T) {
 	}
 }
 
-// If proofs cannot be checked, nothing is said about anybody.
+// If proofs cannot be verified, the verifier reaches no verdict.
 func TestNothingIsSaidWithoutChecking(t *testing.T) {
 	b := newBench(t)
 	b.keygen(t, nil)
@@ -184,8 +184,8 @@ func TestNothingIsSaidWithoutChecking(t *testing.T) {
 	}
 }
 
-// A gateway that never uploads its proofs has a day's SAMPLEs waiting at most, and holds up
-// nobody else's.
+// A gateway that never uploads its proofs has at most a day's SAMPLEs pending, and delays no other
+// gateway.
 func TestWithheldProofsHoldUpNobody(t *testing.T) {
 	b := newBenchOf(t, fsmtest.Options{Proofs: true, MinCohort: 1, Patients: 1})
 	last := b.l.LastEpoch()
@@ -208,8 +208,7 @@ func TestWithheldProofsHoldUpNobody(t *testing.T) {
 	}
 }
 
-// A proof that comes late is found, however many others are missing: those that
-// are missing take turns.
+// A late proof is found however many others are missing, because the searches take turns.
 func TestMissingProofsTakeTurns(t *testing.T) {
 	b := newBenchOf(t, fsmtest.Options{Proofs: true, MinCohort: 1, Patients: 1})
 	last := b.l.LastEpoch()

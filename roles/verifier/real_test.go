@@ -145,8 +145,8 @@ func newRealBench(t testing.TB, o fsmtest.Options, prove ...zk.Circuit) *realBen
 	return b
 }
 
-// TestRealProofs takes a question through every step that has a proof, with real
-// keys of full size, and has each step judged by the verifier.
+// TestRealProofs runs a query through every step that has a proof, with real keys of full size, and
+// has the verifier validate each step.
 func TestRealProofs(t *testing.T) {
 	b := newRealBench(t, fsmtest.Options{Proofs: true, MinCohort: 1}, zk.Epoch, zk.Answer4, zk.KeyShare, zk.KeySwitch)
 	b.proveKeys()
@@ -180,7 +180,7 @@ func TestRealProofs(t *testing.T) {
 	b.sharesJudged(box, answer)
 }
 
-// answersJudged has the answer judged again with one thing wrong.
+// answersJudged validates the answer again with one defect at a time.
 func (b *realBench) answersJudged(q *fsm.Query, item answers.Item) {
 	a := must(record.Decode(item.Leaf))(b.t).Payload.(*record.Answer)
 	other, earlier, variance := *q, *q, *q
@@ -216,7 +216,7 @@ func (b *realBench) answersJudged(q *fsm.Query, item answers.Item) {
 	}
 }
 
-// sharesJudged opens the sum and has both shares judged.
+// sharesJudged makes both key-switch shares for the sum and validates them.
 func (b *realBench) sharesJudged(box *inbox, answer answers.Item) {
 	t := b.t
 	list, lines, err := box.buildList()

@@ -12,7 +12,7 @@ import (
 	"statnet/wire"
 )
 
-// TestStatus: what an operator sees of a verifier, and how far each gateway is.
+// TestStatus checks a verifier's status, including the progress of each gateway.
 func TestStatus(t *testing.T) {
 	b := newBench(t)
 	b.keygen(t, nil)
@@ -49,7 +49,7 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-// TestStatusSaysWhoCatchesUp: gw-1 commits to what was eight hours ago.
+// TestStatusSaysWhoCatchesUp has gw-1 commit to epochs of eight hours ago.
 func TestStatusSaysWhoCatchesUp(t *testing.T) {
 	b := batchBench(t)
 	b.l.SampleBy([]string{gw2}, b.l.LastEpoch())

@@ -21,9 +21,9 @@ import (
 // ones again.
 const providers = 6
 
-// BenchmarkAnswers is how many answers one verifier takes, from the bytes that were handed in to
-// the sum: read, parse, statement out of the ledger, proofs in batches, addition. Not in it: the
-// network, its disk, and the time gateways take. It makes real answers first, ten seconds of CPU.
+// BenchmarkAnswers measures one verifier's throughput from submitted bytes to the sum: reading,
+// parsing, building statements from the ledger, batch verification and addition. It excludes the
+// network, the disk and the gateways' time. Making the real answers first takes ten seconds of CPU.
 //
 //	STATNET_FULL=1 STATNET_ZK_CACHE=DIR go test -run '^$' -bench Answers -benchtime 1x ./roles/verifier
 func BenchmarkAnswers(b *testing.B) {
@@ -79,7 +79,7 @@ func BenchmarkAnswers(b *testing.B) {
 	}
 }
 
-// claim has a SAMPLE accepted whose proofs are made up: only its commitments matter here.
+// claim logs a SAMPLE with fake proofs, because only its commitments matter here.
 func (b *realBench) claim(gateway string, epoch uint64) {
 	s := b.l.SampleRecord(gateway, epoch)
 	for i := range s.Patients {

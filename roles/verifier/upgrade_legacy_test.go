@@ -16,8 +16,8 @@ import (
 	"statnet/wire"
 )
 
-// TestIndexAheadOfTheLedger: a start after rules 5 began forgets what dropped BATCHes had
-// accepted, and keeps the rest; without any BATCH left, it begins anew.
+// TestIndexAheadOfTheLedger checks that after the upgrade to protocol version 5 the index drops the
+// BATCHes that the ledger lost and keeps the rest. If none is left, the index is recreated.
 func TestIndexAheadOfTheLedger(t *testing.T) {
 	for _, kept := range []bool{true, false} {
 		b := batchBench(t)
@@ -51,8 +51,8 @@ func TestIndexAheadOfTheLedger(t *testing.T) {
 	}
 }
 
-// TestCommitmentsOfOlderRules: what SAMPLEs in the ledger had committed to goes on when rules 5
-// have begun, also on a verifier that keeps nothing beside the ledger yet.
+// TestCommitmentsOfOlderRules checks that commitments from logged SAMPLEs survive the upgrade to
+// protocol version 5, even on a verifier that has no index yet.
 func TestCommitmentsOfOlderRules(t *testing.T) {
 	f := must(os.Open("../../chain/samples/testdata/rules3.json.gz"))(t)
 	defer f.Close()
@@ -74,7 +74,8 @@ func TestCommitmentsOfOlderRules(t *testing.T) {
 	}
 }
 
-// TestWaitingVerifierSignsNothing while others have an older ledger go on.
+// TestWaitingVerifierSignsNothing covers a verifier whose peers still run a ledger of an older
+// version.
 func TestWaitingVerifierSignsNothing(t *testing.T) {
 	b := batchBench(t)
 	b.Waits, b.ledger.says.Updating = true, "v3 runs an older build"

@@ -214,7 +214,7 @@ func TestVerifiersApproveOnlyNewerRules(t *testing.T) {
 	}
 }
 
-// TestQueriesOfOlderBuildsEnd: updated verifiers judge no answer under older rules, but a query
+// TestQueriesOfOlderBuildsEnd: updated verifiers validate no answer under older rules, but a query
 // that an older build has registered ends, and takes an opening only if it had a TALLY.
 func TestQueriesOfOlderBuildsEnd(t *testing.T) {
 	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {

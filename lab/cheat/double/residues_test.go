@@ -9,8 +9,8 @@ import (
 	"statnet/lab/cheat"
 )
 
-// TestEncodingIsTheirs: a double that encodes wrongly would be caught for that,
-// and its lie would never be tried.
+// TestEncodingIsTheirs checks that encode matches package he. Otherwise a double would be caught
+// for its encoding, and its attack would never be tested.
 func TestEncodingIsTheirs(t *testing.T) {
 	c, err := he.New(he.Std4096())
 	if err != nil {
@@ -41,7 +41,7 @@ func equal(a, b zk.Residues) bool {
 	return bytes.Equal(encode(nil, a), encode(nil, b))
 }
 
-// TestEveryCheatHasItsDouble: what the demonstration offers can be done.
+// TestEveryCheatHasItsDouble checks that every attack in the catalogue is implemented.
 func TestEveryCheatHasItsDouble(t *testing.T) {
 	for _, k := range cheat.Kinds {
 		ok := false

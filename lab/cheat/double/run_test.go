@@ -81,8 +81,8 @@ func opened(t *testing.T, cfg *config.Node, w *provision.Written, log *strings.B
 	return n
 }
 
-// TestCheatsOnlyInDemonstrations: on any other cluster, or with keys of proofs
-// that are no test keys, nothing starts.
+// TestCheatsOnlyInDemonstrations checks that no double starts on another cluster or with real
+// proving keys.
 func TestCheatsOnlyInDemonstrations(t *testing.T) {
 	over, cancel := context.WithCancel(t.Context()) // a node that starts nevertheless ends at once
 	cancel()
@@ -99,8 +99,8 @@ func TestCheatsOnlyInDemonstrations(t *testing.T) {
 	}
 }
 
-// TestInventedMinuteCounts: the rewritten past is one that a gateway could have
-// had, so that only the commitment is wrong about it.
+// TestInventedMinuteCounts checks that the rewritten past is a valid one, so that only its
+// commitment is wrong.
 func TestInventedMinuteCounts(t *testing.T) {
 	old := zk.State{}
 	for _, epoch := range []uint32{1, 5_900_000, 5_900_001, 5_900_100} {
@@ -115,7 +115,7 @@ func TestInventedMinuteCounts(t *testing.T) {
 	}
 }
 
-// TestShortBeatIsRefusedByTheCircuitsRules: and counted by the double.
+// TestShortBeatIsRefusedByTheCircuitsRules also checks that the double counts the short interval.
 func TestShortBeatIsRefusedByTheCircuitsRules(t *testing.T) {
 	in := syntheticMinute(zk.State{}, 7)
 	state, err := zk.State{}.Apply(in)
