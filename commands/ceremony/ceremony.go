@@ -13,9 +13,9 @@ import (
 	"statnet/internal/cli"
 )
 
-// keysIn finds the finished keys of dir, and reports whether they are test keys. These lie in dir
-// itself; those of a ceremony in its folder keys.
-func keysIn(dir string) (keys string, test bool, err error) {
+// findKeys returns the folder of the finished keys in dir, and reports whether they are test keys.
+// Test keys are in dir itself, and a ceremony's keys in its subfolder keys.
+func findKeys(dir string) (keys string, test bool, err error) {
 	keys = filepath.Join(dir, ceremony.KeysDir)
 	text, err := os.ReadFile(filepath.Join(keys, "manifest.json"))
 	if errors.Is(err, os.ErrNotExist) {
@@ -32,7 +32,7 @@ func keysIn(dir string) (keys string, test bool, err error) {
 	return keys, loaded.Insecure(), nil
 }
 
-// roundText says what was done in a round.
+// roundText describes the contribution of each round.
 var roundText = map[ceremony.Round]string{
 	ceremony.RoundCommit: "commitment to a nonce",
 	ceremony.RoundPhase1: "contribution to phase 1",
@@ -41,25 +41,25 @@ var roundText = map[ceremony.Round]string{
 	ceremony.RoundFinish: "second nonce revealed",
 }
 
-// explain turns an error of a ceremony into three lines.
+// explain turns an error of a ceremony into a [cli.Error].
 func explain(dir string, c *ceremony.Ceremony, err error) error {
 	switch {
 	case errors.Is(err, ceremony.ErrTranscript):
-		return failed(dir, err)
+		return verificationError(dir, err)
 	case errors.Is(err, ceremony.ErrTurn):
 		return &cli.Error{Code: cli.Usage, Err: err, What: strings.TrimSuffix(err.Error(), ": "+ceremony.ErrTurn.Error()),
-			Cause: "turns are taken in the order of the transcript, " + filepath.Join(dir, "transcript.json"), Next: command(dir, c)}
+			Cause: "turns are taken in the order of the transcript, " + filepath.Join(dir, "transcript.json"), Next: nextCommand(dir, c)}
 	}
 	return err
 }
 
-func failed(dir string, err error) error {
+func verificationError(dir string, err error) error {
 	return &cli.Error{Code: cli.VerificationFailed, Err: err, What: "VERIFICATION FAILED: ceremony in " + dir + ": " + err.Error(),
-		Cause: "a file or the transcript was changed, or a contributor did not follow the rules", Next: "do not use these keys; begin a new ceremony"}
+		Cause: "a file or the transcript was changed, or a contributor did not follow the protocol", Next: "do not use these keys; begin a new ceremony"}
 }
 
-// command is what to run next, and where.
-func command(dir string, c *ceremony.Ceremony) string {
+// nextCommand returns the command that continues the ceremony, and the node that must run it.
+func nextCommand(dir string, c *ceremony.Ceremony) string {
 	_, by, ok := c.Due()
 	if !ok || c.NeedsSeal() {
 		return "statnet ceremony seal " + dir

@@ -112,7 +112,7 @@ func TestInstallTestKeys(t *testing.T) {
 	}
 }
 
-// TestExplain tells what must not be used from what is only too early.
+// TestExplain distinguishes a failed verification from a turn that is not due yet.
 func TestExplain(t *testing.T) {
 	plain := errors.New("disk is full")
 	for _, tt := range []struct {
@@ -128,7 +128,7 @@ func TestExplain(t *testing.T) {
 	if _, _, err := run(t, "seal", filepath.Join(dir, "manifest.json")); err == nil {
 		t.Error("a file is sealed like a folder")
 	}
-	if keys, _, err := keysIn(dir); cli.CodeOf(err) != cli.Usage || keys != dir {
+	if keys, _, err := findKeys(dir); cli.CodeOf(err) != cli.Usage || keys != dir {
 		t.Errorf("a manifest without keys: %v in %s, want exit code 2", err, keys)
 	}
 }

@@ -1,10 +1,10 @@
-// Package ceremony has the commands by which verifiers and servers make the
-// proof keys of their network together: `statnet ceremony`.
+// Package ceremony implements `statnet ceremony`, the multi-party trusted setup in which servers
+// and verifiers generate the proving and verifying keys.
 //
 //	begin ─▶ contribute (commit, phase 1, reveal: all nodes in turn) ─▶ seal
 //	      ─▶ contribute (phase 2, reveal: all nodes in turn) ─▶ seal ─▶ verify ─▶ install
 //
-// The work is in crypto/zk/ceremony; here are rosters, keys and messages.
+// The protocol is in crypto/zk/ceremony. This package adds rosters, signing keys and messages.
 package ceremony
 
 import (
@@ -27,24 +27,24 @@ import (
 	"statnet/internal/provision"
 )
 
-// circuits compiles those of this version, once: it takes a second.
+// circuits compiles this version's circuits once, which takes about a second.
 var circuits = sync.OnceValues(ceremony.Full)
 
-// Command is `statnet ceremony`.
+// Command returns `statnet ceremony`.
 func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ceremony",
 		Short: "Run the multi-party trusted setup for the proof keys",
-		Long: `Proofs need keys, and whoever knows the secret behind the keys can forge proofs.
-In a ceremony every server and every verifier adds a secret of its own and
-forgets it; a forger would need all of them.
+		Long: `Groth16 proofs need proving and verifying keys from a trusted setup. Anyone who
+knows the setup's secret can forge proofs. In a ceremony, every server and verifier
+contributes its own secret and then discards it, so a forger would need them all.
 
-While the cluster runs, one command on an operator's machine does everything:
+On a running cluster, one command on an operator's machine runs the whole ceremony:
 
   statnet ceremony run DIR --config ward/op-1/node.yaml
 
-By hand, before the first start, the ceremony lives in one directory that is carried from node to node (rsync, or
-a USB stick). Its transcript says whose turn is next; every turn is one command:
+Before the first start it can be run by hand. Its directory is then carried from
+node to node (by rsync or USB stick), and its transcript says whose turn is next:
 
   statnet ceremony begin DIR --cluster ward/cluster.yaml
   statnet ceremony contribute DIR --config ward/s1/node.yaml    (and s2, s3, v1, ...: three rounds)
@@ -55,11 +55,11 @@ a USB stick). Its transcript says whose turn is next; every turn is one command:
   statnet ceremony install DIR ward                             (before the cluster's first start)`,
 		Args: cobra.NoArgs,
 	}
-	cmd.AddCommand(runCommand(), begin(), contribute(), seal(), verify(), install(), insecure())
+	cmd.AddCommand(runCommand(), beginCommand(), contributeCommand(), sealCommand(), verifyCommand(), installCommand(), insecureCommand())
 	return cmd
 }
 
-func begin() *cobra.Command {
+func beginCommand() *cobra.Command {
 	var cluster string
 	cmd := &cobra.Command{
 		Use:     "begin DIR",
@@ -82,20 +82,20 @@ func begin() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return next(cmd, args[0], cer)
+			return printNextTurn(cmd, args[0], cer)
 		},
 	}
 	clusterFlag(cmd, &cluster)
 	return cmd
 }
 
-func contribute() *cobra.Command {
+func contributeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "contribute DIR",
-		Short: "Take this node's next turn; the process then ends and forgets its secret",
-		Long: `Takes the turn that is due, if it is this node's: commit to a nonce, phase 1,
-reveal the nonce, phase 2, reveal a second nonce. --config names the node.yaml of a server or verifier,
-whose record key signs the turn.`,
+		Short: "Make this node's next contribution; its secret ends with the process",
+		Long: `Takes the next turn if it is this node's. The turns are: commit to a nonce, phase 1,
+reveal the nonce, phase 2, reveal a second nonce. --config names the node.yaml of a
+server or verifier, whose record key signs the contribution.`,
 		Example: "  statnet ceremony contribute keys --config ward/s1/node.yaml",
 		Args:    cli.Exactly[*cobra.Command](1, "DIR", "statnet ceremony contribute keys --config ward/s1/node.yaml"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -110,7 +110,7 @@ whose record key signs the turn.`,
 			if err := os.MkdirAll(setup.Node.DataDir, 0o700); err != nil {
 				return fmt.Errorf("contribute: %w", err)
 			}
-			c, err := open(cmd, args[0])
+			c, err := openCeremony(cmd, args[0])
 			if err != nil {
 				return err
 			}
@@ -118,22 +118,23 @@ whose record key signs the turn.`,
 			if err != nil {
 				return explain(args[0], c, err)
 			}
-			say(cmd)(fmt.Sprintf("%s: %s done", setup.Node.Path(), roundText[round]))
-			return next(cmd, args[0], c)
+			progressPrinter(cmd)(fmt.Sprintf("%s: %s done", setup.Node.Path(), roundText[round]))
+			return printNextTurn(cmd, args[0], c)
 		},
 	}
 }
 
-func seal() *cobra.Command {
+func sealCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "seal DIR",
-		Short: "Do the work between the rounds: the start of phase 2, and in the end the keys",
-		Long: `Checks everything so far and writes what follows from it. Nothing in it is secret
-or random: any node may do it, and verify does it again. Takes some minutes.`,
+		Short: "Finish a phase: compute the start of phase 2, or the final keys",
+		Long: `Verifies the contributions so far and computes what follows from them. The step is
+public and deterministic: any node may run it, and verify repeats it. It takes a few
+minutes.`,
 		Example: "  statnet ceremony seal keys",
 		Args:    cli.Exactly[*cobra.Command](1, "DIR", "statnet ceremony seal keys"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c, err := open(cmd, args[0])
+			c, err := openCeremony(cmd, args[0])
 			if err != nil {
 				return err
 			}
@@ -142,23 +143,23 @@ or random: any node may do it, and verify does it again. Takes some minutes.`,
 				return explain(args[0], c, err)
 			}
 			if !done {
-				return next(cmd, args[0], c)
+				return printNextTurn(cmd, args[0], c)
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "manifest %x\n", manifest)
-			say(cmd)("next: statnet ceremony verify " + args[0] + " --cluster CLUSTER.yaml")
+			progressPrinter(cmd)("next: statnet ceremony verify " + args[0] + " --cluster CLUSTER.yaml")
 			return nil
 		},
 	}
 }
 
-func verify() *cobra.Command {
+func verifyCommand() *cobra.Command {
 	var cluster string
 	cmd := &cobra.Command{
 		Use:   "verify DIR",
-		Short: "Replay a whole ceremony, from the first point to the bytes of the keys",
-		Long: `Trusts nothing in DIR and needs no secret. With --cluster, the contributors must
-be exactly the servers and verifiers of that roster, with its keys. Takes some
-minutes for each contributor. Exit 5 if anything does not follow.`,
+		Short: "Verify a whole ceremony and recompute its keys",
+		Long: `Trusts nothing in DIR and needs no secret. The contributors must be exactly the
+servers and verifiers of --cluster, with the keys listed there. It takes a few
+minutes per contributor. The exit code is 5 if any check fails.`,
 		Example: "  statnet ceremony verify keys --cluster ward/cluster.yaml",
 		Args:    cli.Exactly[*cobra.Command](1, "DIR", "statnet ceremony verify keys --cluster ward/cluster.yaml"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -166,12 +167,12 @@ minutes for each contributor. Exit 5 if anything does not follow.`,
 			if err != nil {
 				return err
 			}
-			c, err := open(cmd, args[0])
+			c, err := openCeremony(cmd, args[0])
 			if err != nil {
 				return err
 			}
 			if err := contributor.SameRoster(c.Head(), roster); err != nil {
-				return failed(args[0], err)
+				return verificationError(args[0], err)
 			}
 			manifest, err := c.Verify()
 			if err != nil {
@@ -185,19 +186,20 @@ minutes for each contributor. Exit 5 if anything does not follow.`,
 	return cmd
 }
 
-func install() *cobra.Command {
+func installCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "install DIR CLUSTER",
-		Short: "Put a ceremony's keys into a cluster that has not been started yet",
-		Long: `CLUSTER is the directory that statnet init wrote. Copies each node the keys that
-its role needs, names their manifest in cluster.yaml and signs the ledger's first
-record anew, because it pins cluster.yaml. Refused once a ledger exists: statnet
-ceremony run starts keys there. Run statnet ceremony verify first. Test keys
-(statnet ceremony insecure) are installed as such: every output will say so.`,
+		Short: "Install a ceremony's keys in a cluster that has not been started yet",
+		Long: `CLUSTER is the directory that statnet init wrote. Copies to each node the keys that
+its role needs, records their manifest in cluster.yaml, and signs a new genesis
+record, because that record pins cluster.yaml. Run statnet ceremony verify first.
+
+The command is refused once a ledger exists; use statnet ceremony run then. Test
+keys (statnet ceremony insecure) stay marked as such in every output.`,
 		Example: "  statnet ceremony install keys ward",
 		Args:    cli.Exactly[*cobra.Command](2, "DIR and CLUSTER", "statnet ceremony install keys ward"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			keys, test, err := keysIn(args[0])
+			keys, test, err := findKeys(args[0])
 			if err != nil {
 				return err
 			}
@@ -216,19 +218,19 @@ ceremony run starts keys there. Run statnet ceremony verify first. Test keys
 	}
 }
 
-func insecure() *cobra.Command {
+func insecureCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "insecure DIR",
-		Short: "Make test keys at once, with which this machine can forge every proof",
-		Long: `For demonstrations and tests: no ceremony, one process that knows the secret. Every
-node that uses such keys must say so in its node.yaml, and every result says
-PROOFS: INSECURE TEST KEYS. Complete keys in DIR are kept. Takes about a minute.`,
+		Short: "Generate test keys, with which this machine can forge any proof",
+		Long: `Generates keys for demonstrations and tests in one process, which knows the secret.
+Every node that uses them must allow this in its node.yaml, and every result says
+PROOFS: INSECURE TEST KEYS. Complete keys in DIR are reused. It takes about a minute.`,
 		Example: "  statnet ceremony insecure testkeys && statnet ceremony install testkeys ward",
 		Args:    cli.Exactly[*cobra.Command](1, "DIR", "statnet ceremony insecure testkeys"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			manifest, err := zk.Insecure(args[0], func(c zk.Circuit, k, total int) {
 				if k < total {
-					say(cmd)(fmt.Sprintf("%s (%d of %d)", c, k+1, total))
+					progressPrinter(cmd)(fmt.Sprintf("%s (%d of %d)", c, k+1, total))
 				}
 			})
 			if err != nil {
@@ -240,28 +242,28 @@ PROOFS: INSECURE TEST KEYS. Complete keys in DIR are kept. Takes about a minute.
 	}
 }
 
-func open(cmd *cobra.Command, dir string) (*ceremony.Ceremony, error) {
-	c, err := ceremony.Open(dir, circuits, say(cmd))
+func openCeremony(cmd *cobra.Command, dir string) (*ceremony.Ceremony, error) {
+	c, err := ceremony.Open(dir, circuits, progressPrinter(cmd))
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		return nil, cli.Usagef("statnet ceremony begin "+dir+" --cluster CLUSTER.yaml", "%s: no ceremony has begun there, e.g. statnet ceremony begin %s", dir, dir)
 	case errors.Is(err, ceremony.ErrTranscript):
-		return nil, failed(dir, err)
+		return nil, verificationError(dir, err)
 	}
 	return c, err
 }
 
-// next says whose turn it is.
-func next(cmd *cobra.Command, dir string, c *ceremony.Ceremony) error {
+// printNextTurn prints whose turn is next, and the command to run.
+func printNextTurn(cmd *cobra.Command, dir string, c *ceremony.Ceremony) error {
 	r, by, ok := c.Due()
 	if ok {
-		say(cmd)(fmt.Sprintf("next turn: %s (%s)", by.Path, r))
+		progressPrinter(cmd)(fmt.Sprintf("next turn: %s (%s)", by.Path, r))
 	}
-	fmt.Fprintln(cmd.OutOrStdout(), "next: "+command(dir, c))
+	fmt.Fprintln(cmd.OutOrStdout(), "next: "+nextCommand(dir, c))
 	return nil
 }
 
-func say(cmd *cobra.Command) func(string) {
+func progressPrinter(cmd *cobra.Command) func(string) {
 	return func(line string) { fmt.Fprintln(cmd.ErrOrStderr(), line) }
 }
 

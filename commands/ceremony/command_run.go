@@ -11,41 +11,45 @@ import (
 	"statnet/internal/node"
 )
 
-// longestSince is how old heartbeats may be that gateways commit to.
-const longestSince = config.Duration(7 * 24 * time.Hour)
+// maxSince is the age of the oldest heartbeats that gateways commit to.
+const maxSince = config.Duration(7 * 24 * time.Hour)
 
 func runCommand() *cobra.Command {
 	since := config.Duration(24 * time.Hour)
 	cmd := &cobra.Command{
 		Use:   "run DIR",
-		Short: "Make the keys with all servers and verifiers while the cluster runs, and start proofs",
-		Long: `Runs a whole ceremony from an operator's machine: every server and verifier takes its turns in the background, at the
-lowest priority, while questions are answered. In the end each computes the keys from the transcript itself and signs
-them only if its own turns are there; then the ledger starts them. Until then answers say checked, afterwards verified.
-DIR keeps the files. The command may be stopped at any time: the same one goes on. It takes an hour, on Raspberry Pis
-several. Later versions with other proofs get their keys in the same way.
-Test keys in DIR (statnet ceremony insecure) are started at once, by nodes that accept them.`,
+		Short: "Run a whole ceremony on a live cluster and enable proofs",
+		Long: `Coordinates a whole ceremony from an operator's machine. Every server and verifier
+contributes in the background, at the lowest priority, while queries continue. Each
+then computes the keys from the transcript, and approves them only if its own
+contributions are included. Finally the ledger activates the keys. Results say
+"checked" until then, and "verified" afterwards.
+
+DIR holds the ceremony's files. The command can be interrupted, and resumes when it
+is run again. It takes about an hour, or several on Raspberry Pis. A later version
+with new circuits gets its keys in the same way. If DIR holds test keys (statnet
+ceremony insecure), they are activated at once, provided that the nodes accept them.`,
 		Example: "  statnet ceremony run keys --config ward/op-1/node.yaml",
 		Args:    cli.Exactly[*cobra.Command](1, "DIR", "statnet ceremony run keys --config ward/op-1/node.yaml"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if since < 0 || since > longestSince {
-				return cli.Usagef(cmd.Example, "--since %s: must be at most %s, e.g. 24h", since, longestSince)
+			if since < 0 || since > maxSince {
+				return cli.Usagef(cmd.Example, "--since %s: must be at most %s, e.g. 24h", since, maxSince)
 			}
 			n, _, err := node.FromFlags(cmd.Context(), cmd.Flags(), config.RoleOperator)
 			if err != nil {
 				return err
 			}
 			defer n.Close()
-			c := &conductor{n: n, dir: args[0], since: since.Std(), say: say(cmd)}
+			c := &coordinator{n: n, dir: args[0], since: since.Std(), progress: progressPrinter(cmd)}
 			leaf, body, err := c.run(cmd.Context())
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "manifest %x\nleaf %d\nOK: answers about what is recorded from %s on have proofs\n",
+			fmt.Fprintf(cmd.OutOrStdout(), "manifest %x\nleaf %d\nOK: results have proofs for data recorded from %s on\n",
 				body.Manifest, leaf, time.Unix(int64(body.From), 0).Format("2006-01-02 15:04 MST"))
 			return nil
 		},
 	}
-	cmd.Flags().Var(&since, "since", "prove also what was recorded before, at most 7d; nobody can ask about earlier times any more. Gateways need seconds for each patient and 5 minutes, and until then answers about that time lack patients")
+	cmd.Flags().Var(&since, "since", "also prove data recorded this long ago, at most 7d; earlier data can no longer be queried. Gateways need some seconds per patient and five-minute epoch; until they finish, results for that time lack patients")
 	return cmd
 }

@@ -28,31 +28,31 @@ import (
 	"statnet/wire"
 )
 
-// Pauses between two looks at a node that is at work, or away.
+// The intervals at which a busy node and an offline node are polled.
 const (
-	workPause = 2 * time.Second
-	awayPause = 10 * time.Second
+	busyInterval    = 2 * time.Second
+	offlineInterval = 10 * time.Second
 )
 
-// conductor carries a ceremony's files between the nodes. It has no secret.
-type conductor struct {
-	n     *node.Node
-	dir   string
-	since time.Duration // before now, from when on there are proofs; 0: from the next epoch
-	say   func(string)
-	told  sync.Map // what was said of a node, by path
+// coordinator relays a ceremony's files between the nodes. It holds no secret.
+type coordinator struct {
+	n         *node.Node
+	dir       string
+	since     time.Duration // proofs begin this long before now; 0 means the next epoch
+	progress  func(string)
+	lastError sync.Map // the last error printed for each node, by path
 
 	system string // proof system of the keys
 }
 
-func (c *conductor) run(ctx context.Context) (leaf uint64, body *record.RosterBody, err error) {
+func (c *coordinator) run(ctx context.Context) (leaf uint64, body *record.RosterBody, err error) {
 	var cluster *config.Cluster
 	var rules uint64
-	if err := c.ledger(ctx, func(s *fsm.State) { cluster, rules = s.Cluster(), s.Rules() }); err != nil {
+	if err := c.viewLedger(ctx, func(s *fsm.State) { cluster, rules = s.Cluster(), s.Rules() }); err != nil {
 		return 0, nil, err
 	}
-	if rules < fsm.TallyRules { // before hours of work
-		return 0, nil, &cli.Error{Code: cli.Unavailable, What: "the ledger takes no new keys now", Cause: chain.Updating, Next: "statnet status, which says which verifiers to update"}
+	if rules < fsm.TallyRules { // fail before hours of work
+		return 0, nil, &cli.Error{Code: cli.Unavailable, What: "the ledger cannot accept new proof keys yet", Cause: chain.Updating, Next: "statnet status shows which verifiers to update"}
 	}
 	for _, s := range cluster.Servers { // they may have moved, or replaced those of cluster.yaml
 		c.n.Dialer.SetAddress(config.RoleServer+"/"+s.ID, s.Address)
@@ -62,20 +62,20 @@ func (c *conductor) run(ctx context.Context) (leaf uint64, body *record.RosterBo
 		return 0, nil, err
 	}
 	if files == nil {
-		if manifest, err = c.hold(ctx, cluster); err != nil {
+		if manifest, err = c.runCeremony(ctx, cluster); err != nil {
 			return 0, nil, err
 		}
 	}
-	return c.start(ctx, manifest, files)
+	return c.activateKeys(ctx, manifest, files)
 }
 
-func (c *conductor) ledger(ctx context.Context, look func(*fsm.State)) error {
+func (c *coordinator) viewLedger(ctx context.Context, look func(*fsm.State)) error {
 	return c.n.Read(ctx, func(f *chain.Follower) error { f.View(look); return nil })
 }
 
-// testKeyFiles lists the keys that `ceremony insecure` has made in the folder; none if it
-// holds a ceremony, or nothing.
-func (c *conductor) testKeyFiles() (manifest record.Hash, files []wire.CeremonyFile, err error) {
+// testKeyFiles lists the files of the keys that `ceremony insecure` wrote to the folder. It returns
+// none if the folder is empty or holds a ceremony.
+func (c *coordinator) testKeyFiles() (manifest record.Hash, files []wire.CeremonyFile, err error) {
 	text, err := os.ReadFile(filepath.Join(c.dir, zk.ManifestFile(manifest).Name))
 	if errors.Is(err, os.ErrNotExist) {
 		return manifest, nil, nil
@@ -94,13 +94,14 @@ func (c *conductor) testKeyFiles() (manifest record.Hash, files []wire.CeremonyF
 	return manifest, files, err
 }
 
-// hold takes a ceremony from where it is to the keys that every contributor computes.
-func (c *conductor) hold(ctx context.Context, cluster *config.Cluster) (manifest record.Hash, err error) {
-	cer, err := ceremony.Open(c.dir, circuits, c.say)
+// runCeremony starts or resumes the ceremony, and returns the manifest of the keys that all
+// contributors have computed.
+func (c *coordinator) runCeremony(ctx context.Context, cluster *config.Cluster) (manifest record.Hash, err error) {
+	cer, err := ceremony.Open(c.dir, circuits, c.progress)
 	if errors.Is(err, os.ErrNotExist) {
 		var set *ceremony.Setting
 		if set, err = circuits(); err == nil {
-			cer, err = ceremony.Begin(c.dir, set, cluster.Name, contributor.Contributors(cluster), c.say)
+			cer, err = ceremony.Begin(c.dir, set, cluster.Name, contributor.Contributors(cluster), c.progress)
 		}
 	}
 	if err == nil {
@@ -114,29 +115,29 @@ func (c *conductor) hold(ctx context.Context, cluster *config.Cluster) (manifest
 		round, by, more := cer.Due()
 		switch {
 		case !more:
-			return c.replay(ctx, cer)
+			return c.computeKeys(ctx, cer)
 		case cer.NeedsSeal():
-			c.say("start of phase 2: a quarter of an hour on this machine")
+			c.progress("computing the start of phase 2: about 15 minutes on this machine")
 			if _, _, err := cer.Seal(); err != nil {
 				return manifest, explain(c.dir, cer, err)
 			}
 		default:
-			c.say(fmt.Sprintf("%s: %s", by.Path, roundText[round]))
-			if err := c.turn(ctx, cer, by.Path); err != nil {
+			c.progress(fmt.Sprintf("%s: %s", by.Path, roundText[round]))
+			if err := c.runTurn(ctx, cer, by.Path); err != nil {
 				return manifest, err
 			}
 		}
 	}
 }
 
-// turn has a node take its turn and fetches what it made.
-func (c *conductor) turn(ctx context.Context, cer *ceremony.Ceremony, path string) error {
-	t, err := c.ask(ctx, cer, path)
+// runTurn asks a node for its contribution and fetches the resulting files.
+func (c *coordinator) runTurn(ctx context.Context, cer *ceremony.Ceremony, path string) error {
+	t, err := c.requestTurn(ctx, cer, path)
 	if err != nil {
 		return err
 	}
 	err = cer.Accept(t.Transcript, func(f ceremony.File) (data []byte, err error) {
-		err = c.patiently(ctx, path, func(client *wire.CeremonyClient) (bool, error) {
+		err = c.callUntilDone(ctx, path, func(client *wire.CeremonyClient) (bool, error) {
 			data, err = client.Get(ctx, f.SHA256[:])
 			return err == nil, err
 		})
@@ -145,9 +146,9 @@ func (c *conductor) turn(ctx context.Context, cer *ceremony.Ceremony, path strin
 	return explain(c.dir, cer, err)
 }
 
-// ask gives a node the transcript and the files it needs, and waits until it has done
-// what follows.
-func (c *conductor) ask(ctx context.Context, cer *ceremony.Ceremony, path string) (t wire.Turn, err error) {
+// requestTurn sends a node the transcript and the files that it needs, and waits until it has
+// completed its next step.
+func (c *coordinator) requestTurn(ctx context.Context, cer *ceremony.Ceremony, path string) (t wire.Turn, err error) {
 	transcript, err := cer.Transcript()
 	if err != nil {
 		return t, err
@@ -160,21 +161,21 @@ func (c *conductor) ask(ctx context.Context, cer *ceremony.Ceremony, path string
 	for _, f := range needs {
 		files = append(files, wire.CeremonyFile{Name: f.Name, Digest: f.SHA256})
 	}
-	err = c.patiently(ctx, path, func(client *wire.CeremonyClient) (bool, error) {
+	err = c.callUntilDone(ctx, path, func(client *wire.CeremonyClient) (bool, error) {
 		if t, err = client.Turn(ctx, transcript, files); err != nil {
 			return false, err
 		}
-		return t.Transcript != nil || t.Manifest != nil, c.bring(ctx, client, files, t.Missing)
+		return t.Transcript != nil || t.Manifest != nil, c.uploadMissing(ctx, client, files, t.Missing)
 	})
 	return t, err
 }
 
-// bring gives a node the files that it lacks.
-func (c *conductor) bring(ctx context.Context, client *wire.CeremonyClient, files []wire.CeremonyFile, missing [][]byte) error {
+// uploadMissing sends a node the files that it lacks.
+func (c *coordinator) uploadMissing(ctx context.Context, client *wire.CeremonyClient, files []wire.CeremonyFile, missing [][]byte) error {
 	for _, digest := range missing {
 		i := slices.IndexFunc(files, func(f wire.CeremonyFile) bool { return bytes.Equal(f.Digest[:], digest) })
 		if i < 0 {
-			return fmt.Errorf("a node asks for file %x, which is none of these", digest[:min(8, len(digest))])
+			return fmt.Errorf("a node requests file %x, which is not part of the ceremony", digest[:min(8, len(digest))])
 		}
 		data, err := os.ReadFile(filepath.Join(c.dir, filepath.FromSlash(files[i].Name)))
 		if err == nil {
@@ -187,25 +188,25 @@ func (c *conductor) bring(ctx context.Context, client *wire.CeremonyClient, file
 	return nil
 }
 
-// patiently calls a node until it is done. One that is away is waited for, and named
-// once.
-func (c *conductor) patiently(ctx context.Context, path string, call func(*wire.CeremonyClient) (done bool, err error)) error {
+// callUntilDone repeats call until it reports that it is done. It waits for an offline node, and
+// prints each new error once.
+func (c *coordinator) callUntilDone(ctx context.Context, path string, call func(*wire.CeremonyClient) (done bool, err error)) error {
 	for {
 		done, err := call(c.n.Dialer.Ceremony(path))
-		pause := workPause
+		pause := busyInterval
 		switch {
 		case done && err == nil:
-			c.told.Delete(path)
+			c.lastError.Delete(path)
 			return nil
 		case ctx.Err() != nil:
 			return ctx.Err()
-		case err != nil && !away(err):
-			return &cli.Error{Code: cli.Refused, What: path + " does not take its part", Cause: err.Error(), Err: err,
-				Next: "the same command again, once that is mended; if who takes part has changed, with a new DIR"}
+		case err != nil && !isTransient(err):
+			return &cli.Error{Code: cli.Refused, What: path + " refuses to contribute", Cause: err.Error(), Err: err,
+				Next: "fix the cause and run the command again; if servers or verifiers have changed, use a new DIR"}
 		case err != nil:
-			pause = awayPause
-			if old, _ := c.told.Swap(path, err.Error()); old != err.Error() {
-				c.say(fmt.Sprintf("%s: waiting: %v", path, err))
+			pause = offlineInterval
+			if old, _ := c.lastError.Swap(path, err.Error()); old != err.Error() {
+				c.progress(fmt.Sprintf("%s: waiting: %v", path, err))
 			}
 		}
 		if !clock.Sleep(ctx, pause) {
@@ -214,22 +215,22 @@ func (c *conductor) patiently(ctx context.Context, path string, call func(*wire.
 	}
 }
 
-// away reports an error that passes.
-func away(err error) bool {
+// isTransient reports whether a call that failed with err is worth retrying.
+func isTransient(err error) bool {
 	return slices.Contains([]string{wire.CodeUnavailable, wire.CodeDeadline, wire.CodeRate, wire.CodeDiskLow}, wire.Code(err))
 }
 
-// replay has every contributor compute the keys, all at once.
-func (c *conductor) replay(ctx context.Context, cer *ceremony.Ceremony) (manifest record.Hash, err error) {
+// computeKeys has all contributors compute the keys concurrently, and checks that they agree.
+func (c *coordinator) computeKeys(ctx context.Context, cer *ceremony.Ceremony) (manifest record.Hash, err error) {
 	all := cer.Head().Contributors
-	c.say(fmt.Sprintf("all turns are done: %d nodes compute the keys, each for itself", len(all)))
+	c.progress(fmt.Sprintf("all turns are done: %d nodes compute the keys independently", len(all)))
 	manifests := make([][]byte, len(all))
 	eg, ctx := errgroup.WithContext(ctx)
 	for i, by := range all {
 		eg.Go(func() error {
-			t, err := c.ask(ctx, cer, by.Path)
+			t, err := c.requestTurn(ctx, cer, by.Path)
 			if manifests[i] = t.Manifest; err == nil {
-				c.say(fmt.Sprintf("%s: has computed keys %x", by.Path, t.Manifest[:min(8, len(t.Manifest))]))
+				c.progress(fmt.Sprintf("%s: has computed keys %x", by.Path, t.Manifest[:min(8, len(t.Manifest))]))
 			}
 			return err
 		})
@@ -239,16 +240,17 @@ func (c *conductor) replay(ctx context.Context, cer *ceremony.Ceremony) (manifes
 	}
 	for i, m := range manifests {
 		if len(m) != len(manifest) || !bytes.Equal(m, manifests[0]) {
-			return manifest, failed(c.dir, fmt.Errorf("%s has other keys than %s", all[i].Path, all[0].Path))
+			return manifest, verificationError(c.dir, fmt.Errorf("%s and %s computed different keys", all[i].Path, all[0].Path))
 		}
 	}
 	return record.Hash(manifests[0]), nil
 }
 
-// start has all servers and verifiers sign the keys, and puts them on the ledger.
-func (c *conductor) start(ctx context.Context, manifest record.Hash, files []wire.CeremonyFile) (leaf uint64, body *record.RosterBody, err error) {
+// activateKeys collects the approvals of all servers and verifiers, and submits the ROSTER record
+// that activates the keys.
+func (c *coordinator) activateKeys(ctx context.Context, manifest record.Hash, files []wire.CeremonyFile) (leaf uint64, body *record.RosterBody, err error) {
 	var paths []string
-	err = c.ledger(ctx, func(s *fsm.State) {
+	err = c.viewLedger(ctx, func(s *fsm.State) {
 		from := c.n.Clock.Now().Add(record.WindowGrain*time.Second - c.since).Unix()
 		body = &record.RosterBody{Seq: s.RosterSeq() + 1, Kind: record.RosterProofs, Manifest: manifest[:],
 			From: uint64(from) / record.WindowGrain * record.WindowGrain}
@@ -272,12 +274,12 @@ func (c *conductor) start(ctx context.Context, manifest record.Hash, files []wir
 	for i, path := range paths {
 		eg.Go(func() error {
 			var t wire.Turn
-			err := c.patiently(asking, path, func(client *wire.CeremonyClient) (bool, error) {
+			err := c.callUntilDone(asking, path, func(client *wire.CeremonyClient) (bool, error) {
 				var err error
 				if t, err = client.Approve(asking, text, files); err != nil {
 					return false, err
 				}
-				return t.Approval != nil, c.bring(asking, client, files, t.Missing)
+				return t.Approval != nil, c.uploadMissing(asking, client, files, t.Missing)
 			})
 			if err != nil {
 				return err

@@ -158,7 +158,7 @@ func TestSilentNodesAreNamed(t *testing.T) {
 	}
 	d := &Doctor{dial: func(_ context.Context, address string) error { return errs[address] }}
 	got := d.dialAll(t.Context(), "servers", map[string]string{"s3": "a:3", "s1": "a:1", "s4": "a:4", "s2": "a:2"}, 1)
-	want := "1 of 4 can be reached; not: s1 (a:1): connection refused, s2 (a:2): no answer within 3s, s3 (a:3): no such host"
+	want := "1 of 4 can be reached; unreachable: s1 (a:1): connection refused, s2 (a:2): no answer within 3s, s3 (a:3): no such host"
 	if got.Level != Warn || got.Found != want || got.Next == "" {
 		t.Errorf("%+v, want a warning with %q", got, want)
 	}
@@ -211,7 +211,7 @@ func TestCommand(t *testing.T) {
 		cause string
 	}{
 		{"valid", 0, cli.OK, ""},
-		{"ended", 2 * time.Hour, cli.Unavailable, "certificate: ended at "},
+		{"ended", 2 * time.Hour, cli.Unavailable, "certificate: expired at "},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w := wardtest.Small(t, provision.Spec{Now: time.Now().Add(-tt.since), Validity: time.Hour})

@@ -15,29 +15,29 @@ import (
 	"statnet/internal/node/nodeconfig"
 )
 
-// Command is `statnet ledger`.
+// Command returns `statnet ledger`.
 func Command() *cobra.Command {
 	cmd := &cobra.Command{Use: "ledger", Short: "Inspect, verify and export the ledger"}
 	cmd.AddCommand(logCommand(), showCommand(), checkpointCommand(), verifyCommand(), exportCommand(), evidenceCommand())
 	return cmd
 }
 
-// with opens the node of --config and reads its ledger.
-func with(cmd *cobra.Command, use func(*nodeconfig.Setup, *Ledger) error) error {
-	n, setup, err := open(cmd)
+// withLedger opens the node of --config, reads and verifies the ledger, and calls use.
+func withLedger(cmd *cobra.Command, use func(*nodeconfig.Setup, *Ledger) error) error {
+	n, setup, err := openNode(cmd)
 	if err != nil {
 		return err
 	}
 	defer n.Close()
-	return read(cmd.Context(), n, func(l *Ledger) error { return use(setup, l) })
+	return readLedger(cmd.Context(), n, func(l *Ledger) error { return use(setup, l) })
 }
 
-func open(cmd *cobra.Command) (*node.Node, *nodeconfig.Setup, error) {
+func openNode(cmd *cobra.Command) (*node.Node, *nodeconfig.Setup, error) {
 	return node.FromFlags(cmd.Context(), cmd.Flags(), "querier", "operator")
 }
 
-// values is a table of names and values.
-func values(pairs ...any) cli.Rows {
+// pairRows returns a two-column table of alternating names and values.
+func pairRows(pairs ...any) cli.Rows {
 	rows := cli.Rows{Head: []string{"what", "value"}}
 	for pair := range slices.Chunk(pairs, 2) {
 		rows.Add(pair...)
@@ -45,8 +45,8 @@ func values(pairs ...any) cli.Rows {
 	return rows
 }
 
-// isThere refuses the index of a record that the ledger does not have.
-func (l *Ledger) isThere(what string, index uint64) error {
+// checkIndex returns a usage error if the ledger has no record with this index.
+func (l *Ledger) checkIndex(what string, index uint64) error {
 	if size := l.Signed.Size; index >= size {
 		return cli.Usagef("statnet ledger log", "%s %d: the ledger has %s, e.g. %d for the last one", what, index, cli.Count(size, "record"), size-1)
 	}
@@ -59,10 +59,13 @@ func logCommand() *cobra.Command {
 	var all bool
 	var patient string
 	cmd := &cobra.Command{
-		Use: "log", Short: "List the records, or who has asked about a patient", Args: cobra.NoArgs,
-		Long: `Lists the records of the co-signed ledger, every one of them checked. Without --all, the clock records (CUT) are left out.
-With --patient: every question about this patient, by name or in a cohort to which the patient belonged then: by whom, when, for what, and
-whether the patient is in an answer.`,
+		Use: "log", Short: "List the records, or the queries about one patient", Args: cobra.NoArgs,
+		Long: `Lists the records of the co-signed ledger after verifying each of them. Clock
+records (CUT) are omitted unless --all is given.
+
+With --patient, lists every query about that patient, whether by name or through a
+cohort that included the patient at the time: the querier, the time, the purpose,
+and whether the patient is in the result.`,
 		Example: "  statnet ledger log --patient p-0001 --output csv",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if count < 1 {
@@ -72,18 +75,18 @@ whether the patient is in an answer.`,
 			if about && !cmd.Flags().Changed("count") {
 				count = math.MaxInt
 			}
-			return with(cmd, func(setup *nodeconfig.Setup, l *Ledger) error {
-				if err := l.isThere("--from", from); err != nil {
+			return withLedger(cmd, func(setup *nodeconfig.Setup, l *Ledger) error {
+				if err := l.checkIndex("--from", from); err != nil {
 					return err
 				}
 				if about {
-					asked, err := l.about(cmd.Context(), patient, from, count)
+					asked, err := l.queriesAbout(cmd.Context(), patient, from, count)
 					if err != nil {
 						return err
 					}
-					return cli.Print(cmd.OutOrStdout(), setup.Globals.Output, asked, questionRows(asked, setup.Globals.Output))
+					return cli.Print(cmd.OutOrStdout(), setup.Globals.Output, asked, queryRows(asked, setup.Globals.Output))
 				}
-				lines, err := pick(l, from, count, func(x Line, _ record.Envelope) (Line, bool) { return x, all || x.Type != "CUT" })
+				lines, err := selectRecords(l, from, count, func(x Line, _ record.Envelope) (Line, bool) { return x, all || x.Type != "CUT" })
 				if err != nil {
 					return err
 				}
@@ -91,10 +94,10 @@ whether the patient is in an answer.`,
 			})
 		},
 	}
-	cmd.Flags().Uint64Var(&from, "from", 0, "first record")
-	cmd.Flags().IntVar(&count, "count", 1000, "at most so many records")
-	cmd.Flags().BoolVar(&all, "all", false, "clock records, too")
-	cmd.Flags().StringVar(&patient, "patient", "", "only questions about this patient, e.g. p-0001; all of them without --count")
+	cmd.Flags().Uint64Var(&from, "from", 0, "index of the first record")
+	cmd.Flags().IntVar(&count, "count", 1000, "maximum number of records")
+	cmd.Flags().BoolVar(&all, "all", false, "include clock records")
+	cmd.Flags().StringVar(&patient, "patient", "", "list only queries about this patient, e.g. p-0001; unlimited unless --count is given")
 	cmd.MarkFlagsMutuallyExclusive("patient", "all")
 	return cmd
 }
@@ -109,26 +112,26 @@ func lineRows(lines []Line, format cli.Format) cli.Rows {
 
 func showCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "show INDEX", Short: "Show one record whole", Args: cobra.ExactArgs(1),
+		Use: "show INDEX", Short: "Show one record in full", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			index, err := strconv.ParseUint(args[0], 10, 63)
 			if err != nil {
 				return cli.Usagef("statnet ledger log", "INDEX %s: must be a whole number, e.g. 0", args[0])
 			}
-			return with(cmd, func(setup *nodeconfig.Setup, l *Ledger) error {
-				if err := l.isThere("INDEX", index); err != nil {
+			return withLedger(cmd, func(setup *nodeconfig.Setup, l *Ledger) error {
+				if err := l.checkIndex("INDEX", index); err != nil {
 					return err
 				}
 				leaf, err := l.Leaf(index)
 				if err != nil {
 					return err
 				}
-				s, err := show(index, leaf)
+				s, err := decodeRecord(index, leaf)
 				if err != nil {
 					return err
 				}
-				rows := values("index", s.Index, "type", s.Type, "signer", s.Signer, "leaf hash", s.LeafHash, "payload", string(s.Payload))
-				if e, err := record.Decode(leaf); err == nil { // show has decoded it
+				rows := pairRows("index", s.Index, "type", s.Type, "signer", s.Signer, "leaf hash", s.LeafHash, "payload", string(s.Payload))
+				if e, err := record.Decode(leaf); err == nil { // decodeRecord has already succeeded
 					s.Marking = l.marking(e)
 				}
 				if s.IndividualLevel {
@@ -143,9 +146,9 @@ func showCommand() *cobra.Command {
 func checkpointCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "checkpoint", Short: "Print the newest co-signed checkpoint", Args: cobra.NoArgs,
-		Long: "Prints the newest checkpoint that a quorum has signed (C2SP tlog-checkpoint with tlog-cosignature lines), after checking the ledger under it.",
+		Long: "Verifies the ledger and prints the newest checkpoint that a quorum has signed\n(C2SP tlog-checkpoint with tlog-cosignature lines).",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return with(cmd, func(setup *nodeconfig.Setup, l *Ledger) error {
+			return withLedger(cmd, func(setup *nodeconfig.Setup, l *Ledger) error {
 				s := l.Signed
 				if setup.Globals.Output == cli.Table { // the note itself, byte for byte
 					_, err := cmd.OutOrStdout().Write(s.Note)
@@ -154,13 +157,13 @@ func checkpointCommand() *cobra.Command {
 				c := Signed{Schema: "statnet.checkpoint.v1", Origin: s.Origin, Size: s.Size,
 					Root: hex.EncodeToString(s.Root[:]), Signers: s.Signers, Note: string(s.Note)}
 				return cli.Print(cmd.OutOrStdout(), setup.Globals.Output, c,
-					values("origin", c.Origin, "size", c.Size, "root", c.Root, "signers", strings.Join(c.Signers, " ")))
+					pairRows("origin", c.Origin, "size", c.Size, "root", c.Root, "signers", strings.Join(c.Signers, " ")))
 			})
 		},
 	}
 }
 
-// Signed is a checkpoint for programs.
+// Signed is the structured output of `statnet ledger checkpoint`.
 type Signed struct {
 	Schema  string   `json:"schema"` // "statnet.checkpoint.v1"
 	Origin  string   `json:"origin"`

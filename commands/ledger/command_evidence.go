@@ -17,8 +17,8 @@ import (
 	"statnet/internal/node/quorum"
 )
 
-// says is what each kind of evidence shows.
-var says = map[uint8]string{
+// evidenceClaims describes what each kind of evidence shows about the accused node.
+var evidenceClaims = map[uint8]string{
 	record.EvidenceTwoRoots:     "signed two ledgers of one size",
 	record.EvidenceInconsistent: "signed a ledger that does not extend the one it signed before",
 	record.EvidenceTwoRecords:   "made two records where it may make one",
@@ -26,7 +26,7 @@ var says = map[uint8]string{
 	record.EvidenceSum:          "posted a sum that another verifier's addition contradicts",
 }
 
-// Proven is the outcome of `statnet ledger evidence`.
+// Proven is the output of `statnet ledger evidence`.
 type Proven struct {
 	Schema     string   `json:"schema"` // "statnet.evidence-check.v1"
 	Accused    string   `json:"accused"`
@@ -39,10 +39,13 @@ type Proven struct {
 func evidenceCommand() *cobra.Command {
 	var live, post bool
 	cmd := &cobra.Command{
-		Use: "evidence FILE", Short: "Check a file that shows a node's misbehaviour", Args: cobra.ExactArgs(1),
-		Long: `Checks a file that a verifier, querier or gateway wrote into its evidence folder: that the accused node's key signed what
-the file says, and that it contradicts itself. Without a network it knows the keys that the ledger began with; --live
-reads the ledger, and so knows every later one. --submit, with a verifier's --config, files it on the ledger.`,
+		Use: "evidence FILE", Short: "Verify evidence of a node's misbehaviour", Args: cobra.ExactArgs(1),
+		Long: `Verifies a file from the evidence folder of a verifier, querier or gateway: that the
+accused node signed the statements in it, and that they conflict.
+
+Offline, only the keys in the genesis record are known; --live reads the ledger to
+learn later ones. --submit, with a verifier's --config, appends the evidence to the
+ledger.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			e, f, err := chain.ReadEvidence(args[0])
 			if err != nil {
@@ -54,14 +57,14 @@ reads the ledger, and so knows every later one. --submit, with a verifier's --co
 			}
 			defer n.Close()
 			if f.Origin != n.Origin {
-				return cli.Usagef("use the --config of the cluster that it is about", "FILE %s: is about ledger %.120q, this one is %q", args[0], f.Origin, n.Origin)
+				return cli.Usagef("use the --config of the cluster that the evidence concerns", "FILE %s: is about ledger %.120q, this one is %q", args[0], f.Origin, n.Origin)
 			}
 			if post && n.Config.Role != config.RoleVerifier {
-				return cli.Usagef("statnet ledger evidence --help", "--submit: only a verifier files evidence, --config is %s's", n.Config.Path())
+				return cli.Usagef("statnet ledger evidence --help", "--submit: only a verifier can submit evidence, but --config names %s", n.Config.Path())
 			}
-			out, err := prove(cmd.Context(), n, e, live || post)
+			out, err := verifyEvidence(cmd.Context(), n, e, live || post)
 			if err == nil && post {
-				err = fileEvidence(cmd.Context(), n, e, out)
+				err = submitEvidence(cmd.Context(), n, e, out)
 			}
 			if err != nil {
 				return err
@@ -69,14 +72,15 @@ reads the ledger, and so knows every later one. --submit, with a verifier's --co
 			return printProven(cmd, setup, out)
 		},
 	}
-	cmd.Flags().BoolVar(&live, "live", false, "read the ledger from the verifiers, for keys that came later")
-	cmd.Flags().BoolVar(&post, "submit", false, "file it on the ledger as the verifier of --config")
+	cmd.Flags().BoolVar(&live, "live", false, "read the ledger from the verifiers, to learn keys that were added later")
+	cmd.Flags().BoolVar(&post, "submit", false, "append the evidence to the ledger, as the verifier of --config")
 	return cmd
 }
 
-// prove holds evidence against the keys of the ledger.
-func prove(ctx context.Context, n *node.Node, e *record.Evidence, live bool) (*Proven, error) {
-	out := &Proven{Schema: "statnet.evidence-check.v1", Accused: e.Accused, Kind: e.Kind, Says: says[e.Kind], NotChecked: []string{}}
+// verifyEvidence checks e against the keys in the genesis record or, if live is set, in the whole
+// ledger.
+func verifyEvidence(ctx context.Context, n *node.Node, e *record.Evidence, live bool) (*Proven, error) {
+	out := &Proven{Schema: "statnet.evidence-check.v1", Accused: e.Accused, Kind: e.Kind, Says: evidenceClaims[e.Kind], NotChecked: []string{}}
 	var bad error
 	check := func(s *fsm.State) { bad = s.CheckEvidence(e) }
 	if live {
@@ -97,15 +101,15 @@ func prove(ctx context.Context, n *node.Node, e *record.Evidence, live bool) (*P
 	}
 	if bad != nil {
 		return nil, &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: evidence: against " + e.Accused, Cause: bad.Error(), Err: bad,
-			Next: "if its key came with a roster change: the same command with --live; else the file shows nothing"}
+			Next: "if the node's key was added by a roster change, repeat the command with --live; otherwise the file proves nothing"}
 	}
 	if e.Kind > record.EvidenceTwoRecords {
-		out.NotChecked = append(out.NotChecked, "whether the check behind it is right: that needs the ciphertexts; what it says: "+string(e.Second))
+		out.NotChecked = append(out.NotChecked, "whether the underlying check is correct, which needs the ciphertexts; it says: "+string(e.Second))
 	}
 	return out, nil
 }
 
-func fileEvidence(ctx context.Context, n *node.Node, e *record.Evidence, out *Proven) error {
+func submitEvidence(ctx context.Context, n *node.Node, e *record.Evidence, out *Proven) error {
 	leaf, err := record.Seal(n.Origin, n.Key, e)
 	if err != nil {
 		return err
@@ -117,14 +121,14 @@ func fileEvidence(ctx context.Context, n *node.Node, e *record.Evidence, out *Pr
 		return &cli.Error{Code: cli.Refused, What: "the ledger refuses this evidence", Cause: r.Text, Err: err, Next: "statnet ledger log"}
 	}
 	if err != nil {
-		return &cli.Error{Code: cli.Unavailable, What: "file the evidence", Cause: err.Error(), Err: err, Next: "the same command again"}
+		return &cli.Error{Code: cli.Unavailable, What: "submit the evidence", Cause: err.Error(), Err: err, Next: "run the command again"}
 	}
 	out.Leaf = &index
 	return nil
 }
 
 func printProven(cmd *cobra.Command, setup *nodeconfig.Setup, p *Proven) error {
-	rows := values("accused", p.Accused, "shown", p.Says)
+	rows := pairRows("accused", p.Accused, "shown", p.Says)
 	if p.Leaf != nil {
 		rows.Add("leaf", *p.Leaf)
 	}

@@ -23,20 +23,23 @@ func exportCommand() *cobra.Command {
 	var withBlobs bool
 	var proofOf int64
 	cmd := &cobra.Command{
-		Use: "export FILE", Short: "Write the whole ledger to one file, its backup", Args: cobra.ExactArgs(1),
-		Long: `Writes every co-signed record to FILE, after checking it; statnet ledger verify FILE checks it again, in ten years,
-without any server. With --with-blobs also the ciphertexts, shares and proofs that verifiers still keep.
-With --tlog-proof INDEX: writes the proof that one record is in the ledger instead, as C2SP tlog-proof, and beside it
-FILE.policy (C2SP tlog-policy) and FILE.record, for programs that are not ours.`,
+		Use: "export FILE", Short: "Export the whole ledger to one file, as a backup", Args: cobra.ExactArgs(1),
+		Long: `Verifies every co-signed record and writes it to FILE. statnet ledger verify FILE
+can check the export at any later time, without a server. --with-blobs adds the
+ciphertexts, shares and proofs that the verifiers still store.
+
+With --tlog-proof INDEX, writes an inclusion proof for one record instead (C2SP
+tlog-proof), together with FILE.policy (C2SP tlog-policy) and FILE.record, for
+third-party tools.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if proofOf < -1 {
 				return cli.Usagef("statnet ledger log", "--tlog-proof %d: must be the index of a record, e.g. 0", proofOf)
 			}
-			return with(cmd, func(setup *nodeconfig.Setup, l *Ledger) error {
+			return withLedger(cmd, func(setup *nodeconfig.Setup, l *Ledger) error {
 				if proofOf >= 0 {
 					return exportProof(args[0], l, uint64(proofOf))
 				}
-				s := source{cluster: setup.Cluster.Raw, policy: l.node.Policy, signed: l.Signed, leaf: l.Leaf}
+				s := exportSource{cluster: setup.Cluster.Raw, policy: l.node.Policy, signed: l.Signed, leaf: l.Leaf}
 				if withBlobs {
 					s.blob = func(d []byte) ([]byte, error) { return l.node.Verifiers.GetBlob(cmd.Context(), d, blob.MaxBlob) }
 				}
@@ -48,21 +51,22 @@ FILE.policy (C2SP tlog-policy) and FILE.record, for programs that are not ours.`
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&withBlobs, "with-blobs", false, "ciphertexts, shares and proofs, too")
-	cmd.Flags().Int64Var(&proofOf, "tlog-proof", -1, "write the C2SP proof of this record instead")
+	cmd.Flags().BoolVar(&withBlobs, "with-blobs", false, "include ciphertexts, shares and proofs")
+	cmd.Flags().Int64Var(&proofOf, "tlog-proof", -1, "write a C2SP inclusion proof for the record with this index instead")
 	return cmd
 }
 
 func (e Exported) rows(withBlobs bool) cli.Rows {
-	rows := values("file", e.File, "records", e.Size, "root", e.Root)
+	rows := pairRows("file", e.File, "records", e.Size, "root", e.Root)
 	if withBlobs {
-		rows.Add("blobs", fmt.Sprintf("%d, %d are on no verifier any more", e.Blobs, e.Missing))
+		rows.Add("blobs", fmt.Sprintf("%d, %d no longer stored by any verifier", e.Blobs, e.Missing))
 	}
 	return rows
 }
 
-// exportFile writes beside FILE first, so that FILE is whole or absent.
-func exportFile(ctx context.Context, path string, s source) (out Exported, err error) {
+// exportFile writes the export to a temporary file and renames it, so that path is either complete
+// or absent.
+func exportFile(ctx context.Context, path string, s exportSource) (out Exported, err error) {
 	f, err := os.CreateTemp(filepath.Dir(path), ".export-*")
 	if err != nil {
 		return out, cli.Usagef("statnet ledger export --help", "FILE %s: cannot be written: %v", path, err)
@@ -76,7 +80,7 @@ func exportFile(ctx context.Context, path string, s source) (out Exported, err e
 	if out, err = writeExport(w, s); err != nil {
 		return out, fmt.Errorf("export ledger: %w", err)
 	}
-	if err = errors.Join(ctx.Err(), w.Flush(), f.Sync(), f.Close()); err != nil { // Windows renames no open file
+	if err = errors.Join(ctx.Err(), w.Flush(), f.Sync(), f.Close()); err != nil { // Windows cannot rename an open file
 		return out, fmt.Errorf("export ledger: %w", err)
 	}
 	if err = os.Rename(f.Name(), path); err != nil {
@@ -86,10 +90,9 @@ func exportFile(ctx context.Context, path string, s source) (out Exported, err e
 	return out, disk.SyncDir(filepath.Dir(path))
 }
 
-// exportProof writes the proof that a record is in the ledger, and what it takes
-// to check it.
+// exportProof writes the inclusion proof of a record, and the policy and record needed to check it.
 func exportProof(path string, l *Ledger, index uint64) error {
-	if err := l.isThere("--tlog-proof", index); err != nil {
+	if err := l.checkIndex("--tlog-proof", index); err != nil {
 		return err
 	}
 	hashes, err := l.Proof(index, l.Signed.Size)
@@ -125,7 +128,7 @@ func isExport(path string) bool {
 	return err == nil && string(head) == exportVersion+"\x00"
 }
 
-// checkExport verifies an export for a person.
+// checkExport verifies an export file and turns a failure into exit code 5.
 func checkExport(path string, policy note.Policy) (Checked, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -135,7 +138,7 @@ func checkExport(path string, policy note.Policy) (Checked, error) {
 	c, err := verifyExport(bufio.NewReaderSize(f, 1<<20), policy)
 	if err != nil {
 		return c, &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: " + strings.SplitN(err.Error(), "\n", 2)[0],
-			Cause: path + " is not what the verifiers co-signed", Next: "keep the file and call the operators of the verifiers", Err: err}
+			Cause: path + " is not what the verifiers co-signed", Next: "keep the file and contact the operators of the verifiers", Err: err}
 	}
 	return c, nil
 }

@@ -83,7 +83,7 @@ func TestShow(t *testing.T) {
 	}
 }
 
-// TestCheckpoint: people and other programs get the note byte for byte.
+// TestCheckpoint checks that the note is printed byte for byte.
 func TestCheckpoint(t *testing.T) {
 	v, w := ward(t, fourRecords)
 	text := string(v.l.Note(4))
@@ -98,7 +98,7 @@ func TestCheckpoint(t *testing.T) {
 	}
 }
 
-// TestVerifyLive: what verifiers sign must be the records that they give.
+// TestVerifyLive checks that the records that verifiers serve must match the checkpoints they sign.
 func TestVerifyLive(t *testing.T) {
 	v, w := ward(t, fourRecords)
 	out, err := run(t, w, "verify")
@@ -122,7 +122,7 @@ func TestVerifyLive(t *testing.T) {
 	}
 }
 
-// signedBy is a checkpoint that one verifier, as it claims, has signed.
+// signedBy returns a checkpoint that claims to be signed by one verifier.
 func signedBy(path, origin string, size uint64, root [32]byte) []byte {
 	key := fsmtest.CosignKey(path)
 	cp := note.Checkpoint{Origin: origin, Size: size, Root: root}
@@ -130,14 +130,13 @@ func signedBy(path, origin string, size uint64, root [32]byte) []byte {
 	return note.Format(cp, []note.Line{note.Cosign(c, key, cp, 1795000000)})
 }
 
-// TestExportCommand: what is written is what verify takes, and a file that cannot
-// be written leaves nothing behind.
+// TestExportCommand checks that verify accepts an export, and that a failed export leaves no file.
 func TestExportCommand(t *testing.T) {
 	v, w := ward(t, fourRecords)
 	file := filepath.Join(t.TempDir(), "ledger.tar")
 	out, err := run(t, w, "export", file, "--with-blobs", "--output", "csv")
 	root := v.l.Tree.Root()
-	if want := fmt.Sprintf("what,value\nfile,%s\nrecords,4\nroot,%x\nblobs,\"0, 0 are on no verifier any more\"\n", file, root[:]); err != nil || out != want {
+	if want := fmt.Sprintf("what,value\nfile,%s\nrecords,4\nroot,%x\nblobs,\"0, 0 no longer stored by any verifier\"\n", file, root[:]); err != nil || out != want {
 		t.Errorf("export = %q, %v, want %q", out, err, want)
 	}
 	if out, err := run(t, w, "verify", file); err != nil || !strings.HasPrefix(out, "ok  4 records of ") {
@@ -155,13 +154,13 @@ func TestExportCommand(t *testing.T) {
 		t.Errorf("export into an absent folder: %v, want exit code 2", err)
 	}
 	dir := t.TempDir()
-	s := source{signed: note.Signed{Checkpoint: note.Checkpoint{Size: 1}}, leaf: func(uint64) ([]byte, error) { return nil, chain.ErrNotFound }}
+	s := exportSource{signed: note.Signed{Checkpoint: note.Checkpoint{Size: 1}}, leaf: func(uint64) ([]byte, error) { return nil, chain.ErrNotFound }}
 	if _, err := exportFile(t.Context(), filepath.Join(dir, "x"), s); err == nil {
 		t.Error("a ledger without its records is exported")
 	}
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := exportFile(gone, filepath.Join(dir, "x"), source{}); !errors.Is(err, context.Canceled) {
+	if _, err := exportFile(gone, filepath.Join(dir, "x"), exportSource{}); !errors.Is(err, context.Canceled) {
 		t.Errorf("an interrupted export: %v, want %v", err, context.Canceled)
 	}
 	if files, _ := os.ReadDir(dir); len(files) > 0 {
@@ -169,7 +168,7 @@ func TestExportCommand(t *testing.T) {
 	}
 }
 
-// TestProofOfOneRecord is checked as another program would.
+// TestProofOfOneRecord verifies an inclusion proof as a third-party tool would.
 func TestProofOfOneRecord(t *testing.T) {
 	v, w := ward(t, fourRecords)
 	file := filepath.Join(t.TempDir(), "proof")
@@ -217,8 +216,8 @@ func TestProofOfOneRecord(t *testing.T) {
 	}
 }
 
-// TestExportAfterAChangeOfVerifiers: who signs now is on the ledger, as the first
-// verifiers signed it. A key that was replaced counts no more.
+// TestExportAfterAChangeOfVerifiers checks that the current verifiers are taken from the ledger,
+// and that a replaced key no longer counts.
 func TestExportAfterAChangeOfVerifiers(t *testing.T) {
 	v, w := ward(t, func(l *fsmtest.Ledger) {
 		list := l.VerifierList()
@@ -251,7 +250,7 @@ func TestExportAfterAChangeOfVerifiers(t *testing.T) {
 	first := wardtest.Open(t, w, "reader").Policy
 	var b bytes.Buffer
 	old := signedBy("verifier/v1", v.l.State.Origin(), 5, v.l.Tree.Root())
-	if _, err := writeExport(&b, source{cluster: w.Cluster.Raw, policy: first, signed: note.Signed{Checkpoint: note.Checkpoint{Size: 5}, Note: old},
+	if _, err := writeExport(&b, exportSource{cluster: w.Cluster.Raw, policy: first, signed: note.Signed{Checkpoint: note.Checkpoint{Size: 5}, Note: old},
 		leaf: func(i uint64) ([]byte, error) { return v.l.Leaves[i], nil }}); err != nil {
 		t.Fatal(err)
 	}
@@ -325,7 +324,7 @@ func TestEvidence(t *testing.T) {
 		{"with the ledger", []string{evidenceFile(t, origin, e), "--live"}, cli.OK, "\nOK\nverifier/v1 signed"},
 		{"signed by somebody else", []string{evidenceFile(t, origin, twoRoots(origin, "verifier/v2"))}, cli.VerificationFailed, "against verifier/v1"},
 		{"of another ledger", []string{evidenceFile(t, "other", e)}, cli.Usage, "is about ledger"},
-		{"filed by a querier", []string{evidenceFile(t, origin, e), "--submit"}, cli.Usage, "only a verifier files evidence"},
+		{"filed by a querier", []string{evidenceFile(t, origin, e), "--submit"}, cli.Usage, "only a verifier can submit evidence"},
 		{"not evidence", []string{filepath.Join(w.Dir, "cluster.yaml")}, cli.Usage, "is not a statnet evidence file"},
 	} {
 		out, err := run(t, w, append([]string{"evidence"}, tt.args...)...)
@@ -338,43 +337,42 @@ func TestEvidence(t *testing.T) {
 	}
 }
 
-// TestFileEvidence: what the ledger refuses is told apart from a ledger that does
-// not answer.
+// TestFileEvidence distinguishes a refusal by the ledger from a ledger that does not respond.
 func TestFileEvidence(t *testing.T) {
 	v, w := ward(t, nil)
 	n, e := wardtest.Open(t, w, "reader"), twoRoots(v.l.State.Origin(), "verifier/v1")
-	if err := fileEvidence(t.Context(), n, e, new(Proven)); cli.CodeOf(err) != cli.Refused {
+	if err := submitEvidence(t.Context(), n, e, new(Proven)); cli.CodeOf(err) != cli.Refused {
 		t.Errorf("filed by a querier: %v, want exit code 6", err)
 	}
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := fileEvidence(gone, n, e, new(Proven)); cli.CodeOf(err) != cli.Unavailable {
+	if err := submitEvidence(gone, n, e, new(Proven)); cli.CodeOf(err) != cli.Unavailable {
 		t.Errorf("without an answer: %v, want exit code 7", err)
 	}
 }
 
-// TestCheckpointsOnTheWayAreCompared: a verifier that is behind may have signed
-// another history, and who shows nothing agrees with nobody.
+// TestCheckpointsOnTheWayAreCompared checks that a lagging verifier's fork is detected, and that a
+// verifier without a checkpoint is not counted as agreeing.
 func TestCheckpointsOnTheWayAreCompared(t *testing.T) {
 	v, w := ward(t, fourRecords)
 	two, err := merkle.Root(2, &v.l.Tree)
 	if err != nil {
 		t.Fatal(err)
 	}
-	behind := Shows{"verifier/v2", note.Signed{Checkpoint: note.Checkpoint{Size: 2, Root: two}}}
+	behind := VerifierCheckpoint{"verifier/v2", note.Signed{Checkpoint: note.Checkpoint{Size: 2, Root: two}}}
 	other := behind
 	other.Note.Root[0] ^= 1
-	if err := read(t.Context(), wardtest.Open(t, w, "reader"), func(l *Ledger) error {
-		shown := l.Shown
-		l.Shown = append(shown, behind, Shows{Verifier: "verifier/v3"})
+	if err := readLedger(t.Context(), wardtest.Open(t, w, "reader"), func(l *Ledger) error {
+		shown := l.Checkpoints
+		l.Checkpoints = append(shown, behind, VerifierCheckpoint{Verifier: "verifier/v3"})
 		if c, err := l.verify(); err != nil || !strings.HasPrefix(c.Lines[2], "checkpoints of 2 ") || !slices.Equal(c.Warnings, []string{"verifier/v3 showed no co-signed checkpoint"}) {
 			t.Errorf("verify = %+v, %v, want that 2 agree and v3 shows nothing", c, err)
 		}
-		l.Shown = []Shows{{Verifier: "verifier/v1"}}
+		l.Checkpoints = []VerifierCheckpoint{{Verifier: "verifier/v1"}}
 		if _, err := l.verify(); cli.CodeOf(err) != cli.Unavailable {
 			t.Errorf("verify without a checkpoint: %v, want exit code 7", err)
 		}
-		l.Shown = append(shown, other)
+		l.Checkpoints = append(shown, other)
 		_, err := l.verify()
 		return err
 	}); cli.CodeOf(err) != cli.VerificationFailed {
@@ -382,12 +380,12 @@ func TestCheckpointsOnTheWayAreCompared(t *testing.T) {
 	}
 }
 
-// TestAnInterruptionIsNoFault of the verifiers.
+// TestAnInterruptionIsNoFault checks that an interruption is not blamed on the verifiers.
 func TestAnInterruptionIsNoFault(t *testing.T) {
 	_, w := ward(t, nil)
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := read(gone, wardtest.Open(t, w, "reader"), func(*Ledger) error { return nil }); cli.CodeOf(err) != cli.Interrupted {
+	if err := readLedger(gone, wardtest.Open(t, w, "reader"), func(*Ledger) error { return nil }); cli.CodeOf(err) != cli.Interrupted {
 		t.Errorf("read = %v, want exit code 130", err)
 	}
 }

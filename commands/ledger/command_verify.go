@@ -18,12 +18,14 @@ func verifyCommand() *cobra.Command {
 	var policyFile, keys string
 	var again bool
 	cmd := &cobra.Command{
-		Use: "verify [FILE]", Short: "Check a receipt without a network, or the whole ledger", Args: cobra.MaximumNArgs(1),
-		Long: `With FILE: checks a receipt that statnet query --receipt wrote, without any network. Whose signatures count comes
-from --policy, or from the cluster of --config; never from the receipt itself. A file of statnet ledger export, too.
-With --reverify the ciphertexts are added and the proofs checked again, if the receipt holds them (query --with-blobs).
-Without FILE: reads the whole ledger from the verifiers, hashes every record, applies every rule, and compares the
-checkpoints of all verifiers.`,
+		Use: "verify [FILE]", Short: "Verify a receipt or export offline, or the whole ledger online", Args: cobra.MaximumNArgs(1),
+		Long: `With FILE, verifies offline a receipt from statnet query --receipt or an export from
+statnet ledger export. The trusted verifier keys come from --policy or from the
+cluster of --config, never from FILE itself. --reverify also adds the ciphertexts
+and verifies the proofs again, if the receipt contains them (query --with-blobs).
+
+Without FILE, reads the whole ledger from the verifiers, hashes and validates every
+record, and compares the checkpoints of all verifiers.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if again && (len(args) == 0 || isExport(args[0])) || keys != "" && !again {
 				return cli.Usagef("statnet ledger verify --help", "--reverify, --keys: only together, for a FILE that statnet query --receipt FILE --with-blobs wrote")
@@ -31,7 +33,7 @@ checkpoints of all verifiers.`,
 			var c Checked
 			var err error
 			if len(args) == 0 {
-				err = with(cmd, func(_ *nodeconfig.Setup, l *Ledger) error { c, err = l.verify(); return err })
+				err = withLedger(cmd, func(_ *nodeconfig.Setup, l *Ledger) error { c, err = l.verify(); return err })
 			} else {
 				c, err = checkFile(cmd, args[0], policyFile, again, keys)
 			}
@@ -41,15 +43,16 @@ checkpoints of all verifiers.`,
 			return printChecked(cmd, c)
 		},
 	}
-	cmd.Flags().StringVar(&policyFile, "policy", "", "file that says whose signatures count (C2SP tlog-policy)")
+	cmd.Flags().StringVar(&policyFile, "policy", "", "file with the trusted verifier keys (C2SP tlog-policy)")
 	cmd.Flags().BoolVar(&again, "reverify", false, "with FILE: add its ciphertexts and check its proofs again")
 	cmd.Flags().StringVar(&keys, "keys", "", "with --reverify: folder of the proof keys (manifest.json and the .vk files); default: those of the node of --config")
 	return cmd
 }
 
-// checkFile checks an export or a receipt; again: its ciphertexts and proofs, too.
+// checkFile verifies an export or a receipt. If again is set, it also reverifies the receipt's
+// ciphertexts and proofs.
 func checkFile(cmd *cobra.Command, file, policyFile string, again bool, keysDir string) (c Checked, err error) {
-	policy, err := pinned(cmd, policyFile)
+	policy, err := pinnedPolicy(cmd, policyFile)
 	if err != nil {
 		return c, err
 	}
@@ -65,7 +68,7 @@ func checkFile(cmd *cobra.Command, file, policyFile string, again bool, keysDir 
 		return c, err
 	}
 	if again {
-		keys, err := keysOf(cmd, keysDir)
+		keys, err := proofKeyLoader(cmd, keysDir)
 		if err != nil {
 			return c, err
 		}
@@ -76,15 +79,15 @@ func checkFile(cmd *cobra.Command, file, policyFile string, again bool, keysDir 
 	return Checked{Lines: report.Lines, Warnings: report.Warnings, NotChecked: report.NotChecked}, nil
 }
 
-// keysOf returns the keys of proofs in a folder, or those that the node of --config has
-// or can get.
-func keysOf(cmd *cobra.Command, dir string) (func(record.Hash) (*zk.Keys, error), error) {
+// proofKeyLoader returns a function that provides the verifying keys: those in dir or, if dir is
+// empty, those that the node of --config has or can fetch.
+func proofKeyLoader(cmd *cobra.Command, dir string) (func(record.Hash) (*zk.Keys, error), error) {
 	if dir != "" {
 		k, err := loadKeys(dir)
 		return func(record.Hash) (*zk.Keys, error) { return k, nil }, err
 	}
 	return func(manifest record.Hash) (*zk.Keys, error) {
-		n, _, err := open(cmd)
+		n, _, err := openNode(cmd)
 		if err == nil {
 			defer n.Close()
 			var k *zk.Keys
@@ -96,10 +99,11 @@ func keysOf(cmd *cobra.Command, dir string) (func(record.Hash) (*zk.Keys, error)
 	}, nil
 }
 
-// pinned is the policy that the caller got elsewhere than from the receipt.
-func pinned(cmd *cobra.Command, file string) (note.Policy, error) {
+// pinnedPolicy returns the trusted verifier keys, from file or else from the cluster of --config.
+// They never come from the receipt.
+func pinnedPolicy(cmd *cobra.Command, file string) (note.Policy, error) {
 	if file == "" {
-		n, _, err := open(cmd)
+		n, _, err := openNode(cmd)
 		if err != nil {
 			return note.Policy{}, err
 		}

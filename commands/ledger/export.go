@@ -13,8 +13,8 @@ import (
 	"statnet/chain/note"
 )
 
-// An export is the whole co-signed ledger in one file, which needs no server to
-// be checked: ustar, fixed order, zero times, like a receipt.
+// An export holds the whole co-signed ledger and can be verified offline. Like a receipt, it is a
+// ustar archive with a fixed order of members and zero timestamps.
 //
 //	statnet-ledger ▸ cluster.yaml ▸ policy.txt ▸ checkpoint.note ▸ leaves/000000000000 … ▸ blobs/<digest> …
 const (
@@ -23,38 +23,38 @@ const (
 	exportCluster = "cluster.yaml"
 	exportPolicy  = "policy.txt"
 	exportNote    = "checkpoint.note"
-	exportLeaves  = "leaves/" // and the index of the first, 12 digits: a CBOR sequence of byte strings
-	exportBlobs   = "blobs/"  // and the digest, in the order of the leaves that name them
+	exportLeaves  = "leaves/" // + 12-digit index of the first leaf; a CBOR sequence of byte strings
+	exportBlobs   = "blobs/"  // + digest; in the order of the leaves that name them
 
-	leavesAMember   = 1000
-	maxExportMember = 65 << 20 // bytes: leavesAMember leaves, or one blob
+	leavesPerMember = 1000
+	maxExportMember = 65 << 20 // bytes; holds leavesPerMember leaves or one blob
 )
 
-// errExport reports a file that is no whole export.
+// errExport reports a file that is not a complete, well-formed export.
 var errExport = errors.New("not an export of a ledger")
 
-// Exported says what an export holds.
+// Exported describes an export.
 type Exported struct {
 	Schema  string `json:"schema"` // "statnet.export.v1"
 	File    string `json:"file"`
 	Size    uint64 `json:"size"` // records
 	Root    string `json:"root"` // hexadecimal
 	Blobs   int    `json:"blobs"`
-	Missing int    `json:"blobs_missing"` // named by records, on no verifier any more
+	Missing int    `json:"blobs_missing"` // named by records, but no longer on any verifier
 }
 
-// source is what an export is made of.
-type source struct {
+// exportSource provides the contents of an export.
+type exportSource struct {
 	cluster []byte
-	policy  note.Policy // of the first verifiers; the leaves say who came later
+	policy  note.Policy // the initial verifiers; ROSTER records name later ones
 	signed  note.Signed
 	leaf    func(index uint64) ([]byte, error)
-	blob    func(digest []byte) ([]byte, error) // nil: without blobs; an error: it is nowhere
+	blob    func(digest []byte) ([]byte, error) // nil omits blobs; an error means that the blob is unavailable
 }
 
-// writeExport writes the archive. A blob that is nowhere is counted, not an
-// error: retention deletes blobs, and a record names some that were never put.
-func writeExport(w io.Writer, s source) (out Exported, err error) {
+// writeExport writes the archive. An unavailable blob is counted instead of failing the export,
+// because retention deletes blobs and records may name blobs that were never uploaded.
+func writeExport(w io.Writer, s exportSource) (out Exported, err error) {
 	tw := tar.NewWriter(w)
 	for _, m := range []struct {
 		name string
@@ -64,9 +64,9 @@ func writeExport(w io.Writer, s source) (out Exported, err error) {
 			return out, err
 		}
 	}
-	for from := uint64(0); from < s.signed.Size; from += leavesAMember {
+	for from := uint64(0); from < s.signed.Size; from += leavesPerMember {
 		var seq []byte
-		for i := from; i < min(from+leavesAMember, s.signed.Size); i++ {
+		for i := from; i < min(from+leavesPerMember, s.signed.Size); i++ {
 			leaf, err := s.leaf(i)
 			if err != nil {
 				return out, err
@@ -90,7 +90,7 @@ func writeExport(w io.Writer, s source) (out Exported, err error) {
 	return out, tw.Close()
 }
 
-func writeBlobs(tw *tar.Writer, s source) (written, missing int, err error) {
+func writeBlobs(tw *tar.Writer, s exportSource) (written, missing int, err error) {
 	done := map[[32]byte]bool{}
 	for i := range s.signed.Size {
 		leaf, err := s.leaf(i)

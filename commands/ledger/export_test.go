@@ -38,7 +38,7 @@ func exported(t testing.TB, blobs ...string) ([]byte, note.Policy) {
 		t.Fatal(err)
 	}
 	var b bytes.Buffer
-	out, err := writeExport(&b, source{cluster: l.Cluster.Raw, policy: p, signed: signed,
+	out, err := writeExport(&b, exportSource{cluster: l.Cluster.Raw, policy: p, signed: signed,
 		leaf: func(i uint64) ([]byte, error) { return l.Leaves[i], nil },
 		blob: func(d []byte) ([]byte, error) {
 			if data, ok := has[record.Hash(d)]; ok {
@@ -74,7 +74,7 @@ func TestExport(t *testing.T) {
 func TestExportHoldsAThousandRecordsAMember(t *testing.T) {
 	for size, want := range map[uint64]int{1000: 1, 1001: 2} {
 		var b bytes.Buffer
-		s := source{signed: note.Signed{Checkpoint: note.Checkpoint{Size: size}}, leaf: func(uint64) ([]byte, error) { return []byte("leaf"), nil }}
+		s := exportSource{signed: note.Signed{Checkpoint: note.Checkpoint{Size: size}}, leaf: func(uint64) ([]byte, error) { return []byte("leaf"), nil }}
 		if _, err := writeExport(&b, s); err != nil {
 			t.Fatal(err)
 		}
@@ -91,7 +91,7 @@ func TestExportHoldsAThousandRecordsAMember(t *testing.T) {
 	}
 }
 
-// full is a disk with so much room, in bytes.
+// full is a writer that fails after this many bytes.
 type full int
 
 func (f *full) Write(p []byte) (int, error) {
@@ -101,9 +101,9 @@ func (f *full) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// TestExportToAFullDisk is an error, wherever the room ends.
+// TestExportToAFullDisk checks that the export fails wherever the space runs out.
 func TestExportToAFullDisk(t *testing.T) {
-	s := source{cluster: make([]byte, 600), signed: note.Signed{Checkpoint: note.Checkpoint{Size: 1}}, leaf: func(uint64) ([]byte, error) { return make([]byte, 600), nil }}
+	s := exportSource{cluster: make([]byte, 600), signed: note.Signed{Checkpoint: note.Checkpoint{Size: 1}}, leaf: func(uint64) ([]byte, error) { return make([]byte, 600), nil }}
 	var whole bytes.Buffer
 	if _, err := writeExport(&whole, s); err != nil {
 		t.Fatal(err)
@@ -116,7 +116,7 @@ func TestExportToAFullDisk(t *testing.T) {
 	}
 }
 
-// TestExportMutations changes the file in every way a liar or a bad disk would.
+// TestExportMutations alters the file as an attacker or a failing disk might.
 func TestExportMutations(t *testing.T) {
 	data, policy := exported(t)
 	check := func(name string, bad []byte) {
@@ -186,7 +186,7 @@ func TestExportMutations(t *testing.T) {
 	check("a blob that no record names", build(append(slices.Clone(ms), member{exportBlobs + hex.EncodeToString(d[:]), stranger})))
 }
 
-// FuzzExport: a backup is read ten years later, from wherever it lay.
+// FuzzExport checks the parser, which reads files from untrusted storage.
 func FuzzExport(f *testing.F) {
 	data, policy := exported(f)
 	f.Add(data)

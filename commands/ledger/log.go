@@ -22,13 +22,13 @@ type Line struct {
 	cli.Marking        // of a QUERY: how its result must be handled
 }
 
-// line describes a leaf for people, and returns what it holds.
-func line(index uint64, leaf []byte) (Line, record.Envelope, error) {
+// describeLeaf decodes a leaf and returns its line in the log and its envelope.
+func describeLeaf(index uint64, leaf []byte) (Line, record.Envelope, error) {
 	e, err := record.Decode(leaf)
 	if err != nil {
 		return Line{}, e, fmt.Errorf("leaf %d: %w", index, err)
 	}
-	l := Line{Index: index, Type: e.Type.String(), Signer: e.Signer, Summary: summary(e.Payload)}
+	l := Line{Index: index, Type: e.Type.String(), Signer: e.Signer, Summary: summarisePayload(e.Payload)}
 	if id := e.QueryID(); id != (record.Hash{}) {
 		l.Query = hex.EncodeToString(id[:8])
 	}
@@ -50,15 +50,16 @@ func (l *Ledger) marking(e record.Envelope) cli.Marking {
 	return cli.Mark(individual)
 }
 
-// pick lists what choose makes of the records from one on, at most count.
-func pick[T any](l *Ledger, from uint64, count int, choose func(Line, record.Envelope) (T, bool)) ([]T, error) {
+// selectRecords passes each record from index from onwards to choose, and returns the first count
+// values that it accepts.
+func selectRecords[T any](l *Ledger, from uint64, count int, choose func(Line, record.Envelope) (T, bool)) ([]T, error) {
 	out := []T{}
 	for i := from; i < l.Signed.Size && len(out) < count; i++ {
 		leaf, err := l.Leaf(i)
 		if err != nil {
 			return nil, err
 		}
-		x, e, err := line(i, leaf)
+		x, e, err := describeLeaf(i, leaf)
 		if err != nil {
 			return nil, err
 		}
@@ -70,7 +71,7 @@ func pick[T any](l *Ledger, from uint64, count int, choose func(Line, record.Env
 	return out, nil
 }
 
-func summary(p record.Payload) string {
+func summarisePayload(p record.Payload) string {
 	switch p := p.(type) {
 	case *record.Genesis:
 		text := fmt.Sprintf("%s, n=%d f=%d q=%d", p.Name, p.N, p.F, p.Q)
@@ -79,14 +80,14 @@ func summary(p record.Payload) string {
 		}
 		return text
 	case *record.Query:
-		return fmt.Sprintf("%s of %s, %s to %s, %s", p.Statistic, strings.TrimPrefix(string(p.Params), "v1 "), clock(p.From), clock(p.To), p.Purpose)
+		return fmt.Sprintf("%s of %s, %s to %s, %s", p.Statistic, strings.TrimPrefix(string(p.Params), "v1 "), formatTime(p.From), formatTime(p.To), p.Purpose)
 	case *record.Answer:
 		if p.Declined() {
 			return "declined: " + (record.ExcludedDeclined + record.Code(p.Outcome)).String()
 		}
 		return cli.Count(len(p.Parts), "ciphertext") + ", " + cli.Count(p.Patients(), "patient")
 	case *record.Verdict:
-		return fmt.Sprintf("phase %d: %s", p.Phase, verdicts(p))
+		return fmt.Sprintf("phase %d: %s", p.Phase, summariseVerdict(p))
 	case *record.Aggregate:
 		return fmt.Sprintf("attempt %d, active servers %v", p.Attempt, p.Active)
 	case *record.KeySwitch:
@@ -100,17 +101,17 @@ func summary(p record.Payload) string {
 	case *record.Cut:
 		return cli.Count(len(p.Claims), "clock")
 	case *record.Sample:
-		return fmt.Sprintf("%s, %s", clock(p.Epoch*record.WindowGrain), cli.Count(len(p.Patients), "patient"))
+		return fmt.Sprintf("%s, %s", formatTime(p.Epoch*record.WindowGrain), cli.Count(len(p.Patients), "patient"))
 	case *record.Batch:
 		text := fmt.Sprintf("%d SAMPLEs accepted", p.Body.Count)
 		if len(p.Body.Keys) > 0 {
-			text = "key shares judged"
+			text = "key shares checked"
 			for _, k := range p.Body.Keys {
 				text += fmt.Sprintf(", leaf %d: %s", k.Leaf, k.Code)
 			}
 		}
 		for _, r := range p.Body.Refused {
-			text += fmt.Sprintf(", refused %s of %s: %s", clock(r.Epoch*record.WindowGrain), r.Gateway, r.Code)
+			text += fmt.Sprintf(", refused %s of %s: %s", formatTime(r.Epoch*record.WindowGrain), r.Gateway, r.Code)
 		}
 		return text
 	case *record.Tally:
@@ -118,27 +119,27 @@ func summary(p record.Payload) string {
 		for _, b := range p.Body.Patients {
 			n += bits.OnesCount8(b)
 		}
-		return fmt.Sprintf("%s of %s, opened by servers %v", cli.Count(n, "patient"), cli.Count(p.Body.Gateways, "gateway"), p.Body.Servers)
+		return fmt.Sprintf("%s of %s, decrypted by servers %v", cli.Count(n, "patient"), cli.Count(p.Body.Gateways, "gateway"), p.Body.Servers)
 	case *record.End:
 		return p.Body.Outcome.String()
 	case *record.Roster:
-		return roster(&p.Body)
+		return summariseRoster(&p.Body)
 	case *record.Policy:
-		return "in force from " + clock(p.Body.From)
+		return "in force from " + formatTime(p.Body.From)
 	case *record.Evidence:
 		return "against " + p.Accused
 	}
 	return ""
 }
 
-func roster(b *record.RosterBody) string {
+func summariseRoster(b *record.RosterBody) string {
 	switch b.Kind {
 	case record.RosterVerifiers:
 		return cli.Count(len(b.Verifiers), "verifier")
 	case record.RosterRules:
-		return fmt.Sprintf("rules %d", b.Rules)
+		return fmt.Sprintf("protocol version %d", b.Rules)
 	case record.RosterProofs:
-		return fmt.Sprintf("keys of proofs %x, from %s", b.Manifest[:8], clock(b.From))
+		return fmt.Sprintf("proof keys %x, from %s", b.Manifest[:8], formatTime(b.From))
 	case record.RosterServer:
 		return fmt.Sprintf("%s at %s replaces %s", b.Replace.New, b.Replace.Address, b.Replace.Old)
 	}
@@ -155,7 +156,7 @@ func roster(b *record.RosterBody) string {
 	return strings.Join(out, ", ")
 }
 
-func verdicts(v *record.Verdict) string {
+func summariseVerdict(v *record.Verdict) string {
 	count := map[record.Code]uint64{}
 	for _, r := range v.Items {
 		count[r.Code] += r.Count
@@ -169,4 +170,4 @@ func verdicts(v *record.Verdict) string {
 	return text
 }
 
-func clock(s uint64) string { return time.Unix(int64(s), 0).UTC().Format("2006-01-02 15:04") }
+func formatTime(s uint64) string { return time.Unix(int64(s), 0).UTC().Format("2006-01-02 15:04") }

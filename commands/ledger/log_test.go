@@ -12,7 +12,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestLogSaysWhatHappened lists a question from its beginning to its end.
+// TestLogSaysWhatHappened lists the records of one query from start to end.
 func TestLogSaysWhatHappened(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	l.Keygen()
@@ -22,13 +22,13 @@ func TestLogSaysWhatHappened(t *testing.T) {
 	want := []string{
 		"QUERY querier/dr-a " + query + " mean of rr, 2026-11-18 10:10 to 2026-11-18 11:10, clinical",
 		"CUT verifier/v1  3 clocks",
-		"TALLY verifier/v1 " + query + " 6 patients of 3 gateways, opened by servers [1 2]",
+		"TALLY verifier/v1 " + query + " 6 patients of 3 gateways, decrypted by servers [1 2]",
 		"CUT verifier/v1  3 clocks",
 		"END verifier/v1 " + query + " complete",
 	}
 	var got []string
 	for i := first; i < first+uint64(len(want)); i++ {
-		x, _, err := line(i, l.Leaves[i])
+		x, _, err := describeLeaf(i, l.Leaves[i])
 		if err != nil || x.Index != i {
 			t.Fatalf("line %d = %+v, %v", i, x, err)
 		}
@@ -43,22 +43,23 @@ func TestLogSaysWhatHappened(t *testing.T) {
 		want string
 	}{
 		{record.RosterBody{Kind: record.RosterMembers, Added: []record.Member{member}, Removed: []string{"gateway/gw-1"}}, "+gateway/gw-9, -gateway/gw-1"},
-		{record.RosterBody{Kind: record.RosterProofs, Manifest: bytes.Repeat([]byte{7}, 32), From: 1_795_000_200}, "keys of proofs 0707070707070707, from 2026-11-18 11:10"},
+		{record.RosterBody{Kind: record.RosterProofs, Manifest: bytes.Repeat([]byte{7}, 32), From: 1_795_000_200}, "proof keys 0707070707070707, from 2026-11-18 11:10"},
 	} {
 		l.Must("operator/op-1", l.Roster(tt.body))
-		if x, _, err := line(9, l.Leaves[len(l.Leaves)-1]); err != nil || x.Summary != tt.want {
+		if x, _, err := describeLeaf(9, l.Leaves[len(l.Leaves)-1]); err != nil || x.Summary != tt.want {
 			t.Errorf("a ROSTER is %q, %v; want %q", x.Summary, err, tt.want)
 		}
 	}
-	if x, _, err := line(0, l.Leaves[0]); err != nil || x.Summary != "ward.example, n=4 f=1 q=3" {
+	if x, _, err := describeLeaf(0, l.Leaves[0]); err != nil || x.Summary != "ward.example, n=4 f=1 q=3" {
 		t.Errorf("GENESIS is %q, %v", x.Summary, err)
 	}
-	if _, _, err := line(7, []byte("junk")); err == nil {
+	if _, _, err := describeLeaf(7, []byte("junk")); err == nil {
 		t.Error("a leaf of junk has a line")
 	}
 }
 
-// TestOlderRecordsAreExplained: those that questions had before rules 5 stay in their ledgers.
+// TestOlderRecordsAreExplained covers the query records from before protocol version 5, which
+// remain in older ledgers.
 func TestOlderRecordsAreExplained(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true})
 	id, own := record.Hash{1}, l.Own("gateway/gw-1")
@@ -76,7 +77,7 @@ func TestOlderRecordsAreExplained(t *testing.T) {
 		{"server/s1", &record.Result{QueryID: id, KeySwitches: []uint64{8}, Participants: 6}, "RESULT 6 participants, 0 excluded"},
 		{"verifier/v1", &record.Close{QueryID: id, Outcome: record.OutcomeSumMissing}, "CLOSE sum_missing"},
 	} {
-		x, _, err := line(9, l.Seal(tt.signer, tt.record))
+		x, _, err := describeLeaf(9, l.Seal(tt.signer, tt.record))
 		if got := x.Type + " " + x.Summary; err != nil || got != tt.want {
 			t.Errorf("%q, %v; want %q", got, err, tt.want)
 		}
@@ -91,7 +92,7 @@ func TestShowPrintsTheWholeRecord(t *testing.T) {
 	id := l.Ask(l.QueryRecord())
 	tally := l.TallyRecord(id)
 	index := l.Must("verifier/v1", tally)
-	s, err := show(index, l.Leaves[index])
+	s, err := decodeRecord(index, l.Leaves[index])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,7 +110,7 @@ func TestShowPrintsTheWholeRecord(t *testing.T) {
 		len(got.Approvals) != 3 || got.Approvals[2].Path != "verifier/v3" || got.Approvals[2].Sig != fmt.Sprintf("%x", tally.Approvals[2].Sig) {
 		t.Errorf("payload = %s", s.Payload)
 	}
-	if _, err := show(7, []byte("junk")); err == nil {
+	if _, err := decodeRecord(7, []byte("junk")); err == nil {
 		t.Error("a leaf of junk is shown")
 	}
 	if hash := record.LeafHash(l.Leaves[index]); s.LeafHash != fmt.Sprintf("%x", hash) || s.Leaf != fmt.Sprintf("%x", l.Leaves[index]) || s.Signer != "verifier/v1" {
@@ -117,7 +118,7 @@ func TestShowPrintsTheWholeRecord(t *testing.T) {
 	}
 	l.Finish(id)
 	end := l.Query(id).CloseLeaf
-	if s, err := show(end, l.Leaves[end]); err != nil || !strings.Contains(string(s.Payload), `"Outcome":"complete"`) {
+	if s, err := decodeRecord(end, l.Leaves[end]); err != nil || !strings.Contains(string(s.Payload), `"Outcome":"complete"`) {
 		t.Errorf("END = %s, %v, want its outcome in words", s.Payload, err)
 	}
 }

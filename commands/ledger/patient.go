@@ -11,25 +11,25 @@ import (
 	"statnet/stat"
 )
 
-// Question is one that was about a patient.
+// Question is a query that concerned a patient.
 type Question struct {
 	Line
 	Asked  time.Time `json:"asked"`            // UTC
-	Cohort string    `json:"cohort,omitempty"` // to which the patient belonged; none: asked about by name
-	Within string    `json:"in_the_answer"`    // see within
+	Cohort string    `json:"cohort,omitempty"` // the cohort that included the patient; empty for a query by name
+	Within string    `json:"in_the_answer"`    // see describeInclusion
 }
 
-// about lists the questions about a patient from a record on, at most count.
-func (l *Ledger) about(ctx context.Context, id string, from uint64, count int) ([]Question, error) {
+// queriesAbout returns at most count queries about the patient id, starting at record from.
+func (l *Ledger) queriesAbout(ctx context.Context, id string, from uint64, count int) ([]Question, error) {
 	patient := record.PseudonymOf(l.node.Cluster.Name, id)
 	if err := l.checkKnown(id, patient); err != nil {
 		return nil, err
 	}
 	courses, rows := map[record.Hash]course{}, 0
-	all, err := pick(l, from, count, func(x Line, e record.Envelope) (q Question, is bool) {
+	all, err := selectRecords(l, from, count, func(x Line, e record.Envelope) (q Question, is bool) {
 		asked, ok := e.Payload.(*record.Query)
 		if ok {
-			l.View(func(s *fsm.State) { q, is = question(s, e.QueryID(), asked, patient) })
+			l.View(func(s *fsm.State) { q, is = describeQuery(s, e.QueryID(), asked, patient) })
 		}
 		if !is {
 			return q, false
@@ -46,7 +46,8 @@ func (l *Ledger) about(ctx context.Context, id string, from uint64, count int) (
 	return all, l.resolveCourses(ctx, all, courses, patient)
 }
 
-// checkKnown refuses a patient whom no policy has named, on a list or as a gateway's.
+// checkKnown returns a usage error if no policy has ever listed the patient or assigned the patient
+// to a gateway.
 func (l *Ledger) checkKnown(id string, patient record.Pseudonym) error {
 	var listed bool
 	var history fsm.History
@@ -61,19 +62,19 @@ func (l *Ledger) checkKnown(id string, patient record.Pseudonym) error {
 	return cli.Usagef("statnet policy show lists the patients", "--patient %s: no policy of this cluster has ever named this patient", id)
 }
 
-// question describes a question; is is false if it was not about the patient. After 90 days the
-// state forgets the queries without a TALLY: those without a result, and all courses, which
+// describeQuery describes a query and reports whether it concerned the patient. After 90 days the
+// state drops the queries without a TALLY: those without a result, and all patient trends, which
 // [Ledger.resolveCourses] then looks up.
-func question(s *fsm.State, id record.Hash, asked *record.Query, patient record.Pseudonym) (out Question, is bool) {
+func describeQuery(s *fsm.State, id record.Hash, asked *record.Query, patient record.Pseudonym) (out Question, is bool) {
 	out = Question{Cohort: asked.Cohort, Asked: time.UnixMilli(int64(asked.NotAfter) - record.MaxAheadMS/2).UTC()}
 	q, patients := s.Look(id), []record.Pseudonym(nil)
 	if q == nil {
 		out.Within, patients = "no answer", s.PatientsOf(asked)
 		if asked.Statistic == string(stat.Course) {
-			out.Within = "perhaps: the ledger has no END" // a change of the roster or the rules closed it
+			out.Within = "perhaps: the ledger has no END" // a roster change or a protocol upgrade closed it
 		}
 	} else {
-		out.Within, patients = within(q, patient), q.Patients
+		out.Within, patients = describeInclusion(q, patient), q.Patients
 		if q.Started {
 			out.Asked = time.UnixMilli(int64(q.T0)).UTC()
 		}
@@ -81,25 +82,25 @@ func question(s *fsm.State, id record.Hash, asked *record.Query, patient record.
 	return out, slices.Contains(patients, patient)
 }
 
-// within says whether the patient is in an answer that the querier got.
-func within(q *fsm.Query, patient record.Pseudonym) string {
+// describeInclusion says whether the patient is in a result that the querier received.
+func describeInclusion(q *fsm.Query, patient record.Pseudonym) string {
 	switch {
 	case q.Phase != fsm.Closed:
 		return "still open"
 	case q.Course():
-		text, _ := withinCourse(q.Record, q.Outcome)
+		text, _ := inclusionByOutcome(q.Record, q.Outcome)
 		return text
 	case !q.Spent():
 		return "no answer: " + q.Outcome.String()
 	case !slices.Contains(q.In(), patient):
 		return "no"
 	case !q.Outcome.Opened():
-		return "perhaps: " + q.Outcome.String() // some shares were made
+		return "perhaps: " + q.Outcome.String() // some key-switch shares were produced
 	}
 	return "yes"
 }
 
-func questionRows(all []Question, format cli.Format) cli.Rows {
+func queryRows(all []Question, format cli.Format) cli.Rows {
 	rows := cli.Rows{Head: []string{"index", "query", "asked", "by", "for", "about", "in the answer", "handling"}}
 	for _, q := range all {
 		about := "by name"

@@ -9,14 +9,14 @@ import (
 	"statnet/chain/record"
 )
 
-// A course has no TALLY, so no record lists its patients. Its END has the outcome, and the digest of
-// a list of the answers, which verifiers store for keep_blobs. The state forgets a course after 90
-// days; the END stays in the ledger.
+// A patient trend (--stat course) has no TALLY, so no record lists its patients. Its END has the
+// outcome and the digest of a list of the answers, which verifiers store for keep_blobs. The state
+// drops the query after 90 days; the END stays in the ledger.
 
 // listTimeout bounds the fetching of one list.
 const listTimeout = 10 * time.Second
 
-// course is a course about the patient among the listed questions.
+// course is a trend query about the patient, with its row in the output.
 type course struct {
 	row   int
 	asked *record.Query
@@ -34,7 +34,7 @@ func (l *Ledger) resolveCourses(ctx context.Context, all []Question, courses map
 		if err != nil {
 			return err
 		}
-		_, e, err := line(i, leaf)
+		_, e, err := describeLeaf(i, leaf)
 		if err != nil {
 			return err
 		}
@@ -44,10 +44,10 @@ func (l *Ledger) resolveCourses(ctx context.Context, all []Question, courses map
 			continue
 		}
 		delete(courses, e.QueryID())
-		text, certain := withinCourse(c.asked, end.Body.Outcome)
+		text, certain := inclusionByOutcome(c.asked, end.Body.Outcome)
 		if !certain {
 			if replies, ok := lists.fetch(ctx, end.Body.List); ok {
-				text = withinReplies(replies, end.Body.Outcome, patient)
+				text = inclusionByReplies(replies, end.Body.Outcome, patient)
 			}
 		}
 		all[c.row].Within = text
@@ -55,23 +55,23 @@ func (l *Ledger) resolveCourses(ctx context.Context, all []Question, courses map
 	return ctx.Err()
 }
 
-// withinCourse says what the outcome of a course shows about one of its patients. It says that
-// there was no answer only if no gateway gave one: a verifier can pass on a sealed answer whatever
-// the outcome.
-func withinCourse(asked *record.Query, outcome record.Outcome) (text string, certain bool) {
+// inclusionByOutcome says what the outcome of a trend query shows about one of its patients. It
+// says that there was no answer only if no gateway gave one, because a verifier can pass on an
+// encrypted answer whatever the outcome.
+func inclusionByOutcome(asked *record.Query, outcome record.Outcome) (text string, certain bool) {
 	switch {
 	case outcome == record.OutcomeNoAnswers:
 		return "no answer: " + outcome.String(), true
 	case outcome.Opened() && len(asked.Pseudonyms) == 1:
 		return "yes", true
-	case outcome == record.OutcomeComplete: // a gateway omits the patients of whom it has no data
+	case outcome == record.OutcomeComplete: // a gateway omits patients for whom it has no data
 		return "yes, if recorded", false
 	}
 	return "perhaps: " + outcome.String(), false
 }
 
-// withinReplies says whether a gateway has sealed the patient's data for the querier.
-func withinReplies(replies []record.Reply, outcome record.Outcome, patient record.Pseudonym) string {
+// inclusionByReplies says whether a gateway has encrypted the patient's data to the querier.
+func inclusionByReplies(replies []record.Reply, outcome record.Outcome, patient record.Pseudonym) string {
 	text := "no"
 	for _, r := range replies {
 		for _, leaf := range r.Answers {

@@ -13,7 +13,7 @@ import (
 
 const day = 24 * 3600 * 1000 // ms
 
-// asked makes a ledger of questions about a ward of three, which a patient leaves.
+// asked returns a ledger with queries about three patients, one of whom is discharged.
 func asked(l *fsmtest.Ledger) {
 	l.Keygen()
 	ask := func(edit func(*record.Query)) *record.Query {
@@ -43,7 +43,7 @@ policy:
 	l.Ask(ask(func(q *record.Query) { q.From, q.To = q.From-day/1000, q.To-day/1000 }))
 }
 
-// TestWhoHasAskedAboutAPatient lists who belonged to a cohort then, not who does today.
+// TestWhoHasAskedAboutAPatient checks that cohort membership at the time of the query counts.
 func TestWhoHasAskedAboutAPatient(t *testing.T) {
 	_, w := ward(t, asked)
 	gone := []string{"2026-11-18 11:10 by cohort ward-a no answer", "2027-02-18 11:10 by cohort ward-a yes", "2027-02-18 11:10 by name yes", "2027-02-19 11:10 by cohort ward-a still open"}
@@ -82,8 +82,7 @@ func TestWhoHasAskedAboutAPatient(t *testing.T) {
 	}
 }
 
-// TestWithinAnAnswer: a question about a patient may have been answered without that patient, or
-// not at all.
+// TestWithinAnAnswer covers queries whose result lacks the patient, and queries without a result.
 func TestWithinAnAnswer(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	l.Keygen()
@@ -102,7 +101,7 @@ func TestWithinAnAnswer(t *testing.T) {
 		{none, "p-0001", "no answer: no_answers"},
 		{l.Ask(l.QueryRecord()), "p-0001", "still open"},
 	} {
-		if got := within(l.Query(tt.id), record.PseudonymOf(l.Cluster.Name, tt.patient)); got != tt.want {
+		if got := describeInclusion(l.Query(tt.id), record.PseudonymOf(l.Cluster.Name, tt.patient)); got != tt.want {
 			t.Errorf("%s is in the answer: %q, want %q", tt.patient, got, tt.want)
 		}
 	}

@@ -1,7 +1,7 @@
-// Package ledger reads the ledger for people and checks receipts: what was
-// asked, who answered, who checked it.
+// Package ledger implements `statnet ledger`, which lists, verifies and exports the ledger, and
+// verifies receipts and evidence.
 //
-//	verifiers ─▶ chain.Follower (re-hashed, re-folded) ─▶ log, show, checkpoint, verify
+//	verifiers ─▶ chain.Follower (hashes and replays) ─▶ log, show, checkpoint, verify
 //	FILE ─▶ receipt.Verify, no network                  ─▶ verify FILE
 package ledger
 
@@ -21,27 +21,27 @@ import (
 	"statnet/internal/node"
 )
 
-// contactTimeout bounds how long a verifier may take to show its checkpoint.
+// contactTimeout limits the wait for a verifier's checkpoint.
 const contactTimeout = 3 * time.Second
 
-// Ledger is a copy of the ledger that was read and checked up to a checkpoint.
+// Ledger is a local copy of the ledger, verified up to a checkpoint.
 type Ledger struct {
 	*chain.Follower
-	node   *node.Node
-	Signed note.Signed // the newest checkpoint of any verifier
-	Shown  []Shows     // what each verifier showed, roster order
+	node        *node.Node
+	Signed      note.Signed          // the newest checkpoint of any verifier
+	Checkpoints []VerifierCheckpoint // each verifier's checkpoint, in roster order
 }
 
-// Shows is the checkpoint of one verifier.
-type Shows struct {
+// VerifierCheckpoint is the checkpoint that one verifier served.
+type VerifierCheckpoint struct {
 	Verifier string
-	Note     note.Signed // zero if it showed none with a quorum's signatures
+	Note     note.Signed // zero if it served none that a quorum has signed
 }
 
-// read follows the ledger until it has all that the newest checkpoint of any
-// verifier covers, and calls use. Every leaf is hashed, every record applied to the
-// rules, every checkpoint's signatures counted.
-func read(ctx context.Context, n *node.Node, use func(*Ledger) error) error {
+// readLedger follows the ledger up to the newest checkpoint of any verifier, and calls use. Every
+// leaf is hashed, every record is validated by the state machine, and every checkpoint needs a
+// quorum of cosignatures.
+func readLedger(ctx context.Context, n *node.Node, use func(*Ledger) error) error {
 	return n.ReadKept(ctx, func(reading context.Context, f *chain.Follower) error {
 		l := &Ledger{Follower: f, node: n}
 		if err := l.catchUp(reading); errors.Is(err, chain.ErrFork) {
@@ -53,9 +53,9 @@ func read(ctx context.Context, n *node.Node, use func(*Ledger) error) error {
 	})
 }
 
-// catchUp waits until the copy is where the furthest verifier is. Without a
-// checkpoint that a quorum signed nothing is shown: the pinned first record
-// alone is not a ledger.
+// catchUp waits until the copy has reached the most advanced verifier. It fails if no verifier
+// serves a checkpoint that a quorum has signed, because the pinned genesis record alone says
+// nothing about the ledger.
 func (l *Ledger) catchUp(ctx context.Context) error {
 	clients := l.node.Verifiers.Clients()
 	texts, sizes := make([][]byte, len(clients)), make([]uint64, len(clients))
@@ -64,27 +64,28 @@ func (l *Ledger) catchUp(ctx context.Context) error {
 	var wg sync.WaitGroup
 	for i, v := range clients {
 		wg.Go(func() {
-			text, _ := v.Checkpoint(asking) // nothing is no checkpoint
+			text, _ := v.Checkpoint(asking) // a failure counts as no checkpoint
 			if cp, err := note.Unsigned(text); err == nil {
 				texts[i], sizes[i] = text, cp.Size
 			}
 		})
 	}
 	wg.Wait()
-	// The lists of verifiers up to there say whose signatures count above.
+	// First read as far as an honest verifier has come. The rosters up to there determine whose
+	// cosignatures count on later checkpoints.
 	reach := node.Honest(slices.Clone(sizes), l.node.Live().F())
 	if err := l.Until(ctx, func(s *fsm.State) bool { return s.Size() >= reach }); err != nil {
 		return err
 	}
 	for i, v := range clients {
-		shows := Shows{Verifier: v.Path()}
+		shows := VerifierCheckpoint{Verifier: v.Path()}
 		if s, err := l.Policy(sizes[i]).Verify(texts[i]); err == nil {
 			shows.Note = s
 			if s.Size > l.Signed.Size {
 				l.Signed = s
 			}
 		}
-		l.Shown = append(l.Shown, shows)
+		l.Checkpoints = append(l.Checkpoints, shows)
 	}
 	if l.Signed.Size == 0 {
 		return errors.New("no verifier shows a checkpoint with enough signatures")
@@ -92,14 +93,14 @@ func (l *Ledger) catchUp(ctx context.Context) error {
 	return l.UntilSigned(ctx, l.Signed.Size)
 }
 
-// verify hashes everything again and says how many verifiers agree.
+// verify recomputes the Merkle tree and reports how many verifiers' checkpoints match it.
 func (l *Ledger) verify() (Checked, error) {
 	agree, err := l.rehash()
 	if err != nil {
 		return Checked{}, err
 	}
 	c, size := l.node.Live(), l.Signed.Size
-	if need := c.F() + 1; agree < need { // fewer may all be liars
+	if need := c.F() + 1; agree < need { // f verifiers may all be Byzantine
 		return Checked{}, &cli.Error{Code: cli.Unavailable, What: "verify the ledger", Next: "statnet status",
 			Cause: fmt.Sprintf("%d of %d verifiers showed their checkpoint, %d must", agree, c.N(), need)}
 	}
@@ -107,8 +108,8 @@ func (l *Ledger) verify() (Checked, error) {
 		fmt.Sprintf("%s of %s hashed and applied", cli.Count(size, "record"), l.node.Origin),
 		fmt.Sprintf("checkpoint: size %d, co-signed by at least %d of %d verifiers", size, c.Q(), c.N()),
 		fmt.Sprintf("checkpoints of %d of %d verifiers compared: one ledger", agree, c.N()),
-	}, NotChecked: []string{judged}}
-	for _, s := range l.Shown {
+	}, NotChecked: []string{notReverified}}
+	for _, s := range l.Checkpoints {
 		if s.Note.Size == 0 {
 			out.Warnings = append(out.Warnings, s.Verifier+" showed no co-signed checkpoint")
 		}
@@ -116,11 +117,11 @@ func (l *Ledger) verify() (Checked, error) {
 	return out, nil
 }
 
-// judged is what nobody checks again without the ciphertexts.
-const judged = "ciphertexts, sums and shares; a quorum of verifiers has judged them"
+// notReverified names what cannot be checked without the ciphertexts.
+const notReverified = "ciphertexts, sums and shares; a quorum of verifiers has verified them"
 
-// rehash hashes every leaf of the copy again and compares the root with that of
-// each checkpoint on the way. It returns how many verifiers' checkpoints agree.
+// rehash hashes every leaf again, and compares the root with each verifier's checkpoint at that
+// checkpoint's size. It returns the number of matching checkpoints, or a [chain.ForkError].
 func (l *Ledger) rehash() (agree int, err error) {
 	var tree merkle.Frontier
 	for i := range l.Signed.Size {
@@ -129,7 +130,7 @@ func (l *Ledger) rehash() (agree int, err error) {
 			return 0, err
 		}
 		tree.Append(merkle.LeafHash(leaf))
-		for _, s := range l.Shown {
+		for _, s := range l.Checkpoints {
 			if s.Note.Size != i+1 {
 				continue
 			}

@@ -9,7 +9,7 @@ import (
 	"statnet/chain/record"
 )
 
-// Shown is one whole record.
+// Shown is the output of `statnet ledger show`.
 type Shown struct {
 	Line
 	LeafHash string          `json:"leaf_hash"`
@@ -17,12 +17,12 @@ type Shown struct {
 	Leaf     string          `json:"leaf"` // hexadecimal
 }
 
-func show(index uint64, leaf []byte) (Shown, error) {
-	l, e, err := line(index, leaf)
+func decodeRecord(index uint64, leaf []byte) (Shown, error) {
+	l, e, err := describeLeaf(index, leaf)
 	if err != nil {
 		return Shown{}, err
 	}
-	payload, err := json.Marshal(readable(reflect.ValueOf(e.Payload)))
+	payload, err := json.Marshal(toJSONValue(reflect.ValueOf(e.Payload)))
 	if err != nil {
 		return Shown{}, fmt.Errorf("leaf %d: %w", index, err)
 	}
@@ -30,20 +30,19 @@ func show(index uint64, leaf []byte) (Shown, error) {
 	return Shown{Line: l, LeafHash: hex.EncodeToString(hash[:]), Payload: payload, Leaf: hex.EncodeToString(leaf)}, nil
 }
 
-// readable turns a payload into maps and lists whose byte strings are
-// hexadecimal, for JSON.
-func readable(v reflect.Value) any {
+// toJSONValue converts a payload to maps and slices, with byte strings in hexadecimal.
+func toJSONValue(v reflect.Value) any {
 	switch v.Kind() {
 	case reflect.Pointer, reflect.Interface:
 		if v.IsNil() {
 			return nil
 		}
-		return readable(v.Elem())
+		return toJSONValue(v.Elem())
 	case reflect.Struct:
 		out := map[string]any{}
 		for i := range v.NumField() {
 			if f := v.Type().Field(i); f.IsExported() {
-				out[f.Name] = readable(v.Field(i))
+				out[f.Name] = toJSONValue(v.Field(i))
 			}
 		}
 		return out
@@ -55,7 +54,7 @@ func readable(v reflect.Value) any {
 		}
 		list := make([]any, v.Len())
 		for i := range list {
-			list[i] = readable(v.Index(i))
+			list[i] = toJSONValue(v.Index(i))
 		}
 		return list
 	}

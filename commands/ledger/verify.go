@@ -17,8 +17,7 @@ import (
 // maxReceipt is the largest receipt that is read, in bytes.
 const maxReceipt = 256 << 20
 
-// Checked is what a verification that succeeded says; one that fails is an
-// error, and nothing of it is printed.
+// Checked is the report of a successful verification. A failed one yields only an error.
 type Checked struct {
 	Schema     string   `json:"schema"` // "statnet.verify.v1"
 	OK         bool     `json:"ok"`     // always true
@@ -27,12 +26,12 @@ type Checked struct {
 	NotChecked []string `json:"not_checked"`
 }
 
-// readReceipt reads a file that claims to be a receipt.
+// readReceipt reads a receipt file, without verifying it.
 func readReceipt(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
-		return nil, cli.Usagef("statnet ledger verify --help", "FILE %s: no such file can be read, e.g. the one that statnet query --receipt wrote: %v", path, err)
+		return nil, cli.Usagef("statnet ledger verify --help", "FILE %s: no such file, or it is unreadable; want a file from statnet query --receipt: %v", path, err)
 	case !info.Mode().IsRegular():
 		return nil, cli.Usagef("statnet ledger verify --help", "FILE %s: must be a file, e.g. the one that statnet query --receipt wrote", path)
 	case info.Size() > maxReceipt:
@@ -41,34 +40,34 @@ func readReceipt(path string) ([]byte, error) {
 	return os.ReadFile(path)
 }
 
-// verifyFile checks a receipt without a network.
+// verifyFile verifies a receipt offline.
 func verifyFile(data []byte, policy note.Policy) (*receipt.Report, error) {
 	report, err := receipt.Verify(bytes.NewReader(data), policy)
 	if err != nil {
-		return nil, failed(err)
+		return nil, receiptError(err)
 	}
 	return report, nil
 }
 
-// failed names the check of a receipt that failed.
-func failed(err error) error {
+// receiptError returns the error, with exit code 5, that names the failed check of a receipt.
+func receiptError(err error) error {
 	what, cause := "receipt: archive", err.Error()
 	if f, ok := receipt.AsFailure(err); ok {
 		what, cause = f.Check+": "+f.Item, f.Err.Error()
 		if f.Check == "policy" {
-			cause += ": the receipt is of another cluster than --config or --policy names, or was altered"
+			cause += ": the receipt does not belong to the cluster of --config or --policy, or was altered"
 		}
 	}
-	return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: " + what, Cause: cause, Next: "do not use any number of this receipt", Err: err}
+	return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: " + what, Cause: cause, Next: "do not use any value from this receipt", Err: err}
 }
 
-// reverify repeats what the verifiers did, with the ciphertexts and proofs in a
-// receipt: query --receipt FILE --with-blobs puts them there. The records in the
-// receipt say which keys of proofs it needs.
+// reverify repeats the verifiers' checks on the ciphertexts and proofs that `statnet query
+// --receipt FILE --with-blobs` put into a receipt. The receipt's records determine which verifying
+// keys it needs.
 func reverify(data []byte, report *receipt.Report, keys func(record.Hash) (*zk.Keys, error)) error {
 	rcpt, err := receipt.Read(data)
 	if err != nil {
-		return err // cannot be: the report is of these bytes
+		return err // unreachable: report was made from the same bytes
 	}
 	hctx, err := he.New(he.Std4096())
 	if err != nil {
@@ -89,13 +88,13 @@ func reverify(data []byte, report *receipt.Report, keys func(record.Hash) (*zk.K
 		return missing
 	}
 	if _, ok := receipt.AsFailure(err); ok {
-		return failed(err)
+		return receiptError(err)
 	}
 	return err
 }
 
-// loadKeys reads verifying keys whose manifest is whatever lies in dir. Whether
-// they are the right ones is Reverify's to say.
+// loadKeys reads the verifying keys in dir, trusting the manifest there. Reverify checks that they
+// are the keys that the receipt needs.
 func loadKeys(dir string) (*zk.Keys, error) {
 	text, err := os.ReadFile(filepath.Join(dir, "manifest.json"))
 	if err != nil {

@@ -19,23 +19,23 @@ import (
 	"statnet/internal/cli"
 )
 
-// checker folds an export as it is read.
-type checker struct {
-	policy note.Policy // of the first verifiers
-	note   []byte      // checked last, when the leaves have said whose signatures count
+// exportChecker replays an export while it is read.
+type exportChecker struct {
+	policy note.Policy // the initial verifiers
+	note   []byte      // verified last, once the leaves have established the current verifiers
 	state  *fsm.State
 	tree   merkle.Frontier
 	named  map[[32]byte]bool // blobs that records name
 	blobs  int
 }
 
-// verifyExport reads an export without a network: every record hashed and
-// applied, the root compared with the checkpoint. Policy, not the one inside, says
-// who the first verifiers are; who came later, the records say that those signed.
-// No member is held in memory but the current one.
+// verifyExport verifies an export offline: it hashes and applies every record, and compares the
+// root with the checkpoint. The initial verifiers come from policy, not from the copy in the
+// export; later ones come from the ROSTER records that they signed. Only one member of the archive
+// is in memory at a time.
 func verifyExport(r io.Reader, policy note.Policy) (Checked, error) {
-	c := &checker{policy: policy, named: map[[32]byte]bool{}}
-	is, want := sha256.New(), sha256.New() // the file, and what writeExport would write of its members
+	c := &exportChecker{policy: policy, named: map[[32]byte]bool{}}
+	is, want := sha256.New(), sha256.New() // digests of the file and of its canonical encoding
 	r = io.TeeReader(r, is)
 	tr, again := tar.NewReader(r), tar.NewWriter(want)
 	order := ""
@@ -44,7 +44,7 @@ func verifyExport(r io.Reader, policy note.Policy) (Checked, error) {
 		if errors.Is(err, io.EOF) {
 			break
 		}
-		if err == nil && h.Size > maxExportMember { // its type is checked with all other bytes, below
+		if err == nil && h.Size > maxExportMember { // the comparison of digests below checks its type
 			err = fmt.Errorf("%d bytes, at most %d", h.Size, maxExportMember)
 		}
 		if err != nil {
@@ -54,7 +54,7 @@ func verifyExport(r io.Reader, policy note.Policy) (Checked, error) {
 		if err != nil {
 			return Checked{}, fmt.Errorf("%w: member %q: %w", errExport, h.Name, err)
 		}
-		if err := errors.Join(c.member(order, h.Name, data), writeMember(again, h.Name, data)); err != nil {
+		if err := errors.Join(c.addMember(order, h.Name, data), writeMember(again, h.Name, data)); err != nil {
 			return Checked{}, err
 		}
 		order = h.Name
@@ -64,13 +64,13 @@ func verifyExport(r io.Reader, policy note.Policy) (Checked, error) {
 		return Checked{}, err
 	}
 	if !bytes.Equal(is.Sum(nil), want.Sum(nil)) {
-		return Checked{}, fmt.Errorf("%w: not the one encoding (ustar, mode 0644, no owner, no times, nothing behind it)", errExport)
+		return Checked{}, fmt.Errorf("%w: not in canonical form (ustar, mode 0644, no owner, no times, no trailing data)", errExport)
 	}
-	return c.result()
+	return c.finish()
 }
 
-// member takes one member, which follows the one called before.
-func (c *checker) member(before, name string, data []byte) error {
+// addMember checks one member of the archive. before is the name of the preceding member.
+func (c *exportChecker) addMember(before, name string, data []byte) error {
 	follows := map[string]string{exportVersion: "", exportCluster: exportVersion, exportPolicy: exportCluster, exportNote: exportPolicy}
 	if want, ok := follows[name]; ok && want != before {
 		return fmt.Errorf("%w: %s after %q", errExport, name, before)
@@ -89,7 +89,7 @@ func (c *checker) member(before, name string, data []byte) error {
 		c.state = fsm.New(cluster)
 		return nil
 	case name == exportPolicy:
-		if !bytes.Equal(data, c.policy.Text()) { // for other programs; ours is pinned
+		if !bytes.Equal(data, c.policy.Text()) { // the copy is for other programs
 			return fmt.Errorf("%s: not the policy that is pinned here", exportPolicy)
 		}
 		return nil
@@ -100,24 +100,24 @@ func (c *checker) member(before, name string, data []byte) error {
 		if name != fmt.Sprintf("%s%012d", exportLeaves, c.tree.Size()) {
 			return fmt.Errorf("%w: %s, record %d comes next", errExport, name, c.tree.Size())
 		}
-		return c.leaves(data)
+		return c.applyLeaves(data)
 	case strings.HasPrefix(name, exportBlobs) && (strings.HasPrefix(before, exportLeaves) || strings.HasPrefix(before, exportBlobs)):
 		d := sha256.Sum256(data)
 		if name != exportBlobs+hex.EncodeToString(d[:]) || !c.named[d] {
 			return fmt.Errorf("blob %.80s: no record names these bytes", name)
 		}
-		delete(c.named, d) // a second one is refused
+		delete(c.named, d) // so that a duplicate is refused
 		c.blobs++
 		return nil
 	}
 	return fmt.Errorf("%w: member %.80q after %.80q", errExport, name, before)
 }
 
-// leaves folds a CBOR sequence of records.
-func (c *checker) leaves(seq []byte) error {
+// applyLeaves applies a CBOR sequence of records.
+func (c *exportChecker) applyLeaves(seq []byte) error {
 	var refused error
 	err := record.DecodeSequence(seq, func(leaf []byte) error {
-		refused = c.leaf(leaf)
+		refused = c.applyLeaf(leaf)
 		return refused
 	})
 	if err != nil && refused == nil {
@@ -126,17 +126,17 @@ func (c *checker) leaves(seq []byte) error {
 	return err
 }
 
-func (c *checker) leaf(leaf []byte) error {
+func (c *exportChecker) applyLeaf(leaf []byte) error {
 	cmd, err := record.Command(leaf)
 	if err != nil {
 		return fmt.Errorf("record %d: %w", c.tree.Size(), err)
 	}
 	res, err := c.state.Step(c.tree.Size(), cmd)
 	if err != nil {
-		return fmt.Errorf("record %d: the rules refuse it: %w", c.tree.Size(), err)
+		return fmt.Errorf("record %d: invalid: %w", c.tree.Size(), err)
 	}
 	if res.Duplicate {
-		return fmt.Errorf("record %d: it is record %d again", c.tree.Size(), res.Index)
+		return fmt.Errorf("record %d: duplicate of record %d", c.tree.Size(), res.Index)
 	}
 	c.tree.Append(merkle.LeafHash(leaf))
 	for _, d := range chain.BlobsOf(leaf) {
@@ -145,7 +145,7 @@ func (c *checker) leaf(leaf []byte) error {
 	return nil
 }
 
-func (c *checker) result() (Checked, error) {
+func (c *exportChecker) finish() (Checked, error) {
 	if c.tree.Size() == 0 {
 		return Checked{}, fmt.Errorf("%w: it holds no records", errExport)
 	}
@@ -167,7 +167,7 @@ func (c *checker) result() (Checked, error) {
 	out := Checked{Lines: []string{
 		fmt.Sprintf("%s of %s hashed and applied", cli.Count(c.tree.Size(), "record"), signed.Origin),
 		fmt.Sprintf("checkpoint: size %d, co-signed by %s", signed.Size, strings.Join(signed.Signers, " ")),
-	}, NotChecked: []string{judged}}
+	}, NotChecked: []string{notReverified}}
 	if c.blobs > 0 {
 		out.Lines = append(out.Lines, fmt.Sprintf("digests of ciphertexts, shares and proofs: %d checked", c.blobs))
 	}

@@ -43,8 +43,8 @@ func TestWhatIsNotAReceiptIsRefused(t *testing.T) {
 	}
 }
 
-// TestReceiptOfTheFirstRelease is checked without a network, with and without its
-// ciphertexts. Whatever was changed, no result is said to be right.
+// TestReceiptOfTheFirstRelease verifies a receipt offline, with and without its ciphertexts. No
+// altered receipt may pass.
 func TestReceiptOfTheFirstRelease(t *testing.T) {
 	dir := released.Unpack(t, "../../testdata/released-cluster.tar.gz")
 	policy, err := note.ParsePolicy(testkit.Read(t, dir, "record-3.proof.policy"))
@@ -61,7 +61,7 @@ func TestReceiptOfTheFirstRelease(t *testing.T) {
 	}
 	other := policy
 	other.Quorum++
-	if _, err := verifyFile(data, other); cli.CodeOf(err) != cli.VerificationFailed || !strings.HasPrefix(err.Error(), "VERIFICATION FAILED: policy") || !strings.Contains(err.Error(), "of another cluster") {
+	if _, err := verifyFile(data, other); cli.CodeOf(err) != cli.VerificationFailed || !strings.HasPrefix(err.Error(), "VERIFICATION FAILED: policy") || !strings.Contains(err.Error(), "does not belong to the cluster") {
 		t.Errorf("under another policy: %v", err)
 	}
 	if _, err := verifyFile(data[:len(data)/2], policy); cli.CodeOf(err) != cli.VerificationFailed {
@@ -96,7 +96,7 @@ func TestReceiptOfTheFirstRelease(t *testing.T) {
 	}
 }
 
-// TestKeysThatAreNone: a wrong --keys is a wrong argument, not a check that is left out.
+// TestKeysThatAreNone checks that an invalid --keys is a usage error, not a skipped check.
 func TestKeysThatAreNone(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"none", "damaged"} {

@@ -114,7 +114,7 @@ func onlyFiles(t *testing.T, file func(string) string) {
 		{"receipt.tar --policy ward.policy", 0, "OK\n"},
 		{"receipt.tar --policy ward.policy --reverify", 0, "OK\n"},
 		{"ledger --policy ward.policy", 0, "OK\n"},
-		{"receipt.tar --policy wrong.policy", 5, "the receipt is of another cluster than --config or --policy names"},
+		{"receipt.tar --policy wrong.policy", 5, "the receipt does not belong to the cluster of --config or --policy"},
 		{"ledger --policy wrong.policy", 5, "VERIFICATION FAILED"},
 		{"receipt.tar", 2, "--config: required"},
 	} {

@@ -33,7 +33,7 @@ func TestProofsStart(t *testing.T) {
 	}
 	c.start(nodes...)
 	c.asked(t, "checked", "--window", "1h")
-	if out, _ := succeeds(t, "ceremony", "run", keys, "--since", "30m", "--config", c.file("op-1")); !strings.Contains(out, "OK: answers about what is recorded from") {
+	if out, _ := succeeds(t, "ceremony", "run", keys, "--since", "30m", "--config", c.file("op-1")); !strings.Contains(out, "OK: results have proofs for data recorded from") {
 		t.Fatalf("ceremony run printed %s", out)
 	}
 	window := c.proven(t, 15*time.Minute)
