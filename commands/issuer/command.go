@@ -25,20 +25,23 @@ import (
 	"statnet/wire"
 )
 
-// Commands are `statnet issuer`, `statnet token` and `statnet enroll`.
+// Commands returns `statnet issuer`, `statnet token` and `statnet enroll`.
 func Commands() []*cobra.Command {
 	token := &cobra.Command{Use: "token", Short: "Create enrolment tokens for new nodes"}
-	token.AddCommand(tokenCreate())
+	token.AddCommand(tokenCreateCommand())
 	return []*cobra.Command{issuerCommand(), token, enrollCommand()}
 }
 
 func issuerCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "issuer --config FILE", Short: "Run an issuer: issue and renew node certificates", Args: cobra.NoArgs,
-		Long: `Runs the online issuer of an operator's node until SIGTERM: new nodes with a token (statnet token create) get a
-certificate, nodes of the roster renew theirs. The root's key is not needed and stays offline. Whoever has the keys in
-issuer.dir can connect as any node of those roles, but can sign no record: delete ROLE.key for roles that shall not be
-issued here.`,
+		Long: `Runs the online certificate issuer on an operator's node until SIGTERM. It certifies
+new nodes that present a token (statnet token create), and renews the certificates
+of nodes in the roster. The root key is not needed and stays offline.
+
+Anyone with the keys in issuer.dir can connect as any node of those roles, but
+cannot sign ledger records. Delete ROLE.key for each role that this issuer should
+not certify.`,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			n, _, err := node.Start(cmd.Context(), cmd.Flags(), config.RoleOperator)
 			if err != nil {
@@ -47,7 +50,7 @@ issued here.`,
 			defer n.Close()
 			c := n.Config
 			if !c.Issuer.On() {
-				return noIssuer(c)
+				return noIssuerError(c)
 			}
 			nodes, err := net.Listen("tcp", c.Issuer.Listen)
 			if err != nil {
@@ -67,32 +70,34 @@ issued here.`,
 				return n.Explain(err)
 			}
 			n.Log.Info("issuer runs", "id", c.ID, "listen", c.Issuer.Listen, "enrol_listen", c.Issuer.EnrolListen, "roles", strings.Join(i.roles(), ","))
-			_, _ = daemon.SdNotify(false, daemon.SdNotifyReady) // who dials now waits at a listener
+			_, _ = daemon.SdNotify(false, daemon.SdNotifyReady) // the listeners already queue connections
 			return i.Run(cmd.Context())
 		},
 	}
-	cmd.AddCommand(create())
+	cmd.AddCommand(createCommand())
 	return cmd
 }
 
-func noIssuer(c *config.Node) error {
-	return cli.Usagef("statnet init --issuer DIR makes a cluster with one",
+func noIssuerError(c *config.Node) error {
+	return cli.Usagef("statnet init --issuer DIR creates a cluster with an issuer",
 		"%s: issuer: missing, e.g. issuer: {listen: 0.0.0.0:7301, enrol_listen: 0.0.0.0:7302, address: ca.example.org:7301, enrol_address: ca.example.org:7302}", c.File)
 }
 
-func tokenCreate() *cobra.Command {
+func tokenCreateCommand() *cobra.Command {
 	var role, id, host string
 	var j wire.JoinRequest
 	life := config.Duration(pki.TokenValidity)
 	cmd := &cobra.Command{
-		Use: "create --role ROLE --id ID", Short: "Make a token for one new node", Args: cobra.NoArgs,
-		Long: `Prints a token with which one machine can enrol, once, under the given role and name. Hand it over like a password.
-The issuer (statnet issuer) makes it, wherever that runs; if none runs, it is left in data_dir for the next one.
+		Use: "create --role ROLE --id ID", Short: "Create an enrolment token for one new node", Args: cobra.NoArgs,
+		Long: `Prints a single-use token with which one machine can enrol under the given role and
+id. Treat it like a password. The running issuer (statnet issuer) creates the token;
+if none is running, the token is stored in data_dir for the issuer's next start.
 
-What is said here about the node is what its operators are asked for once it has enrolled: a gateway's patients, and
-the node that it replaces, whose patients or address it takes over. A server joins only in place of a lost one.
+The flags describe what the operators will be asked to approve once the node has
+enrolled: a gateway's patients, and the node that it replaces, whose patients or
+address it takes over. A server can join only as the replacement of a lost one.
 
-A new token voids the node's earlier tokens, and withdraws a request of that name that still waits for approval.`,
+A new token voids the node's earlier tokens and withdraws its pending join request.`,
 		Example: "  sudo statnet token create --id gw-4 --patients p-0010,p-0011\n  sudo statnet token create --role verifier --id v5 --replaces v2\n" +
 			"  sudo statnet token create --role server --id s4 --replaces s3",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -102,7 +107,7 @@ A new token voids the node's earlier tokens, and withdraws a request of that nam
 			}
 			defer n.Close()
 			if !n.Config.Issuer.On() && !n.Config.Renew.On() {
-				return noIssuer(n.Config)
+				return noIssuerError(n.Config)
 			}
 			j.Node = role + "/" + id
 			if host != "" && role == pki.RoleServer {
@@ -111,7 +116,7 @@ A new token voids the node's earlier tokens, and withdraws a request of that nam
 				j.Address = net.JoinHostPort(host, strconv.Itoa(config.VerifierPort))
 				j.Raft = net.JoinHostPort(host, strconv.Itoa(config.RaftPort))
 			}
-			t, err := askToken(cmd, n, j, life.Std())
+			t, err := requestToken(cmd, n, j, life.Std())
 			if err != nil {
 				return err
 			}
@@ -120,18 +125,18 @@ A new token voids the node's earlier tokens, and withdraws a request of that nam
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&role, "role", pki.RoleGateway, "what the new node will be: "+strings.Join(pki.Roles, ", "))
-	f.StringVar(&id, "id", "", "its name, e.g. gw-4")
-	f.Var(&life, "ttl", "how long the token can be used, 1m to 24h")
+	f.StringVar(&role, "role", pki.RoleGateway, "role of the new node: "+strings.Join(pki.Roles, ", "))
+	f.StringVar(&id, "id", "", "id of the new node, e.g. gw-4")
+	f.Var(&life, "ttl", "lifetime of the token, 1m to 24h")
 	f.StringSliceVar(&j.Patients, "patients", nil, "a gateway's patients, e.g. p-0010,p-0011")
-	f.StringVar(&j.Replaces, "replaces", "", "gateway, verifier or server that leaves when this one is let in, e.g. v2")
-	f.StringVar(&host, "host", "", "a verifier's or server's machine, as others reach it, e.g. v5.home.lan (default: the address of the node that it replaces)")
+	f.StringVar(&j.Replaces, "replaces", "", "gateway, verifier or server to remove when the new node is approved, e.g. v2")
+	f.StringVar(&host, "host", "", "host name at which other nodes reach a new verifier or server, e.g. v5.home.lan (default: the address of the node that it replaces)")
 	return cmd
 }
 
-// askToken has the issuer make a token. If none answers, or one of an older build, it is made
-// here, in the folder where an issuer that is started with this --config looks for it.
-func askToken(cmd *cobra.Command, n *node.Node, j wire.JoinRequest, life time.Duration) (*pki.Token, error) {
+// requestToken asks the issuer for a token. If no issuer responds, or one of an older build, it
+// creates the token locally, in the folder that an issuer with this --config reads.
+func requestToken(cmd *cobra.Command, n *node.Node, j wire.JoinRequest, life time.Duration) (*pki.Token, error) {
 	if err := checkInvitation(n, j, life); err != nil {
 		return nil, err
 	}
@@ -151,7 +156,7 @@ func askToken(cmd *cobra.Command, n *node.Node, j wire.JoinRequest, life time.Du
 		errors.As(err, &said)
 		return nil, cli.Usagef("statnet token create --help", "%s", said.Text)
 	case !n.Config.Issuer.On():
-		return nil, &cli.Error{Code: cli.Unavailable, What: "the issuer of " + to.Issuer + " at " + to.Address + " makes no token", Cause: err.Error(), Err: err,
+		return nil, &cli.Error{Code: cli.Unavailable, What: "the issuer of " + to.Issuer + " at " + to.Address + " did not create a token", Cause: err.Error(), Err: err,
 			Next: "on its machine: sudo systemctl start statnet-issuer"}
 	}
 	t, err := newToken(n, j, life)
@@ -161,8 +166,8 @@ func askToken(cmd *cobra.Command, n *node.Node, j wire.JoinRequest, life time.Du
 	return t, err
 }
 
-// printToken prints the token alone, for TOKEN=$(…), unless another format is
-// asked for; what to do with it goes to standard error.
+// printToken prints only the token on standard output, so that TOKEN=$(…) works, unless another
+// format is requested. Instructions go to standard error.
 func printToken(cmd *cobra.Command, format cli.Format, t *pki.Token) error {
 	fmt.Fprintf(cmd.ErrOrStderr(), "%s may use it once, until %s: statnet enroll TOKEN\n", t.Identity.Path(), t.Expires.Format(time.RFC3339))
 	if format == cli.Table {
@@ -186,14 +191,19 @@ func enrollCommand() *cobra.Command {
 	var again bool
 	cmd := &cobra.Command{
 		Use: "enroll TOKEN", Short: "Enrol this machine in a running cluster, using a token", Args: cobra.ExactArgs(1),
-		Long: `Makes keys, checks that the issuer stands under the root that TOKEN names before it sends anything, gets a certificate
-and the cluster's configuration, and asks the operators to let the node in: the command for that is printed, with
-a fingerprint that binds the approval to this machine's keys. With sudo,
-on a machine with the package, the node is installed and its service started; it waits until it is let in, and fetches
-the keys for its proofs then. With --dir, and for anybody else, a complete folder is written, and no more. The secret
-keys never leave the machine. TOKEN - reads it from standard input, so that it stands in no list of processes.
+		Long: `Generates keys, authenticates the issuer against the root named in TOKEN, fetches a
+certificate and the cluster's configuration, and files a request to join. Nothing is
+sent before the issuer is authenticated, and secret keys never leave the machine.
+It prints the command with which operators approve the request; its fingerprint
+binds the approval to this machine's keys.
 
-With --again a node whose certificate has ended gets a new one for the keys that it has.`,
+With sudo, on a machine with the package, the node is installed and its service is
+started. It waits for approval and then fetches its proof keys. With --dir, or
+without sudo, the command only writes the node's folder.
+
+Give - as TOKEN to read it from standard input and keep it out of the process list.
+With --again, a node whose certificate has expired gets a new one for its existing
+keys.`,
 		Example: "  sudo statnet enroll statnet1-…\n  statnet enroll statnet1-… --dir gw-4\n  sudo statnet enroll - --again --config /etc/statnet/node.yaml",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			globals, err := cli.GlobalsFrom(cmd.Flags())
@@ -203,7 +213,7 @@ With --again a node whose certificate has ended gets a new one for the keys that
 			if r.Token, err = readToken(args[0], cmd.InOrStdin()); err != nil {
 				return err
 			}
-			out, err := run(cmd, r, again)
+			out, err := runEnroll(cmd, r, again)
 			if err != nil {
 				return err
 			}
@@ -211,15 +221,15 @@ With --again a node whose certificate has ended gets a new one for the keys that
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&r.Dir, "dir", "", "directory to write, and nothing else (default: ./ID)")
-	f.StringVar(&r.Proofs, "proofs", "", "folder with the cluster's proof keys, to be copied (default: they are fetched)")
-	f.StringVar(&r.Listen, "listen", "", "a verifier or server: host:port of its API, as others reach it (default: as its token was made for)")
-	f.StringVar(&r.RaftListen, "raft-listen", "", "a verifier: host:port for the other verifiers (default: likewise)")
-	f.BoolVar(&again, "again", false, "a new certificate for the node of --config, whose own has ended")
+	f.StringVar(&r.Dir, "dir", "", "only write the node's folder to this directory (default: ./ID)")
+	f.StringVar(&r.Proofs, "proofs", "", "folder from which to copy the cluster's proof keys (default: fetch them)")
+	f.StringVar(&r.Listen, "listen", "", "host:port at which other nodes reach this verifier or server (default: as given to token create)")
+	f.StringVar(&r.RaftListen, "raft-listen", "", "host:port of this verifier's Raft listener (default: as given to token create)")
+	f.BoolVar(&again, "again", false, "replace the expired certificate of the node of --config")
 	return cmd
 }
 
-func run(cmd *cobra.Command, r Request, again bool) (*Outcome, error) {
+func runEnroll(cmd *cobra.Command, r Request, again bool) (*Outcome, error) {
 	const next = "statnet enroll --help"
 	id := r.Token.Identity
 	if again {
@@ -259,7 +269,8 @@ func run(cmd *cobra.Command, r Request, again bool) (*Outcome, error) {
 	return out, nil
 }
 
-// readToken never repeats the token in an error: errors end up in logs.
+// readToken parses the token in arg, or on in if arg is "-". Its errors never quote the token,
+// because errors end up in logs.
 func readToken(arg string, in io.Reader) (*pki.Token, error) {
 	if arg == "-" {
 		line, err := bufio.NewReader(io.LimitReader(in, 4096)).ReadString('\n')
@@ -289,12 +300,12 @@ func (o *Outcome) rows() cli.Rows {
 	}
 	if o.Approve != "" {
 		role, _, _ := strings.Cut(o.Node, "/")
-		r.Notes = append(r.Notes, "", "it has asked to be let in; "+node.WhereLetIn(role)+":", "  "+o.Approve)
+		r.Notes = append(r.Notes, "", "the node is waiting for approval; "+node.WhereLetIn(role)+":", "  "+o.Approve)
 		if role == pki.RoleServer {
 			r.Notes = append(r.Notes, "on the operator's machine add: --officer-key ward/"+provision.OfficerKey)
 		}
 	} else if o.Propose != "" {
-		r.Notes = append(r.Notes, "", "it takes part once operators have signed this (statnet roster approve):", "  "+o.Propose)
+		r.Notes = append(r.Notes, "", "the node joins once operators have signed this (statnet roster approve):", "  "+o.Propose)
 	}
 	for _, m := range o.Missing {
 		r.Notes = append(r.Notes, "then "+m)

@@ -20,25 +20,25 @@ import (
 	"statnet/internal/node/nodeconfig"
 )
 
-// create makes the issuers of an operator's node from the root's key: after its machine
-// was lost, and before they end.
-func create() *cobra.Command {
+// createCommand returns `statnet issuer create`, which derives new issuing certificates from the
+// root key. It is needed when the operator's machine is lost, and before the old ones expire.
+func createCommand() *cobra.Command {
 	var ca string
 	var roles []string
 	cmd := &cobra.Command{
-		Use: "create --ca DIR --config FILE", Short: "Make new issuers from the root's key", Args: cobra.NoArgs,
-		Long: `Writes ROLE.pem and ROLE.key for each role into issuer.dir of the operator's node, signed by the root that is in --ca.
-Files that are there are kept as ROLE.pem.old and ROLE.key.old. Restart the issuer afterwards, and take the root's key
-away again: no node needs it.`,
+		Use: "create --ca DIR --config FILE", Short: "Create new issuing certificates from the root key", Args: cobra.NoArgs,
+		Long: `Writes ROLE.pem and ROLE.key for each role into issuer.dir of the operator's node,
+signed by the root in --ca. Existing files are kept as ROLE.pem.old and ROLE.key.old.
+Afterwards, restart the issuer and take the root key offline again: no node needs it.`,
 		Example: "  statnet issuer create --ca ward/ca --config op-1/node.yaml",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			setup, err := nodeconfig.Load(cmd.Flags(), pki.RoleOperator) // its certificate may have ended
+			setup, err := nodeconfig.Load(cmd.Flags(), pki.RoleOperator) // its certificate may have expired
 			if err != nil {
 				return err
 			}
 			c := setup.Node
 			if !c.Issuer.On() {
-				return noIssuer(c)
+				return noIssuerError(c)
 			}
 			if ca == "" {
 				return cli.Usagef("statnet issuer create --help", "--ca: required, the folder with root.pem and root.key, e.g. --ca ward/ca")
@@ -50,7 +50,7 @@ away again: no node needs it.`,
 			if !slices.ContainsFunc(setup.Cluster.Roots, func(r config.Hex) bool { return r.String() == root.RootDigest() }) {
 				return cli.Usagef("statnet issuer create --help", "--ca %s: is the root of another cluster", ca)
 			}
-			if err := errors.Join(writeIssuers(root, c.Issuer.Dir, roles), ownCertificate(root, setup)); err != nil {
+			if err := errors.Join(writeIssuers(root, c.Issuer.Dir, roles), renewOwnCertificate(root, setup)); err != nil {
 				return err
 			}
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "new issuers in %s for %s, and a new certificate for %s; restart statnet issuer\n",
@@ -59,7 +59,7 @@ away again: no node needs it.`,
 		},
 	}
 	cmd.Flags().StringVar(&ca, "ca", "", "folder with root.pem and root.key, as init wrote it")
-	cmd.Flags().StringSliceVar(&roles, "role", pki.Roles, "which roles to issue for")
+	cmd.Flags().StringSliceVar(&roles, "role", pki.Roles, "roles for which to create an issuing certificate")
 	return cmd
 }
 
@@ -81,8 +81,9 @@ func writeIssuers(root *pki.CA, dir string, roles []string) error {
 	return nil
 }
 
-// ownCertificate signs the operator's: an issuer whose own has ended lets nobody renew.
-func ownCertificate(root *pki.CA, setup *nodeconfig.Setup) error {
+// renewOwnCertificate issues a new certificate for the operator, because no node can renew at an
+// issuer whose own certificate has expired.
+func renewOwnCertificate(root *pki.CA, setup *nodeconfig.Setup) error {
 	c := setup.Node
 	key, err := pki.LoadKey(c.Keys.TLSKeyFile)
 	if err != nil {

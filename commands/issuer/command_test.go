@@ -103,7 +103,7 @@ func TestTokensThatAreNotMade(t *testing.T) {
 	}
 }
 
-// TestEnrollChecksItsFlags before it asks anybody.
+// TestEnrollChecksItsFlags checks that invalid flags fail before the issuer is contacted.
 func TestEnrollChecksItsFlags(t *testing.T) {
 	token := func(role, id string) string {
 		return unknown(t, pki.Identity{Cluster: "ward.example", Role: role, ID: id}, "127.0.0.1:1", [32]byte{}).Text()
@@ -133,7 +133,7 @@ func TestEnrollChecksItsFlags(t *testing.T) {
 	}
 }
 
-// TestIssuerCommandNeedsAnIssuer in node.yaml, and its ports.
+// TestIssuerCommandNeedsAnIssuer checks the errors for a missing issuer section and for busy ports.
 func TestIssuerCommandNeedsAnIssuer(t *testing.T) {
 	taken := testkit.Listen(t).Addr().String()
 	for _, tt := range []struct {
@@ -156,7 +156,7 @@ func TestIssuerCommandNeedsAnIssuer(t *testing.T) {
 	}
 }
 
-// TestFiguresOfTheIssuer: monitoring learns when a role's key ends.
+// TestFiguresOfTheIssuer checks the metric for the expiry of each issuing certificate.
 func TestFiguresOfTheIssuer(t *testing.T) {
 	o := startOffice(t)
 	s, err := o.status(t.Context())
@@ -213,7 +213,7 @@ func TestCloseReleasesTheLedger(t *testing.T) {
 	}
 }
 
-// TestAgainNeedsTheKeysOfTheNode and spends no token without them.
+// TestAgainNeedsTheKeysOfTheNode also checks that no token is spent without the keys.
 func TestAgainNeedsTheKeysOfTheNode(t *testing.T) {
 	o := startOffice(t)
 	tok := o.token(t, "gateway/gw-1")
@@ -229,12 +229,12 @@ func TestAgainNeedsTheKeysOfTheNode(t *testing.T) {
 			t.Errorf("without %s: %v, want %v", name, err, os.ErrNotExist)
 		}
 	}
-	if _, err := tokensOf(o.node).open(tok.Lookup()); err != nil {
+	if _, err := tokensOf(o.node).readUnused(tok.Lookup()); err != nil {
 		t.Errorf("the token is spent: %v", err)
 	}
 }
 
-// liar changes what the issuer answers, and seals it: it has the token, too.
+// liar alters the issuer's response and authenticates it, which it can because it knows the token.
 type liar struct {
 	*Issuer
 	token  *pki.Token
@@ -248,7 +248,7 @@ func (l *liar) Enrol(ctx context.Context, n wire.Newcomer) (wire.Enrolled, error
 	return e, err
 }
 
-// TestAnswersThatDoNotFit: the new node keeps nothing of them.
+// TestAnswersThatDoNotFit checks that the new node stores nothing from an invalid response.
 func TestAnswersThatDoNotFit(t *testing.T) {
 	o := startOffice(t)
 	root := testkit.Read(t, o.node.Config.Keys.Root)
@@ -285,7 +285,7 @@ func TestAnswersThatDoNotFit(t *testing.T) {
 	}
 }
 
-// TestDirectoryOfANewNode must be new: keys are never written over.
+// TestDirectoryOfANewNode checks that existing keys are never overwritten.
 func TestDirectoryOfANewNode(t *testing.T) {
 	o := startOffice(t)
 	tok, dir := o.token(t, "gateway/gw-9"), t.TempDir()
@@ -296,12 +296,12 @@ func TestDirectoryOfANewNode(t *testing.T) {
 			t.Errorf("--dir %s: %v, want %q", tt.dir, err, tt.want)
 		}
 	}
-	if _, err := tokensOf(o.node).open(tok.Lookup()); err != nil {
+	if _, err := tokensOf(o.node).readUnused(tok.Lookup()); err != nil {
 		t.Errorf("the token is spent: %v", err)
 	}
 }
 
-// TestATokenThatCannotBeSpent lets nobody in.
+// TestATokenThatCannotBeSpent checks that no certificate is issued for such a token.
 func TestATokenThatCannotBeSpent(t *testing.T) {
 	o := startOffice(t)
 	tok := o.token(t, "gateway/gw-9")
@@ -323,7 +323,7 @@ func TestOpenTokensAreBounded(t *testing.T) {
 	if err := Tokens(dir).add(made(), now); err != nil {
 		t.Errorf("the last token: %v", err)
 	}
-	if err := Tokens(dir).add(made(), now); err == nil || !strings.Contains(err.Error(), "1000 are open") {
+	if err := Tokens(dir).add(made(), now); err == nil || !strings.Contains(err.Error(), "1000 are unused") {
 		t.Errorf("one more: %v", err)
 	}
 }

@@ -22,7 +22,7 @@ import (
 	"statnet/wire"
 )
 
-// Request is what `statnet enroll` is told.
+// Request holds the arguments of `statnet enroll`.
 type Request struct {
 	Token  *pki.Token
 	Dir    string // of the new node
@@ -31,7 +31,7 @@ type Request struct {
 	Listen, RaftListen string // of a verifier; a server has only Listen
 }
 
-// Outcome says what a new node has now and what it lacks.
+// Outcome is the output of `statnet enroll`: the new node, and the steps that remain.
 type Outcome struct {
 	Schema    string    `json:"schema"` // "statnet.enroll.v1"
 	Node      string    `json:"node"`
@@ -39,18 +39,18 @@ type Outcome struct {
 	Config    string    `json:"config"`
 	RecordKey string    `json:"record_key"`
 	Expires   time.Time `json:"certificate_expires"`
-	Approve   string    `json:"approve,omitempty"` // what an operator must run: the request is with the issuer
-	Propose   string    `json:"propose,omitempty"` // what an operator can run instead, step by step
-	Missing   []string  `json:"missing,omitempty"` // what else
+	Approve   string    `json:"approve,omitempty"` // the command that approves the request filed with the issuer
+	Propose   string    `json:"propose,omitempty"` // the alternative: a roster proposal made by hand
+	Missing   []string  `json:"missing,omitempty"` // further steps
 
 	// Fingerprint identifies the request that the issuer has filed: see [wire.JoinRequest.Fingerprint].
 	Fingerprint string `json:"fingerprint,omitempty"`
 
-	note string // about where it is
+	note string // where the node was installed
 }
 
-// Enroll makes keys, uses the token, and writes a complete directory. If
-// anything fails nothing is left behind: keys that nobody knows are of no use.
+// Enroll generates keys, redeems the token and writes the node's directory. On failure it removes
+// everything, because uncertified keys are of no use.
 func Enroll(ctx context.Context, r Request) (*Outcome, error) {
 	id := r.Token.Identity
 	keys, err := provision.KeysOf(r.Dir, id)
@@ -67,18 +67,18 @@ func Enroll(ctx context.Context, r Request) (*Outcome, error) {
 
 func enroll(ctx context.Context, r Request, keys *provision.NewKeys) (*Outcome, error) {
 	id := r.Token.Identity
-	says := wire.JoinRequest{Node: id.Path(), Address: r.Listen, Raft: r.RaftListen}
+	sent := wire.JoinRequest{Node: id.Path(), Address: r.Listen, Raft: r.RaftListen}
 	if id.Role == pki.RoleVerifier {
-		says.CosignKey, says.Instance = config.Hex(keys.Cosign.Public()), keys.Instance[:]
+		sent.CosignKey, sent.Instance = config.Hex(keys.Cosign.Public()), keys.Instance[:]
 	}
-	got, err := ask(ctx, r.Token, keys.TLSKeyFile, keys.Record, &says)
+	got, err := redeemToken(ctx, r.Token, keys.TLSKeyFile, keys.Record, &sent)
 	if err != nil {
 		return nil, err
 	}
-	says.RecordKey = config.Hex(keys.Record.Public())
-	filed := cmp.Or(got.Filed, &says) // an issuer of an older build files nothing
-	if err := checkFiled(says, *filed); err != nil {
-		return nil, badAnswer(id, err)
+	sent.RecordKey = config.Hex(keys.Record.Public())
+	filed := cmp.Or(got.Filed, &sent) // an issuer of an older build files nothing
+	if err := checkFiled(sent, *filed); err != nil {
+		return nil, badResponseError(id, err)
 	}
 	r.Listen, r.RaftListen = filed.Address, filed.Raft
 	if err := provision.WriteJoined(r.Dir, provision.Joined{
@@ -86,13 +86,13 @@ func enroll(ctx context.Context, r Request, keys *provision.NewKeys) (*Outcome, 
 		Renew:     config.Renew{Issuer: got.Issuer.ID, Address: got.RenewAddress},
 		ProofKeys: r.Proofs, TestKeys: filed.TestKeys, Patients: filed.Patients, Listen: r.Listen, RaftListen: r.RaftListen,
 	}); err != nil {
-		return nil, badAnswer(id, err)
+		return nil, badResponseError(id, err)
 	}
-	out, err := check(r, got)
+	out, err := checkWritten(r, got)
 	if err != nil {
-		return nil, badAnswer(id, err)
+		return nil, badResponseError(id, err)
 	}
-	out.RecordKey, out.Propose = keys.Record.PublicHex(), proposal(r, keys, filed.Replaces)
+	out.RecordKey, out.Propose = keys.Record.PublicHex(), proposeCommandLine(r, keys, filed.Replaces)
 	if got.Filed != nil {
 		out.Fingerprint = filed.Fingerprint()
 		out.Approve = "sudo statnet roster approve " + id.ID + " --fingerprint " + out.Fingerprint + " --yes"
@@ -101,24 +101,24 @@ func enroll(ctx context.Context, r Request, keys *provision.NewKeys) (*Outcome, 
 		}
 	}
 	if id.Role == pki.RoleQuerier {
-		out.Missing = append(out.Missing, "say what it may ask: statnet policy grant "+id.ID)
+		out.Missing = append(out.Missing, "grant it access: statnet policy grant "+id.ID)
 	}
 	if id.Role == pki.RoleGateway {
 		if len(filed.Patients) == 0 {
 			out.Missing = append(out.Missing, "list its patients: statnet patient admit PATIENT --gateway "+id.ID)
 		}
-		out.Missing = append(out.Missing, "say where their heartbeats come from: sudo statnet patch assign PATIENT ADDRESS")
+		out.Missing = append(out.Missing, "assign their patches: sudo statnet patch assign PATIENT ADDRESS")
 	}
 	return out, nil
 }
 
 // checkFiled returns an error unless the issuer has filed the node's own name, keys and addresses.
 // The fingerprint that the node prints would otherwise vouch for a stranger's.
-func checkFiled(says, filed wire.JoinRequest) error {
-	says.Patients, says.Replaces = filed.Patients, filed.Replaces
-	says.Address, says.Raft = cmp.Or(says.Address, filed.Address), cmp.Or(says.Raft, filed.Raft)
+func checkFiled(sent, filed wire.JoinRequest) error {
+	sent.Patients, sent.Replaces = filed.Patients, filed.Replaces
+	sent.Address, sent.Raft = cmp.Or(sent.Address, filed.Address), cmp.Or(sent.Raft, filed.Raft)
 	switch {
-	case says.Fingerprint() != filed.Fingerprint():
+	case sent.Fingerprint() != filed.Fingerprint():
 		return errors.New("the issuer has filed another name, key or address than this node sent")
 	case !mayJoin(filed):
 		return errors.New("the issuer is too old to replace a server")
@@ -126,8 +126,8 @@ func checkFiled(says, filed wire.JoinRequest) error {
 	return nil
 }
 
-// check opens what was written as the node will.
-func check(r Request, got wire.Enrolled) (*Outcome, error) {
+// checkWritten loads the written directory as the node will at its start.
+func checkWritten(r Request, got wire.Enrolled) (*Outcome, error) {
 	id, file := r.Token.Identity, filepath.Join(r.Dir, provision.NodeFile)
 	cfg, err := config.ReadNode(file)
 	if err != nil {
@@ -144,8 +144,8 @@ func check(r Request, got wire.Enrolled) (*Outcome, error) {
 	return &Outcome{Schema: "statnet.enroll.v1", Node: id.Path(), Dir: r.Dir, Config: file, Expires: n.Credentials.Expires().UTC()}, nil
 }
 
-// proposal is the command that lets the new node in.
-func proposal(r Request, keys *provision.NewKeys, replaces string) string {
+// proposeCommandLine returns the command that proposes adding the new node to the roster.
+func proposeCommandLine(r Request, keys *provision.NewKeys, replaces string) string {
 	id := r.Token.Identity
 	change := fmt.Sprintf("--add %s=%s", id.Path(), keys.Record.PublicHex())
 	if id.Role == pki.RoleVerifier {
@@ -158,8 +158,9 @@ func proposal(r Request, keys *provision.NewKeys, replaces string) string {
 	return fmt.Sprintf("statnet roster propose %s --reason 'new %s' --out %s.json", change, id.Role, id.ID)
 }
 
-// ask uses the token for a key that exists. says is what the operators are to let in, if anything.
-func ask(ctx context.Context, t *pki.Token, tlsKeyFile string, record *pki.RecordKey, says *wire.JoinRequest) (wire.Enrolled, error) {
+// redeemToken exchanges the token for a certificate for an existing key. sent is the join request
+// to file, or nil.
+func redeemToken(ctx context.Context, t *pki.Token, tlsKeyFile string, record *pki.RecordKey, sent *wire.JoinRequest) (wire.Enrolled, error) {
 	key, err := pki.LoadKey(tlsKeyFile)
 	if err != nil {
 		return wire.Enrolled{}, err
@@ -168,15 +169,15 @@ func ask(ctx context.Context, t *pki.Token, tlsKeyFile string, record *pki.Recor
 	if err != nil {
 		return wire.Enrolled{}, err
 	}
-	got, err := wire.Enrol(ctx, t, request, record.Public(), says, time.Now)
+	got, err := wire.Enrol(ctx, t, request, record.Public(), sent, time.Now)
 	if err != nil {
 		return got, explain(t, err)
 	}
 	return got, nil
 }
 
-// Again gets a new certificate for a node whose own has ended, so that it cannot
-// renew it: same keys, same place in the roster.
+// Again fetches a new certificate for a node whose own has expired and therefore cannot be renewed.
+// The node keeps its keys and its place in the roster.
 func Again(ctx context.Context, t *pki.Token, cfg *config.Node) (*Outcome, error) {
 	if cfg.Path() != t.Identity.Path() {
 		return nil, cli.Usagef("statnet token create --help", "TOKEN: it is for %s, %s is %s", t.Identity.Path(), cfg.File, cfg.Path())
@@ -185,7 +186,7 @@ func Again(ctx context.Context, t *pki.Token, cfg *config.Node) (*Outcome, error
 	if err != nil {
 		return nil, err
 	}
-	got, err := ask(ctx, t, cfg.Keys.TLSKeyFile, record, nil)
+	got, err := redeemToken(ctx, t, cfg.Keys.TLSKeyFile, record, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -194,7 +195,7 @@ func Again(ctx context.Context, t *pki.Token, cfg *config.Node) (*Outcome, error
 		return nil, err
 	}
 	if !bytes.Contains(root, bytes.TrimSpace(got.Root)) {
-		return nil, badAnswer(t.Identity, fmt.Errorf("the token is under another root than %s", cfg.Keys.Root))
+		return nil, badResponseError(t.Identity, fmt.Errorf("the token's root certificate is not in %s", cfg.Keys.Root))
 	}
 	file := filepath.Join(cfg.DataDir, node.RenewedFile)
 	if err := errors.Join(disk.MakeFolder(cfg.DataDir), disk.WriteFile(file, got.Certificate), disk.LikeFolder(file)); err != nil {
@@ -202,10 +203,10 @@ func Again(ctx context.Context, t *pki.Token, cfg *config.Node) (*Outcome, error
 	}
 	creds, err := pki.LoadCredentials(file, cfg.Keys.TLSKeyFile, cfg.Keys.Root)
 	if err == nil && creds.Identity != t.Identity {
-		err = fmt.Errorf("the certificate is that of %s", creds.Identity.URI())
+		err = fmt.Errorf("the certificate was issued to %s", creds.Identity.URI())
 	}
 	if err != nil {
-		return nil, badAnswer(t.Identity, errors.Join(err, os.Remove(file)))
+		return nil, badResponseError(t.Identity, errors.Join(err, os.Remove(file)))
 	}
 	return &Outcome{Schema: "statnet.enroll.v1", Node: cfg.Path(), Dir: cfg.Dir, Config: cfg.File,
 		RecordKey: hex.EncodeToString(record.Public()), Expires: creds.Expires().UTC()}, nil
@@ -215,12 +216,12 @@ func explainDir(dir string, err error) error {
 	var full *provision.NotEmptyError
 	if errors.As(err, &full) {
 		return &cli.Error{Code: cli.Usage, What: fmt.Sprintf("--dir %s: the directory is not empty", dir), Err: err,
-			Cause: "the keys of a node are never written over", Next: "choose another --dir; a node that only needs a new certificate: statnet enroll TOKEN --again --config " + filepath.Join(dir, provision.NodeFile)}
+			Cause: "a node's keys are never overwritten", Next: "choose another --dir; a node that only needs a new certificate: statnet enroll TOKEN --again --config " + filepath.Join(dir, provision.NodeFile)}
 	}
 	return nodeconfig.Explain("write "+dir, dir, err)
 }
 
-// explain tells apart what the new node can do something about.
+// explain turns an enrolment error into a [cli.Error] with advice for its cause.
 func explain(t *pki.Token, err error) error {
 	var refused *pki.RefusedError
 	again := fmt.Sprintf("ask the operator for a new token: statnet token create --role %s --id %s", t.Identity.Role, t.Identity.ID)
@@ -232,7 +233,7 @@ func explain(t *pki.Token, err error) error {
 	case wire.CodeNotAllowed, wire.CodeMalformed:
 		return &cli.Error{Code: cli.NotAuthorised, What: "enroll " + t.Identity.Path() + ": the issuer refuses", Cause: err.Error(), Next: again, Err: err}
 	case wire.CodeBadAnswer:
-		return badAnswer(t.Identity, err)
+		return badResponseError(t.Identity, err)
 	}
 	if errors.As(err, &refused) || strings.Contains(err.Error(), pki.RefusedPrefix) {
 		return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: issuer: " + t.Issuer + " is not the one that the token names", Cause: err.Error(), Err: err,
@@ -242,7 +243,7 @@ func explain(t *pki.Token, err error) error {
 		Next: "start it on the operator's machine: statnet issuer; if the connection broke off later, " + again}
 }
 
-func badAnswer(id pki.Identity, err error) error {
+func badResponseError(id pki.Identity, err error) error {
 	return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: issuer: its answer for " + id.Path(), Cause: err.Error(), Err: err,
 		Next: "tell the operator; the token is spent and nothing was kept"}
 }

@@ -1,15 +1,14 @@
-// Package issuer is the online issuer of certificates, the tokens it gives out,
-// and the side of the node that joins or renews.
+// Package issuer implements the online certificate issuer, its enrolment tokens, and the client
+// side of enrolment.
 //
 //	operator                     issuer (operator's machine)          new node
 //	token create ──▶ Invite ──▶ tokens/ ◀── spends it, once ◀── Enrol ── enroll TOKEN
 //	    └──────────────── TOKEN, by hand ────────────────────────────────▶ │
 //	roster approve ◀─ Waiting ─ requests/ ◀── its keys ────────────────────┘
-//	                             signs, for whoever asks ◀── Renew ── every node, at 2/3 of life
+//	                             signs for roster members ◀── Renew ── every node, at 2/3 of life
 //
-// The root's key takes no part: it stays offline. A certificate alone makes
-// nobody a node: every other node lets in only whom the roster on the ledger
-// names, and a ROSTER record takes the operators' signatures.
+// The root key stays offline. A certificate alone does not make a node a member: nodes accept only
+// peers that the roster on the ledger names, and a ROSTER record needs the operators' signatures.
 package issuer
 
 import (
@@ -25,9 +24,9 @@ import (
 	"statnet/wire"
 )
 
-// load reads the issuers of issuer.dir: of every role that has one there. Certificates are
-// valid as long as issuer.validity says, or as is usual for the role.
-func (i *Issuer) load() error {
+// loadIssuers reads the issuing certificate and key of every role that has them in issuer.dir.
+// Issued certificates are valid for issuer.validity, or for the role's default.
+func (i *Issuer) loadIssuers() error {
 	dir := i.node.Config.Issuer.Dir
 	i.issuers = map[string]*pki.Issuer{}
 	for _, role := range pki.Roles {
@@ -47,34 +46,34 @@ func (i *Issuer) load() error {
 	return nil
 }
 
-// roles lists the roles that are issued here.
+// roles lists the roles that this issuer certifies.
 func (i *Issuer) roles() []string {
 	return slices.DeleteFunc(slices.Clone(pki.Roles), func(role string) bool { return i.issuers[role] == nil })
 }
 
-// Enrol implements wire.EnrolHandler. The token is spent only once everything
-// about the request is right, and before anything is signed: a stranger who
-// has seen a token's name cannot spend it, and nobody spends it twice.
+// Enrol implements [wire.EnrolHandler]. The token is spent after the whole request has been
+// validated and before anything is signed. An attacker who knows only a token's lookup id therefore
+// cannot spend it, and no token is spent twice.
 func (i *Issuer) Enrol(_ context.Context, n wire.Newcomer) (wire.Enrolled, error) {
 	refuse := func(err error) (wire.Enrolled, error) {
 		i.node.Log.Warn("enrolment refused", "token", n.Token, "err", err)
-		// One answer for all: whether a token exists is nobody's business.
-		return wire.Enrolled{}, wire.NewError(wire.CodeNotAllowed, "the token is not one that this issuer takes: it was used, has expired, was voided by a newer one, or is of another issuer")
+		// All causes get the same response, so that it does not reveal whether a token exists.
+		return wire.Enrolled{}, wire.NewError(wire.CodeNotAllowed, "the issuer does not accept this token: it was used, has expired, was voided by a newer one, or belongs to another issuer")
 	}
 	filing.Lock()
 	defer filing.Unlock()
-	t, err := tokensOf(i.node).open(n.Token)
+	t, err := tokensOf(i.node).readUnused(n.Token)
 	if err != nil {
 		return refuse(err)
 	}
 	if !t.CheckProof(n.Proof, n.Request, n.RecordKey, n.Exporter) {
-		return refuse(errors.New("the proof is not that of the token, for this request, on this connection"))
+		return refuse(errors.New("the proof of possession does not match this token, request and connection"))
 	}
 	now := i.now()
 	if !now.Before(t.Expires) {
 		return refuse(fmt.Errorf("expired at %s", t.Expires.Format(time.RFC3339)))
 	}
-	// The node has shown that it has the token: from here on it is told more.
+	// The node has proved possession of the token, so later errors can be specific.
 	if t.Identity.Cluster != i.node.Cluster.Name {
 		return wire.Enrolled{}, wire.NewError(wire.CodeNotAllowed, "the token is for cluster %s, this is %s", t.Identity.Cluster, i.node.Cluster.Name)
 	}
@@ -82,11 +81,11 @@ func (i *Issuer) Enrol(_ context.Context, n wire.Newcomer) (wire.Enrolled, error
 	if err != nil {
 		return wire.Enrolled{}, wire.NewError(wire.CodeMalformed, "%v", err)
 	}
-	iss, err := i.issuer(t.Identity.Role)
+	iss, err := i.issuerFor(t.Identity.Role)
 	if err != nil {
 		return wire.Enrolled{}, err
 	}
-	asks, err := i.request(t, n)
+	asks, err := i.buildJoinRequest(t, n)
 	if err != nil {
 		return wire.Enrolled{}, err
 	}
@@ -106,19 +105,19 @@ func (i *Issuer) Enrol(_ context.Context, n wire.Newcomer) (wire.Enrolled, error
 		}
 		e.File(t, n.Exporter, *asks)
 	}
-	i.node.Log.Info("node enrolled: it takes part once operators let it in, with statnet roster approve", "node", t.Identity.Path(), "record_key", fmt.Sprintf("%x", n.RecordKey), "token", n.Token)
+	i.node.Log.Info("node enrolled: it joins once operators run statnet roster approve", "node", t.Identity.Path(), "record_key", fmt.Sprintf("%x", n.RecordKey), "token", n.Token)
 	return e, nil
 }
 
-// Renew implements wire.IssuerHandler: the peer gets a certificate for its own
-// name. That it is in the roster now has been checked at this call.
+// Renew implements [wire.IssuerHandler]. It issues a certificate for the caller's own identity. The
+// wire server has already checked that the caller is in the current roster.
 func (i *Issuer) Renew(ctx context.Context, request []byte) ([]byte, error) {
 	id := wire.PeerFrom(ctx)
 	pub, err := pki.CheckRequest(request, id)
 	if err != nil {
 		return nil, wire.NewError(wire.CodeMalformed, "%v", err)
 	}
-	iss, err := i.issuer(id.Role)
+	iss, err := i.issuerFor(id.Role)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +128,7 @@ func (i *Issuer) Renew(ctx context.Context, request []byte) ([]byte, error) {
 	return chain, err
 }
 
-func (i *Issuer) issuer(role string) (*pki.Issuer, error) {
+func (i *Issuer) issuerFor(role string) (*pki.Issuer, error) {
 	if iss := i.issuers[role]; iss != nil {
 		return iss, nil
 	}

@@ -26,7 +26,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// office is a cluster with an issuer that runs, and nobody else.
+// office is a cluster in which only the issuer runs.
 type office struct {
 	*provision.Written
 	*Issuer
@@ -77,7 +77,7 @@ func (o *office) gateway(t *testing.T) *config.Node {
 
 var gw9 = pki.Identity{Cluster: provision.DefaultName, Role: pki.RoleGateway, ID: "gw-9"}
 
-// unknown is a token of an hour that no issuer has heard of.
+// unknown returns a valid one-hour token that no issuer has stored.
 func unknown(t *testing.T, id pki.Identity, address string, root [32]byte) *pki.Token {
 	t.Helper()
 	tok, err := pki.NewToken(id, address, root, time.Now().Add(time.Hour))
@@ -87,7 +87,7 @@ func unknown(t *testing.T, id pki.Identity, address string, root [32]byte) *pki.
 	return tok
 }
 
-// keep has a folder keep a token.
+// keep stores a token in a folder.
 func keep(t *testing.T, in Tokens, tok *pki.Token) *pki.Token {
 	t.Helper()
 	if err := in.add(tok, time.Now()); err != nil {
@@ -96,7 +96,7 @@ func keep(t *testing.T, in Tokens, tok *pki.Token) *pki.Token {
 	return tok
 }
 
-// enrol makes a new node in a folder of its own. Of one that fails nothing may be left.
+// enrol enrols a node in a new folder, and checks that a failure leaves nothing behind.
 func enrol(t *testing.T, r Request) (*Outcome, error) {
 	t.Helper()
 	r.Dir = filepath.Join(t.TempDir(), "new")
@@ -130,7 +130,7 @@ func TestEnroll(t *testing.T) {
 	if info, err := os.Stat(out.Dir); err != nil || info.Mode().Perm() != 0o700 {
 		t.Errorf("directory: %v, %v, want mode 0700", info.Mode(), err)
 	}
-	// It has a certificate, and is nobody yet: the roster does not name it.
+	// The node has a certificate but is not in the roster yet.
 	creds, err := pki.LoadCredentials(cfg.Keys.Certificate, cfg.Keys.TLSKeyFile, cfg.Keys.Root)
 	if err != nil {
 		t.Fatal(err)
@@ -176,7 +176,7 @@ func TestEnrollVerifierAndQuerier(t *testing.T) {
 	}
 }
 
-// What a new node may have in hand that is not a good token.
+// Invalid tokens are refused.
 func TestTokensThatOpenNothing(t *testing.T) {
 	o := startOffice(t)
 	root, err := o.node.Credentials.RootDigest()
@@ -197,8 +197,8 @@ func TestTokensThatOpenNothing(t *testing.T) {
 		want  cli.Code
 		says  string
 	}{
-		{"of another issuer", unknown(t, gw9, address, root), cli.NotAuthorised, "not one that this issuer takes"},
-		{"expired", keep(t, tokensOf(o.node), expired), cli.NotAuthorised, "not one that this issuer takes"},
+		{"of another issuer", unknown(t, gw9, address, root), cli.NotAuthorised, "does not accept this token"},
+		{"expired", keep(t, tokensOf(o.node), expired), cli.NotAuthorised, "does not accept this token"},
 		{"under another root", known(gw9, address, [32]byte{1}), cli.VerificationFailed, "did not show the root"},
 		{"of another cluster", known(other, address, root), cli.VerificationFailed, "of another cluster"},
 		{"with a dead address", known(gw9, testkit.Address(t), root), cli.Unavailable, "refused"},
@@ -281,7 +281,7 @@ func TestHandlerRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	tq := keep(t, tokensOf(o.node), unknown(t, pki.Identity{Cluster: o.Cluster.Name, Role: pki.RoleQuerier, ID: "dr-b"}, "127.0.0.1:1", [32]byte{}))
-	if err := o.load(); err != nil {
+	if err := o.loadIssuers(); err != nil {
 		t.Fatal(err)
 	}
 	if err := o.ask(tq, nil); err == nil || !strings.Contains(err.Error(), "signs for gateway, server, verifier, operator, not for a querier") {
@@ -289,7 +289,7 @@ func TestHandlerRefuses(t *testing.T) {
 	}
 }
 
-// Of many at once, one is let in.
+// Of concurrent enrolments with one token, exactly one succeeds.
 func TestTokenIsSpentOnce(t *testing.T) {
 	o := startOffice(t)
 	tok := o.token(t, "gateway/gw-9")
@@ -324,7 +324,7 @@ func TestTokensAreForgotten(t *testing.T) {
 		at          time.Duration
 		open, files int
 	}{{0, 1, 2}, {2 * time.Hour, 0, 2}, {24 * time.Hour, 0, 2}, {26 * time.Hour, 0, 0}} {
-		got, err := tokens.sweep(now.Add(tt.at))
+		got, err := tokens.removeExpired(now.Add(tt.at))
 		entries, _ := os.ReadDir(dir)
 		if err != nil || got != tt.open || len(entries) != tt.files {
 			t.Errorf("after %v: %d open, %d files, %v, want %d, %d", tt.at, got, len(entries), err, tt.open, tt.files)
@@ -367,7 +367,7 @@ func TestRenew(t *testing.T) {
 	}
 }
 
-// A node that was away for too long, its certificate ended.
+// A node was offline until its certificate expired.
 func TestEnrollAgain(t *testing.T) {
 	o := startOffice(t)
 	cfg := o.gateway(t)

@@ -16,7 +16,7 @@ import (
 // issuerWait is how long an operator's command waits for the issuer.
 const issuerWait = 3 * time.Second
 
-// checkInvitation says what is wrong with what was typed, before anybody is asked.
+// checkInvitation validates the flags of `token create` without contacting any node.
 func checkInvitation(n *node.Node, j wire.JoinRequest, life time.Duration) error {
 	const next = "statnet token create --help"
 	role, id, _ := strings.Cut(j.Node, "/")
@@ -34,7 +34,7 @@ func checkInvitation(n *node.Node, j wire.JoinRequest, life time.Duration) error
 	case len(j.Patients) > config.MaxPatientsOfGateway:
 		return cli.Usagef(next, "--patients: %d, at most %d for a gateway", len(j.Patients), config.MaxPatientsOfGateway)
 	case j.Address != "" && !listens(role):
-		return cli.Usagef(next, "--host: only a verifier or server is reached by others, not a %s", role)
+		return cli.Usagef(next, "--host: only a verifier or server has an address, not a %s", role)
 	case j.Replaces != "" && !listens(role) && role != pki.RoleGateway:
 		return cli.Usagef(next, "--replaces: only a gateway, verifier or server replaces another, not a %s", role)
 	case j.Replaces != "" && !config.ValidID(j.Replaces):
@@ -58,8 +58,8 @@ func identity(n *node.Node, j wire.JoinRequest) pki.Identity {
 	return pki.Identity{Cluster: n.Cluster.Name, Role: role, ID: id}
 }
 
-// newToken makes a token where the issuer of n spends it, and notes what the node will be.
-// It voids the node's earlier tokens and withdraws its waiting request.
+// newToken creates a token in the folder of n's issuer and stores the description of the new node.
+// It voids the node's earlier tokens and withdraws its pending request.
 func newToken(n *node.Node, j wire.JoinRequest, life time.Duration) (*pki.Token, error) {
 	if err := checkInvitation(n, j, life); err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func newToken(n *node.Node, j wire.JoinRequest, life time.Duration) (*pki.Token,
 	if _, err := pki.LoadIssuer(n.Config.Issuer.Dir, who.Role, n.Credentials); err != nil {
 		return nil, &cli.Error{Code: cli.Usage, What: "--role " + who.Role + ": this issuer does not sign for it", Cause: err.Error(), Err: err, Next: "ls " + n.Config.Issuer.Dir}
 	}
-	j, err := takeOver(n.Live(), j)
+	j, err := inheritFromReplaced(n.Live(), j)
 	if err != nil {
 		return nil, err
 	}
@@ -95,9 +95,9 @@ func newToken(n *node.Node, j wire.JoinRequest, life time.Duration) (*pki.Token,
 	return t, tokensOf(n).add(t, now)
 }
 
-// takeOver completes a request with what the node that it replaces has, and refuses patients
-// who are elsewhere: to move them is for officers alone.
-func takeOver(c *config.Cluster, j wire.JoinRequest) (wire.JoinRequest, error) {
+// inheritFromReplaced completes a request with the addresses or patients of the node that it
+// replaces. It refuses patients of other gateways, because only officers may move a patient.
+func inheritFromReplaced(c *config.Cluster, j wire.JoinRequest) (wire.JoinRequest, error) {
 	role, id, _ := strings.Cut(j.Node, "/")
 	if j.Replaces != "" {
 		_, listed := c.RecordKey(role + "/" + j.Replaces)
@@ -105,7 +105,7 @@ func takeOver(c *config.Cluster, j wire.JoinRequest) (wire.JoinRequest, error) {
 		old, server := c.Server(j.Replaces)
 		switch {
 		case j.Replaces == id:
-			return j, cli.Usagef("statnet roster show", "--id %s: who replaces it needs an id that no node has had", id)
+			return j, cli.Usagef("statnet roster show", "--id %s: a replacement needs an id that no node has had", id)
 		case !listed && verifier:
 			return j, cli.Usagef("the same command with --role verifier", "--replaces %s: is a verifier, not a %s; add --role verifier", j.Replaces, role)
 		case !listed && server:
@@ -126,7 +126,7 @@ func takeOver(c *config.Cluster, j wire.JoinRequest) (wire.JoinRequest, error) {
 	for _, g := range c.Gateways {
 		for _, p := range j.Patients {
 			if slices.Contains(g.Patients, p) && !g.Removed && g.ID != id && g.ID != j.Replaces {
-				return j, cli.Usagef("statnet patient move --help", "--patients %s: is with gateway %s; statnet patient move moves a patient", p, g.ID)
+				return j, cli.Usagef("statnet patient move --help", "--patients %s: is assigned to gateway %s; statnet patient move moves a patient", p, g.ID)
 			}
 		}
 	}

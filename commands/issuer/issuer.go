@@ -22,11 +22,11 @@ import (
 	"statnet/wire"
 )
 
-// ledgerFile is in data_dir: other commands of the operator use ledger.db.
+// ledgerFile is the issuer's own copy of the ledger in data_dir. The operator's other commands use
+// ledger.db.
 const ledgerFile = "issuer-ledger.db"
 
-// Issuer answers nodes that join and nodes that renew, at two listeners. It is safe for
-// concurrent use.
+// Issuer serves enrolment and certificate renewal on two listeners. It is safe for concurrent use.
 type Issuer struct {
 	node    *node.Node
 	now     func() time.Time
@@ -38,8 +38,8 @@ type Issuer struct {
 	lis    [2]net.Listener
 }
 
-// OpenIssuer opens the issuer of an operator's node. It takes both listeners
-// over. Close releases the files.
+// OpenIssuer opens the issuer of an operator's node and takes ownership of both listeners. The
+// caller must call [Issuer.Close].
 func OpenIssuer(n *node.Node, nodes, public net.Listener) (*Issuer, error) {
 	i := &Issuer{node: n, now: n.Credentials.Clock, lis: [2]net.Listener{nodes, public}}
 	if err := i.open(); err != nil {
@@ -54,7 +54,7 @@ func (i *Issuer) open() error {
 	if err != nil {
 		return err
 	}
-	if err := i.load(); err != nil {
+	if err := i.loadIssuers(); err != nil {
 		return err
 	}
 	i.nodes = wire.NewServer(n.Credentials, n.Log, n.Known)
@@ -80,11 +80,11 @@ func (i *Issuer) Run(ctx context.Context) error {
 	return nil
 }
 
-// Close releases the copy of the ledger; after Run has returned.
+// Close releases the copy of the ledger. Call it after [Issuer.Run] has returned.
 func (i *Issuer) Close() error { return i.ledger.Close() }
 
-// Invite implements wire.IssuerHandler: an operator's command gets its token where it will be
-// spent, whatever machine, folder or user it runs from.
+// Invite implements [wire.IssuerHandler]. It creates the token at the issuer that will redeem it,
+// so `token create` works from any machine, folder or user.
 func (i *Issuer) Invite(ctx context.Context, j wire.JoinRequest, life time.Duration) (string, error) {
 	if err := i.checkReplacement(j); err != nil {
 		return "", wire.NewError(wire.CodeMalformed, "--replaces %s: %v", j.Replaces, err)
@@ -97,7 +97,7 @@ func (i *Issuer) Invite(ctx context.Context, j wire.JoinRequest, life time.Durat
 	if err != nil {
 		return "", err
 	}
-	i.node.Log.Info("token made", "node", j.Node, "by", wire.PeerFrom(ctx).Path(), "until", t.Expires.Format(time.RFC3339))
+	i.node.Log.Info("token created", "node", j.Node, "by", wire.PeerFrom(ctx).Path(), "until", t.Expires.Format(time.RFC3339))
 	return t.Text(), nil
 }
 
@@ -120,7 +120,7 @@ func (i *Issuer) checkReplacement(j wire.JoinRequest) (err error) {
 
 // Waiting implements wire.IssuerHandler.
 func (i *Issuer) Waiting(context.Context) (list []wire.JoinRequest, err error) {
-	i.ledger.View(func(s *fsm.State) { list, err = requestsOf(i.node).waiting(s) })
+	i.ledger.View(func(s *fsm.State) { list, err = requestsOf(i.node).listPending(s) })
 	return list, err
 }
 
@@ -130,10 +130,10 @@ func (i *Issuer) Sign(_ context.Context, node string, a wire.Approval) error {
 		!slices.ContainsFunc(i.node.Cluster.Officers, func(o config.Officer) bool { return o.ID == id }) {
 		return wire.NewError(wire.CodeMalformed, "%.80q is not an officer of this cluster", a.Path)
 	}
-	return requestsOf(i.node).sign(node, a)
+	return requestsOf(i.node).addApproval(node, a)
 }
 
-func (i *Issuer) size() (size uint64) {
+func (i *Issuer) ledgerSize() (size uint64) {
 	i.ledger.View(func(s *fsm.State) { size = s.Size() })
 	return size
 }
@@ -141,15 +141,15 @@ func (i *Issuer) size() (size uint64) {
 func (i *Issuer) status(context.Context) (wire.NodeStatus, error) {
 	c := i.node.Config
 	return wire.NodeStatus{
-		Path: c.Path(), Role: c.Role, Version: cli.Version(), Health: "ok", LedgerSize: i.size(),
+		Path: c.Path(), Role: c.Role, Version: cli.Version(), Health: "ok", LedgerSize: i.ledgerSize(),
 		Detail: map[string]string{"issuer": "signs for " + strings.Join(i.roles(), ", ")},
 	}, nil
 }
 
 func (i *Issuer) metrics() []metrics.Sample {
-	out := []metrics.Sample{{Name: "ledger_size", Help: "records of the ledger that this node has checked", Value: float64(i.size())}}
+	out := []metrics.Sample{{Name: "ledger_size", Help: "records of the ledger that this node has checked", Value: float64(i.ledgerSize())}}
 	for _, role := range i.roles() {
-		out = append(out, metrics.Sample{Name: "issuer_expires_seconds", Help: "when the issuer of the role ends, Unix time", Label: "role", Of: role,
+		out = append(out, metrics.Sample{Name: "issuer_expires_seconds", Help: "expiry of the role's issuing certificate, Unix time", Label: "role", Of: role,
 			Value: float64(i.issuers[role].Expires().Unix())})
 	}
 	return out

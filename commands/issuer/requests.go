@@ -18,9 +18,9 @@ import (
 	"statnet/wire"
 )
 
-// Requests is the folder of the nodes that are to join, a file each, as wire.JoinRequest:
+// Requests is the folder of pending join requests, with one [wire.JoinRequest] per file:
 //
-//	token create ─▶ who it will be, its patients ─▶ enroll ─▶ with its keys ─▶ roster approve ─▶ removed
+//	token create ─▶ identity and patients ─▶ enroll ─▶ with its keys ─▶ roster approve ─▶ removed
 type Requests string
 
 func requestsOf(n *node.Node) Requests { return Requests(filepath.Join(n.Config.DataDir, "requests")) }
@@ -29,7 +29,7 @@ func (r Requests) file(node string) string {
 	return filepath.Join(string(r), strings.ReplaceAll(node, "/", "-")+".json")
 }
 
-// put keeps a request, in place of an earlier one of that node.
+// put stores a request, replacing an earlier one of the same node.
 func (r Requests) put(j wire.JoinRequest) error {
 	if err := os.MkdirAll(string(r), 0o700); err != nil {
 		return err
@@ -37,10 +37,10 @@ func (r Requests) put(j wire.JoinRequest) error {
 	return disk.WriteFile(r.file(j.Node), j.Encode())
 }
 
-// of is what is known about a node that is to join.
-func (r Requests) of(node string) (wire.JoinRequest, error) {
+// get returns the stored request of a node, or an empty one.
+func (r Requests) get(node string) (wire.JoinRequest, error) {
 	text, err := os.ReadFile(r.file(node))
-	if errors.Is(err, fs.ErrNotExist) { // its token was made by an older build
+	if errors.Is(err, fs.ErrNotExist) { // an older build created the token
 		return wire.JoinRequest{Node: node}, nil
 	}
 	if err != nil {
@@ -49,30 +49,31 @@ func (r Requests) of(node string) (wire.JoinRequest, error) {
 	return wire.ParseJoin(text)
 }
 
-// filing is held while tokens and requests change, so that a token that is being voided cannot
-// file a request, and no signature is lost.
+// filing guards changes to tokens and requests, so that a token that is being voided cannot file a
+// request, and no signature is lost.
 var filing sync.Mutex
 
-// sign adds a signature, in place of the signer's earlier one.
-func (r Requests) sign(node string, a wire.Approval) error {
+// addApproval adds a signature to a request, replacing the signer's earlier one.
+func (r Requests) addApproval(node string, a wire.Approval) error {
 	filing.Lock()
 	defer filing.Unlock()
 	if err := (wire.JoinRequest{Node: node}).Check(); err != nil { // it becomes a file name
 		return err
 	}
-	j, err := r.of(node)
+	j, err := r.get(node)
 	if err != nil {
 		return err
 	}
 	if len(j.RecordKey) == 0 {
-		return wire.NewError(wire.CodeNotFound, "%s has not asked to be let in", node)
+		return wire.NewError(wire.CodeNotFound, "%s has no pending join request", node)
 	}
 	j.Approvals = append(slices.DeleteFunc(j.Approvals, func(b wire.Approval) bool { return b.Path == a.Path }), a)
 	return r.put(j)
 }
 
-// waiting lists the nodes that have enrolled, and forgets those that the ledger lists whole.
-func (r Requests) waiting(s *fsm.State) (list []wire.JoinRequest, err error) {
+// listPending returns the requests of enrolled nodes, and deletes those that the ledger has
+// fulfilled.
+func (r Requests) listPending(s *fsm.State) (list []wire.JoinRequest, err error) {
 	filing.Lock()
 	defer filing.Unlock()
 	files, err := filepath.Glob(filepath.Join(string(r), "*.json"))
@@ -84,7 +85,7 @@ func (r Requests) waiting(s *fsm.State) (list []wire.JoinRequest, err error) {
 		j, err := wire.ParseJoin(text)
 		switch {
 		case err != nil || len(j.RecordKey) == 0:
-		case letIn(s, j):
+		case isFulfilled(s, j):
 			if err := os.Remove(file); err != nil {
 				return nil, err
 			}
@@ -95,8 +96,8 @@ func (r Requests) waiting(s *fsm.State) (list []wire.JoinRequest, err error) {
 	return list, err
 }
 
-// letIn reports whether the ledger names the node with this key, and its patients.
-func letIn(s *fsm.State, j wire.JoinRequest) bool {
+// isFulfilled reports whether the ledger lists the node with this key and with all its patients.
+func isFulfilled(s *fsm.State, j wire.JoinRequest) bool {
 	c := s.Cluster()
 	if key, ok := c.RecordKey(j.Node); !ok || !slices.Equal(key, j.RecordKey) {
 		return false
@@ -106,16 +107,16 @@ func letIn(s *fsm.State, j wire.JoinRequest) bool {
 	return !slices.ContainsFunc(j.Patients, func(p string) bool { return !ok || !slices.Contains(g.Patients, p) })
 }
 
-// request is what the operators are asked for: what they said themselves when they made the
-// token, and what the node has proved to say. It returns nil if there is nothing to file: a
-// verifier of an older build says too little, and a listed server only needs a certificate.
-func (i *Issuer) request(t *pki.Token, n wire.Newcomer) (*wire.JoinRequest, error) {
+// buildJoinRequest combines what the operator specified for the token with the keys and addresses
+// that the node has authenticated. It returns nil if there is nothing to file: a verifier of an
+// older build sends too little, and a listed server only needs a certificate.
+func (i *Issuer) buildJoinRequest(t *pki.Token, n wire.Newcomer) (*wire.JoinRequest, error) {
 	role := t.Identity.Role
-	says, ok, err := n.JoinAsked(t)
+	sent, ok, err := n.JoinAsked(t)
 	if err != nil || !ok && listens(role) {
 		return nil, err
 	}
-	j, err := requestsOf(i.node).of(t.Identity.Path())
+	j, err := requestsOf(i.node).get(t.Identity.Path())
 	switch {
 	case err != nil:
 		return nil, err
@@ -126,17 +127,17 @@ func (i *Issuer) request(t *pki.Token, n wire.Newcomer) (*wire.JoinRequest, erro
 	}
 	j.RecordKey, j.TestKeys, j.Approvals = n.RecordKey, i.node.Config.Proofs.Insecure, nil
 	if role == pki.RoleServer {
-		j.Address = cmp.Or(says.Address, j.Address)
+		j.Address = cmp.Or(sent.Address, j.Address)
 	}
 	if role != pki.RoleVerifier {
 		return &j, nil
 	}
-	j.CosignKey, j.Instance = says.CosignKey, says.Instance
-	if says.Address != "" && says.Raft != "" {
-		j.Address, j.Raft = says.Address, says.Raft
+	j.CosignKey, j.Instance = sent.CosignKey, sent.Instance
+	if sent.Address != "" && sent.Raft != "" {
+		j.Address, j.Raft = sent.Address, sent.Raft
 	}
 	if j.Address == "" || j.Raft == "" {
-		return nil, wire.NewError(wire.CodeMalformed, "nobody has said where the other verifiers reach %s: enroll with --listen HOST:%d --raft-listen HOST:%d; the token is still good",
+		return nil, wire.NewError(wire.CodeMalformed, "no address is known for %s: enroll with --listen HOST:%d --raft-listen HOST:%d; the token is still valid",
 			t.Identity.Path(), config.VerifierPort, config.RaftPort)
 	}
 	return &j, nil

@@ -15,7 +15,7 @@ import (
 	"statnet/wire"
 )
 
-// waits is what the operators' commands hear from the issuer.
+// waits returns the pending requests as the operators' commands receive them.
 func (o *office) waits(t *testing.T) []wire.JoinRequest {
 	t.Helper()
 	o.node.Dialer.SetAddress("operator/op-1", o.node.Config.Renew.Address)
@@ -26,8 +26,8 @@ func (o *office) waits(t *testing.T) []wire.JoinRequest {
 	return list
 }
 
-// TestATokenReachesTheIssuer from another folder than the one that it runs in, as a service's
-// does; and the node that uses it asks there to be let in, with its patients.
+// TestATokenReachesTheIssuer creates a token from another folder than the issuer's, as with a
+// service, and checks that the node's request is filed with its patients.
 func TestATokenReachesTheIssuer(t *testing.T) {
 	o := startOffice(t)
 	elsewhere := testkit.Copy(t, filepath.Join(o.Dir, "op-1"))
@@ -59,7 +59,7 @@ func TestATokenReachesTheIssuer(t *testing.T) {
 	if err != nil || !strings.Contains(string(text), "adds one for each patient: p-0011, p-0012") {
 		t.Errorf("node.yaml does not name the patients: %v\n%s", err, text)
 	}
-	// A signature is kept for the next who must sign, one for each signer.
+	// Signatures are stored for the next signer, one per signer.
 	sig := wire.Approval{Path: "operator/op-1", Kid: make([]byte, 8), Sig: make([]byte, 64)}
 	for range 2 {
 		if err := o.node.Dialer.Issuer("op-1").Sign(t.Context(), "gateway/gw-9", sig); err != nil {
@@ -95,7 +95,7 @@ func TestAVerifierTakesAnothersPlace(t *testing.T) {
 	if len(w) != 1 || w[0].Replaces != "v1" || w[0].Address != v1.Address || len(w[0].CosignKey) != 32 || len(w[0].Instance) != 16 {
 		t.Errorf("%+v waits", w)
 	}
-	// Nobody knows where the others reach it: the token is still good.
+	// The verifier has no address, so enrolment fails and the token stays valid.
 	tok := o.token(t, "verifier/v6")
 	if _, err := enrol(t, Request{Token: tok}); cli.CodeOf(err) != cli.NotAuthorised || !strings.Contains(err.Error(), "--listen HOST:7100") {
 		t.Errorf("without an address: %v", err)
@@ -119,9 +119,9 @@ func TestInvitationsThatAreRefused(t *testing.T) {
 	operator := []string{"token", "create", "--config", o.Of(config.RoleOperator)[0].File}
 	for args, want := range map[string]string{
 		"--id gw-9 --patients P1":                    `--patients "P1": must be`,
-		"--id gw-9 --patients p-0001":                "--patients p-0001: is with gateway gw-1",
+		"--id gw-9 --patients p-0001":                "--patients p-0001: is assigned to gateway gw-1",
 		"--id gw-9 --replaces gw-7":                  "--replaces gw-7: must be another gateway",
-		"--id gw-1 --replaces gw-1":                  "--id gw-1: who replaces it needs an id that no node has had",
+		"--id gw-1 --replaces gw-1":                  "--id gw-1: a replacement needs an id that no node has had",
 		"--id v5 --replaces v1":                      "add --role verifier",
 		"--id gw-9 --host a":                         "only a verifier",
 		"--role querier --id x --patients p-1":       "only a gateway has patients",
@@ -140,7 +140,7 @@ func TestInvitationsThatAreRefused(t *testing.T) {
 	}
 }
 
-// TestAgainKeepsTheOwner: typed with sudo, the new certificate is the service's to read.
+// TestAgainKeepsTheOwner checks that the service can read a certificate that was fetched with sudo.
 func TestAgainKeepsTheOwner(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can give files away")

@@ -15,9 +15,9 @@ import (
 	"statnet/internal/node"
 )
 
-// Tokens is the folder of the tokens that were given out and not used yet: one
-// file each, named by the token's digest, mode 0600. `token create` writes them,
-// a running issuer spends them; a rename is what makes use single.
+// Tokens is the folder of enrolment tokens. Each is a file with mode 0600, named by the token's
+// digest. `token create` writes the file and the issuer spends it by renaming it, which guarantees
+// single use.
 //
 //	<32 hex digits>        not used     <32 hex digits>.used     used, kept a day for the operator
 type Tokens string
@@ -27,27 +27,27 @@ func tokensOf(n *node.Node) Tokens { return Tokens(filepath.Join(n.Config.DataDi
 const (
 	usedSuffix = ".used"
 	keepUsed   = 24 * time.Hour
-	maxTokens  = 1000 // open at once
+	maxTokens  = 1000 // unused tokens at a time
 )
 
 var lookupForm = regexp.MustCompile(`^[0-9a-f]{32}$`)
 
-// add keeps a new token, and forgets those whose time is long over.
+// add stores a new token and removes long-expired ones.
 func (t Tokens) add(tok *pki.Token, now time.Time) error {
 	dir := string(t)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("keep token: %w", err)
+		return fmt.Errorf("store token: %w", err)
 	}
-	if open, err := t.sweep(now); err != nil || open >= maxTokens {
-		return errors.Join(err, fmt.Errorf("keep token: %d are open, at most %d", open, maxTokens))
+	if open, err := t.removeExpired(now); err != nil || open >= maxTokens {
+		return errors.Join(err, fmt.Errorf("store token: %d are unused, at most %d", open, maxTokens))
 	}
 	f, err := os.OpenFile(filepath.Join(dir, tok.Lookup()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
-		return fmt.Errorf("keep token: %w", err)
+		return fmt.Errorf("store token: %w", err)
 	}
 	_, werr := f.WriteString(tok.Text())
 	if err := errors.Join(werr, f.Sync(), f.Close(), disk.SyncDir(dir)); err != nil {
-		return fmt.Errorf("keep token: %w", err)
+		return fmt.Errorf("store token: %w", err)
 	}
 	return nil
 }
@@ -59,7 +59,7 @@ func (t Tokens) void(node string) error {
 		return nil
 	}
 	for _, e := range entries {
-		if tok, unusable := t.open(e.Name()); unusable == nil && tok.Identity.Path() == node {
+		if tok, unusable := t.readUnused(e.Name()); unusable == nil && tok.Identity.Path() == node {
 			err = errors.Join(err, os.Remove(filepath.Join(string(t), e.Name())))
 		}
 	}
@@ -69,8 +69,8 @@ func (t Tokens) void(node string) error {
 	return nil
 }
 
-// open reads a token that is not used.
-func (t Tokens) open(lookup string) (*pki.Token, error) {
+// readUnused returns the token with this lookup id, or an error if it is unknown or spent.
+func (t Tokens) readUnused(lookup string) (*pki.Token, error) {
 	if !lookupForm.MatchString(lookup) { // it becomes a file name
 		return nil, errors.New("no such token")
 	}
@@ -94,7 +94,7 @@ func (t Tokens) open(lookup string) (*pki.Token, error) {
 	return tok, nil
 }
 
-// spend makes a token used. Of two at once, one fails.
+// spend marks a token as used. Of concurrent calls, only one succeeds.
 func (t Tokens) spend(lookup string) error {
 	from := filepath.Join(string(t), lookup)
 	if err := os.Rename(from, from+usedSuffix); err != nil {
@@ -103,11 +103,11 @@ func (t Tokens) spend(lookup string) error {
 		}
 		return fmt.Errorf("spend token: %w", err)
 	}
-	return disk.SyncDir(string(t)) // before anything is signed for it
+	return disk.SyncDir(string(t)) // durable before a certificate is signed
 }
 
-// sweep removes tokens a day after their end and counts the open ones.
-func (t Tokens) sweep(now time.Time) (open int, err error) {
+// removeExpired removes tokens a day after their expiry, and returns the number of usable ones.
+func (t Tokens) removeExpired(now time.Time) (open int, err error) {
 	entries, err := os.ReadDir(string(t))
 	if err != nil {
 		return 0, err
@@ -125,7 +125,7 @@ func (t Tokens) sweep(now time.Time) (open int, err error) {
 		tok, err := pki.ParseToken(string(text))
 		switch {
 		case err != nil || now.Sub(tok.Expires) > keepUsed:
-			_ = os.Remove(file) // of no use to anyone; the next sweep tries again
+			_ = os.Remove(file) // on failure, the next call tries again
 		case !used && now.Before(tok.Expires):
 			open++
 		}

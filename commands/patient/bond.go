@@ -12,14 +12,14 @@ import (
 	"statnet/ecg/ble/bluez"
 )
 
-// bondTime bounds the call to bluetoothd.
-const bondTime = 10 * time.Second
+// bondTimeout bounds the call to bluetoothd.
+const bondTimeout = 10 * time.Second
 
 // bondRemover deletes the keys of a device, and reports whether there were any.
 type bondRemover func(ctx context.Context, radio config.Radio, address ble.Address) (bool, error)
 
 func removeBlueZBond(ctx context.Context, radio config.Radio, address ble.Address) (bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, bondTime)
+	ctx, cancel := context.WithTimeout(ctx, bondTimeout)
 	defer cancel()
 	number, err := strconv.Atoi(strings.TrimPrefix(radio.Adapter, "hci"))
 	if err != nil {
@@ -34,7 +34,7 @@ func removeBlueZBond(ctx context.Context, radio config.Radio, address ble.Addres
 }
 
 // removeBonds deletes the bonds of a patient's patches, except where another patient's entry has the
-// same address. A failure is a warning, because it must not keep her heartbeats on the disk.
+// same address. A failure is only a warning, so that it cannot prevent the erasure of the records.
 func removeBonds(ctx context.Context, n *config.Node, patient string, remove bondRemover) (removed, warnings []string) {
 	removed = []string{}
 	for _, p := range n.Patches {

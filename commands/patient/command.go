@@ -1,8 +1,9 @@
-// Package patient answers residents who ask what a gateway has of them, or want it deleted. It
-// reaches a running gateway through its control socket, and opens the store of a stopped one.
+// Package patient implements `statnet patient export` and `erase`, which serve patients' requests
+// for access and erasure. It reaches a running gateway through its control socket, and opens the
+// store of a stopped one.
 //
 //	gateway.db ─▶ export ─▶ a folder of CSV files
-//	           ─▶ erase  ─▶ no byte of the patient in gateway.db; commitments on the ledger can be opened by nobody
+//	           ─▶ erase  ─▶ no data of the patient in gateway.db; the commitments on the ledger can no longer be opened
 package patient
 
 import (
@@ -27,12 +28,13 @@ import (
 	"statnet/store"
 )
 
-// Command is `statnet patient`.
+// Command returns `statnet patient`.
 func Command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "patient", Short: "Admit, move, discharge or list patients; export or erase data",
-		Long: "Run admit, move, discharge and list on the operator's machine, and export and erase on a gateway that holds or has held the patient.\n" +
-			"statnet ledger log --patient lists the queries about a patient.",
+		Long: `Run admit, move, discharge and list on the operator's machine. Run export and erase
+on a gateway that holds or has held the patient. statnet ledger log --patient lists
+the queries about a patient.`,
 	}
 	cmd.AddCommand(exportCommand(), eraseCommand())
 	return cmd
@@ -41,10 +43,10 @@ func Command() *cobra.Command {
 func exportCommand() *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
-		Use: "export PATIENT", Short: "Write everything that this gateway has recorded of a patient as CSV files",
-		Long: `Writes heartbeats, sums, pauses, interruptions and ECG of a patient into a new folder, as tables that every spreadsheet
-opens. Times are UTC. The gateway may be running or stopped. The command names every other gateway that has held the patient:
-each has the records of its own time.`,
+		Use: "export PATIENT", Short: "Export this gateway's records of a patient as CSV files",
+		Long: `Writes a patient's heartbeats, sums, pauses, interruptions and ECG as CSV files into
+a new folder. Times are UTC. The gateway may be running or stopped. The command names
+every other gateway that has held the patient, since each has only its own period.`,
 		Example: "  sudo statnet patient export p-0001",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient export p-0001"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -52,14 +54,14 @@ each has the records of its own time.`,
 			if err != nil {
 				return err
 			}
-			g, err := connect(cmd.Context(), s, cmd.CommandPath()+" "+args[0], args[0], readAvailable(cmd.Context(), nodeOf(cmd)))
+			g, err := connect(cmd.Context(), s, cmd.CommandPath()+" "+args[0], args[0], readAvailable(cmd.Context(), nodeOpener(cmd)))
 			if err != nil {
 				return err
 			}
 			defer func() { err = errors.Join(err, g.close()) }()
 			w := whereaboutsOf(args[0], s.Node.ID, g.PatientInfo)
 			if !slices.Contains(g.Stored, args[0]) {
-				return w.unknown(g.Stored)
+				return w.unknownPatientError(g.Stored)
 			}
 			files, err := export(cmd.Context(), g, w, cmp.Or(dir, args[0]))
 			if err != nil {
@@ -75,14 +77,14 @@ each has the records of its own time.`,
 			return cli.Print(cmd.OutOrStdout(), s.Globals.Output, files, rows)
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", "", "folder to make (default: one named as the patient)")
+	cmd.Flags().StringVar(&dir, "dir", "", "folder to create (default: the patient's id)")
 	return cmd
 }
 
-// open opens the store of a gateway whose service does not run.
-func open(s *nodeconfig.Setup, command string) (*store.Store, error) {
+// openStore opens the store of a stopped gateway.
+func openStore(s *nodeconfig.Setup, command string) (*store.Store, error) {
 	file := filepath.Join(s.Node.DataDir, gateway.StoreFile)
-	_, err := os.Stat(file) // opening would make one
+	_, err := os.Stat(file) // store.Open would create the file
 	if err == nil {
 		var st *store.Store
 		if st, err = store.Open(file, store.Options{Cluster: record.Origin(s.Cluster.Name, s.Genesis)}); err == nil {
@@ -103,8 +105,8 @@ func open(s *nodeconfig.Setup, command string) (*store.Store, error) {
 	return nil, err
 }
 
-// nodeOf returns the function that opens this machine's gateway identity.
-func nodeOf(cmd *cobra.Command) func() (*node.Node, error) {
+// nodeOpener returns a function that opens this machine's gateway node.
+func nodeOpener(cmd *cobra.Command) func() (*node.Node, error) {
 	return func() (*node.Node, error) {
 		n, _, err := node.FromFlags(cmd.Context(), cmd.Flags(), config.RoleGateway)
 		return n, err

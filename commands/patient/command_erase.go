@@ -17,13 +17,18 @@ func eraseCommand() *cobra.Command {
 	var yes bool
 	var wait time.Duration
 	cmd := &cobra.Command{
-		Use: "erase PATIENT", Short: "Delete everything that this gateway has recorded of a patient who has left",
-		Long: `Deletes heartbeats, sums and ECG of a patient, and what opens the patient's commitments on the ledger: nobody can learn
-anything from these any more. Other patients' records go on, and receipts of earlier answers stay valid. What stays is the pseudonym,
-and when something was recorded. It also removes the patient's patch from node.yaml and deletes its Bluetooth bond.
-It refuses while the policy gives the patient to this gateway. The gateway may be running or stopped. Right after a discharge or a move,
-the command waits until the ledger has decided about the patient's last commitment and open queries about the patient are answered.
-It names every other gateway that has held the patient: run it there too.`,
+		Use: "erase PATIENT", Short: "Erase this gateway's records of a patient who has left",
+		Long: `Deletes a patient's heartbeats, sums and ECG, and the openings of the patient's
+commitments on the ledger, which then reveal nothing. It also removes the patient's
+patch from node.yaml and deletes its Bluetooth bond. The pseudonym and the recording
+times remain on the ledger. Other patients are unaffected, and receipts of earlier
+results stay valid.
+
+The command refuses while the policy assigns the patient to this gateway. The
+gateway may be running or stopped. Right after a discharge or a move, it waits until
+the ledger has decided on the patient's last commitment and open queries about the
+patient are answered. It names every other gateway that has held the patient: run it
+there too.`,
 		Example: "  sudo statnet patient erase p-0001 --yes",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient erase p-0001"),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -34,7 +39,7 @@ It names every other gateway that has held the patient: run it there too.`,
 			if err != nil {
 				return err
 			}
-			g, err := connect(cmd.Context(), s, cmd.CommandPath()+" "+args[0], args[0], readCurrent(cmd.Context(), nodeOf(cmd)))
+			g, err := connect(cmd.Context(), s, cmd.CommandPath()+" "+args[0], args[0], readCurrent(cmd.Context(), nodeOpener(cmd)))
 			if err != nil {
 				return err
 			}
@@ -58,7 +63,7 @@ It names every other gateway that has held the patient: run it there too.`,
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&yes, "yes", false, "delete; without it nothing happens")
+	cmd.Flags().BoolVar(&yes, "yes", false, "confirm the erasure; without it nothing is deleted")
 	cmd.Flags().DurationVar(&wait, "wait", 5*time.Minute, "how long to wait for the patient's last commitment and for open queries")
 	return cmd
 }

@@ -49,10 +49,10 @@ func (e eraser) check(w whereabouts) error {
 	case e.gateway.Stale != "":
 		return &cli.Error{Code: cli.Unavailable, What: "erase " + id + ": the policy in force cannot be read", Cause: e.gateway.Stale, Next: "statnet status"}
 	case e.gateway.HeldBy(e.node.ID):
-		return &cli.Error{Code: cli.Refused, What: "erase " + id + ": the policy still has the patient", Cause: "it lists " + id + " among the patients of " + e.node.ID,
+		return &cli.Error{Code: cli.Refused, What: "erase " + id + ": the patient is still assigned to this gateway", Cause: "it lists " + id + " among the patients of " + e.node.ID,
 			Next: "on the operator's machine: statnet patient discharge " + id}
 	case !slices.Contains(e.gateway.Stored, id) && !w.heldHere() && len(e.patches()) == 0:
-		return w.unknown(e.gateway.Stored)
+		return w.unknownPatientError(e.gateway.Stored)
 	}
 	return nil
 }
@@ -61,9 +61,9 @@ func (e eraser) patches() []config.Patch {
 	return slices.DeleteFunc(slices.Clone(e.node.Patches), func(p config.Patch) bool { return p.Patient != e.patient })
 }
 
-// preview says what --yes would do.
+// preview returns an error that describes what --yes would delete.
 func (e eraser) preview(w whereabouts) error {
-	cause := "what this gateway has recorded of " + e.patient + " is nowhere else, and cannot be brought back"
+	cause := "this gateway's records of " + e.patient + " exist nowhere else and cannot be recovered"
 	for _, p := range e.patches() {
 		cause += "; " + p.ID + " would be removed from " + e.node.File
 	}
@@ -110,7 +110,8 @@ func (e eraser) removePatches(ctx context.Context) error {
 	return nil
 }
 
-// eraseRecords waits for a running gateway, and says for what. Nothing moves on in a stopped one.
+// eraseRecords erases the records, waiting up to e.wait while a running gateway still needs them.
+// It does not wait for a stopped gateway, which makes no progress.
 func (e eraser) eraseRecords(ctx context.Context) (gateway.Erasure, error) {
 	for said, waited := "", time.Duration(0); ; waited += erasePoll {
 		erasure, err := e.gateway.erase(e.patient)
@@ -120,7 +121,7 @@ func (e eraser) eraseRecords(ctx context.Context) (gateway.Erasure, error) {
 		unavailable := &cli.Error{Code: cli.Unavailable, What: "erase " + e.patient + ": " + erasure.Pending, Cause: "the records are still needed, and none is deleted yet",
 			Next: "statnet status, then the same command again"}
 		if !e.gateway.running {
-			unavailable.Cause, unavailable.Next = "they are in one record with those of other patients", "sudo systemctl start statnet-gateway, then the same command again"
+			unavailable.Cause, unavailable.Next = "they share a SAMPLE record with other patients' commitments", "sudo systemctl start statnet-gateway, then the same command again"
 			return erasure, unavailable
 		}
 		if waited >= e.wait {
@@ -136,7 +137,7 @@ func (e eraser) eraseRecords(ctx context.Context) (gateway.Erasure, error) {
 	}
 }
 
-// lines words the result.
+// lines returns the result as text for the terminal.
 func (r Erased) lines() []string {
 	lines := []string{"deleted: everything that this gateway has recorded of " + r.Patient}
 	if !r.Deleted {

@@ -37,7 +37,8 @@ func running(t *testing.T) *provision.Written {
 	return w.Written
 }
 
-// TestErase refuses whoever still belongs to the gateway, asks, and leaves the others alone.
+// TestErase checks that an assigned patient is refused, that --yes is required, and that other
+// patients are unaffected.
 func TestErase(t *testing.T) {
 	w := running(t)
 	recorded(t, w, "p-0001", "p-0002", "p-0009") // the last one has left
@@ -46,8 +47,8 @@ func TestErase(t *testing.T) {
 		code       cli.Code
 		want       string
 	}{
-		{"whose patch is configured", "p-0002 --yes", cli.Refused, "the policy still has the patient"},
-		{"whom the policy lists", "p-0001 --yes", cli.Refused, "the policy still has the patient"},
+		{"whose patch is configured", "p-0002 --yes", cli.Refused, "the patient is still assigned to this gateway"},
+		{"whom the policy lists", "p-0001 --yes", cli.Refused, "the patient is still assigned to this gateway"},
 		{"whom nobody knows", "p-0007 --yes", cli.Usage, "only of p-0001, p-0002, p-0009"},
 		{"without --yes", "p-0009", cli.Usage, "nothing is deleted yet"},
 	} {

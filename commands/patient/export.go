@@ -20,9 +20,9 @@ import (
 	"statnet/store"
 )
 
-// File is one kind of table that was written.
+// File describes one exported file, or a series of them.
 type File struct {
-	Name string `json:"name"` // below the folder; DAY and TIME stand for many
+	Name string `json:"name"` // relative to the folder; DAY and TIME are placeholders
 	Rows int    `json:"rows"`
 	What string `json:"what"`
 
@@ -32,12 +32,11 @@ type File struct {
 // gatewaysFile lists every gateway that has held the patient.
 const gatewaysFile = "gateways.csv"
 
-// export writes everything about a patient into a new folder. One that is not complete does not
-// stay.
+// export writes all records of a patient into a new folder. On failure it removes the folder.
 func export(ctx context.Context, st records, w whereabouts, dir string) (files []File, err error) {
 	id := w.patient
 	if err := os.Mkdir(dir, 0o700); errors.Is(err, fs.ErrExist) {
-		return nil, cli.Usagef("statnet patient export "+id+" --dir another-folder", "--dir %s: is there already", dir)
+		return nil, cli.Usagef("statnet patient export "+id+" --dir another-folder", "--dir %s: already exists", dir)
 	} else if err != nil {
 		return nil, cli.Usagef("statnet patient export "+id+" --dir "+filepath.Join(os.TempDir(), "letter"), "--dir: %v", err)
 	}
@@ -52,7 +51,7 @@ func export(ctx context.Context, st records, w whereabouts, dir string) (files [
 		write      func(records, string, *tables) error
 	}{
 		{"heartbeats/DAY.csv", "each heartbeat that is still kept", writeBeats},
-		{"sums.csv", "what all answers about groups are made of", writeSums},
+		{"sums.csv", "the sums from which cohort statistics are computed", writeSums},
 		{"pauses.csv", "more than 3 s between two heartbeats", writePauses},
 		{"events.csv", "what the analysis of the ECG found; no diagnosis", writeEvents},
 		{"interruptions.csv", "when no signal came", writeGaps},
@@ -80,29 +79,29 @@ func explain(id string, err error) error {
 	if !errors.Is(err, store.ErrDamaged) {
 		return err
 	}
-	return &cli.Error{Code: cli.Unexpected, What: "export " + id + ": a part of the patient's records is damaged", Cause: err.Error(), Err: err,
+	return &cli.Error{Code: cli.Unexpected, What: "export " + id + ": some of the patient's records are damaged", Cause: err.Error(), Err: err,
 		Next: "keep a copy of gateway.db; the other patients' records can be exported"}
 }
 
-// stamp writes a time, Unix microseconds, as spreadsheets read it.
-func stamp(us int64) string { return time.UnixMicro(us).UTC().Format("2006-01-02 15:04:05.000") }
+// formatMicros formats a time in Unix microseconds so that spreadsheets recognise it.
+func formatMicros(us int64) string { return time.UnixMicro(us).UTC().Format("2006-01-02 15:04:05.000") }
 
-func epoch(k int64) int64 { return k * stat.EpochSeconds * 1e6 }
+func epochMicros(k int64) int64 { return k * stat.EpochSeconds * 1e6 }
 
 func writeBeats(st records, id string, t *tables) error {
 	head := []string{"time (UTC)", "since the heartbeat before (ms)", "not in statistics because"}
 	return st.EachBeat(id, func(b ecg.Beat) error {
-		at := stamp(b.At)
+		at := formatMicros(b.At)
 		name := "heartbeats/" + at[:10] + ".csv"
 		if b.Flags&ecg.First != 0 {
 			return t.add(name, head, at, "", "first after an interruption")
 		}
-		return t.add(name, head, at, b.RR, reasons(b.Flags))
+		return t.add(name, head, at, b.RR, exclusionReasons(b.Flags))
 	})
 }
 
-// reasons says why a heartbeat is in no statistic.
-func reasons(f ecg.Flags) string {
+// exclusionReasons says why a heartbeat is excluded from statistics.
+func exclusionReasons(f ecg.Flags) string {
 	var out []string
 	for _, r := range []struct {
 		flag ecg.Flags
@@ -131,7 +130,7 @@ func writeSums(st records, id string, t *tables) error {
 		if s.N > 0 {
 			rate = fmt.Sprintf("%.1f", float64(s.H1)/float64(s.N)/10)
 		}
-		cells := []any{stamp(epoch(from)), stamp(epoch(to)), s.OBS, s.N, rate, s.REJ, s.Pauses, s.Analysable, s.Irregular, s.S1, s.S2, s.M, s.D2, s.NN50, s.NIRR, s.H1, s.H2}
+		cells := []any{formatMicros(epochMicros(from)), formatMicros(epochMicros(to)), s.OBS, s.N, rate, s.REJ, s.Pauses, s.Analysable, s.Irregular, s.S1, s.S2, s.M, s.D2, s.NN50, s.NIRR, s.H1, s.H2}
 		for _, n := range s.Bins {
 			cells = append(cells, n)
 		}
@@ -150,7 +149,7 @@ func writePauses(st records, id string, t *tables) error {
 			} else if p.Moves == strip.NoECG {
 				seen = "not recorded"
 			}
-			if err := t.add("pauses.csv", head, stamp(epoch(k)+int64(p.End)*1000), p.Ms, seen); err != nil {
+			if err := t.add("pauses.csv", head, formatMicros(epochMicros(k)+int64(p.End)*1000), p.Ms, seen); err != nil {
 				return err
 			}
 		}
@@ -167,7 +166,7 @@ func writeEvents(st records, id string, t *tables) error {
 			return nil
 		}
 		add := func(from, to int64, cells ...any) {
-			err = errors.Join(err, t.add("events.csv", head, append([]any{stamp(from), stamp(to)}, cells...)...))
+			err = errors.Join(err, t.add("events.csv", head, append([]any{formatMicros(from), formatMicros(to)}, cells...)...))
 		}
 		for _, e := range n.Events.Events {
 			rate := ""
@@ -178,28 +177,28 @@ func writeEvents(st records, id string, t *tables) error {
 		}
 		for kind, total := range n.Events.Totals {
 			if total.Count > 0 {
-				add(epoch(k), epoch(k+1), "total of "+event.Kind(kind).String(), "", total.Count, total.Seconds)
+				add(epochMicros(k), epochMicros(k+1), "total of "+event.Kind(kind).String(), "", total.Count, total.Seconds)
 			}
 		}
-		add(epoch(k), epoch(k+1), "total of ventricular beats", "", n.Events.VentricularBeats, "")
+		add(epochMicros(k), epochMicros(k+1), "total of ventricular beats", "", n.Events.VentricularBeats, "")
 		return err
 	})
 }
 
 func writeGaps(st records, id string, t *tables) error {
 	return st.EachGap(id, func(g store.Gap) error {
-		return t.add("interruptions.csv", []string{"from (UTC)", "to (UTC)", "cause"}, stamp(g.From), stamp(g.To), g.Cause)
+		return t.add("interruptions.csv", []string{"from (UTC)", "to (UTC)", "cause"}, formatMicros(g.From), formatMicros(g.To), g.Cause)
 	})
 }
 
 func writeStrips(st records, id string, t *tables) error {
 	head := []string{"time (UTC)", "ECG (µV)"}
 	return st.EachStrip(id, func(s strip.Strip) error {
-		at := stamp(s.From)
+		at := formatMicros(s.From)
 		name := "ecg/" + at[:10] + "/" + strings.ReplaceAll(at[11:19], ":", "-") + ".csv"
 		for i, uv := range s.Microvolts {
 			us := s.From + int64(i)*1e9/s.RateMilliHz
-			if err := t.add(name, head, stamp(us), uv); err != nil {
+			if err := t.add(name, head, formatMicros(us), uv); err != nil {
 				return err
 			}
 		}

@@ -19,10 +19,11 @@ import (
 	"statnet/store"
 )
 
-// catchUpTime bounds how long an export from a stopped gateway waits for the verifiers.
-const catchUpTime = 5 * time.Second
+// catchUpTimeout bounds how long an export from a stopped gateway waits for the verifiers.
+const catchUpTimeout = 5 * time.Second
 
-// records are the rows of patients: a [store.Store], or [gateway.Records] of a running gateway.
+// records reads patients' rows from a [store.Store], or from [gateway.Records] of a running
+// gateway.
 type records interface {
 	EachBeat(id string, f func(ecg.Beat) error) error
 	EachSum(id string, f func(store.Sum) error) error
@@ -56,7 +57,7 @@ func connect(ctx context.Context, s *nodeconfig.Setup, command, id string, read 
 	case !errors.Is(err, control.ErrNotRunning) && !errors.Is(err, control.ErrUnknown):
 		return nil, err
 	}
-	st, err := open(s, command)
+	st, err := openStore(s, command)
 	if err != nil {
 		return nil, err
 	}
@@ -88,8 +89,8 @@ func readCurrent(ctx context.Context, openNode func() (*node.Node, error)) ledge
 	}
 }
 
-// readAvailable reads the gateway's own copy of the ledger, and as much more as the verifiers give.
-// It never fails: a patient gets her records even if the cluster is gone.
+// readAvailable reads the gateway's own copy of the ledger, and whatever the verifiers can add. It
+// never fails, so that a patient can get an export even if the cluster is gone.
 func readAvailable(ctx context.Context, openNode func() (*node.Node, error)) ledgerReader {
 	return func(use func(*chain.Follower) error) (stale string, _ error) {
 		n, err := openNode()
@@ -98,7 +99,7 @@ func readAvailable(ctx context.Context, openNode func() (*node.Node, error)) led
 		}
 		defer n.Close()
 		err = n.ReadKept(ctx, func(ctx context.Context, f *chain.Follower) error {
-			ctx, cancel := context.WithTimeout(ctx, catchUpTime)
+			ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 			defer cancel()
 			if n.CatchUp(ctx, f) != nil {
 				stale = "the verifiers do not answer"
@@ -112,9 +113,9 @@ func readAvailable(ctx context.Context, openNode func() (*node.Node, error)) led
 	}
 }
 
-// eraseStopped erases a patient from the store of a stopped gateway, unless a signed SAMPLE about her
-// waits for its BATCH: verifiers may ask for its proofs again, and it holds the other patients'
-// commitments too.
+// eraseStopped erases a patient from the store of a stopped gateway, unless a signed SAMPLE about
+// the patient is waiting for its BATCH. Verifiers may request that SAMPLE's proofs again, and it
+// also holds other patients' commitments.
 func eraseStopped(ctx context.Context, st *store.Store, id string) (e gateway.Erasure, err error) {
 	err = st.Samples(0, func(_ int64, sm store.Sample) error {
 		if !sm.Status.Final() && sm.Status != store.SampleProven && slices.Contains(sm.Patients, id) {

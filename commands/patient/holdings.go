@@ -14,7 +14,7 @@ import (
 // Holding is a period in which a gateway held the patient.
 type Holding struct {
 	fsm.Holding
-	Here bool `json:"this_gateway"` // the command ran on it; any other gateway is still to do
+	Here bool `json:"this_gateway"` // the command ran on this gateway; it must be repeated on the others
 }
 
 // whereabouts names every gateway that ever held a patient, as seen from one of them.
@@ -36,7 +36,7 @@ func (w whereabouts) heldHere() bool {
 	return slices.ContainsFunc(w.holdings, func(h Holding) bool { return h.Here })
 }
 
-// others lists the gateways that are still to do, each once.
+// others lists, once each, the other gateways that have held the patient.
 func (w whereabouts) others() []string {
 	ids := []string{}
 	for _, h := range w.holdings {
@@ -47,7 +47,8 @@ func (w whereabouts) others() []string {
 	return ids
 }
 
-// describe returns a line for each period, which for another gateway says what next makes of it.
+// describe returns a line for each period. For another gateway, next supplies the step to take
+// there.
 func (w whereabouts) describe(next func(Holding) string) (lines []string) {
 	for _, h := range w.holdings {
 		todo := "this gateway"
@@ -74,7 +75,7 @@ func (h Holding) period() string {
 	return from + " " + to
 }
 
-// machine names where the records of a period are.
+// machine names the machine that stores the records of this period.
 func (h Holding) machine() string {
 	if h.Retired != "" {
 		return "the " + h.Retired + " machine of " + h.Gateway
@@ -103,13 +104,13 @@ func (w whereabouts) holdsNow(id string) bool {
 	return slices.ContainsFunc(w.holdings, func(h Holding) bool { return h.Gateway == id && h.To.IsZero() })
 }
 
-// unknown refuses a patient of whom this gateway has recorded nothing.
-func (w whereabouts) unknown(stored []string) error {
+// unknownPatientError returns the error for a patient of whom this gateway has no records.
+func (w whereabouts) unknownPatientError(stored []string) error {
 	return cli.Usagef(w.lookElsewhere("statnet policy show says which gateway has a patient"),
-		"PATIENT %s: this gateway has recorded nothing of this patient, only of %s", w.patient, strings.Join(stored, ", "))
+		"PATIENT %s: this gateway has no records of this patient, only of %s", w.patient, strings.Join(stored, ", "))
 }
 
-// lookElsewhere advises the other gateways, or else otherwise.
+// lookElsewhere returns advice to try the other gateways, or the text otherwise if there are none.
 func (w whereabouts) lookElsewhere(otherwise string) string {
 	if others := w.others(); len(others) > 0 {
 		return "the same command on every other gateway that has held the patient: " + strings.Join(others, ", ")
@@ -122,7 +123,7 @@ func (w whereabouts) write(t *tables) error {
 		if at.IsZero() {
 			return ""
 		}
-		return stamp(at.UnixMicro())
+		return formatMicros(at.UnixMicro())
 	}
 	for _, h := range w.holdings {
 		in := "no"

@@ -138,7 +138,7 @@ func TestExportRefuses(t *testing.T) {
 		{"before anything was recorded", []string{"p-0001"}, nil, "this gateway has recorded nothing yet"},
 		{"a stranger", []string{"p-0009"}, func() { recorded(t, w, "p-0001", "p-0002") }, "only of p-0001, p-0002"},
 		{"nobody", nil, nil, "PATIENT: 0 given"},
-		{"into a folder that is there", []string{"p-0001", "--dir", w.Dir}, nil, "is there already"},
+		{"into a folder that is there", []string{"p-0001", "--dir", w.Dir}, nil, "already exists"},
 		{"while the gateway runs", []string{"p-0001"}, func() { opened(t, w) }, "the gateway runs"},
 	} {
 		if tt.before != nil {

@@ -70,8 +70,8 @@ func serve(t *testing.T, w *provision.Written) {
 	})
 }
 
-// TestAMovedPatientOnARunningGateway: her old gateway exports the same files running as stopped,
-// erases her with her entry in node.yaml, and names the gateway that is still to do.
+// TestAMovedPatientOnARunningGateway checks that the old gateway exports the same files whether
+// running or stopped, erases the records and the entry in node.yaml, and names the other gateway.
 func TestAMovedPatientOnARunningGateway(t *testing.T) {
 	w := running(t)
 	recordedIn(t, w, time.Now().Unix()/300-12, "p-0001", "p-0002") // too recent to be tidied away

@@ -11,21 +11,22 @@ import (
 	"statnet/internal/cli"
 )
 
-// utf8Mark tells spreadsheets what the bytes are; without it µ comes out wrong.
+// utf8Mark is the byte order mark, without which spreadsheets misread µ.
 const utf8Mark = "\ufeff"
 
 // tables writes CSV files below a folder, one after another.
 type tables struct {
 	ctx  context.Context
 	dir  string
-	rows int // in all of them
+	rows int // total over all files
 
-	name string // of the open one
+	name string // of the open file
 	file *os.File
 	csv  *csv.Writer
 }
 
-// add writes a row into a file, which begins with a head. Rows of one file come together.
+// add writes a row to the named file, starting the file with head if it is new. The rows of one
+// file must be added consecutively.
 func (t *tables) add(name string, head []string, cells ...any) error {
 	if name != t.name {
 		if err := t.begin(name, head); err != nil {
