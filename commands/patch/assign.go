@@ -29,7 +29,7 @@ type assignment struct {
 	address ble.Address
 	limit   time.Duration // of the pairing
 
-	profile, addressType                     string // "" to find out
+	profile, addressType                     string // "" means detect
 	unencrypted, legacy, reassign, synthetic bool
 
 	states []gateway.PatchState // before the change; nil if the gateway is stopped
@@ -40,7 +40,7 @@ func (a *assignment) run(ctx context.Context) (out Assigned, err error) {
 	if err != nil {
 		return out, explainEdit(a.node, err)
 	}
-	if err := a.check(stored); err != nil {
+	if err := a.precheck(stored); err != nil {
 		return out, err
 	}
 	entry := a.syntheticEntry()
@@ -51,7 +51,7 @@ func (a *assignment) run(ctx context.Context) (out Assigned, err error) {
 	}
 	out = Assigned{Schema: "statnet.patch-assign.v1", Patient: a.patient, Gateway: a.node.ID, DeletesSynthetic: !a.synthetic && stored == gateway.SyntheticRecordings}
 	out.Changed, err = nodeconfig.EditPatches(a.node.File, func(patches []config.Patch) ([]config.Patch, error) {
-		return a.place(patches, entry, &out)
+		return a.insertEntry(patches, entry, &out)
 	})
 	if err != nil {
 		return out, explainEdit(a.node, err)
@@ -74,16 +74,16 @@ func (a *assignment) inspectGateway(ctx context.Context) (stored gateway.Recordi
 		return stored, nil
 	}
 	if stored, err = gateway.ReadRecordings(ctx, a.node.DataDir, a.patient); err != nil && a.synthetic {
-		return stored, fmt.Errorf("look at the recordings of %s: %w", a.patient, err)
+		return stored, fmt.Errorf("read the recordings of %s: %w", a.patient, err)
 	}
 	return stored, nil
 }
 
-// check refuses what is known to fail before the radio is used, so that no needless bond is made.
-func (a *assignment) check(stored gateway.Recordings) error {
+// precheck fails early, before the radio is used, so that a doomed assignment creates no bond.
+func (a *assignment) precheck(stored gateway.Recordings) error {
 	entry := a.syntheticEntry()
 	if a.synthetic && stored == gateway.RealRecordings {
-		return a.refuseSynthetic("this gateway has real recordings of her, which a synthetic source would delete")
+		return a.refuseSynthetic("this gateway has real recordings of the patient, which a synthetic source would delete")
 	}
 	if !a.synthetic { // type and profile are not known yet
 		entry = config.Patch{Patient: a.patient, Address: a.address.String(), AddressType: "public", Profile: a.profiles[0].ID}
@@ -94,7 +94,7 @@ func (a *assignment) check(stored gateway.Recordings) error {
 	}
 	n, err := config.ParseNode(a.node.File, text)
 	if err == nil {
-		n.Patches, err = a.place(n.Patches, entry, new(Assigned))
+		n.Patches, err = a.insertEntry(n.Patches, entry, new(Assigned))
 	}
 	if err == nil {
 		_, err = config.WithPatches(a.node.File, text, n.Patches)
@@ -102,7 +102,7 @@ func (a *assignment) check(stored gateway.Recordings) error {
 	return explainEdit(a.node, err)
 }
 
-// syntheticEntry is a live source whose heart depends on the patient's id.
+// syntheticEntry returns a live synthetic source that is seeded by the patient's id.
 func (a *assignment) syntheticEntry() config.Patch {
 	seed := fnv.New32a()
 	_, _ = seed.Write([]byte(a.patient))
@@ -113,8 +113,8 @@ func (a *assignment) refuseSynthetic(cause string) error {
 	return &cli.Error{Code: cli.Refused, What: "assign a synthetic source to " + a.patient, Cause: cause, Next: "use another patient id for the trial"}
 }
 
-// place returns the patches with entry as the patient's only one, and notes in out what that changes.
-func (a *assignment) place(patches []config.Patch, entry config.Patch, out *Assigned) ([]config.Patch, error) {
+// insertEntry returns patches with entry as the patient's only one, and records the changes in out.
+func (a *assignment) insertEntry(patches []config.Patch, entry config.Patch, out *Assigned) ([]config.Patch, error) {
 	entry.ID = unusedID(patches)
 	if i := indexOfAddress(patches, entry.Address); i >= 0 && patches[i].Patient != a.patient {
 		if err := a.checkRelease(patches[i]); err != nil {
@@ -130,11 +130,11 @@ func (a *assignment) place(patches []config.Patch, entry config.Patch, out *Assi
 	}
 	switch old := patches[i]; {
 	case a.synthetic && old.Source.Kind != config.SourceSynth:
-		return nil, a.refuseSynthetic("she has the real source " + old.ID + ", whose recordings a synthetic one would delete")
+		return nil, a.refuseSynthetic("the patient has the real source " + old.ID + ", whose recordings a synthetic one would delete")
 	case a.synthetic && old.Source.Live:
 		entry = old
 	case indexOfAddress(patches, entry.Address) == i:
-		entry.Address = old.Address // as it is spelt
+		entry.Address = old.Address // keep its spelling
 	default:
 		out.Replaced = old.Address
 	}
@@ -144,18 +144,19 @@ func (a *assignment) place(patches []config.Patch, entry config.Patch, out *Assi
 	return patches, nil
 }
 
-// checkRelease refuses to take a device from another patient, unless the operator says that she no
-// longer wears it or the running gateway says that she is not its patient.
-func (a *assignment) checkRelease(hers config.Patch) error {
-	if a.reassign || slices.ContainsFunc(a.states, func(s gateway.PatchState) bool { return s.Patient == hers.Patient && s.Waits() }) {
+// checkRelease refuses to take a device from another patient, unless --reassign is given or the
+// running gateway reports that the policy no longer assigns that patient to it.
+func (a *assignment) checkRelease(other config.Patch) error {
+	if a.reassign || slices.ContainsFunc(a.states, func(s gateway.PatchState) bool { return s.Patient == other.Patient && s.Waits() }) {
 		return nil
 	}
-	return &cli.Error{Code: cli.Refused, What: "assign " + hers.Address + " to " + a.patient + ": " + hers.Patient + " has this patch",
-		Cause: "while " + hers.Patient + " wears it, her heartbeats would be stored as those of " + a.patient,
+	return &cli.Error{Code: cli.Refused, What: "assign " + other.Address + " to " + a.patient + ": " + other.Patient + " has this patch",
+		Cause: "while " + other.Patient + " wears it, those heartbeats would be stored as those of " + a.patient,
 		Next:  "check the address with sudo statnet patch scan; if " + a.patient + " wears this patch now, repeat the command with --reassign"}
 }
 
-// indexOfAddress finds the patch with an address, however that is spelt. No patch has "".
+// indexOfAddress returns the index of the patch with this address, in any spelling, or -1. The
+// empty address matches no patch.
 func indexOfAddress(patches []config.Patch, address string) int {
 	want, err := ble.ParseAddress(address)
 	return slices.IndexFunc(patches, func(p config.Patch) bool {

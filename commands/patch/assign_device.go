@@ -38,7 +38,7 @@ func (a *assignment) findDevice(ctx context.Context) (entry config.Patch, err er
 		entry, err = a.pairDevice(ctx, entry)
 	}
 	if err == nil && entry.Profile == "" {
-		err = a.needProfile("no profile recognises its name or its services")
+		err = a.missingProfileError("no profile recognises its name or its services")
 	}
 	return entry, err
 }
@@ -50,7 +50,7 @@ func (a *assignment) unblock(entry config.Patch) error {
 	return a.radio.unblock(&n)
 }
 
-func (a *assignment) needProfile(cause string) error {
+func (a *assignment) missingProfileError(cause string) error {
 	return &cli.Error{Code: cli.Usage, What: "assign " + a.address.String() + ": its profile is not known", Cause: cause,
 		Next: "repeat the command with --profile; statnet patch list names the profiles"}
 }
@@ -77,7 +77,7 @@ func (a *assignment) scanDevice(ctx context.Context, entry config.Patch) (config
 		return entry, nil
 	}
 	if !kernel && a.gatewayUsesRadio() {
-		return entry, a.needProfile("with raw HCI the running gateway has the adapter to itself, so the patch cannot be scanned")
+		return entry, a.missingProfileError("with raw HCI the running gateway has the adapter to itself, so the patch cannot be scanned")
 	}
 	stack := a.radio.selectStack(ctx, a.settings)
 	defer stack.close()

@@ -15,14 +15,14 @@ import (
 	"statnet/roles/gateway/control"
 )
 
-// How long `patch assign` waits for a link, and how often it looks.
+// How long `patch assign` waits for a link, and how often it polls.
 const (
 	linkWait = 20 * time.Second
 	linkPoll = 250 * time.Millisecond
 )
 
 // stateStopped is the state of a patch while no gateway runs.
-const stateStopped = "stopped: the gateway takes node.yaml over when it starts"
+const stateStopped = "stopped: the gateway reads node.yaml when it starts"
 
 // Assigned is the result of `patch assign`.
 type Assigned struct {
@@ -49,7 +49,8 @@ func (r *Assigned) describe(p config.Patch) {
 	r.Paired, r.Legacy, r.Synthetic = p.Paired, p.LegacyPairing, !p.Radio()
 }
 
-// awaitState has the gateway take node.yaml over, and waits a while for a link that is down.
+// awaitState makes the gateway reload node.yaml, and waits up to [linkWait] for the link to come
+// up.
 func (r *Assigned) awaitState(ctx context.Context, n *config.Node) error {
 	states, running, err := reloadGateway(ctx, n)
 	r.State = stateStopped
@@ -76,7 +77,7 @@ func reloadGateway(ctx context.Context, n *config.Node) (states []gateway.PatchS
 		return nil, false, nil
 	}
 	if err != nil {
-		err = &cli.Error{Code: cli.Unavailable, What: n.File + " is written, but the running gateway has not taken it over", Cause: err.Error(),
+		err = &cli.Error{Code: cli.Unavailable, What: n.File + " is written, but the running gateway has not reloaded it", Cause: err.Error(),
 			Next: "correct the cause and repeat the command, or sudo systemctl restart statnet-gateway", Err: err}
 	}
 	return states, true, err
@@ -103,7 +104,7 @@ func (r *Assigned) rows() cli.Rows {
 	note(r.Replaced != "", r.Replaced+" is no longer used; the recording of "+r.Patient+" continues with the new patch")
 	note(r.TakenFrom != "", r.TakenFrom+" had this patch and has none now")
 	note(r.DeletesSynthetic, "the synthetic data of "+r.Patient+" is deleted when this patch starts")
-	note(gateway.PatchState{State: r.State}.Waits(), "it starts by itself after statnet patient admit "+r.Patient+" --gateway "+r.Gateway+" (or patient move) on the operator's machine")
+	note(gateway.PatchState{State: r.State}.Waits(), "recording starts automatically after statnet patient admit "+r.Patient+" --gateway "+r.Gateway+" (or patient move) on the operator's machine")
 	note(strings.HasPrefix(r.State, "down: "), "the gateway keeps trying to connect; sudo statnet doctor shows the state")
 	return rows
 }
@@ -113,7 +114,7 @@ type Removed struct {
 	Schema  string `json:"schema"`
 	Patient string `json:"patient"`
 	Changed bool   `json:"changed"`         // node.yaml
-	Running bool   `json:"gateway_running"` // and has taken it over
+	Running bool   `json:"gateway_running"` // and has reloaded node.yaml
 }
 
 func removePatch(ctx context.Context, n *config.Node, patient string) (r Removed, err error) {
@@ -128,9 +129,9 @@ func removePatch(ctx context.Context, n *config.Node, patient string) (r Removed
 func (r Removed) rows() cli.Rows {
 	rows := cli.Rows{Head: []string{"PATIENT", "PATCH"}}
 	if r.Changed {
-		rows.Add(r.Patient, "removed from node.yaml; her recordings stay")
+		rows.Add(r.Patient, "removed from node.yaml; the recordings remain")
 	} else {
-		rows.Add(r.Patient, "nothing to do: she has none on this gateway")
+		rows.Add(r.Patient, "nothing to do: the patient has no patch on this gateway")
 	}
 	return rows
 }

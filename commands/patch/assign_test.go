@@ -42,7 +42,7 @@ func setPatches(t *testing.T, file, lines string) {
 func typePatch(t *testing.T, r radio, file, args string) (string, error) {
 	t.Helper()
 	r.unblock = func(*config.Node) error { return nil }
-	out, _, err := wardtest.Type(t.Context(), command(r), append(strings.Fields(args), "--config", file)...)
+	out, _, err := wardtest.Type(t.Context(), newCommand(r), append(strings.Fields(args), "--config", file)...)
 	if failure, ok := errors.AsType[*cli.Error](err); ok {
 		out = failure.Error() + "\n" + failure.Detail + "\n" + failure.Next
 	}
@@ -95,7 +95,7 @@ func TestAssign(t *testing.T) {
 	}
 }
 
-// TestSyntheticNeverReplacesRealRecordings: they would be deleted, although node.yaml no longer has her patch.
+// TestSyntheticNeverReplacesRealRecordings covers recordings whose patch is no longer in node.yaml.
 func TestSyntheticNeverReplacesRealRecordings(t *testing.T) {
 	file := gatewayFile(t, "patches: []")
 	dir := filepath.Join(filepath.Dir(file), "data")

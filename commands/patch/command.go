@@ -26,21 +26,23 @@ type radio struct {
 	unblock func(*config.Node) error // lifts the rfkill soft block of the adapter that a gateway needs
 }
 
-// Command is `statnet patch`.
+// Command returns `statnet patch`.
 func Command() *cobra.Command {
-	return command(radio{open: openAdapter, unblock: setup.UnblockAdapter, run: func(o ble.Order) Runner { return &bluetooth.Child{Order: o} }})
+	return newCommand(radio{open: openAdapter, unblock: setup.UnblockAdapter, run: func(o ble.Order) Runner { return &bluetooth.Child{Order: o} }})
 }
 
-func command(r radio) *cobra.Command {
+func newCommand(r radio) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "patch", Short: "Find, test, pair and assign Bluetooth ECG patches",
-		Long: "Finds, pairs and tries Bluetooth patches, and assigns them to patients. A gateway with radio.stack: kernel keeps recording meanwhile. With raw HCI the adapter serves one program, so stop the gateway before scan and test.",
+		Long: `Finds, pairs and tests Bluetooth patches, and assigns them to patients. A gateway
+with radio.stack: kernel keeps recording meanwhile. With raw HCI only one program can
+use the adapter, so stop the gateway before scan and test.`,
 	}
 	cmd.AddCommand(listCommand(), scanCommand(r), pairCommand(r), testCommand(r), assignCommand(r), removeCommand())
 	return cmd
 }
 
-// settings are what the commands share.
+// settings holds the configuration that all patch commands share.
 type settings struct {
 	node     *config.Node // nil without node.yaml
 	profiles []ble.Profile
@@ -49,8 +51,8 @@ type settings struct {
 	output   cli.Format
 }
 
-// load reads flags and, if --config names one, node.yaml.
-func load(f *pflag.FlagSet) (s settings, err error) {
+// loadSettings reads the flags and, if --config is given, node.yaml.
+func loadSettings(f *pflag.FlagSet) (s settings, err error) {
 	text, _ := f.GetString(cli.FlagOutput)
 	if s.output, err = cli.ParseFormat(text); err != nil {
 		return s, err
@@ -85,13 +87,13 @@ func load(f *pflag.FlagSet) (s settings, err error) {
 }
 
 func profileFlag(f *pflag.FlagSet) {
-	f.StringSlice("profiles", nil, "files with further profiles, beside those of node.yaml")
+	f.StringSlice("profiles", nil, "profile files to load in addition to those of node.yaml")
 }
 
 func adapterFlags(f *pflag.FlagSet, length time.Duration) {
 	profileFlag(f)
 	f.String("adapter", "", "Bluetooth adapter (default: node.yaml's, else the first)")
-	f.Duration("time", length, "how long, 1s to 10m")
+	f.Duration("time", length, "duration, 1s to 10m")
 }
 
 func radioFlags(f *pflag.FlagSet) {
@@ -99,7 +101,7 @@ func radioFlags(f *pflag.FlagSet) {
 	f.String("stack", "", "kernel or hci (default: node.yaml's, else kernel if bluetoothd manages the adapter)")
 }
 
-func length(f *pflag.FlagSet) (time.Duration, error) {
+func durationFlag(f *pflag.FlagSet) (time.Duration, error) {
 	d, _ := f.GetDuration("time")
 	if d < time.Second || d > 10*time.Minute {
 		return 0, cli.Usagef("statnet patch --help", "--time %v: must be 1s to 10m, e.g. 10s", d)
@@ -122,14 +124,14 @@ var verified = map[string]bool{"heart-rate-service": true, "polar-pmd": true}
 
 func listCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "list [--profiles FILE]", Short: "List the kinds of patches that are known", Args: cobra.NoArgs,
-		Long: "Lists the built-in profiles and those of node.yaml and --profiles. Only those marked so have been checked against bytes of a real device.",
+		Use: "list [--profiles FILE]", Short: "List the known device profiles", Args: cobra.NoArgs,
+		Long: "Lists the built-in profiles and those of node.yaml and --profiles. The column\nCHECKED shows which ones were tested against data captured from a real device.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := load(cmd.Flags())
+			s, err := loadSettings(cmd.Flags())
 			if err != nil {
 				return err
 			}
-			kinds := list(s.profiles)
+			kinds := describeProfiles(s.profiles)
 			rows := cli.Rows{Head: []string{"PROFILE", "KIND", "HZ", "DATA", "ORIGIN", "CHECKED"}}
 			for _, k := range kinds {
 				rate, checked := "-", "no: published layout"
@@ -151,7 +153,7 @@ func listCommand() *cobra.Command {
 	return cmd
 }
 
-func list(profiles []ble.Profile) (out []Kind) {
+func describeProfiles(profiles []ble.Profile) (out []Kind) {
 	builtin, _ := bluetooth.Profiles(nil)
 	for i, p := range profiles {
 		k := Kind{ID: p.ID, Kind: p.Kind, RateHz: p.RateHz, Data: p.Data.Char.String(), Origin: "built-in"}
@@ -168,13 +170,13 @@ func list(profiles []ble.Profile) (out []Kind) {
 func scanCommand(r radio) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "scan [--time 10s]", Short: "List the Bluetooth devices in range", Args: cobra.NoArgs,
-		Long: "Lists the Bluetooth LE devices in range, the profiles that recognise them, and lines for node.yaml. It connects to nothing.",
+		Long: "Lists the Bluetooth LE devices in range, the profiles that recognise them, and\nlines for node.yaml. It connects to nothing.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := load(cmd.Flags())
+			s, err := loadSettings(cmd.Flags())
 			if err != nil {
 				return err
 			}
-			d, err := length(cmd.Flags())
+			d, err := durationFlag(cmd.Flags())
 			if err != nil {
 				return err
 			}
@@ -196,18 +198,23 @@ func scanCommand(r radio) *cobra.Command {
 
 func testCommand(r radio) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "test [PATCH] [--address A --address-type T --profile P]", Short: "Connect to one patch and say how it does", Args: cobra.MaximumNArgs(1),
-		Long: "Connects to one patch of node.yaml, or to one that is named by its address, and says what it sends within --time, from its first data on; some take half a minute to send any. It uses a bond if there is one, and says whether the link is encrypted. --output json adds the versions of this machine's software for a bug report, and contains no ECG and no key. Nothing is stored. Exit code 7 if it delivers nothing usable.",
+		Use: "test [PATCH] [--address A --address-type T --profile P]", Short: "Connect to one patch and report on its signal", Args: cobra.MaximumNArgs(1),
+		Long: `Connects to a patch of node.yaml, or to one given by its address, and reports what it
+sends within --time of its first data. Some patches take half a minute to start. An
+existing bond is used, and the report says whether the link is encrypted.
+
+--output json adds this machine's software versions, for a bug report; it contains no
+ECG and no key. Nothing is stored. The exit code is 7 if no usable data arrives.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			s, err := load(cmd.Flags())
+			s, err := loadSettings(cmd.Flags())
 			if err != nil {
 				return err
 			}
-			d, err := length(cmd.Flags())
+			d, err := durationFlag(cmd.Flags())
 			if err != nil {
 				return err
 			}
-			p, a, random, err := s.chosen(cmd.Flags(), args)
+			p, a, random, err := s.selectPatch(cmd.Flags(), args)
 			if err != nil {
 				return err
 			}
@@ -229,20 +236,21 @@ func testCommand(r radio) *cobra.Command {
 			}
 			if !t.OK() {
 				cause, next := t.remedy()
-				return &cli.Error{Code: cli.Unavailable, What: "patch " + t.Address + " does not deliver", Cause: cause, Next: next}
+				return &cli.Error{Code: cli.Unavailable, What: "patch " + t.Address + " delivers no usable data", Cause: cause, Next: next}
 			}
 			return nil
 		},
 	}
 	radioFlags(cmd.Flags())
 	cmd.Flags().String("address", "", "device address, e.g. c0:11:22:33:44:55")
-	cmd.Flags().String("address-type", "random", "public or random; patch scan shows it. Not given, an address that cannot be random is public")
-	cmd.Flags().String("profile", "", "what kind it is; patch list names them")
+	cmd.Flags().String("address-type", "random", "public or random, as patch scan shows it; by default, an address that cannot be random is public")
+	cmd.Flags().String("profile", "", "device profile; see patch list")
 	return cmd
 }
 
-// chosen is the patch of the arguments: one of node.yaml, or one by flags.
-func (s settings) chosen(f *pflag.FlagSet, args []string) (p ble.Profile, a ble.Address, random bool, err error) {
+// selectPatch returns the patch that the arguments name: one of node.yaml, or one described by
+// flags.
+func (s settings) selectPatch(f *pflag.FlagSet, args []string) (p ble.Profile, a ble.Address, random bool, err error) {
 	const help = "statnet patch test --help"
 	address, _ := f.GetString("address")
 	kind, _ := f.GetString("address-type")
@@ -251,7 +259,7 @@ func (s settings) chosen(f *pflag.FlagSet, args []string) (p ble.Profile, a ble.
 	case len(args) == 1 && address != "":
 		return p, a, false, cli.Usagef(help, "give PATCH or --address, not both, e.g. statnet patch test patch-1 --config node.yaml")
 	case len(args) == 1:
-		found, err := s.ofNode(args[0])
+		found, err := s.findNodePatch(args[0])
 		if err != nil {
 			return p, a, false, err
 		}
@@ -286,7 +294,7 @@ func (s settings) isPaired(a ble.Address) bool {
 	})
 }
 
-func (s settings) ofNode(id string) (config.Patch, error) {
+func (s settings) findNodePatch(id string) (config.Patch, error) {
 	if s.node == nil {
 		return config.Patch{}, cli.Usagef("statnet patch test --help", "patch %s: --config is needed to look it up, e.g. --config node.yaml", id)
 	}

@@ -18,17 +18,20 @@ const assignHelp = "statnet patch assign --help"
 func assignCommand(r radio) *cobra.Command {
 	var a assignment
 	cmd := &cobra.Command{
-		Use: "assign PATIENT (ADDRESS | --synthetic)", Short: "Give a patient a patch, or swap it, while the others are recorded", Args: cobra.RangeArgs(1, 2),
-		Long: "Writes the patient's entry in this gateway's node.yaml, has the running gateway take it over, and prints the patch's state. " +
-			"With radio.stack: kernel it pairs as patch pair does, or keeps an existing bond, and the link is encrypted. " +
-			"A new address replaces the patient's patch and continues her recording. The patch waits until the policy gives the patient to this gateway. " +
-			"A real patch deletes the patient's synthetic data. The command needs root.",
+		Use: "assign PATIENT (ADDRESS | --synthetic)", Short: "Assign or swap a patient's patch without interrupting the others", Args: cobra.RangeArgs(1, 2),
+		Long: `Writes the patient's entry in this gateway's node.yaml, makes the running gateway
+reload it, and prints the patch's state. With radio.stack: kernel it pairs as patch
+pair does, or keeps an existing bond, so that the link is encrypted.
+
+A new address replaces the patient's patch and continues the recording. The patch
+waits until the policy assigns the patient to this gateway. Assigning a real patch
+deletes the patient's synthetic data. The command needs root.`,
 		Example: "  sudo statnet patch assign p-0010 c0:11:22:33:44:55",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if a.settings, err = loadGateway(cmd.Flags()); err != nil {
 				return err
 			}
-			if a.limit, err = length(cmd.Flags()); err != nil {
+			if a.limit, err = durationFlag(cmd.Flags()); err != nil {
 				return err
 			}
 			if err := a.readArguments(args); err != nil {
@@ -43,11 +46,11 @@ func assignCommand(r radio) *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&a.profile, "profile", "", "what kind of patch it is; patch list names them (default: the best that recognises it)")
+	f.StringVar(&a.profile, "profile", "", "device profile; see patch list (default: the best match)")
 	f.StringVar(&a.addressType, "address-type", "", "public or random, for --unencrypted (default: as the patch advertises)")
 	f.BoolVar(&a.unencrypted, "unencrypted", false, "do not pair: anybody in radio range can read the signal and imitate the patch")
 	f.BoolVar(&a.legacy, "legacy", false, "accept legacy pairing, whose key an eavesdropper on the pairing can compute")
-	f.BoolVar(&a.reassign, "reassign", false, "take the patch from the patient who has it in node.yaml; she must no longer wear it")
+	f.BoolVar(&a.reassign, "reassign", false, "take the patch from the patient who has it in node.yaml and no longer wears it")
 	f.BoolVar(&a.synthetic, "synthetic", false, "record a synthetic ECG in place of a patch, for a trial")
 	f.Duration("time", time.Minute, "how long to try to pair, 1s to 10m")
 	return cmd
@@ -55,9 +58,9 @@ func assignCommand(r radio) *cobra.Command {
 
 func removeCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "remove PATIENT", Short: "Stop recording a patient and take her patch out of node.yaml",
+		Use: "remove PATIENT", Short: "Stop recording a patient and remove the patch from node.yaml",
 		Args: cli.Exactly[*cobra.Command](1, "PATIENT", "sudo statnet patch remove p-0010"),
-		Long: "Removes the patient's entry from this gateway's node.yaml and has the running gateway take that over. Her recordings and the patch's bond stay. The command needs root.",
+		Long: "Removes the patient's entry from this gateway's node.yaml and makes the running\ngateway reload it. The recordings and the patch's bond remain. The command needs root.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			s, err := loadGateway(cmd.Flags())
 			if err != nil {
@@ -89,7 +92,7 @@ func loadGateway(f *pflag.FlagSet) (settings, error) {
 	return s, nil
 }
 
-// readArguments takes PATIENT and ADDRESS, and checks the flags against them.
+// readArguments parses PATIENT and ADDRESS, and checks the flags against them.
 func (a *assignment) readArguments(args []string) (err error) {
 	a.patient = args[0]
 	_, known := bluetooth.Find(a.profiles, a.profile)

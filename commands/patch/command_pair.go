@@ -12,15 +12,18 @@ import (
 func pairCommand(r radio) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "pair ADDRESS [--legacy]", Short: "Pair with a patch, so that its link is encrypted", Args: cobra.ExactArgs(1),
-		Long: "Pairs with the patch at an address that patch scan shows, by LE Secure Connections, and prints its line for node.yaml. " +
-			"A patch has no display to prove its identity, so pair where no stranger is in radio range. " +
-			"An existing bond is kept unless the patch refuses its key. The command needs root and bluetoothd. Exit code 7 if it fails.",
+		Long: `Pairs by LE Secure Connections with the patch at an address that patch scan shows,
+and prints its line for node.yaml. A patch has no display with which to prove its
+identity, so pair where no stranger is in radio range. An existing bond is kept
+unless the patch rejects its key.
+
+The command needs root and bluetoothd. The exit code is 7 if pairing fails.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			s, err := load(cmd.Flags())
+			s, err := loadSettings(cmd.Flags())
 			if err != nil {
 				return err
 			}
-			d, err := length(cmd.Flags())
+			d, err := durationFlag(cmd.Flags())
 			if err != nil {
 				return err
 			}

@@ -1,12 +1,12 @@
-// Package patch is the operator's side of Bluetooth patches: which kinds there
-// are, which ones are in range, and whether one works.
+// Package patch implements `statnet patch`, which lists device profiles and finds, pairs, tests and
+// assigns Bluetooth patches.
 //
 //	statnet patch list            profiles: built-in, and those of files
 //	statnet patch scan ──order──▶ radio child ──seen──▶ a table, lines for node.yaml
 //	statnet patch pair ──D-Bus──▶ bluetoothd  ──bond──▶ a line for node.yaml
 //	statnet patch test ──order──▶ radio child ──data──▶ rate, beats, gaps
 //
-// The kernel stack shares the adapter with a running gateway; raw HCI serves one program. Only
-// pairing stores anything, and no sample leaves this process: what is printed about a heart is its
-// rate.
+// The kernel stack shares the adapter with a running gateway, whereas raw HCI serves one program.
+// Only pairing and assignment store anything. No ECG sample leaves this process: a test prints only
+// the heart rate and the number of beats.
 package patch

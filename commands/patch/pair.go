@@ -20,7 +20,7 @@ type Paired struct {
 	Adapter  string       `json:"adapter"`
 	Pairing  bluez.Method `json:"pairing"`
 	Existing bool         `json:"already_paired"`
-	Profile  string       `json:"profile,omitempty"` // the best that recognises it
+	Profile  string       `json:"profile,omitempty"` // the best match
 }
 
 // pairPatch pairs within the given time.
@@ -40,7 +40,7 @@ func (r radio) pairPatch(ctx context.Context, s settings, address ble.Address, l
 		return Paired{}, explainPairing(address, b, err)
 	}
 	p := Paired{Address: b.Address.String(), Type: addressType(b.Random), Adapter: a.name(), Pairing: b.Method, Existing: b.Existing}
-	if ids := recognising(s.profiles, b.Name, b.Services); len(ids) > 0 {
+	if ids := matchingProfiles(s.profiles, b.Name, b.Services); len(ids) > 0 {
 		p.Profile = ids[0]
 	}
 	return p, nil

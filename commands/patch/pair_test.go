@@ -64,7 +64,7 @@ func TestPairCommand(t *testing.T) {
 		{"zz", nil, cli.Usage, "six pairs"},
 		{private + " --time 1ms", nil, cli.Usage, "--time"},
 	} {
-		out, _, err := wardtest.Type(t.Context(), command(radio{open: tt.open}), strings.Fields("pair "+tt.args)...)
+		out, _, err := wardtest.Type(t.Context(), newCommand(radio{open: tt.open}), strings.Fields("pair "+tt.args)...)
 		if err != nil {
 			out = err.Error()
 		}
@@ -107,7 +107,7 @@ func TestStackAndBondOfATrial(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var order ble.Order
-			cmd := command(radio{open: tt.open, run: func(o ble.Order) Runner { order = o; return slowPatch{} }})
+			cmd := newCommand(radio{open: tt.open, run: func(o ble.Order) Runner { order = o; return slowPatch{} }})
 			out, _, err := wardtest.Type(t.Context(), cmd, strings.Fields("test --output json "+tt.args)...)
 			var got Trial
 			if err != nil || json.Unmarshal([]byte(out), &got) != nil {
@@ -125,7 +125,7 @@ func TestStackAndBondOfATrial(t *testing.T) {
 		})
 	}
 	for _, args := range []string{"test patch-1 --stack hci --config " + file, "scan --stack usb"} {
-		if _, _, err := wardtest.Type(t.Context(), command(radio{}), strings.Fields(args)...); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "--stack") {
+		if _, _, err := wardtest.Type(t.Context(), newCommand(radio{}), strings.Fields(args)...); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "--stack") {
 			t.Errorf("%s: %v, want a usage error", args, err)
 		}
 	}
@@ -134,7 +134,7 @@ func TestStackAndBondOfATrial(t *testing.T) {
 func TestReportOfARadioThatDoesNotRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		broken := played{err: &bluetooth.EndError{Cause: ble.CauseNotOpenable, Text: "the adapter is powered off"}}
-		cmd := command(radio{open: playedDaemon{devices: []bluez.Device{h10}}.open, run: func(ble.Order) Runner { return broken }})
+		cmd := newCommand(radio{open: playedDaemon{devices: []bluez.Device{h10}}.open, run: func(ble.Order) Runner { return broken }})
 		out, _, err := wardtest.Type(t.Context(), cmd, "test", "--address", h10.Address.String(), "--profile", "polar-pmd", "--output", "json")
 		var got Trial
 		if json.Unmarshal([]byte(out), &got) != nil || cli.CodeOf(err) != cli.Unavailable || got.Encrypted || !strings.Contains(got.Error, "powered off") {
@@ -146,7 +146,7 @@ func TestReportOfARadioThatDoesNotRun(t *testing.T) {
 func TestScanOffersPairing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		air := played{frames: []ble.Frame{seen(1, true, -60, "Polar H10 12"), seen(101, true, -60, "Polar H10 34")}}
-		out, _, err := wardtest.Type(t.Context(), command(radio{open: playedDaemon{devices: []bluez.Device{h10}}.open, run: func(ble.Order) Runner { return air }}), "scan")
+		out, _, err := wardtest.Type(t.Context(), newCommand(radio{open: playedDaemon{devices: []bluez.Device{h10}}.open, run: func(ble.Order) Runner { return air }}), "scan")
 		if err != nil || !strings.Contains(out, "polar-pmd, paired: true}") || !strings.Contains(out, "patch pair 4a:00:00:00:00:65") || strings.Contains(out, "patch pair c0") {
 			t.Errorf("scan = %v:\n%s", err, out)
 		}

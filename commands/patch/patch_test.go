@@ -22,7 +22,7 @@ import (
 	"statnet/test/wardtest"
 )
 
-// played is a radio that sends what a test wrote, then waits.
+// played is a radio that sends scripted frames and then waits.
 type played struct {
 	frames []ble.Frame
 	err    error
@@ -52,7 +52,7 @@ func profiles(t *testing.T) []ble.Profile {
 	return all
 }
 
-// try is the trial of a patch that sends these frames, by a clock that is not waited for.
+// try runs the trial of a patch that sends these frames, on a fake clock.
 func try(t *testing.T, profile string, frames ...ble.Frame) (got Trial) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -73,7 +73,7 @@ func seen(last byte, random bool, rssi int8, name string, services ...ble.UUID) 
 	return ble.Frame{Kind: ble.KindSeen, Address: a, Random: random, RSSI: rssi, Text: name, Services: services}
 }
 
-// TestMuteRadio: without a sign of life "nothing in range" would be a guess.
+// TestMuteRadio checks that a radio that never starts is an error, not an empty scan.
 func TestMuteRadio(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var end *bluetooth.EndError
@@ -136,7 +136,7 @@ func TestTry(t *testing.T) {
 		found  string // in the table
 		next   string
 	}{
-		{"beats", []ble.Frame{up, beat, beat}, true, "2 beats, 60 a minute", ""},
+		{"beats", []ble.Frame{up, beat, beat}, true, "2 beats, 60 /min", ""},
 		{"not worn", []ble.Frame{up, {Kind: ble.KindData, Stream: ble.StreamHeartRate, Value: []byte{0x04, 0}}}, true, "not worn", ""},
 		{"silence", nil, false, "none in 10s", "statnet patch scan"},
 		{"connected and silent", []ble.Frame{up}, false, "MTU 247, a/b/c", "put it on"},
@@ -289,7 +289,7 @@ func TestSettings(t *testing.T) {
 		{[]string{"--config", "absent.yaml"}, 0, "", "absent.yaml"},
 		{[]string{"--profiles", "absent.yaml"}, 0, "", "absent.yaml"},
 	} {
-		s, err := load(flags(t, tt.args...))
+		s, err := loadSettings(flags(t, tt.args...))
 		if tt.refused != "" {
 			if cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), tt.refused) {
 				t.Errorf("%v: %v, want exit code 2 with %q", tt.args, err, tt.refused)
@@ -301,7 +301,7 @@ func TestSettings(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]time.Duration{"": 10 * time.Second, "--time=1s": time.Second, "--time=10m": 10 * time.Minute, "--time=999ms": 0, "--time=10m1ms": 0} {
-		if got, err := length(flags(t, strings.Fields(text)...)); got != want || (err == nil) != (want != 0) {
+		if got, err := durationFlag(flags(t, strings.Fields(text)...)); got != want || (err == nil) != (want != 0) {
 			t.Errorf("%s: %v, %v, want %v", text, got, err, want)
 		}
 	}
@@ -334,11 +334,11 @@ func TestChosen(t *testing.T) {
 		{"of an unknown kind", []string{"--address", address, "--profile", "polar"}, nil, false, "--profile polar: must be one of"},
 	} {
 		f := flags(t, tt.args...)
-		s, err := load(f)
+		s, err := loadSettings(f)
 		if err != nil {
 			t.Fatal(err)
 		}
-		p, a, random, err := s.chosen(f, tt.patch)
+		p, a, random, err := s.selectPatch(f, tt.patch)
 		switch {
 		case tt.refused != "":
 			if cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), tt.refused) {
@@ -399,7 +399,7 @@ func TestCommands(t *testing.T) {
 		{"scan without a radio", []string{"scan"}, played{err: &bluetooth.EndError{Cause: ble.CauseNotOpenable}}, &ble.Order{Mode: ble.ModeScan, Adapter: -1}, cli.Unavailable, ""},
 		{"scan for too long", []string{"scan", "--time", "11m"}, played{}, nil, cli.Usage, ""},
 		{"scan in a wrong format", []string{"scan", "--output", "xml"}, played{}, nil, cli.Usage, ""},
-		{"test", device, played{frames: []ble.Frame{up, beat}}, &ble.Order{Mode: ble.ModeStream, Adapter: -1}, cli.OK, "\nheart,\"1 beat, 60 a minute\"\n"},
+		{"test", device, played{frames: []ble.Frame{up, beat}}, &ble.Order{Mode: ble.ModeStream, Adapter: -1}, cli.OK, "\nheart,\"1 beat, 60 /min\"\n"},
 		{"test a silent one", device, played{}, &ble.Order{Mode: ble.ModeStream, Adapter: -1}, cli.Unavailable, "\nconnection,none in 10s\n"},
 		{"test without a radio", device, played{err: &bluetooth.EndError{Cause: ble.CauseNotOpenable}}, &ble.Order{Mode: ble.ModeStream, Adapter: -1}, cli.Unavailable, ""},
 		{"test nothing", []string{"test"}, played{}, nil, cli.Usage, ""},
@@ -409,7 +409,7 @@ func TestCommands(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var order *ble.Order
-				cmd := command(radio{open: noDaemon, run: func(o ble.Order) Runner { order = &o; return tt.radio }})
+				cmd := newCommand(radio{open: noDaemon, run: func(o ble.Order) Runner { order = &o; return tt.radio }})
 				out, _, err := wardtest.Type(t.Context(), cmd, append([]string{"--output", "csv"}, tt.args...)...)
 				if cli.CodeOf(err) != tt.code || !strings.Contains(out, tt.out) || tt.out == "" && out != "" {
 					t.Errorf("%q, %v, want exit code %d with %q", out, err, tt.code, tt.out)

@@ -27,7 +27,7 @@ type Device struct {
 	RSSI     int      `json:"rssi"` // strongest, dBm
 	Name     string   `json:"name,omitempty"`
 	Services []string `json:"services,omitempty"`
-	Profiles []string `json:"profiles,omitempty"` // that recognise it
+	Profiles []string `json:"profiles,omitempty"` // the profiles that match it
 	Note     string   `json:"note,omitempty"`
 	Paired   bool     `json:"paired,omitempty"` // the adapter has a bond with it
 
@@ -35,8 +35,8 @@ type Device struct {
 	pairable bool              // it has no bond, and the stack can create one
 }
 
-// listen collects the frames of a run until a timer ends it after so long; take may set it anew.
-// An end that the radio chose is its error.
+// listen runs the radio for length and passes each frame to take, which may reset the timer. It
+// returns an error if the radio stops by itself.
 func listen(ctx context.Context, r Runner, length time.Duration, take func(f ble.Frame, end *time.Timer)) error {
 	running, stop := context.WithCancel(ctx)
 	defer stop()
@@ -58,14 +58,14 @@ func listen(ctx context.Context, r Runner, length time.Duration, take func(f ble
 		return err
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case !hello: // "nothing in range" would be a guess
+	case !hello: // an empty result would be misleading
 		return &bluetooth.EndError{Err: errors.New("it did not open its adapter in time")}
 	}
 	return nil
 }
 
-// Scan lists the devices that advertise within length, those with a profile
-// and the strongest first.
+// Scan lists the devices that advertise within length. Devices with a profile come first, then
+// those with the strongest signal.
 func Scan(ctx context.Context, r Runner, length time.Duration, profiles []ble.Profile) ([]Device, error) {
 	seen := map[ble.Address]*Device{}
 	err := listen(ctx, r, length, func(f ble.Frame, _ *time.Timer) {
@@ -82,7 +82,7 @@ func Scan(ctx context.Context, r Runner, length time.Duration, profiles []ble.Pr
 		}
 		d.RSSI = max(d.RSSI, int(f.RSSI))
 		if f.Text != "" {
-			d.Name = printable(f.Text) // advertisement and scan response come apart
+			d.Name = printable(f.Text) // the name may arrive in a separate scan response
 		}
 		for _, u := range f.Services {
 			d.services[u] = true
@@ -95,7 +95,7 @@ func Scan(ctx context.Context, r Runner, length time.Duration, profiles []ble.Pr
 			d.Services = append(d.Services, u.String())
 		}
 		slices.Sort(d.Services)
-		d.Profiles = recognising(profiles, d.Name, all)
+		d.Profiles = matchingProfiles(profiles, d.Name, all)
 		out = append(out, *d)
 	}
 	slices.SortFunc(out, func(a, b Device) int {
@@ -104,7 +104,7 @@ func Scan(ctx context.Context, r Runner, length time.Duration, profiles []ble.Pr
 	return out, err
 }
 
-// newDevice is one as its first advertisement shows it.
+// newDevice returns a device as its first advertisement describes it.
 func newDevice(f ble.Frame) *Device {
 	d := &Device{Address: f.Address.String(), Type: addressType(f.Random), RSSI: int(f.RSSI), services: map[ble.UUID]bool{}}
 	if f.Random && f.Address.CheckRandom() != nil {
@@ -120,9 +120,9 @@ func addressType(random bool) string {
 	return "public"
 }
 
-// recognising names the profiles of a device, the one to take first: an ECG before
-// its heart rate, a profile for this name before one for many devices.
-func recognising(profiles []ble.Profile, name string, services []ble.UUID) (ids []string) {
+// matchingProfiles returns the ids of the profiles that match a device, best first: ECG before
+// heart rate, and a specific name before a generic profile.
+func matchingProfiles(profiles []ble.Profile, name string, services []ble.UUID) (ids []string) {
 	fit := slices.DeleteFunc(slices.Clone(profiles), func(p ble.Profile) bool { return !p.Recognises(name, services) })
 	slices.SortStableFunc(fit, func(a, b ble.Profile) int {
 		return cmp.Or(-cmp.Compare(a.Kind, b.Kind), // samples, heart-rate
@@ -134,10 +134,10 @@ func recognising(profiles []ble.Profile, name string, services []ble.UUID) (ids 
 	return ids
 }
 
-// maxDevices bounds memory against somebody who advertises ever new addresses.
+// maxDevices bounds memory use if an attacker keeps advertising new addresses.
 const maxDevices = 1000
 
-// printable keeps a name from steering the terminal.
+// printable replaces control characters, so that a device's name cannot control the terminal.
 func printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f || r >= 0x80 && r < 0xa0 {

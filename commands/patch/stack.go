@@ -88,8 +88,8 @@ func (s stack) markBonds(ctx context.Context, devices []Device) error {
 	return err
 }
 
-// testPatch tries a patch, with its bond if there is one. With typeOfBond, the bond also decides
-// the type of the address. If the radio does not run, the trial names the error too.
+// testPatch tests a patch, using its bond if there is one. If typeOfBond is set, the bond also
+// decides the address type. If the radio does not run, the error is also recorded in the trial.
 func (r radio) testPatch(ctx context.Context, s stack, patch ble.OrderPatch, typeOfBond bool, p ble.Profile, length time.Duration, progress io.Writer) (Trial, error) {
 	bonds, err := s.listBonds(ctx)
 	if err != nil {

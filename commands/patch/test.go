@@ -15,7 +15,7 @@ import (
 	"statnet/internal/cli"
 )
 
-// Trial is how one patch did.
+// Trial is the result of `patch test`.
 type Trial struct {
 	Address   string   `json:"address"`
 	Profile   string   `json:"profile"`
@@ -30,7 +30,7 @@ type Trial struct {
 	Bad       uint64   `json:"frames_unreadable"`
 	RateHz    float64  `json:"rate_hz,omitempty"`
 	Beats     int      `json:"beats"`
-	HeartRate float64  `json:"heart_rate,omitempty"` // mean, a minute
+	HeartRate float64  `json:"heart_rate,omitempty"` // mean, /min
 	Gaps      int      `json:"gaps"`
 	NotWorn   bool     `json:"not_worn,omitempty"`
 
@@ -46,11 +46,11 @@ type Trial struct {
 // OK reports whether the patch delivered what a gateway needs.
 func (t Trial) OK() bool { return t.Connected && t.Frames > 0 && t.Bad == 0 }
 
-// trial is a Trial in the making.
+// trial accumulates a [Trial] from frames.
 type trial struct {
 	Trial
 	p        ble.Profile
-	line     *ble.Timeline
+	timeline *ble.Timeline
 	det      *ecg.Detector
 	peaks    []ecg.Peak
 	decoded  ble.Decoded
@@ -61,7 +61,7 @@ type trial struct {
 	sum      int64
 }
 
-// Try connects to one patch and listens for so long, from its first data on.
+// Try connects to one patch and listens for length after its first data.
 func Try(ctx context.Context, r Runner, length time.Duration, p ble.Profile, a ble.Address, progress io.Writer) (Trial, error) {
 	t := &trial{p: p, Trial: Trial{Address: a.String(), Profile: p.ID, Battery: -1}}
 	if p.Kind == ble.Samples {
@@ -72,7 +72,7 @@ func Try(ctx context.Context, r Runner, length time.Duration, p ble.Profile, a b
 	waiting := false   // for the first data of a patch that is connected
 	step := time.Now() // when the current step began
 	err := listen(ctx, r, length, func(f ble.Frame, end *time.Timer) {
-		t.take(f)
+		t.handleFrame(f)
 		switch {
 		case f.Kind == ble.KindHello:
 			step = time.Now()
@@ -87,12 +87,12 @@ func Try(ctx context.Context, r Runner, length time.Duration, p ble.Profile, a b
 			end.Reset(length)
 		}
 	})
-	if t.line != nil {
-		t.line.Break("end")
-		c := t.line.Counts()
+	if t.timeline != nil {
+		t.timeline.Break("end")
+		c := t.timeline.Counts()
 		t.Frames, t.Lost = c.Frames, c.Lost
 		if c.Frames > 0 {
-			t.RateHz = 1e9 / t.line.Period()
+			t.RateHz = 1e9 / t.timeline.Period()
 		}
 	}
 	if t.spans > 0 && t.sum > 0 {
@@ -110,7 +110,7 @@ func (t *trial) useFormat(p ble.Profile) error {
 		return err
 	}
 	t.p, t.det = p, det
-	t.line = ble.NewTimeline(&t.p, ble.Resume{}, ble.Out{Samples: t.samples, End: t.end, Gap: func(int64, int64, string) { t.Gaps++ }})
+	t.timeline = ble.NewTimeline(&t.p, ble.Resume{}, ble.Out{Samples: t.detectBeats, End: t.endSegment, Gap: func(int64, int64, string) { t.Gaps++ }})
 	return nil
 }
 
@@ -124,50 +124,50 @@ func (t *trial) decode(value []byte) error {
 	return t.p.Decode(value, &t.decoded)
 }
 
-// received counts the frames of its signal, readable or not.
+// received counts the signal frames, including unreadable ones.
 func (t *trial) received() uint64 {
 	n := t.Frames + t.Skipped + t.Bad
-	if t.line != nil {
-		n += t.line.Counts().Frames
+	if t.timeline != nil {
+		n += t.timeline.Counts().Frames
 	}
 	return n
 }
 
-func (t *trial) take(f ble.Frame) {
+func (t *trial) handleFrame(f ble.Frame) {
 	switch f.Kind {
 	case ble.KindUp:
 		t.Connected, t.MTU, t.Device = true, int(f.MTU), printable(f.Text)
 		if f.Battery != ble.BatteryUnknown {
 			t.Battery = int(f.Battery)
 		}
-		t.broken("reconnected")
+		t.breakSegment("reconnected")
 	case ble.KindDown:
 		if f.Cause != ble.CauseStop {
 			t.Causes = append(t.Causes, strings.TrimSuffix(f.Cause.String()+": "+printable(f.Text), ": "))
 		}
 	case ble.KindOverflow:
-		t.broken("overflow")
+		t.breakSegment("overflow")
 	case ble.KindData:
-		t.data(f)
+		t.handleData(f)
 	}
 }
 
-func (t *trial) broken(cause string) {
-	if t.line != nil {
-		t.line.Break(cause)
+func (t *trial) breakSegment(cause string) {
+	if t.timeline != nil {
+		t.timeline.Break(cause)
 	}
 	t.segment = 0
 }
 
-func (t *trial) data(f ble.Frame) {
+func (t *trial) handleData(f ble.Frame) {
 	switch {
 	case f.Stream == ble.StreamBattery:
 		if n, err := ble.DecodeBattery(f.Value); err == nil {
 			t.Battery = int(n)
 		}
-	case f.Stream == ble.StreamHeartRate && t.line == nil:
-		t.pulse(f)
-	case f.Stream == ble.StreamECG && t.line != nil:
+	case f.Stream == ble.StreamHeartRate && t.timeline == nil:
+		t.handleHeartRate(f)
+	case f.Stream == ble.StreamECG && t.timeline != nil:
 		err := t.decode(f.Value)
 		switch {
 		case errors.Is(err, ble.ErrSkip):
@@ -175,12 +175,12 @@ func (t *trial) data(f ble.Frame) {
 		case err != nil:
 			t.Bad++
 		default:
-			t.line.Frame(&t.decoded, f.At)
+			t.timeline.Frame(&t.decoded, f.At)
 		}
 	}
 }
 
-func (t *trial) pulse(f ble.Frame) {
+func (t *trial) handleHeartRate(f ble.Frame) {
 	if err := ble.DecodeHeartRate(f.Value, &t.measured); err != nil {
 		t.Bad++
 		return
@@ -196,16 +196,16 @@ func (t *trial) pulse(f ble.Frame) {
 	}
 }
 
-func (t *trial) samples(counts []int32) {
+func (t *trial) detectBeats(counts []int32) {
 	for _, c := range counts {
 		t.peaks = t.det.Put(c, t.peaks[:0])
-		t.beats()
+		t.countBeats()
 	}
 }
 
-func (t *trial) beats() {
+func (t *trial) countBeats() {
 	for _, p := range t.peaks {
-		at := ecg.PeakTime(p, t.line.TimeOf)
+		at := ecg.PeakTime(p, t.timeline.TimeOf)
 		if t.segment > 0 {
 			t.spans++
 			t.sum += at - t.last
@@ -216,9 +216,9 @@ func (t *trial) beats() {
 	}
 }
 
-func (t *trial) end() {
+func (t *trial) endSegment() {
 	t.peaks = t.det.End(t.peaks[:0])
-	t.beats()
+	t.countBeats()
 	t.segment = 0
 }
 
@@ -242,7 +242,7 @@ func (t Trial) rows(length time.Duration) cli.Rows {
 	case t.NotWorn:
 		rows.Add("heart", "the device says that it is not worn")
 	case t.HeartRate > 0:
-		rows.Add("heart", fmt.Sprintf("%s, %.0f a minute", cli.Count(t.Beats, "beat"), t.HeartRate))
+		rows.Add("heart", fmt.Sprintf("%s, %.0f /min", cli.Count(t.Beats, "beat"), t.HeartRate))
 	default:
 		rows.Add("heart", "no beats found")
 	}
@@ -269,7 +269,7 @@ func orUnknown(s string) string {
 	return s
 }
 
-// remedy is what to try when a patch did not do.
+// remedy returns the likely cause of a failed trial, and what to try.
 func (t Trial) remedy() (cause, next string) {
 	all := strings.Join(slices.Compact(slices.Clone(t.Causes)), "; ") // each attempt may have failed alike
 	switch {
@@ -290,7 +290,7 @@ func (t Trial) remedy() (cause, next string) {
 	case t.Connected && t.Frames == 0:
 		return "connected, but it sends nothing", "put it on: most patches send only on skin"
 	case all != "":
-		return all, "go nearer, and close apps on phones that may hold the patch; statnet patch scan shows its address and whether that is public or random"
+		return all, "move closer, and close apps on phones that may hold the patch; statnet patch scan shows its address and whether that is public or random"
 	}
 	return "it did not answer", "statnet patch scan shows whether it is in range; a phone may hold it"
 }

@@ -19,51 +19,52 @@ import (
 	"statnet/wire"
 )
 
-// issuerWait bounds the wait for the issuer, which knows who has enrolled.
+// issuerWait limits the wait for the issuer, which holds the join requests.
 const issuerWait = 3 * time.Second
 
-// waiting lists the nodes that have enrolled and are not let in yet.
-func waiting(ctx context.Context, n *node.Node) ([]wire.JoinRequest, error) {
+// fetchJoinRequests returns the requests of the nodes that have enrolled and await approval.
+func fetchJoinRequests(ctx context.Context, n *node.Node) ([]wire.JoinRequest, error) {
 	to := n.Config.Renew
 	if !to.On() {
-		return nil, cli.Usagef("statnet roster propose --help", "%s: renew: names no issuer, so nobody can ask there to be let in", n.Config.File)
+		return nil, cli.Usagef("statnet roster propose --help", "%s: renew: names no issuer, so there are no join requests to approve", n.Config.File)
 	}
 	ctx, cancel := context.WithTimeout(ctx, issuerWait)
 	defer cancel()
 	n.Dialer.SetAddress(config.RoleOperator+"/"+to.Issuer, to.Address)
 	list, err := n.Dialer.Issuer(to.Issuer).Waiting(ctx)
 	if err != nil {
-		return nil, &cli.Error{Code: cli.Unavailable, What: "ask the issuer of " + to.Issuer + " who wants to be let in", Cause: err.Error(), Err: err,
+		return nil, &cli.Error{Code: cli.Unavailable, What: "fetch the join requests from the issuer of " + to.Issuer, Cause: err.Error(), Err: err,
 			Next: "on its machine: sudo systemctl start statnet-issuer"}
 	}
 	return list, nil
 }
 
-// isFile tells a proposal from the name of a node, "gw-4" or "gateway/gw-4".
+// isFile reports whether arg names a proposal file, as opposed to a node such as "gw-4" or
+// "gateway/gw-4".
 func isFile(arg string) bool {
 	info, err := os.Stat(arg)
 	node := errors.Is(err, fs.ErrNotExist) || err == nil && info.IsDir() // the folder that enroll has written
 	return !node || !config.ValidID(arg[strings.LastIndex(arg, "/")+1:])
 }
 
-// admission is a node that has enrolled and is to be let in.
+// admission is the approval of one enrolled node's join request.
 type admission struct {
 	*ledger
 	wire.JoinRequest
 	consent
 	officerKeys []string // files of the keys of officers who sign
 	doctors     []string // queriers who may name a gateway's patients
-	// leave has the issuer keep a signature for the others who must sign.
-	leave func(ctx context.Context, node string, a wire.Approval) error
+	// storeApproval stores a signature at the issuer, where the remaining signers find it.
+	storeApproval func(ctx context.Context, node string, a wire.Approval) error
 }
 
-// admit lets the node of this name in.
+// admit approves the join request of the node with this name.
 func admit(ctx context.Context, n *node.Node, name string, by review, officerKeys, doctors []string) (*Outcome, error) {
-	list, err := waiting(ctx, n)
+	list, err := fetchJoinRequests(ctx, n)
 	if err != nil {
 		return nil, err
 	}
-	a := &admission{ledger: ledgerOf(n), consent: by.consent, officerKeys: officerKeys, doctors: doctors, leave: n.Dialer.Issuer(n.Config.Renew.Issuer).Sign}
+	a := &admission{ledger: ledgerOf(n), consent: by.consent, officerKeys: officerKeys, doctors: doctors, storeApproval: n.Dialer.Issuer(n.Config.Renew.Issuer).Sign}
 	return a.choose(ctx, list, name, by)
 }
 
@@ -96,13 +97,13 @@ func (a *admission) alreadyAdmitted(ctx context.Context, name, fingerprint strin
 				return nil
 			}
 		}
-		return cli.Usagef("statnet roster show", "%s: is no file, and no node of that name waits to be let in", name)
+		return cli.Usagef("statnet roster show", "%s: neither a file nor a node with a pending join request", name)
 	})
 	return out, err
 }
 
-// run proposes what the node asks for, as propose would, signs it and, once enough have signed,
-// submits it: the roster, and for a gateway's patients the policy.
+// run builds the proposal for the join request, signs it and, once enough have signed, submits it.
+// That changes the roster and, for a gateway with patients, also the policy.
 func (a *admission) run(ctx context.Context) (out *Outcome, err error) {
 	var now *config.Cluster
 	var placement []string
@@ -131,7 +132,7 @@ func (a *admission) run(ctx context.Context) (out *Outcome, err error) {
 	if len(a.Patients) == 0 {
 		return out, nil
 	}
-	then, err := a.place(ctx)
+	then, err := a.assignPatients(ctx)
 	if err != nil || out == nil {
 		return then, err
 	}
@@ -139,14 +140,14 @@ func (a *admission) run(ctx context.Context) (out *Outcome, err error) {
 	return out, nil
 }
 
-// join is propose and approve without a file: the issuer keeps the signatures until there are
-// enough.
+// join proposes and approves the roster change without a file. The issuer stores the signatures
+// until there are enough.
 func (a *admission) join(ctx context.Context) (*Outcome, error) {
 	var b body
 	var list []record.Approval
 	if err := a.view(ctx, func(s *fsm.State) (err error) {
-		if b, err = acceptable(s, joins(a.JoinRequest)); err == nil {
-			list, err = a.countersigned(s, b)
+		if b, err = buildChange(s, joinChange(a.JoinRequest)); err == nil {
+			list, err = a.validApprovals(s, b)
 		}
 		return err
 	}); err != nil {
@@ -168,16 +169,16 @@ func (a *admission) join(ctx context.Context) (*Outcome, error) {
 		return out, err
 	}
 	for _, approval := range added {
-		if err := a.leave(ctx, a.Node, approval); err != nil {
+		if err := a.storeApproval(ctx, a.Node, approval); err != nil {
 			return nil, err
 		}
 	}
 	return out, nil
 }
 
-// countersigned are those of the request's signatures that are under a body: after another change
-// of the roster it is another one, and all sign again.
-func (a *admission) countersigned(s *fsm.State, b body) ([]record.Approval, error) {
+// validApprovals returns the request's signatures that are valid for b. After another roster change
+// the body differs, so all signers must sign again.
+func (a *admission) validApprovals(s *fsm.State, b body) ([]record.Approval, error) {
 	keys, _ := b.approvers(s)
 	list, err := decodeApprovals(a.Approvals)
 	slices.SortFunc(list, byPath)

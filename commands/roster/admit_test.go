@@ -22,7 +22,7 @@ import (
 	"statnet/wire"
 )
 
-// asks is the request of a node that has enrolled.
+// asks returns the join request of an enrolled node.
 func asks(node string, change func(*wire.JoinRequest)) *wire.JoinRequest {
 	j := &wire.JoinRequest{Node: node, RecordKey: config.Hex(fsmtest.Signer(node).Public())}
 	if change != nil {
@@ -31,13 +31,13 @@ func asks(node string, change func(*wire.JoinRequest)) *wire.JoinRequest {
 	return j
 }
 
-// letIn is `roster approve NAME` by one signer. The issuer is the request itself.
+// letIn runs `roster approve NAME` as one signer. The request itself stands in for the issuer.
 func letIn(t *testing.T, l *fsmtest.Ledger, signer string, j *wire.JoinRequest, yes bool, officer string) (*Outcome, string, error) {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	var shown bytes.Buffer
 	a := &admission{ledger: ledgerIn(l, signer), JoinRequest: *j, consent: consent{fsmtest.Signer(signer), yes, &shown}, officerKeys: strings.Fields(officer),
-		leave: func(_ context.Context, node string, s Approval) error {
+		storeApproval: func(_ context.Context, node string, s Approval) error {
 			j.Approvals = append(j.Approvals, s)
 			return nil
 		}}
@@ -55,8 +55,8 @@ func officerKey(t *testing.T, path string) string {
 	return file
 }
 
-// TestOneApprovalLetsAGatewayIn with its patients, who are in the cohort of everybody then and in
-// no other. What is not signed is only shown.
+// TestOneApprovalLetsAGatewayIn checks that the gateway's patients join the cohort of all patients
+// and no other, and that a preview signs nothing.
 func TestOneApprovalLetsAGatewayIn(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Approvals: 1})
 	j := asks("gateway/gw-9", func(j *wire.JoinRequest) { j.Patients = []string{"p-0010", "p-0011"} })
@@ -86,7 +86,8 @@ func TestOneApprovalLetsAGatewayIn(t *testing.T) {
 	}
 }
 
-// TestPatientsWaitForTheirOfficer, who may be elsewhere: the gateway is in, and the proposal a file.
+// TestPatientsWaitForTheirOfficer checks that, without an officer's key, the gateway joins and the
+// assignment of its patients is written as a proposal.
 func TestPatientsWaitForTheirOfficer(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Approvals: 1})
 	j := asks("gateway/gw-9", func(j *wire.JoinRequest) { j.Patients = []string{"p-0010"} })
@@ -105,7 +106,8 @@ func TestPatientsWaitForTheirOfficer(t *testing.T) {
 	}
 }
 
-// TestAGatewayTakesAnothersPlace: its patients, its server, and the other is out.
+// TestAGatewayTakesAnothersPlace checks that it inherits patients and server, and that the old one
+// is removed.
 func TestAGatewayTakesAnothersPlace(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Approvals: 1})
 	old, _ := l.State.Cluster().Gateway("gw-2")
@@ -120,8 +122,8 @@ func TestAGatewayTakesAnothersPlace(t *testing.T) {
 	}
 }
 
-// TestVerifiersSignOneRequest, each with the same command. After another change of the roster
-// the signatures so far are worth nothing, and everybody signs again.
+// TestVerifiersSignOneRequest has each verifier run the same command. Another roster change
+// invalidates the signatures so far.
 func TestVerifiersSignOneRequest(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Approvals: 1})
 	j := asks("verifier/v5", func(j *wire.JoinRequest) {
@@ -156,7 +158,7 @@ func TestVerifiersSignOneRequest(t *testing.T) {
 	}
 }
 
-// TestAFileOrANode: what `approve` is given.
+// TestAFileOrANode checks how the argument of `approve` is interpreted.
 func TestAFileOrANode(t *testing.T) {
 	t.Chdir(t.TempDir())
 	testkit.Write(t, "gw-8", "")
@@ -170,8 +172,8 @@ func TestAFileOrANode(t *testing.T) {
 	}
 }
 
-// TestWhomARightGivesAway: officers read it before they sign. dr-a has heard the mean of ward-a, six
-// patients, of whom she may name p-0001.
+// TestWhomARightGivesAway checks the officers' warning about differencing. dr-a has received the
+// mean of ward-a, six patients, and may name p-0001.
 func TestWhomARightGivesAway(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	l.Keygen()
@@ -197,7 +199,7 @@ policy:
 	}{
 		{"dr-a", four[:1], ""}, // as now
 		{"dr-a", four[:3], ""}, // three others hide each other
-		{"dr-a", four, "! GIVES AWAY p-0005 p-0006: dr-a may name p-0002 p-0003 p-0004 from now on, and can subtract them from answers about the group that were given before"},
+		{"dr-a", four, "! DISCLOSES p-0005 p-0006: dr-a may name p-0002 p-0003 p-0004 from now on, and can subtract them from earlier cohort results"},
 		{"dr-b", four, ""}, // has asked nothing, and hears nothing from others
 	} {
 		if got := strings.Join(propose(tt.querier, tt.patients...), "\n"); got != tt.want {

@@ -19,8 +19,8 @@ import (
 // maxAttempts bounds how often an amendment is derived again because another policy came first.
 const maxAttempts = 4
 
-// amendment is an edit of the policy in force. The policy derived from it keeps the end of that
-// one, and everything that the edit does not touch.
+// amendment is an edit of the policy in force. The derived policy keeps the end time and everything
+// else that the edit does not touch.
 type amendment struct {
 	name string // of its proposal file, without ".json"
 	// edit changes a copy of the cluster in force. It replaces lists of names and never writes to them.
@@ -49,11 +49,12 @@ func (a amendment) apply(s *fsm.State) (*config.Cluster, error) {
 	return &c, nil
 }
 
-// derive returns the POLICY body that puts a cluster's patients, cohorts and rules in force. It
-// begins at ledger time, whatever this machine's clock says, and ends when the policy in force does.
-func derive(s *fsm.State, next *config.Cluster) (body, error) {
+// derivePolicy returns the POLICY body that puts the patients, cohorts and rules of next in force.
+// It begins at ledger time, whatever this machine's clock says, and ends when the policy in force
+// does.
+func derivePolicy(s *fsm.State, next *config.Cluster) (body, error) {
 	if hasEnded(s) {
-		return body{}, policyEnded(s)
+		return body{}, policyEndedError(s)
 	}
 	b := body{policy: &record.PolicyBody{Seq: s.Policy().Seq + 1, Document: documentText(next), From: uint64(s.LedgerTime() / 1000), To: s.Policy().To}}
 	if err := b.check(s); err != nil {
@@ -62,8 +63,8 @@ func derive(s *fsm.State, next *config.Cluster) (body, error) {
 	return b, nil
 }
 
-func policyEnded(s *fsm.State) error {
-	return &cli.Error{Code: cli.Refused, What: "the policy ended at " + stamp(s.Policy().To), Cause: "this command amends the policy in force, and never renews it",
+func policyEndedError(s *fsm.State) error {
+	return &cli.Error{Code: cli.Refused, What: "the policy ended at " + formatUnix(s.Policy().To), Cause: "this command amends the policy in force, and never renews it",
 		Next: "statnet policy show >policy.yaml, then statnet policy propose --document policy.yaml --for 365d --out policy.json"}
 }
 
@@ -75,7 +76,7 @@ func refusedPolicy(err error) error {
 // is in force if enough officers have signed, and writes a proposal file otherwise. If another
 // policy reaches the ledger first, amend applies the edit to that one.
 func amend(ctx context.Context, l *ledger, a amendment, by signing) (out *Outcome, err error) {
-	err = l.read(ctx, func(c copied) error {
+	err = l.read(ctx, func(c ledgerCopy) error {
 		for attempt := 1; ; attempt++ {
 			d := draft{held: readHoldings(c)}
 			c.View(func(s *fsm.State) { err = d.prepare(s, l.origin, a, by) })
@@ -83,7 +84,7 @@ func amend(ctx context.Context, l *ledger, a amendment, by signing) (out *Outcom
 				return err
 			}
 			err = d.finish(ctx, l, c)
-			if !overtaken(err) || attempt == maxAttempts || !awaitPolicy(ctx, c, d.seq()) {
+			if !wasOvertaken(err) || attempt == maxAttempts || !awaitPolicy(ctx, c, d.seq()) {
 				return err
 			}
 		}
@@ -94,15 +95,15 @@ func amend(ctx context.Context, l *ledger, a amendment, by signing) (out *Outcom
 	return out, nil
 }
 
-// overtaken reports whether the ledger may have refused a policy because another one has taken its
+// wasOvertaken reports whether the ledger may have refused a policy because another one has taken its
 // sequence number. That is a conflict if the same operator submitted both.
-func overtaken(err error) bool {
+func wasOvertaken(err error) bool {
 	r, ok := quorum.Refusal(err)
 	return ok && (r.Code == fsm.Stale || r.Code == fsm.Conflict)
 }
 
 // awaitPolicy reports whether the policy with a sequence number reaches this copy of the ledger.
-func awaitPolicy(ctx context.Context, c copied, seq uint64) bool {
+func awaitPolicy(ctx context.Context, c ledgerCopy, seq uint64) bool {
 	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()
 	return c.Until(ctx, func(s *fsm.State) bool { return s.Policy().Seq >= seq }) == nil
@@ -131,7 +132,7 @@ func (d *draft) prepare(s *fsm.State, origin string, a amendment, by signing) er
 		d.out, err = nothingToDo(s, a, d.held)
 		return err
 	}
-	if d.body, err = derive(s, next); err != nil {
+	if d.body, err = derivePolicy(s, next); err != nil {
 		return err
 	}
 	keys, need := d.approvers(s)
@@ -194,7 +195,7 @@ func (d *draft) chooseFile(s *fsm.State, origin, name, chosen string) error {
 			}
 		}
 		if chosen != "" {
-			return cli.Usagef("choose another name", "--out %s: the file exists, and a proposal is never written over another", chosen)
+			return cli.Usagef("choose another name", "--out %s: the file exists, and a proposal is never overwritten", chosen)
 		}
 	}
 }
@@ -205,14 +206,14 @@ func policyProposalIn(file, origin string) (b body, approvals []record.Approval,
 	if err != nil || p.Origin != origin || p.Kind != Policy {
 		return body{}, nil, false
 	}
-	if b, err = p.open(); err == nil {
+	if b, err = p.decodeBody(); err == nil {
 		approvals, err = decodeApprovals(p.Approvals)
 	}
 	return b, approvals, err == nil
 }
 
 // finish submits the policy, or writes its proposal if signatures are missing.
-func (d *draft) finish(ctx context.Context, l *ledger, c copied) error {
+func (d *draft) finish(ctx context.Context, l *ledger, c ledgerCopy) error {
 	if len(d.approvals) < d.out.Needed {
 		if !d.resumed {
 			l.previews.forget(fileSubject(d.file))
@@ -226,7 +227,7 @@ func (d *draft) finish(ctx context.Context, l *ledger, c copied) error {
 	if err != nil {
 		return err
 	}
-	d.out.waits = !counts(ctx, c, *d.out.Leaf)
+	d.out.waits = !awaitInForce(ctx, c, *d.out.Leaf)
 	if d.resumed {
 		_ = os.Remove(d.file) // the change is made; a file that stays can never be submitted again
 	}

@@ -126,16 +126,16 @@ func TestEachCommandNamesTheNextStep(t *testing.T) {
 	w := newWard(t, treating)
 	out := w.do(admitPatient("p-0010", "gw-1", nil, ids("dr-a")))
 	wantLines(t, out.Changes[:3], "+ patient p-0010 is admitted to gateway/gw-1", "~ cohort ward-a gains p-0010: 7 patients", "~ dr-a, rule 1: patients gains p-0010")
-	wantLines(t, out.rows().Notes[2:], "next: on gw-1, unless her patch is assigned there: sudo statnet patch assign p-0010 ADDRESS")
+	wantLines(t, out.rows().Notes[2:], "next: on gw-1, unless the patient's patch is assigned there: sudo statnet patch assign p-0010 ADDRESS")
 	want := Patient{ID: "p-0010", Gateway: "gw-1", Cohorts: ids("ward-a"), Doctors: ids("dr-a")}
 	if got := patientsOf(w.State.Cluster()).Patients; len(got) != 7 || !reflect.DeepEqual(got[6], want) {
 		t.Errorf("patient list: got %+v, want the last to be %+v", got, want)
 	}
 	w.Cut(600_000)
-	wantLines(t, w.do(movePatient("p-0010", "gw-2")).Next, "on gw-2, unless her patch is assigned there: sudo statnet patch assign p-0010 ADDRESS",
+	wantLines(t, w.do(movePatient("p-0010", "gw-2")).Next, "on gw-2, unless the patient's patch is assigned there: sudo statnet patch assign p-0010 ADDRESS",
 		"what was recorded of p-0010 on gw-1 stays there until it is erased, and queries do not include it")
 	w.Cut(600_000)
-	erase := []string{"on gw-1 and on gw-2, for a copy of her data: sudo statnet patient export p-0010", "on gw-1 and on gw-2, to delete her data: sudo statnet patient erase p-0010 --yes"}
+	erase := []string{"on gw-1 and on gw-2, for a copy of the patient's data: sudo statnet patient export p-0010", "on gw-1 and on gw-2, to delete the patient's data: sudo statnet patient erase p-0010 --yes"}
 	wantLines(t, w.do(dischargePatient("p-0010")).Next, erase...)
 	again, _ := w.try(dischargePatient("p-0010"), true)
 	wantLines(t, again.Next, erase...)
@@ -143,7 +143,7 @@ func TestEachCommandNamesTheNextStep(t *testing.T) {
 
 // TestThePreviewWarns also checks each warning of a loss, and its absence, against the ledger.
 func TestThePreviewWarns(t *testing.T) {
-	const loses = "! dr-a loses individual-level results about cohort ward-a, because she may not name "
+	const loses = "! dr-a loses individual-level results about cohort ward-a, because the querier may not name "
 	admit := func(cohorts, doctors string) amendment {
 		return admitPatient("p-0010", "gw-1", ids(cohorts), ids(doctors))
 	}
@@ -152,12 +152,12 @@ func TestThePreviewWarns(t *testing.T) {
 		change amendment
 		want   []string
 	}{
-		"no doctor":    {"", admit("", ""), []string{loses + "p-0010: disclosure control may trim or refuse her queries; --doctor dr-a on admission avoids that"}},
-		"wrong doctor": {"", admit("", "dr-b"), []string{loses + "p-0010: disclosure control may trim or refuse her queries; --doctor dr-a on admission avoids that"}},
-		"revocation":   {"", revokeRights(grant{Querier: "dr-a", Patients: ids("p-0002")}), []string{loses + "p-0002: disclosure control may trim or refuse her queries"}},
+		"no doctor":    {"", admit("", ""), []string{loses + "p-0010: disclosure control may trim or refuse the queries; --doctor dr-a on admission avoids that"}},
+		"wrong doctor": {"", admit("", "dr-b"), []string{loses + "p-0010: disclosure control may trim or refuse the queries; --doctor dr-a on admission avoids that"}},
+		"revocation":   {"", revokeRights(grant{Querier: "dr-a", Patients: ids("p-0002")}), []string{loses + "p-0002: disclosure control may trim or refuse the queries"}},
 		"audited querier": {"querier: dr-b, statistics: [mean], cohorts: [ward-a]", admit("", "dr-a"), []string{"! dr-b may not name p-0010, new in cohort ward-a: disclosure control may trim or " +
-			"refuse her queries that overlap earlier results; if she treats them all, statnet policy grant dr-b --cohort ward-a --by-name and --doctor dr-b on admission avoid that"}},
-		"another cohort": {"", admit("room-1", ""), []string{"! p-0010 does not join cohort ward-a, which had every patient; --cohort ward-a adds her"}},
+			"refuse queries that overlap earlier results; if the querier treats them all, statnet policy grant dr-b --cohort ward-a --by-name and --doctor dr-b on admission avoid that"}},
+		"another cohort": {"", admit("room-1", ""), []string{"! p-0010 does not join cohort ward-a, which had every patient; --cohort ward-a adds the patient"}},
 		"below min_cohort": {"querier: dr-b, statistics: [mean], cohorts: [ward-a], min_cohort: 6", dischargePatient("p-0006"),
 			[]string{"! queries of dr-b about cohort ward-a are refused: it has 5 patients, and min_cohort is 6"}},
 		"at min_cohort": {"querier: dr-b, statistics: [mean], cohorts: [ward-a], min_cohort: 5", dischargePatient("p-0006"), nil},
@@ -175,13 +175,13 @@ func TestThePreviewWarns(t *testing.T) {
 }
 
 // TestReadmissionElsewhereIsWarnedOf checks a patient who returns to another cohort, and is still
-// in the windows of her former one.
+// in past windows of the former one.
 func TestReadmissionElsewhereIsWarnedOf(t *testing.T) {
 	w := newWard(t, treating)
 	w.do(dischargePatient("p-0006"))
 	w.Cut(2 * 3600_000)
 	wantLines(t, linesWith("! dr-a", w.do(admitPatient("p-0006", "gw-1", ids("room-1"), nil)).Changes),
-		"! dr-a loses individual-level results about cohort ward-a for windows in which it had p-0006, whom she may not name; --doctor dr-a on admission avoids that")
+		"! dr-a loses individual-level results about cohort ward-a for windows in which it had p-0006, whom the querier may not name; --doctor dr-a on admission avoids that")
 	if !w.individual(1) || w.individual(24) {
 		t.Error("want individual-level results over 1 h, and none over 24 h")
 	}
@@ -241,27 +241,27 @@ func TestWrongAmendmentsAreNamed(t *testing.T) {
 	w.Must("operator/op-1", w.Roster(*made(t, w.Ledger, leaves("gateway/gw-3")).roster))
 	size, cohort := w.State.Size(), ids("ward-a")
 	for want, a := range map[string]amendment{
-		`PATIENT "../x": must be a pseudonym`:                               admitPatient("../x", "gw-1", nil, nil),
-		"--gateway gw-9: is no gateway in the roster, which has: gw-1 gw-2": admitPatient("p-0010", "gw-9", nil, nil),
-		"--gateway gw-3: is no gateway in the roster":                       movePatient("p-0001", "gw-3"),
-		"--doctor dr-x: is no querier in the roster, which has: dr-a dr-b":  admitPatient("p-0010", "gw-1", nil, ids("dr-x")),
-		"--cohort ward: is no cohort of the policy":                         admitPatient("p-0010", "gw-1", ids("ward"), nil),
-		"PATIENT p-0001: is admitted to gateway gw-1":                       admitPatient("p-0001", "gw-2", nil, nil),
-		"PATIENT p-0010: is not admitted":                                   movePatient("p-0010", "gw-2"),
-		"PATIENT p-0010: was never admitted":                                dischargePatient("p-0010"),
-		"QUERIER dr-x: is no querier":                                       revokeRights(grant{Querier: "dr-x"}),
-		"--cohort or --patient: required":                                   grantRights(grant{Querier: "dr-b"}, false),
-		"--patient p-0010: is not admitted":                                 grantRights(grant{Querier: "dr-b", Patients: ids("p-0010")}, false),
-		"--stat maen: must be one of":                                       revokeRights(grant{Querier: "dr-a", Statistics: ids("maen")}),
-		"dr-b could still query it, because arrhythmia includes it":         revokeRights(grant{Querier: "dr-b", Statistics: ids("burden")}),
-		"purpose research never allows single patients":                     grantRights(grant{Querier: "dr-b", Cohorts: cohort, Purpose: research}, true),
+		`PATIENT "../x": must be a pseudonym`:                                  admitPatient("../x", "gw-1", nil, nil),
+		"--gateway gw-9: is not a gateway in the roster, which has: gw-1 gw-2": admitPatient("p-0010", "gw-9", nil, nil),
+		"--gateway gw-3: is not a gateway in the roster":                       movePatient("p-0001", "gw-3"),
+		"--doctor dr-x: is not a querier in the roster, which has: dr-a dr-b":  admitPatient("p-0010", "gw-1", nil, ids("dr-x")),
+		"--cohort ward: is not a cohort of the policy":                         admitPatient("p-0010", "gw-1", ids("ward"), nil),
+		"PATIENT p-0001: is admitted to gateway gw-1":                          admitPatient("p-0001", "gw-2", nil, nil),
+		"PATIENT p-0010: is not admitted":                                      movePatient("p-0010", "gw-2"),
+		"PATIENT p-0010: was never admitted":                                   dischargePatient("p-0010"),
+		"QUERIER dr-x: is not a querier":                                       revokeRights(grant{Querier: "dr-x"}),
+		"--cohort or --patient: required":                                      grantRights(grant{Querier: "dr-b"}, false),
+		"--patient p-0010: is not admitted":                                    grantRights(grant{Querier: "dr-b", Patients: ids("p-0010")}, false),
+		"--stat maen: must be one of":                                          revokeRights(grant{Querier: "dr-a", Statistics: ids("maen")}),
+		"dr-b could still query it, because arrhythmia includes it":            revokeRights(grant{Querier: "dr-b", Statistics: ids("burden")}),
+		"purpose research never allows single patients":                        grantRights(grant{Querier: "dr-b", Cohorts: cohort, Purpose: research}, true),
 	} {
 		if _, err := w.try(a, true); err == nil || !strings.Contains(err.Error(), want) || w.State.Size() != size {
 			t.Errorf("got %v, want %q and no record", err, want)
 		}
 	}
 	w.do(movePatient("p-0005", "gw-1")) // from the gateway that has left
-	wantLines(t, w.do(dischargePatient("p-0005")).Next[2:], "the former gateway gw-3 also held p-0005: if its disk still exists, erase her data there or destroy it")
+	wantLines(t, w.do(dischargePatient("p-0005")).Next[2:], "the former gateway gw-3 also held p-0005: if its disk still exists, erase the data there or destroy it")
 }
 
 // TestAnotherOperatorComesFirst checks that neither of two simultaneous changes is lost.
@@ -282,8 +282,8 @@ func admitSecond(t *testing.T, operator string) {
 		return submit(ctx, leaf)
 	}
 	out, err := amend(t.Context(), l, admitPatient("p-0010", "gw-1", nil, ids("dr-a")), signing{keys: []string{w.key}, yes: true})
-	if err != nil || out.Seq != 3 || !includes(named(w.State.Cluster(), "dr-a"), ids("p-0010 p-0011")) {
-		t.Errorf("got %+v, %v; dr-a may name %v", out, err, named(w.State.Cluster(), "dr-a"))
+	if err != nil || out.Seq != 3 || !includes(namedPatients(w.State.Cluster(), "dr-a"), ids("p-0010 p-0011")) {
+		t.Errorf("got %+v, %v; dr-a may name %v", out, err, namedPatients(w.State.Cluster(), "dr-a"))
 	}
 }
 
@@ -364,7 +364,7 @@ func TestANewGatewaysDoctor(t *testing.T) {
 	var shown strings.Builder
 	j := asks("gateway/gw-9", func(j *wire.JoinRequest) { j.Patients = ids("p-0010 p-0011") })
 	a := &admission{ledger: ledgerIn(w.Ledger, "operator/op-1"), JoinRequest: *j, consent: consent{fsmtest.Signer("operator/op-1"), false, &shown}, officerKeys: []string{w.key}}
-	if _, err := a.run(t.Context()); cli.CodeOf(err) != cli.Usage || !strings.Contains(shown.String(), "she may not name p-0010 p-0011: disclosure control may trim or refuse her queries; --doctor dr-a") {
+	if _, err := a.run(t.Context()); cli.CodeOf(err) != cli.Usage || !strings.Contains(shown.String(), "the querier may not name p-0010 p-0011: disclosure control may trim or refuse the queries; --doctor dr-a") {
 		t.Errorf("the preview: %v\n%s", err, &shown)
 	}
 	a.yes, a.doctors = true, ids("dr-x")
@@ -375,7 +375,7 @@ func TestANewGatewaysDoctor(t *testing.T) {
 	if _, err := a.run(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if w.Cut(600_000); !includes(named(w.State.Cluster(), "dr-a"), j.Patients) || !w.individual(1) {
-		t.Errorf("dr-a may name %v, and has lost individual-level results", named(w.State.Cluster(), "dr-a"))
+	if w.Cut(600_000); !includes(namedPatients(w.State.Cluster(), "dr-a"), j.Patients) || !w.individual(1) {
+		t.Errorf("dr-a may name %v, and has lost individual-level results", namedPatients(w.State.Cluster(), "dr-a"))
 	}
 }

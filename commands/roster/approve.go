@@ -17,10 +17,10 @@ import (
 	"statnet/internal/node/quorum"
 )
 
-// submitTimeout bounds the wait for the ledger to take the record.
+// submitTimeout limits the wait for the ledger to accept a record.
 const submitTimeout = 20 * time.Second
 
-// Outcome is what propose or approve did.
+// Outcome is the output of the commands that propose or approve a change.
 type Outcome struct {
 	Schema    string   `json:"schema"` // "statnet.change.v1"
 	File      string   `json:"file"`
@@ -40,11 +40,11 @@ type Outcome struct {
 	Missing     []Missing `json:"missing,omitempty"`     // who must still sign
 	newcomer    string    // id of the server that replaces another
 
-	// Of a gateway that joins with patients: the leaf that gives it them, or the proposal that
-	// officers must sign for that.
+	// For a gateway that joins with patients: the leaf of the policy that assigns them, or else the
+	// proposal that officers must sign.
 	PolicyLeaf *uint64  `json:"policy_leaf,omitempty"`
 	PolicyFile string   `json:"policy_file,omitempty"`
-	then       *Outcome // the same for people
+	then       *Outcome // the same, for the terminal
 }
 
 func (b body) outcome(file string) *Outcome {
@@ -80,11 +80,11 @@ func (o Outcome) rows() cli.Rows {
 	case o.Kind == Server:
 		r.Notes = []string{"", "the change is on the ledger; queries pause until the servers have generated a new key: statnet status"}
 	case o.Leaf == nil && o.File == "":
-		r.Notes = []string{"", fmt.Sprintf("%d more must sign, each on the own machine with the same command", o.Needed-len(o.Approvals))}
+		r.Notes = []string{"", fmt.Sprintf("%d more must sign, each with the same command on their own machine", o.Needed-len(o.Approvals))}
 	case o.Leaf == nil && o.Kind == Policy:
 		r.Notes = []string{"", "a data protection officer signs it: statnet policy approve " + o.File + " --key KEY --officer ID --yes"}
 	case o.Leaf == nil:
-		r.Notes = []string{"", "hand " + o.File + " to the next who must sign"}
+		r.Notes = []string{"", "pass " + o.File + " to the next signer"}
 	case o.waits:
 		r.Notes = []string{"", "the change is on the ledger, and not in force yet: statnet roster show says when"}
 	default:
@@ -93,7 +93,7 @@ func (o Outcome) rows() cli.Rows {
 	}
 	if o.then != nil {
 		then := o.then.rows()
-		r.Cells, r.Notes = append(r.Cells, then.Cells...), then.Notes // the first is on the ledger, or there is none
+		r.Cells, r.Notes = append(r.Cells, then.Cells...), then.Notes // the roster change needs no note: it is on the ledger, or was unnecessary
 	}
 	return r
 }
@@ -110,7 +110,7 @@ func refusedBy(err error) error {
 		Next: "statnet roster show"}
 }
 
-// approve signs the proposal in a file, which keeps the signatures.
+// approve signs the proposal in file, and stores the signature there.
 func approve(ctx context.Context, l *ledger, file string, by consent) (*Outcome, error) {
 	return approveFile(ctx, l, file, review{consent: by}, nil)
 }
@@ -125,10 +125,10 @@ func approveFile(ctx context.Context, l *ledger, file string, by review, officer
 	if p.Origin != l.origin {
 		return nil, cli.Usagef("use the --config of the cluster that it is for", "%s is for ledger %.120q, this one is %q", file, p.Origin, l.origin)
 	}
-	b, err := p.open()
+	b, err := p.decodeBody()
 	list, unsigned := decodeApprovals(p.Approvals)
 	if err = cmp.Or(err, unsigned); err != nil {
-		return nil, cli.Usagef("propose it anew", "%s: %v", file, err)
+		return nil, cli.Usagef("propose it again", "%s: %v", file, err)
 	}
 	return by.guard(fileSubject(file), p.fingerprint(), func() (*Outcome, error) {
 		return by.approve(ctx, l, b, list, file, officerKeys, func(signed []Approval) error {
@@ -138,15 +138,15 @@ func approveFile(ctx context.Context, l *ledger, file string, by review, officer
 	})
 }
 
-// consent is who is to sign, and whether the signer has said yes or is only shown the change.
+// consent identifies the signer, and whether to sign or only to preview the change.
 type consent struct {
 	signer record.Signer
 	yes    bool
 	show   io.Writer
 }
 
-// approve shows what a body would change, adds a signature to its list if the signer has said
-// yes, hands the list to keep, and submits the record once enough have signed. It also signs a
+// approve shows what b would change. If the signer has consented, it adds a signature to list,
+// passes the list to keep, and submits the record once enough have signed. It also signs a
 // server's replacement with the officers' keys in the files officerKeys.
 func (by consent) approve(ctx context.Context, l *ledger, b body, list []record.Approval, file string, officerKeys []string, keep func([]Approval) error) (*Outcome, error) {
 	out := b.outcome(file)
@@ -154,13 +154,13 @@ func (by consent) approve(ctx context.Context, l *ledger, b body, list []record.
 		out.Changes = b.changes(nil)
 		return out, nil
 	}
-	return out, l.read(ctx, func(c copied) (err error) {
+	return out, l.read(ctx, func(c ledgerCopy) (err error) {
 		c.View(func(s *fsm.State) { list, err = by.signAll(s, l.origin, b, list, officerKeys, out) })
 		if err != nil {
 			return err
 		}
 		if !by.yes {
-			return by.unread(out)
+			return by.showUnsigned(out)
 		}
 		if err := keep(encodeApprovals(list)); err != nil || len(out.Missing) > 0 {
 			return err
@@ -168,7 +168,7 @@ func (by consent) approve(ctx context.Context, l *ledger, b body, list []record.
 		if err := submit(ctx, l, b, list, out); err != nil {
 			return err
 		}
-		out.waits = !counts(ctx, c, *out.Leaf)
+		out.waits = !awaitInForce(ctx, c, *out.Leaf)
 		return nil
 	})
 }
@@ -200,8 +200,8 @@ func (by consent) signAll(s *fsm.State, origin string, b body, list []record.App
 // errNotSigned is in the error with which a preview ends.
 var errNotSigned = errors.New("previewed, not signed")
 
-// unread shows the change to a signer who has not said yes.
-func (by consent) unread(out *Outcome) error {
+// showUnsigned prints the preview, and returns the error that asks for --yes.
+func (by consent) showUnsigned(out *Outcome) error {
 	for _, c := range out.Changes {
 		fmt.Fprintln(by.show, c)
 	}
@@ -209,14 +209,14 @@ func (by consent) unread(out *Outcome) error {
 		fmt.Fprintln(by.show, strings.Join(out.missingLines(), "\n"))
 	}
 	return &cli.Error{Code: cli.Usage, Err: errNotSigned, What: fmt.Sprintf("not signed yet: %s %d", out.Kind, out.Seq),
-		Cause: "a signature says that its signer has read the change, which stands above",
-		Next:  fmt.Sprintf("the same command with --yes, if %s wants that", by.signer.Path())}
+		Cause: "a signature confirms that the signer has read the change shown above",
+		Next:  fmt.Sprintf("the same command with --yes, if %s approves", by.signer.Path())}
 }
 
-// counts waits until the change of a leaf is in force: a list of verifiers waits
-// for its checkpoint, which ends the questions that are open then, and until then
-// nothing else can be changed.
-func counts(ctx context.Context, c copied, leaf uint64) bool {
+// awaitInForce waits for the change in leaf to take effect, and reports whether it has. A new list
+// of verifiers takes effect at its checkpoint, which ends the open queries; until then nothing else
+// can be changed.
+func awaitInForce(ctx context.Context, c ledgerCopy, leaf uint64) bool {
 	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()
 	var later bool
@@ -236,11 +236,11 @@ func sign(s *fsm.State, origin string, b body, list []record.Approval, signer re
 	keys, need := b.approvers(s)
 	if key, ok := keys[signer.Path()]; !ok || signer.KeyID() != record.KeyID(key[:]) {
 		return nil, &cli.Error{Code: cli.NotAuthorised, What: fmt.Sprintf("approve: %s may not sign this change, or not with this key", signer.Path()),
-			Cause: fmt.Sprintf("%d of these must: %v", need, names(keys)), Next: "hand the file to one of them"}
+			Cause: fmt.Sprintf("%d of these must: %v", need, sortedPaths(keys)), Next: "pass the file to one of them"}
 	}
 	if _, err := fsm.CheckApprovals(origin, b.recordType(), b.value(), list, keys); err != nil {
 		return nil, &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: approvals: proposal", Cause: err.Error(), Err: err,
-			Next: "do not sign it; propose it anew"}
+			Next: "do not sign it; propose it again"}
 	}
 	if !hasSigned(list, signer.Path()) {
 		a, err := record.Approve(origin, signer, b.recordType(), b.value())
@@ -287,4 +287,4 @@ func hasSigned(list []record.Approval, path string) bool {
 
 func byPath(a, b record.Approval) int { return strings.Compare(a.Path, b.Path) }
 
-func names(keys map[string][32]byte) []string { return slices.Sorted(maps.Keys(keys)) }
+func sortedPaths(keys map[string][32]byte) []string { return slices.Sorted(maps.Keys(keys)) }

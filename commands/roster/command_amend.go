@@ -12,17 +12,19 @@ import (
 // amendHelp ends the help of every command that amends the policy.
 const amendHelp = `
 
-Run it on an operator's machine. Without --yes it shows the change and signs nothing. With --yes and the keys of enough data
-protection officers it returns when the change is in force. With too few it writes a proposal for statnet policy approve.
-The policy keeps its end, if it has one.`
+Run it on an operator's machine. Without --yes it shows the change and signs nothing.
+With --yes and the keys of enough data protection officers, it returns once the change
+is in force. With too few keys, it writes a proposal for statnet policy approve. The
+policy keeps its end time, if it has one.`
 
-// PatientCommands are the subcommands of `statnet patient` that read or amend the policy.
+// PatientCommands returns the subcommands of `statnet patient` that read or amend the policy.
 func PatientCommands() []*cobra.Command {
 	return []*cobra.Command{patientAdmit(), patientMove(), patientDischarge(), patientList()}
 }
 
-// amending completes a command whose one argument gives an amendment.
-func amending(cmd *cobra.Command, of func(arg string) (amendment, error)) *cobra.Command {
+// asAmendingCommand adds the flags, help and action shared by the commands that amend the policy.
+// of builds the amendment from the command's single argument.
+func asAmendingCommand(cmd *cobra.Command, of func(arg string) (amendment, error)) *cobra.Command {
 	var by signing
 	cmd.Long += amendHelp
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -31,7 +33,7 @@ func amending(cmd *cobra.Command, of func(arg string) (amendment, error)) *cobra
 			return err
 		}
 		var out *Outcome
-		if err := with(cmd, func(n *node.Node) (_ result, err error) {
+		if err := withNode(cmd, func(n *node.Node) (_ result, err error) {
 			out, err = amend(cmd.Context(), ledgerOf(n), a, by)
 			return out, err
 		}, config.RoleOperator); err != nil || !out.Preview {
@@ -58,19 +60,22 @@ func patientAdmit() *cobra.Command {
 	var gateway string
 	var cohorts, doctors []string
 	cmd := &cobra.Command{
-		Use: "admit PATIENT --gateway ID", Short: "Admit a patient to a gateway, her cohorts and her doctors",
-		Long: `Amends the policy: the gateway holds PATIENT, a pseudonym of your choice. She joins every cohort that has all patients or,
-with --cohort, those cohorts and "all". Each --doctor may query her by name: she is added to the rules that name her
-cohorts' patients, else to the doctor's clinical rule with the most patients, else to a new rule for everything but ecg.
-For a patient who is at that gateway already, the command adds cohorts and doctors.`,
+		Use: "admit PATIENT --gateway ID", Short: "Admit a patient: assign a gateway, cohorts and doctors",
+		Long: `Amends the policy to assign PATIENT, a pseudonym of your choice, to the gateway. The
+patient joins every cohort that has all patients or, with --cohort, those cohorts and
+"all". If the patient is already at that gateway, only cohorts and doctors are added.
+
+Each --doctor may query the patient by name. The patient is added to the doctor's rules
+that name all patients of the same cohorts; failing that, to the doctor's clinical rule
+with the most patients; failing that, to a new rule for every statistic but ecg.`,
 		Example: "  sudo statnet patient admit p-0010 --gateway gw-1 --doctor dr-a --officer-key ward/officers/dpo-1.key --yes",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient admit p-0010 --gateway gw-1"),
 	}
 	f := cmd.Flags()
 	f.StringVar(&gateway, "gateway", "", "gateway that records the patient")
-	f.StringSliceVar(&doctors, "doctor", nil, "querier who treats the patient and may name her; repeatable")
+	f.StringSliceVar(&doctors, "doctor", nil, "querier who treats the patient and may query the patient by name; repeatable")
 	f.StringSliceVar(&cohorts, "cohort", nil, "cohort that the patient joins; repeatable (default: those that have all patients)")
-	return amending(cmd, func(patient string) (amendment, error) {
+	return asAmendingCommand(cmd, func(patient string) (amendment, error) {
 		return admitPatient(patient, gateway, cohorts, doctors), requireGateway(cmd, gateway)
 	})
 }
@@ -79,22 +84,24 @@ func patientMove() *cobra.Command {
 	var gateway string
 	cmd := &cobra.Command{
 		Use: "move PATIENT --gateway ID", Short: "Move a patient to another gateway",
-		Long: `Amends the policy: another gateway holds PATIENT. Her cohorts and doctors stay. What the old gateway has recorded stays
-there, and queries do not include it while she is elsewhere.`,
+		Long: `Amends the policy to assign PATIENT to another gateway. Cohorts and doctors are
+unchanged. The old gateway keeps its recordings, and queries do not include them
+while the patient is assigned elsewhere.`,
 		Example: "  sudo statnet patient move p-0010 --gateway gw-2 --officer-key ward/officers/dpo-1.key --yes",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient move p-0010 --gateway gw-2"),
 	}
 	cmd.Flags().StringVar(&gateway, "gateway", "", "gateway that records the patient from now on")
-	return amending(cmd, func(patient string) (amendment, error) {
+	return asAmendingCommand(cmd, func(patient string) (amendment, error) {
 		return movePatient(patient, gateway), requireGateway(cmd, gateway)
 	})
 }
 
 func patientDischarge() *cobra.Command {
-	return amending(&cobra.Command{
-		Use: "discharge PATIENT", Short: "Take a patient off her gateway, her cohorts and all rules",
-		Long: `Amends the policy so that it no longer names PATIENT. A cohort or rule that has no other patient goes with her. Her data
-stay on the gateways, which the command lists, until statnet patient erase deletes them; no query includes them.`,
+	return asAmendingCommand(&cobra.Command{
+		Use: "discharge PATIENT", Short: "Remove a patient from the gateway, all cohorts and all rules",
+		Long: `Amends the policy so that it no longer names PATIENT. A cohort or rule that has no
+other patient is removed too. The patient's data stays on the gateways, which the
+command lists, until statnet patient erase deletes it; no query includes it.`,
 		Example: "  sudo statnet patient discharge p-0010 --officer-key ward/officers/dpo-1.key --yes",
 		Args:    cli.Exactly[*cobra.Command](1, "PATIENT", "statnet patient discharge p-0010"),
 	}, func(patient string) (amendment, error) { return dischargePatient(patient), nil })
@@ -103,9 +110,9 @@ stay on the gateways, which the command lists, until statnet patient erase delet
 func patientList() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List the admitted patients with their gateways, cohorts and doctors", Args: cobra.NoArgs,
-		Long: "Reads the policy in force from the ledger, on any node's or doctor's machine. A patient's doctors are the queriers who may name her.",
+		Long: "Reads the policy in force from the ledger, on any node's or doctor's machine. A\npatient's doctors are the queriers who may query the patient by name.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return with(cmd, func(n *node.Node) (result, error) {
+			return withNode(cmd, func(n *node.Node) (result, error) {
 				var list Patients
 				err := ledgerOf(n).view(cmd.Context(), func(s *fsm.State) error {
 					list = patientsOf(s.Cluster())
@@ -121,25 +128,27 @@ func policyGrant() *cobra.Command {
 	var g grant
 	var byName bool
 	cmd := &cobra.Command{
-		Use: "grant QUERIER", Short: "Let a querier query cohorts or named patients",
-		Long: `Amends the policy: QUERIER keeps her rights and gets those of the flags. A limit that is not given is that of her present
-rule or, for her first one, the default. A limit that is given applies to these rights even if she had them before.`,
+		Use: "grant QUERIER", Short: "Grant a querier access to cohorts or named patients",
+		Long: `Amends the policy to add the rights given by the flags to those of QUERIER. A limit
+that is omitted is taken from the querier's existing rule or, for a first rule, from
+the default. A limit that is given applies to these rights even if the querier already
+had them.`,
 		Example: "  sudo statnet policy grant dr-b --cohort all --stat mean,variance --officer-key ward/officers/dpo-1.key --yes\n" +
 			"  sudo statnet policy grant dr-c --cohort all --by-name --officer-key ward/officers/dpo-1.key --yes",
 		Args: cli.Exactly[*cobra.Command](1, "QUERIER", "statnet policy grant dr-b --cohort all"),
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&g.Cohorts, "cohort", nil, "cohorts that she may query")
-	f.StringSliceVar(&g.Patients, "patient", nil, "patients whom she treats and may query by name")
-	f.BoolVar(&byName, "by-name", false, "she treats the present patients of --cohort, and may query each by name")
+	f.StringSliceVar(&g.Cohorts, "cohort", nil, "cohorts that the querier may query")
+	f.StringSliceVar(&g.Patients, "patient", nil, "patients whom the querier treats and may query by name")
+	f.BoolVar(&byName, "by-name", false, "the querier treats the current patients of --cohort, and may query each by name")
 	f.StringSliceVar(&g.Statistics, "stat", nil, "statistics, e.g. mean,variance; ecg includes course (default: all but ecg)")
 	f.StringSliceVar(&g.Signals, "signal", nil, "rr, hr (default: both)")
 	f.StringVar(&g.Purpose, "purpose", "", "clinical or research (default: clinical)")
-	f.IntVar(&g.MinCohort, "min-cohort", 0, "fewest patients in a result about a cohort (default: 3, research 10)")
+	f.IntVar(&g.MinCohort, "min-cohort", 0, "minimum number of patients in a cohort result (default: 3, research 10)")
 	f.Var(&g.Grain, "grain", "windows begin and end at multiples of this (default: 5m, research 1h)")
-	f.IntVar(&g.MaxRepeats, "max-repeats", 0, "how often she may repeat a query (default: 32)")
-	f.IntVar(&g.Budget, "budget", 0, "queries a day about one patient that a gateway answers (default: 1000)")
-	return amending(cmd, func(querier string) (amendment, error) {
+	f.IntVar(&g.MaxRepeats, "max-repeats", 0, "how often a query may be repeated (default: 32)")
+	f.IntVar(&g.Budget, "budget", 0, "queries per day about one patient that a gateway answers (default: 1000)")
+	return asAmendingCommand(cmd, func(querier string) (amendment, error) {
 		for _, limit := range []string{"min-cohort", "grain", "max-repeats", "budget"} {
 			if value := f.Lookup(limit).Value.String(); f.Changed(limit) && (value[0] == '0' || value[0] == '-') {
 				return amendment{}, cli.Usagef("statnet policy revoke takes rights away", "--%s %s: must be positive", limit, value)
@@ -153,20 +162,21 @@ rule or, for her first one, the default. A limit that is given applies to these 
 func policyRevoke() *cobra.Command {
 	var g grant
 	cmd := &cobra.Command{
-		Use: "revoke QUERIER", Short: "Take all or some rights from a querier",
-		Long: `Amends the policy: without flags QUERIER loses every right, and each flag narrows what she loses. --cohort does not touch
-her right to name the cohort's patients; --patient does. Results that she has already stay on her machine.`,
+		Use: "revoke QUERIER", Short: "Revoke some or all of a querier's rights",
+		Long: `Amends the policy to revoke rights of QUERIER: all of them without flags, and each
+flag narrows the selection. --cohort does not affect the right to query the cohort's
+patients by name; --patient does. Earlier results stay on the querier's machine.`,
 		Example: "  sudo statnet policy revoke dr-b --officer-key ward/officers/dpo-1.key --yes\n" +
 			"  sudo statnet policy revoke dr-a --patient p-0001 --stat ecg --officer-key ward/officers/dpo-1.key --yes",
 		Args: cli.Exactly[*cobra.Command](1, "QUERIER", "statnet policy revoke dr-b"),
 	}
 	f := cmd.Flags()
 	f.StringSliceVar(&g.Cohorts, "cohort", nil, "only the rights to query these cohorts")
-	f.StringSliceVar(&g.Patients, "patient", nil, "only the rights to name these patients")
+	f.StringSliceVar(&g.Patients, "patient", nil, "only the rights to query these patients by name")
 	f.StringSliceVar(&g.Statistics, "stat", nil, "only these statistics; course includes ecg")
 	f.StringSliceVar(&g.Signals, "signal", nil, "only this signal: rr or hr")
 	f.StringVar(&g.Purpose, "purpose", "", "only this purpose: clinical or research")
-	return amending(cmd, func(querier string) (amendment, error) {
+	return asAmendingCommand(cmd, func(querier string) (amendment, error) {
 		g.Querier = querier
 		return revokeRights(g), refuseEmptyLists(cmd)
 	})

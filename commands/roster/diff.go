@@ -22,7 +22,7 @@ func (b body) changes(s *fsm.State) (lines []string) {
 	case Server:
 		lines = serverChanges(s, b.roster)
 	case Rules:
-		lines = []string{"nothing needs to be proposed or signed for newer rules of the ledger: " + rulesBegin}
+		lines = []string{"a protocol upgrade needs no proposal or signature: " + upgradeIsAutomatic}
 	default:
 		lines = memberChanges(s, b.roster)
 	}
@@ -48,7 +48,7 @@ func memberChanges(s *fsm.State, b *record.RosterBody) []string {
 	for _, m := range next.Members() {
 		switch key, listed := now.RecordKey(m.Path()); {
 		case !listed:
-			out = append(out, fmt.Sprintf("+ %s joins: record key %x%s", m.Path(), []byte(m.RecordKey), inheritance(next, m)))
+			out = append(out, fmt.Sprintf("+ %s joins: record key %x%s", m.Path(), []byte(m.RecordKey), describeInheritance(next, m)))
 		case !slices.Equal(key, m.RecordKey):
 			out = append(out, fmt.Sprintf("+ %s changes its key: record key %x", m.Path(), []byte(m.RecordKey)))
 		}
@@ -86,13 +86,13 @@ func withMembers(c *config.Cluster, b *record.RosterBody) (*config.Cluster, erro
 func leaveLine(c *config.Cluster, m config.Member) string {
 	line := "- " + m.Path() + " leaves: its connections close, its records are refused"
 	if g, ok := c.Gateway(m.ID); ok && m.Role == config.RoleGateway && len(g.Patients) > 0 {
-		line += fmt.Sprintf("; nobody answers for its %d patients", len(g.Patients))
+		line += fmt.Sprintf("; no gateway answers for its %d patients", len(g.Patients))
 	}
 	return line
 }
 
-// inheritance describes what the policy gives to a node that joins under an id that was in use before.
-func inheritance(c *config.Cluster, m config.Member) string {
+// describeInheritance describes what the policy gives to a node that joins under an id that was in use before.
+func describeInheritance(c *config.Cluster, m config.Member) string {
 	if g, ok := c.Gateway(m.ID); ok && m.Role == config.RoleGateway && len(g.Patients) > 0 {
 		return "; the policy gives this id the patients " + strings.Join(g.Patients, " ")
 	}
@@ -125,7 +125,7 @@ func verifierChanges(s *fsm.State, b *record.RosterBody) []string {
 	old := newestList(s)
 	for _, v := range old.Verifiers {
 		if indexOf(b.Verifiers, v.ID) < 0 {
-			out = append(out, "- verifier/"+v.ID+" leaves, for good: an id never returns")
+			out = append(out, "- verifier/"+v.ID+" leaves permanently: its id cannot be reused")
 		}
 	}
 	for _, v := range b.Verifiers {
@@ -151,7 +151,7 @@ func verifierChanges(s *fsm.State, b *record.RosterBody) []string {
 		out = append(out, "~ the order of the verifiers "+before+" becomes "+after)
 	}
 	if b.F != nil && b.Q != nil {
-		out = append(out, fmt.Sprintf("quorum: %d of %d must sign and %d may lie; it was %d of %d, and %d",
+		out = append(out, fmt.Sprintf("quorum: %d of %d must sign and %d may be faulty; it was %d of %d, and %d",
 			*b.Q, len(b.Verifiers), *b.F, old.Q, len(old.Verifiers), old.F))
 	}
 	if b.Effective != nil {

@@ -6,15 +6,15 @@ import (
 	"statnet/config"
 )
 
-// nameByDoctors lets doctors name patients in next, where the patients have joined their cohorts
-// already. now is the cluster in force.
-func nameByDoctors(now, next *config.Cluster, doctors, patients []string) error {
+// grantDoctors lets the doctors query the patients by name in next, in which the patients have
+// already joined their cohorts. now is the cluster in force.
+func grantDoctors(now, next *config.Cluster, doctors, patients []string) error {
 	for _, doctor := range doctors {
 		if err := checkQuerier(next, "--doctor", doctor); err != nil {
 			return err
 		}
 		for _, p := range patients {
-			if !slices.Contains(named(next, doctor), p) {
+			if !slices.Contains(namedPatients(next, doctor), p) {
 				addToTreatingRules(now, next, doctor, p)
 			}
 			keepIndividualLevel(now, next, doctor, p)
@@ -39,7 +39,7 @@ func addToTreatingRules(now, next *config.Cluster, doctor, patient string) {
 		})
 	}
 	chosen := slices.DeleteFunc(slices.Clone(own), func(r *config.Rule) bool { return !namesCohort(r) })
-	if len(chosen) == 0 { // the rule that names most patients, else one about her cohorts, else the first
+	if len(chosen) == 0 { // the rule with the most patients, else one about the patient's cohorts, else the first
 		chosen = append(chosen, slices.MaxFunc(own, func(a, b *config.Rule) int {
 			if n := len(a.Patients) - len(b.Patients); n != 0 {
 				return n
@@ -52,8 +52,9 @@ func addToTreatingRules(now, next *config.Cluster, doctor, patient string) {
 	}
 }
 
-// keepIndividualLevel names a patient in as many more of a doctor's rules as it takes to keep her
-// individual-level queries so. That is needed where several rules name a cohort between them.
+// keepIndividualLevel adds a patient to as many further rules of a doctor as are needed for the
+// doctor's individual-level queries to remain individual-level. This matters where several rules
+// together name a cohort's patients.
 func keepIndividualLevel(now, next *config.Cluster, doctor, patient string) {
 	for _, id := range cohortsOf(next, patient) {
 		h, ok := now.Cohort(id)

@@ -11,18 +11,20 @@ import (
 	"statnet/config"
 )
 
-// Whoever gets the right to ask about patients by name can subtract them from answers about a group
-// that were given before. No rule can take these back, so officers hear whom that gives away:
+// A querier who gains the right to query patients by name can subtract them from cohort results
+// that were released earlier. This differencing attack cannot be prevented afterwards, so the
+// preview warns the officers about the patients it would disclose:
 //
-//	ward of 5, told before  −  p-1 p-2 p-3, whom she may name from now on  =  p-4 and p-5
+//	released sum of p-1 … p-5  −  newly named p-1 p-2 p-3  =  p-4 and p-5
 
-// givenAway has a line for each querier to whom a new policy would give somebody away.
-func givenAway(s *fsm.State, now, next *config.Cluster) (out []string) {
+// disclosureWarnings returns a warning for each querier to whom the policy of next would disclose a
+// patient.
+func disclosureWarnings(s *fsm.State, now, next *config.Cluster) (out []string) {
 	var h *disclosure.History
 	for _, person := range next.Queriers {
 		path := config.RoleQuerier + "/" + person.ID
-		more := named(next, person.ID)
-		known := map[record.Pseudonym]uint64{} // until when she could ever name them, in epochs
+		more := namedPatients(next, person.ID)
+		known := map[record.Pseudonym]uint64{} // the epoch until which the querier has ever had access by name
 		for _, x := range s.Stays(path, record.Span{To: record.Always}) {
 			known[x.Patient] = max(known[x.Patient], x.To/record.WindowGrain)
 			if x.To == record.Always {
@@ -34,29 +36,29 @@ func givenAway(s *fsm.State, now, next *config.Cluster) (out []string) {
 			continue
 		}
 		if h == nil {
-			h = told(s)
+			h = releaseHistory(s)
 		}
-		before := exposed(h, readerOf(path, person.ID, known, now, next))
+		before := exposedPatients(h, readerOf(path, person.ID, known, now, next))
 		for _, id := range more {
 			known[record.PseudonymOf(next.Name, id)] = record.Always
 		}
 		var alone []string
-		after := exposed(h, readerOf(path, person.ID, known, now, next))
+		after := exposedPatients(h, readerOf(path, person.ID, known, now, next))
 		for _, id := range patientIDs(next) {
 			if p := record.PseudonymOf(next.Name, id); slices.Contains(after, p) && !slices.Contains(before, p) {
 				alone = append(alone, id)
 			}
 		}
 		if len(alone) > 0 {
-			out = append(out, fmt.Sprintf("! GIVES AWAY %s: %s may name %s from now on, and can subtract them from answers about the group that were given before",
+			out = append(out, fmt.Sprintf("! DISCLOSES %s: %s may name %s from now on, and can subtract them from earlier cohort results",
 				strings.Join(alone, " "), person.ID, strings.Join(more, " ")))
 		}
 	}
 	return out
 }
 
-// named lists about whom a querier may ask by name.
-func named(c *config.Cluster, querier string) (out []string) {
+// namedPatients lists the patients that a querier may query by name.
+func namedPatients(c *config.Cluster, querier string) (out []string) {
 	for _, r := range c.Rules(querier) {
 		if r.Purpose != "research" {
 			out = append(out, r.Patients...)
@@ -74,9 +76,9 @@ func patientIDs(c *config.Cluster) (out []string) {
 	return slices.Compact(out)
 }
 
-// told returns the release history as if every patient had recorded all the time that a result took
-// of her. The ledger alone says no more.
-func told(s *fsm.State) *disclosure.History {
+// releaseHistory returns the release history, assuming that every patient recorded throughout the
+// time that a result covers. The ledger state does not hold the actual recording times.
+func releaseHistory(s *fsm.State) *disclosure.History {
 	h := disclosure.NewHistory()
 	for _, q := range s.Told(0) {
 		for _, w := range fsm.Windows(q.Record) {
@@ -94,7 +96,8 @@ func told(s *fsm.State) *disclosure.History {
 	return h
 }
 
-// readerOf is a querier with the groups about which she may ask, or could until now.
+// readerOf describes a querier to disclosure control, with the cohorts that it may query in any of
+// the clusters.
 func readerOf(path, id string, known map[record.Pseudonym]uint64, clusters ...*config.Cluster) disclosure.Reader {
 	r := disclosure.Reader{Name: path, Knows: func(p record.Pseudonym) uint64 { return known[p] }}
 	for _, c := range clusters {
@@ -112,9 +115,10 @@ func readerOf(path, id string, known map[record.Pseudonym]uint64, clusters ...*c
 	return r
 }
 
-// exposed lists the patients about whom a reader can work something out by what she knows by name.
-func exposed(h *disclosure.History, r disclosure.Reader) (out []record.Pseudonym) {
-	for _, a := range h.Audiences(r.Name, []disclosure.Reader{r})[1:] { // the first one knows nobody
+// exposedPatients lists the patients whom a reader can isolate by subtracting the data that it
+// knows by name.
+func exposedPatients(h *disclosure.History, r disclosure.Reader) (out []record.Pseudonym) {
+	for _, a := range h.Audiences(r.Name, []disclosure.Reader{r})[1:] { // the first audience knows no patient by name
 		out = append(out, a.Exposed()...)
 	}
 	return out

@@ -40,14 +40,14 @@ func (g grant) check(c *config.Cluster) error {
 		{"--purpose", []string{cmp.Or(g.Purpose, clinical)}, []string{clinical, research}},
 	} {
 		if unknown := without(f.given, f.known); len(unknown) > 0 {
-			return cli.Usagef("statnet policy grant --help", "%s %s: must be one of: %s", f.flag, unknown[0], words(f.known))
+			return cli.Usagef("statnet policy grant --help", "%s %s: must be one of: %s", f.flag, unknown[0], joinNames(f.known))
 		}
 	}
 	return nil
 }
 
 // withDefaults returns the rule that a grant stands for. Absent limits are those of the first of
-// the querier's rules that allows a part of it, else of her first rule with that purpose.
+// the querier's rules that allows a part of it, else of the first rule with that purpose.
 func (g grant) withDefaults(own []config.Rule) config.Rule {
 	r := config.Rule(g)
 	r.Purpose = cmp.Or(r.Purpose, clinical)
@@ -75,15 +75,15 @@ func (g grant) withDefaults(own []config.Rule) config.Rule {
 	return r
 }
 
-// grantRights adds rights to those that a querier has. With byName she may also name the present
-// patients of the cohorts.
+// grantRights returns the amendment that adds rights to a querier's. With byName the querier may
+// also query the cohorts' current patients by name.
 func grantRights(g grant, byName bool) amendment {
 	edit := func(_ *fsm.State, c *config.Cluster) error {
 		if err := cmp.Or(checkQuerier(c, "QUERIER", g.Querier), g.check(c)); err != nil {
 			return err
 		}
 		if len(g.Cohorts)+len(g.Patients) == 0 {
-			return cli.Usagef("statnet policy grant --help", "--cohort or --patient: required; the policy has the cohorts: %s", cmp.Or(words(cohortIDs(c)), "none"))
+			return cli.Usagef("statnet policy grant --help", "--cohort or --patient: required; the policy has the cohorts: %s", cmp.Or(joinNames(cohortIDs(c)), "none"))
 		}
 		wanted := g
 		for _, h := range c.Cohorts {

@@ -10,9 +10,9 @@ import (
 	"statnet/wire"
 )
 
-// joins is the change of the roster for which a node asks. Each field of the request goes into
-// its own field of the record, and none is parsed.
-func joins(j wire.JoinRequest) func(*fsm.State) (body, error) {
+// joinChange returns the roster change that a join request asks for. Each field of the request is
+// copied to its own field of the record; none is parsed, so none can inject another.
+func joinChange(j wire.JoinRequest) func(*fsm.State) (body, error) {
 	role, id, _ := strings.Cut(j.Node, "/")
 	reason := "new " + role
 	if j.Replaces != "" {
@@ -28,12 +28,12 @@ func joins(j wire.JoinRequest) func(*fsm.State) (body, error) {
 		key := [32]byte(j.RecordKey)
 		switch role {
 		case config.RoleVerifier:
-			return joinsVerifiers(s, j, id, reason)
+			return joinVerifiers(s, j, id, reason)
 		case config.RoleServer:
 			return ServerChange{Old: j.Replaces, New: id, Key: key, Address: j.Address, Reason: reason}.body(s)
 		}
 		c := MemberChange{joining: []record.Member{{Path: j.Node, Key: key}}, Reason: reason}
-		for _, path := range []string{j.Node, role + "/" + j.Replaces} { // one that is there gets another key
+		for _, path := range []string{j.Node, role + "/" + j.Replaces} { // a listed node is removed first, and so gets a new key
 			if _, listed := s.Cluster().RecordKey(path); listed {
 				c.Remove = append(c.Remove, path)
 			}
@@ -42,8 +42,9 @@ func joins(j wire.JoinRequest) func(*fsm.State) (body, error) {
 	}
 }
 
-// joinsVerifiers keeps what the verifiers promise, as far as their number allows.
-func joinsVerifiers(s *fsm.State, j wire.JoinRequest, id, reason string) (body, error) {
+// joinVerifiers returns the change that adds a verifier. A replacement keeps the fault bound and
+// quorum; an additional verifier gets the defaults for the new size.
+func joinVerifiers(s *fsm.State, j wire.JoinRequest, id, reason string) (body, error) {
 	if len(j.CosignKey) != 32 || len(j.Instance) != 16 {
 		return body{}, fmt.Errorf("the request of %s has no cosigning key or no instance", j.Node)
 	}

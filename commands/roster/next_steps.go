@@ -9,13 +9,13 @@ import (
 	"statnet/config"
 )
 
-// holdings lists by patient the periods in which a gateway held her. It is nil if the ledger's
-// history was not read.
+// holdings lists, by patient, the periods in which each gateway held the patient. It is nil if the
+// ledger's history was not read.
 type holdings map[string][]fsm.Holding
 
 // readHoldings returns nil if the history cannot be read. It only serves advice, and its failure
 // must not prevent a change.
-func readHoldings(c copied) holdings {
+func readHoldings(c ledgerCopy) holdings {
 	var history fsm.History
 	c.View(func(s *fsm.State) { history = s.History() })
 	all, err := history.Holdings(c.Leaf, time.Time{})
@@ -25,8 +25,8 @@ func readHoldings(c copied) holdings {
 	return all
 }
 
-// gateways lists the gateways that ever held a patient, oldest first. retired are those of them
-// that the roster has lost, or has with another key.
+// gateways lists the gateways that ever held a patient, oldest first. retired are those that have
+// left the roster or now have another key.
 func (h holdings) gateways(patient string) (running, retired []string) {
 	for _, period := range h[patient] {
 		if period.Retired == "" {
@@ -64,31 +64,31 @@ func (b body) nextStepsWith(s *fsm.State, h holdings) (out []string) {
 
 func describeRights(querier string, rules []config.Rule) string {
 	if len(rules) == 0 {
-		return querier + " may query nothing; the results that she has stay on her machine"
+		return querier + " may query nothing; earlier results stay on the querier's machine"
 	}
-	return "statnet policy show prints all rules of " + querier + ", which apply from her next query on"
+	return "statnet policy show prints all rules of " + querier + ", which apply from the next query on"
 }
 
 // nextSteps says what to do on the gateways after a patient's admission, move or discharge.
 func (t transfer) nextSteps(h holdings) (out []string) {
 	running, retired := h.gateways(t.patient)
 	if t.to != "" {
-		out = append(out, fmt.Sprintf("on %s, unless her patch is assigned there: sudo statnet patch assign %s ADDRESS", t.to, t.patient))
+		out = append(out, fmt.Sprintf("on %s, unless the patient's patch is assigned there: sudo statnet patch assign %s ADDRESS", t.to, t.patient))
 		if earlier := without(union(running, []string{t.from}), []string{t.to, ""}); len(earlier) > 0 {
 			out = append(out, fmt.Sprintf("what was recorded of %s on %s stays there until it is erased, and queries do not include it", t.patient, strings.Join(earlier, " and ")))
 		}
 		return out
 	}
 	if h == nil {
-		return []string{fmt.Sprintf("export and erase the data of %s on every gateway that ever held her; statnet patient discharge %[1]s lists them", t.patient)}
+		return []string{fmt.Sprintf("export and erase the data of %s on every gateway that ever held the patient; statnet patient discharge %[1]s lists them", t.patient)}
 	}
 	if len(running) > 0 {
 		on := "on " + strings.Join(running, " and on ")
-		out = append(out, fmt.Sprintf("%s, for a copy of her data: sudo statnet patient export %s", on, t.patient),
-			fmt.Sprintf("%s, to delete her data: sudo statnet patient erase %s --yes", on, t.patient))
+		out = append(out, fmt.Sprintf("%s, for a copy of the patient's data: sudo statnet patient export %s", on, t.patient),
+			fmt.Sprintf("%s, to delete the patient's data: sudo statnet patient erase %s --yes", on, t.patient))
 	}
 	for _, id := range retired {
-		out = append(out, fmt.Sprintf("the former gateway %s also held %s: if its disk still exists, erase her data there or destroy it", id, t.patient))
+		out = append(out, fmt.Sprintf("the former gateway %s also held %s: if its disk still exists, erase the data there or destroy it", id, t.patient))
 	}
 	return out
 }

@@ -14,8 +14,8 @@ import (
 // cohortAll is the id that `statnet init` gives to the cohort of every patient.
 const cohortAll = "all"
 
-// admitPatient gives a patient to a gateway, puts her in cohorts and lets doctors name her. For a
-// patient who is at that gateway already it adds the cohorts and doctors.
+// admitPatient returns the amendment that assigns a patient to a gateway, cohorts and doctors. If
+// the patient is already at that gateway, it only adds the cohorts and doctors.
 func admitPatient(patient, gateway string, cohorts, doctors []string) amendment {
 	edit := func(s *fsm.State, c *config.Cluster) error {
 		if !config.ValidID(patient) {
@@ -38,13 +38,14 @@ func admitPatient(patient, gateway string, cohorts, doctors []string) amendment 
 		if err := joinCohorts(s, c, join, []string{patient}); err != nil {
 			return err
 		}
-		return nameByDoctors(s.Cluster(), c, doctors, []string{patient})
+		return grantDoctors(s.Cluster(), c, doctors, []string{patient})
 	}
 	return amendment{name: "admit-" + patient, edit: edit, done: fmt.Sprintf("%s is admitted to %s, with these cohorts and doctors", patient, gateway),
 		repeated: &transfer{patient: patient, to: gateway}}
 }
 
-// movePatient gives a patient to another gateway. Her cohorts and doctors stay.
+// movePatient returns the amendment that assigns a patient to another gateway. Cohorts and doctors
+// are unchanged.
 func movePatient(patient, gateway string) amendment {
 	edit := func(_ *fsm.State, c *config.Cluster) error {
 		to, err := gatewayInRoster(c, gateway)
@@ -63,8 +64,9 @@ func movePatient(patient, gateway string) amendment {
 	return amendment{name: "move-" + patient, edit: edit, done: patient + " is at " + gateway, repeated: &transfer{patient: patient, to: gateway}}
 }
 
-// dischargePatient takes a patient off her gateway, her cohorts and all rules. A policy cannot have
-// an empty cohort, or a rule about no cohort and no patient, so these go with their last patient.
+// dischargePatient returns the amendment that removes a patient from the gateway, all cohorts and
+// all rules. A policy cannot have an empty cohort, or a rule without cohorts and patients, so these
+// are removed with their last patient.
 func dischargePatient(patient string) amendment {
 	edit := func(_ *fsm.State, c *config.Cluster) error {
 		g, ok := c.GatewayOf(patient)
@@ -94,13 +96,14 @@ func gatewayInRoster(c *config.Cluster, id string) (*config.Gateway, error) {
 	if g, ok := c.Gateway(id); ok && !g.Removed {
 		return g, nil
 	}
-	return nil, cli.Usagef("statnet roster show", "--gateway %s: is no gateway in the roster, which has: %s", id, words(memberIDs(c, config.RoleGateway)))
+	return nil, cli.Usagef("statnet roster show", "--gateway %s: is not a gateway in the roster, which has: %s", id, joinNames(memberIDs(c, config.RoleGateway)))
 }
 
-// checkQuerier refuses an id that is no querier's. given is how the command line names it.
+// checkQuerier returns a usage error if id is not a querier. given is the flag or argument that
+// supplied it.
 func checkQuerier(c *config.Cluster, given, id string) error {
 	if all := memberIDs(c, config.RoleQuerier); !slices.Contains(all, id) {
-		return cli.Usagef("statnet roster show; a new doctor enrols first, see statnet token create --help", "%s %s: is no querier in the roster, which has: %s", given, id, words(all))
+		return cli.Usagef("statnet roster show; a new doctor enrols first, see statnet token create --help", "%s %s: is not a querier in the roster, which has: %s", given, id, joinNames(all))
 	}
 	return nil
 }
@@ -132,7 +135,7 @@ func completeCohorts(c *config.Cluster) (out []string) {
 	return out
 }
 
-// defaultCohorts returns the cohorts that a new patient joins unasked: those that have every
+// defaultCohorts returns the cohorts that a new patient joins by default: those that have every
 // patient. If the operator has chosen cohorts, only "all" is added to them.
 func defaultCohorts(s *fsm.State, chosen bool) []string {
 	complete := completeCohorts(s.Cluster())
@@ -149,8 +152,8 @@ func everExisted(s *fsm.State, cohort string) bool {
 	return config.ValidID(cohort) && len(s.Stays(cohort, record.Span{To: record.Always})) > 0
 }
 
-// joinCohorts adds patients to cohorts. A cohort that went with its last patient comes back; any
-// other unknown id is taken for a typing error.
+// joinCohorts adds patients to cohorts. A cohort that was removed with its last patient is
+// recreated; any other unknown id is treated as a typing error.
 func joinCohorts(s *fsm.State, c *config.Cluster, cohorts, patients []string) error {
 	for _, id := range cohorts {
 		if h, ok := c.Cohort(id); ok {
@@ -165,7 +168,7 @@ func joinCohorts(s *fsm.State, c *config.Cluster, cohorts, patients []string) er
 }
 
 func unknownCohort(c *config.Cluster, id string) error {
-	return cli.Usagef("statnet policy show; a new cohort needs statnet policy propose", "--cohort %s: is no cohort of the policy, which has: %s", id, cmp.Or(words(cohortIDs(c)), "none"))
+	return cli.Usagef("statnet policy show; a new cohort needs statnet policy propose", "--cohort %s: is not a cohort of the policy, which has: %s", id, cmp.Or(joinNames(cohortIDs(c)), "none"))
 }
 
 func cohortsOf(c *config.Cluster, patient string) (out []string) {

@@ -13,18 +13,19 @@ import (
 	"statnet/wire"
 )
 
-// place gives a gateway that is in the roster its patients. If officers' signatures are missing,
-// it writes a proposal for them.
-func (a *admission) place(ctx context.Context) (*Outcome, error) {
+// assignPatients amends the policy to assign its patients to a gateway that is in the roster. If
+// officers' signatures are missing, it writes a proposal for them.
+func (a *admission) assignPatients(ctx context.Context) (*Outcome, error) {
 	out, err := amend(ctx, a.ledger, placePatients(a.JoinRequest, a.doctors), signing{keys: a.officerKeys, yes: a.yes})
 	if err == nil && out.Preview {
-		return out, a.unread(out)
+		return out, a.showUnsigned(out)
 	}
 	return out, err
 }
 
-// previewPlacement says what will become of a new gateway's patients, before the roster has the
-// gateway. It fails if the policy cannot take them, so that the gateway is not let in without them.
+// previewPlacement describes the assignment of a new gateway's patients, before the gateway is in
+// the roster. It fails if the policy cannot accept them, so that the gateway does not join without
+// them.
 func (a *admission) previewPlacement(s *fsm.State) ([]string, error) {
 	if len(a.Patients) == 0 {
 		if len(a.doctors) > 0 {
@@ -37,17 +38,17 @@ func (a *admission) previewPlacement(s *fsm.State) ([]string, error) {
 		return nil, err
 	}
 	if key, ok := s.Cluster().RecordKey(a.Node); ok && slices.Equal(key, a.RecordKey) {
-		return nil, nil // place shows the change
+		return nil, nil // assignPatients shows the change
 	}
 	changes := clusterChanges(s.Cluster(), next)
 	if len(changes) > 0 && hasEnded(s) {
-		return nil, policyEnded(s)
+		return nil, policyEndedError(s)
 	}
 	return append(changes, warnings(s, next)...), nil
 }
 
-// placePatients gives a joining gateway its patients, with those and the server of a gateway that
-// it replaces. New patients join every cohort that has all patients.
+// placePatients returns the amendment that assigns a joining gateway its patients, and the patients
+// and server of a gateway that it replaces. New patients join every cohort that has all patients.
 func placePatients(j wire.JoinRequest, doctors []string) amendment {
 	_, id, _ := strings.Cut(j.Node, "/")
 	edit := func(s *fsm.State, c *config.Cluster) error {
@@ -56,7 +57,7 @@ func placePatients(j wire.JoinRequest, doctors []string) amendment {
 		}
 		g, _ := c.Gateway(id)
 		if g.Removed = false; len(g.Patients) == 0 {
-			g.Server = leastUsed(c, id)
+			g.Server = leastUsedServer(c, id)
 		}
 		patients := j.Patients
 		for i, other := range c.Gateways {
@@ -74,13 +75,13 @@ func placePatients(j wire.JoinRequest, doctors []string) amendment {
 				return err
 			}
 		}
-		return nameByDoctors(s.Cluster(), c, doctors, patients)
+		return grantDoctors(s.Cluster(), c, doctors, patients)
 	}
 	return amendment{name: id + "-patients", edit: edit, done: id + " has its patients"}
 }
 
-// leastUsed is the server with the fewest gateways beside one.
-func leastUsed(c *config.Cluster, but string) string {
+// leastUsedServer returns the server with the fewest gateways, not counting the gateway but.
+func leastUsedServer(c *config.Cluster, but string) string {
 	gateways := map[string]int{}
 	for _, g := range c.Gateways {
 		if !g.Removed && g.ID != but {
@@ -91,7 +92,7 @@ func leastUsed(c *config.Cluster, but string) string {
 	return least.ID
 }
 
-// loadOfficers reads the key files of --officer-key, and finds whose each one is.
+// loadOfficers reads the key files of --officer-key, and identifies the officer of each.
 func loadOfficers(s *fsm.State, files []string) (out []record.Signer, err error) {
 	for _, file := range files {
 		key, err := loadOfficer(s, file)
@@ -114,5 +115,5 @@ func loadOfficer(s *fsm.State, file string) (*pki.RecordKey, error) {
 			return pki.LoadRecordKey(file, path)
 		}
 	}
-	return nil, cli.Usagef("ls ward/officers", "--officer-key %s: is not the key of %s", file, strings.Join(names(officers), " or "))
+	return nil, cli.Usagef("ls ward/officers", "--officer-key %s: is not the key of %s", file, strings.Join(sortedPaths(officers), " or "))
 }

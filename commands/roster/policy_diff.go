@@ -25,14 +25,14 @@ func policyChanges(s *fsm.State, b *record.PolicyBody) []string {
 	if len(out) == 0 {
 		out = append(out, noChange)
 	}
-	in := "in force from " + stamp(b.From) + " on"
+	in := "in force from " + formatUnix(b.From) + " on"
 	if b.To != 0 {
-		in += ", until " + stamp(b.To) + ": after that nobody may ask anything"
+		in += ", until " + formatUnix(b.To) + ": after that all queries are refused"
 	}
 	return append(out, in)
 }
 
-func stamp(s uint64) string { return time.Unix(int64(s), 0).UTC().Format(time.RFC3339) }
+func formatUnix(s uint64) string { return time.Unix(int64(s), 0).UTC().Format(time.RFC3339) }
 
 // hasEnded reports whether the end of the policy in force has passed in ledger time.
 func hasEnded(s *fsm.State) bool {
@@ -46,13 +46,13 @@ func endChanges(s *fsm.State, end uint64) []string {
 	case end == old:
 		return nil
 	case hasEnded(s):
-		return []string{"~ the policy ended at " + stamp(old) + "; queries are allowed again"}
+		return []string{"~ the policy ended at " + formatUnix(old) + "; queries are allowed again"}
 	case old == 0:
-		return []string{"~ the policy had no end, and now ends at " + stamp(end)}
+		return []string{"~ the policy had no end, and now ends at " + formatUnix(end)}
 	case end == 0:
-		return []string{"~ the policy was to end at " + stamp(old) + ", and now has no end"}
+		return []string{"~ the policy was to end at " + formatUnix(old) + ", and now has no end"}
 	default:
-		return []string{"~ the policy was to end at " + stamp(old) + ", and now ends at " + stamp(end)}
+		return []string{"~ the policy was to end at " + formatUnix(old) + ", and now ends at " + formatUnix(end)}
 	}
 }
 
@@ -113,7 +113,7 @@ func gatewaysByPatient(c *config.Cluster) map[string]string {
 
 func cohortChanges(now, next *config.Cluster) (out []string) {
 	describe := func(h config.Cohort) string {
-		return fmt.Sprintf("cohort %s: %s: %s", h.ID, countPatients(len(h.Patients)), words(h.Patients))
+		return fmt.Sprintf("cohort %s: %s: %s", h.ID, countPatients(len(h.Patients)), joinNames(h.Patients))
 	}
 	for _, h := range now.Cohorts {
 		if _, ok := next.Cohort(h.ID); !ok {
@@ -199,10 +199,10 @@ func valueChange[T comparable](old, next T) string {
 func setChange(old, next []string) string {
 	var parts []string
 	if added := without(next, old); len(added) > 0 {
-		parts = append(parts, "gains "+words(added))
+		parts = append(parts, "gains "+joinNames(added))
 	}
 	if removed := without(old, next); len(removed) > 0 {
-		parts = append(parts, "loses "+words(removed))
+		parts = append(parts, "loses "+joinNames(removed))
 	}
 	return strings.Join(parts, " and ")
 }
@@ -211,13 +211,13 @@ func setChange(old, next []string) string {
 func describeRule(r config.Rule, i int) string {
 	var about []string
 	if len(r.Cohorts) > 0 {
-		about = append(about, "cohorts "+words(r.Cohorts))
+		about = append(about, "cohorts "+joinNames(r.Cohorts))
 	}
 	if len(r.Patients) > 0 {
-		about = append(about, "each of "+words(r.Patients))
+		about = append(about, "each of "+joinNames(r.Patients))
 	}
 	return fmt.Sprintf("%s, rule %d: may query %s of %s about %s for purpose %s; min_cohort %d, grain %s, max_repeats %d, budget %d",
-		r.Querier, i+1, words(r.Statistics), words(r.Signals), strings.Join(about, " and "), r.Purpose, r.MinCohort, r.Grain, r.MaxRepeats, r.Budget)
+		r.Querier, i+1, joinNames(r.Statistics), joinNames(r.Signals), strings.Join(about, " and "), r.Purpose, r.MinCohort, r.Grain, r.MaxRepeats, r.Budget)
 }
 
 func countPatients(n int) string {

@@ -81,7 +81,7 @@ type fact [3]string
 func factsOf(c *config.Cluster, end uint64) map[fact]bool {
 	out := map[fact]bool{}
 	if end != 0 {
-		out[fact{"the policy", "end", stamp(end)}] = true
+		out[fact{"the policy", "end", formatUnix(end)}] = true
 	}
 	for _, g := range c.Gateways {
 		out[fact{g.ID, "server", g.Server}] = true
@@ -194,7 +194,7 @@ func TestEveryFieldOfARuleIsShownAndKept(t *testing.T) {
 		key, value, next := reflect.TypeOf(old).Field(i).Tag.Get("yaml"), reflect.ValueOf(other).Field(i), old
 		reflect.ValueOf(&next).Elem().Field(i).Set(value)
 		text := strings.Trim(fmt.Sprint(value.Interface()), "[]")
-		if got := words(fieldChanges(old, next)); value.IsZero() || !strings.Contains(got, key) || !strings.Contains(got, text) || !strings.Contains(describeRule(next, 0), text) {
+		if got := joinNames(fieldChanges(old, next)); value.IsZero() || !strings.Contains(got, key) || !strings.Contains(got, text) || !strings.Contains(describeRule(next, 0), text) {
 			t.Errorf("%s becomes %q: the preview has %q and %q", key, text, got, describeRule(next, 0))
 		}
 	}

@@ -9,21 +9,21 @@ import (
 	"statnet/config"
 )
 
-// policyText is the policy in force as a document that would propose it again. Names
-// need no quotes in YAML but where they look like something else.
+// policyText returns the policy in force as a policy document, with a comment on its origin.
 func policyText(s *fsm.State) []byte {
 	c, p := s.Cluster(), s.Policy()
 	from := "cluster.yaml"
 	if p.Leaf != 0 {
-		from = fmt.Sprintf("the POLICY of leaf %d, in force since %s", p.Leaf, stamp(p.From))
+		from = fmt.Sprintf("the POLICY of leaf %d, in force since %s", p.Leaf, formatUnix(p.From))
 	}
 	if p.To != 0 {
-		from += " until " + stamp(p.To)
+		from += " until " + formatUnix(p.To)
 	}
 	return append(fmt.Appendf(nil, "# The policy of %s: %s.\n", c.Name, from), documentText(c)...)
 }
 
-// documentText is the document that gives a cluster its patients, cohorts and policy.
+// documentText returns the policy document with the gateways, cohorts and rules of c. Officers sign
+// these bytes.
 func documentText(c *config.Cluster) []byte {
 	var b bytes.Buffer
 	b.WriteString("version: 1\n" + listKey("gateways", len(c.Gateways)))
@@ -32,21 +32,21 @@ func documentText(c *config.Cluster) []byte {
 		if g.Removed {
 			gone = " # removed: give its patients to another one"
 		}
-		fmt.Fprintf(&b, "  - {id: %q, server: %q, patients: %s}%s\n", g.ID, g.Server, list(g.Patients), gone)
+		fmt.Fprintf(&b, "  - {id: %q, server: %q, patients: %s}%s\n", g.ID, g.Server, yamlList(g.Patients), gone)
 	}
 	b.WriteString(listKey("cohorts", len(c.Cohorts)))
 	for _, h := range c.Cohorts {
-		fmt.Fprintf(&b, "  - {id: %q, patients: %s}\n", h.ID, list(h.Patients))
+		fmt.Fprintf(&b, "  - {id: %q, patients: %s}\n", h.ID, yamlList(h.Patients))
 	}
 	b.WriteString(listKey("policy", len(c.Policy)))
 	for _, r := range c.Policy {
-		fmt.Fprintf(&b, "  - querier: %q\n    statistics: %s\n    signals: %s\n", r.Querier, list(r.Statistics), list(r.Signals))
+		fmt.Fprintf(&b, "  - querier: %q\n    statistics: %s\n    signals: %s\n", r.Querier, yamlList(r.Statistics), yamlList(r.Signals))
 		for _, l := range []struct {
 			key    string
 			values []string
 		}{{"cohorts", r.Cohorts}, {"patients", r.Patients}} {
 			if len(l.values) > 0 {
-				fmt.Fprintf(&b, "    %s: %s\n", l.key, list(l.values))
+				fmt.Fprintf(&b, "    %s: %s\n", l.key, yamlList(l.values))
 			}
 		}
 		fmt.Fprintf(&b, "    min_cohort: %d\n    purpose: %s\n    grain: %s\n    max_repeats: %d\n    budget: %d\n", r.MinCohort, r.Purpose, r.Grain, r.MaxRepeats, r.Budget)
@@ -62,7 +62,7 @@ func listKey(key string, n int) string {
 	return key + ":\n"
 }
 
-func list(words []string) string {
+func yamlList(words []string) string {
 	quoted := make([]string, len(words))
 	for i, w := range words {
 		quoted[i] = fmt.Sprintf("%q", w)

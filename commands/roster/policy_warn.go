@@ -24,7 +24,7 @@ const lookBack = 7 * 24 * time.Hour
 // refused or trimmed, and patients whom a new right discloses. Each line begins with "!".
 func warnings(s *fsm.State, next *config.Cluster) []string {
 	now := s.Cluster()
-	out := without(tooSmall(next), tooSmall(now))
+	out := without(minCohortWarnings(next), minCohortWarnings(now))
 	for _, q := range next.Queriers {
 		for _, h := range next.Cohorts {
 			if !q.Removed {
@@ -40,7 +40,7 @@ func warnings(s *fsm.State, next *config.Cluster) []string {
 			out = append(out, admissionWarnings(now, next, t.patient)...)
 		}
 	}
-	return append(out, givenAway(s, now, next)...)
+	return append(out, disclosureWarnings(s, now, next)...)
 }
 
 // heldPatients returns the patients for whom a gateway in the roster answers.
@@ -53,8 +53,9 @@ func heldPatients(c *config.Cluster) (out []string) {
 	return out
 }
 
-// tooSmall has a line for each rule and cohort with fewer patients than the rule's min_cohort.
-func tooSmall(c *config.Cluster) (out []string) {
+// minCohortWarnings returns a warning for each rule and cohort with fewer patients than the rule's
+// min_cohort.
+func minCohortWarnings(c *config.Cluster) (out []string) {
 	held := heldPatients(c)
 	for _, r := range c.Policy {
 		for _, id := range r.Cohorts {
@@ -68,7 +69,7 @@ func tooSmall(c *config.Cluster) (out []string) {
 	return out
 }
 
-// cohortWarnings says what a querier loses because she may not name some patients of a cohort.
+// cohortWarnings says what a querier loses by not being allowed to name some patients of a cohort.
 func cohortWarnings(s *fsm.State, next *config.Cluster, querier string, h config.Cohort) []string {
 	now := s.Cluster()
 	old, existed := now.Cohort(h.ID)
@@ -85,16 +86,16 @@ func cohortWarnings(s *fsm.State, next *config.Cluster, querier string, h config
 		return newlyUnnamed(now.Rules(querier), rules, h.ID, before, common(union(h.Patients, former), heldPatients(next)))
 	}
 	if unnamed := lost(nil); len(unnamed) > 0 {
-		return []string{fmt.Sprintf("! %s loses individual-level results about cohort %s, because she may not name %s: disclosure control may trim or refuse her queries%s",
-			querier, h.ID, words(unnamed), doctorHint(querier, unnamed, newcomers))}
+		return []string{fmt.Sprintf("! %s loses individual-level results about cohort %s, because the querier may not name %s: disclosure control may trim or refuse the queries%s",
+			querier, h.ID, joinNames(unnamed), doctorHint(querier, unnamed, newcomers))}
 	}
 	if unnamed := lost(recentMembers(s, next, h.ID)); len(unnamed) > 0 {
-		return []string{fmt.Sprintf("! %s loses individual-level results about cohort %s for windows in which it had %s, whom she may not name%s",
-			querier, h.ID, words(unnamed), doctorHint(querier, unnamed, without(patientIDs(next), patientIDs(now))))}
+		return []string{fmt.Sprintf("! %s loses individual-level results about cohort %s for windows in which it had %s, whom the querier may not name%s",
+			querier, h.ID, joinNames(unnamed), doctorHint(querier, unnamed, without(patientIDs(next), patientIDs(now))))}
 	}
-	if unnamed := without(newcomers, named(next, querier)); len(unnamed) > 0 {
-		return []string{fmt.Sprintf("! %s may not name %s, new in cohort %s: disclosure control may trim or refuse her queries that overlap earlier results%s",
-			querier, words(unnamed), h.ID, auditedHint(next, querier, h.ID))}
+	if unnamed := without(newcomers, namedPatients(next, querier)); len(unnamed) > 0 {
+		return []string{fmt.Sprintf("! %s may not name %s, new in cohort %s: disclosure control may trim or refuse queries that overlap earlier results%s",
+			querier, joinNames(unnamed), h.ID, auditedHint(next, querier, h.ID))}
 	}
 	return nil
 }
@@ -107,10 +108,11 @@ func doctorHint(querier string, unnamed, newcomers []string) string {
 	return "; --doctor " + querier + " on admission avoids that"
 }
 
-// auditedHint says how a querier who is under disclosure control already can be spared.
+// auditedHint says how to avoid the effect on a querier who is already subject to disclosure
+// control.
 func auditedHint(c *config.Cluster, querier, cohort string) string {
 	if slices.ContainsFunc(c.Rules(querier), func(r config.Rule) bool { return r.Purpose == clinical && slices.Contains(r.Cohorts, cohort) }) {
-		return fmt.Sprintf("; if she treats them all, statnet policy grant %s --cohort %s --by-name and --doctor %[1]s on admission avoid that", querier, cohort)
+		return fmt.Sprintf("; if the querier treats them all, statnet policy grant %s --cohort %s --by-name and --doctor %[1]s on admission avoid that", querier, cohort)
 	}
 	return "; admission to other cohorts only, with --cohort, avoids that"
 }
@@ -125,8 +127,9 @@ func recentMembers(s *fsm.State, c *config.Cluster, cohort string) []string {
 	return slices.DeleteFunc(patientIDs(c), func(p string) bool { return !stayed[record.PseudonymOf(c.Name, p)] })
 }
 
-// newlyUnnamed returns the patients because of whom a query about a cohort, individual-level under
-// a querier's old rules, is audited under her next ones. before and after are the cohort's patients.
+// newlyUnnamed returns the patients who cause a cohort query that was individual-level under the
+// querier's old rules to be audited under the next ones. before and after are the cohort's
+// patients.
 func newlyUnnamed(old, next []config.Rule, cohort string, before, after []string) (out []string) {
 	for _, q := range cohortQueries() {
 		if unnamed, allowed := unnamedIn(old, q, cohort, before); allowed && len(unnamed) == 0 {
@@ -172,16 +175,17 @@ func cohortQueries() (out []stat.Question) {
 	return out
 }
 
-// admissionWarnings points out a new patient who is missing where the operator may expect her.
+// admissionWarnings warns if a new patient is missing from a cohort that had every patient, or is
+// in no cohort and has no doctor.
 func admissionWarnings(now, next *config.Cluster, patient string) (out []string) {
 	cohorts := cohortsOf(next, patient)
 	for _, id := range without(completeCohorts(now), cohorts) {
 		if _, ok := next.Cohort(id); ok {
-			out = append(out, fmt.Sprintf("! %s does not join cohort %s, which had every patient; --cohort %[2]s adds her", patient, id))
+			out = append(out, fmt.Sprintf("! %s does not join cohort %s, which had every patient; --cohort %[2]s adds the patient", patient, id))
 		}
 	}
 	if len(cohorts) == 0 && len(doctorsOf(next, patient)) == 0 {
-		out = append(out, fmt.Sprintf("! %s is in no cohort and has no doctor, so no query can include her; see --cohort and --doctor", patient))
+		out = append(out, fmt.Sprintf("! %s is in no cohort and has no doctor, so no query can include the patient; see --cohort and --doctor", patient))
 	}
 	return out
 }

@@ -1,11 +1,11 @@
-// Package roster changes who takes part and what may be asked: proposals that
-// pass from hand to hand until enough people have signed them.
+// Package roster implements the commands that change the roster and the access policy. A change is
+// a proposal that is passed between signers until enough have signed it.
 //
 //	propose ─▶ FILE ─▶ approve ─▶ FILE ─▶ approve ─▶ … the last one ─▶ ROSTER or POLICY on the ledger
 //
-// A proposal file is believed for nothing: whoever approves it is shown what
-// the signed body would change in the ledger as it is now, read from the
-// verifiers. What the file says about itself is for people who look at it.
+// A proposal file is not trusted. Each signer is shown what the signed body would change in the
+// current ledger, which is read from the verifiers. The file's own description is only for people
+// who open it.
 package roster
 
 import (
@@ -35,7 +35,7 @@ const Schema = "statnet.proposal.v1"
 const (
 	Members   = "members"   // ROSTER kind 1: gateways, queriers, operators
 	Verifiers = "verifiers" // ROSTER kind 0
-	Rules     = "rules"     // ROSTER kind 2, which nobody signs any more
+	Rules     = "rules"     // ROSTER kind 2, which no longer needs signatures
 	Server    = "server"    // ROSTER kind 4: a lost server is replaced
 	Policy    = "policy"    // POLICY
 )
@@ -46,13 +46,13 @@ type Proposal struct {
 	Kind      string     `json:"kind"`
 	Origin    string     `json:"origin"`    // of the ledger it is for
 	Seq       uint64     `json:"seq"`       // of the record that it will be
-	Changes   []string   `json:"changes"`   // for people; approve works them out again
-	Document  string     `json:"document"`  // the policy document, for people; "" for a roster
+	Changes   []string   `json:"changes"`   // informational; approve recomputes them
+	Document  string     `json:"document"`  // informational copy of the policy document; "" for a roster change
 	Body      config.Hex `json:"body"`      // the bytes that are signed
 	Approvals []Approval `json:"approvals"` // sorted by path
 }
 
-// Approval is one signature under Body.
+// Approval is one signature over Body.
 type Approval = wire.Approval
 
 // body is the signed part of a proposal: exactly one is set.
@@ -82,7 +82,7 @@ func (b body) seq() uint64 {
 	return b.roster.Seq
 }
 
-// value is what approvals sign.
+// value returns what approvals sign.
 func (b body) value() any {
 	if b.policy != nil {
 		return *b.policy
@@ -128,7 +128,7 @@ func (b body) approvers(s *fsm.State) (keys map[string][32]byte, need int) {
 	return fsm.QuorumKeys(quorums), need
 }
 
-// check is what the ledger would say to the body now.
+// check returns the error with which the ledger would refuse the body now, or nil.
 func (b body) check(s *fsm.State) error {
 	next := s.RosterSeq() + 1
 	if b.policy != nil {
@@ -138,7 +138,7 @@ func (b body) check(s *fsm.State) error {
 	case b.kind() == Rules:
 		return nil
 	case b.seq() != next:
-		return fmt.Errorf("it was made as change %d, the next one is %d: something else was changed meanwhile; propose it anew", b.seq(), next)
+		return fmt.Errorf("the proposal is change %d, but the next change is %d: another change came first; propose it again", b.seq(), next)
 	case b.policy != nil:
 		return s.CheckPolicy(b.policy)
 	}
@@ -177,7 +177,7 @@ func (b body) newAddresses(s *fsm.State) (out []string) {
 	return out
 }
 
-// payload is the record that the proposal becomes.
+// payload returns the record that the proposal becomes.
 func (b body) payload(approvals []record.Approval) record.Payload {
 	if b.policy != nil {
 		return &record.Policy{Body: *b.policy, Approvals: approvals}
@@ -185,7 +185,7 @@ func (b body) payload(approvals []record.Approval) record.Payload {
 	return &record.Roster{Body: *b.roster, Approvals: approvals}
 }
 
-// newProposal makes a proposal file's content, without approvals.
+// newProposal returns the content of a proposal file, without approvals.
 func newProposal(origin string, b body, changes []string) (*Proposal, error) {
 	enc, err := record.EncodeStrict(b.value())
 	if err != nil {
@@ -204,8 +204,8 @@ func (p *Proposal) fingerprint() string {
 	return fmt.Sprintf("%x", digest[:16])
 }
 
-// open decodes the signed body.
-func (p *Proposal) open() (b body, err error) {
+// decodeBody decodes the signed body, and checks that the file's other fields agree with it.
+func (p *Proposal) decodeBody() (b body, err error) {
 	if p.Kind == Policy {
 		b.policy = new(record.PolicyBody)
 		err = record.DecodeStrict(p.Body, b.policy)
@@ -219,7 +219,7 @@ func (p *Proposal) open() (b body, err error) {
 	case b.kind() == Server && b.roster.Replace == nil:
 		return b, fmt.Errorf("its body names no server")
 	case b.kind() == Members && b.roster.Kind != record.RosterMembers:
-		return b, fmt.Errorf("nodes sign the keys of proofs themselves, and only what they have computed: statnet ceremony run")
+		return b, fmt.Errorf("proof keys are approved only by the nodes that computed them: statnet ceremony run")
 	case b.kind() != p.Kind || b.seq() != p.Seq:
 		return b, fmt.Errorf("says %s %d, its body is %s %d", p.Kind, p.Seq, b.kind(), b.seq())
 	case b.policy != nil && p.Document != string(bytes.Runes(b.policy.Document)): // JSON replaces invalid UTF-8 in the same way
@@ -228,12 +228,12 @@ func (p *Proposal) open() (b body, err error) {
 	return b, nil
 }
 
-// decodeApprovals does not check them.
+// decodeApprovals converts approvals without verifying their signatures.
 func decodeApprovals(list []Approval) ([]record.Approval, error) {
 	out := []record.Approval{}
 	for _, a := range list {
 		if len(a.Kid) != 8 || len(a.Sig) != 64 {
-			return nil, fmt.Errorf("approval of %.80q is no signature", a.Path)
+			return nil, fmt.Errorf("approval of %.80q is not a signature", a.Path)
 		}
 		out = append(out, record.Approval{Path: a.Path, Kid: [8]byte(a.Kid), Sig: [64]byte(a.Sig)})
 	}
@@ -265,10 +265,10 @@ func readProposal(path string) (*Proposal, error) {
 	d := json.NewDecoder(bytes.NewReader(data))
 	d.DisallowUnknownFields()
 	if err := d.Decode(p); err != nil {
-		return nil, fmt.Errorf("%s is no proposal: %w", path, err)
+		return nil, fmt.Errorf("%s is not a proposal: %w", path, err)
 	}
 	if p.Schema != Schema {
-		return nil, fmt.Errorf("%s is no proposal: schema %.40q, want %s", path, p.Schema, Schema)
+		return nil, fmt.Errorf("%s is not a proposal: schema %.40q, want %s", path, p.Schema, Schema)
 	}
 	return p, nil
 }

@@ -16,15 +16,15 @@ import (
 	"statnet/internal/cli"
 )
 
-// propose writes a proposal for the ledger as it is now.
+// propose builds a change against the current ledger and writes its proposal to file.
 func propose(ctx context.Context, l *ledger, file string, make func(*fsm.State) (body, error)) (*Outcome, error) {
 	if _, err := os.Stat(file); !errors.Is(err, fs.ErrNotExist) {
-		return nil, cli.Usagef("choose another name", "--out %s: the file exists, and a proposal is never written over another", file)
+		return nil, cli.Usagef("choose another name", "--out %s: the file exists, and a proposal is never overwritten", file)
 	}
 	var p *Proposal
 	var out *Outcome
 	err := l.view(ctx, func(s *fsm.State) error {
-		b, err := acceptable(s, make)
+		b, err := buildChange(s, make)
 		if err != nil {
 			return err
 		}
@@ -43,8 +43,8 @@ func propose(ctx context.Context, l *ledger, file string, make func(*fsm.State) 
 	return out, p.write(file)
 }
 
-// acceptable makes a change, and refuses one that the ledger would.
-func acceptable(s *fsm.State, make func(*fsm.State) (body, error)) (body, error) {
+// buildChange builds a change, and returns an error if the ledger would refuse it.
+func buildChange(s *fsm.State, make func(*fsm.State) (body, error)) (body, error) {
 	b, err := make(s)
 	if err != nil {
 		return b, cli.Usagef("statnet roster show", "%v", err)
@@ -52,7 +52,8 @@ func acceptable(s *fsm.State, make func(*fsm.State) (body, error)) (body, error)
 	return b, b.validate(s)
 }
 
-// MemberChange is what `roster propose --add --remove` asks for.
+// MemberChange holds the flags of `roster propose` that add, remove or move members other than
+// verifiers.
 type MemberChange struct {
 	Add    []string // "gateway/gw-9=<64 hex>"
 	Remove []string // "gateway/gw-1"
@@ -62,7 +63,7 @@ type MemberChange struct {
 	joining []record.Member // from join requests
 }
 
-// body makes the ROSTER body. A node in both lists gets a new key.
+// body returns the ROSTER body. A node in both lists gets a new key.
 func (c MemberChange) body(s *fsm.State) (body, error) {
 	b := &record.RosterBody{Seq: s.RosterSeq() + 1, Kind: record.RosterMembers, Added: slices.Clone(c.joining), Removed: c.Remove, Reason: c.Reason}
 	for _, text := range c.Add {
@@ -83,12 +84,12 @@ func (c MemberChange) body(s *fsm.State) (body, error) {
 	return body{roster: b}, nil
 }
 
-// rulesBegin is why nobody proposes newer rules of the ledger, as older builds did.
-const rulesBegin = "they begin by themselves when the verifiers are updated"
+// upgradeIsAutomatic says why a protocol upgrade is no longer proposed, as it was in older builds.
+const upgradeIsAutomatic = "it starts automatically once the verifiers are updated"
 
-// newerRules is a proposal that nobody needs to sign. Operators' scripts of then write it, hand it
-// around and go on when that succeeds.
-func newerRules(n uint64) func(*fsm.State) (body, error) {
+// upgradeChange returns a proposal that needs no signature. It exists for scripts written for older
+// builds, which propose and approve an upgrade and expect each step to succeed.
+func upgradeChange(n uint64) func(*fsm.State) (body, error) {
 	return func(s *fsm.State) (body, error) {
 		if n > fsm.Version {
 			return body{}, fmt.Errorf("--rules %d: not known to this build, must be at most %d", n, fsm.Version)
@@ -97,13 +98,13 @@ func newerRules(n uint64) func(*fsm.State) (body, error) {
 	}
 }
 
-// VerifierChange is what `roster propose` asks for about verifiers.
+// VerifierChange holds the flags of `roster propose` that change the verifiers.
 type VerifierChange struct {
 	Add       []string // "id=v5,address=H:P,raft=H:P,record_key=<hex>,cosign_key=<hex>,instance=<hex>"
 	Remove    []string // "v2"
 	Cosign    []string // "v1=<64 hex>"
 	Move      []string // "verifier/v1=v1.new.lan:7100,v1.new.lan:7200"
-	F, Q      int      // -1: as now
+	F, Q      int      // -1: unchanged
 	Effective uint64   // 0: from the next checkpoint on
 	Force     bool
 	Reason    string
@@ -111,7 +112,7 @@ type VerifierChange struct {
 	joining []record.GenesisVerifier // from join requests
 }
 
-func (c VerifierChange) any() bool {
+func (c VerifierChange) isSet() bool {
 	return len(c.Add)+len(c.Remove)+len(c.Cosign)+len(c.Move) > 0 || c.F >= 0 || c.Q >= 0
 }
 
@@ -215,13 +216,13 @@ func hexInto(out []byte, text string) error {
 	return nil
 }
 
-// PolicyChange is what `policy propose` asks for.
+// PolicyChange holds the flags of `policy propose`.
 type PolicyChange struct {
 	Document []byte
 	For      config.Duration // 0: until the next policy
 }
 
-// body makes the POLICY body: in force from the ledger's time on.
+// body returns the POLICY body, which takes effect at ledger time.
 func (c PolicyChange) body(s *fsm.State) (body, error) {
 	b := &record.PolicyBody{Seq: s.Policy().Seq + 1, Document: c.Document, From: uint64(s.LedgerTime() / 1000)}
 	if c.For > 0 {

@@ -52,7 +52,7 @@ func serverChanges(s *fsm.State, b *record.RosterBody) []string {
 		return []string{"the change does not fit the roster: " + err.Error()}
 	}
 	out := []string{
-		"- " + r.Old + " leaves for good: its id never returns",
+		"- " + r.Old + " leaves permanently: its id cannot be reused",
 		fmt.Sprintf("+ %s takes its position: %s, record key %x", r.New, r.Address, r.Key),
 	}
 	for _, g := range next.Gateways {
@@ -78,7 +78,7 @@ type Missing struct {
 func missingApprovals(quorums []fsm.Quorum, list []record.Approval) (out []Missing) {
 	for _, q := range quorums {
 		m := Missing{Role: q.Role, Count: q.Missing(list)}
-		for _, path := range names(q.Keys) {
+		for _, path := range sortedPaths(q.Keys) {
 			if !hasSigned(list, path) {
 				m.Of = append(m.Of, path)
 			}

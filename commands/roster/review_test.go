@@ -35,7 +35,7 @@ func (m *terminal) review(yes bool, fingerprint string) review {
 // approveName is `roster approve NAME` while j waits at the issuer.
 func (m *terminal) approveName(t *testing.T, j *wire.JoinRequest, yes bool, fingerprint string, officerKeys ...string) (*Outcome, error) {
 	by := m.review(yes, fingerprint)
-	a := &admission{ledger: m.ledger, consent: by.consent, officerKeys: officerKeys, leave: func(_ context.Context, _ string, s Approval) error {
+	a := &admission{ledger: m.ledger, consent: by.consent, officerKeys: officerKeys, storeApproval: func(_ context.Context, _ string, s Approval) error {
 		j.Approvals = append(j.Approvals, s)
 		return nil
 	}}
@@ -125,8 +125,8 @@ func TestAFileIsSignedAsItWasShown(t *testing.T) {
 	}
 }
 
-// TestAnAddressIsOnlyAnAddress: a new verifier says where it listens. That does not choose under which
-// id it is let in.
+// TestAnAddressIsOnlyAnAddress checks that the address that a new verifier supplies cannot inject
+// another id.
 func TestAnAddressIsOnlyAnAddress(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Approvals: 1})
 	for _, raft := range []string{"v5.example:7200,id=v9", "x,id=v9,raft=v5.example:7200", "a\x1b\rb:7200", "a\nb:7200"} {
@@ -134,7 +134,7 @@ func TestAnAddressIsOnlyAnAddress(t *testing.T) {
 			j.Address, j.Raft, j.Instance = "v5.example:7100", raft, make([]byte, 16)
 			j.Instance[0], j.CosignKey = 5, config.Hex(fsmtest.Signer("verifier/other").Public())
 		})
-		if b, err := acceptable(l.State, joins(*j)); err == nil {
+		if b, err := buildChange(l.State, joinChange(*j)); err == nil {
 			t.Errorf("to approve v5 with raft %q signs %q", raft, b.changes(l.State)[0])
 		}
 	}

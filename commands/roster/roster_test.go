@@ -45,10 +45,10 @@ func verifiers(change func(*VerifierChange)) func(*fsm.State) (body, error) {
 	return c.body
 }
 
-// made is a change that the ledger would take.
+// made returns a change that the ledger would accept.
 func made(t *testing.T, l *fsmtest.Ledger, make func(*fsm.State) (body, error)) body {
 	t.Helper()
-	b, err := acceptable(l.State, make)
+	b, err := buildChange(l.State, make)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,8 +64,8 @@ func agrees(t *testing.T, l *ledger, file string) (*Outcome, error) {
 	return approve(t.Context(), l, file, consent{l.key, true, io.Discard})
 }
 
-// TestChangesAreDescribed: who signs reads what the ledger would become, and the
-// ledger takes what enough have signed.
+// TestChangesAreDescribed checks the preview of each change, and that the ledger accepts it with
+// enough signatures.
 func TestChangesAreDescribed(t *testing.T) {
 	hour := config.Duration(time.Hour)
 	cosign := fmt.Sprintf("%x", fsmtest.CosignKey("verifier/v1").Public())
@@ -75,26 +75,26 @@ func TestChangesAreDescribed(t *testing.T) {
 		want []string
 	}{
 		{"a gateway leaves", MemberChange{Remove: []string{"gateway/gw-1"}, Reason: "stolen"}.body,
-			[]string{"- gateway/gw-1 leaves: its connections close, its records are refused; nobody answers for its 2 patients", `reason: "stolen"`}},
+			[]string{"- gateway/gw-1 leaves: its connections close, its records are refused; no gateway answers for its 2 patients", `reason: "stolen"`}},
 		{"a querier joins", MemberChange{Add: []string{"querier/dr-c=" + keyOf("querier/dr-c")}}.body,
 			[]string{"+ querier/dr-c joins: record key " + keyOf("querier/dr-c")}},
 		{"a gateway gets a new key", MemberChange{Add: []string{"gateway/gw-1=" + keyOf("gateway/x")}, Remove: []string{"gateway/gw-1"}}.body,
 			[]string{"+ gateway/gw-1 changes its key: record key " + keyOf("gateway/x")}},
 		{"a verifier's cosigning key", verifiers(func(c *VerifierChange) { c.Cosign = []string{"v1=" + keyOf("verifier/x")} }),
-			[]string{"~ verifier/v1: cosign key " + cosign + " becomes " + keyOf("verifier/x"), "quorum: 3 of 4 must sign and 1 may lie; it was 3 of 4, and 1"}},
+			[]string{"~ verifier/v1: cosign key " + cosign + " becomes " + keyOf("verifier/x"), "quorum: 3 of 4 must sign and 1 may be faulty; it was 3 of 4, and 1"}},
 		{"a verifier joins for another", verifiers(func(c *VerifierChange) { c.Add, c.Remove, c.Effective = []string{join("v5")}, []string{"v2"}, 1000 }),
-			[]string{"- verifier/v2 leaves, for good: an id never returns",
+			[]string{"- verifier/v2 leaves permanently: its id cannot be reused",
 				fmt.Sprintf("+ verifier/v5 joins: v.example:7100, raft v.example:7200, record key %s, cosign key %s, instance %032x", keyOf("verifier/v5"), keyOf("verifier/other"), 5),
-				"quorum: 3 of 4 must sign and 1 may lie; it was 3 of 4, and 1", "from the first checkpoint of at least 1000 records on"}},
+				"quorum: 3 of 4 must sign and 1 may be faulty; it was 3 of 4, and 1", "from the first checkpoint of at least 1000 records on"}},
 		{"a verifier has another address", verifiers(func(c *VerifierChange) { c.Move = []string{"verifier/v1=new.example:7100,new.example:7200"} }),
 			[]string{"~ verifier/v1: address 127.0.0.1:7101 becomes new.example:7100", "~ verifier/v1: raft 127.0.0.1:7201 becomes new.example:7200",
-				"quorum: 3 of 4 must sign and 1 may lie; it was 3 of 4, and 1"}},
+				"quorum: 3 of 4 must sign and 1 may be faulty; it was 3 of 4, and 1"}},
 		{"a new policy for an hour", PolicyChange{Document: []byte(newPolicy), For: hour}.body, []string{
 			"~ cohort ward-a loses p-0006: 5 patients",
 			"- dr-a, rule 1: may query mean variance of rr about cohorts ward-a room-1 and each of p-0001 for purpose clinical; min_cohort 3, grain 5m, max_repeats 300, budget 1000",
 			"+ dr-b, rule 1: may query mean of rr about cohorts ward-a for purpose clinical; min_cohort 4, grain 5m, max_repeats 3, budget 1000",
 			"~ the policy had no end, and now ends at 2026-11-18T12:10:00Z",
-			"in force from 2026-11-18T11:10:00Z on, until 2026-11-18T12:10:00Z: after that nobody may ask anything"}},
+			"in force from 2026-11-18T11:10:00Z on, until 2026-11-18T12:10:00Z: after that all queries are refused"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			l := fsmtest.New(t, fsmtest.Options{})
@@ -103,7 +103,7 @@ func TestChangesAreDescribed(t *testing.T) {
 				t.Errorf("changes =\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(tt.want, "\n"))
 			}
 			handAround(t, l, b)
-			if err := b.check(l.State); err == nil || !strings.Contains(err.Error(), "propose it anew") {
+			if err := b.check(l.State); err == nil || !strings.Contains(err.Error(), "propose it again") {
 				t.Errorf("the same change again: %v", err)
 			}
 		})
@@ -122,7 +122,7 @@ func TestAServerMoves(t *testing.T) {
 		t.Errorf("s2 is at %s", s.Address)
 	}
 	for _, wrong := range []string{"server/s9=x.example:1", "gateway/gw-1=x.example:1", "server/s1=0.0.0.0:1", "server/s1=new.example:7000"} {
-		if _, err := acceptable(l.State, MemberChange{Move: []string{wrong}}.body); err == nil {
+		if _, err := buildChange(l.State, MemberChange{Move: []string{wrong}}.body); err == nil {
 			t.Errorf("--move %s is accepted", wrong)
 		}
 	}
@@ -145,8 +145,7 @@ func TestPolicyWithoutAnEnd(t *testing.T) {
 	}
 }
 
-// handAround lets enough people sign a proposal, each from the file that the one
-// before has left. The last one submits it.
+// handAround passes a proposal file from signer to signer. The last one submits it.
 func handAround(t *testing.T, l *fsmtest.Ledger, b body) {
 	t.Helper()
 	op, file := ledgerIn(l, "operator/op-1"), filepath.Join(t.TempDir(), "change.json")
@@ -154,7 +153,7 @@ func handAround(t *testing.T, l *fsmtest.Ledger, b body) {
 		t.Fatal(err)
 	}
 	keys, need := b.approvers(l.State)
-	signers := names(keys)[:need]
+	signers := sortedPaths(keys)[:need]
 	for i, path := range slices.Insert(signers, 0, signers[0]) { // who signs twice counts once
 		out, err := approve(t.Context(), op, file, consent{fsmtest.Signer(path), true, io.Discard})
 		if err != nil || len(out.Approvals) != max(i, 1) || out.Needed != need || (out.Leaf != nil) != (i == need) {
@@ -194,7 +193,7 @@ type renamed struct {
 
 func (r renamed) Path() string { return r.path }
 
-// TestWrongFlagsAreNamed: with the flag, the value and one that would work.
+// TestWrongFlagsAreNamed checks that an error names the flag, its value and a valid value.
 func TestWrongFlagsAreNamed(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	for _, tt := range []struct {
@@ -214,12 +213,12 @@ func TestWrongFlagsAreNamed(t *testing.T) {
 			t.Errorf("error = %v, want %q", err, tt.want)
 		}
 	}
-	if same.any() {
+	if same.isSet() {
 		t.Error("no flag counts as a change of verifiers")
 	}
 }
 
-// TestProposalMustSayWhatItIs: what people read in the file is what is signed.
+// TestProposalMustSayWhatItIs checks that the file's description must match the signed body.
 func TestProposalMustSayWhatItIs(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	b := made(t, l, leaves("gateway/gw-1"))
@@ -256,7 +255,7 @@ func TestProposalMustSayWhatItIs(t *testing.T) {
 	}
 }
 
-// TestRosterShowsWhoTakesPart by the ledger, not by cluster.yaml.
+// TestRosterShowsWhoTakesPart checks that the members come from the ledger, not from cluster.yaml.
 func TestRosterShowsWhoTakesPart(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	b := made(t, l, MemberChange{Remove: []string{"gateway/gw-1"}, Add: []string{"querier/dr-c=" + keyOf("querier/dr-c")}}.body)
@@ -275,7 +274,7 @@ func TestRosterShowsWhoTakesPart(t *testing.T) {
 	if r.Seq != 1 || r.Quorum != 3 || r.Faulty != 1 || len(r.Suspended)+len(r.NotCounted) != 0 {
 		t.Errorf("roster = %+v, want change 1, 3 to sign, 1 faulty", r)
 	}
-	if rows := r.rows(); len(rows.Notes) != 2 || !strings.Contains(rows.Notes[1], "roster change 1, policy of leaf 0 (0: cluster.yaml), 3 verifiers must sign, 1 may lie") {
+	if rows := r.rows(); len(rows.Notes) != 2 || !strings.Contains(rows.Notes[1], "roster change 1, policy of leaf 0 (0: cluster.yaml), 3 verifiers must sign, 1 may be faulty") {
 		t.Errorf("notes = %q", rows.Notes)
 	}
 }
@@ -284,7 +283,7 @@ func TestRosterShowsWhoTakesPart(t *testing.T) {
 func ledgerIn(l *fsmtest.Ledger, path string) *ledger {
 	return &ledger{
 		origin: l.State.Origin(), key: fsmtest.Signer(path),
-		read: func(_ context.Context, use func(copied) error) error { return use(living{l}) },
+		read: func(_ context.Context, use func(ledgerCopy) error) error { return use(living{l}) },
 		submit: func(_ context.Context, leaf []byte) (uint64, error) {
 			res, err := l.Apply(leaf)
 			return res.Index, err
@@ -292,7 +291,7 @@ func ledgerIn(l *fsmtest.Ledger, path string) *ledger {
 	}
 }
 
-// living is a ledger on which time passes while somebody waits.
+// living is a ledger whose time advances while a caller waits.
 type living struct{ *fsmtest.Ledger }
 
 func (l living) View(look func(*fsm.State)) { look(l.State) }
@@ -309,8 +308,8 @@ func (l living) Until(_ context.Context, holds func(*fsm.State) bool) error {
 	return context.DeadlineExceeded
 }
 
-// TestApproveWaitsForTheChange: who asks or proposes after the last approval finds
-// the new verifiers in force, unless they were wanted later.
+// TestApproveWaitsForTheChange checks that the new verifiers are in force after the last approval,
+// unless a later point was chosen.
 func TestApproveWaitsForTheChange(t *testing.T) {
 	for effective, note := range map[uint64]string{0: "the change is on the ledger", 1000: "not in force yet"} {
 		l := fsmtest.New(t, fsmtest.Options{})
@@ -334,8 +333,8 @@ func TestApproveWaitsForTheChange(t *testing.T) {
 	}
 }
 
-// TestProposeAndApprove takes a change from hand to hand: nobody signs what was
-// not shown to him, and the last signature submits it.
+// TestProposeAndApprove passes a change between signers. Each sees it before signing, and the last
+// signature submits it.
 func TestProposeAndApprove(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{}) // 2 operators must sign
 	file := filepath.Join(t.TempDir(), "change.json")
@@ -371,7 +370,7 @@ func TestProposeAndApprove(t *testing.T) {
 	if out, err = agrees(t, one, file); err != nil || len(out.Approvals) != 1 || out.Leaf != nil {
 		t.Fatalf("the first signature: %+v, %v", out, err)
 	}
-	if r := out.rows(); r.Cells[2][1] != "1 of 2: [operator/op-1]" || !strings.Contains(r.Notes[1], "hand "+file) {
+	if r := out.rows(); r.Cells[2][1] != "1 of 2: [operator/op-1]" || !strings.Contains(r.Notes[1], "pass "+file) {
 		t.Errorf("rows = %+v", r)
 	}
 
@@ -413,13 +412,13 @@ func TestProposeAndApprove(t *testing.T) {
 	}
 }
 
-// TestNewerRulesNeedNoSignature: the steps of a script that proposes them succeed, one after the
-// other, whether the ledger has these rules or not, and say that they were not needed.
+// TestNewerRulesNeedNoSignature checks that each step of an old upgrade script succeeds, before and
+// after the upgrade, and says that it was not needed.
 func TestNewerRulesNeedNoSignature(t *testing.T) {
 	for _, now := range []int{fsm.TallyRules - 1, fsm.TallyRules} {
 		l := fsmtest.New(t, fsmtest.Options{Rules: now})
 		size, file := l.State.Size(), filepath.Join(t.TempDir(), "rules.json")
-		proposed, err := propose(t.Context(), ledgerIn(l, "operator/op-1"), file, newerRules(fsm.TallyRules))
+		proposed, err := propose(t.Context(), ledgerIn(l, "operator/op-1"), file, upgradeChange(fsm.TallyRules))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -429,11 +428,11 @@ func TestNewerRulesNeedNoSignature(t *testing.T) {
 			t.Fatalf("with rules %d: %v, %d new records", now, err, l.State.Size()-size)
 		}
 		for _, out := range []*Outcome{proposed, approved} {
-			if r := out.rows(); out.Kind != Rules || out.Needed != 0 || !strings.HasPrefix(r.Cells[1][1], "nothing needs to be proposed or signed") || len(r.Notes) != 0 {
+			if r := out.rows(); out.Kind != Rules || out.Needed != 0 || !strings.HasPrefix(r.Cells[1][1], "a protocol upgrade needs no proposal or signature") || len(r.Notes) != 0 {
 				t.Errorf("with rules %d: %+v", now, out)
 			}
 		}
-		if _, err := propose(t.Context(), v1, file+"2", newerRules(fsm.Version+1)); cli.CodeOf(err) != cli.Usage {
+		if _, err := propose(t.Context(), v1, file+"2", upgradeChange(fsm.Version+1)); cli.CodeOf(err) != cli.Usage {
 			t.Errorf("rules that nobody knows: %v, want exit code 2", err)
 		}
 	}

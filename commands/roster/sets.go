@@ -37,4 +37,4 @@ func includes(a, b []string) bool { return len(without(b, a)) == 0 }
 // sameSet reports whether a and b have the same names.
 func sameSet(a, b []string) bool { return includes(a, b) && includes(b, a) }
 
-func words(names []string) string { return strings.Join(names, " ") }
+func joinNames(names []string) string { return strings.Join(names, " ") }

@@ -13,7 +13,7 @@ import (
 	"statnet/wire"
 )
 
-// Roster is who takes part now.
+// Roster is the output of `statnet roster show`.
 type Roster struct {
 	Schema    string   `json:"schema"` // "statnet.roster.v1"
 	Seq       uint64   `json:"seq"`    // of the newest ROSTER; 0: as in cluster.yaml
@@ -23,14 +23,14 @@ type Roster struct {
 	Members   []Member `json:"members"`
 	Suspended []string `json:"suspended"`
 
-	NotCounted []string `json:"not_counted"` // verifiers whose key signed two ledgers
+	NotCounted []string `json:"not_counted"` // verifiers that have equivocated
 
 	VerifiersFrom uint64 `json:"verifiers_from,omitempty"` // ledger size at which the newest change replaces the verifiers above
 
 	Waiting []Waiting `json:"waiting,omitempty"` // nodes that have enrolled; queriers do not see them
 }
 
-// Waiting is a node that asks to be let in.
+// Waiting is a node whose join request awaits approval.
 type Waiting struct {
 	Path     string   `json:"path"`
 	Key      string   `json:"record_key"`
@@ -88,19 +88,19 @@ func (s Roster) rows() cli.Rows {
 	for _, m := range s.Members {
 		r.Add(m.Path, cli.Printable(m.Address), m.Key, m.Cosign)
 	}
-	r.Notes = []string{"", fmt.Sprintf("roster change %d, policy of leaf %d (0: cluster.yaml), %d verifiers must sign, %d may lie", s.Seq, s.Policy, s.Quorum, s.Faulty)}
+	r.Notes = []string{"", fmt.Sprintf("roster change %d, policy of leaf %d (0: cluster.yaml), %d verifiers must sign, %d may be faulty", s.Seq, s.Policy, s.Quorum, s.Faulty)}
 	if s.VerifiersFrom > 0 {
-		r.Notes = append(r.Notes, fmt.Sprintf("other verifiers follow at the first checkpoint of at least %d records", s.VerifiersFrom))
+		r.Notes = append(r.Notes, fmt.Sprintf("the new verifiers take over at the first checkpoint of at least %d records", s.VerifiersFrom))
 	}
 	for _, p := range s.Suspended {
 		r.Notes = append(r.Notes, "suspended: "+p)
 	}
 	for _, v := range s.NotCounted {
-		r.Notes = append(r.Notes, "its key signed two ledgers, its signature does not count, remove it: "+v)
+		r.Notes = append(r.Notes, "equivocated, so its signature does not count; remove it: "+v)
 	}
 	for _, w := range s.Waiting {
 		role, _, _ := strings.Cut(w.Path, "/")
-		r.Notes = append(r.Notes, fmt.Sprintf("asks to be let in: %s, record key %s; %s: sudo statnet roster approve %s --fingerprint %s",
+		r.Notes = append(r.Notes, fmt.Sprintf("awaits approval: %s, record key %s; %s: sudo statnet roster approve %s --fingerprint %s",
 			w.Path, w.Key, node.WhereLetIn(role), w.Path, w.Fingerprint))
 	}
 	return r

@@ -70,7 +70,7 @@ func TestChangesOfALivingCluster(t *testing.T) {
 		fails(t, cli.Refused, "not in the roster", with("roster", "propose", "--remove", "gateway/gw-9", "--out", n.File("x.json"))...)
 		fails(t, cli.Refused, "only gateways, queriers and operators", with("roster", "propose", "--remove", "server/s1", "--out", n.File("x.json"))...)
 		must(t, with("roster", "propose", "--remove", "gateway/gw-1", "--reason", "stolen", "--out", n.File("gw.json"))...)
-		fails(t, cli.Usage, "never written over", with("roster", "propose", "--remove", "gateway/gw-1", "--out", n.File("gw.json"))...)
+		fails(t, cli.Usage, "never overwritten", with("roster", "propose", "--remove", "gateway/gw-1", "--out", n.File("gw.json"))...)
 		fails(t, cli.Usage, "gateway/gw-1 leaves", with("roster", "approve", n.File("gw.json"))...) // shown, not signed
 		fails(t, cli.NotAuthorised, "may not sign", "roster", "approve", n.File("gw.json"), "--yes", "--config", n.Config("v1"))
 		tampered(t, n.File("gw.json"), n.File("other.json"))
@@ -84,7 +84,7 @@ func TestChangesOfALivingCluster(t *testing.T) {
 		testkit.Eventually(t, "its stream is cut", func() bool { return strings.Contains(n.Logs("s1"), "not in the roster any more") })
 		t.Logf("cut %v after the record", time.Since(record).Round(time.Millisecond))
 		testkit.Eventually(t, "its certificate is refused", func() bool { return strings.Contains(n.Logs("s1"), `id not in the roster`) })
-		fails(t, cli.Refused, "something else was changed", with("roster", "approve", n.File("gw.json"), "--yes")...)
+		fails(t, cli.Refused, "another change came first", with("roster", "approve", n.File("gw.json"), "--yes")...)
 		answered(t, n, 2)
 	})
 
