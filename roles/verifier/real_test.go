@@ -37,7 +37,7 @@ func realKeys(t testing.TB, prove ...zk.Circuit) *zk.Keys {
 	return k
 }
 
-// prover makes real proofs for a bench, the way each role does.
+// realBench makes real proofs for a bench, the way each role does.
 type realBench struct {
 	*bench
 	t      testing.TB
