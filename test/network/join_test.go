@@ -88,11 +88,9 @@ func TestAGatewayJoins(t *testing.T) {
 	fails(t, cli.NotAuthorised, "not enrolled: gateway/gw-9", "status", "--config", n.Config("gw-9"))
 	must(t, with("roster", "propose", "--add", gw.Proposal(), "--out", n.File("gw.json"))...)
 	must(t, with("roster", "approve", n.File("gw.json"), "--yes")...)
-	testkit.Eventually(t, "gw-9 says what it lacks", func() bool { return strings.Contains(n.Logs("gw-9"), "patches[0].patient") }) // no POLICY gives it one
-	select {
-	case err := <-started:
-		t.Fatalf("gateway runs without its patient: %v", err)
-	default:
+	runs(t, "gw-9", started)
+	if logs := n.Logs("gw-9"); !strings.Contains(logs, "patch waits") || strings.Contains(logs, "file read") {
+		t.Fatalf("gw-9 must not record a patient whom no POLICY gives it; its log:\n%s", logs)
 	}
 
 	all := "p-0010"
@@ -105,7 +103,7 @@ func TestAGatewayJoins(t *testing.T) {
 	key := filepath.Join(filepath.Dir(n.Dir("op-1")), provision.OfficerKey)
 	must(t, with("policy", "propose", "--document", n.File("policy.yaml"), "--out", n.File("policy.json"))...)
 	must(t, with("policy", "approve", n.File("policy.json"), "--key", key, "--officer", "dpo-1", "--yes")...)
-	runs(t, "gw-9", started)
+	testkit.Eventually(t, "gw-9 has imported the recording", func() bool { return strings.Contains(n.Logs("gw-9"), "patch complete") })
 
 	a, err := n.AskAs(t.Context(), "dr-b", n.Question(stat.Mean, stat.RR))
 	if err != nil {
