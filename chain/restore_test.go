@@ -2,6 +2,7 @@ package chain
 
 import (
 	"bytes"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -97,17 +98,24 @@ func TestRestoreCutShort(t *testing.T) {
 	t.Parallel()
 	for _, named := range []bool{false, true} {
 		h := behind(t)
-		h.write("v1", 150)
-		h.checkAcked()
-		snap, err := (*machine)(h.node("v1")).Snapshot()
-		if err != nil {
-			t.Fatal(err)
+		var m manifest
+		var last raft.Log
+		for day := uint64(150); last.Term == 0; day++ { // repeats if v1 has already compacted the entry
+			h.write("v1", day)
+			h.checkAcked()
+			snap, err := (*machine)(h.node("v1")).Snapshot()
+			if err != nil {
+				t.Fatal(err)
+			}
+			m = snap.(manifest)
+			if err := h.node("v1").store.GetLog(m.Applied, &last); err != nil && !errors.Is(err, raft.ErrLogNotFound) {
+				t.Fatal(err)
+			}
 		}
-		m := snap.(manifest)
 		h.with("v4", func(n *Node) { // and raft's log is as it was
 			err := n.catchUp(t.Context(), m)
 			if err == nil && named {
-				err = m.Persist(n.newSnapshot(t, m.Applied, h.entry("v1", m.Applied).Term, n.voters()))
+				err = m.Persist(n.newSnapshot(t, m.Applied, last.Term, n.voters()))
 			}
 			if err != nil {
 				t.Fatal(err)
