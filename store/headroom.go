@@ -78,7 +78,7 @@ func (s *Store) checkRoom(tx *bolt.Tx, n headroom) error {
 // the system can open the file.
 func (s *Store) openFile() (*bolt.DB, error) {
 	if info, err := os.Stat(s.path); err == nil && s.max > 0 && info.Size() > s.max {
-		size, err := disk.CutBolt(s.path, s.max)
+		size, err := disk.TruncateBolt(s.path, s.max)
 		if err != nil {
 			return nil, err
 		}

@@ -11,22 +11,22 @@ import (
 	berrors "go.etcd.io/bbolt/errors"
 )
 
-// ErrLocked reports a database that another process holds.
+// ErrLocked means that another process has the database open.
 var ErrLocked = errors.New("in use by another process")
 
 // lockWait bounds the wait for a database that another process holds.
 const lockWait = 500 * time.Millisecond
 
-// OpenBolt opens the database at path with the given top-level buckets, after
-// checking every page of an existing file. Absent files are created, 0600.
+// OpenBolt opens the database at path with the given top-level buckets, after checking every
+// page of an existing file. It creates a missing file with mode 0600.
 //
-// The freelist is not stored: bbolt finds free pages again at start, which costs
-// a walk and saves a page write per transaction.
+// The freelist is not stored. bbolt rebuilds it on opening, which costs one walk of the file and
+// saves a page write per transaction.
 func OpenBolt(path string, buckets ...string) (*bolt.DB, error) {
 	return openBolt(path, CheckBolt, buckets)
 }
 
-// OpenAfterCut is OpenBolt by the rule of CheckAfterCut.
+// OpenAfterCut is like [OpenBolt], but checks the file with [CheckAfterCut].
 func OpenAfterCut(path string, buckets ...string) (*bolt.DB, error) {
 	return openBolt(path, CheckAfterCut, buckets)
 }
@@ -65,18 +65,19 @@ func openBolt(path string, check func(string, time.Duration) error, buckets []st
 	return db, err
 }
 
-// CutBolt shortens a file to most bytes, or to what the database uses, and returns its size.
-func CutBolt(path string, most int64) (size int64, err error) {
+// TruncateBolt truncates a database to most bytes, or to its used size if that is larger, and
+// returns the new size.
+func TruncateBolt(path string, most int64) (size int64, err error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return 0, err
 	}
-	defer f.Close() // and the lock with it
+	defer f.Close() // releases the lock
 	if err := lockShared(f, lockWait); err != nil {
 		return 0, fmt.Errorf("open %s: %w", path, err)
 	}
 	w := &walker{path: path, file: f}
-	if _, err := w.metas(); err != nil && !errors.Is(err, errCut) {
+	if _, err := w.readMetas(); err != nil && !errors.Is(err, errCut) {
 		return 0, err
 	}
 	size = max(most, int64(w.pages*w.size))

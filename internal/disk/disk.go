@@ -1,15 +1,15 @@
-// Package disk keeps files that a power cut or a bad sector must not change
-// unnoticed: it names damage, replaces files whole, and opens bbolt databases
-// only after looking at every page.
+// Package disk stores files so that a power cut or a bad sector cannot change them unnoticed. It
+// replaces files atomically, checks every page of a bbolt database before opening it, and
+// reports damage as a [DamageError].
 //
 //	WriteFile: temporary file ▸ fsync ▸ rename ▸ fsync of the directory
 //	OpenBolt:  both metas ▸ length ▸ every page of every tree ▸ bbolt.Open
 //
-// bbolt alone is not enough: it opened a file cut in half without complaint,
-// falls back a transaction when its newest meta page is broken, and panics in a
-// goroutine of its own, past every recover, when a page is.
+// bbolt's own checks are not enough. It can open a truncated file without an error, silently
+// drops the last transaction if the newest meta page is broken, and on a broken page panics in
+// its own goroutine, where the caller cannot recover.
 //
-// It does not check what stands in keys and values: their owners keep checksums.
+// The package does not check keys and values. Their owners add checksums.
 package disk
 
 import (
@@ -20,17 +20,17 @@ import (
 	"runtime/debug"
 )
 
-// DamageError names a file that is not what was written.
+// DamageError means that a file's content differs from what was written.
 type DamageError struct {
 	File   string
 	Reason string
 }
 
-// Error gives the file and the reason. What to do is the caller's to say: a
-// verifier is set up anew under a new id, a reader's copy may simply be deleted.
+// Error returns the file and the reason. The remedy is left to the caller, because it depends on
+// the role: a verifier is set up again under a new id, while a reader can delete its copy.
 func (e *DamageError) Error() string { return fmt.Sprintf("ledger damaged: %s: %s", e.File, e.Reason) }
 
-// Damaged builds a DamageError.
+// Damaged returns a [*DamageError].
 func Damaged(file, format string, args ...any) error {
 	return &DamageError{File: file, Reason: fmt.Sprintf(format, args...)}
 }
@@ -48,13 +48,13 @@ func Guard(file string, f func() error) (err error) {
 	return f()
 }
 
-// WriteFile replaces path by data: after a power cut the file has the old or
-// the new bytes, whole. The mode is 0600.
+// WriteFile atomically replaces path with data, with mode 0600. After a power cut the file has
+// either the old or the new content.
 func WriteFile(path string, data []byte) error {
 	return replaceFile(path, data, func(*os.File) error { return nil })
 }
 
-// replaceFile calls prepare with the new file, before that one has its name.
+// replaceFile is WriteFile, but calls prepare on the new file before renaming it.
 func replaceFile(path string, data []byte, prepare func(*os.File) error) error {
 	f, err := os.CreateTemp(filepath.Dir(path), ".tmp-*")
 	if err != nil {
@@ -66,7 +66,7 @@ func replaceFile(path string, data []byte, prepare func(*os.File) error) error {
 	if err == nil {
 		err = f.Sync()
 	}
-	err = errors.Join(err, f.Close()) // Windows renames no open file
+	err = errors.Join(err, f.Close()) // Windows cannot rename an open file
 	if err == nil {
 		err = os.Rename(f.Name(), path)
 	}
@@ -76,7 +76,7 @@ func replaceFile(path string, data []byte, prepare func(*os.File) error) error {
 	return SyncDir(filepath.Dir(path))
 }
 
-// SyncDir makes the names in dir survive a power cut.
+// SyncDir makes the entries of dir durable.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {

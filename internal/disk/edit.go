@@ -6,14 +6,14 @@ import (
 	"path/filepath"
 )
 
-// EditFile replaces a file by what edit makes of its content, as WriteFile does, but keeps its
-// owner and mode. A symbolic link is followed. Edits of files in one directory take turns, also
-// between processes, so none is lost. It reports whether the content has changed.
+// EditFile atomically replaces a file's content with the result of edit, and reports whether it
+// changed. It keeps the owner and mode, and follows a symbolic link. Edits in one directory are
+// serialised, even between processes, so none is lost.
 func EditFile(path string, edit func([]byte) ([]byte, error)) (changed bool, err error) {
 	if path, err = filepath.EvalSymlinks(path); err != nil {
 		return false, err
 	}
-	unlock, err := lockFolder(filepath.Dir(path)) // a lock of the file would stay with the replaced one
+	unlock, err := lockFolder(filepath.Dir(path)) // a lock on the file would stay with the replaced inode
 	if err != nil {
 		return false, err
 	}

@@ -10,15 +10,15 @@ import (
 	"syscall"
 )
 
-// KeepOwner gives the owner of dir what root has made in it: the service of a node does not
-// run as root, and a command that was typed with sudo must leave it nothing that it cannot read.
-// For anybody else than root, and in root's own folders, it does nothing.
+// KeepOwner hands the files that root created in dir to the owner of dir. A node's service does
+// not run as root, and a command run with sudo must leave nothing that the service cannot read.
+// KeepOwner does nothing unless the caller is root and dir belongs to another user.
 func KeepOwner(dir string) error {
 	uid, gid, ok := ownerOf(dir)
 	if os.Geteuid() != 0 || !ok || uid == 0 {
 		return nil
 	}
-	root, err := os.OpenRoot(dir) // its owner may exchange a folder for a link meanwhile
+	root, err := os.OpenRoot(dir) // the owner could replace a directory with a link meanwhile
 	if err != nil {
 		return err
 	}
@@ -41,11 +41,11 @@ func KeepOwner(dir string) error {
 	})
 }
 
-// MakeFolder is os.MkdirAll with mode 0700. What root makes belongs to the owner of the folder
-// that it is in.
+// MakeFolder is [os.MkdirAll] with mode 0700. A directory that root creates gets the owner of
+// its parent.
 func MakeFolder(dir string) error {
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
-		return os.MkdirAll(dir, 0o700) // it is there, or this says what is wrong
+		return os.MkdirAll(dir, 0o700) // succeeds if the directory exists, and otherwise reports why not
 	}
 	if above := filepath.Dir(dir); above != dir {
 		if err := MakeFolder(above); err != nil {
@@ -58,7 +58,7 @@ func MakeFolder(dir string) error {
 	return LikeFolder(dir)
 }
 
-// LikeFolder gives a file that root has made to the owner of the folder that it is in.
+// LikeFolder gives a file that root created the owner of its directory.
 func LikeFolder(file string) error {
 	uid, gid, ok := ownerOf(filepath.Dir(file))
 	if os.Geteuid() != 0 || !ok || uid == 0 {

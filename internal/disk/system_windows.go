@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// Free is the number of bytes that this user may still write to the disk of dir.
+// Free returns the bytes available to this user on the file system of dir.
 func Free(dir string) (int64, error) {
 	path, err := windows.UTF16PtrFromString(dir)
 	if err != nil {
@@ -21,8 +21,8 @@ func Free(dir string) (int64, error) {
 	return int64(min(free, 1<<62)), nil
 }
 
-// tryShared takes the same lock as bbolt does, for reading: of the file's last possible
-// byte; busy if another process writes.
+// tryShared tries to take bbolt's lock, which covers the file's last possible byte, in shared
+// mode. busy is true if another process has the database open for writing.
 func tryShared(f *os.File) (busy bool, err error) {
 	last := ^uint32(0)
 	err = windows.LockFileEx(windows.Handle(f.Fd()), windows.LOCKFILE_FAIL_IMMEDIATELY, 0, 1, 0, &windows.Overlapped{Offset: last, OffsetHigh: last})

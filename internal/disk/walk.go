@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// The layout of a bbolt v1.4 file (its internal/common package), as far as a
-// reader needs it to say whether a page can be trusted to be followed.
+// The parts of the bbolt v1.4 file format (its internal/common package) that are needed to check
+// whether a page is safe to follow.
 const (
 	pageHeader  = 16 // id u64, flags u16, count u16, overflow u32
 	elementSize = 16 // leaf: flags, pos, ksize, vsize u32; branch: pos, ksize u32, page u64
@@ -30,7 +30,7 @@ const (
 	maxDepth  = 64
 )
 
-// native is the byte order bbolt wrote: that of the machine.
+// native is bbolt's byte order, which is that of the machine.
 var native = binary.NativeEndian
 
 type walker struct {
@@ -41,23 +41,22 @@ type walker struct {
 	seen  map[uint64]bool // pages reached
 }
 
-// CheckBolt looks at every page that bbolt could follow and reports the first
-// that is out of place, as a *DamageError. The database must have been written
-// without a stored freelist (NoFreelistSync). It holds one page per level in
-// memory. An empty file is one whose creation was cut short; bbolt starts it
-// again.
+// CheckBolt checks every page that bbolt could follow, and returns a [*DamageError] for the
+// first inconsistent one. The database must have been written with NoFreelistSync. CheckBolt
+// holds one page per tree level in memory. It accepts an empty file, whose creation was
+// interrupted and which bbolt initialises again.
 //
-// A broken meta page is damage, even if the other is whole: going on with the other
-// would undo the last transaction, an acknowledged record or a vote. See CheckAfterCut.
+// A broken meta page counts as damage even if the other is intact, because using the other would
+// undo the last transaction, which may be an acknowledged record or a vote. See [CheckAfterCut].
 //
-// A file that another process writes is not read: pages on their way look like
-// damage. CheckBolt waits for it, then gives ErrLocked.
+// Pages that another process is writing would look damaged, so CheckBolt waits up to wait for
+// its lock and then returns [ErrLocked].
 func CheckBolt(path string, wait time.Duration) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	defer f.Close() // and the lock with it
+	defer f.Close() // releases the lock
 	if err := lockShared(f, wait); err != nil {
 		return fmt.Errorf("open %s: %w", path, err)
 	}
@@ -66,25 +65,26 @@ func CheckBolt(path string, wait time.Duration) error {
 		return err
 	}
 	w := &walker{path: path, file: f, seen: map[uint64]bool{}}
-	root, cut := w.metas()
+	root, cut := w.readMetas()
 	if cut != nil && !errors.Is(cut, errCut) {
 		return cut
 	}
 	if uint64(info.Size()) < w.pages*w.size {
 		return Damaged(path, "file has %d bytes, its pages need %d", info.Size(), w.pages*w.size)
 	}
-	if err := w.tree(root, nil, nil, 0); err != nil {
+	if err := w.checkTree(root, nil, nil, 0); err != nil {
 		return err
 	}
 	return cut
 }
 
-// errCut reports a database in which nothing but one meta page is broken: a power cut
-// came while a transaction was written, and bbolt goes on with the one before.
+// errCut means that only one meta page is broken, as after a power cut during a commit. bbolt
+// then continues with the previous transaction.
 var errCut = errors.New("last write cut short")
 
-// CheckAfterCut is CheckBolt for a file of which a power cut may take the transaction that
-// was being written: nobody has been told that it was kept.
+// CheckAfterCut is like [CheckBolt], but tolerates one broken meta page. It suits a database
+// that may lose the transaction which a power cut interrupted, because that was never
+// acknowledged.
 func CheckAfterCut(path string, wait time.Duration) error {
 	err := CheckBolt(path, wait)
 	if errors.Is(err, errCut) {
@@ -109,25 +109,25 @@ func lockShared(f *os.File, wait time.Duration) error {
 	}
 }
 
-// A meta page names the root of a transaction. bbolt writes them in turn.
+// meta is a meta page, which holds the root of one transaction. bbolt alternates between two.
 type meta struct {
 	root, pages, tx, size uint64
 }
 
-// metas checks both meta pages and returns the root page of the newer one, and
-// errCut beside it where one of them is broken.
-func (w *walker) metas() (root uint64, cut error) {
-	first, err0 := w.meta(0, 0)
+// readMetas checks both meta pages and returns the root page of the newer valid one. If exactly
+// one is broken, the error wraps errCut and root is still usable.
+func (w *walker) readMetas() (root uint64, cut error) {
+	first, err0 := w.readMeta(0, 0)
 	w.size = first.size
 	for size := uint64(minPage); err0 != nil && w.size == 0 && size <= maxPage; size *= 2 {
-		if m, err := w.meta(1, size); err == nil { // the second says how far it is from the first
+		if m, err := w.readMeta(1, size); err == nil { // the second meta page lies at an offset of one page size
 			w.size = m.size
 		}
 	}
 	if w.size == 0 {
 		return 0, err0
 	}
-	second, err1 := w.meta(1, w.size)
+	second, err1 := w.readMeta(1, w.size)
 	newest := first
 	if err0 != nil || err1 == nil && second.tx > first.tx {
 		newest = second
@@ -142,9 +142,8 @@ func (w *walker) metas() (root uint64, cut error) {
 	return newest.root, nil
 }
 
-// meta reads meta page i of a file with pages of size bytes; the first one says
-// their size itself.
-func (w *walker) meta(i, size uint64) (m meta, err error) {
+// readMeta reads meta page i of a file with the given page size. Page 0 needs no size.
+func (w *walker) readMeta(i, size uint64) (m meta, err error) {
 	p := make([]byte, pageHeader+metaSum+8)
 	if _, err := w.file.ReadAt(p, int64(i*size)); err != nil {
 		return m, Damaged(w.path, "meta page %d: %v", i, err)
@@ -164,18 +163,18 @@ func (w *walker) meta(i, size uint64) (m meta, err error) {
 	return m, nil
 }
 
-// tree checks the subtree of page id, whose keys are in [low, high); nil is no
-// bound.
-func (w *walker) tree(id uint64, low, high []byte, depth int) error {
-	p, err := w.page(id, depth)
+// checkTree checks the subtree of page id, whose keys must lie in [low, high). A nil bound is
+// open.
+func (w *walker) checkTree(id uint64, low, high []byte, depth int) error {
+	p, err := w.readPage(id, depth)
 	if err != nil {
 		return err
 	}
-	return w.elements(id, p, low, high, depth)
+	return w.checkElements(id, p, low, high, depth)
 }
 
-// page reads a page with its overflow.
-func (w *walker) page(id uint64, depth int) ([]byte, error) {
+// readPage reads a page together with its overflow pages.
+func (w *walker) readPage(id uint64, depth int) ([]byte, error) {
 	if id < 2 || id >= w.pages || depth > maxDepth {
 		return nil, Damaged(w.path, "page %d of %d at depth %d", id, w.pages, depth)
 	}
@@ -200,9 +199,8 @@ func (w *walker) page(id uint64, depth int) ([]byte, error) {
 	return p, nil
 }
 
-// elements checks the entries of a page that is in memory, and what they
-// point to.
-func (w *walker) elements(id uint64, p, low, high []byte, depth int) error {
+// checkElements checks the entries of a page in memory, and everything they point to.
+func (w *walker) checkElements(id uint64, p, low, high []byte, depth int) error {
 	flags, count := native.Uint16(p[8:]), int(native.Uint16(p[10:]))
 	if flags != flagBranch && flags != flagLeaf || flags == flagBranch && count == 0 {
 		return Damaged(w.path, "page %d: flags %#x, %d entries", id, flags, count)
@@ -224,18 +222,18 @@ func (w *walker) elements(id uint64, p, low, high []byte, depth int) error {
 		if i+1 < count {
 			next = keys[i+1]
 		}
-		if err := w.follow(id, p, flags, i, keys[i], next, depth); err != nil {
+		if err := w.checkTarget(id, p, flags, i, keys[i], next, depth); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// follow checks what entry i points to: a child page, a bucket, or nothing.
-func (w *walker) follow(id uint64, p []byte, flags uint16, i int, key, next []byte, depth int) error {
+// checkTarget checks the child page or bucket that entry i points to, if any.
+func (w *walker) checkTarget(id uint64, p []byte, flags uint16, i int, key, next []byte, depth int) error {
 	e := p[pageHeader+i*elementSize:]
 	if flags == flagBranch {
-		return w.tree(native.Uint64(e[8:]), key, next, depth+1)
+		return w.checkTree(native.Uint64(e[8:]), key, next, depth+1)
 	}
 	if native.Uint32(e)&leafBucket == 0 {
 		return nil
@@ -245,19 +243,19 @@ func (w *walker) follow(id uint64, p []byte, flags uint16, i int, key, next []by
 		return Damaged(w.path, "page %d: bucket %q", id, key)
 	}
 	if root := native.Uint64(value); root != 0 {
-		return w.tree(root, nil, nil, depth+1)
+		return w.checkTree(root, nil, nil, depth+1)
 	}
 	if len(value) < bucketSize+pageHeader {
 		return Damaged(w.path, "page %d: bucket %q", id, key)
 	}
 	if inline := value[bucketSize:]; native.Uint16(inline[8:]) == flagLeaf && depth < maxDepth {
-		return w.elements(id, inline, nil, nil, maxDepth) // an inline bucket holds no buckets
+		return w.checkElements(id, inline, nil, nil, maxDepth) // an inline bucket holds no buckets
 	}
 	return Damaged(w.path, "page %d: bucket %q", id, key)
 }
 
-// entry returns key and value of entry i, and whether they lie inside the page.
-// Positions count from the entry itself.
+// entry returns the key and value of entry i, and whether they lie inside the page. Positions
+// are relative to the entry.
 func entry(p []byte, flags uint16, i int) (key, value []byte, ok bool) {
 	at := uint64(pageHeader + i*elementSize)
 	e := p[at:]

@@ -120,7 +120,7 @@ func TestPages(t *testing.T) {
 	} {
 		file := bytes.Join(append([][]byte{make([]byte, 2*testPage)}, tt.pages...), nil)
 		w := &walker{path: "x.db", file: bytes.NewReader(file), size: testPage, pages: uint64(len(file) / testPage), seen: map[uint64]bool{}}
-		err := w.tree(2, nil, nil, 0)
+		err := w.checkTree(2, nil, nil, 0)
 		if tt.good && err != nil || !tt.good && !damaged(err) {
 			t.Errorf("%s: %v, want it good: %t", tt.name, err, tt.good)
 		}

@@ -1,4 +1,4 @@
-// Package fanout asks several nodes at once, of which some may be slow or silent.
+// Package fanout calls several nodes concurrently, some of which may be slow or unresponsive.
 package fanout
 
 import (
@@ -7,23 +7,23 @@ import (
 	"sync"
 )
 
-// Reply is what one call has returned.
+// Reply is the result of one call.
 type Reply[V any] struct {
-	From  int // which of the calls
+	From  int // index of the call
 	Value V
 	Err   error
 }
 
-// Ask calls ask for 0 to n-1 at once, and yields their replies as they come. A loop that is
-// left cancels the calls that still run and waits for them: none outlives it, so each must
-// end with its context.
+// Ask calls ask concurrently for 0 to n-1 and yields the replies as they arrive. Leaving the
+// loop cancels the remaining calls and waits for them, so each call must return when its context
+// is done.
 func Ask[V any](ctx context.Context, n int, ask func(ctx context.Context, i int) (V, error)) iter.Seq[Reply[V]] {
 	return func(yield func(Reply[V]) bool) {
 		var calls sync.WaitGroup
 		defer calls.Wait()
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		replies := make(chan Reply[V], n) // room for those that nobody reads
+		replies := make(chan Reply[V], n) // buffered, so that unread replies do not block
 		for i := range n {
 			calls.Go(func() {
 				v, err := ask(ctx, i)

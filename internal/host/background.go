@@ -5,8 +5,7 @@ import (
 	"os/exec"
 )
 
-// Background is a command that leaves the processor to all others, where the system
-// knows how.
+// Background returns a command that runs at the lowest priority, if the system has nice(1).
 func Background(ctx context.Context, program string, args ...string) *exec.Cmd {
 	if nice, err := exec.LookPath("nice"); err == nil {
 		program, args = nice, append([]string{"-n", "19", program}, args...)

@@ -23,12 +23,12 @@ func capabilities() (data [2]unix.CapUserData, err error) {
 	return data, err
 }
 
-// DropCapabilities takes every capability from all threads of this process, but
-// keep, which it can go on using, and hand, which it can only hand on to a child.
-// Those that it does not hold are not gained.
+// DropCapabilities drops every capability from all threads of this process, except those in
+// keep, which stay usable, and those in hand, which can only be passed to a child. It never adds
+// a capability.
 //
-// It fails in a program that was built with cgo, whose threads cannot be
-// reached, and then changes nothing.
+// In a program built with cgo, whose threads cannot all be reached, it fails and changes
+// nothing.
 func DropCapabilities(keep, hand []uintptr) error {
 	data, err := capabilities()
 	if err != nil {

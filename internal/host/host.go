@@ -1,10 +1,9 @@
-// Package host asks the machine that a process runs on: is its clock set, how
-// much room is on a disk, whose is a file. It tells systemd how the process is, and
-// gives up the capabilities that a process does not need. On systems other than Linux
-// it knows little and says so.
+// Package host queries the machine on which a process runs: clock synchronisation, memory, free
+// disk space, hardware identity and file owners. It also reports the process's state to systemd
+// and drops capabilities. On systems other than Linux most queries return [ErrUnknown].
 package host
 
 import "errors"
 
-// ErrUnknown reports what this system does not tell.
+// ErrUnknown means that this system does not provide the information.
 var ErrUnknown = errors.New("not known on this system")

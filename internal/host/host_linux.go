@@ -16,7 +16,7 @@ func ClockSynchronised() (bool, error) {
 	return synchronised(state, &t, err)
 }
 
-// synchronised reads an answer of adjtimex(2).
+// synchronised interprets the result of adjtimex(2).
 func synchronised(state int, t *unix.Timex, err error) (bool, error) {
 	if err != nil {
 		return false, fmt.Errorf("ask the kernel about its clock: %w", err)
@@ -33,25 +33,25 @@ func Memory() (uint64, error) {
 	return uint64(info.Totalram) * uint64(info.Unit), nil
 }
 
-// DiskFree returns the room for unprivileged processes where path is, in bytes,
-// and its share of the whole in percent.
+// DiskFree returns the space available to unprivileged processes on the file system of path, in
+// bytes and as a percentage of its size.
 func DiskFree(path string) (bytes uint64, percent int, err error) {
 	var s unix.Statfs_t
 	if err := unix.Statfs(path, &s); err != nil {
-		return 0, 0, fmt.Errorf("ask for the room on %s: %w", path, err)
+		return 0, 0, fmt.Errorf("read free space of %s: %w", path, err)
 	}
-	bytes, percent = room(&s)
+	bytes, percent = freeSpace(&s)
 	return bytes, percent, nil
 }
 
-func room(s *unix.Statfs_t) (bytes uint64, percent int) {
-	if s.Blocks > 0 { // some file systems of the kernel have none
+func freeSpace(s *unix.Statfs_t) (bytes uint64, percent int) {
+	if s.Blocks > 0 { // some virtual file systems have no blocks
 		percent = int(s.Bavail * 100 / s.Blocks)
 	}
 	return s.Bavail * uint64(s.Bsize), percent
 }
 
-// Writable reports why a directory cannot be written, or made, by this process.
+// Writable returns an error if this process can neither write to dir nor create it.
 func Writable(dir string) error {
 	for at := filepath.Clean(dir); ; at = filepath.Dir(at) {
 		err := unix.Access(at, unix.W_OK|unix.X_OK)

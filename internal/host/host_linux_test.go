@@ -48,7 +48,7 @@ func TestRoom(t *testing.T) {
 		{unix.Statfs_t{Blocks: 1, Bavail: 1, Bsize: 512}, 512, 100},
 		{unix.Statfs_t{Bsize: 4096}, 0, 0},
 	} {
-		if bytes, percent := room(&tt.s); bytes != tt.bytes || percent != tt.percent {
+		if bytes, percent := freeSpace(&tt.s); bytes != tt.bytes || percent != tt.percent {
 			t.Errorf("room = %d bytes, %d %%, want %d, %d %%", bytes, percent, tt.bytes, tt.percent)
 		}
 	}

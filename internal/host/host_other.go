@@ -2,23 +2,23 @@
 
 package host
 
-// ClockSynchronised does not know.
+// ClockSynchronised returns [ErrUnknown].
 func ClockSynchronised() (bool, error) { return false, ErrUnknown }
 
-// Memory does not know.
+// Memory returns [ErrUnknown].
 func Memory() (uint64, error) { return 0, ErrUnknown }
 
-// DiskFree does not know.
+// DiskFree returns [ErrUnknown].
 func DiskFree(string) (bytes uint64, percent int, err error) { return 0, 0, ErrUnknown }
 
 // BindLowPorts has no meaning here.
 const BindLowPorts = 0
 
-// Permitted knows of none.
+// Permitted returns false.
 func Permitted(uintptr) bool { return false }
 
-// DropCapabilities has nothing to drop: capabilities are Linux's.
+// DropCapabilities does nothing, because capabilities are specific to Linux.
 func DropCapabilities(_, _ []uintptr) error { return nil }
 
-// Writable does not know, and finds nothing wrong.
+// Writable checks nothing and returns nil.
 func Writable(string) error { return nil }

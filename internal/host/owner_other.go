@@ -4,5 +4,5 @@ package host
 
 import "io/fs"
 
-// Owner does not know.
+// Owner returns "", because the owner is unknown on this system.
 func Owner(fs.FileInfo) string { return "" }

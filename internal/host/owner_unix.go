@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// Owner names the user to whom a file belongs; "" if the system does not tell.
+// Owner returns the name or numeric id of a file's owner, or "" if it is unknown.
 func Owner(info fs.FileInfo) string {
 	s, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {

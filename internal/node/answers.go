@@ -17,14 +17,15 @@ import (
 	"statnet/wire"
 )
 
-// Answers are fetched by the id that a list gives them, several with one call.
+// Answers are fetched by id, several per call.
 const (
-	fetchItems = 16 // of one call: 1.7 MB of ciphertexts
-	fetchCalls = 8  // at once, for all questions; a verifier allows 32
+	fetchItems = 16 // items per call: 1.7 MB of ciphertexts
+	fetchCalls = 8  // concurrent calls across all queries; a verifier allows 32
 )
 
-// Signed returns what this gateway has handed in for a question. A quorum must say: somebody
-// honest who took it is among them. It tries until ctx ends.
+// Signed returns the answers that this gateway has submitted for a query. It waits for replies
+// from a quorum, which includes an honest verifier that received any submitted answer. It
+// retries until ctx is done.
 func (v *Verifiers) Signed(ctx context.Context, queryID []byte) (leaves [][]byte, err error) {
 	clients, _, quorum := v.current()
 	missing := quorum
@@ -43,10 +44,10 @@ func (v *Verifiers) Signed(ctx context.Context, queryID []byte) (leaves [][]byte
 			return leaves, nil
 		}
 	}
-	return nil, fmt.Errorf("%d of %d verifiers have not said: %w", missing, quorum, context.Cause(ctx))
+	return nil, fmt.Errorf("%d of %d required verifiers did not reply: %w", missing, quorum, context.Cause(ctx))
 }
 
-// signedRetry is the pause before a verifier is asked again that was away, or behind.
+// signedRetry is the delay before retrying a verifier that was offline or behind.
 const signedRetry = 200 * time.Millisecond
 
 func signedAt(ctx context.Context, c *wire.VerifierClient, queryID []byte) (leaves [][]byte, err error) {
@@ -61,37 +62,39 @@ func signedAt(ctx context.Context, c *wire.VerifierClient, queryID []byte) (leav
 	return leaves, err
 }
 
-// Announce tells all verifiers that this node waits for the answers to a question.
+// Announce tells all verifiers that this node is waiting for the answers to a query.
 func (v *Verifiers) Announce(ctx context.Context, queryID []byte) {
 	ctx, cancel := context.WithTimeout(ctx, tryNext)
 	defer cancel()
 	var work sync.WaitGroup
 	for _, c := range v.Clients() {
-		work.Go(func() { _, _ = c.Handed(ctx, queryID) }) // who is away hears the next one
+		work.Go(func() { _, _ = c.Handed(ctx, queryID) }) // an offline verifier gets the next announcement
 	}
 	work.Wait()
 }
 
-// Answers calls got with each item of a question whose id, the SHA-256 of the leaf, is among
-// ids: once each, one after the other, in any order. Their blobs are those that the leaf
-// names; nothing else is checked. What one verifier lacks comes from the next. The error is
-// got's, which ends it, or says that some items are nowhere: got has had the others.
+// Answers fetches the items of a query whose ids (the SHA-256 of the leaf) are in ids. It calls
+// got once for each, sequentially and in any order. It checks only that an item's blobs match
+// the digests in its leaf. Items that one verifier lacks are fetched from the next.
+//
+// An error from got ends the fetch and is returned. Any other error means that some items were
+// found nowhere, and got has received the rest.
 func (v *Verifiers) Answers(ctx context.Context, queryID []byte, ids [][]byte, got func(wire.Item) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	f := &fetch{queryID: queryID, got: got, cancel: cancel, lacking: map[record.Hash]bool{}}
+	f := &fetch{queryID: queryID, got: got, cancel: cancel, missing: map[record.Hash]bool{}}
 	for _, id := range ids {
-		f.lacking[record.Hash(id)] = true
+		f.missing[record.Hash(id)] = true
 	}
 	var work errgroup.Group
 	for some := range slices.Chunk(ids, fetchItems) {
-		work.Go(func() error { return f.from(ctx, v, some) })
+		work.Go(func() error { return f.fetchChunk(ctx, v, some) })
 	}
 	err := work.Wait()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	missing := len(f.lacking)
-	f.lacking = nil // a verifier that was too slow may still be heard
+	missing := len(f.missing)
+	f.missing = nil // a slow verifier's reply may still arrive
 	switch {
 	case f.err != nil:
 		return f.err
@@ -101,28 +104,28 @@ func (v *Verifiers) Answers(ctx context.Context, queryID []byte, ids [][]byte, g
 	return nil
 }
 
-// fetch is one call of Answers.
+// fetch is the state of one call of Answers.
 type fetch struct {
 	queryID []byte
 	got     func(wire.Item) error
 	cancel  context.CancelFunc
 
 	mu      sync.Mutex
-	lacking map[record.Hash]bool // guarded by mu
+	missing map[record.Hash]bool // guarded by mu
 	err     error                // of got; guarded by mu
 }
 
-// from fetches some items from one verifier after the other.
-func (f *fetch) from(ctx context.Context, v *Verifiers, ids [][]byte) error {
+// fetchChunk fetches the items in ids, trying one verifier after another.
+func (f *fetch) fetchChunk(ctx context.Context, v *Verifiers, ids [][]byte) error {
 	select {
 	case v.fetches <- struct{}{}:
 		defer func() { <-v.fetches }()
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	_, err := v.first(ctx, func(ctx context.Context, c *wire.VerifierClient) ([]byte, error) {
-		err := c.GetHanded(ctx, f.queryID, f.rest(ids), f.take)
-		if n := len(f.rest(ids)); n == 0 {
+	_, err := v.askAny(ctx, func(ctx context.Context, c *wire.VerifierClient) ([]byte, error) {
+		err := c.GetHanded(ctx, f.queryID, f.missingOf(ids), f.deliver)
+		if n := len(f.missingOf(ids)); n == 0 {
 			return nil, nil
 		} else if err == nil {
 			err = fmt.Errorf("%s lacks %d of %d", c.Path(), n, len(ids))
@@ -132,30 +135,30 @@ func (f *fetch) from(ctx context.Context, v *Verifiers, ids [][]byte) error {
 	return err
 }
 
-// rest are those of ids that are still lacking.
-func (f *fetch) rest(ids [][]byte) (out [][]byte) {
+// missingOf returns the ids that have not been received yet.
+func (f *fetch) missingOf(ids [][]byte) (out [][]byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, id := range ids {
-		if f.lacking[record.Hash(id)] {
+		if f.missing[record.Hash(id)] {
 			out = append(out, id)
 		}
 	}
 	return out
 }
 
-// take passes an item on, unless another verifier has given it.
-func (f *fetch) take(item wire.Item) error {
+// deliver passes an item to got, unless another verifier has already supplied it.
+func (f *fetch) deliver(item wire.Item) error {
 	if err := answers.Item(item).Check(); err != nil {
 		return err
 	}
 	id := record.Hash(sha256.Sum256(item.Leaf))
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.err != nil || !f.lacking[id] {
+	if f.err != nil || !f.missing[id] {
 		return f.err
 	}
-	delete(f.lacking, id)
+	delete(f.missing, id)
 	if f.err = f.got(item); f.err != nil {
 		f.cancel()
 	}

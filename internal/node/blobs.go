@@ -11,14 +11,14 @@ import (
 	"statnet/wire"
 )
 
-// ErrNoBlob reports a blob that no verifier gave just now; another try may find it.
+// ErrNoBlob means that no verifier returned the blob. A retry may succeed.
 var ErrNoBlob = errors.New("no verifier has the blob")
 
-// GetBlob fetches a blob of at most limit bytes from any verifier that has it.
-// One that hangs costs tryNext, once: the next blob is asked of the one that
-// gave the last.
+// GetBlob fetches a blob of at most limit bytes from any verifier that has it. A hung verifier
+// costs tryNext only once, because the next request starts with the verifier that succeeded
+// last.
 func (v *Verifiers) GetBlob(ctx context.Context, digest []byte, limit int64) ([]byte, error) {
-	data, err := v.first(ctx, func(ctx context.Context, c *wire.VerifierClient) ([]byte, error) {
+	data, err := v.askAny(ctx, func(ctx context.Context, c *wire.VerifierClient) ([]byte, error) {
 		return c.GetBlob(ctx, digest, limit)
 	})
 	if err != nil {
@@ -27,30 +27,30 @@ func (v *Verifiers) GetBlob(ctx context.Context, digest []byte, limit int64) ([]
 	return data, nil
 }
 
-// first is what the first verifier gives that does not refuse; see firstOf.
-func (v *Verifiers) first(ctx context.Context, ask func(context.Context, *wire.VerifierClient) ([]byte, error)) ([]byte, error) {
-	order := v.fromLast()
+// askAny returns the first successful reply from any verifier; see firstOf.
+func (v *Verifiers) askAny(ctx context.Context, ask func(context.Context, *wire.VerifierClient) ([]byte, error)) ([]byte, error) {
+	order := v.fromLastSuccess()
 	data, from, errs := firstOf(ctx, len(order), func(ctx context.Context, i int) ([]byte, error) { return ask(ctx, order[i]) })
 	if errs != nil {
 		return nil, oneLine(errs)
 	}
-	v.gave.Store(new(order[from].Path()))
+	v.lastSuccess.Store(new(order[from].Path()))
 	return data, nil
 }
 
-// fromLast is ordered from the verifier on that was the last to give what it was asked for.
-func (v *Verifiers) fromLast() []*wire.VerifierClient {
+// fromLastSuccess returns the verifiers' clients, starting with the one that succeeded last.
+func (v *Verifiers) fromLastSuccess() []*wire.VerifierClient {
 	order := v.ordered()
-	if gave := v.gave.Load(); gave != nil {
+	if gave := v.lastSuccess.Load(); gave != nil {
 		i := slices.IndexFunc(order, func(c *wire.VerifierClient) bool { return c.Path() == *gave })
 		order = slices.Concat(order[max(i, 0):], order[:max(i, 0)])
 	}
 	return order
 }
 
-// firstOf asks 0 to n-1, the next one as soon as one fails or tryNext has
-// passed, and returns what the first gives that succeeds. Those that still work
-// then are cancelled and waited for. If nobody gives anything, errs says why.
+// firstOf makes hedged requests. It calls ask for 0 to n-1, starting each call when the previous
+// one fails or after tryNext, and returns the first success. It cancels and waits for the calls
+// that are still running. errs is nil unless no call succeeded.
 func firstOf(ctx context.Context, n int, ask func(ctx context.Context, i int) ([]byte, error)) (data []byte, from int, errs []error) {
 	var calls sync.WaitGroup
 	defer calls.Wait()
@@ -61,7 +61,7 @@ func firstOf(ctx context.Context, n int, ask func(ctx context.Context, i int) ([
 		data []byte
 		err  error
 	}
-	answers := make(chan answer, n) // nobody waits to be heard
+	answers := make(chan answer, n) // buffered, so that no call blocks
 	next := time.NewTimer(0)
 	defer next.Stop()
 	for asked := 0; len(errs) < n; {

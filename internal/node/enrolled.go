@@ -19,33 +19,33 @@ import (
 	"statnet/internal/host"
 )
 
-// A node that joined a running cluster stands in no cluster.yaml: the file is
-// what GENESIS pins and never changes. The ledger says who takes part, so such a
-// node reads it before it is anything.
+// A node that joined a running cluster is not in cluster.yaml, which GENESIS pins and which
+// never changes. Membership is on the ledger, so such a node reads the ledger before it starts
+// its role.
 //
 //	key in cluster.yaml? ── yes ─▶ runs
 //	        │ no
 //	own copy of the ledger ──┐
 //	verifiers, as a reader ──┴─▶ a ROSTER names this key? ── yes ─▶ runs
-//	                                  │ no: wait, say so, ask again
+//	                                  │ no: log, wait, ask again
 //
-// Verifiers let it in by TLS only once they have the ROSTER, so until then it
-// reads nothing. What it reads is checked as by any reader: GENESIS is pinned,
-// every list of verifiers is approved by the one before.
+// Verifiers accept its TLS connection only once they have the ROSTER, so until then it can read
+// nothing. It verifies the ledger as any reader does: GENESIS is pinned, and each set of
+// verifiers is approved by the previous one.
 const (
-	// listedWait is for what is more likely a slip than a change on its way: a
-	// node that cluster.yaml lists, with another key.
+	// listedWait applies to a node that cluster.yaml lists with another key, which is more
+	// likely a mistake than a pending change.
 	listedWait  = 10 * time.Second
-	userWait    = 10 * time.Second // for a command that somebody waits for
-	reportFirst = 3 * time.Second  // before the first line of a waiting process
-	reportAgain = 10 * time.Second // between two
+	userWait    = 10 * time.Second // for an interactive command
+	reportFirst = 3 * time.Second  // before a waiting process first logs
+	reportAgain = 10 * time.Second // between its later log lines
 )
 
-// NotListedError reports a node whose record key cluster.yaml does not list.
+// NotListedError means that cluster.yaml does not list a node's record key.
 type NotListedError struct {
 	Path string // "gateway/gw-9"
 	Key  []byte // its record key
-	File string // the secret key's
+	File string // the file with its secret key
 	Has  []byte // the key that is listed; nil for none
 }
 
@@ -57,9 +57,9 @@ func (e *NotListedError) Error() string {
 	return fmt.Sprintf("%s is not the record key that cluster.yaml lists for %s", e.File, e.Path)
 }
 
-// OpenEnrolled is Open, also for a node that is not in cluster.yaml, or not as it
-// is now: it waits until the ledger has it. Limit 0 waits until ctx ends; after
-// any other the error has exit code 4.
+// OpenEnrolled is like [Open], but also accepts a node that cluster.yaml does not list with its
+// current key: it waits until the ledger lists the node. A limit of 0 waits until ctx is done.
+// If any other limit expires, the error has exit code 4.
 func OpenEnrolled(ctx context.Context, cfg *config.Node, cluster *config.Cluster, genesis []byte, log *slog.Logger, limit time.Duration) (*Node, error) {
 	n, err := open(cfg, cluster, genesis, log)
 	if err != nil {
@@ -81,7 +81,7 @@ func OpenEnrolled(ctx context.Context, cfg *config.Node, cluster *config.Cluster
 	return n, nil
 }
 
-// join ends when the ledger has this node.
+// join blocks until the ledger lists this node.
 func (n *Node) join(ctx context.Context, limit time.Duration) error {
 	if n.joinFromDisk() {
 		return nil
@@ -91,7 +91,7 @@ func (n *Node) join(ctx context.Context, limit time.Duration) error {
 		return err
 	}
 	defer f.Close()
-	ran, err := during(ctx, f, func(ctx context.Context) error { return n.await(ctx, f, limit) })
+	ran, err := whileFollowing(ctx, f, func(ctx context.Context) error { return n.awaitEnrolment(ctx, f, limit) })
 	if err := errors.Join(ran, err); err != nil {
 		return err
 	}
@@ -99,8 +99,8 @@ func (n *Node) join(ctx context.Context, limit time.Duration) error {
 	return nil
 }
 
-// await says, every while, what is missing.
-func (n *Node) await(ctx context.Context, f *chain.Follower, limit time.Duration) error {
+// awaitEnrolment blocks until f lists this node, and periodically logs what is missing.
+func (n *Node) awaitEnrolment(ctx context.Context, f *chain.Follower, limit time.Duration) error {
 	began := time.Now()
 	if limit == 0 {
 		host.Serving() // an approval may take days
@@ -110,13 +110,13 @@ func (n *Node) await(ctx context.Context, f *chain.Follower, limit time.Duration
 			wait = min(wait, max(limit-time.Since(began), 0))
 		}
 		look, cancel := context.WithTimeout(ctx, wait)
-		err := f.Until(look, func(s *fsm.State) bool { return n.missing(s) == nil })
+		err := f.Until(look, func(s *fsm.State) bool { return n.checkEnrolled(s) == nil })
 		cancel()
 		if ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
 			return err
 		}
 		var why error
-		f.View(func(s *fsm.State) { why = n.missing(s) })
+		f.View(func(s *fsm.State) { why = n.checkEnrolled(s) })
 		if f.Checkpoint() == nil {
 			why = fmt.Errorf("no verifier of cluster.yaml lets this node in, or none can be reached (%w)", why)
 		}
@@ -127,13 +127,13 @@ func (n *Node) await(ctx context.Context, f *chain.Follower, limit time.Duration
 	}
 }
 
-// missing says what the ledger lacks for this node to take part, nil if nothing.
-func (n *Node) missing(s *fsm.State) error {
+// checkEnrolled returns nil if s lists this node with its key, and otherwise what is missing.
+func (n *Node) checkEnrolled(s *fsm.State) error {
 	path := n.Config.Path()
 	key, ok := s.RecordKey(path)
 	if n.Config.Role == config.RoleVerifier && !ok {
-		// A list that waits for its first checkpoint counts: it may need this node's
-		// signature there.
+		// A set of verifiers that awaits its first checkpoint counts, because that checkpoint
+		// may need this node's signature.
 		key, ok = keyIn(s.Rosters(), n.Config.ID)
 	}
 	switch {
@@ -154,9 +154,9 @@ func keyIn(lists []fsm.Roster, id string) (key [32]byte, ok bool) {
 	return key, false
 }
 
-// joinFromDisk looks into the own copy of the ledger: a whole cluster that lost
-// its power must be able to start without anybody to ask. A copy that cannot be
-// read is reported where it is opened for good.
+// joinFromDisk reports whether the node's own copy of the ledger lists it. A whole cluster must
+// be able to restart after a power cut, when there is no verifier to ask. An unreadable copy is
+// reported later, when the role opens it.
 func (n *Node) joinFromDisk() bool {
 	file := n.ledgerFile()
 	if _, err := os.Stat(file); err != nil {
@@ -167,7 +167,7 @@ func (n *Node) joinFromDisk() bool {
 		return false
 	}
 	defer f.Close()
-	f.View(func(s *fsm.State) { err = n.missing(s) })
+	f.View(func(s *fsm.State) { err = n.checkEnrolled(s) })
 	if err != nil {
 		return false
 	}
@@ -175,8 +175,8 @@ func (n *Node) joinFromDisk() bool {
 	return true
 }
 
-// useUntilFollowed keeps what was read until this node's own ledger has as much: a roster
-// that it does not know yet decides whom it must let in and whom it dials.
+// useUntilFollowed uses the state of f until this node's own ledger has caught up with it. The
+// newer roster determines which peers the node admits and dials.
 func (n *Node) useUntilFollowed(f *chain.Follower) {
 	var size uint64
 	f.View(func(s *fsm.State) {
@@ -195,8 +195,7 @@ func (n *Node) useUntilFollowed(f *chain.Follower) {
 	n.Log.Info("enrolled by the ledger", "node", n.Config.Path(), "leaves", size)
 }
 
-// Entry is the entry with which a ROSTER let this verifier in; nil for one of
-// cluster.yaml's.
+// Entry returns the ROSTER entry that admitted this verifier, or nil if it is in cluster.yaml.
 func (n *Node) Entry() *record.GenesisVerifier { return n.entry }
 
 func (n *Node) notEnrolled(why error) error {
@@ -204,8 +203,8 @@ func (n *Node) notEnrolled(why error) error {
 		Next: WhereLetIn(n.Config.Role) + ": sudo statnet roster approve " + n.Config.ID + " --yes"}
 }
 
-// WhereLetIn says where the request of a newcomer is approved: no operator admits a verifier,
-// and none admits a server alone.
+// WhereLetIn describes where a new node's request must be approved. Operators cannot admit a
+// verifier, and cannot admit a server on their own.
 func WhereLetIn(role string) string {
 	if role == config.RoleServer {
 		return "on the operator's machine with the officers' keys, and on the surviving servers' machines, until enough have signed"

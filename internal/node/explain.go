@@ -14,10 +14,9 @@ import (
 	"statnet/internal/disk"
 )
 
-// Explain gives an error of a node's start the three lines of a command, where
-// its reader can do something about it: a port or a data directory that is in
-// use, a file that is damaged, a wiped verifier, a build that is too old. Other errors
-// pass unchanged.
+// Explain converts a start-up error into a [cli.Error] if the operator can act on it: an address
+// or data directory in use, a damaged file, a wiped verifier or an outdated build. It returns
+// other errors unchanged.
 func (n *Node) Explain(err error) error {
 	var known *cli.Error
 	var damaged *disk.DamageError
@@ -40,7 +39,7 @@ func (n *Node) Explain(err error) error {
 		return &cli.Error{Code: cli.Usage, What: "this build of statnet is too old for the ledger", Cause: err.Error(), Err: err,
 			Next: "install the newest statnet on this machine; statnet status names every node that is too old"}
 	case errors.As(err, &damaged):
-		return &cli.Error{Code: cli.Unexpected, What: what + ": a file is damaged", Cause: err.Error(), Err: err, Next: n.repair(damaged.File)}
+		return &cli.Error{Code: cli.Unexpected, What: what + ": a file is damaged", Cause: err.Error(), Err: err, Next: n.repairAdvice(damaged.File)}
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.EROFS), errors.Is(err, syscall.ENOSPC):
 		return &cli.Error{Code: cli.Usage, What: what + ": its data directory cannot be written", Cause: err.Error(), Err: err,
 			Next: "df -h " + n.Config.DataDir + "; ls -ld " + n.Config.DataDir}
@@ -48,8 +47,8 @@ func (n *Node) Explain(err error) error {
 	return err
 }
 
-// InUse is the error of a data directory that another process has open. For a
-// person it will pass: her other command ends soon.
+// InUse returns the error for a data directory that another process has open. For a querier or
+// operator the condition is temporary, since the other command will end soon.
 func (n *Node) InUse(err error) error {
 	path := n.Config.Path()
 	if n.Config.Role == config.RoleQuerier || n.Config.Role == config.RoleOperator {
@@ -60,9 +59,9 @@ func (n *Node) InUse(err error) error {
 		Next: "end the other statnet process of this node, or give this one a --data-dir of its own"}
 }
 
-// repair says what may be done about a damaged file. A reader's copy of the ledger
-// can be fetched again; what a verifier has signed cannot.
-func (n *Node) repair(file string) string {
+// repairAdvice returns the next step for a damaged file. A reader's copy of the ledger can be
+// downloaded again, but a verifier's record of what it signed cannot.
+func (n *Node) repairAdvice(file string) string {
 	copied := strings.HasPrefix(filepath.Base(file), "ledger")
 	if n.Config.Role != config.RoleVerifier && copied {
 		return "rm " + file + " (it is a copy and is downloaded again)"

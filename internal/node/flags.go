@@ -9,15 +9,15 @@ import (
 	"statnet/internal/node/nodeconfig"
 )
 
-// FromFlags loads what --config names and opens it, as one of the given roles;
-// none means any. A node that is not enrolled is waited for, a few seconds: exit
-// code 4. Its other errors are for the command line too: three lines, exit code 2.
+// FromFlags loads and opens the node that --config names. The node must have one of the given
+// roles, or any role if none is given. FromFlags waits a few seconds for a node that is not
+// enrolled and then fails with exit code 4. Its other errors are also a [cli.Error], with exit
+// code 2.
 func FromFlags(ctx context.Context, flags *pflag.FlagSet, roles ...string) (*Node, *nodeconfig.Setup, error) {
 	return fromFlags(ctx, flags, userWait, roles)
 }
 
-// Start is FromFlags for a process that runs until it is stopped: it waits as
-// long as that until the ledger has it.
+// Start is [FromFlags] for a long-running process. It waits for enrolment until ctx is done.
 func Start(ctx context.Context, flags *pflag.FlagSet, role string) (*Node, *nodeconfig.Setup, error) {
 	return fromFlags(ctx, flags, 0, []string{role})
 }

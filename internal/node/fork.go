@@ -12,22 +12,21 @@ import (
 	"statnet/internal/cli"
 )
 
-// KeepFork writes what shows that a quorum of verifiers signed two ledgers into
-// dir: the two checkpoints, and a file for every verifier whose key signed both
-// over one size. It says in the log whom to send them to. An err without a
-// *chain.ForkError leaves nothing.
+// KeepFork saves in dir the evidence that a quorum of verifiers signed two ledgers: both
+// checkpoints, and one file for each verifier that signed both at the same size. It logs where
+// to send the files. It does nothing unless err wraps a [*chain.ForkError].
 func KeepFork(dir, origin string, policy func(size uint64) note.Policy, log *slog.Logger, err error) {
 	var fork *chain.ForkError
 	if !errors.As(err, &fork) {
 		return
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		log.Error("evidence not kept", "err", err)
+		log.Error("cannot save evidence", "err", err)
 		return
 	}
 	for name, n := range map[string][]byte{"fork-1.note": fork.First, "fork-2.note": fork.Second} {
 		if err := os.WriteFile(filepath.Join(dir, name), n, 0o600); err != nil {
-			log.Error("evidence not kept", "err", err)
+			log.Error("cannot save evidence", "err", err)
 		}
 	}
 	cp, err := note.Unsigned(fork.First)
@@ -41,7 +40,7 @@ func KeepFork(dir, origin string, policy func(size uint64) note.Policy, log *slo
 	}
 }
 
-// Forked is the error of a follower that has seen two ledgers. The evidence is kept.
+// Forked saves the evidence of a fork that f has seen, and returns the error to show.
 func (n *Node) Forked(f *chain.Follower, err error) error {
 	KeepFork(n.evidenceDir(), n.Origin, f.Policy, n.Log, err)
 	return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: two ledgers: checkpoint", Cause: err.Error(),
@@ -50,16 +49,16 @@ func (n *Node) Forked(f *chain.Follower, err error) error {
 
 func (n *Node) evidenceDir() string { return filepath.Join(n.Config.DataDir, "evidence") }
 
-// evidence is what this node has kept about verifiers, or an operator has put
-// there: their signatures do not count for it any more. A file that cannot be
-// read shows nothing.
-func (n *Node) evidence() (out []*record.Evidence) {
-	files, _ := filepath.Glob(filepath.Join(n.evidenceDir(), "evidence-*.json")) // the pattern is our own
+// readEvidence returns the evidence against verifiers that this node saved or an operator placed
+// there. The node no longer counts those verifiers' signatures. Unreadable files are logged and
+// skipped.
+func (n *Node) readEvidence() (out []*record.Evidence) {
+	files, _ := filepath.Glob(filepath.Join(n.evidenceDir(), "evidence-*.json")) // the pattern is valid
 	for _, file := range files {
 		e, f, err := chain.ReadEvidence(file)
 		switch {
 		case err != nil:
-			n.Log.Warn("evidence not read", "file", file, "err", err)
+			n.Log.Warn("cannot read evidence", "file", file, "err", err)
 		case f.Origin == n.Origin:
 			out = append(out, e)
 		}

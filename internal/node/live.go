@@ -11,29 +11,28 @@ import (
 	"statnet/wire"
 )
 
-// ledger is where a process reads the roster in force, and the time: its follower,
-// or a verifier's own node.
+// ledger is the source of the current roster and time: a follower, or a verifier's own node.
 type ledger interface {
 	clock.Ledger
 	View(func(*fsm.State))
 }
 
-// view is a copy of the ledger that is followed no more.
+// view is a copy of the ledger that is no longer followed.
 type view struct {
 	*chain.Follower
 	size uint64
 }
 
-// Follow makes the roster that l has the one that counts here: who may connect,
-// which verifiers there are, where they are. Until then it is cluster.yaml's, or
-// what OpenEnrolled read, for as long as that is more. Follower calls it; a
-// verifier does, with its own ledger.
+// Follow makes l the source of the current roster, which determines who may connect and which
+// verifiers exist at which addresses. Before the call the roster is that of cluster.yaml, and
+// the state that [OpenEnrolled] read applies for as long as it is newer. [Node.Follower] calls
+// Follow; a verifier calls it with its own ledger.
 func (n *Node) Follow(l ledger) {
 	n.live.Store(&l)
 	n.Clock.Follow(l)
 }
 
-// view calls fn with the largest ledger known here, if there is any.
+// view calls fn with the longest ledger that this node knows, and reports whether there is one.
 func (n *Node) view(fn func(*fsm.State)) (ok bool) {
 	live, seen := n.live.Load(), n.seen.Load()
 	if live != nil && seen != nil {
@@ -54,16 +53,16 @@ func (n *Node) view(fn func(*fsm.State)) (ok bool) {
 	return true
 }
 
-// Live is the cluster in force: cluster.yaml with every ROSTER and the newest
-// POLICY that this process has read. Read only.
+// Live returns the current cluster: cluster.yaml with every ROSTER and the newest POLICY that
+// this process has read. Callers must not modify it.
 func (n *Node) Live() *config.Cluster {
 	c := n.Cluster
 	n.view(func(s *fsm.State) { c = s.Cluster() })
 	return c
 }
 
-// Known reports whether the roster lists a node path: who is not listed may not
-// connect, whatever certificate it has.
+// Known reports whether the roster lists a node path. An unlisted node may not connect, whatever
+// its certificate.
 func (n *Node) Known(path string) (ok bool) {
 	if !n.view(func(s *fsm.State) { ok = s.Known(path) }) {
 		_, ok = n.Cluster.RecordKey(path)
@@ -71,31 +70,31 @@ func (n *Node) Known(path string) (ok bool) {
 	return ok
 }
 
-// RaftID names the verifier behind a raft address: of the newest list that has
-// it, be it in force yet or not.
+// RaftID returns the id of the verifier at a Raft address. It uses the newest set of verifiers
+// that has the address, even one that is not yet in force.
 func (n *Node) RaftID(address string) (id string, ok bool) {
 	for _, v := range n.Cluster.Verifiers {
 		if v.Raft == address {
 			id, ok = v.ID, true
 		}
 	}
-	if v := n.newest(func(v record.GenesisVerifier) bool { return v.Raft == address }); v != nil {
+	if v := n.findVerifier(func(v record.GenesisVerifier) bool { return v.Raft == address }); v != nil {
 		return v.ID, true
 	}
 	return id, ok
 }
 
-// Verifier is the client of a verifier of the newest list that has it, be it in
-// force yet or not.
+// Verifier returns the client of a verifier, at its address in the newest set that has it, even
+// one that is not yet in force.
 func (n *Node) Verifier(id string) *wire.VerifierClient {
-	if v := n.newest(func(v record.GenesisVerifier) bool { return v.ID == id }); v != nil {
+	if v := n.findVerifier(func(v record.GenesisVerifier) bool { return v.ID == id }); v != nil {
 		n.Dialer.SetAddress(config.RoleVerifier+"/"+id, v.Address)
 	}
 	return n.Dialer.Verifier(id)
 }
 
-// newest is the entry of a verifier in the newest list that has it; nil if none has.
-func (n *Node) newest(is func(record.GenesisVerifier) bool) (found *record.GenesisVerifier) {
+// findVerifier returns the matching entry from the newest set of verifiers that has one, or nil.
+func (n *Node) findVerifier(is func(record.GenesisVerifier) bool) (found *record.GenesisVerifier) {
 	n.view(func(s *fsm.State) {
 		for _, r := range s.Rosters() {
 			if i := slices.IndexFunc(r.Verifiers, is); i >= 0 {
@@ -107,7 +106,7 @@ func (n *Node) newest(is func(record.GenesisVerifier) bool) (found *record.Genes
 	return found
 }
 
-// Server is the client of a server where it is now.
+// Server returns the client of a server at its current address.
 func (n *Node) Server(id string) *wire.ServerClient {
 	if s, ok := n.Live().Server(id); ok {
 		n.Dialer.SetAddress(config.RoleServer+"/"+id, s.Address)
@@ -115,8 +114,8 @@ func (n *Node) Server(id string) *wire.ServerClient {
 	return n.Dialer.Server(id)
 }
 
-// current lists the verifiers in force, in roster order, and tells the dialler
-// where they are.
+// current returns the current verifiers in roster order, with f and q. It also updates their
+// addresses in the dialler.
 func (v *Verifiers) current() (clients []*wire.VerifierClient, faulty, quorum int) {
 	c := v.live()
 	for _, m := range c.Verifiers {

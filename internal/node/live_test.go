@@ -107,7 +107,7 @@ func TestWhatIsMissing(t *testing.T) {
 	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Added: []record.Member{{Path: "gateway/gw-9", Key: [32]byte(gateway.Key.Public())}}}))
 	says := func(n *Node, want string) {
 		t.Helper()
-		if err := n.missing(l.State); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		if err := n.checkEnrolled(l.State); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s misses %v, want %q", n.Config.Path(), err, want)
 		}
 	}
@@ -156,7 +156,7 @@ func TestAForkIsKept(t *testing.T) {
 		}
 	}
 	accused := func() (out []string) {
-		for _, e := range n.evidence() {
+		for _, e := range n.readEvidence() {
 			out = append(out, e.Accused)
 		}
 		slices.Sort(out)

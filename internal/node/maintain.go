@@ -16,10 +16,10 @@ import (
 	"statnet/internal/node/nodeconfig"
 )
 
-// maintenance is what a long-running node does beside its role:
+// maintenance is the background work of a long-running node:
 //
 //	certificate ─ renewed at 2/3 of its life     node.yaml ─ read again on SIGHUP
-//	last good time ─ kept on disk                figures ─ shown on loopback
+//	last good time ─ kept on disk                metrics ─ served on loopback
 type maintenance struct {
 	ctx    context.Context // of every goroutine below; ends in close
 	cancel context.CancelFunc
@@ -27,20 +27,20 @@ type maintenance struct {
 
 	renewal *renewal
 
-	reloading sync.Mutex
-	setup     *nodeconfig.Setup // in force, nil without a command line; guarded by reloading
-	collect   func() []metrics.Sample
-	hide      func() // ends the listener for OpenMetrics; guarded by reloading, then owned by close
+	reloading   sync.Mutex
+	setup       *nodeconfig.Setup // the configuration in force, nil without a command line; guarded by reloading
+	collect     func() []metrics.Sample
+	stopMetrics func() // stops the metrics listener; guarded by reloading, then owned by close
 
-	reloaded atomic.Int64 // Unix seconds of the configuration in force
+	reloaded atomic.Int64 // when the configuration in force was read, in Unix seconds
 	reloadOK atomic.Bool  // whether the newest node.yaml is the one in force
 }
 
-// Maintain begins all maintenance until Close; collect's figures and the node's own
-// are served at NODE.yaml's `metrics`. A role calls it once, after it is open.
-// Collect is called from many goroutines.
+// Maintain starts the background work, which runs until Close. It serves the metrics from
+// collect and the node's own at the `metrics` address of node.yaml. A role calls it once, after
+// opening. collect must be safe for concurrent use.
 func (n *Node) Maintain(collect func() []metrics.Sample) error {
-	c := &maintenance{collect: collect, renewal: n.newRenewal(), setup: n.setup, hide: func() {}}
+	c := &maintenance{collect: collect, renewal: n.newRenewal(), setup: n.setup, stopMetrics: func() {}}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.reloaded.Store(time.Now().Unix())
 	c.reloadOK.Store(true)
@@ -65,7 +65,7 @@ func (n *Node) Maintain(collect func() []metrics.Sample) error {
 	return nil
 }
 
-// reloadOn reads node.yaml again at every signal until ctx ends.
+// reloadOn reloads node.yaml on every signal until ctx is done.
 func (n *Node) reloadOn(ctx context.Context, hangup chan os.Signal) {
 	defer signal.Stop(hangup)
 	for {
@@ -81,13 +81,13 @@ func (n *Node) reloadOn(ctx context.Context, hangup chan os.Signal) {
 func (c *maintenance) close() {
 	c.cancel()
 	c.work.Wait()
-	c.hide()
+	c.stopMetrics()
 }
 
-// serveMetrics shows the figures on lis from now on, and nowhere else.
+// serveMetrics stops any previous metrics listener and serves on lis.
 func (n *Node) serveMetrics(lis net.Listener) {
 	c := n.maintenance
-	c.hide()
+	c.stopMetrics()
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {
@@ -97,17 +97,17 @@ func (n *Node) serveMetrics(lis net.Listener) {
 			n.Log.Error("metrics are not served any more", "err", err)
 		}
 	}()
-	c.hide = func() { cancel(); <-done }
+	c.stopMetrics = func() { cancel(); <-done }
 	n.Log.Info("metrics", "url", "http://"+lis.Addr().String()+"/metrics")
 }
 
-// samples are the figures that every role has.
+// samples returns the metrics that every role has.
 func (n *Node) samples() []metrics.Sample {
 	return []metrics.Sample{
-		{Name: "certificate_expires_seconds", Help: "when this node's certificate ends, Unix time", Value: float64(n.Credentials.Expires().Unix())},
+		{Name: "certificate_expires_seconds", Help: "when this node's certificate expires, Unix time", Value: float64(n.Credentials.Expires().Unix())},
 		{Name: "certificate_renew_seconds", Help: "when it should be renewed, Unix time", Value: float64(n.Credentials.RenewAt().Unix())},
 		{Name: "clock_offset_seconds", Help: "how far this machine's clock is known to be ahead of the cluster's time; negative if behind", Value: n.Clock.Offset().Seconds()},
 		{Name: "config_loaded_seconds", Help: "when the configuration in force was read, Unix time", Value: float64(n.maintenance.reloaded.Load())},
-		{Name: "config_ok", Help: "0 if node.yaml was found wrong on the last SIGHUP: the one before is in force", Value: metrics.Bool(n.maintenance.reloadOK.Load())},
+		{Name: "config_ok", Help: "0 if node.yaml was invalid at the last SIGHUP, so the previous configuration is in force", Value: metrics.Bool(n.maintenance.reloadOK.Load())},
 	}
 }

@@ -282,7 +282,7 @@ func TestRenewal(t *testing.T) {
 	// Nobody to ask.
 	asked = 0
 	r.target.Store(&config.Renew{})
-	if got := r.step(t.Context(), n.Credentials.Expires()); got != renewPoll || asked != 0 || !strings.Contains(log.String(), "nobody renews") {
+	if got := r.step(t.Context(), n.Credentials.Expires()); got != renewPoll || asked != 0 || !strings.Contains(log.String(), "no issuer is configured") {
 		t.Errorf("without renew: wait %v, asked %d times:\n%s", got, asked, log)
 	}
 }

@@ -1,6 +1,6 @@
-// Package node opens what every process of a cluster needs before it can be
-// anything: its configuration, its identity and keys, the roster, the pinned
-// first record of the ledger, and connections to the verifiers.
+// Package node opens what every process of a cluster needs before it starts its role: its
+// configuration, its identity and keys, the roster, the pinned GENESIS record and connections to
+// the verifiers.
 //
 //	configuration, ─▶ Open ─┬─ GENESIS, cluster.yaml   ─▶ checked against each other
 //	roster, GENESIS         ├─ certificate, record key ─▶ checked against the roster
@@ -35,40 +35,41 @@ import (
 	"statnet/wire"
 )
 
-// Node is an opened node. Its fields are read only.
+// Node is an opened node. Except for OnReload, its fields must not be modified.
 type Node struct {
-	// OnReload, if set before Maintain, checks a node.yaml that is read again, and returns the function
-	// that makes the role take it over.
+	// OnReload, if set before Maintain, validates a reloaded node.yaml and returns a function
+	// that applies it to the role.
 	OnReload func(next *config.Node) (apply func(context.Context) error, err error)
 
 	Config      *config.Node
 	Cluster     *config.Cluster
 	Genesis     []byte      // leaf 0
 	Origin      string      // of the ledger
-	Policy      note.Policy // whose signatures make a checkpoint
+	Policy      note.Policy // the signatures that a checkpoint needs
 	Credentials pki.Credentials
 	Key         *pki.RecordKey
 	Dialer      *wire.Dialer
 	Verifiers   *Verifiers
 	HE          *he.Context
-	ZK          *zk.Keys         // that NODE.yaml names; nil if it names none
-	Proofs      *proofkeys.Store // those, and what the ledger has started since
-	Clock       *clock.Clock     // certificates are judged by its Now
+	ZK          *zk.Keys         // the proving and verifying keys that node.yaml names, or nil
+	Proofs      *proofkeys.Store // those keys and any that the ledger has activated since
+	Clock       *clock.Clock     // certificates are validated against its Now
 	Log         *slog.Logger
 
 	live        atomic.Pointer[ledger]  // see Follow
-	seen        atomic.Pointer[view]    // what OpenEnrolled read; nil once the own ledger has as much
+	seen        atomic.Pointer[view]    // the state that OpenEnrolled read; nil once the node's own ledger has caught up
 	entry       *record.GenesisVerifier // see Entry
-	setup       *nodeconfig.Setup       // what the command line gave; nil without one
-	maintenance *maintenance            // nil unless Maintain began
-	unread      error                   // why the renewed certificate is not used; nil if it is, or there is none
+	setup       *nodeconfig.Setup       // the configuration from the command line; nil without one
+	maintenance *maintenance            // nil until Maintain
+	renewedErr  error                   // why the renewed certificate is not used; nil if it is, or there is none
 }
 
-// Open checks that everything a node was given belongs together: GENESIS is the
-// one of the cluster, the certificate names this node and comes from a root of
-// the cluster, the roster lists this node's key. It connects to nothing.
-// A node that cluster.yaml does not list is a *NotListedError; OpenEnrolled asks
-// the ledger about it.
+// Open opens a node and checks that its files are consistent: GENESIS belongs to the cluster,
+// the certificate names this node and chains to one of the cluster's roots, and the roster lists
+// this node's key. It makes no connection.
+//
+// It returns a [*NotListedError] for a node that cluster.yaml does not list; [OpenEnrolled]
+// consults the ledger instead.
 func Open(cfg *config.Node, cluster *config.Cluster, genesis []byte, log *slog.Logger) (*Node, error) {
 	n, err := open(cfg, cluster, genesis, log)
 	if err == nil {
@@ -80,7 +81,7 @@ func Open(cfg *config.Node, cluster *config.Cluster, genesis []byte, log *slog.L
 	return n, nil
 }
 
-// open is Open, whatever cluster.yaml lists.
+// open is Open without the check that cluster.yaml lists the node.
 func open(cfg *config.Node, cluster *config.Cluster, genesis []byte, log *slog.Logger) (*Node, error) {
 	n, err := check(cfg, cluster, genesis)
 	if err != nil {
@@ -90,8 +91,8 @@ func open(cfg *config.Node, cluster *config.Cluster, genesis []byte, log *slog.L
 		return nil, fmt.Errorf("data_dir %s: cannot be made, e.g. data_dir: data: %w", cfg.DataDir, err)
 	}
 	n.Log = log
-	if n.unread != nil {
-		log.Warn("the renewed certificate cannot be read, the one before is used", "err", n.unread)
+	if n.renewedErr != nil {
+		log.Warn("the renewed certificate cannot be read, using the previous one", "err", n.renewedErr)
 	}
 	if n.ZK != nil && n.ZK.Insecure() {
 		log.Warn(InsecureProofs, "manifest", cfg.Proofs.Manifest)
@@ -102,9 +103,9 @@ func open(cfg *config.Node, cluster *config.Cluster, genesis []byte, log *slog.L
 	return n, nil
 }
 
-// Check is Open without a data directory and without a dialler, for
-// `statnet config validate`: what it accepts, a node starts with, once it is
-// enrolled (see Listed).
+// Check performs the checks of [Open] for `statnet config validate`, without creating a data
+// directory or a dialler. A node starts with any configuration that Check accepts, once it is
+// enrolled; see [Node.Listed].
 func Check(cfg *config.Node, cluster *config.Cluster, genesis []byte) (*Node, error) {
 	if err := host.Writable(cfg.DataDir); err != nil {
 		return nil, fmt.Errorf("data_dir %s: %w; e.g. data_dir: /var/lib/statnet", cfg.DataDir, err)
@@ -112,8 +113,8 @@ func Check(cfg *config.Node, cluster *config.Cluster, genesis []byte) (*Node, er
 	return check(cfg, cluster, genesis)
 }
 
-// Listed reports whether cluster.yaml lists the node as its NODE.yaml says;
-// otherwise the ledger must.
+// Listed returns a [*NotListedError] unless cluster.yaml lists this node with its record key. An
+// unlisted node must be enrolled on the ledger.
 func (n *Node) Listed() error {
 	has, _ := n.Cluster.RecordKey(n.Config.Path())
 	if bytes.Equal(has, n.Key.Public()) {
@@ -143,8 +144,8 @@ func check(cfg *config.Node, cluster *config.Cluster, genesis []byte) (*Node, er
 	return n, nil
 }
 
-// Close breaks the connections and ends what Maintain began. What a command has written with
-// sudo belongs to the owner of the data directory from then on.
+// Close closes the connections and stops the work that Maintain started. Files that a command
+// wrote under sudo are handed to the owner of the data directory.
 func (n *Node) Close() error {
 	if n.maintenance != nil {
 		n.maintenance.close()
@@ -152,21 +153,21 @@ func (n *Node) Close() error {
 	return errors.Join(n.Dialer.Close(), disk.KeepOwner(n.Config.DataDir))
 }
 
-// ErrOtherCluster reports a cluster.yaml that the ledger did not begin with.
+// ErrOtherCluster means that cluster.yaml is not the file that GENESIS pins.
 var ErrOtherCluster = errors.New("not the file that")
 
-// openGenesis lets the rules themselves decide: they accept one first record for
-// a cluster.yaml.
+// openGenesis validates GENESIS with the state machine itself, which accepts only a first record
+// that matches cluster.yaml.
 func (n *Node) openGenesis() error {
 	e, err := record.Decode(n.Genesis)
 	if err != nil {
-		return fmt.Errorf("%s is no ledger record: %w", n.Config.Genesis, err)
+		return fmt.Errorf("%s is not a ledger record: %w", n.Config.Genesis, err)
 	}
 	g, ok := e.Payload.(*record.Genesis)
 	if !ok {
 		return fmt.Errorf("%s is a ledger record, but not the first one: %s", n.Config.Genesis, e.Type)
 	}
-	// The commonest mistake first: one of the two files was edited, or comes from
+	// Check the most common mistake first: one of the two files was edited, or comes from
 	// another cluster.
 	if g.Cluster != n.Cluster.Digest {
 		return fmt.Errorf("%s (SHA-256 %x…) is %w %s was made for (SHA-256 %x…): one of them was changed, or is of another cluster; both are the same bytes on every node",
@@ -187,10 +188,10 @@ func (n *Node) openIdentity() error {
 	keys := n.Config.Keys
 	n.Clock = clock.Open(n.Config.DataDir)
 	renewed := filepath.Join(n.Config.DataDir, RenewedFile)
-	n.unread = pki.Unread(renewed)
+	n.renewedErr = pki.Unread(renewed)
 	creds, err := pki.LoadCredentialsAt(pki.Newest(keys.Certificate, renewed), keys.TLSKeyFile, keys.Root, n.Clock.Now)
 	if err != nil {
-		return errors.Join(clockHint(err), n.unread)
+		return errors.Join(clockHint(err), n.renewedErr)
 	}
 	var roots []string
 	for _, r := range n.Cluster.Roots {
@@ -211,8 +212,8 @@ func (n *Node) openIdentity() error {
 	return nil
 }
 
-// clockHint says of a certificate that is not valid yet what it nearly always
-// means: this machine does not know the time.
+// clockHint extends the error for a certificate that is not yet valid with its usual cause, an
+// unset clock.
 func clockHint(err error) error {
 	if !errors.Is(err, pki.ErrNotYetValid) {
 		return err
@@ -230,15 +231,15 @@ func addresses(cluster *config.Cluster) map[string]string {
 	return out
 }
 
-// Follower returns this node's checked copy of the ledger, kept in its data
-// directory, beginning with another verifier than its neighbours do.
+// Follower returns this node's verified copy of the ledger, which is stored in its data
+// directory. Each node starts with a different verifier, to spread the load.
 func (n *Node) Follower() (*chain.Follower, error) {
 	return n.follower(n.ledgerFile())
 }
 
 func (n *Node) ledgerFile() string { return filepath.Join(n.Config.DataDir, "ledger.db") }
 
-// follower is Follower with another file; "" keeps nothing.
+// follower is Follower with another file, or with none if file is "".
 func (n *Node) follower(file string) (*chain.Follower, error) {
 	var sources []chain.Source
 	for _, v := range quorum.From(n.Config.Path(), n.Cluster.Verifiers) {
@@ -252,7 +253,7 @@ func (n *Node) follower(file string) (*chain.Follower, error) {
 	forked := func(err error) { KeepFork(n.evidenceDir(), n.Origin, f.Policy, n.Log, err) }
 	f, err := chain.NewFollower(chain.FollowerConfig{
 		Genesis: n.Genesis, Cluster: n.Cluster, Sources: sources, Later: later,
-		Forked: forked, Evidence: n.evidence(),
+		Forked: forked, Evidence: n.readEvidence(),
 		File: file, Log: n.Log,
 	})
 	if err != nil {
@@ -262,8 +263,8 @@ func (n *Node) follower(file string) (*chain.Follower, error) {
 	return f, nil
 }
 
-// WireError gives the errors of the ledger their code on the wire; nil for
-// errors that shall not leave the process.
+// WireError maps a ledger error to its wire code. It returns nil for errors that must not leave
+// the process.
 func WireError(err error) *wire.Error {
 	if r, ok := fsm.AsRefusal(err); ok {
 		return wire.NewError(string(r.Code), "%s", r.Error())

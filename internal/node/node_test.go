@@ -40,7 +40,7 @@ func TestOpenRefusesWhatDoesNotBelongTogether(t *testing.T) {
 	}{
 		{"nothing", func(*files) {}, ""},
 		{"first record of another cluster", func(f *files) { f.Genesis = read(t, twin, "gw-1").Genesis }, "was made for"},
-		{"damaged first record", func(f *files) { f.Genesis = append(bytes.Clone(f.Genesis), 0) }, "is no ledger record"},
+		{"damaged first record", func(f *files) { f.Genesis = append(bytes.Clone(f.Genesis), 0) }, "is not a ledger record"},
 		{"first record with another signature", func(f *files) {
 			f.Genesis = bytes.Clone(f.Genesis)
 			f.Genesis[len(f.Genesis)-1] ^= 1

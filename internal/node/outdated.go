@@ -12,9 +12,9 @@ import (
 	"statnet/wire"
 )
 
-// OlderBuilds asks every verifier and server for its status, and returns the ids of the nodes that
-// do not know this build's ledger rules, in roster order. The claims are not verified: they serve
-// to explain a failure, and decide nothing.
+// OlderBuilds asks every verifier and server for its status, and returns the ids of the nodes
+// that do not support this build's ledger protocol version, in roster order. The claims are not
+// verified: they only explain a failure and decide nothing.
 func (n *Node) OlderBuilds(ctx context.Context) []string {
 	members := n.Live().Members()
 	asked := slices.DeleteFunc(slices.Clone(members), func(m config.Member) bool {
@@ -33,9 +33,10 @@ func (n *Node) OlderBuilds(ctx context.Context) []string {
 }
 
 // olderBuilds returns the ids of the members that the statuses show to be older. A node's own
-// word, or that of a gateway's server, overrides a verifier's memory of its last call.
+// status, or for a gateway that of its server, overrides what a verifier remembers from its last
+// call.
 func olderBuilds(members []config.Member, statuses []wire.NodeStatus) (ids []string) {
-	current := map[string]string{} // rules known, by path
+	current := map[string]string{} // by path: the newest protocol version that the node supports
 	for _, st := range statuses {
 		current[st.Path] = st.Detail[wire.RulesKnown]
 		for _, gateway := range st.Attached {
@@ -56,7 +57,7 @@ func olderBuilds(members []config.Member, statuses []wire.NodeStatus) (ids []str
 // maxListed bounds the ids in one sentence: the text of an error on the wire has 1 KiB.
 const maxListed = 12
 
-// ListIDs joins the ids of nodes for a message, and counts the end of a long list.
+// ListIDs joins node ids for a message, and abbreviates a long list with a count.
 func ListIDs(ids []string) string {
 	if len(ids) > maxListed {
 		return fmt.Sprintf("%s and %d more", strings.Join(ids[:maxListed], ", "), len(ids)-maxListed)

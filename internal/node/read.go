@@ -16,14 +16,14 @@ import (
 
 // Limits of reading a ledger for a command.
 const (
-	contactTimeout = 3 * time.Second // for a verifier to show its checkpoint
-	readTimeout    = 5 * time.Minute // for the ledger up to there
-	retryPause     = time.Second     // of a node that needs the verifiers
+	contactTimeout = 3 * time.Second // for a verifier to return its checkpoint
+	readTimeout    = 5 * time.Minute // for reading the ledger up to it
+	retryPause     = time.Second     // between attempts of a node that needs the verifiers
 )
 
-// Read follows the ledger from its beginning until it has what an honest
-// verifier has now, and calls use. It keeps nothing on disk, so it also works
-// beside a running process of the same data directory.
+// Read follows the ledger from the start until it has every leaf that an honest verifier has
+// now, and then calls use. It writes nothing to disk, so it works beside a running process with
+// the same data directory.
 func (n *Node) Read(ctx context.Context, use func(*chain.Follower) error) error {
 	return n.read(ctx, "", func(reading context.Context, f *chain.Follower) error {
 		err := n.CatchUp(reading, f)
@@ -39,7 +39,8 @@ func (n *Node) Read(ctx context.Context, use func(*chain.Follower) error) error 
 	})
 }
 
-// ReadKept calls use with the copy that this node keeps, which reads on meanwhile.
+// ReadKept calls use with this node's stored copy of the ledger, which keeps following during
+// the call.
 func (n *Node) ReadKept(ctx context.Context, use func(context.Context, *chain.Follower) error) error {
 	return n.read(ctx, n.ledgerFile(), use)
 }
@@ -52,7 +53,7 @@ func (n *Node) read(ctx context.Context, file string, use func(context.Context, 
 	defer f.Close()
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	ran, err := during(ctx, f, func(ctx context.Context) error { return use(ctx, f) })
+	ran, err := whileFollowing(ctx, f, func(ctx context.Context) error { return use(ctx, f) })
 	for _, fork := range []error{ran, err} {
 		if errors.Is(fork, chain.ErrFork) {
 			return n.Forked(f, fork)
@@ -61,8 +62,8 @@ func (n *Node) read(ctx context.Context, file string, use func(context.Context, 
 	return err
 }
 
-// during runs a follower for as long as use works, and returns the errors of both.
-func during(ctx context.Context, f *chain.Follower, use func(context.Context) error) (ran, err error) {
+// whileFollowing runs f for the duration of use, and returns the errors of both.
+func whileFollowing(ctx context.Context, f *chain.Follower, use func(context.Context) error) (ran, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stopped := make(chan error, 1)
@@ -72,30 +73,30 @@ func during(ctx context.Context, f *chain.Follower, use func(context.Context) er
 	return <-stopped, err
 }
 
-// Unread explains a ledger that could not be read.
+// Unread returns the error to show when the ledger could not be read.
 func (n *Node) Unread(ctx context.Context, err error) error {
-	if ctx.Err() != nil { // what err says may only follow from that
+	if ctx.Err() != nil { // err may be only a consequence
 		return fmt.Errorf("read the ledger: %w: %w", ctx.Err(), err)
 	}
-	up, ailing := n.Verifiers.Reachable(ctx)
-	if removed := Removed(n.Config.Path(), Refusals(ailing), n.Live().F()); removed != nil {
+	up, unhealthy := n.Verifiers.Reachable(ctx)
+	if removed := Removed(n.Config.Path(), Refusals(unhealthy), n.Live().F()); removed != nil {
 		return removed
 	}
 	return &cli.Error{Code: cli.Unavailable, What: "read the ledger", Next: "statnet status", Err: err,
 		Cause: fmt.Sprintf("%d of %d verifiers reachable, %d must sign", up, n.Live().N(), n.Live().Q())}
 }
 
-// CatchUp waits until a follower that runs has what an honest verifier has now.
+// CatchUp blocks until the running follower f has every leaf that an honest verifier has now.
 func (n *Node) CatchUp(ctx context.Context, f *chain.Follower) error {
-	size, err := n.reach(ctx)
+	size, err := n.fetchHonestSize(ctx)
 	if err != nil {
 		return err
 	}
 	return f.UntilSigned(ctx, size)
 }
 
-// MustCatchUp tries CatchUp until it succeeds or ctx ends. A node calls it before it
-// holds its own files against the ledger: they may be as old as its copy of that.
+// MustCatchUp retries CatchUp until it succeeds or ctx is done. A node calls it before comparing
+// its own files with the ledger, because its copy of the ledger may be as stale as they are.
 func (n *Node) MustCatchUp(ctx context.Context, f *chain.Follower) error {
 	for {
 		size := f.Size()
@@ -110,8 +111,8 @@ func (n *Node) MustCatchUp(ctx context.Context, f *chain.Follower) error {
 	}
 }
 
-// awaitCheckpoint waits until the follower has more than size leaves, which shows that verifiers
-// answer, or for retryPause. It reports whether ctx still lives.
+// awaitCheckpoint waits for retryPause, or until the follower has more than size leaves, which
+// shows that verifiers are reachable. It returns false if ctx is done.
 func awaitCheckpoint(ctx context.Context, f *chain.Follower, size uint64) bool {
 	pause, cancel := context.WithTimeout(ctx, retryPause)
 	defer cancel()
@@ -121,13 +122,13 @@ func awaitCheckpoint(ctx context.Context, f *chain.Follower, size uint64) bool {
 	return ctx.Err() == nil
 }
 
-// reach is what an honest verifier has.
-func (n *Node) reach(ctx context.Context) (uint64, error) {
+// fetchHonestSize returns a ledger size that at least one honest verifier has reached.
+func (n *Node) fetchHonestSize(ctx context.Context) (uint64, error) {
 	_, faulty, _ := n.Verifiers.current()
 	var sizes []uint64
 	for _, text := range n.Verifiers.Checkpoints(ctx) {
 		if cp, err := note.Unsigned(text); err == nil && fsm.OfLedger(n.Origin, cp.Origin) {
-			sizes = append(sizes, cp.Size) // whoever signed: it is what this verifier says
+			sizes = append(sizes, cp.Size) // unverified: it counts only as this verifier's claim
 		}
 	}
 	if len(sizes) <= faulty {
@@ -136,15 +137,15 @@ func (n *Node) reach(ctx context.Context) (uint64, error) {
 	return Honest(sizes, faulty), nil
 }
 
-// Honest is the size of the ledger that an honest verifier has at least, if verifiers claim
-// these: the (f+1)-th largest.
+// Honest returns the (f+1)th largest of the ledger sizes that verifiers claim, which at least
+// one honest verifier has reached. It sorts sizes in place.
 func Honest(sizes []uint64, faulty int) uint64 {
 	slices.Sort(sizes)
 	return sizes[max(len(sizes)-1-faulty, 0)]
 }
 
-// FollowerIn is Follower with another file name, for a process that runs beside
-// commands of the same data directory.
+// FollowerIn is [Node.Follower] with another file name, for a process that shares its data
+// directory with commands.
 func (n *Node) FollowerIn(name string) (*chain.Follower, error) {
 	return n.follower(filepath.Join(n.Config.DataDir, name))
 }

@@ -34,9 +34,8 @@ func (n *Node) ReloadChangedPatches() {
 	}
 }
 
-// Reload reads node.yaml again. What a running process can take over, it does:
-// all of it or, if anything is wrong, nothing. Changes that need a restart are
-// named and left alone.
+// Reload rereads node.yaml and applies every change that a running process can apply, or none if
+// the file is invalid. Changes that need a restart are logged but not applied.
 func (n *Node) Reload() error {
 	c := n.maintenance
 	if c == nil || n.setup == nil {
@@ -47,11 +46,11 @@ func (n *Node) Reload() error {
 	next, err := c.setup.Again()
 	var changes []config.Change
 	if err == nil {
-		changes, err = n.take(next)
+		changes, err = n.applyConfig(next)
 	}
 	c.reloadOK.Store(err == nil)
 	if err != nil {
-		n.Log.Error("configuration not reloaded: the one before is in force", "file", n.Config.File, "err", reasonOf(err))
+		n.Log.Error("configuration not reloaded: the previous one stays in force", "file", n.Config.File, "err", reasonOf(err))
 		return errors.New(reasonOf(err))
 	}
 	c.reloaded.Store(time.Now().Unix())
@@ -74,8 +73,8 @@ func (n *Node) Reload() error {
 	return nil
 }
 
-// take checks everything that can fail, then swaps.
-func (n *Node) take(next *nodeconfig.Setup) ([]config.Change, error) {
+// applyConfig first does everything that can fail, and then switches to the new configuration.
+func (n *Node) applyConfig(next *nodeconfig.Setup) ([]config.Change, error) {
 	c := n.maintenance
 	was, is := c.setup.Node, next.Node
 	if next.Cluster.Digest != n.Cluster.Digest {
@@ -108,9 +107,9 @@ func (n *Node) take(next *nodeconfig.Setup) ([]config.Change, error) {
 	case lis != nil:
 		n.serveMetrics(lis)
 	case is.Metrics == "":
-		c.hide()
+		c.stopMetrics()
 	}
-	next.Level = c.setup.Level // of the log in use
+	next.Level = c.setup.Level // the running logger uses this LevelVar
 	c.setup = next
 	return changes, apply(c.ctx)
 }
@@ -122,8 +121,7 @@ func (n *Node) prepareRole(next *config.Node) (apply func(context.Context) error
 	return n.OnReload(next)
 }
 
-// reloadCertificate takes what the files hold now, if it is another one than in
-// force.
+// reloadCertificate switches to the certificate that is now in the files, if it has changed.
 func (n *Node) reloadCertificate(is *config.Node) error {
 	file := pki.Newest(is.Keys.Certificate, filepath.Join(n.Config.DataDir, RenewedFile))
 	chain, err := os.ReadFile(file)
@@ -136,7 +134,7 @@ func (n *Node) reloadCertificate(is *config.Node) error {
 	return nil
 }
 
-// reasonOf is an error for a log: every problem of a file, in one line.
+// reasonOf formats err as one log line that includes every problem of a file.
 func reasonOf(err error) string {
 	var known *cli.Error
 	if !errors.As(err, &known) {

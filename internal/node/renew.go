@@ -14,19 +14,18 @@ import (
 	"statnet/internal/node/clock"
 )
 
-// RenewedFile is the certificate that a running node has renewed, in data_dir:
-// the folder of node.yaml may be read-only.
+// RenewedFile is the name of the renewed certificate in data_dir. It is stored there because the
+// directory of node.yaml may be read-only.
 const RenewedFile = "node.pem"
 
 const (
-	renewPoll  = 10 * time.Minute // at most, between two looks at the clock: it may be set meanwhile
+	renewPoll  = 10 * time.Minute // longest sleep, since the clock may be set meanwhile
 	renewRetry = time.Minute      // after a failure; doubled up to renewPoll
 	renewCall  = 30 * time.Second
 )
 
-// renewal keeps a node's certificate fresh: at two thirds of its life it asks
-// the issuer for the next one, over the same key. The key stays, so that it may
-// live in hardware, and so that one file is all that changes.
+// renewal renews a node's certificate with the issuer at two thirds of its lifetime. The key
+// stays the same, so that it can live in hardware and only one file changes.
 type renewal struct {
 	creds  pki.Credentials
 	file   string
@@ -34,8 +33,8 @@ type renewal struct {
 	ask    func(ctx context.Context, r config.Renew, request []byte) ([]byte, error)
 	log    *slog.Logger
 
-	failures int  // in a row; owned by run
-	warned   bool // that nobody renews; owned by run
+	failures int  // consecutive failures; owned by run
+	warned   bool // the lack of an issuer has been logged; owned by run
 }
 
 func (n *Node) newRenewal() *renewal {
@@ -57,7 +56,7 @@ func (r *renewal) run(ctx context.Context) {
 	}
 }
 
-// step renews if it is time to, and says how long to wait for the next look.
+// step renews the certificate if it is due, and returns how long to wait until the next step.
 func (r *renewal) step(ctx context.Context, now time.Time) time.Duration {
 	at, to := r.creds.RenewAt(), *r.target.Load()
 	if left := at.Sub(now); left > 0 {
@@ -66,7 +65,7 @@ func (r *renewal) step(ctx context.Context, now time.Time) time.Duration {
 	if !to.On() {
 		if !r.warned {
 			r.warned = true
-			r.log.Warn("nobody renews this node's certificate", "ends", r.creds.Expires().UTC().Format(time.RFC3339), "missing", "renew in node.yaml")
+			r.log.Warn("no issuer is configured to renew this node's certificate", "ends", r.creds.Expires().UTC().Format(time.RFC3339), "missing", "renew in node.yaml")
 		}
 		return renewPoll
 	}
@@ -88,7 +87,7 @@ func (r *renewal) step(ctx context.Context, now time.Time) time.Duration {
 	return renewRetry
 }
 
-// renew asks, checks and takes over; the file is for the next start.
+// renew requests, validates and installs a new certificate, and saves it for the next start.
 func (r *renewal) renew(ctx context.Context, to config.Renew) error {
 	ctx, cancel := context.WithTimeout(ctx, renewCall)
 	defer cancel()
@@ -108,8 +107,8 @@ func (r *renewal) renew(ctx context.Context, to config.Renew) error {
 		return fmt.Errorf("issuer %s signed a certificate that ends on %s, no later than the old one", to.Issuer, r.creds.Expires().UTC().Format(time.RFC3339))
 	}
 	if err := disk.WriteFile(r.file, chain); err != nil {
-		// In force all the same: the next start uses the old one, and renews.
-		r.log.Error("renewed certificate not kept", "file", r.file, "err", err)
+		// The certificate is in use anyway. The next start uses the old one and renews it.
+		r.log.Error("cannot save the renewed certificate", "file", r.file, "err", err)
 	}
 	return nil
 }

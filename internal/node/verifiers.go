@@ -16,20 +16,20 @@ import (
 )
 
 const (
-	tryNext = 2 * time.Second // for one verifier, before the next is asked the same
+	tryNext = 2 * time.Second // wait for one verifier before also asking the next
 	putWait = 5 * time.Second // for a quorum to have a blob
 )
 
-// Verifiers are all verifiers of the roster as one. A verifier may lie or be
-// silent: package quorum decides what counts.
+// Verifiers is a client of all verifiers in the roster. Any one of them may be Byzantine or
+// unresponsive; package quorum decides which replies count.
 type Verifiers struct {
 	quorum.Client // writes
 	dialer        *wire.Dialer
 	live          func() *config.Cluster // the roster in force
 
-	gave    atomic.Pointer[string] // path of the verifier that gave the last blob
-	planner atomic.Uint32          // how often RotatePlanner was called
-	fetches chan struct{}          // one for each call of Answers in progress
+	lastSuccess atomic.Pointer[string] // path of the verifier that last replied successfully
+	planner     atomic.Uint32          // how often RotatePlanner was called
+	fetches     chan struct{}          // semaphore for the requests of Answers
 }
 
 func newVerifiers(d *wire.Dialer, live func() *config.Cluster, self string) *Verifiers {
@@ -38,7 +38,7 @@ func newVerifiers(d *wire.Dialer, live func() *config.Cluster, self string) *Ver
 	return v
 }
 
-// roster is the verifiers in force as quorum.Client takes them.
+// roster returns the current verifiers in the form that [quorum.Client] takes.
 func (v *Verifiers) roster() quorum.Roster {
 	clients, faulty, need := v.current()
 	r := quorum.Roster{Faulty: faulty, Quorum: need}
@@ -48,7 +48,7 @@ func (v *Verifiers) roster() quorum.Roster {
 	return r
 }
 
-// ordered lists the clients, each node beginning with another one.
+// ordered returns the clients in an order that differs between nodes, to spread the load.
 func (v *Verifiers) ordered() []*wire.VerifierClient { return quorum.From(v.Self, v.Clients()) }
 
 // Clients lists the verifiers in roster order.
@@ -57,27 +57,26 @@ func (v *Verifiers) Clients() []*wire.VerifierClient {
 	return clients
 }
 
-// PutBlob stores data on a quorum of verifiers. It tries for putWait at most: a
-// server does its step again, a person wants to know.
+// PutBlob stores data on a quorum of verifiers. It gives up after putWait, because a server
+// repeats its step anyway and a user needs a prompt error.
 func (v *Verifiers) PutBlob(ctx context.Context, digest, data []byte) error {
 	ctx, cancel := context.WithTimeout(ctx, putWait)
 	defer cancel()
 	return v.Client.PutBlob(ctx, digest, data)
 }
 
-// Ticket fetches the proof that a query is registered from any verifier. Its
-// caller checks it.
+// Ticket fetches a query's proof of registration from any verifier. The caller must verify it.
 func (v *Verifiers) Ticket(ctx context.Context, queryID []byte) ([]byte, error) {
-	ticket, err := v.first(ctx, func(ctx context.Context, c *wire.VerifierClient) ([]byte, error) { return c.Ticket(ctx, queryID) })
+	ticket, err := v.askAny(ctx, func(ctx context.Context, c *wire.VerifierClient) ([]byte, error) { return c.Ticket(ctx, queryID) })
 	if err != nil {
 		return nil, fmt.Errorf("no verifier gives a ticket: %w", err)
 	}
 	return ticket, nil
 }
 
-// Reachable counts the verifiers that answer at all, and lists what is wrong with those
-// that are not well: "v3: disk nearly full".
-func (v *Verifiers) Reachable(ctx context.Context) (up int, ailing []string) {
+// Reachable counts the verifiers that reply, and describes each unhealthy one, as in "v3: disk
+// nearly full".
+func (v *Verifiers) Reachable(ctx context.Context) (up int, unhealthy []string) {
 	clients := v.Clients()
 	health := make([]string, len(clients))
 	for i, err := range Answering(ctx, len(clients), len(clients), func(ctx context.Context, i int) error {
@@ -86,25 +85,25 @@ func (v *Verifiers) Reachable(ctx context.Context) (up int, ailing []string) {
 		return err
 	}) {
 		if wire.Refused(err) {
-			ailing = append(ailing, noMember)
+			unhealthy = append(unhealthy, noMember)
 		}
 		if err != nil {
 			continue
 		}
 		up++
 		if h := health[i]; h != "ok" {
-			ailing = append(ailing, fmt.Sprintf("%s: %s", strings.TrimPrefix(clients[i].Path(), config.RoleVerifier+"/"), h))
+			unhealthy = append(unhealthy, fmt.Sprintf("%s: %s", strings.TrimPrefix(clients[i].Path(), config.RoleVerifier+"/"), h))
 		}
 	}
-	return up, ailing
+	return up, unhealthy
 }
 
-// noMember is what Reachable lists for a verifier that answers, but not this node.
+// noMember is the entry that Reachable returns for a verifier that refuses this node.
 const noMember = "does not let this node in"
 
-// Refusals counts those of whom Reachable says that they let this node in no more.
-func Refusals(ailing []string) (n int) {
-	for _, a := range ailing {
+// Refusals counts the entries from [Verifiers.Reachable] for verifiers that refuse this node.
+func Refusals(unhealthy []string) (n int) {
+	for _, a := range unhealthy {
 		if a == noMember {
 			n++
 		}
@@ -112,7 +111,8 @@ func Refusals(ailing []string) (n int) {
 	return n
 }
 
-// Removed is exit code 4 for a node that more verifiers refuse than may lie; nil for others.
+// Removed returns an error with exit code 4 if more than faulty verifiers refuse the node, so
+// that at least one of them is honest, and otherwise nil.
 func Removed(path string, refuse, faulty int) error {
 	if refuse <= faulty {
 		return nil
@@ -121,8 +121,8 @@ func Removed(path string, refuse, faulty int) error {
 		Next: "ask an operator of the cluster; with a token from there: statnet enroll TOKEN"}
 }
 
-// Checkpoints are the newest ones that the verifiers show, of those that answer.
-// Their signatures are not checked.
+// Checkpoints returns the newest checkpoint of each verifier that replies. It does not verify
+// their signatures.
 func (v *Verifiers) Checkpoints(ctx context.Context) [][]byte {
 	ctx, cancel := context.WithTimeout(ctx, contactTimeout)
 	defer cancel()
@@ -130,14 +130,13 @@ func (v *Verifiers) Checkpoints(ctx context.Context) [][]byte {
 	shown := make([][]byte, len(clients))
 	var work sync.WaitGroup
 	for i, c := range clients {
-		work.Go(func() { shown[i], _ = c.Checkpoint(ctx) }) // nil of who is away
+		work.Go(func() { shown[i], _ = c.Checkpoint(ctx) }) // nil if the verifier is offline
 	}
 	work.Wait()
 	return slices.DeleteFunc(shown, func(note []byte) bool { return note == nil })
 }
 
-// oneLine joins errors as errors.Join does, for people who read a log: without
-// line breaks.
+// oneLine joins errors like [errors.Join], but without line breaks, for logs.
 func oneLine(errs []error) (all error) {
 	for _, err := range errs {
 		if all == nil {

@@ -21,11 +21,11 @@ const (
 	officersDir = "officers"
 )
 
-// OfficerKey is where the data protection officer's key is, below a cluster's
-// directory. An officer runs no node and so has no directory.
+// OfficerKey is the path of the data protection officer's key within a cluster's directory. An
+// officer runs no node and so has no node directory.
 const OfficerKey = officersDir + "/" + OfficerID + ".key"
 
-// writeShared writes what belongs to the cluster and to no node.
+// writeShared writes the files that belong to the cluster rather than to one node.
 func (w *Written) writeShared(k *keys, clusterText, wardText []byte) error {
 	ca := filepath.Join(w.Dir, caDir)
 	if err := os.Mkdir(ca, 0o700); err != nil {
@@ -51,7 +51,7 @@ func (w *Written) writeShared(k *keys, clusterText, wardText []byte) error {
 	return os.WriteFile(filepath.Join(w.Dir, GenesisFile), w.Genesis, 0o644)
 }
 
-// writeNode completes one node's directory, which has its keys.
+// writeNode completes a node's directory, which already contains its keys.
 func (w *Written) writeNode(spec Spec, k *keys, m config.Member, n *config.Node, clusterText []byte) error {
 	dir := filepath.Join(w.Dir, m.ID)
 	certificate, err := k.ca.Issue(pki.Identity{Cluster: spec.Name, Role: m.Role, ID: m.ID}, k.nodes[m.Path()].tls.Public(), cmp.Or(spec.Validity, pki.Validity(m.Role)))
@@ -62,7 +62,7 @@ func (w *Written) writeNode(spec Spec, k *keys, m config.Member, n *config.Node,
 	if g, ok := w.Cluster.Gateway(m.ID); ok && m.Role == config.RoleGateway {
 		patients = g.Patients
 	}
-	if err := complete(dir, n, patients, map[string][]byte{
+	if err := writeNodeFiles(dir, n, patients, map[string][]byte{
 		n.Keys.Root: k.ca.RootPEM(), n.Keys.Certificate: certificate, ClusterFile: clusterText, GenesisFile: w.Genesis,
 	}); err != nil {
 		return err
@@ -76,8 +76,8 @@ func (w *Written) writeNode(spec Spec, k *keys, m config.Member, n *config.Node,
 	return nil
 }
 
-// complete writes node.yaml, and the files that it names beside the keys.
-func complete(dir string, n *config.Node, patients []string, files map[string][]byte) error {
+// writeNodeFiles writes node.yaml and the other given files into dir.
+func writeNodeFiles(dir string, n *config.Node, patients []string, files map[string][]byte) error {
 	text := nodeYAML(n, patients)
 	if err := checkNode(n, text); err != nil {
 		return err
@@ -91,8 +91,8 @@ func complete(dir string, n *config.Node, patients []string, files map[string][]
 	return nil
 }
 
-// writeIssuers writes one issuer per role. A deployer who wants a role's
-// certificates signed by hand only deletes its two files.
+// writeIssuers writes one issuer per role. To have a role's certificates signed only by hand, a
+// deployer deletes that role's two files.
 func writeIssuers(k *keys, dir string) error {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
@@ -105,8 +105,8 @@ func writeIssuers(k *keys, dir string) error {
 	return nil
 }
 
-// readBack parses the text that is about to be written and compares: a value
-// that YAML would read differently must not reach a disk.
+// readBack parses text and compares it with want, so that a value which YAML would read
+// differently is never written.
 func readBack(want *config.Cluster, text []byte) (*config.Cluster, error) {
 	got, err := config.ParseCluster(ClusterFile, text)
 	if err != nil {

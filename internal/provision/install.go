@@ -20,18 +20,18 @@ const ProofsDir = "proofs"
 // manifestFile names the keys and their digests.
 const manifestFile = "manifest.json"
 
-// StartedError reports a node whose ledger exists already.
+// StartedError means that a node already has a ledger.
 type StartedError struct{ Node string }
 
 // Error names the node.
 func (e *StartedError) Error() string { return e.Node + " has been started already" }
 
-// InstallProofs puts proof keys into a cluster that Write wrote and nobody has
-// started: each node gets the keys of its role, cluster.yaml their manifest, and
-// the ledger's first record is signed anew, because it pins cluster.yaml. It
-// returns the manifest's SHA-256.
+// InstallProofs installs proving and verifying keys in a cluster that [Write] created and that
+// has never been started, and returns the SHA-256 of their manifest. Each node gets the keys for
+// its role, and cluster.yaml gets the manifest. GENESIS is signed again, because it pins
+// cluster.yaml.
 //
-// It does not check the keys: every node does when it starts.
+// It does not check the keys. Every node does so when it starts.
 func InstallProofs(dir, keysDir string, insecure bool) (manifest [32]byte, err error) {
 	text, err := os.ReadFile(filepath.Join(keysDir, manifestFile))
 	if err != nil {
@@ -45,7 +45,7 @@ func InstallProofs(dir, keysDir string, insecure bool) (manifest [32]byte, err e
 	if cluster.Proofs.On() {
 		return manifest, fmt.Errorf("%s names proof keys already (%s)", filepath.Join(dir, ClusterFile), cluster.Proofs.Manifest)
 	}
-	if err := neverStarted(dir, cluster); err != nil {
+	if err := checkNeverStarted(dir, cluster); err != nil {
 		return manifest, err
 	}
 	if cluster.Proofs.System, err = zk.SystemOf(text); err != nil {
@@ -68,7 +68,7 @@ func InstallProofs(dir, keysDir string, insecure bool) (manifest [32]byte, err e
 	if err != nil {
 		return manifest, err
 	}
-	// The shared files last: an interrupted run can be repeated.
+	// Write the shared files last, so that an interrupted run can be repeated.
 	for _, m := range cluster.Members() {
 		if err := installNode(filepath.Join(dir, m.ID), m.Role, keysDir, clusterText, genesis, insecure); err != nil {
 			return manifest, fmt.Errorf("install into %s: %w", m.Path(), err)
@@ -78,8 +78,8 @@ func InstallProofs(dir, keysDir string, insecure bool) (manifest [32]byte, err e
 		os.WriteFile(filepath.Join(dir, ClusterFile), clusterText, 0o644))
 }
 
-// neverStarted looks for ledgers: verifiers' own, and others' checked copies.
-func neverStarted(dir string, cluster *config.Cluster) error {
+// checkNeverStarted returns a [*StartedError] if any node has a database.
+func checkNeverStarted(dir string, cluster *config.Cluster) error {
 	for _, m := range cluster.Members() {
 		for _, name := range []string{"ledger.db", "raft.db", "gateway.db", "server.db"} {
 			if _, err := os.Stat(filepath.Join(dir, m.ID, "data", name)); err == nil {
@@ -115,8 +115,8 @@ func installNode(dir, role, keysDir string, clusterText, genesis []byte, insecur
 		os.WriteFile(filepath.Join(dir, GenesisFile), genesis, 0o644))
 }
 
-// copyProofs copies the manifest, every verifying key, and the proving keys of a
-// role. Verifiers have all: nodes that join later fetch theirs from them.
+// copyProofs copies the manifest, every verifying key and a role's proving keys. Verifiers get
+// all keys, because nodes that join later fetch theirs from them.
 func copyProofs(target, role, keysDir string) error {
 	if err := os.MkdirAll(target, 0o755); err != nil {
 		return err

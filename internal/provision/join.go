@@ -12,8 +12,8 @@ import (
 	"statnet/crypto/pki"
 )
 
-// Joined is a node that enrols in a running cluster: what it made itself, and
-// what the issuer gave it.
+// Joined describes a node that enrols in a running cluster: its own settings and what the issuer
+// returned.
 type Joined struct {
 	Identity    pki.Identity
 	Certificate []byte // chain, PEM
@@ -23,12 +23,12 @@ type Joined struct {
 	Renew       config.Renew
 	ProofKeys   string   // folder of proof keys to copy; "" copies none: the node fetches them
 	TestKeys    bool     // the cluster accepts test keys
-	Patients    []string // of a gateway, for whoever writes its patches
+	Patients    []string // of a gateway, listed in a comment in its node.yaml
 
 	Listen, RaftListen string // of a verifier: where others reach it
 }
 
-// NewKeys are the keys that a node begins with. They never leave its directory.
+// NewKeys are a new node's keys. They never leave its directory.
 type NewKeys struct {
 	TLSKeyFile string
 	Record     *pki.RecordKey
@@ -40,10 +40,10 @@ type NewKeys struct {
 	created bool
 }
 
-// Discard removes what KeysOf wrote: nobody knows those keys.
+// Discard removes the files that [KeysOf] wrote, for keys that were never registered.
 func (k *NewKeys) Discard() { discard(k.dir, k.created) }
 
-// KeysOf makes the keys of a node in dir, which must be absent or empty.
+// KeysOf generates a node's keys in dir, which must be absent or empty.
 func KeysOf(dir string, id pki.Identity) (_ *NewKeys, err error) {
 	created, err := claimDir(dir)
 	if err != nil {
@@ -84,8 +84,8 @@ func writeNewKey(file string, id pki.Identity) (*pki.RecordKey, error) {
 	return key, err
 }
 
-// WriteJoined completes the directory that KeysOf began: certificate, root,
-// cluster.yaml, first record and node.yaml, which has no patches yet.
+// WriteJoined completes the directory that [KeysOf] created. It writes the certificate, the
+// root, cluster.yaml, GENESIS and a node.yaml without patches.
 func WriteJoined(dir string, j Joined) error {
 	cluster, err := config.ParseCluster(ClusterFile, j.Cluster)
 	if err != nil {
@@ -106,7 +106,7 @@ func WriteJoined(dir string, j Joined) error {
 		n.Radio.Stack = config.StackKernel
 	}
 	n = n.WithDefaults()
-	if err := complete(dir, &n, j.Patients, map[string][]byte{
+	if err := writeNodeFiles(dir, &n, j.Patients, map[string][]byte{
 		n.Keys.Root: j.Root, n.Keys.Certificate: j.Certificate, ClusterFile: j.Cluster, GenesisFile: j.Genesis,
 	}); err != nil {
 		return err

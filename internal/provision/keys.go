@@ -9,14 +9,14 @@ import (
 	"statnet/crypto/pki"
 )
 
-// keys holds the secrets of a new cluster. It prints as nothing: its parts refuse to.
+// keys holds the secrets of a new cluster. Its secret fields redact themselves when printed.
 type keys struct {
 	ca       *pki.CA
 	nodes    map[string]*NewKeys       // by path; written already
 	officers map[string]*pki.RecordKey // by id
 }
 
-// newKeys makes them, and in dir a directory for each node.
+// newKeys generates a cluster's keys, and creates a directory in dir for each node.
 func newKeys(dir string, s Spec) (*keys, error) {
 	ca, err := pki.NewCA(s.Name, s.Now)
 	if err != nil {
@@ -36,7 +36,7 @@ func newKeys(dir string, s Spec) (*keys, error) {
 	return k, nil
 }
 
-// public gives cluster.yaml its keys: see config.Ward.Cluster.
+// public returns the public value of the given kind for cluster.yaml; see [config.Ward.Cluster].
 func (k *keys) public(path, kind string) config.Hex {
 	switch role, id, _ := strings.Cut(path, "/"); {
 	case kind == "instance":

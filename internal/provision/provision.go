@@ -23,18 +23,18 @@ import (
 	"statnet/config"
 )
 
-// Spec says what to write. The zero value of each field is useful.
+// Spec describes the cluster to write. Every field has a usable zero value.
 type Spec struct {
-	// Ward describes the whole cluster, and takes the place of everything down to
-	// Sources but Proofs and After.
+	// Ward describes the whole cluster. If set, it replaces the fields from Name to Sources,
+	// except Proofs and After.
 	Ward *config.Ward
 
 	Name string // cluster name; default ward.example
 
 	Gateways  int // default 3
 	Servers   int // default 3
-	Verifiers int // default 4, the smallest number that survives a bad one
-	Patients  int // in all, dealt out evenly in blocks; default 3 a gateway
+	Verifiers int // default 4, the fewest that tolerate a Byzantine one
+	Patients  int // total, distributed evenly in blocks; default 3 per gateway
 
 	// PatientsOf lists the patients of each gateway; it replaces Gateways and
 	// Patients.
@@ -61,8 +61,8 @@ type Spec struct {
 	Now           time.Time       // default time.Now()
 }
 
-// Proofs names the keys of the proofs, which must exist: Write makes none. They are of
-// this version's proof system.
+// Proofs names existing proving and verifying keys for this build's proof system. [Write] does
+// not create them.
 type Proofs struct {
 	Manifest [32]byte // SHA-256 of manifest.json, for cluster.yaml; zero: no proofs
 	File     string   // manifest.json, for every NODE.yaml but operators'; relative paths are relative to each node's directory
@@ -71,8 +71,8 @@ type Proofs struct {
 
 func (p Proofs) on() bool { return p.Manifest != [32]byte{} }
 
-// Addresses lists host:port in the order of the nodes. Nodes listen where
-// others dial.
+// Addresses lists host:port for each node, in order. Nodes listen on the addresses that others
+// dial.
 type Addresses struct {
 	Servers   []string
 	Verifiers []string
@@ -108,8 +108,8 @@ func (w *Written) Of(role string) []Node {
 	return out
 }
 
-// NotEmptyError reports a directory that already holds something. A cluster is
-// never written over another: its keys could not be made again.
+// NotEmptyError means that the target directory is not empty. A cluster is never overwritten,
+// because its keys could not be recreated.
 type NotEmptyError struct{ Dir string }
 
 // Error names the directory.
@@ -171,7 +171,8 @@ func write(dir string, spec Spec) (*Written, error) {
 	return w, nil
 }
 
-// claimDir makes dir if it is absent, and reports whether it did.
+// claimDir creates dir if it is absent, and reports whether it did. An existing one must be
+// empty.
 func claimDir(dir string) (created bool, err error) {
 	entries, err := os.ReadDir(dir)
 	switch {

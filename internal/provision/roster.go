@@ -9,7 +9,7 @@ import (
 	"statnet/crypto/zk"
 )
 
-// ward is what the numbers of a spec describe.
+// ward builds the Ward that the spec's other fields describe.
 func (s Spec) ward() *config.Ward {
 	w := config.Ward{Version: 1, Name: s.Name, Ledger: config.DefaultQuorum(s.Verifiers), Opening: config.Opening{Threshold: config.DefaultThreshold(s.Servers)}}
 	for i, address := range s.Addresses.Verifiers {
@@ -32,7 +32,7 @@ func (s Spec) ward() *config.Ward {
 	}
 	operator := config.WardOperator{ID: OperatorID}
 	if s.Issuer {
-		operator.Address, operator.EnrolAddress = s.at(301), s.at(302) // on the operator's machine
+		operator.Address, operator.EnrolAddress = s.addressAt(301), s.addressAt(302) // on the operator's machine
 	}
 	w.Operators = []config.WardOperator{operator}
 	w = w.WithDefaults()
@@ -52,7 +52,7 @@ func (s Spec) cluster(k *keys) *config.Cluster {
 	return c
 }
 
-// nodes makes each node's NODE.yaml, by path.
+// nodes returns each node's configuration, by path.
 func (s Spec) nodes(c *config.Cluster) map[string]*config.Node {
 	issuer := s.Ward.Operators[0]
 	out := map[string]*config.Node{}
@@ -84,8 +84,9 @@ func (s Spec) nodes(c *config.Cluster) map[string]*config.Node {
 	return out
 }
 
-// listenAt is where a node listens whom others dial at an address: at that of a number,
-// and at all of a machine's where it has a name, which may mean another one there.
+// listenAt returns the listen address of a node that others dial at address. An IP address or
+// localhost is used as it is. For a host name the node listens on all interfaces, because the
+// name may resolve differently on the node itself.
 func listenAt(address string) string {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || host == "localhost" || net.ParseIP(host) != nil {

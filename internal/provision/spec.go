@@ -39,7 +39,7 @@ func DefaultPolicy(c *config.Cluster) []config.Rule {
 func Synthetic(history config.Duration) func(int, string) []config.Source {
 	return func(gateway int, patient string) []config.Source {
 		seed := uint64(1)
-		for _, c := range []byte(patient) { // equal patients, equal hearts, on every machine
+		for _, c := range []byte(patient) { // the same id gives the same heart on every machine
 			seed = seed*131 + uint64(c)
 		}
 		rhythm := [...]string{"sinus", "ectopy"}[seed%2]
@@ -54,7 +54,7 @@ func (s Spec) withDefaults() Spec {
 	s.Verifiers = cmp.Or(s.Verifiers, 4)
 	s.Patients = cmp.Or(s.Patients, 3*s.Gateways)
 	if s.PatientsOf == nil && s.Gateways > 0 && s.Patients > 0 {
-		s.PatientsOf = deal(s.Gateways, s.Patients)
+		s.PatientsOf = distributePatients(s.Gateways, s.Patients)
 	}
 	s.Host = cmp.Or(s.Host, "127.0.0.1")
 	s.BasePort = cmp.Or(s.BasePort, DefaultBasePort)
@@ -85,8 +85,8 @@ func (s Spec) withDefaults() Spec {
 	return s
 }
 
-// deal gives each gateway its block of patients p-0001, p-0002, …
-func deal(gateways, patients int) [][]string {
+// distributePatients gives each gateway a block of the patients p-0001, p-0002, …
+func distributePatients(gateways, patients int) [][]string {
 	out := make([][]string, gateways)
 	next := 1
 	for g := range out {
@@ -102,17 +102,19 @@ func deal(gateways, patients int) [][]string {
 	return out
 }
 
-// at is the address of a port, counted from the base.
-func (s Spec) at(offset int) string { return net.JoinHostPort(s.Host, strconv.Itoa(s.BasePort+offset)) }
+// addressAt returns the address of the port at an offset from BasePort.
+func (s Spec) addressAt(offset int) string {
+	return net.JoinHostPort(s.Host, strconv.Itoa(s.BasePort+offset))
+}
 
 func (s Spec) portAddresses() *Addresses {
 	var a Addresses
 	for i := range s.Servers {
-		a.Servers = append(a.Servers, s.at(1+i))
+		a.Servers = append(a.Servers, s.addressAt(1+i))
 	}
 	for i := range s.Verifiers {
-		a.Verifiers = append(a.Verifiers, s.at(101+i))
-		a.Raft = append(a.Raft, s.at(201+i))
+		a.Verifiers = append(a.Verifiers, s.addressAt(101+i))
+		a.Raft = append(a.Raft, s.addressAt(201+i))
 	}
 	return &a
 }

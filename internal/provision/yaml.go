@@ -16,9 +16,9 @@ import (
 	"statnet/config"
 )
 
-// The files are not written by a YAML encoder, because their readers are administrators: one
-// line per node, and a comment where a value will be changed. readBack and checkNode hold them
-// to what they mean.
+// clusterYAML renders cluster.yaml. The files are formatted here rather than by a YAML encoder
+// because administrators read them: one line per node, and a comment where a value is likely to
+// change. readBack and checkNode verify that they parse to the intended values.
 
 func clusterYAML(c *config.Cluster, now time.Time) []byte {
 	promise := fmt.Sprintf("Up to %d of %d verifiers may lie; %d signatures make a checkpoint.", c.F(), c.N(), c.Q())
@@ -28,7 +28,7 @@ func clusterYAML(c *config.Cluster, now time.Time) []byte {
 	case config.ModeCrashOnly:
 		promise = config.CrashOnlyWarning
 	}
-	return document(fmt.Sprintf(`# cluster.yaml of %s, written by statnet init on %s.
+	return renderDocument(fmt.Sprintf(`# cluster.yaml of %s, written by statnet init on %s.
 # The same bytes on every node: their SHA-256 is in the ledger's first record, so
 # after that a change here is a change of the cluster. "statnet help config"
 # explains every key.
@@ -43,7 +43,7 @@ func clusterYAML(c *config.Cluster, now time.Time) []byte {
 }
 
 func wardYAML(w *config.Ward, now time.Time) []byte {
-	return document(fmt.Sprintf(`# ward.yaml of %s, written by statnet init on %s. "statnet init -f ward.yaml DIR"
+	return renderDocument(fmt.Sprintf(`# ward.yaml of %s, written by statnet init on %s. "statnet init -f ward.yaml DIR"
 # makes a cluster like this one, with keys of its own. "statnet help config" explains
 # every key; a change here changes no cluster that exists.
 `, w.Name, now.Format(time.DateOnly)), w, map[string]string{
@@ -53,18 +53,18 @@ func wardYAML(w *config.Ward, now time.Time) []byte {
 	})
 }
 
-// document writes a configuration with a comment before the keys that have one.
-func document(head string, of any, comments map[string]string) []byte {
+// renderDocument renders a configuration with the given comments before their keys.
+func renderDocument(head string, of any, comments map[string]string) []byte {
 	out := bytes.NewBufferString(head)
-	block(out, "", reflect.ValueOf(of).Elem(), comments)
+	writeBlock(out, "", reflect.ValueOf(of).Elem(), comments)
 	return out.Bytes()
 }
 
-// maxLine is how long an element of a list may be in one line.
+// maxLine is the longest list element that is written on one line.
 const maxLine = 150
 
-// block writes a line for each key, and for each element of a list of mappings.
-func block(out *bytes.Buffer, indent string, of reflect.Value, comments map[string]string) {
+// writeBlock writes one line for each key, and for each element of a list of mappings.
+func writeBlock(out *bytes.Buffer, indent string, of reflect.Value, comments map[string]string) {
 	keys, values := entries(of)
 	for i, key := range keys {
 		v := values[i]
@@ -75,15 +75,15 @@ func block(out *bytes.Buffer, indent string, of reflect.Value, comments map[stri
 			out.WriteByte('\n')
 		}
 		if !list {
-			fmt.Fprintf(out, "%s%s: %s\n", indent, key, line(v))
+			fmt.Fprintf(out, "%s%s: %s\n", indent, key, formatLine(v))
 			continue
 		}
 		fmt.Fprintf(out, "%s%s:\n", indent, key)
 		for j := range v.Len() {
-			text := line(v.Index(j)) + "\n"
+			text := formatLine(v.Index(j)) + "\n"
 			if len(text) > maxLine {
 				var below bytes.Buffer
-				block(&below, indent+"    ", v.Index(j), nil)
+				writeBlock(&below, indent+"    ", v.Index(j), nil)
 				text = below.String()[len(indent)+4:]
 			}
 			out.WriteString(indent + "  - " + text)
@@ -91,7 +91,8 @@ func block(out *bytes.Buffer, indent string, of reflect.Value, comments map[stri
 	}
 }
 
-// entries are the keys of a mapping that say something. What a host says its addresses do.
+// entries returns the required and the non-zero keys of a mapping. It omits host, which the
+// addresses already contain.
 func entries(of reflect.Value) (keys []string, values []reflect.Value) {
 	for i := range of.NumField() {
 		tag, v := of.Type().Field(i).Tag, of.Field(i)
@@ -102,10 +103,10 @@ func entries(of reflect.Value) (keys []string, values []reflect.Value) {
 	return keys, values
 }
 
-// line writes a value in one line: {id: s1, address: "s1.home.lan:7000"}.
-func line(v reflect.Value) string {
+// formatLine formats a value in flow style: {id: s1, address: "s1.home.lan:7000"}.
+func formatLine(v reflect.Value) string {
 	if m, ok := v.Interface().(encoding.TextMarshaler); ok {
-		text, _ := m.MarshalText() // it was read, or read back it is another
+		text, _ := m.MarshalText() // a failure shows up when the file is read back
 		return string(text)
 	}
 	var parts []string
@@ -114,13 +115,13 @@ func line(v reflect.Value) string {
 		return quote(v.String())
 	case reflect.Slice:
 		for i := range v.Len() {
-			parts = append(parts, line(v.Index(i)))
+			parts = append(parts, formatLine(v.Index(i)))
 		}
 		return "[" + strings.Join(parts, ", ") + "]"
 	case reflect.Struct:
 		keys, values := entries(v)
 		for i, key := range keys {
-			parts = append(parts, key+": "+line(values[i]))
+			parts = append(parts, key+": "+formatLine(values[i]))
 		}
 		return "{" + strings.Join(parts, ", ") + "}"
 	}
@@ -129,10 +130,10 @@ func line(v reflect.Value) string {
 
 var nodeTemplate = template.Must(template.New("").Funcs(template.FuncMap{
 	"text": quote,
-	"line": func(v any) string { return line(reflect.ValueOf(v)) },
-	"lines": func(v any) string { // for what people add a key to
+	"line": func(v any) string { return formatLine(reflect.ValueOf(v)) },
+	"lines": func(v any) string { // block style, for mappings that people extend
 		var out bytes.Buffer
-		block(&out, "  ", reflect.ValueOf(v), nil)
+		writeBlock(&out, "  ", reflect.ValueOf(v), nil)
 		return strings.TrimSuffix(out.String(), "\n")
 	},
 }).Parse(`# NODE.yaml of {{.Role}}/{{.ID}}. Paths are relative to this file's directory. A flag
@@ -188,7 +189,7 @@ func nodeYAML(n *config.Node, patients []string) []byte {
 		*config.Node
 		Patients []string
 	}{n, patients}); err != nil {
-		panic(err) // our own template over our own struct; every test runs it
+		panic(err) // the template and the struct are fixed, and every test runs them
 	}
 	return b.Bytes()
 }
@@ -197,8 +198,8 @@ func nodeYAML(n *config.Node, patients []string) []byte {
 // as something else.
 var word = regexp.MustCompile(`^[A-Za-z0-9./][A-Za-z0-9./_-]*$`)
 
-// quote writes text so that YAML reads it as exactly that text: true and 123
-// are good names of patients, but not good YAML.
+// quote formats s so that YAML reads it as exactly that string. Patient ids such as true and 123
+// need quotes.
 func quote(s string) string {
 	plain, err := yaml.Marshal(s)
 	if err == nil && word.MatchString(s) && strings.TrimSpace(string(plain)) == s {

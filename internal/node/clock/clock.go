@@ -1,12 +1,12 @@
-// Package clock answers what time it is, on machines whose own clock may be
-// wrong: a Raspberry Pi has none that runs without power, and starts in the past.
+// Package clock provides the time on machines whose own clock may be wrong. A Raspberry Pi has
+// no battery-backed clock, and boots with a time in the past.
 //
 //	newest ledger time + time since it came ─▶ Ledger ─┐
 //	this machine's clock ──────────────────────────────┴─ the later ─▶ Now
 //	kernel, else the ledger ─────────────────────────────────────────▶ Trusted
 //
-// Only the ledger's time is learnt, on which verifiers agreed, never this
-// machine's own: one wrong reading of 2038 must not be kept for ever.
+// Only ledger time, on which the verifiers agreed, is remembered. The machine's own time never
+// is, because one wrong reading of 2038 would then persist for ever.
 package clock
 
 import (
@@ -25,42 +25,43 @@ import (
 )
 
 const (
-	// File holds the newest ledger time in data_dir: Unix milliseconds, decimal.
+	// File is the name of the file in data_dir that holds the newest ledger time, as decimal
+	// Unix milliseconds.
 	File = "last-time"
 
-	writeEvery = 5 * time.Minute // between two writes of it: an SD card
-	tolerance  = time.Minute     // by which a clock that nobody has set may lag behind the ledger
+	writeEvery = 5 * time.Minute // between two writes of File, to spare an SD card
+	tolerance  = time.Minute     // how far an unsynchronised clock may lag behind the ledger
 )
 
-// Ledger is a node's own copy of the log; *chain.Follower and *chain.Node are ones.
+// Ledger is a node's own copy of the ledger. It is implemented by chain.Follower and chain.Node.
 type Ledger interface {
-	// LedgerTime is the newest, in Unix milliseconds, 0 for none. It takes no lock:
-	// nodes ask for the time while they read the ledger.
+	// LedgerTime returns the newest ledger time in Unix milliseconds, or 0 if there is none. It
+	// must take no lock, because nodes ask for the time while reading the ledger.
 	LedgerTime() int64
 	Until(ctx context.Context, cond func(*fsm.State) bool) error
 }
 
-// Clock is one machine's idea of the time. Safe for concurrent use.
+// Clock combines the machine's clock with ledger time. It is safe for concurrent use.
 type Clock struct {
 	Machine func() time.Time // this machine's clock; set before the first use
 	Synced  func() bool      // whether a time server has set it; likewise
 
-	file string // "" keeps nothing
+	file string // "" stores nothing
 
-	mu      sync.Mutex
-	source  Ledger    // nil: none; guarded by mu
-	ledger  time.Time // newest ledger time, zero if unknown; guarded by mu
-	came    time.Time // when, with its monotonic part; guarded by mu
-	read    bool      // since the start, not only from the file; guarded by mu
-	written time.Time // what the file holds; guarded by mu
-	sure    bool      // see Trusted; guarded by mu
+	mu       sync.Mutex
+	source   Ledger    // nil: none; guarded by mu
+	ledger   time.Time // newest ledger time, zero if unknown; guarded by mu
+	ledgerAt time.Time // when it arrived, with a monotonic reading; guarded by mu
+	read     bool      // a ledger has supplied a time since the start; guarded by mu
+	written  time.Time // what the file holds; guarded by mu
+	trusted  bool      // see Trusted; guarded by mu
 
 	observed   time.Time // see Observe, zero for none; guarded by mu
-	observedAt time.Time // when, with its monotonic part; guarded by mu
+	observedAt time.Time // when it arrived, with a monotonic reading; guarded by mu
 }
 
-// Open reads the last ledger time of dir; "" keeps none. A file that cannot be
-// read counts as none: the machine's clock is all there is then.
+// Open returns a Clock that starts from the ledger time stored in dir. If dir is "", nothing is
+// stored. An unreadable file is ignored, which leaves only the machine's clock.
 func Open(dir string) *Clock {
 	c := &Clock{Machine: time.Now, Synced: synced}
 	if dir == "" {
@@ -75,27 +76,26 @@ func Open(dir string) *Clock {
 	if err != nil || ms < 0 {
 		return c
 	}
-	c.ledger, c.came = time.UnixMilli(ms), time.Now()
+	c.ledger, c.ledgerAt = time.UnixMilli(ms), time.Now()
 	c.written = c.ledger
 	return c
 }
 
-// Follow makes l the ledger whose time counts; nil for none.
+// Follow makes l the source of ledger time. l may be nil.
 func (c *Clock) Follow(l Ledger) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.source = l
 }
 
-// synced asks the kernel.
+// synced reports whether the kernel considers its clock synchronised.
 func synced() bool {
-	ok, _ := host.ClockSynchronised() // false with an error, which a node logs when it starts
+	ok, _ := host.ClockSynchronised() // false on error, which a node logs at start-up
 	return ok
 }
 
-// Now is the time for certificates, tickets and a node's own part in a question:
-// this machine's, but never before the ledger's. A clock that is slow misses
-// nothing.
+// Now returns the time for certificates, tickets and a node's own work on a query. It is the
+// machine's time, but never earlier than ledger time, so that a slow clock misses nothing.
 func (c *Clock) Now() time.Time {
 	machine, ledger := c.Machine(), c.Ledger()
 	if machine.Before(ledger) {
@@ -104,28 +104,28 @@ func (c *Clock) Now() time.Time {
 	return machine
 }
 
-// Ledger is the time on which verifiers agree; zero if unknown. The ledger's own
-// stands still between CUTs; of this machine comes only what has passed since the
-// last one, never what time it is.
+// Ledger returns the time on which the verifiers agree, or the zero Time if it is unknown.
+// Ledger time stands still between CUTs, so Ledger adds the monotonic time since the last one
+// arrived. It never uses the machine's wall clock.
 //
-// It lags by what a CUT takes to come here: little for a node that follows, up to
-// the age of the last CUT for one that has just begun to. So whoever works until a
-// deadline may do so for longer than is left, but never gives up too early.
+// The result lags by the delay with which that CUT arrived: little for a node that is following,
+// and up to the age of the CUT for one that has just started. A caller that works until a
+// deadline may therefore overrun it, but never gives up early.
 func (c *Clock) Ledger() time.Time {
-	c.look()
+	c.readLedger()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.ledger.IsZero() {
 		return c.ledger
 	}
-	return c.ledger.Add(time.Since(c.came))
+	return c.ledger.Add(time.Since(c.ledgerAt))
 }
 
-// Left is the time until a deadline of the ledger, negative once it has passed.
+// Left returns the time until a deadline in ledger time. It is negative after the deadline.
 func (c *Clock) Left(deadline time.Time) time.Duration { return deadline.Sub(c.Ledger()) }
 
-// look learns what the ledger says now, and returns it in Unix milliseconds.
-func (c *Clock) look() (ms int64) {
+// readLedger updates the clock from the ledger, and returns that time in Unix milliseconds.
+func (c *Clock) readLedger() (ms int64) {
 	c.mu.Lock()
 	l := c.source
 	c.mu.Unlock()
@@ -134,53 +134,53 @@ func (c *Clock) look() (ms int64) {
 	}
 	ms = l.LedgerTime()
 	if ms > 0 {
-		c.learn(time.UnixMilli(ms))
+		c.advance(time.UnixMilli(ms))
 	}
 	return ms
 }
 
-// learn takes a ledger time. An older one changes nothing.
-func (c *Clock) learn(t time.Time) {
+// advance records a ledger time, unless a newer one is known.
+func (c *Clock) advance(t time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.read = true
 	if t.After(c.ledger) {
-		c.ledger, c.came = t, time.Now()
+		c.ledger, c.ledgerAt = t, time.Now()
 	}
 }
 
-// keep writes the newest ledger time down now and then, and at last.
-func (c *Clock) keep(last bool) error {
+// saveTime writes the newest ledger time to disk once it has advanced by writeEvery, or by any
+// amount if last is set.
+func (c *Clock) saveTime(last bool) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.file == "" || c.ledger.Sub(c.written) < writeEvery && (!last || !c.ledger.After(c.written)) {
 		return nil
 	}
 	if err := disk.WriteFile(c.file, fmt.Appendf(nil, "%d\n", c.ledger.UnixMilli())); err != nil {
-		return fmt.Errorf("keep the time: %w", err)
+		return fmt.Errorf("save ledger time: %w", err)
 	}
 	c.written = c.ledger
 	return nil
 }
 
-// Trusted reports whether this machine's clock can be right, so that heartbeats may
-// bear its time. The kernel says so once a time server was heard. Without one, a
-// clock that is not behind the ledger is believed, if the caller's copy of the
-// ledger can be fresh. It cannot tell a clock that is wrong by less than the ledger
-// was quiet.
+// Trusted reports whether this machine's clock is good enough to timestamp heartbeats. It is if
+// the kernel reports synchronisation with a time server. Otherwise it is if it is not behind the
+// ledger and fresh is set, meaning that the caller's copy of the ledger can be current. An error
+// smaller than the ledger's idle time goes undetected.
 //
-// It stays true once it was: later steps of the clock are for the caller to notice.
+// Once true, Trusted stays true. The caller must detect later steps of the clock.
 func (c *Clock) Trusted(fresh bool) bool {
 	c.mu.Lock()
-	sure := c.sure
+	sure := c.trusted
 	c.mu.Unlock()
-	if sure { // asked for every notification of a patch
+	if sure { // fast path, taken for every notification of a patch
 		return true
 	}
-	c.look()
+	c.readLedger()
 	synced, machine := c.Synced(), c.Machine()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.sure = synced || fresh && c.read && machine.Sub(c.ledger) > -tolerance
-	return c.sure
+	c.trusted = synced || fresh && c.read && machine.Sub(c.ledger) > -tolerance
+	return c.trusted
 }

@@ -123,7 +123,7 @@ func TestNeverBeforeTheLastGoodTime(t *testing.T) {
 		if got, want := c.Now(), last.Add(time.Hour); !got.Equal(want) {
 			t.Errorf("an hour later: %v, want %v", got, want)
 		}
-		c.learn(start) // of a verifier that is behind
+		c.advance(start) // of a verifier that is behind
 		if got, want := c.Now(), last.Add(time.Hour); !got.Equal(want) {
 			t.Errorf("an earlier time was learnt: %v, want %v", got, want)
 		}
@@ -149,8 +149,8 @@ func TestTheFileIsWrittenNowAndThen(t *testing.T) {
 		last bool
 		want time.Duration
 	}{{0, false, 0}, {time.Minute, false, 0}, {5 * time.Minute, false, 5 * time.Minute}, {6 * time.Minute, false, 5 * time.Minute}, {6 * time.Minute, true, 6 * time.Minute}} {
-		c.learn(start.Add(tt.at))
-		if err := c.keep(tt.last); err != nil {
+		c.advance(start.Add(tt.at))
+		if err := c.saveTime(tt.last); err != nil {
 			t.Fatal(err)
 		}
 		text, err := os.ReadFile(filepath.Join(dir, File))

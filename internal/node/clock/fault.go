@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// These begin the health of a node. The status command of other builds chooses its advice by them,
-// so they must not change.
+// Prefixes of a node's health text. The status command of other builds chooses its advice by
+// them, so they must not change.
 const (
 	HealthWrong = "wrong clock"
 	HealthStale = "out of touch with the ledger"
@@ -48,7 +48,7 @@ func (c *Clock) Fault() string {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if age := time.Since(c.came); !c.ledger.IsZero() && age > staleAfter {
+	if age := time.Since(c.ledgerAt); !c.ledger.IsZero() && age > staleAfter {
 		return HealthStale + ": no new record for " + roughly(age)
 	}
 	return ""
@@ -57,9 +57,9 @@ func (c *Clock) Fault() string {
 // OffsetFault returns the health of a node whose clock is that far ahead, or "" within 30 s.
 func OffsetFault(ahead time.Duration) string {
 	switch {
-	case ahead > off:
+	case ahead > maxOffset:
 		return HealthWrong + ": " + roughly(ahead) + " ahead of the cluster"
-	case ahead < -off:
+	case ahead < -maxOffset:
 		return HealthWrong + ": " + roughly(ahead.Abs()) + " behind the cluster"
 	}
 	return ""

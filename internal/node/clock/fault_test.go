@@ -29,7 +29,7 @@ func TestFault(t *testing.T) {
 			c, offset := Open(""), tt.machine
 			c.Machine = func() time.Time { return time.Now().Add(offset) }
 			if tt.ledger != none {
-				c.learn(time.Now().Add(tt.ledger))
+				c.advance(time.Now().Add(tt.ledger))
 			}
 			if tt.observed != none {
 				c.Observe(time.Now().Add(tt.observed))
@@ -48,7 +48,7 @@ func TestFault(t *testing.T) {
 func TestALedgerThatStandsStillIsAFault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := Open("")
-		c.learn(time.Now())
+		c.advance(time.Now())
 		time.Sleep(staleAfter)
 		if got := c.Fault(); got != "" {
 			t.Errorf("Fault after %v = %q, want none", staleAfter, got)
@@ -57,7 +57,7 @@ func TestALedgerThatStandsStillIsAFault(t *testing.T) {
 		if got, want := c.Fault(), "out of touch with the ledger: no new record for 16 min"; got != want {
 			t.Errorf("Fault = %q, want %q", got, want)
 		}
-		if c.learn(time.Now()); c.Fault() != "" {
+		if c.advance(time.Now()); c.Fault() != "" {
 			t.Errorf("Fault after a new record = %q, want none", c.Fault())
 		}
 	})

@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	off       = 30 * time.Second // from the ledger's time: worth a warning
-	warnAgain = time.Hour        // between two warnings
-	span      = 10 * time.Second // of ledger time between two comparisons
-	strict    = 5 * time.Second  // by which the two may differ in how long that took
+	maxOffset    = 30 * time.Second // offset from ledger time that causes a warning
+	warnAgain    = time.Hour        // between two warnings
+	compareEvery = 10 * time.Second // of ledger time between two comparisons
+	maxJitter    = 5 * time.Second  // largest difference between elapsed ledger time and elapsed local time for a fresh CUT
 )
 
-// Run learns each ledger time when it comes, keeps it on disk, and says now and
-// then if this machine's clock shows another one. It returns when ctx or the
-// ledger ends, at once without a ledger.
+// Run records each new ledger time, saves it to disk, and periodically warns if the machine's
+// clock disagrees. It returns when ctx is done or the ledger stops, and at once if there is no
+// ledger.
 func (c *Clock) Run(ctx context.Context, log *slog.Logger) error {
 	c.mu.Lock()
 	l := c.source
@@ -25,21 +25,21 @@ func (c *Clock) Run(ctx context.Context, log *slog.Logger) error {
 	if l == nil {
 		return nil
 	}
-	defer c.write(log, true)
+	defer c.saveOrWarn(log, true)
 	w := watch{clock: c, log: log}
 	for last := int64(0); ; {
 		if err := l.Until(ctx, func(s *fsm.State) bool { return s.LedgerTime() > last }); err != nil {
 			return err
 		}
-		last = c.look()
-		c.write(log, false)
+		last = c.readLedger()
+		c.saveOrWarn(log, false)
 		w.compare(last)
 	}
 }
 
-func (c *Clock) write(log *slog.Logger, last bool) {
-	if err := c.keep(last); err != nil {
-		log.Warn("last good time not kept", "err", err)
+func (c *Clock) saveOrWarn(log *slog.Logger, last bool) {
+	if err := c.saveTime(last); err != nil {
+		log.Warn("cannot save the last good time", "err", err)
 	}
 }
 
@@ -54,18 +54,18 @@ type watch struct {
 
 func (w *watch) compare(ms int64) {
 	passed := time.Duration(ms-w.compared) * time.Millisecond
-	if passed < span {
+	if passed < compareEvery {
 		return
 	}
-	// Old CUTs that are caught up with come faster than they were made, or after a
-	// pause: they say nothing about now. Nor does the first one.
-	fresh := (time.Since(w.at) - passed).Abs() < strict
+	// During catch-up, old CUTs arrive faster than they were made, or after a pause, and say
+	// nothing about the present. Neither does the first CUT.
+	fresh := (time.Since(w.at) - passed).Abs() < maxJitter
 	w.compared, w.at = ms, time.Now()
 	if fresh {
 		w.clock.Observe(time.UnixMilli(ms))
 	}
 	ahead := w.clock.Machine().Sub(time.UnixMilli(ms))
-	if ahead >= -off && (ahead <= off || !fresh) {
+	if ahead >= -maxOffset && (ahead <= maxOffset || !fresh) {
 		return
 	}
 	if w.warned.IsZero() || time.Since(w.warned) >= warnAgain {

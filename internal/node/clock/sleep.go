@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Sleep lets d pass, and reports whether ctx still lives.
+// Sleep waits until d has elapsed or ctx is done. It returns false if ctx is done.
 func Sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():

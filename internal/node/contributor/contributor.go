@@ -1,12 +1,13 @@
-// Package contributor is a node's part in making the keys of the proofs, while it runs:
-// an operator's machine carries the files (statnet ceremony run).
+// Package contributor is a running node's part in the trusted setup, the ceremony that creates
+// the proving and verifying keys. An operator's machine relays the files between nodes (statnet
+// ceremony run).
 //
-//	Turn    ─▶ statnet ceremony contribute: a process that takes the turn, and forgets its secret
+//	Turn    ─▶ statnet ceremony contribute: a process that contributes and then discards its secret
 //	Turn    ─▶ statnet ceremony seal: replays the whole transcript, which gives the keys
-//	Approve ─▶ signature, if the keys are those, and this node's own turns are in them
+//	Approve ─▶ a signature, if the keys match and include this node's own contributions
 //
-// One thing is done at a time, in the background and at the lowest priority. Who asks
-// comes back to hear how far it is.
+// Jobs run one at a time, in the background and at the lowest priority. The caller polls by
+// repeating its request.
 package contributor
 
 import (
@@ -39,31 +40,31 @@ import (
 	"statnet/wire"
 )
 
-// Config is what a Contributor needs of its node.
+// Config holds a [Contributor]'s dependencies.
 type Config struct {
 	Dir      string // data directory
 	Origin   string // of the ledger
 	Signer   record.Signer
-	View     func(look func(*fsm.State)) // the own copy of the ledger
+	View     func(look func(*fsm.State)) // reads the node's own copy of the ledger
 	Keys     *proofkeys.Store
 	Insecure bool // test keys are accepted
 	Now      func() time.Time
 	Log      *slog.Logger
-	// Run is `statnet ceremony WHAT DIR` in a process of its own.
+	// Run runs `statnet ceremony WHAT DIR` in a separate process.
 	Run func(ctx context.Context, what, dir string) error
 }
 
-// NonceFile keeps a node's part of the beacons, in its data directory.
+// NonceFile is the file in the data directory that holds a node's share of the beacons.
 const NonceFile = "ceremony.nonce"
 
-// replayed is a file beside keys that this node has computed itself. It holds the digest
-// of the transcript.
+// replayed is the name of a marker file beside keys that this node computed itself. It holds the
+// digest of the transcript.
 const replayed = "replayed"
 
-// maxFrom is how far from now proofs may begin: a week, and time to sign that.
+// maxFrom bounds how far from now proofs may start: a week, plus time to collect signatures.
 const maxFrom = 8 * 24 * time.Hour
 
-// Contributor takes a node's turns. It implements wire.CeremonyHandler.
+// Contributor takes a node's turns in the ceremony. It implements [wire.CeremonyHandler].
 type Contributor struct {
 	Config
 	dir  string // of the ceremony
@@ -73,7 +74,7 @@ type Contributor struct {
 	last *job // the newest; guarded by mu
 }
 
-// job is one thing to do. Its result is there once done is closed.
+// job is one background task. Its result is valid once done is closed.
 type job struct {
 	id   [32]byte // of the request
 	do   func(ctx context.Context) (wire.Turn, error)
@@ -82,16 +83,17 @@ type job struct {
 	err  error
 }
 
-// Of is the Contributor of an opened node.
+// Of returns the Contributor of an opened node.
 func Of(n *node.Node, view func(func(*fsm.State))) *Contributor {
 	return New(Config{
 		Dir: n.Config.DataDir, Origin: n.Origin, Signer: n.Key, View: view, Keys: n.Proofs, Insecure: n.Config.Proofs.Insecure,
-		Now: n.Clock.Now, Log: n.Log, Run: process(n.Config.File),
+		Now: n.Clock.Now, Log: n.Log, Run: newRunner(n.Config.File),
 	})
 }
 
-// process runs a command of statnet for the node of a NODE.yaml, at the lowest priority.
-func process(file string) func(ctx context.Context, what, dir string) error {
+// newRunner returns a [Config.Run] that runs statnet with the given node.yaml at the lowest
+// priority.
+func newRunner(file string) func(ctx context.Context, what, dir string) error {
 	return func(ctx context.Context, what, dir string) error {
 		program, err := os.Executable()
 		if err != nil {
@@ -106,20 +108,20 @@ func process(file string) func(ctx context.Context, what, dir string) error {
 	}
 }
 
-// New makes a Contributor, which works while Serve runs.
+// New returns a Contributor. It runs jobs only during [Contributor.Serve].
 func New(cfg Config) *Contributor {
 	return &Contributor{Config: cfg, dir: filepath.Join(cfg.Dir, "ceremony"), jobs: make(chan *job, 1)}
 }
 
-// Serve serves a listener, and does what is asked for there, until ctx ends.
+// Serve serves s on lis and runs the requested jobs until ctx is done.
 func (c *Contributor) Serve(ctx context.Context, s *wire.Server, lis net.Listener) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.Go(func() error { return s.Serve(ctx, lis) })
-	eg.Go(func() error { c.work(ctx); return nil })
+	eg.Go(func() error { c.runJobs(ctx); return nil })
 	return eg.Wait()
 }
 
-func (c *Contributor) work(ctx context.Context) {
+func (c *Contributor) runJobs(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -127,18 +129,19 @@ func (c *Contributor) work(ctx context.Context) {
 		case j := <-c.jobs:
 			j.turn, j.err = j.do(ctx)
 			if j.err != nil && ctx.Err() == nil {
-				c.Log.Error("part in making the keys of the proofs not taken", "err", j.err)
+				c.Log.Error("trusted setup step failed", "err", j.err)
 			}
 			close(j.done)
 		}
 	}
 }
 
-var errBusy = wire.NewError(wire.CodeRate, "still at work on what was asked for before")
+var errBusy = wire.NewError(wire.CodeRate, "still busy with the previous request")
 
-// begun returns how far the newest request is, if it is this one. One that has failed is
-// tried again when it is asked for again.
-func (c *Contributor) begun(id [32]byte) (t wire.Turn, ok bool, err error) {
+// pollJob returns the progress of the request with this id. ok is false if the caller should
+// start a job for it. While another job runs the error is errBusy. A failure is reported once,
+// so repeating the request retries it.
+func (c *Contributor) pollJob(id [32]byte) (t wire.Turn, ok bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	j := c.last
@@ -153,7 +156,7 @@ func (c *Contributor) begun(id [32]byte) (t wire.Turn, ok bool, err error) {
 		if j.err != nil {
 			c.last = nil
 		}
-		return j.turn, true, refusal(j.err)
+		return j.turn, true, toWireError(j.err)
 	default:
 		if j.id != id {
 			err = errBusy
@@ -162,8 +165,8 @@ func (c *Contributor) begun(id [32]byte) (t wire.Turn, ok bool, err error) {
 	}
 }
 
-// start has a request done in the background, after the one before.
-func (c *Contributor) start(id [32]byte, do func(context.Context) (wire.Turn, error)) (wire.Turn, error) {
+// startJob queues a job to run in the background after the current one.
+func (c *Contributor) startJob(id [32]byte, do func(context.Context) (wire.Turn, error)) (wire.Turn, error) {
 	j := &job{id: id, do: do, done: make(chan struct{})}
 	select {
 	case c.jobs <- j:
@@ -176,43 +179,43 @@ func (c *Contributor) start(id [32]byte, do func(context.Context) (wire.Turn, er
 	return wire.Turn{}, nil
 }
 
-// refusal lets the reason reach the operator.
-func refusal(err error) error {
+// toWireError wraps err so that its text reaches the operator.
+func toWireError(err error) error {
 	if err == nil {
 		return nil
 	}
 	return wire.NewError(wire.CodeStale, "%v", err)
 }
 
-// Turn implements wire.CeremonyHandler: it takes this node's turn; once all are done it
-// replays them.
+// Turn implements [wire.CeremonyHandler]. It makes this node's contribution or, once all
+// contributions are made, replays the transcript.
 func (c *Contributor) Turn(_ context.Context, transcript []byte, files []wire.CeremonyFile) (wire.Turn, error) {
 	t, err := ceremony.Parse(transcript)
 	if err == nil {
 		c.View(func(s *fsm.State) { err = SameRoster(t.Head, s.Cluster()) })
 	}
 	if err != nil {
-		return wire.Turn{}, refusal(err)
+		return wire.Turn{}, toWireError(err)
 	}
 	_, by, more := t.Due()
 	if more && by.Path != c.Signer.Path() {
 		return wire.Turn{}, wire.NewError(wire.CodeStale, "it is the turn of %s", by.Path)
 	}
 	id := sha256.Sum256(transcript)
-	if turn, ok, err := c.begun(id); ok {
+	if turn, ok, err := c.pollJob(id); ok {
 		return turn, err
 	}
-	if manifest := c.computed(id); manifest != nil {
+	if manifest := c.computedManifest(id); manifest != nil {
 		return wire.Turn{Manifest: manifest}, nil
 	}
-	if err := c.keepOnly(t); err != nil {
+	if err := c.discardOtherCeremony(t); err != nil {
 		return wire.Turn{}, err
 	}
-	missing, err := c.take(c.dir, files, ceremony.IsFile)
+	missing, err := c.placeFiles(c.dir, files, ceremony.IsFile)
 	if err != nil || len(missing) > 0 {
 		return wire.Turn{Missing: missing}, err
 	}
-	return c.start(id, func(ctx context.Context) (wire.Turn, error) {
+	return c.startJob(id, func(ctx context.Context) (wire.Turn, error) {
 		if err := os.WriteFile(c.transcript(), transcript, 0o600); err != nil {
 			return wire.Turn{}, err
 		}
@@ -226,9 +229,9 @@ func (c *Contributor) Turn(_ context.Context, transcript []byte, files []wire.Ce
 	})
 }
 
-// computed is the manifest of the keys that this node has computed from a transcript;
-// nil if it has not.
-func (c *Contributor) computed(transcript [32]byte) []byte {
+// computedManifest returns the manifest digest of the keys that this node computed from a
+// transcript, or nil if it has not done so.
+func (c *Contributor) computedManifest(transcript [32]byte) []byte {
 	marks, err := filepath.Glob(filepath.Join(filepath.Dir(c.Keys.Folder(record.Hash{})), "*", replayed))
 	for _, path := range marks {
 		of, readErr := os.ReadFile(path)
@@ -242,8 +245,8 @@ func (c *Contributor) computed(transcript [32]byte) []byte {
 
 func (c *Contributor) transcript() string { return filepath.Join(c.dir, "transcript.json") }
 
-// keepOnly forgets the files of an earlier ceremony.
-func (c *Contributor) keepOnly(t *ceremony.Transcript) error {
+// discardOtherCeremony deletes the files of an earlier ceremony that t does not continue.
+func (c *Contributor) discardOtherCeremony(t *ceremony.Transcript) error {
 	if b, err := os.ReadFile(c.transcript()); err == nil {
 		if old, err := ceremony.Parse(b); err == nil && t.Continues(old) {
 			return nil
@@ -263,8 +266,8 @@ func (c *Contributor) contribute(ctx context.Context) (wire.Turn, error) {
 	return wire.Turn{Transcript: after}, err
 }
 
-// replay computes the keys from the transcript and keeps them. The files that they were
-// made of are not needed any more.
+// replay computes and stores the keys from the transcript, and then deletes the ceremony's
+// files.
 func (c *Contributor) replay(ctx context.Context, transcript [32]byte) (wire.Turn, error) {
 	if err := c.Run(ctx, "seal", c.dir); err != nil {
 		return wire.Turn{}, err
@@ -289,16 +292,15 @@ func (c *Contributor) replay(ctx context.Context, transcript [32]byte) (wire.Tur
 	return wire.Turn{Manifest: manifest[:]}, err
 }
 
-// Approve implements wire.CeremonyHandler: it signs the record that starts keys, if this
-// node has computed them itself. Test keys come with the request, for nodes that accept
-// those.
+// Approve implements [wire.CeremonyHandler]. It signs the record that activates the keys, if
+// this node computed them itself. A node that accepts test keys receives those with the request.
 func (c *Contributor) Approve(_ context.Context, body []byte, files []wire.CeremonyFile) (wire.Turn, error) {
-	b, err := c.startsKeys(body)
+	b, err := c.parseActivation(body)
 	if err != nil {
-		return wire.Turn{}, refusal(err)
+		return wire.Turn{}, toWireError(err)
 	}
 	id := sha256.Sum256(body)
-	if turn, ok, err := c.begun(id); ok {
+	if turn, ok, err := c.pollJob(id); ok {
 		return turn, err
 	}
 	folder := c.Keys.Folder(record.Hash(b.Manifest))
@@ -308,24 +310,25 @@ func (c *Contributor) Approve(_ context.Context, body []byte, files []wire.Cerem
 		return wire.Turn{}, wire.NewError(wire.CodeStale, "this node has not computed keys %x itself, and accepts no test keys (proofs: {insecure: true})", b.Manifest[:8])
 	}
 	if !own {
-		missing, err := c.take(folder, files, func(name string) bool { return filepath.Base(name) == name && name[0] != '.' })
+		missing, err := c.placeFiles(folder, files, func(name string) bool { return filepath.Base(name) == name && name[0] != '.' })
 		if err != nil || len(missing) > 0 {
 			return wire.Turn{Missing: missing}, err
 		}
 	}
-	return c.start(id, func(ctx context.Context) (wire.Turn, error) {
-		approval, err := c.sign(ctx, b, own)
+	return c.startJob(id, func(ctx context.Context) (wire.Turn, error) {
+		approval, err := c.signActivation(ctx, b, own)
 		return wire.Turn{Approval: approval}, err
 	})
 }
 
-// startsKeys reads a record that starts keys of proofs about now, and that the ledger would take.
-func (c *Contributor) startsKeys(body []byte) (b record.RosterBody, err error) {
+// parseActivation decodes a record that activates proving and verifying keys. It checks that the
+// ledger would accept the record and that it takes effect within maxFrom of now.
+func (c *Contributor) parseActivation(body []byte) (b record.RosterBody, err error) {
 	if err := record.DecodeStrict(body, &b); err != nil {
 		return b, err
 	}
 	if b.Kind != record.RosterProofs || len(b.Manifest) != len(record.Hash{}) {
-		return b, errors.New("this is no record that starts keys of proofs")
+		return b, errors.New("record does not activate proof keys")
 	}
 	c.View(func(s *fsm.State) { err = s.CheckRoster(&b) })
 	if from := time.Unix(int64(b.From), 0); err == nil && from.Sub(c.Now()).Abs() > maxFrom {
@@ -334,14 +337,15 @@ func (c *Contributor) startsKeys(body []byte) (b record.RosterBody, err error) {
 	return b, err
 }
 
-// sign approves a record whose keys are what it says. own: this node has computed them.
-func (c *Contributor) sign(ctx context.Context, b record.RosterBody, own bool) ([]byte, error) {
+// signActivation approves b if the keys match its claims. own says whether this node computed
+// the keys.
+func (c *Contributor) signActivation(ctx context.Context, b record.RosterBody, own bool) ([]byte, error) {
 	k, err := c.Keys.Get(ctx, record.Hash(b.Manifest))
 	if err != nil {
 		return nil, err
 	}
 	if !own && !k.Insecure() {
-		return nil, errors.New("these are no test keys, and this node has not computed them")
+		return nil, errors.New("these are not test keys, and this node has not computed them")
 	}
 	if system := cmp.Or(b.System, record.ProofGroth16); k.System() != system {
 		return nil, fmt.Errorf("these are keys of %s, and the record says %s", k.System(), system)
@@ -353,7 +357,7 @@ func (c *Contributor) sign(ctx context.Context, b record.RosterBody, own bool) (
 	return record.EncodeStrict(a)
 }
 
-// Contributors are all servers, then all verifiers, in roster order.
+// Contributors returns all servers and then all verifiers, in roster order.
 func Contributors(c *config.Cluster) (out []ceremony.Contributor) {
 	for _, role := range []string{config.RoleServer, config.RoleVerifier} {
 		for _, m := range c.Members() {
@@ -365,7 +369,8 @@ func Contributors(c *config.Cluster) (out []ceremony.Contributor) {
 	return out
 }
 
-// SameRoster reports whether a ceremony is among the servers and verifiers of a cluster.
+// SameRoster returns an error unless a ceremony's contributors are exactly the cluster's servers
+// and verifiers.
 func SameRoster(h ceremony.Head, c *config.Cluster) error {
 	want := Contributors(c)
 	if h.Network != c.Name || len(h.Contributors) != len(want) {

@@ -55,7 +55,7 @@ func newFixture(t *testing.T, insecure bool) *fixture {
 			return os.WriteFile(filepath.Join(dir, "transcript.json"), []byte("with a turn"), 0o600)
 		},
 	})
-	testkit.Run(t, func(ctx context.Context) error { f.work(ctx); return nil })
+	testkit.Run(t, func(ctx context.Context) error { f.runJobs(ctx); return nil })
 	return f
 }
 
@@ -160,7 +160,7 @@ func TestReplayKeepsTheKeys(t *testing.T) {
 	if want := sha256.Sum256([]byte("{}")); err != nil || string(turn.Manifest) != string(want[:]) {
 		t.Fatalf("replay = %x, %v, want %x", turn.Manifest, err, want)
 	}
-	if got := f.computed(transcript); string(got) != string(turn.Manifest) {
+	if got := f.computedManifest(transcript); string(got) != string(turn.Manifest) {
 		t.Errorf("the node has forgotten that it computed them: %x", got)
 	}
 	if left, err := os.ReadFile(other); err != nil || string(left) != "secret" {
@@ -194,7 +194,7 @@ func TestWhatIsNotApproved(t *testing.T) {
 		says   string
 	}{
 		"keys of others":           {nil, "has not computed keys"},
-		"another kind of record":   {func(b *record.RosterBody) { b.Kind, b.Manifest, b.System, b.From = record.RosterMembers, nil, "", 0 }, "no record that starts keys"},
+		"another kind of record":   {func(b *record.RosterBody) { b.Kind, b.Manifest, b.System, b.From = record.RosterMembers, nil, "", 0 }, "does not activate proof keys"},
 		"from next year on":        {func(b *record.RosterBody) { b.From += 365 * 86400 }, "would begin at"},
 		"with a change of members": {func(b *record.RosterBody) { b.Removed = []string{"gateway/gw-1"} }, "nothing else"},
 	} {

@@ -13,20 +13,21 @@ import (
 	"statnet/wire"
 )
 
-// Files come by their digest, into a folder of their own, and are moved to their names
-// when a request has those.
+// inbox returns the directory in which uploaded files wait, named by digest, until a request
+// gives them their names.
 
 func (c *Contributor) inbox() string { return filepath.Join(c.Dir, "ceremony.files") }
 
-func (c *Contributor) came(digest []byte) string {
+func (c *Contributor) inboxPath(digest []byte) string {
 	return filepath.Join(c.inbox(), fmt.Sprintf("%x", digest))
 }
 
-// take moves files to their names in dir, and lists what has not come yet.
-func (c *Contributor) take(dir string, files []wire.CeremonyFile, mayBe func(name string) bool) (missing [][]byte, err error) {
+// placeFiles moves uploaded files to their names in dir, and returns the digests of those that
+// have not arrived.
+func (c *Contributor) placeFiles(dir string, files []wire.CeremonyFile, mayBe func(name string) bool) (missing [][]byte, err error) {
 	for _, f := range files {
 		if !mayBe(f.Name) {
-			return nil, wire.NewError(wire.CodeMalformed, "%.100q is no file of a ceremony", f.Name)
+			return nil, wire.NewError(wire.CodeMalformed, "%.100q is not a ceremony file", f.Name)
 		}
 		path := filepath.Join(dir, filepath.FromSlash(f.Name))
 		if b, err := os.ReadFile(path); err == nil && sha256.Sum256(b) == f.Digest {
@@ -35,7 +36,7 @@ func (c *Contributor) take(dir string, files []wire.CeremonyFile, mayBe func(nam
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			return nil, err
 		}
-		switch err := os.Rename(c.came(f.Digest[:]), path); {
+		switch err := os.Rename(c.inboxPath(f.Digest[:]), path); {
 		case errors.Is(err, fs.ErrNotExist):
 			missing = append(missing, f.Digest[:])
 		case err != nil:
@@ -45,13 +46,12 @@ func (c *Contributor) take(dir string, files []wire.CeremonyFile, mayBe func(nam
 	return missing, nil
 }
 
-// spare is the least free space that a file leaves on the disk, in bytes: heartbeats and
-// records come first.
+// spare is the disk space, in bytes, that uploads must leave free for heartbeats and records.
 const spare = 512 << 20
 
 // PutBlob implements wire.CeremonyHandler.
 func (c *Contributor) PutBlob(_ context.Context, digest, data []byte) error {
-	path := c.came(digest)
+	path := c.inboxPath(digest)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
@@ -61,8 +61,8 @@ func (c *Contributor) PutBlob(_ context.Context, digest, data []byte) error {
 	return disk.WriteFile(path, data)
 }
 
-// GetBlob implements wire.CeremonyHandler: it gives what this node's newest turn has
-// written.
+// GetBlob implements [wire.CeremonyHandler]. It serves the files that this node's newest turn
+// wrote.
 func (c *Contributor) GetBlob(_ context.Context, digest []byte) ([]byte, error) {
 	var found []byte
 	err := filepath.WalkDir(c.dir, func(path string, d fs.DirEntry, err error) error {

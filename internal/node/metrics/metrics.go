@@ -1,11 +1,10 @@
-// Package metrics shows an operator's monitoring how a node is: OpenMetrics on
-// a loopback address, at /metrics.
+// Package metrics serves a node's metrics in the OpenMetrics format, at /metrics on a loopback
+// address.
 //
-//	role's own figures ──func() []Sample──▶ Serve ──HTTP, 127.0.0.1──▶ scraper
+//	role's own metrics ──func() []Sample──▶ Serve ──HTTP, 127.0.0.1──▶ scraper
 //
-// Figures are about the machinery only: sizes, ages, links, disk. Nothing here
-// is a heartbeat, a sum, a key or a patient, and no label may name one. Who can
-// log in to the machine can read them; nobody else.
+// Metrics describe only the machinery: sizes, ages, links and disks. No value or label may
+// reveal a heartbeat, a sum, a key or a patient. Only users of the same machine can read them.
 package metrics
 
 import (
@@ -24,10 +23,10 @@ import (
 	"statnet/internal/cli"
 )
 
-// Prefix of every name.
+// Prefix starts every metric name.
 const Prefix = "statnet_"
 
-// Sample is one figure at the moment of a scrape.
+// Sample is the value of one metric at the time of a scrape.
 type Sample struct {
 	Name    string // without Prefix; base units (seconds, bytes), counters end in _total
 	Help    string
@@ -37,7 +36,7 @@ type Sample struct {
 	Of      string // its value: an id of the roster
 }
 
-// Bool is 1 for true.
+// Bool returns 1 for true and 0 for false.
 func Bool(b bool) float64 {
 	if b {
 		return 1
@@ -45,8 +44,8 @@ func Bool(b bool) float64 {
 	return 0
 }
 
-// collector asks for samples at every scrape. It is "unchecked" in the words of
-// the library: a link that comes up adds a label value.
+// collector gathers samples at every scrape. It is an unchecked collector in the library's
+// terms, because a new link adds a label value.
 type collector func() []Sample
 
 // Describe implements prometheus.Collector; it describes nothing.
@@ -65,20 +64,20 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 		}
 		m, err := prometheus.NewConstMetric(prometheus.NewDesc(Prefix+s.Name, s.Help, labels, nil), kind, s.Value, values...)
 		if err != nil {
-			m = prometheus.NewInvalidMetric(prometheus.NewDesc(Prefix+"invalid", "a figure that could not be shown", nil, nil), err)
+			m = prometheus.NewInvalidMetric(prometheus.NewDesc(Prefix+"invalid", "a metric that could not be encoded", nil, nil), err)
 		}
 		out <- m
 	}
 }
 
-// limits of the listener: a scraper asks every few seconds, alone.
+// Limits of the listener, which serves a single scraper every few seconds.
 const (
 	readLimit = 5 * time.Second
 	maxHeader = 16 << 10
 )
 
-// Listen opens the address of NODE.yaml's `metrics`. It refuses one that others
-// could reach, whatever the configuration's own check said.
+// Listen opens the `metrics` address of node.yaml. It refuses any address other than loopback,
+// independently of the configuration's own validation.
 func Listen(address string) (net.Listener, error) {
 	at, err := net.ResolveTCPAddr("tcp", address)
 	if err != nil {
@@ -94,9 +93,10 @@ func Listen(address string) (net.Listener, error) {
 	return lis, nil
 }
 
-// Serve answers GET /metrics on lis until ctx ends, with what collect returns
-// and the runtime's own figures. Each carries the node's path, e.g. verifier/v1, as a label: every
-// node is at the same loopback address. It closes lis. Collect is called from many goroutines.
+// Serve serves GET /metrics on lis until ctx is done, and then closes lis. It reports the
+// samples from collect, which must be safe for concurrent use, and the runtime's metrics. Each
+// metric is labelled with the node's path, such as verifier/v1, because every node has the same
+// loopback address.
 func Serve(ctx context.Context, lis net.Listener, node string, collect func() []Sample, log *slog.Logger) error {
 	all := prometheus.NewRegistry()
 	reg := prometheus.WrapRegistererWith(prometheus.Labels{"node": node}, all)
@@ -119,8 +119,8 @@ func Serve(ctx context.Context, lis net.Listener, node string, collect func() []
 	return nil
 }
 
-// localOnly refuses a request for another host's name: a page in a browser on
-// this machine must not read figures by a name that resolves to 127.0.0.1.
+// localOnly refuses requests for any other host name. This prevents DNS rebinding, by which a
+// web page could read the metrics through a name that resolves to 127.0.0.1.
 func localOnly(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host, _, err := net.SplitHostPort(r.Host)

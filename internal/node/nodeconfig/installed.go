@@ -12,11 +12,12 @@ import (
 	"statnet/internal/cli"
 )
 
-// InstalledFile is in a folder that statnet install has copied, and names where to.
+// InstalledFile marks a directory that statnet install has copied. It contains the destination.
 const InstalledFile = "installed"
 
-// checkInstalled refuses to run a node from the folder that it was installed from: two with
-// one identity contradict each other. Who only asks, or signs by hand, may do so from both.
+// checkInstalled refuses to run a node from the directory that it was installed from, because
+// two processes with one identity would equivocate. Queriers and commands that only sign may use
+// either copy.
 func checkInstalled(n *config.Node, roles []string) error {
 	if len(roles) == 0 || !slices.Contains([]string{config.RoleGateway, config.RoleServer, config.RoleVerifier}, n.Role) {
 		return nil
@@ -27,7 +28,7 @@ func checkInstalled(n *config.Node, roles []string) error {
 	}
 	file := filepath.Join(string(place), filepath.Base(n.File))
 	here, _ := os.Stat(n.File)
-	there, gone := os.Stat(file) // it may be closed to this user
+	there, gone := os.Stat(file) // this user may lack permission
 	if errors.Is(gone, fs.ErrNotExist) || os.SameFile(here, there) {
 		return nil
 	}

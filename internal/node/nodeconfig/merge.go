@@ -21,7 +21,7 @@ import (
 // flagOf names the flags that override a key.
 var flagOf = map[string]string{"data_dir": cli.FlagDataDir, "log.level": cli.FlagLogLevel}
 
-// notKeys are environment variables with our prefix that are no keys.
+// notKeys lists the STATNET_ environment variables that are not configuration keys.
 var notKeys = []string{"STATNET_CONFIG", "STATNET_DATA", "STATNET_VERSION"}
 
 // Origin says where one value came from.
@@ -31,16 +31,16 @@ type Origin struct {
 	From string `json:"origin"` // "flag --data-dir", "environment STATNET_LISTEN", "node.yaml:7:11", "default"
 }
 
-// ReadNode merges NODE.yaml with flags and environment, validates the result,
-// makes its paths absolute and checks its key files. flags may be nil. Errors
-// of content are config.Problems.
+// ReadNode merges node.yaml with the flags and the environment, validates the result, makes its
+// paths absolute and checks its key files. flags may be nil. Invalid content is reported as
+// [config.Problems].
 func ReadNode(path string, flags *pflag.FlagSet) (*config.Node, []Origin, error) {
 	node, origins, err := Merge(path, flags)
 	if err != nil {
 		return nil, nil, err
 	}
-	// A path in the file is relative to the file; one that was typed is relative
-	// to where it was typed.
+	// A path in the file is relative to the file, and a path in a flag is relative to the
+	// working directory.
 	if f := lookup(flags, cli.FlagDataDir); f != nil && f.Changed {
 		if node.DataDir, err = filepath.Abs(node.DataDir); err != nil {
 			return nil, nil, err
@@ -82,8 +82,8 @@ func readLimited(path string) ([]byte, error) {
 	return os.ReadFile(path)
 }
 
-// overrides lists what a flag or the environment sets, by key. Texts that are no value of their key are reported here, where
-// the place is known, and not passed on.
+// overrides returns the values that flags and the environment set, by key. It reports and drops
+// invalid values here, where their origin is known.
 func overrides(flags *pflag.FlagSet) (map[string]Origin, config.Problems) {
 	from := map[string]Origin{}
 	var problems config.Problems
@@ -111,7 +111,7 @@ func lookup(flags *pflag.FlagSet, name string) *pflag.Flag {
 	return flags.Lookup(name)
 }
 
-// merge lets viper decide which value of a key wins.
+// merge applies viper's precedence to each key. It avoids viper's pitfalls as follows:
 //
 //	30 = 30 ns, 7d = 0         config.NodeCodec and config.FromText: own Duration
 //	typos, Name/name, dots     NodeCodec refuses unknown keys before viper sees them
@@ -143,7 +143,7 @@ func merge(path string, data []byte, from map[string]Origin) (config.Node, *conf
 	return node, codec.File, nil
 }
 
-// strict makes mapstructure take our tags and our texts, and guess nothing.
+// strict makes mapstructure use the yaml tags and config.FromText, without weak typing.
 func strict(c *mapstructure.DecoderConfig) {
 	c.TagName = "yaml"
 	c.WeaklyTypedInput = false
@@ -163,8 +163,8 @@ func origins(n *config.Node, file *config.NodeFile, from map[string]Origin) []Or
 	return out
 }
 
-// UnknownEnv lists variables that begin with STATNET_ but override nothing:
-// likely misspelt, and silent otherwise.
+// UnknownEnv returns the variables that start with STATNET_ but override nothing. They are
+// probably misspelt, and would otherwise be ignored silently.
 func UnknownEnv(environ []string) []string {
 	known := slices.Clone(notKeys)
 	for _, k := range config.NodeScalars() {

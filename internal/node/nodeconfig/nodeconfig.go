@@ -1,19 +1,17 @@
-// Package nodeconfig loads what a process is told at its start: NODE.yaml with
-// flags and environment on top, and the cluster.yaml and first ledger record
-// that it names.
+// Package nodeconfig loads a process's configuration: node.yaml, overridden by flags and the
+// environment, and the cluster.yaml and GENESIS record that it names.
 //
 //	flag > environment STATNET_… > NODE.yaml > default ──▶ config.Node ─┐
 //	                                    cluster.yaml ──▶ config.Cluster ─┼▶ Setup
 //	                                                     genesis.cbor ───┘
 //
-// It is the only importer of viper, so that viper's traps are handled in one
-// place instead of one per role. Measured with v1.21.0: 30 becomes 30 ns and 7d
-// becomes 0; misspelt keys are ignored; Name and name merge; keys with dots
-// come apart; a value that is only in the environment is missed. merge.go says
-// how each is met; a test holds each.
+// It is the only importer of viper, so that viper's pitfalls are handled in one place. In
+// v1.21.0, 30 becomes 30 ns and 7d becomes 0, misspelt keys are ignored, Name and name merge,
+// keys with dots are split, and a value that is only in the environment is missed. merge.go
+// lists the remedies, and each has a test.
 //
-// Not checked here: that certificate and key belong together (crypto/pki), and
-// that the genesis record fits cluster.yaml (chain).
+// Package crypto/pki checks that certificate and key match, and package chain that GENESIS
+// matches cluster.yaml.
 package nodeconfig
 
 import (
@@ -36,7 +34,7 @@ import (
 // maxGenesis is the largest ledger record, in bytes.
 const maxGenesis = 64 << 10
 
-// Setup is all that a role is given before it runs. Read only.
+// Setup is a role's complete configuration. Callers must not modify it.
 type Setup struct {
 	Node    *config.Node
 	Cluster *config.Cluster
@@ -44,10 +42,9 @@ type Setup struct {
 	Globals cli.Globals
 	Origins []Origin // where each value of Node came from
 
-	// Level is that of Log: setting it changes what the process logs.
+	// Level is the level of [Setup.Log]. Setting it changes what the process logs.
 	Level *slog.LevelVar
-	// Again reads everything anew, as Load did: the same flags and environment
-	// over what the files say now.
+	// Again reloads the files and applies the same flags and environment as Load did.
 	Again func() (*Setup, error)
 }
 
@@ -57,7 +54,7 @@ func Load(flags *pflag.FlagSet, roles ...string) (*Setup, error) {
 	return LoadFile("", flags, roles...)
 }
 
-// LoadFile is Load for a file named otherwise than by --config; "" for that one.
+// LoadFile is like [Load], but reads path instead of --config unless path is "".
 func LoadFile(path string, flags *pflag.FlagSet, roles ...string) (*Setup, error) {
 	globals, err := cli.GlobalsFrom(flags)
 	if err != nil {
@@ -87,21 +84,21 @@ func LoadFile(path string, flags *pflag.FlagSet, roles ...string) (*Setup, error
 	return s, nil
 }
 
-// SystemDir is where the machine's node is.
+// SystemDir is the directory of the machine's own node.
 const SystemDir = "/etc/statnet"
 
 // RawHCIDropIn is the systemd drop-in that lets the machine's gateway use raw HCI.
 // `statnet config apply` writes and removes it, and deploy/deb/postrm removes it.
 const RawHCIDropIn = "/etc/systemd/system/statnet-gateway.service.d/10-raw-hci.conf"
 
-// UserDir is where the user's own node is: ~/.config/statnet.
+// UserDir returns the directory of the user's own node, ~/.config/statnet.
 func UserDir() (string, error) {
 	dir, err := os.UserConfigDir()
 	return filepath.Join(dir, "statnet"), err
 }
 
-// FindFile applies the default of --config: $STATNET_CONFIG, else the first node.yaml
-// of this folder, the user's place and the system's.
+// FindFile returns the node.yaml to use: flag if it is set, then $STATNET_CONFIG, and then the
+// first node.yaml in the working directory, [UserDir] or [SystemDir].
 func FindFile(flag string) (string, error) {
 	if named := cmp.Or(flag, os.Getenv("STATNET_CONFIG")); named != "" {
 		return named, nil
@@ -153,14 +150,13 @@ func (s *Setup) readCluster(path string) error {
 	return nil
 }
 
-// Log returns the process's log on standard error, as NODE.yaml and --log-level
-// ask for.
+// Log returns the process's logger, which writes to standard error as node.yaml and --log-level
+// specify.
 func (s *Setup) Log() *slog.Logger {
 	return cli.NewLevelLogger(os.Stderr, s.Level, s.Node.Log.Format)
 }
 
-// Explain turns an error about a configuration file into the three lines of a
-// command, exit code 2.
+// Explain converts an error about a configuration file into a [cli.Error] with exit code 2.
 func Explain(what, path string, err error) error {
 	if _, known := errors.AsType[*cli.Error](err); known {
 		return err

@@ -24,7 +24,8 @@ func EditPatches(file string, edit func([]config.Patch) ([]config.Patch, error))
 	})
 }
 
-// RemovePatches removes a patient's entries from a node.yaml, and reports whether she had any.
+// RemovePatches removes a patient's entries from a node.yaml, and reports whether there were
+// any.
 func RemovePatches(file, patient string) (removed bool, err error) {
 	return EditPatches(file, func(patches []config.Patch) ([]config.Patch, error) {
 		return slices.DeleteFunc(patches, func(p config.Patch) bool { return p.Patient == patient }), nil

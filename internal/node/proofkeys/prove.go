@@ -9,7 +9,7 @@ import (
 
 // The methods below are those of zk.Keys, for the keys of a manifest.
 
-// ProveEpoch proves one step of a patient's commitments.
+// ProveEpoch proves one step of a patient's commitment chain.
 func (s *Store) ProveEpoch(ctx context.Context, manifest record.Hash, st zk.EpochStatement, w zk.EpochWitness) (zk.Proof, error) {
 	return prove(ctx, s, manifest, (*zk.Keys).ProveEpoch, st, w)
 }
@@ -24,7 +24,7 @@ func (s *Store) ProveKeyShare(ctx context.Context, manifest record.Hash, st zk.K
 	return prove(ctx, s, manifest, (*zk.Keys).ProveKeyShare, st, w)
 }
 
-// ProveKeySwitch proves a share of a result.
+// ProveKeySwitch proves a key-switch share.
 func (s *Store) ProveKeySwitch(ctx context.Context, manifest record.Hash, st zk.KeySwitchStatement, w zk.KeySwitchWitness) (zk.Proof, error) {
 	return prove(ctx, s, manifest, (*zk.Keys).ProveKeySwitch, st, w)
 }
@@ -38,7 +38,7 @@ func prove[Statement, Witness any](ctx context.Context, s *Store, manifest recor
 	return by(k, ctx, st, w)
 }
 
-// VerifyBatch returns the indices of the proofs that do not show their statements.
+// VerifyBatch returns the indices of the items whose proofs do not verify.
 func (s *Store) VerifyBatch(ctx context.Context, manifest record.Hash, items []zk.Item) (bad []int, err error) {
 	k, err := s.Get(ctx, manifest)
 	if err != nil {

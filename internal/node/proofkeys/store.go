@@ -1,11 +1,12 @@
-// Package proofkeys has the keys with which a node makes and checks proofs: those that
-// NODE.yaml names, and those that the ledger has started since.
+// Package proofkeys holds a node's proving and verifying keys: those that node.yaml names, and
+// those that the ledger has activated since.
 //
 //	ledger ─ manifest ─▶ Get ─▶ DIR/MANIFEST/ ─▶ zk.Keys
 //	                              ▲ what is missing, by its digest
 //	                          verifiers
 //
-// Keys are public, and believed for their digests only: whoever gives them.
+// The keys are public. They are authenticated by their digests alone, so any node may supply
+// them.
 package proofkeys
 
 import (
@@ -24,8 +25,8 @@ import (
 	"statnet/internal/disk"
 )
 
-// ErrTestKeys reports keys whose maker can forge every proof, on a node that does not
-// accept them.
+// ErrTestKeys means that the keys are test keys, whose creator can forge any proof, and that
+// this node does not accept them.
 var ErrTestKeys = errors.New("these are test keys, and whoever made them can forge every proof; node.yaml accepts them with proofs: {insecure: true}")
 
 // Proves lists the circuits for which a role makes proofs; every role can verify
@@ -35,60 +36,60 @@ var Proves = map[string][]zk.Circuit{
 	record.RoleServer:  {zk.KeyShare, zk.KeySwitch},
 }
 
-// Config says where a node has its keys from.
+// Config says where a node gets its keys.
 type Config struct {
-	Dir      string       // keeps what was fetched, a folder for each manifest
-	Own      string       // folder of keys that were put here by hand; "" for none
-	Prove    []zk.Circuit // circuits that this node makes proofs of
+	Dir      string       // cache of fetched keys, with one directory per manifest
+	Own      string       // directory of manually installed keys; "" for none
+	Prove    []zk.Circuit // circuits for which this node makes proofs
 	Insecure bool         // test keys are accepted
-	// Fetch gets a file of at most max bytes by its SHA-256 from whoever has it.
+	// Fetch retrieves a file of at most max bytes by its SHA-256 from any node that has it.
 	Fetch func(ctx context.Context, digest []byte, max int64) ([]byte, error)
-	// Loaded is told of keys that were not there at the start; may be nil.
+	// Loaded, if not nil, is called for each set of keys loaded after the start.
 	Loaded func(*zk.Keys)
 }
 
-// Store has a node's keys, by the SHA-256 of their manifest. It is safe for concurrent
+// Store holds a node's keys, indexed by the SHA-256 of their manifest. It is safe for concurrent
 // use.
 type Store struct {
 	cfg Config
 
 	files atomic.Pointer[map[record.Hash]string] // for other nodes, by SHA-256
 
-	loading sync.Mutex // held while keys are fetched and loaded: whoever has his goes on
+	loading sync.Mutex // held during fetching and loading; callers whose keys are loaded do not wait
 
 	mu     sync.Mutex
 	loaded map[record.Hash]*zk.Keys // guarded by mu
 }
 
-// New opens a store with keys that are loaded already, if any.
+// New returns a store that starts with the given loaded keys.
 func New(cfg Config, keys ...*zk.Keys) *Store {
 	s := &Store{cfg: cfg, loaded: map[record.Hash]*zk.Keys{}}
 	for _, k := range keys {
 		s.loaded[k.Manifest()] = k
 	}
-	s.list()
+	s.indexFiles()
 	return s
 }
 
-func (s *Store) known(manifest record.Hash) *zk.Keys {
+func (s *Store) cached(manifest record.Hash) *zk.Keys {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.loaded[manifest]
 }
 
-// Get returns keys, which it fetches first if need be. To load proving keys takes some
-// seconds.
+// Get returns the keys of a manifest, fetching them first if necessary. Loading proving keys
+// takes several seconds.
 func (s *Store) Get(ctx context.Context, manifest record.Hash) (*zk.Keys, error) {
-	if k := s.known(manifest); k != nil {
+	if k := s.cached(manifest); k != nil {
 		return k, nil
 	}
 	s.loading.Lock()
 	defer s.loading.Unlock()
-	if k := s.known(manifest); k != nil {
+	if k := s.cached(manifest); k != nil {
 		return k, nil
 	}
 	k, err := s.load(ctx, manifest)
-	if errors.Is(err, zk.ErrKeys) && s.cfg.Fetch != nil { // a damaged file: whoever gave it has a good one
+	if errors.Is(err, zk.ErrKeys) && s.cfg.Fetch != nil { // a file is damaged, so fetch them again
 		if err = os.RemoveAll(s.Folder(manifest)); err == nil {
 			k, err = s.load(ctx, manifest)
 		}
@@ -97,12 +98,12 @@ func (s *Store) Get(ctx context.Context, manifest record.Hash) (*zk.Keys, error)
 		err = ErrTestKeys
 	}
 	if err != nil {
-		return nil, fmt.Errorf("keys of proofs %x: %w", manifest[:8], err)
+		return nil, fmt.Errorf("load proof keys %x: %w", manifest[:8], err)
 	}
 	s.mu.Lock()
 	s.loaded[manifest] = k
 	s.mu.Unlock()
-	s.list()
+	s.indexFiles()
 	if s.cfg.Loaded != nil {
 		s.cfg.Loaded(k)
 	}
@@ -111,24 +112,24 @@ func (s *Store) Get(ctx context.Context, manifest record.Hash) (*zk.Keys, error)
 
 func (s *Store) load(ctx context.Context, manifest record.Hash) (*zk.Keys, error) {
 	dir := s.Folder(manifest)
-	if err := s.complete(ctx, dir, manifest); err != nil {
+	if err := s.fetchMissing(ctx, dir, manifest); err != nil {
 		return nil, err
 	}
 	return zk.Load(dir, manifest, zk.Options{Prove: s.cfg.Prove, DeferTestKeys: true})
 }
 
-// Folder is where the keys of a manifest lie.
+// Folder returns the directory for the keys of a manifest.
 func (s *Store) Folder(manifest record.Hash) string {
 	return filepath.Join(s.cfg.Dir, fmt.Sprintf("%x", manifest))
 }
 
-// complete fetches what is not in dir. A file is there whole or not at all, and Load
-// compares its digest.
-func (s *Store) complete(ctx context.Context, dir string, manifest record.Hash) error {
+// fetchMissing fetches the files that dir lacks. Each is written atomically, and [zk.Load]
+// verifies its digest.
+func (s *Store) fetchMissing(ctx context.Context, dir string, manifest record.Hash) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	text, err := s.file(ctx, dir, zk.ManifestFile(manifest))
+	text, err := s.readOrFetch(ctx, dir, zk.ManifestFile(manifest))
 	if err != nil {
 		return err
 	}
@@ -140,14 +141,14 @@ func (s *Store) complete(ctx context.Context, dir string, manifest record.Hash) 
 		if _, err := os.Stat(filepath.Join(dir, f.Name)); err == nil {
 			continue
 		}
-		if _, err := s.file(ctx, dir, f); err != nil {
+		if _, err := s.readOrFetch(ctx, dir, f); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *Store) file(ctx context.Context, dir string, f zk.File) ([]byte, error) {
+func (s *Store) readOrFetch(ctx context.Context, dir string, f zk.File) ([]byte, error) {
 	path := filepath.Join(dir, f.Name)
 	data, err := os.ReadFile(path)
 	if !errors.Is(err, fs.ErrNotExist) {
@@ -162,8 +163,9 @@ func (s *Store) file(ctx context.Context, dir string, f zk.File) ([]byte, error)
 	return data, disk.WriteFile(path, data)
 }
 
-// File finds a key file by its SHA-256, for other nodes: of those that were there when
-// the store was opened, or are loaded. fs.ErrNotExist if it is not here.
+// File returns a key file by its SHA-256, for serving to other nodes. It finds the files that
+// were present when the store was opened or last loaded keys, and returns [fs.ErrNotExist] for
+// others.
 func (s *Store) File(digest record.Hash) ([]byte, error) {
 	if path, ok := (*s.files.Load())[digest]; ok {
 		return os.ReadFile(path)
@@ -171,14 +173,14 @@ func (s *Store) File(digest record.Hash) ([]byte, error) {
 	return nil, fs.ErrNotExist
 }
 
-// list notes what is here. A folder that cannot be read has nothing for others.
-func (s *Store) list() {
+// indexFiles rebuilds the index for [Store.File]. It skips unreadable directories.
+func (s *Store) indexFiles() {
 	files := map[record.Hash]string{}
 	defer s.files.Store(&files)
 	name := zk.ManifestFile(record.Hash{}).Name
 	manifests, err := filepath.Glob(filepath.Join(s.cfg.Dir, "*", name))
 	if err != nil {
-		return // the pattern is bad: Dir has odd characters
+		return // Dir contains characters that make the pattern invalid
 	}
 	if s.cfg.Own != "" {
 		manifests = append(manifests, filepath.Join(s.cfg.Own, name))

@@ -1,5 +1,5 @@
-// Package queries gives every open question of the ledger a goroutine, in which a
-// server or a verifier does its part until the question is closed.
+// Package queries runs one goroutine for each open query on the ledger. In it a server or
+// verifier does its part of the protocol until the query closes.
 package queries
 
 import (
@@ -16,26 +16,26 @@ import (
 	"statnet/chain/record"
 )
 
-// MaxOpen bounds the questions that are worked on at once. More wait in the ledger,
-// where their own deadlines end them.
+// MaxOpen bounds the queries that are processed concurrently. Further ones wait on the ledger,
+// subject to their own deadlines.
 const MaxOpen = 64
 
-// Ledger is a node's own copy of the log; *chain.Follower and *chain.Node are ones.
+// Ledger is a node's own copy of the ledger. It is implemented by chain.Follower and chain.Node.
 type Ledger interface {
 	View(func(*fsm.State))
 	Until(ctx context.Context, cond func(*fsm.State) bool) error
 }
 
-// Worker is a node's part in one question. One goroutine calls it.
+// Worker does a node's part in one query. Its methods are called from a single goroutine.
 type Worker interface {
-	// Step does what is to do now, if anything. It is called at each change of the
-	// ledger and once a second, so an error needs no other answer than a log line.
+	// Step does whatever work is due. It is called after every change of the ledger and once a
+	// second, so an error is only logged and the step is retried.
 	Step(ctx context.Context, q *fsm.Query, log *slog.Logger) error
-	// End forgets the question: it is closed. q is nil if the ledger has forgotten it.
+	// End releases the state of a closed query. q is nil if the ledger no longer has it.
 	End(q *fsm.Query)
 }
 
-// Follow has a Worker for every open question until ctx or the ledger ends.
+// Follow runs a [Worker] for every open query until ctx is done or the ledger stops.
 func Follow(ctx context.Context, l Ledger, log *slog.Logger, begin func(id record.Hash) Worker) error {
 	eg, ctx := errgroup.WithContext(ctx)
 	eg.SetLimit(MaxOpen + 1)
@@ -51,7 +51,7 @@ func Follow(ctx context.Context, l Ledger, log *slog.Logger, begin func(id recor
 				}
 				if !eg.TryGo(func() error {
 					defer running.Delete(q.ID)
-					return accompany(ctx, l, log, q.ID, begin(q.ID))
+					return runWorker(ctx, l, log, q.ID, begin(q.ID))
 				}) {
 					running.Delete(q.ID)
 				}
@@ -64,8 +64,8 @@ func Follow(ctx context.Context, l Ledger, log *slog.Logger, begin func(id recor
 	return eg.Wait()
 }
 
-// accompany steps w until its question is closed.
-func accompany(ctx context.Context, l Ledger, log *slog.Logger, id record.Hash, w Worker) error {
+// runWorker steps w until its query is closed.
+func runWorker(ctx context.Context, l Ledger, log *slog.Logger, id record.Hash, w Worker) error {
 	for {
 		var size uint64
 		var q *fsm.Query
@@ -87,10 +87,11 @@ func accompany(ctx context.Context, l Ledger, log *slog.Logger, id record.Hash, 
 	}
 }
 
-// Grown returns when the ledger has more than size leaves, or after idle: deadlines
-// pass without leaves, too. The error means that ctx or the ledger has ended.
-func Grown(ctx context.Context, l Ledger, size uint64, idle time.Duration) error {
-	wait, cancel := context.WithTimeout(ctx, idle)
+// Grown blocks until the ledger has more than size leaves or timeout elapses, and returns nil in
+// both cases. It returns an error only if ctx is done or the ledger has stopped. The timeout
+// lets callers notice deadlines that pass without a new leaf.
+func Grown(ctx context.Context, l Ledger, size uint64, timeout time.Duration) error {
+	wait, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	err := l.Until(wait, func(s *fsm.State) bool { return s.Size() > size })
 	if ctx.Err() != nil {

@@ -12,34 +12,35 @@ import (
 )
 
 const (
-	putTimeout = 10 * time.Second // one blob or item to one verifier
-	spareAfter = slow             // q verifiers to have it before the others are sent it, too
+	putTimeout = 10 * time.Second // for one blob or item to one verifier
+	spareAfter = slow             // after this, the remaining verifiers are tried as well
 )
 
-// PutBlob stores data on q verifiers, any q: the others fetch it from the honest
-// ones among those.
+// PutBlob stores data on any q verifiers. The others can fetch it from the honest ones among
+// those.
 func (c *Client) PutBlob(ctx context.Context, digest, data []byte) error {
 	r := c.Roster()
-	return c.give(ctx, r, c.ordered(r.Verifiers), fmt.Sprintf("blob %x", digest[:8]), func(ctx context.Context, v candidate) error {
+	return c.sendToQuorum(ctx, r, c.ordered(r.Verifiers), fmt.Sprintf("blob %x", digest[:8]), func(ctx context.Context, v candidate) error {
 		return v.PutBlob(ctx, digest, data)
 	})
 }
 
-// HandIn hands an item to q verifiers. The one with the node path first is among them,
-// unless it is slow, down or refuses.
+// HandIn submits an item to q verifiers. They include the one whose path is first, unless it is
+// slow, offline or refuses.
 func (c *Client) HandIn(ctx context.Context, first string, item wire.Item) error {
 	r := c.Roster()
 	all := c.ordered(r.Verifiers)
-	if i := slices.IndexFunc(all, func(v candidate) bool { return r.Keepers[v.place].Path() == first }); i > 0 {
+	if i := slices.IndexFunc(all, func(v candidate) bool { return r.Keepers[v.index].Path() == first }); i > 0 {
 		all = slices.Concat(all[i:i+1], all[:i], all[i+1:])
 	}
-	return c.give(ctx, r, all, "item", func(ctx context.Context, v candidate) error { return r.Keepers[v.place].HandIn(ctx, item) })
+	return c.sendToQuorum(ctx, r, all, "item", func(ctx context.Context, v candidate) error { return r.Keepers[v.index].HandIn(ctx, item) })
 }
 
-// give has q verifiers of all take something, the first ones if possible. No more are sent
-// it, unless it takes longer than spareAfter: one that hangs delays the first time only. It
-// tries until ctx ends, or f+1 verifiers refuse: then the error has their *fsm.Refusal.
-func (c *Client) give(ctx context.Context, roster Roster, all []candidate, what string, to func(context.Context, candidate) error) error {
+// sendToQuorum calls to until q verifiers have accepted, preferring the first ones in all. It
+// tries the others only after a refusal, a failure or spareAfter, so a hung verifier delays only
+// the first call. It retries until ctx is done or f+1 verifiers refuse, in which case the error
+// wraps their [*fsm.Refusal].
+func (c *Client) sendToQuorum(ctx context.Context, roster Roster, all []candidate, what string, to func(context.Context, candidate) error) error {
 	free := make(chan candidate, len(all)) // never blocks: it holds each at most once
 	for _, v := range all {
 		free <- v
@@ -50,7 +51,7 @@ func (c *Client) give(ctx context.Context, roster Roster, all []candidate, what 
 	start := func(n int) {
 		for range n {
 			running++
-			go func() { results <- c.giveToOne(open, free, to) }()
+			go func() { results <- c.sendToOne(open, free, to) }()
 		}
 	}
 	spare := time.After(spareAfter)
@@ -72,17 +73,17 @@ func (c *Client) give(ctx context.Context, roster Roster, all []candidate, what 
 	return count.result(what)
 }
 
-// replies are what verifiers have said of something that they were given.
+// replies counts the verifiers' responses to one blob or item.
 type replies struct {
 	Roster
 	taken, refused int
 	refusal        *fsm.Refusal // the last
-	failure        error        // a verifier's, if there is one: that says more than the end of the time
+	failure        error        // preferably a verifier's own error, which says more than a timeout
 }
 
-// add counts a reply, and reports whether it refuses for good.
+// add counts a reply and reports whether it is a final refusal.
 func (r *replies) add(err error) (refused bool) {
-	refusal, refused := final(err)
+	refusal, refused := finalRefusal(err)
 	switch {
 	case err == nil:
 		r.taken++
@@ -96,7 +97,7 @@ func (r *replies) add(err error) (refused bool) {
 
 func (r *replies) decided() bool { return r.taken >= r.Quorum || r.refused > r.Faulty }
 
-// result is nil if a quorum has taken it.
+// result returns nil if a quorum has accepted, and otherwise the reason why not.
 func (r *replies) result(what string) error {
 	switch {
 	case r.taken >= r.Quorum:
@@ -106,26 +107,26 @@ func (r *replies) result(what string) error {
 	}
 	err := r.failure
 	if refusal, ok := Refusal(err); ok {
-		err = errors.New(refusal.Error()) // as text: one verifier's word is no refusal
+		err = errors.New(refusal.Error()) // as text, because a single verifier's refusal is unconfirmed
 	}
 	return fmt.Errorf("%s is on %d of %d verifiers, %d are needed: %w", what, r.taken, len(r.Verifiers), r.Quorum, err)
 }
 
-// giveToOne gives to one of the free verifiers, whichever takes it, until ctx ends. One that
-// refuses for good ends it, too, and is free no more.
-func (c *Client) giveToOne(ctx context.Context, free chan candidate, to func(context.Context, candidate) error) (last error) {
+// sendToOne tries free verifiers until one accepts or ctx is done. It also returns after a final
+// refusal, and does not put that verifier back into free.
+func (c *Client) sendToOne(ctx context.Context, free chan candidate, to func(context.Context, candidate) error) (last error) {
 	for {
 		var v candidate
 		select {
 		case v = <-free:
-		case <-ctx.Done(): // others hold the rest
+		case <-ctx.Done(): // other goroutines hold the remaining verifiers
 			return context.Cause(ctx)
 		}
-		err := c.ask(ctx, &v, putTimeout, func(ctx context.Context) error { return to(ctx, v) })
+		err := c.callVerifier(ctx, &v, putTimeout, func(ctx context.Context) error { return to(ctx, v) })
 		if err == nil {
 			return nil
 		}
-		if _, no := final(err); no {
+		if _, no := finalRefusal(err); no {
 			return err
 		}
 		if free <- v; last == nil || ctx.Err() == nil {

@@ -8,11 +8,12 @@ import (
 	"statnet/internal/node/clock"
 )
 
-// Offer shows a record to all verifiers, which decide about it together: a SAMPLE.
-// It returns the leaf that has accepted it, 0 for none yet, and whether a quorum
-// has the record and says so: then none did below any leaf that was co-signed before the
-// call, as one of those who signed that leaf is honest and among them. A refusal is that of
-// f+1 verifiers.
+// Offer sends a SAMPLE to all verifiers, which decide on it together. index is the leaf that
+// accepted it, or 0 if none has yet. An error wraps the refusal of f+1 verifiers.
+//
+// With index 0, taken reports whether a quorum holds the record as pending. In that case no leaf
+// cosigned before the call has accepted it, because an honest verifier that signed that leaf is
+// in the quorum.
 func (c *Client) Offer(ctx context.Context, leaf []byte) (index uint64, taken bool, err error) {
 	roster := c.Roster()
 	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
@@ -27,7 +28,7 @@ func (c *Client) Offer(ctx context.Context, leaf []byte) (index uint64, taken bo
 			}
 			continue
 		}
-		if r, ok := final(a.Err); ok {
+		if r, ok := finalRefusal(a.Err); ok {
 			if refused++; refused > roster.Faulty {
 				return 0, false, fmt.Errorf("refused by %d verifiers: %w", refused, r)
 			}
@@ -36,7 +37,7 @@ func (c *Client) Offer(ctx context.Context, leaf []byte) (index uint64, taken bo
 	return 0, accepted[0] >= roster.Quorum, nil
 }
 
-// OfferUntil repeats Offer until a quorum has the record, or a leaf has accepted it.
+// OfferUntil repeats [Client.Offer] until a quorum holds the record or a leaf has accepted it.
 func (c *Client) OfferUntil(ctx context.Context, leaf []byte) (index uint64, err error) {
 	for pause := firstPause; ; pause = min(2*pause, longestPause) {
 		index, taken, err := c.Offer(ctx, leaf)

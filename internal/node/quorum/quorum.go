@@ -1,6 +1,6 @@
-// Package quorum writes to the ledger and to what verifiers keep beside it. One
-// verifier may lie, hang or be down: a record is refused when f+1 verifiers refuse
-// it, as one of those is honest, and a blob or an item is stored when q verifiers have it.
+// Package quorum writes records, blobs and items to the verifiers, any one of which may be
+// Byzantine, hung or offline. A record counts as refused once f+1 verifiers refuse it, since one
+// of them is honest. A blob or item counts as stored once q verifiers have it.
 package quorum
 
 import (
@@ -14,19 +14,19 @@ import (
 	"statnet/wire"
 )
 
-// Verifier is what is asked of one verifier; *wire.VerifierClient is one.
+// Verifier is the client of one verifier. It is implemented by [wire.VerifierClient].
 type Verifier interface {
 	Submit(ctx context.Context, leaf []byte) (uint64, error)
 	PutBlob(ctx context.Context, digest, data []byte) error
 }
 
-// Keeper is a verifier that items are handed in to; *wire.VerifierClient is one.
+// Keeper is a verifier to which items are submitted. It is implemented by [wire.VerifierClient].
 type Keeper interface {
 	Path() string // "verifier/v1"
 	HandIn(ctx context.Context, item wire.Item) error
 }
 
-// Roster is the verifiers in force.
+// Roster is the current set of verifiers.
 type Roster struct {
 	Verifiers []Verifier // in roster order
 	Keepers   []Keeper   // the same verifiers; only for HandIn
@@ -43,35 +43,35 @@ const (
 // Client writes to the verifiers of a roster. The exported fields are set before
 // its first use. Safe for concurrent use.
 type Client struct {
-	Self   string // who writes; see From
+	Self   string // the writing node; see From
 	Roster func() Roster
 
 	mu   sync.Mutex
-	late map[int]time.Time // when a verifier was slow, by its place in the roster; guarded by mu
+	late map[int]time.Time // when each verifier was last slow, by roster index; guarded by mu
 }
 
 // candidate is a verifier that waits to be asked.
 type candidate struct {
 	Verifier
-	place int           // in the roster
+	index int           // in the roster
 	pause time.Duration // before it is asked again
 }
 
-// ordered lists the verifiers as this node asks them: those that were slow last.
+// ordered returns the verifiers in the order in which this node tries them, with slow ones last.
 func (c *Client) ordered(all []Verifier) []candidate {
 	out := make([]candidate, len(all))
 	for place, v := range all {
-		out[place] = candidate{Verifier: v, place: place}
+		out[place] = candidate{Verifier: v, index: place}
 	}
 	out = From(c.Self, out)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	slices.SortStableFunc(out, func(a, b candidate) int { return c.late[a.place].Compare(c.late[b.place]) })
+	slices.SortStableFunc(out, func(a, b candidate) int { return c.late[a.index].Compare(c.late[b.index]) })
 	return out
 }
 
-// From lists all verifiers, in roster order from one on that depends on who asks:
-// so load spreads.
+// From returns all, rotated by an offset that is derived from self, so that different nodes
+// start with different verifiers.
 func From[V any](self string, all []V) []V {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(self))
@@ -79,9 +79,9 @@ func From[V any](self string, all []V) []V {
 	return slices.Concat(all[first:], all[:first])
 }
 
-// ask gives a verifier limit for one call, after its pause, and makes the next
-// pause longer.
-func (c *Client) ask(ctx context.Context, v *candidate, limit time.Duration, call func(context.Context) error) error {
+// callVerifier waits for v's backoff, makes one call with the given time limit, and increases
+// the backoff. It records whether the verifier was slow.
+func (c *Client) callVerifier(ctx context.Context, v *candidate, limit time.Duration, call func(context.Context) error) error {
 	if !clock.Sleep(ctx, v.pause) {
 		return context.Cause(ctx)
 	}
@@ -93,12 +93,12 @@ func (c *Client) ask(ctx context.Context, v *candidate, limit time.Duration, cal
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if err == nil {
-		delete(c.late, v.place)
+		delete(c.late, v.index)
 	} else if time.Since(start) >= slow {
 		if c.late == nil {
 			c.late = map[int]time.Time{}
 		}
-		c.late[v.place] = time.Now()
+		c.late[v.index] = time.Now()
 	}
 	return err
 }

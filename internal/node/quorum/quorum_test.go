@@ -219,7 +219,7 @@ func TestEachNodeBeginsWithAnotherVerifier(t *testing.T) {
 	all := []Verifier{&double{}, &double{}, &double{}, &double{}}
 	first := map[int]bool{}
 	for _, self := range []string{"gateway/gw-1", "gateway/gw-2", "gateway/gw-3", "gateway/gw-4", "gateway/gw-5", "gateway/gw-6"} {
-		first[(&Client{Self: self}).ordered(all)[0].place] = true
+		first[(&Client{Self: self}).ordered(all)[0].index] = true
 	}
 	if len(first) < 3 {
 		t.Errorf("six gateways begin with %d verifiers", len(first))

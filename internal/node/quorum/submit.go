@@ -12,9 +12,9 @@ import (
 
 const submitTimeout = 2 * time.Second // one record to one verifier
 
-// Submit sends the same bytes to one verifier after the other until one says that the ledger
-// has them, and returns the index of their leaf. It returns a *fsm.Refusal when f+1 verifiers
-// refuse, another error when ctx ends.
+// Submit sends the same record to one verifier after another until one reports that it is on the
+// ledger, and returns the index of its leaf. The error wraps a [*fsm.Refusal] if f+1 verifiers
+// refuse. Otherwise Submit retries until ctx is done.
 func (c *Client) Submit(ctx context.Context, leaf []byte) (uint64, error) {
 	roster := c.Roster()
 	queue := c.ordered(roster.Verifiers)
@@ -23,7 +23,7 @@ func (c *Client) Submit(ctx context.Context, leaf []byte) (uint64, error) {
 	for ctx.Err() == nil && len(queue) > 0 {
 		v := queue[0]
 		var index uint64
-		err := c.ask(ctx, &v, submitTimeout, func(ctx context.Context) (err error) {
+		err := c.callVerifier(ctx, &v, submitTimeout, func(ctx context.Context) (err error) {
 			index, err = v.Submit(ctx, leaf)
 			return err
 		})
@@ -39,7 +39,7 @@ func (c *Client) Submit(ctx context.Context, leaf []byte) (uint64, error) {
 			}
 			continue
 		}
-		last = errors.New(refusal.Error()) // as text: one verifier's word is no refusal
+		last = errors.New(refusal.Error()) // as text, because a single verifier's refusal is unconfirmed
 		if refused++; refused > roster.Faulty {
 			return 0, fmt.Errorf("refused by %d verifiers: %w", refused, refusal)
 		}
@@ -47,16 +47,15 @@ func (c *Client) Submit(ctx context.Context, leaf []byte) (uint64, error) {
 	return 0, fmt.Errorf("no verifier took the record: %w; %w", last, context.Cause(ctx))
 }
 
-// refusals are the codes with which a verifier passes on what the ledger's rules
-// say.
+// refusals lists the wire codes with which a verifier reports a refusal by the state machine.
 var refusals = map[string]bool{
 	wire.CodeMalformed: true, wire.CodeTooLarge: true, wire.CodeUnknownSigner: true, wire.CodeBadSignature: true,
 	wire.CodeWrongRole: true, wire.CodePolicy: true, wire.CodePhase: true, wire.CodeLate: true, wire.CodeStale: true,
 	wire.CodeConflict: true, string(fsm.Unsupported): true,
 }
 
-// Refusal finds in err what the ledger's rules said, whether it was said in this
-// process or by a verifier.
+// Refusal extracts the state machine's refusal from err, whether it arose in this process or at
+// a verifier.
 func Refusal(err error) (*fsm.Refusal, bool) {
 	if r, ok := fsm.AsRefusal(err); ok {
 		return r, true
@@ -68,8 +67,9 @@ func Refusal(err error) (*fsm.Refusal, bool) {
 	return nil, false
 }
 
-// final is Refusal without those that may pass: of a verifier whose ledger is behind.
-func final(err error) (*fsm.Refusal, bool) {
+// finalRefusal is like [Refusal], but excludes the temporary refusal of a verifier whose ledger
+// is behind.
+func finalRefusal(err error) (*fsm.Refusal, bool) {
 	r, ok := Refusal(err)
 	return r, ok && r.Code != fsm.WrongPhase
 }

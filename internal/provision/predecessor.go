@@ -14,11 +14,11 @@ import (
 	"statnet/crypto/pki"
 )
 
-// LastCheckpoint reads the newest checkpoint in the ledger of a stopped node, for
-// the first record of a ledger that follows it. nodeFile is that node's node.yaml.
-// Every record and signature of its copy is checked again.
+// LastCheckpoint returns the newest checkpoint in the ledger of a stopped node, for the GENESIS
+// of a successor ledger. nodeFile is that node's node.yaml. Every record and signature of its
+// copy is verified again.
 //
-// It does not know whether another node has a later one.
+// Another node may have a later checkpoint.
 func LastCheckpoint(nodeFile string) (*record.Predecessor, error) {
 	n, err := config.ReadNode(nodeFile)
 	if err != nil {
@@ -33,7 +33,7 @@ func LastCheckpoint(nodeFile string) (*record.Predecessor, error) {
 		return nil, err
 	}
 	file := filepath.Join(n.DataDir, "ledger.db")
-	if _, err := os.Stat(file); err != nil { // opening would make one
+	if _, err := os.Stat(file); err != nil { // opening would create it
 		return nil, err
 	}
 	f, err := chain.NewFollower(chain.FollowerConfig{Genesis: genesis, Cluster: cluster, File: file, Log: slog.New(slog.DiscardHandler)})
