@@ -17,18 +17,18 @@ import (
 	"statnet/stat"
 )
 
-// entry is a question of the list, with what became of it.
+// entry is a stored query in the list, with its outcome.
 type entry struct {
 	querier.Kept
 	ID, What, Whom, When string
 	Length               time.Duration
-	Shown                *querier.Shown // nil: nobody has looked yet
-	Change               string         // since the window before, of the same question
-	moved                bool           // up or down, since then
-	key                  string         // of the same question, whenever it was asked
+	Shown                *querier.Shown // nil if the result has not been fetched
+	Change               string         // compared with the same query's previous window
+	moved                bool           // the first figure has changed since then
+	key                  string         // equal for repetitions of one query
 }
 
-// Answer is the first thing to know, Detail the next two.
+// Answer returns the headline of the entry: its finding or first figure, or why there is no result.
 func (e entry) Answer() string {
 	switch {
 	case e.Shown == nil:
@@ -37,13 +37,13 @@ func (e entry) Answer() string {
 		return "No answer"
 	case e.Shown.Page.Stopped():
 		return "No number: a check failed"
-	case e.found():
+	case e.leadsWithFinding():
 		return e.Shown.Page.Finding.Title
 	}
 	return e.figures(0, 1)
 }
 
-// Detail follows Answer.
+// Detail returns the text below [entry.Answer].
 func (e entry) Detail() string {
 	switch {
 	case e.Shown == nil:
@@ -52,18 +52,18 @@ func (e entry) Detail() string {
 		return cmp.Or(e.Shown.Why.Cause, e.Shown.Why.What) + "."
 	case e.Shown.Page.Stopped():
 		return "Open it to see what to do."
-	case e.found():
+	case e.leadsWithFinding():
 		return e.figures(0, 3)
 	}
 	return e.figures(1, 4)
 }
 
-// Look reports whether somebody should.
-func (e entry) Look() bool { return e.found() && e.Shown.Page.Finding.Look }
+// Look reports whether the result has a finding that a clinician should review.
+func (e entry) Look() bool { return e.leadsWithFinding() && e.Shown.Page.Finding.Look }
 
-// found reports whether the finding matters more than the numbers: somebody should look, or
+// leadsWithFinding reports whether the finding takes precedence over the figures, because it needs a look or
 // the rhythm could not be judged.
-func (e entry) found() bool {
+func (e entry) leadsWithFinding() bool {
 	if !e.Readable() || e.Shown.Page.Finding == nil {
 		return false
 	}
@@ -86,7 +86,7 @@ func (e entry) figures(from, to int) string {
 	return strings.Join(out, ", ")
 }
 
-// Badge is that of the answer.
+// Badge returns the result's verification badge, or the zero value if there is no page.
 func (e entry) Badge() report.Badge {
 	if !e.Readable() {
 		return report.Badge{}
@@ -94,32 +94,32 @@ func (e entry) Badge() report.Badge {
 	return e.Shown.Page.Badge
 }
 
-// entries lists the questions asked from this computer, newest first.
-func (d *desk) entries() ([]entry, error) {
+// listEntries returns the stored queries, newest first, without attempts that were retried.
+func (d *desk) listEntries() ([]entry, error) {
 	kept, err := d.querier.Kept()
 	if err != nil {
 		return nil, err
 	}
-	tasks := d.now()
+	tasks := d.currentTasks()
 	var out []entry
 	for _, k := range slices.DeleteFunc(kept, querier.Kept.Repeated) {
-		e := entry{Kept: k, ID: fmt.Sprintf("%x", k.ID), What: report.NameOf(k.Question().Statistic, k.Question().Signal), Whom: whomOf(k.Record.Cohort, k.Patients), When: dayOf(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
-		if s := d.shown(k); s != nil {
+		e := entry{Kept: k, ID: fmt.Sprintf("%x", k.ID), What: report.NameOf(k.Question().Statistic, k.Question().Signal), Whom: describeSubject(k.Record.Cohort, k.Patients), When: formatDayTime(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
+		if s := d.cachedSummary(k); s != nil {
 			e.Shown, e.Length = s, s.To.Sub(s.From)
 		} else if k.Record.Statistic == string(stat.Series) || slices.ContainsFunc(tasks, func(t task) bool { return t.ID == e.ID && t.State == running }) {
-			continue // an hour of a series; a question whose progress stands above
+			continue // an hour of a series, or a running query, which has its own card
 		}
 		params := k.Record.Params
 		if k.Record.Statistic == string(stat.Profile) {
-			params = nil // which cells were open
+			params = nil // the suppressed cells differ between repetitions
 		}
 		e.key = fmt.Sprint(k.Record.Statistic, params, k.Record.Cohort, k.Record.Pseudonyms, e.Length)
 		out = append(out, e)
 	}
-	return compared(out), nil
+	return addChanges(out), nil
 }
 
-func whomOf(cohort string, patients []string) string {
+func describeSubject(cohort string, patients []string) string {
 	switch {
 	case len(patients) > 3:
 		return cli.Count(len(patients), "patient")
@@ -133,8 +133,8 @@ func whomOf(cohort string, patients []string) string {
 	return cohort
 }
 
-// dayOf is a time as people say it, in their own zone.
-func dayOf(t, now time.Time) string {
+// formatDayTime returns a short local time, such as "today 08:00".
+func formatDayTime(t, now time.Time) string {
 	t, now = t.Local(), now.Local()
 	switch {
 	case t.Format(time.DateOnly) == now.Format(time.DateOnly):
@@ -145,21 +145,20 @@ func dayOf(t, now time.Time) string {
 	return t.Format("2 Jan 2006 15:04")
 }
 
-// Hours is the length of the window.
+// Hours returns the length of the window.
 func (e entry) Hours() string { return report.ShortLength(e.Length) }
 
-// Window is the time that the answer is about.
+// Window describes the window by its length and end.
 func (e entry) Window() string {
 	to := e.To
 	if e.Shown != nil {
 		to = e.Shown.To
 	}
-	return e.Hours() + " up to " + dayOf(to, time.Now())
+	return e.Hours() + " up to " + formatDayTime(to, time.Now())
 }
 
-// due lists the questions whose reminder waits: those of each Monday that were not asked
-// since the last one.
-func due(entries []entry, now time.Time) (out []entry) {
+// dueReminders returns the queries with a weekly reminder that have not been repeated since the last Monday.
+func dueReminders(entries []entry, now time.Time) (out []entry) {
 	now = now.Local()
 	monday := time.Date(now.Year(), now.Month(), now.Day()-(int(now.Weekday())+6)%7, 0, 0, 0, 0, time.Local)
 	for _, e := range entries {
@@ -173,7 +172,7 @@ func due(entries []entry, now time.Time) (out []entry) {
 
 type answersPage struct {
 	frame
-	Busy    bool // a question is running
+	Busy    bool // a query is running
 	News    []news
 	Entries []entry
 	Older   int // first of the next page; 0 if there is none
@@ -181,14 +180,14 @@ type answersPage struct {
 
 const perPage = 50
 
-func (s *server) answers(w http.ResponseWriter, r *http.Request) {
-	all, err := s.desk.entries()
+func (s *server) serveAnswers(w http.ResponseWriter, r *http.Request) {
+	all, err := s.desk.listEntries()
 	if err != nil {
-		s.wrong(w, http.StatusInternalServerError, "Your questions cannot be read", err.Error())
+		s.renderError(w, http.StatusInternalServerError, "Your questions cannot be read", err.Error())
 		return
 	}
 	p := answersPage{frame: s.frame("Answers"), News: newsOf(all)}
-	if p.Busy = slices.ContainsFunc(s.desk.now(), task.open); p.Busy {
+	if p.Busy = slices.ContainsFunc(s.desk.currentTasks(), task.isPending); p.Busy {
 		p.Every = 5
 	}
 	from, _ := strconv.Atoi(r.FormValue("from"))
@@ -200,9 +199,9 @@ func (s *server) answers(w http.ResponseWriter, r *http.Request) {
 	s.render(w, "answers", p)
 }
 
-// entry finds the question of a request.
-func (s *server) entry(w http.ResponseWriter, r *http.Request) (entry, bool) {
-	all, err := s.desk.entries()
+// findEntry returns the query that a request names. If there is none, it responds with 404.
+func (s *server) findEntry(w http.ResponseWriter, r *http.Request) (entry, bool) {
+	all, err := s.desk.listEntries()
 	if i := slices.IndexFunc(all, func(e entry) bool { return e.ID == r.PathValue("id") }); err == nil && i >= 0 {
 		e := all[i]
 		if whole, err := s.desk.querier.Shown(e.Kept); err == nil {
@@ -210,7 +209,7 @@ func (s *server) entry(w http.ResponseWriter, r *http.Request) (entry, bool) {
 		}
 		return e, true
 	}
-	s.wrong(w, http.StatusNotFound, "There is no such question", "Nothing with this address was asked from this computer.")
+	s.renderError(w, http.StatusNotFound, "There is no such question", "Nothing with this address was asked from this computer.")
 	return entry{}, false
 }
 
@@ -220,22 +219,22 @@ type answerPage struct {
 	Sheet template.HTML
 }
 
-func (s *server) answer(w http.ResponseWriter, r *http.Request) {
-	e, ok := s.entry(w, r)
+func (s *server) serveAnswer(w http.ResponseWriter, r *http.Request) {
+	e, ok := s.findEntry(w, r)
 	if !ok {
 		return
 	}
 	if e.Shown != nil && len(e.Shown.Courses) > 0 {
-		s.dayPage(w, e)
+		s.renderDay(w, e)
 		return
 	}
 	if !e.Readable() {
-		s.wrong(w, http.StatusNotFound, e.Answer(), e.Detail())
+		s.renderError(w, http.StatusNotFound, e.Answer(), e.Detail())
 		return
 	}
 	sheet, err := e.Shown.Page.Sheet()
 	if err != nil {
-		s.wrong(w, http.StatusInternalServerError, "The answer cannot be shown", err.Error())
+		s.renderError(w, http.StatusInternalServerError, "The answer cannot be shown", err.Error())
 		return
 	}
 	p := answerPage{s.frame("Answers"), e, sheet}
@@ -243,9 +242,9 @@ func (s *server) answer(w http.ResponseWriter, r *http.Request) {
 	s.render(w, "answer", p)
 }
 
-// file gives an answer in one of the forms that people pass on.
-func (s *server) file(w http.ResponseWriter, r *http.Request) {
-	e, ok := s.entry(w, r)
+// serveFile serves a result as HTML, CSV or FHIR, or its receipt.
+func (s *server) serveFile(w http.ResponseWriter, r *http.Request) {
+	e, ok := s.findEntry(w, r)
 	if !ok {
 		return
 	}
@@ -258,7 +257,7 @@ func (s *server) file(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		d := day{entry: e}
 		if err := report.WithPatients(d.Page(), d.Shown.Courses, d.From(), d.To()).Write(w); err != nil {
-			s.log.Warn("page not sent", "err", err)
+			s.log.Warn("cannot send a page", "err", err)
 		}
 	case name == "report.csv" && e.Shown != nil && e.Shown.Sheet != nil:
 		w.Header().Set("Content-Type", "text/csv; charset=utf-8")
@@ -268,45 +267,46 @@ func (s *server) file(w http.ResponseWriter, r *http.Request) {
 		_, _ = w.Write(e.Shown.FHIR)
 	default:
 		w.Header().Del("Content-Disposition")
-		s.wrong(w, http.StatusNotFound, "There is no such file", "This question has none of that name.")
+		s.renderError(w, http.StatusNotFound, "There is no such file", "This question has none of that name.")
 	}
 }
 
-// again asks a question once more, up to now; of one that nobody has read it fetches the answer.
-func (s *server) again(w http.ResponseWriter, r *http.Request) {
-	e, ok := s.entry(w, r)
+// repeatQuery repeats a query for a window that ends now, or fetches its result if that has not been
+// done.
+func (s *server) repeatQuery(w http.ResponseWriter, r *http.Request) {
+	e, ok := s.findEntry(w, r)
 	if !ok {
 		return
 	}
 	title := e.What + " of " + e.Whom
 	if e.Shown == nil {
-		s.send(w, r, &task{Title: title, Statistic: stat.Statistic(e.Record.Statistic), get: func(ctx context.Context) (*querier.Answer, error) {
+		s.queueTask(w, r, &task{Title: title, Statistic: stat.Statistic(e.Record.Statistic), get: func(ctx context.Context) (*querier.Answer, error) {
 			return s.desk.querier.Fetch(ctx, e.Kept, querier.Ask{})
 		}})
 		return
 	}
 	question, err := e.Again(e.Length, time.Now().Truncate(time.Second))
 	if err != nil {
-		s.askPage(w, nil, whyOf(err), nil)
+		s.renderAskPage(w, nil, whyOf(err), nil)
 		return
 	}
-	s.propose(w, r, title, question)
+	s.previewAndQueue(w, r, title, question)
 }
 
-// weekly turns the reminder of a question on or off, for all that are the same.
-func (s *server) weekly(w http.ResponseWriter, r *http.Request) {
-	e, ok := s.entry(w, r)
+// toggleReminder toggles the reminder of a query, and clears it on the query's other repetitions.
+func (s *server) toggleReminder(w http.ResponseWriter, r *http.Request) {
+	e, ok := s.findEntry(w, r)
 	if !ok {
 		return
 	}
-	all, err := s.desk.entries()
+	all, err := s.desk.listEntries()
 	for _, same := range all {
 		if err == nil && same.key == e.key && same.Weekly != (same.ID == e.ID && !e.Weekly) {
 			err = s.desk.querier.Remind(same.Kept, !same.Weekly)
 		}
 	}
 	if err != nil {
-		s.wrong(w, http.StatusInternalServerError, "The reminder was not changed", err.Error())
+		s.renderError(w, http.StatusInternalServerError, "The reminder was not changed", err.Error())
 		return
 	}
 	http.Redirect(w, r, "/answers", http.StatusSeeOther)

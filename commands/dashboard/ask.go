@@ -22,24 +22,23 @@ import (
 	"statnet/stat"
 )
 
-// choice is one of a group of radio buttons. Says is what it adds to the question that is
-// spelled out.
+// choice is one radio button. Says is its part of the sentence that spells out the query.
 type choice struct {
 	ID, Value, Title, Text, Says string
 	Checked                      bool
 }
 
-// form is what one person may ask.
+// form holds the choices that the policy allows one querier.
 type form struct {
 	Cohorts, Patients, Times, What []choice
 	Purpose                        string
-	Fewest                         int    // patients behind an answer about a cohort
-	Care                           string // what not to do with answers about a small group
+	Fewest                         int    // minimum number of patients in a cohort result
+	Care                           string // warning about differencing; may be empty
 }
 
-// known are the statistics that most questions are about; others are offered where the
-// policy leaves these out.
-var known = []choice{
+// commonStatistics lists the most common statistics. The form offers others only if the policy withholds one
+// of these.
+var commonStatistics = []choice{
 	{Value: string(stat.Arrhythmia), Text: "how much of it was irregular? pauses, heart rate, SDNN"},
 	{Value: string(stat.Profile), Text: "heart rate, day and night; of one patient irregular times, too"},
 	{Value: string(stat.Summary), Text: "fastest, slowest and everything between"},
@@ -50,22 +49,22 @@ func formOf(c *config.Cluster, id string) form {
 	var statistics, purposes []string
 	for _, r := range c.Rules(id) {
 		for _, cohort := range r.Cohorts {
-			if h, ok := c.Cohort(cohort); ok && !has(f.Cohorts, "cohort "+cohort) {
-				f.Cohorts = append(f.Cohorts, choice{Value: "cohort " + cohort, Title: nameOf(cohort) + " together", Says: strings.ToLower(nameOf(cohort)[:1]) + nameOf(cohort)[1:],
+			if h, ok := c.Cohort(cohort); ok && !hasChoice(f.Cohorts, "cohort "+cohort) {
+				f.Cohorts = append(f.Cohorts, choice{Value: "cohort " + cohort, Title: cohortTitle(cohort) + " together", Says: strings.ToLower(cohortTitle(cohort)[:1]) + cohortTitle(cohort)[1:],
 					Text: cohortHint(c, id, h)})
 			}
 			f.Fewest = max(f.Fewest, r.MinCohort)
-			f.Care = cmp.Or(f.Care, careWith(c, id, cohort, r.MinCohort))
+			f.Care = cmp.Or(f.Care, differencingWarning(c, id, cohort, r.MinCohort))
 		}
 		for _, p := range r.Patients {
-			if !has(f.Patients, "patient "+p) {
+			if !hasChoice(f.Patients, "patient "+p) {
 				f.Patients = append(f.Patients, choice{Value: "patient " + p, Title: p, Says: "patient " + p})
 			}
 		}
 		statistics, purposes = append(statistics, r.Statistics...), append(purposes, r.Purpose)
 	}
-	slices.SortFunc(f.Patients, func(a, b choice) int { return inOrder(a.Title, b.Title) })
-	f.What = whatOf(statistics)
+	slices.SortFunc(f.Patients, func(a, b choice) int { return compareNatural(a.Title, b.Title) })
+	f.What = statisticChoices(statistics)
 	f.Purpose = map[string]string{"clinical": "For treatment", "research": "For research"}[cmp.Or(append(purposes, "")...)]
 	for _, t := range [][2]string{{"24h", "24 hours"}, {"72h", "3 days"}, {"168h", "7 days"}} {
 		f.Times = append(f.Times, choice{Value: t[0], Title: "Last " + t[1], Says: "over the last " + t[1]})
@@ -91,49 +90,50 @@ func countUnnamed(c *config.Cluster, id string, cohort *config.Cohort) (n int) {
 	return n
 }
 
-// careWith warns who may ask about some of a small group by name: from answers that others got she
-// could subtract these. No rule stops that.
-func careWith(c *config.Cluster, id, cohort string, least int) string {
+// differencingWarning returns a warning for a querier who may name all but a few patients of a cohort. By
+// subtracting them from another querier's result, the querier could isolate the rest, and
+// disclosure control cannot prevent that.
+func differencingWarning(c *config.Cluster, id, cohort string, least int) string {
 	h, _ := c.Cohort(cohort)
 	others := countUnnamed(c, id, h)
 	if others == len(h.Patients) || others == 0 || others >= 2*least {
 		return ""
 	}
-	return fmt.Sprintf("You may ask about all but %s of %s by name. Do not subtract what you know of these from an answer that another doctor got: that would give the others away.", cli.Count(others, "patient"), cohort)
+	return fmt.Sprintf("You may ask about all but %s of %s by name. Do not subtract what you know of these from another doctor’s result: that would disclose the others’ data.", cli.Count(others, "patient"), cohort)
 }
 
-func has(list []choice, value string) bool {
+func hasChoice(list []choice, value string) bool {
 	return slices.ContainsFunc(list, func(c choice) bool { return c.Value == value })
 }
 
-var number = regexp.MustCompile(`\d+`)
+var digitRun = regexp.MustCompile(`\d+`)
 
-// inOrder compares names as people sort them: p-2 before p-10.
-func inOrder(a, b string) int {
+// compareNatural compares names in natural order: p-2 before p-10.
+func compareNatural(a, b string) int {
 	wide := func(name string) string {
-		return number.ReplaceAllStringFunc(name, func(digits string) string { return fmt.Sprintf("%20s", digits) })
+		return digitRun.ReplaceAllStringFunc(name, func(digits string) string { return fmt.Sprintf("%20s", digits) })
 	}
 	return strings.Compare(wide(a), wide(b))
 }
 
-// nameOf is a cohort's name as a title: "all" is everybody.
-func nameOf(cohort string) string {
+// cohortTitle returns the title of a cohort.
+func cohortTitle(cohort string) string {
 	if cohort == "all" {
 		return "All patients"
 	}
 	return report.Capitalise(cohort)
 }
 
-// whatOf are the statistics that may be asked for, of intervals.
-func whatOf(statistics []string) (out []choice) {
-	for _, c := range known {
+// statisticChoices returns the choices among the allowed statistics, for the signal rr.
+func statisticChoices(statistics []string) (out []choice) {
+	for _, c := range commonStatistics {
 		if fsm.Covers(config.Rule{Statistics: statistics}, stat.Question{Statistic: stat.Statistic(c.Value)}) {
 			out = append(out, c)
 		}
 	}
-	if len(out) < len(known) {
+	if len(out) < len(commonStatistics) {
 		for _, s := range config.Statistics() {
-			if slices.Contains(statistics, s) && !has(out, s) && s != string(stat.Quantile) && s != string(stat.Course) {
+			if slices.Contains(statistics, s) && !hasChoice(out, s) && s != string(stat.Quantile) && s != string(stat.Course) {
 				out = append(out, choice{Value: s})
 			}
 		}
@@ -145,8 +145,8 @@ func whatOf(statistics []string) (out []choice) {
 	return out
 }
 
-// mark numbers the choices of each group and checks the first of each, or what was chosen.
-func (f *form) mark(chosen url.Values) {
+// selectChoices gives each choice an id, and selects the chosen one, or else the first, of each group.
+func (f *form) selectChoices(chosen url.Values) {
 	for _, g := range []struct {
 		name  string
 		lists [][]choice
@@ -162,8 +162,8 @@ func (f *form) mark(chosen url.Values) {
 	}
 }
 
-// spell is the style that shows the words of what is chosen: it works without a script.
-func (f *form) spell() string {
+// sentenceCSS returns the CSS that shows the words of the selected choices without a script.
+func (f *form) sentenceCSS() string {
 	var rules []string
 	for _, c := range slices.Concat(f.Cohorts, f.Patients, f.Times, f.What, []choice{{ID: "other"}}) {
 		rules = append(rules, fmt.Sprintf("form:has(#%s:checked) .%s", c.ID, c.ID))
@@ -176,39 +176,39 @@ type askPage struct {
 	Form  form
 	Typed url.Values
 	Wrong *querier.Why // what is wrong with Typed
-	Left  *proposal    // what its answer would leave out
+	Left  *proposal    // set if the result would be partial
 	Tasks []task
 	Due   []entry
 }
 
-// proposal is a question that waits for a yes, as its answer would not be about all.
+// proposal is a query that needs confirmation because its result would be partial.
 type proposal struct {
 	*querier.Forecast
 	Action  string     // where its form goes
-	Typed   url.Values // with the yes
-	Earlier string     // her answer that has most of it; "" if little is missing
+	Typed   url.Values // the form's values, with the confirmation
+	Earlier string     // id of the querier's own overlapping result; "" if little is suppressed
 }
 
-func (s *server) askPage(w http.ResponseWriter, typed url.Values, wrong *querier.Why, left *proposal) {
+func (s *server) renderAskPage(w http.ResponseWriter, typed url.Values, wrong *querier.Why, left *proposal) {
 	cluster, _ := s.desk.roster()
 	p := s.tasksPage()
 	p.Form, p.Typed, p.Wrong, p.Left = formOf(cluster, s.desk.querier.ID), typed, wrong, left
 	if p.Today { // single patients have pages of their own, which lead here
 		p.Form.Patients = slices.DeleteFunc(p.Form.Patients, func(c choice) bool { return c.Value != typed.Get("whom") })
 	}
-	p.Form.mark(typed)
-	entries, err := s.desk.entries()
+	p.Form.selectChoices(typed)
+	entries, err := s.desk.listEntries()
 	if err != nil {
-		s.log.Warn("earlier questions not read", "err", err)
+		s.log.Warn("cannot read the stored queries", "err", err)
 	}
-	p.Due = due(entries, time.Now())
+	p.Due = dueReminders(entries, time.Now())
 	if wrong != nil {
 		w.WriteHeader(http.StatusUnprocessableEntity)
 	}
 	s.render(w, "ask", p)
 }
 
-// typedForm reads what the page sent as the command line reads its flags.
+// typedForm converts the posted values into a [query.Form].
 func typedForm(v url.Values) query.Form {
 	f := query.Form{Statistic: v.Get("what"), Signal: string(stat.RR), Window: v.Get("window")}
 	kind, id, _ := strings.Cut(v.Get("whom"), " ")
@@ -223,55 +223,55 @@ func typedForm(v url.Values) query.Form {
 	return f
 }
 
-func (s *server) ask(w http.ResponseWriter, r *http.Request) {
+func (s *server) submitForm(w http.ResponseWriter, r *http.Request) {
 	now := time.Now().Truncate(time.Second)
 	f := typedForm(r.PostForm)
 	question, err := f.Ask(now)
 	if err != nil {
-		s.askPage(w, r.PostForm, whyOf(err), nil)
+		s.renderAskPage(w, r.PostForm, whyOf(err), nil)
 		return
 	}
-	s.propose(w, r, report.NameOf(question.Question.Statistic, stat.RR)+" of "+whomOf(f.Cohort, question.Patients), s.desk.querier.ByHour(question))
+	s.previewAndQueue(w, r, report.NameOf(question.Question.Statistic, stat.RR)+" of "+describeSubject(f.Cohort, question.Patients), s.desk.querier.ByHour(question))
 }
 
-// previewTimeout bounds the wait for what an answer would leave out.
+// previewTimeout bounds the wait for the forecast of a query.
 const previewTimeout = 3 * time.Second
 
-// propose asks a question. If the result would be partial or refused, the querier sees that first
-// and decides. If that cannot be predicted, the page says so while the query runs.
-func (s *server) propose(w http.ResponseWriter, r *http.Request, title string, question querier.Ask) {
+// previewAndQueue queues a query. If the result would be partial or refused, it shows that instead and lets
+// the querier decide. If that cannot be predicted, the page says so while the query runs.
+func (s *server) previewAndQueue(w http.ResponseWriter, r *http.Request, title string, question querier.Ask) {
 	t := &task{Title: title, Statistic: question.Question.Statistic, get: func(ctx context.Context) (*querier.Answer, error) { return s.desk.querier.Answer(ctx, question) }}
 	if r.PostForm.Get("sure") != "" {
-		s.send(w, r, t)
+		s.queueTask(w, r, t)
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), previewTimeout)
 	defer cancel()
 	switch forecast, err := s.desk.preview(ctx, question); {
 	case err != nil && forecast.Unknown == "":
-		s.askPage(w, r.PostForm, whyOf(err), nil)
+		s.renderAskPage(w, r.PostForm, whyOf(err), nil)
 	case forecast.Partial != nil:
 		p := &proposal{Forecast: forecast, Action: r.URL.Path, Typed: maps.Clone(r.PostForm)}
 		p.Typed.Set("sure", "yes")
 		if forecast.LeftOut != nil {
 			p.Earlier = s.desk.readable(forecast.LeftOut.Open())
 		}
-		s.askPage(w, r.PostForm, nil, p)
+		s.renderAskPage(w, r.PostForm, nil, p)
 	default:
 		t.Unknown = forecast.Unknown
-		s.send(w, r, t)
+		s.queueTask(w, r, t)
 	}
 }
 
-// send puts a question to the others and shows how it goes.
-func (s *server) send(w http.ResponseWriter, r *http.Request, t *task) {
-	if !s.desk.ask(t) {
-		s.askPage(w, r.PostForm, &querier.Why{What: "Too many questions wait already", Next: "ask again when some are answered"}, nil)
+// queueTask queues a task and redirects to the page that shows its progress.
+func (s *server) queueTask(w http.ResponseWriter, r *http.Request, t *task) {
+	if !s.desk.enqueue(t) {
+		s.renderAskPage(w, r.PostForm, &querier.Why{What: "Too many questions wait already", Next: "ask again when some are answered"}, nil)
 		return
 	}
 	page := "/ask"
 	if t.Statistic == stat.Course {
-		page = "/" // her patients
+		page = "/" // the page Today
 	}
 	http.Redirect(w, r, page, http.StatusSeeOther)
 }
@@ -281,12 +281,12 @@ type step struct {
 	Icon               template.HTML
 }
 
-// Since is when it was asked.
+// Since returns the time of day at which the task was queued.
 func (t task) Since() string { return t.Asked.Format("15:04:05") }
 
-// Steps are the way of a question that runs, as its asker sees it.
+// Steps returns the steps of a running query with their states, or nil once it has ended.
 func (t task) Steps() []step {
-	if !t.open() {
+	if !t.isPending() {
 		return nil
 	}
 	p := t.Progress
@@ -304,7 +304,7 @@ func (t task) Steps() []step {
 		steps[2].Text = "Disclosure control decides what the result must leave out."
 	}
 	done := map[querier.Stage]int{querier.Registered: 1, querier.Answering: 1, querier.Replanning: 2, querier.Opening: 3, querier.Closed: 4}[p.Stage]
-	if t.Statistic == stat.Course { // nothing is added
+	if t.Statistic == stat.Course { // a course is not aggregated
 		steps[1] = step{Title: "Gateways seal", Text: "Each its own patients’ day, for you alone."}
 		steps = slices.Delete(steps, 3, 4)
 		done = min(done, 3)
@@ -322,28 +322,28 @@ func (t task) Steps() []step {
 	return steps
 }
 
-// words is the style that spells the question out: what may be asked decides it.
-func (s *server) words(w http.ResponseWriter, _ *http.Request) {
+// serveSentenceCSS serves the style sheet that spells out the query. It depends on the policy.
+func (s *server) serveSentenceCSS(w http.ResponseWriter, _ *http.Request) {
 	cluster, _ := s.desk.roster()
 	f := formOf(cluster, s.desk.querier.ID)
-	f.mark(nil)
+	f.selectChoices(nil)
 	w.Header().Set("Content-Type", "text/css; charset=utf-8")
-	_, _ = w.Write([]byte(f.spell()))
+	_, _ = w.Write([]byte(f.sentenceCSS()))
 }
 
-// progress is the part of a page that changes by itself.
-func (s *server) progress(w http.ResponseWriter, _ *http.Request) {
+// serveProgress serves the part of a page that the script refreshes.
+func (s *server) serveProgress(w http.ResponseWriter, _ *http.Request) {
 	s.render(w, "progress", s.tasksPage())
 }
 
-// tasksPage is a page about the newest question.
+// tasksPage returns a page with the current tasks, titled after the newest.
 func (s *server) tasksPage() askPage {
-	tasks := s.desk.now()
+	tasks := s.desk.currentTasks()
 	p := askPage{frame: s.frame("Ask"), Tasks: tasks}
 	if len(tasks) > 0 {
 		p.Title = tasks[0].Heading()
 	}
-	if slices.ContainsFunc(tasks, task.open) {
+	if slices.ContainsFunc(tasks, task.isPending) {
 		p.Every, p.Renew = 1, "/progress"
 	}
 	return p

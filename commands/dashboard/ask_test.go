@@ -16,12 +16,12 @@ func TestForm(t *testing.T) {
 		{Querier: "dr-b", Statistics: []string{"series"}, Patients: []string{"p-1", "p-10", "p-2"}},
 	}}
 	f := formOf(c, "dr-a")
-	f.mark(nil)
+	f.selectChoices(nil)
 	if len(f.Cohorts) != 1 || f.Cohorts[0].Title != "Ward-a together" || len(f.Patients) != 0 || len(f.What) != 2 || f.What[1].Value != "mean" || f.Fewest != 3 || f.Purpose != "For treatment" {
 		t.Errorf("dr-a is offered %+v", f)
 	}
-	if !f.What[0].Checked || f.What[1].Checked || !strings.Contains(f.spell(), "form:has(#what1:checked) .what1") {
-		t.Errorf("marked %+v, spelled by %s", f.What, f.spell())
+	if !f.What[0].Checked || f.What[1].Checked || !strings.Contains(f.sentenceCSS(), "form:has(#what1:checked) .what1") {
+		t.Errorf("marked %+v, spelled by %s", f.What, f.sentenceCSS())
 	}
 	if f := formOf(c, "dr-b"); f.Patients[1].Title != "p-2" || f.Patients[2].Title != "p-10" {
 		t.Errorf("dr-b is offered patients out of order: %+v", f.Patients)

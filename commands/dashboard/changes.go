@@ -13,19 +13,19 @@ import (
 	"statnet/internal/report/chart"
 )
 
-// compared says of each answer how it differs from that about the time before.
-func compared(entries []entry) []entry {
+// addChanges sets the Change of each entry, relative to the same query's previous window.
+func addChanges(entries []entry) []entry {
 	ordered := byWindow(entries)
 	for i, e := range ordered {
 		if before := slices.IndexFunc(ordered[i+1:], func(o *entry) bool { return o.key == e.key }); before >= 0 {
-			e.Change, e.moved = change(*ordered[i+1+before], *e)
+			e.Change, e.moved = describeChange(*ordered[i+1+before], *e)
 		}
 	}
 	return entries
 }
 
-// byWindow are the answers whose window begins latest first, whenever they were asked for;
-// of the same window that asked for last.
+// byWindow returns the entries that have a page, ordered by the start of their window and then by
+// the time of the query, newest first.
 func byWindow(entries []entry) (out []*entry) {
 	for i := range entries {
 		if entries[i].Readable() {
@@ -38,10 +38,10 @@ func byWindow(entries []entry) (out []*entry) {
 	return out
 }
 
-// figure is the number by which answers are compared, the first one. An answer that could
-// not be judged has none, nor has one that is only a bound ("at least 9.0"). Kept answers, those
-// of every release, hold their figures as text.
-func (e entry) figure() (f report.Figure, x float64, ok bool) {
+// firstFigure returns the first figure, by which results are compared. ok is false if the rhythm could
+// not be judged, or the figure is only a bound ("at least 9.0"). Stored pages of every release hold
+// their figures as text.
+func (e entry) firstFigure() (f report.Figure, x float64, ok bool) {
 	if !e.Readable() || len(e.Shown.Page.Figures) == 0 || e.Shown.Page.Finding != nil && e.Shown.Page.Finding.Unjudged {
 		return f, 0, false
 	}
@@ -50,12 +50,12 @@ func (e entry) figure() (f report.Figure, x float64, ok bool) {
 	return f, x, err == nil
 }
 
-// change says how the first number of after moved, and how much time both windows have in common.
-// Answers from different numbers of patients are about different hearts. moved is false if the
-// number is the same, or cannot be compared.
-func change(before, after entry) (text string, moved bool) {
-	is, y, ok := after.figure()
-	was, x, both := before.figure()
+// describeChange says how the first figure has moved from before to after, and how much their windows
+// overlap. Results from different numbers of patients are not compared. moved is false if the
+// figure is unchanged or cannot be compared.
+func describeChange(before, after entry) (text string, moved bool) {
+	is, y, ok := after.firstFigure()
+	was, x, both := before.firstFigure()
 	switch {
 	case !ok || !both || is.Name != was.Name:
 		return "", false
@@ -77,19 +77,19 @@ func change(before, after entry) (text string, moved bool) {
 	return text, x != y
 }
 
-// news is a question whose latest window has another answer than the one before.
+// news is a query whose result for the latest window differs from the one before.
 type news struct {
 	Title, Value, Unit, Text string
 	Look                     bool
 	Trend                    template.HTML
 }
 
-// newsOf lists at most three, those to look at first.
+// newsOf returns at most three changes, those with a finding first.
 func newsOf(entries []entry) (out []news) {
 	seen := map[string]bool{}
 	ordered := byWindow(entries)
 	for i, e := range ordered {
-		f, _, _ := e.figure()
+		f, _, _ := e.firstFigure()
 		if seen[e.key] || e.Shown.Page.Stopped() {
 			continue
 		}
@@ -99,7 +99,7 @@ func newsOf(entries []entry) (out []news) {
 		}
 		var values []float64
 		for _, old := range slices.Backward(ordered[i:]) {
-			if was, x, ok := old.figure(); ok && was.Name == f.Name && old.key == e.key && old.Shown.Page.Whom == e.Shown.Page.Whom {
+			if was, x, ok := old.firstFigure(); ok && was.Name == f.Name && old.key == e.key && old.Shown.Page.Whom == e.Shown.Page.Whom {
 				values = append(values, x)
 			}
 		}
@@ -110,7 +110,7 @@ func newsOf(entries []entry) (out []news) {
 	return out[:min(3, len(out))]
 }
 
-// trueFirst compares as cmp.Compare does.
+// trueFirst is a comparison function that sorts true before false.
 func trueFirst(a, b bool) int {
 	switch {
 	case a == b:

@@ -26,33 +26,33 @@ func TestChange(t *testing.T) {
 		{"9 of 9 patients", "6 of 9 patients", "73", "76", "other patients: not comparable"},
 		{"p", "p", "–", "76", ""},
 	} {
-		got, moved := change(at(day.AddDate(0, 0, -1), "", tt.whomThen, tt.then, false), at(day, "", tt.whomNow, tt.now, false))
+		got, moved := describeChange(at(day.AddDate(0, 0, -1), "", tt.whomThen, tt.then, false), at(day, "", tt.whomNow, tt.now, false))
 		if got != tt.want || moved != strings.Contains(tt.want, " from ") {
 			t.Errorf("%+v: %q, moved %t", tt, got, moved)
 		}
 	}
 	for apart, want := range map[time.Duration]string{0: "up from 73 /min; the same hours", 30 * time.Minute: "up from 73 /min; 90 min in common", 118 * time.Minute: "up from 73 /min", 2 * time.Hour: "up from 73 /min"} {
-		if got, _ := change(at(day, "", "p", "73", false), at(day.Add(apart), "", "p", "76", false)); got != want {
+		if got, _ := describeChange(at(day, "", "p", "73", false), at(day.Add(apart), "", "p", "76", false)); got != want {
 			t.Errorf("%v later: %q, want %q", apart, got, want)
 		}
 	}
 	other := at(day.AddDate(0, 0, -1), "", "p", "95.8", false)
 	other.Shown.Page.Figures[0].Name = "Irregular rhythm"
-	if got, _ := change(other, at(day, "", "p", "76", false)); got != "" {
+	if got, _ := describeChange(other, at(day, "", "p", "76", false)); got != "" {
 		t.Errorf("an answer without that figure: %q", got)
 	}
 	other.Shown.Page.Figures = append(other.Shown.Page.Figures, report.Figure{Name: "Mean heart rate", Value: "73", Unit: "/min"})
-	if got, _ := change(other, at(day, "", "p", "76", false)); got != "" {
+	if got, _ := describeChange(other, at(day, "", "p", "76", false)); got != "" {
 		t.Errorf("a figure that stood second: %q", got)
 	}
 	newer, older := at(day, "k", "p", "76", false), at(day.AddDate(0, 0, -1), "k", "p", "73", false)
 	unjudged := at(day, "k", "p", "40", false)
 	unjudged.Shown.Page.Finding = &report.Finding{Unjudged: true}
-	first, _ := change(unjudged, newer)
-	if then, _ := change(older, unjudged); first != "" || then != "" {
+	first, _ := describeChange(unjudged, newer)
+	if then, _ := describeChange(older, unjudged); first != "" || then != "" {
 		t.Errorf("an answer that could not be judged: %q, %q", first, then)
 	}
-	newer.Change, newer.moved = change(older, newer)
+	newer.Change, newer.moved = describeChange(older, newer)
 	newer.Shown.Page.Figures[0].Note = "without 26 % of the beats"
 	if n := newsOf([]entry{unjudged, newer, older}); len(n) != 0 {
 		t.Errorf("the latest answer could not be judged, and the one before is news: %+v", n)
@@ -72,7 +72,7 @@ func TestTheOrderOfWindows(t *testing.T) {
 	}
 	first := about(four, four.Add(time.Hour), "95.8")                      // 02:00 to 04:00
 	second := about(four.Add(-2*time.Hour), four.Add(61*time.Minute), "0") // 00:00 to 02:00
-	entries := compared([]entry{second, first})
+	entries := addChanges([]entry{second, first})
 	if entries[0].Change != "" || entries[1].Change != "up from 0 /min" {
 		t.Errorf("changes %q and %q, want none and a rise", entries[0].Change, entries[1].Change)
 	}
@@ -98,7 +98,7 @@ func TestDue(t *testing.T) {
 		{"another question on Monday", []entry{at(monday, "other", "p", "74", false), asked}, monday.AddDate(0, 0, 3), 1},
 		{"a week later", []entry{at(monday, "k", "p", "74", false), asked}, monday.AddDate(0, 0, 7), 1},
 	} {
-		if got := due(tt.entries, tt.now); len(got) != tt.want {
+		if got := dueReminders(tt.entries, tt.now); len(got) != tt.want {
 			t.Errorf("%s: %d due, want %d", tt.name, len(got), tt.want)
 		}
 	}

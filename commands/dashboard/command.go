@@ -15,18 +15,18 @@ import (
 	"statnet/internal/node"
 )
 
-// Command is `statnet dashboard`.
+// Command returns the command `statnet dashboard`.
 func Command() *cobra.Command {
 	var port uint16
 	var browser bool
 	cmd := &cobra.Command{
 		Use:   "dashboard",
-		Short: "Ask, read answers and see the patches in a browser",
-		Long: `Shows pages on this computer, for its own browser: a question in plain words, what became of earlier ones, and how every
-gateway and patch is. Answers are checked and opened here, as by statnet query; nothing about them leaves this computer.
-The address that it prints works once, for one browser. When that one was closed, open http://127.0.0.1 with its port again:
-a new address is printed here. Ctrl-C ends it; a question that was asked runs on, and its answer is fetched next time. For
-operators: the gateways and patches alone.`,
+		Short: "Run queries and monitor patients in a web browser",
+		Long: `Serves a dashboard on 127.0.0.1: your patients by urgency, a form for queries, earlier results, and the state of every
+gateway and patch. Results are verified and decrypted on this computer, as by statnet query, and do not leave it.
+The printed address works once, for one browser. If that browser was closed, open http://127.0.0.1 with the same port:
+a new address is then printed here. Ctrl-C stops the dashboard; a running query continues, and its result can be fetched
+later. Operators see only the gateways and patches.`,
 		Example: `  statnet dashboard
   statnet dashboard --port 7080 --browser=false`,
 		Args: cobra.NoArgs,
@@ -41,14 +41,14 @@ operators: the gateways and patches alone.`,
 				return cli.Usagef("statnet dashboard --help", "--port %d: %v; 0 finds a free one", port, err)
 			}
 			defer lis.Close()
-			s, err := open(n, lis.Addr().String(), func(address string) { fmt.Fprintf(cmd.OutOrStdout(), "open %s\n", address) })
+			s, err := newServer(n, lis.Addr().String(), func(address string) { fmt.Fprintf(cmd.OutOrStdout(), "open %s\n", address) })
 			if err != nil {
 				return n.Explain(err)
 			}
 			defer s.desk.ledger.Close()
 			address := s.entrance()
 			if browser && cli.IsTerminal(cmd.ErrOrStderr()) {
-				show(filepath.Join(n.Config.DataDir, "dashboard.html"), address)
+				openBrowser(filepath.Join(n.Config.DataDir, "dashboard.html"), address)
 			}
 			return s.Run(cmd.Context(), lis)
 		},
@@ -58,12 +58,13 @@ operators: the gateways and patches alone.`,
 	return cmd
 }
 
-// show opens the browser. The address opens everything, and other users of this computer
-// see the arguments of a command: so the browser gets a file that only its user can read.
-func show(file, address string) {
+// openBrowser opens the browser at address. The address grants access, and other users of the computer can
+// see a command's arguments. The browser therefore gets a redirecting file that only its user can
+// read.
+func openBrowser(file, address string) {
 	page := fmt.Sprintf("<!doctype html><meta charset=utf-8><meta http-equiv=refresh content=\"0;url=%s\"><title>statnet</title>", address)
 	if disk.WriteFile(file, []byte(page)) != nil {
-		return // the address stands on the terminal
+		return // the address is also printed
 	}
 	command := []string{"xdg-open"}
 	switch runtime.GOOS {

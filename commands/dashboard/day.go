@@ -14,26 +14,26 @@ import (
 	"statnet/stat"
 )
 
-// day is an answer about a doctor's patients, with what she knows of them herself.
+// day is the result of a course, joined with the doctor's own names and readings.
 type day struct {
 	entry
 	Patients []patient // by urgency
-	Trouble  []string  // with her own files
-	Of       string    // ends the addresses of its pages; empty: it is that of Today
+	Trouble  []string  // errors in reading names.csv and read.json
+	Of       string    // query string of its pages' addresses; empty for the page Today
 }
 
-// From and To are those of the window, in her own time.
+// From returns the start of the window in the local time zone.
 func (d day) From() time.Time { return time.Unix(int64(d.Record.From), 0) }
 
-// To is the end of the window.
+// To returns the end of the window in the local time zone.
 func (d day) To() time.Time { return time.Unix(int64(d.Record.To), 0) }
 
-// Window says which time the answer is about.
+// Window describes the window.
 func (d day) Window() string {
 	return d.From().Format("Mon 2 Jan, 15:04") + " to " + d.To().Format("Mon 2 Jan 2006, 15:04 MST")
 }
 
-// Old warns that the answer is not about today; else it is empty.
+// Old returns a warning if the window ended at least 12 hours ago, and otherwise "".
 func (d day) Old() string {
 	if hours := int(time.Since(d.To()).Hours()); hours >= 12 {
 		return fmt.Sprintf("%d hours old: ask again", hours)
@@ -41,7 +41,7 @@ func (d day) Old() string {
 	return ""
 }
 
-// Home is the address of the list of its patients.
+// Home returns the address of the list of its patients.
 func (d day) Home() string {
 	if d.Of == "" {
 		return "/"
@@ -49,7 +49,7 @@ func (d day) Home() string {
 	return "/answers/" + d.ID
 }
 
-// Page is what is told of every answer.
+// Page returns the stored page, or the zero value if there is none.
 func (d day) Page() report.Page {
 	if d.Shown.Page == nil {
 		return report.Page{}
@@ -57,8 +57,8 @@ func (d day) Page() report.Page {
 	return *d.Shown.Page
 }
 
-// in counts the patients of a group.
-func (d day) in(group int) (n int) {
+// countIn counts the patients of a group.
+func (d day) countIn(group int) (n int) {
 	for _, p := range d.Patients {
 		if p.group() == group {
 			n++
@@ -67,9 +67,9 @@ func (d day) in(group int) (n int) {
 	return n
 }
 
-// Heading says what there is to do.
+// Heading returns the heading, which counts the patients who need attention.
 func (d day) Heading() string {
-	look, dark, all := d.in(lookFirst), d.in(unjudged), cli.Count(len(d.Patients), "patient")
+	look, dark, all := d.countIn(lookFirst), d.countIn(unjudged), cli.Count(len(d.Patients), "patient")
 	switch {
 	case look > 0:
 		return fmt.Sprintf("%d of %s to look at", look, all)
@@ -79,22 +79,22 @@ func (d day) Heading() string {
 	return "Nothing new in " + all
 }
 
-// named lists the patients whose course a doctor may ask for in one question. A question must
-// fit one rule of the policy: of several, that which names most.
-func named(c *config.Cluster, id string) (patients []string) {
+// nameablePatients returns the patients whose courses a querier may request in one query. A query must fit one
+// rule of the policy, so it takes the rule that names the most.
+func nameablePatients(c *config.Cluster, id string) (patients []string) {
 	for _, r := range c.Rules(id) {
 		if len(r.Patients) > len(patients) && slices.Contains(r.Signals, string(stat.RR)) && fsm.Covers(r, stat.Question{Statistic: stat.Course, Signal: stat.RR}) {
 			patients = r.Patients
 		}
 	}
-	return slices.Compact(slices.SortedFunc(slices.Values(patients), inOrder))
+	return slices.Compact(slices.SortedFunc(slices.Values(patients), compareNatural))
 }
 
-// newestDay is the last answer about as many of the patients as any.
+// newestDay returns the newest of the courses that include the most of the given patients.
 func newestDay(entries []entry, patients []string) (out entry, ok bool) {
 	most := 0
 	for _, e := range entries {
-		n := 1 // one that nobody may be named of any more
+		n := 1 // so that a course counts even if none of its patients may be named now
 		for _, p := range e.Patients {
 			if slices.Contains(patients, p) {
 				n++
@@ -109,8 +109,8 @@ func newestDay(entries []entry, patients []string) (out entry, ok bool) {
 
 func (e entry) isCourse() bool { return e.Record.Statistic == string(stat.Course) }
 
-// day reads an answer with all that it says of each patient.
-func (d *desk) day(e entry) (day, error) {
+// loadDay loads a course with all its patients, ordered by urgency.
+func (d *desk) loadDay(e entry) (day, error) {
 	whole, err := d.querier.Shown(e.Kept)
 	if err != nil {
 		return day{}, err
@@ -132,7 +132,7 @@ func (d *desk) day(e entry) (day, error) {
 	return out, nil
 }
 
-// summaryOf is what the list of answers says of a course.
+// summaryOf returns the page that stands for a course in the list of results.
 func summaryOf(s querier.Shown) *report.Page {
 	look := 0
 	for _, c := range s.Courses {

@@ -30,10 +30,10 @@ const (
 	failed   = "failed"
 )
 
-// headings begin what a page says of a task.
+// headings holds the prefix of a task's heading for each state.
 var headings = map[string]string{waiting: "Waiting for the one before: ", running: "Running: ", answered: "Answered: ", failed: "No answer: "}
 
-// task is a question that was asked, or an answer that is fetched, since the dashboard began.
+// task is a query that was started, or a result that was fetched, since the dashboard began.
 type task struct {
 	Number    int
 	Title     string
@@ -41,19 +41,19 @@ type task struct {
 	Asked     time.Time
 	State     string
 	Progress  querier.Progress
-	ID        string       // of the question, once it is known
+	ID        string       // of the query, once it is known
 	Unknown   string       // why the preview could not predict the verdict
 	Why       *querier.Why // if it failed
 	get       func(context.Context) (*querier.Answer, error)
 }
 
-// Heading is what a page says of it.
+// Heading returns the task's state and title.
 func (t task) Heading() string { return headings[t.State] + t.Title }
 
-// open reports whether there is still to come something of it.
-func (t task) open() bool { return t.State == waiting || t.State == running }
+// isPending reports whether the task is waiting or running.
+func (t task) isPending() bool { return t.State == waiting || t.State == running }
 
-// desk asks one question after the other: a querier follows one copy of the ledger.
+// desk runs queries one at a time, because a [querier.Querier] is not safe for concurrent use.
 type desk struct {
 	node     *node.Node
 	ledger   *chain.Follower
@@ -64,8 +64,8 @@ type desk struct {
 	mu      sync.Mutex
 	tasks   []*task                        // newest first; guarded by mu
 	number  int                            // of the last task; guarded by mu
-	courses bool                           // there is an answer about single patients; guarded by mu
-	seen    map[record.Hash]*querier.Shown // what a list says of answers; guarded by mu
+	courses bool                           // a course is stored; guarded by mu
+	seen    map[record.Hash]*querier.Shown // summaries of results for the list; guarded by mu
 }
 
 // openDesk opens a copy of the ledger of its own, so that other commands can run beside it.
@@ -83,27 +83,27 @@ func openDesk(n *node.Node) (*desk, error) {
 	return d, nil
 }
 
-// run works off the questions until ctx ends.
+// run executes queued tasks until ctx is done.
 func (d *desk) run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case t := <-d.queue:
-			d.do(ctx, t)
+			d.runTask(ctx, t)
 		}
 	}
 }
 
-// stopped explains why the ledger cannot be followed any more.
-func (d *desk) stopped(err error) error {
+// explainLedgerError explains why the ledger cannot be followed any more.
+func (d *desk) explainLedgerError(err error) error {
 	if !errors.Is(err, chain.ErrFork) {
 		return d.node.Explain(err)
 	}
 	return d.node.Forked(d.ledger, err)
 }
 
-// roster is who takes part and what the policy allows, as the ledger has it now.
+// roster returns the current roster and policy, from the ledger if it has any records.
 func (d *desk) roster() (cluster *config.Cluster, patches status.Sources) {
 	cluster = d.node.Cluster
 	d.ledger.View(func(s *fsm.State) {
@@ -114,56 +114,57 @@ func (d *desk) roster() (cluster *config.Cluster, patches status.Sources) {
 	return cluster, patches
 }
 
-// named are the patients whose day the doctor may ask about in one question.
-func (d *desk) named() []string {
+// nameablePatients returns the patients whose courses the querier may request in one query.
+func (d *desk) nameablePatients() []string {
 	cluster, _ := d.roster()
-	return named(cluster, d.querier.ID)
+	return nameablePatients(cluster, d.querier.ID)
 }
 
-// aboutPatients reports whether there is a page about a doctor's own patients.
-func (d *desk) aboutPatients() bool {
+// hasTodayPage reports whether the page Today exists: the querier may request a course, or has one
+// stored.
+func (d *desk) hasTodayPage() bool {
 	if d.querier == nil {
 		return false
 	}
-	may := len(d.named()) > 0
+	may := len(d.nameablePatients()) > 0
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return may || d.courses
 }
 
-// ask puts a question to the others; false if too many wait. What has ended before goes
-// off the page: it is in the list of answers.
-func (d *desk) ask(t *task) bool {
+// enqueue queues a task and reports whether the queue had room. It drops the finished tasks, which the
+// list of results shows.
+func (d *desk) enqueue(t *task) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	t.Number, t.Asked, t.State = d.number+1, time.Now(), waiting
 	select {
 	case d.queue <- t:
 		d.number++
-		d.tasks = slices.Insert(slices.DeleteFunc(d.tasks, func(t *task) bool { return !t.open() }), 0, t)
+		d.tasks = slices.Insert(slices.DeleteFunc(d.tasks, func(t *task) bool { return !t.isPending() }), 0, t)
 		return true
 	default:
 		return false
 	}
 }
 
-// preview predicts the verdict on a query. The desk's querier may be asking
-// another one meanwhile.
+// preview predicts the verdict on a query. It uses a querier of its own, because the desk's may be
+// busy.
 func (d *desk) preview(ctx context.Context, ask querier.Ask) (*querier.Forecast, error) {
 	q := querier.New(d.node, d.ledger)
 	q.Verifiers = d.querier.Verifiers
 	return q.Preview(ctx, ask)
 }
 
-// readable is the id of a question if its answer can be read here, else "".
+// readable returns id if that query's outcome is stored here, and otherwise "".
 func (d *desk) readable(id string) string {
-	if k, err := d.querier.Find(id); err != nil || d.shown(k) == nil {
+	if k, err := d.querier.Find(id); err != nil || d.cachedSummary(k) == nil {
 		return ""
 	}
 	return id
 }
 
-func (d *desk) do(ctx context.Context, t *task) {
+func (d *desk) runTask(ctx context.Context, t *task) {
 	set := func(change func()) {
 		d.mu.Lock()
 		defer d.mu.Unlock()
@@ -183,15 +184,16 @@ func (d *desk) do(ctx context.Context, t *task) {
 	})
 }
 
-// instead of a command that an error proposes: nothing can be typed on a page.
-var instead = map[cli.Code]string{
-	cli.NotAuthorised: "ask an operator for leave to ask this",
+// plainAdvice holds, by exit code, the advice that replaces a command, which the dashboard's user
+// cannot run.
+var plainAdvice = map[cli.Code]string{
+	cli.NotAuthorised: "ask an operator for permission",
 	cli.Refused:       "ask something else that is offered here",
-	cli.Unavailable:   "see under Ward what is away, and ask again",
+	cli.Unavailable:   "see under Ward what is offline, and ask again",
 	cli.Interrupted:   "fetch its answer under Answers",
 }
 
-// whyOf is an error for somebody who has seen no command line.
+// whyOf words an error for a user who does not know the command line.
 func whyOf(err error) *querier.Why {
 	var known *cli.Error
 	if !errors.As(err, &known) {
@@ -201,13 +203,13 @@ func whyOf(err error) *querier.Why {
 	if known.Code == cli.Usage {
 		why.Cause, why.Next = "", ""
 	} else if strings.Contains(why.Next, "statnet ") {
-		why.Next = instead[known.Code]
+		why.Next = plainAdvice[known.Code]
 	}
 	return why
 }
 
-// now is a copy of the tasks.
-func (d *desk) now() (out []task) {
+// currentTasks returns a copy of the tasks, newest first.
+func (d *desk) currentTasks() (out []task) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, t := range d.tasks {
@@ -216,9 +218,9 @@ func (d *desk) now() (out []task) {
 	return out
 }
 
-// shown is what a list says of an answer; nil if nobody has looked yet. Of hundreds of
-// answers only the new ones are read.
-func (d *desk) shown(k querier.Kept) *querier.Shown {
+// cachedSummary returns the summary of a query's outcome for the list, or nil if none is stored. It caches
+// results, so that a list of hundreds reads only the new ones.
+func (d *desk) cachedSummary(k querier.Kept) *querier.Shown {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if s := d.seen[k.ID]; s != nil {
@@ -232,7 +234,7 @@ func (d *desk) shown(k querier.Kept) *querier.Shown {
 		d.courses = true
 		s.Page, s.Courses = summaryOf(s), nil
 	}
-	if p := s.Page; p != nil && !p.Stopped() { // the others may still get an answer
+	if p := s.Page; p != nil && !p.Stopped() { // a failed query may still be fetched again
 		d.seen[k.ID] = &querier.Shown{From: s.From, To: s.To, Page: &report.Page{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures}}
 	}
 	return &s

@@ -32,9 +32,9 @@ func TestNoCommandLine(t *testing.T) {
 		{ask(query.Form{Statistic: "mean", Signal: "rr", Window: "24h", From: "1h"}), "24h and from, to: give the one or the others", "", ""},
 		{snap(time.Hour, 2*time.Hour), "lies in the future, e.g. 24h", "", ""},
 		{snap(-5*time.Minute, 0), "ended at least 3m ago, e.g. 1h", "", ""},
-		{snap(-500*24*time.Hour, 0), "499 days are too long, at most 455, e.g. 24h", "", instead[cli.Refused]},
+		{snap(-500*24*time.Hour, 0), "499 days are too long, at most 455, e.g. 24h", "", plainAdvice[cli.Refused]},
 		{&cli.Error{Code: cli.Unavailable, What: "the ledger is not available", Cause: "1 of 3 verifiers reachable", Next: "statnet status shows which nodes to start"},
-			"the ledger is not available", "1 of 3 verifiers reachable", "see under Ward what is away, and ask again"},
+			"the ledger is not available", "1 of 3 verifiers reachable", "see under Ward what is offline, and ask again"},
 		{&cli.Error{Code: cli.Refused, What: "cohort too small", Cause: "only 2 patients", Next: "ask about a larger cohort"}, "cohort too small", "only 2 patients", "ask about a larger cohort"},
 		{&cli.Error{Code: cli.Unavailable, What: "query 0eabf8ec: no_answers", Cause: "gw-1: declined_no_data", Next: "ask about another time", Err: &querier.Plain{Text: "Nothing was recorded at that time"}},
 			"Nothing was recorded at that time", "", "ask about another time"},
@@ -53,15 +53,15 @@ func TestNoCommandLine(t *testing.T) {
 // TestTasks: what has ended stands on the page until the next question, and a queue has an end.
 func TestTasks(t *testing.T) {
 	d := &desk{queue: make(chan *task, 2)}
-	if !d.ask(&task{Title: "first"}) || !d.ask(&task{Title: "second"}) || d.ask(&task{Title: "third"}) {
+	if !d.enqueue(&task{Title: "first"}) || !d.enqueue(&task{Title: "second"}) || d.enqueue(&task{Title: "third"}) {
 		t.Error("want room for two questions")
 	}
 	(<-d.queue).State = answered
-	if !d.ask(&task{Title: "fourth"}) {
+	if !d.enqueue(&task{Title: "fourth"}) {
 		t.Error("no room after one was answered")
 	}
 	var titles []string
-	for _, task := range d.now() {
+	for _, task := range d.currentTasks() {
 		titles = append(titles, task.Title)
 	}
 	if got := strings.Join(titles, ", "); got != "fourth, second" {
@@ -77,7 +77,7 @@ func TestListedAnswers(t *testing.T) {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if s.desk.shown(k) != nil {
+	if s.desk.cachedSummary(k) != nil {
 		t.Error("an answer that nobody has read")
 	}
 	for _, tt := range []struct{ text, want string }{
@@ -86,7 +86,7 @@ func TestListedAnswers(t *testing.T) {
 		{`{"page":{"Badge":{"Icon":"ok"},"Whom":"read again"}}`, "9 patients"},
 	} {
 		testkit.Write(t, file, tt.text)
-		if got := s.desk.shown(k); got == nil || got.Page.Whom != tt.want {
+		if got := s.desk.cachedSummary(k); got == nil || got.Page.Whom != tt.want {
 			t.Errorf("after %s: %+v", tt.text, got)
 		}
 	}
@@ -102,7 +102,7 @@ func TestFirstAttemptIsNoFailure(t *testing.T) {
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
 	first, retry := keepDay(t, s, now, courses.Ward), keepDay(t, s, now.Add(5*time.Minute), courses.Ward)
 	testkit.Write(t, filepath.Join(s.desk.querier.Dir, "queries", first, "repeated-as"), retry)
-	if list, err := s.desk.entries(); err != nil || len(list) != 1 || list[0].ID != retry {
+	if list, err := s.desk.listEntries(); err != nil || len(list) != 1 || list[0].ID != retry {
 		t.Errorf("got %d entries, %v; want the retry only", len(list), err)
 	}
 }

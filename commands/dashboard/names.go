@@ -14,25 +14,26 @@ import (
 	"statnet/config"
 )
 
-// namesFile says who patients are. It lies in data_dir, is read for every page, and what it
-// says goes nowhere but there and on paper.
+// namesFile maps pseudonyms to names. It is in the data directory and is read for every page. Its
+// content appears only on the dashboard's pages, and in no export.
 const namesFile = "names.csv"
 
-// maxNames bounds it, in bytes.
+// maxNames bounds the size of namesFile, in bytes.
 const maxNames = 4 << 20
 
-// person is a line of it.
+// person is one row of namesFile.
 type person struct {
 	Name, Born, Place string
 	Known             string // one of knownAF, or a remark
 }
 
-// names are persons by patient, in lower case.
+// names maps pseudonyms, in lower case, to persons.
 type names map[string]person
 
 func (n names) of(patient string) person { return n[strings.ToLower(patient)] }
 
-// readNames reads the file; none is no error. An error comes with those that could be read.
+// readNames reads namesFile at path. A missing file is not an error. With an error it still returns
+// the rows that it could read.
 func readNames(path string) (names, error) {
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -150,7 +151,7 @@ func (l *namesList) addRow(row namesRow) {
 	}
 	if old, known := l.names[patient]; known && old != p {
 		l.report(faultTwice, patient)
-		p = person{} // nobody knows which line is right
+		p = person{} // either line could be wrong
 	}
 	l.names[patient] = p
 }

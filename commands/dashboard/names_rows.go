@@ -131,7 +131,7 @@ func isUniform(rows []namesRow) bool {
 	return len(rows) > 1 && !slices.ContainsFunc(rows, func(r namesRow) bool { return len(r.cells) != len(rows[0].cells) })
 }
 
-// plainText is a file in UTF-8, UTF-16 or Windows-1252, with the line ends of any system.
+// plainText decodes a file in UTF-8, UTF-16 or Windows-1252, and normalises its line ends.
 func plainText(r io.Reader) (string, error) {
 	plain, err := table.Text(io.LimitReader(r, maxNames+1))
 	if err != nil {

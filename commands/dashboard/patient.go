@@ -27,11 +27,12 @@ type patientPage struct {
 	Hatch   template.HTML
 }
 
-// onePatient finds the patient of a request, in the answer that its form or address names or in the newest.
-// A reading names the answer that the doctor saw: a newer one may have events that she has not seen.
-func (s *server) onePatient(w http.ResponseWriter, r *http.Request) (d day, i int, ok bool) {
-	entries, err := s.desk.entries()
-	e, found := newestDay(entries, s.desk.named())
+// findPatient returns the patient that a request names, in the result that its form or address
+// names, or else in the newest. A reading names the result that the doctor saw, because a newer one
+// may have further events. If there is no such patient, it responds with 404.
+func (s *server) findPatient(w http.ResponseWriter, r *http.Request) (d day, i int, ok bool) {
+	entries, err := s.desk.listEntries()
+	e, found := newestDay(entries, s.desk.nameablePatients())
 	of := r.FormValue("of")
 	id := cmp.Or(r.PostFormValue("seen"), of)
 	if j := slices.IndexFunc(entries, func(e entry) bool { return e.ID == id && e.isCourse() && e.Readable() }); id != "" {
@@ -40,10 +41,10 @@ func (s *server) onePatient(w http.ResponseWriter, r *http.Request) (d day, i in
 		}
 	}
 	if err == nil && found {
-		d, err = s.desk.day(e)
+		d, err = s.desk.loadDay(e)
 	}
 	if i = slices.IndexFunc(d.Patients, func(p patient) bool { return p.Patient == r.PathValue("patient") }); err != nil || i < 0 {
-		s.wrong(w, http.StatusNotFound, "Nothing is known of this patient", "No answer on this computer is about a patient of this name. Ask again under Today.")
+		s.renderError(w, http.StatusNotFound, "Nothing is known of this patient", "No answer on this computer is about a patient of this name. Ask again under Today.")
 		return d, i, false
 	}
 	if of != "" {
@@ -52,8 +53,8 @@ func (s *server) onePatient(w http.ResponseWriter, r *http.Request) (d day, i in
 	return d, i, true
 }
 
-func (s *server) patient(w http.ResponseWriter, r *http.Request) {
-	d, i, ok := s.onePatient(w, r)
+func (s *server) servePatient(w http.ResponseWriter, r *http.Request) {
+	d, i, ok := s.findPatient(w, r)
 	if !ok {
 		return
 	}
@@ -65,7 +66,7 @@ func (s *server) patient(w http.ResponseWriter, r *http.Request) {
 	}
 	var err error
 	if p.Holter, err = s.drawHolter(&d, who); err != nil {
-		s.wrong(w, http.StatusInternalServerError, "The patient cannot be shown", err.Error())
+		s.renderError(w, http.StatusInternalServerError, "The patient cannot be shown", err.Error())
 		return
 	}
 	s.render(w, "patient", p)
@@ -93,22 +94,23 @@ func (s *server) drawHolter(d *day, who patient) (template.HTML, error) {
 	return h.HTML()
 }
 
-// read stores what a doctor says of a finding. A form without a note leaves the earlier note.
-func (s *server) read(w http.ResponseWriter, r *http.Request) {
-	d, i, ok := s.onePatient(w, r)
+// storeReading stores a doctor's reading of a finding. A form without a note leaves the earlier note
+// unchanged.
+func (s *server) storeReading(w http.ResponseWriter, r *http.Request) {
+	d, i, ok := s.findPatient(w, r)
 	if !ok {
 		return
 	}
 	who, verdict := d.Patients[i], r.PostFormValue("verdict")
 	j := slices.IndexFunc(who.Found, func(f found) bool { return findingKey(f.Kind) == r.PostFormValue("finding") })
 	if j < 0 || verdict != "" && !slices.Contains(verdicts, verdict) {
-		s.wrong(w, http.StatusUnprocessableEntity, "There is no such finding", "Go back, and read the page again.")
+		s.renderError(w, http.StatusUnprocessableEntity, "There is no such finding", "Go back, and read the page again.")
 		return
 	}
 	f := who.Found[j]
 	note, ok := cleanNote(r.PostFormValue("note"))
 	if !ok {
-		s.wrong(w, http.StatusUnprocessableEntity, "The note is too long", fmt.Sprintf("Your reading was not stored. Go back, and shorten the note to %d characters.", maxNote))
+		s.renderError(w, http.StatusUnprocessableEntity, "The note is too long", fmt.Sprintf("Your reading was not stored. Go back, and shorten the note to %d characters.", maxNote))
 		return
 	}
 	if !r.PostForm.Has("note") && f.Reading != nil {
@@ -117,7 +119,7 @@ func (s *server) read(w http.ResponseWriter, r *http.Request) {
 	err := s.desk.readings.put(reading{Patient: who.Patient, Finding: findingKey(f.Kind), Verdict: verdict, Note: note,
 		Read: time.Now().UTC().Truncate(time.Second), Times: epochsOf(f.Events...)})
 	if err != nil {
-		s.wrong(w, http.StatusInternalServerError, "Your reading was not kept", err.Error())
+		s.renderError(w, http.StatusInternalServerError, "Your reading was not kept", err.Error())
 		return
 	}
 	pane, _ := strconv.Atoi(r.PostFormValue("pane"))

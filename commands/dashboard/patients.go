@@ -11,7 +11,7 @@ import (
 	"statnet/stat"
 )
 
-// patient is one of a doctor's, with what a course says and what she knows herself.
+// patient is one patient's course, joined with the doctor's own names and readings.
 type patient struct {
 	person
 	report.Holter
@@ -19,7 +19,7 @@ type patient struct {
 	Found []found              // most urgent first
 }
 
-// found is the events of one kind that need a look.
+// found groups a patient's events of one kind that need a look.
 type found struct {
 	Kind    event.Kind
 	Events  []stat.Event // most urgent first
@@ -28,7 +28,7 @@ type found struct {
 	Pinned  bool         // neither names.csv nor a reading moves it down
 }
 
-// settles reports whether one of the finding's events is nothing new.
+// settles reports whether one of the finding's events is already known or read.
 func (f found) settles(e stat.Event) bool { return !f.Pinned && (f.Known || f.Reading.covers(e)) }
 
 // isRead reports whether the reading covers all of the finding's events.
@@ -53,7 +53,7 @@ func patientOf(c stat.PatientCourse, who person, read []reading, from, to time.T
 	}
 	for _, e := range events {
 		if p.found(e.Kind) == nil {
-			p.Found = append(p.Found, found{Kind: e.Kind, Reading: find(read, c.Patient, findingKey(e.Kind)),
+			p.Found = append(p.Found, found{Kind: e.Kind, Reading: findReading(read, c.Patient, findingKey(e.Kind)),
 				Known: e.Kind == event.Irregular && who.hasKnownAF(), Pinned: pinned(e.Kind)})
 		}
 		f := p.found(e.Kind)
@@ -83,13 +83,13 @@ func (p patient) found(k event.Kind) *found {
 	return nil
 }
 
-// Title is what a doctor calls her patient.
+// Title returns the patient's name, or the pseudonym if the name is unknown.
 func (p patient) Title() string { return cmp.Or(p.Name, p.Patient) }
 
-// About is what else she knows of him, in a line.
-func (p patient) About() string { return about(p.person.age(p.To), p.Place) }
+// About returns the patient's age and place.
+func (p patient) About() string { return joinDetails(p.person.age(p.To), p.Place) }
 
-// Whole is what identifies a patient, on paper too.
+// Whole returns the details that identify the patient, also in print.
 func (p patient) Whole() string {
 	age := p.person.age(p.To)
 	if age != "" && !strings.HasSuffix(age, p.Born) {
@@ -99,10 +99,10 @@ func (p patient) Whole() string {
 	if p.Name == "" {
 		id = ""
 	}
-	return about(age, p.Place, id)
+	return joinDetails(age, p.Place, id)
 }
 
-func about(parts ...string) string {
+func joinDetails(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " · ")
 }
 
@@ -125,5 +125,5 @@ func (p patient) group() int {
 
 // byUrgency orders patients by what is new, then by what is known or read, then by name.
 func byUrgency(a, b patient) int {
-	return cmp.Or(a.Open.Compare(b.Open), a.Finding.Compare(b.Finding), strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), inOrder(a.Patient, b.Patient))
+	return cmp.Or(a.Open.Compare(b.Open), a.Finding.Compare(b.Finding), strings.Compare(strings.ToLower(a.Name), strings.ToLower(b.Name)), compareNatural(a.Patient, b.Patient))
 }

@@ -31,15 +31,15 @@ func TestProposal(t *testing.T) {
 		s, b := entered(t, "dr-a")
 		typed := url.Values{"whom": {"cohort all"}, "window": {"other"}, "from": {`"><b>`}, "what": {"mean"}, "sure": {"yes"}}
 		w := httptest.NewRecorder()
-		s.askPage(w, typed, nil, &proposal{&querier.Forecast{Partial: &report.Shortfall{Title: "Partial result: covers 16 h."}, LeftOut: &report.LeftOut{Text: "Left out: 2 patients."}}, "/ask", typed, "1f3a"})
-		for _, want := range []string{"<b>Partial result: covers 16 h.</b>", " Left out: 2 patients.", `action="/ask"`,
+		s.renderAskPage(w, typed, nil, &proposal{&querier.Forecast{Partial: &report.Shortfall{Title: "Partial result: covers 16 h."}, LeftOut: &report.LeftOut{Text: "Suppressed: 2 patients."}}, "/ask", typed, "1f3a"})
+		for _, want := range []string{"<b>Partial result: covers 16 h.</b>", " Suppressed: 2 patients.", `action="/ask"`,
 			`name="sure" value="yes"`, `name="whom" value="cohort all"`, `name="from" value="&#34;&gt;&lt;b&gt;"`, `href="/answers/1f3a"`} {
 			if !strings.Contains(w.Body.String(), want) {
 				t.Errorf("the page lacks %s:\n%s", want, w.Body)
 			}
 		}
 		typed.Set("window", "24h")
-		if code, text := b.post("/ask", typed); code != http.StatusSeeOther || len(s.desk.now()) != 1 {
+		if code, text := b.post("/ask", typed); code != http.StatusSeeOther || len(s.desk.currentTasks()) != 1 {
 			t.Errorf("her yes: %d %s", code, text)
 		}
 	})
@@ -110,10 +110,10 @@ func TestPartialResultNeedsConfirmation(t *testing.T) {
 
 		longer := until(released.To + record.WindowGrain)
 		code, page := b.post("/ask", longer)
-		if code != http.StatusOK || len(s.desk.now()) != 0 {
-			t.Fatalf("got status %d and %d queries, want the card and no query:\n%s", code, len(s.desk.now()), page)
+		if code != http.StatusOK || len(s.desk.currentTasks()) != 0 {
+			t.Fatalf("got status %d and %d queries, want the card and no query:\n%s", code, len(s.desk.currentTasks()), page)
 		}
-		for _, want := range []string{card, "<b>Partial result: covers 1 h 5 min for 5 of 6 patients, 1 h for 1.</b>", "Left out: 1 patient", "Ask for the rest"} {
+		for _, want := range []string{card, "<b>Partial result: covers 1 h 5 min for 5 of 6 patients, 1 h for 1.</b>", "Suppressed: 1 patient", "Ask for the rest"} {
 			if !strings.Contains(page, want) {
 				t.Errorf("the page lacks %q:\n%s", want, page)
 			}
@@ -126,12 +126,12 @@ func TestPartialResultNeedsConfirmation(t *testing.T) {
 		if got, want := typedForm(confirmed), typedForm(longer); !reflect.DeepEqual(got, want) {
 			t.Errorf("the card submits %+v, want %+v", got, want)
 		}
-		if code, page := b.post("/ask", confirmed); code != http.StatusSeeOther || len(s.desk.now()) != 1 {
-			t.Errorf("after confirming: got status %d and %d queries, want one query:\n%s", code, len(s.desk.now()), page)
+		if code, page := b.post("/ask", confirmed); code != http.StatusSeeOther || len(s.desk.currentTasks()) != 1 {
+			t.Errorf("after confirming: got status %d and %d queries, want one query:\n%s", code, len(s.desk.currentTasks()), page)
 		}
 
 		code, _ = b.post("/ask", until(released.To))
-		if tasks := s.desk.now(); code != http.StatusSeeOther || len(tasks) != 2 || tasks[0].Unknown != "" {
+		if tasks := s.desk.currentTasks(); code != http.StatusSeeOther || len(tasks) != 2 || tasks[0].Unknown != "" {
 			t.Errorf("a complete result: got status %d and tasks %+v, want it sent at once with a known verdict", code, tasks)
 		}
 	})
@@ -146,7 +146,7 @@ func TestPreviewSaysThatItCannotKnow(t *testing.T) {
 	w := httptest.NewRecorder()
 	r := httptest.NewRequestWithContext(ctx, http.MethodPost, "/ask", nil)
 	r.PostForm = url.Values{"whom": {"cohort all"}, "window": {"24h"}, "what": {"mean"}}
-	s.ask(w, r)
+	s.submitForm(w, r)
 	if page := b.page("/ask"); w.Code != http.StatusSeeOther || !strings.Contains(page, "could not be known in advance: the ledger is not available") {
 		t.Errorf("status %d, page %s", w.Code, page)
 	}

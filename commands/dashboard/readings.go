@@ -30,12 +30,13 @@ func findingKey(k event.Kind) string { return cmp.Or(storedKinds[k], k.String())
 // maxNote bounds the note of a reading, in characters.
 const maxNote = 500
 
-// What she says of them.
+// confirmed is the verdict of a reading that agrees with the finding.
 const confirmed = "confirmed"
 
 var verdicts = []string{confirmed, "not so", "cannot tell"}
 
-// reading is what a doctor said of a finding, and the five minutes in which it was then.
+// reading is a doctor's verdict and note on a finding, with the epochs that the finding covered at
+// that time.
 type reading struct {
 	Patient string      `json:"patient"`
 	Finding string      `json:"finding"`
@@ -81,13 +82,13 @@ func cleanNote(typed string) (note string, ok bool) {
 	return note, utf8.RuneCountInString(note) <= maxNote
 }
 
-// readings are all of them, in a file on this computer.
+// readings is the file that stores all readings on this computer.
 type readings struct {
 	path string
 	mu   sync.Mutex
 }
 
-// all reads the file; none is no error.
+// all returns the stored readings. A missing file is not an error.
 func (r *readings) all() (out []reading, err error) {
 	data, err := os.ReadFile(r.path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -102,7 +103,8 @@ func (r *readings) all() (out []reading, err error) {
 	return out, nil
 }
 
-// put keeps a reading in the place of the earlier one; without verdict and note it takes that back.
+// put replaces the reading of the same patient and finding. A reading without verdict and note only
+// removes the earlier one.
 func (r *readings) put(this reading) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -122,13 +124,13 @@ func (r *readings) put(this reading) error {
 		err = disk.WriteFile(r.path, data)
 	}
 	if err != nil {
-		return fmt.Errorf("keep a reading: %w", err)
+		return fmt.Errorf("store a reading: %w", err)
 	}
 	return nil
 }
 
-// find is the last reading of a patient's finding; nil if there is none.
-func find(all []reading, patient, finding string) *reading {
+// findReading returns the reading of a patient's finding, or nil if there is none.
+func findReading(all []reading, patient, finding string) *reading {
 	i := slices.IndexFunc(all, func(r reading) bool { return r.Patient == patient && r.Finding == finding })
 	if i < 0 {
 		return nil

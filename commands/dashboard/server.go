@@ -1,7 +1,7 @@
-// Package dashboard shows a doctor, in the browser of her own computer, what the command
-// line does: only there an answer can be decrypted. An operator sees the gateways and patches.
+// Package dashboard is the querier's web interface. It is served on the doctor's own computer,
+// because only that computer can decrypt a result. An operator sees only gateways and patches.
 //
-//	browser ─127.0.0.1, one cookie─▶ server ─▶ desk ─one question at a time─▶ querier
+//	browser ─127.0.0.1, one cookie─▶ server ─▶ desk ─one query at a time─▶ querier
 package dashboard
 
 import (
@@ -49,24 +49,24 @@ var pages = template.Must(template.New("").Funcs(template.FuncMap{
 	"pair":       func(name string, c choice) map[string]any { return map[string]any{"Name": name, "C": c} },
 }).ParseFS(files, "*.html"))
 
-// server is the pages of one person, for one browser at a time.
+// server serves the pages of one user to one browser at a time.
 type server struct {
-	desk *desk
-	log  *slog.Logger
-	host string               // the only one that a request may name: "127.0.0.1:40123"
-	tell func(address string) // only the person who started this may read it
+	desk     *desk
+	log      *slog.Logger
+	host     string               // the only one that a request may name: "127.0.0.1:40123"
+	announce func(address string) // announces an entrance to the user who started the dashboard, and to no one else
 
 	mu      sync.Mutex
 	token   string  // opens the pages once; guarded by mu
 	session session // guarded by mu
 }
 
-func open(n *node.Node, host string, tell func(address string)) (*server, error) {
+func newServer(n *node.Node, host string, tell func(address string)) (*server, error) {
 	d, err := openDesk(n)
 	if err != nil {
 		return nil, err
 	}
-	return &server{desk: d, log: n.Log, host: host, tell: tell}, nil
+	return &server{desk: d, log: n.Log, host: host, announce: tell}, nil
 }
 
 // Run serves the pages until ctx ends.
@@ -79,7 +79,7 @@ func (s *server) Run(ctx context.Context, lis net.Listener) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		return s.desk.stopped(err)
+		return s.desk.explainLedgerError(err)
 	})
 	eg.Go(func() error {
 		<-ctx.Done()
@@ -100,37 +100,37 @@ const maxForm = 64 << 10
 func (s *server) handler() http.Handler {
 	inside := http.NewServeMux()
 	if s.desk.querier != nil {
-		inside.HandleFunc("GET /{$}", s.first)
-		inside.HandleFunc("POST /today", s.askDay)
-		inside.HandleFunc("GET /patients/{patient}", s.patient)
-		inside.HandleFunc("POST /patients/{patient}/read", s.read)
-		inside.HandleFunc("GET /progress", s.progress)
-		inside.HandleFunc("GET /words.css", s.words)
-		inside.HandleFunc("POST /ask", s.ask)
-		inside.HandleFunc("GET /ask", func(w http.ResponseWriter, r *http.Request) { s.askPage(w, r.Form, nil, nil) })
-		inside.HandleFunc("GET /answers", s.answers)
-		inside.HandleFunc("GET /answers/{id}", s.answer)
-		inside.HandleFunc("GET /answers/{id}/{file}", s.file)
-		inside.HandleFunc("POST /answers/{id}/again", s.again)
-		inside.HandleFunc("POST /answers/{id}/weekly", s.weekly)
+		inside.HandleFunc("GET /{$}", s.serveStart)
+		inside.HandleFunc("POST /today", s.queryLastDay)
+		inside.HandleFunc("GET /patients/{patient}", s.servePatient)
+		inside.HandleFunc("POST /patients/{patient}/read", s.storeReading)
+		inside.HandleFunc("GET /progress", s.serveProgress)
+		inside.HandleFunc("GET /words.css", s.serveSentenceCSS)
+		inside.HandleFunc("POST /ask", s.submitForm)
+		inside.HandleFunc("GET /ask", func(w http.ResponseWriter, r *http.Request) { s.renderAskPage(w, r.Form, nil, nil) })
+		inside.HandleFunc("GET /answers", s.serveAnswers)
+		inside.HandleFunc("GET /answers/{id}", s.serveAnswer)
+		inside.HandleFunc("GET /answers/{id}/{file}", s.serveFile)
+		inside.HandleFunc("POST /answers/{id}/again", s.repeatQuery)
+		inside.HandleFunc("POST /answers/{id}/weekly", s.toggleReminder)
 	} else {
 		inside.Handle("GET /{$}", http.RedirectHandler("/ward", http.StatusSeeOther))
 	}
-	inside.HandleFunc("GET /ward", s.ward)
-	inside.HandleFunc("GET /dash.css", s.style) // pages link to it under their base path
+	inside.HandleFunc("GET /ward", s.serveWard)
+	inside.HandleFunc("GET /dash.css", s.serveStyle) // pages link to it under their base path
 	inside.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
-		s.wrong(w, http.StatusNotFound, "There is no such page", "Choose one above.")
+		s.renderError(w, http.StatusNotFound, "There is no such page", "Choose one above.")
 	})
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /enter/{token}", s.enter)
-	mux.HandleFunc("GET /dash.css", s.style)
+	mux.HandleFunc("GET /dash.css", s.serveStyle)
 	mux.HandleFunc("GET /dash.js", func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, files, "dash.js") })
 	mux.Handle("/", s.requireSession(inside))
 	return s.guard(mux)
 }
 
-// guard refuses what other pages in the same browser could send, and keeps anything from
-// elsewhere out of ours.
+// guard sets the security headers, rejects foreign Host headers and cross-origin requests, and
+// parses the form.
 func (s *server) guard(next http.Handler) http.Handler {
 	sameOrigin := http.NewCrossOriginProtection().Handler(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -140,7 +140,7 @@ func (s *server) guard(next http.Handler) http.Handler {
 		h.Set("Referrer-Policy", "same-origin")
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Cross-Origin-Resource-Policy", "same-origin")
-		if r.Host != s.host { // a name that somebody made point here
+		if r.Host != s.host { // DNS rebinding
 			http.Error(w, "this is http://"+s.host, http.StatusMisdirectedRequest)
 			return
 		}
@@ -153,7 +153,7 @@ func (s *server) guard(next http.Handler) http.Handler {
 	})
 }
 
-func (s *server) style(w http.ResponseWriter, _ *http.Request) {
+func (s *server) serveStyle(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/css; charset=utf-8")
 	own, err := files.ReadFile("dash.css")
 	patients, err2 := files.ReadFile("patients.css")
@@ -162,27 +162,28 @@ func (s *server) style(w http.ResponseWriter, _ *http.Request) {
 		_, err = w.Write(slices.Concat([]byte(report.Page{}.Style()), own, patients, patient))
 	}
 	if err != nil {
-		s.log.Debug("style not sent", "err", err)
+		s.log.Debug("cannot send the style sheet", "err", err)
 	}
 }
 
-// frame is what every page has around it.
+// frame holds the data of the layout around every page.
 type frame struct {
-	Page  string // "" outside
-	Title string // of the tab: what it shows
+	Page  string // the current tab; "" for a message
+	Title string // of the browser's tab
 	Who   string
-	Time  string // how old the page is
-	Asks  bool   // an operator does not
-	Today bool   // there is a page about her patients
-	Every int    // seconds after which the page is old; 0 if it is not
-	Renew string // what a script reads then, to change what has the class live
+	Time  string // when the page was rendered
+	Asks  bool   // false for an operator
+	Today bool   // the page Today exists
+	Every int    // refresh interval in seconds; 0 for none
+	Renew string // the address from which the script refreshes elements of class live
 }
 
-// Reload is Every for a browser without script, which loses what was typed.
+// Reload returns the refresh interval for a browser without scripts. It is at least 5 s, because a
+// reload loses what was typed.
 func (f frame) Reload() int { return max(f.Every, 5) }
 
 func (s *server) frame(name string) frame {
-	return frame{Page: name, Title: name, Who: s.desk.node.Config.ID, Time: time.Now().Format("Mon 2 Jan 2006, 15:04 MST"), Asks: s.desk.querier != nil, Today: s.desk.aboutPatients()}
+	return frame{Page: name, Title: name, Who: s.desk.node.Config.ID, Time: time.Now().Format("Mon 2 Jan 2006, 15:04 MST"), Asks: s.desk.querier != nil, Today: s.desk.hasTodayPage()}
 }
 
 type message struct {
@@ -190,7 +191,7 @@ type message struct {
 	Title, Text string
 }
 
-func (s *server) wrong(w http.ResponseWriter, code int, title, text string) {
+func (s *server) renderError(w http.ResponseWriter, code int, title, text string) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(code)
 	s.render(w, "message", message{s.frame(""), title, text})
@@ -199,7 +200,7 @@ func (s *server) wrong(w http.ResponseWriter, code int, title, text string) {
 func (s *server) render(w http.ResponseWriter, name string, data any) {
 	var b strings.Builder
 	if err := pages.ExecuteTemplate(&b, name, data); err != nil {
-		s.log.Error("page not written", "page", name, "err", err)
+		s.log.Error("cannot render a page", "page", name, "err", err)
 		http.Error(w, "this page cannot be shown: "+err.Error(), http.StatusInternalServerError)
 		return
 	}

@@ -76,7 +76,7 @@ func TestOtherPages(t *testing.T) {
 			t.Errorf("%s: %d %s, want %d", tt.name, code, text, tt.want)
 		}
 	}
-	if n := len(s.desk.now()); n != 1 {
+	if n := len(s.desk.currentTasks()); n != 1 {
 		t.Errorf("%d questions, want that of the own page", n)
 	}
 }
@@ -105,7 +105,7 @@ func TestTitles(t *testing.T) {
 	if text := b.page("/ward"); !strings.Contains(text, `<noscript><meta http-equiv="refresh" content="30"></noscript>`) || !strings.Contains(text, `data-renew="/ward" data-every="30"`) {
 		t.Errorf("the ward does not renew itself:\n%s", text)
 	}
-	s.desk.ask(&task{Title: "Rhythm of p-1"})
+	s.desk.enqueue(&task{Title: "Rhythm of p-1"})
 	if text := b.page("/progress"); !strings.Contains(text, "<title>Waiting for the one before: Rhythm of p-1 · statnet</title>") || !strings.Contains(text, `data-every="1"`) {
 		t.Errorf("while a question waits:\n%s", text)
 	}

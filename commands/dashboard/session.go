@@ -15,10 +15,10 @@ import (
 //
 //	/enter/TOKEN ─▶ /s/RANDOM/ ─▶ /s/RANDOM/answers
 //
-// A script such as curl opens nobody else's pages. It gets the cookie for all paths instead, and
+// A script such as curl follows no foreign links. It gets the cookie for all paths instead, and
 // uses the routes without a base path.
 
-// session identifies the one client that may see the pages. The zero value admits nobody.
+// session identifies the one client that may see the pages. The zero value admits no client.
 type session struct {
 	base   string // "/s/RANDOM"
 	secret string // the value of the cookie
@@ -35,7 +35,7 @@ func (s *server) entrance() (address string) {
 	address = "http://" + s.host + "/enter/" + s.token
 	s.mu.Unlock()
 	if isNew {
-		s.tell(address)
+		s.announce(address)
 	}
 	return address
 }
@@ -44,7 +44,7 @@ func (s *server) entrance() (address string) {
 func (s *server) enter(w http.ResponseWriter, r *http.Request) {
 	started, ok := s.redeemToken(r.PathValue("token"))
 	if !ok {
-		s.outside(w)
+		s.refuseClient(w)
 		return
 	}
 	s.setCookie(w, started, started.base+"/")
@@ -86,7 +86,7 @@ func (s *server) requireSession(next http.Handler) http.Handler {
 		valid := slices.ContainsFunc(r.CookiesNamed(s.cookieName()), func(c *http.Cookie) bool { return equalSecrets(c.Value, current.secret) })
 		switch {
 		case !valid:
-			s.outside(w)
+			s.refuseClient(w)
 		case !strings.HasPrefix(r.URL.Path, current.base+"/"):
 			next.ServeHTTP(w, r)
 		case r.URL.Path == current.base+"/" && !fromBrowser(r):
@@ -127,9 +127,9 @@ func (w basedWriter) rebaseLinks(page string) string {
 	return strings.NewReplacer(pairs...).Replace(page)
 }
 
-// outside refuses a client without a session, and announces a new entrance in the terminal of
+// refuseClient refuses a client without a session, and announces a new entrance in the terminal of
 // statnet dashboard, where only its user can read it.
-func (s *server) outside(w http.ResponseWriter) {
+func (s *server) refuseClient(w http.ResponseWriter) {
 	s.entrance()
 	w.WriteHeader(http.StatusForbidden)
 	s.render(w, "message", message{Title: "This browser is not let in",

@@ -25,8 +25,8 @@ func (s *server) noECG(d day, who patient) string {
 	return "The policy gives you no right to see ECG. Ask " + strings.Join(officers, " or ") + ", who signs it."
 }
 
-// mayECG reports whether a rule of the policy lets a doctor see the ECG of patients beside their
-// course.
+// mayECG reports whether one rule of the policy lets a querier see the courses of all the patients
+// with their ECG.
 func mayECG(c *config.Cluster, id string, patients []string) bool {
 	return slices.ContainsFunc(c.Rules(id), func(r config.Rule) bool {
 		return fsm.Covers(r, stat.Question{Statistic: stat.Course, Signal: stat.RR, ECG: true}) &&

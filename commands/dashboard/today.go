@@ -20,19 +20,19 @@ import (
 // todayPage shows a doctor's patients by urgency, on one axis of time.
 type todayPage struct {
 	frame
-	Tasks  []task // about them, that run or failed
-	Day    *day   // nil: nobody has asked yet
-	Last   *entry // asked later, and without an answer
+	Tasks  []task // courses that are running or have failed
+	Day    *day   // nil before the first course
+	Last   *entry // a later course that has no result
 	Axis   template.HTML
-	Groups []group // that somebody is in
-	Named  []row   // whom she may ask about, while there is no day
+	Groups []group // only those with patients
+	Named  []row   // the patients that may be queried, while Day is nil
 	Hatch  template.HTML
-	ECG    bool   // the first group shows some
+	ECG    bool   // some row has a thumbnail
 	Names  string // what is wrong with names.csv, unless Day says it
 	Folder string // where names.csv is missing; else ""
 }
 
-// group is patients who matter alike.
+// group is the patients of one level of urgency.
 type group struct {
 	Title, Class string
 	NotSought    string // what was not looked for in its patients; a row says where that differs
@@ -43,41 +43,42 @@ type group struct {
 type row struct {
 	patient
 	Chart     template.HTML
-	ECG       template.HTML // of what is to look at; may be missing
-	Of        string        // ends its address
+	ECG       template.HTML // thumbnail of the most urgent new event; may be empty
+	Of        string        // query string of the patient's address
 	NotSought string        // empty if the group says it
 }
 
-// first is the page that a doctor sees first: her patients, if the policy names any to her.
-func (s *server) first(w http.ResponseWriter, r *http.Request) {
+// serveStart serves the start page: Today if it exists, and otherwise the query form.
+func (s *server) serveStart(w http.ResponseWriter, r *http.Request) {
 	if p, ok := s.todayPage(); ok {
 		s.render(w, "today", p)
 		return
 	}
-	s.askPage(w, r.Form, nil, nil)
+	s.renderAskPage(w, r.Form, nil, nil)
 }
 
-// todayPage is about the newest answer; false if there is none and she may not ask for one.
+// todayPage returns the page about the newest course. ok is false if there is none and the querier
+// may not request one.
 func (s *server) todayPage() (p todayPage, ok bool) {
-	patients := s.desk.named()
-	entries, err := s.desk.entries()
+	patients := s.desk.nameablePatients()
+	entries, err := s.desk.listEntries()
 	if err != nil {
-		s.log.Warn("earlier questions not read", "err", err)
+		s.log.Warn("cannot read the stored queries", "err", err)
 	}
 	newest, asked := newestDay(entries, patients)
 	if len(patients) == 0 && !asked {
 		return p, false
 	}
 	if asked {
-		d, err := s.desk.day(newest)
+		d, err := s.desk.loadDay(newest)
 		if err == nil {
 			p = todayOf(&d)
 		} else {
-			s.log.Warn("answer not read", "err", err)
+			s.log.Warn("cannot read a stored result", "err", err)
 		}
 	}
 	p.frame = s.frame("Today")
-	p.running(s.desk.now())
+	p.addTasks(s.desk.currentTasks())
 	if i := slices.IndexFunc(entries, entry.isCourse); i >= 0 && (p.Day == nil || entries[i].ID != newest.ID) && (!entries[i].Readable() || entries[i].Shown.Page.Stopped()) && len(p.Tasks) == 0 {
 		p.Last = &entries[i]
 	}
@@ -99,11 +100,11 @@ func (s *server) todayPage() (p todayPage, ok bool) {
 	return p, true
 }
 
-// dayPage shows an earlier answer about patients.
-func (s *server) dayPage(w http.ResponseWriter, e entry) {
-	d, err := s.desk.day(e)
+// renderDay serves an earlier course.
+func (s *server) renderDay(w http.ResponseWriter, e entry) {
+	d, err := s.desk.loadDay(e)
 	if err != nil {
-		s.wrong(w, http.StatusInternalServerError, "The answer cannot be shown", err.Error())
+		s.renderError(w, http.StatusInternalServerError, "The answer cannot be shown", err.Error())
 		return
 	}
 	d.Of = "?of=" + e.ID
@@ -112,13 +113,13 @@ func (s *server) dayPage(w http.ResponseWriter, e entry) {
 	s.render(w, "today", p)
 }
 
-// running lists what is asked about patients, and how often the page renews itself meanwhile.
-func (p *todayPage) running(tasks []task) {
+// addTasks adds the unfinished and failed courses, and makes the page refresh while one is open.
+func (p *todayPage) addTasks(tasks []task) {
 	for _, t := range tasks {
 		if t.Statistic == stat.Course && t.State != answered {
 			p.Tasks = append(p.Tasks, t)
 		}
-		if t.Statistic == stat.Course && t.open() {
+		if t.Statistic == stat.Course && t.isPending() {
 			p.Every, p.Renew = 1, "/"
 		}
 	}
@@ -164,19 +165,20 @@ func (g *group) stateLimits() {
 	}
 }
 
-// dayTimeout is short, as nothing is added up: a silent gateway is not waited for.
+// dayTimeout is short, because a course is not aggregated and should not wait for an unresponsive
+// gateway.
 const dayTimeout = 20 * time.Second
 
-// askDay asks for the last 24 hours of all patients whom the policy names to her.
-func (s *server) askDay(w http.ResponseWriter, r *http.Request) {
+// queryLastDay queries the last 24 hours of all patients whom the querier may name in one course.
+func (s *server) queryLastDay(w http.ResponseWriter, r *http.Request) {
 	cluster, _ := s.desk.roster()
-	patients := named(cluster, s.desk.querier.ID)
+	patients := nameablePatients(cluster, s.desk.querier.ID)
 	question, err := query.Form{Statistic: string(stat.Mean), Signal: string(stat.RR), Window: "24h"}.Ask(time.Now().Truncate(time.Second))
 	if err != nil {
-		s.askPage(w, nil, whyOf(err), nil)
+		s.renderAskPage(w, nil, whyOf(err), nil)
 		return
 	}
 	question.Question, question.Patients, question.Timeout = stat.Question{Statistic: stat.Course, Signal: stat.RR, ECG: mayECG(cluster, s.desk.querier.ID, patients)}, patients, dayTimeout
-	s.send(w, r, &task{Title: "the last 24 hours of " + cli.Count(len(patients), "patient"), Statistic: stat.Course,
+	s.queueTask(w, r, &task{Title: "the last 24 hours of " + cli.Count(len(patients), "patient"), Statistic: stat.Course,
 		get: func(ctx context.Context) (*querier.Answer, error) { return s.desk.querier.Answer(ctx, question) }})
 }

@@ -118,14 +118,14 @@ func TestAFastDayWithoutEvents(t *testing.T) {
 			return []stat.PatientCourse{d.Course("p-0001")}
 		})
 		text := b.page("/")
-		compare(t, listed(text), "p-0001: Fast mean heart rate, 115/min in 24 h")
+		compare(t, listed(text), "p-0001: Mean rate in the tachycardic range, 115/min in 24 h")
 		if !strings.Contains(text, "Look first") {
 			t.Errorf("the patient is not under Look first:\n%s", text)
 		}
 		if code, text := b.post("/patients/p-0001/read", url.Values{"finding": {"fast"}, "verdict": {"confirmed"}}); code != http.StatusSeeOther {
 			t.Fatalf("reading = %d %s", code, text)
 		}
-		if text = b.page("/"); strings.Contains(text, "Look first") || !strings.Contains(b.page("/patients/p-0001"), "Fast mean heart rate") {
+		if text = b.page("/"); strings.Contains(text, "Look first") || !strings.Contains(b.page("/patients/p-0001"), "Mean rate in the tachycardic range") {
 			t.Errorf("after the reading, the patient is under Look first or has lost the finding:\n%s", text)
 		}
 	})
@@ -212,7 +212,7 @@ func TestAskDay(t *testing.T) {
 		if code, _ := b.post("/today", nil); code != http.StatusSeeOther {
 			t.Fatalf("asking: %d", code)
 		}
-		if tasks := s.desk.now(); len(tasks) != 1 || tasks[0].Title != "the last 24 hours of 3 patients" || tasks[0].Statistic != stat.Course || len(tasks[0].Steps()) != 4 {
+		if tasks := s.desk.currentTasks(); len(tasks) != 1 || tasks[0].Title != "the last 24 hours of 3 patients" || tasks[0].Statistic != stat.Course || len(tasks[0].Steps()) != 4 {
 			t.Errorf("asked %+v", tasks)
 		}
 		if text := b.page("/"); !strings.Contains(text, "Waiting for the one before: the last 24 hours") || !strings.Contains(text, `data-renew="/" data-every="1"`) {
@@ -271,7 +271,7 @@ func TestNamed(t *testing.T) {
 	c := &config.Cluster{Policy: []config.Rule{rule("dr-a", "mean", "rr", "p-1", "p-2", "p-3", "p-4"), rule("dr-a", "course", "rr", "p-5"),
 		rule("dr-a", "course", "rr", "p-10", "p-9", "p-9"), rule("dr-b", "course", "hr", "p-1"), rule("dr-c", "course", "rr")}}
 	for who, want := range map[string]string{"dr-a": "p-9 p-10", "dr-b": "", "dr-c": "", "dr-d": ""} {
-		if got := named(c, who); strings.Join(got, " ") != want {
+		if got := nameablePatients(c, who); strings.Join(got, " ") != want {
 			t.Errorf("%s may ask about %q; want %q", who, got, want)
 		}
 	}

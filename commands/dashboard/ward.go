@@ -15,7 +15,7 @@ import (
 	"statnet/roles/gateway"
 )
 
-// need is something that somebody should do.
+// need is a problem that requires action, with advice.
 type need struct{ Title, Text string }
 
 type wardPage struct {
@@ -39,7 +39,7 @@ type patchView struct {
 	Charge                              float64 // width of the bar
 }
 
-func (s *server) ward(w http.ResponseWriter, r *http.Request) {
+func (s *server) serveWard(w http.ResponseWriter, r *http.Request) {
 	_, sources := s.desk.roster()
 	cluster := status.Of(r.Context(), s.desk.node)
 	patches, err := sources.Patches(r.Context(), s.desk.node)
@@ -55,7 +55,7 @@ func (s *server) ward(w http.ResponseWriter, r *http.Request) {
 	s.render(w, "ward", p)
 }
 
-// wardOf puts together what nodes say of themselves and gateways of their patches.
+// wardOf builds the page Ward from the nodes' status and the gateways' reports on their patches.
 func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage {
 	var p wardPage
 	well := map[string]int{}
@@ -73,7 +73,7 @@ func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage 
 		if g.OK {
 			g.State = "connected"
 			if t, err := time.Parse(time.RFC3339, n.Committed); err == nil {
-				g.State += "; heartbeats committed up to " + dayOf(t, now)
+				g.State += "; heartbeats committed up to " + formatDayTime(t, now)
 			}
 		} else if n.Importing() {
 			p.Needs = append(p.Needs, need{"Gateway " + id + ": " + n.Health + ".", "Wait. Its patients may be missing from results until the import is complete."})
@@ -84,7 +84,7 @@ func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage 
 		}
 		p.Gateways = append(p.Gateways, g)
 	}
-	slices.SortStableFunc(patches.Patches, func(a, b status.Patch) int { return inOrder(a.Patient, b.Patient) })
+	slices.SortStableFunc(patches.Patches, func(a, b status.Patch) int { return compareNatural(a.Patient, b.Patient) })
 	for _, x := range patches.Patches {
 		i := slices.IndexFunc(p.Gateways, func(g gatewayView) bool { return g.ID == x.Gateway })
 		if i < 0 {
@@ -92,7 +92,7 @@ func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage 
 		}
 		v, needs := patchOf(x, now)
 		p.Gateways[i].Patches = append(p.Gateways[i].Patches, v)
-		if p.Gateways[i].OK { // else the gateway is what needs somebody
+		if p.Gateways[i].OK { // otherwise the gateway itself is the problem
 			p.Needs = append(p.Needs, needs...)
 		}
 	}
@@ -103,18 +103,18 @@ func wardOf(c *status.Cluster, patches *status.Patches, now time.Time) wardPage 
 }
 
 func patchOf(x status.Patch, now time.Time) (v patchView, needs []need) {
-	v = patchView{Patient: x.Patient, Patch: x.Patch, Worn: x.State, Icon: "ok", Battery: "not told", Last: "never"}
+	v = patchView{Patient: x.Patient, Patch: x.Patch, Worn: x.State, Icon: "ok", Battery: "not reported", Last: "never"}
 	if x.MadeUp {
-		v.Worn += ", made-up heart"
+		v.Worn += ", synthetic"
 	}
 	quiet := now.Sub(x.LastBeat)
 	if !x.LastBeat.IsZero() {
-		v.Last = dayOf(x.LastBeat, now)
+		v.Last = formatDayTime(x.LastBeat, now)
 	}
 	switch {
 	case now.Sub(x.At) > status.Silence:
-		v.Worn, v.Icon = "unknown since "+dayOf(x.At, now), "none"
-	case x.Waits(): // after a move her new gateway records her, so the silence here is no alarm
+		v.Worn, v.Icon = "unknown since "+formatDayTime(x.At, now), "none"
+	case x.Waits(): // the patient's new gateway records now, so silence here is no alarm
 		v.Icon = "none"
 	case quiet > status.Silence:
 		v.Icon, v.Silent = "look", true

@@ -1,3 +1,5 @@
+// Package query implements `statnet query` and `statnet report`. It parses flags and dates, runs a
+// [querier.Querier], prints the result or the dry run, and writes the requested files.
 package query
 
 import (
@@ -15,7 +17,7 @@ import (
 	"statnet/stat"
 )
 
-// flags are those of `statnet query`.
+// flags holds the flags of `statnet query`.
 type flags struct {
 	stat, signal, window, from, to, cohort, purpose string
 	patients                                        []string
@@ -23,25 +25,25 @@ type flags struct {
 	bins                                            int
 	minCohort                                       uint64
 	timeout                                         time.Duration
-	timeoutSet                                      bool // its asker has said how long
+	timeoutSet                                      bool // --timeout was given
 	ecg, dryRun, offline                            bool
 	delivery
 }
 
-// These are for questions whose asker does not say. For a course nothing is added and opened.
+// These are the defaults of --timeout. A course needs no aggregation and no threshold decryption.
 const (
 	defaultTimeout = 2 * time.Minute
 	courseTimeout  = 20 * time.Second
 )
 
-// Command is `statnet query`.
+// Command returns the command `statnet query`.
 func Command() *cobra.Command {
 	f := &flags{timeout: defaultTimeout}
 	cmd := &cobra.Command{
 		Use:   "query --stat STATISTIC",
-		Short: "Ask one question and check the answer",
-		Long: `Asks one question about many hearts, checks every step of the answer, and only then opens and prints it.
-Exit code 0 is an answer, 3 an answer without some providers; with any other code no number is printed.`,
+		Short: "Run a query and verify its result",
+		Long: `Runs one query about a cohort or about named patients, verifies every step, and only then decrypts and prints the result.
+Exit code 0 means a result, and 3 a result that lacks some gateways or time. With any other code no number is printed.`,
 		Example: `  statnet query --stat variance --window 24h
   statnet query --stat mean --signal hr --window 72h --cohort ward-a --output json
   statnet query --stat course --window 24h
@@ -52,20 +54,20 @@ Exit code 0 is an answer, 3 an answer without some providers; with any other cod
 	}
 	fs := cmd.Flags()
 	fs.StringVar(&f.stat, "stat", "", "statistic: "+strings.Join(config.Statistics(), " "))
-	fs.StringVar(&f.signal, "signal", "rr", "rr (intervals, ms) or hr (heart rate, 1/min)")
-	fs.StringVar(&f.window, "window", "", "how far back from now, or which days, e.g. 24h, 7d, yesterday")
-	fs.StringVar(&f.from, "from", "", "start of the window: a day or time, yours unless it names a zone, or how long ago, e.g. \"yesterday 8:00\"")
-	fs.StringVar(&f.to, "to", "", "end of the window, exclusive, likewise; default: now")
-	fs.StringVar(&f.cohort, "cohort", "", "named group of patients; default: the first one that the policy gives you")
-	fs.StringArrayVar(&f.patients, "patient", nil, "one patient instead of a cohort; may be repeated. --stat course: default: all whom you may name")
+	fs.StringVar(&f.signal, "signal", "rr", "rr (RR intervals, ms) or hr (heart rate, /min)")
+	fs.StringVar(&f.window, "window", "", "length of a window that ends now, or whole days, e.g. 24h, 7d, yesterday")
+	fs.StringVar(&f.from, "from", "", "start of the window: a date or time (local unless it names a zone), or how long ago, e.g. \"yesterday 8:00\"")
+	fs.StringVar(&f.to, "to", "", "end of the window, exclusive, in the same forms as --from; default: now")
+	fs.StringVar(&f.cohort, "cohort", "", "cohort to query; default: the first one that the policy grants you")
+	fs.StringArrayVar(&f.patients, "patient", nil, "query a named patient instead of a cohort; may be repeated; default for --stat course: all patients you may name")
 	fs.StringVar(&f.purpose, "purpose", "", "clinical or research; default: that of the policy")
 	fs.Float64Var(&f.quantile, "quantile", 0, "for --stat quantile: between 0 and 1, e.g. 0.9")
-	fs.BoolVar(&f.ecg, "ecg", false, "for --stat course: with strips of 30 s of each patient's ECG")
+	fs.BoolVar(&f.ecg, "ecg", false, "for --stat course: include 30-second ECG strips of each patient")
 	fs.IntVar(&f.bins, "bins", 0, "for --stat histogram: number of bins, 2 to 64")
-	fs.Uint64Var(&f.minCohort, "min-cohort", 0, "refuse an answer from fewer patients; the policy may demand more")
-	fs.Var((*config.Duration)(&f.timeout), "timeout", "how long the whole question may take, 10s to 24h; --stat course: 20s if you do not say")
+	fs.Uint64Var(&f.minCohort, "min-cohort", 0, "refuse a result from fewer patients than this; the policy may require more")
+	fs.Var((*config.Duration)(&f.timeout), "timeout", "time limit of the query, 10s to 24h; default for --stat course: 20s")
 	f.delivery.addFlags(fs)
-	fs.BoolVar(&f.dryRun, "dry-run", false, "show the verdict that the query would get, who would be asked and what each would learn; registers nothing")
+	fs.BoolVar(&f.dryRun, "dry-run", false, "predict the verdict, and show which gateways would be asked and what each party would learn; registers nothing")
 	fs.BoolVar(&f.offline, "offline", false, "with --dry-run: check the policy only, and contact no verifier")
 	_ = fs.MarkHidden("offline") // for the demonstration, whose network does not run yet
 	return cmd
@@ -73,7 +75,7 @@ Exit code 0 is an answer, 3 an answer without some providers; with any other cod
 
 func run(cmd *cobra.Command, f *flags) error {
 	f.timeoutSet = cmd.Flags().Changed("timeout")
-	now := time.Now().Truncate(time.Second) // what people type has no finer parts
+	now := time.Now().Truncate(time.Second) // typed times have no fractions of a second
 	ask, err := f.parse(now)
 	if err != nil {
 		return err
@@ -89,8 +91,8 @@ func run(cmd *cobra.Command, f *flags) error {
 	})
 }
 
-// parse turns the flags into a question. Every error names the flag, the value
-// and one that would work.
+// parse converts the flags into a request. Every error names the flag, its value, and a value that
+// would work.
 func (f *flags) parse(now time.Time) (querier.Ask, error) {
 	var ask querier.Ask
 	f.stat, f.signal = parseStatistic(f.stat), strings.ToLower(f.signal)
@@ -107,7 +109,7 @@ func (f *flags) parse(now time.Time) (querier.Ask, error) {
 		return ask, querier.UsageErrorf("%s: must lie between 10s and 24h, e.g. 2m", querier.Arg{"timeout", config.Duration(f.timeout).String()})
 	}
 	if f.stat == string(stat.Course) && f.cohort != "" {
-		return ask, querier.UsageErrorf("%s: a course is about named patients, e.g. %s; without either, about all whom you may name", querier.Arg{"cohort", f.cohort}, querier.Arg{"patient", "p-0001"})
+		return ask, querier.UsageErrorf("%s: --stat course takes named patients, e.g. %s; the default is all patients you may name", querier.Arg{"cohort", f.cohort}, querier.Arg{"patient", "p-0001"})
 	}
 	if f.stat == string(stat.Course) && !f.timeoutSet {
 		f.timeout = courseTimeout
@@ -123,7 +125,7 @@ func (f *flags) parse(now time.Time) (querier.Ask, error) {
 	}
 	typed := ask.Question
 	if typed.Statistic == stat.Profile {
-		typed.Cells = 1 // which ones is known when the window is
+		typed.Cells = 1 // a placeholder: the cells depend on the snapped window
 	}
 	if err := typed.Validate(); err != nil {
 		return ask, querier.UsageErrorf("%s %s: %v, e.g. %s", querier.Arg{"stat", f.stat}, querier.Arg{"signal", f.signal}, err, querier.Arg{"signal", "rr"})
@@ -133,8 +135,8 @@ func (f *flags) parse(now time.Time) (querier.Ask, error) {
 	return ask, err
 }
 
-// checkParameters checks what belongs to the statistic and returns what is wrong.
-// stat.Question.Validate has the last word; it does not know the flags' names.
+// checkParameters returns the first problem with the statistic's flags, or "".
+// [stat.Question.Validate] checks some of them again, but cannot name flags in its errors.
 func (f *flags) checkParameters() string {
 	switch {
 	case f.signal != string(stat.RR) && f.signal != string(stat.HR):
@@ -155,18 +157,19 @@ func (f *flags) checkParameters() string {
 	case f.delivery.checkFlags() != "":
 		return f.delivery.checkFlags()
 	case f.stat == string(stat.Series) && f.receipt != "":
-		return fmt.Sprintf("--receipt %s: a series has a receipt for every hour, kept in data_dir/queries; give it with one question, e.g. --stat mean", f.receipt)
+		return fmt.Sprintf("--receipt %s: a series has a receipt for every hour, stored in data_dir/queries; use the flag with a single query, e.g. --stat mean", f.receipt)
 	case f.stat == string(stat.Course) && f.reverify:
 		return notReverified
 	case f.stat == string(stat.Course) && f.purpose == "research":
-		return "--purpose research: a course is about named patients, so for treatment only, e.g. --purpose clinical"
+		return "--purpose research: --stat course releases named patients' data and is for treatment only, e.g. --purpose clinical"
 	case f.purpose != "" && f.purpose != "clinical" && f.purpose != "research":
 		return fmt.Sprintf("--purpose %s: must be clinical or research, e.g. clinical", f.purpose)
 	}
 	return ""
 }
 
-// parseWindow reads the window; it never ends before it begins.
+// parseWindow returns the window that --window, or --from and --to, describe. Without an error,
+// from is before to.
 func (f *flags) parseWindow(now time.Time) (from, to time.Time, err error) {
 	window, start, end := querier.Arg{"window", f.window}, querier.Arg{"from", f.from}, querier.Arg{"to", f.to}
 	switch {
@@ -182,7 +185,7 @@ func (f *flags) parseWindow(now time.Time) (from, to time.Time, err error) {
 	return parseRange(start, end, now)
 }
 
-// parseSpan is a window that is named as a whole, or from its start until now.
+// parseSpan parses --window, or a --from whose window ends now.
 func parseSpan(p querier.Arg, now time.Time) (from, to time.Time, err error) {
 	w, err := parseTime(p.Value, now)
 	if from, to = w.from, now; p.Name == "window" && w.to.Before(now) {
@@ -201,6 +204,7 @@ func parseSpan(p querier.Arg, now time.Time) (from, to time.Time, err error) {
 	return from, to, err
 }
 
+// parseRange parses --from together with --to.
 func parseRange(start, end querier.Arg, now time.Time) (from, to time.Time, err error) {
 	first, err := parseTime(start.Value, now)
 	if err != nil {
@@ -216,7 +220,7 @@ func parseRange(start, end querier.Arg, now time.Time) (from, to time.Time, err 
 	}
 	dayBefore := to.AddDate(0, 0, -1)
 	switch {
-	case !from.Before(to) && last.clock && !from.After(now): // meant is the day after: what would work lies a day back
+	case !from.Before(to) && last.clock && !from.After(now): // --to means the next day, so suggest both a day earlier
 		err = querier.UsageErrorf("%s: %s is still to come, e.g. %s %s", end, formatTime(to.AddDate(0, 0, 1), now),
 			querier.Arg{"from", formatTime(from.AddDate(0, 0, -1), now)}, querier.Arg{"to", formatTime(to, now)})
 	case !from.Before(to):
@@ -228,7 +232,7 @@ func parseRange(start, end querier.Arg, now time.Time) (from, to time.Time, err 
 	return from, to, err
 }
 
-// formatTime is a time as people say it, and as whenTyped reads it.
+// formatTime returns a time in a colloquial form that parseTime accepts.
 func formatTime(t, now time.Time) string {
 	for i, day := range []string{"yesterday", "today", "tomorrow"} {
 		if now.AddDate(0, 0, i-1).Format(time.DateOnly) == t.Format(time.DateOnly) {
@@ -238,4 +242,4 @@ func formatTime(t, now time.Time) string {
 	return t.Format("Mon 2 Jan 15:04")
 }
 
-const notReverified = "--reverify: of a course every state is opened and compared here already, and the proofs behind them are checked by the verifiers; leave it out"
+const notReverified = "--reverify: not with --stat course, whose commitments are always opened and compared here, and whose proofs the verifiers check"

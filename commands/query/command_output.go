@@ -19,33 +19,33 @@ import (
 	"statnet/roles/querier"
 )
 
-// delivery is what `statnet query` and `statnet report` do alike with an answer,
-// as its flags say.
+// delivery holds the flags that `statnet query` and `statnet report` share, which say how a result
+// is verified, printed and saved.
 type delivery struct {
 	receipt, copy       string
-	report              string      // document to write
-	subject             string      // what its patient is called there
-	ask                 querier.Ask // of which that says what failed
+	report              string      // path of the document to write
+	subject             string      // the patient's identifier in a FHIR document
+	ask                 querier.Ask // the request, for the page about a failed verification
 	reverify, withBlobs bool
 }
 
 func (d *delivery) addFlags(fs *pflag.FlagSet) {
 	fs.StringVar(&d.receipt, "receipt", "", "write the receipt to this file, for statnet ledger verify")
-	fs.BoolVar(&d.reverify, "reverify", false, "add the ciphertexts and check the proofs here, too, not only by the verifiers")
-	fs.BoolVar(&d.withBlobs, "with-blobs", false, "with --receipt: ciphertexts and proofs in the receipt, so that its reader can check them again")
-	fs.StringVar(&d.report, "report", "", "write the answer to this file, too: .html, a page to read and print; .csv; .json, a FHIR R4 bundle")
-	fs.StringVar(&d.subject, "subject", "", "with --report x.json: what the patient's record knows her by, e.g. 12345 or 'urn:oid:1.2.3|12345'")
-	fs.StringVar(&d.copy, "copy", "", "write the answer to this file, too, as JSON")
+	fs.BoolVar(&d.reverify, "reverify", false, "repeat the verifiers' work on this machine: aggregate the ciphertexts and verify the proofs")
+	fs.BoolVar(&d.withBlobs, "with-blobs", false, "with --receipt: include ciphertexts and proofs, so that an auditor can verify them again")
+	fs.StringVar(&d.report, "report", "", "also write the result to this file: .html (a printable page), .csv, or .json (a FHIR R4 bundle)")
+	fs.StringVar(&d.subject, "subject", "", "with --report x.json: the patient's identifier in the health record, e.g. 12345 or 'urn:oid:1.2.3|12345'")
+	fs.StringVar(&d.copy, "copy", "", "also write the result to this file as JSON")
 	_ = fs.MarkHidden("copy") // for the demonstration, which compares
 }
 
-// checkFlags says which flag needs another one.
+// checkFlags returns the first problem with the flags, or "".
 func (d *delivery) checkFlags() string {
 	if d.withBlobs && d.receipt == "" {
 		return "--with-blobs: only with --receipt, e.g. --receipt receipt.tar"
 	}
 	if d.subject != "" && extensionOf(d.report) != ".json" {
-		return "--subject: only with a record to write it into, e.g. --report x.json"
+		return "--subject: only with a FHIR report, e.g. --report x.json"
 	}
 	if strings.HasSuffix(d.subject, "|") {
 		return fmt.Sprintf("--subject %s: has no value, e.g. '%[1]s12345'", d.subject)
@@ -56,7 +56,7 @@ func (d *delivery) checkFlags() string {
 	return ""
 }
 
-// withQuerier opens the querier of --config.
+// withQuerier opens the querier that --config names, calls use, and closes it.
 func withQuerier(cmd *cobra.Command, use func(*querier.Querier, *nodeconfig.Setup) error) error {
 	n, setup, err := node.FromFlags(cmd.Context(), cmd.Flags(), "querier")
 	if err != nil {
@@ -71,11 +71,12 @@ func withQuerier(cmd *cobra.Command, use func(*querier.Querier, *nodeconfig.Setu
 	return use(q, setup)
 }
 
-// deliver gets an answer and prints it. Whatever can be wrong with the flags is
-// found before; get may return neither answer nor error if it has printed itself.
+// deliver calls get, prints its result and writes the requested files. It checks the paths first,
+// so that a bad one costs no query. get may return nil, nil if it has printed its own output. A
+// partial result is delivered, and then reported by an error with exit code 3.
 func (d *delivery) deliver(cmd *cobra.Command, q *querier.Querier, setup *nodeconfig.Setup, get func(context.Context) (*querier.Answer, error)) error {
 	if d.subject != "" && !d.ask.From.IsZero() && len(d.ask.Patients) != 1 {
-		return cli.Usagef("statnet query --help", "--subject %s: the question must be about one patient, e.g. --patient p-0001", d.subject)
+		return cli.Usagef("statnet query --help", "--subject %s: the query must be about one patient, e.g. --patient p-0001", d.subject)
 	}
 	if err := checkWritable("--receipt", d.receipt, "receipt.tar"); err != nil {
 		return err
@@ -99,8 +100,8 @@ func (d *delivery) deliver(cmd *cobra.Command, q *querier.Querier, setup *nodeco
 	out := &in.Output
 	out.Verification.Receipt = d.receipt
 	if d.receipt != "" {
-		// The answer has cost the patients some of their budget: it is not lost
-		// because a disk is full. Its receipt is kept beside the query, too.
+		// The result has spent some of the patients' budget, so a full disk must not lose it.
+		// Another copy of the receipt is stored with the query.
 		if err := writeFile(d.receipt, a.Receipt); err != nil {
 			out.Verification.Receipt = q.ReceiptOf(a.Query.ID)
 			fmt.Fprintf(cmd.ErrOrStderr(), "warning: --receipt %s: %v; it is in %s\n", d.receipt, err, out.Verification.Receipt)
@@ -112,7 +113,7 @@ func (d *delivery) deliver(cmd *cobra.Command, q *querier.Querier, setup *nodeco
 	if d.copy != "" {
 		data, err := report.EncodeJSON(*out)
 		if err := errors.Join(err, disk.WriteFile(d.copy, data)); err != nil {
-			return fmt.Errorf("write a copy of the answer: %w", err)
+			return fmt.Errorf("write a copy of the result: %w", err)
 		}
 	}
 	if d.report != "" {
@@ -120,14 +121,14 @@ func (d *delivery) deliver(cmd *cobra.Command, q *querier.Querier, setup *nodeco
 		writeReport(d.report, data, err, cmd.ErrOrStderr())
 	}
 	if a.Partial() {
-		return &cli.Error{Code: cli.Partial, What: "the answer is " + out.Verification.Status + ", but not whole",
+		return &cli.Error{Code: cli.Partial, What: "the result is " + out.Verification.Status + ", but partial",
 			Cause: report.DescribeMissing(*out), Next: "statnet status"}
 	}
 	return nil
 }
 
-// progressLine rewrites one line on a terminal. end leaves the line, so that an
-// error does not run into it.
+// progressLine returns a function that rewrites one line of a terminal with a query's progress, and
+// one that ends the line, so that an error starts on a new one.
 func progressLine(w io.Writer) (show func(querier.Progress), end func()) {
 	begun := false
 	end = func() {
@@ -140,7 +141,7 @@ func progressLine(w io.Writer) (show func(querier.Progress), end func()) {
 		var steps []string
 		for stage := querier.Registered; stage <= p.Stage; stage++ {
 			if stage == querier.Opening && p.Added == 0 || stage == querier.Closed && p.Stage == querier.Replanning {
-				continue // it ended before, or goes on in another attempt
+				continue // the attempt ended before this stage
 			}
 			at := p
 			at.Stage = stage

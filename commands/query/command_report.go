@@ -13,16 +13,16 @@ import (
 	"statnet/stat"
 )
 
-// ReportCommand is `statnet report`.
+// ReportCommand returns the command `statnet report`.
 func ReportCommand() *cobra.Command {
 	d := &delivery{}
 	cmd := &cobra.Command{
 		Use:   "report [ID]",
-		Short: "Fetch the answer to a question that was asked before",
-		Long: `A question runs on when its asker leaves, by Ctrl-C or a lost connection. This fetches its answer, waits for it if it is
-not there yet, and checks and prints it exactly as statnet query would have; nothing is asked, and no patient's budget is
-spent again. ID is what statnet query printed, or as much of its beginning as no other question has.
-Without ID: lists the questions asked from this directory, without a network.`,
+		Short: "List earlier queries, or fetch and verify the result of one",
+		Long: `A query continues after Ctrl-C or a lost connection. This command fetches its result, waits for it if necessary, and
+verifies and prints it exactly as statnet query would have. It sends no new query and spends no patient's budget.
+ID is the query id that statnet query printed, or any unique prefix of it.
+Without ID, it lists the queries stored in the data directory, and needs no network.`,
 		Example: `  statnet report
   statnet report 1f3a5c7e9b2d4f60 --output json`,
 		Args: cobra.MaximumNArgs(1),
@@ -51,7 +51,7 @@ Without ID: lists the questions asked from this directory, without a network.`,
 	return cmd
 }
 
-// HistoryEntry is one line of the list of questions.
+// HistoryEntry is the JSON form of one query in the list that `statnet report` prints.
 type HistoryEntry struct {
 	QueryID   string    `json:"query_id"`
 	Asked     time.Time `json:"asked"`
@@ -60,7 +60,7 @@ type HistoryEntry struct {
 	From      time.Time `json:"from"`
 	To        time.Time `json:"to"`
 	Whom      string    `json:"whom"`  // cohort, or how many named patients
-	State     string    `json:"state"` // read, not read, or why there is no answer
+	State     string    `json:"state"` // see [querier.Querier.State]
 	cli.Marking
 }
 

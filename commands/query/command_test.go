@@ -85,7 +85,7 @@ func TestCommandsWithoutANetwork(t *testing.T) {
 	})
 }
 
-// TestListNamesWhom: a question about named patients says how many they are.
+// TestListNamesWhom checks that the list counts the patients of a query by name.
 func TestListNamesWhom(t *testing.T) {
 	k := querier.Kept{Read: true, Record: &record.Query{Statistic: "mean", Params: stat.Question{Statistic: stat.Mean, Signal: stat.HR}.Params(), Pseudonyms: make([]record.Pseudonym, 2)}}
 	if a := historyEntry(&querier.Querier{}, k); a.Whom != "2 named" || a.Signal != "hr" || a.State != "read" {
@@ -93,8 +93,8 @@ func TestListNamesWhom(t *testing.T) {
 	}
 }
 
-// TestAnswerIsDelivered: an answer has cost budget, so it is printed whatever
-// becomes of its files; and where no answer is, nothing is printed or left.
+// TestAnswerIsDelivered checks that a result is printed even if its files cannot be written,
+// because it has spent budget, and that a failed query prints and writes nothing.
 func TestAnswerIsDelivered(t *testing.T) {
 	complete := func(a *querier.Answer) { a.Query.Outcome = record.OutcomeComplete }
 	none := errors.New("no answer")
@@ -110,14 +110,14 @@ func TestAnswerIsDelivered(t *testing.T) {
 		notAsked bool
 	}{
 		{"complete", delivery{}, func(_ string, _ *querier.Querier, a *querier.Answer) error { complete(a); return nil }, cli.OK, "", "", true, nil, false},
-		{"a gateway is missing", delivery{receipt: "r.tar", copy: "copy.json"}, nil, cli.Partial, "2 of 3 providers included; gw-3: no_answer", "", true, []string{"copy.json", "r.tar"}, false},
+		{"a gateway is missing", delivery{receipt: "r.tar", copy: "copy.json"}, nil, cli.Partial, "2 of 3 gateways included; gw-3: no_answer", "", true, []string{"copy.json", "r.tar"}, false},
 		{"no answer", delivery{receipt: "r.tar", copy: "copy.json"}, func(string, *querier.Querier, *querier.Answer) error { return none }, cli.Unexpected, "no answer", "", false, nil, false},
 		{"the receipt's name is taken meanwhile", delivery{receipt: "r.tar"}, func(dir string, _ *querier.Querier, a *querier.Answer) error {
 			complete(a)
 			return os.Mkdir(filepath.Join(dir, "r.tar"), 0o700)
 		}, cli.OK, "", "r.tar: write ", true, []string{"r.tar"}, false},
 		{"no folder for the receipt", delivery{receipt: "absent/r.tar"}, nil, cli.Usage, "--receipt ", "", false, nil, true},
-		{"no folder for the copy", delivery{copy: "absent/copy.json"}, nil, cli.Unexpected, "write a copy of the answer", "", true, nil, false},
+		{"no folder for the copy", delivery{copy: "absent/copy.json"}, nil, cli.Unexpected, "write a copy of the result", "", true, nil, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			q, a := partialResult(t)
@@ -267,8 +267,7 @@ func TestRefusedPage(t *testing.T) {
 	}
 }
 
-// TestProgressLine: nobody hears how many have answered before all are added up, and what
-// follows begins on a line of its own.
+// TestProgressLine checks each state of the line, and that later output starts on a new line.
 func TestProgressLine(t *testing.T) {
 	var b bytes.Buffer
 	show, end := progressLine(&b)
@@ -282,9 +281,9 @@ func TestProgressLine(t *testing.T) {
 	show(querier.Progress{Stage: querier.Answering, Asked: 3})
 	line("registered → asked 3")
 	show(querier.Progress{Stage: querier.Opening, Asked: 3, Added: 2})
-	line("registered → added up 2/3 → opening")
+	line("registered → aggregated 2/3 → decrypting")
 	show(querier.Progress{Stage: querier.Closed, Asked: 3, Added: 2})
-	line("registered → added up 2/3 → opening → co-signed\n")
+	line("registered → aggregated 2/3 → decrypting → co-signed\n")
 	end() // there is no line to leave any more
 	show(querier.Progress{Stage: querier.Replanning, Asked: 3})
 	line("registered → asked 3 → applying disclosure control") // the retry overwrites this line

@@ -42,11 +42,11 @@ type Plan struct {
 	Warnings []string          `json:"warnings,omitempty"`
 	cli.Marking
 
-	Named  []string `json:"named,omitempty"`     // whom a course is about
-	Others []string `json:"not_asked,omitempty"` // whom another rule lets her name
+	Named  []string `json:"named,omitempty"`     // the patients of a course
+	Others []string `json:"not_asked,omitempty"` // patients whom only another rule names
 }
 
-// PartyLearns says what one party would see of the question.
+// PartyLearns says what one party would learn from the query.
 type PartyLearns struct {
 	Party string `json:"party"`
 	What  string `json:"what"`
@@ -66,7 +66,7 @@ func dryRun(ctx context.Context, w io.Writer, q *querier.Querier, ask querier.As
 	if err := cli.Print(w, format, out, planRows(out, format)); err != nil || !f.Incomplete {
 		return err
 	}
-	return &cli.Error{Code: cli.Partial, What: "the result would not be whole",
+	return &cli.Error{Code: cli.Partial, What: "the result would be partial",
 		Cause: cmp.Or(strings.Join(f.Warnings, "; "), "a gateway is suspended or removed, or all its patients are suppressed"), Next: "statnet status"}
 }
 
@@ -85,10 +85,10 @@ func describePlan(q *querier.Querier, f *querier.Forecast) (Plan, error) {
 		Patients: d.Patients, MinCohort: d.MinCohort, Gateways: d.Gateways, Ciphertext: size,
 		Verdict: verdictOf(f), Unknown: f.Unknown, Partial: f.Partial, LeftOut: f.LeftOut, Warnings: f.Warnings, Marking: f.Marking,
 		Learns: []PartyLearns{
-			{"gateways", "the question; nothing about other gateways' patients"},
+			{"gateways", "the query; nothing about other gateways' patients"},
 			{"servers", "who asks what, which gateways answer, and whose patch recorded when; no single server can decrypt a value"},
 			{"verifiers", "who asks what, which gateways answer, and whose patch recorded when; no value"},
-			{"you", "the one result and the opened sums listed in it"},
+			{"you", "the result and the decrypted sums listed in it"},
 		},
 	}
 	if q.Cluster.Proofs.On() {
@@ -118,7 +118,7 @@ func verdictOf(f *querier.Forecast) string {
 	return "complete"
 }
 
-// verdictText is the first line of a dry run.
+// verdictText returns the first line of a dry run.
 func (out *Plan) verdictText() string {
 	switch {
 	case out.Unknown != "":
@@ -131,7 +131,7 @@ func (out *Plan) verdictText() string {
 	return "The query would be answered in full if its gateways and the servers answer."
 }
 
-// describeCourse says what is different where nothing is added.
+// describeCourse adapts the plan to a course, which is sealed to the querier instead of aggregated.
 func (out *Plan) describeCourse(d querier.Draft) {
 	out.Ciphertext, out.Proof, out.Named, out.Others = course.SealedSize(d.Record), 0, d.Named, d.OtherPatients
 	released := "every five minutes of these patients, and their sums since enrolment"
@@ -139,8 +139,8 @@ func (out *Plan) describeCourse(d querier.Draft) {
 		released += "; also 30-second strips of their ECG"
 	}
 	out.Learns = []PartyLearns{
-		{"gateways", "the question; nothing about other gateways' patients"},
-		{"servers", "who asks about whom and when, and whose patch recorded when; nothing that they could open, even together"},
+		{"gateways", "the query; nothing about other gateways' patients"},
+		{"servers", "who asks about whom and when, and whose patch recorded when; nothing that they could decrypt, even together"},
 		{"verifiers", "the same"},
 		{"you", released},
 	}
@@ -164,7 +164,7 @@ func planRows(p Plan, format cli.Format) cli.Rows {
 	if p.Proof > 0 {
 		proof = fmt.Sprintf("%d bytes of proof for each 16 patients", p.Proof)
 	}
-	sends := fmt.Sprintf("%d bytes of ciphertext a question, %s", p.Ciphertext, proof)
+	sends := fmt.Sprintf("%d bytes of ciphertext per query, %s", p.Ciphertext, proof)
 	if len(p.Named) > 0 {
 		sends = fmt.Sprintf("%d bytes for each patient, sealed to you", p.Ciphertext)
 	}

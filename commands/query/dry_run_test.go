@@ -132,8 +132,8 @@ func TestDryRunStatesThatECGIsReleased(t *testing.T) {
 	}
 }
 
-// TestWhatACourseWouldTell: a dry run names the patients, and who is left to another question. Its
-// timeout is short, unless somebody says how long.
+// TestWhatACourseWouldTell checks that a dry run names the included patients and those of another
+// rule, and that a course has a short default timeout.
 func TestWhatACourseWouldTell(t *testing.T) {
 	l := fsmtest.Keyed(t, fsmtest.Options{})
 	l.Must("operator/op-1", l.Policy(queriertest.CoursePolicy))
@@ -145,7 +145,7 @@ func TestWhatACourseWouldTell(t *testing.T) {
 	if err := dryRun(t.Context(), &out, q, course, false, cli.Table); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"p-0001 p-0003 p-0004 p-0005\n", "p-0006, whom another rule names", "for each patient, sealed to you", "nothing that they could open"} {
+	for _, want := range []string{"p-0001 p-0003 p-0004 p-0005\n", "p-0006, whom another rule names", "for each patient, sealed to you", "nothing that they could decrypt"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %q in %s", want, &out)
 		}

@@ -15,8 +15,8 @@ import (
 	"statnet/roles/querier"
 )
 
-// checkWritable checks a path that a flag names, before anything is asked: one that cannot be written
-// costs no question.
+// checkWritable returns a usage error if the file that a flag names cannot be created. It leaves an
+// existing file unchanged, and accepts an empty path.
 func checkWritable(flag, path, example string) error {
 	info, err := os.Stat(path)
 	switch {
@@ -36,10 +36,10 @@ func checkWritable(flag, path, example string) error {
 	return cli.Usagef("ls -ld "+filepath.Dir(path), "%s %s: cannot be written there (%v), e.g. %s", flag, path, err, example)
 }
 
-// isDevice reports whether a file is written directly, as /dev/stderr.
+// isDevice reports whether a file must be written in place, as /dev/stderr must.
 func isDevice(info os.FileInfo) bool { return !info.Mode().IsRegular() && !info.IsDir() }
 
-// writeFile writes for others than this user, too. An older file stays until the new one is whole.
+// writeFile replaces a file atomically and makes it readable by other users.
 func writeFile(path string, data []byte) error {
 	if info, err := os.Stat(path); err == nil && isDevice(info) {
 		return os.WriteFile(path, data, 0o644)
@@ -48,18 +48,18 @@ func writeFile(path string, data []byte) error {
 		return err
 	}
 	if err := os.Chmod(path, 0o644); err != nil {
-		return fmt.Errorf("let others read: %w", err)
+		return fmt.Errorf("make the file readable by others: %w", err)
 	}
 	return nil
 }
 
-// Kinds of a document, by the end of its file's name.
+// reportExtensions lists the file extensions that --report accepts.
 var reportExtensions = []string{".html", ".csv", ".json"}
 
 func extensionOf(path string) string { return strings.ToLower(filepath.Ext(path)) }
 
-// writeReport puts a document in its place. The answer stands on the terminal already,
-// so that a full disk costs a warning.
+// writeReport writes the document that rendering returned as data and err, if there is one. The
+// result has been printed already, so a failure is only a warning.
 func writeReport(path string, data []byte, err error, warn io.Writer) {
 	if data == nil && err == nil {
 		return

@@ -11,10 +11,10 @@ import (
 	"statnet/roles/querier"
 )
 
-// What people type is read as they mean it: letter case, blanks, written-out units, local
-// dates. What has two meanings is refused with both.
+// The parsers accept any letter case and spacing, units in words, and local dates. They refuse
+// ambiguous input with an error that gives both readings.
 
-// statisticAliases are those that people know statistics by.
+// statisticAliases maps other common names to those of statistics.
 var statisticAliases = map[string]string{"sdnn": "stddev", "std": "stddev", "sd": "stddev", "var": "variance", "avg": "mean", "average": "mean", "percentile": "quantile"}
 
 func parseStatistic(text string) string {
@@ -25,8 +25,8 @@ func parseStatistic(text string) string {
 	return name
 }
 
-// writtenUnits ends in what config.ParseDuration reads. "M" may be months: it stays, and
-// is refused.
+// writtenUnits matches the units that parseDuration shortens for [config.ParseDuration]. It does
+// not match "M", which could mean months, so that is refused.
 var writtenUnits = regexp.MustCompile(`\s*((?i:weeks?|days?|hours?|hrs?|minutes?|mins?|seconds?|secs?|[whd])|m)\b\s*`)
 
 func parseDuration(text string) (config.Duration, error) {
@@ -44,7 +44,8 @@ var (
 
 var numberWords = strings.Fields("one two three four five six seven eight nine ten eleven twelve")
 
-// parseAgo reads how long ago something was. Months and years are those of the calendar.
+// parseAgo parses a duration such as "3 days ago" and returns that time. Months and years follow
+// the calendar.
 func parseAgo(text string, now time.Time) (time.Time, error) {
 	text = inWords.ReplaceAllStringFunc(text, func(word string) string {
 		n := slices.Index(numberWords, strings.ToLower(strings.TrimSpace(word)))
@@ -83,7 +84,8 @@ func parseAgo(text string, now time.Time) (time.Time, error) {
 	return now.Add(-d.Std()), nil
 }
 
-// monthsBefore is the same day of an earlier month, or its last one.
+// monthsBefore returns the same day n months earlier, or the last day of that month if it is
+// shorter.
 func monthsBefore(t time.Time, n int) time.Time {
 	before := t.AddDate(0, -n, 0)
 	if before.Day() != t.Day() {
@@ -92,10 +94,10 @@ func monthsBefore(t time.Time, n int) time.Time {
 	return before
 }
 
-// Form is a question whose fields a person filled in on a page.
+// Form holds the fields of the dashboard's query form.
 type Form struct{ Statistic, Signal, Window, From, To, Cohort, Patient string }
 
-// Ask reads the fields as `statnet query` reads its flags, with the same errors.
+// Ask parses the fields as `statnet query` parses its flags, with the same errors.
 func (f Form) Ask(now time.Time) (querier.Ask, error) {
 	typed := &flags{stat: f.Statistic, signal: f.Signal, window: f.Window, from: f.From, to: f.To, cohort: f.Cohort, timeout: defaultTimeout}
 	if f.Patient != "" {

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// timeSpec is a time, or a stretch of time, as people say it:
+// timeSpec is a point or a period in time, parsed from this grammar:
 //
 //	when   = "now" | length ["ago"] | [day] [clock]
 //	length = number unit … | "a" unit | "last" number unit; numbers up to twelve also as words
@@ -19,15 +19,16 @@ import (
 //	date   = number month [year], in any order | 2026-12-24 | 24.12.2026 | 24/12/2026
 //	clock  = 8:00 | 8:00:30 | 8 am | 8:30 pm | "noon" | "midnight"
 //
-// What could lie ahead lies back: 8:00 is that of yesterday until it is 8:00, and 31
-// December that of last year. Days are those of the reader's calendar, of 23 to 25 hours.
+// An incomplete time means the most recent one: before 8:00, "8:00" is yesterday, and before the
+// end of the year "31 December" is last year. Days are local calendar days of 23 to 25 hours.
 type timeSpec struct {
 	from, to time.Time // half open; a time of day has no length
-	length   bool      // "3 days": back from now, whatever the calendar says
-	clock    bool      // "8:00", whose day was not said
+	length   bool      // a duration back from now, such as "3 days"
+	clock    bool      // a time of day without a date, such as "8:00"
 }
 
-// timeError says why a text is no time, or which two it could be, and what would work.
+// timeError says why a text is not a time, or which two readings it has, and gives an example that
+// works.
 type timeError string
 
 func (u timeError) Error() string { return string(u) }
@@ -61,7 +62,8 @@ var (
 	monthNames = strings.Fields("january february march april may june july august september october november december")
 )
 
-// indexByPrefix finds a name by its first three letters or more; -1 if there is none.
+// indexByPrefix returns the index of the name that begins with word, or -1. word needs at least
+// three letters.
 func indexByPrefix(names []string, word string) int {
 	return slices.IndexFunc(names, func(name string) bool { return len(word) >= 3 && strings.HasPrefix(name, word) })
 }
@@ -101,8 +103,8 @@ func parsePhrase(text string, now time.Time) (timeSpec, error) {
 	return timeSpec{from: instantsOf(first, now.Location())[0], to: instantsOf(next, now.Location())[0]}, nil
 }
 
-// parseDays are the first day and the one after the last. Days are midnights in UTC here,
-// wherever they are meant.
+// parseDays returns the first day of a period and the day after its last. Days are represented by
+// their midnight in UTC, whatever the user's time zone.
 func parseDays(day string, today time.Time) (first, next time.Time, err error) {
 	switch {
 	case day == "", day == "today":
@@ -128,7 +130,8 @@ func parseDays(day string, today time.Time) (first, next time.Time, err error) {
 	return first, first.AddDate(0, 0, 1), err
 }
 
-// parseDate is a day of the calendar, with its weekday or without; without a year, the last one.
+// parseDate parses a calendar date, with or without its weekday. Without a year it returns the most
+// recent such day.
 func parseDate(words []string, today time.Time) (time.Time, error) {
 	if i := slices.IndexFunc(words, dated.MatchString); i >= 0 {
 		m := dated.FindStringSubmatch(words[i])
@@ -167,7 +170,8 @@ func parseDate(words []string, today time.Time) (time.Time, error) {
 	return today, timeErrorf("is no day of the calendar, e.g. 1 %s", month)
 }
 
-// parseDateWord reads a word as a day, weekday, month or year; kind is empty for any other.
+// parseDateWord classifies a word as a day, weekday, month or year. kind is empty for any other
+// word.
 func parseDateWord(word string) (kind string, value int) {
 	if m := numbered.FindStringSubmatch(word); m != nil {
 		value, _ = strconv.Atoi(m[1])
@@ -185,8 +189,9 @@ func parseDateWord(word string) (kind string, value int) {
 	return "", 0
 }
 
-// parseNumericDate are the words of a date of numbers. With points the day comes first; with strokes
-// it does for some people, and the month for others.
+// parseNumericDate converts the three numbers of a date into words for parseDate. With full stops
+// the day comes first, and with four leading digits the year. Otherwise the order differs between
+// countries, so an ambiguous date is refused.
 func parseNumericDate(day, separator, month, year string) ([]string, error) {
 	inOrder := separator == "."
 	if len(day) == 4 {
@@ -206,7 +211,7 @@ func parseNumericDate(day, separator, month, year string) ([]string, error) {
 	return []string{day, monthNames[second-1], year}, nil
 }
 
-// parseClock is a time of day, since midnight.
+// parseClock parses a time of day and returns the time since midnight.
 func parseClock(word string) (since time.Duration, ok bool) {
 	word = cmp.Or(map[string]string{"noon": "12:00", "midnight": "0:00"}[word], word)
 	for _, layout := range []string{"15:04", "15:04:05", "3pm", "3:04pm"} {
@@ -217,7 +222,8 @@ func parseClock(word string) (since time.Duration, ok bool) {
 	return 0, false
 }
 
-// resolveClock is a time of day; of the last day that has had it, if none was said.
+// resolveClock returns the instant of a time of day on the day first. If no day was given, it
+// returns the most recent such instant.
 func resolveClock(day, clock string, first, next, now time.Time) (timeSpec, error) {
 	if next.Sub(first) != 24*time.Hour {
 		return timeSpec{}, errNoTime
@@ -230,14 +236,15 @@ func resolveClock(day, clock string, first, next, now time.Time) (timeSpec, erro
 	if day == "" && times[0].After(now) {
 		times = instantsOf(first.Add(since).AddDate(0, 0, -1), now.Location())
 	}
-	if inFull := strings.Contains(day, strconv.Itoa(first.Year())); len(times) > 1 && !inFull { // in full it is the first, as scripts have it
+	if inFull := strings.Contains(day, strconv.Itoa(first.Year())); len(times) > 1 && !inFull { // a full date means the first, which scripts rely on
 		return timeSpec{}, timeErrorf("came twice, as clocks went back, e.g. %s or %s", times[0].Format(time.RFC3339), times[1].Format(time.RFC3339))
 	}
 	return timeSpec{from: times[0], to: times[0], clock: day == ""}, nil
 }
 
-// instantsOf are the times at which clocks in a zone show what wall, in UTC, says: two in the
-// hour that comes twice. Where clocks leave it out it is one, later by what they leave out.
+// instantsOf returns the instants at which the clocks of a zone show wall, which is given in UTC.
+// There are two in the hour that is repeated when clocks go back. For a time that clocks skip, it
+// returns one instant, later by the length of the gap.
 func instantsOf(wall time.Time, zone *time.Location) []time.Time {
 	by := func(near time.Duration) (t time.Time, right bool) { // by the offset of the day before or after
 		_, offset := wall.Add(near).In(zone).Zone()

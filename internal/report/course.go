@@ -2,16 +2,18 @@ package report
 
 import "statnet/stat"
 
-// CoursesOf are the patients of a course, by name; nil of another answer.
+// CoursesOf returns the patients' courses in a result, sorted by patient, or nil for another
+// statistic.
 func CoursesOf(r stat.Result) []stat.PatientCourse {
 	all, _ := r.Value.Object.([]stat.PatientCourse)
 	return all
 }
 
-// IsMissing reports whether nothing is known of a patient.
+// IsMissing reports whether a course has no data. c.Missing then holds the reason.
 func IsMissing(c stat.PatientCourse) bool { return c.Missing != "" }
 
-// CourseResult is an answer that consists of patients.
+// CourseResult returns the result that consists of the given courses. Its totals count only the
+// patients with data.
 func CourseResult(all []stat.PatientCourse) stat.Result {
 	r := stat.Result{Statistic: stat.Course, Signal: stat.RR, Unit: "mixed", Value: stat.Value{Object: all}}
 	for _, c := range all {

@@ -10,7 +10,8 @@ import (
 	"statnet/test/days"
 )
 
-// TestTimeBeforeAMoveIsNoLostSignal: the patient moved after 6 h, and her patch began 10 min later.
+// TestTimeBeforeAMoveIsNoLostSignal moves a patient after 6 h. The new gateway begins to record 10
+// min later.
 func TestTimeBeforeAMoveIsNoLostSignal(t *testing.T) {
 	from := time.Date(2026, 11, 23, 0, 0, 0, 0, time.UTC)
 	d := days.New(from, true)

@@ -93,12 +93,12 @@ func describeRates(c stat.PatientCourse) string {
 		}
 	}
 	if unreliable > 0 {
-		text += "; left out as unreliable: " + FormatSeconds(uint64(unreliable)*stat.EpochSeconds)
+		text += "; excluded as unreliable: " + FormatSeconds(uint64(unreliable)*stat.EpochSeconds)
 	}
 	return text
 }
 
-// describeVentricular words the count and the share of ventricular beats.
+// describeVentricular words the count and the share of ventricular ectopic beats.
 func describeVentricular(c stat.PatientCourse) string {
 	if c.AnalysedSeconds == 0 {
 		return "not looked for"

@@ -9,7 +9,7 @@ import (
 	"statnet/stat"
 )
 
-// verdict is a finding in one word.
+// verdict returns the finding in one word.
 func (f CourseFinding) verdict() string {
 	switch {
 	case f.Look:
@@ -29,7 +29,7 @@ func rateText(d stat.Decimal) string {
 	return orAbsent(ok, chart.Grouped(rate, 0))
 }
 
-// extremeText is a heart rate and when it began.
+// extremeText returns an extreme heart rate and the time at which it began.
 func extremeText(x *stat.Extreme, clock string) string {
 	if x == nil {
 		return absent
@@ -37,7 +37,8 @@ func extremeText(x *stat.Extreme, clock string) string {
 	return rateText(x.HeartRate) + " " + x.From.Local().Format(clock)
 }
 
-// patientTable has a line for each patient of a course, the most urgent first; nil for other results.
+// patientTable returns a row for each patient of a course, the most urgent first, or nil for other
+// results.
 func patientTable(o Output) [][]string {
 	all, window := CoursesOf(o.Result), o.Window.Length()
 	if all == nil {
@@ -60,7 +61,7 @@ func patientTable(o Output) [][]string {
 	return out
 }
 
-// whyMissing says why nothing is known of a patient.
+// whyMissing says why a patient has no data.
 func whyMissing(c stat.PatientCourse) string {
 	why := c.Gateway + ": " + strings.ReplaceAll(c.Missing, "_", " ")
 	if n := len(c.Elsewhere); n > 0 {
@@ -69,11 +70,11 @@ func whyMissing(c stat.PatientCourse) string {
 	return why
 }
 
-// hoursOfCourse are the five minutes of a patient by the hour.
+// hoursOfCourse aggregates a patient's five-minute values by the hour.
 func hoursOfCourse(c stat.PatientCourse, from, to time.Time) (out []hour) {
 	windows, err := stat.Hours(from.Unix(), to.Unix())
 	if err != nil {
-		return nil // it was asked about
+		return nil // the querier has validated the window
 	}
 	five := c.FiveMinutes
 	for _, w := range windows {

@@ -10,8 +10,8 @@ import (
 	"statnet/stat"
 )
 
-// fourPatients is the answer of an hour about a heart with pauses, one that is well, one that was
-// hardly recorded and one whose gateway was silent.
+// fourPatients returns an hour of four patients: one healthy, one with pauses, one hardly recorded,
+// and one whose gateway was unresponsive.
 func fourPatients(t *testing.T) Input {
 	t.Helper()
 	in := emptyInput()
@@ -66,7 +66,7 @@ func TestACourseHasItsNumbers(t *testing.T) {
 	}
 }
 
-// TestOnePatientHasHerHours: what of her is drawn has no hour that was not asked about.
+// TestOnePatientHasHerHours checks that the hourly values of one patient stay within the window.
 func TestOnePatientHasHerHours(t *testing.T) {
 	in := fourPatients(t)
 	all := CoursesOf(in.Output.Result)

@@ -13,7 +13,7 @@ import (
 	"statnet/stat"
 )
 
-// CSV is the page's numbers for a spreadsheet.
+// CSV returns the numbers of the page as a spreadsheet.
 func (in Input) CSV() ([]byte, error) {
 	o := in.Output
 	if all := CoursesOf(o.Result); all != nil {
@@ -46,7 +46,7 @@ func (in Input) CSV() ([]byte, error) {
 	return encodeCSV(rows)
 }
 
-// encodeCSV is a table as CSV, whose rows are as long as its head.
+// encodeCSV returns rows as CSV. It pads every row to the length of the first, in place.
 func encodeCSV(rows [][]string) ([]byte, error) {
 	for i, row := range rows {
 		rows[i] = make([]string, len(rows[0]))
@@ -59,8 +59,8 @@ func encodeCSV(rows [][]string) ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-// courseLines is a course for a spreadsheet: a line for each five minutes, and one for each patient
-// of whom nothing is known. A patient's first line has the finding.
+// courseLines returns a course as a table with a row for each five minutes, and one for each
+// patient without data. A patient's first row has the finding.
 func courseLines(all []stat.PatientCourse, window time.Duration) cli.Rows {
 	r := cli.Rows{Head: []string{"patient", "gateway", "from", "heart_rate", "beats", "observed_seconds", "analysable", "irregular", "pauses", "missing",
 		"ventricular_beats", "rate_unreliable", "events", "finding", "handling"}}

@@ -14,8 +14,8 @@ import (
 	"statnet/internal/cli"
 )
 
-// An answer as a FHIR R4 bundle, for a patient's record: one Observation for each number,
-// and a DiagnosticReport that lists them. Names of patients are the cluster's pseudonyms.
+// A result is exported as a FHIR R4 bundle with one Observation for each number and a
+// DiagnosticReport that lists them. Patients are identified by the cluster's pseudonyms.
 
 type fhirBundle struct {
 	Type      string    `json:"resourceType"`
@@ -31,8 +31,8 @@ type entry struct {
 	Resource resource `json:"resource"`
 }
 
-// resource has the fields of all that are written: Patient or Group, Observation, DiagnosticReport.
-// FHIR forbids empty ones.
+// resource has the fields of every resource type in a bundle: Patient, Group, Observation and
+// DiagnosticReport. FHIR forbids empty elements, so all but the type are omitted when empty.
 type resource struct {
 	Type       string       `json:"resourceType"`
 	Meta       meta         `json:"meta,omitzero"`
@@ -54,7 +54,7 @@ type resource struct {
 	Result     []reference `json:"result,omitempty"`
 	Conclusion string      `json:"conclusion,omitempty"`
 
-	Kind     string `json:"type,omitempty"` // of a Group, as the rest
+	Kind     string `json:"type,omitempty"` // this field and those below belong to a Group
 	Actual   bool   `json:"actual,omitempty"`
 	Name     string `json:"name,omitempty"`
 	Quantity uint64 `json:"quantity,omitempty"`
@@ -109,7 +109,7 @@ type meta struct {
 	Tag      []coding `json:"tag,omitempty"`
 }
 
-// fhirCodes has codes for those numbers that have one, in one unit of the JSON.
+// fhirCodes maps the labels of numbers to their codes. A code applies only in the given unit.
 var fhirCodes = map[string]struct {
 	code string
 	coding
@@ -119,13 +119,14 @@ var fhirCodes = map[string]struct {
 	"sdnn":       {"ms", coding{"http://loinc.org", "80404-7", "R-R interval.standard deviation (Heart rate variability)"}},
 }
 
-// ucum is how FHIR writes the units of the JSON.
+// ucum maps the units of the JSON to UCUM codes.
 var ucum = map[string]string{"ms": "ms", "ms2": "ms2", "1/min": "/min", "1/min2": "/min2", "1": "1", "beats": "{beats}", "pauses": "{pauses}", "s": "s"}
 
-// comparators are those of numbers beyond which rejected beats may lie.
+// comparators maps the qualifiers of bounds to FHIR comparators.
 var comparators = map[string]string{"at least": ">=", "at most": "<="}
 
-// bundler puts resources into a bundle, each with an address that only this answer has.
+// bundler builds a bundle. It derives each resource's URL from the query id, so URLs are unique to
+// a result.
 type bundler struct {
 	fhirBundle
 	id   []byte
@@ -156,8 +157,9 @@ func (b *bundler) mark(r resource) resource {
 	return r
 }
 
-// FHIR writes an answer as a bundle. subject is what the patient's record knows its patient
-// by, "system|value" or a value; empty for the cluster's pseudonym alone.
+// FHIR returns the result as a FHIR R4 bundle. subject is the patient's identifier in the health
+// record, as "system|value" or "value". It must be empty unless the query names exactly one
+// patient.
 func (in Input) FHIR(subject string) ([]byte, error) {
 	o := in.Output
 	id, err := hex.DecodeString(o.QueryID)
@@ -165,7 +167,7 @@ func (in Input) FHIR(subject string) ([]byte, error) {
 		return nil, fmt.Errorf("query id %.70s: no SHA-256", o.QueryID)
 	}
 	if subject != "" && len(in.Patients) != 1 {
-		return nil, fmt.Errorf("--subject %s: the answer is not about one patient", subject)
+		return nil, fmt.Errorf("--subject %s: the result is not about one patient", subject)
 	}
 	b := bundler{id: id, fhirBundle: fhirBundle{Type: "Bundle", Kind: "collection", Timestamp: time.Now().UTC().Truncate(time.Second)}}
 	report := resource{
@@ -211,7 +213,8 @@ func (b *bundler) encode() ([]byte, error) {
 	return append(text, '\n'), err
 }
 
-// observations has one for each number that there is, and one for a whole histogram.
+// observations returns an Observation for each number that has a value, and one for a whole
+// histogram.
 func (b *bundler) observations(fields []field, of resource) (out []resource) {
 	histogram := resource{Code: concept{Text: "Distribution of heartbeats"}}
 	for _, f := range fields {
@@ -244,7 +247,8 @@ func (b *bundler) observations(fields []field, of resource) (out []resource) {
 	return out
 }
 
-// completeObservation adds what all observations have. A heart rate of a patient is a vital sign.
+// completeObservation fills in the elements that every Observation has. One patient's heart rate
+// becomes a vital sign.
 func (b *bundler) completeObservation(made *resource, of resource) {
 	made.Type, made.Status, made.Subject = "Observation", "final", of.Subject
 	if made.Effective.Start.IsZero() {
@@ -258,7 +262,7 @@ func (b *bundler) completeObservation(made *resource, of resource) {
 	made.Category = []concept{{Coding: []coding{{System: "http://terminology.hl7.org/CodeSystem/observation-category", Code: category}}}}
 }
 
-// quantityOf is a number with its unit; nil if there is none.
+// quantityOf returns a number with its UCUM unit, or nil if it has no value.
 func quantityOf(f field) *fhirQuantity {
 	q := fhirQuantity{json.Number(f.exact), comparators[f.bound], ucum[f.unit], "http://unitsofmeasure.org", ucum[f.unit]}
 	if f.hiddenBelow > 0 {

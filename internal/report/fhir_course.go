@@ -8,7 +8,7 @@ import (
 	"statnet/stat"
 )
 
-// sampledData are values at equal distances in time, "E" where there is none.
+// sampledData is FHIR's SampledData: values at equal intervals, with "E" for a missing one.
 type sampledData struct {
 	Origin     fhirQuantity `json:"origin"`
 	Period     float64      `json:"period"` // ms
@@ -17,8 +17,8 @@ type sampledData struct {
 	Data       string       `json:"data"`
 }
 
-// addCourse adds a patient of a course with her heart rate of each five minutes, and a report that
-// says of her what like says of all.
+// addCourse adds a patient with the five-minute heart rates, ECG strips and events, and a
+// DiagnosticReport for that patient that is modelled on like.
 func (b *bundler) addCourse(c stat.PatientCourse, patient, like resource) {
 	report := like
 	report.Subject = reference{Reference: b.add(patient)}
@@ -42,7 +42,7 @@ func (b *bundler) addCourse(c stat.PatientCourse, patient, like resource) {
 	b.add(report)
 }
 
-// ecgOf is a strip of ECG in mV.
+// ecgOf returns the Observation of an ECG strip, in mV.
 func ecgOf(s stat.ECG) resource {
 	data := make([]string, len(s.Microvolts))
 	for i, v := range s.Microvolts {
@@ -53,7 +53,8 @@ func ecgOf(s stat.ECG) resource {
 		Sampled: &sampledData{Origin: fhirQuantity{"0", "", "mV", "http://unitsofmeasure.org", "mV"}, Period: 1000 / s.RateHz, Factor: 0.001, Dimensions: 1, Data: strings.Join(data, " ")}}
 }
 
-// formatSamples writes a patient's heart rates from epoch to epoch, without the unreliable ones.
+// formatSamples returns a patient's heart rate in each epoch of [from, to), with "E" for a missing
+// or unreliable one.
 func formatSamples(c stat.PatientCourse, from, to time.Time) string {
 	rates := map[int64]stat.Decimal{}
 	for _, f := range c.FiveMinutes {

@@ -9,62 +9,66 @@ import (
 	"statnet/stat"
 )
 
-// field is one number of an answer. Terminal, page, table and FHIR print the same list.
+// field is one number of a result. The terminal, the page, CSV and FHIR all render the same list of
+// fields.
 type field struct {
 	label        string       // in the JSON
-	name         string       // for people
-	parent       string       // name of the number that it is a part of
-	exact        stat.Decimal // empty: there is none
-	hiddenBelow  uint64       // hidden: it is about fewer patients than these
+	name         string       // for display
+	parent       string       // name of the number of which this is a component
+	exact        stat.Decimal // empty if there is no value
+	hiddenBelow  uint64       // if not 0, the count is suppressed and below this
 	unit         string       // unit in the JSON
-	recordedTime string       // the time recorded, if it means little without
+	recordedTime string       // per patient; set if the value depends on it
 	bound        string       // "at least" or "at most": rejected beats may lie beyond
-	note         string       // what it leaves out, if that is much
-	bin          bool         // of the histogram
-	hour         *hour        // of which it is; nil: of the whole window
+	note         string       // the share of rejected beats, if it is large
+	bin          bool         // a bin of the histogram
+	hour         *hour        // nil for a number about the whole window
 }
 
-// displayNames are those of the numbers of an answer, by their label in the JSON, and of statistics.
+// displayNames maps statistics, and the labels of numbers in the JSON, to names for display. The
+// dashboard compares stored results by the name of their first figure: see [Page].
 var displayNames = map[string]string{
 	"mean": "Mean RR interval", "heart_rate": "Mean heart rate", "variance": "RR variance", "stddev": "SDNN", "sdnn": "SDNN",
 	"rmssd": "RMSSD", "pnn50": "pNN50", "cv": "Coefficient of variation", "min": "Shortest interval", "max": "Longest interval",
 	"quartile1": "Lower quartile of intervals", "median": "Median interval", "quartile3": "Upper quartile of intervals", "quantile": "Quantile",
 	"rejected_share": "Beats rejected", "count": "Beats accepted", "sum": "Sum of intervals",
-	"pooled_stddev": "Deviation of all beats", "irregular_burden": "Irregular rhythm", "analysable_seconds": "Rhythm analysable",
-	"pauses_over_3s": "Pauses over 3 s", "fast_share": "Time over 100 /min", "slow_share": "Time under 50 /min",
-	"instantaneous_mean": "Mean of single rates", "instantaneous_variance": "Variance of single rates", "instantaneous_stddev": "Deviation of single rates",
-	"mean of instantaneous heart rates": "Mean of single rates",
+	"pooled_stddev": "Pooled SD of RR intervals", "irregular_burden": "Irregular rhythm", "analysable_seconds": "Rhythm analysable",
+	"pauses_over_3s": "Pauses over 3 s", "fast_share": "Time over 100/min", "slow_share": "Time under 50/min",
+	"instantaneous_mean": "Mean instantaneous rate", "instantaneous_variance": "Variance of instantaneous rates", "instantaneous_stddev": "SD of instantaneous rates",
+	"mean of instantaneous heart rates": "Mean instantaneous rate",
 	"summary":                           "Distribution", "histogram": "Histogram of intervals", "arrhythmia": "Rhythm and variability", "burden": "Irregular rhythm and pauses",
 	"profile": "The day by the hour", "series": "Heart rate by the hour", "course": "Each patient’s day by five minutes",
 }
 
-// rateNames replace them where a question is about heart rates.
+// rateNames overrides displayNames for the signal hr.
 var rateNames = map[string]string{"mean": "Mean heart rate", "variance": "Variance of heart rates", "stddev": "Deviation of heart rates",
 	"min": "Slowest beats (five minutes of them)", "max": "Fastest beats (five minutes of them)", "sum": "Sum of rates",
 	"quartile1": "Lower quartile of rates", "median": "Median rate", "quartile3": "Upper quartile of rates", "histogram": "Histogram of heart rates"}
 
-// units are how people write those of the JSON; a share is written in percent.
+// units maps the units of the JSON to units for display. Shares are shown in per cent and seconds
+// in hours.
 var units = map[string]string{"ms": "ms", "ms2": "ms²", "1/min": "/min", "1/min2": "/min²", "1": "%", "beats": "", "pauses": "", "s": "h"}
 
 var (
-	// dependsOnLength has the numbers that grow with the time that they are about.
+	// dependsOnLength holds the measures of variability, which grow with the length of a recording.
 	dependsOnLength = map[string]bool{"variance": true, "sdnn": true, "stddev": true, "pooled_stddev": true, "rmssd": true, "pnn50": true, "cv": true}
 
-	// robustToRejects has those that do not suffer if many beats are rejected.
+	// robustToRejects holds the numbers that remain valid when many beats are rejected.
 	robustToRejects = map[string]bool{"heart_rate": true, "rejected_share": true, "count": true, "irregular_burden": true, "analysable_seconds": true,
 		"pauses_over_3s": true, "fast_share": true, "slow_share": true}
 
-	// hasComponents has those whose parts within and between patients an answer names.
+	// hasComponents holds the numbers that are split into within-patient and between-patient
+	// components.
 	hasComponents = map[string]bool{"variance": true, "instantaneous_variance": true, "stddev": true}
 
-	// bounds has those beyond which rejected beats may lie.
+	// bounds holds the numbers that rejected beats could exceed, with the qualifier that says so.
 	bounds = map[string]string{"fast_share": "at least", "slow_share": "at least", "max": "at least", "min": "at most"}
 )
 
-// absent stands for a number that there is none of.
+// absent is shown in place of a missing number.
 const absent = "–"
 
-// text is the number as people read it, rounded as the field does, and its unit.
+// text returns the number, rounded as is usual for its unit, and the unit.
 func (f field) text() (text, unit string) {
 	x, ok := f.exact.Float()
 	switch {
@@ -82,7 +86,7 @@ func (f field) text() (text, unit string) {
 	return strings.TrimSpace(f.bound + " " + text), units[f.unit]
 }
 
-// remark is what must be known of the number beside it.
+// remark returns the recorded time and the note that qualify the number.
 func (f field) remark() string {
 	words := []string{f.note}
 	if f.recordedTime != "" {
@@ -91,7 +95,7 @@ func (f field) remark() string {
 	return strings.TrimSuffix(strings.Join(words, ", "), ", ")
 }
 
-// title is the name of a number that stands alone.
+// title returns a name that identifies the number without its context.
 func (f field) title() string {
 	name := strings.TrimSpace(f.parent + " " + f.name)
 	if f.hour != nil {
@@ -100,7 +104,7 @@ func (f field) title() string {
 	return name
 }
 
-// fieldsOf lists the numbers of an answer, in the order of the page.
+// fieldsOf returns the numbers of a result in the order of the page.
 func fieldsOf(o Output) []field {
 	l := fieldList{Output: o, over: ShortLength(meanRecorded(o))}
 	switch v := o.Value.Object.(type) {
@@ -134,7 +138,7 @@ func binOf(b stat.HistogramBin, unit string) field {
 	return f
 }
 
-// fieldList is what fieldsOf has so far.
+// fieldList accumulates the fields of one result.
 type fieldList struct {
 	Output
 	over string
@@ -155,17 +159,17 @@ func (l *fieldList) add(label string, q stat.Quantity) {
 	}
 }
 
-// qualify says what rejected beats could change.
+// qualify marks a number as a bound, or removes it, if rejected beats could change it.
 func (l *fieldList) qualify(f *field) {
 	share := rejectedShare(l.Output)
 	switch {
 	case l.Signal == stat.HR: // extremes of a rate are those of many beats
-	case share > 0 && f.unit != "1", share > 0.01: // one beat moves no share
+	case share > 0 && f.unit != "1", share > 0.01: // a single beat can change an extreme, but not a share
 		f.bound = bounds[f.label]
 	}
 	x, known := f.exact.Float()
 	if known && x < 0.0005 && f.bound == "at least" {
-		f.exact = "" // it says nothing
+		f.exact = "" // "at least 0" carries no information
 	}
 	if f.label == "irregular_burden" && x < burdenForFinding && share > manyRejected {
 		f.exact = "" // the rejected beats may be the irregular ones
@@ -175,7 +179,7 @@ func (l *fieldList) qualify(f *field) {
 	}
 }
 
-// describeRejected is how many beats a number of accepted ones leaves out; empty if few.
+// describeRejected returns a note on the share of rejected beats, or "" if it is small.
 func describeRejected(o Output) string {
 	if share := rejectedShare(o); share > manyRejected {
 		return fmt.Sprintf("without %s %% of the beats", chart.Grouped(100*share, 0))
@@ -183,10 +187,10 @@ func describeRejected(o Output) string {
 	return ""
 }
 
-// nameOf is the name of a number where it stands.
+// nameOf returns the name of a number in the context of this result.
 func (l *fieldList) nameOf(label string) string {
 	if l.Statistic == stat.StdDev && label == "stddev" && len(l.Also) > 0 {
-		label = "pooled_stddev" // SDNN is each patient's own
+		label = "pooled_stddev" // SDNN is the within-patient deviation
 	}
 	if x, ok := l.Quantile.Float(); ok && label == "quantile" {
 		return fmt.Sprintf("%g %% of %s are below", 100*x, map[stat.Signal]string{stat.RR: "intervals", stat.HR: "rates"}[l.Signal])
@@ -194,7 +198,7 @@ func (l *fieldList) nameOf(label string) string {
 	return NameOf(stat.Statistic(label), l.Signal)
 }
 
-// NameOf is how people call a statistic of a signal, or a number by its label.
+// NameOf returns the display name of a statistic, or of a number's label, for a signal.
 func NameOf(statistic stat.Statistic, signal stat.Signal) string {
 	if name := rateNames[string(statistic)]; name != "" && signal == stat.HR {
 		return name

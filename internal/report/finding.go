@@ -12,40 +12,41 @@ import (
 )
 
 const (
-	// slowBelow and fastAbove bound a usual mean heart rate, 1/min.
+	// slowBelow and fastAbove bound a normal mean heart rate, /min.
 	slowBelow, fastAbove = 50, 100
 
-	// rateShareForFinding is the share of time over 100 or under 50 a minute from which on an
-	// answer begins with it, paceSeen the one that it does not deny.
+	// rateShareForFinding is the share of time over 100/min or under 50/min from which that is a
+	// finding. From rateShareToMention on it is mentioned in the text.
 	rateShareForFinding, rateShareToMention = 0.1, 0.01
 
-	// burdenForFinding is the share of analysable time from which on an answer calls a
-	// rhythm irregular. Of regular recordings the rule flags about one epoch in a hundred.
+	// burdenForFinding is the share of analysable time from which an irregular rhythm is a finding. In
+	// regular recordings the detector flags about one epoch in a hundred.
 	burdenForFinding = 0.01
 
-	// manyRejected is the share of beats from which on a rhythm cannot be called regular,
-	// and variability suffers.
+	// manyRejected is the share of rejected beats above which a rhythm cannot be called regular, and
+	// variability is unreliable.
 	manyRejected = 0.1
 
-	// enoughRecorded is the share of a window without which nothing found means nothing.
+	// enoughRecorded is the share of a window that must be recorded for a negative finding to mean
+	// anything.
 	enoughRecorded = 0.5
 
 	notADiagnosis = "Screening hint, not a diagnosis; not a medical device."
 )
 
-// rhythmSummary is what an answer knows of hearts, in the terms in which it is said.
+// rhythmSummary holds the quantities of a result from which its finding is derived.
 type rhythmSummary struct {
 	patients         uint64
 	rate             float64 // of all beats, 1/min; 0: unknown
 	slow, fast       float64 // share of time, at least
 	pauses           uint64  // over 3 s
 	pausesCounted    bool
-	counted          bool   // irregular epochs are
+	counted          bool   // the result counts irregular epochs
 	irregular        uint64 // five-minute epochs, as analysable
 	analysable       uint64
-	flag             *stat.Flag    // the rule of answers that count no epochs
+	flag             *stat.Flag    // the older screening rule, for results that count no epochs
 	rejected         float64       // share of beats
-	recorded, window time.Duration // of each patient
+	recorded, window time.Duration // per patient
 }
 
 func rhythmOf(o Output) rhythmSummary {
@@ -77,8 +78,9 @@ func rhythmOf(o Output) rhythmSummary {
 }
 
 // finding words a result that consists of sums over the whole window, as every result but a course
-// does. Such sums have no events, so it names what they cannot show and never says "nothing found".
-// It is nil for a query that looked for nothing, unless the heart rate is worth a word.
+// does. Such sums have no events, so the finding names what they cannot show and never says
+// "nothing found". It is nil for a statistic that screens for nothing, unless the mean rate is
+// abnormal.
 func (r rhythmSummary) finding() *Finding {
 	var seen []string
 	for _, s := range []struct {
@@ -86,8 +88,8 @@ func (r rhythmSummary) finding() *Finding {
 		text string
 	}{
 		{r.pauses > 0, cli.Count(int(r.pauses), "pause") + " over 3 s"},
-		{r.rate > 0 && r.rate < slowBelow, fmt.Sprintf("slow heart rate, %.0f/min", r.rate)},
-		{r.rate > fastAbove, fmt.Sprintf("fast heart rate, %.0f/min", r.rate)},
+		{r.rate > 0 && r.rate < slowBelow, fmt.Sprintf("bradycardia, mean %.0f/min", r.rate)},
+		{r.rate > fastAbove, fmt.Sprintf("tachycardia, mean %.0f/min", r.rate)},
 		{r.slow >= rateShareForFinding && r.rate >= slowBelow || r.fast >= rateShareForFinding && r.rate <= fastAbove, r.describeRateShares()},
 		{r.isIrregular(), "irregular rhythm, possible AF or many ectopic beats"},
 	} {
@@ -120,7 +122,7 @@ func (r rhythmSummary) isIrregular() bool {
 	return r.flag != nil && r.flag.Raised != nil && *r.flag.Raised
 }
 
-// limitation says why nothing found would mean nothing; empty if it does.
+// limitation returns why a negative finding would be unreliable, or "" if it is reliable.
 func (r rhythmSummary) limitation() string {
 	known, what := r.recorded, "recorded"
 	if r.counted {
@@ -139,7 +141,7 @@ func (r rhythmSummary) limitation() string {
 	return ""
 }
 
-// describeBurden says how much of the time was irregular.
+// describeBurden says how much of the analysable time was irregular.
 func (r rhythmSummary) describeBurden() string {
 	if !r.counted || r.analysable == 0 || r.rejected > manyRejected && !r.isIrregular() {
 		return "" // the rejected beats may be the irregular ones
@@ -152,10 +154,10 @@ func (r rhythmSummary) describePooling() string {
 	if r.patients < 2 {
 		return ""
 	}
-	return fmt.Sprintf("a sum of %d patients does not say whose heart it is, and can hide one", r.patients)
+	return fmt.Sprintf("a sum over %d patients does not identify the affected patient, and can mask a finding in one", r.patients)
 }
 
-// describeRateShares says for how long the heart was slow or fast.
+// describeRateShares says for how much of the time the rate was under 50/min or over 100/min.
 func (r rhythmSummary) describeRateShares() string {
 	var out []string
 	if r.slow >= rateShareToMention {
@@ -173,7 +175,7 @@ func (r rhythmSummary) describeBlindSpots() string {
 	if r.pausesCounted {
 		pauses = "long pauses"
 	}
-	return "these sums cannot show ventricular rhythms, asystole, " + pauses + ", episodes of bradycardia or tachycardia, or a signal that ends: ask for the course of single patients"
+	return "these sums cannot show ventricular rhythms, asystole, " + pauses + ", episodes of bradycardia or tachycardia, or a signal that ends: query the trends of single patients (course)"
 }
 
 func (r rhythmSummary) describeNormal() string {
@@ -190,20 +192,21 @@ func (r rhythmSummary) describeNormal() string {
 	return "the sums of " + ShortLength(min(r.recorded, r.window)) + " show " + text
 }
 
-// rejectedShare is the part of the beats that are in no interval; 0 if it is hidden.
+// rejectedShare returns the share of beats that were rejected, or 0 if their count is suppressed.
 func rejectedShare(o Output) float64 {
 	rejected, all := o.Coverage.RejectedBeats.Count, o.Coverage.RejectedBeats.Count+o.Beats.Count
 	return float64(rejected) / float64(max(all, 1))
 }
 
-// meanRecorded is how long each patient was, on average; the whole window if it is hidden.
+// meanRecorded returns the mean recorded time per patient. It returns the window's length if that
+// time is suppressed or exceeds 95 % of it.
 func meanRecorded(o Output) time.Duration {
 	window := o.Window.Length()
 	if o.Coverage.ObservedSeconds.Hidden() || o.Patients.Hidden() {
 		return window
 	}
 	length := time.Duration(o.Coverage.ObservedSeconds.Count/max(o.Patients.Count, 1)) * time.Second
-	if 20*length > 19*window { // a few lost seconds are not worth another number
+	if 20*length > 19*window {
 		return window
 	}
 	return length

@@ -18,7 +18,7 @@ type patientFinding struct {
 	finding CourseFinding
 }
 
-// findingsOf returns the findings of patients, the most urgent first and absentees last.
+// findingsOf returns the findings of patients, the most urgent first and missing patients last.
 func findingsOf(all []stat.PatientCourse, window time.Duration) []patientFinding {
 	var known, absent []patientFinding
 	for _, c := range all {
@@ -32,8 +32,8 @@ func findingsOf(all []stat.PatientCourse, window time.Duration) []patientFinding
 	return append(known, absent...)
 }
 
-// FindingOfAll sums up the findings of a course's patients, the most urgent first. For one patient
-// it is that patient's finding.
+// FindingOfAll summarises the findings of a course's patients, the most urgent first. For one
+// patient it returns that patient's finding.
 func FindingOfAll(all []stat.PatientCourse, window time.Duration) *Finding {
 	if len(all) == 1 {
 		f := FindingOf(all[0], window).Finding
@@ -111,7 +111,7 @@ func describeNotAssessedInAll(all []stat.PatientCourse) string {
 	return fmt.Sprintf("not looked for: %s; where only five-minute means are known (%s), %s", neverAssessed, ListNames(bySums), needsECG)
 }
 
-// patientsByReason are patients, each beside the reason why nothing is known of her.
+// patientsByReason groups patients by the reason why nothing can be said about them.
 type patientsByReason struct {
 	patients int
 	reasons  []string

@@ -33,7 +33,7 @@ type CourseFinding struct {
 	Headline  string   // the first of Events in words, or why there is none
 	Also      []string // the worst event of each other priority in words, and how many more there are
 	Advice    string   // empty if there is nothing to do
-	Doubt     string   // why nothing found would mean nothing; empty if it does
+	Doubt     string   // why a negative finding would be unreliable; empty if it is reliable
 	NotRead   string   // the time without signal or with artefact
 	Elsewhere string   // where earlier data is, if the window reaches back before a move
 	NotSought string   // what was not looked for
@@ -55,7 +55,7 @@ func Clock(window time.Duration) func(time.Time) string {
 // FindingOf returns the finding of one patient's course over a window of the given length.
 func FindingOf(c stat.PatientCourse, window time.Duration) CourseFinding {
 	if IsMissing(c) {
-		return findingOfAbsentee(c, window)
+		return findingOfMissing(c, window)
 	}
 	f := CourseFinding{Doubt: limitationOf(c, window), NotRead: describeUnread(c, window), Elsewhere: describeElsewhere(c, window), NotSought: describeNotAssessed(c),
 		Pauses: c.Total(event.Pause).Count + c.Total(event.Asystole).Count}
@@ -107,18 +107,19 @@ func unusualMean(c stat.PatientCourse) *stat.Event {
 
 func describeMean(e stat.Event) string {
 	if e.Kind == event.Bradycardia {
-		return fmt.Sprintf("Slow mean heart rate, %d/min", e.HeartRate)
+		return fmt.Sprintf("Mean rate in the bradycardic range, %d/min", e.HeartRate)
 	}
-	return fmt.Sprintf("Fast mean heart rate, %d/min", e.HeartRate)
+	return fmt.Sprintf("Mean rate in the tachycardic range, %d/min", e.HeartRate)
 }
 
-// findingOfAbsentee says why nothing is known of a patient. A signal may have ended before the window began.
-func findingOfAbsentee(c stat.PatientCourse, window time.Duration) CourseFinding {
+// findingOfMissing returns the finding of a patient without data. It advises a check of the
+// patient if the signal may have ended before the window began.
+func findingOfMissing(c stat.PatientCourse, window time.Duration) CourseFinding {
 	f := CourseFinding{Headline: "Nothing is known of this time (" + whyMissing(c) + ")", Doubt: whyMissing(c), Elsewhere: describeElsewhere(c, window)}
 	text := joinSentences(f.Elsewhere, notADiagnosis)
 	switch {
 	case !strings.HasSuffix(c.Missing, receipt.MissingData):
-	case f.Elsewhere != "" && window-timeElsewhere(c) <= signalEndsAfter: // her new gateway has had no time to record
+	case f.Elsewhere != "" && window-timeElsewhere(c) <= signalEndsAfter: // the new gateway has had no time to record
 		f.Headline, f.Doubt, f.Moved, text = f.Elsewhere, "moved to "+c.Gateway, true, notADiagnosis
 	default:
 		f.Advice = checkPatient

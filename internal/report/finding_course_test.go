@@ -51,11 +51,11 @@ func TestFindingOfACourse(t *testing.T) {
 		{"a night at 48", bySums, func(d *days.Day) { d.SetRate(0, 96, 48) }, quiet, "Nothing found in 24 h.", ""},
 		{"a day at 50", bySums, func(d *days.Day) { d.SetRate(0, 288, 50) }, quiet, "Nothing found in 24 h.", ""},
 		{"a day at 100", bySums, func(d *days.Day) { d.SetRate(0, 288, 100) }, quiet, "Nothing found in 24 h.", ""},
-		{"a day at 48", bySums, func(d *days.Day) { d.SetRate(0, 288, 48) }, look, "Slow mean heart rate, 48/min in 24 h. Look at the ECG.", ""},
+		{"a day at 48", bySums, func(d *days.Day) { d.SetRate(0, 288, 48) }, look, "Mean rate in the bradycardic range, 48/min in 24 h. Look at the ECG.", ""},
 		{"a day at 115 with a pause", byECG, func(d *days.Day) {
 			d.SetRate(0, 288, 115)
 			d.AddEvent(event.Pause, h, 4*s, 0)
-		}, look, "Pause, 4 s at {01:00}. Look at the ECG.", "Fast mean heart rate, 115/min."},
+		}, look, "Pause, 4 s at {01:00}. Look at the ECG.", "Mean rate in the tachycardic range, 115/min."},
 		{"block", bySums, func(d *days.Day) { d.SetRate(72, 96, 36) }, look, "Bradycardia, 36/min for 2 h from {06:00}. Look at the ECG.", ""},
 		{"flutter", bySums, func(d *days.Day) { d.SetRate(72, 96, 132) }, look, "Tachycardia, 132/min for 2 h from {06:00}. Look at the ECG.", ""},
 		{"ten irregular minutes", bySums, func(d *days.Day) { d.Epoch[72].Irregular, d.Epoch[73].Irregular = 1, 1 }, look,

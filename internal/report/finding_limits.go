@@ -24,7 +24,8 @@ func timeRead(c stat.PatientCourse, window time.Duration) time.Duration {
 	return max(window-seconds(c.UnreadSeconds), 0)
 }
 
-// limitationOf says why nothing found in a course would mean nothing; empty if it does.
+// limitationOf returns why a negative finding in a course would be unreliable, or "" if it is
+// reliable.
 func limitationOf(c stat.PatientCourse, window time.Duration) string {
 	r := rhythmSummary{patients: 1, counted: true, recorded: timeRead(c, window), window: window, rejected: float64(c.RejectedBeats) / float64(max(c.Beats, 1))}
 	for _, f := range c.FiveMinutes {

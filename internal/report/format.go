@@ -11,7 +11,8 @@ import (
 
 func formatLength(window time.Duration) string { return cli.Count(roundLength(window)) }
 
-// roundLength is a length in hours, or in minutes where hours would be off by much.
+// roundLength returns a duration in hours, or in minutes if it is under three hours and not a whole
+// number of them.
 func roundLength(window time.Duration) (n int, unit string) {
 	if window%time.Hour != 0 && window < 3*time.Hour || window == 0 {
 		return int(window.Minutes()), "minute"
@@ -19,7 +20,7 @@ func roundLength(window time.Duration) (n int, unit string) {
 	return int(window.Round(time.Hour).Hours()), "hour"
 }
 
-// ShortLength is a window's length for a place with little room.
+// ShortLength returns a duration in short form, such as "24 h" or "90 min".
 func ShortLength(window time.Duration) string {
 	n, unit := roundLength(window)
 	return fmt.Sprintf("%d %s", n, map[string]string{"minute": "min", "hour": "h"}[unit])
@@ -32,7 +33,8 @@ func plural(n int, word string) string {
 	return word + "s"
 }
 
-// FormatWindow writes a window in the reader's own time.
+// FormatWindow returns a window in the local time zone, such as "Wed 18 Nov 2026, 10:10 to 11:10
+// UTC".
 func FormatWindow(from, to time.Time) string {
 	const day, clock = "Mon 2 Jan", "15:04"
 	from, to = from.Local(), to.Local()
@@ -43,7 +45,7 @@ func FormatWindow(from, to time.Time) string {
 	return from.Format(day+" 2006, "+clock) + " to " + until
 }
 
-// joinSentences joins what is not empty, each with a capital and a full stop.
+// joinSentences joins the non-empty parts, each capitalised and with a full stop.
 func joinSentences(parts ...string) string {
 	var out []string
 	for _, p := range parts {
@@ -54,13 +56,14 @@ func joinSentences(parts ...string) string {
 	return strings.Join(out, " ")
 }
 
-// Capitalise begins a text with a capital letter. It may be a peer's: empty, or not ASCII.
+// Capitalise returns text with its first letter in upper case. The text may come from a peer, so it
+// may be empty or not ASCII.
 func Capitalise(text string) string {
 	_, n := utf8.DecodeRuneInString(text)
 	return strings.ToUpper(text[:n]) + text[n:]
 }
 
-// ListNames writes names for people: at most maxNamed of them.
+// ListNames joins names with commas. Beyond six it gives only the number of the rest.
 func ListNames(names []string) string {
 	if more := len(names) - maxNamed; more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), more)
@@ -71,7 +74,8 @@ func ListNames(names []string) string {
 // maxNamed is the number of patients that a sentence names before it counts the rest.
 const maxNamed = 6
 
-// FormatSeconds writes a duration without rounding, so that a missing epoch shows.
+// FormatSeconds returns a duration in hours and minutes without rounding, so that a missing epoch
+// shows.
 func FormatSeconds(seconds uint64) string {
 	switch h, m := seconds/3600, seconds/60%60; {
 	case h == 0:

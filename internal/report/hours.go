@@ -11,17 +11,18 @@ import (
 	"statnet/stat"
 )
 
-// hour is one hour of a series, or one cell of a profile: as it is drawn, and what else is known.
+// hour is one hour of a series or one cell of a profile.
 type hour struct {
 	chart.Hour
 	to       time.Time
-	rate     stat.Decimal // 1/min; empty: nothing is known
+	rate     stat.Decimal // 1/min; empty if unknown
 	burden   stat.Decimal // share of its epochs that are irregular; of one patient only
 	patients *stat.Cell
-	noBeats  bool // nobody had a heartbeat
+	noBeats  bool // no patient has a heartbeat in it
 }
 
-// hoursOf lists the hours of an answer that has any.
+// hoursOf returns the hours of a series, a profile or one patient's course, and nil for other
+// results.
 func hoursOf(o Output) (out []hour) {
 	switch v := o.Value.Object.(type) {
 	case []stat.PatientCourse:
@@ -61,7 +62,7 @@ func hourOf(from, to int64, rate stat.Decimal, patients, beats *stat.Cell) hour 
 
 func localTime(seconds int64) time.Time { return time.Unix(seconds, 0).Local() }
 
-// fields are the numbers of an hour; none if nothing is known of it.
+// fields returns the hour's rate and burden, as far as they are known.
 func (h *hour) fields() (out []field) {
 	if !h.rate.Absent() {
 		out = append(out, field{label: "heart_rate", name: displayNames["heart_rate"], exact: h.rate, unit: "1/min", hour: h})
@@ -72,7 +73,7 @@ func (h *hour) fields() (out []field) {
 	return out
 }
 
-// gapReason says why nothing is known of an hour.
+// gapReason says why an hour has no rate.
 func (h *hour) gapReason() string {
 	if h.noBeats {
 		return "not recorded"
@@ -80,13 +81,13 @@ func (h *hour) gapReason() string {
 	return "no answer"
 }
 
-// hourColumns of the table of hours. Those with nothing in them are left out.
+// hourColumns are the columns of the table of hours. A column without any value is omitted.
 var hourColumns = []struct {
 	head string
 	cell func(h hour) string
 }{
 	{"Mean, /min", func(h hour) string { return orAbsent(h.Known, chart.Grouped(h.Mean, 0)) }},
-	{"One deviation, /min", func(h hour) string {
+	{"±1 SD, /min", func(h hour) string {
 		return orAbsent(h.High > h.Low, chart.Grouped(h.Low, 0)+" to "+chart.Grouped(h.High, 0))
 	}},
 	{"Patients", func(h hour) string {
@@ -105,7 +106,7 @@ func orAbsent(known bool, text string) string {
 	return absent
 }
 
-// profileOf is the course of a window as chart and table; nil if the answer has no hours.
+// profileOf returns the hours as a chart and a table, or nil if there are none.
 func profileOf(hours []hour) *Profile {
 	if len(hours) == 0 {
 		return nil
@@ -131,7 +132,7 @@ func profileOf(hours []hour) *Profile {
 	return p
 }
 
-// extremeHours are the slowest and the fastest hour.
+// extremeHours returns figures for the slowest and the fastest hour.
 func extremeHours(hours []chart.Hour) []Figure {
 	known := slices.DeleteFunc(slices.Clone(hours), func(h chart.Hour) bool { return !h.Known })
 	if len(known) == 0 {

@@ -11,26 +11,26 @@ import (
 // InsecureKeys marks a result whose proofs rest on test keys.
 const InsecureKeys = "INSECURE TEST KEYS"
 
-// Schema names the JSON form of an answer; its fields never change meaning.
+// Schema names the JSON form of a result. Its fields never change their meaning.
 const Schema = "statnet.query.v1"
 
-// Output is the JSON form of an answer (docs/reference/output.md).
+// Output is the JSON form of a result (docs/reference/output.md).
 type Output struct {
 	Schema  string       `json:"schema"`
 	QueryID string       `json:"query_id"`
 	Window  OutputWindow `json:"window"`
 	Partial *Shortfall   `json:"partial,omitempty"` // the time covered, if some is missing
 	cli.Marking
-	Finding *OutputFinding `json:"finding,omitempty"` // the answer in one sentence, if it looked for anything
+	Finding *OutputFinding `json:"finding,omitempty"` // nil if the statistic screens for nothing
 	stat.Result
 	Providers    Providers        `json:"providers"`
 	Coverage     Coverage         `json:"coverage"`
-	LeftOut      *LeftOut         `json:"left_out,omitempty"` // so that nobody is given away
+	LeftOut      *LeftOut         `json:"left_out,omitempty"` // what disclosure control suppressed
 	Verification Verification     `json:"verification"`
 	Timing       map[string]int64 `json:"timing_ms"`
 }
 
-// OutputFinding is page.Finding, whose names are those of kept answers, as programs read it.
+// OutputFinding is a [Finding] with the keys of the JSON output, which differ from the stored ones.
 type OutputFinding struct {
 	Title    string `json:"title"`
 	Text     string `json:"text"`
@@ -39,7 +39,7 @@ type OutputFinding struct {
 	Stop     bool   `json:"-"`
 }
 
-// OutputWindow is the window that was answered and the one that was asked for.
+// OutputWindow is the window that the result covers, and the one that was requested.
 type OutputWindow struct {
 	From      time.Time `json:"from"`
 	To        time.Time `json:"to"`
@@ -49,15 +49,16 @@ type OutputWindow struct {
 	} `json:"requested"`
 }
 
+// Length returns the duration of the window that the result covers.
 func (w OutputWindow) Length() time.Duration { return w.To.Sub(w.From) }
 
-// Providers says whose sums are in the answer.
+// Providers says which gateways have contributed to a result.
 type Providers struct {
 	Asked    int        `json:"asked"` // gateways that hold patients of the cohort
 	Included int        `json:"included"`
 	Excluded []Excluded `json:"excluded"`
 
-	Synthetic uint64 `json:"synthetic_patients,omitempty"` // included, with a made-up heart
+	Synthetic uint64 `json:"synthetic_patients,omitempty"` // included patients whose data is synthetic
 }
 
 // Excluded is a gateway that holds patients of the cohort and is not in the sum.
@@ -74,12 +75,12 @@ type Coverage struct {
 	RejectedBeats   stat.Cell `json:"rejected_beats"`
 }
 
-// Verification says what was checked, and what was not.
+// Verification says what was verified and what was not.
 type Verification struct {
-	Status     string           `json:"status"`         // "verified", or without proofs "checked": everything but what they would show
+	Status     string           `json:"status"`         // "verified", or "checked" in a cluster without proofs
 	Proofs     string           `json:"proofs"`         // "full" or "none"
-	Keys       string           `json:"keys,omitempty"` // InsecureKeys, if whoever made the keys can forge proofs
-	Reverified bool             `json:"reverified"`     // sums and proofs were checked here again, not only by the verifiers
+	Keys       string           `json:"keys,omitempty"` // InsecureKeys if the proofs rest on test keys
+	Reverified bool             `json:"reverified"`     // the querier has repeated the verifiers' checks
 	Answers    int              `json:"answers"`
 	Verifiers  int              `json:"verifiers"`
 	Quorum     int              `json:"quorum"`
@@ -97,6 +98,7 @@ type OutputCheckpoint struct {
 	Root   string `json:"root"`
 }
 
+// EncodeJSON returns o exactly as --output json prints it.
 func EncodeJSON(o Output) ([]byte, error) {
 	var buf bytes.Buffer
 	err := cli.Print(&buf, cli.JSON, o, cli.Rows{})

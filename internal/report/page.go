@@ -11,9 +11,10 @@ import (
 	"statnet/internal/report/chart"
 )
 
-// Page is an answer, or why there is none, in the order in which it is read. It is stored in
-// answer.json, so its tags must stay. The dashboard compares two stored reports only if Whom and
-// the Name of the first figure are equal: rewording either ends the comparison with older results.
+// Page is a result, or a failed verification, laid out in reading order. It is stored in
+// answer.json, so its tags must not change. The dashboard compares two stored pages only if Whom
+// and the Name of the first figure are equal: rewording either ends the comparison with older
+// results.
 type Page struct {
 	Title    string          `json:"Title"`
 	Whom     string          `json:"Whom"`
@@ -21,7 +22,7 @@ type Page struct {
 	Partial  *Message        `json:"Partial,omitempty"`  // the time covered, if some is missing
 	Handling string          `json:"Handling,omitempty"` // how individual-level data may be passed on
 	Badge    Badge           `json:"Badge"`
-	Finding  *Finding        `json:"Finding"` // nil: nothing was looked for
+	Finding  *Finding        `json:"Finding"` // nil if the statistic screens for nothing
 	Figures  []Figure        `json:"Figures"`
 	Warnings []Message       `json:"Warnings"` // what is missing
 	Profile  *Profile        `json:"Profile"`
@@ -30,35 +31,36 @@ type Page struct {
 	Note     string          `json:"Note"`   // under the charts
 	Next     []Message       `json:"Next"`   // what to do now, if a check failed
 	Origin   []Line          `json:"Origin"` // who asked, how it was checked, how to check again
-	Exact    []Line          `json:"Exact"`  // behind a fold
+	Exact    []Line          `json:"Exact"`  // the decrypted sums, folded away
 	Foot     string          `json:"Foot"`
 
 	Patients []HolterSection `json:"-"` // of a course, most urgent first
 }
 
-// Stopped reports whether the page says that there is no result. It then has digits in
-// its identifiers only.
+// Stopped reports whether the page is about a failed verification. Such a page has digits only in
+// its section for the operator.
 func (r Page) Stopped() bool { return r.Badge.Icon == IconStop }
 
-// Disclaimer stands on every page.
+// Disclaimer appears on every page.
 const Disclaimer = "Screening hint, not a diagnosis; not a medical device. This is no alarm system: findings appear only after a query."
 
-// Badge says at a glance what the numbers are worth.
+// Badge summarises how a result was verified.
 type Badge struct {
 	Icon  string `json:"Icon"`
 	Title string `json:"Title"`
 	Text  string `json:"Text"`
 }
 
-// Icons of a badge. Orange stands for hearts alone. The values are stored in answer.json.
+// These are the icons of a [Badge]. None is orange, which is reserved for clinical findings. The
+// values are stored in answer.json.
 const (
 	IconOK      = "ok"
-	IconWarning = "look" // something is missing
+	IconWarning = "look" // test keys, or no proofs
 	IconStop    = "stop"
 )
 
-// Finding is the answer in one sentence. Look: somebody should. Unjudged: nothing was
-// found, and that means nothing.
+// Finding is the clinical summary of a result. Look means that a clinician should review it,
+// Unjudged that the data is too poor for a negative finding, and Stop that verification failed.
 type Finding struct {
 	Title    string `json:"Title"`
 	Text     string `json:"Text"`
@@ -67,22 +69,22 @@ type Finding struct {
 	Stop     bool   `json:"Stop"`
 }
 
-// Figure is one of the five or six numbers that everybody reads.
+// Figure is one of the headline numbers of a page.
 type Figure struct {
 	Name  string `json:"Name"`
 	Value string `json:"Value"`
 	Unit  string `json:"Unit"`
-	Note  string `json:"Note"` // what it leaves out
+	Note  string `json:"Note"` // qualifies the value
 	Look  bool   `json:"Look"`
 }
 
-// Message has its first words in bold.
+// Message is a paragraph whose Title is set in bold.
 type Message struct {
 	Title string `json:"Title"`
 	Text  string `json:"Text"`
 }
 
-// Line is a name and what stands for it. Code is text for a machine.
+// Line is a labelled line of text. Code sets the text in a fixed-width font.
 type Line struct {
 	Name string `json:"Name"`
 	Text string `json:"Text"`
@@ -92,14 +94,14 @@ type Line struct {
 // Folded reports whether the line is a hash or a command, or explains one. Pages fold these away.
 func (l Line) Folded() bool { return l.Code || l.Name == "Receipt" }
 
-// Profile is a chart of hours, and the same as a table.
+// Profile holds the hours of a result as a chart and as a table.
 type Profile struct {
 	Chart template.HTML `json:"Chart"`
 	Table Table         `json:"Table"`
 	Hours []chart.Hour  `json:"Hours"`
 }
 
-// Table is numbers by name.
+// Table is a table of numbers with named rows.
 type Table struct {
 	Head []string `json:"Head"`
 	Rows []Row    `json:"Rows"`
@@ -136,7 +138,7 @@ var icons = map[string]template.HTML{
 	IconStop:    `<svg class="icon" viewBox="0 0 18 18" aria-hidden="true"><rect x="1" y="1" width="16" height="16" rx="2" fill="var(--stop)"/><path d="M5.4 5.4l7.2 7.2M12.6 5.4l-7.2 7.2" stroke="var(--paper)" stroke-width="2"/></svg>`,
 }
 
-// Icon is one of a badge's, as SVG.
+// Icon returns the SVG of a [Badge]'s icon.
 func Icon(name string) template.HTML { return icons[name] }
 
 var templates = template.Must(template.New("report").Funcs(template.FuncMap{
@@ -145,7 +147,7 @@ var templates = template.Must(template.New("report").Funcs(template.FuncMap{
 	"hatch":      func() template.HTML { return chart.Hatch },
 }).Parse(pageLayout + holterLayout))
 
-// Style is the whole style sheet, with its fonts.
+// Style returns the whole style sheet, with its fonts embedded.
 func (Page) Style() template.CSS {
 	var b bytes.Buffer
 	b.WriteString(pageStyle + holterStyle)
@@ -153,10 +155,10 @@ func (Page) Style() template.CSS {
 	for i, font := range [][]byte{regular, semibold} {
 		fmt.Fprintf(&b, `@font-face{font-family:Inter;font-weight:%d;src:url(data:font/woff2;base64,%s)format("woff2")}`, 400+200*i, base64.StdEncoding.EncodeToString(font))
 	}
-	return template.CSS(b.String()) // ours alone
+	return template.CSS(b.String()) // contains no input
 }
 
-// Sheet is the page's content, for a page that has more around it and Style.
+// Sheet returns the content of the page, for embedding in a document that includes [Page.Style].
 func (r Page) Sheet() (template.HTML, error) { return render("sheet", r) }
 
 // Provenance returns the lines of Origin, with hashes and commands folded away.
@@ -170,7 +172,7 @@ func render(name string, data any) (template.HTML, error) {
 	return template.HTML(b.String()), nil // html/template escaped it
 }
 
-// Write writes the page.
+// Write writes the page as one self-contained HTML file, which has no script and prints on A4.
 func (r Page) Write(w io.Writer) error {
 	var b bytes.Buffer
 	if err := templates.Execute(&b, r); err != nil {

@@ -11,8 +11,8 @@ import (
 	"statnet/stat"
 )
 
-// The pages below are an answer in the order in which it is read: what was asked, whether
-// it was checked, the finding, the figures, what is missing, where it all comes from.
+// A page presents a result in reading order: the query, its verification, the finding, the figures,
+// what is missing, and the provenance.
 
 func (in Input) describeSubject() string {
 	if len(in.Patients) == 1 {
@@ -36,7 +36,7 @@ func (in Input) Page() Page {
 		r.Partial = &Message{Title: s.Title, Text: s.Text}
 	}
 	if in.MinCohort > 1 && (o.Beats.Below > 0 || len(in.Patients) == 0 && len(r.Charts) > 0) {
-		r.Note = fmt.Sprintf("What describes fewer than %d patients is hidden.", in.MinCohort)
+		r.Note = fmt.Sprintf("Counts that describe fewer than %d patients are suppressed.", in.MinCohort)
 	}
 	for _, s := range o.Sums {
 		if s.Bins == nil {
@@ -59,10 +59,11 @@ func badgeOf(o Output) Badge {
 	return b
 }
 
-// warningsOf says whose hearts are in no number here, and whose are made up.
+// warningsOf returns the page's warnings about excluded gateways, synthetic patients and suppressed
+// data, followed by those of the verification.
 func warningsOf(o Output) (out []Message) {
 	for _, e := range o.Providers.Excluded {
-		out = append(out, Message{Title: "Gateway " + e.ID + " is missing", Text: "(" + strings.ReplaceAll(e.Reason, "_", " ") + "). Its patients are in no number here."})
+		out = append(out, Message{Title: "Gateway " + e.ID + " is missing", Text: "(" + strings.ReplaceAll(e.Reason, "_", " ") + "). Its patients are not included in this result."})
 	}
 	if o.Providers.Synthetic > 0 {
 		out = append(out, Message{Title: describeSynthetic(o), Text: "Their heartbeats are simulated."})
@@ -80,7 +81,8 @@ func describeSynthetic(o Output) string {
 	return fmt.Sprintf("Synthetic patients: %d of %s.", o.Providers.Synthetic, o.Patients)
 }
 
-// recordedPercent is how much of the window was recorded, in percent; absent if hidden.
+// recordedPercent returns the recorded share of the window in per cent, or "" if it is suppressed
+// or undefined.
 func recordedPercent(c Coverage) string {
 	if c.ExpectedSeconds == 0 || c.ObservedSeconds.Hidden() {
 		return ""
@@ -88,8 +90,8 @@ func recordedPercent(c Coverage) string {
 	return chart.Grouped(100*float64(c.ObservedSeconds.Count)/float64(c.ExpectedSeconds), 0)
 }
 
-// figureOrder lists what belongs into the first line of figures, most important first. A
-// summary has a mean interval, too, which is its heart rate in other words.
+// figureOrder lists the numbers that can be headline figures, most important first. The mean
+// interval comes late, because a summary also has the heart rate, which says the same.
 var figureOrder = []string{"irregular_burden", "heart_rate", "pauses_over_3s", "sdnn", "rmssd", "pnn50", "variance", "mean", "stddev", "median", "cv", "min", "max", "quantile", "count", "sum"}
 
 func figuresOf(o Output, fields []field, p *Profile) (out []Figure) {
@@ -102,7 +104,7 @@ func figuresOf(o Output, fields []field, p *Profile) (out []Figure) {
 	}
 	if p != nil {
 		for _, f := range extremeHours(p.Hours) {
-			if o.Statistic == stat.Profile { // whose cells know accepted beats only
+			if o.Statistic == stat.Profile { // cells count accepted beats only
 				f.Note = describeRejected(o)
 			}
 			out = append(out, f)
@@ -144,7 +146,7 @@ func tableOf(o Output, fields []field) Table {
 	for _, f := range fields {
 		text, unit := f.text()
 		switch {
-		case f.bin || f.hour != nil || text == absent: // in a chart, or nowhere
+		case f.bin || f.hour != nil || text == absent: // shown in a chart, or not at all
 		case f.parent != "":
 			add(f.name, text, "", "sub")
 		case f.note != "":
@@ -170,7 +172,7 @@ func formatCell(c stat.Cell) string {
 	return chart.Grouped(float64(c.Count), 0)
 }
 
-// chartsOf draws the histogram, if it was opened, and where the variance comes from.
+// chartsOf draws the histogram, if the result has one, and the components of the variance.
 func chartsOf(o Output) (out []template.HTML) {
 	var bins []chart.Bin
 	for _, s := range o.Sums {
@@ -196,7 +198,8 @@ func chartsOf(o Output) (out []template.HTML) {
 	return out
 }
 
-// provenance says who asked, what was checked, and how to check it again.
+// provenance returns the lines that say who ran the query, what was verified, and how to verify it
+// again.
 func (in Input) provenance() []Line {
 	o := in.Output
 	purpose := map[string]string{"clinical": "for treatment", "research": "for research"}[in.Purpose]
@@ -212,7 +215,8 @@ func (in Input) provenance() []Line {
 	return append(lines, Line{Name: "Receipt", Text: "none was written: ask with --receipt FILE"})
 }
 
-// FailurePage says that a check failed. It has no number that could be taken for a result.
+// FailurePage returns the page about a query whose verification failed. It contains no number that
+// could be taken for a result.
 func FailurePage(querier, cohort string, from, to time.Time, cause *cli.Error) Page {
 	title := "Heart rhythm"
 	if cohort != "" {

@@ -6,8 +6,8 @@ import (
 	"statnet/internal/report/chart"
 )
 
-// HolterSection is one patient's part of a Holter report. The dashboard and the saved report show the
-// same one. It is never stored: it is drawn again from the stored course.
+// HolterSection is one patient's part of a Holter report. The dashboard and the saved report show
+// the same one. It is never stored, but drawn again from the stored course.
 type HolterSection struct {
 	ID      string // of its section; every id within it begins with this one
 	Title   string
@@ -26,7 +26,7 @@ type EventGroup struct {
 	Target        string      // id of the pane that shows the group first; may be empty
 	Listed        []EventLine // the most urgent ones, and those with a strip
 	All           []EventLine // by time; nil if Listed has all
-	Printed       []EventLine // those that paper has room for beside Listed
+	Printed       []EventLine // further events that appear only in print
 }
 
 // Unprinted returns how many events of the group are not on paper.

@@ -142,9 +142,9 @@ func TestEveryStatisticHasItsNumbers(t *testing.T) {
 		{Statistic: stat.Max, Signal: stat.HR}:                      {"Fastest beats (five minutes of them),76,/min,", "Fastest beats", "max,"},
 		{Statistic: stat.Max, Signal: stat.RR}:                      {"Longest interval,840,ms,at least", `"\u003e="`, "read from,\"bin 840 to 860 ms"},
 		{Statistic: stat.Histogram, Signal: stat.RR, Bins: 16}:      {"780 to 860 ms,17600,", `"text": "780 to 860 ms"`, "780 to 860 ms,17600 beats"},
-		{Statistic: stat.Burden, Signal: stat.RR}:                   {"Pauses over 3 s,0,", "Time over 100 /min", "fast_share,0"},
+		{Statistic: stat.Burden, Signal: stat.RR}:                   {"Pauses over 3 s,0,", "Time over 100/min", "fast_share,0"},
 		{Statistic: stat.Profile, Signal: stat.RR, Cells: 1}:        {`"Mean heart rate, Wed 10:00",74,/min`, "mean_heart_rate", `"Mean heart rate, Wed 10:00",73.6`},
-		{Statistic: stat.Summary, Signal: stat.HR}:                  {"Variance of", "Mean of single rates", "instantaneous_mean,"},
+		{Statistic: stat.Summary, Signal: stat.HR}:                  {"Variance of", "Mean instantaneous rate", "instantaneous_mean,"},
 		{Statistic: stat.Arrhythmia, Signal: stat.RR, Rhythm: true}: {"The rhythm cannot be judged: analysable in 0 min of 1 h.", "Pauses over 3 s", "pauses_over_3s,0 pauses"},
 	}
 	for question, want := range questions {
@@ -191,7 +191,7 @@ func TestHoursSayWhatTheyLeaveOut(t *testing.T) {
 	}
 }
 
-// TestSubject: the record files an answer under what it calls the patient.
+// TestSubject checks the identifier under which a FHIR bundle files the patient.
 func TestSubject(t *testing.T) {
 	in := inputOf(t, stat.Question{Statistic: stat.Mean, Signal: stat.RR})
 	if _, err := in.FHIR("12345"); err == nil {

@@ -22,23 +22,23 @@ func (s *Shortfall) String() string {
 	return strings.TrimSpace(s.Title + " " + s.Text)
 }
 
-// LeftOut is what an answer does without, so that no combination of answers is about a few
-// patients, in words for the doctor who asked.
+// LeftOut describes the data that disclosure control suppressed in a result.
 type LeftOut struct {
 	Percent  int    `json:"answered_percent"`           // of the recorded time, rounded down
-	Patients int    `json:"patients"`                   // of whom some time is left out
-	Text     string `json:"text"`                       // who, when and why
-	Nearest  string `json:"nearest_query_id,omitempty"` // the earlier question whose answer is most like this one
-	Own      bool   `json:"-"`                          // who asks this can open that answer
-	Lift     string `json:"lift_command,omitempty"`     // lifts the restriction by results from before ledger rules 6
+	Patients int    `json:"patients"`                   // with some suppressed time
+	Text     string `json:"text"`                       // how many patients, when and why
+	Nearest  string `json:"nearest_query_id,omitempty"` // the most similar earlier query
+	Own      bool   `json:"-"`                          // the same querier ran that query
+	Lift     string `json:"lift_command,omitempty"`     // lifts the restriction by results from before protocol version 6
 }
 
-// Title is the first thing to know.
+// Title returns the sentence that states how much of the recorded time remains.
 func (l *LeftOut) Title() string {
 	return fmt.Sprintf("Answered for %d %% of the recorded time.", l.Percent)
 }
 
-// Open is the earlier question whose answer she may rather want, as much is missing here; else "".
+// Open returns the id of the querier's own earlier query if more than 5 % of this result is
+// suppressed, because that result may serve better. Otherwise it returns "".
 func (l *LeftOut) Open() string {
 	if l.Own && l.Percent < 95 {
 		return l.Nearest
@@ -46,6 +46,7 @@ func (l *LeftOut) Open() string {
 	return ""
 }
 
+// DescribeMissing says what a partial result lacks.
 func DescribeMissing(o Output) string {
 	var parts []string
 	for _, e := range o.Providers.Excluded {
@@ -63,5 +64,5 @@ func DescribeMissing(o Output) string {
 	if len(parts) == 0 {
 		return "some of the time asked for is missing: see the warnings"
 	}
-	return fmt.Sprintf("%d of %d providers included; %s", o.Providers.Included, o.Providers.Asked, strings.Join(parts, ", "))
+	return fmt.Sprintf("%d of %d gateways included; %s", o.Providers.Included, o.Providers.Asked, strings.Join(parts, ", "))
 }

@@ -10,64 +10,74 @@ import (
 	"statnet/stat"
 )
 
-// Rows is the answer for people, rounded, or exactly for spreadsheets: one name and value
-// a line.
+// Rows returns a result as the table that the query command prints. Format [cli.Table] is for
+// people; the others get unrounded values under stable names.
 func Rows(o Output, format cli.Format) cli.Rows {
-	if all := CoursesOf(o.Result); all != nil && format != cli.Table {
+	if format == cli.Table {
+		return terminalRows(o)
+	}
+	if all := CoursesOf(o.Result); all != nil {
 		return courseLines(all, o.Window.Length())
 	}
+	return exactRows(o)
+}
+
+// exactRows returns the rows of --output csv. Scripts rely on their names and order.
+func exactRows(o Output) cli.Rows {
 	r := cli.Rows{Head: []string{"what", "value"}}
 	r.Add("question", fmt.Sprintf("%s of %s", o.Statistic, o.Signal))
 	if f := o.Finding; f != nil {
 		r.Add("finding", f.Title+" "+f.Text)
 	}
-	if format == cli.Table {
-		r.Add("window", FormatWindow(o.Window.From, o.Window.To))
-		r.Cells = slices.Concat(r.Cells, patientTable(o), eventRows(o), valueRows(o))
-	} else {
-		addExactRows(o, &r)
-	}
+	addExactRows(o, &r)
 	r.Add("beats", o.Beats.String())
 	r.Add("patients", o.Patients.String())
-	if format != cli.Table {
-		r.Add("observed", fmt.Sprintf("%s of %d s", o.Coverage.ObservedSeconds, o.Coverage.ExpectedSeconds))
-	}
+	r.Add("observed", fmt.Sprintf("%s of %d s", o.Coverage.ObservedSeconds, o.Coverage.ExpectedSeconds))
 	r.Add("rejected beats", o.Coverage.RejectedBeats.String())
 	r.Add("providers", fmt.Sprintf("%d of %d", o.Providers.Included, o.Providers.Asked))
+	addCaveats(o, &r, cli.CSV)
+	v := o.Verification
+	r.Add(v.Status, fmt.Sprintf("%s, %d of %d verifiers must agree (%s), ledger of %d records",
+		cli.Count(v.Answers, "answer"), v.Quorum, v.Verifiers, v.FaultModel, v.Checkpoint.Size))
+	r.Cells = slices.Concat(r.Cells, proofLines(o), closingRows(o))
+	AddNotice(&r, cli.CSV, "partial", o.Partial.String())
+	AddNotice(&r, cli.CSV, "handling", o.Handling)
+	return r
+}
+
+// addCaveats adds the excluded gateways, synthetic patients, suppressed data and notes.
+func addCaveats(o Output, r *cli.Rows, format cli.Format) {
 	for _, e := range o.Providers.Excluded {
 		r.Add("  excluded", e.ID+": "+e.Reason)
 	}
 	if n := o.Providers.Synthetic; n > 0 {
-		r.Add("SYNTHETIC", cli.Count(int(n), "patient")+" with a synthetic heart")
+		r.Add("SYNTHETIC", cli.Count(int(n), "patient")+" with synthetic data")
 	}
 	if l := o.LeftOut; l != nil {
-		l.AddRows(&r, format)
+		l.AddRows(r, format)
 	}
 	for _, n := range o.Notes {
 		r.Add("note", n)
 	}
-	v := o.Verification
-	r.Add(v.Status, fmt.Sprintf("%d %s, %d of %d verifiers must agree (%s), ledger of %d records",
-		v.Answers, plural(v.Answers, "answer"), v.Quorum, v.Verifiers, v.FaultModel, v.Checkpoint.Size))
-	r.Cells = append(r.Cells, proofLines(o)...)
-	for _, w := range o.Verification.Warnings {
-		r.Add("warning", w)
-	}
-	r.Add("query", o.QueryID)
-	r.Add("time", fmt.Sprintf("%d ms", o.Timing["total"]))
-	if format == cli.Table {
-		r.Cells = wrapRows(r.Cells)
-	}
-	AddNotice(&r, format, "partial", o.Partial.String())
-	AddNotice(&r, format, "handling", o.Handling)
-	return r
 }
 
-// AddRows says what disclosure control suppressed.
+// closingRows returns the warnings, the query's id and its duration.
+func closingRows(o Output) (rows [][]string) {
+	for _, w := range o.Verification.Warnings {
+		rows = append(rows, []string{"warning", w})
+	}
+	return append(rows, []string{"query", o.QueryID}, []string{"time", fmt.Sprintf("%d ms", o.Timing["total"])})
+}
+
+// AddRows adds the rows that say what disclosure control suppressed.
 func (l *LeftOut) AddRows(r *cli.Rows, format cli.Format) {
-	r.Add("left out", l.Title()+" "+l.Text)
+	name, earlier := "left out", "that answer" // scripts rely on these names in CSV
+	if format == cli.Table {
+		name, earlier = "suppressed", "earlier result"
+	}
+	r.Add(name, l.Title()+" "+l.Text)
 	if l.Open() != "" {
-		r.Add("that answer", "statnet report "+l.Nearest[:16])
+		r.Add(earlier, "statnet report "+l.Nearest[:16])
 	}
 	switch {
 	case l.Lift == "":
@@ -78,8 +88,8 @@ func (l *LeftOut) AddRows(r *cli.Rows, format cli.Format) {
 	}
 }
 
-// AddNotice adds a text, if there is one, that must not be overlooked. It stands above a table. In
-// CSV it is the last row, so that the other rows keep their places.
+// AddNotice adds a text that must not be overlooked, unless it is empty. It stands above a table.
+// In CSV it is the last row, so that the other rows keep their places.
 func AddNotice(r *cli.Rows, format cli.Format, name, text string) {
 	switch {
 	case text == "":
@@ -90,7 +100,7 @@ func AddNotice(r *cli.Rows, format cli.Format, name, text string) {
 	}
 }
 
-// addExactRows lists the numbers of an answer with every digit that is known, by their labels.
+// addExactRows adds the window and the unrounded numbers, under their labels in the JSON.
 func addExactRows(o Output, r *cli.Rows) {
 	r.Add("window", o.Window.From.Format(time.RFC3339)+" to "+o.Window.To.Format(time.RFC3339))
 	for _, f := range fieldsOf(o) {
@@ -114,27 +124,34 @@ func addExactRows(o Output, r *cli.Rows) {
 	}
 }
 
-// proofLines says what proofs the answer rests on, and what they do not show.
+// proofLines returns rows that say which proofs the result rests on, and what they do not show.
 func proofLines(o Output) [][]string {
+	v := o.Verification
+	if v.Proofs == "none" {
+		return proofLimits(o)
+	}
+	text := "full: every epoch, answer, sub-key and share, checked by the verifiers"
+	switch {
+	case o.Statistic == stat.Course:
+		text = "full: every epoch, checked by the verifiers; all five minutes were compared with them here"
+	case v.Reverified:
+		text += " and here"
+	}
+	return append([][]string{{"proofs", text}}, proofLimits(o)...)
+}
+
+// proofLimits returns rows that say what verification has not shown.
+func proofLimits(o Output) (rows [][]string) {
 	v := o.Verification
 	switch {
 	case v.Proofs == "none" && o.Statistic == stat.Course:
-		return [][]string{{"not checked", "proofs: none. A gateway could lie about its own values, and nobody would see it"}}
+		return [][]string{{"not checked", "proofs: none. A gateway could falsify its own values undetected"}}
 	case v.Proofs == "none":
-		return [][]string{{"not checked", "proofs: none. A gateway could lie about its own values, a server could shift what it opens, and nobody would see it"}}
+		return [][]string{{"not checked", "proofs: none. A gateway could falsify its own values, or a server its key-switch share, undetected"}}
+	case v.Keys != "":
+		rows = [][]string{{"PROOFS", v.Keys + ": whoever made them can forge every proof"}}
 	}
-	by := "by the verifiers"
-	if v.Reverified {
-		by = "by the verifiers and here"
-	}
-	out := [][]string{{"proofs", "full: every epoch, answer, sub-key and share, checked " + by}}
-	if o.Statistic == stat.Course {
-		out[0][1] = "full: every epoch, checked by the verifiers; all five minutes were compared with them here"
-	}
-	if v.Keys != "" {
-		out = append(out, []string{"PROOFS", v.Keys + ": whoever made them can forge every proof"})
-	}
-	return append(out, []string{"not proven", "that the beats come from a heart, and that none was left out"})
+	return append(rows, []string{"not proven", "that the beats come from a heart, and that none was omitted"})
 }
 
 func flagText(f stat.Flag) string {
@@ -152,7 +169,7 @@ func formatDecimal(d stat.Decimal) string {
 	return string(d)
 }
 
-// formatQuantity is a number with its unit; what is absent and what is plain has none.
+// formatQuantity returns a number with its unit. An absent or dimensionless number has none.
 func formatQuantity(d stat.Decimal, unit string) string {
 	if d.Absent() || unit == "1" {
 		return formatDecimal(d)

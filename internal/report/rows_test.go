@@ -1,6 +1,7 @@
 package report
 
 import (
+	"strings"
 	"testing"
 
 	"statnet/internal/cli"
@@ -30,9 +31,34 @@ func TestTerminalOutput(t *testing.T) {
 	}
 }
 
-// TestSeriesWithoutAnHour: every gateway was there, but an hour has no answer.
+// TestSeriesWithoutAnHour covers a partial result to which every gateway has contributed.
 func TestSeriesWithoutAnHour(t *testing.T) {
 	if got, want := DescribeMissing(Output{Providers: Providers{Asked: 3, Included: 3}}), "some of the time asked for is missing: see the warnings"; got != want {
 		t.Errorf("missing = %q, want %q", got, want)
+	}
+}
+
+// TestTerminalStatesTheRecordedTimeOnce uses a summary, whose every number depends on that time.
+func TestTerminalStatesTheRecordedTimeOnce(t *testing.T) {
+	o := inputOf(t, stat.Question{Statistic: stat.Summary, Signal: stat.RR}).Output
+	o.Coverage.ObservedSeconds.Count = 4 * 25 * 60
+	table := printedAs(t, cli.Table, o)
+	if strings.Count(table, "25 min") != 1 || !strings.Contains(table, "42 % of the window, 25 min per patient\n") {
+		t.Errorf("got\n%s\nwant the recorded time once", table)
+	}
+}
+
+func TestVerificationLine(t *testing.T) {
+	v := Verification{Proofs: "full", Quorum: 3, Verifiers: 4, FaultModel: "byzantine f=1"}
+	must.Equal(t, describeVerification(v), "by 3 of 4 verifiers (byzantine f=1), with proofs")
+	v.Reverified = true
+	must.Equal(t, describeVerification(v), "by 3 of 4 verifiers (byzantine f=1) and here, with proofs")
+}
+
+func TestAFindingThatNeedsALookComesFirst(t *testing.T) {
+	o := inputOf(t, stat.Question{Statistic: stat.Mean, Signal: stat.RR}).Output
+	for look, want := range map[bool]string{false: "Mean RR interval", true: "finding"} {
+		o.Finding = &OutputFinding{Title: "A finding.", Look: look}
+		must.Equal(t, Rows(o, cli.Table).Cells[0][0], want)
 	}
 }

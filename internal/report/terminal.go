@@ -6,36 +6,88 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"statnet/internal/cli"
 	"statnet/stat"
 )
 
-// valueRows are the numbers of an answer for a terminal of 80 columns, in the order and
-// rounding of the page.
+// terminalRows returns a result for a terminal of 80 columns: the values, the finding, the data
+// behind them, and the verification. The finding comes first if it needs a look.
+func terminalRows(o Output) cli.Rows {
+	values := slices.Concat(patientTable(o), eventRows(o), valueRows(o))
+	r := cli.Rows{Cells: values}
+	if f := o.Finding; f != nil {
+		finding := [][]string{{"finding", f.Title + " " + f.Text}}
+		if f.Look || o.Statistic == stat.Course {
+			r.Cells = slices.Concat(finding, values)
+		} else {
+			r.Cells = slices.Concat(values, finding)
+		}
+	}
+	r.Add("window", FormatWindow(o.Window.From, o.Window.To))
+	if text := describeRecorded(o); text != "" {
+		r.Add("recorded", text)
+	}
+	r.Add("patients", o.Patients.String())
+	r.Add("beats", formatCell(o.Beats)+" accepted, "+formatCell(o.Coverage.RejectedBeats)+" rejected")
+	r.Add("gateways", fmt.Sprintf("%d of %d", o.Providers.Included, o.Providers.Asked))
+	addCaveats(o, &r, cli.Table)
+	r.Add(o.Verification.Status, describeVerification(o.Verification))
+	r.Cells = wrapRows(slices.Concat(r.Cells, proofLimits(o), closingRows(o)))
+	AddNotice(&r, cli.Table, "partial", o.Partial.String())
+	AddNotice(&r, cli.Table, "handling", o.Handling)
+	return r
+}
+
+// describeRecorded says how much of the window was recorded, or returns "" if that is suppressed.
+// Variability grows with the length of a recording, so a length short of the window is stated too.
+func describeRecorded(o Output) string {
+	percent := recordedPercent(o.Coverage)
+	if percent == "" {
+		return ""
+	}
+	text := percent + " % of the window"
+	if mean := meanRecorded(o); mean < o.Window.Length() {
+		text += ", " + ShortLength(mean) + " per patient"
+	}
+	return text
+}
+
+// describeVerification says in one line how a result was verified.
+func describeVerification(v Verification) string {
+	proofs, here := "with proofs", ""
+	if v.Proofs == "none" {
+		proofs = "no proofs"
+	}
+	if v.Reverified {
+		here = " and here"
+	}
+	return fmt.Sprintf("by %d of %d verifiers (%s)%s, %s", v.Quorum, v.Verifiers, v.FaultModel, here, proofs)
+}
+
+// valueRows returns the numbers of a result, ordered and rounded as on the page.
 func valueRows(o Output) (out [][]string) {
 	fields := fieldsOf(o)
 	for _, f := range fields {
 		text, unit := f.text()
-		if f.bin || f.hour != nil || text == absent && o.Value.Object != nil { // drawn below; hidden
+		if f.bin || f.hour != nil || text == absent && o.Value.Object != nil { // drawn below, or suppressed
 			continue
 		}
-		name, text := f.name, strings.TrimSpace(text+" "+unit)
+		name := f.name
 		if f.parent != "" {
 			name = "  " + name
 		}
-		if f.recordedTime != "" {
-			text += " in " + f.recordedTime
+		if unit != "" && !strings.HasPrefix(unit, "/") {
+			text += " "
 		}
+		text += unit
 		if f.note != "" {
 			text += ", " + f.note
 		}
 		out = append(out, []string{name, text})
 	}
 	out = slices.Concat(out, histogramRows(fields), hourRows(o))
-	if left := describeRejected(o); left != "" && o.Statistic == stat.Profile { // whose cells know accepted beats only
-		out = append(out, []string{"  each hour", left})
-	}
-	if s := recordedPercent(o.Coverage); s != "" {
-		out = append(out, []string{"recorded", s + " % of time"})
+	if rejected := describeRejected(o); rejected != "" && o.Statistic == stat.Profile { // cells count accepted beats only
+		out = append(out, []string{"  each hour", rejected})
 	}
 	return out
 }
@@ -43,7 +95,7 @@ func valueRows(o Output) (out [][]string) {
 // barWidth is the longest bar, in columns.
 const barWidth = 36
 
-// histogramRows draws a histogram; empty bins at both ends are left out.
+// histogramRows draws a histogram without the empty bins at either end.
 func histogramRows(fields []field) (out [][]string) {
 	most := 1.0
 	empty := 0 // bins at the end
@@ -66,8 +118,8 @@ func histogramRows(fields []field) (out [][]string) {
 	return out[:len(out)-empty]
 }
 
-// hourRows draws the heart rate of each hour on the scale of the page's chart: one column
-// for 2.5 beats a minute from 40 on.
+// hourRows draws the heart rate of each hour on the scale of the page's chart: from 40/min, one
+// column for each 2.5/min.
 func hourRows(o Output) (out [][]string) {
 	for _, h := range hoursOf(o) {
 		name := h.From.Format("Mon 15:04")
@@ -76,7 +128,7 @@ func hourRows(o Output) (out [][]string) {
 			continue
 		}
 		at := min(max(int((h.Mean-40)/2.5), 0), barWidth)
-		line := fmt.Sprintf("%3.0f /min %s●", h.Mean, strings.Repeat("·", at))
+		line := fmt.Sprintf("%3.0f/min %s●", h.Mean, strings.Repeat("·", at))
 		if h.Irregular > 0 {
 			line += fmt.Sprintf(" irregular %d/%d", h.Irregular, h.Analysable)
 		}
@@ -85,7 +137,7 @@ func hourRows(o Output) (out [][]string) {
 	return out
 }
 
-// terminalWidth of the terminal that every answer fits, in columns.
+// terminalWidth is the number of columns to which text is wrapped.
 const terminalWidth = 80
 
 // wrapRows breaks long values between words, so that a table has at most 80 columns.
@@ -95,7 +147,7 @@ func wrapRows(lines [][]string) (out [][]string) {
 		names = max(names, utf8.RuneCountInString(row[0]))
 	}
 	for _, row := range lines {
-		if len(row) > 2 { // of columns that fit
+		if len(row) > 2 { // a row of the patient table, which fits
 			out = append(out, row)
 			continue
 		}

@@ -47,7 +47,7 @@ func (q *Querier) subjectFlag(ask Ask) string {
 // explainRefusedDraft explains the policy's refusal of a drafted query. If no rule of the querier allows
 // the query, the advice also says how to get one.
 func (q *Querier) explainRefusedDraft(ask Ask, rec *record.Query, refusal error) error {
-	err := q.explainRefusal("plan the question", refusal)
+	err := q.explainRefusal("plan the query", refusal)
 	ask.Cohort, ask.Purpose = rec.Cohort, ""
 	granted := slices.ContainsFunc(q.Cluster.Rules(q.ID), ask.allowedBy) // for some purpose
 	if r, ok := refusalOf(refusal); ok && (r.Rule == "P1" || r.Rule == "P2") && !granted {
@@ -59,7 +59,8 @@ func (q *Querier) explainRefusedDraft(ask Ask, rec *record.Query, refusal error)
 	return err
 }
 
-// notAdmittedError refuses a patient whom the policy in force gives to no gateway.
+// notAdmittedError returns the usage error for a patient whom the policy in force assigns to no
+// gateway.
 func (q *Querier) notAdmittedError(patient string, rule config.Rule) error {
 	e := UsageErrorf("%s: not admitted, %s", Arg{"patient", patient}, q.examplePatient(rule))
 	e.Cause = "the policy in force has no such patient"

@@ -10,7 +10,8 @@ import (
 	"statnet/stat"
 )
 
-// TestADoctorWithoutRightsIsSentToThePolicy checks the advised command, with her own values.
+// TestADoctorWithoutRightsIsSentToThePolicy checks that the advised command has the query's own
+// values.
 func TestADoctorWithoutRightsIsSentToThePolicy(t *testing.T) {
 	_, q := newWard(t)
 	const grant = "ask an operator to run: statnet policy grant "

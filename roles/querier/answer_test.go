@@ -17,7 +17,7 @@ import (
 	"statnet/test/queriertest"
 )
 
-// testKeys believe every proof.
+// testKeys accept every proof.
 type testKeys struct {
 	manifest [32]byte
 	checked  int
@@ -30,8 +30,7 @@ func (k *testKeys) VerifyBatch(items []zk.Item) ([]int, error) {
 	return nil, nil
 }
 
-// TestAnswer: the ledger keeps three records of a question, and its asker reads the answer out
-// of them, as does whoever checks the receipt.
+// TestAnswer checks that the querier and an auditor derive the same result from a query's records.
 func TestAnswer(t *testing.T) {
 	for _, tt := range []struct {
 		name            string

@@ -63,10 +63,10 @@ func (q *Querier) findBacklog(ctx context.Context, asked []string, w Window, bel
 		before = predatesTallies(s, 0)
 	})
 	switch {
-	case !proven, batch == 0 && before: // what they committed to before the network was updated goes on
+	case !proven, batch == 0 && before: // commitments from before the upgrade to protocol version 5 remain valid
 		return backlog{}
 	case batch == 0:
-		return backlog{catchingUp: []string{"no gateway has committed to any heartbeats yet: they have only started"}}
+		return backlog{catchingUp: []string{"no gateway has committed to any heartbeats yet: the gateways have only just started"}}
 	}
 	ctx, cancel := context.WithTimeout(ctx, paceTimeout)
 	defer cancel()

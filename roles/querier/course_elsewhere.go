@@ -8,7 +8,7 @@ import (
 )
 
 // addElsewhere marks in each course the parts of the window in which an earlier gateway held the
-// patient. Only the gateway that holds her when the query is registered answers it.
+// patient. Only the gateway that holds the patient when the query is registered answers it.
 func (q *Querier) addElsewhere(query *fsm.Query, courses []stat.PatientCourse) error {
 	var history fsm.History
 	q.Ledger.View(func(s *fsm.State) { history = s.History() })

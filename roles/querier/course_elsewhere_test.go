@@ -17,7 +17,8 @@ import (
 	"statnet/test/queriertest"
 )
 
-// TestACourseSaysWhereEarlierDataIs: p-0004 has just moved from gw-2 to gw-1, which has nothing of her.
+// TestACourseSaysWhereEarlierDataIs moves p-0004 from gw-2 to gw-1, which has no data of that
+// patient.
 func TestACourseSaysWhereEarlierDataIs(t *testing.T) {
 	m, q := newMorning(t, false)
 	m.Change(func(l *fsmtest.Ledger) {

@@ -14,9 +14,9 @@ import (
 	"statnet/stat"
 )
 
-// resolvePatients completes a course with the patients whom it is about: without any, all whom one rule of
-// the policy lets its asker name. Of several rules it takes the one that names most, and the ask
-// remembers whom that leaves out.
+// resolvePatients checks the patients of a course against the policy. If ask names none, it fills
+// in those of the rule that names the most, and records the patients of other rules in
+// ask.otherPatients.
 func (q *Querier) resolvePatients(ask Ask) (Ask, error) {
 	all := q.Cluster.Rules(q.ID)
 	rules := slices.DeleteFunc(slices.Clone(all), func(r config.Rule) bool {
@@ -45,7 +45,7 @@ func (q *Querier) resolvePatients(ask Ask) (Ask, error) {
 	return ask, q.noCommonRuleError(ask, rules, known)
 }
 
-// unique sorts names, each once.
+// unique returns the names sorted and without duplicates.
 func unique(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 
 // noCourseRuleError refuses a course that no rule with named patients covers, and says what the policy lacks.
@@ -57,14 +57,14 @@ func (q *Querier) noCourseRuleError(ask Ask, all []config.Rule) error {
 		}
 		next = q.adviseOnRule(ask, rule)
 	}
-	return &cli.Error{Code: cli.Refused, What: "plan the question: refused by policy", Next: next,
+	return &cli.Error{Code: cli.Refused, What: "plan the query: refused by policy", Next: next,
 		Cause: "no rule lets " + q.ID + " see the course of named patients",
 		Err:   &Plain{Text: "The policy does not let you see the day of any patient", Next: "Whoever runs the network can have that changed", error: errNoResult}}
 }
 
 // noECGRuleError refuses a course with ECG that a rule would allow without it.
 func (q *Querier) noECGRuleError(ask Ask, r config.Rule) error {
-	return &cli.Error{Code: cli.Refused, What: "plan the question: refused by policy", Next: "ask without --ecg, or " + q.adviseOnRule(ask, r),
+	return &cli.Error{Code: cli.Refused, What: "plan the query: refused by policy", Next: "ask without --ecg, or " + q.adviseOnRule(ask, r),
 		Cause: fmt.Sprintf("the rule that lets %s see the course of %s does not include their ECG", q.ID, report.ListNames(r.Patients)),
 		Err:   &Plain{Text: "The policy does not let you see the ECG of these patients", Next: "An operator can propose a change of the policy", error: errNoResult}}
 }
@@ -108,7 +108,7 @@ func (q *Querier) adviseOnRule(ask Ask, r config.Rule) string {
 	return q.adviseGrant(ask)
 }
 
-// noCommonRuleError refuses patients of whom no rule names all.
+// noCommonRuleError refuses a course whose patients no single rule names together.
 func (q *Querier) noCommonRuleError(ask Ask, rules []config.Rule, known []string) error {
 	strangers := slices.DeleteFunc(slices.Clone(ask.Patients), func(p string) bool { return slices.Contains(known, p) })
 	for _, p := range strangers {
@@ -116,7 +116,7 @@ func (q *Querier) noCommonRuleError(ask Ask, rules []config.Rule, known []string
 			return q.notAdmittedError(p, rules[0])
 		}
 	}
-	e := &cli.Error{Code: cli.Refused, What: "plan the question: refused by policy"}
+	e := &cli.Error{Code: cli.Refused, What: "plan the query: refused by policy"}
 	if len(strangers) > 0 {
 		what := "course"
 		if ask.Question.ECG {
@@ -125,7 +125,7 @@ func (q *Querier) noCommonRuleError(ask Ask, rules []config.Rule, known []string
 		e.Cause = fmt.Sprintf("no rule lets %s see the %s of %s", q.ID, what, report.ListNames(strangers))
 		e.Next = fmt.Sprintf("ask about %s, or %s", report.ListNames(known), q.adviseGrant(ask))
 	} else {
-		e.Cause = "no single rule names all of these patients, and a question must fit one"
+		e.Cause = "no single rule names all of these patients, and a query must fit one rule"
 		e.Next = "ask about those of one rule: " + patientFlags(rules[0].Patients)
 	}
 	e.Err = &Plain{Text: plainRules["P2"], error: errNoResult}
@@ -136,7 +136,8 @@ func patientFlags(patients []string) string {
 	return "--patient " + strings.Join(patients, " --patient ")
 }
 
-// checkCourseWindow refuses a course of more than a week, or of a time of which gateways keep hours only.
+// checkCourseWindow refuses a course that is longer than a week, or so old that gateways store only
+// hourly sums.
 func (q *Querier) checkCourseWindow(w Window) error {
 	const day = 86400
 	var grain uint64
@@ -144,13 +145,13 @@ func (q *Querier) checkCourseWindow(w Window) error {
 	epochs, cause := (w.To-w.From)/record.WindowGrain, ""
 	switch {
 	case epochs > stat.MaxCourse:
-		cause = fmt.Sprintf("it shows every five minutes of at most %d days, and these are %d", stat.MaxCourse/288, (w.To-w.From+day-1)/day)
+		cause = fmt.Sprintf("a trend covers at most %d days, got %d", stat.MaxCourse/288, (w.To-w.From+day-1)/day)
 	case grain > record.WindowGrain:
-		cause = "it shows every five minutes, and what is more than 90 days ago is kept by the hour"
+		cause = "a trend needs five-minute data, and data older than 90 days is stored by the hour"
 	default:
 		return nil
 	}
 	e := UsageErrorf("%s: %s, e.g. %s", Arg{"stat", string(stat.Course)}, cause, Arg{"window", "24h"})
-	e.Code, e.Cause = cli.Refused, "nothing was asked"
+	e.Code, e.Cause = cli.Refused, "the query was not sent"
 	return e
 }

@@ -12,9 +12,9 @@ import (
 	"statnet/stat"
 )
 
-// openCourses fetches what gateways have sealed, opens it, and has each state compared with what
-// verifiers had accepted of it before the question. A patient of whom something does not fit has
-// no number; if no other is left, there is no answer.
+// openCourses fetches and decrypts the states that gateways have sealed to the querier, and
+// compares each with the commitment that the verifiers accepted before the query. A patient whose
+// states do not match is reported as missing. If that leaves no patient, verification fails.
 func (q *Querier) openCourses(ctx context.Context, r *registeredQuery, rcpt *receipt.Receipt, checked *receipt.Report) (result stat.Result, err error) {
 	sealed, err := q.fetchAnswerBlobs(ctx, checked)
 	if err != nil {
@@ -24,7 +24,7 @@ func (q *Querier) openCourses(ctx context.Context, r *registeredQuery, rcpt *rec
 		return result, verificationError("courses", "query "+shortID(r.id), err)
 	}
 	if err := q.addElsewhere(checked.Query, checked.Courses); err != nil {
-		checked.Warnings = append(checked.Warnings, fmt.Sprintf("it is not known whether earlier data is on other gateways: %v", err))
+		checked.Warnings = append(checked.Warnings, fmt.Sprintf("cannot determine whether earlier data is on other gateways: %v", err))
 	}
 	result = report.CourseResult(checked.Courses)
 	var wrong []string
@@ -37,12 +37,12 @@ func (q *Querier) openCourses(ctx context.Context, r *registeredQuery, rcpt *rec
 		return result, verificationError("course of "+strings.Join(wrong, ", "), "query "+shortID(r.id), errors.New(strings.Join(checked.Warnings, "; ")))
 	}
 	if len(r.ask.otherPatients) > 0 {
-		result.Notes = append(result.Notes, fmt.Sprintf("not asked about %s, whom another rule of the policy names: %s", report.ListNames(r.ask.otherPatients), patientFlags(r.ask.otherPatients)))
+		result.Notes = append(result.Notes, fmt.Sprintf("not included: %s, whom another rule of the policy names; query them with %s", report.ListNames(r.ask.otherPatients), patientFlags(r.ask.otherPatients)))
 	}
 	return result, nil
 }
 
-// withoutECG is a result whose courses have no strips.
+// withoutECG returns a copy of r whose courses have no ECG strips.
 func withoutECG(r stat.Result) stat.Result {
 	all := slices.Clone(report.CoursesOf(r))
 	for i := range all {

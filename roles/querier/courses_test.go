@@ -23,8 +23,8 @@ import (
 	"statnet/test/queriertest"
 )
 
-// morning is a ward whose gateways commit to the hearts of their patients, and seal them to who
-// asks. Of p-0004 nothing is recorded.
+// morning is a ward whose gateways commit to their patients' states and seal them to the querier.
+// p-0004 has no recording.
 type morning struct {
 	*ward
 	states map[record.Pseudonym][]zk.State
@@ -83,7 +83,7 @@ func beating(first uint64, epochs int, ill bool) []zk.State {
 	return states
 }
 
-// answer has every gateway but the silent one seal what the question asks for.
+// answer has every gateway but the unresponsive one seal the requested states.
 func (m *morning) answer(t *testing.T, id record.Hash) {
 	t.Helper()
 	query, answers := m.L.Query(id), map[string]*record.Answer{}
@@ -136,8 +136,8 @@ func courseAsk(q *Querier, patients ...string) Ask {
 	return ask
 }
 
-// TestACourseIsOpenedAndKept: all whom one rule names, in one question; who reads it again or
-// checks the receipt sees the same.
+// TestACourseIsOpenedAndKept queries all patients of one rule, and checks that the stored result, a
+// later fetch and the receipt agree.
 func TestACourseIsOpenedAndKept(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		m, q := newMorning(t, proofs)
@@ -176,7 +176,8 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 	}
 }
 
-// TestAChangedStateIsSeen: that patient has no number, and without another there is no answer.
+// TestAChangedStateIsSeen checks that a patient whose state differs from its commitment has no
+// values, and that verification fails if no other patient is left.
 func TestAChangedStateIsSeen(t *testing.T) {
 	m, q := newMorning(t, true)
 	m.lies = []record.Pseudonym{record.PseudonymOf(m.L.Cluster.Name, "p-0003")}
@@ -196,7 +197,8 @@ func TestAChangedStateIsSeen(t *testing.T) {
 	queriertest.CheckError(t, err, cli.VerificationFailed, "VERIFICATION FAILED: course of p-0003 by gw-2", "other states than it had committed to")
 }
 
-// TestWhoseCourse: a question fits one rule, and each refusal says what would.
+// TestWhoseCourse checks that a course must fit one rule, and that each refusal says what would be
+// allowed.
 func TestWhoseCourse(t *testing.T) {
 	m, q := newMorning(t, false)
 	m.CatchUp(t, q.Ledger)
@@ -208,7 +210,7 @@ func TestWhoseCourse(t *testing.T) {
 		{"of two rules", func(a *Ask) { a.Patients = []string{"p-0001", "p-0006"} }, []string{"no single rule names all of these patients", "--patient p-0006"}},
 		{"of no rule", func(a *Ask) { a.Patients = []string{"p-0001", "p-0002"} }, []string{"no rule lets dr-a see the course of p-0002"}},
 		{"eight days", func(a *Ask) { a.From = a.To.Add(-8 * 24 * time.Hour) }, []string{"at most 7 days"}},
-		{"long ago", func(a *Ask) { a.From, a.To = a.From.AddDate(0, 0, -100), a.To.AddDate(0, 0, -100) }, []string{"more than 90 days ago is kept by the hour"}},
+		{"long ago", func(a *Ask) { a.From, a.To = a.From.AddDate(0, 0, -100), a.To.AddDate(0, 0, -100) }, []string{"older than 90 days is stored by the hour"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			ask := courseAsk(q)
@@ -259,7 +261,7 @@ func TestCourseRefusalNamesTheMissingRight(t *testing.T) {
 			ask := courseAsk(q, tt.patients...)
 			ask.Question.ECG = true
 			_, err := q.resolvePatients(ask)
-			queriertest.CheckError(t, err, cli.Refused, "plan the question: refused by policy", tt.want)
+			queriertest.CheckError(t, err, cli.Refused, "plan the query: refused by policy", tt.want)
 		})
 	}
 	_, q := newWard(t)

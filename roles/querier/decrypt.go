@@ -19,7 +19,7 @@ import (
 	"statnet/stat"
 )
 
-// Answer is a checked and opened answer.
+// Answer is the verified and decrypted result of a query.
 type Answer struct {
 	Query      *fsm.Query
 	Window     Window
@@ -28,25 +28,26 @@ type Answer struct {
 	Report     *receipt.Report
 	Receipt    []byte                   // the archive that `statnet ledger verify` checks
 	Timing     map[string]time.Duration // by part: register, answer, open, total
-	Proven     bool                     // every number has proofs
-	Insecure   bool                     // whose keys are test keys
-	Hours      int                      // questions that a series took; 0 for a single one
-	LeftOut    *report.LeftOut          // so that nobody is given away; nil for nothing
+	Proven     bool                     // zero-knowledge proofs cover every number
+	Insecure   bool                     // the proofs rest on test keys
+	Hours      int                      // number of queries of a series; otherwise 0
+	LeftOut    *report.LeftOut          // what disclosure control suppressed; nil if nothing
 	covered    plannedEpochs
 	time       timeCovered
 	individual bool              // an hour of a series is individual-level data
-	notAsked   []report.Excluded // gateways of which the question leaves out everybody
-	partial    bool              // time is missing: an hour of a series, or what a gateway has yet to commit to
+	notAsked   []report.Excluded // gateways whose patients are all suppressed
+	partial    bool              // an hour of a series is missing, or a gateway is catching up
 }
 
-// Partial reports that a provider, or an hour of a series, is missing.
+// Partial reports whether the result lacks a gateway, a named patient, an hour of a series, or time
+// that a gateway has yet to commit to. Suppression of some of a gateway's data does not count.
 func (a *Answer) Partial() bool {
 	return a.partial || slices.ContainsFunc(report.CoursesOf(a.Result), report.IsMissing) || a.Query.Outcome == record.OutcomePartial || len(a.Query.NotAsked()) > 0
 }
 
-// verifyAndDecrypt builds the receipt, checks it as an auditor would, fetches and adds the
-// shares, and decrypts; it is query step Q8. No number exists before every
-// check has passed.
+// verifyAndDecrypt builds the receipt of a closed query, verifies it as an auditor would, and
+// decrypts the result; it is query step Q8. It returns a result only if every check has passed, and
+// stores the signed receipt.
 func (q *Querier) verifyAndDecrypt(ctx context.Context, r *registeredQuery, clock *stopwatch) (*Answer, error) {
 	if closed := q.lookUp(r.id); closed != nil && !closed.Outcome.Opened() {
 		return nil, q.explainNoResult(ctx, closed)
@@ -62,10 +63,10 @@ func (q *Querier) verifyAndDecrypt(ctx context.Context, r *registeredQuery, cloc
 	if err != nil {
 		return nil, verificationError("receipt", "query "+shortID(r.id), err)
 	}
-	// The records are authentic; are they the answer to what was asked?
+	// The records are authentic, but they could belong to another query.
 	query := checked.Query
 	if query.ID != r.id {
-		return nil, verificationError("question", "query "+shortID(query.ID), errors.New("the receipt is of another question"))
+		return nil, verificationError("question", "query "+shortID(query.ID), errors.New("the receipt belongs to another query"))
 	}
 	if err := q.reverify(ctx, r.ask, rcpt, checked); err != nil {
 		return nil, err
@@ -91,14 +92,14 @@ func (q *Querier) verifyAndDecrypt(ctx context.Context, r *registeredQuery, cloc
 			a.Insecure = keys.Insecure()
 		case errors.Is(err, proofkeys.ErrTestKeys):
 			a.Insecure = true
-		default: // the answer has cost the patients some of their budget
-			checked.Warnings = append(checked.Warnings, fmt.Sprintf("keys of the proofs not read, and not known whether they are test keys: %v", err))
+		default: // the budget is spent, so this is no reason to discard the result
+			checked.Warnings = append(checked.Warnings, fmt.Sprintf("cannot read the verifying keys, so they may be test keys: %v", err))
 		}
 	}
 	return a, q.signAndStoreReceipt(rcpt, a)
 }
 
-// computeResult opens the answer and computes what was asked for.
+// computeResult decrypts the sums or courses, and computes the requested statistic.
 func (q *Querier) computeResult(ctx context.Context, r *registeredQuery, rcpt *receipt.Receipt, checked *receipt.Report) (result stat.Result, err error) {
 	if r.ask.Question.Statistic == stat.Course {
 		return q.openCourses(ctx, r, rcpt, checked)
@@ -109,10 +110,10 @@ func (q *Querier) computeResult(ctx context.Context, r *registeredQuery, rcpt *r
 	}
 	query := checked.Query
 	if result, err = stat.ComputeCohort(r.ask.Question, sums, query.Minimum); err != nil {
-		return result, verificationError("sums", "the opened integers", err)
+		return result, verificationError("sums", "the decrypted integers", err)
 	}
 	if n := query.Participants(); sums.Patients == 0 || sums.Patients > n {
-		result.Patients.Count = n // no beat was accepted of hearts so slow, or so ill; or some take two places
+		result.Patients.Count = n // every beat was rejected, or some patients occupy two slots
 	}
 	if note := describeClosedCells(r.ask.Question, r.window); note != "" {
 		result.Notes = append(result.Notes, note)
@@ -120,11 +121,12 @@ func (q *Querier) computeResult(ctx context.Context, r *registeredQuery, rcpt *r
 	return result, result.Date(r.window.From, r.window.To, query.CellPatients(), query.Minimum)
 }
 
-// reverify fetches what the verifiers checked and checks it here, too, if the
-// asker wants that: sums, and proofs where the cluster has them.
+// reverify fetches the ciphertexts and proofs into the receipt if ask wants them. With ask.Reverify
+// it also repeats the verifiers' work: it aggregates the ciphertexts and verifies the proofs, if
+// the cluster uses proofs.
 func (q *Querier) reverify(ctx context.Context, ask Ask, rcpt *receipt.Receipt, checked *receipt.Report) error {
 	if !ask.Reverify && !ask.WithBlobs || ask.Question.Statistic == stat.Course {
-		return nil // the receipt of a course has all that there is
+		return nil // the receipt of a course is always complete
 	}
 	handed, err := q.fetchAnswerBlobs(ctx, checked)
 	if err == nil {
@@ -136,7 +138,7 @@ func (q *Querier) reverify(ctx context.Context, ask Ask, rcpt *receipt.Receipt, 
 		})
 	}
 	if err != nil {
-		return q.explainFetchError("fetch what the verifiers checked", checked.Query, err)
+		return q.explainFetchError("fetch the ciphertexts and proofs", checked.Query, err)
 	}
 	if !ask.Reverify {
 		return nil
@@ -148,10 +150,10 @@ func (q *Querier) reverify(ctx context.Context, ask Ask, rcpt *receipt.Receipt, 
 	return err
 }
 
-// maxBlob bounds any one of these in bytes; a ciphertext has 108,592.
+// maxBlob bounds a ciphertext, share or proof, in bytes. A ciphertext has 108,592.
 const maxBlob = 1 << 20
 
-// collectReceipt collects the query's records from the followed ledger.
+// collectReceipt gathers the records of a query from the local ledger copy.
 func (q *Querier) collectReceipt(ctx context.Context, id record.Hash) (*receipt.Receipt, error) {
 	var query *fsm.Query
 	var key *fsm.Key
@@ -176,17 +178,17 @@ func (q *Querier) collectReceipt(ctx context.Context, id record.Hash) (*receipt.
 	return rcpt, nil
 }
 
-// predatesTallies reports whether a leaf is of before rules 5. Nobody keeps a list of the answers to a
-// question of then.
+// predatesTallies reports whether a leaf is from before ledger protocol version 5. Queries of that
+// time have no list of answers.
 func predatesTallies(s *fsm.State, leaf uint64) bool {
 	lists := s.Rosters()
 	i := slices.IndexFunc(lists, func(r fsm.Roster) bool { return r.Rules != 0 })
 	return s.Rules() < fsm.TallyRules || i >= 0 && leaf < lists[i].Leaf
 }
 
-// decrypt fetches the sum and the shares by their logged digests and opens
-// them. The sums must fit what the ledger says: as many gateways as were
-// accepted, no more patients than took part.
+// decrypt fetches the aggregate and the key-switch shares by their digests in the ledger, and
+// decrypts the sums with the one-time key. It verifies that the sums count exactly the accepted
+// gateways, and no more patients than their answers name.
 func (q *Querier) decrypt(ctx context.Context, r *registeredQuery, checked *receipt.Report) (stat.Sums, error) {
 	var none stat.Sums
 	query := checked.Query
@@ -211,12 +213,12 @@ func (q *Querier) decrypt(ctx context.Context, r *registeredQuery, checked *rece
 	}
 	sums, err := stat.Decode(coeffs, r.ask.Question.Selection())
 	if err != nil {
-		return none, verificationError("sums", "the opened coefficients", err)
+		return none, verificationError("sums", "the decrypted coefficients", err)
 	}
 	if accepted := uint64(len(query.AcceptedGateways())); sums.Providers != accepted {
 		return none, verificationError("providers", "coefficient 0", fmt.Errorf("the sum counts %d gateways, the ledger accepted %d", sums.Providers, accepted))
 	}
-	places := 0 // with proofs a patient may take more than one
+	places := 0 // with proofs a patient may occupy more than one slot
 	for _, gateway := range query.AcceptedGateways() {
 		places += len(query.Answers[gateway].Record.AllPatients())
 	}
@@ -226,8 +228,8 @@ func (q *Querier) decrypt(ctx context.Context, r *registeredQuery, checked *rece
 	return sums, nil
 }
 
-// fetchHEBlob fetches an object by digest. A verifier's wrong bytes are not used: the
-// digest is checked on the way.
+// fetchHEBlob fetches a ciphertext prefix or a share, limited to the size that its kind has.
+// [Verifiers] checks the digest, so a Byzantine verifier cannot substitute other bytes.
 func (q *Querier) fetchHEBlob(ctx context.Context, query *fsm.Query, digest record.Hash, kind he.Kind, k int) ([]byte, error) {
 	size, err := q.HE.Size(kind, k)
 	if err != nil {
@@ -235,16 +237,16 @@ func (q *Querier) fetchHEBlob(ctx context.Context, query *fsm.Query, digest reco
 	}
 	data, err := q.fetchBlob(ctx, query, digest, int64(size))
 	if err != nil {
-		return nil, q.explainFetchError("fetch what was opened", query, err)
+		return nil, q.explainFetchError("fetch the aggregate and its key-switch shares", query, err)
 	}
 	return data, nil
 }
 
-// signAndStoreReceipt signs the receipt with the result in it, checks the archive once more as
-// any reader would, and keeps it.
+// signAndStoreReceipt adds the result to the receipt, signs it, sets a.Receipt to the archive and
+// stores it.
 func (q *Querier) signAndStoreReceipt(rcpt *receipt.Receipt, a *Answer) error {
 	o := q.output(a)
-	o.Result = withoutECG(o.Result) // it is in what gateways have sealed, which the receipt has, too
+	o.Result = withoutECG(o.Result) // the receipt already holds the strips in the sealed answers
 	result, err := report.EncodeJSON(o)
 	if err != nil {
 		return err
@@ -261,5 +263,5 @@ func (q *Querier) signAndStoreReceipt(rcpt *receipt.Receipt, a *Answer) error {
 	return q.storeFile(a.Query.ID, receiptName, a.Receipt)
 }
 
-// trimRole cuts "gateway/gw-1" to "gw-1".
+// trimRole returns the id in a node's path: "gw-1" for "gateway/gw-1".
 func trimRole(path string) string { return path[strings.Index(path, "/")+1:] }

@@ -14,8 +14,8 @@ import (
 	"statnet/wire"
 )
 
-// TestRefusalsHaveAnExitCode: who may not ask, what may not be asked, and what may
-// be asked later.
+// TestRefusalsHaveAnExitCode covers an unauthorised querier, a refusal by the policy and a
+// transient refusal.
 func TestRefusalsHaveAnExitCode(t *testing.T) {
 	q := &Querier{ID: "dr-a", Cluster: &config.Cluster{}}
 	for _, tt := range []struct {
@@ -56,7 +56,7 @@ func TestAllowedQuestion(t *testing.T) {
 	cohort, patient := mean, mean
 	cohort.Cohorts, cohort.Patients = []string{"ward-a", "icu"}, []string{"p-1"}
 	patient.Patients = []string{"p-2", "p-3"}
-	const command = "a question that is allowed: statnet query --stat mean --signal hr --window 24h --purpose clinical "
+	const command = "an allowed query: statnet query --stat mean --signal hr --window 24h --purpose clinical "
 	for _, tt := range []struct {
 		rules []config.Rule
 		want  string
@@ -74,7 +74,7 @@ func TestAllowedQuestion(t *testing.T) {
 	}
 }
 
-// TestRemovedQuerier: whose verifier is there, but lets her in no more, hears that.
+// TestRemovedQuerier checks the error of a querier whom a reachable verifier no longer admits.
 func TestRemovedQuerier(t *testing.T) {
 	w := wardtest.Small(t, provision.Spec{})
 	v1 := wardtest.Open(t, w.Written, "v1")

@@ -14,13 +14,12 @@ import (
 )
 
 const (
-	fetchTimeout  = time.Minute        // what an answer needs to be fetched: it is paid for
-	blobRetention = 7 * 24 * time.Hour // verifiers keep everything of a question for 8 days or more
+	fetchTimeout  = time.Minute        // generous, because the budget is already spent
+	blobRetention = 7 * 24 * time.Hour // verifiers keep the blobs of a query for at least 8 days
 )
 
-// fetchBlob gets a blob from any verifier. One failure does not cost the answer: the
-// verifiers are asked again for about a minute. What may have been deleted is
-// asked for once.
+// fetchBlob returns a blob from any verifier. It retries for about a minute, so that a transient
+// failure does not lose the result, but tries only once if the blob may have been deleted.
 func (q *Querier) fetchBlob(ctx context.Context, query *fsm.Query, digest record.Hash, limit int64) ([]byte, error) {
 	return retry(ctx, q.retryLimit(query), func() ([]byte, error) { return q.Verifiers.GetBlob(ctx, digest[:], limit) })
 }
@@ -36,26 +35,26 @@ func (q *Querier) blobsMayBeGone(rec *record.Query) bool {
 	return q.Now().Sub(askedAt(rec)) > blobRetention
 }
 
-// explainFetchError says how to try again, or what is left when it is too late for that.
+// explainFetchError returns the error for blobs that could not be fetched. It advises another try,
+// or points to the stored receipt if the verifiers may have deleted them.
 func (q *Querier) explainFetchError(what string, query *fsm.Query, err error) error {
 	next := reportCommand(query.ID)
 	if q.blobsMayBeGone(query.Record) {
-		err = fmt.Errorf("%w; verifiers delete this after 90 days, or as their keep_blobs says, and the question is of %s",
+		err = fmt.Errorf("%w; verifiers delete this after 90 days, or as their keep_blobs says, and the query dates from %s",
 			err, askedAt(query.Record).Format(time.DateOnly))
 		if _, missing := os.Stat(q.ReceiptOf(query.ID)); missing == nil {
-			next = "the answer as it was read then: tar -xOf " + q.ReceiptOf(query.ID) + " result.json"
+			next = "the stored result: tar -xOf " + q.ReceiptOf(query.ID) + " result.json"
 		}
 	}
 	return unavailableError(what, err, next)
 }
 
-// The ledger names a list of who answered a question and who did not, by its digest, and
-// verifiers keep it:
+// The ledger holds only the digest of the list of a query's answers. Verifiers store the list:
 //
 //	QUERY ─▶ TALLY or END ─▶ list ─▶ signed ANSWERs ─▶ ciphertexts and proofs
 
-// fetchReplies fetches the list and reads it into query, so that it says who answered. It is nil if
-// nobody could say.
+// fetchReplies fetches the list of a query's answers, loads it into query and returns it. It
+// returns nil if the ledger names no list.
 func (q *Querier) fetchReplies(ctx context.Context, query *fsm.Query) ([]byte, error) {
 	digest := query.List()
 	if digest == (record.Hash{}) {
@@ -63,7 +62,7 @@ func (q *Querier) fetchReplies(ctx context.Context, query *fsm.Query) ([]byte, e
 	}
 	list, err := q.fetchBlob(ctx, query, digest, record.MaxReplies)
 	if err != nil {
-		return nil, q.explainFetchError("fetch who answered", query, err)
+		return nil, q.explainFetchError("fetch the list of answers", query, err)
 	}
 	if err := query.Take(list); err != nil {
 		return nil, verificationError("list of answers", "query "+shortID(query.ID), err)
@@ -71,8 +70,8 @@ func (q *Querier) fetchReplies(ctx context.Context, query *fsm.Query) ([]byte, e
 	return list, nil
 }
 
-// fetchAnswerBlobs fetches the ciphertexts and proofs of the accepted answers, by digest. Of an older
-// question each is a blob of its own.
+// fetchAnswerBlobs returns the ciphertexts and proofs of the accepted answers, by digest. The map
+// is empty for a query from before protocol version 5, whose blobs are stored one by one.
 func (q *Querier) fetchAnswerBlobs(ctx context.Context, checked *receipt.Report) (map[record.Hash][]byte, error) {
 	blobs := map[record.Hash][]byte{}
 	if len(checked.HandedIn) == 0 {

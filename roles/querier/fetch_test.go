@@ -15,8 +15,8 @@ import (
 
 var errBusy = errors.New("no verifier has it")
 
-// TestPaidAnswerIsFetchedAgain: one failure does not lose an answer; after a
-// minute its asker is told how to get it later.
+// TestPaidAnswerIsFetchedAgain checks that a failed fetch is retried for a minute, and that the
+// error then says how to get the result later.
 func TestPaidAnswerIsFetchedAgain(t *testing.T) {
 	for _, tt := range []struct {
 		name string

@@ -17,37 +17,37 @@ import (
 	"statnet/internal/disk"
 )
 
-// The files of one question. Its directory is there before anybody hears of it.
+// These are the files in a query's directory, which exists before the query is sent.
 const (
-	keyName      = "querier.key" // one-time secret key; reads the answer
-	requestName  = "asked.json"  // the window and the patients as their asker gave them
+	keyName      = "querier.key" // the one-time secret key that decrypts the result
+	requestName  = "asked.json"  // the window and the patients as requested
 	queryName    = "query.cbor"  // the signed QUERY; written last of these three
-	receiptName  = "receipt.tar" // once the answer has been read
-	resultName   = "answer.json" // what its asker saw
+	receiptName  = "receipt.tar" // exists once the result has been decrypted
+	resultName   = "answer.json" // the result or the error as it was shown
 	repeatedName = "repeated-as" // id of the next attempt of the same query, hexadecimal
-	weeklyName   = "weekly"      // empty: to be asked again each Monday
+	weeklyName   = "weekly"      // an empty file that sets a reminder for each Monday
 )
 
-// Kept is a question that was asked from this directory.
+// Kept is a query that is stored in the querier's data directory.
 type Kept struct {
 	ID            record.Hash
 	Record        *record.Query
-	From, To      time.Time // as asked for
-	Patients      []string  // named ones; questions of older builds have none
+	From, To      time.Time // as requested
+	Patients      []string  // the named patients; older builds did not store them
 	otherPatients []string  // see Ask
 	covered       plannedEpochs
 	repeatedAs    record.Hash
 	Individual    bool // a cohort query whose result is individual-level data
-	Read          bool // its answer was opened and printed
-	Weekly        bool // its asker wants to be reminded of it each Monday
+	Read          bool // its result has been decrypted and its receipt stored
+	Weekly        bool // the querier wants a reminder each Monday
 }
 
-// askedAt is when a question was planned, by the clock of its asker.
+// askedAt returns when a query was planned, by the querier's clock.
 func askedAt(r *record.Query) time.Time {
 	return time.UnixMilli(int64(min(r.NotAfter, 1<<53))).Add(-maxAhead).UTC()
 }
 
-// storedRequest is the content of askedName.
+// storedRequest is the content of the file requestName. Its JSON keys must not change.
 type storedRequest struct {
 	From       time.Time `json:"from"`
 	To         time.Time `json:"to"`
@@ -57,11 +57,11 @@ type storedRequest struct {
 	plannedEpochs
 }
 
-// storeQuery writes all that Fetch needs to read the answer later.
+// storeQuery writes everything that [Querier.Fetch] needs to decrypt the result later.
 func (q *Querier) storeQuery(r *registeredQuery, secret []byte) error {
 	typed, err := json.Marshal(storedRequest{r.ask.From.UTC(), r.ask.To.UTC(), r.ask.Patients, r.ask.otherPatients, r.plan.Individual, r.covered})
 	if err != nil {
-		return fmt.Errorf("keep the window asked for: %w", err)
+		return fmt.Errorf("encode the requested window: %w", err)
 	}
 	for _, f := range []struct {
 		name string
@@ -74,26 +74,26 @@ func (q *Querier) storeQuery(r *registeredQuery, secret []byte) error {
 	return nil
 }
 
-// loadQuery reads a question back. Errors name the file that is not what was written.
+// loadQuery reads a stored query. An error names the file that is damaged.
 func (q *Querier) loadQuery(id record.Hash) (Kept, error) {
 	k := Kept{ID: id}
 	path := filepath.Join(q.queryDir(id), queryName)
 	leaf, err := os.ReadFile(path)
 	if err != nil {
-		return k, fmt.Errorf("read the question: %w", err)
+		return k, fmt.Errorf("read the query: %w", err)
 	}
 	e, err := record.Decode(leaf)
 	if err != nil {
-		return k, fmt.Errorf("read the question %s: %w", path, err)
+		return k, fmt.Errorf("read the query %s: %w", path, err)
 	}
 	var ok bool
 	if k.Record, ok = e.Payload.(*record.Query); !ok || e.QueryID() != id {
-		return k, fmt.Errorf("read the question %s: it is another record", path)
+		return k, fmt.Errorf("read the query %s: the file holds another record than its directory names", path)
 	}
 	k.From, k.To = unixTime(k.Record.From), unixTime(k.Record.To)
 	var typed storedRequest
 	text, err := os.ReadFile(filepath.Join(q.queryDir(id), requestName))
-	if err == nil && json.Unmarshal(text, &typed) == nil { // older questions have none
+	if err == nil && json.Unmarshal(text, &typed) == nil { // older builds wrote no such file
 		k.From, k.To, k.Patients, k.otherPatients, k.covered = typed.From, typed.To, typed.Patients, typed.Others, typed.plannedEpochs
 		k.Individual = typed.Individual
 	}
@@ -107,11 +107,11 @@ func (q *Querier) loadQuery(id record.Hash) (Kept, error) {
 	return k, nil
 }
 
-// storedIDs lists the questions that have a directory, by id.
+// storedIDs returns the ids of the queries that have a directory, in ascending order.
 func (q *Querier) storedIDs() ([]record.Hash, error) {
 	entries, err := os.ReadDir(filepath.Join(q.Dir, "queries"))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("list the questions asked from here: %w", err)
+		return nil, fmt.Errorf("list the stored queries: %w", err)
 	}
 	var out []record.Hash
 	for _, e := range entries {
@@ -131,8 +131,7 @@ func parseID(text string) (id record.Hash, err error) {
 	return id, err
 }
 
-// Kept lists the questions asked from here, newest first. What cannot be read is
-// left out, with a line in the log.
+// Kept returns the stored queries, newest first. It logs and skips those that it cannot read.
 func (q *Querier) Kept() ([]Kept, error) {
 	ids, err := q.storedIDs()
 	if err != nil {
@@ -142,10 +141,10 @@ func (q *Querier) Kept() ([]Kept, error) {
 	for _, id := range ids {
 		k, err := q.loadQuery(id)
 		if errors.Is(err, fs.ErrNotExist) {
-			continue // the process ended before it asked anybody
+			continue // the process ended before it sent the query
 		}
 		if err != nil {
-			q.Log.Warn("a question cannot be read", "query", shortID(id), "err", err)
+			q.Log.Warn("cannot read a stored query", "query", shortID(id), "err", err)
 			continue
 		}
 		out = append(out, k)
@@ -154,7 +153,7 @@ func (q *Querier) Kept() ([]Kept, error) {
 	return out, nil
 }
 
-// Find returns the question whose id begins with the given digits.
+// Find returns the one stored query whose hexadecimal id begins with prefix.
 func (q *Querier) Find(prefix string) (Kept, error) {
 	const next = "statnet report"
 	ids, err := q.storedIDs()
@@ -162,39 +161,39 @@ func (q *Querier) Find(prefix string) (Kept, error) {
 		return Kept{}, err
 	}
 	if len(ids) == 0 {
-		return Kept{}, cli.Usagef("statnet query --help", "ID %s: no question was asked from %s, e.g. statnet query --stat mean --window 24h", prefix, q.Dir)
+		return Kept{}, cli.Usagef("statnet query --help", "ID %s: no query is stored in %s, e.g. statnet query --stat mean --window 24h", prefix, q.Dir)
 	}
 	found := slices.DeleteFunc(slices.Clone(ids), func(id record.Hash) bool {
 		return !strings.HasPrefix(hex.EncodeToString(id[:]), strings.ToLower(prefix))
 	})
 	switch {
 	case prefix == "" || len(found) == 0:
-		return Kept{}, cli.Usagef(next, "ID %s: no question asked from here begins so, e.g. %s", prefix, shortID(ids[0]))
+		return Kept{}, cli.Usagef(next, "ID %s: no stored query has this prefix, e.g. %s", prefix, shortID(ids[0]))
 	case len(found) > 1:
-		return Kept{}, cli.Usagef(next, "ID %s: %d questions begin so, give more digits, e.g. %s", prefix, len(found), shortID(found[0]))
+		return Kept{}, cli.Usagef(next, "ID %s: %d queries have this prefix, give more digits, e.g. %s", prefix, len(found), shortID(found[0]))
 	}
 	return q.loadQuery(found[0])
 }
 
-// queryDir is where one query's files are kept, mode 0700: its key reads its answer.
+// queryDir returns the directory of a query's files. It has mode 0700, because it holds the key to
+// the result.
 func (q *Querier) queryDir(id record.Hash) string {
 	return filepath.Join(q.Dir, "queries", fmt.Sprintf("%x", id))
 }
 
-// storeFile writes one file of a query, mode 0600. When it returns, a power cut does
-// not take the file any more: without its key an answer is lost, and what it cost
-// the patients with it.
+// storeFile durably writes one file of a query, with mode 0600. A one-time key that a power cut
+// destroyed would lose the result, although the patients' budget had been spent on it.
 func (q *Querier) storeFile(id record.Hash, name string, data []byte) error {
 	dir := q.queryDir(id)
 	err := os.MkdirAll(dir, 0o700)
 	if err == nil {
 		err = disk.WriteFile(filepath.Join(dir, name), data)
 	}
-	if err == nil { // the names of the directories, which may be new
+	if err == nil { // the directories may be new, so their entries need a sync too
 		err = errors.Join(disk.SyncDir(filepath.Dir(dir)), disk.SyncDir(q.Dir))
 	}
 	if err != nil {
-		return fmt.Errorf("keep %s of the query: %w", name, err)
+		return fmt.Errorf("store %s of the query: %w", name, err)
 	}
 	return nil
 }

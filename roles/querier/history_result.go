@@ -16,28 +16,28 @@ import (
 	"statnet/stat"
 )
 
-// Shown is what became of a question, as its asker saw it. It is kept beside the question,
-// so that an answer can be read, compared and passed on without a network.
+// Shown is the outcome of a query as it was presented. It is stored with the query, so that a
+// result can be read, compared and exported without a network. Its JSON keys must not change.
 type Shown struct {
-	From  time.Time       `json:"from"` // as asked for; the hours of a series are questions of their own
+	From  time.Time       `json:"from"` // as requested; a series stores the window of all its hours
 	To    time.Time       `json:"to"`
-	Page  *report.Page    `json:"page,omitempty"` // answer, or that a check failed
+	Page  *report.Page    `json:"page,omitempty"` // the result, or the page about a failed verification
 	Sheet []byte          `json:"csv,omitempty"`
 	FHIR  json.RawMessage `json:"fhir,omitempty"`
-	Why   *Why            `json:"why,omitempty"` // there is no answer, and will be none
+	Why   *Why            `json:"why,omitempty"` // set if there will never be a result
 
-	Courses []stat.PatientCourse `json:"courses,omitempty"` // of the patients of a course, by name
+	Courses []stat.PatientCourse `json:"courses,omitempty"` // of a course, sorted by patient
 }
 
-// Why is the three lines of an error, as a page says them.
+// Why is the three lines of an error, worded for the dashboard.
 type Why struct {
 	What  string `json:"what"`
 	Cause string `json:"cause"`
 	Next  string `json:"next"`
 }
 
-// storeOutcome writes what its asker is about to see. A disk that is full costs a line in the
-// log: the answer is there.
+// storeOutcome stores a result, or an error that is final. It only logs a failure to write, because
+// the caller still has the result.
 func (q *Querier) storeOutcome(ask Ask, a *Answer, cause error) {
 	shown, id := Shown{}, q.sent
 	var err error
@@ -53,7 +53,7 @@ func (q *Querier) storeOutcome(ask Ask, a *Answer, cause error) {
 		shown.Page = &p
 	case errors.Is(cause, errNoResult), known.Code == cli.Refused:
 		shown.Why = WhyOf(known)
-	default: // it may still come
+	default: // the result may still arrive
 		return
 	}
 	if err == nil {
@@ -64,13 +64,13 @@ func (q *Querier) storeOutcome(ask Ask, a *Answer, cause error) {
 		}
 	}
 	if err != nil {
-		q.Log.Warn("the answer is not kept for later", "query", shortID(id), "err", err)
+		q.Log.Warn("cannot store the result", "query", shortID(id), "err", err)
 	}
 }
 
 func (q *Querier) renderResult(a *Answer) (s Shown, err error) {
 	in := q.ReportInput(a)
-	if a.Hours == 0 { // the receipts of a series are beside those of its hours
+	if a.Hours == 0 { // a series has one receipt for each hour
 		in.Output.Verification.Receipt = q.ReceiptOf(a.Query.ID)
 	}
 	p := in.Page()
@@ -82,15 +82,16 @@ func (q *Querier) renderResult(a *Answer) (s Shown, err error) {
 	return s, err
 }
 
-// ReceiptOf is the file of an answer's receipt.
+// ReceiptOf returns the path of a query's stored receipt.
 func (q *Querier) ReceiptOf(id record.Hash) string { return filepath.Join(q.queryDir(id), receiptName) }
 
-// Shown reads what became of a question; an error if nobody has looked yet.
+// Shown returns the stored outcome of a query, with the corrections that files of older builds
+// need. It fails if the result has not been fetched yet.
 func (q *Querier) Shown(k Kept) (s Shown, err error) {
 	path := filepath.Join(q.queryDir(k.ID), resultName)
 	data, err := os.ReadFile(path)
 	if err != nil {
-		return s, fmt.Errorf("read an answer: %w", err)
+		return s, fmt.Errorf("read the stored result: %w", err)
 	}
 	if err := json.Unmarshal(data, &s); err != nil {
 		return s, fmt.Errorf("read %s: %w", path, err)
@@ -129,10 +130,10 @@ func (s *Shown) addEvents(k Kept) (err error) {
 	return err
 }
 
-// Asked is when the question was planned, by the clock of its asker.
+// Asked returns when the query was planned, by the querier's clock.
 func (k Kept) Asked() time.Time { return askedAt(k.Record) }
 
-// Remind says whether the question is to be asked again each Monday.
+// Remind sets or clears the reminder to repeat a query each Monday.
 func (q *Querier) Remind(k Kept, weekly bool) error {
 	if weekly {
 		return q.storeFile(k.ID, weeklyName, nil)
@@ -144,7 +145,8 @@ func (q *Querier) Remind(k Kept, weekly bool) error {
 	return err
 }
 
-// Question is what was asked; of one that a newer build wrote, the statistic alone.
+// Question returns the statistic and its parameters. If a newer build wrote parameters that this
+// one cannot parse, only Statistic is reliable.
 func (k Kept) Question() stat.Question {
 	q, err := stat.ParseQuestion(k.Record.Statistic, k.Record.Params)
 	if err != nil {

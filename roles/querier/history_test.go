@@ -40,7 +40,7 @@ func TestKeep(t *testing.T) {
 	}
 }
 
-// keepOne keeps a question that was asked at a time.
+// keepOne stores a query that was planned at the given time.
 func keepOne(t *testing.T, q *Querier, asked time.Time) record.Hash {
 	t.Helper()
 	rec := &record.Query{Statistic: "mean", Params: []byte("v1 rr"), From: 300, To: 900, Cohort: "all", MinCohort: 1,
@@ -60,11 +60,11 @@ func keepOne(t *testing.T, q *Querier, asked time.Time) record.Hash {
 	return r.id
 }
 
-// TestFind: the beginning of an id is enough as long as it means one question,
-// and every error shows one that would.
+// TestFind checks that a unique prefix finds a query, and that every error gives a prefix that
+// would.
 func TestFind(t *testing.T) {
 	q := &Querier{Dir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
-	if _, err := q.Find("12"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "no question was asked from") {
+	if _, err := q.Find("12"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "no query is stored in") {
 		t.Errorf("Find in an empty directory = %v", err)
 	}
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
@@ -79,7 +79,7 @@ func TestFind(t *testing.T) {
 		switch {
 		case len(ids) == 1 && (err != nil || hexOf(k.ID) != ids[0]):
 			t.Errorf("Find(%c) = %x, %v, want %s", digit, k.ID, err, ids[0])
-		case len(ids) > 1 && (cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "questions begin so, give more digits, e.g. "+string(digit))):
+		case len(ids) > 1 && (cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "queries have this prefix, give more digits, e.g. "+string(digit))):
 			t.Errorf("Find(%c) = %v, want an error that names %d", digit, err, len(ids))
 		}
 	}
@@ -87,10 +87,10 @@ func TestFind(t *testing.T) {
 	if err != nil || !k.From.Equal(time.Unix(299, 0)) || !k.To.Equal(time.Unix(901, 0)) || k.Read || !askedAt(k.Record).Equal(now.Add(16*time.Minute)) {
 		t.Errorf("Find(all digits) = %+v, %v", k, err)
 	}
-	if _, err := q.Find("xyz"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "ID xyz: no question asked from here begins so, e.g. ") {
+	if _, err := q.Find("xyz"); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "ID xyz: no stored query has this prefix, e.g. ") {
 		t.Errorf("Find(xyz) = %v", err)
 	}
-	// A damaged question is named where it is wanted, and hides no other one.
+	// A damaged query is an error for Find, but hides no other query from the list.
 	testkit.Write(t, filepath.Join(q.queryDir(k.ID), queryName), "?")
 	if _, err := q.Find(newest); err == nil || !strings.Contains(err.Error(), queryName) {
 		t.Errorf("Find of a damaged question = %v", err)
@@ -113,9 +113,8 @@ func theQuestion(t *testing.T, q *Querier) Kept {
 
 func hexOf(id record.Hash) string { return fmt.Sprintf("%x", id) }
 
-// TestKeptFilesAreChecked: a directory without a question was left before anybody
-// was asked, one with another's question is damaged, and a question of an older
-// release has no record of what was asked for.
+// TestKeptFilesAreChecked covers a directory without a query, one with another query's record, and
+// a query of an older build without the requested window.
 func TestKeptFilesAreChecked(t *testing.T) {
 	q := &Querier{Dir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
 	if kept, err := q.Kept(); err != nil || len(kept) != 0 {
@@ -133,7 +132,7 @@ func TestKeptFilesAreChecked(t *testing.T) {
 		t.Fatal(err)
 	}
 	testkit.Write(t, filepath.Join(q.Dir, "queries", "notes"), "")
-	if _, err := q.loadQuery(record.Hash{2}); err == nil || !strings.Contains(err.Error(), "it is another record") {
+	if _, err := q.loadQuery(record.Hash{2}); err == nil || !strings.Contains(err.Error(), "holds another record") {
 		t.Errorf("another question's record = %v", err)
 	}
 	kept, err := q.Kept()
@@ -142,14 +141,15 @@ func TestKeptFilesAreChecked(t *testing.T) {
 	}
 }
 
-// TestNothingIsAskedThatCannotBeKept: without its key an answer is lost.
+// TestNothingIsAskedThatCannotBeKept checks that a query is not sent if its one-time key cannot be
+// stored.
 func TestNothingIsAskedThatCannotBeKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, q := newWard(t)
 		q.Dir = filepath.Join(q.Dir, "file")
 		testkit.Write(t, q.Dir, "")
 		_, err := q.Answer(t.Context(), lastHour(q))
-		if err == nil || !strings.Contains(err.Error(), "keep querier.key of the query") || len(w.Taken) != 0 || len(w.Blobs) != 0 {
+		if err == nil || !strings.Contains(err.Error(), "store querier.key of the query") || len(w.Taken) != 0 || len(w.Blobs) != 0 {
 			t.Errorf("Answer = %v; %d questions on the ledger", err, len(w.Taken))
 		}
 		if _, err := q.Kept(); err == nil {
@@ -158,8 +158,8 @@ func TestNothingIsAskedThatCannotBeKept(t *testing.T) {
 	})
 }
 
-// TestShown: what became of a question is kept with that question, also if the next one is
-// refused before it has an id.
+// TestShown checks that a query's stored outcome survives a later query that is refused before it
+// has an id.
 func TestShown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, q := newWard(t)

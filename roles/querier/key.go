@@ -6,14 +6,14 @@ import (
 	"statnet/stat"
 )
 
-// resultKey opens the answer to one question, and no other: a sum, or what gateways have sealed
-// of a course.
+// resultKey is the one-time key pair of a query. It decrypts either the key-switched aggregate or,
+// for a course, the states that gateways have sealed. Exactly one field is set.
 type resultKey struct {
 	sum    *he.QuerierKey
 	course *course.Key
 }
 
-// newKey draws the key of a question under a generation of the collective key.
+// newKey generates the one-time key of a query under a generation of the collective key.
 func (q *Querier) newKey(s stat.Statistic, generation uint64) (k resultKey, err error) {
 	if s == stat.Course {
 		k.course, err = course.NewKey()
@@ -23,7 +23,7 @@ func (q *Querier) newKey(s stat.Statistic, generation uint64) (k resultKey, err 
 	return k, err
 }
 
-// restoreKey is the inverse of secret.
+// restoreKey parses what [resultKey.secret] has returned.
 func (q *Querier) restoreKey(s stat.Statistic, generation uint64, secret []byte) (k resultKey, err error) {
 	if s == stat.Course {
 		k.course, err = course.ParseKey(secret)
@@ -33,7 +33,7 @@ func (q *Querier) restoreKey(s stat.Statistic, generation uint64, secret []byte)
 	return k, err
 }
 
-// public is the half that others need. QUERY names its SHA-256, and verifiers keep it.
+// public returns the encoded public key. The QUERY contains its SHA-256, and verifiers store it.
 func (k resultKey) public() []byte {
 	if k.course != nil {
 		return k.course.Public()
@@ -48,7 +48,7 @@ func (k resultKey) secret() ([]byte, error) {
 	return k.sum.Export()
 }
 
-// destroy clears what can be cleared.
+// destroy zeroes the secret key of an aggregate. The key of a course cannot be zeroed.
 func (k resultKey) destroy() {
 	if k.sum != nil {
 		k.sum.Destroy()

@@ -17,8 +17,8 @@ import (
 	"statnet/test/queriertest"
 )
 
-// TestWhatStopsAQuestion: after it was sent, its asker is told how to get the
-// answer.
+// TestWhatStopsAQuestion checks the errors of a query that stalls, and the advice on fetching its
+// result later.
 func TestWhatStopsAQuestion(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
@@ -47,8 +47,8 @@ func TestWhatStopsAQuestion(t *testing.T) {
 	}
 }
 
-// TestLeftQuestionIsFetched: the asker leaves as soon as it is on the ledger, and fetches the
-// answer later.
+// TestLeftQuestionIsFetched interrupts the querier as soon as the query is on the ledger, and
+// fetches the outcome later.
 func TestLeftQuestionIsFetched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, q := newWard(t)
@@ -57,7 +57,7 @@ func TestLeftQuestionIsFetched(t *testing.T) {
 		_, err := q.Answer(ctx, lastHour(q))
 		kept := theQuestion(t, q)
 		id := hexOf(kept.ID)[:16]
-		queriertest.CheckError(t, err, cli.Interrupted, "query "+id+" runs on", "next:  statnet report "+id+"\n")
+		queriertest.CheckError(t, err, cli.Interrupted, "query "+id+" continues", "next:  statnet report "+id+"\n")
 		if state := q.State(kept); state != "not read" {
 			t.Errorf("state = %q, want not read", state)
 		}
@@ -81,7 +81,7 @@ func TestInterrupted(t *testing.T) {
 		ctx, leave := context.WithCancel(t.Context())
 		leave()
 		_, err := q.Answer(ctx, lastHour(q))
-		queriertest.CheckError(t, err, cli.Interrupted, "interrupted before anything was asked", "next:  run the command again")
+		queriertest.CheckError(t, err, cli.Interrupted, "interrupted before the query was sent", "next:  run the command again")
 		for _, code := range []cli.Code{cli.VerificationFailed, cli.Refused, cli.NotAuthorised, cli.Usage} {
 			if got := cli.CodeOf(q.explainInterrupt(&cli.Error{Code: code})); got != code {
 				t.Errorf("exit code %d became %d", code, got)
@@ -99,8 +99,8 @@ func TestQuestionThatMayStillCome(t *testing.T) {
 		away int
 		want string
 	}{
-		{0, "verifiers may still take it until 2026-11-18T11:15:"},
-		{1, "verifiers may still take it until "},
+		{0, "verifiers may still accept it until 2026-11-18T11:15:"},
+		{1, "verifiers may still accept it until "},
 		{2, "2 of 4 verifiers reachable, 3 must sign"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -135,7 +135,7 @@ func TestAnotherLedgerIsReported(t *testing.T) {
 	})
 }
 
-// TestSeriesAsksEachHour: one question an hour, one after the other.
+// TestSeriesAsksEachHour checks that a series runs one query for each hour, in order.
 func TestSeriesAsksEachHour(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, q := newWard(t)

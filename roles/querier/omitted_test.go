@@ -14,8 +14,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestUnfinishedGateways: gw-1 is new, and has eight hours of heartbeats to prove. Whoever
-// asks about what it has come to already hears nothing, nor does who asks gw-2 alone.
+// TestUnfinishedGateways gives gw-1 a backlog of eight hours. Only queries that need its unproven
+// epochs get a warning.
 func TestUnfinishedGateways(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Gateways: 2})
 	w, early := wardOf(t, l)
@@ -85,11 +85,11 @@ func TestWhoIsLeftOut(t *testing.T) {
 		want    string
 	}{
 		{0, []record.Pseudonym{a}, ""},
-		{1, []record.Pseudonym{a}, fmt.Sprintf("gw-1 left out 1 of its patients (%x), whom", a)},
-		{2, []record.Pseudonym{a, b}, fmt.Sprintf("gw-1 left out 2 of its patients (%x %x), whom", a, b)},
-		{1, []record.Pseudonym{a, b}, fmt.Sprintf("gw-1 left out 1 of its patients (among %x %x), whom", a, b)},
-		{1, slices.Repeat([]record.Pseudonym{a}, 7), "gw-1 left out 1 of its patients, whom"},
-		{1, nil, "gw-1 left out 1 of its patients, whom"},
+		{1, []record.Pseudonym{a}, fmt.Sprintf("gw-1 omitted 1 of its patients (%x), although", a)},
+		{2, []record.Pseudonym{a, b}, fmt.Sprintf("gw-1 omitted 2 of its patients (%x %x), although", a, b)},
+		{1, []record.Pseudonym{a, b}, fmt.Sprintf("gw-1 omitted 1 of its patients (among %x %x), although", a, b)},
+		{1, slices.Repeat([]record.Pseudonym{a}, 7), "gw-1 omitted 1 of its patients, although"},
+		{1, nil, "gw-1 omitted 1 of its patients, although"},
 	} {
 		if got := strings.Join(describeOmissions("gw-1", 0, tt.omitted, tt.missing...), "\n"); !strings.HasPrefix(got, tt.want) || (got == "") != (tt.want == "") {
 			t.Errorf("%d of %d: %q, want %q", tt.omitted, len(tt.missing), got, tt.want)

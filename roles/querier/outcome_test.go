@@ -15,8 +15,8 @@ import (
 	"statnet/test/queriertest"
 )
 
-// TestEveryEndIsExplained: who asks learns who is to blame, that nothing was opened, and what to
-// do. Who was missing and why stands in a list that TALLY or END names.
+// TestEveryEndIsExplained checks that each outcome without a result names the nodes at fault, says
+// that nothing was decrypted, and gives advice.
 func TestEveryEndIsExplained(t *testing.T) {
 	all := []string{"gateway/gw-1", "gateway/gw-2", "gateway/gw-3"}
 	nothing := func(*fsmtest.Ledger, record.Hash) []byte { return nil }
@@ -47,13 +47,13 @@ func TestEveryEndIsExplained(t *testing.T) {
 		{"one is silent, two have no heartbeats", declined(record.DeclinedNoData, all[:2]...), record.OutcomeNoAnswers, cli.Unavailable, "No gateway could answer",
 			[]string{"no gateway answered within", "gw-3: no_answer"}},
 		{"too few patients", func(l *fsmtest.Ledger, id record.Hash) []byte { return l.Replies(id, all[0]) }, record.OutcomeCohortTooSmall, cli.Refused,
-			"Too few patients are in the answer: 2, and it needs 3", []string{"only 2 patients accepted, policy requires 3; nothing was opened; gw-2: no_answer; gw-3: no_answer", "next:  ask about more patients"}},
+			"Too few patients are in the answer: 2, and it needs 3", []string{"only 2 patients accepted, policy requires 3; nothing was decrypted; gw-2: no_answer; gw-3: no_answer", "next:  ask about more patients"}},
 		{"verifiers differ", nothing, record.OutcomeNoVerdicts, cli.Unavailable, "Too few verifiers checked the answers in time", []string{"fewer than 3 of 4 verifiers gave a verdict\n"}},
 		{"a server opens nothing", summed, record.OutcomeShareMissing, cli.Unavailable, "A server stopped before the answer was complete",
-			[]string{"one of [server/s1 server/s2] stopped during opening; nothing was opened; gw-3: no_answer", "next:  ask again: the other servers will open"}},
+			[]string{"one of [server/s1 server/s2] stopped during threshold decryption; nothing was decrypted; gw-3: no_answer", "next:  repeat the query: the other servers will decrypt"}},
 		{"a wrong share", summed, record.OutcomeShareInvalid, cli.VerificationFailed, "A check failed, so there is no number",
 			[]string{"VERIFICATION FAILED: share of server/s2: rejected by 3 of 4 verifiers (leaf "}},
-		{"the verifiers change", nothing, record.OutcomeRosterChanged, cli.Unavailable, "The cluster changed while the question ran", []string{"the verifiers, a server or the ledger's rules changed while it was open; nothing was opened\n"}},
+		{"the verifiers change", nothing, record.OutcomeRosterChanged, cli.Unavailable, "The cluster changed while the question ran", []string{"the verifiers, a server or the ledger protocol version changed during the query; nothing was decrypted\n"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			w, q := newWard(t)
@@ -66,7 +66,8 @@ func TestEveryEndIsExplained(t *testing.T) {
 	}
 }
 
-// declined is the list of gateways that answer that they do not answer; the others are silent.
+// declined returns the list of answers in which the given gateways decline and the others are
+// unresponsive.
 func declined(why record.AnswerOutcome, gateways ...string) func(l *fsmtest.Ledger, id record.Hash) []byte {
 	return func(l *fsmtest.Ledger, id record.Hash) []byte {
 		answers := map[string]*record.Answer{}
@@ -86,7 +87,7 @@ func onPage(t *testing.T, err error, want string) {
 	}
 }
 
-// ends closes a question without a number. Verifiers keep its list, if there is one.
+// ends closes a query without a result, and stores its list if there is one.
 func (w *ward) ends(id record.Hash, why record.Outcome, near record.Hash, list []byte) {
 	b := record.EndBody{QueryID: id, Outcome: why, Near: near}
 	if list != nil {
@@ -102,8 +103,8 @@ func (w *ward) ends(id record.Hash, why record.Outcome, near record.Hash, list [
 	w.L.EndAs(b)
 }
 
-// TestAskedBeforeTheUpdate: nobody goes on with a question of before, and who answered it is not
-// known any more. The exit code says why it ended, as it did then.
+// TestAskedBeforeTheUpdate checks that a query from before protocol version 5 keeps the exit code
+// of its outcome, although its answers are no longer known.
 func TestAskedBeforeTheUpdate(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Rules: fsm.TallyRules - 1})
 	l.Keygen()
@@ -123,7 +124,7 @@ func TestAskedBeforeTheUpdate(t *testing.T) {
 	} {
 		query.Outcome = outcome
 		err := q.explainNoResult(t.Context(), &query)
-		queriertest.CheckError(t, err, code, " was asked before the network was updated", outcome.String(), "nothing was opened\n")
+		queriertest.CheckError(t, err, code, " was asked before the network was updated", outcome.String(), "nothing was decrypted\n")
 		if code == cli.VerificationFailed {
 			onPage(t, err, checkFailed)
 		} else {
@@ -139,11 +140,11 @@ func TestListThatIsGone(t *testing.T) {
 	w.ends(id, record.OutcomeCohortTooSmall, record.Hash{}, w.L.RepliesOf(id, nil))
 	clear(w.Blobs)
 	w.L.Cut(10 * 24 * 3600_000)
-	queriertest.CheckError(t, q.explainNoResult(t.Context(), w.L.Query(id)), cli.Unavailable, "fetch who answered", "verifiers delete this after 90 days")
+	queriertest.CheckError(t, q.explainNoResult(t.Context(), w.L.Query(id)), cli.Unavailable, "fetch the list of answers", "verifiers delete this after 90 days")
 }
 
-// TestTooCloseToAnEarlierQuestion: it is planned once more without the gateways that were silent. Both
-// questions' lists say who has to come back.
+// TestTooCloseToAnEarlierQuestion checks that the retry is planned without the unresponsive
+// gateways, and that the refusal names them.
 func TestTooCloseToAnEarlierQuestion(t *testing.T) {
 	w, q := newWard(t)
 	first := w.Complete()
@@ -159,12 +160,12 @@ func TestTooCloseToAnEarlierQuestion(t *testing.T) {
 	if len(w.Taken) != 1 {
 		t.Errorf("%d queries, want the plan of the retry to be refused", len(w.Taken))
 	}
-	queriertest.CheckError(t, err, cli.Refused, "refused by disclosure control: overlaps query "+shortID(first), "gateway gw-2 is away now, and most of the data would have to be suppressed", "or again when gw-2 can answer")
+	queriertest.CheckError(t, err, cli.Refused, "refused by disclosure control: overlaps query "+shortID(first), "gateway gw-2 is offline now, and most of the data would have to be suppressed", "or again when gw-2 can answer")
 	err = q.explainNoResult(t.Context(), w.L.Query(theQuestion(t, q).ID))
 	queriertest.CheckError(t, err, cli.Refused, "too_close_to_earlier: refused by disclosure control: overlaps query "+shortID(first),
-		"gateway gw-2 is away now, and the difference from your answer of Wed 18 Nov, 11:10 could identify a few patients; nothing was decrypted",
+		"gateway gw-2 is offline now, and the difference from your result of Wed 18 Nov, 11:10 could identify a few patients; nothing was decrypted",
 		"next:  open that one: statnet report "+shortID(first)+", ask from Wed 18 Nov, 11:10 on, or again when gw-2 can answer")
-	onPage(t, err, "Gateway gw-2 is away now, and the difference from your answer of Wed 18 Nov, 11:10 could identify a few patients")
+	onPage(t, err, "Gateway gw-2 is offline now, and the difference from your result of Wed 18 Nov, 11:10 could identify a few patients")
 }
 
 // TestProfileComesAgainWithoutSmallCells: without proofs, only the answers to the first attempt show

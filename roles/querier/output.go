@@ -13,7 +13,7 @@ import (
 // named its patients, or could have.
 func individualLevel(query *fsm.Query) bool { return query.Individual || query.Record.Cohort == "" }
 
-// output is the JSON form of an answer.
+// output returns the JSON form of a result.
 func (q *Querier) output(a *Answer) report.Output {
 	from, to := time.Unix(a.Window.From, 0).UTC(), time.Unix(a.Window.To, 0).UTC()
 	o := report.Output{

@@ -27,7 +27,7 @@ func golden[T string | []byte](t *testing.T, name string, got T) {
 	testkit.Golden(t, filepath.Join("testdata", name), got)
 }
 
-// answered is a closed question without gw-3, on a ledger in memory.
+// answered returns a closed query to which gw-3 has not contributed, on a ledger in memory.
 func answered(t *testing.T) (*Querier, *Answer) {
 	t.Helper()
 	l := fsmtest.New(t, fsmtest.Options{})
@@ -45,7 +45,7 @@ func answered(t *testing.T) (*Querier, *Answer) {
 	return q, a
 }
 
-// answeredTo is answered with the numbers of a question.
+// answeredTo is like answered, with the result of a question.
 func answeredTo(t *testing.T, question stat.Question) (*Querier, *Answer) {
 	t.Helper()
 	q, a := answered(t)
@@ -53,7 +53,7 @@ func answeredTo(t *testing.T, question stat.Question) (*Querier, *Answer) {
 	return q, a
 }
 
-// printedAs is an answer as the command prints it.
+// printedAs returns what the query command prints.
 func printedAs(t *testing.T, format cli.Format, o report.Output) string {
 	t.Helper()
 	var out strings.Builder
@@ -118,8 +118,8 @@ func claims(t *testing.T, data []byte) {
 	}
 }
 
-// TestProofsAreNamed: an answer is called verified where proofs show it, and a
-// result that rests on test keys says so.
+// TestProofsAreNamed checks that only a result with proofs is called verified, and that test keys
+// are flagged.
 func TestProofsAreNamed(t *testing.T) {
 	q, a := answered(t)
 	a.Proven = true
@@ -138,9 +138,9 @@ func TestProofsAreNamed(t *testing.T) {
 		if v := o.Verification; v.Status != "verified" || v.Proofs != "full" || v.Keys != tt.keys || v.Reverified != tt.reverified {
 			t.Errorf("%s: %+v", tt.name, v)
 		}
-		o.Verification.Warnings = []string{"gw-1 left out"}
+		o.Verification.Warnings = []string{"gw-1 omitted"}
 		table := printedAs(t, cli.CSV, o)
-		for _, text := range []string{tt.says, "none was left out", "warning,gw-1 left out\n"} {
+		for _, text := range []string{tt.says, "none was omitted", "warning,gw-1 omitted\n"} {
 			if !strings.Contains(strings.ReplaceAll(table, `"`, ""), text) {
 				t.Errorf("%s: %s\nwant %q in it", tt.name, table, text)
 			}
@@ -171,7 +171,7 @@ func TestPatientsLeftOutAreNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := omissionWarnings(query)
-	if len(got) != 2 || !strings.HasPrefix(got[0], "gw-1 left out 1 of its patients") || !strings.HasPrefix(got[1], "gw-3 began anew with 2 of its patients") {
+	if len(got) != 2 || !strings.HasPrefix(got[0], "gw-1 omitted 1 of its patients") || !strings.HasPrefix(got[1], "gw-3 reset the commitment chains of 2 of its patients") {
 		t.Errorf("warnings = %q, want one about a patient of gw-1, and one about those of gw-3", got)
 	}
 }

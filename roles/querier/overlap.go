@@ -14,7 +14,7 @@ import (
 	"statnet/stat"
 )
 
-func unixTime(s uint64) time.Time { return time.Unix(int64(s), 0).UTC() } // record bounds it
+func unixTime(s uint64) time.Time { return time.Unix(int64(s), 0).UTC() } // package record bounds the value
 
 // refusedOverlap is how an error names a refusal by disclosure control.
 const refusedOverlap = "refused by disclosure control"
@@ -56,8 +56,9 @@ func (q *Querier) explainOverlap(op, reason string, rec *record.Query, earlier *
 		Err: &Plain{Text: report.Capitalise(reason), Next: clicked, error: errNoResult}}
 }
 
-// liftAdvice says how to lift the restriction that unproven results from before ledger rules 6 put
-// on a query, and returns the command that does it. Both are empty if no such result restricts it.
+// liftAdvice says how to lift the restriction that unproven results from before ledger protocol
+// version 6 put on a query, and returns the command that does it. Both are empty if no such result
+// restricts it.
 func (q *Querier) liftAdvice(rec *record.Query) (advice, command string) {
 	var window record.Span
 	restricted := false
@@ -87,15 +88,15 @@ func (q *Querier) liftingQuery(rec *record.Query) (ask Ask, grain uint64) {
 	return ask, record.WindowGrain
 }
 
-// gatewaysLostSince lists the gateways that an earlier answer has and a later one lacks, as far as
-// verifiers can say who answered.
+// gatewaysLostSince returns the gateways that contributed to an earlier result and not to a later
+// query. It returns nil if later is nil or a list of answers cannot be fetched.
 func (q *Querier) gatewaysLostSince(ctx context.Context, earlier, later *fsm.Query) (away []string) {
 	if later == nil {
 		return nil
 	}
 	for _, query := range []*fsm.Query{earlier, later} {
 		if _, err := q.fetchReplies(ctx, query); err != nil {
-			q.Log.Debug("not known who answered a question", "query", shortID(query.ID), "err", err)
+			q.Log.Debug("cannot read the answers to a query", "query", shortID(query.ID), "err", err)
 			return nil
 		}
 	}
@@ -113,7 +114,7 @@ func describeOffline(away []string) string {
 	case 0:
 		return ""
 	case 1:
-		return "gateway " + away[0] + " is away now, and "
+		return "gateway " + away[0] + " is offline now, and "
 	}
-	return "gateways " + strings.Join(away, " and ") + " are away now, and "
+	return "gateways " + strings.Join(away, " and ") + " are offline now, and "
 }

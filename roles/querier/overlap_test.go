@@ -23,8 +23,8 @@ func refusalBeside(earlier record.Hash) error {
 func TestOverlapIsExplained(t *testing.T) {
 	w, q, first := answeredBefore(t)
 	err := q.explainPlanError(t.Context(), w.L.Query(first).Record, refusalBeside(first))
-	const reason = "ost of the data would have to be suppressed, because the difference from your answer of Wed 18 Nov, 11:10 could identify a few patients"
-	queriertest.CheckError(t, err, cli.Refused, "error: plan the question: refused by disclosure control: overlaps query "+shortID(first)+"\n",
+	const reason = "ost of the data would have to be suppressed, because the difference from your result of Wed 18 Nov, 11:10 could identify a few patients"
+	queriertest.CheckError(t, err, cli.Refused, "error: plan the query: refused by disclosure control: overlaps query "+shortID(first)+"\n",
 		"cause: m"+reason+"; nothing was decrypted", "next:  open that one: "+reportCommand(first)+", or ask from Wed 18 Nov, 11:10 on\n")
 	onPage(t, err, "M"+reason)
 }

@@ -10,17 +10,17 @@ import (
 	"statnet/internal/cli"
 )
 
-// Plain is what a page says of an error, to people who look after patients: no code, and
-// no name of a rule. It lies beneath the error that operators read.
+// Plain words an error for clinicians who read it in the dashboard, without exit codes or names of
+// policy rules. It is wrapped by the [cli.Error] that the command line prints.
 type Plain struct {
 	Text string
-	Next string // in place of a command; "" if there is none
+	Next string // replaces advice that is a command; may be empty
 	error
 }
 
 func (p *Plain) Unwrap() error { return p.error }
 
-// WhyOf is an error as a page shows it; Next may still be a command.
+// WhyOf returns an error as the dashboard shows it. Its Next may still be a command.
 func WhyOf(e *cli.Error) *Why {
 	var plain *Plain
 	if errors.As(e, &plain) && plain.Text != "" {
@@ -34,7 +34,7 @@ const (
 	couldIdentify = "Together with earlier results, this one could identify a few patients"
 )
 
-// plainRules says which rule of the policy a question breaks.
+// plainRules words the refusal by each policy rule for the dashboard.
 var plainRules = map[string]string{
 	"P0": "This is more than one question can be about",
 	"P1": "The policy does not let you ask this",
@@ -47,7 +47,7 @@ var plainRules = map[string]string{
 	"P9": "This is about a time of which nothing is proven",
 }
 
-// plainOutcomes says how a question ended that was not answered.
+// plainOutcomes words the outcomes without a result for the dashboard.
 var plainOutcomes = map[record.Outcome]string{
 	record.OutcomeTooClose:      couldIdentify,
 	record.OutcomeCellTooSmall:  "Some of the hours are about too few patients",
@@ -56,7 +56,7 @@ var plainOutcomes = map[record.Outcome]string{
 	record.OutcomeRosterChanged: "The cluster changed while the question ran",
 }
 
-// plainReasons says why gateways did not answer, where all had the same reason.
+// plainReasons words, for the dashboard, an exclusion that all gateways have in common.
 var plainReasons = map[record.Code]string{
 	record.ExcludedMissing: "No gateway answered in time",
 	record.ExcludedDeclined + record.Code(record.DeclinedNoData): "Nothing was recorded at that time",
@@ -65,7 +65,7 @@ var plainReasons = map[record.Code]string{
 	record.ExcludedDeclined + record.Code(record.DeclinedPolicy): "The gateways do not allow this question",
 }
 
-// describeOutcome says why a question has no answer.
+// describeOutcome says in the dashboard's words why a query has no result.
 func describeOutcome(query *fsm.Query) string {
 	switch query.Outcome {
 	case record.OutcomeCohortTooSmall:

@@ -19,35 +19,36 @@ import (
 
 const series = stat.Series
 
-// EpochDelay is how long after its end an epoch may be asked about: gateways close
-// it and detectors catch up.
+// EpochDelay is the time after its end from which an epoch can be queried. Detectors need it to
+// catch up, and gateways to close the epoch.
 const EpochDelay = 180 * time.Second
 
-// maxAhead is how long after now a question may still be registered. The
-// ledger allows 10 minutes by its own time.
+// maxAhead is how long a planned query can still be registered. The ledger allows 10 minutes by its
+// own clock.
 const maxAhead = 5 * time.Minute
 
-// Ask is a question as its asker gave it.
+// Ask is a query as the user requested it, before it is planned.
 type Ask struct {
 	Question  stat.Question
 	From, To  time.Time // half open; snapped inwards to whole epochs
-	Cohort    string    // "" with Patients "" means the first cohort of the policy
+	Cohort    string    // if Patients is empty too, "" selects the first cohort that the policy grants
 	Patients  []string  // named patients instead of a cohort
 	MinCohort uint64    // patients; the policy may demand more
-	Purpose   string    // "" takes that of the first fitting rule
+	Purpose   string    // "" selects the purpose of the first rule that allows the query
 	Timeout   time.Duration
-	Reverify  bool // check sums and proofs here, too
-	WithBlobs bool // keep what that needs in the receipt
+	Reverify  bool // aggregate the ciphertexts and verify the proofs locally as well
+	WithBlobs bool // include ciphertexts and proofs in the receipt
 
-	after         record.Hash // the question that this one repeats, see askAgain
-	otherPatients []string    // patients whom she may name in another course only, see named
+	after         record.Hash // the attempt that this one retries; see retryError
+	otherPatients []string    // patients whom only another rule names; see resolvePatients
 	attempts      *attempts   // set by [Querier.runWindow]
 }
 
-// Window is the snapped window, Unix seconds, multiples of 300.
+// Window is a half-open interval in Unix seconds whose ends are multiples of 300.
 type Window struct{ From, To int64 }
 
-// Snap shrinks [from, to) to whole epochs that may be asked about now.
+// Snap shrinks [from, to) to the whole epochs that can be queried at time now. It fails if none is
+// left, or if the window is so long that the sums could overflow.
 func Snap(from, to, now time.Time) (Window, error) {
 	const grain = record.WindowGrain
 	f := (from.Unix() + grain - 1) / grain * grain
@@ -67,16 +68,16 @@ func Snap(from, to, now time.Time) (Window, error) {
 		return Window{}, UsageErrorf("window %s: holds no whole 5-minute epoch that ended at least %v ago, e.g. %s", span, config.Duration(EpochDelay), Arg{"window", "1h"})
 	case (t-f)/grain > stat.MaxEpochs:
 		long := UsageErrorf("window %s: %d days are too long, at most %d, e.g. %s", span, (t-f)/86400, stat.MaxEpochs/288, Arg{"window", "24h"})
-		long.Code, long.Cause = cli.Refused, "the sums could overflow; nothing was asked"
+		long.Code, long.Cause = cli.Refused, "the sums could overflow; the query was not sent"
 		return Window{}, long
 	}
 	return Window{f, t}, nil
 }
 
-// draftQuery is a QUERY that is ready to be signed, and the key for its answer.
+// draftQuery is a QUERY that is not signed yet, with the one-time key for its result.
 type draftQuery struct {
 	record  *record.Query
-	ask     Ask // with what can be asked besides, and of a course about whom
+	ask     Ask // completed by completeQuestion and resolvePatients
 	key     resultKey
 	window  Window
 	plan    fsm.Plan
@@ -86,9 +87,9 @@ type draftQuery struct {
 // individualLevel reports whether the result will be individual-level data.
 func (p *draftQuery) individualLevel() bool { return p.plan.Individual || p.record.Cohort == "" }
 
-// planQuery makes the QUERY record of a question; it is query step Q1. Whether the
-// policy allows it is found here, too, to tell the asker early; what counts is
-// what verifiers, servers and gateways find.
+// planQuery builds the QUERY record for ask, with a new one-time key and a verifier's suppression
+// plan; it is query step Q1. It checks the policy only to fail early: verifiers, servers and
+// gateways enforce it.
 func (q *Querier) planQuery(ctx context.Context, ask Ask, coordinator string) (*draftQuery, error) {
 	p, err := q.newDraft(ask, coordinator)
 	if err != nil {
@@ -106,7 +107,8 @@ func (q *Querier) planQuery(ctx context.Context, ask Ask, coordinator string) (*
 	return p, q.fetchPlan(ctx, p)
 }
 
-// newDraft is plan without a key: all that can be said without the ledger.
+// newDraft builds the part of a QUERY that needs neither a key nor a verifier, and checks it
+// against the local copy of the policy.
 func (q *Querier) newDraft(ask Ask, coordinator string) (*draftQuery, error) {
 	q.refreshPolicy()
 	window, err := Snap(ask.From, ask.To, q.Now())
@@ -158,7 +160,7 @@ func (q *Querier) newDraft(ask Ask, coordinator string) (*draftQuery, error) {
 	return &draftQuery{record: rec, ask: ask, window: window, plan: allowed}, nil
 }
 
-// checkPolicy is what the policy in force says to a question.
+// checkPolicy applies the policy in force to a query.
 func (q *Querier) checkPolicy(rec *record.Query) (plan fsm.Plan, err error) {
 	q.Ledger.View(func(s *fsm.State) { plan, err = s.Allowed(q.Signer.Path(), rec) })
 	return plan, err
@@ -167,15 +169,15 @@ func (q *Querier) checkPolicy(rec *record.Query) (plan fsm.Plan, err error) {
 // anyServer stands for the coordinator in a draft that is not sent.
 func (q *Querier) anyServer() string { return record.RoleServer + "/" + q.Cluster.Servers[0].ID }
 
-// setSubject fills in whom the question is about, and the purpose. Where the asker does
-// not say, the rule that allows the question does.
+// setSubject fills in the cohort or the patients and the purpose, and returns the rule that
+// supplied the defaults: the first that allows the query, or else the querier's first.
 func (q *Querier) setSubject(rec *record.Query, ask Ask) (config.Rule, error) {
 	rules := q.Cluster.Rules(q.ID)
 	if len(rules) == 0 {
-		return config.Rule{}, &cli.Error{Code: cli.NotAuthorised, What: "plan the question: " + q.ID + " may ask nothing",
+		return config.Rule{}, &cli.Error{Code: cli.NotAuthorised, What: "plan the query: " + q.ID + " may run no query",
 			Cause: "the policy in force has no rule for this querier", Next: q.adviseGrant(ask)}
 	}
-	rule := rules[max(slices.IndexFunc(rules, ask.allowedBy), 0)] // if none fits, the question is refused later, with its reason
+	rule := rules[max(slices.IndexFunc(rules, ask.allowedBy), 0)] // if none allows it, checkPolicy gives the reason later
 	rec.Purpose = cmp.Or(ask.Purpose, rule.Purpose)
 	if len(ask.Patients) > 0 {
 		return rule, q.setPatients(rec, ask.Patients, rule)
@@ -187,8 +189,7 @@ func (q *Querier) setSubject(rec *record.Query, ask Ask) (config.Rule, error) {
 	return rule, q.checkCohort(rec)
 }
 
-// allowedBy reports whether a rule allows the question, as far as its asker has said
-// what he wants.
+// allowedBy reports whether a rule allows the query. What the query leaves open matches any rule.
 func (a Ask) allowedBy(r config.Rule) bool {
 	whom := len(r.Cohorts) > 0
 	switch {
@@ -200,7 +201,8 @@ func (a Ask) allowedBy(r config.Rule) bool {
 	return whom && a.coveredBy(r)
 }
 
-// coveredBy reports whether a rule allows the question about anybody.
+// coveredBy reports whether a rule allows the statistic, signal and purpose, regardless of the
+// patients.
 func (a Ask) coveredBy(r config.Rule) bool {
 	return (a.Purpose == "" || r.Purpose == a.Purpose) && fsm.Covers(r, a.Question) && slices.Contains(r.Signals, string(a.Question.Signal))
 }
@@ -218,7 +220,7 @@ func (q *Querier) setPatients(rec *record.Query, patients []string, rule config.
 
 func (q *Querier) checkCohort(rec *record.Query) error {
 	if rec.Cohort == "" {
-		return cli.Usagef(q.suggestAllowedQuery(), "--cohort: required, as the policy gives %s none for this question", q.ID)
+		return cli.Usagef(q.suggestAllowedQuery(), "--cohort: required, as the policy gives %s none for this query", q.ID)
 	}
 	if _, ok := q.Cluster.Cohort(rec.Cohort); !ok {
 		var all []string
@@ -230,8 +232,8 @@ func (q *Querier) checkCohort(rec *record.Query) error {
 	return nil
 }
 
-// refreshPolicy plans on the roster and the policy that the ledger has now, once they
-// are no longer those of cluster.yaml.
+// refreshPolicy takes the roster and the policy from the ledger, once they differ from
+// cluster.yaml.
 func (q *Querier) refreshPolicy() {
 	q.Ledger.View(func(s *fsm.State) {
 		if len(s.Basis()) > 0 {
@@ -240,19 +242,19 @@ func (q *Querier) refreshPolicy() {
 	})
 }
 
-// snapToStoredGrain snaps the ends of a window inwards that lie so far back that gateways keep hours
-// only.
+// snapToStoredGrain moves inwards to a whole hour each end of a window that is so old that gateways
+// store only hourly sums.
 func (q *Querier) snapToStoredGrain(w Window) (Window, error) {
 	var from, to int64
 	q.Ledger.View(func(s *fsm.State) { from, to = int64(s.Grain(uint64(w.From))), int64(s.Grain(uint64(w.To))) })
 	w.From, w.To = (w.From+from-1)/from*from, w.To/to*to
 	if w.From >= w.To {
-		return w, UsageErrorf("window: holds no whole hour, and what is more than 90 days ago is kept by the hour")
+		return w, UsageErrorf("window: holds no whole hour, and data older than 90 days is stored by the hour")
 	}
 	return w, nil
 }
 
-// snapToPolicyGrain snaps a window inwards to the policy's grain (rule P4).
+// snapToPolicyGrain shrinks a window to multiples of the policy's grain (rule P4).
 func snapToPolicyGrain(w Window, grain config.Duration) (Window, error) {
 	g := max(int64(grain.Std()/time.Second), 1)
 	from, to := (w.From+g-1)/g*g, w.To/g*g
@@ -262,7 +264,8 @@ func snapToPolicyGrain(w Window, grain config.Duration) (Window, error) {
 	return Window{from, to}, nil
 }
 
-// examplePatient is an example of a patient that the rule names.
+// examplePatient returns the end of a usage error: a patient whom the rule names, or that it names
+// none.
 func (q *Querier) examplePatient(rule config.Rule) string {
 	if len(rule.Patients) == 0 {
 		return "and the policy lets " + q.ID + " ask about no single patient"
@@ -270,7 +273,8 @@ func (q *Querier) examplePatient(rule config.Rule) string {
 	return "e.g. " + rule.Patients[0]
 }
 
-// checkMinCohort refuses a --min-cohort that no answer can meet, before anyone is asked.
+// checkMinCohort refuses a --min-cohort that exceeds the number of patients, before the query is
+// sent.
 func (q *Querier) checkMinCohort(rec *record.Query, ask Ask) error {
 	n, whom := uint64(len(rec.Pseudonyms)), "the patients named are"
 	if c, ok := q.Cluster.Cohort(rec.Cohort); ok {
@@ -280,11 +284,11 @@ func (q *Querier) checkMinCohort(rec *record.Query, ask Ask) error {
 		return nil
 	}
 	return &cli.Error{Code: cli.Refused, What: fmt.Sprintf("--min-cohort %d: %s %d, e.g. --min-cohort %d", ask.MinCohort, whom, n, n),
-		Cause: "an answer from so few patients is what --min-cohort refuses; nothing was asked", Next: "ask about a larger cohort, or a smaller --min-cohort"}
+		Cause: "no result could meet --min-cohort; the query was not sent", Next: "ask about a larger cohort, or a smaller --min-cohort"}
 }
 
-// WindowEndingNow is a window that ends now. The end that can be asked about lies a little back:
-// so does the start, and a window is as long as it says.
+// WindowEndingNow returns the newest window of the given length that can be queried. Both ends are
+// moved back by [EpochDelay] and to an epoch boundary, so the window keeps its length.
 func WindowEndingNow(length time.Duration, now time.Time) (from, to time.Time) {
 	to = now.Add(-EpochDelay).Truncate(record.WindowGrain * time.Second)
 	return to.Add(-length), to

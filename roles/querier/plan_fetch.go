@@ -35,7 +35,7 @@ func (q *Querier) fetchPlan(ctx context.Context, p *draftQuery) error {
 		q.Log.Warn("a verifier returned an invalid plan", "step", "Q1", "err", invalid)
 		q.Verifiers.RotatePlanner()
 	}
-	return unavailableError("plan the question: no verifier returned a valid plan", invalid, "statnet status")
+	return unavailableError("plan the query: no verifier returned a valid plan", invalid, "statnet status")
 }
 
 // applyPlan validates a verifier's plan and applies it to the draft. A plan may add gaps, close
@@ -78,9 +78,10 @@ func sameQuery(a, b *record.Query) bool {
 	return errA == nil && errB == nil && bytes.Equal(x, y)
 }
 
-// explainPlanError explains why a verifier plans no answer.
+// explainPlanError returns the error for a query that no verifier has planned, because they refused
+// it or are unreachable.
 func (q *Querier) explainPlanError(ctx context.Context, rec *record.Query, err error) error {
-	const what = "plan the question"
+	const what = "plan the query"
 	r, ok := refusalOf(err)
 	if !ok {
 		return q.explainUnreachable(ctx, what, err)
@@ -88,7 +89,7 @@ func (q *Querier) explainPlanError(ctx context.Context, rec *record.Query, err e
 	if earlier := q.findOverlapped(ctx, r.Text); earlier != nil {
 		return q.overlapError(ctx, what, rec, earlier, q.lookUp(rec.After))
 	}
-	if r.Rule == "P3" { // it says why too few patients are left, in plain words
+	if r.Rule == "P3" { // its text already suits the dashboard
 		return &cli.Error{Code: cli.Refused, What: what + ": refused by policy", Cause: refusalReason(r), Next: q.suggestAllowedQuery(),
 			Err: &Plain{Text: report.Capitalise(r.Text), error: err}}
 	}

@@ -29,8 +29,9 @@ func (v replanning) Plan(ctx context.Context, query []byte) ([]byte, error) {
 	return v.ward.Plan(ctx, query)
 }
 
-// TestAPlanChangesNoQuestion: one verifier plans, and the others compare its plan with their own of the
-// question that was signed. So it must not be the verifier who says what is signed.
+// TestAPlanChangesNoQuestion checks that the planning verifier cannot choose what the querier
+// signs. The other verifiers compare the plan only with their own plan of the signed query, so they
+// would not notice.
 func TestAPlanChangesNoQuestion(t *testing.T) {
 	for name, tt := range map[string]struct{ asked, planned stat.Question }{
 		"another quantile": {

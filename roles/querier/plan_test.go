@@ -91,8 +91,8 @@ const moreRules = `  - {querier: dr-a, statistics: [rmssd], signals: [rr], patie
   - {querier: dr-b, statistics: [mean], signals: [rr], patients: [p-0001], min_cohort: 1, purpose: clinical}
 `
 
-// TestPlanFollowsTheRuleThatAllows: what the asker leaves open is as in the first
-// rule that allows the question.
+// TestPlanFollowsTheRuleThatAllows checks that defaults come from the first rule that allows the
+// query.
 func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 	cluster, err := config.ParseCluster("cluster.yaml", append(fsmtest.ClusterYAML(fsmtest.Options{Gateways: 5}), moreRules...))
 	if err != nil {
@@ -170,7 +170,7 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 			}
 		})
 	}
-	// Two questions that are alike are two questions.
+	// Two equal requests must become different queries.
 	ask := Ask{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, From: time.Unix(at(-120), 0), To: time.Unix(at(0), 0)}
 	one, err1 := q.newDraft(ask, "server/s1")
 	two, err2 := q.newDraft(ask, "server/s1")
@@ -182,7 +182,7 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 		t.Errorf("a querier with a single patient asks about none: %v", err)
 	}
 	q.ID = "dr-c"
-	if _, err := q.newDraft(ask, "server/s1"); cli.CodeOf(err) != cli.NotAuthorised || !strings.Contains(err.Error(), "dr-c may ask nothing") {
+	if _, err := q.newDraft(ask, "server/s1"); cli.CodeOf(err) != cli.NotAuthorised || !strings.Contains(err.Error(), "dr-c may run no query") {
 		t.Errorf("a querier without a rule: %v", err)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"statnet/stat"
 )
 
-// snapToHours moves a profile's window to whole hours, as long as was asked for: up to 24
-// of them one by one, then two or three at a time.
+// snapToHours moves a profile's window to whole hours and keeps its length as far as possible. A
+// cell has one hour in windows of up to 24 hours, and two or three in longer ones.
 func snapToHours(w Window) (Window, error) {
 	const hour = 3600
 	hours := max((w.To-w.From+hour/2)/hour, 1)
@@ -23,10 +23,11 @@ func snapToHours(w Window) (Window, error) {
 	return Window{to - hours/step*step*hour, to}, nil
 }
 
-// completeQuestion adds to a question what can be asked besides: the rhythm, where ledger and
-// policy allow it, and all cells of a profile. The plan closes those that it must.
+// completeQuestion adds the rhythm counts to a question if the ledger and the policy allow them,
+// and all cells to a profile. The verifier's plan later closes the cells that it must. It sets
+// rec.Params.
 func (q *Querier) completeQuestion(rec *record.Query, question stat.Question) (stat.Question, error) {
-	question.Rhythm, question.Undivided = false, false // of an earlier question that comes again
+	question.Rhythm, question.Undivided = false, false // a repeated query brings the earlier values
 	if question.Statistic == stat.Profile {
 		cells, err := stat.Cells(int64(rec.From), int64(rec.To))
 		if err != nil {
@@ -44,20 +45,21 @@ func (q *Querier) completeQuestion(rec *record.Query, question stat.Question) (s
 	return question, nil
 }
 
-// describeClosedCells says in words which cells of a profile are not shown.
+// describeClosedCells returns a note that counts the suppressed cells of a profile, or "" if there
+// are none.
 func describeClosedCells(question stat.Question, w Window) (note string) {
 	cells, err := stat.Cells(w.From, w.To)
 	if err != nil || question.Statistic != stat.Profile {
 		return ""
 	}
 	if n := len(cells) - bits.OnesCount32(question.Cells); n > 0 {
-		return fmt.Sprintf("%d of %d cells of %d h are about too few patients and were not opened", n, len(cells), (cells[0].To-cells[0].From)/int64(time.Hour/time.Second))
+		return fmt.Sprintf("%d of %d cells of %d h have too few patients and were suppressed", n, len(cells), (cells[0].To-cells[0].From)/int64(time.Hour/time.Second))
 	}
 	return ""
 }
 
-// ByHour is the question about the course of a window that the ledger can answer now: a
-// profile, which is one question, or a series of one an hour.
+// ByHour replaces a profile by a series if the cluster's proof system cannot prove a profile or the
+// window is too long for one. It returns any other request unchanged.
 func (q *Querier) ByHour(ask Ask) Ask {
 	if ask.Question.Statistic != stat.Profile {
 		return ask

@@ -8,7 +8,7 @@ import (
 	"statnet/chain/record"
 )
 
-// Stage is how far a question has come.
+// Stage is a step in the progress of a query.
 type Stage int
 
 // The stages, in order.
@@ -20,25 +20,25 @@ const (
 	Replanning // in place of Closed: the answers show that something must be suppressed
 )
 
-// Progress is what a person may see while waiting. It is comparable.
+// Progress is the state of a running query, for display. It is comparable.
 type Progress struct {
 	Stage   Stage
 	QueryID record.Hash
 	Asked   int // gateways
-	Added   int // of them, once their answers are added up: nobody hears of one before
+	Added   int // gateways in the aggregate; 0 until there is a TALLY
 }
 
-// String is the line that a terminal shows.
+// String returns the stage as the terminal's progress line shows it.
 func (p Progress) String() string {
 	switch {
 	case p.Stage == Registered:
 		return "registered"
 	case p.Stage == Answering && p.Added > 0:
-		return fmt.Sprintf("added up %d/%d", p.Added, p.Asked)
+		return fmt.Sprintf("aggregated %d/%d", p.Added, p.Asked)
 	case p.Stage == Answering:
 		return fmt.Sprintf("asked %d", p.Asked)
 	case p.Stage == Opening:
-		return "opening"
+		return "decrypting"
 	case p.Stage == Closed:
 		return "co-signed"
 	case p.Stage == Replanning:
@@ -71,7 +71,7 @@ func (q *Querier) notifyProgress(p Progress) {
 	}
 }
 
-// stopwatch measures what the querier does itself, by its own clock.
+// stopwatch measures the parts of a query by the querier's clock.
 type stopwatch struct {
 	now         func() time.Time
 	start, last time.Time

@@ -30,7 +30,7 @@ type printed struct {
 	Sums   json.RawMessage
 }
 
-// asked is a querier of the first release with the one question that it asked.
+// asked returns a querier of the first release with its one stored query.
 func asked(t *testing.T) (*ward, *Querier, Kept, printed) {
 	t.Helper()
 	dir := released.Unpack(t, "../../testdata/released-cluster.tar.gz")
@@ -66,8 +66,8 @@ func asked(t *testing.T) (*ward, *Querier, Kept, printed) {
 	return w, q, kept, then
 }
 
-// TestNoNumberWithoutEveryCheck reads an answer again whose files were changed: it
-// is the same one, or an error and no answer.
+// TestNoNumberWithoutEveryCheck fetches a result again after its files were changed, and wants
+// either the same result or an error.
 func TestNoNumberWithoutEveryCheck(t *testing.T) {
 	// blob names one of the verifier's that has this size in bytes.
 	blob := func(w *ward, size int) (found record.Hash) {
@@ -92,11 +92,11 @@ func TestNoNumberWithoutEveryCheck(t *testing.T) {
 		{"nothing changed", Ask{}, nil, cli.OK, ""},
 		{"checked here, too", Ask{Reverify: true}, nil, cli.OK, ""},
 		{"ciphertexts are gone, which only a check here needs", Ask{}, gone(ciphertext), cli.OK, ""},
-		{"ciphertexts are gone", Ask{Reverify: true}, gone(ciphertext), cli.Unavailable, "fetch what the verifiers checked"},
-		{"ciphertexts for the receipt are gone", Ask{WithBlobs: true}, gone(ciphertext), cli.Unavailable, "fetch what the verifiers checked"},
-		{"the share is gone", Ask{}, gone(share), cli.Unavailable, "fetch what was opened"},
+		{"ciphertexts are gone", Ask{Reverify: true}, gone(ciphertext), cli.Unavailable, "fetch the ciphertexts and proofs"},
+		{"ciphertexts for the receipt are gone", Ask{WithBlobs: true}, gone(ciphertext), cli.Unavailable, "fetch the ciphertexts and proofs"},
+		{"the share is gone", Ask{}, gone(share), cli.Unavailable, "fetch the aggregate and its key-switch shares"},
 		{"the share is another one", Ask{}, func(w *ward, _ *Querier, _ *Kept) { w.Blobs[blob(w, share)][1000] ^= 1 }, cli.VerificationFailed, "VERIFICATION FAILED: shares"},
-		{"the key is gone", Ask{}, func(_ *ward, q *Querier, k *Kept) { _ = os.Remove(filepath.Join(q.queryDir(k.ID), keyName)) }, cli.Unexpected, "which nobody else has"},
+		{"the key is gone", Ask{}, func(_ *ward, q *Querier, k *Kept) { _ = os.Remove(filepath.Join(q.queryDir(k.ID), keyName)) }, cli.Unexpected, "of which there is no other copy"},
 		{"the key is of another question", Ask{}, func(_ *ward, _ *Querier, k *Kept) { k.Record.QuerierKey[0] ^= 1 }, cli.Unexpected, "is not the key that the question names"},
 		{"another cluster's verifiers", Ask{}, func(_ *ward, q *Querier, _ *Kept) { q.Policy.Quorum = 2 }, cli.VerificationFailed, "VERIFICATION FAILED: "},
 		{"never registered", Ask{}, func(_ *ward, _ *Querier, k *Kept) {

@@ -18,7 +18,7 @@ import (
 	"statnet/test/queriertest"
 )
 
-// lastHour is a question that the policy of fsmtest allows.
+// lastHour returns a query that the policy of fsmtest allows.
 func lastHour(q *Querier) Ask {
 	now := q.Now()
 	return Ask{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, From: now.Add(-time.Hour), To: now, Timeout: 2 * time.Minute}
@@ -31,8 +31,7 @@ func tooFew(w *ward) func(record.Hash) {
 	}
 }
 
-// TestQuestionIsAskedOnce follows a question through ledger and servers until it
-// is closed without an answer.
+// TestQuestionIsAskedOnce follows a query until it is closed without a result.
 func TestQuestionIsAskedOnce(t *testing.T) {
 	stale := &fsm.Refusal{Code: fsm.Stale, Text: "a new key"}
 	for _, tt := range []struct {
@@ -48,7 +47,7 @@ func TestQuestionIsAskedOnce(t *testing.T) {
 		{"but not for ever", func(w *ward, _ *Ask) { w.Refuse = slices.Repeat([]error{stale}, 1+maxReplans) }, "", cli.Unavailable, "refused by the ledger"},
 		{"unknown to the ledger", func(w *ward, _ *Ask) { w.Refuse = []error{&fsm.Refusal{Code: fsm.UnknownSigner}} }, "", cli.NotAuthorised, "not authorised"},
 		{"verifiers are silent", func(w *ward, _ *Ask) { w.Refuse = []error{errors.New("deadline")} }, "", cli.Unavailable, "4 of 4 verifiers reachable"},
-		{"too few servers", func(w *ward, _ *Ask) { w.Down = []string{"s1", "s3"} }, "", cli.Unavailable, "1 of 3 servers reachable, 2 must open"},
+		{"too few servers", func(w *ward, _ *Ask) { w.Down = []string{"s1", "s3"} }, "", cli.Unavailable, "1 of 3 servers reachable, want 2 for threshold decryption"},
 		{"not allowed", func(_ *ward, a *Ask) { a.Question.Statistic = stat.RMSSD }, "", cli.Refused, "statnet query --stat mean --signal rr --window 24h --purpose clinical --cohort ward-a"},
 		{"more patients than there are", func(_ *ward, a *Ask) { a.MinCohort = 7 }, "", cli.Refused, "--min-cohort 7: cohort ward-a has 6"},
 	} {
@@ -84,8 +83,7 @@ func TestQuestionIsAskedOnce(t *testing.T) {
 	}
 }
 
-// TestQuestionIsKeptBeforeItIsSent: whoever loses the connection in between can
-// still read the answer.
+// TestQuestionIsKeptBeforeItIsSent checks that a query's files exist even if submitting it fails.
 func TestQuestionIsKeptBeforeItIsSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, q := newWard(t)
@@ -111,12 +109,13 @@ func TestQuestionIsKeptBeforeItIsSent(t *testing.T) {
 	})
 }
 
-// TestNobodyCanAnswerYet: the asker learns why, and nothing is asked.
+// TestNobodyCanAnswerYet checks that no query is sent without a collective key or during an
+// upgrade, and that the error says why.
 func TestNobodyCanAnswerYet(t *testing.T) {
 	older := fsmtest.New(t, fsmtest.Options{Rules: fsm.TallyRules - 1})
 	older.Keygen()
 	for why, l := range map[string]*fsmtest.Ledger{
-		"the collective key is being made":                                      fsmtest.New(t, fsmtest.Options{}),
+		"the generation of the collective key is in progress":                   fsmtest.New(t, fsmtest.Options{}),
 		"cause: the network is being updated: the verifiers run an older build": older,
 	} {
 		synctest.Test(t, func(t *testing.T) {

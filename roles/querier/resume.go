@@ -15,13 +15,12 @@ import (
 	"statnet/stat"
 )
 
-// catchUpTimeout is how long the own copy of the ledger may take to reach a question, or
-// its end, that others have had for long.
+// catchUpTimeout bounds the wait for the local ledger copy to reach records that the verifiers have
+// had for some time.
 const catchUpTimeout = 30 * time.Second
 
-// Fetch reads the answer to a question that was asked before, as Answer would
-// have: the same checks, the same errors. again says whether to repeat what the
-// verifiers did; the rest of it is the question's own.
+// Fetch returns the result of a stored query, or of its last retry, with the same checks and errors
+// as [Querier.Answer]. It sends no query. Of again it uses only Reverify and WithBlobs.
 func (q *Querier) Fetch(ctx context.Context, k Kept, again Ask) (*Answer, error) {
 	k = q.lastAttempt(k)
 	q.sent = k.ID
@@ -30,21 +29,21 @@ func (q *Querier) Fetch(ctx context.Context, k Kept, again Ask) (*Answer, error)
 	return a, err
 }
 
-// request is the question as it was asked; it holds no more of it than was kept.
+// request reconstructs the request from what was stored.
 func (k Kept) request() (Ask, error) {
 	question, err := stat.ParseQuestion(k.Record.Statistic, k.Record.Params)
 	return Ask{Question: question, From: k.From, To: k.To, Cohort: k.Record.Cohort, Patients: k.Patients, Purpose: k.Record.Purpose,
 		MinCohort: k.Record.MinCohort, Timeout: time.Duration(k.Record.TimeoutMS) * time.Millisecond, otherPatients: k.otherPatients}, err
 }
 
-// Again is the same question about a window of that length that ends now.
+// Again returns the same request for a window of the given length that ends now.
 func (k Kept) Again(length time.Duration, now time.Time) (Ask, error) {
 	ask, err := k.request()
 	if err != nil {
 		return Ask{}, err
 	}
 	if len(k.Record.Pseudonyms) > len(k.Patients) {
-		return Ask{}, fmt.Errorf("query %s was asked with an older build, which did not keep whom it was about", shortID(k.ID))
+		return Ask{}, fmt.Errorf("query %s cannot be repeated: the older build that sent it did not store its patients", shortID(k.ID))
 	}
 	ask.From, ask.To = WindowEndingNow(length, now)
 	return ask, nil
@@ -89,8 +88,8 @@ func notRetriedError(first *retryError) error {
 	return &cli.Error{Code: e.Code, What: e.What, Cause: e.Cause, Next: next, Err: &Plain{Text: WhyOf(e).What, error: errNoResult}}
 }
 
-// State says what became of a question, as far as the own copy of
-// the ledger has read.
+// State returns the state of a stored query, such as "read" or "not read", according to the local
+// ledger copy. `statnet report` prints these texts as JSON values.
 func (q *Querier) State(k Kept) string {
 	if k.Read {
 		return "read"
@@ -111,12 +110,11 @@ func (q *Querier) State(k Kept) string {
 	return state
 }
 
-// expired reports, of a question that is not on the ledger, that it cannot come any
-// more: it was refused, or no verifier received it.
+// expired reports whether the ledger's time has passed the deadline for registering k. A query that
+// is not on the ledger by then was refused, or reached no verifier.
 func expired(s *fsm.State, k Kept) bool { return s.LedgerTime() >= int64(k.Record.NotAfter) }
 
-// waitForQuery waits until the own copy of the ledger has the question, or has passed
-// the time at which it could still come.
+// waitForQuery blocks until the local ledger copy has the query, or the query has expired.
 func (q *Querier) waitForQuery(ctx context.Context, k Kept) (*fsm.Query, error) {
 	var query *fsm.Query
 	err := q.waitUntil(ctx, catchUpTimeout, func(s *fsm.State) bool {
@@ -128,23 +126,24 @@ func (q *Querier) waitForQuery(ctx context.Context, k Kept) (*fsm.Query, error) 
 	case query != nil:
 		return query, nil
 	case err == nil:
-		return nil, unavailableError(what+" never reached the ledger", errors.New("nobody was asked, and no patient's budget was spent"), "ask again: statnet query --help")
+		return nil, unavailableError(what+" never reached the ledger", errors.New("no gateway was asked, and no patient's budget was spent"), "ask again: statnet query --help")
 	case ctx.Err() != nil:
 		return nil, err
 	}
 	if up, _ := q.Verifiers.Reachable(ctx); up < q.Cluster.Q() {
 		return nil, q.explainUnreachable(ctx, what, err)
 	}
-	return nil, unavailableError(what+" is not on the ledger", fmt.Errorf("verifiers may still take it until %s",
+	return nil, unavailableError(what+" is not on the ledger", fmt.Errorf("verifiers may still accept it until %s",
 		time.UnixMilli(int64(k.Record.NotAfter)).UTC().Format(time.RFC3339)), reportCommand(k.ID))
 }
 
-// restoreQuery makes of a kept question what submit had.
+// restoreQuery rebuilds from the stored files what [Querier.submit] had returned. It verifies that
+// the stored key is the one that the QUERY names.
 func (q *Querier) restoreQuery(k Kept, generation uint64, again Ask) (*registeredQuery, error) {
 	path := filepath.Join(q.queryDir(k.ID), keyName)
 	secret, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("read the key of the answer, which nobody else has: %w", err)
+		return nil, fmt.Errorf("read the query's one-time key, of which there is no other copy: %w", err)
 	}
 	key, err := q.restoreKey(stat.Statistic(k.Record.Statistic), generation, secret)
 	if err != nil {
@@ -152,7 +151,7 @@ func (q *Querier) restoreQuery(k Kept, generation uint64, again Ask) (*registere
 	}
 	if sha256.Sum256(key.public()) != k.Record.QuerierKey {
 		key.destroy()
-		return nil, fmt.Errorf("%s is damaged: it is not the key that the question names", path)
+		return nil, fmt.Errorf("%s is damaged: it is not the key that the query names", path)
 	}
 	ask, err := k.request()
 	if err != nil {

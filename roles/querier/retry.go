@@ -7,7 +7,7 @@ import (
 	"statnet/internal/node/clock"
 )
 
-// Pauses between two tries of the same.
+// The pause between retries doubles from firstPause to longestPause.
 const (
 	firstPause   = 200 * time.Millisecond
 	longestPause = 5 * time.Second

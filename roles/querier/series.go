@@ -12,10 +12,10 @@ import (
 	"statnet/stat"
 )
 
-// runSeries asks one question per hour of the window, one after the other. Each is
-// registered, answered and opened by itself and costs an opening. An hour that
-// cannot be answered, has too few patients or no heartbeats is shown as such; a failed check
-// ends the series, and so does a question that may not be asked.
+// runSeries runs one query for each hour of the window, in order. Each is registered and decrypted
+// separately, and uses one of the collective key's decryptions. An hour that is unavailable, has
+// too few patients or has no heartbeats is marked as such. A failed verification or a refusal by
+// the policy ends the series.
 func (q *Querier) runSeries(ctx context.Context, ask Ask) (*Answer, error) {
 	window, err := Snap(ask.From, ask.To, q.Now())
 	if err != nil {
@@ -28,8 +28,8 @@ func (q *Querier) runSeries(ctx context.Context, ask Ask) (*Answer, error) {
 	return runHours(ask, window, hours, func(hour Ask) (*Answer, error) { return q.runWindow(ctx, hour) })
 }
 
-// runHours asks one question for each hour and joins the answers. One that is
-// missing, or lacks a provider, makes the whole answer partial.
+// runHours calls one for each hour and joins the results. The series is partial if an hour is
+// missing or partial.
 func runHours(ask Ask, window Window, hours []stat.Window, one func(Ask) (*Answer, error)) (*Answer, error) {
 	var last *Answer
 	var lastErr error
@@ -42,7 +42,7 @@ func runHours(ask Ask, window Window, hours []stat.Window, one func(Ask) (*Answe
 		hour.From, hour.To = time.Unix(h.From, 0), time.Unix(h.To, 0)
 		at := record.Span{From: uint64(h.From), To: uint64(h.To)}
 		a, err := one(hour)
-		if errors.Is(err, errNoData) { // known, and nobody's fault
+		if errors.Is(err, errNoData) { // the hour is known to be empty, so it does not make the series partial
 			nothing, cerr := stat.Compute(ask.Question, stat.Sums{Sel: ask.Question.Selection()})
 			if cerr != nil {
 				return nil, cerr
@@ -68,7 +68,7 @@ func runHours(ask Ask, window Window, hours []stat.Window, one func(Ask) (*Answe
 		return nil, verificationError("series", "joined hours", err)
 	}
 	joined.Notes = append(joined.Notes, fmt.Sprintf(
-		"%d questions, one an hour; query, providers, checkpoint and time are those of the last one answered", len(hours)))
+		"%d queries, one per hour; query id, gateways, checkpoint and time are those of the last one answered", len(hours)))
 	out := *last
 	out.Result, out.Window, out.Ask, out.Hours, out.partial, out.Proven = joined, window, ask, len(hours), partial, proven
 	out.individual = slices.ContainsFunc(answered, func(a *Answer) bool { return a.Query.Individual })

@@ -18,23 +18,23 @@ import (
 )
 
 const (
-	submitTimeout   = 15 * time.Second // a question to be in the log
-	registerTimeout = 10 * time.Second // a registered question to be co-signed
-	closeGrace      = 15 * time.Second // after its timeout, a query to be closed
+	submitTimeout   = 15 * time.Second // for a query to reach the ledger
+	registerTimeout = 10 * time.Second // for a registered query to be co-signed
+	closeGrace      = 15 * time.Second // for a query to be closed after its timeout
 
-	maxReplans = 5 // times, if the ledger goes on meanwhile
+	maxReplans = 5 // limits how often a stale plan is made again
 )
 
-// registeredQuery is a question that is on the co-signed ledger.
+// registeredQuery is a query that has been signed and submitted to the ledger.
 type registeredQuery struct {
 	*draftQuery
 	id   record.Hash
 	leaf []byte
 }
 
-// register plans, signs and submits the question, and waits until it is co-signed; it is
-// query step Q1. A plan that the ledger finds stale, because somebody has just been answered,
-// is made once more.
+// register plans, signs and submits a query and waits until it is co-signed; it is query step Q1.
+// If the ledger finds the plan stale, for example because another result was released meanwhile,
+// register plans again, at most maxReplans times.
 func (q *Querier) register(ctx context.Context, ask Ask) (*registeredQuery, error) {
 	r, err := q.submit(ctx, ask)
 	for again := range maxReplans {
@@ -42,7 +42,7 @@ func (q *Querier) register(ctx context.Context, ask Ask) (*registeredQuery, erro
 		if !ok || refusal.Code != fsm.Stale && refusal.Code != fsm.WrongPhase {
 			break
 		}
-		q.Log.Debug("question was stale, planning again", "step", "Q1", "reason", refusal.Text)
+		q.Log.Debug("plan is stale, planning again", "step", "Q1", "reason", refusal.Text)
 		if !clock.Sleep(ctx, time.Duration(again)*200*time.Millisecond) {
 			return nil, ctx.Err()
 		}
@@ -53,7 +53,7 @@ func (q *Querier) register(ctx context.Context, ask Ask) (*registeredQuery, erro
 		return nil, err
 	}
 	if refusal, ok := quorum.Refusal(err); ok {
-		return nil, q.explainRefusal("register the question", refusal)
+		return nil, q.explainRefusal("register the query", refusal)
 	}
 	if err != nil {
 		return nil, err
@@ -62,12 +62,12 @@ func (q *Querier) register(ctx context.Context, ask Ask) (*registeredQuery, erro
 		return nil, err
 	}
 	q.notifyProgress(Progress{Stage: Registered, QueryID: r.id})
-	q.Log.Debug("question registered", "query", shortID(r.id), "step", "Q1")
+	q.Log.Debug("query registered", "query", shortID(r.id), "step", "Q1")
 	return r, nil
 }
 
-// submit plans and submits once. Key and question are on disk before anyone
-// hears of them, so that an interrupted query can be read later.
+// submit plans and submits a query once. It stores the one-time key and the signed QUERY before it
+// sends them, so that the result of an interrupted query can be fetched later.
 func (q *Querier) submit(ctx context.Context, ask Ask) (*registeredQuery, error) {
 	if err := q.waitForLedger(ctx, fsm.Version); err != nil { // the key may have been retired since the last attempt
 		return nil, err
@@ -93,7 +93,7 @@ func (q *Querier) submit(ctx context.Context, ask Ask) (*registeredQuery, error)
 	}
 	leaf, err := record.Seal(q.Origin, q.Signer, p.record)
 	if err != nil {
-		return nil, fmt.Errorf("seal the question: %w", err)
+		return nil, fmt.Errorf("sign the query: %w", err)
 	}
 	e, err := record.Decode(leaf)
 	if err != nil {
@@ -113,24 +113,24 @@ func (q *Querier) submit(ctx context.Context, ask Ask) (*registeredQuery, error)
 	q.sent = r.id
 	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()
-	// Servers find the key there, and the proof of a share is about it.
+	// Servers fetch the public key from the verifiers, and their key-switch proofs refer to it.
 	if err := q.Verifiers.PutBlob(ctx, p.record.QuerierKey[:], p.key.public()); err != nil {
-		return nil, q.explainUnreachable(context.WithoutCancel(ctx), "register the question", err)
+		return nil, q.explainUnreachable(context.WithoutCancel(ctx), "register the query", err)
 	}
 	_, err = q.Verifiers.Submit(ctx, leaf)
 	if _, refusal := quorum.Refusal(err); err != nil && !refusal {
-		return nil, q.explainUnreachable(context.WithoutCancel(ctx), "register the question", err)
+		return nil, q.explainUnreachable(context.WithoutCancel(ctx), "register the query", err)
 	}
 	return r, err
 }
 
-// chooseCoordinator names the first server that answers. With fewer servers than can
-// open, nothing is asked: the patients' budget would be spent for no answer. Of a course they
-// open nothing.
+// chooseCoordinator returns the path of the first reachable server. It fails if fewer servers are
+// reachable than threshold decryption needs, because the query would spend the patients' budget
+// without a result. A course is not decrypted by servers, so one is enough for it.
 func (q *Querier) chooseCoordinator(ctx context.Context, s stat.Statistic) (string, error) {
-	need, task := q.Cluster.Opening.Threshold, "must open"
+	need, task := q.Cluster.Opening.Threshold, "for threshold decryption"
 	if s == stat.Course {
-		need, task = 1, "must pass the question on"
+		need, task = 1, "to relay the query"
 	}
 	errs := node.Answering(ctx, len(q.Cluster.Servers), need, func(ctx context.Context, i int) error {
 		return q.ServerUp(ctx, q.Cluster.Servers[i].ID)
@@ -145,24 +145,23 @@ func (q *Querier) chooseCoordinator(ctx context.Context, s stat.Statistic) (stri
 		up = append(up, s.ID)
 	}
 	if len(up) < need {
-		return "", unavailableError("distribute: too few servers", fmt.Errorf("%d of %d servers reachable, %d %s; %s not: nothing was asked",
+		return "", unavailableError("choose a coordinator: too few servers", fmt.Errorf("%d of %d servers reachable, want %d %s; unreachable: %s; the query was not sent",
 			len(up), len(errs), need, task, strings.Join(down, ", ")), "statnet status")
 	}
 	return record.RoleServer + "/" + up[0], nil
 }
 
-// waitForCosignatures waits until the question is below a co-signed checkpoint.
+// waitForCosignatures blocks until a co-signed checkpoint covers the query.
 func (q *Querier) waitForCosignatures(ctx context.Context, r *registeredQuery) error {
 	err := q.waitUntil(ctx, registerTimeout, func(s *fsm.State) bool { return s.Look(r.id) != nil })
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
-	return unavailableError("register the question", fmt.Errorf(
-		"it is in the log, but fewer than %d of %d verifiers co-signed it: %w", q.Cluster.Q(), q.Cluster.N(), err), reportCommand(r.id))
+	return unavailableError("register the query", fmt.Errorf(
+		"the query is in the ledger, but fewer than %d of %d verifiers co-signed it: %w", q.Cluster.Q(), q.Cluster.N(), err), reportCommand(r.id))
 }
 
-// waitForEnd follows the query until it is closed, at most for limit, and tells of its
-// progress.
+// waitForEnd blocks until the query is closed, at most for limit, and reports its progress.
 func (q *Querier) waitForEnd(ctx context.Context, r *registeredQuery, limit time.Duration) error {
 	var last Progress
 	err := q.waitUntil(ctx, limit, func(s *fsm.State) bool {
@@ -179,6 +178,6 @@ func (q *Querier) waitForEnd(ctx context.Context, r *registeredQuery, limit time
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
-	return unavailableError("wait for the answer", fmt.Errorf(
+	return unavailableError("wait for the result", fmt.Errorf(
 		"the query was not closed within %v: %w", limit.Round(time.Second), err), reportCommand(r.id))
 }

@@ -37,8 +37,7 @@ func (c comes) Up(ctx context.Context, id string) error {
 	}
 }
 
-// TestCoordinatorHasTimeToAnswer: a slow link or a busy machine is no reason to
-// refuse a question.
+// TestCoordinatorHasTimeToAnswer checks that a slow link or a busy server does not fail a query.
 func TestCoordinatorHasTimeToAnswer(t *testing.T) {
 	cluster := &config.Cluster{Opening: config.Opening{Threshold: 2},
 		Servers: []config.Server{{ID: "s1"}, {ID: "s2"}, {ID: "s3"}}}
@@ -50,7 +49,7 @@ func TestCoordinatorHasTimeToAnswer(t *testing.T) {
 		{"first connections take more than a second", comes{"s1": 1200 * time.Millisecond, "s2": 1300 * time.Millisecond, "s3": 1400 * time.Millisecond}, "server/s1"},
 		{"the first is down, the others are busy", comes{"s2": 4 * time.Second, "s3": 3 * time.Second}, "server/s2"},
 		{"one hangs", comes{"s1": time.Hour, "s2": 0, "s3": 0}, "server/s2"},
-		{"two are down", comes{"s3": 0}, "1 of 3 servers reachable, 2 must open; s1, s2 not: nothing was asked"},
+		{"two are down", comes{"s3": 0}, "1 of 3 servers reachable, want 2 for threshold decryption; unreachable: s1, s2; the query was not sent"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

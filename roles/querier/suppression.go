@@ -13,8 +13,8 @@ import (
 	"statnet/internal/report"
 )
 
-// plannedEpochs is how much of the time that was recorded an answer has, in epochs of five minutes of
-// one patient, as a verifier planned it. Near is the earlier question most like it.
+// plannedEpochs counts, as a verifier planned it, the patient-epochs that were recorded in a window
+// and those that remain after suppression. Near is the most similar earlier query.
 type plannedEpochs struct {
 	Recorded int    `json:"recorded,omitempty"`
 	Left     int    `json:"answered,omitempty"`
@@ -37,27 +37,27 @@ func (q *Querier) describeSuppression(rec *record.Query, a plannedEpochs, indivi
 		hull = record.Span{From: min(hull.From, g.From), To: max(hull.To, g.To)}
 	}
 	l := &report.LeftOut{Percent: 100 * a.Left / a.Recorded, Patients: len(who)}
-	what := "hours that would be about a few patients" // of a profile
+	what := "hours with too few patients" // of a profile
 	if len(who) > 0 {
 		what = cli.Count(len(who), "patient")
 	}
 	if !hull.Empty() && hull != rec.Window() {
 		what += ", " + report.FormatWindow(unixTime(hull.From), unixTime(hull.To))
 	}
-	why := "Too few others were recorded then to hide them."
+	why := "Too few other patients were recorded at that time to protect them."
 	if earlier != nil && !individual {
 		l.Nearest, l.Own = fmt.Sprintf("%x", earlier.ID), earlier.Querier == q.Signer.Path()
 		why = fmt.Sprintf("Compared with %s, this result could otherwise identify a few patients.", q.describeResultOf(earlier))
 	}
-	l.Text = "Left out: " + what + ". " + why
+	l.Text = "Suppressed: " + what + ". " + why
 	if advice, command := q.liftAdvice(rec); advice != "" && !individual {
 		l.Text, l.Lift = l.Text+" "+report.Capitalise(advice)+".", command
 	}
 	return l
 }
 
-// joinSuppression is what the hours of a series leave out together, in the words of the one that lacks
-// most.
+// joinSuppression describes the suppression in all hours of a series, with the text of the hour
+// that lacks the most. It returns nil if nothing was suppressed.
 func joinSuppression(hours []*Answer) *report.LeftOut {
 	var all plannedEpochs
 	var most *report.LeftOut
@@ -75,19 +75,20 @@ func joinSuppression(hours []*Answer) *report.LeftOut {
 	return &out
 }
 
-// describeResultOf names the answer to an earlier question as its reader knows it.
+// describeResultOf names the result of an earlier query by its querier and time.
 func (q *Querier) describeResultOf(earlier *fsm.Query) string {
-	whose := "your answer"
+	whose := "your result"
 	if earlier.Querier != q.Signer.Path() {
-		whose = "the answer that " + trimRole(earlier.Querier) + " got"
+		whose = trimRole(earlier.Querier) + "'s result"
 	}
 	return whose + " of " + formatDayTime(time.UnixMilli(int64(earlier.T0)))
 }
 
 func formatDayTime(t time.Time) string { return t.Local().Format("Mon 2 Jan, 15:04") }
 
-// suppressedGateways are the gateways of which the question leaves out everybody: those that were silent or
-// importing when it came before, and those without whom an earlier answer was.
+// suppressedGateways returns the gateways that were not asked because all their patients are
+// suppressed: they were unresponsive or importing in the first attempt, or an earlier result lacks
+// them.
 func (q *Querier) suppressedGateways(ctx context.Context, query *fsm.Query) (out []report.Excluded) {
 	first := q.lookUp(query.Record.After)
 	for _, path := range query.LeftOut() {
@@ -100,10 +101,11 @@ func (q *Querier) suppressedGateways(ctx context.Context, query *fsm.Query) (out
 	return out
 }
 
-// nearTimeout is how long the own copy of the ledger may take to reach what a verifier speaks of.
+// nearTimeout bounds the wait for the local ledger copy to reach a query that a verifier has named.
 const nearTimeout = 5 * time.Second
 
-// findOverlapped finds the earlier question that a verifier names in its refusal; nil if it names none.
+// findOverlapped returns the earlier query that a verifier names in a refusal. It returns nil if
+// the refusal names none, or if the local ledger copy does not reach it in time.
 func (q *Querier) findOverlapped(ctx context.Context, refusal string) (earlier *fsm.Query) {
 	_, id, _ := strings.Cut(refusal, fsm.OverlapPrefix)
 	id, _, named := strings.Cut(id, ")")
@@ -119,7 +121,7 @@ func (q *Querier) findOverlapped(ctx context.Context, refusal string) (earlier *
 		return earlier != nil
 	})
 	if err != nil {
-		q.Log.Debug("not known which answer is in the way", "query", id, "err", err)
+		q.Log.Debug("cannot find the overlapped query", "query", id, "err", err)
 	}
 	return earlier
 }

@@ -13,7 +13,7 @@ import (
 	"statnet/test/queriertest"
 )
 
-// answeredBefore has an earlier answer of dr-a's on the ledger, about the hour up to 11:10.
+// answeredBefore returns a ward with an earlier result of dr-a about the hour up to 11:10.
 func answeredBefore(t *testing.T) (*ward, *Querier, record.Hash) {
 	t.Helper()
 	w, q := newWard(t)
@@ -23,7 +23,8 @@ func answeredBefore(t *testing.T) (*ward, *Querier, record.Hash) {
 	return w, q, first
 }
 
-// TestWhatIsLeftOut: a doctor reads how much is answered, who is missing, and why.
+// TestWhatIsLeftOut checks the text that says how much was suppressed, of how many patients, and
+// why.
 func TestWhatIsLeftOut(t *testing.T) {
 	w, q, first := answeredBefore(t)
 	rec := *w.L.Query(first).Record
@@ -40,12 +41,12 @@ func TestWhatIsLeftOut(t *testing.T) {
 		open    bool
 	}{
 		{"nothing", nil, plannedEpochs{100, 100, ""}, "", "", false},
-		{"two patients", all, plannedEpochs{100, 66, near}, "", "Answered for 66 % of the recorded time. Left out: 2 patients. Compared with your answer of Wed 18 Nov, 11:10, this result could otherwise identify a few patients.", true},
-		{"ten minutes of one", part, plannedEpochs{1000, 999, near}, "", "Answered for 99 % of the recorded time. Left out: 1 patient, Wed 18 Nov 2026, 10:10 to 10:20 UTC. Compared with", false},
-		{"the only one there", part, plannedEpochs{100, 90, ""}, "", "to 10:20 UTC. Too few others were recorded then to hide them.", false},
-		{"beside another doctor's answer", all, plannedEpochs{100, 66, near}, "querier/dr-b", "Compared with the answer that dr-a got of Wed 18 Nov, 11:10,", false},
+		{"two patients", all, plannedEpochs{100, 66, near}, "", "Answered for 66 % of the recorded time. Suppressed: 2 patients. Compared with your result of Wed 18 Nov, 11:10, this result could otherwise identify a few patients.", true},
+		{"ten minutes of one", part, plannedEpochs{1000, 999, near}, "", "Answered for 99 % of the recorded time. Suppressed: 1 patient, Wed 18 Nov 2026, 10:10 to 10:20 UTC. Compared with", false},
+		{"the only one there", part, plannedEpochs{100, 90, ""}, "", "to 10:20 UTC. Too few other patients were recorded at that time to protect them.", false},
+		{"beside another doctor's answer", all, plannedEpochs{100, 66, near}, "querier/dr-b", "Compared with dr-a's result of Wed 18 Nov, 11:10,", false},
 		{"a discharged patient", nil, plannedEpochs{100, 60, ""}, "", "", false},
-		{"hours of a profile", nil, plannedEpochs{100, 60, ""}, "", "Left out: hours that would be about a few patients.", false},
+		{"hours of a profile", nil, plannedEpochs{100, 60, ""}, "", "Suppressed: hours with too few patients.", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			reader := *q
@@ -72,8 +73,8 @@ func TestWhatIsLeftOut(t *testing.T) {
 	}
 }
 
-// TestTooFewOthers: a page says whom she can ask about instead. Over the wire a refusal has its rule
-// in its text.
+// TestTooFewOthers checks that the dashboard shows the text of a P3 refusal, also when the rule
+// arrives as part of the text.
 func TestTooFewOthers(t *testing.T) {
 	w, q := newWard(t)
 	err := q.explainPlanError(t.Context(), w.L.QueryRecord(), &fsm.Refusal{Code: fsm.PolicyRule, Text: "refused by policy P3: all but 2 of these patients may be asked about by name: ask about those"})

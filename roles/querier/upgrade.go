@@ -14,7 +14,7 @@ import (
 	"statnet/internal/node"
 )
 
-// olderBuilds returns the ids of the nodes that do not know this build's ledger rules.
+// olderBuilds returns the ids of the nodes that do not know this build's ledger protocol version.
 func (q *Querier) olderBuilds(ctx context.Context) []string {
 	if q.OlderBuilds == nil || ctx.Err() != nil {
 		return nil
@@ -22,9 +22,9 @@ func (q *Querier) olderBuilds(ctx context.Context) []string {
 	return q.OlderBuilds(ctx)
 }
 
-// describeTooOld names nodes that need an update.
+// describeTooOld returns a text that names the nodes that need an update.
 func describeTooOld(ids []string) string {
-	return fmt.Sprintf("too old for ledger rules %d: %s", fsm.Version, node.ListIDs(ids))
+	return fmt.Sprintf("too old for protocol version %d: %s", fsm.Version, node.ListIDs(ids))
 }
 
 // upgradeWarnings returns a warning that names the nodes that need an update, or none.
@@ -53,7 +53,7 @@ func (q *Querier) nameOlderBuilds(ctx context.Context, a *Answer, err error) {
 		return
 	}
 	ids := q.olderBuilds(ctx)
-	if strings.HasPrefix(e.Cause, chain.Updating) { // a verifier has named some of them
+	if strings.HasPrefix(e.Cause, chain.Updating) { // a verifier has already named some of them
 		named := strings.FieldsFunc(e.Cause, func(r rune) bool { return r == ' ' || r == ',' })
 		ids = slices.DeleteFunc(ids, func(id string) bool { return slices.Contains(named, id) })
 		e.Next = "statnet status names the machines to update; queries resume once every verifier is updated"

@@ -12,8 +12,8 @@ import (
 	"statnet/stat"
 )
 
-// Arg is a part of a question: its asker chose or typed Value. The command line calls it
-// by its flag, --window 24h, and a page as the field is called there.
+// Arg is an argument of a query, as the user chose or typed it. The command line names it by its
+// flag, as in --window 24h, and the dashboard by its form field.
 type Arg struct{ Name, Value string }
 
 func (p Arg) String() string {
@@ -26,7 +26,8 @@ func (p Arg) String() string {
 	return "--" + p.Name + " " + p.Value
 }
 
-// formLabel calls a part as a page does that has a field for it, or says what was chosen there.
+// formLabel returns the argument as the dashboard words it: the value, or the field's label if
+// there is no value.
 func (p Arg) formLabel() string {
 	field := map[string]string{"window": "another time", "stat": "what", "cohort": "whom", "patient": "whom"}[p.Name]
 	switch {
@@ -40,8 +41,8 @@ func (p Arg) formLabel() string {
 	return p.Value
 }
 
-// UsageErrorf is a usage error about parts of a question: what is wrong, and what would work. A page
-// calls the parts by other names.
+// UsageErrorf returns a usage error. It formats each [Arg] in args twice: as a flag for the command
+// line, and as a form field for the [Plain] error beneath.
 func UsageErrorf(format string, args ...any) *cli.Error {
 	e := cli.Usagef("statnet query --help", format, args...)
 	args = slices.Clone(args)

@@ -111,7 +111,7 @@ func Keep(dir string, asked, to time.Time, patients []stat.PatientCourse) (strin
 		Warnings: []report.Message{{Title: "Synthetic patients: 10 of 10.", Text: "Their heartbeats are simulated."}},
 		Origin: []report.Line{{Name: "Asked", Text: "by dr-a, for treatment"},
 			{Name: "Proofs", Text: "full: every epoch, answer, sub-key and share, checked by the verifiers"},
-			{Name: "Not proven", Text: "that the beats come from a heart, and that none was left out"},
+			{Name: "Not proven", Text: "that the beats come from a heart, and that none was omitted"},
 			{Name: "Question", Text: id, Code: true},
 			{Name: "Check again", Text: "statnet ledger verify " + filepath.Join(dir, "queries", id, "receipt.tar"), Code: true},
 			{Name: "Receipt", Text: "Keep this file with the page: the check needs no network, also years from now."}}}}

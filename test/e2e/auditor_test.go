@@ -63,7 +63,7 @@ func doctorLeaves(t *testing.T, c *cluster) {
 	}
 	next := ""
 	for lines := bufio.NewScanner(stderr); lines.Scan(); {
-		if strings.Contains(lines.Text(), "question registered") {
+		if strings.Contains(lines.Text(), "query registered") {
 			if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
 				t.Fatal(err)
 			}

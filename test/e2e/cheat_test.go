@@ -30,7 +30,7 @@ func TestCheats(t *testing.T) {
 		{"gw-2=malformed", 3, false, []string{"answer of gateway/gw-2" + invalid, "answer    right"}, ""},
 		{"gw-3=replay", 3, false, []string{"answer of gateway/gw-3" + invalid, "which counts for the earlier question", "answer    right"}, ""},
 		{"gw-1=patient", 3, false, []string{"answer of gateway/gw-1" + invalid, "not its own", "answer    right"}, ""},
-		{"gw-1=omit", 0, true, []string{"answer of gateway/gw-1 leaves out 1 of the patients", "answer    right"}, "gw-1 left out 1 of its patients"},
+		{"gw-1=omit", 0, true, []string{"answer of gateway/gw-1 leaves out 1 of the patients", "answer    right"}, "gw-1 omitted 1 of its patients"},
 		{"s1=drop", 5, false, []string{"VERIFICATION FAILED: share of server/s1", "the share of server/s1 does not open the sum"}, ""},
 		{"s1=double", 5, false, []string{"VERIFICATION FAILED: share of server/s1", "the share of server/s1 does not open the sum"}, ""},
 		{"s1=alter", 5, false, []string{"VERIFICATION FAILED: share of server/s1", "the share of server/s1 does not open the sum"}, ""},

@@ -57,7 +57,7 @@ func TestClusterOutlivesItsNodes(t *testing.T) {
 		c.kill("s1") // the one that coordinates, and gw-1's home
 		c.query(t, 3, "gw-1: no_answer", ask...).of(t, 2, 6)
 		c.kill("s2")
-		c.query(t, 7, "1 of 3 servers reachable, 2 must open", ask...)
+		c.query(t, 7, "1 of 3 servers reachable, want 2 for threshold decryption", ask...)
 		c.start("s1", "s2")
 		c.query(t, 0, "", ask...)
 	})

@@ -45,7 +45,7 @@ func updateFromRules5(t *testing.T, old string, c *cluster, timeout string, node
 	install(binary, slices.DeleteFunc(slices.Clone(nodes), func(n string) bool { return slices.Contains(late, n) || role(n) == "verifier" })...)
 	install(binary, u.verifiers...) // last, because s3 exits then, and a gateway is not ready without its server
 	c.says(fmt.Sprintf("ledger protocol version %d; too old for protocol version %[1]d: server/s3, gateway/gw-2", fsm.Version), "status")
-	c.says(fmt.Sprintf("too old for ledger rules %d: s3, gw-2", fsm.Version), "query", u.yesterday...)
+	c.says(fmt.Sprintf("too old for protocol version %d: s3, gw-2", fsm.Version), "query", u.yesterday...)
 	install(binary, late...)
 	u.finish(t, "update statnet", nodes...)
 }

@@ -89,7 +89,7 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 	})
 	t.Parallel() // the past is proven: what follows mostly waits
 	a, err := n.Ask(t.Context(), n.Question(stat.Mean, stat.RR))
-	code(t, a, err, cli.Unavailable, "stopped during opening; nothing was opened")
+	code(t, a, err, cli.Unavailable, "stopped during threshold decryption; nothing was decrypted")
 	refused := 0
 	for _, s := range []string{"s1", "s2", "s3"} {
 		if strings.Contains(n.Logs(s), "answer of gateway/gw-2, which the verifiers accepted: proof of the answer does not verify") {

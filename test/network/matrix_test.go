@@ -82,12 +82,12 @@ func withoutSomebody(t *testing.T, first, end int) {
 		{"Q1 one verifier killed", []string{"v1"}, nil, cli.OK, nil},
 		{"Q1 all verifiers killed", verifiers, nil, cli.Unavailable, []string{"0 of 4 verifiers reachable"}},
 		{"Q2 two verifiers killed", []string{"v2", "v3"}, nil, cli.Unavailable, []string{"2 of 4 verifiers reachable, 3 must sign"}},
-		{"Q3 all servers killed", servers, nil, cli.Unavailable, []string{"0 of 3 servers reachable, 2 must open"}},
+		{"Q3 all servers killed", servers, nil, cli.Unavailable, []string{"0 of 3 servers reachable, want 2 for threshold decryption"}},
 		{"Q3 coordinator killed", []string{"s1"}, nil, cli.Partial, nil},
 		{"Q4 one gateway killed", []string{"gw-1"}, nil, cli.Partial, nil},
 		{"Q4 all gateways killed", everybody, nil, cli.Unavailable, []string{"no gateway answered", "gw-1"}},
 		{"Q6 two verifiers approve no sum", []string{"v2", "v3"}, saysNothing(), cli.Unavailable, []string{"the query was not closed within"}},
-		{"Q7 two servers send no share", []string{"s2", "s3"}, keepsShares, cli.Unavailable, []string{"stopped during opening"}},
+		{"Q7 two servers send no share", []string{"s2", "s3"}, keepsShares, cli.Unavailable, []string{"stopped during threshold decryption"}},
 		{"Q8 no verifier ends the question", verifiers, keepsEnd, cli.Unavailable, []string{"the query was not closed within"}},
 	}[first:end] {
 		t.Run(tt.name, func(t *testing.T) {

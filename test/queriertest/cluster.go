@@ -21,17 +21,17 @@ import (
 	"statnet/wire"
 )
 
-// ward is a cluster without a network: verifiers that keep a ledger in memory, and
-// servers that only take note of what they are told.
+// Cluster stands in for the nodes that a querier talks to: verifiers that keep a ledger in memory,
+// and servers that only answer probes.
 type Cluster struct {
 	*fsmtest.Verifiers
 	L         *fsmtest.Ledger
-	Refuse    []error              // what Submit says first, one after the other
-	Taken     []*record.Query      // questions that Submit took
+	Refuse    []error              // errors that the next calls of Submit return
+	Taken     []*record.Query      // queries that Submit has accepted
 	Down      []string             // servers that do not answer
 	Offline   int                  // verifiers that do not answer
-	Unhealthy []string             // what is wrong with some that do
-	ShownNote []byte               // the checkpoint that verifiers show when asked for it; nil for their own
+	Unhealthy []string             // the complaints of some that do
+	ShownNote []byte               // replaces the verifiers' checkpoint if not nil
 	Rotations int                  // how often RotatePlanner was called
 	OnQuery   func(id record.Hash) // plays the other roles once a question is on the ledger
 }
@@ -78,7 +78,7 @@ func CheckError(t *testing.T, err error, code cli.Code, words ...string) {
 	}
 }
 
-// Follower is the copy of the ledger that one process has.
+// Follower returns a new, empty ledger copy, as another process would have.
 func (c *Cluster) Follower(t *testing.T) *chain.Follower {
 	t.Helper()
 	f, err := chain.NewFollower(chain.FollowerConfig{Genesis: c.L.Leaves[0], Cluster: c.L.Cluster, Sources: []chain.Source{c}, Log: slog.New(slog.DiscardHandler)})
@@ -93,19 +93,20 @@ func (c *Cluster) Follower(t *testing.T) *chain.Follower {
 	return f
 }
 
+// Now returns the ledger's time.
 func (c *Cluster) Now() (now time.Time) {
 	c.Verifiers.View(func(*fsm.State) { now = time.UnixMilli(int64(c.L.NowMS)) })
 	return now
 }
 
-// Settle has honest verifiers keep the list of a question's answers, and decide.
+// Settle stores the list of a query's answers and has honest verifiers decide on it.
 func (c *Cluster) Settle(id record.Hash, list []byte) {
 	c.Blobs[sha256.Sum256(list)] = list
 	c.L.Settle(id, list)
 	c.L.Cut(20)
 }
 
-// Complete has a question about the hour up to 11:10 that all gateways have answered.
+// Complete runs a query about the hour up to 11:10 that all gateways answer.
 func (c *Cluster) Complete() record.Hash {
 	id := c.L.Ask(c.L.QueryRecord())
 	list := c.L.Tally(id, HonestAnswers(c.L, id, c.L.Gateways...), record.Hash{1}, record.Hash{2})
@@ -114,7 +115,7 @@ func (c *Cluster) Complete() record.Hash {
 	return id
 }
 
-// HoldBatches has verifiers keep the lists that BATCHes name.
+// HoldBatches stores the lists that the ledger's BATCH records name.
 func (c *Cluster) HoldBatches() {
 	for _, leaf := range c.L.Leaves {
 		if e, err := record.Decode(leaf); err == nil && e.Type == record.TypeBatch {
@@ -124,7 +125,7 @@ func (c *Cluster) HoldBatches() {
 	}
 }
 
-// CatchUp lets a querier's copy of the ledger read all that there is.
+// CatchUp runs f until it has the whole ledger.
 func (c *Cluster) CatchUp(t *testing.T, f *chain.Follower) {
 	t.Helper()
 	stop := testkit.Go(t, f.Run)
@@ -134,12 +135,13 @@ func (c *Cluster) CatchUp(t *testing.T, f *chain.Follower) {
 	}
 }
 
+// LedgerSize returns the number of leaves.
 func (c *Cluster) LedgerSize() (n uint64) {
 	c.Verifiers.View(func(s *fsm.State) { n = s.Size() })
 	return n
 }
 
-// take is what the verifiers do with a question.
+// take handles a submitted leaf.
 func (c *Cluster) take(leaf []byte) (_ uint64, err error) {
 	if len(c.Refuse) > 0 {
 		err, c.Refuse = c.Refuse[0], c.Refuse[1:]
@@ -156,8 +158,8 @@ func (c *Cluster) take(leaf []byte) (_ uint64, err error) {
 	return res.Index, nil
 }
 
-// Hold has verifiers keep the answers of a list as they were handed in: what those name is no
-// blob any more.
+// Hold stores the answers of a list as they were submitted, and removes their ciphertexts and
+// proofs from the blobs.
 func (c *Cluster) Hold(list []byte) {
 	all, err := record.DecodeReplies(list)
 	if err != nil {
@@ -177,6 +179,7 @@ func (c *Cluster) Hold(list []byte) {
 	}
 }
 
+// Plan returns an honest verifier's plan for a query of dr-a.
 func (c *Cluster) Plan(_ context.Context, query []byte) (plan []byte, err error) {
 	q, err := record.DecodePayload(record.TypeQuery, query)
 	if err != nil {
@@ -201,12 +204,15 @@ func (c *Cluster) Plan(_ context.Context, query []byte) (plan []byte, err error)
 	return plan, err
 }
 
+// RotatePlanner counts its calls.
 func (c *Cluster) RotatePlanner() { c.Rotations++ }
 
+// Reachable reports Offline and Unhealthy.
 func (c *Cluster) Reachable(context.Context) (int, []string) {
 	return len(c.L.Verifiers) - c.Offline, c.Unhealthy
 }
 
+// Checkpoints returns ShownNote, if it is set.
 func (c *Cluster) Checkpoints(ctx context.Context) [][]byte {
 	if c.ShownNote != nil {
 		return [][]byte{c.ShownNote}
@@ -214,6 +220,7 @@ func (c *Cluster) Checkpoints(ctx context.Context) [][]byte {
 	return c.Verifiers.Checkpoints(ctx)
 }
 
+// ServerUp fails for the servers in Down.
 func (c *Cluster) ServerUp(_ context.Context, id string) error {
 	if slices.Contains(c.Down, id) {
 		return errors.New("connection refused")

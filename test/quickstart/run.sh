@@ -79,7 +79,7 @@ dropins=/etc/systemd/system/statnet-gateway.service.d
 # for thirteen machines on two busy processors. answer_is_complete is the same, or the end.
 answered() {
 	on dr-a "$(block 'Set up' 4 | grep query) --timeout 5m $*" > "$base/answer" 2>&1 &&
-		grep -q 'providers *3 of 3' "$base/answer" && grep -q '^verified' "$base/answer"
+		grep -q '^gateways *3 of 3' "$base/answer" && grep -q '^verified' "$base/answer"
 }
 answer_is_complete() { answered "$@" || fail "$(cat "$base/answer")"; }
 

@@ -40,7 +40,7 @@ replace_server() {
 	await all_ok
 	grep -o '^server/s4  *ok' "$base/status"
 	answer_is_complete
-	grep '^providers\|^verified' "$base/answer"
+	grep '^gateways\|^verified' "$base/answer"
 
 	step "a receipt from before the replacement and the erasure verifies"
 	on dr-a "$(manual=${manual%/*}/security.md block Receipts 1 | grep 'receipt.tar --config dr-a/node.yaml$')"

@@ -1,6 +1,6 @@
-// Package chart draws the few charts of this program as SVG: plain shapes whose colours
-// and type are the page's. Each is drawn twice, for a wide and a narrow screen, and has a
-// sentence for those who do not see it.
+// Package chart draws heart-rate trends, ECG strips, histograms and plots as SVG. A chart for a
+// page takes its colours and fonts from the page's style sheet. It is drawn for a wide and for a
+// narrow screen, and has a text alternative for screen readers.
 package chart
 
 import (
@@ -30,7 +30,7 @@ func twice(label string, wide float64, draw func(*canvas) float64) template.HTML
 	return sized(label, draw, &canvas{w: wide, class: "wide"}, &canvas{w: Narrow, class: "narrow", narrow: true})
 }
 
-// sized draws a chart on each canvas. One without a label says nothing that is not said elsewhere.
+// sized draws a chart on each canvas. A chart without a label is decorative.
 func sized(label string, draw func(*canvas) float64, on ...*canvas) template.HTML {
 	var out strings.Builder
 	is := `role="img" aria-label="` + html.EscapeString(label) + `"`
@@ -44,13 +44,13 @@ func sized(label string, draw func(*canvas) float64, on ...*canvas) template.HTM
 	return template.HTML(out.String()) // every text in it is escaped
 }
 
-// alone is the drawing, h high, as a file that needs no page.
+// alone returns the drawing, at height h, as a stand-alone SVG file.
 func (c *canvas) alone(h float64, style string) string {
 	return fmt.Sprintf(`<svg xmlns="http://www.w3.org/2000/svg" width="%[1]s" height="%[2]s" viewBox="0 0 %[1]s %[2]s"><style>%[3]s</style><rect width="100%%" height="100%%" fill="#fff"/>%[4]s</svg>`,
 		num(c.w), num(h), sheetStyle+style, c.b.String())
 }
 
-// sheetStyle is what such files have in common.
+// sheetStyle is the style sheet of stand-alone files.
 const sheetStyle = `text{font:12px sans-serif;fill:#14212b}.b{font-weight:600}.grid{stroke:#e0e6ea}`
 
 // num writes a length with at most one decimal.

@@ -5,16 +5,15 @@ import (
 	"time"
 )
 
-// Course is the heart of one patient, five minutes after five minutes. Its times are in the
-// reader's zone.
+// Course is one patient's heart rate trend and events. Its times are in the reader's time zone.
 type Course struct {
 	From, To time.Time     // of the window
-	Five     []FiveMinutes // ascending; what is not in it was not recorded
+	Five     []FiveMinutes // ascending; a missing epoch was not recorded
 	Events   []Event       // most urgent first
-	Label    string        // for those who do not see it
+	Label    string        // text alternative for screen readers
 }
 
-// FiveMinutes begin at a time.
+// FiveMinutes is the heart rate of one epoch.
 type FiveMinutes struct {
 	From time.Time
 	Rate float64 // mean, 1/min; 0 if it is unknown or unreliable
@@ -30,7 +29,7 @@ type Event struct {
 	Technical bool    // it describes the signal, not the heart
 }
 
-// Span is a time from, to.
+// Span is an interval of time.
 type Span struct{ From, To time.Time }
 
 // Mark is a number over the chart of a day.
@@ -42,7 +41,7 @@ type Mark struct {
 
 const five = 5 * time.Minute
 
-// Hatch defines the patterns of what was not recorded and of squared paper, once a page.
+// Hatch defines the SVG patterns for unrecorded time and for ECG paper. A page includes it once.
 const Hatch template.HTML = `<svg class="defs" width="0" height="0" aria-hidden="true"><defs><pattern id="void" width="6" height="6" patternUnits="userSpaceOnUse" patternTransform="rotate(45)"><rect width="1.2" height="6" class="cell"/></pattern>` +
 	`<pattern id="paper" width="5" height="5" patternUnits="userSpaceOnUse"><path d="M0 1H5M0 2H5M0 3H5M0 4H5M1 0V5M2 0V5M3 0V5M4 0V5" class="mm"/><path d="M0 0H5M0 0V5" class="cm"/></pattern></defs></svg>`
 
@@ -82,7 +81,7 @@ func (c Course) Row(height float64, marks bool) template.HTML {
 	})
 }
 
-// RowAxis is the clock over a list of rows.
+// RowAxis draws the time axis above a list of rows.
 func (c Course) RowAxis() template.HTML {
 	return twice("", rowWidth, func(v *canvas) float64 {
 		area{canvas: v, Course: c}.clock(12)

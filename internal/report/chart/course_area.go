@@ -28,12 +28,12 @@ func (a area) y(rate float64) float64 {
 
 func (a area) within(t time.Time) bool { return !t.Before(a.From) && t.Before(a.To) }
 
-// cut is where a time is drawn, as far as it is shown; to is not behind from if it is not.
+// cut returns the horizontal extent of the visible part of a span. If none is visible, to <= from.
 func (a area) cut(s Span) (from, to float64) {
 	return max(a.x(s.From), a.x(a.From)), min(a.x(s.To), a.x(a.To))
 }
 
-// span fills a time.
+// span fills the area of an interval.
 func (a area) span(s Span, y, height float64, class string) {
 	if from, to := a.cut(s); to >= from {
 		width := max(to-from, 2)
@@ -41,7 +41,7 @@ func (a area) span(s Span, y, height float64, class string) {
 	}
 }
 
-// ground is what lies behind the line: night, the time without a rate, events.
+// ground draws the background: nights, time without a rate, and events.
 func (a area) ground() {
 	height := a.bottom - a.top
 	for _, n := range a.nights() {
@@ -59,7 +59,7 @@ func (a area) ground() {
 	}
 }
 
-// nights are from 22 to 6.
+// nights returns the intervals from 22:00 to 6:00.
 func (a area) nights() (out []Span) {
 	y, m, d := a.From.Date()
 	for ; ; d++ {
@@ -71,12 +71,12 @@ func (a area) nights() (out []Span) {
 	}
 }
 
-// recorded are the five minutes within the area that have a heart rate.
+// recorded returns the epochs within the area that have a heart rate.
 func (a area) recorded() []FiveMinutes {
 	return slices.DeleteFunc(slices.Clone(a.Five), func(f FiveMinutes) bool { return f.Rate == 0 || !a.within(f.From) })
 }
 
-// gaps are the times without a heart rate.
+// gaps returns the intervals without a heart rate.
 func (a area) gaps() (out []Span) {
 	at := a.From
 	for _, f := range a.recorded() {
@@ -91,7 +91,7 @@ func (a area) gaps() (out []Span) {
 	return out
 }
 
-// line is the heart rate; a gap stays a gap.
+// line draws the heart rate, without interpolating across gaps.
 func (a area) line() {
 	var run []Point
 	flush := func() {
@@ -149,7 +149,7 @@ func (a area) writeRate(p Point, below float64) {
 	a.text(min(max(x, a.left+12), a.w-a.right-12), y, middle, "b halo", fmt.Sprintf("%.0f", p.Y))
 }
 
-// rates writes the scale.
+// rates labels the heart-rate axis.
 func (a area) rates() {
 	for _, rate := range a.scale.ticks(a.bottom - a.top - 2*a.room) {
 		if rate != 50 && rate != 100 {

@@ -10,7 +10,7 @@ import (
 type Curve struct {
 	Name   string
 	Points []Point
-	Quoted bool // not measured by who draws: hollow marks without a line
+	Quoted bool // published figures, drawn as hollow marks without a line
 }
 
 // Curves are lines over two axes with a legend beside them.
@@ -19,8 +19,8 @@ type Curves struct {
 	Curves []Curve
 }
 
-// curveColours are ones that the colour-blind tell apart (Okabe and Ito); the first curve,
-// which the others are parts of, is black and thick.
+// curveColours is the Okabe-Ito palette, which colour-blind readers can tell apart. The first curve
+// is the total of the others, and is black and thick.
 var curveColours = []string{"#14212b", "#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9", "#7a5195", "#8a979f"}
 
 // Sizes in pixels.
@@ -30,7 +30,7 @@ const (
 	noteHeight   = 17
 )
 
-// CurvesSheet draws plots under each other, and notes below, in a file that stands alone.
+// CurvesSheet draws plots one below the other, followed by notes, as a stand-alone SVG file.
 func CurvesSheet(notes []string, plots ...Curves) string {
 	c := &canvas{w: sheetWidth}
 	y := 10.0
@@ -81,8 +81,8 @@ func (c *canvas) curve(of Curve, places []Point, colour string, width float64) {
 	}
 }
 
-// Around is a logarithmic range that holds all values above 0, ending at 1, 2 or 5 times a
-// power of ten. It is empty if there are none.
+// Around returns a logarithmic range that holds all positive values and ends at 1, 2 or 5 times a
+// power of ten. It is empty if there is no positive value.
 func Around(values ...float64) Range {
 	low, high := math.Inf(1), 0.0
 	for _, v := range values {
@@ -100,7 +100,7 @@ func Around(values ...float64) Range {
 	return r
 }
 
-// roundNumber is the next of 1, 2 and 5 times a power of ten, up or down.
+// roundNumber returns the next of 1, 2 and 5 times a power of ten, up or down.
 func roundNumber(v float64, up bool) float64 {
 	power := math.Pow(10, math.Floor(math.Log10(v)))
 	steps := []float64{1, 2, 5, 10}
@@ -115,7 +115,7 @@ func roundNumber(v float64, up bool) float64 {
 	return 10 * power
 }
 
-// logTicks are at 1, 2 and 5 times powers of ten, or at these alone if that is enough.
+// logTicks returns ticks at 1, 2 and 5 times the powers of ten, or only at the powers if that is enough.
 func logTicks(r Range) (out []tick) {
 	if r.Low <= 0 {
 		return nil

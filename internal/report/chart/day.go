@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// Hour is one hour of a profile. Known is false if nothing is shown of it.
+// Hour is one hour of a profile. Known is false if it has no heart rate.
 type Hour struct {
 	From  time.Time `json:"From"`
-	Mean  float64   `json:"Mean"` // beats a minute
+	Mean  float64   `json:"Mean"` // 1/min
 	Low   float64   `json:"Low"`  // one standard deviation of the intervals below Mean; Mean if it is not known
 	High  float64   `json:"High"` // likewise above
 	Known bool      `json:"Known"`
@@ -22,7 +22,7 @@ type Hour struct {
 	Irregular  int `json:"Irregular"`
 }
 
-// Length is how many hours each of them stands for.
+// Length returns the number of hours that each element spans.
 func Length(hours []Hour) int {
 	if len(hours) < 2 {
 		return 1
@@ -106,7 +106,7 @@ func (p *profile) grid() {
 	}
 }
 
-// hearts draws the hours; a gap stays a gap.
+// hearts draws the heart rate of each hour, without interpolating across gaps.
 func (p *profile) hearts() {
 	var run []Point
 	flush := func() {

@@ -61,7 +61,7 @@ func Histogram(bins []Bin, median float64) template.HTML {
 	})
 }
 
-// Grouped writes a number with a thin space between thousands.
+// Grouped formats a number with the given decimal places and a narrow space between thousands.
 func Grouped(x float64, places int) string {
 	text := strconv.FormatFloat(x, 'f', places, 64)
 	whole, rest, _ := strings.Cut(text, ".")

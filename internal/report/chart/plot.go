@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Plot is points over two axes, in a file that stands alone.
+// Plot is a scatter plot for a stand-alone SVG file.
 type Plot struct {
 	Title, XLabel, YLabel string
 	X, Y                  Range
@@ -16,13 +16,13 @@ type Plot struct {
 	Equal                 bool       // with the line on which x and y are the same
 }
 
-// Range is what an axis shows. Without a length it shows nothing.
+// Range is the extent of an axis. An empty range shows nothing.
 type Range struct {
 	Low, High float64
 	Log       bool // logarithmic; Low is above 0
 }
 
-// share is where a value is on the axis, from 0 to 1.
+// share returns the position of a value on the axis, from 0 to 1.
 func (r Range) share(v float64) float64 {
 	if r.Log {
 		return math.Log(v/r.Low) / math.Log(r.High/r.Low)
@@ -118,7 +118,7 @@ type tick struct {
 	label string
 }
 
-// ticks are five to ten, at multiples of 1, 2 or 5 times a power of ten.
+// ticks returns five to ten ticks, at multiples of 1, 2 or 5 times a power of ten.
 func ticks(r Range) (out []tick) {
 	if !(r.High > r.Low) || math.IsInf(r.High-r.Low, 0) {
 		return nil

@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// Strip is a stretch of ECG on squared paper: 25 mm a second, at each of the [Gains]. The unit of
-// its drawings is a millimetre, of its times a second since its begin.
+// Strip is a stretch of ECG, drawn on ECG paper at 25 mm/s and at each of the [Gains]. Its drawings
+// are measured in millimetres, and its times in seconds since its start.
 type Strip struct {
 	ID         string    // of its line in the page
 	From       time.Time // in the reader's zone
 	RateHz     float64
 	Microvolts []int32
-	Beats      []Beat  // none: nobody is sure of them
+	Beats      []Beat  // empty if detection is unreliable
 	Events     []Event // most urgent first
 	Label      string
 
@@ -52,10 +52,10 @@ func (s Strip) Gain() int {
 	return mmPerMillivolt
 }
 
-// Seconds is how long it is.
+// Seconds returns the length of the strip.
 func (s Strip) Seconds() float64 { return float64(len(s.Microvolts)) / s.RateHz }
 
-// Part is what lies between two of its seconds.
+// Part returns the part of the strip between two times.
 func (s Strip) Part(from, to float64) Strip {
 	i, j := s.sample(from), s.sample(to)
 	begin := float64(i) / s.RateHz
@@ -79,13 +79,14 @@ func (s Strip) sample(second float64) int {
 	return min(max(int(math.Round(second*s.RateHz)), 0), len(s.Microvolts))
 }
 
-// middle is the level at which a strip rests.
+// middle returns the baseline of the strip.
 func (s Strip) middle() float64 {
 	sorted := slices.Sorted(slices.Values(s.Microvolts))
 	return float64(sorted[len(sorted)/2])
 }
 
-// Trace defines the line of a strip, once a page; its drawings refer to it.
+// Trace returns the SVG definition of the trace, to which all drawings of the strip refer. A page
+// includes it once.
 func (s Strip) Trace() template.HTML {
 	return template.HTML(`<svg class="defs" width="0" height="0" aria-hidden="true"><defs>` + s.path() + `</defs></svg>`)
 }
@@ -140,7 +141,7 @@ func (s Strip) drawOnPaper(level float64, gain int) template.HTML {
 	return out + "</div>"
 }
 
-// Small draws all of it as high as there is room for, with a line each second.
+// Small draws the whole strip as a thumbnail, with a grid line each second.
 func (s Strip) Small() template.HTML {
 	const width, height = 248, 58
 	return sized(s.Label, func(v *canvas) float64 {

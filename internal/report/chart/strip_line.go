@@ -12,7 +12,7 @@ import (
 // pauseMs is the longest interval that is written: longer ones are measured as pauses.
 const pauseMs = 3000
 
-// squared is the paper under the lines of a strip.
+// squared is the ECG paper under the lines of a strip.
 type squared struct {
 	*canvas
 	Strip
@@ -45,20 +45,20 @@ func (p *squared) drawLines() template.HTML {
 	return sized(p.Label, func(*canvas) float64 { return p.top }, p.canvas)
 }
 
-// foot is the room for the time and for events under a line.
+// foot returns the room for the time and for events under a line.
 func (p *squared) foot() float64 { return 5 * p.size }
 
-// head is the room for heartbeats and intervals over a line.
+// head returns the room for heartbeats and intervals over a line.
 func (p *squared) head() float64 { return 4 * p.size }
 
-// base is where the line rests.
+// base returns the position of the baseline.
 func (p *squared) base() float64 {
 	return p.top + p.head() + (p.height-p.head()-p.foot())*p.over/(p.over+p.under)
 }
 
 func (p *squared) x(second, from float64) float64 { return p.margin + (second-from)*mmPerSecond }
 
-// line draws what follows a second.
+// line draws one line of the strip, starting at the given second.
 func (p *squared) line(from float64) {
 	width, base := p.seconds*mmPerSecond, p.base()
 	fmt.Fprintf(&p.b, `<rect x="0" y="%s" width="%s" height="%s" fill="url(#paper)"/>`, num(p.top), num(p.margin+width), num(p.height))

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Trend draws how one number went, oldest first; the number itself stands beside it.
+// Trend draws a sparkline of values, oldest first.
 func Trend(values []float64) template.HTML {
 	if len(values) < 2 {
 		return ""

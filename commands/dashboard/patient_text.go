@@ -11,7 +11,7 @@ import (
 	"statnet/stat"
 )
 
-// Head is what a doctor reads of a patient first: the most urgent new event, or why there is none.
+// Head returns the patient's headline: the most urgent new event, or why there is none.
 func (p patient) Head() string {
 	if p.group() == nothingNew {
 		return p.Finding.Headline
@@ -19,12 +19,13 @@ func (p patient) Head() string {
 	return p.Open.Headline
 }
 
-// Advice is what to do about a heartbeat or a signal that has ended; empty otherwise.
+// Advice returns what to do about a heartbeat or a signal that has ended, or about missing data,
+// and otherwise "".
 func (p patient) Advice() string {
 	if p.Open.Ended == nil && p.Missing == "" {
 		return ""
 	}
-	return sentences(p.ending(), p.Open.Advice)
+	return joinSentences(p.ending(), p.Open.Advice)
 }
 
 // ending says when the heartbeat or the signal ended, unless Head does.
@@ -37,8 +38,8 @@ func (p patient) ending() string {
 
 func (p patient) describe(e stat.Event) string { return e.Describe(report.Clock(p.To.Sub(p.From))) }
 
-// sentences joins the parts that are not empty, each with a full stop.
-func sentences(parts ...string) (text string) {
+// joinSentences joins the parts that are not empty, each with a full stop.
+func joinSentences(parts ...string) (text string) {
 	for _, part := range parts {
 		if part != "" {
 			text += " " + report.Capitalise(strings.TrimSuffix(part, ".")) + "."
@@ -47,13 +48,14 @@ func sentences(parts ...string) (text string) {
 	return strings.TrimSpace(text)
 }
 
-// Text follows Head: other events, what is known or read, and the time that was not read.
+// Text returns the text below [patient.Head]: other events, what is known or read, and the time
+// that was not read.
 func (p patient) Text() string {
 	if p.Finding.Moved {
-		return sentences("Gateway " + p.Gateway + " has the patient now, and nothing of this time")
+		return joinSentences("Gateway " + p.Gateway + " has the patient now, and nothing of this time")
 	}
 	if p.Missing != "" {
-		return sentences(p.missing().Title, p.missing().Text, p.Finding.Elsewhere)
+		return joinSentences(p.explainMissing().Title, p.explainMissing().Text, p.Finding.Elsewhere)
 	}
 	out := slices.DeleteFunc(slices.Clone(p.Open.Also), func(s string) bool { return s == p.ending() })
 	for i, f := range p.Found {
@@ -71,12 +73,12 @@ func (p patient) Text() string {
 		}
 	}
 	if p.group() == lookFirst {
-		return sentences(append(out, p.Background(), p.Open.Doubt, p.Finding.Elsewhere)...)
+		return joinSentences(append(out, p.Background(), p.Open.Doubt, p.Finding.Elsewhere)...)
 	}
-	return sentences(append(out, p.Background(), p.Finding.Elsewhere, p.Finding.NotRead)...)
+	return joinSentences(append(out, p.Background(), p.Finding.Elsewhere, p.Finding.NotRead)...)
 }
 
-// status says how the doctor has read a finding, with her note; empty without a reading.
+// status describes the doctor's reading of a finding with its note, or returns "" if there is none.
 func (f found) status() string {
 	if f.Reading != nil && f.Reading.Note != "" {
 		return f.readingStatus() + " (“" + f.Reading.Note + "”)"
@@ -97,10 +99,10 @@ func (f found) readingStatus() string {
 
 // String says what was read, and when.
 func (r *reading) String() string {
-	return cmp.Or(r.Verdict, "note") + ", " + dayOf(r.Read, time.Now())
+	return cmp.Or(r.Verdict, "note") + ", " + formatDayTime(r.Read, time.Now())
 }
 
-// button is one of the words that a doctor may say of a finding. Pressed again it takes that back.
+// button is one verdict that a doctor can give. Pressing it again withdraws the verdict.
 type button struct {
 	Title, Value string
 	Pressed      bool
@@ -126,7 +128,7 @@ func (f found) form(d *day, patient string, pane int) readingForm {
 	return out
 }
 
-// Buttons are the verdicts to choose from.
+// Buttons returns the verdicts to choose from.
 func (f readingForm) Buttons() (out []button) {
 	for _, v := range verdicts {
 		b := button{v, v, f.Verdict == v}
@@ -138,8 +140,8 @@ func (f readingForm) Buttons() (out []button) {
 	return out
 }
 
-// reasons why nothing is known of a patient, by stat.PatientCourse.Missing.
-var reasons = map[string]need{
+// missingReasons words why a patient has no data, by [stat.PatientCourse.Missing].
+var missingReasons = map[string]need{
 	"no_answer":          {"Gateway %s did not answer", "See under Ward what it needs, then ask again."},
 	"no_data":            {"Nothing was recorded", "See under Ward whether the patch is worn and heard."},
 	"declined_no_data":   {"Nothing was recorded", "See under Ward whether the patch is worn and heard."},
@@ -149,8 +151,8 @@ var reasons = map[string]need{
 	"suspended":          {"Gateway %s is suspended", "It contradicted itself. Ask an operator."},
 }
 
-func (p patient) missing() need {
-	why, ok := reasons[p.Missing]
+func (p patient) explainMissing() need {
+	why, ok := missingReasons[p.Missing]
 	if !ok {
 		why = need{"No answer of gateway %s", "The reason: " + strings.ReplaceAll(p.Missing, "_", " ") + ". Ask an operator."}
 	}
@@ -158,7 +160,7 @@ func (p patient) missing() need {
 	return need{strings.ReplaceAll(why.Title, "%s", gateway), strings.ReplaceAll(why.Text, "%s", gateway)}
 }
 
-// Range is the lowest and the highest rate.
+// Range returns the lowest and the highest rate.
 func (p patient) Range() string {
 	lowest, highest, ok := p.RateRange()
 	if !ok || lowest.Value == highest.Value {
@@ -167,5 +169,5 @@ func (p patient) Range() string {
 	return lowest.Value + "–" + highest.Value
 }
 
-// Recorded is for how long there is something of her.
+// Recorded returns the recorded time in hours.
 func (p patient) Recorded() string { return fmt.Sprintf("%.1f h", float64(p.RecordedSeconds)/3600) }
