@@ -55,7 +55,7 @@ func saysNothing() double.Verifier {
 
 // TestEveryStepWithoutSomebody goes through a query's life: at each step those
 // who must act are gone or say nothing. The doctor is told which, with the exit
-// code of the table in docs/ARCHITECTURE.md; there is a number only with 0 or 3.
+// code of docs/reference/exit-codes.md; there is a number only with 0 or 3.
 // Doubles that lie, one by one: the other tests of this package.
 func TestEveryStepWithoutSomebody(t *testing.T) {
 	t.Parallel()

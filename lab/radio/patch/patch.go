@@ -8,7 +8,7 @@
 // real patch. Modes make one misbehave.
 //
 // The kinds are those of the built-in profiles; two of them decode real bytes,
-// the others follow published layouts (docs/ARCHITECTURE.md, "Bluetooth").
+// the others follow published layouts (docs/reference/patches.md).
 package patch
 
 import (
