@@ -6,27 +6,26 @@ import (
 	"strings"
 )
 
-// WithVerifiers is the cluster with another list of verifiers, of which f may
-// lie and q make a quorum. The quorum rule is checked again. Errors are
-// Problems.
+// WithVerifiers returns a copy of the cluster with another list of verifiers, of which f may be
+// Byzantine and q form a quorum. It validates the result; errors are [Problems].
 func (c *Cluster) WithVerifiers(verifiers []Verifier, f, q int) (*Cluster, error) {
-	out := c.copy()
+	out := c.clone()
 	out.Verifiers = slices.Clone(verifiers)
 	out.Ledger.Faulty, out.Ledger.Quorum = f, q
-	return out.checked()
+	return out.validated()
 }
 
-// WithMembers is the cluster after removals and then additions of gateways,
-// queriers and operators: who stands in both lists has a new key. A removed
-// gateway's patients stay in their cohorts, and nobody answers for them. A new
-// gateway has no patients until a policy document gives it some.
+// WithMembers returns a copy of the cluster after removing and then adding gateways, queriers and
+// operators. A node in both lists gets a new key. A removed gateway's patients stay in their
+// cohorts, but no gateway answers for them. A new gateway has no patients until a policy document
+// assigns some.
 func (c *Cluster) WithMembers(added []Member, removed []string) (*Cluster, error) {
-	out := c.copy()
+	out := c.clone()
 	for _, path := range removed {
 		if _, ok := out.RecordKey(path); !ok {
 			return nil, fmt.Errorf("%s is not in the roster", path)
 		}
-		_, gone, err := out.entry(path)
+		_, gone, err := out.memberEntry(path)
 		if err != nil {
 			return nil, err
 		}
@@ -36,31 +35,32 @@ func (c *Cluster) WithMembers(added []Member, removed []string) (*Cluster, error
 		if _, ok := out.RecordKey(m.Path()); ok {
 			return nil, fmt.Errorf("%s is in the roster already", m.Path())
 		}
-		key, gone, err := out.entry(m.Path())
+		key, gone, err := out.memberEntry(m.Path())
 		if err != nil {
 			return nil, err
 		}
 		*gone, *key = false, slices.Clone(m.RecordKey)
 	}
-	return out.checked()
+	return out.validated()
 }
 
-// WithServerAt is the cluster with one server, "server/s1", at another address.
+// WithServerAt returns a copy of the cluster in which the server at path, such as "server/s1", has
+// another address.
 func (c *Cluster) WithServerAt(path, address string) (*Cluster, error) {
-	out := c.copy()
+	out := c.clone()
 	role, id, _ := strings.Cut(path, "/")
 	s, ok := out.Server(id)
 	if !ok || role != RoleServer {
-		return nil, fmt.Errorf("%s: is no server", path)
+		return nil, fmt.Errorf("%s: is not a server", path)
 	}
 	s.Address = address
-	return out.checked()
+	return out.validated()
 }
 
 // WithServerReplaced returns the cluster in which next has the position and the gateways of the
 // server with the id old. An id is never used twice, so policy documents may go on naming old.
 func (c *Cluster) WithServerReplaced(old string, next Server) (*Cluster, error) {
-	out := c.copy()
+	out := c.clone()
 	s, ok := out.ServerOrSuccessor(old)
 	switch _, used := out.ServerOrSuccessor(next.ID); {
 	case !ok:
@@ -77,26 +77,26 @@ func (c *Cluster) WithServerReplaced(old string, next Server) (*Cluster, error) 
 			out.Gateways[i].Server = next.ID
 		}
 	}
-	return out.checked()
+	return out.validated()
 }
 
-// WithProofs is the cluster with other keys of the proofs.
+// WithProofs returns a copy of the cluster with other proof keys.
 func (c *Cluster) WithProofs(manifest Hex, system string) *Cluster {
-	out := c.copy()
+	out := c.clone()
 	out.Proofs = Proofs{Manifest: slices.Clone(manifest), System: system}
 	return out
 }
 
-func (c *Cluster) checked() (*Cluster, error) {
+func (c *Cluster) validated() (*Cluster, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
 	return c, nil
 }
 
-// copy is deep enough for what the changes above touch. Raw and Digest stay:
-// they name the file that the ledger began with.
-func (c *Cluster) copy() *Cluster {
+// clone copies the lists that the changes above modify. Raw and Digest are kept, because they
+// identify the file with which the ledger began.
+func (c *Cluster) clone() *Cluster {
 	out := *c
 	out.Servers = slices.Clone(c.Servers)
 	out.Gateways = slices.Clone(c.Gateways)
@@ -105,9 +105,9 @@ func (c *Cluster) copy() *Cluster {
 	return &out
 }
 
-// entry finds what a ROSTER of kind 1 may change. A node that has never been in the roster
-// gets an entry.
-func (c *Cluster) entry(path string) (key *Hex, removed *bool, err error) {
+// memberEntry returns the fields of a node that a ROSTER of kind 1 may change. It adds an entry for
+// a node that has never been in the roster.
+func (c *Cluster) memberEntry(path string) (key *Hex, removed *bool, err error) {
 	switch role, id, _ := strings.Cut(path, "/"); role {
 	case RoleGateway:
 		g := findOrAdd(&c.Gateways, c.Gateway, id, Gateway{ID: id, Server: c.Servers[0].ID})
@@ -119,7 +119,7 @@ func (c *Cluster) entry(path string) (key *Hex, removed *bool, err error) {
 		o := findOrAdd(&c.Operators, c.Operator, id, Operator{ID: id})
 		return &o.RecordKey, &o.Removed, nil
 	}
-	return nil, nil, fmt.Errorf("%s: only gateways, queriers and operators come and go one by one", path)
+	return nil, nil, fmt.Errorf("%s: only gateways, queriers and operators can be added or removed individually", path)
 }
 
 func findOrAdd[T any](list *[]T, find func(id string) (*T, bool), id string, fresh T) *T {

@@ -16,8 +16,7 @@ func sample(t *testing.T) *Cluster {
 	return c
 }
 
-// TestMembersComeAndGo: what the roster says after a change, and which changes
-// are none.
+// TestMembersComeAndGo checks the roster after each change, and the changes that are refused.
 func TestMembersComeAndGo(t *testing.T) {
 	key := Hex(bytes.Repeat([]byte{7}, 32))
 	before := sample(t)
@@ -116,7 +115,7 @@ policy:
 	}
 	for _, tt := range []struct{ from, to, want string }{
 		{"id: gw-1", "id: gw-9", `gateways[0].id: "gw-9" is not the id of a gateway`},
-		{"p-0007, p-0099]", "p-0008, p-0098]", `cohorts[0].patients[1]: patient "p-0098" is listed with no gateway`},
+		{"p-0007, p-0099]", "p-0008, p-0098]", `cohorts[0].patients[1]: patient "p-0098" is not assigned to a gateway`},
 		{"querier: dr-a", "querier: dr-z", `policy[0].querier: "dr-z" is not the id of a querier`},
 	} {
 		d, err := ParseDocument("policy.yaml", []byte(strings.Replace(text, tt.from, tt.to, 1)))
@@ -136,7 +135,7 @@ policy:
 	}
 }
 
-// What a running process takes over, and what it does not.
+// A running process applies some changed keys, and needs a restart for others.
 func TestDiff(t *testing.T) {
 	got := Diff(gateway(t, "metrics: 127.0.0.1:7300\nflush_interval: 1m\nproofs: {manifest: a/manifest.json}\n"), gateway(t, "log: {level: debug}\nflush_interval: 2m\nrenew: {issuer: op-1, address: ca:1}\n"))
 	want := []Change{

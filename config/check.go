@@ -26,7 +26,7 @@ func checkID(ps *Problems, key, id, example string) {
 	}
 }
 
-// checkAddress checks host:port. Only a listener may leave the host open.
+// checkAddress checks host:port. Only a listener may omit the host or use an unspecified address.
 func checkAddress(ps *Problems, key, address, example string, listener bool) {
 	if address == "" {
 		return
@@ -49,12 +49,12 @@ func addressError(address string, listener bool) error {
 		return nil
 	}
 	if ip := net.ParseIP(host); host == "" || (ip != nil && ip.IsUnspecified()) {
-		return fmt.Errorf("nobody can dial host %q", host)
+		return fmt.Errorf("host %q cannot be dialled", host)
 	}
 	return nil
 }
 
-// checkRange holds a number, or a duration, to least and most, which are both allowed.
+// checkRange checks that least <= v <= most.
 func checkRange[N int | Duration](ps *Problems, key, example string, v, least, most N) {
 	if v < least || v > most {
 		ps.add(key, example, "%v is not between %v and %v", v, least, most)
@@ -69,10 +69,11 @@ func checkLength(ps *Problems, key string, h Hex, want int) {
 	}
 }
 
-// unique remembers who used a value first.
+// unique maps each value to the key that used it first.
 type unique map[string]string
 
-// claim reports a value that another key has already, e.g. two nodes of one id.
+// claim records that key uses value, and adds a problem if another key already does, as with two
+// nodes of one id.
 func (u unique) claim(ps *Problems, key, value, what string) {
 	if value == "" {
 		return

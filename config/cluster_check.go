@@ -41,7 +41,7 @@ func (c *Cluster) checkTrust(ps *Problems) {
 	case n > 0 && (t < 1 || t > n):
 		ps.addCross("opening.threshold", example, "%d is not between 1 and %d, the number of servers", t, n)
 	case n > 1 && t == 1:
-		ps.addCross("opening.threshold", example, "1 of %d lets each single server open everything", n)
+		ps.addCross("opening.threshold", example, "1 of %d lets any single server decrypt everything", n)
 	case n > 0 && SubKeys(n, t) > MaxSubKeys:
 		ps.addCross("opening.threshold", example, "%d of %d needs C(%d,%d) = %d sub-keys, more than %d", t, n, n, t-1, SubKeys(n, t), MaxSubKeys)
 	}
@@ -117,8 +117,8 @@ func (c *Cluster) checkApprovals(ps *Problems) {
 	}
 }
 
-// checkPatients checks that each patient has one gateway: one with two would
-// be counted twice in every sum.
+// checkPatients checks that each patient has only one gateway. A patient with two would be counted
+// twice in every sum.
 func (c *Cluster) checkPatients(ps *Problems) {
 	seen := unique{}
 	for i, g := range c.Gateways {
@@ -151,7 +151,7 @@ func (c *Cluster) checkKnown(ps *Problems, key string, patients []string) {
 		at := fmt.Sprintf("%s[%d]", key, i)
 		seen.claim(ps, at, p, "patient")
 		if _, ok := c.GatewayOf(p); !ok {
-			ps.addCross(at, "", "patient %q is listed with no gateway", p)
+			ps.addCross(at, "", "patient %q is not assigned to a gateway", p)
 		}
 	}
 }

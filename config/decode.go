@@ -15,11 +15,11 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// maxNesting bounds how deep brackets and list dashes may nest. Ours need five;
-// the parser recurses, and a stack overflow cannot be recovered from.
+// maxNesting bounds the nesting of brackets and list dashes. Valid files need five levels. The
+// parser recurses, and a stack overflow cannot be recovered from.
 const maxNesting = 32
 
-// load decodes a file, fills in its defaults and reports all that is wrong, as Problems.
+// load decodes a file, fills in its defaults and validates it with check. Errors are [Problems].
 func load[T interface{ WithDefaults() T }](file string, data []byte, check func(*T) Problems) (*T, *document, error) {
 	var v T
 	doc, problems := decode(file, data, &v)
@@ -27,18 +27,17 @@ func load[T interface{ WithDefaults() T }](file string, data []byte, check func(
 		return nil, nil, problems
 	}
 	v = v.WithDefaults()
-	if err := doc.with(problems, check(&v)); err != nil {
+	if err := doc.joinProblems(problems, check(&v)); err != nil {
 		return nil, nil, err
 	}
 	return &v, doc, nil
 }
 
-// decode decodes one YAML document into the struct that into points to.
-// Refused, all at once: unknown key, wrong type, duplicate key, missing required
-// key, anchors, aliases, tags, a second document. A key is known if a struct tag
-// names it; see the package comment. The document is nil if the bytes are not even YAML.
+// decode decodes one YAML document into the struct that into points to. It reports every unknown,
+// duplicate or missing key, wrong type, anchor, alias and tag, and a second document. A key is
+// known if a struct tag names it; see the package comment. The document is nil if data is not YAML.
 //
-// It does not fill defaults and does not check values against each other.
+// It neither fills in defaults nor checks values against each other.
 func decode(file string, data []byte, into any) (*document, Problems) {
 	d, body := newDecoder(file, data)
 	if body == nil {
@@ -46,7 +45,7 @@ func decode(file string, data []byte, into any) (*document, Problems) {
 	}
 	v := reflect.ValueOf(into).Elem()
 	if mapping, ok := d.mapping(body); ok {
-		d.structure(mapping, placeOf(tokenOf(body)), v, "")
+		d.decodeStruct(mapping, placeOf(tokenOf(body)), v, "")
 	} else {
 		d.fail("", placeOf(tokenOf(body)), "version: 1", "%s", mismatch(body, "a mapping of keys"))
 	}
@@ -54,8 +53,8 @@ func decode(file string, data []byte, into any) (*document, Problems) {
 	return d.doc, d.problems
 }
 
-// parse turns bytes into a syntax tree. A panic of the library is turned into a
-// problem: a file must never bring a running node down at reload.
+// parse returns the syntax tree of data. It converts a panic of the library into a problem, so that
+// reloading a file can never crash a running node.
 func parse(data []byte) (body ast.Node, problem *Problem) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -78,9 +77,9 @@ func parse(data []byte) (body ast.Node, problem *Problem) {
 		if lines := bytes.Split(data, []byte("\n")); 0 < problem.Line && problem.Line <= len(lines) {
 			switch line := lines[problem.Line-1]; {
 			case bytes.Contains(line, []byte("\u00a0")):
-				problem.Message = "has a no-break space, as text copied from a page has; type a blank in its place"
+				problem.Message = "contains a no-break space, as text copied from a web page often does; replace it with a space"
 			case bytes.ContainsRune(line[:len(line)-len(bytes.TrimLeft(line, " \t"))], '\t'):
-				problem.Message = "a tab indents this line; use spaces, as the lines around it"
+				problem.Message = "a tab indents this line; use spaces"
 			}
 		}
 		return nil, problem
@@ -105,8 +104,8 @@ func checkBytes(data []byte) *Problem {
 	switch {
 	case len(data) > MaxClusterBytes:
 		return &Problem{Message: fmt.Sprintf("the file has %d bytes, more than %d", len(data), MaxClusterBytes)}
-	case marked(data) != "":
-		return &Problem{Message: "the file is " + marked(data) + ": save it as UTF-8 without a mark; its bytes are signed"}
+	case byteOrderMark(data) != "":
+		return &Problem{Message: "the file is " + byteOrderMark(data) + ": save it as UTF-8 without a mark; its bytes are signed"}
 	case !utf8.Valid(data):
 		return &Problem{Message: "the file is not UTF-8 text"}
 	case strings.ContainsRune(string(data), 0):
@@ -154,12 +153,12 @@ type decoder struct {
 	problems Problems
 }
 
-// newDecoder parses a file. The tree is nil if it is not YAML: the decoder has why.
+// newDecoder parses a file. If it is not YAML, the tree is nil and the decoder holds the problem.
 func newDecoder(file string, data []byte) (*decoder, ast.Node) {
 	d := &decoder{doc: newDocument(file, data)}
 	body, problem := parse(data)
 	if problem != nil {
-		d.problems = Problems{d.doc.point(*problem, place{problem.Line, problem.Col})}
+		d.problems = Problems{d.doc.attachPosition(*problem, place{problem.Line, problem.Col})}
 	}
 	return d, body
 }
@@ -169,7 +168,7 @@ func (d *decoder) fail(key string, at place, example, format string, args ...any
 		return
 	}
 	p := Problem{Key: key, Message: fmt.Sprintf(format, args...), Example: example}
-	d.problems = append(d.problems, d.doc.point(p, at))
+	d.problems = append(d.problems, d.doc.attachPosition(p, at))
 }
 
 // mapping returns the entries of a mapping, however the parser wrapped it.
@@ -183,7 +182,7 @@ func (d *decoder) mapping(n ast.Node) ([]*ast.MappingValueNode, bool) {
 	return nil, false
 }
 
-func (d *decoder) structure(entries []*ast.MappingValueNode, at place, v reflect.Value, path string) {
+func (d *decoder) decodeStruct(entries []*ast.MappingValueNode, at place, v reflect.Value, path string) {
 	fields := fieldsOf(v.Type())
 	first := map[string]place{}
 	for _, e := range entries {
@@ -206,7 +205,7 @@ func (d *decoder) structure(entries []*ast.MappingValueNode, at place, v reflect
 		if len(first) == 1 && path == "" {
 			d.doc.at[""] = keyAt
 		}
-		d.value(e.Value, keyAt, v.Field(fields[i].index), join(path, name), fields[i])
+		d.decodeValue(e.Value, keyAt, v.Field(fields[i].index), join(path, name), fields[i])
 	}
 	for _, f := range fields {
 		if _, ok := first[f.key]; !ok && f.required {
@@ -215,8 +214,8 @@ func (d *decoder) structure(entries []*ast.MappingValueNode, at place, v reflect
 	}
 }
 
-// value decodes one node. keyAt is where to point if the node has no text.
-func (d *decoder) value(n ast.Node, keyAt place, v reflect.Value, path string, f field) {
+// decodeValue decodes one node. keyAt is where to point if the node has no text.
+func (d *decoder) decodeValue(n ast.Node, keyAt place, v reflect.Value, path string, f field) {
 	at := placeOf(tokenOf(n))
 	if at.line == 0 || n.Type() == ast.NullType {
 		at = keyAt
@@ -225,12 +224,12 @@ func (d *decoder) value(n ast.Node, keyAt place, v reflect.Value, path string, f
 	switch {
 	case isMapping(v):
 		if entries, ok := d.mapping(n); ok {
-			d.structure(entries, at, v, path)
+			d.decodeStruct(entries, at, v, path)
 			return
 		}
 	case isList(v):
 		if seq, ok := n.(*ast.SequenceNode); ok {
-			d.list(seq, at, v, path, f)
+			d.decodeSequence(seq, at, v, path, f)
 			return
 		}
 	default:
@@ -245,16 +244,16 @@ func (d *decoder) value(n ast.Node, keyAt place, v reflect.Value, path string, f
 			return
 		}
 	}
-	d.fail(path, at, f.sample(), "%s", mismatch(n, want(v.Type())))
+	d.fail(path, at, f.sample(), "%s", mismatch(n, describeType(v.Type())))
 }
 
-func (d *decoder) list(seq *ast.SequenceNode, at place, v reflect.Value, path string, f field) {
+func (d *decoder) decodeSequence(seq *ast.SequenceNode, at place, v reflect.Value, path string, f field) {
 	v.Set(reflect.MakeSlice(v.Type(), len(seq.Values), len(seq.Values)))
 	for i, item := range seq.Values {
 		if d.problems.full() {
 			v.SetLen(i)
 			return
 		}
-		d.value(item, at, v.Index(i), fmt.Sprintf("%s[%d]", path, i), f)
+		d.decodeValue(item, at, v.Index(i), fmt.Sprintf("%s[%d]", path, i), f)
 	}
 }

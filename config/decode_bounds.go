@@ -41,7 +41,7 @@ func checkBounds(tokens token.Tokens) *Problem {
 	return nil
 }
 
-// count takes in the token t. If a bound is passed, it returns where and which.
+// count processes the token t. If that exceeds a bound, it returns the position and a message.
 func (b *bounds) count(previous, t, next *token.Token) (at *token.Token, message string) {
 	at = t
 	switch t.Type {
@@ -98,7 +98,7 @@ func (b *bounds) countInBlock(start, t, next *token.Token) {
 		}
 		b.blocks[len(b.blocks)-1].keys++
 	}
-	// The list below a key may stand in the key's own column.
+	// A key's list may be indented to the same column as the key.
 	ownList := !isItem && next.Type == token.SequenceEntryType && next.Position.Column == column
 	if next.Position.Line > t.Position.Line && next.Position.Column <= column && !ownList {
 		b.empty++

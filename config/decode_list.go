@@ -8,10 +8,10 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// DecodeList decodes a document that is a list, as strictly as our own files, into
-// the slice of structs that into points to. check, if not nil, is called once the
-// slice is filled and reports what is wrong with the values, by key: "[2].frame.len".
-// Its reports are joined with those of the decoder and point at their lines.
+// DecodeList strictly decodes a document that is a list into the slice of structs that into points
+// to. If check is not nil, it is called with the slice filled, and reports invalid values by key,
+// such as "[2].frame.len". Its reports get their line numbers and are joined with those of the
+// decoder.
 //
 // A field with the tag quoted:"true" takes only text in quotes.
 func DecodeList(file string, data []byte, into any, check func(report func(key, message, example string))) error {
@@ -25,7 +25,7 @@ func DecodeList(file string, data []byte, into any, check func(report func(key, 
 		d.fail("", placeOf(tokenOf(body)), "- {id: my-patch}", "%s", mismatch(body, "a list"))
 		return d.problems.err()
 	}
-	d.list(seq, placeOf(tokenOf(body)), v, "", field{})
+	d.decodeSequence(seq, placeOf(tokenOf(body)), v, "", field{})
 	d.problems.sort()
 	var values Problems
 	for i := range v.Len() {
@@ -34,7 +34,7 @@ func DecodeList(file string, data []byte, into any, check func(report func(key, 
 	if check != nil {
 		check(func(key, message, example string) { values.add(key, example, "%s", message) })
 	}
-	return d.doc.with(d.problems, values)
+	return d.doc.joinProblems(d.problems, values)
 }
 
 // inQuotes reports whether a scalar was written in quotes.

@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// Change is one key that two versions of a NODE.yaml have different values of.
+// Change is a key whose value differs between two versions of a node.yaml.
 type Change struct {
 	Key      string
 	Old, New string // "" if absent
-	Live     bool   // a running process takes it over on SIGHUP
+	Live     bool   // a running process applies it on SIGHUP
 }
 
 // Diff lists what changed from one version of a node's configuration to the
@@ -32,7 +32,7 @@ func Diff(was, is *Node) []Change {
 			out = append(out, Change{v.Key, old, v.Text, live[listOf(v.Key)]})
 		}
 	}
-	for _, key := range slices.Sorted(maps.Keys(before)) { // gone
+	for _, key := range slices.Sorted(maps.Keys(before)) { // removed keys
 		out = append(out, Change{key, before[key], "", live[listOf(key)]})
 	}
 	return out

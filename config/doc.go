@@ -1,26 +1,24 @@
-// Package config turns the two YAML files of statnet into typed values, and
-// says exactly what is wrong when a file cannot be one.
+// Package config decodes and validates node.yaml, cluster.yaml, ward.yaml and policy documents. It
+// reports every problem with its position and an example of a valid value.
 //
 //	cluster.yaml ──▶ strict decoder ──▶ Cluster ──WithDefaults──▶ Validate ──▶ every node, same bytes
-//	NODE.yaml    ──▶ strict decoder ──▶ Node    ──WithDefaults──▶ Validate ──▶ one process
+//	node.yaml    ──▶ strict decoder ──▶ Node    ──WithDefaults──▶ Validate ──▶ one process
 //	                      │                                          │
 //	                      └──────────────▶ Problems ◀────────────────┘
-//	                       file:line:col, the line, a caret, a value that would work
+//	                       file:line:col, the line, a caret, a valid value
 //
-// The decoder is our own walk over the syntax tree of goccy/go-yaml, because
-// every problem has to be reported at once: the library's decoder stops at the
-// first. The meaning, unit and default of each field are struct tags, so that
-// the documentation (`statnet help config`), the JSON schema, the defaults and
-// the examples in error messages cannot drift apart:
+// The decoder walks the syntax tree of goccy/go-yaml itself, because the library's decoder stops at
+// the first problem. The meaning, unit and default of each field are struct tags, so that the
+// reference (`statnet help config`), the JSON schemas, the defaults and the examples in error
+// messages cannot drift apart:
 //
 //	yaml      the key; "-" is not part of the file
 //	doc       what it means, with its unit
 //	default   the value an absent key has
 //	required  "true" if the key must be written
-//	example   a value that would work
+//	example   a valid value
 //	enum      the values allowed, separated by "|"
 //
-// What this package does not check: that a public key belongs to anybody, that
-// addresses answer, that certificates are valid. It opens no key file; it only
-// looks at its mode.
+// The package does not check who owns a public key, whether addresses are reachable, or whether
+// certificates are valid. It checks the permissions of key files but never opens them.
 package config

@@ -7,14 +7,13 @@ import (
 	"time"
 )
 
-// Duration is a span of time as people write it in a file or flag: 90s, 5m,
-// 36h, 7d, 2w, or a chain such as 1d12h. A day is 24 hours and a week seven
-// days, always: calendars and summer time play no part.
+// Duration is a time span in a file or flag: 90s, 5m, 36h, 7d, 2w, or a combination such as 1d12h.
+// A day is always 24 hours and a week seven days, regardless of calendars and daylight saving time.
 //
-// A bare number is refused. "30" has been seen to mean 30 nanoseconds to one
-// library and 30 seconds to its reader.
+// A bare number is refused, because libraries and readers disagree on whether "30" means
+// nanoseconds or seconds.
 //
-// It satisfies pflag.Value, so that flags and files share one parser.
+// *Duration implements pflag.Value, so that flags and files share one parser.
 type Duration time.Duration
 
 const day = Duration(24 * time.Hour)
@@ -22,8 +21,8 @@ const day = Duration(24 * time.Hour)
 // longUnits are the units that the standard library does not know, in hours.
 var longUnits = map[string]time.Duration{"d": 24, "w": 7 * 24}
 
-// ParseDuration reads a duration. The sign is kept: whether a negative span
-// makes sense is for the caller to say.
+// ParseDuration parses a duration. It accepts a sign; the caller decides whether a negative span is
+// valid.
 func ParseDuration(s string) (Duration, error) {
 	rest, negative := s, false
 	if rest != "" && (rest[0] == '-' || rest[0] == '+') {
@@ -93,7 +92,7 @@ func parseTerm(number, unit string) (time.Duration, error) {
 // Std returns the standard library's type.
 func (d Duration) Std() time.Duration { return time.Duration(d) }
 
-// String writes the shortest form that ParseDuration reads back: 1m, 36h, 7d.
+// String returns the shortest form that [ParseDuration] accepts: 1m, 36h, 7d.
 func (d Duration) String() string {
 	switch {
 	case d != 0 && d%(7*day) == 0:
@@ -111,10 +110,10 @@ func (d Duration) String() string {
 	return s
 }
 
-// MarshalText writes String.
+// MarshalText implements [encoding.TextMarshaler].
 func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
 
-// UnmarshalText is ParseDuration.
+// UnmarshalText implements [encoding.TextUnmarshaler] with [ParseDuration].
 func (d *Duration) UnmarshalText(text []byte) error {
 	v, err := ParseDuration(string(text))
 	if err != nil {

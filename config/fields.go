@@ -17,8 +17,8 @@ type field struct {
 	example  string
 	enum     []string
 	required bool
-	reload   bool // a running process takes a new value over on SIGHUP
-	quoted   bool // its text must stand in quotes: without them YAML may read a number
+	reload   bool // a running process applies a new value on SIGHUP
+	quoted   bool // must be quoted, because YAML might otherwise read a number
 }
 
 // fieldsOf lists the keys of a struct type in the order of the source.
@@ -39,7 +39,7 @@ func fieldsOf(t reflect.Type) []field {
 	return out
 }
 
-// sample is the line that an error message offers.
+// sample returns the example line for an error message.
 func (f field) sample() string {
 	if f.example == "" {
 		return ""
@@ -54,14 +54,14 @@ func join(path, key string) string {
 	return path + "." + key
 }
 
-// textual reports whether values of t are written as one scalar of text with a
+// isTextual reports whether values of t are written as one scalar of text with a
 // syntax of their own: Duration, Hex, time.Time.
-func textual(t reflect.Type) bool {
+func isTextual(t reflect.Type) bool {
 	return reflect.PointerTo(t).Implements(reflect.TypeFor[encoding.TextUnmarshaler]())
 }
 
-func isMapping(v reflect.Value) bool { return v.Kind() == reflect.Struct && !textual(v.Type()) }
-func isList(v reflect.Value) bool    { return v.Kind() == reflect.Slice && !textual(v.Type()) }
+func isMapping(v reflect.Value) bool { return v.Kind() == reflect.Struct && !isTextual(v.Type()) }
+func isList(v reflect.Value) bool    { return v.Kind() == reflect.Slice && !isTextual(v.Type()) }
 
 // fillDefaults sets every zero field that has a default, in nested structs too
 // but not in lists.
@@ -88,7 +88,7 @@ func checkTags(v reflect.Value, path string, ps *Problems) {
 		switch {
 		case f.required && empty:
 			ps.add(key, f.sample(), emptyText)
-		case absent(f, fv): // its required keys are required only once it is there
+		case isAbsent(f, fv): // its required keys are required only once it is there
 		case isMapping(fv):
 			checkTags(fv, key, ps)
 		case isList(fv):
@@ -101,8 +101,8 @@ func checkTags(v reflect.Value, path string, ps *Problems) {
 
 const emptyText = "required, but empty"
 
-// absent reports an optional mapping that sets nothing.
-func absent(f field, v reflect.Value) bool {
+// isAbsent reports whether v is an optional mapping that sets nothing.
+func isAbsent(f field, v reflect.Value) bool {
 	return !f.required && isMapping(v) && v.IsZero()
 }
 
@@ -139,19 +139,19 @@ func checkEnum(v reflect.Value, key string, f field, ps *Problems) {
 	ps.add(key, example, "%q is not one of %s%s", word, strings.Join(f.enum, ", "), hint)
 }
 
-// nearest finds the one of words at an edit distance of at most 2, or "".
+// nearest returns the closest of words within an edit distance of 2, or "".
 func nearest(word string, words []string) string {
 	best, bestAt := "", 3
 	for _, w := range words {
-		if d := distance(word, w); d < bestAt && d < len(w) {
+		if d := editDistance(word, w); d < bestAt && d < len(w) {
 			best, bestAt = w, d
 		}
 	}
 	return best
 }
 
-// distance is Levenshtein's: insertions, deletions and substitutions.
-func distance(a, b string) int {
+// editDistance returns the Levenshtein distance.
+func editDistance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j

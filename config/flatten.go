@@ -19,13 +19,13 @@ func (n *Node) Values() []Value { return flatten(nil, reflect.ValueOf(*n), "", f
 // Values lists every value of the cluster file.
 func (c *Cluster) Values() []Value { return flatten(nil, reflect.ValueOf(*c), "", false) }
 
-// flatten appends to out. It leaves out zero values unless the key is required:
-// faulty: 0 says something, an absent list does not.
+// flatten appends the values below v to out. It omits zero values unless the key is required:
+// faulty: 0 is meaningful, whereas an absent list is not.
 func flatten(out []Value, v reflect.Value, path string, required bool) []Value {
 	switch {
 	case isMapping(v):
 		for _, f := range fieldsOf(v.Type()) {
-			if fv := v.Field(f.index); !absent(f, fv) {
+			if fv := v.Field(f.index); !isAbsent(f, fv) {
 				out = flatten(out, fv, join(path, f.key), f.required)
 			}
 		}

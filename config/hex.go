@@ -6,15 +6,14 @@ import (
 	"fmt"
 )
 
-// Hex is a public byte string written as lower-case hexadecimal digits: a key,
-// a digest, an identifier. One value has one spelling, so upper case is
-// refused. Lengths are checked by Validate, which knows what the bytes are.
+// Hex is a public byte string, such as a key or a digest, written in lower-case hexadecimal. Upper
+// case is refused, so that each value has one spelling. Lengths are checked by [Cluster.Validate].
 type Hex []byte
 
-// String writes the digits.
+// String returns the hexadecimal digits.
 func (h Hex) String() string { return hex.EncodeToString(h) }
 
-// MarshalText writes the digits.
+// MarshalText implements [encoding.TextMarshaler].
 func (h Hex) MarshalText() ([]byte, error) { return []byte(h.String()), nil }
 
 // UnmarshalText reads an even number of lower-case digits.
@@ -25,7 +24,7 @@ func (h *Hex) UnmarshalText(text []byte) error {
 		}
 	}
 	out, err := hex.DecodeString(string(text))
-	if err != nil { // the digits are right
+	if err != nil { // the characters are valid, so the length is not
 		return errors.New("odd number of hexadecimal digits")
 	}
 	*h = out

@@ -5,15 +5,15 @@ import (
 	"net"
 )
 
-// Issuer is the online issuer that an operator's machine runs: it lets
-// newcomers with a token in, and renews certificates.
+// Issuer configures the online certificate issuer on an operator's machine, which enrols nodes that
+// present a token and renews certificates.
 type Issuer struct {
 	Listen       string   `yaml:"listen" required:"true" example:"0.0.0.0:7301" doc:"host:port where nodes renew their certificates"`
-	EnrolListen  string   `yaml:"enrol_listen" required:"true" example:"0.0.0.0:7302" doc:"host:port where newcomers show their token; the only listener without client certificates"`
+	EnrolListen  string   `yaml:"enrol_listen" required:"true" example:"0.0.0.0:7302" doc:"host:port where new nodes present their token; the only listener without client certificates"`
 	Address      string   `yaml:"address" example:"ca.example.org:7301" doc:"host:port of listen as others reach it. Default: listen"`
 	EnrolAddress string   `yaml:"enrol_address" example:"ca.example.org:7302" doc:"host:port of enrol_listen as others reach it; tokens carry it. Default: enrol_listen"`
-	Validity     Duration `yaml:"validity" example:"365d" doc:"how long certificates are valid, 1d to 3650d; a node renews its own at two thirds of it. Default: 7d, gateways 30d"`
-	Dir          string   `yaml:"dir" example:"issuer" doc:"folder with ROLE.pem and ROLE.key of every role that is issued here, mode 0700; a role without them is not. Default: issuer"`
+	Validity     Duration `yaml:"validity" example:"365d" doc:"lifetime of certificates, 1d to 3650d; a node renews its own after two thirds of it. Default: 7d, gateways 30d"`
+	Dir          string   `yaml:"dir" example:"issuer" doc:"folder with ROLE.pem and ROLE.key for every role that this issuer certifies, mode 0700. Default: issuer"`
 }
 
 // On reports whether the node has an issuer.
@@ -28,7 +28,8 @@ type Renew struct {
 // On reports whether the node renews its certificate.
 func (r Renew) On() bool { return r.Address != "" }
 
-// checkIssuer: only an operator issues, and everyone may renew.
+// checkIssuer checks the keys renew, which any role may have, and issuer, which only an operator
+// may.
 func (n *Node) checkIssuer(ps *Problems) {
 	if n.Renew.On() {
 		checkID(ps, "renew.issuer", n.Renew.Issuer, "issuer: op-1")
@@ -50,12 +51,12 @@ func (n *Node) checkIssuer(ps *Problems) {
 	for _, a := range []struct{ key, address, listen string }{{"address", i.Address, i.Listen}, {"enrol_address", i.EnrolAddress, i.EnrolListen}} {
 		checkAddress(ps, "issuer."+a.key, a.address, a.key+": ca.example.org:7302", false)
 		if host, _, err := net.SplitHostPort(a.listen); err == nil && a.address == "" && (host == "" || net.ParseIP(host).IsUnspecified()) {
-			ps.addCross("issuer."+a.key, a.key+": ca.example.org:7302", "required, because nobody can dial %s", a.listen)
+			ps.addCross("issuer."+a.key, a.key+": ca.example.org:7302", "required, because %s cannot be dialled", a.listen)
 		}
 	}
 }
 
-// Reachable are the addresses under which others find the issuer.
+// Reachable returns the addresses at which other nodes reach the issuer.
 func (i Issuer) Reachable() (renew, enrol string) {
 	return cmp.Or(i.Address, i.Listen), cmp.Or(i.EnrolAddress, i.EnrolListen)
 }

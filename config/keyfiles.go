@@ -12,8 +12,8 @@ import (
 // credentialsDirectory is where systemd puts what LoadCredential= names.
 const credentialsDirectory = "CREDENTIALS_DIRECTORY"
 
-// Resolve makes every path absolute against dir, the directory of NODE.yaml.
-// A relative secret that $CREDENTIALS_DIRECTORY holds is taken from there.
+// Resolve makes every path absolute against dir, the directory of node.yaml. A relative path of a
+// secret is taken from $CREDENTIALS_DIRECTORY if the file exists there.
 func (n *Node) Resolve(dir string) {
 	if abs, err := filepath.Abs(dir); err == nil {
 		dir = abs
@@ -104,12 +104,12 @@ func keyFileProblem(path string) string {
 	}
 	forbidden := fs.FileMode(0o077)
 	if creds := os.Getenv(credentialsDirectory); creds != "" && filepath.Dir(path) == filepath.Clean(creds) {
-		// systemd grants the service's user by an access list, whose mask
-		// shows up as the group's bits; the directory itself is closed.
+		// systemd grants access to the service's user through an ACL, whose mask appears as the
+		// group bits. The directory itself is private.
 		forbidden = 0o007
 	}
 	if mode := info.Mode().Perm(); mode&forbidden != 0 {
-		return fmt.Sprintf("%s: mode %04o lets others than its owner in; run: chmod 0600 %s", path, mode, path)
+		return fmt.Sprintf("%s: mode %04o grants access to other users; run: chmod 0600 %s", path, mode, path)
 	}
 	return ""
 }

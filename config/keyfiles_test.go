@@ -115,8 +115,8 @@ func TestNodeMustBeInTheCluster(t *testing.T) {
 	}
 }
 
-// TestNodeAndClusterAgreeAboutProofs: who makes or judges proofs has their keys,
-// and whoever has keys is in a cluster with proofs.
+// TestNodeAndClusterAgreeAboutProofs checks that nodes that create or verify proofs have the keys,
+// and that only a cluster with proofs has such nodes.
 func TestNodeAndClusterAgreeAboutProofs(t *testing.T) {
 	with := sample(t)
 	without := *with
@@ -146,7 +146,7 @@ func TestNodeAndClusterAgreeAboutProofs(t *testing.T) {
 	}
 }
 
-// TestReadNodeLooksAtTheKeyFiles, also when the file itself is right.
+// TestReadNodeLooksAtTheKeyFiles checks that a valid node.yaml fails if a key file is missing.
 func TestReadNodeLooksAtTheKeyFiles(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "node.yaml")
 	testkit.Write(t, file, "version: 1\nrole: querier\nid: dr-a\n")

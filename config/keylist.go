@@ -14,16 +14,16 @@ type Key struct {
 	Example  string
 	Enum     []string
 	Required bool
-	Reload   bool // a running process takes a new value over on SIGHUP
+	Reload   bool // a running process applies a new value on SIGHUP
 }
 
-// Env is the environment variable that overrides the key.
+// Env returns the name of the environment variable that overrides the key.
 func (k Key) Env() string {
 	return "STATNET_" + strings.ToUpper(strings.ReplaceAll(k.Path, ".", "_"))
 }
 
-// CheckText reports whether text is a value of the key, as a Problem whose
-// File says where the text came from.
+// CheckText returns [Problems] if text is not a valid value of the key. from names the origin of
+// the text.
 func (k Key) CheckText(from, text string) error {
 	f, v, ok := nodeField(k.Path)
 	if !ok {
@@ -41,9 +41,8 @@ func (k Key) CheckText(from, text string) error {
 	return ps.err()
 }
 
-// NodeScalars lists the keys of NODE.yaml that hold one value, outside lists:
-// those that a flag or an environment variable may override. version is not
-// among them: it belongs to the file that it stands in.
+// NodeScalars lists the keys of node.yaml that a flag or an environment variable may override:
+// those with a single value, outside lists. It omits version, which describes the file itself.
 func NodeScalars() []Key {
 	var out []Key
 	for _, k := range keysOfType(reflect.TypeFor[Node](), "") {
@@ -54,7 +53,7 @@ func NodeScalars() []Key {
 	return out
 }
 
-// NodeKeys lists every key of NODE.yaml, list elements as patches[].id.
+// NodeKeys lists every key of node.yaml, list elements as patches[].id.
 func NodeKeys() []Key { return keysOfType(reflect.TypeFor[Node](), "") }
 
 // ClusterKeys lists every key of cluster.yaml, list elements as servers[].id.
@@ -67,8 +66,8 @@ func keysOfType(t reflect.Type, path string) []Key {
 	var out []Key
 	for _, f := range fieldsOf(t) {
 		ft, at := t.Field(f.index).Type, join(path, f.key)
-		out = append(out, Key{Path: at, Type: want(ft), Doc: f.doc, Default: f.def, Example: f.example, Enum: f.enum, Required: f.required, Reload: f.reload})
-		if textual(ft) {
+		out = append(out, Key{Path: at, Type: describeType(ft), Doc: f.doc, Default: f.def, Example: f.example, Enum: f.enum, Required: f.required, Reload: f.reload})
+		if isTextual(ft) {
 			continue
 		}
 		if ft.Kind() == reflect.Slice && ft.Elem().Kind() == reflect.Struct {

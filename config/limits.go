@@ -4,21 +4,21 @@ import "cmp"
 
 // Limits protect a verifier from a full disk and from a node that floods it.
 type Limits struct {
-	BlobFree    Size `yaml:"blob_free" example:"2GiB" doc:"blobs are refused with less than this free on the disk. Default: 2GiB"`
-	RecordFree  Size `yaml:"record_free" example:"1GiB" doc:"records are refused with less than this free on the disk. Default: 1GiB"`
-	RecordRate  int  `yaml:"record_rate" example:"20" doc:"records a second that one node may submit. Default: 20"`
+	BlobFree    Size `yaml:"blob_free" example:"2GiB" doc:"minimum free disk space for accepting blobs. Default: 2GiB"`
+	RecordFree  Size `yaml:"record_free" example:"1GiB" doc:"minimum free disk space for accepting records. Default: 1GiB"`
+	RecordRate  int  `yaml:"record_rate" example:"20" doc:"records per second that one node may submit. Default: 20"`
 	RecordBurst int  `yaml:"record_burst" example:"100" doc:"records that one node may submit at once. Default: 100"`
 }
 
 const (
 	minQuota = Size(1 << 30)
 	minFree  = Size(64 << 20)
-	// minKeep: a SAMPLE record may come 7 days after the proofs that it names.
+	// A SAMPLE record may arrive 7 days after the proofs that it names.
 	minKeep = 8 * day
 	maxKeep = 3650 * day
 )
 
-// checkVerifier holds the keys of a verifier's store to what it can work with.
+// checkVerifier checks the keys that configure a verifier's storage.
 func (n *Node) checkVerifier(ps *Problems) {
 	if n.Role != RoleVerifier {
 		for _, k := range []struct {
@@ -47,7 +47,7 @@ func (l Limits) check(ps *Problems) {
 			ps.add("limits."+s.key, s.key+": 2GiB", "%s is less than %s", s.size, minFree)
 		}
 	}
-	// Records are small and stop the cluster when refused; blobs go first.
+	// Blobs must be refused first: records are small, and refusing them stops the cluster.
 	if l.BlobFree != 0 && l.RecordFree > l.BlobFree {
 		ps.add("limits.record_free", "record_free: 1GiB", "%s is more than blob_free (%s): records would be refused before blobs", l.RecordFree, l.BlobFree)
 	}

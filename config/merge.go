@@ -5,7 +5,7 @@ import (
 	"reflect"
 )
 
-// NodeFile is a NODE.yaml that has been decoded but not yet merged with flags
+// NodeFile is a node.yaml that has been decoded but not yet merged with flags
 // and environment. Its problems wait for Finish, so that they are reported
 // together with those of the merged values.
 //
@@ -19,19 +19,17 @@ type NodeFile struct {
 	problems Problems
 }
 
-// NodeCodec decodes NODE.yaml for viper.WithDecoderRegistry: it has the method
-// that viper's Decoder asks for. viper's own YAML decoder takes 30 for 30 ns,
-// ignores misspelt keys and merges Name with name.
+// NodeCodec decodes node.yaml for viper.WithDecoderRegistry. It replaces viper's own YAML decoder,
+// which reads 30 as 30 ns, ignores misspelt keys and merges Name with name.
 type NodeCodec struct {
 	Path string    // for messages
 	File *NodeFile // set by Decode
 }
 
-// Decode fills viper's map. The map is filled with fresh copies: a struct
-// decoded straight into it has been measured to leave it empty.
+// Decode fills viper's map with copies of the file's values. Decoding a struct directly into the
+// map would leave it empty.
 //
-// Only a file that is no YAML at all is an error here; everything else waits
-// for NodeFile.Finish.
+// It fails only if the file is not YAML. [NodeFile.Finish] reports all other problems.
 func (c *NodeCodec) Decode(data []byte, into map[string]any) error {
 	f := &NodeFile{path: c.Path}
 	f.doc, f.problems = decode(c.Path, nodeText(data), &f.node)
@@ -43,8 +41,8 @@ func (c *NodeCodec) Decode(data []byte, into map[string]any) error {
 	return nil
 }
 
-// values lists what the file says: one text per scalar, nested maps, lists as
-// they are. Keys with problems are left out; they are reported anyway.
+// values returns the file's content as nested maps, with scalars as text and lists unchanged. It
+// omits keys with problems, which are reported anyway.
 func (f *NodeFile) values(v reflect.Value, path string) map[string]any {
 	out := map[string]any{}
 	for _, fd := range fieldsOf(v.Type()) {
@@ -92,7 +90,7 @@ func (f *NodeFile) Finish(merged Node, elsewhere func(key string) string) (*Node
 		}
 		inFile = append(inFile, p)
 	}
-	err := f.doc.with(f.problems, inFile)
+	err := f.doc.joinProblems(f.problems, inFile)
 	if len(outside) > 0 {
 		return nil, append(outside, AsProblems(err)...)
 	}
@@ -103,5 +101,5 @@ func (f *NodeFile) Finish(merged Node, elsewhere func(key string) string) (*Node
 	return &n, nil
 }
 
-// Where says "node.yaml:7:11" for a key that the file has, and "" for others.
+// Where returns the position of a key, such as "node.yaml:7:11", or "" if the file lacks it.
 func (f *NodeFile) Where(key string) string { return f.doc.where(key) }

@@ -9,45 +9,45 @@ import (
 	"time"
 )
 
-// Node is NODE.yaml: what one process needs beside cluster.yaml. Paths are
-// relative to the file's directory until Resolve makes them absolute.
+// Node is node.yaml, the configuration of one process in addition to cluster.yaml. Paths are
+// relative to the file's directory until [Node.Resolve] makes them absolute.
 type Node struct {
 	Version       int        `yaml:"version" required:"true" enum:"1" example:"1" doc:"version of this file's format"`
-	Role          string     `yaml:"role" required:"true" enum:"gateway|server|verifier|querier|operator" example:"gateway" doc:"what this process is"`
-	ID            string     `yaml:"id" required:"true" example:"gw-1" doc:"its name in cluster.yaml"`
+	Role          string     `yaml:"role" required:"true" enum:"gateway|server|verifier|querier|operator" example:"gateway" doc:"role of this process"`
+	ID            string     `yaml:"id" required:"true" example:"gw-1" doc:"its id in cluster.yaml"`
 	Cluster       string     `yaml:"cluster" default:"cluster.yaml" example:"cluster.yaml" doc:"path of cluster.yaml"`
-	Genesis       string     `yaml:"genesis" default:"genesis.cbor" example:"genesis.cbor" doc:"path of the ledger's first record"`
+	Genesis       string     `yaml:"genesis" default:"genesis.cbor" example:"genesis.cbor" doc:"path of the ledger's genesis record"`
 	DataDir       string     `yaml:"data_dir" default:"data" example:"/var/lib/statnet" doc:"directory that the process owns and writes"`
 	Listen        string     `yaml:"listen" example:"0.0.0.0:7000" doc:"host:port that a server or verifier serves its API on"`
-	RaftListen    string     `yaml:"raft_listen" example:"0.0.0.0:7200" doc:"host:port that a verifier serves the other verifiers on"`
-	Metrics       string     `yaml:"metrics" reload:"true" example:"127.0.0.1:7300" doc:"host:port, on loopback, where OpenMetrics about the node are served. Default: nowhere"`
-	Log           Log        `yaml:"log" example:"{level: info, format: text}" doc:"what is logged, to standard error"`
+	RaftListen    string     `yaml:"raft_listen" example:"0.0.0.0:7200" doc:"host:port of a verifier's Raft listener"`
+	Metrics       string     `yaml:"metrics" reload:"true" example:"127.0.0.1:7300" doc:"loopback host:port that serves the node's OpenMetrics. Default: disabled"`
+	Log           Log        `yaml:"log" example:"{level: info, format: text}" doc:"logging to standard error"`
 	Keys          Keys       `yaml:"keys" example:"{record_key_file: record.key}" doc:"paths of certificates and secret keys; the keys themselves are never in this file"`
-	Proofs        NodeProofs `yaml:"proofs" example:"{manifest: keys/manifest.json}" doc:"keys of the zero-knowledge proofs, if cluster.yaml has proofs. Required then for a gateway, server or verifier; a querier needs them to check proofs again"`
-	Renew         Renew      `yaml:"renew" example:"{issuer: op-1, address: ca.example.org:7301}" doc:"where the node's certificate is renewed. Without it the certificate is the one of keys.certificate until it ends"`
+	Proofs        NodeProofs `yaml:"proofs" example:"{manifest: keys/manifest.json}" doc:"proving and verifying keys, if cluster.yaml has proofs. A gateway, server or verifier then requires them; a querier needs them only to reverify proofs"`
+	Renew         Renew      `yaml:"renew" example:"{issuer: op-1, address: ca.example.org:7301}" doc:"the issuer that renews this node's certificate. Without it, keys.certificate is used until it expires"`
 	Issuer        Issuer     `yaml:"issuer" example:"{listen: 0.0.0.0:7301, enrol_listen: 0.0.0.0:7302, address: ca.example.org:7301, enrol_address: ca.example.org:7302}" doc:"operator: the online issuer, statnet issuer"`
-	BlobQuota     Size       `yaml:"blob_quota" example:"16GiB" doc:"verifier: how much disk the ciphertexts, shares and proofs may take. Default: 16GiB"`
-	KeepBlobs     Duration   `yaml:"keep_blobs" example:"90d" doc:"verifier: how long they are kept, 8d to 3650d; all verifiers should agree. Default: 90d"`
-	Limits        Limits     `yaml:"limits" example:"{record_rate: 20}" doc:"verifier: what is refused before the disk is full, or a node floods"`
+	BlobQuota     Size       `yaml:"blob_quota" example:"16GiB" doc:"verifier: disk quota for ciphertexts, shares and proofs. Default: 16GiB"`
+	KeepBlobs     Duration   `yaml:"keep_blobs" example:"90d" doc:"verifier: how long ciphertexts, shares and proofs are stored, 8d to 3650d; all verifiers should agree. Default: 90d"`
+	Limits        Limits     `yaml:"limits" example:"{record_rate: 20}" doc:"verifier: protection against a full disk and against flooding"`
 	FlushInterval Duration   `yaml:"flush_interval" default:"1m" example:"1m" doc:"gateway: how often beats are written to disk, one transaction each, 1s to 5m; a power cut loses at most this much"`
-	KeepBeats     Duration   `yaml:"keep_beats" default:"30d" example:"30d" doc:"gateway: how long single heartbeats are kept, 8d to 3650d. No answer needs them after 8 days: it comes from sums, which stay"`
-	KeepStrips    Duration   `yaml:"keep_strips" default:"14d" example:"14d" doc:"gateway: how long it keeps 30 s of ECG of every five minutes, 1d to 90d; only of patients whose ECG the policy lets somebody see"`
-	Radio         Radio      `yaml:"radio" example:"{adapter: hci0}" doc:"gateway: the Bluetooth side, for patches with an address"`
+	KeepBeats     Duration   `yaml:"keep_beats" default:"30d" example:"30d" doc:"gateway: how long individual heartbeats are stored, 8d to 3650d. After 8 days queries need only the sums, which are not deleted"`
+	KeepStrips    Duration   `yaml:"keep_strips" default:"14d" example:"14d" doc:"gateway: how long ECG strips (30 s of every five minutes) are stored, 1d to 90d; only for patients whose ECG the policy grants to a querier"`
+	Radio         Radio      `yaml:"radio" example:"{adapter: hci0}" doc:"gateway: Bluetooth settings, for patches with an address"`
 	Patches       []Patch    `yaml:"patches" reload:"true" example:"[{id: patch-1, patient: p-0001, source: {kind: synth, history: 1h, live: true}}]" doc:"gateway: where its patients' heartbeats come from; statnet patch assign writes the entries"`
 
 	File string `yaml:"-"` // the file as named by the user; "" if there was none
 	Dir  string `yaml:"-"` // its directory, to which paths were relative
 }
 
-// Log says what a process tells its operator.
+// Log configures the log of a process.
 type Log struct {
-	Level  string `yaml:"level" reload:"true" default:"info" enum:"debug|info|warn|error" example:"info" doc:"least important message that is written"`
+	Level  string `yaml:"level" reload:"true" default:"info" enum:"debug|info|warn|error" example:"info" doc:"minimum level that is logged"`
 	Format string `yaml:"format" default:"text" enum:"text|json" example:"text" doc:"text for people, json for collectors"`
 }
 
-// Keys are paths. Secret ones end in _file and must not be readable by anyone
-// but the owner. A relative path is looked up in $CREDENTIALS_DIRECTORY first
-// (systemd's LoadCredential=), by its last element.
+// Keys holds the paths of certificates and keys. The secret ones end in _file and must be readable
+// only by their owner. The last element of a relative path is looked up in $CREDENTIALS_DIRECTORY
+// (systemd's LoadCredential=) first.
 type Keys struct {
 	Root          string `yaml:"root" default:"root.pem" example:"root.pem" doc:"certificate of the cluster's root, PEM"`
 	Certificate   string `yaml:"certificate" reload:"true" default:"node.pem" example:"node.pem" doc:"certificate of this node, PEM; read again on SIGHUP. A renewed one is kept in data_dir"`
@@ -55,20 +55,20 @@ type Keys struct {
 	RecordKeyFile string `yaml:"record_key_file" default:"record.key" example:"record.key" doc:"secret Ed25519 key that signs this node's records, mode 0600"`
 	CosignKeyFile string `yaml:"cosign_key_file" example:"cosign.key" doc:"verifier: secret Ed25519 key that signs checkpoints, mode 0600. Default for a verifier: cosign.key"`
 
-	NextCosignKeyFiles []string `yaml:"next_cosign_key_files" example:"[cosign-2.key]" doc:"verifier: secret Ed25519 keys that roster changes have put, or will put, in the place of cosign_key_file, oldest first, mode 0600"`
+	NextCosignKeyFiles []string `yaml:"next_cosign_key_files" example:"[cosign-2.key]" doc:"verifier: secret Ed25519 keys that have replaced cosign_key_file through roster changes, or will, oldest first, mode 0600"`
 }
 
-// NodeProofs says where a node's keys for proofs are. They are public; what
-// makes them the right ones is cluster.yaml's proofs.manifest.
+// NodeProofs locates a node's proving and verifying keys. They are public, and authenticated by
+// proofs.manifest in cluster.yaml.
 type NodeProofs struct {
-	Manifest string `yaml:"manifest" example:"keys/manifest.json" doc:"path of manifest.json; the keys NAME.pk and NAME.vk are in its folder. Required if cluster.yaml has proofs; a node fetches other keys by itself"`
-	Insecure bool   `yaml:"insecure" example:"false" doc:"whether to accept test keys, whose maker can forge every proof. Default: false"`
+	Manifest string `yaml:"manifest" example:"keys/manifest.json" doc:"path of manifest.json; the keys NAME.pk and NAME.vk are in its folder. Required if cluster.yaml has proofs; a node fetches later keys automatically"`
+	Insecure bool   `yaml:"insecure" example:"false" doc:"whether to accept test keys, whose creator can forge any proof. Default: false"`
 }
 
-// Radio is the Bluetooth side of a gateway.
+// Radio holds the Bluetooth settings of a gateway.
 type Radio struct {
 	Adapter  string   `yaml:"adapter" example:"hci0" doc:"Bluetooth adapter, hci0 to hci255. Default: the first that can be opened"`
-	Profiles []string `yaml:"profiles" example:"[my-patches.yaml]" doc:"files with profiles of further kinds of patches"`
+	Profiles []string `yaml:"profiles" example:"[my-patches.yaml]" doc:"files with additional device profiles"`
 	Stack    string   `yaml:"stack" enum:"kernel|hci" example:"kernel" doc:"kernel: use the adapter through the kernel, beside bluetoothd, which paired patches need; hci: take the whole adapter by raw HCI, without encryption. Default: hci"`
 }
 
@@ -81,15 +81,15 @@ const (
 // Kernel reports whether the gateway shares the adapter with bluetoothd. Otherwise it uses raw HCI.
 func (r Radio) Kernel() bool { return r.Stack == StackKernel }
 
-// Patch is one source of heartbeats of one patient: a Bluetooth patch with an
-// address, or anything else with a source.
+// Patch is a source of one patient's heartbeats. A Bluetooth patch has an address; any other kind
+// has a Source.
 type Patch struct {
 	ID            string `yaml:"id" required:"true" example:"patch-1" doc:"name of the patch"`
 	Patient       string `yaml:"patient" required:"true" example:"p-0001" doc:"pseudonym of the patient who wears it"`
-	Source        Source `yaml:"source" example:"{kind: synth, history: 1h, live: true}" doc:"where its signal comes from, if it is no Bluetooth patch"`
+	Source        Source `yaml:"source" example:"{kind: synth, history: 1h, live: true}" doc:"origin of the signal, unless it is a Bluetooth patch"`
 	Address       string `yaml:"address" example:"c0:11:22:33:44:55" doc:"Bluetooth patch: its device address; statnet patch scan shows it"`
 	AddressType   string `yaml:"address_type" enum:"public|random" example:"random" doc:"Bluetooth patch: type of the address"`
-	Profile       string `yaml:"profile" example:"polar-pmd" doc:"Bluetooth patch: what kind it is; statnet patch list names them"`
+	Profile       string `yaml:"profile" example:"polar-pmd" doc:"Bluetooth patch: its device profile; statnet patch list names them"`
 	Paired        bool   `yaml:"paired" example:"true" doc:"Bluetooth patch: accept its data only over a link encrypted with the key from statnet patch pair. Needs radio.stack: kernel. Default: false"`
 	LegacyPairing bool   `yaml:"legacy_pairing" example:"true" doc:"paired patch: records that its key is from legacy pairing, which an eavesdropper on the pairing can break. Default: false"`
 }
@@ -111,7 +111,7 @@ type Column string
 // that its description names and is refused with any other.
 type Source struct {
 	Kind    string    `yaml:"kind" required:"true" enum:"synth|wfdb|rr" example:"synth" doc:"synth: synthetic ECG; wfdb, rr: a file, replayed at once"`
-	RateHz  int       `yaml:"rate_hz" example:"250" doc:"synth: samples a second, 100 to 1000, by default 250; wfdb, rr: the sampling rate, 100 to 2048, by default from the file's header or times"`
+	RateHz  int       `yaml:"rate_hz" example:"250" doc:"synth: samples per second, 100 to 1000, by default 250; wfdb, rr: the sampling rate, 100 to 2048, by default from the file's header or times"`
 	Rhythm  string    `yaml:"rhythm" example:"sinus" doc:"synth: sinus; ectopy, with up to 1 % of premature beats; vt, with a run of ventricular tachycardia after 7 min as well; af, pvc, brady, tachy, pause, sss; or a faulty lead: flat, rail, drop, off. Default: sinus"`
 	Seed    uint64    `yaml:"seed" example:"1" doc:"synth: selects the patient's resting rate, variability, waveforms and hours of sleep, in the gateway's time zone; equal seeds give equal patients. Default: 0"`
 	History Duration  `yaml:"history" example:"1h" doc:"synth: how much signal before the start of the process is generated, at once. Default: none"`
@@ -124,12 +124,12 @@ type Source struct {
 	Start   time.Time `yaml:"start" example:"2026-11-20T00:00:00Z" doc:"wfdb, rr: when the file begins. Lists of intervals with dates need none. synth: when the history begins, in the past; a live patch then fills the time until now"`
 }
 
-// Path is "role/id", the name of the node in records and certificates.
+// Path returns "role/id", the name of the node in records and certificates.
 func (n *Node) Path() string { return n.Role + "/" + n.ID }
 
-// ReadNode reads, decodes and validates NODE.yaml, makes its paths absolute and
-// checks the modes of its key files. It knows neither flags nor environment:
-// a running process uses internal/node/nodeconfig, which adds both.
+// ReadNode reads, decodes and validates node.yaml, makes its paths absolute and checks the
+// permissions of its key files. It ignores flags and environment; a running process uses
+// internal/node/nodeconfig, which applies both.
 func ReadNode(path string) (*Node, error) {
 	data, err := readFile(path)
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// problems are those of the values. Positions are absent: only the decoder knows the file.
+// problems validates the values. The problems have no positions, because only the decoder knows the
+// file.
 func (n *Node) problems() Problems {
 	var ps Problems
 	checkTags(reflect.ValueOf(*n), "", &ps)
@@ -32,14 +33,14 @@ func (n *Node) problems() Problems {
 	return ps
 }
 
-// checkListeners: servers and verifiers listen, everyone else only dials.
+// checkListeners checks that servers and verifiers have listeners, and that other roles have none.
 func (n *Node) checkListeners(ps *Problems) {
 	const api, raft = "listen: 0.0.0.0:7000", "raft_listen: 0.0.0.0:7200"
 	checkAddress(ps, "listen", n.Listen, api, true)
 	checkAddress(ps, "raft_listen", n.RaftListen, raft, true)
 	checkAddress(ps, "metrics", n.Metrics, "metrics: 127.0.0.1:7300", true)
 	if host, _, err := net.SplitHostPort(n.Metrics); err == nil && host != "localhost" && !net.ParseIP(host).IsLoopback() {
-		ps.add("metrics", "metrics: 127.0.0.1:7300", "%s can be reached by others; metrics are for this machine", n.Metrics)
+		ps.add("metrics", "metrics: 127.0.0.1:7300", "%s is reachable from other machines; metrics must be on loopback", n.Metrics)
 	}
 	serves, votes := n.Role == RoleServer || n.Role == RoleVerifier, n.Role == RoleVerifier
 	switch {
@@ -52,7 +53,7 @@ func (n *Node) checkListeners(ps *Problems) {
 	case votes && n.RaftListen == "":
 		ps.addCross("raft_listen", raft, "required for role verifier")
 	case !votes && n.RaftListen != "":
-		ps.addCross("raft_listen", "", "only a verifier takes part in raft; role is %s", n.Role)
+		ps.addCross("raft_listen", "", "only a verifier runs Raft; role is %s", n.Role)
 	case votes && n.RaftListen == n.Listen:
 		ps.addCross("raft_listen", raft, "%s is the address of listen", n.RaftListen)
 	}
@@ -81,7 +82,7 @@ func (n *Node) checkPatches(ps *Problems) {
 	}
 }
 
-// check holds each key to the kinds of source that it belongs to.
+// check verifies that each key is valid for the kind of source.
 func (s Source) check(ps *Problems, at string) {
 	used := []struct {
 		key   string
@@ -132,10 +133,8 @@ func (s Source) checkFile(ps *Problems, at, example string) {
 	}
 }
 
-// CheckMember reports as Problems whether the node is what cluster.yaml says:
-// it must be in the roster under its role.
-// For a node that joined later, c is the cluster in force, as
-// the ledger has it, and not cluster.yaml.
+// CheckMember returns [Problems] unless the roster lists the node under its role. For a node that
+// joined later, c must be the current cluster according to the ledger, not cluster.yaml.
 func (n *Node) CheckMember(c *Cluster) error {
 	if _, ok := c.RecordKey(n.Path()); !ok {
 		return Problems{{File: n.File, Key: "id", Message: fmt.Sprintf("cluster %s has no %s %q", c.Name, n.Role, n.ID)}}
@@ -143,12 +142,12 @@ func (n *Node) CheckMember(c *Cluster) error {
 	return nil
 }
 
-// manifestName is the file that a folder of proof keys is checked by.
+// manifestName is the file that lists the digests of a folder's proof keys.
 const manifestName = "manifest.json"
 
-// CheckProofs reports as Problems whether the node and cluster.yaml agree about
-// proofs: who makes or judges them needs their keys, and a node that has keys
-// expects proofs.
+// CheckProofs returns [Problems] unless the node and cluster.yaml agree about proofs. A node that
+// creates or verifies proofs needs the keys, and a node that has keys expects a cluster with
+// proofs.
 func (n *Node) CheckProofs(c *Cluster) error {
 	needs := n.Role == RoleGateway || n.Role == RoleServer || n.Role == RoleVerifier
 	p := Problem{File: n.File, Key: "proofs.manifest", Example: "proofs: {manifest: keys/manifest.json}"}

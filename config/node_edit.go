@@ -86,7 +86,7 @@ func quote(s string) string {
 	return strconv.Quote(s)
 }
 
-// entry is the patch as a flow mapping.
+// entry returns the patch as a YAML flow mapping.
 func (p Patch) entry() string {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "{id: %s, patient: %s", quote(p.ID), quote(p.Patient))

@@ -12,7 +12,7 @@ var (
 	deviceForm  = regexp.MustCompile(`^[0-9a-fA-F]{2}([:-][0-9a-fA-F]{2}){5}$`)
 )
 
-// maxRadioPatches is what one child process serves.
+// maxRadioPatches is the number of patches that one radio process can serve.
 const maxRadioPatches = 64
 
 // replacedRadio matches the line that init writes, if a second radio key follows it.
@@ -24,7 +24,7 @@ func nodeText(data []byte) []byte { return replacedRadio.ReplaceAll(Text(data), 
 
 func (n *Node) checkRadio(ps *Problems) {
 	if n.Role != RoleGateway && (n.Radio.Adapter != "" || n.Radio.Stack != "" || len(n.Radio.Profiles) > 0) {
-		ps.addCross("radio", "", "only a gateway has a Bluetooth side; role is %s", n.Role)
+		ps.addCross("radio", "", "only a gateway uses Bluetooth; role is %s", n.Role)
 	}
 	if n.Radio.Adapter != "" && n.Radio.AdapterNumber() < 0 {
 		ps.add("radio.adapter", "adapter: hci0", "%q is not hci0 to hci255", n.Radio.Adapter)
@@ -44,7 +44,7 @@ func (n *Node) checkRadio(ps *Problems) {
 	}
 }
 
-// AdapterNumber is N of hciN, -1 for the first adapter that can be opened.
+// AdapterNumber returns N of hciN, or -1 for the first adapter that can be opened.
 func (r Radio) AdapterNumber() int {
 	if !adapterForm.MatchString(r.Adapter) {
 		return -1
@@ -68,8 +68,8 @@ func (p Patch) checkPairing(ps *Problems, at string, r Radio) {
 	}
 }
 
-// checkRadio holds a Bluetooth patch to what a gateway can reach. Which
-// profiles there are is not known here.
+// checkRadio checks that a gateway could connect to the Bluetooth patch. It does not check the
+// profile, because this package does not know the profiles.
 func (p Patch) checkRadio(ps *Problems, at string) {
 	if p.Source != (Source{}) {
 		ps.addCross(at+".source", "", "a Bluetooth patch has an address and no source")

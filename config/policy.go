@@ -9,25 +9,24 @@ import (
 // MaxPolicyBytes bounds a policy document: a POLICY record carries it.
 const MaxPolicyBytes = 48 << 10
 
-// Document is a policy document: what a POLICY record puts in the place of
-// cohorts and policy of cluster.yaml. Its bytes are what the officers sign.
+// Document is a policy document, with which a POLICY record replaces the cohorts and policy of
+// cluster.yaml. The officers sign its bytes.
 type Document struct {
 	Version  int          `yaml:"version" required:"true" enum:"1" example:"1" doc:"version of this file's format"`
 	Gateways []Assignment `yaml:"gateways" example:"[{id: gw-3, server: s1, patients: [p-0013]}]" doc:"gateways whose server or patients change; those not listed are as in cluster.yaml"`
-	Cohorts  []Cohort     `yaml:"cohorts" example:"[{id: ward-a, patients: [p-0001, p-0002]}]" doc:"named groups of patients: all of them"`
-	Policy   []Rule       `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], patients: [p-0001, p-0002], min_cohort: 3, purpose: clinical}]" doc:"who may ask what about whom: all of it; what is not listed is refused"`
+	Cohorts  []Cohort     `yaml:"cohorts" example:"[{id: ward-a, patients: [p-0001, p-0002]}]" doc:"the complete list of cohorts"`
+	Policy   []Rule       `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [ward-a], patients: [p-0001, p-0002], min_cohort: 3, purpose: clinical}]" doc:"the complete list of access rules; a query that no rule allows is refused"`
 }
 
-// Assignment says which patients a gateway holds and which server adds its
-// answers.
+// Assignment names the patients of a gateway and the server that aggregates its answers.
 type Assignment struct {
 	ID       string   `yaml:"id" required:"true" example:"gw-3" doc:"name of the gateway"`
-	Server   string   `yaml:"server" required:"true" example:"s1" doc:"server that it dials and that adds its answers"`
+	Server   string   `yaml:"server" required:"true" example:"s1" doc:"its home server, which it connects to and which aggregates its answers"`
 	Patients []string `yaml:"patients" example:"[p-0013]" doc:"pseudonyms of its patients"`
 }
 
-// ParseDocument decodes a policy document strictly. Whether it fits a cluster
-// is WithDocument's to say.
+// ParseDocument decodes a policy document strictly. [Cluster.WithDocument] checks it against a
+// cluster.
 func ParseDocument(file string, data []byte) (*Document, error) {
 	if len(data) > MaxPolicyBytes {
 		return nil, Problems{{File: file, Message: fmt.Sprintf("the document has %d bytes, more than %d", len(data), MaxPolicyBytes)}}
@@ -61,13 +60,13 @@ func CheckDocument(file string, data []byte) (*Document, error) {
 	assumed.checkCohorts(&ps)
 	assumed.checkPolicy(&ps)
 	positions, _ := decode(file, data, new(Document))
-	return d, positions.with(nil, ps)
+	return d, positions.joinProblems(nil, ps)
 }
 
-// WithDocument is the cluster under a policy document; the receiver is not
-// changed. Errors are Problems.
+// WithDocument returns a copy of the cluster with the policy document applied. Errors are
+// [Problems].
 func (c *Cluster) WithDocument(d *Document) (*Cluster, error) {
-	out := c.copy()
+	out := c.clone()
 	var ps Problems
 	for i, a := range d.Gateways {
 		g, ok := out.Gateway(a.ID)

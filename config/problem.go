@@ -17,7 +17,7 @@ type Problem struct {
 	Source  string // the offending line
 	Key     string // YAML path: patches[0].source.kind
 	Message string // what is wrong with the value
-	Example string // what would work, ready to be pasted; may be empty
+	Example string // a valid value, ready to paste; may be empty
 
 	// cross marks a problem between several values. It is not reported while any
 	// value could not be read, because it may only follow from that.
@@ -56,7 +56,7 @@ func (p Problem) Error() string {
 // maxMessage is how much of a message is shown, in characters: it may quote a value of any length.
 const maxMessage = 600
 
-// shorten leaves out the middle of a long text, and replaces what a terminal would obey by a question mark.
+// shorten elides the middle of a long text, and replaces control characters with question marks.
 func shorten(text string) string {
 	runes := []rune(text)
 	if len(runes) > maxMessage {
@@ -73,9 +73,8 @@ func shorten(text string) string {
 // maxExcerpt is how much of a long line is shown, in characters.
 const maxExcerpt = 120
 
-// excerpt returns the part of a line that is shown, and the caret's column in
-// it. Tabs become one space, because the parser counts them so; what a terminal
-// would obey becomes a question mark.
+// excerpt returns the part of a line that is shown, and the caret's column in it. A tab becomes one
+// space, as the parser counts it, and a control character becomes a question mark.
 func excerpt(line string, col int) (string, int) {
 	runes := []rune(line)
 	for i, r := range runes {

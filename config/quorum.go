@@ -11,27 +11,27 @@ const (
 	CrashOnly = "crash-only"
 )
 
-// Mode is what a ledger guarantees, as its first record carries it.
+// Mode is the guarantee of a ledger, as stored in its genesis record.
 type Mode int
 
 // The modes. The numbers are stored; never renumber.
 const (
-	ModeByzantine Mode = 0 // f may lie, and f may stop
-	ModeNotLive   Mode = 1 // f may lie, but one that stops, stops the ledger
-	ModeCrashOnly Mode = 2 // a verifier that lies is not prevented
+	ModeByzantine Mode = 0 // safe and live with f Byzantine verifiers
+	ModeNotLive   Mode = 1 // safe with f Byzantine verifiers, but halts if one stops
+	ModeCrashOnly Mode = 2 // no protection against a Byzantine verifier
 )
 
 // CrashOnlyWarning is added to every output of a crash-only cluster.
 const CrashOnlyWarning = "CRASH-ONLY LEDGER: a dishonest verifier is not prevented"
 
-// CheckQuorum decides whether q signatures of n verifiers, of which f may lie,
-// make a ledger that cannot fork, and what it then promises.
+// CheckQuorum checks that quorums of q out of n verifiers, of which f may be Byzantine, prevent a
+// fork, and returns the resulting guarantee.
 //
-//	2q > n+f   two quorums share an honest verifier: no two views are accepted
-//	q <= n-f   the honest ones alone are a quorum: f liars cannot stop it
+//	2q > n+f   safety: any two quorums share an honest verifier
+//	q <= n-f   liveness: the honest verifiers alone form a quorum
 //
-// The one exception to the second is 3/1/3, which is safe but not live. With
-// f = 0 the mode is crash-only and must be written so.
+// The one exception to the second condition is n=3, f=1, q=3, which is safe but not live. With f =
+// 0 the fault model must be declared as crash-only.
 func CheckQuorum(model string, n, f, q int) (Mode, error) {
 	switch {
 	case n < 1 || n > MaxVerifiers:
@@ -43,24 +43,24 @@ func CheckQuorum(model string, n, f, q int) (Mode, error) {
 	case 2*q <= n+f:
 		return 0, fmt.Errorf("2q > n+f is violated: 2*%d = %d, n+f = %d+%d = %d; two quorums could contradict each other", q, 2*q, n, f, n+f)
 	case model == CrashOnly && f != 0:
-		return 0, fmt.Errorf("fault_model crash-only promises nothing about liars: faulty must be 0, not %d", f)
+		return 0, fmt.Errorf("fault_model crash-only tolerates no Byzantine verifier: faulty must be 0, not %d", f)
 	case model == Byzantine && f == 0:
-		return 0, fmt.Errorf("faulty is 0: a ledger whose verifiers may not lie is fault_model crash-only")
+		return 0, fmt.Errorf("faulty is 0: a ledger that tolerates no Byzantine verifier needs fault_model crash-only")
 	case model != CrashOnly && model != Byzantine:
 		return 0, fmt.Errorf("unknown fault model %q", model)
 	case n == 3 && f == 1 && q == 3:
 		return ModeNotLive, nil
 	case q > n-f:
-		return 0, fmt.Errorf("q <= n-f is violated: q = %d, n-f = %d-%d = %d; %d silent verifier(s) would stop every query", q, n, f, n-f, f)
+		return 0, fmt.Errorf("q <= n-f is violated: q = %d, n-f = %d-%d = %d; %d unresponsive verifier(s) would stop every query", q, n, f, n-f, f)
 	case model == CrashOnly:
 		return ModeCrashOnly, nil
 	}
 	return ModeByzantine, nil
 }
 
-// DefaultQuorum returns the usual fault model, f and q for n verifiers: the
-// largest f that n can bear, and the smallest safe q. Three verifiers are safe
-// but not live; one or two are crash-only.
+// DefaultQuorum returns the default fault model, f and q for n verifiers: the largest f that n
+// tolerates, and the smallest safe q. Three verifiers are safe but not live; one or two are
+// crash-only.
 func DefaultQuorum(n int) Ledger {
 	switch {
 	case n < 3:
@@ -72,7 +72,7 @@ func DefaultQuorum(n int) Ledger {
 	return Ledger{FaultModel: Byzantine, Faulty: f, Quorum: (n+f)/2 + 1}
 }
 
-// Describe is the wording of a mode in outputs: "byzantine f=1, not live".
+// Describe returns the mode as outputs show it, such as "byzantine f=1, not live".
 func (m Mode) Describe(f int) string {
 	switch m {
 	case ModeCrashOnly:

@@ -2,7 +2,7 @@ package config
 
 import "slices"
 
-// Roles of a node, as certificates, node paths and NODE.yaml spell them.
+// Roles of a node, as certificates, node paths and node.yaml spell them.
 const (
 	RoleGateway  = "gateway"
 	RoleServer   = "server"
@@ -11,30 +11,29 @@ const (
 	RoleOperator = "operator"
 )
 
-// RoleOfficer is how approvals name a data protection officer: "officer/dpo-1".
-// It is no role of a node.
+// RoleOfficer is the prefix by which approvals name a data protection officer: "officer/dpo-1". No
+// node has this role.
 const RoleOfficer = "officer"
 
-// N is the number of verifiers.
+// N returns the number of verifiers.
 func (c *Cluster) N() int { return len(c.Verifiers) }
 
-// F is the number of verifiers that may lie.
+// F returns the number of Byzantine verifiers that the ledger tolerates.
 func (c *Cluster) F() int { return c.Ledger.Faulty }
 
-// Q is the number of signatures that make a quorum.
+// Q returns the number of signatures that form a quorum.
 func (c *Cluster) Q() int { return c.Ledger.Quorum }
 
-// Mode is what the ledger promises. It means nothing for a cluster that
-// Validate refuses.
+// Mode returns the ledger's guarantee. It is meaningful only for a valid cluster.
 func (c *Cluster) Mode() Mode {
 	mode, err := CheckQuorum(c.Ledger.FaultModel, c.N(), c.F(), c.Q())
 	if err != nil {
-		return ModeCrashOnly // promise the least
+		return ModeCrashOnly // the weakest guarantee
 	}
 	return mode
 }
 
-// FaultModel is Mode as text, as outputs show it: "byzantine f=1, not live".
+// FaultModel returns [Cluster.Mode] as outputs show it, such as "byzantine f=1, not live".
 func (c *Cluster) FaultModel() string { return c.Mode().Describe(c.F()) }
 
 // Verifier finds a verifier by id.
@@ -115,7 +114,7 @@ type Member struct {
 	RecordKey Hex
 }
 
-// Path is "role/id", the name of a node in records and certificates.
+// Path returns "role/id", the name of a node in records and certificates.
 func (m Member) Path() string { return m.Role + "/" + m.ID }
 
 // Members lists everyone in the roster who was not removed: verifiers, servers,

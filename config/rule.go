@@ -7,19 +7,19 @@ import (
 	"time"
 )
 
-// Rule lets one querier ask some statistics about some cohorts. Everything
-// within one rule may be combined; rules of one querier add up.
+// Rule allows one querier to run some statistics on some cohorts or named patients. It allows every
+// combination of its lists, and the rules of one querier add up.
 type Rule struct {
-	Querier    string   `yaml:"querier" required:"true" example:"dr-a" doc:"who may ask"`
-	Statistics []string `yaml:"statistics" required:"true" enum:"count|sum|mean|variance|stddev|rmssd|pnn50|cv|min|max|median|quantile|histogram|summary|arrhythmia|burden|profile|series|course|ecg" example:"[mean, variance]" doc:"which statistics; course is about named patients only, and tells their totals since enrolment, too; ecg adds strips of 30 s to it"`
-	Signals    []string `yaml:"signals" required:"true" enum:"rr|hr" example:"[rr, hr]" doc:"of which signal: rr in ms, hr in 1/min"`
-	Cohorts    []string `yaml:"cohorts" example:"[ward-a]" doc:"about which cohorts; the first one is the default of a question that names none"`
-	Patients   []string `yaml:"patients" example:"[p-0001]" doc:"named patients whom this querier treats and may ask about one by one; only with purpose clinical. Disclosure control does not restrict a query about a cohort whose patients are all named here"`
-	MinCohort  int      `yaml:"min_cohort" required:"true" example:"3" doc:"fewest patients that an answer about a cohort must rest on; research: at least 10"`
+	Querier    string   `yaml:"querier" required:"true" example:"dr-a" doc:"the querier that the rule applies to"`
+	Statistics []string `yaml:"statistics" required:"true" enum:"count|sum|mean|variance|stddev|rmssd|pnn50|cv|min|max|median|quantile|histogram|summary|arrhythmia|burden|profile|series|course|ecg" example:"[mean, variance]" doc:"allowed statistics; course (the patient trend) is for named patients only, and also reveals their totals since enrolment; ecg adds 30 s strips to it"`
+	Signals    []string `yaml:"signals" required:"true" enum:"rr|hr" example:"[rr, hr]" doc:"allowed signals: rr in ms, hr in 1/min"`
+	Cohorts    []string `yaml:"cohorts" example:"[ward-a]" doc:"allowed cohorts; the first one is the default for a query that names none"`
+	Patients   []string `yaml:"patients" example:"[p-0001]" doc:"patients whom this querier treats and may query by name; only with purpose clinical. Disclosure control does not restrict a query about a cohort whose patients are all named here"`
+	MinCohort  int      `yaml:"min_cohort" required:"true" example:"3" doc:"minimum number of patients in a cohort result; research: at least 10"`
 	Purpose    string   `yaml:"purpose" required:"true" enum:"clinical|research" example:"clinical" doc:"clinical: treatment; research: registered cohorts only"`
 	Grain      Duration `yaml:"grain" example:"1h" doc:"windows begin and end at multiples of this, a multiple of 5m; research: at least 1h. Default: 5m, research 1h"`
-	MaxRepeats int      `yaml:"max_repeats" example:"32" doc:"how often the querier may ask for the same statistic of the same patients over the same window. Default: 32"`
-	Budget     int      `yaml:"budget" example:"1000" doc:"questions a day (UTC) about one patient, from all queriers together, that a gateway answers. Default: 1000"`
+	MaxRepeats int      `yaml:"max_repeats" example:"32" doc:"how often the querier may query the same statistic of the same patients over the same window. Default: 32"`
+	Budget     int      `yaml:"budget" example:"1000" doc:"queries per day (UTC) about one patient, from all queriers together, that a gateway answers. Default: 1000"`
 }
 
 // Defaults of a Rule.
@@ -30,7 +30,7 @@ const (
 	DefaultBudget        = 1000
 )
 
-// rulesWithDefaults returns a copy in which what a rule leaves out is filled in.
+// rulesWithDefaults returns a copy of the rules with defaults for their absent limits.
 func rulesWithDefaults(in []Rule) []Rule {
 	out := make([]Rule, 0, len(in))
 	for _, r := range in {
@@ -45,17 +45,17 @@ func rulesWithDefaults(in []Rule) []Rule {
 	return out
 }
 
-// ECG beside a course lets a rule's querier see strips of it. No default grants that.
+// ECG in a rule's statistics adds ECG strips to patient trends (course). No default grants it.
 const ECG = "ecg"
 
-// Statistics lists every statistic that a question can name. Package stat computes
-// them; a test holds both lists together.
+// Statistics lists every statistic that a query can name. Package stat computes them, and a test
+// keeps the two lists equal.
 func Statistics() []string {
 	fields := fieldsOf(reflect.TypeFor[Rule]())
 	return slices.DeleteFunc(slices.Clone(fields[indexOf(fields, "statistics")].enum), func(s string) bool { return s == ECG })
 }
 
-// ShowsECG reports whether the policy lets somebody see the ECG of a patient.
+// ShowsECG reports whether the policy grants any querier the ECG of a patient.
 func (c *Cluster) ShowsECG(patient string) bool {
 	return slices.ContainsFunc(c.Policy, func(r Rule) bool {
 		return slices.Contains(r.Statistics, ECG) && slices.Contains(r.Patients, patient)
@@ -65,7 +65,7 @@ func (c *Cluster) ShowsECG(patient string) bool {
 func (r Rule) checkPurpose(ps *Problems, at string) {
 	switch {
 	case len(r.Cohorts) == 0 && len(r.Patients) == 0:
-		ps.add(at, "cohorts: [ward-a]", "allows nobody: it names neither cohorts nor patients")
+		ps.add(at, "cohorts: [ward-a]", "allows nothing: it names neither cohorts nor patients")
 	case r.Purpose == "research" && len(r.Patients) > 0:
 		ps.add(at+".patients", "purpose: clinical", "purpose research never allows single patients")
 	}
@@ -73,19 +73,19 @@ func (r Rule) checkPurpose(ps *Problems, at string) {
 	case r.MinCohort < 1:
 		ps.add(at+".min_cohort", "min_cohort: 3", "%d is less than 1", r.MinCohort)
 	case r.Purpose == "research" && r.MinCohort < 10:
-		ps.add(at+".min_cohort", "min_cohort: 10", "%d is less than 10, the least for research", r.MinCohort)
+		ps.add(at+".min_cohort", "min_cohort: 10", "%d is less than 10, the minimum for research", r.MinCohort)
 	}
 	r.checkLimits(ps, at)
 }
 
-// checkLimits checks how finely and how often a rule lets its querier ask. Zero
-// is not seen here: it is the default.
+// checkLimits checks a rule's grain, max_repeats and budget. Defaults have already replaced zero
+// values.
 func (r Rule) checkLimits(ps *Problems, at string) {
 	switch {
 	case r.Grain <= 0 || r.Grain%DefaultGrain != 0 || r.Grain > maxGrain:
 		ps.add(at+".grain", "grain: 1h", "%s is not a multiple of 5m between 5m and 7d", r.Grain)
 	case r.Purpose == "research" && r.Grain < DefaultResearchGrain:
-		ps.add(at+".grain", "grain: 1h", "%s is less than 1h, the least for research", r.Grain)
+		ps.add(at+".grain", "grain: 1h", "%s is less than 1h, the minimum for research", r.Grain)
 	}
 	checkRange(ps, at+".max_repeats", "max_repeats: 32", r.MaxRepeats, 1, maxCount)
 	checkRange(ps, at+".budget", "budget: 1000", r.Budget, 1, maxCount)

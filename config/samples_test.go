@@ -10,8 +10,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestSamplesAreValid: what we ship for copying works, names its schema, and
-// every node in it is in the cluster.
+// TestSamplesAreValid checks that the shipped samples are valid, name their schema, and describe
+// nodes of the sample cluster.
 func TestSamplesAreValid(t *testing.T) {
 	cluster := sample(t)
 	files, _ := filepath.Glob("../deploy/*.yaml")

@@ -15,7 +15,7 @@ var decimal = regexp.MustCompile(`^(0|-?[1-9][0-9]*)$`)
 // setText sets a scalar field from text: file, environment and defaults share
 // it. It does not check enum.
 func setText(v reflect.Value, text string) error {
-	if textual(v.Type()) {
+	if isTextual(v.Type()) {
 		return setTextual(v, text)
 	}
 	switch v.Kind() {
@@ -72,8 +72,8 @@ func setInt(v reflect.Value, text string) error {
 	return nil
 }
 
-// want names the type of a field for people.
-func want(t reflect.Type) string {
+// describeType names the type of a field in messages.
+func describeType(t reflect.Type) string {
 	switch {
 	case t == reflect.TypeFor[Duration]():
 		return "a duration"

@@ -32,11 +32,11 @@ type schema struct {
 	Items       *schema            `json:"items,omitempty"`
 }
 
-// Schema returns the JSON schema of NODE.yaml, cluster.yaml or ward.yaml, for editors. It
+// Schema returns the JSON schema of node.yaml, cluster.yaml or ward.yaml, for editors. It
 // is generated from the structs. A file that fits it can still be refused: the
 // schema knows no rule between values.
 func Schema(kind string) ([]byte, error) {
-	t, title := reflect.TypeFor[Node](), "statnet NODE.yaml"
+	t, title := reflect.TypeFor[Node](), "statnet node.yaml"
 	switch kind {
 	case ClusterSchema:
 		t, title = reflect.TypeFor[Cluster](), "statnet cluster.yaml"
@@ -61,7 +61,7 @@ func schemaOf(t reflect.Type) *schema {
 	case reflect.TypeFor[Hex]():
 		return &schema{Type: "string", Pattern: `^([0-9a-f]{2})+$`}
 	}
-	if textual(t) {
+	if isTextual(t) {
 		return &schema{Type: "string", Format: "date-time"}
 	}
 	switch t.Kind() {

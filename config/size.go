@@ -7,9 +7,8 @@ import (
 	"strconv"
 )
 
-// Size is a number of bytes as people write it: 512MiB, 16GiB. Units are powers
-// of 1024; a bare number, a fraction and a decimal unit (GB) are refused, since
-// each has been read in two ways.
+// Size is a number of bytes with a binary unit, such as 512MiB or 16GiB. A bare number, a fraction
+// and a decimal unit (GB) are refused as ambiguous.
 type Size int64
 
 var (
@@ -35,10 +34,10 @@ func ParseSize(s string) (Size, error) {
 	return 0, fmt.Errorf("%s is too large", s)
 }
 
-// Bytes is the size as a plain number.
+// Bytes returns the size in bytes.
 func (s Size) Bytes() int64 { return int64(s) }
 
-// String writes the form with the largest unit that ParseSize reads back.
+// String returns the size in the largest unit that represents it exactly.
 func (s Size) String() string {
 	for _, u := range sizeUnits {
 		if s != 0 && int64(s)%u.bytes == 0 {
@@ -48,10 +47,10 @@ func (s Size) String() string {
 	return fmt.Sprintf("%dKiB", int64(s)/1024)
 }
 
-// MarshalText writes String.
+// MarshalText implements [encoding.TextMarshaler].
 func (s Size) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// UnmarshalText is ParseSize.
+// UnmarshalText implements [encoding.TextUnmarshaler] with [ParseSize].
 func (s *Size) UnmarshalText(text []byte) error {
 	v, err := ParseSize(string(text))
 	if err != nil {

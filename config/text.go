@@ -8,11 +8,11 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Text is the content of a file as editors save it: without a byte order mark, and in
-// UTF-8 if the mark says UTF-16. Anything else stays as it is.
+// Text removes a byte order mark from data, and converts UTF-16 to UTF-8 if the mark indicates it.
+// Other data is returned unchanged.
 //
-// cluster.yaml and policy documents are not read through it: their bytes are signed,
-// and every build must judge them alike.
+// It must not be applied when cluster.yaml or a policy document is validated: their bytes are
+// signed, and every build must reach the same verdict on them.
 func Text(data []byte) []byte {
 	text, _, err := transform.Bytes(unicode.BOMOverride(encoding.Nop.NewDecoder()), data)
 	if err != nil {
@@ -21,8 +21,8 @@ func Text(data []byte) []byte {
 	return text
 }
 
-// marked names the byte order mark that a file begins with; "" for none.
-func marked(data []byte) string {
+// byteOrderMark names the byte order mark at the start of data, or returns "".
+func byteOrderMark(data []byte) string {
 	for mark, name := range map[string]string{"\xef\xbb\xbf": "UTF-8 with a byte order mark", "\xff\xfe": "UTF-16", "\xfe\xff": "UTF-16"} {
 		if bytes.HasPrefix(data, []byte(mark)) {
 			return name

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Ports of a node on a host of its own.
+// The default ports of a node that has a host to itself.
 const (
 	ServerPort   = 7000
 	VerifierPort = 7100
@@ -19,25 +19,25 @@ const (
 	EnrolPort    = 7302
 )
 
-// Ward is ward.yaml: a cluster as its operator describes it, before there are keys.
-// Names are those of cluster.yaml, and for patches those of NODE.yaml.
+// Ward is ward.yaml, the operator's description of a cluster before any keys exist. Its keys are
+// named as in cluster.yaml and, for patches, as in node.yaml.
 type Ward struct {
 	Version   int            `yaml:"version" required:"true" enum:"1" example:"1" doc:"version of this file's format"`
 	Name      string         `yaml:"name" required:"true" example:"ward.example" doc:"name of the cluster; lower-case DNS form, at most 100 characters"`
-	Ledger    Ledger         `yaml:"ledger" example:"{fault_model: byzantine, faulty: 1, quorum: 3}" doc:"what the verifiers promise. Default: the most that so many verifiers can"`
-	Opening   Opening        `yaml:"opening" example:"{threshold: 2}" doc:"how many servers open a result"`
-	Verifiers []WardVerifier `yaml:"verifiers" required:"true" example:"[{id: v1, host: v1.home.lan}]" doc:"nodes that check every step and keep the ledger: 4, 7, 10 survive 1, 2, 3 bad ones"`
-	Servers   []WardServer   `yaml:"servers" required:"true" example:"[{id: s1, host: s1.home.lan}]" doc:"nodes that hold the collective key; the first one coordinates"`
+	Ledger    Ledger         `yaml:"ledger" example:"{fault_model: byzantine, faulty: 1, quorum: 3}" doc:"fault model and quorum of the verifiers. Default: the strongest that their number allows"`
+	Opening   Opening        `yaml:"opening" example:"{threshold: 2}" doc:"threshold of the collective key: how many servers decrypt a result together"`
+	Verifiers []WardVerifier `yaml:"verifiers" required:"true" example:"[{id: v1, host: v1.home.lan}]" doc:"nodes that verify proofs and replicate the ledger: 4, 7, 10 tolerate 1, 2, 3 faulty ones"`
+	Servers   []WardServer   `yaml:"servers" required:"true" example:"[{id: s1, host: s1.home.lan}]" doc:"nodes that hold shares of the collective key; the first one coordinates"`
 	Gateways  []WardGateway  `yaml:"gateways" required:"true" example:"[{id: gw-1, server: s1, patches: [{id: patch-1, patient: p-0001, address: \"c0:11:22:33:44:55\", address_type: random, profile: polar-pmd}]}]" doc:"nodes near the patients; they need no fixed address"`
-	Queriers  []Person       `yaml:"queriers" required:"true" example:"[{id: dr-a}]" doc:"who may ask; what they may ask is in policy"`
-	Approvals Approvals      `yaml:"approvals" example:"{operators: 1, officers: 1}" doc:"how many must sign a change of the roster or of the policy"`
-	Operators []WardOperator `yaml:"operators" example:"[{id: op-1, host: admin.home.lan}]" doc:"who may change the roster; the first one issues certificates. Default: op-1"`
-	Officers  []Person       `yaml:"officers" example:"[{id: dpo-1}]" doc:"data protection officers: who may change the policy. Default: dpo-1"`
+	Queriers  []Person       `yaml:"queriers" required:"true" example:"[{id: dr-a}]" doc:"the parties that may run queries; policy says which"`
+	Approvals Approvals      `yaml:"approvals" example:"{operators: 1, officers: 1}" doc:"number of signatures needed to change the roster or the policy"`
+	Operators []WardOperator `yaml:"operators" example:"[{id: op-1, host: admin.home.lan}]" doc:"the parties that may change the roster; the first one issues certificates. Default: op-1"`
+	Officers  []Person       `yaml:"officers" example:"[{id: dpo-1}]" doc:"data protection officers, who may change the policy. Default: dpo-1"`
 	Cohorts   []Cohort       `yaml:"cohorts" example:"[{id: ward-a, patients: [p-0001, p-0002]}]" doc:"named groups of patients. Default: all, with every patient"`
-	Policy    []Rule         `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [all], patients: [p-0001, p-0002], min_cohort: 3, purpose: clinical}]" doc:"who may ask what about whom; what is not listed is refused"`
+	Policy    []Rule         `yaml:"policy" example:"[{querier: dr-a, statistics: [mean], signals: [rr], cohorts: [all], patients: [p-0001, p-0002], min_cohort: 3, purpose: clinical}]" doc:"access rules; a query that no rule allows is refused"`
 }
 
-// Person is someone with a key and no machine that others dial.
+// Person is a querier or an officer, which has a key but no address.
 type Person struct {
 	ID string `yaml:"id" required:"true" example:"dr-a" doc:"name"`
 }
@@ -47,7 +47,7 @@ type WardVerifier struct {
 	ID      string `yaml:"id" required:"true" example:"v1" doc:"name of the node"`
 	Host    string `yaml:"host" example:"v1.home.lan" doc:"machine that it runs on, as the others reach it; ports 7100 and 7200"`
 	Address string `yaml:"address" example:"v1.home.lan:7100" doc:"host:port of its API, instead of host"`
-	Raft    string `yaml:"raft" example:"v1.home.lan:7200" doc:"host:port for the other verifiers, instead of host"`
+	Raft    string `yaml:"raft" example:"v1.home.lan:7200" doc:"host:port of its Raft listener, instead of host"`
 }
 
 // WardServer is a server and where it runs.
@@ -62,13 +62,13 @@ type WardOperator struct {
 	ID           string `yaml:"id" required:"true" example:"op-1" doc:"name"`
 	Host         string `yaml:"host" example:"admin.home.lan" doc:"first operator: machine that issues certificates, as the others reach it; ports 7301 and 7302. Without it certificates are not renewed"`
 	Address      string `yaml:"address" example:"admin.home.lan:7301" doc:"host:port where certificates are renewed, instead of host"`
-	EnrolAddress string `yaml:"enrol_address" example:"admin.home.lan:7302" doc:"host:port where newcomers show their token, instead of host"`
+	EnrolAddress string `yaml:"enrol_address" example:"admin.home.lan:7302" doc:"host:port where new nodes present their token, instead of host"`
 }
 
 // WardGateway is a gateway with its patients and where their heartbeats come from.
 type WardGateway struct {
 	ID       string   `yaml:"id" required:"true" example:"gw-1" doc:"name of the node"`
-	Server   string   `yaml:"server" example:"s1" doc:"server that it dials and that adds its answers. Default: the servers in turn"`
+	Server   string   `yaml:"server" example:"s1" doc:"its home server, which it connects to and which aggregates its answers. Default: the servers in turn"`
 	Patients []string `yaml:"patients" example:"[p-0001, p-0002]" doc:"pseudonyms of its patients, at most 200. Default: those of patches"`
 	Patches  []Patch  `yaml:"patches" example:"[{id: patch-1, patient: p-0001, address: \"c0:11:22:33:44:55\", address_type: random, profile: polar-pmd}]" doc:"where the patients' heartbeats come from, as in the gateway's node.yaml"`
 }
@@ -82,8 +82,8 @@ func ReadWard(path string) (*Ward, error) {
 	return ParseWard(path, data)
 }
 
-// ParseWard decodes ward.yaml strictly, and checks it as the cluster.yaml that would come
-// of it. Errors are Problems, all at once.
+// ParseWard decodes ward.yaml strictly, and validates the cluster.yaml that it describes. It
+// reports all errors at once, as [Problems].
 func ParseWard(file string, data []byte) (*Ward, error) {
 	w, _, err := load(file, Text(data), (*Ward).problems)
 	return w, err
@@ -124,7 +124,7 @@ func (w Ward) WithDefaults() Ward {
 	return w.withPatients()
 }
 
-// withPatients fills in whose gateway and cohort nobody has written.
+// withPatients fills in the defaults for the gateways' servers and patients, and for the cohorts.
 func (w Ward) withPatients() Ward {
 	var all []string
 	seen := map[string]bool{}
@@ -141,7 +141,7 @@ func (w Ward) withPatients() Ward {
 			}
 		}
 		for _, p := range g.Patients {
-			if !seen[p] { // that it has two gateways is another problem
+			if !seen[p] { // validation reports a patient with two gateways
 				seen[p], all = true, append(all, p)
 			}
 		}
@@ -152,8 +152,8 @@ func (w Ward) withPatients() Ward {
 	return w
 }
 
-// Cluster is cluster.yaml of the ward. key gives each node's keys: "record_key" for all,
-// "cosign_key" and "instance" for verifiers too.
+// Cluster returns the cluster.yaml of the ward. key supplies each node's keys: "record_key" for all
+// nodes, and also "cosign_key" and "instance" for verifiers.
 func (w *Ward) Cluster(key func(path, kind string) Hex) *Cluster {
 	c := &Cluster{Version: 1, Name: w.Name, Ledger: w.Ledger, Opening: w.Opening, Approvals: w.Approvals, Cohorts: w.Cohorts, Policy: w.Policy}
 	c.Params, _ = hex.DecodeString(ParamsID) // our own constant
@@ -182,8 +182,8 @@ func (w *Ward) Cluster(key func(path, kind string) Hex) *Cluster {
 	return c
 }
 
-// problems are those of the cluster.yaml that would come of it, with keys that nobody
-// has, and those of the patches.
+// problems validates the patches, and the cluster.yaml that the ward describes, using placeholder
+// keys.
 func (w *Ward) problems() (ps Problems) {
 	c := w.Cluster(func(path, kind string) Hex {
 		h := sha256.Sum256([]byte(kind + " " + path))
@@ -194,7 +194,8 @@ func (w *Ward) problems() (ps Problems) {
 	})
 	c.Roots = []Hex{c.Params}
 	for _, p := range c.problems() {
-		// A name twice is said once, and a missing address is a missing host.
+		// A duplicate id also duplicates the placeholder keys, and checkHosts reports a missing
+		// address as a missing host. Neither is reported twice.
 		key := p.Key[strings.LastIndex(p.Key, ".")+1:]
 		if missing := p.Message == emptyText && (key == "address" || key == "raft"); !missing && key != "record_key" && key != "cosign_key" && key != "instance" {
 			ps = append(ps, p)
@@ -218,7 +219,7 @@ func (w *Ward) problems() (ps Problems) {
 	return ps
 }
 
-// checkHosts: a host stands without a port, and no two nodes share a folder of the
+// checkHosts checks that hosts have no port, and that no two nodes would share a folder in the
 // cluster's directory.
 func (w *Ward) checkHosts(ps *Problems) {
 	folders := unique{"ca": "the certificate authority", "officers": "the officers' keys"}
@@ -227,11 +228,11 @@ func (w *Ward) checkHosts(ps *Problems) {
 		if slices.Contains(addresses, "") {
 			ps.add(at+".host", "host: "+id+".home.lan", "required: the machine that it runs on")
 		}
-		if folders[id] == "" || !strings.HasPrefix(folders[id], list) { // within a list it is said already
+		if folders[id] == "" || !strings.HasPrefix(folders[id], list) { // a duplicate within one list is already reported
 			folders.claim(ps, at+".id", id, "id")
 		}
 		if strings.ContainsAny(host, " /") || strings.Contains(host, ":") && net.ParseIP(host) == nil {
-			ps.add(at+".host", "host: v1.home.lan", "%q is not the name or address of a machine; a port of its own stands in address", host)
+			ps.add(at+".host", "host: v1.home.lan", "%q is not the name or address of a machine; to choose a port, use address", host)
 		}
 	}
 	for i, v := range w.Verifiers {

@@ -118,8 +118,8 @@ func TestNearestNeedsToBeNear(t *testing.T) {
 	}
 }
 
-// TestWardsThatAreRefused name the line, and are checked as the cluster.yaml that would
-// come of them.
+// TestWardsThatAreRefused checks that errors name the line, and that a ward is validated as the
+// cluster.yaml that it describes.
 func TestWardsThatAreRefused(t *testing.T) {
 	good := testkit.Read(t, "../deploy/ward.yaml")
 	for name, tt := range map[string]struct{ old, new, want string }{

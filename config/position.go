@@ -9,8 +9,8 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// document remembers where each key of a file stands, so that a problem found
-// long after decoding can still point at its line.
+// document records the position of each key in a file, so that a problem found after decoding can
+// still point at its line.
 type document struct {
 	file  string
 	lines []string
@@ -31,8 +31,8 @@ func placeOf(t *token.Token) place {
 	return place{t.Position.Line, t.Position.Column}
 }
 
-// point fills in file, line, column and source of a problem at a place.
-func (d *document) point(p Problem, at place) Problem {
+// attachPosition fills in the file, line, column and source text of a problem.
+func (d *document) attachPosition(p Problem, at place) Problem {
 	p.File, p.Line, p.Col = d.file, 0, 0
 	if at.line < 1 || at.line > len(d.lines) {
 		return p
@@ -54,7 +54,7 @@ func (d *document) locate(key string) place {
 	return d.at[""]
 }
 
-// where names the place of a key of the file, "" for a key that it lacks.
+// where returns the position of a key, or "" if the file lacks it.
 func (d *document) where(key string) string {
 	at, ok := d.at[key]
 	if !ok {
@@ -63,9 +63,9 @@ func (d *document) where(key string) string {
 	return fmt.Sprintf("%s:%d:%d", filepath.Base(d.file), at.line, at.col)
 }
 
-// with joins the problems of decoding with those of validation, leaves out those
-// that only follow from others, and returns an error, nil if there are none.
-func (d *document) with(decoding, validation Problems) error {
+// joinProblems merges the problems of decoding and validation, omitting those that merely follow
+// from others. It returns nil if there are none.
+func (d *document) joinProblems(decoding, validation Problems) error {
 	all := append(Problems(nil), decoding...)
 	for _, p := range validation {
 		if all.full() {
@@ -74,7 +74,7 @@ func (d *document) with(decoding, validation Problems) error {
 		if (p.cross && len(decoding) > 0) || decoding.touches(p.Key) {
 			continue
 		}
-		all = append(all, d.point(p, d.locate(p.Key)))
+		all = append(all, d.attachPosition(p, d.locate(p.Key)))
 	}
 	all.sort()
 	return all.err()

@@ -39,26 +39,26 @@ func keyText(key ast.MapKeyNode) string {
 // never read as a number; plain text must not look like anything else.
 func scalarText(n ast.Node, v reflect.Value) (string, bool) {
 	if s, ok := n.(*ast.StringNode); ok {
-		number := v.Kind() != reflect.String && !textual(v.Type())
+		number := v.Kind() != reflect.String && !isTextual(v.Type())
 		return s.Value, !number
 	}
 	switch n := n.(type) {
 	case *ast.IntegerNode:
-		return n.Token.Value, textual(v.Type()) || v.CanInt() || v.CanUint() || v.Type() == reflect.TypeFor[Column]()
+		return n.Token.Value, isTextual(v.Type()) || v.CanInt() || v.CanUint() || v.Type() == reflect.TypeFor[Column]()
 	case *ast.FloatNode:
-		return n.Token.Value, textual(v.Type())
+		return n.Token.Value, isTextual(v.Type())
 	case *ast.BoolNode:
 		return fmt.Sprint(n.Value), v.Kind() == reflect.Bool
 	}
 	return "", false
 }
 
-// mismatch says what a node is and what should stand there instead.
+// mismatch describes a node of the wrong type, and the type that is wanted.
 func mismatch(n ast.Node, want string) string {
 	is := ""
 	switch n := n.(type) {
 	case *ast.NullNode:
-		return "has no value; expected is " + want
+		return "has no value; want " + want
 	case *ast.AnchorNode, *ast.AliasNode, *ast.MergeKeyNode:
 		return "anchors and aliases are not allowed; write the value out"
 	case *ast.TagNode:
@@ -76,7 +76,7 @@ func mismatch(n ast.Node, want string) string {
 	case *ast.FloatNode:
 		is = n.Token.Value + " is a number with a fraction"
 	case *ast.BoolNode:
-		is = n.Token.Value + " is a truth value"
+		is = n.Token.Value + " is a boolean"
 	default:
 		is = fmt.Sprintf("is a YAML %s", strings.ToLower(n.Type().String()))
 	}
@@ -87,7 +87,7 @@ func indexOf(fields []field, key string) int {
 	return slices.IndexFunc(fields, func(f field) bool { return f.key == key })
 }
 
-// didYouMean helps with a key that is none of fields.
+// didYouMean suggests the closest key for an unknown one, or lists all keys.
 func didYouMean(fields []field, key string) (hint, example string) {
 	var keys []string
 	for _, f := range fields {
@@ -96,5 +96,5 @@ func didYouMean(fields []field, key string) (hint, example string) {
 	if near := nearest(strings.ToLower(key), keys); near != "" {
 		return "did you mean " + near + "?", fields[indexOf(fields, near)].sample()
 	}
-	return "known here: " + strings.Join(keys, ", "), ""
+	return "valid keys: " + strings.Join(keys, ", "), ""
 }
