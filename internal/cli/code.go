@@ -91,7 +91,7 @@ func (e *Error) Unwrap() error { return e.Err }
 // Usagef returns an [Error] for an invalid flag, argument or file. The message should name the
 // flag, the value given and a valid value: `--window -1h: must be positive, e.g. 24h`.
 func Usagef(next, format string, args ...any) *Error {
-	return &Error{Code: Usage, What: fmt.Sprintf(format, args...), Cause: "the command line is not as the command expects it", Next: next}
+	return &Error{Code: Usage, What: fmt.Sprintf(format, args...), Cause: "invalid command line", Next: next}
 }
 
 // CodeOf returns the exit code of an error: that of the Error inside it, 130

@@ -13,7 +13,7 @@ import (
 // nothing for nil.
 //
 //	error: --window -1h: must be positive, e.g. 24h
-//	cause: the command line is not as the command expects it
+//	cause: invalid command line
 //	next:  statnet query --help
 func Report(w io.Writer, err error) Code {
 	if err == nil {
