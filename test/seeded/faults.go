@@ -52,7 +52,7 @@ var Faults = []Fault{
 	{"a stored token replaces a waiting request", "commands/issuer",
 		"case len(j.RecordKey) > 0 && !slices.Equal(j.RecordKey, n.RecordKey):", "case false:", "commands/issuer", "TestAStoredTokenReplacesNoRequest"},
 	{"enroll prints the fingerprint of a stranger's key", "commands/issuer",
-		"case says.Fingerprint() != filed.Fingerprint():", "case false:", "commands/issuer", "TestEnrollVouchesOnlyForItsOwnKeys"},
+		"case sent.Fingerprint() != filed.Fingerprint():", "case false:", "commands/issuer", "TestEnrollVouchesOnlyForItsOwnKeys"},
 	{"a request that changed after its preview is signed", "commands/roster",
 		"!strings.EqualFold(want, fingerprint) {", "false {", "commands/roster", "TestAnApprovalIsBoundToWhatWasSeen"},
 	{"a proposal's document may differ from its body", "commands/roster",
