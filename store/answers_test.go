@@ -75,8 +75,8 @@ func TestBudgetIsSpentWithTheAnswerOrNotAtAll(t *testing.T) {
 	}
 }
 
-// A budget comes back once, and only if nobody opened the answer. Ciphertexts are
-// deleted; that the question was answered stays.
+// A budget is refunded once, and only if the sum was not decrypted. The ciphertexts are deleted,
+// but the record that the query was answered remains.
 func TestClosingAQuestion(t *testing.T) {
 	for name, tt := range map[string]struct {
 		opened bool

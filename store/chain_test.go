@@ -13,8 +13,7 @@ import (
 	"statnet/store"
 )
 
-// walk reads every epoch of the patient as a prover does, each behind the one
-// before.
+// walk reads the patient's epochs in sequence, as a prover does.
 func walk(t *testing.T, s *file) (out []store.Epoch) {
 	t.Helper()
 	var after store.Chain
@@ -63,8 +62,8 @@ func provable(t *testing.T, e store.Epoch, after store.Chain) {
 	}
 }
 
-// jitter makes beats as they come: labels rounded, steered, jumping; intervals
-// that overlap, ectopic beats, gaps, beats at the borders of epochs.
+// jitter generates realistic beats: rounded, slewed and stepping timestamps, overlapping
+// intervals, ectopic beats, gaps and beats on epoch boundaries.
 func jitter(r *rand.Rand, n int) (out []ecg.Beat) {
 	at := start + r.Int64N(epochUs)
 	for range n {
@@ -127,7 +126,7 @@ func TestWhatIsCountedCanBeProven(t *testing.T) {
 	}
 }
 
-// count is what a circuit makes of an epoch: no labels, only intervals and gaps.
+// count computes an epoch's sums as the circuit does, from intervals and gaps alone.
 func count(e store.Epoch, after store.Chain) stat.Totals {
 	t := stat.Totals{OBS: e.Observed, REJ: e.Rejected}
 	last := after.RR
@@ -169,7 +168,7 @@ func TestChainAtTheEdges(t *testing.T) {
 	}
 }
 
-// drift makes n beats of 800 ms whose labels are off by more each time.
+// drift generates n beats of 800 ms whose timestamps drift progressively.
 func drift(n int, us int64) (out []ecg.Beat) {
 	at := start + second
 	for range n {
@@ -207,8 +206,8 @@ func TestLateSegmentsAreNotObserved(t *testing.T) {
 	}
 }
 
-// TestBeatsAndSumsMustAgree: rows that were exchanged behind the store's back
-// are damage, not another answer.
+// TestBeatsAndSumsMustAgree checks that rows replaced outside the store yield an error, not a
+// different answer.
 func TestBeatsAndSumsMustAgree(t *testing.T) {
 	s := open(t)
 	add(t, s, store.PatientBatch{Beats: train(start+second, 800, 800)})

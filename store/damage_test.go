@@ -34,8 +34,8 @@ func oneOfEachRow(t *testing.T) *file {
 	return s
 }
 
-// TestTheOthersGoOn: what came of a patient whose rows are damaged is left out, and the rest of
-// the batch stored. Her SAMPLEs are accepted and given up like those of others.
+// TestTheOthersGoOn checks that a patient with damaged rows is skipped and the rest of the batch
+// is stored. That patient's SAMPLEs can still be accepted and withdrawn.
 func TestTheOthersGoOn(t *testing.T) {
 	s := oneOfEachRow(t)
 	s.restart(t, func(tx *bolt.Tx) error {
@@ -73,7 +73,7 @@ func saysNoHeartbeat(t *testing.T, path string, err error) {
 	}
 }
 
-// TestErrorsNameNoPatient: of whom nothing is known, and of what is not stored.
+// TestErrorsNameNoPatient covers an unknown patient and data that is not stored.
 func TestErrorsNameNoPatient(t *testing.T) {
 	s := open(t)
 	_, _, epoch := s.NextEpoch(patient, 0)
@@ -115,8 +115,8 @@ func TestDamagedFiles(t *testing.T) {
 	}
 }
 
-// TestPowerCutWhileWriting: a transaction whose last page was cut short is undone, as
-// nobody heard that it was kept. The store opens with what was there before.
+// TestPowerCutWhileWriting checks that an unacknowledged transaction with a torn last page is
+// undone, and that the store opens in its previous state.
 func TestPowerCutWhileWriting(t *testing.T) {
 	s := open(t)
 	for i := range int64(2) {

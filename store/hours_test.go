@@ -61,7 +61,7 @@ func stored(t testing.TB, s *file, from, to int64) (beats []ecg.Beat) {
 	return beats
 }
 
-// TestPackedBeatsAreTheSame, to the last bit, and so are epochs and sums.
+// TestPackedBeatsAreTheSame checks that packing preserves beats, epochs and sums exactly.
 func TestPackedBeatsAreTheSame(t *testing.T) {
 	s := open(t)
 	beats, end := days(12, rand.New(rand.NewPCG(7, 7)))
@@ -103,7 +103,8 @@ func TestPackedBeatsAreTheSame(t *testing.T) {
 	}
 }
 
-// TestOldBeatsAreForgotten, and nothing that an answer needs.
+// TestOldBeatsAreForgotten checks that retention deletes old beats but nothing that an answer
+// needs.
 func TestOldBeatsAreForgotten(t *testing.T) {
 	s := open(t)
 	beats, end := days(14, rand.New(rand.NewPCG(8, 8)))
@@ -168,8 +169,8 @@ func TestKilledWhilePacking(t *testing.T) {
 	}
 }
 
-// TestFullStore stops before the file is too large for the system, whatever is written, and
-// goes on when beats were forgotten.
+// TestFullStore checks that every kind of write stops before the size limit, and resumes once
+// beats are deleted.
 func TestFullStore(t *testing.T) {
 	const most = 24 << 20
 	full := filepath.Join(t.TempDir(), "full.db")
@@ -221,8 +222,8 @@ func TestFullStore(t *testing.T) {
 	small("all")
 }
 
-// TestThinnedOutByTheHour: of what is more than 91 days ago each hour keeps its newest sums
-// and commitment, and answers about whole hours stay the same.
+// TestThinnedOutByTheHour checks that after 91 days each hour keeps its last sums and
+// commitment, and that answers about whole hours do not change.
 func TestThinnedOutByTheHour(t *testing.T) {
 	s := open(t)
 	const n = 14 * 288 // epochs

@@ -14,8 +14,8 @@ import (
 
 const lastUs = 1<<24*epochUs - 1 // the last microsecond that a row may have
 
-// TestAtTheLimits: what is exactly as large or as late as it may be. The refusals of
-// one more are in TestAppendRefuses, TestSaveAnswerRefusesWhatIsTooLarge and below.
+// TestAtTheLimits checks values exactly at their limits. Values beyond them are covered by
+// TestAppendRefuses, TestSaveAnswerRefusesWhatIsTooLarge and the tests below.
 func TestAtTheLimits(t *testing.T) {
 	s := open(t)
 	id := strings.Repeat("p", 64)
@@ -130,7 +130,8 @@ func TestSamplesInOrder(t *testing.T) {
 	}
 }
 
-// TestEachSum: what stretches of time add is everything once, by the hour when it is old.
+// TestEachSum checks that the exported sums cover everything exactly once, by the hour for old
+// data.
 func TestEachSum(t *testing.T) {
 	s := open(t)
 	beats, end := days(2, rand.New(rand.NewPCG(3, 3)))

@@ -33,8 +33,8 @@ func notes(t testing.TB, s *file, k int64) (strip.Opening, bool) {
 	return o, ok
 }
 
-// TestNotes have the pauses that the sums count, whatever a source says, and are there once the
-// epoch is closed. Then they are final, after a restart, too.
+// TestNotes checks that notes list the pauses that the sums count, whatever the source reports.
+// They exist once the epoch is closed and are then final, even after a restart.
 func TestNotes(t *testing.T) {
 	s := open(t)
 	add(t, s, paused(epoch0))
@@ -75,7 +75,8 @@ func TestNotes(t *testing.T) {
 	}
 }
 
-// TestNotesOfAnEarlierBuild: what it closed has none, and it leaves a file that goes on.
+// TestNotesOfAnEarlierBuild checks that epochs closed by an earlier build have no notes, and
+// that its file stays usable.
 func TestNotesOfAnEarlierBuild(t *testing.T) {
 	s := open(t)
 	add(t, s, paused(epoch0))
@@ -94,8 +95,8 @@ func TestNotesOfAnEarlierBuild(t *testing.T) {
 	}
 }
 
-// TestOldNotesGo: ECG after what the caller says, and at once if nobody may see it any more; notes
-// when no question can ask for them.
+// TestOldNotesGo checks that strips are deleted after their retention period, or at once without
+// a grant, and notes once no query can cover them.
 func TestOldNotesGo(t *testing.T) {
 	s := open(t)
 	for k := epoch0; k < epoch0+4; k++ {

@@ -16,8 +16,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// uses are all that can be done with a store, each in a way that works with that of
-// oneOfEachRow, and the kinds of rows that it has to read.
+// uses lists every operation of a store, in a form that succeeds on the store of oneOfEachRow,
+// with the kinds of rows that it must read.
 var uses = []struct {
 	name, reads string
 	do          func(*store.Store) error
@@ -65,7 +65,7 @@ var uses = []struct {
 	{"CloseQuery", "answers budget", func(s *store.Store) error { return s.CloseQuery([32]byte{1}, false) }},
 }
 
-// appendTo is Append for one patient alone, of whom the report says that she is left out.
+// appendTo is Append for one patient, whom the report may name as skipped.
 func appendTo(s *store.Store, b store.Batch) error {
 	r, err := s.Append(b)
 	if len(r.Unreadable) > 0 {
@@ -105,8 +105,8 @@ func withChecksum(kind, id string, key, body []byte) []byte {
 	return binary.BigEndian.AppendUint32(slices.Clone(body), sum)
 }
 
-// TestDamageReachesEveryUse: whoever needs a row hears that it is damaged, and nobody
-// else does. Rows are flipped, or of a wrong length under a right checksum.
+// TestDamageReachesEveryUse checks that exactly the operations which need a row report its
+// damage. Rows get a flipped bit, or a wrong length with a valid checksum.
 func TestDamageReachesEveryUse(t *testing.T) {
 	whole := oneOfEachRow(t)
 	add(t, whole, store.PatientBatch{Beats: []ecg.Beat{{At: start + 200*second, RR: 800}}, Gaps: []store.Gap{{From: start + 10*second, To: start + 20*second, Cause: "radio"}}})
@@ -151,7 +151,7 @@ func TestDamageReachesEveryUse(t *testing.T) {
 	}
 }
 
-// TestClosedStore: nothing that was not read or written passes for done.
+// TestClosedStore checks that no operation on a closed store reports success.
 func TestClosedStore(t *testing.T) {
 	s := oneOfEachRow(t)
 	s.edit(t)

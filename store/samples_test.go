@@ -28,7 +28,7 @@ func commitment(k, previous int64) store.Commitment {
 	return store.Commitment{Epoch: k, Previous: previous, State: []byte{byte(k)}, Value: []byte{byte(k), 1}, Proof: []byte{byte(k), 2}}
 }
 
-// commit commits to epochs for both patients, each behind the one before.
+// commit commits to consecutive epochs for both patients.
 func commit(t *testing.T, s *file, epochs ...int64) {
 	t.Helper()
 	for _, k := range epochs {
@@ -52,7 +52,7 @@ func send(t *testing.T, s *file, epochs ...int64) {
 	}
 }
 
-// statusOf is how far the SAMPLE of an epoch has come, "none" without one.
+// statusOf returns the status of an epoch's SAMPLE, or "none".
 func statusOf(t *testing.T, s *file, k int64) string {
 	t.Helper()
 	sm, ok, err := s.Sample(k)
@@ -118,7 +118,8 @@ func TestAnEpochIsCommittedOnce(t *testing.T) {
 	}
 }
 
-// TestARefusedSampleTakesWhatIsBehindIt: the chain goes on from the last accepted commitment.
+// TestARefusedSampleTakesWhatIsBehindIt checks that later SAMPLEs are withdrawn too, and that
+// the chain continues from the last accepted commitment.
 func TestARefusedSampleTakesWhatIsBehindIt(t *testing.T) {
 	s := twoPatients(t)
 	commit(t, s, 5, 6, 7, 8, 9)

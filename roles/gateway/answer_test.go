@@ -15,8 +15,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestRefusalComputesNothing: a question that the own cluster.yaml does not allow is not
-// encrypted, even though a quorum has let it into the ledger.
+// TestRefusalComputesNothing checks that a query which the gateway's own cluster.yaml forbids is
+// not encrypted, even though a quorum registered it.
 func TestRefusalComputesNothing(t *testing.T) {
 	policy := func(change func(*config.Rule)) option {
 		return withCluster(func(c *config.Cluster) { change(&c.Policy[0]) })
@@ -63,7 +63,8 @@ func TestDeclines(t *testing.T) {
 	}
 }
 
-// TestAnAnswerThatCannotBeKept is not sent, and no refusal stands in its place.
+// TestAnAnswerThatCannotBeKept checks that an answer which cannot be stored is neither sent nor
+// replaced by a refusal.
 func TestAnAnswerThatCannotBeKept(t *testing.T) {
 	for name, spoil := range map[string]func(*world){
 		"earlier answers cannot be read": func(w *world) { w.Store.Close() },
@@ -124,8 +125,8 @@ func (b behind) CheckTicket(context.Context, []byte, time.Time) (*record.Query, 
 	return b.rec, b.leaf, nil
 }
 
-// TestATicketAheadOfTheLedger: the gateway's copy is waited for, but not for ever,
-// and what stands there must be the question.
+// TestATicketAheadOfTheLedger checks that the gateway waits a bounded time for its copy of the
+// ledger, and that the ticket's leaf must be the query.
 func TestATicketAheadOfTheLedger(t *testing.T) {
 	for _, tt := range []struct {
 		name string
@@ -182,7 +183,8 @@ func TestTooLateAnswersNothing(t *testing.T) {
 	}
 }
 
-// TestTheStricterLimitCounts, whether this gateway's cluster.yaml or the ledger has it.
+// TestTheStricterLimitCounts checks that the stricter of the limits in cluster.yaml and on the
+// ledger applies.
 func TestTheStricterLimitCounts(t *testing.T) {
 	for _, tt := range []struct {
 		own  int
@@ -195,8 +197,8 @@ func TestTheStricterLimitCounts(t *testing.T) {
 	}
 }
 
-// TestWindowOfALivePatchIsAwaited: an answer rests on closed epochs only; one
-// that is due in a few seconds is waited for, one that is not is declined.
+// TestWindowOfALivePatchIsAwaited checks that an answer uses only closed epochs. The gateway
+// waits for one that closes within seconds, and otherwise declines.
 func TestWindowOfALivePatchIsAwaited(t *testing.T) {
 	for name, tt := range map[string]struct {
 		after time.Duration // until the patch passes the window's end
@@ -219,8 +221,8 @@ func TestWindowOfALivePatchIsAwaited(t *testing.T) {
 	}
 }
 
-// TestOnlyHeartbeatsMakeAParticipant: patches that lie on a table observe, and
-// may find noise. Counted, they would make one patient's sum look like a cohort's.
+// TestOnlyHeartbeatsMakeAParticipant checks that unworn patches, which observe time and may
+// detect noise, do not count. They would make one patient's sum look like a cohort's.
 func TestOnlyHeartbeatsMakeAParticipant(t *testing.T) {
 	for name, tt := range map[string]struct {
 		sums stat.Totals
@@ -248,7 +250,8 @@ func TestOnlyHeartbeatsMakeAParticipant(t *testing.T) {
 	}
 }
 
-// TestPatchesTrustTheLedger about the machine's clock, while the link is up.
+// TestPatchesTrustTheLedger checks that the ledger vouches for the machine's clock only while
+// the link is up.
 func TestPatchesTrustTheLedger(t *testing.T) {
 	for _, tt := range []struct {
 		name   string

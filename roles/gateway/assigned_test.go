@@ -26,8 +26,8 @@ func (w *world) enact(policy string) {
 	w.ledger.change(func() { w.ledger.l.Must("operator/op-1", w.ledger.l.Policy(policy)) })
 }
 
-// chainChecker does what the test ledger leaves out: it holds each proof to the commitment that
-// verifiers would check it against.
+// chainChecker adds a check that the test ledger omits: it verifies each proof against the
+// commitment that verifiers would use.
 type chainChecker struct {
 	*world
 	from map[[32]byte][32]byte // by commitment: the one that its proof starts from
@@ -66,7 +66,7 @@ func (c chainChecker) commitValid(t *testing.T, k int64, patients ...string) {
 	}
 }
 
-// expectValidAnswer wants an answer that verifiers take, about so many patients.
+// expectValidAnswer requires an answer that verifiers accept, with the given number of patients.
 func (w *world) expectValidAnswer(t *testing.T, when string, patients int) {
 	t.Helper()
 	w.ask(firstEpoch, func(q *record.Query) {
@@ -77,8 +77,8 @@ func (w *world) expectValidAnswer(t *testing.T, when string, patients int) {
 	}
 }
 
-// TestAStayIsCommittedAndAnswered admits a patient to a gateway that is not restarted, moves her
-// away and back. Her former gateway's last SAMPLE is accepted only after her return.
+// TestAStayIsCommittedAndAnswered admits a patient to a running gateway, and moves the patient
+// away and back. The former gateway's last SAMPLE is accepted only after the return.
 func TestAStayIsCommittedAndAnswered(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		c, k, l := checkChains(w), int64(firstEpoch+3), w.ledger.l
@@ -109,8 +109,8 @@ func TestAStayIsCommittedAndAnswered(t *testing.T) {
 	})
 }
 
-// TestDeletedSyntheticDataCostsTheOthersNothing replaces a synthetic source by a real one while her
-// last SAMPLE is accepted, and while her first and only one still waits.
+// TestDeletedSyntheticDataCostsTheOthersNothing replaces a synthetic source with a real one,
+// once after the patient's last SAMPLE is accepted and once while the only one is still pending.
 func TestDeletedSyntheticDataCostsTheOthersNothing(t *testing.T) {
 	for _, waits := range []bool{false, true} {
 		resting(t, func(t *testing.T, w *world) {

@@ -21,7 +21,7 @@ policy:
   - {querier: dr-a, statistics: [mean, variance], signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical, budget: 2}
 `
 
-// spent is what the patients' answers of the ledger's day have cost.
+// spent returns the budget that the patients have used on the ledger's current day.
 func (w *world) spent(t *testing.T) (units []uint64) {
 	t.Helper()
 	for _, p := range []string{"p-0001", "p-0002"} {
@@ -34,8 +34,8 @@ func (w *world) spent(t *testing.T) (units []uint64) {
 	return units
 }
 
-// TestBudgetOfADay: a patient's answers of a UTC day are counted on disk, each
-// question once, whoever asks and however often it is sent (policy rule P7).
+// TestBudgetOfADay checks that a patient's answers per UTC day are counted on disk, once per
+// query, regardless of the querier and of resends (policy rule P7).
 func TestBudgetOfADay(t *testing.T) {
 	w := newWorld(t, func(w *world, cfg *Config, q *record.Query) {
 		ward, _ := cfg.Cluster.Cohort("ward-a")
@@ -65,9 +65,8 @@ func TestBudgetOfADay(t *testing.T) {
 	}
 }
 
-// TestBudgetComesBack: a question that was closed without a TALLY costs nothing in the end, and
-// one that may have been opened does, also for a gateway that was away when it was closed
-// (query step Q8).
+// TestBudgetComesBack checks that a query closed without a TALLY is refunded and one that may
+// have been decrypted is not, even if the gateway was offline when it closed (query step Q8).
 func TestBudgetComesBack(t *testing.T) {
 	for name, tt := range map[string]struct {
 		tallied, opened, restarted bool
@@ -120,7 +119,7 @@ func TestBudgetComesBack(t *testing.T) {
 	}
 }
 
-// TestTheLedgersDayIsCharged, whatever this machine's clock says.
+// TestTheLedgersDayIsCharged checks that the machine's clock does not choose the budget day.
 func TestTheLedgersDayIsCharged(t *testing.T) {
 	w := newWorld(t)
 	for _, day := range []int64{20775, 20776} { // of StartMS, and the next one

@@ -40,8 +40,8 @@ func withoutBeats(cause string, from, to int64) store.PatientBatch {
 	return b
 }
 
-// arrested is a world whose first patient has beats in one epoch, and none in some closed epochs
-// behind it. Its gateway is not open yet.
+// arrested returns a world whose first patient has beats in one epoch, followed by closed epochs
+// without beats. Its gateway is not open yet.
 func arrested(t *testing.T, o fsmtest.Options, cause string, recorded, beatless int64) *world {
 	t.Helper()
 	o.Statistics = "mean, course"
@@ -118,8 +118,8 @@ func TestAnHourIsCommittedWhateverTheCause(t *testing.T) {
 	}
 }
 
-// TestTheHourOfARunningPatch goes on across restarts, and begins again when beats return. The gateway
-// is idle only at its end.
+// TestTheHourOfARunningPatch checks that the hour of beatless commitments survives restarts and
+// starts again when beats return. The gateway is idle only at its end.
 func TestTheHourOfARunningPatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const recorded = firstEpoch + 2
@@ -208,7 +208,7 @@ func TestAFutureEpochDoesNotDelayTheStart(t *testing.T) {
 	})
 }
 
-// TestACourseOfBeatlessEpochs: the window holds the last two epochs of the hour and one behind it.
+// TestACourseOfBeatlessEpochs queries the last two epochs of the hour and the one after it.
 func TestACourseOfBeatlessEpochs(t *testing.T) {
 	const recorded = firstEpoch - 11
 	for _, proofs := range []bool{true, false} {

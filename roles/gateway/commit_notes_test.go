@@ -17,7 +17,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// rhoOf is what hides the patient's committed state of an epoch.
+// rhoOf returns the blinding value of the patient's committed state for an epoch.
 func (w *world) rhoOf(t *testing.T, k int64) [20]byte {
 	t.Helper()
 	c, ok, err := w.Store.Commitment("p-0001", k)
@@ -31,8 +31,8 @@ func (w *world) rhoOf(t *testing.T, k int64) [20]byte {
 	return s.Rho
 }
 
-// TestKilledBeforeTheCommitment: a gateway that is stopped while it proves commits to the same when
-// it runs again, and its notes are what the commitment fixes.
+// TestKilledBeforeTheCommitment checks that a gateway stopped while proving makes the same
+// commitment after a restart, and that the commitment binds its notes.
 func TestKilledBeforeTheCommitment(t *testing.T) {
 	w := newCommitWorld(t)
 	w.open(t)
@@ -59,8 +59,8 @@ func TestKilledBeforeTheCommitment(t *testing.T) {
 	}
 }
 
-// TestNotesVersion2BeginWithRules6: the ECG of both epochs is analysed under rules 5, and only the
-// one that is committed afterwards has its events in the commitment. A course opens both.
+// TestNotesVersion2BeginWithRules6 analyses two epochs under protocol version 5. Only the one
+// committed after the upgrade has its events in the commitment, and a patient trend opens both.
 func TestNotesVersion2BeginWithRules6(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Proofs: true, Patients: 1, Statistics: "course", Rules: fsm.TallyRules})
 	l.Keygen()
@@ -97,8 +97,8 @@ func TestNotesVersion2BeginWithRules6(t *testing.T) {
 	}
 }
 
-// TestEpochsWithoutNotes are committed to, each with random bytes: an earlier build closed them, or
-// the card has damaged them.
+// TestEpochsWithoutNotes checks that epochs whose notes are missing or damaged are committed
+// with a random blinding value.
 func TestEpochsWithoutNotes(t *testing.T) {
 	for name, change := range map[string]func(*world){
 		"of an earlier build": func(w *world) {

@@ -11,8 +11,8 @@ import (
 	"statnet/chain/record"
 )
 
-// TestQuestionsWhileCatchingUp: each one comes right behind a BATCH, before the
-// gateway has looked for it. The answers rest on the same commitments as the verdicts.
+// TestQuestionsWhileCatchingUp sends each query right after a BATCH, before the gateway has
+// fetched its decisions. The answers must use the same commitments as the verifiers.
 func TestQuestionsWhileCatchingUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const questions = 12
@@ -35,8 +35,8 @@ func TestQuestionsWhileCatchingUp(t *testing.T) {
 	})
 }
 
-// TestVerifiersThatAreBehind: a quorum has signed the BATCH, and two of them still look for
-// its list. One more has not read so far, and knows of no BATCH.
+// TestVerifiersThatAreBehind covers a BATCH that a quorum has signed, while two of the signers
+// still fetch its list and another verifier has not seen it.
 func TestVerifiersThatAreBehind(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		w.accept(t, 1)
@@ -54,8 +54,8 @@ func TestVerifiersThatAreBehind(t *testing.T) {
 	})
 }
 
-// TestASampleAcceptedUnheard: verifiers passed it on to each other, and its gateway, which
-// was restarted, has not even heard that one of them has it.
+// TestASampleAcceptedUnheard covers a SAMPLE that verifiers forwarded to each other and
+// accepted, although its restarted gateway never received an acknowledgement.
 func TestASampleAcceptedUnheard(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		w.accept(t, 1)
@@ -73,8 +73,8 @@ func TestASampleAcceptedUnheard(t *testing.T) {
 	})
 }
 
-// TestALostDiskAndASilentPatch: what is committed of her cannot be opened, and nothing has
-// come since. The answer about the other patient says that she is missing.
+// TestALostDiskAndASilentPatch covers a patient whose commitments cannot be opened and who has
+// no new data. The answer about the other patient declares the omission.
 func TestALostDiskAndASilentPatch(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		w.accept(t, 1)
@@ -89,8 +89,8 @@ func TestALostDiskAndASilentPatch(t *testing.T) {
 	})
 }
 
-// TestAPatientWhoWasElsewhere: a POLICY gave her to another gateway and another one back.
-// What this one had committed before is not her newest part, and in no answer.
+// TestAPatientWhoWasElsewhere moves a patient to another gateway and back. This gateway's
+// earlier commitments are no longer the current chain and appear in no answer.
 func TestAPatientWhoWasElsewhere(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		l := w.ledger.l
@@ -107,8 +107,8 @@ func TestAPatientWhoWasElsewhere(t *testing.T) {
 	})
 }
 
-// TestOthersGoOnWhenAPatientIsErased: the other one's chain is continued, and answers reach back
-// to before.
+// TestOthersGoOnWhenAPatientIsErased checks that the other patient's chain continues, and that
+// answers still cover the time before the erasure.
 func TestOthersGoOnWhenAPatientIsErased(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		l := w.ledger.l

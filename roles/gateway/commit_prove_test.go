@@ -22,9 +22,9 @@ func (w *world) at(k int64, after time.Duration) {
 	w.Config.Clock = clockOf(func() time.Time { return endOf(k).Add(after) })
 }
 
-// TestWhenTheNextEpochIsLookedAt: 17 s after its end the detector has named its
-// last beat. For two minutes an epoch is looked at again that a running patch has
-// not closed.
+// TestWhenTheNextEpochIsLookedAt checks that an epoch is examined 17 s after its end, when the
+// detector has reported its last beat, and is polled for two minutes if a running patch has not
+// closed it.
 func TestWhenTheNextEpochIsLookedAt(t *testing.T) {
 	w := newCommitWorld(t) // closed through firstEpoch+3
 	w.open(t)
@@ -54,8 +54,8 @@ func TestWhenTheNextEpochIsLookedAt(t *testing.T) {
 	}
 }
 
-// TestHeartbeatsBehindTheirSample are in no answer, and are reported; those of the
-// epochs that follow are committed.
+// TestHeartbeatsBehindTheirSample checks that heartbeats which arrive after their epoch's SAMPLE
+// are logged and omitted, and that later epochs are committed.
 func TestHeartbeatsBehindTheirSample(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := provenLedger(t, 2)
@@ -82,7 +82,7 @@ func TestHeartbeatsBehindTheirSample(t *testing.T) {
 	})
 }
 
-// TestTheAgeOfAnEpoch: the ledger takes its SAMPLE for a week.
+// TestTheAgeOfAnEpoch checks that an epoch is committed for up to a week.
 func TestTheAgeOfAnEpoch(t *testing.T) {
 	for _, tt := range []struct {
 		after time.Duration
@@ -124,8 +124,8 @@ func TestAPatientWhoseProofFails(t *testing.T) {
 	})
 }
 
-// TestNoProofLeavesForASampleThatIsTakenBack, not even those of the patients whose
-// chains are as they were.
+// TestNoProofLeavesForASampleThatIsTakenBack checks that a withdrawn SAMPLE uploads no proof,
+// even for patients whose chains are unchanged.
 func TestNoProofLeavesForASampleThatIsTakenBack(t *testing.T) {
 	for name, change := range map[string]func(*world){
 		"another gateway has committed to her": func(w *world) {
@@ -152,8 +152,8 @@ func TestNoProofLeavesForASampleThatIsTakenBack(t *testing.T) {
 	}
 }
 
-// TestTheCommitterEndsWithItsStore: whatever it does at that moment, an error of the
-// store is not taken for "nothing to do".
+// TestTheCommitterEndsWithItsStore checks that no step of the committer mistakes a store error
+// for a lack of work.
 func TestTheCommitterEndsWithItsStore(t *testing.T) {
 	w := newCommitWorld(t)
 	w.open(t)

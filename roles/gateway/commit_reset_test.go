@@ -12,8 +12,8 @@ import (
 	"statnet/chain/record"
 )
 
-// TestANewDisk: the gateway goes on the same day. Nothing is signed about epochs that
-// the lost disk may have signed, and the patients' commitments begin again.
+// TestANewDisk checks that a gateway with a new disk resumes the same day. It signs nothing for
+// epochs that the lost disk may have signed, and resets the patients' chains.
 func TestANewDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newCommitWorld(t)
@@ -47,7 +47,7 @@ func TestANewDisk(t *testing.T) {
 	})
 }
 
-// TestAnOldCopyIsRefused: what it would sign may contradict what it has forgotten.
+// TestAnOldCopyIsRefused checks that a stale store signs nothing, since it could equivocate.
 func TestAnOldCopyIsRefused(t *testing.T) {
 	w := newCommitWorld(t)
 	w.open(t)
@@ -65,8 +65,8 @@ func TestAnOldCopyIsRefused(t *testing.T) {
 	}
 }
 
-// TestAnotherCopyWasHere: a second machine with the same identity had this one's place for a
-// while, and has committed. This one signs no other record about that epoch.
+// TestAnotherCopyWasHere covers a second machine with the same identity that held the link for a
+// while and committed. This gateway signs no second record for that epoch.
 func TestAnotherCopyWasHere(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newCommitWorld(t)
@@ -87,8 +87,8 @@ func TestAnotherCopyWasHere(t *testing.T) {
 	})
 }
 
-// TestAPatientFromAnotherGateway keeps her name, and is in answers about the time from
-// then on.
+// TestAPatientFromAnotherGateway checks that a moved patient keeps the same pseudonym and is in
+// answers about the time after the move.
 func TestAPatientFromAnotherGateway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := provenLedger(t, 2)

@@ -17,8 +17,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestProofsStartLater: a gateway that runs begins to commit when the ledger says so,
-// with what is recorded from then on, and once it has the keys.
+// TestProofsStartLater checks that a running gateway starts to commit new recordings once the
+// ledger enables proofs and it has the keys.
 func TestProofsStartLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := fsmtest.New(t, fsmtest.Options{Patients: 2})
@@ -62,8 +62,8 @@ func TestProofsStartLater(t *testing.T) {
 	})
 }
 
-// TestStartWhileVerifiersAreUpdated: a gateway runs on while too few of them say what was
-// accepted, and commits when they do.
+// TestStartWhileVerifiersAreUpdated checks that a gateway keeps running while too few verifiers
+// report what they accepted, and commits once enough do.
 func TestStartWhileVerifiersAreUpdated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newCommitWorld(t)
@@ -89,7 +89,7 @@ func TestStartWhileVerifiersAreUpdated(t *testing.T) {
 	})
 }
 
-// lateBeats stores more heartbeats when it is first asked, once armed, how a patch is.
+// lateBeats, once armed, stores more heartbeats when it is first asked for a patch's state.
 type lateBeats struct {
 	collector
 	armed atomic.Bool
@@ -103,8 +103,8 @@ func (l *lateBeats) State(patient string) intake.State {
 	return l.collector.State(patient)
 }
 
-// TestBothPatientsOfAnEpochAreCommitted: one's heartbeats are stored while the gateway
-// looks for work, after it has looked at that patient. An epoch is committed once.
+// TestBothPatientsOfAnEpochAreCommitted stores one patient's heartbeats during the search for
+// the next epoch, after that patient was examined. An epoch is committed only once.
 func TestBothPatientsOfAnEpochAreCommitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newCommitWorld(t)
@@ -126,8 +126,8 @@ func TestBothPatientsOfAnEpochAreCommitted(t *testing.T) {
 	})
 }
 
-// TestHeartbeatsWaitForAnUpdate: while the ledger has older rules, a gateway stores heartbeats,
-// and neither answers nor commits. When rules 5 begin it commits to all of them.
+// TestHeartbeatsWaitForAnUpdate checks that below protocol version 5 a gateway stores heartbeats
+// but neither answers nor commits, and that it commits them all after the upgrade.
 func TestHeartbeatsWaitForAnUpdate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := fsmtest.New(t, fsmtest.Options{Proofs: true, Patients: 2, Rules: fsm.TallyRules - 1})

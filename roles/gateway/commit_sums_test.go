@@ -88,8 +88,8 @@ func storeOf(t testing.TB, beats []ecg.Beat) *store.Store {
 	return st
 }
 
-// TestRandomBeatsHaveTheCircuitsSums: rounded and drifting labels, gaps, ectopy,
-// overlaps, beats on the borders of epochs.
+// TestRandomBeatsHaveTheCircuitsSums covers rounded and drifting timestamps, gaps, ectopy,
+// overlaps and beats on epoch boundaries.
 func TestRandomBeatsHaveTheCircuitsSums(t *testing.T) {
 	for seed := range uint64(5) {
 		r := rand.New(rand.NewPCG(seed, 3))
@@ -121,8 +121,8 @@ func TestRandomBeatsHaveTheCircuitsSums(t *testing.T) {
 	}
 }
 
-// TestRealRecordsHaveTheCircuitsSums: what a real detector finds in real hearts,
-// arrhythmias included.
+// TestRealRecordsHaveTheCircuitsSums uses the beats that the detector finds in real recordings,
+// including arrhythmias.
 func TestRealRecordsHaveTheCircuitsSums(t *testing.T) {
 	for _, name := range []string{"119", "208"} {
 		rec, err := wfdb.Open(filepath.Join(ecgtest.Dir(t), "mitdb", name))
@@ -167,8 +167,7 @@ func TestPlaintextIsTheOneOfStat(t *testing.T) {
 	}
 }
 
-// TestAStateMustOpenItsCommitment: bytes from disk are checked before they are
-// built upon.
+// TestAStateMustOpenItsCommitment checks that a stored state is verified before it is continued.
 func TestAStateMustOpenItsCommitment(t *testing.T) {
 	s, err := zk.State{}.Apply(zk.EpochInput{Epoch: 7, Observed: 3, Rho: [20]byte{9}})
 	if err != nil {

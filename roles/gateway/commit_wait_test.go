@@ -12,9 +12,8 @@ import (
 	"statnet/crypto/zk"
 )
 
-// TestCatchingUpWaitsForVerdicts: verifiers take so many undecided SAMPLEs of a
-// gateway. One that was away for longer posts the others when those are judged,
-// and gives none up.
+// TestCatchingUpWaitsForVerdicts covers a backlog larger than the number of pending SAMPLEs that
+// verifiers hold. The gateway posts the rest as those are decided, and withdraws none.
 func TestCatchingUpWaitsForVerdicts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := provenLedger(t, 1)
@@ -31,9 +30,8 @@ func TestCatchingUpWaitsForVerdicts(t *testing.T) {
 	})
 }
 
-// TestASampleIsTakenBackWhileItsProofsTravel: the verifiers reject the SAMPLE
-// before it. Its epoch is proven anew, at once or later, and that is what is
-// signed.
+// TestASampleIsTakenBackWhileItsProofsTravel has the verifiers reject the previous SAMPLE during
+// the upload. The epoch is proven again, at once or later, and the new result is signed.
 func TestASampleIsTakenBackWhileItsProofsTravel(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
@@ -85,7 +83,7 @@ func TestASampleIsTakenBackWhileItsProofsTravel(t *testing.T) {
 	}
 }
 
-// TestProofsAreSentAgain: verifiers have them in memory, and all were restarted.
+// TestProofsAreSentAgain restarts all verifiers, which hold pending proofs only in memory.
 func TestProofsAreSentAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newCommitWorld(t)
@@ -118,8 +116,8 @@ func TestProofsAreSentAgain(t *testing.T) {
 	})
 }
 
-// TestEpochsBeforeOneInProgress: the third epoch is about to be proven when the two
-// before it are taken back. They come first, or nobody would look at them again.
+// TestEpochsBeforeOneInProgress withdraws two epochs just before the third is proven. They must
+// be committed first, or they would be skipped for good.
 func TestEpochsBeforeOneInProgress(t *testing.T) {
 	w := newCommitWorld(t)
 	w.open(t)

@@ -99,19 +99,20 @@ policy:
 `, first, second, cohort)
 }
 
-// inForce is the roster and policy that the ledger has.
+// inForce returns the ledger's current roster and policy.
 func (w *world) inForce() (c *config.Cluster) {
 	w.ledger.View(func(s *fsm.State) { c = s.Cluster() })
 	return c
 }
 
-// pass lets so much time pass by the bubble's clock, and everybody do what is due.
+// pass advances the bubble's clock and lets every goroutine do what is due.
 func pass(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()
 }
 
-// vote lets a quorum of verifiers judge the SAMPLEs that wait, and the gateway hear of it.
+// vote has a quorum of verifiers decide the pending SAMPLEs, and lets the gateway learn the
+// result.
 func (w *world) vote(t *testing.T, code record.Code) {
 	t.Helper()
 	w.ledger.change(func() {
@@ -129,7 +130,7 @@ func (w *world) vote(t *testing.T, code record.Code) {
 	})
 }
 
-// committed is what verifiers say of patients.
+// committed returns the verifiers' report of the patients' newest commitments.
 func (w *world) committed(_ context.Context, patients [][]byte) (last uint64, newest []Committed, err error) {
 	w.ledger.View(func(*fsm.State) {
 		index := w.ledger.l.Index
@@ -142,7 +143,7 @@ func (w *world) committed(_ context.Context, patients [][]byte) (last uint64, ne
 	return last, newest, nil
 }
 
-// samples are this gateway's SAMPLEs that verifiers have taken.
+// samples returns this gateway's SAMPLEs that the verifiers have received.
 func (w *world) samples() (shown []*record.Sample) {
 	w.ledger.View(func(*fsm.State) { shown = slices.Clone(w.ledger.shown) })
 	return shown
@@ -162,7 +163,7 @@ func (w *world) beatIn(t *testing.T, k int64, patients ...string) {
 	w.cutAt(endOf(k))
 }
 
-// cutAt has the ledger say what time it is.
+// cutAt sets the ledger time.
 func (w *world) cutAt(now time.Time) {
 	w.ledger.change(func() {
 		w.ledger.l.NowMS = uint64(now.UnixMilli())
@@ -170,8 +171,8 @@ func (w *world) cutAt(now time.Time) {
 	})
 }
 
-// atRest starts the gateway, or starts it again, so that only those parts move that a test calls:
-// nobody looks for BATCHes meanwhile. Encryption is real.
+// atRest starts or restarts the gateway without its goroutines, so that only the parts that a
+// test calls run and no BATCH is noticed in the background. Encryption is real.
 func (w *world) atRest(t *testing.T) {
 	t.Helper()
 	w.open(t)
@@ -188,7 +189,7 @@ func resting(t *testing.T, test func(t *testing.T, w *world)) {
 	})
 }
 
-// realKey encrypts under a real key, the same in all tests, whatever the test ledger's made-up one is.
+// realKey encrypts under one real key for all tests, regardless of the test ledger's fake key.
 type realKey struct{ t *testing.T }
 
 var made struct {
@@ -222,7 +223,7 @@ func (w *world) row(t *testing.T, k int64) row {
 	return row{k, sm}
 }
 
-// prove commits to the next epoch. Nobody sees it yet.
+// prove commits to the next epoch without publishing it.
 func (w *world) prove(t *testing.T) (k int64) {
 	t.Helper()
 	if _, err := w.committer.loadProvingKeys(t.Context()); err != nil {
@@ -257,7 +258,7 @@ func (w *world) accept(t *testing.T, epochs int) {
 	w.vote(t, record.CodeValid)
 }
 
-// ask registers a question about everything from an epoch on.
+// ask registers a query about all data from an epoch on.
 func (w *world) ask(from int64, change ...func(*record.Query)) {
 	w.ledger.change(func() {
 		q := w.ledger.l.QueryRecord()
@@ -269,7 +270,7 @@ func (w *world) ask(from int64, change ...func(*record.Query)) {
 	})
 }
 
-// judged answers the question, and returns what verifiers say of the answer by what they
+// judged answers the query and returns the verifiers' verdict, given the commitments that they
 // have accepted.
 func (w *world) judged(t *testing.T) (a *record.Answer, wrong error) {
 	t.Helper()
@@ -283,8 +284,8 @@ func (w *world) judged(t *testing.T) (a *record.Answer, wrong error) {
 	return a, wrong
 }
 
-// expectAnswer asks about everything, and wants an answer that verifiers take, of so many
-// patients, without so many, and with so many who began anew.
+// expectAnswer queries all data and requires an answer that verifiers accept, with the given
+// numbers of included, omitted and reset patients.
 func (w *world) expectAnswer(t *testing.T, patients, omitted, anew int) {
 	t.Helper()
 	w.ask(firstEpoch)
@@ -293,7 +294,8 @@ func (w *world) expectAnswer(t *testing.T, patients, omitted, anew int) {
 	}
 }
 
-// expectStatus wants the SAMPLEs of the epochs from one on to have come so far; "none": there is none.
+// expectStatus requires the given statuses of consecutive SAMPLEs. "none" means that there is
+// none.
 func (w *world) expectStatus(t *testing.T, from int64, want ...string) {
 	t.Helper()
 	for i, want := range want {
@@ -304,7 +306,7 @@ func (w *world) expectStatus(t *testing.T, from int64, want ...string) {
 	}
 }
 
-// expectSamples are those that verifiers have taken, which must be n.
+// expectSamples returns the SAMPLEs that the verifiers have received, and requires n of them.
 func (w *world) expectSamples(t *testing.T, n int, when string) (shown []*record.Sample) {
 	t.Helper()
 	if shown = w.samples(); len(shown) != n {

@@ -11,7 +11,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// askCourse has the world's question be a course of its first patient.
+// askCourse makes the world's query a patient trend of its first patient.
 func askCourse(w *world, q *record.Query) *course.Key {
 	key, err := course.NewKey()
 	if err != nil {
@@ -24,7 +24,7 @@ func askCourse(w *world, q *record.Query) *course.Key {
 	return key
 }
 
-// opened are the states that an answer has for the querier.
+// opened returns the states that an answer seals for the querier.
 func (w *world) opened(t *testing.T, key *course.Key, a *record.Answer) course.Course {
 	t.Helper()
 	for _, h := range w.ledger.Handed {
@@ -47,7 +47,7 @@ func (w *world) opened(t *testing.T, key *course.Key, a *record.Answer) course.C
 	return course.Course{}
 }
 
-// TestACourseOpensTheCommittedStates, and they have the sums that the store has.
+// TestACourseOpensTheCommittedStates also checks that they match the store's sums.
 func TestACourseOpensTheCommittedStates(t *testing.T) {
 	w := newCommitWorldOf(t, provenLedger(t, 2), []string{"p-0001", "p-0002"})
 	w.open(t)
@@ -92,7 +92,8 @@ func TestACourseWithoutProofs(t *testing.T) {
 	w.compare(t, w.opened(t, key, a), firstEpoch)
 }
 
-// TestACourseBehindTheEndOfAPatch: what was recorded before is answered.
+// TestACourseBehindTheEndOfAPatch checks that a window past the end of a recording is answered
+// with the recorded part.
 func TestACourseBehindTheEndOfAPatch(t *testing.T) {
 	var key *course.Key
 	w := newWorldOf(t, fsmtest.Options{Statistics: "course"}, func(w *world, cfg *Config, q *record.Query) {
@@ -105,7 +106,7 @@ func TestACourseBehindTheEndOfAPatch(t *testing.T) {
 	}
 }
 
-// compare holds the steps between states to the store.
+// compare checks the differences between states against the store.
 func (w *world) compare(t *testing.T, c course.Course, from int64) {
 	t.Helper()
 	epochs := c.Epochs()

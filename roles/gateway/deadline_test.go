@@ -9,9 +9,8 @@ import (
 	"statnet/chain/record"
 )
 
-// TestAWrongClockStillAnswers: tickets bear ten minutes. A gateway whose clock is
-// fast has as long for a question as any other, and one whose clock is slow goes by
-// the ledger's.
+// TestAWrongClockStillAnswers covers clock errors within the ten minutes that tickets tolerate.
+// A fast clock does not shorten the time to answer, and a slow one follows ledger time.
 func TestAWrongClockStillAnswers(t *testing.T) {
 	for _, off := range []time.Duration{-24 * time.Hour, -2 * time.Minute, 0, 30 * time.Second, 70 * time.Second, 5 * time.Minute} {
 		t.Run(off.String(), func(t *testing.T) {
@@ -34,7 +33,7 @@ func TestAWrongClockStillAnswers(t *testing.T) {
 	}
 }
 
-// TestWhatIsLeftOfAPhase: 66 s of the default timeout.
+// TestWhatIsLeftOfAPhase checks the answer phase, which is 66 s with the default timeout.
 func TestWhatIsLeftOfAPhase(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
@@ -62,8 +61,8 @@ func TestWhatIsLeftOfAPhase(t *testing.T) {
 	}
 }
 
-// TestTimeBesidesThePhase: 55 % of the timeout while no CUT has started the phase,
-// and a moment to send again once it is over.
+// TestTimeBesidesThePhase checks that the gateway has 55% of the timeout before a CUT starts the
+// phase, and resendTime after it.
 func TestTimeBesidesThePhase(t *testing.T) {
 	w := newWorld(t)
 	hour := uint64(time.Hour / time.Millisecond)

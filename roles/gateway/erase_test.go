@@ -36,8 +36,8 @@ func (w *world) takeBatch(t *testing.T) {
 	}
 }
 
-// TestAnErasureWaitsForWhatNeedsHerRecords: the policy, a SAMPLE that the gateway does not know to be
-// decided, and a query that was registered before her discharge.
+// TestAnErasureWaitsForWhatNeedsHerRecords covers the policy, an undecided SAMPLE and a query
+// that was registered before the discharge.
 func TestAnErasureWaitsForWhatNeedsHerRecords(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		w.accept(t, 2)
@@ -58,8 +58,8 @@ func TestAnErasureWaitsForWhatNeedsHerRecords(t *testing.T) {
 	})
 }
 
-// TestAProofUnderWayIsNotStoredAfterAnErasure: the committer chose the epoch's patients before her
-// discharge. The other patient's commitment is made again.
+// TestAProofUnderWayIsNotStoredAfterAnErasure covers an epoch whose patients were chosen before
+// the discharge. The other patient's commitment is made again.
 func TestAProofUnderWayIsNotStoredAfterAnErasure(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		w.accept(t, 1)
@@ -88,8 +88,8 @@ func TestAProofUnderWayIsNotStoredAfterAnErasure(t *testing.T) {
 	})
 }
 
-// TestAnErasedPatientIsReadmitted: the verifiers still have her old commitments by this gateway, and
-// accept an answer only if it counts her as omitted until her new chain begins.
+// TestAnErasedPatientIsReadmitted checks that answers declare the patient omitted until the new
+// chain begins. The verifiers require that, because they still have the old commitments.
 func TestAnErasedPatientIsReadmitted(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		w.accept(t, 3)

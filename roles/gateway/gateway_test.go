@@ -35,7 +35,7 @@ func lastBeat(t *testing.T, w *world) {
 	}
 }
 
-// stopsCleanly: a gateway that runs stores its last heartbeat on the way out.
+// stopsCleanly requires that a running gateway stores its last heartbeat when it stops.
 func stopsCleanly(t *testing.T, w *world, stop func() error) {
 	t.Helper()
 	synctest.Wait()
@@ -48,8 +48,8 @@ func stopsCleanly(t *testing.T, w *world, stop func() error) {
 	}
 }
 
-// TestRunAnswersAndStopsCleanly. A server that repeats itself while the answer is being made gets
-// no second encryption.
+// TestRunAnswersAndStopsCleanly also checks that a task repeated while the answer is being built
+// causes no second encryption.
 func TestRunAnswersAndStopsCleanly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -74,8 +74,8 @@ func TestRunAnswersAndStopsCleanly(t *testing.T) {
 	})
 }
 
-// TestShutdownSaysThatHeartbeatsWereLost: all else ends with "cancelled", which must not hide
-// that.
+// TestShutdownSaysThatHeartbeatsWereLost checks that the cancellation of the other goroutines
+// does not hide a failed last flush.
 func TestShutdownSaysThatHeartbeatsWereLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -89,7 +89,7 @@ func TestShutdownSaysThatHeartbeatsWereLost(t *testing.T) {
 	})
 }
 
-// tooOld is the ledger of a build that does not know its newest rules.
+// tooOld is a ledger whose protocol version is newer than this build.
 type tooOld struct{ Ledger }
 
 // Run implements Ledger.
@@ -98,7 +98,7 @@ func (tooOld) Run(context.Context) error { return fsm.ErrNewer }
 // Until implements Ledger.
 func (tooOld) Until(context.Context, func(*fsm.State) bool) error { return fsm.ErrNewer }
 
-// TestTooOldForTheLedger: a gateway that nobody has updated yet loses no heartbeat.
+// TestTooOldForTheLedger checks that an outdated gateway loses no heartbeat.
 func TestTooOldForTheLedger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
@@ -152,7 +152,8 @@ func withPatients(c *config.Cluster, n int) *config.Cluster {
 	return &out
 }
 
-// TestReadyWhenTheLinkIsUp, once; from then on the log has a line every five minutes.
+// TestReadyWhenTheLinkIsUp checks that Ready is called once, and that a status line follows
+// every five minutes.
 func TestReadyWhenTheLinkIsUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)

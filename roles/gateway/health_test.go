@@ -8,7 +8,7 @@ import (
 	"statnet/roles/gateway/intake"
 )
 
-// TestFault checks the health that a gateway reports, and its figure.
+// TestFault checks the health that a gateway reports, and its metric.
 func TestFault(t *testing.T) {
 	shift := func(d time.Duration) func(*world) {
 		return func(w *world) {

@@ -41,7 +41,7 @@ func (w *keyWorld) keygen() *fsm.Key {
 	return k
 }
 
-// encrypt makes a ciphertext under k, which must pass for one of that generation and no other.
+// encrypt returns a ciphertext under k, which must be valid for that generation and no other.
 func (w *keyWorld) encrypt(t *testing.T, ring Keys, k *fsm.Key) (Cipher, []byte) {
 	t.Helper()
 	c, err := ring.Cipher(t.Context(), k)
@@ -60,8 +60,8 @@ func (w *keyWorld) encrypt(t *testing.T, ring Keys, k *fsm.Key) (Cipher, []byte)
 	return c, e.Bytes
 }
 
-// TestNobodyWaitsForAKeyBeyondHisTime: while one key is being built from blobs
-// that do not come, a question gives up when its own time is over.
+// TestNobodyWaitsForAKeyBeyondHisTime checks that a query stops at its own deadline while
+// another caller is stuck building a key.
 func TestNobodyWaitsForAKeyBeyondHisTime(t *testing.T) {
 	w := newKeyWorld(t)
 	k := w.keygen()
@@ -84,8 +84,8 @@ func TestNobodyWaitsForAKeyBeyondHisTime(t *testing.T) {
 	ring.Close()
 }
 
-// TestNewEpochRetiresThePool: encryptions made ahead under an old key must not
-// be used, but a question that names the old key is still answered.
+// TestNewEpochRetiresThePool checks that encryptions precomputed under an old key are not used,
+// and that a query which names the old key is still answered.
 func TestNewEpochRetiresThePool(t *testing.T) {
 	w := newKeyWorld(t)
 	first, second := w.keygen(), w.keygen()
@@ -99,7 +99,7 @@ func TestNewEpochRetiresThePool(t *testing.T) {
 	w.encrypt(t, ring, first)
 }
 
-// TestAKeyIsBuiltOnce: questions share the pool until it is closed.
+// TestAKeyIsBuiltOnce checks that queries share the pool until it is closed.
 func TestAKeyIsBuiltOnce(t *testing.T) {
 	w := newKeyWorld(t)
 	k := w.keygen()
@@ -121,8 +121,8 @@ func TestAKeyIsBuiltOnce(t *testing.T) {
 	}
 }
 
-// TestKeysArePreparedAhead, again after a pause if that fails, and the next one when
-// the ledger has it.
+// TestKeysArePreparedAhead checks that each new key is built in advance, with a retry after a
+// failure.
 func TestKeysArePreparedAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, began := newWorld(t), time.Now()

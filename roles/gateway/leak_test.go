@@ -22,8 +22,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestLogsAndErrorsLeakNothing lets a gateway do everything it can at debug
-// level, with a failure of every kind, and reads what it said.
+// TestLogsAndErrorsLeakNothing exercises every operation and kind of failure at debug level, and
+// searches the output for secrets.
 func TestLogsAndErrorsLeakNothing(t *testing.T) {
 	file, list := filepath.Join(t.TempDir(), "beats.csv"), "time_ms,rr_ms\n"
 	for _, b := range listOf(3000) {
@@ -101,7 +101,7 @@ func TestADamagedHeartbeatIsNotLogged(t *testing.T) {
 	})
 }
 
-// secrets are what must not be said: beats, sums, keys, ciphertexts.
+// secrets returns the values that must not be logged: beats, sums, keys and ciphertexts.
 func secrets(t *testing.T, w *world) map[string]string {
 	t.Helper()
 	out := map[string]string{"a ciphertext": string(w.ledger.Handed[0].Blobs[0])}

@@ -15,7 +15,7 @@ import (
 	"statnet/store"
 )
 
-// TestMetrics of the gateway itself, before and after its past is accepted.
+// TestMetrics checks the gateway's own metrics before and after its backlog is accepted.
 func TestMetrics(t *testing.T) {
 	figures := func(g *Gateway) map[string]float64 {
 		out := map[string]float64{}
@@ -53,8 +53,8 @@ func TestMetrics(t *testing.T) {
 	}
 }
 
-// TestPatchMetrics: one figure for each patch, under its id; those of the radio and
-// of links only with Bluetooth.
+// TestPatchMetrics checks that each patch has metrics under its id, and that radio and link
+// metrics exist only with Bluetooth.
 func TestPatchMetrics(t *testing.T) {
 	w := newWorld(t)
 	w.collector = fakeCollector{collector: w.collector, status: intake.Status{

@@ -14,9 +14,8 @@ import (
 	"statnet/roles/gateway/intake"
 )
 
-// TestPatchesForTheirReaders: an operator hears of every patient, a doctor of those
-// whom a rule names, and nobody of what was sealed for somebody else or by another
-// gateway.
+// TestPatchesForTheirReaders checks that an operator sees every patient and a doctor those that
+// a rule names. No reader accepts a report sealed for another reader or by another gateway.
 func TestPatchesForTheirReaders(t *testing.T) {
 	operator, doctor := keyOf(t, "operator/op-1"), keyOf(t, "querier/dr-a")
 	w := newWorld(t, func(_ *world, cfg *Config, _ *record.Query) {
@@ -85,8 +84,8 @@ func keyOf(t *testing.T, path string) *pki.RecordKey {
 	return k
 }
 
-// TestGist: another heartbeat can wait for a minute; the first one, a patch that is off and
-// a low battery cannot.
+// TestGist checks which changes trigger an early report. The first heartbeat, a patch going off
+// and a low battery do, and a further heartbeat does not.
 func TestGist(t *testing.T) {
 	high, low := 80, 9
 	state := PatchState{Patient: "p-0001", Patch: "patch-1", State: "connected", Battery: &high, LastBeat: time.Unix(100, 0)}

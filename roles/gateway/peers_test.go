@@ -38,8 +38,8 @@ func (l *ledger) LedgerTime() (ms int64) {
 	return ms
 }
 
-// mostWaiting SAMPLEs of a gateway can be with these verifiers before a BATCH; real ones take those
-// of a day.
+// mostWaiting is the number of a gateway's SAMPLEs that these verifiers hold before a BATCH.
+// Real verifiers hold a day's worth.
 const mostWaiting = 12
 
 var (
@@ -83,7 +83,7 @@ func (l *ledger) tip(p record.Pseudonym) fsm.Link {
 	return l.l.Index.Newest(p, 1<<24, 1<<60)
 }
 
-// show is what verifiers say to a SAMPLE.
+// show returns the verifiers' response to a SAMPLE.
 func (l *ledger) show(leaf []byte, gateway string, s *record.Sample) (uint64, error) {
 	if at, old, ok := l.l.Index.Accepted(gateway, s.Epoch); ok {
 		if !bytes.Equal(old, leaf) {
@@ -115,8 +115,8 @@ func (l *ledger) show(leaf []byte, gateway string, s *record.Sample) (uint64, er
 // change lets others write, too.
 func (l *ledger) change(f func()) { l.Change(func(*fsmtest.Ledger) { f() }) }
 
-// submitted are the records that came to any verifier so far. Some may still come: a gateway
-// goes on when enough verifiers have answered.
+// submitted returns the records that any verifier has received so far. More may arrive, because
+// a gateway continues once enough verifiers have replied.
 func (w *world) submitted() (leaves [][]byte) {
 	for _, v := range w.verifiers {
 		v.View(func(*fsm.State) { leaves = append(leaves, v.Submitted...) })
@@ -124,7 +124,7 @@ func (w *world) submitted() (leaves [][]byte) {
 	return leaves
 }
 
-// take is what every verifier does with a record from now on.
+// take sets how every verifier handles records from now on.
 func (w *world) take(f func(leaf []byte) (uint64, error)) {
 	for _, v := range w.verifiers {
 		v.Take = f

@@ -18,8 +18,8 @@ import (
 	"statnet/internal/node"
 )
 
-// TestAShortFaultIsNoRefusal: a refusal is signed and stands for ever, so what
-// may pass is waited for as long as there is time.
+// TestAShortFaultIsNoRefusal checks that temporary errors are retried until the deadline,
+// because a signed refusal is final.
 func TestAShortFaultIsNoRefusal(t *testing.T) {
 	for _, tt := range []struct {
 		name string
@@ -48,8 +48,8 @@ func TestAShortFaultIsNoRefusal(t *testing.T) {
 	}
 }
 
-// TestAStopIsNoRefusal: a process that is told to stop while it makes an answer
-// stores nothing; its successor answers.
+// TestAStopIsNoRefusal checks that a process stopped while building an answer stores nothing, so
+// that it answers after a restart.
 func TestAStopIsNoRefusal(t *testing.T) {
 	w := newWorld(t)
 	ctx, stop := context.WithCancel(t.Context())
@@ -64,8 +64,8 @@ func TestAStopIsNoRefusal(t *testing.T) {
 	}
 }
 
-// TestTheSameBytesAreHandedInAgain after a failure and a restart, answers and refusals, also if
-// the policy has changed meanwhile: two records of one gateway would contradict each other.
+// TestTheSameBytesAreHandedInAgain checks that answers and refusals are resent unchanged after a
+// failure or a restart, even if the policy has changed. A second record would be equivocation.
 func TestTheSameBytesAreHandedInAgain(t *testing.T) {
 	for name, tt := range map[string]struct {
 		opt         option
@@ -93,8 +93,8 @@ func TestTheSameBytesAreHandedInAgain(t *testing.T) {
 	}
 }
 
-// TestARefusedAnswerIsReported with the verifiers' reason. Another answer there is another
-// machine's.
+// TestARefusedAnswerIsReported checks that the error carries the verifiers' reason, and that a
+// conflict is attributed to another machine.
 func TestARefusedAnswerIsReported(t *testing.T) {
 	for code, other := range map[fsm.Code]bool{fsm.Malformed: false, fsm.Conflict: true} {
 		w := newWorld(t)
@@ -106,7 +106,7 @@ func TestARefusedAnswerIsReported(t *testing.T) {
 	}
 }
 
-// TestAStoreThatLostItsAnswer, as one from a backup has, signs no second one.
+// TestAStoreThatLostItsAnswer checks that a store restored from backup signs no second answer.
 func TestAStoreThatLostItsAnswer(t *testing.T) {
 	w := newWorld(t)
 	w.answered(t)

@@ -12,7 +12,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// slowTickets is a ledger that checks no ticket before it is let go, and takes none.
+// slowTickets is a ledger that blocks on every ticket until it is released, and then rejects it.
 type slowTickets struct {
 	*ledger
 	asked *atomic.Int32
@@ -29,8 +29,8 @@ func (s slowTickets) CheckTicket(ctx context.Context, _ []byte, _ time.Time) (*r
 	}
 }
 
-// TestABusyGateway works on 8 questions at once, keeps 32 waiting and says which it
-// drops. Who stops tells the server of no failure: the questions come again.
+// TestABusyGateway checks that 8 queries run at once, 32 wait and further ones are dropped and
+// logged. A stopping gateway reports no failure, since the queries are delivered again.
 func TestABusyGateway(t *testing.T) {
 	for _, stopped := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {

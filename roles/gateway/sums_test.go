@@ -15,8 +15,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// eachWay runs a test for questions with and without proofs, to a gateway whose three epochs are
-// closed, and committed to where there are proofs.
+// eachWay runs a test with and without proofs, on a gateway whose three epochs are closed and,
+// with proofs, committed.
 func eachWay(t *testing.T, patients int, test func(t *testing.T, w *world)) {
 	t.Helper()
 	t.Run("without proofs", func(t *testing.T) {
@@ -33,8 +33,8 @@ func eachWay(t *testing.T, patients int, test func(t *testing.T, w *world)) {
 	})
 }
 
-// taken is the one answer that was handed in, as verifiers read it. It may have
-// left in no other way.
+// taken returns the one submitted answer as verifiers read it, and requires that it left in no
+// other way.
 func (w *world) taken(t *testing.T) *record.Answer {
 	t.Helper()
 	item := w.ledger.Handed[len(w.ledger.Handed)-1]
@@ -63,8 +63,9 @@ func (w *world) taken(t *testing.T) *record.Answer {
 	return a
 }
 
-// TestAnAnswerHoldsWhatTheQuestionTakes: the whole time of the first patient, two stretches of the
-// second, nothing of the third. It is stored, and handed in once with all its parts.
+// TestAnAnswerHoldsWhatTheQuestionTakes queries all of the first patient's time, two spans of
+// the second's and none of the third's. The answer is stored and submitted once with all its
+// parts.
 func TestAnAnswerHoldsWhatTheQuestionTakes(t *testing.T) {
 	eachWay(t, 3, func(t *testing.T, w *world) {
 		patients := record.SortPseudonyms(w.ledger.l.Own("gateway/gw-1"))
@@ -174,8 +175,8 @@ func TestManyPatientsTakeSeveralParts(t *testing.T) {
 	})
 }
 
-// TestOnlyAcceptedSamplesCount: what verifiers have not accepted before the
-// question is in no answer.
+// TestOnlyAcceptedSamplesCount checks that an answer uses only SAMPLEs accepted before the
+// query.
 func TestOnlyAcceptedSamplesCount(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		w.commit(t)
@@ -188,8 +189,8 @@ func TestOnlyAcceptedSamplesCount(t *testing.T) {
 	})
 }
 
-// TestWhatCannotBeProvenIsNotSeen: a ciphertext without a proof is destroyed and
-// another one made, a few times. Nothing of it stays in memory.
+// TestWhatCannotBeProvenIsNotSeen checks that an unprovable ciphertext is zeroed and replaced, a
+// bounded number of times.
 func TestWhatCannotBeProvenIsNotSeen(t *testing.T) {
 	resting(t, func(t *testing.T, w *world) {
 		w.accept(t, 1)
@@ -226,7 +227,7 @@ func TestWhatCannotBeProvenIsNotSeen(t *testing.T) {
 	})
 }
 
-// TestWindow: a patient's sums end where her closed epochs do.
+// TestWindow checks that a patient's sums end with the patient's closed epochs.
 func TestWindow(t *testing.T) {
 	w := newWorld(t)
 	all, err := w.Store.Window(patient, firstEpoch, firstEpoch+3)

@@ -46,8 +46,9 @@ func (w *world) damage(t *testing.T, patient string, kinds ...string) {
 	})
 }
 
-// TestAPatientWhoCannotBeRead: whatever of her is damaged, the others are committed and
-// answered for. The answer says that one is missing, as verifiers do, and the log says who.
+// TestAPatientWhoCannotBeRead checks that damage to any of one patient's rows does not affect
+// the others. The answer declares one omission, as verifiers expect, and the log gives the
+// pseudonym.
 func TestAPatientWhoCannotBeRead(t *testing.T) {
 	for _, kinds := range []string{"commits", "sums closed", "state closed segments sums commits beats"} {
 		t.Run(kinds, func(t *testing.T) {
@@ -80,8 +81,8 @@ func TestAPatientWhoCannotBeRead(t *testing.T) {
 	}
 }
 
-// TestSumsThatCannotBeRead: the same in a cluster without proofs. If nobody is left, the
-// question is declined.
+// TestSumsThatCannotBeRead is the same without proofs. If no patient remains, the query is
+// declined.
 func TestSumsThatCannotBeRead(t *testing.T) {
 	for _, damaged := range [][]string{{"p-0002"}, {"p-0001", "p-0002"}} {
 		w := newWorld(t, func(w *world, _ *Config, _ *record.Query) {

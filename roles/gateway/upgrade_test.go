@@ -12,8 +12,9 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestCommitsGoOnDuringAnUpgrade: under rules 5 an updated gateway answers no query, but it
-// commits. After eight days, one more than a SAMPLE lasts, every recorded epoch is accepted.
+// TestCommitsGoOnDuringAnUpgrade checks that under protocol version 5 an updated gateway commits
+// but answers no query. After eight days, one more than a SAMPLE stays valid, every recorded
+// epoch is accepted.
 func TestCommitsGoOnDuringAnUpgrade(t *testing.T) {
 	const step = 12 * 3600 / record.WindowGrain
 	synctest.Test(t, func(t *testing.T) {

@@ -51,7 +51,7 @@ type world struct {
 // option changes a world before its gateway is made.
 type option func(w *world, cfg *Config, q *record.Query)
 
-// newWorld has no proofs, and one question about the last hour.
+// newWorld returns a world without proofs and with one query about the last hour.
 func newWorld(t testing.TB, opts ...option) *world {
 	t.Helper()
 	return newWorldOf(t, fsmtest.Options{}, opts...)
@@ -160,7 +160,7 @@ func (w *world) config() Config {
 		Log:   w.logs.Logger()}
 }
 
-// build makes the gateway, or makes it anew, as after a restart.
+// build creates the gateway, or recreates it as after a restart.
 func (w *world) build(t testing.TB, cfg Config, st *store.Store) {
 	t.Helper()
 	verifiers := func() (out []Verifier) {
@@ -190,7 +190,7 @@ func (w *world) open(t *testing.T) {
 	w.build(t, w.config(), w.openStore(t))
 }
 
-// live is one life of the gateway: it runs until the returned function is called.
+// live opens the gateway and runs it until the returned function is called.
 func (w *world) live(t *testing.T) (stop func()) {
 	t.Helper()
 	if w.open(t); w.tweak != nil {
@@ -223,8 +223,8 @@ func (w *world) isReady() bool {
 
 func (w *world) task() Task { return Task{QueryID: w.id, Ticket: w.id[:]} }
 
-// answered is the answer to the question that verifiers have been handed, after the gateway was
-// asked for it.
+// answered asks the gateway to answer the query, and returns the answer that the verifiers
+// received.
 func (w *world) answered(t testing.TB) *record.Answer {
 	t.Helper()
 	if err := w.answer(t.Context(), w.task()); err != nil {
@@ -237,7 +237,7 @@ func (w *world) answered(t testing.TB) *record.Answer {
 	return a
 }
 
-// given is the answer to the question that verifiers have, nil if there is none.
+// given returns the verifiers' answer to the query, or nil.
 func (w *world) given() (a *record.Answer) {
 	w.ledger.View(func(*fsm.State) {
 		for _, h := range w.ledger.Handed {

@@ -164,10 +164,10 @@ func (c *Clock) saveTime(last bool) error {
 	return nil
 }
 
-// Trusted reports whether this machine's clock is good enough to timestamp heartbeats. It is if
-// the kernel reports synchronisation with a time server. Otherwise it is if it is not behind the
-// ledger and fresh is set, meaning that the caller's copy of the ledger can be current. An error
-// smaller than the ledger's idle time goes undetected.
+// Trusted reports whether this machine's clock is good enough to timestamp heartbeats. Either the
+// kernel must report synchronisation with a time server, or the clock must not be behind the ledger
+// while fresh is set, meaning that the caller's copy of the ledger can be current. The second test
+// misses an error that is smaller than the ledger's idle time.
 //
 // Once true, Trusted stays true. The caller must detect later steps of the clock.
 func (c *Clock) Trusted(fresh bool) bool {

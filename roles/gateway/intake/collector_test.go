@@ -35,8 +35,8 @@ func (atShutdown) Run(ctx context.Context, _ []byte, put func(store.PatientBatch
 	return errors.Join(ctx.Err(), put(store.PatientBatch{Beats: []ecg.Beat{{At: 5, RR: 800}}}))
 }
 
-// TestShutdownStoresTheLastHeartbeats, or ends with an error that says why not: one
-// that only says "cancelled" is not reported to anybody.
+// TestShutdownStoresTheLastHeartbeats checks that a stop either stores them or returns the
+// store's error. A plain cancellation would never be reported.
 func TestShutdownStoresTheLastHeartbeats(t *testing.T) {
 	full := errors.New("no space left on device")
 	for _, tt := range []struct {

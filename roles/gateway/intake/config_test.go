@@ -11,8 +11,8 @@ import (
 	"statnet/config"
 )
 
-// TestWhatCannotBeCollected is refused before anything runs, all of it at once, by the
-// patch's id and with a value that works.
+// TestWhatCannotBeCollected checks that invalid patches are all refused before anything runs,
+// each with its id and a valid example.
 func TestWhatCannotBeCollected(t *testing.T) {
 	strange := radioPatch("a", "c0:00:00:00:00:01", "statnet-patch")
 	strange.Address = "c0-00"
@@ -58,8 +58,8 @@ func TestWhatCannotBeCollected(t *testing.T) {
 	}
 }
 
-// TestMissingFiles are reported by who checks node.yaml. A gateway runs without them: the
-// other patients go on.
+// TestMissingFiles checks that validation reports missing files, but that a gateway still
+// records its other patients.
 func TestMissingFiles(t *testing.T) {
 	start := time.Date(2026, 11, 20, 0, 0, 0, 0, time.UTC)
 	for want, source := range map[string]config.Source{

@@ -14,7 +14,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// pass lets so much time pass by the bubble's clock, and everybody do what is due.
+// pass advances the bubble's clock and lets every goroutine do what is due.
 func pass(d time.Duration) {
 	time.Sleep(d)
 	synctest.Wait()

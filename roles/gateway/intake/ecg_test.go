@@ -43,7 +43,8 @@ func epochs(t testing.TB, st *store.Store, f func(k int64, notes strip.Notes, pa
 	}
 }
 
-// TestRecordLeavesItsPauses: of a real heart that pauses, with the ECG of the longest one.
+// TestRecordLeavesItsPauses checks that a real recording's pauses are stored, with the ECG of
+// the longest one.
 func TestRecordLeavesItsPauses(t *testing.T) {
 	st := openStore(t)
 	collect(t, st, wfdbSourceOf(t, "232"), everybody)
@@ -73,7 +74,8 @@ func TestRecordLeavesItsPauses(t *testing.T) {
 	}
 }
 
-// TestNobodyMaySeeIt: then no ECG stays, but it is known what moved.
+// TestNobodyMaySeeIt checks that no strip is stored without a grant, while the notes still
+// record signal movement.
 func TestNobodyMaySeeIt(t *testing.T) {
 	for name, may := range map[string]func(string) bool{"no policy": nil, "a policy about others": func(p string) bool { return p != patient }} {
 		st := openStore(t)
@@ -98,7 +100,7 @@ func TestNobodyMaySeeIt(t *testing.T) {
 	}
 }
 
-// TestListHasNoECG: its pauses are noted without.
+// TestListHasNoECG checks that an RR list's pauses are noted without a strip.
 func TestListHasNoECG(t *testing.T) {
 	st := openStore(t)
 	collect(t, st, rrSourceOf(rrFile(t, 1000)), everybody)
@@ -113,8 +115,8 @@ func TestListHasNoECG(t *testing.T) {
 	}
 }
 
-// TestRadioPatchLeavesECG without holes, and heartbeats are where its times say. Half a second is
-// lost every 20 s.
+// TestRadioPatchLeavesECG checks that strips have no holes and agree with the beat times,
+// although half a second is lost every 20 s.
 func TestRadioPatchLeavesECG(t *testing.T) {
 	var frames []ble.Frame
 	for h := newHeart(t); h.n < 5000; {

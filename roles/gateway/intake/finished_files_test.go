@@ -81,7 +81,8 @@ var statesOfRelease = map[string]string{
 	"two arrays":                 `{"kind":"wfdb","digest":"c4399fc778faa5230e5400f690e7371a08ffef10dd3583f5447f5e983d321d4c","done":true,"until":1794268812000000}`,
 }
 
-// TestAFinishedImportIsNotJudgedAgain, whereas a file with other numbers is no finished import.
+// TestAFinishedImportIsNotJudgedAgain also checks that a file with other content does not count
+// as imported.
 func TestAFinishedImportIsNotJudgedAgain(t *testing.T) {
 	others := earlierImports(t, 7)
 	for name, src := range earlierImports(t, 0) {

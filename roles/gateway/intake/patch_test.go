@@ -53,9 +53,9 @@ func (l live) Run(ctx context.Context, state []byte, put func(store.PatientBatch
 	return cmp.Or(err, ctx.Err())
 }
 
-// TestAClockThatWasAhead: a machine starts in the wrong year, and its clock is set
-// right before the first batch. The gateway must not wait for that year to come:
-// until the past is complete nothing is committed.
+// TestAClockThatWasAhead starts a machine in a future year and corrects its clock before the
+// first batch. The gateway must not wait for that year, since nothing is committed until the
+// history is complete.
 func TestAClockThatWasAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mem, right := newMemory(), time.Now()

@@ -179,8 +179,7 @@ func TestLogSaysHowToRunWithoutBluetoothd(t *testing.T) {
 	}
 }
 
-// TestALongRunWithDataIsForgiven: the radio that fails after it is started again at
-// once, as after a first failure.
+// TestALongRunWithDataIsForgiven checks that a long run with data resets the restart backoff.
 func TestALongRunWithDataIsForgiven(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := hubOf(t, statnetPatches(1)...)
@@ -233,8 +232,8 @@ func TestEveryPatchLeftOut(t *testing.T) {
 	}
 }
 
-// TestAPatchThatIsBehind does not hold up the others for longer than a second, and one
-// that has stopped not at all.
+// TestAPatchThatIsBehind checks that a slow source delays the others by at most a second, and a
+// stopped one not at all.
 func TestAPatchThatIsBehind(t *testing.T) {
 	for _, tt := range []struct {
 		name          string

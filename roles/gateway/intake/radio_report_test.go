@@ -13,9 +13,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestWhatDoctorIsTold: causes that only a person can remove stay until the
-// patch delivers, also when it connects again; a gateway that has stopped leaves
-// no report.
+// TestWhatDoctorIsTold checks that causes which need an operator persist across reconnections
+// until the patch delivers data, and that a stopped gateway leaves no report.
 func TestWhatDoctorIsTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, _ := collectorOf(t, newMemory(), statnetPatches(2)...)
@@ -72,8 +71,8 @@ func TestWhatDoctorIsTold(t *testing.T) {
 	})
 }
 
-// TestReportsAreWritten when something has changed, and every five minutes; a disk
-// that takes none is logged once.
+// TestReportsAreWritten checks that a report is written after a change and every five minutes,
+// and that a failing disk is logged once.
 func TestReportsAreWritten(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, logs := collectorOf(t, newMemory(), statnetPatches(1)...)

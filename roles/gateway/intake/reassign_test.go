@@ -127,8 +127,8 @@ func (w *liveWard) expectMinute(t *testing.T, when, patient string, device byte)
 	}
 }
 
-// TestPatchesFollowPolicyAndConfiguration takes one patient through a stay. Her neighbour's
-// recording is unbroken throughout, and the radio is never restarted.
+// TestPatchesFollowPolicyAndConfiguration takes one patient through a stay. The other patient's
+// recording is never interrupted, and the radio is never restarted.
 func TestPatchesFollowPolicyAndConfiguration(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		neighbour := strapOf("p-n", 1)

@@ -23,7 +23,7 @@ func radioPatch(id, address, profile string) config.Patch {
 	return config.Patch{ID: id, Patient: "p-" + id, Address: address, AddressType: "random", Profile: profile}
 }
 
-// statnetPatches are so many, called a, b and so on.
+// statnetPatches returns patches named a, b and so on.
 func statnetPatches(n int) (patches []config.Patch) {
 	for i := range n {
 		patches = append(patches, radioPatch(string(rune('a'+i)), fmt.Sprintf("c0:00:00:00:00:%02x", i+1), "statnet-patch"))
@@ -74,7 +74,7 @@ func (h *heart) next() ble.Frame {
 	return ble.Frame{Kind: ble.KindData, At: ble.Stamp{Boot: uint64(time.Hour + at), Unix: radioStart.Add(at).UnixNano()}, Value: b}
 }
 
-// until are its next frames, up to the n-th.
+// until returns the next frames, up to the n-th.
 func (h *heart) until(n int) (frames []ble.Frame) {
 	for h.n < n {
 		frames = append(frames, h.next())
@@ -315,8 +315,8 @@ func TestOtherNotifications(t *testing.T) {
 	}
 }
 
-// TestAnotherDeviceOfThePatient: of the one before only the time is known up to which
-// there are heartbeats.
+// TestAnotherDeviceOfThePatient checks that only the time of the previous device's last beat
+// carries over.
 func TestAnotherDeviceOfThePatient(t *testing.T) {
 	for _, profile := range []string{"statnet-patch", "heart-rate-service"} {
 		s := radioOf(t, profile)
@@ -395,8 +395,8 @@ func TestNothingIsStoredBeforeTheClockIsTrusted(t *testing.T) {
 	}
 }
 
-// TestABrokenReceptionStoresNothing: beats that the cleaner refused must not be
-// missing from a batch that says that its time is complete.
+// TestABrokenReceptionStoresNothing checks that no batch claims complete time while it lacks
+// beats that the cleaner refused.
 func TestABrokenReceptionStoresNothing(t *testing.T) {
 	r := receive(t, radioOf(t, "statnet-patch"), sourceState{})
 	if r.addBeat(ecg.Peak{}, 5e9, 5e6); r.broken != nil {
@@ -411,8 +411,8 @@ func TestABrokenReceptionStoresNothing(t *testing.T) {
 	}
 }
 
-// TestWatermark: while a patch sends, later beats may follow its last frame; once it
-// is away, epochs go on being closed by this machine's clock.
+// TestWatermark checks that the watermark trails the last frame while a patch sends, and follows
+// the machine's clock once it is disconnected.
 func TestWatermark(t *testing.T) {
 	now := radioStart.Add(time.Hour)
 	pulse := ble.Frame{Kind: ble.KindData, Stream: ble.StreamHeartRate, Value: []byte{0x10, 75, 0x33, 3}, At: newHeart(t).next().At}

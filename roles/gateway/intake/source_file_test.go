@@ -65,7 +65,7 @@ func stored(t testing.TB, st *store.Store) (beats []ecg.Beat) {
 	return beats
 }
 
-// window is all that is closed.
+// window returns the sums of all closed epochs.
 func window(t testing.TB, st *store.Store) stat.Totals {
 	t.Helper()
 	closed, err := st.ClosedThrough(patient)
@@ -139,8 +139,8 @@ func TestImportIsRecognised(t *testing.T) {
 	}
 }
 
-// TestDigestOfARecord is that of the first release, or updated gateways would read
-// their files again.
+// TestDigestOfARecord pins the digest of the first release. If it changed, updated gateways
+// would import their files again.
 func TestDigestOfARecord(t *testing.T) {
 	dir := t.TempDir()
 	var data []byte

@@ -15,8 +15,7 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestAStoreThatFailsEndsTheCollector, and not the patch: its heartbeats are not at
-// fault.
+// TestAStoreThatFailsEndsTheCollector checks that a store error is not blamed on the patch.
 func TestAStoreThatFailsEndsTheCollector(t *testing.T) {
 	full := errors.New("no space left on device")
 	for _, call := range []string{"State", "Add", "Flush", ""} {
@@ -100,7 +99,7 @@ func TestSourcesThatCannotBegin(t *testing.T) {
 	}
 }
 
-// TestAStopIsNoFaultOfAnImport: it ends with the reason of who stopped it.
+// TestAStopIsNoFaultOfAnImport checks that a stopped import returns the cause of the stop.
 func TestAStopIsNoFaultOfAnImport(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -35,7 +35,7 @@ func order() ble.Order {
 	}}}
 }
 
-// child is what a radio child may do, good and bad.
+// child acts out the correct and faulty behaviours of a radio child.
 func child(what string) int {
 	out := os.NewFile(3, "frames")
 	send := func(f ble.Frame) {
@@ -133,7 +133,7 @@ func TestHowAChildEnds(t *testing.T) {
 	}
 }
 
-// TestCancelledChildLeaves: the end of its standard input is its order to go.
+// TestCancelledChildLeaves checks that a child exits when its standard input closes.
 func TestCancelledChildLeaves(t *testing.T) {
 	out := make(chan ble.Frame, 10)
 	stop := testkit.Go(t, func(ctx context.Context) error { return childThat("stream").Run(ctx, out) })
@@ -204,7 +204,7 @@ func TestMissingProgramIsNamed(t *testing.T) {
 	}
 }
 
-// TestNoDescriptorIsLeft: a gateway that cannot make a pipe says so, and lives.
+// TestNoDescriptorIsLeft checks that a failure to create a pipe is reported and is not fatal.
 func TestNoDescriptorIsLeft(t *testing.T) {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {

@@ -50,8 +50,8 @@ func heard(t *testing.T, o ble.Order, frames ...ble.Frame) (kinds []ble.FrameKin
 	return kinds, end, err
 }
 
-// TestWhatAChildMaySay: hello first and once, nothing behind the exit, nothing about
-// patches that are not in its order.
+// TestWhatAChildMaySay checks the frame protocol: one hello first, nothing after the exit, and
+// no frames for patches outside the order.
 func TestWhatAChildMaySay(t *testing.T) {
 	hello := ble.Frame{Kind: ble.KindHello, Version: ble.Version}
 	exit := ble.Frame{Kind: ble.KindExit, Cause: ble.CauseWedged, Text: "no answer"}
@@ -217,7 +217,7 @@ func TestReport(t *testing.T) {
 	}
 }
 
-// TestExplainOtherEnds: what Explain does not know it repeats.
+// TestExplainOtherEnds checks that Explain passes on errors that it does not recognise.
 func TestExplainOtherEnds(t *testing.T) {
 	for _, tt := range []struct {
 		err         error
@@ -235,8 +235,8 @@ func TestExplainOtherEnds(t *testing.T) {
 	}
 }
 
-// TestSeveralFilesOfProfiles: all that is wrong is said at once, and one file's names
-// are taken for the next.
+// TestSeveralFilesOfProfiles checks that all errors are reported at once, and that names must be
+// unique across files.
 func TestSeveralFilesOfProfiles(t *testing.T) {
 	dir := t.TempDir()
 	file := func(name, text string) string { return testkit.Write(t, filepath.Join(dir, name), text) }
