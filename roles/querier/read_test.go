@@ -97,7 +97,7 @@ func TestNoNumberWithoutEveryCheck(t *testing.T) {
 		{"the share is gone", Ask{}, gone(share), cli.Unavailable, "fetch the aggregate and its key-switch shares"},
 		{"the share is another one", Ask{}, func(w *ward, _ *Querier, _ *Kept) { w.Blobs[blob(w, share)][1000] ^= 1 }, cli.VerificationFailed, "VERIFICATION FAILED: shares"},
 		{"the key is gone", Ask{}, func(_ *ward, q *Querier, k *Kept) { _ = os.Remove(filepath.Join(q.queryDir(k.ID), keyName)) }, cli.Unexpected, "of which there is no other copy"},
-		{"the key is of another question", Ask{}, func(_ *ward, _ *Querier, k *Kept) { k.Record.QuerierKey[0] ^= 1 }, cli.Unexpected, "is not the key that the question names"},
+		{"the key is of another question", Ask{}, func(_ *ward, _ *Querier, k *Kept) { k.Record.QuerierKey[0] ^= 1 }, cli.Unexpected, "is not the key that the query names"},
 		{"another cluster's verifiers", Ask{}, func(_ *ward, q *Querier, _ *Kept) { q.Policy.Quorum = 2 }, cli.VerificationFailed, "VERIFICATION FAILED: "},
 		{"never registered", Ask{}, func(_ *ward, _ *Querier, k *Kept) {
 			k.Record.NotAfter = 1
