@@ -26,8 +26,8 @@ const (
 	gw3 = "gateway/gw-3"
 )
 
-// must returns v if its maker had no error.
-func must[T any](v T, err error) func(t testing.TB) T {
+// orFatal returns a function that yields v, or stops its test if err is not nil.
+func orFatal[T any](v T, err error) func(t testing.TB) T {
 	return func(t testing.TB) T {
 		t.Helper()
 		if err != nil {
@@ -93,8 +93,8 @@ func newBenchOn(t testing.TB, l *fsmtest.Ledger) *bench {
 	t.Helper()
 	dir := t.TempDir()
 	b := &bench{l: l, checkerDouble: &checkerDouble{}, clock: time.UnixMilli(int64(l.NowMS)),
-		blobs: must(blob.Open(filepath.Join(dir, "blobs"), 1<<30))(t), peer: colleague{has: map[record.Hash][]byte{}}}
-	index, handed := l.Index, must(answers.Open(filepath.Join(dir, "answers"), func(int64) error { return nil }))(t)
+		blobs: orFatal(blob.Open(filepath.Join(dir, "blobs"), 1<<30))(t), peer: colleague{has: map[record.Hash][]byte{}}}
+	index, handed := l.Index, orFatal(answers.Open(filepath.Join(dir, "answers"), func(int64) error { return nil }))(t)
 	if index == nil {
 		index = noIndex(t)
 	}
@@ -109,7 +109,7 @@ func newBenchOn(t testing.TB, l *fsmtest.Ledger) *bench {
 // noIndex returns an index without commitments.
 func noIndex(t testing.TB) *samples.Index {
 	t.Helper()
-	index := must(samples.Open(filepath.Join(t.TempDir(), "commitments.db")))(t)
+	index := orFatal(samples.Open(filepath.Join(t.TempDir(), "commitments.db")))(t)
 	t.Cleanup(func() { _ = index.Close() })
 	return index
 }
@@ -163,9 +163,9 @@ func (b *bench) ciphertext(t testing.TB, m uint16) []byte {
 
 func (b *bench) add(t testing.TB, items ...answers.Item) (c0, c1 record.Hash) {
 	t.Helper()
-	sum := must(b.HE.NewSum(1, fsm.K))(t)
+	sum := orFatal(b.HE.NewSum(1, fsm.K))(t)
 	for _, item := range items {
-		if err := sum.Add(must(b.HE.ParseCiphertext(1, item.Blobs[0]))(t)); err != nil {
+		if err := sum.Add(orFatal(b.HE.ParseCiphertext(1, item.Blobs[0]))(t)); err != nil {
 			t.Fatal(err)
 		}
 	}

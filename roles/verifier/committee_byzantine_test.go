@@ -96,7 +96,7 @@ func TestCommitteeFilesAFalseObjection(t *testing.T) {
 
 // shown stores a list on a Byzantine verifier, from which the others can fetch it.
 func (c *committee) shown(liar *member, lines []record.Reply) []byte {
-	list := must(record.EncodeSequence(lines))(c.t) // record.EncodeReplies may refuse it
+	list := orFatal(record.EncodeSequence(lines))(c.t) // record.EncodeReplies may refuse it
 	if err := liar.on.Load().Ledger.PutBlob(sha256.Sum256(list), list); err != nil {
 		c.t.Fatal(err)
 	}
@@ -148,10 +148,10 @@ func TestCommitteeAddsNoInvalidAnswer(t *testing.T) {
 
 // objections are signed VERDICTs against the answer of a line.
 func (c *committee) objections(l record.Reply, by ...string) (out [][]byte) {
-	e := must(record.Decode(l.Answers[0]))(c.t)
+	e := orFatal(record.Decode(l.Answers[0]))(c.t)
 	for _, path := range by {
 		rec := record.Objection(e.QueryID(), 1, sha256.Sum256(l.Answers[0]), record.CodeInvalid, "none/1")
-		out = append(out, must(record.Seal(c.Origin, fsmtest.Signer(path), rec))(c.t))
+		out = append(out, orFatal(record.Seal(c.Origin, fsmtest.Signer(path), rec))(c.t))
 	}
 	return out
 }
@@ -163,7 +163,7 @@ func (c *committee) refuse(liar *member, kind record.Type, body any) {
 		if m == liar {
 			continue
 		}
-		if _, err := m.on.Load().approveRecord(c.t.Context(), liar.id, kind, must(record.EncodeStrict(body))(c.t)); err == nil {
+		if _, err := m.on.Load().approveRecord(c.t.Context(), liar.id, kind, orFatal(record.EncodeStrict(body))(c.t)); err == nil {
 			c.t.Errorf("%s approves %s", m.id, kind)
 		}
 	}

@@ -36,7 +36,7 @@ func (c *committee) rejectServer2() {
 		if server == 2 {
 			data := share.Blobs[0]
 			copy(data[len(data)/2:], bytes.Repeat([]byte{0xff}, 16))
-			share = c.shareOf(c.query(must(record.Decode(share.Leaf))(c.t).QueryID()), server, data, nil)
+			share = c.shareOf(c.query(orFatal(record.Decode(share.Leaf))(c.t).QueryID()), server, data, nil)
 		}
 		c.hand(share)
 	}
@@ -154,7 +154,7 @@ func TestCommitteeLetsNoProposerWasteTheSecondTally(t *testing.T) {
 		liar := c.turn(id, 0)
 		time.Sleep(13 * time.Second)
 		for _, share := range take() { // those of servers 3 and 4 reach the proposer alone
-			if must(record.Decode(share.Leaf))(t).Signer != q.Servers[1] {
+			if orFatal(record.Decode(share.Leaf))(t).Signer != q.Servers[1] {
 				c.giveOnly(share, liar)
 			}
 		}

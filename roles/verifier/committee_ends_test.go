@@ -38,7 +38,7 @@ func TestCommitteeApprovesNoFalseEnd(t *testing.T) {
 		shares := take()
 		c.give(shares[0])
 		made := record.EndShare{Server: 3, Share: record.Hash{1}}
-		right := must(record.Decode(shares[0].Leaf))(t).Payload.(*record.KeySwitch)
+		right := orFatal(record.Decode(shares[0].Leaf))(t).Payload.(*record.KeySwitch)
 		for _, b := range []record.EndBody{
 			{Outcome: record.OutcomeShareMissing},
 			{Outcome: record.OutcomeShareInvalid},
@@ -53,7 +53,7 @@ func TestCommitteeApprovesNoFalseEnd(t *testing.T) {
 		c.mute(true) // they would reopen, too
 		time.Sleep(2 * time.Second)
 		again.Servers = []byte{1, 2}
-		if must(record.Decode(shares[0].Leaf))(t).Signer == q.Servers[1] {
+		if orFatal(record.Decode(shares[0].Leaf))(t).Signer == q.Servers[1] {
 			again.Servers = []byte{1, 3}
 		}
 		c.refuse(liar, record.TypeTally, again) // leaves out who has sent a share
@@ -70,7 +70,7 @@ func TestCommitteeOpensNothingTooClose(t *testing.T) {
 		sent[2] = c.declined(id, gw3, record.DeclinedNoData)
 		c.give(sent...)
 		lines := liar.lines(id)
-		x := must(liar.box(id).evaluateList(t.Context(), c.shown(liar, lines), lines))(t)
+		x := orFatal(liar.box(id).evaluateList(t.Context(), c.shown(liar, lines), lines))(t)
 		x.body.Servers = []byte{2, 3}
 		c.refuse(liar, record.TypeTally, x.body)
 		x.body.C0, x.body.C1 = x.sum.Hashes()

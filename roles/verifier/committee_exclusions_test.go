@@ -26,7 +26,7 @@ func (c *committee) approveAll(proposer *member, kind record.Type, body any) {
 		if m == proposer {
 			continue
 		}
-		if _, err := m.on.Load().approveRecord(c.t.Context(), proposer.id, kind, must(record.EncodeStrict(body))(c.t)); err != nil {
+		if _, err := m.on.Load().approveRecord(c.t.Context(), proposer.id, kind, orFatal(record.EncodeStrict(body))(c.t)); err != nil {
 			c.t.Errorf("%s does not approve %s: %v", m.id, kind, err)
 		}
 	}

@@ -212,7 +212,7 @@ func TestCommitteeWaitsForNoLateAnswer(t *testing.T) {
 			t.Fatal(err)
 		}
 		body := c.lie(first, id, lines, sent[:2]...)
-		if _, err := last.on.Load().approveRecord(t.Context(), first.id, record.TypeTally, must(record.EncodeStrict(body))(t)); err != nil {
+		if _, err := last.on.Load().approveRecord(t.Context(), first.id, record.TypeTally, orFatal(record.EncodeStrict(body))(t)); err != nil {
 			t.Errorf("a list without a late answer: %v", err)
 		}
 	})

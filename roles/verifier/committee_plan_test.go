@@ -15,12 +15,12 @@ import (
 // plan has a member plan a query.
 func (c *committee) plan(m *member, q *record.Query) (*record.Query, error) {
 	c.t.Helper()
-	payload := must(record.Encode(q))(c.t)
+	payload := orFatal(record.Encode(q))(c.t)
 	data, err := m.on.Load().planQuery(c.t.Context(), "querier/dr-a", payload)
 	if err != nil {
 		return nil, err
 	}
-	return must(disclosure.ParsePlanned(data))(c.t).Query, nil
+	return orFatal(disclosure.ParsePlanned(data))(c.t).Query, nil
 }
 
 // TestCommitteeOpensOnlyThePlan checks that a query ends without a result if its querier or the

@@ -15,7 +15,7 @@ import (
 // upload gives all blobs of the bench to a quorum.
 func (c *committee) upload() {
 	for _, m := range c.members[:c.Cluster.Q()] {
-		must(0, c.blobs.Each(func(d blob.Digest) error { return m.on.Load().storeBlob(d, must(c.blobs.Get(d, blob.MaxBlob))(c.t)) }))(c.t)
+		orFatal(0, c.blobs.Each(func(d blob.Digest) error { return m.on.Load().storeBlob(d, orFatal(c.blobs.Get(d, blob.MaxBlob))(c.t)) }))(c.t)
 	}
 }
 

@@ -192,7 +192,7 @@ func (c *committee) shareOf(q *fsm.Query, server int, data, proof []byte) answer
 	if proof != nil {
 		ks.Proof, ks.ProofSize, blobs = he.DigestOf(proof), uint64(len(proof)), append(blobs, proof)
 	}
-	return answers.Item{Leaf: must(record.Seal(c.Origin, fsmtest.Signer(q.Servers[server-1]), ks))(c.t), Blobs: blobs}
+	return answers.Item{Leaf: orFatal(record.Seal(c.Origin, fsmtest.Signer(q.Servers[server-1]), ks))(c.t), Blobs: blobs}
 }
 
 func (c *committee) query(id record.Hash) (q *fsm.Query) {

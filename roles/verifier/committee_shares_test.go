@@ -89,7 +89,7 @@ func TestCommitteeWithAWrongShare(t *testing.T) {
 				}
 				blobs := append(share.Blobs, nil)
 				tt.change(blobs[0], blobs[1])
-				id := must(record.Decode(share.Leaf))(t).QueryID()
+				id := orFatal(record.Decode(share.Leaf))(t).QueryID()
 				for _, err := range c.hand(c.shareOf(c.query(id), server, blobs[0], blobs[1]), tt.to...) {
 					if err == nil {
 						t.Error("a wrong share is taken")
@@ -170,7 +170,7 @@ func TestCommitteeTakesOnlyWhatServersHaveSigned(t *testing.T) {
 				}
 			}
 		}
-		e := must(record.Decode(shares[0].Leaf))(t)
+		e := orFatal(record.Decode(shares[0].Leaf))(t)
 		if _, refused := fsm.AsRefusal(c.members[0].on.Load().submitItem(t.Context(), "server/s1", shares[0])); !refused {
 			t.Errorf("s1 hands in a share of %s", e.Signer)
 		}

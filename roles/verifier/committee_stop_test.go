@@ -119,9 +119,9 @@ func (c *committee) noTwoWords(id record.Hash) {
 		if v == nil {
 			continue
 		}
-		for _, item := range must(v.Answers.IDs(id))(c.t) {
-			leaf := must(v.Answers.Get(id, item))(c.t).Leaf
-			e := must(record.Decode(leaf))(c.t)
+		for _, item := range orFatal(v.Answers.IDs(id))(c.t) {
+			leaf := orFatal(v.Answers.Get(id, item))(c.t).Leaf
+			e := orFatal(record.Decode(leaf))(c.t)
 			if old := said[e.IdemKey()]; e.Type == record.TypeVerdict && old != nil && !bytes.Equal(old, leaf) {
 				c.t.Errorf("%s has signed two %s", e.Signer, e.Type)
 			}

@@ -90,7 +90,7 @@ func newCommittee(t *testing.T, o fsmtest.Options, prepare ...func(*committee)) 
 		c.key = fsmtest.NewKey(t, c.HE, c.Cluster, 1)
 		l.Keygen()
 	}
-	c.asker = must(c.HE.NewQuerierKey(1))(t)
+	c.asker = orFatal(c.HE.NewQuerierKey(1))(t)
 	c.put(t, c.asker.Public().Blob())
 	c.live = c.ledger.Live
 	base, began := l.NowMS, time.Now()
@@ -127,13 +127,13 @@ func (c *committee) lacks(id string) bool {
 func (m *member) start() {
 	t := m.c.t
 	life := &life{m: m}
-	store := must(answers.Open(filepath.Join(m.dir, "answers"), func(int64) error { return life.write() }))(t)
-	blobs := must(blob.Open(filepath.Join(m.dir, "blobs"), 1<<30))(t)
-	must(0, m.c.blobs.Each(func(d blob.Digest) error { // of keys
-		return blobs.Put(d, must(m.c.blobs.Get(d, blob.MaxBlob))(t))
+	store := orFatal(answers.Open(filepath.Join(m.dir, "answers"), func(int64) error { return life.write() }))(t)
+	blobs := orFatal(blob.Open(filepath.Join(m.dir, "blobs"), 1<<30))(t)
+	orFatal(0, m.c.blobs.Each(func(d blob.Digest) error { // of keys
+		return blobs.Put(d, orFatal(m.c.blobs.Get(d, blob.MaxBlob))(t))
 	}))(t)
 	v := &Verifier{ID: m.id, Cluster: m.c.Cluster, Origin: m.c.Origin, Signer: fsmtest.Signer("verifier/" + m.id),
-		Ledger: &memory{Live: m.c.live, blobs: blobs, now: m.c.now, write: life.write}, Peers: link{m.c, m}, Serve: m.serve, HE: m.c.HE, Index: must(samples.Open(filepath.Join(m.dir, "commitments.db")))(t), Proofs: m.c.checkerDouble, Answers: store, KeepAnswers: chain.DefaultRetention, Now: m.c.now, Dir: m.dir,
+		Ledger: &memory{Live: m.c.live, blobs: blobs, now: m.c.now, write: life.write}, Peers: link{m.c, m}, Serve: m.serve, HE: m.c.HE, Index: orFatal(samples.Open(filepath.Join(m.dir, "commitments.db")))(t), Proofs: m.c.checkerDouble, Answers: store, KeepAnswers: chain.DefaultRetention, Now: m.c.now, Dir: m.dir,
 		Log: slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})).With("v", m.id)}
 	ctx, cancel := context.WithCancel(context.Background())
 	m.stop, m.done, m.next, m.serves = cancel, make(chan error, 1), v, make(chan bool)

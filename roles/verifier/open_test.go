@@ -59,21 +59,21 @@ func TestAVerifierServesItsLedger(t *testing.T) {
 // reads checks what readers and peers are shown against the co-signed checkpoint.
 func (s served) reads(t *testing.T, genesis []byte) {
 	ctx := t.Context()
-	text := must(s.c.Checkpoint(ctx))(t)
-	last := must(s.n.Policy.Verify(text))(t)
-	if again := must(s.p.Checkpoint(ctx, "v1"))(t); len(again) == 0 {
+	text := orFatal(s.c.Checkpoint(ctx))(t)
+	last := orFatal(s.n.Policy.Verify(text))(t)
+	if again := orFatal(s.p.Checkpoint(ctx, "v1"))(t); len(again) == 0 {
 		t.Error("a peer gets no checkpoint")
 	}
-	if root := must(s.p.Root(ctx, "v1", last.Size))(t); record.Hash(root) != last.Root {
+	if root := orFatal(s.p.Root(ctx, "v1", last.Size))(t); record.Hash(root) != last.Root {
 		t.Errorf("root = %x, want %x", root, last.Root)
 	}
 	leaf0 := merkle.LeafHash(genesis)
-	for name, proof := range map[string][][]byte{"reader": must(s.c.Consistency(ctx, 1, last.Size))(t), "peer": must(s.p.Consistency(ctx, "v1", 1, last.Size))(t)} {
+	for name, proof := range map[string][][]byte{"reader": orFatal(s.c.Consistency(ctx, 1, last.Size))(t), "peer": orFatal(s.p.Consistency(ctx, "v1", 1, last.Size))(t)} {
 		if err := merkle.VerifyConsistency(1, last.Size, leaf0, last.Root, hashes(proof)); err != nil {
 			t.Errorf("consistency for a %s: %v", name, err)
 		}
 	}
-	for name, leaves := range map[string][][]byte{"reader": must(s.c.Entries(ctx, 0, 1))(t), "peer": must(s.p.FetchLeaves(ctx, "v1", 0, 1))(t)} {
+	for name, leaves := range map[string][][]byte{"reader": orFatal(s.c.Entries(ctx, 0, 1))(t), "peer": orFatal(s.p.FetchLeaves(ctx, "v1", 0, 1))(t)} {
 		if len(leaves) != 1 || string(leaves[0]) != string(genesis) {
 			t.Errorf("a %s gets %d records, want the first one", name, len(leaves))
 		}
@@ -83,7 +83,7 @@ func (s served) reads(t *testing.T, genesis []byte) {
 	}
 	var cut uint64
 	s.Ledger.View(func(st *fsm.State) { cut = st.LastCut() })
-	if claim, err := record.ParseClaim(must(s.p.ClaimTime(ctx, "v1", cut))(t)); err != nil || claim.Verify(s.n.Origin, cut, s.n.Key.Public()) != nil {
+	if claim, err := record.ParseClaim(orFatal(s.p.ClaimTime(ctx, "v1", cut))(t)); err != nil || claim.Verify(s.n.Origin, cut, s.n.Key.Public()) != nil {
 		t.Errorf("time claim = %+v, %v", claim, err)
 	}
 	if err := s.p.PushNote(ctx, "v1", text); err != nil {
@@ -118,13 +118,13 @@ func (s served) keeps(t *testing.T, data []byte) {
 func (s served) convicts(t *testing.T, server *pki.RecordKey) uint64 {
 	ctx := t.Context()
 	commit := func(digest byte) []byte {
-		return must(record.Seal(s.n.Origin, server, &record.KeyGen{Epoch: 1, Round: record.RoundCommit, Digest: record.Hash{digest}}))(t)
+		return orFatal(record.Seal(s.n.Origin, server, &record.KeyGen{Epoch: 1, Round: record.RoundCommit, Digest: record.Hash{digest}}))(t)
 	}
-	index := must(s.c.Submit(ctx, commit(1)))(t)
+	index := orFatal(s.c.Submit(ctx, commit(1)))(t)
 	if again, err := s.p.Forward(ctx, "v1", commit(1)); err != nil || again != index {
 		t.Errorf("the same record again: leaf %d, %v, want %d", again, err, index)
 	}
-	if size := must(s.Ledger.Wait(ctx, index))(t); size <= index {
+	if size := orFatal(s.Ledger.Wait(ctx, index))(t); size <= index {
 		t.Errorf("%d records are co-signed, want the one of leaf %d among them", size, index)
 	}
 	_, err := s.p.Forward(ctx, "v1", commit(2))
@@ -143,7 +143,7 @@ func (s served) convicts(t *testing.T, server *pki.RecordKey) uint64 {
 
 // shows checks status and figures, once leaf index and some bytes are stored.
 func (s served) shows(t *testing.T, index uint64, stored int) {
-	if st := must(s.c.Status(t.Context()))(t); st.Health != "ok" || st.RaftState != "Leader" || st.Detail["leader"] != "v1" || st.Detail["proof_system"] != record.ProofNone || st.LedgerSize <= index {
+	if st := orFatal(s.c.Status(t.Context()))(t); st.Health != "ok" || st.RaftState != "Leader" || st.Detail["leader"] != "v1" || st.Detail["proof_system"] != record.ProofNone || st.LedgerSize <= index {
 		t.Errorf("status = %+v", st)
 	}
 	if !slices.ContainsFunc(s.metrics(), func(m metrics.Sample) bool { return m.Name == "member" && m.Of == "verifier/v1" }) {

@@ -17,7 +17,7 @@ func (b *bench) offerOf(t *testing.T, gateway string, patient record.Pseudonym, 
 	}
 	s.Patients[0].Proof = b.put(t, b.proof(record.EpochProofSize, byte(epoch)))
 	leaf := b.l.Seal(gateway, s)
-	must(b.submitSample(leaf))(t)
+	orFatal(b.submitSample(leaf))(t)
 	b.round(t)
 	return leaf
 }
@@ -41,7 +41,7 @@ func (b *bench) approvesList(t *testing.T, leaves ...[]byte) bool {
 func (b *bench) logBatch(t *testing.T, leaves ...[]byte) {
 	t.Helper()
 	body, data := b.batchOf(t, leaves)
-	must(0, b.Index.Add(b.l.Must("verifier/v2", b.l.BatchRecord(body)), body.Previous, data))(t)
+	orFatal(0, b.Index.Add(b.l.Must("verifier/v2", b.l.BatchRecord(body)), body.Previous, data))(t)
 }
 
 // nextBatch checks that the verifier proposes and approves exactly these SAMPLEs, and logs them.

@@ -209,7 +209,7 @@ func TestApprovalOfKeyShares(t *testing.T) {
 	b.keygen(t, nil)
 	first, last := b.l.State.Size()-uint64(len(b.key.Subs)), b.l.State.Size()-1
 	approve := func(keys ...record.Judged) error {
-		body := must(record.EncodeStrict(record.BatchBody{List: sha256.Sum256(nil), Keys: keys}))(t)
+		body := orFatal(record.EncodeStrict(record.BatchBody{List: sha256.Sum256(nil), Keys: keys}))(t)
 		_, err := b.approveRecord(t.Context(), "v2", record.TypeBatch, body)
 		return err
 	}
@@ -240,7 +240,7 @@ func TestLostCommitments(t *testing.T) {
 		t.Errorf("without a list: %v, caught up %t", err, b.caughtUp(l.State))
 	}
 	for _, leaf := range l.Leaves {
-		if batch, ok := must(record.Decode(leaf))(t).Payload.(*record.Batch); ok && batch.Body.Count > 0 {
+		if batch, ok := orFatal(record.Decode(leaf))(t).Payload.(*record.Batch); ok && batch.Body.Count > 0 {
 			b.peer.has[batch.Body.List] = l.Index.List(batch.Body.List)
 		}
 	}

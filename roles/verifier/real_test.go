@@ -51,7 +51,7 @@ func (b *realBench) proveKeys() {
 			if sub.Set() == set {
 				st := keys.SubKeyStatement(b.HE, b.Origin, b.key.CRS, sub)
 				w := zk.KeyShareWitness{S: b.key.Witnesses[i].S, E: b.key.Witnesses[i].E}
-				return key, must(b.zk.ProveKeyShare(b.t.Context(), st, w))(b.t)
+				return key, orFatal(b.zk.ProveKeyShare(b.t.Context(), st, w))(b.t)
 			}
 		}
 		b.t.Fatalf("no sub-key of set %v", set)
@@ -71,12 +71,12 @@ func (b *realBench) commit(epoch uint64) {
 		}
 		in := zk.EpochInput{Epoch: uint32(epoch), Observed: 300, Rhythm: true, Beats: []zk.Beat{{RR: uint16(800 + 10*i), Gap: epoch*300_000 + 2000 - old.LastTS}}}
 		_, _ = rand.Read(in.Rho[:])
-		state := must(old.Apply(in))(b.t)
+		state := orFatal(old.Apply(in))(b.t)
 		com := state.Commit()
 		head := b.l.State.Head(c.Patient)
 		st := zk.EpochStatement{Origin: b.Origin, Gateway: gw1, Pseudonym: c.Patient,
 			ComOld: old.Commit(), ComNew: com, EpochOld: uint32(head.Epoch), Epoch: uint32(epoch)}
-		proof := must(b.zk.ProveEpoch(b.t.Context(), st, zk.EpochWitness{Old: old, Input: in}))(b.t)
+		proof := orFatal(b.zk.ProveEpoch(b.t.Context(), st, zk.EpochWitness{Old: old, Input: in}))(b.t)
 		c.Commitment, c.Proof = com[:], b.put(b.t, proof)
 		b.states[c.Patient] = append(b.states[c.Patient], state)
 	}
@@ -103,21 +103,21 @@ func (b *realBench) stateAt(p record.Pseudonym, l fsm.Link) zk.State {
 func (b *realBench) answerOf(id record.Hash, gateway string) answers.Item {
 	q, own := b.l.Query(id), b.l.Own(gateway)
 	bounds := b.l.State.Places(q, own)
-	question := must(stat.ParseQuestion(q.Record.Statistic, q.Record.Params))(b.t)
+	question := orFatal(stat.ParseQuestion(q.Record.Statistic, q.Record.Params))(b.t)
 	var start, end []zk.State
 	for _, x := range bounds {
 		start, end = append(start, b.stateAt(x.Patient, x.Start)), append(end, b.stateAt(x.Patient, x.End))
 	}
-	m := must(zk.Plaintext(uint64(question.Selection()), start, end))(b.t)
-	enc := must(b.HE.NewEncryptor(b.key.Public, 0))(b.t)
+	m := orFatal(zk.Plaintext(uint64(question.Selection()), start, end))(b.t)
+	enc := orFatal(b.HE.NewEncryptor(b.key.Public, 0))(b.t)
 	defer enc.Close()
 	ct, w, err := enc.Encrypt(m)
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	key := must(keys.PrepareKey(b.key.Public))(b.t)
-	st := must(keys.AnswerStatement(b.Origin, q, gateway, 0, own, fsm.Opened(bounds), key, ct.Digest(), ct))(b.t)
-	proof := must(b.zk.ProveAnswer(b.t.Context(), st, zk.AnswerWitness{U: w.U, E0: w.E0, E1: w.E1, M: w.M, Start: start, End: end}))(b.t)
+	key := orFatal(keys.PrepareKey(b.key.Public))(b.t)
+	st := orFatal(keys.AnswerStatement(b.Origin, q, gateway, 0, own, fsm.Opened(bounds), key, ct.Digest(), ct))(b.t)
+	proof := orFatal(b.zk.ProveAnswer(b.t.Context(), st, zk.AnswerWitness{U: w.U, E0: w.E0, E1: w.E1, M: w.M, Start: start, End: end}))(b.t)
 	a := b.l.AnswerRecord(id, gateway)
 	a.Parts[0].Ciphertext, a.Parts[0].Proof = ct.Digest(), he.DigestOf(proof)
 	return answers.Item{Leaf: b.l.Seal(gateway, a), Blobs: [][]byte{ct.Bytes(), proof}}
@@ -163,7 +163,7 @@ func TestRealProofs(t *testing.T) {
 	b.commit(last)
 	b.l.Cut(1000)
 
-	b.asker = must(b.HE.NewQuerierKey(1))(t)
+	b.asker = orFatal(b.HE.NewQuerierKey(1))(t)
 	ask := b.l.QueryRecord()
 	ask.Cohort, ask.Pseudonyms, ask.MinCohort = "room-1", nil, 1
 	ask.CohortHash, ask.QuerierKey = record.CohortDigest(b.l.Cohort("room-1")), b.put(t, b.asker.Public().Blob())
@@ -182,7 +182,7 @@ func TestRealProofs(t *testing.T) {
 
 // answersJudged validates the answer again with one defect at a time.
 func (b *realBench) answersJudged(q *fsm.Query, item answers.Item) {
-	a := must(record.Decode(item.Leaf))(b.t).Payload.(*record.Answer)
+	a := orFatal(record.Decode(item.Leaf))(b.t).Payload.(*record.Answer)
 	other, earlier, variance := *q, *q, *q
 	other.ID[0] ^= 1
 	record1, record2 := *q.Record, *q.Record
@@ -208,8 +208,8 @@ func (b *realBench) answersJudged(q *fsm.Query, item answers.Item) {
 		{"with another ciphertext", q, gw1, &swapped, ct},
 		{"with fewer patients", q, gw1, &fewer, item.Blobs[0]},
 	} {
-		j := must(b.validatorFor(b.t.Context(), tt.q))(b.t)
-		got := must(j.Check(b.t.Context(), []*validate.Answer{{Gateway: tt.gateway, Record: tt.a, Blobs: [][]byte{tt.ct, item.Blobs[1]}}}))(b.t)
+		j := orFatal(b.validatorFor(b.t.Context(), tt.q))(b.t)
+		got := orFatal(j.Check(b.t.Context(), []*validate.Answer{{Gateway: tt.gateway, Record: tt.a, Blobs: [][]byte{tt.ct, item.Blobs[1]}}}))(b.t)
 		if got[0] == nil || got[0].Code != record.CodeInvalid {
 			b.t.Errorf("proof used %s: v1 says %v, want an invalid proof", tt.name, got[0])
 		}
@@ -223,7 +223,7 @@ func (b *realBench) sharesJudged(box *inbox, answer answers.Item) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := must(box.evaluateList(t.Context(), list, lines))(t)
+	c := orFatal(box.evaluateList(t.Context(), list, lines))(t)
 	if err := b.storeAggregate(c); err != nil {
 		t.Fatal(err)
 	}

@@ -66,9 +66,9 @@ func BenchmarkAnswers(b *testing.B) {
 					})
 				}
 				work.Wait()
-				sum := must(r.HE.NewSum(box.q.KeyGeneration, fsm.K))(b)
+				sum := orFatal(r.HE.NewSum(box.q.KeyGeneration, fsm.K))(b)
 				for i := range n {
-					if err := sum.Add(must(r.HE.ParseCiphertext(box.q.KeyGeneration, all[i%len(all)].Blobs[0]))(b)); err != nil {
+					if err := sum.Add(orFatal(r.HE.ParseCiphertext(box.q.KeyGeneration, all[i%len(all)].Blobs[0]))(b)); err != nil {
 						b.Fatal(err)
 					}
 				}
@@ -84,7 +84,7 @@ func (b *realBench) claim(gateway string, epoch uint64) {
 	s := b.l.SampleRecord(gateway, epoch)
 	for i := range s.Patients {
 		c := &s.Patients[i]
-		state := must(zk.State{}.Apply(zk.EpochInput{Epoch: uint32(epoch), Observed: 300, Beats: []zk.Beat{{RR: uint16(800 + 10*i), Gap: epoch*300_000 + 2000}}}))(b.t)
+		state := orFatal(zk.State{}.Apply(zk.EpochInput{Epoch: uint32(epoch), Observed: 300, Beats: []zk.Beat{{RR: uint16(800 + 10*i), Gap: epoch*300_000 + 2000}}}))(b.t)
 		com := state.Commit()
 		c.Commitment = com[:]
 		b.states[c.Patient] = []zk.State{state}

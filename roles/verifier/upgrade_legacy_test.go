@@ -54,14 +54,14 @@ func TestIndexAheadOfTheLedger(t *testing.T) {
 // TestCommitmentsOfOlderRules checks that commitments from logged SAMPLEs survive the upgrade to
 // protocol version 5, even on a verifier that has no index yet.
 func TestCommitmentsOfOlderRules(t *testing.T) {
-	f := must(os.Open("../../chain/samples/testdata/rules3.json.gz"))(t)
+	f := orFatal(os.Open("../../chain/samples/testdata/rules3.json.gz"))(t)
 	defer f.Close()
 	var old struct {
 		Cluster string
 		Leaves  [][]byte
 	}
-	must(0, json.NewDecoder(must(gzip.NewReader(f))(t)).Decode(&old))(t)
-	cluster := must(config.ParseCluster("cluster.yaml", []byte(old.Cluster)))(t)
+	orFatal(0, json.NewDecoder(orFatal(gzip.NewReader(f))(t)).Decode(&old))(t)
+	cluster := orFatal(config.ParseCluster("cluster.yaml", []byte(old.Cluster)))(t)
 	b := newBenchOn(t, fsmtest.Continue(t, cluster, old.Leaves))
 	b.Index = noIndex(t)
 	if err := b.updateIndex(t.Context()); err != nil || !b.caughtUp(b.l.State) {

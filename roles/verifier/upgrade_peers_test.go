@@ -16,7 +16,7 @@ import (
 // it can register a query, and the status lists an older server until that calls with this build.
 func TestOlderCallersAreNamed(t *testing.T) {
 	w := wardtest.Small(t, provision.Spec{})
-	v := must(Open(wardtest.Open(t, w.Written, "v1"), w.API, w.Raft, WithHeartbeat(50*time.Millisecond)))(t)
+	v := orFatal(Open(wardtest.Open(t, w.Written, "v1"), w.API, w.Raft, WithHeartbeat(50*time.Millisecond)))(t)
 	defer wardtest.Start(t, v.Run, &v.Ready)()
 	as := func(id string, rules uint64) *wire.VerifierClient {
 		n := wardtest.Open(t, w.Written, id)
@@ -38,13 +38,13 @@ func TestOlderCallersAreNamed(t *testing.T) {
 		t.Errorf("store the key of this build's querier: %v", err)
 	}
 	for client, want := range map[*wire.VerifierClient]string{old: updateThisMachine, current: "ok", as("op-1", 0): "ok"} {
-		if got := must(client.Status(ctx))(t).Health; got != want {
+		if got := orFatal(client.Status(ctx))(t).Health; got != want {
 			t.Errorf("health = %q, want %q", got, want)
 		}
 	}
 	for _, rules := range []uint64{0, fsm.Version} {
-		must(as("s1", rules).Checkpoint(ctx))(t)
-		if _, listed := must(current.Status(ctx))(t).Detail[wire.RulesKnown+" server/s1"]; listed != (rules == 0) {
+		orFatal(as("s1", rules).Checkpoint(ctx))(t)
+		if _, listed := orFatal(current.Status(ctx))(t).Detail[wire.RulesKnown+" server/s1"]; listed != (rules == 0) {
 			t.Errorf("a server that claims rules %d is listed as older: %t", rules, listed)
 		}
 	}

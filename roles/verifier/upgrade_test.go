@@ -207,7 +207,7 @@ func TestVerifiersApproveOnlyNewerRules(t *testing.T) {
 		"fewer verifiers":    {record.RosterBody{Seq: 1, Verifiers: b.l.VerifierList()[:3], F: new(uint64(0)), Q: new(uint64(2))}, wire.CodeStale},
 		"other proof keys":   {record.RosterBody{Seq: 1, Kind: record.RosterProofs, Manifest: []byte(strings.Repeat("k", 32))}, wire.CodeStale},
 	} {
-		_, err := b.approveRecord(t.Context(), "v2", record.TypeRoster, must(record.EncodeStrict(tt.body))(t))
+		_, err := b.approveRecord(t.Context(), "v2", record.TypeRoster, orFatal(record.EncodeStrict(tt.body))(t))
 		if wire.Code(err) != tt.code || (err == nil) != (tt.code == "") || lacksRules(err) != (tt.body.Rules > fsm.Version) {
 			t.Errorf("%s: %v, want code %q", name, err, tt.code)
 		}
@@ -221,9 +221,9 @@ func TestQueriesOfOlderBuildsEnd(t *testing.T) {
 		x.expectRules(fsm.TallyRules)
 		v1 := x.members[0].on.Load()
 		id, sent := x.answered(nil)
-		_, planErr := v1.planQuery(t.Context(), "querier/dr-a", must(record.Encode(x.query(id).Record))(t))
-		_, tallyErr := v1.approveRecord(t.Context(), "v4", record.TypeTally, must(record.EncodeStrict(record.TallyBody{QueryID: id}))(t))
-		_, endErr := v1.approveRecord(t.Context(), "v4", record.TypeEnd, must(record.EncodeStrict(record.EndBody{QueryID: id, List: record.Hash{1}}))(t))
+		_, planErr := v1.planQuery(t.Context(), "querier/dr-a", orFatal(record.Encode(x.query(id).Record))(t))
+		_, tallyErr := v1.approveRecord(t.Context(), "v4", record.TypeTally, orFatal(record.EncodeStrict(record.TallyBody{QueryID: id}))(t))
+		_, endErr := v1.approveRecord(t.Context(), "v4", record.TypeEnd, orFatal(record.EncodeStrict(record.EndBody{QueryID: id, List: record.Hash{1}}))(t))
 		_, ownErr := v1.collectApprovals(t.Context(), record.TypeTally, record.TallyBody{QueryID: id}, time.Second)
 		for what, err := range map[string]error{"plan": planErr, "answer": x.hand(sent[0], 0)[0], "TALLY": tallyErr, "END with a list": endErr, "own TALLY": ownErr} {
 			if e, ok := err.(*wire.Error); !ok || e.Text != chain.Updating+": v4 runs an older build" {
