@@ -185,7 +185,7 @@ policy:
   - {querier: %s, statistics: [mean], signals: [rr], cohorts: [ward-a], patients: [%s], min_cohort: 3, purpose: clinical}
 `, querier, strings.Join(patients, ", "))
 		b := made(t, l, PolicyChange{Document: []byte(document)}.body)
-		return slices.DeleteFunc(b.changes(l.State), func(line string) bool { return !strings.HasPrefix(line, "! GIVES") })
+		return slices.DeleteFunc(b.changes(l.State), func(line string) bool { return !strings.HasPrefix(line, "! DISCLOSES") })
 	}
 	four := []string{"p-0001", "p-0002", "p-0003", "p-0004"}
 	if got := propose("dr-a", four...); len(got) > 0 {
