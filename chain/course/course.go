@@ -1,13 +1,13 @@
-// Package course opens a patient's committed states to one doctor who may name her, and to
-// nobody else.
+// Package course encodes and encrypts a patient trend (the statistic "course"). A gateway opens one
+// patient's commitments, epoch by epoch, to a querier who may query that patient by name.
 //
-//	gateway    states of a window, notes, ECG ─Encode─▶ fixed size ─Seal─▶ her one-time key
-//	verifiers  accepted commitments ─▶ record.Chain ─┐ compared with the ANSWER's
-//	doctor     Open ─Decode─▶ states ─Chain─▶ the same?
+//	gateway    states, notes and ECG of a window ─Encode─▶ fixed size ─Seal─▶ querier's one-time key
+//	verifiers  accepted commitments ─▶ record.Chain, compared with the ANSWER's digest
+//	querier    Open ─Decode─▶ states ─Chain─▶ compared with the same digest
 //
-// There is nothing to prove beyond the commitments: each was proven to follow from the one
-// before it, and fixes the notes of its epoch, which fix its ECG. States are running totals, so
-// she also learns the sums since enrolment.
+// A course needs no further proof. Each commitment was proven to follow from the previous one, and
+// binds the notes of its epoch, which bind its ECG strip. The states are running totals, so the
+// querier also learns the patient's sums since enrolment.
 package course
 
 import (
@@ -26,25 +26,25 @@ import (
 // ErrDamaged reports bytes that Encode never writes.
 var ErrDamaged = errors.New("course is damaged")
 
-// Sizes depend on the length of the window and on whether ECG was asked for, as servers and
-// verifiers see them, and never on what was found.
+// Servers and verifiers see the size of an encrypted course. It therefore depends only on the
+// length of the window and on whether ECG was requested, and never on the findings.
 const (
-	firstSize = 1024 // bytes for the first state, whole
-	stateSize = 140  // for what one more adds, at most
+	firstSize = 1024 // bytes for the first state, in full
+	stateSize = 140  // maximum bytes for the difference to the next state
 
-	// nextSize has room for any state with any notes of version 2, and for three pauses more. Epochs
-	// share that room and what their states do not use.
+	// nextSize has room for any state with any notes of version 2, and for three more pauses.
+	// Epochs share that room and the bytes that their states do not use.
 	nextSize  = stateSize + 2 + strip.NotesSize + 3*7
 	stripSize = 2 + strip.MaxKept
 
-	// Before rules 6 a course had notes of version 1 only, and its strips shared their room.
+	// Before ledger protocol version 6 all notes had version 1, and strips shared their room.
 	nextSizeV1, stripSizeV1 = 216, 4096
 
-	// MaxStrips is how many strips of ECG a course has at most.
+	// MaxStrips is the maximum number of ECG strips in a course.
 	MaxStrips = 12
 )
 
-// Size is the length of what Encode makes of a window of so many epochs.
+// Size returns the length of an encoded course for a window with the given number of epochs.
 func Size(epochs int, ecg bool) int { return size(epochs, ecg, nextSize, stripSize) }
 
 func size(epochs int, ecg bool, perEpoch, perStrip int) int {
@@ -55,13 +55,14 @@ func size(epochs int, ecg bool, perEpoch, perStrip int) int {
 	return n
 }
 
-// Course is what a gateway opens of one patient.
+// Course holds the openings of one patient's commitments in a window, and selected ECG strips.
 type Course struct {
-	Points []Point  // the one before the window first; ascending
-	Strips [][]byte // of ECG, encoded, the most important one first
+	Points []Point  // ascending; the first precedes the window
+	Strips [][]byte // encoded ECG strips, the most important first
 }
 
-// Point is a state, and the notes that its Rho stands for. Without notes Rho is random.
+// Point is a committed state with the notes from which its blinding factor Rho is derived. Without
+// notes Rho is random.
 type Point struct {
 	zk.State
 	Notes strip.Opening
@@ -73,9 +74,9 @@ type Point struct {
 // Its sums still count them, and its events are never omitted.
 func (p Point) PausesOmitted() bool { return p.omitted || p.Notes.PausesOmitted() }
 
-func (p Point) noted() bool { return p.Notes.R != [16]byte{} }
+func (p Point) hasNotes() bool { return p.Notes.R != [16]byte{} }
 
-// Chain commits to the states again. The zero state, at enrolment, has no commitment.
+// Chain recomputes the commitments to the states. The zero state at enrolment has none.
 func (c Course) Chain() (chain record.Chain) {
 	for _, p := range c.Points {
 		if p.Epoch != 0 {
@@ -85,8 +86,8 @@ func (c Course) Chain() (chain record.Chain) {
 	return chain
 }
 
-// numbers lists what grows from state to state.
-func numbers(s *zk.State) []*uint64 {
+// counters returns pointers to the fields of a state that never decrease.
+func counters(s *zk.State) []*uint64 {
 	out := []*uint64{&s.LastTS, &s.N, &s.M, &s.NN50, &s.NIRR, &s.OBS, &s.REJ, &s.S1, &s.S2, &s.D2, &s.H1, &s.H2,
 		&s.Analysable, &s.Irregular, &s.Pauses}
 	for i := range s.Bins {
@@ -95,7 +96,8 @@ func numbers(s *zk.State) []*uint64 {
 	return out
 }
 
-// Decode is the inverse of Encode. Whether the states are those of the ledger, Chain tells.
+// Decode is the inverse of [Course.Encode]. The caller must compare [Course.Chain] with the ledger
+// to authenticate the states.
 func Decode(b []byte) (c Course, err error) {
 	if len(b) < firstSize || len(b) > Size(stat.MaxCourse, true) {
 		return c, fmt.Errorf("%w: %d bytes", ErrDamaged, len(b))
@@ -107,7 +109,7 @@ func Decode(b []byte) (c Course, err error) {
 		if i > 0 {
 			p.State = c.Points[i-1].State
 		}
-		if err := p.read(r, i > 0); err != nil {
+		if err := p.readDelta(r, i > 0); err != nil {
 			return Course{}, fmt.Errorf("%w: state %d: %w", ErrDamaged, i, err)
 		}
 	}
@@ -127,8 +129,8 @@ func Decode(b []byte) (c Course, err error) {
 	return c, nil
 }
 
-// read turns the state before into the next one.
-func (p *Point) read(r *bytes.Reader, later bool) error {
+// readDelta advances p, which holds the previous state, by the next encoded difference.
+func (p *Point) readDelta(r *bytes.Reader, later bool) error {
 	var err error
 	next := func() uint64 {
 		v, e := binary.ReadUvarint(r)
@@ -140,7 +142,7 @@ func (p *Point) read(r *bytes.Reader, later bool) error {
 		return errors.New("epoch or interval out of range")
 	}
 	p.Epoch, p.LastRR = p.Epoch+uint32(epoch), uint16(last)
-	for _, v := range numbers(&p.State) {
+	for _, v := range counters(&p.State) {
 		more := next()
 		if *v+more < *v {
 			return errors.New("a sum wraps")
@@ -164,14 +166,14 @@ func (p *Point) read(r *bytes.Reader, later bool) error {
 	return err
 }
 
-// Totals are the sums in a state, since enrolment.
+// Totals returns the sums since enrolment that a state holds.
 func Totals(s zk.State) stat.Totals {
 	return stat.Totals{N: s.N, S1: s.S1, S2: s.S2, M: s.M, D2: s.D2, NN50: s.NN50, NIRR: s.NIRR,
 		H1: s.H1, H2: s.H2, OBS: s.OBS, REJ: s.REJ, Bins: s.Bins,
 		Analysable: s.Analysable, Irregular: s.Irregular, Pauses: s.Pauses}
 }
 
-// StateOf is a state with these sums, which nobody has committed to.
+// StateOf returns an uncommitted state with the given sums.
 func StateOf(epoch uint32, t stat.Totals) zk.State {
 	return zk.State{Epoch: epoch, N: t.N, S1: t.S1, S2: t.S2, M: t.M, D2: t.D2, NN50: t.NN50, NIRR: t.NIRR,
 		H1: t.H1, H2: t.H2, OBS: t.OBS, REJ: t.REJ, Bins: t.Bins,

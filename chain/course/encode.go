@@ -16,9 +16,10 @@ const (
 	notesOmitted = 1
 )
 
-// Encode writes the state before a window of so many epochs and those in it: the first whole, of
-// the others what they add. All events and MaxStrips strips of a tape always fit. Lists of pauses
-// share the remaining room, and each list that does not fit is marked: see [Point.PausesOmitted].
+// Encode encodes a course for a window with the given number of epochs, padded to [Size]. It writes
+// the first state in full and the others as differences. All events and [MaxStrips] strips of a
+// [strip.Tape] always fit. Lists of pauses share the remaining room, and each list that does not
+// fit is marked; see [Point.PausesOmitted].
 func (c Course) Encode(epochs int, ecg bool) ([]byte, error) {
 	states, err := c.encodeStates()
 	if err != nil {
@@ -39,7 +40,7 @@ func (c Course) Encode(epochs int, ecg bool) ([]byte, error) {
 	}
 	size := Size(epochs, ecg)
 	for _, s := range c.Strips {
-		// Only an earlier build has left strips that may be too long, or notes that may be omitted.
+		// Only data stored by an earlier build can have oversized strips or omitted notes.
 		if i := c.pointOf(s); len(b)+2+len(s) <= size && (i < 0 || !points[i].omitted) {
 			b = append(binary.BigEndian.AppendUint16(b, uint16(len(s))), s...)
 		}
@@ -47,7 +48,7 @@ func (c Course) Encode(epochs int, ecg bool) ([]byte, error) {
 	return append(b, make([]byte, size-len(b))...), nil
 }
 
-// encodeStates returns what each state adds to the one before it.
+// encodeStates encodes the difference between each state and the previous one.
 func (c Course) encodeStates() (states [][]byte, err error) {
 	var before zk.State
 	for i, p := range c.Points {
@@ -55,8 +56,8 @@ func (c Course) encodeStates() (states [][]byte, err error) {
 			return nil, fmt.Errorf("encode course: epoch %d after %d", p.Epoch, before.Epoch)
 		}
 		b := binary.AppendUvarint(binary.AppendUvarint(nil, uint64(p.Epoch-before.Epoch)), uint64(p.LastRR))
-		old := numbers(&before)
-		for j, v := range numbers(&p.State) {
+		old := counters(&before)
+		for j, v := range counters(&p.State) {
 			if *v < *old[j] {
 				return nil, fmt.Errorf("encode course: a sum of epoch %d is below the one before", p.Epoch)
 			}
@@ -71,7 +72,7 @@ func (p Point) encodeNotes() []byte {
 	switch {
 	case p.omitted:
 		return append([]byte{notesOmitted}, p.Rho[:]...)
-	case !p.noted():
+	case !p.hasNotes():
 		return append([]byte{noNotes}, p.Rho[:]...)
 	}
 	notes := p.Notes.Encode()
@@ -88,7 +89,7 @@ func (c Course) fitPauses(room int) []Point {
 		for _, pause := range p.Notes.Notes.Pauses {
 			rank[i] = max(rank[i], int(pause.Ms))
 		}
-		if p.noted() && len(p.Notes.Notes.Pauses) > 0 {
+		if p.hasNotes() && len(p.Notes.Notes.Pauses) > 0 {
 			paused, points[i] = append(paused, i), p.withoutPauses()
 		}
 		room -= len(points[i].encodeNotes())

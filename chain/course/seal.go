@@ -9,8 +9,9 @@ import (
 	"statnet/stat"
 )
 
-// Courses are sealed by HPKE (RFC 9180) to a key that is made for one question: ML-KEM-768 with
-// X25519, so that what verifiers keep today stays closed to a quantum computer, too.
+// Courses are encrypted with HPKE (RFC 9180) to a one-time key of the query. The hybrid of
+// ML-KEM-768 and X25519 protects the ciphertexts that verifiers store today against a future
+// quantum computer.
 var (
 	kem  = hpke.MLKEM768X25519()
 	kdf  = hpke.HKDFSHA256()
@@ -20,26 +21,26 @@ var (
 const (
 	// PublicSize is the length of a public key.
 	PublicSize = 1216
-	// Overhead is what Seal adds: the encapsulated key and a tag.
+	// Overhead is the number of bytes that [Seal] adds: the encapsulated key and a tag.
 	Overhead = 1120 + 16
 )
 
-// SealedSize is the length of each part of an ANSWER to a question.
+// SealedSize returns the length of each part of an ANSWER to q.
 func SealedSize(q *record.Query) int {
-	question, _ := stat.ParseQuestion(q.Statistic, q.Params) // it was registered
+	question, _ := stat.ParseQuestion(q.Statistic, q.Params) // the state machine has validated it
 	return Size(int((q.To-q.From)/record.WindowGrain), question.ECG) + Overhead
 }
 
-// SealedSizeV1 is [SealedSize] for a query that was registered before rules 6.
+// SealedSizeV1 is [SealedSize] for a query that was registered before protocol version 6.
 func SealedSizeV1(q *record.Query) int {
-	question, _ := stat.ParseQuestion(q.Statistic, q.Params) // it was registered
+	question, _ := stat.ParseQuestion(q.Statistic, q.Params) // the state machine has validated it
 	return size(int((q.To-q.From)/record.WindowGrain), question.ECG, nextSizeV1, stripSizeV1) + Overhead
 }
 
-// Key opens what is sealed for one question.
+// Key is a querier's one-time key pair for the courses of one query.
 type Key struct{ private hpke.PrivateKey }
 
-// NewKey makes one.
+// NewKey generates a key pair.
 func NewKey() (*Key, error) {
 	k, err := kem.GenerateKey()
 	if err != nil {
@@ -57,13 +58,13 @@ func ParseKey(secret []byte) (*Key, error) {
 	return &Key{k}, nil
 }
 
-// Bytes is the secret key.
+// Bytes returns the secret key.
 func (k *Key) Bytes() ([]byte, error) { return k.private.Bytes() }
 
-// Public is what others seal to. QUERY names its SHA-256.
+// Public returns the public key, to which gateways encrypt. QUERY names its SHA-256.
 func (k *Key) Public() []byte { return k.private.PublicKey().Bytes() }
 
-// Of says which course is sealed: a gateway's, of one patient, for one question.
+// Of is the context to which an encrypted course is bound: its query, gateway and patient.
 type Of struct {
 	Query   record.Hash
 	Gateway string // "gateway/gw-1"
@@ -75,11 +76,11 @@ func (o Of) info() []byte {
 	return d[:]
 }
 
-// Seal closes a course for who has the secret half of a public key.
+// Seal encrypts an encoded course to a query's public key.
 func Seal(public, plain []byte, of Of) ([]byte, error) {
 	to, err := kem.NewPublicKey(public)
 	if err != nil {
-		return nil, fmt.Errorf("read the public key of a question: %w", err)
+		return nil, fmt.Errorf("read the public key of a query: %w", err)
 	}
 	sealed, err := hpke.Seal(to, kdf, aead, of.info(), plain)
 	if err != nil {

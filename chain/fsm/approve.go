@@ -7,11 +7,17 @@ import (
 	"statnet/config"
 )
 
-// Approvers lists who may approve a record of kind t now, with their keys, and
-// how many must: a quorum of verifiers a new list of verifiers (ROSTER kind 0), all of
-// them newer rules (kind 2), all servers and verifiers the keys of the proofs (kind 3),
-// operators members (kind 1), officers a POLICY, a quorum of verifiers a BATCH, TALLY or END.
-// A server's replacement (kind 4) needs several quorums: see [State.ReplacementQuorums].
+// Approvers returns the record keys, by path, of the parties that may approve a record of type t
+// now, and the number of approvals that it needs. kind matters only for a ROSTER.
+//
+//	BATCH, TALLY, END            a quorum of verifiers
+//	POLICY                       the configured number of officers
+//	ROSTER 0, verifiers          a quorum of verifiers
+//	ROSTER 1, members            the configured number of operators
+//	ROSTER 2, protocol version   every verifier
+//	ROSTER 3, proving keys       every server and verifier
+//
+// A server's replacement (kind 4) needs several quorums; see [State.ReplacementQuorums].
 func (s *State) Approvers(t record.Type, kind uint8) (keys map[string][32]byte, need int) {
 	r, keys := s.rules, map[string][32]byte{}
 	switch {
@@ -25,10 +31,10 @@ func (s *State) Approvers(t record.Type, kind uint8) (keys map[string][32]byte, 
 			keys[v] = r.keys[v]
 		}
 		if t == record.TypeRoster && kind == record.RosterRules {
-			return keys, r.n // one that cannot follow them cannot approve them
+			return keys, r.n // a build cannot approve a version that it does not support
 		}
 		return keys, r.q
-	case kind == record.RosterProofs: // each has added a secret to them
+	case kind == record.RosterProofs: // each has contributed to the trusted setup
 		for _, path := range slices.Concat(r.servers, r.verifiers) {
 			keys[path] = r.keys[path]
 		}
@@ -42,9 +48,9 @@ func (s *State) Approvers(t record.Type, kind uint8) (keys map[string][32]byte, 
 	return keys, r.cluster.Approvals.Operators
 }
 
-// CheckApprovals verifies approvals of a ROSTER or POLICY body, sorted by path,
-// and returns how many there are. keys are those of who may approve. It is also
-// how commands look at a proposal before it is submitted.
+// CheckApprovals verifies the approvals of a record's body and returns their number. They must be
+// sorted by path, and each must be by one of keys. Commands also use it to check a proposal before
+// they submit it.
 func CheckApprovals(origin string, t record.Type, body any, approvals []record.Approval, keys map[string][32]byte) (int, error) {
 	for i, a := range approvals {
 		if i > 0 && a.Path <= approvals[i-1].Path {
@@ -61,18 +67,18 @@ func CheckApprovals(origin string, t record.Type, body any, approvals []record.A
 	return len(approvals), nil
 }
 
-// approved wants the approvals that a record needs. Those of a record that only verifiers sign
-// are believed as its signature is: see Vouched.
-func (s *State) approved(t record.Type, kind uint8, body any, approvals []record.Approval) error {
-	if s.vouched && signedBy(t, record.RoleVerifier) {
+// requireApprovals refuses a record that lacks the approvals it needs. It skips the check for a
+// record that only verifiers sign if a checkpoint covers it; see [State.Vouched].
+func (s *State) requireApprovals(t record.Type, kind uint8, body any, approvals []record.Approval) error {
+	if s.checkpointed && signedOnlyBy(t, record.RoleVerifier) {
 		return nil
 	}
 	keys, need := s.Approvers(t, kind)
 	if b, ok := body.(record.RosterBody); ok && b.Size != 0 {
-		need = s.rules.q // who does not know rules 5 follows later
+		need = s.rules.q // the upgrade to version 5 needs only a quorum; see upgrade.go
 	}
 	if len(keys) == 0 {
-		return refuse(WrongRole, "%s: nobody may approve it: cluster.yaml names no officers", t)
+		return refuse(WrongRole, "%s: cannot be approved: cluster.yaml names no officers", t)
 	}
 	n, err := CheckApprovals(s.d.Origin, t, body, approvals, keys)
 	if err == nil && n < need {

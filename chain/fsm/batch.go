@@ -6,57 +6,59 @@ import (
 	"statnet/chain/record"
 )
 
-// Verifiers judge SAMPLEs and key shares first, and the ledger keeps one BATCH for many of
-// them. What was committed to is not in the state: verifiers keep all of it beside theirs, a
-// gateway its own patients', everybody else nothing.
+// Verifiers validate SAMPLEs and key shares off the ledger, and one BATCH records their decision on
+// many. The commitments themselves are not in the state. A verifier stores all of them in a
+// separate index, a gateway stores those of its own patients, and other nodes store none.
 //
 //	SAMPLE ─▶ verifiers: CheckSample, proofs ─▶ list ─▶ q approvals ─▶ BATCH
 //	ANSWER ─▶ verifiers: CheckAnswer
 
-// Commitments are those that were accepted.
+// Commitments is an index of the accepted commitments.
 type Commitments interface {
-	// Newest is the patient's newest one of an epoch before epoch that was accepted below
-	// leaf, of whatever part of the chain; the zero Link for none.
+	// Newest returns the patient's newest commitment to an epoch before epoch that was accepted
+	// below leaf, even if the chain was reset afterwards. It returns the zero [Link] if there is
+	// none.
 	Newest(p record.Pseudonym, epoch, leaf uint64) Link
 }
 
-// Refusal of a SAMPLE by a BATCH.
+// refusedSample records that a BATCH refused a SAMPLE.
 type refusedSample struct {
 	Leaf  uint64      `cbor:"Leaf"` // BATCH
 	Epoch uint64      `cbor:"Epoch"`
 	Code  record.Code `cbor:"Code"`
 }
 
-// Keep has the state read commitments from c. Step never asks c: it depends on the leaves
-// alone.
-func (s *State) Keep(c Commitments) { s.beside = c }
+// Keep sets the index from which the state reads commitments. [State.Step] never uses it, so the
+// state still depends on the leaves alone.
+func (s *State) Keep(c Commitments) { s.commitments = c }
 
-// LastBatch is the leaf of the newest BATCH, 0 if there is none.
+// LastBatch returns the leaf index of the newest BATCH, or 0 if there is none.
 func (s *State) LastBatch() uint64 { return s.d.LastBatch }
 
-// RefusedSample says whether BATCHes have refused a gateway's SAMPLE of an epoch that none
-// accepted, and why: with the newest refused one falls everything before it that is not
-// accepted.
+// RefusedSample reports whether a gateway's SAMPLE of an epoch was refused, and why. The caller
+// must know that no BATCH accepted it: the state has only the newest refusal, which also covers
+// every earlier epoch that was not accepted.
 func (s *State) RefusedSample(gateway string, epoch uint64) (record.Code, bool) {
 	r, ok := s.d.Refused[gateway]
 	return r.Code, ok && epoch <= r.Epoch
 }
 
-// batch takes note of SAMPLEs that a quorum of verifiers has accepted.
-func (s *State) batch(index uint64, b *record.Batch) (apply, error) {
+// validateBatch validates a BATCH, in which a quorum of verifiers decides on SAMPLEs and key
+// shares.
+func (s *State) validateBatch(index uint64, b *record.Batch) (effect, error) {
 	last := s.d.LastBatch
 	switch {
 	case !s.Proofs():
 		return nil, refuse(Unsupported, "BATCH: this cluster has no proofs")
-	case !s.follows(b.Body.Previous, last, index):
+	case !s.followsLast(b.Body.Previous, last, index):
 		return nil, refuse(Stale, "BATCH follows leaf %d, the last one is leaf %d", b.Body.Previous, last)
 	}
 	for _, j := range b.Body.Keys {
-		if _, share := s.keyProof(j.Leaf); share == nil {
-			return nil, refuse(Stale, "BATCH: leaf %d is no key share that waits for it", j.Leaf)
+		if _, share := s.pendingKeyProof(j.Leaf); share == nil {
+			return nil, refuse(Stale, "BATCH: leaf %d is not a pending key share", j.Leaf)
 		}
 	}
-	if err := s.approved(record.TypeBatch, 0, b.Body, b.Approvals); err != nil {
+	if err := s.requireApprovals(record.TypeBatch, 0, b.Body, b.Approvals); err != nil {
 		return nil, err
 	}
 	return func() bool {
@@ -65,14 +67,14 @@ func (s *State) batch(index uint64, b *record.Batch) (apply, error) {
 			s.d.Refused[r.Gateway] = refusedSample{Leaf: index, Epoch: r.Epoch, Code: r.Code}
 		}
 		for _, j := range b.Body.Keys {
-			s.judgeKey(index, j.Leaf, j.Code)
+			s.decideKeyShare(index, j.Leaf, j.Code)
 		}
 		return true
 	}, nil
 }
 
-// CheckSample holds a SAMPLE that is not logged to its signature, the roster and the time.
-// tip is what a patient's commitment must continue. Whether the proofs are valid is left.
+// CheckSample validates the signature, patients and time of a SAMPLE that is not on the ledger. tip
+// returns the commitment that a patient's chain must continue. The caller must verify the proofs.
 func (s *State) CheckSample(leaf []byte, nowMS uint64, tip func(record.Pseudonym) Link) (*Sample, error) {
 	e, err := record.Decode(leaf)
 	if err != nil {
@@ -80,9 +82,9 @@ func (s *State) CheckSample(leaf []byte, nowMS uint64, tip func(record.Pseudonym
 	}
 	p, ok := e.Payload.(*record.Sample)
 	if !ok {
-		return nil, refuse(Malformed, "%s by %s is no SAMPLE", e.Type, e.Signer)
+		return nil, refuse(Malformed, "%s by %s is not a SAMPLE", e.Type, e.Signer)
 	}
-	if err := s.authentic(e); err != nil {
+	if err := s.authenticate(e); err != nil {
 		return nil, err
 	}
 	if err := s.checkCommitments(e.Signer, p, max(nowMS, s.d.LedgerMS)); err != nil {
@@ -92,14 +94,14 @@ func (s *State) CheckSample(leaf []byte, nowMS uint64, tip func(record.Pseudonym
 		return nil, refuse(Malformed, "SAMPLE by %s: epoch %d follows epoch %d", e.Signer, p.Epoch, p.Previous)
 	}
 	x := &Sample{Gateway: e.Signer, Epoch: p.Epoch, Proofs: s.Manifest(), Record: p}
-	if x.Base, err = bases(e.Signer, p, tip); err != nil {
+	if x.Base, err = proofBases(e.Signer, p, tip); err != nil {
 		return nil, err
 	}
 	return x, nil
 }
 
-// bases lists what the proofs of a SAMPLE must start from.
-func bases(signer string, p *record.Sample, tip func(record.Pseudonym) Link) (out []Link, err error) {
+// proofBases returns, for each patient of a SAMPLE, the commitment from which the proof must start.
+func proofBases(signer string, p *record.Sample, tip func(record.Pseudonym) Link) (out []Link, err error) {
 	for i, c := range p.Patients {
 		t := tip(c.Patient)
 		if p.Epoch <= t.Epoch {
@@ -116,7 +118,8 @@ func bases(signer string, p *record.Sample, tip func(record.Pseudonym) Link) (ou
 	return out, nil
 }
 
-// CheckAnswer holds an ANSWER to what is committed, for who judges it: Step cannot.
+// CheckAnswer checks that an ANSWER opens the right commitments and states its omissions correctly.
+// Verifiers call it, because [State.Step] has no access to commitments.
 func (s *State) CheckAnswer(q *Query, gateway string, a *record.Answer) error {
 	if !q.Proven() || a.Declined() {
 		return nil
@@ -128,36 +131,37 @@ func (s *State) CheckAnswer(q *Query, gateway string, a *record.Answer) error {
 	if err != nil {
 		return err
 	}
-	omitted, anew := s.Missing(q, gateway, a.AllPatients())
-	if a.Omitted != omitted || !slices.Equal(a.Anew, anew) {
-		return refuse(Malformed, "ANSWER by %s: says that %d patients are omitted and %d began anew, there are %d and %d", gateway, a.Omitted, len(a.Anew), omitted, len(anew))
+	omitted, reset := s.Missing(q, gateway, a.AllPatients())
+	if a.Omitted != omitted || !slices.Equal(a.Anew, reset) {
+		return refuse(Malformed, "ANSWER by %s: states %d omitted patients and %d reset chains, want %d and %d", gateway, a.Omitted, len(a.Anew), omitted, len(reset))
 	}
 	return nil
 }
 
-// Missing is what an ANSWER about these patients must say of the rest: how many more of
-// the gateway's have commitments in the time that the question takes of them, and which of its
-// own began anew in it.
-func (s *State) Missing(q *Query, gateway string, in []record.Pseudonym) (omitted uint64, anew []record.Pseudonym) {
+// Missing returns the omissions that a gateway's ANSWER about the patients in must state. omitted
+// counts the gateway's other patients that have commitments in the queried time, and reset lists
+// the included patients whose chains were reset in it.
+func (s *State) Missing(q *Query, gateway string, in []record.Pseudonym) (omitted uint64, reset []record.Pseudonym) {
 	sorted := record.SortPseudonyms(slices.Clone(in))
 	held, _ := q.Held(gateway)
 	last := record.Pseudonym{}
-	for _, b := range s.Places(q, common(held, q.Patients)) {
-		if b.End.By != gateway || b.Patient == last { // another gateway's, or her second place
+	for _, b := range s.Places(q, intersect(held, q.Patients)) {
+		if b.End.By != gateway || b.Patient == last { // another gateway's patient, or a further span of the same one
 			continue
 		}
 		last = b.Patient
 		if !contains(sorted, b.Patient) {
 			omitted++
 		} else if b.Start.Leaf == 0 && b.End.First != 0 {
-			anew = append(anew, b.Patient)
+			reset = append(reset, b.Patient)
 		}
 	}
-	return omitted, anew
+	return omitted, reset
 }
 
-// inNewest is Accepted of the part of the chain that is the newest one below leaf.
-func (s *State) inNewest(p record.Pseudonym, epoch, leaf uint64) Link {
+// acceptedSinceReset is like [State.Accepted], but ignores commitments from before the chain's last
+// reset below leaf.
+func (s *State) acceptedSinceReset(p record.Pseudonym, epoch, leaf uint64) Link {
 	l := s.Accepted(p, epoch, leaf)
 	if l.First != s.Accepted(p, maxEpochNumber, leaf).First {
 		return Link{}
@@ -165,13 +169,14 @@ func (s *State) inNewest(p record.Pseudonym, epoch, leaf uint64) Link {
 	return l
 }
 
-func (s *State) boundIn(w record.Span, leaf uint64, p record.Pseudonym) Bound {
-	return Bound{Patient: p, Span: w, Start: s.inNewest(p, w.From/record.WindowGrain, leaf), End: s.inNewest(p, w.To/record.WindowGrain, leaf)}
+// boundOf returns the commitments that enclose a span of a patient's time, as accepted below leaf.
+func (s *State) boundOf(w record.Span, leaf uint64, p record.Pseudonym) Bound {
+	return Bound{Patient: p, Span: w, Start: s.acceptedSinceReset(p, w.From/record.WindowGrain, leaf), End: s.acceptedSinceReset(p, w.To/record.WindowGrain, leaf)}
 }
 
-// dataWithin keeps the patients of whom a recorded epoch in the window was committed to below
-// leaf.
-func (s *State) dataWithin(w record.Span, leaf uint64, patients []record.Pseudonym) []record.Pseudonym {
+// recordedIn returns the patients that have a commitment to a recorded epoch in the window,
+// accepted below leaf.
+func (s *State) recordedIn(w record.Span, leaf uint64, patients []record.Pseudonym) []record.Pseudonym {
 	return slices.DeleteFunc(slices.Clone(patients), func(p record.Pseudonym) bool {
 		return s.Accepted(p, w.From/record.WindowGrain, leaf).Epoch >= s.Accepted(p, w.To/record.WindowGrain, leaf).LastRecorded()
 	})

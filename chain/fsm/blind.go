@@ -7,7 +7,7 @@ import (
 )
 
 // Blind reports whether the recorded epochs in the query's sum are unknown: it has no proofs and
-// is older than [PresenceRules]. Disclosure control lets no later sum take a part of a blind result.
+// is older than [PresenceRules]. Disclosure control allows no later sum to split a blind result.
 func (q *Query) Blind() bool { return !q.Proven() && q.rules != nil && q.rules.version < PresenceRules }
 
 // BlindWindow reports whether a blind result restricts q, and returns the window of one query that
@@ -18,7 +18,7 @@ func (s *State) BlindWindow(q *record.Query) (window record.Span, restricts bool
 	window = record.Span{From: record.Always}
 	for i, old := range released {
 		w := old.Record.Window()
-		if !old.Blind() || w.From < s.d.ProofsFrom || len(common(old.in, patients)) == 0 || len(s.Unheld(old.in)) > 0 {
+		if !old.Blind() || w.From < s.d.ProofsFrom || len(intersect(old.included, patients)) == 0 || len(s.Unheld(old.included)) > 0 {
 			continue
 		}
 		if !slices.ContainsFunc(released[i+1:], old.coveredBy) {
@@ -38,8 +38,8 @@ func (q *Query) coveredBy(later *Query) bool {
 	if later.Blind() || !anyContains(Windows(later.Record), q.Record.Window()) {
 		return false
 	}
-	return !slices.ContainsFunc(q.in, func(p record.Pseudonym) bool {
-		return !contains(later.in, p) || !allWithin(q.Record.Spans(p), later.Record.Spans(p))
+	return !slices.ContainsFunc(q.included, func(p record.Pseudonym) bool {
+		return !contains(later.included, p) || !allWithin(q.Record.Spans(p), later.Record.Spans(p))
 	})
 }
 

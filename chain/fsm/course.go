@@ -8,43 +8,44 @@ import (
 	"statnet/stat"
 )
 
-// A course opens the committed states of named patients to the querier alone:
+// A course (patient trend) opens the commitments of named patients to the querier alone:
 //
-//	QUERY ─▶ answers, sealed to her one-time key ─▶ END with their list
+//	QUERY ─▶ answers, encrypted to the querier's one-time key ─▶ END with their list
 //
-// No sum is made, so there is no TALLY and no share, and it takes none of the key's openings. It
-// counts as known from QUERY on: one verifier could hand her what a gateway has sealed.
+// It has no sum, so it needs no TALLY and no threshold decryption, and does not count towards
+// [MaxOpenings]. It counts as released from QUERY on, because a single verifier could pass the
+// encrypted answers to the querier.
 
-// Course reports whether the question is one.
+// Course reports whether the query asks for a patient trend.
 func (q *Query) Course() bool { return q.Record.Statistic == string(stat.Course) }
 
-// course checks the window of a course and returns what it costs: one unit for each hour begun.
-func (g grant) course(q *record.Query) (units int, err error) {
+// courseCost validates a course and returns its cost in budget units: one for each started hour.
+func (g grant) courseCost(q *record.Query) (units int, err error) {
 	epochs := (q.To - q.From) / record.WindowGrain
 	switch {
 	case q.Cohort != "":
-		return 0, policy("P2", "a course is about named patients only")
+		return 0, refuseByPolicy("P2", "a course is about named patients only")
 	case epochs > stat.MaxCourse:
-		return 0, policy("P0", "a course of %d h: at most %d", epochs/12, stat.MaxCourse/12)
+		return 0, refuseByPolicy("P0", "a course of %d h: at most %d", epochs/12, stat.MaxCourse/12)
 	case g.Grain > config.DefaultGrain:
-		return 0, policy("P4", "a course shows every 5 minutes, and the policy allows multiples of %s only", g.Grain)
+		return 0, refuseByPolicy("P4", "a course shows every 5 minutes, and the policy allows multiples of %s only", g.Grain)
 	}
 	return int((epochs + 11) / 12), nil
 }
 
-// fineThen refuses a course of a time of which only hours are kept.
-func (s *State) fineThen(q *record.Query) error {
+// checkCourseAge refuses a course of a period for which gateways store only hourly sums.
+func (s *State) checkCourseAge(q *record.Query) error {
 	if q.Statistic == string(stat.Course) && s.Grain(q.From) > record.WindowGrain {
-		return policy("P4", "a course shows every 5 minutes, and what is more than %d days ago is kept by the hour", fineMS/dayMS)
+		return refuseByPolicy("P4", "a course shows every 5 minutes, and sums older than %d days are kept by the hour", fineRetentionMS/dayMS)
 	}
 	return nil
 }
 
-// Links are the commitments that a course opens of a patient: the newest one before the window,
-// the zero Link if there is none, and all in it, ascending. Of a chain that began again only the
-// newest part counts.
+// Links returns the commitments that a course opens for a patient, ascending. The first is the
+// newest one before the window, or the zero [Link]; the others lie in the window. Commitments from
+// before a reset of the chain are ignored.
 func (s *State) Links(q *Query, patient record.Pseudonym) (out []Link) {
-	b := s.boundIn(q.Record.Window(), q.Leaf, patient)
+	b := s.boundOf(q.Record.Window(), q.Leaf, patient)
 	for l := b.End; l.Epoch > b.Start.Epoch && l.First == b.End.First; l = s.Accepted(patient, l.Epoch, q.Leaf) {
 		out = append(out, l)
 	}
@@ -53,7 +54,7 @@ func (s *State) Links(q *Query, patient record.Pseudonym) (out []Link) {
 	return out
 }
 
-// ChainOf lists commitments as an ANSWER names them.
+// ChainOf encodes commitments in the form whose digest an ANSWER names.
 func ChainOf(links []Link) (c record.Chain) {
 	for _, l := range links {
 		if l.Leaf != 0 {
@@ -63,11 +64,11 @@ func ChainOf(links []Link) (c record.Chain) {
 	return c
 }
 
-// checkChains holds the parts of a course to what was accepted.
+// checkChains checks that each part of a course names the accepted commitments.
 func (s *State) checkChains(signer string, q *Query, a *record.Answer) error {
 	for i, p := range a.Parts {
 		if chain := ChainOf(s.Links(q, p.Patients[0])); p.Proof != chain.Digest() || p.ProofSize != uint64(len(chain)) {
-			return refuse(Malformed, "ANSWER by %s: part %d opens other states than those of its time that were accepted", signer, i)
+			return refuse(Malformed, "ANSWER by %s: part %d does not open the accepted commitments of the window", signer, i)
 		}
 	}
 	return nil

@@ -7,9 +7,9 @@ import (
 	"statnet/chain/record"
 )
 
-// Without proofs there are no commitments to say who recorded when, so an ANSWER declares it. A
-// TALLY names the list of ANSWERs by its digest, which makes that list the record of what its sum
-// contains. Declarations are trusted like the unproven sums themselves.
+// Without proofs there are no commitments that show a patient's recorded epochs, so an ANSWER
+// declares them. A TALLY names the list of ANSWERs by its digest, which makes that list the record
+// of its sum's content. Declarations are trusted like the unproven sums themselves.
 
 // Limits of declarations in bytes. They leave room for the rest of an ANSWER and of a list.
 const (
@@ -26,8 +26,8 @@ func (q *Query) MaxDeclared() int {
 	return min(maxDeclaredInAnswer, maxDeclaredInList/max(len(q.Asked), 1))
 }
 
-// checkDeclared wants declarations exactly where the query does, each within the time that the
-// query takes of its patient.
+// checkDeclared checks that an answer has declarations exactly if the query needs them, and that
+// each lies within the time that the query covers for its patient.
 func (q *Query) checkDeclared(signer string, a *record.Answer) error {
 	if declares := len(a.Recorded) > 0; declares != q.Declares() {
 		return refuse(Malformed, "ANSWER by %s: declares recorded epochs: %t, want %t", signer, declares, q.Declares())
@@ -37,7 +37,7 @@ func (q *Query) checkDeclared(signer string, a *record.Answer) error {
 	}
 	for p, epochs := range a.Declared() {
 		if !allWithin(epochs.Spans(), q.Record.Spans(p)) {
-			return refuse(Malformed, "ANSWER by %s: declares epochs that the query does not take", signer)
+			return refuse(Malformed, "ANSWER by %s: declares epochs that the query does not cover", signer)
 		}
 	}
 	return nil

@@ -5,19 +5,19 @@ import (
 	"statnet/config"
 )
 
-// Labelled and Be64 are exported for tests against known answers, Canonical for a commitment known elsewhere.
+// These functions are exported for known-answer tests.
 var (
-	Canonical = canonical
-	Labelled  = labelled
+	Canonical = isFieldElement
+	Labelled  = labelledHash
 	Be64      = be64
 )
 
-// Allowed decides a question by the policy of cluster.yaml alone, without a ledger.
+// Allowed checks a query against the policy of cluster.yaml alone, without a ledger.
 func Allowed(cluster *config.Cluster, querier string, q *record.Query) (Plan, error) {
-	return newRules(cluster, nil).decide(querier, q, nil)
+	return newRules(cluster, nil).authorise(querier, q, nil)
 }
 
-// AtLeaf is the question of a leaf, or nil.
+// AtLeaf returns the query registered at a leaf index, or nil.
 func (s *State) AtLeaf(leaf uint64) *Query {
 	for _, q := range s.d.Queries {
 		if q.Leaf == leaf {

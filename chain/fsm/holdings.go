@@ -130,7 +130,7 @@ func (h History) timeAt(leaf func(uint64) ([]byte, error), index uint64) (time.T
 	return time.Time{}, nil
 }
 
-// timeOfCut returns the (f+1)-th smallest claim, as [State.cut] does.
+// timeOfCut returns the (f+1)-th smallest claim, as [State.validateCut] does.
 func (h History) timeOfCut(c *record.Cut, index uint64) time.Time {
 	f := uint64(0)
 	for _, r := range h.rosters {
@@ -146,7 +146,7 @@ func (h History) timeOfCut(c *record.Cut, index uint64) time.Time {
 	return time.Unix(int64(times[f]/1000), 0).UTC()
 }
 
-// updateHoldings ends the periods that the cluster no longer has, and begins its new ones.
+// updateHoldings ends the periods that the cluster no longer has and starts its new ones.
 func updateHoldings(all map[string][]Holding, c *config.Cluster, index uint64, at time.Time) {
 	now := map[string]Holding{}
 	for _, g := range c.Gateways {

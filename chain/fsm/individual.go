@@ -8,10 +8,10 @@ import (
 	"statnet/stat"
 )
 
-// individualLevel returns plan marked as Individual if the querier could ask the same of each of
-// its patients by name, and plan itself otherwise. Patients for whom no gateway answers are in no
-// sum and are ignored. The stricter limits of the cohort's rule and the naming rules apply.
-func (r *rules) individualLevel(querier string, question stat.Question, q *record.Query, patients []record.Pseudonym, plan Plan) Plan {
+// markIndividualLevel returns plan marked as Individual if the querier could run the same query on
+// each of its patients by name, and plan unchanged otherwise. Patients that no gateway holds are in
+// no sum and are ignored. The stricter limits of the cohort's rule and the naming rules apply.
+func (r *rules) markIndividualLevel(querier string, question stat.Question, q *record.Query, patients []record.Pseudonym, plan Plan) Plan {
 	if r.version < PresenceRules || q.Purpose != clinical {
 		return plan
 	}

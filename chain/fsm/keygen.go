@@ -10,11 +10,11 @@ import (
 	"statnet/chain/record"
 )
 
-// KeygenTimeoutMS is the ledger time after which a key generation that is still
-// being generated may be superseded by the next one.
+// KeygenTimeoutMS is the ledger time after which an unfinished key generation may be superseded by
+// the next one.
 const KeygenTimeoutMS = 120_000
 
-// Status of a key generation.
+// Status is the status of a key generation.
 type Status uint8
 
 // Statuses. A newer active generation replaces an older one for new queries only.
@@ -25,22 +25,24 @@ const (
 	KeyRetired // was active until one of its servers was replaced
 )
 
-// Entry is a digest and the leaf that says it.
+// Entry is a digest with the index of the leaf that logged it.
 type Entry struct {
 	Leaf   uint64      `cbor:"Leaf"`
 	Digest record.Hash `cbor:"Digest"`
 }
 
-// Key is the generation of one collective key and its use.
+// Key is the state of one run of the distributed key generation, and the use of the collective key
+// that it produced.
 type Key struct {
 	Generation uint64      `cbor:"Generation"`
 	StartedMS  uint64      `cbor:"StartedMS"` // ledger time of its first record
 	Status     Status      `cbor:"Status"`
-	Reason     string      `cbor:"Reason"` // if KeyAborted or KeyRetired
-	Proofs     record.Hash `cbor:"Proofs"` // manifest of the keys of its proofs; the zero hash: it has none
+	Reason     string      `cbor:"Reason"` // if KeyAborted or KeyRetired; its wording is part of the state digest
+	Proofs     record.Hash `cbor:"Proofs"` // manifest of the proving keys, or zero without proofs
 
-	// Servers are the key's holders in roster order; shared, do not change. They are absent from a
-	// key that began before rules 6 until a server is replaced: they are those of cluster.yaml.
+	// Servers are the key's holders in roster order. Callers must not modify the slice. For a key
+	// from before protocol version 6 it is nil until a server is replaced, and the holders are the
+	// servers of cluster.yaml.
 	Servers []record.Member `cbor:"Servers,omitempty"`
 
 	Commits    map[string]Entry             `cbor:"Commits"`    // round 1, by server
@@ -49,9 +51,9 @@ type Key struct {
 	Keys       map[uint16]Entry             `cbor:"Keys"`       // round 4: digests of key contributions, by sub-key set
 	Confirms   map[uint16]map[string]uint64 `cbor:"Confirms"`   // round 5: leaf, by sub-key set and member
 	KeyProofs  map[uint16]*KeyProof         `cbor:"KeyProofs"`  // round 4 with proofs, by sub-key set; empty without
-	Leaves     []uint64                     `cbor:"Leaves"`     // all of them, and the BATCHes that accepted the proofs, ascending
-	ActiveLeaf uint64                       `cbor:"ActiveLeaf"` // the last CONFIRM or BATCH that it took; QUERY names it
-	Reserved   uint64                       `cbor:"Reserved"`   // openings made or promised, of MaxOpenings
+	Leaves     []uint64                     `cbor:"Leaves"`     // its KEYGENs and the BATCHes that accepted the proofs, ascending
+	ActiveLeaf uint64                       `cbor:"ActiveLeaf"` // the CONFIRM or BATCH that activated it; QUERY names it
+	Reserved   uint64                       `cbor:"Reserved"`   // decryptions made or reserved, up to [MaxOpenings]
 }
 
 func (k *Key) clone() *Key {
@@ -80,7 +82,7 @@ func (s *State) Key(generation uint64) (*Key, bool) {
 	return k.clone(), true
 }
 
-// LatestKey returns a copy of the newest key generation begun, active or not.
+// LatestKey returns a copy of the key generation that started last, whatever its status.
 func (s *State) LatestKey() (*Key, bool) { return s.Key(s.d.Latest) }
 
 // CurrentKey returns a copy of the newest active key generation: the one that a
@@ -102,30 +104,29 @@ func (s *State) currentKey() *Key {
 	return nil
 }
 
-// NextKeyGeneration is the number of the next key generation, and whether a server may
-// begin it now with a round 1 record: none is running, or the running one is out of
-// time.
+// NextKeyGeneration returns the number of the next key generation, and reports whether a server may
+// start it now with a record of round 1: none is running, or the running one has timed out.
 func (s *State) NextKeyGeneration() (uint64, bool) {
 	k := s.d.Keygens[s.d.Latest]
 	return s.d.Latest + 1, k == nil || k.Status != KeyRunning || s.d.LedgerMS >= k.StartedMS+KeygenTimeoutMS
 }
 
-// SubKeySets lists the sets of servers that share a sub-key, as masks (bit i-1
+// SubKeySets returns the sets of servers that share a sub-key, as masks (bit i-1
 // is server i in roster order), in lexicographic order.
 func (s *State) SubKeySets() []uint16 { return slices.Clone(s.rules.sets) }
 
-// Verifiers lists verifier paths in roster order.
+// Verifiers returns the verifiers' paths in roster order.
 func (s *State) Verifiers() []string { return slices.Clone(s.rules.verifiers) }
 
-// keygen logs one record of a key generation. A round opens only when all records of
-// the one before are in, so nobody can choose its part after seeing another's.
-func (s *State) keygen(index uint64, signer string, p *record.KeyGen) (apply, error) {
+// validateKeygen validates one record of the distributed key generation. A round opens only when
+// the previous one is complete, so no server can choose its contribution after seeing another's.
+func (s *State) validateKeygen(index uint64, signer string, p *record.KeyGen) (effect, error) {
 	if p.Set != 0 && !slices.Contains(s.rules.sets, p.Set) {
 		return nil, refuse(Malformed, "KEYGEN by %s: %#x is not a sub-key set", signer, p.Set)
 	}
 	k := s.d.Keygens[p.Epoch]
 	if k == nil {
-		return s.beginKeygen(index, signer, p)
+		return s.validateKeygenStart(index, signer, p)
 	}
 	if p.Round == record.RoundKey {
 		if err := checkProof(k.Proven(), "KEYGEN", signer, p.Proof, p.ProofSize, record.ProofSize); err != nil {
@@ -135,7 +136,7 @@ func (s *State) keygen(index uint64, signer string, p *record.KeyGen) (apply, er
 	if k.Status != KeyRunning || p.Epoch != s.d.Latest {
 		return nil, refuse(Late, "KEYGEN by %s: key generation %d is not running", signer, p.Epoch)
 	}
-	step, err := s.keygenStep(index, signer, k, p)
+	step, err := s.validateKeygenRound(index, signer, k, p)
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +147,7 @@ func (s *State) keygen(index uint64, signer string, p *record.KeyGen) (apply, er
 	}, nil
 }
 
-func (s *State) beginKeygen(index uint64, signer string, p *record.KeyGen) (apply, error) {
+func (s *State) validateKeygenStart(index uint64, signer string, p *record.KeyGen) (effect, error) {
 	next, ok := s.NextKeyGeneration()
 	switch {
 	case !ok && !s.replay:
@@ -173,12 +174,12 @@ func (s *State) beginKeygen(index uint64, signer string, p *record.KeyGen) (appl
 	}, nil
 }
 
-// keygenStep checks one record of a running key generation and returns its effect.
-func (s *State) keygenStep(index uint64, signer string, k *Key, p *record.KeyGen) (func(), error) {
+// validateKeygenRound checks one record of a running key generation and returns its effect.
+func (s *State) validateKeygenRound(index uint64, signer string, k *Key, p *record.KeyGen) (func(), error) {
 	if p.Round == record.RoundConfirm || p.Round == record.RoundComplaint {
-		return s.memberStep(index, signer, k, p)
+		return s.validateConfirmation(index, signer, k, p)
 	}
-	if err := s.roundOpen(signer, k, p.Round); err != nil {
+	if err := s.checkRoundOpen(signer, k, p.Round); err != nil {
 		return nil, err
 	}
 	entry := Entry{Leaf: index, Digest: p.Digest}
@@ -191,7 +192,7 @@ func (s *State) keygenStep(index uint64, signer string, k *Key, p *record.KeyGen
 		}
 		return func() { k.Nonces[signer] = entry }, nil
 	case record.RoundKeyCommit:
-		return func() { k.KeyCommits[p.Set] = entry }, s.dealerOnly(signer, p)
+		return func() { k.KeyCommits[p.Set] = entry }, s.checkDealer(signer, p)
 	}
 	for set, other := range k.Keys {
 		if other.Digest == p.Digest {
@@ -203,15 +204,16 @@ func (s *State) keygenStep(index uint64, signer string, k *Key, p *record.KeyGen
 		if k.Proven() {
 			k.KeyProofs[p.Set] = &KeyProof{Leaf: index, Proof: p.Proof}
 		}
-	}, s.dealerOnly(signer, p)
+	}, s.checkDealer(signer, p)
 }
 
-// memberStep is keygenStep for what a member of a set says about its dealer's key.
-func (s *State) memberStep(index uint64, signer string, k *Key, p *record.KeyGen) (func(), error) {
+// validateConfirmation validates a set member's confirmation of, or complaint about, its dealer's
+// key share.
+func (s *State) validateConfirmation(index uint64, signer string, k *Key, p *record.KeyGen) (func(), error) {
 	if !slices.Contains(s.rules.members(p.Set), signer) {
 		return nil, refuse(WrongRole, "KEYGEN by %s, which is not in set %#x", signer, p.Set)
 	}
-	if err := s.roundOpen(signer, k, p.Round); err != nil {
+	if err := s.checkRoundOpen(signer, k, p.Round); err != nil {
 		return nil, err
 	}
 	if p.Round == record.RoundComplaint {
@@ -220,19 +222,19 @@ func (s *State) memberStep(index uint64, signer string, k *Key, p *record.KeyGen
 		}, nil
 	}
 	if p.Digest != k.Keys[p.Set].Digest {
-		return nil, refuse(Malformed, "KEYGEN by %s: confirms another key than leaf %d", signer, k.Keys[p.Set].Leaf)
+		return nil, refuse(Malformed, "KEYGEN by %s: confirms a key that differs from leaf %d", signer, k.Keys[p.Set].Leaf)
 	}
 	return func() {
 		if k.Confirms[p.Set] == nil {
 			k.Confirms[p.Set] = map[string]uint64{}
 		}
 		k.Confirms[p.Set][signer] = index
-		s.activate(index, k)
+		s.activateIfComplete(index, k)
 	}, nil
 }
 
-// roundOpen refuses a record while one of the round before is missing.
-func (s *State) roundOpen(signer string, k *Key, round uint8) error {
+// checkRoundOpen refuses a record while the previous round is incomplete.
+func (s *State) checkRoundOpen(signer string, k *Key, round uint8) error {
 	open := true
 	switch round {
 	case record.RoundNonce:
@@ -245,27 +247,27 @@ func (s *State) roundOpen(signer string, k *Key, round uint8) error {
 		open = len(k.Keys) == len(s.rules.sets)
 	}
 	if !open {
-		return refuse(WrongPhase, "KEYGEN by %s: round %d before all of the round before", signer, round)
+		return refuse(WrongPhase, "KEYGEN by %s: round %d before the previous round is complete", signer, round)
 	}
 	return nil
 }
 
-func (s *State) dealerOnly(signer string, p *record.KeyGen) error {
+func (s *State) checkDealer(signer string, p *record.KeyGen) error {
 	if dealer := s.rules.members(p.Set)[0]; dealer != signer {
 		return refuse(WrongRole, "KEYGEN by %s: the dealer of set %#x is %s", signer, p.Set, dealer)
 	}
 	return nil
 }
 
-// nonceCommitment is H("statnet/v1/crs-commit"; params id, key generation, i, r_i).
+// nonceCommitment returns H("statnet/v1/crs-commit"; params id, key generation, i, r_i).
 func (s *State) nonceCommitment(generation uint64, server string, nonce record.Hash) record.Hash {
 	i := uint64(slices.Index(s.rules.servers, server) + 1)
-	return labelled("statnet/v1/crs-commit", s.rules.cluster.Params, be64(generation), be64(i), nonce[:])
+	return labelledHash("statnet/v1/crs-commit", s.rules.cluster.Params, be64(generation), be64(i), nonce[:])
 }
 
-// labelled is H(label; x1, x2, ...): one length byte before the label, four
-// before each part, so that no two lists of parts have the same bytes.
-func labelled(label string, parts ...[]byte) record.Hash {
+// labelledHash returns the domain-separated hash H(label; x1, x2, ...). One length byte precedes
+// the label and four precede each part, so the encoding is unambiguous.
+func labelledHash(label string, parts ...[]byte) record.Hash {
 	b := append([]byte{byte(len(label))}, label...)
 	for _, p := range parts {
 		b = binary.BigEndian.AppendUint32(b, uint32(len(p)))

@@ -8,12 +8,13 @@ import (
 	"statnet/chain/record"
 )
 
-// KeyProof is a KEYGEN of round 4 with its proof, and what became of it.
+// KeyProof tracks the verifiers' decision on the proof of a key share, which is a KEYGEN of round
+// 4.
 type KeyProof struct {
 	Leaf     uint64      `cbor:"Leaf"`
 	Proof    record.Hash `cbor:"Proof"`
 	Decision Decision    `cbor:"Decision"`
-	Votes    []string    `cbor:"Votes,omitempty"` // before rules 5: verifiers who have called it valid
+	Votes    []string    `cbor:"Votes,omitempty"` // before version 5: verifiers that voted it valid
 }
 
 // PendingKeys returns the number of the key generation that is running and copies of
@@ -32,8 +33,8 @@ func (s *State) PendingKeys() (generation uint64, keys []*KeyProof) {
 	return k.Generation, keys
 }
 
-// keyProof finds the undecided key share of a leaf.
-func (s *State) keyProof(leaf uint64) (*Key, *KeyProof) {
+// pendingKeyProof returns the undecided key share at a leaf index with its key generation, or nils.
+func (s *State) pendingKeyProof(leaf uint64) (*Key, *KeyProof) {
 	k := s.d.Keygens[s.d.Latest]
 	if k == nil || k.Status != KeyRunning {
 		return nil, nil
@@ -46,11 +47,11 @@ func (s *State) keyProof(leaf uint64) (*Key, *KeyProof) {
 	return nil, nil
 }
 
-// judgeKey takes a quorum's word on a key share; a rejected one aborts its key generation.
-func (s *State) judgeKey(index, leaf uint64, c record.Code) {
-	k, p := s.keyProof(leaf)
+// decideKeyShare applies a quorum's decision on a key share. A rejection aborts the key generation.
+func (s *State) decideKeyShare(index, leaf uint64, c record.Code) {
+	k, p := s.pendingKeyProof(leaf)
 	if p == nil {
-		return // one before it has aborted the key generation
+		return // an earlier rejection has aborted the key generation
 	}
 	if !slices.Contains(k.Leaves, index) {
 		k.Leaves = append(k.Leaves, index)
@@ -61,12 +62,12 @@ func (s *State) judgeKey(index, leaf uint64, c record.Code) {
 		return
 	}
 	p.Decision = Accepted
-	s.activate(index, k)
+	s.activateIfComplete(index, k)
 }
 
-// activate makes a key generation active once every member of every set has
-// recomputed its part and, with proofs, every part's proof is accepted.
-func (s *State) activate(index uint64, k *Key) {
+// activateIfComplete activates a key generation once every member of every set has confirmed its
+// sub-key and, with proofs, every sub-key's proof is accepted.
+func (s *State) activateIfComplete(index uint64, k *Key) {
 	for _, set := range s.rules.sets {
 		if len(k.Confirms[set]) < len(s.rules.members(set)) {
 			return

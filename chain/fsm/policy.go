@@ -9,7 +9,7 @@ import (
 	"statnet/config"
 )
 
-// PolicyEntry is the policy document in force.
+// PolicyEntry identifies a policy document and the period in which it applies.
 type PolicyEntry struct {
 	Leaf uint64 `cbor:"Leaf"` // of its POLICY record; 0 is cluster.yaml's own policy
 	Seq  uint64 `cbor:"Seq"`
@@ -17,21 +17,21 @@ type PolicyEntry struct {
 	To   uint64 `cbor:"To"`   // Unix seconds; 0 = open end
 }
 
-// Policy is the policy in force. QUERY key 13 names its leaf.
+// Policy returns the policy in force. QUERY key 13 names its leaf.
 func (s *State) Policy() PolicyEntry { return s.d.Policy }
 
-// policyRecord puts a new policy document in the place of the old one. Queries
-// registered before keep theirs.
-func (s *State) policyRecord(index uint64, p *record.Policy) (apply, error) {
+// validatePolicy validates a POLICY, which replaces the policy document. Queries that are already
+// registered keep the old one.
+func (s *State) validatePolicy(index uint64, p *record.Policy) (effect, error) {
 	b := &p.Body
 	last := s.d.Policy.Seq
 	switch {
 	case b.Seq <= last || b.Seq != last+1 && !s.replay:
 		return nil, refuse(Stale, "POLICY: seq %d, the next one is %d", b.Seq, last+1)
-	case s.waiting != nil:
-		return nil, refuse(WrongPhase, "POLICY: the ROSTER of leaf %d is not in force yet", s.newest().Leaf)
+	case s.pending != nil:
+		return nil, refuse(WrongPhase, "POLICY: the ROSTER of leaf %d is not in force yet", s.newestRoster().Leaf)
 	}
-	if err := s.approved(record.TypePolicy, 0, *b, p.Approvals); err != nil {
+	if err := s.requireApprovals(record.TypePolicy, 0, *b, p.Approvals); err != nil {
 		return nil, err
 	}
 	doc, next, err := s.checkPolicy(index, b)
@@ -42,14 +42,14 @@ func (s *State) policyRecord(index uint64, p *record.Policy) (apply, error) {
 		s.d.Policies = append(s.d.Policies, s.d.Policy)
 		s.d.Policy = PolicyEntry{Leaf: index, Seq: b.Seq, From: b.From, To: b.To}
 		s.doc = doc
-		s.install(s.base, next)
-		s.d.follow(next, b.From)
+		s.installRules(s.base, next)
+		s.d.updateMemberships(next, b.From)
 		return true
 	}, nil
 }
 
-// CheckPolicy is what Step would say about a POLICY's contents now, approvals
-// and sequence number apart: for those who are about to approve it.
+// CheckPolicy validates the content of a POLICY as [State.Step] would now, except for approvals and
+// sequence number. Approvers call it before they sign.
 func (s *State) CheckPolicy(b *record.PolicyBody) error {
 	_, _, err := s.checkPolicy(s.d.Size, b)
 	return err
@@ -70,53 +70,52 @@ func (s *State) checkPolicy(index uint64, b *record.PolicyBody) (*config.Documen
 	switch {
 	case b.To != 0 && b.To <= b.From:
 		return nil, nil, refuse(Malformed, "POLICY: ends at %d s, before it begins at %d s", b.To, b.From)
-	case !s.older() && b.From < s.d.Policy.From:
-		return nil, nil, refuse(Stale, "POLICY: begins at %s, before the one in force, of %s", second(b.From), second(s.d.Policy.From))
-	// An excerpt of a ledger may lack the CUTs that say what time it is.
+	case !s.isLegacy() && b.From < s.d.Policy.From:
+		return nil, nil, refuse(Stale, "POLICY: begins at %s, before the one in force, of %s", formatUnix(b.From), formatUnix(s.d.Policy.From))
+	// An excerpt of a ledger may lack the CUTs that set the time.
 	case !s.replay && b.From > now:
-		return nil, nil, refuse(Stale, "POLICY: begins at %s, ledger time is %s; submit it then", second(b.From), second(now))
+		return nil, nil, refuse(Stale, "POLICY: begins at %s, ledger time is %s; submit it then", formatUnix(b.From), formatUnix(now))
 	case !s.replay && b.To != 0 && b.To <= now:
-		return nil, nil, refuse(Late, "POLICY: ended at %s, ledger time is %s", second(b.To), second(now))
+		return nil, nil, refuse(Late, "POLICY: ended at %s, ledger time is %s", formatUnix(b.To), formatUnix(now))
 	}
 	doc, err := config.ParseDocument("policy.yaml", b.Document)
 	if err != nil {
 		return nil, nil, refuse(Malformed, "POLICY: %v", oneLine(err))
 	}
-	next, err := s.rebuild(s.base, doc, index, s.d.Suspended)
+	next, err := s.deriveRules(s.base, doc, index, s.d.Suspended)
 	return doc, next, err
 }
 
-func second(s uint64) string { return time.Unix(int64(s), 0).UTC().Format(time.RFC3339) } // record bounds it
+func formatUnix(s uint64) string { return time.Unix(int64(s), 0).UTC().Format(time.RFC3339) } // package record bounds s
 
-// Allowed decides a question by the policy in force and by what the querier has
-// asked before, as Step would now. It does not check signatures, times or keys.
+// Allowed checks a query against the policy in force and the querier's earlier queries, as
+// [State.Step] would now. It does not check signatures, deadlines or keys.
 func (s *State) Allowed(querier string, q *record.Query) (Plan, error) {
 	if p := s.d.Policy; p.To != 0 && s.d.LedgerMS >= p.To*1000 {
-		return Plan{}, policy("P1", "the policy of leaf %d ended at %s", p.Leaf, second(p.To))
+		return Plan{}, refuseByPolicy("P1", "the policy of leaf %d ended at %s", p.Leaf, formatUnix(p.To))
 	}
-	if err := errors.Join(s.knowsRhythm(q), s.onGrain(q), s.fineThen(q), s.provenThen(q)); err != nil {
+	if err := errors.Join(s.checkRhythmProvable(q), s.checkHourlyEdges(q), s.checkCourseAge(q), s.checkWindowProvable(q)); err != nil {
 		return Plan{}, err
 	}
-	plan, err := s.rules.decide(querier, q, s.PatientsOf(q))
+	plan, err := s.rules.authorise(querier, q, s.PatientsOf(q))
 	if err != nil {
 		return Plan{}, err
 	}
 	return plan, s.checkRepeats(querier, q, plan)
 }
 
-// PlanFor decides a registered query once more, as a server or gateway does before
-// it acts: by the rules at QUERY's leaf and, as long as no POLICY record has
-// replaced its policy, by the node's own cluster.yaml, so that no quorum of
-// verifiers can widen what its operator agreed to. Of every limit the stricter
-// counts.
+// PlanFor authorises a registered query again, as a server or gateway does before it acts. It
+// applies the policy at the QUERY's leaf and, unless a POLICY record has replaced the initial
+// policy, also the node's own cluster.yaml. A quorum of verifiers therefore cannot widen the policy
+// to which the node's operator agreed. The stricter of each limit applies.
 //
-// Patients, gateways and PartSize are the ledger's: proofs and other nodes rest on
-// them, and an answer cut in another way would be refused.
+// Patients, gateways and PartSize come from the ledger, because proofs and other nodes depend on
+// them: an answer with different parts would be refused.
 func (q *Query) PlanFor(own *config.Cluster) (Plan, error) {
 	if q.rules == nil {
-		return Plan{}, refuse(Stale, "query is of no ledger")
+		return Plan{}, refuse(Stale, "query is not registered on a ledger")
 	}
-	plan, err := q.rules.decide(q.Querier, q.Record, q.Patients)
+	plan, err := q.rules.authorise(q.Querier, q.Record, q.Patients)
 	if err != nil || q.Record.PolicyLeaf != 0 {
 		return plan, err
 	}
@@ -124,7 +123,7 @@ func (q *Query) PlanFor(own *config.Cluster) (Plan, error) {
 	if rules.cluster != own {
 		rules = newRules(own, nil)
 	}
-	mine, err := rules.decide(q.Querier, q.Record, nil)
+	mine, err := rules.authorise(q.Querier, q.Record, nil)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -135,9 +134,8 @@ func (q *Query) PlanFor(own *config.Cluster) (Plan, error) {
 	return plan, nil
 }
 
-// Held lists the patients of a gateway by the roster and policy at QUERY's leaf,
-// sorted, and the server that adds its answers: "server/s1". Nothing, if it had
-// no part in the cluster then.
+// Held returns a gateway's patients, sorted, and the path of its home server, according to the
+// roster and policy at the QUERY's leaf. Both are empty if the gateway was not a member then.
 func (q *Query) Held(gateway string) (patients []record.Pseudonym, home string) {
 	if q.rules == nil {
 		return nil, ""
@@ -145,8 +143,8 @@ func (q *Query) Held(gateway string) (patients []record.Pseudonym, home string) 
 	return slices.Clone(q.rules.patients[gateway]), q.rules.homeServer[gateway]
 }
 
-// checkRepeats is P6: not the same question again and again. One that ended without an opening
-// revealed nothing and does not count.
+// checkRepeats enforces policy rule P6, which limits repetitions of the same query. A query that
+// ended without a TALLY revealed nothing and does not count.
 func (s *State) checkRepeats(querier string, q *record.Query, plan Plan) error {
 	repeats := 0
 	for _, old := range s.d.Queries {
@@ -157,11 +155,11 @@ func (s *State) checkRepeats(querier string, q *record.Query, plan Plan) error {
 		}
 	}
 	if repeats >= plan.MaxRepeats {
-		return policy("P6", "%s of these patients over this window was asked %d times, at most %d", q.Statistic, repeats, plan.MaxRepeats)
+		return refuseByPolicy("P6", "%s of these patients over this window was asked %d times, at most %d", q.Statistic, repeats, plan.MaxRepeats)
 	}
 	return nil
 }
 
-// Spent reports whether the answer may be known to the querier: it counts against every
-// budget.
+// Spent reports whether the result may have reached the querier. The query then counts against
+// every budget.
 func (q *Query) Spent() bool { return len(q.Tallies) > 0 || q.Course() }

@@ -8,42 +8,43 @@ import (
 	"statnet/stat"
 )
 
-// A profile is one question about the course of one to three days. Its record names the
-// cells that it opens, and the others never leave a gateway. Each open cell must meet
-// what an hour asked alone would:
+// A profile is one query that divides one to three days into cells. Its record names the open
+// cells, and the others never leave a gateway. Each open cell must meet the conditions of a
+// separate query:
 //
-//	grain            its edges, when it is registered
-//	budget           it counts as one question for each open cell
-//	minimum cohort   verifiers count the patients with heartbeats in each cell, by their
-//	                 commitments or declarations; if an open one has some, but too few,
-//	                 nothing is decrypted, and the query comes again without that cell
+//	grain            its edges are checked at registration
+//	budget           each open cell counts as one query
+//	minimum cohort   verifiers count the patients with heartbeats in each cell, from their
+//	                 commitments or declarations; if an open cell has some but too few,
+//	                 nothing is decrypted, and the query is repeated without that cell
 
-// Profile reports whether the query is one.
+// Profile reports whether the query asks for a profile.
 func (q *Query) Profile() bool { return q.Record.Statistic == string(stat.Profile) }
 
-// knowsRhythm refuses what gateways cannot answer, or not prove, yet.
-func (s *State) knowsRhythm(q *record.Query) error {
+// checkRhythmProvable refuses a query about the rhythm if the cluster's proof system does not cover
+// it.
+func (s *State) checkRhythmProvable(q *record.Query) error {
 	question, err := stat.ParseQuestion(q.Statistic, q.Params)
 	switch {
 	case err != nil || !question.NeedsRhythm():
-		return nil // decide says what is wrong
+		return nil // authorise reports malformed parameters
 	case s.ProofSystem() == record.ProofGroth16:
-		return refuse(Unsupported, "QUERY: the keys of the proofs cannot show the rhythm; statnet ceremony run makes new ones")
+		return refuse(Unsupported, "QUERY: the proving keys do not cover the rhythm; statnet ceremony run makes new ones")
 	}
 	return nil
 }
 
-// profile checks the cells of a profile and returns how many it opens.
-func (g grant) profile(question stat.Question, q *record.Query) (open int, err error) {
+// profileCost validates the cells of a profile and returns the number of open ones.
+func (g grant) profileCost(question stat.Question, q *record.Query) (open int, err error) {
 	cells, err := stat.Cells(int64(q.From), int64(q.To))
 	if err != nil {
-		return 0, policy("P0", "%v", err)
+		return 0, refuseByPolicy("P0", "%v", err)
 	}
 	if question.Cells>>len(cells) != 0 {
-		return 0, refuse(Malformed, "QUERY: opens cells behind the end of its window")
+		return 0, refuse(Malformed, "QUERY: opens cells beyond the end of its window")
 	}
 	if question.Rhythm && len(q.Pseudonyms) != 1 {
-		return 0, policy("P2", "the irregular time of each cell is shown of one named patient only")
+		return 0, refuseByPolicy("P2", "the irregular time of each cell is shown of one named patient only")
 	}
 	for i, c := range cells {
 		if question.Cells>>i&1 == 0 {
@@ -51,14 +52,13 @@ func (g grant) profile(question stat.Question, q *record.Query) (open int, err e
 		}
 		open++
 		if !g.onGrain(&record.Query{From: uint64(c.From), To: uint64(c.To)}) {
-			return 0, policy("P4", "cells of %s do not begin and end at a multiple of %s", time.Duration(c.To-c.From)*time.Second, g.Grain)
+			return 0, refuseByPolicy("P4", "cells of %s do not begin and end at a multiple of %s", time.Duration(c.To-c.From)*time.Second, g.Grain)
 		}
 	}
 	return open, nil
 }
 
-// cells lists the cells of a profile and the mask of the open ones; none for every other
-// question.
+// cells returns the cells of a profile and the mask of the open ones, or nil for any other query.
 func (q *Query) cells() ([]stat.Window, uint32) {
 	question, err := stat.ParseQuestion(q.Record.Statistic, q.Record.Params)
 	if err != nil || question.Statistic != stat.Profile {
@@ -66,13 +66,13 @@ func (q *Query) cells() ([]stat.Window, uint32) {
 	}
 	cells, err := stat.Cells(int64(q.Record.From), int64(q.Record.To))
 	if err != nil {
-		return nil, 0 // refused before
+		return nil, 0 // registration has refused it
 	}
 	return cells, question.Cells
 }
 
-// CellPatients adds up how many patients of the accepted answers have heartbeats in each
-// cell of a profile; nil for every other question.
+// CellPatients returns the number of patients with heartbeats in each cell of a profile, from the
+// TALLY or else from the accepted answers. It returns nil for any other query.
 func (q *Query) CellPatients() []uint64 {
 	if len(q.Tallies) > 0 {
 		return q.Tallies[0].Cells
@@ -90,7 +90,7 @@ func (q *Query) answeredCells() []uint64 {
 		if a.Decision != Accepted {
 			continue
 		}
-		for i, n := range a.Record.Cells { // before rules 6
+		for i, n := range a.Record.Cells { // before version 6
 			out[i] += n
 		}
 		for _, epochs := range a.Record.Recorded {
@@ -105,8 +105,8 @@ func (q *Query) answeredCells() []uint64 {
 	return out
 }
 
-// smallIn reports whether an open cell is about somebody, but too few.
-func (q *Query) smallIn(cells []uint64) bool {
+// hasSmallCell reports whether an open cell has some patients, but fewer than the minimum.
+func (q *Query) hasSmallCell(cells []uint64) bool {
 	_, open := q.cells()
 	for i, n := range cells {
 		if open>>i&1 != 0 && n > 0 && n < q.Minimum {
@@ -116,8 +116,8 @@ func (q *Query) smallIn(cells []uint64) bool {
 	return false
 }
 
-// CellPatients counts, for a TALLY of the answers taken, the patients in each cell of a profile: with
-// proofs those of whom something was committed to in it, else those whom the ANSWERs say.
+// CellPatients counts the patients in each cell of a profile, for a TALLY of q's loaded answers. It
+// counts commitments with proofs, and the answers' declarations without.
 func (s *State) CellPatients(q *Query) []uint64 {
 	out := q.answeredCells()
 	if !q.Proven() {
@@ -125,12 +125,13 @@ func (s *State) CellPatients(q *Query) []uint64 {
 	}
 	cells, _ := q.cells()
 	for i, w := range cells {
-		out[i] = uint64(len(s.dataWithin(spanOf(w), q.Leaf, q.acceptedPatients())))
+		out[i] = uint64(len(s.recordedIn(spanOf(w), q.Leaf, q.acceptedPatients())))
 	}
 	return out
 }
 
-// Windows are those whose sums an answer shows: of a profile its open cells.
+// Windows returns one window for each sum that the result of q releases: the open cells of a
+// profile, or the query's own window.
 func Windows(q *record.Query) (out []record.Span) {
 	cells, open := (&Query{Record: q}).cells()
 	if cells == nil {

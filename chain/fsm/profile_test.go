@@ -89,7 +89,7 @@ func TestWhatAProfileMayOpen(t *testing.T) {
 		{"all cells", func(*record.Query, *stat.Question) {}, ""},
 		{"irregular time of one named patient", func(q *record.Query, question *stat.Question) { l.ByName(q, "p-0001"); question.Rhythm = true }, ""},
 		{"irregular time of a cohort", func(_ *record.Query, question *stat.Question) { question.Rhythm = true }, "one named patient"},
-		{"a cell behind the end", func(_ *record.Query, question *stat.Question) { question.Cells = 0b1000 }, "behind the end"},
+		{"a cell beyond the end", func(_ *record.Query, question *stat.Question) { question.Cells = 0b1000 }, "beyond the end"},
 		{"four days", func(q *record.Query, _ *stat.Question) { q.From = q.To - 96*3600 }, "at most 72"},
 		{"half an hour more", func(q *record.Query, _ *stat.Question) { q.From -= 1800 }, "multiple"},
 	} {

@@ -8,16 +8,16 @@ import (
 	"statnet/chain/record"
 )
 
-// Limits that the circuits set. Beyond them a sum of the committed state could
-// carry into its neighbour, so that a valid proof would show a wrong number.
+// Limits that the circuits set. Beyond them a sum in the committed state could carry into its
+// neighbour, and a valid proof would attest a wrong number.
 const (
-	// MaxProofPatients is how many patients one part of an ANSWER may hold.
+	// MaxProofPatients is the maximum number of patients in one part of an ANSWER.
 	MaxProofPatients = 16
 	// MaxProofEpochs is the longest window, in epochs of 5 minutes.
 	MaxProofEpochs = 1 << 17
 	// MaxPatientEpochs bounds patients·epochs of a part with a histogram.
 	MaxPatientEpochs = 1_677_721
-	// maxEpochNumber is the first epoch that a state cannot name.
+	// maxEpochNumber is the first epoch that a committed state cannot represent.
 	maxEpochNumber = 1 << 24
 )
 
@@ -28,28 +28,28 @@ var fieldModulus = [32]byte{
 	0x28, 0x33, 0xe8, 0x48, 0x79, 0xb9, 0x70, 0x91, 0x43, 0xe1, 0xf5, 0x93, 0xf0, 0x00, 0x00, 0x01,
 }
 
-// canonical reports whether b is the one encoding of a field element.
-func canonical(b []byte) bool { return len(b) == 32 && bytes.Compare(b, fieldModulus[:]) < 0 }
+// isFieldElement reports whether b is the canonical encoding of a field element.
+func isFieldElement(b []byte) bool { return len(b) == 32 && bytes.Compare(b, fieldModulus[:]) < 0 }
 
-// Proofs reports whether the cluster has proofs: then every SAMPLE must carry one, and
-// what follows from a key generation or QUERY that begins now; see Key.Proofs and
-// Query.Proofs.
+// Proofs reports whether the cluster uses zero-knowledge proofs. Every SAMPLE must then carry them,
+// and so must key generations and queries that start now; see [Key.Proven] and [Query.Proven].
 func (s *State) Proofs() bool { return s.rules.cluster.Proofs.On() }
 
-// Manifest names the keys of the proofs that begin now; the zero hash if there are none.
+// Manifest returns the digest of the manifest of the current proving and verifying keys, or the
+// zero hash without proofs.
 func (s *State) Manifest() record.Hash { return fixed32(s.rules.cluster.Proofs.Manifest) }
 
-// ProofsFrom is since when heartbeats are committed to, Unix seconds; 0 if the cluster
-// has begun with proofs. Questions about earlier times are answered without.
+// ProofsFrom returns the Unix time in seconds from which gateways commit to heartbeats, or 0 if the
+// cluster started with proofs. Earlier windows cannot be proven.
 func (s *State) ProofsFrom() uint64 { return s.d.ProofsFrom }
 
-// Proven reports whether answers and result have proofs.
+// Proven reports whether the query's answers and result have proofs.
 func (q *Query) Proven() bool { return q.Proofs != record.Hash{} }
 
-// Proven reports whether its sub-keys have proofs, and shares made with it.
+// Proven reports whether the sub-keys, and the key-switch shares made with them, have proofs.
 func (k *Key) Proven() bool { return k.Proofs != record.Hash{} }
 
-// ProofSystem names what the proofs that begin now can show; "none" without any.
+// ProofSystem returns the name of the current proof system, or [record.ProofNone].
 func (s *State) ProofSystem() string { return s.rules.proofSystem() }
 
 func (r *rules) proofSystem() string {
@@ -59,25 +59,25 @@ func (r *rules) proofSystem() string {
 	return cmp.Or(r.cluster.Proofs.System, record.ProofGroth16)
 }
 
-// provenThen refuses a question that would be answered without proofs under a key that guards
-// proven answers: one malformed ciphertext could give the key away.
-func (s *State) provenThen(q *record.Query) error {
+// checkWindowProvable refuses a query that would be answered without proofs under a key that
+// protects proven results. Decrypting one malformed ciphertext could disclose that key.
+func (s *State) checkWindowProvable(q *record.Query) error {
 	if k := s.currentKey(); k == nil || !k.Proven() || q.From >= s.d.ProofsFrom {
 		return nil
 	}
-	return policy("P9", "window begins at %s, and heartbeats are proven from %s on: ask from then on (statnet ceremony run --since says how far back that is)", second(q.From), second(s.d.ProofsFrom))
+	return refuseByPolicy("P9", "window begins at %s, and heartbeats are proven from %s on: ask from then on (statnet ceremony run --since says how far back that is)", formatUnix(q.From), formatUnix(s.d.ProofsFrom))
 }
 
-// proofsOf names the keys for a question, or none: its whole window must be committed
-// to, and the key that it is encrypted with be proven.
-func (s *State) proofsOf(p *record.Query, k *Key) record.Hash {
+// manifestFor returns the manifest of the proving keys for a query. It returns zero unless the
+// whole window is committed to and the collective key is proven.
+func (s *State) manifestFor(p *record.Query, k *Key) record.Hash {
 	if !k.Proven() || p.From < s.d.ProofsFrom {
 		return record.Hash{}
 	}
 	return s.Manifest()
 }
 
-// ProofSystem is what the ANSWERs must name.
+// ProofSystem returns the proof system that the query's ANSWERs must name.
 func (q *Query) ProofSystem() string {
 	if q.Proven() {
 		return q.rules.proofSystem()
@@ -85,14 +85,14 @@ func (q *Query) ProofSystem() string {
 	return record.ProofNone
 }
 
-// checkProof refuses a missing proof where there must be one, and a proof that nobody
-// would check.
-func checkProof(must bool, what, signer string, proof record.Hash, size, want uint64) error {
+// checkProof refuses a missing proof where one is required, and a proof where none would be
+// verified.
+func checkProof(required bool, what, signer string, proof record.Hash, size, want uint64) error {
 	has := proof != record.Hash{} || size != 0
 	switch {
-	case !must && has:
+	case !required && has:
 		return refuse(Unsupported, "%s by %s has a proof, and must have none", what, signer)
-	case !must:
+	case !required:
 		return nil
 	case proof == record.Hash{}:
 		return refuse(Malformed, "%s by %s has no proof", what, signer)
@@ -102,10 +102,10 @@ func checkProof(must bool, what, signer string, proof record.Hash, size, want ui
 	return nil
 }
 
-// checkProofSystem wants one proof a part, of the question's proof system.
+// checkProofSystem checks that each part has its own proof, in the query's proof system.
 func (q *Query) checkProofSystem(signer string, a *record.Answer) error {
 	if a.ProofSystem != q.ProofSystem() {
-		return refuse(Unsupported, "ANSWER by %s: proof system %.32q, the question wants %q", signer, a.ProofSystem, q.ProofSystem())
+		return refuse(Unsupported, "ANSWER by %s: proof system %.32q, want %q", signer, a.ProofSystem, q.ProofSystem())
 	}
 	seen := map[record.Hash]int{}
 	for i, p := range a.Parts {
@@ -127,30 +127,33 @@ func (q *Query) checkProofSystem(signer string, a *record.Answer) error {
 func (s *State) checkOpened(signer string, q *Query, a *record.Answer) error {
 	patients := a.AllPatients()
 	if !slices.Equal(a.Opened, Opened(s.Places(q, slices.Compact(slices.Clone(patients))))) {
-		return refuse(Malformed, "ANSWER by %s: opens other commitments than the newest ones of the time that the question takes of its patients, or there are none", signer)
+		return refuse(Malformed, "ANSWER by %s: opens other commitments than its patients' newest in the queried time, or there are none", signer)
 	}
 	return nil
 }
 
-// Bound is the part of a patient's chain that a span of time takes: the answer is the
-// difference of the states under End and Start.
+// Bound holds the two commitments that enclose a span of a patient's time. The patient's
+// contribution is the difference between the states committed in End and Start.
 type Bound struct {
 	Patient    record.Pseudonym
 	Span       record.Span // Unix seconds
 	Start, End Link        // the zero Link is genesis: no SAMPLE yet
 }
 
-// Places are those of an answer about these patients, in their order: one for each span that
-// the question takes of a patient's time and in which something was committed to. There is none
-// for whom an ANSWER must leave out. What a place opens are the newest commitments of epochs
-// before its span and before its end that were accepted below QUERY's leaf: these stand once
-// QUERY is logged, so gateway, verifiers and readers take the same ones whenever they look. Of a
-// chain that began again only the newest part counts. A span with beatless epochs only is a place
-// in a course, and in no sum: it would add a patient to the minimum cohort.
+// Places returns the bounds that an answer about the given patients must open, in their order.
+// There is one for each span that the query covers for a patient and that has a commitment. An
+// ANSWER must omit a patient without any.
+//
+// A bound consists of the newest commitments before the span's start and before its end that were
+// accepted below the QUERY's leaf. They are fixed once the QUERY is logged, so gateways, verifiers
+// and readers agree whenever they look. Commitments from before a reset of the chain are ignored.
+//
+// A span with only beatless epochs counts in a course but not in a sum, where it would add a
+// patient to the minimum cohort.
 func (s *State) Places(q *Query, patients []record.Pseudonym) (out []Bound) {
 	for _, p := range patients {
 		for _, span := range q.Record.Spans(p) {
-			if b := s.boundIn(span, q.Leaf, p); b.Start.Epoch != b.End.Epoch && (q.Course() || b.End.LastRecorded() > b.Start.Epoch) {
+			if b := s.boundOf(span, q.Leaf, p); b.Start.Epoch != b.End.Epoch && (q.Course() || b.End.LastRecorded() > b.Start.Epoch) {
 				out = append(out, b)
 			}
 		}
@@ -158,18 +161,19 @@ func (s *State) Places(q *Query, patients []record.Pseudonym) (out []Bound) {
 	return out
 }
 
-// CellsOf divides a place by the cells of a profile: one's End is the next one's Start. Cells
-// outside of its span are empty.
-func (s *State) CellsOf(q *Query, place Bound) (out []Bound) {
+// CellsOf divides a bound by the cells of a profile, so that each End is the next Start. Cells
+// outside its span are empty.
+func (s *State) CellsOf(q *Query, b Bound) (out []Bound) {
 	cells, _ := q.cells()
 	for _, w := range cells {
-		in := func(at int64) uint64 { return min(max(uint64(at), place.Span.From), place.Span.To) }
-		out = append(out, s.boundIn(record.Span{From: in(w.From), To: in(w.To)}, q.Leaf, place.Patient))
+		in := func(at int64) uint64 { return min(max(uint64(at), b.Span.From), b.Span.To) }
+		out = append(out, s.boundOf(record.Span{From: in(w.From), To: in(w.To)}, q.Leaf, b.Patient))
 	}
 	return out
 }
 
-// Opened is key 11 of an ANSWER with these bounds, and what its proofs show.
+// Opened returns the commitments of the bounds as an ANSWER lists them in key 11. They are public
+// inputs of its proofs.
 func Opened(bounds []Bound) []record.Opened {
 	out := make([]record.Opened, len(bounds))
 	for i, b := range bounds {
@@ -178,15 +182,14 @@ func Opened(bounds []Bound) []record.Opened {
 	return out
 }
 
-// proofLimits refuses what no proof covers, and says how many patients a part
-// may hold at most. stat's own bounds are as tight today; these are the
-// circuits'.
+// proofLimits refuses a window that no proof covers, and returns the maximum number of patients in
+// a part. These are the circuits' limits; those of package stat are currently as tight.
 func (s *rules) proofLimits(epochs uint64, histogram bool) (patients int, err error) {
 	if !s.cluster.Proofs.On() {
 		return MaxProofPatients, nil
 	}
 	if epochs > MaxProofEpochs {
-		return 0, policy("P0", "window of %d epochs; a proof covers at most %d (455 days)", epochs, MaxProofEpochs)
+		return 0, refuseByPolicy("P0", "window of %d epochs; a proof covers at most %d (455 days)", epochs, MaxProofEpochs)
 	}
 	if histogram {
 		return min(MaxProofPatients, int(MaxPatientEpochs/max(epochs, 1))), nil

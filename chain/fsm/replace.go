@@ -54,7 +54,7 @@ func (s *State) ReplacementQuorums(old string) ([]Quorum, error) {
 	operators.Keys, operators.Need = s.Approvers(record.TypeRoster, record.RosterMembers)
 	switch {
 	case s.d.Rules < PresenceRules:
-		return nil, refuse(Unsupported, "ROSTER: replacing a server needs rules %d, the ledger has rules %d; update every node first", PresenceRules, s.d.Rules)
+		return nil, refuse(Unsupported, "ROSTER: replacing a server needs protocol version %d, the ledger has %d; update every node first", PresenceRules, s.d.Rules)
 	case !slices.Contains(r.servers, old):
 		return nil, refuse(Stale, "ROSTER: %s is not a server of the roster, which has %s", old, strings.Join(r.servers, ", "))
 	case len(survivors.Keys) < survivors.Need:
@@ -84,9 +84,10 @@ func (s *State) checkReplacementApprovals(r *record.Roster) error {
 	return nil
 }
 
-// replaceServer gives a server's position and gateways to a new server. The predecessor's disk may
-// be in other hands, so nothing more is encrypted or decrypted under a key of which it has a share.
-func (s *State) replaceServer(index uint64, b *record.RosterBody) (apply, error) {
+// validateReplacement validates a ROSTER that gives a server's position and gateways to a new
+// server. The predecessor's disk may be compromised, so nothing more is encrypted or decrypted
+// under a key of which it has a share.
+func (s *State) validateReplacement(index uint64, b *record.RosterBody) (effect, error) {
 	r := b.Replace
 	if r == nil || changesMembers(b) {
 		return nil, refuse(Malformed, "ROSTER: kind 4 replaces one server, and nothing else")
@@ -103,16 +104,16 @@ func (s *State) replaceServer(index uint64, b *record.RosterBody) (apply, error)
 	if err != nil {
 		return nil, refuse(Malformed, "ROSTER: %v", oneLine(err))
 	}
-	next, err := s.rebuild(base, s.doc, s.d.Policy.Leaf, s.d.Suspended)
+	next, err := s.deriveRules(base, s.doc, s.d.Policy.Leaf, s.d.Suspended)
 	if err != nil {
 		return nil, err
 	}
 	return func() bool {
-		s.closeAll(index)
+		s.abortOpenQueries(index)
 		s.retireKeys(fmt.Sprintf("%s replaced %s (leaf %d)", r.New, r.Old, index))
 		s.d.RosterSeq = b.Seq
 		s.d.MemberLeaves = append(s.d.MemberLeaves, index)
-		s.install(base, next)
+		s.installRules(base, next)
 		return true
 	}, nil
 }

@@ -7,16 +7,16 @@ import (
 	"statnet/config"
 )
 
-// Pending is Roster.From of a list of verifiers that no CUT has put in force.
+// Pending is the [Roster.From] of a list of verifiers that no CUT has put in force yet.
 const Pending = 1 << 62
 
-// Roster is one list of verifiers in the ledger's life.
+// Roster is one list of verifiers in the ledger's history.
 //
 //	… old list signs … ROSTER … CUT │ leaves under the new list …
 //	                            size From: q of the old list and q of the new
 //
-// Below From the old list signs checkpoints, above it this one, at From both must:
-// whoever signs above From has seen a quorum of the old list end its part.
+// The old list cosigns checkpoints below From, this one those above, and both must cosign the one
+// at From. A verifier that signs above From has therefore seen a quorum of the old list hand over.
 type Roster struct {
 	Leaf      uint64                   `cbor:"Leaf"` // of its ROSTER record; 0 is GENESIS
 	From      uint64                   `cbor:"From"` // checkpoint size from which it counts; 0 for GENESIS's, Pending until a CUT fixes it
@@ -27,45 +27,44 @@ type Roster struct {
 
 	Effective uint64 `cbor:"Effective"` // smallest From that its approvers wanted
 
-	Excluded []ExcludedKey `cbor:"Excluded"` // keys that signed two ledgers; of any list
+	Excluded []ExcludedKey `cbor:"Excluded"` // cosigning keys that equivocated, from any list
 
-	Rules uint64 `cbor:"Rules,omitempty"` // that its checkpoints name in their origin, 0 for none; see rules5.go
+	Rules uint64 `cbor:"Rules,omitempty"` // protocol version in its checkpoints' origin, or 0; see upgrade.go
 }
 
-// Rosters lists every list of verifiers, oldest first; the first is GENESIS's.
+// Rosters returns every list of verifiers, oldest first; the first is GENESIS's.
 func (s *State) Rosters() []Roster {
 	out := slices.Clone(s.d.Rosters)
 	for i := range out {
 		out[i].Verifiers = slices.Clone(out[i].Verifiers)
 	}
-	return Exclude(out, s.excluded()...)
+	return Exclude(out, s.excludedKeys()...)
 }
 
-// Cluster is cluster.yaml with the members, verifiers and policy in force
-// applied to it. Read only; it stays valid and does not follow later changes.
+// Cluster returns cluster.yaml with the roster and policy in force applied. Callers must not modify
+// it. It stays valid, but does not reflect later changes.
 func (s *State) Cluster() *config.Cluster { return s.rules.cluster }
 
-// Known reports whether a node may take part now: it is in the roster, and not
-// removed from it. TLS listeners ask this at every handshake and call.
+// Known reports whether a node is in the roster, or in a pending list of verifiers. TLS listeners
+// check it at every handshake and call.
 func (s *State) Known(path string) bool {
 	_, ok := s.rules.keys[path]
-	return ok || s.waiting != nil && s.waiting.isVerifier(path)
+	return ok || s.pending != nil && s.pending.isVerifier(path)
 }
 
-// RecordKey is the key that a node signs records with now.
+// RecordKey returns the public key with which a node currently signs records.
 func (s *State) RecordKey(path string) ([32]byte, bool) {
 	k, ok := s.rules.keys[path]
 	return k, ok
 }
 
-// RosterSeq is the sequence number of the newest ROSTER; the next one has one
-// more.
+// RosterSeq returns the sequence number of the newest ROSTER. The next one must have the following
+// number.
 func (s *State) RosterSeq() uint64 { return s.d.RosterSeq }
 
-// Basis lists the leaves on which membership and policy rest, ascending: every
-// ROSTER with the CUT that put it in force, the newest POLICY, and the EVIDENCE
-// of each suspension and of each verifier that does not count any more. A receipt
-// holds them.
+// Basis returns the indexes of the leaves that determine the current roster and policy, ascending:
+// every ROSTER with the CUT that put it in force, the newest POLICY, and the EVIDENCE for each
+// suspended gateway and excluded cosigning key. A receipt contains these leaves.
 func (s *State) Basis() []uint64 {
 	var out []uint64
 	for _, r := range s.d.Rosters[min(1, len(s.d.Rosters)):] {
@@ -80,13 +79,13 @@ func (s *State) Basis() []uint64 {
 	for _, leaf := range s.d.Suspended {
 		out = append(out, leaf)
 	}
-	for _, b := range s.excluded() {
+	for _, b := range s.excludedKeys() {
 		out = append(out, b.Leaf)
 	}
 	slices.Sort(out)
 	return slices.Compact(out)
 }
 
-func (s *State) newest() *Roster { return &s.d.Rosters[len(s.d.Rosters)-1] }
+func (s *State) newestRoster() *Roster { return &s.d.Rosters[len(s.d.Rosters)-1] }
 
 func (r *rules) isVerifier(path string) bool { return slices.Contains(r.verifiers, path) }

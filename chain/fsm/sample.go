@@ -4,21 +4,21 @@ import (
 	"statnet/chain/record"
 )
 
-// Times of a SAMPLE, milliseconds.
+// Durations in milliseconds.
 const (
-	sampleEndMS = 7 * 24 * 3600 * 1000 // after the end of its epoch, from then on it is refused
-	epochMS     = record.WindowGrain * 1000
+	maxSampleAgeMS = 7 * 24 * 3600 * 1000 // a SAMPLE is refused this long after the end of its epoch
+	epochMS        = record.WindowGrain * 1000
 )
 
-// Link is one entry of a patient's chain of commitments. The zero Link is
-// genesis: epoch 0, no leaf, the commitment of the empty state.
+// Link is one entry in a patient's chain of commitments. The zero Link is the start of a chain:
+// epoch 0, no leaf, and the commitment to the empty state.
 type Link struct {
 	Epoch      uint64
 	Leaf       uint64 // SAMPLE, if the ledger has it
 	Decided    uint64 // leaf that accepted it
 	Commitment record.Hash
 
-	First uint64 // leaf at which its part of the chain began anew; 0 for the very beginning
+	First uint64 // leaf that accepted the last reset before it, or 0 if there was none
 	By    string // the gateway
 
 	Beatless uint8 // epochs since the last recorded commitment; 0 if this one is recorded
@@ -27,28 +27,28 @@ type Link struct {
 // LastRecorded returns the epoch of the newest commitment, up to this one, that is not beatless.
 func (l Link) LastRecorded() uint64 { return l.Epoch - uint64(l.Beatless) }
 
-// Sample is a SAMPLE that verifiers judge.
+// Sample is a SAMPLE whose proofs are still to be verified.
 type Sample struct {
 	Gateway string
 	Epoch   uint64
-	Proofs  record.Hash    // manifest of the keys of its proofs
-	Record  *record.Sample // shared, do not change
-	Base    []Link         // beside Record.Patients: what each proof must start from
+	Proofs  record.Hash    // manifest of its proving keys
+	Record  *record.Sample // shared; callers must not modify it
+	Base    []Link         // parallel to Record.Patients: the commitment from which each proof starts
 }
 
-// Accepted is the newest accepted link of an epoch before epoch that was accepted below leaf,
-// of whatever part of the chain; the zero Link if there is none.
+// Accepted returns [Commitments.Newest] from the state's index, or the zero [Link] if it has no
+// index.
 func (s *State) Accepted(p record.Pseudonym, epoch, leaf uint64) Link {
-	if s.beside == nil {
+	if s.commitments == nil {
 		return Link{}
 	}
-	return s.beside.Newest(p, epoch, leaf)
+	return s.commitments.Newest(p, epoch, leaf)
 }
 
-// Head is the newest accepted link of a patient; the zero Link if there is none.
+// Head returns a patient's newest accepted commitment, or the zero [Link] if there is none.
 func (s *State) Head(p record.Pseudonym) Link { return s.Accepted(p, maxEpochNumber, s.d.Size) }
 
-// checkCommitments holds the content of a SAMPLE to the roster, the proof system and the
+// checkCommitments validates the content of a SAMPLE against the roster, the proof system and the
 // time.
 func (s *State) checkCommitments(signer string, p *record.Sample, now uint64) error {
 	end := (p.Epoch + 1) * epochMS
@@ -58,19 +58,19 @@ func (s *State) checkCommitments(signer string, p *record.Sample, now uint64) er
 	case p.ProofSystem != s.ProofSystem():
 		return refuse(Unsupported, "SAMPLE by %s: proof system %.32q, this cluster has %q", signer, p.ProofSystem, s.ProofSystem())
 	case (len(p.Beatless) > 0 || p.Idle) && s.d.Rules < PresenceRules:
-		return refuse(Unsupported, "SAMPLE by %s: the flags beatless and idle are known since rules %d", signer, PresenceRules)
+		return refuse(Unsupported, "SAMPLE by %s: the flags beatless and idle need protocol version %d", signer, PresenceRules)
 	case p.Epoch == 0 || p.Epoch >= maxEpochNumber:
 		return refuse(Malformed, "SAMPLE by %s: epoch %d is not within [1, %d)", signer, p.Epoch, maxEpochNumber)
 	case now < end:
 		return refuse(WrongPhase, "SAMPLE by %s: epoch %d ends at %d ms, ledger time is %d ms", signer, p.Epoch, end, now)
-	case now > end+sampleEndMS:
+	case now > end+maxSampleAgeMS:
 		return refuse(Late, "SAMPLE by %s: epoch %d ended %d s ago, more than 7 days", signer, p.Epoch, (now-end)/1000)
 	}
 	for i, c := range p.Patients {
 		if !contains(s.rules.patients[signer], c.Patient) {
-			return policy("P1", "SAMPLE by %s: entry %d is about a patient who is not its own", signer, i)
+			return refuseByPolicy("P1", "SAMPLE by %s: entry %d is about a patient who is not its own", signer, i)
 		}
-		if !canonical(c.Commitment) {
+		if !isFieldElement(c.Commitment) {
 			return refuse(Malformed, "SAMPLE by %s: commitment of entry %d (%d bytes) is not a field element", signer, i, len(c.Commitment))
 		}
 		if err := checkProof(true, "SAMPLE", signer, c.Proof, c.ProofSize, record.EpochProofSize); err != nil {

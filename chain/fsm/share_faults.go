@@ -14,7 +14,7 @@ type ShareFault struct {
 }
 
 // ShareFaults returns the faults of each server, by its index from 1. It is derived from the logged
-// queries, so it is the same on all verifiers and after a restart. No ledger rule depends on it.
+// queries, so it is the same on all verifiers and after a restart. [State.Step] does not depend on it.
 func (s *State) ShareFaults() map[byte]ShareFault {
 	rejected, missed, delivered := newestLeaves{}, newestLeaves{}, newestLeaves{}
 	for _, q := range s.d.Queries {

@@ -9,19 +9,19 @@ import (
 	"statnet/config"
 )
 
-// snapshotFormat changes with the meaning of what data holds: a state in another format
-// is not read, and its leaves are folded again.
+// snapshotFormat must change whenever the meaning of data does. A snapshot in another format is not
+// read, and the leaves are applied again.
 const snapshotFormat = 3
 
-// snapshot is a State in bytes. What follows from cluster.yaml and the leaves of Basis is
-// not in it.
+// snapshot is the stored form of a [State]. It omits everything that can be derived from
+// cluster.yaml and the leaves of [State.Basis].
 type snapshot struct {
 	_      struct{} `cbor:",toarray"`
 	Format uint64
 	Data   data
 }
 
-// Snapshot is the state in bytes, for Restore.
+// Snapshot encodes the state for [Restore].
 func (s *State) Snapshot() ([]byte, error) {
 	b, err := cbor.Marshal(snapshot{Format: snapshotFormat, Data: s.d})
 	if err != nil {
@@ -30,7 +30,7 @@ func (s *State) Snapshot() ([]byte, error) {
 	return b, nil
 }
 
-// snapshotMode reads a state of any size: its bytes are this machine's own.
+// snapshotMode decodes a state of any size, because the node wrote the snapshot itself.
 var snapshotMode = func() cbor.DecMode {
 	m, err := cbor.DecOptions{MaxMapPairs: 1<<31 - 1, MaxArrayElements: 1<<31 - 1}.DecMode()
 	if err != nil {
@@ -39,8 +39,9 @@ var snapshotMode = func() cbor.DecMode {
 	return m
 }()
 
-// Restore makes a state of its bytes, of the leaves that Basis lists, and of nothing
-// else. It goes on as the state did that was folded.
+// Restore rebuilds a state from a snapshot. It reads only GENESIS and the leaves in the
+// [State.Basis] of the state and its queries. The result behaves like the state that applied every
+// leaf.
 func Restore(cluster *config.Cluster, snap []byte, leaf func(index uint64) ([]byte, error)) (*State, error) {
 	in := snapshot{Data: newData()}
 	if err := snapshotMode.Unmarshal(snap, &in); err != nil {
@@ -50,20 +51,20 @@ func Restore(cluster *config.Cluster, snap []byte, leaf func(index uint64) ([]by
 		return nil, fmt.Errorf("state in format %d, this build reads %d", in.Format, snapshotFormat)
 	}
 	r := restorer{cluster: cluster, leaf: leaf, known: map[string]*State{}}
-	s, err := r.basis((&State{d: in.Data}).Basis())
+	s, err := r.replayBasis((&State{d: in.Data}).Basis())
 	if err != nil {
 		return nil, err
 	}
-	s = &State{d: in.Data, rules: s.rules, base: s.base, doc: s.doc, waitingBase: s.waitingBase, waiting: s.waiting,
+	s = &State{d: in.Data, rules: s.rules, base: s.base, doc: s.doc, pendingBase: s.pendingBase, pending: s.pending,
 		open: map[record.Hash]*Query{}}
 	for _, q := range s.d.Queries {
 		if q.Phase != Closed {
 			s.open[q.ID] = q
 		}
 		if len(q.Tallies) > 0 {
-			q.in, _ = record.Choose(q.Patients, q.Tallies[0].Patients)
+			q.included, _ = record.PatientsInBitmap(q.Patients, q.Tallies[0].Patients)
 		}
-		old, err := r.basis(q.Basis)
+		old, err := r.replayBasis(q.Basis)
 		if err != nil {
 			return nil, err
 		}
@@ -72,14 +73,14 @@ func Restore(cluster *config.Cluster, snap []byte, leaf func(index uint64) ([]by
 	return s, nil
 }
 
-// restorer folds the leaves on which rules rest, each set of them once.
+// restorer replays the leaves that determine a set of rules, and caches the result for each basis.
 type restorer struct {
 	cluster *config.Cluster
 	leaf    func(uint64) ([]byte, error)
 	known   map[string]*State
 }
 
-func (r *restorer) basis(leaves []uint64) (*State, error) {
+func (r *restorer) replayBasis(leaves []uint64) (*State, error) {
 	name := fmt.Sprint(leaves)
 	if s, ok := r.known[name]; ok {
 		return s, nil
@@ -95,7 +96,7 @@ func (r *restorer) basis(leaves []uint64) (*State, error) {
 			_, err = s.Step(i, cmd)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("leaf %d of the rules: %w", i, err)
+			return nil, fmt.Errorf("replay leaf %d for the roster and policy: %w", i, err)
 		}
 	}
 	r.known[name] = s

@@ -11,10 +11,10 @@ import (
 	"statnet/chain/record"
 )
 
-// data is everything that the leaves decide. Its deterministic encoding is the
-// state digest, so every field is exported and none is derived from the clock,
-// the machine or the configuration. The cbor tags here and in every type below
-// it are keys in ledger.state: a field may be renamed, but its tag must stay.
+// data is the part of the state that the leaves determine. The hash of its deterministic encoding
+// is the state digest, so every field is exported and none depends on the clock, the machine or the
+// configuration. The cbor tags here and in every type below it are keys in ledger.state: a field
+// may be renamed, but its tag must stay.
 type data struct {
 	Size     uint64                    `cbor:"Size"`
 	Origin   string                    `cbor:"Origin"`
@@ -27,16 +27,16 @@ type data struct {
 	Latest   uint64                    `cbor:"Latest"` // newest key generation begun, 0 = none
 
 	// Membership and policy; see roster.go, policy.go, evidence.go.
-	Rules        uint64                   `cbor:"Rules"`        // version of the rules in force
+	Rules        uint64                   `cbor:"Rules"`        // ledger protocol version in force
 	Rosters      []Roster                 `cbor:"Rosters"`      // lists of verifiers, oldest first
 	RosterSeq    uint64                   `cbor:"RosterSeq"`    // of the newest ROSTER
 	MemberLeaves []uint64                 `cbor:"MemberLeaves"` // ROSTERs of kinds 1 to 4, ascending
 	Policy       PolicyEntry              `cbor:"Policy"`       // in force
 	Policies     []PolicyEntry            `cbor:"Policies"`     // those before, oldest first
-	Lists        map[string][]Stay        `cbor:"Lists"`        // see stays.go
+	Lists        map[string][]Stay        `cbor:"Lists"`        // see membership.go
 	Keys         map[string][][32]byte    `cbor:"Keys"`         // every record key that a node has had, oldest first, by path
 	Suspended    map[string]uint64        `cbor:"Suspended"`    // leaf of EVIDENCE, by gateway
-	Evidence     map[record.Hash]Evidence `cbor:"Evidence"`     // by SHA-256 of what is shown
+	Evidence     map[record.Hash]Evidence `cbor:"Evidence"`     // by evidenceID
 
 	// With proofs only; see batch.go.
 	ProofsFrom uint64                   `cbor:"ProofsFrom"` // Unix seconds; 0: from the beginning
@@ -44,7 +44,7 @@ type data struct {
 	Refused    map[string]refusedSample `cbor:"Refused"` // the newest one, by gateway
 
 	Day       uint64   `cbor:"Day"`       // of ledger time, since 1970
-	Days      []uint64 `cbor:"Days"`      // first CUT of each of the last days; see forget.go
+	Days      []uint64 `cbor:"Days"`      // first CUT of each of the last days; see prune.go
 	LastTally uint64   `cbor:"LastTally"` // see tally.go
 }
 
@@ -63,9 +63,8 @@ func newData() data {
 	}
 }
 
-// Digest is a hash of the whole state: equal on every node that folded the same
-// leaves. It costs time in proportion to the state; it is for tests and for
-// comparing nodes, not for every leaf.
+// Digest returns a hash of the whole state, which is equal on all nodes that applied the same
+// leaves. Its cost grows with the state, so it is meant for tests and for comparing nodes.
 func (s *State) Digest() record.Hash {
 	m, err := cbor.CoreDetEncOptions().EncMode()
 	if err == nil {
@@ -77,24 +76,24 @@ func (s *State) Digest() record.Hash {
 	panic("fsm: encode state: " + err.Error()) // fixed types of this package
 }
 
-// Size is the number of leaves.
+// Size returns the number of leaves.
 func (s *State) Size() uint64 { return s.d.Size }
 
-// Origin names the ledger; empty before GENESIS.
+// Origin returns the ledger's name, which is empty before GENESIS.
 func (s *State) Origin() string { return s.d.Origin }
 
-// Rules is the version of the rules that count for the next leaf.
+// Rules returns the ledger protocol version under which the next leaf is validated.
 func (s *State) Rules() uint64 { return s.d.Rules }
 
-// LedgerTime is the agreed time in Unix milliseconds: GENESIS's own, then what
-// CUTs say. It stands still between CUTs.
+// LedgerTime returns the agreed time in Unix milliseconds. GENESIS sets it, and only CUTs advance
+// it.
 func (s *State) LedgerTime() int64 { return int64(s.d.LedgerMS) }
 
-// LastCut is the leaf of the newest CUT, 0 if there is none. A claim for the
-// next CUT is bound to it.
+// LastCut returns the leaf index of the newest CUT, or 0 if there is none. Time claims for the next
+// CUT are bound to it.
 func (s *State) LastCut() uint64 { return s.d.LastCut }
 
-// Leaf finds the leaf index of a record by its idem key.
+// Leaf returns the leaf index of the record with an idempotency key.
 func (s *State) Leaf(idem record.Hash) (uint64, bool) {
 	e, ok := s.d.Idem[idem]
 	return e.Leaf, ok
@@ -109,13 +108,12 @@ func (s *State) Query(id record.Hash) (*Query, bool) {
 	return q.clone(), true
 }
 
-// Look is Query without the copy, which is as long as the question has answers: for who
-// looks after every record. It is nil for an unknown query, must not be changed, and holds
-// only as long as the state may be read.
+// Look is like [State.Query] without the copy, for callers that poll after every record. It returns
+// nil for an unknown query. Callers must not modify the result or use it once the state may change.
 func (s *State) Look(id record.Hash) *Query { return s.d.Queries[id] }
 
-// SharesBy counts the shares that a server has made under a key generation, for the
-// queries that are still known.
+// SharesBy counts a server's logged key-switch shares under a key generation, among the queries
+// that the state still holds.
 func (s *State) SharesBy(server string, generation uint64) (n int) {
 	for _, q := range s.d.Queries {
 		if q.KeyGeneration != generation {

@@ -7,23 +7,24 @@ import (
 	"statnet/chain/record"
 )
 
-// Since rules 5 gateways hand signed ANSWERs to the verifiers, and servers their shares. The
-// ledger keeps three records of a question, whatever the number of gateways:
+// TallyRules is the first protocol version in which answers and key-switch shares are submitted to
+// the verifiers instead of being logged. A query then takes three records for any number of
+// gateways:
 //
-//	QUERY ─▶ answers, beside the ledger ─▶ TALLY: who is in the sum ─▶ shares, beside it ─▶ END
-//	  └──────────────────────── END with a reason ◀───────────────────────────┘
+//	QUERY ─▶ answers, off the ledger ─▶ TALLY: the sum and its patients ─▶ shares, off it ─▶ END
+//	  └──────────────────────── END with a reason ◀──────────────────────────┘
 //
-// From TALLY on the answer counts as known to the querier, whatever END says.
+// From its TALLY on, a result counts as released to the querier, whatever the END says.
 const TallyRules = 5
 
-// Tally is a TALLY of a question. What it points to is shared, do not change.
+// Tally is a logged TALLY. Its contents are shared, so callers must not modify them.
 type Tally struct {
 	Leaf uint64 `cbor:"Leaf"`
 	*record.TallyBody
-	Shares []record.EndShare `cbor:"Shares,omitempty"` // that the ledger names
+	Shares []record.EndShare `cbor:"Shares,omitempty"` // key-switch shares that the ledger names
 }
 
-// Newest is the TALLY that is to be opened, or nil.
+// Newest returns the query's latest TALLY, which names the servers that decrypt, or nil.
 func (q *Query) Newest() *Tally {
 	if len(q.Tallies) == 0 {
 		return nil
@@ -31,48 +32,48 @@ func (q *Query) Newest() *Tally {
 	return q.Tallies[len(q.Tallies)-1]
 }
 
-// Turns lists the verifiers in the order in which they add the answers up, each if those
-// before it are silent. Questions are spread over them.
+// Turns returns the verifiers in the order in which they propose the TALLY. Each takes over if
+// those before it are unresponsive. The order rotates between queries to spread the work.
 func (q *Query) Turns() []string {
 	first := int(q.Leaf % uint64(len(q.rules.verifiers)))
 	return slices.Concat(q.rules.verifiers[first:], q.rules.verifiers[:first])
 }
 
-// LastTally is the leaf of the newest TALLY of any question, 0 if there is none.
+// LastTally returns the leaf index of the newest TALLY of any query, or 0 if there is none.
 func (s *State) LastTally() uint64 { return s.d.LastTally }
 
-// tally takes a sum that a quorum of verifiers has accepted: query step Q6.
-func (s *State) tally(index uint64, q *Query, t *record.Tally) (apply, error) {
+// validateTally validates a sum that a quorum of verifiers has approved: query step Q6.
+func (s *State) validateTally(index uint64, q *Query, t *record.Tally) (effect, error) {
 	b := &t.Body
-	in, ok := record.Choose(q.Patients, b.Patients)
+	in, ok := record.PatientsInBitmap(q.Patients, b.Patients)
 	cells, _ := q.cells()
 	switch {
 	case q.Course():
 		return nil, refuse(WrongPhase, "TALLY: a course has no sum")
 	case !ok || b.Gateways > uint64(len(q.Asked)) || len(b.Cells) != len(cells):
-		return nil, refuse(Malformed, "TALLY: has other patients, gateways or cells than the question")
+		return nil, refuse(Malformed, "TALLY: patients, gateways or cells do not match the query")
 	case uint64(len(in)) < q.Minimum:
-		return nil, policy("P3", "%d patients in the sum, policy requires %d", len(in), q.Minimum)
-	case q.smallIn(b.Cells):
-		return nil, policy("P3", "a cell of the profile has fewer patients than policy requires")
+		return nil, refuseByPolicy("P3", "%d patients in the sum, policy requires %d", len(in), q.Minimum)
+	case q.hasSmallCell(b.Cells):
+		return nil, refuseByPolicy("P3", "a cell of the profile has fewer patients than policy requires")
 	case len(b.Servers) != s.rules.threshold || int(b.Servers[len(b.Servers)-1]) > len(s.rules.servers):
 		return nil, refuse(Malformed, "TALLY: servers %v are not %d of %d", b.Servers, s.rules.threshold, len(s.rules.servers))
 	}
-	check := s.firstTally
+	check := s.checkFirstTally
 	if b.Attempt == record.AttemptReissue {
-		check = s.secondTally
+		check = s.checkSecondTally
 	}
 	if err := check(index, q, b); err != nil {
 		return nil, err
 	}
-	if err := s.approved(record.TypeTally, 0, t.Body, t.Approvals); err != nil {
+	if err := s.requireApprovals(record.TypeTally, 0, t.Body, t.Approvals); err != nil {
 		return nil, err
 	}
 	return func() bool {
 		if b.Attempt == record.AttemptReissue {
 			s.d.Keygens[q.KeyGeneration].Reserved++
 		}
-		q.in, q.Phase = in, Switch
+		q.included, q.Phase = in, Switch
 		q.Tallies = append(q.Tallies, &Tally{Leaf: index, TallyBody: b})
 		q.Leaves = append(q.Leaves, index)
 		s.d.LastTally = index
@@ -80,21 +81,22 @@ func (s *State) tally(index uint64, q *Query, t *record.Tally) (apply, error) {
 	}, nil
 }
 
-// firstTally wants the newest one of any question named: the answer was compared with
-// everything that is known by then.
-func (s *State) firstTally(index uint64, q *Query, b *record.TallyBody) error {
+// checkFirstTally checks that a query's first TALLY names the newest TALLY of any query. Its
+// approvers have then audited the sum against every released result.
+func (s *State) checkFirstTally(index uint64, q *Query, b *record.TallyBody) error {
 	last := s.d.LastTally
 	switch {
 	case len(q.Tallies) > 0:
-		return refuse(Late, "TALLY: that of leaf %d is there", q.Tallies[0].Leaf)
-	case !s.follows(b.Newest, last, index):
+		return refuse(Late, "TALLY: the query already has one at leaf %d", q.Tallies[0].Leaf)
+	case !s.followsLast(b.Newest, last, index):
 		return refuse(Stale, "TALLY follows leaf %d, the last one is leaf %d", b.Newest, last)
 	}
 	return nil
 }
 
-// secondTally has other servers open the same sum, once.
-func (s *State) secondTally(_ uint64, q *Query, b *record.TallyBody) error {
+// checkSecondTally checks a TALLY that has other servers decrypt the same sum. A query may have
+// only one.
+func (s *State) checkSecondTally(_ uint64, q *Query, b *record.TallyBody) error {
 	if len(q.Tallies) != 1 {
 		return refuse(WrongPhase, "TALLY 2 after %d others", len(q.Tallies))
 	}
@@ -103,7 +105,7 @@ func (s *State) secondTally(_ uint64, q *Query, b *record.TallyBody) error {
 		return refuse(Malformed, "TALLY 2: the same servers again")
 	}
 	if s.d.Keygens[q.KeyGeneration].Reserved >= MaxOpenings {
-		return policy("P8", "key generation %d has no openings left of %d", q.KeyGeneration, MaxOpenings)
+		return refuseByPolicy("P8", "key generation %d has used all of its %d decryptions", q.KeyGeneration, MaxOpenings)
 	}
 	first.Servers, first.Attempt = b.Servers, b.Attempt
 	if !first.Same(*b) {
@@ -112,27 +114,29 @@ func (s *State) secondTally(_ uint64, q *Query, b *record.TallyBody) error {
 	return nil
 }
 
-// end closes a question, with the shares of its sum or with a reason: query step Q8.
-func (s *State) end(index uint64, q *Query, e *record.End) (apply, error) {
+// validateEnd validates an END, which closes a query with its key-switch shares or with a reason:
+// query step Q8.
+func (s *State) validateEnd(index uint64, q *Query, e *record.End) (effect, error) {
 	if err := s.checkEnd(q, &e.Body); err != nil {
 		return nil, err
 	}
-	if err := s.approved(record.TypeEnd, 0, e.Body, e.Approvals); err != nil {
+	if err := s.requireApprovals(record.TypeEnd, 0, e.Body, e.Approvals); err != nil {
 		return nil, err
 	}
 	return func() bool {
 		q.Leaves = append(q.Leaves, index)
 		if q.Ending = &e.Body; len(q.Tallies) > 0 {
-			q.opened(e.Body.Shares)
+			q.setShares(e.Body.Shares)
 		}
 		q.Near = e.Body.Near
-		s.close(q, index, e.Body.Outcome)
+		s.closeQuery(q, index, e.Body.Outcome)
 		return true
 	}, nil
 }
 
-// opened notes shares of the newest sum.
-func (q *Query) opened(shares []record.EndShare) {
+// setShares records the key-switch shares of the newest TALLY. It replaces the entry, which copies
+// of the query share.
+func (q *Query) setShares(shares []record.EndShare) {
 	t := *q.Newest()
 	t.Shares = shares
 	q.Tallies[len(q.Tallies)-1] = &t
@@ -141,10 +145,10 @@ func (q *Query) opened(shares []record.EndShare) {
 func (s *State) checkEnd(q *Query, b *record.EndBody) error {
 	last := q.Newest()
 	if last == nil && b.Tally != 0 || last != nil && b.Tally != last.Leaf {
-		return refuse(Stale, "END names the TALLY of leaf %d, which is not the question's newest", b.Tally)
+		return refuse(Stale, "END names the TALLY of leaf %d, which is not the query's newest", b.Tally)
 	}
 	if old := s.d.Queries[b.Near]; b.Near != (record.Hash{}) && !s.replay && (old == nil || !old.Spent()) {
-		return refuse(Malformed, "END: too close to a question that has no answer")
+		return refuse(Malformed, "END: too close to a query that released no result")
 	}
 	if len(b.Shares) == 0 {
 		if b.Outcome.Opened() && !q.Course() {
@@ -167,8 +171,9 @@ func (s *State) checkEnd(q *Query, b *record.EndBody) error {
 	return nil
 }
 
-// close ends a question. An opening that nobody could make is given back.
-func (s *State) close(q *Query, leaf uint64, o record.Outcome) {
+// closeQuery closes a query. Without a TALLY nothing can have been decrypted, so the reserved
+// decryption is returned to the key.
+func (s *State) closeQuery(q *Query, leaf uint64, o record.Outcome) {
 	if len(q.Tallies) == 0 && !q.Course() {
 		s.d.Keygens[q.KeyGeneration].Reserved--
 	}
@@ -176,22 +181,23 @@ func (s *State) close(q *Query, leaf uint64, o record.Outcome) {
 	delete(s.open, q.ID)
 }
 
-// OutcomeNow says how a question must end whose answers were taken: opened, or why not. Whether
-// these give somebody away beside earlier ones, chain/disclosure says.
+// OutcomeNow returns the outcome that follows from the loaded answers: a decryption, or the reason
+// against one. Package disclosure separately checks the sum against earlier results.
 func (q *Query) OutcomeNow() record.Outcome {
 	switch {
-	case !q.answered():
+	case !q.anyAnswered():
 		return record.OutcomeNoAnswers
 	case q.Participants() < q.Minimum:
 		return record.OutcomeCohortTooSmall
-	case q.smallIn(q.CellPatients()): // the plan of the next attempt closes that cell
+	case q.hasSmallCell(q.CellPatients()): // the plan of the next attempt closes that cell
 		return record.OutcomeTooClose
 	}
 	return q.OpenedWith(uint64(len(q.AcceptedGateways())))
 }
 
-// OpenedWith is the outcome of an answer of so many gateways. It is partial, too, if the question
-// leaves out all patients of one: mostly that was silent before.
+// OpenedWith returns the outcome of a decrypted sum over the given number of gateways. It is also
+// partial if the query suppresses all patients of a gateway, usually one that did not answer the
+// first attempt.
 func (q *Query) OpenedWith(gateways uint64) record.Outcome {
 	if gateways < uint64(len(q.Asked)) || len(q.LeftOut()) > 0 {
 		return record.OutcomePartial
@@ -199,13 +205,13 @@ func (q *Query) OpenedWith(gateways uint64) record.Outcome {
 	return record.OutcomeComplete
 }
 
-// LeftOut lists the gateways that are not asked as the question leaves out all of their patients.
+// LeftOut returns the gateways that are not asked because the query suppresses all their patients.
 func (q *Query) LeftOut() (paths []string) {
 	if len(q.Record.Without) == 0 || q.rules == nil {
 		return nil
 	}
 	for _, path := range sortedKeys(q.rules.patients) {
-		if _, bad := q.rules.suspended[path]; !bad && !slices.Contains(q.Asked, path) && len(common(q.rules.patients[path], q.Patients)) > 0 {
+		if _, bad := q.rules.suspended[path]; !bad && !slices.Contains(q.Asked, path) && len(intersect(q.rules.patients[path], q.Patients)) > 0 {
 			paths = append(paths, path)
 		}
 	}

@@ -1,14 +1,14 @@
-// Package keys reads off the ledger what encryption and opening rest on: the
-// collective key of a generation, and the opening of a query.
+// Package keys derives cryptographic inputs from the ledger: the collective public key of a key
+// generation, the context of a threshold decryption, and the public statement of each proof.
 //
 //	KEYGEN records ─▶ fsm.Key ──────┬─▶ CRS ─▶ a
 //	blobs (b_A, by digest) ─────────┴─▶ SubKeys ─▶ PublicKey (b, a)
 //
-// Whoever encrypts or opens builds the key itself from what all servers
-// committed to and revealed; no server is asked what the key is.
+// Every node that encrypts or decrypts builds the public key itself, from the values that all
+// servers committed to and revealed. It never has to trust one server's copy.
 //
-// It does not check that the state is that of a co-signed checkpoint, nor that
-// a sub-key is short: that needs its proof.
+// The caller must ensure that the state is that of a cosigned checkpoint. The package does not
+// check that a sub-key's secret is short; the sub-key's proof shows that.
 package keys
 
 import (
@@ -38,7 +38,7 @@ func Holders(cluster *config.Cluster, k *fsm.Key) []config.Server {
 	return servers
 }
 
-// CRS derives the common random string of a key generation. All nonces must be in.
+// CRS derives the common random string of a key generation. All nonces must be logged.
 func CRS(hctx *he.Context, cluster *config.Cluster, k *fsm.Key) (he.CRS, error) {
 	var members []he.Member
 	for _, s := range Holders(cluster, k) {
@@ -87,7 +87,7 @@ func SubKeys(ctx context.Context, hctx *he.Context, crs he.CRS, k *fsm.Key, fetc
 	return out, nil
 }
 
-// Material is the collective key of a generation, with what it is made of.
+// Material is the collective key of a generation, with the values from which it is built.
 type Material struct {
 	CRS  he.CRS
 	Subs []*he.PublicSubKey // of all sets, in their order
@@ -113,7 +113,7 @@ func Read(ctx context.Context, hctx *he.Context, cluster *config.Cluster, k *fsm
 	return m, nil
 }
 
-// Public is Read for who only encrypts.
+// Public is like [Read] but returns only the public key, which suffices for encryption.
 func Public(ctx context.Context, hctx *he.Context, cluster *config.Cluster, k *fsm.Key, fetch Fetch) (*he.PublicKey, error) {
 	m, err := Read(ctx, hctx, cluster, k, fetch)
 	return m.Key, err

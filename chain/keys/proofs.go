@@ -5,8 +5,8 @@ import (
 	"statnet/crypto/zk"
 )
 
-// SubKeyStatement is what the proof of a revealed sub-key shows. Dealer and
-// verifier build it alike, from the key generation's records and blobs.
+// SubKeyStatement returns the public statement of the proof of a revealed sub-key. The dealer and
+// the verifiers each build it from the key generation's records and blobs.
 func SubKeyStatement(c *he.Context, origin string, crs he.CRS, sub *he.PublicSubKey) zk.KeyShareStatement {
 	return zk.KeyShareStatement{
 		Origin: origin, ParamsID: c.Params().ID, KeyGeneration: crs.Generation, Set: uint16(sub.Set()), CRS: crs.Value,
@@ -14,7 +14,7 @@ func SubKeyStatement(c *he.Context, origin string, crs he.CRS, sub *he.PublicSub
 	}
 }
 
-// ShareStatement is what the proof of a key-switch share shows.
+// ShareStatement returns the public statement of the proof of a key-switch share.
 func ShareStatement(origin string, s he.ShareStatement) zk.KeySwitchStatement {
 	return zk.KeySwitchStatement{
 		Origin: origin, Octx: s.Context, Server: uint16(s.Server), Share: s.Share,

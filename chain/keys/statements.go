@@ -10,18 +10,18 @@ import (
 	"statnet/stat"
 )
 
-// EpochStatement is what the proof of entry i of an undecided SAMPLE shows: that
-// its commitment follows from the one that the ledger names as its base.
+// EpochStatement returns the public statement of the proof in entry i of a SAMPLE: its commitment
+// follows from the patient's previous one.
 func EpochStatement(origin string, x *fsm.Sample, i int) zk.EpochStatement {
 	c := x.Record.Patients[i]
 	return zk.EpochStatement{
 		Origin: origin, Gateway: x.Gateway, Pseudonym: c.Patient,
 		ComOld: orGenesis(x.Base[i].Commitment), EpochOld: uint32(x.Base[i].Epoch),
-		ComNew: [32]byte(c.Commitment), Epoch: uint32(x.Epoch), // 32 bytes, below 2^24: fsm
+		ComNew: [32]byte(c.Commitment), Epoch: uint32(x.Epoch), // package fsm has checked both ranges
 	}
 }
 
-// orGenesis is a commitment, or that of who has none yet.
+// orGenesis returns c, or the commitment to the empty state if c is zero.
 func orGenesis(c record.Hash) [32]byte {
 	if c == (record.Hash{}) {
 		return zk.GenesisCommitment()
@@ -29,13 +29,13 @@ func orGenesis(c record.Hash) [32]byte {
 	return c
 }
 
-// AnswerKey is a collective key as statements about answers need it.
+// AnswerKey is a collective key in the form that the statements of answers need.
 type AnswerKey struct {
 	ID       [32]byte
 	Prepared *zk.PublicKey
 }
 
-// PrepareKey makes an AnswerKey, once for all answers under it.
+// PrepareKey converts a public key to an [AnswerKey], which serves all answers under that key.
 func PrepareKey(pk *he.PublicKey) (AnswerKey, error) {
 	b, a := pk.Residues()
 	prepared, err := zk.NewPublicKey(zk.Residues(a), zk.Residues(b))
@@ -45,11 +45,10 @@ func PrepareKey(pk *he.PublicKey) (AnswerKey, error) {
 	return AnswerKey{ID: pk.ID(), Prepared: prepared}, nil
 }
 
-// AnswerStatement is what the proof of one part of an ANSWER to q shows. It opens these
-// commitments to the part's patients, in their order (fsm.Opened).
-// Gateway, verifiers and readers of a receipt build it alike, from the ledger
-// and the ciphertext alone. The digest is that under which the ciphertext was
-// found.
+// AnswerStatement returns the public statement of the proof of one part of an ANSWER to q. opened
+// holds the commitments of the part's patients, in their order; see [fsm.Opened]. digest is the one
+// under which the ciphertext was fetched. The gateway, the verifiers and the readers of a receipt
+// each build the statement from the ledger and the ciphertext alone.
 func AnswerStatement(origin string, q *fsm.Query, gateway string, part int, patients []record.Pseudonym, opened []record.Opened,
 	key AnswerKey, digest record.Hash, ct *he.Ciphertext) (zk.AnswerStatement, error) {
 	question, err := stat.ParseQuestion(q.Record.Statistic, q.Record.Params)

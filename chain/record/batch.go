@@ -2,30 +2,30 @@ package record
 
 import "fmt"
 
-// Batch accepts the SAMPLEs of many gateways at once: verifiers judge them before, and no
-// other record does. Since rules 4.
+// Batch accepts the SAMPLEs of many gateways at once, after verifiers have validated them off the
+// ledger. Since protocol version 4.
 type Batch struct {
 	Body      BatchBody  `cbor:"1,keyasint"`
 	Approvals []Approval `cbor:"2,keyasint"` // of at least q verifiers, sorted by path
 }
 
-// BatchBody is what verifiers approve.
+// BatchBody is the part of a BATCH that verifiers sign.
 type BatchBody struct {
-	Previous uint64    `cbor:"1,keyasint"`           // leaf of the BATCH before, or 0
+	Previous uint64    `cbor:"1,keyasint"`           // leaf of the previous BATCH, or 0
 	List     Hash      `cbor:"2,keyasint"`           // SHA-256 of the SAMPLEs, see EncodeList
 	Count    uint64    `cbor:"3,keyasint"`           // SAMPLEs in it
 	Refused  []Refused `cbor:"4,keyasint,omitempty"` // ascending by gateway and epoch
-	Keys     []Judged  `cbor:"5,keyasint,omitempty"` // since rules 5: key shares, ascending
+	Keys     []Judged  `cbor:"5,keyasint,omitempty"` // since version 5: key shares, ascending
 }
 
-// Judged is what verifiers say of a KEYGEN of round 4 with a proof.
+// Judged is the verifiers' decision on the proof of a key share, which is a KEYGEN of round 4.
 type Judged struct {
 	_    struct{} `cbor:",toarray"`
 	Leaf uint64
-	Code Code // valid, or the key generation ends
+	Code Code // anything but CodeValid aborts the key generation
 }
 
-// Refused is a SAMPLE that verifiers found invalid, or that rests on one.
+// Refused is a SAMPLE that verifiers found invalid, or that continues an invalid one.
 type Refused struct {
 	_       struct{} `cbor:",toarray"`
 	Gateway string   // "gateway/gw-1"
@@ -33,7 +33,7 @@ type Refused struct {
 	Code    Code
 }
 
-// MaxBatch is how many SAMPLEs one BATCH may accept, and how many it may refuse.
+// MaxBatch bounds the SAMPLEs that one BATCH accepts, and those that it refuses.
 const MaxBatch = 2000
 
 // MaxList bounds the bytes of a list, which travels as a blob.
@@ -42,9 +42,9 @@ const MaxList = 3 << 20
 // Type implements Payload.
 func (*Batch) Type() Type { return TypeBatch }
 
-// Another list, or other approvals, are another statement: only one of them follows the
-// BATCH before.
-func (*Batch) seq(payload []byte) uint64 { return firstUint64(payload) }
+// seq depends on the whole payload, so competing proposals do not count as equivocation. The state
+// machine accepts only one successor of each BATCH.
+func (*Batch) seq(payload []byte) uint64 { return digestPrefix(payload) }
 func (*Batch) query([]byte) Hash         { return Hash{} }
 
 func (b *Batch) check() error {
@@ -53,12 +53,12 @@ func (b *Batch) check() error {
 	}
 	for i, k := range b.Body.Keys {
 		if i > 0 && k.Leaf <= b.Body.Keys[i-1].Leaf || k.Code != CodeValid && !k.Code.Rejects() {
-			return malformed("BATCH: key shares are not ascending, or not judged")
+			return malformed("BATCH: key shares are not ascending, or have no valid code")
 		}
 	}
 	for i, r := range b.Body.Refused {
 		if role, _, err := SplitPath(r.Gateway); err != nil || role != RoleGateway || !r.Code.Rejects() {
-			return malformed("BATCH: refusal %d is none", i)
+			return malformed("BATCH: refusal %d names no gateway, or has no rejecting code", i)
 		}
 		if i > 0 && !b.Body.Refused[i-1].before(r) {
 			return malformed("BATCH: refusals are not ascending")
@@ -71,8 +71,8 @@ func (r Refused) before(o Refused) bool {
 	return r.Gateway < o.Gateway || r.Gateway == o.Gateway && r.Epoch < o.Epoch
 }
 
-// EncodeList gives the bytes whose digest is key 2 of a BATCH: signed SAMPLEs in the order
-// in which they were accepted.
+// EncodeList encodes signed SAMPLEs in the order in which they were accepted. [BatchBody.List] is
+// the digest of the result.
 func EncodeList(leaves [][]byte) ([]byte, error) {
 	data, err := EncodeSequence(leaves)
 	if len(data) > MaxList {

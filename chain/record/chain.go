@@ -5,9 +5,9 @@ import (
 	"encoding/binary"
 )
 
-// Chain lists the commitments whose states a course opens, ascending: each epoch (4 bytes) and
-// its commitment (32). It is the proof of its part of an ANSWER: verifiers make the same of the
-// commitments that they have accepted.
+// Chain lists the commitments that a course (patient trend) opens, ascending, each as its epoch (4
+// bytes) and its value (32 bytes). It takes the place of a proof in an ANSWER's part: verifiers
+// build the same list from the commitments that they accepted.
 type Chain []byte
 
 // Add appends a commitment.
@@ -15,5 +15,5 @@ func (c Chain) Add(epoch uint32, commitment Hash) Chain {
 	return append(binary.BigEndian.AppendUint32(c, epoch), commitment[:]...)
 }
 
-// Digest is what an ANSWER names.
+// Digest returns the value of [Part.Proof] for the chain.
 func (c Chain) Digest() Hash { return sha256.Sum256(c) }

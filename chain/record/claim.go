@@ -7,8 +7,8 @@ import (
 	"fmt"
 )
 
-// Claim is one verifier's signed reading of its clock, bound to the CUT before,
-// so that an old claim cannot be used again.
+// Claim is one verifier's signed reading of its clock. It is bound to the previous CUT, so it
+// cannot be replayed.
 type Claim struct {
 	_      struct{} `cbor:",toarray"`
 	Path   string   // "verifier/v1"
@@ -41,7 +41,7 @@ func (c Claim) Verify(origin string, previousCut uint64, pub ed25519.PublicKey) 
 	return nil
 }
 
-// Marshal gives the bytes in which a claim travels between verifiers.
+// Marshal returns the encoding in which a claim travels between verifiers.
 func (c Claim) Marshal() ([]byte, error) { return EncodeStrict(c) }
 
 // ParseClaim is the inverse of Marshal; the signature is not checked.
@@ -57,7 +57,7 @@ func ParseClaim(data []byte) (Claim, error) {
 	return c, err
 }
 
-// Approval is one signature under the body of a ROSTER or POLICY.
+// Approval is one signature over the body of a ROSTER, POLICY, BATCH, TALLY or END.
 type Approval struct {
 	_    struct{} `cbor:",toarray"`
 	Path string
@@ -73,7 +73,7 @@ func approvalBytes(origin string, t Type, body []byte) []byte {
 	return append(b, h[:]...)
 }
 
-// Approve signs the body (a RosterBody or PolicyBody) of a record of kind t.
+// Approve signs the body of a record of type t.
 func Approve(origin string, s Signer, t Type, body any) (Approval, error) {
 	enc, err := EncodeStrict(body)
 	if err != nil {
@@ -86,8 +86,8 @@ func Approve(origin string, s Signer, t Type, body any) (Approval, error) {
 	return Approval{Path: s.Path(), Kid: s.KeyID(), Sig: sig}, nil
 }
 
-// Verify checks an approval. It does not check who may approve, nor how many
-// must.
+// Verify checks the signature of an approval. The caller must check that the signer may approve,
+// and count the approvals.
 func (a Approval) Verify(origin string, t Type, body any, pub ed25519.PublicKey) error {
 	enc, err := EncodeStrict(body)
 	if err != nil {

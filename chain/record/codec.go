@@ -18,8 +18,8 @@ var encMode = must(func() (cbor.EncMode, error) {
 	return o.EncMode()
 })
 
-// decMode refuses early what re-encoding would refuse late, and bounds what a
-// header may promise. It alone is not enough: see decodeStrict.
+// decMode rejects early most of the inputs that re-encoding would reject, and bounds the sizes that
+// a header may announce. It does not suffice alone; see decodeStrict.
 var decMode = must(cbor.DecOptions{
 	DupMapKey:         cbor.DupMapKeyEnforcedAPF,
 	IndefLength:       cbor.IndefLengthForbidden,
@@ -39,7 +39,7 @@ func must[T any](f func() (T, error)) T {
 	return m
 }
 
-// EncodeStrict writes what DecodeStrict accepts.
+// EncodeStrict returns the deterministic CBOR encoding of v, which [DecodeStrict] accepts.
 func EncodeStrict(v any) ([]byte, error) {
 	b, err := encMode.Marshal(v)
 	if err != nil {
@@ -49,7 +49,7 @@ func EncodeStrict(v any) ([]byte, error) {
 }
 
 // DecodeStrict reads deterministic CBOR of at most MaxLeaf bytes into v and
-// refuses every other encoding of the same value: long integers, doubled or
+// refuses every other encoding of the same value: long integers, duplicate,
 // unsorted or unknown keys, floats, tags, null, wrong lengths, trailing bytes.
 // It is exported for the sequences that chain and chain/receipt keep.
 func DecodeStrict(data []byte, v any) error {
@@ -73,7 +73,7 @@ func decodeStrict(data []byte, v any) error {
 	return nil
 }
 
-// trimValue keeps a library's message short: it may quote the input.
+// trimValue truncates the library's message, which may quote the input.
 func trimValue(err error) error {
 	if s := err.Error(); len(s) > 200 {
 		return errors.New(s[:200])
@@ -81,7 +81,7 @@ func trimValue(err error) error {
 	return err
 }
 
-// EncodeSequence writes items one after the other, each in its one encoding.
+// EncodeSequence writes items one after the other, each in its canonical encoding.
 func EncodeSequence[T any](items []T) (data []byte, err error) {
 	for _, item := range items {
 		enc, err := EncodeStrict(item)
@@ -93,9 +93,9 @@ func EncodeSequence[T any](items []T) (data []byte, err error) {
 	return data, nil
 }
 
-// DecodeSequence reads items that stand one after the other, each in its one encoding, and
-// gives them to take, whose error ends it. The caller bounds data.
-func DecodeSequence[T any](data []byte, take func(item T) error) error {
+// DecodeSequence decodes concatenated items, each in its canonical encoding, and calls visit for
+// each. It stops at the first error. The caller must bound data.
+func DecodeSequence[T any](data []byte, visit func(item T) error) error {
 	for i := 0; len(data) > 0; i++ {
 		var item T
 		rest, err := decMode.UnmarshalFirst(data, &item)
@@ -105,7 +105,7 @@ func DecodeSequence[T any](data []byte, take func(item T) error) error {
 		if enc, err := EncodeStrict(item); err != nil || !bytes.Equal(enc, data[:len(data)-len(rest)]) {
 			return malformed("item %d is not the deterministic encoding", i)
 		}
-		if err := take(item); err != nil {
+		if err := visit(item); err != nil {
 			return err
 		}
 		data = rest
@@ -121,7 +121,7 @@ func NewPayload(t Type) (Payload, error) {
 	return kinds[t].empty(), nil
 }
 
-// Encode returns the one encoding of a payload and refuses values that Decode
+// Encode returns the canonical encoding of a payload and refuses values that Decode
 // would refuse.
 func Encode(p Payload) ([]byte, error) {
 	if err := p.check(); err != nil {

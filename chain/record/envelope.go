@@ -15,7 +15,7 @@ type Signer interface {
 	KeyID() [8]byte                  // KeyID of the public key
 }
 
-// KeyID is SHA-256(public key)[:8].
+// KeyID returns SHA-256(public key)[:8].
 func KeyID(pub []byte) [8]byte {
 	h := sha256.Sum256(pub)
 	return [8]byte(h[:8])
@@ -117,7 +117,7 @@ func (e Envelope) Verify(origin string, pub ed25519.PublicKey) error {
 	return nil
 }
 
-// signedBytes is the message of a record's signature.
+// signedBytes returns the message that a record's signature covers.
 func signedBytes(origin string, t Type, payload []byte, signer string) []byte {
 	if t == TypeGenesis {
 		origin = "" // the origin is a digest of this very leaf
@@ -137,22 +137,23 @@ func appendString(b []byte, s string) []byte {
 	return append(b, s...)
 }
 
-// Origin names a ledger: cluster name, "/", first half of the digest of leaf 0.
+// Origin returns a ledger's name: the cluster name, "/", and the first half of the digest of leaf
+// 0.
 func Origin(name string, genesisLeaf []byte) string {
 	h := sha256.Sum256(genesisLeaf)
 	return name + "/" + hex.EncodeToString(h[:16])
 }
 
-// LeafHash is the Merkle leaf hash, SHA-256(0x00 || leaf), of RFC 6962.
+// LeafHash returns the Merkle leaf hash, SHA-256(0x00 || leaf), of RFC 6962.
 func LeafHash(leaf []byte) Hash {
 	return sha256.Sum256(append([]byte{0}, leaf...))
 }
 
-// QueryID is the SHA-256 of a QUERY's payload bytes.
+// QueryID returns the SHA-256 of a QUERY's payload bytes.
 func QueryID(payload []byte) Hash { return sha256.Sum256(payload) }
 
-// IdemKey names what a signer may say once. Two leaves with one key and other
-// bytes are a conflict and evidence.
+// IdemKey returns an idempotency key, which identifies a statement that a signer may make only
+// once. Two different leaves with the same key are evidence of equivocation.
 func IdemKey(queryID Hash, t Type, signer string, seq uint64) Hash {
 	b := []byte("statnet/idem/v1\x00")
 	b = append(b, queryID[:]...)
@@ -162,15 +163,15 @@ func IdemKey(queryID Hash, t Type, signer string, seq uint64) Hash {
 	return sha256.Sum256(b)
 }
 
-// IdemKey is the key of this record.
+// IdemKey returns the record's idempotency key.
 func (e Envelope) IdemKey() Hash {
 	return IdemKey(e.QueryID(), e.Type, e.Signer, e.Payload.seq(e.PayloadBytes))
 }
 
-// QueryID is the query the record belongs to; zero if it belongs to none.
+// QueryID returns the id of the query to which the record belongs, or zero.
 func (e Envelope) QueryID() Hash { return e.Payload.query(e.PayloadBytes) }
 
-// Command is what raft carries: idem key || leaf.
+// Command returns the record as raft replicates it: the idempotency key followed by the leaf.
 func (e Envelope) Command() []byte {
 	k := e.IdemKey()
 	return append(k[:], e.Raw...)
@@ -188,7 +189,7 @@ func Command(leaf []byte) ([]byte, error) {
 // MaxCommand bounds a command in bytes.
 const MaxCommand = 32 + MaxLeaf
 
-// SplitCommand splits a command into idem key and leaf. The leaf aliases cmd.
+// SplitCommand splits a command into idempotency key and leaf. The leaf aliases cmd.
 func SplitCommand(cmd []byte) (key Hash, leaf []byte, err error) {
 	if len(cmd) > MaxCommand {
 		return key, nil, fmt.Errorf("%w: command of %d bytes", ErrTooLarge, len(cmd))
@@ -197,4 +198,10 @@ func SplitCommand(cmd []byte) (key Hash, leaf []byte, err error) {
 		return key, nil, malformed("command of %d bytes", len(cmd))
 	}
 	return Hash(cmd[:32]), cmd[32:], nil
+}
+
+// digestPrefix returns the first eight bytes of a payload's SHA-256, as a sequence number.
+func digestPrefix(payload []byte) uint64 {
+	h := sha256.Sum256(payload)
+	return binary.BigEndian.Uint64(h[:8])
 }

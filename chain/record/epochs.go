@@ -15,7 +15,7 @@ type Epochs []byte
 // maxEpoch bounds the end of a run, as QUERY bounds the end of its window.
 const maxEpoch = 1 << 40 / WindowGrain
 
-// EncodeEpochs encodes spans of Unix seconds that are ascending, apart and on [WindowGrain].
+// EncodeEpochs encodes spans of Unix seconds that are ascending, disjoint and on [WindowGrain].
 func EncodeEpochs(spans []Span) Epochs {
 	var out Epochs
 	at := uint64(0)
@@ -27,7 +27,7 @@ func EncodeEpochs(spans []Span) Epochs {
 	return out
 }
 
-// Spans returns the runs in Unix seconds. It returns nil unless e is the one encoding of a set that
+// Spans returns the runs in Unix seconds. It returns nil unless e is the canonical encoding of a set that
 // is not empty.
 func (e Epochs) Spans() (out []Span) {
 	at, rest := uint64(0), []byte(e)
@@ -49,7 +49,7 @@ func (e Epochs) Spans() (out []Span) {
 	return out
 }
 
-// Declared yields each patient of the answer with her recorded epochs, if the answer declares any.
+// Declared yields each patient of the answer with its recorded epochs, if the answer declares any.
 func (a *Answer) Declared() iter.Seq2[Pseudonym, Epochs] {
 	return func(yield func(Pseudonym, Epochs) bool) {
 		if len(a.Recorded) == 0 {
@@ -71,7 +71,7 @@ func (a *Answer) DeclaredSize() (size int) {
 	return size
 }
 
-// checkRecorded wants no declaration, or a valid one for each patient.
+// checkRecorded accepts either no declarations or a valid one for each patient.
 func (a *Answer) checkRecorded() error {
 	if len(a.Recorded) == 0 {
 		return nil
@@ -80,7 +80,7 @@ func (a *Answer) checkRecorded() error {
 		return malformed("ANSWER: recorded epochs of %d patients, want %d", len(a.Recorded), patients)
 	}
 	if slices.ContainsFunc(a.Recorded, func(e Epochs) bool { return e.Spans() == nil }) {
-		return malformed("ANSWER: recorded epochs are empty or not in their one encoding")
+		return malformed("ANSWER: recorded epochs are empty or not in their canonical encoding")
 	}
 	return nil
 }

@@ -1,28 +1,28 @@
 package record
 
-// FaultMode is how much the verifier quorum promises.
+// FaultMode is the fault model that the verifiers' quorum satisfies.
 type FaultMode uint8
 
 // Fault modes of GENESIS.
 const (
-	ModeByzantine FaultMode = 0 // safe and live with f bad verifiers
-	ModeNotLive   FaultMode = 1 // safe, but one silent verifier stops queries
-	ModeCrashOnly FaultMode = 2 // a dishonest verifier is not prevented
+	ModeByzantine FaultMode = 0 // safe and live with f Byzantine verifiers
+	ModeNotLive   FaultMode = 1 // safe, but one unresponsive verifier stops queries
+	ModeCrashOnly FaultMode = 2 // tolerates crashes, but no Byzantine verifier
 )
 
-// Genesis is leaf 0: it fixes who keeps the ledger and the configuration they
-// run. Every other signature names it through the origin.
+// Genesis is leaf 0. It fixes the verifiers, the other members and the configuration. Every other
+// signature is bound to it through the origin.
 type Genesis struct {
 	Name      string            `cbor:"1,keyasint"` // cluster name, for example "ward.example"
 	N         uint64            `cbor:"2,keyasint"` // number of verifiers
-	F         uint64            `cbor:"3,keyasint"` // of which may be malicious
+	F         uint64            `cbor:"3,keyasint"` // number of verifiers that may be Byzantine
 	Q         uint64            `cbor:"4,keyasint"` // quorum
 	Mode      FaultMode         `cbor:"5,keyasint"`
 	Verifiers []GenesisVerifier `cbor:"6,keyasint"`
-	Members   []Member          `cbor:"7,keyasint"` // servers, gateways, queriers, operators
-	Roots     [][32]byte        `cbor:"8,keyasint"` // SHA-256 of each root certificate (DER)
-	Cluster   [32]byte          `cbor:"9,keyasint"` // SHA-256 of cluster.yaml
-	FSM       uint64            `cbor:"10,keyasint"`
+	Members   []Member          `cbor:"7,keyasint"`  // servers, gateways, queriers, operators
+	Roots     [][32]byte        `cbor:"8,keyasint"`  // SHA-256 of each root certificate (DER)
+	Cluster   [32]byte          `cbor:"9,keyasint"`  // SHA-256 of cluster.yaml
+	FSM       uint64            `cbor:"10,keyasint"` // first ledger protocol version
 	Operators KeySet            `cbor:"11,keyasint"`
 	Officers  KeySet            `cbor:"12,keyasint"` // data protection officers
 	Params    [32]byte          `cbor:"13,keyasint"` // parameter-set id of the encryption
@@ -48,7 +48,7 @@ type Member struct {
 	Key  [32]byte // Ed25519 public key
 }
 
-// KeySet is "K of these keys".
+// KeySet is a set of keys of which K must sign.
 type KeySet struct {
 	_    struct{} `cbor:",toarray"`
 	K    uint64
@@ -94,7 +94,7 @@ func (g *Genesis) check() error {
 	return checkPaths(g.Members, g.Verifiers)
 }
 
-// checkPaths wants node paths of those whom a GENESIS or ROSTER brings in.
+// checkPaths validates the paths of the nodes that a GENESIS or ROSTER adds.
 func checkPaths(members []Member, verifiers []GenesisVerifier) error {
 	for _, m := range members {
 		if _, _, err := SplitPath(m.Path); err != nil {
@@ -109,7 +109,7 @@ func checkPaths(members []Member, verifiers []GenesisVerifier) error {
 	return nil
 }
 
-// Roster changes who takes part.
+// Roster changes the members, the protocol version or the proving keys.
 type Roster struct {
 	Body      RosterBody `cbor:"1,keyasint"`
 	Approvals []Approval `cbor:"2,keyasint"`
@@ -119,15 +119,14 @@ type Roster struct {
 const (
 	RosterVerifiers = 0 // replaces the list of verifiers
 	RosterMembers   = 1 // adds and removes gateways, queriers and operators, moves servers
-	RosterRules     = 2 // starts newer rules of the ledger
-	RosterProofs    = 3 // names the keys of the proofs
-	RosterServer    = 4 // replaces one server, since rules 6
+	RosterRules     = 2 // upgrades the ledger protocol version
+	RosterProofs    = 3 // sets the proving and verifying keys
+	RosterServer    = 4 // replaces one server, since version 6
 )
 
-// RosterBody is what is approved. Kind 0 replaces the verifiers, kind 1 adds
-// and removes members, kind 2 names the rules and kind 3 the keys of the proofs that
-// count from the next leaf on, and kind 4 replaces a server. Kind 2 keeps its form for
-// ever: a build must read of rules that it does not know.
+// RosterBody is the part of a ROSTER that approvers sign. Its Kind determines which fields are set.
+// The encoding of kind 2 must never change, because a build has to recognise an upgrade to a
+// protocol version that it does not support.
 type RosterBody struct {
 	Seq       uint64            `cbor:"1,keyasint"`
 	Kind      uint8             `cbor:"2,keyasint"`
@@ -139,17 +138,17 @@ type RosterBody struct {
 	Removed   []string          `cbor:"8,keyasint,omitempty"`
 	Reason    string            `cbor:"9,keyasint,omitempty"`
 	Force     bool              `cbor:"10,keyasint,omitempty"` // aborts open queries
-	Rules     uint64            `cbor:"11,keyasint,omitempty"`
-	Moved     []Moved           `cbor:"12,keyasint,omitempty"` // kind 1, since rules 2
-	Manifest  []byte            `cbor:"13,keyasint,omitempty"` // kind 3, since rules 2: SHA-256 of the keys' manifest.json
-	From      uint64            `cbor:"14,keyasint,omitempty"` // kind 3: Unix seconds; questions about what was before have no proofs
-	System    string            `cbor:"15,keyasint,omitempty"` // kind 3, since rules 3: proof system of the keys; absent: ProofGroth16
-	Size      uint64            `cbor:"16,keyasint,omitempty"` // kind 2, to rules 5: leaves that the ledger goes on from
-	Root      []byte            `cbor:"17,keyasint,omitempty"` // beside Size: of these leaves
+	Rules     uint64            `cbor:"11,keyasint,omitempty"` // kind 2: the new protocol version
+	Moved     []Moved           `cbor:"12,keyasint,omitempty"` // kind 1, since version 2
+	Manifest  []byte            `cbor:"13,keyasint,omitempty"` // kind 3, since version 2: SHA-256 of the keys' manifest.json
+	From      uint64            `cbor:"14,keyasint,omitempty"` // kind 3: Unix seconds; earlier windows have no proofs
+	System    string            `cbor:"15,keyasint,omitempty"` // kind 3, since version 3: proof system of the keys; absent: ProofGroth16
+	Size      uint64            `cbor:"16,keyasint,omitempty"` // kind 2, to version 5: size from which the ledger continues
+	Root      []byte            `cbor:"17,keyasint,omitempty"` // Merkle root at Size
 	Replace   *Replacement      `cbor:"18,keyasint,omitempty"` // kind 4
 }
 
-// Replacement names a server that leaves for good and the new server that takes its position.
+// Replacement names a server that leaves permanently and the new server that takes its position.
 type Replacement struct {
 	_       struct{} `cbor:",toarray"`
 	Old     string   // "server/s3"
@@ -174,7 +173,7 @@ func (r *Replacement) check() error {
 	return nil
 }
 
-// Moved says where a server is from now on.
+// Moved gives a server a new address.
 type Moved struct {
 	_       struct{} `cbor:",toarray"`
 	Path    string   // "server/s1"
@@ -188,9 +187,9 @@ func (r *Roster) check() error {
 	case (r.Body.Kind == RosterServer) != (r.Body.Replace != nil):
 		return malformed("ROSTER: kind %d, but kind %d and no other names a server's replacement", r.Body.Kind, RosterServer)
 	case (r.Body.Kind == RosterRules) != (r.Body.Rules != 0):
-		return malformed("ROSTER: kind %d with rules %d", r.Body.Kind, r.Body.Rules)
+		return malformed("ROSTER: kind %d with protocol version %d", r.Body.Kind, r.Body.Rules)
 	case r.Body.Kind != RosterProofs && (r.Body.Manifest != nil || r.Body.From != 0 || r.Body.System != ""):
-		return malformed("ROSTER: kind %d with keys of proofs", r.Body.Kind)
+		return malformed("ROSTER: kind %d with proving keys", r.Body.Kind)
 	case r.Body.Kind == RosterProofs && (len(r.Body.Manifest) != len(Hash{}) || Hash(r.Body.Manifest) == Hash{} || r.Body.From%WindowGrain != 0 || r.Body.From > maxSeconds):
 		return malformed("ROSTER: manifest of %d bytes, from %d s", len(r.Body.Manifest), r.Body.From)
 	case r.Body.System != "" && r.Body.System != ProofRhythm:
@@ -232,7 +231,7 @@ type Policy struct {
 	Approvals []Approval `cbor:"2,keyasint"`
 }
 
-// PolicyBody is what the officers approve.
+// PolicyBody is the part of a POLICY that data protection officers sign.
 type PolicyBody struct {
 	Seq      uint64 `cbor:"1,keyasint"`
 	Document []byte `cbor:"2,keyasint"`           // <= MaxDocument bytes
@@ -253,7 +252,7 @@ func (p *Policy) check() error {
 // maxSeconds is the last Unix second that a record may name: the year 10889.
 const maxSeconds = 1 << 48 / 1000
 
-// Evidence shows a node's misbehaviour to anyone.
+// Evidence is publicly verifiable proof of a node's misbehaviour.
 type Evidence struct {
 	Kind    uint8  `cbor:"1,keyasint"`
 	Accused string `cbor:"2,keyasint"`
@@ -262,25 +261,25 @@ type Evidence struct {
 	Extra   []byte `cbor:"5,keyasint,omitempty"`
 }
 
-// Kinds of EVIDENCE. The first three are shown by their bytes alone; the last
-// two need the blobs that the accused record names.
+// Kinds of EVIDENCE. The first three prove equivocation by their bytes alone. The last two need the
+// blobs that the accused record names.
 const (
 	EvidenceTwoRoots     = 1 // two notes by one key over one size with two roots
 	EvidenceInconsistent = 2 // two notes by one key, of which the larger does not extend the smaller; Extra is a ForkProof
-	EvidenceTwoRecords   = 3 // two records under one idem key
-	EvidenceVerdict      = 4 // a VERDICT (First) against a check of the blobs it judges; Second says which check
-	EvidenceSum          = 5 // an AGGREGATE (First) against re-addition; Second says what came out
+	EvidenceTwoRecords   = 3 // two records with one idempotency key
+	EvidenceVerdict      = 4 // a VERDICT (First) against a check of its blobs; Second says which check
+	EvidenceSum          = 5 // an AGGREGATE (First) against re-addition; Second holds the recomputed sum
 )
 
-// ForkProof is EVIDENCE's Extra in kind 2: the larger note's ledger begins with
-// as many leaves as the smaller note has, but with this other root.
+// ForkProof is [Evidence.Extra] in kind 2. It proves that the larger note's ledger has a different
+// root at the size of the smaller note.
 type ForkProof struct {
 	_     struct{} `cbor:",toarray"`
 	Root  Hash
 	Proof []Hash // consistency, from Root to the larger note's root
 }
 
-func (e *Evidence) seq(payload []byte) uint64 { return firstUint64(payload) }
+func (e *Evidence) seq(payload []byte) uint64 { return digestPrefix(payload) }
 
 func (e *Evidence) check() error {
 	if e.Kind < 1 || e.Kind > 5 {

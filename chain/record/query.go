@@ -20,13 +20,13 @@ func PseudonymOf(cluster, id string) Pseudonym {
 	return Pseudonym(h[:16])
 }
 
-// SortPseudonyms sorts in place and removes doubles: the order on the ledger.
+// SortPseudonyms sorts in place and removes duplicates, which gives the ledger's canonical order.
 func SortPseudonyms(ps []Pseudonym) []Pseudonym {
 	slices.SortFunc(ps, comparePseudonyms)
 	return slices.Compact(ps)
 }
 
-// CohortDigest is QUERY key 7: SHA-256("statnet/cohort/v1\0" ‖ sorted
+// CohortDigest returns QUERY key 7: SHA-256("statnet/cohort/v1\0" ‖ sorted
 // pseudonyms). The argument need not be sorted and is not changed.
 func CohortDigest(ps []Pseudonym) Hash {
 	sorted := SortPseudonyms(slices.Clone(ps))
@@ -37,7 +37,7 @@ func CohortDigest(ps []Pseudonym) Hash {
 	return sha256.Sum256(buf)
 }
 
-// MaxCells is how many cells a profile has at most.
+// MaxCells is the maximum number of cells in a profile.
 const MaxCells = 24
 
 // Bounds of a QUERY.
@@ -48,7 +48,7 @@ const (
 	MaxAheadMS   = 10 * 60 * 1_000 // not_after is at most this far ahead of ledger time
 )
 
-// Query is one signed question. Exactly one of Cohort and Pseudonyms is set.
+// Query is a querier's request for a statistic. Exactly one of Cohort and Pseudonyms is set.
 type Query struct {
 	Nonce       [16]byte    `cbor:"1,keyasint"`
 	Statistic   string      `cbor:"2,keyasint"`
@@ -56,7 +56,7 @@ type Query struct {
 	From        uint64      `cbor:"4,keyasint"` // Unix seconds, multiple of 300
 	To          uint64      `cbor:"5,keyasint"` // Unix seconds, multiple of 300, exclusive
 	Cohort      string      `cbor:"6,keyasint,omitempty"`
-	CohortHash  Hash        `cbor:"7,keyasint"` // CohortDigest of the patients meant
+	CohortHash  Hash        `cbor:"7,keyasint"` // CohortDigest of the queried patients
 	MinCohort   uint64      `cbor:"8,keyasint"` // patients; the policy may demand more
 	Purpose     string      `cbor:"9,keyasint"` // "clinical", "research"
 	QuerierKey  Hash        `cbor:"10,keyasint"`
@@ -68,12 +68,12 @@ type Query struct {
 	Coordinator string      `cbor:"16,keyasint"` // "server/s1"
 	Pseudonyms  []Pseudonym `cbor:"17,keyasint,omitempty"`
 
-	// What the answer leaves out, so that it gives nobody away (chain/disclosure), and what that
-	// rests on. Since rules 5.
+	// The gaps that disclosure control requires (see package disclosure), and the ledger state
+	// against which they were planned. Since protocol version 5.
 	Without []Gap  `cbor:"18,keyasint,omitempty"` // ascending by patient and time
 	Batch   uint64 `cbor:"19,keyasint,omitempty"` // leaf of the newest BATCH, or 0
-	Tally   uint64 `cbor:"20,keyasint,omitempty"` // leaf of the newest TALLY of any question, or 0
-	After   Hash   `cbor:"21,keyasint,omitzero"`  // a question that was too close to an earlier one: planned without the gateways that were silent then
+	Tally   uint64 `cbor:"20,keyasint,omitempty"` // leaf of the newest TALLY of any query, or 0
+	After   Hash   `cbor:"21,keyasint,omitzero"`  // id of the first attempt, if it ended as OutcomeTooClose and this is the second
 }
 
 // Type implements Payload.
@@ -102,7 +102,7 @@ func (q *Query) check() error {
 	case !ascending(q.Pseudonyms):
 		return malformed("QUERY: pseudonyms not ascending")
 	}
-	return cmp.Or(q.checkWithout(), checkServer("QUERY: coordinator", q.Coordinator))
+	return cmp.Or(q.checkGaps(), checkServer("QUERY: coordinator", q.Coordinator))
 }
 
 func checkServer(what, path string) error {
@@ -122,7 +122,7 @@ func ascending(ps []Pseudonym) bool {
 	return true
 }
 
-// Outcome of an ANSWER.
+// AnswerOutcome says whether a gateway answered, or why it declined.
 type AnswerOutcome uint8
 
 // Outcomes of an ANSWER; all but Answered decline, with a code that names no
@@ -136,7 +136,7 @@ const (
 	DeclinedInternal AnswerOutcome = 5
 
 	// DeclinedImporting says that the window's heartbeats are still to come: the gateway is reading
-	// its history or, with proofs, committing to it. Since rules 6.
+	// its history or, with proofs, committing to it. Since protocol version 6.
 	DeclinedImporting AnswerOutcome = 6
 )
 
@@ -145,56 +145,57 @@ const (
 const (
 	ProofNone    = "none"            // no proofs: digests are zero, sizes 0
 	ProofGroth16 = "groth16-bn254/1" // of the first release
-	ProofRhythm  = "groth16-bn254/2" // with the rhythm of each epoch; since rules 3
+	ProofRhythm  = "groth16-bn254/2" // with the rhythm of each epoch; since version 3
 )
 
-// Sizes of proofs in bytes: fixed by their encoding, so that a record with
-// another one is refused before anybody fetches a blob.
+// Sizes of proofs in bytes. Their encoding fixes them, so a record with another size is refused
+// before its blob is fetched.
 const (
 	EpochProofSize = 196 // of a SAMPLE's commitment
 	ProofSize      = 228 // of an answer's part, a key share, a key-switch share
 )
 
-// Answer is a gateway's reply: digests of its ciphertexts, not the bytes.
+// Answer is a gateway's reply to a query. It names its ciphertexts by their digests.
 type Answer struct {
 	QueryID     Hash          `cbor:"0,keyasint"`
 	Outcome     AnswerOutcome `cbor:"1,keyasint"`
 	Parts       []Part        `cbor:"2,keyasint,omitempty"`
-	ProofSystem string        `cbor:"3,keyasint,omitempty"` // ProofNone or ProofGroth16
-	Samples     []Run         `cbor:"4,keyasint,omitempty"` // leaves that accepted the commitments which the proofs open: own SAMPLEs, since rules 4 BATCHes
+	ProofSystem string        `cbor:"3,keyasint,omitempty"` // ProofNone, ProofGroth16 or ProofRhythm
+	Samples     []Run         `cbor:"4,keyasint,omitempty"` // leaves that accepted the commitments which the proofs open: own SAMPLEs, since version 4 BATCHes
 	HomeServer  string        `cbor:"5,keyasint"`           // "server/s1"
 	LogRows     uint8         `cbor:"6,keyasint"`           // floor(log2 rows)
-	Synthetic   uint64        `cbor:"7,keyasint,omitempty"` // patients with a made-up heart; since rules 2
-	Cells       []uint64      `cbor:"8,keyasint,omitempty"` // of a profile: patients with heartbeats in each cell; rules 3 to 5, with proofs until rules 5
+	Synthetic   uint64        `cbor:"7,keyasint,omitempty"` // patients with synthetic data; since version 2
+	Cells       []uint64      `cbor:"8,keyasint,omitempty"` // of a profile: patients with heartbeats in each cell; versions 3 to 5, with proofs only before 5
 
-	// Omitted counts the patients of the question who have commitments in its window and
-	// are not in the answer. Anew lists those in it whose commitments began again within
-	// the window, sorted: what was recorded before is missing. Since rules 4.
+	// Omitted counts the query's patients that have commitments in its window but are not in the
+	// answer. Anew lists the included patients whose commitment chains were reset within the
+	// window, sorted; their data from before the reset is missing. Since protocol version 4.
 	Omitted uint64      `cbor:"9,keyasint,omitempty"`
 	Anew    []Pseudonym `cbor:"10,keyasint,omitempty"`
 
-	// Opened are the commitments that the proofs open, beside AllPatients. Since rules 5, in
-	// place of Samples and LogRows.
+	// Opened holds the commitments that the proofs open, parallel to [Answer.AllPatients]. It
+	// replaces Samples and LogRows since protocol version 5.
 	Opened []Opened `cbor:"11,keyasint,omitempty"`
 
-	// Recorded declares, beside AllPatients, in which epochs each patient has heartbeats in an
-	// answer without proofs. Since rules 6, in place of Cells.
+	// Recorded declares each patient's recorded epochs in an answer without proofs, parallel to
+	// [Answer.AllPatients]. It replaces Cells since protocol version 6.
 	Recorded []Epochs `cbor:"12,keyasint,omitempty"`
 }
 
-// Opened are two commitments to one patient's sums: the answer is their difference.
+// Opened is a pair of commitments to one patient's running sums. The patient's contribution to an
+// answer is the difference of these sums.
 type Opened struct {
 	_          struct{} `cbor:",toarray"`
-	Start, End Hash     // a zero Start: nothing was committed to before
+	Start, End Hash     // Start is zero at the beginning of a chain
 }
 
 // Part is one ciphertext and the patients whose values it sums.
 type Part struct {
 	_          struct{}    `cbor:",toarray"`
-	Ciphertext Hash        // digest of the ciphertext object; of a course, what is sealed to the querier
+	Ciphertext Hash        // digest of the ciphertext object; for a course, of the HPKE ciphertext
 	Proof      Hash        // digest of its proof, of a course that of its Chain; zero when the proof system is "none"
 	ProofSize  uint64      // bytes
-	Patients   []Pseudonym // ascending; with proofs one place for each span of hers that has data
+	Patients   []Pseudonym // ascending; with proofs, a patient occurs once for each span with data
 }
 
 // Type implements Payload.
@@ -204,7 +205,7 @@ func (a *Answer) query([]byte) Hash { return a.QueryID }
 func (a *Answer) Declined() bool    { return a.Outcome != Answered }
 func (a *Answer) Patients() int     { return len(SortPseudonyms(a.AllPatients())) }
 
-// Ciphertexts lists the digests of all parts.
+// Ciphertexts returns the digests of all parts.
 func (a *Answer) Ciphertexts() []Hash {
 	out := make([]Hash, len(a.Parts))
 	for i, p := range a.Parts {
@@ -213,8 +214,8 @@ func (a *Answer) Ciphertexts() []Hash {
 	return out
 }
 
-// AllPatients lists the pseudonyms of all parts in the order of the record. Who takes two places
-// stands there twice.
+// AllPatients returns the pseudonyms of all parts in the order of the record. A patient occurs once
+// for each span.
 func (a *Answer) AllPatients() []Pseudonym {
 	var all []Pseudonym
 	for _, p := range a.Parts {
@@ -236,16 +237,16 @@ func (a *Answer) check() error {
 	case a.Synthetic > uint64(a.Patients()):
 		return malformed("ANSWER: %d synthetic patients of %d", a.Synthetic, a.Patients())
 	case len(a.Cells) > MaxCells || slices.ContainsFunc(a.Cells, func(n uint64) bool { return n > uint64(a.Patients()) }):
-		return malformed("ANSWER: cells of more patients than it has")
+		return malformed("ANSWER: too many cells, or a cell counts more patients than the answer has")
 	case len(a.Opened) > 0 && len(a.Opened) != len(a.AllPatients()):
-		return malformed("ANSWER: %d commitments for %d places", len(a.Opened), len(a.AllPatients()))
+		return malformed("ANSWER: %d commitments for %d patient spans", len(a.Opened), len(a.AllPatients()))
 	case a.LogRows > 63:
 		return malformed("ANSWER: row bucket %d", a.LogRows)
 	}
 	return cmp.Or(a.checkParts(), a.checkRecorded(), checkRuns("ANSWER: samples", a.Samples), checkServer("ANSWER: home server", a.HomeServer))
 }
 
-// checkParts wants each ciphertext and each patient once.
+// checkParts checks that no ciphertext and no patient is counted twice.
 func (a *Answer) checkParts() error {
 	seen, last := map[Pseudonym]bool{}, Pseudonym{}
 	digests := map[Hash]bool{}
@@ -258,14 +259,14 @@ func (a *Answer) checkParts() error {
 		}
 		digests[p.Ciphertext] = true
 		for _, ps := range p.Patients {
-			if seen[ps] && (ps != last || len(a.Opened) == 0) { // only what is proven may be of two spans
+			if seen[ps] && (ps != last || len(a.Opened) == 0) { // only a proven answer may have several spans of a patient
 				return malformed("ANSWER: part %d repeats a patient", i)
 			}
 			seen[ps], last = true, ps
 		}
 	}
 	if !ascending(a.Anew) || slices.ContainsFunc(a.Anew, func(p Pseudonym) bool { return !seen[p] }) {
-		return malformed("ANSWER: patients that began anew are not ascending, or not in it")
+		return malformed("ANSWER: patients with a reset chain are not ascending, or not in the answer")
 	}
 	return nil
 }

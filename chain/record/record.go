@@ -1,16 +1,15 @@
-// Package record defines what verifiers write into the ledger: signed
-// envelopes around deterministic CBOR payloads, one Go struct per kind.
+// Package record defines the ledger's records: signed envelopes around deterministic CBOR payloads,
+// with one Go struct for each type.
 //
 //	payload struct ──CBOR──▶ payload ──sign──▶ leaf [1, type, payload, signer, kid, sig]
 //	                                            │
-//	                  command = idem key ‖ leaf ─┴─▶ raft ─▶ step ─▶ Merkle log
+//	           command = idempotency key ‖ leaf ─┴─▶ raft ─▶ state machine ─▶ Merkle log
 //
-// Every object has exactly one encoding (RFC 8949, section 4.2.1): what
-// decodes also re-encodes to the same bytes, or it is refused. Bytes are hashed
-// and signed as received.
+// Every value has exactly one valid encoding (RFC 8949, section 4.2.1): input is rejected unless it
+// re-encodes to the same bytes. Hashes and signatures cover the bytes as received.
 //
-// The package checks structure, limits and signatures. It does not know who may
-// sign what, whether a leaf number exists, or what time it is: chain/fsm does.
+// The package checks structure, limits and signatures. Package fsm checks everything that depends
+// on the ledger: the signer's role and key, references to other leaves, and time.
 package record
 
 import (
@@ -45,8 +44,7 @@ const (
 	TypeEnd       Type = 17 // likewise
 )
 
-// kinds has for each type the name that documents and messages use, and an empty payload to
-// decode into.
+// kinds holds for each type its name in documents and messages, and a constructor of its payload.
 var kinds = [...]struct {
 	name  string
 	empty func() Payload
@@ -71,7 +69,7 @@ var kinds = [...]struct {
 	TypeEnd:       {"END", func() Payload { return new(End) }},
 }
 
-// String gives the name, for example "QUERY".
+// String returns the name, for example "QUERY".
 func (t Type) String() string {
 	if int(t) < len(kinds) {
 		return kinds[t].name
@@ -93,9 +91,9 @@ const (
 	maxNesting    = 6        // levels of maps and arrays
 )
 
-// Refusals. Callers branch on them with errors.Is.
+// Errors that callers distinguish with [errors.Is].
 var (
-	// ErrMalformed reports bytes that are not the one encoding of a record.
+	// ErrMalformed reports bytes that are not the canonical encoding of a record.
 	ErrMalformed = errors.New("malformed record")
 	// ErrTooLarge reports a record over MaxLeaf bytes.
 	ErrTooLarge = errors.New("record too large")
@@ -116,10 +114,10 @@ type Payload interface {
 	Type() Type
 	// check refuses values outside the stated limits.
 	check() error
-	// seq is the last input of the idem key: records of one kind by one signer
-	// about one query differ in it. The payload bytes are given for EVIDENCE.
+	// seq returns the last input of the idempotency key. It distinguishes the records of one type
+	// that a signer may make about one query.
 	seq(payload []byte) uint64
-	// query is the query the record belongs to, or zero.
+	// query returns the id of the query to which the record belongs, or zero.
 	query(payload []byte) [32]byte
 }
 

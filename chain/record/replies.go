@@ -5,13 +5,13 @@ import (
 	"fmt"
 )
 
-// Reply is what became of one asked gateway: a line of the list that TALLY and END name.
+// Reply is the entry of one asked gateway in the list of answers that a TALLY or END names.
 type Reply struct {
 	_          struct{} `cbor:",toarray"`
 	Gateway    string   // "gateway/gw-1"
-	Code       Code     // CodeValid: in the sum; else why not, as in Excluded
-	Answers    [][]byte // its signed ANSWER; none if it was silent, two if it has signed two
-	Objections [][]byte // signed VERDICTs of those who did not find it valid
+	Code       Code     // CodeValid if it is in the sum, or else the reason
+	Answers    [][]byte // its signed ANSWER; none if it did not respond, two if it equivocated
+	Objections [][]byte // signed VERDICTs of the verifiers that object to it
 }
 
 const (
@@ -20,7 +20,7 @@ const (
 	maxAnswers = 2
 )
 
-// check is for the line after these.
+// check validates an entry that follows the given ones.
 func (r *Reply) check(before []Reply) error {
 	role, _, err := SplitPath(r.Gateway)
 	switch {
@@ -38,8 +38,8 @@ func (r *Reply) check(before []Reply) error {
 	return nil
 }
 
-// EncodeReplies gives the bytes whose digest TALLY and END name: one line for every asked
-// gateway, ascending.
+// EncodeReplies encodes a list of answers, whose digest a TALLY or END names. It has one entry for
+// each asked gateway, ascending by path.
 func EncodeReplies(all []Reply) ([]byte, error) {
 	for i := range all {
 		if err := all[i].check(all[:i]); err != nil {

@@ -5,19 +5,19 @@ import (
 	"slices"
 )
 
-// Always is the end of what lasts.
+// Always is the end of an interval that has no end.
 const Always = math.MaxUint64
 
-// Span is a stretch of time, half open. In a question it is in Unix seconds.
+// Span is a half-open interval of time. In a query it is in Unix seconds.
 type Span struct{ From, To uint64 }
 
-// Empty reports whether nothing is in it.
+// Empty reports whether the span contains no time.
 func (s Span) Empty() bool { return s.From >= s.To }
 
-// Cut is what two spans have in common; it may be empty.
+// Cut returns the intersection of two spans, which may be empty.
 func (s Span) Cut(o Span) Span { return Span{max(s.From, o.From), min(s.To, o.To)} }
 
-// Gap is a stretch of a patient's time that an answer leaves out.
+// Gap is an interval of one patient's time that a query suppresses.
 type Gap struct {
 	_       struct{} `cbor:",toarray"`
 	Patient Pseudonym
@@ -25,14 +25,14 @@ type Gap struct {
 	To      uint64 // likewise, exclusive
 }
 
-// Span is its time.
+// Span returns the gap's interval.
 func (g Gap) Span() Span { return Span{g.From, g.To} }
 
-// Window is the time that a question is about.
+// Window returns the interval that the query is about.
 func (q *Query) Window() Span { return Span{q.From, q.To} }
 
-// Spans lists what the answer takes of a patient's time, ascending and apart: the window
-// without her gaps. There are none if all of it is left out.
+// Spans returns the intervals that the query covers for a patient: the window minus that patient's
+// gaps, ascending and disjoint. There are none if the patient is suppressed entirely.
 func (q *Query) Spans(p Pseudonym) (out []Span) {
 	first, _ := slices.BinarySearchFunc(q.Without, p, func(g Gap, p Pseudonym) int { return comparePseudonyms(g.Patient, p) })
 	left := q.Window()
@@ -51,18 +51,19 @@ func (q *Query) Spans(p Pseudonym) (out []Span) {
 	return out
 }
 
-// checkWithout wants one encoding of what is left out: gaps of a patient that touch are one.
-func (q *Query) checkWithout() error {
+// checkGaps checks that the gaps lie in the window and are in canonical form: sorted, and with
+// adjacent gaps of a patient merged.
+func (q *Query) checkGaps() error {
 	for i, g := range q.Without {
 		if g.Span().Empty() || g.From < q.From || g.To > q.To || g.From%WindowGrain != 0 || g.To%WindowGrain != 0 {
-			return malformed("QUERY: leaves out [%d, %d), which is no part of the window on multiples of %d s", g.From, g.To, WindowGrain)
+			return malformed("QUERY: gap [%d, %d) is empty, outside the window or not on multiples of %d s", g.From, g.To, WindowGrain)
 		}
 		if i == 0 {
 			continue
 		}
 		last := q.Without[i-1]
 		if c := comparePseudonyms(last.Patient, g.Patient); c > 0 || c == 0 && last.To >= g.From {
-			return malformed("QUERY: what it leaves out is not ascending and apart")
+			return malformed("QUERY: gaps are not ascending and disjoint")
 		}
 	}
 	return nil

@@ -5,32 +5,40 @@ import (
 	"slices"
 )
 
-// Tally accepts the answers to a question and their sum, which may be opened from here on.
-// Since rules 5.
+// Attempts of a TALLY or, before protocol version 5, of an AGGREGATE.
+const (
+	AttemptPartial = 0 // a server's own gateways only
+	AttemptTotal   = 1
+	AttemptReissue = 2 // the same total, decrypted by other servers
+)
+
+// Tally accepts the answers to a query and authorises the threshold decryption of their sum. Since
+// protocol version 5.
 type Tally struct {
 	Body      TallyBody  `cbor:"1,keyasint"`
 	Approvals []Approval `cbor:"2,keyasint"` // of at least q verifiers, sorted by path
 }
 
-// TallyBody is what verifiers approve.
+// TallyBody is the part of a TALLY that verifiers sign.
 type TallyBody struct {
 	QueryID  Hash     `cbor:"0,keyasint"`
 	Attempt  uint8    `cbor:"1,keyasint"`           // AttemptTotal, or AttemptReissue: the same sum, other servers
-	Newest   uint64   `cbor:"2,keyasint"`           // leaf of the newest TALLY of any question, or 0
+	Newest   uint64   `cbor:"2,keyasint"`           // leaf of the newest TALLY of any query, or 0
 	List     Hash     `cbor:"3,keyasint"`           // SHA-256 of EncodeReplies
-	Patients []byte   `cbor:"4,keyasint"`           // bit i%8 of byte i/8: patient i of the question, in order, is in the sum
+	Patients []byte   `cbor:"4,keyasint"`           // bit i%8 of byte i/8: patient i of the query, in order, is in the sum
 	Cells    []uint64 `cbor:"5,keyasint,omitempty"` // of a profile: patients with heartbeats in each cell
 	Gateways uint64   `cbor:"6,keyasint"`           // in the sum
 	C0       Hash     `cbor:"7,keyasint"`           // SHA-256(Poly(K) c0)
 	C1       Hash     `cbor:"8,keyasint"`           // SHA-256(Poly(4096) c1)
-	Servers  []byte   `cbor:"9,keyasint"`           // that open, ascending indexes from 1 in roster order
+	Servers  []byte   `cbor:"9,keyasint"`           // that decrypt, as ascending indexes from 1 in roster order
 }
 
 // Type implements Payload.
 func (*Tally) Type() Type { return TypeTally }
 
-// Another list, or other approvals, are another statement: the ledger takes one.
-func (*Tally) seq(payload []byte) uint64 { return firstUint64(payload) }
+// seq depends on the whole payload, so competing proposals do not count as equivocation. The state
+// machine accepts only one of them.
+func (*Tally) seq(payload []byte) uint64 { return digestPrefix(payload) }
 func (t *Tally) query([]byte) Hash       { return t.Body.QueryID }
 
 func (t *Tally) check() error {
@@ -55,7 +63,7 @@ func (b TallyBody) Same(o TallyBody) bool {
 	return errX == nil && errY == nil && bytes.Equal(x, y)
 }
 
-// checkServers wants at least one server, each once, in order.
+// checkServers checks that the indexes are strictly ascending from 1, and that there is at least one.
 func checkServers(what string, servers []byte) error {
 	if len(servers) == 0 {
 		return malformed("%s: no servers", what)
@@ -68,8 +76,8 @@ func checkServers(what string, servers []byte) error {
 	return nil
 }
 
-// Chosen packs those of all patients, in their order, who are in some; both are sorted.
-func Chosen(all, some []Pseudonym) []byte {
+// PatientBitmap returns a bitmap of the members of all that are in some. Both must be sorted.
+func PatientBitmap(all, some []Pseudonym) []byte {
 	bits := make([]byte, (len(all)+7)/8)
 	for i, p := range all {
 		if _, ok := slices.BinarySearchFunc(some, p, comparePseudonyms); ok {
@@ -79,8 +87,9 @@ func Chosen(all, some []Pseudonym) []byte {
 	return bits
 }
 
-// Choose is the inverse of Chosen; ok is false for bits beyond the last patient.
-func Choose(all []Pseudonym, bits []byte) (some []Pseudonym, ok bool) {
+// PatientsInBitmap is the inverse of [PatientBitmap]. ok is false if the bitmap has the wrong
+// length or a bit beyond the last patient.
+func PatientsInBitmap(all []Pseudonym, bits []byte) (some []Pseudonym, ok bool) {
 	if len(bits) != (len(all)+7)/8 || len(all)%8 != 0 && bits[len(bits)-1]>>(len(all)%8) != 0 {
 		return nil, false
 	}
@@ -94,23 +103,23 @@ func Choose(all []Pseudonym, bits []byte) (some []Pseudonym, ok bool) {
 
 func comparePseudonyms(a, b Pseudonym) int { return bytes.Compare(a[:], b[:]) }
 
-// End ends a question. Since rules 5.
+// End closes a query. Since protocol version 5.
 type End struct {
 	Body      EndBody    `cbor:"1,keyasint"`
 	Approvals []Approval `cbor:"2,keyasint"` // of at least q verifiers, sorted by path
 }
 
-// EndBody is what verifiers approve.
+// EndBody is the part of an END that verifiers sign.
 type EndBody struct {
 	QueryID Hash       `cbor:"0,keyasint"`
 	Outcome Outcome    `cbor:"1,keyasint"`
 	List    Hash       `cbor:"2,keyasint,omitzero"`  // SHA-256 of EncodeReplies, if there is no TALLY
-	Near    Hash       `cbor:"3,keyasint,omitzero"`  // OutcomeTooClose: an earlier question, if it is one's fault
-	Shares  []EndShare `cbor:"4,keyasint,omitempty"` // of an opened sum, in the order of TALLY's servers; OutcomeShareInvalid: the wrong ones. None of a course
-	Tally   uint64     `cbor:"5,keyasint,omitempty"` // leaf of the question's newest TALLY, or 0
+	Near    Hash       `cbor:"3,keyasint,omitzero"`  // OutcomeTooClose: the released query that it overlaps, if any
+	Shares  []EndShare `cbor:"4,keyasint,omitempty"` // in the order of the TALLY's servers; for OutcomeShareInvalid the invalid ones; none for a course
+	Tally   uint64     `cbor:"5,keyasint,omitempty"` // leaf of the query's newest TALLY, or 0
 }
 
-// EndShare is a server's part of an opening.
+// EndShare names a server's key-switch share of a threshold decryption.
 type EndShare struct {
 	_      struct{} `cbor:",toarray"`
 	Server byte     // index from 1, in roster order
@@ -120,22 +129,22 @@ type EndShare struct {
 
 // Type implements Payload.
 func (*End) Type() Type                { return TypeEnd }
-func (*End) seq(payload []byte) uint64 { return firstUint64(payload) }
+func (*End) seq(payload []byte) uint64 { return digestPrefix(payload) }
 func (e *End) query([]byte) Hash       { return e.Body.QueryID }
 
 func (e *End) check() error {
 	b := &e.Body
-	sealed := b.Outcome.Opened() && b.Tally == 0 && b.List != Hash{} // the answers themselves are for the querier
+	sealed := b.Outcome.Opened() && b.Tally == 0 && b.List != Hash{} // a course: the answers go to the querier without a sum
 	named := b.Outcome.Opened() && !sealed || b.Outcome == OutcomeShareInvalid
 	switch {
 	case b.QueryID == Hash{} || b.Outcome > OutcomeCellTooSmall:
 		return malformed("END: no query id, or unknown outcome %d", b.Outcome)
 	case b.Near != Hash{} && b.Outcome != OutcomeTooClose:
-		return malformed("END: outcome %s and an earlier question do not fit", b.Outcome)
+		return malformed("END: outcome %s must not name an earlier query", b.Outcome)
 	case named != (len(b.Shares) > 0) || named && b.Tally == 0:
 		return malformed("END: outcome %s with %d shares of the TALLY of leaf %d", b.Outcome, len(b.Shares), b.Tally)
 	case b.Tally != 0 && b.List != Hash{}:
-		return malformed("END: a list beside that of the TALLY")
+		return malformed("END: names both a list and a TALLY")
 	}
 	if len(b.Shares) == 0 {
 		return nil

@@ -110,7 +110,7 @@ func TestChosen(t *testing.T) {
 		size := (n + 7) / 8
 		for set := range 1 << (8 * size) {
 			bits := []byte{byte(set), byte(set >> 8)}[:size]
-			some, ok := Choose(all, bits)
+			some, ok := PatientsInBitmap(all, bits)
 			if want := set>>n == 0; ok != want {
 				t.Fatalf("%d patients, bits %08b: %t, want %t", n, bits, ok, want)
 			}
@@ -122,7 +122,7 @@ func TestChosen(t *testing.T) {
 					t.Fatalf("%d patients, bits %08b: patient %d is chosen: %t", n, bits, i, in)
 				}
 			}
-			if got := Chosen(all, some); !bytes.Equal(got, bits) {
+			if got := PatientBitmap(all, some); !bytes.Equal(got, bits) {
 				t.Fatalf("%d patients: %08b come back as %08b", n, bits, got)
 			}
 		}
@@ -130,7 +130,7 @@ func TestChosen(t *testing.T) {
 			if wrong < 0 {
 				continue
 			}
-			if _, ok := Choose(all, make([]byte, wrong)); ok {
+			if _, ok := PatientsInBitmap(all, make([]byte, wrong)); ok {
 				t.Errorf("%d patients in %d bytes: accepted", n, wrong)
 			}
 		}

@@ -8,7 +8,7 @@ import (
 	"statnet/chain/record"
 )
 
-// List is the digest of the list of answers that the question's TALLY or END names, or zero.
+// List returns the digest of the list of answers that the query's TALLY or END names, or zero.
 func (q *Query) List() (digest record.Hash) {
 	if t := q.Newest(); t != nil {
 		digest = t.List
@@ -18,9 +18,9 @@ func (q *Query) List() (digest record.Hash) {
 	return digest
 }
 
-// Take reads the list of a question's answers into this copy of it: who answered, and what
-// became of the answers. A list that a TALLY or END names must be theirs, and say what they
-// say. It does not check ciphertexts, proofs, nor whether the commitments were accepted.
+// Take validates a list of answers and loads it into this copy of the query. If the query has a
+// TALLY or END, the list must be the one that it names, and must agree with the TALLY. Take does
+// not check ciphertexts or proofs, or whether the opened commitments were accepted.
 func (q *Query) Take(list []byte) error {
 	digest := record.Hash(sha256.Sum256(list))
 	if named := q.List(); (q.Newest() != nil || q.Ending != nil) && named != digest {
@@ -36,7 +36,7 @@ func (q *Query) Take(list []byte) error {
 	next, summed := *q, map[record.Hash]bool{}
 	next.Answers = map[string]*Answer{}
 	for _, r := range all {
-		a, err := q.takeReply(r)
+		a, err := q.readReply(r)
 		if err != nil {
 			return err
 		}
@@ -48,24 +48,24 @@ func (q *Query) Take(list []byte) error {
 			continue
 		}
 		for _, c := range a.Record.Ciphertexts() {
-			if summed[c] { // the difference to the right sum would be what is in it
+			if summed[c] { // the difference from the correct sum would disclose it
 				return refuse(Malformed, "list: a ciphertext of %s is in the sum twice", r.Gateway)
 			}
 			summed[c] = true
 		}
 	}
-	if last := q.Newest(); last != nil && !last.says(next.TallyBody(digest)) {
-		return refuse(Malformed, "list: other patients than the TALLY of leaf %d has", last.Leaf)
+	if last := q.Newest(); last != nil && !last.matches(next.TallyBody(digest)) {
+		return refuse(Malformed, "list: has other patients than the TALLY of leaf %d", last.Leaf)
 	}
 	q.Answers = next.Answers
 	return nil
 }
 
-// takeReply reads a line of the list: nil for a silent gateway, and the last ANSWER of one
-// that has signed two.
-func (q *Query) takeReply(r record.Reply) (last *Answer, err error) {
+// readReply validates one entry of the list. It returns nil for a gateway that did not answer, and
+// the last ANSWER of one that equivocated.
+func (q *Query) readReply(r record.Reply) (last *Answer, err error) {
 	for _, leaf := range r.Answers {
-		gateway, a, err := q.openAnswer(leaf)
+		gateway, a, err := q.authenticateAnswer(leaf)
 		switch {
 		case err != nil:
 			return nil, err
@@ -85,33 +85,33 @@ func (q *Query) takeReply(r record.Reply) (last *Answer, err error) {
 	return last, nil
 }
 
-// TallyBody is what a TALLY of the answers taken must say; the sum, its place among others
-// and who opens it are left, with proofs also how many patients a cell has: see State.CellPatients.
+// TallyBody returns the body of a TALLY for the loaded answers. The caller adds the sum, the
+// previous TALLY and the decrypting servers and, with proofs, the counts from [State.CellPatients].
 func (q *Query) TallyBody(list record.Hash) record.TallyBody {
 	cells := q.answeredCells()
 	if q.Proven() {
 		cells = q.CellPatients()
 	}
-	return record.TallyBody{QueryID: q.ID, Attempt: record.AttemptTotal, List: list, Patients: record.Chosen(q.Patients, q.acceptedPatients()),
+	return record.TallyBody{QueryID: q.ID, Attempt: record.AttemptTotal, List: list, Patients: record.PatientBitmap(q.Patients, q.acceptedPatients()),
 		Cells: cells, Gateways: uint64(len(q.AcceptedGateways()))}
 }
 
-// says reports whether a TALLY agrees with what follows from the answers.
-func (t *Tally) says(b record.TallyBody) bool {
+// matches reports whether a TALLY agrees with the body derived from the answers.
+func (t *Tally) matches(b record.TallyBody) bool {
 	return slices.Equal(t.Patients, b.Patients) && slices.Equal(t.Cells, b.Cells) && t.Gateways == b.Gateways
 }
 
-// ReadAnswer holds a signed ANSWER to its question, as far as the ledger up to QUERY and the
-// record alone say.
+// ReadAnswer decodes a signed ANSWER and validates it against the query, as far as the record and
+// the ledger up to the QUERY allow.
 func (q *Query) ReadAnswer(leaf []byte) (gateway string, a *record.Answer, err error) {
-	if gateway, a, err = q.openAnswer(leaf); err == nil {
+	if gateway, a, err = q.authenticateAnswer(leaf); err == nil {
 		err = q.checkForm(gateway, a)
 	}
 	return gateway, a, err
 }
 
-// openAnswer says whose ANSWER to the question it is.
-func (q *Query) openAnswer(leaf []byte) (gateway string, a *record.Answer, err error) {
+// authenticateAnswer decodes an ANSWER to q and verifies that an asked gateway signed it.
+func (q *Query) authenticateAnswer(leaf []byte) (gateway string, a *record.Answer, err error) {
 	e, err := record.Decode(leaf)
 	if err != nil {
 		return "", nil, decodeRefusal(err)
@@ -119,11 +119,11 @@ func (q *Query) openAnswer(leaf []byte) (gateway string, a *record.Answer, err e
 	a, ok := e.Payload.(*record.Answer)
 	switch {
 	case !ok || a.QueryID != q.ID:
-		return "", nil, refuse(Malformed, "%s by %s is no ANSWER to the question", e.Type, e.Signer)
+		return "", nil, refuse(Malformed, "%s by %s is not an ANSWER to this query", e.Type, e.Signer)
 	case !slices.Contains(q.Asked, e.Signer):
 		return "", nil, refuse(WrongRole, "ANSWER by %s, which was not asked", e.Signer)
 	case a.Outcome == record.DeclinedImporting && q.rules.version < PresenceRules:
-		return "", nil, refuse(Unsupported, "ANSWER by %s: outcome %d is known since rules %d", e.Signer, a.Outcome, PresenceRules)
+		return "", nil, refuse(Unsupported, "ANSWER by %s: outcome %d needs protocol version %d", e.Signer, a.Outcome, PresenceRules)
 	}
 	key := q.rules.keys[e.Signer]
 	if err := e.Verify(q.rules.origin, key[:]); err != nil {
@@ -146,7 +146,7 @@ func (q *Query) checkForm(signer string, a *record.Answer) error {
 	case !q.Blind() && len(a.Cells) > 0:
 		return refuse(Malformed, "ANSWER by %s: counts the patients of its cells, which verifiers do", signer)
 	case len(a.Samples) > 0 || a.LogRows != 0:
-		return refuse(Unsupported, "ANSWER by %s names leaves or rows, which none does since rules %d", signer, TallyRules)
+		return refuse(Unsupported, "ANSWER by %s names leaves or rows, which protocol version %d removed", signer, TallyRules)
 	case q.Proven() != (len(a.Opened) > 0):
 		return refuse(Malformed, "ANSWER by %s: commitments that proofs open: %t, want %t", signer, !q.Proven(), q.Proven())
 	}
@@ -156,7 +156,8 @@ func (q *Query) checkForm(signer string, a *record.Answer) error {
 	return q.checkProofSystem(signer, a)
 }
 
-// checkParts holds an ANSWER to the patients that it may be about.
+// checkParts checks the size of each part, and that its patients belong to both the query and the
+// gateway.
 func (q *Query) checkParts(signer string, a *record.Answer) error {
 	for i, p := range a.Parts {
 		if len(p.Patients) > q.PartSize {
@@ -164,7 +165,7 @@ func (q *Query) checkParts(signer string, a *record.Answer) error {
 		}
 		for _, patient := range p.Patients {
 			if !contains(q.rules.patients[signer], patient) || !contains(q.Patients, patient) || len(q.Record.Spans(patient)) == 0 {
-				return policy("P1", "ANSWER by %s: part %d is about a patient who was not asked for or is not its own", signer, i)
+				return refuseByPolicy("P1", "ANSWER by %s: part %d is about a patient who was not asked for or is not its own", signer, i)
 			}
 		}
 	}

@@ -5,8 +5,9 @@ import (
 	"statnet/crypto/he"
 )
 
-// OpeningOf is the opening that the ledger fixes for a query's newest TALLY: servers make
-// shares for it and the querier opens it. Its list of answers must be taken.
+// OpeningOf returns the context of the threshold decryption that a query's latest TALLY authorises.
+// Servers create their key-switch shares for it, and the querier combines them. The query's answers
+// must have been loaded with [fsm.Query.Take].
 func OpeningOf(q *fsm.Query) he.Opening {
 	t := q.Newest()
 	o := he.Opening{Generation: q.KeyGeneration, Query: q.ID, K: fsm.K, Ciphertexts: q.AcceptedCiphertexts(), QuerierKey: q.Record.QuerierKey,

@@ -7,9 +7,9 @@ import (
 	"statnet/chain/record"
 )
 
-// Listed are the lists of answers that TALLYs and ENDs below a leaf name, of questions under a
-// key generation that began after a time, Unix ms: the ciphertexts in them stand in no later
-// answer.
+// Listed returns the digests of the lists of answers that TALLYs and ENDs below leaf name, for the
+// queries under one key generation that started after a time in Unix milliseconds. Verifiers use
+// them to detect a replayed ciphertext.
 func (s *State) Listed(generation, leaf, after uint64) (lists []record.Hash) {
 	var all []*Query
 	for _, q := range s.d.Queries {

@@ -6,7 +6,7 @@ import (
 	"statnet/chain/record"
 )
 
-// What chain/disclosure asks the state: what was told of cohorts, and who hears it.
+// This file provides the inputs of disclosure control: the released results and their readers.
 
 // Told returns the release history: the audited queries whose first TALLY has a leaf index above
 // after, in that order. Callers must not modify them or use them once the state may change.
@@ -20,10 +20,10 @@ func (s *State) Told(after uint64) (out []*Query) {
 	return out
 }
 
-// In lists who is in the sum, sorted: before there is one the patients of accepted answers.
+// In returns the patients in the sum or, before the TALLY, in the accepted answers, sorted.
 func (q *Query) In() []record.Pseudonym {
 	if len(q.Tallies) > 0 {
-		return slices.Clone(q.in)
+		return slices.Clone(q.included)
 	}
 	return q.acceptedPatients()
 }
@@ -35,22 +35,22 @@ func (s *State) Unheld(patients []record.Pseudonym) []record.Pseudonym {
 	return unheld
 }
 
-// Reader is somebody who may ask about cohorts.
+// Reader is a querier that may query cohorts.
 type Reader struct {
 	Path    string
-	Least   uint64                      // patients whom her rules want in an answer
+	Least   uint64                      // smallest minimum cohort size among its rules for these cohorts
 	Cohorts [][]record.Pseudonym        // each sorted
-	Named   map[record.Pseudonym]uint64 // about whom she could ever ask by name: until when, Unix seconds
+	Named   map[record.Pseudonym]uint64 // Unix time in seconds until which it could query each patient by name
 }
 
-// Readers lists, by path, who may ask about cohorts of which one of the patients is.
+// Readers returns the queriers that may query a cohort containing one of the patients, by path.
 func (s *State) Readers(patients []record.Pseudonym) (out []Reader) {
 	for _, path := range sortedKeys(s.rules.grants) {
 		r := Reader{Path: path, Named: map[record.Pseudonym]uint64{}}
 		for _, g := range s.rules.grants[path] {
 			for _, id := range g.Cohorts {
 				if c := s.rules.cohorts[id].patients; slices.ContainsFunc(patients, func(p record.Pseudonym) bool { return contains(c, p) }) {
-					if least := g.least(); len(r.Cohorts) == 0 || least < r.Least {
+					if least := g.minCohort(); len(r.Cohorts) == 0 || least < r.Least {
 						r.Least = least
 					}
 					r.Cohorts = append(r.Cohorts, c)

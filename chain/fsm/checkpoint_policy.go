@@ -9,14 +9,13 @@ import (
 	"statnet/chain/record"
 )
 
-// PolicyAt says whose cosignatures make a checkpoint of size leaves, by the
-// lists of verifiers that the ledger has had.
+// PolicyAt returns the policy that says which cosignatures a checkpoint of size leaves needs.
 //
 //	size   … < From │ From          │ > From …
 //	by       old    │ old and new   │ new
 //
-// lists must be all lists of the ledger below size, or a key that was replaced would
-// still count.
+// lists must contain every list of verifiers below size. Otherwise a replaced key would still
+// count.
 func PolicyAt(origin string, lists []Roster, size uint64) note.Policy {
 	at := 0
 	for i, r := range lists {
@@ -32,7 +31,7 @@ func PolicyAt(origin string, lists []Roster, size uint64) note.Policy {
 	return p
 }
 
-// FirstRoster is GENESIS's list of verifiers, as the only one so far.
+// FirstRoster returns the lists of verifiers of a ledger that has only its GENESIS.
 func FirstRoster(g *record.Genesis) []Roster {
 	return []Roster{{F: g.F, Q: g.Q, Verifiers: g.Verifiers}}
 }
@@ -50,8 +49,8 @@ func policyOfRoster(origin string, r Roster, size uint64) note.Policy {
 	return p
 }
 
-// ExcludedKey is a cosigning key that signed two ledgers. Under a checkpoint that
-// covers the EVIDENCE its signature does not count.
+// ExcludedKey is a cosigning key that equivocated by signing two forks of the ledger. Its signature
+// does not count on a checkpoint that covers the EVIDENCE.
 type ExcludedKey struct {
 	Key  [32]byte `cbor:"Key"`
 	Leaf uint64   `cbor:"Leaf"` // of the EVIDENCE
@@ -61,8 +60,9 @@ func (r Roster) excludes(v record.GenesisVerifier, size uint64) bool {
 	return slices.ContainsFunc(r.Excluded, func(b ExcludedKey) bool { return b.Key == v.CosignKey && b.Leaf < size })
 }
 
-// Exclude is the lists with more keys excluded, as State.Rosters has those of the
-// ledger's own EVIDENCE: for a reader who was shown some in a file.
+// Exclude returns the lists with more keys excluded, without modifying them. [State.Rosters]
+// already excludes the keys in logged EVIDENCE; this is for a reader that has further evidence in a
+// file.
 func Exclude(lists []Roster, more ...ExcludedKey) []Roster {
 	if len(more) == 0 {
 		return lists
@@ -74,8 +74,8 @@ func Exclude(lists []Roster, more ...ExcludedKey) []Roster {
 	return out
 }
 
-// excluded lists the keys of verifiers that EVIDENCE of kind 1 or 2 is about.
-func (s *State) excluded() (out []ExcludedKey) {
+// excludedKeys returns the cosigning keys that EVIDENCE of kind 1 or 2 has excluded.
+func (s *State) excludedKeys() (out []ExcludedKey) {
 	for _, e := range s.EvidenceLog() {
 		if e.Key != ([32]byte{}) {
 			out = append(out, ExcludedKey{Key: e.Key, Leaf: e.Leaf})
@@ -84,11 +84,12 @@ func (s *State) excluded() (out []ExcludedKey) {
 	return out
 }
 
-// NextRosters returns the lists of verifiers after a leaf that was not folded: a ROSTER
-// of kind 0 that a quorum of the newest list approved, the CUT that puts it in force,
-// or EVIDENCE that excludes a verifier's key. It is for readers who must know who signs
-// checkpoints before they can check the leaves; the other rules are checked when the
-// leaf is folded.
+// NextRosters returns the lists of verifiers after a leaf that has not been applied yet. They
+// change at a ROSTER of kind 0 or an upgrade to protocol version 5 that a quorum of the newest list
+// approved, at the CUT that puts a list in force, and at EVIDENCE that excludes a cosigning key.
+//
+// It serves readers that must verify a checkpoint before they can apply its leaves. All other
+// validation happens when the leaf is applied.
 func NextRosters(origin string, lists []Roster, index uint64, leaf []byte) []Roster {
 	e, err := record.Decode(leaf)
 	if err != nil {
@@ -102,17 +103,16 @@ func NextRosters(origin string, lists []Roster, index uint64, leaf []byte) []Ros
 			lists[len(lists)-1].From = index + 1
 		}
 	case *record.Evidence:
-		// The rules may still refuse it; until the leaf is folded it can only make a
-		// quorum harder to reach.
+		// Step may still refuse it. Until then it can only make a quorum harder to reach.
 		for _, v := range allVerifiers(lists) {
-			if record.RoleVerifier+"/"+v.ID == p.Accused && forks(origin, v, p) {
+			if record.RoleVerifier+"/"+v.ID == p.Accused && provesFork(origin, v, p) {
 				return Exclude(lists, ExcludedKey{Key: v.CosignKey, Leaf: index})
 			}
 		}
 	case *record.Roster:
 		b := &p.Body
 		if b.Size != 0 {
-			return nextRules5(origin, lists, index, p)
+			return nextRostersAtVersion5(origin, lists, index, p)
 		}
 		if b.Kind != record.RosterVerifiers || last.From == Pending || b.F == nil || b.Q == nil {
 			return lists

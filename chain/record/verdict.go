@@ -4,8 +4,7 @@ import (
 	"slices"
 )
 
-// Run is Count consecutive members of a sorted list of leaf indexes: leaves
-// First .. First+Count-1.
+// Run is the range of leaf indexes from First to First+Count-1.
 type Run struct {
 	_     struct{} `cbor:",toarray"`
 	First uint64
@@ -40,8 +39,8 @@ func Leaves(runs []Run) ([]uint64, error) {
 	return out, nil
 }
 
-// checkRuns refuses empty, overlapping, touching or unsorted runs: a set of
-// leaves has one encoding.
+// checkRuns refuses empty, overlapping, adjacent or unsorted runs, so that a set of leaves has only
+// one encoding.
 func checkRuns(what string, runs []Run) error {
 	var total, end uint64
 	for i, r := range runs {
@@ -67,12 +66,11 @@ const (
 	PhaseShares  = 3
 )
 
-// Code is what a verifier says about one item, and why a gateway is excluded.
+// Code is a verifier's verdict on one item, or the reason why a gateway is excluded.
 type Code uint8
 
-// Codes of a VERDICT. Invalid, Malformed, Signature and Policy are the item's
-// fault and count towards REJECTED; Unavailable and Timeout may be the
-// network's and do not.
+// Codes of a VERDICT. Invalid, Malformed, Signature and Policy are the sender's fault and reject
+// the item. Unavailable and Timeout may be the network's fault and do not.
 const (
 	CodeValid       Code = 1
 	CodeInvalid     Code = 2 // proof or recomputation disagrees
@@ -83,8 +81,7 @@ const (
 	CodePolicy      Code = 7
 )
 
-// Codes of RESULT key 4 beyond those of a VERDICT: why an asked gateway is not
-// in the sum. 10 + outcome of its ANSWER if it declined.
+// Further reasons why an asked gateway is not in the sum.
 const (
 	ExcludedMissing   Code = 8  // no ANSWER before the deadline
 	ExcludedUndecided Code = 9  // fewer than q valid verdicts, not rejected
@@ -103,7 +100,7 @@ var codeNames = map[Code]string{
 	ExcludedDeclined + Code(DeclinedImporting): "declined_importing",
 }
 
-// String is the reason that a querier's output shows, for example "no_answer".
+// String returns the reason that a querier's output shows, for example "no_answer".
 func (c Code) String() string {
 	if s, ok := codeNames[c]; ok {
 		return s
@@ -111,19 +108,20 @@ func (c Code) String() string {
 	return "unknown"
 }
 
-// Rejects reports whether the code counts towards REJECTED.
+// Rejects reports whether the code blames the item's sender.
 func (c Code) Rejects() bool {
 	return c == CodeInvalid || c == CodeMalformed || c == CodeSignature || c == CodePolicy
 }
 
-// Verdict is one verifier's judgement of the items of one phase.
+// Verdict holds one verifier's codes for the items of one phase. Since protocol version 5 it is not
+// logged, and serves only as an [Objection].
 type Verdict struct {
 	QueryID Hash         `cbor:"0,keyasint,omitzero"` // absent in phase 0
 	Phase   uint8        `cbor:"1,keyasint"`
 	Items   []VerdictRun `cbor:"2,keyasint"`
 	Version string       `cbor:"3,keyasint"`           // of the checker, "none/1" without proofs
-	Notes   []Note       `cbor:"4,keyasint,omitempty"` // reasons for people
-	Batch   uint64       `cbor:"5,keyasint,omitempty"` // phase 0: seq; since rules 5 also of an objection, see Objection
+	Notes   []Note       `cbor:"4,keyasint,omitempty"` // human-readable reasons
+	Batch   uint64       `cbor:"5,keyasint,omitempty"` // phase 0: seq; since version 5 also of an objection, see Objection
 }
 
 // VerdictRun gives one code to Count leaves from First on.
@@ -152,7 +150,7 @@ func (v *Verdict) seq([]byte) uint64 {
 	return uint64(v.Phase) | v.Batch<<2
 }
 
-// Codes lists the verdict leaf by leaf, ascending.
+// Codes returns the verdict as one run for each leaf, ascending.
 func (v *Verdict) Codes() []VerdictRun {
 	var out []VerdictRun
 	for _, r := range v.Items {

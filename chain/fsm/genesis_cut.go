@@ -7,8 +7,8 @@ import (
 	"statnet/config"
 )
 
-// genesis accepts leaf 0 if it says what cluster.yaml says.
-func (s *State) genesis(index uint64, e record.Envelope, g *record.Genesis) (apply, error) {
+// validateGenesis accepts leaf 0 if it matches cluster.yaml.
+func (s *State) validateGenesis(index uint64, e record.Envelope, g *record.Genesis) (effect, error) {
 	if s.d.Size != 0 || index != 0 {
 		return nil, refuse(WrongPhase, "GENESIS at leaf %d", index)
 	}
@@ -26,7 +26,7 @@ func (s *State) genesis(index uint64, e record.Envelope, g *record.Genesis) (app
 		return nil, refuse(Malformed, "GENESIS: %d of %d servers need too many sub-keys", s.rules.threshold, len(s.rules.servers))
 	}
 	if g.FSM > Version {
-		return nil, newer(g.FSM)
+		return nil, newerVersionError(g.FSM)
 	}
 	want := Genesis(s.rules.cluster, g.UnixMS)
 	want.Previous, want.FSM = g.Previous, max(1, g.FSM)
@@ -37,16 +37,16 @@ func (s *State) genesis(index uint64, e record.Envelope, g *record.Genesis) (app
 		s.d.Origin = record.Origin(g.Name, e.Raw)
 		s.d.LedgerMS, s.d.Rules = g.UnixMS, g.FSM
 		s.d.Rosters = FirstRoster(g)
-		s.install(s.base, s.rules)
-		s.d.follow(s.rules, 0)
+		s.installRules(s.base, s.rules)
+		s.d.updateMemberships(s.rules, 0)
 		return true
 	}, nil
 }
 
-// cut advances ledger time: max(previous, the (f+1)-th smallest claim). With at
-// most f false claims that is never beyond every honest clock.
-func (s *State) cut(index uint64, c *record.Cut) (apply, error) {
-	if !s.follows(c.Previous, s.d.LastCut, index) {
+// validateCut validates a CUT, which advances ledger time to the (f+1)-th smallest claim unless
+// that is earlier. With at most f false claims, the time is never ahead of every honest clock.
+func (s *State) validateCut(index uint64, c *record.Cut) (effect, error) {
+	if !s.followsLast(c.Previous, s.d.LastCut, index) {
 		return nil, refuse(Stale, "CUT follows leaf %d, the last one is leaf %d", c.Previous, s.d.LastCut)
 	}
 	if len(c.Claims) < s.rules.q {
@@ -57,7 +57,7 @@ func (s *State) cut(index uint64, c *record.Cut) (apply, error) {
 		if !slices.Contains(s.rules.verifiers, cl.Path) {
 			return nil, refuse(UnknownSigner, "CUT: claim of %s, not a verifier", cl.Path)
 		}
-		if pub := s.rules.keys[cl.Path]; !s.vouched {
+		if pub := s.rules.keys[cl.Path]; !s.checkpointed {
 			if err := cl.Verify(s.d.Origin, c.Previous, pub[:]); err != nil {
 				return nil, refuse(BadSignature, "CUT: %v", err)
 			}
@@ -71,26 +71,25 @@ func (s *State) cut(index uint64, c *record.Cut) (apply, error) {
 			s.d.LedgerMS, s.d.TimeCut = now, index
 		}
 		s.d.LastCut = index
-		s.forget(index)
-		s.tick(index)
-		return s.handover(index)
+		s.prune(index)
+		s.startQueryClocks(index)
+		return s.activatePendingRoster(index)
 	}, nil
 }
 
-// tick starts the clocks of new queries.
-func (s *State) tick(cut uint64) {
+// startQueryClocks sets the start time of the queries that were registered since the last CUT.
+func (s *State) startQueryClocks(cut uint64) {
 	for _, q := range s.open {
 		if !q.Started {
 			q.Started, q.T0 = true, s.d.LedgerMS
-			s.pinTime(q, cut)
+			s.pinCuts(q, cut)
 		}
 	}
 }
 
-// pinTime notes the CUTs on which a step of q rests, so that an excerpt of the
-// ledger with these CUTs alone repeats it: the given one, if any, and the one
-// that says what time it is.
-func (s *State) pinTime(q *Query, cut uint64) {
+// pinCuts records the CUTs that a replay of q's current step needs: the one that set the ledger
+// time, and cut unless it is 0.
+func (s *State) pinCuts(q *Query, cut uint64) {
 	for _, c := range []uint64{s.d.TimeCut, cut} {
 		if c != 0 && !slices.Contains(q.Cuts, c) {
 			q.Cuts = append(q.Cuts, c)

@@ -8,29 +8,31 @@ import (
 	"statnet/chain/record"
 )
 
-// Stay is a time in which a policy had a patient on a list: of a cohort, or of those about whom
-// a querier may ask by name.
+// Stay is a period in which the policy had a patient on a list: a cohort, or the patients that one
+// querier may query by name.
 type Stay struct {
 	_        struct{} `cbor:",toarray"`
 	Patient  record.Pseudonym
 	From, To uint64 // Unix seconds
 }
 
-// A ward is who lay there at the time. So the state keeps the lists of all policies:
+// A cohort consists of the patients that belonged to it at the time, so the state keeps the lists
+// of all policies:
 //
-//	POLICY: ward-a is p1, p2 ─▶ POLICY: p2, p3 ─▶ a question about both days: p1 then, p2, p3 since
+//	POLICY: ward-a is p1, p2 ─▶ POLICY: p2, p3 ─▶ a query over both: p1 before, p2 throughout, p3 after
 //
-// Whoever is on a list from its beginning was always on it, as nobody knows better.
+// The first members of a list count as members for all earlier times, about which the ledger has no
+// information.
 
-// follow updates the lists to those of the rules. A cohort changes at from, the time that the
+// updateMemberships updates the lists to match r. A cohort changes at from, the time that the
 // policy states. A right to query by name lasts until the policy that ends it is logged, because
 // the querier can use it until then.
-func (d *data) follow(r *rules, from uint64) {
+func (d *data) updateMemberships(r *rules, from uint64) {
 	now := map[string][]record.Pseudonym{}
 	for id, c := range r.cohorts {
 		now[id] = c.patients
 	}
-	for querier, all := range r.grants { // its path is no cohort's id
+	for querier, all := range r.grants { // a querier's path cannot collide with a cohort id
 		var named []record.Pseudonym
 		for _, g := range all {
 			if g.Purpose == clinical {
@@ -44,7 +46,7 @@ func (d *data) follow(r *rules, from uint64) {
 	}
 	for name := range d.Lists {
 		if _, there := now[name]; !there {
-			now[name] = nil // who was on a list that is gone has left it
+			now[name] = nil // removing a list ends all its memberships
 		}
 	}
 	for name, patients := range now {
@@ -52,14 +54,14 @@ func (d *data) follow(r *rules, from uint64) {
 		if strings.HasPrefix(name, record.RoleQuerier+"/") && d.Rules >= PresenceRules {
 			from = max(from, d.LedgerMS/1000)
 		}
-		if d.Lists[name] = changed(d.Lists[name], patients, from); len(d.Lists[name]) == 0 {
+		if d.Lists[name] = withMembers(d.Lists[name], patients, from); len(d.Lists[name]) == 0 {
 			delete(d.Lists, name)
 		}
 	}
 }
 
-// changed is a list that holds just these patients from a time on.
-func changed(list []Stay, patients []record.Pseudonym, from uint64) (out []Stay) {
+// withMembers returns the list changed to hold exactly the given patients from a time on.
+func withMembers(list []Stay, patients []record.Pseudonym, from uint64) (out []Stay) {
 	lasts := func(s Stay) bool { return s.To == record.Always }
 	began := slices.ContainsFunc(list, lasts)
 	there := map[record.Pseudonym]bool{}
@@ -88,7 +90,8 @@ func changed(list []Stay, patients []record.Pseudonym, from uint64) (out []Stay)
 	return out
 }
 
-// Stays says who belonged to a cohort in a window, and when, by patient and time.
+// Stays returns the periods of membership in a cohort, clipped to a window and sorted by patient
+// and time.
 func (s *State) Stays(cohort string, w record.Span) (out []Stay) {
 	for _, x := range s.d.Lists[cohort] {
 		if in := w.Cut(record.Span{From: x.From, To: x.To}); !in.Empty() {
@@ -98,7 +101,8 @@ func (s *State) Stays(cohort string, w record.Span) (out []Stay) {
 	return out
 }
 
-// PatientsOf lists whom a question is about, sorted.
+// PatientsOf returns the patients of a query, sorted: those that it names, or the members of its
+// cohort at any time in its window.
 func (s *State) PatientsOf(q *record.Query) (out []record.Pseudonym) {
 	if q.Cohort == "" {
 		return q.Pseudonyms
@@ -109,7 +113,8 @@ func (s *State) PatientsOf(q *record.Query) (out []record.Pseudonym) {
 	return slices.Compact(out)
 }
 
-// EverListed reports whether any policy has named a patient: on a list, or as a gateway's.
+// EverListed reports whether a patient has ever been on a policy's list, or currently belongs to a
+// gateway.
 func (s *State) EverListed(patient record.Pseudonym) bool {
 	for _, list := range s.d.Lists {
 		if slices.ContainsFunc(list, func(x Stay) bool { return x.Patient == patient }) {
@@ -124,8 +129,8 @@ func (s *State) EverListed(patient record.Pseudonym) bool {
 	return false
 }
 
-// policiesSince lists the POLICY records before the newest that say who belonged to a cohort
-// since a time.
+// policiesSince returns the leaf indexes of the superseded POLICYs that were in force at or after a
+// time.
 func (s *State) policiesSince(from uint64) (leaves []uint64) {
 	next := s.d.Policy.From
 	for _, p := range slices.Backward(s.d.Policies) {

@@ -2,15 +2,8 @@ package record
 
 import "crypto/sha256"
 
-// Attempts of an AGGREGATE.
-const (
-	AttemptPartial = 0 // a server's own gateways only
-	AttemptTotal   = 1
-	AttemptReissue = 2 // the same total with another active set
-)
-
-// Aggregate fixes what is summed and, as a total, what may be opened: with
-// QUERY it is the whole opening context.
+// Aggregate names the answers in a sum and the servers that decrypt it. With the QUERY it is the
+// whole context of the threshold decryption. TALLY replaced it in protocol version 5.
 type Aggregate struct {
 	QueryID Hash   `cbor:"0,keyasint"`
 	Attempt uint8  `cbor:"1,keyasint"`
@@ -18,7 +11,7 @@ type Aggregate struct {
 	C0      Hash   `cbor:"3,keyasint"` // SHA-256(Poly(K) c0)
 	C1      Hash   `cbor:"4,keyasint"` // SHA-256(Poly(4096) c1)
 	Active  []byte `cbor:"5,keyasint"` // ascending server indexes 1..n, in roster order; empty in attempt 0
-	K       uint64 `cbor:"6,keyasint"` // opened coefficients
+	K       uint64 `cbor:"6,keyasint"` // decrypted coefficients
 }
 
 // Type implements Payload.
@@ -47,7 +40,7 @@ func (a *Aggregate) check() error {
 	return checkRuns("AGGREGATE: answers", a.Answers)
 }
 
-// KeySwitch commits a server to its share of one opening.
+// KeySwitch commits a server to its share of one threshold decryption.
 type KeySwitch struct {
 	QueryID   Hash   `cbor:"0,keyasint"`
 	Aggregate uint64 `cbor:"1,keyasint"` // leaf of the total AGGREGATE
@@ -68,26 +61,19 @@ func (k *KeySwitch) check() error {
 		return malformed("KEYSWITCH: no query id, or share or proof size out of range")
 	}
 	if k.Attempt != AttemptTotal && k.Attempt != AttemptReissue {
-		return malformed("KEYSWITCH: attempt %d opens nothing", k.Attempt)
+		return malformed("KEYSWITCH: attempt %d is not a decryption", k.Attempt)
 	}
 	return nil
 }
 
-// Result is what a server says the querier gets; step compares it with the
-// ledger's own state.
+// Result is a server's statement of the shares and exclusions that make up a query's result. It
+// occurs only before protocol version 5.
 type Result struct {
 	QueryID      Hash       `cbor:"0,keyasint"`
 	Aggregate    uint64     `cbor:"1,keyasint"` // leaf
 	KeySwitches  []uint64   `cbor:"2,keyasint"` // leaves, in the order of the active set
 	Participants uint64     `cbor:"3,keyasint"` // distinct patients of the cohort in accepted answers
 	Excluded     []Excluded `cbor:"4,keyasint"` // sorted by path
-}
-
-// Excluded is an asked gateway that is not in the sum.
-type Excluded struct {
-	_    struct{} `cbor:",toarray"`
-	Path string
-	Code Code
 }
 
 // Type implements Payload.
@@ -110,42 +96,7 @@ func (r *Result) check() error {
 	return nil
 }
 
-// Outcome is how a query ended.
-type Outcome uint8
-
-// Outcomes of CLOSE.
-const (
-	OutcomeComplete       Outcome = 0
-	OutcomePartial        Outcome = 1 // opened without every asked gateway
-	OutcomeCohortTooSmall Outcome = 2
-	OutcomeNoVerdicts     Outcome = 3 // no verdict quorum
-	OutcomeSumMissing     Outcome = 4
-	OutcomeSumInvalid     Outcome = 5
-	OutcomeShareMissing   Outcome = 6
-	OutcomeShareInvalid   Outcome = 7
-	OutcomeResultMissing  Outcome = 8
-	OutcomeNoAnswers      Outcome = 9
-	OutcomeRosterChanged  Outcome = 10
-	OutcomeTooClose       Outcome = 11 // to what was told before: see chain/disclosure
-	OutcomeCellTooSmall   Outcome = 12 // a cell of a profile with few patients: see fsm's Query.CellPatients
-)
-
-var outcomeNames = [...]string{"complete", "partial", "cohort_too_small", "no_verdict_quorum", "sum_missing",
-	"sum_invalid", "share_missing", "share_invalid", "result_missing", "no_answers", "roster_changed", "too_close_to_earlier",
-	"cell_too_small"}
-
-// String gives the name that output shows, for example "cohort_too_small".
-func (o Outcome) String() string {
-	if int(o) < len(outcomeNames) {
-		return outcomeNames[o]
-	}
-	return "unknown"
-}
-
-// Opened reports whether a result was opened: only then may a number be shown.
-func (o Outcome) Opened() bool { return o == OutcomeComplete || o == OutcomePartial }
-
-// Close ends a query. Every field is computed; step refuses any other value.
+// Close ends a query. END replaced it in protocol version 5.
 type Close struct {
 	QueryID      Hash    `cbor:"0,keyasint"`
 	Outcome      Outcome `cbor:"1,keyasint"`
@@ -165,7 +116,7 @@ func (c *Close) check() error {
 	return nil
 }
 
-// Summary is everything that counted in a query; CLOSE carries its digest.
+// Summary lists the records that determined a query's outcome, and CLOSE carries its digest.
 // Leaf 0 (GENESIS) as Aggregate or Result means there is none.
 type Summary struct {
 	_            struct{} `cbor:",toarray"`
@@ -187,7 +138,7 @@ type RejectedLeaf struct {
 	Code Code
 }
 
-// Digest is CLOSE key 3.
+// Digest returns the value of [Close.Summary].
 func (s Summary) Digest() Hash {
 	b, err := EncodeStrict(s)
 	if err != nil {

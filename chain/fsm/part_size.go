@@ -1,0 +1,44 @@
+package fsm
+
+import (
+	"statnet/chain/record"
+	"statnet/stat"
+)
+
+// partSize returns the number of patients that one part of an answer may hold. It refuses a query
+// whose sums could wrap around, because the result would be wrong without any error.
+func (r *rules) partSize(question stat.Question, q *record.Query, c cohort) (partSize int, err error) {
+	if question.Statistic == stat.Course {
+		return 1, checkOnePartEach(c)
+	}
+	epochs := int64((q.To - q.From) / record.WindowGrain) // a QUERY's times are below 2^40
+	limit, err := r.proofLimits(uint64(epochs), question.Selection().NeedsBins())
+	if err != nil {
+		return 0, err
+	}
+	size := min(limit, stat.PartSize(epochs, question.Selection()))
+	parts := 0
+	for i, path := range c.asked {
+		if size > 0 {
+			n := (c.spans[i] + size - 1) / size
+			if n > record.MaxParts {
+				return 0, refuseByPolicy("P0", "%s would need %d ciphertexts, at most %d fit an answer", path, n, record.MaxParts)
+			}
+			parts += n
+		}
+	}
+	if err := stat.CheckFit(max(parts, 1), max(size, 1), epochs, question.Selection()); err != nil {
+		return 0, refuseByPolicy("P0", "the sums could overflow: %v", err)
+	}
+	return size, nil
+}
+
+// checkOnePartEach refuses a course for which a gateway has more patients than an ANSWER has parts.
+func checkOnePartEach(c cohort) error {
+	for i, path := range c.asked {
+		if c.spans[i] > record.MaxParts {
+			return refuseByPolicy("P0", "%s has %d of these patients, at most %d fit an answer: ask about fewer", path, c.spans[i], record.MaxParts)
+		}
+	}
+	return nil
+}
