@@ -24,8 +24,8 @@ func (l *Ledger) Approve(t record.Type, body any, by ...string) []record.Approva
 	return out
 }
 
-// Roster is a ROSTER with the next sequence number, approved by the given
-// paths, or by all who may.
+// Roster returns a ROSTER with the next sequence number, approved by the given
+// paths, or by all eligible approvers.
 func (l *Ledger) Roster(body record.RosterBody, by ...string) *record.Roster {
 	l.T.Helper()
 	if body.Seq == 0 {
@@ -37,14 +37,14 @@ func (l *Ledger) Roster(body record.RosterBody, by ...string) *record.Roster {
 	return &record.Roster{Body: body, Approvals: l.Approve(record.TypeRoster, body, by...)}
 }
 
-// Policy is a POLICY with the next sequence number, in force from now on.
+// Policy returns a POLICY with the next sequence number, in force from now on.
 func (l *Ledger) Policy(document string, by ...string) *record.Policy {
 	l.T.Helper()
 	body := record.PolicyBody{Seq: l.State.Policy().Seq + 1, Document: []byte(document), From: uint64(l.State.LedgerTime() / 1000)}
 	return l.PolicyOf(body, by...)
 }
 
-// PolicyOf is a POLICY with this body.
+// PolicyOf returns a POLICY with this body.
 func (l *Ledger) PolicyOf(body record.PolicyBody, by ...string) *record.Policy {
 	l.T.Helper()
 	if by == nil {
@@ -58,18 +58,18 @@ func (l *Ledger) approvers(t record.Type, kind uint8) []string {
 	return slices.Sorted(maps.Keys(keys))
 }
 
-// VerifierList is the list of verifiers in force, for a ROSTER of kind 0.
+// VerifierList returns the list of verifiers in force, for a ROSTER of kind 0.
 func (l *Ledger) VerifierList() []record.GenesisVerifier {
 	rosters := l.State.Rosters()
 	return rosters[len(rosters)-1].Verifiers
 }
 
-// Member is a member with the key of Signer.
+// Member returns a member with the key of [Signer].
 func Member(path string) record.Member {
 	return record.Member{Path: path, Key: [32]byte(Signer(path).Public())}
 }
 
-// Replacement is the body of the next ROSTER, by which the server next replaces old. Both are paths.
+// Replacement returns the body of the next ROSTER, by which the server next replaces old. Both are paths.
 func (l *Ledger) Replacement(old, next string) record.RosterBody {
 	return record.RosterBody{Seq: l.State.RosterSeq() + 1, Kind: record.RosterServer,
 		Replace: &record.Replacement{Old: old, New: next, Key: Member(next).Key, Address: strings.TrimPrefix(next, "server/") + ".example:7000"}}

@@ -19,12 +19,12 @@ import (
 type Options struct {
 	Verifiers, Faulty, Quorum int
 	Servers, Threshold        int
-	Gateways, Patients        int // patients a gateway
+	Gateways, Patients        int // Patients is per gateway
 	MinCohort                 int
-	Approvals                 int // that change the roster, and the policy; 2 if it is 0
+	Approvals                 int // needed to change the roster or the policy; 0 means 2
 	CrashOnly                 bool
-	Proofs                    bool // a cluster with proofs, of keys that nobody has
-	Rules                     int  // that GENESIS names; 0: the newest
+	Proofs                    bool // enable proofs, with a manifest that names no real keys
+	Rules                     int  // protocol version in GENESIS; 0 means the newest
 
 	Statistics string // that dr-a may ask for; mean and variance if empty
 }
@@ -49,10 +49,10 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// Signer is the record key of a node, derived from its path.
+// Signer returns the record key of a node, derived from its path.
 func Signer(path string) KeySigner { return KeySigner{path} }
 
-// KeySigner is a record.Signer that also shows its public key.
+// KeySigner is a record.Signer that also exposes its public key.
 type KeySigner struct{ path string }
 
 // Path implements record.Signer.
@@ -64,7 +64,7 @@ func (k KeySigner) Sign(msg []byte) ([]byte, error) { return ed25519.Sign(key(k.
 // KeyID implements record.Signer.
 func (k KeySigner) KeyID() [8]byte { return record.KeyID(k.Public()) }
 
-// Public is the public key.
+// Public returns the public key.
 func (k KeySigner) Public() ed25519.PublicKey { return key(k.path).Public().(ed25519.PublicKey) }
 
 // Decrypt opens what [pki.Seal] has encrypted to the key.
@@ -72,10 +72,10 @@ func (k KeySigner) Decrypt(sealed []byte) ([]byte, error) {
 	return pki.NewRecordKey(k.path, key(k.path)).Open(sealed)
 }
 
-// CosignKey is the checkpoint key of a verifier, derived from its path.
+// CosignKey returns the checkpoint key of a verifier, derived from its path.
 func CosignKey(path string) ed25519.PrivateKey { return key(path + " cosign") }
 
-var signing sync.Map // by name: a test asks for each again and again
+var signing sync.Map // cache of derived keys, by name
 
 func key(name string) ed25519.PrivateKey {
 	k, ok := signing.Load(name)
@@ -88,7 +88,7 @@ func key(name string) ed25519.PrivateKey {
 
 func pub(name string) string { return hex.EncodeToString(key(name).Public().(ed25519.PublicKey)) }
 
-// ClusterYAML is a cluster.yaml whose keys are those of Signer and CosignKey.
+// ClusterYAML returns a cluster.yaml with the keys of [Signer] and [CosignKey].
 func ClusterYAML(o Options) []byte {
 	o = o.withDefaults()
 	model := config.Byzantine

@@ -7,8 +7,8 @@ import (
 	"statnet/crypto/zk"
 )
 
-// InsecureKeys names complete test keys of the proofs, in $STATNET_ZK_CACHE. Without that the
-// test is skipped, except in CI.
+// InsecureKeys locates a complete set of insecure proving keys in $STATNET_ZK_CACHE. Without one
+// the test is skipped, except in CI.
 func InsecureKeys(t testing.TB) (dir string, manifest [32]byte) {
 	t.Helper()
 	dir = os.Getenv("STATNET_ZK_CACHE")

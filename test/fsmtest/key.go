@@ -26,7 +26,7 @@ type Key struct {
 	he      *he.Context
 }
 
-// NewHE is the encryption that clusters use.
+// NewHE returns the homomorphic encryption context that clusters use.
 func NewHE(t testing.TB) *he.Context {
 	t.Helper()
 	hctx, err := he.New(he.Std4096())
@@ -36,7 +36,7 @@ func NewHE(t testing.TB) *he.Context {
 	return hctx
 }
 
-// NewKey makes one for the servers of a cluster.
+// NewKey generates a collective key for the servers of a cluster.
 func NewKey(t testing.TB, hctx *he.Context, cluster *config.Cluster, generation uint64) *Key {
 	t.Helper()
 	check := func(err error) {
@@ -76,7 +76,7 @@ func NewKey(t testing.TB, hctx *he.Context, cluster *config.Cluster, generation 
 	return k
 }
 
-// Encrypted is a ciphertext of some coefficients under a key.
+// Encrypted returns a ciphertext of some coefficients under a key.
 func Encrypted(t testing.TB, hctx *he.Context, key *he.PublicKey, row ...uint16) *he.Ciphertext {
 	t.Helper()
 	enc, err := hctx.NewEncryptor(key, 0)
@@ -92,8 +92,8 @@ func Encrypted(t testing.TB, hctx *he.Context, key *he.PublicKey, row ...uint16)
 	return ct
 }
 
-// Share is what a server, from 1, makes of the newest TALLY of q, whose list is taken and adds
-// cts. prover is nil for a share without proof.
+// Share returns a server's key-switch share for the latest TALLY of q, whose answers are loaded and
+// have the ciphertexts cts. Servers count from 1. prover is nil for a share without proof.
 func (k *Key) Share(t testing.TB, server int, q *fsm.Query, to *he.QuerierPublicKey, prover he.ShareProver, cts ...[]byte) *he.Share {
 	t.Helper()
 	opener, err := k.he.NewOpener(k.Keys[server-1], Admit{}, &he.MemoryLog{}, prover)
@@ -110,8 +110,8 @@ func (k *Key) Share(t testing.TB, server int, q *fsm.Query, to *he.QuerierPublic
 	return share
 }
 
-// Reveal posts the records of a key generation up to the sub-keys; name says which digest and
-// proof the record of each has.
+// Reveal posts the records of a key generation up to the sub-keys. name supplies the digest and
+// proof of each.
 func (l *Ledger) Reveal(k *Key, name func(*he.PublicSubKey, *record.KeyGen)) {
 	l.T.Helper()
 	generation := k.Public.Generation()
@@ -132,7 +132,7 @@ func (l *Ledger) Reveal(k *Key, name func(*he.PublicSubKey, *record.KeyGen)) {
 	}
 }
 
-// Confirm has the sub-keys that were revealed accepted and confirmed: the key is in use.
+// Confirm accepts and confirms the revealed sub-keys, which activates the key.
 func (l *Ledger) Confirm() {
 	l.T.Helper()
 	if l.State.Proofs() {

@@ -8,7 +8,7 @@ import (
 	"statnet/crypto/he"
 )
 
-// Signed is a record and who signs it.
+// Signed is a record with its signer.
 type Signed struct {
 	Path   string
 	Record record.Payload
@@ -36,7 +36,7 @@ func (l *Ledger) MustAll(all []Signed) {
 	}
 }
 
-// KeygenUntil posts the rounds of a key generation before one.
+// KeygenUntil posts the rounds of a key generation that precede the given one.
 func (l *Ledger) KeygenUntil(generation uint64, until uint8) {
 	l.T.Helper()
 	for round := uint8(record.RoundCommit); round < until; round++ {
@@ -44,7 +44,7 @@ func (l *Ledger) KeygenUntil(generation uint64, until uint8) {
 	}
 }
 
-// members lists the servers of a sub-key set; the first is its dealer.
+// members returns the servers of a sub-key set; the first is its dealer.
 func (l *Ledger) members(set uint16) (paths []string) {
 	for _, i := range he.Set(set).Members() {
 		paths = append(paths, l.Servers[i-1])
@@ -52,7 +52,7 @@ func (l *Ledger) members(set uint16) (paths []string) {
 	return paths
 }
 
-// KeygenRound lists the records of one round.
+// KeygenRound returns the records of one round.
 func (l *Ledger) KeygenRound(generation uint64, round uint8) []Signed {
 	var out []Signed
 	if round <= record.RoundNonce {
@@ -85,7 +85,7 @@ func (l *Ledger) KeygenRound(generation uint64, round uint8) []Signed {
 	return out
 }
 
-// nonceCommit is written out here, apart from the code under test.
+// nonceCommit is implemented here independently of the code under test.
 func nonceCommit(params []byte, generation, i uint64, nonce record.Hash) record.Hash {
 	const label = "statnet/v1/crs-commit"
 	h := sha256.New()

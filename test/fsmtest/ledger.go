@@ -1,10 +1,11 @@
-// Package fsmtest keeps a ledger in memory for tests: everybody's keys, a clock
-// that is turned by hand, and no network.
+// Package fsmtest provides an in-memory ledger for tests. It has the keys of all members, a manual
+// clock and no network.
 //
 //	Ask ─▶ Replies ─▶ Settle, or TallyRecord ─▶ Finish
 //
-// Records are posted through fsm.Step like those of a real ledger; a test that
-// wants a wrong one posts it itself. Ledger.Serve gives false verifiers that show it to a role.
+// Records pass through [fsm.State.Step] as on a real ledger. The helpers build valid records; a
+// test modifies one to get an invalid record. [Ledger.Serve] returns fake verifiers that serve the
+// ledger to a role.
 package fsmtest
 
 import (
@@ -34,23 +35,23 @@ type Ledger struct {
 	State   *fsm.State
 	Leaves  [][]byte
 	Tree    Tree
-	NowMS   uint64 // everybody's clock
+	NowMS   uint64 // the clock of all nodes
 
 	Verifiers, Servers, Gateways []string
-	Index                        *samples.Index // what verifiers keep beside the state
+	Index                        *samples.Index // the verifiers' index of commitments
 	nonce                        uint64
 
 	// Worn says in which epochs a patient has heartbeats, for answers without proofs; nil: in all.
 	Worn func(p record.Pseudonym, epoch uint64) bool
 }
 
-// New is a ledger with GENESIS and its first CUT.
+// New returns a ledger with GENESIS and its first CUT.
 func New(t testing.TB, o Options) *Ledger {
 	t.Helper()
 	return begin(t, ClusterOf(t, o), cmp.Or(uint64(o.Rules), fsm.Version))
 }
 
-// Keyed is New with a collective key that nobody has.
+// Keyed is like [New] with an active collective key, which has no real secrets.
 func Keyed(t testing.TB, o Options) *Ledger {
 	t.Helper()
 	l := New(t, o)
@@ -58,7 +59,7 @@ func Keyed(t testing.TB, o Options) *Ledger {
 	return l
 }
 
-// ClusterOf is ClusterYAML, read.
+// ClusterOf returns the parsed [ClusterYAML].
 func ClusterOf(t testing.TB, o Options) *config.Cluster {
 	t.Helper()
 	cluster, err := config.ParseCluster("cluster.yaml", ClusterYAML(o))
@@ -68,10 +69,10 @@ func ClusterOf(t testing.TB, o Options) *config.Cluster {
 	return cluster
 }
 
-// LeafAt is a leaf by its index, for who asks for a function.
+// LeafAt returns the leaf at an index, for callers that need a function.
 func (l *Ledger) LeafAt(i uint64) ([]byte, error) { return l.Leaves[i], nil }
 
-// Restored is a copy of the state, made of its bytes.
+// Restored returns a copy of the state, restored from a snapshot.
 func (l *Ledger) Restored() *fsm.State {
 	l.T.Helper()
 	snap, err := l.State.Snapshot()
@@ -85,7 +86,7 @@ func (l *Ledger) Restored() *fsm.State {
 	return s
 }
 
-// NewCluster is New for a cluster whose keys are those of Signer.
+// NewCluster is like [New] for a cluster whose keys are those of Signer.
 func NewCluster(t testing.TB, cluster *config.Cluster) *Ledger {
 	t.Helper()
 	return begin(t, cluster, fsm.Version)
@@ -101,11 +102,11 @@ func begin(t testing.TB, cluster *config.Cluster, rules uint64) *Ledger {
 	if l.State.Proofs() {
 		l.KeepCommitments(nil)
 	}
-	t.Cleanup(l.restored)
+	t.Cleanup(l.checkRestore)
 	return l
 }
 
-// Continue is the ledger of some leaves, by which a cluster has come to the newest rules.
+// Continue returns a ledger that continues leaves which end in the newest protocol version.
 func Continue(t testing.TB, cluster *config.Cluster, leaves [][]byte) *Ledger {
 	t.Helper()
 	l := empty(t, cluster)
@@ -122,7 +123,7 @@ func Continue(t testing.TB, cluster *config.Cluster, leaves [][]byte) *Ledger {
 		}
 		l.KeepCommitments(all)
 	}
-	t.Cleanup(l.restored)
+	t.Cleanup(l.checkRestore)
 	return l
 }
 
@@ -141,9 +142,9 @@ func empty(t testing.TB, cluster *config.Cluster) *Ledger {
 	return l
 }
 
-// restored takes what a test has made and holds the rules to one more law: a state that
-// was restored from its bytes in the middle goes on like the one that was folded.
-func (l *Ledger) restored() {
+// checkRestore checks on a test's ledger that a state restored from a snapshot in the middle
+// continues like the state that applied every leaf.
+func (l *Ledger) checkRestore() {
 	if l.T.Failed() || l.State.Size() != uint64(len(l.Leaves)) {
 		return // the test replaced the state
 	}
@@ -220,7 +221,7 @@ func (l *Ledger) Must(path string, p record.Payload) uint64 {
 	return res.Index
 }
 
-// CutRecord is a CUT with the claims of the first q verifiers, all at NowMS.
+// CutRecord returns a CUT with the claims of the first q verifiers, all at NowMS.
 func (l *Ledger) CutRecord() *record.Cut {
 	l.T.Helper()
 	c := &record.Cut{Previous: l.State.LastCut()}
@@ -230,7 +231,7 @@ func (l *Ledger) CutRecord() *record.Cut {
 	return c
 }
 
-// Claim is what a node says the time is, for the next CUT.
+// Claim returns a node's signed time claim for the next CUT.
 func (l *Ledger) Claim(path string, ms uint64) record.Claim {
 	l.T.Helper()
 	claim, err := record.SignClaim(l.State.Origin(), Signer(path), l.State.LastCut(), ms)
@@ -240,14 +241,14 @@ func (l *Ledger) Claim(path string, ms uint64) record.Claim {
 	return claim
 }
 
-// Cut turns the clock by ms milliseconds and posts a CUT.
+// Cut advances the clock by ms milliseconds and posts a CUT.
 func (l *Ledger) Cut(ms uint64) uint64 {
 	l.T.Helper()
 	l.NowMS += ms
 	return l.Must(l.Verifiers[0], l.CutRecord())
 }
 
-// Note is the checkpoint of the first size leaves, signed by the given
+// Note returns the checkpoint of the first size leaves, signed by the given
 // verifiers, or the first q.
 func (l *Ledger) Note(size uint64, by ...string) []byte {
 	l.T.Helper()
@@ -259,7 +260,7 @@ func (l *Ledger) Note(size uint64, by ...string) []byte {
 	return note.Format(cp, lines)
 }
 
-// CheckpointAt is that of the first size leaves.
+// CheckpointAt returns the checkpoint of the first size leaves.
 func (l *Ledger) CheckpointAt(size uint64) note.Checkpoint {
 	l.T.Helper()
 	root, err := merkle.Root(size, &l.Tree)
@@ -269,17 +270,17 @@ func (l *Ledger) CheckpointAt(size uint64) note.Checkpoint {
 	return note.Checkpoint{Origin: l.State.Origin(), Size: size, Root: root}
 }
 
-// Cosign is a verifier's line under any checkpoint, at a time in Unix seconds.
+// Cosign returns a verifier's cosignature on any checkpoint, at a time in Unix seconds.
 func Cosign(verifier string, cp note.Checkpoint, at uint64) note.Line {
 	_, id, _ := record.SplitPath(verifier)
 	k := CosignKey(verifier)
 	return note.Cosign(note.NewCosigner(cp.Origin, id, k.Public().(ed25519.PublicKey)), k, cp, at)
 }
 
-// Digest is a made-up digest that differs with every part.
+// Digest returns a synthetic digest that depends on every part.
 func Digest(parts ...any) record.Hash { return sha256.Sum256(fmt.Append(nil, parts...)) }
 
-// QueryRecord is a question that the policy allows: the mean RR of ward-a over
+// QueryRecord returns a query that the policy allows: the mean RR of ward-a over
 // the hour before now.
 func (l *Ledger) QueryRecord() *record.Query {
 	l.T.Helper()
@@ -307,20 +308,20 @@ func (l *Ledger) QueryOf(cohort string) *record.Query {
 	return q
 }
 
-// ByName makes a question one about these patients, in place of a cohort.
+// ByName changes a query to name these patients instead of a cohort.
 func (l *Ledger) ByName(q *record.Query, patients ...string) *record.Query {
 	q.Cohort, q.Pseudonyms = "", l.pseudonyms(patients)
 	q.CohortHash = record.CohortDigest(q.Pseudonyms)
 	return q
 }
 
-// Asking makes a question one for another statistic of RR; cells are those of a profile.
+// Asking changes a query to another statistic of RR; cells are those of a profile.
 func Asking(q *record.Query, s stat.Statistic, cells uint32) *record.Query {
 	q.Statistic, q.Params = string(s), stat.Question{Statistic: s, Signal: stat.RR, Cells: cells}.Params()
 	return q
 }
 
-// Cohort lists the pseudonyms of a cohort of cluster.yaml.
+// Cohort returns the pseudonyms of a cohort of cluster.yaml.
 func (l *Ledger) Cohort(id string) []record.Pseudonym {
 	c, ok := l.Cluster.Cohort(id)
 	if !ok {
@@ -337,7 +338,7 @@ func (l *Ledger) pseudonyms(ids []string) []record.Pseudonym {
 	return record.SortPseudonyms(out)
 }
 
-// Own lists a gateway's patients.
+// Own returns a gateway's patients.
 func (l *Ledger) Own(path string) []record.Pseudonym {
 	_, id, _ := record.SplitPath(path)
 	g, _ := l.Cluster.Gateway(id)

@@ -7,19 +7,18 @@ import (
 	"statnet/chain/fsm"
 )
 
-// Live is a test ledger as a node's own copy of the log: others read it, and wait
-// for it, while a test changes it.
+// Live presents a test ledger as a node's own copy of the log. Other goroutines may read it and
+// wait for it while the test changes it.
 type Live struct {
 	mu      sync.Mutex
 	ledger  *Ledger       // guarded by mu
 	changed chan struct{} // closed at the next change; guarded by mu
 }
 
-// Live makes l a ledger that others may wait for. From then on only Change touches
-// it.
+// Live wraps l for concurrent use. From then on the test must modify it only through [Live.Change].
 func (l *Ledger) Live() *Live { return &Live{ledger: l, changed: make(chan struct{})} }
 
-// Change lets f post records, and wakes those who wait.
+// Change lets f post records, and wakes the waiting readers.
 func (l *Live) Change(f func(*Ledger)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -27,7 +26,7 @@ func (l *Live) Change(f func(*Ledger)) {
 	l.wake()
 }
 
-// wake tells those who wait that the ledger is another; the caller holds mu.
+// wake notifies the waiting readers of a change. The caller holds mu.
 func (l *Live) wake() {
 	close(l.changed)
 	l.changed = make(chan struct{})

@@ -21,7 +21,7 @@ func (l *Ledger) Ask(q *record.Query) record.Hash {
 	return res.Query
 }
 
-// Query is the state of a query.
+// Query returns the state of a query.
 func (l *Ledger) Query(id record.Hash) *fsm.Query {
 	l.T.Helper()
 	q, ok := l.State.Query(id)
@@ -31,12 +31,12 @@ func (l *Ledger) Query(id record.Hash) *fsm.Query {
 	return q
 }
 
-// AnswerRecord is a gateway's honest answer.
+// AnswerRecord returns a gateway's honest answer.
 func (l *Ledger) AnswerRecord(id record.Hash, gateway string) *record.Answer {
 	q := l.Query(id)
 	own := slices.DeleteFunc(l.Own(gateway), func(p record.Pseudonym) bool { return !slices.Contains(q.Patients, p) || len(q.Record.Spans(p)) == 0 })
 	places := l.State.Places(q, own)
-	if q.Proven() && len(places) > 0 { // whoever has nothing in the window must be left out
+	if q.Proven() && len(places) > 0 { // omit the patients without data in the window
 		own = nil
 		for _, b := range places {
 			own = append(own, b.Patient)
@@ -64,8 +64,8 @@ func (l *Ledger) AnswerRecord(id record.Hash, gateway string) *record.Answer {
 	return a
 }
 
-// declare removes the patients without heartbeats from an answer without proofs, and says when the
-// others have recorded as the query's rules demand.
+// declare removes the patients without heartbeats from an answer without proofs, and declares the
+// recorded epochs of the others as the query's protocol version requires.
 func (l *Ledger) declare(q *fsm.Query, a *record.Answer) {
 	var in []record.Pseudonym
 	for _, p := range a.Parts[0].Patients {
@@ -120,7 +120,7 @@ func (l *Ledger) Finish(id record.Hash) uint64 {
 	return l.Cut(20) + 1
 }
 
-// Run takes a question from QUERY to END with everybody honest.
+// Run takes a query from QUERY to END with all nodes honest.
 func (l *Ledger) Run(q *record.Query) (id record.Hash, size uint64) {
 	l.T.Helper()
 	id = l.Ask(q)
@@ -129,7 +129,7 @@ func (l *Ledger) Run(q *record.Query) (id record.Hash, size uint64) {
 	return id, l.Finish(id)
 }
 
-// courses are the parts of an answer to a course: one each.
+// courses returns the parts of an answer to a course, one for each patient.
 func (l *Ledger) courses(q *fsm.Query, gateway string, patients []record.Pseudonym) (parts []record.Part) {
 	for _, p := range patients {
 		part := record.Part{Ciphertext: Digest("course", q.ID, gateway, p), Patients: []record.Pseudonym{p}}

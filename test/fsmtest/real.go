@@ -9,8 +9,8 @@ import (
 	"statnet/crypto/he"
 )
 
-// Real is a ledger whose newest collective key, ciphertexts and shares are real, for tests
-// that open an answer. Proofs, if the cluster has any, are made up.
+// Real is a ledger whose newest collective key, ciphertexts and shares are real, for tests that
+// decrypt a result. Proofs, if the cluster has any, are synthetic.
 type Real struct {
 	*Ledger
 	Key   *Key
@@ -32,14 +32,14 @@ func NewReal(l *Ledger) *Real {
 	return r
 }
 
-// Put keeps a blob.
+// Put stores a blob.
 func (r *Real) Put(data []byte) record.Hash {
 	d := record.Hash(sha256.Sum256(data))
 	r.Blobs[d] = data
 	return d
 }
 
-// proof is made up and begins with 'p'; a cluster without proofs has none.
+// proof returns a synthetic proof that begins with 'p'. A cluster without proofs has none.
 func (r *Real) proof(parts ...any) (digest record.Hash, size uint64) {
 	if !r.State.Proofs() {
 		return digest, 0
@@ -48,8 +48,8 @@ func (r *Real) proof(parts ...any) (digest record.Hash, size uint64) {
 	return r.Put(append([]byte{'p'}, append(d[:], make([]byte, record.ProofSize-33)...)...)), record.ProofSize
 }
 
-// Play takes a question from its answers to its end, and returns the size of the checkpoint
-// that a receipt needs. values are what a gateway encrypts; nil: it is silent.
+// Play takes a query from its answers to its END, and returns the size of the checkpoint that a
+// receipt needs. values supplies each gateway's plaintext, or nil if it does not answer.
 func (r *Real) Play(id record.Hash, to *he.QuerierPublicKey, values func(gateway string) []uint16) (size uint64) {
 	r.T.Helper()
 	sum, err := r.HE.NewSum(r.Key.Public.Generation(), fsm.K)
@@ -87,7 +87,7 @@ func (r *Real) Play(id record.Hash, to *he.QuerierPublicKey, values func(gateway
 	return r.End(id, shares...)
 }
 
-// Admit lets an Opener open anything: gates are the servers' business.
+// Admit is a gate that allows every decryption; the real checks are in the server role.
 type Admit struct{}
 
 // Admit implements he.Gate.
@@ -104,8 +104,8 @@ func (l *Ledger) Tally(id record.Hash, answers map[string]*record.Answer, c0, c1
 	return list
 }
 
-// End has a quorum accept the shares, made-up ones if none are given. It returns what Finish
-// does.
+// End has a quorum accept the shares, or synthetic ones if none are given. Its result is that of
+// [Ledger.Finish].
 func (l *Ledger) End(id record.Hash, shares ...record.EndShare) uint64 {
 	l.T.Helper()
 	e := l.EndRecord(id)
@@ -115,7 +115,7 @@ func (l *Ledger) End(id record.Hash, shares ...record.EndShare) uint64 {
 	return l.EndAs(e.Body)
 }
 
-// EndAs is End with what a quorum says.
+// EndAs is like End with an END body that the test chooses.
 func (l *Ledger) EndAs(b record.EndBody) uint64 {
 	l.T.Helper()
 	l.Must(l.Verifiers[0], l.EndOf(b))

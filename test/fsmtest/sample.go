@@ -9,7 +9,7 @@ import (
 	"statnet/chain/samples"
 )
 
-// SampleRecord is a gateway's honest SAMPLE of an epoch, about all its patients.
+// SampleRecord returns a gateway's honest SAMPLE of an epoch, about all its patients.
 func (l *Ledger) SampleRecord(gateway string, epoch uint64) *record.Sample {
 	return l.SampleOf(gateway, epoch, l.Own(gateway)...)
 }
@@ -24,14 +24,14 @@ func (l *Ledger) SampleOf(gateway string, epoch uint64, patients ...record.Pseud
 	return s
 }
 
-// Commitment is made up, and a field element.
+// Commitment returns a synthetic commitment that is a valid field element.
 func Commitment(p record.Pseudonym, epoch uint64) []byte {
 	d := Digest("commitment", p, epoch)
 	d[0] &= 0x1f
 	return d[:]
 }
 
-// LastEpoch is the newest epoch that has ended.
+// LastEpoch returns the newest epoch that has ended.
 func (l *Ledger) LastEpoch() uint64 { return l.NowMS/1000/record.WindowGrain - 1 }
 
 // Sample posts an honest SAMPLE of every gateway for each of the epochs and has
@@ -53,14 +53,14 @@ func (l *Ledger) SampleBy(gateways []string, epochs ...uint64) {
 	}
 }
 
-// Show has a verifier look at a SAMPLE now, behind what was accepted. It does not see the
-// proofs.
+// Show validates a SAMPLE against the accepted commitments, as a verifier would now. It does not
+// verify the proofs.
 func (l *Ledger) Show(gateway string, s *record.Sample) (*fsm.Sample, error) {
 	l.T.Helper()
 	return l.State.CheckSample(l.Seal(gateway, s), l.NowMS, l.State.Head)
 }
 
-// KeepCommitments begins what verifiers keep of SAMPLEs, with those that the ledger has.
+// KeepCommitments creates the verifiers' index of commitments from the ledger's SAMPLEs.
 func (l *Ledger) KeepCommitments(logged []samples.Commitment) {
 	l.T.Helper()
 	index, err := samples.Open(filepath.Join(l.T.TempDir(), "commitments.db"))
@@ -81,8 +81,8 @@ func (l *Ledger) Accept(gateway string, s *record.Sample) (leaf uint64) {
 	return l.Batch([]string{gateway}, s)
 }
 
-// Batch has a quorum of verifiers accept SAMPLEs, each of the gateway beside it, and returns
-// the leaf that did.
+// Batch has a quorum of verifiers accept SAMPLEs, each signed by the gateway at the same index, and
+// returns the leaf index of the BATCH.
 func (l *Ledger) Batch(gateways []string, all ...*record.Sample) (leaf uint64) {
 	l.T.Helper()
 	var leaves [][]byte
@@ -112,13 +112,13 @@ func (l *Ledger) batch(leaves [][]byte, refused ...record.Refused) (leaf uint64)
 	return leaf
 }
 
-// BatchRecord is a BATCH with the approvals of the verifiers, or of the first q.
+// BatchRecord returns a BATCH with the approvals of the verifiers, or of the first q.
 func (l *Ledger) BatchRecord(body record.BatchBody, by ...string) *record.Batch {
 	l.T.Helper()
 	return &record.Batch{Body: body, Approvals: l.Approve(record.TypeBatch, body, l.quorum(by)...)}
 }
 
-// JudgeKeys has a quorum of verifiers give one code to the key shares that wait.
+// JudgeKeys has a quorum of verifiers give one code to the pending key shares.
 func (l *Ledger) JudgeKeys(code record.Code) (leaf uint64) {
 	l.T.Helper()
 	body := record.BatchBody{Previous: l.State.LastBatch(), List: sha256.Sum256(nil)}
@@ -133,7 +133,7 @@ func (l *Ledger) JudgeKeys(code record.Code) (leaf uint64) {
 	return leaf
 }
 
-// Beatless flags the i-th patient of a SAMPLE as beatless for so many epochs.
+// Beatless flags the i-th patient of a SAMPLE as beatless for the given number of epochs.
 func Beatless(s *record.Sample, i int, epochs uint8) *record.Sample {
 	if s.Beatless == nil {
 		s.Beatless = make([]byte, len(s.Patients))

@@ -8,8 +8,8 @@ import (
 	"statnet/chain/record"
 )
 
-// Replies is the list of the honest answers of the gateways, or of all that were asked; the
-// others are silent.
+// Replies returns a list with the honest answers of the given gateways, or of all that were asked.
+// The others do not answer.
 func (l *Ledger) Replies(id record.Hash, gateways ...string) []byte {
 	l.T.Helper()
 	answers := map[string]*record.Answer{}
@@ -21,7 +21,7 @@ func (l *Ledger) Replies(id record.Hash, gateways ...string) []byte {
 	return l.RepliesOf(id, answers)
 }
 
-// RepliesOf is the list of these answers, by gateway; the others are silent.
+// RepliesOf returns a list with these answers, by gateway. The others do not answer.
 func (l *Ledger) RepliesOf(id record.Hash, answers map[string]*record.Answer) []byte {
 	l.T.Helper()
 	var all []record.Reply
@@ -42,7 +42,7 @@ func (l *Ledger) RepliesOf(id record.Hash, answers map[string]*record.Answer) []
 	return list
 }
 
-// Taken is a question that has taken a list of answers.
+// Taken returns a query with a list of answers loaded.
 func (l *Ledger) Taken(id record.Hash, list []byte) *fsm.Query {
 	l.T.Helper()
 	q := l.Query(id)
@@ -65,11 +65,11 @@ func (l *Ledger) Settle(id record.Hash, list []byte) {
 	l.Must(l.Verifiers[0], l.TallyOf(l.tallyBody(q, list)))
 }
 
-// TallyBody is that of the honest answers of the gateways, to be opened by the first servers.
+// TallyBody returns the body for the gateways' honest answers, which the first servers decrypt.
 func (l *Ledger) TallyBody(id record.Hash, gateways ...string) record.TallyBody {
 	l.T.Helper()
 	q, list := l.Query(id), l.Replies(id, gateways...)
-	q.Tallies, q.Ending = nil, nil // another list may be taken
+	q.Tallies, q.Ending = nil, nil // allow another list to be loaded
 	if err := q.Take(list); err != nil {
 		l.T.Fatal(err)
 	}
@@ -91,13 +91,13 @@ func (l *Ledger) TallyRecord(id record.Hash, gateways ...string) *record.Tally {
 	return l.TallyOf(l.TallyBody(id, gateways...))
 }
 
-// TallyOf is a TALLY with the approvals of the verifiers, or of the first q.
+// TallyOf returns a TALLY with the approvals of the verifiers, or of the first q.
 func (l *Ledger) TallyOf(b record.TallyBody, by ...string) *record.Tally {
 	l.T.Helper()
 	return &record.Tally{Body: b, Approvals: l.Approve(record.TypeTally, b, l.quorum(by)...)}
 }
 
-// EndOf is an END with the approvals of the verifiers, or of the first q.
+// EndOf returns an END with the approvals of the verifiers, or of the first q.
 func (l *Ledger) EndOf(b record.EndBody, by ...string) *record.End {
 	l.T.Helper()
 	return &record.End{Body: b, Approvals: l.Approve(record.TypeEnd, b, l.quorum(by)...)}
@@ -110,7 +110,7 @@ func (l *Ledger) quorum(by []string) []string {
 	return by
 }
 
-// EndRecord has the honest shares of the question's newest TALLY.
+// EndRecord returns an END with the honest shares of the query's latest TALLY.
 func (l *Ledger) EndRecord(id record.Hash) *record.End {
 	l.T.Helper()
 	q := l.Query(id)

@@ -13,41 +13,41 @@ import (
 	"statnet/wire"
 )
 
-// Verifiers are the verifiers of a test ledger as one, without a network: what a role asks of
-// them. They are honest until a test sets one of the functions, which it does while nobody asks.
+// Verifiers is a fake of all verifiers of a test ledger, with the methods that roles call and no
+// network. It is honest unless a test sets one of the hooks, which it must not do during a call.
 type Verifiers struct {
 	*Live
-	Say    func(call string) error           // what they answer instead, by the method's name; nil: they do as asked
-	Take   func(leaf []byte) (uint64, error) // what Submit does instead of Apply
-	Note   func(own []byte) []byte           // what they make of their checkpoint
-	Leaves func(own [][]byte) [][]byte       // of the leaves that were asked for
-	Proof  func(own [][]byte) [][]byte       // of a proof of consistency
+	Say    func(call string) error           // error to return instead, by method name; nil lets the call proceed
+	Take   func(leaf []byte) (uint64, error) // replaces Apply in Submit
+	Note   func(own []byte) []byte           // alters the checkpoint
+	Leaves func(own [][]byte) [][]byte       // alters the requested leaves
+	Proof  func(own [][]byte) [][]byte       // alters a consistency proof
 	Page   int                               // leaves in one answer, at most; 0: as many as asked for
 
-	// While others ask, these are for View and Change.
+	// During concurrent calls, access these fields only in View and Change.
 	Size      uint64 // of their checkpoint; 0: all leaves
 	Blobs     map[record.Hash][]byte
-	Items     map[record.Hash]wire.Item // that Answers gives, by the SHA-256 of their leaves
-	Submitted [][]byte                  // whether taken or not
+	Items     map[record.Hash]wire.Item // returned by Answers, by the SHA-256 of their leaves
+	Submitted [][]byte                  // accepted or not
 	Handed    []Handed
-	Announced []record.Hash // questions that a server can open
+	Announced []record.Hash // queries that a server is ready to decrypt
 }
 
-// Handed is what was handed in, and to whom first.
+// Handed is a submitted item with the verifier that was tried first.
 type Handed struct {
 	First string
 	wire.Item
 }
 
-// Serve has verifiers show l. While they are asked only Change touches it.
+// Serve returns fake verifiers for l. While they are in use, modify it only through Change.
 func (l *Ledger) Serve() *Verifiers { return l.Live().Serve() }
 
-// Serve is a verifier that shares the ledger with others, and keeps its own blobs.
+// Serve returns a fake verifier that shares the ledger with others and has its own blobs.
 func (l *Live) Serve() *Verifiers {
 	return &Verifiers{Live: l, Blobs: map[record.Hash][]byte{}, Items: map[record.Hash]wire.Item{}}
 }
 
-// Fail has them answer these calls with err, and no others; nil ends that.
+// Fail makes exactly these calls return err. A nil err ends the failures.
 func (v *Verifiers) Fail(err error, calls ...string) {
 	v.Say = func(call string) error {
 		if slices.Contains(calls, call) {
@@ -57,8 +57,8 @@ func (v *Verifiers) Fail(err error, calls ...string) {
 	}
 }
 
-// does calls f with the ledger, if nothing else is to be said.
-func (v *Verifiers) does(call string, f func(*Ledger) error) error {
+// call runs f on the ledger, unless the Say hook returns an error.
+func (v *Verifiers) call(call string, f func(*Ledger) error) error {
 	if v.Say != nil {
 		if err := v.Say(call); err != nil {
 			return err
@@ -76,9 +76,9 @@ func told[T any](lie func(T) T, truth T) T {
 	return lie(truth)
 }
 
-// Submit notes a leaf and has it taken.
+// Submit records a leaf and applies it.
 func (v *Verifiers) Submit(_ context.Context, leaf []byte) (uint64, error) {
-	if err := v.does("Submit", func(*Ledger) error { v.Submitted = append(v.Submitted, slices.Clone(leaf)); return nil }); err != nil {
+	if err := v.call("Submit", func(*Ledger) error { v.Submitted = append(v.Submitted, slices.Clone(leaf)); return nil }); err != nil {
 		return 0, err
 	}
 	if v.Take != nil {
@@ -98,13 +98,13 @@ func (v *Verifiers) Apply(leaf []byte) (res fsm.Result, err error) {
 	return res, err
 }
 
-// Checkpoint is a note about Size leaves.
+// Checkpoint returns a cosigned checkpoint of Size leaves.
 func (v *Verifiers) Checkpoint(context.Context) (note []byte, err error) {
-	err = v.does("Checkpoint", func(l *Ledger) error { note = told(v.Note, l.Note(cmp.Or(v.Size, l.State.Size()))); return nil })
+	err = v.call("Checkpoint", func(l *Ledger) error { note = told(v.Note, l.Note(cmp.Or(v.Size, l.State.Size()))); return nil })
 	return note, err
 }
 
-// Checkpoints is the one that they all show.
+// Checkpoints returns the checkpoint that all verifiers serve.
 func (v *Verifiers) Checkpoints(ctx context.Context) [][]byte {
 	note, err := v.Checkpoint(ctx)
 	if err != nil {
@@ -113,9 +113,9 @@ func (v *Verifiers) Checkpoints(ctx context.Context) [][]byte {
 	return [][]byte{note}
 }
 
-// Entries lists leaves, at most as many as asked for.
+// Entries returns leaves, at most as many as asked for.
 func (v *Verifiers) Entries(_ context.Context, from uint64, most int) (leaves [][]byte, err error) {
-	err = v.does("Entries", func(l *Ledger) error {
+	err = v.call("Entries", func(l *Ledger) error {
 		to := min(len(l.Leaves), int(from)+min(most, cmp.Or(v.Page, most)))
 		leaves = told(v.Leaves, slices.Clone(l.Leaves[from:to]))
 		return nil
@@ -125,7 +125,7 @@ func (v *Verifiers) Entries(_ context.Context, from uint64, most int) (leaves []
 
 // Consistency proves that the ledger of to leaves begins with from leaves.
 func (v *Verifiers) Consistency(_ context.Context, from, to uint64) (proof [][]byte, err error) {
-	err = v.does("Consistency", func(l *Ledger) error {
+	err = v.call("Consistency", func(l *Ledger) error {
 		hashes, err := merkle.ProveConsistency(from, to, &l.Tree)
 		for i := range hashes {
 			proof = append(proof, hashes[i][:])
@@ -159,7 +159,7 @@ func (v *Verifiers) Feed(ctx context.Context, size uint64, got func(size uint64,
 // Ticket proves that a question is registered, as chain.Ticket encodes it; tests of chain
 // import this package.
 func (v *Verifiers) Ticket(_ context.Context, question []byte) (ticket []byte, err error) {
-	err = v.does("Ticket", func(l *Ledger) error {
+	err = v.call("Ticket", func(l *Ledger) error {
 		q, ok := l.State.Query(record.Hash(question))
 		if !ok {
 			return fmt.Errorf("no question %x", question[:8])
@@ -175,14 +175,14 @@ func (v *Verifiers) Ticket(_ context.Context, question []byte) (ticket []byte, e
 	return ticket, err
 }
 
-// PutBlob keeps a blob.
+// PutBlob stores a blob.
 func (v *Verifiers) PutBlob(_ context.Context, digest, data []byte) error {
-	return v.does("PutBlob", func(*Ledger) error { v.Blobs[record.Hash(digest)] = slices.Clone(data); return nil })
+	return v.call("PutBlob", func(*Ledger) error { v.Blobs[record.Hash(digest)] = slices.Clone(data); return nil })
 }
 
 // GetBlob returns a blob of at most limit bytes.
 func (v *Verifiers) GetBlob(_ context.Context, digest []byte, limit int64) (data []byte, err error) {
-	err = v.does("GetBlob", func(*Ledger) error {
+	err = v.call("GetBlob", func(*Ledger) error {
 		kept, ok := v.Blobs[record.Hash(digest)]
 		if !ok || int64(len(kept)) > limit {
 			return fmt.Errorf("no verifier has a blob %x of at most %d bytes", digest[:8], limit)
@@ -198,24 +198,24 @@ func (v *Verifiers) Fetch(ctx context.Context, digest record.Hash, limit int64) 
 	return v.GetBlob(ctx, digest[:], limit)
 }
 
-// HandIn keeps a record that the ledger does not have.
+// HandIn stores a record that is submitted off the ledger.
 func (v *Verifiers) HandIn(_ context.Context, first string, item wire.Item) error {
-	return v.does("HandIn", func(*Ledger) error {
+	return v.call("HandIn", func(*Ledger) error {
 		v.Handed, v.Items[sha256.Sum256(item.Leaf)] = append(v.Handed, Handed{first, item}), item
 		return nil
 	})
 }
 
-// Announce notes that a server can open the question.
+// Announce records that a server is ready to decrypt the query's sum.
 func (v *Verifiers) Announce(_ context.Context, question []byte) {
-	_ = v.does("Announce", func(*Ledger) error { v.Announced = append(v.Announced, record.Hash(question)); return nil })
+	_ = v.call("Announce", func(*Ledger) error { v.Announced = append(v.Announced, record.Hash(question)); return nil })
 }
 
-// Answers hands got each of the items with these ids. Any order is allowed: the last comes first.
+// Answers calls got for each item with one of these ids, in reverse because any order is allowed.
 func (v *Verifiers) Answers(_ context.Context, _ []byte, ids [][]byte, got func(wire.Item) error) error {
 	for _, id := range slices.Backward(ids) {
 		var item wire.Item
-		err := v.does("Answers", func(*Ledger) error {
+		err := v.call("Answers", func(*Ledger) error {
 			if item = v.Items[record.Hash(id)]; item.Leaf == nil {
 				return fmt.Errorf("no verifier has the answer %x", id[:8])
 			}

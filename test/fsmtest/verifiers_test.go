@@ -15,8 +15,8 @@ import (
 	"statnet/wire"
 )
 
-// TestARealReaderFollows: what the false verifiers show passes every check of a node that
-// reads a ledger over the network, the tickets too.
+// TestARealReaderFollows checks that the fake verifiers' checkpoints, leaves and tickets pass every
+// check of a node that reads a ledger over the network.
 func TestARealReaderFollows(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	l.Keygen()
@@ -51,7 +51,7 @@ func TestARealReaderFollows(t *testing.T) {
 	}
 }
 
-// TestWhatIsKept comes back, until they are told to fail.
+// TestWhatIsKept checks that stored items are served until the verifiers are told to fail.
 func TestWhatIsKept(t *testing.T) {
 	v := fsmtest.New(t, fsmtest.Options{}).Serve()
 	ctx, leaf := t.Context(), []byte("an answer")
