@@ -58,12 +58,12 @@ func (s *Sums) checkBins() error {
 	return nil
 }
 
-// atMost tells whether a·b <= c·d, without wrapping.
+// atMost reports whether a·b <= c·d, without wrapping.
 func atMost(a, b, c, d uint64) bool {
 	abHi, abLo := bits.Mul64(a, b)
 	cdHi, cdLo := bits.Mul64(c, d)
 	return abHi < cdHi || abHi == cdHi && abLo <= cdLo
 }
 
-// between tells whether n·lo <= sum <= n·hi.
+// between reports whether n·lo <= sum <= n·hi.
 func between(sum, n, lo, hi uint64) bool { return atMost(n, lo, sum, 1) && atMost(sum, 1, n, hi) }

@@ -6,7 +6,7 @@ import (
 	"math/big"
 )
 
-// ErrNotOpened reports a question whose components are not all in the sums.
+// ErrNotOpened reports that the decrypted sums lack a component that the statistic needs.
 var ErrNotOpened = errors.New("sums do not hold the components of this question")
 
 // Units of results.
@@ -16,10 +16,10 @@ const (
 	unitMixed = "mixed" // the members of the value name their own
 )
 
-// Compute answers q from opened sums, showing every cell. See ComputeCohort.
+// Compute answers q from decrypted sums, showing every cell. See ComputeCohort.
 func Compute(q Question, s Sums) (Result, error) { return ComputeCohort(q, s, 1) }
 
-// ComputeCohort answers q from opened sums of a cohort question: cells that
+// ComputeCohort answers q from the decrypted sums of a cohort query: cells that
 // describe fewer than k patients are hidden as "<k". A histogram bin with fewer
 // than k beats describes fewer than k patients; a cohort with 1..k−1 patients
 // hides everything.
@@ -150,10 +150,10 @@ func (c computation) mean() *big.Rat {
 	return fraction(c.s.S1, c.s.N)
 }
 
-// heartRate is beats per time, 1/min. How fast a heart beats does not depend on how
-// regularly it does: rejected beats count, too, and the observed time with them. Without
-// any, the intervals are the time, to the millisecond. No heart beats slower than
-// slowest: then beats were not found, and nil is returned, as for no time.
+// heartRate returns the mean heart rate in /min. It counts rejected beats too, over the observed
+// time, so that an irregular rhythm does not bias it. Without rejected beats the time is the sum of
+// the intervals, to the millisecond. It returns nil if there is no time, or if the rate is below
+// slowest, which means that beats were missed.
 func (s *Sums) heartRate() *big.Rat {
 	if s.REJ == 0 && s.S1 > 0 {
 		return times(fraction(s.N, s.S1), 60_000, 1)

@@ -6,22 +6,22 @@ import (
 	"statnet/ecg/event"
 )
 
-// PatientCourse is what five minutes after five minutes say of one named patient: the value
-// of Course is a list of them, one a patient.
+// PatientCourse is the trend of one named patient in epochs of five minutes. The value of [Course]
+// is a list with one for each patient.
 type PatientCourse struct {
 	Patient         string        `json:"patient"`
 	Gateway         string        `json:"gateway"`
-	Missing         string        `json:"missing,omitempty"` // nothing is known, and why: a reason of providers.excluded, or "no_data" or "check_failed"
+	Missing         string        `json:"missing,omitempty"` // why there is no data: a reason of providers.excluded, or "no_data" or "check_failed"
 	HeartRate       Decimal       `json:"heart_rate"`        // of all beats, 1/min
 	RecordedSeconds uint64        `json:"recorded_seconds"`
 	Beats           uint64        `json:"beats"` // accepted or not
 	RejectedBeats   uint64        `json:"rejected_beats"`
-	Slowest         *Extreme      `json:"slowest"` // null if no five minutes were recorded well enough
+	Slowest         *Extreme      `json:"slowest"` // null if no epoch was recorded well enough
 	Fastest         *Extreme      `json:"fastest"`
 	Episodes        []Episode     `json:"episodes"` // of irregular rhythm
 	Pauses          []Pause       `json:"pauses"`   // over 3 s, of which the gateway has noted the time
 	FiveMinutes     []FiveMinutes `json:"five_minutes"`
-	ECG             []ECG         `json:"ecg,omitempty"` // strips, ascending, if she may see them
+	ECG             []ECG         `json:"ecg,omitempty"` // strips, ascending, if the querier may see them
 
 	Events           []Event      `json:"events"` // most urgent first
 	EventTotals      []EventTotal `json:"event_totals"`
@@ -36,32 +36,32 @@ type PatientCourse struct {
 type Pause struct {
 	From      time.Time `json:"from"` // the heartbeat before it
 	Ms        uint64    `json:"ms"`
-	Disturbed bool      `json:"disturbed"` // the ECG moves so much in it that the heart may have beaten
+	Disturbed bool      `json:"disturbed"` // artefact in the ECG may hide a beat
 	NoECG     bool      `json:"no_ecg,omitempty"`
 }
 
-// ECG is an unbroken stretch of it, 30 s at most.
+// ECG is a continuous strip of at most 30 s.
 type ECG struct {
 	From       time.Time `json:"from"`
 	RateHz     float64   `json:"rate_hz"`
 	Microvolts []int32   `json:"microvolts"`
 }
 
-// Extreme is the slowest or the fastest five minutes.
+// Extreme is the epoch with the lowest or highest mean heart rate.
 type Extreme struct {
 	From      time.Time `json:"from"`
 	HeartRate Decimal   `json:"heart_rate"`
 }
 
-// Episode is a stretch of irregular rhythm. It ends with two five minutes in a row that are
-// not irregular, recorded or not.
+// Episode is a period of irregular rhythm. It ends after two consecutive epochs that are not
+// irregular, whether recorded or not.
 type Episode struct {
 	From      time.Time `json:"from"`
 	To        time.Time `json:"to"`
 	HeartRate Decimal   `json:"heart_rate"` // of all beats in it
 }
 
-// FiveMinutes are an epoch in which something was recorded.
+// FiveMinutes summarises one recorded epoch.
 type FiveMinutes struct {
 	From            time.Time `json:"from"`
 	HeartRate       Decimal   `json:"heart_rate"`
@@ -137,7 +137,7 @@ func CourseOf(patient, gateway string, epochs []Epoch) PatientCourse {
 // MaxCourse is the longest window of a course, in epochs: 7 days.
 const MaxCourse = 7 * 288
 
-// episodeEnd is how many epochs in a row end an episode.
+// episodeEnd is the number of consecutive regular epochs that end an episode.
 const episodeEnd = 2
 
 func rateOf(t Totals) Decimal {

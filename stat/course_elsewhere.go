@@ -17,7 +17,7 @@ type Elsewhere struct {
 	UnreadSeconds uint64    `json:"unread_seconds"`          // its share of the course's UnreadSeconds
 }
 
-// AddElsewhere adds a period behind those that the course has. Time without data in it no longer
+// AddElsewhere appends a period to those of the course. Time without data in it no longer
 // counts as lost signal.
 func (c *PatientCourse) AddElsewhere(p Elsewhere) {
 	var covered, lasted time.Duration

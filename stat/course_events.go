@@ -127,7 +127,7 @@ func (s *eventSearch) collectPauses() {
 	}
 }
 
-// isEndOfPause reports whether a piece ends a stillness of the epoch before and is too short to count alone.
+// isEndOfPause reports whether a piece ends a pause of the previous epoch and is too short to count alone.
 func isEndOfPause(p event.Event) bool {
 	return (p.Kind == event.Pause || p.Kind == event.Asystole) && p.Continued && p.Duration() <= event.PauseOver
 }

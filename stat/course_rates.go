@@ -23,8 +23,8 @@ func (e Epoch) rateUnreliable() bool {
 		2*t[event.Artefact].Seconds > EpochSeconds-t[event.SignalLost].Seconds || t[event.SignalLost].Seconds-unobserved >= unreliableFlat
 }
 
-// MeanRate returns the heart rate to report, 1/min: that of all beats, without the five minutes
-// whose rate is unreliable. Slowest and Fastest leave out the same five minutes.
+// MeanRate returns the heart rate to report, 1/min: that of all beats, without the epochs
+// whose rate is unreliable. Slowest and Fastest ignore the same epochs.
 func (c PatientCourse) MeanRate() Decimal {
 	for _, f := range c.FiveMinutes {
 		if f.RateUnreliable {
@@ -34,7 +34,7 @@ func (c PatientCourse) MeanRate() Decimal {
 	return c.HeartRate
 }
 
-// meanRate returns the rate of all beats in the five minutes whose rate is reliable; absent if there are none.
+// meanRate returns the rate of all beats in the epochs whose rate is reliable; absent if there are none.
 func meanRate(five []FiveMinutes) Decimal {
 	var beats, minutes float64
 	for _, f := range five {

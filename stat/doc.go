@@ -1,5 +1,5 @@
-// Package stat defines the questions a querier may ask and the integer
-// arithmetic that answers them.
+// Package stat defines the statistics that a querier may request and the integer
+// arithmetic that computes them.
 //
 //	gateway, per patient                    servers             querier
 //	beats ─Accept─▶ Totals S_k             ciphertexts
@@ -15,8 +15,8 @@
 // per minute, epochs five minutes (Unix seconds / 300), times Unix seconds.
 //
 // Everything here is pure: no I/O, no clocks, no randomness. The package does
-// not know who asks, whether he may, or whether a vector that arrives was made
-// by an honest gateway; Decode refuses what no honest sum can be, no more.
+// not know the querier or the policy, or whether an honest gateway made a vector;
+// Decode rejects only sums that honest gateways cannot produce.
 //
 // Definitions follow Task Force of the European Society of Cardiology, Heart
 // rate variability, Circulation 93:1043-1065 (1996), "Time domain methods".

@@ -23,7 +23,7 @@ type Event struct {
 	BeganEarlier bool       `json:"began_earlier,omitempty"` // it was under way when the window began
 	Ongoing      bool       `json:"ongoing,omitempty"`       // it had not ended when the window or the recording did
 	Disturbed    bool       `json:"disturbed,omitempty"`     // see [Pause]
-	Untimed      uint64     `json:"untimed,omitempty"`       // it stands for so many pauses whose time was not noted; From and To are their epoch's
+	Untimed      uint64     `json:"untimed,omitempty"`       // it stands for this many pauses whose time was not noted; From and To are their epoch's
 	Source       string     `json:"source"`
 }
 
@@ -35,7 +35,7 @@ type EventTotal struct {
 	Unlisted uint64     `json:"unlisted,omitempty"` // the part of Count that had no slot
 }
 
-// timed returns the event in the terms of package event.
+// timed returns the event as a value of package event.
 func (e Event) timed() event.Event {
 	from := e.From.UnixMicro()
 	return event.Event{Kind: e.Kind, From: from, To: from + e.Duration().Microseconds(), Rate: e.HeartRate, Continued: e.BeganEarlier, Continues: e.Ongoing}

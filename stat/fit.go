@@ -14,7 +14,7 @@ const maxHistogramPatientEpochs = (1<<31 - 1) / MaxEpochBeats // 1,677,721
 
 // ErrOverflow reports that a sum could exceed what its limbs or the plaintext
 // modulus can hold. It would wrap and decrypt to a wrong number without any
-// error, so the question is refused before anything is encrypted.
+// error, so the query is refused before anything is encrypted.
 var ErrOverflow = errors.New("sum could exceed what the plaintext holds")
 
 // MaxEpochRR bounds Σ RR of the accepted beats of one patient's epoch, in ms.
@@ -56,8 +56,8 @@ var epochLimits = [numValues]uint64{
 	valueSlow:       2 * MaxEpochRR,
 }
 
-// CheckFit tells whether the answer to a question with selection sel over a
-// window of so many epochs fits the plaintext, whatever the beats are: parts is
+// CheckFit checks that the answer to a query with selection sel over a
+// window of the given epochs fits the plaintext, whatever the beats are: parts is
 // the number of vectors that will be added (one a gateway, more if a gateway has
 // more than patientsPerPart patients).
 //

@@ -68,9 +68,9 @@ func (c computation) extreme(s Statistic) *located {
 	return extreme(cells(c.s, RR), s, c.s.REJ > 0)
 }
 
-// extreme returns the lowest (Min) or highest (Max) edge with a beat behind it,
-// nil for no beats: the true extreme lies less than one bin further in. If beats were
-// rejected, theirs may lie beyond, and the inner edge is what is certain.
+// extreme returns the outer edge of the lowest (Min) or highest (Max) non-empty bin, or nil for no
+// beats. The true extreme lies less than one bin further in. If beats were rejected, their
+// intervals may lie beyond, and only the inner edge is certain.
 func extreme(c []cell, s Statistic, rejected bool) *located {
 	first := slices.IndexFunc(c, func(x cell) bool { return x.count > 0 })
 	if first < 0 {
@@ -91,10 +91,9 @@ func extreme(c []cell, s Statistic, rejected bool) *located {
 	return &located{c[first].from, c[first], ruleMin}
 }
 
-// sustained returns the heart rate of the fastest (Max) or slowest (Min) beats that fill
-// an epoch together, nil for no beats. One interval is no heart rate: a single early beat
-// would give 300 a minute. Bins with fewer than k beats are left out, as readers do not
-// see them either.
+// sustained returns the heart rate of the fastest (Max) or slowest (Min) beats that together fill
+// an epoch, or nil for no beats. A single interval would mislead: one premature beat could give
+// 300/min. Bins with fewer than k beats are ignored, because they are hidden from readers too.
 func (c computation) sustained(s Statistic) *located {
 	const long = EpochSeconds * 1000
 	var n, from, to uint64 // beats, and their time by the lower and by the upper edges
@@ -157,9 +156,9 @@ func (c computation) histogram() HistogramValue {
 	return v
 }
 
-// hideSmall hides the counts in [1, k): so few beats come from fewer than k
-// patients. If they sum to less than k together, the difference to the total
-// would still tell; then the smallest counts that are left are hidden as well.
+// hideSmall suppresses the counts in [1, k), because so few beats come from fewer than k patients.
+// If they sum to less than k, the difference from the total would still disclose them, so the
+// smallest remaining counts are suppressed too (complementary suppression).
 func (c computation) hideSmall(counts []uint64) []Cell {
 	out := make([]Cell, len(counts))
 	var hidden uint64

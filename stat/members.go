@@ -52,9 +52,9 @@ func (c computation) summary() Members {
 	return m
 }
 
-// sdnn is one patient's figure. Of several patients it is that of their beats about each
-// one's own mean, √(W/(N − patients)): the deviation of all beats together holds the
-// differences between people, too, and has its own name.
+// sdnn returns the SDNN. For several patients it is the pooled within-patient deviation, √(W/(N −
+// patients)). The deviation of all beats together includes the differences between patients, and is
+// reported under another name.
 func (c computation) sdnn() Decimal {
 	switch s := c.s; {
 	case s.Patients <= 1:

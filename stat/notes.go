@@ -2,7 +2,7 @@ package stat
 
 import "fmt"
 
-// note adds what a reader of r must know.
+// note adds the caveats that a reader of r needs.
 func (c computation) note(r *Result) {
 	s := c.s
 	add := func(format string, args ...any) { r.Notes = append(r.Notes, fmt.Sprintf(format, args...)) }

@@ -1,6 +1,6 @@
 package stat
 
-// openedNames are the JSON names and units of the opened integers, in plaintext
+// openedNames are the JSON names and units of the decrypted integers, in plaintext
 // order.
 var openedNames = [numValues]struct{ name, unit string }{
 	{"patients", "1"}, {"count", "1"}, {"sum", "ms"}, {"sum_squares", "ms2"},

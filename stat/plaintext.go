@@ -15,7 +15,7 @@ import (
 //
 // A value is four limbs of 12 bits, low first; a bin is two, a cell is seven.
 const (
-	K       = 256 // coefficients that are opened
+	K       = 256 // coefficients that are decrypted
 	firstAt = 1   // first limb of value 0
 	binsAt  = 128 // first limb of bin 0
 
@@ -41,13 +41,13 @@ var (
 	ErrTooLarge = errors.New("sum does not fit its limbs")
 	// ErrPatients reports a part with no patient or more than MaxPatients.
 	ErrPatients = errors.New("number of patients in a part must be 1 to 16")
-	// ErrMalformed reports opened coefficients that no sum of valid vectors has.
+	// ErrMalformed reports decrypted coefficients that no sum of valid vectors has.
 	ErrMalformed = errors.New("opened coefficients are malformed")
 	// ErrImpossible reports sums that no set of beats can have.
 	ErrImpossible = errors.New("opened sums contradict each other")
 )
 
-// Sums are the opened totals of a whole question: what the querier decrypts.
+// Sums are the totals of a whole query, as the querier decrypts them.
 type Sums struct {
 	Providers uint64 // gateways whose vectors were added
 	Patients  uint64 // patients with at least one accepted beat in the window
@@ -69,7 +69,7 @@ type Sums struct {
 
 	Cells [NumCells]CellSums // of a profile; N and S1 are the sums of the open ones
 
-	Sel Selection // the components that were opened; all others are zero
+	Sel Selection // the components that were decrypted; all others are zero
 }
 
 // values lists the scalar components in plaintext order.
@@ -179,12 +179,12 @@ func within(n, sum, squares uint64) (uint64, error) {
 	return squares - quo, nil
 }
 
-// Decode reads the opened coefficients of the sum of any number of parts (at
+// Decode reads the decrypted coefficients of the sum of any number of parts (at
 // most MaxParts). It refuses with ErrMalformed any coefficient that is not
 // selected but not zero or larger than honest parts can sum to, and with
 // ErrImpossible sums that no set of beats has. Query step Q9.
 //
-// A refusal means that a gateway or a server lied or a key was wrong; sums that
+// A refusal means that a gateway or a server is Byzantine or a key was wrong; sums that
 // pass may still come from invented beats. The caller compares Providers with
 // the number of accepted answers and Patients with the cohort.
 func Decode(coeffs []uint32, sel Selection) (Sums, error) {

@@ -17,7 +17,7 @@ var ErrProfile = errors.New("window does not make a profile")
 //
 //	6 h → 6 × 1 h    24 h → 24 × 1 h    30 h → 15 × 2 h    72 h → 24 × 3 h
 //
-// All cells are one question with one opening.
+// All cells belong to one query with one decryption.
 func Cells(from, to int64) ([]Window, error) {
 	const hour = 3600
 	switch {
@@ -95,7 +95,7 @@ func EncodeProfile(patients []Totals, cells []CellSums, sel Selection) (Plaintex
 	return p, nil
 }
 
-// hasCellSum tells whether sum j of cell i is opened.
+// hasCellSum reports whether sum j of cell i is selected.
 func (s Selection) hasCellSum(i, j int) bool {
 	return s>>(selCells+i)&1 != 0 && (j < 2 || s&SelCellRhythm != 0)
 }
@@ -129,7 +129,7 @@ func cellLimit(i int, sel Selection) uint32 {
 	return 0
 }
 
-// ProfileCell is one cell of a profile. One that was not opened has null everywhere:
+// ProfileCell is one cell of a profile. A closed cell has null everywhere:
 // not even a count of 0 is known.
 type ProfileCell struct {
 	From      int64    `json:"from"` // Unix seconds, set by Date
@@ -163,7 +163,7 @@ func (c computation) course() []ProfileCell {
 	return out
 }
 
-// whole are the numbers of all open cells together.
+// whole returns the figures of all open cells together.
 func (c computation) whole() []Labelled {
 	accepted := Sums{N: c.s.N, S1: c.s.S1}
 	out := []Labelled{{"heart_rate", Quantity{decimal(accepted.heartRate()), "1/min"}}}

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Statistic names what is asked. The text is part of the signed question.
+// Statistic names a statistic. The text is part of the signed query.
 type Statistic string
 
 // The statistics.
@@ -29,9 +29,9 @@ const (
 	Summary    Statistic = "summary"    // all of the above at once
 	Arrhythmia Statistic = "arrhythmia" // HRV measures and the screening flag, RR only
 	Burden     Statistic = "burden"     // irregular rhythm, pauses, fast and slow time, RR only
-	Profile    Statistic = "profile"    // the course of one to three days, RR only; see Cells
+	Profile    Statistic = "profile"    // one to three days in cells of hours, RR only; see Cells
 	Series     Statistic = "series"     // mean and stddev of one hour; see Hours
-	Course     Statistic = "course"     // every five minutes of named patients, RR only; see PatientCourse
+	Course     Statistic = "course"     // trend of named patients, by epoch, RR only; see PatientCourse
 )
 
 // Statistics lists every statistic in the order of the documentation.
@@ -40,7 +40,7 @@ func Statistics() []Statistic {
 		Histogram, Summary, Arrhythmia, Burden, Profile, Series, Course}
 }
 
-// Signal names what the statistic is taken of.
+// Signal names the series from which a statistic is computed.
 type Signal string
 
 // The signals.
@@ -49,7 +49,7 @@ const (
 	HR Signal = "hr" // heart rate, 1/min
 )
 
-// unit is that of the signal's values; that of their squares has a 2 behind it.
+// unit returns the unit of the signal's values. Appending "2" gives that of their squares.
 func (s Signal) unit() string {
 	if s == HR {
 		return "1/min"
@@ -57,24 +57,24 @@ func (s Signal) unit() string {
 	return "ms"
 }
 
-// Question is one thing a querier may ask about a cohort and a window, which
-// are not part of it. The zero value is refused.
+// Question is the statistic of a query with its signal and parameters. The cohort and the window
+// are not part of it. The zero value is invalid.
 type Question struct {
 	Statistic   Statistic
 	Signal      Signal
 	QuantilePPM uint32 // Quantile only: 1..999,999 parts per million
 	Bins        int    // Histogram only: 2..64 output bins, 0 = 64
 
-	// Rhythm also opens burden, pauses, fast and slow time, with Summary and
+	// Rhythm also selects burden, pauses, fast and slow time, with Summary and
 	// Arrhythmia of RR; with Profile, the irregular time of each open cell.
 	Rhythm bool
 	Cells  uint32 // Profile only: the cells to open; bit 0 is the earliest
-	Closed bool   // Profile only: there are others, so nothing is opened of the window as a whole
+	Closed bool   // Profile only: some cells are closed, so no total of the window is released
 
 	ECG bool // Course only: with strips of 30 s
 
-	// Undivided leaves out the squares about each patient's own mean, where they would give
-	// somebody away: a variance has no parts then, and several patients no SDNN.
+	// Undivided omits the within-patient sums of squares, when disclosure control forbids them. A
+	// variance is then not split into parts, and there is no SDNN of several patients.
 	Undivided bool
 }
 
@@ -111,7 +111,7 @@ func (q Question) Validate() error {
 	return nil
 }
 
-// NeedsRhythm reports whether q asks for what gateways count since rules 3 of the ledger.
+// NeedsRhythm reports whether q needs the rhythm counts, which exist since protocol version 3.
 func (q Question) NeedsRhythm() bool {
 	return q.Rhythm || slices.Contains([]Statistic{Burden, Profile, Course}, q.Statistic)
 }

@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// Hint stands beside every screening flag, wherever it is shown.
+// Hint is the caveat that accompanies every screening flag.
 const Hint = "screening hint, not a diagnosis; not a medical device"
 
 // Decimal is an exact number rounded half away from zero to at most six places,
@@ -13,7 +13,7 @@ const Hint = "screening hint, not a diagnosis; not a medical device"
 // JSON null, never to 0 or NaN.
 type Decimal string
 
-// Absent tells whether there is no value.
+// Absent reports whether there is no value.
 func (d Decimal) Absent() bool { return d == "" }
 
 // Float returns the nearest float64, for charts; ok is false if d is absent.
@@ -47,10 +47,10 @@ func (d *Decimal) UnmarshalJSON(b []byte) error {
 type Cell struct {
 	Count  uint64 // 0 if hidden
 	Below  uint64 // if not 0: hidden, and the count lies below it ("<K")
-	Closed bool   // not opened: nothing is known of it
+	Closed bool   // not decrypted, so the count is unknown
 }
 
-// Hidden reports whether there is no count to go on with.
+// Hidden reports whether the count is unavailable.
 func (c Cell) Hidden() bool { return c.Below != 0 || c.Closed }
 
 // String returns the count, "<K", or that it was not opened.
@@ -87,9 +87,9 @@ type Result struct {
 	Also      []Labelled  `json:"also,omitempty"`       // related but different numbers
 	Beats     Cell        `json:"beats"`                // accepted beats
 	Patients  Cell        `json:"patients"`             // patients with accepted beats
-	Sums      Opened      `json:"sums"`                 // the opened integers, to recompute Value from
+	Sums      Opened      `json:"sums"`                 // the decrypted integers, to recompute Value from
 	Parts     *Parts      `json:"parts,omitempty"`
-	Notes     []string    `json:"notes,omitempty"` // what a reader must know, in words
+	Notes     []string    `json:"notes,omitempty"` // caveats for the reader
 
 	// ObservedSeconds and RejectedBeats belong to the coverage of the output.
 	ObservedSeconds Cell `json:"-"`
@@ -102,7 +102,7 @@ type Value struct {
 	Object any
 }
 
-// Absent tells whether there is no value to show.
+// Absent reports whether there is no value to show.
 func (v Value) Absent() bool { return v.Object == nil && v.Number.Absent() }
 
 // MarshalJSON writes the number, the object, or null.
@@ -146,11 +146,11 @@ type Parts struct {
 	Unit    string  `json:"unit"`
 }
 
-// Opened are the opened integers by name, in plaintext order. It marshals to a
+// Opened holds the decrypted integers by name, in plaintext order. It marshals to a
 // JSON object; only components that were selected appear.
 type Opened []OpenedSum
 
-// OpenedSum is one opened integer, or the 64 bins.
+// OpenedSum is one decrypted integer, or the 64 bins.
 type OpenedSum struct {
 	Name string
 	Unit string // "1" for counts

@@ -1,6 +1,6 @@
 package stat
 
-// Limits of an epoch whose rhythm can be judged.
+// Limits of an epoch whose rhythm can be classified.
 const (
 	MinRhythmPairs   = 16  // pairs of accepted neighbours
 	MinRhythmSeconds = 150 // observed seconds: half of the epoch
@@ -10,11 +10,11 @@ const (
 	// MinPause is the shortest interval that counts as a pause, ms, exclusive: what is
 	// longer than MaxRR is in no other sum.
 	MinPause = MaxRR
-	// MaxPause is the longest one, ms: behind it the signal was lost.
+	// MaxPause is the longest one, ms: a longer interval counts as lost signal.
 	MaxPause = 30_000
 )
 
-// CountRhythm judges the rhythm of one epoch by its own sums, which t must be, and
+// CountRhythm classifies the rhythm of one epoch, whose sums t must hold, and
 // counts it in t:
 //
 //	analysable = M >= 16  and  OBS >= 150
@@ -37,7 +37,7 @@ func (t *Totals) CountRhythm() {
 	}
 }
 
-// Limits of fast and slow time, ms: 100 and 50 beats a minute. Both are edges of
+// Limits of fast and slow time, ms: 100/min and 50/min. Both are edges of
 // histogram bins.
 const (
 	fastBelow = 600
@@ -59,7 +59,7 @@ func pace(bins *[NumBins]uint64) (fast, slow uint64) {
 	return fast, slow
 }
 
-// burden lists what SelRhythm opens, and the heart rate.
+// burden lists the components of SelRhythm, and the heart rate.
 func (c computation) burden() Members {
 	var m Members
 	c.rhythm(&m)

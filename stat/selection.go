@@ -34,14 +34,14 @@ var componentNames = [numValues]string{"patients", "count", "sum", "sum of squar
 	"observed seconds", "rejected beats", "within-patient squares (RR)", "within-patient squares (heart rate)",
 	"analysable epochs", "irregular epochs", "pauses", "fast time", "slow time"}
 
-// Selection is the public mask of the components a question opens. Bit j < 14
+// Selection is the public mask of the components that a query releases. Bit j < 14
 // selects value j; every component that is not selected is zero in the plaintext,
-// so a question opens what it needs and nothing else. The circuits of the first
+// so a query releases only what it needs. The circuits of the first
 // proofs know bits 0 to 15.
 type Selection uint64
 
 const (
-	// SelFirstPart marks a gateway's first vector for a question: coefficient 0
+	// SelFirstPart marks a gateway's first vector for a query: coefficient 0
 	// is 1 there and 0 in its later parts, so that the sum counts gateways.
 	SelFirstPart Selection = 1 << 14
 	// SelHistogram selects all 64 bins.
@@ -63,10 +63,10 @@ var ErrSelection = errors.New("selection mask is not valid")
 // components, without counting the gateway again.
 func (s Selection) LaterPart() Selection { return s &^ SelFirstPart }
 
-// Histogram tells whether the histogram is selected.
+// Histogram reports whether the histogram is selected.
 func (s Selection) Histogram() bool { return s&SelHistogram != 0 }
 
-// NeedsBins tells whether an answer follows from the histogram, opened or not: its
+// NeedsBins reports whether an answer follows from the histogram, released or not: its
 // packed slots bound the window.
 func (s Selection) NeedsBins() bool { return s&(SelHistogram|SelRhythm) != 0 }
 
@@ -77,12 +77,12 @@ func (s Selection) has(value int) bool {
 	return s>>value&1 != 0
 }
 
-// Cells is the mask of a profile's open cells; 0 for every other question.
+// Cells is the mask of a profile's open cells; 0 for every other statistic.
 func (s Selection) Cells() uint32 { return uint32(s >> selCells) }
 
 // Validate refuses a mask without the number of patients: every answer must say
 // how many people it describes, or a small cohort could not be recognised. Cells lie
-// where the histogram does, and their sum would give away the closed ones.
+// where the histogram does, and their sum would disclose the closed ones.
 func (s Selection) Validate() error {
 	switch {
 	case s&selPatients == 0:
@@ -95,7 +95,7 @@ func (s Selection) Validate() error {
 	return nil
 }
 
-// selProfile is what may be opened beside cells.
+// selProfile holds the components that may be released together with cells.
 const selProfile = SelFirstPart | SelCellRhythm | selPatients | 1<<valueOBS | 1<<valueREJ
 
 func selectValues(values ...int) Selection {
@@ -108,10 +108,10 @@ func selectValues(values ...int) Selection {
 	return s
 }
 
-// Selection returns the components that q opens: the fewest from which its
+// Selection returns the components that q releases: the fewest from which its
 // value, parts and data quality follow. Gateways, verifiers and the querier
-// derive it separately from the registered question. It returns 0, which
-// Validate refuses, if q is not valid, and for a course, which opens no sum.
+// derive it separately from the registered query. It returns 0, which
+// Validate refuses, if q is not valid, and for a course, which has no sum.
 func (q Question) Selection() Selection {
 	if q.Validate() != nil || q.Statistic == Course {
 		return 0

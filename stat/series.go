@@ -18,7 +18,7 @@ var ErrSeries = errors.New("window does not make a series")
 // Series question each, that a series is composed of. The first and the last
 // may be shorter than an hour.
 //
-// Each hour is registered, answered and opened by itself, so each costs budget.
+// Each hour is registered, answered and decrypted separately, so each costs budget.
 func Hours(from, to int64) ([]Window, error) {
 	if from < 0 || from >= to || from%EpochSeconds != 0 || to%EpochSeconds != 0 {
 		return nil, fmt.Errorf("cut [%d, %d) into hours: must be multiples of 300 with from < to: %w", from, to, ErrSeries)

@@ -10,7 +10,7 @@ import (
 // Bounds of one accepted beat and of one five-minute epoch of one patient.
 // CheckFit derives every overflow bound from these, and the store enforces the
 // per-epoch ones, so they are part of the protocol: changing one changes which
-// questions fit.
+// queries fit.
 const (
 	MinRR = 200  // shortest accepted interval, ms
 	MaxRR = 3000 // longest accepted interval, ms
@@ -42,7 +42,7 @@ type Totals struct {
 	OBS  uint64 // whole seconds observed, in the epoch where each begins
 	REJ  uint64 // rejected beats (declared, not derived from accepted ones)
 
-	Analysable uint64 // epochs whose rhythm can be judged, see CountRhythm
+	Analysable uint64 // epochs whose rhythm can be classified, see CountRhythm
 	Irregular  uint64 // those of them with an irregular rhythm
 	Pauses     uint64 // intervals above MinPause (declared)
 
