@@ -2,11 +2,11 @@ package stat_test
 
 import (
 	"encoding/json"
-	"reflect"
 	"testing"
 	"time"
 
 	"statnet/stat"
+	"statnet/test/must"
 )
 
 // five is an epoch with so many beats of one length.
@@ -62,7 +62,5 @@ func TestACourseIsReadAsItWasWritten(t *testing.T) {
 	if err := json.Unmarshal(data, &got); err != nil {
 		t.Fatal(err)
 	}
-	if !reflect.DeepEqual(got, want) {
-		t.Errorf("read %+v\nwant %+v", got, want)
-	}
+	must.Equal(t, got, want)
 }

@@ -119,7 +119,7 @@ func TestACourseOpensToOneKey(t *testing.T) {
 	}
 }
 
-// TestAChainFixesEveryState: whatever a gateway changes afterwards is seen.
+// TestAChainFixesEveryState checks that any later change to a state changes the chain.
 func TestAChainFixesEveryState(t *testing.T) {
 	honest := day(t, 12, true, 3)
 	want := honest.Chain().Digest()
@@ -156,7 +156,7 @@ func TestEncodeRefusesWhatDoesNotGrow(t *testing.T) {
 	}
 }
 
-// TestDecodeIsTheInverse: Decode takes nothing that Encode would write otherwise.
+// TestDecodeIsTheInverse checks that Decode accepts only the encodings that Encode produces.
 func TestDecodeIsTheInverse(t *testing.T) {
 	whole := encoded(t, day(t, 4, true, 2), 4, false)
 	rapid.Check(t, func(t *rapid.T) {

@@ -3,7 +3,6 @@ package course_test
 import (
 	"bytes"
 	"crypto/sha256"
-	"reflect"
 	"slices"
 	"testing"
 
@@ -11,6 +10,7 @@ import (
 	"statnet/ecg/event"
 	"statnet/ecg/strip"
 	"statnet/stat"
+	"statnet/test/must"
 )
 
 // piece returns an event between two seconds of the i-th epoch. It is flagged where it touches a bound.
@@ -57,9 +57,8 @@ func TestAnIllDayFitsWhole(t *testing.T) {
 		t.Errorf("an ill day has %d bytes, a healthy one %d", got, want)
 	}
 	got, err := course.Decode(plain)
-	if err != nil || !reflect.DeepEqual(got, ill) {
-		t.Fatalf("the ill day is not read as it was written: %v", err)
-	}
+	must.OK(t, err)
+	must.Equal(t, got, ill)
 	if s := got.Epochs()[287].ECG; s == nil || len(s.Events) != strip.Slots {
 		t.Errorf("summary of the last epoch: %+v", s)
 	}

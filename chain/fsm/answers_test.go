@@ -9,7 +9,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestReadAnswer: what a signed ANSWER must say, with proofs and without.
+// TestReadAnswer checks the validation of a signed ANSWER, with and without proofs.
 func TestReadAnswer(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		l := ledgerOf(t, fsmtest.Options{Proofs: proofs})
@@ -78,7 +78,7 @@ func TestReadAnswer(t *testing.T) {
 	}
 }
 
-// TestPartSize: a part holds no more patients than the sums have room for.
+// TestPartSize checks that a part may hold no more patients than its sums can without overflow.
 func TestPartSize(t *testing.T) {
 	l := ledgerOf(t, fsmtest.Options{Gateways: 1, Patients: 17})
 	id := l.Ask(l.QueryRecord())
@@ -93,8 +93,8 @@ func TestPartSize(t *testing.T) {
 	}
 }
 
-// TestTake: a list must be the one that the ledger names, about those who were asked, and
-// say what their records say. One that is refused changes nothing.
+// TestTake checks that a list of answers must cover exactly the asked gateways and agree with their
+// records, and that a refused list changes nothing.
 func TestTake(t *testing.T) {
 	l := ledgerOf(t, fsmtest.Options{})
 	id := l.Ask(l.QueryRecord())
@@ -185,8 +185,8 @@ func encoded(t *testing.T, all []record.Reply) []byte {
 	return list
 }
 
-// TestTakeWhatTheLedgerNames: the list of a TALLY or END and no other, and a TALLY that says
-// what its list says.
+// TestTakeWhatTheLedgerNames checks that only the list named by a TALLY or END loads, and only if
+// it agrees with the TALLY.
 func TestTakeWhatTheLedgerNames(t *testing.T) {
 	l := night(t, fsmtest.Options{})
 	id := l.Ask(l.QueryRecord())

@@ -8,7 +8,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestBatchRefusals: who may accept SAMPLEs, and in which order.
+// TestBatchRefusals checks the approvals and the order of BATCHes.
 func TestBatchRefusals(t *testing.T) {
 	l := withProofs(t)
 	l.Cut(300_000)
@@ -45,8 +45,8 @@ func TestBatchRefusals(t *testing.T) {
 	refused(t, plain, l.Verifiers[0], plain.BatchRecord(record.BatchBody{Count: 1}), fsm.Unsupported, "")
 }
 
-// TestOpenedCommitments: what an ANSWER says of them is held to them by verifiers, who
-// have them.
+// TestOpenedCommitments checks that verifiers compare the commitments in an ANSWER with the
+// accepted ones.
 func TestOpenedCommitments(t *testing.T) {
 	l := night(t, fsmtest.Options{Proofs: true})
 	middle, before := l.QueryRecord(), l.QueryRecord()
@@ -92,7 +92,8 @@ func TestOpenedCommitments(t *testing.T) {
 	}
 }
 
-// TestMovedPatientsAreNotOmitted: what another gateway has recorded is not missing from an answer.
+// TestMovedPatientsAreNotOmitted checks that data recorded by another gateway does not count as
+// omitted.
 func TestMovedPatientsAreNotOmitted(t *testing.T) {
 	l := ledgerOf(t, fsmtest.Options{Proofs: true})
 	l.Must("operator/op-1", l.Policy(moved))
@@ -107,8 +108,8 @@ func TestMovedPatientsAreNotOmitted(t *testing.T) {
 	}
 }
 
-// TestOneBatchOfManyEpochs: what a gateway commits to when it catches up is accepted by one
-// BATCH, and counts epoch by epoch.
+// TestOneBatchOfManyEpochs checks that one BATCH can accept a gateway's backlog, and that each
+// epoch counts separately.
 func TestOneBatchOfManyEpochs(t *testing.T) {
 	l := withProofs(t)
 	last := l.LastEpoch()

@@ -10,7 +10,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestBeatlessAndIdleAreKnownSinceRules6 checks that rules 5 refuse both, as their released builds do.
+// TestBeatlessAndIdleAreKnownSinceRules6 checks that version 5 refuses both flags, as its released
+// builds do.
 func TestBeatlessAndIdleAreKnownSinceRules6(t *testing.T) {
 	for rules, want := range map[int]fsm.Code{fsm.TallyRules: fsm.Unsupported, fsm.PresenceRules: ""} {
 		l := fsmtest.New(t, fsmtest.Options{Rules: rules, Proofs: true})
@@ -26,7 +27,8 @@ func TestBeatlessAndIdleAreKnownSinceRules6(t *testing.T) {
 	}
 }
 
-// TestABeatlessEpochFollowsARecordedOne within an hour, and says truly how long ago that was.
+// TestABeatlessEpochFollowsARecordedOne checks that a beatless epoch must follow a recorded one
+// within an hour, and state the true distance.
 func TestABeatlessEpochFollowsARecordedOne(t *testing.T) {
 	l := withProofs(t)
 	recorded := l.LastEpoch() - 20

@@ -9,8 +9,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// BenchmarkStep folds whole queries; one operation is one record, most of it
-// the check of its signature.
+// BenchmarkStep applies whole queries. One operation is one record, and signature verification
+// dominates it.
 func BenchmarkStep(b *testing.B) {
 	l := fsmtest.Keyed(b, fsmtest.Options{})
 	for range 20 {
@@ -32,8 +32,7 @@ func BenchmarkStep(b *testing.B) {
 	}
 }
 
-// BenchmarkPlanFor decides a question again, as every server and gateway does before it
-// acts.
+// BenchmarkPlanFor authorises a query again, as every server and gateway does before it acts.
 func BenchmarkPlanFor(b *testing.B) {
 	for _, gateways := range []int{10, 1000} {
 		b.Run(fmt.Sprint(gateways), func(b *testing.B) {

@@ -8,7 +8,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestBlindWindow checks that one window covers all unproven results of rules 5, and that it is
+// TestBlindWindow checks that one window covers all unproven results of version 5, and that it is
 // no longer proposed once a result has covered them with all of their patients.
 func TestBlindWindow(t *testing.T) {
 	l := fsmtest.Keyed(t, fsmtest.Options{Rules: 5})

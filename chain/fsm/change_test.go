@@ -11,7 +11,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestPolicyAt: each list signs what is below the next one's size, and both sign at it.
+// TestPolicyAt checks that each list of verifiers cosigns the sizes below the handover, and both
+// cosign the handover.
 func TestPolicyAt(t *testing.T) {
 	list := func(from, q uint64, ids ...string) fsm.Roster {
 		r := fsm.Roster{From: from, Q: q}
@@ -36,8 +37,8 @@ func TestPolicyAt(t *testing.T) {
 	}
 }
 
-// TestNextRostersAtACut: a list that waits comes in force with the first CUT whose
-// checkpoint reaches its size, for a reader who folds nothing, too.
+// TestNextRostersAtACut checks that a pending list takes effect at the first CUT that reaches its
+// size, also for a reader that applies no leaves.
 func TestNextRostersAtACut(t *testing.T) {
 	l := newLedger(t)
 	cut := l.Leaves[l.State.LastCut()]
@@ -55,8 +56,8 @@ func TestNextRostersAtACut(t *testing.T) {
 	}
 }
 
-// TestCheckBeforeApproval: who is about to approve a change hears what the ledger would
-// say about it.
+// TestCheckBeforeApproval checks that an approver learns in advance whether the ledger would refuse
+// a change.
 func TestCheckBeforeApproval(t *testing.T) {
 	l := newLedger(t)
 	five := verifiers(append(l.VerifierList(), verifierOf("v5", 5)), 1, 4)
@@ -91,7 +92,7 @@ func TestCheckBeforeApproval(t *testing.T) {
 	}
 }
 
-// TestTooMuchEvidence: one misbehaviour fills the ledger with 16 records and no more.
+// TestTooMuchEvidence checks that one fault yields at most 16 EVIDENCE records.
 func TestTooMuchEvidence(t *testing.T) {
 	l := newLedger(t)
 	id := l.Ask(l.QueryRecord())
@@ -115,7 +116,8 @@ func TestTooMuchEvidence(t *testing.T) {
 	refused(t, l, "verifier/v1", extra, fsm.Malformed, "")
 }
 
-// TestSuspendedWhileAListWaits: the next list of verifiers lets no gateway back in.
+// TestSuspendedWhileAListWaits checks that a suspension survives the activation of a pending list
+// of verifiers.
 func TestSuspendedWhileAListWaits(t *testing.T) {
 	l := newLedger(t)
 	id := l.Ask(l.QueryRecord())
@@ -166,7 +168,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// TestHeld: what a gateway holds is that of QUERY's leaf, whatever came later.
+// TestHeld checks that a query keeps the gateways' patients of its own leaf after later changes.
 func TestHeld(t *testing.T) {
 	l := newLedger(t)
 	q := l.Query(l.Ask(l.QueryRecord()))
@@ -185,8 +187,8 @@ func TestHeld(t *testing.T) {
 	}
 }
 
-// TestReplayOfAnExcerpt: a receipt lacks leaves, and the POLICYs that others have
-// replaced. A ledger may lack neither.
+// TestReplayOfAnExcerpt checks that a replay tolerates missing leaves and superseded POLICYs, and
+// that a full ledger does not.
 func TestReplayOfAnExcerpt(t *testing.T) {
 	l := newLedger(t)
 	l.Must("operator/op-1", l.Policy(wards))

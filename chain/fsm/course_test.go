@@ -28,7 +28,8 @@ func course(l *fsmtest.Ledger) *record.Query {
 	return l.ByName(fsmtest.Asking(l.QueryRecord(), stat.Course, 0), "p-0001")
 }
 
-// TestACourseNeedsNoOpening: two records, and it counts as known from the first one on.
+// TestACourseNeedsNoOpening checks that a course takes two records and no decryption, and counts as
+// released from its QUERY on.
 func TestACourseNeedsNoOpening(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		l := morning(t, fsmtest.Options{Proofs: proofs})
@@ -46,14 +47,15 @@ func TestACourseNeedsNoOpening(t *testing.T) {
 	}
 }
 
-// TestASumNeedsShares: no other question ends opened without them.
+// TestASumNeedsShares checks that no query other than a course can end as decrypted without shares.
 func TestASumNeedsShares(t *testing.T) {
 	l := newLedger(t)
 	id := l.Ask(l.QueryRecord())
 	refused(t, l, "verifier/v1", l.EndOf(record.EndBody{QueryID: id, Outcome: record.OutcomeComplete, List: record.Hash{1}}), fsm.Malformed, "")
 }
 
-// TestACourseOpensWhatWasAccepted: a part names every commitment of its time, and nothing else.
+// TestACourseOpensWhatWasAccepted checks that a part must name exactly the accepted commitments of
+// its window.
 func TestACourseOpensWhatWasAccepted(t *testing.T) {
 	l := morning(t, fsmtest.Options{Proofs: true})
 	id := l.Ask(course(l))

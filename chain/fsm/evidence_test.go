@@ -29,8 +29,7 @@ func ordered(a, b []byte) ([]byte, []byte) {
 	return a, b
 }
 
-// fork is a tree that begins with size leaves of another history than l's, and
-// what shows it.
+// fork returns a tree whose first size leaves differ from l's, with the proof of that.
 func fork(t *testing.T, l *fsmtest.Ledger, by string, size, larger uint64) *record.Evidence {
 	t.Helper()
 	var other fsmtest.Tree
@@ -198,7 +197,8 @@ func TestAForkIsLoggedBeyondTheEvidenceLimit(t *testing.T) {
 	}
 }
 
-// TestAGatewayIsSuspendedBeyondTheEvidenceLimit, but not again for what a replaced key signed.
+// TestAGatewayIsSuspendedBeyondTheEvidenceLimit checks that the limit does not prevent a
+// suspension, except for records that a replaced key signed.
 func TestAGatewayIsSuspendedBeyondTheEvidenceLimit(t *testing.T) {
 	l := newLedger(t)
 	id := l.Ask(l.QueryRecord())
@@ -216,7 +216,8 @@ func TestAGatewayIsSuspendedBeyondTheEvidenceLimit(t *testing.T) {
 	refused(t, l, "verifier/v3", second, fsm.Late, "")
 }
 
-// TestTheEvidenceLimitOfRules5 has no exception: released builds must reach the same state.
+// TestTheEvidenceLimitOfRules5 checks that version 5 has no exception to the limit, because its
+// released builds must reach the same state.
 func TestTheEvidenceLimitOfRules5(t *testing.T) {
 	l := ledgerOf(t, fsmtest.Options{Rules: fsm.TallyRules})
 	fillEvidence(t, l, "verifier/v2")

@@ -12,8 +12,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestAForkedKeyDoesNotCount: from the checkpoint on that covers EVIDENCE about a
-// verifier's key, q others must sign. What was signed before stays.
+// TestAForkedKeyDoesNotCount checks that a checkpoint that covers EVIDENCE against a cosigning key
+// needs q other cosignatures, and that earlier checkpoints stay valid.
 func TestAForkedKeyDoesNotCount(t *testing.T) {
 	for _, tt := range []struct {
 		name string
@@ -61,8 +61,8 @@ func TestAForkedKeyDoesNotCount(t *testing.T) {
 	}
 }
 
-// TestEvidenceThatBarsNobody: what shows nothing about a cosigning key, also in
-// the eyes of a reader who has not folded it.
+// TestEvidenceThatBarsNobody checks that evidence that proves no fork excludes no key, also for a
+// reader that has not applied it.
 func TestEvidenceThatBarsNobody(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	good := fork(t, l, "v1", 1, 9)

@@ -12,7 +12,7 @@ import (
 )
 
 // TestHoldingsNameEveryGateway follows a patient through a move, the replacement of her gateway, a
-// discharge and a readmission, in a folded and in a restored state.
+// discharge and a readmission, in a fully applied and in a restored state.
 func TestHoldingsNameEveryGateway(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	begin := time.UnixMilli(l.State.LedgerTime())

@@ -8,7 +8,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestImportingIsAnOutcomeSinceRules6 checks that rules 5 refuse it, as their released builds do.
+// TestImportingIsAnOutcomeSinceRules6 checks that version 5 refuses the outcome, as its released
+// builds do.
 func TestImportingIsAnOutcomeSinceRules6(t *testing.T) {
 	for rules, want := range map[int]fsm.Code{fsm.TallyRules: fsm.Unsupported, fsm.PresenceRules: ""} {
 		l := fsmtest.Keyed(t, fsmtest.Options{Rules: rules})

@@ -93,7 +93,7 @@ func TestComplaintAborts(t *testing.T) {
 	}
 }
 
-// An unfinished epoch gives way only after its time.
+// An unfinished key generation gives way only after its time.
 func TestKeygenTimeout(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{})
 	l.KeygenUntil(1, 3)
@@ -108,7 +108,7 @@ func TestKeygenTimeout(t *testing.T) {
 	}
 }
 
-// The new key is for new questions; open ones keep theirs.
+// The new key is for new queries; open ones keep theirs.
 func TestNewKeyGeneration(t *testing.T) {
 	l := newLedger(t)
 	old := l.QueryRecord()

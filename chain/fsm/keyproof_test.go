@@ -12,7 +12,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// keyShares is a ledger whose key generation has all its shares, and their leaves.
+// keyShares returns a ledger whose key generation has all its key shares, and their leaf indexes.
 func keyShares(t *testing.T) (l *fsmtest.Ledger, leaves []uint64) {
 	t.Helper()
 	l = fsmtest.New(t, fsmtest.Options{Proofs: true})
@@ -20,7 +20,7 @@ func keyShares(t *testing.T) (l *fsmtest.Ledger, leaves []uint64) {
 	return l, pending(l)
 }
 
-// pending are the leaves of the key shares that wait for a BATCH.
+// pending returns the leaf indexes of the key shares that await a BATCH.
 func pending(l *fsmtest.Ledger) (leaves []uint64) {
 	_, shares := l.State.PendingKeys()
 	for _, s := range shares {
@@ -38,8 +38,8 @@ func judge(l *fsmtest.Ledger, code record.Code, leaves ...uint64) *record.Batch 
 	return l.BatchRecord(b)
 }
 
-// TestKeyNeedsProofs: a key is active once every share is confirmed and its proof accepted,
-// whatever comes last. A rejected share ends the key generation.
+// TestKeyNeedsProofs checks that a key is activated once every share is confirmed and its proof
+// accepted, in either order, and that a rejected share aborts the generation.
 func TestKeyNeedsProofs(t *testing.T) {
 	t.Run("no proof", func(t *testing.T) {
 		l := fsmtest.New(t, fsmtest.Options{Proofs: true})
@@ -91,7 +91,7 @@ func TestKeyNeedsProofs(t *testing.T) {
 	})
 }
 
-// TestJudgedKeyRefusals: a BATCH is about shares that wait for it, or changes nothing.
+// TestJudgedKeyRefusals checks that a BATCH may decide only on pending key shares.
 func TestJudgedKeyRefusals(t *testing.T) {
 	l, leaves := keyShares(t)
 	stale := func(name string, leaves ...uint64) {
@@ -110,8 +110,8 @@ func TestJudgedKeyRefusals(t *testing.T) {
 	l.Must("verifier/v1", judge(l, record.CodeValid, pending(l)...))
 }
 
-// TestReplayOfAKey: the leaves that a receipt has of a key say the same about it, and none of
-// them can be missing.
+// TestReplayOfAKey checks that the leaves in a receipt reproduce a key's state, and that each of
+// them is needed.
 func TestReplayOfAKey(t *testing.T) {
 	l, leaves := keyShares(t)
 	l.Accept(gw1, l.SampleRecord(gw1, l.LastEpoch())) // the BATCH before, which no receipt has

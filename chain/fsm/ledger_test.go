@@ -48,7 +48,7 @@ func step(s *fsm.State, index uint64, leaf []byte) error {
 	return err
 }
 
-// code is that of a refusal; "" for anything else.
+// code returns the code of a refusal, or "" for any other error.
 func code(err error) fsm.Code {
 	if r, ok := fsm.AsRefusal(err); ok {
 		return r.Code
@@ -75,7 +75,7 @@ func refusedLeaf(t *testing.T, l *fsmtest.Ledger, leaf []byte, code fsm.Code, ru
 	}
 }
 
-// reserved is how many openings of the current key are made or promised.
+// reserved returns the number of decryptions made or reserved under the current key.
 func reserved(l *fsmtest.Ledger) uint64 {
 	key, _ := l.State.CurrentKey()
 	return key.Reserved

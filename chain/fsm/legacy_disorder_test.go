@@ -10,7 +10,7 @@ import (
 	"statnet/config"
 )
 
-// older is a ledger of testdata/older that was folded, with the state before each question.
+// older is an applied ledger from testdata/older, with the state before each query.
 type older struct {
 	cluster *config.Cluster
 	leaves  [][]byte
@@ -55,7 +55,7 @@ func disorder[T any](r *rapid.T, leaves []T) []T {
 	return leaves
 }
 
-// both offers a leaf to a state, and to another one only if the first has accepted it.
+// both applies a leaf to one state, and to a second only if the first accepts it.
 func both(r *rapid.T, s, other *fsm.State, index uint64, leaf []byte) (accepted bool) {
 	size := s.Size()
 	err := step(s, index, leaf)
@@ -71,8 +71,8 @@ func both(r *rapid.T, s, other *fsm.State, index uint64, leaf []byte) (accepted 
 	return true
 }
 
-// TestOlderLeavesInDisorder: whatever comes of them, nothing panics, and a state that was given
-// only those that were accepted, and was restored in between, is the same.
+// TestOlderLeavesInDisorder checks that shuffled legacy leaves cause no panic, and that a state
+// that receives only the accepted ones and is restored in between ends up equal.
 func TestOlderLeavesInDisorder(t *testing.T) {
 	all := []older{readOlder(t, "rules-1-proofs"), readOlder(t, "rules-4")}
 	rapid.Check(t, func(r *rapid.T) {

@@ -19,8 +19,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// olderLedger reads a ledger of testdata/older: questions of rules 1 to 4 that ended in every
-// way, some of them open when rules 5 began.
+// olderLedger reads a ledger from testdata/older. Its queries of versions 1 to 4 ended with every
+// outcome, and some were open at the upgrade to version 5.
 func olderLedger(t *testing.T, name string) (cluster *config.Cluster, leaves [][]byte) {
 	t.Helper()
 	f, err := os.Open(filepath.Join("testdata/older", name+".cbor.gz"))
@@ -45,8 +45,8 @@ func olderLedger(t *testing.T, name string) (cluster *config.Cluster, leaves [][
 	return cluster, l.Leaves
 }
 
-// TestOlderLedgers: what questions and keys of rules 1 to 4 mean to later ones is what the build
-// before said, which judged their records.
+// TestOlderLedgers checks that legacy queries and keys have the effects recorded by the last build
+// that validated them.
 func TestOlderLedgers(t *testing.T) {
 	files, err := filepath.Glob("testdata/older/*.txt")
 	if err != nil || len(files) != 6 {
@@ -69,8 +69,8 @@ func TestOlderLedgers(t *testing.T) {
 	}
 }
 
-// TestOlderQuestionsWereAllowed by the rules of then: today's keep what is older than 90 days by the
-// hour, which rules 1 to 3 did not.
+// TestOlderQuestionsWereAllowed checks that legacy queries are not held to the hourly grain beyond
+// 90 days, which versions 1 to 3 did not have.
 func TestOlderQuestionsWereAllowed(t *testing.T) {
 	l := fsmtest.Keyed(t, fsmtest.Options{Rules: 3})
 	r := l.QueryRecord()
@@ -82,8 +82,8 @@ func TestOlderQuestionsWereAllowed(t *testing.T) {
 	refused(t, newLedger(t), "querier/dr-a", r, fsm.PolicyRule, "P4")
 }
 
-// TestOlderVotesOnAKeyShare count once a verifier: one alone could have written the last leaves of
-// an older ledger.
+// TestOlderVotesOnAKeyShare checks that each verifier's vote counts once, because a single one
+// could have written the last leaves of a legacy ledger.
 func TestOlderVotesOnAKeyShare(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Rules: 3, Proofs: true})
 	l.KeygenUntil(1, record.RoundConfirm+1)
@@ -99,7 +99,7 @@ func TestOlderVotesOnAKeyShare(t *testing.T) {
 	}
 }
 
-// effects is what a ledger's questions and keys mean to later ones.
+// effects describes the effects of a ledger's queries and keys on later ones.
 func effects(s *fsm.State) string {
 	var b bytes.Buffer
 	for leaf := range s.Size() {
@@ -130,8 +130,8 @@ func effects(s *fsm.State) string {
 	}
 }
 
-// checkReceipts: the leaves of a receipt say what the ledger says about a question. With missing,
-// it is tried without each of them, and refused without one that counts.
+// checkReceipts checks that the leaves of a receipt reproduce the ledger's state of a query. With
+// missing, it also drops each leaf in turn and expects a refusal if that leaf matters.
 func checkReceipts(t *testing.T, l *fsmtest.Ledger, missing bool) {
 	key, _ := l.State.Key(1)
 	for leaf := range l.State.Size() {
@@ -164,8 +164,8 @@ func checkReceipts(t *testing.T, l *fsmtest.Ledger, missing bool) {
 	}
 }
 
-// checkSum: an older sum has its ciphertexts in the order of their leaves. It returns the
-// question's RESULT, and the leaves that count in the answer.
+// checkSum checks that a legacy sum adds its ciphertexts in ledger order. It returns the query's
+// RESULT and the leaves on which the result depends.
 func checkSum(t *testing.T, l *fsmtest.Ledger, q *fsm.Query) (r *record.Result, count []uint64) {
 	var want []record.Hash
 	for _, i := range q.Leaves {
@@ -184,7 +184,7 @@ func checkSum(t *testing.T, l *fsmtest.Ledger, q *fsm.Query) (r *record.Result, 
 	return r, count
 }
 
-// repeatOlder asks the first question of an older ledger once more.
+// repeatOlder repeats the first query of a legacy ledger.
 func repeatOlder(t *testing.T, l *fsmtest.Ledger) {
 	t.Helper()
 	first := l.State.AtLeaf(uint64(slices.IndexFunc(l.Leaves, func(leaf []byte) bool {

@@ -25,8 +25,8 @@ policy:
   - {querier: dr-a, statistics: [mean, variance], signals: [rr], cohorts: [ward-a, ward-b, all], min_cohort: 3, purpose: clinical, grain: 15m, max_repeats: 2, budget: 7}
 `
 
-// underWards is a question about ward-a under the newest POLICY, from and to so many seconds before the
-// last full quarter of an hour.
+// underWards returns a query about ward-a under the newest POLICY. from and to are seconds before
+// the last full quarter of an hour.
 func underWards(l *fsmtest.Ledger, from, to uint64) *record.Query {
 	q := l.QueryRecord()
 	now := q.To / 900 * 900
@@ -71,8 +71,7 @@ func TestPolicyRefusals(t *testing.T) {
 	refused(t, l, "verifier/v1", l.Policy(wards), fsm.WrongRole, "")
 }
 
-// TestPolicyReplaces: queries follow the newest POLICY leaf, and those that run
-// keep theirs.
+// TestPolicyReplaces checks that new queries follow the newest POLICY and open ones keep theirs.
 func TestPolicyReplaces(t *testing.T) {
 	l := newLedger(t)
 	before := l.Ask(l.QueryRecord()) // ward-a of cluster.yaml: six patients
@@ -96,8 +95,8 @@ func TestPolicyReplaces(t *testing.T) {
 	refused(t, l, "querier/dr-a", underWards(l, 3600, 0), fsm.PolicyRule, "P1")
 }
 
-// TestWardAsItWas: a question about a ward is about who lay there at the time, also if a policy has
-// changed since. A cohort that is new is of those who are in it first, from ever on.
+// TestWardAsItWas checks that a cohort query covers the members during its window, despite later
+// policies. The first members of a new cohort count for all earlier times.
 func TestWardAsItWas(t *testing.T) {
 	l := newLedger(t)
 	change := func(wards string) uint64 {
@@ -154,7 +153,7 @@ func TestWardAsItWas(t *testing.T) {
 	}
 }
 
-// TestHistoryRules: grain and repetition, each on both sides of its edge.
+// TestHistoryRules checks the limits on grain and repetition from both sides.
 func TestHistoryRules(t *testing.T) {
 	l := newLedger(t)
 	l.Must("operator/op-1", l.Policy(wards))
@@ -168,8 +167,8 @@ func TestHistoryRules(t *testing.T) {
 	l.Run(fsmtest.Asking(underWards(l, 1800, 900), stat.Variance, 0))
 }
 
-// TestNothingOpenedDoesNotCount: a question that ended without an opening told
-// its asker nothing.
+// TestNothingOpenedDoesNotCount checks that a query that ended without a TALLY does not count as a
+// repetition.
 func TestNothingOpenedDoesNotCount(t *testing.T) {
 	l := newLedger(t)
 	l.Must("operator/op-1", l.Policy(strings.Replace(wards, "max_repeats: 2", "max_repeats: 1", 1)))
@@ -179,8 +178,8 @@ func TestNothingOpenedDoesNotCount(t *testing.T) {
 	l.Ask(underWards(l, 900, 0))
 }
 
-// TestPlanFor: of a node's own cluster.yaml and the ledger's the stricter limit
-// counts, and how an answer is cut is the ledger's.
+// TestPlanFor checks that the stricter limit of the node's cluster.yaml and the ledger applies, and
+// that the part size is the ledger's.
 func TestPlanFor(t *testing.T) {
 	l := newLedger(t)
 	q := l.Query(l.Ask(l.QueryRecord()))
@@ -230,8 +229,8 @@ func TestPlanFor(t *testing.T) {
 	}
 }
 
-// TestResearch: never about fewer than ten patients, nor about cohorts that differ in
-// fewer, whatever the rule says.
+// TestResearch checks that a research query needs at least ten patients, also in differences,
+// whatever the policy rule says.
 func TestResearch(t *testing.T) {
 	l := fsmtest.Keyed(t, fsmtest.Options{Patients: 4})
 	q := l.QueryRecord()

@@ -58,7 +58,8 @@ func TestACellOfTooFewPatientsIsNeverOpened(t *testing.T) {
 	}
 }
 
-// TestVerifiersCountWhoIsInACell: with proofs no answer says it.
+// TestVerifiersCountWhoIsInACell checks that with proofs a cell's patients are counted from
+// commitments, not from answers.
 func TestVerifiersCountWhoIsInACell(t *testing.T) {
 	l := night(t, fsmtest.Options{Proofs: true})
 	id := l.Ask(profile(l, 0b101))
@@ -103,7 +104,8 @@ func TestWhatAProfileMayOpen(t *testing.T) {
 	}
 }
 
-// TestRhythmWaitsForItsKeys: those of the first release cannot show it.
+// TestRhythmWaitsForItsKeys checks that a rhythm query is refused under the proving keys of the
+// first release.
 func TestRhythmWaitsForItsKeys(t *testing.T) {
 	cluster := fsmtest.ClusterOf(t, fsmtest.Options{Proofs: true, Statistics: everyStatistic})
 	cluster.Proofs.System = record.ProofGroth16

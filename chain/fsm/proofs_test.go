@@ -59,7 +59,7 @@ func TestProofWindow(t *testing.T) {
 	}
 }
 
-// keysOf is a ROSTER body that starts made-up keys.
+// keysOf returns a ROSTER body that installs synthetic proving keys.
 func keysOf(b byte, from uint64) record.RosterBody {
 	return record.RosterBody{Kind: record.RosterProofs, Manifest: bytes.Repeat([]byte{b}, 32), From: from}
 }
@@ -101,9 +101,9 @@ func TestWhoStartsProofs(t *testing.T) {
 	refused(t, l, "operator/op-1", l.Roster(good), fsm.Stale, "")
 }
 
-// TestProofsStart: what has begun without proofs ends without; a question has them once its key is
-// proven, and then its whole window must be committed to. Other keys later change nothing about
-// what was proven before.
+// TestProofsStart checks that a query started without proofs ends without them, that later queries
+// need them once the key is proven and must have a committed window, and that new proving keys do
+// not affect earlier proofs.
 func TestProofsStart(t *testing.T) {
 	l := newLedger(t)
 	before := l.Ask(l.QueryRecord())

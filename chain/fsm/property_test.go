@@ -12,7 +12,7 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// act posts something that may or may not be in place now.
+// act posts a random record, which may or may not be valid now.
 func act(l *fsmtest.Ledger, id record.Hash, r *rapid.T) (fsm.Result, error) {
 	verifier := rapid.SampledFrom(l.Verifiers).Draw(r, "verifier")
 	switch rapid.SampledFrom([]string{"tally", "end", "cut", "resend", "another", "key", "shares"}).Draw(r, "act") {
@@ -78,9 +78,9 @@ func randomEnd(l *fsmtest.Ledger, q *fsm.Query, r *rapid.T) *record.End {
 	return l.EndOf(b)
 }
 
-// TestAnyHistory: whatever is posted in whatever order, a refusal changes nothing, a duplicate
-// changes nothing, openings are counted, and folding the leaves again, with resends in between,
-// gives the same state.
+// TestAnyHistory checks on random sequences of records that refusals and duplicates change nothing,
+// that decryptions are counted, and that applying the leaves again, with resends, gives the same
+// state.
 func TestAnyHistory(t *testing.T) {
 	reached := map[string]int{}
 	begin := withProofs(t)
@@ -113,7 +113,8 @@ func TestAnyHistory(t *testing.T) {
 	t.Logf("phase, TALLYs and key reached: %v", reached)
 }
 
-// checkQuestion: it counts from its TALLY on, and so do its openings.
+// checkQuestion checks that a query counts as released from its TALLY on, and so do its
+// decryptions.
 func checkQuestion(r *rapid.T, l *fsmtest.Ledger, q *fsm.Query) {
 	n := len(q.Tallies)
 	if q.Spent() != (n > 0) || q.Phase == fsm.Switch && n == 0 || q.Phase == fsm.Open && n > 0 || n > 0 && q.Participants() < q.Minimum || n > 2 {

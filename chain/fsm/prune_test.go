@@ -11,7 +11,8 @@ import (
 
 const oneDay = 86_400_000
 
-// TestForgottenIsRefused: whatever the ledger has forgotten is refused when it comes again.
+// TestForgottenIsRefused checks that a record is refused when it is resent after its idempotency
+// key was pruned.
 func TestForgottenIsRefused(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		l := fsmtest.Keyed(t, fsmtest.Options{Proofs: proofs, Gateways: 4})
@@ -44,7 +45,7 @@ func TestForgottenIsRefused(t *testing.T) {
 	}
 }
 
-// TestOldQuestionsStillCount: rule P6 needs nothing but what is in the ledger.
+// TestOldQuestionsStillCount checks that policy rule P6 still counts old queries.
 func TestOldQuestionsStillCount(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		l := ledgerOf(t, fsmtest.Options{Proofs: proofs})
@@ -85,8 +86,9 @@ policy:
 	}
 }
 
-// TestFailedKeyGenerationsAreForgotten after eight days, from rules 6 on. Keys that were in use
-// stay, and so does the newest generation, which numbers the next one.
+// TestFailedKeyGenerationsAreForgotten checks that since version 6 failed generations are pruned
+// after eight days. Keys that were in use stay, and so does the newest generation, which numbers
+// the next one.
 func TestFailedKeyGenerationsAreForgotten(t *testing.T) {
 	for rules, want := range map[int][]uint64{fsm.TallyRules: {1, 2, 3, 4, 5}, fsm.PresenceRules: {1, 4, 5}} {
 		l := ledgerOf(t, fsmtest.Options{Rules: rules})

@@ -94,8 +94,8 @@ func TestSignatureRefusals(t *testing.T) {
 	}
 }
 
-// TestVouched: under a quorum's checkpoint the signatures of verifiers are believed, and
-// those of other gateways by a gateway. Nobody believes who asks.
+// TestVouched checks that under a checkpoint the verifiers' signatures are skipped, and on a
+// gateway also those of other gateways. A querier's signature is always verified.
 func TestVouched(t *testing.T) {
 	for _, tt := range []struct {
 		reader, signer string

@@ -9,8 +9,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestPlansAreNew: a question counts on the newest BATCH and TALLY, leaves out patients of its
-// cohort only, and repeats one of the same querier that was too close.
+// TestPlansAreNew checks that a query must name the newest BATCH and TALLY, may suppress only
+// patients of its cohort, and may repeat only an overlapping query of the same querier.
 func TestPlansAreNew(t *testing.T) {
 	l := ledgerOf(t, fsmtest.Options{Proofs: true})
 	opened, _ := l.Run(l.QueryRecord())
@@ -45,8 +45,8 @@ func TestPlansAreNew(t *testing.T) {
 	}
 }
 
-// TestGatewaysOfNobody are not asked: a question leaves out all of their patients. Its answer is
-// never called complete.
+// TestGatewaysOfNobody checks that a gateway is not asked if all its patients are suppressed, and
+// that the result is then partial.
 func TestGatewaysOfNobody(t *testing.T) {
 	l := ledgerOf(t, fsmtest.Options{Proofs: true})
 	q := l.QueryRecord()
@@ -58,8 +58,7 @@ func TestGatewaysOfNobody(t *testing.T) {
 	}
 }
 
-// TestTwoPlaces: with a gap in the middle a patient's heartbeats before and behind it are proven
-// apart.
+// TestTwoPlaces checks that a patient's spans before and after a gap are proven separately.
 func TestTwoPlaces(t *testing.T) {
 	l := fsmtest.Keyed(t, fsmtest.Options{Proofs: true})
 	last := l.LastEpoch()
@@ -86,7 +85,8 @@ func TestTwoPlaces(t *testing.T) {
 	}
 }
 
-// TestOfThoseLeftOut no gateway may answer, whether there are proofs or not.
+// TestOfThoseLeftOut checks that no answer may contain a suppressed patient, with or without
+// proofs.
 func TestOfThoseLeftOut(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		l := ledgerOf(t, fsmtest.Options{Proofs: proofs})

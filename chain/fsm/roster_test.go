@@ -83,7 +83,7 @@ func TestRosterRefusals(t *testing.T) {
 	refused(t, l, "operator/op-1", other, fsm.BadSignature, "")
 }
 
-// TestStolenGateway: one record, and it is nobody.
+// TestStolenGateway checks that one ROSTER revokes a gateway's key.
 func TestStolenGateway(t *testing.T) {
 	l := newLedger(t)
 	before := l.Ask(l.QueryRecord())
@@ -164,8 +164,8 @@ func TestEffectiveSize(t *testing.T) {
 	}
 }
 
-// TestNextRosters: a reader who does not fold the leaves follows a list of
-// verifiers only if a quorum of the list before approved it.
+// TestNextRosters checks that a reader that applies no leaves follows a new list of verifiers only
+// if a quorum of the previous list approved it.
 func TestNextRosters(t *testing.T) {
 	l := newLedger(t)
 	five := verifiers(append(l.VerifierList(), verifierOf("v5", 5)), 1, 4)
@@ -191,8 +191,8 @@ func TestNextRosters(t *testing.T) {
 	}
 }
 
-// TestNotAsked: whose patients are missing from an answer is said by name, until a
-// POLICY gives them to another gateway. What changes counts for the next question.
+// TestNotAsked checks that a gateway whose patients are missing is reported until a POLICY moves
+// them, and that changes affect only later queries.
 func TestNotAsked(t *testing.T) {
 	l := newLedger(t)
 	suspended, removed := fsm.NotAsked{Path: gw1, Reason: "suspended"}, fsm.NotAsked{Path: "gateway/gw-3", Reason: "removed"}

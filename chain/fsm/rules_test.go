@@ -10,8 +10,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestNewerRules: they count from the next leaf on, once every verifier in force has
-// approved them. Older leaves keep theirs.
+// TestNewerRules checks that a new protocol version starts at the next leaf once every verifier has
+// approved it, and that older leaves keep theirs.
 func TestNewerRules(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Rules: 1})
 	l.Must(gw1, &record.Audit{Day: l.NowMS/oneDay - 400}) // as those of today may not say
@@ -37,8 +37,8 @@ func TestNewerRules(t *testing.T) {
 	}
 }
 
-// TestRulesToCome: a build that does not know them must stop, not refuse: the others
-// accept that leaf.
+// TestRulesToCome checks that a build stops at an unsupported protocol version instead of refusing
+// the leaf, which other nodes accept.
 func TestRulesToCome(t *testing.T) {
 	l := newLedger(t)
 	before := l.State.Digest()
@@ -58,13 +58,14 @@ func TestRulesToCome(t *testing.T) {
 	}
 }
 
-// fifth is the ROSTER body by which rules 5 begin at the next leaf.
+// fifth returns the ROSTER body that starts version 5 at the next leaf.
 func fifth(size uint64) record.RosterBody {
 	return record.RosterBody{Kind: record.RosterRules, Rules: 5, Size: size, Root: make([]byte, 32)}
 }
 
-// TestRules5Begin: a quorum approves from which leaves the ledger goes on. Questions of before
-// end; one whose sum was to be opened counts as answered. Checkpoints have another origin.
+// TestRules5Begin checks the upgrade to version 5: a quorum approves the size from which the ledger
+// continues, open queries end, one with an accepted sum counts as released, and checkpoints get a
+// new origin.
 func TestRules5Begin(t *testing.T) {
 	cluster, leaves := olderLedger(t, "rules-4") // ends with the ROSTER of rules 5
 	l := fsmtest.Continue(t, cluster, leaves[:len(leaves)-1])

@@ -24,7 +24,8 @@ func TestProofConstants(t *testing.T) {
 	}
 }
 
-// TestSampleRefusals: what a verifier says to a SAMPLE before it looks at the proofs.
+// TestSampleRefusals checks the validation of a SAMPLE that precedes the verification of its
+// proofs.
 func TestSampleRefusals(t *testing.T) {
 	l := withProofs(t)
 	last := l.LastEpoch()
@@ -127,16 +128,16 @@ func TestPlaces(t *testing.T) {
 	}
 }
 
-// anew is gw-1's SAMPLE of an epoch, in which its first patient begins again.
+// anew returns gw-1's SAMPLE of an epoch, which resets the chain of its first patient.
 func anew(l *fsmtest.Ledger, epoch uint64) *record.Sample {
 	s := l.SampleRecord(gw1, epoch)
 	s.Anew = []record.Pseudonym{s.Patients[0].Patient}
 	return s
 }
 
-// TestChainBeginsAnew: after a lost disk a patient's commitments begin again from
-// nothing. A window across that moment holds what came after it; one before it holds
-// nothing of hers; questions from before keep the old ones.
+// TestChainBeginsAnew checks the reset of a commitment chain after a lost disk. A window across the
+// reset covers only the later data, one before it covers none, and queries registered earlier keep
+// the old commitments.
 func TestChainBeginsAnew(t *testing.T) {
 	l := withProofs(t)
 	last := l.LastEpoch()

@@ -23,8 +23,8 @@ func fold(t *testing.T, s *fsm.State, leaves ...[]byte) {
 	}
 }
 
-// stations is a ledger with questions that were answered, opened by others, and not opened. A
-// gateway left while the second one was open.
+// stations returns a ledger with one query that was decrypted, one that other servers decrypted,
+// and one that was not. A gateway left while the second was open.
 func stations(t *testing.T, proofs bool) (l *fsmtest.Ledger, ids []record.Hash) {
 	t.Helper()
 	l = ledgerOf(t, fsmtest.Options{Proofs: proofs, Gateways: 4})
@@ -42,8 +42,8 @@ func stations(t *testing.T, proofs bool) (l *fsmtest.Ledger, ids []record.Hash) 
 	return l, []record.Hash{first, id, few}
 }
 
-// TestRestoredAnywhere: a state of any leaf goes on, and decides about questions and answers, as
-// the one that was folded.
+// TestRestoredAnywhere checks that a state restored at any leaf validates records, queries and
+// answers like the original.
 func TestRestoredAnywhere(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		l, ids := stations(t, proofs)
@@ -87,7 +87,7 @@ func TestRestoredAnywhere(t *testing.T) {
 	}
 }
 
-// leavesOf lists what a receipt of a question has, as chain/receipt does.
+// leavesOf returns the leaves in a query's receipt, as chain/receipt selects them.
 func leavesOf(q *fsm.Query, key *fsm.Key) []uint64 {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat([]uint64{0}, key.Leaves, q.Leaves, q.Cuts, q.Basis, q.Policies))))
 }
@@ -107,7 +107,7 @@ func receipt(cluster *config.Cluster, ledger [][]byte, q *fsm.Query, key *fsm.Ke
 	return s, nil
 }
 
-// TestReplayOfAQuestion: the leaves of a receipt say the same about it.
+// TestReplayOfAQuestion checks that the leaves of a receipt reproduce the query's state.
 func TestReplayOfAQuestion(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		l, ids := stations(t, proofs)
@@ -128,8 +128,8 @@ func TestReplayOfAQuestion(t *testing.T) {
 	}
 }
 
-// TestReplayKeepsTheOrder: where leaves are missing, a TALLY or BATCH still names one before it,
-// and none before the last that is there.
+// TestReplayKeepsTheOrder checks that in a replay a TALLY or BATCH must still name an earlier leaf,
+// and none before the last one present.
 func TestReplayKeepsTheOrder(t *testing.T) {
 	l, _ := stations(t, true)
 	id := l.Ask(l.QueryRecord())

@@ -9,8 +9,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestSpentFromTallyOn: before it a question that ends has told its asker nothing; after it
-// shares may be out, whatever END says.
+// TestSpentFromTallyOn checks that a result counts as released exactly from its TALLY on, whatever
+// the END says.
 func TestSpentFromTallyOn(t *testing.T) {
 	for _, tallied := range []bool{false, true} {
 		l := newLedger(t)
@@ -36,8 +36,8 @@ func TestSpentFromTallyOn(t *testing.T) {
 	}
 }
 
-// TestAnswersAtOnce: of two answers at once the later one is refused, so that its verifiers compare
-// it with the first before it comes again.
+// TestAnswersAtOnce checks that the later of two concurrent TALLYs is refused, so that verifiers
+// audit it against the first.
 func TestAnswersAtOnce(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		l := ledgerOf(t, fsmtest.Options{Proofs: proofs})
@@ -49,8 +49,8 @@ func TestAnswersAtOnce(t *testing.T) {
 	}
 }
 
-// TestVerifiersChangeMeanwhile: what the old ones were judging ends with their list, also
-// while servers open.
+// TestVerifiersChangeMeanwhile checks that a change of verifiers aborts open queries, also during
+// decryption.
 func TestVerifiersChangeMeanwhile(t *testing.T) {
 	l := newLedger(t)
 	waiting, opening, late := l.Ask(l.QueryRecord()), l.Ask(l.QueryRecord()), l.Ask(l.QueryRecord())
@@ -77,8 +77,8 @@ func TestVerifiersChangeMeanwhile(t *testing.T) {
 	l.Must("verifier/v1", l.TallyOf(l.TallyBody(id), l.State.Verifiers()[1:]...))
 }
 
-// TestOpeningsRunOut: each question has one from QUERY on, a second TALLY needs
-// another.
+// TestOpeningsRunOut checks that each query reserves a decryption at QUERY, and that a second TALLY
+// needs another.
 func TestOpeningsRunOut(t *testing.T) {
 	l := ledgerOf(t, fsmtest.Options{Gateways: 1, Patients: 3})
 	id := l.Ask(l.QueryRecord())
@@ -96,7 +96,7 @@ func TestOpeningsRunOut(t *testing.T) {
 	refused(t, l, "querier/dr-a", l.QueryRecord(), fsm.PolicyRule, "P8")
 }
 
-// TestListed: whose ciphertexts may not come again are those of lists that the ledger names.
+// TestListed checks which lists of answers are searched for replayed ciphertexts.
 func TestListed(t *testing.T) {
 	l := newLedger(t)
 	answered, _ := l.Run(l.QueryRecord())
@@ -122,7 +122,7 @@ func TestListed(t *testing.T) {
 	}
 }
 
-// TestOutcomesOfAnswers: why verifiers do not have a sum opened.
+// TestOutcomesOfAnswers checks the reasons for which a sum is not decrypted.
 func TestOutcomesOfAnswers(t *testing.T) {
 	l := newLedger(t)
 	id := l.Ask(l.QueryRecord())

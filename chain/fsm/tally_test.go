@@ -9,7 +9,8 @@ import (
 	"statnet/test/fsmtest"
 )
 
-// TestThreeRecords: a question is QUERY, TALLY and END, and counts from TALLY on.
+// TestThreeRecords checks that a query consists of QUERY, TALLY and END, and counts as released
+// from its TALLY on.
 func TestThreeRecords(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		l := ledgerOf(t, fsmtest.Options{Proofs: proofs})
@@ -65,7 +66,7 @@ func TestTallyRefusals(t *testing.T) {
 	refused(t, l, "verifier/v1", l.TallyOf(b, l.Verifiers[1:]...), fsm.Late, "") // no conflict: it may say more than one
 }
 
-// refusedApprovals wants a record refused that too few verifiers, or others, approve.
+// refusedApprovals checks that a record is refused with too few approvals or the wrong approvers.
 func refusedApprovals(t *testing.T, l *fsmtest.Ledger, of func(by ...string) record.Payload) {
 	t.Helper()
 	refused(t, l, "verifier/v1", of("verifier/v1", "verifier/v2"), fsm.WrongRole, "")
@@ -74,7 +75,7 @@ func refusedApprovals(t *testing.T, l *fsmtest.Ledger, of func(by ...string) rec
 	refused(t, l, "server/s1", of(), fsm.WrongRole, "")
 }
 
-// TestSmallCellsInATally: an open cell is about nobody, or about enough.
+// TestSmallCellsInATally checks that an open cell must have no patients or at least the minimum.
 func TestSmallCellsInATally(t *testing.T) {
 	l := night(t, fsmtest.Options{})
 	id := l.Ask(profile(l, 0b011))
@@ -88,7 +89,7 @@ func TestSmallCellsInATally(t *testing.T) {
 	l.Must("verifier/v1", with(3, 0, 2)) // the last one stays closed
 }
 
-// TestOtherServersOpen: a second TALLY has other servers open the same sum, once.
+// TestOtherServersOpen checks that one second TALLY may have other servers decrypt the same sum.
 func TestOtherServersOpen(t *testing.T) {
 	l := newLedger(t)
 	l.Run(l.QueryRecord())
@@ -201,7 +202,7 @@ func TestEndRefusals(t *testing.T) {
 	}
 }
 
-// TestPartialIsSaid: an answer without a gateway is not complete.
+// TestPartialIsSaid checks that a result that lacks a gateway cannot be called complete.
 func TestPartialIsSaid(t *testing.T) {
 	l := newLedger(t)
 	id := l.Ask(l.QueryRecord())
@@ -215,7 +216,8 @@ func TestPartialIsSaid(t *testing.T) {
 	}
 }
 
-// TestTooCloseToWhat: END names a question of anybody whose answer may be known, or none.
+// TestTooCloseToWhat checks that an END may name only a released query as the overlap, of any
+// querier, or none.
 func TestTooCloseToWhat(t *testing.T) {
 	l := newLedger(t)
 	leaf := l.Must("operator/op-1", l.Policy(`version: 1
@@ -248,8 +250,8 @@ policy:
 	}
 }
 
-// TestNothingElseIsLogged: what older rules kept of a question, a key or a SAMPLE, nor today's
-// records in an older ledger.
+// TestNothingElseIsLogged checks that a current ledger refuses legacy records, and a legacy ledger
+// current ones.
 func TestNothingElseIsLogged(t *testing.T) {
 	l := ledgerOf(t, fsmtest.Options{Proofs: true})
 	id := l.Ask(l.QueryRecord())

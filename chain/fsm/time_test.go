@@ -56,9 +56,8 @@ func TestLedgerTime(t *testing.T) {
 	}
 }
 
-// TestLedgerTimeIsHonest: whatever f clocks say, in whatever order and whoever
-// collects them, ledger time is not before the earliest and not after the latest
-// honest clock among the claims, unless it was there already.
+// TestLedgerTimeIsHonest checks that, whatever f clocks claim, a CUT that advances ledger time sets
+// it within the range of the honest claims.
 func TestLedgerTimeIsHonest(t *testing.T) {
 	sizes := []fsmtest.Options{{}, {Verifiers: 3, Quorum: 3}, {Verifiers: 7, Faulty: 2, Quorum: 5}}
 	rapid.Check(t, func(r *rapid.T) {

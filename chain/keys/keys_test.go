@@ -52,8 +52,8 @@ func (w *world) generation(t *testing.T) *fsm.Key {
 	return k
 }
 
-// TestKeyOfTheLedger: records and blobs give the key that the servers' parts give,
-// and nothing else is taken for it.
+// TestKeyOfTheLedger checks that records and blobs yield the same key as the servers'
+// contributions, and that nothing else is accepted.
 func TestKeyOfTheLedger(t *testing.T) {
 	w := newWorld(t)
 	pk := must(keys.Public(t.Context(), w.HE, w.Cluster, w.generation(t), w.fetch))(t)
@@ -107,7 +107,7 @@ func TestOpeningOf(t *testing.T) {
 	}
 }
 
-// TestStatements: what a proof must show follows from the ledger alone.
+// TestStatements checks that the statements of proofs follow from the ledger alone.
 func TestStatements(t *testing.T) {
 	w := newWorld(t)
 	const gw = "gateway/gw-1"

@@ -88,8 +88,8 @@ func TestKnownAnswers(t *testing.T) {
 	}
 }
 
-// TestIdemKeys: what tells two records of one kind, signer and query apart. Another
-// number would let a signer say something twice, or call a resend a conflict.
+// TestIdemKeys checks the sequence number that distinguishes records of one type, signer and query.
+// A wrong one would allow equivocation, or turn a resend into a conflict.
 func TestIdemKeys(t *testing.T) {
 	seqs := []uint64{0, 1, 1, 0, 0, 1, 1, 1, 0, 0, 0, 4, 7, 1<<32 | 4<<16 | 3, 20775, 0, 0, 0} // beside samples
 	payloads := append(samples(), &Verdict{Phase: PhaseSetup, Batch: 5, Version: "zk/1", Items: []VerdictRun{{First: 1, Count: 1, Code: CodeValid}}})

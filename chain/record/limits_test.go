@@ -21,7 +21,8 @@ func edited[P Payload](edit func(P)) Payload {
 	panic("no sample of this kind")
 }
 
-// judged wants a payload encoded and decoded, or called malformed on both ways.
+// judged checks that a payload either encodes and decodes, or is rejected as malformed in both
+// directions.
 func judged(t *testing.T, name string, p Payload, good bool) {
 	t.Helper()
 	_, encoding := Encode(p)
@@ -34,8 +35,7 @@ func judged(t *testing.T, name string, p Payload, good bool) {
 	}
 }
 
-// TestAtTheLimits: what is exactly as large, as long or as far away as it may be.
-// TestPayloadRefusals and the test below are about one more.
+// TestAtTheLimits checks that values exactly at their limits are accepted.
 func TestAtTheLimits(t *testing.T) {
 	year10889 := uint64(1<<48) / 1000
 	for _, tt := range []struct {
@@ -243,8 +243,8 @@ func TestCodes(t *testing.T) {
 	}
 }
 
-// TestWhatCodesMean: only the item's own faults reject it, and only two outcomes show
-// a number.
+// TestWhatCodesMean checks that only the sender's faults reject an item, and that only two outcomes
+// release a result.
 func TestWhatCodesMean(t *testing.T) {
 	var rejects []Code
 	for c := range ExcludedDeclined {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// dayQuery is about the first hours of 1970, and leaves some of them out.
+// dayQuery returns a query about the first hours of 1970, with gaps.
 func dayQuery(without ...Gap) *Query {
 	return &Query{Statistic: "mean", From: 3600, To: 7200, Cohort: "ward", Purpose: "clinical", TimeoutMS: MinTimeoutMS, Coordinator: "server/s1", Without: without}
 }
@@ -28,7 +28,7 @@ func TestSpans(t *testing.T) {
 	}
 }
 
-// TestWithoutHasOneEncoding: nobody may say the same in two ways.
+// TestWithoutHasOneEncoding checks that a query's gaps have a single valid encoding.
 func TestWithoutHasOneEncoding(t *testing.T) {
 	for _, tt := range []struct {
 		name string
@@ -51,8 +51,8 @@ func TestWithoutHasOneEncoding(t *testing.T) {
 	}
 }
 
-// TestKnownQuestions: the encodings were written by hand after RFC 8949. What older questions
-// lack takes no byte, so that they have the same hash as ever.
+// TestKnownQuestions checks encodings derived from RFC 8949. Fields that older queries lack take no
+// bytes, so their hashes are unchanged.
 func TestKnownQuestions(t *testing.T) {
 	zero, text := strings.Repeat("00", 32), func(head, s string) string { return head + hex.EncodeToString([]byte(s)) }
 	old := "0150" + strings.Repeat("00", 16) + "02" + text("64", "mean") + "0340" + "04190e10" + "05191c20" + "06" + text("64", "ward") +

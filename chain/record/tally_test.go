@@ -102,8 +102,8 @@ func TestTallyAndEndRefusals(t *testing.T) {
 	}
 }
 
-// TestChosen goes through all bit sets of up to nine patients: Choose takes each that ends
-// with them, and Chosen gives it back.
+// TestChosen checks for all bitmaps of up to nine patients that [PatientsInBitmap] accepts the
+// valid ones and [PatientBitmap] reproduces them.
 func TestChosen(t *testing.T) {
 	var all []Pseudonym
 	for n := range 10 {
@@ -138,7 +138,7 @@ func TestChosen(t *testing.T) {
 	}
 }
 
-// TestPlaces: with proofs a patient takes one place for each span of hers, beside each other.
+// TestPlaces checks that with proofs a patient occurs once for each span, in adjacent entries.
 func TestPlaces(t *testing.T) {
 	part := func(digest byte, patients ...byte) Part {
 		p := Part{Ciphertext: Hash{digest}, Proof: Hash{digest}, ProofSize: ProofSize}
