@@ -100,7 +100,7 @@ func readSection(x *excerpt, before above, o Options) (*section, error) {
 // findColumns reads the columns of numbers and finds those with labels.
 func (s *section) findColumns(rows [][][]byte, first int, places []int, sensors map[int]float64, o Options) {
 	var labelled unit
-	if o.allows(asIntervals) {
+	if o.allows(asIntervals) || o.allows(asTimes) {
 		rows, labelled = s.selectKind(rows, first, places)
 	}
 	s.columns, s.reversed = arrange(rows[first:], func() []*column { return columnsOf(rows, first, places, sensors) }, cmp.Or(o.RateHz, s.above.rateHz))

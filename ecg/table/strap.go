@@ -139,7 +139,7 @@ func (s *strap) put(x interval) (used bool, err error) {
 		return false, ecg.ErrTime
 	}
 	segment := !s.started || x.rr == 0 || x.cut
-	if begun := x.at - (x.rr+500)/1000; segment && x.rr > 0 && begun >= 0 && (!s.started || begun > s.last) {
+	if begun := x.at - (x.rr+500)/1000; segment && begun < x.at && begun >= 0 && (!s.started || begun > s.last) {
 		if err := s.beat(ecg.First, 0, begun); err != nil {
 			return false, err
 		}

@@ -215,6 +215,8 @@ func FuzzExplore(f *testing.F) {
 	f.Add("[a]\n812 830 841\n820 800 790\n[b]\nrr_samples\n211\n220\n", "1-3@1", uint8(2), uint16(0))
 	f.Add("subject,kind,v\na,RR,800\na,RR,810\nb,HR,70\nb,RR,790\n", "", uint8(0), uint16(500))
 	f.Add("81;N\n493;N\n937;N\n", "1", uint8(3), uint16(0))
+	f.Add("t;b\n4;,2", "b", uint8(96), uint16(250))               // an interval below a microsecond
+	f.Add(",RR,0\n,RR,810\n,,0\n,RR", "", uint8(68), uint16(722)) // labels select the rows of beats, too
 	f.Fuzz(func(t *testing.T, text, column string, declared uint8, hz uint16) {
 		o := Options{Column: column, Content: append([]Content{""}, Contents...)[declared%4], Unit: append([]string{""}, Units...)[int(declared/4)%(len(Units)+1)]}
 		if hz >= MinRateHz && hz <= MaxRateHz {
