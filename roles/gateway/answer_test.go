@@ -130,14 +130,14 @@ func (b behind) CheckTicket(context.Context, []byte, time.Time) (*record.Query, 
 func TestATicketAheadOfTheLedger(t *testing.T) {
 	for _, tt := range []struct {
 		name string
-		id   record.Hash // that the task names; zero for the registered question
+		id   record.Hash // that the task names; zero for the registered query
 		next time.Duration
 		want string
 		took time.Duration
 	}{
 		{"never comes", record.Hash{1}, time.Hour, "deadline exceeded", defaultTimeout},
-		{"is no question", record.Hash{1}, 20 * time.Second, "is not question 01", 20 * time.Second},
-		{"is another question's", record.Hash{}, time.Hour, "not for query", 0},
+		{"is no query", record.Hash{1}, 20 * time.Second, "is not the task's query 01", 20 * time.Second},
+		{"belongs to another query", record.Hash{}, time.Hour, "not for query", 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w, start := newWorld(t), time.Now()
