@@ -19,7 +19,7 @@ func (q *Query) List() (digest record.Hash) {
 }
 
 // Take validates a list of answers and loads it into this copy of the query. If the query has a
-// TALLY or END, the list must be the one that it names, and must agree with the TALLY. Take does
+// TALLY or END, the list must be the one that it names, and must agree with the TALLY. It does
 // not check ciphertexts or proofs, or whether the opened commitments were accepted.
 func (q *Query) Take(list []byte) error {
 	digest := record.Hash(sha256.Sum256(list))

@@ -156,7 +156,7 @@ func (v *Verifiers) Feed(ctx context.Context, size uint64, got func(size uint64,
 	return err
 }
 
-// Ticket proves that a question is registered, as chain.Ticket encodes it; tests of chain
+// Ticket proves that a query is registered, as chain.Ticket encodes it; tests of chain
 // import this package.
 func (v *Verifiers) Ticket(_ context.Context, question []byte) (ticket []byte, err error) {
 	err = v.call("Ticket", func(l *Ledger) error {
