@@ -72,7 +72,7 @@ func TestInstall(t *testing.T) {
 func TestSettle(t *testing.T) {
 	ward := write(t)
 	for id, want := range map[string]struct{ service, note string }{
-		"gw-1": {"statnet-gateway", "statnet-gateway runs, "}, "v1": {"statnet-verifier", "sudo systemctl enable --now statnet-verifier"}, "dr-a": {"", ""},
+		"gw-1": {"statnet-gateway", "statnet-gateway is running, "}, "v1": {"statnet-verifier", "sudo systemctl enable --now statnet-verifier"}, "dr-a": {"", ""},
 	} {
 		folder, started := filepath.Join(ward, id), ""
 		to := newDisk(t)
