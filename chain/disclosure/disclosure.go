@@ -16,10 +16,21 @@
 //
 // A set of epochs is dominated if its k-1 largest contributors hold more than 1 - 1/(4k) of it. For
 // k = 3, two patients may hold at most 11/12 of the epochs. Any set with 1 to k-1 patients is
-// dominated. The aim of the package is that no group is ever dominated.
+// dominated. Counting patients alone would not do, because one who recorded for five minutes hides
+// no other's day. The threshold therefore requires the remaining patients to hold at least a
+// quarter of an equal share, which is 1/k. The aim of the package is that no group is ever
+// dominated.
 //
-// An [Audience] is one potential attacker: the results that it has seen, its k, and the patients
-// whose data it may query by name and can therefore subtract.
+// An [Audience] is one potential attacker: the results that it has seen, the value of k that
+// applies to it ([Audience.K]), and the patients whose data it may query by name and can therefore
+// subtract.
+//
+// # Ledger terms
+//
+// A leaf is one record of the ledger, and its index orders it in time. A BATCH record accepts the
+// gateways' commitments. A query is registered by a QUERY record. Its TALLY fixes the sum and
+// authorises its decryption, so the result counts as released from there on. Its END closes it. A
+// profile is a query that releases one sum for each of up to 24 periods, called cells.
 //
 // # Use
 //

@@ -19,7 +19,7 @@ type Audience struct {
 	KnownBefore func(record.Pseudonym) uint64
 
 	// Idle holds the epochs in which the patients of the new sum are known to have no heartbeats. A
-	// sum contains a blind group whole if it contains all of the group's other epochs.
+	// sum contains a blind group whole if it contains all of the group's epochs that are not idle.
 	Idle Sum
 }
 
@@ -35,10 +35,14 @@ type Audience struct {
 //     leaves a remainder that is empty or not dominated either.
 //   - The result never splits a blind group, whose recorded epochs are unknown; see [Groups].
 //
-// So if no group was dominated before, none is after the result has been added. In every linear
-// combination of an audience's sums, any K-1 patients then hold at most 1 - 1/(4K) of the epochs,
-// each counted with the absolute value of its weight. No sequence of queries yields a value that is
-// about fewer than K patients, or nearly so.
+// The guarantee is inductive: if no group was dominated before, none is after the result has been
+// added. That holds from an empty history on, as long as the audience gains no rights. In every
+// linear combination of its sums, any k-1 patients then hold at most 1 - 1/(4k) of the epochs, each
+// counted with the absolute value of its weight. Here k is the audience's K. Under these conditions
+// no sequence of queries yields a value that is about fewer than k patients, or nearly so.
+//
+// A blind group cannot be assumed to be undominated, because its content is unknown. Plan ensures
+// only that new sums do not split it; it cannot undo what the blind results already disclose.
 //
 // Plan is deterministic. Every verifier can recompute the result, and no party chooses which
 // patients are suppressed. The search is greedy, so the result need not be the largest safe part.
@@ -54,8 +58,11 @@ type Audience struct {
 // # Not guaranteed
 //
 //   - Plan adds no noise and does not provide differential privacy. It counts epochs and never sees
-//     values, so it cannot prevent inference from the values: a histogram bin that only one patient
-//     fills, a carry between the limbs of a sum, or a comparison of different days.
+//     values, so it cannot prevent inference from the values. A histogram bin may be filled by one
+//     patient only. A value is encrypted as several digits (limbs) that are summed separately,
+//     which shows slightly more than the total. Results about different days with and without a
+//     patient share no epoch, yet their difference estimates that patient's values if the others
+//     are stable.
 //   - It protects against each audience separately. Colluding queriers who pool the patients that
 //     they know by name can isolate others. So can a party that learns results outside its
 //     audience's history, such as an individual-level result that was passed on.
