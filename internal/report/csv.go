@@ -13,6 +13,17 @@ import (
 	"statnet/stat"
 )
 
+// csvNames maps display names to the names of a report's CSV rows, where the two differ. Programs
+// look values up by the latter, so they never change.
+var csvNames = strings.NewReplacer(
+	"Pooled SD of RR intervals", "Deviation of all beats",
+	"Time over 100/min", "Time over 100 /min",
+	"Time under 50/min", "Time under 50 /min",
+	"Mean instantaneous rate", "Mean of single rates",
+	"Variance of instantaneous rates", "Variance of single rates",
+	"SD of instantaneous rates", "Deviation of single rates",
+)
+
 // CSV returns the numbers of the page as a spreadsheet.
 func (in Input) CSV() ([]byte, error) {
 	o := in.Output
@@ -26,7 +37,7 @@ func (in Input) CSV() ([]byte, error) {
 		remark := strings.TrimSpace(f.bound + " " + f.remark())
 		f.bound = ""
 		text, unit := f.text()
-		rows = append(rows, []string{f.title(), strings.ReplaceAll(text, "\u202f", ""), unit, remark})
+		rows = append(rows, []string{csvNames.Replace(f.title()), strings.ReplaceAll(text, "\u202f", ""), unit, remark})
 	}
 	rows = append(rows, []string{"Patients", o.Patients.String()}, []string{"Beats accepted", o.Beats.String()},
 		[]string{"Beats rejected", o.Coverage.RejectedBeats.String()}, []string{"Recorded time", recordedPercent(o.Coverage), "%"})
