@@ -1,13 +1,14 @@
-// Package bench measures how long a question takes, and what it costs, when there are
-// more data providers.
+// Package bench measures how query latency and CPU time grow with the number of
+// gateways, which the command's flags and JSON call providers.
 //
-//	10, 30, 100 … providers ─▶ cluster, stores of 302,400 heartbeats ─▶ verifiers, servers, gateways
+//	10, 30, 100 … gateways  ─▶ cluster, stores of 302,400 heartbeats ─▶ verifiers, servers, gateways
 //	                                                                        │ real TLS on 127.0.0.1
-//	table, JSON, plot ◀─ medians by phase, processor time by role ◀─ the same question, many times
+//	table, JSON, plot ◀─ medians by phase, processor time by role ◀─ the same query, many times
 //
-// The nodes are those that ship, each with its own identity, keys and files, and a
-// question takes the whole way. Only where the gateways run differs: those that do not fit
-// as processes of their own share some (see Host).
+// The nodes are the shipped ones, each with its own identity, keys and files,
+// and a query runs the whole protocol. The only difference from a deployment is
+// that gateways share processes if they do not all fit as separate ones; see
+// [Host].
 package bench
 
 import (
@@ -30,8 +31,8 @@ import (
 
 const (
 	servers = 3
-	// timeout of a question: more than it takes, as somebody who waits is no reason to leave a
-	// provider out here.
+	// timeout is the query timeout. It is generous, so that no gateway is
+	// excluded for being slow.
 	timeout = 10 * time.Minute
 )
 
@@ -39,12 +40,12 @@ const (
 type Bench struct {
 	Binary    string // this program
 	Dir       string // where clusters are written, one after the other; exists
-	Providers []int  // sizes to measure, in this order
-	Rows      int    // heartbeats of each provider: whole epochs of one a second
-	Runs      int    // measured questions of each size
+	Providers []int  // numbers of gateways to measure, in this order
+	Rows      int    // heartbeats per gateway, at one per second; whole epochs
+	Runs      int    // measured queries per size
 	AtMost    time.Duration
 	Verifiers int
-	Own       int // providers that are processes of their own at most
+	Own       int // maximum number of gateways that run as separate processes
 	Progress  func(format string, args ...any)
 	Abort     <-chan struct{} // closing it kills the nodes that are still stopping; may be nil
 }
@@ -54,15 +55,16 @@ func (b *Bench) Run(ctx context.Context) (sizes []Size, err error) {
 	for _, n := range b.Providers {
 		s, err := b.measure(ctx, n)
 		if err != nil {
-			return sizes, fmt.Errorf("%d providers: %w", n, err)
+			return sizes, fmt.Errorf("%d gateways: %w", n, err)
 		}
 		sizes = append(sizes, s)
-		b.Progress("%d providers: a question takes %.0f ms", n, s.Median["total"])
+		b.Progress("%d gateways: a query takes %.0f ms", n, s.Median["total"])
 	}
 	return sizes, nil
 }
 
-// measure measures one size in a cluster of its own, which is gone when it returns.
+// measure measures one size in a new cluster, which it removes before it
+// returns.
 func (b *Bench) measure(ctx context.Context, providers int) (s Size, err error) {
 	dir, err := os.MkdirTemp(b.Dir, "cluster-")
 	if err != nil {
@@ -75,31 +77,31 @@ func (b *Bench) measure(ctx context.Context, providers int) (s Size, err error) 
 	}
 	to := time.Now().Add(-querier.EpochDelay).Truncate(stat.EpochSeconds * time.Second).UTC()
 	from := to.Add(-time.Duration(b.Rows) * time.Second)
-	b.Progress("%d providers: storing %d heartbeats for each", providers, b.Rows)
-	all, err := fillAll(ctx, w, b.Rows, from, b.Progress)
+	b.Progress("%d gateways: storing %d heartbeats for each", providers, b.Rows)
+	all, err := fillStores(ctx, w, b.Rows, from, b.Progress)
 	if err != nil {
 		return s, err
 	}
 	f := &fleet.Fleet{Binary: b.Binary, LogDir: dir, Abort: b.Abort}
 	defer f.Stop()
 	own := min(b.Own, providers)
-	b.Progress("%d providers: starting %d verifiers, %d servers and the gateways, %d of them processes of their own", providers, b.Verifiers, servers, own)
-	if err := start(ctx, f, w, own); err != nil {
+	b.Progress("%d gateways: starting %d verifiers, %d servers and the gateways, %d of them as separate processes", providers, b.Verifiers, servers, own)
+	if err := startNodes(ctx, f, w, own); err != nil {
 		return s, err
 	}
-	d, err := openDoctor(ctx, w)
+	d, err := openClient(ctx, w)
 	if err != nil {
 		return s, err
 	}
 	defer func() { err = errors.Join(err, d.close()) }()
 	d.ask.From, d.ask.To, d.want = from, to, all
-	b.Progress("%d providers: asking %d times", providers, b.Runs)
-	s, err = b.askAll(ctx, d, func() (map[string]time.Duration, error) { return used(f, w) })
+	b.Progress("%d gateways: running %d queries", providers, b.Runs)
+	s, err = b.measureQueries(ctx, d, func() (map[string]time.Duration, error) { return cpuByRole(f, w) })
 	s.Providers, s.Own = providers, own
 	return s, err
 }
 
-// provision writes a cluster in which every provider has one patient.
+// provision writes a cluster in which every gateway has one patient.
 func (b *Bench) provision(dir string, providers int) (*provision.Written, error) {
 	addresses, err := fleet.FreeAddresses(servers, b.Verifiers)
 	if err != nil {
@@ -107,7 +109,7 @@ func (b *Bench) provision(dir string, providers int) (*provision.Written, error)
 	}
 	return provision.Write(dir, provision.Spec{
 		Name: "bench.example", Gateways: providers, Patients: providers, Servers: servers, Verifiers: b.Verifiers, Addresses: addresses, LogLevel: "warn",
-		Sources: func(int, string) []config.Source { return nil }, // what is stored is all there is
+		Sources: func(int, string) []config.Source { return nil }, // the stores are filled directly
 		Policy: func(c *config.Cluster) []config.Rule {
 			return []config.Rule{{Querier: c.Queriers[0].ID, Statistics: []string{string(stat.Mean)}, Signals: []string{string(stat.HR)}, Cohorts: []string{c.Cohorts[0].ID},
 				MinCohort: min(3, providers), Purpose: "clinical", MaxRepeats: b.Runs + 1, Budget: b.Runs + 1}}
@@ -120,12 +122,13 @@ func startTimeout(providers int) time.Duration {
 	return 2*time.Minute + time.Duration(providers)*time.Second
 }
 
-// sharedBy joins the first and the last gateway in the name of a process that has several.
-const sharedBy = "..."
+// rangeSeparator joins the IDs of the first and last gateway in the name of a
+// shared process.
+const rangeSeparator = "..."
 
-// start starts every node and returns when all are ready: the first own gateways in a
-// process each, the others shared ones.
-func start(ctx context.Context, f *fleet.Fleet, w *provision.Written, own int) error {
+// startNodes starts every node and returns when all are ready. The first own
+// gateways get a process each, and the others share processes.
+func startNodes(ctx context.Context, f *fleet.Fleet, w *provision.Written, own int) error {
 	gateways := w.Of(config.RoleGateway)
 	ctx, cancel := context.WithTimeout(ctx, startTimeout(len(gateways)))
 	defer cancel()
@@ -133,10 +136,10 @@ func start(ctx context.Context, f *fleet.Fleet, w *provision.Written, own int) e
 	for _, n := range slices.Concat(w.Of(config.RoleVerifier), w.Of(config.RoleServer), gateways[:own]) {
 		eg.Go(func() error { return f.Start(ctx, n.ID, n.Role, "--config", n.File) })
 	}
-	for i := own; i < len(gateways); i += shared {
-		last := min(i+shared, len(gateways)) - 1
+	for i := own; i < len(gateways); i += gatewaysPerProcess {
+		last := min(i+gatewaysPerProcess, len(gateways)) - 1
 		eg.Go(func() error {
-			return f.Start(ctx, gateways[i].ID+sharedBy+gateways[last].ID, "bench", "host", "--dir", w.Dir, fmt.Sprint(i), fmt.Sprint(last+1))
+			return f.Start(ctx, gateways[i].ID+rangeSeparator+gateways[last].ID, "bench", "host", "--dir", w.Dir, fmt.Sprint(i), fmt.Sprint(last+1))
 		})
 	}
 	return eg.Wait()

@@ -48,17 +48,17 @@ func TestMedian(t *testing.T) {
 // all is refused, with the numbers and a way out.
 func TestSmallMachine(t *testing.T) {
 	large := machine{Cores: 64, Memory: 1 << 40, Disk: 1 << 50}
-	if got := large.own(1000); got != 1000 {
+	if got := large.maxProcesses(1000); got != 1000 {
 		t.Errorf("a large machine runs %d of 1000 providers as processes", got)
 	}
-	if got := (machine{Cores: 2}).own(1000); got != 2*ownPerCore {
+	if got := (machine{Cores: 2}).maxProcesses(1000); got != 2*ownPerCore {
 		t.Errorf("two cores run %d processes, want %d", got, 2*ownPerCore)
 	}
 	tight := machine{Cores: 64, Memory: memoryOf(100, 10), Disk: 1 << 50}
-	if got := tight.own(100); got != 10 {
+	if got := tight.maxProcesses(100); got != 10 {
 		t.Errorf("with memory for 10 processes: %d", got)
 	}
-	if err := tight.check(100, 10, usualRows); err != nil {
+	if err := tight.checkCapacity(100, 10, defaultRows); err != nil {
 		t.Errorf("exactly enough memory: %v", err)
 	}
 	for _, tt := range []struct {
@@ -69,7 +69,7 @@ func TestSmallMachine(t *testing.T) {
 		{"one process too many", machine{Memory: memoryOf(100, 10) - 1}, []string{"--providers 100", "GiB of memory are needed"}},
 		{"a small disk", machine{Disk: 1 << 30}, []string{"GiB of disk are needed, 1.0 GiB are free", "TMPDIR"}},
 	} {
-		err := tt.m.check(100, 10, usualRows)
+		err := tt.m.checkCapacity(100, 10, defaultRows)
 		var e *cli.Error
 		if !errors.As(err, &e) || e.Code != cli.Usage {
 			t.Errorf("%s: %v, want exit code 2", tt.name, err)
@@ -81,7 +81,7 @@ func TestSmallMachine(t *testing.T) {
 			}
 		}
 	}
-	if err := (machine{}).check(1000, 1000, usualRows); err != nil {
+	if err := (machine{}).checkCapacity(1000, 1000, defaultRows); err != nil {
 		t.Errorf("a system that tells nothing: %v", err)
 	}
 }
@@ -127,7 +127,7 @@ func TestTable(t *testing.T) {
 
 // TestHearts: the plain average is that of the intervals that are stored.
 func TestHearts(t *testing.T) {
-	h, err := fill(filepath.Join(t.TempDir(), "data", "gateway.db"), "origin", "p-0001", 7, batch+stat.EpochSeconds, time.Unix(1_795_000_200, 0))
+	h, err := fillStore(filepath.Join(t.TempDir(), "data", "gateway.db"), "origin", "p-0001", 7, batch+stat.EpochSeconds, time.Unix(1_795_000_200, 0))
 	if err != nil || h.beats != batch+stat.EpochSeconds || math.Abs(h.rate()-60_000.0/992) > 0.01 {
 		t.Errorf("hearts = %+v, %v, %f/min", h, err, h.rate())
 	}

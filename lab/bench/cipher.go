@@ -14,23 +14,23 @@ import (
 	"statnet/stat"
 )
 
-// Single is what one provider, verifier or doctor does alone for a question, measured in
-// this process while nothing else runs: medians, ms.
+// Single holds the median times in ms of single cryptographic operations,
+// measured in this process while no cluster runs.
 type Single struct {
 	Encrypt float64 `json:"encrypt_ms"`
 	Decrypt float64 `json:"decrypt_ms"`
 	Prove   float64 `json:"prove_ms,omitempty"`  // 0: not measured
 	Verify  float64 `json:"verify_ms,omitempty"` // 0: not measured
-	Keys    string  `json:"keys,omitempty"`      // what the proof's keys are
+	Keys    string  `json:"keys,omitempty"`      // origin of the proving key
 }
 
-// repeats of what takes milliseconds, and of a proof.
+// Repetitions of the fast operations, and of proving.
 const (
 	repeats = 101
 	proofs  = 3
 )
 
-// committee is a collective key of its own, whose servers are all here.
+// committee is a throwaway threshold key whose servers all run in this process.
 type committee struct {
 	he      *he.Context
 	crs     he.CRS
@@ -38,8 +38,9 @@ type committee struct {
 	openers []*he.Opener // of the active servers 1 and 2
 }
 
-// MeasureSingle measures encryption and decryption of one provider's sums over rows
-// heartbeats, and with keys its proof.
+// MeasureSingle measures the encryption and decryption of one gateway's sums
+// over rows heartbeats. If proofKeys is not nil, it also measures proving and
+// verifying.
 func MeasureSingle(ctx context.Context, rows int, proofKeys *zk.Keys) (s Single, err error) {
 	c, err := newCommittee()
 	if err != nil {
@@ -56,7 +57,7 @@ func MeasureSingle(ctx context.Context, rows int, proofKeys *zk.Keys) (s Single,
 	}
 	var ct *he.Ciphertext
 	var w *he.Witness
-	if s.Encrypt, err = timed(repeats, func() error {
+	if s.Encrypt, err = medianMS(repeats, func() error {
 		if ct, w, err = e.Encrypt(m[:]); err == nil {
 			ct.Bytes()
 		}
@@ -64,7 +65,7 @@ func MeasureSingle(ctx context.Context, rows int, proofKeys *zk.Keys) (s Single,
 	}); err != nil {
 		return s, err
 	}
-	if s.Decrypt, err = c.decrypt(ctx, ct.Bytes()); err != nil || proofKeys == nil {
+	if s.Decrypt, err = c.timeDecryption(ctx, ct.Bytes()); err != nil || proofKeys == nil {
 		return s, err
 	}
 	st, witness, err := c.statement(ct, w, m[:], state)
@@ -72,20 +73,21 @@ func MeasureSingle(ctx context.Context, rows int, proofKeys *zk.Keys) (s Single,
 		return s, err
 	}
 	var proof zk.Proof
-	if s.Prove, err = timed(proofs, func() error {
+	if s.Prove, err = medianMS(proofs, func() error {
 		proof, err = proofKeys.ProveAnswer(ctx, st, witness)
 		return err
 	}); err != nil {
 		return s, err
 	}
-	s.Verify, err = timed(repeats, func() error { return proofKeys.Verify(st, proof) })
+	s.Verify, err = medianMS(repeats, func() error { return proofKeys.Verify(st, proof) })
 	return s, err
 }
 
 var selection = stat.Question{Statistic: stat.Mean, Signal: stat.HR}.Selection()
 
-// timed is the median time of a call, ms to a hundredth.
-func timed(n int, call func() error) (float64, error) {
+// medianMS returns the median duration of n calls in ms, truncated to a
+// hundredth.
+func medianMS(n int, call func() error) (float64, error) {
 	var took []time.Duration
 	for range n {
 		begin := time.Now()
@@ -97,7 +99,7 @@ func timed(n int, call func() error) (float64, error) {
 	return float64(median(took).Microseconds()/10) / 100, nil
 }
 
-// newCommittee makes a collective key of three servers, two of which open.
+// newCommittee runs a 2-of-3 distributed key generation.
 func newCommittee() (*committee, error) {
 	ctx, err := he.New(he.Std4096())
 	if err != nil {
@@ -141,7 +143,7 @@ func newCommittee() (*committee, error) {
 		if err != nil {
 			return nil, err
 		}
-		o, err := ctx.NewOpener(key, trusting{}, new(he.MemoryLog), nil)
+		o, err := ctx.NewOpener(key, admitAll{}, new(he.MemoryLog), nil)
 		if err != nil {
 			return nil, err
 		}
@@ -150,14 +152,16 @@ func newCommittee() (*committee, error) {
 	return c, nil
 }
 
-// trusting admits every opening: the key is made for this measurement and protects nothing.
-type trusting struct{}
+// admitAll is a gate that permits every decryption. The key exists only for
+// this measurement and protects nothing.
+type admitAll struct{}
 
 // Admit implements he.Gate.
-func (trusting) Admit(context.Context, he.Opening, he.Digest) error { return nil }
+func (admitAll) Admit(context.Context, he.Opening, he.Digest) error { return nil }
 
-// decrypt opens a sum of one ciphertext and returns how long the doctor's part takes.
-func (c *committee) decrypt(ctx context.Context, ct []byte) (float64, error) {
+// timeDecryption decrypts ct through the committee and returns the time in ms
+// of the querier's part.
+func (c *committee) timeDecryption(ctx context.Context, ct []byte) (float64, error) {
 	const k = stat.K
 	doctor, err := c.he.NewQuerierKey(1)
 	if err != nil {
@@ -187,19 +191,19 @@ func (c *committee) decrypt(ctx context.Context, ct []byte) (float64, error) {
 		shares = append(shares, *s)
 	}
 	prefix := sum.C0()
-	return timed(repeats, func() error {
+	return medianMS(repeats, func() error {
 		_, err := doctor.Open(c.crs.Committee, o, prefix, shares)
 		return err
 	})
 }
 
-// stateOf is what a gateway has counted of the first provider's heart after so many
-// heartbeats, for a proof.
+// stateOf returns the first gateway's state after rows heartbeats, as a witness
+// for a proof.
 func stateOf(rows int) (s zk.State) {
 	t := stat.Totals{OBS: uint64(rows)}
 	before := int32(0)
 	for i := range rows {
-		rr := usual(0) + wobble[i%len(wobble)]
+		rr := baseRR(0) + wobble[i%len(wobble)]
 		t.Accept(rr, before)
 		before = rr
 	}
@@ -209,7 +213,8 @@ func stateOf(rows int) (s zk.State) {
 	return s
 }
 
-// statement says that the ciphertext holds the sums of the state, since enrolment.
+// statement returns the statement that ct encrypts the sums of state since
+// enrolment, with its witness.
 func (c *committee) statement(ct *he.Ciphertext, w *he.Witness, m []uint16, state zk.State) (st zk.AnswerStatement, witness zk.AnswerWitness, err error) {
 	key, err := keys.PrepareKey(c.public)
 	if err != nil {

@@ -21,22 +21,22 @@ import (
 	"statnet/lab/fleet"
 )
 
-// Command is `statnet bench`.
+// Command returns `statnet bench`.
 func Command() *cobra.Command {
 	f := &flags{}
 	cmd := &cobra.Command{
 		Use:   "bench",
 		Short: "Measure query latency with 10 to 1,000 gateways",
-		Long: `Measures the question for the average heart rate with more and more data providers (gateways), each with 302,400 stored
-heartbeats: for every size a cluster of its own is written and started, with real TLS on loopback and a real ledger, the
-question is asked many times, and every answer is compared with the plain average.
+		Long: `Measures a query for the mean heart rate with a growing number of gateways (--providers), each storing 302,400
+heartbeats. For each size it starts a new cluster, with TLS on loopback and a real ledger, runs the query repeatedly,
+and compares every result with the mean computed in plaintext.
 
-Gateways that do not fit as processes of their own share some; each still has its own identity, keys, files and
-connections. All nodes share this machine's cores, so that a network of machines is faster: the processor time of each
-role says what one node needs.
+Gateways that do not fit as separate processes share processes, but keep their own identity, keys, files and
+connections. All nodes share this machine's cores, so a real network is faster. The CPU time of each role shows
+what one node needs.
 
-Questions are asked without proofs. What proving and verifying one provider's answer takes is measured apart, if the test
-keys are in the cache of statnet demo, or with --proofs.`,
+The queries run without proofs. Proving and verifying one gateway's answer is measured separately if statnet demo
+has cached its test keys, or with --proofs.`,
 		Example: `  statnet bench --providers 10,30,100
   statnet bench --providers 10,30,100,300,600,1000 --plot scaling.svg --output json
   statnet bench --providers 300 --runs 5 --processes 20`,
@@ -50,20 +50,20 @@ keys are in the cache of statnet demo, or with --proofs.`,
 		},
 	}
 	fs := cmd.Flags()
-	fs.StringVar(&f.providers, "providers", "10,30,100,300,600,1000", "numbers of providers to measure, 3 to 1000 each")
-	fs.IntVar(&f.runs, "runs", 20, "questions of each size")
-	fs.StringVar(&f.atMost, "at-most", "10m", "end a size after this time with fewer questions")
-	fs.IntVar(&f.rows, "rows", usualRows, "heartbeats that each provider stores, one a second; a multiple of 300")
+	fs.StringVar(&f.providers, "providers", "10,30,100,300,600,1000", "numbers of gateways to measure, 3 to 1000 each")
+	fs.IntVar(&f.runs, "runs", 20, "queries per size")
+	fs.StringVar(&f.atMost, "at-most", "10m", "time limit per size, after which it ends with fewer queries")
+	fs.IntVar(&f.rows, "rows", defaultRows, "heartbeats that each gateway stores, one per second; a multiple of 300")
 	fs.IntVar(&f.verifiers, "verifiers", 4, "verifiers, 3 to 7")
-	fs.IntVar(&f.processes, "processes", -1, "providers that run as processes of their own; -1 is as many as fit")
-	fs.BoolVar(&f.proofs, "proofs", false, "make the test keys of the proofs if they are missing, which takes minutes")
+	fs.IntVar(&f.processes, "processes", -1, "gateways that run as separate processes; -1 is as many as fit")
+	fs.BoolVar(&f.proofs, "proofs", false, "measure proofs, generating the test keys if they are missing")
 	fs.StringVar(&f.plot, "plot", "", "write a plot to this file, as SVG")
 	cmd.AddCommand(hostCommand())
 	return cmd
 }
 
-// hostCommand is the hidden `statnet bench host`, which runs gateways FIRST to LAST,
-// exclusive, of a cluster.
+// hostCommand returns the hidden `statnet bench host`, which runs a cluster's
+// gateways from index FIRST up to but excluding LAST.
 func hostCommand() *cobra.Command {
 	dir := ""
 	cmd := &cobra.Command{
@@ -85,7 +85,8 @@ func hostCommand() *cobra.Command {
 	return cmd
 }
 
-// run measures, and shows what was measured also after an error or Ctrl-C.
+// run runs the benchmark. After an error or Ctrl-C it still prints the sizes
+// that were finished.
 func (f *flags) run(cmd *cobra.Command, globals cli.Globals) error {
 	b, err := f.bench()
 	if err != nil {
@@ -107,19 +108,19 @@ func (f *flags) run(cmd *cobra.Command, globals cli.Globals) error {
 	}
 	most := slices.Max(b.Providers)
 	if b.Own = f.processes; b.Own < 0 {
-		b.Own = r.Machine.own(most)
+		b.Own = r.Machine.maxProcesses(most)
 	}
-	if err := r.Machine.check(most, min(b.Own, most), b.Rows); err != nil {
+	if err := r.Machine.checkCapacity(most, min(b.Own, most), b.Rows); err != nil {
 		return err
 	}
 	start := time.Now()
-	var line sync.Mutex // stores are filled side by side
+	var line sync.Mutex // stores are filled concurrently
 	b.Progress = func(format string, args ...any) {
 		line.Lock()
 		defer line.Unlock()
 		globals.Progress(cmd.ErrOrStderr(), "%6.1f s  %s", time.Since(start).Seconds(), fmt.Sprintf(format, args...))
 	}
-	if r.Single, err = f.single(ctx, b); err != nil {
+	if r.Single, err = f.measureSingle(ctx, b); err != nil {
 		return err
 	}
 	var failed error
@@ -143,15 +144,16 @@ func (f *flags) run(cmd *cobra.Command, globals cli.Globals) error {
 	return nil
 }
 
-// single measures what one node does alone, with proofs if there are keys or shall be.
-func (f *flags) single(ctx context.Context, b *Bench) (Single, error) {
+// measureSingle measures the single operations, including proofs if test keys
+// are cached or --proofs is set.
+func (f *flags) measureSingle(ctx context.Context, b *Bench) (Single, error) {
 	dir, err := demo.KeyCache()
 	if err != nil {
 		return Single{}, err
 	}
 	var keys *zk.Keys
 	if _, err := os.Stat(filepath.Join(dir, "manifest.json")); err == nil || f.proofs {
-		made, err := demo.TestKeys(ctx, dir, demo.ProgressLines("making test keys for proofs, once, in "+dir, b.Progress))
+		made, err := demo.TestKeys(ctx, dir, demo.ProgressLines("one-time trusted setup of test keys in "+dir, b.Progress))
 		if err != nil {
 			return Single{}, err
 		}
@@ -159,7 +161,7 @@ func (f *flags) single(ctx context.Context, b *Bench) (Single, error) {
 			return Single{}, err
 		}
 	}
-	b.Progress("measuring encryption and decryption by themselves")
+	b.Progress("measuring encryption and decryption in isolation")
 	s, err := MeasureSingle(ctx, b.Rows, keys)
 	if keys != nil {
 		s.Keys = node.InsecureProofs

@@ -11,7 +11,7 @@ import (
 	"statnet/stat"
 )
 
-// flags is the command line as it was typed.
+// flags holds the command's flags, not yet validated.
 type flags struct {
 	providers                        string
 	runs, rows, verifiers, processes int
@@ -21,34 +21,34 @@ type flags struct {
 
 // Limits of the flags.
 const (
-	usualRows     = 302_400 // one heartbeat a second for three and a half days
-	leastProvider = 3       // an answer is about three patients at least
-	mostProviders = 1000
-	mostRuns      = fsm.MaxOpenings - 1 // of one collective key, without the first question
-	mostRows      = 30 * 24 * 3600
+	defaultRows  = 302_400 // one heartbeat a second for three and a half days
+	minProviders = 3       // the smallest cohort has three patients
+	maxProviders = 1000
+	maxRuns      = fsm.MaxOpenings - 1 // decryptions allowed under one collective key, less the warm-up query
+	maxRows      = 30 * 24 * 3600
 )
 
-// bench is what the flags ask to be measured.
+// bench validates the flags and returns the benchmark that they describe.
 func (f *flags) bench() (*Bench, error) {
 	b := &Bench{Runs: f.runs, Rows: f.rows, Verifiers: f.verifiers}
 	for _, text := range strings.Split(f.providers, ",") {
 		n, err := strconv.Atoi(strings.TrimSpace(text))
-		if err != nil || n < leastProvider || n > mostProviders {
-			return nil, usage("--providers %s: must be numbers from %d to %d, e.g. 10,30,100", f.providers, leastProvider, mostProviders)
+		if err != nil || n < minProviders || n > maxProviders {
+			return nil, usage("--providers %s: must be numbers from %d to %d, e.g. 10,30,100", f.providers, minProviders, maxProviders)
 		}
 		b.Providers = append(b.Providers, n)
 	}
-	if f.runs < 1 || f.runs > mostRuns {
-		return nil, usage("--runs %d: must lie between 1 and %d, e.g. 20", f.runs, mostRuns)
+	if f.runs < 1 || f.runs > maxRuns {
+		return nil, usage("--runs %d: must lie between 1 and %d, e.g. 20", f.runs, maxRuns)
 	}
-	if f.rows < stat.EpochSeconds || f.rows > mostRows || f.rows%stat.EpochSeconds != 0 {
-		return nil, usage("--rows %d: must be a multiple of %d up to %d, e.g. %d", f.rows, stat.EpochSeconds, mostRows, usualRows)
+	if f.rows < stat.EpochSeconds || f.rows > maxRows || f.rows%stat.EpochSeconds != 0 {
+		return nil, usage("--rows %d: must be a multiple of %d up to %d, e.g. %d", f.rows, stat.EpochSeconds, maxRows, defaultRows)
 	}
 	if f.verifiers < 3 || f.verifiers > 7 {
 		return nil, usage("--verifiers %d: must lie between 3 and 7, e.g. 4", f.verifiers)
 	}
-	if f.processes < -1 || f.processes > mostProviders {
-		return nil, usage("--processes %d: must lie between 0 and %d, or be -1 for as many as fit, e.g. 10", f.processes, mostProviders)
+	if f.processes < -1 || f.processes > maxProviders {
+		return nil, usage("--processes %d: must lie between 0 and %d, or be -1 for as many as fit, e.g. 10", f.processes, maxProviders)
 	}
 	d, err := config.ParseDuration(f.atMost)
 	if err != nil || d.Std() < time.Second {

@@ -17,12 +17,13 @@ import (
 	"statnet/roles/gateway"
 )
 
-// shared is how many gateways one process runs at most: each has about ten open files.
-const shared = 250
+// gatewaysPerProcess limits the gateways in a shared process, since each has
+// about ten open files.
+const gatewaysPerProcess = 250
 
-// Host runs gateways first to last, exclusive, of the cluster in dir in this process until
-// ctx ends. They share its memory and nothing else: each has its identity, its keys, its
-// files and its own connections. ready is called once, when all are.
+// Host runs the gateways [first, last) of the cluster in dir in this process
+// until ctx ends. They share only memory: each has its own identity, keys,
+// files and connections. Host calls ready once, when all are ready.
 func Host(ctx context.Context, dir string, first, last int, log *slog.Logger, ready func()) error {
 	cluster, err := config.ReadCluster(filepath.Join(dir, provision.ClusterFile))
 	if err != nil {
@@ -33,14 +34,14 @@ func Host(ctx context.Context, dir string, first, last int, log *slog.Logger, re
 		return err
 	}
 	if first < 0 || first >= last || last > len(cluster.Gateways) {
-		return fmt.Errorf("gateways %d to %d of %d", first, last, len(cluster.Gateways))
+		return fmt.Errorf("host gateways %d to %d: the cluster has %d", first, last, len(cluster.Gateways))
 	}
 	gateways := make([]*hosted, last-first)
 	var opening errgroup.Group
 	opening.SetLimit(runtime.NumCPU())
 	for i := range gateways {
 		opening.Go(func() (err error) {
-			gateways[i], err = open(filepath.Join(dir, cluster.Gateways[first+i].ID, provision.NodeFile), cluster, genesis, log)
+			gateways[i], err = openGateway(filepath.Join(dir, cluster.Gateways[first+i].ID, provision.NodeFile), cluster, genesis, log)
 			return err
 		})
 	}
@@ -71,16 +72,16 @@ func Host(ctx context.Context, dir string, first, last int, log *slog.Logger, re
 	return running.Wait()
 }
 
-// hosted is a gateway with what it was opened from.
+// hosted is a gateway that runs in this process, with its node.
 type hosted struct {
 	*gateway.Gateway
 	node  *node.Node
 	ready chan struct{}
 }
 
-// open opens a gateway as `statnet gateway` does. The cluster is the same for all and is
-// only read.
-func open(file string, cluster *config.Cluster, genesis []byte, log *slog.Logger) (*hosted, error) {
+// openGateway opens a gateway as `statnet gateway` does. All gateways share
+// cluster and only read it.
+func openGateway(file string, cluster *config.Cluster, genesis []byte, log *slog.Logger) (*hosted, error) {
 	cfg, err := config.ReadNode(file)
 	if err != nil {
 		return nil, err

@@ -12,22 +12,23 @@ import (
 	"statnet/internal/host"
 )
 
-// What a network takes: resident memory, and files.
+// Estimates of a cluster's resident memory and disk use.
 const (
 	mib         = 1 << 20
-	baseMemory  = 600 * mib // verifiers, servers and the one who asks
-	ownMemory   = 55 * mib  // a gateway as a process of its own
-	shareMemory = 14 * mib  // a gateway that shares one
+	baseMemory  = 600 * mib // verifiers, servers and the querier
+	ownMemory   = 55 * mib  // a gateway in a separate process
+	shareMemory = 14 * mib  // a gateway in a shared process
 	storeBytes  = 60        // on disk, for each heartbeat
 	fixedBytes  = 4 * mib   // on disk, for each gateway
-	ownPerCore  = 16        // processes of gateways on each core: more only wait for each other
+	ownPerCore  = 16        // gateway processes per core; more only contend for it
 )
 
-// machine is what this computer has to offer; 0 where the system does not tell.
+// machine describes this computer's resources. A value is 0 if the system does
+// not report it.
 type machine struct {
 	Cores  int    `json:"cores"`
-	Memory uint64 `json:"memory_bytes"` // that is free
-	Disk   uint64 `json:"disk_bytes"`   // likewise, where the clusters are written
+	Memory uint64 `json:"memory_bytes"` // available
+	Disk   uint64 `json:"disk_bytes"`   // available where the clusters are written
 	System string `json:"system"`
 }
 
@@ -40,7 +41,8 @@ func thisMachine(dir string) (machine, error) {
 	return m, err
 }
 
-// freeMemory is what Linux says can be taken without swapping, 0 elsewhere.
+// freeMemory returns MemAvailable from Linux's meminfo file, or 0 if it cannot
+// be read.
 func freeMemory(file string) uint64 {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -55,8 +57,9 @@ func freeMemory(file string) uint64 {
 	return kib << 10
 }
 
-// own is how many providers this machine can run as processes of their own.
-func (m machine) own(providers int) int {
+// maxProcesses returns how many of the gateways this machine can run as
+// separate processes.
+func (m machine) maxProcesses(providers int) int {
 	n := min(providers, ownPerCore*m.Cores)
 	for n > 0 && m.Memory > 0 && memoryOf(providers, n) > m.Memory {
 		n--
@@ -64,13 +67,15 @@ func (m machine) own(providers int) int {
 	return n
 }
 
-// memoryOf is what a network takes.
+// memoryOf estimates the memory of a cluster with own gateways in separate
+// processes.
 func memoryOf(providers, own int) uint64 {
 	return baseMemory + uint64(own)*ownMemory + uint64(providers-own)*shareMemory
 }
 
-// check says that the machine is too small before anything starts.
-func (m machine) check(providers, own, rows int) error {
+// checkCapacity returns a usage error if the cluster would not fit in memory or
+// on disk.
+func (m machine) checkCapacity(providers, own, rows int) error {
 	memory, disk := memoryOf(providers, own), uint64(providers)*uint64(storeBytes*rows+fixedBytes)
 	switch {
 	case m.Memory > 0 && memory > m.Memory:

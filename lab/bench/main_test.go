@@ -74,7 +74,7 @@ func TestBench(t *testing.T) {
 		}
 		sum += took
 	}
-	for _, phase := range bench.Gone {
+	for _, phase := range bench.LegacyPhases {
 		if took, ok := s.Median[phase]; !ok || took != 0 {
 			t.Errorf("phase %s took %v ms, known %v; want 0, for programs that read it", phase, took, ok)
 		}

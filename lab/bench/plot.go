@@ -7,10 +7,10 @@ import (
 	"statnet/internal/report/chart"
 )
 
-// plot draws how time and processor time grow with the providers, as SVG.
+// plot returns an SVG of latency and CPU time against the number of gateways.
 func (r *Report) plot() string {
-	time := chart.Curves{Plot: chart.Plot{Title: fmt.Sprintf("Average heart rate over %s heartbeats a provider", thousands(r.Rows)),
-		XLabel: "providers", YLabel: "ms, median"}}
+	time := chart.Curves{Plot: chart.Plot{Title: fmt.Sprintf("Mean heart rate over %s heartbeats per gateway", thousands(r.Rows)),
+		XLabel: "gateways", YLabel: "ms, median"}}
 	for _, phase := range append([]string{"total"}, Phases...) {
 		time.Curves = append(time.Curves, r.curve(phase, func(s Size) float64 { return s.Median[phase] }))
 	}
@@ -19,7 +19,7 @@ func (r *Report) plot() string {
 			time.Curves = append(time.Curves, chart.Curve{Name: p.What + " (published)", Quoted: true, Points: []chart.Point{{X: float64(p.Providers), Y: p.MS}}})
 		}
 	}
-	cpu := chart.Curves{Plot: chart.Plot{Title: "Processor time of one node for one question", XLabel: "providers", YLabel: "ms"}}
+	cpu := chart.Curves{Plot: chart.Plot{Title: "CPU time per node and query", XLabel: "gateways", YLabel: "ms"}}
 	for _, role := range roles {
 		cpu.Curves = append(cpu.Curves, r.curve(role.label, func(s Size) float64 { return s.Processor[role.name] }))
 	}
@@ -28,10 +28,11 @@ func (r *Report) plot() string {
 	for _, p := range r.Published {
 		notes = append(notes, "– "+p.String())
 	}
-	return chart.CurvesSheet(notes, ranged(time), ranged(cpu))
+	return chart.CurvesSheet(notes, fitAxes(time), fitAxes(cpu))
 }
 
-// curve is one figure of every size; what took no time has no place on a logarithmic axis.
+// curve returns value for every size. It skips zeros, which a logarithmic axis
+// cannot show.
 func (r *Report) curve(name string, value func(Size) float64) chart.Curve {
 	c := chart.Curve{Name: name}
 	for _, s := range r.Sizes {
@@ -42,8 +43,8 @@ func (r *Report) curve(name string, value func(Size) float64) chart.Curve {
 	return c
 }
 
-// ranged gives the plot the axes that its curves need.
-func ranged(p chart.Curves) chart.Curves {
+// fitAxes returns p with axes that cover its curves.
+func fitAxes(p chart.Curves) chart.Curves {
 	var x, y []float64
 	for _, c := range p.Curves {
 		for _, q := range c.Points {
@@ -51,7 +52,7 @@ func ranged(p chart.Curves) chart.Curves {
 		}
 	}
 	if len(y) > 0 {
-		y = append(y, 1.1*slices.Max(y)) // nothing stands on the upper edge
+		y = append(y, 1.1*slices.Max(y)) // keep the points off the upper edge
 	}
 	p.X, p.Y = chart.Around(x...), chart.Around(y...)
 	return p

@@ -11,7 +11,7 @@ import (
 // Schema names the JSON form; its fields never change meaning.
 const Schema = "statnet.bench.v1"
 
-// Report is everything that was measured.
+// Report is the benchmark's output.
 type Report struct {
 	Schema    string      `json:"schema"`
 	Version   string      `json:"version"` // of the program
@@ -25,34 +25,34 @@ type Report struct {
 	Notes     []string    `json:"notes"`     // how it was measured
 }
 
-// Size is what a question took with so many providers.
+// Size holds the measurements for one number of gateways.
 type Size struct {
 	Providers int                `json:"providers"`
-	Own       int                `json:"own_processes"` // providers that were processes of their own
+	Own       int                `json:"own_processes"` // gateways that ran as separate processes
 	Runs      int                `json:"runs"`
-	HeartRate float64            `json:"heart_rate"` // the answer, which was right every time
+	HeartRate float64            `json:"heart_rate"` // the result, which was correct in every run
 	Median    map[string]float64 `json:"median_ms"`  // by phase, and the total
 	Least     float64            `json:"least_ms"`   // total
 	Most      float64            `json:"most_ms"`    // total
-	Processor map[string]float64 `json:"cpu_ms"`     // of one node and question, by role; null where the system does not tell
+	Processor map[string]float64 `json:"cpu_ms"`     // per node and query, by role; null if the system does not report it
 	Bytes     Bytes              `json:"bytes"`
 }
 
-// Bytes are those of one question.
+// Bytes holds the data sizes of one query.
 type Bytes struct {
-	Ciphertext int `json:"ciphertext"` // of each provider
+	Ciphertext int `json:"ciphertext"` // per gateway
 	Records    int `json:"records"`    // on the ledger, of all nodes
-	Receipt    int `json:"receipt"`    // what the doctor keeps
+	Receipt    int `json:"receipt"`    // stored by the querier
 }
 
-// Published is a figure that somebody else has published.
+// Published is a figure quoted from a publication.
 type Published struct {
 	What      string  `json:"what"`
 	MS        float64 `json:"ms"`
-	Providers int     `json:"providers,omitempty"` // 0: not said
+	Providers int     `json:"providers,omitempty"` // 0 if not stated
 }
 
-// published are for comparison.
+// published holds the figures quoted for comparison.
 var published = []Published{
 	{What: "encryption on a Raspberry Pi", MS: 95},
 	{What: "decryption", MS: 0.57},
@@ -60,22 +60,23 @@ var published = []Published{
 	{What: "Drynx", MS: 9700, Providers: 600},
 }
 
-// notes say how the figures came about.
+// notes returns the description of the method that is printed below the table.
 func notes(r *Report) []string {
 	out := []string{
-		"Medians of each phase and of the total by themselves, so the phases do not add up to it exactly. All nodes share this one machine.",
-		"register: until a quorum has signed the question; answers: until it has signed the TALLY; shares: until it has signed the END; decrypt: receipt checked, shares fetched, sum opened.",
-		"A phase ends when the doctor's copy of the ledger shows it: shares take 0 ms if TALLY and END come under the same signatures.",
-		"CPU: what one node of that role used in the time of one question, with all that it does in the background.",
-		"Encryption and decryption: one provider's sums, on one core of this machine, while nothing else runs.",
+		"Each phase and the total are separate medians, so the phases do not add up exactly. All nodes share this one machine.",
+		"register: until a quorum has signed the query; answers: until it has signed the TALLY; shares: until it has signed the END; decrypt: receipt verified, shares fetched, aggregate decrypted.",
+		"A phase ends when the querier's copy of the ledger shows it: shares take 0 ms if TALLY and END come under the same signatures.",
+		"CPU: time used by one node of that role during one query, including its background work.",
+		"Encryption and decryption: one gateway's sums, on one core of this machine, while nothing else runs.",
 	}
 	if r.Single.Prove > 0 {
-		return append(out, "Questions are asked without proofs. Proof and verification: one provider's answer by itself, all cores, "+r.Single.Keys+".")
+		return append(out, "Queries run without proofs. Proof and verification: one gateway's answer in isolation, all cores, "+r.Single.Keys+".")
 	}
-	return append(out, "Questions are asked without proofs, and no proof was measured: --proofs makes the keys for that, which takes minutes.")
+	return append(out, "Queries run without proofs, and no proof was measured: --proofs generates the test keys for that.")
 }
 
-// rows are the report as a table: a column for each size.
+// rows returns the report as a table with a column for each size. The labels
+// are also the cells of the CSV output.
 func (r *Report) rows() cli.Rows {
 	out := cli.Rows{Head: []string{"providers"}}
 	for _, s := range r.Sizes {
@@ -125,7 +126,7 @@ func (r *Report) rows() cli.Rows {
 // quoted marks what others have measured.
 const quoted = "Quoted from publications, on other machines, not measured here"
 
-// String is a line of text.
+// String returns the figure as one line of text.
 func (p Published) String() string {
 	text := p.What
 	if p.Providers > 0 {
@@ -140,7 +141,7 @@ func (p Published) String() string {
 	return fmt.Sprintf("%s: %.1f s", text, p.MS/1000)
 }
 
-// roles in the order of a table.
+// roles lists the roles in table order.
 var roles = []struct{ name, label string }{
 	{config.RoleGateway, "provider"}, {config.RoleServer, "server"}, {config.RoleVerifier, "verifier"}, {config.RoleQuerier, "doctor's machine"},
 }

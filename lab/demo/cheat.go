@@ -15,39 +15,40 @@ import (
 	"statnet/lab/fleet"
 )
 
-// tolerant is how many verifiers it takes so that one of them may be bad: with
-// three, one can stop everything.
-const tolerant = 4
+// bftVerifiers is the smallest number of verifiers that tolerates one Byzantine
+// verifier. With three, one can halt the ledger.
+const bftVerifiers = 4
 
-// trial is a demonstration with one cheater.
+// trial is the attack selected by --cheat.
 type trial struct {
 	cheat.Cheat
-	partner *cheat.Cheat // that it takes to be seen
+	partner *cheat.Cheat // a second cheater needed to make the attack observable; may be nil
 }
 
-// cheater reads --cheat for a plan and fits the plan to it.
-func cheater(text string, plan *Plan, proofs bool) (*trial, error) {
+// parseTrial parses --cheat and adds verifiers to plan if a verifier is to
+// cheat. It returns nil if text is empty.
+func parseTrial(text string, plan *Plan, proofs bool) (*trial, error) {
 	if text == "" {
 		return nil, nil
 	}
 	if !proofs {
 		return nil, usage("--cheat %s: needs proofs, not --proofs=false", text)
 	}
-	c, err := cheat.Parse(text, plan.nodes(tolerant))
+	c, err := cheat.Parse(text, plan.nodeIDs(bftVerifiers))
 	if err != nil {
 		return nil, usage("--cheat %s: %v", text, err)
 	}
 	if len(plan.Spec.PatientsOf) > 0 && (c.Kind.Name == "patient" || c.Kind.Name == "omit") {
-		return nil, usage("--cheat %s: takes a gateway with two patients, which recordings do not give it", text)
+		return nil, usage("--cheat %s: needs a gateway with two patients, so it cannot be combined with --record or --rr", text)
 	}
 	t := &trial{Cheat: c}
 	if c.Kind.Role == config.RoleVerifier {
-		plan.Spec.Verifiers = tolerant
-	} else if !slices.Contains(plan.nodes(plan.Spec.Verifiers), c.Node) {
-		return nil, usage("--cheat %s: this demonstration has no %s", text, c.Node)
+		plan.Spec.Verifiers = bftVerifiers
+	} else if !slices.Contains(plan.nodeIDs(plan.Spec.Verifiers), c.Node) {
+		return nil, usage("--cheat %s: the demo cluster has no node %s", text, c.Node)
 	}
 	if c.Kind.Partner != "" {
-		p, err := cheat.Parse(c.Kind.Partner, plan.nodes(tolerant))
+		p, err := cheat.Parse(c.Kind.Partner, plan.nodeIDs(bftVerifiers))
 		if err != nil {
 			return nil, usage("--cheat %s: %v", text, err)
 		}
@@ -56,8 +57,9 @@ func cheater(text string, plan *Plan, proofs bool) (*trial, error) {
 	return t, nil
 }
 
-// nodes lists the nodes of a plan with so many verifiers.
-func (p *Plan) nodes(verifiers int) (out []string) {
+// nodeIDs returns the IDs of the plan's gateways and servers, and of the given
+// number of verifiers.
+func (p *Plan) nodeIDs(verifiers int) (out []string) {
 	gateways := p.Spec.Gateways
 	if n := len(p.Spec.PatientsOf); n > 0 {
 		gateways = n
@@ -73,17 +75,17 @@ func (p *Plan) nodes(verifiers int) (out []string) {
 	return out
 }
 
-// all are the cheater and its partner.
-func (t *trial) all() []cheat.Cheat {
+// cheaters returns the cheater and its partner, if it has one.
+func (t *trial) cheaters() []cheat.Cheat {
 	if t.partner == nil {
 		return []cheat.Cheat{t.Cheat}
 	}
 	return []cheat.Cheat{t.Cheat, *t.partner}
 }
 
-// launch starts a cheater as what it is, everybody else as they are.
+// launch starts the named node, under `statnet cheat` if it is a cheater.
 func (t *trial) launch(name string, cmd *exec.Cmd) error {
-	for _, c := range t.all() {
+	for _, c := range t.cheaters() {
 		if c.Node == name { // binary, role, --config, FILE
 			cmd.Args = append([]string{cmd.Args[0], "cheat", c.String()}, cmd.Args[2:]...)
 		}
@@ -91,44 +93,45 @@ func (t *trial) launch(name string, cmd *exec.Cmd) error {
 	return cmd.Start()
 }
 
-// askCheated asks while somebody cheats, and says who was caught, by which
-// check, and what the doctor sees.
-func (d *Demo) askCheated(ctx context.Context, f *fleet.Fleet, written *provision.Written) (cli.Code, error) {
+// runTrial runs the query under attack and reports which node was caught, by
+// which check, and whether the result is correct.
+func (d *Demo) runTrial(ctx context.Context, f *fleet.Fleet, written *provision.Written) (cli.Code, error) {
 	if d.Trial.Kind.Earlier {
-		d.Progress("an earlier question, honestly answered")
+		d.Progress("running an earlier query, which all nodes answer honestly")
 		quiet := *d
 		quiet.Err = io.Discard
-		if _, err := quiet.query(ctx, written, io.Discard, "--stat", "mean"); err != nil {
+		if _, err := quiet.runQuery(ctx, written, io.Discard, "--stat", "mean"); err != nil {
 			return cli.Unexpected, err
 		}
 	}
-	a, code, err := d.askCopied(ctx, written)
+	a, code, err := d.queryWithCopy(ctx, written)
 	if err != nil {
 		return code, err
 	}
 	l, err := readLedger(ctx, written, d.Trial)
 	if err != nil {
-		return cli.Unexpected, d.Trial.unread("the ledger", err)
+		return cli.Unexpected, d.Trial.readError("the ledger", err)
 	}
-	tries := tries(f, d.Trial.all())
+	tries := loggedAttempts(f, d.Trial.cheaters())
 	f.Stop() // the gateways' stores are read next
-	right := compared{says: "no number was shown"}
+	right := comparison{summary: "no result was shown"}
 	if a != nil {
-		if right, err = compare(written, l, a); err != nil {
-			return cli.Unexpected, d.Trial.unread("the files of the gateways", err)
+		if right, err = compareWithStores(written, l, a); err != nil {
+			return cli.Unexpected, d.Trial.readError("the gateways' stores", err)
 		}
 	}
-	d.report(tries, l, code, right)
-	return code, d.Trial.judge(l, code, right)
+	d.printTrial(tries, l, code, right)
+	return code, d.Trial.checkOutcome(l, code, right)
 }
 
-// report is what became of the cheat.
-func (d *Demo) report(tries []string, l *findings, code cli.Code, right compared) {
+// printTrial prints the attempts, the ledger's findings and the outcome of the
+// query.
+func (d *Demo) printTrial(tries []string, l *findings, code cli.Code, right comparison) {
 	line := func(what, format string, args ...any) {
 		fmt.Fprintf(d.Err, "%-9s %s\n", what, fmt.Sprintf(format, args...))
 	}
 	fmt.Fprintln(d.Err)
-	for _, c := range d.Trial.all() {
+	for _, c := range d.Trial.cheaters() {
 		line("cheater", "%s (%s): %s", c.Node, c.Kind.Name, c.Kind.Attempt)
 	}
 	for _, t := range tries {
@@ -141,26 +144,27 @@ func (d *Demo) report(tries []string, l *findings, code cli.Code, right compared
 		line("ledger", "nothing: every attempt was refused before it got there")
 	}
 	line("by design", "%s", d.Trial.Kind.Noticed)
-	line("doctor", "%s", d.Trial.Kind.Doctor)
+	line("querier", "%s", d.Trial.Kind.Doctor)
 	line("exit code", "%d: %s", code, code)
-	line("answer", "%s", right.says)
+	line("result", "%s", right.summary)
 }
 
-func (t *trial) unread(what string, err error) error {
+func (t *trial) readError(what string, err error) error {
 	return &cli.Error{Code: cli.Unexpected, What: fmt.Sprintf("demo --cheat %s: read %s", t.Cheat, what), Cause: err.Error(),
-		Next: "the same with --keep DIR, then read DIR/logs", Err: err}
+		Next: "run it again with --keep DIR, then read DIR/logs", Err: err}
 }
 
-// judge is an error unless the cheat ended as it must.
-func (t *trial) judge(l *findings, code cli.Code, right compared) error {
+// checkOutcome returns an error unless every cheater was caught, no wrong
+// result was shown, and the query ended with the expected exit code.
+func (t *trial) checkOutcome(l *findings, code cli.Code, right comparison) error {
 	var wrong []string
-	if code != t.Kind.Code && (code != cli.Partial || !l.lostAll(t.Cheat)) {
-		wrong = append(wrong, fmt.Sprintf("the question ended with exit code %d, not %d", code, t.Kind.Code))
+	if code != t.Kind.Code && (code != cli.Partial || !l.lostWholeWindow(t.Cheat)) {
+		wrong = append(wrong, fmt.Sprintf("the query ended with exit code %d, want %d", code, t.Kind.Code))
 	}
 	if right.wrong {
-		wrong = append(wrong, "the doctor was shown a wrong answer")
+		wrong = append(wrong, "the querier was shown a wrong result")
 	}
-	for _, c := range t.all() {
+	for _, c := range t.cheaters() {
 		if !l.caught(c) {
 			wrong = append(wrong, c.Node+" was not caught")
 		}
@@ -169,5 +173,5 @@ func (t *trial) judge(l *findings, code cli.Code, right compared) error {
 		return nil
 	}
 	return &cli.Error{Code: cli.Unexpected, What: fmt.Sprintf("demo --cheat %s: %s", t.Cheat, strings.Join(wrong, ", ")),
-		Cause: "a check does not do what docs/cheats.md says, or the machine was too slow", Next: "the same with --keep DIR, then read DIR/logs"}
+		Cause: "a check does not do what docs/cheats.md says, or the machine was too slow", Next: "run it again with --keep DIR, then read DIR/logs"}
 }

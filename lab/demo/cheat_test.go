@@ -32,13 +32,13 @@ func TestCheaterFitsThePlan(t *testing.T) {
 		{text: "gw-4=value", fail: "WHO one of"},
 		{text: "gw-3=value", change: recordings, fail: "WHO one of"},
 		{text: "gw-1=value", change: recordings, verifiers: 3, all: "gw-1=value"},
-		{text: "gw-1=omit", change: recordings, fail: "takes a gateway with two patients"},
+		{text: "gw-1=omit", change: recordings, fail: "needs a gateway with two patients"},
 	} {
 		plan := Synthetic(time.Hour, false, time.Unix(1_795_000_200, 0))
 		if tt.change != nil {
 			tt.change(&plan)
 		}
-		got, err := cheater(tt.text, &plan, !tt.noProofs)
+		got, err := parseTrial(tt.text, &plan, !tt.noProofs)
 		if tt.fail != "" {
 			if cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), tt.fail) {
 				t.Errorf("%s: %v, want exit code 2 and %q", tt.text, err, tt.fail)
@@ -47,7 +47,7 @@ func TestCheaterFitsThePlan(t *testing.T) {
 		}
 		var all []string
 		if got != nil {
-			for _, c := range got.all() {
+			for _, c := range got.cheaters() {
 				all = append(all, c.String())
 			}
 		}
@@ -64,7 +64,7 @@ func TestCheatMustEndAsDocumented(t *testing.T) {
 	closed := &fsm.Query{Phase: fsm.Closed}
 	refused := func(silent ...string) findings { // gw-1 has nothing left to answer with
 		gw := map[string]bool{"gateway/gw-1": true}
-		return findings{blamed: gw, rejected: gw, question: &fsm.Query{Asked: append([]string{"gateway/gw-1"}, silent...),
+		return findings{blamed: gw, rejected: gw, query: &fsm.Query{Asked: append([]string{"gateway/gw-1"}, silent...),
 			Answers: map[string]*fsm.Answer{"gateway/gw-1": {Decision: fsm.Rejected, Reason: record.ExcludedDeclined + record.Code(record.DeclinedNoData)}}}}
 	}
 	for _, tt := range []struct {
@@ -77,18 +77,18 @@ func TestCheatMustEndAsDocumented(t *testing.T) {
 	}{
 		{"caught", kind("gw-1=value"), findings{blamed: map[string]bool{"gateway/gw-1": true}}, cli.Partial, false, ""},
 		{"another one is blamed", kind("gw-1=value"), findings{blamed: map[string]bool{"gateway/gw-2": true}}, cli.Partial, false, "gw-1 was not caught"},
-		{"another exit code", kind("gw-1=value"), findings{blamed: map[string]bool{"gateway/gw-1": true}}, cli.OK, false, "exit code 0, not 3"},
-		{"a wrong answer", kind("gw-1=value"), findings{blamed: map[string]bool{"gateway/gw-1": true}}, cli.Partial, true, "shown a wrong answer"},
+		{"another exit code", kind("gw-1=value"), findings{blamed: map[string]bool{"gateway/gw-1": true}}, cli.OK, false, "exit code 0, want 3"},
+		{"a wrong answer", kind("gw-1=value"), findings{blamed: map[string]bool{"gateway/gw-1": true}}, cli.Partial, true, "shown a wrong result"},
 		{"the refused epoch was the whole window", kind("gw-1=range"), refused(), cli.Partial, false, ""},
-		{"and another gateway is missing, too", kind("gw-1=range"), refused("gateway/gw-2"), cli.Partial, false, "exit code 3, not 0"},
+		{"and another gateway is missing, too", kind("gw-1=range"), refused("gateway/gw-2"), cli.Partial, false, "exit code 3, want 0"},
 		{"left out in sight", kind("gw-1=omit"), findings{omitted: map[string]int{"gateway/gw-1": 1}}, cli.OK, false, ""},
 		{"left out and nobody sees it", kind("gw-1=omit"), findings{blamed: map[string]bool{"gateway/gw-1": true}}, cli.OK, false, "was not caught"},
-		{"a key was given up", kind("s2=rogue"), findings{abandoned: true}, kind("s2=rogue").Kind.Code, false, ""},
-		{"for another cheat that says nothing", kind("s1=drop"), findings{abandoned: true}, cli.VerificationFailed, false, "was not caught"},
+		{"a key was given up", kind("s2=rogue"), findings{keygenAborted: true}, kind("s2=rogue").Kind.Code, false, ""},
+		{"for another cheat that says nothing", kind("s1=drop"), findings{keygenAborted: true}, cli.VerificationFailed, false, "was not caught"},
 		{"the question never reached the ledger", kind("s1=early"), findings{}, kind("s1=early").Kind.Code, false, "was not caught"},
-		{"refused early, but nothing was summed", kind("s1=early"), findings{question: closed}, kind("s1=early").Kind.Code, false, "was not caught"},
+		{"refused early, but nothing was summed", kind("s1=early"), findings{query: closed}, kind("s1=early").Kind.Code, false, "was not caught"},
 	} {
-		err := tt.trial.judge(&tt.found, tt.code, compared{wrong: tt.wrong})
+		err := tt.trial.checkOutcome(&tt.found, tt.code, comparison{wrong: tt.wrong})
 		if (err != nil) != (tt.fail != "") || err != nil && !strings.Contains(err.Error(), tt.fail) {
 			t.Errorf("%s: %v, want %q", tt.name, err, tt.fail)
 		}
@@ -106,18 +106,18 @@ func TestAnswerBesideTheStores(t *testing.T) {
 	if err := json.Unmarshal(text, &a); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := beside(want, a, 1, 1); err != nil || !strings.Contains(got.says, "files of 1 gateway give for 1 patient,") {
+	if got, err := compareFields(want, a, 1, 1); err != nil || !strings.Contains(got.summary, "stores of 1 gateway give the same for 1 patient,") {
 		t.Errorf("a single patient: %+v, %v", got, err)
 	}
-	if got, err := beside(want, a, 4, 2); err != nil || got.wrong || !strings.Contains(got.says, "files of 2 gateways give for 4 patients") {
+	if got, err := compareFields(want, a, 4, 2); err != nil || got.wrong || !strings.Contains(got.summary, "stores of 2 gateways give the same for 4 patients") {
 		t.Errorf("the same: %+v, %v", got, err)
 	}
 	a["unit"] = json.RawMessage(`"s"`)
-	if got, err := beside(want, a, 4, 2); err != nil || !got.wrong || !strings.Contains(got.says, `WRONG: unit is "s", the stores of the gateways give "ms"`) {
+	if got, err := compareFields(want, a, 4, 2); err != nil || !got.wrong || !strings.Contains(got.summary, `WRONG: unit is "s", the stores of the gateways give "ms"`) {
 		t.Errorf("another unit: %+v, %v", got, err)
 	}
 	delete(a, "unit")
-	if got, err := beside(want, a, 4, 2); err != nil || !got.wrong {
+	if got, err := compareFields(want, a, 4, 2); err != nil || !got.wrong {
 		t.Errorf("without unit: %+v, %v", got, err)
 	}
 }

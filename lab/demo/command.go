@@ -20,31 +20,32 @@ import (
 	"statnet/lab/radio/patch"
 )
 
-// Command is `statnet demo`.
+// Command returns `statnet demo`.
 func Command() *cobra.Command {
 	f := &flags{}
 	cmd := &cobra.Command{
 		Use:   "demo",
 		Short: "Start a local cluster with synthetic patients and run a query",
-		Long: `Shows the whole system on this machine with no set-up: 9 patches, 3 gateways, 3 servers, 3 verifiers and 1 querier,
-each a process of its own, with real TLS on loopback, a real ledger, real encryption and real proofs. Then one question
-is asked, and everything is taken down again. Before that a second doctor, who may ask about groups only, asks two questions
-to learn about one patient by subtraction, and does not.
+		Long: `Runs the whole system on this machine without any configuration: 9 synthetic ECG patches, 3 gateways, 3 servers,
+3 verifiers and a querier. Each node is a separate process, and TLS (on loopback), the ledger, the encryption and the
+proofs are real. The demo runs one query. A second querier, who may query only cohorts, then attempts a differencing
+attack on one patient, which disclosure control prevents. Finally the cluster is stopped and removed.
 
---radio gives each gateway three simulated Bluetooth patches in air of its own and hears them through the real Bluetooth
-stack, go-ble, in its radio child; no hardware and no privileges are needed, only Linux 5.14. It takes real time: questions
-are about whole 5-minute epochs, and three minutes pass until an epoch may be asked about, so 4 to 9 minutes in all. The
-answer is then compared with what the simulated hearts did.
+--radio gives each gateway three simulated Bluetooth patches, which its radio process receives through the real Bluetooth
+stack (go-ble). It needs Linux 5.14, but no hardware and no privileges. It runs in real time and takes 4 to 9 minutes,
+because queries cover whole 5-minute epochs and an epoch can be queried three minutes after it ends. The result is then
+compared with the simulated RR intervals.
 
---cheat WHO=HOW lets one node cheat, with all that it has: its keys, its part in the protocol, this program's own prover. It
-shows what was tried, who noticed, by which check and in which record, and whether the doctor's answer is right:
+--cheat WHO=HOW makes one node Byzantine: it attacks with its own keys, its role in the protocol and this program's prover.
+The demo shows the attempt, the check and the ledger record that caught it, and whether the result is correct:
   gw-1, gw-2, gw-3   ` + strings.Join(cheat.Names("gateway"), " ") + `
   s1, s2, s3         ` + strings.Join(cheat.Names("server"), " ") + `
-  v1, v2, v3, v4     ` + strings.Join(cheat.Names("verifier"), " ") + ` (with four verifiers, of which one may be bad)
-The exit code is that of the question, or 1 if the cheat was not caught as docs/cheats.md says.
+  v1, v2, v3, v4     ` + strings.Join(cheat.Names("verifier"), " ") + ` (with four verifiers, which tolerate one Byzantine verifier)
+The exit code is that of the query, or 1 if the cheat was not caught as docs/cheats.md says.
 
-The keys of the proofs are test keys (PROOFS: INSECURE TEST KEYS): this machine makes them once, which takes some
-seconds, and keeps them in the user's cache folder (statnet/proofs) or in $STATNET_ZK_CACHE. --proofs=false does without.`,
+The proving and verifying keys come from a single-party trusted setup (PROOFS: INSECURE TEST KEYS). They are generated once,
+in a few seconds, and cached in statnet/proofs under the user's cache folder or in $STATNET_ZK_CACHE. --proofs=false
+runs without proofs.`,
 		Example: `  statnet demo
   statnet demo --stat mean --signal hr --output json
   statnet demo --radio --stat mean
@@ -64,51 +65,52 @@ seconds, and keeps them in the user's cache folder (statnet/proofs) or in $STATN
 			for _, warning := range f.warnings {
 				fmt.Fprintln(cmd.ErrOrStderr(), "warning:", cli.Printable(warning))
 			}
-			trial, err := cheater(f.cheat, &plan, f.proofs)
+			trial, err := parseTrial(f.cheat, &plan, f.proofs)
 			if err != nil {
 				return err
 			}
-			query, err := f.query(cmd.Flags(), globals)
+			query, err := f.queryArgs(cmd.Flags(), globals)
 			if err != nil {
 				return err
 			}
-			plain := radio == nil && trial == nil && plan.Spec.PatientsOf == nil && f.ptnt == "" && !f.dashboard && !globals.Quiet
-			if err := show(cmd, globals, &Demo{Plan: plan, Now: time.Now, Temporary: f.keep == "", Radio: radio, Patient: f.ptnt, Proofs: f.proofs, Query: query, Trial: trial, Second: plain, Dashboard: f.dashboard}, f.keep); err != nil {
+			plain := radio == nil && trial == nil && plan.Spec.PatientsOf == nil && f.patient == "" && !f.dashboard && !globals.Quiet
+			if err := runInTerminal(cmd, globals, &Demo{Plan: plan, Now: time.Now, Temporary: f.keep == "", Radio: radio, Patient: f.patient, Proofs: f.proofs, Query: query, Trial: trial, Differencing: plain, Dashboard: f.dashboard}, f.keep); err != nil {
 				return err
 			}
 			if f.report != "" && !globals.Quiet {
-				fmt.Fprintf(cmd.ErrOrStderr(), "open %s to read the answer; statnet demo --dashboard lets you ask more\n", f.report)
+				fmt.Fprintf(cmd.ErrOrStderr(), "open %s to read the result; statnet demo --dashboard lets you run more queries\n", f.report)
 			}
 			return nil
 		},
 	}
 	fs := cmd.Flags()
 	fs.StringArrayVar(&f.records, "record", nil, "replay this WFDB record (without extension), or an ECG in a text file, as one patient; may be repeated")
-	fs.IntVar(&f.read.Signal, "record-signal", 0, "which signal of the records")
+	fs.IntVar(&f.read.Signal, "record-signal", 0, "index of the signal to read from each record")
 	recording.AddFlags(fs, &f.read.Options)
 	fs.IntVar(&f.rateHz, "rate", 0, recording.RateUsage)
 	fs.StringArrayVar(&f.rr, "rr", nil, "replay this list of RR intervals as one patient; may be repeated, one file goes to three gateways")
 	fs.StringVar(&f.history, "history", shortHistory, "length of the synthetic history and of the query's window, in whole 5-minute epochs; 1h if --proofs=false and not given")
-	fs.BoolVar(&f.radio, "radio", false, "Bluetooth patches in simulated air instead, through the real Bluetooth stack; takes 4 to 9 minutes")
-	fs.StringVar(&f.kind, "radio-kind", string(patch.Statnet), "what the patches of --radio are: "+radio.Kinds())
-	fs.StringVar(&f.listen, "listen", "1m", "how long the patches of --radio are received at least; to the end of that 5-minute epoch")
+	fs.BoolVar(&f.radio, "radio", false, "receive simulated Bluetooth patches through the real Bluetooth stack; takes 4 to 9 minutes")
+	fs.StringVar(&f.kind, "radio-kind", string(patch.Statnet), "kind of patch that --radio simulates: "+radio.Kinds())
+	fs.StringVar(&f.listen, "listen", "1m", "minimum recording time with --radio; extended to the end of a 5-minute epoch")
 	fs.StringVar(&f.cheat, "cheat", "", "let one node cheat: WHO=HOW, e.g. gw-1=value")
-	fs.BoolVar(&f.proofs, "proofs", true, "prove and check everything, with test keys")
+	fs.BoolVar(&f.proofs, "proofs", true, "generate and verify zero-knowledge proofs, with test keys")
 	fs.StringVar(&f.stat, "stat", "variance", "statistic, as in statnet query")
 	fs.StringVar(&f.sig, "signal", "rr", "rr or hr, as in statnet query")
 	fs.StringVar(&f.quantile, "quantile", "", "for --stat quantile, e.g. 0.9")
 	fs.StringVar(&f.bins, "bins", "", "for --stat histogram")
 	fs.BoolVar(&f.ecg, "ecg", false, "for --stat course: with strips of each patient's ECG")
-	fs.StringVar(&f.ptnt, "patient", "", "one patient, e.g. p-0001, instead of all")
+	fs.StringVar(&f.patient, "patient", "", "query one patient, e.g. p-0001, instead of all")
 	fs.StringVar(&f.keep, "keep", "", "keep the cluster's files in this directory, which must be absent or empty")
 	fs.StringVar(&f.receipt, "receipt", "", "write the receipt to this file")
-	fs.StringVar(&f.report, "report", "", "write the answer to this file, too, as in statnet query: .html, .csv or .json")
-	fs.BoolVar(&f.dashboard, "dashboard", false, "then keep the network up and open statnet dashboard, on synthetic patients of whom four need attention")
+	fs.StringVar(&f.report, "report", "", "also write the result to this file, as in statnet query: .html, .csv or .json")
+	fs.BoolVar(&f.dashboard, "dashboard", false, "keep the cluster running and open statnet dashboard; four synthetic patients have findings")
 	return cmd
 }
 
-// show runs the demonstration with the user's terminal around it.
-func show(cmd *cobra.Command, globals cli.Globals, d *Demo, keep string) error {
+// runInTerminal runs d with the command's output streams and signal handling.
+// The cluster is written to keep, or to a temporary directory if keep is empty.
+func runInTerminal(cmd *cobra.Command, globals cli.Globals, d *Demo, keep string) error {
 	binary, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("find this program: %w", err)
@@ -154,8 +156,8 @@ func show(cmd *cobra.Command, globals cli.Globals, d *Demo, keep string) error {
 	case keep != "":
 		d.Progress("kept in %s; start a node again with: statnet verifier --config %s", dir, filepath.Join(dir, "v1", "node.yaml"))
 	}
-	if code != cli.OK { // the query has said why, in its own three lines
-		return &cli.Error{Code: code, What: "the demo's question", Told: true}
+	if code != cli.OK { // the query has already printed its error
+		return &cli.Error{Code: code, What: "the demo's query", Told: true}
 	}
 	return nil
 }

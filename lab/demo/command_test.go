@@ -45,8 +45,8 @@ func TestDemo(t *testing.T) {
 	if !strings.HasPrefix(out, "query --config "+filepath.Join(dir, "dr-a", "node.yaml")) || !strings.Contains(out, "--stat mean") || !strings.Contains(out, "--patient p-0002") {
 		t.Errorf("asked %q", out)
 	}
-	for _, want := range []string{"cluster written: 9 synthetic patches on 3 gateways", "verifiers, with a co-signed ledger: 3 ready", "servers, with a collective key: 3 ready",
-		"gateways, with their patients' heartbeats: 3 ready", "dr-a asks", "kept in " + dir} {
+	for _, want := range []string{"cluster written: 9 synthetic patches on 3 gateways", "verifiers, with a cosigned ledger: 3 ready", "servers, with a threshold encryption key: 3 ready",
+		"gateways, with their patients' heartbeats: 3 ready", "dr-a sends a query", "kept in " + dir} {
 		if !strings.Contains(errs, want) {
 			t.Errorf("does not say %q:\n%s", want, errs)
 		}
@@ -130,10 +130,10 @@ func written(t *testing.T, as string) (*Demo, *provision.Written) {
 func TestNowhereToWrite(t *testing.T) {
 	d, w := written(t, "0")
 	t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "absent"))
-	if _, code, err := d.askCopied(t.Context(), w); code != cli.Unexpected || !errors.Is(err, os.ErrNotExist) {
+	if _, code, err := d.queryWithCopy(t.Context(), w); code != cli.Unexpected || !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("askCopied = %d, %v", code, err)
 	}
-	if code, err := d.rehearse(t.Context(), d.Plan.Spec); code != cli.Unexpected || !errors.Is(err, os.ErrNotExist) {
+	if code, err := d.dryRun(t.Context(), d.Plan.Spec); code != cli.Unexpected || !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("rehearse = %d, %v", code, err)
 	}
 	if _, _, err := demo(t.Context(), t, "0"); !errors.Is(err, os.ErrNotExist) {
@@ -152,7 +152,7 @@ func TestCheatNeedsItsLedger(t *testing.T) {
 	}{{"gw-1=value", 1}, {"gw-1=replay", 2}, {"s1=drop", 1}} {
 		d, w := written(t, "0")
 		d.Trial = &trial{Cheat: cheatOf(t, tt.cheat)}
-		if l, err := readLedger(over, w, d.Trial); err != nil || l.question != nil || len(l.lines) > 0 {
+		if l, err := readLedger(over, w, d.Trial); err != nil || l.query != nil || len(l.lines) > 0 {
 			t.Errorf("%s: a ledger with its first record alone: %+v, %v", tt.cheat, l, err)
 		}
 		var says []string
@@ -160,7 +160,7 @@ func TestCheatNeedsItsLedger(t *testing.T) {
 		if err := os.Remove(filepath.Join(w.Dir, "dr-a", "record.key")); err != nil {
 			t.Fatal(err)
 		}
-		code, err := d.askCheated(t.Context(), &fleet.Fleet{LogDir: t.TempDir()}, w)
+		code, err := d.runTrial(t.Context(), &fleet.Fleet{LogDir: t.TempDir()}, w)
 		if code != cli.Unexpected || err == nil || !strings.Contains(err.Error(), "demo --cheat "+tt.cheat+": read the ledger") {
 			t.Errorf("%s: %d, %v; want that the ledger was not read", tt.cheat, code, err)
 		}
@@ -169,7 +169,7 @@ func TestCheatNeedsItsLedger(t *testing.T) {
 			t.Errorf("%s: %q, the doctor sees %q and %q; want one question of %d", tt.cheat, says, out, errs, tt.asked)
 		}
 		d.Binary = "absent"
-		if code, err := d.askCheated(t.Context(), &fleet.Fleet{}, w); code != cli.Unexpected || err == nil || !strings.Contains(err.Error(), "run the query") {
+		if code, err := d.runTrial(t.Context(), &fleet.Fleet{}, w); code != cli.Unexpected || err == nil || !strings.Contains(err.Error(), "run the query") {
 			t.Errorf("%s without a program: %d, %v", tt.cheat, code, err)
 		}
 	}

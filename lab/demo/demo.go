@@ -1,13 +1,13 @@
-// Package demo shows the whole system on one machine: it writes a cluster,
-// starts every node as a process of its own, asks one question, and takes
-// everything down again.
+// Package demo runs the whole system on one machine. It provisions a cluster,
+// starts every node as a separate process, runs one query and stops the
+// cluster.
 //
 //	plan ─▶ provision ─▶ verifiers, servers, gateways ─▶ statnet query ─▶ result
 //	                     (this binary, real TLS on loopback, real files)
 //
-// The nodes, the keys, the ledger, the encryption and the proofs are the real
-// ones; only the patients are not, and the keys of the proofs were made by this
-// machine alone (PROOFS: INSECURE TEST KEYS).
+// The nodes, the ledger, the encryption and the proofs are those of a
+// deployment. The patients are synthetic, and the proving and verifying keys
+// come from a single-party trusted setup (PROOFS: INSECURE TEST KEYS).
 package demo
 
 import (
@@ -28,15 +28,15 @@ import (
 	"statnet/lab/fleet"
 )
 
-// startTimeout bounds the start of the whole network: importing recordings is
-// the long part.
+// startTimeout bounds the start of the cluster, most of which is spent
+// importing recordings.
 const startTimeout = 3 * time.Minute
 
-// proofTime is allowed for each commitment: eight times what an epoch's proof
-// takes of one core.
+// proofTime extends startTimeout for each commitment. It is eight times the CPU
+// time of an epoch proof.
 const proofTime = 5 * time.Second
 
-// Demo is one demonstration.
+// Demo configures one run of the demo.
 type Demo struct {
 	Binary   string // this program
 	Dir      string // where the cluster is written; absent or empty
@@ -44,25 +44,25 @@ type Demo struct {
 	Now      func() time.Time
 	LogLevel string
 	Query    []string  // further arguments of `statnet query`
-	Out      io.Writer // the result
-	Err      io.Writer // what the query says
+	Out      io.Writer // receives the result
+	Err      io.Writer // receives the query's diagnostics
 	Progress func(format string, args ...any)
 	Abort    <-chan struct{} // closing it kills the children that are still stopping; may be nil
 
 	Proofs   bool      // every record carries its zero-knowledge proof
 	Terminal io.Writer // where bars are drawn; nil for plain lines
 
-	Radio   *Radio // Bluetooth patches in simulated air; nil for the plan's sources
-	Patient string // that the question is about; "" for all
-	Trial   *trial // somebody cheats; nil if nobody does
+	Radio   *Radio // simulated Bluetooth patches; nil to use the plan's sources
+	Patient string // the patient to query; "" for all
+	Trial   *trial // the attack to run; nil if all nodes are honest
 
-	Temporary bool // Dir is deleted afterwards
-	Second    bool // a second doctor, who may name nobody, tries to learn about one patient
-	Dashboard bool // the network stays up for questions in a browser
+	Temporary    bool // Dir is deleted afterwards
+	Differencing bool // a second querier, limited to cohorts, attempts a differencing attack
+	Dashboard    bool // the cluster stays up for queries from a browser
 }
 
-// Run shows the demonstration and returns the exit code of its query. Every
-// process it started has ended when it returns.
+// Run runs the demo and returns the exit code of its query. Every process that
+// it started has ended when it returns.
 func (d *Demo) Run(ctx context.Context) (cli.Code, error) {
 	spec := d.Plan.Spec
 	addresses, err := fleet.FreeAddresses(spec.Servers, spec.Verifiers)
@@ -70,19 +70,19 @@ func (d *Demo) Run(ctx context.Context) (cli.Code, error) {
 		return cli.Unexpected, err
 	}
 	spec.Addresses, spec.LogLevel = addresses, d.LogLevel
-	if d.Second {
-		withSecond(&spec)
+	if d.Differencing {
+		addSecondQuerier(&spec)
 	}
-	// Errors of the question's own command line come before keys are made and a
-	// network is started for it.
-	if code, err := d.rehearse(ctx, spec); err != nil || code != cli.OK {
+	// Report errors in the query's flags before spending time on keys and
+	// nodes.
+	if code, err := d.dryRun(ctx, spec); err != nil || code != cli.OK {
 		return code, err
 	}
-	written, err := d.write(ctx, spec)
+	written, err := d.writeCluster(ctx, spec)
 	if err != nil {
 		return cli.Unexpected, err
 	}
-	f, err := d.fleet(written)
+	f, err := d.newFleet(written)
 	if err != nil {
 		return cli.Unexpected, err
 	}
@@ -95,15 +95,16 @@ func (d *Demo) Run(ctx context.Context) (cli.Code, error) {
 	}
 	switch {
 	case d.Radio != nil:
-		return d.askRadio(ctx, written)
+		return d.runRadio(ctx, written)
 	case d.Trial != nil:
-		return d.askCheated(ctx, f, written)
+		return d.runTrial(ctx, f, written)
 	}
-	return d.askPlainly(ctx, written)
+	return d.runQueries(ctx, written)
 }
 
-// stop ends the nodes. If their files are about to be deleted, it does not wait for the Raft leader,
-// which spends a second on handing over to verifiers that are stopping, too.
+// stop stops the nodes. If their files are about to be deleted, it does not
+// wait for the Raft leader, which would spend a second transferring leadership
+// to verifiers that are also stopping.
 func (d *Demo) stop(f *fleet.Fleet) {
 	if d.Temporary && d.Radio == nil { // a gateway must end its radio process itself
 		f.Grace = time.Millisecond
@@ -111,9 +112,10 @@ func (d *Demo) stop(f *fleet.Fleet) {
 	f.Stop()
 }
 
-// write writes the cluster, with keys for proofs if it has any. It chooses the final window after
-// the keys are made, which takes a while on the first run.
-func (d *Demo) write(ctx context.Context, spec provision.Spec) (_ *provision.Written, err error) {
+// writeCluster provisions the cluster, with test keys if proofs are on. It
+// chooses the final window after the keys are generated, which takes a while on
+// the first run.
+func (d *Demo) writeCluster(ctx context.Context, spec provision.Spec) (_ *provision.Written, err error) {
 	if d.Proofs {
 		if spec.Proofs, err = d.proofKeys(ctx); err != nil {
 			return nil, err
@@ -124,13 +126,14 @@ func (d *Demo) write(ctx context.Context, spec provision.Spec) (_ *provision.Wri
 	return provision.Write(d.Dir, spec)
 }
 
-// fleet is where the nodes will run: gateways in their air, cheaters as what they are.
-func (d *Demo) fleet(written *provision.Written) (*fleet.Fleet, error) {
+// newFleet returns the fleet that will run the nodes, set up to launch gateways
+// on the simulated radio or cheaters under `statnet cheat`.
+func (d *Demo) newFleet(written *provision.Written) (*fleet.Fleet, error) {
 	f := &fleet.Fleet{Binary: d.Binary, LogDir: filepath.Join(d.Dir, "logs"), Abort: d.Abort}
 	if err := os.Mkdir(f.LogDir, 0o700); err != nil {
 		return nil, err
 	}
-	d.Progress("cluster written: %s", d.Plan.Says)
+	d.Progress("cluster written: %s", d.Plan.Description)
 	switch {
 	case d.Radio != nil:
 		f.Launch = d.Radio.launch
@@ -142,35 +145,37 @@ func (d *Demo) fleet(written *provision.Written) (*fleet.Fleet, error) {
 	return f, nil
 }
 
-// askPlainly asks, and after an answer goes on with the second doctor or the dashboard.
-func (d *Demo) askPlainly(ctx context.Context, written *provision.Written) (cli.Code, error) {
-	code, err := d.ask(ctx, written)
-	if err != nil || !answered(code) {
+// runQueries runs the main query and, if it returns a result, continues with
+// the differencing attack or the dashboard.
+func (d *Demo) runQueries(ctx context.Context, written *provision.Written) (cli.Code, error) {
+	code, err := d.runMainQuery(ctx, written)
+	if err != nil || !hasResult(code) {
 		return code, err
 	}
-	if d.Second {
-		d.subtract(ctx, written)
+	if d.Differencing {
+		d.runDifferencingAttack(ctx, written)
 	}
 	if d.Dashboard {
-		return d.dashboard(ctx, written)
+		return d.runDashboard(ctx, written)
 	}
 	return code, nil
 }
 
-func answered(code cli.Code) bool { return code == cli.OK || code == cli.Partial }
+func hasResult(code cli.Code) bool { return code == cli.OK || code == cli.Partial }
 
-// dashboard runs `statnet dashboard` as the doctor would, until somebody ends it.
-func (d *Demo) dashboard(ctx context.Context, written *provision.Written) (cli.Code, error) {
-	d.Progress("the network stays up: ask the next question in the browser; Ctrl-C ends everything")
-	code, err := d.run(ctx, d.Out, "dashboard", "--config", written.Of(config.RoleQuerier)[0].File)
+// runDashboard runs `statnet dashboard` as the first querier until it is
+// interrupted.
+func (d *Demo) runDashboard(ctx context.Context, written *provision.Written) (cli.Code, error) {
+	d.Progress("the network stays up for queries in the browser; Ctrl-C stops it")
+	code, err := d.runCommand(ctx, d.Out, "dashboard", "--config", written.Of(config.RoleQuerier)[0].File)
 	if ctx.Err() != nil {
 		return cli.OK, nil
 	}
 	return code, err
 }
 
-// rehearse plans the question in a cluster that is thrown away.
-func (d *Demo) rehearse(ctx context.Context, spec provision.Spec) (cli.Code, error) {
+// dryRun validates the query with --dry-run against a throwaway cluster.
+func (d *Demo) dryRun(ctx context.Context, spec provision.Spec) (cli.Code, error) {
 	dir, err := os.MkdirTemp("", "statnet-demo-plan-")
 	if err != nil {
 		return cli.Unexpected, err
@@ -180,24 +185,25 @@ func (d *Demo) rehearse(ctx context.Context, spec provision.Spec) (cli.Code, err
 	if err != nil {
 		return cli.Unexpected, err
 	}
-	return d.query(ctx, written, io.Discard, "--dry-run", "--offline")
+	return d.runQuery(ctx, written, io.Discard, "--dry-run", "--offline")
 }
 
-// proofKeys are the test keys of this machine's user. The query warns that they are insecure.
+// proofKeys returns the user's cached test keys, generating them if necessary.
+// The query warns that they are insecure.
 func (d *Demo) proofKeys(ctx context.Context) (keys provision.Proofs, err error) {
 	dir, err := KeyCache()
 	if err != nil {
 		return keys, err
 	}
-	err = d.steps("making test keys for proofs, once, in "+dir, func(show Progress) error {
+	err = d.withProgress("one-time trusted setup of test keys in "+dir, func(show Progress) error {
 		keys, err = TestKeys(ctx, dir, show)
 		return err
 	})
 	return keys, err
 }
 
-// startAll starts every node at once: they find each other in any order. It
-// returns when all are ready.
+// startAll starts all nodes concurrently, since they can connect in any order,
+// and returns when all are ready.
 func (d *Demo) startAll(ctx context.Context, f *fleet.Fleet, written *provision.Written) error {
 	limit := startTimeout
 	if d.Proofs {
@@ -206,7 +212,7 @@ func (d *Demo) startAll(ctx context.Context, f *fleet.Fleet, written *provision.
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	if d.Proofs && d.Plan.Commitments > 0 {
-		d.Progress("starting; every gateway proves its past first, %d proofs in all", d.Plan.Commitments)
+		d.Progress("starting the nodes; the gateways first prove their recorded epochs (%d proofs)", d.Plan.Commitments)
 	}
 	var all errgroup.Group
 	for _, role := range []string{config.RoleVerifier, config.RoleServer, config.RoleGateway} {
@@ -219,7 +225,7 @@ func (d *Demo) startAll(ctx context.Context, f *fleet.Fleet, written *provision.
 			if err := eg.Wait(); err != nil {
 				return err
 			}
-			says := ready[role]
+			says := readyLabels[role]
 			switch {
 			case role == config.RoleGateway && d.Radio != nil:
 				says = "gateways, with their radio"
@@ -233,27 +239,29 @@ func (d *Demo) startAll(ctx context.Context, f *fleet.Fleet, written *provision.
 	return all.Wait()
 }
 
-var ready = map[string]string{
-	config.RoleVerifier: "verifiers, with a co-signed ledger",
-	config.RoleServer:   "servers, with a collective key",
+var readyLabels = map[string]string{
+	config.RoleVerifier: "verifiers, with a cosigned ledger",
+	config.RoleServer:   "servers, with a threshold encryption key",
 	config.RoleGateway:  "gateways, with their patients' heartbeats",
 }
 
-// ask runs `statnet query` as the doctor would.
-func (d *Demo) ask(ctx context.Context, written *provision.Written, more ...string) (cli.Code, error) {
-	d.Progress("%s asks", written.Of(config.RoleQuerier)[0].ID)
-	return d.query(ctx, written, d.Out, more...)
+// runMainQuery announces the demo's query and runs it, writing the result to
+// d.Out.
+func (d *Demo) runMainQuery(ctx context.Context, written *provision.Written, more ...string) (cli.Code, error) {
+	d.Progress("%s sends a query", written.Of(config.RoleQuerier)[0].ID)
+	return d.runQuery(ctx, written, d.Out, more...)
 }
 
-// query runs `statnet query` with more arguments and returns its exit code.
-func (d *Demo) query(ctx context.Context, written *provision.Written, out io.Writer, more ...string) (cli.Code, error) {
+// runQuery runs `statnet query` over the plan's window with further arguments
+// and returns its exit code.
+func (d *Demo) runQuery(ctx context.Context, written *provision.Written, out io.Writer, more ...string) (cli.Code, error) {
 	args := append([]string{"query", "--config", written.Of(config.RoleQuerier)[0].File,
 		"--from", d.Plan.From.Format(time.RFC3339), "--to", d.Plan.To.Format(time.RFC3339)}, d.Query...)
-	return d.run(ctx, out, append(args, more...)...)
+	return d.runCommand(ctx, out, append(args, more...)...)
 }
 
-// run runs a command of the doctor's and returns its exit code.
-func (d *Demo) run(ctx context.Context, out io.Writer, args ...string) (cli.Code, error) {
+// runCommand runs this program with args and returns its exit code.
+func (d *Demo) runCommand(ctx context.Context, out io.Writer, args ...string) (cli.Code, error) {
 	cmd := exec.CommandContext(ctx, d.Binary, args...)
 	cmd.Stdout, cmd.Stderr = out, d.Err
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }

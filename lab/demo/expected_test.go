@@ -27,18 +27,18 @@ func TestCompare(t *testing.T) {
 		{"mean beyond", "1000", "801000", "0.1250 % off", "mean RR interval is 0.125 % off"},
 		{"few intervals, right mean", "100", "80000", "0.0000 % off", "number of intervals 90.0 %"},
 		{"a few missing", "990", "792000", "0.0000 % off", ""},
-		{"hidden", `"<3"`, `"<3"`, "opens no sum", ""},
-		{"absent", "null", "null", "opens no sum", ""},
-		{"none", "0", "0", "opens no sum", ""},
+		{"hidden", `"<3"`, `"<3"`, "releases no sum", ""},
+		{"absent", "null", "null", "releases no sum", ""},
+		{"none", "0", "0", "releases no sum", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			var a answer
+			var a resultSums
 			if err := json.Unmarshal(fmt.Appendf(nil, `{"count":%s,"sum":%s,"more":1}`, tt.count, tt.sum), &a); err != nil {
 				t.Fatal(err)
 			}
 			d := &Demo{Radio: &Radio{}}
 			said := d.sayings()
-			err := d.judge(a, 800, 1000)
+			err := d.checkAgainstTruth(a, 800, 1000)
 			if !strings.Contains(said.String(), tt.says) {
 				t.Errorf("said %q, want %q", said.String(), tt.says)
 			}
@@ -75,22 +75,22 @@ func TestRadioWindow(t *testing.T) {
 // and the demonstration says what she learns. Without an answer it says why.
 func TestSecondDoctor(t *testing.T) {
 	for as, want := range map[string]string{
-		"0": "about all: heart rate 70.6, 9 patients|about all but p-0009: heart rate 70.7, 6 patients|Left out: 2 patients.|differ by 3 patients together",
-		"6": "about all: no answer: refused",
+		"0": "all: mean heart rate 70.6/min, 9 patients|all but p-0009: mean heart rate 70.7/min, 6 patients|Left out: 2 patients.|differ by 3 patients together",
+		"6": "all: no result: refused",
 	} {
 		t.Setenv(program.ActsAs, as)
-		spec := provision.Spec{Gateways: figureGateways, Patients: figurePatients}
-		withSecond(&spec)
+		spec := provision.Spec{Gateways: defaultGateways, Patients: defaultPatients}
+		addSecondQuerier(&spec)
 		w := wardtest.Small(t, spec).Written
-		if rules := w.Cluster.Rules(secondDoctor); len(rules) != 1 || len(rules[0].Patients) > 0 || len(rules[0].Cohorts) != 2 {
+		if rules := w.Cluster.Rules(secondQuerier); len(rules) != 1 || len(rules[0].Patients) > 0 || len(rules[0].Cohorts) != 2 {
 			t.Errorf("she may ask %+v", rules)
 		}
-		if c, _ := w.Cluster.Cohort(allBut); len(c.Patients) != figurePatients-1 || strings.Contains(strings.Join(c.Patients, " "), target) {
+		if c, _ := w.Cluster.Cohort(allBut); len(c.Patients) != defaultPatients-1 || strings.Contains(strings.Join(c.Patients, " "), target) {
 			t.Errorf("%s is %v", allBut, c.Patients)
 		}
 		d := &Demo{Binary: os.Args[0], Plan: Synthetic(time.Hour, false, time.Unix(1_795_000_200, 0))}
 		said := d.sayings()
-		d.subtract(t.Context(), w)
+		d.runDifferencingAttack(t.Context(), w)
 		for part := range strings.SplitSeq(want, "|") {
 			if !strings.Contains(said.String(), part) {
 				t.Errorf("exit code %s: said %q, want %q in it", as, said.String(), part)

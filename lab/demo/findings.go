@@ -26,15 +26,15 @@ const (
 	evidenceWait = 10 * time.Second // for EVIDENCE, which verifiers file one after the other
 )
 
-// tries lists what cheaters tried and what was answered, from their logs; each
-// once.
-func tries(f *fleet.Fleet, who []cheat.Cheat) (out []string) {
+// loggedAttempts returns the distinct attempts in the cheaters' logs, each with
+// the response it got.
+func loggedAttempts(f *fleet.Fleet, who []cheat.Cheat) (out []string) {
 	for _, c := range who {
 		text, err := os.ReadFile(filepath.Join(f.LogDir, c.Node+".log"))
 		if err != nil {
 			return append(out, err.Error())
 		}
-		for _, m := range tried.FindAllStringSubmatch(string(text), -1) {
+		for _, m := range attemptLine.FindAllStringSubmatch(string(text), -1) {
 			s := fmt.Sprintf("%s: %s: %s", c.Node, unquote(m[1]), unquote(m[2]))
 			if !slices.Contains(out, s) {
 				out = append(out, s)
@@ -44,8 +44,8 @@ func tries(f *fleet.Fleet, who []cheat.Cheat) (out []string) {
 	return out
 }
 
-// tried matches the lines of package double.
-var tried = regexp.MustCompile(`msg=` + cheat.Mark + ` tries=("(?:[^"\\]|\\.)*"|\S+) hears=("(?:[^"\\]|\\.)*"|\S+)`)
+// attemptLine matches the log line in which package cheat records an attempt.
+var attemptLine = regexp.MustCompile(`msg=` + cheat.Mark + ` tries=("(?:[^"\\]|\\.)*"|\S+) hears=("(?:[^"\\]|\\.)*"|\S+)`)
 
 func unquote(s string) string {
 	if t, err := strconv.Unquote(s); err == nil {
@@ -54,43 +54,43 @@ func unquote(s string) string {
 	return s
 }
 
-// findings are what the ledger says about cheaters, and the list that it names of the last
-// question's answers.
+// findings holds the misbehaviour that the ledger and the last query's reply
+// list record.
 type findings struct {
-	lines     []string
-	abandoned bool            // a key generation was given up
-	question  *fsm.Query      // the last one, with its answers
-	blamed    map[string]bool // paths whose record was rejected or who are accused
-	omitted   map[string]int  // by gateway: patients with SAMPLEs in the window who are in no answer
-	rejected  map[string]bool // gateways with a rejected SAMPLE
+	lines         []string
+	keygenAborted bool            // a key generation was aborted
+	query         *fsm.Query      // the last one, with its answers
+	blamed        map[string]bool // paths of nodes that were accused or had a record rejected
+	omitted       map[string]int  // by gateway: patients with SAMPLEs in the window who are in no answer
+	rejected      map[string]bool // gateways with a rejected SAMPLE
 }
 
-// caught reports whether the ledger shows a cheat, or shows that it had no
-// effect at all.
+// caught reports whether the ledger exposes the cheat or shows that it had no
+// effect.
 func (l *findings) caught(c cheat.Cheat) bool {
 	path := c.Kind.Role + "/" + c.Node
-	q := l.question
+	q := l.query
 	switch c.Kind.Name {
 	case "omit":
 		return l.omitted[path] > 0
-	case "early", "approve-all": // refused before it came to anything
+	case "early", "approve-all": // refused before it had any effect
 		return q != nil && q.Newest() != nil && q.Outcome.Opened()
 	case "absent":
 		return q != nil && q.Newest() != nil && !slices.Contains(q.Newest().Servers, byte(1+slices.Index(q.Servers, path)))
 	}
-	return l.blamed[path] || c.Kind.Name == "rogue" && l.abandoned
+	return l.blamed[path] || c.Kind.Name == "rogue" && l.keygenAborted
 }
 
-// lostAll reports a gateway whose refused SAMPLE has cost it all of a short window: it alone is
-// missing, for want of data.
-func (l *findings) lostAll(c cheat.Cheat) bool {
+// lostWholeWindow reports whether a rejected SAMPLE left the cheating gateway
+// without data in a short window, and no other gateway was excluded.
+func (l *findings) lostWholeWindow(c cheat.Cheat) bool {
 	path := c.Kind.Role + "/" + c.Node
 	alone := []record.Excluded{{Path: path, Code: record.ExcludedDeclined + record.Code(record.DeclinedNoData)}}
-	return l.rejected[path] && l.question != nil && slices.Equal(l.question.Excluded(), alone)
+	return l.rejected[path] && l.query != nil && slices.Equal(l.query.Excluded(), alone)
 }
 
-// readLedger reads the ledger as the querier does, checked from the first record
-// on, and what it shows.
+// readLedger verifies the ledger from its first record, as the querier does,
+// and returns the findings in it.
 func readLedger(ctx context.Context, written *provision.Written, t *trial) (*findings, error) {
 	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
@@ -117,11 +117,11 @@ func readLedger(ctx context.Context, written *provision.Written, t *trial) (*fin
 		defer cancel()
 		for size := uint64(0); !accused(f, size, t.Kind.Role+"/"+t.Node); size = f.Size() {
 			if f.Until(wait, func(s *fsm.State) bool { return s.Size() > size }) != nil {
-				break // nobody was
+				break // no evidence came in time
 			}
 		}
 	}
-	return find(f, func(digest record.Hash) ([]byte, error) {
+	return collectFindings(f, func(digest record.Hash) ([]byte, error) {
 		return n.Verifiers.GetBlob(ctx, digest[:], record.MaxReplies)
 	})
 }
@@ -134,7 +134,7 @@ func openQuerier(written *provision.Written) (*node.Node, error) {
 	return node.Open(cfg, written.Cluster, written.Genesis, slog.New(slog.DiscardHandler))
 }
 
-// accused looks for EVIDENCE against a node.
+// accused reports whether the first size leaves hold EVIDENCE against path.
 func accused(f ledger, size uint64, path string) bool {
 	for i := size; i > 0; i-- {
 		if e, err := leafOf(f, i-1); err == nil {
@@ -154,30 +154,31 @@ func leafOf(f ledger, i uint64) (record.Envelope, error) {
 	return record.Decode(data)
 }
 
-// ledger is a copy of the log; *chain.Follower is the real one.
+// ledger is the part of [chain.Follower] that collectFindings reads.
 type ledger interface {
 	Leaf(index uint64) ([]byte, error)
 	View(func(*fsm.State))
 }
 
-// find goes through all records. Verifiers give the list of the last question's answers.
-func find(f ledger, list func(digest record.Hash) ([]byte, error)) (*findings, error) {
+// collectFindings scans all records. list fetches the last query's reply list
+// from the verifiers.
+func collectFindings(f ledger, list func(digest record.Hash) ([]byte, error)) (*findings, error) {
 	l := &findings{blamed: map[string]bool{}, omitted: map[string]int{}, rejected: map[string]bool{}}
-	last, evidence, err := l.accusations(f)
+	last, evidence, err := l.scanAccusations(f)
 	if err != nil {
 		return nil, err
 	}
 	l.lines = append(l.lines, evidence...)
-	f.View(func(s *fsm.State) { l.state(s, last) })
-	if l.question == nil {
+	f.View(func(s *fsm.State) { l.readState(s, last) })
+	if l.query == nil {
 		return l, nil
 	}
-	return l, l.answers(list)
+	return l, l.addRejections(list)
 }
 
-// accusations has a line for each refused SAMPLE, and returns one for each EVIDENCE. last is
-// the last question.
-func (l *findings) accusations(f ledger) (last record.Hash, evidence []string, err error) {
+// scanAccusations adds a line for each refused SAMPLE. It returns the ID of the
+// last query and a line for each EVIDENCE record.
+func (l *findings) scanAccusations(f ledger) (last record.Hash, evidence []string, err error) {
 	var size uint64
 	f.View(func(s *fsm.State) { size = s.Size() })
 	for i := range size {
@@ -204,31 +205,33 @@ func (l *findings) accusations(f ledger) (last record.Hash, evidence []string, e
 func evidenceOf(e *record.Evidence) string {
 	switch e.Kind {
 	case record.EvidenceTwoRoots, record.EvidenceInconsistent:
-		return "signed two ledgers"
+		return "equivocated by signing two ledgers"
 	case record.EvidenceTwoRecords:
-		return "signed two records of which there can be one"
+		return "equivocated by signing two conflicting records"
 	}
 	_, text, _ := strings.Cut(string(e.Second), ": ")
 	return "gave a verdict that a check contradicts: " + text
 }
 
-// state adds the key generations that were given up, and finds the last question.
-func (l *findings) state(s *fsm.State, id record.Hash) {
+// readState adds the aborted key generations and looks up the query with the
+// given ID.
+func (l *findings) readState(s *fsm.State, id record.Hash) {
 	next, _ := s.NextKeyGeneration()
 	for e := uint64(1); e < next; e++ {
 		if k, ok := s.Key(e); ok && k.Status == fsm.KeyAborted {
-			l.abandoned = true
-			l.lines = append(l.lines, fmt.Sprintf("key generation %d was given up: %s", e, k.Reason))
+			l.keygenAborted = true
+			l.lines = append(l.lines, fmt.Sprintf("key generation %d was aborted: %s", e, k.Reason))
 		}
 	}
-	l.question, _ = s.Query(id)
+	l.query, _ = s.Query(id)
 }
 
-// answers adds what became of the last question's answers and shares.
-func (l *findings) answers(list func(digest record.Hash) ([]byte, error)) error {
-	q := l.question
+// addRejections adds the last query's rejected answers, omitted patients and
+// invalid key-switch shares.
+func (l *findings) addRejections(list func(digest record.Hash) ([]byte, error)) error {
+	q := l.query
 	var digest record.Hash
-	var leaf uint64 // that names the list
+	var leaf uint64 // index of the record that refers to the list
 	if t := q.Newest(); t != nil {
 		digest, leaf = t.List, t.Leaf
 	} else if q.Ending != nil {
@@ -254,20 +257,21 @@ func (l *findings) answers(list func(digest record.Hash) ([]byte, error)) error 
 			l.lines = append(l.lines, fmt.Sprintf("leaf %d: the answer of %s is %s%s", leaf, r.Gateway, r.Code, objectors(r.Objections)))
 		} else if r.Code == record.CodeValid && q.Answers[r.Gateway].Record.Omitted > 0 {
 			l.omitted[r.Gateway] = int(q.Answers[r.Gateway].Record.Omitted)
-			l.lines = append(l.lines, fmt.Sprintf("leaf %d: the answer of %s leaves out %d of the patients who have accepted SAMPLEs in the window", leaf, r.Gateway, l.omitted[r.Gateway]))
+			l.lines = append(l.lines, fmt.Sprintf("leaf %d: the answer of %s omits %d of the patients who have accepted SAMPLEs in the window", leaf, r.Gateway, l.omitted[r.Gateway]))
 		}
 	}
 	if q.Outcome == record.OutcomeShareInvalid {
 		for _, s := range q.Ending.Shares {
 			path := q.Servers[s.Server-1]
 			l.blamed[path] = true
-			l.lines = append(l.lines, fmt.Sprintf("leaf %d: the share of %s does not open the sum of leaf %d, say the verifiers", q.CloseLeaf, path, leaf))
+			l.lines = append(l.lines, fmt.Sprintf("leaf %d: the verifiers reject the key-switch share of %s for the aggregate of leaf %d", q.CloseLeaf, path, leaf))
 		}
 	}
 	return nil
 }
 
-// objectors says who has signed objections, which its caller has found in a list.
+// objectors returns a clause naming the verifiers that signed the objections,
+// or "" if there are none.
 func objectors(objections [][]byte) string {
 	var by []string
 	for _, leaf := range objections {

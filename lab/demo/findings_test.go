@@ -95,8 +95,8 @@ func findIn(t *testing.T, wrong bool) {
 	want := []string{
 		fmt.Sprintf("leaf %d: 3 verifiers refuse the SAMPLE of gateway/gw-1 for epoch %d: proof_invalid", refuses, last),
 		fmt.Sprintf("leaf %d: EVIDENCE by verifier/v1: verifier/v4 gave a verdict that a check contradicts: the answer is valid here", evidence),
-		"key generation 1 was given up: " + key.Reason,
-		fmt.Sprintf("leaf %d: the answer of gateway/gw-2 leaves out 1 of the patients who have accepted SAMPLEs in the window", tally),
+		"key generation 1 was aborted: " + key.Reason,
+		fmt.Sprintf("leaf %d: the answer of gateway/gw-2 omits 1 of the patients who have accepted SAMPLEs in the window", tally),
 		fmt.Sprintf("leaf %d: the answer of gateway/gw-3 is proof_invalid, by the signed objection of v1, v2", tally),
 	}
 	end := l.EndRecord(id).Body
@@ -104,9 +104,9 @@ func findIn(t *testing.T, wrong bool) {
 		end.Outcome, end.Shares = record.OutcomeShareInvalid, end.Shares[1:]
 	}
 	if leaf := l.Must("verifier/v1", l.EndOf(end)); wrong {
-		want = append(want, fmt.Sprintf("leaf %d: the share of server/s2 does not open the sum of leaf %d, say the verifiers", leaf, tally))
+		want = append(want, fmt.Sprintf("leaf %d: the verifiers reject the key-switch share of server/s2 for the aggregate of leaf %d", leaf, tally))
 	}
-	got, err := find(copied{l}, verifiers)
+	got, err := collectFindings(copied{l}, verifiers)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -116,8 +116,8 @@ func findIn(t *testing.T, wrong bool) {
 	if !got.rejected["gateway/gw-1"] || len(got.rejected) != 1 {
 		t.Errorf("a SAMPLE was rejected of %v, want gw-1 alone", got.rejected)
 	}
-	if got.question == nil || got.question.ID != id || len(got.question.AcceptedGateways()) != 2 {
-		t.Errorf("question %v, want %x with two answers", got.question, id)
+	if got.query == nil || got.query.ID != id || len(got.query.AcceptedGateways()) != 2 {
+		t.Errorf("question %v, want %x with two answers", got.query, id)
 	}
 	for text, caught := range map[string]bool{"gw-1=range": true, "gw-2=omit": true, "gw-2=value": false, "gw-3=value": true, "gw-3=omit": false,
 		"v4=reject-all": true, "v1=reject-all": false, "v1=approve-all": !wrong, "s1=early": !wrong, "s1=absent": false, "s3=absent": true, "s2=rogue": true,
@@ -136,11 +136,11 @@ func findIn(t *testing.T, wrong bool) {
 		}
 	}
 	l.Leaves[2] = []byte("x")
-	if _, err := find(copied{l}, verifiers); err == nil {
+	if _, err := collectFindings(copied{l}, verifiers); err == nil {
 		t.Error("a ledger with a leaf that is no record is read")
 	}
 	l.Leaves = l.Leaves[:2]
-	if _, err := find(copied{l}, verifiers); err == nil {
+	if _, err := collectFindings(copied{l}, verifiers); err == nil {
 		t.Error("a ledger without most of its leaves is read")
 	}
 }
@@ -150,9 +150,9 @@ func TestEvidenceInWords(t *testing.T) {
 		kind uint8
 		want string
 	}{
-		{record.EvidenceTwoRoots, "signed two ledgers"},
-		{record.EvidenceInconsistent, "signed two ledgers"},
-		{record.EvidenceTwoRecords, "signed two records of which there can be one"},
+		{record.EvidenceTwoRoots, "equivocated by signing two ledgers"},
+		{record.EvidenceInconsistent, "equivocated by signing two ledgers"},
+		{record.EvidenceTwoRecords, "equivocated by signing two conflicting records"},
 		{record.EvidenceVerdict, "gave a verdict that a check contradicts: c0 is 00ff"},
 	} {
 		if got := evidenceOf(&record.Evidence{Kind: tt.kind, Second: []byte("zk/1: c0 is 00ff")}); got != tt.want {
@@ -170,11 +170,11 @@ time=3 level=INFO msg=cheat tries="a \"false\" sum" hears=accepted
 time=4 level=INFO msg=cheat tries=again hears="refused: late"
 `
 	testkit.Write(t, filepath.Join(f.LogDir, "gw-1.log"), log)
-	got := tries(f, []cheat.Cheat{cheatOf(t, "gw-1=value")})
+	got := loggedAttempts(f, []cheat.Cheat{cheatOf(t, "gw-1=value")})
 	if want := []string{`gw-1: a "false" sum: accepted`, "gw-1: again: refused: late"}; !slices.Equal(got, want) {
 		t.Errorf("tries = %q, want %q", got, want)
 	}
-	if got := tries(f, []cheat.Cheat{cheatOf(t, "gw-2=value")}); len(got) != 1 || !strings.Contains(got[0], "gw-2.log") {
+	if got := loggedAttempts(f, []cheat.Cheat{cheatOf(t, "gw-2=value")}); len(got) != 1 || !strings.Contains(got[0], "gw-2.log") {
 		t.Errorf("tries without a log = %q, want why", got)
 	}
 }

@@ -15,13 +15,13 @@ import (
 	"statnet/stat"
 )
 
-// flags is the command line as it was typed.
+// flags holds the command's flags, not yet validated.
 type flags struct {
 	records, rr                    []string
 	read                           file.Options // how recordings are read
 	rateHz                         int          // whole, as in node.yaml
 	stat, sig, history, keep, bins string
-	quantile, receipt, ptnt        string
+	quantile, receipt, patient     string
 	report                         string
 	proofs, dashboard, ecg         bool
 
@@ -33,22 +33,24 @@ type flags struct {
 	warnings []string // about the recordings; set by plan
 }
 
-// A history costs 9 proofs for every five minutes.
+// Default values of --history. With proofs, every five minutes of history cost
+// nine epoch proofs.
 const (
 	shortHistory = "30m"
 	longHistory  = "1h" // without proofs
 )
 
-// plan is what the flags ask to be shown.
+// plan validates the flags and returns the plan, with a Radio if --radio is
+// set.
 func (f *flags) plan(set *pflag.FlagSet, now time.Time) (Plan, *Radio, error) {
 	if f.dashboard && (f.radio || f.cheat != "") {
-		return Plan{}, nil, usage("--dashboard: only without --radio and --cheat, which end with their question")
+		return Plan{}, nil, usage("--dashboard: cannot be combined with --radio or --cheat, which end after their query")
 	}
 	if len(f.records)+len(f.rr) == 0 && (f.read.Content != "" || f.read.Column != "") {
 		return Plan{}, nil, usage("--content and --column: only with --record or --rr")
 	}
 	if f.radio || set.Changed("radio-kind") || set.Changed("listen") {
-		radio, err := f.air(set)
+		radio, err := f.newRadio(set)
 		if err != nil {
 			return Plan{}, nil, err
 		}
@@ -66,21 +68,21 @@ func (f *flags) plan(set *pflag.FlagSet, now time.Time) (Plan, *Radio, error) {
 	case len(f.records) > 0 && len(f.rr) > 0:
 		err = usage("--record and --rr: give one of them")
 	case len(f.records) > 0:
-		plan, err = f.replay(set, "record", f.records, now)
+		plan, err = f.replayPlan(set, "record", f.records, now)
 	case len(f.rr) > 0:
-		plan, err = f.replay(set, "rr", f.rr, now)
+		plan, err = f.replayPlan(set, "rr", f.rr, now)
 	case f.dashboard:
-		plan = plan.toLookAt()
+		plan = plan.withFindings()
 	}
 	return plan, nil, err
 }
 
-// air is the radio that the flags ask for. go-ble's logger has to be off before
-// a program starts: this one becomes itself anew for that.
-func (f *flags) air(set *pflag.FlagSet) (*Radio, error) {
+// newRadio validates the flags of --radio. It may re-execute the process,
+// because go-ble's logger can be turned off only before a program starts.
+func (f *flags) newRadio(set *pflag.FlagSet) (*Radio, error) {
 	for _, other := range []string{"history", "record", "record-signal", "rr", "cheat"} {
 		if set.Changed(other) {
-			return nil, usage("--radio and --%s: give one of them; patches on the air have no past", other)
+			return nil, usage("--radio and --%s: give one of them; simulated patches record only in real time", other)
 		}
 	}
 	if !f.radio {
@@ -96,17 +98,18 @@ func (f *flags) air(set *pflag.FlagSet) (*Radio, error) {
 	if err := radio.Silence(); err != nil {
 		return nil, err
 	}
-	return &Radio{Kind: patch.Kind(f.kind), Listen: listen.Std()}, explainAir()
+	return &Radio{Kind: patch.Kind(f.kind), Listen: listen.Std()}, checkRadioSupport()
 }
 
-// query is what `statnet query` is told beside the window. The dashboard opens on what it asks, and
-// that is about each patient unless somebody wants to know something else.
-func (f *flags) query(set *pflag.FlagSet, globals cli.Globals) ([]string, error) {
+// queryArgs returns the arguments of `statnet query` other than the window. The
+// dashboard opens on this query, so with --dashboard it defaults to patient
+// trends with ECG.
+func (f *flags) queryArgs(set *pflag.FlagSet, globals cli.Globals) ([]string, error) {
 	if f.dashboard && !slices.ContainsFunc([]string{"stat", "signal", "quantile", "bins"}, set.Changed) {
 		f.stat, f.ecg = string(stat.Course), true
 	}
 	query := []string{"--stat", f.stat, "--signal", f.sig, "--output", string(globals.Output)}
-	for _, o := range []struct{ flag, value string }{{"--quantile", f.quantile}, {"--bins", f.bins}, {"--patient", f.ptnt}} {
+	for _, o := range []struct{ flag, value string }{{"--quantile", f.quantile}, {"--bins", f.bins}, {"--patient", f.patient}} {
 		if o.value != "" {
 			query = append(query, o.flag, o.value)
 		}

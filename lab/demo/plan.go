@@ -18,31 +18,32 @@ import (
 	"statnet/stat"
 )
 
-// The usual demonstration: nine patches on three gateways.
+// Size of the default cluster.
 const (
-	figureGateways  = 3
-	figurePatients  = 9
-	figureServers   = 3
-	figureVerifiers = 3
+	defaultGateways  = 3
+	defaultPatients  = 9
+	defaultServers   = 3
+	defaultVerifiers = 3
 )
 
-// Plan is a demonstration: who has which heartbeats, and which window they
-// fill.
+// Plan describes the demo's cluster, its heartbeat sources and the query
+// window.
 type Plan struct {
-	Spec     provision.Spec
-	From, To time.Time
-	Says     string // what the patches are
+	Spec        provision.Spec
+	From, To    time.Time
+	Description string // describes the sources, for the progress line
 
-	Commitments int // about how many proofs of an epoch the past takes
+	Commitments int // approximate number of epoch proofs for the history
 }
 
-// Synthetic is the figure with a synthetic heart on every patch. The whole epochs of history are
-// the window. Live patches go on sending after it; the others end with it, so that the gateways
+// Synthetic returns the default cluster with a synthetic source for every
+// patient. The window is history, rounded down to whole epochs. Live sources
+// keep sending after the window. The others end with it, so that the gateways
 // prove no epoch that the query does not cover.
 func Synthetic(history time.Duration, live bool, now time.Time) Plan {
 	history = history.Truncate(grain)
-	spec, healthy := figure(), provision.Synthetic(config.Duration(history))
-	spec.Patients, spec.Gateways = figurePatients, figureGateways
+	spec, healthy := defaultSpec(), provision.Synthetic(config.Duration(history))
+	spec.Patients, spec.Gateways = defaultPatients, defaultGateways
 	spec.Sources = func(gateway int, patient string) []config.Source {
 		sources := healthy(gateway, patient)
 		sources[0].Live = live
@@ -52,8 +53,8 @@ func Synthetic(history time.Duration, live bool, now time.Time) Plan {
 	if live {
 		epochs++ // one may have ended that a query cannot cover yet
 	}
-	return Plan{Spec: spec, Commitments: figurePatients * epochs,
-		Says: fmt.Sprintf("%d synthetic patches on %d gateways", figurePatients, figureGateways)}.withWindow(history, now)
+	return Plan{Spec: spec, Commitments: defaultPatients * epochs,
+		Description: fmt.Sprintf("%d synthetic patches on %d gateways", defaultPatients, defaultGateways)}.withWindow(history, now)
 }
 
 // withWindow returns the plan with the latest window of this length that may be queried now. Every
@@ -73,17 +74,17 @@ func (p Plan) withWindow(length time.Duration, now time.Time) Plan {
 	return p
 }
 
-// replay gives every file a patient; all are read with the same flags.
-// Files are dealt to up to three gateways in turn; a single list of intervals
-// goes to three gateways, so that there is a sum.
-func (f *flags) replay(set *pflag.FlagSet, flag string, files []string, now time.Time) (Plan, error) {
+// replayPlan returns a plan with one patient per file, all read with the same
+// flags. Files are assigned round-robin to up to three gateways. A single RR
+// file is copied to three gateways, so that there is something to aggregate.
+func (f *flags) replayPlan(set *pflag.FlagSet, flag string, files []string, now time.Time) (Plan, error) {
 	f.read.RateHz = float64(f.rateHz)
 	o := f.read
 	if err := recording.CheckFlags(o.Options, "statnet demo --help"); err != nil {
 		return Plan{}, err
 	}
 	command := recording.Command{Path: "statnet demo", Flags: set, SignalFlag: "record-signal", FileInFlag: true, WholeRate: true}
-	spec := figure()
+	spec := defaultSpec()
 	longest := time.Duration(0)
 	var sources []config.Source
 	for _, name := range files {
@@ -92,7 +93,7 @@ func (f *flags) replay(set *pflag.FlagSet, flag string, files []string, now time
 			return Plan{}, err
 		}
 		s := config.Source{File: path, Content: string(o.Content), Column: config.Column(o.Column), Unit: o.Unit, RateHz: f.rateHz, Signal: o.Signal}
-		d, err := f.examine(&s)
+		d, err := f.examineSource(&s)
 		if err != nil {
 			return Plan{}, command.Explain(name, o.Options, fmt.Errorf("--%s %s: %w", flag, name, err))
 		}
@@ -102,9 +103,9 @@ func (f *flags) replay(set *pflag.FlagSet, flag string, files []string, now time
 		longest = max(longest, d)
 		sources = append(sources, s)
 	}
-	gateways := min(figureGateways, len(files))
+	gateways := min(defaultGateways, len(files))
 	if len(files) == 1 && sources[0].Kind == config.SourceRR {
-		gateways, sources = figureGateways, []config.Source{sources[0], sources[0], sources[0]}
+		gateways, sources = defaultGateways, []config.Source{sources[0], sources[0], sources[0]}
 	}
 	of := map[string]config.Source{}
 	spec.PatientsOf = make([][]string, gateways)
@@ -116,19 +117,19 @@ func (f *flags) replay(set *pflag.FlagSet, flag string, files []string, now time
 	// The window ends with the last epoch that has beats.
 	length := (longest + grain - 1).Truncate(grain)
 	if int64(length/grain) > stat.MaxEpochs {
-		return Plan{}, cli.Usagef("statnet demo --help", "--%s: %v of heartbeats are more than one question may cover", flag, longest)
+		return Plan{}, cli.Usagef("statnet demo --help", "--%s: %v of heartbeats are more than one query may cover", flag, longest)
 	}
 	spec.Sources = func(_ int, patient string) []config.Source { return []config.Source{of[patient]} }
 	return Plan{Spec: spec, Commitments: len(sources) * int(length/grain),
-		Says: cli.Count(len(sources), "recording") + " on " + cli.Count(gateways, "gateway")}.withWindow(length, now), nil
+		Description: cli.Count(len(sources), "recording") + " on " + cli.Count(gateways, "gateway")}.withWindow(length, now), nil
 }
 
-func figure() provision.Spec {
-	return provision.Spec{Name: "demo.example", Servers: figureServers, Verifiers: figureVerifiers, Policy: withECG}
+func defaultSpec() provision.Spec {
+	return provision.Spec{Name: "demo.example", Servers: defaultServers, Verifiers: defaultVerifiers, Policy: withECG}
 }
 
-// withECG lets the doctor of the demonstration see the ECG of her patients, too: no other policy
-// does unless somebody writes it.
+// withECG returns the default policy plus access to ECG strips, which a
+// deployment grants only explicitly.
 func withECG(c *config.Cluster) []config.Rule {
 	rules := provision.DefaultPolicy(c)
 	for i := range rules {
@@ -142,8 +143,9 @@ const grain = record.WindowGrain * time.Second
 
 func floor(t time.Time) time.Time { return t.UTC().Truncate(grain) }
 
-// examine names the kind of a source's file and says how much time it covers.
-func (f *flags) examine(s *config.Source) (time.Duration, error) {
+// examineSource sets s.Kind from the file's content and returns the duration of
+// the recording.
+func (f *flags) examineSource(s *config.Source) (time.Duration, error) {
 	r, err := file.Open(s.File, f.read)
 	if err != nil {
 		return 0, err

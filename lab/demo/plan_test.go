@@ -111,7 +111,7 @@ func TestWindowIsRecordedAtEveryTime(t *testing.T) {
 			t.Fatal(err)
 		}
 		d := &Demo{Dir: t.TempDir(), Plan: plan, Now: func() time.Time { return at(t, tt.written) }}
-		written, err := d.write(t.Context(), plan.Spec)
+		written, err := d.writeCluster(t.Context(), plan.Spec)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -143,7 +143,7 @@ func TestQueryIsHandedOn(t *testing.T) {
 		changed string
 		want    string
 	}{
-		{flags{stat: "quantile", sig: "hr", quantile: "0.9", ptnt: "p-0001", receipt: "/tmp/r.tar"}, cli.JSON, "stat",
+		{flags{stat: "quantile", sig: "hr", quantile: "0.9", patient: "p-0001", receipt: "/tmp/r.tar"}, cli.JSON, "stat",
 			"--stat quantile --signal hr --output json --quantile 0.9 --patient p-0001 --receipt /tmp/r.tar"},
 		{flags{stat: "mean", sig: "rr"}, cli.Table, "", "--stat mean --signal rr --output table"},
 		{flags{stat: "variance", sig: "rr", dashboard: true}, cli.Table, "", "--stat course --signal rr --output table --ecg"},
@@ -154,7 +154,7 @@ func TestQueryIsHandedOn(t *testing.T) {
 		if tt.changed != "" {
 			set.Lookup(tt.changed).Changed = true
 		}
-		if got, err := tt.f.query(set, cli.Globals{Output: tt.output}); err != nil || strings.Join(got, " ") != tt.want {
+		if got, err := tt.f.queryArgs(set, cli.Globals{Output: tt.output}); err != nil || strings.Join(got, " ") != tt.want {
 			t.Errorf("query = %q, %v, want %q", got, err, tt.want)
 		}
 	}
@@ -168,7 +168,7 @@ func TestPatientsToLookAt(t *testing.T) {
 			t.Fatal(err)
 		}
 		var rhythms []string
-		for i := range figurePatients {
+		for i := range defaultPatients {
 			rhythms = append(rhythms, p.Spec.Sources(0, fmt.Sprintf("p-%04d", i+1))[0].Rhythm)
 		}
 		want := strings.Repeat("ectopy sinus ", 4) + "ectopy "

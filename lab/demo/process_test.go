@@ -80,14 +80,14 @@ func TestAnswersCopy(t *testing.T) {
 		unit string
 	}{{"0", 0, `"ms"`}, {"3", 3, `"ms"`}, {"4", 4, ""}} {
 		d, written := written(t, tt.as)
-		a, code, err := d.askCopied(t.Context(), written)
+		a, code, err := d.queryWithCopy(t.Context(), written)
 		if err != nil || int(code) != tt.code || string(a["unit"]) != tt.unit || (a == nil) != (tt.unit == "") {
 			t.Errorf("exit code %s: %v, %d, %v; want unit %s", tt.as, a, code, err, tt.unit)
 		}
 	}
 	d, written := written(t, "0")
 	d.Binary = "absent"
-	if a, _, err := d.askCopied(t.Context(), written); a != nil || err == nil {
+	if a, _, err := d.queryWithCopy(t.Context(), written); a != nil || err == nil {
 		t.Errorf("without a program: %v, %v", a, err)
 	}
 }

@@ -16,31 +16,31 @@ import (
 	"statnet/internal/provision"
 )
 
-// cacheVariable names the folder of the keys for proofs, so that tests share
-// one.
+// cacheVariable is the environment variable that overrides the folder of the
+// test keys, so that tests can share them.
 const cacheVariable = "STATNET_ZK_CACHE"
 
-// KeyCache is where the test keys are kept: making them takes more than a minute
-// of processor time, and any demonstration can use them.
+// KeyCache returns the folder in which test keys are cached between runs.
 func KeyCache() (string, error) {
 	if dir := os.Getenv(cacheVariable); dir != "" {
 		return filepath.Abs(dir)
 	}
 	base, err := os.UserCacheDir()
 	if err != nil {
-		return "", fmt.Errorf("find a folder for the keys of the proofs, e.g. %s=/var/tmp/statnet-proofs: %w", cacheVariable, err)
+		return "", fmt.Errorf("find a folder for the test keys, e.g. %s=/var/tmp/statnet-proofs: %w", cacheVariable, err)
 	}
 	return filepath.Join(base, "statnet", "proofs"), nil
 }
 
-// TestKeys makes the keys of the proofs under dir unless they are there. They
-// are insecure: whoever makes them can forge every proof, and here that is this
-// one machine.
+// TestKeys runs a single-party trusted setup under dir unless its keys are
+// already there. The keys are insecure, because the machine that generates them
+// can forge any proof.
 //
-// A set-up cannot be interrupted; when ctx ends, the process does.
+// The setup cannot be interrupted. If ctx ends, TestKeys returns and the caller
+// is expected to exit.
 func TestKeys(ctx context.Context, dir string, show Progress) (provision.Proofs, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return provision.Proofs{}, fmt.Errorf("make the folder of the keys of the proofs: %w", err)
+		return provision.Proofs{}, fmt.Errorf("make the folder for the test keys: %w", err)
 	}
 	type made struct {
 		manifest [32]byte
@@ -56,16 +56,17 @@ func TestKeys(ctx context.Context, dir string, show Progress) (provision.Proofs,
 		return provision.Proofs{}, ctx.Err()
 	case m := <-done:
 		if m.err != nil {
-			return provision.Proofs{}, fmt.Errorf("make the keys of the proofs in %s: %w", dir, m.err)
+			return provision.Proofs{}, fmt.Errorf("generate test keys in %s: %w", dir, m.err)
 		}
 		return provision.Proofs{Manifest: m.manifest, File: filepath.Join(dir, "manifest.json"), Insecure: true}, nil
 	}
 }
 
-// Progress shows that k of total steps are done and which one runs.
+// Progress reports that k of total steps are done, and names the current step.
 type Progress func(k, total int, step string)
 
-// ProgressLines shows steps as lines, for a file or a pipe.
+// ProgressLines returns a Progress that prints one line per step, for a file or
+// a pipe.
 func ProgressLines(what string, say func(format string, args ...any)) Progress {
 	return func(k, total int, step string) {
 		if k < total {
@@ -89,7 +90,7 @@ func progressBar(w io.Writer, what string) (Progress, func()) {
 	show := func(k, total int, step string) {
 		if b == nil {
 			if k == total {
-				return // everything was there
+				return // the keys were cached
 			}
 			b = p.AddBar(int64(total), mpb.BarRemoveOnComplete(), mpb.PrependDecorators(decor.Any(name)),
 				mpb.AppendDecorators(decor.CountersNoUnit("%d/%d "), decor.Elapsed(decor.ET_STYLE_GO)))
@@ -107,8 +108,9 @@ func progressBar(w io.Writer, what string) (Progress, func()) {
 	}
 }
 
-// steps shows work in the way that fits where it is shown, and calls it.
-func (d *Demo) steps(what string, work func(Progress) error) error {
+// withProgress calls work with a progress bar on a terminal, and with progress
+// lines elsewhere.
+func (d *Demo) withProgress(what string, work func(Progress) error) error {
 	if d.Terminal == nil {
 		return work(ProgressLines(what, d.Progress))
 	}

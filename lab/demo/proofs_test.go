@@ -48,17 +48,17 @@ func TestSteps(t *testing.T) {
 	}
 	var said []string
 	d := &Demo{Progress: func(format string, args ...any) { said = append(said, fmt.Sprintf(format, args...)) }}
-	if err := d.steps("keys", work); !errors.Is(err, broken) {
+	if err := d.withProgress("keys", work); !errors.Is(err, broken) {
 		t.Errorf("steps = %v, want the work's error", err)
 	}
 	if want := []string{"keys: first (1 of 2)", "keys: second (2 of 2)"}; !slices.Equal(said, want) {
 		t.Errorf("said %q, want %q", said, want)
 	}
 	d.Terminal = new(bytes.Buffer)
-	if err := d.steps("keys", work); !errors.Is(err, broken) || len(said) != 2 {
+	if err := d.withProgress("keys", work); !errors.Is(err, broken) || len(said) != 2 {
 		t.Errorf("steps on a terminal = %v, with lines %q", err, said[2:])
 	}
-	if err := d.steps("keys", func(show Progress) error { show(2, 2, ""); return nil }); err != nil {
+	if err := d.withProgress("keys", func(show Progress) error { show(2, 2, ""); return nil }); err != nil {
 		t.Errorf("steps of which none is left = %v", err)
 	}
 }

@@ -17,42 +17,41 @@ import (
 )
 
 const (
-	connectTime = time.Minute      // until every patch must have been received
-	askLater    = 2 * time.Second  // the question must not come too early
-	waitLine    = 30 * time.Second // between two lines that say what is waited for
+	connectTime = time.Minute      // limit for all patches to connect
+	queryMargin = 2 * time.Second  // margin after the window becomes queryable
+	waitLine    = 30 * time.Second // interval between progress lines
 )
 
-// Radio is the simulated air of a demonstration: one adapter and a few patches
-// for every gateway.
+// Radio simulates one Bluetooth adapter and a few patches for each gateway.
 //
-//	air of gw-1: 3 patches ──▶ shim ──▶ gateway gw-1 ▸ its radio child ▸ go-ble
+//	radio of gw-1: 3 patches ──▶ shim ──▶ gateway gw-1 ▸ its radio child ▸ go-ble
 //
-// The hearts, the patches and the adapters are simulated; time is not. Patches
-// are received for Listen at least, the epoch in which that is reached is waited
-// for, and then the time that every question must leave to gateways.
+// The hearts, patches and adapters are simulated, but time is real. The demo
+// records for at least Listen, waits for the end of that epoch, and then for
+// [querier.EpochDelay].
 type Radio struct {
 	Kind   patch.Kind
 	Listen time.Duration
 
-	airs  map[string]*radio.Radio // by gateway
-	whose map[string]*patch.Patch // by patient
+	radios  map[string]*radio.Radio // by gateway
+	patches map[string]*patch.Patch // by patient
 }
 
-// plan is the figure with a Bluetooth patch for every patient. Its window only
-// serves to rehearse the question: the real one follows from when patches are
-// received.
+// plan returns the default cluster with a Bluetooth patch for every patient.
+// Its window serves only the dry run; the real window depends on when the
+// patches connect.
 func (r *Radio) plan(now time.Time) Plan {
-	spec := figure()
-	spec.Patients, spec.Gateways, spec.Adjust = figurePatients, figureGateways, r.adjust
+	spec := defaultSpec()
+	spec.Patients, spec.Gateways, spec.Adjust = defaultPatients, defaultGateways, r.assignPatches
 	to := floor(now.Add(-querier.EpochDelay))
 	return Plan{Spec: spec, From: to.Add(-grain), To: to,
-		Says: fmt.Sprintf("%d simulated Bluetooth patches (%s), %d to each of %d gateways, received through go-ble",
-			figurePatients, r.Kind, figurePatients/figureGateways, figureGateways)}
+		Description: fmt.Sprintf("%d simulated Bluetooth patches (%s), %d to each of %d gateways, received through go-ble",
+			defaultPatients, r.Kind, defaultPatients/defaultGateways, defaultGateways)}
 }
 
-// adjust gives every patient a Bluetooth patch: the n-th of its gateway has the
-// n-th address of that gateway's air.
-func (r *Radio) adjust(cluster *config.Cluster, nodes map[string]*config.Node) {
+// assignPatches gives a gateway's n-th patient the n-th patch of that gateway's
+// radio.
+func (r *Radio) assignPatches(cluster *config.Cluster, nodes map[string]*config.Node) {
 	for _, gw := range cluster.Gateways {
 		var patches []config.Patch
 		for i, patient := range gw.Patients {
@@ -68,25 +67,26 @@ func (r *Radio) adjust(cluster *config.Cluster, nodes map[string]*config.Node) {
 	}
 }
 
-// turnOn starts the patches. Nobody receives them yet.
+// turnOn starts the patches, before any gateway is running.
 func (r *Radio) turnOn(cluster *config.Cluster) error {
-	r.airs, r.whose = map[string]*radio.Radio{}, map[string]*patch.Patch{}
+	r.radios, r.patches = map[string]*radio.Radio{}, map[string]*patch.Patch{}
 	for _, gw := range cluster.Gateways {
-		air, err := radio.New(radio.Config{Patches: len(gw.Patients), Kind: r.Kind, Seed: uint64(1 + len(r.whose)), Remember: true})
+		air, err := radio.New(radio.Config{Patches: len(gw.Patients), Kind: r.Kind, Seed: uint64(1 + len(r.patches)), Remember: true})
 		if err != nil {
 			return err
 		}
-		r.airs[gw.ID] = air
+		r.radios[gw.ID] = air
 		for i, patient := range gw.Patients {
-			r.whose[patient] = air.Patches[i]
+			r.patches[patient] = air.Patches[i]
 		}
 	}
 	return nil
 }
 
-// launch starts a gateway in its air, and any other node as it is.
+// launch starts the named node, attached to its simulated radio if it is a
+// gateway.
 func (r *Radio) launch(name string, cmd *exec.Cmd) error {
-	air, ok := r.airs[name]
+	air, ok := r.radios[name]
 	if !ok {
 		return cmd.Start()
 	}
@@ -94,9 +94,10 @@ func (r *Radio) launch(name string, cmd *exec.Cmd) error {
 	return err
 }
 
-// received is since when all patches are received, and whose are not yet.
-func (r *Radio) received() (since time.Time, silent []string) {
-	for patient, p := range r.whose {
+// streamingSince returns when the latest patch began to stream, and the
+// patients whose patch has not begun.
+func (r *Radio) streamingSince() (since time.Time, silent []string) {
+	for patient, p := range r.patches {
 		first, ok := p.First()
 		if !ok {
 			silent = append(silent, patient)
@@ -109,9 +110,9 @@ func (r *Radio) received() (since time.Time, silent []string) {
 	return since, silent
 }
 
-// sent counts frames, and the times that a stream was interrupted.
-func (r *Radio) sent() (frames int64, broken int) {
-	for _, p := range r.whose {
+// frameCounts returns the number of frames sent and of stream interruptions.
+func (r *Radio) frameCounts() (frames int64, broken int) {
+	for _, p := range r.patches {
 		_, streams := p.SentIntervals(time.Time{}, time.Time{})
 		frames += p.Counts().Sent
 		broken += max(streams-1, 0)
@@ -119,14 +120,15 @@ func (r *Radio) sent() (frames int64, broken int) {
 	return frames, broken
 }
 
-// connected waits until every patch is received, and returns since when.
-func (r *Radio) connected(ctx context.Context) (time.Time, error) {
+// waitConnected blocks until every patch is streaming and returns when the last
+// one began.
+func (r *Radio) waitConnected(ctx context.Context) (time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTime)
 	defer cancel()
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		since, silent := r.received()
+		since, silent := r.streamingSince()
 		if len(silent) == 0 {
 			return since, nil
 		}
@@ -138,39 +140,38 @@ func (r *Radio) connected(ctx context.Context) (time.Time, error) {
 	}
 }
 
-// window is the whole epochs in which patches that are received since then will
-// have been received for long enough.
+// window returns the whole epochs that cover r.Listen from since.
 func (r *Radio) window(since time.Time) (from, to time.Time) {
 	return floor(since), floor(since.Add(r.Listen + grain - 1))
 }
 
-// askRadio listens to the patches, waits until the window may be asked about,
-// asks, and compares the answer with the hearts.
-func (d *Demo) askRadio(ctx context.Context, written *provision.Written) (cli.Code, error) {
-	since, err := d.Radio.connected(ctx)
+// runRadio records from the patches until the window can be queried, runs the
+// query and compares the result with the simulation.
+func (d *Demo) runRadio(ctx context.Context, written *provision.Written) (cli.Code, error) {
+	since, err := d.Radio.waitConnected(ctx)
 	if err != nil {
 		return cli.Unavailable, err
 	}
 	d.Plan.From, d.Plan.To = d.Radio.window(since)
-	at := d.Plan.To.Add(querier.EpochDelay + askLater)
-	d.Progress("all %d patches are received since %s UTC; the question will be about %s to %s, whose first %v nobody observed",
-		len(d.Radio.whose), since.UTC().Format("15:04:05"), d.Plan.From.Format("15:04"), d.Plan.To.Format("15:04"), since.Sub(d.Plan.From).Round(time.Second))
-	d.Progress("waiting %v, until %s UTC: that window must be over, and %v later gateways have committed to it and proven it",
+	at := d.Plan.To.Add(querier.EpochDelay + queryMargin)
+	d.Progress("all %d patches are streaming since %s UTC; the query will cover %s to %s, of which the first %v were not recorded",
+		len(d.Radio.patches), since.UTC().Format("15:04:05"), d.Plan.From.Format("15:04"), d.Plan.To.Format("15:04"), since.Sub(d.Plan.From).Round(time.Second))
+	d.Progress("waiting %v, until %s UTC: the window must end, and the gateways have %v more to commit to it and prove it",
 		time.Until(at).Round(time.Second), at.UTC().Format("15:04:05"), querier.EpochDelay)
 	if err := d.waitUntil(ctx, at); err != nil {
 		return cli.Interrupted, err
 	}
-	return d.askAndCompare(ctx, written)
+	return d.queryAndCompare(ctx, written)
 }
 
-// waitUntil shows how the time passes.
+// waitUntil blocks until at, showing progress.
 func (d *Demo) waitUntil(ctx context.Context, at time.Time) error {
 	began, every := time.Now(), waitLine
 	if d.Terminal != nil {
 		every = time.Second
 	}
 	total := int(time.Until(at).Seconds())
-	return d.steps("receiving", func(show Progress) error {
+	return d.withProgress("receiving", func(show Progress) error {
 		tick := time.NewTicker(every)
 		defer tick.Stop()
 		done := time.NewTimer(time.Until(at))
@@ -183,16 +184,16 @@ func (d *Demo) waitUntil(ctx context.Context, at time.Time) error {
 				return nil
 			case <-tick.C:
 			}
-			frames, broken := d.Radio.sent()
+			frames, broken := d.Radio.frameCounts()
 			show(min(int(time.Since(began).Seconds()), total-1), total, fmt.Sprintf("%d frames, %s; seconds", frames, cli.Count(broken, "interruption")))
 		}
 	})
 }
 
-// explainAir gives a machine that cannot simulate a radio its exit code and
-// reason. Whether another supervisor listens already shows only when a program
-// is started in simulated air.
-func explainAir() error {
+// checkRadioSupport returns an error with exit code Unavailable if this machine
+// cannot simulate a radio. It starts a trial process, because only that reveals
+// whether another seccomp supervisor is already listening.
+func checkRadioSupport() error {
 	air, err := radio.New(radio.Config{Patches: 1})
 	if err != nil {
 		return err

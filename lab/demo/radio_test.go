@@ -21,8 +21,8 @@ import (
 func TestRadioPatches(t *testing.T) {
 	r := &Radio{Kind: patch.Statnet, Listen: time.Minute}
 	plan := r.plan(at(t, "12:33:00"))
-	if !plan.From.Equal(at(t, "12:25:00")) || !plan.To.Equal(at(t, "12:30:00")) || !strings.HasPrefix(plan.Says, "9 simulated Bluetooth patches (statnet-patch), 3 to each of 3 gateways") {
-		t.Errorf("plan = %v to %v: %s", plan.From, plan.To, plan.Says)
+	if !plan.From.Equal(at(t, "12:25:00")) || !plan.To.Equal(at(t, "12:30:00")) || !strings.HasPrefix(plan.Description, "9 simulated Bluetooth patches (statnet-patch), 3 to each of 3 gateways") {
+		t.Errorf("plan = %v to %v: %s", plan.From, plan.To, plan.Description)
 	}
 	cluster := &config.Cluster{Gateways: []config.Gateway{{ID: "gw-1", Patients: []string{"p-0001", "p-0002"}}, {ID: "gw-2", Patients: []string{"p-0003"}}}}
 	nodes := map[string]*config.Node{"gateway/gw-1": {}, "gateway/gw-2": {}}
@@ -41,22 +41,22 @@ func TestRadioPatches(t *testing.T) {
 	if err := r.turnOn(cluster); err != nil {
 		t.Fatal(err)
 	}
-	if len(r.airs) != 2 || len(r.airs["gw-1"].Patches) != 2 || r.whose["p-0002"] != r.airs["gw-1"].Patches[1] || r.whose["p-0003"] != r.airs["gw-2"].Patches[0] {
-		t.Errorf("airs = %v, patches = %v", r.airs, r.whose)
+	if len(r.radios) != 2 || len(r.radios["gw-1"].Patches) != 2 || r.patches["p-0002"] != r.radios["gw-1"].Patches[1] || r.patches["p-0003"] != r.radios["gw-2"].Patches[0] {
+		t.Errorf("airs = %v, patches = %v", r.radios, r.patches)
 	}
-	if _, silent := r.received(); !slices.Equal(silent, []string{"p-0001", "p-0002", "p-0003"}) {
+	if _, silent := r.streamingSince(); !slices.Equal(silent, []string{"p-0001", "p-0002", "p-0003"}) {
 		t.Errorf("before any gateway listens: silent %v, want all", silent)
 	}
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := r.connected(over); !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "the patches of p-0001, p-0002, p-0003") {
+	if _, err := r.waitConnected(over); !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "the patches of p-0001, p-0002, p-0003") {
 		t.Errorf("connected = %v, want whose patches are not received", err)
 	}
-	if frames, broken := r.sent(); frames != 0 || broken != 0 {
+	if frames, broken := r.frameCounts(); frames != 0 || broken != 0 {
 		t.Errorf("%d frames, %d interruptions before any gateway listens", frames, broken)
 	}
 	d := &Demo{Radio: r, Progress: func(string, ...any) {}}
-	if code, err := d.askRadio(over, nil); code != cli.Unavailable || err == nil {
+	if code, err := d.runRadio(over, nil); code != cli.Unavailable || err == nil {
 		t.Errorf("askRadio = %d, %v; want that no patch was received", code, err)
 	}
 	synctest.Test(t, func(t *testing.T) {
@@ -109,7 +109,7 @@ func TestWaiting(t *testing.T) {
 			t.Fatal(err)
 		}
 		began := time.Now()
-		if _, err := r.connected(t.Context()); !errors.Is(err, context.DeadlineExceeded) || time.Since(began) != time.Minute {
+		if _, err := r.waitConnected(t.Context()); !errors.Is(err, context.DeadlineExceeded) || time.Since(began) != time.Minute {
 			t.Errorf("connected = %v after %v, want a minute", err, time.Since(began))
 		}
 		var said []string

@@ -20,16 +20,17 @@ import (
 	"statnet/store"
 )
 
-// askCopied asks, and returns the answer, too; nil if there is none.
-func (d *Demo) askCopied(ctx context.Context, written *provision.Written) (map[string]json.RawMessage, cli.Code, error) {
+// queryWithCopy runs the main query and also returns the fields of its JSON
+// result, or nil if there is no result.
+func (d *Demo) queryWithCopy(ctx context.Context, written *provision.Written) (map[string]json.RawMessage, cli.Code, error) {
 	dir, err := os.MkdirTemp("", "statnet-demo-answer-")
 	if err != nil {
 		return nil, cli.Unexpected, err
 	}
 	defer os.RemoveAll(dir)
 	file := filepath.Join(dir, "answer.json")
-	code, err := d.ask(ctx, written, "--copy", file)
-	if err != nil || !answered(code) {
+	code, err := d.runMainQuery(ctx, written, "--copy", file)
+	if err != nil || !hasResult(code) {
 		return nil, code, err
 	}
 	var a map[string]json.RawMessage
@@ -38,24 +39,26 @@ func (d *Demo) askCopied(ctx context.Context, written *provision.Written) (map[s
 		err = json.Unmarshal(text, &a)
 	}
 	if err != nil {
-		return nil, cli.Unexpected, fmt.Errorf("read the answer's copy: %w", err)
+		return nil, cli.Unexpected, fmt.Errorf("read the copy of the result: %w", err)
 	}
 	return a, code, nil
 }
 
-// compared is how an answer stands beside plain arithmetic.
-type compared struct {
-	says  string
-	wrong bool
+// comparison is the outcome of comparing a result with its plaintext
+// recomputation.
+type comparison struct {
+	summary string
+	wrong   bool
 }
 
-// compare computes the answer once more, from the files of the stopped gateways:
-// no encryption, no proof, and only a demonstration can do it.
-func compare(written *provision.Written, l *findings, a map[string]json.RawMessage) (compared, error) {
-	q := l.question
+// compareWithStores recomputes the result in plaintext from the stores of the
+// stopped gateways and compares it with a. Only a demo has access to all of
+// them.
+func compareWithStores(written *provision.Written, l *findings, a map[string]json.RawMessage) (comparison, error) {
+	q := l.query
 	question, err := stat.ParseQuestion(q.Record.Statistic, q.Record.Params)
 	if err != nil {
-		return compared{}, err
+		return comparison{}, err
 	}
 	total := make([]uint32, stat.K)
 	patients := 0
@@ -63,16 +66,16 @@ func compare(written *provision.Written, l *findings, a map[string]json.RawMessa
 		id := strings.TrimPrefix(path, record.RoleGateway+"/")
 		sums, err := storedTotals(written, id, l, q.Record.From, q.Record.To)
 		if err != nil {
-			return compared{}, fmt.Errorf("store of %s: %w", id, err)
+			return comparison{}, fmt.Errorf("store of %s: %w", id, err)
 		}
 		patients += len(sums)
 		cells, err := storedCells(written, id, l, question)
 		if err != nil {
-			return compared{}, err
+			return comparison{}, err
 		}
 		part, err := stat.EncodeProfile(sums, cells, question.Selection())
 		if err != nil {
-			return compared{}, err
+			return comparison{}, err
 		}
 		for i, c := range part {
 			total[i] += uint32(c)
@@ -80,24 +83,25 @@ func compare(written *provision.Written, l *findings, a map[string]json.RawMessa
 	}
 	opened, err := stat.Decode(total, question.Selection())
 	if err != nil {
-		return compared{}, err
+		return comparison{}, err
 	}
 	want, err := stat.ComputeCohort(question, opened, q.Minimum)
 	if err != nil {
-		return compared{}, err
+		return comparison{}, err
 	}
 	if err := want.Date(int64(q.Record.From), int64(q.Record.To), q.CellPatients(), q.Minimum); err != nil {
-		return compared{}, err
+		return comparison{}, err
 	}
-	return beside(want, a, patients, len(q.AcceptedGateways()))
+	return compareFields(want, a, patients, len(q.AcceptedGateways()))
 }
 
-// storedCells are the cells of a profile, each read as a window of its own.
+// storedCells returns the cells of a profile, each read as a separate window,
+// or nil for other statistics.
 func storedCells(written *provision.Written, id string, l *findings, question stat.Question) (out []stat.CellSums, err error) {
 	if question.Statistic != stat.Profile {
 		return nil, nil
 	}
-	cells, err := stat.Cells(int64(l.question.Record.From), int64(l.question.Record.To))
+	cells, err := stat.Cells(int64(l.query.Record.From), int64(l.query.Record.To))
 	if err != nil {
 		return nil, err
 	}
@@ -111,28 +115,28 @@ func storedCells(written *provision.Written, id string, l *findings, question st
 	return out, nil
 }
 
-// beside compares every field of a result with the answer's.
-func beside(want stat.Result, a map[string]json.RawMessage, patients, gateways int) (compared, error) {
+// compareFields compares every field of want with the same field of a.
+func compareFields(want stat.Result, a map[string]json.RawMessage, patients, gateways int) (comparison, error) {
 	text, err := json.Marshal(want)
 	if err != nil {
-		return compared{}, err
+		return comparison{}, err
 	}
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(text, &fields); err != nil {
-		return compared{}, err
+		return comparison{}, err
 	}
 	for name, value := range fields {
 		var got, exp bytes.Buffer
 		if json.Compact(&exp, value) != nil || json.Compact(&got, a[name]) != nil || got.String() != exp.String() {
-			return compared{wrong: true, says: fmt.Sprintf("WRONG: %s is %s, the stores of the gateways give %s", name, got.String(), exp.String())}, nil
+			return comparison{wrong: true, summary: fmt.Sprintf("WRONG: %s is %s, the stores of the gateways give %s", name, got.String(), exp.String())}, nil
 		}
 	}
-	return compared{says: fmt.Sprintf("right: it is what the files of %s give for %s, computed in the open", cli.Count(gateways, "gateway"), cli.Count(patients, "patient"))}, nil
+	return comparison{summary: fmt.Sprintf("correct: the stores of %s give the same for %s, computed in plaintext", cli.Count(gateways, "gateway"), cli.Count(patients, "patient"))}, nil
 }
 
-// storedTotals reads what a gateway's file holds of the patients in its answer, in a window.
-// Where a SAMPLE was rejected the sums are those of the commitments, as the
-// epoch's heartbeats count nowhere.
+// storedTotals reads from a gateway's store the totals over [from, to) of the
+// patients in its answer. If one of its SAMPLEs was rejected, the totals come
+// from the commitments, because that epoch's beats count nowhere.
 func storedTotals(written *provision.Written, id string, l *findings, from, to uint64) (sums []stat.Totals, err error) {
 	path := record.RoleGateway + "/" + id
 	cfg, err := config.ReadNode(filepath.Join(written.Dir, id, provision.NodeFile))
@@ -145,14 +149,14 @@ func storedTotals(written *provision.Written, id string, l *findings, from, to u
 	}
 	defer st.Close()
 	g, _ := written.Cluster.Gateway(id)
-	for _, p := range l.question.Answers[path].Record.AllPatients() {
+	for _, p := range l.query.Answers[path].Record.AllPatients() {
 		for _, patient := range g.Patients {
 			if record.PseudonymOf(written.Cluster.Name, patient) != p {
 				continue
 			}
-			t, err := window(st, patient, l.question, from, to)
+			t, err := windowTotals(st, patient, l.query, from, to)
 			if l.rejected[path] {
-				t, err = committed(st, patient, l.question, from, to)
+				t, err = committedTotals(st, patient, l.query, from, to)
 			}
 			if err != nil {
 				return nil, err
@@ -163,9 +167,9 @@ func storedTotals(written *provision.Written, id string, l *findings, from, to u
 	return sums, nil
 }
 
-// window is a patient's totals; behind the last epoch there are none. Proven and declared sums
-// consist of recorded epochs only.
-func window(st *store.Store, patient string, q *fsm.Query, from, to uint64) (stat.Totals, error) {
+// windowTotals returns a patient's totals up to the last closed epoch. Proven
+// and declared sums consist of recorded epochs only.
+func windowTotals(st *store.Store, patient string, q *fsm.Query, from, to uint64) (stat.Totals, error) {
 	closed, err := st.ClosedThrough(patient)
 	if err != nil {
 		return stat.Totals{}, err
@@ -180,8 +184,9 @@ func window(st *store.Store, patient string, q *fsm.Query, from, to uint64) (sta
 	return st.Window(patient, first, end)
 }
 
-// committed is the difference of the states that an answer about the patient must open.
-func committed(st *store.Store, patient string, q *fsm.Query, from, to uint64) (stat.Totals, error) {
+// committedTotals returns the difference of the two committed states that an
+// answer about the patient must open.
+func committedTotals(st *store.Store, patient string, q *fsm.Query, from, to uint64) (stat.Totals, error) {
 	end, err := stateAt(st, patient, q, to)
 	if err != nil {
 		return stat.Totals{}, err
@@ -193,7 +198,8 @@ func committed(st *store.Store, patient string, q *fsm.Query, from, to uint64) (
 	return end.Sub(start)
 }
 
-// stateAt is the newest one before a time that was accepted when the question was asked.
+// stateAt returns the totals of the newest state before at that had been
+// accepted when q was submitted.
 func stateAt(st *store.Store, patient string, q *fsm.Query, at uint64) (stat.Totals, error) {
 	c, _, ok, err := st.NewestAccepted(patient, int64(at/record.WindowGrain), q.Leaf)
 	if err != nil || !ok {

@@ -26,18 +26,18 @@ import (
 func TestReport(t *testing.T) {
 	partner, errs := cheatOf(t, "gw-1=value"), new(bytes.Buffer)
 	d := &Demo{Err: errs, Trial: &trial{Cheat: cheatOf(t, "v1=approve-all"), partner: &partner}}
-	d.report([]string{"a false sum: accepted"}, &findings{lines: []string{"leaf 7: EVIDENCE"}}, cli.Partial, compared{says: "right: as stored"})
+	d.printTrial([]string{"a false sum: accepted"}, &findings{lines: []string{"leaf 7: EVIDENCE"}}, cli.Partial, comparison{summary: "correct: as stored"})
 	for _, want := range []string{
 		"\ncheater   v1 (approve-all): " + d.Trial.Kind.Attempt + "\ncheater   gw-1 (value): " + partner.Kind.Attempt + "\n",
-		"\ntried     a false sum: accepted\nledger    leaf 7: EVIDENCE\nby design " + d.Trial.Kind.Noticed + "\ndoctor    " + d.Trial.Kind.Doctor + "\n",
-		"\nexit code 3: ", "\nanswer    right: as stored\n",
+		"\ntried     a false sum: accepted\nledger    leaf 7: EVIDENCE\nby design " + d.Trial.Kind.Noticed + "\nquerier   " + d.Trial.Kind.Doctor + "\n",
+		"\nexit code 3: ", "\nresult    correct: as stored\n",
 	} {
 		if !strings.Contains(errs.String(), want) {
 			t.Errorf("does not say %q:\n%s", want, errs)
 		}
 	}
 	errs.Reset()
-	d.report(nil, &findings{}, cli.OK, compared{})
+	d.printTrial(nil, &findings{}, cli.OK, comparison{})
 	if !strings.Contains(errs.String(), "\nledger    nothing: every attempt was refused") {
 		t.Errorf("of an empty ledger:\n%s", errs)
 	}
@@ -73,7 +73,7 @@ func TestQuestionsWindow(t *testing.T) {
 	d, w := written(t, "0")
 	d.Plan.From, d.Plan.To = at(t, "12:00:00"), at(t, "12:30:00")
 	d.Query = []string{"--stat", "mean"}
-	if code, err := d.ask(t.Context(), w); err != nil || code != cli.OK {
+	if code, err := d.runMainQuery(t.Context(), w); err != nil || code != cli.OK {
 		t.Fatalf("ask = %d, %v", code, err)
 	}
 	want := fmt.Sprintf("query --config %s --from 2026-11-18T12:00:00Z --to 2026-11-18T12:30:00Z --stat mean\n", filepath.Join(w.Dir, "dr-a", "node.yaml"))
@@ -82,11 +82,11 @@ func TestQuestionsWindow(t *testing.T) {
 	}
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	if code, err := d.ask(over, w); code != cli.Interrupted || !errors.Is(err, context.Canceled) {
+	if code, err := d.runMainQuery(over, w); code != cli.Interrupted || !errors.Is(err, context.Canceled) {
 		t.Errorf("interrupted: %d, %v", code, err)
 	}
 	d.Radio = &Radio{}
-	if _, err := d.askAndCompare(t.Context(), w); err == nil || !strings.Contains(err.Error(), "is not what the simulated hearts did") {
+	if _, err := d.queryAndCompare(t.Context(), w); err == nil || !strings.Contains(err.Error(), "differs from the simulation") {
 		t.Errorf("an answer about hearts that did not beat: %v", err)
 	}
 }
@@ -111,14 +111,14 @@ func TestReplayedRecords(t *testing.T) {
 	if err != nil || air != nil {
 		t.Fatalf("plan = %v, %v", air, err)
 	}
-	if !p.From.Equal(at(t, "12:20:00")) || !p.To.Equal(at(t, "12:30:00")) || p.Commitments != 2 || p.Says != "1 recording on 1 gateway" {
-		t.Errorf("ten minutes: %v to %v, %d proofs, %s", p.From, p.To, p.Commitments, p.Says)
+	if !p.From.Equal(at(t, "12:20:00")) || !p.To.Equal(at(t, "12:30:00")) || p.Commitments != 2 || p.Description != "1 recording on 1 gateway" {
+		t.Errorf("ten minutes: %v to %v, %d proofs, %s", p.From, p.To, p.Commitments, p.Description)
 	}
 	if got := p.Spec.Sources(0, "p-0001"); len(got) != 1 || got[0] != (config.Source{Kind: config.SourceWFDB, File: filepath.Join(dir, "r"), Signal: 1, Start: p.From}) {
 		t.Errorf("source = %+v", got)
 	}
 	f = flags{history: shortHistory, proofs: true, rr: []string{long}}
-	if _, _, err := f.plan(set, at(t, "12:33:00")); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "more than one question may cover") {
+	if _, _, err := f.plan(set, at(t, "12:33:00")); cli.CodeOf(err) != cli.Usage || !strings.Contains(err.Error(), "more than one query may cover") {
 		t.Errorf("a list of 1,041 days: %v", err)
 	}
 }
@@ -132,7 +132,7 @@ func TestFlagsAndTheirDefaults(t *testing.T) {
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("flags = %v\nwant    %v", got, want)
 	}
-	if p := Synthetic(time.Hour, false, at(t, "12:33:00")); p.Spec.Name != "demo.example" || p.Spec.Servers != 3 || p.Spec.Verifiers != 3 || p.Says != "9 synthetic patches on 3 gateways" {
+	if p := Synthetic(time.Hour, false, at(t, "12:33:00")); p.Spec.Name != "demo.example" || p.Spec.Servers != 3 || p.Spec.Verifiers != 3 || p.Description != "9 synthetic patches on 3 gateways" {
 		t.Errorf("plan = %+v", p)
 	}
 }

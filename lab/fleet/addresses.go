@@ -10,8 +10,8 @@ import (
 	"statnet/internal/provision"
 )
 
-// Ports are given from here on, all below those that systems give to outgoing connections: one
-// that is free while its node starts again is not taken meanwhile.
+// Ports are allocated below the ephemeral range, so that no outgoing connection
+// takes a node's port while the node restarts.
 const (
 	firstPort = 10_000
 	ports     = 20_000
@@ -19,21 +19,22 @@ const (
 
 var (
 	portMu   sync.Mutex
-	lastPort = os.Getpid() * 97 % ports // not where another process begins; guarded by portMu
+	lastPort = os.Getpid() * 97 % ports // starts at a different place in each process; guarded by portMu
 )
 
-// FreeAddresses finds ports on loopback that nobody uses now, each once in this process.
-// Another process may take one before our node does: then that node says so.
+// FreeAddresses returns loopback addresses that are free now and that this
+// process has not handed out before. If another process takes one first, the
+// node fails to start and reports it.
 func FreeAddresses(servers, verifiers int) (*provision.Addresses, error) {
 	a := &provision.Addresses{}
 	var errs [3]error
-	a.Servers, errs[0] = free(servers)
-	a.Verifiers, errs[1] = free(verifiers)
-	a.Raft, errs[2] = free(verifiers)
+	a.Servers, errs[0] = freeLoopback(servers)
+	a.Verifiers, errs[1] = freeLoopback(verifiers)
+	a.Raft, errs[2] = freeLoopback(verifiers)
 	return a, errors.Join(errs[:]...)
 }
 
-func free(n int) (out []string, err error) {
+func freeLoopback(n int) (out []string, err error) {
 	portMu.Lock()
 	defer portMu.Unlock()
 	for range ports {

@@ -6,11 +6,12 @@ import (
 	"time"
 )
 
-// ErrNoProcessorTime reports a system that does not tell what other processes use.
+// ErrNoProcessorTime means that the system does not report the CPU time of
+// other processes.
 var ErrNoProcessorTime = errors.New("processor time of other processes is not known on this system")
 
-// ProcessorTimes is what every running process has used since its start, by name. A
-// process that has ended is an error, with the end of its log.
+// ProcessorTimes returns the CPU time of every running process by name. If a
+// process has ended, it returns an error that quotes the end of its log.
 func (f *Fleet) ProcessorTimes() (map[string]time.Duration, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -4,5 +4,5 @@ package fleet
 
 import "time"
 
-// ProcessorTime is known on Linux only.
+// ProcessorTime returns [ErrNoProcessorTime]: it is implemented only on Linux.
 func ProcessorTime(int) (time.Duration, error) { return 0, ErrNoProcessorTime }

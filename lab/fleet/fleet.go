@@ -1,8 +1,8 @@
-// Package fleet runs nodes on this machine, each as a process of its own: the built
-// program, started as its role, with its log in a file.
+// Package fleet runs nodes on this machine as child processes, each logging to
+// a file.
 //
-//	Start ─▶ statnet ROLE --config node.yaml ──READY=1, takes part──▶ returns
-//	Stop  ─▶ SIGTERM to all, then SIGKILL to those that stay
+//	Start ─▶ statnet ROLE --config node.yaml ──READY=1, has joined──▶ returns
+//	Stop  ─▶ SIGTERM to all, then SIGKILL to those still running
 //
 // No node outlives the command that started it: see [CatchSignals] and [RunChild].
 package fleet
@@ -25,7 +25,7 @@ import (
 	"statnet/internal/host"
 )
 
-// Grace is how long a node may take to leave after SIGTERM.
+// Grace is how long a node may take to exit after SIGTERM.
 const Grace = 15 * time.Second
 
 // process is one started process.
@@ -37,23 +37,23 @@ type process struct {
 	err  error         // set before done is closed
 }
 
-// Fleet is the set of running nodes. Every process in it was started by it and
-// is ended by it. The exported fields do not change while a node starts.
+// Fleet starts and stops a set of nodes. Its exported fields must not change
+// while a node starts.
 type Fleet struct {
 	Binary string
 	LogDir string
-	Launch func(name string, cmd *exec.Cmd) error // instead of cmd.Start; nil for that
-	Grace  time.Duration                          // for all to leave after SIGTERM; 0 is the usual one
+	Launch func(name string, cmd *exec.Cmd) error // replaces cmd.Start; may be nil
+	Grace  time.Duration                          // time to exit after SIGTERM; 0 means [Grace]
 	Abort  <-chan struct{}                        // closing it ends the grace at once; may be nil
 
 	mu    sync.Mutex
 	nodes []*process // guarded by mu
 }
 
-// Start runs the program with these arguments, e.g. a role and its configuration file,
-// and returns when it has reported that it takes part in its cluster, in the way systemd's
-// Type=notify services do (sd_notify(3)): a datagram READY=1 on $NOTIFY_SOCKET, without
-// host.Waiting.
+// Start runs the program with args, such as a role and its configuration file,
+// and returns when the node has joined its cluster. The node reports that as
+// systemd's Type=notify services do (sd_notify(3)), with a READY=1 datagram on
+// $NOTIFY_SOCKET that does not contain [host.Waiting].
 func (f *Fleet) Start(ctx context.Context, name string, args ...string) error {
 	ready, err := listenNotify(name)
 	if err != nil {
@@ -76,7 +76,7 @@ func (f *Fleet) Start(ctx context.Context, name string, args ...string) error {
 	}
 }
 
-// Spawn is Start for what does not become ready, or tells it in another way.
+// Spawn is like [Fleet.Start] but does not wait for readiness.
 func (f *Fleet) Spawn(name string, args ...string) error {
 	_, err := f.spawn(name, args)
 	return err
@@ -90,8 +90,8 @@ func (f *Fleet) spawn(name string, args []string, env ...string) (*process, erro
 	cmd := exec.Command(f.Binary, args...)
 	cmd.Env = append(os.Environ(), env...)
 	cmd.Stdout, cmd.Stderr = log, log
-	// Ctrl-C goes to the whole foreground process group: the nodes must not
-	// leave before the command that started them has said why.
+	// Ctrl-C goes to the whole foreground process group, and the nodes must not
+	// exit before the command that started them has reported why.
 	ownGroup(cmd)
 	launch := f.Launch
 	if launch == nil {
@@ -111,8 +111,8 @@ func (f *Fleet) spawn(name string, args []string, env ...string) (*process, erro
 	return p, nil
 }
 
-// Stop ends nodes, all if none is named: SIGTERM to all at once, then SIGKILL to those
-// that are still there after the grace.
+// Stop stops the named nodes, or all if none is named. It sends SIGTERM to all
+// at once, and SIGKILL to those still running after the grace period.
 func (f *Fleet) Stop(names ...string) {
 	var nodes []*process
 	f.mu.Lock()
@@ -127,7 +127,8 @@ func (f *Fleet) Stop(names ...string) {
 	for _, p := range nodes {
 		_ = p.cmd.Process.Signal(syscall.SIGTERM)
 	}
-	// A context and not a timer: its channel says "over" to every node that hangs.
+	// Unlike a timer's channel, a context's stays ready for every node that
+	// hangs.
 	grace, cancel := context.WithTimeout(context.Background(), cmp.Or(f.Grace, Grace))
 	defer cancel()
 	for _, p := range nodes {
@@ -142,7 +143,8 @@ func (f *Fleet) Stop(names ...string) {
 	}
 }
 
-// Signal sends a running node one: os.Kill ends it as a power cut would, SIGSTOP lets it hang.
+// Signal sends s to a running node. Tests use os.Kill to simulate a crash and
+// SIGSTOP to simulate a hang.
 func (f *Fleet) Signal(name string, s os.Signal) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -174,8 +176,8 @@ func listenNotify(name string) (*notifySocket, error) {
 	return &notifySocket{path: path, conn: conn}, nil
 }
 
-// wait returns nil when the node is ready and waits for nobody, an error when the socket
-// was closed first.
+// wait blocks until the node has joined its cluster. It returns an error if the
+// socket is closed first.
 func (n *notifySocket) wait() error {
 	buf := make([]byte, 4096)
 	for {
@@ -183,14 +185,15 @@ func (n *notifySocket) wait() error {
 		if err != nil {
 			return fmt.Errorf("wait for readiness: %w", err)
 		}
-		if takesPart(string(buf[:k])) {
+		if hasJoined(string(buf[:k])) {
 			return nil
 		}
 	}
 }
 
-// takesPart reads a datagram. Released builds say READY=1 only then.
-func takesPart(datagram string) bool {
+// hasJoined reports whether a notification says that the node is ready and not
+// waiting for peers. Released builds send READY=1 only in that state.
+func hasJoined(datagram string) bool {
 	lines := strings.Split(datagram, "\n")
 	return slices.Contains(lines, "READY=1") && !slices.Contains(lines, host.Waiting)
 }

@@ -82,7 +82,7 @@ func TestNodeThatIsNotReady(t *testing.T) {
 // TestReadyIsNotEnough: a process that serves may wait for the others of its cluster.
 func TestReadyIsNotEnough(t *testing.T) {
 	for datagram, want := range map[string]bool{"READY=1": true, "READY=1\nSTATUS=takes part": true, "READY=1\n" + host.Waiting: false, "STATUS=starting": false} {
-		if got := takesPart(datagram); got != want {
+		if got := hasJoined(datagram); got != want {
 			t.Errorf("%q: takes part = %t, want %t", datagram, got, want)
 		}
 	}

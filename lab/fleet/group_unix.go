@@ -7,5 +7,6 @@ import (
 	"syscall"
 )
 
-// ownGroup keeps a terminal's signals from a process.
+// ownGroup puts the process in its own group, so that terminal signals do not
+// reach it.
 func ownGroup(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }

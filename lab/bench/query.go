@@ -21,25 +21,27 @@ import (
 	"statnet/stat"
 )
 
-// Phases of a question, in their order. Answers and shares end when the doctor's copy of the
-// ledger shows the TALLY and the END, which is when a quorum has signed them.
+// Phases lists the phases of a query in order. "answers" and "shares" end when
+// the querier's copy of the ledger shows the TALLY and the END, which is when a
+// quorum has cosigned them.
 var Phases = []string{"register", "answers", "shares", "decrypt"}
 
-// Gone are the phases that questions had before rules 5. Programs read them, too: they take 0 ms.
-var Gone = []string{"verdicts_on_answers", "sum", "verdicts_on_sum", "result"}
+// LegacyPhases lists the phases that queries had before ledger protocol version
+// 5. They remain in the JSON, with 0 ms, for programs that read them.
+var LegacyPhases = []string{"verdicts_on_answers", "sum", "verdicts_on_sum", "result"}
 
-// doctor is the one who asks, in this process, with her own identity and copy of the
-// ledger, as in a dashboard that stays open.
-type doctor struct {
+// client is a querier that runs in this process and keeps following the ledger,
+// as an open dashboard does.
+type client struct {
 	*querier.Querier
 	node  *node.Node
 	ask   querier.Ask
-	want  hearts // what the answer must be
+	want  plainSums // the expected result
 	stop  context.CancelFunc
 	ended chan error
 }
 
-func openDoctor(ctx context.Context, w *provision.Written) (*doctor, error) {
+func openClient(ctx context.Context, w *provision.Written) (*client, error) {
 	cfg, err := config.ReadNode(w.Of(config.RoleQuerier)[0].File)
 	if err != nil {
 		return nil, err
@@ -54,13 +56,13 @@ func openDoctor(ctx context.Context, w *provision.Written) (*doctor, error) {
 	}
 	q.Followed = true
 	ctx, stop := context.WithCancel(ctx)
-	d := &doctor{Querier: q, node: n, stop: stop, ended: make(chan error, 1)}
+	d := &client{Querier: q, node: n, stop: stop, ended: make(chan error, 1)}
 	d.ask = querier.Ask{Question: stat.Question{Statistic: stat.Mean, Signal: stat.HR}, Timeout: timeout}
 	go func() { d.ended <- q.Ledger.Run(ctx) }()
 	return d, nil
 }
 
-func (d *doctor) close() error {
+func (d *client) close() error {
 	d.stop()
 	err := <-d.ended
 	if errors.Is(err, context.Canceled) {
@@ -69,15 +71,15 @@ func (d *doctor) close() error {
 	return errors.Join(err, d.Ledger.Close(), d.node.Close())
 }
 
-// answered is one question: its phases in ms, and what was stored or sent.
-type answered struct {
+// measurement holds one query's phase times in ms and its sizes in bytes.
+type measurement struct {
 	took  map[string]float64
 	bytes Bytes
 }
 
-// once asks the question, compares the answer with the plain average, and says how long
-// each phase took.
-func (d *doctor) once(ctx context.Context) (r answered, err error) {
+// measureQuery runs the query once, checks the result against the plaintext
+// mean, and returns the time of each phase.
+func (d *client) measureQuery(ctx context.Context) (r measurement, err error) {
 	seen := map[querier.Stage]time.Time{}
 	d.Progress = func(p querier.Progress) { seen[p.Stage] = time.Now() }
 	begin := time.Now()
@@ -86,10 +88,10 @@ func (d *doctor) once(ctx context.Context) (r answered, err error) {
 		return r, err
 	}
 	if a.Partial() {
-		return r, fmt.Errorf("%d of %d providers are in the answer", len(a.Query.AcceptedGateways()), len(a.Query.Asked))
+		return r, fmt.Errorf("the result covers %d of %d gateways", len(a.Query.AcceptedGateways()), len(a.Query.Asked))
 	}
 	if got, _ := a.Result.Value.Number.Float(); math.Abs(got-d.want.rate()) > 1e-6 || a.Result.Beats.Count != d.want.beats {
-		return r, fmt.Errorf("the answer is %s/min of %d heartbeats, the plain average %f of %d", a.Result.Value.Number, a.Result.Beats.Count, d.want.rate(), d.want.beats)
+		return r, fmt.Errorf("the result is %s/min over %d heartbeats, want %f over %d", a.Result.Value.Number, a.Result.Beats.Count, d.want.rate(), d.want.beats)
 	}
 	r.took = phases(begin, a.Timing, seen)
 	if r.bytes.Ciphertext, err = d.HE.Size(he.KindCiphertext, fsm.K); err != nil {
@@ -106,34 +108,36 @@ func (d *doctor) once(ctx context.Context) (r answered, err error) {
 	return r, nil
 }
 
-// phases cuts a question's time where the doctor saw its next stage.
+// phases splits a query's duration at the times when the querier saw each
+// stage.
 func phases(begin time.Time, laps map[string]time.Duration, seen map[querier.Stage]time.Time) map[string]float64 {
 	registered, closed := begin.Add(laps["register"]), seen[querier.Closed]
 	tallied, ok := seen[querier.Opening]
-	if !ok { // under the same signatures as the END
+	if !ok { // the TALLY was cosigned together with the END
 		tallied = closed
 	}
 	return map[string]float64{"register": ms(laps["register"]), "answers": ms(tallied.Sub(registered)), "shares": ms(closed.Sub(tallied)),
 		"decrypt": ms(begin.Add(laps["total"]).Sub(closed)), "total": ms(laps["total"])}
 }
 
-// ms is a duration in milliseconds, to a tenth.
+// ms returns d in milliseconds, rounded to a tenth.
 func ms(d time.Duration) float64 { return tenth(float64(d) / 1e6) }
 
 func tenth(v float64) float64 { return math.Round(10*v) / 10 }
 
-// askAll asks once to open all connections, then as often as shall be measured.
-func (b *Bench) askAll(ctx context.Context, d *doctor, used func() (map[string]time.Duration, error)) (s Size, err error) {
-	if _, err := d.once(ctx); err != nil {
+// measureQueries runs one warm-up query to open all connections, and then the
+// measured ones.
+func (b *Bench) measureQueries(ctx context.Context, d *client, used func() (map[string]time.Duration, error)) (s Size, err error) {
+	if _, err := d.measureQuery(ctx); err != nil {
 		return s, err
 	}
 	before, err := used()
 	if err != nil {
 		return s, err
 	}
-	var all []answered
+	var all []measurement
 	for begin := time.Now(); len(all) < b.Runs && (len(all) == 0 || time.Since(begin) < b.AtMost); {
-		a, err := d.once(ctx)
+		a, err := d.measureQuery(ctx)
 		if err != nil {
 			return s, err
 		}
@@ -145,7 +149,7 @@ func (b *Bench) askAll(ctx context.Context, d *doctor, used func() (map[string]t
 	}
 	s.Runs, s.HeartRate, s.Bytes = len(all), math.Round(d.want.rate()*1e6)/1e6, all[0].bytes
 	s.Median, s.Least, s.Most = map[string]float64{}, math.Inf(1), 0
-	for _, phase := range slices.Concat(Phases, Gone, []string{"total"}) {
+	for _, phase := range slices.Concat(Phases, LegacyPhases, []string{"total"}) {
 		var took []float64
 		for _, a := range all {
 			took = append(took, a.took[phase])
@@ -160,15 +164,16 @@ func (b *Bench) askAll(ctx context.Context, d *doctor, used func() (map[string]t
 	return s, nil
 }
 
-// median is the middle one, of an even number the mean of both.
+// median sorts its argument and returns the median.
 func median[N float64 | time.Duration](of []N) N {
 	slices.Sort(of)
 	n := len(of)
 	return (of[(n-1)/2] + of[n/2]) / 2
 }
 
-// used is the processor time of each role so far; nil where the system does not tell.
-func used(f *fleet.Fleet, w *provision.Written) (map[string]time.Duration, error) {
+// cpuByRole returns each role's CPU time so far, or nil if the system does not
+// report it.
+func cpuByRole(f *fleet.Fleet, w *provision.Written) (map[string]time.Duration, error) {
 	all, err := f.ProcessorTimes()
 	if errors.Is(err, fleet.ErrNoProcessorTime) {
 		return nil, nil
@@ -181,14 +186,15 @@ func used(f *fleet.Fleet, w *provision.Written) (map[string]time.Duration, error
 		role[n.ID] = n.Role
 	}
 	for name, t := range all {
-		first, _, _ := strings.Cut(name, sharedBy)
+		first, _, _ := strings.Cut(name, rangeSeparator)
 		out[role[first]] += t
 	}
 	out[config.RoleQuerier], err = fleet.ProcessorTime(os.Getpid())
 	return out, err
 }
 
-// perNode is what one node of each role used for one question, ms; nil if that is not known.
+// perNode returns the CPU time in ms per node and query for each role, or nil
+// if it is unknown.
 func perNode(before, after map[string]time.Duration, questions int, nodes map[string]int) map[string]float64 {
 	if after == nil {
 		return nil

@@ -19,26 +19,28 @@ import (
 	"statnet/store"
 )
 
-// wobble is added to a heart's usual interval, ms; its sum is 0.
+// wobble holds the deviations in ms that are added in turn to baseRR. They sum
+// to 0.
 var wobble = [...]int32{0, 24, 40, 31, 6, -21, -38, -42}
 
-// usual is the usual interval of a provider's patient, ms: each has another heart, of 60
-// to 63 beats a minute.
-func usual(provider int) int32 { return 999 - int32(provider%50) }
+// baseRR returns the mean RR interval in ms of a gateway's patient. Heart rates
+// range from 60 to 63/min.
+func baseRR(provider int) int32 { return 999 - int32(provider%50) }
 
-// hearts are plain sums over heartbeats, with which the answer is compared.
-type hearts struct{ beats, sumRR uint64 }
+// plainSums holds the plaintext sums with which the result is compared.
+type plainSums struct{ beats, sumRR uint64 }
 
-// rate is the plain average heart rate, 1/min.
-func (h hearts) rate() float64 { return 60_000 * float64(h.beats) / float64(h.sumRR) }
+// rate returns the mean heart rate in 1/min.
+func (h plainSums) rate() float64 { return 60_000 * float64(h.beats) / float64(h.sumRR) }
 
-// batch is how many heartbeats are stored at once: a larger one is slower, as bbolt has
-// more to move when the file grows.
+// batch is the number of heartbeats per transaction. Larger batches are slower,
+// because bbolt has more to move when the file grows.
 const batch = 36 * stat.EpochSeconds
 
-// fill stores the heartbeats of one provider as an import does and closes their epochs, so
-// that a question finds prefix sums. The window has a second for each.
-func fill(file, origin, patient string, provider, rows int, from time.Time) (h hearts, err error) {
+// fillStore stores one gateway's heartbeats as an import would, and closes
+// their epochs so that a query finds prefix sums. The window is rows seconds
+// long.
+func fillStore(file, origin, patient string, provider, rows int, from time.Time) (h plainSums, err error) {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return h, err
 	}
@@ -52,13 +54,13 @@ func fill(file, origin, patient string, provider, rows int, from time.Time) (h h
 		begin := at
 		var beats []ecg.Beat
 		for i := first; i < min(first+batch, rows); i++ {
-			rr := usual(provider) + wobble[i%len(wobble)]
+			rr := baseRR(provider) + wobble[i%len(wobble)]
 			at += int64(rr) * 1000
 			beats = append(beats, ecg.Beat{At: at, RR: rr})
 			h.beats, h.sumRR = h.beats+1, h.sumRR+uint64(rr)
 		}
 		until := at
-		if first+batch >= rows { // nothing more will come, so that the last epoch is whole
+		if first+batch >= rows { // close the last epoch too
 			until = from.Add(time.Duration(rows+1) * time.Second).UnixMicro()
 		}
 		rep, err := st.Append(store.Batch{patient: {Beats: beats, Segments: []store.Segment{{From: begin, To: at}}, Until: until}})
@@ -72,9 +74,9 @@ func fill(file, origin, patient string, provider, rows int, from time.Time) (h h
 	return h, nil
 }
 
-// fillAll fills the store of every provider and returns the sums of all.
-func fillAll(ctx context.Context, w *provision.Written, rows int, from time.Time, say func(format string, args ...any)) (all hearts, err error) {
-	each := make([]hearts, len(w.Cluster.Gateways))
+// fillStores fills every gateway's store and returns the sums over all of them.
+func fillStores(ctx context.Context, w *provision.Written, rows int, from time.Time, say func(format string, args ...any)) (all plainSums, err error) {
+	each := make([]plainSums, len(w.Cluster.Gateways))
 	origin := record.Origin(w.Cluster.Name, w.Genesis)
 	var filled atomic.Int64
 	eg, ctx := errgroup.WithContext(ctx)
@@ -84,7 +86,7 @@ func fillAll(ctx context.Context, w *provision.Written, rows int, from time.Time
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			each[i], err = fill(filepath.Join(w.Dir, g.ID, "data", "gateway.db"), origin, g.Patients[0], i, rows, from)
+			each[i], err = fillStore(filepath.Join(w.Dir, g.ID, "data", "gateway.db"), origin, g.Patients[0], i, rows, from)
 			if n := filled.Add(1); n%100 == 0 {
 				say("stores filled: %d of %d", n, len(each))
 			}
