@@ -29,8 +29,9 @@ func newPublicKey(sh shape, a, b Residues) (*PublicKey, error) {
 	return &PublicKey{lift(b, true), lift(a, true), sync.OnceValue(func() spectrum { return transformRaw(fold(b, a, true)) })}, nil
 }
 
-// ProveAnswer proves st; see AnswerStatement. ErrReencrypt: destroy the
-// ciphertext unpublished and encrypt again. ErrTooLarge: decline.
+// ProveAnswer returns a proof of st. After [ErrReencrypt] the caller must
+// destroy the ciphertext unpublished and encrypt again. After [ErrTooLarge] it
+// must decline the query.
 func (k *Keys) ProveAnswer(ctx context.Context, st AnswerStatement, w AnswerWitness) (Proof, error) {
 	a, err := answerAttempt(k.shape, st, w)
 	if err != nil {
@@ -46,7 +47,7 @@ func (st AnswerStatement) circuit() Circuit {
 	return Answer16
 }
 
-// slots is the number of patients the circuit has room for.
+// slots returns the number of patients that the statement's circuit can hold.
 func (st AnswerStatement) slots() int {
 	if st.circuit() == Answer4 {
 		return 4
@@ -76,7 +77,7 @@ func (st AnswerStatement) bind(sh shape, vk [32]byte) (publicInputs, error) {
 	}, nil
 }
 
-// joinPseudonyms is one field of the digest: sixteen bytes each, in order.
+// joinPseudonyms concatenates the pseudonyms into one field of the digest.
 func joinPseudonyms(p [][16]byte) []byte {
 	var out []byte
 	for i := range p {
@@ -85,7 +86,7 @@ func joinPseudonyms(p [][16]byte) []byte {
 	return out
 }
 
-// check makes the native checks that need no ledger.
+// check runs the out-of-circuit checks that need no ledger.
 func (st AnswerStatement) check(sh shape) error {
 	p := len(st.Pseudonyms)
 	if p < 1 || p > MaxPatients || len(st.Start) != p || len(st.End) != p {
@@ -114,8 +115,9 @@ func (st AnswerStatement) check(sh shape) error {
 	return checkAll(sh.n, named{"c0", st.C0}, named{"c1", st.C1})
 }
 
-// checkSelection refuses bits that the circuit does not know, and cells beside what
-// lies in the same coefficients or would give away the closed ones.
+// checkSelection rejects bits that the circuit does not know. It also rejects
+// cells selected together with values that occupy the same coefficients or
+// would disclose the suppressed cells.
 func (st AnswerStatement) checkSelection(sh shape) error {
 	const besideCells = 1 | 1<<10 | 1<<11 | selFirstPart | selCellRhythm
 	switch {
@@ -129,7 +131,8 @@ func (st AnswerStatement) checkSelection(sh shape) error {
 	return nil
 }
 
-// commitments lists start and end of each slot; unused slots open genesis.
+// commitments returns the start and end commitment of each slot. Unused slots
+// hold the genesis commitment.
 func (st AnswerStatement) commitments() ([]fr.Element, error) {
 	genesis, _ := canonical(genesisCommitment)
 	com := make([]fr.Element, 2*st.slots())
@@ -183,7 +186,8 @@ func answerAttempt(sh shape, st AnswerStatement, w AnswerWitness) (*attempt, err
 	return c.attempt(), nil
 }
 
-// checkWitness refuses what the circuit could not accept, before any work.
+// checkWitness rejects a witness that cannot satisfy the circuit, before any
+// expensive work.
 func (st AnswerStatement) checkWitness(sh shape, w AnswerWitness) error {
 	p := len(st.Pseudonyms)
 	if len(w.Start) != p || len(w.End) != p {
@@ -208,7 +212,7 @@ func (st AnswerStatement) checkWitness(sh shape, w AnswerWitness) error {
 	}
 	if len(w.U) != sh.n || len(w.E0) != sh.n || len(w.E1) != sh.n ||
 		!ternaryDigits.fits(w.U) || !within8(w.E0, maxError) || !within8(w.E1, maxError) {
-		return fmt.Errorf("randomness has another shape: %w", ErrWitness)
+		return fmt.Errorf("encryption randomness has the wrong length or range: %w", ErrWitness)
 	}
 	return nil
 }

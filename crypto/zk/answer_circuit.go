@@ -6,9 +6,11 @@ import (
 	"github.com/consensys/gnark/frontend"
 )
 
-// answerCircuit shows that (c0, c1) = (b·u + e0 + Delta·m, a·u + e1) mod Q with
-// u ternary, |e0|, |e1| <= maxError, and m the selected sums of the differences
-// of 2P opened states. The two parts are folded into one identity by T = 2^128:
+// answerCircuit proves that (c0, c1) = (b·u + e0 + Delta·m, a·u + e1) mod Q is
+// a well-formed BFV ciphertext: u is ternary, |e0|, |e1| <= maxError, and m
+// holds the selected sums of the differences of 2P committed states. Both
+// components are folded into one identity with T = 2^128, which is checked at
+// the challenge gamma:
 //
 //	CG = PG·u(gamma) + W(gamma) + K(gamma)·(gamma^n + 1)
 //	W_i = e0_i + T·e1_i - Q·r0_i - Q·T·r1_i + Delta·m_i
@@ -44,7 +46,8 @@ type answerCircuit struct {
 	without group `gnark:"-"` // tests only
 }
 
-// answerPatient holds what is computed per patient, in bytes, low first.
+// answerPatient holds the intermediate values of one patient as little-endian
+// bytes.
 type answerPatient struct {
 	Cnt []frontend.Variable // difference of element 8: six counts of 4 bytes
 	Sum []frontend.Variable // difference of element 9: S1 5, S2 7, D2 7, H1 5, H2 7 bytes
@@ -55,7 +58,7 @@ type answerPatient struct {
 // answerDivision shows x² = n·Quo + Rem with n = Rem + Slk + 1.
 type answerDivision struct{ Quo, Rem, Slk []frontend.Variable }
 
-// Groups of answerCircuit, beside those of keyShareCircuit.
+// Constraint groups of answerCircuit, in addition to those of keyShareCircuit.
 const (
 	groupOpening    group = "state opening"
 	groupDifference group = "state difference"
@@ -156,7 +159,7 @@ func (c *answerCircuit) equal(api frontend.API, g group, a, b frontend.Variable)
 	}
 }
 
-// lookups bounds everything that is committed (A6).
+// lookups range-checks all committed values (A6).
 func (c *answerCircuit) lookups(api frontend.API, x frontend.Variable, perPatient []frontend.Variable) {
 	if !c.off(groupError) {
 		table := make([]frontend.Variable, 0, len(c.ME))
@@ -267,12 +270,13 @@ func (c *answerCircuit) binLimb(api frontend.API, i int) frontend.Variable {
 	return c.limb(api, binsAt+i)
 }
 
-// limb returns what coefficient i, from limbsAt on, is if it is open.
+// limb returns the value that coefficient i >= limbsAt has if it is selected.
 func (c *answerCircuit) limb(api frontend.API, i int) frontend.Variable {
 	return join(api, 8, c.HB[i-c.limbsAt], c.HN[i-c.limbsAt])
 }
 
-// message returns coefficient i of the plaintext; zero beyond the opened ones.
+// message returns coefficient i of the plaintext, which is zero beyond the
+// decrypted coefficients.
 func (c *answerCircuit) message(api frontend.API, i int, first, patients frontend.Variable, open []frontend.Variable) frontend.Variable {
 	switch {
 	case i == 0:

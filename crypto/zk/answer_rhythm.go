@@ -2,14 +2,17 @@ package zk
 
 import "github.com/consensys/gnark/frontend"
 
-// What the answer circuits of System have beyond those of FirstRelease: the values 14
-// to 18, and profiles. The limbs from coefficient 77 on are bins or cells:
+// This file holds what the answer circuits of System add to those of
+// FirstRelease: the values 14 to 18, and profiles. The limbs from coefficient
+// 77 on are bins or cells:
 //
 //	histogram or rhythm   the bins are the differences of the states; a histogram opens them
 //	profile               the cells, open or not, add up to the window's totals
 //
-// So the totals of a profile are proven, and how they are spread over the cells is
-// declared. Nothing else is opened with it that a closed cell would follow from.
+// A cell is open if the selection releases it. The totals of a profile are thus
+// proven, while their distribution over the cells is only declared by the
+// gateway. A profile releases nothing else from which a suppressed cell could
+// be derived.
 const (
 	selRhythmBit     = 16
 	selCellRhythmBit = 17
@@ -27,7 +30,8 @@ func selBitOf(j int) int {
 // bits, 2 and 2 bits, 3 and 1 bit.
 const rhythmBytes = 3 + 3 + 4
 
-// tops are the bytes that bound the highest ones of Rhy, which are bytes, too.
+// tops returns the top bytes of the sums in Rhy, shifted left so that the byte
+// lookup bounds them to 2, 2 and 1 bits.
 func (c *answerCircuit) tops(api frontend.API) (out []frontend.Variable) {
 	for _, p := range c.P {
 		if c.rhythm {
@@ -37,7 +41,8 @@ func (c *answerCircuit) tops(api frontend.API) (out []frontend.Variable) {
 	return out
 }
 
-// rhythm returns analysable and irregular epochs, and pauses; nothing for FirstRelease.
+// rhythm returns the counts of analysable epochs, irregular epochs and pauses,
+// or nil for FirstRelease.
 func (p answerPatient) rhythm(api frontend.API) []frontend.Variable {
 	if len(p.Rhy) == 0 {
 		return nil
@@ -53,7 +58,8 @@ func (c *answerCircuit) selection(api frontend.API) []frontend.Variable {
 	return api.ToBinary(c.Sel, selBits)
 }
 
-// isProfile returns how many cells are open: 0 for all other questions.
+// isProfile returns the number of open cells, which is 0 unless the query is a
+// profile.
 func (c *answerCircuit) isProfile(api frontend.API, sel []frontend.Variable) frontend.Variable {
 	return sumOf(api, sel[selCells:])
 }
@@ -106,8 +112,9 @@ func (c *answerCircuit) cellTotals(api frontend.API, sel []frontend.Variable, pe
 	}
 }
 
-// openLimbs returns, for each coefficient from 77 on, whether it is opened: as part of a
-// bin or of a cell. Sel has never both. Nothing for FirstRelease.
+// openLimbs returns, for each coefficient from 77 on, whether it is released as
+// part of a bin or of a cell. Sel never selects both. It returns nil for
+// FirstRelease.
 func (c *answerCircuit) openLimbs(api frontend.API, sel []frontend.Variable) []frontend.Variable {
 	if !c.rhythm {
 		return nil
@@ -139,7 +146,8 @@ func (c *answerCircuit) openLimbs(api frontend.API, sel []frontend.Variable) []f
 	return open
 }
 
-// hiddenLimbs lays out what the limbs from 77 on must be, opened or not.
+// hiddenLimbs returns the limbs that the circuit constrains from coefficient 77
+// on, whether or not they are released.
 func (w *AnswerWitness) hiddenLimbs(sel uint64) ([]uint16, error) {
 	switch {
 	case sel>>selCells != 0:

@@ -5,7 +5,8 @@ import (
 	"github.com/consensys/gnark/frontend"
 )
 
-// answerRemainders is what follows from ciphertext, key, u and m:
+// answerRemainders holds the errors and quotients that follow from the
+// ciphertext, the key, u and m:
 //
 //	c0 = b·u + Delta·m + e0 - Q·r0, c1 = a·u + e1 - Q·r1     over the integers
 type answerRemainders struct {
@@ -33,8 +34,8 @@ func (st AnswerStatement) remainders(u []int8, m []uint16) (r answerRemainders) 
 	return r
 }
 
-// assign sets the secret inputs, in range or not. It fails for states that no
-// beats have.
+// assign sets the secret inputs without checking their ranges. It fails for
+// states that no sequence of beats can produce.
 func (c *answerCircuit) assign(sel uint64, w AnswerWitness, r answerRemainders) error {
 	n := len(w.U)
 	e0, e1, e := make([]uint64, n), make([]uint64, n), make([]uint64, n)

@@ -11,13 +11,13 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 )
 
-// VerifyBatch checks many proofs of any circuits at once, and returns the
-// indices of those that are refused, in order, whatever the reason. An error
-// means that the batch could not be checked at all: no item was judged.
+// VerifyBatch verifies proofs of any circuits together and returns, in order,
+// the indices of those that it rejects for any reason. An error means that the
+// batch could not be checked, and says nothing about any item.
 //
-// Each proof passes the same native and encoding checks as alone. A batch of n
-// proofs of one circuit costs n+6 pairings instead of 6n; if it fails, halves
-// are checked until the bad ones are found.
+// Each proof undergoes the same statement and encoding checks as in
+// [Keys.Verify]. A batch of n proofs of one circuit costs n+6 pairings instead
+// of 6n. A batch that fails is bisected to find the invalid proofs.
 func (k *Keys) VerifyBatch(items []Item) (bad []int, err error) {
 	groups := map[Circuit][]member{}
 	for i, it := range items {
@@ -39,13 +39,13 @@ func (k *Keys) VerifyBatch(items []Item) (bad []int, err error) {
 	return bad, nil
 }
 
-// member is an item of a batch at its place.
+// member is an item of a batch with its index.
 type member struct {
 	at int
 	*prepared
 }
 
-// bisect returns the places of the refused proofs of one circuit.
+// bisect returns the indices of the invalid proofs among those of one circuit.
 func bisect(group []member) (bad []int, err error) {
 	if len(group) == 0 {
 		return nil, nil

@@ -6,8 +6,8 @@ import (
 	"github.com/consensys/gnark/frontend"
 )
 
-// definition is one circuit, in any shape. Keys, set-up and self-test iterate
-// over definitions and know no circuit by name.
+// definition describes one circuit for any shape. Key loading, the trusted
+// setup and the self-test iterate over definitions and name no circuit.
 type definition struct {
 	name Circuit
 	// rounds is the number of commitments: with 1, x only (gnark's own mask
@@ -21,7 +21,8 @@ type definition struct {
 	sample func(sh shape) (Statement, *attempt, error)
 }
 
-// attempt is one attempt to prove a statement: used once, then thrown away.
+// attempt is the witness for one attempt to prove a statement. It must not be
+// reused.
 type attempt struct {
 	// assigned has every secret input. Its public inputs are left unset: the
 	// prover takes them from the statement.

@@ -17,11 +17,11 @@ import (
 	"github.com/consensys/gnark/logger"
 )
 
-// init silences the library: its solver prints values of wires, which are a
-// patient's data.
+// init disables gnark's logger, because its solver prints wire values, which
+// are patient data.
 func init() { logger.Disable() }
 
-// compiled is a circuit as constraints. Read-only.
+// compiled is a circuit's R1CS. It is read-only.
 type compiled struct {
 	r1cs   *cs.R1CS
 	lists  constraint.Groth16Commitments
@@ -29,8 +29,8 @@ type compiled struct {
 	secret int // secret inputs
 }
 
-// Compile returns the constraints of a circuit of a proof system in full size, for a
-// set-up.
+// Compile returns the full-size R1CS of a circuit of the given proof system,
+// for a trusted setup.
 func Compile(system string, c Circuit) (*cs.R1CS, error) {
 	d, err := definitionOf(c)
 	if err != nil {
@@ -60,9 +60,9 @@ func compile(d definition, sh shape) (*compiled, error) {
 	return c, nil
 }
 
-// check asserts what the prover relies on: list 0 holds secret inputs only, so
-// its commitment can be computed ahead, and last the library's own mask, an
-// internal wire.
+// check verifies an assumption of the prover: list 0 holds only secret inputs,
+// so that its commitment can be computed before solving, followed by gnark's
+// own mask, which is an internal wire.
 func (c *compiled) check(rounds int) error {
 	if len(c.lists) != rounds {
 		return fmt.Errorf("%d commitments, want %d: %w", len(c.lists), rounds, ErrKeys)
@@ -130,8 +130,7 @@ func (c *compiled) uncommittedWires() []int {
 	return unmarked(elsewhere)
 }
 
-// listed returns the public inputs that are hashed with commitment 0, given the
-// public inputs.
+// listed returns those of the public inputs that are hashed with commitment 0.
 func (c *compiled) listed(public []fr.Element) []fr.Element {
 	var out []fr.Element
 	for _, wire := range c.lists[0].GetPublicCommitted() {
@@ -140,9 +139,9 @@ func (c *compiled) listed(public []fr.Element) []fr.Element {
 	return out
 }
 
-// isMask says whether a committed wire hides the others: with one round the
-// library's mask, the last of its list; with two rounds Mask0 and Mask1, the
-// last inputs.
+// isMask reports whether a committed wire is a blinding mask. With one round
+// that is gnark's mask, the last of its list. With two it is Mask0 and Mask1,
+// the last inputs.
 func (c *compiled) isMask(wire int) bool {
 	if len(c.lists) == 1 {
 		list := c.lists[0].PrivateCommitted
@@ -151,13 +150,14 @@ func (c *compiled) isMask(wire int) bool {
 	return wire == c.public+c.secret-1 || wire == c.public+c.secret
 }
 
-// Hints of the library, found by name because their package is internal. The
-// builder adds a random mask to every commitment, which makes D0 impossible to
-// predict; two-round circuits bring masks of their own and set it to zero.
+// randomizeName names a gnark hint, which must be found by name because its
+// package is internal. The builder uses it to add a random mask to every
+// commitment, which would make D0 unpredictable. Two-round circuits bring their
+// own masks and set this one to zero.
 const randomizeName = "github.com/consensys/gnark/internal/hints.Randomize"
 
-// randomizeID is 0 if the library no longer has the hint: then nothing is
-// proven.
+// randomizeID is 0 if gnark no longer has the hint, in which case proving keys
+// are rejected.
 var randomizeID = func() solver.HintID {
 	for _, h := range solver.GetRegisteredHints() {
 		if solver.GetHintName(h) == randomizeName {

@@ -1,11 +1,11 @@
 package zk
 
-// A beat contributes to the sums by its interval alone. The circuit and the
-// native arithmetic read the contributions from here; a test compares them with
-// package stat, whose business they are.
+// A beat's contribution to the sums depends only on its interval. The circuit
+// and the native arithmetic both take the contributions from this file, and a
+// test compares them with their definition in package stat.
 
-// rateOf returns the instantaneous heart rate of an interval of rr ms in tenths
-// of a beat a minute, rounded half up; rr in [MinRR, MaxRR].
+// rateOf returns the instantaneous heart rate in 0.1/min, rounded half up, of
+// an interval of rr ms in [MinRR, MaxRR].
 func rateOf(rr uint64) uint64 { return (1_200_000 + rr) / (2 * rr) }
 
 // binRuns are runs of histogram bins of one width, in ms.
@@ -35,7 +35,7 @@ func binEdge(bin int) uint64 {
 	return binRuns[i].from + (k-binRuns[i].first)*binRuns[i].width
 }
 
-// countPair adds the pair of two neighbours.
+// countPair adds a pair of successive intervals.
 func (s *State) countPair(rr, prev uint64) {
 	d := max(rr, prev) - min(rr, prev)
 	s.M++

@@ -36,9 +36,9 @@ func crt(x0, x1 uint64) int128 {
 	return int128{int64(hi + carry), lo}
 }
 
-// A raw vector holds integers v_i in the words of field elements without
-// Montgomery's factor, so that the element reads v_i·2^-256; what multiplies it
-// next brings the 2^256.
+// raw is a vector that holds integers v_i in the words of field elements
+// without the Montgomery factor, so that an element reads as v_i·2^-256. The
+// next multiplication must supply the 2^256.
 type raw = fr.Vector
 
 // fold returns x_i + T·y_i as raw elements, T = 2^128. An empty polynomial

@@ -1,5 +1,6 @@
-// Package zk proves, without showing a heartbeat, that what leaves a gateway or
-// a server follows from what was committed before, and verifies such proofs.
+// Package zk implements the zero-knowledge proofs that a gateway's or server's
+// output is consistent with its earlier commitments. No proof reveals a
+// heartbeat or a secret key.
 //
 //	beats of an epoch ──ProveEpoch──▶ Com_old → Com_new          (SAMPLE)
 //	committed states  ──ProveAnswer─▶ ciphertext of their sums   (ANSWER)
@@ -11,11 +12,17 @@
 //
 // Proofs are Groth16 over BN254 (ePrint 2016/260) with commitments to witness
 // values (LegoSNARK, ePrint 2019/142; BSB22). gnark compiles the circuits and
-// verifies; the prover is this package's, and is tested against gnark's.
+// verifies proofs. The prover is this package's own and is tested against
+// gnark's.
 //
-// The package imports only its own msm: it takes residues, small integers and
-// bytes. It does not know the ledger: that a statement is the right one (the
-// head of the chain, the certified ciphertext, the current key) is for the
-// caller to look up, never to be taken from the prover. It does not prove that
-// beats come from a heart, nor that none was left out; docs/security.md lists the rest.
+// Groth16 needs a trusted setup for each circuit. Package ceremony runs it as a
+// multi-party computation, [Insecure] runs it on one machine for tests, and
+// [Load] reads the resulting proving and verifying keys.
+//
+// The package takes residues, small integers and bytes, and imports nothing of
+// statnet but msm. It does not know the ledger. The caller must build each
+// statement from the ledger (the head of the commitment chain, the certified
+// ciphertext, the current key) and never take it from the prover. The proofs
+// show neither that beats come from a heart nor that none was omitted;
+// docs/security.md has the threat model.
 package zk

@@ -6,9 +6,10 @@ import (
 	"github.com/consensys/gnark/frontend"
 )
 
-// epochCircuit shows an EpochStatement. Everything secret but the elements of the
-// old state, which ComOld binds, is in one committed list; the challenge x follows
-// from it. Tests name the rules E1 to E9 of Define. Bytes are low first.
+// epochCircuit proves an [EpochStatement]. All secret inputs are in one
+// committed list, from which the challenge x is derived, except the elements of
+// the old state, which ComOld binds. Tests refer to the rules E1 to E10 of
+// Define. Bytes are little-endian.
 type epochCircuit struct {
 	Ctx      frontend.Variable `gnark:",public"` // digest of the statement
 	ComOld   frontend.Variable `gnark:",public"`
@@ -27,11 +28,11 @@ type epochCircuit struct {
 	Gaps [][3]frontend.Variable // of beats 1 and later
 	A    []frontend.Variable    // |difference| of pair i, ms
 	Y    []frontend.Variable    // pair i is irregular
-	QH   []frontend.Variable    // high byte of what shows Y
+	QH   []frontend.Variable    // high byte of the range witness for Y
 
-	OBS, ObsS [2]frontend.Variable // observed seconds, and what they lack to 300
+	OBS, ObsS [2]frontend.Variable // observed seconds, and 300 minus them
 	REJ, Dl   [2]frontend.Variable // rejected beats; delta + 1024
-	SlS, SlE  [3]frontend.Variable // room before the first beat and after the last, ms
+	SlS, SlE  [3]frontend.Variable // slack before the first beat and after the last, ms
 
 	MV [1 + MaxRR - MinRR + 1]frontend.Variable // how often RR is 0, 200, 201, .. 3000
 	MS [maxDiff + 1]frontend.Variable           // how often A is 0, 1, .. 2800
@@ -68,14 +69,14 @@ func (c *epochCircuit) gap(i int) []frontend.Variable {
 type epochWires struct {
 	gap    []frontend.Variable // of beat i, ms
 	v      []frontend.Variable // beat i exists
-	s      []frontend.Variable // beat i makes a pair with the one before
-	qLow   []frontend.Variable // low byte of what shows Y
+	s      []frontend.Variable // beat i directly follows the previous one
+	qLow   []frontend.Variable // low byte of the range witness for Y
 	lastTS frontend.Variable   // before the epoch
 	lastRR frontend.Variable   // before the epoch
 	rhythm epochRhythm
 }
 
-// Define states the rules.
+// Define implements frontend.Circuit.
 func (c *epochCircuit) Define(api frontend.API) error {
 	w := c.wires(api)
 	if err := c.openOld(api, w); err != nil { // E1
@@ -181,8 +182,8 @@ func (c *epochCircuit) declared(api frontend.API) {
 	api.AssertIsEqual(api.Add(joinBytes(api, c.OBS[:]), joinBytes(api, c.ObsS[:])), MaxObserved)
 }
 
-// openNew is E6 and E8: ComNew opens to the old state plus what the
-// multiplicities of RR and A say.
+// openNew is E6 and E8: ComNew opens to the old state plus the sums derived
+// from the multiplicities of RR and A.
 func (c *epochCircuit) openNew(api frontend.API, w *epochWires, newTS frontend.Variable) error {
 	n := len(c.RR)
 	last := make([]frontend.Variable, 0, n+1) // E6
@@ -243,8 +244,8 @@ func (c *epochCircuit) sums(api frontend.API, w *epochWires) []frontend.Variable
 	return elements
 }
 
-// beatWeights returns what one beat adds to its bin's element, to element 8 and to
-// element 9.
+// beatWeights returns one beat's contributions to its bin's element, to element
+// 8 and to element 9.
 func beatWeights(rr uint64) (bin, count, sums *big.Int) {
 	h := rateOf(rr)
 	sums = slot(rr, s1At)
@@ -258,8 +259,9 @@ func slot(v uint64, at int) *big.Int {
 	return b.Lsh(b, uint(at))
 }
 
-// ranges is E9: every RR is 0 or 200..3000, every A is in 0..2800, every byte a
-// byte. One commitment to everything that a lookup depends on, then the lookups.
+// ranges is E9: every RR is 0 or in 200..3000, every A is in 0..2800, and every
+// byte is in 0..255. It commits to all values that a lookup depends on and then
+// performs the lookups.
 func (c *epochCircuit) ranges(api frontend.API, w *epochWires) error {
 	committed := []frontend.Variable{c.Ctx, c.EpochOld, c.Epoch}
 	bytes := c.bytes()
@@ -279,7 +281,7 @@ func (c *epochCircuit) ranges(api frontend.API, w *epochWires) error {
 	return nil
 }
 
-// bytes lists the inputs that are bytes, but for QH.
+// bytes returns the inputs that are bytes, except QH.
 func (c *epochCircuit) bytes() []frontend.Variable {
 	var b []frontend.Variable
 	for _, list := range [][]frontend.Variable{c.TS[:], c.LRR[:], c.Rho[:], c.RhoNew[:], c.Gap0[:]} {

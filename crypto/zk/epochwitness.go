@@ -24,18 +24,18 @@ func (st EpochStatement) bind(_ shape, vk [32]byte) (publicInputs, error) {
 		return nil, fmt.Errorf("new commitment is not a field element: %w", ErrStatement)
 	}
 	if st.EpochOld == 0 && st.ComOld != genesisCommitment {
-		return nil, fmt.Errorf("chain starts at another commitment than genesis: %w", ErrStatement)
+		return nil, fmt.Errorf("chain does not start at the genesis commitment: %w", ErrStatement)
 	}
 	ctx := statementDigest("statnet/v1/zk/epoch", vk[:], []byte(st.Origin), []byte(st.Gateway), st.Pseudonym[:])
 	public := []fr.Element{ctx, comOld, comNew, fr.NewElement(uint64(st.EpochOld)), fr.NewElement(uint64(st.Epoch))}
 	return func(*fr.Element) []fr.Element { return append([]fr.Element{}, public...) }, nil
 }
 
-// genesisCommitment is what EpochOld = 0 stands for.
+// genesisCommitment is the ComOld that EpochOld = 0 requires.
 var genesisCommitment = GenesisCommitment()
 
-// ProveEpoch proves st; see EpochStatement. It refuses with ErrWitness a state
-// or beats that do not lead from ComOld to ComNew.
+// ProveEpoch returns a proof of st. It returns [ErrWitness] if the state and
+// beats do not lead from ComOld to ComNew.
 func (k *Keys) ProveEpoch(ctx context.Context, st EpochStatement, w EpochWitness) (Proof, error) {
 	end, err := w.Old.Apply(w.Input)
 	if err != nil {
@@ -100,7 +100,7 @@ func (c *epochCircuit) assign(old State, e EpochInput) {
 	n.count(c)
 }
 
-// assignRoom sets what lies before the first and after the last beat.
+// assignRoom sets the slack before the first beat and after the last.
 func (c *epochCircuit) assignRoom(lastTS uint64, e EpochInput) {
 	splitBytes(c.SlS[:], 0)
 	splitBytes(c.SlE[:], 0)
@@ -116,7 +116,8 @@ func (c *epochCircuit) assignRoom(lastTS uint64, e EpochInput) {
 	splitBytes(c.SlE[:], start+epochMillis-1-ts)
 }
 
-// epochCounts collects multiplicities, and what the rhythm is judged by.
+// epochCounts collects the lookup multiplicities and the counts that classify
+// the rhythm.
 type epochCounts struct {
 	old                     State
 	beats, pairs, irregular int64
@@ -181,7 +182,7 @@ func byteOf(v frontend.Variable) uint64 {
 	return v.(uint64)
 }
 
-// epochSample is a true statement about three beats.
+// epochSample returns a true statement about three beats, with its witness.
 func epochSample(sh shape) (Statement, *attempt, error) {
 	const epoch = 5984434
 	w := EpochWitness{Input: EpochInput{

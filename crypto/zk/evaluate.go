@@ -24,8 +24,8 @@ func lift(r Residues, centred bool) lifted {
 	return lifted{v, centred}
 }
 
-// reduceOnce returns x mod Q for x in [0, 2Q), without a branch: which numbers
-// wrap is random, and a branch that is guessed wrong costs more than the rest.
+// reduceOnce returns x mod Q for x in [0, 2Q). It is branch-free because the
+// outcome is random, and a misprediction costs more than the arithmetic.
 func (x int128) reduceOnce() int128 {
 	lo, borrow := bits.Sub64(x.lo, bigQ.lo, 0)
 	hi, borrow := bits.Sub64(uint64(x.hi), uint64(bigQ.hi), borrow)
@@ -36,8 +36,8 @@ func (x int128) reduceOnce() int128 {
 // powers are y^i for i < n, at which a verifier evaluates polynomials.
 type powers []fr.Element
 
-// newPowers needs n of 4 at least. It runs four chains side by side: one would
-// wait for the result of each multiplication before the next begins.
+// newPowers requires n >= 4. It interleaves four chains of multiplications,
+// because a single chain would be bound by latency.
 func newPowers(y fr.Element, n int) powers {
 	p := make(powers, n)
 	p[0].SetOne()
@@ -67,7 +67,7 @@ func (p powers) atLifted(x, z lifted) fr.Element {
 // of returns sum v_i·y^i. Products are added as integers of six words and
 // reduced once at the end: v_i < 2^106, y^i < 2^254, and no more than 2^23 terms.
 //
-// The library's Vector.InnerProduct must not be used: with AVX-512 it reads four
+// gnark-crypto's Vector.InnerProduct must not be used: with AVX-512 it reads four
 // bytes behind the last element (a 64-bit broadcast at offset 28 of 32), which
 // ends the process when the vector ends where the heap does. Fuzzing found it in
 // v0.20.1.

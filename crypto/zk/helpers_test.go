@@ -54,7 +54,7 @@ func keysOf(t testing.TB, c Circuit, sh shape, pair KeyPair) (*Keys, *proving) {
 	prover, err := newProving(comp, pair.Proving)
 	must(t, err)
 	k := &Keys{shape: sh, circuits: map[Circuit]*circuitKeys{c: ck}}
-	must(t, k.arm(defined(t, c), prover))
+	must(t, k.enableProver(defined(t, c), prover))
 	return k, prover
 }
 

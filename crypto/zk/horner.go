@@ -44,8 +44,8 @@ func join(api frontend.API, bits int, v ...frontend.Variable) frontend.Variable 
 	return sumOf(api, terms)
 }
 
-// square puts a mask into a constraint. A committed value that is in none has
-// the point at infinity for a base and hides nothing.
+// square puts each mask into a constraint. A committed value that appears in
+// none has the point at infinity as its base and hides nothing.
 func square(api frontend.API, masks ...frontend.Variable) {
 	for _, m := range masks {
 		api.Mul(m, m)

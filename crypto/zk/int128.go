@@ -2,8 +2,8 @@ package zk
 
 import "math/bits"
 
-// int128 is a two's complement integer: what a product of a key with short
-// secrets needs before it is reduced modulo Q (|x| < 2^123).
+// int128 is a two's complement integer, wide enough for the product of a key
+// and a short secret before reduction modulo Q (|x| < 2^123).
 type int128 struct {
 	hi int64
 	lo uint64

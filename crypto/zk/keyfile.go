@@ -15,8 +15,7 @@ import (
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
 )
 
-// Largest key files that are read into memory; the largest real ones have 2 kB
-// and 21 MB.
+// Size limits for key files. The largest real ones have 2 kB and 21 MB.
 const (
 	maxVerifyingKey = 16 << 10
 	maxProvingKey   = 64 << 20
@@ -69,8 +68,8 @@ type verifying struct {
 	public  int // public inputs, without the constant 1
 }
 
-// parseVerifying reads a verifying key whose hash was right, and refuses one
-// that no finished set-up makes.
+// parseVerifying decodes a verifying key whose hash has been checked. It
+// rejects a key that a complete trusted setup cannot have produced.
 func parseVerifying(c Circuit, b []byte) (*verifying, error) {
 	key := new(groth16.VerifyingKey)
 	n, err := key.ReadFrom(bytes.NewReader(b))
@@ -87,13 +86,13 @@ func parseVerifying(c Circuit, b []byte) (*verifying, error) {
 func (v *verifying) check() error {
 	g := &v.key.G2
 	if g.Delta.Equal(&g.Gamma) {
-		return fmt.Errorf("delta = gamma: the second phase of the set-up was skipped, anyone can forge: %w", ErrKeys)
+		return fmt.Errorf("delta = gamma: the second phase of the trusted setup was skipped, anyone can forge: %w", ErrKeys)
 	}
 	if _, _, _, generator := bn254.Generators(); g.Delta.Equal(&generator) {
-		return fmt.Errorf("delta is the generator: the second phase of the set-up was skipped, anyone can forge: %w", ErrKeys)
+		return fmt.Errorf("delta is the generator: the second phase of the trusted setup was skipped, anyone can forge: %w", ErrKeys)
 	}
 	if v.key.G1.Alpha.IsInfinity() || g.Beta.IsInfinity() || g.Gamma.IsInfinity() || g.Delta.IsInfinity() {
-		return fmt.Errorf("a point of the key is the neutral element: %w", ErrKeys)
+		return fmt.Errorf("a point of the key is the point at infinity: %w", ErrKeys)
 	}
 	lists := v.key.PublicAndCommitmentCommitted
 	if v.public < 1 || len(lists) != v.circuit.lists() || len(v.key.CommitmentKeys) != len(lists) {
@@ -107,8 +106,8 @@ func (v *verifying) check() error {
 	return v.checkLists(lists)
 }
 
-// checkLists wants public inputs with the first commitment, and with the second
-// the first challenge only.
+// checkLists checks that the first commitment is hashed with public inputs
+// only, and the second with the first challenge only.
 func (v *verifying) checkLists(lists [][]int) error {
 	last := 0
 	for _, i := range lists[0] {
@@ -123,8 +122,8 @@ func (v *verifying) checkLists(lists [][]int) error {
 	return nil
 }
 
-// parseProving reads a proving key whose hash was right. That it belongs to the
-// verifying key shows when a proof is verified.
+// parseProving decodes a proving key whose hash has been checked. A mismatch
+// with the verifying key shows only when a proof is verified.
 func parseProving(b []byte) (*groth16.ProvingKey, error) {
 	key := new(groth16.ProvingKey)
 	n, err := key.UnsafeReadFrom(bytes.NewReader(b))
@@ -134,18 +133,18 @@ func parseProving(b []byte) (*groth16.ProvingKey, error) {
 	return key, nil
 }
 
-// writeFile replaces dir/name with what write produces, all or nothing, and
-// returns the SHA-256 of it.
+// writeFile atomically replaces dir/name with the output of write and returns
+// its SHA-256.
 func writeFile(dir, name string, write func(io.Writer) (int64, error)) (hash string, err error) {
 	f, err := os.CreateTemp(dir, name+".tmp-")
 	if err != nil {
 		return "", err
 	}
-	defer os.Remove(f.Name()) // gone already when all went well
+	defer os.Remove(f.Name()) // fails harmlessly after the rename
 	h := sha256.New()
 	w := bufio.NewWriterSize(io.MultiWriter(f, h), 1<<16) // the library writes point by point
 	_, err = write(w)
-	err = errors.Join(err, w.Flush(), f.Chmod(0o644)) // public: what is secret in a set-up is never written
+	err = errors.Join(err, w.Flush(), f.Chmod(0o644)) // keys are public; the trapdoor is never written
 	if err == nil {
 		err = f.Sync()
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/consensys/gnark/frontend"
 )
 
-// ProveKeyShare proves st; see KeyShareStatement. ErrReencrypt: deal another
-// sub-key.
+// ProveKeyShare returns a proof of st. After [ErrReencrypt] the caller must
+// deal a new sub-key.
 func (k *Keys) ProveKeyShare(ctx context.Context, st KeyShareStatement, w KeyShareWitness) (Proof, error) {
 	a, err := keyShareAttempt(k.shape, st, w)
 	if err != nil {
@@ -59,7 +59,7 @@ func keyShareAttempt(sh shape, st KeyShareStatement, w KeyShareWitness) (*attemp
 		return nil, err
 	}
 	if len(w.S) != sh.n || len(w.E) != sh.n || !ternaryDigits.fits(w.S) || !within8(w.E, maxError) {
-		return nil, fmt.Errorf("sub-key has another shape: %w", ErrWitness)
+		return nil, fmt.Errorf("sub-key has the wrong length or range: %w", ErrWitness)
 	}
 	left, k := st.remainders(w.S)
 	for i := range left {
@@ -88,7 +88,7 @@ func (st KeyShareStatement) remainders(s []int8) ([]remainder, []fr.Element) {
 	return left, k
 }
 
-// assign sets the secret inputs, in range or not.
+// assign sets the secret inputs without checking their ranges.
 func (c *keyShareCircuit) assign(s []int8, left []remainder, k []fr.Element) {
 	n := len(s)
 	e, r := make([]uint64, n), make([]uint64, n)

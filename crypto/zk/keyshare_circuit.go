@@ -6,8 +6,8 @@ import (
 	"github.com/consensys/gnark/frontend"
 )
 
-// group names constraints that belong together, so that a test can build a
-// circuit without them and watch the attack that they stop succeed.
+// group names a set of related constraints, so that a test can build a circuit
+// without them and show that the attack they prevent then succeeds.
 type group string
 
 // keyShareCircuit shows b = e - a·s mod Q with s ternary and |e| <= maxError:
@@ -119,8 +119,8 @@ var (
 	negQT = new(big.Int).Mul(negQ, foldT)
 )
 
-// offset returns what the shifts of an error and of its quotient add up to:
-// -e + Q·r.
+// offset returns Q·r - e, which undoes the shifts of an error by e and of its
+// quotient by r.
 func offset(e, r int64) *big.Int {
 	v := new(big.Int).Mul(modulusQ, big.NewInt(r))
 	return v.Sub(v, big.NewInt(e))

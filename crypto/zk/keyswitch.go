@@ -9,8 +9,8 @@ import (
 	"github.com/consensys/gnark/frontend"
 )
 
-// ProveKeySwitch proves st; see KeySwitchStatement. The errors and the smudging
-// follow from the statement and the witness, exactly.
+// ProveKeySwitch returns a proof of st. It derives the errors and the smudging
+// noise exactly from the statement and the witness.
 func (k *Keys) ProveKeySwitch(ctx context.Context, st KeySwitchStatement, w KeySwitchWitness) (Proof, error) {
 	a, err := keySwitchAttempt(k.shape, st, w)
 	if err != nil {
@@ -68,7 +68,7 @@ func keySwitchAttempt(sh shape, st KeySwitchStatement, w KeySwitchWitness) (*att
 		return nil, err
 	}
 	if len(w.Sigma) != sh.n || len(w.V) != sh.n || !sigmaDigits.fits(w.Sigma) || !ternaryDigits.fits(w.V) {
-		return nil, fmt.Errorf("sub-keys or mask have another shape: %w", ErrWitness)
+		return nil, fmt.Errorf("sub-keys or mask have the wrong length or range: %w", ErrWitness)
 	}
 	r := st.remainders(w)
 	if !errorsFit(r.ea, maxErrors) {
@@ -85,7 +85,7 @@ func keySwitchAttempt(sh shape, st KeySwitchStatement, w KeySwitchWitness) (*att
 	return c.attempt(), nil
 }
 
-// smudgingFits says whether every E0 lies in [-2^72, 2^72).
+// smudgingFits reports whether every E0 lies in [-2^72, 2^72).
 func smudgingFits(v []remainder) bool {
 	limit := int128{hi: 1 << (smudgeBits - 64)}
 	for i := range v {
@@ -96,7 +96,8 @@ func smudgingFits(v []remainder) bool {
 	return true
 }
 
-// shareRemainders is everything about a share that follows from the witness.
+// shareRemainders holds the errors and quotients of a share, derived from the
+// witness.
 type shareRemainders struct {
 	ea, eb []remainder // of B and h1
 	opened []remainder // of h0: E0 and its quotient
@@ -133,7 +134,7 @@ func (st KeySwitchStatement) remainders(w KeySwitchWitness) (r shareRemainders) 
 	return r
 }
 
-// assign sets the secret inputs, in range or not.
+// assign sets the secret inputs without checking their ranges.
 func (c *keySwitchCircuit) assign(w KeySwitchWitness, r shareRemainders) {
 	n := len(w.V)
 	ea, eb, ra, rb := make([]uint64, n), make([]uint64, n), make([]uint64, n), make([]uint64, n)

@@ -13,7 +13,8 @@ import (
 //	h0_i = (sigma·c1 + b_q·v)_i + E0_i            mod Q, i < k
 //
 // with |e| <= maxErrors, |e'| <= maxError, -2^72 <= E0 < 2^72. The coefficients
-// of the second product from k on are free: they are never opened.
+// of the second product from k on are unconstrained, since they are never
+// decrypted.
 type keySwitchCircuit struct {
 	Digest frontend.Variable `gnark:",public"`
 	BH     frontend.Variable `gnark:",public"` // (B + T·h1)(gamma)
@@ -42,7 +43,8 @@ type keySwitchCircuit struct {
 	without group `gnark:"-"` // tests only
 }
 
-// Groups of keySwitchCircuit, beside those of the other circuits.
+// Constraint groups of keySwitchCircuit, in addition to those of the other
+// circuits.
 const (
 	groupSigma  group = "sigma range"
 	groupErrorB group = "second error range"
@@ -128,8 +130,9 @@ func (c *keySwitchCircuit) keys(api frontend.API, gamma, sigma, v, z frontend.Va
 	api.AssertIsEqual(c.BH, api.Sub(right, api.Mul(c.A, sigma)))
 }
 
-// share ties the opened coefficients to the same sigma and v (S3). The opened
-// and the free part are one polynomial: gamma^k costs nothing.
+// share ties the decrypted coefficients to the same sigma and v (S3). They form
+// one polynomial with the unconstrained ones, so that gamma^k costs no
+// constraint.
 func (c *keySwitchCircuit) share(api frontend.API, gamma, sigma, v, z frontend.Variable) {
 	if c.off(groupShare) {
 		return

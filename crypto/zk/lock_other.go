@@ -2,6 +2,6 @@
 
 package zk
 
-// lockFolder does nothing where there is no flock: Load finds what two
-// processes mixed up.
+// lockFolder does nothing on systems without flock. If two processes then mix
+// their keys, Load detects it.
 func lockFolder(string) (release func(), err error) { return func() {}, nil }

@@ -22,8 +22,8 @@ const (
 	originCeremony = "ceremony"
 )
 
-// manifest says which keys a network uses and where they come from. Its SHA-256
-// is in the cluster configuration, and so in the first record of the ledger.
+// manifest lists a network's key files and their origin. Its SHA-256 is in the
+// cluster configuration, and therefore in the first record of the ledger.
 type manifest struct {
 	Version    int             `json:"version"`
 	Origin     string          `json:"origin"`     // insecure-setup or ceremony
@@ -51,7 +51,7 @@ func (m *manifest) entry(c Circuit) (manifestEntry, error) {
 	return manifestEntry{}, fmt.Errorf("manifest has no circuit %q: %w", string(c), ErrKeys)
 }
 
-// encode returns the one encoding of the manifest.
+// encode returns the canonical encoding of the manifest.
 func (m *manifest) encode() ([]byte, error) {
 	b, err := json.MarshalIndent(m, "", "  ")
 	if err != nil {
@@ -60,7 +60,7 @@ func (m *manifest) encode() ([]byte, error) {
 	return append(b, '\n'), nil
 }
 
-// parseManifest reads the one encoding of a manifest.
+// parseManifest decodes a manifest and requires its encoding to be canonical.
 func parseManifest(b []byte) (*manifest, error) {
 	if len(b) > maxManifest {
 		return nil, fmt.Errorf("manifest of %d bytes, at most %d: %w", len(b), maxManifest, ErrEncoding)
@@ -114,8 +114,8 @@ func readManifest(path string, want [32]byte) (*manifest, error) {
 	return parseManifest(b)
 }
 
-// findManifest reads the manifest at path whatever its hash; nil if there is
-// none.
+// findManifest reads the manifest at path without checking its hash. It returns
+// nil if the file does not exist.
 func findManifest(path string) (*manifest, [32]byte, error) {
 	b, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -128,7 +128,8 @@ func findManifest(path string) (*manifest, [32]byte, error) {
 	return m, sha256.Sum256(b), err
 }
 
-// File is a key file by its digest: what one node can give another.
+// File identifies a key file by name and digest, so that a node can fetch it
+// from a peer.
 type File struct {
 	Name   string
 	SHA256 [32]byte
@@ -147,11 +148,11 @@ func SystemOf(text []byte) (string, error) {
 	return System, nil
 }
 
-// ManifestFile is the file that names all others.
+// ManifestFile returns the File of the manifest with the given SHA-256.
 func ManifestFile(manifest [32]byte) File { return File{manifestName, manifest, maxManifest} }
 
-// Files lists what Load reads beside the manifest, whose text is given, to prove some
-// circuits.
+// Files returns the key files that [Load] needs to verify all circuits and to
+// prove those in prove. text is the content of the manifest.
 func Files(text []byte, prove []Circuit) ([]File, error) {
 	m, err := parseManifest(text)
 	if err != nil {

@@ -5,13 +5,15 @@ import (
 	"math/big"
 )
 
-// Proof systems, as records name them: the circuits change with the number.
+// Names of the proof systems in ledger records. The number changes whenever the
+// circuits do.
 const (
-	System       = "groth16-bn254/2" // counts the rhythm of each epoch, and can open a profile
+	System       = "groth16-bn254/2" // adds each epoch's rhythm, and profiles
 	FirstRelease = "groth16-bn254/1"
 )
 
-// Circuit names one of the five circuits; each has keys of its own.
+// Circuit names one of the five circuits. Each has its own proving and
+// verifying key.
 type Circuit string
 
 // The circuits.
@@ -40,8 +42,8 @@ const (
 	ProofSize      = 228
 )
 
-// Bounds that the circuits enforce. They are those of package stat, equal by
-// test.
+// Bounds that the circuits enforce. A test checks that they equal those of
+// package stat.
 const (
 	MinRR       = 200  // shortest accepted interval, ms
 	MaxRR       = 3000 // longest accepted interval, ms
@@ -54,18 +56,18 @@ const (
 	minRhythmSeconds = 150 // observed in an analysable epoch
 
 	NumBins     = 64  // bins of the histogram
-	Opened      = 256 // coefficients of a plaintext that are ever opened
+	Opened      = 256 // coefficients of a plaintext that are ever decrypted
 	MaxWindow   = 1 << 17
 	MaxPatients = 16
 
 	epochMillis = 1000 * MaxObserved
 	maxEpoch    = 1<<24 - 1
-	// maxHistogram bounds patients × epochs of a question with a histogram: no
-	// 31-bit slot of a state difference carries.
+	// maxHistogram bounds patients × epochs in a histogram query, so that no
+	// 31-bit slot of a state difference overflows.
 	maxHistogram = 1_677_721
 )
 
-// The lattice parameters, as in package he, equal by test.
+// The BFV ciphertext moduli. A test checks that they equal those of package he.
 const (
 	q0 = 9007199254429697
 	q1 = 9007199254364161
@@ -81,7 +83,7 @@ var (
 // tests use toyShape, which has the same structure and the same Q.
 type shape struct {
 	n     int // coefficients of a polynomial
-	k     int // opened coefficients
+	k     int // decrypted coefficients
 	beats int // beats in an epoch
 
 	rhythm bool // circuits of System; those of FirstRelease count no rhythm
@@ -117,7 +119,7 @@ func mustInt(s string) *big.Int {
 	return v
 }
 
-// Ranges of what a witness may hold (crypto/he samples inside them).
+// Bounds on witness values. Package he samples within them.
 const (
 	maxError  = 21                 // |e| of the centred binomial distribution
 	maxKeys   = 4                  // sub-keys in one share

@@ -1,8 +1,8 @@
 package zk
 
-// pinned holds the SHA-256 of each circuit's constraints in full size, by proof
-// system. A change of a circuit changes its hash, and every key made before is
-// refused: those of a system that has been released never change.
+// pinned holds the SHA-256 of each full-size circuit's constraints, by proof
+// system. Changing a circuit changes its hash and invalidates all existing
+// keys, so the circuits of a released proof system must never change.
 var pinned = map[string]map[Circuit]string{
 	FirstRelease: {
 		Epoch:     "438ec2bfdc26a944e6ba1210d1b044187a4478e9467a35a24d2043b4d09f27c1",

@@ -28,10 +28,10 @@ const (
 	selBits       = selCells + numCells
 )
 
-// selects says whether sel has value j.
+// selects reports whether sel includes value j.
 func selects(sel uint64, j int) bool { return sel>>selBitOf(j)&1 != 0 }
 
-// CellSums are the sums of one cell of a profile, of all patients of a part.
+// CellSums holds the sums of one cell of a profile over all patients of a part.
 type CellSums struct{ N, S1, Analysable, Irregular uint64 }
 
 // add adds one patient's window.
@@ -42,13 +42,14 @@ func (c *CellSums) add(start, end *State) {
 	c.Irregular += end.Irregular - start.Irregular
 }
 
-// fill lays out the cell in seven limbs and says whether it fitted.
+// fill lays out the cell in seven limbs and reports whether it fits.
 func (c *CellSums) fill(to []uint16) bool {
 	return putLimbs(to[:2], c.N) && putLimbs(to[2:5], c.S1) && putLimbs(to[5:6], c.Analysable) && putLimbs(to[6:7], c.Irregular)
 }
 
-// Fast and slow time count each interval as the middle of its bin, ms, below 600 ms and
-// from 1,200 ms on.
+// fastWeight and slowWeight return the midpoint in ms of a bin below 600 ms and
+// from 1,200 ms on, respectively, and 0 for other bins. They weight the bins to
+// estimate time in tachycardia and bradycardia.
 func fastWeight(bin int) uint64 { return middleIf(bin, MinRR, fastBelow) }
 func slowWeight(bin int) uint64 { return middleIf(bin, slowFrom, MaxRR) }
 
@@ -72,8 +73,8 @@ type windowSums struct {
 	rr, h  division // of S1² and H1²
 }
 
-// difference returns the sums between two states. It refuses with ErrWitness
-// states in the wrong order and sums that no beats have.
+// difference returns the sums between two states. It returns [ErrWitness] if
+// the states are in the wrong order or no sequence of beats has such sums.
 func difference(start, end *State) (w windowSums, err error) {
 	v := &w.values
 	for _, d := range []struct {
@@ -127,8 +128,8 @@ func within(n, sum, squares uint64) (d division, w uint64, err error) {
 // per patient, as Opened limbs below 2^12. It refuses with ErrTooLarge a
 // selected value of 2^48 or more or a bin of 2^24 or more.
 //
-// A profile has the sums of its cells besides. It does not check who the patients are,
-// nor sel against any question.
+// For a profile it also lays out cells. It checks neither the patients'
+// identity nor sel against a query.
 func Plaintext(sel uint64, start, end []State, cells ...CellSums) ([]uint16, error) {
 	if len(start) != len(end) || len(start) < 1 || len(start) > MaxPatients {
 		return nil, fmt.Errorf("lay out %d and %d states: want one each of 1 to %d patients: %w", len(start), len(end), MaxPatients, ErrStatement)
@@ -168,7 +169,7 @@ func fillCells(m []uint16, sel uint64, cells []CellSums) error {
 	return nil
 }
 
-// add adds w to s and says whether nothing wrapped.
+// add adds w to s and reports whether no sum overflowed.
 func (s *windowSums) add(w *windowSums) bool {
 	var carries uint64
 	for j := range s.values {
@@ -202,7 +203,7 @@ func (s *windowSums) limbs(sel uint64) ([]uint16, error) {
 	return m, nil
 }
 
-// putLimbs cuts v into limbs, low first, and says whether it fitted.
+// putLimbs cuts v into limbs, low first, and reports whether it fits.
 func putLimbs(to []uint16, v uint64) bool {
 	for i := range to {
 		to[i] = uint16(v & (1<<limbBits - 1))

@@ -6,9 +6,9 @@ import (
 	"sync"
 )
 
-// proverLock lets one proof be made at a time in a process: a proof uses all
-// CPUs and tens of megabytes. Answers are urgent, because a doctor waits for them;
-// epochs are not.
+// proverLock serialises proving within a process, because one proof uses all
+// CPUs and tens of megabytes. Every circuit takes priority over Epoch, whose
+// proofs no querier is waiting for.
 var proverLock priorityLock
 
 // priorityLock is a mutex whose urgent waiters come first.

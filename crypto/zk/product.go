@@ -22,10 +22,10 @@ func domain(n int) *fft.Domain {
 	return d.(*fft.Domain)
 }
 
-// spectrum is the transform of a polynomial of n coefficients, 2n values.
+// spectrum is the FFT of a polynomial of n coefficients, at 2n points.
 type spectrum []fr.Element
 
-// transform takes coefficients and overwrites nothing.
+// transform returns the spectrum of coeffs, which it leaves unchanged.
 func transform(coeffs []fr.Element) spectrum {
 	s := make(spectrum, 2*len(coeffs))
 	copy(s, coeffs)

@@ -25,9 +25,10 @@ func (c Circuit) lists() int {
 	return otherLists
 }
 
-// decodeProof reads the one encoding of a proof of circuit c. Length and count
-// come first: the library's decoder allocates by the count, and 164 bytes make
-// it ask for 256 GiB, which no recover survives.
+// decodeProof decodes a canonically encoded proof of circuit c. It checks the
+// length and the commitment count first, because gnark's decoder allocates
+// according to the count: 164 bytes can make it request 256 GiB, which is a
+// fatal error that recover cannot catch.
 func decodeProof(c Circuit, b Proof) (*groth16.Proof, error) {
 	if len(b) != c.Size() {
 		return nil, fmt.Errorf("proof of %s has %d bytes, want %d: %w", c, len(b), c.Size(), ErrEncoding)
@@ -50,7 +51,7 @@ func decodeProof(c Circuit, b Proof) (*groth16.Proof, error) {
 	return &p, nil
 }
 
-// encodeProof writes a proof. What decodeProof would refuse is an error there.
+// encodeProof encodes a proof without validating it; decodeProof does that.
 func encodeProof(p *groth16.Proof) (Proof, error) {
 	var buf bytes.Buffer
 	buf.Grow(ProofSize)
@@ -60,8 +61,8 @@ func encodeProof(p *groth16.Proof) (Proof, error) {
 	return buf.Bytes(), nil
 }
 
-// finite says whether no point of the proof is the neutral element: no honest
-// prover makes one, and it would fall out of a pairing.
+// finite reports whether no point of the proof is the point at infinity. An
+// honest prover produces none, and such a point would cancel its pairing.
 func finite(p *groth16.Proof) bool {
 	if p.Ar.IsInfinity() || p.Bs.IsInfinity() || p.Krs.IsInfinity() || p.CommitmentPok.IsInfinity() {
 		return false

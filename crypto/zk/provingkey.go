@@ -32,8 +32,9 @@ type commitmentKey struct {
 	basis, knowledge *msm.Basis[bn254.G1Affine]
 }
 
-// newProving keeps nothing of pk. It refuses with ErrKeys a key that has not the circuit's size, or under which a
-// commitment would not hide. Whether the key belongs to the verifying key shows when a proof is verified.
+// newProving copies what it needs from pk. It returns [ErrKeys] if the key does
+// not match the circuit's size or if a commitment would not be hiding. A
+// mismatch with the verifying key shows only when a proof is verified.
 func newProving(c *compiled, pk *groth16.ProvingKey) (*proving, error) {
 	if err := checkCommitmentKeys(c, pk); err != nil {
 		return nil, err
@@ -56,8 +57,8 @@ func newProving(c *compiled, pk *groth16.ProvingKey) (*proving, error) {
 	return p, nil
 }
 
-// checkCommitmentKeys refuses keys of the wrong size, and keys that would not hide: a mask whose basis point is the
-// neutral element masks nothing.
+// checkCommitmentKeys rejects keys of the wrong size, and keys that would not
+// be hiding because a mask's basis point is the point at infinity.
 func checkCommitmentKeys(c *compiled, pk *groth16.ProvingKey) error {
 	if randomizeID == 0 {
 		return fmt.Errorf("the library has no hint %s: %w", randomizeName, ErrKeys)

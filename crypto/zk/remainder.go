@@ -5,8 +5,8 @@ import (
 	"github.com/consensys/gnark/frontend"
 )
 
-// remainder is what a public coefficient leaves when the product of key and
-// secret is taken off: e - Q·r, with e centred.
+// remainder is a public coefficient minus the product of key and secret,
+// written as e - Q·r with e centred.
 type remainder struct {
 	e int128
 	r int64
@@ -20,7 +20,7 @@ func newRemainders(d *fr.Element) (x, y remainder) {
 	return x, y
 }
 
-// quotientsFit says whether every quotient lies in [-size/2, size/2). It fails
+// quotientsFit reports whether every quotient lies in [-size/2, size/2). It fails
 // with probability 2e-13 for fresh randomness.
 func quotientsFit(v []remainder, size int64) bool {
 	for i := range v {
@@ -31,7 +31,7 @@ func quotientsFit(v []remainder, size int64) bool {
 	return true
 }
 
-// errorsFit says whether every |e| is at most bound.
+// errorsFit reports whether every |e| is at most bound.
 func errorsFit(v []remainder, bound int64) bool {
 	for i := range v {
 		if e, ok := v[i].e.int64(); !ok || e < -bound || e > bound {
@@ -41,7 +41,7 @@ func errorsFit(v []remainder, bound int64) bool {
 	return true
 }
 
-// within8 says whether every |x| is at most bound.
+// within8 reports whether every |x| is at most bound.
 func within8(v []int8, bound int8) bool {
 	for _, x := range v {
 		if x < -bound || x > bound {

@@ -6,8 +6,8 @@ import (
 	"fmt"
 )
 
-// check requires n residues, each below its prime: the only form of a
-// polynomial that has one encoding.
+// check requires n residues, each reduced modulo its prime, so that the
+// polynomial has a unique encoding.
 func (r Residues) check(name string, n int) error {
 	if len(r.Q0) != n || len(r.Q1) != n {
 		return fmt.Errorf("%s has %d and %d coefficients, want %d: %w", name, len(r.Q0), len(r.Q1), n, ErrStatement)

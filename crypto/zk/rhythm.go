@@ -2,12 +2,13 @@ package zk
 
 import "github.com/consensys/gnark/frontend"
 
-// Rhythm of an epoch (E10), in the words of stat.Totals.CountRhythm:
+// Rule E10 classifies the rhythm of an epoch as stat.Totals.CountRhythm does:
 //
 //	analysable = [M > 15]·[OBS > 149]
 //	irregular  = analysable·[3·NIRR > M]·[NIRR + 5·(N - M) > M + REJ]
 //
-// and at most as many pauses as rejected beats. Only the circuits of System have it.
+// It also allows at most as many pauses as rejected beats. Only the circuits of
+// System have this rule.
 const (
 	numComparisons = 4
 	rhythmPauses   = 2 * numComparisons // after a bit and a high byte for each comparison
@@ -15,7 +16,7 @@ const (
 	rhythmSize     = rhythmSlack + 2
 )
 
-// epochRhythm is what element 8 gains.
+// epochRhythm holds the rhythm counts that are added to element 8.
 type epochRhythm struct {
 	analysable, irregular, pauses frontend.Variable
 	bytes                         []frontend.Variable // still to be looked up
@@ -56,7 +57,7 @@ func (c *epochCircuit) rhythm(api frontend.API, w *epochWires) epochRhythm {
 	return r
 }
 
-// greater returns what is not negative if and only if bit = [a > b].
+// greater returns a value that is non-negative if and only if bit = [a > b].
 func greater(api frontend.API, bit, a, b frontend.Variable) frontend.Variable {
 	api.AssertIsBoolean(bit)
 	d := api.Sub(a, b)

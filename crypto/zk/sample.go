@@ -7,9 +7,9 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 )
 
-// True statements with their witnesses, for the self-test at start: proof keys
-// that belong to other constraints are found before the first question. The
-// randomness is fixed and protects nothing.
+// sampler generates true statements with their witnesses for the self-test in
+// Load, which detects keys for the wrong constraints before the first query.
+// Its randomness is fixed and protects nothing.
 type sampler struct {
 	sh shape
 	r  *rand.Rand

@@ -12,12 +12,12 @@ type Beat struct {
 	Gap uint64 // time between the end of the previous interval and the start of this one, ms; 0: neighbours
 }
 
-// EpochInput is what a gateway counts in one epoch.
+// EpochInput is a patient's data for one epoch.
 //
-// Intervals are rounded singly, so their sum drifts from the time of the last
-// beat. The gateway keeps a chain time: a neighbour adds its RR, any other beat
-// first a gap of max(1, floor(t) - RR - chain time); Delta is what the chain
-// time lacks at the end.
+// Intervals are rounded individually, so their sum drifts from the time of the
+// last beat. The gateway therefore keeps a chain time. A beat that directly
+// follows another advances it by RR; any other beat first adds a gap of max(1,
+// floor(t) - RR - chain time). Delta is the drift that remains at the end.
 type EpochInput struct {
 	Epoch    uint32 // Unix seconds / 300
 	Beats    []Beat // accepted, at most MaxBeats, in order
@@ -25,13 +25,13 @@ type EpochInput struct {
 	Observed uint16 // seconds, at most MaxObserved; declared
 	Rejected uint16 // beats, at most MaxRejected; declared
 	Pauses   uint8  // of the rejected ones; declared
-	Rhythm   bool   // System: the epoch's rhythm is judged and counted
+	Rhythm   bool   // classify and count the epoch's rhythm; only in System
 	Rho      [20]byte
 }
 
-// State is what a gateway has counted of one patient since enrolment. The zero
-// value is the state at enrolment. Rho is secret and uniform, fresh for every
-// epoch: it hides the rest behind the commitment.
+// State holds a patient's cumulative sums since enrolment. The zero value is
+// the state at enrolment. Rho is the commitment's blinding factor: secret,
+// uniform and fresh for every epoch.
 type State struct {
 	Bins [NumBins]uint64 // accepted beats by RR
 
@@ -54,8 +54,9 @@ const (
 	startSlack  = 8       // ms by which rounding may put the first beat before the epoch
 )
 
-// Apply returns the state after one more epoch. It refuses with ErrWitness what
-// the circuit would refuse, naming the place but not the value.
+// Apply returns the state after one more epoch. It returns [ErrWitness] for
+// input that the circuit would reject; the error names the field but not its
+// value.
 func (s State) Apply(e EpochInput) (State, error) {
 	if e.Epoch <= s.Epoch || e.Epoch > maxEpoch {
 		return State{}, fmt.Errorf("apply epoch %d after %d: not later or above %d: %w", e.Epoch, s.Epoch, maxEpoch, ErrWitness)
@@ -85,7 +86,7 @@ func (s State) Apply(e EpochInput) (State, error) {
 	return end, nil
 }
 
-// countRhythm judges the epoch between before and s, as stat.Totals does.
+// countRhythm classifies the epoch between before and s, as stat.Totals does.
 func (s *State) countRhythm(before *State, pauses uint64) {
 	n, m, irregular := s.N-before.N, s.M-before.M, s.NIRR-before.NIRR
 	observed, rejected := s.OBS-before.OBS, s.REJ-before.REJ
@@ -99,7 +100,7 @@ func (s *State) countRhythm(before *State, pauses uint64) {
 	}
 }
 
-// check looks at everything that does not depend on the state before.
+// check validates the fields that do not depend on the previous state.
 func (e *EpochInput) check() error {
 	switch {
 	case len(e.Beats) > MaxBeats:
@@ -126,7 +127,7 @@ func (e *EpochInput) check() error {
 	return nil
 }
 
-// inside says whether the first beat ends at the start of the epoch or later
+// inside reports whether the first beat ends at the start of the epoch or later
 // and the last one before its end. lastTS is the time before the epoch, newTS
 // after it; both are below 2^60, so nothing wraps.
 func (e *EpochInput) inside(lastTS, newTS uint64) bool {
@@ -192,8 +193,9 @@ var powersOfTwo = func() (p [fr.Bits]fr.Element) {
 	return p
 }()
 
-// Commit returns the commitment to the state, a field element in 32 bytes, big
-// endian. It binds the state with 127 bits and hides it behind Rho.
+// Commit returns the Poseidon2 commitment to the state, a field element in 32
+// big-endian bytes. It is binding at 127 bits of security, and hiding because
+// of Rho.
 func (s State) Commit() [32]byte {
 	com := s.commitment()
 	return com.Bytes()

@@ -6,7 +6,8 @@ import (
 )
 
 // StateSize is the length of an encoded State: a version byte, the sums, and
-// what links it to the next epoch. States with a rhythm follow it with three more.
+// the fields that link it to the next epoch. A state with rhythm counts appends
+// three more sums.
 const StateSize = 1 + 8*(NumBins+11) + 4 + 8 + 2 + 20
 
 const (
@@ -21,8 +22,9 @@ func (s *State) sums() [11]*uint64 {
 
 func (s *State) rhythm() [3]*uint64 { return [3]*uint64{&s.Analysable, &s.Irregular, &s.Pauses} }
 
-// Marshal encodes the state. The bytes are secret: Rho opens the commitment. A state
-// without a rhythm is written as older builds read it.
+// Marshal encodes the state. The result is secret, because Rho opens the
+// commitment. A state without rhythm counts is written in the format that older
+// builds read.
 func (s State) Marshal() []byte {
 	version := byte(stateVersion)
 	if s.Analysable != 0 || s.Pauses != 0 {
@@ -47,11 +49,12 @@ func (s State) Marshal() []byte {
 	return b
 }
 
-// ParseState reads what Marshal wrote. It refuses with ErrEncoding any other
-// length or version, and states that no sequence of epochs has: damage on disk
-// must not be committed to.
+// ParseState decodes the output of [State.Marshal]. It returns [ErrEncoding]
+// for any other length or version, and for a state that no sequence of epochs
+// can produce, so that a gateway does not commit to corrupted data.
 //
-// It does not check that the state belongs to a commitment; Commit tells.
+// It does not check the state against a commitment; compare [State.Commit] for
+// that.
 func ParseState(b []byte) (State, error) {
 	first := len(b) == StateSize && b[0] == stateVersion
 	if !first && (len(b) != StateSize+24 || b[0] != rhythmVersion) {
@@ -82,7 +85,7 @@ func ParseState(b []byte) (State, error) {
 	return s, nil
 }
 
-// possible says whether some sequence of epochs can lead to the sums.
+// possible reports whether some sequence of epochs can lead to the sums.
 func (s *State) possible() bool {
 	var beats uint64
 	for _, n := range s.Bins {

@@ -14,10 +14,10 @@ type Proof []byte
 // Statement is one of EpochStatement, AnswerStatement, KeyShareStatement and
 // KeySwitchStatement.
 type Statement interface {
-	// circuit names the circuit that shows the statement.
+	// circuit returns the circuit that proves the statement.
 	circuit() Circuit
-	// bind makes the native checks (ErrStatement) and binds the statement to a
-	// verifying key by its digest.
+	// bind runs the out-of-circuit checks, which fail with ErrStatement, and
+	// binds the statement to the verifying key with the given digest.
 	bind(sh shape, vk [32]byte) (publicInputs, error)
 }
 
@@ -32,13 +32,13 @@ type Item struct {
 	Proof     Proof
 }
 
-// EpochStatement says: the state under ComNew is the state under ComOld plus at
-// most MaxBeats accepted beats of Epoch, with every RR in [MinRR, MaxRR] and
-// increasing times inside the epoch.
+// EpochStatement asserts that the state under ComNew is the state under ComOld
+// plus at most MaxBeats accepted beats of Epoch, with every RR in [MinRR,
+// MaxRR] and increasing times inside the epoch.
 //
-// The caller has checked that the pseudonym is enrolled at this gateway, that
-// (EpochOld, ComOld) is the head of its accepted chain (genesis: 0 and
-// GenesisCommitment), and that Epoch has ended by ledger time.
+// The caller must check that the pseudonym is enrolled at this gateway, that
+// (EpochOld, ComOld) is the head of its accepted chain (initially 0 and
+// [GenesisCommitment]), and that Epoch has ended by ledger time.
 type EpochStatement struct {
 	Origin    string // of the ledger
 	Gateway   string // path of the gateway
@@ -49,21 +49,21 @@ type EpochStatement struct {
 	Epoch     uint32 // Unix seconds / 300; may skip epochs
 }
 
-// EpochWitness is what a gateway knows about the epoch.
+// EpochWitness is the gateway's secret input for an [EpochStatement].
 type EpochWitness struct {
 	Old   State
 	Input EpochInput
 }
 
-// AnswerStatement says: the ciphertext encrypts, under the public key and with
-// short randomness, the selected sums of the differences of the committed
-// states, laid out as Plaintext does.
+// AnswerStatement asserts that the ciphertext is a BFV encryption, under the
+// public key and with short randomness, of the selected sums of the differences
+// of the committed states, in the layout of [Plaintext].
 //
-// A patient of whom a stretch is left out is in it once for each that is left.
+// A patient whose window is split by suppression appears once for each
+// remaining stretch.
 //
-// The caller has looked up Start and End of every stretch of every pseudonym,
-// derived Sel from the question, and parsed the ciphertext whose digest the
-// ledger holds.
+// The caller must look up Start and End of every stretch, derive Sel from the
+// query, and parse the ciphertext whose digest the ledger holds.
 type AnswerStatement struct {
 	Origin     string
 	QueryID    [32]byte
@@ -88,9 +88,10 @@ type AnswerWitness struct {
 	Cells []CellSums // of a profile, open or not: they add up to the window
 }
 
-// KeyShareStatement says: B = E - A·S modulo Q and X^N+1, S ternary, |E| <= 21.
+// KeyShareStatement asserts that B = E - A·S modulo Q and X^N+1, with S ternary
+// and |E| <= 21.
 //
-// The caller has checked that CRS, A and B are as revealed.
+// The caller must check that CRS, A and B are the revealed values.
 type KeyShareStatement struct {
 	Origin        string
 	ParamsID      [32]byte
@@ -103,16 +104,17 @@ type KeyShareStatement struct {
 // KeyShareWitness is a sub-key and its error.
 type KeyShareWitness struct{ S, E []int8 }
 
-// KeySwitchStatement says: B = E - A·Sigma, H1 = AQ·V + E' and
-// H0 = (C1·Sigma + BQ·V + E0)[0..K) modulo Q and X^N+1, with |Sigma| <= 4,
-// |E| <= 84, V ternary, |E'| <= 21 and -2^72 <= E0 < 2^72.
+// KeySwitchStatement asserts that a threshold decryption share is well formed:
+// B = E - A·Sigma, H1 = AQ·V + E' and H0 = (C1·Sigma + BQ·V + E0)[0..K) modulo
+// Q and X^N+1, with |Sigma| <= 4, |E| <= 84, V ternary, |E'| <= 21 and -2^72 <=
+// E0 < 2^72.
 //
-// The caller has recomputed B from the accepted sub-keys that this server owns,
-// C1 from the certified ciphertexts, and checked the querier's key (AQ, BQ)
-// against the digest in the question.
+// The caller must recompute B from the accepted sub-keys that this server owns
+// and C1 from the certified ciphertexts, and check the querier's key (AQ, BQ)
+// against the digest in the query.
 type KeySwitchStatement struct {
 	Origin string
-	Octx   [32]byte // context of the opening
+	Octx   [32]byte // context of the decryption
 	Server uint16   // 1..n
 	Share  [32]byte // digest of the encoded share
 	A, B   Residues
@@ -121,8 +123,8 @@ type KeySwitchStatement struct {
 	H0     Residues // Opened coefficients
 }
 
-// KeySwitchWitness is what only a server knows about its share. The errors E, E'
-// and E0 follow from it and the statement.
+// KeySwitchWitness is the server's secret input for a [KeySwitchStatement]. The
+// errors E, E' and E0 follow from it and the statement.
 type KeySwitchWitness struct {
 	Sigma []int8 // sum of the owned sub-keys
 	V     []int8 // ternary

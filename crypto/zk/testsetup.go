@@ -15,7 +15,8 @@ import (
 	"statnet/crypto/zk/msm"
 )
 
-// trapdoor holds the secrets of a trusted setup. Anybody who knows them can forge proofs.
+// trapdoor holds the toxic waste of a trusted setup, which suffices to forge
+// proofs.
 type trapdoor struct {
 	tau, alpha, beta, gamma, delta fr.Element
 	base                           fr.Element // of the point G of all commitment keys

@@ -10,12 +10,12 @@ import (
 	"github.com/consensys/gnark/constraint"
 )
 
-// foldDST separates the challenge that folds the commitments' proofs of
-// knowledge from all others; the library's constant.
+// foldDST is gnark's domain separation tag for the challenge that folds the
+// commitments' proofs of knowledge.
 const foldDST = "G16-BSB22"
 
-// hash256 is H of package he: SHA-256 over a label and fields, each with its
-// length before it, so that no two lists of fields give the same bytes.
+// hash256 is H of package he: the SHA-256 of a label and fields, each
+// length-prefixed so that the encoding is injective.
 func hash256(label string, fields ...[]byte) [32]byte {
 	h := sha256.New()
 	h.Write([]byte{byte(len(label))})
@@ -38,9 +38,9 @@ func statementDigest(label string, fields ...[]byte) fr.Element {
 	return d
 }
 
-// challenge hashes to the field as RFC 9380 section 5.2 says, with the DST that
-// gnark's prover and verifier use for commitments. What separates circuits and
-// statements from each other is the digest inside msg.
+// challenge derives a Fiat-Shamir challenge by hashing to the field (RFC 9380,
+// section 5.2), with the DST that gnark uses for commitments. The statement
+// digest inside msg separates circuits and statements.
 func challenge(msg []byte) fr.Element {
 	e, err := fr.Hash(msg, []byte(constraint.CommitmentDst), 1)
 	if err != nil {

@@ -8,7 +8,8 @@ import (
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
 )
 
-// Verify checks that p shows st. See the statement for what the caller has to look up first.
+// Verify checks that p is a valid proof of st. Each statement type documents
+// the fields that the caller must take from the ledger.
 func (k *Keys) Verify(st Statement, p Proof) error {
 	pr, err := k.prepare(st, p)
 	if err != nil {
@@ -17,19 +18,19 @@ func (k *Keys) Verify(st Statement, p Proof) error {
 	return pr.verify()
 }
 
-// prepared is a decoded proof with the public inputs that the verifier made
-// itself. What is left to check is group arithmetic.
+// prepared is a decoded proof with the public inputs that the verifier derived
+// itself. Only the pairing check remains.
 type prepared struct {
 	key    *verifying
 	proof  *groth16.Proof
 	public []fr.Element
 }
 
-// prepare makes the native checks and the checks of the encoding, and derives
-// the evaluations at gamma from the statement.
+// prepare runs the out-of-circuit checks on the statement, decodes the proof,
+// and derives the evaluations at gamma from the statement.
 func (k *Keys) prepare(st Statement, b Proof) (*prepared, error) {
 	if st == nil {
-		return nil, fmt.Errorf("verify proof of nothing: %w", ErrStatement)
+		return nil, fmt.Errorf("verify proof: nil statement: %w", ErrStatement)
 	}
 	c := st.circuit()
 	ck := k.circuits[c]
@@ -65,8 +66,8 @@ func (p *prepared) challenge(i int, inputs []fr.Element) fr.Element {
 	return commitmentChallenge(&p.proof.Commitments[i], listed)
 }
 
-// verify checks one proof by the library. It appends challenges to the slice of
-// public inputs, so it gets one that nobody else can see behind.
+// verify checks one proof with gnark. gnark appends the challenges to the slice
+// of public inputs, so it gets a clipped copy.
 func (p *prepared) verify() error {
 	if err := groth16.Verify(p.proof, p.key.key, slices.Clip(slices.Clone(p.public))); err != nil {
 		return fmt.Errorf("verify %s: %w", p.key.circuit, ErrProof)

@@ -41,7 +41,7 @@ func (d digits) size() int {
 // the last one are zero.
 func (d digits) groups(n int) int { return (n + d.group - 1) / d.group }
 
-// fits says whether every value is a digit.
+// fits reports whether every value is a digit.
 func (d digits) fits(v []int8) bool {
 	c := d.base / 2
 	for _, x := range v {

@@ -14,9 +14,9 @@ type Signer interface {
 	Sign(msg []byte) ([]byte, error)
 }
 
-// Contribute takes the next turn, which must be the signer's. NonceFile keeps
-// the signer's part of the beacons, mode 0600, until it is revealed, and which turns it
-// has taken: see Own.
+// Contribute takes the next turn, which must be the signer's. nonceFile, of
+// mode 0600, stores the signer's beacon nonce until it is revealed, and the
+// hashes of the signer's turns for [Transcript.Own].
 func (c *Ceremony) Contribute(s Signer, nonceFile string) (Round, error) {
 	round, by, ok := c.t.Due()
 	if !ok {
@@ -37,7 +37,7 @@ func (c *Ceremony) Contribute(s Signer, nonceFile string) (Round, error) {
 		return round, fmt.Errorf("contribute %s: sign: %w", round, err)
 	}
 	e.Signature = Signature(sig)
-	if err := remember(nonceFile, e); err != nil {
+	if err := recordTurn(nonceFile, e); err != nil {
 		return round, fmt.Errorf("contribute %s: %w", round, err)
 	}
 	c.t.Entries = append(c.t.Entries, e)
@@ -68,8 +68,9 @@ func (c *Ceremony) perform(e *Entry, nonceFile string) error {
 	return nil
 }
 
-// nonce returns what e publishes of the signer's secret: the secret in the last round,
-// and in each round before, a commitment to what the next one reveals.
+// nonce returns the value that e publishes: the signer's secret in the last
+// round, and in each earlier round a commitment to the value that the next one
+// reveals.
 func (c *Ceremony) nonce(e *Entry, nonceFile string) (value Hash, err error) {
 	if e.Round == RoundCommit {
 		value, err = newNonce(nonceFile, c.t.Head.hash())
@@ -82,9 +83,9 @@ func (c *Ceremony) nonce(e *Entry, nonceFile string) (value Hash, err error) {
 	return value, err
 }
 
-// contribution makes this turn's i-th file from the one before it.
+// contribution computes this turn's i-th file from the previous contributor's.
 func (c *Ceremony) contribution(r Round, i int) ([]byte, error) {
-	done := c.t.of(r)
+	done := c.t.entriesOf(r)
 	if r == RoundPhase1 {
 		if len(done) == 0 {
 			return contributePhase1(nil, c.t.Head.Domain)
@@ -113,8 +114,8 @@ func (c *Ceremony) contribution(r Round, i int) ([]byte, error) {
 	return circuit.contributePhase2(before, false)
 }
 
-// remember adds the hash of a turn to the nonce's file.
-func remember(file string, e Entry) error {
+// recordTurn appends the hash of a turn to the nonce file.
+func recordTurn(file string, e Entry) error {
 	f, err := os.OpenFile(file, os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
 		return fmt.Errorf("remember the turn: %w", err)
@@ -124,8 +125,9 @@ func remember(file string, e Entry) error {
 	return errors.Join(err, f.Close())
 }
 
-// Own reports as ErrTranscript that a turn in the name of path is not one that its node
-// has taken: somebody else has its record key.
+// Own checks that every turn signed as path is recorded in nonceFile. It
+// returns [ErrTranscript] if there is no such turn, or if one is not recorded,
+// which means that another party holds the node's record key.
 func (t *Transcript) Own(path, nonceFile string) error {
 	b, err := os.ReadFile(nonceFile)
 	if err != nil {
@@ -153,8 +155,9 @@ func (t *Transcript) Own(path, nonceFile string) error {
 	return nil
 }
 
-// newNonce draws a nonce for the ceremony with this head and keeps it in a file of mode
-// 0600; the one of an interrupted turn is used again, that of another ceremony never.
+// newNonce draws a nonce for the ceremony with this head and stores it in a
+// file of mode 0600. It reuses the nonce of an interrupted turn, but never that
+// of another ceremony.
 func newNonce(file string, head Hash) (Hash, error) {
 	if info, err := os.Stat(file); err == nil && info.Size() > int64(len(head)) {
 		if n, err := readNonce(file, head); err == nil {
@@ -164,13 +167,14 @@ func newNonce(file string, head Hash) (Hash, error) {
 	var n Hash
 	rand.Read(n[:])
 	if err := os.WriteFile(file, append(n[:], head[:]...), 0o600); err != nil {
-		return n, fmt.Errorf("keep nonce: %w", err)
+		return n, fmt.Errorf("store nonce: %w", err)
 	}
 	return n, nil
 }
 
-// readNonce reads a nonce, behind which are the head of its ceremony and the turns taken.
-// The first release wrote the nonce alone.
+// readNonce reads a nonce file, which holds the nonce, the hash of its
+// ceremony's head and the hashes of the turns taken. The first release wrote
+// only the nonce.
 func readNonce(file string, head Hash) (Hash, error) {
 	b, err := os.ReadFile(file)
 	if err != nil {

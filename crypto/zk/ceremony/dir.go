@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// Ceremony is a directory in which a ceremony takes place.
+// Ceremony is the state of a trusted setup, stored in a directory.
 type Ceremony struct {
 	dir      string
 	set      *Setting
@@ -48,9 +48,10 @@ func Begin(dir string, set *Setting, network string, contributors []Contributor,
 	return c, c.save()
 }
 
-// Open reads a ceremony that has begun and checks its transcript. It refuses
-// one for other circuits than those of setting, which is asked once the
-// transcript is right: to compile circuits takes a second.
+// Open reads an existing ceremony and checks its transcript. It refuses a
+// ceremony for circuits other than those of setting. It calls setting only
+// after the transcript has passed, because compiling the circuits takes a
+// second.
 func Open(dir string, setting func() (*Setting, error), progress func(string)) (*Ceremony, error) {
 	b, err := readFile(filepath.Join(dir, transcriptFile), maxTranscript)
 	if err != nil {
@@ -77,14 +78,14 @@ func Open(dir string, setting func() (*Setting, error), progress func(string)) (
 	return nil, fmt.Errorf("open ceremony: it is for other circuits than this version's: %w", ErrTranscript)
 }
 
-// Head says what the ceremony is for.
+// Head returns the ceremony's parameters.
 func (c *Ceremony) Head() Head { return c.t.Head }
 
 // System names the proof system of the keys that are made.
 func (c *Ceremony) System() string { return c.set.system }
 
-// Due returns whose turn is next and what it is; ok is false when all turns are
-// done.
+// Due returns the round and contributor of the next turn. ok is false when all
+// turns are done.
 func (c *Ceremony) Due() (r Round, by Contributor, ok bool) { return c.t.Due() }
 
 // NeedsSeal reports whether Seal has to run before the next turn, or after the
@@ -93,7 +94,7 @@ func (c *Ceremony) NeedsSeal() bool {
 	if c.t.finished() {
 		return true
 	}
-	if !c.t.complete(RoundReveal) || len(c.t.of(RoundPhase2)) > 0 {
+	if !c.t.complete(RoundReveal) || len(c.t.entriesOf(RoundPhase2)) > 0 {
 		return false
 	}
 	for _, x := range c.set.circuits {
@@ -121,11 +122,11 @@ func fileNames(h Head, r Round, by string) []string {
 	return nil
 }
 
-// Needs lists the files of which the next turn is made; once all turns are done, all of
-// which the keys are.
+// Needs returns the input files of the next turn or, once all turns are done,
+// the files from which the keys are derived.
 func (c *Ceremony) Needs() (files []File, err error) {
 	round, _, ok := c.t.Due()
-	if done := c.t.of(round); ok && len(done) > 0 {
+	if done := c.t.entriesOf(round); ok && len(done) > 0 {
 		return done[len(done)-1].Files, nil
 	}
 	if !ok {
@@ -145,18 +146,18 @@ func (c *Ceremony) Needs() (files []File, err error) {
 	return files, nil
 }
 
-// Transcript is transcript.json.
+// Transcript returns the content of transcript.json.
 func (c *Ceremony) Transcript() ([]byte, error) { return c.t.encode() }
 
-// Accept takes a transcript with one turn more, from the node whose turn it was. get
-// fetches the files of that turn; their digests are checked.
+// Accept adopts a transcript that extends this one by exactly one turn. It
+// fetches that turn's files with get and checks their digests.
 func (c *Ceremony) Accept(transcript []byte, get func(File) ([]byte, error)) error {
 	t, err := Parse(transcript)
 	if err != nil {
 		return fmt.Errorf("accept turn: %w", err)
 	}
 	if n := len(c.t.Entries); !t.Continues(c.t) || len(t.Entries) != n+1 || t.Entries[n].Previous != c.t.last() {
-		return fmt.Errorf("accept turn: it does not follow what is here: %w", ErrTranscript)
+		return fmt.Errorf("accept turn: the transcript does not extend the local one by one turn: %w", ErrTranscript)
 	}
 	for _, f := range t.Entries[len(t.Entries)-1].Files {
 		b, err := get(f)
@@ -214,8 +215,8 @@ func readFile(path string, limit int64) ([]byte, error) {
 	return os.ReadFile(path)
 }
 
-// write puts a whole file in place: a turn that is cut short leaves no half one
-// under the name.
+// write writes a file atomically, so that an interrupted turn leaves no partial
+// file.
 func (c *Ceremony) write(name string, b []byte) error {
 	path := filepath.Join(c.dir, filepath.FromSlash(name))
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {

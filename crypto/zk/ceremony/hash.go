@@ -14,7 +14,8 @@ type Hash [32]byte
 // MarshalText implements encoding.TextMarshaler.
 func (h Hash) MarshalText() ([]byte, error) { return hex.AppendEncode(nil, h[:]), nil }
 
-// UnmarshalText implements encoding.TextUnmarshaler; it takes lower case only.
+// UnmarshalText implements encoding.TextUnmarshaler. It accepts only lower
+// case.
 func (h *Hash) UnmarshalText(b []byte) error { return fixedHex(h[:], b) }
 
 // Signature is an Ed25519 signature, written as 128 hex digits.
@@ -23,7 +24,8 @@ type Signature [64]byte
 // MarshalText implements encoding.TextMarshaler.
 func (s Signature) MarshalText() ([]byte, error) { return hex.AppendEncode(nil, s[:]), nil }
 
-// UnmarshalText implements encoding.TextUnmarshaler; it takes lower case only.
+// UnmarshalText implements encoding.TextUnmarshaler. It accepts only lower
+// case.
 func (s *Signature) UnmarshalText(b []byte) error { return fixedHex(s[:], b) }
 
 func fixedHex(dst, b []byte) error {
@@ -36,8 +38,8 @@ func fixedHex(dst, b []byte) error {
 	return nil
 }
 
-// hashFields is SHA-256 over a label and fields, each with its length before
-// it, so that no two lists of fields collide.
+// hashFields returns the SHA-256 of a label and fields. Each is
+// length-prefixed, so that the encoding is injective.
 func hashFields(label string, fields ...[]byte) Hash {
 	h := sha256.New()
 	var n [8]byte

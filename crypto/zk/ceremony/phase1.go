@@ -10,8 +10,8 @@ import (
 	"github.com/consensys/gnark/backend/groth16/bn254/mpcsetup"
 )
 
-// Sizes of what the files consist of, in bytes: compressed points, the proof of
-// an update, and a challenge with its length.
+// Encoded sizes in bytes of compressed points, an update proof, and a challenge
+// with its length.
 const (
 	sizeG1        = 32
 	sizeG2        = 64
@@ -25,9 +25,9 @@ func phase1Size(domain uint64) uint64 {
 	return 3*sizeUpdate + 8 + sizeG2 + (2*domain-2)*sizeG1 + (domain-1)*sizeG2 + 2*domain*sizeG1 + sizeChallenge
 }
 
-// readPhase1 decodes a contribution. Its size and domain are checked before the
-// library sees it, which allocates by the domain it reads; points are checked
-// to be on the curve and in the group by the library.
+// readPhase1 decodes a contribution. It checks the size and domain first,
+// because gnark allocates according to the domain it reads. gnark checks that
+// the points are on the curve and in the subgroup.
 func readPhase1(b []byte, domain uint64) (*mpcsetup.Phase1, error) {
 	if uint64(len(b)) != phase1Size(domain) || binary.BigEndian.Uint64(b[3*sizeUpdate:]) != domain || b[len(b)-sizeChallenge] != sizeChallenge-1 {
 		return nil, fmt.Errorf("%d bytes, not a contribution to phase 1 for %d points: %w", len(b), domain, ErrTranscript)
@@ -36,13 +36,14 @@ func readPhase1(b []byte, domain uint64) (*mpcsetup.Phase1, error) {
 	return p, readExactly(p, b)
 }
 
-// serial is what mpcsetup's objects are.
+// serial is implemented by mpcsetup's objects.
 type serial interface {
 	io.ReaderFrom
 	io.WriterTo
 }
 
-// readExactly decodes b whole; b must be what p encodes to.
+// readExactly decodes all of b into p and requires the encoding to be
+// canonical.
 func readExactly(p serial, b []byte) error {
 	n, err := p.ReadFrom(bytes.NewReader(b))
 	if err != nil || n != int64(len(b)) {
@@ -50,7 +51,7 @@ func readExactly(p serial, b []byte) error {
 	}
 	again, err := encode(p)
 	if err != nil || !bytes.Equal(again, b) {
-		return fmt.Errorf("not in its one encoding: %w", ErrTranscript)
+		return fmt.Errorf("encoding is not canonical: %w", ErrTranscript)
 	}
 	return nil
 }
@@ -63,8 +64,9 @@ func encode(p io.WriterTo) ([]byte, error) {
 	return buf.Bytes(), nil
 }
 
-// contributePhase1 adds fresh randomness to the contribution before, nil for
-// the first. The randomness is forgotten with the process.
+// contributePhase1 adds fresh randomness to the previous contribution, which is
+// nil for the first. The randomness is never stored and is lost when the
+// process exits.
 func contributePhase1(before []byte, domain uint64) ([]byte, error) {
 	p := mpcsetup.NewPhase1(domain)
 	if before != nil {
@@ -77,8 +79,8 @@ func contributePhase1(before []byte, domain uint64) ([]byte, error) {
 	return encode(p)
 }
 
-// replayPhase1 checks every contribution against the one before and applies the
-// beacon. Read is called once for each contributor, in order.
+// replayPhase1 verifies every contribution against the previous one and applies
+// the beacon. It calls read once for each contributor, in order.
 func replayPhase1(domain uint64, beacon []byte, by []string, read func(i int) ([]byte, error)) (*mpcsetup.SrsCommons, error) {
 	before := mpcsetup.NewPhase1(domain)
 	for i, path := range by {

@@ -20,9 +20,10 @@ type field struct {
 	count   int
 }
 
-// layout is what a file of phase 2 for this circuit consists of: commitments,
-// delta, private basis, powers times the vanishing polynomial, delta in G2, the
-// committed bases, their sigmas, update proofs.
+// layout returns the fields of a phase 2 file for this circuit: the number of
+// commitments, delta, the private basis, the powers times the vanishing
+// polynomial, delta in G2, the committed bases, their sigmas and the update
+// proofs.
 func (c circuit) layout() []field {
 	internal, secret, _ := c.ccs.GetNbVariables()
 	commitments := c.ccs.CommitmentInfo.(constraint.Groth16Commitments)
@@ -67,8 +68,8 @@ func (c circuit) readPhase2(b []byte, start bool) (*mpcsetup.Phase2, error) {
 	return p, readExactly(p, b)
 }
 
-// start returns the file that the first contributor begins with. Nothing in it
-// is random: Verify makes it again.
+// start returns the first contributor's input for phase 2. It is deterministic,
+// and Verify recomputes it.
 func (c circuit) start(commons *mpcsetup.SrsCommons) ([]byte, error) {
 	p := new(mpcsetup.Phase2)
 	p.Initialize(c.ccs, truncate(commons, c.domain()))
@@ -85,9 +86,9 @@ func (c circuit) contributePhase2(before []byte, start bool) ([]byte, error) {
 	return encode(p)
 }
 
-// replayPhase2 makes the start again, checks every contribution against the one
-// before, applies the beacon and returns the keys. Read is called with -1 for
-// the start, then once for each contributor.
+// replayPhase2 recomputes the start, verifies every contribution against the
+// previous one, applies the beacon and returns the keys. It calls read with -1
+// for the start, then once for each contributor.
 func (c circuit) replayPhase2(commons *mpcsetup.SrsCommons, beacon []byte, by []string, read func(i int) ([]byte, error)) (zk.KeyPair, error) {
 	own := truncate(commons, c.domain())
 	before := new(mpcsetup.Phase2)

@@ -10,19 +10,20 @@ import (
 	"statnet/crypto/zk"
 )
 
-// circuit is one circuit that gets keys.
+// circuit is a compiled circuit for which the ceremony generates keys.
 type circuit struct {
 	name zk.Circuit
 	ccs  *cs.R1CS
 }
 
-// domain is the number of points over which the circuit's polynomials live: the
-// least power of two that holds its constraints.
+// domain returns the size of the evaluation domain: the smallest power of two
+// that holds the circuit's constraints.
 func (c circuit) domain() uint64 {
 	return uint64(1) << bits.Len(uint(max(c.ccs.GetNbConstraints(), 2)-1))
 }
 
-// Setting says which circuits get keys. Full is the one that networks use.
+// Setting is the set of circuits for which a ceremony generates keys. Networks
+// use [Full].
 type Setting struct {
 	system   string // proof system of the keys
 	circuits []circuit
@@ -32,8 +33,8 @@ type Setting struct {
 	before func() (*Setting, error)
 }
 
-// Full compiles the circuits of this version. Ceremonies for those of the first
-// release can be gone on with.
+// Full compiles the circuits of this version. A ceremony that was begun for the
+// first release's circuits can still be continued.
 func Full() (*Setting, error) {
 	s, err := compile(zk.System)
 	if err == nil {
@@ -56,7 +57,8 @@ func compile(system string) (*Setting, error) {
 	return s, nil
 }
 
-// domain is that of phase 1: it serves the largest circuit.
+// domain returns the domain size of phase 1, which is that of the largest
+// circuit.
 func (s *Setting) domain() uint64 {
 	var n uint64
 	for _, c := range s.circuits {
@@ -65,7 +67,7 @@ func (s *Setting) domain() uint64 {
 	return n
 }
 
-// describe lists what the keys are for, as the transcript's head holds it.
+// describe returns the circuits as the transcript's head lists them.
 func (s *Setting) describe() ([]Circuit, error) {
 	var out []Circuit
 	for _, c := range s.circuits {

@@ -9,14 +9,15 @@ import (
 	"strconv"
 )
 
-// Version is that of new transcripts. Those of version 1 are read, and continued: they
-// have no last round, and one beacon for both phases.
+// Version is the format version of new transcripts. Version 1 transcripts can
+// still be read and continued; they have no last round and use one beacon for
+// both phases.
 const Version = 2
 
-// Head says what the ceremony is for. Its hash is what the first entry follows.
+// Head holds the ceremony's parameters. Its hash starts the chain of entries.
 type Head struct {
 	Version      int           `json:"version"`
-	ID           string        `json:"id,omitempty"` // random: the same nodes may hold another one later
+	ID           string        `json:"id,omitempty"` // random, to distinguish ceremonies of the same nodes
 	Network      string        `json:"network"`      // name in cluster.yaml
 	Contributors []Contributor `json:"contributors"`
 	Circuits     []Circuit     `json:"circuits"`
@@ -29,14 +30,14 @@ type Contributor struct {
 	Key  Hash   `json:"key"`  // Ed25519 record key
 }
 
-// Circuit is one circuit of the set-up.
+// Circuit identifies one circuit of the trusted setup.
 type Circuit struct {
 	Name        string `json:"name"`
 	Constraints int    `json:"constraints"`
 	CCS         Hash   `json:"ccs"` // of the compiled constraint system
 }
 
-// Round is what a contributor does when its turn comes.
+// Round is a step of the ceremony in which every contributor takes one turn.
 type Round string
 
 // The rounds, each done by all contributors in the order of the head before the
@@ -51,7 +52,7 @@ const (
 
 var rounds = []Round{RoundCommit, RoundPhase1, RoundReveal, RoundPhase2, RoundFinish}
 
-// rounds are those of the head's version.
+// rounds returns the rounds of the head's version.
 func (h Head) rounds() []Round {
 	if h.Version == 1 {
 		return rounds[:4]
@@ -95,8 +96,9 @@ type Transcript struct {
 // maxTranscript bounds transcript.json in bytes: some 100 contributors.
 const maxTranscript = 1 << 20
 
-// Parse reads a transcript strictly and checks everything in it that needs no
-// other file: layout, order of turns, chain of hashes, signatures, nonces.
+// Parse decodes a canonically encoded transcript and checks everything that
+// needs no other file: layout, order of turns, hash chain, signatures and
+// nonces.
 func Parse(b []byte) (*Transcript, error) {
 	if len(b) > maxTranscript {
 		return nil, fmt.Errorf("transcript of %d bytes, limit %d: %w", len(b), maxTranscript, ErrTranscript)
@@ -112,7 +114,7 @@ func Parse(b []byte) (*Transcript, error) {
 		return nil, err
 	}
 	if !bytes.Equal(again, b) {
-		return nil, fmt.Errorf("transcript is not in its one form: %w", ErrTranscript)
+		return nil, fmt.Errorf("transcript is not canonically encoded: %w", ErrTranscript)
 	}
 	return t, t.check()
 }
@@ -144,8 +146,8 @@ func (t *Transcript) complete(r Round) bool {
 // finished reports whether all turns are done.
 func (t *Transcript) finished() bool { return t.complete(t.Head.rounds()[len(t.Head.rounds())-1]) }
 
-// of returns the entries of a round, in order.
-func (t *Transcript) of(r Round) []Entry {
+// entriesOf returns the entries of a round, in order.
+func (t *Transcript) entriesOf(r Round) []Entry {
 	var out []Entry
 	for _, e := range t.Entries {
 		if e.Round == r {
@@ -164,7 +166,7 @@ func (t *Transcript) check() error {
 	seen := map[string]bool{}
 	for _, c := range h.Contributors {
 		if seen[c.Path] {
-			return fmt.Errorf("contributor %s is there twice: %w", c.Path, ErrTranscript)
+			return fmt.Errorf("contributor %s is listed twice: %w", c.Path, ErrTranscript)
 		}
 		seen[c.Path] = true
 	}
@@ -186,7 +188,7 @@ func (t *Transcript) checkEntry(e Entry, commits map[string]Hash) error {
 	case !ok:
 		return fmt.Errorf("all turns are done: %w", ErrTranscript)
 	case e.Round != round || e.By != by.Path:
-		return fmt.Errorf("due is %s by %s: %w", round, by.Path, ErrTranscript)
+		return fmt.Errorf("want %s by %s: %w", round, by.Path, ErrTranscript)
 	case e.Previous != t.last():
 		return fmt.Errorf("does not follow the entry before it: %w", ErrTranscript)
 	case (e.Value != nil) != (round != RoundPhase1 && round != RoundPhase2):
@@ -214,28 +216,29 @@ func (t *Transcript) checkEntry(e Entry, commits map[string]Hash) error {
 	return nil
 }
 
-// commitTo is what a contributor publishes of a nonce before it reveals it.
+// commitTo returns a contributor's hash commitment to a nonce.
 func commitTo(path string, nonce Hash) Hash {
 	return hashFields("statnet/v1/ceremony/nonce", []byte(path), nonce[:])
 }
 
-// beacon seals a phase: the hash of the nonces that were revealed after it. Nobody
-// could foresee it while the phase ran, unless all conspired. (In version 1 the first
-// beacon seals phase 2, too, whose contributors knew it.)
+// beacon returns the random beacon that seals a phase: the hash of the nonces
+// revealed after it. It is unpredictable during the phase unless all
+// contributors collude. In version 1 the first beacon also seals phase 2, whose
+// contributors therefore knew it.
 func (t *Transcript) beacon(phase Round) []byte {
 	revealed := RoundReveal
 	if phase == RoundPhase2 && t.Head.Version > 1 {
 		revealed = RoundFinish
 	}
 	var fields [][]byte
-	for _, e := range t.of(revealed) {
+	for _, e := range t.entriesOf(revealed) {
 		fields = append(fields, e.Value[:])
 	}
 	h := hashFields("statnet/v1/ceremony/beacon", fields...)
 	return h[:]
 }
 
-// last is the hash that the next entry has to name.
+// last returns the hash that the next entry must name as Previous.
 func (t *Transcript) last() Hash {
 	if len(t.Entries) == 0 {
 		return t.Head.hash()
@@ -243,10 +246,11 @@ func (t *Transcript) last() Hash {
 	return t.Entries[len(t.Entries)-1].hash()
 }
 
-// Continues reports whether t is of the same ceremony as o.
+// Continues reports whether t belongs to the same ceremony as o.
 func (t *Transcript) Continues(o *Transcript) bool { return t.Head.hash() == o.Head.hash() }
 
-// Digest names the whole transcript; the keys' manifest holds it.
+// Digest returns the hash of the whole transcript, which the keys' manifest
+// records.
 func (t *Transcript) Digest() Hash { return t.last() }
 
 func (h Head) hash() Hash {
@@ -267,7 +271,7 @@ func (e Entry) hash() Hash {
 	return hashFields("statnet/v1/ceremony/entry", e.signed(), e.Signature[:])
 }
 
-// signed is the message under an entry's signature.
+// signed returns the message that the entry's signature covers.
 func (e Entry) signed() []byte {
 	fields := [][]byte{e.Previous[:], []byte(e.Round), []byte(e.By), nil}
 	if e.Value != nil {

@@ -48,13 +48,13 @@ func TestBeaconOfPhase2(t *testing.T) {
 	f := begun(t, "server/s1", "server/s2")
 	f.hold(t)
 	tr := f.open(t).t
-	last := tr.of(RoundFinish)
+	last := tr.entriesOf(RoundFinish)
 	if len(last) != 2 || bytes.Equal(tr.beacon(RoundPhase1), tr.beacon(RoundPhase2)) {
 		t.Fatalf("%d nonces revealed after phase 2, beacons %x and %x", len(last), tr.beacon(RoundPhase1), tr.beacon(RoundPhase2))
 	}
 	for i, e := range last { // both beacons are of the secret that was there from the beginning
-		first := tr.of(RoundReveal)[i].Value
-		if commitTo(e.By, *e.Value) != *first || commitTo(e.By, *first) != *tr.of(RoundCommit)[i].Value {
+		first := tr.entriesOf(RoundReveal)[i].Value
+		if commitTo(e.By, *e.Value) != *first || commitTo(e.By, *first) != *tr.entriesOf(RoundCommit)[i].Value {
 			t.Errorf("%s revealed another nonce than it committed to", e.By)
 		}
 	}

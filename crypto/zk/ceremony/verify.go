@@ -11,10 +11,10 @@ import (
 	"statnet/crypto/zk"
 )
 
-// Seal does the work between the turns. Nothing in it is secret or random, so
-// any node may run it: after the first nonces are revealed it writes the start of
-// phase 2, after the last turn it writes the keys. It returns the SHA-256 of
-// their manifest once there are keys.
+// Seal finalises a phase. After the first nonces are revealed it writes the
+// start of phase 2. After the last turn it writes the keys and returns the
+// SHA-256 of their manifest with done set. Seal is deterministic and uses no
+// secret, so any node may run it.
 func (c *Ceremony) Seal() (manifest Hash, done bool, err error) {
 	switch {
 	case c.t.finished():
@@ -52,9 +52,10 @@ func (c *Ceremony) startPhase2() error {
 	return nil
 }
 
-// Verify replays the whole ceremony, from the first point to the bytes of the
-// keys, and returns the SHA-256 of the manifest. It trusts nothing in the
-// directory and needs no secret. Any error means: do not use the keys.
+// Verify replays the whole ceremony, compares the resulting keys byte for byte
+// with those in the directory, and returns the SHA-256 of the manifest. It
+// trusts nothing in the directory and needs no secret. The keys must not be
+// used if it returns an error.
 func (c *Ceremony) Verify() (manifest Hash, err error) {
 	if !c.t.finished() {
 		r, by, _ := c.t.Due()
@@ -80,8 +81,8 @@ func (c *Ceremony) Verify() (manifest Hash, err error) {
 	return m, nil
 }
 
-// compareKeys requires that every file which the replay gave lies in the
-// directory with the same bytes.
+// compareKeys checks that every file in the replayed directory has an identical
+// copy in KeysDir.
 func (c *Ceremony) compareKeys(replayed string) error {
 	files, err := os.ReadDir(replayed)
 	if err != nil {
@@ -106,8 +107,8 @@ func (c *Ceremony) compareKeys(replayed string) error {
 	return nil
 }
 
-// checkFiles finds in a second what was damaged on the way: the replay would come
-// to it after minutes.
+// checkFiles checks the digests of all files. It finds a damaged file in a
+// second, where the replay would take minutes to reach it.
 func (c *Ceremony) checkFiles() error {
 	for _, e := range c.t.Entries {
 		for _, f := range e.Files {
@@ -123,7 +124,7 @@ func (c *Ceremony) replayPhase1() (*mpcsetup.SrsCommons, error) {
 	if err := c.checkFiles(); err != nil {
 		return nil, err
 	}
-	entries := c.t.of(RoundPhase1)
+	entries := c.t.entriesOf(RoundPhase1)
 	commons, err := replayPhase1(c.t.Head.Domain, c.t.beacon(RoundPhase1), paths(entries), func(i int) ([]byte, error) {
 		c.report("phase 1: %s", entries[i].By)
 		return c.read(entries[i].Files[0])
@@ -140,7 +141,7 @@ func (c *Ceremony) replay() (map[zk.Circuit]zk.KeyPair, error) {
 	if err != nil {
 		return nil, err
 	}
-	entries := c.t.of(RoundPhase2)
+	entries := c.t.entriesOf(RoundPhase2)
 	keys := map[zk.Circuit]zk.KeyPair{}
 	for j, x := range c.set.circuits {
 		pair, err := x.replayPhase2(commons, c.t.beacon(RoundPhase2), paths(entries), func(i int) ([]byte, error) {

@@ -1,5 +1,5 @@
 // Package msm computes the sums of elliptic curve points that dominate the cost of Groth16 on BN254: multi-scalar
-// multiplications for the prover, and many multiples of one generator for the set-up of test keys.
+// multiplications for the prover, and many multiples of one generator for the trusted setup of test keys.
 //
 // Both are reduced to one operation, many independent sums of points, which an adder computes side by side in affine
 // coordinates. One field inversion then serves hundreds of additions, and an addition costs 6 multiplications in G1 and
