@@ -91,8 +91,8 @@ func (a *analysis) addBeat(b ecg.Beat) {
 	a.before, a.beats = b, a.beats+1
 }
 
-// addListed adds a beat of a list of intervals. Its interval is observed time, unless it is so long
-// that the signal was lost.
+// addListed adds a beat from a list of RR intervals. Its interval counts as
+// observed time unless it exceeds [stat.MaxPause], which means lost signal.
 func (a *analysis) addListed(b ecg.Beat) {
 	if b.RR <= stat.MaxPause {
 		for s := max(b.At-int64(b.RR)*1000, a.length) / secondUs; s < b.At/secondUs; s++ {

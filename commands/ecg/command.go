@@ -1,11 +1,11 @@
-// Package ecg is the command `statnet ecg`: the detector, its score, heart
-// rate variability, timed events and synthetic ECG, on files.
+// Package ecg implements `statnet ecg`, which works on files: QRS detection and
+// its scoring, heart rate variability, rhythm events and synthetic ECG.
 //
 //	RECORD ──detect──▶ beats ──score──▶ Se, PPV        RECORD ──hrv──▶ sums, hints
 //	synth ──▶ RECORD with known beats, or with noise      RECORD ──events──▶ pauses, VT, VF
 //
-// The gateway finds beats in files by the same call, wfdb.Record.Beats, so that
-// what this command prints is what a query counts.
+// A gateway detects beats in files with the same call, [wfdb.Record.Beats], so
+// this command prints the beats that a query would count.
 package ecg
 
 import (
@@ -31,12 +31,12 @@ func detectCommand() *cobra.Command {
 	var o detectOptions
 	c := &cobra.Command{
 		Use:   "detect RECORD...",
-		Short: "Find the R peaks of WFDB records, or of an ECG in a text file",
+		Short: "Detect the R peaks in ECG recordings",
 		Example: "  statnet ecg detect mitdb/100 --output csv\n" +
 			"  statnet ecg detect mitdb/100 mitdb/104 --samples-only --decimals 2 --out-dir det",
-		Args: atLeastOne,
+		Args: requireRecords,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.bind(cmd)
+			o.bindCommand(cmd)
 			o.command.ListPath = "statnet ecg hrv"
 			return detectAll(cmd.OutOrStdout(), args, o)
 		},
@@ -46,30 +46,31 @@ func detectCommand() *cobra.Command {
 	f.BoolVar(&o.samples, "samples-only", false, "sample indices only, one per line, as input for statnet ecg score")
 	f.IntVar(&o.decimals, "decimals", 0, "decimals of --samples-only, 0 to 3")
 	f.StringVar(&o.outDir, "out-dir", "", "write DIR/RECORD.txt (samples only), or DIR/RECORD.FORMAT with --output")
-	o.source.flags(c)
-	tuningFlag(c, &o.tuning)
-	f.StringVar(&o.plot, "plot", "", "draw strip, tachogram and Poincare plot into this SVG file")
+	o.source.addFlags(c)
+	addTuningFlag(c, &o.tuning)
+	f.StringVar(&o.plot, "plot", "", "write the ECG strip, tachogram and Poincare plot to this SVG file")
 	return c
 }
 
-func tuningFlag(c *cobra.Command, tuning *string) {
-	c.Flags().StringVar(tuning, "tuning", "", "YAML file of detector constants instead of the built-in set; absent keys are the papers'")
+func addTuningFlag(c *cobra.Command, tuning *string) {
+	c.Flags().StringVar(tuning, "tuning", "", "YAML file of detector constants to replace the built-in set; absent keys take the published Pan-Tompkins values")
 }
 
-func (o *source) flags(c *cobra.Command) {
+func (o *source) addFlags(c *cobra.Command) {
 	recording.AddFlags(c.Flags(), &o.declared)
 	c.Flags().Float64Var(&o.declared.RateHz, "rate", 0, recording.RateUsage)
-	c.Flags().IntVar(&o.signal, "signal", 0, "signal of the record; 0 is the first that is an ECG")
+	c.Flags().IntVar(&o.signal, "signal", 0, "number of the signal to read, from 0 (default: the first ECG signal)")
 }
 
-// bind takes from the parsed command line what its flags do not hold.
-func (o *source) bind(c *cobra.Command) {
+// bindCommand records the parts of the command line that no flag holds: the
+// standard error stream, the command's path and whether --signal was given.
+func (o *source) bindCommand(c *cobra.Command) {
 	o.notes, o.forced = c.ErrOrStderr(), c.Flags().Changed("signal")
 	o.command = recording.Command{Path: c.CommandPath(), Flags: c.Flags(), SignalFlag: "signal"}
 }
 
-// atLeastOne is cobra's check with our message and exit code.
-func atLeastOne(cmd *cobra.Command, args []string) error {
+// requireRecords is [cobra.MinimumNArgs](1) with statnet's usage error.
+func requireRecords(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return cli.Usagef(cmd.CommandPath()+" --help", "%s: needs a record, e.g. mitdb/100", cmd.CommandPath())
 	}
@@ -80,7 +81,7 @@ func scoreCommand() *cobra.Command {
 	o := scoreOptions{}
 	c := &cobra.Command{
 		Use:   "score REFDIR DETDIR",
-		Short: "Score the detections of DETDIR against the annotations REFDIR/RECORD.atr, as EC57 and bxb do",
+		Short: "Score the detections in DETDIR against the annotations REFDIR/RECORD.atr (ANSI/AAMI EC57, as bxb)",
 		Args:  cli.Exactly[*cobra.Command](2, "REFDIR and DETDIR", "statnet ecg score mitdb detected"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.quiet, _ = cmd.Flags().GetBool(cli.FlagQuiet)
@@ -88,14 +89,14 @@ func scoreCommand() *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&o.records, "records", "", "comma-separated names (default: every .atr file)")
+	f.StringVar(&o.records, "records", "", "comma-separated record names (default: every .atr file)")
 	f.Float64Var(&o.WindowMS, "window-ms", score.Default().WindowMS, "matching window, ms")
-	f.Float64Var(&o.LearnS, "learn-s", score.Default().LearnS, "learning period that view ec57 does not score, s")
-	f.BoolVar(&o.full, "full", false, "per-record table over the whole record")
-	f.StringVar(&o.json, "json", "", "write all figures to this file")
-	f.StringVar(&o.csv, "csv", "", "write both views of every record to this file")
-	f.Bool(cli.FlagQuiet, false, "pooled lines only")
-	f.BoolVar(&o.allowMissing, "allow-missing", false, "score what there is")
+	f.Float64Var(&o.LearnS, "learn-s", score.Default().LearnS, "learning period excluded from the EC57 figures, s")
+	f.BoolVar(&o.full, "full", false, "include the learning period in the per-record table")
+	f.StringVar(&o.json, "json", "", "write all figures to this JSON file")
+	f.StringVar(&o.csv, "csv", "", "write each record's EC57 and whole-record figures to this CSV file")
+	f.Bool(cli.FlagQuiet, false, "print only the pooled figures")
+	f.BoolVar(&o.allowMissing, "allow-missing", false, "skip records without detections instead of failing")
 	return c
 }
 
@@ -103,7 +104,7 @@ func hrvCommand() *cobra.Command {
 	o := hrvOptions{}
 	c := &cobra.Command{
 		Use:   "hrv RECORD",
-		Short: "Heart rate variability and screening hints of an ECG, its labels, or a list of RR intervals",
+		Short: "Compute heart rate variability and screening hints from an ECG, its annotations or RR intervals",
 		Args:  cli.Exactly[*cobra.Command](1, "RECORD", "statnet ecg hrv mitdb/100"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			g, err := cli.GlobalsFrom(cmd.Flags())
@@ -111,22 +112,22 @@ func hrvCommand() *cobra.Command {
 				return err
 			}
 			o.output = g.Output
-			o.bind(cmd)
-			if err := o.complete(); err != nil {
+			o.bindCommand(cmd)
+			if err := o.applyDefaults(); err != nil {
 				return err
 			}
-			return hrv(cmd.OutOrStdout(), args[0], o)
+			return printHRV(cmd.OutOrStdout(), args[0], o)
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&o.from, "from", "detect", "atr (the record's labels) or detect")
-	f.StringVar(&o.annotator, "annotator", "atr", "which labels of the record --from atr reads: the extension of their file, e.g. qrs")
-	f.StringVar(&o.beats, "beats", "", "nn (labelled normal), all, or clean (default: nn with --from atr, else clean)")
+	f.StringVar(&o.from, "from", "detect", "source of the beats: atr (the record's annotations) or detect (the QRS detector)")
+	f.StringVar(&o.annotator, "annotator", "atr", "extension of the annotation file that --from atr reads, e.g. qrs")
+	f.StringVar(&o.beats, "beats", "", "intervals to use: nn (annotated normal), all, or clean (accepted by the artefact filter) (default: nn with --from atr, else clean)")
 	f.StringVar(&o.limits, "limits", "none", "keep intervals within LOW-HIGH ms, or none")
-	f.Int32Var(&o.pauseMS, "pause-ms", stat.MinPause, "a longer interval is a pause")
-	o.source.flags(c)
-	tuningFlag(c, &o.tuning)
-	f.StringVar(&o.plot, "plot", "", "draw tachogram and Poincare plot into this SVG file")
+	f.Int32Var(&o.pauseMS, "pause-ms", stat.MinPause, "count a longer RR interval as a pause, ms")
+	o.source.addFlags(c)
+	addTuningFlag(c, &o.tuning)
+	f.StringVar(&o.plot, "plot", "", "write the tachogram and Poincare plot to this SVG file")
 	return c
 }
 
@@ -148,17 +149,17 @@ func eventsCommand() *cobra.Command {
 				return err
 			}
 			o.output = g.Output
-			o.bind(cmd)
+			o.bindCommand(cmd)
 			return printEvents(cmd.OutOrStdout(), args[0], o)
 		},
 	}
-	o.source.flags(c)
-	tuningFlag(c, &o.tuning)
+	o.source.addFlags(c)
+	addTuningFlag(c, &o.tuning)
 	return c
 }
 
-// complete fills the default of --beats and checks the values.
-func (o *hrvOptions) complete() error {
+// applyDefaults sets the default of --beats and validates --from and --beats.
+func (o *hrvOptions) applyDefaults() error {
 	if !slices.Contains([]string{"atr", "detect"}, o.from) {
 		return cli.Usagef("statnet ecg hrv --help", "--from %s: must be atr or detect, e.g. detect", o.from)
 	}
@@ -181,21 +182,21 @@ func synthCommand() *cobra.Command {
 	var o synthOptions
 	c := &cobra.Command{
 		Use:   "synth --out PATH",
-		Short: "Make a record whose beats are known, or disturb a record with noise",
+		Short: "Generate a synthetic ECG with known beats, or add noise to a record",
 		Example: "  statnet ecg synth --out /tmp/sinus --seconds 60 --rate 250 --rhythm pvc --seed 1\n" +
 			"  statnet ecg synth --out /tmp/vt --seconds 600 --rhythm vt --start 2026-11-20T08:00:00Z\n" +
 			"  statnet ecg synth --record mitdb/119 --noise em:0 --seed 1 --out /tmp/119",
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return makeSynth(o) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return runSynth(o) },
 	}
 	f := c.Flags()
-	f.StringVar(&o.out, "out", "", "record to write: PATH.hea, .dat, .atr and truth in nanoseconds, .csv")
-	f.IntVar(&o.seconds, "seconds", 60, "length")
+	f.StringVar(&o.out, "out", "", "record to write: PATH.hea, .dat, .atr and .csv (true beat times in nanoseconds)")
+	f.IntVar(&o.seconds, "seconds", 60, "duration, s")
 	f.Float64Var(&o.rateHz, "rate", 250, "sampling rate, 100 to 1000 Hz")
 	f.StringVar(&o.rhythm, "rhythm", "sinus", "sinus, af, pvc, brady, tachy, pause, flat, rail, drop, off, sss, ectopy or vt")
-	f.StringVar(&o.start, "start", "", "make the synthetic patient of --seed, as a gateway does, beginning at this time, e.g. 2026-11-20T08:00:00+01:00")
-	f.Uint64Var(&o.seed, "seed", 1, "the same seed makes the same record")
-	f.StringVar(&o.record, "record", "", "disturb this record instead")
-	f.StringVar(&o.noise, "noise", "", "KIND:DECIBEL with KIND pl, ma, bw or em, e.g. em:0")
+	f.StringVar(&o.start, "start", "", "generate the synthetic patient of --seed, as a gateway does, starting at this time, e.g. 2026-11-20T08:00:00+01:00")
+	f.Uint64Var(&o.seed, "seed", 1, "random seed; the same seed gives the same record")
+	f.StringVar(&o.record, "record", "", "add --noise to this record instead of generating one")
+	f.StringVar(&o.noise, "noise", "", "KIND:DECIBEL, the noise and signal-to-noise ratio; KIND is pl (power line), ma (muscle), bw (baseline wander) or em (electrode motion), e.g. em:0")
 	return c
 }

@@ -30,18 +30,18 @@ var detectFormats = []string{"csv", "json", "yaml", "table", "rr", "atr"}
 // detectAll runs `ecg detect`. Records are handled one after the other; the
 // first error ends the run.
 func detectAll(w io.Writer, records []string, o detectOptions) error {
-	if err := o.check(len(records)); err != nil {
+	if err := o.validate(len(records)); err != nil {
 		return err
 	}
 	tuning, err := readTuning(o.tuning)
 	if err != nil {
 		return err
 	}
-	if l := o.lines(w); l != nil && o.outDir == "" && o.plot == "" { // one record
+	if l := o.newBeatWriter(w); l != nil && o.outDir == "" && o.plot == "" { // one record
 		if _, err := o.detectIn(records[0], tuning, l.put); err != nil {
 			return err
 		}
-		return l.end()
+		return l.flush()
 	}
 	var all []*detection
 	for _, path := range records {
@@ -56,7 +56,7 @@ func detectAll(w io.Writer, records []string, o detectOptions) error {
 		}
 		if o.outDir == "" {
 			all = append(all, d)
-		} else if err := o.store(d); err != nil {
+		} else if err := o.writeToOutDir(d); err != nil {
 			return err
 		}
 	}
@@ -66,26 +66,27 @@ func detectAll(w io.Writer, records []string, o detectOptions) error {
 	return o.print(w, all)
 }
 
-// detectIn is detect for the ECG in a file.
-func (o *detectOptions) detectIn(path string, t ecg.Tuning, put func(found) error) (*detection, error) {
+// detectIn opens the file at path and runs the detector on its ECG. A file that
+// holds only a list of beats is a usage error.
+func (o *detectOptions) detectIn(path string, t ecg.Tuning, put func(detectedBeat) error) (*detection, error) {
 	r, err := o.open(path)
 	if err != nil {
 		return nil, err
 	}
 	if r.ECG == nil {
-		o.tell(path, r)
-		return nil, &cli.Error{Code: cli.Usage, What: path + " holds heartbeats and no ECG to find them in", Cause: "it was taken for " + r.Says, Next: "statnet ecg hrv " + cli.QuotePath(path)}
+		o.printInterpretation(path, r)
+		return nil, &cli.Error{Code: cli.Usage, What: path + " holds a list of heartbeats, not an ECG", Cause: "it was read as " + r.Says, Next: "statnet ecg hrv " + cli.QuotePath(path)}
 	}
 	o.warned = new([]string)
 	d, err := o.detect(path, r, t, put, nil)
 	if err == nil {
-		o.warn(path, d.silence(path))
+		o.warn(path, d.longGapWarning(path))
 		d.warnings = *o.warned
 	}
 	return d, err
 }
 
-func (o *detectOptions) check(records int) error {
+func (o *detectOptions) validate(records int) error {
 	help := "statnet ecg detect --help"
 	switch {
 	case o.decimals < 0 || o.decimals > 3:
@@ -110,8 +111,8 @@ func (o *detectOptions) check(records int) error {
 	return nil
 }
 
-// store writes one record's result to its file in --out-dir.
-func (o *detectOptions) store(d *detection) error {
+// writeToOutDir writes one record's result to its file in --out-dir.
+func (o *detectOptions) writeToOutDir(d *detection) error {
 	if err := os.MkdirAll(o.outDir, 0o755); err != nil {
 		return fmt.Errorf("make directory for results: %w", err)
 	}
@@ -127,13 +128,13 @@ func (o *detectOptions) store(d *detection) error {
 }
 
 func (o *detectOptions) print(w io.Writer, all []*detection) error {
-	if l := o.lines(w); l != nil {
+	if l := o.newBeatWriter(w); l != nil {
 		for _, f := range all[0].beats {
 			if err := l.put(f); err != nil {
 				return err
 			}
 		}
-		return l.end()
+		return l.flush()
 	}
 	if o.output != "atr" {
 		return cli.Print(w, cli.Format(o.output), detectionValue(all), detectionTable(all))
@@ -143,17 +144,17 @@ func (o *detectOptions) print(w io.Writer, all []*detection) error {
 		return err
 	}
 	_, err = w.Write(b)
-	return wrote(err)
+	return wrapWriteError(err)
 }
 
-// place is the beat's position in 1/1024 samples; a fit that points before the
-// first sample means the first.
-func (f found) place() int64 { return max(f.offset, 0) }
+// position returns the R peak's position in 1/1024 samples. An interpolated
+// peak that lies before the first sample is clamped to it.
+func (f detectedBeat) position() int64 { return max(f.offset, 0) }
 
 func (d *detection) annotations() []wfdb.Annotation {
 	var out []wfdb.Annotation
 	for _, f := range d.beats {
-		out = append(out, wfdb.Annotation{Sample: (f.place() + 512) / 1024, Code: wfdb.CodeNormal})
+		out = append(out, wfdb.Annotation{Sample: (f.position() + 512) / 1024, Code: wfdb.CodeNormal})
 	}
 	return out
 }
@@ -169,7 +170,7 @@ type recordValue struct {
 	Record   string      `json:"record"`
 	RateHz   float64     `json:"rate_hz"`
 	Observed int         `json:"observed_s"`
-	Counts   tally       `json:"counts"`
+	Counts   beatCounts  `json:"counts"`
 	Warnings []string    `json:"warnings,omitempty"`
 	Beats    []beatValue `json:"beats"`
 }
@@ -179,7 +180,7 @@ func detectionValue(all []*detection) []recordValue {
 	for _, d := range all {
 		v := recordValue{Record: d.record.Name, RateHz: float64(d.record.Rate(d.signal)) / 1000, Observed: d.observed, Counts: d.counts, Warnings: d.warnings, Beats: []beatValue{}}
 		for _, f := range d.beats {
-			b := beatValue{Sample: float64(f.place()) / 1024, TimeUs: f.At, Flags: f.Flags.String()}
+			b := beatValue{Sample: float64(f.position()) / 1024, TimeUs: f.At, Flags: f.Flags.String()}
 			if f.Flags&ecg.First == 0 {
 				b.RR = &f.RR
 			}

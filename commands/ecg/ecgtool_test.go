@@ -239,7 +239,7 @@ func TestCleanedAndScreenedVectors(t *testing.T) {
 		}
 		var totals stat.Totals
 		prev := int32(0)
-		if _, err := (&hrvOptions{annotator: "atr"}).annotated(filepath.Join(dir, tt.name), func(b found) error {
+		if _, err := (&hrvOptions{annotator: "atr"}).readAnnotatedBeats(filepath.Join(dir, tt.name), func(b detectedBeat) error {
 			prev = add(&totals, b.Flags, b.RR, prev)
 			return nil
 		}); err != nil {
@@ -302,7 +302,7 @@ func TestPausesNeedAGoodSignal(t *testing.T) {
 		{"30 s", 30_000, 0, ecg.Range, 1},
 		{"a lost signal", 30_001, 0, ecg.Range, 0},
 	} {
-		beats := []found{{Beat: ecg.Beat{Flags: tt.before, RR: 800}}, {Beat: ecg.Beat{Flags: tt.after, RR: tt.rr}}}
+		beats := []detectedBeat{{Beat: ecg.Beat{Flags: tt.before, RR: 800}}, {Beat: ecg.Beat{Flags: tt.after, RR: tt.rr}}}
 		if got := figuresOf(t, "clean", beats).pauses; got != tt.want {
 			t.Errorf("%s: %d pauses, want %d", tt.name, got, tt.want)
 		}
@@ -374,7 +374,7 @@ func TestUsageErrorsNameFlagValueAndExample(t *testing.T) {
 		{[]string{"detect", base, "--decimals", "4"}, "--decimals 4: must be 0 to 3"},
 		{[]string{"detect", base, "--tuning", tuning}, "threshold_v: 500 is outside"},
 		{[]string{"detect", base, "--tuning", unknown}, "treshold_v"},
-		{[]string{"detect", base + ".csv"}, "no ECG to find them in"},
+		{[]string{"detect", base + ".csv"}, "holds a list of heartbeats, not an ECG"},
 		{[]string{"hrv", base, "--limits", "3000-200"}, "--limits 3000-200: must be LOW-HIGH"},
 		{[]string{"hrv", base, "--from", "x"}, "--from x: must be atr or detect"},
 		{[]string{"hrv", base, "--beats", "nn"}, "--beats nn: needs beat labels"},

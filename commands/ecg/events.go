@@ -31,7 +31,7 @@ func printEvents(w io.Writer, path string, o eventsOptions) error {
 	a.keepBeats = o.output == cli.JSON || o.output == cli.YAML
 	start := r.Start
 	if r.ECG != nil {
-		_, err = o.detect(path, r, tuning, func(found) error { return nil }, a)
+		_, err = o.detect(path, r, tuning, func(detectedBeat) error { return nil }, a)
 	} else {
 		start, err = o.analyseList(path, r, a)
 	}
@@ -47,23 +47,23 @@ func printEvents(w io.Writer, path string, o eventsOptions) error {
 	return cli.Print(w, o.output, value, report.table())
 }
 
-// analyseList reads a list of intervals, whose times count from its first beat. It returns when
-// that was, if the list has dates.
+// analyseList feeds a list of RR intervals to a, with times relative to the
+// first beat. It returns the time of that beat if the list is dated.
 func (o source) analyseList(path string, r *file.Recording, a *analysis) (start time.Time, err error) {
-	var f figures
+	var f hrvAccumulator
 	err = r.Beats(0, func(b ecg.Beat) error {
-		err := f.put(found{Beat: b})
-		b.At -= f.began
+		err := f.put(detectedBeat{Beat: b})
+		b.At -= f.firstBeatAt
 		a.addListed(b)
 		return err
 	})
 	if err != nil {
 		return start, o.explainList(path, err)
 	}
-	o.tell(path, r) // now its rows are counted
-	o.warn(path, f.misfit())
+	o.printInterpretation(path, r) // now its rows are counted
+	o.warn(path, f.timingWarning())
 	if r.Dated {
-		start = time.UnixMicro(f.began)
+		start = time.UnixMicro(f.firstBeatAt)
 	}
 	return start, nil
 }

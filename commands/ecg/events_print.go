@@ -13,8 +13,8 @@ import (
 	"statnet/stat"
 )
 
-// shownOfAKind is how many events of one kind the table for people lists.
-const shownOfAKind = 10
+// maxEventsPerKind is the number of events of each kind that the table lists.
+const maxEventsPerKind = 10
 
 // eventsReport is the result of `ecg events`. The times of its course count from Unix time 0.
 type eventsReport struct {
@@ -38,8 +38,9 @@ func newEventsReport(record string, start time.Time, a *analysis) eventsReport {
 	return r
 }
 
-// clock writes a time of the course as the recorder's clock showed it, or else as the time elapsed.
-func (r eventsReport) clock(t time.Time) string {
+// formatTime formats t by the recorder's clock or, if the recording's start is
+// unknown, as elapsed time.
+func (r eventsReport) formatTime(t time.Time) string {
 	elapsed := t.Sub(time.UnixMicro(0))
 	switch s := int64(elapsed.Seconds()); {
 	case r.start.IsZero():
@@ -92,12 +93,12 @@ func secondsOf(us int64) float64 { return float64((us+500)/1000) / 1000 }
 
 func (r eventsReport) eventValue(e stat.Event) eventValue {
 	v := eventValue{Kind: e.Kind, StartS: secondsOf(e.From.UnixMicro()), EndS: secondsOf(e.To.UnixMicro()),
-		Earlier: e.BeganEarlier, Ongoing: e.Ongoing, Describe: e.Describe(r.clock)}
+		Earlier: e.BeganEarlier, Ongoing: e.Ongoing, Describe: e.Describe(r.formatTime)}
 	if e.HeartRate > 0 {
 		v.Rate = &e.HeartRate
 	}
 	if !r.start.IsZero() {
-		v.Clock = r.clock(e.From)
+		v.Clock = r.formatTime(e.From)
 	}
 	return v
 }
@@ -106,7 +107,7 @@ func (r eventsReport) value() eventsValue {
 	v := eventsValue{Schema: "statnet.events.v1", Record: r.record, From: "list", DurationS: secondsOf(r.length.Microseconds()), UnreadS: r.UnreadSeconds,
 		Beats: r.Beats, MeanRate: r.MeanRate(), Events: []eventValue{}, Totals: []totalValue{}, NotLookedFor: r.finding.NotSought, Note: disclaimer}
 	if !r.start.IsZero() {
-		v.Start = r.clock(time.UnixMicro(0))
+		v.Start = r.formatTime(time.UnixMicro(0))
 	}
 	for _, e := range r.Events {
 		v.Events = append(v.Events, r.eventValue(e))
@@ -135,19 +136,19 @@ func (r eventsReport) csv() cli.Rows {
 	return rows
 }
 
-// table lists the most urgent events of each kind, and adds up what it leaves out.
+// table lists the most urgent events of each kind and totals the rest.
 func (r eventsReport) table() cli.Rows {
 	rows := cli.Rows{Lead: []string{r.overview(), ""}, Head: []string{"events, most urgent first"}}
 	var listed [event.Kinds]int
 	for _, e := range r.Events {
-		if listed[e.Kind]++; listed[e.Kind] <= shownOfAKind {
-			rows.Add(e.Describe(r.clock))
+		if listed[e.Kind]++; listed[e.Kind] <= maxEventsPerKind {
+			rows.Add(e.Describe(r.formatTime))
 		}
 	}
 	for _, t := range r.EventTotals {
-		if t.Count > shownOfAKind {
+		if t.Count > maxEventsPerKind {
 			rows.Notes = append(rows.Notes, fmt.Sprintf("%s: %d events, %s in all; --output csv lists the other %d.",
-				t.Kind.Title(), t.Count, event.FormatDuration(time.Duration(t.Seconds)*time.Second), t.Count-shownOfAKind))
+				t.Kind.Title(), t.Count, event.FormatDuration(time.Duration(t.Seconds)*time.Second), t.Count-maxEventsPerKind))
 		}
 	}
 	if !slices.ContainsFunc(r.Events, func(e stat.Event) bool { return !e.Kind.Unread() }) {
@@ -157,11 +158,12 @@ func (r eventsReport) table() cli.Rows {
 	return rows
 }
 
-// overview says how long the recording is, and how fast and how often ventricular its beats were.
+// overview returns the heading: duration, mean heart rate and the number of
+// ventricular ectopic beats.
 func (r eventsReport) overview() string {
 	parts := []string{event.FormatDuration(r.length) + ", times from its start"}
 	if !r.start.IsZero() {
-		parts[0] = event.FormatDuration(r.length) + " from " + r.clock(time.UnixMicro(0))
+		parts[0] = event.FormatDuration(r.length) + " from " + r.formatTime(time.UnixMicro(0))
 	}
 	if rate, ok := r.MeanRate().Float(); ok {
 		parts = append(parts, fmt.Sprintf("mean rate %.0f/min", rate))

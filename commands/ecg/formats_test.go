@@ -32,10 +32,10 @@ func recordOf(t *testing.T, h wfdb.Header, counts []int32) *wfdb.Record {
 func fiveBeats(t *testing.T) *detection {
 	t.Helper()
 	r := recordOf(t, wfdb.OneSignal("x", 250_000, 1000, "ECG"), make([]int32, 2000))
-	beat := func(us int64, rr int32, f ecg.Flags, offset int64) found {
-		return found{Beat: ecg.Beat{At: us, RR: rr, Flags: f}, offset: offset, at: offset / 1024}
+	beat := func(us int64, rr int32, f ecg.Flags, offset int64) detectedBeat {
+		return detectedBeat{Beat: ecg.Beat{At: us, RR: rr, Flags: f}, offset: offset, at: offset / 1024}
 	}
-	d := &detection{record: r, observed: 7, beats: []found{
+	d := &detection{record: r, observed: 7, beats: []detectedBeat{
 		beat(-80, 0, ecg.First, -20), beat(800_000, 800, 0, 200*1024), beat(1_300_002, 500, ecg.Jump, 325*1024+512),
 		beat(4_000_000, 0, ecg.First, 1000*1024), beat(4_900_000, 900, 0, 1225*1024+511),
 	}}
@@ -44,9 +44,9 @@ func fiveBeats(t *testing.T) *detection {
 }
 
 // figuresOf adds beats up with a choice of --beats.
-func figuresOf(t *testing.T, choice string, beats []found) *figures {
+func figuresOf(t *testing.T, choice string, beats []detectedBeat) *hrvAccumulator {
 	t.Helper()
-	f, err := (&hrvOptions{beats: choice, limits: "none"}).figures()
+	f, err := (&hrvOptions{beats: choice, limits: "none"}).newAccumulator()
 	for i := 0; err == nil && i < len(beats); i++ {
 		err = f.put(beats[i])
 	}
@@ -76,7 +76,7 @@ func TestFormatsOfBeats(t *testing.T) {
 		t.Errorf("annotations at %v, want %v", samples, want)
 	}
 	v := detectionValue([]*detection{d})[0]
-	if v.Record != "x" || v.RateHz != 250 || v.Observed != 7 || v.Counts != (tally{Detected: 5, Accepted: 2, Rejected: 1, First: 2}) || v.Beats[0].Sample != 0 || v.Beats[2].Sample != 325.5 || v.Beats[3].RR != nil || *v.Beats[4].RR != 900 {
+	if v.Record != "x" || v.RateHz != 250 || v.Observed != 7 || v.Counts != (beatCounts{Detected: 5, Accepted: 2, Rejected: 1, First: 2}) || v.Beats[0].Sample != 0 || v.Beats[2].Sample != 325.5 || v.Beats[3].RR != nil || *v.Beats[4].RR != 900 {
 		t.Errorf("value = %+v", v)
 	}
 	if got, want := detectionTable([]*detection{d}).Cells, [][]string{{"x", "250 Hz", "7 s", "5", "2", "1", "2"}}; !reflect.DeepEqual(got, want) {
@@ -109,7 +109,7 @@ func TestWhereResultsGo(t *testing.T) {
 		{detectOptions{decimals: -1}, 1, "", true},
 	} {
 		o := tt.o
-		err := o.check(tt.records)
+		err := o.validate(tt.records)
 		if tt.refused != (cli.CodeOf(err) == cli.Usage) || err == nil && o.output != tt.output {
 			t.Errorf("%+v for %d records: output %q, %v, want %q, refused: %t", tt.o, tt.records, o.output, err, tt.output, tt.refused)
 		}
@@ -148,7 +148,7 @@ func TestIntervals(t *testing.T) {
 // TestHRVSaysWhatWasLeftOut: from more than a tenth on.
 func TestHRVSaysWhatWasLeftOut(t *testing.T) {
 	for share, notes := range map[float64]int{0.1: 1, 0.25: 2} {
-		r := hrvResult{Record: "x", From: "detect", Beats: "clean", Limits: "none", Rejected: &share, Counts: tally{Detected: 9}, Screening: screen.Counts{Windows: 4, Irregular: 1, Tachycardia: 2, Bradycardia: 3, Pauses: 5}}
+		r := hrvResult{Record: "x", From: "detect", Beats: "clean", Limits: "none", Rejected: &share, Counts: beatCounts{Detected: 9}, Screening: screen.Counts{Windows: 4, Irregular: 1, Tachycardia: 2, Bradycardia: 3, Pauses: 5}}
 		rows := r.rows()
 		if len(rows.Notes) != notes || rows.Notes[notes-1] != disclaimer || notes == 2 && !strings.HasPrefix(rows.Notes[0], "25 % of the intervals were rejected") {
 			t.Errorf("%g rejected: notes = %q, want %d", share, rows.Notes, notes)

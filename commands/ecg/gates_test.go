@@ -13,7 +13,7 @@ import (
 )
 
 // eventGates are the least that the analysis must reach on the development set. The tables of
-// ecg/rhythm were fitted on these records; its DESIGN.md has the cross-validated figures.
+// ecg/rhythm were fitted on these records; docs/performance.md has the cross-validated figures.
 var eventGates = []struct {
 	figure string
 	of     func(score.Figure) float64
@@ -50,7 +50,7 @@ func scoreEvents(t *testing.T, path string, hz int) score.Counts {
 	}
 	a := newAnalysis()
 	a.keepBeats = true
-	if _, err := detect(&file.Recording{ECG: r}, ecg.DefaultTuning(), func(found) error { return nil }, a); err != nil {
+	if _, err := detect(&file.Recording{ECG: r}, ecg.DefaultTuning(), func(detectedBeat) error { return nil }, a); err != nil {
 		t.Fatal(err)
 	}
 	var f score.Findings

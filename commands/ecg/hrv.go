@@ -41,7 +41,7 @@ type hrvResult struct {
 	Sums       screen.Sums    `json:"sums"`
 	Derived    screen.Derived `json:"statistics"`
 	Raw        screen.Sums    `json:"raw_sums"` // neither first nor outside 200-3000 ms
-	Counts     tally          `json:"counts"`
+	Counts     beatCounts     `json:"counts"`
 	Rejected   *float64       `json:"rejected_share"`
 	Screening  screen.Counts  `json:"screening"`
 	Unreliable string         `json:"rate_unreliable,omitempty"` // the most urgent event that the intervals do not describe
@@ -51,9 +51,9 @@ type hrvResult struct {
 
 const disclaimer = "screening hint, not a diagnosis; not a medical device"
 
-// hrv runs `ecg hrv`.
-func hrv(w io.Writer, path string, o hrvOptions) error {
-	f, err := o.figures()
+// printHRV runs `ecg hrv`.
+func printHRV(w io.Writer, path string, o hrvOptions) error {
+	f, err := o.newAccumulator()
 	if err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func hrv(w io.Writer, path string, o hrvOptions) error {
 		return cli.Usagef("statnet ecg hrv "+cli.QuotePath(path)+" --from detect --beats clean", "--beats nn: needs beat labels, which only --from atr has; e.g. clean")
 	}
 	o.warned = new([]string)
-	name, err := o.read(path, f)
+	name, err := o.readBeats(path, f)
 	if err != nil {
 		return err
 	}
@@ -69,23 +69,24 @@ func hrv(w io.Writer, path string, o hrvOptions) error {
 		Record: name, From: o.from, Beats: o.beats, Limits: o.limits, Unreliable: f.unreliable, Warnings: *o.warned, Disclaimer: disclaimer,
 		Sums: f.chosen.Sums, Derived: f.chosen.Derive(), Raw: f.raw.Sums, Counts: f.counts, Screening: f.counter.Counts(),
 	}
-	res.Derived.MeanHR = f.observed.Derive().MeanHR // of all beats, as in every answer
+	res.Derived.MeanHR = f.observed.Derive().MeanHR // over all beats, as in a query's result
 	res.Screening.Pauses = f.pauses
 	if n := f.counts.Accepted + f.counts.Rejected; n > 0 {
 		share := float64(f.counts.Rejected) / float64(n)
 		res.Rejected = &share
 	}
 	if o.plot != "" {
-		if err := plotIntervals(o.plot, name, f.drawn); err != nil {
+		if err := plotIntervals(o.plot, name, f.plotted); err != nil {
 			return err
 		}
 	}
 	return cli.Print(w, o.output, res, res.rows())
 }
 
-// figures returns those of no beats yet.
-func (o *hrvOptions) figures() (f *figures, err error) {
-	f = &figures{beats: o.beats, pauseMS: cmp.Or(o.pauseMS, stat.MinPause), plot: o.plot != ""}
+// newAccumulator validates --limits and --pause-ms and returns an empty
+// accumulator.
+func (o *hrvOptions) newAccumulator() (f *hrvAccumulator, err error) {
+	f = &hrvAccumulator{beats: o.beats, pauseMS: cmp.Or(o.pauseMS, stat.MinPause), plot: o.plot != ""}
 	if f.low, f.high, err = parseLimits(o.limits); err != nil {
 		return nil, err
 	}
@@ -108,10 +109,11 @@ func parseLimits(s string) (lo, hi int32, err error) {
 	return int32(low), int32(high), nil
 }
 
-// read adds up a record's beats: those of its labels, of its list, or of the detector.
-func (o *hrvOptions) read(path string, f *figures) (name string, err error) {
+// readBeats feeds f with the beats of a recording: its annotations, its list of
+// intervals or the detector's output. It returns the recording's name.
+func (o *hrvOptions) readBeats(path string, f *hrvAccumulator) (name string, err error) {
 	if o.from == "atr" {
-		return o.annotated(path, f.put)
+		return o.readAnnotatedBeats(path, f.put)
 	}
 	tuning, err := readTuning(o.tuning)
 	if err != nil {
@@ -131,21 +133,21 @@ func (o *hrvOptions) read(path string, f *figures) (name string, err error) {
 		}
 		return r.Name, nil
 	}
-	if err := r.Beats(0, func(b ecg.Beat) error { return f.put(found{Beat: b}) }); err != nil {
+	if err := r.Beats(0, func(b ecg.Beat) error { return f.put(detectedBeat{Beat: b}) }); err != nil {
 		return "", o.explainList(path, err)
 	}
-	o.tell(path, r) // now its rows are counted
-	o.warn(path, f.misfit())
+	o.printInterpretation(path, r) // now its rows are counted
+	o.warn(path, f.timingWarning())
 	o.from = "list"
 	return r.Name, nil
 }
 
-// maxSeconds keeps the times of annotations without a known end in range.
+// maxSeconds bounds annotation times in a record of unknown length.
 const maxSeconds = 1 << 30
 
-// annotated reads the labelled beats of a record; no interval reaches over a
-// flutter episode.
-func (o *hrvOptions) annotated(path string, put func(found) error) (name string, err error) {
+// readAnnotatedBeats passes a record's annotated beats to put. No interval
+// spans an episode of ventricular flutter.
+func (o *hrvOptions) readAnnotatedBeats(path string, put func(detectedBeat) error) (name string, err error) {
 	if ext := filepath.Ext(path); strings.EqualFold(ext, ".hea") || strings.EqualFold(ext, "."+o.annotator) {
 		path = strings.TrimSuffix(path, ext)
 	}
@@ -161,11 +163,11 @@ func (o *hrvOptions) annotated(path string, put func(found) error) (name string,
 	ticks := float64(h.RateMilliHz) / 1000
 	if t := wfdb.Ticks(ann); t != "" {
 		if ticks, err = strconv.ParseFloat(t, 64); err != nil || !(ticks >= 0.001 && ticks <= 1e9) {
-			return "", badInput(fmt.Errorf("%s: its time step is no number of ticks a second", labels), "repair the annotations")
+			return "", badInput(fmt.Errorf("%s: invalid time resolution %q, want 0.001 to 1e9 ticks a second", labels, t), "repair the annotations")
 		}
 	}
 	if !slices.ContainsFunc(ann, wfdb.Annotation.IsBeat) {
-		return "", &cli.Error{Code: cli.Usage, What: labels + " labels no heartbeats", Cause: "it labels rhythms or something else; " + otherLabels(path, o.annotator),
+		return "", &cli.Error{Code: cli.Usage, What: labels + " labels no heartbeats", Cause: "it labels rhythms or something else; " + describeOtherAnnotators(path, o.annotator),
 			Next: "statnet ecg hrv " + cli.QuotePath(path) + " --from atr --annotator qrs"}
 	}
 	ref := score.NewReference(ann)
@@ -173,7 +175,7 @@ func (o *hrvOptions) annotated(path string, put func(found) error) (name string,
 	for i, b := range ref.Beats {
 		seconds := b.At / ticks
 		if h.Samples > 0 && seconds*float64(h.RateMilliHz)/1000 >= float64(h.Samples) || seconds > maxSeconds {
-			return "", badInput(fmt.Errorf("%s: a beat %.0f s after the record's start lies behind its end", labels, seconds), "repair the annotations")
+			return "", badInput(fmt.Errorf("%s: a beat %.0f s after the record's start lies after its end", labels, seconds), "repair the annotations")
 		}
 		p := ecg.Peak{Index: int64(b.At)}
 		if i > 0 && ref.FlutterBetween(ref.Beats[i-1].At, b.At) {
@@ -184,15 +186,16 @@ func (o *hrvOptions) annotated(path string, put func(found) error) (name string,
 		if err != nil {
 			return "", badInput(fmt.Errorf("%s: %w", labels, err), "repair the annotations")
 		}
-		if err := put(found{Beat: beat, normal: b.Normal}); err != nil {
+		if err := put(detectedBeat{Beat: beat, normal: b.Normal}); err != nil {
 			return "", err
 		}
 	}
 	return h.Name, nil
 }
 
-// otherLabels names files beside a record that may hold its beats.
-func otherLabels(path, annotator string) string {
+// describeOtherAnnotators returns a hint that names the record's other
+// annotation files that contain beats.
+func describeOtherAnnotators(path, annotator string) string {
 	files, _ := filepath.Glob(path + ".*")
 	var names []string
 	for _, f := range files {
@@ -230,7 +233,7 @@ func (r hrvResult) rows() cli.Rows {
 		v          *float64
 	}{{"mean RR", "ms", d.MeanRR}, {"HR", rateUnit, d.MeanHR}, {"variance", "ms^2", d.Variance}, {"SDNN", "ms", d.SDNN},
 		{"RMSSD", "ms", d.RMSSD}, {"pNN50", "", d.PNN50}, {"CV", "", d.CV}, {"rejected share", "", r.Rejected}} {
-		rows.Add(x.name, figure(x.v), x.unit)
+		rows.Add(x.name, formatFigure(x.v), x.unit)
 	}
 	c := r.Screening
 	rows.Add("irregular windows", fmt.Sprintf("%d of %d", c.Irregular, c.Windows), "128 intervals")
@@ -243,9 +246,9 @@ func (r hrvResult) rows() cli.Rows {
 	return rows
 }
 
-// figure prints an existing value with six decimals, "absent" otherwise: an
-// absent heart rate is not 0.
-func figure(v *float64) string {
+// formatFigure formats v with six decimals, or as "absent" if it is nil: a
+// missing heart rate must not read as 0.
+func formatFigure(v *float64) string {
 	if v == nil {
 		return "absent"
 	}

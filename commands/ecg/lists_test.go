@@ -33,7 +33,7 @@ func TestListOfIntervals(t *testing.T) {
 	if want := file + ": RR intervals in seconds, no times, 4 rows: their intervals are between 0.2 and 3 s   (if that is wrong: --unit, --content or --column)\n"; notes != want {
 		t.Errorf("standard error = %q, want %q", notes, want)
 	}
-	if _, err := run("detect", file); err == nil || !strings.Contains(err.Error(), "no ECG to find them in") {
+	if _, err := run("detect", file); err == nil || !strings.Contains(err.Error(), "holds a list of heartbeats, not an ECG") {
 		t.Errorf("detect = %v", err)
 	}
 }
@@ -60,7 +60,7 @@ func TestNoBeatsHaveAReason(t *testing.T) {
 	}{
 		"short": {func(i int) int { return i % 250 }, 1, "it lasts 1 s"},
 		"flat":  {func(int) int { return -7 }, 30, "the signal is flat"},
-		"slow":  {func(i int) int { return i % 2500 }, 30, "perhaps it is no ECG"},
+		"slow":  {func(i int) int { return i % 2500 }, 30, "not an ECG"},
 	} {
 		var text strings.Builder
 		for i := range tt.seconds * 250 {
@@ -145,7 +145,7 @@ func TestDoubtIsSaid(t *testing.T) {
 	}{
 		"several kinds":     {"time_ms;value\n" + kinds.String(), "do not follow the one before", []string{"--unit", "ms"}},
 		"hours are missing": {"time_ms\trr_ms\n" + sparse.String(), "most heartbeats are missing", nil},
-		"a wrong rate":      {slow.String(), "a minute: perhaps its sampling rate is another", []string{"--rate", "300", "--unit", "uV"}},
+		"a wrong rate":      {slow.String(), "/min: the sampling rate may be wrong", []string{"--rate", "300", "--unit", "uV"}},
 	} {
 		if _, notes, err := execute(append([]string{"hrv", written(t, "x.txt", tt.text)}, tt.flags...)...); err != nil || !strings.Contains(notes, tt.want) {
 			t.Errorf("%s: %v, standard error = %q, want %q", name, err, notes, tt.want)

@@ -14,8 +14,8 @@ import (
 // stripSeconds is how much signal a plot shows from the record's start.
 const stripSeconds = 10
 
-// marks are the kinds of beats, in the order in which they are drawn: what matters most
-// comes last.
+// marks are the legend's classes of beats in drawing order, so that rejected
+// beats are drawn on top.
 var marks = [3]string{"accepted", "first of a segment: no interval", "rejected: counts in no query"}
 
 // markOf returns the index in marks of a beat with these flags.
@@ -58,7 +58,7 @@ func writePlot(path, svg string) error {
 	return nil
 }
 
-// stripPlot shows the signal as it is, and where the beats were found.
+// stripPlot plots the unfiltered signal and the detected R peaks.
 func stripPlot(d *detection) (p chart.Plot, err error) {
 	fs := float64(d.record.Rate(d.signal)) / 1000
 	counts, err := d.record.First(d.signal, int64(stripSeconds*fs))
@@ -83,7 +83,7 @@ func stripPlot(d *detection) (p chart.Plot, err error) {
 	}
 	p.Y.Low, p.Y.High = p.Y.Low-pad, p.Y.High+pad
 	for _, f := range d.beats {
-		if x := float64(f.place()) / 1024 / fs; x < seconds && f.at < int64(len(counts)) {
+		if x := float64(f.position()) / 1024 / fs; x < seconds && f.at < int64(len(counts)) {
 			kind := markOf(f.Flags)
 			p.Marks[kind] = append(p.Marks[kind], chart.Point{X: x, Y: mv(counts[f.at])})
 		}
@@ -91,7 +91,7 @@ func stripPlot(d *detection) (p chart.Plot, err error) {
 	return p, nil
 }
 
-// linesOf are samples, interrupted where they are missing.
+// linesOf returns the samples as polylines, broken at missing samples.
 func linesOf(counts []int32, fs float64, mv func(int32) float64) (lines [][]chart.Point) {
 	begin := true
 	for i, c := range counts {
@@ -108,8 +108,8 @@ func linesOf(counts []int32, fs float64, mv func(int32) float64) (lines [][]char
 	return lines
 }
 
-// intervalPlots draws plausible intervals over time, and each over the one
-// before; how many are not plausible is said, as they are not drawn.
+// intervalPlots returns the tachogram and the Poincaré plot. Intervals outside
+// the physiological range are not drawn; the title gives their number.
 func intervalPlots(name string, list []interval) (tacho, poincare chart.Plot) {
 	low, high, outside := 0.0, 0.0, 0
 	prev := interval{flags: ecg.Range}

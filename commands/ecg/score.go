@@ -13,7 +13,7 @@ import (
 	"statnet/internal/cli"
 )
 
-// scoreOptions are the flags of `ecg score`, those of the reference script.
+// scoreOptions are the flags of `ecg score`.
 type scoreOptions struct {
 	records string // comma separated, "" for all
 	score.Options
@@ -22,8 +22,8 @@ type scoreOptions struct {
 	allowMissing bool
 }
 
-// scoreDir runs `ecg score`. Records without detections are exit 3, unless
-// allowed.
+// scoreDir runs `ecg score`. A record without detections causes exit code 3
+// unless --allow-missing is set.
 func scoreDir(w, warn io.Writer, refDir, detDir string, o scoreOptions) error {
 	help := "statnet ecg score --help"
 	if !(o.WindowMS > 0 && o.WindowMS <= 1000) {

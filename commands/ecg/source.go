@@ -15,17 +15,18 @@ import (
 	"statnet/internal/recording"
 )
 
-// source is how a recording is opened.
+// source holds the flags that say how to open a recording, and the destinations
+// of notes and warnings about it.
 type source struct {
 	declared table.Options
 	signal   int
-	forced   bool              // signal 0 was asked for
-	notes    io.Writer         // what files were taken for
+	forced   bool              // --signal was given, even if as 0
+	notes    io.Writer         // receives interpretations and warnings
 	command  recording.Command // as it was typed
 	warned   *[]string         // collects the warnings about one file for the result; nil if it has no field for them
 }
 
-// badInput is the error for a file that is not what it should be.
+// badInput returns the usage error for a file that cannot be read.
 func badInput(err error, next string) error {
 	return &cli.Error{Code: cli.Usage, What: err.Error(), Cause: recording.Cause(err), Next: next, Err: err}
 }
@@ -42,16 +43,18 @@ func (o source) open(path string) (*file.Recording, error) {
 	return r, nil
 }
 
-// explainList is the error for a list of intervals that was opened, but not read to its end.
+// explainList returns the error for a list of intervals that was opened but
+// could not be read to its end.
 func (o source) explainList(path string, err error) error {
 	if _, doubtful := errors.AsType[*table.Doubt](err); doubtful {
 		return o.command.Explain(path, o.declared, err)
 	}
-	return badInput(err, "correct the line, or take it out")
+	return badInput(err, "correct or remove the line")
 }
 
-// tell says what a file was taken for and how to correct a wrong guess, and prints its warnings.
-func (o source) tell(path string, r *file.Recording) {
+// printInterpretation prints how a file was interpreted, how to correct a wrong
+// guess, and the file's warnings.
+func (o source) printInterpretation(path string, r *file.Recording) {
 	hint := ""
 	if why := r.Why; why != "" {
 		hint = ": " + why
@@ -63,62 +66,65 @@ func (o source) tell(path string, r *file.Recording) {
 	o.warn(path, r.Warnings...)
 }
 
-// found is one detected beat with its place in the record.
-type found struct {
+// detectedBeat is a beat with its position in the record.
+type detectedBeat struct {
 	ecg.Beat
 	offset int64 // 1/1024 samples from the record's start
 	at     int64 // sample, for plots
 	normal bool  // annotated N L R e j
 }
 
-// detection is what the detector found in one record.
+// detection is the detector's output for one record.
 type detection struct {
 	record   *wfdb.Record
 	signal   int
-	beats    []found // none if they were passed on at once
-	counts   tally
+	beats    []detectedBeat // none if they were passed on at once
+	counts   beatCounts
 	observed int // seconds with signal
 	warnings []string
 
 	ventricular int // beats; 0 without an analysis
 
-	lastBeat, silentFrom, silent int64 // the longest time without a beat; microseconds
+	lastBeat, longestGapFrom, longestGap int64 // the longest time without a beat; microseconds
 }
 
-// longSilence is the time without a beat from which the detector may end a stretch, so that no interval shows it.
-const longSilence = 7500 * time.Millisecond
+// longGap is the time without a beat after which the detector may start a new
+// stretch, so that no RR interval reveals the gap.
+const longGap = 7500 * time.Millisecond
 
 func (d *detection) noteBeat(at int64) {
-	if at-d.lastBeat > d.silent {
-		d.silentFrom, d.silent = d.lastBeat, at-d.lastBeat
+	if at-d.lastBeat > d.longestGap {
+		d.longestGapFrom, d.longestGap = d.lastBeat, at-d.lastBeat
 	}
 	d.lastBeat = at
 }
 
-// silence points to `ecg events` if there was no beat for long; "" otherwise.
-func (d *detection) silence(path string) string {
+// longGapWarning returns a warning that refers to `ecg events` if the record
+// has no beat for longGap or more, and "" otherwise.
+func (d *detection) longGapWarning(path string) string {
 	d.noteBeat(d.record.Length(d.signal).Microseconds())
-	longest := time.Duration(d.silent) * time.Microsecond
-	if longest < longSilence || d.counts.Detected == 0 {
+	longest := time.Duration(d.longestGap) * time.Microsecond
+	if longest < longGap || d.counts.Detected == 0 {
 		return ""
 	}
-	return fmt.Sprintf("no heartbeat for %s from second %d; `statnet ecg events %s` tells pauses from lost signal",
-		event.FormatDuration(longest.Round(time.Second)), d.silentFrom/secondUs, cli.QuotePath(path))
+	return fmt.Sprintf("no heartbeat for %s from second %d; `statnet ecg events %s` distinguishes pauses from lost signal",
+		event.FormatDuration(longest.Round(time.Second)), d.longestGapFrom/secondUs, cli.QuotePath(path))
 }
 
-// detect runs the detector over a recording; times count from the first sample. It
-// passes the beats to put, or keeps them without. It feeds a, unless that is nil.
-func detect(r *file.Recording, t ecg.Tuning, put func(found) error, a *analysis) (*detection, error) {
+// detect runs the detector over a recording, with times relative to the first
+// sample. It passes each beat to put or, if put is nil, collects the beats in
+// the result. It also feeds a, unless a is nil.
+func detect(r *file.Recording, t ecg.Tuning, put func(detectedBeat) error, a *analysis) (*detection, error) {
 	d := &detection{record: r.ECG, signal: r.Signal}
-	var broken error // what put says
+	var putErr error
 	sink := ecg.Sink{
 		Beat: func(p ecg.Peak, b ecg.Beat) error {
-			f := found{Beat: b, offset: p.Offset(), at: p.Index}
+			f := detectedBeat{Beat: b, offset: p.Offset(), at: p.Index}
 			d.counts.add(b.Flags)
 			d.noteBeat(b.At)
 			if put != nil {
-				broken = put(f)
-				return broken
+				putErr = put(f)
+				return putErr
 			}
 			d.beats = append(d.beats, f)
 			return nil
@@ -129,8 +135,8 @@ func detect(r *file.Recording, t ecg.Tuning, put func(found) error, a *analysis)
 		sink = a.attach(r.ECG.Rate(r.Signal), r.ECG.Length(r.Signal), sink)
 	}
 	err := r.ECG.Beats(r.Signal, 0, t, sink)
-	if broken != nil {
-		return nil, broken
+	if putErr != nil {
+		return nil, putErr
 	}
 	if err != nil {
 		return nil, badInput(err, "statnet ecg detect --help")
@@ -141,33 +147,35 @@ func detect(r *file.Recording, t ecg.Tuning, put func(found) error, a *analysis)
 	return d, nil
 }
 
-// doubt says why the beats that were found are no heart's, "" if they may be. In
-// irregular rhythms up to two thirds of the intervals are rejected.
-func (d *detection) doubt() string {
+// plausibilityWarning returns a warning if the detected beats are not
+// physiologically plausible, and "" otherwise. The limit on rejected intervals
+// allows for irregular rhythms, which lose up to two thirds.
+func (d *detection) plausibilityWarning() string {
 	c := d.counts
 	length := d.record.Length(d.signal)
 	perMinute := float64(c.Detected) / max(float64(d.observed), 1) * 60
 	switch share := float64(c.Rejected) / float64(max(c.Accepted+c.Rejected, 1)); {
 	case c.Detected == 0 && length < 5*time.Second:
-		return fmt.Sprintf("no heartbeats found: it lasts %.0f s, and the detector learns for 4", length.Seconds())
+		return fmt.Sprintf("no heartbeats found: it lasts %.0f s, and the detector's learning period is 4 s", length.Seconds())
 	case c.Detected == 0 && d.observed == 0:
-		return "no heartbeats found: the signal is flat; a lead that was off, or numbers in another unit"
+		return "no heartbeats found: the signal is flat; a lead may be off, or the unit wrong"
 	case c.Detected == 0:
-		return "no heartbeats found: perhaps it is no ECG"
+		return "no heartbeats found: perhaps the signal is not an ECG"
 	case c.Detected > 20 && (perMinute < 20 || perMinute > 250):
-		return fmt.Sprintf("%d heartbeats in %d s are %.0f a minute: perhaps its sampling rate is another, or it is no ECG", c.Detected, d.observed, perMinute)
+		return fmt.Sprintf("%d heartbeats in %d s are %.0f/min: the sampling rate may be wrong, or the signal is not an ECG", c.Detected, d.observed, perMinute)
 	case c.Detected > 20 && share > 0.75 && 5*d.ventricular < c.Detected: // frequent ectopy explains even more
-		return fmt.Sprintf("%.0f %% of the intervals were rejected, more than in any rhythm: perhaps it is no ECG, or mostly noise", 100*share)
+		return fmt.Sprintf("%.0f %% of the intervals were rejected, more than in any rhythm: the signal may be mostly noise, or not an ECG", 100*share)
 	}
 	return ""
 }
 
-// detect says on standard error what an ECG was taken for, runs the detector, and says what is doubtful.
-func (o source) detect(path string, r *file.Recording, t ecg.Tuning, put func(found) error, a *analysis) (*detection, error) {
-	o.tell(path, r)
+// detect runs the detector, printing the file's interpretation before and any
+// warnings after.
+func (o source) detect(path string, r *file.Recording, t ecg.Tuning, put func(detectedBeat) error, a *analysis) (*detection, error) {
+	o.printInterpretation(path, r)
 	d, err := detect(r, t, put, a)
 	if err == nil {
-		o.warn(path, append(d.record.Doubts(), d.doubt())...)
+		o.warn(path, append(d.record.Doubts(), d.plausibilityWarning())...)
 	}
 	return d, err
 }
@@ -185,15 +193,15 @@ func (o source) warn(path string, doubts ...string) {
 	}
 }
 
-// tally counts beats by what became of them.
-type tally struct {
+// beatCounts counts beats by their classification.
+type beatCounts struct {
 	Detected int `json:"detected"`
 	Accepted int `json:"accepted"`
 	Rejected int `json:"rejected"`
 	First    int `json:"first"`
 }
 
-func (t *tally) add(f ecg.Flags) {
+func (t *beatCounts) add(f ecg.Flags) {
 	t.Detected++
 	switch {
 	case f.Accepted():

@@ -24,14 +24,15 @@ type synthOptions struct {
 	rhythm  string
 	seed    uint64
 	start   string // of a synthetic patient; "" for the test signal
-	record  string // disturb this record instead
+	record  string // add noise to this record instead
 	noise   string // KIND:SNR
 }
 
 const synthHelp = "statnet ecg synth --help"
 
-// makeSynth runs `ecg synth`: a record with its truth, or a record with noise.
-func makeSynth(o synthOptions) error {
+// runSynth runs `ecg synth`. It writes a synthetic record with its ground
+// truth, or adds noise to an existing record.
+func runSynth(o synthOptions) error {
 	if o.out == "" {
 		return cli.Usagef(synthHelp, "--out: required, e.g. --out /tmp/sinus")
 	}
@@ -40,10 +41,10 @@ func makeSynth(o synthOptions) error {
 		return cli.Usagef(synthHelp, "--record and --start: give one of them")
 	}
 	if o.record != "" {
-		return o.disturb(name)
+		return o.addNoise(name)
 	}
 	if o.noise != "" {
-		return cli.Usagef(synthHelp, "--noise %s: needs --record PATH, the record to disturb", o.noise)
+		return cli.Usagef(synthHelp, "--noise %s: needs --record PATH, the record to add noise to", o.noise)
 	}
 	if o.seconds < 1 || o.seconds > 86_400 {
 		return cli.Usagef(synthHelp, "--seconds %d: must be 1 to 86400, e.g. 60", o.seconds)
@@ -66,7 +67,7 @@ func makeSynth(o synthOptions) error {
 	}
 	head := wfdb.OneSignal(name, rate, 1000, "synth")
 	head.Comments = []string{fmt.Sprintf(" rhythm %s seed %d: a test signal, not physiology", o.rhythm, o.seed)}
-	return o.store(head, counts, g.Truth(nil), rate)
+	return o.writeSynthetic(head, counts, g.Truth(nil), rate)
 }
 
 // parsePatient returns the synthetic patient that --start asks for, or nil for the test signal.
@@ -81,7 +82,7 @@ func (o synthOptions) parsePatient() (*synth.Patient, error) {
 	return &synth.Patient{Seed: o.seed, Start: start}, nil
 }
 
-func (o synthOptions) store(head wfdb.Header, counts []int32, truth []synth.Beat, rate int64) error {
+func (o synthOptions) writeSynthetic(head wfdb.Header, counts []int32, truth []synth.Beat, rate int64) error {
 	rec, err := wfdb.NewRecord(head, [][]int32{counts})
 	if err != nil {
 		return cli.Usagef(synthHelp, "--out %s: %s", o.out, err)
@@ -103,15 +104,15 @@ func (o synthOptions) store(head wfdb.Header, counts []int32, truth []synth.Beat
 	if err != nil {
 		return err
 	}
-	return o.write(rec, labels, csv.Bytes())
+	return o.writeRecord(rec, labels, csv.Bytes())
 }
 
 func nearestSample(ns, rateMilliHz int64) int64 {
 	return int64(math.Round(float64(ns) / 1e9 * float64(rateMilliHz) / 1000))
 }
 
-// disturb adds noise to signal 0 of a record with annotations.
-func (o synthOptions) disturb(name string) error {
+// addNoise adds noise to signal 0 of an annotated record.
+func (o synthOptions) addNoise(name string) error {
 	kind, snr, err := parseNoise(o.noise)
 	if err != nil {
 		return err
@@ -132,11 +133,12 @@ func (o synthOptions) disturb(name string) error {
 	if err != nil {
 		return badInput(err, synthHelp)
 	}
-	return o.write(noisy, labels, nil)
+	return o.writeRecord(noisy, labels, nil)
 }
 
-// write stores a record, its labels and, if it is synthetic, its truth.
-func (o synthOptions) write(rec *wfdb.Record, labels, truth []byte) error {
+// writeRecord writes a record, its annotations and, if it is synthetic, its
+// ground truth.
+func (o synthOptions) writeRecord(rec *wfdb.Record, labels, truth []byte) error {
 	dir := filepath.Dir(o.out)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return fmt.Errorf("make directory for record: %w", err)

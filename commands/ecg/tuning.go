@@ -14,8 +14,8 @@ import (
 // maxTuningBytes bounds a tuning file. It has 18 keys, and the parser's time grows with the square of their number.
 const maxTuningBytes = 16 << 10
 
-// readTuning reads detector constants from a YAML file; what it does not name
-// keeps the papers' value. No file means the project's own set.
+// readTuning reads detector constants from a YAML file. Absent keys take the
+// published Pan-Tompkins values. An empty path selects [ecg.DefaultTuning].
 func readTuning(path string) (t ecg.Tuning, err error) {
 	if path == "" {
 		return ecg.DefaultTuning(), nil

@@ -1,5 +1,6 @@
-// Package recording is what the commands that read recordings have in common: the flags that
-// declare a file's content, and the error for a file that was not read.
+// Package recording holds the code shared by the commands that read recordings:
+// the flags that declare a file's content, and the error for a file that could
+// not be read.
 //
 //	--content --column --unit --rate ──▶ table.Options ──▶ file.Open
 //	table.Doubt ──▶ three lines, the columns, and a command for each reading

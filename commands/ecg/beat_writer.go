@@ -9,8 +9,9 @@ import (
 	"statnet/ecg"
 )
 
-// lines prints beats as they are found, so that days of ECG need no room for them.
-type lines struct {
+// beatWriter prints beats as they are detected, so that a recording of several
+// days does not have to be held in memory.
+type beatWriter struct {
 	out      *bufio.Writer
 	format   string // csv, rr, or "" for sample indices
 	decimals int
@@ -18,9 +19,10 @@ type lines struct {
 	buffer   []byte
 }
 
-// lines returns nil for a format that needs all beats at once.
-func (o *detectOptions) lines(w io.Writer) *lines {
-	l := &lines{out: bufio.NewWriterSize(w, 1<<16), format: o.output, decimals: o.decimals}
+// newBeatWriter returns a writer for the selected format, or nil if that format
+// needs all beats at once.
+func (o *detectOptions) newBeatWriter(w io.Writer) *beatWriter {
+	l := &beatWriter{out: bufio.NewWriterSize(w, 1<<16), format: o.output, decimals: o.decimals}
 	switch o.output {
 	case "csv":
 		l.buffer = append(l.buffer, "sample,time_s,rr_ms,flags\n"...)
@@ -31,19 +33,19 @@ func (o *detectOptions) lines(w io.Writer) *lines {
 	return l
 }
 
-// put prints one beat; rr marks where an interval is missing.
-func (l *lines) put(f found) error {
+// put prints one beat. The rr format marks a missing interval with "# gap".
+func (l *beatWriter) put(f detectedBeat) error {
 	b := l.buffer
 	switch interval := f.Flags&ecg.First == 0; {
 	case l.format == "csv":
-		b = append(appendFixed(b, f.place(), 1024, 3), ',')
+		b = append(appendFixed(b, f.position(), 1024, 3), ',')
 		b = append(appendFixed(b, max(f.At, 0), 1_000_000, 6), ',')
 		if interval {
 			b = strconv.AppendInt(b, int64(f.RR), 10)
 		}
 		b = append(append(append(b, ','), f.Flags.String()...), '\n')
 	case l.format == "":
-		b = append(appendFixed(b, f.place(), 1024, l.decimals), '\n')
+		b = append(appendFixed(b, f.position(), 1024, l.decimals), '\n')
 	case interval:
 		b = append(strconv.AppendInt(b, int64(f.RR), 10), '\n')
 	case l.n > 0:
@@ -52,25 +54,26 @@ func (l *lines) put(f found) error {
 	l.n++
 	_, err := l.out.Write(b)
 	l.buffer = b[:0]
-	return wrote(err)
+	return wrapWriteError(err)
 }
 
-// end prints what is left.
-func (l *lines) end() error {
+// flush writes any buffered output.
+func (l *beatWriter) flush() error {
 	if _, err := l.out.Write(l.buffer); err != nil { // a heading without beats
-		return wrote(err)
+		return wrapWriteError(err)
 	}
-	return wrote(l.out.Flush())
+	return wrapWriteError(l.out.Flush())
 }
 
-func wrote(err error) error {
+func wrapWriteError(err error) error {
 	if err != nil {
 		return fmt.Errorf("write result: %w", err)
 	}
 	return nil
 }
 
-// appendFixed appends x/den with exactly so many decimals, half up; 0 <= x < 2^43.
+// appendFixed appends x/den with the given number of decimals, rounding half
+// up. It requires 0 <= x < 2^43.
 func appendFixed(b []byte, x, den int64, decimals int) []byte {
 	return strconv.AppendFloat(b, (float64(x)+0.001)/float64(den), 'f', decimals, 64)
 }

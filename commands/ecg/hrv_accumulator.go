@@ -11,7 +11,7 @@ import (
 	"statnet/stat"
 )
 
-// interval is one RR interval with what selections need to know.
+// interval is an RR interval with the attributes by which it is selected.
 type interval struct {
 	us     int64 // R peak that ends it
 	rr     int32
@@ -21,21 +21,21 @@ type interval struct {
 	flags  ecg.Flags
 }
 
-// chain takes the intervals out of beats.
-type chain struct {
-	before found
+// intervalChain turns a sequence of beats into RR intervals.
+type intervalChain struct {
+	before detectedBeat
 	joined bool // an interval ended with it
 }
 
 // next returns the interval that ends with b; the first beat of a segment has none.
-func (c *chain) next(b found) (x interval, ok bool) {
+func (c *intervalChain) next(b detectedBeat) (x interval, ok bool) {
 	x = interval{us: b.At, rr: b.RR, flags: b.Flags, joined: c.joined, normal: c.before.normal && b.normal, poor: (c.before.Flags|b.Flags)&ecg.Quality != 0}
 	c.before, c.joined = b, b.Flags&ecg.First == 0
 	return x, c.joined
 }
 
-func intervalsOf(beats []found) (out []interval) {
-	var c chain
+func intervalsOf(beats []detectedBeat) (out []interval) {
+	var c intervalChain
 	for _, b := range beats {
 		if x, ok := c.next(b); ok {
 			out = append(out, x)
@@ -44,10 +44,11 @@ func intervalsOf(beats []found) (out []interval) {
 	return out
 }
 
-// selection sums some of the intervals; two are neighbours only if both are in it.
+// selection accumulates the HRV sums of a subset of the intervals. A successive
+// difference counts only if both its intervals are in the subset.
 type selection struct {
 	screen.Sums
-	before int32 // 0 if that was left out
+	before int32 // the previous interval; 0 if it was not selected
 }
 
 func (s *selection) put(x interval, keep bool) {
@@ -55,36 +56,37 @@ func (s *selection) put(x interval, keep bool) {
 		s.before = 0
 	}
 	if !keep {
-		x.rr = 0 // Sums leave it out
+		x.rr = 0 // Sums.Put ignores it
 	}
 	s.Put(x.rr, s.before)
 	s.before = x.rr
 }
 
-// figures adds beats up as they come, so that days of them need no room.
-type figures struct {
-	beats     string // which are chosen: nn, all, clean
-	low, high int32  // and of which length, ms
+// hrvAccumulator computes the figures of `ecg hrv` beat by beat, so that a
+// recording of several days does not have to be held in memory.
+type hrvAccumulator struct {
+	beats     string // the selection: nn, all or clean
+	low, high int32  // limits of a selected interval, ms
 	pauseMS   int32
 	counter   screen.Counter
 	plot      bool // keep the intervals
 
-	chain
-	counts                tally
+	intervalChain
+	counts                beatCounts
 	chosen, observed, raw selection
 	pauses                uint64
-	counted               []int64 // the middles of the pauses over 3 s, microseconds
+	pauseMidpoints        []int64 // the middles of the pauses over 3 s, microseconds
 	unreliable            string  // see hrvResult
-	began, lasted         int64   // the first beat, and the sum of the intervals; microseconds
-	drawn                 []interval
+	firstBeatAt, totalRR  int64   // the first beat, and the sum of the intervals; microseconds
+	plotted               []interval
 }
 
-func (f *figures) put(b found) error {
+func (f *hrvAccumulator) put(b detectedBeat) error {
 	if f.counts.Detected == 0 {
-		f.began = b.At
+		f.firstBeatAt = b.At
 	}
 	f.counts.add(b.Flags)
-	f.lasted += int64(b.RR) * 1000
+	f.totalRR += int64(b.RR) * 1000
 	x, ok := f.next(b)
 	if !ok {
 		f.counter.Gap()
@@ -99,21 +101,22 @@ func (f *figures) put(b found) error {
 	if x.rr > f.pauseMS && observed && !x.poor {
 		f.pauses++
 		if x.rr > ecg.MaxRR {
-			f.counted = append(f.counted, x.us-500*int64(x.rr))
+			f.pauseMidpoints = append(f.pauseMidpoints, x.us-500*int64(x.rr))
 		}
 	}
 	if f.plot {
-		f.drawn = append(f.drawn, x)
+		f.plotted = append(f.plotted, x)
 	}
 	return nil
 }
 
-// addEvents counts the pauses that no interval showed, and notes the first event that makes the
-// rate unreliable. events are those of the same ECG, most urgent first.
-func (f *figures) addEvents(events []stat.Event) {
+// addEvents counts the pauses that no RR interval revealed and records the
+// first event that makes the heart rate unreliable. The events must come from
+// the same ECG, most urgent first.
+func (f *hrvAccumulator) addEvents(events []stat.Event) {
 	for _, e := range events {
-		i, _ := slices.BinarySearch(f.counted, e.From.UnixMicro())
-		shown := i < len(f.counted) && f.counted[i] < e.To.UnixMicro()
+		i, _ := slices.BinarySearch(f.pauseMidpoints, e.From.UnixMicro())
+		shown := i < len(f.pauseMidpoints) && f.pauseMidpoints[i] < e.To.UnixMicro()
 		missed := (e.Kind == event.Pause || e.Kind == event.Asystole) && !shown
 		if missed && e.Duration().Milliseconds() > int64(f.pauseMS) {
 			f.pauses++
@@ -124,15 +127,16 @@ func (f *figures) addEvents(events []stat.Event) {
 	}
 }
 
-// misfit says that intervals and the times beside them are no heart's, "" if they may be:
-// where they do not fit, a segment begins, or the intervals last too short.
-func (f *figures) misfit() string {
-	switch c, span := f.counts, f.before.At-f.began; {
+// timingWarning returns a warning if a list's intervals contradict its
+// timestamps, or "" if they agree. A contradiction shows either as many segment
+// starts or as intervals that cover less than half of the time.
+func (f *hrvAccumulator) timingWarning() string {
+	switch c, span := f.counts, f.before.At-f.firstBeatAt; {
 	case c.Detected <= 20:
 	case 10*c.First > c.Detected:
 		return fmt.Sprintf("%d of %d heartbeats do not follow the one before: perhaps a column holds several kinds of values", c.First, c.Detected)
-	case 2*f.lasted < span:
-		return fmt.Sprintf("the intervals last %s, and the times beside them %s: most heartbeats are missing", time.Duration(f.lasted*1000).Round(time.Second), time.Duration(span*1000).Round(time.Second))
+	case 2*f.totalRR < span:
+		return fmt.Sprintf("the intervals last %s, and the times beside them %s: most heartbeats are missing", time.Duration(f.totalRR*1000).Round(time.Second), time.Duration(span*1000).Round(time.Second))
 	}
 	return ""
 }
