@@ -13,8 +13,8 @@ const (
 	MaxRR = 3000
 )
 
-// Flags says what is known about a beat. Bits 0 to 3 keep a beat out of the
-// statistics; the others are information.
+// Flags describes a beat. Bits 0 to 3 exclude its interval from the statistics;
+// the others are informative.
 type Flags uint16
 
 // The flags, by bit.
@@ -74,14 +74,15 @@ type Beat struct {
 	Flags Flags
 }
 
-// ErrTime reports beats whose times do not rise. It does not say which: errors
-// end up in logs, and those are heartbeats.
+// ErrTime reports beat times that do not increase. It omits the times, because
+// errors are logged and beat times are patient data.
 var ErrTime = errors.New("beat times must rise strictly")
 
-// Cleaner turns peaks into beats: it computes the interval and judges it. The
-// zero value is ready for a segment's first beat. One goroutine may use it.
+// Cleaner turns peaks into beats: it computes each RR interval and flags those
+// that are out of range or likely ectopic. The zero value is ready for a
+// segment's first beat. It is not safe for concurrent use.
 //
-// It does not check that deviceNs and wallUs belong together.
+// It does not check that device time and wall time are consistent.
 type Cleaner struct {
 	started bool
 	lastNs  int64 // device time of the last beat
@@ -89,16 +90,17 @@ type Cleaner struct {
 	lastRR  int64 // interval of the last beat, ms; 0 for none
 }
 
-// Reset forgets the last interval, as after a gap: the next beat is First. The
-// times must still rise.
+// Reset forgets the last interval, as after a gap, so that the next beat is
+// [First]. Wall times must still increase.
 func (c *Cleaner) Reset() { c.started, c.lastRR = false, 0 }
 
-// Put judges the peak p at device time deviceNs, labelled wallUs (Unix
-// microseconds). A peak with First, or the first after Reset, has no interval.
-// Times that do not rise are refused with ErrTime and change nothing.
+// Put returns the beat for the peak p at device time deviceNs and wall time
+// wallUs (Unix microseconds). A peak flagged [First], or the first after Reset,
+// has no interval. If a time does not increase, Put returns [ErrTime] and
+// changes nothing.
 //
-// The interval is the rounded difference of device times; labels only name the
-// beat. Device times start anew with a segment, labels never go back.
+// The interval is the rounded difference of device times; the wall time only
+// labels the beat. Device time may restart with a segment, wall time may not.
 func (c *Cleaner) Put(p Peak, deviceNs, wallUs int64) (Beat, error) {
 	first := !c.started || p.Flags&First != 0
 	if c.started && deviceNs <= c.lastNs && p.Flags&First == 0 {
@@ -124,7 +126,7 @@ func (c *Cleaner) Put(p Peak, deviceNs, wallUs int64) (Beat, error) {
 // follows prev (0 for none), both in milliseconds.
 func checkInterval(rr, prev int64) (f Flags) {
 	if rr == 0 {
-		return First // two beats within half a millisecond: no interval to speak of
+		return First // two beats within half a millisecond: the interval rounds to 0
 	}
 	if rr < MinRR || rr > MaxRR {
 		f |= Range

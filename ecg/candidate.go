@@ -1,13 +1,13 @@
 package ecg
 
-// listed is how many rejected candidates search-back can return to, and how
-// many candidates the learning period can hold.
-const listed = 64
+// maxCandidates bounds both the rejected candidates available to search-back
+// and the candidates buffered during the learning period.
+const maxCandidates = 64
 
 // candidate is a maximum of the integrated signal that may be a beat.
 type candidate struct {
 	p     int64 // sample of the maximum
-	at    int64 // sample at which it was decided upon
+	at    int64 // sample at which the maximum was confirmed
 	v     int64 // integrated signal at p
 	f     int64 // largest |b| of the window that ends at p
 	slope int64 // largest |d| of that window
@@ -16,19 +16,19 @@ type candidate struct {
 	amp   int32 // raw uV
 	raw   span  // of the raw signal within stepHoldMS of the R peak
 
-	faint    bool // too small beside the usual beat to be one
+	faint    bool // too small for a QRS complex, given the reference beat
 	overload bool // shaped like an overload of the amplifier
 }
 
 // candidates is a bounded queue, oldest first.
 type candidates struct {
-	of [listed]candidate
+	of [maxCandidates]candidate
 	n  int
 }
 
 // push appends c; a full queue loses its oldest member.
 func (q *candidates) push(c candidate) {
-	if q.n == listed {
+	if q.n == maxCandidates {
 		copy(q.of[:], q.of[1:])
 		q.n--
 	}
@@ -53,8 +53,9 @@ type tracker struct {
 	v  int64 // its value
 }
 
-// follow looks at the newest sample; it reports whether a maximum has stood for confirm samples.
-func (t *tracker) follow(f *filter, confirm int64) bool {
+// update processes the newest sample and reports whether the current maximum
+// has been unsurpassed for confirm samples.
+func (t *tracker) update(f *filter, confirm int64) bool {
 	n := f.n - 1
 	v := f.m[n&f.mask]
 	switch {
@@ -66,9 +67,9 @@ func (t *tracker) follow(f *filter, confirm int64) bool {
 	return t.on && n-t.p >= confirm
 }
 
-// next leaves the maximum that stood and looks for the one behind it: the
-// largest value after the smallest in (p, n].
-func (t *tracker) next(f *filter) {
+// advance moves from the confirmed maximum to the next: the largest value after
+// the smallest in (p, n].
+func (t *tracker) advance(f *filter) {
 	n := f.n - 1
 	low := t.p + 1
 	for i := low + 1; i <= n; i++ {
@@ -85,8 +86,8 @@ func (t *tracker) next(f *filter) {
 	t.on, t.p, t.v = top > low, top, f.m[top&f.mask]
 }
 
-// candidateAt measures the maximum at p; it reports false if a step of the
-// baseline made it.
+// candidateAt measures the maximum at p. It returns false if a baseline step
+// caused it.
 func (f *filter) candidateAt(p int64) (c candidate, ok bool) {
 	c = candidate{p: p, at: f.n - 1, v: f.m[p&f.mask]}
 	q := p - f.window - 2*f.k

@@ -14,9 +14,9 @@ type Config struct {
 	Tuning           Tuning
 }
 
-// Tuning holds the detector's constants. A zero field means the constant of the
-// paper, so Tuning{} is the detector as published; DefaultTuning is the set this
-// project uses. Fractions are in 1/256, times in milliseconds.
+// Tuning holds the detector's constants. A zero field selects the published
+// value, so Tuning{} is the Pan-Tompkins detector as published; statnet uses
+// [DefaultTuning]. Fractions are in 1/256, times in milliseconds.
 type Tuning struct {
 	LowPassMS    int32 `json:"low_pass_ms,omitempty" yaml:"low_pass_ms"`     // length of each low-pass boxcar, 30
 	HighPassMS   int32 `json:"high_pass_ms,omitempty" yaml:"high_pass_ms"`   // length of the moving average that is subtracted, 160
@@ -41,19 +41,19 @@ type Tuning struct {
 // ErrConfig reports a configuration that New refuses.
 var ErrConfig = errors.New("detector configuration")
 
-// DefaultTuning returns the constants that gateways and commands use. They meet
-// the accuracy gates on the twelve shared MIT-BIH records, which the papers' own
-// miss; what each of them changes is in DESIGN.md.
+// DefaultTuning returns the constants that gateways and commands use. They were
+// tuned on twelve MIT-BIH records and meet the accuracy gates there, which the
+// published constants miss. See "QRS detection" in docs/performance.md.
 func DefaultTuning() Tuning {
 	return Tuning{LowPassMS: 25, HighPassMS: 120, ThresholdV: 48, SearchV: 120, SearchAfter: 461, SearchWeight: 96, TWaveSlope: 112, FloorUV: 12}
 }
 
-// limit is a tunable's paper constant and its allowed range, inclusive.
+// limit holds a constant's published value and its allowed range, inclusive.
 type limit struct {
-	name         string
-	value        *int32
-	paper        int32
-	lowest, most int32
+	name            string
+	value           *int32
+	paper           int32
+	lowest, highest int32
 }
 
 func (t *Tuning) limits() []limit {
@@ -79,7 +79,7 @@ func (t *Tuning) limits() []limit {
 	}
 }
 
-// WithDefaults replaces zero fields by the papers' constants.
+// WithDefaults returns t with zero fields replaced by the published values.
 func (t Tuning) WithDefaults() Tuning {
 	for _, l := range t.limits() {
 		if *l.value == 0 {
@@ -94,14 +94,15 @@ func (t Tuning) Validate() error {
 	t = t.WithDefaults()
 	var errs []error
 	for _, l := range t.limits() {
-		if *l.value < l.lowest || *l.value > l.most {
-			errs = append(errs, fmt.Errorf("%s: %d is outside [%d, %d], e.g. %d", l.name, *l.value, l.lowest, l.most, l.paper))
+		if *l.value < l.lowest || *l.value > l.highest {
+			errs = append(errs, fmt.Errorf("%s: %d is outside [%d, %d], e.g. %d", l.name, *l.value, l.lowest, l.highest, l.paper))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// Validate reports everything that New would refuse.
+// Validate returns the error that [New] would return for c, listing every
+// invalid field.
 func (c Config) Validate() error {
 	var errs []error
 	if c.RateMilliHz < 100_000 || c.RateMilliHz > 1_000_000 {

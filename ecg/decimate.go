@@ -12,8 +12,8 @@ const (
 // Both rates are in thousandths of a hertz.
 func DetectorRate(rateMilliHz int64) int64 { return divRound(rateMilliHz, decimation(rateMilliHz)) }
 
-// decimation returns how many samples of a source make one for the detector. It is a power of two,
-// so that the usual rates stay whole numbers, and 1 for a rate that is refused.
+// decimation returns the decimation factor for a source. It is a power of two,
+// so that common rates stay whole numbers, and 1 for an unsupported rate.
 func decimation(rateMilliHz int64) int64 {
 	switch {
 	case rateMilliHz <= 1_000_000 || rateMilliHz > MaxRateHz*1000:

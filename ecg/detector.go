@@ -12,22 +12,22 @@ type Detector struct {
 	t   Tuning // with defaults
 	f   filter
 
-	track    tracker
-	lead     leadCheck // is there a signal
-	quality  qualityCheck
-	usual    usualBeat
-	distrust distrust
+	track     tracker
+	lead      leadCheck // is there a signal
+	quality   qualityCheck
+	reference referenceBeat
+	recovery  overloadRecovery
 
 	// Learning: candidates wait until levels are known.
 	learning  bool
 	learnFrom int64 // first sample of the learning period
 	pending   candidates
 
-	// Decision.
+	// State of the classification.
 	v, b        level // of the integrated and of the filtered signal
 	topV        maxima
 	topB        maxima
-	rate        rates
+	rate        rrAverages
 	noise       candidates // what search-back may return to
 	recent      bool       // last is a beat of this stretch
 	last        candidate  // the last beat
@@ -50,23 +50,24 @@ func New(cfg Config) (*Detector, error) {
 	return d, nil
 }
 
-// reset forgets the segment.
+// reset discards all state of the segment.
 func (d *Detector) reset() {
 	d.f.n, d.confirm = 0, d.f.confirm
-	d.lead, d.usual, d.distrust = leadCheck{}, usualBeat{}, distrust{}
-	d.begin(0)
+	d.lead, d.reference, d.recovery = leadCheck{}, referenceBeat{}, overloadRecovery{}
+	d.beginStretch(0)
 	d.earliest = 0
 }
 
-// begin starts a stretch of signal at sample n: everything is learned anew.
-func (d *Detector) begin(n int64) {
+// beginStretch starts a stretch of signal, and its learning period, at sample
+// n.
+func (d *Detector) beginStretch(n int64) {
 	d.track = tracker{}
 	d.quality.begin(n)
 	d.learning, d.learnFrom = true, n
 	d.pending.n, d.noise.n = 0, 0
 	d.v, d.b = level{}, level{}
 	d.topV, d.topB = maxima{}, maxima{}
-	d.rate = rates{}
+	d.rate = rrAverages{}
 	if d.recent {
 		d.earliest = d.last.index + (int64(d.t.RefractoryMS)*d.f.second+999)/1000
 	}
@@ -75,38 +76,39 @@ func (d *Detector) begin(n int64) {
 	d.restart, d.fresh, d.replay = n, true, false
 }
 
-// Put takes the next sample and appends the peaks that it decides to out. It
-// does not allocate if out has room. A peak is decided at most 0.6 s after it,
-// or 1.66 expected intervals if only search-back finds it.
+// Put processes the next sample and appends any newly detected peaks to out. It
+// does not allocate if out has room. A peak is reported within 0.6 s or, if
+// only search-back finds it, after the search-back delay.
 func (d *Detector) Put(count int32, out []Peak) []Peak {
 	d.f.put(d.cfg.Microvolts(count))
 	ended := d.lead.put(d, count)
 	switch {
 	case d.lead.off && d.lead.railed:
 		if d.lead.settled(&d.f) {
-			d.back()
+			d.restartStretch()
 		}
 	case d.lead.off:
-		d.watch()
+		d.collectWhileOff()
 	case d.lead.rail == railRun:
 		out = d.leadOff(out)
 		d.lead.railed = true
 	default:
-		out = d.step(out)
+		out = d.processSample(out)
 	}
 	if ended {
-		out = d.second(out)
+		out = d.endSecond(out)
 	}
 	return out
 }
 
-// step runs the decision for the newest sample.
-func (d *Detector) step(out []Peak) []Peak {
+// processSample runs peak tracking, classification and search-back for the
+// newest sample.
+func (d *Detector) processSample(out []Peak) []Peak {
 	n := d.f.n - 1
 	d.quality.put(&d.f)
-	if d.track.follow(&d.f, d.confirm) {
-		out = d.take(d.track.p, out)
-		d.track.next(&d.f)
+	if d.track.update(&d.f, d.confirm) {
+		out = d.handleMaximum(d.track.p, out)
+		d.track.advance(&d.f)
 	}
 	if d.learning {
 		return out
@@ -115,141 +117,142 @@ func (d *Detector) step(out []Peak) []Peak {
 		out = d.searchBack(n, out)
 	}
 	if n-d.restart >= 8*d.f.second {
-		d.relevel()
+		d.resetLevels()
 		d.restart = n
 	}
 	return out
 }
 
-// second closes a second: it may start or end a lead-off, and the levels learn
-// its maxima.
-func (d *Detector) second(out []Peak) []Peak {
+// endSecond completes a second of signal. It records the second's maxima and
+// may start or end a lead-off.
+func (d *Detector) endSecond(out []Peak) []Peak {
 	w := &d.lead
 	if d.f.n-d.last.p > d.searchDelay+d.f.confirm {
-		d.distrust.steady = 0
+		d.recovery.steady = 0
 	}
-	d.usual.expire(&d.f, w.now)
-	w.now.small, w.now.distrusted = d.usual.dwarfs(w.now.topB), d.distrust.holds(d.f.n)
-	w.close(d.floor())
+	d.reference.expire(&d.f, w.now)
+	w.now.small, w.now.recovering = d.reference.dwarfs(w.now.topB), d.recovery.active(d.f.n)
+	w.endSecond(d.floor())
 	if w.off {
 		if !w.railed && w.weakSeconds == 0 && !w.last.railed {
-			d.resume()
+			d.resumeAfterFlatline()
 		}
 		return out
 	}
 	d.topV.add(w.last.topM)
 	d.topB.add(w.last.topB)
-	d.quality.second(&d.f, w.last.topD)
+	d.quality.endSecond(&d.f, w.last.topD)
 	w.noisy = w.noisy || d.quality.bad
-	if w.lost() {
+	if w.isLeadOff() {
 		return d.leadOff(out)
 	}
 	if d.learning && d.f.n-d.learnFrom >= int64(d.t.LearnMS)*d.f.second/1000 {
-		out = d.learned(out)
+		out = d.endLearning(out)
 	}
 	return out
 }
 
-// back starts a new stretch with the next sample.
-func (d *Detector) back() {
+// restartStretch ends a lead-off and starts a stretch at the next sample.
+func (d *Detector) restartStretch() {
 	w := &d.lead
 	w.off, w.railed = false, false
 	w.now.topB, w.now.topD, w.now.topM = 0, 0, 0 // of the part before it
-	d.begin(d.f.n)
+	d.beginStretch(d.f.n)
 }
 
-// watch collects candidates while the lead is off for stillness: the one that ends the
-// stillness is a beat, too.
-func (d *Detector) watch() {
-	if !d.track.follow(&d.f, d.confirm) {
+// collectWhileOff collects candidates during a lead-off caused by a flat or
+// weak signal, because the deflection that ends it may be a beat.
+func (d *Detector) collectWhileOff() {
+	if !d.track.update(&d.f, d.confirm) {
 		return
 	}
-	if c, ok := d.measure(d.track.p); ok {
+	if c, ok := d.measureCandidate(d.track.p); ok {
 		d.pending.push(c)
 	}
-	d.track.next(&d.f)
+	d.track.advance(&d.f)
 }
 
-// resume starts a new stretch after stillness, with the candidates of the second that
-// ended it. That second counts in the levels no higher than the usual beat, because
-// an electrode that is put back makes far larger waves.
-func (d *Detector) resume() {
+// resumeAfterFlatline starts a stretch after a flat or weak signal, keeping the
+// candidates of the second that ended it. That second's maxima are capped at
+// the reference beat, because reattaching an electrode causes far larger
+// deflections.
+func (d *Detector) resumeAfterFlatline() {
 	track, pending, last := d.track, d.pending, d.lead.last
-	d.back()
+	d.restartStretch()
 	d.track, d.pending = track, pending
 	d.pending.dropUntil(d.f.n - 1 - d.f.second - d.f.confirm)
-	if share := min(256*d.usual.height/max(last.topB, 1), 256); share > 0 {
+	if share := min(256*d.reference.height/max(last.topB, 1), 256); share > 0 {
 		d.topB.add(last.topB * share / 256)
 		d.topV.add(last.topM / 256 * share / 256 * share) // energy goes by the square
 	}
 }
 
-// leadOff ends the stretch. What came before is finished; a maximum that the
-// saturated samples made themselves is not.
+// leadOff ends the stretch. It classifies the pending candidates, except for a
+// maximum caused by the saturated samples themselves.
 func (d *Detector) leadOff(out []Peak) []Peak {
 	if d.track.p > d.f.n-1-railRun && d.lead.rail >= railRun {
 		d.track.on = false
 	}
-	out = d.finish(out)
+	out = d.endStretch(out)
 	d.lead.off = true
 	if d.lead.weakSeconds < weakOff { // saturated or dead: the electrode may come back elsewhere
-		d.usual = usualBeat{}
+		d.reference = referenceBeat{}
 	}
 	return out
 }
 
-// End finishes the segment: it appends what is pending and resets everything.
-// The next sample is index 0 of a new segment.
+// End finishes the segment: it appends the pending peaks to out and resets the
+// detector. The next sample is index 0 of a new segment.
 func (d *Detector) End(out []Peak) []Peak {
-	out = d.finish(out)
+	out = d.endStretch(out)
 	d.reset()
 	return out
 }
 
-// finish closes the stretch. One that is shorter than two seconds has no beats:
-// there is nothing to set the levels by.
-func (d *Detector) finish(out []Peak) []Peak {
+// endStretch classifies the pending candidates. A stretch shorter than two
+// seconds yields no beats, because it is too short to set the levels.
+func (d *Detector) endStretch(out []Peak) []Peak {
 	if d.lead.off {
 		return out
 	}
 	if d.track.on {
-		out = d.take(d.track.p, out)
+		out = d.handleMaximum(d.track.p, out)
 		d.track = tracker{}
 	}
 	if d.learning && d.f.n-d.learnFrom >= 2*d.f.second {
-		out = d.learned(out)
+		out = d.endLearning(out)
 	}
 	return out
 }
 
-// learned sets the levels from the learning period and classifies what waited,
-// so that no beat is lost.
-func (d *Detector) learned(out []Peak) []Peak {
+// endLearning sets the levels from the learning period and then classifies the
+// buffered candidates, so that the period's beats are not lost.
+func (d *Detector) endLearning(out []Peak) []Peak {
 	d.learning, d.replay = false, true
-	d.relevel()
+	d.resetLevels()
 	for i := range d.pending.n {
 		c := d.pending.of[i]
 		for d.recent && !d.stale && c.at-1-d.last.p > d.searchDelay {
 			out = d.searchBack(c.at-1, out)
 		}
-		out = d.decide(c, out)
+		out = d.classify(c, out)
 	}
 	d.pending.n = 0
 	d.restart, d.replay = d.f.n-1, false
 	return out
 }
 
-// relevel sets both levels from the last eight one-second maxima.
-func (d *Detector) relevel() {
+// resetLevels sets both levels from the last eight one-second maxima.
+func (d *Detector) resetLevels() {
 	d.v = level{signal: d.topV.largest(2)}
 	d.b = level{signal: d.topB.largest(2)}
 	d.stale = false
 }
 
-// take passes the candidate at p on, or lets it wait while levels are being
-// learned. One that a step of the baseline made is dropped and moves no level.
-func (d *Detector) take(p int64, out []Peak) []Peak {
-	c, ok := d.measure(p)
+// handleMaximum classifies the candidate at p, or buffers it during the
+// learning period. A baseline step is dropped and changes no level.
+func (d *Detector) handleMaximum(p int64, out []Peak) []Peak {
+	c, ok := d.measureCandidate(p)
 	if !ok {
 		return out
 	}
@@ -257,17 +260,17 @@ func (d *Detector) take(p int64, out []Peak) []Peak {
 		d.pending.push(c)
 		return out
 	}
-	return d.decide(c, out)
+	return d.classify(c, out)
 }
 
-// measure returns the candidate at p, compared with the usual beat; ok is false if a
-// step of the baseline made it.
-func (d *Detector) measure(p int64) (c candidate, ok bool) {
+// measureCandidate returns the candidate at p, compared with the reference
+// beat. It returns false if a baseline step caused the maximum.
+func (d *Detector) measureCandidate(p int64) (c candidate, ok bool) {
 	c, ok = d.f.candidateAt(p)
-	if c.overload && c.f > 2*d.usual.height {
-		d.distrust.extend(p, d.f.second)
+	if c.overload && c.f > 2*d.reference.height {
+		d.recovery.extend(p, d.f.second)
 	}
-	c.faint = d.usual.faint(&d.f, c)
+	c.faint = d.reference.isFaint(&d.f, c)
 	d.lead.now.wave = d.lead.now.wave || !c.faint && c.f >= d.floor()
 	return c, ok
 }
@@ -278,6 +281,6 @@ func (d *Detector) Seconds() (complete, observed int64) {
 	return d.lead.complete, d.lead.observed
 }
 
-// HasSignal reports whether the last whole second had a signal. Without one
-// there is no heart rate: it is absent, not 0.
+// HasSignal reports whether the last complete second had a signal. Without a
+// signal the heart rate is absent, not 0.
 func (d *Detector) HasSignal() bool { return d.lead.complete > 0 && !d.lead.last.noSignal }

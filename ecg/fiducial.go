@@ -1,12 +1,13 @@
 package ecg
 
-// fiducial finds the R peak on the raw signal that belongs to the filtered peak
-// at q: the sample, 1/1024 samples beyond it, and the raw value.
+// fiducial locates, on the raw signal, the R peak that belongs to the filtered
+// peak at q. It returns the sample, an offset in 1/1024 samples and the raw
+// amplitude.
 //
-// The largest sample within +-fid of q, turned by the sign of the filtered peak,
-// is refined by a least-squares parabola over +-h samples. At low rates an
-// integer index costs 2.6 ms of RR error, the fit 0.2 ms; against three points
-// it averages noise.
+// It takes the extreme sample within ±fid of q, with the polarity of the
+// filtered peak, and refines it by a least-squares parabola over ±h samples. At
+// low sampling rates this reduces the RR error from 2.6 ms to 0.2 ms, and it
+// averages noise better than a three-point fit.
 func (f *filter) fiducial(q int64) (index int64, frac, amp int32) {
 	sign := int64(1)
 	if f.b[q&f.mask] < 0 {
@@ -14,13 +15,13 @@ func (f *filter) fiducial(q int64) (index int64, frac, amp int32) {
 	}
 	c := q - f.delay
 	lo, hi := max(c-f.fid, 0), c+f.fid
-	index = f.top(max(lo, 0), max(hi, 0), sign)
+	index = f.argmax(max(lo, 0), max(hi, 0), sign)
 	return index, f.parabola(index, sign), f.x[index&f.mask]
 }
 
-// top returns the place of the largest sign*x in [lo, hi]: the first of equals,
-// the middle of three or more in a row.
-func (f *filter) top(lo, hi, sign int64) int64 {
+// argmax returns the index of the largest sign*x in [lo, hi]. It takes the
+// first of equal values, or the middle of a plateau of three or more.
+func (f *filter) argmax(lo, hi, sign int64) int64 {
 	best, run := lo, int64(1)
 	for i := lo + 1; i <= hi; i++ {
 		switch v, top := sign*int64(f.x[i&f.mask]), sign*int64(f.x[best&f.mask]); {
@@ -58,12 +59,13 @@ func (f *filter) parabola(i, sign int64) int32 {
 	// off = -(N*S4-S2^2)*B / (2*A*S2); h <= 20 keeps num below 2^24 * 2^33 * 2^10.
 	limit := max(512, 512*h)
 	num, den := (n*s4-s2*s2)*linear, -2*a*s2
-	return int32(min(max(scaled(num, den, limit), -limit), limit))
+	return int32(min(max(divScaled(num, den, limit), -limit), limit))
 }
 
-// scaled returns round(1024*num/den) for den > 0, or something beyond +-limit if
-// the quotient is. It divides first, as 1024*num may not fit.
-func scaled(num, den, limit int64) int64 {
+// divScaled returns round(1024*num/den) for den > 0. If that lies beyond
+// ±limit, it returns some value that does too. It divides first, because
+// 1024*num may overflow.
+func divScaled(num, den, limit int64) int64 {
 	whole, rest := num/den, num%den
 	if whole > limit || whole < -limit {
 		return 1024 * min(max(whole, -limit), limit)

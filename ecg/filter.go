@@ -67,9 +67,8 @@ func newFilter(n lengths) filter {
 	}
 }
 
-// start puts every stage into the state that an endless signal of value x has
-// left behind.
-func (f *filter) start(x int32) {
+// prime puts every stage into its steady state for a constant input x.
+func (f *filter) prime(x int32) {
 	f.sumBox = int64(x) * f.lengths.low
 	f.sumLow = f.sumBox * f.lengths.low
 	f.sumHigh = f.sumLow * f.high
@@ -83,7 +82,7 @@ func (f *filter) start(x int32) {
 // put takes one sample in microvolts, |x| <= maxInput.
 func (f *filter) put(x int32) {
 	if f.n == 0 {
-		f.start(x)
+		f.prime(x)
 	}
 	n, mask := f.n, f.mask
 	at := n & mask

@@ -1,35 +1,37 @@
 package ecg
 
-// Limits of "there is no signal".
+// Thresholds of lead-off detection.
 const (
 	deadUV  = 5  // raw range of a second below it, less than any amplifier's noise: no signal
 	noiseUV = 50 // filtered signal below it is weak, once it was found to be bad
 	railRun = 3  // samples in a row at a rail: the input is saturated
 	deadOff = 3  // dead seconds in a row: the lead is off
 	restOff = 4  // weak seconds in a row, as of a slow heart between beats: from then on no signal
-	weakOff = 8  // weak seconds in a row: it is, too
+	weakOff = 8  // weak seconds in a row: the lead is off
 )
 
-// tally is what is known about one second.
-type tally struct {
+// secondStats summarises one second of signal.
+type secondStats struct {
 	low, high        int32 // raw range, uV
 	topB, topD, topM int64
 	railed           bool
-	small            bool // far below the usual beat
+	small            bool // far below the reference beat
 	wave             bool // it had a candidate that was neither faint nor below the floor
-	distrusted       bool // after an overload
+	recovering       bool // after an overload
 	noSignal         bool // set when the second is complete
 }
 
-// leadCheck decides, second by second, whether there is a signal.
+// leadCheck detects lead-off, second by second.
 //
-// A saturated or dead lead is off: the detector stops, and the signal that comes
-// back is learned anew, because an interval across it would be invented. After
-// saturation that is as soon as the filters have forgotten it, otherwise with
-// the first second with a signal. Seconds that are merely weak may be a heart
-// that pauses, so the interval over them remains, though from the fifth in a row
-// on they are not observed; eight mean that the lead is off. A lead that hangs in
-// the air has small noise: what was of bad quality is weak until it is larger.
+// A saturated or flat lead is off. The detector then stops and relearns its
+// levels when the signal returns, because an interval across the outage would
+// be false. It restarts as soon as the filters have settled after saturation,
+// and otherwise with the first second that has a signal.
+//
+// Weak seconds may be a true pause, so the interval across them is kept. From
+// the fifth in a row they do not count as observed, and eight in a row mean
+// lead-off. A detached electrode picks up low-amplitude noise, so a signal of
+// bad quality counts as weak until its amplitude grows.
 type leadCheck struct {
 	off                bool
 	noisy              bool  // of bad quality, and small since
@@ -39,23 +41,23 @@ type leadCheck struct {
 	rail               int64 // samples in a row at a rail
 	weakSeconds        int64 // weak seconds in a row
 	deadSeconds        int64 // dead seconds in a row
-	now, last          tally
+	now, last          secondStats
 }
 
-// put looks at the newest sample; it reports whether a second is complete.
+// put processes the newest sample and reports whether it completes a second.
 func (c *leadCheck) put(d *Detector, count int32) bool {
 	f := &d.f
 	n := f.n - 1
 	at := n & f.mask
 	if n == c.complete*f.second {
-		c.now = tally{low: f.x[at], high: f.x[at], railed: c.rail >= railRun}
+		c.now = secondStats{low: f.x[at], high: f.x[at], railed: c.rail >= railRun}
 	}
 	t := &c.now
 	t.low, t.high = min(t.low, f.x[at]), max(t.high, f.x[at])
 	t.topB = max(t.topB, abs(int64(f.b[at])))
 	t.topD = max(t.topD, abs(int64(f.d[at])))
 	t.topM = max(t.topM, f.m[at])
-	if d.railed(count) {
+	if d.isAtRail(count) {
 		c.rail++
 		if c.rail >= railRun {
 			t.railed, c.lastRail = true, n
@@ -66,14 +68,14 @@ func (c *leadCheck) put(d *Detector, count int32) bool {
 	return n+1 == (c.complete+1)*f.second
 }
 
-// settled reports that the filters have forgotten the last saturated sample.
+// settled reports whether the last saturated sample has left the filters.
 func (c *leadCheck) settled(f *filter) bool {
 	return f.n-1-c.lastRail > 2*f.lengths.low+f.high+f.window+4*f.k
 }
 
-// railed reports a count at a rail. One beyond it proves that there is none: the
-// converter has more bits than was declared.
-func (d *Detector) railed(count int32) bool {
+// isAtRail reports whether count is at a rail. A count beyond a rail shows that
+// the converter has more bits than declared, and disables the rails.
+func (d *Detector) isAtRail(count int32) bool {
 	cfg := &d.cfg
 	if count < cfg.RailLow || count > cfg.RailHigh {
 		cfg.RailLow, cfg.RailHigh = 0, 0
@@ -81,15 +83,15 @@ func (d *Detector) railed(count int32) bool {
 	return cfg.RailLow != cfg.RailHigh && (count == cfg.RailLow || count == cfg.RailHigh)
 }
 
-// close completes the second and says whether it had a signal. It is weak if its
-// filtered signal stays below floor, or if it has only faint waves.
-func (c *leadCheck) close(floor int64) {
+// endSecond completes the second and records whether it had a signal. A second
+// is weak if its filtered signal stays below floor or it has only faint waves.
+func (c *leadCheck) endSecond(floor int64) {
 	t := &c.now
 	dead := t.high-t.low < deadUV
-	c.deadSeconds = inARow(dead, c.deadSeconds)
+	c.deadSeconds = extendRun(dead, c.deadSeconds)
 	c.noisy = c.noisy && t.topB < 8*noiseUV
-	c.weakSeconds = inARow(dead || c.noisy || t.topB < floor || t.small && !t.wave, c.weakSeconds)
-	t.noSignal = t.railed || t.distrusted || dead || c.weakSeconds > restOff
+	c.weakSeconds = extendRun(dead || c.noisy || t.topB < floor || t.small && !t.wave, c.weakSeconds)
+	t.noSignal = t.railed || t.recovering || dead || c.weakSeconds > restOff
 	c.complete++
 	if !t.noSignal {
 		c.observed++
@@ -97,10 +99,11 @@ func (c *leadCheck) close(floor int64) {
 	c.last = *t
 }
 
-// lost reports that there was no signal for so long that the lead must be off.
-func (c *leadCheck) lost() bool { return c.deadSeconds >= deadOff || c.weakSeconds >= weakOff }
+// isLeadOff reports whether the signal has been flat or weak for so long that
+// the lead must be off.
+func (c *leadCheck) isLeadOff() bool { return c.deadSeconds >= deadOff || c.weakSeconds >= weakOff }
 
-func inARow(yes bool, n int64) int64 {
+func extendRun(yes bool, n int64) int64 {
 	if yes {
 		return n + 1
 	}

@@ -2,8 +2,8 @@ package ecg
 
 import "slices"
 
-// level holds the running estimates of one signal: what beats reach, and what
-// noise reaches (Pan and Tompkins, "Adjusting the thresholds").
+// level holds the running estimates of signal peaks and noise peaks (Pan and
+// Tompkins, "Adjusting the thresholds").
 type level struct{ signal, noise int64 }
 
 // threshold returns TH1 = noise + fraction*(signal-noise), fraction in 1/256.
@@ -11,27 +11,28 @@ func (l level) threshold(fraction int32) int64 {
 	return l.noise + divRound((l.signal-l.noise)*int64(fraction), 256)
 }
 
-// beat moves the signal level to that of a new beat with a weight in 1/256. An
-// artefact does not raise it much: above twice the level, a beat counts only as
-// far as most seconds reach.
-func (l *level) beat(peak int64, seconds *maxima, weight int32) {
-	towards(&l.signal, min(peak, max(2*l.signal, seconds.largest(5))), weight)
+// addBeat moves the signal level towards a beat's peak with a weight in 1/256.
+// To limit the effect of artefacts, the peak is capped at twice the level or at
+// the height that most recent seconds reach, whichever is larger.
+func (l *level) addBeat(peak int64, seconds *maxima, weight int32) {
+	updateLevel(&l.signal, min(peak, max(2*l.signal, seconds.largest(5))), weight)
 }
 
-// towards moves a level to a new peak with a weight in 1/256.
-func towards(level *int64, peak int64, weight int32) {
+// updateLevel moves a level towards peak with a weight in 1/256.
+func updateLevel(level *int64, peak int64, weight int32) {
 	*level += divRound((peak-*level)*int64(weight), 256)
 }
 
-// rates are the two averages of "Adjusting the average RR interval and rate
-// limits": over the last eight intervals, and over the last eight that were
-// within 92 and 116 % of the second average. All in samples.
-type rates struct {
+// rrAverages holds the two averages of Pan and Tompkins, "Adjusting the average
+// RR interval and rate limits": over the last eight intervals, and over the
+// last eight within 92 to 116 % of the second average. Intervals are in
+// samples.
+type rrAverages struct {
 	all, regular   [8]int64
 	nAll, nRegular int64 // intervals ever put into each
 }
 
-func (r *rates) put(rr int64) {
+func (r *rrAverages) put(rr int64) {
 	r.all[r.nAll%8] = rr
 	r.nAll++
 	sum, n := sumOf(&r.regular, r.nRegular)
@@ -48,19 +49,20 @@ const (
 	fastConfirmMS = 140
 )
 
-func (r *rates) isFast(second int64) bool {
+func (r *rrAverages) isFast(second int64) bool {
 	sum, n := sumOf(&r.all, r.nAll)
 	return n == 8 && 1000*sum < fastBelowMS*n*second
 }
 
-// repeats reports whether rr is within 20 % of the interval so many places before it.
-func (r *rates) repeats(rr, back int64) bool {
+// repeats reports whether rr is within 20 % of the interval back places before
+// it.
+func (r *rrAverages) repeats(rr, back int64) bool {
 	return 5*abs(rr-r.all[(r.nAll+8-back)%8]) <= rr
 }
 
 // searchDelay returns factor/256 times the expected interval: the smaller average,
 // one second while fewer than two intervals are known.
-func (r *rates) searchDelay(factor int32, second int64) int64 {
+func (r *rrAverages) searchDelay(factor int32, second int64) int64 {
 	if r.nAll < 2 {
 		return int64(factor) * second / 256
 	}
@@ -85,8 +87,9 @@ type maxima struct {
 
 func (m *maxima) add(v int64) { m.of[m.put%8] = v; m.put++ }
 
-// largest returns the k-th largest of eight seconds, and as high a share of fewer;
-// 0 if there are none. A heart that beats every four seconds shows in two of them.
+// largest returns the k-th largest of the last eight maxima, the same quantile
+// if there are fewer, and 0 if there are none. At one beat in four seconds, two
+// of the eight contain a beat.
 func (m *maxima) largest(k int64) int64 {
 	last, n := m.of, min(m.put, 8)
 	if n == 0 {

@@ -5,8 +5,8 @@ import (
 	"math/bits"
 )
 
-// Sink receives what a Line finds. Nil functions are skipped; an error stops
-// the call that caused it and is returned.
+// Sink receives the output of a [Line]. Nil functions are skipped. An error
+// aborts the call that caused it, which returns that error.
 type Sink struct {
 	Sample func(atUs int64, microvolts int32) // every one that the detector gets
 	Beat   func(Peak, Beat) error             // one heartbeat; Peak.Index counts from the line's start
@@ -44,7 +44,7 @@ const maxLine = 1 << 39
 // NewLine returns a line whose first sample is taken at startUs, Unix
 // microseconds.
 func NewLine(cfg Config, startUs int64) (*Line, error) {
-	l := &Line{rate: cfg.RateMilliHz, factor: decimation(cfg.RateMilliHz), startUs: startUs, peaks: make([]Peak, 0, 2*listed)}
+	l := &Line{rate: cfg.RateMilliHz, factor: decimation(cfg.RateMilliHz), startUs: startUs, peaks: make([]Peak, 0, 2*maxCandidates)}
 	if l.factor > 1 {
 		l.low, cfg.RateMilliHz = newDecimator(l.factor), DetectorRate(l.rate)
 	}
@@ -96,18 +96,18 @@ func (l *Line) detect(i int64, count int32, s Sink) error {
 	}
 	l.peaks = l.det.Put(count, l.peaks[:0])
 	if len(l.peaks) > 0 {
-		if err := l.deliver(s); err != nil {
+		if err := l.deliverPeaks(s); err != nil {
 			return err
 		}
 	}
 	if l.det.lead.complete == l.complete {
 		return nil
 	}
-	return l.second(s)
+	return l.reportSecond(s)
 }
 
-// second reports the second that has just become complete, if it had a signal.
-func (l *Line) second(s Sink) error {
+// reportSecond reports the second just completed, if it had a signal.
+func (l *Line) reportSecond(s Sink) error {
 	begin := l.segment + l.complete*l.det.f.second*l.factor
 	var observed int64
 	l.complete, observed = l.det.Seconds()
@@ -121,7 +121,7 @@ func (l *Line) second(s Sink) error {
 	return s.Second(l.labelUs(l.timeOf(begin)))
 }
 
-// Gap says that the next n samples are missing: the segment ends.
+// Gap records that the next n samples are missing, which ends the segment.
 func (l *Line) Gap(n int64, s Sink) error {
 	if n <= 0 || n > maxLine-l.next {
 		return fmt.Errorf("skip %d samples at sample %d: want 1 to %d", n, l.next, maxLine-l.next)
@@ -144,21 +144,21 @@ func (l *Line) End(s Sink) error {
 	err := l.drain(s)
 	l.peaks = l.det.End(l.peaks[:0])
 	if err == nil {
-		err = l.deliver(s)
+		err = l.deliverPeaks(s)
 	}
 	l.clean.Reset()
 	l.segment, l.complete, l.observed = l.next, 0, 0
 	return err
 }
 
-// deliver turns the found peaks into beats.
-func (l *Line) deliver(s Sink) error {
+// deliverPeaks turns the detected peaks into beats and passes them to s.
+func (l *Line) deliverPeaks(s Sink) error {
 	for _, p := range l.peaks {
 		p.Index, p.Frac = l.segment+p.Index*l.factor, p.Frac*int32(l.factor)
 		ns := PeakTime(p, l.timeOf)
 		b, err := l.clean.Put(p, ns, l.labelUs(ns))
 		if err != nil {
-			return fmt.Errorf("place peak: %w", err) // not where it is: that is a heartbeat
+			return fmt.Errorf("place peak: %w", err) // omits the time, which is patient data
 		}
 		if s.Beat == nil {
 			continue

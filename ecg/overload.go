@@ -1,7 +1,8 @@
 package ecg
 
-// A bad contact drives the amplifier against a limit that no header declares. Monitors then
-// blank the signal, and what they pass between such overloads is mostly movement.
+// Poor electrode contact drives the amplifier to a limit that no header
+// declares. Monitors then blank the signal, and between such overloads they
+// pass mostly motion artefact.
 //
 //	        ┌──────┐   flat for overloadFlatMS
 //	        │       ╲
@@ -10,18 +11,19 @@ package ecg
 //
 // A ventricular beat can be as large and as steep, but it has no flat top.
 const (
-	overloadUV     = 1200 // the least leap
+	overloadUV     = 1200 // the smallest jump
 	overloadRiseMS = 12
 	overloadFlatMS = 50
-	overloadRipple = 16 // the top moves by 1/16 of the leap at most
+	overloadRipple = 16 // the plateau varies by at most 1/16 of the jump
 
-	distrustSeconds = 20  // each overload adds so many
-	distrustMost    = 120 // seconds after the last overload
-	steadyIntervals = 3   // in a row, before one counts again
-	steadyLeastMS   = 300
+	recoverySeconds    = 20  // added by each overload
+	maxRecoverySeconds = 120 // seconds after the last overload
+	steadyIntervals    = 3   // in a row, before one counts again
+	steadyMinMS        = 300
 )
 
-// isOverload reports that the raw signal leaps to a flat top near the filtered peak at q.
+// isOverload reports whether the raw signal jumps to a plateau near the
+// filtered peak at q.
 func (f *filter) isOverload(q int64) bool {
 	c, rise, flat := q-f.delay, divRound(overloadRiseMS*f.second, 1000), overloadFlatMS*f.second/1000
 	at, jump := f.steepest(max(c-f.seek, 0), c+f.seek, rise)
@@ -36,26 +38,27 @@ func (f *filter) isOverload(q int64) bool {
 	return overloadRipple*(top.high-top.low) <= size && 4*(above.low-below.high) > size && 2*size >= above.high-below.low
 }
 
-// distrust is the time after overloads. Beats are still reported then, so that no arrhythmia
-// is hidden, but intervals and seconds count only while the rhythm is steady.
-type distrust struct {
+// overloadRecovery is the period after an amplifier overload. Beats are still
+// reported, so that no arrhythmia is hidden, but intervals and seconds count
+// only while the rhythm is steady.
+type overloadRecovery struct {
 	until  int64 // sample
 	steady int64 // intervals in a row
 }
 
-// extend notes an overload at sample p.
-func (t *distrust) extend(p, second int64) {
-	t.until, t.steady = min(max(p, t.until)+distrustSeconds*second, p+distrustMost*second), 0
+// extend prolongs the period for an overload at sample p.
+func (t *overloadRecovery) extend(p, second int64) {
+	t.until, t.steady = min(max(p, t.until)+recoverySeconds*second, p+maxRecoverySeconds*second), 0
 }
 
-// holds reports whether the signal is distrusted at sample n.
-func (t *distrust) holds(n int64) bool { return n < t.until && t.steady < steadyIntervals }
+// active reports whether intervals and seconds are discounted at sample n.
+func (t *overloadRecovery) active(n int64) bool { return n < t.until && t.steady < steadyIntervals }
 
-// isSteady reports that the beat c has the height of the last and of the usual one, and
-// that its interval is within 20 % of the last.
+// isSteady reports whether the amplitude of c is close to those of the last
+// beat and the reference beat, and its interval within 20 % of the last.
 func (d *Detector) isSteady(c candidate) bool {
 	alike := func(height int64) bool { return 2*c.f < 3*height && 2*height < 3*c.f }
 	rr := c.index - d.last.index
-	return d.recent && 1000*rr >= steadyLeastMS*d.f.second && d.rate.repeats(rr, 1) &&
-		alike(d.last.f) && (d.usual.height == 0 || alike(d.usual.height))
+	return d.recent && 1000*rr >= steadyMinMS*d.f.second && d.rate.repeats(rr, 1) &&
+		alike(d.last.f) && (d.reference.height == 0 || alike(d.reference.height))
 }

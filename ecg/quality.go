@@ -2,9 +2,9 @@ package ecg
 
 import "math/bits"
 
-// A window of ten seconds is bad if two of three signs say so. With these limits
-// half of the beats found in the flutter of record 207 are marked, and one in a
-// thousand of the others.
+// A ten-second window has bad quality if two of three signal quality indices
+// say so. These limits flag half of the beats detected in the ventricular
+// flutter of MIT-BIH record 207, and one in a thousand other beats.
 const (
 	qualitySeconds = 10
 	qualityEvents  = 64 // beats of 11 s, at most one per 200 ms
@@ -12,11 +12,11 @@ const (
 	kurtosisClip   = 4095
 )
 
-// qualityCheck compares the beats of each ten-second window with those of a
-// second, cruder detector, and looks at the shape of the signal.
+// qualityCheck rates each ten-second window by three indices: agreement with a
+// second, cruder detector, kurtosis, and the plausibility of its intervals.
 //
-// The verdict falls one second after the window's end and marks the beats found
-// until the next one: a beat is never held back for it, and none is removed.
+// The rating is made one second after the window ends and applies to the beats
+// detected until the next rating. No beat is delayed or removed.
 type qualityCheck struct {
 	bad     bool
 	from    int64 // first sample of the window
@@ -54,10 +54,10 @@ func (e *events) dropBefore(i int64) {
 	e.n = copy(e.at[:], e.at[k:e.n])
 }
 
-// begin forgets everything: the next window starts at sample n.
+// begin resets the check; the next window starts at sample n.
 func (j *qualityCheck) begin(n int64) { *j = qualityCheck{from: n, lastSteep: n} }
 
-// put looks at the newest sample.
+// put processes the newest sample.
 func (j *qualityCheck) put(f *filter) {
 	n := f.n - 1
 	at := n & f.mask
@@ -74,8 +74,9 @@ func (j *qualityCheck) put(f *filter) {
 	}
 }
 
-// second closes a second whose largest |d| was top.
-func (j *qualityCheck) second(f *filter, top int64) {
+// endSecond completes a second whose largest |d| was top, and rates the window
+// if it is due.
+func (j *qualityCheck) endSecond(f *filter, top int64) {
 	j.slope.add(top)
 	j.limit = j.slope.largest(3) / 2
 	j.seconds++
@@ -84,7 +85,7 @@ func (j *qualityCheck) second(f *filter, top int64) {
 	}
 	to := j.from + qualitySeconds*f.second
 	votes := 0
-	for _, sign := range []bool{j.disagrees(f, to), j.shapeless(), j.unlikely(f, to)} {
+	for _, sign := range []bool{j.detectorsDisagree(f, to), j.lowKurtosis(), j.implausibleIntervals(f, to)} {
 		if sign {
 			votes++
 		}
@@ -96,9 +97,9 @@ func (j *qualityCheck) second(f *filter, top int64) {
 	j.sum2, j.sum4, j.count = 0, 0, 0
 }
 
-// disagrees reports that less than 80 % of the two detectors' beats before
-// sample to match within 150 ms.
-func (j *qualityCheck) disagrees(f *filter, to int64) bool {
+// detectorsDisagree reports whether fewer than 80 % of the two detectors' beats
+// before sample to match within 150 ms.
+func (j *qualityCheck) detectorsDisagree(f *filter, to int64) bool {
 	a, b := j.beats.before(to), j.steeps.before(to)
 	if len(a)+len(b) == 0 {
 		return false
@@ -125,8 +126,9 @@ func (e *events) before(to int64) []int64 {
 	return e.at[:k]
 }
 
-// shapeless reports a kurtosis below 5: n*sum4 < 5*sum2^2, in 128 bits.
-func (j *qualityCheck) shapeless() bool {
+// lowKurtosis reports whether the kurtosis is below 5, by evaluating n*sum4 <
+// 5*sum2^2 in 128 bits.
+func (j *qualityCheck) lowKurtosis() bool {
 	if j.sum2 == 0 {
 		return false
 	}
@@ -137,9 +139,9 @@ func (j *qualityCheck) shapeless() bool {
 	return h4 < h2 || h4 == h2 && l4 < l2k
 }
 
-// unlikely reports that less than 80 % of the window's intervals lie in
-// [300, 4500] ms.
-func (j *qualityCheck) unlikely(f *filter, to int64) bool {
+// implausibleIntervals reports whether fewer than 80 % of the window's
+// intervals lie in [300, 4500] ms.
+func (j *qualityCheck) implausibleIntervals(f *filter, to int64) bool {
 	b := j.beats.before(to)
 	good := 0
 	for i := 1; i < len(b); i++ {

@@ -54,10 +54,10 @@ func TestSignsOfBadQuality(t *testing.T) {
 		{"behind the window", beatsAt(10_000, 100, 9), events{}, false, false},
 	} {
 		j := qualityCheck{beats: tt.beats, steeps: tt.steeps}
-		if got := j.disagrees(&f, 10_000); got != tt.disagree {
+		if got := j.detectorsDisagree(&f, 10_000); got != tt.disagree {
 			t.Errorf("%s: disagrees = %v, want %v", tt.name, got, tt.disagree)
 		}
-		if got := j.unlikely(&f, 10_000); got != tt.unlikely {
+		if got := j.implausibleIntervals(&f, 10_000); got != tt.unlikely {
 			t.Errorf("%s: unlikely = %v, want %v", tt.name, got, tt.unlikely)
 		}
 	}
@@ -67,11 +67,11 @@ func TestSignsOfBadQuality(t *testing.T) {
 func TestKurtosisBelowFiveIsNoise(t *testing.T) {
 	for n, want := range map[int64]bool{4: true, 5: false, 6: false} {
 		j := qualityCheck{count: n, sum2: 1 << 24, sum4: 1 << 48}
-		if got := j.shapeless(); got != want {
+		if got := j.lowKurtosis(); got != want {
 			t.Errorf("kurtosis of %d: shapeless = %v, want %v", n, got, want)
 		}
 	}
-	if (&qualityCheck{count: 100}).shapeless() {
+	if (&qualityCheck{count: 100}).lowKurtosis() {
 		t.Error("a flat signal has no shape to judge, want false")
 	}
 }

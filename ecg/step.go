@@ -1,16 +1,17 @@
 package ecg
 
-// A step of the baseline is no beat: electrodes slip, amplifiers recover, and
-// the band-pass answers as it does to a QRS. The raw signal tells them apart.
+// When an electrode slips or an amplifier recovers, the baseline steps, and the
+// band-pass filter responds as it does to a QRS complex. The raw signal
+// distinguishes the two.
 //
 //	        ┌────────  and does not come back to the middle for stepHoldMS
 //	........│........  middle of the jump
 //	────────┘          it stays on this side of the middle for stepHoldMS
 //	     stepRiseMS
 //
-// A QRS as steep as that is over after a tenth of a second, a pacer's spike in a
-// few milliseconds, and a wide QRS is not so steep. No candidate of the shared
-// records at 360 Hz is taken for a step.
+// An equally steep QRS complex ends within 100 ms and a pacing spike within a
+// few, while a wide QRS complex is less steep. No candidate in the MIT-BIH test
+// records at 360 Hz is classified as a step.
 const (
 	stepRiseMS = 4
 	stepSeekMS = 60  // how far from the filtered peak a jump is sought
@@ -18,11 +19,11 @@ const (
 	stepShare  = 10  // a QRS that lasts makes less than 1/10 of its height in a millisecond
 )
 
-// isStep reports that the filtered peak at q answers a step of the raw signal
-// and nothing else: a jump of at least half of all that moves around it. A QRS
-// of the step's size at the same place is more, so it remains a candidate.
+// isStep reports whether the filtered peak at q is the response to a baseline
+// step alone: a jump of at least half the signal's range around it. A step that
+// coincides with a QRS complex of its size remains a candidate.
 //
-// Levels that the segment does not show long enough prove nothing: false.
+// It returns false if the segment does not cover both levels for long enough.
 func (f *filter) isStep(q int64) bool {
 	c := q - f.delay
 	at, jump := f.steepest(max(c-f.seek, 0), c+f.seek, f.rise)
@@ -36,7 +37,8 @@ func (f *filter) isStep(q int64) bool {
 	middle2 := int64(f.x[at&f.mask]) + int64(f.x[(at+f.rise)&f.mask]) // twice the middle
 	moved := max(below.high, above.high) - min(below.low, above.low)
 	jump = abs(jump)
-	// One sample at 130 Hz lasts 7.7 ms: there, a jump must be 77 % of what moves.
+	// One sample at 130 Hz lasts 7.7 ms, so there a jump must be 77 % of the
+	// range.
 	return 2*below.high < middle2 && 2*above.low > middle2 &&
 		2*jump >= moved && f.second*jump >= 1000/stepShare*f.rise*moved
 }

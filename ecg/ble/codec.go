@@ -8,13 +8,13 @@ import (
 
 var le = binary.LittleEndian
 
-// Append appends the frame with its length to b. It refuses, with ErrFrame,
-// what ParseFrame would: the child cannot make its parent kill it by a long
-// name.
+// Append appends the length-prefixed frame to b. It returns [ErrFrame] for a
+// frame that [ParseFrame] would reject, so that a device with an overlong name
+// cannot make the parent kill the child.
 func (f Frame) Append(b []byte) ([]byte, error) {
 	start := len(b)
 	b = append(b, 0, 0, 0, 0, byte(f.Kind))
-	b = f.body(b)
+	b = f.appendBody(b)
 	rest := b[start+4:]
 	if len(rest) > MaxRest {
 		return b[:start], fmt.Errorf("encode %v frame of %d bytes: %w", f.Kind, len(rest), ErrFrame)
@@ -26,7 +26,7 @@ func (f Frame) Append(b []byte) ([]byte, error) {
 	return b, nil
 }
 
-func (f Frame) body(b []byte) []byte {
+func (f Frame) appendBody(b []byte) []byte {
 	switch f.Kind {
 	case KindHello:
 		b = append(b, f.Version, f.Adapter)
@@ -76,10 +76,9 @@ func (s Stamp) append(b []byte) []byte {
 	return le.AppendUint64(le.AppendUint64(b, s.Boot), uint64(s.Unix))
 }
 
-// ParseFrame reads a frame without its length. Value points into rest. What is
-// not exactly one frame is refused with ErrFrame: an unknown kind, stream or
-// cause, a field that is too short or too long, bytes behind the end, text that
-// is not UTF-8.
+// ParseFrame parses a frame without its length prefix. The frame's Value
+// aliases rest. It returns [ErrFrame] for an unknown kind, stream or cause, a
+// field of the wrong length, trailing bytes or invalid UTF-8.
 func ParseFrame(rest []byte) (Frame, error) {
 	if len(rest) < MinRest || len(rest) > MaxRest {
 		return Frame{}, fmt.Errorf("frame of %d bytes, want %d to %d: %w", len(rest), MinRest, MaxRest, ErrFrame)
@@ -118,7 +117,7 @@ func ParseFrame(rest []byte) (Frame, error) {
 	return f, nil
 }
 
-// cursor takes fields from the front of b. Once something was missing or wrong,
+// cursor consumes fields from the front of b. After a missing or invalid field,
 // bad stays set.
 type cursor struct {
 	b   []byte

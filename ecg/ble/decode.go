@@ -24,10 +24,11 @@ type Decoded struct {
 	counts [MaxSamples]int32
 }
 
-// Decode reads a notification of a samples profile. It does not allocate.
+// Decode decodes a notification of a samples profile without allocating. The
+// profile must have no [Profile.Faults].
 //
-// It does not check that samples or times are plausible: Timeline judges times
-// and the detector signals. The profile must have passed Faults.
+// It does not check plausibility: [Timeline] checks times, and the detector
+// checks the signal.
 func (p *Profile) Decode(value []byte, d *Decoded) error {
 	f, s := &p.Frame, &p.Frame.Samples
 	if f.Len > 0 && len(value) != f.Len {
@@ -55,13 +56,13 @@ func (p *Profile) Decode(value []byte, d *Decoded) error {
 		d.Time = uint64(n.get(value[f.Time.At:])) & n.mask()
 	}
 	d.Counts = d.counts[:body/size]
-	d.samples(value[s.At:], s)
+	d.decodeSamples(value[s.At:], s)
 	return nil
 }
 
-// samples fills Counts. The loop of the commonest layout stands alone: it
-// takes half the time.
-func (d *Decoded) samples(b []byte, s *SamplePlace) {
+// decodeSamples fills Counts. The most common layout has its own loop, which is
+// twice as fast.
+func (d *Decoded) decodeSamples(b []byte, s *SamplePlace) {
 	if s.Type == (Number{Bytes: 3, Signed: true}) && s.Offset == 0 && !s.Invalid.Set {
 		for i := range d.Counts {
 			v := b[3*i : 3*i+3 : 3*i+3]

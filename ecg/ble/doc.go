@@ -1,17 +1,16 @@
-// Package ble turns what heart patches send over Bluetooth LE into samples
-// whose times are known.
+// Package ble turns the Bluetooth LE notifications of ECG patches into
+// timestamped samples.
 //
 //	radio child ──fd 3──▶ Reader ──Frame──▶ Profile: decode ──▶ Timeline ──▶ segments, samples, gaps
 //	     ▲                                                          │
 //	     └──stdin── Order                                           └─ TimeOf(index), label
 //
-// The child is a process of its own, because the Bluetooth library can be
-// crashed by any device in range (docs/ARCHITECTURE.md, "Bluetooth"); package
-// ecg/ble/radio is that child. Everything here is pure: no I/O but the reader
-// and writer that are handed in, no clocks, no randomness. Nothing here imports
-// the Bluetooth library.
+// The radio child, package ecg/ble/radio, is a separate process because any
+// device in range can crash the Bluetooth library (docs/ARCHITECTURE.md,
+// "Bluetooth"). This package does not import that library, reads no clock, uses
+// no randomness, and does I/O only on the readers and writers it is given.
 //
-// It does not find heartbeats: package ecg does. It does not know who wears a
-// patch, and it cannot tell a patch from a device that imitates one: the radio
-// link is neither encrypted nor authenticated.
+// Package ecg detects the beats. This package does not know who wears a patch
+// and does not authenticate devices: unless a patch is paired, its link is
+// neither encrypted nor authenticated.
 package ble

@@ -61,8 +61,8 @@ type Stamp struct {
 // BatteryUnknown is the battery level of a patch that does not report it.
 const BatteryUnknown = 255
 
-// Frame is one message of the radio child. Which fields count is said with the
-// kinds. A flat struct keeps a queue of 65,536 of them simple.
+// Frame is one message from the radio child. Each [FrameKind] lists the fields
+// that it uses. The struct is flat to keep a queue of 65,536 frames simple.
 type Frame struct {
 	Kind     FrameKind
 	Stream   Stream
@@ -85,8 +85,8 @@ type Frame struct {
 	Services []UUID
 }
 
-// ErrFrame reports bytes that are not a frame. Who reads them must end the
-// child: nothing behind them can be trusted.
+// ErrFrame reports an invalid frame. The reader must then stop the child,
+// because the rest of the stream cannot be trusted.
 var ErrFrame = errors.New("not a frame of the radio child")
 
 // Cause says why a link or a child ended.
@@ -111,7 +111,8 @@ const (
 	CauseConfiguration  Cause = 20
 )
 
-// ExitCode is that of a child that ended itself and said why; a panic gives 2.
+// ExitCode is the exit code of a child that stopped after reporting a cause. A
+// panic exits with 2.
 const ExitCode = 7
 
 var causes = map[Cause]string{

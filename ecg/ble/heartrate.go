@@ -20,9 +20,9 @@ const (
 	hasRR      = 0x10
 )
 
-// DecodeHeartRate reads the value of characteristic 2A37. RR intervals are in
-// the device's units, oldest first. It does not allocate. Anything short, with
-// half an interval or with bytes left over is ErrMalformed.
+// DecodeHeartRate decodes characteristic 2A37 without allocating. RR intervals
+// are in the device's units, oldest first. It returns [ErrMalformed] for a
+// truncated value, a partial interval or trailing bytes.
 func DecodeHeartRate(b []byte, m *Measurement) error {
 	if len(b) < 2 || len(b) > MaxValue {
 		return ErrMalformed

@@ -31,9 +31,9 @@ const (
 // FirstAdapter as an adapter means the first that can be opened.
 const FirstAdapter = -1
 
-// Order is what the parent writes to the child's standard input first: u32
-// length, then this as JSON. The input stays open; its end means that the
-// parent is gone.
+// Order is the radio child's configuration. The parent writes it first to the
+// child's standard input, as a u32 length followed by JSON. The input stays
+// open; EOF means that the parent has exited.
 type Order struct {
 	Version int          `json:"version"`
 	Mode    string       `json:"mode"`              // ModeStream or ModeScan
@@ -42,8 +42,8 @@ type Order struct {
 	Patches []OrderPatch `json:"patches,omitempty"` // ModeStream: at least one
 }
 
-// OrderPatch says how one patch is reached and started. The child does not
-// know profiles: this is all it needs of one.
+// OrderPatch tells the child how to connect to one patch and start its stream.
+// It holds all that the child needs of a [Profile].
 type OrderPatch struct {
 	Index         uint16         `json:"index"` // Frame.Patch
 	Address       Address        `json:"address"`
@@ -78,10 +78,10 @@ type Write struct {
 // Bytes is written as hexadecimal digits.
 type Bytes []byte
 
-// MarshalText writes the digits.
+// MarshalText implements encoding.TextMarshaler.
 func (b Bytes) MarshalText() ([]byte, error) { return []byte(hex.EncodeToString(b)), nil }
 
-// UnmarshalText reads them.
+// UnmarshalText implements encoding.TextUnmarshaler.
 func (b *Bytes) UnmarshalText(text []byte) error {
 	out, err := hex.DecodeString(string(text))
 	*b = out
@@ -108,8 +108,8 @@ func (o Order) WriteTo(w io.Writer) (int64, error) {
 	return int64(n), err
 }
 
-// ReadOrder reads one order and leaves r behind it. Unknown keys, a second
-// value and everything that Validate refuses are ErrOrder.
+// ReadOrder reads one order and nothing beyond it. It returns [ErrOrder] for
+// unknown keys, a second JSON value, or an order that fails Validate.
 func ReadOrder(r io.Reader) (Order, error) {
 	var head [4]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -139,7 +139,7 @@ func parseOrder(text []byte) (Order, error) {
 	return o, o.Validate()
 }
 
-// Validate reports the first thing wrong with the order, as ErrOrder.
+// Validate returns the order's first fault, wrapped in [ErrOrder].
 func (o Order) Validate() error {
 	switch {
 	case o.Version != Version:
@@ -204,9 +204,9 @@ func (p OrderPatch) validate() error {
 	return nil
 }
 
-// Drop is what a parent may send behind the order, any number of times: the
-// link of one patch is to be dropped and dialled anew, because what it sends
-// cannot be read or so that it can sleep. On the wire: u8 1, or 2 with Sleep; u16 patch.
+// Drop asks the child to disconnect one patch and reconnect, because its data
+// cannot be decoded or to let it sleep. The parent may send any number after
+// the order. On the wire: u8 1, or 2 with Sleep; u16 patch.
 type Drop struct {
 	Patch uint16
 	Sleep bool // the patch is left alone for its SleepMS
@@ -221,7 +221,7 @@ func (d Drop) Append(b []byte) []byte {
 	return le.AppendUint16(append(b, kind), d.Patch)
 }
 
-// Message is what a child reads behind its order: a Drop, or the update of the order.
+// Message is a message that follows the order: a [Drop] or an updated order.
 type Message struct {
 	Drop
 
@@ -240,8 +240,8 @@ func (o Order) AppendUpdate(b []byte) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// ReadMessage reads one. io.EOF means that the parent is gone; anything but a
-// message is ErrOrder.
+// ReadMessage reads one message. It returns io.EOF if the parent has exited,
+// and [ErrOrder] for an invalid message.
 func ReadMessage(r io.Reader) (Message, error) {
 	var b [3]byte
 	if _, err := io.ReadFull(r, b[:]); err != nil {

@@ -63,7 +63,7 @@ type Data struct {
 	Char UUID `yaml:"char" required:"true" quoted:"true" example:"\"2a37\"" doc:"UUID of the characteristic"`
 }
 
-// Layout says what lies where in a notification.
+// Layout gives the positions of the fields in a notification.
 type Layout struct {
 	Len     int         `yaml:"len" example:"18" doc:"bytes of a frame; others are skipped. Default: any"`
 	Match   []ByteMatch `yaml:"match" example:"[{at: 0, mask: 0x3f, eq: 0}]" doc:"bytes that mark a frame of samples; others are skipped"`
@@ -156,7 +156,7 @@ func (p Profile) framesPerMin() int {
 	return min((p.RateHz*60+n-1)/n, 60_000)
 }
 
-// Order is what the child must know to serve a patch of this profile.
+// Order returns the child's configuration for a patch with this profile.
 func (p Profile) Order(index uint16, a Address, random bool) OrderPatch {
 	o := OrderPatch{Index: index, Address: a, Random: random, MTU: p.MTU, StallMS: 2000, SleepMS: int(p.Sleep / 1e6), FramesPerMin: p.framesPerMin()}
 	if other, ok := p.ForFrame(nil); ok {

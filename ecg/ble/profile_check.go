@@ -5,14 +5,15 @@ import (
 	"regexp"
 )
 
-// Fault is one thing wrong with a profile: the YAML key below the profile, what
-// is wrong there and what would work.
+// Fault is one error in a profile: its YAML key relative to the profile, a
+// message and a valid example.
 type Fault struct{ Key, Message, Example string }
 
 var profileID = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,62}[a-z0-9])?$`)
 
-// Faults lists everything wrong with the values of a profile that has its
-// defaults. What the tags alone decide (words, required keys) is the codec's.
+// Faults returns all errors in the values of a profile whose defaults are
+// applied. The YAML decoder checks what the tags express: enumerations and
+// required keys.
 func (p Profile) Faults() []Fault {
 	c := &checker{}
 	c.when(!profileID.MatchString(p.ID), "id", "id: my-patch", "%q is not lower-case letters, digits and dashes, at most 64", p.ID)

@@ -1,20 +1,20 @@
 package ble
 
 const (
-	pulseAway  = 3 * nsPerS / 2 // a notification so far from its beat: a gap
-	pulseMany  = 8              // intervals whose mean is compared with the reported rate
-	pulseTimes = 3              // notifications in a row that disagree
-	pulseShare = 4              // by more than a quarter
+	maxPulseSkew = 3 * nsPerS / 2 // a notification so far from its beat: a gap
+	pulseWindow  = 8              // intervals whose mean is compared with the reported rate
+	pulseTimes   = 3              // notifications in a row that disagree
+	pulseShare   = 4              // by more than a quarter
 )
 
-// PulseOut receives what a pulse finds, in the order of time.
+// PulseOut receives the output of a [Pulse] in time order.
 type PulseOut struct {
-	// Beat is a heartbeat at device time dev, ns. first means that no interval
-	// ends in it. Pulse.Label gives the time of day.
+	// Beat reports a beat at device time dev, in ns, which [Pulse.Label]
+	// converts to wall time. first means that no interval ends in it.
 	Beat func(dev int64, first bool)
-	// End says that the segment is over.
+	// End reports the end of the segment.
 	End func()
-	// Gap is that of Out.
+	// Gap is as in [Out].
 	Gap func(fromUs, toUs int64, cause string)
 }
 
@@ -24,11 +24,11 @@ const (
 	GapRateRR  = "rate contradicts intervals"
 )
 
-// Pulse gives the beats of a heart-rate patch their times: the device counts
-// intervals, and their sum is its clock.
+// Pulse timestamps the beats of a device that sends RR intervals instead of an
+// ECG. The running sum of the intervals serves as the device's clock.
 //
-// The first notification of a segment only says when a beat was: an interval in
-// it may have begun before the segment.
+// The first notification of a segment yields only a beat time, because its
+// intervals may have begun before the segment.
 type Pulse struct {
 	perS  int64
 	out   PulseOut
@@ -40,13 +40,13 @@ type Pulse struct {
 	open   bool  // a segment is open
 	cause  string
 	end    int64 // label of its end, Unix microseconds
-	rr     [pulseMany]int64
+	rr     [pulseWindow]int64
 	rrs    int // intervals in the segment
 	differ int // notifications in a row whose rate contradicts the intervals
 	wall   wall
 }
 
-// NewPulse returns the pulse of a patch with a heart-rate profile.
+// NewPulse returns a Pulse for a patch with a heart-rate profile.
 func NewPulse(p *Profile, resume Resume, out PulseOut) *Pulse {
 	u := &Pulse{perS: int64(p.RRPerS), out: out, cause: GapRestart}
 	if resume.Valid() {
@@ -55,18 +55,19 @@ func NewPulse(p *Profile, resume Resume, out PulseOut) *Pulse {
 	return u
 }
 
-// State is what to commit with the beats found so far.
+// State returns the state to store with the beats reported so far.
 func (u *Pulse) State() Resume {
 	return Resume{Set: true, Dev: u.last, Shift: u.wall.shift, End: max(u.end, u.Now())}
 }
 
-// Counts returns what happened so far.
+// Counts returns the frame counters.
 func (u *Pulse) Counts() Counts { return u.count }
 
 // Label returns the time of day of a device time, Unix microseconds.
 func (u *Pulse) Label(dev int64) int64 { return u.wall.micros(dev) }
 
-// Now is the label of the last beat, 0 if there is none.
+// Now returns the wall time of the last beat in Unix microseconds, or 0 if
+// there is none.
 func (u *Pulse) Now() int64 {
 	if !u.open {
 		return u.end
@@ -74,8 +75,8 @@ func (u *Pulse) Now() int64 {
 	return u.wall.micros(u.last)
 }
 
-// Break ends the segment: the link went down or up, the child ended, frames
-// overflowed.
+// Break ends the segment. Call it when the link goes down or up, the child
+// exits or frames are dropped.
 func (u *Pulse) Break(cause string) {
 	if !u.open {
 		return
@@ -87,8 +88,8 @@ func (u *Pulse) Break(cause string) {
 
 // Measure takes the next measurement, with the time of its arrival.
 func (u *Pulse) Measure(m *Measurement, at Stamp) {
-	if by := u.wall.system(at); by != 0 && u.open {
-		u.stepped(by)
+	if by := u.wall.observeSystemClock(at); by != 0 && u.open {
+		u.handleClockStep(by)
 	}
 	if m.NotWorn {
 		u.Break(GapContact)
@@ -99,19 +100,19 @@ func (u *Pulse) Measure(m *Measurement, at Stamp) {
 	}
 	u.count.Frames++
 	if !u.open {
-		u.begin(at)
+		u.beginSegment(at)
 		return
 	}
 	ticks := u.ticks
 	for _, rr := range m.RR {
 		ticks += int64(rr)
 	}
-	if r, ok := u.wall.late(at, u.dev(ticks)); ok && (r > pulseAway || r < -pulseAway) {
+	if r, ok := u.wall.lateness(at, u.dev(ticks)); ok && (r > maxPulseSkew || r < -maxPulseSkew) {
 		u.Break(GapLost)
-		u.begin(at)
+		u.beginSegment(at)
 		return
 	}
-	if u.contradicts(m) {
+	if u.contradictsRate(m) {
 		u.Break(GapRateRR)
 		return
 	}
@@ -130,8 +131,8 @@ func (u *Pulse) dev(ticks int64) int64 {
 	return u.base + ticks/u.perS*nsPerS + (ticks%u.perS*nsPerS+u.perS/2)/u.perS
 }
 
-// begin opens a segment with a beat at the arrival.
-func (u *Pulse) begin(at Stamp) {
+// beginSegment opens a segment with a beat at the time of arrival.
+func (u *Pulse) beginSegment(at Stamp) {
 	u.count.Anchors++
 	u.base, u.ticks = u.last+nsPerS, 0
 	u.wall.anchor(at, u.base)
@@ -147,14 +148,15 @@ func (u *Pulse) begin(at Stamp) {
 	u.out.Beat(u.base, true)
 }
 
-// contradicts compares the mean of the last intervals with the rate that the
-// device reports. Single intervals may differ as they like: ectopic beats do.
-func (u *Pulse) contradicts(m *Measurement) bool {
+// contradictsRate reports whether the mean of the last intervals has repeatedly
+// contradicted the heart rate that the device reports. Single intervals may
+// deviate freely, as those of ectopic beats do.
+func (u *Pulse) contradictsRate(m *Measurement) bool {
 	for _, rr := range m.RR {
-		u.rr[u.rrs%pulseMany] = int64(rr)
+		u.rr[u.rrs%pulseWindow] = int64(rr)
 		u.rrs++
 	}
-	if u.rrs < pulseMany || m.Rate == 0 {
+	if u.rrs < pulseWindow || m.Rate == 0 {
 		return false
 	}
 	sum := int64(0)
@@ -162,7 +164,7 @@ func (u *Pulse) contradicts(m *Measurement) bool {
 		sum += rr
 	}
 	// mean RR against 60/rate seconds, both times 8*rate.
-	want := 60 * u.perS * pulseMany
+	want := 60 * u.perS * pulseWindow
 	diff := sum*int64(m.Rate) - want
 	if diff*pulseShare > want || -diff*pulseShare > want {
 		u.differ++
@@ -172,7 +174,7 @@ func (u *Pulse) contradicts(m *Measurement) bool {
 	return u.differ >= pulseTimes
 }
 
-func (u *Pulse) stepped(by int64) {
+func (u *Pulse) handleClockStep(by int64) {
 	now := u.Now()
 	if by < 0 {
 		u.end = max(now-by/1000, u.end)

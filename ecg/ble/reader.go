@@ -6,14 +6,15 @@ import (
 	"io"
 )
 
-// Reader reads the frames of a child. One goroutine uses it.
+// Reader reads frames from the radio child. It is not safe for concurrent use.
 type Reader struct {
 	r    *bufio.Reader
 	head [4]byte
 	rest []byte // backing store of the frames handed out next
 }
 
-// slab is how much memory frames share: an allocation every few hundred frames.
+// slab is the size of the buffers that frames share, so that only one in a few
+// hundred frames allocates.
 const slab = 1 << 16
 
 // NewReader returns a reader of r, which need not be buffered.

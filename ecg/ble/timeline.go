@@ -5,16 +5,17 @@ import (
 	"math"
 )
 
-// Out receives what a timeline makes of the frames. All functions are required
-// and are called in the order of time by the goroutine that calls the timeline.
+// Out receives the output of a [Timeline]. All functions are required. They are
+// called in time order, on the goroutine that calls the timeline.
 type Out struct {
-	// Samples are the next ones of the current segment. TimeOf answers for them.
+	// Samples delivers the next samples of the current segment.
+	// [Timeline.TimeOf] gives their times.
 	Samples func(counts []int32)
-	// End says that the segment is over: no interval may span this. TimeOf
-	// answers for its samples until End returns.
+	// End reports the end of the segment, which no RR interval may span. TimeOf
+	// remains valid for its samples until End returns.
 	End func()
-	// Gap reports that nothing was observed from one label to another, Unix
-	// microseconds. It comes when the next segment begins.
+	// Gap reports an unobserved period in Unix microseconds. It is called when
+	// the next segment begins.
 	Gap func(fromUs, toUs int64, cause string)
 }
 
@@ -29,7 +30,7 @@ const (
 	GapRate    = "rate"
 )
 
-// Counts says what happened to the frames of a patch.
+// Counts holds the frame counters of a patch.
 type Counts struct {
 	Frames     uint64 // taken
 	Duplicates uint64 // dropped: seen before
@@ -40,7 +41,8 @@ type Counts struct {
 	Waiting    uint64 // dropped: the system clock had gone back
 }
 
-// Resume is what a timeline must know to repeat nothing after a restart.
+// Resume is the state that a timeline needs to avoid duplicates after a
+// restart.
 type Resume struct {
 	Set    bool    `json:"set"`
 	Dev    int64   `json:"dev"`    // anchor: device time of the last stamped sample, ns
@@ -51,24 +53,25 @@ type Resume struct {
 	End    int64   `json:"end"`    // label of the end of the last segment, Unix microseconds
 }
 
-// Valid reports whether the numbers can be worked with.
+// Valid reports whether all fields are in range.
 func (r Resume) Valid() bool {
 	inside := func(x int64) bool { return x > -farFuture && x < farFuture }
 	return inside(r.Dev) && inside(r.Shift) && inside(r.Dev+r.Shift/2) && r.End >= 0 && r.End < farFuture/1000 &&
 		(r.Period == 0 || r.Period > 5e5 && r.Period < 2e7)
 }
 
-// Timeline finds gaps and duplicates in the frames of one patch and gives every
-// sample its time. A segment is an unbroken run of samples, counted from 0.
+// Timeline detects gaps and duplicates in the frames of one patch and
+// timestamps every sample. A segment is an unbroken run of samples, indexed
+// from 0.
 //
 //	Frame ▸ duplicate? ▸ gap? (seq, time, arrival) ▸ plausible? ▸ times ▸ Out.Samples
 //	                                                               └ wall: labels
 //
-// Intervals are differences of TimeOf; the time of day only labels beats. It is
-// not safe for concurrent use.
+// RR intervals are differences of [Timeline.TimeOf]; wall time only labels
+// beats. A Timeline is not safe for concurrent use.
 //
-// It cannot tell a device whose clock runs wrong by a few percent from a right
-// one, and does not try: intervals are then off by as much.
+// It does not detect a device clock that is off by a few percent. Intervals are
+// then off by the same factor.
 type Timeline struct {
 	p      *Profile
 	out    Out
@@ -102,14 +105,14 @@ type Timeline struct {
 }
 
 // NewTimeline returns the timeline of a patch with a samples profile, which
-// must have passed Faults. resume is what State returned when the last beats
-// were committed; one that is not valid counts as none.
+// must have no [Profile.Faults]. resume is the result of State when beats were
+// last stored; it is ignored if it is invalid.
 func NewTimeline(p *Profile, resume Resume, out Out) *Timeline {
 	t := &Timeline{p: p, out: out, period: nsPerS / float64(p.RateHz), broken: true, cause: GapRestart}
 	if !resume.Valid() {
 		return t
 	}
-	if resume.Period != 0 && !t.far(resume.Period) {
+	if resume.Period != 0 && !t.implausiblePeriod(resume.Period) {
 		t.period = resume.Period
 	}
 	t.end = resume.End
@@ -121,26 +124,27 @@ func NewTimeline(p *Profile, resume Resume, out Out) *Timeline {
 	return t
 }
 
-// State is what to commit with the beats found so far.
+// State returns the state to store with the beats detected so far.
 func (t *Timeline) State() Resume {
 	return Resume{Set: t.started, Dev: t.dev, Time: t.raw, Seq: t.seq, Shift: t.wall.shift, Period: t.period, End: max(t.end, t.endNow())}
 }
 
-// Counts returns what happened so far.
+// Counts returns the frame counters.
 func (t *Timeline) Counts() Counts { return t.count }
 
-// Period is the estimated time of one sample, ns.
+// Period returns the estimated sample period in ns.
 func (t *Timeline) Period() float64 { return t.period }
 
 // TimeOf returns when a sample of the current segment was taken, ns of device
 // time. It rises strictly with the index.
-func (t *Timeline) TimeOf(index int64) int64 { return t.times.of(index) }
+func (t *Timeline) TimeOf(index int64) int64 { return t.times.timeOf(index) }
 
 // Label returns the time of day of a device time, Unix microseconds. Labels of
 // rising times may go back by a fraction of a second while the offset settles.
 func (t *Timeline) Label(dev int64) int64 { return t.wall.micros(dev) }
 
-// Now is the label behind the last sample, 0 if there is none.
+// Now returns the wall time just after the last sample in Unix microseconds, or
+// 0 if there is none.
 func (t *Timeline) Now() int64 { return max(t.endNow(), t.end) }
 
 func (t *Timeline) endNow() int64 {
@@ -150,16 +154,16 @@ func (t *Timeline) endNow() int64 {
 	return max(t.wall.micros(t.devLast+int64(t.period)), t.from)
 }
 
-// Break ends the segment: the link went down or up, the child ended, frames
-// overflowed. The next frame begins a new one.
+// Break ends the segment, and the next frame begins a new one. Call it when the
+// link goes down or up, the child exits or frames are dropped.
 func (t *Timeline) Break(cause string) {
 	t.flushHeld()
-	t.stop(cause)
+	t.endSegment(cause)
 	t.broken = true
 }
 
-// stop closes the segment that is open. The first cause of a gap counts.
-func (t *Timeline) stop(cause string) {
+// endSegment closes the open segment, if any. A gap keeps its first cause.
+func (t *Timeline) endSegment(cause string) {
 	if t.index == 0 {
 		t.cause = cmp.Or(t.cause, cause)
 		return
@@ -170,7 +174,8 @@ func (t *Timeline) stop(cause string) {
 	t.times.reset()
 }
 
-// far reports a period that is not believed; NaN is none, and cannot be stored.
-func (t *Timeline) far(period float64) bool {
-	return !(math.Abs(period*float64(t.p.RateHz)/nsPerS-1) <= offMost)
+// implausiblePeriod reports whether period is more than maxRateError from the
+// nominal one. NaN, which cannot be stored, is implausible too.
+func (t *Timeline) implausiblePeriod(period float64) bool {
+	return !(math.Abs(period*float64(t.p.RateHz)/nsPerS-1) <= maxRateError)
 }

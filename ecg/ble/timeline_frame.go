@@ -5,14 +5,14 @@ import (
 	"math"
 )
 
-// verdict is what the tests of a frame come to.
+// verdict is the classification of a frame.
 type verdict int
 
 const (
-	goesOn  verdict = iota // continues the segment
-	isGap                  // begins a new one; the device's clock goes on
-	isFresh                // begins a new one; the device's clock is read anew
-	isDrop                 // was seen before
+	frameContinues  verdict = iota // continues the segment
+	frameAfterGap                  // begins a new one; the device's clock goes on
+	frameAfterReset                // begins a new one; the device's clock is read anew
+	frameDuplicate                 // was seen before
 )
 
 // Frame takes the next decoded notification, with the time of its arrival.
@@ -21,22 +21,22 @@ func (t *Timeline) Frame(d *Decoded, at Stamp) {
 	if n == 0 {
 		return
 	}
-	v, cause, dev, lost := t.judge(d, at, n)
-	if v == isDrop {
+	v, cause, dev, lost := t.classifyFrame(d, at, n)
+	if v == frameDuplicate {
 		t.count.Duplicates++
 		return
 	}
-	t.stepped(t.wall.system(at))
+	t.handleClockStep(t.wall.observeSystemClock(at))
 	t.count.Frames++
 	t.count.Lost += uint64(lost)
-	if t.broken && v == goesOn {
-		v, cause = isGap, t.cause
+	if t.broken && v == frameContinues {
+		v, cause = frameAfterGap, t.cause
 	}
-	if v != goesOn {
+	if v != frameContinues {
 		t.flushHeld()
-		t.stop(cause)
+		t.endSegment(cause)
 	}
-	if v == isFresh {
+	if v == frameAfterReset {
 		dev = t.anchor(at, n)
 	}
 	t.clock += lost * n
@@ -48,20 +48,21 @@ func (t *Timeline) Frame(d *Decoded, at Stamp) {
 	t.place(d, at, v, step)
 }
 
-// anchor begins a new device time at an arrival, behind all that was before.
+// anchor restarts device time at an arrival, later than all earlier samples.
 func (t *Timeline) anchor(at Stamp, n int64) (dev int64) {
 	t.count.Anchors++
 	dev = t.devLast + int64(float64(n)*t.period)
 	if t.arrival != 0 {
 		dev = max(dev, t.devLast+int64(at.Boot)-t.arrival)
 	}
-	t.wall.anchor(at, t.lastOf(dev, n))
+	t.wall.anchor(at, t.lastSampleTime(dev, n))
 	t.blocks.reset()
 	return dev
 }
 
-// lastOf is the time of the last of a frame's n samples, whose stamped one has dev.
-func (t *Timeline) lastOf(dev, n int64) int64 {
+// lastSampleTime returns the time of the last of a frame's n samples, given the
+// time dev of its stamped sample.
+func (t *Timeline) lastSampleTime(dev, n int64) int64 {
 	if t.hasTime() && t.p.Frame.Time.Of == "first" {
 		return dev + int64(float64(n-1)*t.period)
 	}
@@ -70,53 +71,55 @@ func (t *Timeline) lastOf(dev, n int64) int64 {
 
 func (t *Timeline) hasSeq() bool  { return t.p.Frame.Seq.Type.Bytes > 0 }
 func (t *Timeline) hasTime() bool { return t.p.Frame.Time.Type.Bytes > 0 }
-func (t *Timeline) fine() bool    { return t.p.Frame.Time.Of == "last" && t.p.Frame.Time.UnitNS <= 10_000 }
+func (t *Timeline) hasFineClock() bool {
+	return t.p.Frame.Time.Of == "last" && t.p.Frame.Time.UnitNS <= 10_000
+}
 
-// judge applies the gap tests, in this order: seq, time, arrival; then asks
-// whether the frame arrived at a plausible time. dev is the device time of the
-// stamped sample (without a device clock: of the last), lost the frames known
-// to be missing.
-func (t *Timeline) judge(d *Decoded, at Stamp, n int64) (v verdict, cause string, dev, lost int64) {
+// classifyFrame tests for a gap by sequence number, device time and arrival
+// time, in that order, and then checks that the arrival time is plausible. dev
+// is the device time of the stamped sample, or of the last sample if the device
+// has no clock. lost is the number of frames known to be missing.
+func (t *Timeline) classifyFrame(d *Decoded, at Stamp, n int64) (v verdict, cause string, dev, lost int64) {
 	if !t.started {
-		return isFresh, t.cause, 0, 0
+		return frameAfterReset, t.cause, 0, 0
 	}
-	if t.repeated(d) {
-		return isDrop, "", 0, 0
+	if t.isDuplicate(d) {
+		return frameDuplicate, "", 0, 0
 	}
-	step := t.step(d.Time)
-	v = goesOn
+	step := t.clockStep(d.Time)
+	v = frameContinues
 	if t.hasSeq() {
-		v, cause, lost = t.judgeSeq(d.Seq)
+		v, cause, lost = t.classifyBySeq(d.Seq)
 	}
-	if t.hasTime() && v != isDrop {
-		v, cause = t.judgeTime(v, cause, step, n)
+	if t.hasTime() && v != frameDuplicate {
+		v, cause = t.classifyByTime(v, cause, step, n)
 	}
 	if !t.hasSeq() && !t.hasTime() {
-		v, cause = t.judgeArrival(at, n)
+		v, cause = t.classifyByArrival(at, n)
 	}
-	if v == isDrop {
+	if v == frameDuplicate {
 		// A device that restarted its counter would be dropped for ever.
 		if t.back++; t.back <= len(t.recent) || t.p.Resend > 0 {
 			return v, "", 0, 0
 		}
-		v, cause = isFresh, GapDevice
+		v, cause = frameAfterReset, GapDevice
 	}
 	t.back = 0
-	if v == isFresh {
+	if v == frameAfterReset {
 		return v, cause, 0, 0
 	}
 	if dev = t.dev + step; !t.hasTime() {
 		dev = t.devLast + int64(math.Round(float64(n*(lost+1))*t.period))
 	}
-	v, cause = t.judgeLate(v, cause, at, dev, n)
-	if v == isFresh {
+	v, cause = t.checkLateness(v, cause, at, dev, n)
+	if v == frameAfterReset {
 		lost = 0
 	}
 	return v, cause, dev, lost
 }
 
-// repeated reports whether the frame is among the last ones.
-func (t *Timeline) repeated(d *Decoded) bool {
+// isDuplicate reports whether the frame repeats a recent one.
+func (t *Timeline) isDuplicate(d *Decoded) bool {
 	if !t.hasSeq() && !t.hasTime() {
 		return false
 	}
@@ -129,8 +132,9 @@ func (t *Timeline) repeated(d *Decoded) bool {
 	return false
 }
 
-// step is how far the device's clock went on, ns, modulo its width.
-func (t *Timeline) step(raw uint64) int64 {
+// clockStep returns the advance of the device's clock in ns, allowing for
+// wrap-around.
+func (t *Timeline) clockStep(raw uint64) int64 {
 	if !t.hasTime() {
 		return 0
 	}
@@ -140,25 +144,25 @@ func (t *Timeline) step(raw uint64) int64 {
 	return min(max(diff, -most), most) * t.p.Frame.Time.UnitNS
 }
 
-func (t *Timeline) judgeSeq(seq uint64) (v verdict, cause string, lost int64) {
+func (t *Timeline) classifyBySeq(seq uint64) (v verdict, cause string, lost int64) {
 	mask := t.p.Frame.Seq.Type.mask()
 	diff, half := (seq-t.seq)&mask, mask/2+1
 	switch {
 	case diff == 1:
-		return goesOn, "", 0
+		return frameContinues, "", 0
 	case diff >= 2 && diff <= half && diff < 1<<31:
-		return isGap, GapLost, int64(diff - 1)
+		return frameAfterGap, GapLost, int64(diff - 1)
 	case t.hasTime():
-		return isGap, GapDevice, 0 // its clock decides
+		return frameAfterGap, GapDevice, 0 // its clock decides
 	case t.seen == 0 && (t.seq-seq)&mask < uint64(len(t.recent)):
-		return isDrop, "", 0 // among the last before this process started
+		return frameDuplicate, "", 0 // among the last before this process started
 	case t.broken && t.p.Resend == 0:
-		return isFresh, GapDevice, 0
+		return frameAfterReset, GapDevice, 0
 	}
-	return isDrop, "", 0
+	return frameDuplicate, "", 0
 }
 
-func (t *Timeline) judgeTime(v verdict, cause string, step, n int64) (verdict, string) {
+func (t *Timeline) classifyByTime(v verdict, cause string, step, n int64) (verdict, string) {
 	recent := float64(n) * nsPerS / float64(t.p.RateHz) * float64(len(t.recent))
 	if t.p.Frame.Time.Of == "first" {
 		n = t.n // the step is that of the frame before
@@ -166,52 +170,52 @@ func (t *Timeline) judgeTime(v verdict, cause string, step, n int64) (verdict, s
 	span := float64(n) * nsPerS / float64(t.p.RateHz)
 	switch {
 	case step <= 0 && -step <= int64(t.p.Resend) && t.p.Resend > 0:
-		return isDrop, ""
+		return frameDuplicate, ""
 	case step <= 0 && t.seen == 0 && float64(-step) < recent:
-		return isDrop, "" // among the last before this process started
+		return frameDuplicate, "" // among the last before this process started
 	case step <= 0:
-		return isFresh, GapDevice
-	case v != goesOn || t.broken:
+		return frameAfterReset, GapDevice
+	case v != frameContinues || t.broken:
 		return v, cause
 	case float64(step) > 1.5*span:
-		return isGap, GapLost
+		return frameAfterGap, GapLost
 	case float64(step) < 0.5*span:
-		return isFresh, GapDevice
+		return frameAfterReset, GapDevice
 	}
-	return goesOn, ""
+	return frameContinues, ""
 }
 
-func (t *Timeline) judgeArrival(at Stamp, n int64) (verdict, string) {
+func (t *Timeline) classifyByArrival(at Stamp, n int64) (verdict, string) {
 	span := 3 * float64(n) * nsPerS / float64(t.p.RateHz)
 	if t.broken {
-		return isFresh, t.cause
+		return frameAfterReset, t.cause
 	}
 	if float64(int64(at.Boot)-t.arrival) > max(float64(t.p.Gap), span) {
-		return isFresh, GapSilence
+		return frameAfterReset, GapSilence
 	}
-	return goesOn, ""
+	return frameContinues, ""
 }
 
-// judgeLate asks whether the frame arrived when its device time says. A frame
-// that continues the last may be as late as it likes.
-func (t *Timeline) judgeLate(v verdict, cause string, at Stamp, dev, n int64) (verdict, string) {
-	r, ok := t.wall.late(at, t.lastOf(dev, n))
-	continues := v == goesOn && !t.broken && (t.hasSeq() || t.hasTime())
+// checkLateness checks a frame's arrival time against its device time. A frame
+// that continues the previous one may be arbitrarily late.
+func (t *Timeline) checkLateness(v verdict, cause string, at Stamp, dev, n int64) (verdict, string) {
+	r, ok := t.wall.lateness(at, t.lastSampleTime(dev, n))
+	continues := v == frameContinues && !t.broken && (t.hasSeq() || t.hasTime())
 	switch {
 	case !ok:
 		return v, cause
-	case r < earlyMost, r > lateMost && !continues:
-		return isFresh, cmp.Or(cause, GapDevice)
-	case r > lateMost:
+	case r < minLateness, r > maxLateness && !continues:
+		return frameAfterReset, cmp.Or(cause, GapDevice)
+	case r > maxLateness:
 		t.count.Late++
 	}
 	return v, cause
 }
 
-// stepped handles a step of the system clock. Forwards, only the labels change,
-// and the time between them was not observed. Backwards, the labels are taken:
-// nothing is kept until the clock has come back to them.
-func (t *Timeline) stepped(by int64) {
+// handleClockStep handles a step of the system clock. After a forward step the
+// skipped time is reported as a gap. After a backward step the wall times are
+// already in use, so samples are dropped until the clock has caught up.
+func (t *Timeline) handleClockStep(by int64) {
 	if by == 0 || t.index == 0 {
 		return
 	}

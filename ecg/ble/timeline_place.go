@@ -2,18 +2,18 @@ package ble
 
 import "math"
 
-// place gives the samples of a frame their times and hands them on. step is
-// how far the device's clock went since the frame before.
+// place timestamps the samples of a frame and delivers them. step is the
+// advance of the device's clock since the previous frame.
 func (t *Timeline) place(d *Decoded, at Stamp, v verdict, step int64) {
 	n := int64(len(d.Counts))
 	switch {
 	case !t.hasTime():
 		t.placeCounted(d, at, n)
 		return
-	case !t.fine():
+	case !t.hasFineClock():
 		t.placeCoarse(d, at, n)
 		return
-	case v != goesOn:
+	case v != frameContinues:
 		t.hold(d)
 	default:
 		period := float64(step) / float64(n)
@@ -41,7 +41,7 @@ func (t *Timeline) release(period float64) {
 	}
 }
 
-// flushHeld releases a frame that no second one follows.
+// flushHeld delivers a held first frame that no second frame follows.
 func (t *Timeline) flushHeld() { t.release(t.period) }
 
 func (t *Timeline) placeCoarse(d *Decoded, at Stamp, n int64) {
@@ -49,8 +49,8 @@ func (t *Timeline) placeCoarse(d *Decoded, at Stamp, n int64) {
 	if t.p.Frame.Time.Of == "last" {
 		stamped += n - 1
 	}
-	p, period := t.times.coarse(t.index, n, stamped, t.dev, t.period)
-	if !t.far(period) {
+	p, period := t.times.addCoarse(t.index, n, stamped, t.dev, t.period)
+	if !t.implausiblePeriod(period) {
 		t.period = period
 	}
 	t.devLast = p.at(p.first + n - 1)
@@ -58,7 +58,7 @@ func (t *Timeline) placeCoarse(d *Decoded, at Stamp, n int64) {
 	t.emit(d.Counts, d.hole[:n], p)
 }
 
-// placeCounted serves devices without a clock: the samples are the clock.
+// placeCounted places the samples of a device without a clock by counting them.
 func (t *Timeline) placeCounted(d *Decoded, at Stamp, n int64) {
 	t.clock += n
 	span := int64(math.Round(float64(n) * t.period))
@@ -69,17 +69,17 @@ func (t *Timeline) placeCounted(d *Decoded, at Stamp, n int64) {
 	estimate, ok := t.blocks.arrive(t.clock, int64(at.Boot), t.period)
 	switch {
 	case !ok:
-	case t.far(estimate):
+	case t.implausiblePeriod(estimate):
 		t.count.Rates++
 		t.blocks.reset()
-		t.stop(GapRate)
+		t.endSegment(GapRate)
 		t.broken = true
 	default:
 		t.period = estimate
 	}
 }
 
-// emit hands the samples on, in runs without a hole.
+// emit delivers the samples in runs, ending the segment at each missing one.
 func (t *Timeline) emit(counts []int32, holes []bool, p piece) {
 	for i := 0; i < len(counts); {
 		j := i
@@ -87,16 +87,16 @@ func (t *Timeline) emit(counts []int32, holes []bool, p piece) {
 			j++
 		}
 		if holes[i] {
-			t.skip(p, int64(i))
+			t.endAtHole(p, int64(i))
 		} else {
-			t.run(counts[i:j], p, int64(i))
+			t.emitRun(counts[i:j], p, int64(i))
 		}
 		i = j
 	}
 }
 
-// skip ends the segment before sample i of a frame.
-func (t *Timeline) skip(p piece, i int64) {
+// endAtHole ends the segment before sample i of a frame.
+func (t *Timeline) endAtHole(p piece, i int64) {
 	if t.index == 0 {
 		return
 	}
@@ -106,9 +106,9 @@ func (t *Timeline) skip(p piece, i int64) {
 	t.times.reset()
 }
 
-// run hands on samples that follow each other, the first being sample i of its
-// frame; it begins a segment if none is open.
-func (t *Timeline) run(counts []int32, p piece, i int64) {
+// emitRun delivers consecutive samples, starting at sample i of a frame. It
+// begins a segment if none is open.
+func (t *Timeline) emitRun(counts []int32, p piece, i int64) {
 	if t.index == 0 {
 		from := t.wall.micros(p.at(p.first + i))
 		if from < t.end-int64(sysStep)/1000 {

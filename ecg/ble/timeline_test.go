@@ -435,7 +435,7 @@ func TestLine(t *testing.T) {
 		{12_500, 7, true, 13_000, 7}, // one point has no slope
 		{0, 0, true, 14_802, 28.01},
 	} {
-		mid, base, period := line(points, tt.from, tt.slope, tt.free)
+		mid, base, period := fitLine(points, tt.from, tt.slope, tt.free)
 		if mid != 400 || base != tt.base || math.Abs(period-tt.period) > 1e-9 {
 			t.Errorf("from %d: sample %d at %d, %v a sample; want 400 at %d, %v", tt.from, mid, base, period, tt.base, tt.period)
 		}
@@ -447,8 +447,8 @@ func TestTimesAreForcedToRise(t *testing.T) {
 	line.add(piece{0, 4, 100, 40})
 	line.add(piece{4, 4, 90, 40})
 	for i := int64(1); i < 8; i++ {
-		if line.of(i) <= line.of(i-1) {
-			t.Errorf("sample %d at %d, sample %d at %d", i-1, line.of(i-1), i, line.of(i))
+		if line.timeOf(i) <= line.timeOf(i-1) {
+			t.Errorf("sample %d at %d, sample %d at %d", i-1, line.timeOf(i-1), i, line.timeOf(i))
 		}
 	}
 }
@@ -457,7 +457,7 @@ func TestTimesAreForcedToRise(t *testing.T) {
 func TestHistoryIsBounded(t *testing.T) {
 	var line times
 	for i := int64(0); i < 20*60*8; i++ { // 20 minutes, 16 samples each 125 ms
-		line.coarse(16*i, 16, 16*i, i*125_000_000, nsPerS/128)
+		line.addCoarse(16*i, 16, 16*i, i*125_000_000, nsPerS/128)
 	}
 	if n := len(line.points); n < 60*8 || n > 60*8*3/2 {
 		t.Errorf("%d points are kept, want those of a minute and at most half as many more", n)
@@ -466,8 +466,8 @@ func TestHistoryIsBounded(t *testing.T) {
 	for i := int64(1); i < 20*60*8; i++ {
 		b.arrive(16*i, i*125_000_000, nsPerS/128)
 	}
-	if len(b.ends) != blockMany || len(b.parts) < b.ends[blockMany-1] || len(b.parts) > blockMany*13+12 {
-		t.Errorf("%d blocks with %d parts are kept, want %d with 12 each", len(b.ends), len(b.parts), blockMany)
+	if len(b.ends) != maxBlocks || len(b.parts) < b.ends[maxBlocks-1] || len(b.parts) > maxBlocks*13+12 {
+		t.Errorf("%d blocks with %d parts are kept, want %d with 12 each", len(b.ends), len(b.parts), maxBlocks)
 	}
 	for i, end := range b.ends {
 		if i > 0 && end <= b.ends[i-1] {

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Spaced is a byte string of a profile: lower-case hexadecimal digits, with
-// single spaces between bytes where they help the eye.
+// Spaced is a byte string in a profile, written as lower-case hexadecimal
+// digits with optional single spaces between bytes.
 type Spaced []byte
 
 var spacedForm = regexp.MustCompile(`^([0-9a-f]{2}( ?[0-9a-f]{2})*)?$`)
@@ -69,7 +69,8 @@ func (s *Seconds) UnmarshalText(text []byte) error {
 	return err
 }
 
-// Number says how a number lies in a frame: i or u, bits, byte order.
+// Number is the encoding of an integer in a frame: signedness, width and byte
+// order.
 type Number struct {
 	Bytes  int // 1, 2, 3, 4 or 8; 0 for no number
 	Signed bool

@@ -72,7 +72,8 @@ func (u *UUID) UnmarshalText(b []byte) (err error) {
 // Address is a device address, most significant byte first.
 type Address [6]byte
 
-// ParseAddress reads six lower-case hexadecimal pairs with colons.
+// ParseAddress parses six pairs of hexadecimal digits separated by colons or
+// dashes.
 func ParseAddress(s string) (a Address, err error) {
 	bad := fmt.Errorf("address %.40q is not six pairs of hexadecimal digits, e.g. c0:11:22:33:44:55", s)
 	if len(s) != 17 {

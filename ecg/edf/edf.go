@@ -1,10 +1,10 @@
-// Package edf opens EDF, EDF+ and BDF files, as Holter and sleep recorders write
-// them. Their samples are laid out as those of a WFDB record: a data record is a
-// frame of several samples a signal, so package wfdb reads them.
+// Package edf opens EDF, EDF+ and BDF files from Holter and sleep recorders. An
+// EDF data record is laid out like a WFDB frame with several samples per
+// signal, so package wfdb reads the samples.
 //
-// The header is that of Kemp et al. (Electroenceph. clin. Neurophysiol. 82:391,
-// 1992) and Kemp and Olivan (Clin. Neurophysiol. 114:1755, 2003). It names the
-// patient; that is not read.
+// The header follows Kemp et al. (Electroenceph. clin. Neurophysiol. 82:391,
+// 1992) and Kemp and Olivan (Clin. Neurophysiol. 114:1755, 2003). Its patient
+// identification is not read.
 package edf
 
 import (
@@ -36,10 +36,10 @@ func Is(head []byte) bool { return bytes.HasPrefix(head, []byte("0       ")) || 
 
 func isBDF(head []byte) bool { return bytes.HasPrefix(head, []byte("\xffBIOSEMI")) }
 
-// Open reads the header of a file and looks at its length.
+// Open reads a file's header and checks its length.
 func Open(path string) (*wfdb.Record, error) { return OpenIn(wfdb.Disk, path) }
 
-// OpenIn is like Open for one of files.
+// OpenIn is like [Open] but reads from files.
 func OpenIn(files fs.FS, path string) (*wfdb.Record, error) {
 	return wfdb.InFile(files, path, readHeader)
 }
@@ -49,7 +49,7 @@ func readHeader(file *io.SectionReader) (h wfdb.Header, err error) {
 	if _, err := io.ReadFull(file, b); err != nil {
 		return h, errors.New("its header is cut off")
 	}
-	records, seconds, signals := number(b[236:244]), number(b[244:252]), number(b[252:256])
+	records, seconds, signals := parseNumber(b[236:244]), parseNumber(b[244:252]), parseNumber(b[252:256])
 	switch {
 	case !(signals >= 1 && signals <= maxSignals && signals == math.Trunc(signals)):
 		return h, fmt.Errorf("number of signals: want 1 to %d", maxSignals)
@@ -70,7 +70,7 @@ func readHeader(file *io.SectionReader) (h wfdb.Header, err error) {
 		return h, errors.New("its header is cut off")
 	}
 	for i := range n {
-		s := signal(func(from, width int) []byte { return rest[from*n+i*width:][:width] }, format)
+		s := parseSignal(func(from, width int) []byte { return rest[from*n+i*width:][:width] }, format)
 		s.Offset = int64(fixed * (n + 1))
 		h.Signals = append(h.Signals, s)
 	}
@@ -94,8 +94,9 @@ func recordBytes(signals []wfdb.Signal) (n int64) {
 	return n
 }
 
-// layOut settles the place of each signal in a data record. If the header does not say how many
-// samples one signal has there, the size of the file must.
+// layOut determines each signal's position in a data record. If the header
+// lacks the number of samples of one signal, it is inferred from the file's
+// size.
 func layOut(h *wfdb.Header, size int64) error {
 	unknown := func(s wfdb.Signal) bool { return s.PerFrame == 0 && !s.Empty }
 	if i := slices.IndexFunc(h.Signals, unknown); i >= 0 {
@@ -126,12 +127,12 @@ func startTime(field string) time.Time {
 	return t
 }
 
-// signal reads one signal's fields; field returns the one that begins so many bytes
-// after the first in a header of one signal.
-func signal(field func(from, width int) []byte, format int) wfdb.Signal {
-	s := wfdb.Signal{Name: text(field(0, 16)), Format: format, Units: unit(field(96, 8))}
+// parseSignal parses one signal's header fields. field returns a field by its
+// offset and width in a single-signal header.
+func parseSignal(field func(from, width int) []byte, format int) wfdb.Signal {
+	s := wfdb.Signal{Name: text(field(0, 16)), Format: format, Units: parseUnit(field(96, 8))}
 	read := func(from int, name string) float64 {
-		v := number(field(from, 8))
+		v := parseNumber(field(from, 8))
 		if math.IsNaN(v) {
 			s.Fault = name + ": not a number"
 		}
@@ -139,7 +140,7 @@ func signal(field func(from, width int) []byte, format int) wfdb.Signal {
 	}
 	least, most := read(104, "physical minimum"), read(112, "physical maximum")
 	low, high := read(120, "digital minimum"), read(128, "digital maximum")
-	switch per := number(field(216, 8)); {
+	switch per := parseNumber(field(216, 8)); {
 	case per == 0:
 		s.Empty, s.Fault = true, "it has no samples"
 	case per >= 1 && per <= maxPerRecord:
@@ -168,8 +169,8 @@ func signal(field func(from, width int) []byte, format int) wfdb.Signal {
 
 func isAnnotations(s wfdb.Signal) bool { return strings.HasSuffix(s.Name, " Annotations") }
 
-// unit is a signal's unit, with the usual spelling if it is one of an ECG.
-func unit(field []byte) string {
+// parseUnit returns a signal's unit, with voltages in their usual spelling.
+func parseUnit(field []byte) string {
 	name := strings.NewReplacer("µ", "u", "\xb5", "u").Replace(text(field))
 	for _, volts := range []string{"uV", "mV", "V", "nV"} {
 		if strings.EqualFold(name, volts) {
@@ -181,8 +182,8 @@ func unit(field []byte) string {
 
 func text(field []byte) string { return strings.TrimSpace(strings.TrimRight(string(field), "\x00 ")) }
 
-// number is NaN for a field that holds none.
-func number(field []byte) float64 {
+// parseNumber returns the number in a field, or NaN if it is invalid.
+func parseNumber(field []byte) float64 {
 	v, err := strconv.ParseFloat(strings.Replace(text(field), ",", ".", 1), 64)
 	if err != nil || math.IsInf(v, 0) {
 		return math.NaN()
@@ -190,9 +191,10 @@ func number(field []byte) float64 {
 	return v
 }
 
-// findGaps finds the data records, of so many seconds, that do not follow the one before. Each
-// says when it began, in the first annotation of its first signal of annotations. Behind the
-// announced data records, the first that does not ends the recording.
+// findGaps records the gaps between the data records of a discontinuous file,
+// each of which lasts the given seconds. A record's onset is the first
+// annotation of its first annotation signal. After the announced records, the
+// first one without a valid onset ends the recording.
 func findGaps(f *io.SectionReader, h *wfdb.Header, seconds float64) error {
 	notes := slices.IndexFunc(h.Signals, func(s wfdb.Signal) bool { return isAnnotations(s) && !s.Empty })
 	if notes < 0 {

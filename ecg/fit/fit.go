@@ -1,9 +1,9 @@
-// Package fit takes the RR intervals out of FIT files, as Garmin's and other
-// sports watches write them. A file has them only if the watch was told to record
-// them, and a chest strap was worn.
+// Package fit extracts RR intervals from the FIT files of Garmin and other
+// sports watches. A file contains them only if HRV logging was enabled and a
+// chest strap was worn.
 //
-// Two messages of the protocol are read, records for their time and HRV. The
-// library that reads them all does not build on 32 bit.
+// The package reads only two message types: records, for their timestamps, and
+// HRV. The library that reads all of them does not build on 32-bit platforms.
 package fit
 
 import (
@@ -36,8 +36,8 @@ const (
 // Is reports whether a file begins as FIT does.
 func Is(head []byte) bool { return len(head) >= 12 && string(head[8:12]) == ".FIT" }
 
-// CheckOptions refuses the options that contradict the format. It returns the others, for the
-// table that List writes.
+// CheckOptions rejects options that contradict the format. It returns the
+// options with which to read the output of [List].
 func CheckOptions(o table.Options) (table.Options, error) {
 	const holds = "a FIT file holds one series, RR intervals in milliseconds"
 	switch {
@@ -54,8 +54,8 @@ func CheckOptions(o table.Options) (table.Options, error) {
 	return o, nil
 }
 
-// List writes a file's intervals as the list that package table reads. Their times
-// are those of the records before them, in which the watch stored them.
+// List returns a file's RR intervals as CSV for package table. Each interval
+// has the timestamp of the preceding record message.
 func List(r io.Reader) ([]byte, error) {
 	b, err := io.ReadAll(io.LimitReader(r, maxFile+1))
 	if err != nil {
@@ -66,7 +66,7 @@ func List(r io.Reader) ([]byte, error) {
 	}
 	var l list
 	for len(b) > 0 { // files may follow each other
-		if b, err = l.file(b); err != nil {
+		if b, err = l.parseFile(b); err != nil {
 			return nil, err
 		}
 	}
@@ -96,8 +96,8 @@ type definition struct {
 
 var errCut = errors.New("it is damaged, or was cut off")
 
-// file reads the first file in b and returns what follows it.
-func (l *list) file(b []byte) (rest []byte, err error) {
+// parseFile parses the first FIT file in b and returns the bytes after it.
+func (l *list) parseFile(b []byte) (rest []byte, err error) {
 	if !Is(b) || b[0] < 12 {
 		return nil, errCut
 	}
@@ -110,7 +110,7 @@ func (l *list) file(b []byte) (rest []byte, err error) {
 	}
 	l.data, l.kinds = b[b[0]:end], [16]*definition{}
 	for len(l.data) > 0 && !l.cut {
-		l.message()
+		l.parseMessage()
 	}
 	if l.cut {
 		return nil, errCut
@@ -118,7 +118,8 @@ func (l *list) file(b []byte) (rest []byte, err error) {
 	return b[end+2:], nil
 }
 
-// take returns the next n bytes, zeros if there are fewer.
+// take returns the next n bytes. If fewer remain, it sets cut and returns
+// zeros.
 func (l *list) take(n int) (b []byte) {
 	if n > len(l.data) {
 		l.cut = true
@@ -128,8 +129,8 @@ func (l *list) take(n int) (b []byte) {
 	return b
 }
 
-// message reads the next one: a definition, or data.
-func (l *list) message() {
+// parseMessage parses the next definition or data message.
+func (l *list) parseMessage() {
 	head := l.take(1)[0]
 	d := l.kinds[head&15]
 	switch {
@@ -137,7 +138,7 @@ func (l *list) message() {
 		d = l.kinds[head>>5&3]
 		l.at += (uint32(head) - l.at) & 31
 	case head&0x40 != 0:
-		l.kinds[head&15] = l.define(head&0x20 != 0)
+		l.kinds[head&15] = l.parseDefinition(head&0x20 != 0)
 		return
 	}
 	if d == nil {
@@ -145,14 +146,14 @@ func (l *list) message() {
 		return
 	}
 	for f := range slices.Chunk(d.fields, 3) {
-		l.field(d, f[0], l.take(int(f[1])))
+		l.parseField(d, f[0], l.take(int(f[1])))
 	}
 	for f := range slices.Chunk(d.developers, 3) {
 		l.take(int(f[1]))
 	}
 }
 
-func (l *list) define(developers bool) *definition {
+func (l *list) parseDefinition(developers bool) *definition {
 	head := l.take(5) // reserved, byte order, number of the message, how many fields
 	d := &definition{order: binary.LittleEndian, fields: l.take(3 * int(head[4]))}
 	if head[1] != 0 {
@@ -165,7 +166,7 @@ func (l *list) define(developers bool) *definition {
 	return d
 }
 
-func (l *list) field(d *definition, number byte, data []byte) {
+func (l *list) parseField(d *definition, number byte, data []byte) {
 	switch {
 	case d.number == messageRecord && number == fieldTimestamp && len(data) == 4:
 		if at := d.order.Uint32(data); at != noTime {
@@ -174,13 +175,13 @@ func (l *list) field(d *definition, number byte, data []byte) {
 	case d.number == messageHRV && number == fieldTime:
 		for ; len(data) > 1; data = data[2:] {
 			if rr := d.order.Uint16(data); rr != noInterval {
-				l.interval(rr)
+				l.addInterval(rr)
 			}
 		}
 	}
 }
 
-func (l *list) interval(ms uint16) {
+func (l *list) addInterval(ms uint16) {
 	if l.rows.Len() == 0 {
 		if l.timed = l.at != 0; l.timed {
 			l.rows.WriteString("time_s,")

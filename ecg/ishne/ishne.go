@@ -1,9 +1,9 @@
-// Package ishne opens ISHNE files, in which Holter programs exchange recordings: a header
-// of fixed fields, then samples of 16 bits, one of each lead after the other. Package wfdb
-// reads them.
+// Package ishne opens ISHNE files, the exchange format of Holter software: a
+// header of fixed fields followed by interleaved 16-bit samples, which package
+// wfdb reads.
 //
-// The header is that of Badilini et al. (Ann. Noninvasive Electrocardiol. 3:263, 1998). It
-// names the patient; that is not read.
+// The header follows Badilini et al. (Ann. Noninvasive Electrocardiol. 3:263,
+// 1998). Its patient identification is not read.
 package ishne
 
 import (
@@ -19,7 +19,8 @@ import (
 	"statnet/ecg/wfdb"
 )
 
-// Places of fields in the header, which follows eight bytes of magic and a checksum.
+// Offsets of fields in the header, which follows an eight-byte magic number and
+// a checksum.
 const (
 	samplesAt, signalsAt = 14, 22   // number of samples of a lead; where the first one is
 	dateAt, clockAt      = 138, 150 // day, month and year of the recording; hour, minute and second
@@ -31,16 +32,16 @@ const (
 
 const maxLeads = 12
 
-// leads are the names by their number, behind "unknown".
+// leads holds the lead names by their ISHNE code; code 0 is unknown.
 var leads = strings.Fields("? ECG X Y Z I II III aVR aVL aVF V1 V2 V3 V4 V5 V6 ES AS AI")
 
 // Is reports whether a file begins as ISHNE does.
 func Is(head []byte) bool { return bytes.HasPrefix(head, []byte("ISHNE1.0")) }
 
-// Open reads the header of a file and looks at its length.
+// Open reads a file's header and checks its length.
 func Open(path string) (*wfdb.Record, error) { return OpenIn(wfdb.Disk, path) }
 
-// OpenIn is like Open for one of files.
+// OpenIn is like [Open] but reads from files.
 func OpenIn(files fs.FS, path string) (*wfdb.Record, error) {
 	return wfdb.InFile(files, path, readHeader)
 }

@@ -16,7 +16,7 @@ import (
 	"statnet/test/ecgtest"
 )
 
-// full selects the long form of the measurements, whose figures stand in ecg/file/DESIGN.md.
+// full selects the long form of the measurements, whose figures are in docs/performance.md.
 var full = os.Getenv("STATNET_FULL") != ""
 
 func choose(short, long int) int {

@@ -33,9 +33,10 @@ func (f Findings) ventricular() Spans {
 	return f.spans(event.VentricularFibrillation, event.VentricularTachycardia)
 }
 
-func (f Findings) still() Spans { return f.spans(event.Pause, event.Asystole) }
+func (f Findings) pauses() Spans { return f.spans(event.Pause, event.Asystole) }
 
-// urgent returns pauses, asystoles, ventricular rhythms and tachycardias from 150/min on.
+// urgent returns the pauses, asystoles, ventricular rhythms, and tachycardias
+// of 150/min or more.
 func (f Findings) urgent() (events []event.Event) {
 	for _, e := range f.Events {
 		if e.Priority() <= event.PriorityNonSustainedVT && e.Kind != event.Bradycardia {
@@ -85,7 +86,7 @@ func (l *Labels) Count(f Findings) Counts {
 		l.countVentricularTime(f.ventricular(), &c)
 		l.countAsystoles(f, &c)
 	} else {
-		c.Pauses = l.countPauses(f.still())
+		c.Pauses = l.countPauses(f.pauses())
 		l.countFalseUrgent(f, &c)
 	}
 	return c
@@ -147,7 +148,8 @@ func (l *Labels) countRuns(reported Spans) Tally {
 	return Tally{len(l.Runs), found, min(found, reported.count(l.Runs.Touch)), len(reported) - reported.count(l.Salvos.Touch)}
 }
 
-// countPauses wants more than half of a pause covered. An event on an interval of 2.8 to 3 s counts neither way.
+// countPauses counts a pause as found if events cover more than half of it. An
+// event on an interval of 2.8 to 3 s is neither true nor false.
 func (l *Labels) countPauses(reported Spans) Tally {
 	if l.Database == NoiseOnly {
 		return Tally{}
@@ -185,7 +187,7 @@ func (l *Labels) countVentricularTime(named Spans, c *Counts) {
 
 func (l *Labels) countAsystoles(f Findings, c *Counts) {
 	overlapped := func(by Spans) int { return l.Asystole.count(func(s Span) bool { return by.Cover(s) > 0 }) }
-	c.Asystoles = Tally{Labelled: len(l.Asystole), Found: overlapped(f.still())}
+	c.Asystoles = Tally{Labelled: len(l.Asystole), Found: overlapped(f.pauses())}
 	c.AsystolesNotSilent = overlapped(f.spans(event.Pause, event.Asystole, event.SignalLost))
 	if reported := f.spans(event.Asystole); l.Database == Malignant {
 		c.Asystoles.True = reported.count(l.Asystole.Touch)

@@ -49,7 +49,8 @@ func (all Figures) String() string {
 	return b.String()
 }
 
-// EventFigures pools the counts of records. Each figure uses the databases whose labels can tell.
+// EventFigures pools the counts of records. Each figure uses only the databases
+// that are annotated for it.
 func EventFigures(records []Counts) Figures {
 	arrhythmia, noise := sum(records, Arrhythmia), sum(records, NoiseOnly)
 	c := sum(records, Arrhythmia, Malignant, Creighton)

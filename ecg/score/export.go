@@ -48,7 +48,8 @@ func NewReport(recs []Record) Report {
 	return r
 }
 
-// Sheet returns the cells of a table with both views of every record, in six digits.
+// Sheet returns the rows of a table with both views of every record, to six
+// significant digits.
 func Sheet(recs []Record) [][]string {
 	rows := [][]string{strings.Split("record,view,beats,tp,fn,fp,se,ppv,f1,der,off_ms,jit_ms,rre_ms,rr95_ms,rr_rms_ms,rr_n", ",")}
 	for _, r := range recs {
@@ -60,7 +61,7 @@ func Sheet(recs []Record) [][]string {
 			row := []string{r.Name, v.name}
 			for _, x := range []Number{Number(s.Beats), Number(s.TP), Number(s.FN), Number(s.FP), s.Se, s.PPV, s.F1, s.DER,
 				s.Off, s.Jit, s.RRe, s.RR95, s.RRRms, Number(s.RRN)} {
-				row = append(row, general(float64(x)))
+				row = append(row, formatGeneral(float64(x)))
 			}
 			rows = append(rows, row)
 		}
@@ -68,8 +69,8 @@ func Sheet(recs []Record) [][]string {
 	return rows
 }
 
-// general prints like C's %.6g.
-func general(x float64) string {
+// formatGeneral formats x like C's %.6g.
+func formatGeneral(x float64) string {
 	if math.IsNaN(x) {
 		return "nan"
 	}

@@ -11,7 +11,8 @@ import (
 	"statnet/ecg/wfdb"
 )
 
-// Database is the collection that a record belongs to. It determines what the labels can tell.
+// Database is the PhysioNet collection that a record belongs to. It determines
+// which events are annotated.
 type Database string
 
 // The databases.
@@ -103,7 +104,7 @@ func ReadLabels(path string, hz int) (*Labels, error) {
 	if l.Name, l.Database = identify(path); l.Database == "" {
 		return nil, fmt.Errorf("read labels of %s: the name belongs to no known database", path)
 	}
-	own, samples, err := header(path + ".hea")
+	own, samples, err := readRateAndLength(path + ".hea")
 	if err != nil {
 		return nil, err
 	}
@@ -207,7 +208,7 @@ func (l *Labels) deriveFromBeats() {
 	l.Pauses = l.Gaps.where(func(s Span) bool { return s.Length() > 3 })
 }
 
-// forStreaks visits every longest row of beats that all belong to the given classes.
+// forStreaks visits every maximal run of beats of the given classes.
 func (l *Labels) forStreaks(visit func(s Span, beats int), of ...Class) {
 	for first := 0; first < len(l.Beats); first++ {
 		end := first

@@ -62,7 +62,7 @@ func Dir(refDir, detDir string, names []string, o Options) (recs []Record, missi
 		return nil, nil, fmt.Errorf("no .atr files in %s", refDir)
 	}
 	for _, name := range names {
-		det, err := detections(detDir, name)
+		det, err := findDetections(detDir, name)
 		if errors.Is(err, fs.ErrNotExist) {
 			missing = append(missing, name)
 			continue
@@ -74,7 +74,7 @@ func Dir(refDir, detDir string, names []string, o Options) (recs []Record, missi
 		if err != nil {
 			return nil, nil, err
 		}
-		rate, samples, err := header(filepath.Join(refDir, name+".hea"))
+		rate, samples, err := readRateAndLength(filepath.Join(refDir, name+".hea"))
 		if err != nil {
 			return nil, nil, err
 		}
@@ -83,8 +83,9 @@ func Dir(refDir, detDir string, names []string, o Options) (recs []Record, missi
 	return recs, missing, nil
 }
 
-// header returns a record's rate and length; 360 Hz and unknown without one.
-func header(path string) (rateHz float64, samples int64, err error) {
+// readRateAndLength returns a record's sampling rate and length. Without a
+// header it returns 360 Hz and 0 for an unknown length.
+func readRateAndLength(path string) (rateHz float64, samples int64, err error) {
 	h, err := wfdb.ReadHeader(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 360, 0, nil
@@ -95,9 +96,9 @@ func header(path string) (rateHz float64, samples int64, err error) {
 	return float64(h.RateMilliHz) / 1000, h.Samples, nil
 }
 
-// detections reads what a detector found in a record: dir/NAME.txt or an annotation
-// file, as WFDB's own detectors write them.
-func detections(dir, name string) ([]float64, error) {
+// findDetections reads a record's detections from dir/NAME.txt, or from an
+// annotation file as WFDB's detectors write it.
+func findDetections(dir, name string) ([]float64, error) {
 	det, err := ReadDetections(wfdb.Find(filepath.Join(dir, name+".txt")))
 	for _, annotator := range []string{"qrs", "wqrs", "gqrs", "sqrs"} {
 		if !errors.Is(err, fs.ErrNotExist) {
@@ -113,8 +114,9 @@ func detections(dir, name string) ([]float64, error) {
 	return det, err
 }
 
-// ReadDetections reads a sample index a line, the first number on it; behind a time of
-// day, as rdann prints it, the next one. Titles and # comments are passed over.
+// ReadDetections reads one sample index per line: the first number, or the
+// second if the first is a time of day as rdann prints it. It skips headings
+// and # comments.
 func ReadDetections(path string) ([]float64, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -150,32 +152,33 @@ func ReadDetections(path string) ([]float64, error) {
 
 const head = "record       beats      TP    FN    FP      Se%     PPV%      F1%    DER%     off    jit    RRe   RR95"
 
-func row(name string, s Summary) string {
+func formatRow(name string, s Summary) string {
 	return fmt.Sprintf("%-10s %7d %7d %5d %5d %8s %8s %8s %7s %7s %6s %6s %6s", name, s.Beats, s.TP, s.FN, s.FP,
-		fixed(100*s.Se, 3), fixed(100*s.PPV, 3), fixed(100*s.F1, 3), fixed(100*s.DER, 3),
-		fixed(s.Off, 1), fixed(s.Jit, 2), fixed(s.RRe, 2), fixed(s.RR95, 2))
+		formatFixed(100*s.Se, 3), formatFixed(100*s.PPV, 3), formatFixed(100*s.F1, 3), formatFixed(100*s.DER, 3),
+		formatFixed(s.Off, 1), formatFixed(s.Jit, 2), formatFixed(s.RRe, 2), formatFixed(s.RR95, 2))
 }
 
-func fixed(x Number, digits int) string {
+func formatFixed(x Number, digits int) string {
 	if math.IsNaN(float64(x)) {
 		return "nan"
 	}
 	return strconv.FormatFloat(float64(x), 'f', digits, 64)
 }
 
-// WriteTable prints the records in one view, the pooled lines of both, and the
-// errors of what a gateway would report. summary leaves the records out.
+// WriteTable prints the records in one view, the pooled figures of both views,
+// and the errors in heart rate and RMSSD. If summary is set, it omits the
+// records.
 func WriteTable(w io.Writer, recs []Record, full, summary bool) error {
 	out := bufio.NewWriter(w)
 	fmt.Fprintln(out, head)
 	for _, r := range recs {
 		if !summary {
-			fmt.Fprintln(out, row(r.Name, r.view(full).Summary()))
+			fmt.Fprintln(out, formatRow(r.Name, r.view(full).Summary()))
 		}
 	}
 	for _, g := range grossLines(recs) {
-		fmt.Fprintf(out, "%s  avg Se %s PPV %s worst F1 %s\n", row("G:"+g.name, g.Summary),
-			fixed(100*g.AvgSe, 3), fixed(100*g.AvgPPV, 3), fixed(100*g.WorstF1, 2))
+		fmt.Fprintf(out, "%s  avg Se %s PPV %s worst F1 %s\n", formatRow("G:"+g.name, g.Summary),
+			formatFixed(100*g.AvgSe, 3), formatFixed(100*g.AvgPPV, 3), formatFixed(100*g.WorstF1, 2))
 	}
 	if s, ok := statsOf(recs); ok {
 		fmt.Fprintf(out, "# per-record statistics: |HR error| mean %.2f max %.2f bpm; |RMSSD error| median %.1f%% max %.0f%%\n",
@@ -218,7 +221,8 @@ func grossLines(recs []Record) []namedGross {
 	return out
 }
 
-// Stats are the errors of what a gateway would report without beat labels.
+// Stats holds the errors in the heart rate and RMSSD that a gateway would
+// report from the detected beats.
 type Stats struct {
 	HRMean      float64 `json:"hr_abs_err_mean"`
 	HRMax       float64 `json:"hr_abs_err_max"`

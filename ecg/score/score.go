@@ -1,12 +1,12 @@
-// Package score compares detected R peaks with reference annotations, as ANSI/
-// AAMI EC57:2012 asks and WFDB's bxb does it.
+// Package score compares detected R peaks with reference annotations, following
+// ANSI/AAMI EC57:2012 and WFDB's bxb.
 //
 //	.atr ─▶ Reference ─┐
 //	                   ├─ match ±150 ms, nearest pair, one to one ─▶ View ─▶ Summary
 //	detections ────────┘
 //
-// Flutter episodes are not scored. Figures are floats for people to read; they
-// decide nothing.
+// Episodes of ventricular flutter are not scored. The figures are
+// floating-point numbers for reports; no query depends on them.
 package score
 
 import (
@@ -25,7 +25,7 @@ type Beat struct {
 	Normal bool    // N L R e j
 }
 
-// Reference is what a record's annotations say.
+// Reference holds a record's annotated beats and flutter episodes.
 type Reference struct {
 	Beats   []Beat
 	Flutter [][2]float64 // episodes, samples, both ends inclusive
@@ -65,8 +65,8 @@ func (r Reference) flutterOverlaps(from, to float64) bool {
 	return slices.ContainsFunc(r.Flutter, func(f [2]float64) bool { return from <= f[1] && to >= f[0] })
 }
 
-// FlutterBetween reports whether an episode starts in [from, to], samples: such
-// an interval is none.
+// FlutterBetween reports whether a flutter episode starts in [from, to], in
+// samples. Such a span is not an RR interval.
 func (r Reference) FlutterBetween(from, to float64) bool {
 	return slices.ContainsFunc(r.Flutter, func(f [2]float64) bool { return from <= f[0] && f[0] <= to })
 }
@@ -159,13 +159,14 @@ type View struct {
 	RRErr      []float64 // RR error between adjacent normal beats, ms
 }
 
-// Options of scoring; the zero value is refused, use Default.
+// Options are the parameters of scoring. The zero value is not valid; start
+// from [Default].
 type Options struct {
 	WindowMS float64
 	LearnS   float64
 }
 
-// Default is EC57's window and learning period.
+// Default returns EC57's matching window and learning period.
 func Default() Options { return Options{WindowMS: 150, LearnS: 300} }
 
 // NewView scores detections (rising sample times) from startS seconds to the

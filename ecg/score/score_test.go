@@ -187,7 +187,7 @@ func TestDetectionsOfOthers(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		testkit.Write(t, filepath.Join(dir, c.file), c.text)
-		if det, err := detections(dir, "a"); err != nil || !slices.Equal(det, []float64{77, 370, 662}) {
+		if det, err := findDetections(dir, "a"); err != nil || !slices.Equal(det, []float64{77, 370, 662}) {
 			t.Errorf("%s %q: %v, %v", c.file, c.text, det, err)
 		}
 	}

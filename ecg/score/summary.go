@@ -8,7 +8,8 @@ import (
 // Number is a figure that may not exist: NaN becomes null in JSON.
 type Number float64
 
-// Summary is what is printed of one view. Rates are fractions, times ms.
+// Summary holds the figures of one [View]. Rates are fractions, and times are
+// in milliseconds.
 type Summary struct {
 	Beats int    `json:"beats"`
 	TP    int    `json:"tp"`
@@ -53,7 +54,7 @@ func percentile(v []float64, p float64) float64 {
 	return s[a] + (s[b]-s[a])*(k-float64(a))
 }
 
-// mean is NaN for no values.
+// mean returns the mean of v, or NaN if v is empty.
 func mean(v []float64) float64 {
 	var sum float64
 	for _, x := range v {
@@ -62,16 +63,18 @@ func mean(v []float64) float64 {
 	return sum / float64(len(v))
 }
 
-// squares is the sum of the squared distances from centre.
-func squares(v []float64, centre float64) (sum float64) {
+// sumSquares returns the sum of the squared distances from centre.
+func sumSquares(v []float64, centre float64) (sum float64) {
 	for _, x := range v {
 		sum += (x - centre) * (x - centre)
 	}
 	return sum
 }
 
-// rms is the root of their mean; NaN for no values.
-func rms(v []float64, centre float64) float64 { return math.Sqrt(squares(v, centre) / float64(len(v))) }
+// rms returns the root mean square distance from centre, or NaN if v is empty.
+func rms(v []float64, centre float64) float64 {
+	return math.Sqrt(sumSquares(v, centre) / float64(len(v)))
+}
 
 // Summary computes the figures of a view.
 func (v View) Summary() Summary {
@@ -95,7 +98,8 @@ func summarise(tp, fn, fp int, rr []float64) Summary {
 	}
 }
 
-// Pool pools views; jitter is that around each record's own median.
+// Pool combines the views of several records. Jitter is measured around each
+// record's own median offset.
 func Pool(views []View) Gross {
 	var tp, fn, fp int
 	var rr, off, centred []float64
@@ -131,7 +135,7 @@ func appendKnown(v []float64, x Number) []float64 {
 // in [0.2, 3] s outside flutter. NaN if there are none.
 type Rhythm struct{ HR, RMSSD, SDNN float64 } // per minute, ms, ms
 
-// NewRhythm computes it from rising sample times.
+// NewRhythm computes a [Rhythm] from beat times in samples, ascending.
 func NewRhythm(at []float64, ref Reference, fs float64) Rhythm {
 	var rr, diff []float64
 	prev := math.NaN()
@@ -151,7 +155,7 @@ func NewRhythm(at []float64, ref Reference, fs float64) Rhythm {
 	if len(rr) == 0 {
 		return Rhythm{nan, nan, nan}
 	}
-	return Rhythm{60 / mean(rr), 1000 * rms(diff, 0), 1000 * math.Sqrt(squares(rr, mean(rr))/float64(max(1, len(rr)-1)))}
+	return Rhythm{60 / mean(rr), 1000 * rms(diff, 0), 1000 * math.Sqrt(sumSquares(rr, mean(rr))/float64(max(1, len(rr)-1)))}
 }
 
 // times returns the annotated beats' times.

@@ -1,20 +1,22 @@
-// Package screen looks for rhythms that a doctor may want to see: too fast, too
-// slow, irregular. Pure integers, one interval at a time.
+// Package screen screens RR intervals for tachycardia, bradycardia and
+// irregular rhythm, one interval at a time and in integer arithmetic.
 //
 //	RR, RR, ─gap─ RR ──▶ Counter ──▶ {windows, irregular, tachycardia, bradycardia}
 //
 // Every figure is a screening hint, not a diagnosis, and this is not a medical
-// device. Intervals must be raw: cleaning removes what this looks for. Frequent
-// ectopic beats (records 119, 200, 208 of MIT-BIH) look irregular, too, so the
-// word is "irregular", never "atrial fibrillation".
+// device. The intervals must be unfiltered, because the artefact filter removes
+// the irregularity. Frequent ectopic beats (MIT-BIH records 119, 200 and 208)
+// also look irregular, so the finding is "irregular rhythm", never "atrial
+// fibrillation".
 package screen
 
 import "slices"
 
-// Window is how many intervals are judged together for irregularity.
+// Window is the number of intervals classified together as regular or not.
 const Window = 128
 
-// run is how many intervals in a row decide on a fast or slow rhythm.
+// run is the number of consecutive intervals that decide on tachycardia or
+// bradycardia.
 const run = 10
 
 // MinRR and MaxRR bound a plausible interval, ms, inclusive; others end a run
@@ -32,7 +34,7 @@ const (
 	differPart = 16     // a difference counts if it exceeds median/16: 6.25 %
 )
 
-// Counts is what a Counter found. All of it adds up over stretches.
+// Counts holds a [Counter]'s findings. All fields but Largest are additive.
 type Counts struct {
 	Windows     uint64 `json:"windows"`           // complete windows of 128 intervals
 	Irregular   uint64 `json:"irregular_windows"` // flagged ones
@@ -58,7 +60,7 @@ type Counter struct {
 // Counts returns what was found so far.
 func (c *Counter) Counts() Counts { return c.counts }
 
-// Gap ends runs and windows: the next interval follows nothing.
+// Gap ends the current run and window, as after lost signal.
 func (c *Counter) Gap() {
 	c.n, c.sum, c.filled = 0, 0, 0
 	c.last = [run]int32{}
@@ -71,17 +73,17 @@ func (c *Counter) Put(rr int32) {
 		c.Gap()
 		return
 	}
-	c.pace(rr)
+	c.classifyRate(rr)
 	c.window[c.filled] = rr
 	c.filled++
 	if c.filled == Window {
 		c.filled = 0
-		c.judge()
+		c.classifyWindow()
 	}
 }
 
-// pace counts the beats that end ten fast or ten slow intervals.
-func (c *Counter) pace(rr int32) {
+// classifyRate counts the beats that end a run in tachycardia or bradycardia.
+func (c *Counter) classifyRate(rr int32) {
 	c.sum += rr - c.last[c.n%run]
 	c.last[c.n%run] = rr
 	c.n++
@@ -96,8 +98,9 @@ func (c *Counter) pace(rr int32) {
 	}
 }
 
-// judge counts the differences beyond 6.25 % of the window's median.
-func (c *Counter) judge() {
+// classifyWindow counts the successive differences above 6.25 % of the window's
+// median and flags the window if there are enough.
+func (c *Counter) classifyWindow() {
 	sorted := c.window
 	slices.Sort(sorted[:])
 	median := sorted[Window/2] // the 65th smallest

@@ -36,7 +36,8 @@ func (s *Sums) Put(rr, prev int32) {
 	}
 }
 
-// Derived are the usual figures; nil where a divisor is 0, never 0 or NaN.
+// Derived holds the time-domain HRV measures. A measure is nil, never 0 or NaN,
+// if its divisor is 0.
 type Derived struct {
 	MeanRR   *float64 `json:"mean_rr_ms"`
 	MeanHR   *float64 `json:"mean_hr_bpm"` // beats per time, 60000/mean RR

@@ -49,14 +49,15 @@ func outranks(a, b event.Event) bool {
 	return event.ByUrgency(a, b) < 0
 }
 
-// show returns the samples that show an event: its onset with leadIn before it, or the middle of a
-// piece that continues an earlier one. ok is false if the tape does not hold that moment.
-func (t *Tape) show(e event.Event) (w window, ok bool) {
+// eventWindow returns the window for an event: its onset with leadIn before it,
+// or the middle of a piece that continues an earlier one. It returns false if
+// the tape does not hold that time.
+func (t *Tape) eventWindow(e event.Event) (w window, ok bool) {
 	switch {
 	case e.Continued:
-		return t.around(e.From+(e.To-e.From)/2, length/2)
+		return t.windowAround(e.From+(e.To-e.From)/2, length/2)
 	case e.Kind == event.SignalLost: // there may be no sample at its onset
-		return t.around(e.From-second/10, length-leadIn)
+		return t.windowAround(e.From-second/10, length-leadIn)
 	}
-	return t.around(e.From, leadIn)
+	return t.windowAround(e.From, leadIn)
 }

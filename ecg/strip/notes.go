@@ -10,12 +10,12 @@ import (
 )
 
 const (
-	// NoECG stands for the movement of a pause in which no ECG was recorded.
+	// NoECG is the value of Pause.Moves if no ECG was recorded in the pause.
 	NoECG = 255
 
-	// disturbed is how much the ECG moves in a pause, 0.1 mV, if it may be none: an electrode
-	// was moved, and heartbeats were lost.
-	disturbed = 10
+	// disturbedAmplitude is the amplitude, in 0.1 mV, from which a pause may be
+	// false: electrode motion may have hidden beats.
+	disturbedAmplitude = 10
 
 	maxPauses = 127 // as an epoch counts
 	pauseSize = 4 + 2 + 1
@@ -32,29 +32,31 @@ const (
 type Pause struct {
 	End   uint32 // ms after the epoch's begin
 	Ms    uint16 // at most Length
-	Moves uint8  // by how much the ECG moves in it, 0.1 mV; NoECG
+	Moves uint8  // peak-to-peak amplitude in the pause, 0.1 mV, or NoECG
 }
 
-// Disturbed reports that the heart may have beaten in the pause: the signal moved too much for
-// anybody to say. Without ECG nobody knows, and it is not disturbed.
-func (p Pause) Disturbed() bool { return p.Moves >= disturbed && p.Moves != NoECG }
+// Disturbed reports whether the signal's amplitude in the pause is so large
+// that it may hide beats. A pause without ECG is not disturbed.
+func (p Pause) Disturbed() bool { return p.Moves >= disturbedAmplitude && p.Moves != NoECG }
 
-// Notes say of an epoch what its sums do not.
+// Notes holds the information about an epoch that its sums do not carry.
 type Notes struct {
 	Pauses []Pause        // those that the sums count, in order, at most 127
 	Strip  [32]byte       // SHA-256 of the encoded strip; zero: none was kept
 	Events *event.Summary // nil if the ECG was not analysed: the notes are of version 1
 }
 
-// Opening is what Rho of an epoch's commitment stands for. The zero value opens nothing.
+// Opening is the preimage of Rho, the randomness in an epoch's commitment. The
+// zero value opens nothing.
 type Opening struct {
-	R     [16]byte // secret: who knows it can try notes until they fit
+	R     [16]byte // secret: it prevents guessing the notes from Rho
 	Notes Notes
 
 	omitted [20]byte // version 2: the digest of pauses that are not listed
 }
 
-// Version1 returns the notes without their events, as ledgers before rules 6 commit to them.
+// Version1 returns the notes without their events, which is the form that
+// ledger protocol versions before 6 commit to.
 func (o Opening) Version1() Opening {
 	o.Notes.Events = nil
 	return o
@@ -81,8 +83,9 @@ func digest(label string, b []byte) [20]byte {
 	return [20]byte(sum[:])
 }
 
-// Rho takes the place of random bytes in a committed state, so that the commitment fixes the
-// notes, too. Without R it says nothing about them.
+// Rho returns the digest that serves as the randomness of a committed state, so
+// that the commitment also binds the notes. It hides them as long as R is
+// secret.
 func (o Opening) Rho() [20]byte {
 	b := o.Encode()
 	if o.Notes.Events != nil {

@@ -1,11 +1,13 @@
-// Package strip keeps of a patient's ECG what a doctor looks at: 30 seconds of every
-// five minutes, and notes of the pauses and events in them.
+// Package strip keeps the part of a patient's ECG that a clinician reviews: a
+// 30-second rhythm strip of every five-minute epoch, and notes of the epoch's
+// pauses and events.
 //
 //	samples, beats, events ──Tape, 6 minutes──▶ Trace ─┬─ Strip   packed, deleted after a while
 //	                                                   └─ Notes   its digest, pauses, events ──r──▶ Rho of the commitment
 //
-// Times are Unix microseconds, an epoch is Unix seconds / 300. Nothing here reads a clock,
-// and arithmetic is with integers: every machine packs the same bytes.
+// Times are Unix microseconds, and an epoch's number is Unix seconds / 300. The
+// package reads no clock and uses only integer arithmetic, so every platform
+// encodes the same bytes.
 package strip
 
 import (
@@ -17,18 +19,18 @@ import (
 )
 
 const (
-	// Length is how much ECG a strip shows at most, and the longest pause: behind it the
-	// signal was lost.
+	// Length is the longest strip, and also the longest pause: a longer
+	// interval counts as lost signal.
 	Length = 30 * time.Second
 
-	// Step is what samples are rounded to, µV. On paper, at 10 mm/mV, it is 0.1 mm.
+	// Step is the amplitude resolution in µV, which is 0.1 mm at 10 mm/mV.
 	Step = 10
 
 	// MaxSize bounds an encoded strip: no sample takes more than 33 bits.
 	MaxSize = 32 << 10
 
-	// MaxKept bounds the encoded strips that a tape leaves, so that a course can reserve room for
-	// each. The tape shortens a strip that would be longer.
+	// MaxKept bounds the encoded strips that a [Tape] produces, so that a
+	// patient trend can reserve room for each. Longer strips are shortened.
 	MaxKept = 8<<10 - 2
 
 	stripVersion = 1
@@ -38,7 +40,7 @@ const (
 	headSize   = 1 + 8 + 4 + 2
 )
 
-// ErrFormat reports bytes that are no strip, or no notes.
+// ErrFormat reports an invalid encoding of a strip or of notes.
 var ErrFormat = errors.New("not as this program writes it")
 
 // Strip is an unbroken stretch of ECG.
@@ -48,14 +50,14 @@ type Strip struct {
 	Microvolts  []int32 // multiples of Step, within ±327 mV
 }
 
-// Encode packs a strip: version, time, rate, number of samples, and of each one the difference
-// from the one before, in steps.
+// Encode returns the strip's version, time, rate and number of samples,
+// followed by the Rice-coded differences between samples in units of [Step].
 func (s Strip) Encode() []byte {
 	b := append(make([]byte, 0, headSize+len(s.Microvolts)), stripVersion)
 	b = binary.BigEndian.AppendUint64(b, uint64(s.From))
 	b = binary.BigEndian.AppendUint32(b, uint32(s.RateMilliHz))
 	b = binary.BigEndian.AppendUint16(b, uint16(len(s.Microvolts)))
-	w, before := packer{out: b, mean: firstMean}, int32(0)
+	w, before := riceWriter{out: b, mean: firstMean}, int32(0)
 	for _, uv := range s.Microvolts {
 		w.put(uv/Step - before)
 		before = uv / Step
@@ -73,7 +75,7 @@ func Decode(b []byte) (Strip, error) {
 	if s.From <= 0 || s.RateMilliHz == 0 || s.RateMilliHz > maxRate || n == 0 || n > maxSamples {
 		return Strip{}, fmt.Errorf("read ECG strip of %d samples at %d mHz: %w", n, s.RateMilliHz, ErrFormat)
 	}
-	r, at := unpacker{in: b[headSize:], mean: firstMean}, int32(0)
+	r, at := riceReader{in: b[headSize:], mean: firstMean}, int32(0)
 	s.Microvolts = make([]int32, n)
 	for i := range s.Microvolts {
 		at += r.next()

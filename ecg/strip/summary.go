@@ -38,7 +38,7 @@ func Summarise(e event.Epoch) *event.Summary {
 	var all []event.Event
 	var lasted [event.Kinds]int64
 	for _, v := range e.Events {
-		if v, ok := rounded(v, begin); ok {
+		if v, ok := roundToSlot(v, begin); ok {
 			all = append(all, v)
 			lasted[v.Kind] += v.To - v.From
 			s.Totals[v.Kind] = event.Total{Count: min(s.Totals[v.Kind].Count+1, math.MaxUint8),
@@ -50,8 +50,9 @@ func Summarise(e event.Epoch) *event.Summary {
 	return s
 }
 
-// rounded returns an event as a slot holds it; ok is false if none of it lies in the epoch.
-func rounded(e event.Event, begin int64) (_ event.Event, ok bool) {
+// roundToSlot clips an event to the epoch and rounds it to a slot's resolution.
+// It returns false if no part of the event lies in the epoch.
+func roundToSlot(e event.Event, begin int64) (_ event.Event, ok bool) {
 	from, to := max(e.From-begin, 0), min(e.To-begin, epochUs)
 	e.From, e.To = begin+from/tick*tick, begin+(to+tick-1)/tick*tick
 	e.Rate = min(max(e.Rate, 0), maxBPM)
@@ -139,7 +140,7 @@ func DecodeSummary(b []byte, epoch int64) (*event.Summary, error) {
 	var listed [event.Kinds]int
 	for i := range int(b[0]) {
 		e := unpackSlot(binary.BigEndian.Uint64(b[1+i*slotSize:])>>16, begin)
-		if same, ok := rounded(e, begin); !ok || same != e || i > 0 && slotOrder(e, begin) < slotOrder(s.Events[i-1], begin) {
+		if same, ok := roundToSlot(e, begin); !ok || same != e || i > 0 && slotOrder(e, begin) < slotOrder(s.Events[i-1], begin) {
 			return nil, fmt.Errorf("read events: slot %d is out of range or out of order: %w", i, ErrFormat)
 		}
 		if listed[e.Kind]++; listed[e.Kind] > s.Totals[e.Kind].Count {

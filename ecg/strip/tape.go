@@ -13,16 +13,17 @@ const (
 	second  = int64(1_000_000)
 	epochUs = epochMs * 1000
 
-	// held is how many seconds of ECG a tape holds: an epoch, half a strip on both sides, and
-	// a quarter of a minute that goes at a time.
-	held    = 6 * 60
-	dropped = 15
+	// bufferSeconds is the capacity of a tape: an epoch, half a strip on each
+	// side, and the dropSeconds that are discarded at a time.
+	bufferSeconds = 6 * 60
+	dropSeconds   = 15
 
-	// settled is how long after an epoch's end its heartbeats are known.
-	settled = 15 * second
+	// settleDelay is the time after an epoch's end by which all its beats have
+	// been reported.
+	settleDelay = 15 * second
 )
 
-// Trace is what the ECG of an epoch leaves behind.
+// Trace is the part of an epoch's ECG that is stored.
 type Trace struct {
 	Epoch int64
 	Notes Notes  // without Events: the store summarises Found when it closes the epoch
@@ -32,17 +33,18 @@ type Trace struct {
 	Since int64        // when the tape got its very first sample; see [Resume]
 }
 
-// Tape holds the last minutes of a patient's ECG and heartbeats, and leaves a Trace of each
-// epoch with heartbeats or findings. One goroutine may use it.
+// Tape buffers the last minutes of a patient's ECG and beats, and produces a
+// [Trace] for each epoch with beats or findings. It is not safe for concurrent
+// use.
 //
 //	mark────mark────mark─┄ break ┄─mark────mark──▶   a mark a second: no patch keeps its rate
 type Tape struct {
-	// Findings, if set before the first sample, returns what an analysis of the same samples found
-	// in the epochs that ended until then, ascending and each once.
+	// Findings, if set before the first sample, returns the rhythm analysis of
+	// the epochs that ended by until, in ascending order and each once.
 	Findings func(until int64) []event.Epoch
 
-	rate  int64 // of what is held, thousandths of a hertz
-	every int64 // so many samples of the patch make one
+	rate       int64 // of what is held, thousandths of a hertz
+	decimation int64 // input samples averaged into one
 
 	sum, n  int64   // of those that make the next sample
 	samples []int16 // steps
@@ -55,7 +57,7 @@ type Tape struct {
 	traces []Trace
 }
 
-// mark says when a sample was taken.
+// mark records the time of a sample.
 type mark struct {
 	sample int // below 0: it is no longer held
 	at     int64
@@ -66,7 +68,7 @@ type mark struct {
 func NewTape(rateMilliHz int64) *Tape {
 	every := max(1, rateMilliHz/(maxRate/2))
 	rate := rateMilliHz / every
-	return &Tape{rate: rate, every: every, broken: true, samples: make([]int16, 0, held*rate/1000+1)}
+	return &Tape{rate: rate, decimation: every, broken: true, samples: make([]int16, 0, bufferSeconds*rate/1000+1)}
 }
 
 // Put takes the next sample.
@@ -75,16 +77,16 @@ func (t *Tape) Put(at int64, microvolts int32) {
 		t.since = at
 	}
 	t.sum += int64(microvolts)
-	if t.n++; t.n < t.every {
+	if t.n++; t.n < t.decimation {
 		return
 	}
-	steps := round(t.sum, t.every*Step)
+	steps := round(t.sum, t.decimation*Step)
 	t.sum, t.n = 0, 0
 	if t.broken || int64(len(t.samples)-t.marks[len(t.marks)-1].sample)*1000 >= t.rate {
-		t.forget()
+		t.dropOldest()
 		t.marks = append(t.marks, mark{len(t.samples), at, t.broken})
 		t.broken = false
-		t.cut(at - settled)
+		t.traceEpochs(at - settleDelay)
 	}
 	t.samples = append(t.samples, int16(min(max(steps, math.MinInt16), math.MaxInt16)))
 }
@@ -96,7 +98,7 @@ func round(x, by int64) int64 {
 	return x / by
 }
 
-// Break says that samples are missing before the next one.
+// Break records that samples are missing before the next one.
 func (t *Tape) Break() { t.broken, t.sum, t.n = true, 0, 0 }
 
 // Beat takes the next heartbeat.
@@ -107,76 +109,78 @@ func (t *Tape) Beat(b ecg.Beat) {
 	t.beats = append(t.beats, b)
 }
 
-// Take returns the traces of all epochs that have ended until then: no earlier heartbeat will
-// follow.
+// Take returns and removes the traces of all epochs that ended by until. The
+// caller must not add an earlier beat afterwards.
 func (t *Tape) Take(until int64) []Trace {
-	t.cut(until)
+	t.traceEpochs(until)
 	out := t.traces
 	t.traces = nil
 	return out
 }
 
-// forget drops the oldest samples in time for the next second.
-func (t *Tape) forget() {
-	if int64(len(t.samples)+1)*1000 < (held-1)*t.rate {
+// dropOldest discards the oldest samples if the next second would not fit.
+func (t *Tape) dropOldest() {
+	if int64(len(t.samples)+1)*1000 < (bufferSeconds-1)*t.rate {
 		return
 	}
-	n := int(dropped * t.rate / 1000)
+	n := int(dropSeconds * t.rate / 1000)
 	t.samples = t.samples[:copy(t.samples, t.samples[n:])]
 	for i := range t.marks {
 		t.marks[i].sample -= n
 	}
-	t.marks = slices.Delete(t.marks, 0, t.last(func(m mark) bool { return m.sample > 0 }))
+	t.marks = slices.Delete(t.marks, 0, t.lastMark(func(m mark) bool { return m.sample > 0 }))
 }
 
-// cut leaves a trace of each epoch that ended until then.
-func (t *Tape) cut(until int64) {
+// traceEpochs appends a trace for each epoch that ended by until.
+func (t *Tape) traceEpochs(until int64) {
 	var found []event.Epoch
 	if t.Findings != nil {
 		found = t.Findings(until)
 	}
 	for t.epoch != 0 && (t.epoch+1)*epochUs <= until {
-		found = t.cutBeatless(found, t.epoch)
+		found = t.traceBeatless(found, t.epoch)
 		begin := t.epoch * epochUs
 		n := 0
 		for n < len(t.beats) && t.beats[n].At < begin+epochUs {
 			n++
 		}
 		if len(found) > 0 && found[0].Number == t.epoch {
-			t.traces, found = append(t.traces, t.trace(begin, t.beats[:n], &found[0])), found[1:]
+			t.traces, found = append(t.traces, t.traceEpoch(begin, t.beats[:n], &found[0])), found[1:]
 		} else if n > 0 && t.beats[n-1].At >= begin {
-			t.traces = append(t.traces, t.trace(begin, t.beats[:n], nil))
+			t.traces = append(t.traces, t.traceEpoch(begin, t.beats[:n], nil))
 		}
 		if t.epoch++; n == len(t.beats) {
 			t.epoch = 0
 		}
 		t.beats = slices.Delete(t.beats, 0, max(n-1, 0)) // a pause may follow the last one
 	}
-	t.cutBeatless(found, math.MaxInt64)
+	t.traceBeatless(found, math.MaxInt64)
 }
 
-// cutBeatless leaves a trace of each analysed epoch before the given one, and returns the others.
-func (t *Tape) cutBeatless(found []event.Epoch, before int64) []event.Epoch {
+// traceBeatless appends a trace for each analysed epoch before the given one,
+// and returns the remaining epochs.
+func (t *Tape) traceBeatless(found []event.Epoch, before int64) []event.Epoch {
 	for ; len(found) > 0 && found[0].Number < before; found = found[1:] {
-		t.traces = append(t.traces, t.trace(found[0].Number*epochUs, nil, &found[0]))
+		t.traces = append(t.traces, t.traceEpoch(found[0].Number*epochUs, nil, &found[0]))
 	}
 	return found
 }
 
-// trace is what is left of the epoch that begins then. beats are its own, and the one before.
-func (t *Tape) trace(begin int64, beats []ecg.Beat, found *event.Epoch) Trace {
+// traceEpoch returns the trace of the epoch that starts at begin. beats holds
+// the epoch's beats and the one before them.
+func (t *Tape) traceEpoch(begin int64, beats []ecg.Beat, found *event.Epoch) Trace {
 	out := Trace{Epoch: begin / epochUs, Found: found, Since: t.since}
 	shown := Pause{Moves: NoECG}
 	for i := 1; i < len(beats); i++ {
 		if b := beats[i]; b.At >= begin && IsPause(b, beats[i-1]) {
-			p := Pause{uint32((b.At - begin) / 1000), uint16(b.RR), t.moves(b.At-int64(b.RR)*1000, b.At)}
+			p := Pause{uint32((b.At - begin) / 1000), uint16(b.RR), t.amplitudeBetween(b.At-int64(b.RR)*1000, b.At)}
 			out.Notes.Pauses = append(out.Notes.Pauses, p)
-			if p.tellsMore(shown) {
+			if p.outranks(shown) {
 				shown = p
 			}
 		}
 	}
-	if w := t.choose(begin, found, shown, beats); w.from < w.to {
+	if w := t.chooseWindow(begin, found, shown, beats); w.from < w.to {
 		out.Strip = t.encode(w)
 		out.Notes.Strip = sha256.Sum256(out.Strip)
 	}
@@ -194,15 +198,16 @@ func (t *Tape) encode(w window) []byte {
 }
 
 func (t *Tape) strip(from, to int) Strip {
-	s := Strip{From: t.time(from), RateMilliHz: t.rate}
+	s := Strip{From: t.sampleTime(from), RateMilliHz: t.rate}
 	for _, v := range t.samples[from:to] {
 		s.Microvolts = append(s.Microvolts, int32(v)*Step)
 	}
 	return s
 }
 
-// last is the newest mark that is not behind something; -1 for none.
-func (t *Tape) last(behind func(mark) bool) int {
+// lastMark returns the index of the newest mark for which behind is false, or
+// -1.
+func (t *Tape) lastMark(behind func(mark) bool) int {
 	i := len(t.marks) - 1
 	for i >= 0 && behind(t.marks[i]) {
 		i--
@@ -210,25 +215,26 @@ func (t *Tape) last(behind func(mark) bool) int {
 	return i
 }
 
-// time says when a sample was taken.
-func (t *Tape) time(sample int) int64 {
-	m := t.marks[t.last(func(m mark) bool { return m.sample > sample })]
+// sampleTime returns the time of a sample.
+func (t *Tape) sampleTime(sample int) int64 {
+	m := t.marks[t.lastMark(func(m mark) bool { return m.sample > sample })]
 	return m.at + int64(sample-m.sample)*1000*second/t.rate
 }
 
-// find is the sample that was taken at a time, with the end of its stretch; ok is false if none was.
-func (t *Tape) find(at int64) (sample, end int, ok bool) {
-	i := t.last(func(m mark) bool { return m.at > at })
+// sampleAt returns the sample taken at a time and the end of its stretch. It
+// returns false if the tape holds no such sample.
+func (t *Tape) sampleAt(at int64) (sample, end int, ok bool) {
+	i := t.lastMark(func(m mark) bool { return m.at > at })
 	if i < 0 {
 		return 0, 0, false
 	}
 	sample = t.marks[i].sample + int(min((at-t.marks[i].at)*t.rate/(1000*second), 1<<30)) // of 32 bits, too
-	end = t.end(i)
+	end = t.stretchEnd(i)
 	return sample, end, sample >= 0 && sample < end
 }
 
-// end is where the stretch of a mark ends.
-func (t *Tape) end(i int) int {
+// stretchEnd returns the end of the stretch that contains mark i.
+func (t *Tape) stretchEnd(i int) int {
 	for _, m := range t.marks[i+1:] {
 		if m.begins {
 			return m.sample

@@ -18,8 +18,8 @@ const (
 	Electrode Kind = "em" // electrode motion
 )
 
-// Noise makes n samples of noise of about unit strength at a rate in Hz. Only
-// its shape matters: Gain sets the strength.
+// Noise returns n samples of noise of roughly unit power at a rate in Hz.
+// [AddNoise] scales it to a signal-to-noise ratio.
 func Noise(kind Kind, rate float64, n int, seed uint64) ([]float64, error) {
 	if !(rate >= 1 && rate <= 10_000) || n < 0 {
 		return nil, fmt.Errorf("make noise: %d samples at %g Hz: want a rate of 1 to 10000 Hz", n, rate)
@@ -52,8 +52,8 @@ func (s source) white() []float64 {
 	return v
 }
 
-// low is a first-order low-pass with corner fc, Hz.
-func (s source) low(v []float64, fc float64) []float64 {
+// lowPass applies a first-order low-pass filter with corner frequency fc in Hz.
+func (s source) lowPass(v []float64, fc float64) []float64 {
 	a := 1 - math.Exp(-2*math.Pi*fc/s.rate)
 	out := make([]float64, len(v))
 	var y float64
@@ -72,11 +72,12 @@ func (s source) mains() []float64 {
 	return v
 }
 
-// muscle is high-passed white noise that swells and fades.
+// muscle returns muscle artefact: high-passed white noise with a slowly varying
+// amplitude.
 func (s source) muscle() []float64 {
 	g := s.white()
-	slow := s.low(g, 20)
-	swell := s.low(s.white(), 0.5)
+	slow := s.lowPass(g, 20)
+	swell := s.lowPass(s.white(), 0.5)
 	top := 0.0
 	for _, e := range swell {
 		top = max(top, math.Abs(e))
@@ -87,9 +88,10 @@ func (s source) muscle() []float64 {
 	return g
 }
 
-func (s source) wander() []float64 { return unit(s.low(s.low(s.white(), 0.3), 0.3)) }
+func (s source) wander() []float64 { return normalise(s.lowPass(s.lowPass(s.white(), 0.3), 0.3)) }
 
-// electrode is steps that rise fast and fade slowly, on some wander.
+// electrode returns electrode motion artefact: steps that rise fast and decay
+// slowly, added to baseline wander.
 func (s source) electrode() []float64 {
 	v := make([]float64, s.n)
 	for at := s.rand.ExpFloat64() * 1.2; at*s.rate < float64(s.n); at += s.rand.ExpFloat64() * 1.2 {
@@ -101,15 +103,15 @@ func (s source) electrode() []float64 {
 			v[first+j] += height * (1 - math.Exp(-float64(j)/rise)) * math.Exp(-float64(j)/fade)
 		}
 	}
-	unit(v)
+	normalise(v)
 	for i, w := range s.wander() {
 		v[i] += 0.5 * w
 	}
 	return v
 }
 
-// unit scales v to rms 1, in place.
-func unit(v []float64) []float64 {
+// normalise scales v in place to an RMS of 1.
+func normalise(v []float64) []float64 {
 	if ms := meanSquare(v); ms > 0 {
 		k := 1 / math.Sqrt(ms)
 		for i := range v {
@@ -130,8 +132,9 @@ func meanSquare(v []float64) float64 {
 	return sum / float64(len(v))
 }
 
-// Strength returns the mean of the 300 smallest peak-to-peak values within
-// +-50 ms of the given beats: the QRS size that a signal-to-noise ratio is about.
+// Strength returns the QRS amplitude on which a signal-to-noise ratio is based:
+// the mean of the 300 smallest peak-to-peak values within ±50 ms of the given
+// beats.
 func Strength(signal []float64, beats []int64, rate float64) (float64, error) {
 	half := int64(math.Round(0.05 * rate))
 	var pp []float64

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Rhythm names what the heart, or the lead, does.
+// Rhythm names a cardiac rhythm or a lead fault that a [Generator] simulates.
 type Rhythm string
 
 // The rhythms. Flat, Rail and Drop are sinus rhythm whose lead falls off for ten
@@ -31,7 +31,7 @@ const (
 	VT     Rhythm = "vt"     // Ectopy, with one run of ventricular tachycardia after seven minutes: 32 beats at 167/min
 )
 
-// Rhythms lists all of them.
+// Rhythms returns all rhythms.
 func Rhythms() []Rhythm {
 	return []Rhythm{Sinus, AF, PVC, Brady, Tachy, Pause, Flat, Rail, Drop, Off, SSS, Ectopy, VT}
 }
@@ -181,8 +181,8 @@ func (r *rhythm) interval(mean float64) float64 {
 	return max(floor, mean+breath+20*mean/850*r.rand.NormFloat64())
 }
 
-// off reports that the lead shows nothing at time ns.
-func off(kind Rhythm, ns int64) bool {
+// isLeadOff reports whether the lead is off at time ns.
+func isLeadOff(kind Rhythm, ns int64) bool {
 	switch kind {
 	case Flat, Rail, Drop:
 		s := ns / 1_000_000_000 % 60

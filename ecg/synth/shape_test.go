@@ -71,17 +71,17 @@ func TestNoiseIsWhatItSays(t *testing.T) {
 // TestLowPass: a step reaches 1-1/e after a time constant, 1/(2 pi fc), and 1 in the end.
 func TestLowPass(t *testing.T) {
 	s := source{rate: 1000}
-	out := s.low(slices.Repeat([]float64{1}, 2000), 1)
+	out := s.lowPass(slices.Repeat([]float64{1}, 2000), 1)
 	if at := out[158]; !near(at, 1-1/math.E, 0.002) || !near(out[1999], 1, 1e-5) {
 		t.Errorf("after 159 ms %f, after 2 s %f; want 0.632 and 1", at, out[1999])
 	}
 }
 
 func TestUnit(t *testing.T) {
-	if got := unit([]float64{3, -3, 3, -3}); !slices.Equal(got, []float64{1, -1, 1, -1}) {
+	if got := normalise([]float64{3, -3, 3, -3}); !slices.Equal(got, []float64{1, -1, 1, -1}) {
 		t.Errorf("unit = %v", got)
 	}
-	if got := unit([]float64{0, 0}); !slices.Equal(got, []float64{0, 0}) || meanSquare(nil) != 0 || meanSquare([]float64{1, 2}) != 2.5 {
+	if got := normalise([]float64{0, 0}); !slices.Equal(got, []float64{0, 0}) || meanSquare(nil) != 0 || meanSquare([]float64{1, 2}) != 2.5 {
 		t.Errorf("unit of silence = %v", got)
 	}
 }

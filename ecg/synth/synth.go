@@ -1,14 +1,16 @@
-// Package synth makes ECG whose R times are known exactly.
+// Package synth generates synthetic ECG whose R-peak times are known exactly.
 //
 //	seed ─▶ rhythm ─▶ R times ─▶ Gaussians P Q R S T ─▶ + wander + noise ─▶ counts (1 uV)
 //	                    └──────────────▶ truth, nanoseconds
 //
-// A generator is endless and needs constant memory; the same seed has the same R
-// times at every rate. Without a [Patient] it makes a test signal with one
-// waveform and a fixed mean rate. With one it imitates a person, well enough for
-// a demonstration but not for measuring a detector's accuracy. Exponentials
-// differ in the last bit between platforms: samples agree within 1 uV, R times
-// exactly unless the rhythm draws with sin or square roots of other hardware.
+// A [Generator] runs indefinitely in constant memory, and a seed gives the same
+// R times at every sampling rate. Without a [Patient] it produces a test signal
+// with one waveform and a fixed mean rate. With one it imitates a person, well
+// enough for a demonstration but not for measuring a detector's accuracy.
+//
+// Floating-point functions may differ in the last bit between platforms.
+// Samples agree within 1 µV, and R times agree exactly unless that difference
+// affects the sines or square roots from which a rhythm is drawn.
 package synth
 
 import (
@@ -20,13 +22,13 @@ import (
 	"statnet/ecg"
 )
 
-// Missing is the count of a sample that a drop-out swallowed.
+// Missing is the value of a sample lost in a dropout.
 const Missing int32 = -1 << 31
 
 // RailUV is where the rhythm Rail saturates, in microvolts.
 const RailUV int32 = 10_000
 
-// Beat is one heartbeat of the truth.
+// Beat is one heartbeat of the ground truth.
 type Beat struct {
 	AtNs int64 // R time, nanoseconds after sample 0
 	Wide bool  // a ventricular beat
@@ -34,7 +36,7 @@ type Beat struct {
 	Supraventricular bool // a premature atrial beat
 }
 
-// Config says what to make. Config and nothing else decides every sample.
+// Config describes the signal to generate. It alone determines every sample.
 type Config struct {
 	RateMilliHz int64  // any rate from 1 to 10,000 Hz
 	Rhythm      Rhythm // "" is Sinus
@@ -46,7 +48,8 @@ type Config struct {
 	Patient *Patient // nil for the test signal
 }
 
-// Generator is an endless patch. One goroutine may use it.
+// Generator produces an endless synthetic ECG. It is not safe for concurrent
+// use.
 type Generator struct {
 	cfg      Config
 	rhythm   rhythm
@@ -57,8 +60,8 @@ type Generator struct {
 	truth    []Beat // passed, not yet fetched
 }
 
-// maxTruth bounds the beats kept for Truth: a caller that never asks must not
-// fill the memory.
+// maxTruth bounds the beats buffered for [Generator.Truth], so that memory
+// stays bounded if it is never called.
 const maxTruth = 1 << 16
 
 // New returns a generator at time 0.
@@ -78,8 +81,8 @@ func New(cfg Config) (*Generator, error) {
 	return &Generator{cfg: cfg, rhythm: r, wanderHz: wanderHz, noise: rand.New(rand.NewPCG(cfg.Seed, 2))}, nil
 }
 
-// reach is how far a wave extends before and after its R peak: P begins at -325
-// ms, T ends at 280+5*45 ms.
+// A beat's waveform extends this many nanoseconds before and after its R peak:
+// P begins at -325 ms, and T ends at 280+5*45 ms.
 const (
 	reachBefore = 400_000_000
 	reachAfter  = 600_000_000
@@ -92,11 +95,11 @@ func (g *Generator) Next() int32 {
 	for len(g.beats) == 0 || g.beats[len(g.beats)-1].AtNs-reachBefore <= now {
 		g.beats = append(g.beats, g.rhythm.next())
 	}
-	g.pass(now)
+	g.recordTruth(now)
 	for g.beats[0].AtNs+reachAfter < now {
 		g.beats = append(g.beats[:0], g.beats[1:]...)
 	}
-	uv := 1000 * g.clean(now)
+	uv := 1000 * g.sumWaves(now)
 	if g.cfg.Patient != nil && fibrillates(g.cfg.Rhythm, now) {
 		uv += fibrillatoryWaves(now)
 	}
@@ -106,14 +109,14 @@ func (g *Generator) Next() int32 {
 	if g.cfg.NoiseUV > 0 {
 		uv += g.cfg.NoiseUV * g.noise.NormFloat64()
 	}
-	if off(g.cfg.Rhythm, now) {
+	if isLeadOff(g.cfg.Rhythm, now) {
 		return offCount(g.cfg.Rhythm)
 	}
 	return int32(math.Round(uv))
 }
 
-// clean is the sum of the waves in millivolts at time now.
-func (g *Generator) clean(now int64) float64 {
+// sumWaves returns the noise-free signal in millivolts at time now.
+func (g *Generator) sumWaves(now int64) float64 {
 	var mv float64
 	for i := range g.beats {
 		mv += g.beats[i].at(float64(now-g.beats[i].AtNs) / 1e6)
@@ -121,22 +124,22 @@ func (g *Generator) clean(now int64) float64 {
 	return mv
 }
 
-// pass adds the beats up to now to the truth, each once. Beats that a flat,
-// saturated or missing signal hides are none: nobody could see them.
-func (g *Generator) pass(now int64) {
+// recordTruth adds each beat up to now to the ground truth once. It skips beats
+// hidden by a flat, saturated or missing signal, which no detector could find.
+func (g *Generator) recordTruth(now int64) {
 	for i := range g.beats {
 		b := &g.beats[i]
-		if b.AtNs > now || b.AtNs <= g.passed() {
+		if b.AtNs > now || b.AtNs <= g.previousSampleTime() {
 			continue
 		}
-		if !off(g.cfg.Rhythm, b.AtNs) && len(g.truth) < maxTruth {
+		if !isLeadOff(g.cfg.Rhythm, b.AtNs) && len(g.truth) < maxTruth {
 			g.truth = append(g.truth, b.Beat)
 		}
 	}
 }
 
-// passed is the time of the sample before the newest.
-func (g *Generator) passed() int64 {
+// previousSampleTime returns the time of the sample before the newest.
+func (g *Generator) previousSampleTime() int64 {
 	if g.next < 2 {
 		return -1
 	}

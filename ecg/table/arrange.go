@@ -25,11 +25,12 @@ func arrange(rows [][][]byte, read func() []*column, rateHz float64) (columns []
 	return columns, reversed
 }
 
-// holdsLists reports a column with many numbers in each row.
+// holdsLists reports whether the column has many numbers in each row.
 func (c *column) holdsLists() bool { return len(c.rows) >= 8*(c.rows[len(c.rows)-1]+1) }
 
-// refuseTransposed refuses a few long rows that may each be a series: leads, people, or times
-// above values. Intervals without labels are one list, wrapped.
+// refuseTransposed returns an error for a few long rows that may each be a
+// series: leads, patients, or times above values. Unlabelled intervals are
+// accepted as one list wrapped over several lines.
 func refuseTransposed(rows [][][]byte, columns []*column) error {
 	if len(rows) < 2 || len(rows) > 16 || len(columns) < 64 {
 		return nil
@@ -55,7 +56,7 @@ func joinPackets(rows [][][]byte, columns []*column, rateHz float64) (out []*col
 		for first.mayHoldSamples() && n < len(rest) && rest[n].mayHoldSamples() && rest[n].follows(first, n) {
 			n++
 		}
-		if times == nil && (first.role == isTime || first.rises() && !first.counts()) {
+		if times == nil && (first.role == isTime || first.rises() && !first.isRowCounter()) {
 			times = first
 		}
 		group := rest[:n]
@@ -68,37 +69,41 @@ func joinPackets(rows [][][]byte, columns []*column, rateHz float64) (out []*col
 		for _, c := range group {
 			joined.places = append(joined.places, c.places[0])
 		}
-		all := examine(rows, joined.places...)
+		all := parseColumn(rows, joined.places...)
 		joined.sample, joined.rows, joined.words = all.sample, all.rows, all.words
 		out = append(out, &joined)
 	}
 	return out
 }
 
-// follows reports whether c stands n places behind first, under the same heading or under none.
+// follows reports whether c is n columns after first, under the same heading or
+// none.
 func (c *column) follows(first *column, n int) bool {
 	return c.places[0] == first.places[0]+n && (c.stem == first.stem || c.stem == "" && c.role == unknown)
 }
 
-// mayHoldSamples reports a column with one number in a row that goes up and down.
+// mayHoldSamples reports whether the column has one number per row and both
+// rises and falls.
 func (c *column) mayHoldSamples() bool {
 	steps := c.steps()
 	varies := len(steps) < 10 || slices.Min(steps) < 0
-	return (c.role == unknown || c.role == isECG || c.role == isPlace) && c.layout == "" && !c.packed() && varies && !(len(steps) > 3 && c.rises() && c.even())
+	return (c.role == unknown || c.role == isECG || c.role == isPlace) && c.layout == "" && !c.packed() && varies && !(len(steps) > 3 && c.rises() && c.hasEvenSteps())
 }
 
-// fillsTimes reports whether n samples at the declared rate last from a row's time to the next.
+// fillsTimes reports whether n samples at the declared rate span the time
+// between two rows.
 func fillsTimes(n int, times *column, rateHz float64) bool {
 	if times == nil || slices.Contains(times.steps(), 0) {
 		return false
 	}
 	return slices.ContainsFunc([]unit{"s", "ms", "us", "ns"}, func(u unit) bool {
-		return (times.unit == "" || times.unit == u) && math.Abs(times.step()*in[u]*rateHz/1e9/float64(n)-1) < 0.02
+		return (times.unit == "" || times.unit == u) && math.Abs(times.step()*unitSize[u]*rateHz/1e9/float64(n)-1) < 0.02
 	})
 }
 
-// roughness holds the mean squared differences between the numbers of a grid. Neighbours in
-// time differ least, which tells packets of one lead from rows of several leads.
+// roughness holds the mean squared differences between neighbouring numbers of
+// a grid. Samples adjacent in time differ least, which distinguishes packets of
+// one lead from rows of several leads.
 type roughness struct {
 	along  float64 // from a number to the next in its row
 	around float64 // from the end of a row to the beginning of the next
@@ -126,16 +131,17 @@ func roughnessOf(columns []*column) roughness {
 	return roughness{sums[0] / counts[0], sums[1] / counts[1], sums[2] / counts[2]}
 }
 
-// consecutive reports rows that continue each other.
+// consecutive reports whether each row continues the previous one.
 func (r roughness) consecutive() bool { return max(r.along, r.around) < 0.7*r.down }
 
-// simultaneous reports rows of several leads: they differ from each other, or they agree and
-// the next row does not continue them.
+// simultaneous reports whether the rows hold several leads: the columns differ
+// from each other, or they agree and the next row does not continue them.
 func (r roughness) simultaneous() bool {
 	return r.down < 0.7*r.around || r.along < 0.5*r.around && r.around > 0.7*r.down
 }
 
-// holdsLeads reports cells with a few numbers each that belong to one instant.
+// holdsLeads reports whether each cell holds simultaneous samples of several
+// leads.
 func (c *column) holdsLeads() bool {
 	const maxLeads, minRows = 16, 32
 	rows := c.rows[len(c.rows)-1] + 1

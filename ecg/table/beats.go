@@ -8,23 +8,25 @@ import (
 )
 
 const (
-	// tolerance is how far, in microseconds, a beat may lie from the one before plus
-	// its interval. Beyond it, beats are missing in between: the shortest missing
-	// interval is 200 ms.
+	// tolerance is the largest difference, in microseconds, between a beat's
+	// time and the previous beat's time plus the interval. A larger one means
+	// missing beats, since the shortest interval is 200 ms.
 	tolerance = 100_000
-	// late is how much later than usual a message may come before beats are missing.
+	// late is the extra delay of a message, in microseconds, from which beats
+	// are assumed missing.
 	late = 3_000_000
-	// maxTime bounds times, in microseconds: the year 2255, as float64 is exact.
+	// maxTime bounds times in microseconds to those that a float64 holds
+	// exactly, up to the year 2255.
 	maxTime = 1 << 53
 )
 
-// Beats delivers the beats of the intervals, judged as the detector's are. Times
-// are added to startUs; a list with dates begins there instead, unless startUs is 0.
+// Beats passes the beats of a list of intervals to sink, flagged by
+// [ecg.Cleaner] as detected beats are. Times are added to startUs. A dated list
+// is moved to begin at startUs, unless that is 0.
 //
-// Intervals are taken as they are, not computed from times. Where beats are
-// missing, or an interval is 0, a new segment begins. A segment's first interval
-// counts: the beat that began it is delivered, too, so that a list of n
-// intervals gives n of them.
+// Intervals are used as listed, not recomputed from times. Missing beats or an
+// interval of 0 start a new segment. The beat that begins a segment's first
+// interval is delivered too, so a list of n intervals yields n intervals.
 func (t *Table) Beats(startUs int64, sink func(ecg.Beat) error) error {
 	s := strap{start: startUs, sink: sink}
 	p := placer{clock: t.clock, rebase: t.rebased(startUs)}
@@ -55,7 +57,8 @@ func (t *Table) Beats(startUs int64, sink func(ecg.Beat) error) error {
 	return t.err
 }
 
-// intervals yields those of all rows, placed by p. A row may have several, at one time.
+// intervals yields the intervals of all rows, timed by p. A row may hold
+// several with one timestamp.
 func (t *Table) intervals(p *placer, yield func(interval) bool) {
 	times := t.times
 	if t.clock == timesOnly {
@@ -76,10 +79,10 @@ func (t *Table) intervals(p *placer, yield func(interval) bool) {
 			at = int64(t.time(cells, times))
 		}
 		p.cut, p.flag = p.cut || t.cut || t.timeline.jumped, t.flagged
-		for _, v := range t.list(cells, &t.values) {
+		for _, v := range t.rowValues(cells, &t.values) {
 			ns := v * t.values.scale
 			if math.IsNaN(ns) || t.clock == timesOnly {
-				ns = 0 // nobody knows it
+				ns = 0 // unknown
 			}
 			if ns < 0 || ns > 1e15 {
 				t.refuse("column %d holds no interval", t.values.places[0]+1)
@@ -104,8 +107,8 @@ func (t *Table) intervals(p *placer, yield func(interval) bool) {
 	}
 }
 
-// before returns x without its length if it ends at a flagged beat, with which next begins:
-// it then spans the gap.
+// before returns x with an unknown length if it ends at the flagged beat with
+// which next begins, because x then spans the gap.
 func (x interval) before(next interval, flagged bool) interval {
 	if flagged && next.at-next.rr/1000-x.at <= tolerance {
 		x.rr, x.cut = 0, true

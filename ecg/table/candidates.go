@@ -7,21 +7,22 @@ import (
 	"sync"
 )
 
-// declares reports whether the user has said what kind of numbers the file holds.
+// declares reports whether the user has declared the kind of numbers in the
+// file.
 func (o Options) declares() bool { return o.Content != "" || o.Unit != "" }
 
-// allows reports whether the options leave a kind of numbers possible.
+// allows reports whether the options are compatible with a kind of numbers.
 func (o Options) allows(k kind) bool {
 	return (o.Content == "" || o.Content == k.content()) && (o.Unit == "" || unit(o.Unit).volts() == (k == asVoltages))
 }
 
-// list finds the readings of a section: the candidates, which may be accepted after a check,
-// and the others, which are only offered to the user.
-func (s *section) list(o Options) {
+// findReadings lists a section's readings: the candidates, which may be
+// accepted after a check, and the offers, which only the user may choose.
+func (s *section) findReadings(o Options) {
 	p := parsePick(o.Column)
 	picked := p.among(s)
-	s.chosen = len(picked) > 0 || p.entitles(s)
-	s.divide(s.readings(picked, len(p.ranges) > 0, o), o)
+	s.chosen = len(picked) > 0 || p.namesSection(s)
+	s.partition(s.readings(picked, len(p.ranges) > 0, o), o)
 	if o.Signal > 0 {
 		s.applySignal(o)
 	}
@@ -32,13 +33,14 @@ func (s *section) list(o Options) {
 	}
 }
 
-// applySignal takes the ECG from the column that Options.Signal counts, as in a record.
+// applySignal reads the ECG from the column that Options.Signal selects,
+// counting as in a WFDB record.
 func (s *section) applySignal(o Options) {
 	signals := slices.DeleteFunc(slices.Clone(s.columns), func(c *column) bool { return c.role == isTime || c.role == isPlace || c.rises() })
 	isECG := func(r reading) bool { return r.kind == asVoltages }
 	if o.Column == "" && o.Signal < len(signals) && slices.ContainsFunc(s.candidates, isECG) {
 		o.Content = ECG
-		s.divide(s.readings(signals[o.Signal:o.Signal+1], true, o), o)
+		s.partition(s.readings(signals[o.Signal:o.Signal+1], true, o), o)
 		return
 	}
 	for i := range s.candidates {
@@ -46,15 +48,16 @@ func (s *section) applySignal(o Options) {
 	}
 }
 
-// readings returns every reading of the picked columns, or of all without any, in the order
-// of preference. If joined, several picked columns are one series.
+// readings returns every reading of the picked columns, or of all columns if
+// none is picked, most preferred first. If joined is set, the picked columns
+// form one series.
 func (s *section) readings(picked []*column, joined bool, o Options) (all []reading) {
 	h := hints{Options: o, above: s.above, chosen: len(picked) > 0}
 	for _, c := range s.columns {
 		if v := sorted(c.sample); c.role != isOther && !c.rises() && v[0] < v[len(v)-1] {
 			h.measured = append(h.measured, c)
 		}
-		guessed := h.times == nil && c.role == unknown && len(s.columns) > 1 && c.rises() && !c.counts()
+		guessed := h.times == nil && c.role == unknown && len(s.columns) > 1 && c.rises() && !c.isRowCounter()
 		// A column headed as times replaces one that merely rises, unless it has fewer distinct times.
 		headed := c.role == isTime && (h.times == nil || h.times.role != isTime && c.distinct() >= h.times.distinct())
 		if (guessed || headed) && !slices.Contains(picked, c) {
@@ -64,7 +67,7 @@ func (s *section) readings(picked []*column, joined bool, o Options) (all []read
 	columns := s.columns
 	switch {
 	case len(picked) > 1 && joined:
-		columns = []*column{join(s.rows, picked)}
+		columns = []*column{joinColumns(s.rows, picked)}
 	case h.chosen:
 		columns = picked
 	case o.allows(asIntervals):
@@ -78,12 +81,12 @@ func (s *section) readings(picked []*column, joined bool, o Options) (all []read
 	for i := range all {
 		all[i].questionIntervals(h, sampled)
 	}
-	slices.SortStableFunc(all, func(a, b reading) int { return slices.Compare(b.merits(h), a.merits(h)) })
+	slices.SortStableFunc(all, func(a, b reading) int { return slices.Compare(b.sortKey(h), a.sortKey(h)) })
 	return all
 }
 
-// readColumns reads each column as every kind that the options and its heading allow. With
-// overrule, headings exclude nothing.
+// readColumns reads each column as every kind that the options and its heading
+// allow. If overrule is set, headings exclude no kind.
 func readColumns(columns []*column, h hints, overrule bool) (all []reading) {
 	for _, c := range columns {
 		kinds := map[role][]kind{unknown: {asIntervals, asTimes, asVoltages}, isInterval: {asIntervals}, isECG: {asVoltages}, isTime: {asTimes}, isPeak: {asTimes}, isPlace: {asTimes}}[c.role]
@@ -99,9 +102,10 @@ func readColumns(columns []*column, h hints, overrule bool) (all []reading) {
 	return slices.DeleteFunc(all, func(r reading) bool { return r.excluded })
 }
 
-// merits orders readings: the first element that differs decides, and then the order of the
-// columns. The order says which of several leads is read and what is offered first.
-func (r *reading) merits(h hints) []int {
+// sortKey returns the key by which readings are ranked, with ties in column
+// order. The ranking decides which of several leads is read and which reading
+// is offered first.
+func (r *reading) sortKey(h hints) []int {
 	ecg := r.kind == asVoltages
 	var out []int
 	for _, has := range []bool{
@@ -110,7 +114,7 @@ func (r *reading) merits(h hints) []int {
 		r.confirmed && ecg,
 		r.confirmed,
 		ecg && slices.ContainsFunc(r.values.sample, func(v float64) bool { return v < 0 }),
-		ecg && h.long(&r.values),
+		ecg && h.isLong(&r.values),
 		!ecg && r.fits,
 		r.values.unit != ticks,
 		r.needsRate,
@@ -122,8 +126,9 @@ func (r *reading) merits(h hints) []int {
 	return out
 }
 
-// divide separates the candidates from the readings that only the user may choose.
-func (s *section) divide(all []reading, o Options) {
+// partition separates the candidates from the readings that only the user may
+// choose.
+func (s *section) partition(all []reading, o Options) {
 	s.candidates, s.offers = nil, nil
 	declared := slices.ContainsFunc(all, func(r reading) bool { return r.labelled })
 	for _, r := range all {
@@ -142,7 +147,8 @@ func (s *section) divide(all []reading, o Options) {
 	}
 }
 
-// displaces reports whether the first candidate leaves another reading only as an offer.
+// displaces reports whether r, the first candidate, demotes another reading to
+// an offer.
 func (r *reading) displaces(other *reading, o Options) bool {
 	switch {
 	case len(r.values.places) > 1 && r.kind == other.kind: // a part of the series
@@ -158,14 +164,14 @@ func (r *reading) displaces(other *reading, o Options) bool {
 
 // readTogether reads several columns as one series of intervals, row by row.
 func readTogether(rows [][][]byte, columns []*column, h hints) []reading {
-	parts := together(rows, columns)
+	parts := intervalColumns(rows, columns)
 	if parts == nil {
 		return nil
 	}
-	all := readAs(asIntervals, *join(rows, parts), h)
+	all := readAs(asIntervals, *joinColumns(rows, parts), h)
 	for i := range all {
-		if r := &all[i]; !r.labelled && separate(parts) {
-			r.ask("columns %s do not continue each other, as the parts of one series do", spellPick(r.values.places, 0))
+		if r := &all[i]; !r.labelled && areSeparateSeries(parts) {
+			r.requireConfirmation("columns %s do not continue each other, as the parts of one series do", spellPick(r.values.places, 0))
 			r.fits = r.fits && !slices.ContainsFunc(parts, func(c *column) bool { return c.distinct() == 1 })
 		}
 	}
@@ -173,15 +179,16 @@ func readTogether(rows [][][]byte, columns []*column, h hints) []reading {
 	return slices.DeleteFunc(all, func(r reading) bool { ratio, _ := r.coverage(); return ratio > 1.5 })
 }
 
-// together returns the columns that may hold the intervals of a message, or of a line, in
-// order; nil without any. Two columns of the same are no such ones.
-func together(rows [][][]byte, columns []*column) (parts []*column) {
+// intervalColumns returns the columns that may hold the consecutive intervals
+// of one message or line, or nil if there are none. Duplicate columns do not
+// qualify.
+func intervalColumns(rows [][][]byte, columns []*column) (parts []*column) {
 	full := true // but for an end
 	for _, c := range columns {
 		if c.role != isInterval && (c.role != unknown || c.stem != "") || len(parts) > 0 && c.stem != parts[0].stem {
 			continue
 		}
-		if len(parts) > 0 && 2*parts[0].same(c) > len(rows) {
+		if len(parts) > 0 && 2*parts[0].countEqual(c) > len(rows) {
 			return nil
 		}
 		parts = append(parts, c)
@@ -195,13 +202,13 @@ func together(rows [][][]byte, columns []*column) (parts []*column) {
 	return parts
 }
 
-// join reads several columns as one series, row by row.
-func join(rows [][][]byte, parts []*column) *column {
+// joinColumns reads several columns as one series, row by row.
+func joinColumns(rows [][][]byte, parts []*column) *column {
 	var places []int
 	for _, c := range parts {
 		places = append(places, c.places...)
 	}
-	c := examine(rows, places...)
+	c := parseColumn(rows, places...)
 	if len(sorted(c.sample)) == 0 {
 		return parts[0]
 	}

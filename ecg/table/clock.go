@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// clock is what the times beside intervals mean, as the user is told.
+// clock is the meaning of the timestamps beside intervals. Its values appear in
+// messages.
 type clock string
 
 const (
@@ -16,7 +17,8 @@ const (
 	timesOnly  clock = "times"                              // no intervals: they lie between the times
 )
 
-// excelEpoch is day 0 of spreadsheets, 30 December 1899, before 1970.
+// excelEpoch is the time from day 0 of spreadsheets, 30 December 1899, to the
+// Unix epoch.
 const excelEpoch = 25_569 * 86_400e9 // nanoseconds
 
 // isDate reports whether times in that unit would begin between 2001 and 2096.
@@ -25,21 +27,22 @@ func (c *column) isDate(u unit) bool {
 	if c.layout != "" || i < 0 {
 		return c.dated
 	}
-	ns := c.sample[i] * in[u]
+	ns := c.sample[i] * unitSize[u]
 	if u == "d" {
 		ns -= excelEpoch
 	}
 	return ns > 1e18 && ns < 4e18
 }
 
-// measure finds the unit of numeric times beside intervals: that in which they last about
-// as long as these, or in which they are dates, if their steps are more even than a heart's.
-func (c *column) measure(rr *column) {
+// inferTimeUnit sets the unit of the numeric timestamps beside the intervals
+// rr. It chooses the unit in which their steps best match the intervals or, if
+// the steps are more even than a heart's, one in which they are dates.
+func (c *column) inferTimeUnit(rr *column) {
 	if c.unit == "" {
-		typical, best := c.step()/(at(sorted(rr.sample), 0.5)*rr.scale), math.Inf(1)
+		typical, best := c.step()/(quantile(sorted(rr.sample), 0.5)*rr.scale), math.Inf(1)
 		for _, u := range []unit{"s", "ms", "us", "ns", "d"} {
-			off := math.Abs(math.Log(typical * in[u]))
-			if c.isDate(u) && c.even() {
+			off := math.Abs(math.Log(typical * unitSize[u]))
+			if c.isDate(u) && c.hasEvenSteps() {
 				off = -1
 			}
 			if off < best {
@@ -47,11 +50,12 @@ func (c *column) measure(rr *column) {
 			}
 		}
 	}
-	c.scale = in[c.unit]
+	c.scale = unitSize[c.unit]
 }
 
-// filledBy is the share of the steps in time that the intervals since the one before fill,
-// but for half or double.
+// filledBy returns the share of time steps that match, within a factor of two,
+// the sum of the intervals since the previous timestamp, and the number of
+// steps.
 func (c *column) filledBy(rr *column) (share float64, steps int) {
 	last, sum, filled := math.NaN(), 0.0, 0
 	for i, at := range c.sample {
@@ -71,14 +75,14 @@ func (c *column) filledBy(rr *column) (share float64, steps int) {
 	return float64(filled) / float64(max(steps, 1)), steps
 }
 
-// clockOf finds out what times mean beside intervals.
+// clockOf infers the meaning of the timestamps c beside the intervals rr.
 func (c *column) clockOf(rr *column) clock {
 	off := func(shift int) float64 { // of an interval from the step in time beside it
 		var all []float64
 		for i := 1; i < len(c.sample); i++ {
 			all = append(all, math.Abs((c.sample[i]-c.sample[i-1])*c.scale-rr.sample[i-shift]*rr.scale)/1e3)
 		}
-		return at(sorted(all), 0.49)
+		return quantile(sorted(all), 0.49)
 	}
 	ends, begins := off(0), off(1)
 	switch {
@@ -93,28 +97,30 @@ func (c *column) clockOf(rr *column) clock {
 // rounding is the most by which rounded times of beats and their intervals differ, in microseconds.
 const rounding = 8000
 
-// jitter is the usual distance of the steps in time from their median, in microseconds. A strap
-// that reports once a second has steps that are closer to each other than to the intervals.
+// jitter returns the median absolute deviation of the time steps, in
+// microseconds. A strap that reports once a second has steps that are closer to
+// each other than to the intervals.
 func (c *column) jitter() float64 {
 	var steps []float64
 	for i := 1; i < len(c.sample); i++ {
 		steps = append(steps, (c.sample[i]-c.sample[i-1])*c.scale/1e3)
 	}
-	usual := at(sorted(steps), 0.5)
+	usual := quantile(sorted(steps), 0.5)
 	for i, step := range steps {
 		steps[i] = math.Abs(step - usual)
 	}
-	return at(sorted(steps), 0.49)
+	return quantile(sorted(steps), 0.49)
 }
 
-// rate is that of samples with these times, 0 if they do not tell. Many samples may
-// share a time: all those of a second.
+// rate returns the sampling rate that these timestamps imply, or 0 if they
+// imply none. Many samples may share a timestamp, such as all those of one
+// second.
 func (c *column) rate() float64 {
 	periods, steady := c.periods()
 	if !steady {
 		return 0
 	}
-	typical, sum, n := at(periods, 0.5), 0.0, 0.0
+	typical, sum, n := quantile(periods, 0.5), 0.0, 0.0
 	for _, p := range periods {
 		if math.Abs(p-typical) < 0.03*typical {
 			sum, n = sum+p, n+1
@@ -123,17 +129,17 @@ func (c *column) rate() float64 {
 	units := []unit{"s", "ms", "us", "ns", "d"}
 	if i := slices.IndexFunc(units, c.isDate); c.unit != "" {
 		units = []unit{c.unit}
-	} else if i >= 0 && !(units[i] == "d" && whole(c.sample)) { // whole days are no times of samples
+	} else if i >= 0 && !(units[i] == "d" && allIntegers(c.sample)) { // whole days are no times of samples
 		units = units[i : i+1]
-	} else if !c.even() {
+	} else if !c.hasEvenSteps() {
 		units = units[:1] // or they are those of heartbeats
 	}
 	for _, u := range units {
-		hz := 1e9 * n / (sum * in[u])
+		hz := 1e9 * n / (sum * unitSize[u])
 		if !(hz >= 0.99*minRate && hz <= 1.01*maxRate) {
 			continue
 		}
-		c.unit, c.scale = u, in[u]
+		c.unit, c.scale = u, unitSize[u]
 		if near := math.Round(hz); math.Abs(near-hz) < 0.0005*hz {
 			return near
 		}
@@ -142,8 +148,8 @@ func (c *column) rate() float64 {
 	return 0
 }
 
-// periods returns the times from a sample to the next, sorted. They are not steady if they are
-// those at which packets arrived, and vary too much to give a rate.
+// periods returns the sample periods, sorted. steady is false if the timestamps
+// are packet arrival times that vary too much to give a rate.
 func (c *column) periods() (_ []float64, steady bool) {
 	var times, rows []float64 // where the time changes
 	for i, at := range c.sample {
@@ -154,18 +160,20 @@ func (c *column) periods() (_ []float64, steady bool) {
 	if len(rows) > 2 && rows[1] > rows[0]+1 {
 		times, rows = times[1:], rows[1:] // there were more before the first row
 	}
-	// Times are rounded, and some are missing: over a few rows, neither matters.
+	// Timestamps are rounded and some are missing. Averaging over a few rows
+	// hides both.
 	periods := periodsOf(times, rows, min(32, len(times)/16+1))
 	if len(c.sample) == len(c.rows) {
 		return periods, true
 	}
-	if single := periodsOf(times, rows, 1); exact(single) {
+	if single := periodsOf(times, rows, 1); periodsAgree(single) {
 		return single, true // many packets may be missing
 	}
-	return periods, at(periods, 0.6)-at(periods, 0.1) < 0.02*at(periods, 0.5)
+	return periods, quantile(periods, 0.6)-quantile(periods, 0.1) < 0.02*quantile(periods, 0.5)
 }
 
-// periodsOf returns the times from a sample to the next, each over a few times, sorted.
+// periodsOf returns the sample periods, each averaged over few timestamps,
+// sorted.
 func periodsOf(times, rows []float64, few int) (periods []float64) {
 	for i := few; i < len(times); i++ {
 		periods = append(periods, (times[i]-times[i-few])/(rows[i]-rows[i-few]))
@@ -174,27 +182,29 @@ func periodsOf(times, rows []float64, few int) (periods []float64) {
 	return periods
 }
 
-// exact reports sorted periods that are alike, except where whole packets are missing.
-func exact(periods []float64) bool {
-	typical := at(periods, 0.5)
+// periodsAgree reports whether sorted periods agree within 1 %, except where
+// whole packets are missing.
+func periodsAgree(periods []float64) bool {
+	typical := quantile(periods, 0.5)
 	return !slices.ContainsFunc(periods, func(p float64) bool { return math.Abs(p-typical) > 0.01*typical && p < 1.9*typical })
 }
 
-// even reports steps that are alike but for rounding, as those of samples.
-func (c *column) even() bool {
+// hasEvenSteps reports whether the steps are equal except for rounding, as
+// those of sample times are.
+func (c *column) hasEvenSteps() bool {
 	steps, grain := sorted(c.steps()), 0.0
-	if whole(c.sample) {
+	if allIntegers(c.sample) {
 		grain = 1
 	}
-	return at(steps, 0.5)-at(steps, 0.25) <= max(grain, 0.002*at(steps, 0.5))
+	return quantile(steps, 0.5)-quantile(steps, 0.25) <= max(grain, 0.002*quantile(steps, 0.5))
 }
 
 // dated reports whether the times of intervals name a day: as text, as the time since
 // 1970, or as a spreadsheet's days.
 func (t *Table) dated() bool { return t.times != nil && t.times.isDate(t.times.unit) }
 
-// rebased reports times that count from the first beat: those of a day without its date,
-// and dates if the list is to begin at another time.
+// rebased reports whether times must be made relative to the first beat: times
+// of day without a date, or dates in a list that is to begin at startUs.
 func (t *Table) rebased(startUs int64) bool {
 	return t.times != nil && (t.dated() && startUs != 0 || !t.dated() && (t.times.layout != "" || t.times.unit == "d"))
 }

@@ -30,10 +30,11 @@ type column struct {
 	words  int       // cells that hold something else
 }
 
-// list appends the numbers of a cell: 825 ms, 825 879, [825, 879], or 3,7,-10.
-func (c *column) list(out []float64, cell []byte) ([]float64, bool) {
+// parseList appends the numbers of a cell such as "825 ms", "825 879", "[825,
+// 879]" or "3,7,-10".
+func (c *column) parseList(out []float64, cell []byte) ([]float64, bool) {
 	if !c.commas {
-		if v, ok := c.number(cell); ok {
+		if v, ok := c.parseNumber(cell); ok {
 			return append(out, v), true
 		}
 	}
@@ -45,7 +46,7 @@ func (c *column) list(out []float64, cell []byte) ([]float64, bool) {
 		if len(parts) == 2 && len(out) > 0 && spellings[strings.ToLower(string(part))] != "" {
 			return out, true
 		}
-		v, ok := c.number(bytes.TrimSuffix(part, []byte(",")))
+		v, ok := c.parseNumber(bytes.TrimSuffix(part, []byte(",")))
 		if !ok || v != v && len(parts) < 3 && !c.commas {
 			return out, false
 		}
@@ -56,7 +57,7 @@ func (c *column) list(out []float64, cell []byte) ([]float64, bool) {
 
 var thousands = regexp.MustCompile(`^-?[1-9][0-9]{0,2}(,[0-9]{3}){1,5}(\.[0-9]+)?$`)
 
-// isCommaList reports a cell whose commas can only stand between numbers.
+// isCommaList reports whether a cell's commas can only be list separators.
 func isCommaList(cell []byte) bool {
 	n, inner := bytes.Count(cell, []byte(",")), bytes.Trim(cell, "[] ")
 	if n == 0 || bytes.ContainsAny(inner, " ;|") || !beginsNumber(inner) {
@@ -68,11 +69,11 @@ func isCommaList(cell []byte) bool {
 	return n > 1 && !thousands.Match(inner)
 }
 
-// commaLists reports a column in which many cells are such lists.
+// commaLists reports whether a column's cells are comma-separated lists.
 func commaLists(rows [][][]byte, place int) bool {
 	cells, lists := 0, 0
 	for _, row := range rows {
-		if has(row, place) {
+		if hasCell(row, place) {
 			if cells++; isCommaList(row[place]) {
 				lists++
 			}
@@ -81,12 +82,13 @@ func commaLists(rows [][][]byte, place int) bool {
 	return 10*lists > cells || commaIntervals(rows, place)
 }
 
-// commaIntervals tells the intervals 843,870 from a decimal number or from thousands, whose
-// later digits take any value: here all are intervals, or all are close to the first.
+// commaIntervals reports whether cells such as 843,870 are lists of intervals.
+// The digits after a decimal or thousands comma take any value, whereas here
+// nearly all parts are plausible intervals, or all are close to each other.
 func commaIntervals(rows [][][]byte, place int) bool {
 	cells, plausible, near := 0, 0, 0
 	for _, row := range rows {
-		if !has(row, place) || bytes.IndexByte(row[place], ',') < 0 {
+		if !hasCell(row, place) || bytes.IndexByte(row[place], ',') < 0 {
 			continue
 		}
 		least, most := math.MaxInt, 0
@@ -106,9 +108,9 @@ func commaIntervals(rows [][][]byte, place int) bool {
 	return cells >= 10 && near == cells || cells >= 30 && 100*plausible >= 97*cells
 }
 
-// number reads a number with a decimal point or comma, and groups of thousands; NaN
-// stands for none.
-func (c *column) number(cell []byte) (float64, bool) {
+// parseNumber parses a number with a decimal point or comma and optional
+// thousands separators. It returns NaN and true for a marker such as n/a.
+func (c *column) parseNumber(cell []byte) (float64, bool) {
 	var buffer [40]byte
 	if len(cell) == 0 || len(cell) > len(buffer) {
 		return 0, false
@@ -142,7 +144,8 @@ func isAbsent(cell []byte) bool {
 	return slices.Contains([]string{"nan", "n/a", "na", "null", "none", "-", "--", "?"}, strings.ToLower(string(cell)))
 }
 
-// Layouts of times as text. A day and a month that could be either are no date.
+// Layouts of textual timestamps. Those in which day and month are ambiguous do
+// not count as dates.
 var (
 	dates = []string{
 		"2006-01-02T15:04:05Z07:00", "2006-01-02T15:04:05Z0700", "2006-01-02 15:04:05Z07:00", "2006-01-02 15:04:05 -0700",
@@ -151,7 +154,7 @@ var (
 	layouts = append(dates, "1/2/2006 15:04:05", "2/1/2006 15:04:05", "1/2/2006 3:04:05 PM", "15:04:05", "4:05.000")
 )
 
-// layoutOf is that of a time, "" for another cell.
+// layoutOf returns the time layout that parses cell, or "" if none does.
 func layoutOf(cell []byte) string {
 	if bytes.IndexByte(cell, ':') < 0 {
 		return ""
@@ -179,12 +182,12 @@ func (c *column) date(out []float64, cell []byte) ([]float64, bool) {
 
 // read appends what a row has in this column, NaN for a mark such as n/a.
 func (c *column) read(out []float64, row [][]byte) (_ []float64, ok bool) {
-	read := c.list
+	read := c.parseList
 	if c.layout != "" {
 		read = c.date
 	}
 	for _, p := range c.places {
-		if !has(row, p) {
+		if !hasCell(row, p) {
 			continue
 		}
 		if out, ok = read(out, row[p]); !ok {
@@ -194,18 +197,19 @@ func (c *column) read(out []float64, row [][]byte) (_ []float64, ok bool) {
 	return out, true
 }
 
-// has reports a cell that is not empty.
-func has(row [][]byte, place int) bool { return place < len(row) && len(row[place]) > 0 }
+// hasCell reports whether the row has a non-empty cell at place.
+func hasCell(row [][]byte, place int) bool { return place < len(row) && len(row[place]) > 0 }
 
 // numeric reports whether a cell holds numbers or a time.
 func numeric(cell []byte) bool {
-	_, ok := (&column{commas: isCommaList(cell)}).list(nil, cell)
+	_, ok := (&column{commas: isCommaList(cell)}).parseList(nil, cell)
 	return ok || layoutOf(cell) != ""
 }
 
-// examine reads the first cells at these places.
-func examine(rows [][][]byte, places ...int) *column {
-	c := &column{places: places, grouped: groups(rows, places[0]), commas: commaLists(rows, places[0])}
+// parseColumn returns the column formed by the cells of rows at the given
+// places.
+func parseColumn(rows [][][]byte, places ...int) *column {
+	c := &column{places: places, grouped: hasThousandsSeparators(rows, places[0]), commas: commaLists(rows, places[0])}
 	var clock timeline
 	for i, row := range rows {
 		if p := places[0]; c.layout == "" && p < len(row) {
@@ -234,11 +238,11 @@ func examine(rows [][][]byte, places ...int) *column {
 
 var group, small = regexp.MustCompile(`^[1-9][0-9]{0,2}([.,][0-9]{3})+$`), regexp.MustCompile(`^[0-9]{1,3}$`)
 
-// groups tells 1,012 after 998 from 1.012 after 0.998.
-func groups(rows [][][]byte, place int) bool {
+// hasThousandsSeparators distinguishes 1,012 after 998 from 1.012 after 0.998.
+func hasThousandsSeparators(rows [][][]byte, place int) bool {
 	hundreds := false
 	for _, row := range rows {
-		if !has(row, place) || group.Match(row[place]) {
+		if !hasCell(row, place) || group.Match(row[place]) {
 			continue
 		}
 		if !small.Match(row[place]) {
@@ -249,31 +253,33 @@ func groups(rows [][][]byte, place int) bool {
 	return hundreds
 }
 
-// sorted are the numbers among values, sorted.
+// sorted returns a sorted copy of values without NaNs.
 func sorted(values []float64) []float64 {
 	out := slices.DeleteFunc(slices.Clone(values), math.IsNaN)
 	slices.Sort(out)
 	return out
 }
 
-// at is the value below that share of the sorted ones, NaN without any.
-func at(sorted []float64, share float64) float64 {
+// quantile returns the given quantile of sorted values, or NaN if there are
+// none.
+func quantile(sorted []float64, share float64) float64 {
 	if len(sorted) == 0 {
 		return math.NaN()
 	}
 	return sorted[int(share*float64(len(sorted)))]
 }
 
-// alike reports ten numbers or more that do not vary, as a heart's do.
-func alike(sorted []float64) bool {
-	return len(sorted) >= 10 && at(sorted, 0.95)-at(sorted, 0.05) <= 0.002*at(sorted, 0.5)
+// nearlyConstant reports whether there are ten values or more and they vary too
+// little to be a heart's intervals.
+func nearlyConstant(sorted []float64) bool {
+	return len(sorted) >= 10 && quantile(sorted, 0.95)-quantile(sorted, 0.05) <= 0.002*quantile(sorted, 0.5)
 }
 
-func whole(values []float64) bool {
+func allIntegers(values []float64) bool {
 	return !slices.ContainsFunc(values, func(v float64) bool { return v == v && v != math.Trunc(v) })
 }
 
-// steps are the differences of neighbours.
+// steps returns the differences between consecutive numbers.
 func (c *column) steps() []float64 {
 	known := slices.DeleteFunc(slices.Clone(c.sample), math.IsNaN)
 	for i := len(known) - 1; i > 0; i-- {
@@ -282,27 +288,29 @@ func (c *column) steps() []float64 {
 	return known[min(len(known), 1):]
 }
 
-// step is the typical difference of those that differ.
+// step returns the median of the positive steps.
 func (c *column) step() float64 {
-	return at(sorted(slices.DeleteFunc(c.steps(), func(d float64) bool { return d <= 0 })), 0.5)
+	return quantile(sorted(slices.DeleteFunc(c.steps(), func(d float64) bool { return d <= 0 })), 0.5)
 }
 
-// rises reports values that never fall and end higher than they began: times.
+// rises reports whether the values never fall and end higher than they began,
+// as timestamps do.
 func (c *column) rises() bool {
 	s := sorted(c.steps())
 	return len(s) > 0 && s[0] >= 0 && s[len(s)-1] > 0
 }
 
-// counts reports the numbers of rows, as programs write them beside their data: no clock.
-func (c *column) counts() bool {
+// isRowCounter reports whether the column numbers the rows instead of timing
+// them.
+func (c *column) isRowCounter() bool {
 	s := sorted(c.steps())
 	return len(s) > 0 && s[0] == 1 && s[len(s)-1] == 1 && !c.isDate("s") && !c.isDate("d")
 }
 
 func (c *column) oneARow() bool { return c.rows[len(c.rows)-1] == len(c.rows)-1 }
 
-// same counts the rows in which two columns are equal.
-func (c *column) same(other *column) (n int) {
+// countEqual returns the number of rows in which two columns are equal.
+func (c *column) countEqual(other *column) (n int) {
 	for i, v := range c.sample {
 		if i < len(other.sample) && v == other.sample[i] {
 			n++
@@ -311,5 +319,5 @@ func (c *column) same(other *column) (n int) {
 	return n
 }
 
-// packed reports a column whose rows hold several numbers each.
+// packed reports whether the rows hold several numbers each.
 func (c *column) packed() bool { return len(c.rows) > 0 && !c.oneARow() }

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// cursor is what is known of the rows read so far.
+// cursor holds the state of reading the rows.
 type cursor struct {
 	numbers []float64 // of the last cell
 
@@ -31,7 +31,7 @@ type cursor struct {
 	warned   []string // their formats
 }
 
-// row is a line of data. Without cells it stands for something that is missing.
+// row is a line of data. A row without cells marks missing data.
 type row struct {
 	text    []byte // valid until the next row
 	cells   [][]byte
@@ -39,9 +39,9 @@ type row struct {
 	restart bool // it is a repeated heading
 }
 
-// data yields the cells of each row of data in the order of time, nil where something is
-// missing: for a note about a gap, and for a blank line among samples. It sets t.cut and
-// t.flagged for each, and ends early with t.err.
+// data yields the cells of each data row in time order. It yields nil for
+// missing data: a gap comment, or a blank line among samples. It sets t.cut and
+// t.flagged for each row, and stops early if t.err is set.
 func (t *Table) data(yield func([][]byte) bool) {
 	rows := t.withoutSummary(t.inSection)
 	if t.reversed {
@@ -86,7 +86,7 @@ func (t *Table) inSection(yield func(row) bool) {
 			line = nil
 		}
 		switch cells = split(cells[:0], line, t.separator); {
-		case b.at(line) && t.line > t.first:
+		case b.startsSection(line) && t.line > t.first:
 			t.end = t.line
 			return
 		case !isNote(line) && !blank(cells):
@@ -138,22 +138,23 @@ func (t *Table) backwards(rows iter.Seq[row]) iter.Seq[row] {
 	}
 }
 
-// warn notes what the user must hear, once for each kind.
+// warn records a warning for the user, once per format.
 func (t *Table) warn(format string, args ...any) {
 	if !slices.Contains(t.warned, format) {
 		t.warned, t.warnings = append(t.warned, format), append(t.warnings, fmt.Sprintf(format, args...))
 	}
 }
 
-// refuseHeading refuses a row that is a heading; the first one was another.
+// refuseHeading records an error if the row is a heading, which must differ
+// from the first one.
 func (t *Table) refuseHeading(cells [][]byte) {
 	if !slices.ContainsFunc(cells, numeric) && slices.ContainsFunc(cells, isHeading) {
 		t.refuse("a heading whose columns differ from those above; save each part in a file of its own")
 	}
 }
 
-// list reads the numbers that a row has in a column: NaN without any.
-func (t *Table) list(cells [][]byte, c *column) []float64 {
+// rowValues returns a row's numbers in a column, or one NaN if it has none.
+func (t *Table) rowValues(cells [][]byte, c *column) []float64 {
 	var ok bool
 	if t.numbers, ok = c.read(t.numbers[:0], cells); !ok {
 		t.refuseHeading(cells)
@@ -165,9 +166,9 @@ func (t *Table) list(cells [][]byte, c *column) []float64 {
 	return t.numbers
 }
 
-// value reads the number or the time that a row has in a column, NaN without one.
+// value returns a row's number or time in a column, or NaN if it has none.
 func (t *Table) value(cells [][]byte, c *column) float64 {
-	all := t.list(cells, c)
+	all := t.rowValues(cells, c)
 	if len(all) > 1 {
 		t.refuse("column %d holds several numbers in a cell; save one in each row", c.places[0]+1)
 	}

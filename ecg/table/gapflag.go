@@ -14,7 +14,7 @@ var (
 	gapAfter = regexp.MustCompile(`followedby|(gap|missing)(after|follows)|beforegap|precedesgap|danach`)
 )
 
-// gapFlag is a column that says where beats or samples are missing.
+// gapFlag is a column that marks missing beats or samples.
 type gapFlag struct {
 	place int
 	after bool // they are missing after the flagged row, not before it
@@ -25,8 +25,8 @@ func gapHeading(cell []byte) (is, after bool) {
 	return gapWords.MatchString(text) && !notGap.MatchString(text), gapAfter.MatchString(text)
 }
 
-// findGapFlags looks for such columns. One that is set in nearly all rows means something else,
-// such as the time since the row before.
+// findGapFlags finds the columns that flag gaps. A column that is set in nearly
+// all rows means something else, such as the time since the previous row.
 func (s *section) findGapFlags() {
 	for place := range s.width {
 		is, after := gapHeading(bytes.Join(headingsOf(s.headings, place), []byte(" ")))
@@ -35,7 +35,7 @@ func (s *section) findGapFlags() {
 		}
 		set := 0
 		for _, row := range s.rows {
-			if has(row, place) && flagValue(row[place]) > 0 {
+			if hasCell(row, place) && flagValue(row[place]) > 0 {
 				set++
 			}
 		}
@@ -58,7 +58,7 @@ func (t *Table) readGapFlags(cells [][]byte) (before, after bool) {
 	}
 	for i, f := range t.gapFlags {
 		v := 0.0
-		if has(cells, f.place) && !slices.Contains(t.values.places, f.place) {
+		if hasCell(cells, f.place) && !slices.Contains(t.values.places, f.place) {
 			v = flagValue(cells[f.place])
 		}
 		if v == 1 || v > 0 && v != t.lastFlags[i] {
@@ -75,7 +75,7 @@ var trueWords = strings.Fields("true t yes y x * gap ja j wahr waar oui vrai sí
 // flagValue returns the number in a cell, 1 for a word that sets a flag, and otherwise 0.
 func flagValue(cell []byte) float64 {
 	if beginsNumber(cell) {
-		if v, ok := new(column).number(cell); ok {
+		if v, ok := new(column).parseNumber(cell); ok {
 			return v
 		}
 	} else if slices.ContainsFunc(trueWords, func(word string) bool { return bytes.EqualFold(cell, []byte(word)) }) {

@@ -6,12 +6,13 @@ import (
 	"strings"
 )
 
-// firstRow is the first row of data: behind the last heading above three rows of
-// numbers. A title may be a number, and units may stand below a heading; but what
-// has a number there and fits no further is a fault to be named.
+// firstRow returns the index of the first data row, which follows the last
+// heading above three numeric rows. It skips a numeric title and a row of
+// units. A row below the heading that has a number but does not fit counts as
+// data, so that its fault is reported.
 func firstRow(rows [][][]byte, places []int) (first int, headed bool) {
 	fits := func(row [][]byte) bool {
-		there := slices.DeleteFunc(slices.Clone(places), func(p int) bool { return !has(row, p) })
+		there := slices.DeleteFunc(slices.Clone(places), func(p int) bool { return !hasCell(row, p) })
 		return len(there) > 0 && !slices.ContainsFunc(there, func(p int) bool { return !numeric(row[p]) })
 	}
 	heading, run := -1, 0
@@ -32,8 +33,8 @@ func firstRow(rows [][][]byte, places []int) (first int, headed bool) {
 	return len(rows), false
 }
 
-// isTitle reports a lone number above rows that all have more: a patient's, or how many
-// samples follow.
+// isTitle reports whether the first row is a lone number above wider rows, such
+// as a patient ID or a sample count.
 func isTitle(rows [][][]byte) bool {
 	lone := func(row [][]byte) bool {
 		return len(slices.DeleteFunc(slices.Clone(row), func(c []byte) bool { return len(c) == 0 })) < 2
@@ -41,8 +42,8 @@ func isTitle(rows [][][]byte) bool {
 	return len(rows) > 3 && lone(rows[0]) && !slices.ContainsFunc(rows[1:], lone)
 }
 
-// separatorOf finds what stands between the cells of rows; at least those from
-// half on are data.
+// separatorOf returns the cell separator, or 0 if there is none. The lines from
+// index half on must be data.
 func separatorOf(all [][]byte, half int) byte {
 	rows := all[half:]
 	for _, separator := range []byte{';', '\t', '|', ',', ' '} {
@@ -88,7 +89,8 @@ func outerSeparator(all, rows [][]byte, found byte) byte {
 
 func isHeading(cell []byte) bool { r, _ := heading(cell); return r != unknown }
 
-// twoHeadings reports a line such as rr_ms,time_ms.
+// twoHeadings reports whether a line holds comma-separated headings such as
+// rr_ms,time_ms.
 func twoHeadings(line []byte) bool {
 	cells := split(nil, line, ',')
 	if len(cells) < 2 || !isHeading(cells[0]) {
@@ -98,8 +100,9 @@ func twoHeadings(line []byte) bool {
 	return flags || isHeading(cells[1])
 }
 
-// decimalCommas tells one column of 0,812 from two of 1000,812: one of two is a
-// time, which rises; and of many decimals some begin with a 0.
+// decimalCommas distinguishes one column such as 0,812 from two such as
+// 1000,812. Of two columns one is a time, which rises; and among many decimal
+// fractions some begin with 0.
 func decimalCommas(rows [][]byte) bool {
 	var columns [2]column
 	zeros := 0
@@ -109,7 +112,7 @@ func decimalCommas(rows [][]byte) bool {
 		}
 		cells := split(nil, r, ',')
 		for k, c := range cells {
-			v, ok := new(column).number(c)
+			v, ok := new(column).parseNumber(c)
 			if k > 1 || !ok || k == 1 && !(c[0] >= '0' && c[0] <= '9') || bytes.IndexByte(c, '.') >= 0 {
 				return false
 			}
@@ -129,14 +132,14 @@ func decimalCommas(rows [][]byte) bool {
 	if n := len(second); zeros == 0 && n >= 4 && second[0] < 1000 && second[n-1] >= 1000 && second[n-1] < 2.5*second[0] {
 		return false
 	}
-	return zeros > 0 || at(sorted(columns[0].sample), 0.99) < 10
+	return zeros > 0 || quantile(sorted(columns[0].sample), 0.99) < 10
 }
 
-// numericPlaces are the columns that hold numbers or times in at least half of their
-// cells.
+// numericPlaces returns the columns in which at least half of the cells hold
+// numbers or times.
 func numericPlaces(rows [][][]byte) (places []int) {
 	for p, width := 0, 1; p < width; p++ {
-		c := examine(rows, p)
+		c := parseColumn(rows, p)
 		if n := len(sorted(c.sample)); n > 0 && n >= c.words {
 			places = append(places, p)
 		}

@@ -41,7 +41,7 @@ func namesOtherSignal(parts []string) bool {
 	return otherSignals.MatchString(strings.Join(parts, " ")) && !hasWord(parts, "ecg ekg interval intervals")
 }
 
-// hasWord reports whether one of parts is in a list that spaces separate.
+// hasWord reports whether one of parts occurs in the space-separated list.
 func hasWord(parts []string, list string) bool {
 	return slices.ContainsFunc(strings.Fields(list), func(w string) bool { return slices.Contains(parts, w) })
 }
@@ -58,9 +58,9 @@ func headingsOf(above [][][]byte, place int) (cells [][]byte) {
 	return cells
 }
 
-// name takes a column's role and unit from its headings. Times as text are times, whatever
-// they are called.
-func (c *column) name(above [][][]byte) {
+// applyHeadings sets a column's role and unit from its headings. A column of
+// textual timestamps stays one, whatever its heading.
+func (c *column) applyHeadings(above [][][]byte) {
 	if c.layout != "" {
 		return
 	}

@@ -5,7 +5,8 @@ import (
 	"cmp"
 )
 
-// isIndex reports a key that may be a row number or a time rather than a name.
+// isIndex reports whether a key may be a row number or a time rather than a
+// name.
 func isIndex(key []byte) bool { return len(key) > 0 && key[0] >= '0' && key[0] <= '9' }
 
 // compareIndices orders row numbers, decimal seconds and ISO times.

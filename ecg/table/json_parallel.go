@@ -19,7 +19,7 @@ func joinParallel(sections []jsonSection) (joined []jsonSection) {
 	return joined
 }
 
-// isColumn reports one array that has a key and holds only plain values.
+// isColumn reports whether the section is a single keyed array of plain values.
 func (s jsonSection) isColumn() bool {
 	e := s.shape.element
 	return len(s.spans) == 1 && s.spans[0].length > 2 && s.shape.key != "" && e.element == nil && len(e.order) == 0

@@ -138,7 +138,8 @@ func (n *noteWriter) write(key []byte) {
 	}
 }
 
-// describesSamples reports a key that may name a rate, a unit or a scaling factor, in either case.
+// describesSamples reports whether a key may name a rate, a unit or a scaling
+// factor. The patterns omit the first letter, so that its case does not matter.
 func describesSamples(key []byte) bool {
 	return slices.ContainsFunc([]string{"ate", "requency", "nit", "caling", "fs"}, func(part string) bool { return bytes.Contains(key, []byte(part)) })
 }

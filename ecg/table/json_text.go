@@ -79,7 +79,8 @@ func (s *shape) holdsSections() bool {
 	return s.form == asSections && len(s.spans) > 0 && s.longest > maxMessage || slices.ContainsFunc(s.order, (*shape).holdsSections)
 }
 
-// holdsPackets reports many short arrays of about the same length.
+// holdsPackets reports whether the shape has many short arrays of about equal
+// length.
 func (s *shape) holdsPackets() bool {
 	if len(s.spans) < 3 || s.longest > maxPacket || headingRole(s.title()) == isInterval {
 		return false

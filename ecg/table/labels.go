@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// labels describes the columns beside a series that may say whose, or of what kind, each row is.
+// labels describes the columns beside a series that may identify each row's
+// patient or kind of value.
 type labels struct {
 	kindPlace int    // of the column that names the kind of each row
 	kindLabel []byte // marks the rows with intervals; nil if all rows count
@@ -40,7 +41,7 @@ func (l *labels) selectKind(rows [][][]byte, first int, places []int) ([][][]byt
 			if r != isInterval || bytes.EqualFold(cell, []byte("NN")) { // NN is a class of interval, beside NV
 				continue
 			}
-			kept := slices.DeleteFunc(slices.Clone(rows[first:]), func(row [][]byte) bool { return !has(row, p) || !bytes.Equal(row[p], cell) })
+			kept := slices.DeleteFunc(slices.Clone(rows[first:]), func(row [][]byte) bool { return !hasCell(row, p) || !bytes.Equal(row[p], cell) })
 			if len(kept) >= 3 { // else it is a remark
 				l.kindPlace, l.kindLabel = p, cell
 				return append(slices.Clone(rows[:first]), kept...), u
@@ -60,7 +61,7 @@ func (l *labels) findTags(headings [][]byte, row [][]byte, places []int) {
 			parts = words(camelCase.ReplaceAll(headings[p], []byte("$1 $2")))
 			r, _ = heading(headings[p])
 		}
-		switch text := has(row, p) && !slices.Contains(places, p); {
+		switch text := hasCell(row, p) && !slices.Contains(places, p); {
 		case l.kindLabel != nil && p == l.kindPlace:
 		case len(parts) > 0 && len(parts) <= 2 && hasWord(parts[:1], people) && (len(parts) == 1 || hasWord(parts[1:], "id no nr number name code")):
 			l.tags = append(l.tags, tag{p, true})
@@ -98,15 +99,17 @@ func (c *labelCount) add(cell []byte) {
 	}
 }
 
-// groups reports labels that divide the rows into groups, unlike a number for each row.
+// groups reports whether the labels divide the rows into groups, as opposed to
+// identifying each row.
 func (c *labelCount) groups(rows int) bool {
 	n := len(c.distinct)
 	return n > 1 && (n < maxLabels && 3*n <= rows || 5*c.changes <= rows)
 }
 
-// admits reports whether a row belongs to the chosen series, and counts what stands beside it.
+// admits reports whether a row belongs to the chosen series, and tallies its
+// other cells.
 func (t *Table) admits(cells [][]byte) bool {
-	if t.kindLabel != nil && !(has(cells, t.kindPlace) && bytes.Equal(cells[t.kindPlace], t.kindLabel)) {
+	if t.kindLabel != nil && !(hasCell(cells, t.kindPlace) && bytes.Equal(cells[t.kindPlace], t.kindLabel)) {
 		t.tally.otherKinds++
 		return false
 	}
@@ -114,7 +117,7 @@ func (t *Table) admits(cells [][]byte) bool {
 		t.tally.seen = make([]labelCount, len(t.tags))
 	}
 	for i, tag := range t.tags {
-		if has(cells, tag.place) {
+		if hasCell(cells, tag.place) {
 			t.tally.seen[i].add(cells[tag.place])
 		}
 	}

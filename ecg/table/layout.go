@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// layout is how a table is read.
+// layout holds the decisions on how to read a table.
 type layout struct {
 	separator byte
 	first     int    // number of the first line of data
@@ -26,7 +26,7 @@ type layout struct {
 	reading
 }
 
-// explored is how many rows of a section are looked at.
+// explored is the number of rows of a section that are examined.
 const explored = 4096
 
 var (
@@ -43,7 +43,7 @@ type section struct {
 	early    int        // those of them in the first 64 KiB of the file
 	headings [][][]byte // the rows above the data
 	rows     [][][]byte // the first rows of data
-	above    above
+	above    metadata
 	columns  []*column
 
 	candidates, offers []reading
@@ -51,7 +51,7 @@ type section struct {
 
 // readSection finds the columns in the first lines of a section. before is what the lines of
 // earlier sections have declared.
-func readSection(x *excerpt, before above, o Options) (*section, error) {
+func readSection(x *excerpt, before metadata, o Options) (*section, error) {
 	var texts [][]byte
 	var numbers []int
 	for i, line := range aboveSummary(x.lines) {
@@ -86,7 +86,7 @@ func readSection(x *excerpt, before above, o Options) (*section, error) {
 		s.caption = strings.Trim(string(texts[0]), "[]: ,;|\t")
 	}
 	head := x.lines[:s.first-x.from]
-	s.above = about(before, head)
+	s.above = parseMetadata(before, head)
 	s.findColumns(rows, first, places, openSignals(head), o)
 	if len(s.columns) == 0 {
 		return nil, errNoNumbers
@@ -114,7 +114,7 @@ func (s *section) findColumns(rows [][][]byte, first int, places []int, sensors 
 	for _, c := range s.columns {
 		if slices.Contains(s.tags, tag{c.places[0], true}) && len(s.columns) > 1 {
 			c.role = isOther
-		} else if s.kindLabel != nil && c.role == unknown && !c.rises() && unitOf(at(sorted(c.sample), 0.5), "", labelled) != "" {
+		} else if s.kindLabel != nil && c.role == unknown && !c.rises() && unitOf(quantile(sorted(c.sample), 0.5), "", labelled) != "" {
 			c.role, c.unit = isInterval, labelled
 		}
 	}
@@ -128,9 +128,9 @@ func (s *section) findColumns(rows [][][]byte, first int, places []int, sensors 
 // columnsOf reads the columns and their headings; sensors are those of openSignals.
 func columnsOf(rows [][][]byte, first int, places []int, sensors map[int]float64) (columns []*column) {
 	for _, p := range places {
-		c := examine(rows[first:], p)
+		c := parseColumn(rows[first:], p)
 		if first > 0 && (len(places) == 1 || len(rows[first-1]) > 1) { // else it is a title
-			c.name(rows[:first])
+			c.applyHeadings(rows[:first])
 		}
 		if sensors != nil {
 			c.role, c.perCount = isOther, sensors[p]

@@ -14,11 +14,12 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// maxLine is the longest line, and how much of a file is looked at first.
+// maxLine is the longest line, and the size of the prefix from which the layout
+// is inferred.
 const maxLine = 1 << 16
 
-// lines reads text line by line: UTF-8 or another encoding that keeps ASCII,
-// UTF-16 with or without a mark, with the line ends of any system.
+// lines reads text line by line. It accepts UTF-8, other ASCII-compatible
+// encodings and UTF-16 with or without a byte order mark, with any line ending.
 type lines struct {
 	in      *bufio.Reader
 	lineEnd byte
@@ -66,7 +67,7 @@ func (l *lines) peek() (head []byte, whole bool, err error) {
 	return head, whole, nil
 }
 
-// firstLines takes the beginning of a text apart.
+// firstLines splits the beginning of a text into its complete lines.
 func firstLines(head []byte, lineEnd byte, whole bool) [][]byte {
 	all := bytes.Split(head, []byte{lineEnd})
 	if len(all) > 1 && !whole {
@@ -78,8 +79,8 @@ func firstLines(head []byte, lineEnd byte, whole bool) [][]byte {
 	return all
 }
 
-// Text reads text as UTF-8 without a mark, if it is in that, in UTF-16 or in another
-// encoding that keeps ASCII.
+// Text returns r without a byte order mark and with UTF-16 converted to UTF-8.
+// ASCII-compatible encodings without a mark pass unchanged.
 func Text(r io.Reader) (io.Reader, error) {
 	raw := bufio.NewReader(r)
 	head, err := raw.Peek(4)
@@ -113,14 +114,14 @@ func (l *lines) all(yield func([]byte) bool) {
 	}
 }
 
-// refuse notes a fault of the last line, unless there was one before.
+// refuse records an error in the current line, unless one is already recorded.
 func (l *lines) refuse(format string, args ...any) {
 	if l.err == nil {
 		l.err = fmt.Errorf("%s: %w", l.where(l.line), fmt.Errorf(format, args...))
 	}
 }
 
-// where names a line as the user finds it in the file.
+// where formats a line number as a position in the original file.
 func (l *lines) where(line int) string {
 	if n := line - bytes.Count(l.series.above, []byte("\n")); l.series.line > 0 && n > 0 {
 		return fmt.Sprintf("line %d, value %d", l.series.line, n)
@@ -128,7 +129,7 @@ func (l *lines) where(line int) string {
 	return fmt.Sprintf("line %d", line)
 }
 
-// endOf finds what ends a line: a line feed, or the carriage return of old systems.
+// endOf detects the line terminator: a line feed, or a lone carriage return.
 func endOf(head []byte) byte {
 	if text := bytes.TrimSpace(head); bytes.IndexByte(text, '\n') < 0 && bytes.IndexByte(text, '\r') >= 0 {
 		return '\r'
@@ -136,8 +137,9 @@ func endOf(head []byte) byte {
 	return '\n'
 }
 
-// split takes a line apart; separator 0 means one cell, ' ' any white space.
-// Quotes around a cell are taken off. A list in brackets behind the first cell is one cell.
+// split appends a line's cells to cells. A separator of 0 means one cell, and '
+// ' any white space. Quotes around a cell are removed. A bracketed list after
+// the first cell is one cell.
 func split(cells [][]byte, line []byte, separator byte) [][]byte {
 	if separator == ' ' {
 		return append(cells, bytes.Fields(line)...)
@@ -167,14 +169,14 @@ func blank(cells [][]byte) bool {
 	return !slices.ContainsFunc(cells, func(c []byte) bool { return len(c) > 0 })
 }
 
-// failed are a spreadsheet's numbers that went wrong: #N/A, #REF!, #NAME?.
+// failed matches a spreadsheet's error values, such as #N/A, #REF! and #NAME?.
 var failed = regexp.MustCompile(`^#N/A|^.[A-Z/0]+[!?]`)
 
-// isNote reports a line that is no data.
+// isNote reports whether a line is a comment.
 func isNote(line []byte) bool {
 	return len(line) > 0 && (line[0] == '#' || line[0] == '%') && !failed.Match(line)
 }
 
-// isGap reads the mark that `statnet ecg detect --output rr` writes where
-// beats are missing.
+// isGap reports whether a line is the marker that `statnet ecg detect --output
+// rr` writes for missing beats.
 func isGap(line []byte) bool { return isNote(line) && string(bytes.TrimSpace(line[1:])) == "gap" }

@@ -7,37 +7,41 @@ import (
 	check "statnet/ecg/plausible"
 )
 
-// questionIntervals raises a doubt about intervals that their heading or the columns beside them
-// contradict. The check on the whole file cannot, because it sees one series.
+// questionIntervals requires the user's confirmation for intervals that their
+// heading or neighbouring columns contradict. The check of the whole file
+// cannot detect this, because it sees only one series.
 func (r *reading) questionIntervals(h hints, sampled func() bool) {
 	c := &r.values
 	switch guessed := !r.labelled && !r.confirmed; {
 	case r.kind != asIntervals || h.chosen || !r.fits:
 	case !h.declares() && namesStatistic(c.stem):
-		r.ask("column %d: its heading names a statistic of intervals, and not single intervals", r.column())
+		r.requireConfirmation("column %d: its heading names a statistic of intervals, and not single intervals", r.column())
 	case !r.labelled && len(h.measured) > 0 && len(c.steps()) >= 4 && c.rises():
-		r.ask("column %d: its numbers never fall, unlike those of another column", r.column())
+		r.requireConfirmation("column %d: its numbers never fall, unlike those of another column", r.column())
 	case guessed && c.stepsEvenly() && !h.declares():
-		r.ask("column %d: its numbers change by equal steps, as a counter does", r.column())
+		r.requireConfirmation("column %d: its numbers change by equal steps, as a counter does", r.column())
 	case guessed && !h.declares() && len(h.measured) > 1 && sampled():
-		r.ask("column %d: its numbers lie in the range of intervals, but the table holds sampled signals", r.column())
+		r.requireConfirmation("column %d: its numbers lie in the range of intervals, but the table holds sampled signals", r.column())
 	}
 }
 
-// namesStatistic reports a heading such as "Mean RR" or "rr_avg".
+// namesStatistic reports whether a heading names a statistic, as "Mean RR" and
+// "rr_avg" do.
 func namesStatistic(heading string) bool {
 	parts := words(camelCase.ReplaceAll([]byte(heading), []byte("$1 $2")))
 	return hasWord(parts, "mean avg average median std sd rms") || len(parts) > 1 && hasWord(parts[:1], "min max")
 }
 
-// stepsEvenly reports five numbers or more that rise or fall by one step.
+// stepsEvenly reports whether five or more numbers rise or fall by a constant
+// step.
 func (c *column) stepsEvenly() bool {
 	s := sorted(c.steps())
 	return len(s) >= 4 && s[0] != 0 && s[len(s)-1]-s[0] <= 1e-6*math.Abs(s[0])
 }
 
-// holdSamples reports columns that are not one row for each heartbeat: one has QRS complexes,
-// or several swing below zero, as the axes of an accelerometer do.
+// holdSamples reports whether the columns hold sampled signals rather than one
+// row per beat: one has QRS complexes, or several swing below zero, as the axes
+// of an accelerometer do.
 func holdSamples(columns []*column) bool {
 	signed := 0
 	for _, c := range columns {
@@ -45,7 +49,7 @@ func holdSamples(columns []*column) bool {
 		if len(v) < 2*minRate {
 			continue
 		}
-		if at(v, 0.1) < 0 {
+		if quantile(v, 0.1) < 0 {
 			signed++
 		}
 		intervals := check.NewIntervals()
@@ -61,9 +65,9 @@ func holdSamples(columns []*column) bool {
 	return false
 }
 
-// separate reports columns that do not continue each other: a number resembles the one below
-// it much more than the one beside it.
-func separate(parts []*column) bool {
+// areSeparateSeries reports whether the columns do not continue each other: a
+// number resembles the one below it much more than the one beside it.
+func areSeparateSeries(parts []*column) bool {
 	if slices.ContainsFunc(parts, func(c *column) bool { return c.packed() || c.padded() }) {
 		return false
 	}
@@ -85,26 +89,27 @@ func separate(parts []*column) bool {
 	return rows >= 3 && (beside > limit*below || constant || drifts || differInScale(parts))
 }
 
-// differInScale reports columns whose typical values are too far apart to be intervals of one
-// heart, such as heart rates beside milliseconds. Zeros only fill rows.
+// differInScale reports whether the columns' medians are too far apart to be
+// intervals of one heart, such as heart rates beside milliseconds. It ignores
+// columns of zeros, which are padding.
 func differInScale(columns []*column) bool {
 	least, most := math.Inf(1), 0.0
 	for _, c := range columns {
-		if typical := at(sorted(c.sample), 0.5); typical > 0 {
+		if typical := quantile(sorted(c.sample), 0.5); typical > 0 {
 			least, most = min(least, typical), max(most, typical)
 		}
 	}
 	return most > 5*least
 }
 
-// isMonotonic reports numbers that never rise or never fall.
+// isMonotonic reports whether the numbers never rise or never fall.
 func (c *column) isMonotonic() bool {
 	s := sorted(c.steps())
 	return len(s) > 0 && (s[0] >= 0 || s[len(s)-1] <= 0)
 }
 
-// padded reports a column in which zeros fill the rows that have fewer intervals.
-func (c *column) padded() bool { return at(sorted(c.sample), 0.1) == 0 && c.distinct() > 10 }
+// padded reports whether zeros pad the rows that have fewer intervals.
+func (c *column) padded() bool { return quantile(sorted(c.sample), 0.1) == 0 && c.distinct() > 10 }
 
 func (c *column) distinct() int { return len(slices.Compact(sorted(c.sample))) }
 

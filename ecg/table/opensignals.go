@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// openSignals reads the comment above the columns of an OpenSignals file (BITalino, PLUX):
-// for those with an ECG, how many microvolts a count is. It is nil for other files.
+// openSignals parses the header comment of an OpenSignals file (BITalino, PLUX)
+// and returns the microvolts per count of each ECG column. It returns nil for
+// other files.
 func openSignals(head [][]byte) map[int]float64 {
 	for _, line := range head {
 		var devices map[string]struct {

@@ -1,12 +1,12 @@
 package table
 
-// Options declare what a file holds. Each overrules the file's own headers.
+// Options declare a file's content. Each overrides the file's own headers.
 type Options struct {
-	Content Content // "" to find out
-	Column  string  // a heading; or a number from 1, as in "2", "2-4", "2+5" or "2@3" (of section 3); "" to find out
-	Unit    string  // one of Units; "" to find out
-	RateHz  float64 // samples a second; 0 to find out
-	Signal  int     // above 0: the ECG is in this of the columns that hold no times, counted from 0
+	Content Content // "" to detect
+	Column  string  // a heading; or a number from 1, as in "2", "2-4", "2+5" or "2@3" (of section 3); "" to detect
+	Unit    string  // one of Units; "" to detect
+	RateHz  float64 // samples a second; 0 to detect
+	Signal  int     // if above 0, the index of the ECG among the columns that hold no times
 }
 
 // Content is the meaning of a series of numbers.

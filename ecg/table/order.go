@@ -5,11 +5,12 @@ import (
 	"slices"
 )
 
-// newestFirst reports times that fall. Without a heading, only dates, a long strict fall or
-// intervals that add up to the fall show that a column holds times, and not a countdown or a
-// slowing heart.
+// newestFirst reports whether the table's timestamps descend. A column without
+// a heading counts as timestamps, rather than a countdown or a changing heart
+// rate, only if it holds dates, falls strictly for long, or falls by the sum of
+// the intervals.
 func newestFirst(columns []*column) (falls bool) {
-	rises := slices.ContainsFunc(columns, func(c *column) bool { return c.rises() && !c.counts() })
+	rises := slices.ContainsFunc(columns, func(c *column) bool { return c.rises() && !c.isRowCounter() })
 	for _, c := range columns {
 		steps, down, up := c.steps(), 0, 0
 		for _, d := range steps {
@@ -25,7 +26,7 @@ func newestFirst(columns []*column) (falls bool) {
 		case named:
 			falls = falls || down > 1 && down >= 9*up || down > 0 && up == 0 && slices.ContainsFunc(columns, (*column).holdsLists)
 		case c.role == unknown && up == 0 && down > 2 && slices.Min(steps) != -1 && c.isClockOfAny(columns):
-			falls = falls || !slices.ContainsFunc(columns, func(other *column) bool { return other.rises() && !other.counts() && other.isClockOfAny(columns) })
+			falls = falls || !slices.ContainsFunc(columns, func(other *column) bool { return other.rises() && !other.isRowCounter() && other.isClockOfAny(columns) })
 		case c.role == unknown && !rises && up == 0 && down > 1:
 			falls = falls || c.isDate("s") || c.isDate("ms") || down == len(steps) && (down >= 30 || down >= 8 && len(columns) > 1) && slices.Min(steps) != -1
 		}
@@ -42,9 +43,9 @@ func (c *column) isClockOfAny(columns []*column) bool {
 // above add up to. The times may be those at which a strap's messages arrived, once a second.
 func (c *column) isClockOf(intervals *column) bool {
 	const slack = 1.1e9 // nanoseconds
-	typical := at(sorted(intervals.sample), 0.5)
+	typical := quantile(sorted(intervals.sample), 0.5)
 	scale := unitOf(typical, "", intervals.unit).size()
-	isHeartRate := math.Abs(at(sorted(c.sample), 0.5)*typical*scale/60e9-1) < 0.1
+	isHeartRate := math.Abs(quantile(sorted(c.sample), 0.5)*typical*scale/60e9-1) < 0.1
 	if scale == 0 || isHeartRate || c.packed() || intervals.packed() || len(c.sample) != len(intervals.sample) {
 		return false
 	}
@@ -52,7 +53,7 @@ func (c *column) isClockOf(intervals *column) bool {
 		sum, elapsed := 0.0, 0.0
 		for i, t := range c.sample {
 			interval := intervals.sample[i] * scale
-			if elapsed = math.Abs(t-c.sample[0]) * in[u]; !(math.Abs(elapsed-sum) <= slack+interval+0.03*sum) {
+			if elapsed = math.Abs(t-c.sample[0]) * unitSize[u]; !(math.Abs(elapsed-sum) <= slack+interval+0.03*sum) {
 				return false
 			}
 			sum += interval

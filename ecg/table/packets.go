@@ -10,7 +10,7 @@ func (c *column) inPackets() bool {
 	return len(c.places) > 1 || c.packed() && 2*len(c.sample) >= 3*(c.rows[len(c.rows)-1]+1)
 }
 
-// readPackets delivers the samples of such rows.
+// readPackets delivers the samples of rows that hold several each.
 func (t *Table) readPackets(out *signal) {
 	if t.values.holdsLeads() {
 		t.line = t.first
@@ -25,7 +25,7 @@ func (t *Table) readPackets(out *signal) {
 			continue
 		}
 		values, at := t.packet(cells), math.NaN()
-		if t.times != nil && has(cells, t.times.places[0]) {
+		if t.times != nil && hasCell(cells, t.times.places[0]) {
 			at = t.sampleTime(cells)
 		}
 		if at < last {
@@ -50,12 +50,12 @@ func (t *Table) readPackets(out *signal) {
 // packet reads a row's samples. An empty cell before the last one is a missing sample.
 func (t *Table) packet(cells [][]byte) (values []float64) {
 	places, one := t.values.places, t.values
-	for len(places) > 1 && !has(cells, places[len(places)-1]) {
+	for len(places) > 1 && !hasCell(cells, places[len(places)-1]) {
 		places = places[:len(places)-1]
 	}
 	for i := range places {
 		one.places = places[i : i+1]
-		values = append(values, t.list(cells, &one)...)
+		values = append(values, t.rowValues(cells, &one)...)
 	}
 	return values
 }
@@ -73,14 +73,14 @@ func (t *Table) packetPeriod() float64 {
 		return 1e6 / hz
 	}
 	periods, _ := times.periods()
-	scale, even := 1e3*period/at(periods, 0.4), exact(periods) // the scale at which no packet is missing
+	scale, even := 1e3*period/quantile(periods, 0.4), periodsAgree(periods) // the scale at which no packet is missing
 	for _, u := range []unit{"s", "ms", "us", "ns", "d"} {
-		off := math.Abs(in[u]/scale - 1)
-		if times.unit == "" && (times.isDate(u) && !(u == "d" && whole(times.sample)) || off < 0.3 && !even) {
+		off := math.Abs(unitSize[u]/scale - 1)
+		if times.unit == "" && (times.isDate(u) && !(u == "d" && allIntegers(times.sample)) || off < 0.3 && !even) {
 			times.unit = u
 		}
 	}
-	if times.scale = in[times.unit]; times.scale == 0 { // ticks, or numbers of packets
+	if times.scale = unitSize[times.unit]; times.scale == 0 { // ticks, or numbers of packets
 		times.scale = scale
 	}
 	if !(times.scale > 0) || math.IsInf(times.scale, 0) {
@@ -90,14 +90,16 @@ func (t *Table) packetPeriod() float64 {
 }
 
 const (
-	// packetsAhead is how many packets show the usual delay.
+	// packetsAhead is the number of packets from which the usual delay is
+	// estimated.
 	packetsAhead = 16
 	// maxJitter is how late, in microseconds, the first packets may be without a gap.
 	maxJitter = 250_000
 )
 
-// packetQueue finds the gaps between packets. Their times may be those of arrival, so one late
-// packet means nothing; where samples are missing, all packets that follow are late.
+// packetQueue finds the gaps between packets. Their timestamps may be arrival
+// times, so one late packet is no gap; after missing samples, all following
+// packets are late.
 type packetQueue struct {
 	out    *signal
 	period float64 // microseconds
@@ -138,7 +140,7 @@ func (q *packetQueue) flush() {
 	}
 }
 
-// pop delivers the first packet, behind the samples that are missing before it.
+// pop delivers the first packet, preceded by any gap before it.
 func (q *packetQueue) pop() {
 	p := q.queue[0]
 	if n := q.missing(); n > 0 {

@@ -99,7 +99,7 @@ func TestSamplesInRows(t *testing.T) {
 			tt.want = wave()
 		}
 		if err != nil || !slices.Equal(got, tt.want) || table.RateMilliHz() != 250_000 {
-			t.Errorf("%s: %d samples, %v (%s), want %d at 250 Hz", name, len(got), err, table.says(), len(tt.want))
+			t.Errorf("%s: %d samples, %v (%s), want %d at 250 Hz", name, len(got), err, table.describeReading(), len(tt.want))
 		}
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// pick is Options.Column taken apart: a heading, or "2", "2-4" or "2+5", each with an optional
-// section as in "2@3".
+// pick is a parsed Options.Column: a heading, or "2", "2-4" or "2+5", each with
+// an optional section as in "2@3".
 type pick struct {
 	name    string
 	ranges  [][2]int // of column numbers, both ends included
@@ -24,9 +24,9 @@ func parsePick(text string) (p pick) {
 	}
 	for part := range strings.SplitSeq(m[1], "+") {
 		ends := strings.Split(part, "-")
-		p.ranges = append(p.ranges, [2]int{int(decimal(ends[0])), int(decimal(ends[len(ends)-1]))})
+		p.ranges = append(p.ranges, [2]int{int(parseDecimal(ends[0])), int(parseDecimal(ends[len(ends)-1]))})
 	}
-	p.section = int(decimal(m[2]))
+	p.section = int(parseDecimal(m[2]))
 	return p
 }
 
@@ -56,8 +56,10 @@ func (p pick) among(s *section) []*column {
 	return nil
 }
 
-// entitles reports whether p names a whole section.
-func (p pick) entitles(s *section) bool { return p.name != "" && strings.EqualFold(p.name, s.caption) }
+// namesSection reports whether p names a whole section.
+func (p pick) namesSection(s *section) bool {
+	return p.name != "" && strings.EqualFold(p.name, s.caption)
+}
 
 // spellPick returns the Options.Column that selects these places of a section.
 func spellPick(places []int, section int) string {

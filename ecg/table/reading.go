@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// kind is what numbers may be.
+// kind is a possible meaning of a series of numbers.
 type kind int
 
 const (
@@ -51,10 +51,10 @@ type reading struct {
 	needsRate bool  // the doubt ends with a sampling rate
 }
 
-// hints are what is known of a section apart from the column in question.
+// hints holds what is known about a section apart from the column being read.
 type hints struct {
 	Options
-	above    above
+	above    metadata
 	times    *column   // nil without
 	measured []*column // the columns that are neither times nor constant
 	chosen   bool      // the user has named the column
@@ -62,8 +62,9 @@ type hints struct {
 
 func (h hints) rate() float64 { return cmp.Or(h.RateHz, h.above.rateHz) }
 
-// long reports more numbers than a list of intervals below a sampling rate usually has.
-func (h hints) long(c *column) bool {
+// isLong reports whether c has more numbers than is usual for a list of
+// intervals whose header gives a sampling rate.
+func (h hints) isLong(c *column) bool {
 	return h.rate() > 0 && float64(len(c.sample)) >= min(10*h.rate(), 1000)
 }
 
@@ -71,7 +72,8 @@ func (r *reading) column() int { return r.values.places[0] + 1 }
 
 func (r *reading) readable() bool { return r.cause == nil && r.doubt == nil }
 
-// observe records a sign for the reading if it is there, and returns whether it is.
+// observe records why as evidence for the reading if there is true, and returns
+// there.
 func (r *reading) observe(there bool, why string) bool {
 	if there {
 		r.why = append(r.why, why)
@@ -83,7 +85,7 @@ func (r *reading) refuse(format string, args ...any) {
 	r.cause = cmp.Or(r.cause, fmt.Errorf(format, args...))
 }
 
-func (r *reading) ask(format string, args ...any) {
+func (r *reading) requireConfirmation(format string, args ...any) {
 	r.doubt = cmp.Or(r.doubt, fmt.Errorf(format, args...))
 }
 
@@ -119,32 +121,32 @@ func readAs(k kind, c column, h hints) []reading {
 func (r reading) asIntervals(h hints) []reading {
 	c, wanted := &r.values, unit(h.Unit)
 	series, said := sorted(c.sample), cmp.Or(c.unit, h.above.unit)
-	rises := c.rises() && (len(series) >= 10 || c.isDate("s") || c.step()*in[unitOf(at(series, 0.5), wanted, said)] >= 0.2e9)
+	rises := c.rises() && (len(series) >= 10 || c.isDate("s") || c.step()*unitSize[unitOf(quantile(series, 0.5), wanted, said)] >= 0.2e9)
 	if rises && !r.labelled && !(h.Content == RR && (h.chosen || len(h.measured) == 0)) {
 		return nil // they are times
 	}
 	if cmp.Or(wanted, said) == counts {
-		return []reading{r.counted(series, h)}
+		return []reading{r.asSampleCounts(series, h)}
 	}
 	timed := r
-	timed.measure(series, wanted, said, h)
+	timed.inferUnit(series, wanted, said, h)
 	if timed.compareWithTimes(h); wanted == "" && timed.values.unit == "ms" && timed.countsTicks(h) {
 		timed = r
-		timed.measure(series, ticks, "", h)
+		timed.inferUnit(series, ticks, "", h)
 		timed.compareWithTimes(h)
 		timed.remark("column %d counts 1/1024 s, not milliseconds: read as milliseconds, its intervals would be 2.4%% too long", r.column())
 	}
-	if wanted != "" || said.seconds() || h.rate() == 0 || h.rate() == 1000 && timed.fits || !whole(series) {
+	if wanted != "" || said.seconds() || h.rate() == 0 || h.rate() == 1000 && timed.fits || !allIntegers(series) {
 		return []reading{timed}
 	}
-	return chooseUnit(timed, r.counted(series, h), h)
+	return chooseUnit(timed, r.asSampleCounts(series, h), h)
 }
 
 // chooseUnit decides between milliseconds and samples for whole numbers beside a sampling
 // rate. Milliseconds stay wherever they are those of a usual heart rate, because lists
 // often name the recorder's rate.
 func chooseUnit(timed, counted reading, h hints) []reading {
-	typical := at(sorted(timed.values.sample), 0.5)
+	typical := quantile(sorted(timed.values.sample), 0.5)
 	seconds := typical / h.rate()
 	switch {
 	case !counted.fits || seconds < 0.25 || seconds > 2:
@@ -156,8 +158,8 @@ func chooseUnit(timed, counted reading, h hints) []reading {
 			return []reading{counted}
 		}
 		const either = "column %d: its intervals may be in milliseconds or in samples at %.6g Hz"
-		counted.ask(either, timed.column(), h.rate())
-		timed.ask(either, timed.column(), h.rate())
+		counted.requireConfirmation(either, timed.column(), h.rate())
+		timed.requireConfirmation(either, timed.column(), h.rate())
 		return []reading{counted, timed}
 	case h.RateHz > 0:
 		timed.remark("if the intervals count samples, declare the unit %s", counts)
@@ -165,14 +167,15 @@ func chooseUnit(timed, counted reading, h hints) []reading {
 	return []reading{timed}
 }
 
-// counted reads intervals, or the steps between beats, as numbers of samples.
-func (r reading) counted(series []float64, h hints) reading {
+// asSampleCounts reads intervals, or the steps between beats, as numbers of
+// samples.
+func (r reading) asSampleCounts(series []float64, h hints) reading {
 	r.why = slices.Clone(r.why)
 	r.values.unit, r.rateHz = counts, h.rate()
 	if r.rateHz == 0 {
-		typical := at(series, 0.5)
+		typical := quantile(series, 0.5)
 		r.fits, r.needsRate = typical >= 0.2*minRate && typical <= 3*maxRate, true
-		r.ask("column %d: its numbers count samples: %w", r.column(), ErrRate)
+		r.requireConfirmation("column %d: its numbers count samples: %w", r.column(), ErrRate)
 		return r
 	}
 	r.values.scale = 1e9 / r.rateHz
@@ -180,7 +183,7 @@ func (r reading) counted(series []float64, h hints) reading {
 	if r.kind == asTimes {
 		least = 0.5
 	}
-	r.fits = r.observe(share(series, r.values.scale) >= least, fmt.Sprintf("their intervals are between 0.2 and 3 s at %.6g Hz", r.rateHz))
+	r.fits = r.observe(plausibleShare(series, r.values.scale) >= least, fmt.Sprintf("their intervals are between 0.2 and 3 s at %.6g Hz", r.rateHz))
 	if r.kind == asIntervals {
 		r.requireVariation(series, h)
 		r.compareWithTimes(h)
@@ -188,7 +191,7 @@ func (r reading) counted(series []float64, h hints) reading {
 	return r
 }
 
-// asBeats reads numbers as times of heartbeats, or as the numbers of the samples with them.
+// asBeats reads numbers as the times or sample indices of beats.
 func (r reading) asBeats(h hints) []reading {
 	c, wanted := &r.values, unit(h.Unit)
 	r.clock, r.times = timesOnly, nil
@@ -197,24 +200,24 @@ func (r reading) asBeats(h hints) []reading {
 	case !rises && h.Content == Beats:
 		r.refuse("column %d: its numbers do not rise, as the times of heartbeats do", r.column())
 		return []reading{r}
-	case !rises, h.Content != Beats && !h.chosen && (c.counts() || len(h.measured) > 0 && c.role != isPeak && c.role != isPlace):
+	case !rises, h.Content != Beats && !h.chosen && (c.isRowCounter() || len(h.measured) > 0 && c.role != isPeak && c.role != isPlace):
 		return nil // they belong to the rows, or to what stands beside them
 	}
-	step := at(steps, 0.5)
-	mayCount := wanted == "" && said == "" && c.role != isTime && (c.role == isPeak || c.role == isPlace || whole(c.sample) && !c.isDate("ms"))
+	step := quantile(steps, 0.5)
+	mayCount := wanted == "" && said == "" && c.role != isTime && (c.role == isPeak || c.role == isPlace || allIntegers(c.sample) && !c.isDate("ms"))
 	if c.layout == "" && (cmp.Or(wanted, said) == counts || mayCount && h.rate() > 0) {
-		counted := r.counted(steps, h)
+		counted := r.asSampleCounts(steps, h)
 		if counted.fits || !mayCount {
 			return []reading{counted}
 		}
-		r.ask("column %d: its numbers are not those of the samples with heartbeats at %.6g Hz", r.column(), h.rate())
+		r.requireConfirmation("column %d: its numbers are not those of the samples with heartbeats at %.6g Hz", r.column(), h.rate())
 	}
 	timed := r
-	timed.measure(steps, wanted, said, h)
+	timed.inferUnit(steps, wanted, said, h)
 	if !mayCount || h.rate() > 0 || step < 0.2*minRate || step > 3000 {
 		return []reading{timed}
 	}
-	counted := r.counted(steps, h)
+	counted := r.asSampleCounts(steps, h)
 	counted.doubt = fmt.Errorf("column %d: whole numbers that rise may count samples up to each heartbeat: %w", r.column(), ErrRate)
 	if c.role == isPlace || step < 200 {
 		return []reading{counted}
@@ -223,9 +226,9 @@ func (r reading) asBeats(h hints) []reading {
 	return []reading{counted, timed}
 }
 
-// measure finds the unit in which the intervals are those of a heart.
-func (r *reading) measure(series []float64, wanted, said unit, h hints) {
-	c, typical := &r.values, at(series, 0.5)
+// inferUnit selects the unit in which the intervals are physiological.
+func (r *reading) inferUnit(series []float64, wanted, said unit, h hints) {
+	c, typical := &r.values, quantile(series, 0.5)
 	r.why = slices.Clone(r.why)
 	if c.unit = unitOf(typical, wanted, said); c.layout != "" {
 		if c.unit = "us"; wanted != "" {
@@ -235,7 +238,7 @@ func (r *reading) measure(series []float64, wanted, said unit, h hints) {
 	c.scale = c.unit.size()
 	switch {
 	case c.unit != "":
-		r.fits = r.observe(share(series, c.scale) >= 0.9, "their intervals are between 0.2 and 3 s")
+		r.fits = r.observe(plausibleShare(series, c.scale) >= 0.9, "their intervals are between 0.2 and 3 s")
 	case r.kind == asIntervals && typical >= 25 && typical < 200:
 		r.refuse(heartRates, r.column())
 	case c.role == isTime:
@@ -246,10 +249,11 @@ func (r *reading) measure(series []float64, wanted, said unit, h hints) {
 	r.requireVariation(series, h)
 }
 
-// requireVariation asks about constant numbers, which may be a setting or a paced heart.
+// requireVariation requires the user's confirmation for constant numbers, which
+// may be a device setting or a paced rhythm.
 func (r *reading) requireVariation(series []float64, h hints) {
-	if r.values.role != isInterval && !h.declares() && alike(series) {
-		r.ask("column %d: its numbers do not vary, as intervals between heartbeats do", r.column())
+	if r.values.role != isInterval && !h.declares() && nearlyConstant(series) {
+		r.requireConfirmation("column %d: its numbers do not vary, as intervals between heartbeats do", r.column())
 	}
 }
 
@@ -261,7 +265,7 @@ func (r *reading) compareWithTimes(h hints) {
 	beside := *r.times
 	r.times = &beside
 	c, t := &r.values, r.times
-	t.measure(c)
+	t.inferTimeUnit(c)
 	r.clock = t.clockOf(c)
 	filled, steps := t.filledBy(c)
 	apart := time.Duration(t.step() * t.scale)
@@ -269,12 +273,12 @@ func (r *reading) compareWithTimes(h hints) {
 	case r.confirmed:
 		r.fits = r.fits || filled == 1
 	case h.declares():
-	case alike(sorted(c.sample)):
+	case nearlyConstant(sorted(c.sample)):
 		r.doubt = fmt.Errorf("column %d: its numbers neither vary nor fill the times beside them, as intervals between heartbeats do", r.column())
 	case steps >= 5 && apart >= time.Minute:
 		r.refuse("column %d: one number in %s is no heartbeat, but an average", r.column(), apart.Round(time.Second/10))
 	case steps >= 5:
-		r.ask("column %d: one number in %s is perhaps an average, and no heartbeat", r.column(), apart.Round(time.Second/10))
+		r.requireConfirmation("column %d: one number in %s is perhaps an average, and no heartbeat", r.column(), apart.Round(time.Second/10))
 	}
 }
 
@@ -285,12 +289,12 @@ func (r *reading) asECG(h hints) {
 	if c.unit = said; !said.volts() {
 		c.unit = voltsOf(known)
 	}
-	if c.scale = in[c.unit]; h.Unit == "" && whole(known) && cmp.Or(c.perCount, h.above.perCount) > 0 {
+	if c.scale = unitSize[c.unit]; h.Unit == "" && allIntegers(known) && cmp.Or(c.perCount, h.above.perCount) > 0 {
 		c.unit, c.scale = "uV", cmp.Or(c.perCount, h.above.perCount)
 	}
 	negative := r.observe(known[0] < 0, "some are negative")
 	// A short list of intervals may stand below the header of the ECG that it was taken from.
-	if !r.labelled && (h.above.ecg || h.above.unit.volts()) && (negative || h.long(c)) && !c.rises() && len(h.measured) == 1 {
+	if !r.labelled && (h.above.ecg || h.above.unit.volts()) && (negative || h.isLong(c)) && !c.rises() && len(h.measured) == 1 {
 		r.labelled = r.observe(true, "the lines above them say so")
 	}
 	r.findRate(h)
@@ -301,7 +305,7 @@ func (r *reading) asECG(h hints) {
 		r.excluded = true
 	case r.rateHz == 0:
 		r.excluded, r.needsRate = !expected && !negative && len(known) < 2*minRate, true
-		r.ask("%w", ErrRate)
+		r.requireConfirmation("%w", ErrRate)
 	case !(r.rateHz >= minRate && r.rateHz <= maxRate):
 		r.refuse("sampled at %.4g Hz: want %d to %d Hz", r.rateHz, minRate, maxRate)
 	}
@@ -311,8 +315,8 @@ func (r *reading) asECG(h hints) {
 func (r *reading) findRate(h hints) {
 	timed, other := 0.0, 0.0
 	if t := r.times; t != nil {
-		if timed = t.rate(); timed == 0 && r.labelled && t.unit.seconds() && t.even() && at(sorted(t.steps()), 0) > 0 {
-			other = 1e9 / (t.step() * in[t.unit]) // outside the rates that are read
+		if timed = t.rate(); timed == 0 && r.labelled && t.unit.seconds() && t.hasEvenSteps() && quantile(sorted(t.steps()), 0) > 0 {
+			other = 1e9 / (t.step() * unitSize[t.unit]) // outside the rates that are read
 		}
 	}
 	r.rateHz = cmp.Or(h.RateHz, timed, h.above.rateHz, other)
@@ -329,9 +333,9 @@ func (r *reading) findRate(h hints) {
 	}
 }
 
-// share is that of intervals a heart makes, 0.2 to 3 s; or 0, which straps write for an
-// artefact.
-func share(intervals []float64, scale float64) float64 {
+// plausibleShare returns the share of intervals that lie between 0.2 and 3 s or
+// are 0, which straps write for an artefact.
+func plausibleShare(intervals []float64, scale float64) float64 {
 	n := 0
 	for _, v := range intervals {
 		if v == 0 || v*scale >= 0.2e9 && v*scale <= 3e9 {
@@ -341,8 +345,9 @@ func share(intervals []float64, scale float64) float64 {
 	return float64(n) / float64(len(intervals))
 }
 
-// unitOf is the unit in which a typical interval is one of a heart; "" if there
-// is none. The one asked for is right, and that of the file if it can be.
+// unitOf returns the unit of a typical interval. The user's unit, asked, always
+// wins. Otherwise it is the first unit that makes the interval physiological,
+// starting with the file's, said; or "" if none does.
 func unitOf(typical float64, asked, said unit) unit {
 	for _, u := range []unit{said, "ms", "s", "us", "ns"} {
 		if ns := typical * u.size(); asked == "" && u.seconds() && ns >= 0.2e9 && ns <= 3e9 {
@@ -352,11 +357,11 @@ func unitOf(typical float64, asked, said unit) unit {
 	return asked
 }
 
-// voltsOf is the unit of samples by how far they reach: whole numbers are
-// microvolts or counts, an ECG of 20 mV is none.
+// voltsOf infers the unit of samples from their range. Integers are microvolts
+// or counts, and no ECG spans 20 mV.
 func voltsOf(sorted []float64) unit {
 	switch reach := sorted[len(sorted)-1] - sorted[0]; {
-	case whole(sorted) || reach >= 20:
+	case allIntegers(sorted) || reach >= 20:
 		return "uV"
 	case reach >= 0.02:
 		return "mV"

@@ -21,7 +21,8 @@ func (p *preamble) add(line []byte) {
 	*p = append((*p)[max(len(*p)+1-maxPreamble, 0):], bytes.Clone(line))
 }
 
-// holds reports a line that was remembered. Files that were joined keep their byte order marks.
+// holds reports whether a line was remembered. It ignores a byte order mark,
+// which concatenated files keep.
 func (p preamble) holds(line []byte) bool {
 	line = bytes.TrimPrefix(line, []byte("\ufeff"))
 	return slices.ContainsFunc(p, func(above []byte) bool { return bytes.Equal(above, line) })
@@ -68,7 +69,8 @@ func (r *repeats) masks(line []byte) bool {
 	return false
 }
 
-// beginsNumber reports text that begins with a digit, perhaps behind a sign or a decimal point.
+// beginsNumber reports whether text begins with a digit, optionally after a
+// sign or a decimal point.
 func beginsNumber(text []byte) bool {
 	if len(text) > 0 && !isDigit(text[0]) {
 		text = bytes.TrimPrefix(bytes.TrimLeft(text, "+-−"), []byte("."))

@@ -43,7 +43,7 @@ func checkIntervalCases(t *testing.T, cases map[string]intervalCase) {
 			want = slices.Delete(want, i, i+1)
 		}
 		if got := intervalsOf(beats); err != nil || !slices.Equal(got, want) || table.gaps != tt.gaps {
-			t.Errorf("%s: %v, %v (%s), want %d intervals and %d gaps", name, got, err, table.says(), len(want), tt.gaps)
+			t.Errorf("%s: %v, %v (%s), want %d intervals and %d gaps", name, got, err, table.describeReading(), len(want), tt.gaps)
 		}
 		if got := strings.Join(table.Facts().Warnings, "\n"); !strings.Contains(got, tt.warns) || tt.warns == "" && got != "" {
 			t.Errorf("%s: warns %q, want %q", name, got, tt.warns)

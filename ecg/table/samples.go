@@ -22,7 +22,8 @@ func (t *Table) Samples(sink func(int32) error) error {
 	})
 }
 
-// Runs is Samples with one call of gap for n missing samples.
+// Runs is like [Table.Samples] but reports n missing samples by one call of
+// gap.
 func (t *Table) Runs(sample func(int32) error, gap func(n int64) error) error {
 	out := &signal{t: t, sample: sample, gap: gap}
 	if t.values.inPackets() {
@@ -38,14 +39,14 @@ func (t *Table) readSamples(out *signal) {
 	p := pace{period: 1e9 / (t.rateHz * 1000), last: math.NaN()}
 	if t.times != nil {
 		p.grain = t.times.step() * t.times.scale / 1e3
-		if back := -at(sorted(t.times.steps()), 0.002) * t.times.scale / 1e3; back > 0 && back < maxJitter {
+		if back := -quantile(sorted(t.times.steps()), 0.002) * t.times.scale / 1e3; back > 0 && back < maxJitter {
 			p.jitter = 4 * back
 		}
 	}
 	defer out.endFlags()
 	for cells := range t.data {
 		v, n := t.value(cells, &t.values), 0.0
-		if t.times != nil && has(cells, t.times.places[0]) { // else its time is that of the row above
+		if t.times != nil && hasCell(cells, t.times.places[0]) { // else its time is that of the row above
 			at := t.sampleTime(cells)
 			if at < p.last-1e6 {
 				t.warn("the time falls at %s; the samples were joined without a gap", t.where(t.line))
@@ -78,7 +79,7 @@ func (t *Table) sampleTime(cells [][]byte) float64 {
 	return at
 }
 
-// signal passes samples and gaps on. A fault ends the table.
+// signal forwards samples and gaps. An error stops the reading of the table.
 type signal struct {
 	t      *Table
 	sample func(int32) error
@@ -90,8 +91,8 @@ type signal struct {
 	held    float64 // the number of the first of them
 }
 
-// putFlagged takes the number of a flagged row. One such row follows a gap; several are the
-// gap, and their numbers only fill it.
+// putFlagged takes the value of a flagged row. A single flagged row follows a
+// gap. Several in a row are the gap, and their values are filler.
 func (s *signal) putFlagged(v float64) {
 	if s.flagged++; s.flagged == 1 {
 		s.held = v
@@ -109,7 +110,7 @@ func (s *signal) endFlags() {
 	s.flagged = 0
 }
 
-// put delivers a number of the table, behind the samples that were not recorded.
+// put delivers a value as a sample, preceded by any pending gap.
 func (s *signal) put(v float64) {
 	t := s.t
 	switch uv := v * t.values.scale; {
@@ -127,7 +128,7 @@ func (s *signal) put(v float64) {
 	}
 }
 
-// skip notes n samples that have no row.
+// skip records n samples that have no row.
 func (s *signal) skip(n float64) {
 	if s.lost += n; s.lost*1e6/s.t.rateHz > maxLost {
 		s.t.refuse("more than 30 days without samples before it")
@@ -137,14 +138,15 @@ func (s *signal) skip(n float64) {
 	s.t.gaps++
 }
 
-// skipUnknown notes a gap whose length the file does not give, unless it precedes all samples.
+// skipUnknown records a gap of unknown length, unless it precedes all samples.
 func (s *signal) skipUnknown() {
 	if s.t.used > 0 {
 		s.skip(math.Round(unknownGap * s.t.rateHz / 1e6))
 	}
 }
 
-// pace follows the times beside samples, in microseconds. Many rows may share one.
+// pace tracks the timestamps beside samples, in microseconds. Many rows may
+// share one.
 type pace struct {
 	period float64 // from a sample to the next
 	grain  float64 // from a time to the next

@@ -23,7 +23,7 @@ type excerpt struct {
 // report is a file divided into its sections.
 type report struct {
 	sections []*section
-	above    above
+	above    metadata
 	spent    int   // bytes of maxExplored
 	unseen   int   // sections that were not looked at
 	err      error // why there is no section
@@ -35,7 +35,7 @@ func readReport(lines iter.Seq[[]byte], o Options) *report {
 	var b border
 	x, number, offset := excerpt{from: 1}, 0, 0
 	for line := range lines {
-		if number++; b.at(line) {
+		if number++; b.startsSection(line) {
 			r.add(&x, o)
 			x = excerpt{from: number}
 		}
@@ -54,8 +54,9 @@ func readReport(lines iter.Seq[[]byte], o Options) *report {
 	return r
 }
 
-// add looks at a section. Once half of maxExplored is spent, it looks only at sections that
-// are called intervals or an ECG, or that the user may have named.
+// add examines a section. Once half of maxExplored is spent, it examines only
+// sections that are labelled as intervals or an ECG, or that the user may have
+// named.
 func (r *report) add(x *excerpt, o Options) {
 	wanted := func(line []byte) bool {
 		role, _ := meaningOf(line)
@@ -68,20 +69,20 @@ func (r *report) add(x *excerpt, o Options) {
 	r.spent += max(x.size, 256)
 	s, err := readSection(x, r.above, o)
 	if err != nil {
-		if r.above = about(r.above, x.lines); errors.Is(r.err, errEmpty) {
+		if r.above = parseMetadata(r.above, x.lines); errors.Is(r.err, errEmpty) {
 			r.err = err
 		}
 		return
 	}
 	// A summary such as "Sample rate;250" is a section with numbers, too.
-	r.above = about(r.above, x.lines[:min(len(x.lines), s.first-x.from+64)])
+	r.above = parseMetadata(r.above, x.lines[:min(len(x.lines), s.first-x.from+64)])
 	s.number = len(r.sections) + 1
-	s.list(o)
+	s.findReadings(o)
 	s.rows = nil
 	r.sections = append(r.sections, s)
 }
 
-// The standings of a section, from the lowest.
+// The ranks of a section, lowest first.
 const (
 	unfit = iota
 	plausible
@@ -89,7 +90,7 @@ const (
 	labelledIntervals
 )
 
-func (s *section) standing() int {
+func (s *section) rank() int {
 	switch {
 	case len(s.candidates) > 0 && s.candidates[0].labelled && s.candidates[0].kind == asIntervals:
 		return labelledIntervals
@@ -101,11 +102,12 @@ func (s *section) standing() int {
 	return unfit
 }
 
-// best returns the section that the user has named, or else the one that is called RR, one
-// with another heading, or the longest. Of equally headed ones, the beginning of the file decides.
+// best returns the section that the user has named, else one labelled as RR
+// intervals, else one with another label, else the longest. Among equally
+// labelled sections it prefers the one with the most rows in the first 64 KiB.
 func (r *report) best() *section {
 	rank := func(s *section) []int {
-		key := []int{0, s.standing(), 0, s.length}
+		key := []int{0, s.rank(), 0, s.length}
 		if s.chosen {
 			key[0] = 1
 		}
@@ -117,7 +119,8 @@ func (r *report) best() *section {
 	return slices.MaxFunc(r.sections, func(a, b *section) int { return slices.Compare(rank(a), rank(b)) })
 }
 
-// minRival is the number of rows from which another section is worth the user's attention.
+// minRival is the number of rows from which another section is reported to the
+// user.
 const minRival = 10
 
 // compare records in best what the other sections hold.
@@ -130,12 +133,12 @@ func (r *report) compare(best *section) {
 		if s == best || len(s.candidates) == 0 || s.length < minRival && (s.number < best.number || !s.candidates[0].fits || s.length < 3) {
 			continue
 		}
-		if best.elsewhere += s.length; s.standing() == best.standing() {
+		if best.elsewhere += s.length; s.rank() == best.rank() {
 			rivals += s.length
 		}
 	}
 	// A heading settles the choice unless most of the data lie elsewhere; length alone must be decisive.
-	if !best.chosen && rivals >= minRival && (rivals > 2*best.length || best.standing() == plausible && 4*rivals > best.length) {
+	if !best.chosen && rivals >= minRival && (rivals > 2*best.length || best.rank() == plausible && 4*rivals > best.length) {
 		best.question = fmt.Sprintf("section %d has %s, and other sections that could be read as well have %d", best.number, plural(best.length, "row"), rivals)
 	}
 	if tables > 1 {

@@ -12,7 +12,7 @@ const (
 	minSeries = 16 // numbers of a series that stands behind a label or in a cell
 )
 
-// series is where the numbers of a file stand if one line holds them all.
+// series locates the numbers of a file that holds them all on one line.
 type series struct {
 	line      int    // from 1; 0 if the file has rows
 	above     []byte // the lines that are read before its numbers
@@ -21,7 +21,7 @@ type series struct {
 	ends      string // bytes that end it before the line does
 }
 
-// findSeries looks for such a line in the beginning of a file, which may cut it off.
+// findSeries looks for a one-line series in head, which may truncate it.
 func findSeries(head []byte, lineEnd byte, whole bool) (s series) {
 	all := bytes.SplitN(bytes.TrimRight(head, "\r\n"), []byte{lineEnd}, 4*maxPreamble)
 	at := onlyLine(all)
@@ -58,7 +58,8 @@ func findSeries(head []byte, lineEnd byte, whole bool) (s series) {
 	return s
 }
 
-// onlyLine is the index of the line with the most numbers if no other is a row, or else -1.
+// onlyLine returns the index of the line with the most numbers, or -1 if
+// another line is a data row.
 func onlyLine(all [][]byte) int {
 	if len(all) == 4*maxPreamble {
 		return -1
@@ -88,24 +89,27 @@ func countNumbers(text []byte) (n int) {
 	return n
 }
 
-// continues reports a line below a series that may belong to it, or be another.
+// continues reports whether a line below a series may continue it or be a
+// second one.
 func continues(line []byte) bool {
 	return !isNote(line) && (beginsNumber(bytes.TrimLeftFunc(line, isDelimiter)) || countNumbers(line) >= minSeries)
 }
 
-// isRow tells data above a series from a title such as "250 Hz".
+// isRow reports whether a line above a series is data rather than a title such
+// as "250 Hz".
 func isRow(line []byte) bool {
 	fields, n := bytes.FieldsFunc(bytes.TrimSpace(line), isDelimiter), 0
 	for _, field := range fields {
-		if _, ok := new(column).number(field); ok {
+		if _, ok := new(column).parseNumber(field); ok {
 			n++
 		}
 	}
 	return continues(line) && (n > 1 || n == len(fields))
 }
 
-// inCell finds a series that fills one cell of a row. It returns the cell's heading, below
-// what the other cells say about rate and unit. It sets s.ends if there is such a cell.
+// inCell finds a series that fills one cell of a row. It returns the cell's
+// heading, preceded by any rate and unit that the other cells declare. It sets
+// s.ends if there is such a cell.
 func (s *series) inCell(line, heading []byte, cut bool) (name []byte, ok bool) {
 	outer, ends := firstOf(heading, ";\t|,", 1), `"[]`
 	from, to := longestPart(line, ends)
@@ -123,7 +127,7 @@ func (s *series) inCell(line, heading []byte, cut bool) (name []byte, ok bool) {
 	}
 	names, cells, place := split(nil, heading, outer), split(nil, line, outer), len(split(nil, line[:from], outer))-1
 	for i := range min(len(names), len(cells)) {
-		if fact := fmt.Appendf(nil, "%s: %s\n", names[i], cells[i]); i != place && len(fact) < 200 && about(above{}, [][]byte{fact}) != (above{}) {
+		if fact := fmt.Appendf(nil, "%s: %s\n", names[i], cells[i]); i != place && len(fact) < 200 && parseMetadata(metadata{}, [][]byte{fact}) != (metadata{}) {
 			name = append(name, fact...)
 		}
 	}
@@ -152,13 +156,15 @@ func (s *series) inLine(line, above []byte) (label []byte, ok bool) {
 	return bytes.Trim(line[:from], ",;|\t :="), s.separator != 0 && !several && (len(names) < countNumbers(line) || differInNumber(names))
 }
 
-// differInNumber reports many headings that differ only in a number, as rr1, rr2 and so on.
+// differInNumber reports whether there are many headings that differ only in a
+// number, such as rr1, rr2 and so on.
 func differInNumber(names [][]byte) bool {
 	stem := func(name []byte) string { return string(bytes.TrimRight(name, "0123456789")) }
 	return len(names) >= minSeries && !slices.ContainsFunc(names, func(name []byte) bool { return stem(name) != stem(names[0]) })
 }
 
-// labelEnd is where the numbers begin in "Lead 1: 3, 7" and in "RR,843,870".
+// labelEnd returns the offset at which the numbers begin in "Lead 1: 3, 7" or
+// "RR,843,870".
 func labelEnd(line []byte) int {
 	if i := bytes.LastIndexAny(line, ":="); i > 0 && !(isDigit(line[i-1]) && beginsNumber(line[i+1:])) {
 		return i + 1
@@ -168,7 +174,7 @@ func labelEnd(line []byte) int {
 		separator = ' '
 	}
 	for cell := range bytes.SplitSeq(line, []byte{separator}) {
-		if _, ok := new(column).number(bytes.Trim(cell, ` "`)); ok {
+		if _, ok := new(column).parseNumber(bytes.Trim(cell, ` "`)); ok {
 			return from
 		}
 		from += len(cell) + 1
@@ -179,7 +185,8 @@ func labelEnd(line []byte) int {
 // separators stand between the numbers of a series; a comma may be a decimal one, so it is last.
 const separators = ";\t| ,"
 
-// firstOf is the first of these bytes that occurs n times in text, or 0.
+// firstOf returns the first byte of choice that occurs at least n times in
+// text, or 0.
 func firstOf(text []byte, choice string, n int) byte {
 	for _, c := range []byte(choice) {
 		if bytes.Count(bytes.TrimSpace(text), []byte{c}) >= n {
@@ -189,7 +196,7 @@ func firstOf(text []byte, choice string, n int) byte {
 	return 0
 }
 
-// longestPart is the longest stretch of a line without any of these bytes.
+// longestPart returns the longest part of a line that contains no byte of ends.
 func longestPart(line []byte, ends string) (from, to int) {
 	begun := 0
 	for i := 0; i <= len(line); i++ {

@@ -6,7 +6,7 @@ import (
 	"statnet/ecg"
 )
 
-// interval is a row: an interval and the time of the beat that ended it.
+// interval is an RR interval with the time of the beat that ends it.
 type interval struct {
 	at  int64 // microseconds
 	rr  int64 // nanoseconds; 0 is unknown
@@ -39,7 +39,7 @@ func (p *placer) place(x interval) interval {
 		x.at -= p.origin
 	}
 	if p.sum += rr; p.cut || rr == 0 {
-		p.sum += 1000 // nobody knows how long it was
+		p.sum += 1000 // the gap's length is unknown
 	}
 	switch p.clock {
 	case noTimes:
@@ -63,17 +63,18 @@ func (p *placer) place(x interval) interval {
 }
 
 const (
-	// ahead is how many messages show the usual delay.
+	// ahead is the number of messages from which the usual delay is estimated.
 	ahead = 32
-	// steady is how far, in microseconds, that may be off before beats move to
-	// another time: two that do are no neighbours for the store.
+	// steady is the change in delay, in microseconds, that is tolerated before
+	// beats are shifted. The store does not treat beats on either side of a
+	// shift as consecutive.
 	steady = 500_000
 )
 
-// arrivals places intervals whose times say when a message came. The intervals
-// are the clock; the least delay of the next messages ties it to the day. A link
-// that hung delivers late, and then as ever; where beats are missing, all that
-// follows is later.
+// arrivals times intervals whose timestamps are the arrival times of messages.
+// The sum of the intervals is the clock, and the minimum delay of the next
+// messages ties it to wall time. After a stalled link the delay returns to
+// normal, whereas after missing beats it stays larger.
 type arrivals struct {
 	queue []arrival
 	delay int64 // of the last one
@@ -122,7 +123,7 @@ func (a *arrivals) place() interval {
 	return x.interval
 }
 
-// strap turns intervals into beats: its device clock is their sum.
+// strap turns intervals into beats, using their sum as the device clock.
 type strap struct {
 	start   int64
 	sink    func(ecg.Beat) error
@@ -132,8 +133,8 @@ type strap struct {
 	clockNs int64
 }
 
-// put delivers an interval's beat, and before it the one that began the interval
-// if a segment begins. used is whether the interval counts.
+// put delivers the beat that ends an interval, preceded at the start of a
+// segment by the beat that begins it. used reports whether the interval counts.
 func (s *strap) put(x interval) (used bool, err error) {
 	if s.started && x.at <= s.last {
 		return false, ecg.ErrTime

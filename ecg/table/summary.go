@@ -9,10 +9,11 @@ import (
 // maxShown bounds the sections that a Doubt describes.
 const maxShown = 8
 
-// worthShowing returns the best section, and behind it the others that are not a few figures.
+// worthShowing returns the best section, followed by the others that have at
+// least minRival rows.
 func (r *report) worthShowing(best *section) []*section {
 	others := slices.DeleteFunc(slices.Clone(r.sections), func(s *section) bool { return s == best || s.length < minRival })
-	slices.SortStableFunc(others, func(a, b *section) int { return b.standing() - a.standing() })
+	slices.SortStableFunc(others, func(a, b *section) int { return b.rank() - a.rank() })
 	return append([]*section{best}, others[:min(len(others), maxShown-1)]...)
 }
 
@@ -35,7 +36,7 @@ func (s *section) summarise(number int) (out []Summary) {
 				x.Heading = string(cell) // a line above a single column may be a name
 			}
 		}
-		if x.Holds = "numbers"; whole(v) {
+		if x.Holds = "numbers"; allIntegers(v) {
 			x.Holds = "whole numbers"
 		}
 		switch {
@@ -46,7 +47,7 @@ func (s *section) summarise(number int) (out []Summary) {
 		case v[0] == v[len(v)-1]:
 			x.Holds += " that do not vary"
 		case len(v) >= minRival && !slices.ContainsFunc(s.tags, func(t tag) bool { return t.place == c.places[0] }):
-			x.Holds += fmt.Sprintf(", mostly from %.6g to %.6g", at(v, 0.02), at(v, 0.98))
+			x.Holds += fmt.Sprintf(", mostly from %.6g to %.6g", quantile(v, 0.02), quantile(v, 0.98))
 		}
 		x.Holds = plural(s.length, "row") + " of " + x.Holds
 		out = append(out, x)
@@ -69,7 +70,7 @@ func (r *reading) describe(section int, given Options) Reading {
 	return Reading{Meaning: r.meaning() + ", column " + o.Column, Options: o, NeedsRate: r.needsRate}
 }
 
-// meaning says what the numbers are taken for.
+// meaning describes how the reading interprets the numbers.
 func (r *reading) meaning() string {
 	text := [...]string{"RR intervals", "times of heartbeats", "ECG"}[r.kind] + " in " + r.values.unit.spelt()
 	if r.kind != asVoltages && r.rateHz > 0 {

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Basis is what a reading rests on.
+// Basis is the kind of evidence for a reading.
 type Basis int
 
 // The values of [Candidate.Basis], from the weakest.
@@ -30,7 +30,8 @@ type Candidate struct {
 	layout    layout
 }
 
-// Open reads the file that was explored, from its start, in this way.
+// Open returns a table that reads r with this candidate. r must be the explored
+// file, from its start.
 func (c Candidate) Open(r io.Reader) (*Table, error) {
 	t := &Table{layout: c.layout}
 	if _, err := t.open(r); err != nil {
@@ -47,8 +48,8 @@ type Survey struct {
 	offers []Reading // those that only the user may choose
 }
 
-// Explore lists the ways to read r, which it reads to its end. The error is a *Doubt if each
-// needs the user's decision.
+// Explore reads r to its end and lists the ways to interpret it. It returns a
+// [*Doubt] if all of them need the user's decision.
 func Explore(r io.Reader, o Options) (*Survey, error) {
 	t := &Table{}
 	if _, err := t.open(r); err != nil {

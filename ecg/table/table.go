@@ -1,12 +1,14 @@
-// Package table reads text files with columns of numbers, as chest straps,
-// watches, Holter programs and spreadsheets save them: RR intervals, times of
-// beats, or the samples of an ECG.
+// Package table reads text files with columns of numbers, as saved by chest
+// straps, watches, Holter software and spreadsheets: RR intervals, beat times
+// or ECG samples.
 //
 //	bytes ──lines──▶ sections ──▶ columns ──▶ candidate readings ──Open──▶ Beats or Samples
 //
-// [Explore] lists the readings that the first 64 KiB of each section allow, and says who
-// declared each. The caller checks them on the whole file. Options overrule the file's headers.
-// No error repeats what a line says: it may be a name, a date of birth or a heartbeat.
+// A reading is one interpretation of a file: a column, its content and its
+// unit. [Explore] lists the readings that the first 64 KiB of each section
+// allow, each with its [Basis], and the caller checks them against the whole
+// file. [Options] override the file's headers. Errors never quote a line, which
+// may hold a name, a date of birth or heartbeats.
 package table
 
 import (
@@ -18,8 +20,8 @@ import (
 	"time"
 )
 
-// Table is a file whose columns are understood. It is read once, by Beats or by
-// Samples.
+// Table is a file with a chosen reading. It can be read once, by [Table.Beats]
+// or [Table.Samples].
 type Table struct {
 	lines
 	layout
@@ -46,27 +48,27 @@ func Read(r io.Reader, o Options) (*Table, error) {
 // Intervals reports whether the table holds heartbeats; else it holds an ECG.
 func (t *Table) Intervals() bool { return t.kind != asVoltages }
 
-// RateMilliHz is that of an ECG.
+// RateMilliHz returns the sampling rate of an ECG.
 func (t *Table) RateMilliHz() int64 { return int64(math.Round(t.rateHz * 1000)) }
 
-// Facts are what is known of a file that was read.
+// Facts describes a file that was read and how it was interpreted.
 type Facts struct {
-	Says    string    // what it was taken for, and how much of it there was
-	Why     string    // what spoke for that; "" if its format does
-	Guessed bool      // nothing but the numbers said what they are
+	Says    string    // its interpretation and size
+	Why     string    // the evidence for the interpretation; "" if the format decides it
+	Guessed bool      // the interpretation rests on the numbers alone
 	Dated   bool      // a list of intervals says on which day it began
 	Start   time.Time // of an ECG whose header or times say so; zero otherwise
 
 	Used, Passed int    // numbers of the chosen series that were used, and that were passed over
 	Question     string // why the file, read to its end, needs the user's decision; "" if it does not
 
-	Warnings []string // what the user must hear about a file that was read
+	Warnings []string // to be shown to the user
 }
 
-// Facts returns what is known so far.
+// Facts returns the facts about the rows read so far.
 func (t *Table) Facts() Facts {
 	f := Facts{
-		Says: t.says(), Why: strings.Join(t.why, ", "), Guessed: t.values.role == unknown && !t.labelled, Dated: t.dated(), Start: t.start,
+		Says: t.describeReading(), Why: strings.Join(t.why, ", "), Guessed: t.values.role == unknown && !t.labelled, Dated: t.dated(), Start: t.start,
 		Used: t.used, Passed: t.unused - t.absent, Warnings: slices.Concat(t.remarks, t.warnings),
 	}
 	if f.Question = t.question; !t.chosen && t.elsewhere > 0 {
@@ -80,9 +82,9 @@ func (f *Facts) warn(format string, args ...any) {
 	f.Warnings = append(f.Warnings, fmt.Sprintf(format, args...))
 }
 
-// says describes what the file was taken for, and after reading how much of it
-// there was.
-func (t *Table) says() string {
+// describeReading describes the file's interpretation and, after reading, its
+// size.
+func (t *Table) describeReading() string {
 	out, c := []string{t.meaning()}, t.values
 	switch t.kind {
 	case asVoltages:

@@ -20,10 +20,10 @@ func beatsOf(text string, startUs int64, o Options) (out []ecg.Beat, says string
 		return nil, "", err
 	}
 	if !t.Intervals() {
-		return nil, t.says(), errors.New("no intervals")
+		return nil, t.describeReading(), errors.New("no intervals")
 	}
 	err = t.Beats(startUs, func(b ecg.Beat) error { out = append(out, b); return nil })
-	return out, t.says(), err
+	return out, t.describeReading(), err
 }
 
 // intervalsOf are those of beats, ms: the first of a segment has none.
@@ -272,7 +272,7 @@ func TestOptionsOverruleTheGuess(t *testing.T) {
 		{Options{Unit: "s"}, "RR intervals in seconds, no times"},
 	} {
 		table, err := Read(strings.NewReader(counts), tt.o)
-		if err != nil || table.says() != tt.says {
+		if err != nil || table.describeReading() != tt.says {
 			t.Errorf("%+v: %v, %v, want %q", tt.o, table, err, tt.says)
 		}
 	}
@@ -288,10 +288,10 @@ func samplesOf(text string, o Options) (out []int32, says string, err error) {
 		return nil, "", err
 	}
 	if t.Intervals() {
-		return nil, t.says(), errors.New("no samples")
+		return nil, t.describeReading(), errors.New("no samples")
 	}
 	err = t.Samples(func(uv int32) error { out = append(out, uv); return nil })
-	return out, t.says(), err
+	return out, t.describeReading(), err
 }
 
 // TestSamplesAsPeopleHaveThem: an ECG in microvolts, whatever wrote it.

@@ -16,7 +16,7 @@ func (u unit) size() float64 {
 	if u == ticks {
 		return 1e9 / 1024
 	}
-	return in[u]
+	return unitSize[u]
 }
 
 // spelt returns the name of a unit in a sentence.
@@ -33,7 +33,7 @@ func (u unit) spelt() string {
 // countsTicks reports whether intervals that were read as milliseconds are 1.024 times as
 // long as the times beside them, or as the same intervals in another column.
 func (r *reading) countsTicks(h hints) bool {
-	if !whole(r.values.sample) {
+	if !allIntegers(r.values.sample) {
 		return false
 	}
 	if ratio, margin := r.coverage(); r.confirmed && margin < 0.008 && math.Abs(ratio-1.024) < margin+0.002 {
@@ -75,7 +75,8 @@ func (r *reading) coverage() (ratio, margin float64) {
 	return total / elapsed, runs * jitter / elapsed
 }
 
-// misfit returns how far the intervals are from filling the times beside them exactly.
+// misfit returns the absolute log ratio of the intervals' sum to the elapsed
+// time, or +Inf if the timestamps do not confirm the reading.
 func (r *reading) misfit() float64 {
 	if ratio, _ := r.coverage(); r.confirmed {
 		return math.Abs(math.Log(ratio))

@@ -15,8 +15,8 @@ const (
 	unknownGap = 5_000_000
 )
 
-// timeline makes the times of a column continue where the clock that wrote them does
-// not: at midnight, at a change of summer time, and when a logger restarts.
+// timeline keeps a column's times continuous where the recorder's clock is not:
+// at midnight, at a change of summer time, and when a logger restarts.
 type timeline struct {
 	restart bool // a repeated heading precedes the next time
 
@@ -27,7 +27,8 @@ type timeline struct {
 	last, shift float64 // microseconds
 }
 
-// follow places the next time of c, in microseconds.
+// follow returns the continuous time for the next timestamp of c, in
+// microseconds.
 func (l *timeline) follow(c *column, us float64) float64 {
 	local, ofDay := c.isLocal(), c.isTimeOfDay()
 	twice := false
@@ -56,21 +57,22 @@ func (l *timeline) follow(c *column, us float64) float64 {
 	return l.last
 }
 
-// withinAMinute reports a step from a row to the next; a spreadsheet's days are rounded.
+// withinAMinute reports whether us is a normal step between rows. It allows for
+// the rounding of a spreadsheet's fractional days.
 func withinAMinute(us float64) bool { return us > -1000 && us < microsPerMinute }
 
-// isLocal reports dates without a time zone.
+// isLocal reports whether the column holds dates without a time zone.
 func (c *column) isLocal() bool {
 	return c.dated && !strings.Contains(c.layout, "07") || c.layout == "" && c.unit == "d" && c.isDate("d")
 }
 
-// isTimeOfDay reports times that begin again at midnight.
+// isTimeOfDay reports whether the column's times restart at midnight.
 func (c *column) isTimeOfDay() bool {
 	return c.layout != "" && !c.dated || c.layout == "" && c.unit == "d" && !c.isDate("d")
 }
 
-// occurrences are the Unix times at which the local clock reads as it does at us. They
-// differ in the hour that is repeated when summer time ends.
+// occurrences returns the Unix times at which the local clock reads as it does
+// at us. They differ in the hour that is repeated when summer time ends.
 func occurrences(us float64) (first, second float64) {
 	t := time.UnixMicro(int64(us))
 	_, offset := t.Zone()

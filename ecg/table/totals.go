@@ -16,7 +16,8 @@ const maxSummary = 16
 var summaryWords = strings.Fields(`total totals sum mean average avg median min minimum max maximum count sd std stdev sdnn rmssd pnn
 	summe gesamt mittel mittelwert durchschnitt anzahl somme moyenne suma media promedio totale somma totaal gemiddelde`)
 
-// summaryLabel is the word with which a row of a summary begins, "" for another line.
+// summaryLabel returns the word, such as "mean", that begins a summary row, or
+// "" for another line.
 func summaryLabel(line []byte) string {
 	line = bytes.TrimLeft(line, " \t,;|\"'")
 	if len(line) > 0 && line[0] >= utf8.RuneSelf {
@@ -75,9 +76,9 @@ func (t *Table) withoutSummary(rows iter.Seq[row]) iter.Seq[row] {
 			again := label != "" && slices.ContainsFunc(held, func(h row) bool { return bytes.Equal(h.cellOfLabel(), r.cellOfLabel()) })
 			switch {
 			case r.restart:
-				held, sum = t.leaveOut(held), intervalSum{}
+				held, sum = t.skipSummary(held), intervalSum{}
 			case label != "" && len(held) == 0 && !begun && t.labelsNumbers(r.cells): // above the data
-				t.leaveOut([]row{r})
+				t.skipSummary([]row{r})
 				continue
 			case again || len(held) == maxSummary && r.cells != nil:
 			case r.cells == nil && len(held) > 0:
@@ -93,7 +94,7 @@ func (t *Table) withoutSummary(rows iter.Seq[row]) iter.Seq[row] {
 			}
 			for _, h := range held {
 				if summaryLabel(h.text) != "" && t.labelsNumbers(h.cells) { // a subtotal
-					t.leaveOut([]row{h})
+					t.skipSummary([]row{h})
 				} else if labelled = labelled || summaryLabel(h.text) != ""; !yield(h) {
 					return
 				}
@@ -102,20 +103,20 @@ func (t *Table) withoutSummary(rows iter.Seq[row]) iter.Seq[row] {
 				return
 			}
 		}
-		t.leaveOut(held)
+		t.skipSummary(held)
 	}
 }
 
-// labelsNumbers reports a row with a word where the others begin with a time or an index, and
-// a number in the series. It recognises a summary in any language.
+// labelsNumbers reports whether a row has a word in place of its time or index,
+// and a number in the series. This recognises a summary in any language.
 func (t *Table) labelsNumbers(cells [][]byte) bool {
-	if !has(cells, 0) || len(cells[0]) < 2 || cells[0][0] < 'A' || t.values.places[0] == 0 || !slices.Contains(t.known, 0) {
+	if !hasCell(cells, 0) || len(cells[0]) < 2 || cells[0][0] < 'A' || t.values.places[0] == 0 || !slices.Contains(t.known, 0) {
 		return false
 	}
-	return !numeric(cells[0]) && has(cells, t.values.places[0]) && numeric(cells[t.values.places[0]])
+	return !numeric(cells[0]) && hasCell(cells, t.values.places[0]) && numeric(cells[t.values.places[0]])
 }
 
-// cellOfLabel is a row's first cell that is not empty.
+// cellOfLabel returns the row's first non-empty cell.
 func (r row) cellOfLabel() []byte {
 	if i := slices.IndexFunc(r.cells, func(c []byte) bool { return len(c) > 0 }); i >= 0 {
 		return r.cells[i]
@@ -123,8 +124,9 @@ func (r row) cellOfLabel() []byte {
 	return nil
 }
 
-// leaveOut reports the rows of a summary, and returns an empty list.
-func (t *Table) leaveOut(held []row) []row {
+// skipSummary warns that the held summary rows were skipped, and returns held
+// emptied.
+func (t *Table) skipSummary(held []row) []row {
 	held = slices.DeleteFunc(held, func(r row) bool { return r.cells == nil })
 	if n := len(held); n == 1 {
 		t.warn("%s holds a total or a mean and was left out", t.where(held[0].line))
@@ -141,8 +143,9 @@ type intervalSum struct {
 	numbers  []float64
 }
 
-// matches reports whether a row holds the sum or the mean of the intervals so far; any other
-// it adds. A mean could be an interval, so it must lack a time or be the only fraction.
+// matches reports whether a row holds the sum or the mean of the intervals so
+// far; otherwise it adds the row's intervals. A mean could be an interval, so
+// it must lack a timestamp or be the only fractional value.
 func (s *intervalSum) matches(t *Table, cells [][]byte) bool {
 	if t.kind != asIntervals {
 		return false
@@ -152,7 +155,7 @@ func (s *intervalSum) matches(t *Table, cells [][]byte) bool {
 		ms := v * t.values.scale / 1e6
 		fraction := math.Abs(ms-math.Round(ms)) > 1e-6
 		if len(s.numbers) == 1 && s.n >= 4 {
-			timeless, off := t.times != nil && !has(cells, t.times.places[0]), math.Abs(ms-s.ms/s.n)
+			timeless, off := t.times != nil && !hasCell(cells, t.times.places[0]), math.Abs(ms-s.ms/s.n)
 			if ms > 3000 && math.Abs(ms-s.ms) <= 0.5 || timeless && off <= 0.501 || fraction && !s.fraction && off <= 0.0501 {
 				return true
 			}

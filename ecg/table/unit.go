@@ -8,8 +8,8 @@ import (
 // unit is what the numbers of a column mean; "" is unknown.
 type unit string
 
-// in says how large a unit is: in nanoseconds, or in microvolts.
-var in = map[unit]float64{"ns": 1, "us": 1e3, "ms": 1e6, "s": 1e9, "min": 60e9, "d": 86_400e9, "uV": 1, "mV": 1e3, "V": 1e6}
+// unitSize holds the size of each unit in nanoseconds or microvolts.
+var unitSize = map[unit]float64{"ns": 1, "us": 1e3, "ms": 1e6, "s": 1e9, "min": 60e9, "d": 86_400e9, "uV": 1, "mV": 1e3, "V": 1e6}
 
 func (u unit) volts() bool   { return strings.HasSuffix(string(u), "V") }
 func (u unit) seconds() bool { return u != "" && !u.volts() }
@@ -27,8 +27,8 @@ var spellings = map[string]unit{
 
 var micro = strings.NewReplacer("µ", "u", "μ", "u", "\xb5", "u")
 
-// words are what a heading consists of: "RR-Interval [ms]" is rr, interval, ms.
-// Letters that stand alone belong together: "R-R" is rr.
+// words splits a heading into lower-case words: "RR-Interval [ms]" is rr,
+// interval, ms. Consecutive single letters are joined: "R-R" is rr.
 func words(cell []byte) (out []string) {
 	text := micro.Replace(strings.ToLower(string(cell)))
 	letters := false
@@ -42,7 +42,7 @@ func words(cell []byte) (out []string) {
 	return out
 }
 
-// role is what a heading says that its column is.
+// role is the kind of data that a column's heading declares.
 type role int
 
 const (
@@ -55,8 +55,8 @@ const (
 	isPlace // numbers of samples
 )
 
-// roles of columns by a word of their heading, in the languages of common programs;
-// the first that fits counts.
+// roles maps words of headings, in the languages of common software, to roles.
+// The first match wins.
 var roles = []struct {
 	role  role
 	words string
@@ -69,7 +69,7 @@ var roles = []struct {
 	{isOther, "hr bpm heart rate pulse puls flags"},
 }
 
-// heading reads one cell above the data.
+// heading returns the role and unit that a heading cell declares.
 func heading(cell []byte) (r role, u unit) {
 	w := words(cell)
 	for i, word := range w {

@@ -107,7 +107,7 @@ func FuzzOpenSignals(f *testing.F) {
 		comment := `# {"x": ` + device + "}"
 		table := readAll(t, comment+"\n"+rows, Options{})
 		if sensors := openSignals([][]byte{[]byte(comment)}); table != nil && sensors != nil && !strings.Contains(device, "\n") && !(sensors[table.values.places[0]] > 0) {
-			t.Errorf("read as %s; the ECG is in %v", table.says(), sensors)
+			t.Errorf("read as %s; the ECG is in %v", table.describeReading(), sensors)
 		}
 	})
 }

@@ -7,15 +7,16 @@ import (
 	"strings"
 )
 
-// Annotation is one label of an .atr file. What it says of its place in a list or of a lead
-// is not read.
+// Annotation is one entry of an .atr file. Its subtype, channel and number
+// fields are not read.
 type Annotation struct {
 	Sample int64 // time in ticks, for most files samples of the record
 	Code   uint8
 	Aux    string
 }
 
-// Pseudo-annotations: a time step, and behind it fields of the one before.
+// Pseudo-annotation codes: SKIP advances the time, and the codes above it set
+// fields of the preceding annotation.
 const (
 	codeSkip = 59
 	codeAux  = 63
@@ -28,7 +29,7 @@ const (
 	maxAnn  = 1 << 28
 )
 
-// Codes that this package's users ask for.
+// Annotation codes used outside this package.
 const (
 	CodeNormal    = 1
 	CodePVC       = 5
@@ -39,14 +40,15 @@ const (
 	resolutionAux = "## time resolution: "
 )
 
-// IsBeat reports a QRS annotation. Flutter waves ("!") are none.
+// IsBeat reports whether a annotates a QRS complex. Flutter waves ("!") do not
+// count.
 func (a Annotation) IsBeat() bool {
 	c := a.Code
 	return c >= 1 && c <= 13 || c == 25 || c == 30 || c == 34 || c == 35 || c == 38 || c == 41
 }
 
-// IsNormal reports a beat that starts in or above the AV node's normal path: N
-// L R e j, the beats of normal-to-normal intervals.
+// IsNormal reports whether a is one of the beat types N, L, R, e and j, which
+// form normal-to-normal (NN) intervals.
 func (a Annotation) IsNormal() bool { return bytes.IndexByte([]byte{1, 2, 3, 11, 34}, a.Code) >= 0 }
 
 // ReadAnnotations reads an annotation file.
@@ -54,7 +56,8 @@ func ReadAnnotations(path string) ([]Annotation, error) {
 	return load(Disk, "annotations", path, maxAnn, ParseAnnotations)
 }
 
-// ParseAnnotations reads the MIT format. Every refusal names the byte.
+// ParseAnnotations parses the MIT annotation format. Errors give the byte
+// offset.
 func ParseAnnotations(b []byte) (out []Annotation, err error) {
 	word := func(at int) uint16 { return binary.LittleEndian.Uint16(b[at:]) }
 	var t int64
@@ -97,7 +100,8 @@ func Ticks(ann []Annotation) string {
 	return ""
 }
 
-// AppendAnnotations writes the MIT format behind b. Times must not fall.
+// AppendAnnotations appends ann to b in the MIT format. Times must not
+// decrease.
 func AppendAnnotations(b []byte, ann []Annotation) ([]byte, error) {
 	put := func(code uint8, n int64) { b = binary.LittleEndian.AppendUint16(b, uint16(code)<<10|uint16(n)) }
 	var t int64

@@ -5,8 +5,9 @@ import (
 	"os"
 )
 
-// Disk is the machine's file system, with paths as users type them. Another [fs.FS] may take
-// its place, such as an archive, if its files implement [io.ReaderAt] and it ignores capitals.
+// Disk is the host's file system, with paths as users type them. Another
+// [fs.FS], such as an archive, may replace it if its files implement
+// [io.ReaderAt] and its names are case-insensitive.
 var Disk fs.FS = disk{}
 
 type disk struct{}

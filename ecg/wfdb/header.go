@@ -47,7 +47,8 @@ func readHeader(files fs.FS, path string) (Header, error) {
 	return load(files, "header", path, maxHeader, ParseHeader)
 }
 
-// ParseHeader reads a header, in any encoding of text. Every refusal names the line.
+// ParseHeader parses a header in any text encoding that [table.Text] reads. An
+// error in a line gives its number.
 func ParseHeader(text []byte) (Header, error) {
 	var h Header
 	plain, err := table.Text(bytes.NewReader(text))
@@ -87,13 +88,14 @@ func ParseHeader(text []byte) (Header, error) {
 	return h, nil
 }
 
-// line is one of a header. What is read from it counts only while err is nil.
+// line parses one line of a header. Its results are valid only while err is
+// nil.
 type line struct {
 	fields []string
 	err    error // the first fault
 }
 
-// field is "" behind the last one: a line may end early.
+// field returns field i, or "" if the line ends before it.
 func (l *line) field(i int) string {
 	if i >= len(l.fields) {
 		return ""
@@ -101,15 +103,16 @@ func (l *line) field(i int) string {
 	return l.fields[i]
 }
 
-// want notes a fault unless ok.
+// want records an error unless ok is true or one is already recorded.
 func (l *line) want(ok bool, format string, args ...any) {
 	if !ok && l.err == nil {
 		l.err = fmt.Errorf(format, args...)
 	}
 }
 
-// whole reads a whole number, 0 for "", and notes a fault unless it is from least to most.
-func (l *line) whole(text string, least, most int64, format string, args ...any) int64 {
+// parseInt parses an integer, with "" as 0, and records an error unless it lies
+// in [least, most].
+func (l *line) parseInt(text string, least, most int64, format string, args ...any) int64 {
 	v, err := strconv.ParseInt(cmp.Or(text, "0"), 10, 64)
 	l.want(err == nil && v >= least && v <= most, format, args...)
 	return v
@@ -122,17 +125,18 @@ func (l *line) record(h *Header) (signals, segments int) {
 	l.want(len(l.fields) >= 2, "want a record line, NAME NSIG, e.g. 100 2 360 650000")
 	name, parts, segmented := strings.Cut(l.field(0), "/")
 	if segmented {
-		segments = int(l.whole(parts, 1, maxSegments, "record name: a folder in it, or a number of segments that is not 1 to %d", maxSegments))
+		segments = int(l.parseInt(parts, 1, maxSegments, "record name: a folder in it, or a number of segments that is not 1 to %d", maxSegments))
 	}
 	l.want(recordName.MatchString(name), "record name: want letters, digits, -, _ and points")
-	signals = int(l.whole(l.field(1), 0, maxSignals, "number of signals: want 0 to %d", maxSignals))
+	signals = int(l.parseInt(l.field(1), 0, maxSignals, "number of signals: want 0 to %d", maxSignals))
 	h.Name, h.RateMilliHz, h.Samples = name, l.rate(l.field(2)), l.length(l.field(3))
 	h.Start = baseTime(l.field(4), l.field(5))
 	return signals, segments
 }
 
-// baseTime reads `HH:MM:SS[.sss] [DD/MM/YYYY]`. What is no time is left out, and so is midnight
-// without a date, which headers write in place of none.
+// baseTime parses `HH:MM:SS[.sss] [DD/MM/YYYY]`. It returns the zero time for
+// invalid input, and for midnight without a date, which headers use as a
+// placeholder.
 func baseTime(clock, date string) time.Time {
 	if t, err := time.Parse("15:4:5 2/1/2006", clock+" "+date); err == nil {
 		return t
@@ -152,7 +156,7 @@ func (l *line) segment() Segment {
 }
 
 func (l *line) length(field string) int64 {
-	return l.whole(field, 0, maxSamples, "number of samples: want 0 to %d", int64(maxSamples))
+	return l.parseInt(field, 0, maxSamples, "number of samples: want 0 to %d", int64(maxSamples))
 }
 
 // rate reads `FS[/COUNTER[(BASE)]]`; the counter is of no use here. None, or 0, is 250 Hz.
@@ -165,8 +169,8 @@ func (l *line) rate(field string) (milliHz int64) {
 	return int64(milli)
 }
 
-// Find returns path, or the file beside it whose name differs in capitals only, as
-// old discs have them.
+// Find returns path or, if that does not exist, a file in the same directory
+// whose name differs only in case, as on old discs.
 func Find(path string) string {
 	if _, err := os.Lstat(path); err == nil {
 		return path
@@ -181,7 +185,8 @@ func Find(path string) string {
 	return path
 }
 
-// load parses a file of at most limit bytes; its errors say what it was read as.
+// load reads and parses a file of at most limit bytes. what names the kind of
+// file in errors.
 func load[T any](files fs.FS, what, path string, limit int64, parse func([]byte) (T, error)) (out T, err error) {
 	f, err := files.Open(path)
 	if err != nil {

@@ -34,7 +34,8 @@ type Signal struct {
 
 func (s Signal) perFrame() int { return max(s.PerFrame, 1) }
 
-// Millivolts is what a count means; a unit that is no voltage is taken for them.
+// Millivolts converts a count to millivolts. A unit that is not a voltage is
+// treated as millivolts.
 func (s Signal) Millivolts(count int32) float64 {
 	perMV := s.Gain * (1e6 / cmp.Or(nanovolts(s.Units), 1e6))
 	if s.Inverted {
@@ -43,7 +44,8 @@ func (s Signal) Millivolts(count int32) float64 {
 	return (float64(count) - float64(s.Baseline)) / perMV
 }
 
-// upright returns a count as the detector takes it: from 0 V, and rising with the voltage.
+// upright returns a count as the detector expects it: relative to 0 V and
+// increasing with the voltage.
 func (s Signal) upright(count int64) int32 {
 	if s.Gain < 0 || s.Inverted {
 		return saturate(int64(s.Baseline) - count)
@@ -67,8 +69,9 @@ var (
 	gainField   = regexp.MustCompile(`^([0-9.eE+-]+)(\((-?[0-9]+)\))?(/(.+))?$`)
 )
 
-// signal reads `FILE FMT [GAIN[(BASELINE)][/UNITS] [ADCRES [ADCZERO [INIT [CHECKSUM
-// [BLOCK [NAME]]]]]]]`, the line behind those of other signals.
+// signal parses `FILE FMT [GAIN[(BASELINE)][/UNITS] [ADCRES [ADCZERO [INIT
+// [CHECKSUM [BLOCK [NAME]]]]]]]`. before holds the signals of the preceding
+// lines.
 func (l *line) signal(before []Signal) Signal {
 	s := Signal{File: l.field(0), HasSum: len(l.fields) > 6, Name: strings.Join(l.fields[min(8, len(l.fields)):], " ")}
 	l.want(len(l.fields) >= 2, "want a signal line, FILE FORMAT, e.g. 100.dat 212")
@@ -78,7 +81,7 @@ func (l *line) signal(before []Signal) Signal {
 	l.format(&s)
 	hasBaseline := l.gain(&s)
 	number := func(i int, name string, least, most int64) int64 {
-		return l.whole(l.field(i), least, most, "%s: want a whole number from %d to %d", name, least, most)
+		return l.parseInt(l.field(i), least, most, "%s: want a whole number from %d to %d", name, least, most)
 	}
 	s.ADCRes = int(number(3, "ADC resolution", 0, 32))
 	s.ADCZero = int32(number(4, "ADC zero", math.MinInt32, math.MaxInt32))
@@ -101,15 +104,15 @@ const maxPerFrame = 10_000
 // format reads `FORMAT[xSAMPLES][:SKEW][+OFFSET]` into s.
 func (l *line) format(s *Signal) {
 	m := l.match(formatField, l.field(1), "signal format: want a number, e.g. 212")
-	s.Format, s.PerFrame, s.Offset = atMost(m[1], 1<<16), atMost(m[3], maxPerFrame+1), int64(atMost(m[6], 1<<30))
+	s.Format, s.PerFrame, s.Offset = parseClamped(m[1], 1<<16), parseClamped(m[3], maxPerFrame+1), int64(parseClamped(m[6], 1<<30))
 	l.want(s.PerFrame <= maxPerFrame, "more than %d samples per frame", maxPerFrame)
 	if _, known := formats[s.Format]; !known && (s.Format != noFormat || s.File != "~") {
 		s.Fault = fmt.Sprintf("signal format %d is not supported", s.Format)
 	}
 }
 
-// atMost reads digits; none are 0.
-func atMost(digits string, most int) int {
+// parseClamped parses digits, with "" as 0, and limits the result to most.
+func parseClamped(digits string, most int) int {
 	v, _ := strconv.Atoi(digits) // too many are the largest int
 	return min(v, most)
 }
@@ -120,7 +123,7 @@ func (l *line) gain(s *Signal) (hasBaseline bool) {
 	gain, err := strconv.ParseFloat(m[1], 64)
 	l.want(err == nil, "gain: want a number of counts per unit")
 	s.Gain, s.Units = cmp.Or(gain, 200), cmp.Or(m[5], "mV")
-	s.Baseline = int32(l.whole(m[3], math.MinInt32, math.MaxInt32, "baseline: want a whole number of 32 bits"))
+	s.Baseline = int32(l.parseInt(m[3], math.MinInt32, math.MaxInt32, "baseline: want a whole number of 32 bits"))
 	return m[3] != ""
 }
 

@@ -10,14 +10,15 @@ import (
 	"statnet/ecg"
 )
 
-// others are first words, or their beginnings, in the names of signals that are
-// voltages and no ECG.
+// others holds the name prefixes of signals that may be voltages but are not an
+// ECG.
 var others = []string{"resp", "imp", "thor", "abd", "pleth", "ppg", "spo", "sao", "abp", "art", "bp", "cvp", "pap", "icp", "co2", "eeg", "emg", "eog", "acc", "temp", "flow", "air", "snore", "gsr", "eda", "marker", "event"}
 
 // IsLead reports whether the signal's label declares it an ECG.
 func (s Signal) IsLead() bool { return leads.MatchString(s.Name) && !s.IsOther() }
 
-// IsOther reports whether the signal's label declares it something else than an ECG.
+// IsOther reports whether the signal's label declares it to be something other
+// than an ECG.
 func (s Signal) IsOther() bool {
 	name := strings.ToLower(s.Name)
 	return slices.ContainsFunc(others, func(word string) bool { return strings.HasPrefix(name, word) })
@@ -28,11 +29,13 @@ func (r *Record) HasECGRate(signal int) bool {
 	return r.Rate(signal) >= ecg.MinRateHz*1000 && r.Rate(signal) <= ecg.MaxRateHz*1000
 }
 
-// leads are the usual names of an ECG's, beside those that say ECG.
+// leads matches the usual names of ECG leads, and names that contain ECG or
+// EKG.
 var leads = regexp.MustCompile(`(?i)ecg|ekg|^(lead )?(ml)?(i|ii|iii|v[1-9]?)$|^av[rlf]$|^(mcl|cm)[1-9]$`)
 
-// Measured gives signals without a unit that of an ECG: the one given, or, if they are
-// called leads, that in which their range is one.
+// Measured assigns a unit to the signals that have none. If unit is a voltage,
+// they all get it. Otherwise those named as ECG leads get mV or µV, whichever
+// suits their range. Each assignment adds a warning.
 func (r *Record) Measured(unit string) {
 	if nanovolts(unit) == 0 {
 		unit = ""
@@ -48,7 +51,7 @@ func (r *Record) Measured(unit string) {
 				s.Units = "mV"
 			}
 		}
-		r.doubt(fmt.Sprintf("signal %d names no unit, and is taken for %s", i, s.Units))
+		r.warn(fmt.Sprintf("signal %d names no unit, and is taken for %s", i, s.Units))
 	}
 }
 
@@ -67,11 +70,12 @@ func (r *Record) Leads() []int {
 	return append(labelled, unlabelled...)
 }
 
-// Lead is the signal to find heartbeats in: the one asked for, and instead of signal 0 the
-// first of Leads. Signal 0 can be forced if it is a voltage at all.
+// Lead returns the signal in which to detect beats. That is asked, except that
+// 0 selects the first of [Record.Leads]. With forced, 0 selects signal 0 itself
+// provided that it is a voltage.
 func (r *Record) Lead(asked int, forced bool) (int, error) {
-	if asked != 0 || forced && r.has(0) == nil && r.Signals[0].IsVoltage() {
-		return asked, r.has(asked)
+	if asked != 0 || forced && r.checkSignal(0) == nil && r.Signals[0].IsVoltage() {
+		return asked, r.checkSignal(asked)
 	}
 	if all := r.Leads(); len(all) > 0 {
 		return all[0], nil

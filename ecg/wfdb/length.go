@@ -6,18 +6,20 @@ import (
 	"slices"
 )
 
-// errLength is part of the error for a signal file of another size than its header announces.
+// errLength is wrapped by the error for a signal file whose size contradicts
+// its header.
 var errLength = errors.New("do not hold")
 
-// adoptLength makes a record, none of whose files has the announced size, as long as its shortest
-// file. A wrong format or number of signals changes the size, too, so the samples must agree with the
-// header's first values and checksums; otherwise adoptLength returns refusal.
+// adoptLength sets the length of a record, none of whose files has the
+// announced size, to that of its shortest file. A wrong format or number of
+// signals would also change the size, so the samples must match the header's
+// initial values and checksums; otherwise adoptLength returns refusal.
 func (r *Record) adoptLength(refusal error) error {
 	h, shortest := r.Header, int64(maxSamples)
 	r.Signals, r.doubts = slices.Clone(h.Signals), nil
 	for from, to := 0, 0; to < len(r.Signals); {
-		from, to = r.sharing(to)
-		if r.Samples = 0; r.Signals[from].Format == noFormat || r.measure(r.Signals[from:to]) != nil || r.Samples == 0 {
+		from, to = r.signalsInFile(to)
+		if r.Samples = 0; r.Signals[from].Format == noFormat || r.checkFileSize(r.Signals[from:to]) != nil || r.Samples == 0 {
 			continue
 		}
 		shortest = min(shortest, r.Samples)
@@ -31,7 +33,7 @@ func (r *Record) adoptLength(refusal error) error {
 		if s.Fault != "" || s.Format == noFormat {
 			continue
 		}
-		if readable = r.agrees(i, !readable); !readable {
+		if readable = r.matchesHeader(i, !readable); !readable {
 			break
 		}
 	}
@@ -43,9 +45,10 @@ func (r *Record) adoptLength(refusal error) error {
 	return nil
 }
 
-// agrees reports whether a signal begins with the header's first value and, if whole is set and all
-// announced samples are there, has the header's checksum. Writers put 0 for what they did not compute.
-func (r *Record) agrees(signal int, whole bool) bool {
+// matchesHeader reports whether a signal starts with the header's initial value
+// and, if whole is set and no announced sample is missing, has the header's
+// checksum. A 0 in the header means that the writer did not compute the value.
+func (r *Record) matchesHeader(signal int, whole bool) bool {
 	s := r.Signals[signal]
 	first, err := r.First(signal, 1)
 	if err != nil || len(first) == 0 || s.Init != 0 && first[0] != s.Init && first[0] != Missing {
@@ -54,23 +57,24 @@ func (r *Record) agrees(signal int, whole bool) bool {
 	if whole && s.Checksum != 0 && r.Samples >= r.announced {
 		err = r.Read(signal, func(int32) error { return nil })
 	}
-	return err == nil && !slices.Contains(r.doubts, checksumDoubt(signal))
+	return err == nil && !slices.Contains(r.doubts, checksumWarning(signal))
 }
 
 // noteLength warns of a file that holds more or less than its header announces.
 func (r *Record) noteLength() {
 	switch {
 	case r.announced == 0:
-		r.doubt("the header does not say how long the recording is, as if it had been interrupted; the whole file is read")
+		r.warn("the header does not say how long the recording is, as if it had been interrupted; the whole file is read")
 	case r.Samples < r.announced:
-		r.doubt(fmt.Sprintf("the file is cut off: it holds %.0f %% of what its header announces", 100*float64(r.Samples)/float64(r.announced)))
+		r.warn(fmt.Sprintf("the file is cut off: it holds %.0f %% of what its header announces", 100*float64(r.Samples)/float64(r.announced)))
 	case r.Samples > r.announced:
-		r.doubt(fmt.Sprintf("the file is longer than its header announces, by %.3g %%; the whole file is read", 100*float64(r.Samples-r.announced)/float64(r.announced)))
+		r.warn(fmt.Sprintf("the file is longer than its header announces, by %.3g %%; the whole file is read", 100*float64(r.Samples-r.announced)/float64(r.announced)))
 	}
 }
 
-// AsReleased reduces the record to what released builds read of it: no more than the announced
-// length, and only voltages in their usual spelling. Gateways have stored digests of that.
+// AsReleased restricts the record to the part that released builds read: the
+// announced length, and only voltages in their usual spelling. Gateways have
+// stored digests of that part.
 func (r *Record) AsReleased() {
 	if r.announced > 0 && len(r.Segments) == 0 {
 		r.Samples = min(r.Samples, r.announced)

@@ -14,9 +14,10 @@ type Segment struct {
 	Samples int64
 }
 
-// describe takes the signals of a segmented record from its first segment: if that
-// is empty, it says which signals may occur, and each segment has some of them.
-func (r *Record) describe() error {
+// describeSegments sets the length of a multi-segment record and takes its
+// signals from the first segment. If that is a layout segment, without samples,
+// it lists all signals, and each later segment has a subset.
+func (r *Record) describeSegments() error {
 	r.Samples = 0
 	for _, s := range r.Segments {
 		r.Samples += s.Samples
@@ -65,19 +66,20 @@ func (r *Record) readSegment(s Segment, signal int, to receiver) error {
 	lacking := s.Samples
 	if at >= 0 {
 		lacking -= part.Samples
-		err = part.Scan(at, part.Signals[at].as(want, to.sample), to.gap)
+		err = part.Scan(at, part.Signals[at].rescaleTo(want, to.sample), to.gap)
 	}
 	if err == nil {
 		err = to.absent(lacking * int64(want.perFrame()))
 	}
 	for _, doubt := range part.doubts {
-		r.doubt("segment " + s.Name + ": " + doubt)
+		r.warn("segment " + s.Name + ": " + doubt)
 	}
 	return err
 }
 
-// as converts counts of s into those of another signal of the same unit.
-func (s Signal) as(want Signal, sink func(int32) error) func(int32) error {
+// rescaleTo wraps sink to convert counts of s to those of want, which has the
+// same unit.
+func (s Signal) rescaleTo(want Signal, sink func(int32) error) func(int32) error {
 	if s.Gain == want.Gain && s.Baseline == want.Baseline {
 		return sink
 	}

@@ -14,10 +14,10 @@ import (
 // maxFile bounds a signal file: three weeks of 12 leads at 1000 Hz.
 const maxFile = 1 << 36
 
-// noFormat is that of a signal without samples, as some segments have it.
+// noFormat is the format of a signal without samples, as in layout segments.
 const noFormat = 0
 
-// packing is how a format stores samples: so many in a word of so many bytes.
+// packing describes how a format packs samples into a word of several bytes.
 type packing struct {
 	bytes, samples int
 	missing        int32                  // stands for an absent sample
@@ -40,11 +40,12 @@ var formats = map[int]packing{
 	311: {4, 3, -1 << 9, func(w int32) [3]int32 { return [3]int32{signed(w, 10), signed(w>>10, 10), signed(w>>20, 10)} }},
 }
 
-// signed extends the sign of a number of so many bits.
+// signed sign-extends the lowest bits of v.
 func signed(v int32, bits int) int32 { return v << (32 - bits) >> (32 - bits) }
 
-// values counts the samples in a frame of these signals, which has one or several of each.
-func values(signals []Signal) (n int) {
+// samplesPerFrame returns the total number of samples in a frame of these
+// signals.
+func samplesPerFrame(signals []Signal) (n int) {
 	for _, s := range signals {
 		if !s.Empty {
 			n += s.perFrame()
@@ -53,13 +54,14 @@ func values(signals []Signal) (n int) {
 	return n
 }
 
-// countFrames returns the frames in a file of that size. announced is the header's number,
-// 0 if it has none. The last word may be whole, or cut off behind two bytes for each value.
+// countFrames returns the number of frames in a file of the given size.
+// announced is the header's number, or 0. The last word may be complete, or
+// truncated to two bytes per sample.
 func countFrames(signals []Signal, size, announced int64) (int64, error) {
 	if size > maxFile {
 		return 0, fmt.Errorf("%d bytes: larger than %d", size, int64(maxFile))
 	}
-	p, frame := formats[signals[0].Format], int64(values(signals))
+	p, frame := formats[signals[0].Format], int64(samplesPerFrame(signals))
 	word, inWord := int64(p.bytes), int64(p.samples)
 	size = max(size-signals[0].Offset, 0)
 	held := size/word*inWord + min(size%word/2, inWord-1)
@@ -83,16 +85,16 @@ type unpacker struct {
 	ahead        int // values of in before the next sample
 }
 
-// unpacker reads a signal from its file.
+// unpacker returns a reader of one signal in file.
 func (r *Record) unpacker(signal int, file io.ReaderAt) *unpacker {
 	s := r.Signals[signal]
-	from, to := r.sharing(signal)
+	from, to := r.signalsInFile(signal)
 	return &unpacker{
 		packing: formats[s.Format],
 		in:      bufio.NewReaderSize(io.NewSectionReader(file, s.Offset, maxFile), 1<<16),
 		mine:    s.perFrame(),
-		others:  values(r.Signals[from:to]) - s.perFrame(),
-		ahead:   values(r.Signals[from:signal]),
+		others:  samplesPerFrame(r.Signals[from:to]) - s.perFrame(),
+		ahead:   samplesPerFrame(r.Signals[from:signal]),
 	}
 }
 
@@ -146,12 +148,12 @@ func (r *Record) readFile(signal int, to receiver) error {
 		}
 	}
 	if r.sums && samples >= summed && s.Checksum != 0 && sum != s.Checksum { // 0: never computed
-		r.doubt(checksumDoubt(signal))
+		r.warn(checksumWarning(signal))
 	}
 	return nil
 }
 
-func checksumDoubt(signal int) string {
+func checksumWarning(signal int) string {
 	return fmt.Sprintf("the samples of signal %d have another checksum than in the header; perhaps the file is damaged", signal)
 }
 
@@ -173,7 +175,7 @@ func (r *Record) withGaps(signal int, to receiver) receiver {
 	}}
 }
 
-func (r *Record) doubt(text string) {
+func (r *Record) warn(text string) {
 	if !slices.Contains(r.doubts, text) {
 		r.doubts = append(r.doubts, text)
 	}
@@ -183,7 +185,7 @@ func (r *Record) doubt(text string) {
 // header can announce any number of them.
 const maxAbsent = 1 << 36
 
-// absent delivers samples that were not recorded.
+// absent reports n samples that were not recorded.
 func (to receiver) absent(n int64) error {
 	if n > maxAbsent {
 		return fmt.Errorf("%d samples in a row were not recorded, more than %d", n, int64(maxAbsent))

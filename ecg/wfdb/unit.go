@@ -26,7 +26,7 @@ func nanovolts(unit string) float64 {
 	return 0
 }
 
-// IsVoltage reports whether the signal's unit is one.
+// IsVoltage reports whether the signal's unit is a voltage.
 func (s Signal) IsVoltage() bool { return nanovolts(s.Units) > 0 }
 
 // HasUnit reports whether the signal's unit is this voltage, in whatever spelling.

@@ -1,14 +1,13 @@
-// Package wfdb reads and writes the files of PhysioNet: headers, signals in any
-// uncompressed format, annotations.
+// Package wfdb reads and writes PhysioNet's WFDB files: headers, signals in the
+// uncompressed formats, and annotations.
 //
 //	100.hea ─▶ Header ─┐
 //	100.dat ───────────┴▶ Record ──Beats──▶ ecg.Beat
 //	100.atr ─▶ []Annotation
 //
-// Signals are read as they are needed: a record of days takes no more memory than
-// one of minutes. Everything that is not understood is refused, by file and line
-// or byte, without a word of it. It does not read format 8 and the FLAC formats, and
-// it ignores skew.
+// Signals are streamed, so memory does not grow with a record's length. Parse
+// errors name the file and the line or byte, but do not quote the content.
+// Format 8 and the FLAC formats are not supported, and skew is ignored.
 package wfdb
 
 import (
@@ -54,7 +53,7 @@ type receiver struct {
 // Missing is the count of a sample that was not recorded.
 const Missing int32 = -1 << 31
 
-// HeaderPath names the header of a record that goes by it, with or without ".hea".
+// HeaderPath returns the path of a record's header. record may end in ".hea".
 func HeaderPath(record string) string {
 	if strings.EqualFold(filepath.Ext(record), ".hea") {
 		return Find(record)
@@ -62,11 +61,12 @@ func HeaderPath(record string) string {
 	return Find(record + ".hea")
 }
 
-// Open reads a record's header and looks at its files: path names the header, with
-// or without ".hea". Doubts reports a signal file that has another size than announced.
+// Open reads a record's header and checks the sizes of its signal files. path
+// names the header, with or without ".hea". [Record.Doubts] reports a size that
+// contradicts the header.
 func Open(path string) (*Record, error) { return OpenIn(Disk, path) }
 
-// OpenIn is like Open for a record among files.
+// OpenIn is like [Open] but reads from files.
 func OpenIn(files fs.FS, path string) (*Record, error) {
 	path = HeaderPath(path)
 	h, err := readHeader(files, path)
@@ -76,22 +76,23 @@ func OpenIn(files fs.FS, path string) (*Record, error) {
 	r := &Record{Header: h, files: files, dir: filepath.Dir(path), sums: h.Samples > 0, announced: h.Samples}
 	if len(h.Segments) > 0 {
 		r.read = r.readSegments
-		return r, r.describe()
+		return r, r.describeSegments()
 	}
 	r.read = r.readFile
-	err = r.measureAll()
+	err = r.checkFileSizes()
 	if errors.Is(err, errLength) {
 		return r, r.adoptLength(err)
 	}
 	return r, err
 }
 
-// measureAll marks the signals whose files are not as announced; it fails if no other is left.
-func (r *Record) measureAll() (bad error) {
+// checkFileSizes marks as faulty the signals whose files contradict the header.
+// It returns an error only if no readable signal remains.
+func (r *Record) checkFileSizes() (bad error) {
 	sound := false
 	for from, to := 0, 0; to < len(r.Signals); {
-		from, to = r.sharing(to)
-		err := r.measure(r.Signals[from:to])
+		from, to = r.signalsInFile(to)
+		err := r.checkFileSize(r.Signals[from:to])
 		if err == nil {
 			sound = sound || r.Signals[from].Format != noFormat
 			continue
@@ -100,7 +101,7 @@ func (r *Record) measureAll() (bad error) {
 		for i := from; i < to; i++ {
 			r.Signals[i].Fault = err.Error()
 		}
-		r.doubt(fmt.Sprintf("signal %d cannot be read: %v", from, err))
+		r.warn(fmt.Sprintf("signal %d cannot be read: %v", from, err))
 	}
 	if sound {
 		return nil
@@ -108,8 +109,9 @@ func (r *Record) measureAll() (bad error) {
 	return bad
 }
 
-// InFile opens a file of another format: a header, which read understands, and behind it
-// all signals. The record is as long as the file, whatever the header announces.
+// InFile opens a file of another format that consists of a header, which read
+// parses, followed by all signals. The file's size determines the record's
+// length, whatever the header announces.
 func InFile(files fs.FS, path string, read func(file *io.SectionReader) (Header, error)) (*Record, error) {
 	f, err := files.Open(path)
 	if err != nil {
@@ -130,19 +132,19 @@ func InFile(files fs.FS, path string, read func(file *io.SectionReader) (Header,
 	}
 	r := &Record{Header: h, files: files, dir: filepath.Dir(path), announced: h.Samples}
 	r.Samples, r.read = 0, r.readFile
-	if err := r.measure(r.Signals); err != nil {
+	if err := r.checkFileSize(r.Signals); err != nil {
 		return nil, err
 	}
 	if h.Intact > 0 && h.Intact < r.Samples {
 		r.Samples = h.Intact
-		r.doubt("the end of the file is left out: it holds no valid data records")
+		r.warn("the end of the file is left out: it holds no valid data records")
 	}
 	r.noteLength()
 	return r, nil
 }
 
-// sharing is the range of the signals in one file with this one.
-func (r *Record) sharing(signal int) (from, to int) {
+// signalsInFile returns the range of signals stored in the same file as signal.
+func (r *Record) signalsInFile(signal int) (from, to int) {
 	from, to = signal, signal+1
 	for from > 0 && r.Signals[from-1].File == r.Signals[signal].File {
 		from--
@@ -153,8 +155,9 @@ func (r *Record) sharing(signal int) (from, to int) {
 	return from, to
 }
 
-// measure compares a file's size with the length of the record.
-func (r *Record) measure(signals []Signal) error {
+// checkFileSize checks the size of the signals' file against the record's
+// length, or sets that length if it is unknown.
+func (r *Record) checkFileSize(signals []Signal) error {
 	if signals[0].Format == noFormat {
 		return nil
 	}
@@ -196,8 +199,8 @@ func (r *Record) First(signal int, n int64) (out []int32, err error) {
 	return out, err
 }
 
-// has refuses a signal that the record lacks.
-func (r *Record) has(signal int) error {
+// checkSignal returns an error if the signal does not exist or is unreadable.
+func (r *Record) checkSignal(signal int) error {
 	if signal < 0 || signal >= len(r.Signals) {
 		return fmt.Errorf("record %s: no signal %d, it has %d, counted from 0", r.Name, signal, len(r.Signals))
 	}
@@ -207,8 +210,9 @@ func (r *Record) has(signal int) error {
 	return nil
 }
 
-// Read delivers the samples of a signal, in counts, with Missing for each absent one; an error of
-// sink ends it and is returned. Doubts tells afterwards whether their checksum was right.
+// Read passes a signal's samples to sink in counts, with [Missing] for each
+// absent one. It stops at the first error from sink and returns it. Afterwards
+// [Record.Doubts] reports a checksum mismatch.
 func (r *Record) Read(signal int, sink func(int32) error) error {
 	return r.Scan(signal, sink, func(n int64) error {
 		for range n {
@@ -223,7 +227,7 @@ func (r *Record) Read(signal int, sink func(int32) error) error {
 // Scan is like Read, but reports each run of missing samples by one call of gap, so a gap that the
 // file declares costs no time.
 func (r *Record) Scan(signal int, sample func(int32) error, gap func(n int64) error) error {
-	if err := r.has(signal); err != nil {
+	if err := r.checkSignal(signal); err != nil {
 		return err
 	}
 	missing := int64(0)
@@ -253,10 +257,11 @@ func (r *Record) Scan(signal int, sample func(int32) error, gap func(n int64) er
 	return err
 }
 
-// Doubts says what was wrong with what was read so far.
+// Doubts returns the warnings about the data read so far.
 func (r *Record) Doubts() []string { return r.doubts }
 
-// Length is how much time the record covers, at most 30 years.
+// Length returns the duration of a signal including gaps, capped at about 30
+// years.
 func (r *Record) Length(signal int) time.Duration {
 	seconds := float64(r.Samples) * float64(r.Signals[signal].perFrame()) * 1000 / float64(r.Rate(signal))
 	for _, g := range r.Gaps {
@@ -265,7 +270,7 @@ func (r *Record) Length(signal int) time.Duration {
 	return time.Duration(min(seconds, 1e9) * float64(time.Second))
 }
 
-// Rate is a signal's sampling rate in thousandths of a hertz.
+// Rate returns a signal's sampling rate in millihertz.
 func (r *Record) Rate(signal int) int64 {
 	s := r.Signals[signal]
 	return cmp.Or(s.RateMilliHz, r.RateMilliHz*int64(s.perFrame()))
@@ -274,7 +279,7 @@ func (r *Record) Rate(signal int) int64 {
 // Config returns the configuration of an [ecg.Line] for a signal: counts are upright,
 // from 0 V on.
 func (r *Record) Config(signal int, t ecg.Tuning) (ecg.Config, error) {
-	if err := r.has(signal); err != nil {
+	if err := r.checkSignal(signal); err != nil {
 		return ecg.Config{}, err
 	}
 	s := r.Signals[signal]
@@ -296,8 +301,8 @@ func (r *Record) Config(signal int, t ecg.Tuning) (ecg.Config, error) {
 }
 
 // Beats runs the detector over one signal whose first sample was taken at
-// startUs (Unix microseconds). It is the one path from a file to beats: the
-// command and the gateway both use it, so that they find the same.
+// startUs (Unix microseconds). Both `statnet ecg` and the gateway use it, so
+// they detect the same beats in a file.
 func (r *Record) Beats(signal int, startUs int64, t ecg.Tuning, sink ecg.Sink) error {
 	cfg, err := r.Config(signal, t)
 	if err != nil {

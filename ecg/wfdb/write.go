@@ -67,8 +67,8 @@ func OneSignal(name string, rateMilliHz int64, countsPerMV float64, lead string)
 	}}}
 }
 
-// Microvolts is a record of one signal in microvolts, so many samples that read
-// delivers each time it is called.
+// Microvolts returns a record of one signal in microvolts. Every call of read
+// must deliver the given number of samples.
 func Microvolts(name string, rateMilliHz, samples int64, read func(sink func(int32) error) error) *Record {
 	return MicrovoltsWithGaps(name, rateMilliHz, samples, func(sample func(int32) error, _ func(int64) error) error { return read(sample) })
 }

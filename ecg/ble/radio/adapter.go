@@ -19,8 +19,8 @@ import (
 	"statnet/ecg/ble"
 )
 
-// adapter is the library's device. Calls of it are made in goroutines with
-// recover; a panic is an error.
+// adapter wraps the library's device. Every call into it runs under guard,
+// which turns a panic into an error.
 type adapter struct {
 	dev     device
 	hci     controller // beneath dev
@@ -36,7 +36,7 @@ type device interface {
 	Scan(ctx context.Context, allowDup bool, h goble.AdvHandler) error
 }
 
-// rawDevice is the library's device with a Dial of our own.
+// rawDevice is the library's device with its Dial replaced by [rawDialer].
 type rawDevice struct {
 	*rawDialer[*hci.Conn]
 	scanner *linux.Device
@@ -46,7 +46,7 @@ func (d rawDevice) Scan(ctx context.Context, allowDup bool, h goble.AdvHandler) 
 	return d.scanner.Scan(ctx, allowDup, h)
 }
 
-// controller is what a child uses of *hci.HCI.
+// controller is the subset of *hci.HCI that the child uses.
 type controller interface {
 	Send(c hci.Command, r hci.CommandRP) error
 	Done() <-chan bool
@@ -69,7 +69,7 @@ func guard(f func() error) <-chan error {
 
 var errTimeout = errors.New("no answer")
 
-// within waits for a guarded call.
+// within returns the result of a guarded call, or errTimeout after d.
 func within(d time.Duration, done <-chan error) error {
 	select {
 	case err := <-done:
@@ -107,11 +107,11 @@ func open(n int, timeout time.Duration) (*adapter, error) {
 	return a, nil
 }
 
-// gone is closed when the adapter is.
+// gone returns a channel that is closed when the adapter is lost.
 func (a *adapter) gone() <-chan bool { return a.hci.Done() }
 
-// peer is an address as the library wants it.
-func peer(a ble.Address, random bool) goble.Addr {
+// peerAddress converts an address to the library's type.
+func peerAddress(a ble.Address, random bool) goble.Addr {
 	mac := net.HardwareAddr(a[:])
 	if random {
 		return hci.RandomAddress{Addr: mac}
@@ -124,7 +124,7 @@ func (a *adapter) probe() error {
 	return within(probeTimeout, guard(func() error { return a.hci.Send(&cmd.ReadBDADDR{}, nil) }))
 }
 
-// track adds a link to those that disconnected looks through, or removes it.
+// track adds a link to the set that disconnected searches, or removes it.
 func (a *adapter) track(l *link, on bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -135,9 +135,9 @@ func (a *adapter) track(l *link, on bool) {
 	}
 }
 
-// disconnected is called by the library right after it has closed one link's
-// channel, before it looks at the next event: the link that is closed and has
-// no reason yet is the one.
+// disconnected passes a disconnection's reason to its link. The library calls
+// it right after closing that link's channel and before the next event, so the
+// link is the only closed one without a reason.
 func (a *adapter) disconnected(e evt.DisconnectionComplete) {
 	if len(e) < 4 {
 		return

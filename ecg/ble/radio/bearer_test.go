@@ -177,7 +177,7 @@ func TestBearerReportsTheEndOfItsChannel(t *testing.T) {
 	client, patch, _ := subscribedClient(t)
 	patch.Close()
 	<-client.Disconnected()
-	if got := (&link{client: client}).why(); got != "EOF" {
+	if got := (&link{client: client}).disconnectReason(); got != "EOF" {
 		t.Errorf("reason = %q, want that of the socket", got)
 	}
 }

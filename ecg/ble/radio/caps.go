@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// dropCapabilities gives up every capability on all threads. The kernel checks
-// CAP_NET_ADMIN when the socket is bound and not afterwards, so nothing is
-// missed. A build with cgo cannot do it (and is refused elsewhere); it goes on.
+// dropCapabilities drops every capability on all threads. The kernel checks
+// CAP_NET_ADMIN only when the socket is bound, so none is needed later. In a
+// build with cgo, which is rejected elsewhere, it does nothing.
 func dropCapabilities() error {
 	if _, _, errno := syscall.AllThreadsSyscall6(syscall.SYS_PRCTL, unix.PR_CAP_AMBIENT, unix.PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0, 0); errno != 0 && errno != syscall.ENOTSUP && errno != syscall.EINVAL {
 		return fmt.Errorf("clear ambient capabilities: %w", errno)

@@ -240,7 +240,7 @@ func TestHeartbeats(t *testing.T) {
 		if out.Len() != 0 {
 			t.Errorf("%d bytes before hello", out.Len())
 		}
-		q.event(ble.Frame{Kind: ble.KindHello, Version: ble.Version})
+		q.pushEvent(ble.Frame{Kind: ble.KindHello, Version: ble.Version})
 		q.mu.Lock()
 		q.dropped = 5
 		q.mu.Unlock()
@@ -269,7 +269,7 @@ func TestAParentThatDoesNotRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q, out, start := newQueue(), make(blocked), time.Now()
 		w := startWriter(q, out)
-		q.event(ble.Frame{Kind: ble.KindHello, Version: ble.Version})
+		q.pushEvent(ble.Frame{Kind: ble.KindHello, Version: ble.Version})
 		synctest.Wait()
 		w.finish()
 		if took := time.Since(start); took != stopTimeout {
@@ -288,8 +288,8 @@ func TestClean(t *testing.T) {
 		"a" + strings.Repeat("é", ble.MaxText/2): "a" + strings.Repeat("é", ble.MaxText/2-1),
 		strings.Repeat("é", ble.MaxText/2):       strings.Repeat("é", ble.MaxText/2),
 	} {
-		if got := clean(in); got != want {
-			t.Errorf("clean(%q) = %q, want %q", in, got, want)
+		if got := sanitise(in); got != want {
+			t.Errorf("sanitise(%q) = %q, want %q", in, got, want)
 		}
 	}
 }

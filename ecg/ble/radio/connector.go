@@ -16,8 +16,8 @@ import (
 const (
 	minBackoff = 250 * time.Millisecond
 	maxBackoff = 8 * time.Second
-	// A link that has streamed for this long is dialled again at once: the
-	// usual loss is a moment out of range.
+	// A link that has streamed for this long is redialled at once, because most
+	// losses are a moment out of range.
 	steady = time.Second
 )
 
@@ -33,14 +33,14 @@ func (k *connector) run(ctx context.Context) {
 	pause(ctx, time.Duration(k.patch.DelayMS)*time.Millisecond)
 	wait, backoff := time.Duration(0), minBackoff
 	for ctx.Err() == nil {
-		wait, backoff = afterLink(k.connect(ctx), backoff)
+		wait, backoff = backoffAfter(k.connect(ctx), backoff)
 		pause(ctx, wait)
 	}
 }
 
-// afterLink is the pause after a connection on which data came for so long, and the
-// backoff after the next one.
-func afterLink(streamed, backoff time.Duration) (wait, next time.Duration) {
+// backoffAfter returns the wait after a connection that streamed for the given
+// time, and the backoff to use after the next one.
+func backoffAfter(streamed, backoff time.Duration) (wait, next time.Duration) {
 	switch {
 	case streamed >= steady:
 		return 0, minBackoff
@@ -57,7 +57,8 @@ func pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// connect is one connection from Dial to its end. It returns how long data came.
+// connect runs one connection from dialling to disconnection, and returns how
+// long it streamed.
 func (k *connector) connect(ctx context.Context) (streamed time.Duration) {
 	dial := k.dial
 	if k.child.kernel != nil {
@@ -90,14 +91,14 @@ func (k *connector) connect(ctx context.Context) (streamed time.Duration) {
 func (k *connector) dial(ctx context.Context) goble.Client {
 	var client goble.Client
 	dialled := guard(func() (err error) {
-		client, err = k.child.adapter.dev.Dial(ctx, peer(k.patch.Address, k.patch.Random))
+		client, err = k.child.adapter.dev.Dial(ctx, peerAddress(k.patch.Address, k.patch.Random))
 		return err
 	})
 	var err error
 	select {
 	case err = <-dialled:
 	case <-time.After(absentAfter):
-		k.down(ble.CauseSetup, "not reached: it is out of range, asleep or connected to another device")
+		k.reportDown(ble.CauseSetup, "not reached: it is out of range, asleep or connected to another device")
 		err = <-dialled
 	}
 	switch {
@@ -106,11 +107,11 @@ func (k *connector) dial(ctx context.Context) goble.Client {
 	case errors.Is(err, errTimeout):
 		k.child.fail(ble.CauseDialWedged, "connecting to patch %d: %v", k.patch.Index, err)
 	case ctx.Err() == nil:
-		k.down(ble.CauseSetup, "not reached: "+err.Error())
+		k.reportDown(ble.CauseSetup, "not reached: "+err.Error())
 	}
 	return nil
 }
 
-func (k *connector) down(cause ble.Cause, text string) {
-	k.child.out.event(ble.Frame{Kind: ble.KindDown, Patch: k.patch.Index, At: now(), Cause: cause, Text: clean(text)})
+func (k *connector) reportDown(cause ble.Cause, text string) {
+	k.child.out.pushEvent(ble.Frame{Kind: ble.KindDown, Patch: k.patch.Index, At: now(), Cause: cause, Text: sanitise(text)})
 }

@@ -50,7 +50,7 @@ func (l *link) find(u *ble.UUID) (*goble.Characteristic, error) {
 		return nil, nil
 	}
 	i := slices.IndexFunc(l.chars, func(c *goble.Characteristic) bool {
-		long, ok := expand(c.UUID)
+		long, ok := expandUUID(c.UUID)
 		return ok && long == *u
 	})
 	if i < 0 {

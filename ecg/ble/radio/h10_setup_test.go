@@ -173,7 +173,7 @@ func TestSpecsH10(t *testing.T) {
 			c.auth, c.starting = tt.auth, tt.starting
 			client, _ := gatt.NewClient(c)
 			k := connectorOf(t, &library{}, client)
-			data, _ := expand(goble.MustParse("fb005c82" + tail))
+			data, _ := expandUUID(goble.MustParse("fb005c82" + tail))
 			k.patch = ble.Profile{MTU: 232, RateHz: 130, Kind: ble.Samples, Data: ble.Data{Char: data}, Control: ble.Control{Char: controlUUID, Reply: "indicate"},
 				Start: []ble.Step{{Write: ble.Spaced("\x02\x00\x00\x01\x82\x00\x01\x01\x0e\x00"), Expect: ble.Spaced("\xf0\x02\x00\x00")}}}.Order(0, ble.Address{}, false)
 			l := newLink(k, client)

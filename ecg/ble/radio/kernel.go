@@ -15,11 +15,12 @@ import (
 	"statnet/ecg/ble/bluez"
 )
 
-// keyPause follows a failed encryption. The patch is not given up, because any device that imitates
-// its address once could then end the recording. The pause also leaves the patch to `patch pair`.
+// keyPause is the wait after a failed encryption. The connector keeps trying,
+// because otherwise any device that spoofed the address once could end the
+// recording. The wait also lets `patch pair` reach the patch.
 const keyPause = 20 * time.Second
 
-// kernelStack is what a child uses of *bluez.Adapter.
+// kernelStack is the subset of *bluez.Adapter that the child uses.
 type kernelStack interface {
 	State(ctx context.Context) (bluez.State, error)
 	Scan(ctx context.Context, report func(bluez.Device) bool) error
@@ -82,8 +83,9 @@ func (k *connector) connectKernel(ctx context.Context) (goble.Client, error) {
 	return newClient(c, max(preferredMTU, k.patch.MTU))
 }
 
-// reportFailure says why the patch has no link. If the adapter is lost, the child ends so that the
-// next one opens it again, but not while another patch is still connected.
+// reportFailure reports why the patch has no link. If the adapter is lost, the
+// child exits so that its successor reopens it, unless another patch is still
+// connected.
 func (k *connector) reportFailure(ctx context.Context, err error) {
 	const advice = ": pair it again with statnet patch pair"
 	state, lost := k.child.kernel.State(ctx)
@@ -95,14 +97,14 @@ func (k *connector) reportFailure(ctx context.Context, err error) {
 	case lost != nil && !k.child.adapter.hasLinks():
 		k.child.fail(ble.CauseAdapterGone, "%v", lost)
 	case lost != nil:
-		k.down(ble.CauseSetup, "not reached: "+lost.Error())
+		k.reportDown(ble.CauseSetup, "not reached: "+lost.Error())
 	case errors.Is(err, bluez.ErrNoBond):
-		k.down(ble.CauseKey, err.Error()+advice)
+		k.reportDown(ble.CauseKey, err.Error()+advice)
 	case errors.Is(err, bluez.ErrKeyRefused), errors.Is(err, bluez.ErrNotEncrypted), errors.Is(err, bluez.ErrShortKey):
-		k.down(ble.CauseKey, err.Error()+advice)
+		k.reportDown(ble.CauseKey, err.Error()+advice)
 		pause(ctx, keyPause)
 	default:
-		k.down(ble.CauseSetup, "not reached: "+err.Error())
+		k.reportDown(ble.CauseSetup, "not reached: "+err.Error())
 	}
 }
 
@@ -112,19 +114,20 @@ func (a *adapter) hasLinks() bool {
 	return len(a.links) > 0
 }
 
-// scanKernel reports the devices that bluetoothd hears, until ctx is cancelled.
+// scanKernel reports the devices that bluetoothd discovers, until ctx is
+// cancelled.
 func (s *seen) scanKernel(ctx context.Context, stack kernelStack) error {
 	return stack.Scan(ctx, func(d bluez.Device) bool {
 		if d.Heard {
 			s.report(ble.Frame{Kind: ble.KindSeen, At: now(), Address: d.Address, Random: d.Random, RSSI: int8(d.RSSI),
-				Text: clean(d.Name), Services: d.Services[:min(len(d.Services), ble.MaxUUIDs)]})
+				Text: sanitise(d.Name), Services: d.Services[:min(len(d.Services), ble.MaxUUIDs)]})
 		}
 		return true
 	})
 }
 
-// why says why the channel has closed.
-func (b *bearer) why() string {
+// disconnectReason waits for the channel to close and returns the reason.
+func (b *bearer) disconnectReason() string {
 	<-b.closed
 	return fmt.Sprint(b.reason)
 }

@@ -14,7 +14,8 @@ import (
 	"statnet/ecg/ble"
 )
 
-// Floods and stalls are looked for this often within their limits.
+// A patch floods if it sends more than floodFactor times its nominal number of
+// frames in a floodWindow.
 const (
 	floodWindow = 10 * time.Second
 	floodFactor = 4
@@ -50,7 +51,7 @@ const (
 	ended
 )
 
-// subscribed is a characteristic to unsubscribe from.
+// subscribed is a subscription to cancel when the link ends.
 type subscribed struct {
 	char     *goble.Characteristic
 	indicate bool
@@ -60,9 +61,9 @@ func newLink(k *connector, c goble.Client) *link {
 	return &link{connector: k, client: c, began: time.Now(), closed: c.Disconnected(), reason: make(chan uint8, 1), replies: make(chan []byte, 8)}
 }
 
-// value handles a notification: it copies the bytes and pushes them. Anything
-// slower would lose notifications, see the package comment.
-func (l *link) value(s ble.Subscription, main bool, b []byte) {
+// handleNotification copies a notification and queues it. Anything slower would
+// lose notifications; see the package comment.
+func (l *link) handleNotification(s ble.Subscription, main bool, b []byte) {
 	if len(b) == 0 || len(b) > ble.MaxValue {
 		return // no frame carries such a value
 	}
@@ -77,33 +78,36 @@ func (l *link) value(s ble.Subscription, main bool, b []byte) {
 	defer l.mu.Unlock()
 	switch {
 	case l.state == up:
-		l.child.out.data(f)
+		l.child.out.pushData(f)
 	case l.state == settingUp && len(l.early) < maxEarly:
 		l.early = append(l.early, f)
 	}
 }
 
-// up reports that the patch streams, then the values that came before.
-func (l *link) up(f ble.Frame) {
+// reportUp reports that the patch streams, followed by the values that arrived
+// during the set-up.
+func (l *link) reportUp(f ble.Frame) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.state != settingUp {
 		return // the set-up took too long: the link has ended
 	}
 	l.state = up
-	l.child.out.event(f)
+	l.child.out.pushEvent(f)
 	for _, e := range l.early {
-		l.child.out.data(e)
+		l.child.out.pushData(e)
 	}
 	l.early = nil
 }
 
-// streamed is the time from the first value of the main stream to the last.
+// streamed returns the time from the first value of the main stream to the
+// last.
 func (l *link) streamed() time.Duration {
 	return time.Duration(l.lastAt.Load() - l.firstAt.Load())
 }
 
-// stream waits for the end of a link that is up. There is no request in it.
+// stream supervises an established link until it ends, and returns the cause.
+// It makes no GATT requests.
 func (l *link) stream(ctx context.Context) (ble.Cause, string) {
 	stall := time.Duration(l.patch.StallMS) * time.Millisecond
 	most := floodFactor * int64(l.patch.FramesPerMin) * int64(floodWindow) / int64(time.Minute)
@@ -118,7 +122,7 @@ func (l *link) stream(ctx context.Context) (ble.Cause, string) {
 		case <-ctx.Done():
 			return ble.CauseStop, "the gateway stops"
 		case <-l.closed:
-			return ble.CauseDisconnected, l.why()
+			return ble.CauseDisconnected, l.disconnectReason()
 		case d := <-l.drop:
 			if l.sleep = d.Sleep; d.Sleep {
 				return ble.CauseDisconnected, "by the gateway, so that it can sleep"
@@ -139,24 +143,25 @@ func (l *link) stream(ctx context.Context) (ble.Cause, string) {
 				silence.Reset(min(limit-since, stall))
 				continue
 			}
-			return l.stalled(since)
+			return l.diagnoseStall(since)
 		}
 	}
 }
 
-// stalled asks the adapter whether only this patch is silent. If the adapter does
-// not answer either, the child ends.
-func (l *link) stalled(since time.Duration) (ble.Cause, string) {
+// diagnoseStall probes the adapter to see whether only this patch has stalled.
+// If the adapter does not answer either, the child exits.
+func (l *link) diagnoseStall(since time.Duration) (ble.Cause, string) {
 	if err := l.child.adapter.probe(); err != nil {
 		l.child.fail(ble.CauseWedged, "patch %d is silent and so is the adapter: %v", l.patch.Index, err)
 	}
 	return ble.CauseStalled, fmt.Sprintf("no data for %d ms", since.Milliseconds())
 }
 
-// why returns the controller's reason, which follows the end of the link.
-func (l *link) why() string {
+// disconnectReason returns the controller's reason, which arrives just after
+// the link has closed.
+func (l *link) disconnectReason() string {
 	if c, ok := l.client.(bearerClient); ok {
-		return c.bearer.why()
+		return c.bearer.disconnectReason()
 	}
 	select {
 	case r := <-l.reason:
@@ -172,12 +177,13 @@ func (l *link) end(cause ble.Cause, text string) {
 	l.mu.Lock()
 	l.state, l.early = ended, nil
 	l.mu.Unlock()
-	l.down(cause, text)
-	if l.lost() {
+	l.reportDown(cause, text)
+	if l.isGone() {
 		return
 	}
-	// Not client.CancelConnection: its lock may be held by a request that hangs.
-	// Its error adds nothing: the link ends, or the child does.
+	// client.CancelConnection is not used, because a hung request may hold its
+	// lock. The error of Close is ignored: either the link ends or the child
+	// does.
 	guard(func() error { return l.client.Conn().Close() })
 	select {
 	case <-l.closed:
@@ -187,8 +193,9 @@ func (l *link) end(cause ble.Cause, text string) {
 	}
 }
 
-// lost reports that the link or its adapter is gone; without the adapter any call would panic.
-func (l *link) lost() bool {
+// isGone reports whether the link or its adapter is gone. Without the adapter,
+// any call into the library would panic.
+func (l *link) isGone() bool {
 	select {
 	case <-l.closed:
 	case <-l.child.adapter.gone():
@@ -198,14 +205,14 @@ func (l *link) lost() bool {
 	return true
 }
 
-// stop asks the patch to stop streaming: otherwise some record offline, and some
-// refuse the next start. A link whose set-up still runs, or that is gone, is left
-// without it.
+// stop asks the patch to stop streaming; otherwise some patches record offline
+// and others refuse the next start. It does nothing if the link is still being
+// set up or is gone.
 func (l *link) stop() {
 	l.mu.Lock()
 	streams := l.state == up
 	l.mu.Unlock()
-	if !streams || l.lost() {
+	if !streams || l.isGone() {
 		return
 	}
 	done := guard(func() error {

@@ -181,7 +181,7 @@ func TestAPatchThatStillStreams(t *testing.T) {
 	}
 	l := newLink(connectorOf(t, &library{}), p)
 	l.replies <- []byte{0xf0, 2, 0, 0} // to that gateway
-	if _, err := l.requests(); err != nil {
+	if _, err := l.runSetup(); err != nil {
 		t.Errorf("set-up = %v", err)
 	}
 	if got := p.did(); !slices.Equal(got[len(got)-3:], []string{"write 0200 false", "write 0300 false", "write 0200 false"}) {
@@ -198,7 +198,7 @@ func TestWhatAPatchNeedNotHave(t *testing.T) {
 	} {
 		p := newPeripheral()
 		spoil(p)
-		f, err := newLink(connectorOf(t, &library{}), p).requests()
+		f, err := newLink(connectorOf(t, &library{}), p).runSetup()
 		if err != nil || f.Battery != ble.BatteryUnknown || f.Text != "" || f.MTU != 247 {
 			t.Errorf("%s: %+v, %v, want up without battery and text", name, f, err)
 		}
@@ -225,7 +225,7 @@ func TestWhatAPatchIsAskedFor(t *testing.T) {
 		k.patch.Start = nil
 		tt.change(p, &k.patch)
 		l := newLink(k, p)
-		f, err := l.requests()
+		f, err := l.runSetup()
 		if got := p.did(); err != nil || f.MTU != tt.mtu || !slices.Equal(got, tt.want) {
 			t.Errorf("%s: %q, MTU %d, %v; want %q, %d", tt.name, got, f.MTU, err, tt.want, tt.mtu)
 		}
@@ -242,12 +242,12 @@ func TestWhatAPatchIsAskedFor(t *testing.T) {
 // TestHowLongDataCame is from the first to the last value of the main stream.
 func TestHowLongDataCame(t *testing.T) {
 	l, _ := testLink()
-	if l.value(ble.Subscription{}, false, []byte{1}); l.streamed() != 0 || l.main.Load() != 0 {
+	if l.handleNotification(ble.Subscription{}, false, []byte{1}); l.streamed() != 0 || l.main.Load() != 0 {
 		t.Error("a value of another stream counts")
 	}
-	l.value(ble.Subscription{}, true, []byte{1})
+	l.handleNotification(ble.Subscription{}, true, []byte{1})
 	first := l.firstAt.Load()
-	l.value(ble.Subscription{}, true, []byte{1})
+	l.handleNotification(ble.Subscription{}, true, []byte{1})
 	if l.firstAt.Load() != first || first == 0 || l.main.Load() != 2 {
 		t.Errorf("first value at %d, then %d; %d values", first, l.firstAt.Load(), l.main.Load())
 	}
@@ -418,9 +418,9 @@ func TestPatchIsLeftAloneToSleep(t *testing.T) {
 func TestPeer(t *testing.T) {
 	a := ble.Address{0xc0, 1, 2, 3, 4, 5}
 	for _, random := range []bool{false, true} {
-		got := peer(a, random)
+		got := peerAddress(a, random)
 		if _, ok := got.(hci.RandomAddress); ok != random || got.String() != a.String() {
-			t.Errorf("peer(%v, %t) = %#v", a, random, got)
+			t.Errorf("peerAddress(%v, %t) = %#v", a, random, got)
 		}
 	}
 }
@@ -450,7 +450,7 @@ func TestAPatchIsDialledEverLater(t *testing.T) {
 		{steady - 1, maxBackoff, minBackoff, 2 * minBackoff},
 		{steady, maxBackoff, 0, minBackoff},
 	} {
-		if wait, next := afterLink(tt.streamed, tt.backoff); wait != tt.wait || next != tt.next {
+		if wait, next := backoffAfter(tt.streamed, tt.backoff); wait != tt.wait || next != tt.next {
 			t.Errorf("after %v of data, backoff %v: %v, then %v; want %v, then %v", tt.streamed, tt.backoff, wait, next, tt.wait, tt.next)
 		}
 	}
@@ -471,7 +471,7 @@ func TestTheClosedLinkGetsTheReason(t *testing.T) {
 	for range 2 { // the second is of a link that nobody tracks
 		k.child.adapter.disconnected(evt.DisconnectionComplete{0, 64, 0, 0x13})
 	}
-	if got := b.why(); got != "HCI reason 13" || len(a.reason) != 0 {
+	if got := b.disconnectReason(); got != "HCI reason 13" || len(a.reason) != 0 {
 		t.Errorf("reason %q, of the other link %d", got, len(a.reason))
 	}
 	k.child.adapter.track(a, false)
@@ -486,7 +486,7 @@ func TestTheReasonMayComeLater(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			l := newLink(connectorOf(t, &library{}), newPeripheral())
 			time.AfterFunc(after, func() { l.reason <- 8 })
-			if got := l.why(); got != want {
+			if got := l.disconnectReason(); got != want {
 				t.Errorf("a reason after %v: %q, want %q", after, got, want)
 			}
 		})

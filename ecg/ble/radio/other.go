@@ -12,7 +12,7 @@ import (
 	"statnet/ecg/ble"
 )
 
-// ExitError says why the child ended itself.
+// ExitError reports why the child stopped.
 type ExitError struct {
 	Cause ble.Cause
 	Text  string
@@ -21,7 +21,7 @@ type ExitError struct {
 // Error implements error.
 func (e *ExitError) Error() string { return fmt.Sprintf("radio child: %v: %s", e.Cause, e.Text) }
 
-// Run refuses: the library speaks to adapters of Linux only.
+// Run returns an error, because the library supports only Linux.
 func Run(context.Context, io.Reader, io.Writer) error {
 	return errors.New("Bluetooth patches need Linux")
 }

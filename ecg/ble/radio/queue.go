@@ -15,9 +15,9 @@ import (
 	"statnet/ecg/ble"
 )
 
-// Bounds of the queue, frames. Values beyond maxData are counted and lost. Other
-// frames are kept up to maxEvents: more cannot come before the parent gives up a
-// child whose queue does not move.
+// Bounds of the queue, in frames. Data frames beyond maxData are counted and
+// dropped. Other frames are kept up to maxEvents, which is more than can
+// accumulate before the parent kills a child whose queue is stuck.
 const (
 	maxData   = 4096
 	maxEvents = 2 * maxData
@@ -38,11 +38,11 @@ func newQueue() *queue {
 	return &queue{wake: make(chan struct{}, 1), lost: map[uint16]uint32{}}
 }
 
-// data pushes a value, or counts it as lost.
-func (q *queue) data(f ble.Frame) { q.push(f, maxData-1) }
+// pushData queues a data frame, or counts it as lost.
+func (q *queue) pushData(f ble.Frame) { q.push(f, maxData-1) }
 
-// event pushes any other frame.
-func (q *queue) event(f ble.Frame) { q.push(f, maxEvents) }
+// pushEvent queues a frame of any other kind.
+func (q *queue) pushEvent(f ble.Frame) { q.push(f, maxEvents) }
 
 func (q *queue) push(f ble.Frame, limit int) {
 	q.mu.Lock()
@@ -56,7 +56,7 @@ func (q *queue) push(f ble.Frame, limit int) {
 		q.dropped++
 		return
 	}
-	q.overflow(f.Patch)
+	q.reportOverflow(f.Patch)
 	q.frames = append(q.frames, f)
 	select {
 	case q.wake <- struct{}{}:
@@ -64,34 +64,35 @@ func (q *queue) push(f ble.Frame, limit int) {
 	}
 }
 
-// overflow reports how many frames of a patch are missing here. q.mu is held.
-func (q *queue) overflow(patch uint16) {
+// reportOverflow queues a frame with the number of a patch's lost frames, if
+// there are any. The caller must hold q.mu.
+func (q *queue) reportOverflow(patch uint16) {
 	if n := q.lost[patch]; n > 0 {
 		delete(q.lost, patch)
 		q.frames = append(q.frames, ble.Frame{Kind: ble.KindOverflow, Patch: patch, At: now(), Lost: n})
 	}
 }
 
-// take empties the queue into the given backing store, which it returns full.
+// take returns the queued frames and reuses empty as the queue's storage.
 func (q *queue) take(empty []ble.Frame) (full []ble.Frame) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for patch := range q.lost {
-		q.overflow(patch)
+		q.reportOverflow(patch)
 	}
 	full, q.frames = q.frames, empty[:0]
 	return full
 }
 
-// state is for heartbeats.
+// state returns the counters that heartbeat frames report.
 func (q *queue) state() (queued uint32, dropped uint64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return uint32(len(q.frames)), q.dropped
 }
 
-// writer writes frames and heartbeats in one loop, so that a heartbeat means
-// that data flow.
+// writer writes frames and heartbeats in one loop, so that a heartbeat proves
+// that frames can be written.
 type writer struct {
 	q    *queue
 	out  io.Writer
@@ -157,8 +158,8 @@ func now() ble.Stamp {
 	return ble.Stamp{Boot: uint64(ts.Nano()), Unix: time.Now().UnixNano()}
 }
 
-// clean makes text fit a frame: valid, printable, at most ble.MaxText bytes.
-func clean(s string) string {
+// sanitise returns s as valid, printable UTF-8 of at most [ble.MaxText] bytes.
+func sanitise(s string) string {
 	s = strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f || r == utf8.RuneError {
 			return -1

@@ -20,10 +20,10 @@ func data(patch uint16, v byte) ble.Frame {
 func TestOverflowIsReported(t *testing.T) {
 	q := newQueue()
 	for range maxData + 10 {
-		q.data(data(1, 0))
+		q.pushData(data(1, 0))
 	}
-	q.data(data(2, 0))
-	q.event(ble.Frame{Kind: ble.KindDown, Patch: 1, Cause: ble.CauseStalled})
+	q.pushData(data(2, 0))
+	q.pushEvent(ble.Frame{Kind: ble.KindDown, Patch: 1, Cause: ble.CauseStalled})
 	if n, dropped := q.state(); dropped != 12 || n > maxData+2 {
 		t.Errorf("queued %d, dropped %d, want 12 dropped", n, dropped)
 	}
@@ -46,9 +46,9 @@ func TestOverflowIsReported(t *testing.T) {
 
 func TestNothingFollowsTheExit(t *testing.T) {
 	q := newQueue()
-	q.event(ble.Frame{Kind: ble.KindExit, Cause: ble.CauseWedged})
-	q.data(data(1, 0))
-	q.event(ble.Frame{Kind: ble.KindDown, Patch: 1, Cause: ble.CauseStalled})
+	q.pushEvent(ble.Frame{Kind: ble.KindExit, Cause: ble.CauseWedged})
+	q.pushData(data(1, 0))
+	q.pushEvent(ble.Frame{Kind: ble.KindDown, Patch: 1, Cause: ble.CauseStalled})
 	if got := q.take(nil); len(got) != 1 || got[0].Kind != ble.KindExit {
 		t.Errorf("frames %v, want the exit alone", got)
 	}
@@ -60,9 +60,9 @@ func TestWriterWritesFrames(t *testing.T) {
 	q := newQueue()
 	w := startWriter(q, &out)
 	for i := range 100 {
-		q.data(data(7, byte(i)))
+		q.pushData(data(7, byte(i)))
 	}
-	q.event(ble.Frame{Kind: ble.KindExit, Cause: ble.CauseAdapterGone, Text: "gone"})
+	q.pushEvent(ble.Frame{Kind: ble.KindExit, Cause: ble.CauseAdapterGone, Text: "gone"})
 	w.finish()
 	r := ble.NewReader(&out)
 	for i := range 100 {
@@ -85,19 +85,19 @@ func testLink() (*link, *queue) {
 func TestValuesStayBetweenUpAndDown(t *testing.T) {
 	l, q := testLink()
 	sub := ble.Subscription{Stream: ble.StreamECG}
-	l.value(sub, true, []byte{1})
-	l.value(sub, true, nil)
-	l.value(sub, true, make([]byte, ble.MaxValue+1))
+	l.handleNotification(sub, true, []byte{1})
+	l.handleNotification(sub, true, nil)
+	l.handleNotification(sub, true, make([]byte, ble.MaxValue+1))
 	if got := q.take(nil); len(got) != 0 {
 		t.Fatalf("%d frames before up", len(got))
 	}
-	l.up(ble.Frame{Kind: ble.KindUp, Patch: 3})
-	l.value(sub, true, []byte{2})
+	l.reportUp(ble.Frame{Kind: ble.KindUp, Patch: 3})
+	l.handleNotification(sub, true, []byte{2})
 	l.mu.Lock()
 	l.state = ended
 	l.mu.Unlock()
-	l.value(sub, true, []byte{3})
-	l.up(ble.Frame{Kind: ble.KindUp, Patch: 3}) // a set-up that took too long
+	l.handleNotification(sub, true, []byte{3})
+	l.reportUp(ble.Frame{Kind: ble.KindUp, Patch: 3}) // a set-up that took too long
 	got := q.take(nil)
 	if len(got) != 3 || got[0].Kind != ble.KindUp || got[1].Value[0] != 1 || got[2].Value[0] != 2 {
 		t.Errorf("frames %+v, want up, 1, 2", got)
@@ -107,7 +107,7 @@ func TestValuesStayBetweenUpAndDown(t *testing.T) {
 func TestEarlyValuesAreBounded(t *testing.T) {
 	l, _ := testLink()
 	for range maxEarly + 100 {
-		l.value(ble.Subscription{}, true, []byte{1})
+		l.handleNotification(ble.Subscription{}, true, []byte{1})
 	}
 	if len(l.early) != maxEarly {
 		t.Errorf("kept %d early values, want %d", len(l.early), maxEarly)
@@ -131,7 +131,7 @@ func TestReplies(t *testing.T) {
 		for _, r := range tt.replies {
 			l.replies <- r
 		}
-		cause, _ := l.setupCause(l.await(want))
+		cause, _ := l.setupCause(l.awaitReply(want))
 		if cause != tt.cause {
 			t.Errorf("%s: cause %v, want %v", tt.name, cause, tt.cause)
 		}
@@ -142,9 +142,9 @@ func FuzzClean(f *testing.F) {
 	f.Add("Polar H10 51A7\x00\xff")
 	f.Add(strings.Repeat("é", 200))
 	f.Fuzz(func(t *testing.T, s string) {
-		got := clean(s)
+		got := sanitise(s)
 		if len(got) > ble.MaxText || !utf8.ValidString(got) || strings.ContainsAny(got, "\x00\n\r\x1b") {
-			t.Errorf("clean(%q) = %q", s, got)
+			t.Errorf("sanitise(%q) = %q", s, got)
 		}
 	})
 }

@@ -1,26 +1,28 @@
 //go:build linux
 
-// Package radio is the process that runs the Bluetooth library.
+// Package radio is the child process that runs the Bluetooth library.
 //
 //	stdin ──Order──▶ Run ──▶ connector, one a patch ▶ Dial ▸ set up ▸ stream ─┐
 //	fd 3  ◀──frames── writer ◀──queue, 4096──────── notifications ◀───────────┘
 //
 // The library, go-ble, is unmaintained. Any device in range can make it panic
-// in goroutines that nobody can recover, and it hangs where its contexts
-// promise that it does not (docs/ARCHITECTURE.md, "Bluetooth"). So it runs in a
-// child process, every call of it has a timer of ours, and when a call hangs Run
-// reports why and ends: the parent starts another child within a second.
+// in goroutines where the panic cannot be recovered, and it hangs in calls that
+// should honour their context (docs/ARCHITECTURE.md, "Bluetooth"). It therefore
+// runs in a child process, and every call into it has a timeout. When a call
+// hangs, [Run] reports the cause and returns, and the parent starts a new child
+// within a second.
 //
-// Rules that the library forces on us:
+// The library imposes these rules:
 //   - it is opened once in a process and never closed or restarted;
 //   - a notification handler copies and pushes, nothing else: 16 notifications
 //     wait, the next one is lost without an error;
 //   - no GATT request while a patch streams: a pending one holds up everything;
 //   - its Dial is not used: see rawDialer.
 //
-// It decodes nothing and knows no profile. With Order.Kernel the library is only the GATT
-// client, on a channel that the kernel connects and encrypts (kernel.go, bearer.go). Raw HCI cannot
-// encrypt, so it cannot tell a patch from a device that imitates one.
+// The package decodes no notifications and knows no profiles. With Order.Kernel
+// the library is only the GATT client, on a channel that the kernel connects
+// and encrypts (kernel.go, bearer.go). Raw HCI cannot encrypt, so it cannot
+// distinguish a patch from a device that impersonates one.
 package radio
 
 import (
@@ -46,7 +48,7 @@ const (
 	heartbeat     = 500 * time.Millisecond
 )
 
-// ExitError says why the child ended itself.
+// ExitError reports why the child stopped.
 type ExitError struct {
 	Cause ble.Cause
 	Text  string
@@ -55,7 +57,7 @@ type ExitError struct {
 // Error implements error.
 func (e *ExitError) Error() string { return fmt.Sprintf("radio child: %v: %s", e.Cause, e.Text) }
 
-// child is one process's radio.
+// child holds the state of the radio process.
 type child struct {
 	out    *queue
 	kernel kernelStack // nil with raw HCI
@@ -66,17 +68,17 @@ type child struct {
 	over chan *ExitError // the first reason to end
 }
 
-// Run reads an order from in and writes frames to out until in ends or ctx is
-// cancelled (nil after an orderly stop) or the radio cannot go on (*ExitError,
-// already reported as the last frame). Goroutines of the library may be left
-// behind: the caller ends the process.
+// Run reads an order from in and writes frames to out. It returns nil after an
+// orderly stop, when in ends or ctx is cancelled. If the radio fails, it writes
+// the cause as the last frame and returns an [*ExitError]. The library may leak
+// goroutines, so the caller must exit the process.
 func Run(ctx context.Context, in io.Reader, out io.Writer) error {
 	c := &child{out: newQueue(), over: make(chan *ExitError, 1)}
 	w := startWriter(c.out, out)
 	err := c.run(ctx, in)
 	var exit *ExitError
 	if errors.As(err, &exit) {
-		c.out.event(ble.Frame{Kind: ble.KindExit, Cause: exit.Cause, Text: clean(exit.Text)})
+		c.out.pushEvent(ble.Frame{Kind: ble.KindExit, Cause: exit.Cause, Text: sanitise(exit.Text)})
 	}
 	w.finish()
 	return err
@@ -96,9 +98,9 @@ func (c *child) run(ctx context.Context, in io.Reader) error {
 	return c.serve(ctx, in, order)
 }
 
-// serve does what the order says with an open adapter.
+// serve carries out the order on an open adapter.
 func (c *child) serve(ctx context.Context, in io.Reader, order ble.Order) error {
-	c.out.event(ble.Frame{Kind: ble.KindHello, Version: ble.Version, Adapter: uint8(max(order.Adapter, 0)),
+	c.out.pushEvent(ble.Frame{Kind: ble.KindHello, Version: ble.Version, Adapter: uint8(max(order.Adapter, 0)),
 		Address: c.adapter.address, Patches: uint16(len(order.Patches))})
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -111,12 +113,13 @@ func (c *child) serve(ctx context.Context, in io.Reader, order ble.Order) error 
 	return c.stream(ctx, order, messages)
 }
 
-// fail ends the child; the first reason counts.
+// fail stops the child. Only the first cause is reported.
 func (c *child) fail(cause ble.Cause, format string, args ...any) {
 	c.once.Do(func() { c.over <- &ExitError{cause, fmt.Sprintf(format, args...)} })
 }
 
-// readParent waits for the end of the order's pipe, and passes its messages on.
+// readParent forwards the parent's messages, and calls cancel when its pipe
+// closes.
 func (c *child) readParent(ctx context.Context, in io.Reader, messages chan<- ble.Message, cancel func()) {
 	for {
 		m, err := ble.ReadMessage(in)

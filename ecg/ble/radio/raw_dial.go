@@ -101,8 +101,8 @@ func (d *rawDialer[C]) finish(t target, r dialResult) bool {
 	return ok
 }
 
-// hear passes on the advertisement of a wanted patch. One that is dropped here is
-// heard again by the next scan.
+// hear forwards the advertisement of a wanted patch. If it has to drop one, the
+// next scan receives it again.
 func (d *rawDialer[C]) hear(t target) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

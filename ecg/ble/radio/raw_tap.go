@@ -45,15 +45,15 @@ type target struct {
 	random  bool
 }
 
-// targetOf reads an address type and the six bytes behind it.
+// targetOf parses an address type and the six address bytes that follow it.
 func targetOf(b []byte) target {
 	t := target{address: ble.Address(b[1:7]), random: b[0]&1 == 1}
 	slices.Reverse(t.address[:])
 	return t
 }
 
-// tap lies between the library and its HCI socket. It reports what the library
-// does not, and repairs the one packet that the library gets wrong.
+// tap sits between the library and its HCI socket. It reports events that the
+// library hides, and repairs the one packet that the library encodes wrongly.
 type tap struct {
 	io.ReadWriteCloser // the socket; set by insert
 
@@ -79,7 +79,8 @@ func (t *tap) Read(b []byte) (int, error) {
 	}
 }
 
-// inspect notes what a packet says, and reports whether the library gets it.
+// inspect records the events in a packet and reports whether to pass it to the
+// library.
 func (t *tap) inspect(p []byte) bool {
 	switch {
 	case isSecurity(p) && p[securityHeader] == securityRequest:
@@ -153,8 +154,8 @@ func (t *tap) insert(h *hci.HCI) error {
 	if err != nil {
 		return err
 	}
-	// The library's reader does not look at the field while it waits for a packet.
-	// That packet, the answer to our first command, passes the tap by.
+	// The library's reader does not read the field while it waits for a packet.
+	// That packet, the response to the first command, bypasses the tap.
 	for reading.TryLock() {
 		reading.Unlock()
 		runtime.Gosched()

@@ -93,7 +93,7 @@ func (c *chip) complete(status byte) {
 }
 
 func (c *chip) dial(ctx context.Context, last byte) error {
-	client, err := c.d.Dial(ctx, peer(ble.Address{0xc0, 1, 2, 3, 4, last}, true))
+	client, err := c.d.Dial(ctx, peerAddress(ble.Address{0xc0, 1, 2, 3, 4, last}, true))
 	if err == nil {
 		client.Conn().Close()
 	}
@@ -214,7 +214,7 @@ func TestEarlyEndAfterASecurityRequestIsBlamedOnPairing(t *testing.T) {
 		l := newLink(connectorOf(t, &library{}), client)
 		l.lastAt.Store(int64(tt.streamed))
 		cause, text := l.blamePairing(tt.cause, tt.text)
-		if text = clean(text); cause != tt.want || !strings.Contains(text, tt.text) || strings.Contains(text, "statnet patch pair c0:01:02:03:04:05") != (cause == ble.CausePairing) {
+		if text = sanitise(text); cause != tt.want || !strings.Contains(text, tt.text) || strings.Contains(text, "statnet patch pair c0:01:02:03:04:05") != (cause == ble.CausePairing) {
 			t.Errorf("%+v: got %v, %q", tt, cause, text)
 		}
 	}

@@ -51,10 +51,10 @@ func (c *child) scan(ctx context.Context) error {
 	return nil
 }
 
-// handle takes one advertisement, of any device in range.
+// handle processes one advertisement from any device in range.
 func (s *seen) handle(a goble.Advertisement) {
 	defer func() { _ = recover() }() // the library's parser does not check lengths
-	f := ble.Frame{Kind: ble.KindSeen, At: now(), RSSI: int8(a.RSSI()), Text: clean(a.LocalName())}
+	f := ble.Frame{Kind: ble.KindSeen, At: now(), RSSI: int8(a.RSSI()), Text: sanitise(a.LocalName())}
 	_, f.Random = a.Addr().(hci.RandomAddress)
 	mac, err := net.ParseMAC(a.Addr().String())
 	if err != nil || len(mac) != 6 {
@@ -62,17 +62,16 @@ func (s *seen) handle(a goble.Advertisement) {
 	}
 	f.Address = ble.Address(mac)
 	for _, u := range a.Services() {
-		if long, ok := expand(u); ok && len(f.Services) < ble.MaxUUIDs {
+		if long, ok := expandUUID(u); ok && len(f.Services) < ble.MaxUUIDs {
 			f.Services = append(f.Services, long)
 		}
 	}
 	s.report(f)
 }
 
-// report passes a device on if it is new, has changed or was last reported a
-// second ago.
-// An advertisement and its scan response come one after the other: what one
-// lacks is kept from the other.
+// report forwards a device if it is new, has changed or was last reported at
+// least a second ago. An advertisement and its scan response arrive separately,
+// so missing fields are filled from the previous report.
 func (s *seen) report(f ble.Frame) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -91,11 +90,11 @@ func (s *seen) report(f ble.Frame) {
 		return
 	}
 	s.old[f.Address] = f
-	s.out.data(f)
+	s.out.pushData(f)
 }
 
-// expand makes a UUID of ours from the library's.
-func expand(u goble.UUID) (ble.UUID, bool) {
+// expandUUID converts the library's UUID to a [ble.UUID].
+func expandUUID(u goble.UUID) (ble.UUID, bool) {
 	switch len(u) {
 	case 2:
 		return ble.Short(uint16(u[1])<<8 | uint16(u[0])), true

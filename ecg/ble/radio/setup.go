@@ -25,13 +25,13 @@ type setupError struct {
 
 func (e *setupError) Error() string { return e.text }
 
-// setUp does everything that needs requests, within setupTimeout, and reports
-// `up`. A zero cause means that the patch streams.
+// setUp makes all GATT requests within setupTimeout and reports the link as up.
+// A zero cause means that the patch streams.
 func (l *link) setUp(ctx context.Context) (ble.Cause, string) {
 	done := guard(func() error {
-		up, err := l.requests()
+		up, err := l.runSetup()
 		if err == nil {
-			l.up(up)
+			l.reportUp(up)
 		}
 		return err
 	})
@@ -39,7 +39,7 @@ func (l *link) setUp(ctx context.Context) (ble.Cause, string) {
 	case err := <-done:
 		return l.setupCause(err)
 	case <-l.closed:
-		return ble.CauseDisconnected, l.why()
+		return ble.CauseDisconnected, l.disconnectReason()
 	case <-ctx.Done():
 		return ble.CauseStop, "the gateway stops"
 	case <-time.After(setupTimeout):
@@ -59,23 +59,23 @@ func (l *link) setupCause(err error) (ble.Cause, string) {
 	}
 	select {
 	case <-l.closed: // the request failed because of it
-		return ble.CauseDisconnected, l.why()
+		return ble.CauseDisconnected, l.disconnectReason()
 	default:
 		return ble.CauseSetup, err.Error()
 	}
 }
 
-// requests asks for the MTU, characteristics and information, subscribes and
-// starts the stream.
-func (l *link) requests() (ble.Frame, error) {
-	mtu, err := l.exchange()
+// runSetup negotiates the MTU, discovers the characteristics, reads the device
+// information, subscribes and starts the stream.
+func (l *link) runSetup() (ble.Frame, error) {
+	mtu, err := l.exchangeMTU()
 	if err != nil {
 		return ble.Frame{}, err
 	}
 	if err := l.discover(); err != nil {
 		return ble.Frame{}, err
 	}
-	f := ble.Frame{Kind: ble.KindUp, Patch: l.patch.Index, MTU: uint16(mtu), Battery: l.battery(), Text: l.information()}
+	f := ble.Frame{Kind: ble.KindUp, Patch: l.patch.Index, MTU: uint16(mtu), Battery: l.readBattery(), Text: l.readDeviceInfo()}
 	control, err := l.subscribeAll()
 	if err != nil {
 		var missing *setupError
@@ -105,8 +105,9 @@ func (l *link) subscribeAll() (control *goble.Characteristic, err error) {
 	return control, nil
 }
 
-// exchange agrees on an MTU. A patch that knows no such request has the least.
-func (l *link) exchange() (int, error) {
+// exchangeMTU negotiates the MTU. A patch that does not support the request has
+// the minimum.
+func (l *link) exchangeMTU() (int, error) {
 	asked := max(preferredMTU, l.patch.MTU)
 	answered, err := l.client.ExchangeMTU(asked)
 	if errors.Is(err, goble.ErrReqNotSupp) {
@@ -122,22 +123,22 @@ func (l *link) exchange() (int, error) {
 	return mtu, nil
 }
 
-// battery is the level in percent, or unknown.
-func (l *link) battery() uint8 {
+// readBattery returns the battery level in percent, or [ble.BatteryUnknown].
+func (l *link) readBattery() uint8 {
 	if b := l.read(ble.BatteryLevel); len(b) == 1 && b[0] <= 100 {
 		return b[0]
 	}
 	return ble.BatteryUnknown
 }
 
-// information is maker/model/firmware. The serial number is not read: it names
-// the device, and so the patient.
-func (l *link) information() string {
+// readDeviceInfo returns "maker/model/firmware". It does not read the serial
+// number, which identifies the device and therefore the patient.
+func (l *link) readDeviceInfo() string {
 	var parts []string
 	for _, u := range []ble.UUID{ble.ManufacturerName, ble.ModelNumber, ble.FirmwareRevision} {
-		parts = append(parts, strings.Trim(clean(string(l.read(u))), " /"))
+		parts = append(parts, strings.Trim(sanitise(string(l.read(u))), " /"))
 	}
-	return clean(strings.Trim(strings.Join(parts, "/"), "/"))
+	return sanitise(strings.Trim(strings.Join(parts, "/"), "/"))
 }
 
 // read returns a value, nil if there is none.
@@ -166,7 +167,7 @@ func (l *link) subscribe(s ble.Subscription, main bool) error {
 		return err
 	}
 	indicate := c.Property&goble.CharNotify == 0
-	err = l.client.Subscribe(c, indicate, func(b []byte) { l.value(s, main, b) })
+	err = l.client.Subscribe(c, indicate, func(b []byte) { l.handleNotification(s, main, b) })
 	if err != nil && !s.Optional {
 		return fmt.Errorf("subscribe to %s: %w", s.Char, err)
 	}

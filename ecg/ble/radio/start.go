@@ -16,7 +16,7 @@ import (
 // start runs the start sequence. A wrong reply may mean that the patch still
 // streams for a gateway that crashed: stop it and start once more.
 func (l *link) start(control *goble.Characteristic) error {
-	err := l.sequence(control, l.patch.Start)
+	err := l.runSequence(control, l.patch.Start)
 	var refused *setupError
 	if !errors.As(err, &refused) {
 		return err
@@ -25,12 +25,12 @@ func (l *link) start(control *goble.Characteristic) error {
 		if err := l.write(control, w.Value); err != nil {
 			return err
 		}
-		_ = l.await(w.Expect) // a patch that was not streaming may complain
+		_ = l.awaitReply(w.Expect) // a patch that was not streaming may complain
 	}
-	return l.sequence(control, l.patch.Start)
+	return l.runSequence(control, l.patch.Start)
 }
 
-func (l *link) sequence(control *goble.Characteristic, steps []ble.Write) error {
+func (l *link) runSequence(control *goble.Characteristic, steps []ble.Write) error {
 	for _, w := range steps {
 		for len(l.replies) > 0 {
 			<-l.replies // to something earlier
@@ -38,7 +38,7 @@ func (l *link) sequence(control *goble.Characteristic, steps []ble.Write) error 
 		if err := l.write(control, w.Value); err != nil {
 			return fmt.Errorf("write start command: %w", err)
 		}
-		if err := l.await(w.Expect); err != nil {
+		if err := l.awaitReply(w.Expect); err != nil {
 			return err
 		}
 	}
@@ -49,9 +49,9 @@ func (l *link) write(c *goble.Characteristic, b []byte) error {
 	return l.client.WriteCharacteristic(c, b, c.Property&goble.CharWrite == 0)
 }
 
-// await waits for a reply that begins with want. One that only begins alike,
-// with the same two bytes, is a refusal.
-func (l *link) await(want []byte) error {
+// awaitReply waits for a reply that begins with want. A reply that shares only
+// the first two bytes is a refusal.
+func (l *link) awaitReply(want []byte) error {
 	if len(want) == 0 {
 		return nil
 	}

@@ -10,7 +10,8 @@ import (
 	"statnet/ecg/ble"
 )
 
-// connectors are those of a streaming child, one a patch. One goroutine owns them.
+// connectors holds a streaming child's connectors, one per patch. It is not
+// safe for concurrent use.
 type connectors struct {
 	child   *child
 	running map[uint16]runningConnector

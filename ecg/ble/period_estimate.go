@@ -3,18 +3,18 @@ package ble
 import "math"
 
 const (
-	blockLong = 60 * nsPerS
-	blockPart = 5 * nsPerS // a rate that is off by 1 % moves a frame 50 ms meanwhile, as much as the radio does
-	blockMany = 10
-	blockFits = 3    // rounds of choosing and fitting
-	offMost   = 0.05 // share of the nominal period beyond which an estimate is not believed
+	blockLength  = 60 * nsPerS
+	blockPart    = 5 * nsPerS // a rate that is off by 1 % moves a frame 50 ms meanwhile, as much as the radio does
+	maxBlocks    = 10
+	blockFits    = 3    // rounds of choosing and fitting
+	maxRateError = 0.05 // share of the nominal period beyond which an estimate is not believed
 )
 
-// blocks estimates the sample period of a device that has no clock, from
-// arrivals alone. Delays are one-sided, so of each minute only the least
-// delayed frame counts. Which one that is depends on the period that is sought:
-// the candidates of each five seconds are kept, and choosing and fitting
-// alternate.
+// blocks estimates the sample period of a device without a clock from arrival
+// times alone. Radio delay is never negative, so only the least delayed frame
+// of each minute is used. Which frame that is depends on the period, so blocks
+// keeps a candidate for every five seconds and alternates between selecting
+// frames and fitting a line.
 type blocks struct {
 	begin  int64   // arrival that began the block, boot ns; 0: none yet
 	part   int64   // arrival that began its part
@@ -27,8 +27,8 @@ type blocks struct {
 
 func (b *blocks) reset() { b.begin, b.parts, b.ends = 0, b.parts[:0], b.ends[:0] }
 
-// arrive notes that sample index arrived. period is the one in use; the result
-// is the new estimate, ok when a block has ended and there are two.
+// arrive records the arrival of sample index, given the period now in use. It
+// returns a new estimate whenever a block ends, from the second block on.
 func (b *blocks) arrive(index, boot int64, period float64) (estimate float64, ok bool) {
 	if b.begin == 0 {
 		b.begin = boot
@@ -43,12 +43,12 @@ func (b *blocks) arrive(index, boot int64, period float64) (estimate float64, ok
 	}
 	b.parts = append(b.parts, b.best)
 	b.open(index, boot, period)
-	if boot-b.begin < blockLong {
+	if boot-b.begin < blockLength {
 		return 0, false
 	}
 	b.begin = boot
 	b.ends = append(b.ends, len(b.parts))
-	if len(b.ends) > blockMany {
+	if len(b.ends) > maxBlocks {
 		gone := b.ends[0]
 		b.parts, b.ends = append(b.parts[:0], b.parts[gone:]...), append(b.ends[:0], b.ends[1:]...)
 		for i := range b.ends {
@@ -66,7 +66,7 @@ func (b *blocks) open(index, boot int64, period float64) {
 }
 
 func (b *blocks) fit() (period float64) {
-	_, _, period = line(b.parts, -farFuture, 0, true)
+	_, _, period = fitLine(b.parts, -farFuture, 0, true)
 	for range blockFits {
 		b.chosen = b.chosen[:0]
 		from := 0
@@ -74,7 +74,7 @@ func (b *blocks) fit() (period float64) {
 			b.chosen = append(b.chosen, leastDelayed(b.parts[from:to], period))
 			from = to
 		}
-		_, _, period = line(b.chosen, -farFuture, 0, true)
+		_, _, period = fitLine(b.chosen, -farFuture, 0, true)
 	}
 	return period
 }

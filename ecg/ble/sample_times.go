@@ -8,7 +8,7 @@ import (
 const (
 	keepTimes  = 40 * nsPerS // the detector names a peak at most 15 s after it
 	fitWindow  = 60 * nsPerS
-	fitLeast   = 2 * nsPerS // before, a line would only follow the clock's steps
+	minFitSpan = 2 * nsPerS // before, a line would only follow the clock's steps
 	fitSpacing = 15_000_000 // denser points do not improve the fit
 )
 
@@ -27,7 +27,7 @@ func (p piece) at(i int64) int64 {
 // point is one stamped sample.
 type point struct{ index, ts int64 }
 
-// times knows when the samples of one segment were taken.
+// times maps the sample indices of one segment to device times.
 type times struct {
 	pieces []piece
 	points []point // of a coarse clock
@@ -36,8 +36,9 @@ type times struct {
 
 func (t *times) reset() { t.pieces, t.points, t.fitted = t.pieces[:0], t.points[:0], false }
 
-// of returns the time of a sample; outside what is kept it goes on in a line.
-func (t *times) of(i int64) int64 {
+// timeOf returns the time of sample i, extrapolating linearly outside the
+// stored frames.
+func (t *times) timeOf(i int64) int64 {
 	if len(t.pieces) == 0 {
 		return 0
 	}
@@ -66,10 +67,10 @@ func (t *times) add(p piece) piece {
 	return p
 }
 
-// coarse appends a frame of n samples from index first on, whose sample stamped
-// has the time ts by a clock of coarse steps. period is the last known one. It
-// returns the piece and the period of the line.
-func (t *times) coarse(first, n, stamped, ts int64, period float64) (piece, float64) {
+// addCoarse appends a frame of n samples that starts at index first, from a
+// device with a coarse clock by which sample stamped has the time ts. period is
+// the last estimate. It returns the frame's piece and the fitted period.
+func (t *times) addCoarse(first, n, stamped, ts int64, period float64) (piece, float64) {
 	if k := len(t.points); k == 0 || ts-t.points[k-1].ts >= fitSpacing {
 		t.points = append(t.points, point{stamped, ts})
 	}
@@ -81,8 +82,8 @@ func (t *times) coarse(first, n, stamped, ts int64, period float64) (piece, floa
 			break
 		}
 	}
-	long := ts-t.points[0].ts >= fitLeast
-	mid, base, period := line(t.points, ts-fitWindow, period, long)
+	long := ts-t.points[0].ts >= minFitSpan
+	mid, base, period := fitLine(t.points, ts-fitWindow, period, long)
 	at := func(i int64) int64 { return base + int64(math.Round(float64(i-mid)*period)) }
 	if long && !t.fitted {
 		t.fitted = true
@@ -95,9 +96,9 @@ func (t *times) coarse(first, n, stamped, ts int64, period float64) (piece, floa
 	return t.add(piece{first, n, at(first), int64(math.Round(period * float64(n)))}), period
 }
 
-// line fits ts = base + (index-mid)*slope through the points from a time on.
-// Without free, the slope is given.
-func line(points []point, from int64, slope float64, free bool) (mid, base int64, period float64) {
+// fitLine fits ts = base + (index-mid)*slope by least squares to the points at
+// or after from. Unless free is set, it keeps the given slope.
+func fitLine(points []point, from int64, slope float64, free bool) (mid, base int64, period float64) {
 	ref := points[len(points)-1]
 	var n, sx, sy, sxx, sxy float64
 	for _, p := range points {

@@ -1,21 +1,22 @@
 package ble
 
 const (
-	nsPerS     = 1_000_000_000
-	wallWindow = 60             // seconds of which the least delay is kept
-	wallFree   = 10 * nsPerS    // after an anchor the labels fall freely
-	wallSlew   = 500_000        // then they move at most this much a second, ns
-	sysStep    = nsPerS / 2     // a larger jump of the system clock is a step
-	sysSame    = 50_000_000     // readings of a step agree this well, ns
-	sysConfirm = 3              // readings in a row that make a step
-	earlyMost  = -nsPerS / 4    // a frame before its time: the device's clock jumped
-	lateMost   = 2 * nsPerS     // a frame so late that does not continue: likewise
-	farFuture  = int64(1) << 62 // later than any time here
+	nsPerS      = 1_000_000_000
+	wallWindow  = 60             // seconds of which the least delay is kept
+	wallFree    = 10 * nsPerS    // after an anchor the labels fall freely
+	wallSlew    = 500_000        // then they move at most this much a second, ns
+	sysStep     = nsPerS / 2     // a larger jump of the system clock is a step
+	sysSame     = 50_000_000     // readings of a step agree this well, ns
+	sysConfirm  = 3              // readings in a row that make a step
+	minLateness = -nsPerS / 4    // a frame before its time: the device's clock jumped
+	maxLateness = 2 * nsPerS     // a frame so late that does not continue: likewise
+	farFuture   = int64(1) << 62 // later than any time here
 )
 
-// wall maps device time to the time of day. Delays of a radio are one-sided,
-// so the least (arrival - device time) of the last minute is the best guess at
-// the true offset (Cristian, Distributed Computing 3:146-158, 1989).
+// wall maps device time to wall time; the result is called a label. Radio delay
+// is never negative, so the minimum of (arrival - device time) over the last
+// minute best estimates the true offset (Cristian, Distributed Computing
+// 3:146-158, 1989).
 //
 //	label = device time + shift;  shift ─slowly─▶ least delay + (Unix - boot)
 type wall struct {
@@ -33,9 +34,9 @@ type wall struct {
 	oddSys int64
 }
 
-// system notes both clocks at an arrival. It returns by how much the system
-// clock has stepped, 0 for not at all.
-func (w *wall) system(at Stamp) int64 {
+// observeSystemClock records both clocks at an arrival. It returns the size of
+// a confirmed step of the system clock, or 0.
+func (w *wall) observeSystemClock(at Stamp) int64 {
 	now := at.Unix - int64(at.Boot)
 	if !w.known {
 		w.sys, w.known = now, true
@@ -47,7 +48,8 @@ func (w *wall) system(at Stamp) int64 {
 		w.sys, w.odd = now, 0
 		return 0
 	}
-	// One odd reading may be a process that was stopped between two clocks.
+	// A single outlier may mean that the process was suspended between reading
+	// the two clocks.
 	if diff := now - w.oddSys; w.odd > 0 && diff > -sysSame && diff < sysSame {
 		w.odd++
 	} else {
@@ -62,9 +64,9 @@ func (w *wall) system(at Stamp) int64 {
 	return step
 }
 
-// late returns how much later than expected a frame arrived whose last sample
-// was taken at dev. ok is false if there is no anchor to expect from.
-func (w *wall) late(at Stamp, dev int64) (r int64, ok bool) {
+// lateness returns how much later than expected a frame arrived whose last
+// sample was taken at dev. ok is false if there is no anchor.
+func (w *wall) lateness(at Stamp, dev int64) (r int64, ok bool) {
 	offset := w.offset
 	if !w.known { // of an earlier process: its labels outlive its boot clock
 		offset = w.shift - (at.Unix - int64(at.Boot))
@@ -72,7 +74,7 @@ func (w *wall) late(at Stamp, dev int64) (r int64, ok bool) {
 	return int64(at.Boot) - dev - offset, w.set
 }
 
-// anchor forgets what was known about delays: device time dev arrived now.
+// anchor discards the delay history and maps device time dev to this arrival.
 func (w *wall) anchor(at Stamp, dev int64) {
 	w.second, w.least = [wallWindow]int64{}, [wallWindow]int64{}
 	w.offset, w.set = int64(at.Boot)-dev, true
@@ -80,7 +82,8 @@ func (w *wall) anchor(at Stamp, dev int64) {
 	w.free, w.last = int64(at.Boot)+wallFree, int64(at.Boot)
 }
 
-// arrive notes the arrival of device time dev and moves the labels.
+// arrive records the arrival of device time dev and slews the labels towards
+// the new estimate.
 func (w *wall) arrive(at Stamp, dev int64) {
 	if !w.set {
 		w.anchor(at, dev)
@@ -108,8 +111,7 @@ func (w *wall) arrive(at Stamp, dev int64) {
 	w.last = max(boot, w.last)
 }
 
-// push moves the labels forwards, so that none is used twice; they come back
-// slowly.
+// push advances the labels, so that none is used twice. They slew back slowly.
 func (w *wall) push(micros int64) {
 	w.shift += micros * 1000
 	w.free = 0

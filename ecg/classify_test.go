@@ -43,7 +43,7 @@ func TestDecisionInOrder(t *testing.T) {
 				d.b = level{} // so that only the floor refuses
 			}
 			tt.c.p = tt.c.index
-			got := d.decide(tt.c, nil)
+			got := d.classify(tt.c, nil)
 			if (len(got) == 1) != tt.beat || d.noise.n != tt.list {
 				t.Errorf("decide: beat %v with %d listed, want %v with %d", len(got) == 1, d.noise.n, tt.beat, tt.list)
 			}
@@ -53,16 +53,16 @@ func TestDecisionInOrder(t *testing.T) {
 
 func TestLevelsMoveByAnEighth(t *testing.T) {
 	d := decided(t)
-	d.decide(candidate{p: 10_800, index: 10_800, v: 1800, f: 8800, slope: 900}, nil)
+	d.classify(candidate{p: 10_800, index: 10_800, v: 1800, f: 8800, slope: 900}, nil)
 	if d.v.signal != 1100 || d.b.signal != 8100 {
 		t.Errorf("signal levels after a beat = %d, %d, want 1100, 8100", d.v.signal, d.b.signal)
 	}
-	d.decide(candidate{p: 11_600, index: 11_600, v: 80, f: 800, slope: 90}, nil)
+	d.classify(candidate{p: 11_600, index: 11_600, v: 80, f: 800, slope: 90}, nil)
 	if d.v.noise != 10 || d.b.noise != 100 {
 		t.Errorf("noise levels after noise = %d, %d, want 10, 100", d.v.noise, d.b.noise)
 	}
 	before := *d
-	d.decide(candidate{p: 10_900, index: 10_900, v: 9999, f: 99_999, slope: 9999}, nil)
+	d.classify(candidate{p: 10_900, index: 10_900, v: 9999, f: 99_999, slope: 9999}, nil)
 	if d.v != before.v || d.b != before.b {
 		t.Error("a candidate in the refractory period moved a level")
 	}
@@ -110,7 +110,7 @@ func TestIntervalsOfThreeSecondsAreNotAveraged(t *testing.T) {
 	for _, tt := range []struct{ rr, averaged int64 }{{2999, 1}, {3000, 0}} {
 		d := decided(t)
 		at := d.last.index + tt.rr
-		d.decide(candidate{p: at, index: at, v: 1000, f: 8000, slope: 900}, nil)
+		d.classify(candidate{p: at, index: at, v: 1000, f: 8000, slope: 900}, nil)
 		if d.rate.nAll != tt.averaged {
 			t.Errorf("interval of %d ms: %d averaged, want %d", tt.rr, d.rate.nAll, tt.averaged)
 		}
@@ -118,7 +118,7 @@ func TestIntervalsOfThreeSecondsAreNotAveraged(t *testing.T) {
 }
 
 func TestExpectedInterval(t *testing.T) {
-	var r rates
+	var r rrAverages
 	if got := r.searchDelay(256, 1000); got != 1000 {
 		t.Errorf("without intervals = %d, want one second", got)
 	}
@@ -141,7 +141,7 @@ func TestExpectedInterval(t *testing.T) {
 
 func TestRegularIntervals(t *testing.T) {
 	for rr, want := range map[int64]int64{919: 2, 920: 3, 1160: 3, 1161: 2} {
-		var r rates
+		var r rrAverages
 		for _, x := range []int64{1000, 1000, rr} {
 			r.put(x)
 		}
@@ -178,7 +178,7 @@ func TestArtefactsHardlyRaiseTheLevel(t *testing.T) {
 		for range 8 {
 			m.add(tt.seconds)
 		}
-		if l.beat(tt.peak, &m, 32); l.signal != tt.signal {
+		if l.addBeat(tt.peak, &m, 32); l.signal != tt.signal {
 			t.Errorf("%s: level = %d, want %d", tt.name, l.signal, tt.signal)
 		}
 	}
@@ -197,7 +197,7 @@ func TestAPauseIsEmpty(t *testing.T) {
 		d.noise.push(candidate{p: 11_000, index: 11_000, v: tt.v})
 		d.noise.push(candidate{p: 20_000, index: 20_000, v: 1000}) // behind the beat
 		at := d.last.index + tt.rr
-		if got := d.decide(candidate{p: at, index: at, v: 1000, f: 8000, slope: 900}, nil); len(got) != 1 || got[0].Flags != tt.want|First {
+		if got := d.classify(candidate{p: at, index: at, v: 1000, f: 8000, slope: 900}, nil); len(got) != 1 || got[0].Flags != tt.want|First {
 			t.Errorf("%s: beats = %v, want one with flags %v", tt.name, got, tt.want)
 		}
 	}
@@ -205,11 +205,11 @@ func TestAPauseIsEmpty(t *testing.T) {
 
 func TestQueueLosesTheOldest(t *testing.T) {
 	var q candidates
-	for i := range int64(listed + 5) {
+	for i := range int64(maxCandidates + 5) {
 		q.push(candidate{p: i})
 	}
-	if q.n != listed || q.of[0].p != 5 {
-		t.Errorf("queue holds %d from %d, want %d from 5", q.n, q.of[0].p, listed)
+	if q.n != maxCandidates || q.of[0].p != 5 {
+		t.Errorf("queue holds %d from %d, want %d from 5", q.n, q.of[0].p, maxCandidates)
 	}
 	q.dropUntil(10)
 	if q.of[0].p != 11 {
@@ -248,8 +248,8 @@ func TestLevelsForgetSaturation(t *testing.T) {
 func TestTheRefractoryPeriodOutlastsAStretch(t *testing.T) {
 	for index, want := range map[int64]int{9_990: 0, 10_000: 0, 10_199: 0, 10_200: 1} {
 		d := decided(t)
-		d.begin(11_000)
-		if got := d.decide(candidate{p: index, index: index, v: 1000, f: 8000, slope: 900}, nil); len(got) != want {
+		d.beginStretch(11_000)
+		if got := d.classify(candidate{p: index, index: index, v: 1000, f: 8000, slope: 900}, nil); len(got) != want {
 			t.Errorf("candidate at %d ms, after a stretch that ended with a beat at 10000: %d beats, want %d", index, len(got), want)
 		}
 	}

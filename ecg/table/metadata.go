@@ -11,27 +11,29 @@ import (
 	"unicode"
 )
 
-// above is what the lines above the data say about all of it.
-type above struct {
+// metadata holds what the lines above the data declare about it.
+type metadata struct {
 	rateHz   float64
 	unit     unit
 	perCount float64 // microvolts, if the numbers are those of a converter
 	ecg      bool    // a label calls them an ECG
 }
 
-// Rates are known by their value, in any language: "511,562 Hertz", "4 msec/sample",
-// "Interval= 4 ms", or a cell 0.004 sec; or by their name, also in the JSON of a comment.
+// A sampling rate is recognised by its value, in any language ("511,562 Hertz",
+// "4 msec/sample", "Interval= 4 ms", a cell "0.004 sec"), or by its name, which
+// may be in JSON inside a comment.
 var (
 	hertz   = regexp.MustCompile(`(?i)([0-9]+(?:[.,][0-9]+)?)\s*(?:(k)?hz\b|hertz|sps\b|samples?\s*(?:/|per)\s*s)`)
 	period  = regexp.MustCompile(`(?i)([0-9]+(?:[.,][0-9]+)?)\s*([a-z]+)\s*(?:/|per)\s*sample|^\W*(?:(?:sampl\w* )?interval\W*)?([0-9]+(?:[.,][0-9]+)?)\s*([mun]?s\w*)\W*(?:$|[,;\t])`)
 	named   = regexp.MustCompile(`(?i)(?:rate|fr[eé][qc]\w*|\bfs)(?:[ _]?hz)?[\s"')\]]*(?:[\[(]hz[\])])?\s*(?::=|[:=,;\t ])\s*"?([0-9]+(?:[.,][0-9]+)?)`)
 	scaling = regexp.MustCompile(`(?i)scaling factor\W+([1-9][0-9]*(?:\.[0-9]+)?)`)
-	// notSampled are rates of something else.
+	// notSampled matches rates and frequencies other than the sampling rate.
 	notSampled = regexp.MustCompile(`(?i)heart|hr\b|pul[sc]|resp|band|filt|notch|pass|cut|mains|interpol|refresh|baud`)
 )
 
-// about adds to a what lines such as "Sample Rate,512 hertz", "Unit: mV" and "Label: ECG" declare.
-func about(a above, lines [][]byte) above {
+// parseMetadata returns a, updated with the declarations in lines such as
+// "Sample Rate,512 hertz", "Unit: mV" and "Label: ECG".
+func parseMetadata(a metadata, lines [][]byte) metadata {
 	text := strings.ReplaceAll(micro.Replace(string(bytes.Join(lines, []byte("\n")))), `, "`, "\n") // a member of JSON is a line
 	for line := range strings.SplitSeq(text, "\n") {
 		if !strings.ContainsFunc(line, unicode.IsLetter) {
@@ -41,7 +43,7 @@ func about(a above, lines [][]byte) above {
 			a.rateHz = hz
 		}
 		if m := scaling.FindStringSubmatch(line); m != nil {
-			a.perCount = 1000 / decimal(m[1]) // so many are a millivolt
+			a.perCount = 1000 / parseDecimal(m[1]) // so many are a millivolt
 		}
 		cells := strings.FieldsFunc(line, func(c rune) bool { return strings.ContainsRune(",;:=\t", c) })
 		if len(cells) == 0 {
@@ -61,22 +63,22 @@ func about(a above, lines [][]byte) above {
 	return a
 }
 
-// rateIn finds a sampling rate in a line; sure if it is called one. One that nobody
-// calls so must be that of an ECG.
+// rateIn returns the sampling rate in a line, or 0. sure reports whether the
+// line names it as one; an unnamed rate must lie in the range of an ECG's.
 func rateIn(line string) (hz float64, sure bool) {
 	if notSampled.MatchString(line) {
 		return 0, false
 	}
 	called := named.FindStringSubmatch(line)
 	if m := hertz.FindStringSubmatch(line); m != nil {
-		hz = decimal(m[1])
+		hz = parseDecimal(m[1])
 		if m[2] != "" {
 			hz *= 1000
 		}
 	} else if m := period.FindStringSubmatch(line); m != nil {
-		hz = 1e9 / (decimal(cmp.Or(m[1], m[3])) * in[spellings[strings.ToLower(cmp.Or(m[2], m[4]))]])
+		hz = 1e9 / (parseDecimal(cmp.Or(m[1], m[3])) * unitSize[spellings[strings.ToLower(cmp.Or(m[2], m[4]))]])
 	} else if called != nil {
-		hz = decimal(called[1])
+		hz = parseDecimal(called[1])
 	}
 	sure = called != nil || strings.Contains(strings.ToLower(line), "sampl")
 	if math.IsInf(hz, 0) || !sure && !(hz >= minRate && hz <= maxRate) {
@@ -85,17 +87,17 @@ func rateIn(line string) (hz float64, sure bool) {
 	return hz, sure
 }
 
-// decimal reads 511,562 and 511.562.
-func decimal(text string) float64 {
+// parseDecimal parses a number with a decimal point or comma.
+func parseDecimal(text string) float64 {
 	v, _ := strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64)
 	return v
 }
 
-// border finds where another section of a report begins: at "[Title]", and where words
-// without a number follow a blank line.
+// border detects the start of a section: a line "[Title]", or a line without
+// numbers after a blank one.
 type border struct{ blank bool }
 
-func (b *border) at(line []byte) bool {
+func (b *border) startsSection(line []byte) bool {
 	line = bytes.Trim(line, " ,;|\t")
 	after := b.blank
 	if b.blank = len(line) == 0; b.blank || isNote(line) || !after && line[0] != '[' || numeric(line) {
