@@ -60,7 +60,7 @@ func TestNoBeatsHaveAReason(t *testing.T) {
 	}{
 		"short": {func(i int) int { return i % 250 }, 1, "it lasts 1 s"},
 		"flat":  {func(int) int { return -7 }, 30, "the signal is flat"},
-		"slow":  {func(i int) int { return i % 2500 }, 30, "not an ECG"},
+		"slow":  {func(i int) int { return i % 2500 }, 30, "perhaps the signal is not an ECG"},
 	} {
 		var text strings.Builder
 		for i := range tt.seconds * 250 {

@@ -164,7 +164,7 @@ func (d *detection) plausibilityWarning() string {
 	case c.Detected > 20 && (perMinute < 20 || perMinute > 250):
 		return fmt.Sprintf("%d heartbeats in %d s are %.0f/min: the sampling rate may be wrong, or the signal is not an ECG", c.Detected, d.observed, perMinute)
 	case c.Detected > 20 && share > 0.75 && 5*d.ventricular < c.Detected: // frequent ectopy explains even more
-		return fmt.Sprintf("%.0f %% of the intervals were rejected, more than in any rhythm: the signal may be mostly noise, or not an ECG", 100*share)
+		return fmt.Sprintf("%.0f %% of the intervals were rejected, more than in any rhythm: perhaps the signal is not an ECG, or mostly noise", 100*share)
 	}
 	return ""
 }
