@@ -178,7 +178,7 @@ func (l *link) end(cause ble.Cause, text string) {
 	l.state, l.early = ended, nil
 	l.mu.Unlock()
 	l.reportDown(cause, text)
-	if l.isGone() {
+	if l.isLost() {
 		return
 	}
 	// client.CancelConnection is not used, because a hung request may hold its
@@ -193,9 +193,9 @@ func (l *link) end(cause ble.Cause, text string) {
 	}
 }
 
-// isGone reports whether the link or its adapter is gone. Without the adapter,
+// isLost reports whether the link or its adapter is gone. Without the adapter,
 // any call into the library would panic.
-func (l *link) isGone() bool {
+func (l *link) isLost() bool {
 	select {
 	case <-l.closed:
 	case <-l.child.adapter.gone():
@@ -212,7 +212,7 @@ func (l *link) stop() {
 	l.mu.Lock()
 	streams := l.state == up
 	l.mu.Unlock()
-	if !streams || l.isGone() {
+	if !streams || l.isLost() {
 		return
 	}
 	done := guard(func() error {
