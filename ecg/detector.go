@@ -13,7 +13,7 @@ type Detector struct {
 	f   filter
 
 	track     tracker
-	lead      leadCheck // is there a signal
+	lead      leadCheck // lead-off detection
 	quality   qualityCheck
 	reference referenceBeat
 	recovery  overloadRecovery
@@ -28,12 +28,12 @@ type Detector struct {
 	topV        maxima
 	topB        maxima
 	rate        rrAverages
-	noise       candidates // what search-back may return to
+	noise       candidates // rejected candidates, for search-back
 	recent      bool       // last is a beat of this stretch
 	last        candidate  // the last beat
 	earliest    int64      // no beat lies before this sample: the last stretch has ended with one
 	searchDelay int64      // search-back when this many samples followed last.p
-	confirm     int64      // a maximum stands after so many samples; fewer in a fast rhythm
+	confirm     int64      // samples that confirm a maximum; fewer in tachycardia
 	stale       bool       // nothing changed since search-back last found nothing
 	restart     int64      // sample of the last beat or restart of the levels
 	fresh       bool       // the next peak is the first of a stretch

@@ -9,7 +9,7 @@ const (
 // lengths are the constants of a configuration in samples.
 type lengths struct {
 	second  int64 // samples of a second
-	confirm int64 // a maximum stands after so many samples without a larger one
+	confirm int64 // samples without a larger value that confirm a maximum
 	low     int64 // L, each low-pass boxcar
 	high    int64 // M, moving average of the high-pass, odd
 	window  int64 // W, integration
@@ -17,9 +17,9 @@ type lengths struct {
 	delay   int64 // of the band-passed signal
 	fid     int64 // R is sought within +-fid of the filtered peak
 	fit     int64 // h, half width of the parabola
-	rise    int64 // a step of the baseline takes so long
-	seek    int64 // it is sought within +-seek of the filtered peak
-	hold    int64 // and stays so long
+	rise    int64 // rise time of a baseline step
+	seek    int64 // a step is sought within +-seek of the filtered peak
+	hold    int64 // time for which the levels around a step must hold
 	ring    int64 // history kept, a power of two
 }
 

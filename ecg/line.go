@@ -8,7 +8,7 @@ import (
 // Sink receives the output of a [Line]. Nil functions are skipped. An error
 // aborts the call that caused it, which returns that error.
 type Sink struct {
-	Sample func(atUs int64, microvolts int32) // every one that the detector gets
+	Sample func(atUs int64, microvolts int32) // every sample that the detector receives
 	Beat   func(Peak, Beat) error             // one heartbeat; Peak.Index counts from the line's start
 	Second func(startUs int64) error          // a second with signal begins at startUs (Unix microseconds)
 	Gap    func(fromUs, toUs int64) error     // no samples in [fromUs, toUs)
@@ -33,7 +33,7 @@ type Line struct {
 	startUs  int64
 	next     int64 // sample of the line that comes next
 	segment  int64 // first sample of the segment
-	complete int64 // seconds of the segment that were looked at
+	complete int64 // complete seconds of the segment
 	observed int64 // those with a signal
 	peaks    []Peak
 }

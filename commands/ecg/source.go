@@ -78,7 +78,7 @@ type detectedBeat struct {
 type detection struct {
 	record   *wfdb.Record
 	signal   int
-	beats    []detectedBeat // none if they were passed on at once
+	beats    []detectedBeat // nil if the beats were streamed
 	counts   beatCounts
 	observed int // seconds with signal
 	warnings []string

@@ -7,7 +7,7 @@ import (
 
 // Limits of the wire between child and parent, in bytes.
 const (
-	MinRest  = 2    // shortest frame behind its length
+	MinRest  = 2    // shortest frame, without its length prefix
 	MaxRest  = 1024 // longest
 	MaxValue = 512  // longest attribute value that ATT allows
 	MaxText  = 200  // longest text of up, down and exit

@@ -3,8 +3,8 @@ package ble
 // Measurement is a decoded Heart Rate Measurement (Heart Rate Service 1.0,
 // 3.1).
 type Measurement struct {
-	Rate      uint16 // beats a minute, as the device averages it
-	NotWorn   bool   // the device reports contact, and has none
+	Rate      uint16 // heart rate in /min, averaged by the device
+	NotWorn   bool   // the device senses skin contact, and reports none
 	HasEnergy bool
 	Energy    uint16 // kilojoules
 	RR        []uint16

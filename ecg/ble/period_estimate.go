@@ -7,7 +7,7 @@ const (
 	blockPart    = 5 * nsPerS // a rate that is off by 1 % moves a frame 50 ms meanwhile, as much as the radio does
 	maxBlocks    = 10
 	blockFits    = 3    // rounds of choosing and fitting
-	maxRateError = 0.05 // share of the nominal period beyond which an estimate is not believed
+	maxRateError = 0.05 // share of the nominal period beyond which an estimate is rejected
 )
 
 // blocks estimates the sample period of a device without a clock from arrival

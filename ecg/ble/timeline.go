@@ -36,8 +36,8 @@ type Counts struct {
 	Duplicates uint64 // dropped: seen before
 	Late       uint64 // more than 2 s after their time, kept
 	Lost       uint64 // known to be lost, by counter
-	Anchors    uint64 // how often the device's clock had to be read anew
-	Rates      uint64 // estimates of the rate that were not believed
+	Anchors    uint64 // resynchronisations with the device's clock
+	Rates      uint64 // rejected estimates of the sampling rate
 	Waiting    uint64 // dropped: the system clock had gone back
 }
 
@@ -46,7 +46,7 @@ type Counts struct {
 type Resume struct {
 	Set    bool    `json:"set"`
 	Dev    int64   `json:"dev"`    // anchor: device time of the last stamped sample, ns
-	Time   uint64  `json:"time"`   // what the device called it
+	Time   uint64  `json:"time"`   // that sample's raw device timestamp
 	Seq    uint64  `json:"seq"`    // counter of the last frame
 	Shift  int64   `json:"shift"`  // label minus device time, ns
 	Period float64 `json:"period"` // of one sample, ns

@@ -11,7 +11,7 @@ type verdict int
 const (
 	frameContinues  verdict = iota // continues the segment
 	frameAfterGap                  // begins a new one; the device's clock goes on
-	frameAfterReset                // begins a new one; the device's clock is read anew
+	frameAfterReset                // begins a new one; the device's clock is resynchronised
 	frameDuplicate                 // was seen before
 )
 

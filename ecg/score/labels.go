@@ -21,7 +21,7 @@ const (
 	Malignant   Database = "vfdb"     // MIT-BIH Malignant Ventricular Ectopy: rhythms only
 	Creighton   Database = "cudb"     // beats without class, and the bounds of fibrillation
 	NoiseStress Database = "stress"   // records of Arrhythmia with noise added
-	NoiseOnly   Database = "noise"    // no heart and no labels
+	NoiseOnly   Database = "noise"    // noise without an ECG or annotations
 	Monitors    Database = "monitors" // disturbed bedside monitors: beats without class
 )
 

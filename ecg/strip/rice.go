@@ -9,7 +9,7 @@ import "math/bits"
 const (
 	firstMean   = 8 * meanScale // steps: where a strip begins
 	meanScale   = 4
-	maxQuotient = 16 // of so many ones in a row the whole difference follows
+	maxQuotient = 16 // this many ones escape to an uncoded difference
 	wholeBits   = 17
 )
 
@@ -27,7 +27,7 @@ type riceWriter struct {
 }
 
 func (p *riceWriter) put(difference int32) {
-	v := uint32(difference<<1) ^ uint32(difference>>31) // small ones of both signs first
+	v := uint32(difference<<1) ^ uint32(difference>>31) // zigzag encoding
 	k := riceParameter(p.mean)
 	p.mean = updateMean(p.mean, v)
 	if q := int(v >> k); q < maxQuotient {

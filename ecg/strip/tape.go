@@ -52,7 +52,7 @@ type Tape struct {
 	broken  bool // the next sample begins a stretch
 
 	since  int64 // time of the first sample
-	epoch  int64 // the next to leave a trace for its heartbeats; 0: no heartbeat is held
+	epoch  int64 // the next epoch with beats to trace; 0 if no beat is buffered
 	beats  []ecg.Beat
 	traces []Trace
 }

@@ -139,7 +139,7 @@ func (n *noteWriter) write(key []byte) {
 }
 
 // describesSamples reports whether a key may name a rate, a unit or a scaling
-// factor. The patterns omit the first letter, so that its case does not matter.
+// factor. The long patterns omit the first letter, so that its case does not matter.
 func describesSamples(key []byte) bool {
 	return slices.ContainsFunc([]string{"ate", "requency", "nit", "caling", "fs"}, func(part string) bool { return bytes.Contains(key, []byte(part)) })
 }

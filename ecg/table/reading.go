@@ -46,9 +46,9 @@ type reading struct {
 	remarks   []string // warnings for the user
 
 	excluded  bool  // the numbers cannot be of this kind
-	cause     error // why no option lets them be read so
-	doubt     error // why only the user can say that they are to be read so
-	needsRate bool  // the doubt ends with a sampling rate
+	cause     error // why this reading is impossible, whatever the options
+	doubt     error // why this reading needs the user's confirmation
+	needsRate bool  // a sampling rate would resolve the doubt
 }
 
 // hints holds what is known about a section apart from the column being read.

@@ -36,7 +36,7 @@ type Header struct {
 	Signals     []Signal
 	Segments    []Segment // of a record in several parts
 	Gaps        []Gap     // rising; only other formats have them
-	Intact      int64     // frames behind which a file of another format holds no valid ones; 0 for no limit
+	Intact      int64     // number of valid frames in a file of another format; 0 for no limit
 	Comments    []string  // without "#", in order
 }
 

@@ -19,8 +19,8 @@ type Signal struct {
 	Offset   int64 // bytes before the first sample
 
 	RateMilliHz int64   // 0: that of the record's frames, times PerFrame
-	Gain        float64 // counts per unit; negative for a lead that was turned round
-	Inverted    bool    // it was turned round, and its gain does not say so: stores know EDF files by a positive one
+	Gain        float64 // counts per unit; negative for an inverted lead
+	Inverted    bool    // inverted despite a positive gain, which stored digests of EDF files require
 	Units       string  // "mV", "uV", or what is no voltage
 	Baseline    int32   // count at 0 V
 	ADCRes      int     // bits; 0 unknown
