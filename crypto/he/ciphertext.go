@@ -18,7 +18,8 @@ func (t *Ciphertext) Bytes() []byte {
 	return appendPoly(appendPoly(b, t.c0, n), t.c1, n)
 }
 
-// Digest returns SHA-256 of Bytes. Who has the bytes calls DigestOf instead.
+// Digest returns the SHA-256 of Bytes. A caller that has the bytes should use
+// [DigestOf].
 func (t *Ciphertext) Digest() Digest { return DigestOf(t.Bytes()) }
 
 // Residues returns (c0, c1), for provers and verifiers.

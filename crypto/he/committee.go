@@ -13,8 +13,8 @@ const (
 	maxOwned = 4  // sub-keys in one share: more would not fit the circuit of its proof
 )
 
-// Committee says how many servers hold the collective key and how many of them
-// open: any T of N. Servers are numbered 1..N in roster order.
+// Committee is the threshold access structure: any T of N servers can decrypt.
+// Servers are numbered 1..N in roster order.
 type Committee struct{ N, T int }
 
 // Validate refuses committees that need more than 16 sub-keys, or more than 4
@@ -124,7 +124,7 @@ func (s Set) Has(j int) bool { return j >= 1 && j <= maxSets && s>>(j-1)&1 == 1 
 // Len returns the number of members.
 func (s Set) Len() int { return bits.OnesCount16(uint16(s)) }
 
-// Dealer returns the lowest member, who draws the sub-key; 0 if s is empty.
+// Dealer returns the lowest member, which draws the sub-key; 0 if s is empty.
 func (s Set) Dealer() int {
 	if s == 0 {
 		return 0

@@ -63,7 +63,7 @@ func (c *Context) Params() Params { return c.params }
 // ID returns the params id that every header carries.
 func (c *Context) ID() Digest { return c.params.ID }
 
-// checkK says whether k coefficients make sense.
+// checkK returns an error unless k is in [1, N].
 func (c *Context) checkK(k int) error {
 	if k < 1 || k > c.params.N {
 		return kError(k, c.params.N)

@@ -1,5 +1,7 @@
-// Package he lets many gateways encrypt vectors of small integers so that only
-// their sum is read, and only by the one who asked, unless T servers conspire.
+// Package he implements threshold additively homomorphic encryption, with
+// distributed key generation and threshold decryption. Gateways encrypt vectors
+// of small integers; only their sum is decrypted, and only by the querier,
+// unless t servers collude.
 //
 //	gateway                        servers 1..n                              querier
 //	m ──Encrypt──▶ (c0, c1) ──▶ Sum: add, add, add ──▶ c0[0..K) ───────────▶ Open ──▶ Σm
@@ -16,9 +18,9 @@
 // bytes, key generation, decoding and opening are ours. Nothing a peer sent
 // reaches the library before it went through a Parse function of this package.
 //
-// What this package does not check: signatures, who is who, proofs that a
-// ciphertext, a sub-key or a share is well formed, and which queries may be
-// opened. The roles supply these; an Opener cannot be built without a Gate.
+// The package does not check signatures, identities, proofs that a ciphertext,
+// a sub-key or a share is well formed, or which queries may be decrypted. The
+// roles do that, and an Opener cannot be built without a Gate.
 //
 // Go gives no hard constant-time guarantee. Samplers and reductions here avoid
 // branches on secrets, the library's reductions usually compile to conditional

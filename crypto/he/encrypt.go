@@ -9,9 +9,9 @@ import (
 // ready: 0.6 MB of memory.
 const DefaultPool = 4
 
-// Witness is the randomness and the message of one ciphertext:
-// c0 = b·u + e0 + Delta·m, c1 = a·u + e1. Who has it can read the message and,
-// with an opening, attack the key: the prover destroys it.
+// Witness is the randomness and the message of one ciphertext: c0 = b·u + e0 +
+// Delta·m, c1 = a·u + e1. It reveals the message and, together with a
+// decryption, enables an attack on the key, so the prover must destroy it.
 type Witness struct {
 	hidden
 	U, E0, E1 []int8 // N values: ternary, |e0| <= 21, |e1| <= 21
@@ -26,7 +26,7 @@ func (w *Witness) Destroy() {
 
 // Encryptor encrypts under one collective key. A pool of encryptions of zero,
 // made ahead and each used once, leaves 256 additions for the moment of the
-// question. The pool lives in memory only. Safe for concurrent use.
+// query. The pool lives in memory only. Safe for concurrent use.
 //
 // A new key generation needs a new Encryptor; Close the old one.
 type Encryptor struct {

@@ -8,18 +8,20 @@ import (
 	"sync"
 )
 
-// Gate is the judgement that this package cannot make. Admit returns nil only
-// if this server itself checked on the co-signed ledger, and nowhere else:
+// Gate decides whether a threshold decryption is permitted, which this package
+// cannot do. Admit returns nil only if this server itself has checked, on the
+// cosigned ledger and nowhere else, that:
 //
 //   - the query is there, signed by an authorised querier, unexpired, of this
 //     key generation, and it names the querier key of o;
 //   - every listed ciphertext is certified by a quorum of verifiers for this
-//     query, from distinct providers;
+//     query, from distinct gateways;
 //   - the accepted answers cover as many patients as the policy demands;
 //   - o is what the ledger fixed, and if o.Attempt is LastAttempt, the ledger
 //     ordered this re-issue.
 //
-// One uncertified ciphertext in an opened sum can cost the whole key.
+// Decrypting a sum that contains one uncertified ciphertext can leak the whole
+// key.
 type Gate interface {
 	Admit(ctx context.Context, o Opening, octx Digest) error
 }

@@ -10,12 +10,13 @@ const (
 	// FirstAttempt is the attempt of the first opening of a query.
 	FirstAttempt = 1
 	// LastAttempt is the one re-issue that the ledger may order, with another
-	// active set, if a server of the first one is silent.
+	// active set, if a server of the first one is unresponsive.
 	LastAttempt = 2
 )
 
-// Opening is everything that the ledger fixes before any share is made. Two
-// servers that share for equal Openings compute the same context.
+// Opening describes one threshold decryption: everything that the ledger fixes
+// before any share is made. Servers compute the same context for equal
+// Openings.
 type Opening struct {
 	Generation  uint64
 	Query       Digest   // query id

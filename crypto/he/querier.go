@@ -7,7 +7,7 @@ import (
 )
 
 // QuerierKey is the one-time key pair of one query. Only its holder reads the
-// answer.
+// result.
 type QuerierKey struct {
 	hidden
 	public *QuerierPublicKey

@@ -51,8 +51,8 @@ func (c *Context) ParseQuerierKey(generation uint64, b []byte) (*QuerierPublicKe
 const labelQuerierKey = "statnet/v1/querier-key"
 
 // Blob returns the bytes that Digest hashes: label, parameter set, seed and b.
-// A content-addressed store keeps the key under its digest so, and whoever knows
-// only the signed query finds it there.
+// A content-addressed store therefore keeps the key under its digest, and the
+// signed query suffices to find it.
 func (p *QuerierPublicKey) Blob() []byte {
 	return joinFields(labelQuerierKey, p.ctx.params.ID[:], p.seed[:], appendPoly(nil, p.b, p.ctx.params.N))
 }

@@ -111,9 +111,9 @@ func (c *Context) parseShare(generation uint64, k int, b []byte, h0, h1 *poly) e
 	return nil
 }
 
-// CheckShare says whether b is the canonical encoding of a share for k
-// coefficients. Verifiers call it before they give a verdict; without a proof
-// it says nothing about the share's value.
+// CheckShare checks that b is the canonical encoding of a share for k
+// coefficients. Verifiers call it before they give a verdict. Only a proof can
+// show that the share's value is correct.
 func (c *Context) CheckShare(generation uint64, k int, b []byte) error {
 	h0, h1 := c.temp(), c.temp()
 	defer c.release(h0, h1)

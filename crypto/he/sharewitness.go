@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// ShareStatement is what everyone knows about one key-switch share: the inputs
+// ShareStatement holds the public values of one key-switch share: the inputs
 // of the proof that the share is right. With sigma, e, v, e' short and E0 in
 // [-2^72, 2^72), modulo Q and X^N + 1:
 //
@@ -24,9 +24,9 @@ type ShareStatement struct {
 	H1      Residues
 }
 
-// ShareWitness is what the proof of a share needs and nobody else may see. The
-// three errors follow from it and the statement. The opener destroys it when
-// the prover has returned.
+// ShareWitness is the secret input to the proof of a share. The three errors
+// follow from it and the statement. The Opener destroys it when the prover has
+// returned.
 type ShareWitness struct {
 	hidden
 	Sigma []int8 // sum of the owned sub-keys, |x| <= number of them

@@ -63,8 +63,8 @@ func parseSet(body []byte, com Committee) (Set, error) {
 	return s, com.checkSet(s)
 }
 
-// KeyWitness is what a proof that a public sub-key is well formed needs. The
-// prover destroys it.
+// KeyWitness is the secret input to the proof that a public sub-key is well
+// formed. The prover destroys it.
 type KeyWitness struct {
 	hidden
 	S []int8 // sub-key, ternary

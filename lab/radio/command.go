@@ -11,8 +11,8 @@ import (
 	"statnet/lab/radio/shim"
 )
 
-// Commands are `statnet sim` and `statnet shim-exec`, which run a program with a
-// virtual radio. They are hidden because they are for tests and demonstrations.
+// Commands returns `statnet sim` and `statnet shim-exec`, which run a program
+// with a virtual radio. They are hidden because only tests and demos use them.
 func Commands() []*cobra.Command { return []*cobra.Command{simCommand(), shimCommand()} }
 
 func simCommand() *cobra.Command {
@@ -23,7 +23,7 @@ func simCommand() *cobra.Command {
 		Short:   "Run a program with a virtual Bluetooth radio and simulated patches",
 		Example: "  statnet sim --patches 3 --fault kill -- statnet gateway --config gw1/node.yaml",
 		Hidden:  true,
-		Args:    aCommand,
+		Args:    requireCommand,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cfg.Kind, cfg.Fault = patch.Kind(kind), Fault(fault)
 			if cfg.Patches == 0 { // not the default, but typed
@@ -34,14 +34,14 @@ func simCommand() *cobra.Command {
 	}
 	f := c.Flags()
 	f.IntVar(&cfg.Patches, "patches", 3, "simulated patches, 1 to 64")
-	f.StringVar(&kind, "kind", string(patch.Statnet), "what they are: "+Kinds())
-	f.Int64Var(&cfg.RateHz, "rate", 0, "samples a second, 0 for the kind's own")
-	f.Uint64Var(&cfg.Seed, "seed", 1, "of the first patch's heart; the next ones count up")
+	f.StringVar(&kind, "kind", string(patch.Statnet), "kind of patch: "+Kinds())
+	f.Int64Var(&cfg.RateHz, "rate", 0, "sampling rate in Hz; 0 for the kind's default")
+	f.Uint64Var(&cfg.Seed, "seed", 1, "seed of the first patch's synthetic ECG; each further patch adds 1")
 	f.StringVar(&cfg.Record, "record", "", "WFDB record that the victim plays instead")
-	f.StringVar(&fault, "fault", string(None), "what goes wrong: "+joined(Faults()))
-	f.DurationVar(&cfg.At, "at", cfg.WithDefaults().At, "when it goes wrong")
+	f.StringVar(&fault, "fault", string(None), "fault to inject: "+joined(Faults()))
+	f.DurationVar(&cfg.At, "at", cfg.WithDefaults().At, "time of the fault")
 	f.DurationVar(&cfg.For, "for", 0, "how long connfail and cycle last; 0 means 8s and 14s")
-	f.IntVar(&cfg.Victim, "victim", 0, "which patch it happens to, from 0")
+	f.IntVar(&cfg.Victim, "victim", 0, "index of the patch that has the fault, from 0")
 	return c
 }
 
@@ -50,21 +50,21 @@ func shimCommand() *cobra.Command {
 	var sock int
 	c := &cobra.Command{
 		Use: shim.Command + " -- CMD [ARG...]", Short: "Become a program whose Bluetooth sockets are served by statnet sim",
-		Hidden: true, Args: aCommand,
+		Hidden: true, Args: requireCommand,
 		RunE: func(_ *cobra.Command, args []string) error { return explain(shim.Exec(sock, args)) },
 	}
 	c.Flags().IntVar(&sock, "sock", 3, "descriptor of the socket to the supervisor")
 	return c
 }
 
-func aCommand(cmd *cobra.Command, args []string) error {
+func requireCommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return cli.Usagef(cmd.CommandPath()+" --help", "%s: needs a command after --, e.g. -- statnet gateway --config node.yaml", cmd.CommandPath())
 	}
 	return nil
 }
 
-// Kinds names the patches that can be simulated, for a message.
+// Kinds returns the kinds of patch that can be simulated, separated by commas.
 func Kinds() string { return joined(patch.Kinds()) }
 
 func joined[T ~string](list []T) string {
@@ -75,7 +75,8 @@ func joined[T ~string](list []T) string {
 	return strings.Join(s, ", ")
 }
 
-// explain gives a machine that cannot run the shim its exit code and reason.
+// explain turns a failure to run the shim into an error with exit code
+// Unavailable and a remedy. It returns other errors unchanged.
 func explain(err error) error {
 	if !errors.Is(err, shim.ErrUnavailable) && !errors.Is(err, errShim) {
 		return err

@@ -8,7 +8,7 @@ import (
 	"statnet/lab/radio/patch"
 )
 
-// Fault is something that goes wrong.
+// Fault names a failure that the radio can inject.
 type Fault string
 
 // The faults. The first group happens once at Config.At, to the victim unless
@@ -16,7 +16,7 @@ type Fault string
 const (
 	None        Fault = "none"
 	Kill        Fault = "kill"        // link lost, reason 08
-	Unplug      Fault = "unplug"      // the adapter, for everybody
+	Unplug      Fault = "unplug"      // the adapter, with all its links
 	Unsolicited Fault = "unsolicited" // ATT response without a request
 	ShortACL    Fault = "shortacl"    // ACL packet of two bytes
 	Signal      Fault = "signal"      // truncated signalling command
@@ -50,7 +50,7 @@ func Faults() []Fault {
 		ConnFail, Cycle, Crash, WrongStart, SmallMTU, NoCharacteristic, Pairing, Security, Slow, Late}
 }
 
-// crashers are L2CAP bytes that kill go-ble: header, then what is too short.
+// crashers holds malformed L2CAP packets that crash go-ble.
 var crashers = map[Fault][]byte{
 	ShortACL:    {0x01, 0x00},
 	Signal:      {0x02, 0x00, 0x05, 0x00, 0x12, 0x01},
@@ -59,7 +59,7 @@ var crashers = map[Fault][]byte{
 	Unsolicited: {0x02, 0x00, 0x04, 0x00, 0x0b, 0x55},
 }
 
-// apply makes a fault happen that happens once.
+// apply injects a one-off fault.
 func (r *Radio) apply(f Fault) {
 	victim := r.Patches[r.Config.Victim]
 	switch f {

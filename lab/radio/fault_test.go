@@ -63,13 +63,13 @@ func TestConfig(t *testing.T) {
 // TestOutcome: the program's exit code is the command's.
 func TestOutcome(t *testing.T) {
 	for script, want := range map[string]cli.Code{"exit 5": 5, "kill -9 $$": cli.Unexpected} {
-		err := outcome(exec.Command("sh", "-c", script).Run())
+		err := exitError(exec.Command("sh", "-c", script).Run())
 		var e *cli.Error
 		if !errors.As(err, &e) || e.Code != want || !e.Told {
 			t.Errorf("%s: %v, want exit code %d and nothing more to say", script, err, want)
 		}
 	}
-	if err := outcome(nil); err != nil {
+	if err := exitError(nil); err != nil {
 		t.Errorf("a program that ends well: %v", err)
 	}
 	other := errors.New("other")

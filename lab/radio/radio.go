@@ -1,5 +1,5 @@
-// Package radio is a virtual radio: patches, the air, an adapter, and a way
-// to lend the adapter to an unmodified program.
+// Package radio simulates Bluetooth patches and an adapter, and attaches them
+// to an unmodified program.
 //
 //	Config ──New──▶ Radio ──Start──▶ CMD under the shim ──AF_BLUETOOTH──▶ ctl.Air ◀── patch.Patch × n
 //	                  └── Play: the fault, at its time ─────────────────────┘
@@ -7,8 +7,8 @@
 //	statnet sim --patches 3 -- CMD  ──▶  statnet shim-exec -- CMD  ──▶  CMD
 //	      └── air, adapter, patches ◀───────────sockets────────────────────┘
 //
-// It needs neither hardware nor privileges. It shows what software does; it
-// shows nothing about range, interference or a real patch's firmware.
+// It needs neither hardware nor privileges. It tests software only, and says
+// nothing about range, interference or a real patch's firmware.
 package radio
 
 import (
@@ -24,7 +24,8 @@ import (
 	"statnet/lab/radio/shim"
 )
 
-// Config says what is in the air. WithDefaults fills what is zero.
+// Config describes the simulated patches and the fault to inject.
+// [Config.WithDefaults] fills in zero fields.
 type Config struct {
 	Patches int           // 1 to 64, default 3
 	Kind    patch.Kind    // default statnet-patch
@@ -36,7 +37,7 @@ type Config struct {
 	For     time.Duration // how long connfail lasts (default 8 s) and cycle (14 s)
 	Victim  int           // patch that it happens to, from 0
 
-	Remember bool // patches keep what their hearts did, for patch.Patch.SentIntervals
+	Remember bool // patches record their true intervals, for patch.Patch.SentIntervals
 }
 
 // WithDefaults returns c with every zero field filled.
@@ -52,7 +53,7 @@ func (c Config) WithDefaults() Config {
 	return c
 }
 
-// Validate reports the first thing that New would refuse.
+// Validate returns an error for the first field that is out of range.
 func (c Config) Validate() error {
 	switch {
 	case c.Patches < 1 || c.Patches > 64:
@@ -67,7 +68,7 @@ func (c Config) Validate() error {
 	return nil
 }
 
-// Radio is patches in the air. Fields are read only.
+// Radio is a set of running patches and their medium. Its fields are read-only.
 type Radio struct {
 	Config  Config
 	Air     *ctl.Air
@@ -147,7 +148,7 @@ func (r *Radio) Start(cmd *exec.Cmd, self string) (ended <-chan struct{}, err er
 	return shim.Start(cmd, self, r.Air.Serve)
 }
 
-// Play lets the fault happen and returns when it is over or ctx is cancelled.
+// Play injects the fault and returns when it is over or ctx is cancelled.
 func (r *Radio) Play(ctx context.Context) {
 	f, c := r.Config.Fault, r.Config
 	switch f {
@@ -159,24 +160,24 @@ func (r *Radio) Play(ctx context.Context) {
 		r.crashEvery(ctx)
 	case Cycle:
 		wait(ctx, c.At)
-		r.streaming(ctx)
+		r.waitStreaming(ctx)
 		for i := range cycles {
 			r.kill(i % c.Patches)
 			wait(ctx, c.For/cycles)
 		}
 	default:
 		wait(ctx, c.At)
-		r.streaming(ctx)
+		r.waitStreaming(ctx)
 		if ctx.Err() == nil {
 			r.apply(f)
 		}
 	}
 }
 
-// streaming waits until the victim has sent something that can be lost: a busy
-// machine may take seconds to connect. It ends with ctx: a victim that refuses
-// to start never sends.
-func (r *Radio) streaming(ctx context.Context) {
+// waitStreaming blocks until the victim has sent some frames, since a busy
+// machine may take seconds to connect. If the victim refuses to start, it
+// returns only when ctx ends.
+func (r *Radio) waitStreaming(ctx context.Context) {
 	victim := r.Patches[r.Config.Victim]
 	least := int64(max(victim.Repeats(), 4))
 	for victim.Counts().Sent < least && ctx.Err() == nil {

@@ -44,7 +44,7 @@ func run(ctx context.Context, cfg Config, args []string) error {
 	stop()
 	<-played
 	printCounts(radio)
-	return outcome(err)
+	return exitError(err)
 }
 
 // printCounts writes what the patches did.
@@ -57,8 +57,9 @@ func printCounts(r *Radio) {
 	}
 }
 
-// outcome passes the program's exit code on; it has said why itself.
-func outcome(err error) error {
+// exitError passes on the exit code of the program, which has printed its own
+// error.
+func exitError(err error) error {
 	var exit *exec.ExitError
 	if errors.As(err, &exit) {
 		code := cli.Code(exit.ExitCode())

@@ -1,5 +1,5 @@
-// Package chaos holds the tests that hurt a ledger of real processes: killed,
-// stopped, cut off, slowed down, out of disk, lied to by the kernel.
+// Package chaos injects faults into a ledger of real processes: crashes, stops,
+// partitions, delays, full disks and failing system calls.
 //
 //	test ── spec.json ──▶ node (this binary again) ── chain.Open, chain.Run
 //	  │                      ▲ raft over TCP, peers over TCP

@@ -1,5 +1,5 @@
-// Package courses keeps answers about made-up patients as the querier keeps those that it opened,
-// for tests of the pages that show them.
+// Package courses builds trend results for synthetic patients and stores them
+// as the querier does, for tests of the pages that show them.
 package courses
 
 import (
@@ -22,7 +22,7 @@ type hours struct{ from, to float64 }
 
 func (h hours) has(i int) bool { return float64(i) >= 12*h.from && float64(i) < 12*h.to }
 
-// heart is a made-up patient.
+// heart describes a synthetic patient.
 type heart struct {
 	rate      float64 // at rest, 1/min
 	irregular hours
@@ -34,7 +34,8 @@ type heart struct {
 
 var all = hours{0, 24}
 
-// hearts are those of a ward: the worst is not the first one.
+// hearts lists a ward's patients. The most severe case is deliberately not the
+// first.
 var hearts = []heart{
 	{rate: 68, irregular: hours{19, 23.1}, in: 112, recorded: all},
 	{rate: 66, irregular: hours{14.25, 18.35}, in: 74, pauses: hours{21, 21.5}, recorded: all},
@@ -48,8 +49,8 @@ var hearts = []heart{
 	{},
 }
 
-// Ward is what an answer says of ten patients, p-0001 to p-0010, over the 24 hours before a time.
-// Nothing is known of the last one.
+// Ward returns the trends of ten patients, p-0001 to p-0010, over the 24 hours
+// before to. The last one has no data.
 func Ward(to time.Time) (out []stat.PatientCourse) {
 	first := to.Add(-24*time.Hour).Unix() / stat.EpochSeconds
 	for n, h := range hearts {
@@ -87,7 +88,8 @@ func (h heart) epoch(number int64, i, n int) stat.Epoch {
 	return e
 }
 
-// Keep writes a question of dr-a and its answer into her data_dir, and returns its id.
+// Keep stores a query of dr-a and its result in the data_dir dir, and returns
+// the query's ID.
 func Keep(dir string, asked, to time.Time, patients []stat.PatientCourse) (string, error) {
 	from := to.Add(-24 * time.Hour)
 	rec := &record.Query{Statistic: "course", Params: []byte("v1 rr"), From: uint64(from.Unix()), To: uint64(to.Unix()), MinCohort: 1,

@@ -16,7 +16,7 @@ const (
 	longest = 5873 // ms
 )
 
-// record adds the times of pauses, and ECG of what a doctor looks at.
+// record adds the times of pauses, and ECG strips of the findings.
 func (h heart) record(c *stat.PatientCourse) {
 	for i, f := range c.FiveMinutes {
 		for k := range f.Pauses {
@@ -50,8 +50,8 @@ func (h heart) record(c *stat.PatientCourse) {
 	slices.SortFunc(c.ECG, func(a, b stat.ECG) int { return a.From.Compare(b.From) })
 }
 
-// ECG makes up 30 seconds of a rhythm at a rate, in 1/min. With a pause of so many milliseconds,
-// that begins with a heartbeat 12 seconds after the begin.
+// ECG synthesises 30 seconds of a rhythm at a rate in 1/min. If pause is not 0,
+// a pause of that many milliseconds starts at a beat 12 seconds in.
 func ECG(from time.Time, rhythm synth.Rhythm, rate float64, pause int) stat.ECG {
 	g, err := synth.New(synth.Config{RateMilliHz: rateHz * 1000, Rhythm: rhythm, Seed: uint64(from.Unix()), MeanMS: 60_000 / rate})
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package e2e tests statnet as its users meet it: the built binary, one process
-// per node, real files and sockets, exit codes and messages. Run it with
+// Package e2e tests the built binary end to end, with one process per node,
+// real files and sockets, exit codes and messages. Run it with
 //
 //	make e2e
 //

@@ -1,4 +1,4 @@
-// Package program builds statnet for the tests that start it as its users do.
+// Package program builds the statnet binary for tests that run it as a process.
 package program
 
 import (
@@ -39,10 +39,11 @@ func Build(pkg, dir, binary string) error {
 	return nil
 }
 
-// NotRun is the exit code of what did not run.
+// NotRun is the exit code that Run returns for a program that did not run.
 const NotRun = -2
 
-// Run executes the program, for limit at most, and returns what a script would see.
+// Run executes the program with a time limit and returns its output and exit
+// code.
 func Run(limit time.Duration, binary string, args ...string) (stdout, stderr string, code int) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()

@@ -14,8 +14,10 @@ import (
 // the test starts; its TestMain looks for it.
 const ActsAs = "STATNET_TEST_ACTS_AS"
 
-// Node stands in for a node and returns its exit code: "hangs" is ready and then deaf to SIGTERM,
-// "silent" is never ready, "fails" ends at once, any other does as it should. All end after a minute.
+// Node imitates a node and returns its exit code. As "hangs" it becomes ready
+// and ignores SIGTERM, as "silent" it never becomes ready, as "fails" it exits
+// at once, and otherwise it behaves correctly. It exits after a minute at the
+// latest.
 func Node(as string) int {
 	stop := make(chan os.Signal, 1)
 	signal.Notify(stop, syscall.SIGTERM)

@@ -1,5 +1,5 @@
-// Package seeded breaks statnet on purpose, one line at a time, and wants a test
-// to notice: a test is believed after it has failed.
+// Package seeded is a fault-seeding test suite: it changes one line of statnet
+// at a time and requires a named test to fail.
 //
 //	Faults ─▶ source with one line changed ─▶ go test -overlay ─▶ the named test must fail
 //
@@ -7,5 +7,5 @@
 // overlay. Run it with make seeded; make test only checks that every line that a
 // fault changes is still there, once. The first three need strace.
 //
-// It does not show that nothing else can be broken unseen.
+// It does not show that the tests catch faults other than the listed ones.
 package seeded

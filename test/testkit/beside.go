@@ -10,11 +10,12 @@ import (
 	"time"
 )
 
-// Patience ends a test that waits in vain. Nobody waits as long for what works, on any machine.
+// Patience is the timeout for a test that is stuck. It is longer than any
+// correct behaviour takes on any machine.
 const Patience = 3 * time.Minute
 
-// Within is a context that ends after d, or with the test. Where that end is only there for a test
-// that waits in vain, d is Patience.
+// Within returns a context that ends after d or with the test. Pass [Patience]
+// if the timeout only guards against a hang.
 func Within(t testing.TB, d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	t.Cleanup(cancel)
@@ -31,8 +32,8 @@ func At(t *testing.T, start time.Time, test func(*testing.T)) {
 	})
 }
 
-// Eventually asks until cond holds, for what happens in real time and tells nobody. A question
-// that costs more is asked less often.
+// Eventually polls cond until it holds, for real-time events that send no
+// notification. The slower cond is, the less often it is polled.
 func Eventually(t testing.TB, what string, cond func() bool) {
 	t.Helper()
 	began := time.Now()
@@ -44,8 +45,8 @@ func Eventually(t testing.TB, what string, cond func() bool) {
 	}
 }
 
-// Go calls run beside the test. stop cancels its context and returns what it returned, as often
-// as it is called; the end of the test stops it, too.
+// Go calls run in a goroutine. stop cancels its context and returns its result,
+// and may be called repeatedly. The end of the test also stops it.
 func Go(t testing.TB, run func(context.Context) error) (stop func() error) {
 	ctx, cancel := context.WithCancel(context.Background()) // t.Context ends before all cleanups
 	done := make(chan error, 1)
@@ -55,7 +56,7 @@ func Go(t testing.TB, run func(context.Context) error) (stop func() error) {
 	return stop
 }
 
-// Run is Go for what must end without an error.
+// Run is like [Go], but fails the test if run returns an error.
 func Run(t testing.TB, run func(context.Context) error) (stop func()) {
 	end := Go(t, run)
 	stop = sync.OnceFunc(func() {
@@ -67,7 +68,8 @@ func Run(t testing.TB, run func(context.Context) error) (stop func()) {
 	return stop
 }
 
-// Log is text that a test reads while others write it. The zero value is empty.
+// Log is a text buffer that is safe for concurrent use. The zero value is
+// empty.
 type Log struct {
 	mu   sync.Mutex
 	text strings.Builder // guarded by mu
@@ -80,17 +82,17 @@ func (l *Log) Write(p []byte) (int, error) {
 	return l.text.Write(p)
 }
 
-// String is all that was written so far.
+// String returns everything written so far.
 func (l *Log) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.text.String()
 }
 
-// Count says how often text was written.
+// Count returns the number of occurrences of text.
 func (l *Log) Count(text string) int { return strings.Count(l.String(), text) }
 
-// Logger writes lines of every level.
+// Logger returns a logger that writes all levels to l.
 func (l *Log) Logger() *slog.Logger {
 	return slog.New(slog.NewTextHandler(l, &slog.HandlerOptions{Level: slog.LevelDebug}))
 }

@@ -1,6 +1,7 @@
-// Package testkit is what tests of any package need around the code they test: files, a log that
-// can be read meanwhile, a port, something that runs beside the test, and waiting for it. What
-// cannot be set up ends the test. It imports nothing of ours, so that every test may import it.
+// Package testkit provides general test helpers: files, a concurrent log,
+// reserved ports, background goroutines and polling. A helper that fails ends
+// the test. The package imports nothing else of statnet, so every test may
+// import it.
 package testkit
 
 import (
@@ -12,7 +13,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files")
 
-// Read is the content of the file whose path has these parts.
+// Read returns the content of the file at the joined path.
 func Read(t testing.TB, path ...string) []byte {
 	t.Helper()
 	data, err := os.ReadFile(filepath.Join(path...))
@@ -22,7 +23,8 @@ func Read(t testing.TB, path ...string) []byte {
 	return data
 }
 
-// Write writes a file and returns its path. A new one is for its owner alone.
+// Write writes a file and returns its path. A new file is accessible only to
+// its owner.
 func Write[T ~string | ~[]byte](t testing.TB, path string, data T) string {
 	t.Helper()
 	if err := os.WriteFile(path, []byte(data), 0o600); err != nil {

@@ -34,7 +34,8 @@ func Listen(t testing.TB) net.Listener {
 	return l
 }
 
-// Address is a port as of Listen, for a node that listens by itself.
+// Address reserves a port as [Listen] does and returns its address, for a node
+// that listens by itself.
 func Address(t testing.TB) string {
 	t.Helper()
 	l := Listen(t)

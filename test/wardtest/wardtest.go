@@ -1,5 +1,6 @@
-// Package wardtest is a cluster on disk for tests in one process: its files, its ports, its
-// nodes opened, and commands typed on them. It starts no process; lab/fleet does.
+// Package wardtest provisions a cluster on disk for in-process tests, reserves
+// its ports, opens its nodes and runs commands on them. It starts no process;
+// lab/fleet does.
 package wardtest
 
 import (
@@ -26,7 +27,7 @@ func Write(t testing.TB, spec provision.Spec) *provision.Written {
 	return w
 }
 
-// Addresses are ports of the test for nodes that listen by themselves.
+// Addresses reserves ports for nodes that listen by themselves.
 func Addresses(t testing.TB, servers, verifiers int) *provision.Addresses {
 	t.Helper()
 	a := &provision.Addresses{}
@@ -39,8 +40,8 @@ func Addresses(t testing.TB, servers, verifiers int) *provision.Addresses {
 	return a
 }
 
-// Ward is a cluster of one server and one verifier whose ports belong to the test. Nobody
-// answers there until the test serves them.
+// Ward is a cluster of one server and one verifier whose ports belong to the
+// test. Nothing answers on them until the test serves them.
 type Ward struct {
 	*provision.Written
 	Server, API, Raft net.Listener
@@ -57,10 +58,10 @@ func Small(t testing.TB, spec provision.Spec) Ward {
 	return w
 }
 
-// File is the node.yaml of a node.
+// File returns the path of a node's node.yaml.
 func File(w *provision.Written, id string) string { return filepath.Join(w.Dir, id, "node.yaml") }
 
-// Open opens a node, which says nothing, until the test ends.
+// Open opens a node with its log discarded, and closes it when the test ends.
 func Open(t testing.TB, w *provision.Written, id string) *node.Node {
 	t.Helper()
 	return OpenWith(t, w, id, slog.New(slog.DiscardHandler))

@@ -6,7 +6,8 @@ import (
 	"sync"
 )
 
-// Air is what adapters and peers share. The zero value is not usable; NewAir is.
+// Air is the simulated medium that adapters and peers share. Create it with
+// [NewAir].
 type Air struct {
 	mu       sync.Mutex
 	peers    []Peer
@@ -32,13 +33,13 @@ func (a *Air) Add(p Peer) {
 	a.wakeWaiting()
 }
 
-// wakeWaiting wakes whoever waits for a peer. a.mu is held.
+// wakeWaiting wakes the pending connection attempts. The caller holds a.mu.
 func (a *Air) wakeWaiting() {
 	close(a.changed)
 	a.changed = make(chan struct{})
 }
 
-// Serve is the adapter behind one socket until conn ends, then closes it.
+// Serve emulates an adapter on conn until conn ends, and then closes it.
 func (a *Air) Serve(conn io.ReadWriteCloser) {
 	s := newSession(a, conn)
 	a.mu.Lock()
@@ -76,7 +77,7 @@ func (a *Air) Link(to Address) *Link {
 	return a.links[to]
 }
 
-// Counts is what happened so far.
+// Counts holds the totals of an Air's activity.
 type Counts struct {
 	Sessions int            // adapter sessions opened
 	Failed   int            // connections that FailConnections made fail
@@ -90,7 +91,8 @@ func (a *Air) Counts() Counts {
 	return Counts{a.opened, a.failed, maps.Clone(a.opcodes)}
 }
 
-// join tries to connect to a peer: a link, a failure, or something to wait for.
+// join tries to connect to a peer. It returns a link, a failure, or a channel
+// that is closed when another attempt may succeed.
 func (a *Air) join(s *session, to Address) (l *Link, failed bool, wait <-chan struct{}) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -108,7 +110,7 @@ func (a *Air) join(s *session, to Address) (l *Link, failed bool, wait <-chan st
 	return nil, false, a.changed
 }
 
-// leave is the end of a link.
+// leave removes a link, so that its peer advertises again.
 func (a *Air) leave(l *Link) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -30,11 +30,11 @@ var Known = []uint16{
 	opLECancel, opLEUpdate, opLELTKNegative, opSetEventMask, opReset, opLEHostSupport, opLESetEventMask, opLEAdvParams, opLEScanParams,
 }
 
-// command answers one command.
-func (s *session) command(op uint16, p []byte) {
+// handleCommand answers one HCI command.
+func (s *session) handleCommand(op uint16, p []byte) {
 	s.air.count(op)
-	complete := func(b ...byte) { s.event(eventComplete, append([]byte{1, byte(op), byte(op >> 8)}, b...)...) }
-	status := func(b byte) { s.event(eventStatus, b, 1, byte(op), byte(op>>8)) }
+	complete := func(b ...byte) { s.sendEvent(eventComplete, append([]byte{1, byte(op), byte(op >> 8)}, b...)...) }
+	status := func(b byte) { s.sendEvent(eventStatus, b, 1, byte(op), byte(op>>8)) }
 	handle := []byte{0, 0}
 	copy(handle, p)
 	switch op {
@@ -52,32 +52,32 @@ func (s *session) command(op uint16, p []byte) {
 		complete(statusOK, handle[0], handle[1])
 	case opLEScanEnable:
 		complete(statusOK)
-		s.scanning(len(p) > 0 && p[0] == 1, len(p) > 1 && p[1] == 1)
+		s.setScanning(len(p) > 0 && p[0] == 1, len(p) > 1 && p[1] == 1)
 	case opLEConnect:
-		s.begin(p, status)
+		s.beginConnect(p, status)
 	case opLECancel:
-		s.cancel(complete)
+		s.cancelConnect(complete)
 	case opDisconnect:
 		s.disconnect(handle, status)
 	case opLEUpdate:
 		status(statusOK)
-		s.update(p)
+		s.updateParameters(p)
 	default:
 		complete(statusOK)
 	}
 }
 
-// update changes a link's parameters as the host says: handle, least and greatest
-// interval, latency, supervision.
-func (s *session) update(p []byte) {
+// updateParameters confirms an LE Connection Update, whose parameters are the
+// handle, minimum and maximum interval, latency and supervision timeout.
+func (s *session) updateParameters(p []byte) {
 	if len(p) < 10 {
 		return
 	}
-	s.event(eventLE, append([]byte{3, statusOK}, slices.Concat(p[:2], p[4:10])...)...)
+	s.sendEvent(eventLE, append([]byte{3, statusOK}, slices.Concat(p[:2], p[4:10])...)...)
 }
 
-// scanning starts or stops the reports.
-func (s *session) scanning(on, once bool) {
+// setScanning starts or stops advertising reports.
+func (s *session) setScanning(on, once bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.scan != nil {
@@ -90,8 +90,8 @@ func (s *session) scanning(on, once bool) {
 	}
 }
 
-// begin starts a connection, whose event follows the status of the command.
-func (s *session) begin(p []byte, status func(byte)) {
+// beginConnect starts a connection. Its event follows the command's status.
+func (s *session) beginConnect(p []byte, status func(byte)) {
 	s.mu.Lock()
 	if len(p) < 12 || s.pending != nil {
 		s.mu.Unlock()
@@ -105,8 +105,8 @@ func (s *session) begin(p []byte, status func(byte)) {
 	go s.connect(wanted)
 }
 
-// cancel gives a pending connection up.
-func (s *session) cancel(complete func(...byte)) {
+// cancelConnect cancels the pending connection.
+func (s *session) cancelConnect(complete func(...byte)) {
 	s.mu.Lock()
 	p := s.pending
 	s.pending = nil
@@ -117,7 +117,7 @@ func (s *session) cancel(complete func(...byte)) {
 	}
 	close(p.stopped)
 	complete(statusOK)
-	s.connected(statusUnknownConn, 0, p.to)
+	s.sendConnectionComplete(statusUnknownConn, 0, p.to)
 }
 
 // disconnect ends a link for the host.

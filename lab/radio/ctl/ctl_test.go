@@ -169,8 +169,8 @@ func FuzzHost(f *testing.F) {
 		l := newLink(s, &echo{address: somebody})
 		l.handle = 0x40
 		s.links[0x40] = l
-		s.packet(b)
-		s.packet([]byte{2, 0x40, 0x10, 1, 0, 9})
+		s.handlePacket(b)
+		s.handlePacket([]byte{2, 0x40, 0x10, 1, 0, 9})
 		close(s.done)
 	})
 }

@@ -1,14 +1,15 @@
-// Package ctl is a Bluetooth LE controller and the air around it, in memory.
+// Package ctl emulates a Bluetooth LE controller and its radio medium in
+// memory.
 //
 //	program ──HCI packets──▶ Serve (one adapter session) ──▶ Air ──▶ Peers that advertise
 //	        ◀──events, ACL──      └── Link, one a connection ◀──ATT──▶ Peer.Accept
 //
-// It answers what the go-ble library asks, no more: commands by the Bluetooth
-// Core Specification 5.2 volume 4 part E, ACL fragments of 251 bytes, credits
-// for every packet. Faults are methods: Kill a link, Unplug the adapter, let
-// connections fail, Inject bytes no controller would pass on.
+// It implements only the HCI commands that go-ble sends (Bluetooth Core
+// Specification 5.2, volume 4, part E), with ACL fragments of 251 bytes and a
+// credit for every packet. [Link.Kill], [Link.Inject], [Air.Unplug] and
+// [Air.FailConnections] inject faults.
 //
-// There is no radio in it: no loss, no interval, no range.
+// It does not model packet loss, connection intervals or range.
 package ctl
 
 import "net"

@@ -42,7 +42,8 @@ func (l *Link) Write(pdu []byte) (int, error) { return len(pdu), l.send(cidATT, 
 // Signal sends a signalling command to the host.
 func (l *Link) Signal(command []byte) error { return l.send(cidSignal, command) }
 
-// Signals delivers the host's signalling commands. What nobody waits for is dropped.
+// Signals delivers the host's signalling commands. It buffers one and drops
+// further unread ones.
 func (l *Link) Signals() <-chan []byte { return l.sigs }
 
 // RequestSecurity sends a Security Request for bonding with Secure Connections, and
@@ -58,7 +59,8 @@ func (l *Link) send(channel uint16, b []byte) error {
 	return l.Inject(append(p, b...))
 }
 
-// Inject sends L2CAP bytes as they are, in fragments, even if they are none.
+// Inject sends b as raw L2CAP data, in fragments, even if it is malformed or
+// empty.
 func (l *Link) Inject(b []byte) error {
 	l.s.out.Lock()
 	defer l.s.out.Unlock()
@@ -88,7 +90,7 @@ func (l *Link) Close() error {
 	return nil
 }
 
-// Done is closed at the end.
+// Done returns a channel that is closed when the link ends.
 func (l *Link) Done() <-chan struct{} { return l.done }
 
 // end closes the link once, without an event to the host.
@@ -99,8 +101,9 @@ func (l *Link) end() {
 	})
 }
 
-// fragment takes ACL data from the host. boundary 1 continues a PDU.
-func (l *Link) fragment(boundary uint16, b []byte) {
+// reassemble processes an ACL fragment from the host. boundary 1 continues a
+// PDU.
+func (l *Link) reassemble(boundary uint16, b []byte) {
 	if boundary == 1 {
 		b = append(l.rest, b...)
 	}

@@ -22,7 +22,7 @@ type session struct {
 	scan    chan struct{}
 }
 
-// pending is a connection that the host asked for and has not got.
+// pending is a connection attempt in progress.
 type pending struct {
 	to      Address
 	stopped chan struct{}
@@ -40,7 +40,7 @@ func (s *session) run() {
 		if n == 0 || err != nil {
 			break
 		}
-		s.packet(buf[:n])
+		s.handlePacket(buf[:n])
 	}
 	close(s.done)
 	_ = s.conn.Close()
@@ -53,26 +53,26 @@ func (s *session) run() {
 	}
 }
 
-// packet takes one packet from the host. What is too short is dropped: the host
-// is the program under test.
-func (s *session) packet(p []byte) {
+// handlePacket processes one packet from the host. It drops truncated packets,
+// since the host is the program under test.
+func (s *session) handlePacket(p []byte) {
 	switch {
 	case p[0] == packetCommand && len(p) >= 4:
-		s.command(binary.LittleEndian.Uint16(p[1:]), p[4:])
+		s.handleCommand(binary.LittleEndian.Uint16(p[1:]), p[4:])
 	case p[0] == packetACL && len(p) >= 5:
 		handle := binary.LittleEndian.Uint16(p[1:])
 		s.mu.Lock()
 		l := s.links[handle&0x0fff]
 		s.mu.Unlock()
-		s.event(eventCredits, 1, byte(handle), byte(handle>>8)&0x0f, 1, 0)
+		s.sendEvent(eventCredits, 1, byte(handle), byte(handle>>8)&0x0f, 1, 0)
 		if l != nil {
-			l.fragment(handle>>12&3, p[5:])
+			l.reassemble(handle>>12&3, p[5:])
 		}
 	}
 }
 
-// event sends one event to the host.
-func (s *session) event(code byte, body ...byte) {
+// sendEvent sends one HCI event to the host.
+func (s *session) sendEvent(code byte, body ...byte) {
 	s.out.Lock()
 	defer s.out.Unlock()
 	_, _ = s.conn.Write(append([]byte{packetEvent, code, byte(len(body))}, body...))
@@ -115,17 +115,18 @@ func (s *session) finishConnect(p *pending, l *Link) {
 		l.end()
 	case !mine:
 	case l == nil:
-		s.connected(statusNotConnected, 0, p.to)
+		s.sendConnectionComplete(statusNotConnected, 0, p.to)
 	default:
-		s.connected(statusOK, l.handle, p.to)
+		s.sendConnectionComplete(statusOK, l.handle, p.to)
 		go l.peer.Accept(l)
 	}
 }
 
-// connected is the event LE Connection Complete: central, interval 0x18.
-func (s *session) connected(status byte, handle uint16, to Address) {
+// sendConnectionComplete sends LE Connection Complete, with role central and
+// interval 0x18.
+func (s *session) sendConnectionComplete(status byte, handle uint16, to Address) {
 	b := append([]byte{1, status, byte(handle), byte(handle >> 8), 0, to.kind()}, to.wire()...)
-	s.event(eventLE, append(b, 0x18, 0, 0, 0, 0x48, 0, 0)...)
+	s.sendEvent(eventLE, append(b, 0x18, 0, 0, 0, 0x48, 0, 0)...)
 }
 
 // drop ends a link and reports the reason to the host; later calls do nothing.
@@ -138,7 +139,7 @@ func (s *session) drop(l *Link, reason byte) {
 	s.mu.Unlock()
 	if known {
 		l.end() // first, so that nothing follows the event
-		s.event(eventDisconnected, statusOK, byte(l.handle), byte(l.handle>>8), reason)
+		s.sendEvent(eventDisconnected, statusOK, byte(l.handle), byte(l.handle>>8), reason)
 	}
 }
 
@@ -155,8 +156,8 @@ func (s *session) advertise(once bool, stop <-chan struct{}) {
 			}
 			seen[p.Address()] = true
 			data, response := p.Advertise()
-			s.report(0, p.Address(), data)
-			s.report(4, p.Address(), response)
+			s.sendReport(0, p.Address(), data)
+			s.sendReport(4, p.Address(), response)
 		}
 		select {
 		case <-t.C:
@@ -168,8 +169,8 @@ func (s *session) advertise(once bool, stop <-chan struct{}) {
 	}
 }
 
-func (s *session) report(kind byte, from Address, data []byte) {
+func (s *session) sendReport(kind byte, from Address, data []byte) {
 	b := append([]byte{2, 1, kind, from.kind()}, from.wire()...)
 	b = append(append(b, byte(len(data))), data...)
-	s.event(eventLE, append(b, 0xc4)...)
+	s.sendEvent(eventLE, append(b, 0xc4)...)
 }

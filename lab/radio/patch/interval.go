@@ -17,8 +17,9 @@ const (
 // least and greatest interval in 1.25 ms, latency, supervision in 10 ms.
 var updateRequest = []byte{0x12, 1, 8, 0, 250, 0, 0x90, 1, 0, 0, 0x58, 2}
 
-// slower asks for that interval once.
-func slower(l *ctl.Link) {
+// requestSlowerInterval sends that request once, and closes the link unless the
+// host accepts it.
+func requestSlowerInterval(l *ctl.Link) {
 	select {
 	case <-time.After(askAfter):
 	case <-l.Done():

@@ -20,7 +20,7 @@ const (
 	HealthyPi Kind = "healthypi-v4"
 )
 
-// kind is what distinguishes devices. Frames have samples samples each.
+// kind holds the properties of a device model.
 type kind struct {
 	name, service string
 	control, data string // characteristics; no control if empty
@@ -48,7 +48,7 @@ var kinds = map[Kind]kind{
 	HealthyPi: {name: "healthypi", service: "1122", data: "1424", mtu: maxMTU, rateMilliHz: 125_000, samples: 9, frame: healthyFrame},
 }
 
-// Kinds lists them.
+// Kinds returns all kinds, sorted.
 func Kinds() []Kind { return slices.Sorted(maps.Keys(kinds)) }
 
 // uuid is for the constants above, which are well formed. go-ble keeps UUIDs
@@ -87,8 +87,8 @@ func healthyFrame(_, _ int64, s Signal) (b []byte) {
 	return b
 }
 
-// rrFrame is the heart rate measurement of a second: what beats its samples
-// brought, intervals in 1/1024 s.
+// rrFrame returns a Heart Rate Measurement with the RR intervals of the next
+// second, in 1/1024 s.
 func rrFrame(_, _ int64, s Signal) []byte {
 	for range 130 {
 		s.Next()

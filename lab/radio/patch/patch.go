@@ -1,11 +1,11 @@
-// Package patch is simulated heart patches: real GATT servers of the go-ble
-// library on connections of package ctl.
+// Package patch simulates ECG patches as go-ble GATT servers on the links of
+// package ctl.
 //
 //	Signal (synthetic or recorded heart) ──▶ frames, k = 0, 1, 2, … ──notify──▶ Link ──▶ air
 //
-// A patch runs by the clock: frame k is due k spans after its start, connected or
-// not. What is not sent when it is due is lost, and counters run on, as with a
-// real patch. Modes make one misbehave.
+// A patch runs in real time: frame k is due k frame periods after its start,
+// whether or not it is connected. As with a real patch, a frame that cannot be
+// sent is lost and the counters keep running. A [Mode] makes a patch misbehave.
 //
 // The kinds are those of the built-in profiles; two of them decode real bytes,
 // the others follow published layouts (docs/reference/patches.md).
@@ -38,7 +38,7 @@ const (
 // floodFactor is how often Flood sends a frame.
 const floodFactor = 8
 
-// Config says what to simulate. New reads it once.
+// Config describes the patch to simulate. New reads it once.
 type Config struct {
 	Kind        Kind
 	Address     ctl.Address
@@ -49,7 +49,7 @@ type Config struct {
 	MTU        int           // largest MTU, 0 is the kind's own
 	NoData     bool          // the data characteristic is missing
 	WrongStart bool          // the start command is answered wrongly
-	Pairing    bool          // commands are refused until somebody pairs, which nobody can
+	Pairing    bool          // commands are refused until pairing, which is not simulated
 	Security   bool          // it sends a Security Request and nothing else, and leaves when that is refused
 	RoundTrip  time.Duration // of every request
 	First      time.Duration // from the start command to the first frame
@@ -108,13 +108,14 @@ func New(cfg Config) (*Patch, error) {
 // Address implements ctl.Peer.
 func (p *Patch) Address() ctl.Address { return p.cfg.Address }
 
-// Kind is what it simulates.
+// Kind returns the simulated device model.
 func (p *Patch) Kind() Kind { return p.cfg.Kind }
 
-// Repeats is how many frames it sends again after a reconnection.
+// Repeats returns the number of frames that are sent again after a
+// reconnection.
 func (p *Patch) Repeats() int { return p.cfg.Repeat }
 
-// Start is when sample 0 was taken.
+// Start returns the time of sample 0.
 func (p *Patch) Start() time.Time { return p.start }
 
 // Set changes how the patch behaves from the next frame on.
@@ -123,7 +124,7 @@ func (p *Patch) Set(m Mode) { p.mode.Store(int32(m)) }
 // Lose makes the patch lose its next n frames.
 func (p *Patch) Lose(n int) { p.skip.Add(int64(n)) }
 
-// Counts is what a patch did so far.
+// Counts holds the totals of a patch's activity.
 type Counts struct {
 	Sent        int64 // frames, Flood's repetitions included
 	Connections int64
@@ -131,7 +132,7 @@ type Counts struct {
 	Refusals    int64 // well-formed refusals of its Security Requests
 }
 
-// Counts returns them.
+// Counts returns the totals so far.
 func (p *Patch) Counts() Counts {
 	return Counts{p.sent.Load(), p.links.Load(), p.reads.Load(), p.refusals.Load()}
 }
@@ -179,7 +180,7 @@ func (p *Patch) Accept(l *ctl.Link) {
 		return
 	}
 	if p.cfg.Kind == PolarPMD {
-		go slower(l)
+		go requestSlowerInterval(l)
 	}
 	as.Loop()
 }

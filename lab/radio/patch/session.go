@@ -126,7 +126,7 @@ func (s *session) stream(_ goble.Request, n goble.Notifier) {
 		if _, ok := receive(s, n, time.After(time.Until(p.due(next)))); !ok {
 			return
 		}
-		if now := p.nowFrame(); now-next > p.late() {
+		if now := p.nowFrame(); now-next > p.maxBacklog() {
 			next = now // older frames are lost
 		}
 		if !s.send(n, next) {
@@ -159,7 +159,7 @@ func (s *session) send(n goble.Notifier, k int64) bool {
 		}
 		p.sent.Add(1)
 	}
-	p.note(k)
+	p.recordSent(k)
 	return true
 }
 
@@ -184,7 +184,7 @@ func (s *session) pulse(_ goble.Request, n goble.Notifier) {
 	}
 }
 
-// due is when frame k is complete.
+// due returns the time at which frame k is complete.
 func (p *Patch) due(k int64) time.Time {
 	return p.start.Add(time.Duration(sampleNs((k+1)*int64(p.kind.samples), p.kind.rateMilliHz)))
 }
@@ -199,9 +199,9 @@ func (p *Patch) nowFrame() int64 {
 	return k
 }
 
-// late is how many frames a patch keeps while its link is busy: two seconds,
-// and what it repeats.
-func (p *Patch) late() int64 {
+// maxBacklog returns how many frames a patch buffers while its link is busy:
+// two seconds' worth, plus those that it repeats.
+func (p *Patch) maxBacklog() int64 {
 	return 2_000_000_000/sampleNs(int64(p.kind.samples), p.kind.rateMilliHz) + 1 + int64(p.cfg.Repeat)
 }
 

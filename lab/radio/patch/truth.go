@@ -23,8 +23,8 @@ func (m *memory) Intervals() []Interval {
 	return ended
 }
 
-// note remembers that frame k was sent.
-func (p *Patch) note(k int64) {
+// recordSent records that frame k was sent.
+func (p *Patch) recordSent(k int64) {
 	if p.memory == nil {
 		return
 	}

@@ -18,10 +18,10 @@ func TestSentIntervals(t *testing.T) {
 		for k := range int64(2000) { // 128 s
 			p.frame(k)
 			if k >= 100 && k != 1000 {
-				p.note(k)
+				p.recordSent(k)
 			}
 		}
-		p.note(1999) // once more, after a reconnection
+		p.recordSent(1999) // once more, after a reconnection
 		first, _ := p.First()
 		if want := p.Start().Add(101 * 64 * time.Millisecond); !first.Equal(want) {
 			t.Errorf("first frame at %v, want %v", first, want)
@@ -51,7 +51,7 @@ func TestSentIntervals(t *testing.T) {
 func TestNothingIsRememberedUnasked(t *testing.T) {
 	p := newPatch(t, Config{Kind: Statnet})
 	p.frame(100)
-	p.note(100)
+	p.recordSent(100)
 	if rr, streams := p.SentIntervals(time.Time{}, p.Start().Add(time.Hour)); len(rr) != 0 || streams != 0 || p.memory != nil {
 		t.Errorf("%d intervals, %d streams", len(rr), streams)
 	}
@@ -63,7 +63,7 @@ func TestStrapRemembersToo(t *testing.T) {
 	p := newPatch(t, Config{Kind: HeartRate, Seed: 3, Remember: true})
 	for k := range int64(60) {
 		p.frame(k)
-		p.note(k)
+		p.recordSent(k)
 	}
 	if rr, _ := p.SentIntervals(p.Start(), p.Start().Add(time.Minute)); len(rr) < 50 {
 		t.Errorf("%d intervals in a minute", len(rr))

@@ -67,8 +67,8 @@ func install() (listener int, err error) {
 	return -1, unavailable("seccomp: %v", errno)
 }
 
-// Available says why this machine cannot run the shim, or nil. Whether
-// another supervisor listens to this process already is found by Start only.
+// Available returns an error if this machine cannot run the shim. Only Start
+// detects that another supervisor already listens to this process.
 func Available() error {
 	action := uint32(unix.SECCOMP_RET_USER_NOTIF)
 	if _, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_GET_ACTION_AVAIL, 0, uintptr(unsafe.Pointer(&action))); errno != 0 {

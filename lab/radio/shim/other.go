@@ -7,7 +7,7 @@ import (
 	"runtime"
 )
 
-// Available says that this machine cannot run the shim. On linux/386 all socket
+// Available always returns an error on this platform. On linux/386 all socket
 // calls are one system call, socketcall, whose arguments a filter cannot see.
 func Available() error { return unavailable("this is %s/%s", runtime.GOOS, runtime.GOARCH) }
 

@@ -1,4 +1,5 @@
-// Package shim gives an unmodified program a Bluetooth socket that is ours.
+// Package shim redirects an unmodified program's Bluetooth sockets to a
+// simulator, using seccomp user notification.
 //
 //	statnet sim ──starts──▶ statnet shim-exec -- CMD        Start, here
 //	                            │ filter installed, then exec
@@ -21,7 +22,7 @@ import (
 	"io"
 )
 
-// ErrUnavailable reports that this machine cannot lend a program our socket.
+// ErrUnavailable reports that this machine cannot run the shim.
 var ErrUnavailable = errors.New("the virtual radio needs seccomp user notification: Linux 5.14 on amd64, arm64 or arm")
 
 // Command is the hidden command that Start runs in front of CMD.
