@@ -1,7 +1,10 @@
-# golangci-lint v2. The set is small on purpose: every finding is worth a change.
-# Not in it: contextcheck, because what outlives its caller has a context of its own;
-# unconvert, because 32 bit needs conversions that 64 bit does not; nilerr, because
-# "absent", "refused" and "end" come as errors and are answers.
+# Configuration for golangci-lint v2. The set of linters is small so that every
+# finding is worth a change.
+#
+# contextcheck is off because work that outlives its caller has its own
+# context, unconvert because 32-bit builds need conversions that 64-bit ones do
+# not, and nilerr because "absent", "refused" and "end" are errors that callers
+# treat as results.
 version: "2"
 
 run:
@@ -27,13 +30,13 @@ linters:
   settings:
     depguard:
       rules:
-        cobra: # commands are thin: flags become a call
+        cobra: # commands only turn flags into a call
           list-mode: lax
           files: ["!**/commands/root.go", "!**/commands/usage.go", "!**/command*.go", "!**/deploy/man/*.go", "!$test"]
           deny:
             - pkg: github.com/spf13/cobra
               desc: only commands/root.go and command*.go know cobra
-        viper: # its traps are handled in one place
+        viper: # its pitfalls are handled in one place
           list-mode: lax
           files: ["!**/internal/node/nodeconfig/*.go", "!$test"]
           deny:
@@ -46,12 +49,12 @@ linters:
             - pkg: math/rand$
               desc: crypto/rand, or an io.Reader argument
     errcheck:
-      exclude-functions: # a hash takes everything
+      exclude-functions: # writes to a hash never fail
         - (*crypto/sha3.SHAKE).Write
         - io.WriteString(*crypto/sha3.SHAKE)
     errorlint:
-      errorf: false # %v where a cause's exit code must not become ours
-      asserts: false # on errors that were just made
+      errorf: false # %v keeps a cause's exit code from propagating
+      asserts: false # used on errors that were just constructed
     forbidigo:
       forbid:
         - pattern: ^os\.Exit$
@@ -65,7 +68,7 @@ linters:
         - G103 # unsafe is for system calls
         - G122 # the directories are our own
         - G204 # starting the program that the user named is the point
-        - G301 # what people export others may read; keys are written by internal/disk
+        - G301 # exports may be world-readable; keys are written by internal/disk
         - G302
         - G304 # opening a file that the user named is the point
         - G306
@@ -73,10 +76,10 @@ linters:
         - G703
     misspell:
       locale: UK
-      mode: restricted # comments: names are also those of libraries
+      mode: restricted # comments only: identifiers may come from libraries
       ignore-rules: [color, dialing]
     staticcheck:
-      checks: [all, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, "-QF*"] # QF: another way to say the same
+      checks: [all, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, "-QF*"] # QF checks only suggest equivalent code
   exclusions:
     generated: strict
     presets: [std-error-handling]
@@ -87,10 +90,10 @@ linters:
       - path: _test\.go
         linters: [errcheck, errorlint, forbidigo, gosec, noctx]
       - path: crypto/pki/verify\.go
-        text: G402 # VerifyConnection checks names of ours, which are no host names
+        text: G402 # VerifyConnection checks node paths, which are not host names
         linters: [gosec]
       - path: ecg/synth/|ecg/rhythm/refit/|crypto/zk/sample\.go|wire/link\.go
-        text: G404 # simulations that a seed repeats, and jitter
+        text: G404 # seeded simulations, and jitter
         linters: [gosec]
       - path: commands/dashboard/
         text: G124 # the pages stay on this machine, without TLS: browsers would drop a Secure cookie
@@ -102,7 +105,7 @@ linters:
         text: G305 # its archive is in the repository
         linters: [gosec]
       - path: roles/verifier/proofs\.go
-        text: G602 # a name stands beside every item
+        text: G602 # the two slices have the same length
         linters: [gosec]
       - text: net\.Listen|exec\.Command # a listener is closed, a child is ended, by its owner
         linters: [noctx]

@@ -1,20 +1,20 @@
 # yaml-language-server: $schema=cluster.schema.json
 # A cluster for a nursing home with two wards: 4 verifiers, 3 servers, 2 gateways.
 # The same bytes on every node. "statnet help config" explains every key;
-# "statnet init" writes such a file with real keys. The keys below belong to nobody.
+# "statnet init" writes such a file with real keys. The keys below are placeholders.
 version: 1
 name: ward.example
 params: 057929a0c0e338b2740b72688e0a571e7b1cdfc08d88b0fada9ac40f52b034e8
 roots:
   - 58350814f4b22782690f8c51cfcc12033601e21a34764f2bb358b94ceaef9ee0
 
-# Up to 1 of 4 verifiers may lie; 3 signatures make a checkpoint.
+# Up to 1 of 4 verifiers may be Byzantine; 3 cosignatures make a checkpoint.
 ledger: {fault_model: byzantine, faulty: 1, quorum: 3}
 
-# 2 of 3 servers together open a result; fewer learn nothing.
+# Threshold decryption takes 2 of 3 servers; fewer learn nothing.
 opening: {threshold: 2}
 
-# Every record about heartbeats carries a zero-knowledge proof; these are its keys.
+# Every record about heartbeats carries a zero-knowledge proof; this names the proving and verifying keys.
 # A cluster without this line has no proofs, and its results say so.
 proofs: {manifest: de003b7246c6a5b8ce4e7cee58c3d710faffe3fb07ef47067ade5b96938172fb}
 
@@ -63,20 +63,20 @@ queriers:
   - {id: dr-a, record_key: 4fee1add71cdfd071275e34062aba497b3966957c3f2d6e3311965e38aef6dab}
   - {id: study-1, record_key: 2eea4aabc8536aa98f68191e082a0a436d573f61ba6a343779c0df30841c45ba}
 
-# So many signatures change the roster (operators) and the policy (officers).
+# The number of signatures needed to change the roster (operators) and the policy (officers).
 approvals: {operators: 1, officers: 1}
 
 operators:
   - {id: op-1, record_key: 2776171a7cfe23a74ea5ca65ae64c96dc2ee6199a8009fd2ee2e5d02d9c5a36d}
 
-officers: # data protection officers: they sign what may be asked
+officers: # data protection officers: they sign changes of the policy
   - {id: dpo-1, record_key: 293a8acddf6e7a75fcb7e80ba7eee7b8b71887183200f53f6a1b81ae394ab5aa}
 
 cohorts:
   - {id: ward-a, patients: [p-0001, p-0002, p-0003, p-0004, p-0005, p-0006]}
   - {id: home, patients: [p-0001, p-0002, p-0003, p-0004, p-0005, p-0006, p-0007, p-0008, p-0009, p-0010, p-0011, p-0012]}
 
-# Who may ask what about whom. What is not listed is refused.
+# The access policy. A query that no rule permits is refused.
 policy:
   # Dr. A treats the ward, and p-0007 in the other one.
   - querier: dr-a
@@ -86,7 +86,7 @@ policy:
     patients: [p-0001, p-0002, p-0003, p-0004, p-0005, p-0006, p-0007]
     min_cohort: 3
     purpose: clinical
-  # A study may ask about everyone together, and about nobody alone.
+  # A study may query the whole cohort, but no named patient.
   - querier: study-1
     statistics: [mean, variance]
     signals: [rr]
@@ -94,5 +94,5 @@ policy:
     min_cohort: 10
     purpose: research
     grain: 1d        # windows of whole days
-    max_repeats: 4   # of one question
-    budget: 100      # questions a day about one patient
+    max_repeats: 4   # of one query
+    budget: 100      # queries per patient and day

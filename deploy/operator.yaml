@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=node.schema.json
-# An operator: looks at the cluster and changes its roster.
+# An operator: monitors the cluster and changes its roster.
 version: 1
 role: operator
 id: op-1
@@ -15,7 +15,7 @@ renew: {issuer: op-1, address: "ca.example.org:7301"}
 # The online issuer, statnet issuer: without it certificates are not renewed.
 issuer:
   listen: 0.0.0.0:7301 # nodes renew here
-  enrol_listen: 0.0.0.0:7302 # newcomers show their token here
+  enrol_listen: 0.0.0.0:7302 # new nodes present their token here
   address: ca.example.org:7301
   enrol_address: ca.example.org:7302
   dir: issuer # ROLE.pem and ROLE.key, mode 0700

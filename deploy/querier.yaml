@@ -12,4 +12,4 @@ keys:
   certificate: node.pem
   tls_key_file: node.key # mode 0600, or statnet refuses to start
   record_key_file: record.key
-proofs: {manifest: keys/manifest.json} # to check the proofs in a receipt again
+proofs: {manifest: keys/manifest.json} # verifying keys, for the proofs in a receipt

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=node.schema.json
-# A server: holds a part of the collective key, adds what it cannot read.
+# A server: holds a share of the collective key and takes part in threshold decryption.
 version: 1
 role: server
 id: s1

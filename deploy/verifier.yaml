@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=node.schema.json
-# A verifier: checks every step and keeps the ledger. Never restore its data_dir
+# A verifier: validates records and cosigns the ledger. Never restore its data_dir
 # from a backup: it must not forget what it signed.
 version: 1
 role: verifier

@@ -5,13 +5,13 @@
 version: 1
 name: ward.example
 
-verifiers: # one of four may lie or be away
+verifiers: # one of four may be Byzantine or offline
   - {id: v1, host: v1.home.lan}
   - {id: v2, host: v2.home.lan}
   - {id: v3, host: v3.home.lan}
   - {id: v4, host: v4.home.lan}
 
-servers: # two of three open a result; fewer learn nothing
+servers: # threshold decryption takes two of three; fewer learn nothing
   - {id: s1, host: s1.home.lan}
   - {id: s2, host: s2.home.lan}
   - {id: s3, host: s3.home.lan}
@@ -37,14 +37,14 @@ officers: # one of them signs each change of the policy; nothing replaces a lost
   - {id: dpo-1}
   - {id: dpo-2}
 
-# Who may ask what about whom. What is not listed is refused. The cohort "all" is everybody.
+# The access policy. A query that no rule permits is refused. The cohort "all" has every patient.
 policy:
   - querier: dr-a
     statistics: [mean, variance, summary, arrhythmia, profile, series]
     signals: [rr, hr]
     cohorts: [all]
     # The patients whom dr-a treats and may query by name. While this list covers the cohort,
-    # disclosure control does not restrict her cohort queries: add every new patient here, too.
+    # disclosure control does not restrict dr-a's cohort queries: add every new patient here, too.
     patients: [p-0001, p-0002, p-0003, p-0004, p-0005]
     min_cohort: 3
     purpose: clinical
