@@ -15,8 +15,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// TestPhases: parts of a question's time, which add up, also if the doctor sees TALLY and END at
-// once.
+// TestPhases checks that the phases add up to the total, also when the querier
+// sees TALLY and END together.
 func TestPhases(t *testing.T) {
 	begin := time.Unix(1_795_000_000, 0)
 	at := func(ms int) time.Time { return begin.Add(time.Duration(ms) * time.Millisecond) }
@@ -44,8 +44,8 @@ func TestMedian(t *testing.T) {
 	}
 }
 
-// TestSmallMachine: what does not fit as processes shares some, and what does not fit at
-// all is refused, with the numbers and a way out.
+// TestSmallMachine checks that gateways share processes when memory is short,
+// and that a size that does not fit is refused with the figures and a remedy.
 func TestSmallMachine(t *testing.T) {
 	large := machine{Cores: 64, Memory: 1 << 40, Disk: 1 << 50}
 	if got := large.maxProcesses(1000); got != 1000 {
@@ -99,8 +99,8 @@ func TestFreeMemory(t *testing.T) {
 	}
 }
 
-// TestTable: a column for each size, what was not measured is not there, and what others
-// published is called so.
+// TestTable checks that the table has a column for each size, omits unmeasured
+// figures and marks quoted ones.
 func TestTable(t *testing.T) {
 	r := &Report{Rows: 300, Published: published, Single: Single{Encrypt: 0.5, Decrypt: 0.4},
 		Sizes: []Size{{Providers: 10, Runs: 2, Median: map[string]float64{"total": 12.4}}, {Providers: 30, Runs: 2, Processor: map[string]float64{"gateway": 3}}}}
@@ -125,7 +125,7 @@ func TestTable(t *testing.T) {
 	}
 }
 
-// TestHearts: the plain average is that of the intervals that are stored.
+// TestHearts checks that the plaintext mean matches the stored intervals.
 func TestHearts(t *testing.T) {
 	h, err := fillStore(filepath.Join(t.TempDir(), "data", "gateway.db"), "origin", "p-0001", 7, batch+stat.EpochSeconds, time.Unix(1_795_000_200, 0))
 	if err != nil || h.beats != batch+stat.EpochSeconds || math.Abs(h.rate()-60_000.0/992) > 0.01 {

@@ -19,7 +19,8 @@ import (
 	"statnet/test/testkit"
 )
 
-// isNode makes this test's own binary be statnet in the processes that a test starts.
+// isNode makes the test binary act as statnet in the processes that a test
+// starts.
 const isNode = "STATNET_TEST_IS_NODE"
 
 func TestMain(m *testing.M) {
@@ -42,8 +43,8 @@ func run(ctx context.Context, t *testing.T, dir string, errs io.Writer, args ...
 	return out.String(), err
 }
 
-// TestBench measures a real network, of which one gateway is a process of its own and the
-// others share one.
+// TestBench measures a real cluster in which one gateway has its own process
+// and the others share one.
 func TestBench(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts a network: make e2e")
@@ -79,7 +80,7 @@ func TestBench(t *testing.T) {
 			t.Errorf("phase %s took %v ms, known %v; want 0, for programs that read it", phase, took, ok)
 		}
 	}
-	// Of two runs medians are means, which add up.
+	// The median of two runs is their mean, so the phases add up.
 	if total := s.Median["total"]; s.Least <= 0 || total < s.Least || total > s.Most || sum < total-1 || sum > total+1 {
 		t.Errorf("total %v ms from %v to %v, phases add up to %v", total, s.Least, s.Most, sum)
 	}

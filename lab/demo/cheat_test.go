@@ -12,8 +12,8 @@ import (
 	"statnet/stat"
 )
 
-// TestCheaterFitsThePlan: one who takes four verifiers, a partner or a second
-// patient gets them, or is refused.
+// TestCheaterFitsThePlan checks that a cheat gets the four verifiers, partner
+// or second patient that it needs, or is refused.
 func TestCheaterFitsThePlan(t *testing.T) {
 	recordings := func(p *Plan) { p.Spec.PatientsOf = [][]string{{"p-0001"}, {"p-0002"}} }
 	for _, tt := range []struct {
@@ -57,8 +57,9 @@ func TestCheaterFitsThePlan(t *testing.T) {
 	}
 }
 
-// TestCheatMustEndAsDocumented: caught, with the exit code that docs/cheats.md
-// names, and no wrong number.
+// TestCheatMustEndAsDocumented checks that a trial passes only if the cheater
+// is caught, the exit code is that of docs/cheats.md and no wrong result is
+// shown.
 func TestCheatMustEndAsDocumented(t *testing.T) {
 	kind := func(text string) *trial { return &trial{Cheat: cheatOf(t, text)} }
 	closed := &fsm.Query{Phase: fsm.Closed}

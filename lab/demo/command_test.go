@@ -34,8 +34,8 @@ func demo(ctx context.Context, t *testing.T, as string, args ...string) (out, er
 	return o.String(), e.String(), err
 }
 
-// TestDemo starts every node, asks as the flags say, and ends with the exit code
-// of the question.
+// TestDemo checks that the demo starts every node, passes its flags to the
+// query and returns the query's exit code.
 func TestDemo(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "cluster")
 	out, errs, err := demo(t.Context(), t, "3", "--stat", "mean", "--patient", "p-0002", "--keep", dir)
@@ -63,7 +63,8 @@ func TestDemo(t *testing.T) {
 	}
 }
 
-// TestNobodyReads what a demonstration says, as in statnet demo | head: it ends all nodes itself.
+// TestNobodyReads checks that the demo stops all nodes when its output is
+// closed, as in statnet demo | head.
 func TestNobodyReads(t *testing.T) {
 	r, w, err := os.Pipe()
 	if err != nil {
@@ -79,7 +80,8 @@ func TestNobodyReads(t *testing.T) {
 	}
 }
 
-// TestDemoFails: with the reason, unless the question has given it.
+// TestDemoFails checks that the demo reports the cause of a failure unless the
+// query already has.
 func TestDemoFails(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	over, cancel := context.WithCancel(t.Context())
@@ -109,7 +111,7 @@ func TestDemoFails(t *testing.T) {
 	}
 }
 
-// sayings collects what a demonstration says from now on, a line each.
+// sayings collects the demo's progress lines from now on.
 func (d *Demo) sayings() *strings.Builder {
 	var said strings.Builder
 	d.Progress = func(format string, args ...any) { fmt.Fprintf(&said, format+"\n", args...) }
@@ -141,8 +143,8 @@ func TestNowhereToWrite(t *testing.T) {
 	}
 }
 
-// TestCheatNeedsItsLedger: the question is asked, after an earlier one where the
-// cheat takes that, and what cannot be read afterwards is named.
+// TestCheatNeedsItsLedger checks that a trial runs its query, after an earlier
+// one if the cheat needs it, and reports a ledger that cannot be read.
 func TestCheatNeedsItsLedger(t *testing.T) {
 	over, cancel := context.WithCancel(t.Context())
 	cancel()

@@ -14,8 +14,8 @@ import (
 	"statnet/test/wardtest"
 )
 
-// TestCompare: the answer is put beside the simulated hearts, and one that is
-// too far off fails, by its mean or by its number of intervals.
+// TestCompare checks that a result fails if its mean or its number of intervals
+// is too far from the simulation.
 func TestCompare(t *testing.T) {
 	for _, tt := range []struct {
 		name       string
@@ -49,8 +49,8 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-// TestRadioWindow: the window ends with the epoch in which patches were heard
-// for long enough.
+// TestRadioWindow checks that the window ends with the epoch in which the
+// minimum recording time is reached.
 func TestRadioWindow(t *testing.T) {
 	for _, tt := range []struct {
 		since    string
@@ -71,8 +71,9 @@ func TestRadioWindow(t *testing.T) {
 	}
 }
 
-// TestSecondDoctor: she may ask about two groups that differ by one patient, about nobody by name,
-// and the demonstration says what she learns. Without an answer it says why.
+// TestSecondDoctor checks that the second querier may query two cohorts that
+// differ by one patient but no named patient, and that the demo prints the
+// results or the cause of a failure.
 func TestSecondDoctor(t *testing.T) {
 	for as, want := range map[string]string{
 		"0": "all: mean heart rate 70.6/min, 9 patients|all but p-0009: mean heart rate 70.7/min, 6 patients|Left out: 2 patients.|differ by 3 patients together",

@@ -23,8 +23,8 @@ func at(t *testing.T, clock string) time.Time {
 	return v
 }
 
-// TestPlanOfFlags: which window the question is about, and on how many gateways
-// its patients are.
+// TestPlanOfFlags checks the query window and the assignment of patients to
+// gateways.
 func TestPlanOfFlags(t *testing.T) {
 	rr := func(beats int) string {
 		var text strings.Builder
@@ -135,7 +135,7 @@ func TestWindowIsRecordedAtEveryTime(t *testing.T) {
 	}
 }
 
-// TestQueryIsHandedOn: what the question's flags say reaches `statnet query`.
+// TestQueryIsHandedOn checks that the query's flags reach `statnet query`.
 func TestQueryIsHandedOn(t *testing.T) {
 	for _, tt := range []struct {
 		f       flags

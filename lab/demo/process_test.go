@@ -19,8 +19,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// standIn is statnet. If as is an exit code, the question ends with that; after "refused" it does so
-// at its rehearsal.
+// standIn imitates statnet. If as is an exit code, the query ends with it. With
+// the prefix "refused", the dry run does.
 func standIn(as string, args []string) int {
 	switch args[0] {
 	case "query":
@@ -52,7 +52,7 @@ func dashboardStandIn(as string) int {
 	return program.Node("silent")
 }
 
-// question prints how it was called, and writes a copy of an answer if it shall.
+// question prints its arguments, and writes a result if --copy is given.
 func question(as string, args []string) (code int) {
 	_, _ = fmt.Sscan(strings.TrimPrefix(as, "refused "), &code) // 0 without one
 	if slices.Contains(args, "--dry-run") && !strings.HasPrefix(as, "refused") {
@@ -72,7 +72,7 @@ func question(as string, args []string) (code int) {
 	return code
 }
 
-// TestAnswersCopy: an answer is read only if the question has one.
+// TestAnswersCopy checks that the copy is read only if the query has a result.
 func TestAnswersCopy(t *testing.T) {
 	for _, tt := range []struct {
 		as   string

@@ -22,7 +22,8 @@ import (
 	"statnet/lab/radio/patch"
 )
 
-// TestReport shows who tried what, who noticed, and how it ended.
+// TestReport checks the lines that describe a trial's attempts, findings and
+// outcome.
 func TestReport(t *testing.T) {
 	partner, errs := cheatOf(t, "gw-1=value"), new(bytes.Buffer)
 	d := &Demo{Err: errs, Trial: &trial{Cheat: cheatOf(t, "v1=approve-all"), partner: &partner}}
@@ -43,8 +44,8 @@ func TestReport(t *testing.T) {
 	}
 }
 
-// TestWhoIsStartedHow: the cheater and its partner as doubles, a gateway in its
-// air, everybody else as they are.
+// TestWhoIsStartedHow checks that only the cheater and its partner run under
+// `statnet cheat`, and that other nodes start unchanged.
 func TestWhoIsStartedHow(t *testing.T) {
 	partner := cheatOf(t, "gw-1=value")
 	cheats := (&trial{Cheat: cheatOf(t, "v1=approve-all"), partner: &partner}).launch

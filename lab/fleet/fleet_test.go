@@ -29,7 +29,8 @@ func ownFleet(t *testing.T, as string) *Fleet {
 	return &Fleet{Binary: os.Args[0], LogDir: t.TempDir(), Grace: 50 * time.Millisecond}
 }
 
-// TestNodesThatHangAreKilled: every one of them, not only the first.
+// TestNodesThatHangAreKilled checks that Stop kills every hung node, not only
+// the first.
 func TestNodesThatHangAreKilled(t *testing.T) {
 	f := ownFleet(t, "hangs")
 	ctx := testkit.Within(t, testkit.Patience)
@@ -131,7 +132,8 @@ func TestFreeAddresses(t *testing.T) {
 	}
 }
 
-// TestNowhereForASocket: a node that could not tell that it is ready is not started.
+// TestNowhereForASocket checks that a node is not started if its readiness
+// socket cannot be created.
 func TestNowhereForASocket(t *testing.T) {
 	t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "absent"))
 	if err := new(Fleet).Start(t.Context(), "v1"); !errors.Is(err, os.ErrNotExist) || !strings.Contains(err.Error(), "socket for v1") {
