@@ -104,13 +104,13 @@ func TestInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	dir := t.TempDir()
-	errs := &until{word: "asking", then: cancel}
+	errs := &until{word: "running 200 queries", then: cancel}
 	out, err := run(ctx, t, dir, errs, "--providers", "3", "--runs", "200", "--rows", "300", "--verifiers", "3")
 	if cli.CodeOf(err) != cli.Interrupted || out != "" {
 		t.Errorf("bench = %q, %v, want that it was interrupted\n%s", out, err, errs)
 	}
 	if errs.Count(errs.word) == 0 {
-		t.Errorf("it never asked:\n%s", errs)
+		t.Errorf("the queries never started:\n%s", errs)
 	}
 	empty(t, dir)
 }
