@@ -166,7 +166,7 @@ func (n *Node) completeNotes() []note.Signed {
 			if h.cp == n.newest.Checkpoint {
 				known = len(n.newest.Lines)
 			}
-			if s := n.joinLines(h.cp); len(s.Lines) > known && n.policyAt(h.cp.Size).Complete(s) == nil {
+			if s := n.joinLines(h.cp); len(s.Lines) > known && n.policyAt(h.cp.Size).CheckQuorum(s) == nil {
 				out = append(out, s)
 			}
 		}

@@ -84,7 +84,7 @@ func (n *Node) AcceptNote(_ context.Context, data []byte) error {
 	for i, id := range s.Signers {
 		n.holdLine(id, heldLine{s.Checkpoint, s.Lines[i], s.Size <= size})
 	}
-	if s.Size <= n.newest.Size && n.policyAt(s.Size).Complete(s) != nil {
+	if s.Size <= n.newest.Size && n.policyAt(s.Size).CheckQuorum(s) != nil {
 		for _, id := range s.Signers {
 			n.outdated[id] = true
 		}
@@ -136,7 +136,7 @@ func (n *Node) compareRoot(s note.Signed) error {
 	n.queueSuspicion(suspicion{note: s})
 	n.mu.Unlock()
 	n.changed.broadcast()
-	if n.Policy(s.Size).Complete(s) == nil {
+	if n.Policy(s.Size).CheckQuorum(s) == nil {
 		return errors.Join(err, n.haltDiverged(err))
 	}
 	n.log.Error("a verifier signs another ledger", "signers", s.Signers, "size", s.Size)
@@ -187,7 +187,7 @@ type keySigner struct {
 // noteOrigin returns the origin that the note in data names, if checkpoints of
 // this ledger may use it. Otherwise it returns origin.
 func noteOrigin(data []byte, origin string) string {
-	if cp, err := note.Unsigned(data); err == nil && fsm.OfLedger(origin, cp.Origin) {
+	if cp, err := note.ParseUnverified(data); err == nil && fsm.IsCheckpointOrigin(origin, cp.Origin) {
 		return cp.Origin
 	}
 	return origin

@@ -156,7 +156,7 @@ func TestCutIsSignedWithoutCommitTimeout(t *testing.T) {
 // TestNoBarrierUnderOlderRules: verifiers of an older build never receive a barrier.
 func TestNoBarrierUnderOlderRules(t *testing.T) {
 	t.Parallel()
-	h := started(t, fsmtest.Options{Rules: fsm.TallyRules}, nil)
+	h := started(t, fsmtest.Options{Rules: fsm.TallyVersion}, nil)
 	h.cosigned(h.write("v1", 1) + 1)
 	h.cosigned(h.write("v1", 2) + 1)
 	for i := range h.lastIndex("v1") {

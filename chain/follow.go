@@ -163,7 +163,7 @@ func (f *Follower) fetchChunk(ctx context.Context, src numberedSource, data []by
 	case <-ctx.Done():
 		return false, ctx.Err()
 	}
-	if cp, err := note.Unsigned(data); err == nil && cp.Size <= f.checkpoint().Size {
+	if cp, err := note.ParseUnverified(data); err == nil && cp.Size <= f.checkpoint().Size {
 		if root, err := f.ledger.root(cp.Size); err == nil && root == cp.Root {
 			return false, nil // already known from another source
 		}

@@ -21,7 +21,7 @@ const maxLookahead = 1 << 20
 //	local copy ─ leaf ─ leaf ─ ROSTER (approved by q) ─ CUT ─ leaf … ─▶ root = the note's?
 //	rosters:     old ────────────────────────────────────▶ new          signed by q of new?
 func (f *Follower) verifyAcrossRosters(ctx context.Context, src leafSource, data []byte) (s note.Signed, err error) {
-	cp, err := note.Unsigned(data)
+	cp, err := note.ParseUnverified(data)
 	if err != nil {
 		return s, err
 	}

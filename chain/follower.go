@@ -67,7 +67,7 @@ func newFollower(cfg FollowerConfig, fresh stateFactory) (*Follower, error) {
 	if f.ledger, err = openLedger(cfg.File, disk.OpenAfterCut, cfg.Genesis, cfg.Cluster, fresh); err != nil {
 		return nil, fmt.Errorf("open ledger copy: %w", err)
 	}
-	f.ledger.state.Vouched("") // see appendLeaves
+	f.ledger.state.AssumeCheckpointed("") // see appendLeaves
 	if err := f.loadNote(); err != nil {
 		if errors.Is(err, ErrDiverged) {
 			err = disk.Damaged(f.ledger.path, "%v", err) // a damaged copy can be fetched again
@@ -120,7 +120,7 @@ func (f *Follower) appendLeaves(leaves [][]byte, s note.Signed) error {
 		} else if err != nil {
 			return err
 		}
-		if covered = f.ledger.tree.Size() == s.Size && f.policyAt(s.Size).Complete(s) == nil; covered {
+		if covered = f.ledger.tree.Size() == s.Size && f.policyAt(s.Size).CheckQuorum(s) == nil; covered {
 			if err := putValue(tx, bucketNote, "newest", s.Note); err != nil {
 				return err
 			}
@@ -140,8 +140,8 @@ func (f *Follower) appendLeaves(leaves [][]byte, s note.Signed) error {
 	return newer
 }
 
-// UntilSigned blocks until the copy has at least size leaves and a checkpoint.
-func (f *Follower) UntilSigned(ctx context.Context, size uint64) error {
+// WaitForCheckpoint blocks until the copy has at least size leaves and a checkpoint.
+func (f *Follower) WaitForCheckpoint(ctx context.Context, size uint64) error {
 	return f.await(ctx, func() bool { return f.ledger.tree.Size() >= size && len(f.newest.Note) > 0 })
 }
 
@@ -162,7 +162,7 @@ func (f *Follower) CheckNote(data []byte) error {
 	if len(data) == 0 {
 		return nil
 	}
-	cp, err := note.Unsigned(data)
+	cp, err := note.ParseUnverified(data)
 	if err != nil {
 		return fmt.Errorf("check note: %w", err)
 	}

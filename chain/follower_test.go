@@ -320,20 +320,20 @@ func TestReadsOfACopy(t *testing.T) {
 	f := newTestFollower(t, l, "", newScript(l))
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := f.UntilSigned(over, 1); !errors.Is(err, context.Canceled) {
+	if err := f.WaitForCheckpoint(over, 1); !errors.Is(err, context.Canceled) {
 		t.Errorf("GENESIS without a checkpoint: %v, want to wait", err)
 	}
 	size := l.State.Size()
 	if err := follow(t, f, size); err != nil {
 		t.Fatal(err)
 	}
-	if err := f.UntilSigned(over, size); err != nil {
+	if err := f.WaitForCheckpoint(over, size); err != nil {
 		t.Errorf("all leaves and a checkpoint: %v", err)
 	}
-	if err := f.UntilSigned(t.Context(), size+1); !errors.Is(err, ErrStopped) {
+	if err := f.WaitForCheckpoint(t.Context(), size+1); !errors.Is(err, ErrStopped) {
 		t.Errorf("more leaves, after Run: %v, want ErrStopped", err)
 	}
-	if err := f.UntilSigned(over, size+1); !errors.Is(err, context.Canceled) {
+	if err := f.WaitForCheckpoint(over, size+1); !errors.Is(err, context.Canceled) {
 		t.Errorf("the same, cancelled as Run was: %v, want that only", err)
 	}
 	if err := f.Until(over, func(s *fsm.State) bool { return s.Size() > size }); !errors.Is(err, context.Canceled) {

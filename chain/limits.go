@@ -126,7 +126,7 @@ func (n *Node) PutBlob(digest blob.Digest, data []byte) error {
 // RoomForBlobs returns an error if the disk is nearly full, or if that many
 // more bytes would exceed the blob quota.
 func (n *Node) RoomForBlobs(bytes int64) error {
-	return errors.Join(n.checkFreeSpace("blob", n.cfg.Limits.BlobFree), n.blobs.Room(bytes))
+	return errors.Join(n.checkFreeSpace("blob", n.cfg.Limits.BlobFree), n.blobs.CheckQuota(bytes))
 }
 
 // rateLimiter holds a token bucket for each signer. Only enrolled signers reach

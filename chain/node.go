@@ -64,7 +64,7 @@ type Node struct {
 // until ctx is cancelled; any other halt makes Run return an error. Run may be
 // called only once.
 //
-// After [ErrBegins] the caller must open the node again.
+// After [ErrUpgraded] the caller must open the node again.
 func (n *Node) Run(ctx context.Context) error {
 	defer n.Close()
 	if err := n.haltedErr(); err != nil {
@@ -87,7 +87,7 @@ func (n *Node) Run(ctx context.Context) error {
 		return n.haltedErr()
 	})
 	err := eg.Wait()
-	n.stopRaft(err == nil || errors.Is(err, ErrBegins))
+	n.stopRaft(err == nil || errors.Is(err, ErrUpgraded))
 	if err == nil || ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		return nil
 	}
@@ -135,27 +135,27 @@ func (n *Node) haltedErr() error {
 	return n.halted
 }
 
-// Waits reports whether the node is waiting for its ledger's upgrade to
+// AwaitsUpgrade reports whether the node is waiting for its ledger's upgrade to
 // protocol version 5. Until then it applies and signs nothing.
-func (n *Node) Waits() bool { return n.awaitsUpgrade }
+func (n *Node) AwaitsUpgrade() bool { return n.awaitsUpgrade }
 
 // Blobs returns this verifier's store of ciphertexts and proofs.
 func (n *Node) Blobs() *blob.Store { return n.blobs }
 
 // Status describes a node's progress and health.
 type Status struct {
-	Size     uint64      // leaves applied
-	Root     record.Hash // Merkle root of those leaves
-	Raft     string      // "Leader", "Follower", "Candidate", "Shutdown", or "Waiting" for the upgrade
-	Leader   string      // the leader's id, or "" if unknown
-	Term     uint64      // Raft term; it rises with each election
-	Cosigned uint64      // size of the newest quorum-cosigned checkpoint
-	Signed   uint64      // size of the newest checkpoint signed by this node
-	Halted   string      // why the node stopped voting and signing, or ""
-	Diverged string      // equal to Halted if its files contradict the cluster's
-	Full     string      // what it refuses for lack of disk space, or ""
-	Waits    string      // what the upgrade to protocol version 5 waits for, or ""
-	Updating string      // the same, as queriers are told
+	Size        uint64      // leaves applied
+	Root        record.Hash // Merkle root of those leaves
+	Raft        string      // "Leader", "Follower", "Candidate", "Shutdown", or "Waiting" for the upgrade
+	Leader      string      // the leader's id, or "" if unknown
+	Term        uint64      // Raft term; it rises with each election
+	Cosigned    uint64      // size of the newest quorum-cosigned checkpoint
+	Signed      uint64      // size of the newest checkpoint signed by this node
+	Halted      string      // why the node stopped voting and signing, or ""
+	Diverged    string      // equal to Halted if its files contradict the cluster's
+	Full        string      // what it refuses for lack of disk space, or ""
+	UpgradeWait string      // what the upgrade to protocol version 5 waits for, or ""
+	Updating    string      // the same, as queriers are told
 
 	Restoring bool // leaves are being fetched from other verifiers
 }
@@ -173,7 +173,7 @@ func (n *Node) Status() Status {
 	}
 	if n.awaitsUpgrade && s.Raft != raft.Shutdown.String() {
 		s.Raft, s.Leader = "Waiting", "" // this Raft only decides the upgrade, so the ledger has no leader
-		s.Waits, s.Updating = n.upgradeProgress(), n.updatingText()
+		s.UpgradeWait, s.Updating = n.upgradeProgress(), n.updatingText()
 	}
 	n.mu.RLock()
 	defer n.mu.RUnlock()

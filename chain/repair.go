@@ -17,8 +17,8 @@ import (
 	"statnet/internal/disk"
 )
 
-// Repaired describes what [Repair] found and did.
-type Repaired struct {
+// RepairReport describes what [Repair] found and did.
+type RepairReport struct {
 	Ledger  string   // the damage to ledger.db, or ""
 	Leaves  uint64   // size of the rebuilt ledger, if it was damaged
 	Checked int      // blobs whose digest was verified
@@ -46,11 +46,11 @@ var ErrNoPeer = errors.New("no other verifier provides the required data")
 // Repair never rebuilds raft.db, the signer journal or instance-id. It returns
 // [ErrIrreparable] if raft.db or the journal is damaged, or if the rebuilt
 // ledger lacks leaves that the journal has signed.
-func Repair(ctx context.Context, cfg Config) (Repaired, error) {
+func Repair(ctx context.Context, cfg Config) (RepairReport, error) {
 	return repair(ctx, cfg, realState)
 }
 
-func repair(ctx context.Context, cfg Config, fresh stateFactory) (done Repaired, err error) {
+func repair(ctx context.Context, cfg Config, fresh stateFactory) (done RepairReport, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("repair verifier %s: %w", cfg.ID, err)
@@ -83,7 +83,7 @@ func repair(ctx context.Context, cfg Config, fresh stateFactory) (done Repaired,
 }
 
 type repairer struct {
-	done *Repaired
+	done *RepairReport
 
 	n    *Node // provides the roster, keys and paths; its files are opened one by one
 	id   signer.Identity

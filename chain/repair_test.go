@@ -18,7 +18,7 @@ import (
 )
 
 // repairIn repairs v4 over a directory.
-func (h *harness) repairIn(dir string) (Repaired, error) {
+func (h *harness) repairIn(dir string) (RepairReport, error) {
 	h.t.Helper()
 	cfg := h.config("v4")
 	if err := cfg.Listener.Close(); err != nil {

@@ -146,7 +146,7 @@ func (r *replica) policyAt(size uint64) note.Policy { return fsm.PolicyAt(r.orig
 // verifyNote verifies that a quorum of the applicable roster cosigned the note
 // in data. The caller must hold mu or have exclusive access.
 func (r *replica) verifyNote(data []byte) (note.Signed, error) {
-	cp, err := note.Unsigned(data) // the note's size selects the roster
+	cp, err := note.ParseUnverified(data) // the note's size selects the roster
 	if err != nil {
 		return note.Signed{}, err
 	}
@@ -157,7 +157,7 @@ func (r *replica) verifyNote(data []byte) (note.Signed, error) {
 		// origin.
 		lists = slices.Clone(lists)
 		for i := range lists {
-			lists[i].Rules = fsm.TallyRules
+			lists[i].Rules = fsm.TallyVersion
 		}
 	}
 	return fsm.PolicyAt(r.origin, lists, cp.Size).Verify(data)

@@ -76,9 +76,9 @@ func (n *Node) forEachRetainedBlob(now int64, f func(blob.Digest)) error {
 				keys = append(keys, k.Leaves...)
 			}
 		}
-		for _, q := range s.Told(0) {
+		for _, q := range s.ReleasedQueries(0) {
 			if q.Declares() {
-				f(q.List())
+				f(q.ListDigest())
 			}
 		}
 	})

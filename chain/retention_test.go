@@ -36,7 +36,7 @@ func TestOldBlobsGo(t *testing.T) {
 	id, _ := l.Run(first)
 	names := map[blob.Digest]string{
 		put("key", 1, l.State.SubKeySets()[0]): "part of the collective key", put("key proof", 1, l.State.SubKeySets()[0]): "its proof",
-		put("c0", id): "sum", put("share", id, byte(1), l.Query(id).Newest().Leaf): "share", put("querier key", 1): "querier's key", put("junk"): "unnamed",
+		put("c0", id): "sum", put("share", id, byte(1), l.Query(id).LatestTally().Leaf): "share", put("querier key", 1): "querier's key", put("junk"): "unnamed",
 	}
 	keys := []string{"its proof", "part of the collective key"}
 	of := func(more ...string) []string { return slices.Sorted(slices.Values(append(more, keys...))) }
@@ -89,7 +89,7 @@ func TestListsOfTheReleaseHistoryStay(t *testing.T) {
 	if err := n.forEachRetainedBlob(n.LedgerTime(), func(d blob.Digest) { kept[d] = true }); err != nil {
 		t.Fatal(err)
 	}
-	if audited, other := kept[l.Query(cohort).List()], kept[l.Query(byName).List()]; !audited || other {
+	if audited, other := kept[l.Query(cohort).ListDigest()], kept[l.Query(byName).ListDigest()]; !audited || other {
 		t.Errorf("the list of a cohort query is kept: %t, of a query by name: %t; want true, false", audited, other)
 	}
 }
@@ -169,7 +169,7 @@ func TestLostBlobs(t *testing.T) {
 	}
 	lost := fmt.Sprintf("%x", sha256.Sum256([]byte("broken")))
 	testkit.Write(t, filepath.Join(n.file("blobs"), lost[:2], lost[2:]), "other!")
-	r := &repairer{done: new(Repaired)}
+	r := &repairer{done: new(RepairReport)}
 	if err := r.repairBlobs(t.Context(), n); err != nil {
 		t.Fatal(err)
 	}

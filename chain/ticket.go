@@ -81,7 +81,7 @@ func ParseTicket(data []byte) (Ticket, error) {
 // If it lags, CheckTicket waits for it until ctx ends. Every refusal wraps
 // [ErrTicket], and a contradiction also wraps a [*ForkError].
 //
-// It does not check that the policy allows the query; [fsm.State.Allowed] does.
+// It does not check that the policy allows the query; [fsm.State.Authorise] does.
 func (f *Follower) CheckTicket(ctx context.Context, ticket []byte, now time.Time) (*record.Query, uint64, error) {
 	t, err := ParseTicket(ticket)
 	if err != nil {

@@ -28,10 +28,10 @@ import (
 //  3. The leader appends a ROSTER with a quorum of approvals to Raft's log. The
 //     first valid one decides: see upgrade_files.go.
 
-// ErrBegins is returned by [Node.Run] when the verifiers have agreed on the
+// ErrUpgraded is returned by [Node.Run] when the verifiers have agreed on the
 // upgrade to protocol version 5. The upgrade takes effect when the node is
 // opened again.
-var ErrBegins = errors.New("ledger upgraded to protocol version 5: restart required")
+var ErrUpgraded = errors.New("ledger upgraded to protocol version 5: restart required")
 
 // errApproved is the divergence mark of a verifier that has approved the
 // upgrade. An older build displays it and neither votes nor signs from that
@@ -106,13 +106,13 @@ func upgradeRosterOf(cmd []byte) *record.Roster {
 	if err != nil {
 		return nil
 	}
-	if r, ok := e.Payload.(*record.Roster); ok && r.Body.Rules == fsm.TallyRules && r.Body.Size != 0 {
+	if r, ok := e.Payload.(*record.Roster); ok && r.Body.Rules == fsm.TallyVersion && r.Body.Size != 0 {
 		return r
 	}
 	return nil
 }
 
-// offerLoop examines the offers in order, and returns [ErrBegins] when it has
+// offerLoop examines the offers in order, and returns [ErrUpgraded] when it has
 // accepted one.
 func (n *Node) offerLoop(ctx context.Context) error {
 	for {
@@ -123,7 +123,7 @@ func (n *Node) offerLoop(ctx context.Context) error {
 		retry := (<-chan time.Time)(nil)
 		if len(offers) > 0 {
 			err := n.acceptOffer(ctx, offers[0])
-			if errors.Is(err, ErrBegins) || n.haltedErr() != nil {
+			if errors.Is(err, ErrUpgraded) || n.haltedErr() != nil {
 				return err
 			}
 			if errors.Is(err, errInvalidOffer) {
@@ -146,7 +146,7 @@ func (n *Node) offerLoop(ctx context.Context) error {
 var errInvalidOffer = errors.New("not a valid upgrade to protocol version 5")
 
 // acceptOffer validates o, records it as the upgrade point and returns
-// [ErrBegins]. errInvalidOffer is final for this offer; other errors may be
+// [ErrUpgraded]. errInvalidOffer is final for this offer; other errors may be
 // temporary.
 func (n *Node) acceptOffer(ctx context.Context, o upgradeOffer) error {
 	if err := n.checkOfferApproved(ctx, o); err != nil {
@@ -167,7 +167,7 @@ func (n *Node) recordUpgrade(l *ledger, o upgradeOffer) error {
 		}
 		l.tree.Append(record.LeafHash(o.cmd[32:]))
 	}
-	if l.state.Rules() < fsm.TallyRules {
+	if l.state.ProtocolVersion() < fsm.TallyVersion {
 		return errInvalidOffer
 	}
 	b.Size, b.Root = l.tree.Size(), l.tree.Root()
@@ -179,10 +179,10 @@ func (n *Node) recordUpgrade(l *ledger, o upgradeOffer) error {
 		err = n.store.Set(keyUpgradePoint, data)
 	}
 	if err != nil {
-		n.halt(fmt.Errorf("upgrade ledger to protocol version %d: %w", fsm.TallyRules, err))
+		n.halt(fmt.Errorf("upgrade ledger to protocol version %d: %w", fsm.TallyVersion, err))
 		return n.haltedErr()
 	}
-	return ErrBegins
+	return ErrUpgraded
 }
 
 // checkOfferApproved checks that a quorum of a known roster approved o. For a

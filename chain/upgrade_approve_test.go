@@ -103,7 +103,7 @@ func TestNobodyApproves(t *testing.T) {
 		"a short root":            func(b *record.RosterBody) { b.Root = b.Root[:5] },
 		"another number":          func(b *record.RosterBody) { b.Seq = 2 },
 		"something besides":       func(b *record.RosterBody) { b.Removed = []string{"gateway/gw-1"} },
-		"other rules":             func(b *record.RosterBody) { b.Rules = fsm.BatchRules },
+		"other rules":             func(b *record.RosterBody) { b.Rules = fsm.BatchVersion },
 	} {
 		b := good
 		edit(&b)
@@ -169,7 +169,7 @@ func TestFirstValidEntryCounts(t *testing.T) {
 		l.Index = uint64(2 + i)
 	}
 	(*raftFSM)(n).ApplyBatch(logs)
-	if err := n.offerLoop(t.Context()); !errors.Is(err, ErrBegins) {
+	if err := n.offerLoop(t.Context()); !errors.Is(err, ErrUpgraded) {
 		t.Fatal(err)
 	}
 	var b upgradePoint
@@ -183,7 +183,7 @@ func TestFirstValidEntryCounts(t *testing.T) {
 // must approve. Only that leader's requests are approved.
 func TestTooFewToBegin(t *testing.T) {
 	t.Parallel()
-	h := newHarness(t, fsmtest.Options{Verifiers: 5, Quorum: 4, Rules: fsm.BatchRules}, looseState)
+	h := newHarness(t, fsmtest.Options{Verifiers: 5, Quorum: 4, Rules: fsm.BatchVersion}, looseState)
 	h.start("v1", "v2", "v3")
 	h.eventually("a leader", func() bool {
 		return slices.ContainsFunc(h.running(), func(id string) bool { return h.node(id).raftIfLeader() != nil })
@@ -191,7 +191,7 @@ func TestTooFewToBegin(t *testing.T) {
 	for _, id := range []string{"v1", "v2", "v3"} {
 		n := h.node(id)
 		want := "rules 5 begin when 4 of 5 verifiers know them; no answer: v4, v5"
-		h.eventually(want, func() bool { return n.Status().Waits == want })
+		h.eventually(want, func() bool { return n.Status().UpgradeWait == want })
 		body, err := n.lastSignedBody()
 		if err != nil {
 			t.Fatal(err)

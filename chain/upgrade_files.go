@@ -20,7 +20,7 @@ import (
 // The upgrade may drop leaves, so it is applied only between two runs, when no
 // reader can see them vanish:
 //
-//	Run:   agreement ─▶ leaves staged ─▶ upgradePoint in rules-5/raft.db ─▶ ErrBegins
+//	Run:   agreement ─▶ leaves staged ─▶ upgradePoint in rules-5/raft.db ─▶ ErrUpgraded
 //	Open:  upgradePoint ─▶ rules-5/ledger.db rewritten in one transaction ─▶ normal start
 const upgradeDir = "rules-5"
 
@@ -61,7 +61,7 @@ func (n *Node) openLogs() error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("upgrade ledger to protocol version %d: %w", fsm.TallyRules, err)
+		return fmt.Errorf("upgrade ledger to protocol version %d: %w", fsm.TallyVersion, err)
 	}
 	files, err := filepath.Glob(n.stagedFilePattern())
 	for _, f := range files { // the staging files are no longer needed
@@ -72,7 +72,7 @@ func (n *Node) openLogs() error {
 
 func (n *Node) openLedger() (err error) {
 	n.ledger, err = openLedger(n.ledgerFile(), disk.OpenBolt, n.cfg.Genesis, n.cfg.Cluster, n.newState)
-	n.awaitsUpgrade = err == nil && n.legacyGenesis && n.ledger.state.Rules() < fsm.TallyRules
+	n.awaitsUpgrade = err == nil && n.legacyGenesis && n.ledger.state.ProtocolVersion() < fsm.TallyVersion
 	return err
 }
 
@@ -181,7 +181,7 @@ func (n *Node) journalFile(name string) string {
 // checkpointOrigin returns the origin of the checkpoints that this node signs.
 func (n *Node) checkpointOrigin() string {
 	if n.legacyGenesis && !n.awaitsUpgrade {
-		return fsm.CheckpointOrigin(n.origin, fsm.TallyRules)
+		return fsm.CheckpointOrigin(n.origin, fsm.TallyVersion)
 	}
 	return n.origin
 }

@@ -25,7 +25,7 @@ type updating struct {
 
 var (
 	older        played
-	beforeRules5 = fsmtest.Options{Rules: fsm.BatchRules}
+	beforeRules5 = fsmtest.Options{Rules: fsm.BatchVersion}
 )
 
 func playOlder(c *Config) { c.tuning.legacyBuild = true }

@@ -78,7 +78,7 @@ func (n *Node) stageCandidate(ctx context.Context, own uint64, m manifest) (*led
 func (n *Node) rewriteLedger(l *ledger, b upgradePoint) error {
 	path := n.stagedFile(b.Kept)
 	if !exists(path) { // the staging file was removed after the upgrade, so the ledger has been replaced since
-		return disk.Damaged(l.path, "it lacks the recorded upgrade to protocol version %d", fsm.TallyRules)
+		return disk.Damaged(l.path, "it lacks the recorded upgrade to protocol version %d", fsm.TallyVersion)
 	}
 	kept, err := disk.OpenBolt(path, bucketLeaf)
 	if err != nil {

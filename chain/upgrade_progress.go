@@ -62,9 +62,9 @@ func (n *Node) probeVerifier(ctx context.Context, v record.GenesisVerifier) (why
 func (n *Node) upgradeProgress() string {
 	list, newest := n.activeRoster(), n.newestRoster()
 	if newest.From == fsm.Pending {
-		return fmt.Sprintf("rules %d begin when the verifiers of leaf %d have taken over: until then start the older build", fsm.TallyRules, newest.Leaf)
+		return fmt.Sprintf("rules %d begin when the verifiers of leaf %d have taken over: until then start the older build", fsm.TallyVersion, newest.Leaf)
 	}
-	text := fmt.Sprintf("rules %d begin when %d of %d verifiers know them", fsm.TallyRules, list.Q, len(list.Verifiers))
+	text := fmt.Sprintf("rules %d begin when %d of %d verifiers know them", fsm.TallyVersion, list.Q, len(list.Verifiers))
 	for _, why := range []string{tooOld, noAnswer} {
 		if ids := n.notReady(why); ids != "" {
 			text += "; " + why + ": " + ids

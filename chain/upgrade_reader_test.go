@@ -33,7 +33,7 @@ func TestReadersGoOver(t *testing.T) {
 		if err := follow(t, f, size); err != nil {
 			t.Errorf("a reader that knows rules 5 has %d leaves: %v", f.Size(), err)
 		}
-		if cp, err := note.Unsigned(f.Checkpoint()); err != nil || !strings.HasSuffix(cp.Origin, "/5") {
+		if cp, err := note.ParseUnverified(f.Checkpoint()); err != nil || !strings.HasSuffix(cp.Origin, "/5") {
 			t.Errorf("its checkpoint is of %q, %v", cp.Origin, err)
 		}
 		if err := f.CheckNote(u.signed[0].Note); err != nil {

@@ -50,7 +50,7 @@ func TestStoppedBetweenWrites(t *testing.T) {
 		{"half of the mark", func() error { return n.ledger.writeValue(bucketState, "diverged", []byte(errApproved.Error())) }},
 		{"mark", func() error { return n.writeDivergedMark(errApproved) }},
 		{"beginning", func() error {
-			if err := n.acceptOffer(t.Context(), offer); !errors.Is(err, ErrBegins) {
+			if err := n.acceptOffer(t.Context(), offer); !errors.Is(err, ErrUpgraded) {
 				return errors.Join(errors.New("it does not begin"), err)
 			}
 			data, err := n.store.Get(keyUpgradePoint)
@@ -135,7 +135,7 @@ func TestApproverKeepsTheLeaves(t *testing.T) {
 	u.mu.Unlock()
 	v1.upgrade.candidate = nil // as after a restart
 	o := upgradeOffer{manifest{Applied: 2, Size: b.Size, Root: record.Hash(b.Root)}, command(t, u.roster("verifier/v2", b, 3)).Data}
-	if err := v1.acceptOffer(t.Context(), o); !errors.Is(err, ErrBegins) {
+	if err := v1.acceptOffer(t.Context(), o); !errors.Is(err, ErrUpgraded) {
 		t.Errorf("v1 alone: %v, want that it begins", err)
 	}
 }

@@ -38,7 +38,7 @@ func TestUpdate(t *testing.T) {
 				t.Errorf("a verifier that waits takes a record: %v", err)
 			}
 			want := fmt.Sprintf("rules 5 begin when 3 of 4 verifiers know them; too old: %s", strings.Join(slices.Sorted(slices.Values(order[1:])), ", "))
-			u.eventually(want, func() bool { return new.Status().Waits == want })
+			u.eventually(want, func() bool { return new.Status().UpgradeWait == want })
 			want = fmt.Sprintf("the network is being updated: %s run an older build", strings.Join(slices.Sorted(slices.Values(order[1:])), ", "))
 			if _, err := new.Submit(t.Context(), u.audit("gateway/gw-1", 51)); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("who asks it hears %v, want %q", err, want)

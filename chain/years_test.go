@@ -39,7 +39,7 @@ func BenchmarkYears(b *testing.B) {
 	}
 	for b.Loop() {
 		l := fsmtest.New(b, fsmtest.Options{Proofs: true, Gateways: gateways, Patients: 3})
-		l.State.Keep(everyEpoch{})
+		l.State.SetCommitments(everyEpoch{})
 		l.Keygen()
 		path := filepath.Join(b.TempDir(), "ledger.db")
 		genesis := l.Leaves[0]
@@ -112,7 +112,7 @@ func firstCopy(b *testing.B, from *ledger, cluster *config.Cluster, genesis []by
 		b.Fatal(err)
 	}
 	defer led.db.Close()
-	led.state.Vouched("gateway/gw-1")
+	led.state.AssumeCheckpointed("gateway/gw-1")
 	for led.tree.Size() < from.tree.Size() {
 		leaves, err := from.entries(led.tree.Size(), maxEntries)
 		if err != nil {

@@ -29,15 +29,15 @@ const (
 	macSize         = 32
 )
 
-// Newcomer is an enrolment request. None of its fields has been verified.
-type Newcomer struct {
+// EnrolRequest is an enrolment request. None of its fields has been verified.
+type EnrolRequest struct {
 	Token     string // pki.Token.Lookup
 	Request   []byte // certificate request
 	RecordKey []byte // Ed25519
 	Proof     []byte
 	Exporter  []byte // TLS exporter value of the connection; computed locally, not sent
 
-	Join, JoinProof []byte // see JoinAsked; empty from older builds
+	Join, JoinProof []byte // see VerifyJoin; empty from older builds
 }
 
 // Enrolled is the issuer's response to an enrolment: what a node needs to
@@ -64,7 +64,7 @@ func (e Enrolled) Parts() [][]byte {
 // EnrolHandler enrols new nodes. It must verify the token proof; this package
 // checks only lengths.
 type EnrolHandler interface {
-	Enrol(ctx context.Context, n Newcomer) (Enrolled, error)
+	Enrol(ctx context.Context, n EnrolRequest) (Enrolled, error)
 }
 
 // IssuerHandler serves an issuer's calls from enrolled nodes and operators.
@@ -161,7 +161,7 @@ func enrolMethod(h EnrolHandler) func(context.Context, *pb.EnrolRequest) (*pb.En
 		if err != nil {
 			return nil, err
 		}
-		e, err := h.Enrol(ctx, Newcomer{Token: r.GetToken(), Request: r.GetRequest(), RecordKey: r.GetRecordKey(), Proof: r.GetProof(), Exporter: exporter,
+		e, err := h.Enrol(ctx, EnrolRequest{Token: r.GetToken(), Request: r.GetRequest(), RecordKey: r.GetRecordKey(), Proof: r.GetProof(), Exporter: exporter,
 			Join: r.GetJoin(), JoinProof: r.GetJoinProof()})
 		return &pb.EnrolResponse{Certificate: e.Certificate, Cluster: e.Cluster, Genesis: e.Genesis, RenewAddress: e.RenewAddress, Seal: e.Seal, Join: e.join, JoinSeal: e.joinSeal}, err
 	}

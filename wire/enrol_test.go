@@ -26,10 +26,10 @@ type fakeIssuer struct {
 	answer func(*Enrolled) // changes a good answer after it was sealed
 
 	mu   sync.Mutex
-	seen []Newcomer // guarded by mu
+	seen []EnrolRequest // guarded by mu
 }
 
-func (f *fakeIssuer) Enrol(_ context.Context, n Newcomer) (Enrolled, error) {
+func (f *fakeIssuer) Enrol(_ context.Context, n EnrolRequest) (Enrolled, error) {
 	f.mu.Lock()
 	f.seen = append(f.seen, n)
 	f.mu.Unlock()
@@ -268,15 +268,15 @@ func TestWhatANodeSaysOfItselfIsProved(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := f.seen[0]
-	if got, ok, err := n.JoinAsked(f.token); !ok || err != nil || got.Address != asks.Address {
-		t.Errorf("JoinAsked = %+v, %t, %v", got, ok, err)
+	if got, ok, err := n.VerifyJoin(f.token); !ok || err != nil || got.Address != asks.Address {
+		t.Errorf("VerifyJoin = %+v, %t, %v", got, ok, err)
 	}
 	changed := n
 	changed.Join = bytes.Replace(n.Join, []byte("v9.example"), []byte("v8.example"), 1)
 	elsewhere := n
 	elsewhere.Exporter = make([]byte, 32)
-	for _, n := range []Newcomer{changed, elsewhere} {
-		if _, ok, err := n.JoinAsked(f.token); ok || Code(err) != CodeNotAllowed {
+	for _, n := range []EnrolRequest{changed, elsewhere} {
+		if _, ok, err := n.VerifyJoin(f.token); ok || Code(err) != CodeNotAllowed {
 			t.Errorf("changed: %t, %v", ok, err)
 		}
 	}
@@ -284,7 +284,7 @@ func TestWhatANodeSaysOfItselfIsProved(t *testing.T) {
 	// change the patients.
 	for name, change := range map[string]func(*Enrolled){"whole": func(*Enrolled) {}, "changed": func(e *Enrolled) { e.join[9] ^= 1 }, "the node's own proof": func(e *Enrolled) { e.join, e.joinSeal = n.Join, n.JoinProof }} {
 		f.answer = func(e *Enrolled) {
-			e.File(f.token, f.seen[len(f.seen)-1].Exporter, JoinRequest{Node: "gateway/gw-9", Patients: []string{"p-1"}})
+			e.SetFiled(f.token, f.seen[len(f.seen)-1].Exporter, JoinRequest{Node: "gateway/gw-9", Patients: []string{"p-1"}})
 			change(e)
 		}
 		e, err := Enrol(t.Context(), f.token, []byte("request"), someKey, &asks, time.Now)

@@ -134,9 +134,9 @@ func proveJoin(t *pki.Token, exporter, join []byte) []byte {
 	return t.Seal(exporter, []byte(joinAsked), join)
 }
 
-// JoinAsked returns the node's join request after verifying its MAC under t. ok
+// VerifyJoin returns the node's join request after verifying its MAC under t. ok
 // is false if there is no valid request.
-func (n Newcomer) JoinAsked(t *pki.Token) (j JoinRequest, ok bool, err error) {
+func (n EnrolRequest) VerifyJoin(t *pki.Token) (j JoinRequest, ok bool, err error) {
 	if len(n.Join) == 0 { // sent by an older build
 		return j, false, nil
 	}
@@ -147,9 +147,9 @@ func (n Newcomer) JoinAsked(t *pki.Token) (j JoinRequest, ok bool, err error) {
 	return j, err == nil, err
 }
 
-// File adds the request that was filed for the operators to the response, with
+// SetFiled adds the request that was filed for the operators to the response, with
 // a MAC under t.
-func (e *Enrolled) File(t *pki.Token, exporter []byte, j JoinRequest) {
+func (e *Enrolled) SetFiled(t *pki.Token, exporter []byte, j JoinRequest) {
 	e.join = j.Encode()
 	e.joinSeal = t.Seal(exporter, []byte(joinFiled), e.join)
 }

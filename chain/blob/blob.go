@@ -53,15 +53,15 @@ type Store struct {
 
 	writeLocks [64]sync.Mutex // by first byte of the digest; serialise the writers of a blob
 
-	externalBytes func() int64 // see CountIn; may be nil
+	externalBytes func() int64 // see CountExternal; may be nil
 
 	mu   sync.Mutex
 	used int64 // bytes of stored blobs and of writes under way; guarded by mu
 }
 
-// CountIn makes the quota include the bytes that used reports, which are stored
+// CountExternal makes the quota include the bytes that used reports, which are stored
 // elsewhere. It must be called before the store is shared.
-func (s *Store) CountIn(used func() int64) { s.externalBytes = used }
+func (s *Store) CountExternal(used func() int64) { s.externalBytes = used }
 
 // Open opens or creates the store in dir and removes files that a power cut
 // left incomplete. quota bounds the total size in bytes.
@@ -247,9 +247,9 @@ func (s *Store) reserve(n int64) error {
 	return nil
 }
 
-// Room returns [ErrFull] if n more bytes would exceed the quota. It reserves
+// CheckQuota returns [ErrFull] if n more bytes would exceed the quota. It reserves
 // nothing, and is for data that is stored elsewhere.
-func (s *Store) Room(n int64) error {
+func (s *Store) CheckQuota(n int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.checkQuotaLocked(n)

@@ -324,11 +324,11 @@ func TestConcurrentPut(t *testing.T) {
 func TestQuotaCountsWhatIsStoredElsewhere(t *testing.T) {
 	s := open(t, t.TempDir(), 10)
 	other := int64(0)
-	s.CountIn(func() int64 { return other })
-	if err := errors.Join(offer(s, "1234"), s.Room(6)); err != nil {
+	s.CountExternal(func() int64 { return other })
+	if err := errors.Join(offer(s, "1234"), s.CheckQuota(6)); err != nil {
 		t.Errorf("exactly the quota: %v", err)
 	}
-	if err := s.Room(7); !errors.Is(err, blob.ErrFull) {
+	if err := s.CheckQuota(7); !errors.Is(err, blob.ErrFull) {
 		t.Errorf("one over the quota: %v, want ErrFull", err)
 	}
 	other = 6

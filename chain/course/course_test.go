@@ -72,7 +72,7 @@ func TestACourseOpensToOneKey(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	of := course.Of{Query: record.Hash{1}, Gateway: "gateway/gw-1", Patient: record.Pseudonym{2}}
+	of := course.Context{Query: record.Hash{1}, Gateway: "gateway/gw-1", Patient: record.Pseudonym{2}}
 	var sizes []int
 	for _, ill := range []bool{false, true} {
 		want := day(t, 288, ill, 7)
@@ -96,7 +96,7 @@ func TestACourseOpensToOneKey(t *testing.T) {
 		if !reflect.DeepEqual(got, want) {
 			t.Fatal("other states than were sealed")
 		}
-		for name, wrong := range map[string]course.Of{
+		for name, wrong := range map[string]course.Context{
 			"question": {record.Hash{9}, of.Gateway, of.Patient},
 			"gateway":  {of.Query, "gateway/gw-2", of.Patient},
 			"patient":  {of.Query, of.Gateway, record.Pseudonym{9}},

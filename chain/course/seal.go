@@ -64,20 +64,20 @@ func (k *Key) Bytes() ([]byte, error) { return k.private.Bytes() }
 // Public returns the public key, to which gateways encrypt. QUERY names its SHA-256.
 func (k *Key) Public() []byte { return k.private.PublicKey().Bytes() }
 
-// Of is the context to which an encrypted course is bound: its query, gateway and patient.
-type Of struct {
+// Context is the context to which an encrypted course is bound: its query, gateway and patient.
+type Context struct {
 	Query   record.Hash
 	Gateway string // "gateway/gw-1"
 	Patient record.Pseudonym
 }
 
-func (o Of) info() []byte {
+func (o Context) info() []byte {
 	d := sha256.Sum256([]byte("statnet/v1/course\x00" + string(o.Query[:]) + string(o.Patient[:]) + o.Gateway))
 	return d[:]
 }
 
 // Seal encrypts an encoded course to a query's public key.
-func Seal(public, plain []byte, of Of) ([]byte, error) {
+func Seal(public, plain []byte, of Context) ([]byte, error) {
 	to, err := kem.NewPublicKey(public)
 	if err != nil {
 		return nil, fmt.Errorf("read the public key of a query: %w", err)
@@ -90,7 +90,7 @@ func Seal(public, plain []byte, of Of) ([]byte, error) {
 }
 
 // Open is the inverse of Seal.
-func (k *Key) Open(sealed []byte, of Of) ([]byte, error) {
+func (k *Key) Open(sealed []byte, of Context) ([]byte, error) {
 	plain, err := hpke.Open(k.private, kdf, aead, of.info(), sealed)
 	if err != nil {
 		return nil, fmt.Errorf("open the course of %s: %w", of.Gateway, err)

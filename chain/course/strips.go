@@ -42,10 +42,10 @@ func (c Course) Describe(patient, gateway string, from, to time.Time) stat.Patie
 	return of
 }
 
-// Telling returns the epochs of the window [from, to) that have an ECG strip, in order of clinical
+// RankStrips returns the epochs of the window [from, to) that have an ECG strip, in order of clinical
 // relevance: the worst event of each priority, further urgent events, the longest irregular
 // episodes, the fastest and the slowest epoch, then the rest spread evenly over the window.
-func (c Course) Telling(from, to time.Time) []int64 {
+func (c Course) RankStrips(from, to time.Time) []int64 {
 	s := selection{withStrip: map[int64]*event.Summary{}}
 	var all []int64
 	for _, p := range c.Points[min(1, len(c.Points)):] {
@@ -75,7 +75,7 @@ func (c Course) Telling(from, to time.Time) []int64 {
 
 func epochOf(t time.Time) int64 { return t.Unix() / stat.EpochSeconds }
 
-// selection holds the state of [Course.Telling].
+// selection holds the state of [Course.RankStrips].
 type selection struct {
 	withStrip map[int64]*event.Summary // the epochs with a strip; nil for notes of version 1
 	selected  []int64

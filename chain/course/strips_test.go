@@ -13,7 +13,7 @@ import (
 
 // telling returns the epochs that Telling chooses in a window of so many, counted from the first.
 func telling(c course.Course, epochs int64) []int64 {
-	out := c.Telling(time.Unix(first*300, 0), time.Unix((first+epochs)*300, 0))
+	out := c.RankStrips(time.Unix(first*300, 0), time.Unix((first+epochs)*300, 0))
 	for i := range out {
 		out[i] -= first
 	}

@@ -20,7 +20,7 @@ func patientsIn(x Span, patients ...int) Sum {
 
 // knowsFirst describes a reader that may query the first n patients by name.
 func knowsFirst(n int) func(record.Pseudonym) uint64 {
-	return always(8, 0).reader("", 0, n).Knows
+	return always(8, 0).reader("", 0, n).KnownBefore
 }
 
 // TestAudiencesOfAResult checks against whom a result for dr-a about eight patients is audited.
@@ -31,7 +31,7 @@ func TestAudiencesOfAResult(t *testing.T) {
 	}
 	ward := always(8, 0).all()
 	reader := func(name string, k, named int) Reader {
-		return Reader{Name: name, K: k, Cohorts: [][]record.Pseudonym{ward}, Knows: knowsFirst(named)}
+		return Reader{Name: name, K: k, Cohorts: [][]record.Pseudonym{ward}, KnownBefore: knowsFirst(named)}
 	}
 	outsider := audience{true, 3, 0}
 	for _, tt := range []struct {
@@ -50,7 +50,7 @@ func TestAudiencesOfAResult(t *testing.T) {
 			h := NewHistory()
 			var got []audience
 			for _, a := range h.Audiences("dr-a", []Reader{tt.colleague, tt.asker}) {
-				unknown := Reader{Knows: a.KnownBefore}.countUnknown(ward)
+				unknown := Reader{KnownBefore: a.KnownBefore}.countUnknown(ward)
 				got = append(got, audience{a.Groups == h.all.Groups, a.K, len(ward) - unknown})
 			}
 			must.Equal(t, got, tt.want)
@@ -89,9 +89,9 @@ func TestBlindResultBindsEveryAudience(t *testing.T) {
 // TestTentativeSumsLeaveTheHistory checks that a sum added to a clone does not reach the original.
 func TestTentativeSumsLeaveTheHistory(t *testing.T) {
 	h, want := NewHistory(), NewHistory()
-	h.Tell(doctor, patientsIn(Span{0, 10}, 0, 1, 2, 3, 4, 5), true)
-	want.Tell(doctor, patientsIn(Span{0, 10}, 0, 1, 2, 3, 4, 5), true)
-	h.clone(doctor).Tell(doctor, patientsIn(Span{0, 10}, 0, 1, 2), true)
+	h.AddResult(doctor, patientsIn(Span{0, 10}, 0, 1, 2, 3, 4, 5), true)
+	want.AddResult(doctor, patientsIn(Span{0, 10}, 0, 1, 2, 3, 4, 5), true)
+	h.clone(doctor).AddResult(doctor, patientsIn(Span{0, 10}, 0, 1, 2), true)
 	must.Equal(t, h, want)
 }
 
@@ -101,8 +101,8 @@ func TestCellsAreAuditedTogether(t *testing.T) {
 	total := patientsIn(Span{0, 24}, 0, 1, 2, 3)
 	total.Add(patient(0), Span{24, 25})
 	h := NewHistory()
-	h.Tell(doctor, total, false)
-	a := &audit{query: &fsm.Query{Querier: doctor, Minimum: 3}, history: h, readers: []Reader{{Name: doctor, K: 3, Knows: knowsNoPatient}}}
+	h.AddResult(doctor, total, false)
+	a := &audit{query: &fsm.Query{Querier: doctor, Minimum: 3}, history: h, readers: []Reader{{Name: doctor, K: 3, KnownBefore: knowsNoPatient}}}
 	first, second := total.within(Span{0, 12}), total.within(Span{12, 24})
 	must.Equal(t, a.releasableWhole([]Sum{first, second}), []bool{true, false})
 	must.Equal(t, a.releasableWhole([]Sum{second, first}), []bool{true, false})
@@ -148,7 +148,7 @@ func TestSquaresKeepKUniqueSelections(t *testing.T) {
 // squares of a patient who has a gap between recorded epochs.
 func TestAuditWithholdsSquares(t *testing.T) {
 	const grain = record.WindowGrain
-	a := &audit{query: &fsm.Query{Querier: doctor}, history: NewHistory(), readers: []Reader{{Name: doctor, K: 3, Knows: knowsNoPatient}}}
+	a := &audit{query: &fsm.Query{Querier: doctor}, history: NewHistory(), readers: []Reader{{Name: doctor, K: 3, KnownBefore: knowsNoPatient}}}
 	all, q := patientsIn(Span{0, 12}, 0, 1, 2, 3), &record.Query{To: 12 * grain}
 	must.Equal(t, a.mayReleaseSquares(q, all), true)
 
@@ -157,7 +157,7 @@ func TestAuditWithholdsSquares(t *testing.T) {
 	gap := record.Gap{Patient: patient(0), From: 4 * grain, To: 8 * grain}
 	must.Equal(t, a.mayReleaseSquares(&record.Query{To: q.To, Without: []record.Gap{gap}}, withGap), false)
 
-	a.history.Tell(doctor, all, true)
+	a.history.AddResult(doctor, all, true)
 	must.Equal(t, a.mayReleaseSquares(q, patientsIn(Span{0, 12}, 1, 2, 3)), false)
 }
 
@@ -184,7 +184,7 @@ func TestIndividualLevelProfileKeepsItsMinimum(t *testing.T) {
 	id := c.Ask(c.want(2, 0, profile(0b11)))
 	q := c.Taken(id, c.Replies(id))
 	must.Equal(t, q.Individual, true)
-	_, stands, err := c.planner.Stands(c.State, q, nil)
+	_, stands, err := c.planner.MayDecrypt(c.State, q, nil)
 	must.OK(t, err)
 	must.Equal(t, stands, false)
 }

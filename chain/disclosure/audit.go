@@ -56,7 +56,7 @@ func (a *audit) audiences(h *History) []Audience {
 // decided. unresponsive holds the patients whose gateways did not answer the first attempt.
 func (a *audit) plan(unresponsive map[record.Pseudonym]bool) *Planned {
 	q := *a.query.Record
-	unheld := setOf(a.state.Unheld(a.query.Patients))
+	unheld := setOf(a.state.PatientsWithoutGateway(a.query.Patients))
 	all, want := a.cohortEpochs(unheld), Sum{}
 	p := &Planned{Query: &q, isolated: a.countIsolated(unheld)}
 	for patient, spans := range all {
@@ -93,7 +93,7 @@ func setOf(patients []record.Pseudonym) map[record.Pseudonym]bool {
 // periods of membership in the cohort.
 func (a *audit) cohortEpochs(unheld map[record.Pseudonym]bool) Sum {
 	all := Sum{}
-	for _, stay := range a.state.Stays(a.query.Record.Cohort, a.query.Record.Window()) {
+	for _, stay := range a.state.Memberships(a.query.Record.Cohort, a.query.Record.Window()) {
 		if p := stay.Patient; !unheld[p] {
 			all.set(p, union(all[p], clip(a.possible[p], epochsOf(record.Span{From: stay.From, To: stay.To}))))
 		}
@@ -163,7 +163,7 @@ func (a *audit) releasableWhole(sums []Sum) []bool {
 	for i, sum := range sums {
 		out[i] = len(sum) == 0 || len(sum) >= int(a.query.Minimum) && Plan(sum, a.audiences(h)).Epochs() == sum.Epochs()
 		if out[i] && tentative {
-			h.Tell(a.query.Querier, sum, false)
+			h.AddResult(a.query.Querier, sum, false)
 		}
 	}
 	return out

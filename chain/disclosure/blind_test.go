@@ -16,7 +16,7 @@ func TestOneQueryLiftsTheRestriction(t *testing.T) {
 		w := newWard(t, fsmtest.Options{Gateways: 3, Patients: 3, Rules: 5}, "", 1)
 		w.record(24)
 		old := w.releaseBlind(w.want(24, 0, variance()))
-		x := outcomes{released: sumsOf(old.Record, old.In())}
+		x := outcomes{released: sumsOf(old.Record, old.IncludedPatients())}
 		w.upgrade()
 		w.record(1)
 		window, restricts := w.State.BlindWindow(w.want(24, 0, mean()))

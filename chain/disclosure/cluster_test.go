@@ -83,7 +83,7 @@ func inBothModes(t *testing.T, name string, f func(t *testing.T, proofs bool)) {
 
 // upgrade moves the ledger to the newest protocol version.
 func (c *cluster) upgrade() {
-	if c.State.Rules() < fsm.Version {
+	if c.State.ProtocolVersion() < fsm.Version {
 		c.Must(c.Verifiers[0], c.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.Version}))
 		c.Cut(20)
 	}
@@ -117,7 +117,7 @@ func (c *cluster) asPlanned(q, first *fsm.Query) bool {
 	if err := c.withLists(func() error { return c.planner.Update(c.State) }); err != nil {
 		c.T.Fatal(err)
 	}
-	return c.planner.AsPlanned(c.State, q, first)
+	return c.planner.MatchesPlan(c.State, q, first)
 }
 
 // ask plans a query, has some gateways answer it, and returns it when it has ended. Like a querier
@@ -132,7 +132,7 @@ func (c *cluster) ask(by string, want *record.Query, gateways ...string) (*fsm.Q
 		return q, nil
 	}
 	c.retries++
-	first, again := c.Taken(q.ID, c.lists[q.List()]), *want
+	first, again := c.Taken(q.ID, c.lists[q.ListDigest()]), *want
 	again.Nonce[15]++
 	again.After = first.ID
 	if q, err = c.register(by, &again, first); err != nil {
@@ -164,10 +164,10 @@ func (c *cluster) answer(q, first *fsm.Query, gateways ...string) *fsm.Query {
 	list := c.Replies(q.ID, gateways...)
 	c.lists[sha256.Sum256(list)] = list
 	q = c.Taken(q.ID, list)
-	end := record.EndBody{QueryID: q.ID, Outcome: q.OutcomeNow(), List: sha256.Sum256(list)}
+	end := record.EndBody{QueryID: q.ID, Outcome: q.ExpectedOutcome(), List: sha256.Sum256(list)}
 	if end.Outcome.Opened() {
 		var stands bool
-		if err := c.withLists(func() (err error) { end.Near, stands, err = c.planner.Stands(c.State, q, first); return err }); err != nil {
+		if err := c.withLists(func() (err error) { end.Near, stands, err = c.planner.MayDecrypt(c.State, q, first); return err }); err != nil {
 			c.T.Fatal(err)
 		}
 		if stands {

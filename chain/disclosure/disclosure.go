@@ -40,7 +40,7 @@
 //
 // [Plan] is the algorithm, and its comment states what it guarantees and what it does not.
 // [Planner] applies it to a ledger: one verifier completes a query with [Planner.Plan], and before
-// the sum is decrypted every approving verifier checks [Planner.AsPlanned] and [Planner.Stands].
+// the sum is decrypted every approving verifier checks [Planner.MatchesPlan] and [Planner.MayDecrypt].
 //
 // Queries that name their patients are not audited. Neither are individual-level queries, whose
 // querier could query every patient of the cohort by name. Their results enter no history.

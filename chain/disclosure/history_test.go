@@ -13,7 +13,7 @@ import (
 // cohorts.
 func (w *world) reader(name string, from, to int) Reader {
 	all := w.all()
-	return Reader{Name: name, K: k, Cohorts: [][]record.Pseudonym{all[:5], all[:min(8, len(all))]}, Knows: func(p record.Pseudonym) uint64 {
+	return Reader{Name: name, K: k, Cohorts: [][]record.Pseudonym{all[:5], all[:min(8, len(all))]}, KnownBefore: func(p record.Pseudonym) uint64 {
 		if i := slices.Index(all, p); i >= from && i < to {
 			return record.Always
 		}
@@ -48,23 +48,23 @@ func TestReaders(t *testing.T) {
 			if again, ok := planOrRefuse(s, to); !ok || !same(again, s) {
 				t.Fatalf("world %d: a plan fails its own check", seed)
 			}
-			h.Tell(by, s, MayReleaseSquares(s, to))
+			h.AddResult(by, s, MayReleaseSquares(s, to))
 			received[by], all = append(received[by], s), append(all, s)
 		}
 		for _, x := range readers {
-			if bad := isolatedSets(columns(w, received[x.Name], x.Knows), len(received[x.Name]), k); len(bad) > 0 {
+			if bad := isolatedSets(columns(w, received[x.Name], x.KnownBefore), len(received[x.Name]), k); len(bad) > 0 {
 				t.Errorf("world %d: %s isolates %x from its own results", seed, x.Name, bad)
 			}
 			if !x.leavesEnoughUnknown(2 * k) {
 				continue
 			}
 			sawAll++
-			if bad := isolatedSets(columns(w, all, x.Knows), len(all), k); len(bad) > 0 {
+			if bad := isolatedSets(columns(w, all, x.KnownBefore), len(all), k); len(bad) > 0 {
 				t.Errorf("world %d: %s isolates %x from all results", seed, x.Name, bad)
 			}
 		}
 		together := func(p record.Pseudonym) uint64 {
-			return max(readers[0].Knows(p), readers[1].Knows(p), readers[2].Knows(p))
+			return max(readers[0].KnownBefore(p), readers[1].KnownBefore(p), readers[2].KnownBefore(p))
 		}
 		if len(isolatedSets(columns(w, all, together), len(all), k)) > 0 {
 			pooled++
@@ -81,7 +81,7 @@ func TestSquaresAreRemembered(t *testing.T) {
 	for _, shown := range []bool{true, false} {
 		w := always(8, 288)
 		h, readers := NewHistory(), []Reader{w.reader("dr-a", 0, 0), w.reader("dr-b", 0, 0)}
-		h.Tell("dr-a", w.sum(Span{0, 288}, w.all()...), shown)
+		h.AddResult("dr-a", w.sum(Span{0, 288}, w.all()...), shown)
 		for _, r := range readers {
 			if got := MayReleaseSquares(w.sum(Span{0, 288}, w.all()[1:]...), h.Audiences(r.Name, readers)); got == shown {
 				t.Errorf("squares of all shown: %t; those of all but one to %s: %t", shown, r.Name, got)
@@ -95,13 +95,13 @@ func TestExposed(t *testing.T) {
 	for named, alone := range [][]int{nil, nil, nil, {3, 4}, {4}, nil} {
 		w := always(5, 288)
 		h := NewHistory()
-		h.Tell("dr-a", w.sum(Span{0, 100}, w.all()...), false)
+		h.AddResult("dr-a", w.sum(Span{0, 100}, w.all()...), false)
 		want := []record.Pseudonym(nil)
 		for _, i := range alone {
 			want = append(want, patient(i))
 		}
 		r := w.reader("dr-a", 0, named)
-		if got := h.releasedTo("dr-a").audience(k, r.Knows).Exposed(); !slices.Equal(got, want) {
+		if got := h.releasedTo("dr-a").audience(k, r.KnownBefore).Exposed(); !slices.Equal(got, want) {
 			t.Errorf("%d of 5 named: exposed %x, want %x", named, got, want)
 		}
 	}
@@ -125,7 +125,7 @@ func TestNobodyChooses(t *testing.T) {
 				t.Errorf("ward of %d: the plan equals a chosen subset of %d patients", n, len(chosen))
 			}
 		}
-		h.Tell("dr-a", got, true)
+		h.AddResult("dr-a", got, true)
 		if again, ok := planOrRefuse(everybody, h.Audiences("dr-b", readers)); !ok || len(again) != n {
 			t.Errorf("ward of %d: the other doctor gets a result about %d patients", n, len(again))
 		}

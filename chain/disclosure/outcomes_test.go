@@ -40,7 +40,7 @@ func (c *cluster) count(x *outcomes, by string, want *record.Query, gateways ...
 		x.refused++
 		return nil
 	}
-	sums, missing := sumsOf(q.Record, q.In()), 0
+	sums, missing := sumsOf(q.Record, q.IncludedPatients()), 0
 	for _, w := range largeEnough(&mine, recorded) {
 		missing += recorded.within(w).Epochs()
 	}
@@ -68,7 +68,7 @@ func largeEnough(q *record.Query, recorded Sum) []Span {
 // recordedBy returns the epochs that some gateways have of a query's cohort.
 func (c *cluster) recordedBy(q *record.Query, gateways []string) Sum {
 	out := Sum{}
-	for _, stay := range c.State.Stays(q.Cohort, q.Window()) {
+	for _, stay := range c.State.Memberships(q.Cohort, q.Window()) {
 		if !slices.ContainsFunc(gateways, func(g string) bool { return slices.Contains(c.Own(g), stay.Patient) }) {
 			continue
 		}

@@ -87,11 +87,11 @@ func (x *Planner) settle(s *fsm.State, leaf uint64) (rest []*fsm.Query, err erro
 		}
 	}
 	var missing []record.Hash
-	for _, q := range s.Told(x.last) {
+	for _, q := range s.ReleasedQueries(x.last) {
 		switch tally := q.Tallies[0].Leaf; {
 		case tally >= leaf || len(missing) == maxMissing:
-		case q.Declares() && x.declared[q.List()] == nil:
-			missing = append(missing, q.List())
+		case q.Declares() && x.declared[q.ListDigest()] == nil:
+			missing = append(missing, q.ListDigest())
 		case tally > oldestOpen || missing != nil:
 			rest = append(rest, q)
 		default:
@@ -99,7 +99,7 @@ func (x *Planner) settle(s *fsm.State, leaf uint64) (rest []*fsm.Query, err erro
 				return nil, err
 			}
 			x.last = tally
-			delete(x.declared, q.List())
+			delete(x.declared, q.ListDigest())
 		}
 	}
 	if missing != nil {
@@ -129,7 +129,7 @@ func (x *Planner) addToHistory(s *fsm.State, h *History, q *fsm.Query) error {
 	if q.Proven() && !x.hasCommitments(s, q) {
 		return ErrBehind
 	}
-	all, err := x.contentOf(q, x.declared[q.List()])
+	all, err := x.contentOf(q, x.declared[q.ListDigest()])
 	if err != nil {
 		return err
 	}
@@ -138,7 +138,7 @@ func (x *Planner) addToHistory(s *fsm.State, h *History, q *fsm.Query) error {
 		return nil
 	}
 	for _, w := range windowsOf(q.Record) {
-		h.Tell(q.Querier, all.within(w), releasesSquares(q.Record))
+		h.AddResult(q.Querier, all.within(w), releasesSquares(q.Record))
 	}
 	return nil
 }
@@ -150,7 +150,7 @@ func (x *Planner) contentOf(q *fsm.Query, declared Sum) (Sum, error) {
 		return declared, nil
 	}
 	all := Sum{}
-	for _, p := range q.In() {
+	for _, p := range q.IncludedPatients() {
 		for _, span := range spansOf(q.Record, p) {
 			runs := []Span{span}
 			if q.Proven() {
@@ -175,10 +175,10 @@ func releasesSquares(q *record.Query) bool {
 // readersOf returns the queriers that may learn a result about some patients. The last one is the
 // querier by, whose policy rule requires a cohort of minCohort patients.
 func readersOf(s *fsm.State, by string, minCohort uint64, patients []record.Pseudonym) []Reader {
-	querier := Reader{Name: by, Knows: func(record.Pseudonym) uint64 { return 0 }}
+	querier := Reader{Name: by, KnownBefore: func(record.Pseudonym) uint64 { return 0 }}
 	var out []Reader
 	for _, r := range s.Readers(patients) {
-		x := Reader{Name: r.Path, K: int(r.Least), Cohorts: r.Cohorts, Knows: func(p record.Pseudonym) uint64 {
+		x := Reader{Name: r.Path, K: int(r.Least), Cohorts: r.Cohorts, KnownBefore: func(p record.Pseudonym) uint64 {
 			if until := r.Named[p]; until != record.Always {
 				return (until + record.WindowGrain - 1) / record.WindowGrain
 			}
@@ -200,9 +200,9 @@ func readersOf(s *fsm.State, by string, minCohort uint64, patients []record.Pseu
 func nearestReleased(s *fsm.State, q *record.Query, patients Sum) (id record.Hash) {
 	best := uint64(record.Always)
 	distance := func(a, b uint64) uint64 { return max(a, b) - min(a, b) }
-	for _, old := range s.Told(0) {
+	for _, old := range s.ReleasedQueries(0) {
 		r := old.Record
-		if r.Window().Cut(q.Window()).Empty() || !slices.ContainsFunc(old.In(), func(p record.Pseudonym) bool { return patients[p] != nil }) {
+		if r.Window().Intersect(q.Window()).Empty() || !slices.ContainsFunc(old.IncludedPatients(), func(p record.Pseudonym) bool { return patients[p] != nil }) {
 			continue
 		}
 		if d := distance(r.From, q.From) + distance(r.To, q.To); d <= best { // the newest wins a tie

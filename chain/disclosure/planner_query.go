@@ -64,7 +64,7 @@ func ParsePlanned(data []byte) (*Planned, error) {
 func (x *Planner) Plan(s *fsm.State, by string, want *record.Query, first *fsm.Query) (*Planned, error) {
 	q := *want
 	q.Without, q.Batch, q.Tally, q.CohortHash = nil, 0, 0, record.CohortDigest(s.PatientsOf(&q))
-	rules, err := s.Allowed(by, &q)
+	rules, err := s.Authorise(by, &q)
 	if err != nil || q.Cohort == "" {
 		return &Planned{Query: &q}, err
 	}
@@ -82,7 +82,7 @@ func (x *Planner) Plan(s *fsm.State, by string, want *record.Query, first *fsm.Q
 	if err := p.checkRemainingData(int(rules.Minimum)); err != nil || len(p.Query.Without) == 0 && string(p.Query.Params) == string(q.Params) {
 		return p, err
 	}
-	_, err = s.Allowed(by, p.Query) // gaps leave fewer patients and more spans, so check the limits again
+	_, err = s.Authorise(by, p.Query) // gaps leave fewer patients and more spans, so check the limits again
 	return p, err
 }
 
@@ -127,15 +127,15 @@ func (p *Planned) checkRemainingData(minimum int) error {
 	return nil
 }
 
-// AsPlanned reports whether a registered query suppresses exactly what its plan requires, so that
+// MatchesPlan reports whether a registered query suppresses exactly what its plan requires, so that
 // neither the querier nor the planning verifier has chosen the gaps. For first see [Planner.Plan].
 // It reports false for a plan that it cannot compute, so for an audited query [Planner.Update] must
 // have succeeded on the same state.
 //
 // After a change of the policy the plan of an audited query cannot be recomputed, and only
-// [Planner.Stands] checks it. An individual-level query has no such second check, so its gaps must
+// [Planner.MayDecrypt] checks it. An individual-level query has no such second check, so its gaps must
 // then equal those under the new policy.
-func (x *Planner) AsPlanned(s *fsm.State, q, first *fsm.Query) bool {
+func (x *Planner) MatchesPlan(s *fsm.State, q, first *fsm.Query) bool {
 	if q.Record.Cohort == "" || q.Audited() && q.Record.PolicyLeaf != s.Policy().Leaf {
 		return true
 	}
@@ -143,11 +143,11 @@ func (x *Planner) AsPlanned(s *fsm.State, q, first *fsm.Query) bool {
 	return err == nil && slices.Equal(p.Query.Without, q.Record.Without) && string(p.Query.Params) == string(q.Record.Params)
 }
 
-// Stands reports whether the sum of q's loaded answers may be decrypted, given all results released
+// MayDecrypt reports whether the sum of q's loaded answers may be decrypted, given all results released
 // by now: [Plan] must suppress nothing of it. This can fail for a correctly planned query if a
 // gateway did not answer or another result was released in the meantime. near is then the released
 // query that is closest to q. For first see [Planner.Plan].
-func (x *Planner) Stands(s *fsm.State, q, first *fsm.Query) (near record.Hash, ok bool, err error) {
+func (x *Planner) MayDecrypt(s *fsm.State, q, first *fsm.Query) (near record.Hash, ok bool, err error) {
 	if q.Record.Cohort == "" || q.Individual && !q.Profile() { // the cells of a profile still need their minimum
 		return near, true, nil
 	}

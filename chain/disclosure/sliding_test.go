@@ -145,7 +145,7 @@ func TestDifferencingWithoutProofs(t *testing.T) {
 				if rules == fsm.Version {
 					w.count(&x, doctor, q, w.Gateways...)
 				} else if len(w.recordedBy(q, w.Gateways)) >= k {
-					x.released = append(x.released, sumsOf(q, w.releaseBlind(q).In())...)
+					x.released = append(x.released, sumsOf(q, w.releaseBlind(q).IncludedPatients())...)
 				}
 			}
 			w.upgrade()

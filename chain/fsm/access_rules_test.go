@@ -46,7 +46,7 @@ func TestPolicyHoldsUntilItsEnd(t *testing.T) {
 	now := l.NowMS / 1000
 	l.Must("operator/op-1", l.PolicyOf(record.PolicyBody{Seq: 1, Document: []byte(wards), From: now, To: now + 60}))
 	l.Cut((now+60)*1000 - 1 - l.NowMS)
-	_, err := l.State.Allowed("querier/dr-a", underWards(l, 3600, 0))
+	_, err := l.State.Authorise("querier/dr-a", underWards(l, 3600, 0))
 	must.OK(t, err)
 	l.Cut(1)
 	refused(t, l, "querier/dr-a", underWards(l, 3600, 0), fsm.PolicyRule, "P1")
@@ -76,7 +76,7 @@ func TestReplayRefusesAnOlderPolicy(t *testing.T) {
 // requires the officers' approvals of a policy.
 func TestCheckpointDoesNotReplaceOfficers(t *testing.T) {
 	l := newLedger(t)
-	l.State.Vouched("")
+	l.State.AssumeCheckpointed("")
 	refused(t, l, "operator/op-1", l.Policy(wards, "officer/dpo-1"), fsm.WrongRole, "")
 }
 

@@ -7,10 +7,10 @@ import (
 	"statnet/chain/record"
 )
 
-// Listed returns the digests of the lists of answers that TALLYs and ENDs below leaf name, for the
+// AnswerLists returns the digests of the lists of answers that TALLYs and ENDs below leaf name, for the
 // queries under one key generation that started after a time in Unix milliseconds. Verifiers use
 // them to detect a replayed ciphertext.
-func (s *State) Listed(generation, leaf, after uint64) (lists []record.Hash) {
+func (s *State) AnswerLists(generation, leaf, after uint64) (lists []record.Hash) {
 	var all []*Query
 	for _, q := range s.d.Queries {
 		if q.KeyGeneration == generation && q.T0 > after {

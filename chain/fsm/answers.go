@@ -8,9 +8,9 @@ import (
 	"statnet/chain/record"
 )
 
-// List returns the digest of the list of answers that the query's TALLY or END names, or zero.
-func (q *Query) List() (digest record.Hash) {
-	if t := q.Newest(); t != nil {
+// ListDigest returns the digest of the list of answers that the query's TALLY or END names, or zero.
+func (q *Query) ListDigest() (digest record.Hash) {
+	if t := q.LatestTally(); t != nil {
 		digest = t.List
 	} else if q.Ending != nil {
 		digest = q.Ending.List
@@ -18,12 +18,12 @@ func (q *Query) List() (digest record.Hash) {
 	return digest
 }
 
-// Take validates a list of answers and loads it into this copy of the query. If the query has a
+// LoadAnswers validates a list of answers and loads it into this copy of the query. If the query has a
 // TALLY or END, the list must be the one that it names, and must agree with the TALLY. It does
 // not check ciphertexts or proofs, or whether the opened commitments were accepted.
-func (q *Query) Take(list []byte) error {
+func (q *Query) LoadAnswers(list []byte) error {
 	digest := record.Hash(sha256.Sum256(list))
-	if named := q.List(); (q.Newest() != nil || q.Ending != nil) && named != digest {
+	if named := q.ListDigest(); (q.LatestTally() != nil || q.Ending != nil) && named != digest {
 		return refuse(Malformed, "list %x is not the one that the ledger names", digest[:8])
 	}
 	all, err := record.DecodeReplies(list)
@@ -54,7 +54,7 @@ func (q *Query) Take(list []byte) error {
 			summed[c] = true
 		}
 	}
-	if last := q.Newest(); last != nil && !last.matches(next.TallyBody(digest)) {
+	if last := q.LatestTally(); last != nil && !last.matches(next.TallyBody(digest)) {
 		return refuse(Malformed, "list: has other patients than the TALLY of leaf %d", last.Leaf)
 	}
 	q.Answers = next.Answers
@@ -122,8 +122,8 @@ func (q *Query) authenticateAnswer(leaf []byte) (gateway string, a *record.Answe
 		return "", nil, refuse(Malformed, "%s by %s is not an ANSWER to this query", e.Type, e.Signer)
 	case !slices.Contains(q.Asked, e.Signer):
 		return "", nil, refuse(WrongRole, "ANSWER by %s, which was not asked", e.Signer)
-	case a.Outcome == record.DeclinedImporting && q.rules.version < PresenceRules:
-		return "", nil, refuse(Unsupported, "ANSWER by %s: outcome %d needs protocol version %d", e.Signer, a.Outcome, PresenceRules)
+	case a.Outcome == record.DeclinedImporting && q.rules.version < PresenceVersion:
+		return "", nil, refuse(Unsupported, "ANSWER by %s: outcome %d needs protocol version %d", e.Signer, a.Outcome, PresenceVersion)
 	}
 	key := q.rules.keys[e.Signer]
 	if err := e.Verify(q.rules.origin, key[:]); err != nil {
@@ -146,7 +146,7 @@ func (q *Query) checkForm(signer string, a *record.Answer) error {
 	case !q.Blind() && len(a.Cells) > 0:
 		return refuse(Malformed, "ANSWER by %s: counts the patients of its cells, which verifiers do", signer)
 	case len(a.Samples) > 0 || a.LogRows != 0:
-		return refuse(Unsupported, "ANSWER by %s names leaves or rows, which protocol version %d removed", signer, TallyRules)
+		return refuse(Unsupported, "ANSWER by %s names leaves or rows, which protocol version %d removed", signer, TallyVersion)
 	case q.Proven() != (len(a.Opened) > 0):
 		return refuse(Malformed, "ANSWER by %s: commitments that proofs open: %t, want %t", signer, !q.Proven(), q.Proven())
 	}

@@ -135,7 +135,7 @@ func TestTake(t *testing.T) {
 			all := lines(t, l.Replies(id))
 			all[1] = tt.line
 			q := l.Query(id)
-			err := q.Take(encoded(t, all))
+			err := q.LoadAnswers(encoded(t, all))
 			if code(err) != tt.code {
 				t.Fatalf("%v, want %q", err, tt.code)
 			}
@@ -161,7 +161,7 @@ func TestTake(t *testing.T) {
 		"a gateway nobody asked": encoded(t, append(all[:2:2], record.Reply{Gateway: "gateway/gw-4", Code: record.ExcludedMissing})),
 		"no list":                []byte("list"),
 	} {
-		if err := l.Query(id).Take(list); code(err) != fsm.Malformed {
+		if err := l.Query(id).LoadAnswers(list); code(err) != fsm.Malformed {
 			t.Errorf("%s: %v, want %s", name, err, fsm.Malformed)
 		}
 	}
@@ -194,7 +194,7 @@ func TestTakeWhatTheLedgerNames(t *testing.T) {
 	good := l.TallyBody(id, l.Gateways[:2]...)
 	take := func(name string, id record.Hash, list []byte, want fsm.Code) {
 		t.Helper()
-		if err := l.Query(id).Take(list); code(err) != want {
+		if err := l.Query(id).LoadAnswers(list); code(err) != want {
 			t.Errorf("%s: %v, want %q", name, err, want)
 		}
 	}

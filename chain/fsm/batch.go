@@ -28,9 +28,9 @@ type refusedSample struct {
 	Code  record.Code `cbor:"Code"`
 }
 
-// Keep sets the index from which the state reads commitments. [State.Step] never uses it, so the
+// SetCommitments sets the index from which the state reads commitments. [State.Step] never uses it, so the
 // state still depends on the leaves alone.
-func (s *State) Keep(c Commitments) { s.commitments = c }
+func (s *State) SetCommitments(c Commitments) { s.commitments = c }
 
 // LastBatch returns the leaf index of the newest BATCH, or 0 if there is none.
 func (s *State) LastBatch() uint64 { return s.d.LastBatch }
@@ -107,7 +107,7 @@ func proofBases(signer string, p *record.Sample, tip func(record.Pseudonym) Link
 		if p.Epoch <= t.Epoch {
 			return nil, refuse(Stale, "SAMPLE by %s: entry %d of epoch %d, leaf %d has epoch %d", signer, i, p.Epoch, t.Leaf, t.Epoch)
 		}
-		if p.BeginsAnew(c.Patient) {
+		if p.ResetsChain(c.Patient) {
 			t = Link{}
 		}
 		if n := uint64(p.BeatlessAt(i)); n != 0 && t.LastRecorded()+n != p.Epoch {
@@ -131,21 +131,21 @@ func (s *State) CheckAnswer(q *Query, gateway string, a *record.Answer) error {
 	if err != nil {
 		return err
 	}
-	omitted, reset := s.Missing(q, gateway, a.AllPatients())
+	omitted, reset := s.Omissions(q, gateway, a.AllPatients())
 	if a.Omitted != omitted || !slices.Equal(a.Anew, reset) {
 		return refuse(Malformed, "ANSWER by %s: states %d omitted patients and %d reset chains, want %d and %d", gateway, a.Omitted, len(a.Anew), omitted, len(reset))
 	}
 	return nil
 }
 
-// Missing returns the omissions that a gateway's ANSWER about the patients in must state. omitted
+// Omissions returns the omissions that a gateway's ANSWER about the patients in must state. omitted
 // counts the gateway's other patients that have commitments in the queried time, and reset lists
 // the included patients whose chains were reset in it.
-func (s *State) Missing(q *Query, gateway string, in []record.Pseudonym) (omitted uint64, reset []record.Pseudonym) {
+func (s *State) Omissions(q *Query, gateway string, in []record.Pseudonym) (omitted uint64, reset []record.Pseudonym) {
 	sorted := record.SortPseudonyms(slices.Clone(in))
 	held, _ := q.Held(gateway)
 	last := record.Pseudonym{}
-	for _, b := range s.Places(q, intersect(held, q.Patients)) {
+	for _, b := range s.Bounds(q, intersect(held, q.Patients)) {
 		if b.End.By != gateway || b.Patient == last { // another gateway's patient, or a further span of the same one
 			continue
 		}
@@ -159,11 +159,11 @@ func (s *State) Missing(q *Query, gateway string, in []record.Pseudonym) (omitte
 	return omitted, reset
 }
 
-// acceptedSinceReset is like [State.Accepted], but ignores commitments from before the chain's last
+// acceptedSinceReset is like [State.AcceptedLink], but ignores commitments from before the chain's last
 // reset below leaf.
 func (s *State) acceptedSinceReset(p record.Pseudonym, epoch, leaf uint64) Link {
-	l := s.Accepted(p, epoch, leaf)
-	if l.First != s.Accepted(p, maxEpochNumber, leaf).First {
+	l := s.AcceptedLink(p, epoch, leaf)
+	if l.First != s.AcceptedLink(p, maxEpochNumber, leaf).First {
 		return Link{}
 	}
 	return l
@@ -178,6 +178,6 @@ func (s *State) boundOf(w record.Span, leaf uint64, p record.Pseudonym) Bound {
 // accepted below leaf.
 func (s *State) recordedIn(w record.Span, leaf uint64, patients []record.Pseudonym) []record.Pseudonym {
 	return slices.DeleteFunc(slices.Clone(patients), func(p record.Pseudonym) bool {
-		return s.Accepted(p, w.From/record.WindowGrain, leaf).Epoch >= s.Accepted(p, w.To/record.WindowGrain, leaf).LastRecorded()
+		return s.AcceptedLink(p, w.From/record.WindowGrain, leaf).Epoch >= s.AcceptedLink(p, w.To/record.WindowGrain, leaf).LastRecorded()
 	})
 }

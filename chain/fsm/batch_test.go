@@ -103,7 +103,7 @@ func TestMovedPatientsAreNotOmitted(t *testing.T) {
 	if held, _ := q.Held(gw1); len(held) != 4 {
 		t.Fatalf("gw-1 holds %d patients, want its own and those of gw-3", len(held))
 	}
-	if omitted, _ := l.State.Missing(q, gw1, l.Own(gw1)); omitted != 0 {
+	if omitted, _ := l.State.Omissions(q, gw1, l.Own(gw1)); omitted != 0 {
 		t.Errorf("%d patients are omitted, want none", omitted)
 	}
 }
@@ -122,7 +122,7 @@ func TestOneBatchOfManyEpochs(t *testing.T) {
 	if err := l.State.CheckAnswer(l.Query(id), gw1, a); err != nil || a.Omitted != 0 || len(a.Parts[0].Patients) != 2 {
 		t.Errorf("%v, %d patients, %d omitted; want 2 and none", err, len(a.Parts[0].Patients), a.Omitted)
 	}
-	if omitted, _ := l.State.Missing(l.Query(id), gw1, nil); omitted != 2 {
+	if omitted, _ := l.State.Omissions(l.Query(id), gw1, nil); omitted != 2 {
 		t.Errorf("an answer without them omits %d, want 2", omitted)
 	}
 }

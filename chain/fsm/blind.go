@@ -7,23 +7,25 @@ import (
 )
 
 // Blind reports whether the recorded epochs in the query's sum are unknown: it has no proofs and
-// is older than [PresenceRules]. Disclosure control allows no later sum to split a blind result.
-func (q *Query) Blind() bool { return !q.Proven() && q.rules != nil && q.rules.version < PresenceRules }
+// is older than [PresenceVersion]. Disclosure control allows no later sum to split a blind result.
+func (q *Query) Blind() bool {
+	return !q.Proven() && q.rules != nil && q.rules.version < PresenceVersion
+}
 
 // BlindWindow reports whether a blind result restricts q, and returns the window of one query that
 // lifts the restriction for all blind results about q's patients. It ignores results that no query
 // can cover any more, because they precede the proofs or contain a patient whom no gateway holds.
 func (s *State) BlindWindow(q *record.Query) (window record.Span, restricts bool) {
-	released, patients := s.Told(0), s.PatientsOf(q)
+	released, patients := s.ReleasedQueries(0), s.PatientsOf(q)
 	window = record.Span{From: record.Always}
 	for i, old := range released {
 		w := old.Record.Window()
-		if !old.Blind() || w.From < s.d.ProofsFrom || len(intersect(old.included, patients)) == 0 || len(s.Unheld(old.included)) > 0 {
+		if !old.Blind() || w.From < s.d.ProofsFrom || len(intersect(old.included, patients)) == 0 || len(s.PatientsWithoutGateway(old.included)) > 0 {
 			continue
 		}
 		if !slices.ContainsFunc(released[i+1:], old.coveredBy) {
 			window = record.Span{From: min(window.From, w.From), To: max(window.To, w.To)}
-			restricts = restricts || !w.Cut(q.Window()).Empty()
+			restricts = restricts || !w.Intersect(q.Window()).Empty()
 		}
 	}
 	if !restricts {
@@ -45,7 +47,7 @@ func (q *Query) coveredBy(later *Query) bool {
 
 // anyContains reports whether one of the spans contains x.
 func anyContains(spans []record.Span, x record.Span) bool {
-	return slices.ContainsFunc(spans, func(s record.Span) bool { return s.Cut(x) == x })
+	return slices.ContainsFunc(spans, func(s record.Span) bool { return s.Intersect(x) == x })
 }
 
 // allWithin reports whether each inner span lies in one of the outer ones.

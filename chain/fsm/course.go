@@ -46,7 +46,7 @@ func (s *State) checkCourseAge(q *record.Query) error {
 // before a reset of the chain are ignored.
 func (s *State) Links(q *Query, patient record.Pseudonym) (out []Link) {
 	b := s.boundOf(q.Record.Window(), q.Leaf, patient)
-	for l := b.End; l.Epoch > b.Start.Epoch && l.First == b.End.First; l = s.Accepted(patient, l.Epoch, q.Leaf) {
+	for l := b.End; l.Epoch > b.Start.Epoch && l.First == b.End.First; l = s.AcceptedLink(patient, l.Epoch, q.Leaf) {
 		out = append(out, l)
 	}
 	out = append(out, b.Start)

@@ -34,8 +34,8 @@ func TestACourseNeedsNoOpening(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		l := morning(t, fsmtest.Options{Proofs: proofs})
 		id := l.Ask(course(l))
-		if q := l.Query(id); !q.Spent() || reserved(l) != 0 {
-			t.Errorf("proofs %t: spent %t before it is answered, %d openings promised; want it spent, and none", proofs, q.Spent(), reserved(l))
+		if q := l.Query(id); !q.Released() || reserved(l) != 0 {
+			t.Errorf("proofs %t: spent %t before it is answered, %d openings promised; want it spent, and none", proofs, q.Released(), reserved(l))
 		}
 		list := l.Replies(id)
 		refused(t, l, "verifier/v1", l.TallyOf(record.TallyBody{QueryID: id, Attempt: record.AttemptTotal, Patients: []byte{1}, Gateways: 1, Servers: []byte{1, 2}}), fsm.WrongPhase, "")
@@ -104,12 +104,12 @@ func TestWhoMayHearACourse(t *testing.T) {
 	} {
 		r := course(l)
 		tt.change(r)
-		_, err := l.State.Allowed("querier/dr-a", r)
+		_, err := l.State.Authorise("querier/dr-a", r)
 		if refusal, ok := fsm.AsRefusal(err); !ok || refusal.Rule != tt.rule {
 			t.Errorf("%s: %v, want %s", name, err, tt.rule)
 		}
 	}
-	plan, err := l.State.Allowed("querier/dr-a", course(l))
+	plan, err := l.State.Authorise("querier/dr-a", course(l))
 	if err != nil || plan.Cost != 1 || plan.PartSize != 1 {
 		t.Errorf("an hour: %+v, %v", plan, err)
 	}

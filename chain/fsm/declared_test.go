@@ -79,7 +79,7 @@ func TestAListDeclaresItsSum(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, declared := range map[string]map[record.Pseudonym]record.Epochs{"Declared": q.Declared(), "DeclaredIn": fromList} {
-		if got := record.SortPseudonyms(slices.Collect(maps.Keys(declared))); len(got) != 4 || !slices.Equal(got, q.In()) {
+		if got := record.SortPseudonyms(slices.Collect(maps.Keys(declared))); len(got) != 4 || !slices.Equal(got, q.IncludedPatients()) {
 			t.Errorf("%s has %d patients, want the 4 in the sum", name, len(got))
 		}
 	}

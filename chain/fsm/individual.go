@@ -12,7 +12,7 @@ import (
 // each of its patients by name, and plan unchanged otherwise. Patients that no gateway holds are in
 // no sum and are ignored. The stricter limits of the cohort's rule and the naming rules apply.
 func (r *rules) markIndividualLevel(querier string, question stat.Question, q *record.Query, patients []record.Pseudonym, plan Plan) Plan {
-	if r.version < PresenceRules || q.Purpose != clinical {
+	if r.version < PresenceVersion || q.Purpose != clinical {
 		return plan
 	}
 	marked := plan

@@ -70,7 +70,7 @@ func TestIndividualLevelNeedsEveryPatientByName(t *testing.T) {
 			if got := l.Query(id).Individual; got != tt.want {
 				t.Errorf("individual-level: got %t, want %t", got, tt.want)
 			}
-			if inHistory := len(l.Restored().Told(0)) == 1; inHistory == tt.want {
+			if inHistory := len(l.Restored().ReleasedQueries(0)) == 1; inHistory == tt.want {
 				t.Errorf("in the release history: got %t, want %t", inHistory, !tt.want)
 			}
 		})
@@ -90,7 +90,7 @@ func TestIndividualLevelFollowsThePolicy(t *testing.T) {
 	}
 	grantByName(l, allSix, "")
 	after, _ := l.Run(lastHours(l))
-	if got := l.Restored().Told(0); len(got) != 2 || got[0].ID != before || got[1].ID != after {
+	if got := l.Restored().ReleasedQueries(0); len(got) != 2 || got[0].ID != before || got[1].ID != after {
 		t.Errorf("the release history has %d results, want the first and the last", len(got))
 	}
 }

@@ -162,7 +162,7 @@ func (s *State) validateKeygenStart(index uint64, signer string, p *record.KeyGe
 		Commits: map[string]Entry{signer: {index, p.Digest}}, Nonces: map[string]Entry{},
 		KeyCommits: map[uint16]Entry{}, Keys: map[uint16]Entry{}, Confirms: map[uint16]map[string]uint64{}, KeyProofs: map[uint16]*KeyProof{},
 	}
-	if s.d.Rules >= PresenceRules {
+	if s.d.Rules >= PresenceVersion {
 		k.Servers = s.rules.serverMembers()
 	}
 	return func() bool {

@@ -33,7 +33,7 @@ func pending(l *fsmtest.Ledger) (leaves []uint64) {
 func judge(l *fsmtest.Ledger, code record.Code, leaves ...uint64) *record.Batch {
 	b := record.BatchBody{Previous: l.State.LastBatch(), List: sha256.Sum256(nil)}
 	for _, leaf := range leaves {
-		b.Keys = append(b.Keys, record.Judged{Leaf: leaf, Code: code})
+		b.Keys = append(b.Keys, record.KeyDecision{Leaf: leaf, Code: code})
 	}
 	return l.BatchRecord(b)
 }

@@ -20,11 +20,11 @@ import (
 //
 // Their signatures, and all other types of record, are validated as usual.
 
-// BatchRules is the first protocol version in which SAMPLEs are not logged.
-const BatchRules = 4
+// BatchVersion is the first protocol version in which SAMPLEs are not logged.
+const BatchVersion = 4
 
 // isLegacy reports whether the ledger still has a protocol version before 5.
-func (s *State) isLegacy() bool { return s.d.Rules < TallyRules }
+func (s *State) isLegacy() bool { return s.d.Rules < TallyVersion }
 
 // validateLegacy returns the effect of a record of protocol versions 1 to 4. It accepts every
 // record that such a ledger holds, but refuses a receipt that lacks a record to which its RESULT or
@@ -32,7 +32,7 @@ func (s *State) isLegacy() bool { return s.d.Rules < TallyRules }
 func (s *State) validateLegacy(index uint64, e record.Envelope) (effect, error) {
 	switch p := e.Payload.(type) {
 	case *record.Tally, *record.End:
-		return nil, refuse(Unsupported, "%s by %s: needs protocol version %d, the ledger has %d", e.Type, e.Signer, TallyRules, s.d.Rules)
+		return nil, refuse(Unsupported, "%s by %s: needs protocol version %d, the ledger has %d", e.Type, e.Signer, TallyVersion, s.d.Rules)
 	case *record.Verdict:
 		if p.Phase == record.PhaseSetup {
 			return func() bool { return s.applyKeyVotes(index, e.Signer, p) }, nil
@@ -120,7 +120,7 @@ func (s *State) applyAggregate(index uint64, q *Query, a *record.Aggregate) {
 
 // applyKeySwitch adds a share to the newest sum, in the order of its servers.
 func (s *State) applyKeySwitch(index uint64, server string, q *Query, k *record.KeySwitch) {
-	t := q.Newest()
+	t := q.LatestTally()
 	if t == nil {
 		return
 	}
@@ -138,7 +138,7 @@ func (s *State) applyClose(index uint64, q *Query, c *record.Close) {
 	q.Tallies = slices.DeleteFunc(q.Tallies, func(t *Tally) bool { return len(t.Shares) == 0 })
 	s.d.Keygens[q.KeyGeneration].Reserved -= uint64(max(0, made-max(1, len(q.Tallies))))
 	q.Ending = &record.EndBody{QueryID: q.ID, Outcome: c.Outcome}
-	if t := q.Newest(); t != nil {
+	if t := q.LatestTally(); t != nil {
 		q.Ending.Tally, q.Ending.Shares = t.Leaf, t.Shares
 	}
 	for _, x := range q.legacy.excluded {
@@ -153,7 +153,7 @@ func (s *State) applyClose(index uint64, q *Query, c *record.Close) {
 func (q *Query) legacySummary(c *record.Close) record.Summary {
 	sum := record.Summary{Query: q.Leaf, Outcome: c.Outcome, Participants: q.Participants(), Accepted: q.legacy.answers,
 		KeySwitches: q.legacy.shares, Result: q.legacy.result}
-	if t := q.Newest(); t != nil {
+	if t := q.LatestTally(); t != nil {
 		sum.Aggregate = t.Leaf
 	}
 	var open []uint64

@@ -24,7 +24,7 @@ func readOlder(t *testing.T, name string) older {
 	o := older{}
 	o.cluster, o.leaves = olderLedger(t, name)
 	o.state = fsm.New(o.cluster)
-	o.state.Vouched("gateway/none") // TestOlderLedgers checks signatures
+	o.state.AssumeCheckpointed("gateway/none") // TestOlderLedgers checks signatures
 	for i, leaf := range o.leaves {
 		snap, err := o.state.Snapshot()
 		if err != nil {
@@ -88,7 +88,7 @@ func TestOlderLeavesInDisorder(t *testing.T) {
 			if err != nil {
 				r.Fatal(err)
 			}
-			s.Vouched("gateway/none")
+			s.AssumeCheckpointed("gateway/none")
 			return s
 		}
 		live, other := restore(o.before[at], nil), restore(o.before[at], nil)
@@ -109,8 +109,8 @@ func TestOlderLeavesInDisorder(t *testing.T) {
 		}
 		key, _ := o.state.Key(q.KeyGeneration)
 		replay, again := fsm.NewReplay(o.cluster), fsm.NewReplay(o.cluster)
-		replay.Vouched("gateway/none")
-		again.Vouched("gateway/none")
+		replay.AssumeCheckpointed("gateway/none")
+		again.AssumeCheckpointed("gateway/none")
 		for _, i := range disorder(r, leavesOf(q, key)) {
 			both(r, replay, again, max(i, replay.Size()), o.leaves[i])
 		}

@@ -108,12 +108,12 @@ func effects(s *fsm.State) string {
 			continue
 		}
 		fmt.Fprintf(&b, "question of leaf %d: %s, ends at leaf %d\n", leaf, q.Outcome, q.CloseLeaf)
-		if !q.Spent() {
+		if !q.Released() {
 			fmt.Fprintln(&b, "\tits answer counts as unknown")
 			continue
 		}
 		fmt.Fprintf(&b, "\tits answer counts as known: %d patients", q.Participants())
-		for _, p := range q.In() {
+		for _, p := range q.IncludedPatients() {
 			fmt.Fprintf(&b, " %x", p[:3])
 		}
 		if cells := q.CellPatients(); cells != nil {
@@ -149,7 +149,7 @@ func checkReceipts(t *testing.T, l *fsmtest.Ledger, missing bool) {
 		got, _ := s.Query(q.ID)
 		r, count := checkSum(t, l, got)
 		if got.Outcome != q.Outcome || got.CloseLeaf != q.CloseLeaf || got.Participants() != r.Participants || !slices.Equal(got.Excluded(), r.Excluded) ||
-			got.Newest().Leaf != r.Aggregate || len(got.Ending.Shares) != len(r.KeySwitches) || len(q.Answers) != 0 {
+			got.LatestTally().Leaf != r.Aggregate || len(got.Ending.Shares) != len(r.KeySwitches) || len(q.Answers) != 0 {
 			t.Errorf("question of leaf %d: %s, %d patients without %v; want %s, %d without %v", leaf, got.Outcome, got.Participants(), got.Excluded(), q.Outcome, r.Participants, r.Excluded)
 		}
 		if !missing {

@@ -8,9 +8,9 @@ import (
 	"statnet/chain/record"
 )
 
-// Stay is a period in which the policy had a patient on a list: a cohort, or the patients that one
+// Membership is a period in which the policy had a patient on a list: a cohort, or the patients that one
 // querier may query by name.
-type Stay struct {
+type Membership struct {
 	_        struct{} `cbor:",toarray"`
 	Patient  record.Pseudonym
 	From, To uint64 // Unix seconds
@@ -42,7 +42,7 @@ func (d *data) updateMemberships(r *rules, from uint64) {
 		now[querier] = record.SortPseudonyms(named)
 	}
 	if d.Lists == nil {
-		d.Lists = map[string][]Stay{}
+		d.Lists = map[string][]Membership{}
 	}
 	for name := range d.Lists {
 		if _, there := now[name]; !there {
@@ -51,7 +51,7 @@ func (d *data) updateMemberships(r *rules, from uint64) {
 	}
 	for name, patients := range now {
 		from := from
-		if strings.HasPrefix(name, record.RoleQuerier+"/") && d.Rules >= PresenceRules {
+		if strings.HasPrefix(name, record.RoleQuerier+"/") && d.Rules >= PresenceVersion {
 			from = max(from, d.LedgerMS/1000)
 		}
 		if d.Lists[name] = withMembers(d.Lists[name], patients, from); len(d.Lists[name]) == 0 {
@@ -61,8 +61,8 @@ func (d *data) updateMemberships(r *rules, from uint64) {
 }
 
 // withMembers returns the list changed to hold exactly the given patients from a time on.
-func withMembers(list []Stay, patients []record.Pseudonym, from uint64) (out []Stay) {
-	lasts := func(s Stay) bool { return s.To == record.Always }
+func withMembers(list []Membership, patients []record.Pseudonym, from uint64) (out []Membership) {
+	lasts := func(s Membership) bool { return s.To == record.Always }
 	began := slices.ContainsFunc(list, lasts)
 	there := map[record.Pseudonym]bool{}
 	for _, s := range list {
@@ -83,19 +83,19 @@ func withMembers(list []Stay, patients []record.Pseudonym, from uint64) (out []S
 	}
 	for _, p := range patients {
 		if !there[p] {
-			out = append(out, Stay{Patient: p, From: from, To: record.Always})
+			out = append(out, Membership{Patient: p, From: from, To: record.Always})
 		}
 	}
-	slices.SortStableFunc(out, func(a, b Stay) int { return bytes.Compare(a.Patient[:], b.Patient[:]) })
+	slices.SortStableFunc(out, func(a, b Membership) int { return bytes.Compare(a.Patient[:], b.Patient[:]) })
 	return out
 }
 
-// Stays returns the periods of membership in a cohort, clipped to a window and sorted by patient
+// Memberships returns the periods of membership in a cohort, clipped to a window and sorted by patient
 // and time.
-func (s *State) Stays(cohort string, w record.Span) (out []Stay) {
+func (s *State) Memberships(cohort string, w record.Span) (out []Membership) {
 	for _, x := range s.d.Lists[cohort] {
-		if in := w.Cut(record.Span{From: x.From, To: x.To}); !in.Empty() {
-			out = append(out, Stay{Patient: x.Patient, From: in.From, To: in.To})
+		if in := w.Intersect(record.Span{From: x.From, To: x.To}); !in.Empty() {
+			out = append(out, Membership{Patient: x.Patient, From: in.From, To: in.To})
 		}
 	}
 	return out
@@ -107,7 +107,7 @@ func (s *State) PatientsOf(q *record.Query) (out []record.Pseudonym) {
 	if q.Cohort == "" {
 		return q.Pseudonyms
 	}
-	for _, x := range s.Stays(q.Cohort, q.Window()) {
+	for _, x := range s.Memberships(q.Cohort, q.Window()) {
 		out = append(out, x.Patient)
 	}
 	return slices.Compact(out)
@@ -117,7 +117,7 @@ func (s *State) PatientsOf(q *record.Query) (out []record.Pseudonym) {
 // gateway.
 func (s *State) EverListed(patient record.Pseudonym) bool {
 	for _, list := range s.d.Lists {
-		if slices.ContainsFunc(list, func(x Stay) bool { return x.Patient == patient }) {
+		if slices.ContainsFunc(list, func(x Membership) bool { return x.Patient == patient }) {
 			return true
 		}
 	}

@@ -88,9 +88,9 @@ func (s *State) checkPolicy(index uint64, b *record.PolicyBody) (*config.Documen
 
 func formatUnix(s uint64) string { return time.Unix(int64(s), 0).UTC().Format(time.RFC3339) } // package record bounds s
 
-// Allowed checks a query against the policy in force and the querier's earlier queries, as
+// Authorise checks a query against the policy in force and the querier's earlier queries, as
 // [State.Step] would now. It does not check signatures, deadlines or keys.
-func (s *State) Allowed(querier string, q *record.Query) (Plan, error) {
+func (s *State) Authorise(querier string, q *record.Query) (Plan, error) {
 	if p := s.d.Policy; p.To != 0 && s.d.LedgerMS >= p.To*1000 {
 		return Plan{}, refuseByPolicy("P1", "the policy of leaf %d ended at %s", p.Leaf, formatUnix(p.To))
 	}
@@ -150,7 +150,7 @@ func (s *State) checkRepeats(querier string, q *record.Query, plan Plan) error {
 	for _, old := range s.d.Queries {
 		r := old.Record
 		same := old.Querier == querier && r.CohortHash == q.CohortHash && r.Window() == q.Window() && r.Statistic == q.Statistic
-		if same && (old.Phase != Closed || old.Spent()) {
+		if same && (old.Phase != Closed || old.Released()) {
 			repeats++
 		}
 	}
@@ -160,6 +160,6 @@ func (s *State) checkRepeats(querier string, q *record.Query, plan Plan) error {
 	return nil
 }
 
-// Spent reports whether the result may have reached the querier. The query then counts against
+// Released reports whether the result may have reached the querier. The query then counts against
 // every budget.
-func (q *Query) Spent() bool { return len(q.Tallies) > 0 || q.Course() }
+func (q *Query) Released() bool { return len(q.Tallies) > 0 || q.Course() }

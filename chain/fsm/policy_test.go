@@ -123,7 +123,7 @@ func TestWardAsItWas(t *testing.T) {
 		{"new", first - 900, third + 900, map[int][]record.Span{4: {{From: first - 900, To: third + 900}}, 5: {{From: third, To: third + 900}}}, 2},
 	} {
 		got := map[record.Pseudonym][]record.Span{}
-		for _, x := range l.State.Stays(tt.cohort, record.Span{From: tt.from, To: tt.to}) {
+		for _, x := range l.State.Memberships(tt.cohort, record.Span{From: tt.from, To: tt.to}) {
 			got[x.Patient] = append(got[x.Patient], record.Span{From: x.From, To: x.To})
 		}
 		want := map[record.Pseudonym][]record.Span{}
@@ -147,7 +147,7 @@ func TestWardAsItWas(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if q, ok := again.Query(id); !ok || !slices.Equal(q.In(), l.Query(id).In()) {
+		if q, ok := again.Query(id); !ok || !slices.Equal(q.IncludedPatients(), l.Query(id).IncludedPatients()) {
 			t.Error("its receipt is about others")
 		}
 	}

@@ -96,7 +96,7 @@ func (q *Query) answeredCells() []uint64 {
 		for _, epochs := range a.Record.Recorded {
 			runs := epochs.Spans()
 			for i, w := range cells {
-				if slices.ContainsFunc(runs, func(run record.Span) bool { return !run.Cut(spanOf(w)).Empty() }) {
+				if slices.ContainsFunc(runs, func(run record.Span) bool { return !run.Intersect(spanOf(w)).Empty() }) {
 					out[i]++
 				}
 			}

@@ -79,7 +79,7 @@ func TestWhatAProfileMayOpen(t *testing.T) {
 		q, question := profile(l, 0b111), stat.Question{Statistic: stat.Profile, Signal: stat.RR, Cells: 0b111}
 		change(q, &question)
 		q.Params = question.Params()
-		_, err := l.State.Allowed("querier/dr-a", q)
+		_, err := l.State.Authorise("querier/dr-a", q)
 		return err
 	}
 	for _, tt := range []struct {
@@ -99,7 +99,7 @@ func TestWhatAProfileMayOpen(t *testing.T) {
 			t.Errorf("%s: %v, want %q", tt.name, err, tt.want)
 		}
 	}
-	if plan, err := l.State.Allowed("querier/dr-a", profile(l, 0b101)); err != nil || plan.Cost != 2 {
+	if plan, err := l.State.Authorise("querier/dr-a", profile(l, 0b101)); err != nil || plan.Cost != 2 {
 		t.Errorf("two open cells cost %d, %v", plan.Cost, err)
 	}
 }
@@ -112,7 +112,7 @@ func TestRhythmWaitsForItsKeys(t *testing.T) {
 	l := fsmtest.NewCluster(t, cluster)
 	l.Keygen()
 	burden := func() error {
-		_, err := l.State.Allowed("querier/dr-a", fsmtest.Asking(l.QueryRecord(), stat.Burden, 0))
+		_, err := l.State.Authorise("querier/dr-a", fsmtest.Asking(l.QueryRecord(), stat.Burden, 0))
 		return err
 	}
 	if err := burden(); code(err) != fsm.Unsupported || !strings.Contains(err.Error(), "ceremony run") {

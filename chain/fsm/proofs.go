@@ -126,7 +126,7 @@ func (q *Query) checkProofSystem(signer string, a *record.Answer) error {
 
 func (s *State) checkOpened(signer string, q *Query, a *record.Answer) error {
 	patients := a.AllPatients()
-	if !slices.Equal(a.Opened, Opened(s.Places(q, slices.Compact(slices.Clone(patients))))) {
+	if !slices.Equal(a.Opened, Opened(s.Bounds(q, slices.Compact(slices.Clone(patients))))) {
 		return refuse(Malformed, "ANSWER by %s: opens other commitments than its patients' newest in the queried time, or there are none", signer)
 	}
 	return nil
@@ -140,7 +140,7 @@ type Bound struct {
 	Start, End Link        // the zero Link is genesis: no SAMPLE yet
 }
 
-// Places returns the bounds that an answer about the given patients must open, in their order.
+// Bounds returns the bounds that an answer about the given patients must open, in their order.
 // There is one for each span that the query covers for a patient and that has a commitment. An
 // ANSWER must omit a patient without any.
 //
@@ -150,7 +150,7 @@ type Bound struct {
 //
 // A span with only beatless epochs counts in a course but not in a sum, where it would add a
 // patient to the minimum cohort.
-func (s *State) Places(q *Query, patients []record.Pseudonym) (out []Bound) {
+func (s *State) Bounds(q *Query, patients []record.Pseudonym) (out []Bound) {
 	for _, p := range patients {
 		for _, span := range q.Record.Spans(p) {
 			if b := s.boundOf(span, q.Leaf, p); b.Start.Epoch != b.End.Epoch && (q.Course() || b.End.LastRecorded() > b.Start.Epoch) {
@@ -161,9 +161,9 @@ func (s *State) Places(q *Query, patients []record.Pseudonym) (out []Bound) {
 	return out
 }
 
-// CellsOf divides a bound by the cells of a profile, so that each End is the next Start. Cells
+// CellBounds divides a bound by the cells of a profile, so that each End is the next Start. Cells
 // outside its span are empty.
-func (s *State) CellsOf(q *Query, b Bound) (out []Bound) {
+func (s *State) CellBounds(q *Query, b Bound) (out []Bound) {
 	cells, _ := q.cells()
 	for _, w := range cells {
 		in := func(at int64) uint64 { return min(max(uint64(at), b.Span.From), b.Span.To) }

@@ -40,8 +40,8 @@ func act(l *fsmtest.Ledger, id record.Hash, r *rapid.T) (fsm.Result, error) {
 
 func randomTally(l *fsmtest.Ledger, id record.Hash, r *rapid.T) *record.Tally {
 	b := l.TallyBody(id)
-	if q := l.Query(id); q.Newest() != nil {
-		b = *q.Newest().TallyBody
+	if q := l.Query(id); q.LatestTally() != nil {
+		b = *q.LatestTally().TallyBody
 	}
 	b.Attempt = uint8(rapid.IntRange(1, 2).Draw(r, "attempt"))
 	b.Servers = []byte{1, byte(rapid.IntRange(2, 4).Draw(r, "second"))}
@@ -62,8 +62,8 @@ func randomTally(l *fsmtest.Ledger, id record.Hash, r *rapid.T) *record.Tally {
 
 func randomEnd(l *fsmtest.Ledger, q *fsm.Query, r *rapid.T) *record.End {
 	b := record.EndBody{QueryID: q.ID, Outcome: record.Outcome(rapid.IntRange(0, int(record.OutcomeCellTooSmall)).Draw(r, "outcome"))}
-	if q.Newest() != nil {
-		b.Tally = q.Newest().Leaf
+	if q.LatestTally() != nil {
+		b.Tally = q.LatestTally().Leaf
 	}
 	if rapid.IntRange(0, 3).Draw(r, "another TALLY") == 0 {
 		b.Tally = rapid.Uint64Range(0, l.State.Size()+1).Draw(r, "leaf")
@@ -117,8 +117,8 @@ func TestAnyHistory(t *testing.T) {
 // decryptions.
 func checkQuestion(r *rapid.T, l *fsmtest.Ledger, q *fsm.Query) {
 	n := len(q.Tallies)
-	if q.Spent() != (n > 0) || q.Phase == fsm.Switch && n == 0 || q.Phase == fsm.Open && n > 0 || n > 0 && q.Participants() < q.Minimum || n > 2 {
-		r.Fatalf("%s after %d TALLYs of %d patients, spent %t", q.Phase, n, q.Participants(), q.Spent())
+	if q.Released() != (n > 0) || q.Phase == fsm.Switch && n == 0 || q.Phase == fsm.Open && n > 0 || n > 0 && q.Participants() < q.Minimum || n > 2 {
+		r.Fatalf("%s after %d TALLYs of %d patients, spent %t", q.Phase, n, q.Participants(), q.Released())
 	}
 	if q.Phase == fsm.Open {
 		n = 1 // promised
@@ -135,7 +135,7 @@ func checkQuestion(r *rapid.T, l *fsmtest.Ledger, q *fsm.Query) {
 
 func refold(r *rapid.T, l *fsmtest.Ledger) {
 	s := fsm.New(l.Cluster)
-	s.Vouched("") // signatures were checked above
+	s.AssumeCheckpointed("") // signatures were checked above
 	step := func(leaf []byte) fsm.Result {
 		cmd, err := record.Command(leaf)
 		if err != nil {

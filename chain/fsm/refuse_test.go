@@ -108,7 +108,7 @@ func TestVouched(t *testing.T) {
 		{"gateway/gw-1", "gateway/gw-2", true, true},
 		{"gateway/gw-1", "querier/dr-a", true, false},
 	} {
-		l := ledgerOf(t, fsmtest.Options{Rules: fsm.BatchRules}) // which has ANSWERs
+		l := ledgerOf(t, fsmtest.Options{Rules: fsm.BatchVersion}) // which has ANSWERs
 		id := l.Ask(l.QueryRecord())
 		var p record.Payload
 		switch tt.signer {
@@ -126,7 +126,7 @@ func TestVouched(t *testing.T) {
 		leaf := l.Seal(tt.signer, p)
 		leaf[len(leaf)-1] ^= 1
 		if tt.vouched {
-			l.State.Vouched(tt.reader)
+			l.State.AssumeCheckpointed(tt.reader)
 		}
 		if err := step(l.State, l.State.Size(), leaf); (err == nil) != tt.want || err != nil && code(err) != fsm.BadSignature {
 			t.Errorf("read by %q, vouched %t: forged record of %s: %v, want it accepted: %t", tt.reader, tt.vouched, tt.signer, err, tt.want)

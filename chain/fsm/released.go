@@ -8,11 +8,11 @@ import (
 
 // This file provides the inputs of disclosure control: the released results and their readers.
 
-// Told returns the release history: the audited queries whose first TALLY has a leaf index above
+// ReleasedQueries returns the release history: the audited queries whose first TALLY has a leaf index above
 // after, in that order. Callers must not modify them or use them once the state may change.
-func (s *State) Told(after uint64) (out []*Query) {
+func (s *State) ReleasedQueries(after uint64) (out []*Query) {
 	for _, q := range s.d.Queries {
-		if q.Audited() && q.Spent() && q.Tallies[0].Leaf > after {
+		if q.Audited() && q.Released() && q.Tallies[0].Leaf > after {
 			out = append(out, q)
 		}
 	}
@@ -20,17 +20,17 @@ func (s *State) Told(after uint64) (out []*Query) {
 	return out
 }
 
-// In returns the patients in the sum or, before the TALLY, in the accepted answers, sorted.
-func (q *Query) In() []record.Pseudonym {
+// IncludedPatients returns the patients in the sum or, before the TALLY, in the accepted answers, sorted.
+func (q *Query) IncludedPatients() []record.Pseudonym {
 	if len(q.Tallies) > 0 {
 		return slices.Clone(q.included)
 	}
 	return q.acceptedPatients()
 }
 
-// Unheld returns those of the sorted patients for whom no gateway answers now: they were
+// PatientsWithoutGateway returns those of the sorted patients for whom no gateway answers now: they were
 // discharged, or their gateway was removed or is suspended.
-func (s *State) Unheld(patients []record.Pseudonym) []record.Pseudonym {
+func (s *State) PatientsWithoutGateway(patients []record.Pseudonym) []record.Pseudonym {
 	_, unheld := partition(patients, s.rules.held)
 	return unheld
 }

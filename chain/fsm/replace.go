@@ -53,8 +53,8 @@ func (s *State) ReplacementQuorums(old string) ([]Quorum, error) {
 	officers.Keys, officers.Need = s.Approvers(record.TypePolicy, 0)
 	operators.Keys, operators.Need = s.Approvers(record.TypeRoster, record.RosterMembers)
 	switch {
-	case s.d.Rules < PresenceRules:
-		return nil, refuse(Unsupported, "ROSTER: replacing a server needs protocol version %d, the ledger has %d; update every node first", PresenceRules, s.d.Rules)
+	case s.d.Rules < PresenceVersion:
+		return nil, refuse(Unsupported, "ROSTER: replacing a server needs protocol version %d, the ledger has %d; update every node first", PresenceVersion, s.d.Rules)
 	case !slices.Contains(r.servers, old):
 		return nil, refuse(Stale, "ROSTER: %s is not a server of the roster, which has %s", old, strings.Join(r.servers, ", "))
 	case len(survivors.Keys) < survivors.Need:

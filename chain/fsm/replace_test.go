@@ -134,10 +134,10 @@ func TestAReplacementRetiresTheKey(t *testing.T) {
 			t.Errorf("generation %d: status %d, %d decryptions reserved, servers %v; want status %d, none, and s3", generation, k.Status, k.Reserved, k.Servers, want)
 		}
 	}
-	if q := l.Query(open); q.Outcome != record.OutcomeRosterChanged || q.Spent() {
-		t.Errorf("the open query: outcome %s, spent %t; want roster_changed and not spent", q.Outcome, q.Spent())
+	if q := l.Query(open); q.Outcome != record.OutcomeRosterChanged || q.Released() {
+		t.Errorf("the open query: outcome %s, spent %t; want roster_changed and not spent", q.Outcome, q.Released())
 	}
-	if l.State.Known("server/s3") || !l.State.Known("server/s4") {
+	if l.State.IsMember("server/s3") || !l.State.IsMember("server/s4") {
 		t.Error("want s3 cut off and s4 known")
 	}
 	refused(t, l, "querier/dr-a", next, fsm.Stale, "")

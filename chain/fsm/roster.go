@@ -45,9 +45,9 @@ func (s *State) Rosters() []Roster {
 // it. It stays valid, but does not reflect later changes.
 func (s *State) Cluster() *config.Cluster { return s.rules.cluster }
 
-// Known reports whether a node is in the roster, or in a pending list of verifiers. TLS listeners
+// IsMember reports whether a node is in the roster, or in a pending list of verifiers. TLS listeners
 // check it at every handshake and call.
-func (s *State) Known(path string) bool {
+func (s *State) IsMember(path string) bool {
 	_, ok := s.rules.keys[path]
 	return ok || s.pending != nil && s.pending.isVerifier(path)
 }

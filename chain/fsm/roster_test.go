@@ -88,7 +88,7 @@ func TestStolenGateway(t *testing.T) {
 	l := newLedger(t)
 	before := l.Ask(l.QueryRecord())
 	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: []string{"gateway/gw-1"}, Reason: "stolen"}))
-	if l.State.Known("gateway/gw-1") || !l.State.Known("gateway/gw-2") {
+	if l.State.IsMember("gateway/gw-1") || !l.State.IsMember("gateway/gw-2") {
 		t.Error("gw-1 is known, or gw-2 is not")
 	}
 	refused(t, l, "gateway/gw-1", &record.Audit{Day: l.NowMS / oneDay}, fsm.UnknownSigner, "")
@@ -116,7 +116,7 @@ func TestVerifiersChange(t *testing.T) {
 	l := newLedger(t)
 	five := verifiers(append(l.VerifierList(), verifierOf("v5", 5)), 1, 4)
 	leaf := l.Must("verifier/v1", l.Roster(five))
-	if !l.State.Known("verifier/v5") {
+	if !l.State.IsMember("verifier/v5") {
 		t.Error("v5 may not connect before its list counts")
 	}
 	refused(t, l, "verifier/v5", &record.Audit{Day: l.NowMS / 86_400_000}, fsm.UnknownSigner, "")

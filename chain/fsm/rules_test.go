@@ -32,8 +32,8 @@ func TestNewerRules(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) { refused(t, l, "operator/op-1", tt.r, tt.code, "") })
 	}
 	leaf := l.Must("operator/op-1", l.Roster(two))
-	if l.State.Rules() != 2 || !slices.Contains(l.State.Basis(), leaf) {
-		t.Errorf("rules %d, basis %v; want 2, and leaf %d in it", l.State.Rules(), l.State.Basis(), leaf)
+	if l.State.ProtocolVersion() != 2 || !slices.Contains(l.State.Basis(), leaf) {
+		t.Errorf("rules %d, basis %v; want 2, and leaf %d in it", l.State.ProtocolVersion(), l.State.Basis(), leaf)
 	}
 }
 
@@ -86,12 +86,12 @@ func TestRules5Begin(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) { refused(t, l, "verifier/v1", tt.r, tt.code, "") })
 	}
 	leaf := l.Must("verifier/v1", l.Roster(fifth(size), now[1:]...))
-	if l.State.Rules() != 5 || len(l.State.OpenQueries()) != 0 || reserved(l) != before-2 {
-		t.Errorf("rules %d, %d open questions, %d openings; want 5, none, %d", l.State.Rules(), len(l.State.OpenQueries()), reserved(l), before-2)
+	if l.State.ProtocolVersion() != 5 || len(l.State.OpenQueries()) != 0 || reserved(l) != before-2 {
+		t.Errorf("rules %d, %d open questions, %d openings; want 5, none, %d", l.State.ProtocolVersion(), len(l.State.OpenQueries()), reserved(l), before-2)
 	}
 	for _, was := range questions {
-		if q := l.Query(was.ID); q.Spent() != (was.Phase == fsm.Switch) || q.Outcome != record.OutcomeRosterChanged {
-			t.Errorf("a question in %s: it counts: %t, outcome %s; want that of one with a sum only, roster changed", was.Phase, q.Spent(), q.Outcome)
+		if q := l.Query(was.ID); q.Released() != (was.Phase == fsm.Switch) || q.Outcome != record.OutcomeRosterChanged {
+			t.Errorf("a question in %s: it counts: %t, outcome %s; want that of one with a sum only, roster changed", was.Phase, q.Released(), q.Outcome)
 		}
 	}
 	read := fsm.NextRosters(l.State.Origin(), lists, leaf, l.Leaves[leaf])

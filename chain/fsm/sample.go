@@ -36,9 +36,9 @@ type Sample struct {
 	Base    []Link         // parallel to Record.Patients: the commitment from which each proof starts
 }
 
-// Accepted returns [Commitments.Newest] from the state's index, or the zero [Link] if it has no
+// AcceptedLink returns [Commitments.Newest] from the state's index, or the zero [Link] if it has no
 // index.
-func (s *State) Accepted(p record.Pseudonym, epoch, leaf uint64) Link {
+func (s *State) AcceptedLink(p record.Pseudonym, epoch, leaf uint64) Link {
 	if s.commitments == nil {
 		return Link{}
 	}
@@ -46,7 +46,7 @@ func (s *State) Accepted(p record.Pseudonym, epoch, leaf uint64) Link {
 }
 
 // Head returns a patient's newest accepted commitment, or the zero [Link] if there is none.
-func (s *State) Head(p record.Pseudonym) Link { return s.Accepted(p, maxEpochNumber, s.d.Size) }
+func (s *State) Head(p record.Pseudonym) Link { return s.AcceptedLink(p, maxEpochNumber, s.d.Size) }
 
 // checkCommitments validates the content of a SAMPLE against the roster, the proof system and the
 // time.
@@ -57,8 +57,8 @@ func (s *State) checkCommitments(signer string, p *record.Sample, now uint64) er
 		return refuse(Unsupported, "SAMPLE by %s: this cluster has no proofs", signer)
 	case p.ProofSystem != s.ProofSystem():
 		return refuse(Unsupported, "SAMPLE by %s: proof system %.32q, this cluster has %q", signer, p.ProofSystem, s.ProofSystem())
-	case (len(p.Beatless) > 0 || p.Idle) && s.d.Rules < PresenceRules:
-		return refuse(Unsupported, "SAMPLE by %s: the flags beatless and idle need protocol version %d", signer, PresenceRules)
+	case (len(p.Beatless) > 0 || p.Idle) && s.d.Rules < PresenceVersion:
+		return refuse(Unsupported, "SAMPLE by %s: the flags beatless and idle need protocol version %d", signer, PresenceVersion)
 	case p.Epoch == 0 || p.Epoch >= maxEpochNumber:
 		return refuse(Malformed, "SAMPLE by %s: epoch %d is not within [1, %d)", signer, p.Epoch, maxEpochNumber)
 	case now < end:

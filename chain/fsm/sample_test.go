@@ -106,7 +106,7 @@ func TestPlaces(t *testing.T) {
 	q.NotAfter = l.NowMS + 300_000
 	query := l.Query(l.Ask(q))
 	slow := l.Accept(gw2, l.SampleOf(gw2, a+5, two))
-	got := l.State.Places(query, []record.Pseudonym{one, two})
+	got := l.State.Bounds(query, []record.Pseudonym{one, two})
 	for _, tt := range []struct {
 		name      string
 		got, want uint64
@@ -145,7 +145,7 @@ func TestChainBeginsAnew(t *testing.T) {
 	l.Cut(1000)
 	before := l.Query(l.Ask(l.QueryRecord()))
 	ps := l.Own(gw1)
-	old := l.State.Places(before, ps)
+	old := l.State.Bounds(before, ps)
 	again := anew(l, last-4)
 	if x, err := l.Show(gw1, again); err != nil || x.Base[0] != (fsm.Link{}) || x.Base[1].Epoch != last-8 {
 		t.Errorf("proofs start from %+v, %v; want from nothing for the first, from epoch %d for the other", x, err, last-8)
@@ -167,7 +167,7 @@ func TestChainBeginsAnew(t *testing.T) {
 		{"before", past, 0, 0, nil},
 	} {
 		q := l.Query(l.Ask(tt.q))
-		others := l.State.Places(q, ps)
+		others := l.State.Bounds(q, ps)
 		var hers fsm.Bound
 		if others[0].Patient == ps[0] {
 			hers, others = others[0], others[1:]
@@ -175,11 +175,11 @@ func TestChainBeginsAnew(t *testing.T) {
 		if hers.Start.Epoch != tt.start || hers.End.Epoch != tt.end || len(others) != 1 {
 			t.Errorf("%s: %+v, %+v, want her epochs %d to %d, and the other's as ever", tt.name, hers, others, tt.start, tt.end)
 		}
-		if _, got := l.State.Missing(q, gw1, ps); !slices.Equal(got, tt.says) {
+		if _, got := l.State.Omissions(q, gw1, ps); !slices.Equal(got, tt.says) {
 			t.Errorf("%s: an answer says that %x began anew, want %x", tt.name, got, tt.says)
 		}
 	}
-	if _, lost := l.State.Missing(before, gw1, ps); !slices.Equal(l.State.Places(before, ps), old) || len(lost) != 0 {
-		t.Errorf("a question from before: %v, was %v", l.State.Places(before, ps), old)
+	if _, lost := l.State.Omissions(before, gw1, ps); !slices.Equal(l.State.Bounds(before, ps), old) || len(lost) != 0 {
+		t.Errorf("a question from before: %v, was %v", l.State.Bounds(before, ps), old)
 	}
 }

@@ -18,7 +18,7 @@ type ShareFault struct {
 func (s *State) ShareFaults() map[byte]ShareFault {
 	rejected, missed, delivered := newestLeaves{}, newestLeaves{}, newestLeaves{}
 	for _, q := range s.d.Queries {
-		last := q.Newest()
+		last := q.LatestTally()
 		if last == nil {
 			continue
 		}

@@ -36,7 +36,7 @@ func TestShareFaults(t *testing.T) {
 	check("after a valid share for an earlier TALLY", map[byte]fsm.ShareFault{2: {Rejected: rejected}})
 
 	id := tally()
-	second := *l.Query(id).Newest().TallyBody
+	second := *l.Query(id).LatestTally().TallyBody
 	second.Attempt, second.Servers = record.AttemptReissue, []byte{2, 3}
 	replaced := l.Must("verifier/v1", l.TallyOf(second))
 	missing := l.Must("verifier/v1", l.EndOf(record.EndBody{QueryID: id, Tally: replaced, Outcome: record.OutcomeShareMissing}))

@@ -32,7 +32,7 @@ func stations(t *testing.T, proofs bool) (l *fsmtest.Ledger, ids []record.Hash) 
 	l.Must("operator/op-1", l.Roster(record.RosterBody{Kind: record.RosterMembers, Removed: l.Gateways[3:]}))
 	first, _ := l.Run(l.QueryRecord())
 	l.Must("verifier/v1", l.TallyRecord(id))
-	second := *l.Query(id).Newest().TallyBody
+	second := *l.Query(id).LatestTally().TallyBody
 	second.Attempt, second.Servers = record.AttemptReissue, []byte{2, 3}
 	l.Must("verifier/v2", l.TallyOf(second))
 	l.Finish(id)
@@ -70,13 +70,13 @@ func TestRestoredAnywhere(t *testing.T) {
 					t.Fatalf("restored at leaf %d: %d patients, %d of them of gw-4 for %q; want %d, %d", at, q.Participants(), len(held), home, was.Participants(), len(wasHeld))
 				}
 			}
-			s.Vouched("") // signatures were checked above
+			s.AssumeCheckpointed("") // signatures were checked above
 			fold(t, s, l.Leaves[at+1:]...)
 			if s.Digest() != l.State.Digest() {
 				t.Fatalf("restored at leaf %d and gone on: another state", at)
 			}
-			if told := s.Told(0); len(told) != len(l.State.Told(0)) || !slices.Equal(told[0].In(), l.State.Told(0)[0].In()) {
-				t.Fatalf("restored at leaf %d: %d answers were told, want %d, of the same patients", at, len(told), len(l.State.Told(0)))
+			if told := s.ReleasedQueries(0); len(told) != len(l.State.ReleasedQueries(0)) || !slices.Equal(told[0].IncludedPatients(), l.State.ReleasedQueries(0)[0].IncludedPatients()) {
+				t.Fatalf("restored at leaf %d: %d answers were told, want %d, of the same patients", at, len(told), len(l.State.ReleasedQueries(0)))
 			}
 		}
 		for _, bad := range [][]byte{nil, {0x82, 0x00, 0xa0}, []byte("state")} {
@@ -95,7 +95,7 @@ func leavesOf(q *fsm.Query, key *fsm.Key) []uint64 {
 // receipt is a replay of the leaves that a receipt has.
 func receipt(cluster *config.Cluster, ledger [][]byte, q *fsm.Query, key *fsm.Key, without ...uint64) (*fsm.State, error) {
 	s := fsm.NewReplay(cluster)
-	s.Vouched("gateway/none") // the ledger has checked signatures
+	s.AssumeCheckpointed("gateway/none") // the ledger has checked signatures
 	for _, i := range leavesOf(q, key) {
 		if slices.Contains(without, i) {
 			continue

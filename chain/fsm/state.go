@@ -33,7 +33,7 @@ type data struct {
 	MemberLeaves []uint64                 `cbor:"MemberLeaves"` // ROSTERs of kinds 1 to 4, ascending
 	Policy       PolicyEntry              `cbor:"Policy"`       // in force
 	Policies     []PolicyEntry            `cbor:"Policies"`     // those before, oldest first
-	Lists        map[string][]Stay        `cbor:"Lists"`        // see membership.go
+	Lists        map[string][]Membership  `cbor:"Lists"`        // see membership.go
 	Keys         map[string][][32]byte    `cbor:"Keys"`         // every record key that a node has had, oldest first, by path
 	Suspended    map[string]uint64        `cbor:"Suspended"`    // leaf of EVIDENCE, by gateway
 	Evidence     map[record.Hash]Evidence `cbor:"Evidence"`     // by evidenceID
@@ -82,8 +82,8 @@ func (s *State) Size() uint64 { return s.d.Size }
 // Origin returns the ledger's name, which is empty before GENESIS.
 func (s *State) Origin() string { return s.d.Origin }
 
-// Rules returns the ledger protocol version under which the next leaf is validated.
-func (s *State) Rules() uint64 { return s.d.Rules }
+// ProtocolVersion returns the ledger protocol version under which the next leaf is validated.
+func (s *State) ProtocolVersion() uint64 { return s.d.Rules }
 
 // LedgerTime returns the agreed time in Unix milliseconds. GENESIS sets it, and only CUTs advance
 // it.
@@ -108,9 +108,9 @@ func (s *State) Query(id record.Hash) (*Query, bool) {
 	return q.clone(), true
 }
 
-// Look is like [State.Query] without the copy, for callers that poll after every record. It returns
+// PeekQuery is like [State.Query] without the copy, for callers that poll after every record. It returns
 // nil for an unknown query. Callers must not modify the result or use it once the state may change.
-func (s *State) Look(id record.Hash) *Query { return s.d.Queries[id] }
+func (s *State) PeekQuery(id record.Hash) *Query { return s.d.Queries[id] }
 
 // SharesBy counts a server's logged key-switch shares under a key generation, among the queries
 // that the state still holds.

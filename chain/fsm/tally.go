@@ -7,7 +7,7 @@ import (
 	"statnet/chain/record"
 )
 
-// TallyRules is the first protocol version in which answers and key-switch shares are submitted to
+// TallyVersion is the first protocol version in which answers and key-switch shares are submitted to
 // the verifiers instead of being logged. A query then takes three records for any number of
 // gateways:
 //
@@ -15,7 +15,7 @@ import (
 //	  └──────────────────────── END with a reason ◀──────────────────────────┘
 //
 // From its TALLY on, a result counts as released to the querier, whatever the END says.
-const TallyRules = 5
+const TallyVersion = 5
 
 // Tally is a logged TALLY. Its contents are shared, so callers must not modify them.
 type Tally struct {
@@ -24,17 +24,17 @@ type Tally struct {
 	Shares []record.EndShare `cbor:"Shares,omitempty"` // key-switch shares that the ledger names
 }
 
-// Newest returns the query's latest TALLY, which names the servers that decrypt, or nil.
-func (q *Query) Newest() *Tally {
+// LatestTally returns the query's latest TALLY, which names the servers that decrypt, or nil.
+func (q *Query) LatestTally() *Tally {
 	if len(q.Tallies) == 0 {
 		return nil
 	}
 	return q.Tallies[len(q.Tallies)-1]
 }
 
-// Turns returns the verifiers in the order in which they propose the TALLY. Each takes over if
+// ProposerOrder returns the verifiers in the order in which they propose the TALLY. Each takes over if
 // those before it are unresponsive. The order rotates between queries to spread the work.
-func (q *Query) Turns() []string {
+func (q *Query) ProposerOrder() []string {
 	first := int(q.Leaf % uint64(len(q.rules.verifiers)))
 	return slices.Concat(q.rules.verifiers[first:], q.rules.verifiers[:first])
 }
@@ -137,17 +137,17 @@ func (s *State) validateEnd(index uint64, q *Query, e *record.End) (effect, erro
 // setShares records the key-switch shares of the newest TALLY. It replaces the entry, which copies
 // of the query share.
 func (q *Query) setShares(shares []record.EndShare) {
-	t := *q.Newest()
+	t := *q.LatestTally()
 	t.Shares = shares
 	q.Tallies[len(q.Tallies)-1] = &t
 }
 
 func (s *State) checkEnd(q *Query, b *record.EndBody) error {
-	last := q.Newest()
+	last := q.LatestTally()
 	if last == nil && b.Tally != 0 || last != nil && b.Tally != last.Leaf {
 		return refuse(Stale, "END names the TALLY of leaf %d, which is not the query's newest", b.Tally)
 	}
-	if old := s.d.Queries[b.Near]; b.Near != (record.Hash{}) && !s.replay && (old == nil || !old.Spent()) {
+	if old := s.d.Queries[b.Near]; b.Near != (record.Hash{}) && !s.replay && (old == nil || !old.Released()) {
 		return refuse(Malformed, "END: too close to a query that released no result")
 	}
 	if len(b.Shares) == 0 {
@@ -156,7 +156,7 @@ func (s *State) checkEnd(q *Query, b *record.EndBody) error {
 		}
 		return nil
 	}
-	if b.Outcome.Opened() && b.Outcome != q.OpenedWith(last.Gateways) {
+	if b.Outcome.Opened() && b.Outcome != q.DecryptedOutcome(last.Gateways) {
 		return refuse(Malformed, "END: outcome %s, %d of %d gateways are in the sum", b.Outcome, last.Gateways, len(q.Asked))
 	}
 	proven := s.d.Keygens[q.KeyGeneration].Proven()
@@ -181,9 +181,9 @@ func (s *State) closeQuery(q *Query, leaf uint64, o record.Outcome) {
 	delete(s.open, q.ID)
 }
 
-// OutcomeNow returns the outcome that follows from the loaded answers: a decryption, or the reason
+// ExpectedOutcome returns the outcome that follows from the loaded answers: a decryption, or the reason
 // against one. Package disclosure separately checks the sum against earlier results.
-func (q *Query) OutcomeNow() record.Outcome {
+func (q *Query) ExpectedOutcome() record.Outcome {
 	switch {
 	case !q.anyAnswered():
 		return record.OutcomeNoAnswers
@@ -192,21 +192,21 @@ func (q *Query) OutcomeNow() record.Outcome {
 	case q.hasSmallCell(q.CellPatients()): // the plan of the next attempt closes that cell
 		return record.OutcomeTooClose
 	}
-	return q.OpenedWith(uint64(len(q.AcceptedGateways())))
+	return q.DecryptedOutcome(uint64(len(q.AcceptedGateways())))
 }
 
-// OpenedWith returns the outcome of a decrypted sum over the given number of gateways. It is also
+// DecryptedOutcome returns the outcome of a decrypted sum over the given number of gateways. It is also
 // partial if the query suppresses all patients of a gateway, usually one that did not answer the
 // first attempt.
-func (q *Query) OpenedWith(gateways uint64) record.Outcome {
-	if gateways < uint64(len(q.Asked)) || len(q.LeftOut()) > 0 {
+func (q *Query) DecryptedOutcome(gateways uint64) record.Outcome {
+	if gateways < uint64(len(q.Asked)) || len(q.SuppressedGateways()) > 0 {
 		return record.OutcomePartial
 	}
 	return record.OutcomeComplete
 }
 
-// LeftOut returns the gateways that are not asked because the query suppresses all their patients.
-func (q *Query) LeftOut() (paths []string) {
+// SuppressedGateways returns the gateways that are not asked because the query suppresses all their patients.
+func (q *Query) SuppressedGateways() (paths []string) {
 	if len(q.Record.Without) == 0 || q.rules == nil {
 		return nil
 	}

@@ -30,8 +30,8 @@ func TestSpentFromTallyOn(t *testing.T) {
 		}
 		l.Must("verifier/v1", l.EndOf(b))
 		q := l.Query(id)
-		if q.Phase != fsm.Closed || q.Outcome != b.Outcome || q.Spent() != tallied || reserved(l) != want || len(l.State.OpenQueries()) != 0 {
-			t.Errorf("after a TALLY %t: %s, %s, spent %t, %d openings; want it closed, spent %t, %d", tallied, q.Phase, q.Outcome, q.Spent(), reserved(l), tallied, want)
+		if q.Phase != fsm.Closed || q.Outcome != b.Outcome || q.Released() != tallied || reserved(l) != want || len(l.State.OpenQueries()) != 0 {
+			t.Errorf("after a TALLY %t: %s, %s, spent %t, %d openings; want it closed, spent %t, %d", tallied, q.Phase, q.Outcome, q.Released(), reserved(l), tallied, want)
 		}
 	}
 }
@@ -64,8 +64,8 @@ func TestVerifiersChangeMeanwhile(t *testing.T) {
 	cut := l.Cut(1000)
 	for id, spent := range map[record.Hash]bool{waiting: false, opening: true, late: true} {
 		q := l.Query(id)
-		if q.Phase != fsm.Closed || q.Outcome != record.OutcomeRosterChanged || q.CloseLeaf != cut || q.Spent() != spent {
-			t.Errorf("%s, %s at leaf %d, spent %t; want it closed as %s at leaf %d, spent %t", q.Phase, q.Outcome, q.CloseLeaf, q.Spent(), record.OutcomeRosterChanged, cut, spent)
+		if q.Phase != fsm.Closed || q.Outcome != record.OutcomeRosterChanged || q.CloseLeaf != cut || q.Released() != spent {
+			t.Errorf("%s, %s at leaf %d, spent %t; want it closed as %s at leaf %d, spent %t", q.Phase, q.Outcome, q.CloseLeaf, q.Released(), record.OutcomeRosterChanged, cut, spent)
 		}
 	}
 	if got := reserved(l); got != 2 || len(l.State.OpenQueries()) != 0 {
@@ -87,7 +87,7 @@ func TestOpeningsRunOut(t *testing.T) {
 		l.Must("querier/dr-a", l.QueryRecord())
 	}
 	refused(t, l, "querier/dr-a", l.QueryRecord(), fsm.PolicyRule, "P8")
-	again := *l.Query(id).Newest().TallyBody
+	again := *l.Query(id).LatestTally().TallyBody
 	again.Attempt, again.Servers = record.AttemptReissue, []byte{2, 3}
 	refused(t, l, "verifier/v1", l.TallyOf(again), fsm.PolicyRule, "P8")
 	last := l.State.OpenQueries()[fsm.MaxOpenings-1]
@@ -104,7 +104,7 @@ func TestListed(t *testing.T) {
 	l.Settle(few, l.Replies(few, gw1))
 	l.Finish(l.Ask(l.QueryRecord())) // nobody answered
 	a, b := l.Query(answered), l.Query(few)
-	lists := []record.Hash{a.Newest().List, b.Ending.List}
+	lists := []record.Hash{a.LatestTally().List, b.Ending.List}
 	for _, tt := range []struct {
 		name                    string
 		generation, leaf, after uint64
@@ -112,11 +112,11 @@ func TestListed(t *testing.T) {
 	}{
 		{"all", 1, l.State.Size(), 0, lists},
 		{"before the second ended", 1, b.CloseLeaf, 0, lists[:1]},
-		{"before the first TALLY", 1, a.Newest().Leaf, 0, nil},
+		{"before the first TALLY", 1, a.LatestTally().Leaf, 0, nil},
 		{"since the first began", 1, l.State.Size(), a.T0, lists[1:]},
 		{"of another key", 2, l.State.Size(), 0, nil},
 	} {
-		if got := l.State.Listed(tt.generation, tt.leaf, tt.after); !slices.Equal(got, tt.want) {
+		if got := l.State.AnswerLists(tt.generation, tt.leaf, tt.after); !slices.Equal(got, tt.want) {
 			t.Errorf("%s: %x, want %x", tt.name, got, tt.want)
 		}
 	}
@@ -138,7 +138,7 @@ func TestOutcomesOfAnswers(t *testing.T) {
 		{"four patients", map[string]*record.Answer{gw1: l.AnswerRecord(id, gw1), gw2: l.AnswerRecord(id, gw2)}, record.OutcomePartial},
 		{"all", map[string]*record.Answer{gw1: l.AnswerRecord(id, gw1), gw2: l.AnswerRecord(id, gw2), gw3: l.AnswerRecord(id, gw3)}, record.OutcomeComplete},
 	} {
-		if o := l.Taken(id, l.RepliesOf(id, tt.answers)).OutcomeNow(); o != tt.want {
+		if o := l.Taken(id, l.RepliesOf(id, tt.answers)).ExpectedOutcome(); o != tt.want {
 			t.Errorf("%s: %s, want %s", tt.name, o, tt.want)
 		}
 	}

@@ -17,8 +17,8 @@ func TestThreeRecords(t *testing.T) {
 		before := l.State.Size()
 		id, _ := l.Run(l.QueryRecord())
 		q := l.Query(id)
-		if n := l.State.Size() - before; n != 6 || q.Phase != fsm.Closed || q.Outcome != record.OutcomeComplete || q.Participants() != 6 || !q.Spent() {
-			t.Errorf("proofs %t: %d leaves, %s, %s, %d patients, spent %t; want 6 leaves of a complete answer about 6", proofs, n, q.Phase, q.Outcome, q.Participants(), q.Spent())
+		if n := l.State.Size() - before; n != 6 || q.Phase != fsm.Closed || q.Outcome != record.OutcomeComplete || q.Participants() != 6 || !q.Released() {
+			t.Errorf("proofs %t: %d leaves, %s, %s, %d patients, spent %t; want 6 leaves of a complete answer about 6", proofs, n, q.Phase, q.Outcome, q.Participants(), q.Released())
 		}
 	}
 }
@@ -269,7 +269,7 @@ func TestNothingElseIsLogged(t *testing.T) {
 	} {
 		refused(t, l, path, p, fsm.Unsupported, "")
 	}
-	old := ledgerOf(t, fsmtest.Options{Rules: fsm.BatchRules})
+	old := ledgerOf(t, fsmtest.Options{Rules: fsm.BatchVersion})
 	id = old.Ask(old.QueryRecord())
 	refused(t, old, "verifier/v1", old.TallyRecord(id), fsm.Unsupported, "")
 	refused(t, old, "verifier/v1", old.EndOf(record.EndBody{QueryID: id, Outcome: record.OutcomeNoAnswers}), fsm.Unsupported, "")

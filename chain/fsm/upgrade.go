@@ -25,19 +25,19 @@ func CheckpointOrigin(origin string, version uint64) string {
 	return fmt.Sprintf("%s/%d", origin, version)
 }
 
-// OfLedger reports whether checkpoint is a valid origin line for the ledger with the given origin.
-func OfLedger(origin, checkpoint string) bool {
-	return checkpoint == origin || checkpoint == CheckpointOrigin(origin, TallyRules)
+// IsCheckpointOrigin reports whether checkpoint is a valid origin line for the ledger with the given origin.
+func IsCheckpointOrigin(origin, checkpoint string) bool {
+	return checkpoint == origin || checkpoint == CheckpointOrigin(origin, TallyVersion)
 }
 
 // checkVersion5Upgrade checks that a ROSTER names a ledger size exactly if it upgrades to version
 // 5, and that the size is the current one.
 func (s *State) checkVersion5Upgrade(index uint64, b *record.RosterBody) error {
-	switch leavesLegacy := b.Rules >= TallyRules && s.d.Rules < TallyRules; {
+	switch leavesLegacy := b.Rules >= TallyVersion && s.d.Rules < TallyVersion; {
 	case leavesLegacy != (b.Size != 0):
-		return refuse(Malformed, "ROSTER: upgrade from protocol version %d to %d with size %d: version %d starts automatically once a quorum of verifiers supports it", s.d.Rules, b.Rules, b.Size, TallyRules)
-	case leavesLegacy && b.Rules != TallyRules: // later versions need every verifier, not a quorum
-		return refuse(Malformed, "ROSTER: upgrade from protocol version %d to %d: version %d must start first", s.d.Rules, b.Rules, TallyRules)
+		return refuse(Malformed, "ROSTER: upgrade from protocol version %d to %d with size %d: version %d starts automatically once a quorum of verifiers supports it", s.d.Rules, b.Rules, b.Size, TallyVersion)
+	case leavesLegacy && b.Rules != TallyVersion: // later versions need every verifier, not a quorum
+		return refuse(Malformed, "ROSTER: upgrade from protocol version %d to %d: version %d must start first", s.d.Rules, b.Rules, TallyVersion)
 	case leavesLegacy && b.Size != index:
 		return refuse(Stale, "ROSTER: protocol version %d continues from %d leaves, the ledger has %d", b.Rules, b.Size, index)
 	}

@@ -23,7 +23,7 @@ func newWorld(t *testing.T) *world {
 	return &world{fsmtest.NewReal(fsmtest.New(t, fsmtest.Options{Proofs: true}))}
 }
 
-func must[T any](v T, err error) func(t *testing.T) T {
+func orFatal[T any](v T, err error) func(t *testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()
 		if err != nil {
@@ -56,7 +56,7 @@ func (w *world) generation(t *testing.T) *fsm.Key {
 // contributions, and that nothing else is accepted.
 func TestKeyOfTheLedger(t *testing.T) {
 	w := newWorld(t)
-	pk := must(keys.Public(t.Context(), w.HE, w.Cluster, w.generation(t), w.fetch))(t)
+	pk := orFatal(keys.Public(t.Context(), w.HE, w.Cluster, w.generation(t), w.fetch))(t)
 	if pk.ID() != w.Key.Public.ID() {
 		t.Errorf("key %x, want %x", pk.ID(), w.Key.Public.ID())
 	}
@@ -114,7 +114,7 @@ func TestStatements(t *testing.T) {
 	own, last := w.Own(gw), w.LastEpoch()
 	w.Accept(gw, w.SampleOf(gw, last-20, own[1]))
 	newest := w.SampleRecord(gw, last)
-	x := must(w.Show(gw, newest))(t)
+	x := orFatal(w.Show(gw, newest))(t)
 	for i, want := range []zk.EpochStatement{
 		{ComOld: zk.GenesisCommitment()},
 		{ComOld: [32]byte(fsmtest.Commitment(own[1], last-20)), EpochOld: uint32(last - 20)},
@@ -131,7 +131,7 @@ func TestStatements(t *testing.T) {
 	id := w.Ask(ask)
 	ct := fsmtest.Encrypted(t, w.HE, w.Key.Public, 1)
 	c0, c1 := ct.Residues()
-	key, bounds := must(keys.PrepareKey(w.Key.Public))(t), w.State.Places(w.Query(id), own)
+	key, bounds := orFatal(keys.PrepareKey(w.Key.Public))(t), w.State.Bounds(w.Query(id), own)
 	first := uint64(stat.Question{Statistic: stat.Mean, Signal: stat.RR}.Selection())
 	for part, sel := range []uint64{first, first &^ (1 << 14)} { // only the first part counts the gateway
 		want := zk.AnswerStatement{
@@ -157,8 +157,8 @@ func TestStatementsOfServers(t *testing.T) {
 	for i := range members {
 		members[i].Commit = c.NonceCommit(7, i+1, members[i].Nonce)
 	}
-	crs := must(c.NewCRS(7, 2, members))(t)
-	sub := must(c.Contribute(crs, crs.Committee.Sets()[1]))(t).Reveal()
+	crs := orFatal(c.NewCRS(7, 2, members))(t)
+	sub := orFatal(c.Contribute(crs, crs.Committee.Sets()[1]))(t).Reveal()
 	key := zk.KeyShareStatement{
 		Origin: "ward.example/00", ParamsID: he.Std4096().ID, KeyGeneration: 7, Set: 2, CRS: crs.Value,
 		A: zk.Residues(c.Common(crs)), B: zk.Residues(sub.Residues()),

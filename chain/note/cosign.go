@@ -145,9 +145,9 @@ func splitNote(note []byte) (Checkpoint, []Line, error) {
 	return cp, lines, nil
 }
 
-// Unsigned returns a note's checkpoint without verifying any signature. The
+// ParseUnverified returns a note's checkpoint without verifying any signature. The
 // caller must authenticate it in another way.
-func Unsigned(note []byte) (Checkpoint, error) {
+func ParseUnverified(note []byte) (Checkpoint, error) {
 	cp, _, err := splitNote(note)
 	return cp, err
 }

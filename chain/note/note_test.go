@@ -252,14 +252,14 @@ func TestParseCheckpoint(t *testing.T) {
 // TestUnsigned checks that a note's checkpoint is parsed regardless of its
 // signers.
 func TestUnsigned(t *testing.T) {
-	if got, err := note.Unsigned(signed(checkpoint(), "v1")); err != nil || got != checkpoint() {
+	if got, err := note.ParseUnverified(signed(checkpoint(), "v1")); err != nil || got != checkpoint() {
 		t.Errorf("checkpoint %v, %v", got, err)
 	}
-	if _, err := note.Unsigned(checkpoint().Text()); !errors.Is(err, note.ErrMalformed) {
+	if _, err := note.ParseUnverified(checkpoint().Text()); !errors.Is(err, note.ErrMalformed) {
 		t.Errorf("a checkpoint that is no note: %v, want ErrMalformed", err)
 	}
 	whole := signed(checkpoint(), "v1")
-	if _, err := note.Unsigned(whole[:len(whole)-1]); !errors.Is(err, note.ErrMalformed) {
+	if _, err := note.ParseUnverified(whole[:len(whole)-1]); !errors.Is(err, note.ErrMalformed) {
 		t.Errorf("a note without its last newline: %v, want ErrMalformed", err)
 	}
 	p := policy(2, "v1", "v2")

@@ -94,12 +94,12 @@ func (p Policy) Verify(note []byte) (Signed, error) {
 	if err != nil {
 		return Signed{}, err
 	}
-	return s, p.Complete(s)
+	return s, p.CheckQuorum(s)
 }
 
-// Complete returns [ErrQuorum] unless the lines of s, which must have been
+// CheckQuorum returns [ErrQuorum] unless the lines of s, which must have been
 // verified, form a quorum.
-func (p Policy) Complete(s Signed) error {
+func (p Policy) CheckQuorum(s Signed) error {
 	for q := &p; q != nil; q = q.Handover {
 		have := 0
 		for _, c := range q.Cosigners {

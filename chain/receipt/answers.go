@@ -16,12 +16,12 @@ import (
 // digest, and every receipt holds it as a blob.
 func (c *checker) applyReplies() error {
 	q := c.report.Query
-	digest := q.List()
+	digest := q.ListDigest()
 	if !q.Outcome.Opened() || digest == (record.Hash{}) || c.report.legacy {
 		return nil // checkReleased reports a query without a result; a legacy receipt holds its ANSWERs
 	}
 	item := fmt.Sprintf("END (leaf %d)", q.CloseLeaf)
-	if t := q.Newest(); t != nil {
+	if t := q.LatestTally(); t != nil {
 		item = fmt.Sprintf("TALLY (leaf %d)", t.Leaf)
 	}
 	i := slices.IndexFunc(c.receipt.Blobs, func(b Blob) bool { return b.Digest == digest })
@@ -29,12 +29,12 @@ func (c *checker) applyReplies() error {
 		return fail("list of answers", item, "blob %x is not in the receipt", digest[:8])
 	}
 	list := c.receipt.Blobs[i]
-	if err := q.Take(list.Data); err != nil {
+	if err := q.LoadAnswers(list.Data); err != nil {
 		return &Failure{Check: "list of answers", Item: item, Err: err}
 	}
 	c.report.baseBlobs = []Blob{list}
 	for _, path := range q.AcceptedGateways() {
-		c.report.HandedIn = append(c.report.HandedIn, q.Answers[path].ID[:])
+		c.report.AnswerIDs = append(c.report.AnswerIDs, q.Answers[path].ID[:])
 	}
 	return nil
 }
@@ -45,7 +45,7 @@ func (r *Receipt) Trim(report *Report) { r.Blobs = slices.Clone(report.baseBlobs
 // checkSum recomputes the sum of the accepted ciphertexts and compares it with the ledger's.
 func (v *reverifier) checkSum() error {
 	o := keys.OpeningOf(v.Query)
-	item := fmt.Sprintf("leaf %d", v.Query.Newest().Leaf)
+	item := fmt.Sprintf("leaf %d", v.Query.LatestTally().Leaf)
 	sum, err := v.he.NewSum(o.Generation, o.K)
 	if err != nil {
 		return &Failure{Check: "sum", Item: item, Err: err}

@@ -111,7 +111,7 @@ func decryptCourse(q *fsm.Query, key *course.Key, blobs map[record.Hash][]byte, 
 	if !ok {
 		return c, fmt.Errorf("what %s has sealed is not here", gateway)
 	}
-	plain, err := key.Open(sealed, course.Of{Query: q.ID, Gateway: record.RoleGateway + "/" + gateway, Patient: p})
+	plain, err := key.Open(sealed, course.Context{Query: q.ID, Gateway: record.RoleGateway + "/" + gateway, Patient: p})
 	if err == nil {
 		c, err = course.Decode(plain)
 	}

@@ -38,7 +38,7 @@ func courseOf(t *testing.T, sums stat.Totals, edits ...func(*strip.Opening)) (*f
 	if err != nil {
 		t.Fatal(err)
 	}
-	sealed, err := course.Seal(key.Public(), plain, course.Of{Query: id, Gateway: gateway1, Patient: r.Pseudonyms[0]})
+	sealed, err := course.Seal(key.Public(), plain, course.Context{Query: id, Gateway: gateway1, Patient: r.Pseudonyms[0]})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,7 @@ func TestMutationsThatAQuorumSigned(t *testing.T) {
 	query.Cohort = "ward-z"
 	tally := func(by []string, edit func(f *fixture, b *record.TallyBody)) func(*fixture, []byte) []byte {
 		return func(f *fixture, _ []byte) []byte {
-			b := *q.Newest().TallyBody
+			b := *q.LatestTally().TallyBody
 			b.Patients = slices.Clone(b.Patients)
 			edit(f, &b)
 			return f.Seal("verifier/v1", &record.Tally{Body: b, Approvals: f.Approve(record.TypeTally, b, by...)})
@@ -29,7 +29,7 @@ func TestMutationsThatAQuorumSigned(t *testing.T) {
 	}
 	replies := func(edit func(f *fixture, all []record.Reply) []record.Reply) func(*fixture, []byte) []byte {
 		return tally(base.Verifiers[:3], func(f *fixture, b *record.TallyBody) {
-			f.list = must(record.EncodeReplies(edit(f, must(record.DecodeReplies(base.list))(t))))(t)
+			f.list = orFatal(record.EncodeReplies(edit(f, orFatal(record.DecodeReplies(base.list))(t))))(t)
 			b.List = sha256.Sum256(f.list)
 		})
 	}
@@ -41,7 +41,7 @@ func TestMutationsThatAQuorumSigned(t *testing.T) {
 			return f.Seal("verifier/v1", &record.End{Body: b, Approvals: f.Approve(record.TypeEnd, b, by...)})
 		}
 	}
-	three, two, at := base.Verifiers[:3], base.Verifiers[:2], q.Newest().Leaf
+	three, two, at := base.Verifiers[:3], base.Verifiers[:2], q.LatestTally().Leaf
 	const list, last = "list of answers: TALLY (leaf ", "END: END by verifier/v1"
 	refusedForgeries(t, base, []forgery{
 		{"GENESIS: signature", 0, field("signature"), "GENESIS"},
@@ -52,7 +52,7 @@ func TestMutationsThatAQuorumSigned(t *testing.T) {
 		{"QUERY: asked by a gateway", q.Leaf, seal("gateway/gw-1", q.Record), "signature: QUERY by gateway/gw-1"},
 		{"TALLY: key id", at, field("key id"), "signature: TALLY by verifier/v1"},
 		{"TALLY: signer", at, field("signer"), "signature: TALLY by verifier/v19"},
-		{"TALLY: by a server", at, seal("server/s1", must(record.Decode(base.Leaves[at]))(t).Payload), "signature: TALLY by server/s1"},
+		{"TALLY: by a server", at, seal("server/s1", orFatal(record.Decode(base.Leaves[at]))(t).Payload), "signature: TALLY by server/s1"},
 		{"TALLY: payload that is none", at, field("payload"), fmt.Sprintf("leaf %d", at)},
 		{"TALLY: signature", at, field("signature"), "signature: TALLY by verifier/v1"},
 		{"TALLY: two approvals", at, tally(two, func(*fixture, *record.TallyBody) {}), "signature: TALLY by verifier/v1"},

@@ -95,7 +95,7 @@ func (v *reverifier) applySample(p record.Payload) {
 	for _, c := range s.Patients {
 		o, commitment := v.opened[c.Patient], record.Hash{}
 		copy(commitment[:], c.Commitment)
-		if s.BeginsAnew(c.Patient) {
+		if s.ResetsChain(c.Patient) {
 			o = record.Opened{}
 		}
 		if s.Epoch < v.Query.Record.From/record.WindowGrain {

@@ -21,14 +21,14 @@ import (
 // also depends on a BATCH.
 func older(t testing.TB, name string) (data []byte, policy note.Policy) {
 	t.Helper()
-	data = must(os.ReadFile(filepath.Join("testdata/older", name+".tar")))(t)
-	return data, must(note.ParsePolicy(must(receipt.Read(data))(t).Policy))(t)
+	data = orFatal(os.ReadFile(filepath.Join("testdata/older", name+".tar")))(t)
+	return data, orFatal(note.ParsePolicy(orFatal(receipt.Read(data))(t).Policy))(t)
 }
 
 // TestOlderReceipts checks that the reports match those of the build that wrote the receipts,
 // except for its count of votes.
 func TestOlderReceipts(t *testing.T) {
-	hctx := must(he.New(he.Std4096()))(t)
+	hctx := orFatal(he.New(he.Std4096()))(t)
 	for _, name := range []string{"rules-1", "rules-3", "rules-4"} {
 		data, policy := older(t, name)
 		rep, err := receipt.Verify(bytes.NewReader(data), policy)
@@ -37,11 +37,11 @@ func TestOlderReceipts(t *testing.T) {
 			continue
 		}
 		keys := &checkerDouble{manifest: rep.Query.Proofs}
-		r := must(receipt.Read(data))(t)
+		r := orFatal(receipt.Read(data))(t)
 		for i := range r.Blobs {
 			less := *r
 			less.Blobs = slices.Delete(slices.Clone(r.Blobs), i, i+1)
-			if err := less.Reverify(must(receipt.Check(&less, policy))(t), hctx, receipt.OnlyKeys(keys)); checkOf(err) != "blobs" {
+			if err := less.Reverify(orFatal(receipt.Check(&less, policy))(t), hctx, receipt.OnlyKeys(keys)); checkOf(err) != "blobs" {
 				t.Errorf("%s without a blob of %d bytes: %v, want a missing blob", name, len(r.Blobs[i].Data), err)
 			}
 		}
@@ -67,7 +67,7 @@ func TestOlderReceipts(t *testing.T) {
 				got = append(got, fmt.Sprintf("proven: server %d opens %x", st.Server, st.Octx[:4]))
 			}
 		}
-		want := strings.TrimSpace(string(must(os.ReadFile(filepath.Join("testdata/older", name+".txt")))(t)))
+		want := strings.TrimSpace(string(orFatal(os.ReadFile(filepath.Join("testdata/older", name+".txt")))(t)))
 		if got := strings.Join(got, "\n"); got != want {
 			t.Errorf("%s: got\n%s\nwant\n%s", name, got, want)
 		}
@@ -84,7 +84,7 @@ func TestOlderReceiptsAreWhole(t *testing.T) {
 	}
 	for _, name := range []string{"rules-1", "rules-3", "rules-4"} {
 		data, policy := older(t, name)
-		r := must(receipt.Read(data))(t)
+		r := orFatal(receipt.Read(data))(t)
 		r.Blobs = nil // a receipt may be without
 		sign(t, r, policy)
 		everyRecordCounts(t, r, policy, spare)

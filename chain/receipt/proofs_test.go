@@ -31,15 +31,15 @@ func newReal(t testing.TB, proofs bool) *provenFixture {
 	if proofs {
 		l.Sample(l.LastEpoch()-13, l.LastEpoch())
 	}
-	key := must(world.HE.NewQuerierKey(1))(t)
+	key := orFatal(world.HE.NewQuerierKey(1))(t)
 	ask := l.QueryRecord()
 	ask.QuerierKey = world.Put(key.Public().Blob())
 	id := l.Ask(ask)
 	size := world.Play(id, key.Public(), func(g string) []uint16 { return []uint16{uint16(g[len(g)-1])} })
-	return &provenFixture{ended(l, id, world.Blobs[l.Query(id).List()], size), world.HE, world.Blobs}
+	return &provenFixture{ended(l, id, world.Blobs[l.Query(id).ListDigest()], size), world.HE, world.Blobs}
 }
 
-func must[T any](v T, err error) func(t testing.TB) T {
+func orFatal[T any](v T, err error) func(t testing.TB) T {
 	return func(t testing.TB) T {
 		t.Helper()
 		if err != nil {
@@ -75,7 +75,7 @@ func (c *checkerDouble) VerifyBatch(items []zk.Item) (bad []int, err error) {
 // would show stays unchecked.
 func TestReverifyWithoutProofs(t *testing.T) {
 	f := newReal(t, false)
-	rep := must(receipt.Check(f.receipt, f.policy))(t)
+	rep := orFatal(receipt.Check(f.receipt, f.policy))(t)
 	for range 2 { // the second time replaces what the first one brought
 		if err := f.receipt.AddBlobs(rep, func(d record.Hash) ([]byte, error) { return f.blobs[d], nil }); err != nil {
 			t.Fatal(err)
@@ -103,7 +103,7 @@ func TestReverifyWithoutProofs(t *testing.T) {
 
 func TestReverify(t *testing.T) {
 	f := newReal(t, true)
-	rep := must(receipt.Check(f.receipt, f.policy))(t)
+	rep := orFatal(receipt.Check(f.receipt, f.policy))(t)
 	if err := f.receipt.AddBlobs(rep, func(d record.Hash) ([]byte, error) { return f.blobs[d], nil }); err != nil {
 		t.Fatal(err)
 	}
@@ -111,8 +111,8 @@ func TestReverify(t *testing.T) {
 	good := archive(t, f.receipt)
 	keys := &checkerDouble{manifest: [32]byte(f.Cluster.Proofs.Manifest)}
 
-	again := must(receipt.Read(good))(t)
-	rep = must(receipt.Verify(bytes.NewReader(good), f.policy))(t)
+	again := orFatal(receipt.Read(good))(t)
+	rep = orFatal(receipt.Verify(bytes.NewReader(good), f.policy))(t)
 	if err := again.Reverify(rep, f.he, receipt.OnlyKeys(keys)); err != nil {
 		t.Fatal(err)
 	}
@@ -137,7 +137,7 @@ func TestReverify(t *testing.T) {
 }
 
 func (f *provenFixture) reverifyRefusals(t *testing.T, good *receipt.Receipt, keys *checkerDouble) {
-	rep := must(receipt.Check(good, f.policy))(t)
+	rep := orFatal(receipt.Check(good, f.policy))(t)
 	q, k, shares := rep.Query, rep.Key, rep.Query.Ending.Shares
 	one := q.Answers["gateway/gw-1"].Record.Parts[0]
 	for _, tt := range []struct {
@@ -177,7 +177,7 @@ func (f *provenFixture) reverifyRefusals(t *testing.T, good *receipt.Receipt, ke
 		for d, data := range blobs {
 			r.Blobs = append(r.Blobs, receipt.Blob{Digest: d, Data: data})
 		}
-		rep := must(receipt.Check(&r, f.policy))(t)
+		rep := orFatal(receipt.Check(&r, f.policy))(t)
 		if err := r.Reverify(rep, f.he, receipt.OnlyKeys(tt.keys)); checkOf(err) != tt.check {
 			t.Errorf("%s: %v, want a failure of %q", tt.name, err, tt.check)
 		}
@@ -190,7 +190,7 @@ func TestReceiptWithKeyProofs(t *testing.T) {
 	f := newReal(t, true)
 	batches := map[uint64]bool{} // by leaf: in the receipt
 	for i, leaf := range f.Leaves {
-		if e := must(record.Decode(leaf))(t); e.Type == record.TypeBatch {
+		if e := orFatal(record.Decode(leaf))(t); e.Type == record.TypeBatch {
 			batches[uint64(i)] = slices.ContainsFunc(f.receipt.Records, func(r receipt.Record) bool { return r.Index == uint64(i) })
 		}
 	}

@@ -104,7 +104,7 @@ type Report struct {
 
 	Courses []stat.PatientCourse // patient trends, by patient, if the receipt has their key
 
-	HandedIn [][]byte // ids (SHA-256) of the accepted ANSWERs, by which verifiers serve them
+	AnswerIDs [][]byte // ids (SHA-256) of the accepted ANSWERs, by which verifiers serve them
 
 	baseBlobs  []Blob           // the blobs that every receipt of the query holds
 	legacy     bool             // the query has protocol version 1 to 4; see legacy.go
@@ -146,7 +146,7 @@ func (r *Receipt) verifierRosters(origin string) ([]fsm.Roster, error) {
 
 // verifyNote verifies a checkpoint against the verifiers that were in office at its size.
 func (r *Receipt) verifyNote(origin string, data []byte) (note.Signed, note.Policy, error) {
-	cp, err := note.Unsigned(data)
+	cp, err := note.ParseUnverified(data)
 	if err != nil {
 		return note.Signed{}, note.Policy{}, err
 	}
@@ -168,7 +168,7 @@ func (r *Receipt) verifyNote(origin string, data []byte) (note.Signed, note.Poli
 // changes of verifiers after the query determine who may sign the checkpoint.
 func Collect(q *fsm.Query, key *fsm.Key, replies, cluster, signedNote []byte, policy note.Policy,
 	leaf func(index uint64) ([]byte, error), prove func(index, size uint64) ([]record.Hash, error), basis ...uint64) (*Receipt, error) {
-	cp, err := note.Unsigned(signedNote)
+	cp, err := note.ParseUnverified(signedNote)
 	if err != nil {
 		return nil, &Failure{Check: "checkpoint", Item: "signatures", Err: err}
 	}

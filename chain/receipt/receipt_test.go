@@ -54,7 +54,7 @@ func opened(l *fsmtest.Ledger, id record.Hash, answers map[string]*record.Answer
 // leaves.
 func ended(l *fsmtest.Ledger, id record.Hash, list []byte, size uint64) *fixture {
 	l.T.Helper()
-	genesis := must(record.Decode(l.Leaves[0]))(l.T).Payload.(*record.Genesis)
+	genesis := orFatal(record.Decode(l.Leaves[0]))(l.T).Payload.(*record.Genesis)
 	f := &fixture{Ledger: l, id: id, list: list, size: size, policy: receipt.PolicyOf(l.State.Origin(), genesis)}
 	var err error
 	if f.receipt, err = f.collect(f.Note(size), f.LeafAt, f.prove); err != nil {
@@ -201,12 +201,12 @@ func says(t *testing.T, r *receipt.Receipt, policy note.Policy) (string, error) 
 // it changes nothing, like a CUT that only recorded the time.
 func everyRecordCounts(t *testing.T, good *receipt.Receipt, policy note.Policy, spare func(record.Envelope) bool) {
 	t.Helper()
-	want := must(says(t, good, policy))(t)
+	want := orFatal(says(t, good, policy))(t)
 	for i, dropped := range good.Records {
 		r := *good
 		r.Records = slices.Delete(slices.Clone(good.Records), i, i+1)
 		sign(t, &r, policy)
-		e := must(record.Decode(dropped.Leaf))(t)
+		e := orFatal(record.Decode(dropped.Leaf))(t)
 		if got, err := says(t, &r, policy); err == nil && (got != want || !spare(e)) || err != nil && checkOf(err) == "" {
 			t.Errorf("without %s by %s (leaf %d), signed again: %v, want a named failure", e.Type, e.Signer, dropped.Index, err)
 		}
@@ -305,7 +305,7 @@ func TestNothingOpened(t *testing.T) {
 		end, list := record.EndBody{QueryID: id, Outcome: o}, []byte(nil)
 		if o == record.OutcomeShareMissing {
 			list = l.Tally(id, honest(l, id), fsmtest.Digest("c0"), fsmtest.Digest("c1"))
-			end.Tally = l.Query(id).Newest().Leaf
+			end.Tally = l.Query(id).LatestTally().Leaf
 		}
 		f := ended(l, id, list, l.EndAs(end))
 		_, err := receipt.Check(f.receipt, f.policy)

@@ -19,18 +19,18 @@ func TestReceiptsAcrossReplacedServers(t *testing.T) {
 			l := before.Ledger
 			l.ReplaceServer("server/s1", "server/s4")
 			world := fsmtest.NewReal(l)
-			key := must(world.HE.NewQuerierKey(2))(t)
+			key := orFatal(world.HE.NewQuerierKey(2))(t)
 			ask := l.QueryRecord()
 			ask.QuerierKey = world.Put(key.Public().Blob())
 			id := l.Ask(ask)
 			size := world.Play(id, key.Public(), func(string) []uint16 { return []uint16{1} })
-			after := &provenFixture{ended(l, id, world.Blobs[l.Query(id).List()], size), world.HE, world.Blobs}
+			after := &provenFixture{ended(l, id, world.Blobs[l.Query(id).ListDigest()], size), world.HE, world.Blobs}
 			reverify(t, after)
 
 			l.ReplaceServer("server/s4", "server/s5")
 			size = l.Cut(20)
 			for server, f := range map[string]*provenFixture{"server/s1": before, "server/s4": after} {
-				f.receipt = must(f.collect(l.Note(size), l.LeafAt, f.prove, l.State.Basis()...))(t)
+				f.receipt = orFatal(f.collect(l.Note(size), l.LeafAt, f.prove, l.State.Basis()...))(t)
 				if got := reverify(t, f).Query.Servers[0]; got != server {
 					t.Errorf("the first server is %s, want %s", got, server)
 				}
@@ -41,7 +41,7 @@ func TestReceiptsAcrossReplacedServers(t *testing.T) {
 
 func reverify(t *testing.T, f *provenFixture) *receipt.Report {
 	t.Helper()
-	rep := must(receipt.Check(f.receipt, f.policy))(t)
+	rep := orFatal(receipt.Check(f.receipt, f.policy))(t)
 	if err := f.receipt.AddBlobs(rep, func(d record.Hash) ([]byte, error) { return f.blobs[d], nil }); err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,7 @@ func (c *checker) replayRecords() error {
 			if id != (record.Hash{}) {
 				return fail("record", itemName(index, e), "a second query")
 			}
-			id, c.report.legacy = e.QueryID(), c.state.Rules() < fsm.TallyRules
+			id, c.report.legacy = e.QueryID(), c.state.ProtocolVersion() < fsm.TallyVersion
 			c.report.querierKey, _ = c.state.RecordKey(e.Signer) // Step refuses a signer without a key
 		}
 		res, err := c.state.Step(index, e.Command())
@@ -107,7 +107,7 @@ func (c *checker) checkComplete() error {
 // how the query ended.
 func (c *checker) checkReleased() error {
 	q := c.report.Query
-	t := q.Newest()
+	t := q.LatestTally()
 	if !q.Outcome.Opened() || t == nil && !q.Course() {
 		return fail("END", fmt.Sprintf("outcome %s (leaf %d)", q.Outcome, q.CloseLeaf), "nothing was opened")
 	}

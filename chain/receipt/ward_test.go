@@ -40,7 +40,7 @@ func TestReceiptOfADoctorWhoCameLater(t *testing.T) {
 			t.Fatal(err)
 		}
 		change := record.RosterBody{Kind: record.RosterMembers, Added: []record.Member{{Path: path, Key: [32]byte(key.Public())}}}
-		if l.State.Known(path) {
+		if l.State.IsMember(path) {
 			change.Removed = []string{path}
 		}
 		l.Must("operator/op-1", l.Roster(change))
@@ -48,7 +48,7 @@ func TestReceiptOfADoctorWhoCameLater(t *testing.T) {
 			"policy: [{querier: "+strings.TrimPrefix(path, "querier/")+", statistics: [mean], signals: [rr], cohorts: [ward-a], min_cohort: 3, purpose: clinical}]\n"))
 		q := l.QueryRecord()
 		q.PolicyLeaf = l.State.Policy().Leaf
-		id := must(l.Apply(must(record.Seal(l.State.Origin(), key, q))(t)))(t).Query
+		id := orFatal(l.Apply(orFatal(record.Seal(l.State.Origin(), key, q))(t)))(t).Query
 		l.Cut(20)
 		f := opened(l, id, honest(l, id))
 		r := f.receipt // signed with the key that GENESIS has for dr-a

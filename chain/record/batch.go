@@ -11,15 +11,15 @@ type Batch struct {
 
 // BatchBody is the part of a BATCH that verifiers sign.
 type BatchBody struct {
-	Previous uint64    `cbor:"1,keyasint"`           // leaf of the previous BATCH, or 0
-	List     Hash      `cbor:"2,keyasint"`           // SHA-256 of the SAMPLEs, see EncodeList
-	Count    uint64    `cbor:"3,keyasint"`           // SAMPLEs in it
-	Refused  []Refused `cbor:"4,keyasint,omitempty"` // ascending by gateway and epoch
-	Keys     []Judged  `cbor:"5,keyasint,omitempty"` // since version 5: key shares, ascending
+	Previous uint64        `cbor:"1,keyasint"`           // leaf of the previous BATCH, or 0
+	List     Hash          `cbor:"2,keyasint"`           // SHA-256 of the SAMPLEs, see EncodeList
+	Count    uint64        `cbor:"3,keyasint"`           // SAMPLEs in it
+	Refused  []Refused     `cbor:"4,keyasint,omitempty"` // ascending by gateway and epoch
+	Keys     []KeyDecision `cbor:"5,keyasint,omitempty"` // since version 5: key shares, ascending
 }
 
-// Judged is the verifiers' decision on the proof of a key share, which is a KEYGEN of round 4.
-type Judged struct {
+// KeyDecision is the verifiers' decision on the proof of a key share, which is a KEYGEN of round 4.
+type KeyDecision struct {
 	_    struct{} `cbor:",toarray"`
 	Leaf uint64
 	Code Code // anything but CodeValid aborts the key generation

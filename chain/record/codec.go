@@ -10,7 +10,7 @@ import (
 
 // encMode writes RFC 8949 section 4.2.1; nil slices become empty arrays, so
 // that null never stands for one.
-var encMode = must(func() (cbor.EncMode, error) {
+var encMode = mustMode(func() (cbor.EncMode, error) {
 	o := cbor.CoreDetEncOptions()
 	o.NilContainers = cbor.NilContainerAsEmpty
 	o.IndefLength = cbor.IndefLengthForbidden
@@ -20,7 +20,7 @@ var encMode = must(func() (cbor.EncMode, error) {
 
 // decMode rejects early most of the inputs that re-encoding would reject, and bounds the sizes that
 // a header may announce. It does not suffice alone; see decodeStrict.
-var decMode = must(cbor.DecOptions{
+var decMode = mustMode(cbor.DecOptions{
 	DupMapKey:         cbor.DupMapKeyEnforcedAPF,
 	IndefLength:       cbor.IndefLengthForbidden,
 	TagsMd:            cbor.TagsForbidden,
@@ -31,7 +31,7 @@ var decMode = must(cbor.DecOptions{
 	MaxMapPairs:       maxPairs,
 }.DecMode)
 
-func must[T any](f func() (T, error)) T {
+func mustMode[T any](f func() (T, error)) T {
 	m, err := f()
 	if err != nil {
 		panic(fmt.Sprintf("record: codec options: %v", err)) // options are constants of this file

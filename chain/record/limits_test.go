@@ -94,7 +94,7 @@ func TestAtTheLimits(t *testing.T) {
 		{"last kind of evidence", edited(func(e *Evidence) { e.Kind = EvidenceSum })},
 		{"SAMPLEs of a BATCH", edited(func(b *Batch) { b.Body.Count = MaxBatch })},
 		{"key shares alone", edited(func(b *Batch) {
-			b.Body = BatchBody{Keys: []Judged{{Leaf: 5, Code: CodeValid}, {Leaf: 6, Code: CodeInvalid}}}
+			b.Body = BatchBody{Keys: []KeyDecision{{Leaf: 5, Code: CodeValid}, {Leaf: 6, Code: CodeInvalid}}}
 		})},
 		{"synthetic patients", edited(func(a *Answer) { a.Synthetic, a.Anew = 2, a.Parts[0].Patients })},
 	} {
@@ -143,7 +143,7 @@ func TestMoreRefusals(t *testing.T) {
 		{"batch of nothing", edited(func(b *Batch) { b.Body = BatchBody{List: Hash{2}} })},
 		{"batch of 2,001 SAMPLEs", edited(func(b *Batch) { b.Body.Count = MaxBatch + 1 })},
 		{"one key share twice", edited(func(b *Batch) { b.Body.Keys = append(b.Body.Keys, b.Body.Keys[0]) })},
-		{"key shares not ascending", edited(func(b *Batch) { b.Body.Keys = append(b.Body.Keys, Judged{Leaf: 4, Code: CodeValid}) })},
+		{"key shares not ascending", edited(func(b *Batch) { b.Body.Keys = append(b.Body.Keys, KeyDecision{Leaf: 4, Code: CodeValid}) })},
 		{"key share that nobody could judge", edited(func(b *Batch) { b.Body.Keys[0].Code = CodeUnavailable })},
 		{"one SAMPLE refused twice", edited(func(b *Batch) { b.Body.Refused = append(b.Body.Refused, b.Body.Refused[0]) })},
 		{"SAMPLE of a server refused", edited(func(b *Batch) { b.Body.Refused[0].Gateway = "server/s1" })},

@@ -38,8 +38,8 @@ func (s *Sample) BeatlessAt(i int) uint8 {
 	return s.Beatless[i]
 }
 
-// BeginsAnew reports whether the SAMPLE resets a patient's commitment chain.
-func (s *Sample) BeginsAnew(p Pseudonym) bool { return slices.Contains(s.Anew, p) }
+// ResetsChain reports whether the SAMPLE resets a patient's commitment chain.
+func (s *Sample) ResetsChain(p Pseudonym) bool { return slices.Contains(s.Anew, p) }
 
 // Commitment is one patient's entry in a SAMPLE.
 type Commitment struct {

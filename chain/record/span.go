@@ -14,8 +14,8 @@ type Span struct{ From, To uint64 }
 // Empty reports whether the span contains no time.
 func (s Span) Empty() bool { return s.From >= s.To }
 
-// Cut returns the intersection of two spans, which may be empty.
-func (s Span) Cut(o Span) Span { return Span{max(s.From, o.From), min(s.To, o.To)} }
+// Intersect returns the intersection of two spans, which may be empty.
+func (s Span) Intersect(o Span) Span { return Span{max(s.From, o.From), min(s.To, o.To)} }
 
 // Gap is an interval of one patient's time that a query suppresses.
 type Gap struct {

@@ -30,7 +30,7 @@ func samples() []Payload {
 		&Sample{Epoch: 7, ProofSystem: ProofNone, Patients: []Commitment{{Patient: Pseudonym{1}, Commitment: []byte{3}}}},
 		&KeyGen{Epoch: 1, Round: 4, Set: 3, Digest: Hash{4}, Proof: Hash{5}, ProofSize: 9},
 		&Audit{Day: 20775, Digest: Hash{1}},
-		&Batch{Body: BatchBody{List: Hash{2}, Count: 2, Refused: []Refused{{Gateway: "gateway/gw-1", Epoch: 7, Code: CodeInvalid}}, Keys: []Judged{{Leaf: 5, Code: CodeValid}}},
+		&Batch{Body: BatchBody{List: Hash{2}, Count: 2, Refused: []Refused{{Gateway: "gateway/gw-1", Epoch: 7, Code: CodeInvalid}}, Keys: []KeyDecision{{Leaf: 5, Code: CodeValid}}},
 			Approvals: []Approval{{Path: "verifier/v1"}}},
 		&Tally{Body: TallyBody{QueryID: id, Attempt: 1, Newest: 9, List: Hash{2}, Patients: []byte{5}, Cells: []uint64{2}, Gateways: 2, C0: Hash{3}, C1: Hash{4}, Servers: []byte{1, 3}},
 			Approvals: []Approval{{Path: "verifier/v1"}}},

@@ -39,9 +39,9 @@ type loggedSample struct {
 // reaches that upgrade, because Logged does not validate the leaves again.
 func Logged(ctx context.Context, cluster *config.Cluster, leaf func(index uint64) ([]byte, error)) ([]Commitment, error) {
 	s := fsm.New(cluster)
-	s.Vouched("")
+	s.AssumeCheckpointed("")
 	l := legacyReplay{undecided: map[uint64]*loggedSample{}, waiting: map[record.Pseudonym][]uint64{}, first: map[record.Pseudonym]uint64{}}
-	for s.Rules() < fsm.BatchRules && ctx.Err() == nil {
+	for s.ProtocolVersion() < fsm.BatchVersion && ctx.Err() == nil {
 		data, err := leaf(s.Size())
 		if err != nil {
 			return nil, err
@@ -106,7 +106,7 @@ func (l *legacyReplay) countVotes(verdict uint64, by string, v *record.Verdict, 
 func (l *legacyReplay) accept(leaf, verdict uint64, x *loggedSample) (next []uint64) {
 	delete(l.undecided, leaf)
 	for _, c := range x.Patients {
-		if x.BeginsAnew(c.Patient) {
+		if x.ResetsChain(c.Patient) {
 			l.first[c.Patient] = leaf
 		}
 		l.out = append(l.out, Commitment{c.Patient, fsm.Link{Epoch: x.Epoch, Leaf: leaf, Decided: verdict, Commitment: record.Hash(c.Commitment), First: l.first[c.Patient], By: x.gateway}})
@@ -125,7 +125,7 @@ func (l *legacyReplay) reject(leaf uint64) {
 		at := slices.Index(l.waiting[c.Patient], leaf)
 		rest := slices.Delete(l.waiting[c.Patient], at, at+1)
 		l.waiting[c.Patient] = rest
-		if at < len(rest) && !l.undecided[rest[at]].BeginsAnew(c.Patient) {
+		if at < len(rest) && !l.undecided[rest[at]].ResetsChain(c.Patient) {
 			l.reject(rest[at])
 		}
 	}

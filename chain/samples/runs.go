@@ -105,7 +105,7 @@ func (x *Index) Recorded(p record.Pseudonym, window record.Span, leaf uint64) (r
 			if err != nil || uint64(r.from) >= known.To {
 				return err
 			}
-			in := known.Cut(record.Span{From: uint64(r.from), To: uint64(r.to)})
+			in := known.Intersect(record.Span{From: uint64(r.from), To: uint64(r.to)})
 			switch n := len(runs); {
 			case in.Empty():
 			case n > 0 && in.From < runs[n-1].To: // a single verifier of an older build could accept a SAMPLE twice
@@ -135,7 +135,7 @@ func coveredSpan(tx *bolt.Tx, p record.Pseudonym, window record.Span, leaf uint6
 	c := tx.Bucket([]byte(bucketRun)).Cursor()
 	for k, v := seekBefore(c, p[:], maxEpoch); bytes.HasPrefix(k, p[:]); k, v = c.Prev() {
 		if r, err := readRun(tx, k, v); err != nil || r.first < max(leaf, 1) {
-			return window.Cut(record.Span{From: uint64(r.begun), To: last + 1}), err
+			return window.Intersect(record.Span{From: uint64(r.begun), To: last + 1}), err
 		}
 	}
 	return record.Span{}, disk.Damaged(tx.DB().Path(), "commitment of epoch %d is in no run", last)

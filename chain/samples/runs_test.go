@@ -53,7 +53,7 @@ func TestRecordedEpochs(t *testing.T) {
 			})
 			var wantKnown record.Span
 			if len(chain) > 0 {
-				wantKnown = window.Cut(record.Span{From: chain[0], To: chain[len(chain)-1] + 1})
+				wantKnown = window.Intersect(record.Span{From: chain[0], To: chain[len(chain)-1] + 1})
 			}
 			want := slices.DeleteFunc(chain, func(e uint64) bool { return e < window.From || e >= window.To })
 			runs, known, err := x.Recorded(p, window, asOf*10)

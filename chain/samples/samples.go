@@ -193,7 +193,7 @@ func addSample(tx *bolt.Tx, leaf uint64, signed []byte) (item []byte, err error)
 			return nil, err
 		}
 		first := before.First
-		if s.BeginsAnew(c.Patient) {
+		if s.ResetsChain(c.Patient) {
 			first = leaf
 		}
 		k, v := epochKey(c.Patient[:], s.Epoch), append(bytes.Clone(g), be64(first)...)

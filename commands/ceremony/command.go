@@ -171,7 +171,7 @@ minutes per contributor. The exit code is 5 if any check fails.`,
 			if err != nil {
 				return err
 			}
-			if err := contributor.SameRoster(c.Head(), roster); err != nil {
+			if err := contributor.CheckRoster(c.Head(), roster); err != nil {
 				return verificationError(args[0], err)
 			}
 			manifest, err := c.Verify()

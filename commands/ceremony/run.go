@@ -48,10 +48,10 @@ type coordinator struct {
 func (c *coordinator) run(ctx context.Context) (leaf uint64, body *record.RosterBody, err error) {
 	var cluster *config.Cluster
 	var rules uint64
-	if err := c.viewLedger(ctx, func(s *fsm.State) { cluster, rules = s.Cluster(), s.Rules() }); err != nil {
+	if err := c.viewLedger(ctx, func(s *fsm.State) { cluster, rules = s.Cluster(), s.ProtocolVersion() }); err != nil {
 		return 0, nil, err
 	}
-	if rules < fsm.TallyRules { // fail before hours of work
+	if rules < fsm.TallyVersion { // fail before hours of work
 		return 0, nil, &cli.Error{Code: cli.Unavailable, What: "the ledger cannot accept new proof keys yet", Cause: chain.Updating, Next: "statnet status shows which verifiers to update"}
 	}
 	for _, s := range cluster.Servers { // they may have moved, or replaced those of cluster.yaml
@@ -106,7 +106,7 @@ func (c *coordinator) runCeremony(ctx context.Context, cluster *config.Cluster) 
 	}
 	if err == nil {
 		c.system = cer.System()
-		err = contributor.SameRoster(cer.Head(), cluster)
+		err = contributor.CheckRoster(cer.Head(), cluster)
 	}
 	if err != nil {
 		return manifest, cli.Usagef("statnet ceremony run NEW --config NODE.yaml", "%s: %v", c.dir, err)

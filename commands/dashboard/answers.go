@@ -19,13 +19,13 @@ import (
 
 // entry is a stored query in the list, with its outcome.
 type entry struct {
-	querier.Kept
+	querier.StoredQuery
 	ID, What, Whom, When string
 	Length               time.Duration
-	Shown                *querier.Shown // nil if the result has not been fetched
-	Change               string         // compared with the same query's previous window
-	moved                bool           // the first figure has changed since then
-	key                  string         // equal for repetitions of one query
+	Shown                *querier.StoredOutcome // nil if the result has not been fetched
+	Change               string                 // compared with the same query's previous window
+	moved                bool                   // the first figure has changed since then
+	key                  string                 // equal for repetitions of one query
 }
 
 // Answer returns the headline of the entry: its finding or first figure, or why there is no result.
@@ -96,14 +96,14 @@ func (e entry) Badge() report.Badge {
 
 // listEntries returns the stored queries, newest first, without attempts that were retried.
 func (d *desk) listEntries() ([]entry, error) {
-	kept, err := d.querier.Kept()
+	kept, err := d.querier.History()
 	if err != nil {
 		return nil, err
 	}
 	tasks := d.currentTasks()
 	var out []entry
-	for _, k := range slices.DeleteFunc(kept, querier.Kept.Repeated) {
-		e := entry{Kept: k, ID: fmt.Sprintf("%x", k.ID), What: report.NameOf(k.Question().Statistic, k.Question().Signal), Whom: describeSubject(k.Record.Cohort, k.Patients), When: formatDayTime(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
+	for _, k := range slices.DeleteFunc(kept, querier.StoredQuery.Repeated) {
+		e := entry{StoredQuery: k, ID: fmt.Sprintf("%x", k.ID), What: report.NameOf(k.Question().Statistic, k.Question().Signal), Whom: describeSubject(k.Record.Cohort, k.Patients), When: formatDayTime(k.Asked(), time.Now()), Length: k.To.Sub(k.From)}
 		if s := d.cachedSummary(k); s != nil {
 			e.Shown, e.Length = s, s.To.Sub(s.From)
 		} else if k.Record.Statistic == string(stat.Series) || slices.ContainsFunc(tasks, func(t task) bool { return t.ID == e.ID && t.State == running }) {
@@ -204,7 +204,7 @@ func (s *server) findEntry(w http.ResponseWriter, r *http.Request) (entry, bool)
 	all, err := s.desk.listEntries()
 	if i := slices.IndexFunc(all, func(e entry) bool { return e.ID == r.PathValue("id") }); err == nil && i >= 0 {
 		e := all[i]
-		if whole, err := s.desk.querier.Shown(e.Kept); err == nil {
+		if whole, err := s.desk.querier.LoadOutcome(e.StoredQuery); err == nil {
 			e.Shown = &whole
 		}
 		return e, true
@@ -252,7 +252,7 @@ func (s *server) serveFile(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Disposition", `attachment; filename="statnet-`+e.ID[:16]+"-"+name+`"`)
 	switch {
 	case name == "receipt.tar" && e.Read:
-		http.ServeFile(w, r, s.desk.querier.ReceiptOf(e.Kept.ID))
+		http.ServeFile(w, r, s.desk.querier.ReceiptOf(e.StoredQuery.ID))
 	case name == "report.html" && e.Readable():
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		d := day{entry: e}
@@ -280,12 +280,12 @@ func (s *server) repeatQuery(w http.ResponseWriter, r *http.Request) {
 	}
 	title := e.What + " of " + e.Whom
 	if e.Shown == nil {
-		s.queueTask(w, r, &task{Title: title, Statistic: stat.Statistic(e.Record.Statistic), get: func(ctx context.Context) (*querier.Answer, error) {
-			return s.desk.querier.Fetch(ctx, e.Kept, querier.Ask{})
+		s.queueTask(w, r, &task{Title: title, Statistic: stat.Statistic(e.Record.Statistic), get: func(ctx context.Context) (*querier.Result, error) {
+			return s.desk.querier.Fetch(ctx, e.StoredQuery, querier.Request{})
 		}})
 		return
 	}
-	question, err := e.Again(e.Length, time.Now().Truncate(time.Second))
+	question, err := e.Repeat(e.Length, time.Now().Truncate(time.Second))
 	if err != nil {
 		s.renderAskPage(w, nil, whyOf(err), nil)
 		return
@@ -302,7 +302,7 @@ func (s *server) toggleReminder(w http.ResponseWriter, r *http.Request) {
 	all, err := s.desk.listEntries()
 	for _, same := range all {
 		if err == nil && same.key == e.key && same.Weekly != (same.ID == e.ID && !e.Weekly) {
-			err = s.desk.querier.Remind(same.Kept, !same.Weekly)
+			err = s.desk.querier.Remind(same.StoredQuery, !same.Weekly)
 		}
 	}
 	if err != nil {

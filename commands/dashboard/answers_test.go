@@ -21,7 +21,7 @@ func TestListNamesQuestions(t *testing.T) {
 		{stat.Question{Statistic: stat.RMSSD, Signal: stat.RR}, "RMSSD"},
 		{stat.Question{Statistic: stat.Summary, Signal: stat.HR}, "Distribution"},
 	} {
-		k := querier.Kept{Record: &record.Query{Statistic: string(tt.question.Statistic), Params: tt.question.Params()}}
+		k := querier.StoredQuery{Record: &record.Query{Statistic: string(tt.question.Statistic), Params: tt.question.Params()}}
 		if got := report.NameOf(k.Question().Statistic, k.Question().Signal); got != tt.want {
 			t.Errorf("%s of %s is called %q, want %q", tt.question.Statistic, tt.question.Signal, got, tt.want)
 		}
@@ -37,7 +37,7 @@ func TestListNamesQuestions(t *testing.T) {
 			}
 		}
 	}
-	e := entry{Shown: &querier.Shown{Page: &report.Page{Figures: []report.Figure{{Name: "SDNN", Value: "16", Unit: "ms", Note: "without 26 % of the beats"}}}}}
+	e := entry{Shown: &querier.StoredOutcome{Page: &report.Page{Figures: []report.Figure{{Name: "SDNN", Value: "16", Unit: "ms", Note: "without 26 % of the beats"}}}}}
 	if got, want := e.Answer(), "SDNN 16 ms (without 26 % of the beats)"; got != want {
 		t.Errorf("the list says %q, want %q", got, want)
 	}
@@ -51,7 +51,7 @@ func TestListSaysTheFinding(t *testing.T) {
 		{Title: "A pause.", Look: true}:  "A pause.",
 		{Title: "Half.", Unjudged: true}: "Half.",
 	} {
-		e := entry{Shown: &querier.Shown{Page: &report.Page{Badge: report.Badge{Icon: report.IconOK}, Finding: finding, Figures: []report.Figure{{Name: "SDNN", Value: "16", Unit: "ms"}}}}}
+		e := entry{Shown: &querier.StoredOutcome{Page: &report.Page{Badge: report.Badge{Icon: report.IconOK}, Finding: finding, Figures: []report.Figure{{Name: "SDNN", Value: "16", Unit: "ms"}}}}}
 		if got := e.Answer(); got != want || e.Look() != (want == "A pause.") {
 			t.Errorf("%+v: the list says %q, look %t, want %q", finding, got, e.Look(), want)
 		}

@@ -175,8 +175,8 @@ type askPage struct {
 	frame
 	Form  form
 	Typed url.Values
-	Wrong *querier.Why // what is wrong with Typed
-	Left  *proposal    // set if the result would be partial
+	Wrong *querier.Explanation // what is wrong with Typed
+	Left  *proposal            // set if the result would be partial
 	Tasks []task
 	Due   []entry
 }
@@ -189,7 +189,7 @@ type proposal struct {
 	Earlier string     // id of the querier's own overlapping result; "" if little is suppressed
 }
 
-func (s *server) renderAskPage(w http.ResponseWriter, typed url.Values, wrong *querier.Why, left *proposal) {
+func (s *server) renderAskPage(w http.ResponseWriter, typed url.Values, wrong *querier.Explanation, left *proposal) {
 	cluster, _ := s.desk.roster()
 	p := s.tasksPage()
 	p.Form, p.Typed, p.Wrong, p.Left = formOf(cluster, s.desk.querier.ID), typed, wrong, left
@@ -231,7 +231,7 @@ func (s *server) submitForm(w http.ResponseWriter, r *http.Request) {
 		s.renderAskPage(w, r.PostForm, whyOf(err), nil)
 		return
 	}
-	s.previewAndQueue(w, r, report.NameOf(question.Question.Statistic, stat.RR)+" of "+describeSubject(f.Cohort, question.Patients), s.desk.querier.ByHour(question))
+	s.previewAndQueue(w, r, report.NameOf(question.Question.Statistic, stat.RR)+" of "+describeSubject(f.Cohort, question.Patients), s.desk.querier.ChooseHourlyStatistic(question))
 }
 
 // previewTimeout bounds the wait for the forecast of a query.
@@ -239,8 +239,8 @@ const previewTimeout = 3 * time.Second
 
 // previewAndQueue queues a query. If the result would be partial or refused, it shows that instead and lets
 // the querier decide. If that cannot be predicted, the page says so while the query runs.
-func (s *server) previewAndQueue(w http.ResponseWriter, r *http.Request, title string, question querier.Ask) {
-	t := &task{Title: title, Statistic: question.Question.Statistic, get: func(ctx context.Context) (*querier.Answer, error) { return s.desk.querier.Answer(ctx, question) }}
+func (s *server) previewAndQueue(w http.ResponseWriter, r *http.Request, title string, question querier.Request) {
+	t := &task{Title: title, Statistic: question.Question.Statistic, get: func(ctx context.Context) (*querier.Result, error) { return s.desk.querier.Run(ctx, question) }}
 	if r.PostForm.Get("sure") != "" {
 		s.queueTask(w, r, t)
 		return
@@ -266,7 +266,7 @@ func (s *server) previewAndQueue(w http.ResponseWriter, r *http.Request, title s
 // queueTask queues a task and redirects to the page that shows its progress.
 func (s *server) queueTask(w http.ResponseWriter, r *http.Request, t *task) {
 	if !s.desk.enqueue(t) {
-		s.renderAskPage(w, r.PostForm, &querier.Why{What: "Too many questions wait already", Next: "ask again when some are answered"}, nil)
+		s.renderAskPage(w, r.PostForm, &querier.Explanation{What: "Too many questions wait already", Next: "ask again when some are answered"}, nil)
 		return
 	}
 	page := "/ask"

@@ -12,8 +12,8 @@ import (
 
 // at is an answer about the two hours before a time, asked then.
 func at(day time.Time, key, whom, rate string, weekly bool) entry {
-	return entry{key: key, Length: 2 * time.Hour, Kept: querier.Kept{Weekly: weekly, Record: &record.Query{NotAfter: uint64(day.Add(5 * time.Minute).UnixMilli())}},
-		Shown: &querier.Shown{From: day.Add(-2 * time.Hour), To: day, Page: &report.Page{Whom: whom, Badge: report.Badge{Icon: report.IconOK}, Figures: []report.Figure{{Name: "Mean heart rate", Value: rate, Unit: "/min"}}}}}
+	return entry{key: key, Length: 2 * time.Hour, StoredQuery: querier.StoredQuery{Weekly: weekly, Record: &record.Query{NotAfter: uint64(day.Add(5 * time.Minute).UnixMilli())}},
+		Shown: &querier.StoredOutcome{From: day.Add(-2 * time.Hour), To: day, Page: &report.Page{Whom: whom, Badge: report.Badge{Icon: report.IconOK}, Figures: []report.Figure{{Name: "Mean heart rate", Value: rate, Unit: "/min"}}}}}
 }
 
 // TestChange compares what can be compared.

@@ -111,7 +111,7 @@ func (e entry) isCourse() bool { return e.Record.Statistic == string(stat.Course
 
 // loadDay loads a course with all its patients, ordered by urgency.
 func (d *desk) loadDay(e entry) (day, error) {
-	whole, err := d.querier.Shown(e.Kept)
+	whole, err := d.querier.LoadOutcome(e.StoredQuery)
 	if err != nil {
 		return day{}, err
 	}
@@ -133,7 +133,7 @@ func (d *desk) loadDay(e entry) (day, error) {
 }
 
 // summaryOf returns the page that stands for a course in the list of results.
-func summaryOf(s querier.Shown) *report.Page {
+func summaryOf(s querier.StoredOutcome) *report.Page {
 	look := 0
 	for _, c := range s.Courses {
 		if c.Missing == "" && report.FindingOf(c, s.To.Sub(s.From)).Look {

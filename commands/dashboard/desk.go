@@ -41,10 +41,10 @@ type task struct {
 	Asked     time.Time
 	State     string
 	Progress  querier.Progress
-	ID        string       // of the query, once it is known
-	Unknown   string       // why the preview could not predict the verdict
-	Why       *querier.Why // if it failed
-	get       func(context.Context) (*querier.Answer, error)
+	ID        string               // of the query, once it is known
+	Unknown   string               // why the preview could not predict the verdict
+	Why       *querier.Explanation // if it failed
+	get       func(context.Context) (*querier.Result, error)
 }
 
 // Heading returns the task's state and title.
@@ -62,10 +62,10 @@ type desk struct {
 	readings readings
 
 	mu      sync.Mutex
-	tasks   []*task                        // newest first; guarded by mu
-	number  int                            // of the last task; guarded by mu
-	courses bool                           // a course is stored; guarded by mu
-	seen    map[record.Hash]*querier.Shown // summaries of results for the list; guarded by mu
+	tasks   []*task                                // newest first; guarded by mu
+	number  int                                    // of the last task; guarded by mu
+	courses bool                                   // a course is stored; guarded by mu
+	seen    map[record.Hash]*querier.StoredOutcome // summaries of results for the list; guarded by mu
 }
 
 // openDesk opens a copy of the ledger of its own, so that other commands can run beside it.
@@ -74,7 +74,7 @@ func openDesk(n *node.Node) (*desk, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &desk{node: n, ledger: ledger, queue: make(chan *task, 32), seen: map[record.Hash]*querier.Shown{}}
+	d := &desk{node: n, ledger: ledger, queue: make(chan *task, 32), seen: map[record.Hash]*querier.StoredOutcome{}}
 	d.readings.path = filepath.Join(n.Config.DataDir, "queries", "read.json")
 	if n.Config.Role == config.RoleQuerier {
 		d.querier = querier.New(n, ledger)
@@ -100,7 +100,7 @@ func (d *desk) explainLedgerError(err error) error {
 	if !errors.Is(err, chain.ErrFork) {
 		return d.node.Explain(err)
 	}
-	return d.node.Forked(d.ledger, err)
+	return d.node.ForkError(d.ledger, err)
 }
 
 // roster returns the current roster and policy, from the ledger if it has any records.
@@ -150,7 +150,7 @@ func (d *desk) enqueue(t *task) bool {
 
 // preview predicts the verdict on a query. It uses a querier of its own, because the desk's may be
 // busy.
-func (d *desk) preview(ctx context.Context, ask querier.Ask) (*querier.Forecast, error) {
+func (d *desk) preview(ctx context.Context, ask querier.Request) (*querier.Forecast, error) {
 	q := querier.New(d.node, d.ledger)
 	q.Verifiers = d.querier.Verifiers
 	return q.Preview(ctx, ask)
@@ -194,12 +194,12 @@ var plainAdvice = map[cli.Code]string{
 }
 
 // whyOf words an error for a user who does not know the command line.
-func whyOf(err error) *querier.Why {
+func whyOf(err error) *querier.Explanation {
 	var known *cli.Error
 	if !errors.As(err, &known) {
-		return &querier.Why{What: "The question could not be asked", Cause: err.Error()}
+		return &querier.Explanation{What: "The question could not be asked", Cause: err.Error()}
 	}
-	why := querier.WhyOf(known)
+	why := querier.Explain(known)
 	if known.Code == cli.Usage {
 		why.Cause, why.Next = "", ""
 	} else if strings.Contains(why.Next, "statnet ") {
@@ -220,13 +220,13 @@ func (d *desk) currentTasks() (out []task) {
 
 // cachedSummary returns the summary of a query's outcome for the list, or nil if none is stored. It caches
 // results, so that a list of hundreds reads only the new ones.
-func (d *desk) cachedSummary(k querier.Kept) *querier.Shown {
+func (d *desk) cachedSummary(k querier.StoredQuery) *querier.StoredOutcome {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if s := d.seen[k.ID]; s != nil {
 		return s
 	}
-	s, err := d.querier.Shown(k)
+	s, err := d.querier.LoadOutcome(k)
 	if err != nil {
 		return nil
 	}
@@ -235,7 +235,7 @@ func (d *desk) cachedSummary(k querier.Kept) *querier.Shown {
 		s.Page, s.Courses = summaryOf(s), nil
 	}
 	if p := s.Page; p != nil && !p.Stopped() { // a failed query may still be fetched again
-		d.seen[k.ID] = &querier.Shown{From: s.From, To: s.To, Page: &report.Page{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures}}
+		d.seen[k.ID] = &querier.StoredOutcome{From: s.From, To: s.To, Page: &report.Page{Whom: p.Whom, Partial: p.Partial, Handling: p.Handling, Badge: p.Badge, Finding: p.Finding, Figures: p.Figures}}
 	}
 	return &s
 }

@@ -36,7 +36,7 @@ func TestNoCommandLine(t *testing.T) {
 		{&cli.Error{Code: cli.Unavailable, What: "the ledger is not available", Cause: "1 of 3 verifiers reachable", Next: "statnet status shows which nodes to start"},
 			"the ledger is not available", "1 of 3 verifiers reachable", "see under Ward what is offline, and ask again"},
 		{&cli.Error{Code: cli.Refused, What: "cohort too small", Cause: "only 2 patients", Next: "ask about a larger cohort"}, "cohort too small", "only 2 patients", "ask about a larger cohort"},
-		{&cli.Error{Code: cli.Unavailable, What: "query 0eabf8ec: no_answers", Cause: "gw-1: declined_no_data", Next: "ask about another time", Err: &querier.Plain{Text: "Nothing was recorded at that time"}},
+		{&cli.Error{Code: cli.Unavailable, What: "query 0eabf8ec: no_answers", Cause: "gw-1: declined_no_data", Next: "ask about another time", Err: &querier.PlainError{Text: "Nothing was recorded at that time"}},
 			"Nothing was recorded at that time", "", "ask about another time"},
 		{errors.New("disk full"), "The question could not be asked", "disk full", ""},
 	} {
@@ -72,7 +72,7 @@ func TestTasks(t *testing.T) {
 // TestListedAnswers are read once; one whose check failed may still get better.
 func TestListedAnswers(t *testing.T) {
 	s, _ := pagesOf(t, "dr-a")
-	k := querier.Kept{ID: record.Hash{1}, Record: &record.Query{Cohort: "all"}}
+	k := querier.StoredQuery{ID: record.Hash{1}, Record: &record.Query{Cohort: "all"}}
 	file := filepath.Join(filepath.Dir(s.desk.querier.ReceiptOf(k.ID)), "answer.json")
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		t.Fatal(err)

@@ -180,5 +180,5 @@ func (s *server) queryLastDay(w http.ResponseWriter, r *http.Request) {
 	}
 	question.Question, question.Patients, question.Timeout = stat.Question{Statistic: stat.Course, Signal: stat.RR, ECG: mayECG(cluster, s.desk.querier.ID, patients)}, patients, dayTimeout
 	s.queueTask(w, r, &task{Title: "the last 24 hours of " + cli.Count(len(patients), "patient"), Statistic: stat.Course,
-		get: func(ctx context.Context) (*querier.Answer, error) { return s.desk.querier.Answer(ctx, question) }})
+		get: func(ctx context.Context) (*querier.Result, error) { return s.desk.querier.Run(ctx, question) }})
 }

@@ -44,5 +44,5 @@ func currentCluster(cmd *cobra.Command, c *config.Cluster) *config.Cluster {
 		return c
 	}
 	defer n.Close()
-	return status.InForce(cmd.Context(), n.Dialer, c)
+	return status.CurrentMembers(cmd.Context(), n.Dialer, c)
 }

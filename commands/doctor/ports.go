@@ -49,7 +49,7 @@ func identifyListener(ctx context.Context, address string) (string, error) {
 		return "", err
 	}
 	defer conn.Close()
-	id, err := pki.Claimed(ctx, conn)
+	id, err := pki.UnverifiedIdentity(ctx, conn)
 	if err != nil {
 		return "another program", nil
 	}

@@ -300,7 +300,7 @@ func (o *Outcome) rows() cli.Rows {
 	}
 	if o.Approve != "" {
 		role, _, _ := strings.Cut(o.Node, "/")
-		r.Notes = append(r.Notes, "", "the node is waiting for approval; "+node.WhereLetIn(role)+":", "  "+o.Approve)
+		r.Notes = append(r.Notes, "", "the node is waiting for approval; "+node.ApprovalHint(role)+":", "  "+o.Approve)
 		if role == pki.RoleServer {
 			r.Notes = append(r.Notes, "on the operator's machine add: --officer-key ward/"+provision.OfficerKey)
 		}

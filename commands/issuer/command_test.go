@@ -241,7 +241,7 @@ type liar struct {
 	change func(*wire.Enrolled)
 }
 
-func (l *liar) Enrol(ctx context.Context, n wire.Newcomer) (wire.Enrolled, error) {
+func (l *liar) Enrol(ctx context.Context, n wire.EnrolRequest) (wire.Enrolled, error) {
 	e, err := l.Issuer.Enrol(ctx, n)
 	l.change(&e)
 	e.Seal = l.token.Seal(n.Exporter, e.Parts()...)

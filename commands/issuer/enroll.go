@@ -53,7 +53,7 @@ type Outcome struct {
 // everything, because uncertified keys are of no use.
 func Enroll(ctx context.Context, r Request) (*Outcome, error) {
 	id := r.Token.Identity
-	keys, err := provision.KeysOf(r.Dir, id)
+	keys, err := provision.GenerateKeys(r.Dir, id)
 	if err != nil {
 		return nil, explainDir(r.Dir, err)
 	}

@@ -54,7 +54,7 @@ func (i *Issuer) roles() []string {
 // Enrol implements [wire.EnrolHandler]. The token is spent after the whole request has been
 // validated and before anything is signed. An attacker who knows only a token's lookup id therefore
 // cannot spend it, and no token is spent twice.
-func (i *Issuer) Enrol(_ context.Context, n wire.Newcomer) (wire.Enrolled, error) {
+func (i *Issuer) Enrol(_ context.Context, n wire.EnrolRequest) (wire.Enrolled, error) {
 	refuse := func(err error) (wire.Enrolled, error) {
 		i.node.Log.Warn("enrolment refused", "token", n.Token, "err", err)
 		// All causes get the same response, so that it does not reveal whether a token exists.
@@ -103,7 +103,7 @@ func (i *Issuer) Enrol(_ context.Context, n wire.Newcomer) (wire.Enrolled, error
 		if err := requestsOf(i.node).put(*asks); err != nil {
 			return wire.Enrolled{}, err
 		}
-		e.File(t, n.Exporter, *asks)
+		e.SetFiled(t, n.Exporter, *asks)
 	}
 	i.node.Log.Info("node enrolled: it joins once operators run statnet roster approve", "node", t.Identity.Path(), "record_key", fmt.Sprintf("%x", n.RecordKey), "token", n.Token)
 	return e, nil

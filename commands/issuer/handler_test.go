@@ -219,7 +219,7 @@ func TestTokensThatOpenNothing(t *testing.T) {
 }
 
 // ask what Enrol says to a request that wire would pass.
-func (o *office) ask(tok *pki.Token, change func(*wire.Newcomer)) error {
+func (o *office) ask(tok *pki.Token, change func(*wire.EnrolRequest)) error {
 	key, err := pki.NewTLSKey()
 	if err != nil {
 		return err
@@ -228,7 +228,7 @@ func (o *office) ask(tok *pki.Token, change func(*wire.Newcomer)) error {
 	if err != nil {
 		return err
 	}
-	n := wire.Newcomer{Token: tok.Lookup(), Request: request, RecordKey: bytes.Repeat([]byte{7}, 32), Exporter: bytes.Repeat([]byte{8}, 32)}
+	n := wire.EnrolRequest{Token: tok.Lookup(), Request: request, RecordKey: bytes.Repeat([]byte{7}, 32), Exporter: bytes.Repeat([]byte{8}, 32)}
 	n.Proof = tok.Proof(n.Request, n.RecordKey, n.Exporter)
 	if change != nil {
 		change(&n)
@@ -240,27 +240,27 @@ func (o *office) ask(tok *pki.Token, change func(*wire.Newcomer)) error {
 func TestHandlerRefuses(t *testing.T) {
 	o := startOffice(t)
 	tok, other := o.token(t, "gateway/gw-9"), o.token(t, "gateway/gw-8")
-	sign := func(n *wire.Newcomer, id pki.Identity) {
+	sign := func(n *wire.EnrolRequest, id pki.Identity) {
 		key, _ := pki.NewTLSKey()
 		n.Request, _ = pki.Request(id, key)
 		n.Proof = tok.Proof(n.Request, n.RecordKey, n.Exporter)
 	}
 	for _, tt := range []struct {
 		name   string
-		change func(*wire.Newcomer)
+		change func(*wire.EnrolRequest)
 		want   string
 	}{
-		{"a proof for another connection", func(n *wire.Newcomer) { n.Exporter = bytes.Repeat([]byte{9}, 32) }, wire.CodeNotAllowed},
-		{"another record key", func(n *wire.Newcomer) { n.RecordKey = bytes.Repeat([]byte{9}, 32) }, wire.CodeNotAllowed},
-		{"a proof of another token", func(n *wire.Newcomer) { n.Proof = other.Proof(n.Request, n.RecordKey, n.Exporter) }, wire.CodeNotAllowed},
-		{"another token's name", func(n *wire.Newcomer) { n.Token = other.Lookup() }, wire.CodeNotAllowed},
-		{"a path for a token", func(n *wire.Newcomer) { n.Token = "../../../../../etc/passwd0000000" }, wire.CodeNotAllowed},
-		{"a token that was never made", func(n *wire.Newcomer) { n.Token = strings.Repeat("0", 32) }, wire.CodeNotAllowed},
-		{"a request for another name", func(n *wire.Newcomer) { sign(n, other.Identity) }, wire.CodeMalformed},
-		{"a request for another role", func(n *wire.Newcomer) {
+		{"a proof for another connection", func(n *wire.EnrolRequest) { n.Exporter = bytes.Repeat([]byte{9}, 32) }, wire.CodeNotAllowed},
+		{"another record key", func(n *wire.EnrolRequest) { n.RecordKey = bytes.Repeat([]byte{9}, 32) }, wire.CodeNotAllowed},
+		{"a proof of another token", func(n *wire.EnrolRequest) { n.Proof = other.Proof(n.Request, n.RecordKey, n.Exporter) }, wire.CodeNotAllowed},
+		{"another token's name", func(n *wire.EnrolRequest) { n.Token = other.Lookup() }, wire.CodeNotAllowed},
+		{"a path for a token", func(n *wire.EnrolRequest) { n.Token = "../../../../../etc/passwd0000000" }, wire.CodeNotAllowed},
+		{"a token that was never made", func(n *wire.EnrolRequest) { n.Token = strings.Repeat("0", 32) }, wire.CodeNotAllowed},
+		{"a request for another name", func(n *wire.EnrolRequest) { sign(n, other.Identity) }, wire.CodeMalformed},
+		{"a request for another role", func(n *wire.EnrolRequest) {
 			sign(n, pki.Identity{Cluster: tok.Identity.Cluster, Role: pki.RoleServer, ID: "s1"})
 		}, wire.CodeMalformed},
-		{"a request that is none", func(n *wire.Newcomer) {
+		{"a request that is none", func(n *wire.EnrolRequest) {
 			n.Request = []byte("x")
 			n.Proof = tok.Proof(n.Request, n.RecordKey, n.Exporter)
 		}, wire.CodeMalformed},

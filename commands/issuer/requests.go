@@ -110,9 +110,9 @@ func isFulfilled(s *fsm.State, j wire.JoinRequest) bool {
 // buildJoinRequest combines what the operator specified for the token with the keys and addresses
 // that the node has authenticated. It returns nil if there is nothing to file: a verifier of an
 // older build sends too little, and a listed server only needs a certificate.
-func (i *Issuer) buildJoinRequest(t *pki.Token, n wire.Newcomer) (*wire.JoinRequest, error) {
+func (i *Issuer) buildJoinRequest(t *pki.Token, n wire.EnrolRequest) (*wire.JoinRequest, error) {
 	role := t.Identity.Role
-	sent, ok, err := n.JoinAsked(t)
+	sent, ok, err := n.VerifyJoin(t)
 	if err != nil || !ok && listens(role) {
 		return nil, err
 	}

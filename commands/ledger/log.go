@@ -43,7 +43,7 @@ func (l *Ledger) marking(e record.Envelope) cli.Marking {
 	}
 	individual := asked.Cohort == ""
 	l.View(func(s *fsm.State) {
-		if q := s.Look(e.QueryID()); q != nil && q.Individual {
+		if q := s.PeekQuery(e.QueryID()); q != nil && q.Individual {
 			individual = true
 		}
 	})

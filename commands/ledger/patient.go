@@ -67,7 +67,7 @@ func (l *Ledger) checkKnown(id string, patient record.Pseudonym) error {
 // [Ledger.resolveCourses] then looks up.
 func describeQuery(s *fsm.State, id record.Hash, asked *record.Query, patient record.Pseudonym) (out Question, is bool) {
 	out = Question{Cohort: asked.Cohort, Asked: time.UnixMilli(int64(asked.NotAfter) - record.MaxAheadMS/2).UTC()}
-	q, patients := s.Look(id), []record.Pseudonym(nil)
+	q, patients := s.PeekQuery(id), []record.Pseudonym(nil)
 	if q == nil {
 		out.Within, patients = "no answer", s.PatientsOf(asked)
 		if asked.Statistic == string(stat.Course) {
@@ -90,9 +90,9 @@ func describeInclusion(q *fsm.Query, patient record.Pseudonym) string {
 	case q.Course():
 		text, _ := inclusionByOutcome(q.Record, q.Outcome)
 		return text
-	case !q.Spent():
+	case !q.Released():
 		return "no answer: " + q.Outcome.String()
-	case !slices.Contains(q.In(), patient):
+	case !slices.Contains(q.IncludedPatients(), patient):
 		return "no"
 	case !q.Outcome.Opened():
 		return "perhaps: " + q.Outcome.String() // some key-switch shares were produced

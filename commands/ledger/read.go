@@ -42,12 +42,12 @@ type VerifierCheckpoint struct {
 // leaf is hashed, every record is validated by the state machine, and every checkpoint needs a
 // quorum of cosignatures.
 func readLedger(ctx context.Context, n *node.Node, use func(*Ledger) error) error {
-	return n.ReadKept(ctx, func(reading context.Context, f *chain.Follower) error {
+	return n.ReadStored(ctx, func(reading context.Context, f *chain.Follower) error {
 		l := &Ledger{Follower: f, node: n}
 		if err := l.catchUp(reading); errors.Is(err, chain.ErrFork) {
 			return err
 		} else if err != nil {
-			return n.Unread(ctx, err)
+			return n.ExplainReadError(ctx, err)
 		}
 		return use(l)
 	})
@@ -65,7 +65,7 @@ func (l *Ledger) catchUp(ctx context.Context) error {
 	for i, v := range clients {
 		wg.Go(func() {
 			text, _ := v.Checkpoint(asking) // a failure counts as no checkpoint
-			if cp, err := note.Unsigned(text); err == nil {
+			if cp, err := note.ParseUnverified(text); err == nil {
 				texts[i], sizes[i] = text, cp.Size
 			}
 		})
@@ -73,7 +73,7 @@ func (l *Ledger) catchUp(ctx context.Context) error {
 	wg.Wait()
 	// First read as far as an honest verifier has come. The rosters up to there determine whose
 	// cosignatures count on later checkpoints.
-	reach := node.Honest(slices.Clone(sizes), l.node.Live().F())
+	reach := node.HonestSize(slices.Clone(sizes), l.node.Live().F())
 	if err := l.Until(ctx, func(s *fsm.State) bool { return s.Size() >= reach }); err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (l *Ledger) catchUp(ctx context.Context) error {
 	if l.Signed.Size == 0 {
 		return errors.New("no verifier shows a checkpoint with enough signatures")
 	}
-	return l.UntilSigned(ctx, l.Signed.Size)
+	return l.WaitForCheckpoint(ctx, l.Signed.Size)
 }
 
 // verify recomputes the Merkle tree and reports how many verifiers' checkpoints match it.

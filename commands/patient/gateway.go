@@ -98,7 +98,7 @@ func readAvailable(ctx context.Context, openNode func() (*node.Node, error)) led
 			return err.Error(), nil
 		}
 		defer n.Close()
-		err = n.ReadKept(ctx, func(ctx context.Context, f *chain.Follower) error {
+		err = n.ReadStored(ctx, func(ctx context.Context, f *chain.Follower) error {
 			ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 			defer cancel()
 			if n.CatchUp(ctx, f) != nil {

@@ -82,19 +82,19 @@ func run(cmd *cobra.Command, f *flags) error {
 	}
 	f.delivery.ask = ask
 	return withQuerier(cmd, func(q *querier.Querier, setup *nodeconfig.Setup) error {
-		return f.deliver(cmd, q, setup, func(ctx context.Context) (*querier.Answer, error) {
+		return f.deliver(cmd, q, setup, func(ctx context.Context) (*querier.Result, error) {
 			if f.dryRun {
 				return nil, dryRun(ctx, cmd.OutOrStdout(), q, ask, f.offline, setup.Globals.Output)
 			}
-			return q.Answer(ctx, ask)
+			return q.Run(ctx, ask)
 		})
 	})
 }
 
 // parse converts the flags into a request. Every error names the flag, its value, and a value that
 // would work.
-func (f *flags) parse(now time.Time) (querier.Ask, error) {
-	var ask querier.Ask
+func (f *flags) parse(now time.Time) (querier.Request, error) {
+	var ask querier.Request
 	f.stat, f.signal = parseStatistic(f.stat), strings.ToLower(f.signal)
 	if f.stat == "" {
 		return ask, querier.UsageErrorf("%s: required, e.g. %s", querier.Arg{"stat", ""}, querier.Arg{"stat", "variance"})
@@ -117,7 +117,7 @@ func (f *flags) parse(now time.Time) (querier.Ask, error) {
 	if len(f.patients) > 0 && f.cohort != "" {
 		return ask, querier.UsageErrorf("%s and %s: give one of them", querier.Arg{"patient", strings.Join(f.patients, " ")}, querier.Arg{"cohort", f.cohort})
 	}
-	ask = querier.Ask{
+	ask = querier.Request{
 		Question: stat.Question{Statistic: stat.Statistic(f.stat), Signal: stat.Signal(f.signal),
 			QuantilePPM: uint32(f.quantile*1e6 + 0.5), Bins: f.bins, ECG: f.ecg},
 		Cohort: f.cohort, Patients: f.patients, MinCohort: f.minCohort, Purpose: f.purpose, Timeout: f.timeout,

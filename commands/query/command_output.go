@@ -23,9 +23,9 @@ import (
 // is verified, printed and saved.
 type delivery struct {
 	receipt, copy       string
-	report              string      // path of the document to write
-	subject             string      // the patient's identifier in a FHIR document
-	ask                 querier.Ask // the request, for the page about a failed verification
+	report              string          // path of the document to write
+	subject             string          // the patient's identifier in a FHIR document
+	ask                 querier.Request // the request, for the page about a failed verification
 	reverify, withBlobs bool
 }
 
@@ -74,7 +74,7 @@ func withQuerier(cmd *cobra.Command, use func(*querier.Querier, *nodeconfig.Setu
 // deliver calls get, prints its result and writes the requested files. It checks the paths first,
 // so that a bad one costs no query. get may return nil, nil if it has printed its own output. A
 // partial result is delivered, and then reported by an error with exit code 3.
-func (d *delivery) deliver(cmd *cobra.Command, q *querier.Querier, setup *nodeconfig.Setup, get func(context.Context) (*querier.Answer, error)) error {
+func (d *delivery) deliver(cmd *cobra.Command, q *querier.Querier, setup *nodeconfig.Setup, get func(context.Context) (*querier.Result, error)) error {
 	if d.subject != "" && !d.ask.From.IsZero() && len(d.ask.Patients) != 1 {
 		return cli.Usagef("statnet query --help", "--subject %s: the query must be about one patient, e.g. --patient p-0001", d.subject)
 	}

@@ -41,8 +41,8 @@ Without ID, it lists the queries stored in the data directory, and needs no netw
 				if d.reverify && kept.Question().Statistic == stat.Course {
 					return cli.Usagef("statnet report --help", "%s", notReverified)
 				}
-				return d.deliver(cmd, q, setup, func(ctx context.Context) (*querier.Answer, error) {
-					return q.Fetch(ctx, kept, querier.Ask{Reverify: d.reverify, WithBlobs: d.withBlobs})
+				return d.deliver(cmd, q, setup, func(ctx context.Context) (*querier.Result, error) {
+					return q.Fetch(ctx, kept, querier.Request{Reverify: d.reverify, WithBlobs: d.withBlobs})
 				})
 			})
 		},
@@ -65,7 +65,7 @@ type HistoryEntry struct {
 }
 
 func printHistory(cmd *cobra.Command, q *querier.Querier, format cli.Format) error {
-	kept, err := q.Kept()
+	kept, err := q.History()
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func printHistory(cmd *cobra.Command, q *querier.Querier, format cli.Format) err
 	return cli.Print(cmd.OutOrStdout(), format, out, rows)
 }
 
-func historyEntry(q *querier.Querier, k querier.Kept) HistoryEntry {
+func historyEntry(q *querier.Querier, k querier.StoredQuery) HistoryEntry {
 	a := HistoryEntry{QueryID: fmt.Sprintf("%x", k.ID), Asked: k.Asked().Truncate(time.Second), Statistic: k.Record.Statistic, Signal: string(k.Question().Signal),
 		From: time.Unix(int64(k.Record.From), 0).UTC(), To: time.Unix(int64(k.Record.To), 0).UTC(), Whom: k.Record.Cohort, State: q.State(k),
 		Marking: cli.Mark(k.Individual || k.Record.Cohort == "")}

@@ -87,7 +87,7 @@ func TestCommandsWithoutANetwork(t *testing.T) {
 
 // TestListNamesWhom checks that the list counts the patients of a query by name.
 func TestListNamesWhom(t *testing.T) {
-	k := querier.Kept{Read: true, Record: &record.Query{Statistic: "mean", Params: stat.Question{Statistic: stat.Mean, Signal: stat.HR}.Params(), Pseudonyms: make([]record.Pseudonym, 2)}}
+	k := querier.StoredQuery{Read: true, Record: &record.Query{Statistic: "mean", Params: stat.Question{Statistic: stat.Mean, Signal: stat.HR}.Params(), Pseudonyms: make([]record.Pseudonym, 2)}}
 	if a := historyEntry(&querier.Querier{}, k); a.Whom != "2 named" || a.Signal != "hr" || a.State != "read" {
 		t.Errorf("line = %+v", a)
 	}
@@ -96,12 +96,12 @@ func TestListNamesWhom(t *testing.T) {
 // TestAnswerIsDelivered checks that a result is printed even if its files cannot be written,
 // because it has spent budget, and that a failed query prints and writes nothing.
 func TestAnswerIsDelivered(t *testing.T) {
-	complete := func(a *querier.Answer) { a.Query.Outcome = record.OutcomeComplete }
+	complete := func(a *querier.Result) { a.Query.Outcome = record.OutcomeComplete }
 	none := errors.New("no answer")
 	for _, tt := range []struct {
 		name     string
 		d        delivery // files are in a directory of their own
-		change   func(dir string, q *querier.Querier, a *querier.Answer) error
+		change   func(dir string, q *querier.Querier, a *querier.Result) error
 		code     cli.Code
 		words    string // of the error
 		warning  string
@@ -109,10 +109,10 @@ func TestAnswerIsDelivered(t *testing.T) {
 		files    []string
 		notAsked bool
 	}{
-		{"complete", delivery{}, func(_ string, _ *querier.Querier, a *querier.Answer) error { complete(a); return nil }, cli.OK, "", "", true, nil, false},
+		{"complete", delivery{}, func(_ string, _ *querier.Querier, a *querier.Result) error { complete(a); return nil }, cli.OK, "", "", true, nil, false},
 		{"a gateway is missing", delivery{receipt: "r.tar", copy: "copy.json"}, nil, cli.Partial, "2 of 3 gateways included; gw-3: no_answer", "", true, []string{"copy.json", "r.tar"}, false},
-		{"no answer", delivery{receipt: "r.tar", copy: "copy.json"}, func(string, *querier.Querier, *querier.Answer) error { return none }, cli.Unexpected, "no answer", "", false, nil, false},
-		{"the receipt's name is taken meanwhile", delivery{receipt: "r.tar"}, func(dir string, _ *querier.Querier, a *querier.Answer) error {
+		{"no answer", delivery{receipt: "r.tar", copy: "copy.json"}, func(string, *querier.Querier, *querier.Result) error { return none }, cli.Unexpected, "no answer", "", false, nil, false},
+		{"the receipt's name is taken meanwhile", delivery{receipt: "r.tar"}, func(dir string, _ *querier.Querier, a *querier.Result) error {
 			complete(a)
 			return os.Mkdir(filepath.Join(dir, "r.tar"), 0o700)
 		}, cli.OK, "", "r.tar: write ", true, []string{"r.tar"}, false},
@@ -136,7 +136,7 @@ func TestAnswerIsDelivered(t *testing.T) {
 			cmd.SetContext(t.Context())
 			asked := false
 			setup := &nodeconfig.Setup{Node: &config.Node{File: "dr-a/node.yaml"}, Globals: cli.Globals{Output: cli.JSON}}
-			err := tt.d.deliver(cmd, q, setup, func(context.Context) (*querier.Answer, error) {
+			err := tt.d.deliver(cmd, q, setup, func(context.Context) (*querier.Result, error) {
 				asked = true
 				if q.Progress != nil {
 					t.Error("progress is shown although standard error is not a terminal")
@@ -213,14 +213,14 @@ func TestAnAnswerThatCannotBePrintedIsNoSuccess(t *testing.T) {
 	cmd.SetOut(closed{})
 	cmd.SetContext(t.Context())
 	setup := &nodeconfig.Setup{Node: &config.Node{}, Globals: cli.Globals{Output: cli.CSV}}
-	if err := (&delivery{}).deliver(cmd, q, setup, func(context.Context) (*querier.Answer, error) { return a, nil }); !errors.Is(err, os.ErrClosed) {
+	if err := (&delivery{}).deliver(cmd, q, setup, func(context.Context) (*querier.Result, error) { return a, nil }); !errors.Is(err, os.ErrClosed) {
 		t.Errorf("deliver = %v, want %v", err, os.ErrClosed)
 	}
 }
 
 func TestListMarksIndividualLevelQueries(t *testing.T) {
 	for _, individual := range []bool{false, true} {
-		k := querier.Kept{Read: true, Individual: individual, Record: &record.Query{Cohort: "ward-a"}}
+		k := querier.StoredQuery{Read: true, Individual: individual, Record: &record.Query{Cohort: "ward-a"}}
 		must.Equal(t, historyEntry(&querier.Querier{}, k).Marking, cli.Mark(individual))
 	}
 }

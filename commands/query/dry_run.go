@@ -54,7 +54,7 @@ type PartyLearns struct {
 
 // dryRun prints the plan of a query and its verdict, and returns the error that the query would
 // end with. It registers nothing, and asks servers only for their status.
-func dryRun(ctx context.Context, w io.Writer, q *querier.Querier, ask querier.Ask, offline bool, format cli.Format) error {
+func dryRun(ctx context.Context, w io.Writer, q *querier.Querier, ask querier.Request, offline bool, format cli.Format) error {
 	f, err := q.DryRun(ctx, ask, offline)
 	if err != nil {
 		return err

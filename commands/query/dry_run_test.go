@@ -22,7 +22,7 @@ import (
 func TestDryRunGivesTheVerdict(t *testing.T) {
 	type setup struct {
 		*queriertest.Cluster
-		ask *querier.Ask
+		ask *querier.Request
 	}
 	individual := func(s setup) { s.Change(queriertest.AllowNaming) }
 	for _, tt := range []struct {
@@ -73,7 +73,7 @@ func TestDryRunGivesTheVerdict(t *testing.T) {
 			q.Ledger = w.Follower(t)
 			if tt.code == cli.Refused {
 				queriertest.CheckError(t, err, tt.code, tt.first)
-				if _, asked := q.Answer(t.Context(), ask); cli.CodeOf(asked) != tt.code || fmt.Sprint(asked) != fmt.Sprint(err) || table.Len() > 0 {
+				if _, asked := q.Run(t.Context(), ask); cli.CodeOf(asked) != tt.code || fmt.Sprint(asked) != fmt.Sprint(err) || table.Len() > 0 {
 					t.Errorf("the query ends with %v, the dry run with %v and output %q", asked, err, &table)
 				}
 				return

@@ -86,7 +86,7 @@ func renderReport(path, subject string, in report.Input) ([]byte, error) {
 
 // renderFailure returns the HTML page about a failed verification. It returns nil for any other
 // error, and for CSV and FHIR, which hold only numbers.
-func renderFailure(path, querierID string, ask querier.Ask, cause error) []byte {
+func renderFailure(path, querierID string, ask querier.Request, cause error) []byte {
 	var e *cli.Error
 	if extensionOf(path) != ".html" || !errors.As(cause, &e) || e.Code != cli.VerificationFailed {
 		return nil

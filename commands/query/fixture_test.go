@@ -33,9 +33,9 @@ func newQuerier(t *testing.T, l *fsmtest.Ledger) (*queriertest.Cluster, *querier
 }
 
 // lastHour returns a query that the policy of fsmtest allows.
-func lastHour(q *querier.Querier) querier.Ask {
+func lastHour(q *querier.Querier) querier.Request {
 	now := q.Now()
-	return querier.Ask{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, From: now.Add(-time.Hour), To: now, Timeout: 2 * time.Minute}
+	return querier.Request{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, From: now.Add(-time.Hour), To: now, Timeout: 2 * time.Minute}
 }
 
 func unixTime(s uint64) time.Time { return time.Unix(int64(s), 0).UTC() }
@@ -43,14 +43,14 @@ func unixTime(s uint64) time.Time { return time.Unix(int64(s), 0).UTC() }
 func hexOf(id record.Hash) string { return fmt.Sprintf("%x", id) }
 
 // partialResult returns the mean of four patients, to which gw-3 has not contributed.
-func partialResult(t *testing.T) (*querier.Querier, *querier.Answer) {
+func partialResult(t *testing.T) (*querier.Querier, *querier.Result) {
 	t.Helper()
 	l := fsmtest.Keyed(t, fsmtest.Options{})
 	query, _ := queriertest.RunQuery(l, "gateway/gw-1", "gateway/gw-2")
 	question := stat.Question{Statistic: stat.Mean, Signal: stat.RR}
-	return &querier.Querier{ID: "dr-a", Cluster: l.Cluster}, &querier.Answer{
+	return &querier.Querier{ID: "dr-a", Cluster: l.Cluster}, &querier.Result{
 		Query: query, Window: querier.Window{From: int64(query.Record.From), To: int64(query.Record.To)},
-		Ask: querier.Ask{Question: question}, Result: queriertest.Result(t, question), Report: &receipt.Report{Query: query},
+		Ask: querier.Request{Question: question}, Result: queriertest.Result(t, question), Report: &receipt.Report{Query: query},
 	}
 }
 

@@ -176,7 +176,7 @@ func FuzzTimes(f *testing.F) {
 		if err == nil && !from.Before(to) {
 			t.Errorf("--window %q --from %q --to %q at %v: %v to %v", window, start, end, now, from, to)
 		}
-		var page *querier.Plain
+		var page *querier.PlainError
 		if err != nil && (!errors.As(err, &page) || strings.Contains(page.Text, "%!") && !strings.Contains(window+start+end, "%!")) {
 			t.Errorf("--window %q --from %q --to %q: %v", window, start, end, err)
 		}

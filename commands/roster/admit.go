@@ -163,7 +163,7 @@ func (a *admission) join(ctx context.Context) (*Outcome, error) {
 	})
 	if other := (*cli.Error)(nil); errors.As(err, &other) && other.Code == cli.NotAuthorised { // there is no file to hand on
 		role, _, _ := strings.Cut(a.Node, "/")
-		other.Next = "the same command " + node.WhereLetIn(role)
+		other.Next = "the same command " + node.ApprovalHint(role)
 	}
 	if err != nil || out.Leaf != nil {
 		return out, err

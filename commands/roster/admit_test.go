@@ -67,7 +67,7 @@ func TestOneApprovalLetsAGatewayIn(t *testing.T) {
 			t.Errorf("shown is %q, want %q", shown, want)
 		}
 	}
-	if cli.CodeOf(err) != cli.Usage || l.State.Known("gateway/gw-9") {
+	if cli.CodeOf(err) != cli.Usage || l.State.IsMember("gateway/gw-9") {
 		t.Fatalf("without --yes: %v", err)
 	}
 	out, _, err := letIn(t, l, "operator/op-1", j, true, officer)
@@ -91,11 +91,11 @@ func TestOneApprovalLetsAGatewayIn(t *testing.T) {
 func TestPatientsWaitForTheirOfficer(t *testing.T) {
 	l := fsmtest.New(t, fsmtest.Options{Approvals: 1})
 	j := asks("gateway/gw-9", func(j *wire.JoinRequest) { j.Patients = []string{"p-0010"} })
-	if _, _, err := letIn(t, l, "operator/op-1", j, true, officerKey(t, "gateway/gw-1")); cli.CodeOf(err) != cli.Usage || l.State.Known("gateway/gw-9") {
+	if _, _, err := letIn(t, l, "operator/op-1", j, true, officerKey(t, "gateway/gw-1")); cli.CodeOf(err) != cli.Usage || l.State.IsMember("gateway/gw-9") {
 		t.Errorf("with a stranger's key: %v", err)
 	}
 	out, _, err := letIn(t, l, "operator/op-1", j, true, "")
-	if err != nil || !l.State.Known("gateway/gw-9") || out.PolicyLeaf != nil || out.PolicyFile != "gw-9-patients.json" {
+	if err != nil || !l.State.IsMember("gateway/gw-9") || out.PolicyLeaf != nil || out.PolicyFile != "gw-9-patients.json" {
 		t.Fatalf("%+v, %v", out, err)
 	}
 	if _, err := approve(t.Context(), ledgerIn(l, "operator/op-1"), "gw-9-patients.json", consent{fsmtest.Signer("officer/dpo-1"), true, io.Discard}); err != nil {
@@ -117,8 +117,8 @@ func TestAGatewayTakesAnothersPlace(t *testing.T) {
 		t.Fatalf("%+v, %v", out, err)
 	}
 	g, _ := l.State.Cluster().Gateway("gw-9")
-	if l.State.Known("gateway/gw-2") || !slices.Equal(g.Patients, patients) || g.Server != server {
-		t.Errorf("gw-2 is known: %t; gw-9 has %v at %s", l.State.Known("gateway/gw-2"), g.Patients, g.Server)
+	if l.State.IsMember("gateway/gw-2") || !slices.Equal(g.Patients, patients) || g.Server != server {
+		t.Errorf("gw-2 is known: %t; gw-9 has %v at %s", l.State.IsMember("gateway/gw-2"), g.Patients, g.Server)
 	}
 }
 

@@ -368,7 +368,7 @@ func TestANewGatewaysDoctor(t *testing.T) {
 		t.Errorf("the preview: %v\n%s", err, &shown)
 	}
 	a.yes, a.doctors = true, ids("dr-x")
-	if _, err := a.run(t.Context()); cli.CodeOf(err) != cli.Usage || w.State.Known("gateway/gw-9") {
+	if _, err := a.run(t.Context()); cli.CodeOf(err) != cli.Usage || w.State.IsMember("gateway/gw-9") {
 		t.Errorf("an unknown doctor: %v, want a refusal before the roster changes", err)
 	}
 	a.doctors = ids("dr-a")

@@ -25,7 +25,7 @@ func disclosureWarnings(s *fsm.State, now, next *config.Cluster) (out []string) 
 		path := config.RoleQuerier + "/" + person.ID
 		more := namedPatients(next, person.ID)
 		known := map[record.Pseudonym]uint64{} // the epoch until which the querier has ever had access by name
-		for _, x := range s.Stays(path, record.Span{To: record.Always}) {
+		for _, x := range s.Memberships(path, record.Span{To: record.Always}) {
 			known[x.Patient] = max(known[x.Patient], x.To/record.WindowGrain)
 			if x.To == record.Always {
 				known[x.Patient] = record.Always
@@ -80,17 +80,17 @@ func patientIDs(c *config.Cluster) (out []string) {
 // time that a result covers. The ledger state does not hold the actual recording times.
 func releaseHistory(s *fsm.State) *disclosure.History {
 	h := disclosure.NewHistory()
-	for _, q := range s.Told(0) {
+	for _, q := range s.ReleasedQueries(0) {
 		for _, w := range fsm.Windows(q.Record) {
 			sum := disclosure.Sum{}
-			for _, p := range q.In() {
+			for _, p := range q.IncludedPatients() {
 				for _, x := range q.Record.Spans(p) {
-					if x = x.Cut(w); !x.Empty() {
+					if x = x.Intersect(w); !x.Empty() {
 						sum[p] = append(sum[p], disclosure.Span{From: x.From / record.WindowGrain, To: x.To / record.WindowGrain})
 					}
 				}
 			}
-			h.Tell(q.Querier, sum, false)
+			h.AddResult(q.Querier, sum, false)
 		}
 	}
 	return h
@@ -99,7 +99,7 @@ func releaseHistory(s *fsm.State) *disclosure.History {
 // readerOf describes a querier to disclosure control, with the cohorts that it may query in any of
 // the clusters.
 func readerOf(path, id string, known map[record.Pseudonym]uint64, clusters ...*config.Cluster) disclosure.Reader {
-	r := disclosure.Reader{Name: path, Knows: func(p record.Pseudonym) uint64 { return known[p] }}
+	r := disclosure.Reader{Name: path, KnownBefore: func(p record.Pseudonym) uint64 { return known[p] }}
 	for _, c := range clusters {
 		for _, rule := range c.Rules(id) {
 			for _, name := range rule.Cohorts {

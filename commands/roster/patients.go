@@ -149,7 +149,7 @@ func defaultCohorts(s *fsm.State, chosen bool) []string {
 }
 
 func everExisted(s *fsm.State, cohort string) bool {
-	return config.ValidID(cohort) && len(s.Stays(cohort, record.Span{To: record.Always})) > 0
+	return config.ValidID(cohort) && len(s.Memberships(cohort, record.Span{To: record.Always})) > 0
 }
 
 // joinCohorts adds patients to cohorts. A cohort that was removed with its last patient is

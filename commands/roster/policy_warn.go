@@ -79,7 +79,7 @@ func cohortWarnings(s *fsm.State, next *config.Cluster, querier string, h config
 	}
 	newcomers := without(h.Patients, old.Patients)
 	lost := func(former []string) []string {
-		if s.Rules() < fsm.PresenceRules {
+		if s.ProtocolVersion() < fsm.PresenceVersion {
 			return nil
 		}
 		before := common(union(old.Patients, former), heldPatients(now))
@@ -121,7 +121,7 @@ func auditedHint(c *config.Cluster, querier, cohort string) string {
 func recentMembers(s *fsm.State, c *config.Cluster, cohort string) []string {
 	now := uint64(s.LedgerTime() / 1000)
 	stayed := map[record.Pseudonym]bool{}
-	for _, x := range s.Stays(cohort, record.Span{From: now - min(now, uint64(lookBack/time.Second)), To: record.Always}) {
+	for _, x := range s.Memberships(cohort, record.Span{From: now - min(now, uint64(lookBack/time.Second)), To: record.Always}) {
 		stayed[x.Patient] = true
 	}
 	return slices.DeleteFunc(patientIDs(c), func(p string) bool { return !stayed[record.PseudonymOf(c.Name, p)] })

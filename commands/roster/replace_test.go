@@ -27,7 +27,7 @@ func TestAServerIsReplacedByName(t *testing.T) {
 			}
 			out, err := terminalOf(t, l, signer).approveName(t, j, true, j.Fingerprint(), keys...)
 			last := i == len(order)-1
-			if err != nil || (out.Leaf != nil) != last || l.State.Known("server/s4") != last || l.State.Known("server/s3") == last {
+			if err != nil || (out.Leaf != nil) != last || l.State.IsMember("server/s4") != last || l.State.IsMember("server/s3") == last {
 				t.Fatalf("%v, approval %d: %+v, %v", order, i+1, out, err)
 			}
 			if notes := strings.Join(out.rows().Notes, "\n"); !last && !strings.Contains(notes, order[len(order)-1]) {

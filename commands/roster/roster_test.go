@@ -415,10 +415,10 @@ func TestProposeAndApprove(t *testing.T) {
 // TestNewerRulesNeedNoSignature checks that each step of an old upgrade script succeeds, before and
 // after the upgrade, and says that it was not needed.
 func TestNewerRulesNeedNoSignature(t *testing.T) {
-	for _, now := range []int{fsm.TallyRules - 1, fsm.TallyRules} {
+	for _, now := range []int{fsm.TallyVersion - 1, fsm.TallyVersion} {
 		l := fsmtest.New(t, fsmtest.Options{Rules: now})
 		size, file := l.State.Size(), filepath.Join(t.TempDir(), "rules.json")
-		proposed, err := propose(t.Context(), ledgerIn(l, "operator/op-1"), file, upgradeChange(fsm.TallyRules))
+		proposed, err := propose(t.Context(), ledgerIn(l, "operator/op-1"), file, upgradeChange(fsm.TallyVersion))
 		if err != nil {
 			t.Fatal(err)
 		}

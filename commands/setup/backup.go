@@ -80,10 +80,10 @@ func writeBackup(w io.Writer, passphrase string, n *config.Node) error {
 		from := path
 		if sameFile(path, n.Keys.Certificate) {
 			renewed := filepath.Join(n.DataDir, node.RenewedFile)
-			if err := pki.Unread(renewed); err != nil {
+			if err := pki.CheckRenewedFile(renewed); err != nil {
 				return err
 			}
-			from = pki.Newest(path, renewed)
+			from = pki.NewestCertificateFile(path, renewed)
 		}
 		return addFile(files, name, from)
 	})

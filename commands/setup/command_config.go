@@ -122,7 +122,7 @@ func validateFile(cmd *cobra.Command, path string, textOnly bool) (kind string, 
 		}
 		return "", &cli.Error{Code: cli.Usage, What: "check " + path + ": a node would not start with it", Cause: err.Error(), Err: err, Next: next}
 	}
-	if err := n.Listed(); err != nil {
+	if err := n.CheckListed(); err != nil {
 		return fmt.Sprintf("%s; cluster.yaml does not list it with these keys, so it runs only once the ledger does: %v", s.Node.Path(), err), nil
 	}
 	warnAboutPatches(cmd, s.Node)

@@ -102,12 +102,12 @@ func TestInForce(t *testing.T) {
 	}
 	alone, cancel := context.WithCancel(t.Context())
 	cancel()
-	if c := InForce(alone, n.Dialer, w.Cluster); !slices.Equal(gateways(c), []string{"gw-1 at s1"}) || len(c.Verifiers) != 1 || c.Q() != w.Cluster.Q() {
+	if c := CurrentMembers(alone, n.Dialer, w.Cluster); !slices.Equal(gateways(c), []string{"gw-1 at s1"}) || len(c.Verifiers) != 1 || c.Q() != w.Cluster.Q() {
 		t.Errorf("without an answer: %v, %d verifiers", gateways(c), len(c.Verifiers))
 	}
 	serve(t, w, "v1", w.API, wire.NodeStatus{Health: "ok", LedgerSize: 7, Detail: map[string]string{
 		wire.MemberPrefix + "verifier/v1": w.API.Addr().String(), wire.MemberPrefix + "server/s2": "127.0.0.1:9", wire.MemberPrefix + "gateway/gw-4": "s2"}}, true)
-	c := InForce(t.Context(), n.Dialer, w.Cluster)
+	c := CurrentMembers(t.Context(), n.Dialer, w.Cluster)
 	if !slices.Equal(gateways(c), []string{"gw-4 at s2"}) || len(c.Verifiers) != 1 || len(c.Servers) != 1 || c.Servers[0].Address != "127.0.0.1:9" {
 		t.Errorf("by the ledger: %v, servers %v", gateways(c), c.Servers)
 	}
@@ -133,7 +133,7 @@ func TestAMovedServerIsAskedWhereItIs(t *testing.T) {
 func TestPatchesTable(t *testing.T) {
 	now := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
 	battery := 7
-	p := &Patches{Away: []string{"s2"}}
+	p := &Patches{UnreachableServers: []string{"s2"}}
 	state := func(patient, state string, last time.Time) gateway.PatchState {
 		return gateway.PatchState{Patient: patient, Patch: "patch-1", State: state, LastBeat: last}
 	}
@@ -170,7 +170,7 @@ func TestPatchesTable(t *testing.T) {
 	if len(rows.Notes) != 1 || !strings.Contains(rows.Notes[0], "s2 does not answer") {
 		t.Errorf("notes %q", rows.Notes)
 	}
-	p.add(&gateway.PatchReport{Gateway: "gw-3", At: now, Patches: []gateway.PatchState{state("p-5", gateway.LeftOut+"store is damaged", now), state("p-6", "failed: no such file", now)}})
+	p.add(&gateway.PatchReport{Gateway: "gw-3", At: now, Patches: []gateway.PatchState{state("p-5", gateway.OmittedPrefix+"store is damaged", now), state("p-6", "failed: no such file", now)}})
 	lost := strings.Join(p.lostPatients("ward.example"), "\n")
 	if her := fmt.Sprintf("gw-3: patient %x: in no answer: store is damaged\n", record.PseudonymOf("ward.example", "p-5")); !strings.HasPrefix(lost, her) ||
 		strings.Count(lost, "\n") != 1 || strings.Contains(lost, "p-6") {

@@ -47,9 +47,9 @@ func currentMembers(c *config.Cluster, responses map[string]response) (now *conf
 	return &out, detailsWithPrefix(newest, wire.SuspendedPrefix) // start of the suspension, by gateway id
 }
 
-// InForce returns c with the verifiers, servers and gateways that the ledger names now. It returns
+// CurrentMembers returns c with the verifiers, servers and gateways that the ledger names now. It returns
 // c unchanged if no verifier responds.
-func InForce(ctx context.Context, d *wire.Dialer, c *config.Cluster) *config.Cluster {
+func CurrentMembers(ctx context.Context, d *wire.Dialer, c *config.Cluster) *config.Cluster {
 	responses := map[string]response{}
 	pollPending(ctx, d, c, responses)
 	now, _ := currentMembers(c, responses)

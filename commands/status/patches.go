@@ -29,9 +29,9 @@ type Patch struct {
 
 // Patches is the output of `statnet status --patches`.
 type Patches struct {
-	Schema  string   `json:"schema"` // "statnet.patches.v1"
-	Patches []Patch  `json:"patches"`
-	Away    []string `json:"servers_away,omitempty"` // unreachable servers, whose gateways' patches are missing
+	Schema             string   `json:"schema"` // "statnet.patches.v1"
+	Patches            []Patch  `json:"patches"`
+	UnreachableServers []string `json:"servers_away,omitempty"` // unreachable servers, whose gateways' patches are missing
 }
 
 // Silence is how old a patient's last heartbeat or a gateway's last report may be before it is
@@ -86,7 +86,7 @@ func (src Sources) Patches(ctx context.Context, n *node.Node) (*Patches, error) 
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				out.Away = append(out.Away, s.ID)
+				out.UnreachableServers = append(out.UnreachableServers, s.ID)
 			}
 			for id, data := range sealed {
 				r, err := gateway.OpenPatches(data, n.Key, n.Origin, id, src.keys[id])
@@ -102,7 +102,7 @@ func (src Sources) Patches(ctx context.Context, n *node.Node) (*Patches, error) 
 	}
 	wg.Wait()
 	out.markOffline(down)
-	slices.Sort(out.Away)
+	slices.Sort(out.UnreachableServers)
 	slices.SortFunc(out.Patches, func(a, b Patch) int {
 		return cmp.Or(cmp.Compare(a.Patient, b.Patient), cmp.Compare(a.Gateway, b.Gateway))
 	})
@@ -136,7 +136,7 @@ func (p *Patches) markOffline(down map[string]bool) {
 // lostPatients lists, by pseudonym and with the cause, the patients whose data no longer arrives.
 func (p *Patches) lostPatients(cluster string) (out []string) {
 	for _, x := range p.Patches {
-		if strings.HasPrefix(x.State, gateway.LeftOut) || strings.HasPrefix(x.State, string(intake.Failed)) {
+		if strings.HasPrefix(x.State, gateway.OmittedPrefix) || strings.HasPrefix(x.State, string(intake.Failed)) {
 			out = append(out, fmt.Sprintf("%s: patient %x: %s", x.Gateway, record.PseudonymOf(cluster, x.Patient), x.State))
 		}
 	}
@@ -205,7 +205,7 @@ func (p *Patches) rows(f cli.Format, now time.Time) cli.Rows {
 	if len(p.waitingPatches()) > 0 {
 		r.Notes = append(r.Notes, "a waiting patch starts after statnet patient admit or move; if its patient has left, on its gateway: sudo statnet patch remove PATIENT")
 	}
-	for _, s := range p.Away {
+	for _, s := range p.UnreachableServers {
 		r.Notes = append(r.Notes, s+" does not answer: the patches of its gateways are missing")
 	}
 	return r

@@ -26,7 +26,7 @@ func (c *Cluster) findOutdated(reports map[string]string) {
 		case n.Role != config.RoleGateway || n.Health != "ok" || c.Rules == 0:
 		case n.Rules < c.Rules:
 			c.Nodes[i].Health = wire.GatewayTooOld
-		case n.Rules > c.Rules && n.Rules >= fsm.TallyRules: // a released server does not pass the gateway's own report on
+		case n.Rules > c.Rules && n.Rules >= fsm.TallyVersion: // a released server does not pass the gateway's own report on
 			c.Nodes[i].Health = wire.GatewayTooNew(c.Rules)
 		}
 	}

@@ -67,11 +67,11 @@ func (c Credentials) RenewAt() time.Time {
 	return leaf.NotBefore.Add(leaf.NotAfter.Sub(leaf.NotBefore) * 2 / 3)
 }
 
-// Newest returns the certificate file to start with. That is renewed if it is
+// NewestCertificateFile returns the certificate file to start with. That is renewed if it is
 // readable and either file is not, or renewed has the same key and expires
 // later. Otherwise it is file. [LoadCredentials] reports any problem with the
 // result.
-func Newest(file, renewed string) string {
+func NewestCertificateFile(file, renewed string) string {
 	fresh, err := readCertificates(renewed)
 	if err != nil {
 		return file
@@ -83,10 +83,10 @@ func Newest(file, renewed string) string {
 	return renewed
 }
 
-// Unread returns the reason why [Newest] skips an existing renewed file, such
+// CheckRenewedFile returns the reason why [NewestCertificateFile] skips an existing renewed file, such
 // as corruption or another owner. It returns nil if the file is readable or
 // absent.
-func Unread(renewed string) error {
+func CheckRenewedFile(renewed string) error {
 	if _, err := readCertificates(renewed); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

@@ -85,7 +85,7 @@ func TestNewestCertificate(t *testing.T) {
 		{"renewed is over another key", base, foreign, base},
 		{"the first is broken", broken, later, later},
 	} {
-		if got := Newest(tt.file, tt.renewed); got != tt.want {
+		if got := NewestCertificateFile(tt.file, tt.renewed); got != tt.want {
 			t.Errorf("%s: %s, want %s", tt.name, got, tt.want)
 		}
 	}

@@ -227,9 +227,9 @@ func RootOf(cs tls.ConnectionState, root [32]byte) ([]byte, error) {
 	return nil, fmt.Errorf("peer did not show the root %s", hex.EncodeToString(root[:]))
 }
 
-// Claimed returns the identity that a listener claims to have. It verifies
+// UnverifiedIdentity returns the identity that a listener claims to have. It verifies
 // nothing, so no data may be sent over the connection.
-func Claimed(ctx context.Context, conn net.Conn) (Identity, error) {
+func UnverifiedIdentity(ctx context.Context, conn net.Conn) (Identity, error) {
 	c := tls.Client(conn, &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS13, NextProtos: []string{"h2"}}) //nolint:gosec // see above
 	if err := c.HandshakeContext(ctx); err != nil {
 		return Identity{}, fmt.Errorf("read the listener's identity: %w", err)

@@ -17,13 +17,14 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 
 	"statnet/crypto/zk/msm"
+	"statnet/test/must"
 )
 
 // cpuTime returns the CPU time of this process, user and system.
 func cpuTime(t testing.TB) time.Duration {
 	t.Helper()
 	var u syscall.Rusage
-	must(t, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
+	must.OK(t, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
@@ -60,13 +61,13 @@ func reference(t testing.TB) time.Duration {
 	scalars := make([]fr.Element, n)
 	for i := range scalars {
 		_, err := scalars[i].SetRandom()
-		must(t, err)
+		must.OK(t, err)
 	}
 	_, _, g, _ := bn254.Generators()
 	points := msm.Multiples(g, scalars)
 	return median(t, 5, func() {
 		_, err := new(bn254.G1Affine).MultiExp(points, scalars, ecc.MultiExpConfig{NbTasks: 1})
-		must(t, err)
+		must.OK(t, err)
 	})
 }
 
@@ -110,7 +111,7 @@ func overBudget(t *testing.T, k *Keys, d definition) (over []string) {
 	var it Item
 	r := reference(t)
 	prove := median(t, 3, func() { it = provenSample(t, k, d.name) })
-	verify := perCall(t, 10, func() { must(t, k.Verify(it.Statement, it.Proof)) })
+	verify := perCall(t, 10, func() { must.OK(t, k.Verify(it.Statement, it.Proof)) })
 	items := slices.Repeat([]Item{it}, 128)
 	batch := median(t, 3, func() { wantBad(t, k, items) }) / 128
 	for _, x := range []struct {

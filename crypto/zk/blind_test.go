@@ -13,6 +13,8 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
+
+	"statnet/test/must"
 )
 
 // TestProofsDoNotConfirmAGuessedWitness takes the part of somebody who has guessed all wires, masks included, and computes
@@ -22,24 +24,24 @@ func TestProofsDoNotConfirmAGuessedWitness(t *testing.T) {
 		k, p := toyKeys(t, c), toyOf(t, c).prover
 		st, a := sampleOf(t, c, toyShape)
 		public, err := st.bind(toyShape, k.circuits[c].vkHash)
-		must(t, err)
+		must.OK(t, err)
 		masks := max(1, len(a.masks))
 		var guess *groth16.Proof
 		withZeroMasks(masks, func() {
 			inputs, d0, err := p.assign(public, a)
-			must(t, err)
+			must.OK(t, err)
 			s, commitments, err := p.solve(inputs, d0)
-			must(t, err)
+			must.OK(t, err)
 			guess, err = p.unblindedProof(s, commitments)
-			must(t, err)
+			must.OK(t, err)
 		})
 		seen := []*groth16.Proof{guess}
 		for range 2 {
 			withZeroMasks(masks, func() {
 				b, err := k.prove(t.Context(), st, a)
-				must(t, err)
+				must.OK(t, err)
 				proof, err := decodeProof(c, b)
-				must(t, err)
+				must.OK(t, err)
 				wantUnlinkable(t, c, proof, seen)
 				seen = append(seen, proof)
 			})
@@ -71,7 +73,7 @@ func wantUnlinkable(t *testing.T, c Circuit, proof *groth16.Proof, others []*gro
 func pairing(t *testing.T, p *groth16.Proof) bn254.GT {
 	t.Helper()
 	e, err := bn254.Pair([]bn254.G1Affine{p.Ar}, []bn254.G2Affine{p.Bs})
-	must(t, err)
+	must.OK(t, err)
 	return e
 }
 
@@ -89,7 +91,7 @@ func TestBlindFollowsThePaper(t *testing.T) {
 			t.Errorf("blind succeeds with %d random bytes", len(short))
 		}
 	}
-	must(t, blind(&proof, &delta, bytes.NewReader(random)))
+	must.OK(t, blind(&proof, &delta, bytes.NewReader(random)))
 	r1, r2 := new(big.Int).SetBytes(first), new(big.Int).SetBytes(second)
 	r1.Add(r1, n(1))
 	r2.Add(r2, n(1))
@@ -112,12 +114,12 @@ func TestCommitmentsAreMasked(t *testing.T) {
 		p, seen := toyOf(t, c).prover, map[fr.Element]bool{}
 		st, a := sampleOf(t, c, toyShape)
 		public, err := st.bind(toyShape, toyOf(t, c).keys.vkHash)
-		must(t, err)
+		must.OK(t, err)
 		for range 2 {
 			inputs, d0, err := p.assign(public, a)
-			must(t, err)
+			must.OK(t, err)
 			s, _, err := p.solve(inputs, d0)
-			must(t, err)
+			must.OK(t, err)
 			for i, list := range p.compiled.lists {
 				mask := s.wires[list.PrivateCommitted[slices.IndexFunc(list.PrivateCommitted, p.compiled.isMask)]]
 				if length := mask.BigInt(new(big.Int)).BitLen(); length < 200 || seen[mask] {

@@ -7,6 +7,8 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	"github.com/consensys/gnark/constraint/solver"
 	"github.com/consensys/gnark/frontend"
+
+	"statnet/test/must"
 )
 
 // cheat breaks one rule and makes everything else fit, by the same arithmetic
@@ -129,7 +131,7 @@ func cheatOn(sel uint64, before func(w *AnswerWitness), after func(st *AnswerSta
 		}
 		reencrypt(t, s, &st, w)
 		c := newAnswerCircuit(toyShape, 4)
-		must(t, c.assign(st.Sel, w, st.remainders(w.U, w.M)))
+		must.OK(t, c.assign(st.Sel, w, st.remainders(w.U, w.M)))
 		if after != nil {
 			after(&st, c)
 		}
@@ -169,7 +171,7 @@ func bentAnswer(t testing.TB) forgery {
 	r := st.remainders(w.U, w.M)
 	w.U[0] = 1 // what is packed
 	c := newAnswerCircuit(toyShape, 4)
-	must(t, c.assign(st.Sel, w, r))
+	must.OK(t, c.assign(st.Sel, w, r))
 	return forgery{st, c.attempt(), &bent{ternaryDigits, fr.One()}}
 }
 

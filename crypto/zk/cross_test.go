@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -35,7 +36,7 @@ func TestKeysCrossMachines(t *testing.T) {
 	writeToyKeys(t, dir, crossCircuits...)
 	k := loadToyKeys(t, dir)
 	for _, c := range crossCircuits {
-		must(t, os.WriteFile(proofFile(dir, runtime.GOARCH, c), provenSample(t, k, c).Proof, 0o600))
+		must.OK(t, os.WriteFile(proofFile(dir, runtime.GOARCH, c), provenSample(t, k, c).Proof, 0o600))
 	}
 	for _, other := range strings.Split(others, ";") {
 		emulator, binary, _ := strings.Cut(other, " ")
@@ -63,7 +64,7 @@ func crossed(t *testing.T, dir string) {
 		before := cpuTime(t)
 		p := provenSample(t, k, c).Proof
 		t.Logf("%s/%s: %s proves and verifies in %v", runtime.GOOS, runtime.GOARCH, c, (cpuTime(t) - before).Round(1e6))
-		must(t, os.WriteFile(proofFile(dir, runtime.GOARCH, c), p, 0o600))
+		must.OK(t, os.WriteFile(proofFile(dir, runtime.GOARCH, c), p, 0o600))
 	}
 }
 
@@ -86,7 +87,7 @@ func loadToyKeys(t *testing.T, dir string) *Keys {
 	t.Helper()
 	text := testkit.Read(t, filepath.Join(dir, manifestName))
 	k, err := load(dir, sha256.Sum256(text), toyShape, toyPins(t), Options{Prove: crossCircuits})
-	must(t, err)
+	must.OK(t, err)
 	return k
 }
 
@@ -97,7 +98,7 @@ func toyPins(t *testing.T) map[Circuit]string {
 	pins := map[Circuit]string{}
 	for _, c := range Circuits() {
 		hash, err := toyCompiled(t, c).hash()
-		must(t, err)
+		must.OK(t, err)
 		pins[c] = hash
 	}
 	return pins
@@ -108,14 +109,14 @@ func toyPins(t *testing.T) map[Circuit]string {
 func writeToyKeys(t *testing.T, dir string, proven ...Circuit) {
 	t.Helper()
 	w, err := newKeyWriter(dir, System, originInsecure, [32]byte{})
-	must(t, err)
+	must.OK(t, err)
 	for _, c := range Circuits() {
 		keys := KeyShare
 		if slices.Contains(proven, c) {
 			keys = c
 		}
-		must(t, w.write(c, toyCompiled(t, c), toyOf(t, keys).pair))
+		must.OK(t, w.write(c, toyCompiled(t, c), toyOf(t, keys).pair))
 	}
 	_, err = w.finish()
-	must(t, err)
+	must.OK(t, err)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/consensys/gnark-crypto/ecc/bn254"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -16,16 +17,16 @@ var deferKeyShare = Options{Prove: []Circuit{KeyShare}, DeferTestKeys: true}
 func TestDeferredKeysDoNotDependOnTheirFolder(t *testing.T) {
 	dir, hash, pins := toyDir(t, nil)
 	k, err := load(dir, hash, toyShape, pins, deferKeyShare)
-	must(t, err)
+	must.OK(t, err)
 	path := filepath.Join(dir, "keyshare.pk")
 	testkit.Write(t, path, testkit.Read(t, path)[1:])
 	if _, err := load(dir, hash, toyShape, pins, deferKeyShare); !errors.Is(err, ErrKeys) {
 		t.Errorf("start with a damaged file: error %v, want %v", err, ErrKeys)
 	}
-	must(t, os.RemoveAll(dir))
+	must.OK(t, os.RemoveAll(dir))
 	for range 2 {
 		it := provenSample(t, k, KeyShare)
-		must(t, k.Verify(it.Statement, it.Proof))
+		must.OK(t, k.Verify(it.Statement, it.Proof))
 	}
 }
 
@@ -36,19 +37,19 @@ func TestKeysOfACeremonyAreNeverDeferred(t *testing.T) {
 		p.Proving.G1.Alpha = bn254.G1Affine{}
 	})
 	k, err := load(dir, hash, toyShape, pins, deferKeyShare)
-	must(t, err)
+	must.OK(t, err)
 	st, a := sampleOf(t, KeyShare, toyShape)
 	if proof, err := k.prove(t.Context(), st, a); err == nil {
 		t.Errorf("a wrong test key returned the proof %x", proof)
 	}
 
 	m, _, err := findManifest(filepath.Join(dir, manifestName))
-	must(t, err)
+	must.OK(t, err)
 	w, err := newKeyWriter(dir, System, "ceremony", [32]byte{1})
-	must(t, err)
+	must.OK(t, err)
 	w.m.Circuits = m.Circuits
 	hash, err = w.finish()
-	must(t, err)
+	must.OK(t, err)
 	if _, err := load(dir, hash, toyShape, pins, deferKeyShare); !errors.Is(err, ErrKeys) {
 		t.Errorf("start with a wrong key of a ceremony: error %v, want %v", err, ErrKeys)
 	}

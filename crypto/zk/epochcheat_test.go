@@ -6,6 +6,8 @@ import (
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	"github.com/consensys/gnark/frontend"
+
+	"statnet/test/must"
 )
 
 // A cheat that only one rule stops shows that the rule is needed: the whole
@@ -530,7 +532,7 @@ func TestEveryComparisonOfTheRhythmStopsALie(t *testing.T) {
 					e.without = i + 1
 					return e
 				}}, toyShape)
-				must(t, err)
+				must.OK(t, err)
 				if _, err := solve(t, weak, f.inputs(weak), someChallenges); err != nil {
 					t.Errorf("without the comparison the lie is still refused, so it shows nothing: %v", err)
 				}

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"text/tabwriter"
 	"time"
+
+	"statnet/test/must"
 )
 
 // BenchmarkFigures prints the circuit tables of docs/performance.md.
@@ -69,8 +71,8 @@ func apart(b *testing.B, what string, c Circuit, threads string) (f figure) {
 		b.Fatalf("measure %s: %v\n%s", c, err, text)
 	}
 	text, err := os.ReadFile(out)
-	must(b, err)
-	must(b, json.Unmarshal(text, &f))
+	must.OK(b, err)
+	must.OK(b, json.Unmarshal(text, &f))
 	return f
 }
 
@@ -87,16 +89,16 @@ func TestFigureApart(t *testing.T) {
 		t.Skip("a child of BenchmarkFigures")
 	}
 	text, err := json.Marshal(f)
-	must(t, err)
-	must(t, os.WriteFile(os.Getenv("STATNET_FIGURE_OUT"), text, 0o600))
+	must.OK(t, err)
+	must.OK(t, os.WriteFile(os.Getenv("STATNET_FIGURE_OUT"), text, 0o600))
 }
 
 func figureOf(t *testing.T, c Circuit) figure {
 	dir := cacheDir(t)
 	hash, err := Insecure(dir, nil)
-	must(t, err)
+	must.OK(t, err)
 	k, err := Load(dir, hash, Options{Prove: []Circuit{c}})
-	must(t, err)
+	must.OK(t, err)
 	f := figure{Circuit: c, LoadMB: peakMB()}
 	resetPeak()
 	var walls []time.Duration
@@ -109,7 +111,7 @@ func figureOf(t *testing.T, c Circuit) figure {
 	slices.Sort(walls)
 	f.ProveWall, f.Proof, f.PeakMB = walls[len(walls)/2], len(it.Proof), peakMB()
 	f.R = reference(t)
-	f.Verify = perCall(t, 20, func() { must(t, k.Verify(it.Statement, it.Proof)) })
+	f.Verify = perCall(t, 20, func() { must.OK(t, k.Verify(it.Statement, it.Proof)) })
 	f.Evaluate = perCall(t, 50, func() { evaluate(t, k, it.Statement) })
 	for i, n := range batchSizes {
 		batch := slices.Repeat([]Item{it}, n)
@@ -125,7 +127,7 @@ func figureOf(t *testing.T, c Circuit) figure {
 // evaluate is what a verifier computes of a statement beside group arithmetic.
 func evaluate(t testing.TB, k *Keys, st Statement) {
 	public, err := st.bind(k.shape, k.circuits[st.circuit()].vkHash)
-	must(t, err)
+	must.OK(t, err)
 	public(&someChallenges.gamma)
 }
 
@@ -133,11 +135,11 @@ func setupOf(t *testing.T, c Circuit) (f figure) {
 	d := defined(t, c)
 	start := cpuTime(t)
 	comp, err := compile(d, fullShape)
-	must(t, err)
+	must.OK(t, err)
 	f.Compile = cpuTime(t) - start
 	start = cpuTime(t)
 	_, err = setup(comp)
-	must(t, err)
+	must.OK(t, err)
 	f.Setup, f.SetupPeakMB = cpuTime(t)-start, peakMB()
 	return f
 }

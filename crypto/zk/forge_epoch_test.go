@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
+
+	"statnet/test/must"
 )
 
 // TestChosenChallengeOfAnEpochIsRefused: whoever knows x before the list is
@@ -38,9 +40,9 @@ func TestChosenChallengeOfAnEpochIsRefused(t *testing.T) {
 			com := commitElements(ef.elements())
 			st := EpochStatement{ComOld: genesisCommitment, ComNew: com.Bytes(), Epoch: 1}
 			bind, err := st.bind(toyShape, f.keys.circuits[Epoch].vkHash)
-			must(t, err)
+			must.OK(t, err)
 			in, err := f.p.compiled.witness(ef.c, bind(nil))
-			must(t, err)
+			must.OK(t, err)
 			f.wantChosenRefused(st, in, challenges{gamma: x})
 		})
 	}

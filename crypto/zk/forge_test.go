@@ -9,6 +9,8 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	"github.com/consensys/gnark/constraint/solver"
 	"github.com/consensys/gnark/frontend"
+
+	"statnet/test/must"
 )
 
 // TestForgerIsAProver is the guard of this file: from honest wires the forger's
@@ -18,7 +20,7 @@ func TestForgerIsAProver(t *testing.T) {
 		f := newForger(t, c)
 		st, wires := f.honest()
 		b, err := encodeProof(f.prove(wires))
-		must(t, err)
+		must.OK(t, err)
 		if err := f.keys.Verify(st, b); err != nil {
 			t.Errorf("%s: honest proof of the forger: %v", c, err)
 		}
@@ -88,14 +90,14 @@ func largeQuotient(t testing.TB) forgery {
 	w.U = u
 	var err error
 	st.PublicKey, err = newPublicKey(toyShape, a, b)
-	must(t, err)
+	must.OK(t, err)
 	st.encrypt(a, b, w)
 	r := st.remainders(w.U, w.M)
 	if r.e0[0].r != rangeR/2 {
 		t.Fatalf("quotient = %d, want %d", r.e0[0].r, rangeR/2)
 	}
 	c := newAnswerCircuit(toyShape, 4)
-	must(t, c.assign(st.Sel, w, r))
+	must.OK(t, c.assign(st.Sel, w, r))
 	c.recount()
 	return forgery{st: st, a: c.attempt()}
 }
@@ -179,10 +181,10 @@ func TestProofsDoNotMove(t *testing.T) {
 	st, w := s.someAnswer(t, 3, 0x3fff)
 	st.QueryID[0] = 1
 	p, err := f.keys.ProveAnswer(t.Context(), st, w)
-	must(t, err)
-	must(t, f.keys.Verify(st, p))
+	must.OK(t, err)
+	must.OK(t, f.keys.Verify(st, p))
 	other, err := newPublicKey(toyShape, s.uniform(), s.uniform())
-	must(t, err)
+	must.OK(t, err)
 	for name, change := range map[string]func(st *AnswerStatement){
 		"query 1's answer for query 2": func(st *AnswerStatement) { st.QueryID[0] = 2 },
 		"other ledger":                 func(st *AnswerStatement) { st.Origin = "elsewhere" },
@@ -224,7 +226,7 @@ func TestKeyProofsDoNotMove(t *testing.T) {
 	s := newSampler(toyShape, 32)
 	st, w := s.keyShare()
 	p, err := k.ProveKeyShare(t.Context(), st, w)
-	must(t, err)
+	must.OK(t, err)
 	for name, change := range map[string]func(st *KeyShareStatement){
 		"other ledger":         func(st *KeyShareStatement) { st.Origin = "elsewhere" },
 		"other parameters":     func(st *KeyShareStatement) { st.ParamsID[0] ^= 1 },
@@ -243,7 +245,7 @@ func TestKeyProofsDoNotMove(t *testing.T) {
 	}
 	sh, ws := s.keySwitch(3)
 	p, err = k.ProveKeySwitch(t.Context(), sh, ws)
-	must(t, err)
+	must.OK(t, err)
 	for name, change := range map[string]func(st *KeySwitchStatement){
 		"other ledger":                func(st *KeySwitchStatement) { st.Origin = "elsewhere" },
 		"other opening":               func(st *KeySwitchStatement) { st.Octx[0] ^= 1 },

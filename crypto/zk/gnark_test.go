@@ -15,19 +15,21 @@ import (
 	"github.com/consensys/gnark/backend"
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
 	"github.com/consensys/gnark/constraint/solver"
+
+	"statnet/test/must"
 )
 
 // gnarkProof proves the inputs with gnark's solver and prover.
 func gnarkProof(t testing.TB, c *compiled, pk *groth16.ProvingKey, inputs fr.Vector) *groth16.Proof {
 	t.Helper()
 	w, err := c.wrap(inputs)
-	must(t, err)
+	must.OK(t, err)
 	var opts []backend.ProverOption
 	if len(c.lists) > 1 {
 		opts = append(opts, backend.WithSolverOptions(solver.OverrideHint(randomizeID, zeroHint)))
 	}
 	proof, err := groth16.Prove(c.r1cs, pk, w, opts...)
-	must(t, err)
+	must.OK(t, err)
 	return proof
 }
 
@@ -49,7 +51,7 @@ func (zeroReader) Read(p []byte) (int, error) {
 func encoded(t testing.TB, p *groth16.Proof) Proof {
 	t.Helper()
 	b, err := encodeProof(p)
-	must(t, err)
+	must.OK(t, err)
 	return b
 }
 
@@ -72,22 +74,22 @@ func syntheticEpoch(t testing.TB, sh shape, beats, spread int) (Statement, *atte
 func wantSameProof(t *testing.T, k *Keys, p *proving, pk *groth16.ProvingKey, st Statement, a *attempt) {
 	t.Helper()
 	public, err := st.bind(k.shape, k.circuits[st.circuit()].vkHash)
-	must(t, err)
+	must.OK(t, err)
 	inputs, d0, err := p.assign(public, a)
-	must(t, err)
+	must.OK(t, err)
 	withRandomness(zeroReader{}, func() {
 		s, commitments, err := p.solve(inputs, d0)
-		must(t, err)
+		must.OK(t, err)
 		ours, err := p.unblindedProof(s, commitments)
-		must(t, err)
+		must.OK(t, err)
 		if got, want := encoded(t, ours), encoded(t, gnarkProof(t, p.compiled, pk, inputs)); !bytes.Equal(got, want) {
 			t.Errorf("%s: unblinded proof\n%x, gnark's\n%x", st.circuit(), got, want)
 		}
 	})
 	ours, err := p.proveInputs(inputs, d0)
-	must(t, err)
-	must(t, k.Verify(st, encoded(t, ours)))
-	must(t, k.Verify(st, encoded(t, gnarkProof(t, p.compiled, pk, inputs))))
+	must.OK(t, err)
+	must.OK(t, k.Verify(st, encoded(t, ours)))
+	must.OK(t, k.Verify(st, encoded(t, gnarkProof(t, p.compiled, pk, inputs))))
 }
 
 func TestProverMatchesGnark(t *testing.T) {
@@ -105,7 +107,7 @@ func TestFullSizeProverMatchesGnark(t *testing.T) {
 	for sh, circuits := range map[shape][]Circuit{fullShape: Circuits(), firstShape: {Epoch, Answer4, Answer16}} {
 		for _, c := range circuits {
 			pair, err := setup(compiledOf(t, c, sh))
-			must(t, err)
+			must.OK(t, err)
 			k, p := keysOf(t, c, sh, pair)
 			st, a := sampleOf(t, c, sh)
 			if c == Epoch {
@@ -156,7 +158,7 @@ func TestSolverMatchesGnark(t *testing.T) {
 // secrets of the commitments in different ways, so those parts are compared by proving with gnark's keys.
 func TestSetupMatchesGnark(t *testing.T) {
 	comp, theirs := toyCompiled(t, KeyShare), KeyPair{new(groth16.ProvingKey), new(groth16.VerifyingKey)}
-	withRandomness(mathrand.NewChaCha8([32]byte{}), func() { must(t, groth16.Setup(comp.r1cs, theirs.Proving, theirs.Verifying)) })
+	withRandomness(mathrand.NewChaCha8([32]byte{}), func() { must.OK(t, groth16.Setup(comp.r1cs, theirs.Proving, theirs.Verifying)) })
 	k, p := keysOf(t, KeyShare, toyShape, theirs)
 	st, a := sampleOf(t, KeyShare, toyShape)
 	wantSameProof(t, k, p, theirs.Proving, st, a)
@@ -165,7 +167,7 @@ func TestSetupMatchesGnark(t *testing.T) {
 	withRandomness(mathrand.NewChaCha8([32]byte{}), func() {
 		var err error
 		ours, err = setup(comp)
-		must(t, err)
+		must.OK(t, err)
 	})
 	ours.Verifying.CommitmentKeys = theirs.Verifying.CommitmentKeys
 	for i, key := range theirs.Proving.CommitmentKeys {
@@ -175,7 +177,7 @@ func TestSetupMatchesGnark(t *testing.T) {
 		var files [2]bytes.Buffer
 		for i, key := range pair {
 			_, err := key.WriteTo(&files[i])
-			must(t, err)
+			must.OK(t, err)
 		}
 		if !bytes.Equal(files[0].Bytes(), files[1].Bytes()) {
 			t.Errorf("the %s key differs from gnark's", name)

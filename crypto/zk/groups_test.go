@@ -6,6 +6,8 @@ import (
 
 	"github.com/consensys/gnark/constraint/solver"
 	"github.com/consensys/gnark/frontend"
+
+	"statnet/test/must"
 )
 
 // compileWithout compiles a circuit that lacks one group of constraints.
@@ -30,7 +32,7 @@ func compileWithout(t testing.TB, c Circuit, sh shape, g group) *compiled {
 		}
 	}
 	comp, err := compile(d, sh)
-	must(t, err)
+	must.OK(t, err)
 	return comp
 }
 

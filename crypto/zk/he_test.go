@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"statnet/crypto/he"
+	"statnet/test/must"
 )
 
 // These tests hold the statements against what crypto/he really makes, in full
@@ -37,7 +38,7 @@ type heNetwork struct {
 func newHeNetwork(t testing.TB) *heNetwork {
 	t.Helper()
 	c, err := he.New(he.Std4096())
-	must(t, err)
+	must.OK(t, err)
 	var members []he.Member
 	for i := 1; i <= 3; i++ {
 		nonce := sha256.Sum256([]byte{byte(i)})
@@ -45,19 +46,19 @@ func newHeNetwork(t testing.TB) *heNetwork {
 	}
 	net := &heNetwork{c: c}
 	net.crs, err = c.NewCRS(7, 2, members)
-	must(t, err)
+	must.OK(t, err)
 	var commits []he.Digest
 	for _, set := range net.crs.Committee.Sets() {
 		k, err := c.Contribute(net.crs, set)
-		must(t, err)
+		must.OK(t, err)
 		net.dealt = append(net.dealt, k)
 		commits = append(commits, k.Commit())
 		net.reveals = append(net.reveals, k.Reveal())
 	}
 	net.pk, err = c.NewPublicKey(net.crs, commits, net.reveals)
-	must(t, err)
+	must.OK(t, err)
 	net.enc, err = c.NewEncryptor(net.pk, 0)
-	must(t, err)
+	must.OK(t, err)
 	t.Cleanup(net.enc.Close)
 	return net
 }
@@ -71,15 +72,8 @@ func (n *heNetwork) serverKey(t testing.TB, j int) *he.ServerKey {
 		}
 	}
 	k, err := n.c.NewServerKey(j, n.crs, seeds, n.reveals)
-	must(t, err)
+	must.OK(t, err)
 	return k
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func TestSubKeysOfHeAreProvable(t *testing.T) {
@@ -88,7 +82,7 @@ func TestSubKeysOfHeAreProvable(t *testing.T) {
 		st := KeyShareStatement{Origin: "o", KeyGeneration: 7, Set: uint16(set), A: Residues(net.c.Common(net.crs)), B: Residues(net.reveals[i].Residues())}
 		w := net.dealt[i].Witness()
 		a, err := keyShareAttempt(fullShape, st, KeyShareWitness{S: w.S, E: w.E})
-		must(t, err)
+		must.OK(t, err)
 		// The packed polynomial is what he writes behind its header and blinding.
 		if body := net.reveals[i].Bytes()[48+32:]; sha256.Sum256(body) != st.B.hash() {
 			t.Errorf("set %v: hash of b differs from he's bytes", set)
@@ -104,11 +98,11 @@ func TestCiphertextsOfHeAreProvable(t *testing.T) {
 	st, w := newSampler(fullShape, 9).someAnswer(t, 3, 0xffff)
 	b, a := net.pk.Residues()
 	pk, err := NewPublicKey(Residues(a), Residues(b))
-	must(t, err)
+	must.OK(t, err)
 	st.PublicKey = pk
 	for range 20 { // quotients and errors of every ciphertext, exactly
 		ct, hw, err := net.enc.Encrypt(w.M)
-		must(t, err)
+		must.OK(t, err)
 		c0, c1 := ct.Residues()
 		st.C0, st.C1 = Residues(c0), Residues(c1)
 		w.U, w.E0, w.E1 = hw.U, hw.E0, hw.E1
@@ -120,7 +114,7 @@ func TestCiphertextsOfHeAreProvable(t *testing.T) {
 		}
 	}
 	at, err := answerAttempt(fullShape, st, w)
-	must(t, err)
+	must.OK(t, err)
 	wantSolved(t, fullShape, st, at)
 }
 
@@ -146,22 +140,22 @@ func (openGate) Admit(context.Context, he.Opening, he.Digest) error { return nil
 func TestSharesOfHeAreProvable(t *testing.T) {
 	net := newHeNetwork(t)
 	ct, _, err := net.enc.Encrypt(make([]uint16, Opened))
-	must(t, err)
+	must.OK(t, err)
 	sum, err := net.c.NewSum(7, Opened)
-	must(t, err)
-	must(t, sum.Add(ct))
+	must.OK(t, err)
+	must.OK(t, sum.Add(ct))
 	qk, err := net.c.NewQuerierKey(7)
-	must(t, err)
+	must.OK(t, err)
 	o := he.Opening{Generation: 7, Attempt: he.FirstAttempt, K: Opened, Ciphertexts: []he.Digest{ct.Digest()}, QuerierKey: qk.Public().Digest(), Active: []int{1, 3}}
 	o.C0, o.C1 = sum.Hashes()
 	for i, j := range o.Active { // server 1 owns two sub-keys, server 3 one
 		var got captured
 		p, err := net.c.NewOpener(net.serverKey(t, j), openGate{}, new(he.MemoryLog), &got)
-		must(t, err)
+		must.OK(t, err)
 		_, err = p.Share(t.Context(), o, qk.Public(), func() ([]byte, error) { return ct.Bytes(), nil })
-		must(t, err)
+		must.OK(t, err)
 		a, err := keySwitchAttempt(fullShape, got.st, got.w)
-		must(t, err)
+		must.OK(t, err)
 		if i == 0 {
 			wantSolved(t, fullShape, got.st, a)
 		}

@@ -3,6 +3,8 @@ package zk
 import (
 	"sync"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // toyShape has the structure of fullShape in a size that a unit test can prove:
@@ -28,7 +30,7 @@ func toyOf(t testing.TB, c Circuit) *toyCircuit {
 	defer toy.mu.Unlock()
 	if toy.circuits[c] == nil {
 		pair, err := setup(toyCompiled(t, c))
-		must(t, err)
+		must.OK(t, err)
 		k, prover := keysOf(t, c, toyShape, pair)
 		toy.circuits[c] = &toyCircuit{k.circuits[c], prover, pair}
 	}
@@ -50,11 +52,11 @@ func keysOf(t testing.TB, c Circuit, sh shape, pair KeyPair) (*Keys, *proving) {
 	t.Helper()
 	comp := compiledOf(t, c, sh)
 	ck := &circuitKeys{verifying: &verifying{key: pair.Verifying, circuit: c, public: comp.public}, vkHash: hash256("toy", []byte(c))}
-	must(t, ck.verifying.check())
+	must.OK(t, ck.verifying.check())
 	prover, err := newProving(comp, pair.Proving)
-	must(t, err)
+	must.OK(t, err)
 	k := &Keys{shape: sh, circuits: map[Circuit]*circuitKeys{c: ck}}
-	must(t, k.enableProver(defined(t, c), prover))
+	must.OK(t, k.enableProver(defined(t, c), prover))
 	return k, prover
 }
 

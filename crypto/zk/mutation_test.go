@@ -11,6 +11,8 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	"github.com/consensys/gnark/frontend"
 	"github.com/consensys/gnark/frontend/schema"
+
+	"statnet/test/must"
 )
 
 // inputNames lists the inputs of a circuit in the order of their wires.
@@ -23,7 +25,7 @@ func inputNames(t testing.TB, c Circuit, sh shape) (names []string) {
 			}
 			return nil
 		})
-		must(t, err)
+		must.OK(t, err)
 	}
 	return names
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"statnet/test/must"
 )
 
 // reencrypt makes the ciphertext of w under a new key, after a test changed w.
@@ -13,7 +15,7 @@ func reencrypt(t testing.TB, s sampler, st *AnswerStatement, w AnswerWitness) {
 	a, b := s.uniform(), s.uniform()
 	var err error
 	st.PublicKey, err = newPublicKey(s.sh, a, b)
-	must(t, err)
+	must.OK(t, err)
 	st.encrypt(a, b, w)
 }
 
@@ -26,7 +28,7 @@ func restate(t testing.TB, s sampler, st *AnswerStatement, w *AnswerWitness) {
 	}
 	var err error
 	w.M, err = Plaintext(st.Sel, w.Start, w.End)
-	must(t, err)
+	must.OK(t, err)
 	reencrypt(t, s, st, *w)
 }
 
@@ -36,7 +38,7 @@ func filled(sh shape, v int8) []int8 { return slices.Repeat([]int8{v}, sh.n) }
 func wantAnswer(t testing.TB, st AnswerStatement, w AnswerWitness) {
 	t.Helper()
 	a, err := answerAttempt(toyShape, st, w)
-	must(t, err)
+	must.OK(t, err)
 	wantSolved(t, toyShape, st, a)
 }
 
@@ -95,12 +97,12 @@ func TestWindowsWithoutBeats(t *testing.T) {
 func TestPartsAddUp(t *testing.T) {
 	_, w := newSampler(toyShape, 8).someAnswer(t, 6, 0xffff)
 	whole, err := Plaintext(0xffff, w.Start, w.End)
-	must(t, err)
+	must.OK(t, err)
 	for cut := 1; cut < 6; cut++ {
 		first, err := Plaintext(0xffff, w.Start[:cut], w.End[:cut])
-		must(t, err)
+		must.OK(t, err)
 		second, err := Plaintext(0xffff&^selFirstPart, w.Start[cut:], w.End[cut:])
-		must(t, err)
+		must.OK(t, err)
 		if got, want := sumsOf(first, second), sumsOf(whole); !slices.Equal(got, want) {
 			t.Errorf("parts of %d and %d patients: sums %v, want %v", cut, 6-cut, got, want)
 		}
@@ -203,7 +205,7 @@ func TestSharesOfEveryOwner(t *testing.T) {
 func wantShare(t testing.TB, sh shape, st KeySwitchStatement, w KeySwitchWitness) {
 	t.Helper()
 	a, err := keySwitchAttempt(sh, st, w)
-	must(t, err)
+	must.OK(t, err)
 	wantSolved(t, sh, st, a)
 }
 
@@ -242,7 +244,7 @@ func TestExtremesOfASubKey(t *testing.T) {
 	w.S, w.E = filled(toyShape, 1), filled(toyShape, -maxError)
 	st.B = mulAdd(st.A, negated(w.S), widen(w.E))
 	a, err := keyShareAttempt(toyShape, st, w)
-	must(t, err)
+	must.OK(t, err)
 	wantSolved(t, toyShape, st, a)
 }
 
@@ -253,7 +255,7 @@ func TestCircuitsOfTheFirstRelease(t *testing.T) {
 	first.rhythm = false
 	st, w := newSampler(first, 5).someAnswer(t, 2, 0xffff)
 	a, err := answerAttempt(first, st, w)
-	must(t, err)
+	must.OK(t, err)
 	wantSolved(t, first, st, a)
 	wantAnswer(t, st, w)
 

@@ -9,6 +9,7 @@ import (
 	"github.com/consensys/gnark-crypto/ecc/bn254/fr"
 	groth16 "github.com/consensys/gnark/backend/groth16/bn254"
 
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -36,27 +37,27 @@ func workloads(t testing.TB) []workload {
 func proveWithGnark(t testing.TB, k *Keys, c *compiled, pk *groth16.ProvingKey, st Statement, a *attempt) {
 	t.Helper()
 	public, err := st.bind(k.shape, k.circuits[st.circuit()].vkHash)
-	must(t, err)
+	must.OK(t, err)
 	for _, mask := range a.masks {
 		*mask = *new(fr.Element).MustSetRandom()
 	}
 	v, err := c.witness(a.assigned, public(nil))
-	must(t, err)
+	must.OK(t, err)
 	if len(a.masks) > 0 {
 		list := c.lists[0].PrivateCommitted
 		d0, err := pk.CommitmentKeys[0].Commit(append(pick(append(fr.Vector{fr.One()}, v...), list[:len(list)-1]), fr.Element{}))
-		must(t, err)
+		must.OK(t, err)
 		gamma := commitmentChallenge(&d0, c.listed(v))
 		copy(v, public(&gamma))
 	}
-	must(t, k.Verify(st, encoded(t, gnarkProof(t, c, pk, v))))
+	must.OK(t, k.Verify(st, encoded(t, gnarkProof(t, c, pk, v))))
 }
 
 // compareProvers returns the median CPU time of gnark's prover and of ours. They take turns, so both see the same machine.
 func compareProvers(t testing.TB, k *Keys, w workload, turns int) (gnark, ours time.Duration) {
 	t.Helper()
 	pk, err := parseProving(testkit.Read(t, filepath.Join(cacheDir(t), string(w.circuit)+".pk")))
-	must(t, err)
+	must.OK(t, err)
 	comp := compiledOf(t, w.circuit, fullShape)
 	st, a := w.draw()
 	var times [2][]time.Duration
@@ -64,7 +65,7 @@ func compareProvers(t testing.TB, k *Keys, w workload, turns int) (gnark, ours t
 		times[0] = append(times[0], median(t, 1, func() { proveWithGnark(t, k, comp, pk, st, a) }))
 		times[1] = append(times[1], median(t, 1, func() {
 			_, err := k.prove(t.Context(), st, a)
-			must(t, err)
+			must.OK(t, err)
 		}))
 	}
 	slices.Sort(times[0])

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 	"testing"
+
+	"statnet/test/must"
 )
 
 func wantErr(t testing.TB, got, want error) {
@@ -224,7 +226,7 @@ func TestAPatientInTwoPlaces(t *testing.T) {
 	}
 	restate(t, s, &st, &w)
 	p, err := k.ProveAnswer(t.Context(), st, w)
-	must(t, err)
+	must.OK(t, err)
 	if err := k.Verify(st, p); err != nil {
 		t.Error(err)
 	}

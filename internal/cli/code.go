@@ -67,10 +67,10 @@ type Error struct {
 	Detail string
 	// After is printed below the three lines: the choices that Next refers to.
 	After []string
-	// Told is set if the error has been printed already, for example by a child process. [Report]
+	// Reported is set if the error has been printed already, for example by a child process. [Report]
 	// then only returns the exit code.
-	Told bool
-	Err  error // the underlying error; may be nil
+	Reported bool
+	Err      error // the underlying error; may be nil
 }
 
 // Error returns What and Cause in one line, for logs and for wrapping.

@@ -20,7 +20,7 @@ func Report(w io.Writer, err error) Code {
 		return OK
 	}
 	e := explain(err)
-	if e.Told {
+	if e.Reported {
 		return e.Code
 	}
 	if e.Detail != "" {

@@ -23,10 +23,10 @@ const (
 	fetchCalls = 8  // concurrent calls across all queries; a verifier allows 32
 )
 
-// Signed returns the answers that this gateway has submitted for a query. It waits for replies
+// OwnAnswers returns the answers that this gateway has submitted for a query. It waits for replies
 // from a quorum, which includes an honest verifier that received any submitted answer. It
 // retries until ctx is done.
-func (v *Verifiers) Signed(ctx context.Context, queryID []byte) (leaves [][]byte, err error) {
+func (v *Verifiers) OwnAnswers(ctx context.Context, queryID []byte) (leaves [][]byte, err error) {
 	clients, _, quorum := v.current()
 	missing := quorum
 	for r := range fanout.Ask(ctx, len(clients), func(ctx context.Context, i int) ([][]byte, error) {

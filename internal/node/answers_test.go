@@ -177,7 +177,7 @@ func TestSigned(t *testing.T) {
 				ctx, stop = context.WithTimeout(ctx, time.Second)
 				defer stop()
 			}
-			leaves, err := four(t, "gw-1", tt.doubles...).Signed(ctx, make([]byte, 32))
+			leaves, err := four(t, "gw-1", tt.doubles...).OwnAnswers(ctx, make([]byte, 32))
 			if (err != nil) != tt.unknown || len(leaves) > 0 != tt.found {
 				t.Errorf("%d answers, %v; want some: %t, an error: %t", len(leaves), err, tt.found, tt.unknown)
 			}

@@ -91,7 +91,7 @@ func TestHonest(t *testing.T) {
 		{[]uint64{10, 12, 11}, 0, 12},
 		{[]uint64{5}, 3, 5},
 	} {
-		if got := Honest(tt.sizes, tt.f); got != tt.want {
+		if got := HonestSize(tt.sizes, tt.f); got != tt.want {
 			t.Errorf("of %v, %d of them faulty: %d, want %d", tt.sizes, tt.f, got, tt.want)
 		}
 	}

@@ -65,7 +65,7 @@ func OpenEnrolled(ctx context.Context, cfg *config.Node, cluster *config.Cluster
 	if err != nil {
 		return nil, err
 	}
-	if err = n.Listed(); err == nil {
+	if err = n.CheckListed(); err == nil {
 		return n, nil
 	}
 	var missing *NotListedError
@@ -200,12 +200,12 @@ func (n *Node) Entry() *record.GenesisVerifier { return n.entry }
 
 func (n *Node) notEnrolled(why error) error {
 	return &cli.Error{Code: cli.NotAuthorised, What: "not enrolled: " + n.Config.Path(), Cause: why.Error(), Err: why,
-		Next: WhereLetIn(n.Config.Role) + ": sudo statnet roster approve " + n.Config.ID + " --yes"}
+		Next: ApprovalHint(n.Config.Role) + ": sudo statnet roster approve " + n.Config.ID + " --yes"}
 }
 
-// WhereLetIn describes where a new node's request must be approved. Operators cannot admit a
+// ApprovalHint describes where a new node's request must be approved. Operators cannot admit a
 // verifier, and cannot admit a server on their own.
-func WhereLetIn(role string) string {
+func ApprovalHint(role string) string {
 	if role == config.RoleServer {
 		return "on the operator's machine with the officers' keys, and on the surviving servers' machines, until enough have signed"
 	}

@@ -31,7 +31,7 @@ func (n *Node) Explain(err error) error {
 		return &cli.Error{Code: cli.Usage, What: what + ": its address is not one of this machine", Cause: err.Error(), Err: err,
 			Next: "change listen in " + n.Config.File + ", e.g. listen: 0.0.0.0:7001"}
 	case errors.Is(err, disk.ErrLocked):
-		return n.InUse(err)
+		return n.InUseError(err)
 	case errors.Is(err, chain.ErrInstance):
 		return &cli.Error{Code: cli.Usage, What: what + ": its data directory is not the one that the cluster knows", Cause: err.Error(), Err: err,
 			Next: "check data_dir in " + n.Config.File + "; a verifier that lost its data may only come back under a new id"}
@@ -47,9 +47,9 @@ func (n *Node) Explain(err error) error {
 	return err
 }
 
-// InUse returns the error for a data directory that another process has open. For a querier or
+// InUseError returns the error for a data directory that another process has open. For a querier or
 // operator the condition is temporary, since the other command will end soon.
-func (n *Node) InUse(err error) error {
+func (n *Node) InUseError(err error) error {
 	path := n.Config.Path()
 	if n.Config.Role == config.RoleQuerier || n.Config.Role == config.RoleOperator {
 		return &cli.Error{Code: cli.Unavailable, What: "another statnet command of " + path + " is running", Cause: err.Error(), Err: err,

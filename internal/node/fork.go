@@ -12,10 +12,10 @@ import (
 	"statnet/internal/cli"
 )
 
-// KeepFork saves in dir the evidence that a quorum of verifiers signed two ledgers: both
+// SaveForkEvidence saves in dir the evidence that a quorum of verifiers signed two ledgers: both
 // checkpoints, and one file for each verifier that signed both at the same size. It logs where
 // to send the files. It does nothing unless err wraps a [*chain.ForkError].
-func KeepFork(dir, origin string, policy func(size uint64) note.Policy, log *slog.Logger, err error) {
+func SaveForkEvidence(dir, origin string, policy func(size uint64) note.Policy, log *slog.Logger, err error) {
 	var fork *chain.ForkError
 	if !errors.As(err, &fork) {
 		return
@@ -29,7 +29,7 @@ func KeepFork(dir, origin string, policy func(size uint64) note.Policy, log *slo
 			log.Error("cannot save evidence", "err", err)
 		}
 	}
-	cp, err := note.Unsigned(fork.First)
+	cp, err := note.ParseUnverified(fork.First)
 	if err != nil {
 		return
 	}
@@ -40,9 +40,9 @@ func KeepFork(dir, origin string, policy func(size uint64) note.Policy, log *slo
 	}
 }
 
-// Forked saves the evidence of a fork that f has seen, and returns the error to show.
-func (n *Node) Forked(f *chain.Follower, err error) error {
-	KeepFork(n.evidenceDir(), n.Origin, f.Policy, n.Log, err)
+// ForkError saves the evidence of a fork that f has seen, and returns the error to show.
+func (n *Node) ForkError(f *chain.Follower, err error) error {
+	SaveForkEvidence(n.evidenceDir(), n.Origin, f.Policy, n.Log, err)
 	return &cli.Error{Code: cli.VerificationFailed, What: "VERIFICATION FAILED: two ledgers: checkpoint", Cause: err.Error(),
 		Next: "keep the files in " + n.evidenceDir() + " and call the operators of the verifiers", Err: err}
 }

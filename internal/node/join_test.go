@@ -66,7 +66,7 @@ func TestReadARunningLedger(t *testing.T) {
 	if err := n.Read(interrupted, func(*chain.Follower) error { return nil }); cli.CodeOf(err) != cli.Interrupted {
 		t.Errorf("an interrupted Read = %v, want exit code 130", err)
 	}
-	if err := node.Removed("querier/dr-a", node.Refusals([]string{"v1: disk nearly full"}), 0); err != nil {
+	if err := node.RemovedError("querier/dr-a", node.CountRefusals([]string{"v1: disk nearly full"}), 0); err != nil {
 		t.Errorf("nobody refuses, and still: %v", err)
 	}
 	stop()
@@ -86,7 +86,7 @@ func newcomer(t *testing.T, w *provision.Written, id string) (f files, key *pki.
 	t.Helper()
 	who := pki.Identity{Cluster: w.Cluster.Name, Role: pki.RoleGateway, ID: id}
 	dir := filepath.Join(t.TempDir(), id)
-	keys, err := provision.KeysOf(dir, who)
+	keys, err := provision.GenerateKeys(dir, who)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +144,7 @@ func TestANewcomerJoins(t *testing.T) {
 		t.Fatal(err)
 	}
 	unfollow := testkit.Go(t, ledger.Run)
-	if err := ledger.Until(t.Context(), func(s *fsm.State) bool { return s.Known("gateway/gw-9") }); err != nil {
+	if err := ledger.Until(t.Context(), func(s *fsm.State) bool { return s.IsMember("gateway/gw-9") }); err != nil {
 		t.Fatal(err)
 	}
 	if err := errors.Join(unfollow(), ledger.Close(), n.Close()); err != nil {

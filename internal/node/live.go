@@ -64,7 +64,7 @@ func (n *Node) Live() *config.Cluster {
 // Known reports whether the roster lists a node path. An unlisted node may not connect, whatever
 // its certificate.
 func (n *Node) Known(path string) (ok bool) {
-	if !n.view(func(s *fsm.State) { ok = s.Known(path) }) {
+	if !n.view(func(s *fsm.State) { ok = s.IsMember(path) }) {
 		_, ok = n.Cluster.RecordKey(path)
 	}
 	return ok

@@ -131,7 +131,7 @@ func TestAForkIsKept(t *testing.T) {
 	other.Cut(2)
 	size := one.State.Size()
 	n := on(t, one, "gateway", "gw-1")
-	KeepFork(n.evidenceDir(), n.Origin, nil, n.Log, errors.New("disk full"))
+	SaveForkEvidence(n.evidenceDir(), n.Origin, nil, n.Log, errors.New("disk full"))
 	if _, err := os.Stat(n.evidenceDir()); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("another error is kept as evidence: %v", err)
 	}
@@ -143,7 +143,7 @@ func TestAForkIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer ledger.Close()
-	err = n.Forked(ledger, fmt.Errorf("follow ledger: %w", fork))
+	err = n.ForkError(ledger, fmt.Errorf("follow ledger: %w", fork))
 	if shown := (*cli.Error)(nil); cli.CodeOf(err) != cli.VerificationFailed || !errors.As(err, &shown) || !strings.Contains(shown.Next, n.evidenceDir()) {
 		t.Errorf("message %v, want exit code %d and the directory", err, cli.VerificationFailed)
 	}

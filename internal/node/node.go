@@ -73,7 +73,7 @@ type Node struct {
 func Open(cfg *config.Node, cluster *config.Cluster, genesis []byte, log *slog.Logger) (*Node, error) {
 	n, err := open(cfg, cluster, genesis, log)
 	if err == nil {
-		err = n.Listed()
+		err = n.CheckListed()
 	}
 	if err != nil {
 		return nil, err
@@ -105,7 +105,7 @@ func open(cfg *config.Node, cluster *config.Cluster, genesis []byte, log *slog.L
 
 // Check performs the checks of [Open] for `statnet config validate`, without creating a data
 // directory or a dialler. A node starts with any configuration that Check accepts, once it is
-// enrolled; see [Node.Listed].
+// enrolled; see [Node.CheckListed].
 func Check(cfg *config.Node, cluster *config.Cluster, genesis []byte) (*Node, error) {
 	if err := host.Writable(cfg.DataDir); err != nil {
 		return nil, fmt.Errorf("data_dir %s: %w; e.g. data_dir: /var/lib/statnet", cfg.DataDir, err)
@@ -113,9 +113,9 @@ func Check(cfg *config.Node, cluster *config.Cluster, genesis []byte) (*Node, er
 	return check(cfg, cluster, genesis)
 }
 
-// Listed returns a [*NotListedError] unless cluster.yaml lists this node with its record key. An
+// CheckListed returns a [*NotListedError] unless cluster.yaml lists this node with its record key. An
 // unlisted node must be enrolled on the ledger.
-func (n *Node) Listed() error {
+func (n *Node) CheckListed() error {
 	has, _ := n.Cluster.RecordKey(n.Config.Path())
 	if bytes.Equal(has, n.Key.Public()) {
 		return nil
@@ -188,8 +188,8 @@ func (n *Node) openIdentity() error {
 	keys := n.Config.Keys
 	n.Clock = clock.Open(n.Config.DataDir)
 	renewed := filepath.Join(n.Config.DataDir, RenewedFile)
-	n.renewedErr = pki.Unread(renewed)
-	creds, err := pki.LoadCredentialsAt(pki.Newest(keys.Certificate, renewed), keys.TLSKeyFile, keys.Root, n.Clock.Now)
+	n.renewedErr = pki.CheckRenewedFile(renewed)
+	creds, err := pki.LoadCredentialsAt(pki.NewestCertificateFile(keys.Certificate, renewed), keys.TLSKeyFile, keys.Root, n.Clock.Now)
 	if err != nil {
 		return errors.Join(clockHint(err), n.renewedErr)
 	}
@@ -242,7 +242,7 @@ func (n *Node) ledgerFile() string { return filepath.Join(n.Config.DataDir, "led
 // follower is Follower with another file, or with none if file is "".
 func (n *Node) follower(file string) (*chain.Follower, error) {
 	var sources []chain.Source
-	for _, v := range quorum.From(n.Config.Path(), n.Cluster.Verifiers) {
+	for _, v := range quorum.RotateFor(n.Config.Path(), n.Cluster.Verifiers) {
 		sources = append(sources, n.source(v.ID))
 	}
 	later := func(v record.GenesisVerifier) chain.Source {
@@ -250,7 +250,7 @@ func (n *Node) follower(file string) (*chain.Follower, error) {
 		return n.source(v.ID)
 	}
 	var f *chain.Follower
-	forked := func(err error) { KeepFork(n.evidenceDir(), n.Origin, f.Policy, n.Log, err) }
+	forked := func(err error) { SaveForkEvidence(n.evidenceDir(), n.Origin, f.Policy, n.Log, err) }
 	f, err := chain.NewFollower(chain.FollowerConfig{
 		Genesis: n.Genesis, Cluster: n.Cluster, Sources: sources, Later: later,
 		Forked: forked, Evidence: n.readEvidence(),

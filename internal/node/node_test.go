@@ -90,14 +90,14 @@ func TestCheckIsForWhoeverJoinsLater(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := n.Listed(); err != nil {
+	if err := n.CheckListed(); err != nil {
 		t.Errorf("a node of cluster.yaml: %v", err)
 	}
 	if _, err := os.Stat(f.Node.DataDir); !os.IsNotExist(err) {
 		t.Errorf("a check leaves a data directory: %v", err)
 	}
 	f.Node.Patches[0].Patient = "p-0002" // of gw-2
-	if err := n.Listed(); err != nil {
+	if err := n.CheckListed(); err != nil {
 		t.Errorf("a patch of another gateway's patient, which only waits: %v", err)
 	}
 	f.Node.Keys.RecordKeyFile = read(t, w, "gw-2").Node.Keys.RecordKeyFile
@@ -105,7 +105,7 @@ func TestCheckIsForWhoeverJoinsLater(t *testing.T) {
 		t.Fatal(err)
 	}
 	var missing *node.NotListedError
-	if err := n.Listed(); !errors.As(err, &missing) || !strings.Contains(err.Error(), "not the record key that cluster.yaml lists for gateway/gw-1") {
+	if err := n.CheckListed(); !errors.As(err, &missing) || !strings.Contains(err.Error(), "not the record key that cluster.yaml lists for gateway/gw-1") {
 		t.Errorf("another key: %v", err)
 	}
 	if got, want := (&node.NotListedError{Path: "gateway/gw-9"}).Error(), "cluster.yaml does not list gateway/gw-9"; got != want {

@@ -21,7 +21,7 @@ func (n *Node) OlderBuilds(ctx context.Context) []string {
 		return m.Role != config.RoleVerifier && m.Role != config.RoleServer
 	})
 	statuses := make([]wire.NodeStatus, len(asked))
-	Answering(ctx, len(asked), 1, func(ctx context.Context, i int) (err error) {
+	Probe(ctx, len(asked), 1, func(ctx context.Context, i int) (err error) {
 		if asked[i].Role == config.RoleVerifier {
 			statuses[i], err = n.Verifier(asked[i].ID).Status(ctx)
 		} else {

@@ -16,7 +16,7 @@ import (
 // that one of them is honest.
 func (v *Verifiers) Plan(ctx context.Context, query []byte) ([]byte, error) {
 	clients, faulty, _ := v.current()
-	clients = quorum.From(v.Self, clients)
+	clients = quorum.RotateFor(v.Self, clients)
 	first := int(v.planner.Load() % uint32(len(clients)))
 	clients = slices.Concat(clients[first:], clients[:first])
 	return firstPlan(ctx, len(clients), faulty, func(ctx context.Context, i int) ([]byte, error) { return clients[i].Plan(ctx, query) })

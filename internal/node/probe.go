@@ -19,10 +19,10 @@ const (
 
 var errNoReply = errors.New("no answer in time")
 
-// Answering probes n nodes concurrently with ask and returns one error per node, which is nil if
+// Probe probes n nodes concurrently with ask and returns one error per node, which is nil if
 // the node replied. It returns when all calls have ended, after a second if enough nodes have
 // replied, and after 5 s in any case.
-func Answering(ctx context.Context, n, enough int, ask func(ctx context.Context, i int) error) []error {
+func Probe(ctx context.Context, n, enough int, ask func(ctx context.Context, i int) error) []error {
 	ctx, cancel := context.WithTimeout(ctx, answerWithin)
 	defer cancel()
 	errs := slices.Repeat([]error{errNoReply}, n)

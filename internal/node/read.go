@@ -33,15 +33,15 @@ func (n *Node) Read(ctx context.Context, use func(*chain.Follower) error) error 
 		case errors.Is(err, fsm.ErrNewer):
 			return n.Explain(err)
 		case !errors.Is(err, chain.ErrFork):
-			return n.Unread(ctx, err)
+			return n.ExplainReadError(ctx, err)
 		}
 		return err
 	})
 }
 
-// ReadKept calls use with this node's stored copy of the ledger, which keeps following during
+// ReadStored calls use with this node's stored copy of the ledger, which keeps following during
 // the call.
-func (n *Node) ReadKept(ctx context.Context, use func(context.Context, *chain.Follower) error) error {
+func (n *Node) ReadStored(ctx context.Context, use func(context.Context, *chain.Follower) error) error {
 	return n.read(ctx, n.ledgerFile(), use)
 }
 
@@ -56,7 +56,7 @@ func (n *Node) read(ctx context.Context, file string, use func(context.Context, 
 	ran, err := whileFollowing(ctx, f, func(ctx context.Context) error { return use(ctx, f) })
 	for _, fork := range []error{ran, err} {
 		if errors.Is(fork, chain.ErrFork) {
-			return n.Forked(f, fork)
+			return n.ForkError(f, fork)
 		}
 	}
 	return err
@@ -73,13 +73,13 @@ func whileFollowing(ctx context.Context, f *chain.Follower, use func(context.Con
 	return <-stopped, err
 }
 
-// Unread returns the error to show when the ledger could not be read.
-func (n *Node) Unread(ctx context.Context, err error) error {
+// ExplainReadError returns the error to show when the ledger could not be read.
+func (n *Node) ExplainReadError(ctx context.Context, err error) error {
 	if ctx.Err() != nil { // err may be only a consequence
 		return fmt.Errorf("read the ledger: %w: %w", ctx.Err(), err)
 	}
 	up, unhealthy := n.Verifiers.Reachable(ctx)
-	if removed := Removed(n.Config.Path(), Refusals(unhealthy), n.Live().F()); removed != nil {
+	if removed := RemovedError(n.Config.Path(), CountRefusals(unhealthy), n.Live().F()); removed != nil {
 		return removed
 	}
 	return &cli.Error{Code: cli.Unavailable, What: "read the ledger", Next: "statnet status", Err: err,
@@ -92,7 +92,7 @@ func (n *Node) CatchUp(ctx context.Context, f *chain.Follower) error {
 	if err != nil {
 		return err
 	}
-	return f.UntilSigned(ctx, size)
+	return f.WaitForCheckpoint(ctx, size)
 }
 
 // MustCatchUp retries CatchUp until it succeeds or ctx is done. A node calls it before comparing
@@ -116,7 +116,7 @@ func (n *Node) MustCatchUp(ctx context.Context, f *chain.Follower) error {
 func awaitCheckpoint(ctx context.Context, f *chain.Follower, size uint64) bool {
 	pause, cancel := context.WithTimeout(ctx, retryPause)
 	defer cancel()
-	if f.UntilSigned(pause, size+1) != nil {
+	if f.WaitForCheckpoint(pause, size+1) != nil {
 		<-pause.Done() // a follower that has stopped returns at once
 	}
 	return ctx.Err() == nil
@@ -127,19 +127,19 @@ func (n *Node) fetchHonestSize(ctx context.Context) (uint64, error) {
 	_, faulty, _ := n.Verifiers.current()
 	var sizes []uint64
 	for _, text := range n.Verifiers.Checkpoints(ctx) {
-		if cp, err := note.Unsigned(text); err == nil && fsm.OfLedger(n.Origin, cp.Origin) {
+		if cp, err := note.ParseUnverified(text); err == nil && fsm.IsCheckpointOrigin(n.Origin, cp.Origin) {
 			sizes = append(sizes, cp.Size) // unverified: it counts only as this verifier's claim
 		}
 	}
 	if len(sizes) <= faulty {
 		return 0, errors.New("too few verifiers show a checkpoint")
 	}
-	return Honest(sizes, faulty), nil
+	return HonestSize(sizes, faulty), nil
 }
 
-// Honest returns the (f+1)th largest of the ledger sizes that verifiers claim, which at least
+// HonestSize returns the (f+1)th largest of the ledger sizes that verifiers claim, which at least
 // one honest verifier has reached. It sorts sizes in place.
-func Honest(sizes []uint64, faulty int) uint64 {
+func HonestSize(sizes []uint64, faulty int) uint64 {
 	slices.Sort(sizes)
 	return sizes[max(len(sizes)-1-faulty, 0)]
 }

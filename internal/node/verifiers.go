@@ -49,7 +49,7 @@ func (v *Verifiers) roster() quorum.Roster {
 }
 
 // ordered returns the clients in an order that differs between nodes, to spread the load.
-func (v *Verifiers) ordered() []*wire.VerifierClient { return quorum.From(v.Self, v.Clients()) }
+func (v *Verifiers) ordered() []*wire.VerifierClient { return quorum.RotateFor(v.Self, v.Clients()) }
 
 // Clients lists the verifiers in roster order.
 func (v *Verifiers) Clients() []*wire.VerifierClient {
@@ -79,7 +79,7 @@ func (v *Verifiers) Ticket(ctx context.Context, queryID []byte) ([]byte, error) 
 func (v *Verifiers) Reachable(ctx context.Context) (up int, unhealthy []string) {
 	clients := v.Clients()
 	health := make([]string, len(clients))
-	for i, err := range Answering(ctx, len(clients), len(clients), func(ctx context.Context, i int) error {
+	for i, err := range Probe(ctx, len(clients), len(clients), func(ctx context.Context, i int) error {
 		s, err := clients[i].Status(ctx)
 		health[i] = s.Health
 		return err
@@ -101,8 +101,8 @@ func (v *Verifiers) Reachable(ctx context.Context) (up int, unhealthy []string) 
 // noMember is the entry that Reachable returns for a verifier that refuses this node.
 const noMember = "does not let this node in"
 
-// Refusals counts the entries from [Verifiers.Reachable] for verifiers that refuse this node.
-func Refusals(unhealthy []string) (n int) {
+// CountRefusals counts the entries from [Verifiers.Reachable] for verifiers that refuse this node.
+func CountRefusals(unhealthy []string) (n int) {
 	for _, a := range unhealthy {
 		if a == noMember {
 			n++
@@ -111,9 +111,9 @@ func Refusals(unhealthy []string) (n int) {
 	return n
 }
 
-// Removed returns an error with exit code 4 if more than faulty verifiers refuse the node, so
+// RemovedError returns an error with exit code 4 if more than faulty verifiers refuse the node, so
 // that at least one of them is honest, and otherwise nil.
-func Removed(path string, refuse, faulty int) error {
+func RemovedError(path string, refuse, faulty int) error {
 	if refuse <= faulty {
 		return nil
 	}

@@ -229,7 +229,7 @@ func TestAnswering(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				began := time.Now()
-				errs := node.Answering(t.Context(), len(tt.nodes), 2, func(ctx context.Context, i int) error {
+				errs := node.Probe(t.Context(), len(tt.nodes), 2, func(ctx context.Context, i int) error {
 					select {
 					case <-time.After(tt.nodes[i].after):
 						return tt.nodes[i].err

@@ -40,11 +40,11 @@ type NewKeys struct {
 	created bool
 }
 
-// Discard removes the files that [KeysOf] wrote, for keys that were never registered.
+// Discard removes the files that [GenerateKeys] wrote, for keys that were never registered.
 func (k *NewKeys) Discard() { discard(k.dir, k.created) }
 
-// KeysOf generates a node's keys in dir, which must be absent or empty.
-func KeysOf(dir string, id pki.Identity) (_ *NewKeys, err error) {
+// GenerateKeys generates a node's keys in dir, which must be absent or empty.
+func GenerateKeys(dir string, id pki.Identity) (_ *NewKeys, err error) {
 	created, err := claimDir(dir)
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func writeNewKey(file string, id pki.Identity) (*pki.RecordKey, error) {
 	return key, err
 }
 
-// WriteJoined completes the directory that [KeysOf] created. It writes the certificate, the
+// WriteJoined completes the directory that [GenerateKeys] created. It writes the certificate, the
 // root, cluster.yaml, GENESIS and a node.yaml without patches.
 func WriteJoined(dir string, j Joined) error {
 	cluster, err := config.ParseCluster(ClusterFile, j.Cluster)

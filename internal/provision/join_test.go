@@ -82,7 +82,7 @@ func TestJoinedDirectoryIsComplete(t *testing.T) {
 		}
 		id := pki.Identity{Cluster: w.Cluster.Name, Role: pki.RoleGateway, ID: "gw-9"}
 		dir := filepath.Join(t.TempDir(), "gw-9")
-		keys, err := KeysOf(dir, id)
+		keys, err := GenerateKeys(dir, id)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -118,7 +118,7 @@ func TestJoinedDirectoryIsComplete(t *testing.T) {
 			}
 		}
 		// A directory in use is never written over: the key in it is on the ledger.
-		if _, err := KeysOf(dir, id); err == nil {
+		if _, err := GenerateKeys(dir, id); err == nil {
 			t.Error("keys are written into a directory that is not empty")
 		}
 		j.Identity.Cluster = "other.example"
@@ -138,7 +138,7 @@ func TestAVerifierJoins(t *testing.T) {
 	w := mustWrite(t, Spec{Gateways: 1, Patients: 1, Servers: 1, Verifiers: 1, Proofs: Proofs{Manifest: [32]byte{7}, File: "proofs/manifest.json"}})
 	id := pki.Identity{Cluster: w.Cluster.Name, Role: pki.RoleVerifier, ID: "v9"}
 	dir := filepath.Join(t.TempDir(), "v9")
-	keys, err := KeysOf(dir, id)
+	keys, err := GenerateKeys(dir, id)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -177,7 +177,7 @@ func TestKeysThatNobodyKnowsAreDiscarded(t *testing.T) {
 	id := pki.Identity{Cluster: "ward.example", Role: pki.RoleQuerier, ID: "dr-z"}
 	here := t.TempDir()
 	for dir, stays := range map[string]bool{here: true, filepath.Join(t.TempDir(), "dr-z"): false} {
-		keys, err := KeysOf(dir, id)
+		keys, err := GenerateKeys(dir, id)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -194,7 +194,7 @@ func TestKeysThatNobodyKnowsAreDiscarded(t *testing.T) {
 	}
 	file := filepath.Join(here, "file")
 	testkit.Write(t, file, "")
-	if _, err := KeysOf(file, id); err == nil {
+	if _, err := GenerateKeys(file, id); err == nil {
 		t.Error("a file is taken for a directory")
 	}
 }

@@ -24,7 +24,7 @@ func newKeys(dir string, s Spec) (*keys, error) {
 	}
 	k := &keys{ca: ca, nodes: map[string]*NewKeys{}, officers: map[string]*pki.RecordKey{}}
 	for _, m := range s.Ward.Cluster(func(string, string) config.Hex { return nil }).Members() {
-		if k.nodes[m.Path()], err = KeysOf(filepath.Join(dir, m.ID), pki.Identity{Cluster: s.Name, Role: m.Role, ID: m.ID}); err != nil {
+		if k.nodes[m.Path()], err = GenerateKeys(filepath.Join(dir, m.ID), pki.Identity{Cluster: s.Name, Role: m.Role, ID: m.ID}); err != nil {
 			return nil, fmt.Errorf("make keys of %s: %w", m.Path(), err)
 		}
 	}

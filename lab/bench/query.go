@@ -35,7 +35,7 @@ var LegacyPhases = []string{"verdicts_on_answers", "sum", "verdicts_on_sum", "re
 type client struct {
 	*querier.Querier
 	node  *node.Node
-	ask   querier.Ask
+	ask   querier.Request
 	want  plainSums // the expected result
 	stop  context.CancelFunc
 	ended chan error
@@ -57,7 +57,7 @@ func openClient(ctx context.Context, w *provision.Written) (*client, error) {
 	q.Followed = true
 	ctx, stop := context.WithCancel(ctx)
 	d := &client{Querier: q, node: n, stop: stop, ended: make(chan error, 1)}
-	d.ask = querier.Ask{Question: stat.Question{Statistic: stat.Mean, Signal: stat.HR}, Timeout: timeout}
+	d.ask = querier.Request{Question: stat.Question{Statistic: stat.Mean, Signal: stat.HR}, Timeout: timeout}
 	go func() { d.ended <- q.Ledger.Run(ctx) }()
 	return d, nil
 }
@@ -83,7 +83,7 @@ func (d *client) measureQuery(ctx context.Context) (r measurement, err error) {
 	seen := map[querier.Stage]time.Time{}
 	d.Progress = func(p querier.Progress) { seen[p.Stage] = time.Now() }
 	begin := time.Now()
-	a, err := d.Answer(ctx, d.ask)
+	a, err := d.Run(ctx, d.ask)
 	if err != nil {
 		return r, err
 	}

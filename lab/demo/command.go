@@ -157,7 +157,7 @@ func runInTerminal(cmd *cobra.Command, globals cli.Globals, d *Demo, keep string
 		d.Progress("kept in %s; start a node again with: statnet verifier --config %s", dir, filepath.Join(dir, "v1", "node.yaml"))
 	}
 	if code != cli.OK { // the query has already printed its error
-		return &cli.Error{Code: code, What: "the demo's query", Told: true}
+		return &cli.Error{Code: code, What: "the demo's query", Reported: true}
 	}
 	return nil
 }

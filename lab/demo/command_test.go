@@ -39,7 +39,7 @@ func demo(ctx context.Context, t *testing.T, as string, args ...string) (out, er
 func TestDemo(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "cluster")
 	out, errs, err := demo(t.Context(), t, "3", "--stat", "mean", "--patient", "p-0002", "--keep", dir)
-	if e := (*cli.Error)(nil); !errors.As(err, &e) || e.Code != cli.Partial || !e.Told {
+	if e := (*cli.Error)(nil); !errors.As(err, &e) || e.Code != cli.Partial || !e.Reported {
 		t.Fatalf("demo = %v, want exit code 3 and nothing more to say\n%s", err, errs)
 	}
 	if !strings.HasPrefix(out, "query --config "+filepath.Join(dir, "dr-a", "node.yaml")) || !strings.Contains(out, "--stat mean") || !strings.Contains(out, "--patient p-0002") {
@@ -99,7 +99,7 @@ func TestDemoFails(t *testing.T) {
 	} {
 		_, errs, err := demo(tt.ctx, t, tt.as, "--quiet")
 		var e *cli.Error
-		if cli.CodeOf(err) != tt.code || errors.As(err, &e) && e.Told != tt.told || !strings.Contains(err.Error(), tt.says) {
+		if cli.CodeOf(err) != tt.code || errors.As(err, &e) && e.Reported != tt.told || !strings.Contains(err.Error(), tt.says) {
 			t.Errorf("%s: %v, want exit code %d and %q", tt.name, err, tt.code, tt.says)
 		}
 		if strings.TrimPrefix(errs, "asked\n") != "" { // the question's own line

@@ -74,9 +74,9 @@ func (l *findings) caught(c cheat.Cheat) bool {
 	case "omit":
 		return l.omitted[path] > 0
 	case "early", "approve-all": // refused before it had any effect
-		return q != nil && q.Newest() != nil && q.Outcome.Opened()
+		return q != nil && q.LatestTally() != nil && q.Outcome.Opened()
 	case "absent":
-		return q != nil && q.Newest() != nil && !slices.Contains(q.Newest().Servers, byte(1+slices.Index(q.Servers, path)))
+		return q != nil && q.LatestTally() != nil && !slices.Contains(q.LatestTally().Servers, byte(1+slices.Index(q.Servers, path)))
 	}
 	return l.blamed[path] || c.Kind.Name == "rogue" && l.keygenAborted
 }
@@ -232,7 +232,7 @@ func (l *findings) addRejections(list func(digest record.Hash) ([]byte, error)) 
 	q := l.query
 	var digest record.Hash
 	var leaf uint64 // index of the record that refers to the list
-	if t := q.Newest(); t != nil {
+	if t := q.LatestTally(); t != nil {
 		digest, leaf = t.List, t.Leaf
 	} else if q.Ending != nil {
 		digest, leaf = q.Ending.List, q.CloseLeaf
@@ -242,7 +242,7 @@ func (l *findings) addRejections(list func(digest record.Hash) ([]byte, error)) 
 	}
 	data, err := list(digest)
 	if err == nil {
-		err = q.Take(data)
+		err = q.LoadAnswers(data)
 	}
 	if err != nil {
 		return fmt.Errorf("list of answers: %w", err)

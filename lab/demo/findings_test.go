@@ -83,7 +83,7 @@ func findIn(t *testing.T, wrong bool) {
 	evidence := l.Must("verifier/v1", &record.Evidence{Kind: record.EvidenceVerdict, Accused: "verifier/v4", First: objects("verifier/v4", 0, lines[0].Answers[0]),
 		Second: []byte("zk/1: the answer is valid here")})
 	l.Settle(id, list)
-	tally := l.Query(id).Newest().Leaf
+	tally := l.Query(id).LatestTally().Leaf
 
 	verifiers := func(digest record.Hash) ([]byte, error) {
 		if digest != sha256.Sum256(list) {

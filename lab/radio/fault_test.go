@@ -65,7 +65,7 @@ func TestOutcome(t *testing.T) {
 	for script, want := range map[string]cli.Code{"exit 5": 5, "kill -9 $$": cli.Unexpected} {
 		err := exitError(exec.Command("sh", "-c", script).Run())
 		var e *cli.Error
-		if !errors.As(err, &e) || e.Code != want || !e.Told {
+		if !errors.As(err, &e) || e.Code != want || !e.Reported {
 			t.Errorf("%s: %v, want exit code %d and nothing more to say", script, err, want)
 		}
 	}

@@ -66,7 +66,7 @@ func exitError(err error) error {
 		if code < 0 {
 			code = cli.Unexpected // a signal
 		}
-		return &cli.Error{Code: code, What: "the program under the virtual radio ended: " + exit.String(), Told: true, Err: err}
+		return &cli.Error{Code: code, What: "the program under the virtual radio ended: " + exit.String(), Reported: true, Err: err}
 	}
 	return err
 }

@@ -60,7 +60,7 @@ func (g *Gateway) awaitQuery(ctx context.Context, t Task) (*fsm.Query, error) {
 	var answers bool
 	err = g.Ledger.Until(ctx, func(s *fsm.State) bool {
 		found, ok := s.Query(t.QueryID)
-		q, answers = found, s.Rules() == fsm.Version // a build serves queries under its own rules only
+		q, answers = found, s.ProtocolVersion() == fsm.Version // a build serves queries under its own rules only
 		return ok || s.Size() > leaf
 	})
 	switch {
@@ -213,7 +213,7 @@ func (g *Gateway) encryptSums(ctx context.Context, p *plan) (parts []store.Part,
 func (g *Gateway) declarePatients(rec *record.Answer, p *plan, all []contribution, unreadable uint64) error {
 	if p.query.Proven() { // the commitments already tell verifiers which patients are in a cell
 		rec.Opened = fsm.Opened(project(all, boundOf))
-		g.Ledger.View(func(s *fsm.State) { rec.Omitted, rec.Anew = s.Missing(p.query, g.path, rec.AllPatients()) })
+		g.Ledger.View(func(s *fsm.State) { rec.Omitted, rec.Anew = s.Omissions(p.query, g.path, rec.AllPatients()) })
 		return nil
 	}
 	rec.Omitted = unreadable

@@ -59,7 +59,7 @@ func (c chainChecker) commitValid(t *testing.T, k int64, patients ...string) {
 	}
 	for _, x := range s.Patients {
 		tip, from := tips[x.Patient], c.from[[32]byte(x.Commitment)]
-		begins := tip.Epoch == 0 || s.BeginsAnew(x.Patient)
+		begins := tip.Epoch == 0 || s.ResetsChain(x.Patient)
 		if begins != (from == zk.GenesisCommitment()) || !begins && tip.Commitment != (record.Hash{}) && from != tip.Commitment {
 			t.Fatalf("epoch %d: the proof of %x does not start where verifiers expect, so the whole SAMPLE is invalid", k-firstEpoch, x.Patient)
 		}

@@ -42,8 +42,8 @@ func (g *Gateway) refundBudgets(ctx context.Context) error {
 			size = s.Size()
 			for key := range g.answered.Range {
 				id := key.([32]byte)
-				if q := s.Look(id); q != nil && q.Phase == fsm.Closed {
-					opened[id] = q.Spent()
+				if q := s.PeekQuery(id); q != nil && q.Phase == fsm.Closed {
+					opened[id] = q.Released()
 				}
 			}
 		})

@@ -95,7 +95,7 @@ func TestBudgetComesBack(t *testing.T) {
 						l.Must(l.Verifiers[0], l.TallyRecord(w.id))
 					}
 					if tt.tallied && !tt.opened {
-						l.EndAs(record.EndBody{QueryID: w.id, Outcome: record.OutcomeNoVerdicts, Tally: l.Query(w.id).Newest().Leaf})
+						l.EndAs(record.EndBody{QueryID: w.id, Outcome: record.OutcomeNoVerdicts, Tally: l.Query(w.id).LatestTally().Leaf})
 					}
 					l.Finish(w.id)
 				})

@@ -78,7 +78,7 @@ func (o ownCommitments) readSamples(id string, p record.Pseudonym) (links []fsm.
 		}
 		for i, c := range s.Patients {
 			if c.Patient == p {
-				if s.BeginsAnew(p) {
+				if s.ResetsChain(p) {
 					first = sm.Index
 				}
 				links = append(links, fsm.Link{Epoch: uint64(k), Leaf: sm.Index, Decided: sm.Index, Commitment: record.Hash(c.Commitment), First: first, By: o.g.path, Beatless: s.BeatlessAt(i)})
@@ -97,7 +97,7 @@ func (o ownCommitments) resetLeaf(id string, p record.Pseudonym) (uint64, error)
 		return 0, err
 	}
 	sm, _, err := o.g.Store.Sample(first)
-	if s := recordOf(sm); s != nil && s.BeginsAnew(p) {
+	if s := recordOf(sm); s != nil && s.ResetsChain(p) {
 		return sm.Index, err
 	}
 	return 0, err

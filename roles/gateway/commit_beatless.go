@@ -40,7 +40,7 @@ func (c *committer) beatlessThrough(m member, newest store.Commitment) (int64, e
 	return last + record.MaxBeatless, err
 }
 
-func hasBeatlessRules(s *fsm.State) bool { return s.Rules() >= fsm.PresenceRules }
+func hasBeatlessRules(s *fsm.State) bool { return s.ProtocolVersion() >= fsm.PresenceVersion }
 
 // lastRecorded returns the epoch of the newest commitment, up to com, that changed the sums. A
 // SAMPLE's beatless flag is derived from it, and thus from the committed states alone. The

@@ -149,7 +149,7 @@ func TestWhereTheHourEnds(t *testing.T) {
 		before   func(*testing.T, *world)
 		want     string
 	}{
-		"rules 5":                  {fsm.TallyRules, 12, nil, "0:0"},
+		"rules 5":                  {fsm.TallyVersion, 12, nil, "0:0"},
 		"a recording that ends":    {0, 0, nil, "0:0 idle"},
 		"one that ends soon after": {0, 2, nil, "0:0 1:1 2:2 idle"},
 		"a discharged patient": {0, 12, func(t *testing.T, w *world) {

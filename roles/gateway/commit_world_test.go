@@ -277,9 +277,9 @@ func (w *world) judged(t *testing.T) (a *record.Answer, wrong error) {
 	a = w.answered(t)
 	w.ledger.View(func(s *fsm.State) {
 		q, _ := s.Query(w.id)
-		s.Keep(w.ledger.l.Index)
+		s.SetCommitments(w.ledger.l.Index)
 		wrong = s.CheckAnswer(q, "gateway/gw-1", a)
-		s.Keep(ownCommitments{w.Gateway})
+		s.SetCommitments(ownCommitments{w.Gateway})
 	})
 	return a, wrong
 }

@@ -40,7 +40,7 @@ func (g *Gateway) sealCourse(p *plan, x contribution, key []byte) (part store.Pa
 		c.Points, err = g.closedPoints(p, x.member)
 	}
 	if err == nil && p.question.ECG {
-		c.Strips, err = g.readStrips(x.member, c.Telling(endOf(p.from-1), endOf(p.to-1)))
+		c.Strips, err = g.readStrips(x.member, c.RankStrips(endOf(p.from-1), endOf(p.to-1)))
 	}
 	if err != nil {
 		return part, err
@@ -49,7 +49,7 @@ func (g *Gateway) sealCourse(p *plan, x contribution, key []byte) (part store.Pa
 	if err != nil {
 		return part, err
 	}
-	part.Ciphertext, err = course.Seal(key, plain, course.Of{Query: p.query.ID, Gateway: g.path, Patient: x.pseudonym})
+	part.Ciphertext, err = course.Seal(key, plain, course.Context{Query: p.query.ID, Gateway: g.path, Patient: x.pseudonym})
 	part.Digest = blobDigest(part.Ciphertext)
 	return part, err
 }

@@ -32,7 +32,7 @@ func (w *world) opened(t *testing.T, key *course.Key, a *record.Answer) course.C
 			if sha256.Sum256(b) != a.Parts[0].Ciphertext {
 				continue
 			}
-			plain, err := key.Open(b, course.Of{Query: w.id, Gateway: w.Gateway.path, Patient: a.Parts[0].Patients[0]})
+			plain, err := key.Open(b, course.Context{Query: w.id, Gateway: w.Gateway.path, Patient: a.Parts[0].Patients[0]})
 			if err != nil {
 				t.Fatal(err)
 			}

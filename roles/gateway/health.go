@@ -19,7 +19,7 @@ type failures struct {
 // cluster may read the text, so it says nothing about a single patch or patient.
 func (g *Gateway) fault() string {
 	var size, rules uint64
-	g.Ledger.View(func(s *fsm.State) { size, rules = s.Size(), s.Rules() })
+	g.Ledger.View(func(s *fsm.State) { size, rules = s.Size(), s.ProtocolVersion() })
 	clockFault, radio := g.Config.Clock.Fault(), g.collector.Status().Radio
 	switch {
 	case g.failures.tooOld.Load():

@@ -34,7 +34,7 @@ func awaitMove(ctx context.Context, n *node.Node, ledger queries.Ledger, current
 		if home, err := homeIn(n.Live(), n.Config.ID); err == nil && home != current {
 			return home, nil
 		}
-		if err := queries.Grown(ctx, ledger, size, time.Hour); err != nil {
+		if err := queries.WaitForAppend(ctx, ledger, size, time.Hour); err != nil {
 			return current, err
 		}
 	}

@@ -61,7 +61,7 @@ func Open(n *node.Node) (g *Gateway, err error) {
 	parts.Committed = func(ctx context.Context, patients [][]byte) (uint64, []Committed, error) {
 		return fetchCommitted(ctx, n, patients)
 	}
-	parts.Handed = func(ctx context.Context, id [32]byte) ([][]byte, error) { return n.Verifiers.Signed(ctx, id[:]) }
+	parts.Handed = func(ctx context.Context, id [32]byte) ([][]byte, error) { return n.Verifiers.OwnAnswers(ctx, id[:]) }
 	parts.HandIn = func(ctx context.Context, first string, leaf []byte, blobs [][]byte) error {
 		return n.Verifiers.HandIn(ctx, first, wire.Item{Leaf: leaf, Blobs: blobs})
 	}

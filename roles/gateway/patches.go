@@ -79,9 +79,9 @@ func (g *Gateway) reportPatches(ctx context.Context) error {
 	}
 }
 
-// LeftOut is the prefix of the state of a patient whom this gateway can no longer commit. The
+// OmittedPrefix is the prefix of the state of a patient whom this gateway can no longer commit. The
 // status command of released builds matches it, so it must not change.
-const LeftOut = "in no answer: "
+const OmittedPrefix = "in no answer: "
 
 // changeKey returns a string that changes whenever readers should get a report early. Further
 // heartbeats do not change it.
@@ -172,7 +172,7 @@ func (g *Gateway) patchStates() (out []PatchState) {
 			s.MadeUp = p.Synthetic
 		}
 		if why := g.committer.abandonCause(id); why != nil && !s.Waits() {
-			s.State = LeftOut + why.Error()
+			s.State = OmittedPrefix + why.Error()
 		}
 		if b, ok, err := g.Store.LastBeat(id); err == nil && ok {
 			s.LastBeat = time.UnixMicro(b.At).UTC().Truncate(time.Second)

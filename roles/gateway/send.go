@@ -19,7 +19,7 @@ func (g *Gateway) send(ctx context.Context, q *fsm.Query, a store.Answer) error 
 			blobs = append(blobs, p.Proof)
 		}
 	}
-	err := g.HandIn(ctx, q.Turns()[0], a.Leaf, blobs)
+	err := g.HandIn(ctx, q.ProposerOrder()[0], a.Leaf, blobs)
 	if r, ok := quorum.Refusal(err); ok && r.Code == fsm.Conflict {
 		err = fmt.Errorf("%w: %w", errOtherMachine, err)
 	}

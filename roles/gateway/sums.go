@@ -128,7 +128,7 @@ func (g *Gateway) readSpan(q *fsm.Query, m member, b fsm.Bound) (x contribution,
 		}
 	}
 	var cells []fsm.Bound
-	g.Ledger.View(func(s *fsm.State) { cells = s.CellsOf(q, b) })
+	g.Ledger.View(func(s *fsm.State) { cells = s.CellBounds(q, b) })
 	x.cells = make([]stat.Totals, len(cells))
 	for i, cell := range cells {
 		if x.cells[i], err = sums(m, cell); err != nil {
@@ -154,7 +154,7 @@ func (g *Gateway) boundsOf(q *fsm.Query, m member) (out []fsm.Bound) {
 		}
 		return out
 	}
-	g.Ledger.View(func(s *fsm.State) { out = s.Places(q, []record.Pseudonym{m.pseudonym}) })
+	g.Ledger.View(func(s *fsm.State) { out = s.Bounds(q, []record.Pseudonym{m.pseudonym}) })
 	if len(out) > 0 && out[len(out)-1].End.Epoch <= g.committer.foreignHead(m.id).Epoch {
 		return nil
 	}

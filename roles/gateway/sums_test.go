@@ -40,8 +40,8 @@ func (w *world) taken(t *testing.T) *record.Answer {
 	item := w.ledger.Handed[len(w.ledger.Handed)-1]
 	q := w.ledger.l.Query(w.id)
 	gateway, a, err := q.ReadAnswer(item.Leaf)
-	if err != nil || gateway != "gateway/gw-1" || item.First != q.Turns()[0] {
-		t.Fatalf("an answer of %s for %s, %v; want one of gw-1 for %s", gateway, item.First, err, q.Turns()[0])
+	if err != nil || gateway != "gateway/gw-1" || item.First != q.ProposerOrder()[0] {
+		t.Fatalf("an answer of %s for %s, %v; want one of gw-1 for %s", gateway, item.First, err, q.ProposerOrder()[0])
 	}
 	var want, got []record.Hash
 	for _, p := range a.Parts {

@@ -18,7 +18,7 @@ import (
 func TestCommitsGoOnDuringAnUpgrade(t *testing.T) {
 	const step = 12 * 3600 / record.WindowGrain
 	synctest.Test(t, func(t *testing.T) {
-		l := fsmtest.New(t, fsmtest.Options{Proofs: true, Patients: 2, Rules: fsm.TallyRules})
+		l := fsmtest.New(t, fsmtest.Options{Proofs: true, Patients: 2, Rules: fsm.TallyVersion})
 		l.Keygen()
 		w := newCommitWorldOf(t, l, l.Cluster.Gateways[0].Patients)
 		stop := w.live(t)

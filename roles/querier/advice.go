@@ -14,7 +14,7 @@ import (
 
 // adviseGrant returns the command with which an operator can have the policy allow a query. A
 // placeholder stands for a name that the querier did not give or that the policy does not know.
-func (q *Querier) adviseGrant(ask Ask) string {
+func (q *Querier) adviseGrant(ask Request) string {
 	statistics := string(ask.Question.Statistic)
 	if ask.Question.ECG {
 		statistics += "," + config.ECG
@@ -27,7 +27,7 @@ func (q *Querier) adviseGrant(ask Ask) string {
 }
 
 // subjectFlag returns the flag of `policy grant` that names the cohort or the patients of a query.
-func (q *Querier) subjectFlag(ask Ask) string {
+func (q *Querier) subjectFlag(ask Request) string {
 	if len(ask.Patients) > 0 || ask.Question.Statistic == stat.Course {
 		unknown := func(p string) bool { _, ok := q.Cluster.GatewayOf(p); return !ok }
 		if len(ask.Patients) == 0 || slices.ContainsFunc(ask.Patients, unknown) {
@@ -46,7 +46,7 @@ func (q *Querier) subjectFlag(ask Ask) string {
 
 // explainRefusedDraft explains the policy's refusal of a drafted query. If no rule of the querier allows
 // the query, the advice also says how to get one.
-func (q *Querier) explainRefusedDraft(ask Ask, rec *record.Query, refusal error) error {
+func (q *Querier) explainRefusedDraft(ask Request, rec *record.Query, refusal error) error {
 	err := q.explainRefusal("plan the query", refusal)
 	ask.Cohort, ask.Purpose = rec.Cohort, ""
 	granted := slices.ContainsFunc(q.Cluster.Rules(q.ID), ask.allowedBy) // for some purpose

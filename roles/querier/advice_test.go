@@ -17,19 +17,19 @@ func TestADoctorWithoutRightsIsSentToThePolicy(t *testing.T) {
 	const grant = "ask an operator to run: statnet policy grant "
 	for _, tt := range []struct {
 		name, querier string
-		ask           Ask
+		ask           Request
 		statistic     stat.Statistic
 		code          cli.Code
 		want          string
 	}{
-		{"no rule", "dr-z", Ask{}, stat.Mean, cli.NotAuthorised, grant + "dr-z --cohort ward-a --stat mean --signal rr"},
-		{"no rule for research", "dr-z", Ask{Cohort: "room-1", Purpose: "research"}, stat.Mean, cli.NotAuthorised, grant + "dr-z --cohort room-1 --stat mean --signal rr --purpose research"},
-		{"no rule and no such cohort", "dr-z", Ask{Cohort: "a; b"}, stat.Mean, cli.NotAuthorised, grant + "dr-z --cohort COHORT --stat mean --signal rr"},
-		{"another statistic", "dr-a", Ask{Cohort: "room-1"}, stat.Sum, cli.Refused, "; or " + grant + "dr-a --cohort room-1 --stat sum --signal rr"},
-		{"another patient", "dr-a", Ask{Patients: []string{"p-0002"}}, stat.Mean, cli.Refused, "; or " + grant + "dr-a --patient p-0002 --stat mean --signal rr"},
-		{"only another purpose", "dr-a", Ask{Purpose: "research"}, stat.Mean, cli.Refused, "--purpose clinical --cohort ward-a"},
-		{"a new patient", "dr-a", Ask{Patients: []string{"p-0010"}}, stat.Mean, cli.Usage, "statnet patient admit p-0010 --gateway GATEWAY --doctor dr-a"},
-		{"no pseudonym", "dr-a", Ask{Patients: []string{"a; b"}}, stat.Mean, cli.Usage, "statnet patient admit PATIENT --gateway GATEWAY --doctor dr-a"},
+		{"no rule", "dr-z", Request{}, stat.Mean, cli.NotAuthorised, grant + "dr-z --cohort ward-a --stat mean --signal rr"},
+		{"no rule for research", "dr-z", Request{Cohort: "room-1", Purpose: "research"}, stat.Mean, cli.NotAuthorised, grant + "dr-z --cohort room-1 --stat mean --signal rr --purpose research"},
+		{"no rule and no such cohort", "dr-z", Request{Cohort: "a; b"}, stat.Mean, cli.NotAuthorised, grant + "dr-z --cohort COHORT --stat mean --signal rr"},
+		{"another statistic", "dr-a", Request{Cohort: "room-1"}, stat.Sum, cli.Refused, "; or " + grant + "dr-a --cohort room-1 --stat sum --signal rr"},
+		{"another patient", "dr-a", Request{Patients: []string{"p-0002"}}, stat.Mean, cli.Refused, "; or " + grant + "dr-a --patient p-0002 --stat mean --signal rr"},
+		{"only another purpose", "dr-a", Request{Purpose: "research"}, stat.Mean, cli.Refused, "--purpose clinical --cohort ward-a"},
+		{"a new patient", "dr-a", Request{Patients: []string{"p-0010"}}, stat.Mean, cli.Usage, "statnet patient admit p-0010 --gateway GATEWAY --doctor dr-a"},
+		{"no pseudonym", "dr-a", Request{Patients: []string{"a; b"}}, stat.Mean, cli.Usage, "statnet patient admit PATIENT --gateway GATEWAY --doctor dr-a"},
 	} {
 		q.ID = tt.querier
 		ask := tt.ask

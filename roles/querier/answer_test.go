@@ -35,14 +35,14 @@ func TestAnswer(t *testing.T) {
 	for _, tt := range []struct {
 		name            string
 		proofs          bool
-		again           Ask
+		again           Request
 		checked, blobs  int // proofs, and blobs in the receipt
 		status, notSaid string
 	}{
-		{"", false, Ask{}, 0, 1, "checked", "added again"},
-		{"with proofs", true, Ask{}, 0, 1, "verified", "added again"},
-		{"with proofs, checked here, too", true, Ask{Reverify: true}, 3 + 2 + 2, 1, "verified", "none was checked"},
-		{"and with blobs", true, Ask{Reverify: true, WithBlobs: true}, 3 + 2 + 2, 1 + 2*(3+2+2) + 1, "verified", "none was checked"},
+		{"", false, Request{}, 0, 1, "checked", "added again"},
+		{"with proofs", true, Request{}, 0, 1, "verified", "added again"},
+		{"with proofs, checked here, too", true, Request{Reverify: true}, 3 + 2 + 2, 1, "verified", "none was checked"},
+		{"and with blobs", true, Request{Reverify: true, WithBlobs: true}, 3 + 2 + 2, 1 + 2*(3+2+2) + 1, "verified", "none was checked"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			l := fsmtest.New(t, fsmtest.Options{Proofs: tt.proofs})
@@ -58,7 +58,7 @@ func TestAnswer(t *testing.T) {
 			w.OnQuery = func(id record.Hash) { w.Change(func(l *fsmtest.Ledger) { w.play(world, id) }) }
 			ask := lastHour(q)
 			ask.Reverify, ask.WithBlobs = tt.again.Reverify, tt.again.WithBlobs
-			a, err := q.Answer(t.Context(), ask)
+			a, err := q.Run(t.Context(), ask)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -109,5 +109,5 @@ func (w *ward) play(world *fsmtest.Real, id record.Hash) {
 		}
 		return values[:]
 	})
-	w.Hold(w.Blobs[world.Query(id).Newest().List])
+	w.Hold(w.Blobs[world.Query(id).LatestTally().List])
 }

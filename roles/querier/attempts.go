@@ -34,7 +34,7 @@ func planKeyOf(rec *record.Query) planKey {
 }
 
 // runWindow runs a query about one window, in as many attempts as can help.
-func (q *Querier) runWindow(ctx context.Context, ask Ask) (*Answer, error) {
+func (q *Querier) runWindow(ctx context.Context, ask Request) (*Result, error) {
 	ask.attempts = &attempts{failed: map[planKey]error{}}
 	for round := 0; ; round++ {
 		ask.attempts.suspect = false
@@ -49,7 +49,7 @@ func (q *Querier) runWindow(ctx context.Context, ask Ask) (*Answer, error) {
 }
 
 // attemptAndRetry sends the query, and sends it again if its answers show what must be suppressed.
-func (q *Querier) attemptAndRetry(ctx context.Context, ask Ask) (*Answer, error) {
+func (q *Querier) attemptAndRetry(ctx context.Context, ask Request) (*Result, error) {
 	a, err := q.runAttempt(ctx, ask)
 	if again, ok := errors.AsType[*retryError](err); ok {
 		ask.after = again.after
@@ -59,7 +59,7 @@ func (q *Querier) attemptAndRetry(ctx context.Context, ask Ask) (*Answer, error)
 }
 
 // runAttempt registers one QUERY, waits for its END and decrypts the result.
-func (q *Querier) runAttempt(ctx context.Context, ask Ask) (*Answer, error) {
+func (q *Querier) runAttempt(ctx context.Context, ask Request) (*Result, error) {
 	clock := newStopwatch(q.Now)
 	asked, err := q.register(ctx, ask)
 	if err != nil {
@@ -104,7 +104,7 @@ func (q *Querier) linkAttempt(t *attempts, id record.Hash) error {
 }
 
 // lastAttempt returns the attempt that has replaced k in the end, or k itself.
-func (q *Querier) lastAttempt(k Kept) Kept {
+func (q *Querier) lastAttempt(k StoredQuery) StoredQuery {
 	for seen := (map[record.Hash]bool{k.ID: true}); k.Repeated() && !seen[k.repeatedAs]; seen[k.ID] = true {
 		next, err := q.loadQuery(k.repeatedAs)
 		if err != nil {
@@ -116,4 +116,4 @@ func (q *Querier) lastAttempt(k Kept) Kept {
 }
 
 // Repeated reports whether a later attempt of the same query has replaced this one.
-func (k Kept) Repeated() bool { return k.repeatedAs != record.Hash{} }
+func (k StoredQuery) Repeated() bool { return k.repeatedAs != record.Hash{} }

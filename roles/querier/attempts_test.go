@@ -84,7 +84,7 @@ func TestWhatAPlanMayChange(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			end := q.Now().Truncate(time.Hour)
-			ask := Ask{Question: stat.Question{Statistic: tt.statistic, Signal: stat.RR}, From: end.Add(-3 * time.Hour), To: end, Timeout: time.Minute}
+			ask := Request{Question: stat.Question{Statistic: tt.statistic, Signal: stat.RR}, From: end.Add(-3 * time.Hour), To: end, Timeout: time.Minute}
 			v := &byzantinePlanner{ward: w, falsify: tt.falsify}
 			q.Verifiers, w.Rotations = v, 0
 			if _, err := q.planQuery(t.Context(), ask, q.anyServer()); err != nil || (v.calls == 1) != tt.valid || v.calls > 2 {
@@ -137,7 +137,7 @@ func TestFalsePlansBlockNoQuery(t *testing.T) {
 						w.ends(id, tt.outcome, record.Hash{}, l.RepliesOf(id, answers))
 					})
 				}
-				a, err := q.Answer(t.Context(), lastHour(q))
+				a, err := q.Run(t.Context(), lastHour(q))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -160,7 +160,7 @@ func TestConfirmedPlanIsNotSentAgain(t *testing.T) {
 			w.ends(id, record.OutcomeTooClose, record.Hash{}, l.RepliesOf(id, queriertest.HonestAnswers(l, id, l.Gateways...)))
 		})
 	}
-	_, err := q.Answer(t.Context(), lastHour(q))
+	_, err := q.Run(t.Context(), lastHour(q))
 	queriertest.CheckError(t, err, cli.Refused, "too_close_to_earlier")
 	if got, want := []int{len(w.Taken), v.calls, w.Rotations}, []int{2, 4, 1}; !slices.Equal(got, want) {
 		t.Errorf("attempts, plans and rotations = %v, want %v", got, want)
@@ -184,7 +184,7 @@ func TestFirstAttemptLeadsToItsRetry(t *testing.T) {
 	}
 	var stages []Stage
 	q.Progress = func(p Progress) { stages = append(stages, p.Stage) }
-	a, err := q.Answer(t.Context(), lastHour(q))
+	a, err := q.Run(t.Context(), lastHour(q))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -196,11 +196,11 @@ func TestFirstAttemptLeadsToItsRetry(t *testing.T) {
 		t.Fatalf("the first attempt is %q, %v; want %q", q.State(first), err, want)
 	}
 	q.Ledger = w.Follower(t)
-	if again, err := q.Fetch(t.Context(), first, Ask{}); err != nil || again.Query.ID != a.Query.ID {
+	if again, err := q.Fetch(t.Context(), first, Request{}); err != nil || again.Query.ID != a.Query.ID {
 		t.Errorf("report of the first attempt: %v, want the result of the retry", err)
 	}
 	first.repeatedAs = record.Hash{} // as if the querier had been interrupted
 	q.Ledger = w.Follower(t)
-	_, err = q.Fetch(t.Context(), first, Ask{})
+	_, err = q.Fetch(t.Context(), first, Request{})
 	queriertest.CheckError(t, err, cli.Refused, "next:  ask again: ")
 }

@@ -27,7 +27,7 @@ func TestACourseSaysWhereEarlierDataIs(t *testing.T) {
 		l.Cut(1000)
 	})
 	q.Ledger = m.Follower(t)
-	a, err := q.Answer(t.Context(), courseAsk(q, "p-0001", "p-0004"))
+	a, err := q.Run(t.Context(), courseAsk(q, "p-0001", "p-0004"))
 	if err != nil {
 		t.Fatal(err)
 	}

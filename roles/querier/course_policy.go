@@ -17,7 +17,7 @@ import (
 // resolvePatients checks the patients of a course against the policy. If ask names none, it fills
 // in those of the rule that names the most, and records the patients of other rules in
 // ask.otherPatients.
-func (q *Querier) resolvePatients(ask Ask) (Ask, error) {
+func (q *Querier) resolvePatients(ask Request) (Request, error) {
 	all := q.Cluster.Rules(q.ID)
 	rules := slices.DeleteFunc(slices.Clone(all), func(r config.Rule) bool {
 		return len(r.Patients) == 0 || !ask.coveredBy(r)
@@ -49,7 +49,7 @@ func (q *Querier) resolvePatients(ask Ask) (Ask, error) {
 func unique(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
 
 // noCourseRuleError refuses a course that no rule with named patients covers, and says what the policy lacks.
-func (q *Querier) noCourseRuleError(ask Ask, all []config.Rule) error {
+func (q *Querier) noCourseRuleError(ask Request, all []config.Rule) error {
 	next := q.adviseGrant(ask)
 	if rule, found := closestRule(ask, all); found {
 		if ask.withoutECG().coveredBy(rule) {
@@ -59,25 +59,25 @@ func (q *Querier) noCourseRuleError(ask Ask, all []config.Rule) error {
 	}
 	return &cli.Error{Code: cli.Refused, What: "plan the query: refused by policy", Next: next,
 		Cause: "no rule lets " + q.ID + " see the course of named patients",
-		Err:   &Plain{Text: "The policy does not let you see the day of any patient", Next: "Whoever runs the network can have that changed", error: errNoResult}}
+		Err:   &PlainError{Text: "The policy does not let you see the day of any patient", Next: "Whoever runs the network can have that changed", error: errNoResult}}
 }
 
 // noECGRuleError refuses a course with ECG that a rule would allow without it.
-func (q *Querier) noECGRuleError(ask Ask, r config.Rule) error {
+func (q *Querier) noECGRuleError(ask Request, r config.Rule) error {
 	return &cli.Error{Code: cli.Refused, What: "plan the query: refused by policy", Next: "ask without --ecg, or " + q.adviseOnRule(ask, r),
 		Cause: fmt.Sprintf("the rule that lets %s see the course of %s does not include their ECG", q.ID, report.ListNames(r.Patients)),
-		Err:   &Plain{Text: "The policy does not let you see the ECG of these patients", Next: "An operator can propose a change of the policy", error: errNoResult}}
+		Err:   &PlainError{Text: "The policy does not let you see the ECG of these patients", Next: "An operator can propose a change of the policy", error: errNoResult}}
 }
 
 // withoutECG returns the same query without ECG strips.
-func (a Ask) withoutECG() Ask {
+func (a Request) withoutECG() Request {
 	a.Question.ECG = false
 	return a
 }
 
 // closestRule returns the rule with named patients that is closest to covering a course. It prefers
 // a rule that names the requested patients, and then one that lacks nothing but the ECG.
-func closestRule(ask Ask, all []config.Rule) (rule config.Rule, found bool) {
+func closestRule(ask Request, all []config.Rule) (rule config.Rule, found bool) {
 	best := -1
 	for _, r := range all {
 		if len(r.Patients) == 0 {
@@ -98,7 +98,7 @@ func closestRule(ask Ask, all []config.Rule) (rule config.Rule, found bool) {
 }
 
 // adviseOnRule says how a rule that does not cover a course would have to change.
-func (q *Querier) adviseOnRule(ask Ask, r config.Rule) string {
+func (q *Querier) adviseOnRule(ask Request, r config.Rule) string {
 	if ask.Purpose = ""; ask.coveredBy(r) {
 		return fmt.Sprintf("ask with --purpose %s, as the rule that names %s for %s requires", r.Purpose, report.ListNames(r.Patients), q.ID)
 	}
@@ -109,7 +109,7 @@ func (q *Querier) adviseOnRule(ask Ask, r config.Rule) string {
 }
 
 // noCommonRuleError refuses a course whose patients no single rule names together.
-func (q *Querier) noCommonRuleError(ask Ask, rules []config.Rule, known []string) error {
+func (q *Querier) noCommonRuleError(ask Request, rules []config.Rule, known []string) error {
 	strangers := slices.DeleteFunc(slices.Clone(ask.Patients), func(p string) bool { return slices.Contains(known, p) })
 	for _, p := range strangers {
 		if _, ok := q.Cluster.GatewayOf(p); !ok {
@@ -128,7 +128,7 @@ func (q *Querier) noCommonRuleError(ask Ask, rules []config.Rule, known []string
 		e.Cause = "no single rule names all of these patients, and a query must fit one rule"
 		e.Next = "ask about those of one rule: " + patientFlags(rules[0].Patients)
 	}
-	e.Err = &Plain{Text: plainRules["P2"], error: errNoResult}
+	e.Err = &PlainError{Text: plainRules["P2"], error: errNoResult}
 	return e
 }
 

@@ -116,7 +116,7 @@ func (m *morning) answer(t *testing.T, id record.Hash) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			sealed, err := course.Seal(m.Blobs[rec.QuerierKey], plain, course.Of{Query: id, Gateway: g, Patient: who})
+			sealed, err := course.Seal(m.Blobs[rec.QuerierKey], plain, course.Context{Query: id, Gateway: g, Patient: who})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -130,7 +130,7 @@ func (m *morning) answer(t *testing.T, id record.Hash) {
 	m.Settle(id, list)
 }
 
-func courseAsk(q *Querier, patients ...string) Ask {
+func courseAsk(q *Querier, patients ...string) Request {
 	ask := lastHour(q)
 	ask.Question, ask.Patients, ask.Timeout = stat.Question{Statistic: stat.Course, Signal: stat.RR}, patients, 20*time.Second
 	return ask
@@ -142,7 +142,7 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 	for _, proofs := range []bool{false, true} {
 		m, q := newMorning(t, proofs)
 		m.silent = "gateway/gw-3"
-		a, err := q.Answer(t.Context(), courseAsk(q))
+		a, err := q.Run(t.Context(), courseAsk(q))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -166,11 +166,11 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 			t.Errorf("the receipt shows %+v, %v", checked, err)
 		}
 		kept := theQuestion(t, q)
-		if shown, err := q.Shown(kept); err != nil || !reflect.DeepEqual(shown.Courses, all) {
+		if shown, err := q.LoadOutcome(kept); err != nil || !reflect.DeepEqual(shown.Courses, all) {
 			t.Errorf("kept for later: %+v, %v", shown.Courses, err)
 		}
 		q.Ledger = m.Follower(t)
-		if later, err := q.Fetch(t.Context(), kept, Ask{}); err != nil || !reflect.DeepEqual(later.Result, a.Result) {
+		if later, err := q.Fetch(t.Context(), kept, Request{}); err != nil || !reflect.DeepEqual(later.Result, a.Result) {
 			t.Errorf("read again: %+v, %v", later, err)
 		}
 	}
@@ -181,7 +181,7 @@ func TestACourseIsOpenedAndKept(t *testing.T) {
 func TestAChangedStateIsSeen(t *testing.T) {
 	m, q := newMorning(t, true)
 	m.lies = []record.Pseudonym{record.PseudonymOf(m.L.Cluster.Name, "p-0003")}
-	a, err := q.Answer(t.Context(), courseAsk(q, "p-0003", "p-0001"))
+	a, err := q.Run(t.Context(), courseAsk(q, "p-0003", "p-0001"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -193,7 +193,7 @@ func TestAChangedStateIsSeen(t *testing.T) {
 		t.Errorf("warnings for the operator: %q", w)
 	}
 	q.Ledger = m.Follower(t)
-	_, err = q.Answer(t.Context(), courseAsk(q, "p-0003"))
+	_, err = q.Run(t.Context(), courseAsk(q, "p-0003"))
 	queriertest.CheckError(t, err, cli.VerificationFailed, "VERIFICATION FAILED: course of p-0003 by gw-2", "other states than it had committed to")
 }
 
@@ -204,13 +204,13 @@ func TestWhoseCourse(t *testing.T) {
 	m.CatchUp(t, q.Ledger)
 	for _, tt := range []struct {
 		name   string
-		change func(*Ask)
+		change func(*Request)
 		words  []string
 	}{
-		{"of two rules", func(a *Ask) { a.Patients = []string{"p-0001", "p-0006"} }, []string{"no single rule names all of these patients", "--patient p-0006"}},
-		{"of no rule", func(a *Ask) { a.Patients = []string{"p-0001", "p-0002"} }, []string{"no rule lets dr-a see the course of p-0002"}},
-		{"eight days", func(a *Ask) { a.From = a.To.Add(-8 * 24 * time.Hour) }, []string{"at most 7 days"}},
-		{"long ago", func(a *Ask) { a.From, a.To = a.From.AddDate(0, 0, -100), a.To.AddDate(0, 0, -100) }, []string{"older than 90 days is stored by the hour"}},
+		{"of two rules", func(a *Request) { a.Patients = []string{"p-0001", "p-0006"} }, []string{"no single rule names all of these patients", "--patient p-0006"}},
+		{"of no rule", func(a *Request) { a.Patients = []string{"p-0001", "p-0002"} }, []string{"no rule lets dr-a see the course of p-0002"}},
+		{"eight days", func(a *Request) { a.From = a.To.Add(-8 * 24 * time.Hour) }, []string{"at most 7 days"}},
+		{"long ago", func(a *Request) { a.From, a.To = a.From.AddDate(0, 0, -100), a.To.AddDate(0, 0, -100) }, []string{"older than 90 days is stored by the hour"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			ask := courseAsk(q)

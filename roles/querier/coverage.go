@@ -40,10 +40,10 @@ type timeCovered map[record.Pseudonym]patientTime
 // gaps, closed cells and uncommitted epochs. holders maps each patient who counts to a gateway;
 // included lists the gateways in the result.
 func (q *Querier) measureTime(rec *record.Query, holders map[record.Pseudonym]string, included []string, late backlog) timeCovered {
-	var stays []fsm.Stay
-	q.Ledger.View(func(s *fsm.State) { stays = s.Stays(rec.Cohort, rec.Window()) })
+	var stays []fsm.Membership
+	q.Ledger.View(func(s *fsm.State) { stays = s.Memberships(rec.Cohort, rec.Window()) })
 	for _, p := range rec.Pseudonyms {
-		stays = append(stays, fsm.Stay{Patient: p, From: rec.From, To: rec.To})
+		stays = append(stays, fsm.Membership{Patient: p, From: rec.From, To: rec.To})
 	}
 	included = slices.Sorted(slices.Values(included))
 	out, open := timeCovered{}, fsm.Windows(rec)
@@ -63,7 +63,7 @@ func (q *Querier) measureTime(rec *record.Query, holders map[record.Pseudonym]st
 		t.requested += stay.To - stay.From
 		for _, span := range rec.Spans(stay.Patient) {
 			for _, cell := range open {
-				t.addCovered(span.Cut(cell).Cut(record.Span{From: stay.From, To: min(stay.To, limit.through)}))
+				t.addCovered(span.Intersect(cell).Intersect(record.Span{From: stay.From, To: min(stay.To, limit.through)}))
 			}
 		}
 		t.covered = min(t.covered, limit.seconds)
@@ -73,14 +73,14 @@ func (q *Querier) measureTime(rec *record.Query, holders map[record.Pseudonym]st
 }
 
 // measureResult returns the time that the result of a closed query covers.
-func (q *Querier) measureResult(a *Answer, late backlog) timeCovered {
+func (q *Querier) measureResult(a *Result, late backlog) timeCovered {
 	query, holders := a.Query, map[record.Pseudonym]string{}
 	if len(query.NotAsked()) > 0 { // otherwise a patient without a gateway was discharged, and does not count
 		for _, p := range query.Patients {
 			holders[p] = ""
 		}
 	}
-	for _, gateway := range slices.Concat(query.Asked, query.LeftOut()) {
+	for _, gateway := range slices.Concat(query.Asked, query.SuppressedGateways()) {
 		held, _ := query.Held(gateway)
 		for _, p := range held {
 			holders[p] = gateway
@@ -96,7 +96,7 @@ func (q *Querier) measureResult(a *Answer, late backlog) timeCovered {
 
 // joinHours adds up the time covered by the hours of a series. An hour without heartbeats counts
 // as covered, and a failed one as missing.
-func joinHours(answered []*Answer, empty, failed []record.Span) timeCovered {
+func joinHours(answered []*Result, empty, failed []record.Span) timeCovered {
 	out := timeCovered{}
 	for _, a := range answered {
 		for p, hour := range a.time {

@@ -71,7 +71,7 @@ func TestTimeCovered(t *testing.T) {
 // TestTimeCoveredByASeries: an hour without heartbeats is covered, a failed one is not.
 func TestTimeCoveredByASeries(t *testing.T) {
 	hour := func(i uint64) record.Span { return record.Span{From: i * 3600, To: (i + 1) * 3600} }
-	answered := []*Answer{{time: timeCovered{{1}: {requested: 3600, covered: 3600, bounds: hour(0)}}}}
+	answered := []*Result{{time: timeCovered{{1}: {requested: 3600, covered: 3600, bounds: hour(0)}}}}
 	if got := joinHours(answered, []record.Span{hour(1)}, nil).shortfall(Window{0, 7200}, nil); got != nil {
 		t.Errorf("with an empty hour: %q, want a complete result", got)
 	}
@@ -104,7 +104,7 @@ func TestPartialResultSaysSoFirst(t *testing.T) {
 		w.OnQuery = func(id record.Hash) { w.Change(func(*fsmtest.Ledger) { w.play(world, id) }) }
 		ask := lastHour(q)
 		ask.From, ask.To = WindowEndingNow(time.Hour, q.Now())
-		a, err := q.Answer(t.Context(), ask)
+		a, err := q.Run(t.Context(), ask)
 		if err != nil {
 			t.Fatal(err)
 		}

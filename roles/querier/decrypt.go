@@ -19,11 +19,11 @@ import (
 	"statnet/stat"
 )
 
-// Answer is the verified and decrypted result of a query.
-type Answer struct {
+// Result is the verified and decrypted result of a query.
+type Result struct {
 	Query      *fsm.Query
 	Window     Window
-	Ask        Ask
+	Ask        Request
 	Result     stat.Result
 	Report     *receipt.Report
 	Receipt    []byte                   // the archive that `statnet ledger verify` checks
@@ -41,14 +41,14 @@ type Answer struct {
 
 // Partial reports whether the result lacks a gateway, a named patient, an hour of a series, or time
 // that a gateway has yet to commit to. Suppression of some of a gateway's data does not count.
-func (a *Answer) Partial() bool {
+func (a *Result) Partial() bool {
 	return a.partial || slices.ContainsFunc(report.CoursesOf(a.Result), report.IsMissing) || a.Query.Outcome == record.OutcomePartial || len(a.Query.NotAsked()) > 0
 }
 
 // verifyAndDecrypt builds the receipt of a closed query, verifies it as an auditor would, and
 // decrypts the result; it is query step Q8. It returns a result only if every check has passed, and
 // stores the signed receipt.
-func (q *Querier) verifyAndDecrypt(ctx context.Context, r *registeredQuery, clock *stopwatch) (*Answer, error) {
+func (q *Querier) verifyAndDecrypt(ctx context.Context, r *registeredQuery, clock *stopwatch) (*Result, error) {
 	if closed := q.lookUp(r.id); closed != nil && !closed.Outcome.Opened() {
 		return nil, q.explainNoResult(ctx, closed)
 	}
@@ -82,7 +82,7 @@ func (q *Querier) verifyAndDecrypt(ctx context.Context, r *registeredQuery, cloc
 	late := q.backlogAt(ctx, query)
 	notAsked := q.suppressedGateways(ctx, query)
 	checked.Warnings = slices.Concat(checked.Warnings, omissionWarnings(query), importWarnings(query, notAsked), late.catchingUp, late.lagging)
-	a := &Answer{Query: query, Window: r.window, Ask: r.ask, Result: result, Report: checked, Proven: query.Proven(), Timing: clock.stop(), partial: len(late.catchingUp) > 0,
+	a := &Result{Query: query, Window: r.window, Ask: r.ask, Result: result, Report: checked, Proven: query.Proven(), Timing: clock.stop(), partial: len(late.catchingUp) > 0,
 		LeftOut: q.describeSuppression(query.Record, r.covered, query.Individual), covered: r.covered, notAsked: notAsked}
 	a.time = q.measureResult(a, late)
 	if a.Proven {
@@ -124,7 +124,7 @@ func (q *Querier) computeResult(ctx context.Context, r *registeredQuery, rcpt *r
 // reverify fetches the ciphertexts and proofs into the receipt if ask wants them. With ask.Reverify
 // it also repeats the verifiers' work: it aggregates the ciphertexts and verifies the proofs, if
 // the cluster uses proofs.
-func (q *Querier) reverify(ctx context.Context, ask Ask, rcpt *receipt.Receipt, checked *receipt.Report) error {
+func (q *Querier) reverify(ctx context.Context, ask Request, rcpt *receipt.Receipt, checked *receipt.Report) error {
 	if !ask.Reverify && !ask.WithBlobs || ask.Question.Statistic == stat.Course {
 		return nil // the receipt of a course is always complete
 	}
@@ -183,7 +183,7 @@ func (q *Querier) collectReceipt(ctx context.Context, id record.Hash) (*receipt.
 func predatesTallies(s *fsm.State, leaf uint64) bool {
 	lists := s.Rosters()
 	i := slices.IndexFunc(lists, func(r fsm.Roster) bool { return r.Rules != 0 })
-	return s.Rules() < fsm.TallyRules || i >= 0 && leaf < lists[i].Leaf
+	return s.ProtocolVersion() < fsm.TallyVersion || i >= 0 && leaf < lists[i].Leaf
 }
 
 // decrypt fetches the aggregate and the key-switch shares by their digests in the ledger, and
@@ -244,7 +244,7 @@ func (q *Querier) fetchHEBlob(ctx context.Context, query *fsm.Query, digest reco
 
 // signAndStoreReceipt adds the result to the receipt, signs it, sets a.Receipt to the archive and
 // stores it.
-func (q *Querier) signAndStoreReceipt(rcpt *receipt.Receipt, a *Answer) error {
+func (q *Querier) signAndStoreReceipt(rcpt *receipt.Receipt, a *Result) error {
 	o := q.output(a)
 	o.Result = withoutECG(o.Result) // the receipt already holds the strips in the sealed answers
 	result, err := report.EncodeJSON(o)

@@ -37,15 +37,15 @@ func TestRefusalsHaveAnExitCode(t *testing.T) {
 // TestRulesInPlainWords: a page names no rule, but for one that it does not know.
 func TestRulesInPlainWords(t *testing.T) {
 	q := &Querier{ID: "dr-a", Cluster: &config.Cluster{}}
-	for rule, want := range map[string]Why{
+	for rule, want := range map[string]Explanation{
 		"P0":  {What: "This is more than one question can be about"},
 		"P6":  {What: "You have asked the same too often"},
 		"P99": {What: "ask: refused by policy", Cause: "P99: the sums could overflow"},
 	} {
 		var known *cli.Error
 		err := q.explainRefusal("ask", &fsm.Refusal{Code: fsm.PolicyRule, Rule: rule, Text: "the sums could overflow"})
-		if want.Next = q.suggestAllowedQuery(); !errors.As(err, &known) || *WhyOf(known) != want {
-			t.Errorf("%s: %+v, want %+v", rule, WhyOf(known), want)
+		if want.Next = q.suggestAllowedQuery(); !errors.As(err, &known) || *Explain(known) != want {
+			t.Errorf("%s: %+v, want %+v", rule, Explain(known), want)
 		}
 	}
 }

@@ -56,7 +56,7 @@ func (q *Querier) explainFetchError(what string, query *fsm.Query, err error) er
 // fetchReplies fetches the list of a query's answers, loads it into query and returns it. It
 // returns nil if the ledger names no list.
 func (q *Querier) fetchReplies(ctx context.Context, query *fsm.Query) ([]byte, error) {
-	digest := query.List()
+	digest := query.ListDigest()
 	if digest == (record.Hash{}) {
 		return nil, nil
 	}
@@ -64,7 +64,7 @@ func (q *Querier) fetchReplies(ctx context.Context, query *fsm.Query) ([]byte, e
 	if err != nil {
 		return nil, q.explainFetchError("fetch the list of answers", query, err)
 	}
-	if err := query.Take(list); err != nil {
+	if err := query.LoadAnswers(list); err != nil {
 		return nil, verificationError("list of answers", "query "+shortID(query.ID), err)
 	}
 	return list, nil
@@ -74,11 +74,11 @@ func (q *Querier) fetchReplies(ctx context.Context, query *fsm.Query) ([]byte, e
 // is empty for a query from before protocol version 5, whose blobs are stored one by one.
 func (q *Querier) fetchAnswerBlobs(ctx context.Context, checked *receipt.Report) (map[record.Hash][]byte, error) {
 	blobs := map[record.Hash][]byte{}
-	if len(checked.HandedIn) == 0 {
+	if len(checked.AnswerIDs) == 0 {
 		return blobs, nil
 	}
 	return retry(ctx, q.retryLimit(checked.Query), func() (map[record.Hash][]byte, error) {
-		return blobs, q.Verifiers.Answers(ctx, checked.Query.ID[:], checked.HandedIn, func(item wire.Item) error {
+		return blobs, q.Verifiers.Answers(ctx, checked.Query.ID[:], checked.AnswerIDs, func(item wire.Item) error {
 			for _, data := range item.Blobs {
 				blobs[sha256.Sum256(data)] = data
 			}

@@ -28,8 +28,8 @@ const (
 	weeklyName   = "weekly"      // an empty file that sets a reminder for each Monday
 )
 
-// Kept is a query that is stored in the querier's data directory.
-type Kept struct {
+// StoredQuery is a query that is stored in the querier's data directory.
+type StoredQuery struct {
 	ID            record.Hash
 	Record        *record.Query
 	From, To      time.Time // as requested
@@ -75,8 +75,8 @@ func (q *Querier) storeQuery(r *registeredQuery, secret []byte) error {
 }
 
 // loadQuery reads a stored query. An error names the file that is damaged.
-func (q *Querier) loadQuery(id record.Hash) (Kept, error) {
-	k := Kept{ID: id}
+func (q *Querier) loadQuery(id record.Hash) (StoredQuery, error) {
+	k := StoredQuery{ID: id}
 	path := filepath.Join(q.queryDir(id), queryName)
 	leaf, err := os.ReadFile(path)
 	if err != nil {
@@ -131,13 +131,13 @@ func parseID(text string) (id record.Hash, err error) {
 	return id, err
 }
 
-// Kept returns the stored queries, newest first. It logs and skips those that it cannot read.
-func (q *Querier) Kept() ([]Kept, error) {
+// History returns the stored queries, newest first. It logs and skips those that it cannot read.
+func (q *Querier) History() ([]StoredQuery, error) {
 	ids, err := q.storedIDs()
 	if err != nil {
 		return nil, err
 	}
-	var out []Kept
+	var out []StoredQuery
 	for _, id := range ids {
 		k, err := q.loadQuery(id)
 		if errors.Is(err, fs.ErrNotExist) {
@@ -149,28 +149,28 @@ func (q *Querier) Kept() ([]Kept, error) {
 		}
 		out = append(out, k)
 	}
-	slices.SortFunc(out, func(a, b Kept) int { return askedAt(b.Record).Compare(askedAt(a.Record)) })
+	slices.SortFunc(out, func(a, b StoredQuery) int { return askedAt(b.Record).Compare(askedAt(a.Record)) })
 	return out, nil
 }
 
 // Find returns the one stored query whose hexadecimal id begins with prefix.
-func (q *Querier) Find(prefix string) (Kept, error) {
+func (q *Querier) Find(prefix string) (StoredQuery, error) {
 	const next = "statnet report"
 	ids, err := q.storedIDs()
 	if err != nil {
-		return Kept{}, err
+		return StoredQuery{}, err
 	}
 	if len(ids) == 0 {
-		return Kept{}, cli.Usagef("statnet query --help", "ID %s: no query is stored in %s, e.g. statnet query --stat mean --window 24h", prefix, q.Dir)
+		return StoredQuery{}, cli.Usagef("statnet query --help", "ID %s: no query is stored in %s, e.g. statnet query --stat mean --window 24h", prefix, q.Dir)
 	}
 	found := slices.DeleteFunc(slices.Clone(ids), func(id record.Hash) bool {
 		return !strings.HasPrefix(hex.EncodeToString(id[:]), strings.ToLower(prefix))
 	})
 	switch {
 	case prefix == "" || len(found) == 0:
-		return Kept{}, cli.Usagef(next, "ID %s: no stored query has this prefix, e.g. %s", prefix, shortID(ids[0]))
+		return StoredQuery{}, cli.Usagef(next, "ID %s: no stored query has this prefix, e.g. %s", prefix, shortID(ids[0]))
 	case len(found) > 1:
-		return Kept{}, cli.Usagef(next, "ID %s: %d queries have this prefix, give more digits, e.g. %s", prefix, len(found), shortID(found[0]))
+		return StoredQuery{}, cli.Usagef(next, "ID %s: %d queries have this prefix, give more digits, e.g. %s", prefix, len(found), shortID(found[0]))
 	}
 	return q.loadQuery(found[0])
 }

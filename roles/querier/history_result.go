@@ -16,21 +16,21 @@ import (
 	"statnet/stat"
 )
 
-// Shown is the outcome of a query as it was presented. It is stored with the query, so that a
+// StoredOutcome is the outcome of a query as it was presented. It is stored with the query, so that a
 // result can be read, compared and exported without a network. Its JSON keys must not change.
-type Shown struct {
+type StoredOutcome struct {
 	From  time.Time       `json:"from"` // as requested; a series stores the window of all its hours
 	To    time.Time       `json:"to"`
 	Page  *report.Page    `json:"page,omitempty"` // the result, or the page about a failed verification
 	Sheet []byte          `json:"csv,omitempty"`
 	FHIR  json.RawMessage `json:"fhir,omitempty"`
-	Why   *Why            `json:"why,omitempty"` // set if there will never be a result
+	Why   *Explanation    `json:"why,omitempty"` // set if there will never be a result
 
 	Courses []stat.PatientCourse `json:"courses,omitempty"` // of a course, sorted by patient
 }
 
-// Why is the three lines of an error, worded for the dashboard.
-type Why struct {
+// Explanation is the three lines of an error, worded for the dashboard.
+type Explanation struct {
 	What  string `json:"what"`
 	Cause string `json:"cause"`
 	Next  string `json:"next"`
@@ -38,8 +38,8 @@ type Why struct {
 
 // storeOutcome stores a result, or an error that is final. It only logs a failure to write, because
 // the caller still has the result.
-func (q *Querier) storeOutcome(ask Ask, a *Answer, cause error) {
-	shown, id := Shown{}, q.sent
+func (q *Querier) storeOutcome(ask Request, a *Result, cause error) {
+	shown, id := StoredOutcome{}, q.sent
 	var err error
 	var known *cli.Error
 	switch {
@@ -52,7 +52,7 @@ func (q *Querier) storeOutcome(ask Ask, a *Answer, cause error) {
 		p := report.FailurePage(q.ID, ask.Cohort, ask.From, ask.To, known)
 		shown.Page = &p
 	case errors.Is(cause, errNoResult), known.Code == cli.Refused:
-		shown.Why = WhyOf(known)
+		shown.Why = Explain(known)
 	default: // the result may still arrive
 		return
 	}
@@ -68,7 +68,7 @@ func (q *Querier) storeOutcome(ask Ask, a *Answer, cause error) {
 	}
 }
 
-func (q *Querier) renderResult(a *Answer) (s Shown, err error) {
+func (q *Querier) renderResult(a *Result) (s StoredOutcome, err error) {
 	in := q.ReportInput(a)
 	if a.Hours == 0 { // a series has one receipt for each hour
 		in.Output.Verification.Receipt = q.ReceiptOf(a.Query.ID)
@@ -85,9 +85,9 @@ func (q *Querier) renderResult(a *Answer) (s Shown, err error) {
 // ReceiptOf returns the path of a query's stored receipt.
 func (q *Querier) ReceiptOf(id record.Hash) string { return filepath.Join(q.queryDir(id), receiptName) }
 
-// Shown returns the stored outcome of a query, with the corrections that files of older builds
+// LoadOutcome returns the stored outcome of a query, with the corrections that files of older builds
 // need. It fails if the result has not been fetched yet.
-func (q *Querier) Shown(k Kept) (s Shown, err error) {
+func (q *Querier) LoadOutcome(k StoredQuery) (s StoredOutcome, err error) {
 	path := filepath.Join(q.queryDir(k.ID), resultName)
 	data, err := os.ReadFile(path)
 	if err != nil {
@@ -115,7 +115,7 @@ func (q *Querier) Shown(k Kept) (s Shown, err error) {
 
 // addEvents gives the courses that an older build stored their events, and corrects the finding in
 // page, spreadsheet and FHIR bundle: that build's finding missed dangerous rhythms. The file stays as it is.
-func (s *Shown) addEvents(k Kept) (err error) {
+func (s *StoredOutcome) addEvents(k StoredQuery) (err error) {
 	from, to := unixTime(k.Record.From), unixTime(k.Record.To)
 	for i := range s.Courses {
 		s.Courses[i].FindEvents(nil, from, to)
@@ -131,10 +131,10 @@ func (s *Shown) addEvents(k Kept) (err error) {
 }
 
 // Asked returns when the query was planned, by the querier's clock.
-func (k Kept) Asked() time.Time { return askedAt(k.Record) }
+func (k StoredQuery) Asked() time.Time { return askedAt(k.Record) }
 
 // Remind sets or clears the reminder to repeat a query each Monday.
-func (q *Querier) Remind(k Kept, weekly bool) error {
+func (q *Querier) Remind(k StoredQuery, weekly bool) error {
 	if weekly {
 		return q.storeFile(k.ID, weeklyName, nil)
 	}
@@ -147,7 +147,7 @@ func (q *Querier) Remind(k Kept, weekly bool) error {
 
 // Question returns the statistic and its parameters. If a newer build wrote parameters that this
 // one cannot parse, only Statistic is reliable.
-func (k Kept) Question() stat.Question {
+func (k StoredQuery) Question() stat.Question {
 	q, err := stat.ParseQuestion(k.Record.Statistic, k.Record.Params)
 	if err != nil {
 		q.Statistic = stat.Statistic(k.Record.Statistic)

@@ -53,7 +53,7 @@ func keepOne(t *testing.T, q *Querier, asked time.Time) record.Hash {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &registeredQuery{draftQuery: &draftQuery{record: rec, ask: Ask{From: time.Unix(299, 0), To: time.Unix(901, 0)}}, id: e.QueryID(), leaf: leaf}
+	r := &registeredQuery{draftQuery: &draftQuery{record: rec, ask: Request{From: time.Unix(299, 0), To: time.Unix(901, 0)}}, id: e.QueryID(), leaf: leaf}
 	if err := q.storeQuery(r, []byte("secret")); err != nil {
 		t.Fatal(err)
 	}
@@ -95,16 +95,16 @@ func TestFind(t *testing.T) {
 	if _, err := q.Find(newest); err == nil || !strings.Contains(err.Error(), queryName) {
 		t.Errorf("Find of a damaged question = %v", err)
 	}
-	kept, err := q.Kept()
+	kept, err := q.History()
 	if err != nil || len(kept) != 16 || !askedAt(kept[0].Record).Equal(now.Add(15*time.Minute)) || !askedAt(kept[15].Record).Equal(now) {
 		t.Errorf("Kept = %d questions, %v; want 16, newest first", len(kept), err)
 	}
 }
 
 // theQuestion is the one that was asked.
-func theQuestion(t *testing.T, q *Querier) Kept {
+func theQuestion(t *testing.T, q *Querier) StoredQuery {
 	t.Helper()
-	kept, err := q.Kept()
+	kept, err := q.History()
 	if err != nil || len(kept) != 1 {
 		t.Fatalf("%d questions kept, %v; want one", len(kept), err)
 	}
@@ -117,7 +117,7 @@ func hexOf(id record.Hash) string { return fmt.Sprintf("%x", id) }
 // a query of an older build without the requested window.
 func TestKeptFilesAreChecked(t *testing.T) {
 	q := &Querier{Dir: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
-	if kept, err := q.Kept(); err != nil || len(kept) != 0 {
+	if kept, err := q.History(); err != nil || len(kept) != 0 {
 		t.Errorf("before the first question: %v, %v", kept, err)
 	}
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
@@ -135,7 +135,7 @@ func TestKeptFilesAreChecked(t *testing.T) {
 	if _, err := q.loadQuery(record.Hash{2}); err == nil || !strings.Contains(err.Error(), "holds another record") {
 		t.Errorf("another question's record = %v", err)
 	}
-	kept, err := q.Kept()
+	kept, err := q.History()
 	if err != nil || len(kept) != 1 || kept[0].ID != id || !kept[0].Read || kept[0].From.Unix() != 300 || kept[0].To.Unix() != 900 {
 		t.Errorf("kept = %+v, %v; want one question that was read, of 300 s to 900 s", kept, err)
 	}
@@ -148,11 +148,11 @@ func TestNothingIsAskedThatCannotBeKept(t *testing.T) {
 		w, q := newWard(t)
 		q.Dir = filepath.Join(q.Dir, "file")
 		testkit.Write(t, q.Dir, "")
-		_, err := q.Answer(t.Context(), lastHour(q))
+		_, err := q.Run(t.Context(), lastHour(q))
 		if err == nil || !strings.Contains(err.Error(), "store querier.key of the query") || len(w.Taken) != 0 || len(w.Blobs) != 0 {
 			t.Errorf("Answer = %v; %d questions on the ledger", err, len(w.Taken))
 		}
-		if _, err := q.Kept(); err == nil {
+		if _, err := q.History(); err == nil {
 			t.Error("a directory that cannot be read is listed")
 		}
 	})
@@ -164,24 +164,24 @@ func TestShown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, q := newWard(t)
 		w.OnQuery = tooFew(w)
-		if _, err := q.Answer(t.Context(), lastHour(q)); cli.CodeOf(err) != cli.Refused {
+		if _, err := q.Run(t.Context(), lastHour(q)); cli.CodeOf(err) != cli.Refused {
 			t.Fatal(err)
 		}
 		q.Ledger = w.Follower(t)
 		crowd := lastHour(q)
 		crowd.MinCohort = 1000
-		if _, err := q.Answer(t.Context(), crowd); cli.CodeOf(err) != cli.Refused {
+		if _, err := q.Run(t.Context(), crowd); cli.CodeOf(err) != cli.Refused {
 			t.Fatal(err)
 		}
 		kept := theQuestion(t, q)
-		s, err := q.Shown(kept)
+		s, err := q.LoadOutcome(kept)
 		if err != nil || s.Page != nil || s.Why == nil || s.Why.What != "Too few patients are in the answer: 2, and it needs 3" {
 			t.Errorf("shown %+v, %v", s, err)
 		}
 		if got, want := s.To.Sub(s.From), crowd.To.Sub(crowd.From); got != want {
 			t.Errorf("about %v, want %v", got, want)
 		}
-		again, err := kept.Again(s.To.Sub(s.From), q.Now())
+		again, err := kept.Repeat(s.To.Sub(s.From), q.Now())
 		if err != nil || again.To.Sub(again.From) != crowd.To.Sub(crowd.From) || again.Question != crowd.Question {
 			t.Errorf("asked again as %+v, %v", again, err)
 		}
@@ -190,10 +190,10 @@ func TestShown(t *testing.T) {
 
 // TestOlderStoredResultIsRepaired checks that reading applies the corrections of package report.
 func TestOlderStoredResultIsRepaired(t *testing.T) {
-	q, k := &Querier{Dir: t.TempDir()}, Kept{Record: &record.Query{Cohort: "ward-a"}}
+	q, k := &Querier{Dir: t.TempDir()}, StoredQuery{Record: &record.Query{Cohort: "ward-a"}}
 	must.OK(t, q.storeFile(k.ID, resultName, []byte(`{"page":{"Note":"What describes fewer than 1 patients is hidden."},
 		"fhir":{"entry":[{"resource":{"code":{"coding":[{"system":"http://loinc.org","code":"8867-4"}]}}}]}}`)))
-	s, err := q.Shown(k)
+	s, err := q.LoadOutcome(k)
 	must.OK(t, err)
 	must.Equal(t, s.Page.Note, "")
 	if !strings.Contains(string(s.FHIR), "mean_heart_rate") {

@@ -19,7 +19,7 @@ func TestHistoryMarksIndividualLevelQueries(t *testing.T) {
 			w.Change(queriertest.AllowNaming)
 		}
 		w.OnQuery = tooFew(w)
-		_, err := q.Answer(t.Context(), lastHour(q))
+		_, err := q.Run(t.Context(), lastHour(q))
 		queriertest.CheckError(t, err, cli.Refused, "only 2 patients")
 		must.Equal(t, theQuestion(t, q).Individual, individual)
 	}
@@ -28,11 +28,11 @@ func TestHistoryMarksIndividualLevelQueries(t *testing.T) {
 // TestStoredPageOfANamedPatientIsMarked although an older build stored it without the mark.
 func TestStoredPageOfANamedPatientIsMarked(t *testing.T) {
 	q := &Querier{Dir: t.TempDir()}
-	k := Kept{Record: &record.Query{Pseudonyms: make([]record.Pseudonym, 1)}}
+	k := StoredQuery{Record: &record.Query{Pseudonyms: make([]record.Pseudonym, 1)}}
 	if err := q.storeFile(k.ID, resultName, []byte(`{"page":{"Title":"Heart rhythm"}}`)); err != nil {
 		t.Fatal(err)
 	}
-	if s, err := q.Shown(k); err != nil || !strings.EqualFold(s.Page.Handling, cli.IndividualLevel) {
+	if s, err := q.LoadOutcome(k); err != nil || !strings.EqualFold(s.Page.Handling, cli.IndividualLevel) {
 		t.Errorf("page = %+v, %v; want it marked", s.Page, err)
 	}
 }
@@ -40,12 +40,12 @@ func TestStoredPageOfANamedPatientIsMarked(t *testing.T) {
 func TestIndividualLevelResultsAreMarked(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
-		change func(*Answer)
+		change func(*Result)
 		marked bool
 	}{
-		{"cohort", func(*Answer) {}, false},
-		{"individual-level cohort", func(a *Answer) { a.Query.Individual = true }, true},
-		{"by name", func(a *Answer) { a.Query.Record.Cohort, a.Ask.Patients = "", []string{"p-0001"} }, true},
+		{"cohort", func(*Result) {}, false},
+		{"individual-level cohort", func(a *Result) { a.Query.Individual = true }, true},
+		{"by name", func(a *Result) { a.Query.Record.Cohort, a.Ask.Patients = "", []string{"p-0001"} }, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			q, a := answeredTo(t, stat.Question{Statistic: stat.Mean, Signal: stat.RR})

@@ -37,7 +37,7 @@ func TestWhatStopsAQuestion(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w, q := newWard(t)
 				tt.change(w, q)
-				a, err := q.Answer(t.Context(), lastHour(q))
+				a, err := q.Run(t.Context(), lastHour(q))
 				queriertest.CheckError(t, err, tt.code, tt.words...)
 				if a != nil {
 					t.Errorf("answer %v, want none", a)
@@ -54,7 +54,7 @@ func TestLeftQuestionIsFetched(t *testing.T) {
 		w, q := newWard(t)
 		ctx, leave := context.WithCancel(t.Context())
 		w.OnQuery = func(record.Hash) { leave() }
-		_, err := q.Answer(ctx, lastHour(q))
+		_, err := q.Run(ctx, lastHour(q))
 		kept := theQuestion(t, q)
 		id := hexOf(kept.ID)[:16]
 		queriertest.CheckError(t, err, cli.Interrupted, "query "+id+" continues", "next:  statnet report "+id+"\n")
@@ -63,7 +63,7 @@ func TestLeftQuestionIsFetched(t *testing.T) {
 		}
 		tooFew(w)(kept.ID)
 		q.Ledger = w.Follower(t)
-		a, err := q.Fetch(t.Context(), kept, Ask{})
+		a, err := q.Fetch(t.Context(), kept, Request{})
 		queriertest.CheckError(t, err, cli.Refused, "only 2 patients accepted, policy requires 3")
 		if a != nil || len(w.Taken) != 1 {
 			t.Errorf("answer %v, %d questions, want one question", a, len(w.Taken))
@@ -80,7 +80,7 @@ func TestInterrupted(t *testing.T) {
 		_, q := newWard(t)
 		ctx, leave := context.WithCancel(t.Context())
 		leave()
-		_, err := q.Answer(ctx, lastHour(q))
+		_, err := q.Run(ctx, lastHour(q))
 		queriertest.CheckError(t, err, cli.Interrupted, "interrupted before the query was sent", "next:  run the command again")
 		for _, code := range []cli.Code{cli.VerificationFailed, cli.Refused, cli.NotAuthorised, cli.Usage} {
 			if got := cli.CodeOf(q.explainInterrupt(&cli.Error{Code: code})); got != code {
@@ -110,7 +110,7 @@ func TestQuestionThatMayStillCome(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			_, err = q.Fetch(t.Context(), k, Ask{})
+			_, err = q.Fetch(t.Context(), k, Request{})
 			queriertest.CheckError(t, err, cli.Unavailable, tt.want)
 		})
 	}
@@ -125,7 +125,7 @@ func TestAnotherLedgerIsReported(t *testing.T) {
 		other.Cut(1)
 		other.Keygen()
 		w.ShownNote, w.Refuse = other.Note(w.LedgerSize()), []error{errors.New("deadline")}
-		_, err := q.Answer(t.Context(), lastHour(q))
+		_, err := q.Run(t.Context(), lastHour(q))
 		queriertest.CheckError(t, err, cli.VerificationFailed, "VERIFICATION FAILED: two ledgers")
 		for _, name := range []string{"fork-1.note", "fork-2.note"} {
 			if _, err := os.Stat(filepath.Join(q.Dir, "evidence", name)); err != nil {
@@ -150,14 +150,14 @@ policy:
 		})
 		w.OnQuery = tooFew(w)
 		const nine = (fsmtest.StartMS/1000/3600 - 2) * 3600
-		ask := Ask{Question: stat.Question{Statistic: stat.Series, Signal: stat.RR}, From: time.Unix(nine, 0), To: time.Unix(nine+5400, 0), Timeout: time.Minute}
-		_, err := q.Answer(t.Context(), ask)
+		ask := Request{Question: stat.Question{Statistic: stat.Series, Signal: stat.RR}, From: time.Unix(nine, 0), To: time.Unix(nine+5400, 0), Timeout: time.Minute}
+		_, err := q.Run(t.Context(), ask)
 		queriertest.CheckError(t, err, cli.Refused, "only 2 patients accepted, policy requires 3") // of six who lay there then
 		if len(w.Taken) != 2 || w.Taken[0].From != nine || w.Taken[0].To != nine+3600 || w.Taken[1].From != nine+3600 || w.Taken[1].To != nine+5400 {
 			t.Errorf("questions = %+v, want one for the hour and one for the half", w.Taken)
 		}
 		ask.From, ask.To = time.Unix(nine-32*24*3600, 0), time.Unix(nine, 0)
-		_, err = q.Answer(t.Context(), ask)
+		_, err = q.Run(t.Context(), ask)
 		queriertest.CheckError(t, err, cli.Usage, "--stat series: ")
 	})
 }
@@ -169,7 +169,7 @@ func TestWhenAQuestionCannotComeAnyMore(t *testing.T) {
 	var now int64
 	q.Ledger.View(func(s *fsm.State) { now = s.LedgerTime() })
 	for after, want := range map[int64]string{0: "no answer: not_registered", 1: "not read"} {
-		k := Kept{ID: record.Hash{1}, Record: &record.Query{NotAfter: uint64(now + after)}}
+		k := StoredQuery{ID: record.Hash{1}, Record: &record.Query{NotAfter: uint64(now + after)}}
 		if got := q.State(k); got != want {
 			t.Errorf("%d ms before the end: %q, want %q", after, got, want)
 		}

@@ -82,8 +82,8 @@ func declined(why record.AnswerOutcome, gateways ...string) func(l *fsmtest.Ledg
 func onPage(t *testing.T, err error, want string) {
 	t.Helper()
 	var known *cli.Error
-	if !errors.As(err, &known) || WhyOf(known).What != want || WhyOf(known).Cause != "" {
-		t.Errorf("a page says %+v, want %q", WhyOf(known), want)
+	if !errors.As(err, &known) || Explain(known).What != want || Explain(known).Cause != "" {
+		t.Errorf("a page says %+v, want %q", Explain(known), want)
 	}
 }
 
@@ -94,7 +94,7 @@ func (w *ward) ends(id record.Hash, why record.Outcome, near record.Hash, list [
 		b.List = sha256.Sum256(list)
 		w.Blobs[b.List] = list
 	}
-	if t := w.L.Query(id).Newest(); t != nil {
+	if t := w.L.Query(id).LatestTally(); t != nil {
 		b.List, b.Tally = record.Hash{}, t.Leaf
 	}
 	if why == record.OutcomeShareInvalid {
@@ -106,10 +106,10 @@ func (w *ward) ends(id record.Hash, why record.Outcome, near record.Hash, list [
 // TestAskedBeforeTheUpdate checks that a query from before protocol version 5 keeps the exit code
 // of its outcome, although its answers are no longer known.
 func TestAskedBeforeTheUpdate(t *testing.T) {
-	l := fsmtest.New(t, fsmtest.Options{Rules: fsm.TallyRules - 1})
+	l := fsmtest.New(t, fsmtest.Options{Rules: fsm.TallyVersion - 1})
 	l.Keygen()
 	id := l.Ask(l.QueryRecord())
-	l.Must("verifier/v1", l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.TallyRules, Size: l.State.Size(), Root: make([]byte, 32)}))
+	l.Must("verifier/v1", l.Roster(record.RosterBody{Kind: record.RosterRules, Rules: fsm.TallyVersion, Size: l.State.Size(), Root: make([]byte, 32)}))
 	w, q := wardOf(t, l)
 	w.CatchUp(t, q.Ledger)
 	query := *l.Query(id)
@@ -156,7 +156,7 @@ func TestTooCloseToAnEarlierQuestion(t *testing.T) {
 	ask, asked := lastHour(q), w.L.Query(first).Record
 	ask.From, ask.To = unixTime(asked.From), unixTime(asked.To)
 	w.L.Cut(300_000)
-	_, err := q.Answer(t.Context(), ask)
+	_, err := q.Run(t.Context(), ask)
 	if len(w.Taken) != 1 {
 		t.Errorf("%d queries, want the plan of the retry to be refused", len(w.Taken))
 	}
@@ -188,7 +188,7 @@ func TestProfileComesAgainWithoutSmallCells(t *testing.T) {
 	}
 	ask := lastHour(q)
 	ask.Question.Statistic, ask.From = stat.Profile, ask.To.Add(-3*time.Hour)
-	_, err := q.Answer(t.Context(), ask)
+	_, err := q.Run(t.Context(), ask)
 	queriertest.CheckError(t, err, cli.Unavailable, "no gateway answered within 66 s")
 	var cells []uint32
 	for _, rec := range w.Taken {

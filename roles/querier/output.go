@@ -14,7 +14,7 @@ import (
 func individualLevel(query *fsm.Query) bool { return query.Individual || query.Record.Cohort == "" }
 
 // output returns the JSON form of a result.
-func (q *Querier) output(a *Answer) report.Output {
+func (q *Querier) output(a *Result) report.Output {
 	from, to := time.Unix(a.Window.From, 0).UTC(), time.Unix(a.Window.To, 0).UTC()
 	o := report.Output{
 		Schema: report.Schema, QueryID: fmt.Sprintf("%x", a.Query.ID), Result: a.Result,
@@ -63,7 +63,7 @@ func (q *Querier) output(a *Answer) report.Output {
 }
 
 // ReportInput returns what package report needs to present a result.
-func (q *Querier) ReportInput(a *Answer) report.Input {
+func (q *Querier) ReportInput(a *Result) report.Input {
 	return report.Input{
 		Output: q.output(a), Querier: q.ID, Cluster: q.Cluster.Name, Purpose: a.Query.Record.Purpose,
 		Cohort: a.Query.Record.Cohort, Patients: a.Ask.Patients, Eligible: len(a.Query.Patients), MinCohort: a.Query.Minimum,

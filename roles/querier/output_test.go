@@ -28,16 +28,16 @@ func golden[T string | []byte](t *testing.T, name string, got T) {
 }
 
 // answered returns a closed query to which gw-3 has not contributed, on a ledger in memory.
-func answered(t *testing.T) (*Querier, *Answer) {
+func answered(t *testing.T) (*Querier, *Result) {
 	t.Helper()
 	l := fsmtest.New(t, fsmtest.Options{})
 	l.Keygen()
 	query, size := queriertest.RunQuery(l, "gateway/gw-1", "gateway/gw-2")
 	q := &Querier{ID: "dr-a", Cluster: l.Cluster}
 	from, to := time.Unix(int64(query.Record.From), 0), time.Unix(int64(query.Record.To), 0)
-	a := &Answer{
+	a := &Result{
 		Query: query, Window: Window{from.Unix(), to.Unix()},
-		Ask: Ask{From: from.Add(-time.Minute), To: to.Add(time.Minute)},
+		Ask: Request{From: from.Add(-time.Minute), To: to.Add(time.Minute)},
 		Report: &receipt.Report{Query: query, FaultModel: "byzantine f=1", NotChecked: []string{"proofs: none"},
 			Checkpoint: note.Signed{Checkpoint: note.Checkpoint{Origin: "ward.example/00", Size: size, Root: record.Hash{0xab}}}},
 		Timing: map[string]time.Duration{"register": 12 * time.Millisecond, "total": 1234 * time.Millisecond},
@@ -46,7 +46,7 @@ func answered(t *testing.T) (*Querier, *Answer) {
 }
 
 // answeredTo is like answered, with the result of a question.
-func answeredTo(t *testing.T, question stat.Question) (*Querier, *Answer) {
+func answeredTo(t *testing.T, question stat.Question) (*Querier, *Result) {
 	t.Helper()
 	q, a := answered(t)
 	a.Ask.Question, a.Result = question, queriertest.Result(t, question)
@@ -167,7 +167,7 @@ func TestPatientsLeftOutAreNamed(t *testing.T) {
 	a := l.AnswerRecord(id, gw1)
 	a.Parts[0].Patients, a.Opened, a.Omitted = l.Own(gw1)[:1], a.Opened[:1], 1
 	query := l.Query(id)
-	if err := query.Take(l.RepliesOf(id, map[string]*record.Answer{gw1: a, gw2: l.AnswerRecord(id, gw2), gw3: l.AnswerRecord(id, gw3)})); err != nil {
+	if err := query.LoadAnswers(l.RepliesOf(id, map[string]*record.Answer{gw1: a, gw2: l.AnswerRecord(id, gw2), gw3: l.AnswerRecord(id, gw3)})); err != nil {
 		t.Fatal(err)
 	}
 	got := omissionWarnings(query)
@@ -189,7 +189,7 @@ func TestSuspendedIsExcluded(t *testing.T) {
 	l.Must("verifier/v1", &record.Evidence{Kind: record.EvidenceTwoRecords, Accused: "gateway/gw-3", First: pair[0], Second: pair[1]})
 
 	query, _ := queriertest.RunQuery(l)
-	a := &Answer{Query: query, Report: &receipt.Report{}}
+	a := &Result{Query: query, Report: &receipt.Report{}}
 	a.Query.Answers["gateway/gw-1"].Record.Synthetic = 2
 	q := &Querier{ID: "dr-a", Cluster: l.Cluster}
 	want := report.Providers{Asked: 3, Included: 2, Excluded: []report.Excluded{{ID: "gw-3", Reason: "suspended"}}, Synthetic: 2}

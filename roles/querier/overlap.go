@@ -53,7 +53,7 @@ func (q *Querier) explainOverlap(op, reason string, rec *record.Query, earlier *
 	}
 	return &cli.Error{Code: cli.Refused, What: op + ": " + refusedOverlap + ": overlaps query " + shortID(earlier.ID),
 		Cause: reason + "; nothing was decrypted, and no budget was spent", Next: typed,
-		Err: &Plain{Text: report.Capitalise(reason), Next: clicked, error: errNoResult}}
+		Err: &PlainError{Text: report.Capitalise(reason), Next: clicked, error: errNoResult}}
 }
 
 // liftAdvice says how to lift the restriction that unproven results from before ledger protocol
@@ -75,8 +75,8 @@ func (q *Querier) liftAdvice(rec *record.Query) (advice, command string) {
 
 // liftingQuery returns a query about rec's cohort that the policy allows and that is one sum over
 // its window, and the grain of that window in seconds.
-func (q *Querier) liftingQuery(rec *record.Query) (ask Ask, grain uint64) {
-	ask = Ask{Question: Kept{Record: rec}.Question(), Cohort: rec.Cohort, Purpose: rec.Purpose}
+func (q *Querier) liftingQuery(rec *record.Query) (ask Request, grain uint64) {
+	ask = Request{Question: StoredQuery{Record: rec}.Question(), Cohort: rec.Cohort, Purpose: rec.Purpose}
 	rules := q.Cluster.Rules(q.ID)
 	for _, statistic := range slices.Concat([]stat.Statistic{stat.Mean}, stat.Statistics()) {
 		other := ask

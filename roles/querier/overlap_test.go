@@ -32,7 +32,7 @@ func TestOverlapIsExplained(t *testing.T) {
 // TestHowToLiftTheRestriction of two unproven results from before rules 6: the refusal and the note
 // on a trimmed result give one command, which the policy allows and which covers both.
 func TestHowToLiftTheRestriction(t *testing.T) {
-	l := fsmtest.Keyed(t, fsmtest.Options{Rules: fsm.PresenceRules - 1})
+	l := fsmtest.Keyed(t, fsmtest.Options{Rules: fsm.PresenceVersion - 1})
 	now := l.QueryRecord().To
 	hoursAgo := func(from, to uint64) *record.Query {
 		rec := l.QueryRecord()
@@ -50,7 +50,7 @@ func TestHowToLiftTheRestriction(t *testing.T) {
 	rec := hoursAgo(3, 0)
 	err := q.explainPlanError(t.Context(), rec, refusalBeside(earlier))
 	queriertest.CheckError(t, err, cli.Refused, advice+": "+command+"\n")
-	if next := WhyOf(err.(*cli.Error)).Next; !strings.HasSuffix(next, advice) {
+	if next := Explain(err.(*cli.Error)).Next; !strings.HasSuffix(next, advice) {
 		t.Errorf("a page says %q, want the advice without a command", next)
 	}
 
@@ -66,7 +66,7 @@ func TestHowToLiftTheRestriction(t *testing.T) {
 		t.Errorf("a window between the two results gets the advice %q", advice)
 	}
 
-	ask := Ask{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, Cohort: "ward-a", Purpose: "clinical", Timeout: 2 * time.Minute, // the command's flags
+	ask := Request{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, Cohort: "ward-a", Purpose: "clinical", Timeout: 2 * time.Minute, // the command's flags
 		From: time.Date(2026, 11, 18, 2, 10, 0, 0, time.UTC), To: time.Date(2026, 11, 18, 9, 10, 0, 0, time.UTC)}
 	if p, err := q.newDraft(ask, q.anyServer()); err != nil || p.record.Window() != hoursAgo(9, 2).Window() {
 		t.Errorf("the command plans %+v, %v; want the window of both results", p, err)

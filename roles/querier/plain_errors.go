@@ -10,23 +10,23 @@ import (
 	"statnet/internal/cli"
 )
 
-// Plain words an error for clinicians who read it in the dashboard, without exit codes or names of
+// PlainError words an error for clinicians who read it in the dashboard, without exit codes or names of
 // policy rules. It is wrapped by the [cli.Error] that the command line prints.
-type Plain struct {
+type PlainError struct {
 	Text string
 	Next string // replaces advice that is a command; may be empty
 	error
 }
 
-func (p *Plain) Unwrap() error { return p.error }
+func (p *PlainError) Unwrap() error { return p.error }
 
-// WhyOf returns an error as the dashboard shows it. Its Next may still be a command.
-func WhyOf(e *cli.Error) *Why {
-	var plain *Plain
+// Explain returns an error as the dashboard shows it. Its Next may still be a command.
+func Explain(e *cli.Error) *Explanation {
+	var plain *PlainError
 	if errors.As(e, &plain) && plain.Text != "" {
-		return &Why{What: plain.Text, Next: cmp.Or(plain.Next, e.Next)}
+		return &Explanation{What: plain.Text, Next: cmp.Or(plain.Next, e.Next)}
 	}
-	return &Why{e.What, e.Cause, e.Next}
+	return &Explanation{e.What, e.Cause, e.Next}
 }
 
 const (

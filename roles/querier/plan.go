@@ -27,8 +27,8 @@ const EpochDelay = 180 * time.Second
 // own clock.
 const maxAhead = 5 * time.Minute
 
-// Ask is a query as the user requested it, before it is planned.
-type Ask struct {
+// Request is a query as the user requested it, before it is planned.
+type Request struct {
 	Question  stat.Question
 	From, To  time.Time // half open; snapped inwards to whole epochs
 	Cohort    string    // if Patients is empty too, "" selects the first cohort that the policy grants
@@ -77,7 +77,7 @@ func Snap(from, to, now time.Time) (Window, error) {
 // draftQuery is a QUERY that is not signed yet, with the one-time key for its result.
 type draftQuery struct {
 	record  *record.Query
-	ask     Ask // completed by completeQuestion and resolvePatients
+	ask     Request // completed by completeQuestion and resolvePatients
 	key     resultKey
 	window  Window
 	plan    fsm.Plan
@@ -90,7 +90,7 @@ func (p *draftQuery) individualLevel() bool { return p.plan.Individual || p.reco
 // planQuery builds the QUERY record for ask, with a new one-time key and a verifier's suppression
 // plan; it is query step Q1. It checks the policy only to fail early: verifiers, servers and
 // gateways enforce it.
-func (q *Querier) planQuery(ctx context.Context, ask Ask, coordinator string) (*draftQuery, error) {
+func (q *Querier) planQuery(ctx context.Context, ask Request, coordinator string) (*draftQuery, error) {
 	p, err := q.newDraft(ask, coordinator)
 	if err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func (q *Querier) planQuery(ctx context.Context, ask Ask, coordinator string) (*
 
 // newDraft builds the part of a QUERY that needs neither a key nor a verifier, and checks it
 // against the local copy of the policy.
-func (q *Querier) newDraft(ask Ask, coordinator string) (*draftQuery, error) {
+func (q *Querier) newDraft(ask Request, coordinator string) (*draftQuery, error) {
 	q.refreshPolicy()
 	window, err := Snap(ask.From, ask.To, q.Now())
 	if err != nil {
@@ -162,7 +162,7 @@ func (q *Querier) newDraft(ask Ask, coordinator string) (*draftQuery, error) {
 
 // checkPolicy applies the policy in force to a query.
 func (q *Querier) checkPolicy(rec *record.Query) (plan fsm.Plan, err error) {
-	q.Ledger.View(func(s *fsm.State) { plan, err = s.Allowed(q.Signer.Path(), rec) })
+	q.Ledger.View(func(s *fsm.State) { plan, err = s.Authorise(q.Signer.Path(), rec) })
 	return plan, err
 }
 
@@ -171,7 +171,7 @@ func (q *Querier) anyServer() string { return record.RoleServer + "/" + q.Cluste
 
 // setSubject fills in the cohort or the patients and the purpose, and returns the rule that
 // supplied the defaults: the first that allows the query, or else the querier's first.
-func (q *Querier) setSubject(rec *record.Query, ask Ask) (config.Rule, error) {
+func (q *Querier) setSubject(rec *record.Query, ask Request) (config.Rule, error) {
 	rules := q.Cluster.Rules(q.ID)
 	if len(rules) == 0 {
 		return config.Rule{}, &cli.Error{Code: cli.NotAuthorised, What: "plan the query: " + q.ID + " may run no query",
@@ -190,7 +190,7 @@ func (q *Querier) setSubject(rec *record.Query, ask Ask) (config.Rule, error) {
 }
 
 // allowedBy reports whether a rule allows the query. What the query leaves open matches any rule.
-func (a Ask) allowedBy(r config.Rule) bool {
+func (a Request) allowedBy(r config.Rule) bool {
 	whom := len(r.Cohorts) > 0
 	switch {
 	case len(a.Patients) > 0:
@@ -203,7 +203,7 @@ func (a Ask) allowedBy(r config.Rule) bool {
 
 // coveredBy reports whether a rule allows the statistic, signal and purpose, regardless of the
 // patients.
-func (a Ask) coveredBy(r config.Rule) bool {
+func (a Request) coveredBy(r config.Rule) bool {
 	return (a.Purpose == "" || r.Purpose == a.Purpose) && fsm.Covers(r, a.Question) && slices.Contains(r.Signals, string(a.Question.Signal))
 }
 
@@ -275,7 +275,7 @@ func (q *Querier) examplePatient(rule config.Rule) string {
 
 // checkMinCohort refuses a --min-cohort that exceeds the number of patients, before the query is
 // sent.
-func (q *Querier) checkMinCohort(rec *record.Query, ask Ask) error {
+func (q *Querier) checkMinCohort(rec *record.Query, ask Request) error {
 	n, whom := uint64(len(rec.Pseudonyms)), "the patients named are"
 	if c, ok := q.Cluster.Cohort(rec.Cohort); ok {
 		n, whom = uint64(len(c.Patients)), "cohort "+rec.Cohort+" has"

@@ -91,7 +91,7 @@ func (q *Querier) explainPlanError(ctx context.Context, rec *record.Query, err e
 	}
 	if r.Rule == "P3" { // its text already suits the dashboard
 		return &cli.Error{Code: cli.Refused, What: what + ": refused by policy", Cause: refusalReason(r), Next: q.suggestAllowedQuery(),
-			Err: &Plain{Text: report.Capitalise(r.Text), error: err}}
+			Err: &PlainError{Text: report.Capitalise(r.Text), error: err}}
 	}
 	return q.explainRefusal(what, err)
 }

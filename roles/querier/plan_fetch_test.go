@@ -45,7 +45,7 @@ func TestAPlanChangesNoQuestion(t *testing.T) {
 			w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Statistics: "quantile, histogram"}))
 			w.CatchUp(t, q.Ledger)
 			end := q.Now().Truncate(time.Hour)
-			ask := Ask{Question: tt.asked, From: end.Add(-3 * time.Hour), To: end, Timeout: time.Minute}
+			ask := Request{Question: tt.asked, From: end.Add(-3 * time.Hour), To: end, Timeout: time.Minute}
 			honest, err := q.planQuery(t.Context(), ask, q.anyServer())
 			if err != nil {
 				t.Fatal(err)
@@ -57,7 +57,7 @@ func TestAPlanChangesNoQuestion(t *testing.T) {
 				return
 			}
 			res, err := w.L.Post("querier/dr-a", p.record)
-			if err == nil && disclosure.NewPlanner(w.L.Index).AsPlanned(w.L.State, w.L.Query(res.Query), nil) {
+			if err == nil && disclosure.NewPlanner(w.L.Index).MatchesPlan(w.L.State, w.L.Query(res.Query), nil) {
 				t.Errorf("she asks %q and signs %q, which honest verifiers find as planned", honest.record.Params, p.record.Params)
 			}
 		})

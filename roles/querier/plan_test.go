@@ -105,7 +105,7 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 	w.L.NowMS += 180_000
 	for _, tt := range []struct {
 		name    string
-		ask     Ask // about the mean, if it does not say
+		ask     Request // about the mean, if it does not say
 		purpose string
 		cohort  string
 		named   []string
@@ -113,23 +113,23 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 		refusal string // words of the error
 		code    cli.Code
 	}{
-		{"nothing said", Ask{}, "clinical", "ward-a", nil, Window{at(-120), at(0)}, "", cli.OK},
-		{"a cohort", Ask{Cohort: "room-1"}, "", "", nil, Window{}, "P3: cohort has 2 patients, policy requires 3", cli.Refused},
-		{"a purpose with a coarser grain", Ask{Purpose: "research"}, "research", "ward-a", nil, Window{at(-70), at(-10)}, "", cli.OK},
-		{"a statistic, whose first rule has no cohort", Ask{Question: stat.Question{Statistic: stat.RMSSD}}, "research", "ward-a", nil, Window{at(-70), at(-10)}, "", cli.OK},
-		{"a cohort of a later rule, with a finer grain", Ask{Question: stat.Question{Statistic: stat.Sum}, Cohort: "room-1"}, "clinical", "room-1", nil, Window{at(-120), at(0)}, "", cli.OK},
-		{"a patient", Ask{Patients: []string{"p-0001"}}, "clinical", "", []string{"p-0001"}, Window{at(-120), at(0)}, "", cli.OK},
-		{"patients of a later rule, one of them twice", Ask{Question: stat.Question{Statistic: stat.RMSSD}, Patients: []string{"p-0004", "p-0003", "p-0004"}},
+		{"nothing said", Request{}, "clinical", "ward-a", nil, Window{at(-120), at(0)}, "", cli.OK},
+		{"a cohort", Request{Cohort: "room-1"}, "", "", nil, Window{}, "P3: cohort has 2 patients, policy requires 3", cli.Refused},
+		{"a purpose with a coarser grain", Request{Purpose: "research"}, "research", "ward-a", nil, Window{at(-70), at(-10)}, "", cli.OK},
+		{"a statistic, whose first rule has no cohort", Request{Question: stat.Question{Statistic: stat.RMSSD}}, "research", "ward-a", nil, Window{at(-70), at(-10)}, "", cli.OK},
+		{"a cohort of a later rule, with a finer grain", Request{Question: stat.Question{Statistic: stat.Sum}, Cohort: "room-1"}, "clinical", "room-1", nil, Window{at(-120), at(0)}, "", cli.OK},
+		{"a patient", Request{Patients: []string{"p-0001"}}, "clinical", "", []string{"p-0001"}, Window{at(-120), at(0)}, "", cli.OK},
+		{"patients of a later rule, one of them twice", Request{Question: stat.Question{Statistic: stat.RMSSD}, Patients: []string{"p-0004", "p-0003", "p-0004"}},
 			"clinical", "", []string{"p-0003", "p-0004"}, Window{at(-120), at(0)}, "", cli.OK},
-		{"patients of two rules", Ask{Patients: []string{"p-0001", "p-0003"}}, "", "", nil, Window{}, "P2: querier/dr-a may not ask mean of rr about these patients", cli.Refused},
-		{"a patient for research", Ask{Patients: []string{"p-0001"}, Purpose: "research"}, "", "", nil, Window{}, "P2: ", cli.Refused},
-		{"another signal", Ask{Question: stat.Question{Statistic: stat.Mean, Signal: stat.HR}}, "", "", nil, Window{}, "P1: ", cli.Refused},
-		{"a cohort that is not there", Ask{Cohort: "icu"}, "", "", nil, Window{}, "--cohort icu: not in the policy, which has: ward-a room-1", cli.Usage},
-		{"a patient that is not there", Ask{Patients: []string{"p-0001", "p-9"}}, "", "", nil, Window{}, "--patient p-9: not admitted, e.g. p-0001", cli.Usage},
-		{"less than the grain", Ask{Purpose: "research", From: time.Unix(at(-60), 0)}, "", "", nil, Window{}, "holds no whole 1h", cli.Usage},
-		{"as many as there are", Ask{MinCohort: 10}, "clinical", "ward-a", nil, Window{at(-120), at(0)}, "", cli.OK},
-		{"more than there are", Ask{MinCohort: 11}, "", "", nil, Window{}, "--min-cohort 11: cohort ward-a has 10, e.g. --min-cohort 10", cli.Refused},
-		{"more than are named", Ask{MinCohort: 2, Patients: []string{"p-0001"}}, "", "", nil, Window{}, "--min-cohort 2: the patients named are 1", cli.Refused},
+		{"patients of two rules", Request{Patients: []string{"p-0001", "p-0003"}}, "", "", nil, Window{}, "P2: querier/dr-a may not ask mean of rr about these patients", cli.Refused},
+		{"a patient for research", Request{Patients: []string{"p-0001"}, Purpose: "research"}, "", "", nil, Window{}, "P2: ", cli.Refused},
+		{"another signal", Request{Question: stat.Question{Statistic: stat.Mean, Signal: stat.HR}}, "", "", nil, Window{}, "P1: ", cli.Refused},
+		{"a cohort that is not there", Request{Cohort: "icu"}, "", "", nil, Window{}, "--cohort icu: not in the policy, which has: ward-a room-1", cli.Usage},
+		{"a patient that is not there", Request{Patients: []string{"p-0001", "p-9"}}, "", "", nil, Window{}, "--patient p-9: not admitted, e.g. p-0001", cli.Usage},
+		{"less than the grain", Request{Purpose: "research", From: time.Unix(at(-60), 0)}, "", "", nil, Window{}, "holds no whole 1h", cli.Usage},
+		{"as many as there are", Request{MinCohort: 10}, "clinical", "ward-a", nil, Window{at(-120), at(0)}, "", cli.OK},
+		{"more than there are", Request{MinCohort: 11}, "", "", nil, Window{}, "--min-cohort 11: cohort ward-a has 10, e.g. --min-cohort 10", cli.Refused},
+		{"more than are named", Request{MinCohort: 2, Patients: []string{"p-0001"}}, "", "", nil, Window{}, "--min-cohort 2: the patients named are 1", cli.Refused},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			ask := tt.ask
@@ -171,7 +171,7 @@ func TestPlanFollowsTheRuleThatAllows(t *testing.T) {
 		})
 	}
 	// Two equal requests must become different queries.
-	ask := Ask{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, From: time.Unix(at(-120), 0), To: time.Unix(at(0), 0)}
+	ask := Request{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, From: time.Unix(at(-120), 0), To: time.Unix(at(0), 0)}
 	one, err1 := q.newDraft(ask, "server/s1")
 	two, err2 := q.newDraft(ask, "server/s1")
 	if err1 != nil || err2 != nil || one.record.Nonce == two.record.Nonce {

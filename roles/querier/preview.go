@@ -42,11 +42,11 @@ const (
 // Preview predicts the verdict on a query without registering it. The ledger's follower must be
 // running. A refusal that the query would meet is returned as the same error. The forecast is
 // never nil: if its Unknown is set, an error rests on a copy of the policy that may be outdated.
-func (q *Querier) Preview(ctx context.Context, ask Ask) (*Forecast, error) {
+func (q *Querier) Preview(ctx context.Context, ask Request) (*Forecast, error) {
 	var key *fsm.Key
 	err := q.Ledger.Until(ctx, func(s *fsm.State) bool {
 		key, _ = s.CurrentKey()
-		return key != nil && s.Rules() == fsm.Version
+		return key != nil && s.ProtocolVersion() == fsm.Version
 	})
 	if err != nil || key.Reserved >= fsm.MaxOpenings && ask.Question.Statistic != stat.Course {
 		return q.previewByPolicy(ask, unknownLedger)
@@ -80,7 +80,7 @@ func (q *Querier) Preview(ctx context.Context, ask Ask) (*Forecast, error) {
 }
 
 // previewByPolicy checks a query against this machine's copy of the policy only.
-func (q *Querier) previewByPolicy(ask Ask, unknown string) (*Forecast, error) {
+func (q *Querier) previewByPolicy(ask Request, unknown string) (*Forecast, error) {
 	p, err := q.newDraft(ask, q.anyServer())
 	if err != nil {
 		return &Forecast{Unknown: unknown}, err
@@ -92,7 +92,7 @@ func (q *Querier) previewByPolicy(ask Ask, unknown string) (*Forecast, error) {
 func (q *Querier) predictCoverage(ctx context.Context, f *Forecast, proven bool) {
 	p := f.planned
 	if id, err := parseID(p.covered.Near); err == nil && id != (record.Hash{}) {
-		_ = q.waitUntil(ctx, nearTimeout, func(s *fsm.State) bool { return s.Look(id) != nil }) // otherwise the text does not name it
+		_ = q.waitUntil(ctx, nearTimeout, func(s *fsm.State) bool { return s.PeekQuery(id) != nil }) // otherwise the text does not name it
 	}
 	var late backlog
 	if proven {
@@ -126,7 +126,7 @@ func (q *Querier) currentHolders() map[record.Pseudonym]string {
 // DryRun is [Querier.Preview] for a process that does not follow the ledger yet: it first brings
 // the ledger copy up to date. If no verifier answers, or offline is set, it checks the query
 // against the local copy of the policy only.
-func (q *Querier) DryRun(ctx context.Context, ask Ask, offline bool) (*Forecast, error) {
+func (q *Querier) DryRun(ctx context.Context, ask Request, offline bool) (*Forecast, error) {
 	if offline && ctx.Err() == nil {
 		return q.previewByPolicy(ask, unknownOffline)
 	}
@@ -138,7 +138,7 @@ func (q *Querier) DryRun(ctx context.Context, ask Ask, offline bool) (*Forecast,
 }
 
 // syncAndPreview brings the ledger copy up to date, if verifiers answer, and previews a query.
-func (q *Querier) syncAndPreview(ctx context.Context, ask Ask) (f *Forecast, err error) {
+func (q *Querier) syncAndPreview(ctx context.Context, ask Request) (f *Forecast, err error) {
 	size, online := q.probeLedger(ctx)
 	if ctx.Err() != nil {
 		return nil, q.explainInterrupt(ctx.Err())
@@ -146,11 +146,11 @@ func (q *Querier) syncAndPreview(ctx context.Context, ask Ask) (f *Forecast, err
 	if !online {
 		return q.previewByPolicy(ask, unknownOffline)
 	}
-	_, err = q.withFollower(ctx, func(ctx context.Context) (_ *Answer, err error) {
+	_, err = q.withFollower(ctx, func(ctx context.Context) (_ *Result, err error) {
 		ready := false
 		err = q.waitUntil(ctx, catchUpTimeout, func(s *fsm.State) bool {
 			_, keyed := s.CurrentKey()
-			ready = keyed && s.Rules() == fsm.Version
+			ready = keyed && s.ProtocolVersion() == fsm.Version
 			return s.Size() >= size
 		})
 		if err != nil || !ready {
@@ -175,14 +175,14 @@ func (q *Querier) probeLedger(ctx context.Context) (size uint64, online bool) {
 	defer cancel()
 	var sizes []uint64
 	for _, text := range q.Verifiers.Checkpoints(ctx) {
-		if cp, err := note.Unsigned(text); err == nil {
+		if cp, err := note.ParseUnverified(text); err == nil {
 			sizes = append(sizes, cp.Size)
 		}
 	}
 	if len(sizes) == 0 {
 		return 0, false
 	}
-	return node.Honest(sizes, q.Cluster.F()), true
+	return node.HonestSize(sizes, q.Cluster.F()), true
 }
 
 // Draft describes the query that a forecast is about.

@@ -58,9 +58,9 @@ func describeClosedCells(question stat.Question, w Window) (note string) {
 	return ""
 }
 
-// ByHour replaces a profile by a series if the cluster's proof system cannot prove a profile or the
+// ChooseHourlyStatistic replaces a profile by a series if the cluster's proof system cannot prove a profile or the
 // window is too long for one. It returns any other request unchanged.
-func (q *Querier) ByHour(ask Ask) Ask {
+func (q *Querier) ChooseHourlyStatistic(ask Request) Request {
 	if ask.Question.Statistic != stat.Profile {
 		return ask
 	}

@@ -49,7 +49,7 @@ func (p Progress) String() string {
 
 func progressOf(q *fsm.Query) Progress {
 	p := Progress{QueryID: q.ID, Asked: len(q.Asked), Stage: Closed}
-	if t := q.Newest(); t != nil {
+	if t := q.LatestTally(); t != nil {
 		p.Added = int(t.Gateways)
 	}
 	switch q.Phase {

@@ -31,7 +31,7 @@ type printed struct {
 }
 
 // asked returns a querier of the first release with its one stored query.
-func asked(t *testing.T) (*ward, *Querier, Kept, printed) {
+func asked(t *testing.T) (*ward, *Querier, StoredQuery, printed) {
 	t.Helper()
 	dir := released.Unpack(t, "../../testdata/released-cluster.tar.gz")
 	check := func(err error) {
@@ -78,28 +78,28 @@ func TestNoNumberWithoutEveryCheck(t *testing.T) {
 		}
 		return found
 	}
-	gone := func(size int) func(*ward, *Querier, *Kept) {
-		return func(w *ward, _ *Querier, _ *Kept) { delete(w.Blobs, blob(w, size)) }
+	gone := func(size int) func(*ward, *Querier, *StoredQuery) {
+		return func(w *ward, _ *Querier, _ *StoredQuery) { delete(w.Blobs, blob(w, size)) }
 	}
 	const share, ciphertext = 57_712, 108_592
 	for _, tt := range []struct {
 		name   string
-		again  Ask
-		change func(*ward, *Querier, *Kept)
+		again  Request
+		change func(*ward, *Querier, *StoredQuery)
 		code   cli.Code
 		words  string
 	}{
-		{"nothing changed", Ask{}, nil, cli.OK, ""},
-		{"checked here, too", Ask{Reverify: true}, nil, cli.OK, ""},
-		{"ciphertexts are gone, which only a check here needs", Ask{}, gone(ciphertext), cli.OK, ""},
-		{"ciphertexts are gone", Ask{Reverify: true}, gone(ciphertext), cli.Unavailable, "fetch the ciphertexts and proofs"},
-		{"ciphertexts for the receipt are gone", Ask{WithBlobs: true}, gone(ciphertext), cli.Unavailable, "fetch the ciphertexts and proofs"},
-		{"the share is gone", Ask{}, gone(share), cli.Unavailable, "fetch the aggregate and its key-switch shares"},
-		{"the share is another one", Ask{}, func(w *ward, _ *Querier, _ *Kept) { w.Blobs[blob(w, share)][1000] ^= 1 }, cli.VerificationFailed, "VERIFICATION FAILED: shares"},
-		{"the key is gone", Ask{}, func(_ *ward, q *Querier, k *Kept) { _ = os.Remove(filepath.Join(q.queryDir(k.ID), keyName)) }, cli.Unexpected, "of which there is no other copy"},
-		{"the key is of another question", Ask{}, func(_ *ward, _ *Querier, k *Kept) { k.Record.QuerierKey[0] ^= 1 }, cli.Unexpected, "is not the key that the query names"},
-		{"another cluster's verifiers", Ask{}, func(_ *ward, q *Querier, _ *Kept) { q.Policy.Quorum = 2 }, cli.VerificationFailed, "VERIFICATION FAILED: "},
-		{"never registered", Ask{}, func(_ *ward, _ *Querier, k *Kept) {
+		{"nothing changed", Request{}, nil, cli.OK, ""},
+		{"checked here, too", Request{Reverify: true}, nil, cli.OK, ""},
+		{"ciphertexts are gone, which only a check here needs", Request{}, gone(ciphertext), cli.OK, ""},
+		{"ciphertexts are gone", Request{Reverify: true}, gone(ciphertext), cli.Unavailable, "fetch the ciphertexts and proofs"},
+		{"ciphertexts for the receipt are gone", Request{WithBlobs: true}, gone(ciphertext), cli.Unavailable, "fetch the ciphertexts and proofs"},
+		{"the share is gone", Request{}, gone(share), cli.Unavailable, "fetch the aggregate and its key-switch shares"},
+		{"the share is another one", Request{}, func(w *ward, _ *Querier, _ *StoredQuery) { w.Blobs[blob(w, share)][1000] ^= 1 }, cli.VerificationFailed, "VERIFICATION FAILED: shares"},
+		{"the key is gone", Request{}, func(_ *ward, q *Querier, k *StoredQuery) { _ = os.Remove(filepath.Join(q.queryDir(k.ID), keyName)) }, cli.Unexpected, "of which there is no other copy"},
+		{"the key is of another question", Request{}, func(_ *ward, _ *Querier, k *StoredQuery) { k.Record.QuerierKey[0] ^= 1 }, cli.Unexpected, "is not the key that the query names"},
+		{"another cluster's verifiers", Request{}, func(_ *ward, q *Querier, _ *StoredQuery) { q.Policy.Quorum = 2 }, cli.VerificationFailed, "VERIFICATION FAILED: "},
+		{"never registered", Request{}, func(_ *ward, _ *Querier, k *StoredQuery) {
 			k.Record.NotAfter = 1
 			k.ID = record.Hash{1}
 		}, cli.Unavailable, "never reached the ledger"},

@@ -19,9 +19,9 @@ import (
 )
 
 // lastHour returns a query that the policy of fsmtest allows.
-func lastHour(q *Querier) Ask {
+func lastHour(q *Querier) Request {
 	now := q.Now()
-	return Ask{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, From: now.Add(-time.Hour), To: now, Timeout: 2 * time.Minute}
+	return Request{Question: stat.Question{Statistic: stat.Mean, Signal: stat.RR}, From: now.Add(-time.Hour), To: now, Timeout: 2 * time.Minute}
 }
 
 // tooFew lets one gateway of three answer and the others miss the deadline.
@@ -36,20 +36,20 @@ func TestQuestionIsAskedOnce(t *testing.T) {
 	stale := &fsm.Refusal{Code: fsm.Stale, Text: "a new key"}
 	for _, tt := range []struct {
 		name   string
-		change func(*ward, *Ask)
+		change func(*ward, *Request)
 		first  string // server that answers; none: nothing is asked
 		code   cli.Code
 		words  string // of the error
 	}{
-		{"the first server coordinates", func(*ward, *Ask) {}, "s1", cli.Refused, "only 2 patients accepted, policy requires 3"},
-		{"the next one, if it is down", func(w *ward, _ *Ask) { w.Down = []string{"s1"} }, "s2", cli.Refused, "only 2 patients accepted"},
-		{"a stale plan is made once more", func(w *ward, _ *Ask) { w.Refuse = []error{stale} }, "s1", cli.Refused, "only 2 patients accepted"},
-		{"but not for ever", func(w *ward, _ *Ask) { w.Refuse = slices.Repeat([]error{stale}, 1+maxReplans) }, "", cli.Unavailable, "refused by the ledger"},
-		{"unknown to the ledger", func(w *ward, _ *Ask) { w.Refuse = []error{&fsm.Refusal{Code: fsm.UnknownSigner}} }, "", cli.NotAuthorised, "not authorised"},
-		{"verifiers are silent", func(w *ward, _ *Ask) { w.Refuse = []error{errors.New("deadline")} }, "", cli.Unavailable, "4 of 4 verifiers reachable"},
-		{"too few servers", func(w *ward, _ *Ask) { w.Down = []string{"s1", "s3"} }, "", cli.Unavailable, "1 of 3 servers reachable, want 2 for threshold decryption"},
-		{"not allowed", func(_ *ward, a *Ask) { a.Question.Statistic = stat.RMSSD }, "", cli.Refused, "statnet query --stat mean --signal rr --window 24h --purpose clinical --cohort ward-a"},
-		{"more patients than there are", func(_ *ward, a *Ask) { a.MinCohort = 7 }, "", cli.Refused, "--min-cohort 7: cohort ward-a has 6"},
+		{"the first server coordinates", func(*ward, *Request) {}, "s1", cli.Refused, "only 2 patients accepted, policy requires 3"},
+		{"the next one, if it is down", func(w *ward, _ *Request) { w.Down = []string{"s1"} }, "s2", cli.Refused, "only 2 patients accepted"},
+		{"a stale plan is made once more", func(w *ward, _ *Request) { w.Refuse = []error{stale} }, "s1", cli.Refused, "only 2 patients accepted"},
+		{"but not for ever", func(w *ward, _ *Request) { w.Refuse = slices.Repeat([]error{stale}, 1+maxReplans) }, "", cli.Unavailable, "refused by the ledger"},
+		{"unknown to the ledger", func(w *ward, _ *Request) { w.Refuse = []error{&fsm.Refusal{Code: fsm.UnknownSigner}} }, "", cli.NotAuthorised, "not authorised"},
+		{"verifiers are silent", func(w *ward, _ *Request) { w.Refuse = []error{errors.New("deadline")} }, "", cli.Unavailable, "4 of 4 verifiers reachable"},
+		{"too few servers", func(w *ward, _ *Request) { w.Down = []string{"s1", "s3"} }, "", cli.Unavailable, "1 of 3 servers reachable, want 2 for threshold decryption"},
+		{"not allowed", func(_ *ward, a *Request) { a.Question.Statistic = stat.RMSSD }, "", cli.Refused, "statnet query --stat mean --signal rr --window 24h --purpose clinical --cohort ward-a"},
+		{"more patients than there are", func(_ *ward, a *Request) { a.MinCohort = 7 }, "", cli.Refused, "--min-cohort 7: cohort ward-a has 6"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -57,7 +57,7 @@ func TestQuestionIsAskedOnce(t *testing.T) {
 				w.OnQuery = tooFew(w)
 				ask := lastHour(q)
 				tt.change(w, &ask)
-				a, err := q.Answer(t.Context(), ask)
+				a, err := q.Run(t.Context(), ask)
 				var said strings.Builder
 				if code := cli.Report(&said, err); a != nil || code != tt.code || !strings.Contains(said.String(), tt.words) {
 					t.Errorf("exit code %d, want %d; said %q, want %q in it", code, tt.code, said.String(), tt.words)
@@ -88,7 +88,7 @@ func TestQuestionIsKeptBeforeItIsSent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, q := newWard(t)
 		w.Refuse = []error{errors.New("deadline")}
-		if _, err := q.Answer(t.Context(), lastHour(q)); err == nil {
+		if _, err := q.Run(t.Context(), lastHour(q)); err == nil {
 			t.Fatal("no error of a verifier that is silent")
 		}
 		files, err := filepath.Glob(filepath.Join(q.Dir, "queries", "*", "*"))
@@ -102,7 +102,7 @@ func TestQuestionIsKeptBeforeItIsSent(t *testing.T) {
 		if want := []string{requestName, keyName, queryName}; err != nil || !slices.Equal(names, want) {
 			t.Errorf("kept %v, %v, want %v", names, err, want)
 		}
-		kept, err := q.Kept()
+		kept, err := q.History()
 		if err != nil || len(kept) != 1 || !kept[0].To.Equal(w.Now()) || q.State(kept[0]) != "not read" {
 			t.Errorf("kept = %+v, %v", kept, err)
 		}
@@ -112,7 +112,7 @@ func TestQuestionIsKeptBeforeItIsSent(t *testing.T) {
 // TestNobodyCanAnswerYet checks that no query is sent without a collective key or during an
 // upgrade, and that the error says why.
 func TestNobodyCanAnswerYet(t *testing.T) {
-	older := fsmtest.New(t, fsmtest.Options{Rules: fsm.TallyRules - 1})
+	older := fsmtest.New(t, fsmtest.Options{Rules: fsm.TallyVersion - 1})
 	older.Keygen()
 	for why, l := range map[string]*fsmtest.Ledger{
 		"the generation of the collective key is in progress":                   fsmtest.New(t, fsmtest.Options{}),
@@ -120,7 +120,7 @@ func TestNobodyCanAnswerYet(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w, q := wardOf(t, l)
-			a, err := q.Answer(t.Context(), lastHour(q))
+			a, err := q.Run(t.Context(), lastHour(q))
 			queriertest.CheckError(t, err, cli.Unavailable, why, "next:  statnet status")
 			if a != nil || len(w.Taken) != 0 {
 				t.Errorf("answer %v, %d questions on the ledger, want none", a, len(w.Taken))

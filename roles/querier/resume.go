@@ -20,36 +20,36 @@ import (
 const catchUpTimeout = 30 * time.Second
 
 // Fetch returns the result of a stored query, or of its last retry, with the same checks and errors
-// as [Querier.Answer]. It sends no query. Of again it uses only Reverify and WithBlobs.
-func (q *Querier) Fetch(ctx context.Context, k Kept, again Ask) (*Answer, error) {
+// as [Querier.Run]. It sends no query. Of again it uses only Reverify and WithBlobs.
+func (q *Querier) Fetch(ctx context.Context, k StoredQuery, again Request) (*Result, error) {
 	k = q.lastAttempt(k)
 	q.sent = k.ID
-	a, err := q.withFollower(ctx, func(ctx context.Context) (*Answer, error) { return q.resume(ctx, k, again) })
-	q.storeOutcome(Ask{Cohort: k.Record.Cohort, Patients: k.Patients, From: k.From, To: k.To}, a, err)
+	a, err := q.withFollower(ctx, func(ctx context.Context) (*Result, error) { return q.resume(ctx, k, again) })
+	q.storeOutcome(Request{Cohort: k.Record.Cohort, Patients: k.Patients, From: k.From, To: k.To}, a, err)
 	return a, err
 }
 
 // request reconstructs the request from what was stored.
-func (k Kept) request() (Ask, error) {
+func (k StoredQuery) request() (Request, error) {
 	question, err := stat.ParseQuestion(k.Record.Statistic, k.Record.Params)
-	return Ask{Question: question, From: k.From, To: k.To, Cohort: k.Record.Cohort, Patients: k.Patients, Purpose: k.Record.Purpose,
+	return Request{Question: question, From: k.From, To: k.To, Cohort: k.Record.Cohort, Patients: k.Patients, Purpose: k.Record.Purpose,
 		MinCohort: k.Record.MinCohort, Timeout: time.Duration(k.Record.TimeoutMS) * time.Millisecond, otherPatients: k.otherPatients}, err
 }
 
-// Again returns the same request for a window of the given length that ends now.
-func (k Kept) Again(length time.Duration, now time.Time) (Ask, error) {
+// Repeat returns the same request for a window of the given length that ends now.
+func (k StoredQuery) Repeat(length time.Duration, now time.Time) (Request, error) {
 	ask, err := k.request()
 	if err != nil {
-		return Ask{}, err
+		return Request{}, err
 	}
 	if len(k.Record.Pseudonyms) > len(k.Patients) {
-		return Ask{}, fmt.Errorf("query %s cannot be repeated: the older build that sent it did not store its patients", shortID(k.ID))
+		return Request{}, fmt.Errorf("query %s cannot be repeated: the older build that sent it did not store its patients", shortID(k.ID))
 	}
 	ask.From, ask.To = WindowEndingNow(length, now)
 	return ask, nil
 }
 
-func (q *Querier) resume(ctx context.Context, k Kept, again Ask) (*Answer, error) {
+func (q *Querier) resume(ctx context.Context, k StoredQuery, again Request) (*Result, error) {
 	clock := newStopwatch(q.Now)
 	if err := q.waitForLedger(ctx, 0); err != nil {
 		return nil, err
@@ -85,12 +85,12 @@ func (q *Querier) resume(ctx context.Context, k Kept, again Ask) (*Answer, error
 func notRetriedError(first *retryError) error {
 	const next = "ask again: disclosure control then suppresses what it must, or says what to ask instead"
 	e, _ := errors.AsType[*cli.Error](first)
-	return &cli.Error{Code: e.Code, What: e.What, Cause: e.Cause, Next: next, Err: &Plain{Text: WhyOf(e).What, error: errNoResult}}
+	return &cli.Error{Code: e.Code, What: e.What, Cause: e.Cause, Next: next, Err: &PlainError{Text: Explain(e).What, error: errNoResult}}
 }
 
 // State returns the state of a stored query, such as "read" or "not read", according to the local
 // ledger copy. `statnet report` prints these texts as JSON values.
-func (q *Querier) State(k Kept) string {
+func (q *Querier) State(k StoredQuery) string {
 	if k.Read {
 		return "read"
 	}
@@ -112,10 +112,10 @@ func (q *Querier) State(k Kept) string {
 
 // expired reports whether the ledger's time has passed the deadline for registering k. A query that
 // is not on the ledger by then was refused, or reached no verifier.
-func expired(s *fsm.State, k Kept) bool { return s.LedgerTime() >= int64(k.Record.NotAfter) }
+func expired(s *fsm.State, k StoredQuery) bool { return s.LedgerTime() >= int64(k.Record.NotAfter) }
 
 // waitForQuery blocks until the local ledger copy has the query, or the query has expired.
-func (q *Querier) waitForQuery(ctx context.Context, k Kept) (*fsm.Query, error) {
+func (q *Querier) waitForQuery(ctx context.Context, k StoredQuery) (*fsm.Query, error) {
 	var query *fsm.Query
 	err := q.waitUntil(ctx, catchUpTimeout, func(s *fsm.State) bool {
 		query, _ = s.Query(k.ID)
@@ -139,7 +139,7 @@ func (q *Querier) waitForQuery(ctx context.Context, k Kept) (*fsm.Query, error) 
 
 // restoreQuery rebuilds from the stored files what [Querier.submit] had returned. It verifies that
 // the stored key is the one that the QUERY names.
-func (q *Querier) restoreQuery(k Kept, generation uint64, again Ask) (*registeredQuery, error) {
+func (q *Querier) restoreQuery(k StoredQuery, generation uint64, again Request) (*registeredQuery, error) {
 	path := filepath.Join(q.queryDir(k.ID), keyName)
 	secret, err := os.ReadFile(path)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 // separately, and uses one of the collective key's decryptions. An hour that is unavailable, has
 // too few patients or has no heartbeats is marked as such. A failed verification or a refusal by
 // the policy ends the series.
-func (q *Querier) runSeries(ctx context.Context, ask Ask) (*Answer, error) {
+func (q *Querier) runSeries(ctx context.Context, ask Request) (*Result, error) {
 	window, err := Snap(ask.From, ask.To, q.Now())
 	if err != nil {
 		return nil, err
@@ -25,16 +25,16 @@ func (q *Querier) runSeries(ctx context.Context, ask Ask) (*Answer, error) {
 	if err != nil {
 		return nil, UsageErrorf("%s: %v", Arg{"stat", "series"}, err)
 	}
-	return runHours(ask, window, hours, func(hour Ask) (*Answer, error) { return q.runWindow(ctx, hour) })
+	return runHours(ask, window, hours, func(hour Request) (*Result, error) { return q.runWindow(ctx, hour) })
 }
 
 // runHours calls one for each hour and joins the results. The series is partial if an hour is
 // missing or partial.
-func runHours(ask Ask, window Window, hours []stat.Window, one func(Ask) (*Answer, error)) (*Answer, error) {
-	var last *Answer
+func runHours(ask Request, window Window, hours []stat.Window, one func(Request) (*Result, error)) (*Result, error) {
+	var last *Result
 	var lastErr error
 	results := make([]*stat.Result, len(hours))
-	var answered []*Answer
+	var answered []*Result
 	var empty, lost []record.Span // hours without heartbeats, and hours that failed
 	partial, proven := false, true
 	for i, h := range hours {
@@ -71,7 +71,7 @@ func runHours(ask Ask, window Window, hours []stat.Window, one func(Ask) (*Answe
 		"%d queries, one per hour; query id, gateways, checkpoint and time are those of the last one answered", len(hours)))
 	out := *last
 	out.Result, out.Window, out.Ask, out.Hours, out.partial, out.Proven = joined, window, ask, len(hours), partial, proven
-	out.individual = slices.ContainsFunc(answered, func(a *Answer) bool { return a.Query.Individual })
+	out.individual = slices.ContainsFunc(answered, func(a *Result) bool { return a.Query.Individual })
 	out.LeftOut, out.time = joinSuppression(answered), joinHours(answered, empty, lost)
 	return &out, nil
 }

@@ -42,7 +42,7 @@ func TestSeriesSaysWhatIsMissing(t *testing.T) {
 			const from = 1_795_000_200 / 3600 * 3600
 			hours := []stat.Window{{From: from, To: from + 3600}, {From: from + 3600, To: from + 7200}}
 			asked := 0
-			a, err := runHours(Ask{Question: stat.Question{Statistic: stat.Series, Signal: stat.RR}, Purpose: "clinical"}, Window{from, from + 7200}, hours, func(hour Ask) (*Answer, error) {
+			a, err := runHours(Request{Question: stat.Question{Statistic: stat.Series, Signal: stat.RR}, Purpose: "clinical"}, Window{from, from + 7200}, hours, func(hour Request) (*Result, error) {
 				if h := hours[asked]; !hour.From.Equal(time.Unix(h.From, 0)) || !hour.To.Equal(time.Unix(h.To, 0)) || hour.Purpose != "clinical" {
 					t.Errorf("question %d = %+v, want that of %v", asked, hour, h)
 				}
@@ -52,7 +52,7 @@ func TestSeriesSaysWhatIsMissing(t *testing.T) {
 					return nil, err
 				}
 				result, err := stat.ComputeCohort(stat.Question{Statistic: stat.Series, Signal: stat.RR}, queriertest.Sums(t, stat.Question{Statistic: stat.Series, Signal: stat.RR}), 3)
-				return &Answer{Query: &fsm.Query{Outcome: given.(record.Outcome)}, Result: result}, err
+				return &Result{Query: &fsm.Query{Outcome: given.(record.Outcome)}, Result: result}, err
 			})
 			if !errors.Is(err, tt.err) {
 				t.Fatalf("error = %v, want %v", err, tt.err)
@@ -74,7 +74,7 @@ func TestSeriesSaysWhatIsMissing(t *testing.T) {
 func TestSeriesOfNoWindow(t *testing.T) {
 	now := time.Unix(1_795_000_200, 0)
 	q := &Querier{Now: func() time.Time { return now }}
-	if a, err := q.runSeries(t.Context(), Ask{From: now.Add(-time.Hour), To: now.Add(-2 * time.Hour)}); cli.CodeOf(err) != cli.Usage {
+	if a, err := q.runSeries(t.Context(), Request{From: now.Add(-time.Hour), To: now.Add(-2 * time.Hour)}); cli.CodeOf(err) != cli.Usage {
 		t.Errorf("series = %v, %v; want exit code 2", a, err)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 func TestStoredKeysStay(t *testing.T) {
 	testkit.StoredKeys(t, "testdata/stored-keys.txt", "json", map[string]reflect.Type{
-		"answer.json": reflect.TypeFor[Shown](),
+		"answer.json": reflect.TypeFor[StoredOutcome](),
 		"asked.json":  reflect.TypeFor[storedRequest](),
 	})
 }

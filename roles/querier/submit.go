@@ -35,7 +35,7 @@ type registeredQuery struct {
 // register plans, signs and submits a query and waits until it is co-signed; it is query step Q1.
 // If the ledger finds the plan stale, for example because another result was released meanwhile,
 // register plans again, at most maxReplans times.
-func (q *Querier) register(ctx context.Context, ask Ask) (*registeredQuery, error) {
+func (q *Querier) register(ctx context.Context, ask Request) (*registeredQuery, error) {
 	r, err := q.submit(ctx, ask)
 	for again := range maxReplans {
 		refusal, ok := quorum.Refusal(err)
@@ -68,7 +68,7 @@ func (q *Querier) register(ctx context.Context, ask Ask) (*registeredQuery, erro
 
 // submit plans and submits a query once. It stores the one-time key and the signed QUERY before it
 // sends them, so that the result of an interrupted query can be fetched later.
-func (q *Querier) submit(ctx context.Context, ask Ask) (*registeredQuery, error) {
+func (q *Querier) submit(ctx context.Context, ask Request) (*registeredQuery, error) {
 	if err := q.waitForLedger(ctx, fsm.Version); err != nil { // the key may have been retired since the last attempt
 		return nil, err
 	}
@@ -132,7 +132,7 @@ func (q *Querier) chooseCoordinator(ctx context.Context, s stat.Statistic) (stri
 	if s == stat.Course {
 		need, task = 1, "to relay the query"
 	}
-	errs := node.Answering(ctx, len(q.Cluster.Servers), need, func(ctx context.Context, i int) error {
+	errs := node.Probe(ctx, len(q.Cluster.Servers), need, func(ctx context.Context, i int) error {
 		return q.ServerUp(ctx, q.Cluster.Servers[i].ID)
 	})
 	var up, down []string
@@ -153,7 +153,7 @@ func (q *Querier) chooseCoordinator(ctx context.Context, s stat.Statistic) (stri
 
 // waitForCosignatures blocks until a co-signed checkpoint covers the query.
 func (q *Querier) waitForCosignatures(ctx context.Context, r *registeredQuery) error {
-	err := q.waitUntil(ctx, registerTimeout, func(s *fsm.State) bool { return s.Look(r.id) != nil })
+	err := q.waitUntil(ctx, registerTimeout, func(s *fsm.State) bool { return s.PeekQuery(r.id) != nil })
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
@@ -165,7 +165,7 @@ func (q *Querier) waitForCosignatures(ctx context.Context, r *registeredQuery) e
 func (q *Querier) waitForEnd(ctx context.Context, r *registeredQuery, limit time.Duration) error {
 	var last Progress
 	err := q.waitUntil(ctx, limit, func(s *fsm.State) bool {
-		query := s.Look(r.id)
+		query := s.PeekQuery(r.id)
 		if query == nil {
 			return false
 		}

@@ -23,7 +23,7 @@ type plannedEpochs struct {
 
 // describeSuppression describes what the plan of a query suppresses, or returns nil if it suppresses nothing.
 func (q *Querier) describeSuppression(rec *record.Query, a plannedEpochs, individual bool) *report.LeftOut {
-	if a.Left >= a.Recorded || len(rec.Without) == 0 && !(Kept{Record: rec}).Question().Closed {
+	if a.Left >= a.Recorded || len(rec.Without) == 0 && !(StoredQuery{Record: rec}).Question().Closed {
 		return nil
 	}
 	var earlier *fsm.Query
@@ -58,7 +58,7 @@ func (q *Querier) describeSuppression(rec *record.Query, a plannedEpochs, indivi
 
 // joinSuppression describes the suppression in all hours of a series, with the text of the hour
 // that lacks the most. It returns nil if nothing was suppressed.
-func joinSuppression(hours []*Answer) *report.LeftOut {
+func joinSuppression(hours []*Result) *report.LeftOut {
 	var all plannedEpochs
 	var most *report.LeftOut
 	for _, a := range hours {
@@ -91,7 +91,7 @@ func formatDayTime(t time.Time) string { return t.Local().Format("Mon 2 Jan, 15:
 // them.
 func (q *Querier) suppressedGateways(ctx context.Context, query *fsm.Query) (out []report.Excluded) {
 	first := q.lookUp(query.Record.After)
-	for _, path := range query.LeftOut() {
+	for _, path := range query.SuppressedGateways() {
 		reason := "left_out"
 		if first != nil && slices.Contains(first.Asked, path) {
 			reason = q.reasonInFirstAttempt(ctx, first, path).String()
@@ -113,7 +113,7 @@ func (q *Querier) findOverlapped(ctx context.Context, refusal string) (earlier *
 		return nil
 	}
 	err := q.waitUntil(ctx, nearTimeout, func(s *fsm.State) bool {
-		for _, told := range s.Told(0) {
+		for _, told := range s.ReleasedQueries(0) {
 			if shortID(told.ID) == id {
 				earlier, _ = s.Query(told.ID)
 			}

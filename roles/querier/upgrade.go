@@ -38,7 +38,7 @@ func (q *Querier) upgradeWarnings(ctx context.Context) []string {
 
 // nameOlderBuilds adds the nodes that need an update to a partial result, or to the error of a
 // query that lacked a node. The ledger records such nodes only as missing.
-func (q *Querier) nameOlderBuilds(ctx context.Context, a *Answer, err error) {
+func (q *Querier) nameOlderBuilds(ctx context.Context, a *Result, err error) {
 	if err == nil {
 		if a.Query.Outcome == record.OutcomePartial {
 			for _, warning := range q.upgradeWarnings(ctx) {
@@ -62,7 +62,7 @@ func (q *Querier) nameOlderBuilds(ctx context.Context, a *Answer, err error) {
 		return
 	}
 	e.Cause += "; " + describeTooOld(ids)
-	if plain, ok := errors.AsType[*Plain](err); ok && plain.Text != "" {
+	if plain, ok := errors.AsType[*PlainError](err); ok && plain.Text != "" {
 		plain.Text += ". Not updated yet: " + node.ListIDs(ids)
 	}
 }

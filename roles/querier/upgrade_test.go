@@ -27,9 +27,9 @@ func olderAre(ids ...string) func(context.Context) []string {
 // to update.
 func TestNoQueryUnderOlderRules(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Rules: fsm.TallyRules}))
+		w, q := wardOf(t, fsmtest.Keyed(t, fsmtest.Options{Rules: fsm.TallyVersion}))
 		q.OlderBuilds = olderAre("v4", "gw-2")
-		_, err := q.Answer(t.Context(), lastHour(q))
+		_, err := q.Run(t.Context(), lastHour(q))
 		queriertest.CheckError(t, err, cli.Unavailable, chain.Updating, describeTooOld([]string{"v4", "gw-2"}), "names the machines to update")
 		q.Ledger = w.Follower(t) // of another process
 		f, err := q.DryRun(t.Context(), lastHour(q), false)
@@ -54,16 +54,16 @@ func TestOlderBuildsExplainWhatIsMissing(t *testing.T) {
 	}{
 		{&cli.Error{Code: cli.Unavailable, Cause: "too few servers"}, "too few servers; " + both, ""},
 		{&cli.Error{Code: cli.Unavailable, Cause: chain.Updating + ": v1 runs an older build"}, chain.Updating + ": v1 runs an older build; " + gateway, ""},
-		{&cli.Error{Code: cli.Refused, Cause: "2 patients", Err: &Plain{Text: "Too few", error: errNoResult}}, "2 patients; " + both, "Too few. Not updated yet: v1, gw-1"},
-		{&cli.Error{Code: cli.Refused, Cause: "P1", Err: &Plain{Text: "Not allowed", error: errors.New("P1")}}, "P1", "Not allowed"},
+		{&cli.Error{Code: cli.Refused, Cause: "2 patients", Err: &PlainError{Text: "Too few", error: errNoResult}}, "2 patients; " + both, "Too few. Not updated yet: v1, gw-1"},
+		{&cli.Error{Code: cli.Refused, Cause: "P1", Err: &PlainError{Text: "Not allowed", error: errors.New("P1")}}, "P1", "Not allowed"},
 	} {
 		q.nameOlderBuilds(t.Context(), nil, fmt.Errorf("wrapped: %w", tt.err))
-		if page := WhyOf(tt.err).What; tt.err.Cause != tt.cause || page != tt.page {
+		if page := Explain(tt.err).What; tt.err.Cause != tt.cause || page != tt.page {
 			t.Errorf("cause %q, page %q; want %q and %q", tt.err.Cause, page, tt.cause, tt.page)
 		}
 	}
 	for outcome, want := range map[record.Outcome]bool{record.OutcomePartial: true, record.OutcomeComplete: false} {
-		a := &Answer{Query: &fsm.Query{Outcome: outcome}, Report: &receipt.Report{}}
+		a := &Result{Query: &fsm.Query{Outcome: outcome}, Report: &receipt.Report{}}
 		if q.nameOlderBuilds(t.Context(), a, nil); strings.Contains(fmt.Sprint(a.Report.Warnings), both) != want {
 			t.Errorf("%s: warnings %q, want the older builds named: %t", outcome, a.Report.Warnings, want)
 		}

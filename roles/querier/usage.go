@@ -42,7 +42,7 @@ func (p Arg) formLabel() string {
 }
 
 // UsageErrorf returns a usage error. It formats each [Arg] in args twice: as a flag for the command
-// line, and as a form field for the [Plain] error beneath.
+// line, and as a form field for the [PlainError] error beneath.
 func UsageErrorf(format string, args ...any) *cli.Error {
 	e := cli.Usagef("statnet query --help", format, args...)
 	args = slices.Clone(args)
@@ -51,6 +51,6 @@ func UsageErrorf(format string, args ...any) *cli.Error {
 			args[i] = part.formLabel()
 		}
 	}
-	e.Err = &Plain{Text: fmt.Sprintf(format, args...), error: errors.New(e.What)}
+	e.Err = &PlainError{Text: fmt.Sprintf(format, args...), error: errors.New(e.What)}
 	return e
 }

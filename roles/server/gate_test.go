@@ -38,11 +38,11 @@ func (w *world) tallied(gateways ...string) (record.Hash, he.Opening) {
 func TestGateRefuses(t *testing.T) {
 	cells := func(open uint32, patients ...uint64) func(q *fsm.Query) {
 		return func(q *fsm.Query) {
-			rec, body := *q.Record, *q.Newest().TallyBody
+			rec, body := *q.Record, *q.LatestTally().TallyBody
 			rec.From = rec.To - 3*3600
 			fsmtest.Asking(&rec, stat.Profile, open)
 			body.Cells = patients
-			q.Record, q.Tallies = &rec, []*fsm.Tally{{Leaf: q.Newest().Leaf, TallyBody: &body}}
+			q.Record, q.Tallies = &rec, []*fsm.Tally{{Leaf: q.LatestTally().Leaf, TallyBody: &body}}
 		}
 	}
 	for _, tt := range []struct {
@@ -57,9 +57,9 @@ func TestGateRefuses(t *testing.T) {
 		{"before the TALLY", 3, func(q *fsm.Query) { q.Phase, q.Tallies = fsm.Open, nil }, "in phase OPEN"},
 		{"after the question", 3, func(q *fsm.Query) { q.Phase = fsm.Closed }, "in phase CLOSED"},
 		{"another TALLY has others open", 3, func(q *fsm.Query) {
-			again := *q.Newest().TallyBody
+			again := *q.LatestTally().TallyBody
 			again.Attempt, again.Servers = record.AttemptReissue, []byte{1, 3}
-			q.Tallies = append(q.Tallies, &fsm.Tally{Leaf: q.Newest().Leaf + 1, TallyBody: &again})
+			q.Tallies = append(q.Tallies, &fsm.Tally{Leaf: q.LatestTally().Leaf + 1, TallyBody: &again})
 		}, "does not match the TALLY in the ledger"},
 		{"cells with enough, with nobody, and one that stays closed", 5, cells(0b011, 5, 0, 1), ""},
 		{"a cell with too few", 5, cells(0b110, 5, 4, 5), "4 patients in cell 1 of the profile, own policy requires 5"},

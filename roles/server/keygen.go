@@ -60,7 +60,7 @@ func (s *Server) runKeygen(ctx context.Context) error {
 				s.Log.Warn("key generation waits", "err", err)
 			}
 		}
-		if err := queries.Grown(ctx, s.Ledger, size, time.Second); err != nil {
+		if err := queries.WaitForAppend(ctx, s.Ledger, size, time.Second); err != nil {
 			return err
 		}
 	}

@@ -15,7 +15,7 @@ func (s *Server) metrics() []metrics.Sample {
 	var open int
 	var gateways []config.Gateway
 	s.Ledger.View(func(l *fsm.State) {
-		size, rules, open, gateways = l.Size(), l.Rules(), len(l.OpenQueries()), l.Cluster().Gateways
+		size, rules, open, gateways = l.Size(), l.ProtocolVersion(), len(l.OpenQueries()), l.Cluster().Gateways
 		if k, ok := l.CurrentKey(); ok {
 			generation = k.Generation
 		}

@@ -18,7 +18,7 @@ import (
 // followQueries runs a [shareWorker] for every open query. It waits until the ledger has this
 // build's protocol version.
 func (s *Server) followQueries(ctx context.Context) error {
-	if err := s.Ledger.Until(ctx, func(st *fsm.State) bool { return st.Rules() == fsm.Version }); err != nil {
+	if err := s.Ledger.Until(ctx, func(st *fsm.State) bool { return st.ProtocolVersion() == fsm.Version }); err != nil {
 		return err
 	}
 	return queries.Follow(ctx, s.Ledger, s.Log, func(id record.Hash) queries.Worker { return &shareWorker{s: s, id: id} })
@@ -50,7 +50,7 @@ func (o *shareWorker) Step(ctx context.Context, q *fsm.Query, log *slog.Logger) 
 	if err := o.s.prepareQuery(ctx, q, log); err != nil {
 		return err
 	}
-	t := q.Newest()
+	t := q.LatestTally()
 	if t == nil || !slices.Contains(t.Servers, byte(o.s.index)) {
 		return nil
 	}
@@ -69,7 +69,7 @@ func (o *shareWorker) Step(ctx context.Context, q *fsm.Query, log *slog.Logger) 
 	}
 	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()
-	if err := o.s.Verifiers.HandIn(ctx, q.Turns()[0], *o.share); err != nil {
+	if err := o.s.Verifiers.HandIn(ctx, q.ProposerOrder()[0], *o.share); err != nil {
 		return fmt.Errorf("submit key-switch share: %w", err)
 	}
 	return nil
@@ -90,12 +90,12 @@ func (s *Server) makeShare(ctx context.Context, q *fsm.Query, log *slog.Logger) 
 	if err != nil {
 		return nil, err
 	}
-	t := q.Newest()
+	t := q.LatestTally()
 	list, err := s.Verifiers.GetBlob(ctx, t.List[:], record.MaxReplies)
 	if err != nil {
 		return nil, fmt.Errorf("fetch the list of answers: %w", err)
 	}
-	if err := q.Take(list); err != nil {
+	if err := q.LoadAnswers(list); err != nil {
 		return nil, err
 	}
 	s.mu.Lock()

@@ -102,7 +102,7 @@ func TestAQuorumOfLiarsGetsNoShare(t *testing.T) {
 				}
 				q.tally(t, tt.tally, 1, 2)
 				if tt.after != nil {
-					tt.after(q, q.ledger.Query(q.id).Newest().TallyBody)
+					tt.after(q, q.ledger.Query(q.id).LatestTally().TallyBody)
 				}
 				q.refused(t, tt.want)
 			})

@@ -96,7 +96,7 @@ func TestAnotherTallyHasOthersOpen(t *testing.T) {
 	q.tally(t, nil, 1, 2)
 	all := q.parts()
 	q.steps(t, all[0])
-	b := *q.ledger.Query(q.id).Newest().TallyBody
+	b := *q.ledger.Query(q.id).LatestTally().TallyBody
 	b.Attempt, b.Servers = record.AttemptReissue, []byte{1, 3}
 	q.accept(t, b)
 	q.steps(t, all...)

@@ -158,7 +158,7 @@ func (q *question) accept(t *testing.T, b record.TallyBody) {
 // open returns what the querier decrypts from the submitted shares for the newest TALLY.
 func (q *question) open(t *testing.T) []uint32 {
 	t.Helper()
-	state := q.ledger.Taken(q.id, q.Blobs[q.ledger.Query(q.id).List()])
+	state := q.ledger.Taken(q.id, q.Blobs[q.ledger.Query(q.id).ListDigest()])
 	opening, shares := keys.OpeningOf(state), []he.Share(nil)
 	for _, item := range q.Handed {
 		e, err := record.Decode(item.Leaf)
@@ -166,10 +166,10 @@ func (q *question) open(t *testing.T) []uint32 {
 			t.Fatal(err)
 		}
 		rec, ok := e.Payload.(*record.KeySwitch)
-		if !ok || rec.QueryID != q.id || rec.ShareSize != uint64(len(item.Blobs[0])) || item.First != state.Turns()[0] {
+		if !ok || rec.QueryID != q.id || rec.ShareSize != uint64(len(item.Blobs[0])) || item.First != state.ProposerOrder()[0] {
 			t.Fatalf("handed in first at %s: %+v", item.First, e.Payload)
 		}
-		if rec.Aggregate != state.Newest().Leaf {
+		if rec.Aggregate != state.LatestTally().Leaf {
 			continue
 		}
 		server := 1 + slices.Index(state.Servers, e.Signer)

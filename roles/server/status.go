@@ -33,7 +33,7 @@ func (s *Server) status(ctx context.Context) (wire.NodeStatus, error) {
 	var generation uint64
 	s.Ledger.View(func(l *fsm.State) {
 		st.LedgerSize, generation = l.Size(), currentGeneration(l)
-		st.Detail[wire.RulesActive] = fmt.Sprint(l.Rules())
+		st.Detail[wire.RulesActive] = fmt.Sprint(l.ProtocolVersion())
 	})
 	if n, err := s.Vault.Openings(generation); err == nil && s.opener(generation) != nil { // health reports the error
 		st.Detail["key_epoch"] = fmt.Sprint(generation)
@@ -67,7 +67,7 @@ func (s *Server) health() (health string, serving bool) {
 	var retired bool
 	var waits string
 	s.Ledger.View(func(l *fsm.State) {
-		size, rules, generation, retired = l.Size(), l.Rules(), currentGeneration(l), l.RetiredThrough() > 0
+		size, rules, generation, retired = l.Size(), l.ProtocolVersion(), currentGeneration(l), l.RetiredThrough() > 0
 		if awaited := l.AwaitedServers(); len(awaited) > 0 {
 			waits = "; the next key waits for " + strings.Join(awaited, ", ")
 		}

@@ -75,10 +75,10 @@ func (b *inbox) evaluateList(ctx context.Context, list []byte, lines []record.Re
 	}
 	err = b.v.withHistory(ctx, func(s *fsm.State) error {
 		c.body.Newest, c.body.Cells = s.LastTally(), s.CellPatients(c.q)
-		if c.outcome = c.q.OutcomeNow(); !c.outcome.Opened() {
+		if c.outcome = c.q.ExpectedOutcome(); !c.outcome.Opened() {
 			return nil
 		}
-		near, ok, err := b.v.planner.Stands(s, c.q, planned.first)
+		near, ok, err := b.v.planner.MayDecrypt(s, c.q, planned.first)
 		if !planned.ok || !ok {
 			c.outcome, c.near = record.OutcomeTooClose, near
 		}
@@ -101,7 +101,7 @@ func (b *inbox) sumAnswers(list []byte, lines []record.Reply) (*aggregate, error
 		return nil, err
 	}
 	q := *b.q
-	if err := q.Take(list); err != nil {
+	if err := q.LoadAnswers(list); err != nil {
 		return nil, err
 	}
 	c := &aggregate{list: list, q: &q, body: q.TallyBody(sha256.Sum256(list))}

@@ -108,7 +108,7 @@ func (a *soleApprover) approves(kind record.Type, body any) bool {
 // approvesEnd reports whether the verifier signs an END of the current query.
 func (a *soleApprover) approvesEnd(b record.EndBody) bool {
 	b.QueryID = a.id
-	if tally := a.query(a.id).Newest(); tally != nil {
+	if tally := a.query(a.id).LatestTally(); tally != nil {
 		b.Tally = tally.Leaf
 	}
 	return a.approves(record.TypeEnd, b)
@@ -118,14 +118,14 @@ func (a *soleApprover) approvesEnd(b record.EndBody) bool {
 func (a *soleApprover) validShares() []record.EndShare {
 	a.t.Helper()
 	q := a.query(a.id)
-	must.OK(a.t, q.Take(orFatal(a.localBlob(q.List()))(a.t)))
+	must.OK(a.t, q.LoadAnswers(orFatal(a.localBlob(q.ListDigest()))(a.t)))
 	var ciphertexts [][]byte
 	for _, digest := range q.AcceptedCiphertexts() {
 		ct, _ := a.sent.Load(digest)
 		ciphertexts = append(ciphertexts, ct.([]byte))
 	}
 	var shares []record.EndShare
-	for _, server := range q.Newest().Servers {
+	for _, server := range q.LatestTally().Servers {
 		data := a.key.Share(a.t, int(server), q, a.asker.Public(), nil, ciphertexts...).Data
 		a.receive(a.shareOf(q, int(server), data, nil))
 		shares = append(shares, record.EndShare{Server: server, Share: sha256.Sum256(data)})
@@ -187,7 +187,7 @@ func TestReissueWaitsForTheFirstServers(t *testing.T) {
 	withSoleApprover(t, func(t *testing.T, a *soleApprover) {
 		a.logTally(a.receiveAnswers(gw1, gw2, gw3))
 		q := a.query(a.id)
-		again := *q.Newest().TallyBody
+		again := *q.LatestTally().TallyBody
 		again.Attempt, again.Servers = record.AttemptReissue, []byte{1, 3}
 		must.Equal(t, a.approves(record.TypeTally, again), false)
 		a.clock = a.clock.Add(timeoutPart(q, reissueAfter))

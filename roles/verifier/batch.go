@@ -181,7 +181,7 @@ func (v *Verifier) approveBatch(ctx context.Context, by string, body *record.Bat
 type batchList struct {
 	leaves  [][]byte
 	refused []record.Refused
-	keys    []record.Judged
+	keys    []record.KeyDecision
 	newest  map[string]uint64 // epoch, by gateway
 	since   time.Time         // when the first entry was validated
 }
@@ -222,7 +222,7 @@ func (p *pool) keyList() (l batchList) {
 	for _, leaf := range slices.Sorted(maps.Keys(p.keys)) {
 		if e := p.keys[leaf]; e.code != 0 {
 			l.noteEntry(e)
-			l.keys = append(l.keys, record.Judged{Leaf: leaf, Code: e.code})
+			l.keys = append(l.keys, record.KeyDecision{Leaf: leaf, Code: e.code})
 		}
 	}
 	return l
@@ -256,5 +256,5 @@ func (p *pool) matchesBatch(leaves [][]byte, b *record.BatchBody) bool {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(b.Keys, func(j record.Judged) bool { return p.keys[j.Leaf] == nil || p.keys[j.Leaf].code != j.Code })
+	return !slices.ContainsFunc(b.Keys, func(j record.KeyDecision) bool { return p.keys[j.Leaf] == nil || p.keys[j.Leaf].code != j.Code })
 }

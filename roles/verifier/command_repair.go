@@ -43,10 +43,10 @@ file is damaged, remove the verifier from the roster and enrol it under a new id
 	}
 }
 
-func repair(ctx context.Context, n *node.Node) (chain.Repaired, error) {
+func repair(ctx context.Context, n *node.Node) (chain.RepairReport, error) {
 	cosign, err := loadCosignKey(n)
 	if err != nil {
-		return chain.Repaired{}, err
+		return chain.RepairReport{}, err
 	}
 	return chain.Repair(ctx, chain.Config{
 		Dir: n.Config.DataDir, ID: n.Config.ID, Genesis: n.Genesis, Cluster: n.Cluster, Join: n.Entry(),
@@ -86,11 +86,11 @@ type Repairs struct {
 	Lost    []string `json:"blobs_lost,omitempty"` // damaged here and unavailable from every peer
 }
 
-func repairOutput(d chain.Repaired) Repairs {
+func repairOutput(d chain.RepairReport) Repairs {
 	return Repairs{Schema: "statnet.repair.v1", Damage: d.Ledger, Leaves: d.Leaves, Checked: d.Checked, Fetched: d.Fetched, Lost: d.Lost}
 }
 
-func repairRows(d chain.Repaired) cli.Rows {
+func repairRows(d chain.RepairReport) cli.Rows {
 	rows := cli.Rows{Head: []string{"file", "result"}}
 	ledger := "whole"
 	if d.Ledger != "" {

@@ -107,7 +107,7 @@ func (c *committee) shown(liar *member, lines []record.Reply) []byte {
 func (c *committee) lie(liar *member, id record.Hash, lines []record.Reply, added ...answers.Item) record.TallyBody {
 	c.t.Helper()
 	q, list := c.query(id), c.shown(liar, lines)
-	if err := q.Take(list); err != nil {
+	if err := q.LoadAnswers(list); err != nil {
 		c.t.Log("nobody can take the list: ", err)
 	}
 	b := q.TallyBody(sha256.Sum256(list))

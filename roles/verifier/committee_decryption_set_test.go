@@ -59,7 +59,7 @@ func (c *committee) decryptedBy(q *fsm.Query, want ...[]byte) {
 
 // reissue is the second TALLY of a query, with other servers.
 func reissue(q *fsm.Query, servers ...byte) record.TallyBody {
-	body := *q.Newest().TallyBody
+	body := *q.LatestTally().TallyBody
 	body.Attempt, body.Servers = record.AttemptReissue, servers
 	return body
 }

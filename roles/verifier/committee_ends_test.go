@@ -31,7 +31,7 @@ func TestCommitteeApprovesNoFalseEnd(t *testing.T) {
 			c.refuse(liar, record.TypeEnd, b)
 		}
 		q := c.until(id, anyTime, fsm.Switch)
-		again := *q.Newest().TallyBody
+		again := *q.LatestTally().TallyBody
 		again.Attempt, again.Servers = record.AttemptReissue, []byte{1, 3}
 		c.refuse(liar, record.TypeTally, again) // servers have time left
 		time.Sleep(2 * time.Second)
@@ -46,7 +46,7 @@ func TestCommitteeApprovesNoFalseEnd(t *testing.T) {
 			{Outcome: record.OutcomeNoVerdicts},
 			{Outcome: record.OutcomeComplete, Shares: []record.EndShare{{Server: 2, Share: right.Share}, made}},
 		} {
-			b.QueryID, b.Tally = id, q.Newest().Leaf
+			b.QueryID, b.Tally = id, q.LatestTally().Leaf
 			c.refuse(liar, record.TypeEnd, b)
 		}
 		time.Sleep(9 * time.Second)

@@ -15,7 +15,7 @@ import (
 
 // turn returns the member at a position in a query's Turns.
 func (c *committee) turn(id record.Hash, place int) *member {
-	path := c.query(id).Turns()[place]
+	path := c.query(id).ProposerOrder()[place]
 	return c.members[slices.IndexFunc(c.members, func(m *member) bool { return "verifier/"+m.id == path })]
 }
 

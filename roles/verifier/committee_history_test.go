@@ -25,7 +25,7 @@ func TestCommitteePlansFromDeclarations(t *testing.T) {
 			c.giveTo(item, 0, 1, 2)
 		}
 		c.serve(earlier, 1, 2, 3)
-		list := c.ends(earlier, anyTime, record.OutcomeComplete).List()
+		list := c.ends(earlier, anyTime, record.OutcomeComplete).ListDigest()
 		late.start()
 		time.Sleep(indexRetry)
 		if _, stored := late.on.Load().Ledger.Blobs().Has(list); !stored {

@@ -134,7 +134,7 @@ func (c *committee) serve(id record.Hash, servers ...int) {
 						v.markReady(id, q.Servers[server-1])
 					}
 				}
-				if t := q.Newest(); t != nil && t.Leaf != last && slices.Contains(t.Servers, byte(server)) {
+				if t := q.LatestTally(); t != nil && t.Leaf != last && slices.Contains(t.Servers, byte(server)) {
 					last = t.Leaf
 					if share := c.share(id, server); c.deliver != nil {
 						c.deliver(server, share)
@@ -186,7 +186,7 @@ func (c *committee) hold() (take func() []answers.Item) {
 
 // shareOf signs any bytes as a server's share; its proof may be nil.
 func (c *committee) shareOf(q *fsm.Query, server int, data, proof []byte) answers.Item {
-	t := q.Newest()
+	t := q.LatestTally()
 	ks := &record.KeySwitch{QueryID: q.ID, Aggregate: t.Leaf, Share: he.DigestOf(data), ShareSize: uint64(len(data)), Attempt: t.Attempt}
 	blobs := [][]byte{data}
 	if proof != nil {
@@ -203,11 +203,11 @@ func (c *committee) query(id record.Hash) (q *fsm.Query) {
 // taken returns a query with the list that its TALLY or END names applied.
 func (c *committee) taken(id record.Hash) *fsm.Query {
 	q := c.query(id)
-	digest := q.List()
+	digest := q.ListDigest()
 	for _, m := range c.members {
 		if v := m.on.Load(); v != nil {
 			if list, err := v.Ledger.Blobs().Get(digest, record.MaxReplies); err == nil {
-				if err := q.Take(list); err != nil {
+				if err := q.LoadAnswers(list); err != nil {
 					c.t.Fatal(err)
 				}
 				return q
@@ -230,7 +230,7 @@ func (c *committee) until(id record.Hash, d delay, phase fsm.Phase) *fsm.Query {
 	c.t.Helper()
 	ctx := testkit.Within(c.t, anyTime.most)
 	began := time.Now()
-	err := c.live.Until(ctx, func(s *fsm.State) bool { return s.Look(id).Phase >= phase })
+	err := c.live.Until(ctx, func(s *fsm.State) bool { return s.PeekQuery(id).Phase >= phase })
 	if took := time.Since(began).Truncate(time.Millisecond); err != nil || took < d.least || took > d.most {
 		c.t.Fatalf("question is in %s after %v, want %s after %v to %v", c.query(id).Phase, took, phase, d.least, d.most)
 	}
@@ -251,10 +251,10 @@ func (c *committee) ends(id record.Hash, d delay, want record.Outcome) *fsm.Quer
 func (c *committee) adds(id record.Hash, d delay, items ...answers.Item) *fsm.Query {
 	c.t.Helper()
 	q := c.until(id, d, fsm.Switch)
-	if q.Newest() == nil {
+	if q.LatestTally() == nil {
 		c.t.Fatalf("no TALLY, outcome %s", q.Outcome)
 	}
-	if c0, c1 := c.add(c.t, items...); c0 != q.Newest().C0 || c1 != q.Newest().C1 {
+	if c0, c1 := c.add(c.t, items...); c0 != q.LatestTally().C0 || c1 != q.LatestTally().C1 {
 		c.t.Errorf("the TALLY has another sum than that of these %d answers", len(items))
 	}
 	return q

@@ -36,15 +36,15 @@ func TestCommitteeReplacesASilentServer(t *testing.T) {
 					}
 				}
 				id, first := c.tallied(1, 2, 3)
-				if got := first.Newest().Servers; !slices.Equal(got, []byte{2, 3}) {
+				if got := first.LatestTally().Servers; !slices.Equal(got, []byte{2, 3}) {
 					t.Errorf("servers %v open, want 2 and 3: 1 coordinates", got)
 				}
 				when := anyTime
 				if silent > 1 {
 					when = delay{12 * time.Second, 16 * time.Second}
 				}
-				if q := c.ends(id, when, record.OutcomeComplete); len(q.Tallies) != min(silent, 2) || slices.Contains(q.Newest().Servers, byte(silent)) {
-					t.Errorf("servers %v have opened after %d TALLYs, want it without %d", q.Newest().Servers, len(q.Tallies), silent)
+				if q := c.ends(id, when, record.OutcomeComplete); len(q.Tallies) != min(silent, 2) || slices.Contains(q.LatestTally().Servers, byte(silent)) {
+					t.Errorf("servers %v have opened after %d TALLYs, want it without %d", q.LatestTally().Servers, len(q.Tallies), silent)
 				}
 			})
 		}
@@ -130,7 +130,7 @@ func TestCommitteeWithALedgerThatIsBehind(t *testing.T) {
 		ledger.fall()
 		c.give(sent...)
 		c.until(id, anyTime, fsm.Switch)
-		share := c.share(id, int(c.query(id).Newest().Servers[0]))
+		share := c.share(id, int(c.query(id).LatestTally().Servers[0]))
 		at := slices.Index(c.members, last)
 		if r, ok := fsm.AsRefusal(errors.Join(c.hand(share, at)...)); !ok || r.Code != fsm.WrongPhase {
 			t.Errorf("a share of an unknown TALLY: %v, want %s", r, fsm.WrongPhase)
@@ -152,7 +152,7 @@ func TestCommitteeTakesOnlyWhatServersHaveSigned(t *testing.T) {
 		forged.Leaf = bytes.Clone(forged.Leaf)
 		forged.Leaf[len(forged.Leaf)-1] ^= 1
 		older := *q
-		older.Tallies = []*fsm.Tally{{Leaf: q.Newest().Leaf - 1, TallyBody: q.Newest().TallyBody}}
+		older.Tallies = []*fsm.Tally{{Leaf: q.LatestTally().Leaf - 1, TallyBody: q.LatestTally().TallyBody}}
 		data := shares[0].Blobs[0]
 		proven := c.shareOf(q, 2, data, []byte("proof"))
 		proven.Blobs = proven.Blobs[:1]

@@ -77,7 +77,7 @@ func TestCommitteeAfterAPowerCut(t *testing.T) {
 		cut(sent...)
 		q := c.adds(id, within(3*time.Second), sent...)
 		var shares []answers.Item
-		for _, server := range q.Newest().Servers {
+		for _, server := range q.LatestTally().Servers {
 			shares = append(shares, c.share(id, int(server)))
 		}
 		cut(shares...)

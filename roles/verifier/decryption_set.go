@@ -50,7 +50,7 @@ func byStanding(a, b candidate) int {
 // one it rests on the ledger alone, because verifiers may not have heard from the servers yet. The
 // second one is the last, so it must also respect which servers are there.
 func requiredOrder(q *fsm.Query) func(a, b candidate) int {
-	if q.Newest() == nil {
+	if q.LatestTally() == nil {
 		return byRejection
 	}
 	return byStanding
@@ -72,7 +72,7 @@ func (b *inbox) candidates(q *fsm.Query) (all []candidate, need int) {
 
 // standingOf derives a server's standing from what this verifier has received for the query.
 func (b *inbox) standingOf(q *fsm.Query, c candidate) standing {
-	named := q.Newest() != nil && slices.Contains(q.Newest().Servers, c.server)
+	named := q.LatestTally() != nil && slices.Contains(q.LatestTally().Servers, c.server)
 	if named {
 		good, _ := b.sharesOf(q)
 		if slices.ContainsFunc(good, func(s record.EndShare) bool { return s.Server == c.server }) {

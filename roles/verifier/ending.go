@@ -29,11 +29,11 @@ func (p *tallier) tryEnd(ctx context.Context, box *inbox, q *fsm.Query, log *slo
 	reissue := box.tallySeen(q).Add(timeoutPart(q, reissueAfter))
 	since, _ := box.progress()
 	good, bad := box.sharesOf(q)
-	body := &record.EndBody{QueryID: q.ID, Tally: q.Newest().Leaf, Outcome: q.OpenedWith(q.Newest().Gateways)}
+	body := &record.EndBody{QueryID: q.ID, Tally: q.LatestTally().Leaf, Outcome: q.DecryptedOutcome(q.LatestTally().Gateways)}
 	switch {
 	case len(bad) > 0:
 		body.Outcome, body.Shares = record.OutcomeShareInvalid, bad
-	case len(good) == len(q.Newest().Servers):
+	case len(good) == len(q.LatestTally().Servers):
 		body.Shares = good
 	case box.passed(sharesEnd):
 		body.Outcome, since = record.OutcomeShareMissing, box.deadline(sharesEnd)
@@ -58,9 +58,9 @@ func (p *tallier) tryEnd(ctx context.Context, box *inbox, q *fsm.Query, log *slo
 // unresponsive ones. It does nothing if the decryption set would not change. This is part of
 // query step Q7.
 func (p *tallier) reissueTally(ctx context.Context, box *inbox, q *fsm.Query, log *slog.Logger) error {
-	body := *q.Newest().TallyBody
+	body := *q.LatestTally().TallyBody
 	body.Attempt, body.Servers = record.AttemptReissue, box.chooseDecryptionSet(q)
-	if slices.Equal(body.Servers, q.Newest().Servers) {
+	if slices.Equal(body.Servers, q.LatestTally().Servers) {
 		return nil
 	}
 	log.Warn("retrying threshold decryption without the unresponsive servers", "step", "Q7", "servers", fmt.Sprint(body.Servers))
@@ -86,19 +86,19 @@ func (b *inbox) approveReissue(ctx context.Context, by string, q *fsm.Query, t *
 // END names none, from its own clock.
 func (v *Verifier) approveEnd(ctx context.Context, by string, b *record.EndBody) error {
 	q, box, err := v.awaitQuery(ctx, b.QueryID, func(_ *fsm.State, q *fsm.Query) bool {
-		return b.Tally == 0 || q.Newest() != nil && q.Newest().Leaf >= b.Tally
+		return b.Tally == 0 || q.LatestTally() != nil && q.LatestTally().Leaf >= b.Tally
 	})
 	if err != nil {
 		return err
 	}
 	newest := uint64(0)
-	if q.Newest() != nil {
-		newest = q.Newest().Leaf
+	if q.LatestTally() != nil {
+		newest = q.LatestTally().Leaf
 	}
 	switch {
 	case b.Tally != newest: // the proposer could keep the approval until a later TALLY
 		return wire.NewError(wire.CodeStale, "END names the TALLY of leaf %d, the newest here is leaf %d", b.Tally, newest)
-	case q.Newest() != nil:
+	case q.LatestTally() != nil:
 		if !box.supportsEnd(q, b) { // the proposer may have shares that have not arrived here
 			box.fetchFromPeers(ctx)
 		}
@@ -129,7 +129,7 @@ func (b *inbox) supportsEnd(q *fsm.Query, e *record.EndBody) bool {
 		return len(e.Shares) > 0 && b.hasShares(q, e.Shares, false)
 	case record.OutcomeShareMissing:
 		good, _ := b.sharesOf(q)
-		return len(good) < len(q.Newest().Servers) && b.passed(sharesEnd)
+		return len(good) < len(q.LatestTally().Servers) && b.passed(sharesEnd)
 	}
 	return e.Outcome.Opened() && b.hasShares(q, e.Shares, true)
 }

@@ -12,7 +12,7 @@ import (
 
 // checkExclusions returns an error unless this verifier can confirm the reason for every gateway
 // that the proposer's list excludes from the sum. The caller must also pass the list to
-// [fsm.Query.Take], which verifies the signatures of the ANSWERs in it and the codes of those that
+// [fsm.Query.LoadAnswers], which verifies the signatures of the ANSWERs in it and the codes of those that
 // decline.
 func (b *inbox) checkExclusions(ctx context.Context, proposer string, lines []record.Reply) error {
 	b.fetchExcluded(ctx, proposer, lines)

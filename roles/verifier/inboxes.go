@@ -88,7 +88,7 @@ func (v *Verifier) awaitQuery(ctx context.Context, id record.Hash, cond func(*fs
 	ctx, cancel := context.WithTimeout(ctx, ledgerWait)
 	defer cancel()
 	_ = v.Ledger.Until(ctx, func(s *fsm.State) bool {
-		q := s.Look(id)
+		q := s.PeekQuery(id)
 		return q != nil && (q.Phase == fsm.Closed || q.Started && (cond == nil || cond(s, q)))
 	})
 	return v.findOpenQuery(id)
@@ -134,7 +134,7 @@ func (v *Verifier) submitItem(ctx context.Context, peer string, item answers.Ite
 	if err != nil {
 		return err
 	}
-	if e.Type == record.TypeAnswer && q.Newest() != nil && !stored {
+	if e.Type == record.TypeAnswer && q.LatestTally() != nil && !stored {
 		return refusal(fsm.Late, "the answers have already been aggregated")
 	}
 	return box.receiveItem(ctx, item)
@@ -170,7 +170,7 @@ func (v *Verifier) deleteExpiredAnswers() error {
 	for _, id := range ids {
 		closed, old := false, false
 		v.Ledger.View(func(s *fsm.State) {
-			q := s.Look(id)
+			q := s.PeekQuery(id)
 			closed = q == nil || q.Phase == fsm.Closed
 			old = q == nil || closed && s.LedgerTime() > int64(q.Record.NotAfter+q.Record.TimeoutMS)+v.KeepAnswers.Milliseconds()
 		})

@@ -80,15 +80,15 @@ func openVerifier(n *node.Node, api, raft net.Listener, o options) (*Verifier, e
 	if err != nil {
 		return nil, errors.Join(err, ledger.Close())
 	}
-	ledger.View(func(s *fsm.State) { s.Keep(index) }) // safe under the read lock: the ledger is not running yet
+	ledger.View(func(s *fsm.State) { s.SetCommitments(index) }) // safe under the read lock: the ledger is not running yet
 	items, err := answers.Open(filepath.Join(n.Config.DataDir, "answers"), ledger.RoomForBlobs)
 	if err != nil {
 		return nil, errors.Join(err, index.Close(), ledger.Close())
 	}
-	ledger.Blobs().CountIn(items.Used)
+	ledger.Blobs().CountExternal(items.Used)
 	v := &Verifier{
 		ID: n.Config.ID, Cluster: n.Cluster, Origin: n.Origin, Signer: n.Key, Ledger: ledger,
-		Waits: ledger.Waits(), Peers: p, HE: n.HE, Proofs: n.Proofs, Index: index, Answers: items, KeepAnswers: answerRetention(n.Config), Now: n.Clock.Now, Log: n.Log, Dir: n.Config.DataDir,
+		Waits: ledger.AwaitsUpgrade(), Peers: p, HE: n.HE, Proofs: n.Proofs, Index: index, Answers: items, KeepAnswers: answerRetention(n.Config), Now: n.Clock.Now, Log: n.Log, Dir: n.Config.DataDir,
 		clockFault: n.Clock.Fault,
 	}
 	s := wire.NewServer(n.Credentials, n.Log, n.Known, wire.WithErrors(node.WireError), wire.WithCallers(v.noteCaller))
@@ -98,7 +98,7 @@ func openVerifier(n *node.Node, api, raft net.Listener, o options) (*Verifier, e
 	s.RegisterAnswers(own)
 	s.RegisterBlobs(own, blob.MaxBlob)
 	s.RegisterStatus(v.status)
-	c := contributor.Of(n, ledger.View)
+	c := contributor.ForNode(n, ledger.View)
 	s.RegisterCeremony(c)
 	v.Serve = func(ctx context.Context) error { return c.Serve(ctx, s, api) }
 	return v, nil

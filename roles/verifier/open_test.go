@@ -244,11 +244,11 @@ func TestRepairIsExplained(t *testing.T) {
 		}
 	}
 	for _, tt := range []struct {
-		done chain.Repaired
+		done chain.RepairReport
 		want []string // of the last column
 	}{
-		{chain.Repaired{Checked: 3}, []string{"whole", "whole", "whole", "3 checked, 0 fetched"}},
-		{chain.Repaired{Ledger: "a page is torn", Leaves: 12, Checked: 3, Fetched: 1, Lost: []string{"ab"}},
+		{chain.RepairReport{Checked: 3}, []string{"whole", "whole", "whole", "3 checked, 0 fetched"}},
+		{chain.RepairReport{Ledger: "a page is torn", Leaves: 12, Checked: 3, Fetched: 1, Lost: []string{"ab"}},
 			[]string{"whole", "whole", "was damaged (a page is torn); rebuilt with 12 records, the old file is ledger.db.damaged", "3 checked, 1 fetched", "lost: ab"}},
 	} {
 		var got []string

@@ -61,7 +61,7 @@ func (v *Verifier) firstAttempt(ctx context.Context, id record.Hash) (q *fsm.Que
 	if err != nil {
 		return nil, err
 	}
-	return q, q.Take(list)
+	return q, q.LoadAnswers(list)
 }
 
 // planCheck is a verifier's verdict on the plan of a registered query.
@@ -92,7 +92,7 @@ func (b *inbox) checkPlan(ctx context.Context) (*planCheck, error) {
 				return err
 			}
 		}
-		check.ok = b.v.planner.AsPlanned(s, b.q, first)
+		check.ok = b.v.planner.MatchesPlan(s, b.q, first)
 		return nil
 	})
 	if err != nil {

@@ -27,12 +27,12 @@ type chainUpdate struct {
 // because its proof was checked without the commitments of the first.
 func (c batchChains) add(s *fsm.Sample) bool {
 	for _, x := range s.Record.Patients {
-		if old, ok := c[x.Patient]; ok && (old.gateway != s.Gateway || old.reset && s.Record.BeginsAnew(x.Patient)) {
+		if old, ok := c[x.Patient]; ok && (old.gateway != s.Gateway || old.reset && s.Record.ResetsChain(x.Patient)) {
 			return false
 		}
 	}
 	for _, x := range s.Record.Patients {
-		c[x.Patient] = chainUpdate{gateway: s.Gateway, reset: c[x.Patient].reset || s.Record.BeginsAnew(x.Patient)}
+		c[x.Patient] = chainUpdate{gateway: s.Gateway, reset: c[x.Patient].reset || s.Record.ResetsChain(x.Patient)}
 	}
 	return true
 }
@@ -91,7 +91,7 @@ func (p *pool) continuesChains(s *fsm.Sample, checked map[record.Pseudonym]bool)
 		checked[x.Patient] = true
 		head, base := p.index.Newest(x.Patient, math.MaxUint32, math.MaxUint64), s.Base[i]
 		follows := base.Epoch == head.Epoch && base.Commitment == head.Commitment
-		if s.Epoch <= head.Epoch || !follows && !s.Record.BeginsAnew(x.Patient) {
+		if s.Epoch <= head.Epoch || !follows && !s.Record.ResetsChain(x.Patient) {
 			return false
 		}
 	}

@@ -208,20 +208,20 @@ func TestApprovalOfKeyShares(t *testing.T) {
 	b := newBench(t)
 	b.keygen(t, nil)
 	first, last := b.l.State.Size()-uint64(len(b.key.Subs)), b.l.State.Size()-1
-	approve := func(keys ...record.Judged) error {
+	approve := func(keys ...record.KeyDecision) error {
 		body := orFatal(record.EncodeStrict(record.BatchBody{List: sha256.Sum256(nil), Keys: keys}))(t)
 		_, err := b.approveRecord(t.Context(), "v2", record.TypeBatch, body)
 		return err
 	}
-	valid := record.Judged{Leaf: first, Code: record.CodeValid}
+	valid := record.KeyDecision{Leaf: first, Code: record.CodeValid}
 	if err := approve(valid); wire.Code(err) != wire.CodePhase {
 		t.Errorf("a share that is not judged: %v, want %s", err, wire.CodePhase)
 	}
 	b.round(t)
-	if err := approve(valid, record.Judged{Leaf: last, Code: record.CodeValid}); err != nil {
+	if err := approve(valid, record.KeyDecision{Leaf: last, Code: record.CodeValid}); err != nil {
 		t.Errorf("two shares that are valid: %v", err)
 	}
-	for name, j := range map[string]record.Judged{"called invalid": {Leaf: last, Code: record.CodeInvalid}, "not there": {Leaf: last + 1, Code: record.CodeValid}} {
+	for name, j := range map[string]record.KeyDecision{"called invalid": {Leaf: last, Code: record.CodeInvalid}, "not there": {Leaf: last + 1, Code: record.CodeValid}} {
 		if err := approve(valid, j); wire.Code(err) != wire.CodePhase {
 			t.Errorf("beside a share that is %s: %v, want %s", name, err, wire.CodePhase)
 		}

@@ -102,7 +102,7 @@ func (b *realBench) stateAt(p record.Pseudonym, l fsm.Link) zk.State {
 // answerOf is a gateway's proven answer.
 func (b *realBench) answerOf(id record.Hash, gateway string) answers.Item {
 	q, own := b.l.Query(id), b.l.Own(gateway)
-	bounds := b.l.State.Places(q, own)
+	bounds := b.l.State.Bounds(q, own)
 	question := orFatal(stat.ParseQuestion(q.Record.Statistic, q.Record.Params))(b.t)
 	var start, end []zk.State
 	for _, x := range bounds {

@@ -26,7 +26,7 @@ func (v *Verifier) isReplay(ctx context.Context, q *fsm.Query, a *record.Answer)
 	}
 	var lists []record.Hash
 	v.Ledger.View(func(s *fsm.State) {
-		lists = s.Listed(q.KeyGeneration, q.Leaf, uint64(max(s.LedgerTime()-v.KeepAnswers.Milliseconds(), 0)))
+		lists = s.AnswerLists(q.KeyGeneration, q.Leaf, uint64(max(s.LedgerTime()-v.KeepAnswers.Milliseconds(), 0)))
 	})
 	v.replays.mu.Lock()
 	defer v.replays.mu.Unlock()

@@ -27,8 +27,8 @@ type share struct {
 func (b *inbox) sharesOf(q *fsm.Query) (good, bad []record.EndShare) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	for _, server := range q.Newest().Servers {
-		own := slices.DeleteFunc(slices.Clone(b.shares), func(s share) bool { return s.tally != q.Newest().Leaf || s.Server != server })
+	for _, server := range q.LatestTally().Servers {
+		own := slices.DeleteFunc(slices.Clone(b.shares), func(s share) bool { return s.tally != q.LatestTally().Leaf || s.Server != server })
 		if i := slices.IndexFunc(own, func(s share) bool { return s.code != record.CodeValid }); i >= 0 {
 			bad = append(bad, own[i].EndShare)
 		}
@@ -46,7 +46,7 @@ func (b *inbox) hasShares(q *fsm.Query, shares []record.EndShare, valid bool) bo
 	defer b.mu.Unlock()
 	return !slices.ContainsFunc(shares, func(e record.EndShare) bool {
 		return !slices.ContainsFunc(b.shares, func(s share) bool {
-			return s.EndShare == e && s.tally == q.Newest().Leaf && (s.code == record.CodeValid) == valid
+			return s.EndShare == e && s.tally == q.LatestTally().Leaf && (s.code == record.CodeValid) == valid
 		})
 	})
 }
@@ -68,11 +68,13 @@ func (b *inbox) revalidateShares(ctx context.Context) {
 // querier will fetch. An invalid share is stored too, so that other verifiers can confirm the
 // fault.
 func (b *inbox) receiveShare(ctx context.Context, e record.Envelope, ks *record.KeySwitch, item answers.Item) error {
-	q, _, err := b.v.awaitQuery(ctx, b.q.ID, func(_ *fsm.State, q *fsm.Query) bool { return q.Newest() != nil && q.Newest().Leaf >= ks.Aggregate })
+	q, _, err := b.v.awaitQuery(ctx, b.q.ID, func(_ *fsm.State, q *fsm.Query) bool {
+		return q.LatestTally() != nil && q.LatestTally().Leaf >= ks.Aggregate
+	})
 	if err != nil {
 		return err
 	}
-	t := q.Newest()
+	t := q.LatestTally()
 	switch {
 	case t == nil || t.Leaf < ks.Aggregate:
 		return refusal(fsm.WrongPhase, "the TALLY of the share is not on this verifier's ledger yet")
@@ -196,7 +198,7 @@ func (b *inbox) validateShare(ctx context.Context, q *fsm.Query, s share, blobs 
 
 // talliedAggregate recomputes the sum that the query's newest TALLY approved.
 func (b *inbox) talliedAggregate(ctx context.Context, q *fsm.Query) (*aggregate, error) {
-	list, lines, err := b.fetchList(ctx, q.Newest().List, b.v.peerIDs()...)
+	list, lines, err := b.fetchList(ctx, q.LatestTally().List, b.v.peerIDs()...)
 	if err != nil {
 		return nil, err
 	}

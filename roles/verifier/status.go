@@ -28,7 +28,7 @@ func (v *Verifier) health(st chain.Status) (health string, serving bool) {
 		return "diverged: " + st.Diverged, false
 	case st.Halted != "":
 		return "halted: " + st.Halted, false
-	case st.Waits != "":
+	case st.UpgradeWait != "":
 		return st.Updating, false
 	case st.Leader == "":
 		return "no leader", false
@@ -49,9 +49,9 @@ func (v *Verifier) health(st chain.Status) (health string, serving bool) {
 func (v *Verifier) status(ctx context.Context) (wire.NodeStatus, error) {
 	st := v.Ledger.Status()
 	health, serving := v.health(st)
-	detail := map[string]string{wire.RulesKnown: fmt.Sprint(fsm.Version), wire.RulesWait: st.Waits, "cosigned": fmt.Sprint(st.Cosigned), "leader": st.Leader, "proof_system": record.ProofNone}
+	detail := map[string]string{wire.RulesKnown: fmt.Sprint(fsm.Version), wire.RulesWait: st.UpgradeWait, "cosigned": fmt.Sprint(st.Cosigned), "leader": st.Leader, "proof_system": record.ProofNone}
 	v.Ledger.View(func(s *fsm.State) {
-		detail[wire.RulesActive] = fmt.Sprint(s.Rules())
+		detail[wire.RulesActive] = fmt.Sprint(s.ProtocolVersion())
 		addMembers(s, detail)
 		detail["open_queries"] = fmt.Sprint(len(s.OpenQueries()))
 		if s.Proofs() {

@@ -27,7 +27,7 @@ func TestStatus(t *testing.T) {
 	}{
 		{chain.Status{Leader: "v2", Size: 7, Raft: "Follower", Cosigned: 5}, "ok"},
 		{chain.Status{}, "no leader"},
-		{chain.Status{Raft: "Waiting", Waits: "when", Updating: "updated"}, "updated"},
+		{chain.Status{Raft: "Waiting", UpgradeWait: "when", Updating: "updated"}, "updated"},
 		{chain.Status{Diverged: "leaf 3"}, "diverged: leaf 3"},
 		{chain.Status{Leader: "v2", Full: "disk nearly full"}, "disk nearly full"},
 	} {
@@ -37,7 +37,7 @@ func TestStatus(t *testing.T) {
 			t.Errorf("status = %+v, %v, want %q", st, err, tt.health)
 		}
 		for key, want := range map[string]string{
-			"leader": tt.status.Leader, wire.RulesWait: tt.status.Waits, "proof_system": record.ProofRhythm, "open_queries": "1", "samples_undecided": "1", "key_epoch": "1",
+			"leader": tt.status.Leader, wire.RulesWait: tt.status.UpgradeWait, "proof_system": record.ProofRhythm, "open_queries": "1", "samples_undecided": "1", "key_epoch": "1",
 			"committed gw-1": time.Unix(int64(epoch)*300, 0).UTC().Format(time.RFC3339), "committed gw-2": "never", "committed gw-3": "never",
 			"member verifier/v1": "127.0.0.1:7101", "member server/s1": "127.0.0.1:7001", "member gateway/gw-2": "s2",
 			"ledger_time": time.UnixMilli(b.l.State.LedgerTime()).UTC().Format(time.RFC3339),

@@ -54,7 +54,7 @@ func (p *tallier) Step(ctx context.Context, q *fsm.Query, log *slog.Logger) erro
 			return nil
 		}
 		act, changed := p.tryTally, box.nextChange()
-		if q.Newest() != nil {
+		if q.LatestTally() != nil {
 			act = p.tryEnd
 		}
 		if err := act(ctx, box, q, log); err != nil && !p.overtaken(last) {
@@ -80,7 +80,7 @@ func (v *Verifier) waitForProgress(ctx context.Context, size uint64, idle time.D
 		case <-wait.Done():
 		}
 	})
-	err := queries.Grown(wait, v.Ledger, size, idle)
+	err := queries.WaitForAppend(wait, v.Ledger, size, idle)
 	if ctx.Err() == nil && errors.Is(err, context.Canceled) {
 		return nil
 	}
@@ -91,7 +91,7 @@ func (v *Verifier) waitForProgress(ctx context.Context, size uint64, idle time.D
 // TALLY after the one at leaf last, possibly for another query.
 func (p *tallier) overtaken(last uint64) (yes bool) {
 	p.v.Ledger.View(func(s *fsm.State) {
-		q := s.Look(p.id)
+		q := s.PeekQuery(p.id)
 		yes = q == nil || q.Phase == fsm.Closed || s.LastTally() != last
 	})
 	return yes
@@ -101,7 +101,7 @@ func (p *tallier) overtaken(last uint64) (yes bool) {
 // The first verifier in the query's order may do so at once, and each later one after another
 // [headStart], in case those before it are unresponsive.
 func (p *tallier) hasTurn(q *fsm.Query, since time.Time) bool {
-	place := max(slices.Index(q.Turns(), p.v.Signer.Path()), 0)
+	place := max(slices.Index(q.ProposerOrder(), p.v.Signer.Path()), 0)
 	return p.v.Now().Sub(since) >= time.Duration(place)*headStart(q)
 }
 
@@ -193,7 +193,7 @@ func (v *Verifier) approveTally(ctx context.Context, by string, b *record.TallyB
 	if b.Attempt == record.AttemptReissue {
 		return box.approveReissue(ctx, by, q, b)
 	}
-	if q.Newest() != nil {
+	if q.LatestTally() != nil {
 		return wire.NewError(wire.CodeLate, "the query already has a TALLY")
 	}
 	if err := box.checkDecryptionSet(q, b.Servers); err != nil {

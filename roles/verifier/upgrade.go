@@ -34,7 +34,7 @@ type holdouts struct {
 
 // upgradeDue reports whether the ledger has older rules than this build.
 func (v *Verifier) upgradeDue() (due bool) {
-	v.Ledger.View(func(s *fsm.State) { due = s.Rules() < fsm.Version })
+	v.Ledger.View(func(s *fsm.State) { due = s.ProtocolVersion() < fsm.Version })
 	return due
 }
 
@@ -150,7 +150,7 @@ func (v *Verifier) upgradeProgress() (text string) {
 	v.Ledger.View(func(s *fsm.State) {
 		lists := s.Rosters()
 		switch newest := lists[len(lists)-1]; {
-		case s.Rules() >= fsm.Version:
+		case s.ProtocolVersion() >= fsm.Version:
 		case newest.From == fsm.Pending:
 			text = fmt.Sprintf("rules %d begin when the verifiers of leaf %d have taken over; until then only the older build serves queries", fsm.Version, newest.Leaf)
 		default:

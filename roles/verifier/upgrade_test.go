@@ -30,7 +30,7 @@ type mixed struct {
 
 // inMixed runs a test in which v4 plays the older build at first.
 func inMixed(t *testing.T, o fsmtest.Options, test func(*testing.T, *mixed)) {
-	o.Rules = fsm.TallyRules
+	o.Rules = fsm.TallyVersion
 	synctest.Test(t, func(t *testing.T) {
 		x := &mixed{}
 		x.old.Store("v4", true)
@@ -75,8 +75,8 @@ func (x *mixed) expectRules(want uint64) {
 	x.t.Helper()
 	time.Sleep(2 * (upgradeRetry + approveTimeout))
 	x.live.View(func(s *fsm.State) {
-		if s.Rules() != want {
-			x.t.Fatalf("ledger rules = %d, want %d", s.Rules(), want)
+		if s.ProtocolVersion() != want {
+			x.t.Fatalf("ledger rules = %d, want %d", s.ProtocolVersion(), want)
 		}
 	})
 }
@@ -122,17 +122,17 @@ func (x *mixed) cut() {
 func TestRulesBeginWithTheLastVerifier(t *testing.T) {
 	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
 		waits := fmt.Sprintf("rules %d begin when all 4 verifiers know them", fsm.Version)
-		x.expectRules(fsm.TallyRules)
+		x.expectRules(fsm.TallyVersion)
 		x.expectStatus(chain.Updating+": v4 runs an older build", waits+"; too old: v4")
 
 		x.install(x.members[1], true)
 		x.members[2].hangs.Store(true)
-		x.expectRules(fsm.TallyRules)
+		x.expectRules(fsm.TallyVersion)
 		x.expectStatus(chain.Updating+": v2, v4 run an older build; v3 does not answer", waits+"; too old: v2, v4; no answer: v3")
 
 		x.members[2].hangs.Store(false)
 		x.install(x.members[3], false)
-		x.expectRules(fsm.TallyRules)
+		x.expectRules(fsm.TallyVersion)
 		x.install(x.members[1], false)
 		x.expectRules(fsm.Version)
 		x.expectStatus("ok", "")
@@ -145,11 +145,11 @@ func TestRulesBeginWithTheLastVerifier(t *testing.T) {
 func TestRulesBeginWithoutARemovedVerifier(t *testing.T) {
 	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
 		x.members[3].halt()
-		x.expectRules(fsm.TallyRules)
+		x.expectRules(fsm.TallyVersion)
 		x.expectStatus(chain.Updating+": v4 does not answer", fmt.Sprintf("rules %d begin when all 4 verifiers know them; no answer: v4", fsm.Version))
 		leaf := x.changeVerifiers(1, 3, 3, func(all []record.GenesisVerifier) []record.GenesisVerifier { return all[:3] })
 		x.cut()
-		x.expectRules(fsm.TallyRules)
+		x.expectRules(fsm.TallyVersion)
 		x.expectStatus(chain.Updating, fmt.Sprintf("rules %d begin when the verifiers of leaf %d have taken over; until then only the older build serves queries", fsm.Version, leaf))
 		x.cut()
 		x.expectRules(fsm.Version)
@@ -170,7 +170,7 @@ func TestRulesWaitForAVerifierThatJoins(t *testing.T) {
 		for _, m := range x.members {
 			m.start()
 		}
-		x.expectRules(fsm.TallyRules)
+		x.expectRules(fsm.TallyVersion)
 		if h := newcomer.on.Load().holdouts.Load(); h != nil {
 			t.Errorf("a verifier outside the roster asked for approvals: %+v", h)
 		}
@@ -180,9 +180,9 @@ func TestRulesWaitForAVerifierThatJoins(t *testing.T) {
 				CosignKey: [32]byte(fsmtest.CosignKey(path).Public().(ed25519.PublicKey)), RecordKey: [32]byte(fsmtest.Signer(path).Public())})
 		})
 		x.install(x.members[3], false)
-		x.expectRules(fsm.TallyRules)
+		x.expectRules(fsm.TallyVersion)
 		x.cut()
-		x.expectRules(fsm.TallyRules)
+		x.expectRules(fsm.TallyVersion)
 		x.expectStatus(chain.Updating+": v5 runs an older build", fmt.Sprintf("rules %d begin when all 5 verifiers know them; too old: v5", fsm.Version))
 		x.install(newcomer, false)
 		x.expectRules(fsm.Version)
@@ -192,7 +192,7 @@ func TestRulesWaitForAVerifierThatJoins(t *testing.T) {
 // TestVerifiersApproveOnlyNewerRules: an approval counts for any kind of ROSTER that verifiers
 // sign, so one verifier must not obtain a change of the roster this way.
 func TestVerifiersApproveOnlyNewerRules(t *testing.T) {
-	b := newBenchOf(t, fsmtest.Options{Rules: fsm.TallyRules})
+	b := newBenchOf(t, fsmtest.Options{Rules: fsm.TallyVersion})
 	rules := func(seq, rules uint64) record.RosterBody {
 		return record.RosterBody{Seq: seq, Kind: record.RosterRules, Rules: rules}
 	}
@@ -202,7 +202,7 @@ func TestVerifiersApproveOnlyNewerRules(t *testing.T) {
 	}{
 		"this build's rules": {rules(1, fsm.Version), ""},
 		"a later build's":    {rules(1, fsm.Version+1), string(fsm.Unsupported)},
-		"the rules in force": {rules(1, fsm.TallyRules), wire.CodeStale},
+		"the rules in force": {rules(1, fsm.TallyVersion), wire.CodeStale},
 		"a later ROSTER":     {rules(2, fsm.Version), wire.CodeStale},
 		"fewer verifiers":    {record.RosterBody{Seq: 1, Verifiers: b.l.VerifierList()[:3], F: new(uint64(0)), Q: new(uint64(2))}, wire.CodeStale},
 		"other proof keys":   {record.RosterBody{Seq: 1, Kind: record.RosterProofs, Manifest: []byte(strings.Repeat("k", 32))}, wire.CodeStale},
@@ -218,7 +218,7 @@ func TestVerifiersApproveOnlyNewerRules(t *testing.T) {
 // that an older build has registered ends, and takes an opening only if it had a TALLY.
 func TestQueriesOfOlderBuildsEnd(t *testing.T) {
 	inMixed(t, fsmtest.Options{}, func(t *testing.T, x *mixed) {
-		x.expectRules(fsm.TallyRules)
+		x.expectRules(fsm.TallyVersion)
 		v1 := x.members[0].on.Load()
 		id, sent := x.answered(nil)
 		_, planErr := v1.planQuery(t.Context(), "querier/dr-a", orFatal(record.Encode(x.query(id).Record))(t))
@@ -264,7 +264,7 @@ func TestEightDaysWithAnOldVerifier(t *testing.T) {
 		}
 		x.live.Change(func(*fsmtest.Ledger) { x.keygen(t, nil) })
 		x.upload()
-		x.expectRules(fsm.TallyRules)
+		x.expectRules(fsm.TallyVersion)
 		x.live.View(func(s *fsm.State) {
 			if _, waiting := s.PendingKeys(); len(waiting) != 0 {
 				t.Errorf("%d key shares are not judged, want none", len(waiting))

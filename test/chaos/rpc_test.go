@@ -233,7 +233,7 @@ func (p *peers) Forward(ctx context.Context, id string, leaf []byte) (uint64, er
 
 // PushNote implements chain.Peers.
 func (p *peers) PushNote(ctx context.Context, id string, data []byte) error {
-	if cp, err := note.Unsigned(data); err == nil {
+	if cp, err := note.ParseUnverified(data); err == nil {
 		p.mark("note", cp.Size)
 	}
 	_, err := p.call(ctx, id, "PushNote", Request{Leaf: data})

@@ -108,7 +108,7 @@ func Keep(dir string, asked, to time.Time, patients []stat.PatientCourse) (strin
 		return "", err
 	}
 	id := fmt.Sprintf("%x", e.QueryID())
-	answer := querier.Shown{From: from, To: to, Courses: patients, Page: &report.Page{Title: "Heart rhythm, 24 hours",
+	answer := querier.StoredOutcome{From: from, To: to, Courses: patients, Page: &report.Page{Title: "Heart rhythm, 24 hours",
 		Badge:    report.Badge{Icon: report.IconOK, Title: "Checked by 3 of 4 verifiers", Text: "Fixed before you asked."},
 		Warnings: []report.Message{{Title: "Synthetic patients: 10 of 10.", Text: "Their heartbeats are simulated."}},
 		Origin: []report.Line{{Name: "Asked", Text: "by dr-a, for treatment"},

@@ -100,7 +100,7 @@ func TestExamplePoliciesNameTheDoctorsPatients(t *testing.T) {
 					if question.Signal != stat.RR && (question.Statistic == stat.Arrhythmia || question.Statistic == stat.Profile) {
 						continue // these are defined on RR only
 					}
-					plan, err := l.State.Allowed(doctor, cohortQuery(t, l, question, lastHour(l)-24*hour, lastHour(l)))
+					plan, err := l.State.Authorise(doctor, cohortQuery(t, l, question, lastHour(l)-24*hour, lastHour(l)))
 					if err != nil || !plan.Individual {
 						t.Errorf("%s of %s over 24h: individual-level %t, error %v; want true and none", statistic, signal, plan.Individual, err)
 					}
@@ -120,7 +120,7 @@ func TestDefaultLimitsAllowADoctorsDay(t *testing.T) {
 		t.Helper()
 		q := cohortQuery(t, l, stat.Question{Statistic: statistic, Signal: stat.RR}, from, to)
 		var err error
-		if plan, err = l.State.Allowed(doctor, q); err != nil || !plan.Individual {
+		if plan, err = l.State.Authorise(doctor, q); err != nil || !plan.Individual {
 			t.Fatalf("%s over %d s: individual-level %t, error %v; want true and none", statistic, to-from, plan.Individual, err)
 		}
 		spent += plan.Cost

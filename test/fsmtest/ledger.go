@@ -149,7 +149,7 @@ func (l *Ledger) checkRestore() {
 		return // the test replaced the state
 	}
 	folded, middle := fsm.New(l.Cluster), len(l.Leaves)*2/3
-	folded.Vouched("") // the test has checked signatures
+	folded.AssumeCheckpointed("") // the test has checked signatures
 	restored := folded
 	for i, leaf := range l.Leaves {
 		if i == middle {
@@ -161,7 +161,7 @@ func (l *Ledger) checkRestore() {
 				l.T.Errorf("restore the state of %d leaves: %v", i, err)
 				return
 			}
-			restored.Vouched("")
+			restored.AssumeCheckpointed("")
 		}
 		cmd, err := record.Command(leaf)
 		if err == nil {

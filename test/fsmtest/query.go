@@ -10,7 +10,7 @@ import (
 // Ask brings q up to date, registers it and posts the CUT that starts its clock.
 func (l *Ledger) Ask(q *record.Query) record.Hash {
 	l.T.Helper()
-	if q.Cohort != "" && l.State.Rules() >= fsm.TallyRules {
+	if q.Cohort != "" && l.State.ProtocolVersion() >= fsm.TallyVersion {
 		q.Batch, q.Tally, q.CohortHash = l.State.LastBatch(), l.State.LastTally(), record.CohortDigest(l.State.PatientsOf(q))
 	}
 	res, err := l.Post("querier/dr-a", q)
@@ -35,7 +35,7 @@ func (l *Ledger) Query(id record.Hash) *fsm.Query {
 func (l *Ledger) AnswerRecord(id record.Hash, gateway string) *record.Answer {
 	q := l.Query(id)
 	own := slices.DeleteFunc(l.Own(gateway), func(p record.Pseudonym) bool { return !slices.Contains(q.Patients, p) || len(q.Record.Spans(p)) == 0 })
-	places := l.State.Places(q, own)
+	places := l.State.Bounds(q, own)
 	if q.Proven() && len(places) > 0 { // omit the patients without data in the window
 		own = nil
 		for _, b := range places {
@@ -53,7 +53,7 @@ func (l *Ledger) AnswerRecord(id record.Hash, gateway string) *record.Answer {
 		if a.Opened = fsm.Opened(places); len(places) == 0 { // refused, as it should be
 			a.Opened = make([]record.Opened, len(own))
 		}
-		a.Omitted, a.Anew = l.State.Missing(q, gateway, own)
+		a.Omitted, a.Anew = l.State.Omissions(q, gateway, own)
 	}
 	if q.Course() {
 		a.Parts = l.courses(q, gateway, own)
@@ -81,7 +81,7 @@ func (l *Ledger) declare(q *fsm.Query, a *record.Answer) {
 		*a = record.Answer{QueryID: a.QueryID, Outcome: record.DeclinedNoData, HomeServer: a.HomeServer}
 		return
 	}
-	for range l.State.CellsOf(q, fsm.Bound{}) {
+	for range l.State.CellBounds(q, fsm.Bound{}) {
 		if q.Blind() {
 			a.Cells = append(a.Cells, uint64(len(in)))
 		}
@@ -112,7 +112,7 @@ func (l *Ledger) Finish(id record.Hash) uint64 {
 	l.T.Helper()
 	switch q := l.Query(id); {
 	case q.Phase == fsm.Closed:
-	case q.Newest() != nil:
+	case q.LatestTally() != nil:
 		l.Must(l.Verifiers[0], l.EndRecord(id))
 	default:
 		l.Must(l.Verifiers[0], l.EndOf(record.EndBody{QueryID: id, Outcome: record.OutcomeNoAnswers}))

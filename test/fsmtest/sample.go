@@ -72,7 +72,7 @@ func (l *Ledger) KeepCommitments(logged []samples.Commitment) {
 		l.T.Fatal(err)
 	}
 	l.Index = index
-	l.State.Keep(index)
+	l.State.SetCommitments(index)
 }
 
 // Accept is Batch of one SAMPLE.
@@ -124,7 +124,7 @@ func (l *Ledger) JudgeKeys(code record.Code) (leaf uint64) {
 	body := record.BatchBody{Previous: l.State.LastBatch(), List: sha256.Sum256(nil)}
 	_, shares := l.State.PendingKeys()
 	for _, k := range shares {
-		body.Keys = append(body.Keys, record.Judged{Leaf: k.Leaf, Code: code})
+		body.Keys = append(body.Keys, record.KeyDecision{Leaf: k.Leaf, Code: code})
 	}
 	leaf = l.Must(l.Verifiers[0], l.BatchRecord(body))
 	if err := l.Index.Add(leaf, body.Previous, nil); err != nil {

@@ -46,7 +46,7 @@ func (l *Ledger) RepliesOf(id record.Hash, answers map[string]*record.Answer) []
 func (l *Ledger) Taken(id record.Hash, list []byte) *fsm.Query {
 	l.T.Helper()
 	q := l.Query(id)
-	if err := q.Take(list); err != nil {
+	if err := q.LoadAnswers(list); err != nil {
 		l.T.Fatal(err)
 	}
 	return q
@@ -58,7 +58,7 @@ func (l *Ledger) Settle(id record.Hash, list []byte) {
 	l.T.Helper()
 	q := l.Taken(id, list)
 	b := record.EndBody{QueryID: id, List: sha256.Sum256(list)}
-	if b.Outcome = q.OutcomeNow(); !b.Outcome.Opened() || q.Course() {
+	if b.Outcome = q.ExpectedOutcome(); !b.Outcome.Opened() || q.Course() {
 		l.Must(l.Verifiers[0], l.EndOf(b))
 		return
 	}
@@ -70,7 +70,7 @@ func (l *Ledger) TallyBody(id record.Hash, gateways ...string) record.TallyBody 
 	l.T.Helper()
 	q, list := l.Query(id), l.Replies(id, gateways...)
 	q.Tallies, q.Ending = nil, nil // allow another list to be loaded
-	if err := q.Take(list); err != nil {
+	if err := q.LoadAnswers(list); err != nil {
 		l.T.Fatal(err)
 	}
 	return l.tallyBody(q, list)
@@ -114,8 +114,8 @@ func (l *Ledger) quorum(by []string) []string {
 func (l *Ledger) EndRecord(id record.Hash) *record.End {
 	l.T.Helper()
 	q := l.Query(id)
-	t := q.Newest()
-	b := record.EndBody{QueryID: id, Tally: t.Leaf, Outcome: q.OpenedWith(t.Gateways)}
+	t := q.LatestTally()
+	b := record.EndBody{QueryID: id, Tally: t.Leaf, Outcome: q.DecryptedOutcome(t.Gateways)}
 	key, _ := l.State.Key(q.KeyGeneration)
 	for _, s := range t.Servers {
 		share := record.EndShare{Server: s, Share: Digest("share", id, s, t.Leaf)}

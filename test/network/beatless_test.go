@@ -40,15 +40,15 @@ func TestBeatlessEpochsWithProofs(t *testing.T) {
 	her := record.PseudonymOf(n.Cluster.Name, "p-0001")
 	still := n.Question(stat.Mean, stat.RR)
 	still.To = still.From.Add(2 * epochSeconds * time.Second)
-	if a := ask(t, n, still); a.Partial() || len(a.Query.In()) != 2 || slices.Contains(a.Query.In(), her) {
-		t.Errorf("beatless epochs: partial %t, %d patients; want a complete result about the 2 others", a.Partial(), len(a.Query.In()))
+	if a := ask(t, n, still); a.Partial() || len(a.Query.IncludedPatients()) != 2 || slices.Contains(a.Query.IncludedPatients(), her) {
+		t.Errorf("beatless epochs: partial %t, %d patients; want a complete result about the 2 others", a.Partial(), len(a.Query.IncludedPatients()))
 	}
 
 	// The recordings ended at least ten minutes ago, and the gateway has only just committed to them.
 	latest := n.Question(stat.Mean, stat.RR)
 	latest.To = n.To.Add(epochSeconds * time.Second)
-	if a := ask(t, n, latest); a.Partial() || len(a.Query.In()) != 3 {
-		t.Errorf("beyond the recordings: partial %t, %d patients; want a complete result about all 3", a.Partial(), len(a.Query.In()))
+	if a := ask(t, n, latest); a.Partial() || len(a.Query.IncludedPatients()) != 3 {
+		t.Errorf("beyond the recordings: partial %t, %d patients; want a complete result about all 3", a.Partial(), len(a.Query.IncludedPatients()))
 	}
 
 	still.Question, still.Patients = stat.Question{Statistic: stat.Course, Signal: stat.RR}, []string{"p-0001"}

@@ -29,8 +29,8 @@ func statnet(ctx context.Context, args ...string) (stdout string, err error) {
 	return out.String() + errOut.String(), err
 }
 
-// must runs a command that has to succeed.
-func must(t *testing.T, args ...string) string {
+// mustRun runs a command that has to succeed.
+func mustRun(t *testing.T, args ...string) string {
 	t.Helper()
 	out, err := statnet(t.Context(), args...)
 	if err != nil {
@@ -49,7 +49,7 @@ func fails(t *testing.T, code cli.Code, says string, args ...string) {
 	}
 }
 
-func answered(t *testing.T, n *Net, gateways int) *querier.Answer {
+func answered(t *testing.T, n *Net, gateways int) *querier.Result {
 	t.Helper()
 	a := ask(t, n, n.Question(stat.Mean, stat.RR))
 	if got := len(a.Query.AcceptedGateways()); got != gateways {
@@ -69,14 +69,14 @@ func TestChangesOfALivingCluster(t *testing.T) {
 		fails(t, cli.Usage, "--out", with("roster", "propose", "--remove", "gateway/gw-1")...)
 		fails(t, cli.Refused, "not in the roster", with("roster", "propose", "--remove", "gateway/gw-9", "--out", n.File("x.json"))...)
 		fails(t, cli.Refused, "only gateways, queriers and operators", with("roster", "propose", "--remove", "server/s1", "--out", n.File("x.json"))...)
-		must(t, with("roster", "propose", "--remove", "gateway/gw-1", "--reason", "stolen", "--out", n.File("gw.json"))...)
+		mustRun(t, with("roster", "propose", "--remove", "gateway/gw-1", "--reason", "stolen", "--out", n.File("gw.json"))...)
 		fails(t, cli.Usage, "never overwritten", with("roster", "propose", "--remove", "gateway/gw-1", "--out", n.File("gw.json"))...)
 		fails(t, cli.Usage, "gateway/gw-1 leaves", with("roster", "approve", n.File("gw.json"))...) // shown, not signed
 		fails(t, cli.NotAuthorised, "may not sign", "roster", "approve", n.File("gw.json"), "--yes", "--config", n.Config("v1"))
 		tampered(t, n.File("gw.json"), n.File("other.json"))
 		fails(t, cli.Refused, "not in the roster", with("roster", "approve", n.File("other.json"), "--yes")...)
 
-		out := must(t, with("roster", "approve", n.File("gw.json"), "--yes")...)
+		out := mustRun(t, with("roster", "approve", n.File("gw.json"), "--yes")...)
 		record := time.Now()
 		if !strings.Contains(out, "on the ledger") {
 			t.Errorf("approve printed %s", out)
@@ -107,7 +107,7 @@ func TestChangesOfALivingCluster(t *testing.T) {
 			out, err := statnet(t.Context(), with("roster", "show")...)
 			return err == nil && strings.Contains(out, "suspended: gateway/gw-2") && len(files) > 0
 		})
-		if out := must(t, with("ledger", "evidence", files[0])...); !strings.Contains(out, "gateway/gw-2 made two records where it may make one") {
+		if out := mustRun(t, with("ledger", "evidence", files[0])...); !strings.Contains(out, "gateway/gw-2 made two records where it may make one") {
 			t.Errorf("ledger evidence printed %s", out)
 		}
 		fails(t, cli.Refused, "is leaf", "ledger", "evidence", files[0], "--submit", "--config", n.Config("v2"))
@@ -115,20 +115,20 @@ func TestChangesOfALivingCluster(t *testing.T) {
 		fails(t, cli.Usage, "do not match the payload", with("ledger", "evidence", files[0])...)
 		answered(t, n, 1)
 		// A ROSTER that names it lets it in again, with a new key only.
-		must(t, with("roster", "propose", "--remove", "gateway/gw-2", "--out", n.File("gw2.json"))...)
-		must(t, with("roster", "approve", n.File("gw2.json"), "--yes")...)
+		mustRun(t, with("roster", "propose", "--remove", "gateway/gw-2", "--out", n.File("gw2.json"))...)
+		mustRun(t, with("roster", "approve", n.File("gw2.json"), "--yes")...)
 	})
 
 	t.Run("policy", func(t *testing.T) {
 		document := "version: 1\ncohorts:\n  - {id: all, patients: [p-0004, p-0005, p-0006, p-0007, p-0008, p-0009]}\npolicy:\n" +
 			"  - {querier: dr-a, statistics: [mean], signals: [rr], cohorts: [all], min_cohort: 4, purpose: clinical}\n"
 		testkit.Write(t, n.File("policy.yaml"), document)
-		must(t, with("policy", "propose", "--document", n.File("policy.yaml"), "--out", n.File("policy.json"))...)
+		mustRun(t, with("policy", "propose", "--document", n.File("policy.yaml"), "--out", n.File("policy.json"))...)
 		key := filepath.Join(filepath.Dir(n.Dir("op-1")), provision.OfficerKey)
 		approve := with("policy", "approve", n.File("policy.json"), "--key", key, "--officer", "dpo-1")
 		fails(t, cli.Usage, "cohort all loses p-0001 p-0002 p-0003: 6 patients", approve...)
 		fails(t, cli.NotAuthorised, "may not sign", with("policy", "approve", n.File("policy.json"), "--key", key, "--officer", "dpo-2", "--yes")...)
-		must(t, append(approve, "--yes")...)
+		mustRun(t, append(approve, "--yes")...)
 		testkit.Eventually(t, "the policy counts", func() bool { // once the doctor's copy has the policy: one gateway of three patients is left
 			_, err := n.Ask(t.Context(), n.Question(stat.Mean, stat.RR))
 			return cli.CodeOf(err) == cli.Refused && strings.Contains(err.Error(), "fewer than 4 patients")
@@ -137,11 +137,11 @@ func TestChangesOfALivingCluster(t *testing.T) {
 
 	t.Run("cosigning key", func(t *testing.T) {
 		public := nextCosignKey(t, n, "v1")
-		must(t, with("roster", "propose", "--cosign-key", "v1="+public, "--force", "--out", n.File("v1.json"))...)
+		mustRun(t, with("roster", "propose", "--cosign-key", "v1="+public, "--force", "--out", n.File("v1.json"))...)
 		for _, v := range []string{"v1", "v2"} {
-			must(t, "roster", "approve", n.File("v1.json"), "--yes", "--config", n.Config(v))
+			mustRun(t, "roster", "approve", n.File("v1.json"), "--yes", "--config", n.Config(v))
 		}
-		if out := must(t, "roster", "approve", n.File("v1.json"), "--yes", "--config", n.Config("v3")); !strings.Contains(out, "on the ledger") {
+		if out := mustRun(t, "roster", "approve", n.File("v1.json"), "--yes", "--config", n.Config("v3")); !strings.Contains(out, "on the ledger") {
 			t.Errorf("third of three approvals printed %s", out)
 		}
 		testkit.Eventually(t, "the new key is in the roster", func() bool {
@@ -150,12 +150,12 @@ func TestChangesOfALivingCluster(t *testing.T) {
 		})
 		// v1 counts under its new key only: without v2 its line is needed.
 		n.Kill("v2")
-		out := must(t, with("ledger", "verify")...)
+		out := mustRun(t, with("ledger", "verify")...)
 		if !strings.Contains(out, "OK") {
 			t.Errorf("ledger verify printed %s", out)
 		}
 		n.Run("v2")
-		must(t, with("ledger", "log")...)
+		mustRun(t, with("ledger", "log")...)
 	})
 }
 

@@ -133,9 +133,9 @@ func TestAProvenAnswerWithAGap(t *testing.T) {
 	}
 
 	whole, bare := testkit.Write(t, n.File("whole.tar"), a.Receipt), n.File("bare.tar")
-	must(t, n.On("dr-a", "report", fmt.Sprintf("%x", a.Query.ID), "--receipt", bare)...)
+	mustRun(t, n.On("dr-a", "report", fmt.Sprintf("%x", a.Query.ID), "--receipt", bare)...)
 	for _, args := range [][]string{{whole, "--reverify", "--keys", os.Getenv("STATNET_ZK_CACHE")}, {whole}, {bare}} {
-		if out := must(t, append(n.On("dr-a", "ledger", "verify"), args...)...); !strings.HasSuffix(out, "OK\n") {
+		if out := mustRun(t, append(n.On("dr-a", "ledger", "verify"), args...)...); !strings.HasSuffix(out, "OK\n") {
 			t.Errorf("ledger verify %v:\n%s", args[1:], out)
 		}
 	}

@@ -52,7 +52,7 @@ func TestForkedLedger(t *testing.T) {
 		t.Fatalf("%d files name a verifier, %v, want 2 at least", len(files), err)
 	}
 	for _, file := range files {
-		if out := must(t, "ledger", "evidence", file, "--config", n.Config("op-1")); !strings.Contains(out, "OK") || !strings.Contains(out, "verifier/v") {
+		if out := mustRun(t, "ledger", "evidence", file, "--config", n.Config("op-1")); !strings.Contains(out, "OK") || !strings.Contains(out, "verifier/v") {
 			t.Errorf("ledger evidence printed %s", out)
 		}
 	}
@@ -71,8 +71,8 @@ func TestEarlyOpeningAndSecondLedger(t *testing.T) {
 	opened <- n.Opened("v1")
 	a := ask(t, n, n.Question(stat.Mean, stat.RR))
 	check(t, n, a, "gw-1", "gw-2")
-	if len(a.Query.Tallies) != 1 || a.Query.Newest().Gateways != 2 {
-		t.Errorf("%d sums, the last of %d gateways; want 1 of 2", len(a.Query.Tallies), a.Query.Newest().Gateways)
+	if len(a.Query.Tallies) != 1 || a.Query.LatestTally().Gateways != 2 {
+		t.Errorf("%d sums, the last of %d gateways; want 1 of 2", len(a.Query.Tallies), a.Query.LatestTally().Gateways)
 	}
 	heard(t, n, "s1", `alone, before the TALLY" hears=done`, `to hand that share in" hears="`)
 	const evidence = `msg="a node contradicts itself" accused=verifier/v1`

@@ -102,7 +102,7 @@ func (h heart) sums(from, to int64) stat.Totals {
 
 // Sums is what an answer must open when exactly the given gateways take part, without what its
 // question leaves out: plain integer arithmetic, no encryption.
-func (n *Net) Sums(a *querier.Answer, gateways ...string) stat.Sums {
+func (n *Net) Sums(a *querier.Result, gateways ...string) stat.Sums {
 	n.t.Helper()
 	question := a.Ask.Question
 	total := make([]uint32, stat.K)

@@ -34,9 +34,9 @@ func TestAVerifierIsReplaced(t *testing.T) {
 	n := long(t, Options{Patients: 9})
 	change := func(name string, by []string, args ...string) {
 		t.Helper()
-		must(t, append(n.On("op-1", "roster", "propose", "--force", "--out", n.File(name)), args...)...)
+		mustRun(t, append(n.On("op-1", "roster", "propose", "--force", "--out", n.File(name)), args...)...)
 		for i, v := range by {
-			out := must(t, n.On(v, "roster", "approve", n.File(name), "--yes")...)
+			out := mustRun(t, n.On(v, "roster", "approve", n.File(name), "--yes")...)
 			if last := i == len(by)-1; last != strings.Contains(out, "on the ledger") {
 				t.Fatalf("approval %d of %d printed %s", i+1, len(by), out)
 			}
@@ -53,7 +53,7 @@ func TestAVerifierIsReplaced(t *testing.T) {
 	change("add.json", []string{"v1", "v2", "v3"}, "--add-verifier", v5.Proposal(), "--quorum", "4")
 	answered(t, n, 3) // four old ones are enough for a quorum of four
 	runs(t, "v5", started)
-	if out := must(t, n.On("op-1", "ledger", "verify")...); !strings.Contains(out, "at least 4 of 5 verifiers") {
+	if out := mustRun(t, n.On("op-1", "ledger", "verify")...); !strings.Contains(out, "at least 4 of 5 verifiers") {
 		t.Errorf("ledger verify printed %s", out)
 	}
 
@@ -67,7 +67,7 @@ func TestAVerifierIsReplaced(t *testing.T) {
 	n.Kill("gw-1", "v5")
 	n.Run("gw-1")
 	n.Run("v5")
-	if out := must(t, n.On("op-1", "ledger", "verify")...); !strings.Contains(out, "OK") {
+	if out := mustRun(t, n.On("op-1", "ledger", "verify")...); !strings.Contains(out, "OK") {
 		t.Errorf("ledger verify printed %s", out)
 	}
 	answered(t, n, 3)
@@ -86,8 +86,8 @@ func TestAGatewayJoins(t *testing.T) {
 	gw := n.AddGateway("gw-9", "p-0010")
 	started := n.Launch(t.Context(), "gw-9")
 	fails(t, cli.NotAuthorised, "not enrolled: gateway/gw-9", "status", "--config", n.Config("gw-9"))
-	must(t, with("roster", "propose", "--add", gw.Proposal(), "--out", n.File("gw.json"))...)
-	must(t, with("roster", "approve", n.File("gw.json"), "--yes")...)
+	mustRun(t, with("roster", "propose", "--add", gw.Proposal(), "--out", n.File("gw.json"))...)
+	mustRun(t, with("roster", "approve", n.File("gw.json"), "--yes")...)
 	runs(t, "gw-9", started)
 	if logs := n.Logs("gw-9"); !strings.Contains(logs, "patch waits") || strings.Contains(logs, "file read") {
 		t.Fatalf("gw-9 must not record a patient whom no POLICY gives it; its log:\n%s", logs)
@@ -101,8 +101,8 @@ func TestAGatewayJoins(t *testing.T) {
 		"  - {querier: dr-b, statistics: [mean], signals: [rr], cohorts: [larger], min_cohort: 3, purpose: clinical}\n", all)
 	testkit.Write(t, n.File("policy.yaml"), document)
 	key := filepath.Join(filepath.Dir(n.Dir("op-1")), provision.OfficerKey)
-	must(t, with("policy", "propose", "--document", n.File("policy.yaml"), "--out", n.File("policy.json"))...)
-	must(t, with("policy", "approve", n.File("policy.json"), "--key", key, "--officer", "dpo-1", "--yes")...)
+	mustRun(t, with("policy", "propose", "--document", n.File("policy.yaml"), "--out", n.File("policy.json"))...)
+	mustRun(t, with("policy", "approve", n.File("policy.json"), "--key", key, "--officer", "dpo-1", "--yes")...)
 	testkit.Eventually(t, "gw-9 has imported the recording", func() bool { return strings.Contains(n.Logs("gw-9"), "patch complete") })
 
 	a, err := n.AskAs(t.Context(), "dr-b", n.Question(stat.Mean, stat.RR))

@@ -149,13 +149,13 @@ func (n *Net) Config(id string) string { return n.member(id).File }
 func (n *Net) On(id string, args ...string) []string { return append(args, "--config", n.Config(id)) }
 
 // Question is a question about everybody over the whole window.
-func (n *Net) Question(s stat.Statistic, signal stat.Signal) querier.Ask {
-	return querier.Ask{Question: stat.Question{Statistic: s, Signal: signal}, From: n.From, To: n.To, Timeout: n.opt.Timeout}
+func (n *Net) Question(s stat.Statistic, signal stat.Signal) querier.Request {
+	return querier.Request{Question: stat.Question{Statistic: s, Signal: signal}, From: n.From, To: n.To, Timeout: n.opt.Timeout}
 }
 
 // ByName is Question about each patient by name: whoever may do that can ask again and again,
 // whoever is silent.
-func (n *Net) ByName(s stat.Statistic, signal stat.Signal) querier.Ask {
+func (n *Net) ByName(s stat.Statistic, signal stat.Signal) querier.Request {
 	ask := n.Question(s, signal)
 	for _, g := range n.Cluster.Gateways {
 		ask.Patients = append(ask.Patients, g.Patients...)
@@ -164,23 +164,23 @@ func (n *Net) ByName(s stat.Statistic, signal stat.Signal) querier.Ask {
 }
 
 // Ask asks as the first querier.
-func (n *Net) Ask(ctx context.Context, ask querier.Ask) (*querier.Answer, error) {
+func (n *Net) Ask(ctx context.Context, ask querier.Request) (*querier.Result, error) {
 	return n.AskAs(ctx, n.Cluster.Queriers[0].ID, ask)
 }
 
 // AskAs asks as a querier would from its own process: it opens its files, asks,
 // and closes them. Changes are applied between.
-func (n *Net) AskAs(ctx context.Context, id string, ask querier.Ask, changes ...func(*querier.Querier)) (*querier.Answer, error) {
-	return n.As(ctx, id, func(q *querier.Querier) (*querier.Answer, error) {
+func (n *Net) AskAs(ctx context.Context, id string, ask querier.Request, changes ...func(*querier.Querier)) (*querier.Result, error) {
+	return n.As(ctx, id, func(q *querier.Querier) (*querier.Result, error) {
 		for _, change := range changes {
 			change(q)
 		}
-		return q.Answer(ctx, ask)
+		return q.Run(ctx, ask)
 	})
 }
 
 // As gives do the querier of a process of its own.
-func (n *Net) As(ctx context.Context, id string, do func(*querier.Querier) (*querier.Answer, error)) (*querier.Answer, error) {
+func (n *Net) As(ctx context.Context, id string, do func(*querier.Querier) (*querier.Result, error)) (*querier.Result, error) {
 	turn, _ := n.asking.LoadOrStore(id, &sync.Mutex{})
 	turn.(*sync.Mutex).Lock()
 	defer turn.(*sync.Mutex).Unlock()

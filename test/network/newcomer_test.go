@@ -61,7 +61,7 @@ func (n *Net) add(id, role string, listen ...string) (c Newcomer, file string) {
 	n.t.Helper()
 	who := pki.Identity{Cluster: n.Cluster.Name, Role: role, ID: id}
 	dir := filepath.Join(n.written.Dir, id)
-	keys, err := provision.KeysOf(dir, who)
+	keys, err := provision.GenerateKeys(dir, who)
 	if err != nil {
 		n.t.Fatal(err)
 	}

@@ -27,7 +27,7 @@ func TestAServerIsReplaced(t *testing.T) {
 		opt.Proofs, opt.Timeout = testKeys(t), 3*time.Minute
 	}
 	n := Start(t, opt)
-	query := func(s stat.Statistic) *querier.Answer {
+	query := func(s stat.Statistic) *querier.Result {
 		t.Helper()
 		q := n.Question(s, stat.RR)
 		q.WithBlobs, q.Reverify = true, true
@@ -42,13 +42,13 @@ func TestAServerIsReplaced(t *testing.T) {
 	}
 
 	s4, proposal := n.AddServer("s4"), n.File("s4.json")
-	must(t, n.On("op-1", "roster", "propose", "--out", proposal, "--replace-server", "old=s1,new=s4,address="+s4.Address+",record_key="+s4.RecordKey)...)
+	mustRun(t, n.On("op-1", "roster", "propose", "--out", proposal, "--replace-server", "old=s1,new=s4,address="+s4.Address+",record_key="+s4.RecordKey)...)
 	for i, approve := range [][]string{
 		n.On("op-1", "roster", "approve", proposal, "--yes", "--officer-key", filepath.Join(n.written.Dir, provision.OfficerKey)),
 		n.On("s2", "roster", "approve", proposal, "--yes"),
 		n.On("s3", "roster", "approve", proposal, "--yes"),
 	} {
-		if out := must(t, approve...); strings.Contains(out, "on the ledger") != (i == 2) {
+		if out := mustRun(t, approve...); strings.Contains(out, "on the ledger") != (i == 2) {
 			t.Fatalf("approval %d of 3 printed %s", i+1, out)
 		}
 	}
@@ -57,9 +57,9 @@ func TestAServerIsReplaced(t *testing.T) {
 	a, err := n.Ask(t.Context(), n.Question(stat.Variance, stat.RR))
 	code(t, a, err, cli.Unavailable, "a server was replaced", "wait for server/s4")
 	reported := n.File("reported.tar")
-	must(t, n.On("dr-a", "report", fmt.Sprintf("%x", before.Query.ID), "--receipt", reported)...)
+	mustRun(t, n.On("dr-a", "report", fmt.Sprintf("%x", before.Query.ID), "--receipt", reported)...)
 
-	must(t, "config", "validate", n.Config("s4"))
+	mustRun(t, "config", "validate", n.Config("s4"))
 	n.Run("s4")
 	testkit.Eventually(t, "gw-1 attaches to s4 and all nodes are healthy", func() bool {
 		out, err := statnet(t.Context(), n.On("op-1", "status")...)
@@ -68,7 +68,7 @@ func TestAServerIsReplaced(t *testing.T) {
 	n.Kill("s4", "v4")
 	ledger := filepath.Join(n.Dir("v4"), "data", "ledger.db")
 	testkit.Write(t, ledger, testkit.Read(t, ledger)[:1<<13])
-	must(t, n.On("v4", "verifier", "repair")...)
+	mustRun(t, n.On("v4", "verifier", "repair")...)
 	n.Run("s4", "v4")
 	n.Kill("s3", "v1") // s4 must decrypt, and v4 must sign
 	after := query(stat.Variance)
@@ -77,21 +77,21 @@ func TestAServerIsReplaced(t *testing.T) {
 	}
 
 	export := n.File("ledger.tar")
-	must(t, n.On("op-1", "ledger", "export", export)...)
+	mustRun(t, n.On("op-1", "ledger", "export", export)...)
 	verify := [][]string{{reported}, {export}}
-	for i, a := range []*querier.Answer{before, after} {
+	for i, a := range []*querier.Result{before, after} {
 		args := []string{testkit.Write(t, n.File(fmt.Sprint(i, ".tar")), a.Receipt), "--reverify"}
 		if a.Proven {
 			args = append(args, "--keys", filepath.Dir(opt.Proofs.File))
 		}
 		verify = append(verify, args)
 	}
-	if out := must(t, n.On("op-1", "ledger", "log")...); !strings.Contains(out, "replaces server/s1") {
+	if out := mustRun(t, n.On("op-1", "ledger", "log")...); !strings.Contains(out, "replaces server/s1") {
 		t.Errorf("ledger log printed %s", out)
 	}
 	n.Kill("v1", "v2", "v3", "v4") // files are verified offline
 	for _, args := range verify {
-		if out := must(t, append(n.On("dr-a", "ledger", "verify"), args...)...); !strings.HasSuffix(out, "OK\n") {
+		if out := mustRun(t, append(n.On("dr-a", "ledger", "verify"), args...)...); !strings.HasSuffix(out, "OK\n") {
 			t.Errorf("ledger verify %v:\n%s", args, out)
 		}
 	}

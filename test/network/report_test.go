@@ -15,7 +15,7 @@ import (
 
 // leave asks and presses Ctrl-C as soon as the question has come to a stage. It
 // returns what `statnet report` would be given.
-func leave(t *testing.T, n *Net, ask querier.Ask, at querier.Stage) (id string) {
+func leave(t *testing.T, n *Net, ask querier.Request, at querier.Stage) (id string) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
@@ -31,14 +31,14 @@ func leave(t *testing.T, n *Net, ask querier.Ask, at querier.Stage) (id string) 
 	return id
 }
 
-func fetch(t *testing.T, n *Net, id string) (*querier.Answer, error) {
+func fetch(t *testing.T, n *Net, id string) (*querier.Result, error) {
 	t.Helper()
-	return n.As(t.Context(), "dr-a", func(q *querier.Querier) (*querier.Answer, error) {
+	return n.As(t.Context(), "dr-a", func(q *querier.Querier) (*querier.Result, error) {
 		kept, err := q.Find(id)
 		if err != nil {
 			return nil, err
 		}
-		return q.Fetch(t.Context(), kept, querier.Ask{Reverify: true})
+		return q.Fetch(t.Context(), kept, querier.Request{Reverify: true})
 	})
 }
 
@@ -87,8 +87,8 @@ func TestInterruptedQuestionWithoutAnAnswer(t *testing.T) {
 		q.Now = func() time.Time { return time.Now().Add(-10 * time.Minute) }
 	})
 	code(t, a, err, cli.Unavailable, "refused by the ledger")
-	a, err = n.As(t.Context(), "dr-a", func(q *querier.Querier) (*querier.Answer, error) {
-		kept, err := q.Kept()
+	a, err = n.As(t.Context(), "dr-a", func(q *querier.Querier) (*querier.Result, error) {
+		kept, err := q.History()
 		if err != nil || len(kept) != 2 {
 			t.Fatalf("%d questions kept, %v; want 2", len(kept), err)
 		}
@@ -97,7 +97,7 @@ func TestInterruptedQuestionWithoutAnAnswer(t *testing.T) {
 				t.Errorf("state of question %d = %q, want %q", i, got, want)
 			}
 		}
-		return q.Fetch(t.Context(), kept[1], querier.Ask{})
+		return q.Fetch(t.Context(), kept[1], querier.Request{})
 	})
 	code(t, a, err, cli.Unavailable, "never reached the ledger")
 }

@@ -18,7 +18,7 @@ import (
 
 // check compares an answer with plain arithmetic over the beats of exactly the
 // given gateways.
-func check(t *testing.T, n *Net, a *querier.Answer, gateways ...string) {
+func check(t *testing.T, n *Net, a *querier.Result, gateways ...string) {
 	t.Helper()
 	var got []string
 	for _, path := range a.Query.AcceptedGateways() {
@@ -46,7 +46,7 @@ func marshal(t *testing.T, v any) string {
 }
 
 // ask fails the test unless there is an answer, complete or partial.
-func ask(t *testing.T, n *Net, q querier.Ask) *querier.Answer {
+func ask(t *testing.T, n *Net, q querier.Request) *querier.Result {
 	t.Helper()
 	a, err := n.Ask(t.Context(), q)
 	if err != nil {
@@ -56,7 +56,7 @@ func ask(t *testing.T, n *Net, q querier.Ask) *querier.Answer {
 }
 
 // code wants an error with an exit code that says each of words, and no answer.
-func code(t *testing.T, a *querier.Answer, err error, want cli.Code, words ...string) {
+func code(t *testing.T, a *querier.Result, err error, want cli.Code, words ...string) {
 	t.Helper()
 	if a != nil || cli.CodeOf(err) != want {
 		t.Fatalf("answer %v, error %v with exit code %d, want no answer and code %d", a != nil, err, cli.CodeOf(err), want)
@@ -131,7 +131,7 @@ func bothDoctors(c *config.Cluster) []config.Rule {
 
 func twoAtOnce(t *testing.T, n *Net) {
 	var wg sync.WaitGroup
-	answers, errs := make([]*querier.Answer, 2), make([]error, 2)
+	answers, errs := make([]*querier.Result, 2), make([]error, 2)
 	for i, dr := range []string{"dr-a", "dr-b"} {
 		wg.Go(func() { answers[i], errs[i] = n.AskAs(t.Context(), dr, n.Question(stat.Mean, stat.RR)) })
 	}

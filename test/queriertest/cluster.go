@@ -187,12 +187,12 @@ func (c *Cluster) Plan(_ context.Context, query []byte) (plan []byte, err error)
 	}
 	c.Verifiers.View(func(s *fsm.State) {
 		planner := disclosure.NewPlanner(c.L.Index)
-		for _, released := range s.Told(0) {
-			_ = planner.Load(c.Blobs[released.List()]) // Plan reports a list that it lacks
+		for _, released := range s.ReleasedQueries(0) {
+			_ = planner.Load(c.Blobs[released.ListDigest()]) // Plan reports a list that it lacks
 		}
 		first, repeats := s.Query(q.(*record.Query).After)
 		if repeats {
-			if err = first.Take(c.Blobs[first.List()]); err != nil {
+			if err = first.LoadAnswers(c.Blobs[first.ListDigest()]); err != nil {
 				return
 			}
 		}

@@ -16,7 +16,7 @@ func RunQuery(l *fsmtest.Ledger, gateways ...string) (q *fsm.Query, size uint64)
 	list := l.Replies(id, gateways...)
 	l.Settle(id, list)
 	size, q = l.Finish(id), l.Query(id)
-	if err := q.Take(list); err != nil {
+	if err := q.LoadAnswers(list); err != nil {
 		l.T.Fatal(err)
 	}
 	return q, size

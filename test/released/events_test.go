@@ -9,22 +9,23 @@ import (
 	"testing"
 
 	"statnet/roles/querier"
+	"statnet/test/must"
 )
 
 // checkCorrectedCourse checks a course that a release stored with pauses and without events: page,
 // spreadsheet and FHIR bundle gain the events and one finding, and lose nothing else.
-func checkCorrectedCourse(t *testing.T, got querier.Shown, file []byte) {
+func checkCorrectedCourse(t *testing.T, got querier.StoredOutcome, file []byte) {
 	t.Helper()
-	var stored querier.Shown
-	must(t, json.Unmarshal(file, &stored))
+	var stored querier.StoredOutcome
+	must.OK(t, json.Unmarshal(file, &stored))
 	title := got.Page.Finding.Title
 	if !strings.HasPrefix(title, "Pause, ") || len(got.Courses[0].Events) < len(stored.Courses[0].Pauses) {
 		t.Errorf("finding %q with %d events, want the %d stored pauses", title, len(got.Courses[0].Events), len(stored.Courses[0].Pauses))
 	}
 	before, err := csv.NewReader(bytes.NewReader(stored.Sheet)).ReadAll()
-	must(t, err)
+	must.OK(t, err)
 	after, err := csv.NewReader(bytes.NewReader(got.Sheet)).ReadAll()
-	must(t, err)
+	must.OK(t, err)
 	if !slices.EqualFunc(before, after, func(old, now []string) bool { return slices.Equal(old, now[:len(old)]) }) || !bytes.Contains(got.Sheet, []byte(title)) {
 		t.Errorf("spreadsheet\n%s\nwant the finding behind the columns of\n%s", got.Sheet, stored.Sheet)
 	}

@@ -16,6 +16,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/record"
 	"statnet/ecg/strip"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
 )
@@ -38,7 +39,7 @@ type course struct {
 
 func decodeCourses(t *testing.T, value []byte) (all []course) {
 	t.Helper()
-	must(t, json.Unmarshal(value, &all))
+	must.OK(t, json.Unmarshal(value, &all))
 	if len(all) == 0 || len(all[0].Pauses) == 0 || len(all[0].ECG) == 0 {
 		t.Fatalf("no course with pauses and ECG in %.200s", value)
 	}
@@ -63,9 +64,9 @@ func TestNotesAndStrips(t *testing.T) {
 			t.Fatalf("notes of epoch %d: %d pauses, %t, %v; want %d", k, len(opening.Notes.Pauses), ok, err, epoch.Pauses)
 		}
 		packed, err := s.Strip(want.Patient, k)
-		must(t, err)
+		must.OK(t, err)
 		got, err := strip.Decode(packed)
-		must(t, err)
+		must.OK(t, err)
 		if sha256.Sum256(packed) != opening.Notes.Strip || !slices.Equal(got.Microvolts, want.ECG[i].Microvolts) {
 			t.Errorf("the strip of epoch %d differs from its digest in the notes, or from the one that was printed", k)
 		}
@@ -79,13 +80,13 @@ func TestSnapshotEqualsReplay(t *testing.T) {
 		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
 		digest := func() (d record.Hash) {
 			v, err := chain.Open(verifierConfig(t, dir))
-			must(t, err)
+			must.OK(t, err)
 			v.View(func(s *fsm.State) { d = s.Digest() })
-			must(t, v.Close())
+			must.OK(t, v.Close())
 			return d
 		}
 		restored := digest()
-		must(t, os.Remove(filepath.Join(dir, "v1/data/ledger.state")))
+		must.OK(t, os.Remove(filepath.Join(dir, "v1/data/ledger.state")))
 		if replayed := digest(); restored != replayed {
 			t.Errorf("%s: restored state has digest %x, replayed state %x", release, restored, replayed)
 		}
@@ -97,16 +98,16 @@ func TestSnapshotEqualsReplay(t *testing.T) {
 func TestProfileAnswerKeepsItsCells(t *testing.T) {
 	dir := Unpack(t, "../../testdata/released-fa279e18-no-proofs.tar.gz")
 	id, err := hex.DecodeString(readAnswer(t, filepath.Join(dir, "answer-profile.json")).ID)
-	must(t, err)
+	must.OK(t, err)
 	query, stored := record.Hash(id), openAnswers(t, dir)
 	ids, err := stored.IDs(query)
-	must(t, err)
+	must.OK(t, err)
 	var got []uint64
 	for _, id := range ids {
 		item, err := stored.Get(query, id)
-		must(t, err)
+		must.OK(t, err)
 		e, err := record.Decode(item.Leaf)
-		must(t, err)
+		must.OK(t, err)
 		if a, ok := e.Payload.(*record.Answer); ok {
 			got = append(got, a.Cells...)
 		}
@@ -119,7 +120,7 @@ func TestProfileAnswerKeepsItsCells(t *testing.T) {
 func TestJoinRequestOpens(t *testing.T) {
 	dir := Unpack(t, "../../testdata/released-fa279e18-no-proofs.tar.gz")
 	j, err := wire.ParseJoin(testkit.Read(t, dir, "op-1/data/requests/gateway-gw-2.json"))
-	must(t, err)
+	must.OK(t, err)
 	got := fmt.Sprintf("%s %v %x", j.Node, j.Patients, []byte(j.RecordKey))
 	if want := "gateway/gw-2 [p-0004] 65f38394c8deb7083054629ffff3b27de91fea254b8c73dd2e8ad73fbe5a10ba"; got != want {
 		t.Errorf("request = %s, want %s", got, want)

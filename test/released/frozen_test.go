@@ -18,6 +18,7 @@ import (
 	"statnet/crypto/zk/ceremony"
 	"statnet/roles/gateway"
 	"statnet/roles/gateway/intake/bluetooth"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
 )
@@ -82,7 +83,7 @@ func declaredTexts(t *testing.T, dir string) (texts []string) {
 			continue
 		}
 		tree, err := parser.ParseFile(token.NewFileSet(), file, nil, parser.SkipObjectResolution)
-		must(t, err)
+		must.OK(t, err)
 		ast.Inspect(tree, func(n ast.Node) bool {
 			switch n := n.(type) {
 			case *ast.FuncDecl, *ast.FuncLit, *ast.ImportSpec:

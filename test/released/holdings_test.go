@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"statnet/chain/fsm"
+	"statnet/test/must"
 )
 
 // TestHoldingsOfReleasedLedgers: their changes replay, with and without a snapshot, and end at the
@@ -16,7 +17,7 @@ func TestHoldingsOfReleasedLedgers(t *testing.T) {
 		v := openVerifier(t, dir)
 		v.View(func(s *fsm.State) {
 			all, err := s.History().Holdings(v.Leaf, time.Time{})
-			must(t, err)
+			must.OK(t, err)
 			for _, g := range s.Cluster().Gateways {
 				for _, id := range g.Patients {
 					if h := all[id]; len(h) == 0 || h[len(h)-1].Gateway != g.ID || h[len(h)-1].To.IsZero() == g.Removed {

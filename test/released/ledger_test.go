@@ -29,6 +29,7 @@ import (
 	"statnet/roles/server"
 	"statnet/stat"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 	"statnet/wire"
 )
@@ -42,9 +43,9 @@ func TestCommitments(t *testing.T) {
 		sameRoot(t, v, readAnswer(t, filepath.Join(dir, "answer.json")))
 		index := openIndex(t, dir)
 		v.View(func(ledger *fsm.State) {
-			ledger.Keep(index)
-			if at, ok := index.At(); !ok || at != ledger.LastBatch() || ledger.Rules() != rules {
-				t.Errorf("commitments through leaf %d, %t, want %d; rules %d", at, ok, ledger.LastBatch(), ledger.Rules())
+			ledger.SetCommitments(index)
+			if at, ok := index.At(); !ok || at != ledger.LastBatch() || ledger.ProtocolVersion() != rules {
+				t.Errorf("commitments through leaf %d, %t, want %d; rules %d", at, ok, ledger.LastBatch(), ledger.ProtocolVersion())
 			}
 			for _, g := range ledger.Cluster().Gateways {
 				for _, id := range g.Patients {
@@ -60,11 +61,11 @@ func agree(t *testing.T, s *store.Store, ledger *fsm.State, id string) {
 	n := 0
 	for epoch := int64(1 << 24); ; n++ {
 		c, leaf, ok, err := s.NewestAccepted(id, epoch, 1<<62)
-		must(t, err)
+		must.OK(t, err)
 		if !ok {
 			break
 		}
-		link := ledger.Accepted(record.PseudonymOf(ledger.Cluster().Name, id), uint64(epoch), ledger.Size())
+		link := ledger.AcceptedLink(record.PseudonymOf(ledger.Cluster().Name, id), uint64(epoch), ledger.Size())
 		if link.Epoch != uint64(c.Epoch) || link.Leaf != leaf || string(link.Commitment[:]) != string(c.Value) {
 			t.Fatalf("%s: epoch %d, leaf %d, commitment %x; want %d, %d, %x", id, link.Epoch, link.Leaf, link.Commitment, c.Epoch, leaf, c.Value)
 		}
@@ -90,10 +91,10 @@ func readAgain(t *testing.T, dir string, v *chain.Node, want answer) (patients [
 	q := openQuerier(t, dir, v)
 	q.Now = func() time.Time { return want.Window.To.Add(time.Hour) }
 	kept, err := q.Find(want.ID)
-	must(t, err)
+	must.OK(t, err)
 	if shown, err := os.ReadFile(filepath.Join(q.Dir, "queries", want.ID, "answer.json")); err == nil {
-		got, err := q.Shown(kept)
-		must(t, err)
+		got, err := q.LoadOutcome(kept)
+		must.OK(t, err)
 		shown = withCorrectedCodes(t, shown)
 		stored := decoded(t, shown)
 		if len(got.Courses) > 0 {
@@ -107,8 +108,8 @@ func readAgain(t *testing.T, dir string, v *chain.Node, want answer) (patients [
 			t.Errorf("of the answer as it was shown some is lost: %s", shown)
 		}
 	}
-	a, err := q.Fetch(t.Context(), kept, querier.Ask{Reverify: want.whole})
-	must(t, err)
+	a, err := q.Fetch(t.Context(), kept, querier.Request{Reverify: want.whole})
+	must.OK(t, err)
 	if kept.Question().Statistic == stat.Course { // it has no sums, and no server takes part
 		sameCourses(t, encoded(t, a.Result.Value), want.Value)
 		return kept.Patients
@@ -124,9 +125,9 @@ func readAgain(t *testing.T, dir string, v *chain.Node, want answer) (patients [
 }
 
 // sameShare looks for the server's share in its vault, which never makes a second one.
-func sameShare(t *testing.T, dir string, hctx *he.Context, a *querier.Answer) {
+func sameShare(t *testing.T, dir string, hctx *he.Context, a *querier.Result) {
 	vault, err := server.OpenVault(filepath.Join(dir, "s1/data"))
-	must(t, err)
+	must.OK(t, err)
 	defer vault.Close()
 	opening := keys.OpeningOf(a.Query)
 	share, _, found, err := vault.Share(hctx.OpeningContext(opening))
@@ -145,18 +146,18 @@ func sameShare(t *testing.T, dir string, hctx *he.Context, a *querier.Answer) {
 func openQuerier(t *testing.T, dir string, v *chain.Node) *querier.Querier {
 	t.Helper()
 	policy, err := note.ParsePolicy(testkit.Read(t, dir, "record-3.proof.policy"))
-	must(t, err)
+	must.OK(t, err)
 	cluster, err := config.ReadCluster(filepath.Join(dir, "cluster.yaml"))
-	must(t, err)
+	must.OK(t, err)
 	log := slog.New(slog.DiscardHandler)
 	follower, err := chain.NewFollower(chain.FollowerConfig{Genesis: testkit.Read(t, dir, "genesis.cbor"), Cluster: cluster,
 		Sources: []chain.Source{source{v}}, File: filepath.Join(dir, "dr-a/data/ledger.db"), Log: log})
-	must(t, err)
-	t.Cleanup(func() { must(t, follower.Close()) })
+	must.OK(t, err)
+	t.Cleanup(func() { must.OK(t, follower.Close()) })
 	hctx, err := he.New(he.Std4096())
-	must(t, err)
+	must.OK(t, err)
 	key, err := pki.LoadRecordKey(filepath.Join(dir, "dr-a/record.key"), "querier/dr-a")
-	must(t, err)
+	must.OK(t, err)
 	return &querier.Querier{ID: "dr-a", Dir: filepath.Join(dir, "dr-a/data"), Cluster: cluster, Origin: policy.Origin, Policy: policy,
 		Signer: key, Ledger: follower, Verifiers: verifiers{node: v, index: openIndex(t, dir), answers: openAnswers(t, dir)}, HE: hctx, Log: log,
 		Proofs: func(_ context.Context, manifest record.Hash) (querier.ProofKeys, error) {
@@ -168,8 +169,8 @@ func openQuerier(t *testing.T, dir string, v *chain.Node) *querier.Querier {
 func openVerifier(t *testing.T, dir string) *chain.Node {
 	t.Helper()
 	n, err := chain.Open(verifierConfig(t, dir))
-	must(t, err)
-	t.Cleanup(func() { must(t, n.Close()) })
+	must.OK(t, err)
+	t.Cleanup(func() { must.OK(t, n.Close()) })
 	return n
 }
 
@@ -180,11 +181,11 @@ func verifierConfig(t *testing.T, dir string) chain.Config {
 	t.Helper()
 	data := filepath.Join(dir, "v1")
 	cluster, err := config.ReadCluster(filepath.Join(dir, "cluster.yaml"))
-	must(t, err)
+	must.OK(t, err)
 	key, err := pki.LoadRecordKey(filepath.Join(data, "record.key"), "verifier/v1")
-	must(t, err)
+	must.OK(t, err)
 	cosign, err := pki.LoadKey(filepath.Join(data, "cosign.key"))
-	must(t, err)
+	must.OK(t, err)
 	listener := testkit.Listen(t) // raft does not run
 	start := time.Now()
 	now := func() time.Time { return afterReleases.Add(time.Since(start)) }
@@ -244,29 +245,29 @@ func (v verifiers) Answers(_ context.Context, queryID []byte, ids [][]byte, got 
 func openAnswers(t *testing.T, dir string) *answers.Store {
 	t.Helper()
 	s, err := answers.Open(filepath.Join(dir, "v1/data/answers"), func(int64) error { return nil })
-	must(t, err)
+	must.OK(t, err)
 	return s
 }
 
 func openIndex(t *testing.T, dir string) *samples.Index {
 	t.Helper()
 	index, err := samples.Open(filepath.Join(dir, "v1/data/commitments.db"))
-	must(t, err)
-	t.Cleanup(func() { must(t, index.Close()) })
+	must.OK(t, err)
+	t.Cleanup(func() { must.OK(t, index.Close()) })
 	return index
 }
 
 func openStore(t *testing.T, dir string) *store.Store {
 	t.Helper()
 	s, err := store.Open(filepath.Join(dir, "gw-1/data/gateway.db"), store.Options{})
-	must(t, err)
-	t.Cleanup(func() { must(t, s.Close()) })
+	must.OK(t, err)
+	t.Cleanup(func() { must.OK(t, s.Close()) })
 	return s
 }
 
 func readAnswer(t *testing.T, file string) (a answer) {
 	t.Helper()
-	must(t, json.Unmarshal(testkit.Read(t, "", file), &a))
+	must.OK(t, json.Unmarshal(testkit.Read(t, "", file), &a))
 	a.whole = filepath.Base(file) == "answer.json"
 	return a
 }
@@ -274,7 +275,7 @@ func readAnswer(t *testing.T, file string) (a answer) {
 func match(t *testing.T, dir, pattern string) []string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, pattern))
-	must(t, err)
+	must.OK(t, err)
 	if len(files) == 0 {
 		t.Fatalf("no %s", pattern)
 	}
@@ -284,19 +285,12 @@ func match(t *testing.T, dir, pattern string) []string {
 func encoded(t *testing.T, v any) []byte {
 	t.Helper()
 	text, err := json.Marshal(v)
-	must(t, err)
+	must.OK(t, err)
 	return text
 }
 
 func decoded(t *testing.T, text []byte) (v any) {
 	t.Helper()
-	must(t, json.Unmarshal(text, &v))
+	must.OK(t, json.Unmarshal(text, &v))
 	return v
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -20,6 +20,7 @@ import (
 	"statnet/ecg"
 	"statnet/stat"
 	"statnet/store"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -87,17 +88,17 @@ func readFiles(t *testing.T, dir string) {
 // heartbeats adds what the gateway stored of the named patients, or of all.
 func heartbeats(t *testing.T, dir string, want answer, named []string) {
 	s := openStore(t, dir)
-	must(t, s.Samples(0, func(int64, store.Sample) error { return nil }))
+	must.OK(t, s.Samples(0, func(int64, store.Sample) error { return nil }))
 	ids, err := s.Patients()
-	must(t, err)
+	must.OK(t, err)
 	if len(named) > 0 {
 		ids = named
 	}
 	var sum stat.Totals
 	for _, id := range ids {
-		must(t, s.Beats(id, 0, 1<<62, func(ecg.Beat) error { return nil }))
+		must.OK(t, s.Beats(id, 0, 1<<62, func(ecg.Beat) error { return nil }))
 		w, err := s.Window(id, want.Window.From.Unix()/record.WindowGrain, want.Window.To.Unix()/record.WindowGrain)
-		must(t, err)
+		must.OK(t, err)
 		sum.Add(w)
 	}
 	for name, got := range map[string]uint64{"patients": uint64(len(ids)), "count": sum.N, "sum": sum.S1, "sum_squares": sum.S2, "observed_seconds": sum.OBS,
@@ -114,10 +115,10 @@ func TestPackedHeartbeats(t *testing.T) {
 	dir := Unpack(t, "../../testdata/released-c94b860.tar.gz")
 	type sums struct{ N, Sum, SumSq uint64 }
 	var want struct{ Sums sums }
-	must(t, json.Unmarshal(testkit.Read(t, dir, "gw-1/p-0001.json"), &want))
+	must.OK(t, json.Unmarshal(testkit.Read(t, dir, "gw-1/p-0001.json"), &want))
 	s := openStore(t, dir)
 	var got sums
-	must(t, s.Beats("p-0001", 0, 1<<62, func(b ecg.Beat) error {
+	must.OK(t, s.Beats("p-0001", 0, 1<<62, func(b ecg.Beat) error {
 		if rr := uint64(b.RR); b.Flags.Accepted() {
 			got = sums{got.N + 1, got.Sum + rr, got.SumSq + rr*rr}
 		}
@@ -127,7 +128,7 @@ func TestPackedHeartbeats(t *testing.T) {
 		t.Errorf("heartbeats %+v, want %+v", got, want.Sums)
 	}
 	closed, err := s.ClosedThrough("p-0001")
-	must(t, err)
+	must.OK(t, err)
 	w, err := s.Window("p-0001", 0, closed)
 	if got := (sums{w.N, w.S1, w.S2}); err != nil || got != want.Sums {
 		t.Errorf("totals %+v, %v, want %+v", got, err, want.Sums)
@@ -138,12 +139,12 @@ func TestPackedHeartbeats(t *testing.T) {
 func TestCeremoniesGoOn(t *testing.T) {
 	dir := Unpack(t, "../../testdata/released-c94b860.tar.gz")
 	c, err := ceremony.Open(filepath.Join(dir, "ceremony"), ceremony.Full, nil)
-	must(t, err)
+	must.OK(t, err)
 	if round, by, ok := c.Due(); !ok || round != ceremony.RoundPhase2 || by.Path != "server/s1" || !c.NeedsSeal() {
 		t.Errorf("due is %s by %s, %t", round, by.Path, ok)
 	}
 	ended, err := ceremony.Parse(testkit.Read(t, dir, "ceremony/ended.json"))
-	must(t, err)
+	must.OK(t, err)
 	if round, _, ok := ended.Due(); ok || len(ended.Entries) != 10 {
 		t.Errorf("%d turns, and %s is due", len(ended.Entries), round)
 	}
@@ -177,16 +178,16 @@ func TestNotesBegin(t *testing.T) {
 	for _, release := range beforeRules5 {
 		s := openStore(t, Unpack(t, "../../testdata/"+release+".tar.gz"))
 		ids, err := s.Patients()
-		must(t, err)
+		must.OK(t, err)
 		for _, id := range ids {
 			next, err := s.ClosedThrough(id)
-			must(t, err)
+			must.OK(t, err)
 			if _, ok, err := s.Notes(id, next-1); ok || err != nil {
 				t.Errorf("%s: an epoch of the release has notes: %v", release, err)
 			}
 			_, err = s.Append(store.Batch{id: {Beats: []ecg.Beat{{At: next*300_000_000 + 5, RR: 800}}}})
-			must(t, err)
-			must(t, s.CloseEpochs(id, next+1))
+			must.OK(t, err)
+			must.OK(t, s.CloseEpochs(id, next+1))
 			if _, ok, err := s.Notes(id, next); !ok || err != nil {
 				t.Errorf("%s: the next epoch has none: %v", release, err)
 			}
@@ -202,17 +203,17 @@ func TestRulesBegin(t *testing.T) {
 		cfg := verifierConfig(t, dir)
 		cfg.Heartbeat = 100 * time.Millisecond
 		old, err := chain.Open(cfg)
-		must(t, err)
+		must.OK(t, err)
 		size := old.Size()
 		root, err := old.Root(size)
-		must(t, err)
-		if err := old.Run(t.Context()); !errors.Is(err, chain.ErrBegins) {
+		must.OK(t, err)
+		if err := old.Run(t.Context()); !errors.Is(err, chain.ErrUpgraded) {
 			t.Fatalf("%s: %v, want that the rules begin", release, err)
 		}
 		v, rules := openVerifier(t, dir), uint64(0)
-		v.View(func(s *fsm.State) { rules = s.Rules() })
-		if got, err := v.Root(size); err != nil || string(got) != string(root) || rules != fsm.TallyRules || v.Size() != size+1 {
-			t.Errorf("%s: %d leaves with rules %d, %v; want %d with rules %d behind the %d of before", release, v.Size(), rules, err, size+1, fsm.TallyRules, size)
+		v.View(func(s *fsm.State) { rules = s.ProtocolVersion() })
+		if got, err := v.Root(size); err != nil || string(got) != string(root) || rules != fsm.TallyVersion || v.Size() != size+1 {
+			t.Errorf("%s: %d leaves with rules %d, %v; want %d with rules %d behind the %d of before", release, v.Size(), rules, err, size+1, fsm.TallyVersion, size)
 		}
 	}
 }
@@ -223,7 +224,7 @@ func TestRepair(t *testing.T) {
 	for _, release := range releases {
 		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
 		blobs := match(t, dir, "v1/data/blobs/*/*")
-		must(t, os.WriteFile(blobs[0], []byte("other"), 0o600))
+		must.OK(t, os.WriteFile(blobs[0], []byte("other"), 0o600))
 		lost := filepath.Base(filepath.Dir(blobs[0])) + filepath.Base(blobs[0])
 		done, err := chain.Repair(t.Context(), verifierConfig(t, dir))
 		if err != nil || done.Ledger != "" || done.Checked != len(blobs) || strings.Join(done.Lost, " ") != lost {

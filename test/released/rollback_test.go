@@ -13,6 +13,7 @@ import (
 	"statnet/chain/fsm"
 	"statnet/chain/merkle"
 	"statnet/chain/record"
+	"statnet/test/must"
 	"statnet/test/testkit"
 )
 
@@ -24,37 +25,37 @@ func TestSnapshotsAcrossTheUpgrade(t *testing.T) {
 		dir := Unpack(t, "../../testdata/"+release+".tar.gz")
 		file := testkit.Read(t, dir, "v1/data/ledger.state")
 		stored := file[merkle.HashSize : len(file)-4] // between root and checksum
-		must(t, os.Remove(filepath.Join(dir, "v1/data/ledger.state")))
+		must.OK(t, os.Remove(filepath.Join(dir, "v1/data/ledger.state")))
 		cfg := verifierConfig(t, dir)
 		v, err := chain.Open(cfg)
-		must(t, err)
+		must.OK(t, err)
 		defer v.Close()
 		restored, err := fsm.Restore(cfg.Cluster, stored, v.Leaf)
-		must(t, err)
+		must.OK(t, err)
 		replayed := fsm.New(cfg.Cluster)
 		for i := range restored.Size() {
 			leaf, err := v.Leaf(i)
-			must(t, err)
+			must.OK(t, err)
 			step(t, replayed, leaf)
 		}
 		written, err := replayed.Snapshot()
-		must(t, err)
+		must.OK(t, err)
 		var got, want any
-		must(t, cbor.Unmarshal(written, &got))
-		must(t, cbor.Unmarshal(stored, &want))
+		must.OK(t, cbor.Unmarshal(written, &got))
+		must.OK(t, cbor.Unmarshal(stored, &want))
 		if !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: this build stores another state of %d leaves than the release", release, restored.Size())
 		}
 
 		body := record.RosterBody{Seq: restored.RosterSeq() + 1, Kind: record.RosterRules, Rules: fsm.Version}
 		approval, err := record.Approve(restored.Origin(), cfg.RecordKey, record.TypeRoster, body)
-		must(t, err)
+		must.OK(t, err)
 		leaf, err := record.Seal(restored.Origin(), cfg.RecordKey, &record.Roster{Body: body, Approvals: []record.Approval{approval}})
-		must(t, err)
+		must.OK(t, err)
 		step(t, restored, leaf)
 		step(t, replayed, leaf)
-		if restored.Rules() != fsm.Version || restored.Digest() != replayed.Digest() {
-			t.Errorf("%s: rules %d, digest %x; want %d and %x", release, restored.Rules(), restored.Digest(), fsm.Version, replayed.Digest())
+		if restored.ProtocolVersion() != fsm.Version || restored.Digest() != replayed.Digest() {
+			t.Errorf("%s: rules %d, digest %x; want %d and %x", release, restored.ProtocolVersion(), restored.Digest(), fsm.Version, replayed.Digest())
 		}
 		// The release replays these leaves when it restores a state, so it refuses this one.
 		if !slices.Contains(restored.Basis(), restored.Size()-1) {
@@ -66,7 +67,7 @@ func TestSnapshotsAcrossTheUpgrade(t *testing.T) {
 func step(t *testing.T, s *fsm.State, leaf []byte) {
 	t.Helper()
 	command, err := record.Command(leaf)
-	must(t, err)
+	must.OK(t, err)
 	_, err = s.Step(s.Size(), command)
-	must(t, err)
+	must.OK(t, err)
 }

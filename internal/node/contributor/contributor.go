@@ -83,8 +83,8 @@ type job struct {
 	err  error
 }
 
-// Of returns the Contributor of an opened node.
-func Of(n *node.Node, view func(func(*fsm.State))) *Contributor {
+// ForNode returns the Contributor of an opened node.
+func ForNode(n *node.Node, view func(func(*fsm.State))) *Contributor {
 	return New(Config{
 		Dir: n.Config.DataDir, Origin: n.Origin, Signer: n.Key, View: view, Keys: n.Proofs, Insecure: n.Config.Proofs.Insecure,
 		Now: n.Clock.Now, Log: n.Log, Run: newRunner(n.Config.File),
@@ -192,7 +192,7 @@ func toWireError(err error) error {
 func (c *Contributor) Turn(_ context.Context, transcript []byte, files []wire.CeremonyFile) (wire.Turn, error) {
 	t, err := ceremony.Parse(transcript)
 	if err == nil {
-		c.View(func(s *fsm.State) { err = SameRoster(t.Head, s.Cluster()) })
+		c.View(func(s *fsm.State) { err = CheckRoster(t.Head, s.Cluster()) })
 	}
 	if err != nil {
 		return wire.Turn{}, toWireError(err)
@@ -369,9 +369,9 @@ func Contributors(c *config.Cluster) (out []ceremony.Contributor) {
 	return out
 }
 
-// SameRoster returns an error unless a ceremony's contributors are exactly the cluster's servers
+// CheckRoster returns an error unless a ceremony's contributors are exactly the cluster's servers
 // and verifiers.
-func SameRoster(h ceremony.Head, c *config.Cluster) error {
+func CheckRoster(h ceremony.Head, c *config.Cluster) error {
 	want := Contributors(c)
 	if h.Network != c.Name || len(h.Contributors) != len(want) {
 		return fmt.Errorf("it is of %d contributors of %s, cluster.yaml has %d of %s", len(h.Contributors), h.Network, len(want), c.Name)

@@ -56,7 +56,7 @@ func Follow(ctx context.Context, l Ledger, log *slog.Logger, begin func(id recor
 					running.Delete(q.ID)
 				}
 			}
-			if err := Grown(ctx, l, size, time.Second); err != nil {
+			if err := WaitForAppend(ctx, l, size, time.Second); err != nil {
 				return err
 			}
 		}
@@ -81,16 +81,16 @@ func runWorker(ctx context.Context, l Ledger, log *slog.Logger, id record.Hash, 
 		if err := w.Step(ctx, q, log); err != nil && ctx.Err() == nil {
 			log.Warn("query step failed, retrying", "err", err)
 		}
-		if err := Grown(ctx, l, size, time.Second); err != nil {
+		if err := WaitForAppend(ctx, l, size, time.Second); err != nil {
 			return err
 		}
 	}
 }
 
-// Grown blocks until the ledger has more than size leaves or timeout elapses, and returns nil in
+// WaitForAppend blocks until the ledger has more than size leaves or timeout elapses, and returns nil in
 // both cases. It returns an error only if ctx is done or the ledger has stopped. The timeout
 // lets callers notice deadlines that pass without a new leaf.
-func Grown(ctx context.Context, l Ledger, size uint64, timeout time.Duration) error {
+func WaitForAppend(ctx context.Context, l Ledger, size uint64, timeout time.Duration) error {
 	wait, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	err := l.Until(wait, func(s *fsm.State) bool { return s.Size() > size })

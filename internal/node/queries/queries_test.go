@@ -204,7 +204,7 @@ func TestGrown(t *testing.T) {
 					time.AfterFunc(tt.grows, func() { live.Change(func(l *fsmtest.Ledger) { l.Cut(1) }) })
 				}
 				start := time.Now()
-				if err := Grown(ctx, live, size, 10*time.Second); !errors.Is(err, tt.want) || time.Since(start) != tt.took {
+				if err := WaitForAppend(ctx, live, size, 10*time.Second); !errors.Is(err, tt.want) || time.Since(start) != tt.took {
 					t.Errorf("Grown = %v after %v, want %v after %v", err, time.Since(start), tt.want, tt.took)
 				}
 			})

@@ -63,16 +63,16 @@ func (c *Client) ordered(all []Verifier) []candidate {
 	for place, v := range all {
 		out[place] = candidate{Verifier: v, index: place}
 	}
-	out = From(c.Self, out)
+	out = RotateFor(c.Self, out)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	slices.SortStableFunc(out, func(a, b candidate) int { return c.late[a.index].Compare(c.late[b.index]) })
 	return out
 }
 
-// From returns all, rotated by an offset that is derived from self, so that different nodes
+// RotateFor returns all, rotated by an offset that is derived from self, so that different nodes
 // start with different verifiers.
-func From[V any](self string, all []V) []V {
+func RotateFor[V any](self string, all []V) []V {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(self))
 	first := int(h.Sum32() % uint32(len(all)))

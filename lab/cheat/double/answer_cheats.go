@@ -206,7 +206,7 @@ func LeavesOut(g *gateway.Gateway) {
 			a.Parts[0].Patients, a.Opened = a.Parts[0].Patients[1:], a.Opened[1:]
 			g.Ledger.View(func(s *fsm.State) {
 				if q, ok := s.Query(a.QueryID); ok {
-					a.Omitted, a.Anew = s.Missing(q, g.Signer.Path(), a.AllPatients())
+					a.Omitted, a.Anew = s.Omissions(q, g.Signer.Path(), a.AllPatients())
 				}
 			})
 		}

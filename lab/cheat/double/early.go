@@ -71,7 +71,7 @@ func (h *earlyDecryptor) tryEarlyShare(ctx context.Context, q *fsm.Query) {
 	ks := &record.KeySwitch{QueryID: q.ID, Aggregate: q.Leaf, Attempt: record.AttemptTotal}
 	out, err := signShare(s, ks, share.Data, share.Proof)
 	if err == nil {
-		err = s.Verifiers.HandIn(ctx, q.Turns()[0], out)
+		err = s.Verifiers.HandIn(ctx, q.ProposerOrder()[0], out)
 	}
 	logAttempt(s.Log, "to hand that share in", err)
 }

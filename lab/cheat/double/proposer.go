@@ -89,7 +89,7 @@ func (p *proposer) falseBody(ctx context.Context, q *fsm.Query, lines []record.R
 		return 0, nil, err
 	}
 	digest := record.Hash(sha256.Sum256(list))
-	if err := errors.Join(p.v.Ledger.PutBlob(digest, list), q.Take(list)); err != nil {
+	if err := errors.Join(p.v.Ledger.PutBlob(digest, list), q.LoadAnswers(list)); err != nil {
 		return 0, nil, err
 	}
 	if len(q.AcceptedGateways()) == 0 {

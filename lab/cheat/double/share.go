@@ -133,12 +133,12 @@ func addsOwn(ctx context.Context, s *server.Server, q *fsm.Query, all []pair) ([
 // acceptedCiphertexts returns the ciphertexts in the sum of a query's newest TALLY.
 func acceptedCiphertexts(ctx context.Context, s *server.Server, id record.Hash) (q *fsm.Query, ciphertexts [][]byte, err error) {
 	s.Ledger.View(func(st *fsm.State) { q, _ = st.Query(id) })
-	if q == nil || q.Newest() == nil {
+	if q == nil || q.LatestTally() == nil {
 		return nil, nil, errDouble
 	}
-	list, err := s.Verifiers.GetBlob(ctx, q.Newest().List[:], record.MaxReplies)
+	list, err := s.Verifiers.GetBlob(ctx, q.LatestTally().List[:], record.MaxReplies)
 	if err == nil {
-		err = q.Take(list)
+		err = q.LoadAnswers(list)
 	}
 	if err != nil {
 		return nil, nil, err

@@ -55,7 +55,7 @@ func pollUntilTally(ctx context.Context, l ledger, q *fsm.Query, look func() boo
 	for !look() {
 		late := false
 		l.View(func(s *fsm.State) {
-			now := s.Look(q.ID)
+			now := s.PeekQuery(q.ID)
 			late = now == nil || now.Phase != fsm.Open
 		})
 		if late {
